@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Merges records which say that a member has left, or is suspected, dead or removed. One thread. */
+/* Handlers for LEFT, REMOVED, SUSPECT, and DEAD records about other members. Engine thread only. */
 #include <sys/cdefs.h>
 
 __BEGIN_DECLS
@@ -9,10 +9,10 @@ struct sl_engine;
 struct sl_member_source;
 struct sl_record;
 
-/* LEFT: the member itself leaves. */
+/* Handle a member's own announcement that it is leaving. */
 void sl_accusation_left(struct sl_engine *e, const struct sl_member_source *source,
                         const struct sl_record *r);
-/* REMOVED: an operator removed the member at another node. */
+/* Handle a removal that an operator issued on another node. */
 void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *source,
                            const struct sl_record *r);
 void sl_accusation_suspected(struct sl_engine *e, const struct sl_member_source *source,

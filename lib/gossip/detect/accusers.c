@@ -6,11 +6,14 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
-/* A member that answers nobody is accused within one longest suspicion time. */
-#define SETTLED_SUSPICIONS 4
+/*
+ * Probation for provisional members, in maximum suspicion timeouts. A fake member that never
+ * replies would be accused well within this time.
+ */
+#define PROBATION_TIMEOUTS 4
 
-/* The number of accusers that is enough for a death. This many accusations are spread. */
-static uint32_t accusers_wanted(const struct sl_engine *e)
+/* Return the accuser threshold. Accusations beyond it are not gossiped. */
+static uint32_t accuser_threshold(const struct sl_engine *e)
 {
     return e->evidence.accusers_needed != 0 ? e->evidence.accusers_needed
                                             : sl_suspicion_confirmations(e) + 1;
@@ -18,10 +21,10 @@ static uint32_t accusers_wanted(const struct sl_engine *e)
 
 /* ---- zones ---- */
 
-/* A set of zones is SL_ZONE_NONE, or the index of its only zone, or this. */
+/* A zone set is encoded as SL_ZONE_NONE if empty, as the index of its only zone, or as SEVERAL. */
 #define SEVERAL UINT32_MAX
 
-static uint32_t with_zone(uint32_t zones, uint32_t zone)
+static uint32_t zone_set_add(uint32_t zones, uint32_t zone)
 {
     if (zone == SL_ZONE_NONE || zone == zones)
         return zones;
@@ -29,55 +32,55 @@ static uint32_t with_zone(uint32_t zones, uint32_t zone)
 }
 
 /* Small zones do not count, because they may have no accuser. */
-static uint32_t zones_in_reach(const struct sl_engine *e)
+static uint32_t reachable_zones(const struct sl_engine *e)
 {
     uint32_t zones = SL_ZONE_NONE;
     for (uint32_t i = 1; i < e->zones.count && zones != SEVERAL; i++) {
         if (e->zones.all[i].live_count >= SL_ZONE_RULE_MEMBERS_MIN && !e->zones.all[i].is_silent)
-            zones = with_zone(zones, i);
+            zones = zone_set_add(zones, i);
     }
     return zones;
 }
 
-static uint32_t zone_of(const struct sl_engine *e, uint64_t id)
+static uint32_t get_member_zone(const struct sl_engine *e, uint64_t id)
 {
     uint32_t slot = sl_view_find(e->view, id, NULL);
     return slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_of(&e->zones, slot);
 }
 
-/* The zones of all accusers except the one at `place`. */
-static uint32_t zones_without(const struct sl_engine *e, const struct sl_suspicion *s,
-                              uint32_t place)
+/* Return the set of the accusers' zones, ignoring the accuser at `index`. */
+static uint32_t accuser_zones_except(const struct sl_engine *e, const struct sl_suspicion *s,
+                                     uint32_t index)
 {
     uint32_t zones = SL_ZONE_NONE;
     for (uint32_t i = 0; i < s->accuser_count; i++)
-        zones = i == place ? zones : with_zone(zones, zone_of(e, s->accusers[i]));
+        zones = i == index ? zones : zone_set_add(zones, get_member_zone(e, s->accusers[i]));
     return zones;
 }
 
-static uint32_t zones_of(const struct sl_engine *e, const struct sl_suspicion *s)
+static uint32_t accuser_zones(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    return zones_without(e, s, s->accuser_count);
+    return accuser_zones_except(e, s, s->accuser_count);
 }
 
-/* ---- whose accusations count ---- */
+/* ---- Accuser eligibility ---- */
 
-/* Has this member been free of accusations for a time in which it must have answered probes? */
-static bool is_settled(const struct sl_engine *e, uint32_t slot)
+/* Return true if the member's state word has been unchanged for the probation time. */
+static bool is_past_probation(const struct sl_engine *e, uint32_t slot)
 {
     uint64_t since_s = e->member->ages.since_s[slot];
     return e->now_ns - e->started_ns >=
-           since_s * SL_SECOND_NS + SETTLED_SUSPICIONS * e->config.suspicion_max_ns;
+           since_s * SL_SECOND_NS + PROBATION_TIMEOUTS * e->config.suspicion_max_ns;
 }
 
 bool sl_accusers_is_real(const struct sl_engine *e, uint32_t slot)
 {
     return !e->evidence.is_signed || e->evidence.is_certified ||
-           !sl_admission_is_provisional(e, slot) || is_settled(e, slot);
+           !sl_admission_is_provisional(e, slot) || is_past_probation(e, slot);
 }
 
-/* Anybody can invent an id, so an accuser must be a live member that has said so itself. */
-static bool counts_as_accuser(const struct sl_engine *e, const struct sl_accuser *accuser)
+/* With signing enforced, an accuser must be an authenticated, live, and credible member. */
+static bool is_eligible_accuser(const struct sl_engine *e, const struct sl_accuser *accuser)
 {
     uint64_t word = 0;
     if (!e->evidence.is_signed || accuser->id == e->self_id)
@@ -88,33 +91,35 @@ static bool counts_as_accuser(const struct sl_engine *e, const struct sl_accuser
     return slot != SL_SLOT_NONE && sl_word_is_live(word) && sl_accusers_is_real(e, slot);
 }
 
-/* Zeroes mean no signature: this node has not signed yet, or another accuser sent its accusation
- * only in an answer to this node. */
+/* Placeholder for a local accusation that is not signed yet, or one that arrived unsigned. */
 static const uint8_t no_signature[SL_SIGNATURE_BYTES];
 
-static void put(struct sl_engine *e, struct sl_suspicion *s, uint32_t place,
-                const struct sl_accuser *accuser)
+static void store_accuser(struct sl_engine *e, struct sl_suspicion *s, uint32_t index,
+                          const struct sl_accuser *accuser)
 {
-    s->accusers[place] = accuser->id;
+    s->accusers[index] = accuser->id;
     if (e->evidence.keeps_signatures)
-        memcpy(e->detect->signatures[s - e->detect->suspicions].bytes[place],
+        memcpy(e->detect->signatures[s - e->detect->suspicions].bytes[index],
                accuser->signature == NULL ? no_signature : accuser->signature, SL_SIGNATURE_BYTES);
 }
 
-/* In a full list, an accuser replaces another if that adds a first or a second zone to the list.
- * Returns the length of the list if it replaces none. */
-static uint32_t place_for(const struct sl_engine *e, const struct sl_suspicion *s, uint64_t id)
+/*
+ * In a full list, return the entry to replace if the new accuser improves zone diversity. Otherwise
+ * return the length of the list.
+ */
+static uint32_t find_replaceable_accuser(const struct sl_engine *e, const struct sl_suspicion *s,
+                                         uint64_t id)
 {
-    uint32_t place = s->accuser_count;
+    uint32_t index = s->accuser_count;
     if (!e->evidence.is_of_two_zones)
-        return place;
-    uint32_t zones = zones_of(e, s);
-    if (with_zone(zones, zone_of(e, id)) == zones)
-        return place;
+        return index;
+    uint32_t zones = accuser_zones(e, s);
+    if (zone_set_add(zones, get_member_zone(e, id)) == zones)
+        return index;
     do
-        place--; /* there are more accusers than zones, so one of them adds no zone */
-    while (zones_without(e, s, place) != zones);
-    return place;
+        index--; /* there are more accusers than zones, so one of them adds no zone */
+    while (accuser_zones_except(e, s, index) != zones);
+    return index;
 }
 
 bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accuser accuser)
@@ -123,21 +128,22 @@ bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accu
         if (s->accusers[i] == accuser.id)
             return false;
     }
-    if (!counts_as_accuser(e, &accuser))
+    if (!is_eligible_accuser(e, &accuser))
         return false;
-    uint32_t most = e->evidence.accusers_kept;
-    uint32_t place = s->accuser_count < most ? s->accuser_count++ : place_for(e, s, accuser.id);
-    if (place == most)
+    uint32_t max = e->evidence.accusers_kept;
+    uint32_t index =
+        s->accuser_count < max ? s->accuser_count++ : find_replaceable_accuser(e, s, accuser.id);
+    if (index == max)
         return false;
-    put(e, s, place, &accuser);
+    store_accuser(e, s, index, &accuser);
     return true;
 }
 
 bool sl_accusers_are_enough(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    return s->accuser_count >= accusers_wanted(e) &&
-           (!e->evidence.is_of_two_zones || zones_in_reach(e) != SEVERAL ||
-            zones_of(e, s) == SEVERAL);
+    return s->accuser_count >= accuser_threshold(e) &&
+           (!e->evidence.is_of_two_zones || reachable_zones(e) != SEVERAL ||
+            accuser_zones(e, s) == SEVERAL);
 }
 
 bool sl_accusers_suffice(const struct sl_engine *e, const struct sl_suspicion *s)
@@ -146,10 +152,10 @@ bool sl_accusers_suffice(const struct sl_engine *e, const struct sl_suspicion *s
 }
 
 void sl_accusers_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
-                      bool first_hand)
+                      bool from_accuser)
 {
     if (!sl_accusers_suffice(e, s) && sl_zones_is_open(&e->zones, slot) &&
-        (first_hand || sl_choice_is_verifier(e, SL_VERIFIERS)))
+        (from_accuser || sl_choice_is_verifier(e, SL_VERIFIERS)))
         sl_probe_start(e, slot, SL_PROBE_FINAL, s->word);
 }
 
@@ -167,31 +173,34 @@ void sl_accusers_keep(struct sl_engine *e, const struct sl_suspicion *s, uint32_
 
 /* ---- rumors ---- */
 
-/* The accusers that this node knows of a suspected or dead member. */
-struct known {
+/* The accusers of a SUSPECT or DEAD member. */
+struct accuser_list {
     const uint64_t *accusers;
     struct sl_signatures *signatures;
     uint32_t count;
 };
 
-static struct known find(const struct sl_engine *e, uint32_t slot, uint64_t suspected)
+static struct accuser_list find_accusers(const struct sl_engine *e, uint32_t slot,
+                                         uint64_t suspected)
 {
     struct sl_detect_state *d = e->detect;
     struct sl_accusers *w = &d->accusers[slot % SL_ACCUSER_LISTS_MAX];
     struct sl_suspicion *s = sl_suspicion_of(e, slot);
     if (s != NULL)
-        return (struct known){s->accusers, &d->signatures[s - d->suspicions], s->accuser_count};
+        return (struct accuser_list){s->accusers, &d->signatures[s - d->suspicions],
+                                     s->accuser_count};
     bool is_kept = w->id == sl_view_slot_id(e->view, slot) && w->word == suspected;
-    return (struct known){w->accusers, &w->signatures, is_kept ? w->count : 0};
+    return (struct accuser_list){w->accusers, &w->signatures, is_kept ? w->count : 0};
 }
 
-static bool is_signed(const struct known *k, uint32_t place)
+static bool is_signed(const struct accuser_list *k, uint32_t index)
 {
-    return memcmp(k->signatures->bytes[place], no_signature, SL_SIGNATURE_BYTES) != 0;
+    return memcmp(k->signatures->bytes[index], no_signature, SL_SIGNATURE_BYTES) != 0;
 }
 
-/* Signs this node's own accusation, once. false: this step has signed enough. */
-static bool sign_own(struct sl_engine *e, const struct known *k, uint64_t id, uint64_t suspected)
+/* Sign this node's accusation if necessary. Return false if the per-step limit is reached. */
+static bool sign_own_accusation(struct sl_engine *e, const struct accuser_list *k, uint64_t id,
+                                uint64_t suspected)
 {
     for (uint32_t i = 0; i < k->count; i++) {
         if (k->accusers[i] == e->self_id && !is_signed(k, i))
@@ -200,53 +209,57 @@ static bool sign_own(struct sl_engine *e, const struct known *k, uint64_t id, ui
     return true;
 }
 
-#define NO_PLACE SL_ACCUSERS_NEEDED
+#define NO_INDEX SL_ACCUSERS_NEEDED
 
-/* The first accuser with a signature, searching from `from` and wrapping around. */
-static uint32_t find_signed(const struct known *k, uint32_t from, uint32_t except)
+/* Return the index of the next signed accusation, starting at `from` and wrapping around. */
+static uint32_t find_signed(const struct accuser_list *k, uint32_t from, uint32_t except)
 {
     for (uint32_t i = 0; i < k->count; i++) {
-        uint32_t place = (from + i) % k->count;
-        if (place != except && is_signed(k, place))
-            return place;
+        uint32_t index = (from + i) % k->count;
+        if (index != except && is_signed(k, index))
+            return index;
     }
-    return NO_PLACE;
+    return NO_INDEX;
 }
 
-static uint32_t write_one(const struct known *k, uint32_t place, uint8_t *out, uint32_t room_bytes,
-                          uint64_t id, uint64_t word)
+static uint32_t write_accusation(const struct accuser_list *k, uint32_t index, uint8_t *out,
+                                 uint32_t capacity, uint64_t id, uint64_t word)
 {
-    return sl_record_write_signed_accusation(out, room_bytes, id, word, k->accusers[place],
-                                             k->signatures->bytes[place]);
+    return sl_record_write_signed_accusation(out, capacity, id, word, k->accusers[index],
+                                             k->signatures->bytes[index]);
 }
 
-uint32_t sl_accusers_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,
+uint32_t sl_accusers_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t slot,
                            uint8_t record_type, uint64_t accuser_id)
 {
     if (!e->evidence.keeps_signatures ||
         (record_type != SL_RECORD_SUSPECT && record_type != SL_RECORD_DEAD))
-        return sl_claim_write(e, out, room_bytes, slot, record_type, accuser_id);
+        return sl_claim_write(e, out, capacity, slot, record_type, accuser_id);
     uint64_t id = sl_view_slot_id(e->view, slot), word = sl_view_slot_word(e->view, slot);
     uint64_t suspected = sl_word_with_status(word, SL_SUSPECT);
-    const struct known k = find(e, slot, suspected);
-    uint32_t first = 0, other = NO_PLACE, bytes = 0;
-    if (!sign_own(e, &k, id, suspected))
+    const struct accuser_list k = find_accusers(e, slot, suspected);
+    uint32_t first = 0, other = NO_INDEX, bytes = 0;
+    if (!sign_own_accusation(e, &k, id, suspected))
         return 0;
     while (first < k.count && k.accusers[first] != accuser_id)
         first++;
-    uint32_t place = find_signed(&k, first, NO_PLACE);
-    /* Where members sign, an unsigned accusation is only a reason to probe. Elsewhere it counts,
-     * and distinct accusers shorten the suspicion. */
+    uint32_t index = find_signed(&k, first, NO_INDEX);
+    /*
+     * In permissive mode an unsigned accusation counts as a confirmation, so forward it as is
+     * instead of substituting a signed one.
+     */
     bool is_only_unsigned = first < k.count && !is_signed(&k, first) && !e->evidence.is_signed;
-    if (place == NO_PLACE || is_only_unsigned)
-        return sl_claim_write(e, out, room_bytes, slot, record_type, accuser_id);
-    /* A DEAD carries one more accuser, a different one each time, because receivers get it several
-     * times. With all accusers, few deaths would fit into a frame. */
+    if (index == NO_INDEX || is_only_unsigned)
+        return sl_claim_write(e, out, capacity, slot, record_type, accuser_id);
+    /*
+     * Send one more random accuser with each DEAD. Receivers collect the rest from other copies,
+     * and more DEAD records fit in a frame.
+     */
     if (record_type == SL_RECORD_DEAD)
-        other = find_signed(&k, sl_random_below(&e->random, k.count), place);
-    if (room_bytes < (other == NO_PLACE ? 1 : 2) * SL_RECORD_SIGNED_ACCUSATION_BYTES)
+        other = find_signed(&k, sl_random_below(&e->random, k.count), index);
+    if (capacity < (other == NO_INDEX ? 1 : 2) * SL_RECORD_SIGNED_ACCUSATION_BYTES)
         return 0;
-    if (other != NO_PLACE)
-        bytes = write_one(&k, other, out, room_bytes, id, suspected);
-    return bytes + write_one(&k, place, out + bytes, room_bytes - bytes, id, word);
+    if (other != NO_INDEX)
+        bytes = write_accusation(&k, other, out, capacity, id, suspected);
+    return bytes + write_accusation(&k, index, out + bytes, capacity - bytes, id, word);
 }

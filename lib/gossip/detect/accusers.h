@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Accusers of a death. Where members sign, a member that was taken over can still accuse in its
- * own name. So another node's DEAD takes effect only if this node's own probe failed too, or enough
- * distinct members have signed that they accuse the member. For that, rumors pass on the
- * signatures of all accusers that a node knows, and a few nodes that learn of a death probe the
- * member at once. One thread.
+ * Accuser lists and the accuser threshold.
+ *
+ * A compromised member can sign false accusations. When signing is enforced, a received DEAD
+ * therefore takes effect only if a local probe also failed or enough distinct members accuse the
+ * member. To reach that threshold quickly, rumors carry accusers' signatures, and a few nodes probe
+ * the member as soon as they receive the DEAD record. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,13 +20,13 @@ struct sl_accuser;
 struct sl_engine;
 struct sl_suspicion;
 
-#define SL_ACCUSER_LISTS_MAX 512 /* deaths whose accusers are remembered */
+#define SL_ACCUSER_LISTS_MAX 512 /* size of the cache of dead members' accusers */
 
 struct sl_signatures {
     uint8_t bytes[SL_ACCUSERS_NEEDED][SL_SIGNATURE_BYTES];
 };
 
-/* Accusers of a member that is dead here, for nodes that have not accepted the death yet. */
+/* Accusers of a DEAD member, kept for forwarding to nodes that have not accepted that yet. */
 struct sl_accusers {
     uint64_t id, word; /* with status SUSPECT */
     uint64_t accusers[SL_ACCUSERS_NEEDED];
@@ -33,23 +34,27 @@ struct sl_accusers {
     uint32_t count;
 };
 
-/* Where members sign without an authority, anybody who has the cluster's key can invent members.
- * false: this member may be invented, because it is known only by rumors. So its accusations do
- * not count, and its silence is no sign of a mass death. */
+/*
+ * Return false if the member could be a Sybil: signing is enforced without an authority, and the
+ * member is provisional and recent. Its accusations are then ignored, and failed probes of it do
+ * not indicate a mass failure.
+ */
 bool sl_accusers_is_real(const struct sl_engine *e, uint32_t slot);
-/* Adds an accuser. false: it is in the list already, the list is full, or it does not count. */
+/* Add an accuser. Return false if it is a duplicate or ineligible, or if the list is full. */
 bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accuser accuser);
-/* Does the suspicion have enough accusers for a death, of two zones if that is required? */
+/* Return true if the suspicion has the required number of accusers and zones. */
 bool sl_accusers_are_enough(const struct sl_engine *e, const struct sl_suspicion *s);
-/* Are the accusers enough, or does this suspicion need none? */
+/*
+ * Return true if a DEAD may take effect: no threshold applies, it is met, or a local probe failed.
+ */
 bool sl_accusers_suffice(const struct sl_engine *e, const struct sl_suspicion *s);
-/* The first DEAD of this suspicion has arrived. This node may have to probe the member itself. */
+/* On the first DEAD record for a suspect, possibly start a final probe to add an accuser. */
 void sl_accusers_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
-                      bool first_hand);
-/* The suspicion ends in the member's death. */
+                      bool from_accuser);
+/* Save the accusers of a suspicion that has ended in DEAD. */
 void sl_accusers_keep(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot);
-/* The sl_item_write_fn of members, which adds the signatures of accusers. */
-uint32_t sl_accusers_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,
+/* Like sl_claim_write(), but include accusers' signatures in SUSPECT and DEAD records. */
+uint32_t sl_accusers_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t slot,
                            uint8_t record_type, uint64_t accuser_id);
 
 __END_DECLS

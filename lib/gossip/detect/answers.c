@@ -4,64 +4,66 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
-#define HAS_ANSWERED 0x80000000u
-#define IS_SENIOR    0x40000000u /* this life was there when this node joined */
-#define IS_SAID_DEAD 0x20000000u /* another node holds it dead, and it has not refuted that */
-#define SECONDS      0x1fffffffu
-#define NEW_S        60
-/* Members looked at in one turn. */
-#define SLOTS        4096u
+#define IS_PAIRED        0x80000000u
+#define PREDATES_JOIN    0x40000000u /* this generation existed when this node joined */
+#define IS_REPORTED_DEAD 0x20000000u /* reported as DEAD and not yet refuted */
+#define SECONDS_MASK     0x1fffffffu
+#define GRACE_S          60
+/* Maximum slots scanned per call, which bounds step latency. */
+#define SCAN_SLOTS       4096u
 
-static uint32_t age_s(const struct sl_engine *e)
+static uint32_t uptime_s(const struct sl_engine *e)
 {
-    return (uint32_t)((e->now_ns - e->started_ns) / SL_SECOND_NS) & SECONDS;
+    return (uint32_t)((e->now_ns - e->started_ns) / SL_SECOND_NS) & SECONDS_MASK;
 }
 
 void sl_answers_create(struct sl_engine *e, struct sl_arena *arena)
 {
     const uint32_t count = e->evidence.keeps_signatures ? e->config.max_members : 0;
-    uint32_t *lives = sl_arena_take(arena, count, sizeof(*lives));
-    e->detect->answers.lives = count != 0 ? lives : NULL;
+    uint32_t *members = sl_arena_take(arena, count, sizeof(*members));
+    e->detect->answers.lives = count != 0 ? members : NULL;
 }
 
 void sl_answers_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
-    uint32_t *lives = e->detect->answers.lives;
-    if (lives == NULL)
+    uint32_t *members = e->detect->answers.lives;
+    if (members == NULL)
         return;
     if (sl_word_generation(word) != sl_word_generation(previous))
-        lives[slot] = age_s(e) | (e->phase < SL_PHASE_MEMBER ? IS_SENIOR : 0);
+        members[slot] = uptime_s(e) | (e->phase < SL_PHASE_MEMBER ? PREDATES_JOIN : 0);
     else if (sl_word_status(word) == SL_ALIVE)
-        lives[slot] &= ~IS_SAID_DEAD;
+        members[slot] &= ~IS_REPORTED_DEAD;
 }
 
-/* A member that came later may still be joining, and know neither this node nor its helpers. */
+/* Newer members keep their grace period: they may not know this node or its helpers yet. */
 void sl_answers_note_death(struct sl_engine *e, uint32_t slot)
 {
-    uint32_t *lives = e->detect->answers.lives;
-    if (lives != NULL && e->evidence.is_signed && e->phase == SL_PHASE_MEMBER &&
-        (lives[slot] & IS_SENIOR) != 0)
-        lives[slot] |= IS_SAID_DEAD;
+    uint32_t *members = e->detect->answers.lives;
+    if (members != NULL && e->evidence.is_signed && e->phase == SL_PHASE_MEMBER &&
+        (members[slot] & PREDATES_JOIN) != 0)
+        members[slot] |= IS_REPORTED_DEAD;
 }
 
-/* A gone member may have forgotten this node, and with it the pair's key. Only a signed claim
- * revives it. */
-static bool is_new(const struct sl_engine *e, uint32_t slot)
+/*
+ * A DEAD or LEFT member may have reaped this node and lost the pair key, so it always qualifies.
+ * That is safe because only a signed claim can revive it.
+ */
+static bool is_in_grace_period(const struct sl_engine *e, uint32_t slot)
 {
-    const uint32_t life = e->detect->answers.lives[slot];
+    const uint32_t entry = e->detect->answers.lives[slot];
     return !sl_word_is_live(sl_view_slot_word(e->view, slot)) ||
-           ((life & IS_SAID_DEAD) == 0 && age_s(e) - (life & SECONDS) < NEW_S);
+           ((entry & IS_REPORTED_DEAD) == 0 && uptime_s(e) - (entry & SECONDS_MASK) < GRACE_S);
 }
 
-static bool has_answered(const struct sl_engine *e, uint32_t slot)
+static bool is_paired(const struct sl_engine *e, uint32_t slot)
 {
-    return (e->detect->answers.lives[slot] & HAS_ANSWERED) != 0 &&
+    return (e->detect->answers.lives[slot] & IS_PAIRED) != 0 &&
            sl_word_is_live(sl_view_slot_word(e->view, slot));
 }
 
 bool sl_answers_lack_pair(const struct sl_engine *e, uint32_t slot)
 {
-    return e->evidence.is_signed && e->config.keys.count > 0 && !has_answered(e, slot);
+    return e->evidence.is_signed && e->config.keys.count > 0 && !is_paired(e, slot);
 }
 
 uint32_t sl_answers_number(struct sl_engine *e, uint32_t entries, uint32_t index)
@@ -82,30 +84,32 @@ uint32_t sl_answers_way(const struct sl_engine *e, uint32_t slot)
 {
     if (e->detect->answers.lives == NULL || slot == SL_SLOT_NONE)
         return 0;
-    return is_new(e, slot) && !has_answered(e, slot) ? SL_PROBE_EITHER : 0;
+    return is_in_grace_period(e, slot) && !is_paired(e, slot) ? SL_PROBE_EITHER : 0;
 }
 
-/* A question under the group key may have been asked by an attacker in this node's name, to collect
- * answers by the pair's key. So answers to such questions count only while the member is new. */
-static bool counts(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
+/*
+ * An attacker could spoof requests under the cluster key to collect replies under the pair key.
+ * Replies to such requests are therefore accepted only during the grace period.
+ */
+static bool is_key_acceptable(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
 {
     if (!input->is_by_group)
-        return (input->header.probe & SL_PROBE_EITHER) == 0 || is_new(e, slot);
-    return !e->evidence.is_signed || (is_new(e, slot) && !has_answered(e, slot));
+        return (input->header.probe & SL_PROBE_EITHER) == 0 || is_in_grace_period(e, slot);
+    return !e->evidence.is_signed || (is_in_grace_period(e, slot) && !is_paired(e, slot));
 }
 
 bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
 {
     const uint32_t from = sl_view_find(e->view, input->header.sender_id, NULL);
-    uint32_t *lives = e->detect->answers.lives;
-    if (lives == NULL || slot == SL_SLOT_NONE || from == SL_SLOT_NONE)
+    uint32_t *members = e->detect->answers.lives;
+    if (members == NULL || slot == SL_SLOT_NONE || from == SL_SLOT_NONE)
         return true;
-    if (!counts(e, slot, input)) {
+    if (!is_key_acceptable(e, slot, input)) {
         sl_engine_drop(e, SL_DROP_PAIR_KEY_REQUIRED);
         return false;
     }
     if ((input->header.lane & SL_LANE_PAIR) != 0) {
-        lives[from] |= HAS_ANSWERED;
+        members[from] |= IS_PAIRED;
         e->detect->answers.has_paired = true;
     }
     return true;
@@ -113,13 +117,13 @@ bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input 
 
 void sl_answers_note_late(struct sl_engine *e, const struct sl_input *input)
 {
-    uint64_t held = 0;
-    const uint32_t from = sl_view_find(e->view, input->header.sender_id, &held);
+    uint64_t stored = 0;
+    const uint32_t from = sl_view_find(e->view, input->header.sender_id, &stored);
     if (e->detect->answers.lives != NULL && from != SL_SLOT_NONE &&
         (input->header.lane & SL_LANE_PAIR) != 0 &&
         input->body.probe.target_id == input->header.sender_id &&
-        sl_word_generation(input->body.probe.target_word) == sl_word_generation(held))
-        e->detect->answers.lives[from] |= HAS_ANSWERED;
+        sl_word_generation(input->body.probe.target_word) == sl_word_generation(stored))
+        e->detect->answers.lives[from] |= IS_PAIRED;
 }
 
 uint32_t sl_answers_next(struct sl_engine *e)
@@ -129,10 +133,10 @@ uint32_t sl_answers_next(struct sl_engine *e)
     a->is_turn = !a->is_turn;
     if (!a->is_turn || !e->evidence.is_signed || e->evidence.is_certified)
         return SL_SLOT_NONE;
-    for (uint32_t i = 0; i < SLOTS && i < max_members; i++) {
+    for (uint32_t i = 0; i < SCAN_SLOTS && i < max_members; i++) {
         const uint32_t slot = a->cursor;
         a->cursor = (slot + 1) % max_members;
-        if ((a->lives[slot] & HAS_ANSWERED) != 0 && has_answered(e, slot))
+        if ((a->lives[slot] & IS_PAIRED) != 0 && is_paired(e, slot))
             return slot;
     }
     return SL_SLOT_NONE;

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Errands: requests to probe a member that has not answered this node. Workers relay no PING to
- * such a member, because its address may be anybody's. The engine asks the member itself first, as
- * far as lib/gossip/node/silent_addresses.h allows, and relays the PING after the answer. With two
- * planes, it also repeats in the other plane each PING that a worker has relayed. One thread.
+ * Deferred relays: PING_REQs whose target this node has not validated.
+ *
+ * Workers do not relay to such a target, because its address may belong to a third party. The
+ * engine first probes it, within the limits of lib/gossip/node/silent_addresses.h, and relays the
+ * PING once it replies. With two planes, the engine also repeats workers' relays in the other
+ * plane. Engine thread only.
  */
 #include "lib/api/ip_address.h"
 #include "lib/wire/frame.h"
@@ -14,11 +16,11 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-#define SL_DEFERRED_RELAYS_MAX 8 /* the oldest gives way */
+#define SL_DEFERRED_RELAYS_MAX 8 /* ring size; the oldest entry is overwritten */
 
 struct sl_deferred_relay {
     struct sl_probe_body body;
-    uint64_t until_ns; /* its asker waits no longer; 0: none */
+    uint64_t until_ns; /* expiry time, or 0 if the entry is unused */
     uint32_t number;
 };
 
@@ -27,9 +29,9 @@ struct sl_deferred_relays {
     uint32_t next;
 };
 
-/* Takes a PING_REQ that a worker has accepted. */
+/* Handle a PING_REQ that a worker has accepted. */
 void sl_deferred_relays_take(struct sl_engine *e, const struct sl_input *input);
-/* The member has answered from this address. */
+/* Send the relays that were waiting for this member to reply from `at`. */
 void sl_deferred_relays_run(struct sl_engine *e, uint64_t member_id, const struct sl_endpoint *at);
 
 __END_DECLS

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The state of detect/ in an engine, and the includes of all its files. */
+/* Private state and common includes of the failure detector. */
 #include <stdint.h>
 
 #include "lib/api/histogram.h"
@@ -23,46 +23,45 @@
 
 struct sl_detect_state {
     struct sl_timer probe_timer;
-    uint64_t probes_used; /* one bit each */
+    uint64_t probes_used; /* bitmap of active entries in `probes` */
     struct sl_probe probes[SL_PROBES_MAX];
-    struct sl_round_trip *round_trips; /* to each zone, by its index */
+    struct sl_round_trip *round_trips; /* per zone */
     struct sl_indirect detours[SL_DETOURS_MAX];
     struct sl_deferred_relays deferred_relays;
     struct sl_path_tests tests;
     uint64_t validating_ns; /* time of the last sl_probe_validate() */
     struct sl_slot_map suspicion_map;
     struct sl_suspicion *suspicions;
-    uint32_t unsearched_slots; /* slots that may hold a suspect for which `suspicions` was full */
-    uint32_t search_cursor;    /* the next of these slots */
-    uint64_t search_ns;        /* when the search of them begins */
-    uint64_t next_search_ns;   /* when another search is due after that one; 0: none is */
-    /* The next two exist only in a node that keeps signatures. */
+    uint32_t unsearched_slots; /* slots left in the scan for untracked suspects */
+    uint32_t search_cursor;    /* next slot of that scan */
+    uint64_t search_ns;        /* start time of that scan */
+    uint64_t next_search_ns;   /* start time of a follow-up scan, or 0 */
+    /* The next two arrays exist only if signing is enabled. */
     struct sl_signatures *signatures; /* the accusers' signatures, per suspicion */
     struct sl_accusers *accusers;     /* indexed by slot % SL_ACCUSER_LISTS_MAX */
     struct sl_answers answers;
     struct sl_reachability reachability;
 
     uint64_t step_deadline_ns; /* deadline that the last step returned */
-    uint64_t heard_ns;         /* when the last frame of another node arrived */
-    uint64_t answered_ns;      /* when the last one arrived that answers a frame of this node */
+    uint64_t heard_ns;         /* time of the last frame from another node */
+    uint64_t answered_ns;      /* time of the last reply to one of this node's requests */
     uint64_t others_down_ns;   /* time of the last sl_engine_note_others_down() */
-    uint64_t stalled_ns;       /* when an own stall was last noted */
-    uint64_t accused_ns;       /* when an accusation last lowered this node's health */
+    uint64_t stalled_ns;       /* time of the last local stall */
+    uint64_t accused_ns;       /* when an accusation last raised the health score */
     uint64_t held_dead_ns;     /* when sl_stall_held_dead() last had an effect */
 
     struct sl_timer zone_timer;
-    struct sl_zone_watch *zone_watches; /* by a zone's index */
+    struct sl_zone_watch *zone_watches; /* per zone */
     uint32_t reported_zone;
-    uint32_t death_cursor; /* next slot to search for a member to declare dead */
+    uint32_t death_cursor; /* scan position for members of timed-out zones */
 
-    struct sl_endpoint silent_holder; /* a holder of this node's name that did not answer */
+    struct sl_endpoint silent_holder; /* unresponsive address that claimed this node's name */
     uint64_t silent_since_ns;
     struct sl_name_rival name_rival;
-    struct sl_endpoint
-        rival_second; /* second address in the latest other claim of this node's name */
+    struct sl_endpoint rival_second; /* plane b address in the latest conflicting claim */
     struct sl_name_check name_check;
     struct sl_twin twin;
-    uint64_t later_life_ns; /* when another's word last made this node raise its generation */
+    uint64_t later_life_ns; /* when a generation jump was last allowed */
     uint64_t name_conflict_notified_ns;
 
     struct sl_histogram *probe_rtt, *convergence;

@@ -5,17 +5,17 @@
 
 #define SLOTS_PER_STEP 1024
 
-/* A bit for each plane and address family in which a node has an address. */
-static uint8_t networks(bool has_v4, bool has_v6, struct sl_endpoint second)
+/* Return a bitmask of the planes and address families in which a node has an address. */
+static uint8_t network_mask(bool has_v4, bool has_v6, struct sl_endpoint second)
 {
     const int in_second = !sl_endpoint_is_set(&second) ? 0 : sl_endpoint_is_v4(&second) ? 4 : 8;
     return (uint8_t)(has_v4 | has_v6 << 1 | in_second);
 }
 
-static uint8_t networks_of(const struct sl_engine *e, uint32_t slot)
+static uint8_t member_network_mask(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
-    return networks(cold->v4_port != 0, cold->v6_port != 0, sl_cold_second(cold));
+    return network_mask(cold->v4_port != 0, cold->v6_port != 0, sl_cold_second(cold));
 }
 
 static bool is_dual_stack_peer(const struct sl_engine *e, const struct sl_dual_stack_search *s,
@@ -24,18 +24,18 @@ static bool is_dual_stack_peer(const struct sl_engine *e, const struct sl_dual_s
     if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies_slot(e, slot) ||
         sl_engine_slot_is_expired(e, slot))
         return false;
-    const uint8_t its = networks_of(e, slot);
-    return (its & s->own_networks) != 0 && (its & s->target_networks) != 0;
+    const uint8_t mask = member_network_mask(e, slot);
+    return (mask & s->own_networks) != 0 && (mask & s->target_networks) != 0;
 }
 
 void sl_dual_stack_begin(struct sl_engine *e, struct sl_dual_stack_search *s, uint32_t target_slot)
 {
     const struct sl_config *c = &e->config;
-    *s = (struct sl_dual_stack_search){.slot = sl_random_below(&e->random, e->config.max_members),
-                                       .slots_left = e->config.max_members,
-                                       .own_networks =
-                                           networks(c->v4.port != 0, c->v6.port != 0, c->second),
-                                       .target_networks = networks_of(e, target_slot)};
+    *s = (struct sl_dual_stack_search){
+        .slot = sl_random_below(&e->random, e->config.max_members),
+        .slots_left = e->config.max_members,
+        .own_networks = network_mask(c->v4.port != 0, c->v6.port != 0, c->second),
+        .target_networks = member_network_mask(e, target_slot)};
 }
 
 bool sl_dual_stack_find(struct sl_engine *e, struct sl_dual_stack_search *s, bool needs_help)

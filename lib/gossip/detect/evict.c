@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Room in a full table: members that never answered are probed, and forgotten if silent. */
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
-/* Most random picks to find a member that never answered. */
+/* Maximum random samples when looking for an unvalidated member. */
 #define DRAWS 8
 
-/* Silent members are forgotten for this long after a claim was refused. */
-#define WANTED_NS (10 * SL_SECOND_NS)
+/* Eviction stays enabled for this long after a claim was rejected. */
+#define EVICTION_WINDOW_NS (10 * SL_SECOND_NS)
 
-/* Only this node may know an invented member, so it must probe it. Real members answer and are then
- * validated. */
+/*
+ * A fake member may be known only to this node, so no other node would declare it dead. A real
+ * member replies and becomes validated.
+ */
 void sl_evict_silent(struct sl_engine *e)
 {
     struct sl_admission *a = &e->member->admission;
@@ -23,7 +24,7 @@ void sl_evict_silent(struct sl_engine *e)
         if (sl_view_is_validated(e->view, slot) || !sl_zones_is_open(&e->zones, slot))
             continue;
         a->asked_ns = e->now_ns;
-        /* One PING a second would not be enough for all members at a crowded address. */
+        /* At one PING per second, probing every member at a shared address would take too long. */
         const struct sl_endpoint at = sl_engine_endpoint(e, slot);
         if (sl_silent_addresses_is_crowded(&e->silent, &at, e->now_ns))
             sl_retention_forget(e, slot);
@@ -36,7 +37,7 @@ void sl_evict_silent(struct sl_engine *e)
 void sl_room_silent(struct sl_engine *e, const struct sl_probe *p)
 {
     uint64_t refused_ns = e->member->admission.refused_ns;
-    if (refused_ns == 0 || e->now_ns - refused_ns > WANTED_NS ||
+    if (refused_ns == 0 || e->now_ns - refused_ns > EVICTION_WINDOW_NS ||
         sl_view_slot_id(e->view, p->slot) != p->target_id ||
         sl_view_is_validated(e->view, p->slot) ||
         !sl_word_is_live(sl_view_slot_word(e->view, p->slot)))

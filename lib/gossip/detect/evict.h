@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Makes room in a full table: probes members that never answered, and forgets them if they are
- * silent. One thread. */
+/* Evicts unvalidated members that fail a probe while the table is full. Engine thread only. */
 #include <sys/cdefs.h>
 
 __BEGIN_DECLS
@@ -9,9 +8,9 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_probe;
 
-/* Probes one such member, because a claim has found no room. */
+/* Probe a random unvalidated member, because a claim did not fit in the table. */
 void sl_evict_silent(struct sl_engine *e);
-/* A reconnect probe got no answer. */
+/* Evict the target of a failed reconnect probe if it is unvalidated and space is still needed. */
 void sl_room_silent(struct sl_engine *e, const struct sl_probe *p);
 
 __END_DECLS

@@ -4,17 +4,21 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
-/* With 5 % of the frames lost, three tries and their answers fail once in a thousand probes. So a
- * detour needs two usual probes, or four of those that have one try. */
-#define TRIES_WANTED         4
-#define TRIES_OF_A_PROBE_MAX (TRIES_WANTED - 1)
+/*
+ * Lost PINGs before the direct path counts as broken. At 5% loss, one probe in 1,000 loses three by
+ * chance, so a single probe is never enough.
+ */
+#define LOSS_THRESHOLD       4
+#define LOSSES_PER_PROBE_MAX (LOSS_THRESHOLD - 1)
 
-/* A member may be reachable only through helpers from everywhere. All nodes together then send it
- * SHARE times as many PINGs as other members get. */
-#define SHARE        16
-#define AGAIN_NS_MIN SL_SECOND_NS /* between two probes of a member out of its turn */
+/*
+ * Bounds the load if no node can reach a member directly: after backoff, it is reprobed at this
+ * multiple of the normal cluster-wide probe rate.
+ */
+#define REPROBE_RATE_FACTOR 16
+#define REPROBE_NS_MIN      SL_SECOND_NS /* minimum interval per member */
 
-static struct sl_indirect *find(struct sl_engine *e, uint64_t id)
+static struct sl_indirect *find_entry(struct sl_engine *e, uint64_t id)
 {
     struct sl_indirect *all = e->detect->detours;
     uint32_t i = 0;
@@ -23,11 +27,12 @@ static struct sl_indirect *find(struct sl_engine *e, uint64_t id)
     return i < SL_DETOURS_MAX ? &all[i] : NULL;
 }
 
-static void set(struct sl_engine *e, struct sl_indirect *d, uint64_t id, uint32_t lost_tries)
+static void update_entry(struct sl_engine *e, struct sl_indirect *d, uint64_t id,
+                         uint32_t lost_tries)
 {
     uint64_t needed = e->stats.indirect_members;
-    needed -= d->lost_tries >= TRIES_WANTED;
-    needed += lost_tries >= TRIES_WANTED;
+    needed -= d->lost_tries >= LOSS_THRESHOLD;
+    needed += lost_tries >= LOSS_THRESHOLD;
     if (needed != e->stats.indirect_members)
         sl_engine_note_member(e, d->slot);
     __atomic_store_n(&d->lost_tries, lost_tries, __ATOMIC_RELAXED);
@@ -35,53 +40,53 @@ static void set(struct sl_engine *e, struct sl_indirect *d, uint64_t id, uint32_
     __atomic_store_n(&e->stats.indirect_members, needed, __ATOMIC_RELAXED);
 }
 
-/* The path works, so the tries before were lost by chance. */
-static void note_direct(struct sl_engine *e, struct sl_indirect *d)
+/* The path works. If it was not yet considered broken, count the missed PINGs as random loss. */
+static void handle_direct_ack(struct sl_engine *e, struct sl_indirect *d)
 {
-    if (d->lost_tries < TRIES_WANTED) {
+    if (d->lost_tries < LOSS_THRESHOLD) {
         sl_round_trip_note_tries(sl_probe_round_trip(e, d->slot), d->lost_tries, 0);
         sl_engine_publish_paths(e);
     }
-    set(e, d, 0, 0);
+    update_entry(e, d, 0, 0);
 }
 
-static void note_helped(struct sl_engine *e, struct sl_indirect *d, const struct sl_probe *p)
+static void handle_relayed_ack(struct sl_engine *e, struct sl_indirect *d, const struct sl_probe *p)
 {
-    const uint32_t tries = p->tries < TRIES_OF_A_PROBE_MAX ? p->tries : TRIES_OF_A_PROBE_MAX;
+    const uint32_t tries = p->tries < LOSSES_PER_PROBE_MAX ? p->tries : LOSSES_PER_PROBE_MAX;
     d->slot = p->slot;
     if (d->lost_tries == 0)
         d->since_ns = e->now_ns;
-    if (d->lost_tries < TRIES_WANTED)
-        set(e, d, p->target_id, d->lost_tries + tries);
-    /* An open question is settled soon. */
-    if (d->lost_tries < TRIES_WANTED)
+    if (d->lost_tries < LOSS_THRESHOLD)
+        update_entry(e, d, p->target_id, d->lost_tries + tries);
+    /* Still inconclusive, so reprobe as soon as possible. */
+    if (d->lost_tries < LOSS_THRESHOLD)
         d->due_ns = e->now_ns;
 }
 
 void sl_indirect_note(struct sl_engine *e, const struct sl_probe *p, bool direct)
 {
-    struct sl_indirect *d = find(e, p->target_id);
+    struct sl_indirect *d = find_entry(e, p->target_id);
     if (direct) {
         if (d != NULL)
-            note_direct(e, d);
+            handle_direct_ack(e, d);
         return;
     }
-    /* The direct answers may have waited in this node's own queue. */
+    /* After a local stall, the direct ACKs may still be in the RX queue. */
     if (p->cheap || p->first_try_ns < e->detect->stalled_ns)
         return;
     if (d == NULL)
-        d = find(e, 0);
+        d = find_entry(e, 0);
     if (d != NULL)
-        note_helped(e, d, p);
+        handle_relayed_ack(e, d, p);
 }
 
-/* The wait grows with the detour's age, so that a fault costs about as long as it lasts. */
-static uint64_t again_ns(const struct sl_engine *e, const struct sl_indirect *d)
+/* Back off in proportion to the age of the fault, so that short faults clear quickly. */
+static uint64_t reprobe_interval_ns(const struct sl_engine *e, const struct sl_indirect *d)
 {
-    const uint64_t most_ns = e->peers.count * e->config.probe_period_ns / SHARE;
+    const uint64_t max_ns = e->peers.count * e->config.probe_period_ns / REPROBE_RATE_FACTOR;
     const uint64_t age_ns = e->now_ns - d->since_ns;
-    const uint64_t wait_ns = age_ns < most_ns ? age_ns : most_ns;
-    return wait_ns > AGAIN_NS_MIN ? wait_ns : AGAIN_NS_MIN;
+    const uint64_t wait_ns = age_ns < max_ns ? age_ns : max_ns;
+    return wait_ns > REPROBE_NS_MIN ? wait_ns : REPROBE_NS_MIN;
 }
 
 void sl_indirect_turn(struct sl_engine *e)
@@ -92,17 +97,19 @@ void sl_indirect_turn(struct sl_engine *e)
             continue;
         if (sl_view_slot_id(e->view, d->slot) != d->id ||
             !sl_word_is_live(sl_view_slot_word(e->view, d->slot)))
-            set(e, d, 0, 0);
+            update_entry(e, d, 0, 0);
         else if (next == NULL || d->due_ns < next->due_ns)
             next = d;
     }
     if (next == NULL || e->now_ns < next->due_ns)
         return;
-    next->due_ns = e->now_ns + again_ns(e, next);
-    /* One PING is enough to find a repaired path. Helpers and checks of the zone would overload the
-     * members behind a cut of one direction, which get every PING. */
+    next->due_ns = e->now_ns + reprobe_interval_ns(e, next);
+    /*
+     * One PING is enough to detect a repair. Helpers and zone checks would overload members behind
+     * a one-way partition, which still receive every PING.
+     */
     const enum sl_probe_purpose purpose =
-        next->lost_tries < TRIES_WANTED ? SL_PROBE_ROUND : SL_PROBE_RECONNECT;
+        next->lost_tries < LOSS_THRESHOLD ? SL_PROBE_ROUND : SL_PROBE_RECONNECT;
     (void)sl_probe_start(e, next->slot, purpose, sl_view_slot_word(e->view, next->slot));
 }
 
@@ -111,7 +118,7 @@ bool sl_indirect_is_needed(const struct sl_engine *e, uint64_t id)
     const struct sl_indirect *all = e->detect->detours;
     for (uint32_t i = 0; i < SL_DETOURS_MAX; i++) {
         if (__atomic_load_n(&all[i].id, __ATOMIC_RELAXED) == id)
-            return __atomic_load_n(&all[i].lost_tries, __ATOMIC_RELAXED) >= TRIES_WANTED;
+            return __atomic_load_n(&all[i].lost_tries, __ATOMIC_RELAXED) >= LOSS_THRESHOLD;
     }
     return false;
 }

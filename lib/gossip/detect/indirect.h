@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Members whose answers reach this node only through helpers. They live, so nobody accuses them,
- * but the path between them and this node is broken in at least one direction.
+ * Tracks members that reply only through helpers. They are alive, but the direct path is broken in
+ * at least one direction. Engine thread only, except where noted.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,20 +15,22 @@ struct sl_probe;
 #define SL_DETOURS_MAX 64 /* if there are more, the cause is probably this node's own link */
 
 struct sl_indirect {
-    uint64_t id; /* 0: none. Written by the engine's thread; others load it relaxed */
+    uint64_t id; /* 0 if unused; other threads use relaxed loads */
     uint32_t slot;
-    uint32_t lost_tries; /* of the probes in a row that were answered only through a helper; others
-                            load it relaxed */
-    uint64_t since_ns;   /* when the first of these probes ended */
-    uint64_t due_ns;     /* time of its next probe out of turn */
+    /*
+     * Direct PINGs lost in consecutive probes that succeeded indirectly. Also read by other
+     * threads.
+     */
+    uint32_t lost_tries;
+    uint64_t since_ns; /* when the first of these probes ended */
+    uint64_t due_ns;   /* time of the next extra probe */
 };
 
-/* A probe was answered. direct: by the member itself. */
+/* Record a successful probe. `direct` is false if a helper relayed the ACK. */
 void sl_indirect_note(struct sl_engine *e, const struct sl_probe *p, bool direct);
-/* Probes one of these members again, out of its turn, so that a repaired path is noticed soon. Call
- * it once in a probe period. */
+/* Reprobe one tracked member, to notice a repaired path early. Call once per probe period. */
 void sl_indirect_turn(struct sl_engine *e);
-/* Did several probes in a row find only a detour to this member? One may be chance. Any thread. */
+/* Return true if several consecutive probes reached the member only indirectly. Any thread. */
 bool sl_indirect_is_needed(const struct sl_engine *e, uint64_t id);
 
 __END_DECLS

@@ -7,11 +7,11 @@
 #include "lib/api/macros.h"
 #include "lib/wire/stand_in.h"
 
-/* Two nodes with one name may meet in every frame, so users get one event in this time. */
+/* Minimum interval between conflict events, which every frame could otherwise trigger. */
 #define NOTIFY_INTERVAL_NS (10 * SL_SECOND_NS)
 
 static void notify_conflict(struct sl_engine *e, enum sl_event_type type,
-                            const struct sl_endpoint *endpoint, uint64_t other_birth)
+                            const struct sl_endpoint *endpoint, uint64_t other_initial_word)
 {
     bool again = type == SL_EVENT_NAME_CONFLICT && e->detect->name_conflict_notified_ns != 0 &&
                  e->now_ns - e->detect->name_conflict_notified_ns < NOTIFY_INTERVAL_NS;
@@ -22,27 +22,28 @@ static void notify_conflict(struct sl_engine *e, enum sl_event_type type,
         .type = type,
         .id = e->self_id,
         .word = e->self_word,
-        .previous_word = other_birth,
+        .previous_word = other_initial_word,
         .endpoint = *endpoint,
     };
     e->host.event(e->host.context, &event);
 }
 
-/* An earlier life with a faster clock is overtaken once or twice. A second node with the same name
- * and address would raise its word again each time, and rumors of it would reach all members. */
-#define OVERTAKEN_MAX     2
-#define OVERTAKEN_LONG_NS 60000000000ull
+/*
+ * Maximum foreign claims to supersede in a row. One or two are normal if a previous run had a
+ * faster clock. A live duplicate would respond each time and flood the cluster with rumors.
+ */
+#define SUPERSEDE_MAX       2
+#define SUPERSEDE_WINDOW_NS 60000000000ull
 
-/* A holder of the name at this address did not answer lately. */
-static bool was_silent(const struct sl_engine *e, const struct sl_endpoint *there)
+/* Return true if a conflict probe of this address failed recently. */
+static bool was_silent(const struct sl_engine *e, const struct sl_endpoint *address)
 {
-    return sl_endpoint_equal(there, &e->detect->silent_holder) &&
+    return sl_endpoint_equal(address, &e->detect->silent_holder) &&
            e->now_ns - e->detect->silent_since_ns < e->config.join_retry_max_ns;
 }
 
-/* The other node's address, as far as it is known. It is that of a silent holder that keeps
- * claiming the name, or else this node's own. */
-static const struct sl_endpoint *twin_endpoint(const struct sl_engine *e)
+/* Guess the duplicate's address: a recently unresponsive claimant's, or else this node's own. */
+static const struct sl_endpoint *duplicate_endpoint(const struct sl_engine *e)
 {
     const struct sl_endpoint *holder = &e->detect->silent_holder;
     if (sl_endpoint_is_set(holder) && was_silent(e, holder))
@@ -52,24 +53,25 @@ static const struct sl_endpoint *twin_endpoint(const struct sl_engine *e)
 
 bool sl_name_conflict_is_twin(struct sl_engine *e, uint64_t word)
 {
-    struct sl_twin *twin = &e->detect->twin;
+    struct sl_twin *duplicate = &e->detect->twin;
     if (sl_word_status(word) != SL_ALIVE || e->phase != SL_PHASE_MEMBER)
         return false;
-    if (e->now_ns - twin->since_ns >= OVERTAKEN_LONG_NS)
-        twin->overtaken = 0;
-    if (twin->overtaken > OVERTAKEN_MAX)
+    if (e->now_ns - duplicate->since_ns >= SUPERSEDE_WINDOW_NS)
+        duplicate->overtaken = 0;
+    if (duplicate->overtaken > SUPERSEDE_MAX)
         return true;
-    twin->since_ns = e->now_ns;
-    if (++twin->overtaken <= OVERTAKEN_MAX)
+    duplicate->since_ns = e->now_ns;
+    if (++duplicate->overtaken <= SUPERSEDE_MAX)
         return false;
-    notify_conflict(e, SL_EVENT_NAME_CONFLICT, twin_endpoint(e), word);
+    notify_conflict(e, SL_EVENT_NAME_CONFLICT, duplicate_endpoint(e), word);
     return true;
 }
 
-/* Overtakes the word of a silent holder of the name. Once is enough for an earlier life. But a live
- * node that cannot be reached from here would answer with a greater word each time, so the number
- * of times is limited. sl_refute_claim() counts only words of later generations. */
-static void overtake_silent(struct sl_engine *e, uint64_t word)
+/*
+ * Supersede the claim of an unresponsive node. Limit the attempts, in case it is alive but
+ * unreachable. sl_refute_claim() applies that limit only to later generations.
+ */
+static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 {
     bool is_counted = sl_word_generation(word) > sl_word_generation(e->self_word);
     if (word >= e->self_word && !is_counted && sl_name_conflict_is_twin(e, word))
@@ -77,38 +79,42 @@ static void overtake_silent(struct sl_engine *e, uint64_t word)
     sl_refute_claim(e, word);
 }
 
-/* This node gives up its name only to a node that keeps answering at the address it claims. Then it
- * asks that node less often, until it is silent. */
-#define RIVAL_ANSWERS     5
-#define RIVAL_EVERY_NS    SL_SECOND_NS
-#define RIVAL_WAIT_NS     5000000000ull
-#define RIVAL_PATIENCE_NS (8 * RIVAL_EVERY_NS)
+/*
+ * Consecutive replies from the other node before this one gives up the name. Probing then continues
+ * at a lower rate until the other node stops replying.
+ */
+#define REPLIES_TO_YIELD     5
+#define HOLDER_PROBE_NS      SL_SECOND_NS
+#define HOLDER_SLOW_PROBE_NS 5000000000ull
+#define HOLDER_TIMEOUT_NS    (8 * HOLDER_PROBE_NS)
 
 void sl_name_conflict_silence(struct sl_engine *e, const struct sl_endpoint *endpoint,
                               uint64_t word)
 {
-    struct sl_name_rival *rival = &e->detect->name_rival;
-    if (rival->answers >= RIVAL_ANSWERS && sl_endpoint_equal(&rival->endpoint, endpoint)) {
-        /* Ask the seeds who has the name now: the rival may have left, or only this one answer was
-         * lost. */
-        rival->answers = 0;
+    struct sl_name_rival *holder = &e->detect->name_rival;
+    if (holder->answers >= REPLIES_TO_YIELD && sl_endpoint_equal(&holder->endpoint, endpoint)) {
+        /* The holder may have left, or a reply was lost. Rejoin through the seeds to find out. */
+        holder->answers = 0;
     } else {
         e->detect->silent_holder = *endpoint;
         e->detect->silent_since_ns = e->now_ns;
-        overtake_silent(e, word);
+        supersede_stale_claim(e, word);
     }
     if (e->phase == SL_PHASE_JOINING)
         sl_timer_set(&e->timers, &e->join_timer, e->now_ns);
 }
 
-/* The other node's second address, if this node can ask there. A claim of its own earlier life may
- * have the address that it has itself. */
-static struct sl_endpoint second_of(const struct sl_engine *e, const struct sl_identity *other)
+/*
+ * Return the claim's plane b address if this node can probe it. The address may be this node's own
+ * if the claim is from a previous run.
+ */
+static struct sl_endpoint usable_second_endpoint(const struct sl_engine *e,
+                                                 const struct sl_identity *other)
 {
     const struct sl_endpoint second = sl_fields_second(other->fields, other->fields_bytes);
-    const bool can_ask = e->planes != NULL && !sl_self_has_endpoint(e, &second) &&
-                         sl_endpoint_is_v4(&second) == sl_endpoint_is_v4(&e->config.second);
-    return can_ask ? second : (struct sl_endpoint){.port = 0};
+    const bool can_probe = e->planes != NULL && !sl_self_has_endpoint(e, &second) &&
+                           sl_endpoint_is_v4(&second) == sl_endpoint_is_v4(&e->config.second);
+    return can_probe ? second : (struct sl_endpoint){.port = 0};
 }
 
 void sl_name_conflict_claimed(struct sl_engine *e, const struct sl_record *claim)
@@ -118,30 +124,30 @@ void sl_name_conflict_claimed(struct sl_engine *e, const struct sl_record *claim
     const struct sl_identity *other = &claim->identity;
     bool has_v4 = sl_endpoint_is_set(&e->config.v4) && sl_endpoint_is_set(&other->v4);
     bool has_v6 = sl_endpoint_is_set(&e->config.v6) && sl_endpoint_is_set(&other->v6);
-    const struct sl_endpoint *there =
+    const struct sl_endpoint *address =
         has_v4 || !sl_endpoint_is_set(&other->v6) ? &other->v4 : &other->v6;
-    const struct sl_endpoint second = second_of(e, other);
-    /* No frame reaches a stand-in or leaves from one, and all nodes of one name have the same. */
+    const struct sl_endpoint second = usable_second_endpoint(e, other);
+    /* Placeholder addresses are unroutable, and identical for all nodes with the same name. */
     const bool has_first_plane = (has_v4 || has_v6) && !sl_is_stand_in(&other->v4, e->self_id) &&
                                  !sl_is_stand_in(&e->config.v4, e->self_id);
     if (!has_first_plane && sl_endpoint_is_set(&second))
-        there = &second;
+        address = &second;
     e->detect->rival_second = second;
-    if (was_silent(e, there))
-        overtake_silent(e, claim->word);
-    else if (has_v4 || has_v6 || there == &second)
-        sl_probe_start_conflict(e, there, claim->word, 0);
+    if (was_silent(e, address))
+        supersede_stale_claim(e, claim->word);
+    else if (has_v4 || has_v6 || address == &second)
+        sl_probe_start_conflict(e, address, claim->word, 0);
     else
-        sl_name_conflict_silence(e, there, claim->word);
+        sl_name_conflict_silence(e, address, claim->word);
 }
 
-static bool is_later(const struct sl_engine *e, uint64_t other_birth,
-                     const struct sl_endpoint *other)
+static bool should_yield_name(const struct sl_engine *e, uint64_t other_initial_word,
+                              const struct sl_endpoint *other)
 {
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
         return true;
     uint64_t mine = sl_word_generation(e->fast.birth_word);
-    uint64_t theirs = sl_word_generation(other_birth);
+    uint64_t theirs = sl_word_generation(other_initial_word);
     if (mine != theirs)
         return mine > theirs;
     const struct sl_endpoint *me = sl_endpoint_is_v4(other) || !sl_endpoint_is_set(&e->config.v6)
@@ -153,7 +159,7 @@ static bool is_later(const struct sl_engine *e, uint64_t other_birth,
     return order != 0 ? order > 0 : me->port > other->port;
 }
 
-/* Checks are frequent at first, then rarer, up to CHECK_EVERY_MAX_NS apart. */
+/* The check interval is the time since the join divided by this, up to CHECK_EVERY_MAX_NS. */
 #define CHECKS_PER_AGE     4
 #define CHECK_EVERY_MAX_NS 60000000000ull
 
@@ -191,20 +197,19 @@ void sl_name_conflict_frame(struct sl_engine *e, const struct sl_input *input)
         notify_conflict(e, SL_EVENT_NAME_CONFLICT, &input->from, 0);
 }
 
-/* Counts the other node's answers in a row. */
-static uint32_t count_answer(struct sl_engine *e, const struct sl_endpoint *endpoint)
+/* Count a reply from the name's holder, and return the number of consecutive replies. */
+static uint32_t count_holder_reply(struct sl_engine *e, const struct sl_endpoint *endpoint)
 {
     struct sl_name_rival *other = &e->detect->name_rival;
-    bool goes_on = sl_endpoint_equal(&other->endpoint, endpoint) &&
-                   e->now_ns - other->answered_ns < RIVAL_PATIENCE_NS;
-    other->answers = goes_on ? other->answers + 1 : 1;
+    bool is_consecutive = sl_endpoint_equal(&other->endpoint, endpoint) &&
+                          e->now_ns - other->answered_ns < HOLDER_TIMEOUT_NS;
+    other->answers = is_consecutive ? other->answers + 1 : 1;
     other->endpoint = *endpoint;
     other->answered_ns = e->now_ns;
     return other->answers;
 }
 
-/* While another member has the name, this node sends nothing under it, like a node that has not
- * joined yet. It takes the name once it is free. */
+/* Stop gossiping the local claim, and return to the joining phase until the name is free. */
 static void wait_for_name(struct sl_engine *e)
 {
     e->name_is_free = false;
@@ -215,10 +220,11 @@ static void wait_for_name(struct sl_engine *e)
     sl_budget_publish(e);
 }
 
-/* Where members sign, anybody can repeat a claim that this node made at an earlier address, and
- * answer from there. A true holder of the name has seen this node's claim in the PING, and signs a
- * greater one. */
-static bool may_be_recorded(const struct sl_engine *e, const struct sl_probe *probe)
+/*
+ * An attacker can replay a signed claim from this node's previous address and reply from there. A
+ * genuine holder of the name would see the local claim in the PING and sign a greater one.
+ */
+static bool may_be_replayed(const struct sl_engine *e, const struct sl_probe *probe)
 {
     return e->evidence.is_signed && !sl_name_conflict_is_new(e) && probe->word < e->self_word;
 }
@@ -226,17 +232,18 @@ static bool may_be_recorded(const struct sl_engine *e, const struct sl_probe *pr
 void sl_name_conflict_answer(struct sl_engine *e, const struct sl_probe *probe,
                              const struct sl_input *input)
 {
-    uint64_t other_birth = input->body.probe.target_word;
-    uint32_t answers = 0;
-    if (is_later(e, other_birth, &probe->endpoint) && !may_be_recorded(e, probe)) {
-        answers = count_answer(e, &probe->endpoint);
-        if (answers >= RIVAL_ANSWERS)
+    uint64_t other_initial_word = input->body.probe.target_word;
+    uint32_t replies = 0;
+    if (should_yield_name(e, other_initial_word, &probe->endpoint) && !may_be_replayed(e, probe)) {
+        replies = count_holder_reply(e, &probe->endpoint);
+        if (replies >= REPLIES_TO_YIELD)
             wait_for_name(e);
         sl_probe_start_conflict(e, &probe->endpoint, probe->word,
-                                answers < RIVAL_ANSWERS ? RIVAL_EVERY_NS : RIVAL_WAIT_NS);
+                                replies < REPLIES_TO_YIELD ? HOLDER_PROBE_NS
+                                                           : HOLDER_SLOW_PROBE_NS);
     } else {
         sl_refute_claim(e, probe->word);
     }
-    notify_conflict(e, answers == RIVAL_ANSWERS ? SL_EVENT_NAME_IN_USE : SL_EVENT_NAME_CONFLICT,
-                    &probe->endpoint, other_birth);
+    notify_conflict(e, replies == REPLIES_TO_YIELD ? SL_EVENT_NAME_IN_USE : SL_EVENT_NAME_CONFLICT,
+                    &probe->endpoint, other_initial_word);
 }

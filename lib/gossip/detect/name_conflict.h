@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Name conflicts: other nodes with this node's name. One thread. */
+/* Detects other nodes that use this node's name. The older node keeps it. Engine thread only. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -13,46 +13,50 @@ struct sl_input;
 struct sl_probe;
 struct sl_record;
 
-/* A node that had this node's name first. It keeps the name after several answers. */
+/* An older node with the same name. This node yields after several replies from it. */
 struct sl_name_rival {
     struct sl_endpoint endpoint;
-    uint32_t answers; /* its answers in a row */
+    uint32_t answers; /* consecutive replies */
     uint64_t answered_ns;
 };
 
-/* A second node with this name and address. Claims of later lives, which this node never had,
- * reveal it. */
+/*
+ * Detects a duplicate node that cannot be probed, usually because it also has this node's address.
+ * It reveals itself by repeatedly superseding the local claim.
+ */
 struct sl_twin {
-    uint32_t overtaken; /* how many of its later lives this node has overtaken recently */
-    uint64_t since_ns;  /* when it overtook the last one */
+    uint32_t overtaken; /* foreign claims that this node superseded recently */
+    uint64_t since_ns;  /* time of the last one */
 };
 
-/* Two nodes that start at once may claim their name with one word. Members then keep the claim that
- * came first, and nothing else reveals the other one. So each node asks members for its claim. */
+/*
+ * Two nodes that start in the same second can have the same state word, so gossip does not reveal
+ * the conflict. Each node therefore periodically fetches its own claim from peers.
+ */
 struct sl_name_check {
-    uint64_t since_ns; /* when this node became a member; 0: it never joined */
+    uint64_t since_ns; /* time of the join, or 0 */
     uint64_t asked_ns;
 };
 
-/* This node has become a member. */
+/* Start the periodic checks. Call this when the join completes. */
 void sl_name_conflict_joined(struct sl_engine *e);
-/* A member has answered a probe: asks it for the claim that it holds of this node, if it is time.
- */
+/* If a check is due, request this node's claim from a member that has just replied to a probe. */
 void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *member);
-/* Is this node so new that another node may have the right to its name? */
+/* Return true during and shortly after the join, while another node may still own the name. */
 bool sl_name_conflict_is_new(const struct sl_engine *e);
-/* A claim with this node's name has another address. */
+/* Handle a claim that has this node's name but a different address. */
 void sl_name_conflict_claimed(struct sl_engine *e, const struct sl_record *claim);
-/* A frame with this node's own id came from another address. */
+/* Handle a frame that has this node's ID but a different source address. */
 void sl_name_conflict_frame(struct sl_engine *e, const struct sl_input *input);
 void sl_name_conflict_answer(struct sl_engine *e, const struct sl_probe *probe,
                              const struct sl_input *input);
-/* No node answers at the address in a claim with this name, so the claim is from an earlier
- * life. */
+/* Handle a conflicting address that does not reply. Its claim is presumed to be obsolete. */
 void sl_name_conflict_silence(struct sl_engine *e, const struct sl_endpoint *endpoint,
                               uint64_t word);
-/* A record of a later life with this name and address. true: it is a twin's claim, and this node
- * does not answer it. Accusations are always answered. */
+/*
+ * Count a foreign claim that this node would supersede. Return true if that happens so often that a
+ * live duplicate must exist and the claim should be left alone. Accusations always return false.
+ */
 bool sl_name_conflict_is_twin(struct sl_engine *e, uint64_t word);
 
 __END_DECLS

@@ -4,50 +4,55 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
-/* ---- turns: a plane gets one test PING a second while it, or a path in it, is silent ---- */
+/* ---- Periodic retests of failed paths and planes ---- */
 
-#define TURN_NS_MIN    SL_SECOND_NS
-/* One turn in ROTA is not for the paths that fell silent lately. */
-#define ROTA           4
-/* A member with a cut cable is silent for all nodes. Together they test it at most this many times
- * as often as they probe it. */
-#define SHARE          3
-/* A silent plane is patchy once this many members that were drawn in a row have answered. */
-#define DRAWS          8
-/* Slots searched in one step, and the pause until the next step of the same turn. */
-#define SLOTS_PER_STEP 4096
-#define STEP_NS        1000000ull
+#define RETEST_NS_MIN      SL_SECOND_NS
+/* One round in RETEST_CYCLE is reserved for already reported paths and for sampling the plane. */
+#define RETEST_CYCLE       4
+/*
+ * Every node retests a member with a broken link. Their combined rate is limited to this multiple
+ * of the normal probe rate.
+ */
+#define RETEST_RATE_FACTOR 3
+/* Consecutive sampled members that must reply for a silent plane to count as partially up. */
+#define SAMPLES_NEEDED     8
+/* Slots scanned per step, and the interval between the steps of one scan. */
+#define SLOTS_PER_STEP     4096
+#define STEP_NS            1000000ull
 
-static uint64_t turn_ns(const struct sl_engine *e)
+static uint64_t retest_interval_ns(const struct sl_engine *e)
 {
-    return e->config.probe_period_ns > TURN_NS_MIN ? e->config.probe_period_ns : TURN_NS_MIN;
+    return e->config.probe_period_ns > RETEST_NS_MIN ? e->config.probe_period_ns : RETEST_NS_MIN;
 }
 
 static void set_timer(struct sl_engine *e)
 {
     struct sl_path_tests *tests = &e->detect->tests;
     const uint64_t a_ns = tests->turns[0].due_ns, b_ns = tests->turns[1].due_ns;
-    sl_timer_set(&e->timers, &tests->turn_timer, a_ns < b_ns ? a_ns : b_ns);
+    sl_timer_set(&e->timers, &tests->retest_timer, a_ns < b_ns ? a_ns : b_ns);
 }
 
 void sl_path_turns_start(struct sl_engine *e)
 {
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
-        e->detect->tests.turns[plane].due_ns = e->now_ns + sl_random_next(&e->random) % turn_ns(e);
+        e->detect->tests.turns[plane].due_ns =
+            e->now_ns + sl_random_next(&e->random) % retest_interval_ns(e);
     set_timer(e);
 }
 
-/* Gives a plane its next turn at once. */
-static void path_turns_hurry(struct sl_engine *e, uint32_t plane)
+static void retest_now(struct sl_engine *e, uint32_t plane)
 {
-    struct sl_path_turn *turn = &e->detect->tests.turns[plane];
-    turn->due_ns = e->now_ns;
-    turn->count -= turn->count % ROTA;
+    struct sl_path_turn *retest = &e->detect->tests.turns[plane];
+    retest->due_ns = e->now_ns;
+    retest->count -= retest->count % RETEST_CYCLE;
     set_timer(e);
 }
 
-/* Tests the next silent path of one kind, which must exist. false: the search is to go on. */
-static bool test_next(struct sl_engine *e, uint32_t plane, bool is_reported)
+/*
+ * Test the next reported or unreported failed path; one must exist. Return false if the scan has to
+ * continue in another step.
+ */
+static bool test_next_failed_path(struct sl_engine *e, uint32_t plane, bool is_reported)
 {
     uint32_t *cursor = &e->detect->tests.turns[plane].cursor;
     for (uint32_t i = 0; i < SLOTS_PER_STEP; i++) {
@@ -65,8 +70,8 @@ static bool test_next(struct sl_engine *e, uint32_t plane, bool is_reported)
     return false;
 }
 
-/* Members that are known to be silent, or lack the plane, say nothing about the others. */
-static void draw(struct sl_engine *e, uint32_t plane)
+/* Test a random member, preferring one that has this plane and no known path failure. */
+static void test_random_member(struct sl_engine *e, uint32_t plane)
 {
     uint32_t slots[SL_PICK_MAX];
     const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
@@ -82,56 +87,56 @@ static void draw(struct sl_engine *e, uint32_t plane)
         sl_path_tests_begin(e, slots[0], plane, SL_TEST_TURN);
 }
 
-/* Begins to test members of a silent plane at random, for as long as they answer. */
-static void path_turns_draw(struct sl_engine *e, uint32_t plane)
+/* Start testing random members in a silent plane. This continues for as long as they reply. */
+static void start_sampling(struct sl_engine *e, uint32_t plane)
 {
     e->detect->tests.turns[plane].drawn = 0;
-    draw(e, plane);
+    test_random_member(e, plane);
 }
 
-/* A drawn member has answered. */
-static void path_turns_draw_next(struct sl_engine *e, uint32_t plane)
+static void handle_sample_ack(struct sl_engine *e, uint32_t plane)
 {
     if (sl_paths_state(&e->planes->paths, plane) != SL_PLANE_SILENT)
         return;
-    if (++e->detect->tests.turns[plane].drawn < DRAWS)
-        draw(e, plane);
+    if (++e->detect->tests.turns[plane].drawn < SAMPLES_NEEDED)
+        test_random_member(e, plane);
     else
         sl_planes_set_patchy(e, plane);
 }
 
-static bool is_due_for_reported(struct sl_engine *e, const struct sl_plane *p)
+static bool should_retest_reported_path(struct sl_engine *e, const struct sl_plane *p)
 {
-    const uint64_t pass_ns = (e->peers.count + 1ull) * e->config.probe_period_ns;
-    return p->reported > 0 &&
-           sl_random_next(&e->random) % pass_ns < SHARE * turn_ns(e) * p->reported;
+    const uint64_t cycle_ns = (e->peers.count + 1ull) * e->config.probe_period_ns;
+    return p->reported > 0 && sl_random_next(&e->random) % cycle_ns <
+                                  RETEST_RATE_FACTOR * retest_interval_ns(e) * p->reported;
 }
 
-/* false: the turn is to go on. */
-static bool take_turn(struct sl_engine *e, uint32_t plane, struct sl_path_turn *turn)
+/* Return false if the round needs another step. */
+static bool run_retest_round(struct sl_engine *e, uint32_t plane, struct sl_path_turn *retest)
 {
     const struct sl_plane *p = &e->planes->all[plane];
     const bool is_down = sl_paths_are_all_down(&e->planes->paths, plane);
     const bool has_others = is_down || p->reported > 0;
-    if (p->fresh > 0 && (!has_others || turn->count % ROTA != ROTA - 1))
-        return test_next(e, plane, false);
-    if (turn->is_searching ? p->reported > 0
-                           : is_due_for_reported(e, p) && (!is_down || turn->count / ROTA % 2 == 0))
-        return test_next(e, plane, true);
+    if (p->fresh > 0 && (!has_others || retest->count % RETEST_CYCLE != RETEST_CYCLE - 1))
+        return test_next_failed_path(e, plane, false);
+    if (retest->is_searching ? p->reported > 0
+                             : should_retest_reported_path(e, p) &&
+                                   (!is_down || retest->count / RETEST_CYCLE % 2 == 0))
+        return test_next_failed_path(e, plane, true);
     if (is_down)
-        path_turns_draw(e, plane);
+        start_sampling(e, plane);
     return true;
 }
 
 void sl_path_turns_fire(struct sl_engine *e)
 {
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
-        struct sl_path_turn *turn = &e->detect->tests.turns[plane];
-        if (turn->due_ns > e->now_ns)
+        struct sl_path_turn *retest = &e->detect->tests.turns[plane];
+        if (retest->due_ns > e->now_ns)
             continue;
-        turn->is_searching = !take_turn(e, plane, turn);
-        turn->count += !turn->is_searching;
-        turn->due_ns = e->now_ns + (turn->is_searching ? STEP_NS : turn_ns(e));
+        retest->is_searching = !run_retest_round(e, plane, retest);
+        retest->count += !retest->is_searching;
+        retest->due_ns = e->now_ns + (retest->is_searching ? STEP_NS : retest_interval_ns(e));
     }
     set_timer(e);
 }
@@ -143,17 +148,17 @@ void sl_engine_note_link(struct sl_engine *e, uint64_t now_ns, uint32_t plane, b
     e->now_ns = now_ns;
     sl_planes_set_link(e, plane, has_link);
     if (is_back)
-        path_turns_hurry(e, plane);
+        retest_now(e, plane);
 }
 
-/* ---- the steps of a test ---- */
+/* ---- Running a test ---- */
 
-/* PINGs without an answer that make a strike, beside those of a probe. */
-#define PINGS_ALONE          3
+/* Lost PINGs that fail a standalone test, and a test that continues a probe. */
+#define PINGS_STANDALONE     3
 #define PINGS_AFTER_PROBE    2
-/* Members that are probed out of their turn when a path falls silent. */
-#define SAMPLE               4
-/* An address that has not answered gets one PING a second. */
+/* Extra members probed after a path failure, to find out whether the whole plane is down. */
+#define EXTRA_PROBES         4
+/* PING interval for unvalidated addresses, which matches their rate limit. */
 #define UNVALIDATED_PAUSE_NS SL_SECOND_NS
 
 void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena)
@@ -173,15 +178,15 @@ bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_
             sl_silent_addresses_ping(&e->silent, at, e->now_ns, false));
 }
 
-/* Is the member still live, and at the tested address? */
-static bool is_current(const struct sl_engine *e, const struct sl_path_test *t)
+/* Return true if the member is still live, not revoked, and at the tested address. */
+static bool is_target_unchanged(const struct sl_engine *e, const struct sl_path_test *t)
 {
     uint64_t word;
     return sl_view_slot_is_of(e->view, t->slot, t->id, &word) && sl_word_is_live(word) &&
            !sl_engine_denies(e, t->id) && sl_engine_is_at(e, t->slot, &t->at);
 }
 
-static void plan_next(struct sl_engine *e, struct sl_path_test *t)
+static void schedule_next_step(struct sl_engine *e, struct sl_path_test *t)
 {
     struct sl_timer *timer = &e->detect->tests.timer;
     uint64_t wait_ns = sl_round_trip_timeout_ns(sl_probe_round_trip(e, t->slot));
@@ -195,7 +200,7 @@ static void plan_next(struct sl_engine *e, struct sl_path_test *t)
         sl_timer_set(&e->timers, timer, t->due_ns);
 }
 
-static bool is_turn(enum sl_path_test_kind kind)
+static bool is_retest(enum sl_path_test_kind kind)
 {
     return kind == SL_TEST_TURN || kind == SL_TEST_DRAW;
 }
@@ -211,57 +216,62 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
     const struct sl_probe_body body = {t->id, e->self_id, sl_view_slot_word(e->view, t->slot)};
     sl_probe_body_write(buffer.bytes, &body);
     buffer.flow =
-        t->pings_left + (is_turn(t->kind) ? e->detect->tests.turns[t->at.plane].count : 0);
+        t->pings_left + (is_retest(t->kind) ? e->detect->tests.turns[t->at.plane].count : 0);
     sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &t->at, t->id);
     sl_meter_add(&e->ping_meter, e->now_ns, length);
     SL_STAT(e, path_tests);
     return true;
 }
 
-/* In its turn a member is asked in one plane only, so its silence cannot be the first strike. If
- * this node has stalled, the answer may be waiting in its own queue. */
+/*
+ * A retest uses only one plane and cannot tell a path failure from a crash, so it never counts as
+ * the first failure. After a local stall, the ACK may still be in the RX queue.
+ */
 static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test *t)
 {
     const bool is_silent = sl_paths_fail_count(&e->planes->paths, t->slot, t->at.plane) != 0;
     return (t->kind == SL_TEST_DOUBT || is_silent) && t->judged_ns > e->detect->stalled_ns;
 }
 
-/* If nobody has answered in the plane since, some more members are probed at once. Their probes
- * begin in that plane, and show whether it is silent for many. That verdict is checked at once,
- * because a few members can bring it about by falling silent together. */
-static void path_failure(struct sl_engine *e, const struct sl_path_test *t)
+/*
+ * If the plane has been silent since, probe a few more members to see whether it is down. If it has
+ * just been marked down, verify that by sampling, since a few members could have caused it.
+ */
+static void handle_path_failure(struct sl_engine *e, const struct sl_path_test *t)
 {
     const struct sl_plane *plane = &e->planes->all[t->at.plane];
     const bool is_first = t->kind == SL_TEST_DOUBT && plane->is_doubted && (plane->recent & 1) == 0;
     const bool was_down = sl_paths_are_all_down(&e->planes->paths, t->at.plane);
-    uint32_t slots[SAMPLE];
+    uint32_t slots[EXTRA_PROBES];
     sl_planes_missed(e, t->slot, t->at.plane);
     const bool is_down = sl_paths_are_all_down(&e->planes->paths, t->at.plane);
     if (is_down && !was_down)
-        path_turns_draw(e, t->at.plane);
+        start_sampling(e, t->at.plane);
     if (!is_first || is_down)
         return;
-    const uint32_t count = sl_peers_pick(&e->peers, &e->random, t->slot, slots, SAMPLE);
+    const uint32_t count = sl_peers_pick(&e->peers, &e->random, t->slot, slots, EXTRA_PROBES);
     for (uint32_t i = 0; i < count; i++)
         (void)sl_probe_start(e, slots[i], SL_PROBE_ROUND, sl_view_slot_word(e->view, slots[i]));
 }
 
 /* A test whose PING cannot be sent ends without a result. */
-static void step(struct sl_engine *e, struct sl_path_test *t)
+static void advance_test(struct sl_engine *e, struct sl_path_test *t)
 {
     t->due_ns = 0;
-    if (!is_current(e, t))
+    if (!is_target_unchanged(e, t))
         return;
     if (t->pings_left == 0) {
         if (is_path_failure(e, t))
-            path_failure(e, t);
+            handle_path_failure(e, t);
     } else if (send_ping(e, t)) {
-        /* This test takes seconds, and a busy node stalls more often than that. Answers to the
-         * earlier PINGs have long been read. */
+        /*
+         * Testing an unvalidated address takes seconds, and a busy node stalls more often than
+         * that. Only a stall after the last PING can hide an ACK.
+         */
         if (!sl_engine_is_validated_at(e, t->slot, &t->at))
             t->judged_ns = e->now_ns;
         t->pings_left--;
-        plan_next(e, t);
+        schedule_next_step(e, t);
     }
 }
 
@@ -271,7 +281,7 @@ void sl_path_tests_fire(struct sl_engine *e)
     uint64_t next_ns = UINT64_MAX;
     for (struct sl_path_test *t = tests->all; t < tests->all + SL_PATH_TESTS; t++) {
         if (t->due_ns != 0 && t->due_ns <= e->now_ns)
-            step(e, t);
+            advance_test(e, t);
     }
     /* A step may have begun a test in any entry. */
     for (struct sl_path_test *t = tests->all; t < tests->all + SL_PATH_TESTS; t++) {
@@ -282,9 +292,9 @@ void sl_path_tests_fire(struct sl_engine *e)
         sl_timer_set(&e->timers, &tests->timer, next_ns);
 }
 
-/* ---- beginning a test ---- */
+/* ---- Starting a test ---- */
 
-static bool is_under_way(const struct sl_engine *e, uint32_t slot, uint32_t plane)
+static bool is_test_active(const struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
     const struct sl_path_test *all = e->detect->tests.all;
     for (uint32_t i = 0; i < SL_PATH_TESTS; i++) {
@@ -294,9 +304,9 @@ static bool is_under_way(const struct sl_engine *e, uint32_t slot, uint32_t plan
     return false;
 }
 
-/* NULL: all entries are under way. */
-static struct sl_path_test *take(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
-                                 enum sl_path_test_kind kind)
+/* Return NULL if all entries are in use. */
+static struct sl_path_test *alloc_test(struct sl_engine *e, uint32_t slot,
+                                       const struct sl_endpoint *at, enum sl_path_test_kind kind)
 {
     struct sl_path_tests *tests = &e->detect->tests;
     for (uint32_t i = 0; i < SL_PATH_TESTS; i++) {
@@ -317,16 +327,17 @@ void sl_path_tests_begin(struct sl_engine *e, uint32_t slot, uint32_t plane,
                          enum sl_path_test_kind kind)
 {
     const struct sl_endpoint at = sl_engine_endpoint_in(e, slot, plane);
-    struct sl_path_test *t =
-        sl_endpoint_is_set(&at) && !is_under_way(e, slot, plane) ? take(e, slot, &at, kind) : NULL;
+    struct sl_path_test *t = sl_endpoint_is_set(&at) && !is_test_active(e, slot, plane)
+                                 ? alloc_test(e, slot, &at, kind)
+                                 : NULL;
     if (t == NULL)
         return;
     t->number = sl_answers_number(e, SL_TRIES_MAX, 0);
-    t->pings_left = is_turn(kind) ? 1 : PINGS_ALONE;
-    step(e, t);
+    t->pings_left = is_retest(kind) ? 1 : PINGS_STANDALONE;
+    advance_test(e, t);
 }
 
-/* Paths that are known to be down are left to their turns. */
+/* Paths that are known to be down are left to the periodic retests. */
 void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
     if (!sl_view_is_validated_in(e->view, slot, plane) &&
@@ -338,8 +349,8 @@ void sl_path_tests_adopt(struct sl_engine *e, uint32_t slot, const struct sl_end
                          uint32_t number)
 {
     const bool is_known =
-        sl_paths_is_down(&e->planes->paths, slot, at->plane) || is_under_way(e, slot, at->plane);
-    struct sl_path_test *t = take(e, slot, at, is_known ? SL_TEST_LISTEN : SL_TEST_DOUBT);
+        sl_paths_is_down(&e->planes->paths, slot, at->plane) || is_test_active(e, slot, at->plane);
+    struct sl_path_test *t = alloc_test(e, slot, at, is_known ? SL_TEST_LISTEN : SL_TEST_DOUBT);
     if (t == NULL)
         return;
     t->number = number;
@@ -347,12 +358,13 @@ void sl_path_tests_adopt(struct sl_engine *e, uint32_t slot, const struct sl_end
         return;
     e->planes->all[at->plane].is_doubted = true;
     t->pings_left = PINGS_AFTER_PROBE;
-    plan_next(e, t);
+    schedule_next_step(e, t);
 }
 
-/* ---- answers ---- */
+/* ---- Replies ---- */
 
-static struct sl_path_test *asked(const struct sl_engine *e, const struct sl_input *input)
+static struct sl_path_test *find_test_for_ack(const struct sl_engine *e,
+                                              const struct sl_input *input)
 {
     const uint32_t number = sl_answers_asked(e, input) / SL_TRIES_MAX * SL_TRIES_MAX;
     struct sl_path_test *all = e->detect->tests.all;
@@ -366,7 +378,7 @@ static struct sl_path_test *asked(const struct sl_engine *e, const struct sl_inp
 
 bool sl_path_tests_answered(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_path_test *t = e->planes != NULL ? asked(e, input) : NULL;
+    struct sl_path_test *t = e->planes != NULL ? find_test_for_ack(e, input) : NULL;
     if (t == NULL)
         return false;
     sl_budget_answered(e, input);
@@ -376,10 +388,10 @@ bool sl_path_tests_answered(struct sl_engine *e, const struct sl_input *input)
     t->number = 0;
     t->due_ns = 0;
     sl_member_validate(e, t->id, &t->at);
-    /* What has repaired this path may have repaired the others. */
-    if (is_turn(t->kind) && e->planes->all[plane].fresh > 0)
-        path_turns_hurry(e, plane);
+    /* Other failed paths may have recovered at the same time. */
+    if (is_retest(t->kind) && e->planes->all[plane].fresh > 0)
+        retest_now(e, plane);
     if (t->kind == SL_TEST_DRAW)
-        path_turns_draw_next(e, plane);
+        handle_sample_ack(e, plane);
     return true;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Tests of single paths, at a node with two planes (PLANES.md). A test is a few bare PINGs to one
- * address of a member. It accuses nobody. One thread. */
+/*
+ * Path tests on a dual-plane node (PLANES.md). A test sends a few PINGs without payload to one
+ * address of a member, and never raises a suspicion. Engine thread only.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -14,60 +16,59 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-#define SL_PATH_TESTS 32 /* under way at once; a further one does not begin */
+#define SL_PATH_TESTS 32 /* maximum concurrent tests */
 
 enum sl_path_test_kind {
-    SL_TEST_DOUBT,  /* the member answers in the other plane, so its silence is a strike */
-    SL_TEST_TURN,   /* one PING to a silent path */
-    SL_TEST_DRAW,   /* one PING into a silent plane, to a member drawn at random */
-    SL_TEST_LISTEN, /* sends nothing, and only takes a late answer to a probe */
+    SL_TEST_DOUBT,  /* the member replies in the other plane, so a timeout is a path failure */
+    SL_TEST_TURN,   /* one PING on a path that is down */
+    SL_TEST_DRAW,   /* one PING to a random member in a plane that is down */
+    SL_TEST_LISTEN, /* sends nothing; only matches a late ACK of a probe */
 };
 
-/* An entry stays after its test, because a late answer still counts. */
+/* Entries remain valid after the test ends, so that late ACKs can be matched. */
 struct sl_path_test {
     uint64_t id;
-    uint64_t judged_ns; /* a stall of this node after this time voids the test */
-    uint64_t due_ns;    /* of its next step; 0: it is over */
+    uint64_t judged_ns; /* a local stall after this time invalidates the test */
+    uint64_t due_ns;    /* time of the next step, or 0 when finished */
     uint32_t slot;
-    uint32_t number; /* on the wire, and sent to no other address; 0: answered */
+    uint32_t number; /* nonce for this address only; 0 once acknowledged */
     uint32_t pings_left;
     enum sl_path_test_kind kind;
     struct sl_endpoint at;
 };
 
-/* The search for the silent path that is tested next. */
+/* Per-plane schedule for retesting failed paths. */
 struct sl_path_turn {
     uint64_t due_ns;
-    uint32_t count;  /* turns so far */
-    uint32_t cursor; /* next slot to look at */
-    uint32_t drawn;  /* members drawn in a row that have answered */
+    uint32_t count;  /* completed rounds */
+    uint32_t cursor; /* next slot to scan */
+    uint32_t drawn;  /* consecutive sampled members that replied */
     bool is_searching;
 };
 
 struct sl_path_tests {
-    struct sl_timer timer, turn_timer;
-    struct sl_path_test *all; /* SL_PATH_TESTS of them; NULL with one plane */
+    struct sl_timer timer, retest_timer;
+    struct sl_path_test *all; /* SL_PATH_TESTS entries, or NULL with one plane */
     uint32_t next;            /* entry to be used next */
     struct sl_path_turn turns[SL_PLANES];
 };
 
 void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena);
-/* May a bare PING go to this address of the member now? If so, it is noted. */
+/* Return true if a PING may be sent to this address now. Consumes a token if it is unvalidated. */
 bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
-/* Begins a test, unless one of this path is under way. */
+/* Start a test, unless this path is already being tested or the table is full. */
 void sl_path_tests_begin(struct sl_engine *e, uint32_t slot, uint32_t plane,
                          enum sl_path_test_kind kind);
-/* The member has answered in the other plane: tests this path if the member is not validated there.
- */
+/* Test this path if it is unvalidated. Call this after a reply in the other plane. */
 void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane);
-/* Goes on where a probe has ended, whose PINGs to `at` with this number are still unanswered. */
+/* Continue as a path test where a finished probe has unacknowledged PINGs to `at`. */
 void sl_path_tests_adopt(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
                          uint32_t number);
-/* false: the ACK answers no test. */
+/* Return false if the ACK does not match a test. */
 bool sl_path_tests_answered(struct sl_engine *e, const struct sl_input *input);
 void sl_path_tests_fire(struct sl_engine *e);
 
-/* Turns: a plane gets one test PING a second while it, or a path in it, is silent. */
+/* Retests: about one PING per second in each plane that is down or has failed paths. */
 void sl_path_turns_start(struct sl_engine *e);
 void sl_path_turns_fire(struct sl_engine *e);
 

@@ -1,15 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Probes: PINGs to a member, then PING_REQs to helpers (SWIM, section 3.1). Probes may overlap, and
- * tries need not wait for a round trip: a late ACK of any try ends the probe with success. Every
- * PING carries the word that the prober holds of its target, so that an accused member learns of it
- * from the probe itself (Lifeguard's buddy system).
+ * Probe state machine (SWIM, section 3.1). Probes and their tries may overlap, and an ACK of any
+ * try completes the probe. Every PING carries the prober's state word for the target, so a suspect
+ * learns of the suspicion directly (Lifeguard's buddy system).
  */
 #include <string.h>
 
 #include "lib/gossip/detect/probe_private.h"
 
-/* On the wire the number's low bits are the try, the next ones the probe's index. */
+/* The lowest bits of a wire number hold the try, and the next ones the probe's index. */
 #define NUMBERS (SL_PROBES_MAX * SL_TRIES_MAX)
 
 _Static_assert(SL_PROBES_MAX == 64, "one bit each says which probes are under way");
@@ -24,14 +23,14 @@ struct sl_probe *sl_probe_find(struct sl_engine *e, uint32_t number)
     return same ? p : NULL;
 }
 
-static void renumber(struct sl_engine *e, struct sl_probe *p)
+static void assign_numbers(struct sl_engine *e, struct sl_probe *p)
 {
     p->number = sl_answers_number(e, NUMBERS, p->timer.index * SL_TRIES_MAX);
     if (e->planes != NULL)
         p->other.number = sl_answers_number(e, NUMBERS, p->timer.index * SL_TRIES_MAX);
 }
 
-static struct sl_probe *take_free(struct sl_engine *e)
+static struct sl_probe *alloc_probe(struct sl_engine *e)
 {
     if (e->detect->probes_used == UINT64_MAX)
         return NULL;
@@ -41,7 +40,7 @@ static struct sl_probe *take_free(struct sl_engine *e)
     memset(p, 0, sizeof(*p));
     p->timer = timer;
     p->started_ns = e->now_ns;
-    renumber(e, p);
+    assign_numbers(e, p);
     e->detect->probes_used |= 1ull << i;
     return p;
 }
@@ -69,8 +68,8 @@ struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot)
                 ->round_trips[sl_zones_of(&e->zones, slot == SL_SLOT_NONE ? e->self_slot : slot)];
 }
 
-static struct sl_probe_plan plan_for(struct sl_engine *e, uint32_t slot,
-                                     enum sl_probe_purpose purpose)
+static struct sl_probe_plan make_plan(struct sl_engine *e, uint32_t slot,
+                                      enum sl_probe_purpose purpose)
 {
     return sl_probe_plan_make(&e->config, sl_probe_round_trip(e, slot), &e->health,
                               purpose == SL_PROBE_FINAL);
@@ -78,7 +77,7 @@ static struct sl_probe_plan plan_for(struct sl_engine *e, uint32_t slot,
 
 uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose)
 {
-    struct sl_probe_plan plan = plan_for(e, slot, purpose);
+    struct sl_probe_plan plan = make_plan(e, slot, purpose);
     if (e->peers.count <= 1)
         plan.helpers = 0;
     return sl_probe_plan_window_ns(&plan);
@@ -86,7 +85,7 @@ uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_pu
 
 /* ---- starting a probe ---- */
 
-static uint32_t canary_helpers(const struct sl_engine *e)
+static uint32_t canary_helper_count(const struct sl_engine *e)
 {
     return e->config.probe_helpers < SL_CANARY_HELPERS ? e->config.probe_helpers
                                                        : SL_CANARY_HELPERS;
@@ -95,16 +94,18 @@ static uint32_t canary_helpers(const struct sl_engine *e)
 uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone)
 {
     return sl_probe_plan_make(&e->config, &e->detect->round_trips[zone], &e->health, false).tries +
-           canary_helpers(e);
+           canary_helper_count(e);
 }
 
-/* A cheap probe expects no reply, so it sends one PING and waits as long as for all of them. A zone
- * check has only one round of helpers. */
+/*
+ * A lightweight probe sends one PING but waits as long as for all tries. A canary probe has only
+ * one round of helpers.
+ */
 static void limit_plan(struct sl_engine *e, struct sl_probe *p)
 {
     if (p->purpose == SL_PROBE_CANARY) {
         p->plan.helper_rounds = 1;
-        p->plan.helpers = canary_helpers(e);
+        p->plan.helpers = canary_helper_count(e);
     }
     if (!p->cheap)
         return;
@@ -114,21 +115,21 @@ static void limit_plan(struct sl_engine *e, struct sl_probe *p)
         p->plan.helpers = 0;
 }
 
-static void prepare(struct sl_engine *e, struct sl_probe *p, enum sl_probe_purpose purpose,
-                    uint32_t slot, uint64_t word)
+static void init_probe(struct sl_engine *e, struct sl_probe *p, enum sl_probe_purpose purpose,
+                       uint32_t slot, uint64_t word)
 {
     p->purpose = purpose;
     p->slot = slot;
     p->word = word;
-    p->plan = plan_for(e, slot, purpose);
+    p->plan = make_plan(e, slot, purpose);
     limit_plan(e, p);
 }
 
-/* Does the member's address allow a probe now? */
-static bool may_begin(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
-                      const struct sl_endpoint *at)
+/* Apply the rate limits for unvalidated addresses. */
+static bool admit_probe(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
+                        const struct sl_endpoint *at)
 {
-    if (!sl_endpoint_is_set(at)) /* a joining node may not know the bridges yet */
+    if (!sl_endpoint_is_set(at)) /* a joiner may not know any dual-stack peers yet */
         return purpose != SL_PROBE_RECONNECT && purpose != SL_PROBE_CANARY &&
                e->phase == SL_PHASE_MEMBER;
     if (sl_view_is_validated_in(e->view, slot, at->plane))
@@ -142,17 +143,17 @@ static bool may_begin(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose 
                                      urgency);
 }
 
-/* A member that claims a crowded address in one plane is still probed in the other. */
-static bool find_address(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
-                         struct sl_endpoint *at)
+/* If the address in one plane is rate-limited, fall back to the other plane. */
+static bool select_address(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
+                           struct sl_endpoint *at)
 {
     *at = sl_probe_first_address(e, slot);
-    if (may_begin(e, slot, purpose, at))
+    if (admit_probe(e, slot, purpose, at))
         return true;
     if (e->planes == NULL || !sl_endpoint_is_set(at))
         return false;
     *at = sl_engine_endpoint_in(e, slot, at->plane ^ 1u);
-    return sl_endpoint_is_set(at) && may_begin(e, slot, purpose, at);
+    return sl_endpoint_is_set(at) && admit_probe(e, slot, purpose, at);
 }
 
 bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
@@ -160,9 +161,9 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
 {
     struct sl_endpoint endpoint;
     if (sl_probe_is_under_way(e, slot, purpose) || sl_engine_denies_slot(e, slot) ||
-        e->detect->probes_used == UINT64_MAX || !find_address(e, slot, purpose, &endpoint))
+        e->detect->probes_used == UINT64_MAX || !select_address(e, slot, purpose, &endpoint))
         return false;
-    struct sl_probe *p = take_free(e);
+    struct sl_probe *p = alloc_probe(e);
     p->is_bare = !sl_view_is_validated_in(e->view, slot, endpoint.plane);
     p->target_id = sl_view_slot_id(e->view, slot);
     p->endpoint = endpoint;
@@ -171,7 +172,7 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
     p->zone = sl_zones_of(&e->zones, slot);
     p->cheap = purpose == SL_PROBE_RECONNECT || !sl_zones_is_open(&e->zones, slot);
     SL_STAT(e, probes);
-    prepare(e, p, purpose, slot, word);
+    init_probe(e, p, purpose, slot, word);
     if (sl_endpoint_is_set(&endpoint)) {
         sl_count(&e->detect->counts.started_v4, sl_endpoint_is_v4(&endpoint));
         sl_probe_send_try(e, p, e->now_ns);
@@ -187,14 +188,14 @@ bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endp
 {
     if (sl_probe_is_under_way(e, SL_SLOT_NONE, SL_PROBE_CONFLICT))
         return false;
-    struct sl_probe *p = take_free(e);
+    struct sl_probe *p = alloc_probe(e);
     if (p == NULL)
         return false;
     p->target_id = e->self_id;
     p->endpoint = *endpoint;
     if (endpoint->plane == 0)
         p->other.at = e->detect->rival_second;
-    prepare(e, p, SL_PROBE_CONFLICT, SL_SLOT_NONE, word);
+    init_probe(e, p, SL_PROBE_CONFLICT, SL_SLOT_NONE, word);
     sl_timer_set(&e->timers, &p->timer, e->now_ns + wait_ns);
     return true;
 }
@@ -204,11 +205,11 @@ bool sl_probe_measures_health(const struct sl_probe *p)
     return p->purpose != SL_PROBE_CONFLICT && p->purpose != SL_PROBE_CANARY && !p->cheap;
 }
 
-/* ---- own stalls ---- */
+/* ---- Local stalls ---- */
 
-static void start_over(struct sl_engine *e, struct sl_probe *p, uint64_t at_ns)
+static void restart_probe(struct sl_engine *e, struct sl_probe *p, uint64_t at_ns)
 {
-    renumber(e, p);
+    assign_numbers(e, p);
     p->tries = p->other.tries = 0;
     p->helper_rounds = 0;
     p->helper_count = 0;
@@ -217,26 +218,29 @@ static void start_over(struct sl_engine *e, struct sl_probe *p, uint64_t at_ns)
     sl_timer_set(&e->timers, &p->timer, at_ns);
 }
 
-void sl_probe_postpone_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,
-                           uint64_t patience_ns)
+void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_lost,
+                           uint64_t max_age_ns)
 {
     for (uint64_t left = e->detect->probes_used; left != 0; left &= left - 1) {
         struct sl_probe *p = &e->detect->probes[__builtin_ctzll(left)];
-        if (e->now_ns - p->started_ns >= patience_ns || !sl_timer_is_set(&p->timer))
+        if (e->now_ns - p->started_ns >= max_age_ns || !sl_timer_is_set(&p->timer))
             continue;
         /* The last probe before DEAD always starts over. */
-        if (answers_lost || p->purpose == SL_PROBE_FINAL)
-            start_over(e, p, e->now_ns + p->plan.try_interval_ns + (answers_lost ? by_ns : 0));
+        if (replies_lost || p->purpose == SL_PROBE_FINAL)
+            restart_probe(e, p,
+                          e->now_ns + p->plan.try_interval_ns + (replies_lost ? delay_ns : 0));
         else
-            sl_timer_set(&e->timers, &p->timer, p->timer.deadline_ns + by_ns);
+            sl_timer_set(&e->timers, &p->timer, p->timer.deadline_ns + delay_ns);
     }
 }
 
-/* ---- steps: tries, then helpers, then what follows if nobody has answered ---- */
+/* ---- Timeouts and failure ---- */
 
-/* If helpers in this node's own zone were asked, only they count, because the others may be silent
- * because of the path. */
-static int32_t health_of_failure(const struct sl_probe *p)
+/*
+ * If there were helpers in the local zone, count only their missing NACKs. The others may have been
+ * lost between zones.
+ */
+static int32_t health_penalty(const struct sl_probe *p)
 {
     uint32_t all = (1u << p->helper_count) - 1;
     uint32_t due = p->near_helpers != 0 ? p->near_helpers : all;
@@ -244,40 +248,42 @@ static int32_t health_of_failure(const struct sl_probe *p)
                                 (uint32_t)__builtin_popcount(due & p->nacks));
 }
 
-static bool is_where_probed(const struct sl_engine *e, const struct sl_probe *p)
+static bool has_same_addresses(const struct sl_engine *e, const struct sl_probe *p)
 {
     const struct sl_endpoint first = sl_engine_endpoint_in(e, p->slot, p->endpoint.plane);
     const struct sl_endpoint other = sl_engine_endpoint_in(e, p->slot, p->endpoint.plane ^ 1u);
     return sl_endpoint_equal(&first, &p->endpoint) && sl_endpoint_equal(&other, &p->other.at);
 }
 
-/* Is the silent member still the same life at the same address? A CHECK may be about a later life
- * than this view knows. */
-static bool still_accuses(const struct sl_engine *e, const struct sl_probe *p)
+/*
+ * Return true if the target is still live, with the probed incarnation and addresses.
+ * SL_PROBE_CHECK may be about a later incarnation than the view has.
+ */
+static bool is_target_unchanged(const struct sl_engine *e, const struct sl_probe *p)
 {
-    uint64_t held = sl_view_slot_word(e->view, p->slot);
-    /* The slot of a forgotten member has no address to compare. */
-    if (sl_view_slot_id(e->view, p->slot) != p->target_id || !sl_word_is_live(held))
+    uint64_t stored = sl_view_slot_word(e->view, p->slot);
+    /* A reaped member has no address to compare. */
+    if (sl_view_slot_id(e->view, p->slot) != p->target_id || !sl_word_is_live(stored))
         return false;
-    bool is_meant = p->purpose == SL_PROBE_CHECK
-                        ? sl_word_incarnation(held) <= sl_word_incarnation(p->word)
-                        : sl_word_incarnation(held) == sl_word_incarnation(p->word);
-    return is_meant && is_where_probed(e, p);
+    bool incarnation_matches = p->purpose == SL_PROBE_CHECK
+                                   ? sl_word_incarnation(stored) <= sl_word_incarnation(p->word)
+                                   : sl_word_incarnation(stored) == sl_word_incarnation(p->word);
+    return incarnation_matches && has_same_addresses(e, p);
 }
 
-/* Is the silence evidence against the target? Not if this node expected no answer, if the target
- * has a new incarnation or address, if perhaps nobody in its zone answers, or if this node received
- * nothing from any member meanwhile. For the final probe, sl_suspicion_final() checks that last
- * condition. */
-static bool is_evidence(struct sl_engine *e, const struct sl_probe *p)
+/*
+ * Return true if the failure is evidence against the target, rather than a sign of a zone outage or
+ * local isolation. For final probes, sl_suspicion_final() checks for isolation.
+ */
+static bool should_accuse(struct sl_engine *e, const struct sl_probe *p)
 {
     bool final = p->purpose == SL_PROBE_FINAL;
-    return !p->cheap && still_accuses(e, p) &&
+    return !p->cheap && is_target_unchanged(e, p) &&
            sl_zone_rule_lets_accuse(e, p->slot, p->word, p->started_ns, final) &&
            (final || !sl_engine_is_isolated(e, p->started_ns));
 }
 
-static void accuse(struct sl_engine *e, const struct sl_probe *p)
+static void accuse_target(struct sl_engine *e, const struct sl_probe *p)
 {
     if (p->purpose == SL_PROBE_FINAL)
         sl_suspicion_final(e, p->slot, p->started_ns, false);
@@ -287,52 +293,53 @@ static void accuse(struct sl_engine *e, const struct sl_probe *p)
 
 /* A member that has restarted cannot open a PING under the pair key until it has this node's claim
  * again. Waiting for its death would not help if it is exempt from failure detection. */
-static void reintroduce(struct sl_engine *e, const struct sl_probe *p)
+static void resend_own_claim(struct sl_engine *e, const struct sl_probe *p)
 {
-    if (!e->evidence.keeps_signatures || p->is_bare || !still_accuses(e, p))
+    if (!e->evidence.keeps_signatures || p->is_bare || !is_target_unchanged(e, p))
         return;
     sl_self_introduce(e, &p->endpoint);
     if (sl_view_is_validated_in(e->view, p->slot, p->other.at.plane))
         sl_self_introduce(e, &p->other.at);
 }
 
-static void failed(struct sl_engine *e, struct sl_probe *p)
+static void handle_probe_failure(struct sl_engine *e, struct sl_probe *p)
 {
-    struct sl_probe silent = *p;
+    struct sl_probe ended = *p;
     sl_probe_release(e, p);
-    if (silent.purpose == SL_PROBE_CONFLICT) {
-        sl_name_conflict_silence(e, &silent.endpoint, silent.word);
+    if (ended.purpose == SL_PROBE_CONFLICT) {
+        sl_name_conflict_silence(e, &ended.endpoint, ended.word);
         return;
     }
-    reintroduce(e, &silent);
-    if (silent.purpose == SL_PROBE_CANARY) {
-        sl_zone_rule_probe_ended(e, silent.zone);
+    resend_own_claim(e, &ended);
+    if (ended.purpose == SL_PROBE_CANARY) {
+        sl_zone_rule_probe_ended(e, ended.zone);
         return;
     }
     SL_STAT(e, probes_failed);
-    if (silent.purpose == SL_PROBE_ROUND && !silent.cheap && sl_accusers_is_real(e, silent.slot))
+    if (ended.purpose == SL_PROBE_ROUND && !ended.cheap && sl_accusers_is_real(e, ended.slot))
         sl_health_note_probe(&e->health, false);
-    if (sl_probe_measures_health(&silent))
-        sl_stall_note_health(e, health_of_failure(&silent));
-    if (silent.purpose == SL_PROBE_RECONNECT)
-        sl_room_silent(e, &silent);
+    if (sl_probe_measures_health(&ended))
+        sl_stall_note_health(e, health_penalty(&ended));
+    if (ended.purpose == SL_PROBE_RECONNECT)
+        sl_room_silent(e, &ended);
     else
-        sl_stall_unanswered(e, silent.started_ns);
-    if (is_evidence(e, &silent))
-        accuse(e, &silent);
+        sl_stall_unanswered(e, ended.started_ns);
+    if (should_accuse(e, &ended))
+        accuse_target(e, &ended);
 }
 
-/* Long final probes of many silent members would take all probes, and real crashes would wait. */
+/* Extended final probes must not fill the probe table and delay the detection of real crashes. */
 static bool are_probes_scarce(const struct sl_engine *e)
 {
     return __builtin_popcountll(e->detect->probes_used) > SL_PROBES_MAX / 4 * 3;
 }
 
-/* PINGs that the target must have missed, from this node and from helpers together. One lost frame
- * must not be enough for an accusation, so these are as many as a usual probe has tries. A death
- * needs more on a lossy path, and twice that if no other node vouches for it: without the
- * doubling, found/joiners_accuse_joiners has a false death in 3 of 20 seeds. */
-static uint32_t pings_wanted(struct sl_engine *e, const struct sl_probe *p)
+/*
+ * Return how many direct and relayed PINGs the target must miss. A suspicion requires probe_tries.
+ * DEAD requires more on a lossy path, and twice that without confirmation; otherwise
+ * found/joiners_accuse_joiners has a false positive in 3 of 20 seeds.
+ */
+static uint32_t required_missed_pings(struct sl_engine *e, const struct sl_probe *p)
 {
     const uint32_t usual = e->config.probe_tries;
     if (p->purpose != SL_PROBE_FINAL || are_probes_scarce(e))
@@ -347,23 +354,27 @@ static bool needs_another_try(struct sl_engine *e, const struct sl_probe *p)
 {
     const bool is_weak = p->is_bare || e->phase == SL_PHASE_JOINING;
     return is_weak && sl_probe_measures_health(p) && p->tries < SL_TRIES_MAX &&
-           p->tries + (uint32_t)__builtin_popcount(p->nacks) < pings_wanted(e, p);
+           p->tries + (uint32_t)__builtin_popcount(p->nacks) < required_missed_pings(e, p);
 }
 
-/* A member that shares no address family with this node is silent if no bridge exists, or if one
- * has asked it without success. */
-static void end_by_dual_stack_peers(struct sl_engine *e, struct sl_probe *p)
+/*
+ * Accuse a member of another address family if no dual-stack peer exists, or if one accepted the
+ * PING_REQ but relayed no ACK.
+ */
+static void finish_dual_stack_probe(struct sl_engine *e, struct sl_probe *p)
 {
-    const struct sl_probe silent = *p;
+    const struct sl_probe ended = *p;
     sl_probe_release(e, p);
-    if (silent.dual_stack_peers.has_found ? silent.nacks != 0 && is_evidence(e, &silent)
-                                          : still_accuses(e, &silent))
-        accuse(e, &silent);
+    if (ended.dual_stack_peers.has_found ? ended.nacks != 0 && should_accuse(e, &ended)
+                                         : is_target_unchanged(e, &ended))
+        accuse_target(e, &ended);
 }
 
-/* Bridges probe such a member in their own turns, and with more tries. So they are asked only if it
- * is accused already. Without bridges, the probe lasts as long as any other. */
-static void step_by_dual_stack_peers(struct sl_engine *e, struct sl_probe *p)
+/*
+ * Dual-stack peers probe the member themselves, so routine probes only check that one exists. If
+ * none does, wait for the normal probe duration before failing.
+ */
+static void advance_dual_stack_probe(struct sl_engine *e, struct sl_probe *p)
 {
     const bool needs_help = p->purpose != SL_PROBE_ROUND;
     uint64_t wait_ns = 0;
@@ -374,7 +385,7 @@ static void step_by_dual_stack_peers(struct sl_engine *e, struct sl_probe *p)
     else if (p->tries++ == 0)
         wait_ns = sl_probe_plan_window_ns(&p->plan);
     if (wait_ns == 0)
-        end_by_dual_stack_peers(e, p);
+        finish_dual_stack_probe(e, p);
     else
         sl_timer_set(&e->timers, &p->timer, e->now_ns + wait_ns);
 }
@@ -385,7 +396,7 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
     uint64_t due_ns = p->timer.deadline_ns; /* a late step does not make the probe longer */
     SL_ASSERT(p->purpose != SL_PROBE_FREE);
     if (!sl_endpoint_is_set(&p->endpoint)) {
-        step_by_dual_stack_peers(e, p);
+        advance_dual_stack_probe(e, p);
         return;
     }
     if (p->tries < p->plan.tries) {
@@ -395,7 +406,7 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
     const bool awaits_other = sl_probe_awaits_other(e, p);
     if (p->helper_rounds == 0 || awaits_other)
         sl_probe_try_other(e, p);
-    if (p->helper_rounds == 0 && sl_probe_measures_health(p)) /* else it accuses nobody */
+    if (p->helper_rounds == 0 && sl_probe_measures_health(p)) /* other probes never accuse */
         sl_zone_rule_unanswered(e, p->slot, p->started_ns);
     uint64_t wait_ns = sl_probe_send_indirect(e, p);
     if (wait_ns != 0) {
@@ -406,6 +417,6 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
     } else if (awaits_other) {
         sl_timer_set(&e->timers, &p->timer, due_ns + p->plan.last_wait_ns);
     } else {
-        failed(e, p);
+        handle_probe_failure(e, p);
     }
 }

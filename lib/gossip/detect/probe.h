@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Probes find out whether a member answers. One thread. */
+/* SWIM probes: direct PINGs (tries) followed by PING_REQs to helpers. Engine thread only. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -17,113 +17,117 @@ struct sl_engine;
 struct sl_input;
 
 enum sl_probe_purpose {
-    SL_PROBE_FREE = 0,  /* no probe */
-    SL_PROBE_ROUND,     /* it is the member's turn */
+    SL_PROBE_FREE = 0,  /* unused entry */
+    SL_PROBE_ROUND,     /* routine probe */
     SL_PROBE_FINAL,     /* the last probe before DEAD */
-    SL_PROBE_CHECK,     /* it is dead in another view */
-    SL_PROBE_RECONNECT, /* one PING: is a dead member back, or a broken path? */
-    SL_PROBE_CONFLICT,  /* does another node have this node's name? */
-    SL_PROBE_CANARY,    /* does its zone answer? */
+    SL_PROBE_CHECK,     /* verifies another node's DEAD or REMOVED record */
+    SL_PROBE_RECONNECT, /* single PING to a dead, unvalidated, or indirectly reached member */
+    SL_PROBE_CONFLICT,  /* tests an address that claims this node's name */
+    SL_PROBE_CANARY,    /* tests whether the target's zone is reachable */
 };
 
 /* A probe's PINGs to its target's address in the other plane (PLANES.md). */
 struct sl_probe_other {
-    struct sl_endpoint at; /* port 0: there is none */
-    uint32_t number;       /* not the probe's, because an answer with it validates this address */
+    struct sl_endpoint at; /* port 0 if there is no such address */
+    uint32_t number;       /* separate nonce, so that each address is validated independently */
     uint32_t tries;
 };
 
 struct sl_probe {
     struct sl_timer timer;
     enum sl_probe_purpose purpose;
-    uint32_t number; /* the first try's, on the wire; its low bits are the try and the index */
-    uint32_t slot;   /* CONFLICT: SL_SLOT_NONE */
+    uint32_t number; /* wire number of the first try: nonce, probe index, and try */
+    uint32_t slot;   /* SL_SLOT_NONE for SL_PROBE_CONFLICT */
     uint64_t target_id;
-    uint64_t
-        word; /* the target's word when the probe began; the probe accuses only this incarnation */
+    uint64_t word; /* state word being probed; later incarnations are not accused */
     struct sl_endpoint endpoint;
     struct sl_probe_other other;
     struct sl_probe_plan plan;
     uint64_t started_ns;
     uint64_t first_try_ns;
-    uint32_t sent_us[SL_TRIES_MAX]; /* when each try was sent, after the first */
+    uint32_t sent_us[SL_TRIES_MAX]; /* send time of each try, relative to first_try_ns */
     uint32_t zone;                  /* the target's zone when the probe began */
     uint32_t first_bytes;           /* length of the first try's frame */
-    bool is_bare;                   /* the target has not answered from its address:
-                                       lib/gossip/node/silent_addresses.h */
-    bool cheap; /* to a dead member or a silent zone: it has one try, and accuses nobody */
+    bool is_bare;                   /* the address is rate-limited and gets no rumors */
+    bool cheap; /* one try and no accusation: a reconnect, or a target in a silent zone */
     struct sl_dual_stack_search dual_stack_peers; /* only if `endpoint` is not set */
     uint32_t tries;
     uint32_t helper_rounds;
     uint32_t helper_count;
-    uint16_t near_helpers;               /* one bit per helper: it is in this node's own zone */
-    uint16_t nacks;                      /* one bit per helper: it has sent a NACK */
-    uint16_t second_helpers;             /* one bit per helper: it was asked in plane b */
+    uint16_t near_helpers;               /* bitmap of helpers in the local zone */
+    uint16_t nacks;                      /* bitmap of helpers that have sent a NACK */
+    uint16_t second_helpers;             /* bitmap of helpers contacted in plane b */
     uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
 };
 
 void sl_probe_answered(struct sl_engine *e, const struct sl_input *input);
-/* Starts a probe of a known member. false: one for this purpose is under way, or no probe is
- * free. */
+/*
+ * Start a probe of a known member. Return false if one with this purpose is active, the probe table
+ * is full, the member is revoked, or its address cannot be probed now.
+ */
 bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose,
                     uint64_t word);
-/* Probes the address in another claim with this node's name. word: the claim's, which this node
- * overtakes if no node answers there. */
+/*
+ * After wait_ns, probe an address that claims this node's name. If it does not reply, this node
+ * supersedes the claim's `word`.
+ */
 bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endpoint, uint64_t word,
                              uint64_t wait_ns);
 bool sl_probe_is_under_way(const struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
-/* A helper sent its receipt. */
+/* Handle a helper's NACK, which confirms that it received the PING_REQ. */
 void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input);
-/* Time until a probe of this member would fail. */
+/* Return how long a probe of this member would take to fail. */
 uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
-/* PINGs that a silent member gets from this node and its helpers during a check of its zone. */
+/* Return the number of direct and relayed PINGs in a failing canary probe of this zone. */
 uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone);
-/* The measured path to a member; SL_SLOT_NONE: within the own zone. */
+/* Return the RTT estimator of the member's zone, or of the local zone for SL_SLOT_NONE. */
 struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot);
-/* Gives the probes under way more time, or restarts them if answers were lost. Those that began
- * more than `patience_ns` ago get none. */
-void sl_probe_postpone_all(struct sl_engine *e, uint64_t by_ns, bool answers_lost,
-                           uint64_t patience_ns);
+/*
+ * Extend active probes after a local stall. Restart them instead if replies were lost or they are
+ * final probes. Probes older than max_age_ns are not affected.
+ */
+void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_lost,
+                           uint64_t max_age_ns);
 
 void sl_probe_release(struct sl_engine *e, struct sl_probe *p);
-/* Does the result count for this node's health? Not if the target was dead, in a silent zone, or
- * another node with this name. */
+/* Return true if the probe's result affects the local health score. */
 bool sl_probe_measures_health(const struct sl_probe *p);
 
 void sl_probe_fire(struct sl_engine *e, uint32_t index);
 
 /* ---- probes in two planes (probe_planes.c) ---- */
 
-/* The address at which the next probe of a member begins; port 0: none. */
+/* Return the address for the first PING of the next probe, with port 0 if none is usable. */
 struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot);
-/* Is the next try to go by both planes? */
+/* Return true if the next try should use both planes. */
 bool sl_probe_wants_both(const struct sl_probe *p);
-/* Sends a PING by the other plane, unless that has had all its tries. */
+/* Send a PING in the other plane, unless its tries are used up. */
 void sl_probe_try_other(struct sl_engine *e, struct sl_probe *p);
-/* Must a probe that nobody has answered go on in the other plane? */
+/* Return true if the probe needs more tries in the other plane before it may fail. */
 bool sl_probe_awaits_other(const struct sl_engine *e, const struct sl_probe *p);
-/* Does the frame answer a PING by the other plane? */
+/* Return true if the frame acknowledges a PING that was sent in the other plane. */
 bool sl_probe_is_by_other(const struct sl_engine *e, const struct sl_probe *p,
                           const struct sl_input *input);
-/* The target has answered in one plane: leaves its other path to a test. */
-void sl_probe_hand_over(struct sl_engine *e, const struct sl_probe *p, bool is_by_other);
+/* After an ACK in one plane, start a path test of the remaining plane if necessary. */
+void sl_probe_hand_over(struct sl_engine *e, const struct sl_probe *p, bool via_other_plane);
 
-/* ---- which member is probed next (probe_turn.c) ---- */
+/* ---- Probe scheduling (probe_turn.c) ---- */
 
 void sl_probe_period_fire(struct sl_engine *e);
-/* There was no room for the suspicion of this member, whose word is `word`. */
+/* Schedule a scan for untracked suspects, because this one did not fit in the suspicion table. */
 void sl_probe_note_forgotten(struct sl_engine *e, uint32_t slot, uint64_t word);
-/* Sends a PING to an unvalidated member, because its answer validates it. At most one per gossip
- * interval. */
+/* Send a PING to validate a member's address. Limited to one per gossip interval. */
 void sl_probe_validate(struct sl_engine *e, uint32_t slot);
 
 /* ---- frames ---- */
 
-/* Sends a PING of the probe to one of its addresses. Only with `may_be_long` does it carry rumors.
- * Returns its length; 0: there is no buffer. */
+/*
+ * Send one PING, with rumors or padding if may_be_long is set. Return its length, or 0 if no buffer
+ * is available.
+ */
 uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
                        uint32_t number, bool may_be_long);
-/* Called in a helper: sends the prober a receipt. */
+/* Handle a PING_REQ as a helper: send a NACK, and any relay that the worker could not. */
 void sl_probe_handle_nack(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -3,19 +3,19 @@
 
 #include "lib/api/limits.h"
 
-static uint64_t clamped(uint64_t wanted_ns, uint64_t least_ns, uint64_t configured_ns)
+static uint64_t clamp_timeout(uint64_t wanted_ns, uint64_t min_ns, uint64_t configured_ns)
 {
-    uint64_t most_ns = SL_WAIT_STRETCH_MAX * configured_ns;
-    uint64_t wait_ns = wanted_ns > least_ns ? wanted_ns : least_ns;
-    return wait_ns < most_ns ? wait_ns : most_ns;
+    uint64_t max_ns = SL_WAIT_STRETCH_MAX * configured_ns;
+    uint64_t wait_ns = wanted_ns > min_ns ? wanted_ns : min_ns;
+    return wait_ns < max_ns ? wait_ns : max_ns;
 }
 
 struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct sl_round_trip *trip,
-                                        const struct sl_health *health, bool hasty)
+                                        const struct sl_health *health, bool is_final)
 {
-    uint64_t try_ns = c->probe_try_interval_ns / (hasty ? 2 : 1);
-    uint64_t helper_ns = c->probe_helper_wait_ns / (hasty ? 2 : 1);
-    /* In a mass death many helpers are dead too, and the bytes are needed for rumors. */
+    uint64_t try_ns = c->probe_try_interval_ns / (is_final ? 2 : 1);
+    uint64_t helper_ns = c->probe_helper_wait_ns / (is_final ? 2 : 1);
+    /* During a mass failure many helpers are dead too, and gossip needs the bandwidth. */
     uint32_t rounds = sl_health_is_mass_failure(health) ? 1 : c->probe_helper_rounds;
     uint32_t helpers = c->probe_helpers * rounds;
     struct sl_probe_plan plan = {
@@ -23,9 +23,10 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct 
         .helpers = helpers == 0 ? 0 : sl_round_trip_helpers(trip, helpers, SL_HELPERS_MAX),
         .helper_rounds = rounds,
         .try_interval_ns = try_ns,
-        .last_wait_ns = clamped(sl_round_trip_timeout_ns(trip), sl_health_scale(health, try_ns),
-                                c->probe_try_interval_ns),
-        .helper_wait_ns = clamped(0, sl_health_scale(health, helper_ns), c->probe_helper_wait_ns),
+        .last_wait_ns = clamp_timeout(sl_round_trip_timeout_ns(trip),
+                                      sl_health_scale(health, try_ns), c->probe_try_interval_ns),
+        .helper_wait_ns =
+            clamp_timeout(0, sl_health_scale(health, helper_ns), c->probe_helper_wait_ns),
     };
     if (plan.tries > c->probe_tries && c->probe_tries > 1)
         plan.try_interval_ns = try_ns * (c->probe_tries - 1) / (plan.tries - 1);
@@ -35,8 +36,8 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct 
 uint64_t sl_probe_plan_helper_wait(const struct sl_config *c, const struct sl_probe_plan *plan,
                                    uint64_t helper_timeout_ns, uint64_t target_timeout_ns)
 {
-    return clamped(helper_timeout_ns + target_timeout_ns, plan->helper_wait_ns,
-                   c->probe_helper_wait_ns);
+    return clamp_timeout(helper_timeout_ns + target_timeout_ns, plan->helper_wait_ns,
+                         c->probe_helper_wait_ns);
 }
 
 uint64_t sl_probe_plan_window_ns(const struct sl_probe_plan *plan)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The plan of one probe: tries, helpers and waits as configured, or more if the path or this node's
- * health requires it. More tries take no more time, because they overlap. Pure.
+ * Computes a probe's tries, helpers, and timeouts from the configuration, the measured loss and
+ * RTT, and local health. Extra tries are spaced more closely, so that they do not lengthen the
+ * probe. These functions have no side effects.
  */
 #include <stdbool.h>
 
@@ -12,31 +13,36 @@
 
 __BEGIN_DECLS
 
-/* Waits grow to this many times the configured ones at most. So even the least healthy node on the
- * slowest path has a verdict, and healthier nodes detect the death sooner. */
+/*
+ * Maximum timeout as a multiple of the configured one. This bounds the detection time on an
+ * unhealthy node or a slow path.
+ */
 #define SL_WAIT_STRETCH_MAX 4
 
 struct sl_probe_plan {
     uint32_t tries;
-    uint32_t helpers; /* in all rounds together */
+    uint32_t helpers; /* total over all rounds */
     uint32_t helper_rounds;
-    uint64_t try_interval_ns; /* from try to try */
-    uint64_t last_wait_ns;    /* after the last try */
-    uint64_t helper_wait_ns;  /* after each round of helpers, at least */
+    uint64_t try_interval_ns;
+    uint64_t last_wait_ns;   /* after the last try */
+    uint64_t helper_wait_ns; /* minimum wait after each round of helpers */
 };
 
-/* hasty: half the configured time, if the path allows it. The final probe is hasty, because a
- * paused member had time to continue before it was accused. */
+/*
+ * A final probe uses half the configured times if the RTT allows, because a paused member has
+ * already had time to resume.
+ */
 struct sl_probe_plan sl_probe_plan_make(const struct sl_config *config,
                                         const struct sl_round_trip *trip,
-                                        const struct sl_health *health, bool hasty);
+                                        const struct sl_health *health, bool is_final);
 
-/* The wait after a round of helpers: a round trip to the slowest helper, and one from there to the
- * target. */
+/*
+ * Return the timeout for a round of helpers: one RTT to the slowest helper plus one to the target.
+ */
 uint64_t sl_probe_plan_helper_wait(const struct sl_config *config, const struct sl_probe_plan *plan,
                                    uint64_t helper_timeout_ns, uint64_t target_timeout_ns);
 
-/* Time from the first try to the verdict, if nobody answers. */
+/* Return the time from the first try until the probe fails. */
 uint64_t sl_probe_plan_window_ns(const struct sl_probe_plan *plan);
 
 __END_DECLS

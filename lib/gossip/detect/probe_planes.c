@@ -2,8 +2,11 @@
 /* How a probe uses two planes (PLANES.md). */
 #include "lib/gossip/detect/detect_state.h"
 
-/* An address that has not answered gets one PING a second, and others may take that turn. */
-#define OTHER_PATIENCE_NS 4000000000ull
+/*
+ * Maximum time to wait for the tries in the other plane. An unvalidated address gets one PING per
+ * second, which other traffic may consume.
+ */
+#define OTHER_PLANE_TIMEOUT_NS 4000000000ull
 
 struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot)
 {
@@ -13,15 +16,17 @@ struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot)
                            true);
 }
 
-/* Most first tries are answered, so one plane is enough for them. That is not so if no further try
- * follows, or if the member has been silent already. */
+/*
+ * The first try of a routine probe usually succeeds, so it uses one plane unless it is the only
+ * try.
+ */
 bool sl_probe_wants_both(const struct sl_probe *p)
 {
     return p->tries > 0 || p->plan.tries == 1 || p->purpose != SL_PROBE_ROUND;
 }
 
-/* Is the target still at the other address? */
-static bool has_other(const struct sl_engine *e, const struct sl_probe *p)
+/* Return true if the probe has an address in the other plane and the target still uses it. */
+static bool has_other_address(const struct sl_engine *e, const struct sl_probe *p)
 {
     return sl_endpoint_is_set(&p->other.at) &&
            (p->slot == SL_SLOT_NONE || (sl_view_slot_id(e->view, p->slot) == p->target_id &&
@@ -30,22 +35,24 @@ static bool has_other(const struct sl_engine *e, const struct sl_probe *p)
 
 void sl_probe_try_other(struct sl_engine *e, struct sl_probe *p)
 {
-    const uint32_t most =
+    const uint32_t max_tries =
         p->plan.tries > e->config.probe_tries ? p->plan.tries : e->config.probe_tries;
-    if (has_other(e, p) && p->other.tries < (p->cheap ? 1 : most) &&
+    if (has_other_address(e, p) && p->other.tries < (p->cheap ? 1 : max_tries) &&
         sl_path_tests_may_ping(e, p->slot, &p->other.at) &&
         sl_probe_ping(e, p, &p->other.at, p->other.number + p->other.tries, false) != 0)
         p->other.tries++;
 }
 
-/* If nobody has answered in the probe's own plane meanwhile, that plane may have just failed. The
- * other path then needs all its tries, even at one PING a second. That also holds if a test has
- * taken that PING, and has validated the path meanwhile. */
+/*
+ * If no member has replied in the first plane since the probe started, that plane may have just
+ * failed. The other path must then get all of its tries, even if it is rate-limited or a path test
+ * has validated it in the meantime.
+ */
 bool sl_probe_awaits_other(const struct sl_engine *e, const struct sl_probe *p)
 {
-    return has_other(e, p) && sl_probe_measures_health(p) &&
+    return has_other_address(e, p) && sl_probe_measures_health(p) &&
            p->other.tries < e->config.probe_tries &&
-           e->now_ns - p->started_ns < OTHER_PATIENCE_NS &&
+           e->now_ns - p->started_ns < OTHER_PLANE_TIMEOUT_NS &&
            e->planes->all[p->endpoint.plane].heard_ns < p->started_ns &&
            !sl_paths_is_down(&e->planes->paths, p->slot, p->other.at.plane) &&
            (!sl_view_is_validated_in(e->view, p->slot, p->other.at.plane) ||
@@ -58,14 +65,14 @@ bool sl_probe_is_by_other(const struct sl_engine *e, const struct sl_probe *p,
     return sl_answers_asked(e, input) / SL_TRIES_MAX != p->number / SL_TRIES_MAX;
 }
 
-void sl_probe_hand_over(struct sl_engine *e, const struct sl_probe *p, bool is_by_other)
+void sl_probe_hand_over(struct sl_engine *e, const struct sl_probe *p, bool via_other_plane)
 {
-    if (!has_other(e, p) || p->slot == SL_SLOT_NONE)
+    if (!has_other_address(e, p) || p->slot == SL_SLOT_NONE)
         return;
-    if (!is_by_other && p->other.tries > 0)
+    if (!via_other_plane && p->other.tries > 0)
         sl_path_tests_adopt(e, p->slot, &p->other.at, p->other.number);
-    else if (is_by_other && p->tries > 0)
+    else if (via_other_plane && p->tries > 0)
         sl_path_tests_adopt(e, p->slot, &p->endpoint, p->number);
     else
-        sl_path_tests_validate(e, p->slot, is_by_other ? p->endpoint.plane : p->other.at.plane);
+        sl_path_tests_validate(e, p->slot, via_other_plane ? p->endpoint.plane : p->other.at.plane);
 }

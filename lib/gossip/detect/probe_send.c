@@ -2,17 +2,17 @@
 /* Sends the frames of a probe: PINGs, PING_REQs, and a helper's NACK. Engine thread. */
 #include "lib/gossip/detect/probe_private.h"
 
-/* The word that the PING shows its target: the greater of the probe's word and the current one. */
-static uint64_t shown_word(const struct sl_engine *e, const struct sl_probe *p)
+/* Return the state word to put in the PING: the greater of the probed and the current one. */
+static uint64_t ping_target_word(const struct sl_engine *e, const struct sl_probe *p)
 {
     if (p->slot == SL_SLOT_NONE || sl_view_slot_id(e->view, p->slot) != p->target_id)
         return p->purpose == SL_PROBE_CONFLICT ? 0 : p->word;
     return sl_word_merge(p->word, sl_view_slot_word(e->view, p->slot));
 }
 
-/* Adds rumors, or padding that tests whether longer frames pass. */
-static uint32_t load_first(struct sl_engine *e, const struct sl_probe *p, uint8_t *frame,
-                           uint32_t length_bytes, struct sl_payload *payload)
+/* Append padding if a PMTU test is due, and rumors otherwise. */
+static uint32_t append_ping_payload(struct sl_engine *e, const struct sl_probe *p, uint8_t *frame,
+                                    uint32_t length_bytes, struct sl_payload *payload)
 {
     uint32_t zone = sl_pmtu_zone(e, p->slot);
     uint32_t test_bytes = sl_pmtu_test_bytes(e, zone);
@@ -22,16 +22,18 @@ static uint32_t load_first(struct sl_engine *e, const struct sl_probe *p, uint8_
     return test_bytes;
 }
 
-/* Members do not pass this node's claim on if they hold another node's claim of this name with the
- * same word, or that node's key. So the PING itself shows the claim to that node. */
-static bool shows_claim(const struct sl_engine *e, const struct sl_probe *p)
+/*
+ * In a name conflict, peers may not forward this node's claim because they hold the other node's
+ * claim or key. The PING therefore delivers it directly.
+ */
+static bool should_attach_claim(const struct sl_engine *e, const struct sl_probe *p)
 {
     return p->purpose == SL_PROBE_CONFLICT && e->phase == SL_PHASE_MEMBER &&
            p->word <= e->self_word;
 }
 
 /* Applies the rate limit of an unvalidated address. A probe starts only with its first PING. */
-static bool is_due(struct sl_engine *e, struct sl_probe *p)
+static bool admit_ping(struct sl_engine *e, struct sl_probe *p)
 {
     if (!p->is_bare)
         return true;
@@ -48,12 +50,12 @@ uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const stru
     uint32_t length;
     if (!sl_engine_begin(e, SL_FRAME_PING, number | sl_answers_way(e, p->slot), &buffer, &length))
         return 0;
-    struct sl_probe_body body = {p->target_id, e->self_id, shown_word(e, p)};
+    struct sl_probe_body body = {p->target_id, e->self_id, ping_target_word(e, p)};
     sl_probe_body_write(buffer.bytes, &body);
     struct sl_payload payload = {.count = 0};
     if (may_be_long)
-        length = load_first(e, p, buffer.bytes, length, &payload);
-    if (shows_claim(e, p))
+        length = append_ping_payload(e, p, buffer.bytes, length, &payload);
+    if (should_attach_claim(e, p))
         length += sl_claim_write(e, buffer.bytes + length, SL_FRAME_BYTES_MIN - length,
                                  e->self_slot, SL_RECORD_ALIVE, 0);
     buffer.flow = number % SL_TRIES_MAX;
@@ -66,11 +68,10 @@ uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const stru
 
 static bool send_ping(struct sl_engine *e, struct sl_probe *p)
 {
-    bool is_mute = e->is_revoked && !p->cheap; /* else it would accuse the members that refuse it */
-    if (is_mute || !sl_budget_ping(e) || !is_due(e, p))
+    bool is_mute = e->is_revoked && !p->cheap; /* avoid accusing peers that ignore this node */
+    if (is_mute || !sl_budget_ping(e) || !admit_ping(e, p))
         return false;
-    /* Further tries are short, because the path may have dropped a long first one. An address that
-     * has not answered gets no news. */
+    /* Retries stay small in case of a PMTU black hole. Unvalidated addresses get no rumors. */
     const bool may_be_long =
         p->purpose == SL_PROBE_ROUND && !p->cheap && p->tries == 0 && !p->is_bare;
     const uint32_t length = sl_probe_ping(e, p, &p->endpoint, p->number + p->tries, may_be_long);
@@ -97,14 +98,14 @@ void sl_probe_send_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns)
                  due_ns + (is_last ? p->plan.last_wait_ns : p->plan.try_interval_ns));
 }
 
-static bool is_taken(const struct sl_probe *p, const struct sl_endpoint *chosen, uint32_t count,
-                     const struct sl_endpoint *endpoint)
+static bool is_address_used(const struct sl_probe *p, const struct sl_endpoint *chosen,
+                            uint32_t count, const struct sl_endpoint *endpoint)
 {
-    bool taken =
+    bool is_used =
         sl_endpoint_equal(endpoint, &p->endpoint) || sl_endpoint_equal(endpoint, &p->other.at);
     for (uint32_t i = 0; i < count; i++)
-        taken |= sl_endpoint_equal(endpoint, &chosen[i]);
-    return taken;
+        is_used |= sl_endpoint_equal(endpoint, &chosen[i]);
+    return is_used;
 }
 
 uint32_t sl_probe_helper_index(const struct sl_probe *p, uint64_t id)
@@ -125,10 +126,9 @@ static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint
     return sl_choice_validated(e, p->slot, slots, picked);
 }
 
-/* Adds new helpers, distinct by id and address. A member at this node's or the target's address is
- * of no help. */
-static uint32_t choose_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t wanted,
-                               struct sl_endpoint *to, uint64_t *slowest_ns)
+/* Add helpers with distinct IDs and addresses, excluding this node's and the target's address. */
+static uint32_t add_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t wanted,
+                            struct sl_endpoint *to, uint64_t *slowest_ns)
 {
     uint32_t slots[SL_HELPERS_MAX];
     uint32_t picked = pick_helpers(e, p, slots, wanted);
@@ -139,7 +139,8 @@ static uint32_t choose_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t
         uint64_t timeout_ns = sl_round_trip_timeout_ns(&e->detect->round_trips[zone]);
         struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&endpoint) || sl_self_has_endpoint(e, &endpoint) ||
-            sl_probe_helper_index(p, id) != SL_HELPERS_MAX || is_taken(p, to, count, &endpoint))
+            sl_probe_helper_index(p, id) != SL_HELPERS_MAX ||
+            is_address_used(p, to, count, &endpoint))
             continue;
         if (zone == sl_zones_of(&e->zones, e->self_slot))
             p->near_helpers |= (uint16_t)(1u << p->helper_count);
@@ -152,16 +153,16 @@ static uint32_t choose_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t
     return count;
 }
 
-static bool ask_helper(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
-                       uint32_t place)
+static bool send_ping_req(struct sl_engine *e, const struct sl_probe *p,
+                          const struct sl_endpoint *to, uint32_t index)
 {
-    const uint64_t id = p->helper_ids[place];
+    const uint64_t id = p->helper_ids[index];
     struct sl_buffer buffer;
     uint32_t length;
     if (!sl_engine_begin(e, SL_FRAME_PING_REQ, p->number | sl_answers_way(e, p->slot), &buffer,
                          &length))
         return false;
-    struct sl_probe_body body = {p->target_id, e->self_id, shown_word(e, p)};
+    struct sl_probe_body body = {p->target_id, e->self_id, ping_target_word(e, p)};
     sl_probe_body_write(buffer.bytes, &body);
     if (e->now_ns < e->validated_ns) {
         sl_record_write_pad(buffer.bytes + length, SL_PING_REQ_PADDED_BYTES - length);
@@ -179,27 +180,29 @@ uint64_t sl_probe_send_indirect(struct sl_engine *e, struct sl_probe *p)
     struct sl_endpoint to[SL_HELPERS_MAX];
     uint32_t rounds_left = p->plan.helper_rounds - p->helper_rounds;
     uint32_t wanted = p->plan.helpers - p->helper_count;
-    uint32_t asked_before = p->helper_count;
+    uint32_t sent_before = p->helper_count;
     uint64_t slowest_ns = 0;
-    uint32_t now = sl_budget_helpers(e, (wanted + rounds_left - 1) / rounds_left);
-    uint32_t count = choose_helpers(e, p, now, to, &slowest_ns);
+    uint32_t allowed = sl_budget_helpers(e, (wanted + rounds_left - 1) / rounds_left);
+    uint32_t count = add_helpers(e, p, allowed, to, &slowest_ns);
     if (count == 0)
         return 0;
-    uint32_t asked = 0;
-    while (asked < count && ask_helper(e, p, &to[asked], asked_before + asked))
-        asked++;
-    p->helper_count = asked_before + asked;
+    uint32_t sent = 0;
+    while (sent < count && send_ping_req(e, p, &to[sent], sent_before + sent))
+        sent++;
+    p->helper_count = sent_before + sent;
     p->near_helpers &= (uint16_t)((1u << p->helper_count) - 1);
     p->second_helpers &= (uint16_t)((1u << p->helper_count) - 1);
-    if (asked == 0)
+    if (sent == 0)
         return p->plan.try_interval_ns;
     p->helper_rounds++;
     uint64_t target_ns = sl_round_trip_timeout_ns(sl_probe_round_trip(e, p->slot));
     return sl_probe_plan_helper_wait(&e->config, &p->plan, slowest_ns, target_ns);
 }
 
-/* The asker may have lost its other plane, and the target's ACK is to reach it. If the path of the
- * request is held silent, it may be the asker's last one, so its test does not wait for a turn. */
+/*
+ * Relay the ACK in the plane of the request, which may be the requester's only working one. If that
+ * path is marked down, retest it immediately.
+ */
 static void prefer_plane(struct sl_engine *e, const struct sl_input *input)
 {
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);

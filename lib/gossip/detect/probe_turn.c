@@ -1,31 +1,37 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The choice of members to probe in a period. */
+/* Selects the members to probe in each protocol period. */
 #include "lib/gossip/detect/detect_state.h"
 
-/* Most members considered in a period until one gets a full probe. Those in silent zones get a
- * cheap one, and those that their accusers probe get none. If two thirds of a cluster are cut off,
- * 4 % of the periods find none. */
-#define CHEAP_TURNS_MAX 8
+/*
+ * Maximum candidates per period. Members of silent zones and skipped suspects do not count as a
+ * full probe. With two thirds of the cluster unreachable, 4% of periods find no other target.
+ */
+#define CANDIDATES_MAX 8
 
-/* In a mass death members without an accuser are probed first. Two accusers are enough; a member
- * with one is probed in one of ASKED_BESIDE_ONE turns. */
-#define ASKED_BESIDE_ONE 4
+/*
+ * During a mass failure, probes focus on members that are not yet accused. A member with one
+ * accuser is probed with probability 1/SINGLE_ACCUSER_DIVISOR, and one with more is skipped.
+ */
+#define SINGLE_ACCUSER_DIVISOR 4
 
-static bool is_left_to_accusers(struct sl_engine *e, uint32_t slot)
+static bool should_skip_suspect(struct sl_engine *e, uint32_t slot)
 {
     if (!sl_health_is_mass_failure(&e->health))
         return false;
     const struct sl_suspicion *s = sl_suspicion_of(e, slot);
     uint32_t accusers = s == NULL ? 0 : s->accuser_count;
-    return accusers > 1 || (accusers == 1 && sl_random_below(&e->random, ASKED_BESIDE_ONE) != 0);
+    return accusers > 1 ||
+           (accusers == 1 && sl_random_below(&e->random, SINGLE_ACCUSER_DIVISOR) != 0);
 }
 
-/* In a mass death, a node with at most FEW_PEERS peers probes PROBES_AMONG_FEW of them in a period.
- * It would have probed all of them before its health shows that most are silent. */
+/*
+ * During a mass failure, a node with at most FEW_PEERS peers speeds up to PROBES_AMONG_FEW probes
+ * per period at once. It would run out of peers before its average failure rate reached 75%.
+ */
 #define FEW_PEERS        16
 #define PROBES_AMONG_FEW 4
 
-static uint32_t probes_wanted(const struct sl_engine *e)
+static uint32_t probes_per_period(const struct sl_engine *e)
 {
     return e->peers.count <= FEW_PEERS && sl_health_is_mass_failure(&e->health)
                ? PROBES_AMONG_FEW
@@ -34,7 +40,7 @@ static uint32_t probes_wanted(const struct sl_engine *e)
 
 #define SEARCHED_SLOTS_MAX 1024 /* in one period */
 
-static void plan_search(struct sl_engine *e)
+static void start_queued_scan(struct sl_engine *e)
 {
     struct sl_detect_state *d = e->detect;
     if (d->unsearched_slots > 0 || d->next_search_ns == 0)
@@ -44,23 +50,27 @@ static void plan_search(struct sl_engine *e)
     d->unsearched_slots = e->config.max_members;
 }
 
-/* The search waits as long as for any suspect of others, so that not all nodes probe at once. One
- * that is planned already keeps its time, or a table that keeps overflowing would never get one. */
+/*
+ * Delay the scan by the fallback timeout, so that nodes do not all probe at once. A scheduled scan
+ * is never postponed, or repeated overflows would starve it.
+ */
 void sl_probe_note_forgotten(struct sl_engine *e, uint32_t slot, uint64_t word)
 {
-    const struct sl_suspicion unkept = {.word = word, .started_ns = e->now_ns};
+    const struct sl_suspicion untracked = {.word = word, .started_ns = e->now_ns};
     if (e->detect->unsearched_slots == e->config.max_members)
-        return; /* that search has not begun, so it will find this member, too */
-    e->detect->next_search_ns = sl_suspicion_probe_ns(e, &unkept, slot);
-    plan_search(e);
+        return; /* the scheduled scan has not started and will find this member */
+    e->detect->next_search_ns = sl_suspicion_probe_ns(e, &untracked, slot);
+    start_queued_scan(e);
 }
 
-/* A suspect for which there was no room has no timer, and may never learn of the suspicion. One
- * such member is probed in each period: it refutes, or is accused anew. */
-static void probe_forgotten_suspect(struct sl_engine *e)
+/*
+ * A suspect that did not fit in the suspicion table has no timer. Probe one per period, so that it
+ * either refutes or is accused again.
+ */
+static void probe_untracked_suspect(struct sl_engine *e)
 {
     struct sl_detect_state *d = e->detect;
-    plan_search(e);
+    start_queued_scan(e);
     if (e->now_ns < d->search_ns)
         return;
     for (uint32_t i = 0; i < SEARCHED_SLOTS_MAX && d->unsearched_slots > 0; i++) {
@@ -87,15 +97,15 @@ void sl_probe_period_fire(struct sl_engine *e)
     if (waits_for_name || e->phase >= SL_PHASE_LEAVING)
         return;
     sl_indirect_turn(e);
-    probe_forgotten_suspect(e);
-    uint32_t wanted = probes_wanted(e);
-    for (uint32_t turn = 0; turn < CHEAP_TURNS_MAX && wanted > 0; turn++) {
+    probe_untracked_suspect(e);
+    uint32_t wanted = probes_per_period(e);
+    for (uint32_t i = 0; i < CANDIDATES_MAX && wanted > 0; i++) {
         uint32_t slot = sl_answers_next(e);
         if (slot == SL_SLOT_NONE)
             slot = sl_peers_next(&e->peers, &e->random);
         if (slot == SL_SLOT_NONE)
             return;
-        if (is_left_to_accusers(e, slot)) {
+        if (should_skip_suspect(e, slot)) {
             if (sl_accusers_is_real(e, slot))
                 sl_health_note_probe(&e->health, false);
             continue;

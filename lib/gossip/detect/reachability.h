@@ -8,7 +8,7 @@
  * Only the member can tell this from packet loss: its own probes succeed, no probe arrives, and it
  * is accused. It then adds SL_FIELD_UNREACHABLE to its claim until probes arrive again.
  *
- * Other nodes send it no traffic and keep probing it in its normal turn. They do not accuse it as
+ * Other nodes send it no traffic and keep probing it at the normal rate. They do not accuse it as
  * long as it renews that claim, which replaces the ACK as its sign of life.
  */
 #include <stdbool.h>

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Refutation: answers to accusations of this node. */
 #include "lib/gossip/detect/detect_state.h"
 
-/* The greatest word that this node refutes. Others would refuse the answer to a greater one, and
- * true accusations could then not be refuted. An accusation of this very life is always answered,
- * because the answer is hardly greater. Where nobody signs, anybody could claim the greatest word
- * for an earlier life, so that all others hold that life dead. A joining node then has nothing to
- * lose by answering. */
-static uint64_t most_answered(const struct sl_engine *e, uint64_t word)
+/*
+ * Return the greatest word to refute. Peers would reject a refutation beyond it, leaving this node
+ * unable to refute later accusations. The margin for clock skew is waived for claims, for the
+ * current generation, and for a joiner without enforced signing, whose name may already be DEAD at
+ * a forged maximum word.
+ */
+static uint64_t max_refutable_word(const struct sl_engine *e, uint64_t word)
 {
     bool is_own = sl_word_status(word) == SL_ALIVE ||
                   sl_word_generation(word) <= sl_word_generation(e->self_word);
@@ -15,17 +15,21 @@ static uint64_t most_answered(const struct sl_engine *e, uint64_t word)
     return is_own || is_claimed ? sl_self_word_most(e) : sl_self_word_answered(e);
 }
 
-/* An accusation slows this node down, and one that says DEAD makes it drop its own accusations. So
- * a single liar could hide every crash. Where members sign, accusations have that effect only if
- * many of this node's own probes have failed, too. */
-static bool is_borne_out(const struct sl_engine *e)
+/*
+ * Being accused slows this node down, and being declared dead resets its suspicions, so an
+ * adversary could use accusations to hide crashes. With signing enforced, they have these effects
+ * only if many local probes have also failed.
+ */
+static bool is_accusation_plausible(const struct sl_engine *e)
 {
     return !e->evidence.is_signed || e->health.had_mass_failure;
 }
 
-/* Does the word lie so far ahead that this node must leave its generation? That number of
- * refutations would leave too little room for the answers to true accusations. */
-static bool is_leap(const struct sl_engine *e, uint64_t word)
+/*
+ * Return true if refuting the word requires a new generation, because it has a later generation or
+ * would use up more than half of the refutation counter.
+ */
+static bool needs_generation_jump(const struct sl_engine *e, uint64_t word)
 {
     return e->evidence.keeps_signatures && e->phase == SL_PHASE_MEMBER &&
            sl_word_incarnation(word) > sl_word_incarnation(e->self_word) &&
@@ -33,9 +37,11 @@ static bool is_leap(const struct sl_engine *e, uint64_t word)
             sl_word_refutations(word) > SL_REFUTATION_MAX / 2);
 }
 
-/* This node was slow to answer (memberlist, state.go: refute). Where members sign, a liar must not
- * slow down its probes by many accusations: answers mend its health faster than this. */
-static void note_accused(struct sl_engine *e)
+/*
+ * Being accused suggests that this node was slow (Lifeguard). With signing enforced, rate-limit the
+ * penalty so that successful probes outweigh a flood of accusations.
+ */
+static void penalize_health(struct sl_engine *e)
 {
     const uint64_t last_ns = e->detect->accused_ns;
     if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < e->config.suspicion_max_ns)
@@ -44,31 +50,32 @@ static void note_accused(struct sl_engine *e)
     sl_engine_contradicted(e);
 }
 
-static void rise_above(struct sl_engine *e, uint64_t word)
+static void supersede_word(struct sl_engine *e, uint64_t word)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return;
-    if (word > most_answered(e, word)) {
+    if (word > max_refutable_word(e, word)) {
         sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
         return;
     }
     uint64_t previous = e->self_word;
-    /* A later generation than this node's: an earlier life of it had a faster clock. */
+    /* A later generation usually means that a previous run of this node had a faster clock. */
     uint64_t generation = sl_word_generation(word);
-    bool leaps = is_leap(e, word);
-    bool later_life =
-        (leaps || generation > sl_word_generation(previous)) && generation < SL_GENERATION_MAX;
-    if (later_life && sl_name_conflict_is_twin(e, word))
+    bool is_jump = needs_generation_jump(e, word);
+    bool is_new_generation =
+        (is_jump || generation > sl_word_generation(previous)) && generation < SL_GENERATION_MAX;
+    if (is_new_generation && sl_name_conflict_is_twin(e, word))
         return;
-    /* A leap counts as a refutation, so that others do not take it for a restart. */
-    uint64_t raised = later_life ? sl_word(generation + 1, leaps, SL_ALIVE) : sl_word_refute(word);
+    /* A jump starts the refutation counter at 1, so that peers do not report a restart. */
+    uint64_t raised =
+        is_new_generation ? sl_word(generation + 1, is_jump, SL_ALIVE) : sl_word_refute(word);
     sl_self_publish_word(e, raised);
     sl_view_raise(e->view, e->self_slot, raised);
     sl_settle_note(e);
     SL_STAT(e, refutations);
-    const bool is_at_fault = !later_life && is_borne_out(e);
+    const bool is_at_fault = !is_new_generation && is_accusation_plausible(e);
     if (is_at_fault && sl_word_status(word) != SL_ALIVE)
-        note_accused(e);
+        penalize_health(e);
     sl_member_notify(e, SL_EVENT_SELF_SUSPECTED, SL_SLOT_NONE, raised, word, 0);
     if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
         sl_self_disseminate(e);
@@ -79,40 +86,44 @@ static void rise_above(struct sl_engine *e, uint64_t word)
 void sl_refute(struct sl_engine *e, uint64_t word)
 {
     if (word > e->self_word)
-        rise_above(e, word);
+        supersede_word(e, word);
 }
 
 void sl_refute_claim(struct sl_engine *e, uint64_t word)
 {
     if (word >= e->self_word)
-        rise_above(e, word);
+        supersede_word(e, word);
 }
 
-/* Others ask a later generation under the group key again (answers.h), and report it to users. One
- * in this time is enough to overtake an earlier life with a faster clock. */
-#define LATER_LIFE_EVERY_NS 600000000000ull
+/*
+ * Minimum interval between generation jumps. Each one reopens the grace period in which peers
+ * accept replies under the cluster key (answers.h).
+ */
+#define GENERATION_JUMP_INTERVAL_NS 600000000000ull
 
-/* Ten minutes by default, which is twice the longest cut that is tolerated. */
-#define YOUNG_GRACES 10
+/* Startup window in join grace periods: by default 10 minutes, twice the zone timeout. */
+#define STARTUP_GRACE_PERIODS 10
 
-/* Where members sign, only an earlier life can have claimed a greater incarnation than this one.
- * A node learns of that soon after its start, or after a cut. At other times such a word is a lie,
- * and rising above it would let a liar answer for this node as if it were new (answers.h). */
-static bool is_invented(const struct sl_engine *e, uint64_t word)
+/*
+ * With signing enforced, only a previous run can have claimed a higher incarnation, and this node
+ * learns of that soon after startup or a partition. At other times the word is forged. Refuting it
+ * could let an adversary impersonate this node as a new member (answers.h).
+ */
+static bool is_forged_incarnation(const struct sl_engine *e, uint64_t word)
 {
     return e->evidence.is_signed && e->phase == SL_PHASE_MEMBER && !e->health.had_mass_failure &&
            sl_word_incarnation(word) > sl_word_incarnation(e->self_word) &&
-           e->now_ns - e->started_ns >= YOUNG_GRACES * e->config.join_grace_ns;
+           e->now_ns - e->started_ns >= STARTUP_GRACE_PERIODS * e->config.join_grace_ns;
 }
 
 bool sl_refute_heeds(struct sl_engine *e, uint64_t word)
 {
     struct sl_detect_state *d = e->detect;
-    if (is_invented(e, word))
+    if (is_forged_incarnation(e, word))
         return false;
-    if (!is_leap(e, word))
+    if (!needs_generation_jump(e, word))
         return true;
-    if (d->later_life_ns != 0 && e->now_ns - d->later_life_ns < LATER_LIFE_EVERY_NS)
+    if (d->later_life_ns != 0 && e->now_ns - d->later_life_ns < GENERATION_JUMP_INTERVAL_NS)
         return false;
     d->later_life_ns = e->now_ns;
     return true;
@@ -120,10 +131,10 @@ bool sl_refute_heeds(struct sl_engine *e, uint64_t word)
 
 void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
 {
-    /* Any holder of the group key may have sent this word. */
+    /* Ignore the word if any holder of the cluster key could have sent it. */
     uint64_t accused = input->is_by_group ? 0 : input->body.probe.target_word;
-    uint64_t held = 0;
-    uint32_t slot = sl_view_find(e->view, input->header.sender_id, &held);
+    uint64_t stored = 0;
+    uint32_t slot = sl_view_find(e->view, input->header.sender_id, &stored);
     bool am_accused = input->body.probe.target_id == e->self_id && accused >= e->self_word &&
                       sl_word_status(accused) != SL_ALIVE;
     /* The word in a PING is not signed. */
@@ -133,11 +144,10 @@ void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
         return;
     if (am_accused || accused > e->self_word)
         sl_refute(e, accused);
-    bool gone = slot != SL_SLOT_NONE && !sl_word_is_live(held);
+    bool gone = slot != SL_SLOT_NONE && !sl_word_is_live(stored);
     if (slot == SL_SLOT_NONE || !(am_accused || gone))
         return;
-    /* An unvalidated address gets no more bytes than it sent, and the ACK was as long as the PING.
-     */
+    /* The ACK has already used up the reply allowance of an unvalidated address. */
     if (!sl_engine_is_from_validated(e, input)) {
         sl_probe_validate(e, slot);
         return;
@@ -150,7 +160,7 @@ void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
     length +=
         sl_claim_write(e, buffer.bytes + length, limit - length, e->self_slot, SL_RECORD_ALIVE, 0);
     if (gone) {
-        bool left = sl_word_status(held) == SL_LEFT && !sl_view_is_removed(e->view, slot);
+        bool left = sl_word_status(stored) == SL_LEFT && !sl_view_is_removed(e->view, slot);
         /* A DEAD with a LEFT word is written as REMOVED. */
         uint8_t type = left ? SL_RECORD_LEFT : SL_RECORD_DEAD;
         length += sl_claim_write(e, buffer.bytes + length, limit - length, slot, type, e->self_id);

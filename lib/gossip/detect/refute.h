@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Refutes accusations of this node. One thread. */
+/* Refutes accusations against this node (SWIM, section 4.2). Engine thread only. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -9,18 +9,23 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-/* Raises this node's word above that of an accusation or of an earlier life, and spreads it. */
+/* If `word` is greater than the local state word, move past it and gossip the new claim. */
 void sl_refute(struct sl_engine *e, uint64_t word);
-/* Overtakes a claim with this node's name whose identity shows that it is from another life. This
- * includes an equal word, because two lives may begin within one second, and members would keep the
- * other identity. */
+/*
+ * Like sl_refute(), for a claim from another run of this node. An equal word is also superseded,
+ * because two runs that start in the same second share a generation.
+ */
 void sl_refute_claim(struct sl_engine *e, uint64_t word);
-/* Does this node answer another's word about itself? Where members sign, this is limited: otherwise
- * a liar could make it begin new lives without end. A word of its present incarnation is always
- * answered. */
+/*
+ * Return true if this node should react to a received word about itself. With signing, jumps to a
+ * new generation are rate-limited so that an adversary cannot force them at will. Words of the
+ * current incarnation are always admitted.
+ */
 bool sl_refute_heeds(struct sl_engine *e, uint64_t word);
-/* A PING contains its sender's word for this node. If that is an accusation, or the sender is dead
- * or left in this view, this node sends it the records of both. */
+/*
+ * Handle the state word in a PING. If it accuses this node, or if the sender is DEAD or LEFT in the
+ * local view, reply with the local claim and, in the latter case, the sender's record.
+ */
 void sl_refute_ping(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Stalls of this node. A node that stood still, lost received frames, or receives nothing must not
- * blame the others for their silence. So it puts off its probes and accusations, and lowers its
- * health. Lifeguard's health alone only makes a cut-off node slower in declaring all others dead;
- * DAOS calls this glitch detection.
+ * A node that stalled, dropped frames, or receives nothing must not blame its peers for missing
+ * replies. It postpones its probes and suspicions and raises its health score. Lifeguard by itself
+ * would only make an isolated node slower to declare all of its peers dead.
  */
 #include "lib/gossip/detect/detect_state.h"
 
-/* Longest time by which stalls put off probes and accusations: as long as Lifeguard lets the least
- * healthy node wait. Without this limit, a last survivor would never notice that it is alone. */
-static uint64_t patience_ns(const struct sl_engine *e)
+/*
+ * Return the age beyond which stalls no longer postpone a probe or suspicion. The factor is
+ * Lifeguard's maximum health multiplier.
+ */
+static uint64_t max_postponement_ns(const struct sl_engine *e)
 {
     return (SL_HEALTH_MAX + 1) * e->config.suspicion_max_ns;
 }
@@ -67,11 +68,10 @@ void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall ev
 {
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    /* Answers to a node that stood still wait in its queues. Those that overflowed, or came while
-     * the link was down, are lost. */
+    /* A stall only delays replies, but an RX overflow or a link outage loses them. */
     bool lost = evidence == SL_STALL_RX_OVERFLOW || evidence == SL_STALL_LINK_DOWN;
-    /* A link that is down is a certain cause, so all of its time counts. */
-    uint64_t most_ns = evidence == SL_STALL_LINK_DOWN ? UINT64_MAX : patience_ns(e);
+    /* A link outage fully explains the silence, so no age limit applies. */
+    uint64_t max_age_ns = evidence == SL_STALL_LINK_DOWN ? UINT64_MAX : max_postponement_ns(e);
     SL_STAT(e, stalls);
     e->detect->stalled_ns = now_ns;
     if (evidence == SL_STALL_LATE_STEP || evidence == SL_STALL_MISSED_POLLS) {
@@ -80,40 +80,42 @@ void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall ev
         record_backlog(e, evidence, lasted_ns);
     }
     sl_engine_contradicted(e);
-    sl_probe_postpone_all(e, lasted_ns, lost, most_ns);
-    sl_suspicion_postpone_all(e, lasted_ns, most_ns);
+    sl_probe_postpone_all(e, lasted_ns, lost, max_age_ns);
+    sl_suspicion_postpone_all(e, lasted_ns, max_age_ns);
     sl_zone_rule_postpone_all(e, lasted_ns);
 }
 
-/* While this node's frames did not arrive, those of others may not have arrived either. So its
- * suspicions start over, and it stops spreading the deaths that it declared. Syncs still spread
- * them, but their receivers probe first. Where members sign, this is limited: otherwise any holder
- * of the cluster's key could keep all suspicions from ending. */
+/*
+ * This node was probably isolated, so its own accusations are unreliable. Stop gossiping them;
+ * anti-entropy still carries them, but receivers verify those first. With signing enforced, this is
+ * rate-limited so that an attacker cannot keep restarting all suspicions.
+ */
 void sl_stall_held_dead(struct sl_engine *e)
 {
     const uint64_t last_ns = e->detect->held_dead_ns;
-    if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < patience_ns(e))
+    if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < max_postponement_ns(e))
         return;
     e->detect->held_dead_ns = e->now_ns;
     SL_STAT(e, stalls);
     e->detect->stalled_ns = e->now_ns;
-    sl_probe_postpone_all(e, 0, true, patience_ns(e));
+    sl_probe_postpone_all(e, 0, true, max_postponement_ns(e));
     sl_suspicion_restart(e, SL_ZONES_MAX);
     sl_rumors_remove_class(&e->spread->rumors, SL_CLASS_SUSPICION);
-    sl_block_publish(e); /* answers still carry the old block */
+    sl_block_publish(e); /* remove them from the workers' replies too */
 }
 
-/* ---- while this node is cut off, the silence of others is no evidence against them ---- */
+/* ---- Isolation ---- */
 
-/* Time for which a node that receives nothing accuses no member: the longest time by which a stall
- * puts accusations off, plus the longest suspicion time, because no member can confirm or
- * refute the first accusation. */
-static uint64_t isolated_patience_ns(const struct sl_engine *e)
+/*
+ * Return how long an isolated node refrains from accusing: the maximum postponement plus one
+ * maximum suspicion timeout.
+ */
+static uint64_t isolation_timeout_ns(const struct sl_engine *e)
 {
     return (SL_HEALTH_MAX + 2) * e->config.suspicion_max_ns;
 }
 
-/* Usually at least one member answers in each probe period. */
+/* Probe periods without RX that count as silence. Normally each period has at least one ACK. */
 #define QUIET_PERIODS 2
 
 bool sl_engine_hears_nobody(const struct sl_engine *e)
@@ -148,9 +150,9 @@ bool sl_stall_are_others_down(const struct sl_engine *e)
 
 bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns)
 {
-    /* If there is only one other member, its silence does not show whose fault it is. */
+    /* With a single peer, silence does not show which side has failed. */
     return e->peers.count > 1 && e->detect->heard_ns < since_ns &&
-           e->now_ns - e->detect->heard_ns < isolated_patience_ns(e) &&
+           e->now_ns - e->detect->heard_ns < isolation_timeout_ns(e) &&
            !sl_stall_are_others_down(e);
 }
 
@@ -170,8 +172,8 @@ void sl_stall_heard(struct sl_engine *e)
 
 void sl_stall_unanswered(struct sl_engine *e, uint64_t since_ns)
 {
-    uint64_t heard_ns = e->detect->heard_ns;
-    if (e->stats.isolated == 0 && e->phase == SL_PHASE_MEMBER && heard_ns < since_ns &&
-        e->now_ns - heard_ns >= e->config.suspicion_min_ns && !sl_stall_are_others_down(e))
+    uint64_t last_rx_ns = e->detect->heard_ns;
+    if (e->stats.isolated == 0 && e->phase == SL_PHASE_MEMBER && last_rx_ns < since_ns &&
+        e->now_ns - last_rx_ns >= e->config.suspicion_min_ns && !sl_stall_are_others_down(e))
         publish_isolated(e, true);
 }

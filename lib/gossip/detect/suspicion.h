@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Suspicions: from a failed probe to DEAD. One thread. */
+/* SWIM suspicion mechanism. See suspicion.c for the design. Engine thread only. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -13,81 +13,91 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-/* An accuser of a member. */
 struct sl_accuser {
     uint64_t id;
-    const uint8_t *signature; /* checked; NULL: there is none to pass on */
-    bool is_authentic; /* the accuser has said so itself; always true where members do not sign */
+    const uint8_t *signature; /* verified signature, or NULL */
+    bool is_authentic;        /* the accuser is authenticated, or signing is not enforced */
 };
 
 struct sl_suspicion {
     struct sl_timer timer;
     uint64_t word; /* with status SUSPECT */
     uint64_t raised_ns;
-    uint64_t started_ns;                /* moved later if this node stood still meanwhile */
-    uint64_t accusers[SL_ACCUSERS_MAX]; /* distinct; the first is the originator */
+    uint64_t started_ns;                /* start of the timeout; moved by stalls and restarts */
+    uint64_t accusers[SL_ACCUSERS_MAX]; /* distinct member IDs */
     uint32_t accuser_count;
-    uint64_t death_accuser_id;         /* accuser of a DEAD that is held back here; 0: none */
-    uint64_t death_accuser_word;       /* that accuser's word at that time */
-    bool death_passed_on;              /* members that accepted the death have sent it, too */
-    uint64_t removed_word, remover_id; /* a REMOVED that is held back; 0: none */
-    bool is_gone_elsewhere; /* this node probed the member because another view holds it gone */
-    bool mine;              /* this node's own probe failed: it may turn the suspicion into DEAD */
+    uint64_t death_accuser_id;   /* accuser of the pending DEAD, or 0 if none is pending */
+    uint64_t death_accuser_word; /* that accuser's state word when the record arrived */
+    bool death_passed_on;        /* a node other than its accuser has forwarded the DEAD record */
+    uint64_t removed_word, remover_id; /* the pending removal, or 0 */
+    bool is_gone_elsewhere; /* a failed local probe was verifying a DEAD or REMOVED record */
+    bool mine;              /* a local probe of the member has failed */
 };
 
-/* The suspicion of a member; NULL: there is none. */
+/* Return the member's suspicion, or NULL. */
 struct sl_suspicion *sl_suspicion_of(const struct sl_engine *e, uint32_t slot);
-/* This node has suspected this life of the member for twice the longest suspicion time. Once is not
- * enough, because some refutations take longer if there are many false accusations. */
+/*
+ * Return true if this incarnation has been suspect for twice the maximum timeout. The margin allows
+ * for slow refutations when there are many false accusations.
+ */
 bool sl_suspicion_is_long(const struct sl_engine *e, uint32_t slot, uint64_t word);
-/* The member is suspected, but at most one node accuses it, and no other view holds it gone. */
+/* Return true if the suspect has at most one accuser and no verified DEAD or REMOVED report. */
 bool sl_suspicion_is_lone(const struct sl_engine *e, uint32_t slot);
 
-/* This node's own probe of the member failed. asked: the word that the probe was about; LEFT if the
- * member is removed in another view. */
-void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t asked);
+/*
+ * Accuse a member after a failed local probe. If probed_word has status LEFT, the probe was
+ * verifying a removal, which becomes pending.
+ */
+void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t probed_word);
 void sl_suspicion_heard(struct sl_engine *e, uint32_t slot, uint64_t word,
                         struct sl_accuser accuser);
-/* A record declares a live member dead. first_hand: the accuser sent it. true: the death is held
- * back as a suspicion, and takes effect later unless the member refutes it; *news: the member was
- * not suspected here. false: it was held back for long enough, or there is no room for that. */
+/*
+ * Handle a DEAD record about a live member. Return false if the caller must apply it now, and true
+ * if it is pending or was discarded. Set *is_new if it started a new suspicion.
+ */
 bool sl_suspicion_holds_death(struct sl_engine *e, uint32_t slot, uint64_t word,
-                              struct sl_accuser accuser, bool first_hand, bool *news);
-/* A record says that a live member is removed. That does not show that it is dead, so it becomes a
- * suspicion, and the member is removed once it is declared dead. true: it was not suspected
- * here. */
+                              struct sl_accuser accuser, bool from_accuser, bool *is_new);
+/*
+ * Start a pending removal of a live member, which takes effect only if the member is declared dead.
+ * Return true if this started a new suspicion.
+ */
 bool sl_suspicion_holds_removal(struct sl_engine *e, uint32_t slot, uint64_t word,
                                 uint64_t remover_id);
-/* Merges DEAD or LEFT, which is greater than the member's current word. It becomes a removal if one
- * was held back. */
+/* Apply a DEAD or LEFT word, or the member's pending removal if that supersedes it. */
 void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
                    enum sl_merge_rumor rumor);
-/* A member observer: a change of a member's word ends its suspicion. */
+/* Member observer that ends a suspicion when the state word changes. */
 void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 void sl_suspicion_fire(struct sl_engine *e, uint32_t entry);
-/* The final probe, which began at `began_ns`, is over. A failure does not count if this node has
- * received nothing from any member since then. */
-void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t began_ns, bool answered);
-/* The final probe got an answer that a liar could have sent: a helper's, or one under the group
- * key. This node declares no death then, but the other accusers still count. */
+/*
+ * Handle the result of a final probe. A failure is ignored if this node has been isolated since the
+ * probe started.
+ */
+void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns, bool acked);
+/*
+ * Handle a final probe's ACK that could be forged, because it was relayed or used the cluster key.
+ * Restart the timeout and disregard the local probe failure, but keep the accuser list.
+ */
 void sl_suspicion_withdraw(struct sl_engine *e, uint32_t slot);
-/* Gives more time to the members that this node accuses, and to those whose deaths are held back,
- * unless they have been suspected for `patience_ns`. */
-void sl_suspicion_postpone_all(struct sl_engine *e, uint64_t by_ns, uint64_t patience_ns);
-/* Restarts the suspicions of a zone's members, or of all (SL_ZONES_MAX), because the zone, or this
- * node, was out of reach. */
+/*
+ * After a local stall, extend suspicions that have a failed local probe or a pending DEAD, unless
+ * they are older than max_age_ns.
+ */
+void sl_suspicion_postpone_all(struct sl_engine *e, uint64_t delay_ns, uint64_t max_age_ns);
+/* Restart the suspicions in one zone, or in all for SL_ZONES_MAX, after a partition. */
 void sl_suspicion_restart(struct sl_engine *e, uint32_t zone);
 
-/* ---- how long a suspicion lasts ---- */
+/* ---- Timeout calculation ---- */
 
-/* Suspicion time after `confirmations` of `wanted` (Lifeguard, section IV.B), in ns. */
+/* Return the suspicion timeout in nanoseconds (Lifeguard, section IV.B). */
 uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirmations,
-                              uint32_t wanted);
-/* Number of further accusers that shorten a suspicion to its minimum. 0 in a small cluster, which
- * has too few members to confirm (memberlist, state.go), and in a mass death, where confirmations
- * would fill all rounds. */
+                              uint32_t expected);
+/*
+ * Return the confirmations needed to reach the minimum timeout. This is 0 if the cluster is too
+ * small to provide them, and during a mass failure, when they would saturate gossip.
+ */
 uint32_t sl_suspicion_confirmations(const struct sl_engine *e);
-/* When the final probe begins: early enough to fail at the end of the suspicion time. */
+/* Return when to start the final probe so that it fails at the end of the timeout. */
 uint64_t sl_suspicion_probe_ns(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot);
 
 __END_DECLS

@@ -1,38 +1,40 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The zone rule: a zone goes from open to silent to unreachable, and back, or its members are
- * declared dead. The rule only limits this node's own accusations; received records are merged as
- * usual.
+ * Only a round trip proves that a zone is reachable: a direct or relayed ACK from a member, or the
+ * NACK of a helper in the zone. Other frames do not, because a partition may be one-way. A failed
+ * probe accuses its target immediately if the zone has replied since the probe started. Otherwise a
+ * zone check first probes a few other members (canaries).
  *
- * Only a round trip with one of its members proves that a zone answers: an ACK to this node's
- * probe, direct or through a helper, or a helper's receipt. Received frames do not, because the
- * path to the zone may be cut. If a member is silent but its zone has answered, it may be accused
- * at once. Otherwise a few other members of the zone are probed first.
- *
- * Each node reports its silent zones in frames that it sends anyway, as long as they are silent.
- * Reports are not relayed, so they need no age.
+ * Each node piggybacks reports of its silent zones on outgoing frames. Reports are never relayed,
+ * so they need no timestamp.
  */
 #include "lib/api/macros.h"
 #include "lib/gossip/detect/detect_state.h"
 
-/* ---- checking whether a zone answers ---- */
+/* ---- Zone checks ---- */
 
-/* Canaries probed by one check. With a loss of a fifth each way, three live ones fail to answer
- * all their tries and helpers less than once in 10^6 checks. */
+/*
+ * Canaries per check. At 20% loss each way, a check of three live ones fails less than once in 10^6
+ * times.
+ */
 #define CANARIES_PROBED 3
 
 /* Two canaries suffice if two other nodes report the zone's silence: both of these would have to
  * be wrong, too. */
 #define CANARIES_REPORTED 2
 
-/* All checks of a zone together may take a quarter of its members' byte cap. Otherwise they would
- * overload a small zone that is hard to reach. */
-#define CHECK_SHARE 4
-/* Checks that would take SOON_NS at CHECK_SHARE may all come in one second. They then take half of
- * the cap, because they ask fewer canaries. */
-#define SOON_NS     3000000000ull
+/*
+ * Checks by all nodes together may use 1/CHECK_SHARE of a zone's combined bandwidth limit, so that
+ * they do not overload a small zone.
+ */
+#define CHECK_SHARE     4
+/*
+ * If all nodes' checks fit in this time at the normal rate, two reports trigger them without
+ * jitter. With two canaries each, that burst uses up to half of the bandwidth limit.
+ */
+#define BURST_WINDOW_NS 3000000000ull
 /* A PING and its ACK. */
-#define PING_BYTES  (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
+#define PING_BYTES      (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 
 struct sl_zone_watch *sl_zone_watch_of(struct sl_engine *e, uint32_t zone)
 {
@@ -50,8 +52,8 @@ struct sl_zone_watch *sl_zone_watch_of(struct sl_engine *e, uint32_t zone)
     return w;
 }
 
-/* false: the zone is this node's own, or too small, or has no name. */
-static bool rule_applies(struct sl_engine *e, uint32_t zone)
+/* Zone failure detection excludes the local zone, the default zone, and small zones. */
+static bool is_zone_monitored(struct sl_engine *e, uint32_t zone)
 {
     if (zone == SL_ZONE_NONE || zone == sl_zones_of(&e->zones, e->self_slot))
         return false;
@@ -77,8 +79,8 @@ uint64_t sl_zone_pause_ns(const struct sl_engine *e, uint32_t zone, uint32_t pin
     return per_second > 0 ? (uint64_t)e->peers.count * pings * SL_SECOND_NS / per_second : 0;
 }
 
-/* The pause after a check without an answer. */
-static uint64_t check_pause_ns(struct sl_engine *e, uint32_t zone)
+/* Return the minimum interval between checks. */
+static uint64_t check_interval_ns(struct sl_engine *e, uint32_t zone)
 {
     return sl_zone_pause_ns(e, zone, CANARIES_PROBED * sl_probe_pings(e, zone));
 }
@@ -97,16 +99,18 @@ static bool is_being_checked(const struct sl_zone_watch *w)
     return w->probing > 0 && w->answered_ns < w->checked_ns;
 }
 
-/* The members that answered last are probed: they are the most likely to be alive. But a random
- * member replaces one of three, or the same ones would answer last for ever and get all checks. */
-static void check(struct sl_engine *e, uint32_t zone, uint32_t except, uint32_t wanted)
+/*
+ * Probe the most recent responders, which are the most likely to be alive. Replace one with a
+ * random member, or the same three would receive every check.
+ */
+static void probe_canaries(struct sl_engine *e, uint32_t zone, uint32_t except, uint32_t wanted)
 {
     const struct sl_zone *z = &e->zones.all[zone];
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
     uint32_t probed = 0;
     if (is_being_checked(w) || e->now_ns < w->next_probe_ns)
         return;
-    w->next_probe_ns = e->now_ns + check_pause_ns(e, zone);
+    w->next_probe_ns = e->now_ns + check_interval_ns(e, zone);
     const uint32_t replaced = 1 + sl_random_below(&e->random, CANARIES_PROBED);
     for (uint32_t i = 1; i <= SL_ZONE_CANARIES && probed < wanted; i++) {
         uint32_t canary = z->canaries[(z->next_canary - i) % SL_ZONE_CANARIES];
@@ -120,67 +124,67 @@ static void check(struct sl_engine *e, uint32_t zone, uint32_t except, uint32_t 
 
 void sl_zone_check(struct sl_engine *e, uint32_t zone, uint32_t except)
 {
-    check(e, zone, except, CANARIES_PROBED);
+    probe_canaries(e, zone, except, CANARIES_PROBED);
 }
 
-/* Begins a check after another node's report. All nodes get the report, so they take turns. All
- * nodes get a report within a few rounds. So each draws a random time, and checks at the first
- * report after that time. A time far in the past belongs to an earlier report. Nodes send traffic
- * to a dead zone until they have checked. So they check soon after a second node's report, if the
- * zone's members can take all these checks within a second. */
-static void check_in_turn(struct sl_engine *e, uint32_t zone)
+/*
+ * Check a zone that another node has reported. All nodes receive the report within a few rounds, so
+ * each picks a random holdoff time and checks on the first report after it. Traffic keeps flowing
+ * to a dead zone until then, so two reports skip the holdoff if the zone can absorb the burst.
+ */
+static void check_after_holdoff(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
-    uint64_t pause_ns = check_pause_ns(e, zone);
+    uint64_t pause_ns = check_interval_ns(e, zone);
     uint64_t last_ns = w->turn_ns > w->next_probe_ns ? w->turn_ns : w->next_probe_ns;
     if (e->now_ns >= last_ns &&
         e->now_ns - last_ns >=
             pause_ns + SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns)
         w->turn_ns = e->now_ns + (pause_ns > 0 ? sl_random_next(&e->random) % pause_ns : 0);
-    const bool is_soon = pause_ns <= SOON_NS && sl_zone_reports(e, w) == SL_ZONE_REPORTS_WANTED;
-    if (is_soon || e->now_ns >= w->turn_ns)
-        check(e, zone, SL_SLOT_NONE, is_soon ? CANARIES_REPORTED : CANARIES_PROBED);
+    const bool may_burst =
+        pause_ns <= BURST_WINDOW_NS && sl_zone_reports(e, w) == SL_ZONE_REPORTS_WANTED;
+    if (may_burst || e->now_ns >= w->turn_ns)
+        probe_canaries(e, zone, SL_SLOT_NONE, may_burst ? CANARIES_REPORTED : CANARIES_PROBED);
 }
 
-void sl_zone_rule_unanswered(struct sl_engine *e, uint32_t slot, uint64_t began_ns)
+void sl_zone_rule_unanswered(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns)
 {
     uint32_t zone = slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_of(&e->zones, slot);
-    if (!rule_applies(e, zone))
+    if (!is_zone_monitored(e, zone))
         return;
     const struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
-    if (w->state == SL_ZONE_OPEN && w->answered_ns < began_ns)
+    if (w->state == SL_ZONE_OPEN && w->answered_ns < probe_start_ns)
         sl_zone_check(e, zone, slot);
 }
 
-static void accuse(struct sl_engine *e, const struct sl_zone_held *held)
+static void apply_deferred_accusation(struct sl_engine *e, const struct sl_zone_held *deferred)
 {
-    uint64_t now_held = sl_view_slot_word(e->view, held->slot);
-    if (!sl_word_is_live(now_held) ||
-        sl_word_incarnation(now_held) != sl_word_incarnation(held->word))
+    uint64_t current = sl_view_slot_word(e->view, deferred->slot);
+    if (!sl_word_is_live(current) ||
+        sl_word_incarnation(current) != sl_word_incarnation(deferred->word))
         return;
-    if (held->final)
-        sl_suspicion_final(e, held->slot, e->now_ns, false); /* its zone has just answered */
+    if (deferred->final)
+        sl_suspicion_final(e, deferred->slot, e->now_ns, false); /* this node just got a reply */
     else
-        sl_suspicion_raise_own(e, held->slot, held->word);
+        sl_suspicion_raise_own(e, deferred->slot, deferred->word);
 }
 
-bool sl_zone_rule_lets_accuse(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t began_ns,
-                              bool final)
+bool sl_zone_rule_lets_accuse(struct sl_engine *e, uint32_t slot, uint64_t word,
+                              uint64_t probe_start_ns, bool final)
 {
     uint32_t zone = sl_zones_of(&e->zones, slot);
-    if (!rule_applies(e, zone))
+    if (!is_zone_monitored(e, zone))
         return true;
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
     if (w->state != SL_ZONE_OPEN)
         return false;
-    if (w->answered_ns >= began_ns)
+    if (w->answered_ns >= probe_start_ns)
         return true;
     if (w->held_count < SL_ZONE_HELD_MAX)
         w->held[w->held_count++] = (struct sl_zone_held){slot, word, final};
     sl_zone_check(e, zone, slot);
     if (w->probing == 0)
-        w->held_count =
-            0; /* no probe is free, or a check was recent: the target is probed again in its turn */
+        w->held_count = 0; /* no check is running, so drop the accusations */
     return false;
 }
 
@@ -190,7 +194,7 @@ void sl_zone_rule_probe_ended(struct sl_engine *e, uint32_t zone)
     if (w->probing == 0 || --w->probing > 0)
         return;
     w->held_count = 0;
-    if (w->answered_ns < w->checked_ns && w->state == SL_ZONE_OPEN && rule_applies(e, zone))
+    if (w->answered_ns < w->checked_ns && w->state == SL_ZONE_OPEN && is_zone_monitored(e, zone))
         sl_zone_mark_silent(e, zone);
 }
 
@@ -207,19 +211,21 @@ void sl_zone_rule_answered(struct sl_engine *e, uint32_t slot)
     uint32_t count = w->held_count;
     w->held_count = 0;
     for (uint32_t i = 0; i < count; i++)
-        accuse(e, &w->held[i]);
+        apply_deferred_accusation(e, &w->held[i]);
 }
 
-/* ---- a zone's states ---- */
+/* ---- Zone states ---- */
 
-/* Slots searched in one step for members to declare dead, in all zones together: two bytes each,
- * 128 cache lines. Each death takes up to 0.7 us if the table exceeds the caches. */
+/*
+ * Per-step limits when declaring the members of timed-out zones dead. The scan touches 128 cache
+ * lines, and each death takes up to 0.7 us if the table exceeds the caches.
+ */
 #define SLOTS_PER_STEP     4096
 #define DEATHS_PER_STEP    32
-/* Pause between these steps: a million members take half a minute, and leave the core free. */
+/* Interval between those steps. A million members take about 30 seconds at low CPU load. */
 #define DEATHS_INTERVAL_NS 1000000ull
 
-static void notify(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
+static void emit_zone_event(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
 {
     uint32_t slot = sl_choice_member(e, zone, SL_SLOT_NONE);
     struct sl_event event = {
@@ -230,7 +236,7 @@ static void notify(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
     e->host.event(e->host.context, &event);
 }
 
-static void publish(struct sl_engine *e, uint32_t zone, bool unreachable)
+static void publish_unreachable(struct sl_engine *e, uint32_t zone, bool unreachable)
 {
     uint64_t id = unreachable ? e->zones.all[zone].id : 0;
     if (e->fast.unreachable_zones[zone] == id)
@@ -242,10 +248,10 @@ static void publish(struct sl_engine *e, uint32_t zone, bool unreachable)
     sl_engine_note_member(e, SL_SLOT_NONE);
 }
 
-/* ---- this node's own finding ---- */
+/* ---- Local detection ---- */
 
-/* Live members except this node and those in silent zones. */
-static uint32_t others_in_reach(struct sl_engine *e)
+/* Return the number of peers outside silent zones. */
+static uint32_t count_reachable_peers(struct sl_engine *e)
 {
     uint32_t silent = 0;
     for (uint32_t zone = 1; zone < e->zones.count; zone++)
@@ -254,24 +260,24 @@ static uint32_t others_in_reach(struct sl_engine *e)
     return e->peers.count > silent ? e->peers.count - silent : 0;
 }
 
-static void decide(struct sl_engine *e, uint32_t zone)
+static void mark_unreachable_if_confirmed(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
     const uint32_t reports = sl_zone_reports(e, w);
-    /* If fewer than two others are in reach, their reports suffice. */
+    /* Require no more reports than there are reachable peers. */
     if (w->state != SL_ZONE_SILENT ||
-        (reports < SL_ZONE_REPORTS_WANTED && reports < others_in_reach(e)))
+        (reports < SL_ZONE_REPORTS_WANTED && reports < count_reachable_peers(e)))
         return;
     w->state = SL_ZONE_UNREACHABLE;
-    publish(e, zone, true);
-    notify(e, SL_EVENT_ZONE_UNREACHABLE, zone);
+    publish_unreachable(e, zone, true);
+    emit_zone_event(e, SL_EVENT_ZONE_UNREACHABLE, zone);
 }
 
 static uint64_t next_probe_ns(struct sl_engine *e, uint32_t zone)
 {
     uint64_t pause_ns = sl_zone_pause_ns(e, zone, 1 + SL_CANARY_HELPERS); /* one try */
-    uint64_t least_ns = e->config.gossip_idle_interval_ns;
-    return e->now_ns + sl_engine_jitter(e, pause_ns > least_ns ? pause_ns : least_ns);
+    uint64_t min_ns = e->config.gossip_idle_interval_ns;
+    return e->now_ns + sl_engine_jitter(e, pause_ns > min_ns ? pause_ns : min_ns);
 }
 
 void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
@@ -285,13 +291,15 @@ void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
     if (!sl_timer_is_set(&e->detect->zone_timer))
         sl_timer_set(&e->timers, &e->detect->zone_timer, e->now_ns + e->config.gossip_interval_ns);
     sl_gossip_hasten(e);
-    decide(e, zone);
+    mark_unreachable_if_confirmed(e, zone);
 }
 
-/* Behind a cut, members may have begun to drain, or changed their tags. So a zone that answers
- * again gets traffic only once one of its members has this node's view. Under churn no two views
- * are equal, but after this many times repair_delay a repair has brought the zone's claims. */
-#define REPAIR_PATIENCES 4
+/*
+ * Members may have drained or changed tags during the partition, so a reopened zone gets traffic
+ * only once one of them has a matching view hash. Under churn that may never happen, so stop
+ * waiting after this multiple of repair_delay.
+ */
+#define RESYNC_REPAIR_DELAYS 4
 
 void sl_zone_note_hash(struct sl_engine *e, const struct sl_input *input)
 {
@@ -301,7 +309,7 @@ void sl_zone_note_hash(struct sl_engine *e, const struct sl_input *input)
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     const uint32_t zone = slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_of(&e->zones, slot);
     if (zone != SL_ZONE_NONE && sl_zone_watch_of(e, zone)->state == SL_ZONE_OPEN)
-        publish(e, zone, false);
+        publish_unreachable(e, zone, false);
 }
 
 void sl_zone_reopen(struct sl_engine *e, uint32_t zone)
@@ -313,67 +321,65 @@ void sl_zone_reopen(struct sl_engine *e, uint32_t zone)
     if (!was_unreachable)
         return;
     if (e->zones.all[zone].live_count == 0) {
-        publish(e, zone, false);
+        publish_unreachable(e, zone, false);
         return;
     }
-    w->repaired_ns = e->now_ns + REPAIR_PATIENCES * e->config.repair_delay_ns;
-    notify(e, SL_EVENT_ZONE_REACHABLE, zone);
+    w->repaired_ns = e->now_ns + RESYNC_REPAIR_DELAYS * e->config.repair_delay_ns;
+    emit_zone_event(e, SL_EVENT_ZONE_REACHABLE, zone);
     sl_suspicion_restart(e, zone);
 }
 
-/* ---- reports by others ---- */
+/* ---- Reports from other nodes ---- */
 
-static void note_report(struct sl_engine *e, struct sl_zone_watch *w, uint64_t reporter_id)
+static void store_report(struct sl_engine *e, struct sl_zone_watch *w, uint64_t reporter_id)
 {
-    struct sl_zone_report *place = &w->reports[0];
+    struct sl_zone_report *entry = &w->reports[0];
     for (uint32_t i = 0; i < SL_ZONE_REPORTS_WANTED; i++) {
         struct sl_zone_report *r = &w->reports[i];
         if (r->from_id == reporter_id ||
-            (place->from_id != reporter_id && r->heard_ns < place->heard_ns))
-            place = r;
+            (entry->from_id != reporter_id && r->heard_ns < entry->heard_ns))
+            entry = r;
     }
-    *place = (struct sl_zone_report){reporter_id, e->now_ns};
+    *entry = (struct sl_zone_report){reporter_id, e->now_ns};
 }
 
-/* Duration of a check: a zone that has answered since needs no further one. */
-static uint64_t check_ns(const struct sl_engine *e)
+/* Return the duration of a check. Reports trigger none if the zone replied within this time. */
+static uint64_t check_duration_ns(const struct sl_engine *e)
 {
     const struct sl_config *c = &e->config;
     return c->probe_tries * c->probe_try_interval_ns + c->probe_helper_wait_ns;
 }
 
-/* Another member reports that the zone does not answer it. */
-static void rule_reported(struct sl_engine *e, uint32_t zone, uint64_t reporter_id)
+static void handle_report(struct sl_engine *e, uint32_t zone, uint64_t reporter_id)
 {
-    if (!rule_applies(e, zone))
+    if (!is_zone_monitored(e, zone))
         return;
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
-    note_report(e, w, reporter_id);
+    store_report(e, w, reporter_id);
     if (w->state != SL_ZONE_OPEN) {
-        decide(e, zone);
+        mark_unreachable_if_confirmed(e, zone);
         return;
     }
-    if (e->now_ns - w->answered_ns > check_ns(e))
-        check_in_turn(e, zone);
+    if (e->now_ns - w->answered_ns > check_duration_ns(e))
+        check_after_holdoff(e, zone);
 }
 
 /* ---- while a zone is silent ---- */
 
-static bool is_dying(const struct sl_engine *e, uint32_t zone)
+static bool has_zone_timed_out(const struct sl_engine *e, uint32_t zone)
 {
     const struct sl_zone_watch *w = &e->detect->zone_watches[zone];
     return w->state == SL_ZONE_UNREACHABLE && e->now_ns - w->silent_ns >= e->config.zone_timeout_ns;
 }
 
-/* zone_timeout has passed. Every node to which the zones are still unreachable declares the same
- * deaths, so they need no rumors. */
+/* Declare members of timed-out zones dead. Every affected node does so itself, without gossip. */
 static void declare_deaths(struct sl_engine *e)
 {
     uint32_t declared = 0;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && declared < DEATHS_PER_STEP; i++) {
         uint32_t slot = e->detect->death_cursor;
         e->detect->death_cursor = (e->detect->death_cursor + 1) % e->config.max_members;
-        if (!is_dying(e, sl_zones_of(&e->zones, slot)))
+        if (!has_zone_timed_out(e, sl_zones_of(&e->zones, slot)))
             continue;
         uint64_t word = sl_word_with_status(sl_view_slot_word(e->view, slot), SL_DEAD);
         if (!sl_word_is_acceptable(word))
@@ -384,43 +390,43 @@ static void declare_deaths(struct sl_engine *e)
     }
 }
 
-/* true: it is time to declare its members dead. */
-static bool look_at(struct sl_engine *e, uint32_t zone)
+/* Reevaluate and probe a silent zone. Return true if its timeout has expired. */
+static bool poll_silent_zone(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
     if (e->zones.all[zone].live_count == 0) {
         sl_zone_reopen(e, zone);
         return false;
     }
-    decide(e, zone);
+    mark_unreachable_if_confirmed(e, zone);
     if (e->now_ns >= w->next_probe_ns) {
         w->next_probe_ns = next_probe_ns(e, zone);
         sl_zone_probe(e, zone, sl_choice_member(e, zone, SL_SLOT_NONE));
     }
-    return is_dying(e, zone);
+    return has_zone_timed_out(e, zone);
 }
 
 void sl_zone_rule_fire(struct sl_engine *e)
 {
-    bool dying = false;
+    bool timed_out = false;
     for (uint32_t zone = 1; zone < e->zones.count; zone++) {
         const struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
         if (w->state != SL_ZONE_UNREACHABLE && e->now_ns >= w->repaired_ns)
-            publish(e, zone, false);
-        dying |= w->state != SL_ZONE_OPEN && look_at(e, zone);
+            publish_unreachable(e, zone, false);
+        timed_out |= w->state != SL_ZONE_OPEN && poll_silent_zone(e, zone);
     }
-    if (dying)
+    if (timed_out)
         declare_deaths(e);
-    bool amid = dying && e->detect->death_cursor != 0;
+    bool is_scanning = timed_out && e->detect->death_cursor != 0;
     if (e->zones.silent_count != 0 || e->stats.zones_unreachable != 0)
         sl_timer_set(&e->timers, &e->detect->zone_timer,
-                     e->now_ns + (amid ? DEATHS_INTERVAL_NS : e->config.gossip_interval_ns));
+                     e->now_ns + (is_scanning ? DEATHS_INTERVAL_NS : e->config.gossip_interval_ns));
 }
 
-void sl_zone_rule_postpone_all(struct sl_engine *e, uint64_t by_ns)
+void sl_zone_rule_postpone_all(struct sl_engine *e, uint64_t delay_ns)
 {
     for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++)
-        e->detect->zone_watches[zone].silent_ns += by_ns;
+        e->detect->zone_watches[zone].silent_ns += delay_ns;
 }
 
 bool sl_engine_zone_is_unreachable(const struct sl_engine *e, const char *zone, size_t zone_bytes)
@@ -452,7 +458,7 @@ uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t len
     return length_bytes;
 }
 
-/* A new report is sent at the pace of rumors, and for as long as these take to spread. */
+/* A new report is gossiped at the active rate for one dissemination time. */
 bool sl_zone_reports_are_news(const struct sl_engine *e)
 {
     for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++) {
@@ -467,7 +473,7 @@ void sl_zone_reports_heard(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     uint64_t zone_id, word;
-    /* Only the frame's sender vouches for a report, so the group key is not enough. */
+    /* Reports are unsigned, so ignore those that any holder of the cluster key could forge. */
     if (input->is_by_group || !sl_record_next_zone_report(&cursor, &zone_id))
         return;
     uint32_t from = sl_view_find(e->view, input->header.sender_id, &word);
@@ -476,6 +482,6 @@ void sl_zone_reports_heard(struct sl_engine *e, const struct sl_input *input)
     do {
         uint32_t zone = sl_zones_find(&e->zones, zone_id);
         if (zone != SL_ZONE_NONE && zone != sl_zones_of(&e->zones, from))
-            rule_reported(e, zone, input->header.sender_id);
+            handle_report(e, zone, input->header.sender_id);
     } while (sl_record_next_zone_report(&cursor, &zone_id));
 }

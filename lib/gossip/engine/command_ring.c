@@ -8,7 +8,7 @@
 
 #define WAKE_BATCH (SL_COMMANDS_MAX / 4)
 
-static struct sl_command_place *place_of(struct sl_command_ring *ring, uint64_t number)
+static struct sl_command_place *get_slot(struct sl_command_ring *ring, uint64_t number)
 {
     return &ring->places[number & (SL_COMMANDS_MAX - 1)];
 }
@@ -25,14 +25,14 @@ int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *com
     SL_ASSERT(command->bytes <= SL_COMMAND_BYTES_MAX);
     if (ring->submitted - ring->delivered == SL_COMMANDS_MAX)
         return -EAGAIN;
-    struct sl_command_place *place = place_of(ring, ring->submitted);
-    place->run = command->run;
-    place->done = command->done;
-    place->context = command->context;
-    place->token = command->token;
-    place->bytes = command->bytes;
+    struct sl_command_place *slot = get_slot(ring, ring->submitted);
+    slot->run = command->run;
+    slot->done = command->done;
+    slot->context = command->context;
+    slot->token = command->token;
+    slot->bytes = command->bytes;
     if (command->bytes > 0)
-        memcpy(place->arguments, command->arguments, command->bytes);
+        memcpy(slot->arguments, command->arguments, command->bytes);
     if (ring->delivered == ring->submitted)
         arm_wake(ring);
     __atomic_store_n(&ring->submitted, ring->submitted + 1, __ATOMIC_RELEASE);
@@ -40,9 +40,9 @@ int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *com
     return 0;
 }
 
-static void finish(struct sl_command_ring *ring, int result)
+static void complete_command(struct sl_command_ring *ring, int result)
 {
-    place_of(ring, ring->finished)->result = result;
+    get_slot(ring, ring->finished)->result = result;
     __atomic_store_n(&ring->finished, ring->finished + 1, __ATOMIC_RELEASE);
 }
 
@@ -50,8 +50,8 @@ bool sl_command_run_next(struct sl_command_ring *ring, struct sl_engine *engine,
 {
     if (ring->finished == __atomic_load_n(&ring->submitted, __ATOMIC_ACQUIRE))
         return false;
-    const struct sl_command_place *place = place_of(ring, ring->finished);
-    finish(ring, place->run(engine, now_ns, place->arguments, place->bytes));
+    const struct sl_command_place *slot = get_slot(ring, ring->finished);
+    complete_command(ring, slot->run(engine, now_ns, slot->arguments, slot->bytes));
     /* Waking costs a system call, so a batch of commands shares one. */
     if (ring->finished % WAKE_BATCH == 0 ||
         ring->finished == __atomic_load_n(&ring->submitted, __ATOMIC_ACQUIRE))
@@ -64,12 +64,12 @@ void sl_command_deliver(struct sl_command_ring *ring)
     if (ring->delivered != ring->submitted)
         arm_wake(ring);
     while (ring->delivered != __atomic_load_n(&ring->finished, __ATOMIC_ACQUIRE)) {
-        const struct sl_command_place *place = place_of(ring, ring->delivered);
-        sl_command_done_fn done = place->done;
-        void *context = place->context;
-        uint64_t token = place->token;
-        int result = place->result;
-        ring->delivered++; /* before the call, which may submit into this place */
+        const struct sl_command_place *slot = get_slot(ring, ring->delivered);
+        sl_command_done_fn done = slot->done;
+        void *context = slot->context;
+        uint64_t token = slot->token;
+        int result = slot->result;
+        ring->delivered++; /* free the slot first, since the callback may reuse it */
         if (done != NULL)
             done(context, token, result);
     }
@@ -78,6 +78,6 @@ void sl_command_deliver(struct sl_command_ring *ring)
 void sl_command_ring_end(struct sl_command_ring *ring)
 {
     while (ring->finished != ring->submitted)
-        finish(ring, -ESHUTDOWN);
+        complete_command(ring, -ESHUTDOWN);
     sl_command_deliver(ring);
 }

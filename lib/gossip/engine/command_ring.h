@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Commands on their way from one thread, the submitter, to the engine's, and their results on the
- * way back. Neither thread waits for the other. A command keeps its place until its result was
- * delivered, so a submitter that does not collect results is refused new commands.
+ * Lock-free ring that carries commands from one submitter thread to the engine thread, and their
+ * results back. A slot stays in use until its result is delivered, so the submitter must collect
+ * results to keep submitting.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -27,24 +27,26 @@ struct sl_command_place {
 };
 
 struct sl_command_ring {
-    struct sl_wake *wake;        /* called when a result is there; NULL: the submitter polls */
-    struct sl_wake *wake_engine; /* called when a command is there; NULL: the engine polls */
-    uint64_t submitted;          /* writer: the submitter */
-    uint64_t delivered;          /* the submitter's alone */
-    uint64_t finished __attribute__((aligned(SL_CACHE_LINE))); /* writer: the engine's thread */
+    struct sl_wake *wake;        /* signals a result; NULL if the submitter polls */
+    struct sl_wake *wake_engine; /* signals a command; NULL if the engine polls */
+    uint64_t submitted;          /* written by the submitter */
+    uint64_t delivered;          /* private to the submitter */
+    uint64_t finished __attribute__((aligned(SL_CACHE_LINE))); /* written by the engine */
     struct sl_command_place places[SL_COMMANDS_MAX];
 };
 
-/* Submitter. 0; -EAGAIN: the ring is full, and nothing will be run. */
+/* Enqueue a command. Return 0, or -EAGAIN if the ring is full. Submitter thread only. */
 int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *command);
 
-/* Engine's thread: runs the oldest command that waits; false: there is none. */
+/* Run the oldest queued command, or return false if there is none. Engine thread only. */
 bool sl_command_run_next(struct sl_command_ring *ring, struct sl_engine *engine, uint64_t now_ns);
 
-/* Submitter: delivers the results that have come. Their functions may submit again. */
+/* Invoke the callbacks of finished commands, which may submit more. Submitter thread only. */
 void sl_command_deliver(struct sl_command_ring *ring);
 
-/* Submitter, after the engine's thread has ended: commands that wait end with -ESHUTDOWN. */
+/*
+ * Fail all queued commands with -ESHUTDOWN. The submitter calls this after the engine has stopped.
+ */
 void sl_command_ring_end(struct sl_command_ring *ring);
 
 __END_DECLS

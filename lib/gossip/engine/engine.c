@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The engine's step function: frame dispatch, timers, and background work. See lib/api/engine.h. */
 #include "lib/api/contact.h"
 #include "lib/api/macros.h"
 #include "lib/api/message.h"
@@ -9,7 +10,7 @@
 static void take_ack(struct sl_engine *e, const struct sl_input *input)
 {
     const uint64_t sender_id = input->header.sender_id;
-    /* An expired member may answer for itself, but not vouch for another. */
+    /* An expired member may reply for itself, but not vouch for another. */
     if (sender_id != input->body.probe.target_id && sl_cert_expiry_refuses(e, sender_id))
         return;
     SL_MODULES_WITH (sl_modules, take_ack, m) {
@@ -19,14 +20,14 @@ static void take_ack(struct sl_engine *e, const struct sl_input *input)
     sl_probe_answered(e, input);
 }
 
-static void (*const take_by_type[SL_FRAME_TYPE_END])(struct sl_engine *e,
-                                                     const struct sl_input *input) = {
-#define TAKE(number, name, body, traffic, take) [number] = take,
-    SL_FRAME_TYPES(TAKE)
-#undef TAKE
+static void (*const frame_handlers[SL_FRAME_TYPE_END])(struct sl_engine *e,
+                                                       const struct sl_input *input) = {
+#define HANDLER(number, name, body, traffic, handler) [number] = handler,
+    SL_FRAME_TYPES(HANDLER)
+#undef HANDLER
 };
 
-/* Frames of state carry a summary of their sender's store. */
+/* Item gossip carries a summary of the sender's store, which can trigger anti-entropy. */
 static void compare_summary(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_summary summary;
@@ -39,7 +40,6 @@ static void compare_summary(struct sl_engine *e, const struct sl_input *input)
                            summary.unsettled + (uint32_t)sl_meter_sum(&o->changes, e->now_ns));
 }
 
-/* Does this node receive records whose signatures must be checked? */
 static bool has_signed_records(const struct sl_engine *e)
 {
     return e->evidence.keeps_signatures || e->stores[SL_STORE_POLICIES] != NULL;
@@ -63,7 +63,8 @@ static bool is_state_gossip(const struct sl_input *input)
 
 /* Charge the worst case in advance, so that the host's queue cannot hold more than the budget. A
  * joining node serves nobody yet and paces its own requests, so the replies are not limited. */
-static void submit_check(struct sl_engine *e, const struct sl_input *input, uint32_t signatures)
+static void submit_verification(struct sl_engine *e, const struct sl_input *input,
+                                uint32_t signatures)
 {
     const bool is_reply = sl_sync_is_reply(e, input);
     const struct sl_cpu_account account = sl_work_account(e, input, is_reply);
@@ -74,15 +75,18 @@ static void submit_check(struct sl_engine *e, const struct sl_input *input, uint
         e->host.check(e->host.context, input);
 }
 
-/* The host checks signatures. Meanwhile the rest of most frames is handled. true: nothing more is
- * to be done with this input. */
-static bool is_checked_apart(struct sl_engine *e, const struct sl_input *input)
+/*
+ * Signatures are verified asynchronously by the host, which then resubmits the input. Some frame
+ * types wait as a whole; for the rest, only the signed records do. Return true if the caller must
+ * not process this input any further.
+ */
+static bool handle_signed_input(struct sl_engine *e, const struct sl_input *input)
 {
     const bool is_held = sl_sign_holds_frame(input->header.type);
     if (!input->is_checked) {
         const uint32_t signatures = sl_sign_count(input, e->config.credentials);
         if (signatures > 0)
-            submit_check(e, input, signatures);
+            submit_verification(e, input, signatures);
         return signatures > 0 && is_held;
     }
     sl_cpu_refund(sl_work_account(e, input, sl_sync_is_reply(e, input)),
@@ -96,8 +100,8 @@ static bool is_checked_apart(struct sl_engine *e, const struct sl_input *input)
     return true;
 }
 
-/* Only an answer shows that this node's own frames arrive. */
-static void note_heard(struct sl_engine *e, uint8_t type)
+/* Replies are tracked separately, because only they prove that this node's frames get through. */
+static void record_rx(struct sl_engine *e, uint8_t type)
 {
     if (type == SL_FRAME_ACK || type == SL_FRAME_NACK || type == SL_FRAME_SYNC ||
         type == SL_FRAME_STATE)
@@ -105,9 +109,9 @@ static void note_heard(struct sl_engine *e, uint8_t type)
     sl_stall_heard(e);
 }
 
-static void take_input(struct sl_engine *e, const struct sl_input *input)
+static void handle_input(struct sl_engine *e, const struct sl_input *input)
 {
-    /* The copy crossed cores: its bounds are checked as if it came from the wire. */
+    /* The input comes from another core, so recheck its bounds as if it came from the wire. */
     if (input->records_bytes > e->config.frame_bytes || input->record_count > SL_STEP_RECORDS_MAX ||
         input->header.type >= SL_FRAME_TYPE_END) {
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
@@ -120,7 +124,7 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     }
     if (input->has_transitives && !input->is_checked)
         sl_events_ask_for_sender(e, input);
-    if (has_signed_records(e) && is_checked_apart(e, input))
+    if (has_signed_records(e) && handle_signed_input(e, input))
         return;
     sl_records_merge(e, input);
     if (input->has_transitives)
@@ -129,12 +133,12 @@ static void take_input(struct sl_engine *e, const struct sl_input *input)
     if (input->header.sender_id == e->self_id)
         sl_name_conflict_frame(e, input);
     else
-        note_heard(e, input->header.type);
-    if (take_by_type[input->header.type] != NULL)
-        take_by_type[input->header.type](e, input);
+        record_rx(e, input->header.type);
+    if (frame_handlers[input->header.type] != NULL)
+        frame_handlers[input->header.type](e, input);
     sl_sync_note_hash(e, input);
     sl_zone_note_hash(e, input);
-    /* Records about other state stand before all records of members. */
+    /* Summaries, HAVEs, and messages precede any member records, so test only the first type. */
     if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
         compare_summary(e, input);
         sl_haves_heard(e, input);
@@ -152,7 +156,7 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     e->now_ns = now_ns;
     sl_stall_late_step(e);
     if (input != NULL && e->phase != SL_PHASE_LEFT && sl_join_admit(e, input))
-        take_input(e, input);
+        handle_input(e, input);
     if (e->evidence.keeps_signatures)
         sl_signing_begin_step(e);
 
@@ -252,14 +256,14 @@ const struct sl_histogram *sl_engine_convergence(const struct sl_engine *e)
 
 /* ---- prefetching ---- */
 
-static void prefetch(const void *from, size_t bytes)
+static void prefetch_range(const void *from, size_t bytes)
 {
     for (size_t at = 0; at < bytes; at += SL_CACHE_LINE)
         __builtin_prefetch((const uint8_t *)from + at);
 }
 
-/* Finds the parts by their offsets, because a pointer in the head would have to be loaded first. */
-static const struct sl_whole_engine *parts(const struct sl_engine *e)
+/* Reach the components by offset. Following their pointers would itself cause a cache miss. */
+static const struct sl_whole_engine *get_components(const struct sl_engine *e)
 {
     return (const struct sl_whole_engine *)(const void *)e;
 }
@@ -267,38 +271,40 @@ static const struct sl_whole_engine *parts(const struct sl_engine *e)
 void sl_engine_prefetch(const struct sl_engine *e)
 {
     const size_t knobs = offsetof(struct sl_config, max_members);
-    prefetch((const uint8_t *)&e->config + knobs, sizeof(e->config) - knobs);
-    prefetch(&e->random, offsetof(struct sl_engine, zones) - offsetof(struct sl_engine, random));
-    prefetch(&parts(e)->detect.probe_timer, sizeof(e->detect->probe_timer));
-    prefetch(&parts(e)->spread.gossip_timer, sizeof(e->spread->gossip_timer));
-    prefetch(&parts(e)->member.settle, sizeof(e->member->settle));
-    prefetch(&parts(e)->sync.reconnect.timer, sizeof(e->sync->reconnect.timer));
-    prefetch(&e->meter, sizeof(e->meter));
-    prefetch(&e->counters, SL_CACHE_LINE);
+    prefetch_range((const uint8_t *)&e->config + knobs, sizeof(e->config) - knobs);
+    prefetch_range(&e->random,
+                   offsetof(struct sl_engine, zones) - offsetof(struct sl_engine, random));
+    prefetch_range(&get_components(e)->detect.probe_timer, sizeof(e->detect->probe_timer));
+    prefetch_range(&get_components(e)->gossip.gossip_timer, sizeof(e->spread->gossip_timer));
+    prefetch_range(&get_components(e)->member.settle, sizeof(e->member->settle));
+    prefetch_range(&get_components(e)->sync.reconnect.timer, sizeof(e->sync->reconnect.timer));
+    prefetch_range(&e->meter, sizeof(e->meter));
+    prefetch_range(&e->counters, SL_CACHE_LINE);
 }
 
 void sl_engine_prefetch_deep(const struct sl_engine *e)
 {
     const struct sl_timers *t = &e->timers;
     sl_view_prefetch_head(e->view);
-    prefetch(t->heap, sizeof(t->heap[0]) * 8);
-    prefetch(&parts(e)->detect.probes[0], sizeof(e->detect->probes[0]));
+    prefetch_range(t->heap, sizeof(t->heap[0]) * 8);
+    prefetch_range(&get_components(e)->detect.probes[0], sizeof(e->detect->probes[0]));
 }
 
 /* ---- contact ---- */
 
-/* After a cut, members learn in reconnects that they were declared dead, and refute that. */
+/* Reconnect intervals that members need after a partition to learn of and refute DEAD records. */
 #define RECOVERY_RECONNECTS 5
 
 struct sl_contact sl_engine_contact(const struct sl_engine *e)
 {
-    const uint64_t heard_ns = __atomic_load_n(&e->detect->heard_ns, __ATOMIC_RELAXED);
+    const uint64_t last_rx_ns = __atomic_load_n(&e->detect->heard_ns, __ATOMIC_RELAXED);
     return (struct sl_contact){
         .answered_ns = __atomic_load_n(&e->detect->answered_ns, __ATOMIC_RELAXED),
         .patience_ns = e->config.probe_period_ns + e->config.suspicion_min_ns,
         .recovery_ns = RECOVERY_RECONNECTS * e->config.reconnect_interval_ns,
         .is_joining = __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) < SL_PHASE_MEMBER,
         .is_isolated = __atomic_load_n(&e->stats.isolated, __ATOMIC_RELAXED) != 0,
-        .are_others_down = __atomic_load_n(&e->detect->others_down_ns, __ATOMIC_RELAXED) > heard_ns,
+        .are_others_down =
+            __atomic_load_n(&e->detect->others_down_ns, __ATOMIC_RELAXED) > last_rx_ns,
     };
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Creating an engine: its memory, its timers, its first word. */
+/* Engine memory layout and initialization. */
 #include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
 
@@ -8,9 +8,10 @@
 static const struct sl_histogram_config latency_histogram = {
     .lowest = 1000, .highest = 100 * SL_SECOND_NS, .decimal_digits = 2};
 
-/* At a load of 35 % a lookup reads two cells on one line. If the table fits a cache, that takes 3
- * ns instead of 6 at 65 %. If not, loading the line takes most of the time, 21 ns instead of 25,
- * and it is better to save memory. */
+/*
+ * Choose the hash table's load factor. In a table that fits in cache, a lookup takes 3 ns at 35%
+ * and 6 ns at 65%. In a larger one the cache miss dominates (21 vs. 25 ns), so save memory instead.
+ */
 static uint32_t load_percent(const struct sl_config *c)
 {
     if (c->table_load_percent != 0)
@@ -18,28 +19,30 @@ static uint32_t load_percent(const struct sl_config *c)
     return c->max_members > SL_MEMBERS_MANY ? 65 : 35;
 }
 
-/* What the longest key note adds to a cold record. While keys change, all members have a note. */
-#define KEY_NOTE_BYTES   24u
-/* What the note of three tags adds. */
-#define TAG_NOTE_BYTES   22u
-/* What a setup note adds. */
-#define SETUP_NOTE_BYTES 8u
+/* Bytes per cold record for the largest key info, which all members have during key rotation. */
+#define KEY_INFO_BYTES   24u
+/* Bytes per cold record for the tag info of three tags. */
+#define TAG_INFO_BYTES   22u
+/* Bytes per cold record for the setup info. */
+#define SETUP_INFO_BYTES 8u
 
-/* Room for any name and an IPv6 address. Signatures and notes come on top. Room that no record
- * takes is never touched, and so costs no memory. */
+/*
+ * Base bytes per cold record, enough for any name and an IPv6 address. Unused space is never
+ * touched, so it does not become resident.
+ */
 #define RECORD_BYTES 128u
 
 static uint32_t member_record_bytes(const struct sl_engine *e)
 {
     const struct sl_config *c = &e->config;
     const uint32_t more_bytes = (e->evidence.keeps_signatures ? SL_COLD_SIGNED_BYTES : 0) +
-                                (c->keys.count > 0 ? KEY_NOTE_BYTES : 0) +
-                                (c->kv_max_keys > 0 ? TAG_NOTE_BYTES : 0) +
-                                (c->setup.digests[SL_SETUP_PROFILE] != 0 ? SETUP_NOTE_BYTES : 0);
+                                (c->keys.count > 0 ? KEY_INFO_BYTES : 0) +
+                                (c->kv_max_keys > 0 ? TAG_INFO_BYTES : 0) +
+                                (c->setup.digests[SL_SETUP_PROFILE] != 0 ? SETUP_INFO_BYTES : 0);
     return (c->member_record_bytes != 0 ? c->member_record_bytes : RECORD_BYTES) + more_bytes;
 }
 
-static void carve_zones(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays)
+static void alloc_zone_tables(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays)
 {
     sl_zones_create(&e->zones, arrays, e->config.max_members);
     const uint32_t count = e->zones.capacity;
@@ -50,13 +53,13 @@ static void carve_zones(struct sl_engine *e, struct sl_arena *arena, struct sl_a
     e->fast.unreachable_zones = sl_arena_take(arrays, count, sizeof(e->fast.unreachable_zones[0]));
 }
 
-static bool carve(struct sl_engine *e, struct sl_arena *arena,
-                  const struct sl_engine_layout *layout)
+static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
+                             const struct sl_engine_layout *layout)
 {
-    static const struct sl_engine_layout own;
+    static const struct sl_engine_layout default_layout;
     const struct sl_config *c = &e->config;
     if (layout == NULL)
-        layout = &own;
+        layout = &default_layout;
     struct sl_view_config view = {
         .cluster = e->cluster,
         .max_members = c->max_members,
@@ -76,7 +79,7 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     sl_timers_create(&e->timers, arena, sl_engine_timer_count(e));
     e->up.is_up = sl_arena_take(arrays, c->max_members, sizeof(*e->up.is_up));
     sl_peers_create(&e->peers, arrays, c->max_members);
-    carve_zones(e, arena, arrays);
+    alloc_zone_tables(e, arena, arrays);
     sl_sync_create(e, arena);
     sl_slot_map_create(&e->detect->suspicion_map, arrays, c->max_suspicions);
     e->detect->suspicions =
@@ -100,18 +103,18 @@ static bool carve(struct sl_engine *e, struct sl_arena *arena,
     sl_transitives_create(&e->spread->transitives, arrays);
     sl_planes_create(e, arena, arrays);
     sl_path_tests_create(e, arena);
-    bool whole = sl_soft_create(e, arena, layout->shared_items);
-    whole &= sl_events_create(e, arena, layout->shared_items); /* also in a dry run */
+    bool ok = sl_soft_create(e, arena, layout->shared_items);
+    ok &= sl_events_create(e, arena, layout->shared_items); /* also in a dry run */
     SL_MODULES_WITH (sl_modules, create, m)
-        whole &= m->create(e, arena, layout->shared_items);
-    whole &= !sl_endpoint_is_set(&c->second) || (e->planes != NULL && e->detect->tests.all != NULL);
-    return whole;
+        ok &= m->create(e, arena, layout->shared_items);
+    ok &= !sl_endpoint_is_set(&c->second) || (e->planes != NULL && e->detect->tests.all != NULL);
+    return ok;
 }
 
-static struct sl_engine *begin(struct sl_whole_engine *whole, const struct sl_config *config)
+static struct sl_engine *init_engine(struct sl_whole_engine *whole, const struct sl_config *config)
 {
     struct sl_engine *e = &whole->head;
-    e->spread = &whole->spread;
+    e->spread = &whole->gossip;
     e->member = &whole->member;
     e->detect = &whole->detect;
     e->sync = &whole->sync;
@@ -122,7 +125,7 @@ static struct sl_engine *begin(struct sl_whole_engine *whole, const struct sl_co
     return e;
 }
 
-static void retire_nothing(void *host, struct sl_retire_ticket *ticket)
+static void retire_immediately(void *host, struct sl_retire_ticket *ticket)
 {
     (void)host;
     sl_retire_done(ticket);
@@ -132,14 +135,14 @@ size_t sl_engine_arena_bytes(const struct sl_config *config, const struct sl_eng
 {
     struct sl_arena arena = sl_arena_dry();
     struct sl_whole_engine whole = {.leave.started_ns = 0};
-    struct sl_engine *e = begin(&whole, config);
-    e->host.retire = retire_nothing;
+    struct sl_engine *e = init_engine(&whole, config);
+    e->host.retire = retire_immediately;
     sl_arena_take(&arena, 1, sizeof(struct sl_whole_engine));
-    (void)carve(e, &arena, layout);
+    (void)alloc_components(e, &arena, layout);
     return arena.used_bytes;
 }
 
-/* First deadlines are spread over a whole period, so that nodes do not act in step. */
+/* Randomize the first deadlines, so that nodes that start together are not synchronized. */
 static void start_timers(struct sl_engine *e)
 {
     const struct sl_config *c = &e->config;
@@ -163,7 +166,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     struct sl_whole_engine *parts = sl_arena_take(arena, 1, sizeof(*parts));
     if (parts == NULL)
         return NULL;
-    struct sl_engine *e = begin(parts, config);
+    struct sl_engine *e = init_engine(parts, config);
     e->host = *host;
     e->cluster = sl_cluster_from_name(config->cluster_name);
     e->random.key = secret;
@@ -174,8 +177,8 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     e->detect->heard_ns = e->detect->answered_ns = now_ns;
     e->detect->step_deadline_ns = UINT64_MAX;
     e->spread->published_block = SL_BLOCKS;
-    bool whole = carve(e, arena, layout);
-    if (!whole || e->view == NULL || e->timers.heap == NULL ||
+    bool ok = alloc_components(e, arena, layout);
+    if (!ok || e->view == NULL || e->timers.heap == NULL ||
         e->member->admission.provisional == NULL || e->member->ages.since_s == NULL)
         return NULL;
     sl_engine_name_timers(e);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The whole engine: the state of all rooms. */
+/* Combined state of all engine components. */
 #include <stdint.h>
 
 #include "lib/crypto/sign/check.h"
@@ -16,10 +16,10 @@
 #include "lib/gossip/kv/soft.h"
 #include "lib/gossip/sync/sync_state.h"
 
-/* An engine in memory. Its head's pointers lead to the other parts. */
+/* One allocation that holds the engine and the component states that it points to. */
 struct sl_whole_engine {
-    struct sl_engine head; /* first, so that a pointer to it is one to this struct */
-    struct sl_gossip_state spread;
+    struct sl_engine head; /* must be first, for pointer casts */
+    struct sl_gossip_state gossip;
     struct sl_member_state member;
     struct sl_detect_state detect;
     struct sl_sync_state sync;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Leaving: a node spreads LEFT, for a bounded time, and finds out whether others receive it. */
+/* A leaving node gossips LEFT for a bounded time and estimates how many members received it. */
 #include <errno.h>
 
 #include "lib/api/command.h"
@@ -8,29 +8,31 @@
 
 #include "lib/api/macros.h"
 
-/* Spreading LEFT may take this long at most before the node stops anyway. */
+/* Maximum time spent gossiping LEFT before the node stops anyway. */
 #define LEAVE_NS_MAX SL_SECOND_NS
 
-/* A LEFT gets no answer, but the PING at the start of a leave does. A node in reach receives frames
- * at least as often as it probes. */
-#define HEARD_PERIODS 2
+/*
+ * LEFT is not acknowledged. Assume that it was lost if nothing has arrived since this many probe
+ * periods before the leave, not even an ACK of the PING sent at its start.
+ */
+#define RX_WINDOW_PERIODS 2
 
-static uint64_t leave_notified_members(const struct sl_engine *e)
+static uint64_t estimate_notified_members(const struct sl_engine *e)
 {
     uint64_t lasted_ns = e->now_ns - e->leave->started_ns;
-    if (e->now_ns - e->detect->heard_ns > lasted_ns + HEARD_PERIODS * e->config.probe_period_ns)
+    if (e->now_ns - e->detect->heard_ns > lasted_ns + RX_WINDOW_PERIODS * e->config.probe_period_ns)
         return 0;
     return e->spread->leave_sends < e->peers.count ? e->spread->leave_sends : e->peers.count;
 }
 
-static void ask_whether_heard(struct sl_engine *e)
+static void ping_random_peer(struct sl_engine *e)
 {
     uint32_t slot;
     if (sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 1)
         (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }
 
-/* Nobody else can spread an event that has not left its sender. */
+/* A user event that was never transmitted may be lost when this node stops. */
 static bool has_unsent_events(const struct sl_engine *e)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
@@ -40,7 +42,8 @@ static bool has_unsent_events(const struct sl_engine *e)
 
 static void finish_leaving(struct sl_engine *e)
 {
-    __atomic_store_n(&e->stats.leave_notified_members, leave_notified_members(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.leave_notified_members, estimate_notified_members(e),
+                     __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.leave_incomplete, e->peers.count > 0 && has_unsent_events(e),
                      __ATOMIC_RELAXED);
     sl_engine_set_phase(e, SL_PHASE_LEFT);
@@ -55,15 +58,15 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
     e->now_ns = now_ns;
     e->leave->started_ns = now_ns;
     sl_engine_set_phase(e, SL_PHASE_LEAVING);
-    SL_MODULES_WITH (sl_modules, traffic_changed, m) /* what they serve moves first */
+    SL_MODULES_WITH (sl_modules, traffic_changed, m) /* start handovers first */
         m->traffic_changed(e);
     sl_self_publish_word(e, sl_word_with_status(e->self_word, SL_LEFT));
     sl_view_raise(e->view, e->self_slot, e->self_word);
     sl_settle_note(e);
     sl_engine_note_member(e, e->self_slot);
-    if (sl_word_is_acceptable(e->self_word)) /* else receivers refuse it */
+    if (sl_word_is_acceptable(e->self_word)) /* peers would reject it otherwise */
         sl_gossip_disseminate(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
-    ask_whether_heard(e);
+    ping_random_peer(e);
     sl_timer_set(&e->timers, &e->leave->timer, now_ns);
     return 0;
 }
@@ -77,8 +80,8 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
 
 void sl_leave_fire(struct sl_engine *e)
 {
-    bool is_spread = sl_rumors_class(&e->spread->rumors, e->self_slot) == SL_CLASS_COUNT;
-    bool is_done = (is_spread && !has_unsent_events(e)) || e->peers.count == 0;
+    bool is_disseminated = sl_rumors_class(&e->spread->rumors, e->self_slot) == SL_CLASS_COUNT;
+    bool is_done = (is_disseminated && !has_unsent_events(e)) || e->peers.count == 0;
     SL_MODULES_WITH (sl_modules, delays_leave, m)
         is_done &= !m->delays_leave(e);
     if (is_done || e->now_ns - e->leave->started_ns >= LEAVE_NS_MAX) {

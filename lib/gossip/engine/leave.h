@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Leaving (sl_engine_leave). One thread. */
+/* Graceful leave (sl_engine_leave()). Engine thread only. */
 
 #include <stdint.h>
 

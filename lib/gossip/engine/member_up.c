@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The one answer to "may this member get traffic?", from all that the engine knows of it. */
+/* Decides whether a member is up, meaning that applications may send it traffic. */
 #include "lib/gossip/engine/member_up.h"
 
 #include "lib/api/service.h"
@@ -12,8 +12,8 @@ static bool is_in_reachable_zone(const struct sl_engine *e, const struct sl_cold
     return !sl_engine_zone_is_unreachable(e, identity.zone, identity.zone_bytes);
 }
 
-/* Does every member have an address of a family that this node has, too? */
-static bool is_one_family(const struct sl_engine *e)
+/* Return true if every member is known to share an address family with this node. */
+static bool all_share_address_family(const struct sl_engine *e)
 {
     const struct sl_view_summary *all = sl_view_summary(e->view);
     const bool has_v4 = sl_endpoint_is_set(&e->config.v4);
@@ -22,7 +22,7 @@ static bool is_one_family(const struct sl_engine *e)
            !__atomic_load_n(has_v4 ? &all->some_lack_v4 : &all->some_lack_v6, __ATOMIC_RELAXED);
 }
 
-static bool shares_family(const struct sl_engine *e, const struct sl_cold *cold)
+static bool shares_address_family(const struct sl_engine *e, const struct sl_cold *cold)
 {
     struct sl_endpoint endpoint = sl_paths_address(&e->fast, cold, 0);
     if (!sl_endpoint_is_set(&endpoint))
@@ -30,38 +30,39 @@ static bool shares_family(const struct sl_engine *e, const struct sl_cold *cold)
     return sl_endpoint_is_set(&endpoint);
 }
 
-/* The PINGs to a fast neighbor are the best test of its path. */
-static bool is_on_good_path(const struct sl_engine *e, uint64_t id)
+/* Prefer the fast probe state, if there is one, since it is the most current. */
+static bool has_direct_path(const struct sl_engine *e, uint64_t id)
 {
     enum sl_fastprobe_state state = sl_fastprobe_state(e, id);
     return state == SL_FASTPROBE_NONE ? !sl_indirect_is_needed(e, id) : state != SL_FASTPROBE_DOWN;
 }
 
-/* Are all zones and all paths good? Then nothing more is looked up. */
-static bool is_all_well(const struct sl_engine *e)
+/* Fast path: if no zone or path has a problem, the per-member checks can be skipped. */
+static bool are_all_reachable(const struct sl_engine *e)
 {
     const struct sl_engine_stats *stats = &e->stats;
     return (__atomic_load_n(&stats->indirect_members, __ATOMIC_RELAXED) |
             __atomic_load_n(&stats->zones_unreachable, __ATOMIC_RELAXED) |
             __atomic_load_n(&stats->fastprobe_down, __ATOMIC_RELAXED)) == 0 &&
-           is_one_family(e);
+           all_share_address_family(e);
 }
 
-/* Not inlined, because the usual case needs none of the registers and memory that this takes. */
-static __attribute__((noinline)) bool is_well(const struct sl_engine *e, uint64_t id, uint32_t slot)
+/* Not inlined, to keep register pressure and stack use out of the common case. */
+static __attribute__((noinline)) bool is_member_reachable(const struct sl_engine *e, uint64_t id,
+                                                          uint32_t slot)
 {
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
-    return cold != NULL && shares_family(e, cold) && is_on_good_path(e, id) &&
+    return cold != NULL && shares_address_family(e, cold) && has_direct_path(e, id) &&
            is_in_reachable_zone(e, cold);
 }
 
-static uint8_t service_at(const struct sl_engine *e, uint32_t slot)
+static uint8_t load_service(const struct sl_engine *e, uint32_t slot)
 {
     return __atomic_load_n(&e->services[slot], __ATOMIC_RELAXED);
 }
 
 /* A joining node learns of members before it learns which of them drain. */
-static bool knows_enough(const struct sl_engine *e, uint32_t slot)
+static bool is_service_known(const struct sl_engine *e, uint32_t slot)
 {
     return __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) != SL_PHASE_JOINING ||
            slot == e->self_slot;
@@ -91,15 +92,16 @@ uint64_t sl_engine_tag_changes(const struct sl_engine *e)
 /* Every condition for being up, except the announced service. */
 static inline bool is_usable(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
 {
-    return sl_word_is_live(word) && knows_enough(e, slot) &&
+    return sl_word_is_live(word) && is_service_known(e, slot) &&
            !sl_reachability_is_lost(&e->detect->reachability, slot) &&
            !sl_engine_is_pending(e, slot) && !sl_engine_denies(e, id) &&
-           !sl_engine_slot_is_expired(e, slot) && (is_all_well(e) || is_well(e, id, slot));
+           !sl_engine_slot_is_expired(e, slot) &&
+           (are_all_reachable(e) || is_member_reachable(e, id, slot));
 }
 
 static inline bool is_up(const struct sl_engine *e, uint64_t id, uint32_t slot, uint64_t word)
 {
-    return service_at(e, slot) == SL_SERVICE_SERVING && is_usable(e, id, slot, word);
+    return load_service(e, slot) == SL_SERVICE_SERVING && is_usable(e, id, slot, word);
 }
 
 bool sl_engine_member_is_unhealthy(const struct sl_engine *e, uint64_t id)
@@ -107,7 +109,7 @@ bool sl_engine_member_is_unhealthy(const struct sl_engine *e, uint64_t id)
     uint64_t word;
     const uint32_t slot = sl_view_find(e->view, id, &word);
     return slot != SL_SLOT_NONE &&
-           (service_at(e, slot) & ~SL_SERVICE_BY_CLAIM) == SL_SERVICE_UNHEALTHY &&
+           (load_service(e, slot) & ~SL_SERVICE_BY_CLAIM) == SL_SERVICE_UNHEALTHY &&
            is_usable(e, id, slot, word);
 }
 
@@ -118,11 +120,11 @@ bool sl_engine_member_is_up(const struct sl_engine *e, uint64_t id)
     return slot != SL_SLOT_NONE && is_up(e, id, slot, word);
 }
 
-/* ---- an event for each change of the answer ---- */
+/* ---- Events ---- */
 
 #define SLOTS_PER_STEP 256
 
-static void report(struct sl_engine *e, uint32_t slot, bool is_up_now)
+static void emit_if_changed(struct sl_engine *e, uint32_t slot, bool is_up_now)
 {
     if (e->up.is_up[slot] == is_up_now)
         return;
@@ -131,18 +133,18 @@ static void report(struct sl_engine *e, uint32_t slot, bool is_up_now)
     sl_member_notify(e, is_up_now ? SL_EVENT_MEMBER_UP : SL_EVENT_MEMBER_DOWN, slot, word, word, 0);
 }
 
-static void compare(struct sl_engine *e, uint32_t slot)
+static void reevaluate_member(struct sl_engine *e, uint32_t slot)
 {
-    report(e, slot,
-           is_up(e, sl_view_slot_id(e->view, slot), slot, sl_view_slot_word(e->view, slot)));
+    emit_if_changed(
+        e, slot, is_up(e, sl_view_slot_id(e->view, slot), slot, sl_view_slot_word(e->view, slot)));
 }
 
 void sl_up_events_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
     sl_engine_note_member(e, slot);
-    if (word == 0) /* its name is gone at the end of the step */
-        report(e, slot, false);
+    if (word == 0) /* report now, while the reaped member still has a name */
+        emit_if_changed(e, slot, false);
 }
 
 static void report_joined(struct sl_engine *e)
@@ -164,15 +166,15 @@ bool sl_up_events_report(struct sl_engine *e)
 {
     struct sl_up_events *up = &e->up;
     for (uint32_t i = 0; i < up->noted_count; i++)
-        compare(e, up->noted[i]);
+        reevaluate_member(e, up->noted[i]);
     up->noted_count = 0;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && up->slots_left > 0; i++) {
-        /* Slots that were never used are passed all at once. */
+        /* Skip all slots that were never used. */
         const bool is_last = up->next_slot + 1 == sl_view_store(e->view)->used_slots;
-        const uint32_t passed = is_last ? e->config.max_members - up->next_slot : 1;
-        compare(e, up->next_slot);
+        const uint32_t scanned = is_last ? e->config.max_members - up->next_slot : 1;
+        reevaluate_member(e, up->next_slot);
         up->next_slot = is_last ? 0 : up->next_slot + 1;
-        up->slots_left -= passed < up->slots_left ? passed : up->slots_left;
+        up->slots_left -= scanned < up->slots_left ? scanned : up->slots_left;
     }
     if (up->is_join_unreported && up->slots_left == 0)
         report_joined(e);

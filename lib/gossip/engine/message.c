@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Unreliable unicast messages between applications. Engine thread only. */
 #include "lib/api/message.h"
 
 #include <errno.h>
@@ -39,7 +40,7 @@ static bool is_supported(const uint8_t *record)
            record[AT_TOPIC_BYTES] == 0;
 }
 
-/* Clock skew up to which a sender holds back every message that the receiver would refuse. */
+/* Tolerated clock skew. The sender widens the receiver's start second by this margin. */
 #define CLOCK_MARGIN_US 100000
 
 /* Runs that start in the same second share a generation. No message is delivered during that
@@ -59,7 +60,8 @@ static bool is_addressed_to_self(const struct sl_engine *e, const uint8_t *recor
            !is_in_start_second(e, e->self_word, 0);
 }
 
-static void report(struct sl_engine *e, uint32_t sender_slot, const void *payload, uint32_t bytes)
+static void deliver_message(struct sl_engine *e, uint32_t sender_slot, const void *payload,
+                            uint32_t bytes)
 {
     const struct sl_event event = {
         .type = SL_EVENT_MESSAGE,
@@ -77,7 +79,7 @@ void sl_message_take(struct sl_engine *e, const struct sl_input *input)
 {
     const uint32_t length = sl_record_skippable_bytes(input->records, input->records_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    /* Any holder of the group key can seal a frame in another member's name. */
+    /* Any holder of the cluster key can seal a frame in another member's name. */
     const bool may_be_forged = input->is_by_group && e->evidence.is_signed;
     if (!is_well_formed(input->records, length))
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
@@ -86,11 +88,11 @@ void sl_message_take(struct sl_engine *e, const struct sl_input *input)
              !is_supported(input->records))
         sl_engine_drop(e, SL_DROP_MESSAGE_REJECTED);
     else
-        report(e, slot, input->records + HEAD_BYTES, length - HEAD_BYTES);
+        deliver_message(e, slot, input->records + HEAD_BYTES, length - HEAD_BYTES);
 }
 
-/* Asks for the answer that a message needs. Most probes stay free for the detection of failures. */
-static int ask_for_answer(struct sl_engine *e, uint32_t slot)
+/* Probe the recipient to validate it, leaving most of the probe table for failure detection. */
+static int validate_recipient(struct sl_engine *e, uint32_t slot)
 {
     if (__builtin_popcountll(e->detect->probes_used) < SL_PROBES_MAX / 4 &&
         sl_budget_message_probe(e, SL_SMALL_FRAME_BYTES) &&
@@ -112,7 +114,7 @@ static int send_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_m
     if (e->phase != SL_PHASE_MEMBER || e->messages_paid_ns >= e->now_ns + BURST_NS)
         return -EAGAIN;
     if (!sl_engine_is_validated_at(e, slot, &to) || sl_answers_lack_pair(e, slot))
-        return ask_for_answer(e, slot);
+        return validate_recipient(e, slot);
     if (is_in_start_second(e, sl_view_slot_word(e->view, slot), CLOCK_MARGIN_US))
         return -EAGAIN;
     if (!sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
@@ -146,6 +148,6 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
         return -EHOSTUNREACH;
     if (slot != e->self_slot)
         return send_frame(e, slot, m);
-    report(e, slot, m->payload, m->payload_bytes);
+    deliver_message(e, slot, m->payload, m->payload_bytes);
     return 0;
 }

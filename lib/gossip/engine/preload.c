@@ -3,12 +3,12 @@
 
 #include "lib/gossip/engine/engine_state.h"
 
-static void settle(struct sl_engine *e)
+static void enter_member_phase(struct sl_engine *e)
 {
     e->name_is_free = true;
     e->validated_ns = 0;
     sl_engine_set_phase(e, SL_PHASE_MEMBER);
-    e->up.slots_left = 0; /* all members were reported long ago */
+    e->up.slots_left = 0; /* emit no initial `up` events */
 }
 
 int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *members, uint32_t count)
@@ -26,13 +26,12 @@ int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *membe
         e->up.is_up[slot] = true;
     }
     e->up.is_up[e->self_slot] = true;
-    settle(e);
+    enter_member_phase(e);
     return 0;
 }
 
-/* Draws random canaries, as in a cluster that has long run: else all nodes probe the same
- * members. */
-static void draw_canaries(struct sl_engine *e)
+/* Without this, all cloned engines would probe the same canaries. */
+static void randomize_canaries(struct sl_engine *e)
 {
     for (uint32_t zone = 1; zone < e->zones.count; zone++) {
         for (uint32_t i = 0; i < SL_ZONE_CANARIES; i++) {
@@ -55,8 +54,8 @@ void sl_engine_preload_like(struct sl_engine *e, const struct sl_engine *other)
     sl_peers_remove(&e->peers, e->self_slot);
     sl_peers_add(&e->peers, other->self_slot, &e->random);
     sl_view_validate(e->view, other->self_slot);
-    draw_canaries(e);
-    settle(e);
+    randomize_canaries(e);
+    enter_member_phase(e);
 }
 
 void sl_engine_preload_seeds(struct sl_engine *e, const struct sl_endpoint *seeds,

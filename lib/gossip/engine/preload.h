@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Set-up for simulators: an engine begins as a settled member of a cluster, without joining it.
- * Call these between sl_engine_create() and the first step.
+ * Simulator support: start an engine as an established member without running the join. Call these
+ * functions between sl_engine_create() and the first step.
  */
 #include "lib/api/engine.h"
 #include "lib/wire/identity.h"
@@ -14,19 +14,21 @@ struct sl_preload_member {
     const struct sl_identity *identity; /* NULL if cold records are shared */
 };
 
-/* Adds these members (the engine's own entry is skipped). The engine has no rumors and is no
- * joiner. Returns 0, or sl_view_add()'s error. */
+/*
+ * Add these members as validated peers, skipping the engine's own entry, and enter the member
+ * phase. Return 0 or the error from sl_view_add().
+ */
 int sl_engine_preload(struct sl_engine *engine, const struct sl_preload_member *members,
                       uint32_t count);
 
-/* Like sl_engine_preload(), in one copy: takes over the members of another fresh engine, itself
- * included. That engine must be preloaded, hold this engine's own word, have the same configuration
- * and share its cold records. Both have array arenas, and the host has replaced this engine's by a
- * copy of the other's. All array arenas are alike at first, so a host may share one until they
- * differ. */
+/*
+ * Like sl_engine_preload(), but clone the view of another freshly preloaded engine. It must have
+ * the same configuration and shared cold records, and hold this engine's state word. The host must
+ * first replace this engine's array arena with a copy (or copy-on-write mapping) of the other's.
+ */
 void sl_engine_preload_like(struct sl_engine *engine, const struct sl_engine *other);
 
-/* Sets the seeds, and the ids of the members that answered there. At most SL_SEEDS_MAX. */
+/* Set up to SL_SEEDS_MAX seeds and their member IDs. */
 void sl_engine_preload_seeds(struct sl_engine *engine, const struct sl_endpoint *seeds,
                              const uint64_t *ids, uint32_t count);
 

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Merging a frame's records, one by one. */
 #include "lib/gossip/engine/records.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/wire/record_prefix.h"
@@ -11,7 +10,7 @@ static bool is_my_identity(const struct sl_engine *e, const struct sl_record *r)
     return mine == NULL || sl_cold_equal(mine, &r->identity);
 }
 
-/* All nodes of one name have the same stand-in, so only their other addresses tell them apart. */
+/* Nodes with the same name share a placeholder address, so compare the plane b address instead. */
 static bool is_at_my_address(const struct sl_engine *e, const struct sl_identity *claimed)
 {
     if (!sl_is_stand_in(&claimed->v4, e->self_id))
@@ -49,7 +48,7 @@ static void merge_about_self(struct sl_engine *e, const struct sl_member_source 
             sl_refute_claim(e, r->word);
         return;
     }
-    /* A new node may be the one that has no right to the name, and must find that out. */
+    /* A newcomer must process claims with a foreign key, to learn that the name is in use. */
     if (r->type == SL_RECORD_ALIVE && !sl_name_conflict_is_new(e) &&
         !sl_signing_admits(e, e->self_slot, r))
         return;
@@ -65,15 +64,18 @@ static void merge_about_self(struct sl_engine *e, const struct sl_member_source 
 
 static void (*const merge_by_type[])(struct sl_engine *e, const struct sl_member_source *source,
                                      const struct sl_record *r) = {
-#define MERGE(number, name, writer, least, most, status, traffic, equal, merge) [number] = merge,
+#define MERGE(number, name, writer, min, max, status, traffic, equal, merge_record) \
+    [number] = merge_record,
     SL_MEMBER_RECORDS(MERGE)
 #undef MERGE
 };
 
-/* Reads the prefixes up to a bad record; a record beyond SL_STEP_RECORDS_MAX counts as bad. Returns
- * how many. */
-static uint32_t walk(const struct sl_input *input, struct sl_record_prefix *records,
-                     enum sl_wire_error *error)
+/*
+ * Parse record prefixes up to the first error and return their count. More than SL_STEP_RECORDS_MAX
+ * records is an error.
+ */
+static uint32_t parse_prefixes(const struct sl_input *input, struct sl_record_prefix *records,
+                               enum sl_wire_error *error)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     struct sl_record_prefix r;
@@ -90,15 +92,17 @@ static uint32_t walk(const struct sl_input *input, struct sl_record_prefix *reco
     return count;
 }
 
-/* The host checks the record's signature and passes it in again. An accusation of this node does
- * not wait, because it is refuted in any case. */
-static bool must_wait(const struct sl_engine *e, const struct sl_record_prefix *r)
+/*
+ * Return true if the host must verify the record first. Accusations against this node skip
+ * verification, because they are refuted either way.
+ */
+static bool needs_verification(const struct sl_engine *e, const struct sl_record_prefix *r)
 {
     return sl_sign_must_check(r->at, e->evidence.keeps_signatures) &&
            (!sl_record_is_accusation(r->type) || r->id != e->self_id);
 }
 
-/* Is this an unsigned claim where claims must be signed? It may be forged. */
+/* Return true for a claim that lacks a signature although signing is enforced. */
 static bool is_unsigned_claim(const struct sl_engine *e, const struct sl_record_prefix *r)
 {
     return e->evidence.is_signed && !sl_record_is_accusation(r->type) &&
@@ -114,21 +118,21 @@ static bool has_stronger_credentials(const struct sl_engine *e, const struct sl_
            r->identity.signed_last.tail_bytes == SL_TAIL_BYTES_MAX;
 }
 
-/* Only a node that keeps signatures has them checked, so other nodes drop them. */
-static void strip(struct sl_record *r)
+/* With signing off, signatures are not verified, so they must not be stored. */
+static void strip_signature(struct sl_record *r)
 {
     r->signature = NULL;
     r->identity.signed_last = (struct sl_signed){.tail_bytes = 0};
 }
 
-/* false: malformed. */
-static bool merge(struct sl_engine *e, const struct sl_member_source *source,
-                  const struct sl_record_prefix *prefix)
+/* Return false if the record is malformed. */
+static bool merge_record(struct sl_engine *e, const struct sl_member_source *source,
+                         const struct sl_record_prefix *prefix)
 {
     struct sl_record_cursor cursor = {prefix->at, prefix->at + prefix->length_bytes};
     struct sl_record record;
     enum sl_wire_error error;
-    if (!source->input->is_checked && must_wait(e, prefix))
+    if (!source->input->is_checked && needs_verification(e, prefix))
         return true;
     if (is_unsigned_claim(e, prefix)) {
         sl_engine_drop(e, SL_DROP_CLAIM_UNSIGNED);
@@ -141,7 +145,7 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
     if (has_stronger_credentials(e, &record))
         __atomic_store_n(&e->detect->reachability.has_signing_peers, true, __ATOMIC_RELAXED);
     if (!e->evidence.keeps_signatures)
-        strip(&record);
+        strip_signature(&record);
     if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))
         sl_merge_leaver(e, source, &record);
     else if (record.id == e->self_id)
@@ -153,19 +157,19 @@ static bool merge(struct sl_engine *e, const struct sl_member_source *source,
     return true;
 }
 
-static void merge_all(struct sl_engine *e, struct sl_member_source *source)
+static void merge_member_records(struct sl_engine *e, struct sl_member_source *source)
 {
     struct sl_record_prefix records[SL_STEP_RECORDS_MAX];
     uint32_t slots[SL_STEP_RECORDS_MAX];
     enum sl_wire_error error;
-    const uint64_t word_most = sl_self_word_most(e);
-    uint32_t count = walk(source->input, records, &error);
+    const uint64_t max_word = sl_self_word_most(e);
+    uint32_t count = parse_prefixes(source->input, records, &error);
     sl_merge_ahead(e, records, count, slots);
     for (uint32_t i = 0; i < count; i++) {
         source->seen_slot = slots[i];
-        if (records[i].word > word_most) {
+        if (records[i].word > max_word) {
             sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
-        } else if (!merge(e, source, &records[i])) {
+        } else if (!merge_record(e, source, &records[i])) {
             error = SL_WIRE_RECORD_BAD;
             break;
         }
@@ -174,7 +178,7 @@ static void merge_all(struct sl_engine *e, struct sl_member_source *source)
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
 }
 
-static bool is_by_sync(const struct sl_input *input)
+static bool is_sync_frame(const struct sl_input *input)
 {
     return input->header.type >= SL_FRAME_SYNC_REQUEST && input->header.type != SL_FRAME_PULL;
 }
@@ -183,7 +187,7 @@ void sl_records_take_others(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     uint32_t length;
-    const struct sl_merge_source source = {input->is_checked, is_by_sync(input)};
+    const struct sl_merge_source source = {input->is_checked, is_sync_frame(input)};
     sl_owned_merge(e, input->records, input->records_bytes, source);
     while ((length = sl_record_next_transitive(&cursor)) != 0) {
         if (!sl_record_is_state(cursor.at[-(int)length]) &&
@@ -194,16 +198,16 @@ void sl_records_take_others(struct sl_engine *e, const struct sl_input *input)
 
 void sl_records_merge(struct sl_engine *e, const struct sl_input *input)
 {
-    bool is_answer = input->header.type == SL_FRAME_SYNC;
+    bool is_reply = input->header.type == SL_FRAME_SYNC;
     struct sl_member_source source = {
         .input = input,
-        .by_sync = is_by_sync(input),
-        .asked_for = is_answer && sl_sync_is_asked(e, input),
-        .by_asked_member = is_answer && e->evidence.is_signed && sl_sync_is_by_asked(e, input) &&
+        .by_sync = is_sync_frame(input),
+        .asked_for = is_reply && sl_sync_is_asked(e, input),
+        .by_asked_member = is_reply && e->evidence.is_signed && sl_sync_is_by_asked(e, input) &&
                            !sl_engine_id_is_expired(e, input->header.sender_id),
     };
     const uint32_t changes_before = e->member->settle.changes;
-    merge_all(e, &source);
+    merge_member_records(e, &source);
     if (source.by_sync)
         e->learned[SL_STORE_MEMBERS] += e->member->settle.changes - changes_before;
 }

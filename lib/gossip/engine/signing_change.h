@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * How a running cluster changes to signed claims, node by node (config.h, unsigned_for_ns). Members
- * that do not sign yet pass others' claims and state on without signatures. Nodes that require
- * signatures refuse these. So each node in the change asks members for their own claims until it
- * has all of them signed. Then no member strips signatures any more, and the node writes its state
- * once more. One thread.
+ * Rolling migration to signing (permissive mode; see unsigned_for_ns in config.h).
+ *
+ * Members with signing off strip signatures when they forward records, and enforcing nodes reject
+ * those. A permissive node therefore fetches claims directly from their members until all are
+ * signed. It then republishes its kv state, which no member will strip anymore. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,12 +18,12 @@ struct sl_engine;
 
 struct sl_signing_change {
     struct sl_timer timer;
-    uint32_t next_slot;     /* where the search for an unsigned claim goes on */
-    bool has_found;         /* an unsigned claim was found in this search */
-    bool has_written_state; /* this node has written its state again since all members sign */
+    uint32_t next_slot;     /* scan position */
+    bool has_found;         /* this scan found an unsigned claim */
+    bool has_written_state; /* kv state was republished since all claims became signed */
 };
 
-/* Called when the engine is created. */
+/* Start the migration if the engine is in permissive mode. */
 void sl_signing_change_start(struct sl_engine *e);
 void sl_signing_change_fire(struct sl_engine *e);
 

@@ -1,5 +1,4 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* All timers of an engine, and what each does. */
 #include "lib/gossip/engine/timer_table.h"
 
 #include <stddef.h>
@@ -8,8 +7,8 @@
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/gossip/kv/services.h"
 
-/* The greatest word that workers let pass grows with the clock, so each round publishes it. */
-static void gossip(struct sl_engine *e)
+/* The maximum acceptable state word grows with the clock, so republish it every round. */
+static void run_gossip_round(struct sl_engine *e)
 {
     sl_self_publish_most(e);
     sl_gossip_fire(e);
@@ -29,7 +28,7 @@ static const struct {
     void (*fire)(struct sl_engine *e);
 } single[] = {
     {AT(detect.probe_timer), run_probe_period},
-    {AT(spread.gossip_timer), gossip},
+    {AT(gossip.gossip_timer), run_gossip_round},
     {AT(member.settle.timer), sl_settle_fire},
     {AT(head.join_timer), sl_join_fire},
     {AT(sync.reconnect.timer), sl_reconnect_fire},
@@ -40,32 +39,32 @@ static const struct {
     {AT(head.pending.timer), sl_pending_fire},
     {AT(head.pending.claim_timer), sl_service_refresh},
     {AT(detect.tests.timer), sl_path_tests_fire},
-    {AT(detect.tests.turn_timer), sl_path_turns_fire},
+    {AT(detect.tests.retest_timer), sl_path_turns_fire},
 };
 
-/* Kinds with many timers each; their numbers follow those of the single timers. */
+/* Timer kinds with several instances. They are numbered after the single timers. */
 enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, EXTRA_ROUND };
 
-static void fire_round(struct sl_engine *e, uint32_t kind)
+static void run_item_round(struct sl_engine *e, uint32_t kind)
 {
     sl_rounds_fire(e, sl_owned_of(e, (enum sl_store_kind)kind));
 }
 
-static void fire_extra_round(struct sl_engine *e, uint32_t kind)
+static void run_extra_item_round(struct sl_engine *e, uint32_t kind)
 {
     sl_rounds_fire_extra(e, sl_owned_of(e, (enum sl_store_kind)kind));
 }
 
-static void fire_sweep(struct sl_engine *e, uint32_t kind)
+static void run_item_sweep(struct sl_engine *e, uint32_t kind)
 {
     sl_sweep_fire(e, sl_owned_of(e, (enum sl_store_kind)kind));
 }
 
 static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
-    [PROBE] = sl_probe_fire, [SESSION] = sl_sync_session_fire,
-    [PULL] = sl_sync_fire,   [SUSPICION] = sl_suspicion_fire,
-    [ROUND] = fire_round, /* indexed by kind of store, like SWEEP */
-    [SWEEP] = fire_sweep,    [EXTRA_ROUND] = fire_extra_round,
+    [PROBE] = sl_probe_fire,  [SESSION] = sl_sync_session_fire,
+    [PULL] = sl_sync_fire,    [SUSPICION] = sl_suspicion_fire,
+    [ROUND] = run_item_round, /* indexed by kind of store, like SWEEP */
+    [SWEEP] = run_item_sweep, [EXTRA_ROUND] = run_extra_item_round,
 };
 
 uint32_t sl_engine_timer_count(const struct sl_engine *e)
@@ -78,7 +77,7 @@ uint32_t sl_engine_timer_count(const struct sl_engine *e)
     return count;
 }
 
-static void name(struct sl_timer *timer, uint32_t which, uint32_t index)
+static void init_timer(struct sl_timer *timer, uint32_t which, uint32_t index)
 {
     timer->kind = (uint16_t)(SL_COUNT_OF(single) + which);
     timer->index = index;
@@ -89,22 +88,22 @@ void sl_engine_name_timers(struct sl_engine *e)
     for (uint32_t i = 0; i < SL_COUNT_OF(single); i++)
         ((struct sl_timer *)(void *)((uint8_t *)e + single[i].at))->kind = (uint16_t)i;
     for (uint32_t i = 0; i < SL_PROBES_MAX; i++)
-        name(&e->detect->probes[i].timer, PROBE, i);
+        init_timer(&e->detect->probes[i].timer, PROBE, i);
     for (uint32_t kind = 0; kind < SL_STORE_KINDS; kind++) {
         struct sl_sync *sync = &e->sync->rows[kind];
-        name(&sync->timer, SESSION, kind);
+        init_timer(&sync->timer, SESSION, kind);
         for (uint32_t i = 0; i < sync->pull_count; i++)
-            name(&sync->pulls[i].timer, PULL, kind * SL_PULLS_MAX + i);
+            init_timer(&sync->pulls[i].timer, PULL, kind * SL_PULLS_MAX + i);
     }
     for (uint32_t i = 0; i < e->config.max_suspicions; i++)
-        name(&e->detect->suspicions[i].timer, SUSPICION, i);
+        init_timer(&e->detect->suspicions[i].timer, SUSPICION, i);
     for (uint32_t kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++) {
         struct sl_owned *o = sl_owned_of(e, (enum sl_store_kind)kind);
         if (o == NULL)
             continue;
-        name(&o->round_timer, ROUND, kind);
-        name(&o->sweep_timer, SWEEP, kind);
-        name(&o->extra_timer, EXTRA_ROUND, kind);
+        init_timer(&o->round_timer, ROUND, kind);
+        init_timer(&o->sweep_timer, SWEEP, kind);
+        init_timer(&o->extra_timer, EXTRA_ROUND, kind);
     }
 }
 

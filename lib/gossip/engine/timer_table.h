@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* All timers of an engine, and what each does. One thread. */
+/* Maps the engine's timers to their handlers. Engine thread only. */
 #include <stdint.h>
 
 __BEGIN_DECLS
@@ -8,11 +8,11 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_timer;
 
-/* Returns how many timers there can be; reads only the configuration. */
+/* Return the capacity needed for the timer heap. This depends only on the configuration. */
 uint32_t sl_engine_timer_count(const struct sl_engine *e);
-/* Call this once, before any timer is set. */
+/* Assign each timer its kind and index. Call this once, before any timer is armed. */
 void sl_engine_name_timers(struct sl_engine *e);
-/* Does what a due timer was set for. */
+/* Call the handler of an expired timer. */
 void sl_engine_fire(struct sl_engine *e, const struct sl_timer *timer);
 
 __END_DECLS

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Functions of higher rooms that lower ones call, against the direction of includes, in calling
- * order. */
+/* Callback tables through which lower layers call higher ones without including them. */
 #include "lib/api/macros.h"
 #include "lib/gossip/engine/engine_state.h"
 
@@ -19,7 +18,7 @@ const struct sl_module *const sl_modules[] = {SL_MODULES(MODULE) NULL};
 
 void (*const sl_owned_validate)(struct sl_engine *e, uint32_t slot) = sl_probe_validate;
 
-static void tell_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+static void notify_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     SL_MODULES_WITH (sl_modules, member_changed, m)
         m->member_changed(e, slot, word, previous);
@@ -27,7 +26,7 @@ static void tell_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint
 
 const sl_member_observer_fn sl_member_observers[] = {sl_cert_expiry_observe,  sl_up_events_observe,
                                                      sl_answers_observe,      sl_suspicion_observe,
-                                                     sl_join_observe,         tell_modules,
+                                                     sl_join_observe,         notify_modules,
                                                      sl_service_observe,      sl_pending_observe,
                                                      sl_reachability_observe, NULL};
 const sl_member_observer_fn sl_member_life_observers[] = {sl_owners_observe, NULL};

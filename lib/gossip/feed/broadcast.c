@@ -7,8 +7,8 @@
 
 #include "lib/base/assert.h"
 
-/* Words of a message with its head. */
-static uint64_t words_of(uint64_t head)
+/* Return a message's size in words, including its header. */
+static uint64_t message_words(uint64_t head)
 {
     return 1 + ((head & UINT16_MAX) + 7) / 8;
 }
@@ -24,26 +24,26 @@ struct sl_broadcast *sl_broadcast_init(void *memory, unsigned bits, struct sl_wa
     memset(ring, 0, sizeof(*ring));
     ring->mask = (1ull << bits) - 1;
     ring->wake = wake;
-    SL_ASSERT(words_of(SL_BROADCAST_MESSAGE_BYTES_MAX) <= ring->mask);
+    SL_ASSERT(message_words(SL_BROADCAST_MESSAGE_BYTES_MAX) <= ring->mask);
     return ring;
 }
 
-static uint64_t get(const struct sl_broadcast *ring, uint64_t position)
+static uint64_t load_word(const struct sl_broadcast *ring, uint64_t position)
 {
     return __atomic_load_n(&ring->words[position & ring->mask], __ATOMIC_ACQUIRE);
 }
 
-/* Gives up the oldest messages until `words` fit. */
-static void make_room(struct sl_broadcast *ring, uint64_t words)
+/* Discard the oldest messages until `words` more fit. */
+static void discard_oldest(struct sl_broadcast *ring, uint64_t words)
 {
     uint64_t oldest = ring->oldest;
     while (ring->next + words - oldest > ring->mask + 1)
-        oldest += words_of(ring->words[oldest & ring->mask]);
+        oldest += message_words(ring->words[oldest & ring->mask]);
     __atomic_store_n(&ring->oldest, oldest, __ATOMIC_RELAXED);
 }
 
 /* Loads fewer than eight bytes, padded with zeroes. */
-static uint64_t word_of(const uint8_t *from, uint32_t bytes)
+static uint64_t load_partial_word(const uint8_t *from, uint32_t bytes)
 {
     uint64_t word = 0;
     for (uint32_t i = 0; i < bytes; i++)
@@ -58,14 +58,14 @@ uint64_t sl_broadcast_add(struct sl_broadcast *ring, const void *message, uint32
     const uint8_t *from = message, *last = from + bytes / 8 * 8;
     /* Local copies, because the compiler would load the fields again after each store. */
     uint64_t at = ring->next, mask = ring->mask, *words = ring->words, word;
-    make_room(ring, words_of(head));
+    discard_oldest(ring, message_words(head));
     __atomic_store_n(&words[at++ & mask], head, __ATOMIC_RELEASE);
     for (; from < last; from += sizeof(word)) {
         memcpy(&word, from, sizeof(word));
         __atomic_store_n(&words[at++ & mask], word, __ATOMIC_RELEASE);
     }
     if (bytes % 8 > 0)
-        __atomic_store_n(&words[at++ & mask], word_of(last, bytes % 8), __ATOMIC_RELEASE);
+        __atomic_store_n(&words[at++ & mask], load_partial_word(last, bytes % 8), __ATOMIC_RELEASE);
     __atomic_store_n(&ring->next, at, __ATOMIC_RELEASE);
     __atomic_store_n(&ring->sequence, sequence, __ATOMIC_RELEASE);
     sl_wake_call(ring->wake);
@@ -77,7 +77,7 @@ uint64_t sl_broadcast_sequence(const struct sl_broadcast *ring)
     return __atomic_load_n(&ring->sequence, __ATOMIC_ACQUIRE);
 }
 
-static bool is_whole(const struct sl_broadcast *ring, uint64_t position)
+static bool is_intact(const struct sl_broadcast *ring, uint64_t position)
 {
     return __atomic_load_n(&ring->oldest, __ATOMIC_RELAXED) <= position;
 }
@@ -86,19 +86,19 @@ uint32_t sl_broadcast_read(const struct sl_broadcast *ring, struct sl_event_curs
                            uint64_t out[SL_BROADCAST_MESSAGE_BYTES_MAX / 8])
 {
     for (;;) {
-        if (!is_whole(ring, cursor->position))
+        if (!is_intact(ring, cursor->position))
             cursor->position = __atomic_load_n(&ring->oldest, __ATOMIC_RELAXED);
         if (cursor->position >= __atomic_load_n(&ring->next, __ATOMIC_ACQUIRE))
             return 0;
-        uint64_t head = get(ring, cursor->position);
-        if (!is_whole(ring, cursor->position))
+        uint64_t head = load_word(ring, cursor->position);
+        if (!is_intact(ring, cursor->position))
             continue;
         bool is_new = head >> 16 > cursor->sequence;
-        for (uint64_t i = 1; is_new && i < words_of(head); i++)
-            out[i - 1] = get(ring, cursor->position + i);
-        if (!is_whole(ring, cursor->position))
+        for (uint64_t i = 1; is_new && i < message_words(head); i++)
+            out[i - 1] = load_word(ring, cursor->position + i);
+        if (!is_intact(ring, cursor->position))
             continue;
-        cursor->position += words_of(head);
+        cursor->position += message_words(head);
         if (!is_new)
             continue;
         cursor->lost = (head >> 16) - cursor->sequence - 1;

@@ -8,7 +8,7 @@
 #include "lib/store/view/cold.h"
 #include "lib/wire/stand_in.h"
 
-/* An event as a message: names take only the bytes that they have. */
+/* Ring encoding of an event. Only the used part of `text` is stored. */
 struct packed {
     uint64_t sequence;
     uint64_t previous_event; /* the feed's `last_event` before this entry */
@@ -23,7 +23,7 @@ struct packed {
 };
 
 _Static_assert(SL_MESSAGE_BYTES_MAX <= SL_USER_EVENT_BYTES_MAX, "an event holds a message");
-/* Users are promised that the feed remembers at least 4,096 events. */
+/* The documented minimum history is 4,096 events. */
 _Static_assert((8 + sizeof(struct packed)) * 4096 <= 8ull << SL_FEED_BITS, "raise SL_FEED_BITS");
 _Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX, "it fits a message");
 
@@ -68,18 +68,18 @@ static void pack_name(struct packed *p, const struct sl_event *event)
         put_name(p, event->text, strnlen(event->text, SL_NAME_BYTES_MAX));
 }
 
-/* Programs that follow a member want its address. */
-static struct sl_endpoint endpoint_of(const struct sl_event *event)
+/* Return the event's address, which defaults to that of its member. */
+static struct sl_endpoint event_endpoint(const struct sl_event *event)
 {
-    bool is_of_member = event->cold != NULL && !sl_event_names_zone(event->type);
-    if (sl_endpoint_is_set(&event->endpoint) || !is_of_member)
+    bool is_member_event = event->cold != NULL && !sl_event_names_zone(event->type);
+    if (sl_endpoint_is_set(&event->endpoint) || !is_member_event)
         return event->endpoint;
     const struct sl_endpoint first = sl_cold_endpoint(event->cold, true, true);
     return sl_is_stand_in(&first, event->cold->id) ? sl_cold_second(event->cold) : first;
 }
 
-/* Returns the bytes of text that it takes. */
-static size_t pack_user(struct packed *p, const struct sl_event_of_user *user)
+/* Append the user name and payload, and return their combined length. */
+static size_t pack_user_data(struct packed *p, const struct sl_event_of_user *user)
 {
     char *text = p->text + p->name_bytes + p->accuser_bytes;
     SL_ASSERT(user->name_bytes <= SL_NAME_BYTES_MAX &&
@@ -104,7 +104,7 @@ void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t ti
     p.previous_word = event->previous_word;
     p.accuser_id = event->accuser_id;
     p.lasted_ns = event->lasted_ns;
-    p.endpoint = endpoint_of(event);
+    p.endpoint = event_endpoint(event);
     p.type = (uint16_t)event->type;
     p.name_bytes = p.accuser_bytes = 0;
     pack_name(&p, event);
@@ -113,7 +113,7 @@ void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t ti
         sl_copy_short(p.text + p.name_bytes, event->accuser->text, p.accuser_bytes);
     }
     size_t bytes = offsetof(struct packed, text) + p.name_bytes + p.accuser_bytes;
-    bytes += pack_user(&p, &event->user);
+    bytes += pack_user_data(&p, &event->user);
 
     const bool is_message = event->type == SL_EVENT_MESSAGE;
     sl_broadcast_add(is_message ? feed->messages : feed->events, &p, (uint32_t)bytes);
@@ -157,8 +157,8 @@ static void unpack(const struct packed *p, struct sl_feed_event *out)
 
 /* Advance *position to the ring's first entry with a sequence number above `after`, and copy it.
  * Return that number, or UINT64_MAX if there is no such entry. */
-static uint64_t peek(const struct sl_broadcast *ring, uint64_t *position, uint64_t after,
-                     struct packed *p)
+static uint64_t peek_ring(const struct sl_broadcast *ring, uint64_t *position, uint64_t after,
+                          struct packed *p)
 {
     struct sl_event_cursor cursor = {.position = *position};
     for (; read_ring(ring, &cursor, p); *position = cursor.position) {
@@ -178,8 +178,9 @@ bool sl_feed_next(const struct sl_feed *feed, struct sl_event_cursor *cursor,
         newest = sl_feed_sequence(feed);
         if (newest <= cursor->sequence)
             return false;
-        next_event = peek(feed->events, &cursor->position, cursor->sequence, &event);
-        next_message = peek(feed->messages, &cursor->message_position, cursor->sequence, &message);
+        next_event = peek_ring(feed->events, &cursor->position, cursor->sequence, &event);
+        next_message =
+            peek_ring(feed->messages, &cursor->message_position, cursor->sequence, &message);
         sequence = next_event < next_message ? next_event : next_message;
     } while (sequence > newest && newest != sl_feed_sequence(feed));
     if (sequence == UINT64_MAX)

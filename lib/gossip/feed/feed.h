@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The node's latest events, for any number of subscribers: the log, clients of the control socket,
- * programs that embed the library. The engine's thread adds them; see broadcast.h for readers.
- * Messages have a ring of their own, so that a flood of them cannot overwrite other events.
+ * Feed of recent events for the log, control socket clients, and embedding programs. The engine
+ * thread writes, and any thread may read (broadcast.h). User messages have a separate ring, so that
+ * a flood of them cannot overwrite other events.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -37,8 +37,7 @@ struct sl_feed *sl_feed_init(void *memory, unsigned event_bits, unsigned message
 /** Return the sequence number of the newest event or message, or 0. Any thread. */
 uint64_t sl_feed_sequence(const struct sl_feed *feed);
 
-/* The engine's thread. time_ns: CLOCK_REALTIME, stamped once, so that an event's time never moves.
- */
+/* Append an event with a CLOCK_REALTIME timestamp. Engine thread only. */
 void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t time_ns);
 
 /**

@@ -6,9 +6,9 @@
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
 
-/* A change as a message: key and value take only the bytes that they have. */
+/* Ring encoding of a change. Only the used part of `text` is stored. */
 struct packed {
-    uint64_t time_ns, id, owner_id, version, left_ns;
+    uint64_t time_ns, id, originator_id, version, left_ns;
     int64_t number;
     uint16_t value_bytes;
     uint8_t change, type, is_orphan, key_bytes;
@@ -50,7 +50,7 @@ bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out)
     out->type = p.change;
     out->item = (struct sl_soft_item){
         .id = p.id,
-        .owner_id = p.owner_id,
+        .owner_id = p.originator_id,
         .version = p.version,
         .left_ns = p.left_ns,
         .number = p.number,
@@ -64,20 +64,20 @@ bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out)
     return true;
 }
 
-bool sl_soft_query_wants(const struct sl_soft_query *query, uint64_t owner_id, const char *key,
+bool sl_soft_query_wants(const struct sl_soft_query *query, uint64_t originator_id, const char *key,
                          size_t key_bytes)
 {
     return key_bytes > 0 && key_bytes >= query->prefix_bytes &&
-           (query->owner_id == 0 || query->owner_id == owner_id) &&
+           (query->owner_id == 0 || query->owner_id == originator_id) &&
            memcmp(key, query->prefix, query->prefix_bytes) == 0;
 }
 
-static uint32_t pack(struct packed *p, enum sl_node_change_type type, uint64_t time_ns,
-                     const struct sl_soft_item *item, const void *value)
+static uint32_t pack_change(struct packed *p, enum sl_node_change_type type, uint64_t time_ns,
+                            const struct sl_soft_item *item, const void *value)
 {
     p->time_ns = time_ns;
     p->id = item->id;
-    p->owner_id = item->owner_id;
+    p->originator_id = item->owner_id;
     p->version = item->version;
     p->left_ns = item->left_ns;
     p->number = item->number;
@@ -102,7 +102,7 @@ void sl_watch_add(const struct sl_watches *watches, enum sl_node_change_type typ
             !sl_soft_query_wants(&watch->query, item->owner_id, item->key, item->key_bytes))
             continue;
         if (bytes == 0)
-            bytes = pack(&p, type, time_ns, item, value);
+            bytes = pack_change(&p, type, time_ns, item, value);
         sl_broadcast_add(watch->ring, &p, bytes);
     }
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Watches: subscribers of changes of soft state. Each has a ring of its own, so one that is slow
- * loses only its own changes, and never delays the engine. It learns how many it lost, and then
- * reads the state again: every later change is in the ring.
+ * Subscriptions to kv changes. Each watch has its own ring, so a slow reader delays neither the
+ * engine nor other readers. After an overflow, it learns how many changes it lost and must list the
+ * keys again.
  *
- * Threads: one thread opens, reads and closes watches; the engine's adds changes.
+ * One thread opens, reads, and closes watches. The engine thread adds changes.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -23,24 +23,24 @@ __BEGIN_DECLS
 
 struct sl_watch {
     struct sl_soft_query query;    /* constant while it is open */
-    struct sl_event_cursor cursor; /* the reader's */
+    struct sl_event_cursor cursor; /* read position */
     struct sl_broadcast *ring;
 };
 
-/* Makes the engine add matching changes from now on. false: SL_WATCHES_MAX are open. */
+/* Start recording matching changes. Return false if SL_WATCHES_MAX watches are open. */
 bool sl_watch_open(struct sl_watches *watches, struct sl_watch *watch);
-/* The engine may still use the watch until a grace period has passed. */
+/* Unregister a watch. Wait for an RCU grace period before freeing it. */
 void sl_watch_close(struct sl_watches *watches, const struct sl_watch *watch);
-/* Copies the next change; false: there is none yet. */
+/* Copy the next change, or return false if there is none. */
 bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out);
 
-/* Does a query want this key? Keys that are empty belong to no user. */
-bool sl_soft_query_wants(const struct sl_soft_query *query, uint64_t owner_id, const char *key,
+/* Return true if the key matches the query. Empty keys are internal and never match. */
+bool sl_soft_query_wants(const struct sl_soft_query *query, uint64_t originator_id, const char *key,
                          size_t key_bytes);
 
 /* ---- the engine's thread ---- */
 
-/* value: item->value_bytes bytes, or the number's bytes; item->value is not read. */
+/* Append a change to all matching watches. The data is read from `value`, not from item->value. */
 void sl_watch_add(const struct sl_watches *watches, enum sl_node_change_type type, uint64_t time_ns,
                   const struct sl_soft_item *item, const void *value);
 

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* An item's cold record (lib/store/table/cold_pool.h): everything except its word. Immutable once
- * published. */
+/*
+ * An item's cold record (lib/store/table/cold_pool.h), which holds everything except its state
+ * word. It is immutable once published.
+ */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -11,11 +13,11 @@ __BEGIN_DECLS
 
 struct sl_owned_cold {
     uint64_t id;
-    uint32_t link;        /* used by the pool */
-    uint32_t version_low; /* lowest bits of this record's version, because readers see word and
-                             record change one after the other */
+    uint32_t link; /* used by the pool */
+    /* Low bits of the version. Readers use them to check that the record matches the word. */
+    uint32_t version_low;
     uint64_t owner_id;
-    uint32_t expires_ms; /* on the engine's clock, modulo 2^32; meaningless unless has_ttl */
+    uint32_t expires_ms; /* engine time modulo 2^32; valid only if has_ttl */
     uint8_t hops;
     uint8_t key_bytes : 6;
     uint8_t has_ttl : 1;
@@ -28,14 +30,13 @@ struct sl_owned_cold {
 #define SL_OWNED_COLD_BYTES_MAX \
     (sizeof(struct sl_owned_cold) + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX)
 
-/* Bytes of the cold record for this record. */
+/* Return the size of the cold record needed to store a wire record. */
 static inline size_t sl_owned_cold_bytes(const struct sl_state_record *r)
 {
     return sizeof(struct sl_owned_cold) + r->key_bytes + r->value_bytes +
            (r->tail != NULL ? SL_STATE_TAIL_BYTES : 0);
 }
 
-/* Bytes of a written cold record. */
 static inline size_t sl_owned_cold_record_bytes(const struct sl_owned_cold *cold)
 {
     return sizeof(struct sl_owned_cold) + cold->key_bytes + cold->value_bytes +

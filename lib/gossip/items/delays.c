@@ -5,16 +5,15 @@
 #define STEPS_BITS 3
 #define STEPS      (1u << STEPS_BITS) /* buckets for each doubling */
 
-/* A new delay has this weight, so that it outlasts some halvings. */
+/* Initial weight of a sample, so that it survives several halvings. */
 #define WEIGHT 16
 
-/* Weights are halved every SOON_NS while they add up to ENOUGH delays, and otherwise every
- * LATE_NS. */
-#define ENOUGH  1024
-#define SOON_NS 4000000000ull
-#define LATE_NS 60000000000ull
+/* The half-life is short while there are at least ENOUGH_SAMPLES samples, and long otherwise. */
+#define ENOUGH_SAMPLES     1024
+#define SHORT_HALF_LIFE_NS 4000000000ull
+#define LONG_HALF_LIFE_NS  60000000000ull
 
-static uint32_t bucket_of(uint64_t delay_us)
+static uint32_t bucket_index(uint64_t delay_us)
 {
     const uint64_t units = delay_us / UNIT_US;
     if (units < STEPS)
@@ -24,16 +23,17 @@ static uint32_t bucket_of(uint64_t delay_us)
     return bucket < SL_DELAY_BUCKETS ? bucket : SL_DELAY_BUCKETS - 1;
 }
 
-static uint64_t least_us(uint32_t bucket)
+static uint64_t bucket_min_us(uint32_t bucket)
 {
     if (bucket < STEPS)
         return bucket * UNIT_US;
     return (uint64_t)(STEPS + bucket % STEPS) * UNIT_US << (bucket / STEPS - 1);
 }
 
-static void fade(struct sl_delays *delays, uint64_t now_ns)
+static void decay_weights(struct sl_delays *delays, uint64_t now_ns)
 {
-    const uint64_t period_ns = delays->sum >= ENOUGH * WEIGHT ? SOON_NS : LATE_NS;
+    const uint64_t period_ns =
+        delays->sum >= ENOUGH_SAMPLES * WEIGHT ? SHORT_HALF_LIFE_NS : LONG_HALF_LIFE_NS;
     if (now_ns - delays->halved_ns < period_ns)
         return;
     const uint64_t halvings = (now_ns - delays->halved_ns) / period_ns;
@@ -47,8 +47,8 @@ static void fade(struct sl_delays *delays, uint64_t now_ns)
 
 void sl_delays_note(struct sl_delays *delays, uint64_t now_ns, uint64_t delay_us)
 {
-    fade(delays, now_ns);
-    delays->weights[bucket_of(delay_us)] += WEIGHT;
+    decay_weights(delays, now_ns);
+    delays->weights[bucket_index(delay_us)] += WEIGHT;
     delays->sum += WEIGHT;
 }
 
@@ -58,7 +58,9 @@ uint64_t sl_delays_p99_ns(const struct sl_delays *delays)
     for (uint32_t i = SL_DELAY_BUCKETS; i-- > 0;) {
         const uint32_t weight = delays->weights[i];
         if (weight > above)
-            return (least_us(i + 1) - (least_us(i + 1) - least_us(i)) * above / weight) * 1000;
+            return (bucket_min_us(i + 1) -
+                    (bucket_min_us(i + 1) - bucket_min_us(i)) * above / weight) *
+                   1000;
         above -= weight;
     }
     return 0;

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * How long the latest changes took from their owners to this node. Peers are random, so this node
- * is as often among the last to get a change as any other. The time within which it got 99 % of the
- * changes therefore estimates the time in which a change reaches 99 % of the members. Pure; one
- * thread.
+ * Decaying histogram of the propagation delay from originators to this node. Peers are chosen at
+ * random, so its 99th percentile also estimates the time for an update to reach 99% of the members.
+ * Not thread-safe.
  */
 #include <stdint.h>
 
 __BEGIN_DECLS
 
-#define SL_DELAY_BUCKETS 192 /* eight for each doubling, from 64 us to an hour */
+#define SL_DELAY_BUCKETS 192 /* log-linear, eight per doubling, from 64 us to an hour */
 
 struct sl_delays {
     uint32_t weights[SL_DELAY_BUCKETS]; /* older delays weigh less */
@@ -19,7 +18,7 @@ struct sl_delays {
 };
 
 void sl_delays_note(struct sl_delays *delays, uint64_t now_ns, uint64_t delay_us);
-/* Returns the delay that 99 % did not exceed; 0: none was noted. */
+/* Return the 99th percentile, or 0 if there are no samples. */
 uint64_t sl_delays_p99_ns(const struct sl_delays *delays);
 
 __END_DECLS

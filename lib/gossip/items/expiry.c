@@ -5,21 +5,21 @@
 #include "lib/gossip/items/owned_state.h"
 
 #define LAST  UINT32_MAX  /* ends a list in next_to_expire */
-#define FIRST 0x80000000u /* in previous_to_expire, plus the number of the list */
+#define FIRST 0x80000000u /* flags a bucket index in previous_to_expire */
 
-/* Sets the sweep's timer to the time at which the next items are due. */
-static void set_sweep(struct sl_engine *e, struct sl_owned *o)
+/* Arm the sweep timer for the next bucket, unless it will fire earlier. */
+static void arm_sweep_timer(struct sl_engine *e, struct sl_owned *o)
 {
     uint64_t next_ns = o->expired_s * SL_SECOND_NS;
-    bool is_later = sl_timer_is_set(&o->sweep_timer) && o->sweep_timer.deadline_ns <= next_ns;
-    if (o->expiring_count > 0 && !is_later)
+    bool fires_earlier = sl_timer_is_set(&o->sweep_timer) && o->sweep_timer.deadline_ns <= next_ns;
+    if (o->expiring_count > 0 && !fires_earlier)
         sl_timer_set(&e->timers, &o->sweep_timer, next_ns);
 }
 
-/* Lists the item for the second after it expires, or for the latest second that has a list. */
+/* Use the bucket after the expiry time, or the farthest one if that is out of range. */
 void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t left_ms)
 {
-    if (o->next_to_expire[slot] != 0) /* the search will notice its new time */
+    if (o->next_to_expire[slot] != 0) /* the sweep will reschedule it */
         return;
     uint64_t now_s = e->now_ns / SL_SECOND_NS;
     uint64_t due_s = (e->now_ns + left_ms * 1000000ull) / SL_SECOND_NS + 1;
@@ -34,7 +34,7 @@ void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint3
         o->previous_to_expire[*first - 1] = slot + 1;
     *first = slot + 1;
     o->expiring_count++;
-    set_sweep(e, o);
+    arm_sweep_timer(e, o);
 }
 
 void sl_expiry_remove(struct sl_owned *o, uint32_t slot)
@@ -59,19 +59,19 @@ bool sl_expiry_confirm(struct sl_engine *e, struct sl_owned *o, const struct sl_
     const uint32_t slot = sl_store_find(&o->store, r->id, &word);
     if (o->config.kept_ms != 0 || slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
         return false;
-    const struct sl_state_record held =
+    const struct sl_state_record stored =
         sl_owned_record(sl_owned_cold(o, slot, r->id, word), word, e->now_ns);
-    if (r->word != (held.word | SL_ITEM_DELETED) || !held.has_ttl || held.tail == NULL ||
-        held.owner_id == e->self_id)
+    if (r->word != (stored.word | SL_ITEM_DELETED) || !stored.has_ttl || stored.tail == NULL ||
+        stored.owner_id == e->self_id)
         return false;
-    const uint64_t signed_end_us = sl_item_version(word) + sl_be32_load(held.tail) * 1000ull;
+    const uint64_t signed_end_us = sl_item_version(word) + sl_be32_load(stored.tail) * 1000ull;
     if (sl_engine_wall_us(e) < signed_end_us)
         return false;
     sl_owned_expire(e, o, slot);
     return true;
 }
 
-static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
+static void check_item_expiry(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
 {
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
     const struct sl_owned_cold *cold = word == 0 ? NULL : sl_owned_cold(o, slot, id, word);
@@ -91,8 +91,7 @@ static void look_at(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     }
 }
 
-/* Looks at items that are due, at most *items of them, and subtracts them from *items. true: more
- * are due. */
+/* Process due items, decrementing the work budget *items. Return true if more are due. */
 static bool expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
 {
     uint64_t now_s = e->now_ns / SL_SECOND_NS;
@@ -101,7 +100,7 @@ static bool expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *item
         for (; *first != 0 && *items > 0; --*items) {
             const uint32_t slot = *first - 1;
             sl_expiry_remove(o, slot);
-            look_at(e, o, slot);
+            check_item_expiry(e, o, slot);
         }
         if (*first != 0)
             return true;
@@ -110,9 +109,9 @@ static bool expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *item
     return false;
 }
 
-/* ---- the sweep: work on many items, a few per step ---- */
+/* ---- Incremental sweep ---- */
 
-/* Each item takes up to 0.8 us. */
+/* Work budget per step, which bounds its latency. Each item takes up to 0.8 us. */
 #define ITEMS_PER_STEP 32
 
 void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o)
@@ -126,5 +125,5 @@ void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o)
     if (more)
         sl_owned_hasten_sweep(e, o);
     else
-        set_sweep(e, o);
+        arm_sweep_timer(e, o);
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Items that expire. Each is in one of 64 lists, by the second in which it is looked at next: when
- * it expires, but after a minute at the latest. Readers compare times themselves, so nobody sees an
- * expired value in between. One thread.
+ * TTL expiry, using a timer wheel of 64 one-second buckets. Items with longer TTLs are requeued.
+ * Readers check the expiry time themselves, so they never see an expired value. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,14 +14,14 @@ struct sl_engine;
 struct sl_owned;
 struct sl_state_record;
 
-/* An item that is in a list already stays there. */
+/* Schedule an item's expiry check. An item that is already scheduled is not moved. */
 void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t left_ms);
-/* Takes the slot out of its list, if it is in one. */
+/* Remove an item from the timer wheel, if it is scheduled. */
 void sl_expiry_remove(struct sl_owned *o, uint32_t slot);
 
-/* ---- the sweep, a few items per step: expiry, items of owners that changed, floors ---- */
+/* ---- Incremental sweep: eviction, originator scans, expiry, and manifests ---- */
 
-/* The sweep's timer fired: does a step, and sets the timer again. */
+/* Run one bounded step of the sweep and rearm its timer. */
 void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o);
 
 /**

@@ -4,17 +4,16 @@
 #include "lib/gossip/items/owned_state.h"
 #include "lib/store/diff/lacking.h"
 
-/* Sends one frame with the items that a validated member asks for; no other one learns their names.
- * It asks again for what does not fit. */
-static void answer(struct sl_engine *e, struct sl_owned *o, const struct sl_input *input,
-                   const struct sl_haves *haves)
+/* Reply with one frame of the requested items. The peer retries any that do not fit. */
+static void send_wanted_items(struct sl_engine *e, struct sl_owned *o, const struct sl_input *input,
+                              const struct sl_haves *haves)
 {
     struct sl_buffer buffer;
     uint32_t length, limit = sl_engine_answer_bytes(e, input, sl_owned_class(o));
-    const bool has_room =
+    const bool has_budget =
         limit > 0 && (sl_owned_is_policy(o) ? sl_budget_policy(e) > 0 : sl_budget_soft_answer(e));
-    o->pace.lacked_room |= !has_room;
-    if (!has_room || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+    o->pace.lacked_room |= !has_budget;
+    if (!has_budget || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     for (uint32_t i = 0; i < haves->count; i++) {
         struct sl_table_item item;
@@ -25,9 +24,11 @@ static void answer(struct sl_engine *e, struct sl_owned *o, const struct sl_inpu
     sl_engine_answer(e, input, &buffer, length, sl_owned_class(o), 0);
 }
 
-/* After a pause the queue holds all WANTs of that time, with their repetitions. The answers
- * would overrun the askers' byte caps, and a member that still lacks an item asks again. */
-static bool may_have_waited(const struct sl_engine *e)
+/*
+ * After a stall, the RX queue holds old WANTs and their retries. Serving them all would exceed the
+ * requesters' bandwidth limits, so ignore them and wait for fresh retries.
+ */
+static bool is_draining_backlog(const struct sl_engine *e)
 {
     const uint64_t round_ns = e->config.gossip_interval_ns;
     return e->stood_ns > round_ns && e->now_ns - e->resumed_ns < round_ns / 2;
@@ -49,8 +50,8 @@ void sl_haves_heard(struct sl_engine *e, const struct sl_input *input)
         if (haves.type == SL_RECORD_HAVE)
             sl_wants_ask(e, o, slot, input, &haves);
         else if (!sl_engine_is_from_validated(e, input))
-            sl_owned_validate(e, slot); /* a joiner asks again, and then gets an answer */
-        else if (!may_have_waited(e))
-            answer(e, o, input, &haves);
+            sl_owned_validate(e, slot); /* its retry will then be served */
+        else if (!is_draining_backlog(e))
+            send_wanted_items(e, o, input, &haves);
     }
 }

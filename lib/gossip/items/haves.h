@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * After a few sends of an item most members have it, and further ones would mostly repeat it. So
- * the later sends only name the item, and members that lack it ask for it (as in Plumtree: Leitao,
- * Pereira, Rodrigues 2007). One thread.
+ * Lazy push, as in Plumtree (Leitao, Pereira, and Rodrigues, 2007). After a few transmissions most
+ * members have an item, so later rounds only announce it with a HAVE. Members that lack it respond
+ * with a WANT. Engine thread only.
  */
 #include <sys/cdefs.h>
 
@@ -12,8 +12,9 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_input;
 
-/* Handles a frame's HAVEs: requests the items that the sender names, or sends those that it
- * requests. */
+/*
+ * Handle a frame's HAVE records by requesting missing items, and its WANT records by sending them.
+ */
 void sl_haves_heard(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -25,85 +25,83 @@ void sl_owned_fill(struct sl_owned_cold *cold, const struct sl_state_record *r, 
         memcpy(cold->text + text_bytes, r->tail, SL_STATE_TAIL_BYTES);
 }
 
-static uint64_t word_here(const struct sl_owned *o, uint32_t owner_slot, uint64_t word)
+static uint64_t local_word(const struct sl_owned *o, uint32_t originator_slot, uint64_t word)
 {
-    return sl_owned_word_here(o, word, sl_owned_owner_lives(o, owner_slot));
+    return sl_owned_word_here(o, word, sl_owned_owner_lives(o, originator_slot));
 }
 
-static void changed(struct sl_engine *e, struct sl_owned *o, struct sl_owned_change change)
+static void notify_change(struct sl_engine *e, struct sl_owned *o, struct sl_owned_change change)
 {
     if (change.cold->key_bytes > 0)
         o->config.changed(e, o, &change);
 }
 
-/* Reports to a simulator what this node holds now. */
-static void tell(const struct sl_owned *o, uint64_t id, uint64_t before, uint64_t word)
+static void notify_simulator(const struct sl_owned *o, uint64_t id, uint64_t before, uint64_t word)
 {
     const struct sl_owned_shared *shared = o->config.shared;
     if (shared != NULL)
         shared->held(shared->host, id, before, word);
 }
 
-/* Counts this node's gone items, because it raises its floor when they are many. Word 0: not
- * known. */
-static void count_own(const struct sl_engine *e, struct sl_owned *o, uint64_t owner_id,
-                      uint64_t before, uint64_t after)
+/* Count this node's tombstones, which trigger a new manifest. A word of 0 means no item. */
+static void count_local_tombstones(const struct sl_engine *e, struct sl_owned *o,
+                                   uint64_t originator_id, uint64_t before, uint64_t after)
 {
-    if (owner_id != e->self_id)
+    if (originator_id != e->self_id)
         return;
     o->own_gone += (uint32_t)((after & SL_ITEM_DELETED) != 0);
     o->own_gone -= (uint32_t)((before & SL_ITEM_DELETED) != 0);
 }
 
-/* Adds a new item to its owner's list. */
-static void add_to_owner(struct sl_owned *o, struct sl_owner *owner, uint32_t slot)
+static void link_to_originator(struct sl_owned *o, struct sl_owner *originator, uint32_t slot)
 {
-    __atomic_store_n(&o->next_of_owner[slot], owner->first, __ATOMIC_RELAXED);
-    if (owner->first == 0)
-        owner->last = slot + 1;
-    __atomic_store_n(&owner->first, slot + 1, __ATOMIC_RELEASE);
-    owner->item_count++;
+    __atomic_store_n(&o->next_of_owner[slot], originator->first, __ATOMIC_RELAXED);
+    if (originator->first == 0)
+        originator->last = slot + 1;
+    __atomic_store_n(&originator->first, slot + 1, __ATOMIC_RELEASE);
+    originator->item_count++;
 }
 
-static enum sl_owned_result result_of(int error)
+static enum sl_owned_result errno_to_result(int error)
 {
     return error == -ENOSPC ? SL_OWNED_FULL : SL_OWNED_NO_ROOM;
 }
 
-static enum sl_owned_result add(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *at,
-                                const struct sl_state_record *r)
+static enum sl_owned_result insert_item(struct sl_engine *e, struct sl_owned *o,
+                                        struct sl_owned_place *ref, const struct sl_state_record *r)
 {
-    struct sl_store_place place;
-    int error = sl_store_reserve(&o->store, r->id, sl_owned_cold_bytes(r), &place);
+    struct sl_store_place reservation;
+    int error = sl_store_reserve(&o->store, r->id, sl_owned_cold_bytes(r), &reservation);
     if (error)
-        return result_of(error);
-    if (place.cold != 0)
-        sl_owned_fill(sl_cold_at(&o->store.pool, place.cold), r, e->now_ns);
-    sl_store_add(&o->store, &place, r->id, word_here(o, at->owner_slot, r->word));
-    add_to_owner(o, &o->owners[at->owner_slot], place.slot);
+        return errno_to_result(error);
+    if (reservation.cold != 0)
+        sl_owned_fill(sl_cold_at(&o->store.pool, reservation.cold), r, e->now_ns);
+    sl_store_add(&o->store, &reservation, r->id, local_word(o, ref->owner_slot, r->word));
+    link_to_originator(o, &o->owners[ref->owner_slot], reservation.slot);
     if (o->config.is_tag != NULL && o->config.is_tag(r->text, r->key_bytes))
-        __atomic_store_n(&o->owners[at->owner_slot].tags_from, place.slot + 1, __ATOMIC_RELEASE);
-    at->slot = place.slot;
+        __atomic_store_n(&o->owners[ref->owner_slot].tags_from, reservation.slot + 1,
+                         __ATOMIC_RELEASE);
+    ref->slot = reservation.slot;
     return SL_OWNED_TAKEN;
 }
 
-static enum sl_owned_result replace(struct sl_engine *e, struct sl_owned *o,
-                                    const struct sl_owned_place *at,
-                                    const struct sl_state_record *r)
+static enum sl_owned_result replace_item(struct sl_engine *e, struct sl_owned *o,
+                                         const struct sl_owned_place *ref,
+                                         const struct sl_state_record *r)
 {
     if (o->store.cold != NULL) {
         uint32_t cold = sl_store_cold_take(&o->store, sl_owned_cold_bytes(r));
         if (cold == 0)
             return SL_OWNED_NO_ROOM;
         sl_owned_fill(sl_cold_at(&o->store.pool, cold), r, e->now_ns);
-        sl_store_cold_put(&o->store, at->slot, cold);
+        sl_store_cold_put(&o->store, ref->slot, cold);
     }
-    if (r->word > at->held) /* a tie-break replaces only the contents */
-        sl_store_raise(&o->store, at->slot, word_here(o, at->owner_slot, r->word));
+    if (r->word > ref->held) /* a tie-break replaces only the contents */
+        sl_store_raise(&o->store, ref->slot, local_word(o, ref->owner_slot, r->word));
     return SL_OWNED_TAKEN;
 }
 
-/* A key with a time to live changes with each write, because its end moves. */
+/* Rewriting a key with a TTL always counts as a change, because its expiry time moves. */
 static bool has_same_value(const struct sl_owned_cold *a, const struct sl_owned_cold *b)
 {
     return !a->has_ttl && !b->has_ttl && a->is_number == b->is_number &&
@@ -111,66 +109,70 @@ static bool has_same_value(const struct sl_owned_cold *a, const struct sl_owned_
            memcmp(a->text, b->text, (size_t)a->key_bytes + a->value_bytes) == 0;
 }
 
-/* Reports the change to the kind. before: the record held until now, or NULL. */
-static void note_put(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *at,
-                     uint64_t word, const struct sl_owned_cold *before,
-                     const struct sl_owned_cold *after)
+/* Invoke the change callback. `before` is NULL for a new item. */
+static void notify_write(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref,
+                         uint64_t word, const struct sl_owned_cold *before,
+                         const struct sl_owned_cold *after)
 {
-    const bool was_live = sl_owned_is_kept(at->held);
+    const bool was_live = sl_owned_is_kept(ref->held);
     if (!(word & SL_ITEM_DELETED))
-        changed(e, o,
-                (struct sl_owned_change){.type = SL_OWNED_SET,
-                                         after,
-                                         word,
-                                         .is_new = before == NULL,
-                                         .is_same = was_live && has_same_value(before, after)});
+        notify_change(
+            e, o,
+            (struct sl_owned_change){.type = SL_OWNED_SET,
+                                     after,
+                                     word,
+                                     .is_new = before == NULL,
+                                     .is_same = was_live && has_same_value(before, after)});
     else if (was_live)
-        changed(e, o, (struct sl_owned_change){.type = SL_OWNED_DELETED, before, word});
+        notify_change(e, o, (struct sl_owned_change){.type = SL_OWNED_DELETED, before, word});
 }
 
 enum sl_owned_result sl_owned_write(struct sl_engine *e, struct sl_owned *o,
-                                    struct sl_owned_place *at, const struct sl_state_record *r,
+                                    struct sl_owned_place *ref, const struct sl_state_record *r,
                                     const struct sl_owned_cold *before)
 {
     enum sl_owned_result result =
-        at->slot == SL_SLOT_NONE ? add(e, o, at, r) : replace(e, o, at, r);
+        ref->slot == SL_SLOT_NONE ? insert_item(e, o, ref, r) : replace_item(e, o, ref, r);
     if (result != SL_OWNED_TAKEN)
         return result;
-    struct sl_owner *owner = &o->owners[at->owner_slot];
-    uint32_t before_bytes = sl_owned_text_bytes(before, at->held);
-    const struct sl_owned_cold *after = sl_owned_cold(o, at->slot, r->id, r->word);
+    struct sl_owner *originator = &o->owners[ref->owner_slot];
+    uint32_t before_bytes = sl_owned_text_bytes(before, ref->held);
+    const struct sl_owned_cold *after = sl_owned_cold(o, ref->slot, r->id, r->word);
     uint32_t after_bytes = sl_owned_text_bytes(after, r->word);
-    if (owner->item_count == 1 || sl_owned_moment(r->word) > owner->latest)
-        owner->latest = sl_owned_moment(r->word);
-    owner->digest +=
-        sl_owned_digest(e, o, after, r->word) - sl_owned_digest(e, o, before, at->held);
-    owner->bytes += after_bytes - before_bytes;
-    owner->live_count +=
-        sl_owned_is_live_key(after, r->word) - sl_owned_is_live_key(before, at->held);
+    if (originator->item_count == 1 || sl_owned_moment(r->word) > originator->latest)
+        originator->latest = sl_owned_moment(r->word);
+    originator->digest +=
+        sl_owned_digest(e, o, after, r->word) - sl_owned_digest(e, o, before, ref->held);
+    originator->bytes += after_bytes - before_bytes;
+    originator->live_count +=
+        sl_owned_is_live_key(after, r->word) - sl_owned_is_live_key(before, ref->held);
     o->text_bytes += (uint64_t)after_bytes - before_bytes;
-    count_own(e, o, r->owner_id, at->held, r->word);
+    count_local_tombstones(e, o, r->owner_id, ref->held, r->word);
     sl_meter_add(&o->changes, e->now_ns, 1);
     __atomic_store_n(&o->clock_ns, e->now_ns, __ATOMIC_RELAXED);
-    tell(o, r->id, at->held, r->word);
-    note_put(e, o, at, r->word, before, after);
+    notify_simulator(o, r->id, ref->held, r->word);
+    notify_write(e, o, ref, r->word, before, after);
     return SL_OWNED_TAKEN;
 }
 
-/* A record without key and value takes the least memory. */
-static void strip(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint64_t word)
+/* Replace an expired item's cold record with one without key and value, to save memory. */
+static void shrink_tombstone(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint64_t word)
 {
-    const struct sl_owned_cold *held = sl_store_cold(&o->store, slot);
+    const struct sl_owned_cold *stored = sl_store_cold(&o->store, slot);
     if (o->store.cold == NULL)
         return;
-    const struct sl_state_record bare = {
-        .id = held->id, .word = word, .owner_id = held->owner_id, .hops = held->hops, .text = ""};
+    const struct sl_state_record bare = {.id = stored->id,
+                                         .word = word,
+                                         .owner_id = stored->owner_id,
+                                         .hops = stored->hops,
+                                         .text = ""};
     uint32_t reference = sl_store_cold_take(&o->store, sl_owned_cold_bytes(&bare));
     if (reference == 0)
         return;
     struct sl_owned_cold *cold = sl_cold_at(&o->store.pool, reference);
     sl_owned_fill(cold, &bare, e->now_ns);
-    cold->has_ttl = held->has_ttl;
-    cold->expires_ms = held->expires_ms;
+    cold->has_ttl = stored->has_ttl;
+    cold->expires_ms = stored->expires_ms;
     sl_store_cold_put(&o->store, slot, reference);
 }
 
@@ -178,41 +180,41 @@ void sl_owned_expire(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
 {
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
     const struct sl_owned_cold *cold = sl_owned_cold(o, slot, id, word);
-    uint32_t owner_slot = sl_owned_owner(o, cold->owner_id);
-    if (owner_slot != SL_SLOT_NONE) {
-        o->owners[owner_slot].bytes -= sl_owned_text_bytes(cold, word);
-        o->owners[owner_slot].live_count -= sl_owned_is_live_key(cold, word);
+    uint32_t originator_slot = sl_owned_owner(o, cold->owner_id);
+    if (originator_slot != SL_SLOT_NONE) {
+        o->owners[originator_slot].bytes -= sl_owned_text_bytes(cold, word);
+        o->owners[originator_slot].live_count -= sl_owned_is_live_key(cold, word);
     }
     o->text_bytes -= sl_owned_text_bytes(cold, word);
-    count_own(e, o, cold->owner_id, word, word | SL_ITEM_DELETED);
+    count_local_tombstones(e, o, cold->owner_id, word, word | SL_ITEM_DELETED);
     sl_rumors_remove(&o->rumors, slot);
-    changed(e, o, (struct sl_owned_change){.type = SL_OWNED_EXPIRED, cold, word});
-    /* In this order, so that no reader mistakes the bare record for that of a live item. */
+    notify_change(e, o, (struct sl_owned_change){.type = SL_OWNED_EXPIRED, cold, word});
+    /* Mark it first, so that no reader mistakes the empty record for a live item. */
     sl_store_mark(&o->store, slot, word | SL_ITEM_DELETED);
-    tell(o, id, word, word | SL_ITEM_DELETED);
-    strip(e, o, slot, word);
+    notify_simulator(o, id, word, word | SL_ITEM_DELETED);
+    shrink_tombstone(e, o, slot, word);
 }
 
 void sl_owned_forget(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
 {
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
     const struct sl_owned_cold *cold = sl_owned_cold(o, slot, id, word);
-    count_own(e, o, cold->owner_id, word, 0);
+    count_local_tombstones(e, o, cold->owner_id, word, 0);
     o->text_bytes -= sl_owned_text_bytes(cold, word);
     if (!(word & SL_ITEM_DELETED))
-        changed(e, o, (struct sl_owned_change){.type = SL_OWNED_FORGOTTEN, cold, word});
+        notify_change(e, o, (struct sl_owned_change){.type = SL_OWNED_FORGOTTEN, cold, word});
     sl_rumors_remove(&o->rumors, slot);
     sl_store_forget(&o->store, slot);
-    tell(o, id, word, 0);
+    notify_simulator(o, id, word, 0);
 }
 
-/* ---- records of what this node holds of an item ---- */
+/* ---- Reading and encoding ---- */
 
 struct sl_state_record sl_owned_record(const struct sl_owned_cold *cold, uint64_t word,
                                        uint64_t now_ns)
 {
     bool is_deleted = (word & SL_ITEM_DELETED) != 0;
-    bool is_expired = is_deleted && cold->has_ttl; /* the owner did not sign the expiry */
+    bool is_expired = is_deleted && cold->has_ttl; /* an expiry has no signature */
     return (struct sl_state_record){
         .id = cold->id,
         .word = word & ~(uint64_t)SL_ITEM_HIDDEN,
@@ -230,7 +232,7 @@ struct sl_state_record sl_owned_record(const struct sl_owned_cold *cold, uint64_
     };
 }
 
-/* A comparison's answer has the longest head. */
+/* Sync replies have the largest overhead. */
 bool sl_owned_fits_frame(const struct sl_engine *e, const struct sl_state_record *r, bool is_signed)
 {
     const size_t bytes = sl_state_record_bytes(r->key_bytes, r->value_bytes, is_signed) +
@@ -238,11 +240,10 @@ bool sl_owned_fits_frame(const struct sl_engine *e, const struct sl_state_record
     return SL_FRAME_OVERHEAD_BYTES + bytes <= e->config.frame_bytes;
 }
 
-/* The writer changes record and word one after the other, so both are read again until they belong
- * together. */
+/* The cold record and the word are not updated atomically, so retry until their versions match. */
 const struct sl_owned_cold *sl_owned_read(const struct sl_owned *o, uint64_t id, uint64_t *word)
 {
-    sl_store_prefetch_item(&o->store, id); /* cell and slot lie apart */
+    sl_store_prefetch_item(&o->store, id); /* overlap the cell and slot cache misses */
     for (;;) {
         uint32_t slot = sl_store_find(&o->store, id, word);
         if (slot == SL_SLOT_NONE || *word & SL_ITEM_DELETED)
@@ -254,16 +255,16 @@ const struct sl_owned_cold *sl_owned_read(const struct sl_owned *o, uint64_t id,
 }
 
 uint32_t sl_owned_write_slot(const struct sl_engine *e, const struct sl_owned *o, uint32_t slot,
-                             uint8_t *out, uint32_t room_bytes)
+                             uint8_t *out, uint32_t capacity)
 {
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
     const struct sl_owned_cold *cold = sl_owned_cold(o, slot, id, word);
     struct sl_state_record record = sl_owned_record(cold, word, e->now_ns);
-    return sl_state_record_write(out, room_bytes, o->config.record_type, &record);
+    return sl_state_record_write(out, capacity, o->config.record_type, &record);
 }
 
 uint32_t sl_owned_write_item(const struct sl_store *store, const struct sl_item *item,
-                             uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t room_bytes)
+                             uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t capacity)
 {
     (void)self_id;
     const struct sl_owned *o = (const struct sl_owned *)(const void *)store;
@@ -275,5 +276,5 @@ uint32_t sl_owned_write_item(const struct sl_store *store, const struct sl_item 
     if (cold == NULL)
         return 0;
     struct sl_state_record record = sl_owned_record(cold, item->word, now_ns);
-    return sl_state_record_write(out, room_bytes, o->config.record_type, &record);
+    return sl_state_record_write(out, capacity, o->config.record_type, &record);
 }

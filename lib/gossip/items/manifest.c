@@ -3,7 +3,7 @@
 
 #include "lib/gossip/items/owned_state.h"
 
-/* Parts are half full on average at most. Then one of 500 million has too little room. */
+/* Keep parts at most half full on average, so that only one in 500 million overflows. */
 uint32_t sl_manifest_bits(uint32_t live_items)
 {
     uint32_t bits = 0;
@@ -12,16 +12,15 @@ uint32_t sl_manifest_bits(uint32_t live_items)
     return bits;
 }
 
-/* ---- any owner's floor ---- */
+/* ---- Applying manifests ---- */
 
-/* false: this node does not hold that part. */
-static bool find_part(const struct sl_owned *o, uint64_t owner_id, uint32_t index,
+static bool find_part(const struct sl_owned *o, uint64_t originator_id, uint32_t index,
                       struct sl_state_record *out)
 {
-    const uint64_t id = sl_manifest_part_id(&o->store.config.cluster, owner_id, index);
+    const uint64_t id = sl_manifest_part_id(&o->store.config.cluster, originator_id, index);
     uint64_t word;
     const struct sl_owned_cold *cold = sl_owned_read(o, id, &word);
-    if (cold == NULL || cold->key_bytes != 0 || cold->owner_id != owner_id)
+    if (cold == NULL || cold->key_bytes != 0 || cold->owner_id != originator_id)
         return false;
     *out = sl_owned_record(cold, word, 0);
     return true;
@@ -32,7 +31,7 @@ static bool is_older(const struct sl_state_record *a, const struct sl_state_reco
     return sl_item_version(a->word) < sl_item_version(b->word);
 }
 
-/* Part 0 says how many parts there are. The one that is held may be of another floor. */
+/* Part 0 gives the number of parts. The other stored parts may belong to a different version. */
 bool sl_manifest_voids(const struct sl_owned *o, const struct sl_state_record *item)
 {
     struct sl_state_record first, part;
@@ -45,29 +44,30 @@ bool sl_manifest_voids(const struct sl_owned *o, const struct sl_state_record *i
            is_older(item, &part) && sl_manifest_part_omits(&part, item->id);
 }
 
-/* ---- this node's floor ---- */
+/* ---- Building the local manifest ---- */
 
-static void begin(struct sl_engine *e, struct sl_owned *o)
+static void start_manifest(struct sl_engine *e, struct sl_owned *o)
 {
-    struct sl_manifest *f = &o->floor;
+    struct sl_manifest *manifest = &o->floor;
     const struct sl_owner *self = &o->owners[e->self_slot];
-    f->version = sl_own_version(e, o);
-    f->next = self->first;
-    f->bits = sl_manifest_bits(self->live_count);
-    f->parts_left = 1u << f->bits;
-    SL_ASSERT(f->parts_left <= f->parts_most);
-    for (uint32_t i = 0; i < f->parts_left; i++)
-        f->parts[i].bytes = sl_manifest_part_begin(f->parts[i].value, f->bits, i);
+    manifest->version = sl_own_version(e, o);
+    manifest->next = self->first;
+    manifest->bits = sl_manifest_bits(self->live_count);
+    manifest->parts_left = 1u << manifest->bits;
+    SL_ASSERT(manifest->parts_left <= manifest->parts_most);
+    for (uint32_t i = 0; i < manifest->parts_left; i++)
+        manifest->parts[i].bytes =
+            sl_manifest_part_begin(manifest->parts[i].value, manifest->bits, i);
     sl_owned_hasten_sweep(e, o);
 }
 
-/* The items below the last floor count as gone until they are swept. */
+/* Wait for any pending sweep, which removes the tombstones covered by the previous manifest. */
 void sl_manifest_check(struct sl_engine *e, struct sl_owned *o)
 {
     const struct sl_owner *self = &o->owners[e->self_slot];
     if (o->config.kept_ms == 0 && o->floor.version == 0 && o->own_gone >= SL_MANIFEST_GONE_MIN &&
         o->own_gone > self->live_count && !sl_owners_is_due(o, e->self_slot))
-        begin(e, o);
+        start_manifest(e, o);
 }
 
 void sl_manifest_renew(struct sl_engine *e, struct sl_owned *o)
@@ -75,11 +75,11 @@ void sl_manifest_renew(struct sl_engine *e, struct sl_owned *o)
     SL_ASSERT(o->config.kept_ms == 0);
     if (o->owners[e->self_slot].first == 0)
         return;
-    begin(e, o);
+    start_manifest(e, o);
     o->floor.rewrite_below = o->floor.version;
 }
 
-/* If this life's clock is behind that of the last one, its keys have to overtake the old ones. */
+/* The previous run's clock may have been ahead, so republish live keys above its versions. */
 void sl_manifest_heard(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
 {
     const uint64_t version = sl_item_version(r->word);
@@ -89,12 +89,14 @@ void sl_manifest_heard(struct sl_engine *e, struct sl_owned *o, const struct sl_
         return;
     if (version >= o->floor.rewrite_below)
         o->floor.rewrite_below = version + 1;
-    begin(e, o);
+    start_manifest(e, o);
 }
 
-/* Lists a live key. One for which its part has no room stays above the floor by a new version.
- * false: there is no room to write it now. */
-static bool list(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t *cost)
+/*
+ * Add a live key to its part. If the part is full, republish the key with a version newer than the
+ * manifest instead. Return false if the store has no space for a rewrite.
+ */
+static bool list_item(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t *cost)
 {
     const uint64_t id = sl_store_slot_id(&o->store, slot);
     const uint64_t word = sl_store_slot_word(&o->store, slot);
@@ -102,42 +104,42 @@ static bool list(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_
     if (word & SL_ITEM_DELETED || sl_state_record_is_manifest(&r))
         return true;
     struct sl_manifest_part *part = &o->floor.parts[sl_manifest_index_of(id, o->floor.bits)];
-    const bool has_room = part->bytes < sizeof(part->value);
-    if (!has_room || sl_item_version(word) < o->floor.rewrite_below) {
+    const bool fits = part->bytes < sizeof(part->value);
+    if (!fits || sl_item_version(word) < o->floor.rewrite_below) {
         *cost = sl_own_write_items(e);
         r.word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS;
         if (sl_own_write(e, o, &r) != SL_OWNED_TAKEN)
             return false;
     }
-    if (has_room)
+    if (fits)
         part->bytes += sl_manifest_mark_write(part->value + part->bytes, id);
     return true;
 }
 
-/* New items are linked in front of floor.next, with greater versions, so they need no mark. */
-static bool list_next(struct sl_engine *e, struct sl_owned *o, uint32_t *cost)
+/* Items added meanwhile are skipped. They are newer than the manifest and need no entry. */
+static bool list_next_item(struct sl_engine *e, struct sl_owned *o, uint32_t *cost)
 {
-    if (!list(e, o, o->floor.next - 1, cost))
+    if (!list_item(e, o, o->floor.next - 1, cost))
         return false;
     o->floor.next = o->next_of_owner[o->floor.next - 1];
     return true;
 }
 
-/* false: there is no room now. */
+/* Return false if the store has no space for the part. */
 static bool write_part(struct sl_engine *e, struct sl_owned *o, uint32_t *cost)
 {
-    struct sl_manifest *f = &o->floor;
-    const uint32_t index = f->parts_left - 1;
+    struct sl_manifest *manifest = &o->floor;
+    const uint32_t index = manifest->parts_left - 1;
     const struct sl_state_record part = {.id = sl_manifest_part_id(&e->cluster, e->self_id, index),
-                                         .word = f->version << SL_ITEM_STATUS_BITS,
+                                         .word = manifest->version << SL_ITEM_STATUS_BITS,
                                          .owner_id = e->self_id,
-                                         .value_bytes = f->parts[index].bytes,
-                                         .text = (const char *)f->parts[index].value};
+                                         .value_bytes = manifest->parts[index].bytes,
+                                         .text = (const char *)manifest->parts[index].value};
     *cost = sl_own_write_items(e);
     if (sl_own_write(e, o, &part) != SL_OWNED_TAKEN)
         return false;
-    if (--f->parts_left == 0) {
-        f->version = 0;
+    if (--manifest->parts_left == 0) {
+        manifest->version = 0;
         sl_owners_note(e, o, e->self_slot);
     }
     return true;
@@ -147,7 +149,7 @@ bool sl_manifest_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
 {
     while (o->floor.version != 0 && *items > 0) {
         uint32_t cost = 1;
-        if (!(o->floor.next != 0 ? list_next(e, o, &cost) : write_part(e, o, &cost)))
+        if (!(o->floor.next != 0 ? list_next_item(e, o, &cost) : write_part(e, o, &cost)))
             break;
         *items -= *items < cost ? *items : cost;
     }

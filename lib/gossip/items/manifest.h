@@ -1,16 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * An owner's floor lists its live items, and makes all its other items void that are older than the
- * floor. So a deleted key need not be remembered for the unknown time that a partition may last: a
- * node that comes back with the key learns of the floor first, or finds the key refused. Live keys
- * are not touched, so the order in which records arrive does not matter.
+ * Manifests, which garbage-collect tombstones.
  *
- * A floor has 2^bits parts, each an item without a key (WIRE.md, "State"). A part lists the live
- * items whose ids belong to it, and is true without the other parts. Part 0 has the owner's id.
+ * A manifest is a versioned list of an originator's live items. It invalidates all older items that
+ * it does not list, so a deleted key cannot return after a partition even though its tombstone is
+ * gone. Live keys are unaffected, so records may arrive in any order.
  *
- * An owner raises its floor when more of its items are gone than live, and when it receives items
- * of its own earlier life. One thread.
+ * A manifest has 2^bits parts, each stored as an item without a key (WIRE.md). A part covers a
+ * subset of the IDs and is valid on its own. Part 0 has the originator's ID.
+ *
+ * An originator publishes a manifest when its tombstones outnumber its live items, or when it
+ * receives items from its own previous run. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,7 +20,7 @@
 
 __BEGIN_DECLS
 
-/* With fewer gone items a floor is not worth its own record. */
+/* Minimum number of tombstones that justifies the cost of a manifest. */
 #define SL_MANIFEST_GONE_MIN 16
 
 struct sl_engine;
@@ -31,31 +32,32 @@ struct sl_manifest_part {
     uint8_t value[SL_MANIFEST_HEAD_BYTES + SL_MANIFEST_MARKS_MAX * SL_MANIFEST_MARK_BYTES];
 };
 
-/* This node's next floor. */
+/* The local manifest under construction. */
 struct sl_manifest {
-    uint64_t version;       /* 0: none is being prepared */
-    uint64_t rewrite_below; /* live items of a lesser version are written again */
-    uint32_t next;          /* own item to list next, as sl_owner.first */
+    uint64_t version;       /* 0 if none is being built */
+    uint64_t rewrite_below; /* live items with a lower version are republished */
+    uint32_t next;          /* slot + 1 of the next local item to list, or 0 */
     uint32_t bits;
-    uint32_t parts_left; /* parts that are still to be written, from the last one down */
-    uint32_t parts_most; /* the parts of an owner that has all the keys it may have */
+    uint32_t parts_left; /* parts still to publish, in descending order */
+    uint32_t parts_most; /* parts needed at the maximum key count */
     struct sl_manifest_part *parts;
 };
 
-/* A floor for `live_items` has 2^bits parts. Returns the bits. */
+/* Return log2 of the number of parts for this many live items. */
 uint32_t sl_manifest_bits(uint32_t live_items);
 
-/* Does the floor that this node holds of the item's owner make the item void? */
+/* Return true if the stored manifest of the item's originator invalidates it. */
 bool sl_manifest_voids(const struct sl_owned *o, const struct sl_state_record *item);
 
-/* Begins to raise this node's floor if too many of its items are gone. */
+/* Start a new manifest if there are too many local tombstones. */
 void sl_manifest_check(struct sl_engine *e, struct sl_owned *o);
-/* Writes all of this node's items again, because others may lack their signatures. */
+/* Republish all local items, because peers may lack their signatures. */
 void sl_manifest_renew(struct sl_engine *e, struct sl_owned *o);
-/* Handles a received item that this node owns but does not hold, and that is not void. */
+/* Supersede a received item that names this node as its originator but is not its current state. */
 void sl_manifest_heard(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r);
-/* Lists at most *items items or writes as many parts, and subtracts them from *items. true: more is
- * to be done. */
+/*
+ * Continue building the manifest, decrementing the work budget *items. Return true if unfinished.
+ */
 bool sl_manifest_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items);
 
 __END_DECLS

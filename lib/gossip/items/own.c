@@ -13,9 +13,9 @@ uint64_t sl_own_version(const struct sl_engine *e, struct sl_owned *o)
     return o->version;
 }
 
-/* Signs the record as its owner. tail: SL_STATE_TAIL_BYTES, which the record keeps. */
-static void sign(const struct sl_engine *e, const struct sl_owned *o, struct sl_state_record *r,
-                 uint8_t *tail)
+/* `tail` must hold SL_STATE_TAIL_BYTES and outlive the record, which will point to it. */
+static void sign_item(const struct sl_engine *e, const struct sl_owned *o,
+                      struct sl_state_record *r, uint8_t *tail)
 {
     uint8_t record[SL_STATE_BYTES_MAX];
     struct sl_message message;
@@ -26,13 +26,13 @@ static void sign(const struct sl_engine *e, const struct sl_owned *o, struct sl_
     e->host.sign(e->host.context, message.text, message.bytes, tail + 4);
 }
 
-/* Other nodes of a simulator will look this record up. */
-static void keep(const struct sl_engine *e, const struct sl_owned *o,
-                 const struct sl_state_record *record)
+/* Simulated nodes share one copy of each cold record. */
+static void share_with_simulator(const struct sl_engine *e, const struct sl_owned *o,
+                                 const struct sl_state_record *record)
 {
     const struct sl_owned_shared *shared = o->config.shared;
-    uint64_t room[SL_OWNED_COLD_BYTES_MAX / 8 + 1];
-    struct sl_owned_cold *cold = (struct sl_owned_cold *)(void *)room;
+    uint64_t storage[SL_OWNED_COLD_BYTES_MAX / 8 + 1];
+    struct sl_owned_cold *cold = (struct sl_owned_cold *)(void *)storage;
     sl_owned_fill(cold, record, e->now_ns);
     shared->keep(shared->host, o->config.kind, record->word, cold);
 }
@@ -42,16 +42,17 @@ uint32_t sl_own_write_items(const struct sl_engine *e)
     return e->evidence.keeps_signatures ? 16 : 1;
 }
 
-static enum sl_owned_result put(struct sl_engine *e, struct sl_owned *o,
-                                struct sl_owned_place *place, const struct sl_state_record *record)
+static enum sl_owned_result store_and_gossip(struct sl_engine *e, struct sl_owned *o,
+                                             struct sl_owned_place *ref,
+                                             const struct sl_state_record *record)
 {
-    if (record->word <= place->held) /* only a forged item can have this id and a greater word */
+    if (record->word <= ref->held) /* only a forged item can have this id and a greater word */
         return SL_OWNED_FOREIGN;
     if (o->config.shared != NULL)
-        keep(e, o, record);
-    enum sl_owned_result result = sl_owned_put(e, o, place, record);
+        share_with_simulator(e, o, record);
+    enum sl_owned_result result = sl_owned_put(e, o, ref, record);
     if (result == SL_OWNED_TAKEN)
-        sl_news_add_own(e, o, place);
+        sl_news_add_own(e, o, ref);
     return result;
 }
 
@@ -61,12 +62,12 @@ enum sl_owned_result sl_own_write(struct sl_engine *e, struct sl_owned *o,
     struct sl_state_record record = *unsigned_record;
     uint8_t tail[SL_STATE_TAIL_BYTES] = {0};
     if (e->evidence.keeps_signatures)
-        sign(e, o, &record, tail);
-    struct sl_owned_place place = sl_owned_find(o, record.id, e->self_slot, SL_SLOT_NONE);
-    return put(e, o, &place, &record);
+        sign_item(e, o, &record, tail);
+    struct sl_owned_place ref = sl_owned_find(o, record.id, e->self_slot, SL_SLOT_NONE);
+    return store_and_gossip(e, o, &ref, &record);
 }
 
-static int error_of(enum sl_owned_result result)
+static int result_to_errno(enum sl_owned_result result)
 {
     static const int errors[] = {
         [SL_OWNED_TAKEN] = 0,         [SL_OWNED_FOREIGN] = -EINVAL, [SL_OWNED_OWNER_FULL] = -EDQUOT,
@@ -79,14 +80,16 @@ int sl_own_set(struct sl_engine *e, struct sl_owned *o, const struct sl_state_re
 {
     if (!sl_owned_fits_frame(e, record, o->keeps_signatures))
         return -EMSGSIZE;
-    return error_of(sl_own_write(e, o, record));
+    return result_to_errno(sl_own_write(e, o, record));
 }
 
 int sl_own_bring(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *record)
 {
     SL_ASSERT(o->config.sole_owner_id == record->owner_id);
-    struct sl_owned_place place = sl_owned_find(o, record->id, 0, SL_SLOT_NONE);
-    if (record->word <= place.held)
+    struct sl_owned_place ref = sl_owned_find(o, record->id, 0, SL_SLOT_NONE);
+    if (record->word <= ref.held)
         return 0;
-    return sl_owned_fits_frame(e, record, true) ? error_of(put(e, o, &place, record)) : -EMSGSIZE;
+    return sl_owned_fits_frame(e, record, true)
+               ? result_to_errno(store_and_gossip(e, o, &ref, record))
+               : -EMSGSIZE;
 }

@@ -1,24 +1,25 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* This node's own items, and those that its host brings. One thread. */
+/* Publishes local items, and policy records supplied by the host. Engine thread only. */
 #include <stdint.h>
 
 #include "lib/gossip/items/item.h"
 
 __BEGIN_DECLS
 
-/* The next version: the clock's time in microseconds, or more, because versions only rise. */
+/* Allocate a version: the Unix time in microseconds, forced to increase strictly. */
 uint64_t sl_own_version(const struct sl_engine *e, struct sl_owned *o);
-/* The cost of writing an item, in items of a sweep. It is higher if the item is signed. */
+/* Return the cost of one write in units of the sweep's work budget. Signing makes it higher. */
 uint32_t sl_own_write_items(const struct sl_engine *e);
-/* Writes an item of this node and spreads it. */
+/* Store and gossip a local item, signing it if signing is enabled. */
 enum sl_owned_result sl_own_write(struct sl_engine *e, struct sl_owned *o,
                                   const struct sl_state_record *record);
 
-/* These two return 0 or -errno, also -EMSGSIZE: no frame holds the record. */
-/* Like sl_own_write(), for an operator's command. */
+/*
+ * Like sl_own_write(), but return 0 or a negative errno value: -EMSGSIZE if no frame can hold it.
+ */
 int sl_own_set(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *record);
-/* Takes a sole owner's item, signed by that owner, and spreads it, unless it is known. */
+/* Store and gossip a signed policy record unless it is known. Returns the same as sl_own_set(). */
 int sl_own_bring(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *record);
 
 __END_DECLS

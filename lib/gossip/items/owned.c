@@ -3,10 +3,10 @@
 
 #include "lib/gossip/items/owned_state.h"
 
-/* Other work has its turn between two steps of a sweep. */
+/* Pause between sweep steps, which lets other work run. */
 #define SWEEP_PAUSE_NS 50000ull
 
-/* ---- the kind of store ---- */
+/* ---- Store callbacks ---- */
 
 static size_t cold_bytes(const void *cold)
 {
@@ -19,7 +19,7 @@ static uint64_t hash_item(const struct sl_cluster *cluster, const void *cold)
     return sl_state_content_hash(cluster, &record);
 }
 
-static const struct sl_kind owned_items = {
+static const struct sl_kind item_kind = {
     .gone_bits = SL_ITEM_STATUS,
     .status_bits = SL_ITEM_STATUS_BITS,
     .local_bits = SL_ITEM_HIDDEN,
@@ -29,8 +29,8 @@ static const struct sl_kind owned_items = {
 
 /* ---- set-up ---- */
 
-/* Items that the store has memory for. */
-static uint32_t most_items(const struct sl_owned_config *config)
+/* Return the store's capacity, including the reserves. */
+static uint32_t total_capacity(const struct sl_owned_config *config)
 {
     const uint32_t more =
         config->sole_owner_id == 0 ? config->max_items / SL_OWNED_LITTLE_SHARE : 0;
@@ -52,14 +52,14 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
                      const struct sl_owned_config *config)
 {
     bool keeps_signatures = config->sole_owner_id != 0 || e->evidence.keeps_signatures;
-    uint32_t owner_count = config->sole_owner_id != 0 ? 1 : e->config.max_members;
+    uint32_t originator_count = config->sole_owner_id != 0 ? 1 : e->config.max_members;
     uint32_t tail_bytes = keeps_signatures ? SL_STATE_TAIL_BYTES : 0;
     if (config->max_items == 0)
         return true;
-    const struct sl_store_config of_store = {
-        .kind = &owned_items,
+    const struct sl_store_config store_config = {
+        .kind = &item_kind,
         .cluster = e->cluster,
-        .max_items = most_items(config),
+        .max_items = total_capacity(config),
         .load_percent = load_percent(&e->config, config),
         .cold_bytes_mean = is_shared(config) ? 0 : config->bytes / config->max_items + tail_bytes,
         .cold_bytes_most = SL_OWNED_COLD_BYTES_MAX + tail_bytes,
@@ -68,30 +68,30 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
         .retire = e->host.retire,
         .retire_host = e->host.context,
     };
-    struct sl_owned dry, *taken = sl_arena_take(arena, 1, sizeof(*taken));
-    struct sl_owned *o = taken != NULL ? taken : &dry;
-    bool whole = sl_store_create(&o->store, arena, &of_store);
+    struct sl_owned dry, *allocated = sl_arena_take(arena, 1, sizeof(*allocated));
+    struct sl_owned *o = allocated != NULL ? allocated : &dry;
+    bool ok = sl_store_create(&o->store, arena, &store_config);
     o->config = *config;
     o->members = e->view != NULL ? sl_view_store(e->view) : NULL;
     o->keeps_signatures = keeps_signatures;
-    o->owner_count = owner_count;
+    o->owner_count = originator_count;
     o->walk.owner_slot = SL_SLOT_NONE;
     sl_wants_create(&o->wants);
-    o->next_of_owner = sl_arena_take(arena, of_store.max_items, sizeof(*o->next_of_owner));
-    o->next_to_expire = sl_arena_take(arena, of_store.max_items, sizeof(*o->next_to_expire));
-    o->previous_to_expire = sl_arena_take(arena, of_store.max_items, sizeof(uint32_t));
-    o->owners = sl_arena_take(arena, owner_count, sizeof(*o->owners));
-    o->due_owners = sl_arena_take(arena, (owner_count + 63) / 64, sizeof(*o->due_owners));
-    o->gone.bits = sl_arena_take(arena, (owner_count + 63) / 64, sizeof(*o->gone.bits));
+    o->next_of_owner = sl_arena_take(arena, store_config.max_items, sizeof(*o->next_of_owner));
+    o->next_to_expire = sl_arena_take(arena, store_config.max_items, sizeof(*o->next_to_expire));
+    o->previous_to_expire = sl_arena_take(arena, store_config.max_items, sizeof(uint32_t));
+    o->owners = sl_arena_take(arena, originator_count, sizeof(*o->owners));
+    o->due_owners = sl_arena_take(arena, (originator_count + 63) / 64, sizeof(*o->due_owners));
+    o->gone.bits = sl_arena_take(arena, (originator_count + 63) / 64, sizeof(*o->gone.bits));
     if (config->kept_ms == 0 && config->sole_owner_id == 0) {
         const uint32_t each = config->max_items_each + config->urgent_items;
         o->floor.parts_most =
-            1u << sl_manifest_bits(each < of_store.max_items ? each : of_store.max_items);
+            1u << sl_manifest_bits(each < store_config.max_items ? each : store_config.max_items);
         o->floor.parts = sl_arena_take(arena, o->floor.parts_most, sizeof(*o->floor.parts));
     }
     sl_rumors_create(&o->rumors, arena, config->max_rumors);
-    whole &= o->due_owners != NULL && o->rumors.all != NULL;
-    e->stores[config->kind] = whole && taken != NULL ? &o->store : NULL;
+    ok &= o->due_owners != NULL && o->rumors.all != NULL;
+    e->stores[config->kind] = ok && allocated != NULL ? &o->store : NULL;
     return e->stores[config->kind] != NULL;
 }
 
@@ -124,9 +124,8 @@ void sl_owned_hasten_sweep(struct sl_engine *e, struct sl_owned *o)
 
 /* ---- the byte budget ---- */
 
-/* Events share the budget of soft state. While they are few, they also have room when soft state
- * has used all that it may. */
-static bool goes_first(const struct sl_engine *e, struct sl_owned *o)
+/* User events share the kv budget, but have priority as long as their rate is low. */
+static bool has_budget_priority(const struct sl_engine *e, struct sl_owned *o)
 {
     return o->config.kind == SL_STORE_EVENTS && !sl_owned_is_busy(e, o);
 }
@@ -135,13 +134,14 @@ uint32_t sl_owned_round_bytes(struct sl_engine *e, struct sl_owned *o)
 {
     if (sl_owned_is_policy(o))
         return sl_budget_policy(e);
-    return goes_first(e, o) || sl_owned_has_urgent(o) ? sl_budget_soft_first(e) : sl_budget_soft(e);
+    return has_budget_priority(e, o) || sl_owned_has_urgent(o) ? sl_budget_soft_first(e)
+                                                               : sl_budget_soft(e);
 }
 
 uint32_t sl_owned_asked_bytes(struct sl_engine *e, struct sl_owned *o)
 {
-    return sl_owned_is_policy(o) || goes_first(e, o) ? sl_owned_round_bytes(e, o)
-                                                     : sl_budget_soft_asked(e);
+    return sl_owned_is_policy(o) || has_budget_priority(e, o) ? sl_owned_round_bytes(e, o)
+                                                              : sl_budget_soft_asked(e);
 }
 
 void sl_owned_charge(struct sl_engine *e, const struct sl_owned *o, uint64_t bytes)

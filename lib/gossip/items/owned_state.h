@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The includes of all files of owned/. Its state is found by sl_owned_of(). No file calls one that
- * comes later in this list: delays, pace, owned, record, item, news, owners, eviction, expiry, put,
- * ring, wants, load, rounds, own, floor, haves, merge, sweep. */
+/* Common includes of the item component. Use sl_owned_of() to get a store's state. */
 #include "lib/gossip/items/expiry.h"
 #include "lib/gossip/items/haves.h"
 #include "lib/gossip/items/item.h"

@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * How much news the cluster writes, and how often an owner may therefore send its changes.
+ * Pacing of kv updates when the cluster's write rate exceeds the bandwidth limit.
  *
- * Every change reaches every node, so each node can count what all write. It adds the cost of each
- * change to a backlog, which shrinks at the rate that the byte cap carries (a virtual queue:
- * Kunniyur, Srikant 2001). While there is a backlog, an owner leaves a gap between its turns, and
- * newer values replace those that wait. All nodes count the same changes, so all leave about the
- * same gap. Changes thus wait at their owners, and what is sent still reaches all members soon.
- * One thread.
+ * Every update reaches every node, so each node can measure the total rate. It adds each update's
+ * cost to a virtual queue (Kunniyur and Srikant, 2001) that drains at the sustainable rate. While
+ * there is a backlog, originators release their updates in batches separated by a gap, and newer
+ * values replace waiting ones. All nodes compute about the same gap. Updates thus queue at their
+ * source, and those that are sent still propagate quickly. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,27 +19,26 @@ __BEGIN_DECLS
 struct sl_engine;
 
 struct sl_pace {
-    struct sl_meter cost;   /* bytes that a node sends to pass on the news of the last second */
-    uint64_t backlog_bytes; /* cost beyond what the cap has carried */
-    uint64_t drained_ns;    /* when the backlog last shrank */
-    bool lacked_room;       /* the byte budget held a frame back since then */
-    uint32_t lack;          /* share of the recent rounds that lacked room, in 1/65536 */
-    uint64_t gap_ns;        /* mean time between an owner's turns; 0: the cap carries all changes */
-    uint64_t turn_ns;       /* this node's last turn */
-    uint32_t turn_bytes;    /* cost of what it released in that turn */
-    bool is_turn_open;      /* the turn has bytes left, but reached the work limit of a step */
-    uint32_t gap_percent;   /* this node's next turn follows after this share of gap_ns */
+    struct sl_meter cost;   /* estimated bytes to forward the last second's updates */
+    uint64_t backlog_bytes; /* length of the virtual queue */
+    uint64_t drained_ns;    /* when the backlog was last updated */
+    bool lacked_room;       /* the budget has delayed a frame since then */
+    uint32_t lack;          /* fraction of recent rounds that were throttled, in Q16 */
+    uint64_t gap_ns;        /* mean time between batches, or 0 if pacing is inactive */
+    uint64_t turn_ns;       /* start of this node's last batch */
+    uint32_t turn_bytes;    /* cost of the updates in that batch */
+    bool is_turn_open;      /* the batch hit the per-step work limit and may continue */
+    uint32_t gap_percent;   /* jitter factor for the next gap */
 };
 
-/* Counts a change that is spread, by the length of its record. Returns its cost. */
+/* Add an update with a record of this size to the virtual queue, and return its cost. */
 uint32_t sl_pace_count(const struct sl_engine *e, struct sl_pace *pace, uint32_t record_bytes);
-/* Did the news of the last second cost more than a tenth of the cap? Then copies are saved. */
+/* Return true if the last second's updates cost more than 10% of the bandwidth limit. */
 bool sl_pace_is_busy(const struct sl_engine *e, struct sl_pace *pace);
-/* Brings gap_ns up to date, once in each round. The store has item_count items, whose records have
- * records_bytes in all. */
+/* Drain the virtual queue and recompute gap_ns, given the store's size. Call this every round. */
 void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_count,
                    uint64_t records_bytes);
-/* Begins a turn in which this node sends its own changes. false: the gap is not over. */
+/* Start a batch of local updates. Return false if the gap has not elapsed. */
 bool sl_pace_take_turn(struct sl_engine *e, struct sl_pace *pace);
 
 __END_DECLS

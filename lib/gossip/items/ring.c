@@ -3,14 +3,13 @@
 
 #include "lib/gossip/items/owned_state.h"
 
-/* Most members that one search looks at. */
+/* Maximum members scanned per search, which bounds step latency. */
 #define SEARCHED_MAX 256
 
-/* Validations and silent zones do not change the engine's generation, so a search is repeated after
- * this many rounds. */
+/* Cache lifetime in rounds. Validations and silent zones do not invalidate the cache. */
 #define VALID_ROUNDS 4
 
-static bool may_answer(const struct sl_engine *e, const struct sl_item *member)
+static bool is_eligible_successor(const struct sl_engine *e, const struct sl_item *member)
 {
     if (sl_word_status(member->word) != SL_ALIVE || !sl_zones_is_open(&e->zones, member->slot) ||
         sl_engine_denies(e, member->id))
@@ -19,9 +18,8 @@ static bool may_answer(const struct sl_engine *e, const struct sl_item *member)
     return sl_endpoint_is_set(&endpoint);
 }
 
-/* An unvalidated member may have claimed another host's address, so it gets only a PING now and
- * then. Until it answers, the first validated member behind it stands in. */
-static void validate(struct sl_engine *e, struct sl_ring *ring, uint32_t slot)
+/* An unvalidated successor gets only an occasional PING, and is skipped until it replies. */
+static void validate_successor(struct sl_engine *e, struct sl_ring *ring, uint32_t slot)
 {
     if (e->now_ns < ring->ping_ns)
         return;
@@ -29,41 +27,41 @@ static void validate(struct sl_engine *e, struct sl_ring *ring, uint32_t slot)
     sl_owned_validate(e, slot);
 }
 
-static uint32_t search(struct sl_engine *e, struct sl_ring *ring, uint64_t first_id,
-                       uint64_t last_id)
+static uint32_t find_first_in_range(struct sl_engine *e, struct sl_ring *ring, uint64_t first_id,
+                                    uint64_t last_id)
 {
     struct sl_store_range range;
     struct sl_item member;
     sl_store_range_begin(&range, sl_view_store(e->view), first_id, last_id);
     for (uint32_t i = 0; i < SEARCHED_MAX && sl_store_range_next(&range, &member); i++) {
-        if (member.id == e->self_id || !may_answer(e, &member))
+        if (member.id == e->self_id || !is_eligible_successor(e, &member))
             continue;
         if (sl_view_is_validated(e->view, member.slot))
             return member.slot;
-        validate(e, ring, member.slot);
+        validate_successor(e, ring, member.slot);
     }
     return SL_SLOT_NONE;
 }
 
-static uint32_t find_next(struct sl_engine *e, struct sl_ring *ring)
+static uint32_t get_successor(struct sl_engine *e, struct sl_ring *ring)
 {
     if (ring->generation == e->generation && !e->has_changed && e->now_ns < ring->until_ns)
         return ring->next_slot;
     ring->generation = e->generation;
     ring->until_ns = e->now_ns + VALID_ROUNDS * e->config.gossip_interval_ns;
-    ring->next_slot = search(e, ring, e->self_id, UINT64_MAX);
+    ring->next_slot = find_first_in_range(e, ring, e->self_id, UINT64_MAX);
     if (ring->next_slot == SL_SLOT_NONE)
-        ring->next_slot = search(e, ring, 0, e->self_id);
+        ring->next_slot = find_first_in_range(e, ring, 0, e->self_id);
     return ring->next_slot;
 }
 
 void sl_ring_add_next(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout,
                       struct sl_gossip_peers *peers)
 {
-    /* Along the ring alone an item would take as many rounds as there are members. */
+    /* Keep at least one random peer. The ring by itself would take one round per member. */
     if (fanout < 2 || peers->count == 0)
         return;
-    const uint32_t slot = find_next(e, ring);
+    const uint32_t slot = get_successor(e, ring);
     if (slot == SL_SLOT_NONE)
         return;
     const struct sl_endpoint next = sl_engine_endpoint(e, slot);

@@ -5,7 +5,7 @@
 #include "lib/gossip/items/load.h"
 #include "lib/gossip/items/owned_state.h"
 
-/* Peers of a round while there is much news: a random one and the next member (ring.h). */
+/* Fanout at high update rates: one random peer and the ring successor (ring.h). */
 #define BUSY_PEERS 2
 
 /* ---- pacing of extra rounds ---- */
@@ -60,47 +60,49 @@ static void charge_round(struct sl_engine *e, struct sl_owned *o)
     sl_timer_cancel(&e->timers, &o->extra_timer);
 }
 
-/* ---- how urgent an item is ---- */
+/* ---- Priorities ---- */
 
-/* An owner's first BUSY_CHANGES changes in a second go before those of busier owners. */
+/* An originator's updates beyond this many per second get bulk priority. */
 #define BUSY_CHANGES 32
 
-/* One turn releases changes until they cost 1/TURN_SHARE of the cap: about a hundred short ones.
- * Up to there each key of the cluster is sent equally often; more keys get no greater share. */
-#define TURN_SHARE 3
-#define TURN_ITEMS 256 /* bounds the work of a step */
+/*
+ * A batch may cost up to 1/BATCH_SHARE of the per-second bandwidth limit. This caps the share of an
+ * originator with many keys.
+ */
+#define BATCH_SHARE 3
+#define BATCH_ITEMS 256 /* bounds the work of a step */
 
-/* An owner sends a change to at most 1/FIRST_SHARE of the members at once. */
+/* The initial burst goes to at most 1/FIRST_SHARE of the members. */
 #define FIRST_SHARE 16
 
-static const struct sl_owned_cold *cold_at(const struct sl_owned *o, uint32_t slot)
+static const struct sl_owned_cold *get_cold_record(const struct sl_owned *o, uint32_t slot)
 {
     return sl_owned_cold(o, slot, sl_store_slot_id(&o->store, slot),
                          sl_store_slot_word(&o->store, slot));
 }
 
-/* Facts and Starling's own keys go first, are always sent whole, and never wait for a turn. */
+/* Policy records and urgent keys are sent first and are never paced. */
 static bool is_urgent(const struct sl_owned *o, uint32_t slot)
 {
-    const struct sl_owned_cold *cold = cold_at(o, slot);
+    const struct sl_owned_cold *cold = get_cold_record(o, slot);
     return sl_owned_is_policy(o) ||
            (o->config.is_urgent != NULL && o->config.is_urgent(cold->text, cold->key_bytes));
 }
 
-/* An owner that changes thousands of values a second must not delay the one value of another. */
-static enum sl_class urgency(const struct sl_engine *e, const struct sl_owned *o,
-                             const struct sl_owned_place *place)
+/* Demote high-rate originators, so that they cannot delay the occasional updates of others. */
+static enum sl_class classify_update(const struct sl_engine *e, const struct sl_owned *o,
+                                     const struct sl_owned_place *ref)
 {
-    struct sl_owner *owner = &o->owners[place->owner_slot];
-    if (is_urgent(o, place->slot))
+    struct sl_owner *originator = &o->owners[ref->owner_slot];
+    if (is_urgent(o, ref->slot))
         return SL_CLASS_POLICY;
     uint16_t second = (uint16_t)(e->now_ns / SL_SECOND_NS);
-    if (owner->second != second) {
-        owner->second = second;
-        owner->changes = 0;
+    if (originator->second != second) {
+        originator->second = second;
+        originator->changes = 0;
     }
-    owner->changes = (uint16_t)(owner->changes + (owner->changes < UINT16_MAX));
-    return owner->changes > BUSY_CHANGES ? SL_CLASS_BULK : SL_CLASS_STATE;
+    originator->changes = (uint16_t)(originator->changes + (originator->changes < UINT16_MAX));
+    return originator->changes > BUSY_CHANGES ? SL_CLASS_BULK : SL_CLASS_STATE;
 }
 
 void sl_news_hasten(struct sl_engine *e, struct sl_owned *o)
@@ -114,7 +116,7 @@ void sl_news_hasten(struct sl_engine *e, struct sl_owned *o)
 
 static uint32_t record_bytes(const struct sl_owned *o, uint32_t slot)
 {
-    const struct sl_owned_cold *cold = cold_at(o, slot);
+    const struct sl_owned_cold *cold = get_cold_record(o, slot);
     return sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed);
 }
 
@@ -128,9 +130,9 @@ static void count_queued(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
         schedule_extra_round(e, o);
 }
 
-/* Returns the new rumor, whose item came by no hop so far; NULL: there is no room for it. */
-static struct sl_rumor *add(struct sl_engine *e, struct sl_owned *o, uint32_t slot,
-                            enum sl_class traffic, uint32_t sends)
+/* Queue a rumor with a hop count of 0. Return NULL if the queue is full. */
+static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_owned *o, uint32_t slot,
+                                    enum sl_class traffic, uint32_t sends)
 {
     sl_news_hasten(e, o);
     count_queued(e, o, slot);
@@ -144,40 +146,40 @@ static struct sl_rumor *add(struct sl_engine *e, struct sl_owned *o, uint32_t sl
     return rumor;
 }
 
-/* ---- others' items ---- */
+/* ---- Forwarded items ---- */
 
 uint32_t sl_news_first_peers(const struct sl_engine *e, const struct sl_owned *o)
 {
     const uint32_t count = e->peers.count / FIRST_SHARE;
-    if (sl_owned_is_policy(o) || count <= e->config.gossip_fanout) /* several relays bring a fact */
+    /* Policy records need no burst, because several relays inject them. */
+    if (sl_owned_is_policy(o) || count <= e->config.gossip_fanout)
         return 0;
     return count < SL_FANOUT_MAX ? count : SL_FANOUT_MAX;
 }
 
-/* Copies double with each hop. Once there were as many as members, most further ones would go to
- * members that have the item. */
+/* Estimate from the hop count, assuming that copies double per hop, whether most have the item. */
 static bool is_widely_known(const struct sl_engine *e, const struct sl_owned *o, uint8_t hops)
 {
     const uint64_t first = sl_news_first_peers(e, o);
     return hops >= 32 || (first != 0 ? first : e->config.gossip_fanout) << hops >= e->peers.count;
 }
 
-void sl_news_pass_on(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place,
-                     uint8_t hops, bool is_nameable)
+void sl_news_pass_on(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref,
+                     uint8_t hops, bool allows_have)
 {
-    const enum sl_class traffic = urgency(e, o, place);
-    const bool is_named = is_nameable && traffic != SL_CLASS_POLICY &&
-                          is_widely_known(e, o, hops) && sl_owned_is_busy(e, o);
-    struct sl_rumor *rumor = add(e, o, place->slot, traffic, is_named ? SL_SENDS_WHOLE : 0);
+    const enum sl_class traffic = classify_update(e, o, ref);
+    const bool is_lazy = allows_have && traffic != SL_CLASS_POLICY && is_widely_known(e, o, hops) &&
+                         sl_owned_is_busy(e, o);
+    struct sl_rumor *rumor = queue_rumor(e, o, ref->slot, traffic, is_lazy ? SL_SENDS_WHOLE : 0);
     if (rumor != NULL) {
         rumor->hops = hops;
-        rumor->is_nameable = is_nameable;
+        rumor->is_nameable = allows_have;
     }
 }
 
-void sl_news_name(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place)
+void sl_news_name(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref)
 {
-    (void)add(e, o, place->slot, urgency(e, o, place), SL_SENDS_WHOLE);
+    (void)queue_rumor(e, o, ref->slot, classify_update(e, o, ref), SL_SENDS_WHOLE);
 }
 
 void sl_news_name_rest(struct sl_owned *o)
@@ -196,59 +198,64 @@ void sl_news_name_rest(struct sl_owned *o)
 
 /* ---- own items ---- */
 
-/* Returns the cost of the change. */
-static uint32_t begin(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place)
+/* Make a local update ready to send, and return its pacing cost. */
+static uint32_t release_update(struct sl_engine *e, struct sl_owned *o,
+                               const struct sl_owned_place *ref)
 {
-    (void)add(e, o, place->slot, urgency(e, o, place), 0);
+    (void)queue_rumor(e, o, ref->slot, classify_update(e, o, ref), 0);
     o->has_own_news = true;
-    return sl_pace_count(e, &o->pace, record_bytes(o, place->slot));
+    return sl_pace_count(e, &o->pace, record_bytes(o, ref->slot));
 }
 
-static bool is_held(const struct sl_owned *o, uint32_t slot)
+static bool is_delayed(const struct sl_owned *o, uint32_t slot)
 {
     const uint32_t entry = sl_slot_map_find(&o->rumors.map, slot);
     return entry != SL_ENTRY_NONE && o->rumors.all[entry].sends == SL_SENDS_HELD;
 }
 
-/* A key that changes again keeps its place in the queue, or it might never have its turn. Events
- * are not held, because none replaces another. */
-void sl_news_add_own(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *place)
+/*
+ * A rewritten key keeps its queue position, or a hot key would starve. User events are not delayed,
+ * because they cannot be coalesced.
+ */
+void sl_news_add_own(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref)
 {
-    if (o->config.kind != SL_STORE_SOFT || is_urgent(o, place->slot))
-        (void)begin(e, o, place);
-    else if (!is_held(o, place->slot))
-        (void)add(e, o, place->slot, SL_CLASS_BULK, SL_SENDS_HELD);
+    if (o->config.kind != SL_STORE_SOFT || is_urgent(o, ref->slot))
+        (void)release_update(e, o, ref);
+    else if (!is_delayed(o, ref->slot))
+        (void)queue_rumor(e, o, ref->slot, SL_CLASS_BULK, SL_SENDS_HELD);
 }
 
 void sl_news_release(struct sl_engine *e, struct sl_owned *o)
 {
-    const struct sl_rumor_list *held = &o->rumors.lists[SL_CLASS_BULK][SL_SENDS_HELD];
+    const struct sl_rumor_list *delayed = &o->rumors.lists[SL_CLASS_BULK][SL_SENDS_HELD];
     const bool was_open = o->pace.is_turn_open;
     o->pace.is_turn_open = false;
-    if (held->tail == SL_ENTRY_NONE)
+    if (delayed->tail == SL_ENTRY_NONE)
         return;
     if (e->phase < SL_PHASE_LEAVING && !was_open && !sl_pace_take_turn(e, &o->pace))
         return;
-    for (uint32_t i = 0; i < TURN_ITEMS && held->tail != SL_ENTRY_NONE; i++) {
-        const struct sl_owned_place place = {.owner_slot = e->self_slot,
-                                             .slot = sl_rumor_item(&o->rumors, held->tail)};
-        o->pace.turn_bytes += begin(e, o, &place);
-        if (o->pace.turn_bytes >= e->config.bandwidth_limit / TURN_SHARE)
+    for (uint32_t i = 0; i < BATCH_ITEMS && delayed->tail != SL_ENTRY_NONE; i++) {
+        const struct sl_owned_place ref = {.owner_slot = e->self_slot,
+                                           .slot = sl_rumor_item(&o->rumors, delayed->tail)};
+        o->pace.turn_bytes += release_update(e, o, &ref);
+        if (o->pace.turn_bytes >= e->config.bandwidth_limit / BATCH_SHARE)
             return;
     }
-    o->pace.is_turn_open = held->tail != SL_ENTRY_NONE && sl_rounds_allow_extra(e, o);
+    o->pace.is_turn_open = delayed->tail != SL_ENTRY_NONE && sl_rounds_allow_extra(e, o);
 }
 
 /* ---- sending a round ---- */
 
-/* First copies go to many peers. So their frame is short, and after FIRST_BURST such frames an
- * owner sends only one in FIRST_ROUNDS rounds. */
+/*
+ * Initial bursts have a high fanout, so their frames are small and rate-limited: up to FIRST_BURST
+ * in a row, then one per FIRST_ROUNDS rounds.
+ */
 #define FIRST_BYTES  256
 #define FIRST_BURST  3
 #define FIRST_ROUNDS 4
 
-/* While the cap is full, a change that has left its owner takes this many times spread_ns. */
-#define BUSY_SPREADS 2
+/* Assumed propagation time of a released update at full load, in dissemination times. */
+#define BUSY_DISSEMINATIONS 2
 
 static uint32_t write_summary(struct sl_engine *e, struct sl_owned *o, uint8_t *out)
 {
@@ -260,20 +267,22 @@ static uint32_t write_summary(struct sl_engine *e, struct sl_owned *o, uint8_t *
     return sl_summary_write(out, &summary);
 }
 
-static bool begin_frame(struct sl_engine *e, struct sl_owned *o, struct sl_buffer *buffer,
-                        struct sl_load *load)
+static bool alloc_frame(struct sl_engine *e, struct sl_owned *o, struct sl_buffer *buffer,
+                        struct sl_load *packer)
 {
-    if (!sl_engine_begin(e, SL_FRAME_GOSSIP, 0, buffer, &load->length_bytes))
+    if (!sl_engine_begin(e, SL_FRAME_GOSSIP, 0, buffer, &packer->length_bytes))
         return false;
-    load->frame = buffer->bytes;
-    load->length_bytes += write_summary(e, o, buffer->bytes + load->length_bytes);
-    load->records.count = load->named_count = 0;
+    packer->frame = buffer->bytes;
+    packer->length_bytes += write_summary(e, o, buffer->bytes + packer->length_bytes);
+    packer->records.count = packer->named_count = 0;
     return true;
 }
 
-/* An owner sends its changes to many members at once. None of these copies is needless, and they
- * save the first hops. What does not fit goes with the round. */
-static void send_first_copies(struct sl_engine *e, struct sl_owned *o)
+/*
+ * Send new local updates to many members at once. This saves the first hops, and no copy is
+ * redundant. Updates that do not fit go out with the normal round.
+ */
+static void send_initial_burst(struct sl_engine *e, struct sl_owned *o)
 {
     const uint32_t count = sl_news_first_peers(e, o);
     const uint64_t each_ns = FIRST_ROUNDS * e->config.gossip_interval_ns;
@@ -287,7 +296,7 @@ static void send_first_copies(struct sl_engine *e, struct sl_owned *o)
     if (own.length_bytes == 0 || sl_budget_soft_first(e) == 0)
         return;
     sl_gossip_pick(e, count, &peers);
-    if (peers.count == 0 || !begin_frame(e, o, &buffer, &head))
+    if (peers.count == 0 || !alloc_frame(e, o, &buffer, &head))
         return;
     memcpy(buffer.bytes + head.length_bytes, records, own.length_bytes);
     const uint32_t length = head.length_bytes + own.length_bytes;
@@ -307,7 +316,7 @@ static bool has_piggyback(const struct sl_engine *e, const struct sl_owned *o)
     return false;
 }
 
-/* Returns the bytes written behind length_bytes. */
+/* Return the number of bytes appended. */
 static uint32_t write_piggyback(struct sl_engine *e, const struct sl_owned *o, uint8_t *frame,
                                 uint32_t length_bytes, const struct sl_gossip_peers *peers)
 {
@@ -319,32 +328,36 @@ static uint32_t write_piggyback(struct sl_engine *e, const struct sl_owned *o, u
     return end_bytes - length_bytes;
 }
 
-/* Sends one frame to each of these peers. A busy node's round counts as a whole one of three.
- * Returns whether the frame was full. */
-static bool send(struct sl_engine *e, struct sl_owned *o, const struct sl_gossip_peers *peers,
-                 uint32_t budget_bytes, bool with_piggyback)
+/*
+ * Send one frame to each peer, and return true if it was full. When the store is busy, the round
+ * counts as SL_SENDS_WHOLE sends despite its lower fanout.
+ */
+static bool send_frame(struct sl_engine *e, struct sl_owned *o, const struct sl_gossip_peers *peers,
+                       uint32_t budget_bytes, bool with_piggyback)
 {
     struct sl_buffer buffer;
-    struct sl_load load;
-    if (!begin_frame(e, o, &buffer, &load))
+    struct sl_load packer;
+    if (!alloc_frame(e, o, &buffer, &packer))
         return false;
-    uint32_t ridden =
-        with_piggyback ? write_piggyback(e, o, buffer.bytes, load.length_bytes, peers) : 0;
-    load.length_bytes += ridden;
-    uint32_t limit = budget_bytes / peers->count + ridden;
+    uint32_t piggyback_bytes =
+        with_piggyback ? write_piggyback(e, o, buffer.bytes, packer.length_bytes, peers) : 0;
+    packer.length_bytes += piggyback_bytes;
+    uint32_t limit = budget_bytes / peers->count + piggyback_bytes;
     if (limit > peers->pmtu_bytes)
         limit = peers->pmtu_bytes;
-    if (limit > load.length_bytes)
-        sl_load_news(e, o, &load, limit, limit == peers->pmtu_bytes);
-    sl_owned_charge(e, o, (uint64_t)(load.length_bytes - ridden) * peers->count);
-    sl_engine_send(e, &buffer, load.length_bytes, sl_owned_class(o), peers->to, peers->count);
-    sl_load_charge(e, o, &load, sl_owned_is_busy(e, o) ? SL_SENDS_WHOLE : peers->count);
-    return sl_load_is_full(o, &load);
+    if (limit > packer.length_bytes)
+        sl_load_news(e, o, &packer, limit, limit == peers->pmtu_bytes);
+    sl_owned_charge(e, o, (uint64_t)(packer.length_bytes - piggyback_bytes) * peers->count);
+    sl_engine_send(e, &buffer, packer.length_bytes, sl_owned_class(o), peers->to, peers->count);
+    sl_load_charge(e, o, &packer, sl_owned_is_busy(e, o) ? SL_SENDS_WHOLE : peers->count);
+    return sl_load_is_full(o, &packer);
 }
 
-/* The piggyback needs random peers, and half of a busy node's frames go to the same one. So it gets
- * a frame of its own, in the first round of each of its intervals. */
-static void send_piggyback_alone(struct sl_engine *e, struct sl_owned *o)
+/*
+ * Module piggybacks need random peers, but half of a busy node's frames go to its successor. Send
+ * them in a separate frame, about once per piggyback interval.
+ */
+static void send_piggyback_frame(struct sl_engine *e, struct sl_owned *o)
 {
     struct sl_gossip_peers peers;
     if (e->now_ns < o->piggyback_ns)
@@ -352,28 +365,28 @@ static void send_piggyback_alone(struct sl_engine *e, struct sl_owned *o)
     o->piggyback_ns = e->now_ns + SL_PIGGYBACK_INTERVAL_NS * 3 / 4;
     sl_gossip_pick(e, e->config.gossip_fanout, &peers);
     if (peers.count > 0)
-        send(e, o, &peers, 0, true);
+        send_frame(e, o, &peers, 0, true);
 }
 
 /* Returns whether more updates are ready than the round could carry. */
-static bool send_round(struct sl_engine *e, struct sl_owned *o, bool is_news, bool is_extra)
+static bool send_round(struct sl_engine *e, struct sl_owned *o, bool has_updates, bool is_extra)
 {
     const bool is_busy = sl_owned_is_busy(e, o);
-    const bool rides_alone = is_busy && has_piggyback(e, o);
-    const bool with_piggyback = !rides_alone && !is_extra;
-    if (rides_alone)
-        send_piggyback_alone(e, o);
+    const bool needs_piggyback_frame = is_busy && has_piggyback(e, o);
+    const bool with_piggyback = !needs_piggyback_frame && !is_extra;
+    if (needs_piggyback_frame)
+        send_piggyback_frame(e, o);
     const uint32_t budget = sl_owned_round_bytes(e, o);
-    uint32_t fanout = is_news ? e->config.gossip_fanout : 1;
+    uint32_t fanout = has_updates ? e->config.gossip_fanout : 1;
     struct sl_gossip_peers peers;
     if (is_busy && fanout > BUSY_PEERS && !sl_owned_has_urgent(o))
         fanout = BUSY_PEERS;
     sl_gossip_pick(e, fanout, &peers);
     sl_ring_add_next(e, &o->ring, fanout, &peers);
-    o->pace.lacked_room |= is_news && budget < SL_SMALL_FRAME_BYTES;
+    o->pace.lacked_room |= has_updates && budget < SL_SMALL_FRAME_BYTES;
     bool is_full = false;
     if (peers.count > 0 && (budget > 0 || (with_piggyback && has_piggyback(e, o))))
-        is_full = send(e, o, &peers, budget, with_piggyback);
+        is_full = send_frame(e, o, &peers, budget, with_piggyback);
     if (is_busy)
         sl_news_name_rest(o);
     charge_round(e, o);
@@ -404,48 +417,51 @@ void sl_rounds_fire_extra(struct sl_engine *e, struct sl_owned *o)
     schedule_extra_round(e, o);
 }
 
-/* The usual change waits for half of the gap. The slowest of the measured ones have waited for all
- * of it, unless later values have replaced them. */
-static uint64_t estimate_spread_ns(const struct sl_engine *e, const struct sl_owned *o)
+/*
+ * Estimate the propagation time of a typical update, which waits for half of the pacing gap. The
+ * measured 99th percentile includes the whole gap.
+ */
+static uint64_t estimate_propagation_ns(const struct sl_engine *e, const struct sl_owned *o)
 {
     const uint64_t measured_ns = sl_delays_p99_ns(&o->delays);
     const uint64_t wait_ns = o->pace.gap_ns / 2;
-    const uint64_t least_ns = wait_ns == 0 ? 0 : wait_ns + BUSY_SPREADS * e->config.spread_ns;
-    return measured_ns > least_ns + wait_ns ? measured_ns - wait_ns : least_ns;
+    const uint64_t min_ns = wait_ns == 0 ? 0 : wait_ns + BUSY_DISSEMINATIONS * e->config.spread_ns;
+    return measured_ns > min_ns + wait_ns ? measured_ns - wait_ns : min_ns;
 }
 
-static void publish(struct sl_engine *e, const struct sl_owned *o)
+static void publish_stats(struct sl_engine *e, const struct sl_owned *o)
 {
     __atomic_store_n(&e->stats.state_keys, o->store.totals.live_count, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.state_bytes, o->text_bytes, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.state_propagation_ns, estimate_spread_ns(e, o), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.state_propagation_ns, estimate_propagation_ns(e, o),
+                     __ATOMIC_RELAXED);
 }
 
 void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)
 {
-    const bool is_news = sl_rumors_count(&o->rumors) > 0;
+    const bool has_updates = sl_rumors_count(&o->rumors) > 0;
     o->last_round_ns = e->now_ns;
     if (o->config.kind == SL_STORE_SOFT) {
         const uint32_t count = o->store.totals.item_count;
         const uint64_t head_bytes = sl_state_record_bytes(0, 0, o->keeps_signatures);
         sl_pace_drain(e, &o->pace, count, count * head_bytes + o->text_bytes);
-        publish(e, o);
+        publish_stats(e, o);
     }
     if (e->phase >= SL_PHASE_LEFT)
         return;
     sl_owners_recall_gone(e, o);
     sl_news_release(e, o);
     if (o->has_own_news)
-        send_first_copies(e, o);
+        send_initial_burst(e, o);
     o->has_own_news = false;
-    const bool is_asking = sl_wants_repeat(e, o);
+    const bool has_open_wants = sl_wants_repeat(e, o);
     const bool is_empty = o->store.totals.item_count == 0;
-    if (is_empty && !is_asking && o->pace.gap_ns == 0)
+    if (is_empty && !has_open_wants && o->pace.gap_ns == 0)
         return;
-    if (!is_empty && send_round(e, o, is_news, false))
+    if (!is_empty && send_round(e, o, has_updates, false))
         schedule_extra_round(e, o);
-    uint64_t wait_ns =
-        is_news || is_asking ? e->config.gossip_interval_ns : e->config.gossip_idle_interval_ns;
+    uint64_t wait_ns = has_updates || has_open_wants ? e->config.gossip_interval_ns
+                                                     : e->config.gossip_idle_interval_ns;
     if (has_piggyback(e, o) && wait_ns > SL_PIGGYBACK_INTERVAL_NS)
         wait_ns = SL_PIGGYBACK_INTERVAL_NS;
     sl_timer_set(&e->timers, &o->round_timer, e->now_ns + sl_engine_jitter(e, wait_ns));

@@ -4,106 +4,108 @@
 #include "lib/gossip/items/owned_state.h"
 #include "lib/store/diff/lacking.h"
 
-/* After this many tries a comparison has to find the item. */
+/* Attempts per item before it is left to anti-entropy. */
 #define TRIES_MAX 8
 
-/* Most members that are asked again in one round. */
-#define REPEATS_MAX 4
+/* Maximum members to which retries are sent per round. */
+#define RETRY_PEERS_MAX 4
 
-/* One frame's fate changes the share of unanswered ones by 1/SMOOTHING. */
+/* Each sample has a weight of 1/SMOOTHING in the loss rate. */
 #define SMOOTHING 32
 
 #define WORDS (SL_WANTS_MAX / 64)
 
-/* An item's WANT lies in one of this many places. */
-#define PLACES 8
-#define NONE   UINT32_MAX
+/* The table is set-associative, with this many entries per set. */
+#define SET_SIZE 8
+#define NONE     UINT32_MAX
 
-static bool is_open(const struct sl_wants *wants, uint32_t place)
+static bool is_open(const struct sl_wants *wants, uint32_t index)
 {
-    return (wants->open[place / 64] >> place % 64 & 1) != 0;
+    return (wants->open[index / 64] >> index % 64 & 1) != 0;
 }
 
-static void shut(struct sl_wants *wants, uint32_t place)
+static void close_want(struct sl_wants *wants, uint32_t index)
 {
-    wants->open[place / 64] &= ~(1ull << place % 64);
+    wants->open[index / 64] &= ~(1ull << index % 64);
 }
 
-static uint32_t first_place(uint32_t id_high)
+static uint32_t set_start_index(uint32_t id_high)
 {
-    return id_high % (SL_WANTS_MAX / PLACES) * PLACES;
+    return id_high % (SL_WANTS_MAX / SET_SIZE) * SET_SIZE;
 }
 
-/* Returns the place of the open WANT for an item, or NONE. */
-static uint32_t find(const struct sl_wants *wants, uint32_t id_high)
+/* Return the index of the item's outstanding WANT, or NONE. */
+static uint32_t find_want(const struct sl_wants *wants, uint32_t id_high)
 {
-    const uint32_t first = first_place(id_high);
-    for (uint32_t place = first; place < first + PLACES; place++) {
-        if (is_open(wants, place) && wants->all[place].id_high == id_high)
-            return place;
+    const uint32_t first = set_start_index(id_high);
+    for (uint32_t index = first; index < first + SET_SIZE; index++) {
+        if (is_open(wants, index) && wants->all[index].id_high == id_high)
+            return index;
     }
     return NONE;
 }
 
-/* A member that leaves all repetitions unanswered is down, or names items that do not exist. Until
- * it answers, it gets one WANT for each of its HAVEs, and displaces no other member. */
-static bool is_silent(const struct sl_wants *wants, uint32_t member_slot)
+/*
+ * A member that ignores all retries is down or announces fake items. Until it replies, its HAVEs
+ * get no retries and cannot displace other entries.
+ */
+static bool is_unresponsive(const struct sl_wants *wants, uint32_t member_slot)
 {
     return wants->silences[member_slot % SL_WANTS_SILENCES] >= TRIES_MAX - 1;
 }
 
-/* Returns the first free one of an item's places, or else the last one. */
-static uint32_t new_place(const struct sl_wants *wants, uint32_t id_high)
+/* Return the first free entry in the item's set, or else the last entry. */
+static uint32_t pick_entry(const struct sl_wants *wants, uint32_t id_high)
 {
-    uint32_t place = first_place(id_high);
-    while (place % PLACES != PLACES - 1 && is_open(wants, place))
-        place++;
-    return place;
+    uint32_t index = set_start_index(id_high);
+    while (index % SET_SIZE != SET_SIZE - 1 && is_open(wants, index))
+        index++;
+    return index;
 }
 
 static bool would_displace(const struct sl_wants *wants, uint32_t id_high)
 {
-    return find(wants, id_high) != NONE || is_open(wants, new_place(wants, id_high));
+    return find_want(wants, id_high) != NONE || is_open(wants, pick_entry(wants, id_high));
 }
 
-/* If all of an item's places are in use, it takes one. A comparison finds what is lost that way. */
+/* If the set is full, overwrite an entry. Anti-entropy recovers the displaced item. */
 static struct sl_want *open_want(struct sl_wants *wants, struct sl_have have)
 {
-    uint32_t place = find(wants, have.id_high);
-    if (place != NONE && wants->all[place].time == have.time)
-        return &wants->all[place];
-    if (place == NONE)
-        place = new_place(wants, have.id_high);
-    wants->all[place] = (struct sl_want){.id_high = have.id_high, .time = have.time};
-    wants->open[place / 64] |= 1ull << place % 64;
-    return &wants->all[place];
+    uint32_t index = find_want(wants, have.id_high);
+    if (index != NONE && wants->all[index].time == have.time)
+        return &wants->all[index];
+    if (index == NONE)
+        index = pick_entry(wants, have.id_high);
+    wants->all[index] = (struct sl_want){.id_high = have.id_high, .time = have.time};
+    wants->open[index / 64] |= 1ull << index % 64;
+    return &wants->all[index];
 }
 
-static void note_fate(struct sl_wants *wants, struct sl_want *q, bool is_answered)
+static void update_loss_rate(struct sl_wants *wants, struct sl_want *want, bool has_reply)
 {
-    if (!q->is_sample)
+    if (!want->is_sample)
         return;
-    q->is_sample = false;
+    want->is_sample = false;
     wants->unanswered -= wants->unanswered / SMOOTHING;
-    wants->unanswered += is_answered ? 0 : SL_WANTS_ALL / SMOOTHING;
+    wants->unanswered += has_reply ? 0 : SL_WANTS_ALL / SMOOTHING;
 }
 
 bool sl_wants_close(struct sl_wants *wants, const struct sl_state_record *record)
 {
     const struct sl_have have = sl_have_of(record->id, record->word);
-    const uint32_t place = find(wants, have.id_high);
-    if (place == NONE)
+    const uint32_t index = find_want(wants, have.id_high);
+    if (index == NONE)
         return false;
-    struct sl_want *q = &wants->all[place];
-    if (q->member_slot != SL_SLOT_NONE && (int16_t)(q->time - have.time) > 0)
+    struct sl_want *want = &wants->all[index];
+    if (want->member_slot != SL_SLOT_NONE && (int16_t)(want->time - have.time) > 0)
         return false;
-    note_fate(wants, q, true);
-    shut(wants, place);
-    if (q->tries > 0 && wants->awaited > 0)
+    update_loss_rate(wants, want, true);
+    close_want(wants, index);
+    if (want->tries > 0 && wants->awaited > 0)
         wants->awaited--;
-    if (q->tries > 0)
-        wants->silences[q->member_slot % SL_WANTS_SILENCES] = 0;
-    return q->tries > 0;
+    if (want->tries > 0)
+        wants->silences[want->member_slot % SL_WANTS_SILENCES] = 0;
+    return want->tries > 0;
 }
 
 /* ---- sending ---- */
@@ -113,13 +115,13 @@ static uint32_t now_us(const struct sl_engine *e)
     return (uint32_t)(e->now_ns / 1000);
 }
 
-/* The wait for an answer is a little shorter than a round, unless paths are slower. */
-static bool is_due(const struct sl_engine *e, const struct sl_want *q)
+/* The timeout is 3/4 of a gossip interval or 5/4 of the highest RTT, whichever is longer. */
+static bool is_due(const struct sl_engine *e, const struct sl_want *want)
 {
     const uint64_t round_ns = e->config.gossip_interval_ns * 3 / 4;
     const uint64_t path_ns = e->stats.path_rtt_ns * 5 / 4;
-    return q->tries == 0 ||
-           (now_us(e) - q->sent_us) * 1000ull >= (round_ns > path_ns ? round_ns : path_ns);
+    return want->tries == 0 ||
+           (now_us(e) - want->sent_us) * 1000ull >= (round_ns > path_ns ? round_ns : path_ns);
 }
 
 static uint32_t mean_record_bytes(const struct sl_owned *o)
@@ -159,8 +161,10 @@ static uint32_t append_requests(const struct sl_engine *e, const struct sl_owned
     return length;
 }
 
-/* Answers cannot be refused, so a node asks only for as many items as it has room for, beside
- * those that are on their way. */
+/*
+ * Replies count against the bandwidth limit, so request only what the budget can absorb on top of
+ * the items in flight.
+ */
 static uint32_t affordable_items(struct sl_engine *e, struct sl_owned *o)
 {
     const uint32_t each = mean_record_bytes(o);
@@ -168,8 +172,10 @@ static uint32_t affordable_items(struct sl_engine *e, struct sl_owned *o)
     return items > o->wants.awaited ? items - o->wants.awaited : 0;
 }
 
-/* Writes a frame with the open WANTs of these HAVEs, as far as *affordable allows, and lowers
- * that. Returns the frame's length; 0: there is none. */
+/*
+ * Build a frame that requests up to *affordable of these items, and decrement that. Return the
+ * frame's length, or 0 if there is nothing to send.
+ */
 static uint32_t write_wants(struct sl_engine *e, struct sl_owned *o, struct sl_buffer *buffer,
                             struct sl_haves *haves, uint32_t *affordable)
 {
@@ -183,42 +189,42 @@ static uint32_t write_wants(struct sl_engine *e, struct sl_owned *o, struct sl_b
     *affordable -= haves->count;
     o->wants.awaited += haves->count;
     for (uint32_t i = 0; i < haves->count; i++) {
-        const uint32_t place = find(&o->wants, haves->all[i].id_high);
-        if (place == NONE) /* a later HAVE has taken its place */
+        const uint32_t index = find_want(&o->wants, haves->all[i].id_high);
+        if (index == NONE) /* displaced by a later HAVE */
             continue;
-        struct sl_want *q = &o->wants.all[place];
-        note_fate(&o->wants, q, false);
-        /* An answer may lack room for the later HAVEs. A silent member says nothing about loss. */
-        q->is_sample = i == 0 && q->tries == 0 && q->member_slot != SL_SLOT_NONE &&
-                       !is_silent(&o->wants, q->member_slot);
-        q->sent_us = now_us(e);
-        if (++q->tries == TRIES_MAX)
-            shut(&o->wants, place);
+        struct sl_want *want = &o->wants.all[index];
+        update_loss_rate(&o->wants, want, false);
+        /* Sample only the first item, since later ones may not fit in the reply. */
+        want->is_sample = i == 0 && want->tries == 0 && want->member_slot != SL_SLOT_NONE &&
+                          !is_unresponsive(&o->wants, want->member_slot);
+        want->sent_us = now_us(e);
+        if (++want->tries == TRIES_MAX)
+            close_want(&o->wants, index);
     }
     return append_requests(e, o, buffer->bytes, length, haves);
 }
 
 void sl_wants_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
-                  const struct sl_input *input, struct sl_haves *named)
+                  const struct sl_input *input, struct sl_haves *announced)
 {
     struct sl_buffer buffer;
     uint32_t affordable = affordable_items(e, o);
     uint8_t due = 0;
-    sl_lacking_filter(&o->store, named);
-    if (named->count == 0)
+    sl_lacking_filter(&o->store, announced);
+    if (announced->count == 0)
         return;
-    const bool is_doubted = is_silent(&o->wants, member_slot);
-    for (uint32_t i = 0; i < named->count; i++) {
-        if (is_doubted && would_displace(&o->wants, named->all[i].id_high))
+    const bool is_distrusted = is_unresponsive(&o->wants, member_slot);
+    for (uint32_t i = 0; i < announced->count; i++) {
+        if (is_distrusted && would_displace(&o->wants, announced->all[i].id_high))
             continue;
-        struct sl_want *q = open_want(&o->wants, named->all[i]);
-        q->member_slot = member_slot;
-        if (is_due(e, q))
-            named->all[due++] = named->all[i];
+        struct sl_want *want = open_want(&o->wants, announced->all[i]);
+        want->member_slot = member_slot;
+        if (is_due(e, want))
+            announced->all[due++] = announced->all[i];
     }
     const uint32_t bytes = request_frame_bytes(e, o, due);
-    named->count = bytes <= sl_engine_answer_bytes(e, input, sl_owned_class(o)) ? due : 0;
-    const uint32_t length = write_wants(e, o, &buffer, named, &affordable);
+    announced->count = bytes <= sl_engine_answer_bytes(e, input, sl_owned_class(o)) ? due : 0;
+    const uint32_t length = write_wants(e, o, &buffer, announced, &affordable);
     if (length > 0)
         sl_engine_answer(e, input, &buffer, length, sl_owned_class(o), 0);
     sl_news_hasten(e, o);
@@ -237,43 +243,43 @@ void sl_wants_ask_once(struct sl_engine *e, struct sl_owned *o, const struct sl_
     sl_news_hasten(e, o);
 }
 
-/* ---- repeating ---- */
+/* ---- Retries ---- */
 
-struct repeat {
+struct retry {
     uint32_t member_slot;
     struct sl_haves haves;
 };
 
-struct repeats {
-    struct repeat all[REPEATS_MAX];
+struct retries {
+    struct retry all[RETRY_PEERS_MAX];
     uint32_t count;
 };
 
-static void add_repeat(const struct sl_owned *o, struct repeats *repeats, const struct sl_want *q)
+static void add_retry(const struct sl_owned *o, struct retries *retries, const struct sl_want *want)
 {
     uint32_t i = 0;
-    while (i < repeats->count && repeats->all[i].member_slot != q->member_slot)
+    while (i < retries->count && retries->all[i].member_slot != want->member_slot)
         i++;
-    if (i == REPEATS_MAX)
+    if (i == RETRY_PEERS_MAX)
         return;
-    if (i == repeats->count)
-        repeats->all[repeats->count++] =
-            (struct repeat){q->member_slot, {.kind = (uint8_t)o->config.kind}};
-    struct sl_haves *haves = &repeats->all[i].haves;
+    if (i == retries->count)
+        retries->all[retries->count++] =
+            (struct retry){want->member_slot, {.kind = (uint8_t)o->config.kind}};
+    struct sl_haves *haves = &retries->all[i].haves;
     if (haves->count < SL_HAVES_MAX)
-        haves->all[haves->count++] = (struct sl_have){q->id_high, q->time};
+        haves->all[haves->count++] = (struct sl_have){want->id_high, want->time};
 }
 
-/* An unvalidated member gets one WANT for each of its HAVEs, and no repetition. */
-static bool may_repeat(const struct sl_engine *e, const struct sl_want *q)
+/* Retries go only to live, validated members. */
+static bool may_retry(const struct sl_engine *e, const struct sl_want *want)
 {
-    return q->member_slot != SL_SLOT_NONE &&
-           sl_word_is_live(sl_view_slot_word(e->view, q->member_slot)) &&
-           sl_view_is_validated(e->view, q->member_slot);
+    return want->member_slot != SL_SLOT_NONE &&
+           sl_word_is_live(sl_view_slot_word(e->view, want->member_slot)) &&
+           sl_view_is_validated(e->view, want->member_slot);
 }
 
-/* Returns whether any WANT is open. */
-static bool list_due(const struct sl_engine *e, struct sl_owned *o, struct repeats *repeats)
+/* Collect the WANTs that are due, and drop hopeless ones. Return true if any were outstanding. */
+static bool collect_retries(const struct sl_engine *e, struct sl_owned *o, struct retries *retries)
 {
     struct sl_wants *wants = &o->wants;
     uint64_t any = 0;
@@ -283,14 +289,14 @@ static bool list_due(const struct sl_engine *e, struct sl_owned *o, struct repea
         const uint32_t word = (wants->next_word + i) % WORDS;
         any |= wants->open[word];
         for (uint64_t bits = wants->open[word]; bits != 0; bits &= bits - 1) {
-            const uint32_t place = word * 64 + (uint32_t)__builtin_ctzll(bits);
-            const struct sl_want *q = &wants->all[place];
-            if (!is_due(e, q))
+            const uint32_t index = word * 64 + (uint32_t)__builtin_ctzll(bits);
+            const struct sl_want *want = &wants->all[index];
+            if (!is_due(e, want))
                 wants->awaited++;
-            else if (may_repeat(e, q) && !is_silent(wants, q->member_slot))
-                add_repeat(o, repeats, q);
+            else if (may_retry(e, want) && !is_unresponsive(wants, want->member_slot))
+                add_retry(o, retries, want);
             else
-                shut(wants, place);
+                close_want(wants, index);
         }
     }
     return any != 0;
@@ -298,20 +304,20 @@ static bool list_due(const struct sl_engine *e, struct sl_owned *o, struct repea
 
 bool sl_wants_repeat(struct sl_engine *e, struct sl_owned *o)
 {
-    struct repeats repeats;
-    repeats.count = 0;
-    if (!list_due(e, o, &repeats))
+    struct retries retries;
+    retries.count = 0;
+    if (!collect_retries(e, o, &retries))
         return false;
     uint32_t affordable = affordable_items(e, o);
-    for (uint32_t i = 0; i < repeats.count; i++) {
-        struct repeat *repeat = &repeats.all[i];
-        const struct sl_endpoint to = sl_engine_endpoint(e, repeat->member_slot);
-        uint8_t *silences = &o->wants.silences[repeat->member_slot % SL_WANTS_SILENCES];
+    for (uint32_t i = 0; i < retries.count; i++) {
+        struct retry *retry = &retries.all[i];
+        const struct sl_endpoint to = sl_engine_endpoint(e, retry->member_slot);
+        uint8_t *retry_count = &o->wants.silences[retry->member_slot % SL_WANTS_SILENCES];
         struct sl_buffer buffer;
-        const uint32_t length = write_wants(e, o, &buffer, &repeat->haves, &affordable);
+        const uint32_t length = write_wants(e, o, &buffer, &retry->haves, &affordable);
         if (length > 0)
             sl_engine_send(e, &buffer, length, sl_owned_class(o), &to, 1);
-        *silences = (uint8_t)(*silences + (repeat->haves.count > 0));
+        *retry_count = (uint8_t)(*retry_count + (retry->haves.count > 0));
     }
     return true;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The items that other members have named and this node lacks (haves.h). It asks one member at a
- * time for each. An item is often named only once, so a WANT is repeated if its answer does not
- * come, and waits if the byte budget has no room for the answer. One thread.
+ * Outstanding requests (WANTs) for items that peers have announced (haves.h). Each item is
+ * requested from one member at a time. It may be announced only once, so a WANT is retried after a
+ * timeout, and deferred while there is no budget for the reply. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,48 +18,50 @@ struct sl_input;
 struct sl_owned;
 struct sl_state_record;
 
-/* Most WANTs that are open at once. */
+/* Maximum outstanding WANTs. */
 #define SL_WANTS_MAX      1024
-/* A share of 100 %. */
+/* 1.0 in Q16 fixed point. */
 #define SL_WANTS_ALL      65536u
-/* Members whose slots are equal modulo this number share a count of silences. */
+/* Number of per-member retry counters, which are indexed by slot modulo this. */
 #define SL_WANTS_SILENCES 256
 
 struct sl_want {
     uint32_t id_high;
-    uint16_t time;        /* id_high and time are the item's HAVE */
-    uint8_t tries;        /* 0: it was not sent yet */
-    bool is_sample;       /* its fate counts towards `unanswered` */
-    uint32_t member_slot; /* the last member that named the item; SL_SLOT_NONE: none has, and any
-                             version answers the WANT */
-    uint32_t sent_us;     /* modulo 2^32 */
+    uint16_t time;  /* id_high and time are the item's HAVE */
+    uint8_t tries;  /* 0 until it is first sent */
+    bool is_sample; /* its outcome updates `loss_rate` */
+    /* Last member to announce the item, or SL_SLOT_NONE if none did and any version will do. */
+    uint32_t member_slot;
+    uint32_t sent_us; /* modulo 2^32 */
 };
 
 struct sl_wants {
-    uint64_t open[SL_WANTS_MAX / 64]; /* a bit for each place whose item has not come */
-    uint32_t unanswered;              /* share of recent frames with WANTs that got no answer */
-    uint32_t awaited;   /* WANTs whose answers may be on their way; counted anew each round */
-    uint32_t next_word; /* index in `open` at which the next repetition begins */
-    uint8_t silences[SL_WANTS_SILENCES]; /* repetitions to a member since its last answer */
+    uint64_t open[SL_WANTS_MAX / 64];    /* bitmap of entries in use */
+    uint32_t unanswered;                 /* moving average of requests without a reply, in Q16 */
+    uint32_t awaited;                    /* WANTs in flight; recounted every round */
+    uint32_t next_word;                  /* where the retry scan starts in `open` */
+    uint8_t silences[SL_WANTS_SILENCES]; /* retries to a member since its last reply */
     struct sl_want all[SL_WANTS_MAX];
 };
 
-/* A new node assumes some loss, until answers show that there is none. */
+/* Assume 20% loss until there are measurements. */
 static inline void sl_wants_create(struct sl_wants *wants)
 {
     wants->unanswered = SL_WANTS_ALL / 5;
 }
 
-/* Asks a member for those of the items that it has named in `input` which this node lacks. */
+/* Request the announced items that this node lacks from the sender of `input`. */
 void sl_wants_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
-                  const struct sl_input *input, struct sl_haves *named);
-/* Asks the member at this address for any version of items that it has not named. It may well lack
- * them, so the WANTs are not repeated. */
+                  const struct sl_input *input, struct sl_haves *announced);
+/*
+ * Request any version of items that the peer has not announced. It may not have them, so these
+ * WANTs are not retried.
+ */
 void sl_wants_ask_once(struct sl_engine *e, struct sl_owned *o, const struct sl_endpoint *to,
                        struct sl_haves *wanted);
-/* Sends the WANTs that are due, once in each round. Returns whether any is open. */
+/* Send deferred and timed-out WANTs. Return true if any were outstanding. Call this every round. */
 bool sl_wants_repeat(struct sl_engine *e, struct sl_owned *o);
-/* Ends the WANT that this record answers. false: there was none. */
+/* Complete the WANT that this record satisfies. Return true if one had been sent. */
 bool sl_wants_close(struct sl_wants *wants, const struct sl_state_record *record);
 
 __END_DECLS

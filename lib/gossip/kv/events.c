@@ -6,31 +6,33 @@
 #include "lib/gossip/items/owned_state.h"
 #include "lib/gossip/member/admission.h"
 
-/* An event's key is its Lamport time and the low bytes of its version, because a member that starts
- * anew may use a Lamport time again. Its value is the length of its name (1 byte), name and
- * payload. */
+/*
+ * An event's key is its Lamport time plus the low bytes of its version, because a restarted member
+ * may reuse a Lamport time. The value is a one-byte name length, the name, and the payload.
+ */
 #define TIME_BYTES    8
 #define VERSION_BYTES 4
 #define KEY_BYTES     (TIME_BYTES + VERSION_BYTES)
 
-/* Room per event for a name and a short payload. */
+/* Average bytes budgeted per event: a name and a short payload. */
 #define BYTES_MEAN 128
 
-/* Room for events that expire within a grace period. */
+/* Extra bytes for expired records that await an RCU grace period. */
 #define SPARE_BYTES (1u << 17)
 
-#define KEPT_MS         (SL_USER_EVENT_KEPT_NS / 1000000)
-#define CLOCKS_DIFFER_S 600
+#define KEPT_MS      (SL_USER_EVENT_KEPT_NS / 1000000)
+#define CLOCK_SKEW_S 600
 
-/* One member may own at most 1/MEMBER_SHARE of all events. */
+/* One member may originate at most 1/MEMBER_SHARE of the stored events. */
 #define MEMBER_SHARE 4
 
-/* A node sends only while it uses at most 1/SENDER_SHARE of each limit. Receivers need the rest for
- * events that other members send at the same time, and for those that they forget a little later.
+/*
+ * Senders stop at 1/SENDER_SHARE of each limit. Receivers need the rest for concurrent events from
+ * other members, and because they expire events slightly later.
  */
 #define SENDER_SHARE 2
 
-static void report(struct sl_engine *e, const struct sl_owned_cold *cold)
+static void deliver_event(struct sl_engine *e, const struct sl_owned_cold *cold)
 {
     const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
     uint32_t slot = sl_view_find(e->view, cold->owner_id, NULL);
@@ -49,51 +51,56 @@ static void report(struct sl_engine *e, const struct sl_owned_cold *cold)
     e->host.event(e->host.context, &event);
 }
 
-static bool is_valid(const char *name, uint32_t name_bytes, uint32_t payload_bytes)
+static bool is_valid_event(const char *name, uint32_t name_bytes, uint32_t payload_bytes)
 {
     return payload_bytes <= SL_USER_EVENT_BYTES_MAX && sl_name_is_valid(name, name_bytes);
 }
 
-/* Events have no floors, so only its time to live ever takes one back. */
-static bool keeps_limits(const struct sl_state_record *r)
+/* Every event needs a bounded TTL, because there are no manifests to remove it. */
+static bool is_within_limits(const struct sl_state_record *r)
 {
     if (r->key_bytes != KEY_BYTES || r->value_bytes == 0 || !r->has_ttl || r->left_ms > KEPT_MS)
         return false;
     const uint32_t name_bytes = (uint8_t)r->text[KEY_BYTES];
     return name_bytes < r->value_bytes &&
-           is_valid(r->text + KEY_BYTES + 1, name_bytes, r->value_bytes - 1u - name_bytes);
+           is_valid_event(r->text + KEY_BYTES + 1, name_bytes, r->value_bytes - 1u - name_bytes);
 }
 
-/* Events from before this life are not reported. Their age is what their holders subtracted from
- * their time to live, because clocks of members may differ by any amount. */
-static bool is_of_this_life(const struct sl_engine *e, const struct sl_owned_cold *cold)
+/*
+ * Events from before this node started are not delivered. Their age is derived from the remaining
+ * TTL, so it does not depend on clock synchronization.
+ */
+static bool was_sent_after_startup(const struct sl_engine *e, const struct sl_owned_cold *cold)
 {
     const uint64_t left_ns = sl_owned_left_ms(cold, e->now_ns) * 1000000ull;
     return left_ns + (e->now_ns - e->started_ns) >= SL_USER_EVENT_KEPT_NS;
 }
 
-/* The greatest Lamport time that an event could have `less_s` seconds ago. It grows faster than any
- * cluster sends events, and nodes learn only what was possible some minutes ago. So a member that
- * claims the greatest time still leaves room above it, also for members whose clocks are behind. */
-static uint64_t time_most(const struct sl_engine *e, uint64_t less_s)
+/*
+ * Return the highest Lamport time that was valid ago_s seconds ago. The bound grows faster than any
+ * real event rate, and the local Lamport clock stays minutes below it. A forged maximum time
+ * therefore cannot block later events, even on nodes whose clocks are behind.
+ */
+static uint64_t max_lamport_time(const struct sl_engine *e, uint64_t ago_s)
 {
-    return (sl_word_generation(e->fast.word_most) - less_s) << 20;
+    return (sl_word_generation(e->fast.word_most) - ago_s) << 20;
 }
 
-/* The sl_owned_changed_fn of events. */
-static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_change *change)
+/* Advance the Lamport clock and deliver a new event. */
+static void handle_item_change(struct sl_engine *e, struct sl_owned *o,
+                               const struct sl_owned_change *change)
 {
     if (!change->is_new)
         return;
     uint64_t time = sl_be64_load((const uint8_t *)change->cold->text);
-    if (time > time_most(e, 0))
+    if (time > max_lamport_time(e, 0))
         return;
-    if (time > time_most(e, CLOCKS_DIFFER_S))
-        time = time_most(e, CLOCKS_DIFFER_S);
+    if (time > max_lamport_time(e, CLOCK_SKEW_S))
+        time = max_lamport_time(e, CLOCK_SKEW_S);
     if (time > o->lamport_time)
         o->lamport_time = time;
-    if (is_of_this_life(e, change->cold))
-        report(e, change->cold);
+    if (was_sent_after_startup(e, change->cold))
+        deliver_event(e, change->cold);
 }
 
 void sl_events_ask_for_sender(struct sl_engine *e, const struct sl_input *input)
@@ -125,8 +132,8 @@ bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
         .max_rumors = c->max_rumors,
         .spare_bytes = SPARE_BYTES,
         .kept_ms = KEPT_MS,
-        .changed = changed,
-        .keeps_limits = keeps_limits,
+        .changed = handle_item_change,
+        .keeps_limits = is_within_limits,
         .shared = shared,
     };
     return sl_owned_create(e, arena, &config);
@@ -136,13 +143,13 @@ int sl_user_event_check(const struct sl_user_event *event, uint32_t bytes)
 {
     const uint32_t head = offsetof(struct sl_user_event, bytes);
     if (bytes < head || bytes < head + event->name_bytes + (uint32_t)event->payload_bytes ||
-        !is_valid(event->bytes, event->name_bytes, event->payload_bytes))
+        !is_valid_event(event->bytes, event->name_bytes, event->payload_bytes))
         return -EINVAL;
     return 0;
 }
 
-/* Returns 0 or -errno. */
-static int check(const struct sl_engine *e, const struct sl_user_event *event, uint32_t bytes)
+static int validate_command(const struct sl_engine *e, const struct sl_user_event *event,
+                            uint32_t bytes)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
@@ -151,8 +158,8 @@ static int check(const struct sl_engine *e, const struct sl_user_event *event, u
     return sl_user_event_check(event, bytes);
 }
 
-/* Returns 0 if this node may send an event whose key and value have `bytes` bytes; else -errno. */
-static int check_room(const struct sl_engine *e, const struct sl_owned *o, uint32_t bytes)
+/* Return 0 if an event of this size is within the sender's limits, or -EDQUOT or -ENOSPC. */
+static int check_quota(const struct sl_engine *e, const struct sl_owned *o, uint32_t bytes)
 {
     const struct sl_owned_config *c = &o->config;
     const uint32_t own_items = o->owners[e->self_slot].item_count + 1;
@@ -161,10 +168,10 @@ static int check_room(const struct sl_engine *e, const struct sl_owned *o, uint3
     const uint64_t all_bytes = o->text_bytes + bytes + all_items * sizeof(struct sl_owned_cold);
     if (own_items > c->max_items_each / SENDER_SHARE || own_bytes > c->bytes_each / SENDER_SHARE)
         return -EDQUOT;
-    /* A few busy members must not silence all others. Receivers have extra room for these, too. */
-    const bool has_little =
+    /* Light users get a reserve, so that a few busy members cannot lock out all others. */
+    const bool is_light_user =
         own_items <= SL_OWNED_LITTLE_ITEMS && own_bytes <= SL_OWNED_LITTLE_BYTES;
-    const uint32_t more = has_little ? SL_OWNED_LITTLE_SHARE : UINT32_MAX;
+    const uint32_t more = is_light_user ? SL_OWNED_LITTLE_SHARE : UINT32_MAX;
     if (all_items > c->max_items / SENDER_SHARE + c->max_items / more ||
         all_bytes > c->bytes / SENDER_SHARE + c->bytes / more)
         return -ENOSPC;
@@ -176,7 +183,7 @@ int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *argumen
     const struct sl_user_event *event = arguments;
     struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
     uint8_t text[KEY_BYTES + 1 + SL_NAME_BYTES_MAX + SL_USER_EVENT_BYTES_MAX];
-    int error = check(e, event, bytes);
+    int error = validate_command(e, event, bytes);
     if (error)
         return error;
     SL_ASSERT(now_ns >= e->now_ns);
@@ -196,6 +203,6 @@ int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *argumen
         .has_ttl = true,
         .text = (const char *)text,
     };
-    error = check_room(e, o, (uint32_t)r.key_bytes + r.value_bytes);
+    error = check_quota(e, o, (uint32_t)r.key_bytes + r.value_bytes);
     return error ? error : sl_own_set(e, o, &r);
 }

@@ -7,17 +7,18 @@
 #include "lib/gossip/member/member_state.h"
 #include "lib/store/diff/lacking.h"
 
-/* Members that are asked in one round, each for other tags. */
-#define ASKED_MAX 4
+/* Peers queried per round, each for different tags. */
+#define REQUEST_PEERS 4
 
-/* A claim goes to all members, so changes of tags cause one in this time at most. */
-#define CLAIM_AFTER_NS SL_SECOND_NS
+/* Minimum interval between claims caused by tag changes, since each is gossiped to all members. */
+#define CLAIM_INTERVAL_NS SL_SECOND_NS
 
-/* ---- this node's note ---- */
+/* ---- Local tag info ---- */
 
-/* A tag that expires comes and goes, and one that is longer than configured ones may not pass a
- * short path. */
-static bool is_named(const struct sl_owned_cold *cold)
+/*
+ * Claims omit tags with a TTL, which may vanish, and oversized ones, which may exceed a path MTU.
+ */
+static bool is_advertised_tag(const struct sl_owned_cold *cold)
 {
     return !cold->has_ttl && cold->value_bytes <= SL_TAGS_BYTES_MAX &&
            cold->key_bytes > SL_TAG_PREFIX_BYTES &&
@@ -27,38 +28,40 @@ static bool is_named(const struct sl_owned_cold *cold)
 uint32_t sl_pending_digest(const struct sl_engine *e, const struct sl_owned_cold *cold)
 {
     const size_t bytes = (size_t)cold->key_bytes + cold->value_bytes;
-    return is_named(cold)
+    return is_advertised_tag(cold)
                ? (uint32_t)(sl_cluster_hash(&e->cluster, SL_HASH_TAG, cold->text, bytes) ^ cold->id)
                : 0;
 }
 
-/* The note of the member's tags that this node holds. The list ends with the oldest items, which
- * are the configured tags. They replace later ones. */
-static struct sl_tag_note held_note(const struct sl_engine *e, uint32_t slot)
+/*
+ * Build tag info from the member's stored tags. If there are too many, the oldest win; those are
+ * the configured ones.
+ */
+static struct sl_tag_note build_tag_info(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
-    struct sl_tag_note note = {.since = UINT32_MAX, .digest = o->owners[slot].digest};
+    struct sl_tag_note info = {.since = UINT32_MAX, .digest = o->owners[slot].digest};
     uint32_t found = 0;
     for (uint32_t next = o->owners[slot].first; next != 0; next = o->next_of_owner[next - 1]) {
         const uint64_t id = sl_store_slot_id(&o->store, next - 1);
         const uint64_t word = sl_store_slot_word(&o->store, next - 1);
-        if (!sl_owned_is_kept(word) || !is_named(sl_owned_cold(o, next - 1, id, word)))
+        if (!sl_owned_is_kept(word) || !is_advertised_tag(sl_owned_cold(o, next - 1, id, word)))
             continue;
-        note.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_have_of(id, word).id_high;
-        note.since = sl_owned_moment(word) < note.since ? sl_owned_moment(word) : note.since;
+        info.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_have_of(id, word).id_high;
+        info.since = sl_owned_moment(word) < info.since ? sl_owned_moment(word) : info.since;
     }
-    note.count = found < SL_TAGS_NAMED_MAX ? found : SL_TAGS_NAMED_MAX;
-    return note;
+    info.count = found < SL_TAGS_NAMED_MAX ? found : SL_TAGS_NAMED_MAX;
+    return info;
 }
 
-/* false: there is no room for the new claim now. */
-static bool claim_tags(struct sl_engine *e)
+/* Return false if there is no space for the new claim. */
+static bool advertise_tags(struct sl_engine *e)
 {
     if (sl_owned_of(e, SL_STORE_SOFT)->owners[e->self_slot].digest == e->member->tags.digest)
         return true;
-    const struct sl_tag_note note = held_note(e, e->self_slot);
-    e->pending.claim_ns = e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_AFTER_NS);
-    return sl_self_claim_tags(e, &note);
+    const struct sl_tag_note info = build_tag_info(e, e->self_slot);
+    e->pending.claim_ns = e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_INTERVAL_NS);
+    return sl_self_claim_tags(e, &info);
 }
 
 void sl_pending_claim_fire(struct sl_engine *e)
@@ -68,40 +71,39 @@ void sl_pending_claim_fire(struct sl_engine *e)
                                                          SL_FIELD_NOT_SERVING,
                                                      [SL_SERVICE_UNHEALTHY] = SL_FIELD_UNHEALTHY};
     if (e->phase < SL_PHASE_LEAVING &&
-        !(claim_tags(e) && sl_self_claim_service(e, fields[e->services[e->self_slot]])))
-        sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + CLAIM_AFTER_NS);
+        !(advertise_tags(e) && sl_self_claim_service(e, fields[e->services[e->self_slot]])))
+        sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + CLAIM_INTERVAL_NS);
 }
 
-/* ---- other members' notes ---- */
+/* ---- Other members' tag info ---- */
 
-/* The most that one member can lack: its tags and its service. */
+/* Maximum missing items per member: its tags and its service key. */
 #define MISSING_MAX (SL_TAGS_NAMED_MAX + 1)
 
-/* Adds the item unless this node holds it. One from before `since` is of an earlier life. */
-static void require(const struct sl_owned *o, uint32_t id_high, uint32_t since,
-                    struct sl_haves *missing)
+/* Add the item to `missing` if it is not stored, or if the stored version predates `since`. */
+static void add_if_missing(const struct sl_owned *o, uint32_t id_high, uint32_t since,
+                           struct sl_haves *missing)
 {
-    const struct sl_have note = {.id_high = id_high};
-    struct sl_table_item held;
-    if (!sl_lacking_find(&o->store, note, &held) || sl_owned_moment(held.word) < since)
-        missing->all[missing->count++] = note;
+    const struct sl_have have = {.id_high = id_high};
+    struct sl_table_item stored;
+    if (!sl_lacking_find(&o->store, have, &stored) || sl_owned_moment(stored.word) < since)
+        missing->all[missing->count++] = have;
 }
 
-/* Adds the items that the claim names and this node lacks, up to MISSING_MAX. false: there are
- * none. */
+/* Add the items that the claim requires and this node lacks. Return true if there are any. */
 static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
     const struct sl_identity identity = sl_cold_identity(cold);
-    const struct sl_tag_note note = sl_identity_tag_note(&identity);
+    const struct sl_tag_note info = sl_identity_tag_note(&identity);
     const uint32_t count_before = missing->count;
-    for (uint32_t i = 0; i < note.count; i++)
-        require(o, note.ids_high[i], note.since, missing);
+    for (uint32_t i = 0; i < info.count; i++)
+        add_if_missing(o, info.ids_high[i], info.since, missing);
     if (e->services[slot] & SL_SERVICE_BY_CLAIM) {
         const uint64_t id =
             sl_item_id(&e->cluster, cold->id, SL_SERVICE_KEY, sizeof(SL_SERVICE_KEY) - 1);
-        require(o, sl_have_of(id, 0).id_high, 0, missing);
+        add_if_missing(o, sl_have_of(id, 0).id_high, 0, missing);
     }
     return missing->count > count_before;
 }
@@ -112,8 +114,8 @@ static bool lacks_items(const struct sl_engine *e, uint32_t slot)
     return find_missing(e, slot, &missing);
 }
 
-/* Tags that change faster than claims never match the digest, so only one wait is spent on it. */
-static bool has_other_tags(const struct sl_engine *e, uint32_t slot)
+/* Tags that change faster than claims never match the digest, so ignore it once overdue. */
+static bool has_digest_mismatch(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_identity identity = sl_cold_identity(sl_view_cold(e->view, slot));
     return e->pending.states[slot] != SL_PENDING_OVERDUE &&
@@ -121,14 +123,14 @@ static bool has_other_tags(const struct sl_engine *e, uint32_t slot)
                sl_identity_tag_note(&identity).digest;
 }
 
-/* Any held tag may have another value by now, or be deleted. false: all are current. */
+/* If the digest differs, request all stored tags, since any may be stale, and return true. */
 static bool find_outdated(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
 {
-    if (!has_other_tags(e, slot))
+    if (!has_digest_mismatch(e, slot))
         return false;
-    const struct sl_tag_note held = held_note(e, slot);
-    for (uint32_t i = 0; i < held.count; i++)
-        missing->all[missing->count++] = (struct sl_have){.id_high = held.ids_high[i]};
+    const struct sl_tag_note stored = build_tag_info(e, slot);
+    for (uint32_t i = 0; i < stored.count; i++)
+        missing->all[missing->count++] = (struct sl_have){.id_high = stored.ids_high[i]};
     return true;
 }
 
@@ -153,8 +155,8 @@ static void set_state(struct sl_engine *e, uint32_t slot, enum sl_pending_state 
         end_wait(e);
 }
 
-/* Tags travel beside the claim, so they get a round before this node asks for them. */
-static void ask_soon(struct sl_engine *e)
+/* Tags are gossiped at the same time as the claim, so wait one round before requesting them. */
+static void schedule_request(struct sl_engine *e)
 {
     struct sl_timer *timer = &e->pending.timer;
     const uint64_t soon_ns = e->now_ns + e->config.gossip_interval_ns;
@@ -162,26 +164,28 @@ static void ask_soon(struct sl_engine *e)
         sl_timer_set(&e->timers, timer, soon_ns);
 }
 
-/* A member that is up stays so when it changes its tags. A suspicion may be of a new life, whose
- * note only the claim brings. */
+/*
+ * A member that is up stays up while its tags change. Recheck after a suspicion, which may have
+ * introduced a new generation before its claim arrived.
+ */
 void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     if (e->pending.states == NULL)
         return;
     const bool was_pending = e->pending.states[slot] != SL_PENDING_NOT;
-    const bool goes_on = e->up.is_up[slot] && !was_pending &&
-                         sl_word_generation(previous) == sl_word_generation(word);
-    if (goes_on && sl_word_status(previous) == SL_ALIVE)
+    const bool was_up = e->up.is_up[slot] && !was_pending &&
+                        sl_word_generation(previous) == sl_word_generation(word);
+    if (was_up && sl_word_status(previous) == SL_ALIVE)
         return;
-    const bool is_pending =
-        sl_word_is_live(word) && (lacks_items(e, slot) || (!goes_on && has_other_tags(e, slot)));
+    const bool is_pending = sl_word_is_live(word) &&
+                            (lacks_items(e, slot) || (!was_up && has_digest_mismatch(e, slot)));
     /* An expired member's tags are refused, so a join must not wait for them. */
     const enum sl_pending_state first =
         sl_engine_slot_is_expired(e, slot) ? SL_PENDING_OVERDUE : SL_PENDING_NEW;
     if (is_pending != was_pending)
         set_state(e, slot, is_pending ? first : SL_PENDING_NOT);
     if (is_pending)
-        ask_soon(e);
+        schedule_request(e);
 }
 
 void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *change)
@@ -193,17 +197,18 @@ void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *chan
         sl_timer_set(&e->timers, &e->pending.claim_timer,
                      e->pending.claim_ns > e->now_ns ? e->pending.claim_ns : e->now_ns);
     if (e->pending.states[slot] != SL_PENDING_NOT) {
-        if (!lacks_items(e, slot) && !has_other_tags(e, slot))
+        if (!lacks_items(e, slot) && !has_digest_mismatch(e, slot))
             set_state(e, slot, SL_PENDING_NOT);
     } else if (!change->is_same && sl_word_is_live(sl_view_slot_word(e->view, slot))) {
         sl_count(&e->pending.tag_changes, 1);
     }
 }
 
-/* ---- waiting and asking ---- */
+/* ---- Waiting and requesting ---- */
 
-/* Returns how many. It does without set_state(), because at a join they may be all members. */
-static uint32_t turn_all(struct sl_engine *e, enum sl_pending_state from, enum sl_pending_state to)
+/* Return the number of members changed. This bypasses set_state(), which is too slow for a join. */
+static uint32_t transition_all(struct sl_engine *e, enum sl_pending_state from,
+                               enum sl_pending_state to)
 {
     uint8_t *at = e->pending.states, *end = at + sl_view_store(e->view)->used_slots;
     uint32_t count = 0;
@@ -215,14 +220,16 @@ static uint32_t turn_all(struct sl_engine *e, enum sl_pending_state from, enum s
     }
     if (count > 0)
         e->pending.progress_ns = e->now_ns;
-    if (count > 0 && to == SL_PENDING_OVERDUE) /* the other states look the same to readers */
+    if (count > 0 && to == SL_PENDING_OVERDUE) /* only this transition is visible to readers */
         sl_engine_note_change(e, 0);
     return count;
 }
 
-/* Goes on where the last frame ended, and looks at no member twice in a round. A deleted tag or a
- * service's key makes no change that would end the wait, so these are noticed here. */
-static void fill(struct sl_engine *e, struct sl_haves *missing, uint32_t *members_left)
+/*
+ * Collect missing items in round-robin order. Also clear members that became complete without a tag
+ * callback, such as through a tombstone or the service key.
+ */
+static void collect_missing(struct sl_engine *e, struct sl_haves *missing, uint32_t *members_left)
 {
     struct sl_pending *p = &e->pending;
     while (*members_left > 0 && missing->count + MISSING_MAX <= SL_HAVES_MAX) {
@@ -235,14 +242,14 @@ static void fill(struct sl_engine *e, struct sl_haves *missing, uint32_t *member
     }
 }
 
-static void ask(struct sl_engine *e)
+static void request_missing_tags(struct sl_engine *e)
 {
     struct sl_gossip_peers peers;
     uint32_t members_left = e->pending.count;
-    sl_gossip_pick(e, ASKED_MAX, &peers);
+    sl_gossip_pick(e, REQUEST_PEERS, &peers);
     for (uint32_t i = 0; i < peers.count && members_left > 0; i++) {
         struct sl_haves missing = {.kind = SL_STORE_SOFT};
-        fill(e, &missing, &members_left);
+        collect_missing(e, &missing, &members_left);
         sl_wants_ask_once(e, sl_owned_of(e, SL_STORE_SOFT), &peers.to[i], &missing);
     }
 }
@@ -254,12 +261,12 @@ void sl_pending_fire(struct sl_engine *e)
     if (p->count == 0 || e->phase >= SL_PHASE_LEAVING)
         return;
     if (p->awaited > 0 && e->now_ns - p->progress_ns >= SL_TAGS_PATIENCE_NS)
-        p->awaited -= turn_all(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
+        p->awaited -= transition_all(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
     else if (p->awaited == 0 && !is_early)
-        p->awaited = turn_all(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
+        p->awaited = transition_all(e, SL_PENDING_NEW, SL_PENDING_AWAITED);
     if (p->awaited == 0 && !is_early) /* all are overdue, so a joiner has nobody to wait for */
         end_wait(e);
-    ask(e);
+    request_missing_tags(e);
     const uint64_t wait_ns = p->awaited > 0 || is_early ? e->config.gossip_interval_ns
                                                         : e->config.gossip_idle_interval_ns;
     sl_timer_set(&e->timers, &p->timer, e->now_ns + sl_engine_jitter(e, wait_ns));

@@ -1,28 +1,29 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A member is up only with its tags. Its claim has a note that names them (WIRE.md, "State"), and
- * it is pending at a node that lacks one. That node asks other members for it. The note also has a
- * digest of their values, so a member that returns is pending until its present tags have arrived.
- * A claim that says that its member does not serve names the key of the service in the same way.
+ * Keeps a member from being up until its tags have arrived.
  *
- * A node waits for all members that are pending at one moment, until none of them is left or none
- * has become whole for SL_TAGS_PATIENCE_NS. The rest is then overdue, and the next wait begins. A
- * joiner is ready after its first wait. The engine's thread.
+ * A claim's tag info lists the member's tags and a digest of their values (WIRE.md). A new or
+ * returning member is pending while a listed tag is missing or the digest differs, and this node
+ * requests the tags from peers. A claim of not serving likewise requires the service key.
+ *
+ * Pending members are awaited in batches. A wait ends when all are complete, or when none has
+ * completed for SL_TAGS_PATIENCE_NS; the rest become overdue. A join completes after the first
+ * wait. Engine thread only.
  */
 #include "lib/gossip/items/owned.h"
 
 __BEGIN_DECLS
 
-/* One of sl_member_observers. */
+/* Member observer that decides whether a changed member is pending. */
 void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
-/* A tag of any member, also of this node, has changed. */
+/* Handle a change to a local or remote tag. */
 void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *change);
-/* Asks for missing tags, and ends a wait that has lasted too long. */
+/* Request missing tags, and end the current wait if it has timed out. */
 void sl_pending_fire(struct sl_engine *e);
-/* The `digest_of` of soft state. */
+/* Return an item's contribution to the tag digest. This is the kv store's `digest_of` callback. */
 uint32_t sl_pending_digest(const struct sl_engine *e, const struct sl_owned_cold *cold);
-/* Makes this node's claim agree with its tags and its service. */
+/* Update the local claim to match the local tags and service state. */
 void sl_pending_claim_fire(struct sl_engine *e);
 
 __END_DECLS

@@ -18,7 +18,7 @@ bool sl_service_is_key(const char *key, uint32_t key_bytes)
 }
 
 /* The value is the name of a service, optionally followed by a space and the failed checks. */
-static enum sl_service read(const char *value, uint32_t value_bytes)
+static enum sl_service parse_service(const char *value, uint32_t value_bytes)
 {
     const char *space = memchr(value, ' ', value_bytes);
     if (space != NULL)
@@ -28,22 +28,22 @@ static enum sl_service read(const char *value, uint32_t value_bytes)
         if (strlen(name) == value_bytes && memcmp(name, value, value_bytes) == 0)
             return (enum sl_service)s;
     }
-    return SL_SERVICE_SERVING; /* a service of a later version */
+    return SL_SERVICE_SERVING; /* unknown state from a newer version */
 }
 
-/* Nobody accuses a member in maintenance, so that must end. */
-static bool is_valid(enum sl_service service, bool has_end, uint64_t for_ns)
+/* Maintenance suspends failure detection, so it must have a time limit. */
+static bool is_valid_duration(enum sl_service service, bool has_end, uint64_t for_ns)
 {
     return has_end ? for_ns <= SL_MAINTENANCE_NS_MAX : service != SL_SERVICE_MAINTENANCE;
 }
 
 bool sl_service_keeps_limits(const struct sl_state_record *r)
 {
-    return is_valid(read(r->text + r->key_bytes, r->value_bytes), r->has_ttl,
-                    r->left_ms * 1000000ull);
+    return is_valid_duration(parse_service(r->text + r->key_bytes, r->value_bytes), r->has_ttl,
+                             r->left_ms * 1000000ull);
 }
 
-static void report(struct sl_engine *e, uint32_t slot, enum sl_service service)
+static void emit_service_event(struct sl_engine *e, uint32_t slot, enum sl_service service)
 {
     const struct sl_event event = {
         .type = SL_EVENT_DRAIN_CHANGED,
@@ -56,7 +56,7 @@ static void report(struct sl_engine *e, uint32_t slot, enum sl_service service)
     e->host.event(e->host.context, &event);
 }
 
-static enum sl_service apply_checks(const struct sl_engine *e, enum sl_service service)
+static enum sl_service apply_health_checks(const struct sl_engine *e, enum sl_service service)
 {
     if (service != SL_SERVICE_SERVING && service != SL_SERVICE_UNHEALTHY)
         return service;
@@ -77,36 +77,37 @@ static uint8_t entry_from_claim(const struct sl_engine *e, uint32_t slot)
     return SL_SERVICE_SERVING;
 }
 
-/* by_key: what the member's key says; SERVING if this node has none. */
-static void update(struct sl_engine *e, uint32_t slot, enum sl_service by_key)
+/* by_key is the state in the member's service key, or SERVING if there is no such key. */
+static void update_service(struct sl_engine *e, uint32_t slot, enum sl_service by_key)
 {
-    const uint8_t held = e->services[slot];
+    const uint8_t stored = e->services[slot];
     if (slot == e->self_slot)
-        by_key = apply_checks(e, by_key);
+        by_key = apply_health_checks(e, by_key);
     uint8_t entry = (uint8_t)by_key;
     if (by_key == SL_SERVICE_SERVING && slot != e->self_slot)
         entry = entry_from_claim(e, slot);
-    if (entry == held)
+    if (entry == stored)
         return;
     __atomic_store_n(&e->services[slot], entry, __ATOMIC_RELAXED);
     sl_engine_note_member(e, slot);
     if (slot == e->self_slot)
         sl_pending_claim_fire(e);
     if (!(entry & SL_SERVICE_BY_CLAIM))
-        report(e, slot, by_key);
+        emit_service_event(e, slot, by_key);
 }
 
-void sl_service_note(struct sl_engine *e, const struct sl_owned_change *news)
+void sl_service_note(struct sl_engine *e, const struct sl_owned_change *change)
 {
-    const char *value = news->cold->text + news->cold->key_bytes;
-    const uint32_t slot = sl_view_find(e->view, news->cold->owner_id, NULL);
-    sl_engine_note_change(e, news->cold->owner_id); /* only the list of checks may differ */
+    const char *value = change->cold->text + change->cold->key_bytes;
+    const uint32_t slot = sl_view_find(e->view, change->cold->owner_id, NULL);
+    sl_engine_note_change(e, change->cold->owner_id); /* only the list of checks may differ */
     if (slot != SL_SLOT_NONE)
-        update(e, slot,
-               news->type == SL_OWNED_SET ? read(value, news->cold->value_bytes)
-                                          : SL_SERVICE_SERVING);
+        update_service(e, slot,
+                       change->type == SL_OWNED_SET
+                           ? parse_service(value, change->cold->value_bytes)
+                           : SL_SERVICE_SERVING);
     /* A timed drain has expired. The store cannot be written from its own callback. */
-    if (slot == e->self_slot && news->type != SL_OWNED_SET && e->failed_checks[0] != '\0') {
+    if (slot == e->self_slot && change->type != SL_OWNED_SET && e->failed_checks[0] != '\0') {
         e->is_service_key_stale = true;
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns);
     }
@@ -115,17 +116,17 @@ void sl_service_note(struct sl_engine *e, const struct sl_owned_change *news)
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
-    if (word == 0) /* the slot will be another member's */
+    if (word == 0) /* the slot will be reused */
         __atomic_store_n(&e->services[slot], SL_SERVICE_SERVING, __ATOMIC_RELAXED);
     else if (e->services[slot] == SL_SERVICE_SERVING || e->services[slot] & SL_SERVICE_BY_CLAIM)
-        update(e, slot, SL_SERVICE_SERVING);
+        update_service(e, slot, SL_SERVICE_SERVING);
 }
 
 static int write_key(struct sl_engine *e, uint64_t now_ns, enum sl_service service, uint64_t ttl_ns)
 {
     struct sl_soft_write write = {.ttl_ns = ttl_ns, .key_bytes = sizeof(SL_SERVICE_KEY) - 1};
     const int bytes = snprintf(write.bytes, sizeof(write.bytes), SL_SERVICE_KEY "%s%s%s",
-                               sl_service_name(apply_checks(e, service)),
+                               sl_service_name(apply_health_checks(e, service)),
                                e->failed_checks[0] != '\0' ? " " : "", e->failed_checks);
     write.value_bytes = (uint16_t)(bytes - write.key_bytes);
     return sl_soft_write(e, now_ns, &write);
@@ -146,10 +147,11 @@ void sl_service_refresh(struct sl_engine *e)
     struct sl_soft_item item;
     const bool has_key = get_key(e, e->self_id, e->now_ns, &item);
     const enum sl_service service =
-        has_key ? read((const char *)item.value, item.value_bytes) : SL_SERVICE_SERVING;
+        has_key ? parse_service((const char *)item.value, item.value_bytes) : SL_SERVICE_SERVING;
     e->is_service_key_stale = write_key(e, e->now_ns, service, has_key ? item.left_ns : 0) != 0;
     if (e->is_service_key_stale) {
-        update(e, e->self_slot, service); /* the claim alone takes the node out of rotation */
+        update_service(e, e->self_slot,
+                       service); /* the claim alone takes the node out of rotation */
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + WRITE_RETRY_NS);
     }
 }
@@ -194,7 +196,7 @@ int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *argume
 {
     const struct sl_service_command *command = arguments;
     if (bytes != sizeof(*command) || command->service >= SL_SERVICE_UNHEALTHY ||
-        !is_valid(command->service, command->for_ns != 0, command->for_ns))
+        !is_valid_duration(command->service, command->for_ns != 0, command->for_ns))
         return -EINVAL;
     SL_MODULES_WITH (sl_modules, prepare_service, m) {
         const int error = m->prepare_service(e, now_ns, command);

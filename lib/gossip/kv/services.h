@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Services that members announce (lib/api/service.h). A key says which one, and for how long. A
- * joiner may get that key long after the view, so the member's claim also says that it does not
- * serve (SL_FIELD_NOT_SERVING). Only the member takes that back, so one that has died in
- * maintenance gets no traffic when the key expires. One thread.
+ * Service states: serving, draining, in maintenance, or unhealthy (lib/api/service.h).
+ *
+ * A reserved key holds the state and its duration. That key may arrive long after the view, so the
+ * claim also carries SL_FIELD_NOT_SERVING. Only the member clears that field, so one that dies
+ * during maintenance gets no traffic when its key expires. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,11 +18,10 @@ __BEGIN_DECLS
 /* Users cannot set this key themselves. */
 #define SL_SERVICE_KEY "starling/service"
 
-/* Is it the key of a member's service? */
 bool sl_service_is_key(const char *key, uint32_t key_bytes);
-/* Does a received record of that key keep the limits of sl_service_announce()? */
+/* Return true if a received service key has a duration that sl_service_announce() would allow. */
 bool sl_service_keeps_limits(const struct sl_state_record *record);
-/* The value of that key has changed. */
+/* Handle a change to a member's service key. */
 void sl_service_note(struct sl_engine *e, const struct sl_owned_change *change);
 
 /* Like sl_service_announce(), but only sets the key. The command must be valid. */
@@ -31,7 +31,7 @@ int sl_service_write(struct sl_engine *e, uint64_t now_ns,
 /* Handler of the claim timer: bring this node's service key and its claim up to date. */
 void sl_service_refresh(struct sl_engine *e);
 
-/* One of sl_member_observers. */
+/* Member observer that derives the service state from the claim if no key determines it. */
 void sl_service_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
 __END_DECLS

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Soft state: a member writes its own keys, and reads and watches those of all members. */
+/* Each member writes its own keys, and can read and watch those of all members. */
 #include "lib/gossip/kv/soft.h"
 
 #include <errno.h>
@@ -14,9 +14,8 @@
 
 /* ---- reporting changes ---- */
 
-/* Copies everything except the value, which stands behind the key in the cold record. Any
- * thread. */
-static void soft_describe(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
+/* Fill in everything except the value bytes. Safe on any thread. */
+static void copy_metadata(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
                           struct sl_soft_item *out)
 {
     out->id = cold->id;
@@ -33,7 +32,7 @@ static void soft_describe(const struct sl_owned_cold *cold, uint64_t word, uint6
     out->value_bytes = cold->is_number ? 0 : cold->value_bytes;
 }
 
-static void tell_watches(const struct sl_engine *e, const struct sl_owned_change *change)
+static void notify_watches(const struct sl_engine *e, const struct sl_owned_change *change)
 {
     static const enum sl_node_change_type types[] = {
         [SL_OWNED_SET] = SL_NODE_CHANGE_SET,
@@ -42,14 +41,14 @@ static void tell_watches(const struct sl_engine *e, const struct sl_owned_change
         [SL_OWNED_FORGOTTEN] = SL_NODE_CHANGE_FORGOTTEN,
     };
     struct sl_soft_item item;
-    soft_describe(change->cold, change->word, e->now_ns, &item);
+    copy_metadata(change->cold, change->word, e->now_ns, &item);
     if (change->type != SL_OWNED_SET)
         item.value_bytes = 0;
     sl_watch_add(&e->watches, types[change->type], sl_engine_wall_us(e) * 1000, &item,
                  change->cold->text + change->cold->key_bytes);
 }
 
-static void report_value(struct sl_engine *e, const struct sl_owned_cold *cold)
+static void emit_value_event(struct sl_engine *e, const struct sl_owned_cold *cold)
 {
     const size_t prefix_bytes = strlen(e->config.watch);
     struct sl_event event = {.type = SL_EVENT_VALUE,
@@ -68,9 +67,9 @@ static bool is_tag_key(const char *key, uint32_t key_bytes)
     return sl_soft_is_under(key, key_bytes, SL_TAG_PREFIX);
 }
 
-/* The sl_owned_changed_fn of soft state. */
-static void soft_changed(struct sl_engine *e, struct sl_owned *o,
-                         const struct sl_owned_change *change)
+/* Dispatch a change to the service and tag code, the modules, and the subscribers. */
+static void handle_item_change(struct sl_engine *e, struct sl_owned *o,
+                               const struct sl_owned_change *change)
 {
     (void)o;
     const struct sl_owned_cold *cold = change->cold;
@@ -86,17 +85,20 @@ static void soft_changed(struct sl_engine *e, struct sl_owned *o,
             m->key_changed(e, change);
     }
     if (!change->is_same && !sl_watches_are_none(&e->watches))
-        tell_watches(e, change);
+        notify_watches(e, change);
     if (e->config.has_watch && !sl_soft_is_under(cold->text, cold->key_bytes, SL_RESERVED_PREFIX))
-        report_value(e, cold);
+        emit_value_event(e, cold);
 }
 
-/* ---- soft state as a kind of items ---- */
+/* ---- Store configuration ---- */
 
-/* Room for a few thousand records, which a million updates a second replace within milliseconds. */
+/*
+ * Extra bytes for replaced records that await an RCU grace period. This covers a few milliseconds
+ * at a million updates per second.
+ */
 #define SPARE_BYTES (1u << 20)
 
-/* Room for keys that members write for each other, when users' keys take all other room. */
+/* Item quota reserved for urgent internal keys, in case user keys fill the store. */
 #define URGENT_ITEMS 16
 #define URGENT_SHARE 32 /* 1/32 of kv_max_keys */
 
@@ -116,8 +118,10 @@ static bool is_heartbeat(const char *key, uint32_t key_bytes)
     return key_bytes == sizeof(heartbeat) - 1 && memcmp(key, heartbeat, key_bytes) == 0;
 }
 
-/* Keys that members write for each other, and wait for. All nodes pass them on first, whichever
- * modules they use. Thousands of members may change starling/freshness at once, so it is none. */
+/*
+ * Internal keys that other members wait for. Every node forwards them first, whichever modules it
+ * uses. starling/freshness is excluded, because thousands of members may change it at once.
+ */
 static bool is_urgent(const char *key, uint32_t key_bytes)
 {
     return sl_service_is_key(key, key_bytes) ||
@@ -130,14 +134,14 @@ static bool is_reserved(const char *key, uint32_t key_bytes)
     return sl_soft_is_under(key, key_bytes, SL_RESERVED_PREFIX);
 }
 
-static bool is_valid(const char *key, uint32_t key_bytes, uint64_t ttl_ns)
+static bool is_valid_key(const char *key, uint32_t key_bytes, uint64_t ttl_ns)
 {
     return ttl_ns <= SL_SOFT_TTL_NS_MAX && sl_name_is_valid(key, key_bytes);
 }
 
-static bool keeps_limits(const struct sl_state_record *r)
+static bool is_within_limits(const struct sl_state_record *r)
 {
-    return is_valid(r->text, r->key_bytes, r->left_ms * 1000000ull) &&
+    return is_valid_key(r->text, r->key_bytes, r->left_ms * 1000000ull) &&
            (!sl_service_is_key(r->text, r->key_bytes) || sl_service_keeps_limits(r));
 }
 
@@ -154,11 +158,11 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .bytes_each = c->kv_max_member_bytes,
         .spare_bytes = SPARE_BYTES,
         .max_rumors = c->max_rumors,
-        .changed = soft_changed,
+        .changed = handle_item_change,
         .digest_of = sl_pending_digest,
-        .keeps_limits = keeps_limits,
+        .keeps_limits = is_within_limits,
         .is_tag = is_tag_key,
-        .is_urgent = is_urgent, /* else users' endless writes could crowd such keys out */
+        .is_urgent = is_urgent, /* user writes must not starve these keys */
         /* All nodes drain without the heartbeats of the member that reads the authority's store. */
         .ignores_cert_expiry = is_heartbeat,
         .urgent_items = URGENT_ITEMS + c->kv_max_keys / URGENT_SHARE,
@@ -167,18 +171,17 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
     e->services = sl_arena_take(arena, c->max_members, sizeof(*e->services));
     if (c->kv_max_keys != 0)
         e->pending.states = sl_arena_take(arena, c->max_members, sizeof(*e->pending.states));
-    bool whole = sl_owned_create(e, arena, &config);
+    bool ok = sl_owned_create(e, arena, &config);
     if (config.max_items != 0 && shared == NULL) {
         struct sl_histogram *ages = sl_histogram_create(arena, &age_histogram);
-        if (whole)
+        if (ok)
             sl_owned_of(e, SL_STORE_SOFT)->age_ns = ages;
     }
-    return whole && e->services != NULL;
+    return ok && e->services != NULL;
 }
 
 /* ---- commands ---- */
 
-/* These return 0 or -errno. */
 static int check_phase(const struct sl_engine *e)
 {
     if (e->phase >= SL_PHASE_LEAVING)
@@ -191,12 +194,13 @@ int sl_soft_check(const struct sl_soft_write *write, uint32_t bytes)
     const uint32_t head = offsetof(struct sl_soft_write, bytes);
     if (bytes < head || bytes < head + write->key_bytes + (uint32_t)write->value_bytes ||
         write->value_bytes > SL_VALUE_BYTES_MAX || write->type > SL_VALUE_NUMBER ||
-        !is_valid(write->bytes, write->key_bytes, write->ttl_ns))
+        !is_valid_key(write->bytes, write->key_bytes, write->ttl_ns))
         return -EINVAL;
     return is_reserved(write->bytes, write->key_bytes) ? -EPERM : 0;
 }
 
-static int check(const struct sl_engine *e, const struct sl_soft_write *write, uint32_t bytes)
+static int validate_command(const struct sl_engine *e, const struct sl_soft_write *write,
+                            uint32_t bytes)
 {
     int error = check_phase(e);
     return error != 0 ? error : sl_soft_check(write, bytes);
@@ -204,7 +208,7 @@ static int check(const struct sl_engine *e, const struct sl_soft_write *write, u
 
 int sl_soft_set(struct sl_engine *e, uint64_t now_ns, const void *write, uint32_t bytes)
 {
-    int error = check(e, write, bytes);
+    int error = validate_command(e, write, bytes);
     return error != 0 ? error : sl_soft_write(e, now_ns, write);
 }
 
@@ -241,7 +245,7 @@ int sl_soft_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, 
 {
     const struct sl_soft_write *write = arguments;
     struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
-    int error = check(e, write, bytes);
+    int error = validate_command(e, write, bytes);
     if (error)
         return error;
     SL_ASSERT(now_ns >= e->now_ns);
@@ -257,13 +261,13 @@ int sl_soft_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, 
         .key_bytes = write->key_bytes,
         .text = write->bytes,
     };
-    sl_owned_hasten_sweep(e, o); /* the floor may have to rise */
+    sl_owned_hasten_sweep(e, o); /* a new manifest may be due */
     return sl_own_set(e, o, &r);
 }
 
-/* ---- reads from any thread: no lock, nothing written ---- */
+/* ---- Lock-free reads, safe on any thread ---- */
 
-static const struct sl_owned *owned_of(const struct sl_soft *soft)
+static const struct sl_owned *get_item_store(const struct sl_soft *soft)
 {
     return (const struct sl_owned *)(const void *)soft;
 }
@@ -278,47 +282,47 @@ struct sl_watches *sl_engine_watches(struct sl_engine *e)
     return &e->watches;
 }
 
-static bool is_over(const struct sl_owned_cold *cold, uint64_t now_ns)
+static bool is_expired(const struct sl_owned_cold *cold, uint64_t now_ns)
 {
     return cold->has_ttl && sl_owned_left_ms(cold, now_ns) == 0;
 }
 
-/* false: it has expired. */
-static bool copy(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
-                 struct sl_soft_item *out)
+/* Return false if the item has expired. */
+static bool copy_item(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
+                      struct sl_soft_item *out)
 {
-    if (is_over(cold, now_ns))
+    if (is_expired(cold, now_ns))
         return false;
-    soft_describe(cold, word, now_ns, out);
+    copy_metadata(cold, word, now_ns, out);
     sl_copy_short(out->value, cold->text + cold->key_bytes, out->value_bytes);
     return true;
 }
 
-uint64_t sl_soft_id(const struct sl_soft *soft, uint64_t owner_id, const char *key,
+uint64_t sl_soft_id(const struct sl_soft *soft, uint64_t originator_id, const char *key,
                     size_t key_bytes)
 {
-    return sl_item_id(&owned_of(soft)->store.config.cluster, owner_id, key, key_bytes);
+    return sl_item_id(&get_item_store(soft)->store.config.cluster, originator_id, key, key_bytes);
 }
 
 bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
                        struct sl_soft_item *out)
 {
     uint64_t word;
-    const struct sl_owned_cold *cold = sl_owned_read(owned_of(soft), id, &word);
-    return cold != NULL && cold->key_bytes > 0 && copy(cold, word, now_ns, out);
+    const struct sl_owned_cold *cold = sl_owned_read(get_item_store(soft), id, &word);
+    return cold != NULL && cold->key_bytes > 0 && copy_item(cold, word, now_ns, out);
 }
 
-bool sl_soft_get(const struct sl_soft *soft, uint64_t owner_id, const char *key, size_t key_bytes,
-                 uint64_t now_ns, struct sl_soft_item *out)
+bool sl_soft_get(const struct sl_soft *soft, uint64_t originator_id, const char *key,
+                 size_t key_bytes, uint64_t now_ns, struct sl_soft_item *out)
 {
     return key_bytes > 0 && key_bytes <= SL_KEY_BYTES_MAX &&
-           sl_soft_get_by_id(soft, sl_soft_id(soft, owner_id, key, key_bytes), now_ns, out);
+           sl_soft_get_by_id(soft, sl_soft_id(soft, originator_id, key, key_bytes), now_ns, out);
 }
 
 /* ---- lists ---- */
 
-/* Keeps the `count` smallest ids of those that it is given, in order. Returns how many it has. */
-static uint32_t keep_smallest(struct sl_soft_item *out, uint32_t found, uint32_t count, uint64_t id)
+/* Insert `id` into a sorted array of the `count` smallest IDs seen, and return its new length. */
+static uint32_t insert_sorted(struct sl_soft_item *out, uint32_t found, uint32_t count, uint64_t id)
 {
     uint32_t at = found < count ? found : count - 1;
     if (found == count && id > out[at].id)
@@ -329,35 +333,37 @@ static uint32_t keep_smallest(struct sl_soft_item *out, uint32_t found, uint32_t
     return found < count ? found + 1 : found;
 }
 
-/* Goes through the owner's links. If the owner is forgotten meanwhile, the links lead to those of
- * other forgotten members, and end there. */
-static uint32_t choose_of_owner(const struct sl_owned *o, const struct sl_soft_query *query,
-                                uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
+/*
+ * Collect the smallest matching IDs from one originator's list. If the originator is reaped
+ * meanwhile, the walk continues harmlessly into other reaped members' items.
+ */
+static uint32_t collect_originator_ids(const struct sl_owned *o, const struct sl_soft_query *query,
+                                       uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
 {
-    uint32_t owner_slot = sl_store_find(o->members, query->owner_id, NULL), found = 0;
-    if (owner_slot == SL_SLOT_NONE)
+    uint32_t originator_slot = sl_store_find(o->members, query->owner_id, NULL), found = 0;
+    if (originator_slot == SL_SLOT_NONE)
         return 0;
-    uint32_t next = __atomic_load_n(&o->owners[owner_slot].first, __ATOMIC_ACQUIRE);
+    uint32_t next = __atomic_load_n(&o->owners[originator_slot].first, __ATOMIC_ACQUIRE);
     for (; next != 0; next = __atomic_load_n(&o->next_of_owner[next - 1], __ATOMIC_ACQUIRE)) {
         uint64_t word, id = sl_store_slot_id(&o->store, next - 1);
         const struct sl_owned_cold *cold =
             id > query->after_id ? sl_owned_read(o, id, &word) : NULL;
-        if (cold != NULL && !is_over(cold, now_ns) &&
+        if (cold != NULL && !is_expired(cold, now_ns) &&
             sl_soft_query_wants(query, cold->owner_id, cold->text, cold->key_bytes))
-            found = keep_smallest(out, found, count, id);
+            found = insert_sorted(out, found, count, id);
     }
     return found;
 }
 
-static uint32_t list_of_owner(const struct sl_soft *soft, const struct sl_soft_query *query,
-                              uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
+static uint32_t list_by_originator(const struct sl_soft *soft, const struct sl_soft_query *query,
+                                   uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
 {
     struct sl_soft_query rest = *query;
     uint32_t copied = 0, end = count;
-    /* A short page would mean the last page, so later items take the place of those that go
-     * meanwhile. */
+    /* A short page signals the end of the list, so refill it if items were deleted concurrently. */
     while (copied < count && end == count) {
-        end = copied + choose_of_owner(owned_of(soft), &rest, now_ns, out + copied, count - copied);
+        end = copied + collect_originator_ids(get_item_store(soft), &rest, now_ns, out + copied,
+                                              count - copied);
         for (uint32_t i = copied; i < end; i++) {
             rest.after_id = out[i].id;
             copied += sl_soft_get_by_id(soft, rest.after_id, now_ns, &out[copied]);
@@ -366,21 +372,21 @@ static uint32_t list_of_owner(const struct sl_soft *soft, const struct sl_soft_q
     return copied;
 }
 
-void sl_soft_for_each(const struct sl_soft *soft, uint64_t owner_id, enum sl_soft_scope scope,
+void sl_soft_for_each(const struct sl_soft *soft, uint64_t originator_id, enum sl_soft_scope scope,
                       uint64_t now_ns,
                       void (*visit)(void *context, const struct sl_soft_item *item), void *context)
 {
-    const struct sl_owned *o = owned_of(soft);
-    const uint32_t slot = o != NULL ? sl_store_find(o->members, owner_id, NULL) : SL_SLOT_NONE;
+    const struct sl_owned *o = get_item_store(soft);
+    const uint32_t slot = o != NULL ? sl_store_find(o->members, originator_id, NULL) : SL_SLOT_NONE;
     struct sl_soft_item item;
     if (slot == SL_SLOT_NONE)
         return;
-    const struct sl_owner *owner = &o->owners[slot];
-    uint32_t next = __atomic_load_n(scope == SL_SOFT_TAGS ? &owner->tags_from : &owner->first,
-                                    __ATOMIC_ACQUIRE);
+    const struct sl_owner *originator = &o->owners[slot];
+    uint32_t next = __atomic_load_n(
+        scope == SL_SOFT_TAGS ? &originator->tags_from : &originator->first, __ATOMIC_ACQUIRE);
     for (; next != 0; next = __atomic_load_n(&o->next_of_owner[next - 1], __ATOMIC_ACQUIRE)) {
         if (sl_soft_get_by_id(soft, sl_store_slot_id(&o->store, next - 1), now_ns, &item) &&
-            item.owner_id == owner_id)
+            item.owner_id == originator_id)
             visit(context, &item);
     }
 }
@@ -388,20 +394,20 @@ void sl_soft_for_each(const struct sl_soft *soft, uint64_t owner_id, enum sl_sof
 uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *query,
                       uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
 {
-    const struct sl_owned *o = owned_of(soft);
+    const struct sl_owned *o = get_item_store(soft);
     struct sl_store_range range;
     struct sl_item item;
     uint32_t found = 0;
     if (query->after_id == UINT64_MAX || count == 0)
         return 0;
     if (query->owner_id != 0)
-        return list_of_owner(soft, query, now_ns, out, count);
+        return list_by_originator(soft, query, now_ns, out, count);
     sl_store_range_begin(&range, &o->store, query->after_id + 1, UINT64_MAX);
     while (found < count && sl_store_range_next(&range, &item)) {
         uint64_t word;
         const struct sl_owned_cold *cold = sl_owned_read(o, item.id, &word);
         if (cold != NULL && sl_soft_query_wants(query, cold->owner_id, cold->text, cold->key_bytes))
-            found += copy(cold, word, now_ns, &out[found]);
+            found += copy_item(cold, word, now_ns, &out[found]);
     }
     return found;
 }

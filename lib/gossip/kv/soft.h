@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Soft state as a kind of owned items (lib/gossip/items/owned.h). What programs use is in
- * lib/api/soft_state.h.
+/*
+ * Key-value state (kv, or "soft" in identifiers), built on the item store
+ * (lib/gossip/items/owned.h). The API is in lib/api/soft_state.h. Writes run on the engine thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,11 +17,11 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* Returns false if the arena is dry or too small. */
+/* Return false in a sizing run or if the arena is too small. */
 bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
                     const struct sl_owned_shared *shared);
 
-/* sl_soft_set() for any key, also those that users cannot set. */
+/* Like sl_soft_set(), but without validation, so that it can write reserved keys. */
 int sl_soft_write(struct sl_engine *e, uint64_t now_ns, const struct sl_soft_write *write);
 
 enum sl_soft_scope {
@@ -33,14 +34,14 @@ enum sl_soft_scope {
  * instead scans all of the member's items for every page. `soft` may be NULL. Any thread can call
  * this inside a read-side critical section.
  */
-void sl_soft_for_each(const struct sl_soft *soft, uint64_t owner_id, enum sl_soft_scope scope,
+void sl_soft_for_each(const struct sl_soft *soft, uint64_t originator_id, enum sl_soft_scope scope,
                       uint64_t now_ns,
                       void (*visit)(void *context, const struct sl_soft_item *item), void *context);
 
-/* Keys that begin with this are Starling's own (wire/WIRE.md). Users cannot write them. */
+/* Prefix of internal keys (wire/WIRE.md), which users cannot write. */
 #define SL_RESERVED_PREFIX "starling/"
 
-/* Does the key begin with `prefix`, and go on after it? */
+/* Return true if the key starts with `prefix` and is longer than it. */
 static inline bool sl_soft_is_under(const char *key, uint32_t key_bytes, const char *prefix)
 {
     return key_bytes > strlen(prefix) && memcmp(key, prefix, strlen(prefix)) == 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tags: this node replaces its own, and reads those of any member. */
+/* Converts between KEY=VALUE lines and tags in the kv store. Writes run on the engine thread. */
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,8 +14,8 @@ struct lines {
     const char *at, *end;
 };
 
-/* Takes the next line as a write of the tag's key. 1; 0: there is none; -EINVAL: it is no tag. */
-static int next_tag(struct lines *text, struct sl_soft_write *out)
+/* Parse the next line into a kv write. Return 1 on success, 0 at the end, or -EINVAL. */
+static int parse_next_tag(struct lines *text, struct sl_soft_write *out)
 {
     if (text->at == text->end)
         return 0;
@@ -36,9 +36,9 @@ static int next_tag(struct lines *text, struct sl_soft_write *out)
     return 1;
 }
 
-/* Does this node have the tag with this value? *slot: its item, or SL_SLOT_NONE. */
-static bool is_set(const struct sl_engine *e, const struct sl_owned *o,
-                   const struct sl_soft_write *tag, uint32_t *slot)
+/* Return true if the local tag already has this value. Set *slot to its slot or SL_SLOT_NONE. */
+static bool is_tag_current(const struct sl_engine *e, const struct sl_owned *o,
+                           const struct sl_soft_write *tag, uint32_t *slot)
 {
     uint64_t id = sl_item_id(&e->cluster, e->self_id, tag->bytes, tag->key_bytes), word;
     *slot = sl_store_find(&o->store, id, &word);
@@ -49,12 +49,12 @@ static bool is_set(const struct sl_engine *e, const struct sl_owned *o,
            memcmp(cold->text, tag->bytes, (size_t)tag->key_bytes + tag->value_bytes) == 0;
 }
 
-/* Does the text have the tag with this value? before: NULL for no text. */
+/* Return true if `before`, which may be NULL, contains the tag with the same value. */
 static bool had_tag(const struct lines *before, const struct sl_soft_write *tag)
 {
     struct lines text = before != NULL ? *before : (struct lines){NULL, NULL};
     struct sl_soft_write one;
-    while (next_tag(&text, &one) > 0) {
+    while (parse_next_tag(&text, &one) > 0) {
         if (one.key_bytes == tag->key_bytes && one.value_bytes == tag->value_bytes &&
             memcmp(one.bytes, tag->bytes, (size_t)one.key_bytes + one.value_bytes) == 0)
             return true;
@@ -62,16 +62,16 @@ static bool had_tag(const struct lines *before, const struct sl_soft_write *tag)
     return false;
 }
 
-/* Is the text valid, and is there room for its tags beside those that they replace? */
-static int check(const struct sl_engine *e, const struct sl_owned *o, struct lines text,
-                 const struct lines *before)
+/* Check the syntax, and that the new tags fit before any old ones are deleted. */
+static int validate_tags(const struct sl_engine *e, const struct sl_owned *o, struct lines text,
+                         const struct lines *before)
 {
-    const struct sl_owner *owner = &o->owners[e->self_slot];
+    const struct sl_owner *originator = &o->owners[e->self_slot];
     uint32_t items = 0, bytes = 0, slot;
     struct sl_soft_write tag;
     int more;
-    while ((more = next_tag(&text, &tag)) > 0) {
-        if (had_tag(before, &tag) || is_set(e, o, &tag, &slot))
+    while ((more = parse_next_tag(&text, &tag)) > 0) {
+        if (had_tag(before, &tag) || is_tag_current(e, o, &tag, &slot))
             continue;
         items += slot == SL_SLOT_NONE || sl_store_slot_word(&o->store, slot) & SL_ITEM_DELETED;
         bytes += (uint32_t)tag.key_bytes + tag.value_bytes;
@@ -80,8 +80,8 @@ static int check(const struct sl_engine *e, const struct sl_owned *o, struct lin
         return more;
     if (items > 0 && o->store.totals.item_count + items > o->config.max_items)
         return -ENOSPC;
-    bool fits = owner->live_count + items <= o->config.max_items_each &&
-                (uint64_t)owner->bytes + bytes <= o->config.bytes_each;
+    bool fits = originator->live_count + items <= o->config.max_items_each &&
+                (uint64_t)originator->bytes + bytes <= o->config.bytes_each;
     return bytes == 0 || fits ? 0 : -EDQUOT;
 }
 
@@ -91,8 +91,8 @@ static int write_tags(struct sl_engine *e, const struct sl_owned *o, struct line
     struct sl_soft_write tag;
     uint32_t slot;
     int error = 0;
-    while (error == 0 && next_tag(&text, &tag) > 0) {
-        if (!had_tag(before, &tag) && !is_set(e, o, &tag, &slot))
+    while (error == 0 && parse_next_tag(&text, &tag) > 0) {
+        if (!had_tag(before, &tag) && !is_tag_current(e, o, &tag, &slot))
             error = sl_soft_write(e, e->now_ns, &tag);
     }
     return error;
@@ -101,16 +101,16 @@ static int write_tags(struct sl_engine *e, const struct sl_owned *o, struct line
 static bool has_key(struct lines text, const struct sl_owned_cold *cold)
 {
     struct sl_soft_write tag;
-    while (next_tag(&text, &tag) > 0) {
+    while (parse_next_tag(&text, &tag) > 0) {
         if (tag.key_bytes == cold->key_bytes && memcmp(tag.bytes, cold->text, tag.key_bytes) == 0)
             return true;
     }
     return false;
 }
 
-/* Deletes this node's tags that are not in the text; with `before`, only those that are in that. */
-static int delete_others(struct sl_engine *e, const struct sl_owned *o, struct lines text,
-                         const struct lines *before)
+/* Delete local tags that are not in `text`. If `before` is given, delete only tags listed there. */
+static int delete_obsolete_tags(struct sl_engine *e, const struct sl_owned *o, struct lines text,
+                                const struct lines *before)
 {
     int error = 0;
     uint32_t next = o->owners[e->self_slot].first; /* slot + 1 */
@@ -129,9 +129,9 @@ static int delete_others(struct sl_engine *e, const struct sl_owned *o, struct l
     return error;
 }
 
-/* before: NULL if the lines replace all tags. */
-static int apply(struct sl_engine *e, uint64_t now_ns, struct lines lines,
-                 const struct lines *before)
+/* Apply the difference from `before` to `lines`, or replace all tags if `before` is NULL. */
+static int apply_tags(struct sl_engine *e, uint64_t now_ns, struct lines lines,
+                      const struct lines *before)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
     if (e->phase >= SL_PHASE_LEAVING)
@@ -140,15 +140,15 @@ static int apply(struct sl_engine *e, uint64_t now_ns, struct lines lines,
         return -EOPNOTSUPP;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    int error = check(e, o, lines, before);
+    int error = validate_tags(e, o, lines, before);
     if (error == 0)
         error = write_tags(e, o, lines, before);
-    return error != 0 ? error : delete_others(e, o, lines, before);
+    return error != 0 ? error : delete_obsolete_tags(e, o, lines, before);
 }
 
 int sl_tags_replace(struct sl_engine *e, uint64_t now_ns, const void *text, uint32_t bytes)
 {
-    return apply(e, now_ns, (struct lines){text, (const char *)text + bytes}, NULL);
+    return apply_tags(e, now_ns, (struct lines){text, (const char *)text + bytes}, NULL);
 }
 
 int sl_tags_reconfigure(struct sl_engine *e, uint64_t now_ns, const void *change, uint32_t bytes)
@@ -157,20 +157,22 @@ int sl_tags_reconfigure(struct sl_engine *e, uint64_t now_ns, const void *change
     SL_ASSERT(bytes == sizeof(*c));
     const struct lines before = {c->before, c->before + strlen(c->before)};
     const struct lines configured = {c->after, c->after + strlen(c->after)};
-    return apply(e, now_ns, configured, &before);
+    return apply_tags(e, now_ns, configured, &before);
 }
 
-/* ---- a member's tags as a text; any thread ---- */
+/* ---- Formatting a member's tags (safe on any thread) ---- */
 
 #define LINE_BYTES_MAX (SL_TAG_KEY_BYTES_MAX + 1 + SL_VALUE_BYTES_MAX + 1)
 
-/* Lines, each with its line break; the last one's becomes the zero at the end. */
+/* Sorted, newline-terminated lines. The last newline finally becomes the NUL terminator. */
 struct text {
     char *lines;
     size_t bytes;
-    bool is_cut;
-    /* The first line that found no room, or empty. Later ones are left out, too, so that the text
-     * does not depend on the order in which the tags have arrived. */
+    bool is_truncated;
+    /*
+     * The first line in sort order that did not fit, or empty. All later lines are omitted too, so
+     * that the result does not depend on arrival order.
+     */
     char limit[SL_TAGS_BYTES_MAX + 2];
 };
 
@@ -180,9 +182,9 @@ static size_t line_bytes(const struct text *t, size_t at)
     return (size_t)((const char *)memchr(line, '\n', t->bytes - at) - line) + 1;
 }
 
-static void leave_out(struct text *t, const char *line, size_t bytes)
+static void truncate_at_line(struct text *t, const char *line, size_t bytes)
 {
-    t->is_cut = true;
+    t->is_truncated = true;
     memcpy(t->limit, line, bytes);
     t->limit[bytes] = '\0';
 }
@@ -193,20 +195,20 @@ static void drop_last_line(struct text *t)
     do
         t->bytes--;
     while (t->bytes > 0 && t->lines[t->bytes - 1] != '\n');
-    leave_out(t, t->lines + t->bytes, end - t->bytes);
+    truncate_at_line(t, t->lines + t->bytes, end - t->bytes);
 }
 
 static void add_line(struct text *t, const char *line, size_t bytes)
 {
     size_t at = 0;
     if (bytes >= sizeof(t->limit) || (t->limit[0] != '\0' && strncmp(line, t->limit, bytes) >= 0)) {
-        t->is_cut = true;
+        t->is_truncated = true;
         return;
     }
     while (at < t->bytes && strncmp(t->lines + at, line, line_bytes(t, at)) < 0)
         at += line_bytes(t, at);
     if (at + bytes > SL_TAGS_BYTES_MAX + 1) {
-        leave_out(t, line, bytes);
+        truncate_at_line(t, line, bytes);
         t->bytes = at;
         return;
     }
@@ -236,11 +238,11 @@ static void add_tag(void *context, const struct sl_soft_item *item)
     add_line(t, line, at);
 }
 
-bool sl_tags_read(const struct sl_soft *soft, uint64_t owner_id, uint64_t now_ns,
+bool sl_tags_read(const struct sl_soft *soft, uint64_t originator_id, uint64_t now_ns,
                   char out[SL_TAGS_BYTES_MAX + 1])
 {
     struct text text = {.lines = out};
-    sl_soft_for_each(soft, owner_id, SL_SOFT_TAGS, now_ns, add_tag, &text);
+    sl_soft_for_each(soft, originator_id, SL_SOFT_TAGS, now_ns, add_tag, &text);
     out[text.bytes > 0 ? text.bytes - 1 : 0] = '\0';
-    return !text.is_cut;
+    return !text.is_truncated;
 }

@@ -13,15 +13,15 @@ void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_
     a->cold_bytes_max = cold_bytes;
 }
 
-/* ---- second-hand claims ---- */
+/* ---- Provisional members ---- */
 
-enum standing {
-    FIRST_HAND,  /* from the member itself, or in answer to this node's request */
-    MEMBER,      /* second-hand, from a validated member */
-    UNVALIDATED, /* second-hand, from any other node */
+enum trust {
+    DIRECT,      /* from the member itself, or requested by this node */
+    MEMBER,      /* gossiped by a validated member */
+    UNVALIDATED, /* gossiped by any other node */
 };
 
-static bool is_own(const struct sl_input *input, const struct sl_record *r)
+static bool is_sent_by_subject(const struct sl_input *input, const struct sl_record *r)
 {
     if (input->header.sender_id != r->id)
         return false;
@@ -33,20 +33,21 @@ static bool is_own(const struct sl_input *input, const struct sl_record *r)
     return sl_ip_equal(&input->from, &second);
 }
 
-static enum standing standing_of(const struct sl_engine *e, const struct sl_member_source *source,
-                                 const struct sl_record *r)
+static enum trust classify_source(const struct sl_engine *e, const struct sl_member_source *source,
+                                  const struct sl_record *r)
 {
-    if (is_own(source->input, r) || source->asked_for)
-        return FIRST_HAND;
+    if (is_sent_by_subject(source->input, r) || source->asked_for)
+        return DIRECT;
     return sl_engine_is_from_validated(e, source->input) ? MEMBER : UNVALIDATED;
 }
 
-/* After a restart a node has forgotten which frames it received and which members are gone, so a
- * replay of older frames could bring gone members back. A claim is new if its life began after this
- * node's, or if its sender has answered this node, because that sender's older frames are refused
- * from then on. */
-static bool is_new(const struct sl_engine *e, const struct sl_member_source *source,
-                   const struct sl_record *r)
+/*
+ * A restart loses the replay windows and tombstones, so replayed frames could resurrect old
+ * members. A claim is fresh if it was requested, if its generation is no older than this node's, or
+ * if its sender is validated, after which that sender's older frames are rejected.
+ */
+static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_source *source,
+                           const struct sl_record *r)
 {
     return e->phase != SL_PHASE_MEMBER || source->asked_for ||
            sl_word_generation(r->word) >= sl_word_generation(e->self_word) ||
@@ -55,18 +56,20 @@ static bool is_new(const struct sl_engine *e, const struct sl_member_source *sou
 
 uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id, const struct sl_endpoint *at)
 {
-    const uint64_t asked[] = {id, sl_be64_load(at->ip), sl_be64_load(at->ip + 8)};
-    return (uint32_t)sl_hash(&e->member->admission.secret, asked, sizeof(asked)) | 1;
+    const uint64_t peer[] = {id, sl_be64_load(at->ip), sl_be64_load(at->ip + 8)};
+    return (uint32_t)sl_hash(&e->member->admission.secret, peer, sizeof(peer)) | 1;
 }
 
-/* A replay of recorded frames can direct questions to any address, so their rate is limited, and
- * each takes the place of that address's PING (gossip/node/silent_addresses.h). */
-#define QUESTION_EVERY_NS 10000000ull
+/*
+ * Minimum interval between claim requests, which replayed frames could direct at any address. Each
+ * request also consumes a token of that address (gossip/node/silent_addresses.h).
+ */
+#define REQUEST_INTERVAL_NS 10000000ull
 
 void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_t id)
 {
     struct sl_admission *a = &e->member->admission;
-    if ((a->questioned_ns != 0 && e->now_ns - a->questioned_ns < QUESTION_EVERY_NS) ||
+    if ((a->questioned_ns != 0 && e->now_ns - a->questioned_ns < REQUEST_INTERVAL_NS) ||
         !sl_silent_addresses_ping(&e->silent, &input->from, e->now_ns, false))
         return;
     a->questioned_ns = e->now_ns;
@@ -76,28 +79,31 @@ void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_
                            SL_CLAIM_QUESTION_BYTES);
 }
 
-static bool has_share(const struct sl_engine *e, enum standing standing, uint64_t cold_bytes)
+static bool is_within_provisional_quota(const struct sl_engine *e, enum trust trust,
+                                        uint64_t cold_bytes)
 {
     const struct sl_admission *a = &e->member->admission;
-    uint64_t eighths = standing == UNVALIDATED ? SL_UNVALIDATED_SHARE : SL_PROVISIONAL_SHARE;
+    uint64_t eighths = trust == UNVALIDATED ? SL_UNVALIDATED_SHARE : SL_PROVISIONAL_SHARE;
     uint64_t members = e->config.max_members * eighths / 8;
     if (members < SL_PROVISIONAL_FEW)
         members = SL_PROVISIONAL_FEW;
     return a->count < members && a->cold_bytes + cold_bytes <= a->cold_bytes_max * eighths / 16;
 }
 
-/* Each new member costs an event, a rumor and a probe, so invented ones may not come all at once.
- * Real ones that are refused come with the next repair. */
-static bool is_too_soon(struct sl_engine *e)
+/*
+ * Each new member costs an event, a rumor, and a probe, so limit the arrival rate. Anti-entropy
+ * later delivers any real members that were rejected.
+ */
+static bool is_rate_limited(struct sl_engine *e)
 {
     struct sl_admission *a = &e->member->admission;
     const uint64_t second = e->now_ns >> 30;
-    uint32_t most = e->config.max_members / SL_NEWCOMERS_SHARE;
+    uint32_t max = e->config.max_members / SL_NEWCOMERS_SHARE;
     if (a->second != second) {
         a->second = second;
         a->newcomers = 0;
     }
-    return a->newcomers >= (most > SL_NEWCOMERS_FEW ? most : SL_NEWCOMERS_FEW);
+    return a->newcomers >= (max > SL_NEWCOMERS_FEW ? max : SL_NEWCOMERS_FEW);
 }
 
 bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot)
@@ -125,7 +131,7 @@ void sl_admission_mark_provisional(struct sl_engine *e, uint32_t slot)
     a->cold_bytes += sl_view_cold_bytes(e->view, slot);
 }
 
-/* ---- a full table ---- */
+/* ---- Table overflow ---- */
 
 void sl_admission_refused(struct sl_engine *e, int error)
 {
@@ -141,14 +147,14 @@ void sl_admission_refused(struct sl_engine *e, int error)
     }
 }
 
-static int add_with_room(struct sl_engine *e, const struct sl_record *r, bool first_hand,
-                         uint32_t *slot)
+static int add_with_eviction(struct sl_engine *e, const struct sl_record *r, bool is_direct,
+                             uint32_t *slot)
 {
     int error = sl_view_add(e->view, r->id, r->word, &r->identity, slot);
     bool is_full = error == -ENOSPC || (error == -ENOBUFS && !sl_view_awaits_room(e->view));
-    if (is_full && sl_retention_make_room(e, first_hand))
+    if (is_full && sl_retention_make_room(e, is_direct))
         error = sl_view_add(e->view, r->id, r->word, &r->identity, slot);
-    else if (is_full && first_hand)
+    else if (is_full && is_direct)
         e->member->admission.wants_room = true;
     return error;
 }
@@ -156,32 +162,34 @@ static int add_with_room(struct sl_engine *e, const struct sl_record *r, bool fi
 bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source,
                       const struct sl_record *r, uint32_t *slot)
 {
-    enum standing standing = standing_of(e, source, r);
-    if (!is_new(e, source, r)) {
-        /* The sender's answer is new, and what it sends after that is accepted. */
+    enum trust trust = classify_source(e, source, r);
+    if (!is_claim_fresh(e, source, r)) {
+        /* A reply will validate the sender, so that its later gossip is accepted. */
         sl_engine_drop(e, SL_DROP_POSSIBLE_REPLAY);
         sl_admission_ask(e, source->input, source->input->header.sender_id);
         return false;
     }
-    if (standing != FIRST_HAND && !has_share(e, standing, sl_cold_bytes(&r->identity))) {
+    if (trust != DIRECT && !is_within_provisional_quota(e, trust, sl_cold_bytes(&r->identity))) {
         sl_engine_drop(e, SL_DROP_PROVISIONAL_LIMIT);
         return false;
     }
-    if (standing != FIRST_HAND && is_too_soon(e)) {
+    if (trust != DIRECT && is_rate_limited(e)) {
         sl_engine_drop(e, SL_DROP_JOIN_RATE_LIMIT);
         return false;
     }
-    int error = add_with_room(e, r, standing == FIRST_HAND, slot);
+    int error = add_with_eviction(e, r, trust == DIRECT, slot);
     if (error) {
         sl_admission_refused(e, error);
         return false;
     }
-    /* Where members sign, second-hand members do not count as accusers at first
-     * (gossip/detect/accusers.h). An address is easily forged, so a claim that came from its own
-     * address does not show that the member exists. */
-    bool is_known = standing == FIRST_HAND && (!e->evidence.is_signed || source->asked_for);
+    /*
+     * With signing enforced, provisional members initially do not count as accusers
+     * (gossip/detect/accusers.h). Source addresses can be spoofed, so in that mode even a member's
+     * own claim is provisional unless it was requested.
+     */
+    bool is_known = trust == DIRECT && (!e->evidence.is_signed || source->asked_for);
     if (!is_known)
         sl_admission_mark_provisional(e, *slot);
-    e->member->admission.newcomers += standing != FIRST_HAND;
+    e->member->admission.newcomers += trust != DIRECT;
     return true;
 }

@@ -1,14 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Admission of members to the view. A claim comes first-hand, from the member itself or in answer
- * to a request (sync), or second-hand, unasked from another node. Any node can invent members. So
- * second-hand members, until they have answered this node, may fill only a part of the table, and
- * half of that share of the memory for cold records, because real members' records are short.
- * Within one second they may fill at most a quarter of the table. A later sync brings refused
- * members again, so views still become equal. In a full table, dead and left members are replaced
- * first, then second-hand ones. Then members that never answered are probed, and forgotten if they
- * stay silent. One thread.
+ * Admission control for new members.
+ *
+ * A claim is direct if it comes from the member itself or in a sync reply. A member learned from
+ * unsolicited gossip is provisional until it replies. Any node can invent members, so provisional
+ * ones are limited in table slots, cold record memory, and arrival rate. Anti-entropy later
+ * delivers real members that were rejected.
+ *
+ * A full table evicts LEFT and DEAD members first, then provisional ones. As a last resort, members
+ * that never replied are probed and evicted if they stay silent. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,37 +26,39 @@ struct sl_member_source;
 struct sl_record;
 
 struct sl_admission {
-    uint64_t *provisional; /* a bit per slot: known only second-hand and not validated */
-    uint32_t count;        /* second-hand members */
+    uint64_t *provisional; /* bitmap, indexed by slot */
+    uint32_t count;        /* provisional members */
     uint64_t cold_bytes;   /* bytes of their cold records */
     uint64_t cold_bytes_max;
-    uint64_t asked_ns;         /* when a member was last probed to make room; 0: never */
-    uint64_t refused_ns;       /* when the last claim found no room; 0: never */
-    uint64_t second;           /* the current second (2^30 ns), for `newcomers` */
-    uint32_t newcomers;        /* second-hand members added in it */
-    bool wants_room;           /* a first-hand claim has found no room */
-    struct sl_hash_key secret; /* random key of the questions' numbers */
-    uint64_t questioned_ns;    /* when a sender was last asked for its own claim; 0: never */
+    uint64_t asked_ns;         /* time of the last eviction probe, or 0 */
+    uint64_t refused_ns;       /* when a claim was last rejected for lack of space, or 0 */
+    uint64_t second;           /* current rate limit window, in units of 2^30 ns */
+    uint32_t newcomers;        /* members added from gossip in that window */
+    bool wants_room;           /* a direct claim was rejected because the table is full */
+    struct sl_hash_key secret; /* random key for claim request cookies */
+    uint64_t questioned_ns;    /* time of the last claim request, or 0 */
     uint64_t requested_id;     /* the member whose claim was requested last */
 };
 
 void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,
                          uint64_t cold_bytes);
-/* Adds the member of a claim. false: refused and counted, with an event if the table is full. */
+/* Add the claim's member to the view. If it is rejected, count a drop and return false. */
 bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source,
                       const struct sl_record *r, uint32_t *slot);
-/* Number of the request for a sender's own claim. Only the request's receiver can know it. */
+/* Return the request number for a claim request: a keyed hash of the peer's ID and address. */
 uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id,
                                const struct sl_endpoint *at);
-/* A claim was refused because there is no room. */
+/* Count a claim that did not fit. If the table is full, also emit a rate-limited event. */
 void sl_admission_refused(struct sl_engine *e, int error);
 bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot);
-/* Call it when the member has answered, and before it is forgotten or its description changes.
- * true: it was second-hand. */
+/*
+ * Clear the provisional flag and return its old value. Call this when the member replies, and
+ * before reaping it or replacing its cold record.
+ */
 bool sl_admission_clear_provisional(struct sl_engine *e, uint32_t slot);
 void sl_admission_mark_provisional(struct sl_engine *e, uint32_t slot);
 
-/* Asks the frame's sender for the claim of the member with this id. */
+/* Request the claim of member `id` from the frame's sender, subject to rate limits. */
 void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_t id);
 
 __END_DECLS

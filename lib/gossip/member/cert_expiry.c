@@ -101,9 +101,11 @@ static bool is_mostly_expired(const struct sl_cert_tally *tally)
     return tally->invalid > 0 && tally->invalid + tally->expiring > tally->total / 2;
 }
 
-/* An exclusion lasts until the member renews, so a partition must not end a mass expiry by hiding
- * part of the majority. Dead members therefore count in a second tally. Those that are excluded
- * already cannot start a mass expiry, because retired machines would add up to one. */
+/*
+ * An exclusion lasts until the member renews, so a partition must not end a mass expiry by hiding
+ * part of the majority. Dead members therefore count in a second tally. Those that are already
+ * excluded cannot start a mass expiry, or decommissioned hosts would eventually trigger one.
+ */
 static void count_member(struct sl_engine *e, uint32_t slot,
                          const struct sl_certificate *certificate)
 {
@@ -116,8 +118,8 @@ static void count_member(struct sl_engine *e, uint32_t slot,
         add_to_tally(&expiry->live_or_dead, certificate, expiry->scan_s);
 }
 
-static void apply_dates(struct sl_engine *e, uint32_t slot,
-                        const struct sl_certificate *certificate)
+static void apply_validity_period(struct sl_engine *e, uint32_t slot,
+                                  const struct sl_certificate *certificate)
 {
     struct sl_cert_expiry *expiry = &e->member->cert_expiry;
     if (is_valid_at(certificate, expiry->scan_s)) {
@@ -143,7 +145,7 @@ static bool start_scan(struct sl_cert_expiry *expiry, uint64_t now_s)
     return true;
 }
 
-static void finish_pass(struct sl_cert_expiry *expiry)
+static void finish_scan_phase(struct sl_cert_expiry *expiry)
 {
     const bool is_mass_expiry =
         is_mostly_expired(&expiry->live) || is_mostly_expired(&expiry->live_or_dead);
@@ -166,10 +168,10 @@ bool sl_cert_expiry_poll(struct sl_engine *e)
         if (expiry->scan == SL_CERT_SCAN_COUNT)
             count_member(e, slot, &certificate);
         else
-            apply_dates(e, slot, &certificate);
+            apply_validity_period(e, slot, &certificate);
     }
     if (expiry->next_slot >= end)
-        finish_pass(expiry);
+        finish_scan_phase(expiry);
     return expiry->scan != SL_CERT_SCAN_IDLE;
 }
 
@@ -192,14 +194,14 @@ bool sl_cert_expiry_is_superseded(const struct sl_engine *e, uint32_t slot,
                                   const struct sl_record *claim)
 {
     const struct sl_signed *signed_last = &claim->identity.signed_last;
-    struct sl_certificate held, claimed;
+    struct sl_certificate stored, claimed;
     if (e->is_expired == NULL || signed_last->tail_bytes != SL_TAIL_BYTES_MAX ||
         !sl_certificate_read(signed_last->tail + SL_PUBLIC_KEY_BYTES, &claimed) ||
-        wall_s(e) <= claimed.until_s || !read_certificate(e, slot, &held))
+        wall_s(e) <= claimed.until_s || !read_certificate(e, slot, &stored))
         return false;
     const uint8_t *held_key = sl_cold_key(sl_view_cold(e->view, slot));
     return memcmp(held_key, signed_last->tail, SL_PUBLIC_KEY_BYTES) != 0 &&
-           (wall_s(e) <= held.until_s || claimed.from_s < held.from_s);
+           (wall_s(e) <= stored.until_s || claimed.from_s < stored.from_s);
 }
 
 struct sl_certificate_status sl_engine_certificate_status(const struct sl_engine *e)

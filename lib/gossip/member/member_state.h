@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The state of member/ in an engine, and the includes of all its files. */
+/* Private state and common includes of the membership component. */
 #include <stdint.h>
 
 #include "lib/gossip/member/admission.h"
@@ -14,15 +14,15 @@
 #include "lib/store/table/ages.h"
 
 struct sl_member_state {
-    struct sl_identity identity;      /* this node's own */
-    char fields[SL_FIELDS_BYTES_MAX]; /* its fields */
+    struct sl_identity identity;      /* contents of the local claim */
+    char fields[SL_FIELDS_BYTES_MAX]; /* storage for identity.fields */
     uint8_t service_field;            /* SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or 0 */
     bool is_unreachable;
     struct sl_tag_note tags;
-    uint64_t wall_s; /* the clock's time at the start, or the epoch */
+    uint64_t wall_s; /* Unix time at startup, at least SL_GENERATION_EPOCH_S */
     struct sl_settle settle;
     struct sl_admission admission;
-    struct sl_ages ages; /* by the time since the engine's start */
+    struct sl_ages ages; /* time of each member's last change, relative to startup */
     uint32_t gone_count; /* DEAD and LEFT members in the view */
     struct sl_timer retention_timer;
     uint32_t room_cursor;

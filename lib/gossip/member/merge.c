@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Merges records into the view. The greater word wins; everything else depends on whether the word
- * changed. */
+/* The greater state word wins. Claims with equal words are ordered by wins_tie(). */
 #include <errno.h>
 
 #include "lib/api/macros.h"
@@ -8,8 +7,10 @@
 #include "lib/store/view/cold_claim.h"
 #include "lib/wire/record_prefix.h"
 
-/* Merging a record waits for memory some ten times in a row. These waits overlap if all records of
- * an input load at once: cells, then data per slot, then cold records. */
+/*
+ * Merging a record incurs about ten dependent cache misses. Overlap them by prefetching for all
+ * records in stages: hash cells, per-slot data, and then cold records.
+ */
 void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *records,
                     uint32_t count, uint32_t *slots)
 {
@@ -59,26 +60,28 @@ static bool is_gone(uint64_t word)
     return word != 0 && !sl_word_is_live(word);
 }
 
-/* SL_RUMOR_IF_FEW makes a rumor if the last spread time had at most this many changes. */
+/* SL_RUMOR_IF_FEW gossips a change if the view has had at most this many recent changes. */
 #define FEW_CHANGES 32
 
-static void spread(struct sl_engine *e, uint32_t slot, uint8_t record_type, enum sl_class traffic,
-                   uint64_t accuser_id, enum sl_merge_rumor rumor)
+static void update_rumor(struct sl_engine *e, uint32_t slot, uint8_t record_type,
+                         enum sl_class traffic, uint64_t accuser_id, enum sl_merge_rumor rumor)
 {
-    bool are_few = e->phase == SL_PHASE_MEMBER && e->member->settle.sum <= FEW_CHANGES;
+    bool is_quiet = e->phase == SL_PHASE_MEMBER && e->member->settle.sum <= FEW_CHANGES;
     if (rumor == SL_RUMOR ||
-        (rumor == SL_RUMOR_IF_FEW && (are_few || traffic == SL_CLASS_REFUTATION)))
+        (rumor == SL_RUMOR_IF_FEW && (is_quiet || traffic == SL_CLASS_REFUTATION)))
         sl_gossip_disseminate(e, slot, record_type, traffic, accuser_id);
     else
-        sl_rumors_remove(&e->spread->rumors, slot); /* that rumor is about an earlier word */
+        sl_rumors_remove(&e->spread->rumors, slot); /* any queued rumor is obsolete */
 }
 
-/* A member that was there all the time learns that it was declared dead, and refutes that within
- * seconds. One that comes back later was away: in a long pause, or cut off. */
+/*
+ * A DEAD that is refuted within this many seconds counts as a false positive. A member that takes
+ * longer was probably paused or partitioned.
+ */
 #define FALSE_DEATH_S 10
 
-static bool is_false_death(const struct sl_engine *e, uint32_t slot, uint64_t word,
-                           uint64_t previous)
+static bool is_false_positive(const struct sl_engine *e, uint32_t slot, uint64_t word,
+                              uint64_t previous)
 {
     uint32_t died_s = e->member->ages.since_s[slot];
     return sl_word_status(word) == SL_ALIVE && sl_word_status(previous) == SL_DEAD &&
@@ -93,30 +96,30 @@ static bool is_arrival(uint64_t word, uint64_t previous)
            sl_word_status(previous) != SL_ALIVE;
 }
 
-static void became_alive(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous,
-                         enum sl_merge_rumor rumor)
+static void handle_member_alive(struct sl_engine *e, uint32_t slot, uint64_t word,
+                                uint64_t previous, enum sl_merge_rumor rumor)
 {
-    bool same_life = sl_word_generation(previous) == sl_word_generation(word);
-    bool was_accused = same_life && sl_word_status(previous) != SL_ALIVE;
-    if (same_life && sl_word_status(previous) == SL_SUSPECT)
+    bool same_generation = sl_word_generation(previous) == sl_word_generation(word);
+    bool was_accused = same_generation && sl_word_status(previous) != SL_ALIVE;
+    if (same_generation && sl_word_status(previous) == SL_SUSPECT)
         SL_STAT(e, suspicions_refuted);
     sl_engine_member_lives(e, slot);
-    spread(e, slot, SL_RECORD_ALIVE,
-           was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumor);
+    update_rumor(e, slot, SL_RECORD_ALIVE,
+                 was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumor);
     sl_member_notify(e,
                      is_arrival(word, previous) ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED,
                      slot, word, previous, 0);
 }
 
-static enum sl_event_type event_of_end(uint64_t word, bool removed)
+static enum sl_event_type departure_event_type(uint64_t word, bool removed)
 {
     if (sl_word_status(word) == SL_DEAD)
         return SL_EVENT_MEMBER_DEAD;
     return removed ? SL_EVENT_MEMBER_REMOVED : SL_EVENT_MEMBER_LEFT;
 }
 
-static void became_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous,
-                        uint64_t accuser_id)
+static void handle_member_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous,
+                               uint64_t accuser_id)
 {
     bool dead = sl_word_status(word) == SL_DEAD;
     bool removed = !dead && accuser_id != 0;
@@ -126,12 +129,12 @@ static void became_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
     if (removed && accuser_id != e->self_id)
         SL_STAT(e, removals_received);
     sl_retention_note(e);
-    sl_member_notify(e, event_of_end(word, removed), slot, word, previous, accuser_id);
+    sl_member_notify(e, departure_event_type(word, removed), slot, word, previous, accuser_id);
 }
 
 /* A LEFT with an accuser is an operator's removal. */
-static void raise_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
-                       enum sl_merge_rumor rumor)
+static void advance_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
+                         enum sl_merge_rumor rumor)
 {
     struct sl_member_state *m = e->member;
     uint64_t previous = sl_view_slot_word(e->view, slot);
@@ -142,7 +145,7 @@ static void raise_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64
     else
         sl_view_raise(e->view, slot, word);
     sl_settle_note(e);
-    if (is_false_death(e, slot, word, previous))
+    if (is_false_positive(e, slot, word, previous))
         SL_STAT(e, false_positives);
     sl_ages_note(&m->ages, slot, e->now_ns - e->started_ns);
     if (is_gone(previous) != is_gone(word))
@@ -152,18 +155,20 @@ static void raise_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64
 
     switch (sl_word_status(word)) {
     case SL_ALIVE:
-        became_alive(e, slot, word, previous, rumor);
+        handle_member_alive(e, slot, word, previous, rumor);
         return;
     case SL_SUSPECT:
-        /* This may accuse a newer life than the one known. The member is a peer again, and its
-         * claim will follow. */
+        /*
+         * The suspicion may be about a newer generation of a member that was gone. Make it a peer
+         * again; its claim will follow.
+         */
         sl_engine_member_lives(e, slot);
         sl_rumors_remove(&e->spread->rumors, slot);
         sl_member_notify(e, SL_EVENT_MEMBER_SUSPECT, slot, word, previous, accuser_id);
         return;
     case SL_DEAD:
     case SL_LEFT:
-        became_gone(e, slot, word, previous, accuser_id);
+        handle_member_gone(e, slot, word, previous, accuser_id);
         return;
     }
 }
@@ -171,25 +176,25 @@ static void raise_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64
 void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
                    enum sl_merge_rumor rumor)
 {
-    raise_word(e, slot, word, accuser_id, rumor);
+    advance_word(e, slot, word, accuser_id, rumor);
     if (sl_word_is_live(word))
         return;
     uint8_t type = accuser_id != 0 ? SL_RECORD_REMOVED : SL_RECORD_LEFT;
     if (sl_word_status(word) == SL_DEAD)
         type = SL_RECORD_DEAD;
-    spread(e, slot, type, sl_record_class(type), accuser_id, rumor);
+    update_rumor(e, slot, type, sl_record_class(type), accuser_id, rumor);
 }
 
 bool sl_merge_is_of_its_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot)
 {
     /* The name in the view was checked against the id when it was added. */
-    const struct sl_cold *held = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
-    return (held != NULL && sl_cold_is_named(held, &r->identity)) ||
+    const struct sl_cold *stored = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
+    return (stored != NULL && sl_cold_is_named(stored, &r->identity)) ||
            r->id == sl_member_id(&e->cluster, r->identity.name, r->identity.name_bytes);
 }
 
-static void add_claimed(struct sl_engine *e, const struct sl_member_source *source,
-                        const struct sl_record *r)
+static void add_member(struct sl_engine *e, const struct sl_member_source *source,
+                       const struct sl_record *r)
 {
     uint32_t slot;
     if (!sl_admission_add(e, source, r, &slot))
@@ -197,7 +202,7 @@ static void add_claimed(struct sl_engine *e, const struct sl_member_source *sour
     sl_ages_note(&e->member->ages, slot, e->now_ns - e->started_ns);
     sl_settle_note(e);
     sl_member_observe(e, slot, r->word, 0);
-    became_alive(e, slot, r->word, 0, sl_merge_rumor_of(source));
+    handle_member_alive(e, slot, r->word, 0, sl_merge_rumor_of(source));
 }
 
 void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
@@ -215,7 +220,7 @@ void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
     e->member->gone_count++;
     sl_ages_note(&e->member->ages, slot, e->now_ns - e->started_ns);
     sl_member_observe(e, slot, r->word, 0);
-    became_gone(e, slot, r->word, 0, is_dead ? source->input->header.sender_id : 0);
+    handle_member_gone(e, slot, r->word, 0, is_dead ? source->input->header.sender_id : 0);
 }
 
 int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity)
@@ -227,20 +232,22 @@ int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identi
     return error;
 }
 
-/* The slot that sl_merge_ahead() found, unless earlier records have changed it. */
-static uint32_t find(const struct sl_engine *e, uint32_t seen_slot, uint64_t id, uint64_t *word)
+/* Use the slot from sl_merge_ahead() unless an earlier record has invalidated it. */
+static uint32_t find_member(const struct sl_engine *e, uint32_t slot_hint, uint64_t id,
+                            uint64_t *word)
 {
-    if (seen_slot != SL_SLOT_NONE && sl_view_slot_is_of(e->view, seen_slot, id, word))
-        return seen_slot;
+    if (slot_hint != SL_SLOT_NONE && sl_view_slot_is_of(e->view, slot_hint, id, word))
+        return slot_hint;
     return sl_view_find(e->view, id, word);
 }
 
 bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *source,
                           const struct sl_record_prefix *claim)
 {
-    uint64_t held;
-    uint32_t slot = claim->type == SL_RECORD_ALIVE ? find(e, source->seen_slot, claim->id, &held)
-                                                   : SL_SLOT_NONE;
+    uint64_t stored;
+    uint32_t slot = claim->type == SL_RECORD_ALIVE
+                        ? find_member(e, source->seen_slot, claim->id, &stored)
+                        : SL_SLOT_NONE;
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
     /* A signature is valid for one word only, so an unsigned claim must replace a signed record. */
     if (cold == NULL || cold->tail_bytes != 0)
@@ -248,7 +255,7 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
     struct sl_packed_identity identity = sl_cold_packed(cold);
     if (!sl_record_body_describes(claim, &identity))
         return false;
-    if (claim->word > held)
+    if (claim->word > stored)
         sl_merge_word(e, slot, claim->word, 0, sl_merge_rumor_of(source));
     return true;
 }
@@ -277,18 +284,18 @@ static void report_replaced_claim(struct sl_engine *e, uint32_t slot, uint64_t w
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *r)
 {
-    uint64_t held = 0;
-    uint32_t slot = find(e, source->seen_slot, r->id, &held);
+    uint64_t stored = 0;
+    uint32_t slot = find_member(e, source->seen_slot, r->id, &stored);
     if (!sl_merge_is_of_its_name(e, r, slot)) {
         sl_engine_drop(e, SL_DROP_WIRE_FIELD);
         return;
     }
     if (slot == SL_SLOT_NONE) {
-        add_claimed(e, source, r);
+        add_member(e, source, r);
         return;
     }
-    const bool is_tie = r->word == held;
-    if (r->word < held || (is_tie && !wins_tie(e, slot, r)) || !sl_signing_admits(e, slot, r))
+    const bool is_tie = r->word == stored;
+    if (r->word < stored || (is_tie && !wins_tie(e, slot, r)) || !sl_signing_admits(e, slot, r))
         return;
     const bool is_conflict = is_tie && !sl_cold_equal(sl_view_cold(e->view, slot), &r->identity);
     const bool has_moved = sl_view_has_moved(e->view, slot, &r->identity);
@@ -298,27 +305,27 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
         return;
     }
     if (is_tie) /* the certificate may have changed without the word */
-        sl_cert_expiry_observe(e, slot, held, held);
+        sl_cert_expiry_observe(e, slot, stored, stored);
     if (is_conflict)
-        report_replaced_claim(e, slot, held);
+        report_replaced_claim(e, slot, stored);
     else if (!is_tie)
         sl_merge_word(e, slot, r->word, 0, sl_merge_rumor_of(source));
     /* A member that restarts before it is declared dead stays up, so no `up` event carries its new
      * address. */
-    if (has_moved && sl_word_is_live(held) && is_arrival(r->word, held))
+    if (has_moved && sl_word_is_live(stored) && is_arrival(r->word, stored))
         sl_member_notify(e, SL_EVENT_MEMBER_UPDATED, slot, r->word, r->word, 0);
 }
 
 void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
-    const bool is_there = slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, from);
+    const bool address_matches = slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, from);
     sl_silent_addresses_heard(&e->silent, from);
-    if (slot == SL_SLOT_NONE || is_there)
+    if (slot == SL_SLOT_NONE || address_matches)
         sl_responders_note(&e->responders, id, from);
     if (e->planes != NULL)
-        sl_planes_heard(e, is_there ? slot : SL_SLOT_NONE, from->plane);
-    if (!is_there)
+        sl_planes_heard(e, address_matches ? slot : SL_SLOT_NONE, from->plane);
+    if (!address_matches)
         return;
     sl_view_validate_in(e->view, slot, from->plane);
     (void)sl_admission_clear_provisional(e, slot);
@@ -328,23 +335,23 @@ void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoi
  * while it counts as live, because no node would ever declare it dead. */
 int sl_engine_remove(struct sl_engine *e, uint64_t now_ns, const char *name, uint32_t name_bytes)
 {
-    uint64_t id = sl_member_id(&e->cluster, name, name_bytes), held = 0;
-    uint32_t slot = sl_view_find(e->view, id, &held);
+    uint64_t id = sl_member_id(&e->cluster, name, name_bytes), stored = 0;
+    uint32_t slot = sl_view_find(e->view, id, &stored);
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
     if (id == e->self_id)
         return -EINVAL;
     if (slot == SL_SLOT_NONE)
         return -ENOENT;
-    if (sl_word_is_live(held) && !sl_engine_is_exempt(e, slot))
+    if (sl_word_is_live(stored) && !sl_engine_is_exempt(e, slot))
         return -EBUSY;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     SL_STAT(e, removals_issued);
-    if (sl_word_status(held) == SL_LEFT && sl_view_is_removed(e->view, slot))
+    if (sl_word_status(stored) == SL_LEFT && sl_view_is_removed(e->view, slot))
         sl_gossip_disseminate(e, slot, SL_RECORD_REMOVED, sl_record_class(SL_RECORD_REMOVED),
                               e->self_id);
     else
-        sl_merge_word(e, slot, sl_word_with_status(held, SL_LEFT), e->self_id, SL_RUMOR);
+        sl_merge_word(e, slot, sl_word_with_status(stored, SL_LEFT), e->self_id, SL_RUMOR);
     return 0;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Merges records into the view, sends events about members to the host, and notes which members are
- * validated: they have answered this node at their address. One thread. */
+/*
+ * Merges membership records into the view, emits member events, and tracks address validation. An
+ * address is validated once the member has replied from it. Engine thread only.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -16,20 +18,20 @@ struct sl_input;
 struct sl_record;
 struct sl_record_prefix;
 
-/* Where a record about a member comes from. */
+/* Origin of a membership record. */
 struct sl_member_source {
-    const struct sl_input *input; /* the frame */
-    bool by_sync;                 /* it belongs to a sync, in either direction */
-    bool asked_for;               /* it answers this node's request */
-    bool by_asked_member;         /* the sender is the member that was asked */
-    uint32_t seen_slot; /* where sl_merge_ahead() saw the record's member, or SL_SLOT_NONE */
+    const struct sl_input *input;
+    bool by_sync;         /* part of a sync request or reply */
+    bool asked_for;       /* part of a reply to this node's request */
+    bool by_asked_member; /* the sender is the member to which the request was sent */
+    uint32_t seen_slot;   /* lookup hint from sl_merge_ahead(), or SL_SLOT_NONE */
 };
 
-/* Does a change of a member's word become a rumor? */
+/* Whether to gossip a change to a member's state word. */
 enum sl_merge_rumor {
-    SL_RUMOR,        /* yes */
-    SL_RUMOR_IF_FEW, /* only if few members changed lately: others may know what a sync brought */
-    SL_RUMOR_NONE,   /* no: others detect it in the same way as this node */
+    SL_RUMOR,        /* always */
+    SL_RUMOR_IF_FEW, /* only refutations, or if the view is quiet; used for sync results */
+    SL_RUMOR_NONE,   /* never, because other nodes detect the change themselves */
 };
 
 static inline enum sl_merge_rumor sl_merge_rumor_of(const struct sl_member_source *source)
@@ -37,36 +39,46 @@ static inline enum sl_merge_rumor sl_merge_rumor_of(const struct sl_member_sourc
     return source->by_sync ? SL_RUMOR_IF_FEW : SL_RUMOR;
 }
 
-/* Merges a record if it is a claim that describes a known member as this view does. Most claims do,
- * and then nothing in them needs to be read again. false: nothing was done. */
+/*
+ * Fast path for the common case of an unsigned claim whose contents match the stored ones, which
+ * avoids parsing it. Return false if the record needs the general path.
+ */
 bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *source,
                           const struct sl_record_prefix *claim);
-/* Merges any other claim. */
+/* Merge a fully parsed claim. */
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *r);
 /* Adds an unknown LEFT or DEAD member (sl_record_write_leaver()), if this node requested it. */
 void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
                      const struct sl_record *r);
-/* Replaces a member's cold record. 0 or -ENOBUFS. */
+/* Replace a member's cold record. Return 0 or -ENOBUFS. */
 int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity);
-/* Does the claim's id belong to its name? Ids are hashes of names, so any other claim is forged.
- * slot: the id's, or SL_SLOT_NONE. */
+/*
+ * Return true if the claim's ID is the hash of its name. `slot` is the slot that holds this ID, or
+ * SL_SLOT_NONE.
+ */
 bool sl_merge_is_of_its_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot);
-/* Prefetches the memory that merging these records will read, and stores their members' slots,
- * which saves a second search (SL_SLOT_NONE: not known). */
+/*
+ * Prefetch the memory needed to merge these records. Store each member's slot (or SL_SLOT_NONE) in
+ * `slots` to save a second lookup.
+ */
 void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *records,
                     uint32_t count, uint32_t *slots);
-/* Raises a known member's word, and updates everything that depends on it. LEFT with an accuser
- * means REMOVED, which may follow a LEFT with the same word. */
+/*
+ * Advance a known member's state word and update all dependent state. LEFT with a nonzero
+ * accuser_id is a removal, which may have the same word as the current LEFT.
+ */
 void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
                    enum sl_merge_rumor rumor);
 
-/* slot: the member's; SL_SLOT_NONE: this node itself. */
+/* Emit an event about the member in `slot`, or about this node if that is SL_SLOT_NONE. */
 void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
                       uint64_t previous_word, uint64_t accuser_id);
 
-/* Notes an answer by this member that validates its address, because only the receiver of this
- * node's request can have sent it. */
+/*
+ * Mark `from` as validated if it is the member's address. Call this only for a reply that echoes
+ * the nonce of one of this node's requests.
+ */
 void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from);
 
 /* Return true if the member's claim has a field of this type. */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Observers: functions of higher rooms that are called when a member's word changes. */
+/* Callbacks that notify higher-level components of member changes. Engine thread only. */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -10,15 +10,16 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* Called after a member's word and description have changed. previous 0: the member was not known.
- * word 0: it is about to be forgotten. */
+/*
+ * Called after a member's state word or claim has changed. `previous` is 0 for a new member, and
+ * `word` is 0 for a member that is about to be reaped.
+ */
 typedef void (*sl_member_observer_fn)(struct sl_engine *e, uint32_t slot, uint64_t word,
                                       uint64_t previous);
 
-/* Defined in gossip/engine/upcalls.c, in the order of the calls; ends with NULL. */
+/* NULL-terminated and called in order. Defined in gossip/engine/upcalls.c. */
 extern const sl_member_observer_fn sl_member_observers[];
-/* Observers that are called only when a member dies, leaves, comes back or is forgotten; most
- * changes are none of these. */
+/* Observers that are called only when a member dies, leaves, returns, or is reaped. */
 extern const sl_member_observer_fn sl_member_life_observers[];
 
 static inline void sl_member_observe(struct sl_engine *e, uint32_t slot, uint64_t word,

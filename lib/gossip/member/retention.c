@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Retention: dead and left members are kept until no rumor of their life can be under way, and are
- * then forgotten. */
+/* DEAD and LEFT members are kept as tombstones so that old rumors cannot resurrect them. */
 #include "lib/gossip/member/member_state.h"
 
 #define SWEEP_NS        100000000ull
@@ -27,15 +26,16 @@ void sl_retention_forget(struct sl_engine *e, uint32_t slot)
     sl_view_forget(e->view, slot);
 }
 
-/* ---- a full table ---- */
+/* ---- Eviction ---- */
 
-/* Slots searched for one free place; in a small table that is all of them. */
-#define SLOTS_PER_PLACE 1024
+/* Maximum slots scanned per eviction. More would find a better victim at a higher CPU cost. */
+#define SLOTS_PER_EVICTION 1024
 
-/* Order in which members are forgotten, the highest first; 0: never. LEFT members come first, then
- * dead ones that never answered this node, because they may be invented, then other dead ones, then
- * live second-hand ones. */
-static uint32_t readiness(const struct sl_engine *e, uint32_t slot, bool or_provisional)
+/*
+ * Higher priorities are evicted first, and 0 never. The order is LEFT members, unvalidated DEAD
+ * members (which may be fake), other DEAD members, and live provisional members.
+ */
+static uint32_t eviction_priority(const struct sl_engine *e, uint32_t slot, bool or_provisional)
 {
     uint64_t word = sl_view_slot_word(e->view, slot);
     if (word == 0 || slot == e->self_slot)
@@ -43,7 +43,7 @@ static uint32_t readiness(const struct sl_engine *e, uint32_t slot, bool or_prov
     if (sl_word_is_live(word))
         return or_provisional && sl_admission_is_provisional(e, slot) ? 1 : 0;
     if (e->peers.count > 0 && sl_rumors_class(&e->spread->rumors, slot) != SL_CLASS_COUNT)
-        return 0; /* its peers may not know yet */
+        return 0; /* its departure is still being gossiped */
     if (sl_word_status(word) == SL_LEFT)
         return 4;
     return sl_view_is_validated(e->view, slot) ? 2 : 3;
@@ -51,16 +51,16 @@ static uint32_t readiness(const struct sl_engine *e, uint32_t slot, bool or_prov
 
 bool sl_retention_make_room(struct sl_engine *e, bool or_provisional)
 {
-    uint32_t best = SL_SLOT_NONE, best_readiness = 0;
+    uint32_t best = SL_SLOT_NONE, best_priority = 0;
     bool any = e->member->gone_count > 0 || (or_provisional && e->member->admission.count > 0);
-    for (uint32_t i = 0; any && i < SLOTS_PER_PLACE && i < e->config.max_members; i++) {
+    for (uint32_t i = 0; any && i < SLOTS_PER_EVICTION && i < e->config.max_members; i++) {
         uint32_t slot = e->member->room_cursor;
         e->member->room_cursor = (e->member->room_cursor + 1) % e->config.max_members;
-        uint32_t r = readiness(e, slot, or_provisional);
-        if (r > best_readiness || (r != 0 && r == best_readiness &&
-                                   e->member->ages.since_s[slot] < e->member->ages.since_s[best])) {
+        uint32_t r = eviction_priority(e, slot, or_provisional);
+        if (r > best_priority || (r != 0 && r == best_priority &&
+                                  e->member->ages.since_s[slot] < e->member->ages.since_s[best])) {
             best = slot;
-            best_readiness = r;
+            best_priority = r;
         }
     }
     if (best == SL_SLOT_NONE)
@@ -85,7 +85,7 @@ void sl_retention_fire(struct sl_engine *e)
         sl_timer_set(&e->timers, &e->member->retention_timer, e->now_ns + SWEEP_NS);
 }
 
-/* ---- counting recent changes of the view ---- */
+/* ---- Recent view changes ---- */
 
 void sl_settle_fire(struct sl_engine *e)
 {

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* This node's own word, whose incarnation no other node may raise, and the records that it
- * writes. */
+/* The local state word and claim. Only this node increments its own incarnation. */
 #include <errno.h>
 #include <string.h>
 
@@ -20,7 +19,7 @@ bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *e
             sl_ip_and_port_equal(endpoint, &c->bound_second));
 }
 
-/* Returns the bytes of this node's fields. */
+/* Encode the optional fields of the local claim and return their length. */
 static uint8_t write_fields(struct sl_engine *e, uint8_t service_field)
 {
     char *fields = e->member->fields;
@@ -42,7 +41,7 @@ static uint8_t write_fields(struct sl_engine *e, uint8_t service_field)
     return (uint8_t)(bytes + (service_field != 0 ? 2 : 0));
 }
 
-static void describe_self(struct sl_engine *e)
+static void build_identity(struct sl_engine *e)
 {
     struct sl_config *c = &e->config;
     e->member->identity = (struct sl_identity){
@@ -69,22 +68,22 @@ uint64_t sl_self_word_most(const struct sl_engine *e)
     return sl_word_most(e->member->wall_s + (e->now_ns - e->started_ns) / SL_SECOND_NS);
 }
 
-/* Members' clocks usually differ by less than this. */
-#define CLOCKS_DIFFER_S 60
+/* Tolerated clock skew between members, in seconds. */
+#define CLOCK_SKEW_S 60
 
-static uint64_t most_less(const struct sl_engine *e, uint64_t seconds)
+static uint64_t max_word_with_margin(const struct sl_engine *e, uint64_t seconds)
 {
     return sl_self_word_most(e) - sl_word(seconds, 0, SL_ALIVE);
 }
 
 uint64_t sl_self_word_answered(const struct sl_engine *e)
 {
-    return most_less(e, CLOCKS_DIFFER_S);
+    return max_word_with_margin(e, CLOCK_SKEW_S);
 }
 
 uint64_t sl_self_word_accused(const struct sl_engine *e)
 {
-    return most_less(e, 2 * CLOCKS_DIFFER_S);
+    return max_word_with_margin(e, 2 * CLOCK_SKEW_S);
 }
 
 void sl_self_publish_most(struct sl_engine *e)
@@ -104,12 +103,12 @@ static void publish_addresses(struct sl_engine *e)
 
 void sl_self_create(struct sl_engine *e, uint64_t wall_s)
 {
-    const bool takes_unsigned = e->evidence.keeps_signatures && !e->evidence.is_signed;
+    const bool is_permissive = e->evidence.keeps_signatures && !e->evidence.is_signed;
     e->member->wall_s = wall_s > SL_GENERATION_EPOCH_S ? wall_s : SL_GENERATION_EPOCH_S;
     uint64_t generation = wall_s == 0 ? 1 : wall_s;
     if (generation > SL_GENERATION_START_MAX)
         generation = SL_GENERATION_START_MAX;
-    describe_self(e);
+    build_identity(e);
     e->self_id =
         sl_member_id(&e->cluster, e->member->identity.name, e->member->identity.name_bytes);
     sl_self_publish_word(e, sl_word(generation, 0, SL_ALIVE));
@@ -128,7 +127,7 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .paths = e->planes != NULL ? &e->planes->paths : NULL,
         .cluster_id = e->cluster.id,
         .signed_news_if_equal =
-            SL_RECORDS_NEWS_IF_EQUAL | (takes_unsigned ? 1u << SL_RECORD_ALIVE : 0),
+            SL_RECORDS_NEWS_IF_EQUAL | (is_permissive ? 1u << SL_RECORD_ALIVE : 0),
         .boot_salt = sl_random_next(&e->random),
         .frame_bytes = e->config.frame_bytes,
         .unreachable_zones = e->fast.unreachable_zones,
@@ -150,10 +149,11 @@ void sl_self_disseminate(struct sl_engine *e)
     sl_gossip_disseminate(e, e->self_slot, SL_RECORD_ALIVE, SL_CLASS_REFUTATION, 0);
 }
 
-/* The last node with this name was dead in all views when this life began, but it may come back
- * without knowing that. Of two nodes with one name, the earlier keeps it. So this life gets a birth
- * before that node's. */
-static void inherit(struct sl_engine *e, uint64_t dead_word)
+/*
+ * The previous holder of this name was declared dead, but may still return. The older node wins a
+ * name conflict, so backdate this node's initial word to before the dead generation.
+ */
+static void inherit_name(struct sl_engine *e, uint64_t dead_word)
 {
     uint64_t generation = sl_word_generation(dead_word);
     if (generation <= 1 || generation > sl_word_generation(e->fast.birth_word))
@@ -164,11 +164,11 @@ static void inherit(struct sl_engine *e, uint64_t dead_word)
 void sl_self_heard_dead(struct sl_engine *e, uint64_t word)
 {
     if (e->phase == SL_PHASE_JOINING)
-        inherit(e, word);
+        inherit_name(e, word);
 }
 
-/* If a refutation is still spreading, the new claim keeps its class. */
-static void spread_update(struct sl_engine *e)
+/* If a refutation is still being gossiped, the new claim inherits its traffic class. */
+static void disseminate_update(struct sl_engine *e)
 {
     enum sl_class traffic = SL_CLASS_MEMBERSHIP;
     if (sl_rumors_class(&e->spread->rumors, e->self_slot) == SL_CLASS_REFUTATION)
@@ -189,16 +189,16 @@ int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)
     sl_view_raise(e->view, e->self_slot, raised);
     sl_settle_note(e);
     if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
-        spread_update(e);
+        disseminate_update(e);
     return 0;
 }
 
-/* Claims the fields in a new incarnation. false: there is no room for the new record. */
-static bool claim_fields(struct sl_engine *e, uint8_t service_field)
+/* Publish the fields in a new incarnation. Return false if there is no space for the record. */
+static bool advertise_fields(struct sl_engine *e, uint8_t service_field)
 {
     struct sl_identity changed = e->member->identity;
     changed.fields_bytes = write_fields(e, service_field);
-    /* Workers may send the record at any time, so a signed one changes with its signature. */
+    /* Workers may read the record at any time, so store a signed one only once it is re-signed. */
     if (!e->evidence.keeps_signatures && sl_view_describe(e->view, e->self_slot, &changed) != 0)
         return false;
     e->member->identity = changed;
@@ -212,48 +212,47 @@ bool sl_self_claim_service(struct sl_engine *e, uint8_t service_field)
 {
     if (service_field == e->member->service_field)
         return true;
-    /* The claim must not leave later than the key, because the machine may be switched off at once.
-     */
+    /* Gossip the claim no later than the service key, since the host may shut down right away. */
     sl_timer_set(&e->timers, &e->spread->gossip_timer, e->now_ns);
-    return claim_fields(e, service_field);
+    return advertise_fields(e, service_field);
 }
 
 bool sl_self_claim_unreachable(struct sl_engine *e, bool is_unreachable)
 {
     const bool before = e->member->is_unreachable;
     e->member->is_unreachable = is_unreachable;
-    if (claim_fields(e, e->member->service_field))
+    if (advertise_fields(e, e->member->service_field))
         return true;
     e->member->is_unreachable = before;
     (void)write_fields(e, e->member->service_field);
     return false;
 }
 
-bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note)
+bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *info)
 {
     const struct sl_key_note before = e->config.keys;
-    e->config.keys = *note;
-    if (claim_fields(e, e->member->service_field))
+    e->config.keys = *info;
+    if (advertise_fields(e, e->member->service_field))
         return true;
     e->config.keys = before;
     (void)write_fields(e, e->member->service_field); /* the identity points to them */
     return false;
 }
 
-bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *note)
+bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *info)
 {
     const struct sl_tag_note before = e->member->tags;
-    e->member->tags = *note;
-    if (claim_fields(e, e->member->service_field))
+    e->member->tags = *info;
+    if (advertise_fields(e, e->member->service_field))
         return true;
     e->member->tags = before;
     (void)write_fields(e, e->member->service_field);
     return false;
 }
 
-int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *place, uint32_t bytes)
+int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *addresses, uint32_t bytes)
 {
-    const struct sl_engine_place *to = place;
+    const struct sl_engine_place *to = addresses;
     struct sl_config *c = &e->config;
     if (bytes != sizeof(*to) || (!sl_endpoint_is_set(&to->v4) && !sl_endpoint_is_set(&to->v6)) ||
         sl_endpoint_is_set(&to->second) != (e->planes != NULL))
@@ -265,15 +264,15 @@ int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *place, uint
     c->bound_v6 = to->bound_v6;
     c->bound_second = to->bound_second;
     publish_addresses(e);
-    describe_self(e);
-    sl_engine_note_member(e, SL_SLOT_NONE); /* it may have other address families now */
+    build_identity(e);
+    sl_engine_note_member(e, SL_SLOT_NONE); /* the usable address families may have changed */
     int error = sl_view_describe(e->view, e->self_slot, &e->member->identity);
     return error ? error : sl_engine_announce(e, now_ns);
 }
 
-/* ---- records of what the view holds of a member, and requests for such records ---- */
+/* ---- Member records and sync requests ---- */
 
-uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,
+uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t slot,
                         uint8_t record_type, uint64_t accuser_id)
 {
     if (e->evidence.keeps_signatures && slot == e->self_slot)
@@ -281,10 +280,10 @@ uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, 
     uint64_t id = sl_view_slot_id(e->view, slot);
     uint64_t word = sl_view_slot_word(e->view, slot);
     if (record_type == SL_RECORD_ALIVE)
-        return sl_cold_write_claim(sl_view_cold(e->view, slot), out, room_bytes, id, word);
+        return sl_cold_write_claim(sl_view_cold(e->view, slot), out, capacity, id, word);
     if (record_type == SL_RECORD_LEFT)
-        return sl_cold_write_left(sl_view_cold(e->view, slot), out, room_bytes, id, word);
-    return sl_record_write_accusation(out, room_bytes, id, word, accuser_id);
+        return sl_cold_write_left(sl_view_cold(e->view, slot), out, capacity, id, word);
+    return sl_record_write_accusation(out, capacity, id, word, accuser_id);
 }
 
 uint32_t sl_request_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* This node's own word and claim, and the records that it writes about members. One thread. */
+/*
+ * The local state word and claim, plus encoding of member records and sync requests. Engine thread
+ * only.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -15,48 +18,58 @@ struct sl_sync_body;
 struct sl_tag_note;
 
 void sl_self_create(struct sl_engine *e, uint64_t wall_s);
-/* The greatest accusation of this node that it answers: even members whose clocks are a minute
- * behind accept the answer at once. */
+/*
+ * Return the highest accusation that this node refutes. Members whose clocks are a minute behind
+ * still accept the refutation.
+ */
 uint64_t sl_self_word_answered(const struct sl_engine *e);
-/* The greatest accusation that this node accepts against a member that has not claimed the accused
- * incarnation. The member answers it, even if its clock is a minute behind. */
+/*
+ * Return the highest accusation accepted for an incarnation that its member has not claimed. The
+ * member can refute it even if its clock is a minute behind.
+ */
 uint64_t sl_self_word_accused(const struct sl_engine *e);
-/* The greatest word that this node accepts now. */
+/* Return the highest state word that is acceptable at the current time. */
 uint64_t sl_self_word_most(const struct sl_engine *e);
 /* Publishes sl_self_word_most() for the workers. */
 void sl_self_publish_most(struct sl_engine *e);
-/* Another node declared an earlier life of this node dead. */
+/* Handle a DEAD record about a previous generation of this node. */
 void sl_self_heard_dead(struct sl_engine *e, uint64_t word);
 /* Sets this node's word, and publishes it for the workers. */
 void sl_self_publish_word(struct sl_engine *e, uint64_t word);
-/* Claims SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or neither (0), in a new incarnation. false:
- * there is no room for the new record now. */
+/*
+ * Publish a new incarnation with SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or neither (0). Return
+ * false if there is no space for the record.
+ */
 bool sl_self_claim_service(struct sl_engine *e, uint8_t service_field);
 /* Publish a new incarnation with or without SL_FIELD_UNREACHABLE. Return false if there is no space
  * for the record. */
 bool sl_self_claim_unreachable(struct sl_engine *e, bool is_unreachable);
-/* Claims another key note, in a new incarnation. false: there is no room for the claim now. */
-bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *note);
-/* Claims another tag note, like sl_self_claim_keys(). */
-bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *note);
+/* Publish a new incarnation with this key info. Return false if there is no space for it. */
+bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *info);
+/* Like sl_self_claim_keys(), for the tag info. */
+bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *info);
 void sl_self_disseminate(struct sl_engine *e);
 bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *endpoint);
 
-/* ---- records of what the view holds of a member, and requests for such records ---- */
+/* ---- Member records and sync requests ---- */
 
-/* The sl_item_write_fn of members; the item's number is the slot. */
-uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes, uint32_t slot,
+/* Encode a record about the member in `slot`. This is the sl_item_write_fn for members. */
+uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t slot,
                         uint8_t record_type, uint64_t accuser_id);
 
-/* Begins a request. Returns the length of header, body and, if wanted, this node's claim; 0: no
- * buffer. */
+/*
+ * Allocate a sync request and write its header, body, and optionally the local claim. Return the
+ * length so far, or 0 if there is no buffer or a revoked node may not send this request.
+ */
 uint32_t sl_request_begin(struct sl_engine *e, struct sl_buffer *buffer, uint32_t number,
                           const struct sl_sync_body *body, bool with_claim);
-/* Sends the request. It is padded to pad_to_bytes, because an answer may not be longer than its
- * request. Returns the length sent. */
+/*
+ * Send the request and return its length. It is padded to pad_to_bytes, within the path MTU,
+ * because replies to unvalidated senders are no larger than the request.
+ */
 uint32_t sl_request_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                          uint32_t pad_to_bytes, const struct sl_endpoint *to);
-/* Requests the records of a range of ids. false: no buffer. */
+/* Request the member records in an ID range. Return false if no buffer is available. */
 bool sl_request_range(struct sl_engine *e, const struct sl_endpoint *to, uint64_t first_id,
                       uint64_t last_id, uint32_t number, bool with_claim, uint32_t pad_to_bytes);
 

@@ -34,7 +34,7 @@ void sl_signing_renew(struct sl_engine *e)
     sl_message_of_record(&message, &e->cluster, record, length);
     e->host.sign(e->host.context, message.text, message.bytes,
                  s->tail + identity->signed_last.tail_bytes - SL_SIGNATURE_BYTES);
-    /* Without room for the record, the next step tries again. */
+    /* If there is no space for the record, the next step retries. */
     if (e->self_slot == SL_SLOT_NONE || sl_view_describe(e->view, e->self_slot, identity) == 0)
         s->word = e->self_word;
 }
@@ -62,12 +62,12 @@ bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
     return true;
 }
 
-/* ---- others' claims ---- */
+/* ---- Other members' claims ---- */
 
 /* Events are rate-limited, because a second node with the name keeps claiming it. */
 #define NOTIFY_INTERVAL_NS 60000000000ull
 
-static void report(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
+static void report_key_mismatch(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
 {
     struct sl_signing *s = &e->member->signing;
     sl_engine_drop(e, SL_DROP_SIGNING_KEY_MISMATCH);
@@ -99,7 +99,7 @@ bool sl_signing_admits(struct sl_engine *e, uint32_t slot, const struct sl_recor
     if (pinned == NULL ||
         memcmp(pinned, claim->identity.signed_last.tail, SL_PUBLIC_KEY_BYTES) == 0)
         return true;
-    report(e, slot, claim);
+    report_key_mismatch(e, slot, claim);
     return false;
 }
 
@@ -130,7 +130,8 @@ bool sl_signing_is_missing(const struct sl_engine *e, uint32_t slot)
     return e->evidence.keeps_signatures && sl_view_cold(e->view, slot)->tail_bytes == 0;
 }
 
-bool sl_signing_is_ahead(const struct sl_engine *e, uint64_t held, uint64_t accused)
+bool sl_signing_is_ahead(const struct sl_engine *e, uint64_t stored, uint64_t accused)
 {
-    return e->evidence.keeps_signatures && sl_word_incarnation(accused) > sl_word_incarnation(held);
+    return e->evidence.keeps_signatures &&
+           sl_word_incarnation(accused) > sl_word_incarnation(stored);
 }

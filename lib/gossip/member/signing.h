@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Signed claims: this node's own, and whose key belongs to which name. One thread. */
+/* Signs local claims and accusations, and pins other members' keys. Engine thread only. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -16,42 +16,48 @@ struct sl_signing {
     uint64_t word; /* the word of this node's latest signed claim */
     uint8_t tail[SL_TAIL_BYTES_MAX];
     uint8_t tail_bytes;
-    uint64_t notified_ns;  /* when a foreign key was last reported; 0: never */
-    uint32_t signed_count; /* accusations that this step has signed */
+    uint64_t notified_ns;  /* when a key mismatch was last reported, or 0 */
+    uint32_t signed_count; /* accusations signed in this step */
 };
 
-/* Accusations that one step may sign; each takes 20 us. */
+/* Maximum accusations signed per step. This bounds step latency, at about 20 us each. */
 #define SL_STEP_SIGNATURES_MAX 8
 
-/* Writes the key, and with an authority the certificate, which precede the signature of a claim.
- * tail: SL_TAIL_BYTES_MAX. Returns the bytes of the whole tail. */
+/*
+ * Write the public key and any certificate to `tail`, which must hold SL_TAIL_BYTES_MAX bytes.
+ * Return the length of the tail, including the signature that will follow.
+ */
 uint8_t sl_signing_write_tail(uint8_t *tail, const struct sl_credentials *credentials);
 
-/* With credentials: signs this node's claim, if its word has changed since the last time. A step
- * may raise the word often, but signs only when the claim is needed and at its end. */
+/*
+ * Sign the local claim if its state word has changed. Signing is lazy, because one step may change
+ * the word several times. Requires credentials.
+ */
 void sl_signing_renew(struct sl_engine *e);
 
-/* With credentials: calls sl_signing_renew(), and allows this step to sign accusations. */
+/* Reset the per-step signature limit and call sl_signing_renew(). Requires credentials. */
 void sl_signing_begin_step(struct sl_engine *e);
 
-/* Signs this node's accusation of a member. false: this step has signed enough. */
+/* Sign an accusation by this node. Return false if the per-step limit has been reached. */
 bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
                        uint8_t signature[SL_SIGNATURE_BYTES]);
 
-/* Is this claim accepted for the member in this slot? Its signature, if any, was checked before.
- * Without an authority, only the first key seen for a name is accepted. A refused claim is counted
- * and reported. */
+/*
+ * Return true if the claim's key is acceptable for the member. The signature must already have been
+ * verified. Without an authority, keys are trusted on first use. Rejections count as drops.
+ */
 bool sl_signing_admits(struct sl_engine *e, uint32_t slot, const struct sl_record *claim);
 
-/* Is the member known here only by a claim without a signature, though this node keeps
- * signatures? */
+/* Return true if signing is enabled but the member's stored claim is unsigned. */
 bool sl_signing_is_missing(const struct sl_engine *e, uint32_t slot);
 
-/* Keeps the signature of a LEFT, so that this node can pass the LEFT on. false: no room now. */
+/* Store the signature of a LEFT record for forwarding. Return false if there is no space. */
 bool sl_signing_keep_left(struct sl_engine *e, uint32_t slot, const struct sl_record *left);
 
-/* Does an accusation concern an incarnation that no claim has shown yet? It is either early or a
- * lie, and repair brings the true ones again. */
-bool sl_signing_is_ahead(const struct sl_engine *e, uint64_t held, uint64_t accused);
+/*
+ * Return true if signing is enabled and the accused incarnation is newer than the stored one. Such
+ * an accusation is either early or forged; anti-entropy redelivers genuine ones.
+ */
+bool sl_signing_is_ahead(const struct sl_engine *e, uint64_t stored, uint64_t accused);
 
 __END_DECLS

@@ -3,172 +3,190 @@
 #include "lib/gossip/node/core.h"
 
 enum traffic {
-    RUMORS,     /* news of members, in rounds and behind PINGs */
-    MEMBERS,    /* requests that make views of the members equal */
-    STATE,      /* requests that make all other state equal */
-    SOFT,       /* rounds of soft state and users' events */
-    SOFT_ASKED, /* items of SOFT that this node asks for */
-    SOFT_FIRST, /* first copies of a change, answers with items, and events while they are few */
-    POLICY,     /* rounds of hard facts, and requests that make them equal */
-    SAMPLES,    /* samples for aggregates, which can wait */
-    MESSAGES,   /* probes that validate the recipients of messages */
+    RUMORS,       /* membership updates, gossiped or piggybacked on PINGs */
+    MEMBERS,      /* membership sync requests */
+    STATE,        /* kv sync requests */
+    KV,           /* gossip of kv items and user events */
+    KV_REQUESTED, /* items that this node requests */
+    KV_PRIORITY,  /* first transmissions, requested items, and small batches of events */
+    POLICY,       /* gossip and sync requests for policy records */
+    SAMPLES,      /* samples for aggregates, which can wait */
+    MESSAGES,     /* probes that validate the recipients of messages */
     PINGS,
-    HELPERS, /* requests to probe a member from elsewhere */
-    ANSWERS, /* the engine's answers to validated members, for each class of traffic */
+    HELPERS, /* indirect probe requests */
+    REPLIES, /* replies to validated members, per traffic class */
 };
 
 /*
- * What a node may send on its own in any second, in sixteenths of the byte cap. It cannot refuse
- * received frames, and their number varies: when all members gossip at once, one of thousands
- * receives more than three times the mean within a second (Poisson: with a mean of 15 frames, 49
- * come once in 10^11 seconds). So half of the cap is for probes, their answers and such peaks.
- * Soft state may borrow a part of that half, see lent().
+ * Per-second budgets, in sixteenths of the bandwidth limit.
+ *
+ * The limit includes received traffic, which a node cannot control. When thousands of members
+ * gossip at once, some receive over three times the mean (with Poisson arrivals at 15 frames/s, 49
+ * frames arrive once in 10^11 seconds). Half of the limit is therefore headroom for probes,
+ * replies, and such peaks. Heavy kv traffic may borrow some of it; see borrowable_share().
  */
 static const struct rule {
-    uint8_t share;       /* most that this kind sends; 0: only `load` limits it */
-    uint8_t load;        /* it stops while all traffic, sent and received, is above this */
-    uint8_t always;      /* part of its share that it sends under any load */
-    bool displaces_soft; /* soft state's share does not count towards `load` */
-    uint8_t rounds;      /* one gossip round may send the share of this many rounds */
-    uint8_t borrows;     /* added to `load` while soft state borrows (`lent`) */
+    uint8_t share;    /* maximum for this kind, or 0 if only `load` applies */
+    uint8_t load;     /* stop sending while total RX and TX traffic exceeds this */
+    uint8_t reserved; /* may be sent regardless of load */
+    bool preempts_kv; /* kv traffic, up to its share, does not count toward `load` */
+    uint8_t rounds;   /* burst size, in gossip rounds */
+    uint8_t borrows;  /* added to `load` while kv traffic borrows headroom */
 } rules[] = {
-    /* News and repairs of members must not wait for soft state. A refutation must not wait for any
-     * traffic of others, or they would declare its member dead. */
+    /*
+     * Membership traffic has priority over kv traffic. Refutations have a reserve, because delaying
+     * one could get a live member declared dead.
+     */
     [RUMORS] =
-        {.share = 4, .load = 8, .always = 2, .displaces_soft = true, .rounds = 1, .borrows = 2},
-    [MEMBERS] = {.load = 8, .displaces_soft = true, .borrows = 2},
-    /* Repairs borrow too, or they would wait until the writes end. They borrow less than new
-     * changes, which they would otherwise delay while the cap is full. */
+        {.share = 4, .load = 8, .reserved = 2, .preempts_kv = true, .rounds = 1, .borrows = 2},
+    [MEMBERS] = {.load = 8, .preempts_kv = true, .borrows = 2},
+    /*
+     * Anti-entropy borrows too, or continuous writes would starve it. It borrows less than gossip
+     * so that it does not delay new updates.
+     */
     [STATE] = {.load = 8, .borrows = 2},
-    /* Changes of state come in bursts, and the latest go first: a change that finds no room in its
-     * round may wait a long time. */
-    [SOFT] = {.share = 4, .load = 9, .rounds = 2, .borrows = 3},
-    [SOFT_ASKED] = {.load = 9, .borrows = 3},
-    [SOFT_FIRST] = {.share = 5, .load = 10, .rounds = 2, .borrows = 3},
-    /* Hard facts are few, and are sent also while soft state has used all that it may. */
+    /*
+     * Allow bursts: the newest updates are sent first, so one that misses its round may wait for a
+     * long time.
+     */
+    [KV] = {.share = 4, .load = 9, .rounds = 2, .borrows = 3},
+    [KV_REQUESTED] = {.load = 9, .borrows = 3},
+    [KV_PRIORITY] = {.share = 5, .load = 10, .rounds = 2, .borrows = 3},
+    /* Policy records are rare, and must get through when the kv budget is exhausted. */
     [POLICY] = {.share = 2, .load = 12, .rounds = 2, .borrows = 2},
     [SAMPLES] = {.load = 12, .borrows = 3},
-    /* These probes stop first, so they never take the room of the protocol's own frames. */
+    /* These probes stop first, so they never displace protocol traffic. */
     [MESSAGES] = {.share = 3, .load = 7},
-    /* A node that was cut off probes many members a second; once it is reachable again, each may
-       answer with ten times as many bytes. The share also limits a node that lost a third of its
-       cluster and probes all of these members a last time at once. */
-    [PINGS] = {.share = 4, .load = 12, .always = 2, .borrows = 2},
+    /*
+     * An isolated node probes many members per second, and after it reconnects each reply may be
+     * ten times the size of the PING. The share also bounds the burst of final probes after a mass
+     * failure.
+     */
+    [PINGS] = {.share = 4, .load = 12, .reserved = 2, .borrows = 2},
     [HELPERS] = {.load = 12, .borrows = 3},
-    /* A flood that causes answers of one class must not take those of another. */
-    [ANSWERS] = {.load = 13, .always = 3},
+    /* The per-class reserve keeps a flood in one class from starving the others. */
+    [REPLIES] = {.load = 13, .reserved = 3},
 };
 
-static uint64_t sixteenths(uint64_t cap, uint8_t count)
+static uint64_t share_to_bytes(uint64_t cap, uint8_t count)
 {
     return cap * count / 16;
 }
 
-/* A node that found its cluster late still has to get a whole view. It begins to save a second
- * before the grace ends, because answers to its last requests are still on their way. */
-static bool is_young(const struct sl_engine *e)
+/*
+ * The join limit applies for as long as the join lasts, or until one second before the end of the
+ * grace period. That second allows for replies that are still in flight.
+ */
+static bool is_in_join_grace(const struct sl_engine *e)
 {
     return e->phase == SL_PHASE_JOINING ||
            e->now_ns - e->started_ns + SL_SECOND_NS < e->config.join_grace_ns;
 }
 
-/* More than any machine carries, and small enough to be multiplied by shares and lanes. */
-#define UNREACHABLE_BYTES (1ull << 48)
+/* Stands in for "unlimited". Small enough that multiplying by shares or lanes cannot overflow. */
+#define UNLIMITED_BYTES (1ull << 48)
 
-static uint64_t usual_cap(const struct sl_engine *e)
+static uint64_t normal_limit(const struct sl_engine *e)
 {
-    return e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED ? UNREACHABLE_BYTES
+    return e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED ? UNLIMITED_BYTES
                                                                : e->config.bandwidth_limit;
 }
 
 uint64_t sl_budget_cap(const struct sl_engine *e)
 {
     if (e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
-        return UNREACHABLE_BYTES;
-    uint32_t cap = is_young(e) ? e->config.join_bandwidth_limit : e->config.bandwidth_limit;
+        return UNLIMITED_BYTES;
+    uint32_t cap = is_in_join_grace(e) ? e->config.join_bandwidth_limit : e->config.bandwidth_limit;
     return e->is_seed && e->config.seed_bandwidth_limit > cap ? e->config.seed_bandwidth_limit
                                                               : cap;
 }
 
-/* Lanes answer repairs of members only under a low load, and much soft state is a high load for as
- * long as it lasts. This much of it does not count; the rest of the cap is for peaks. */
-#define SOFT_SIXTEENTHS_MAX 7
+/*
+ * Maximum kv traffic, in sixteenths of the limit, that workers exclude from the load when they
+ * decide whether to serve a membership sync. Sustained kv traffic would otherwise block syncs.
+ */
+#define KV_SIXTEENTHS_MAX 7
 
-/* A node receives about as much soft state as it sends. */
-static uint32_t soft_sixteenths(struct sl_engine *e)
+/* The factor of 2 assumes that a node receives about as much kv traffic as it sends. */
+static uint32_t kv_traffic_share(struct sl_engine *e)
 {
     const uint64_t sent = sl_meter_sum(&e->soft_meter, e->now_ns);
-    if (sent < sixteenths(e->config.bandwidth_limit, 2))
+    if (sent < share_to_bytes(e->config.bandwidth_limit, 2))
         return 0;
     const uint64_t share = 2 * sent * 16 / sl_budget_cap(e);
-    return share < SOFT_SIXTEENTHS_MAX ? (uint32_t)share : SOFT_SIXTEENTHS_MAX;
+    return share < KV_SIXTEENTHS_MAX ? (uint32_t)share : KV_SIXTEENTHS_MAX;
 }
 
 void sl_budget_publish(struct sl_engine *e)
 {
-    __atomic_store_n(&e->fast.soft_sixteenths, soft_sixteenths(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.soft_sixteenths, kv_traffic_share(e), __ATOMIC_RELAXED);
     __atomic_store_n(&e->fast.bandwidth_limit, sl_budget_cap(e), __ATOMIC_RELAXED);
 }
 
-/* More young changes of the view than this may be the beginning of a storm. */
+/* More recent view changes than this may indicate the start of a membership update storm. */
 #define FEW_CHANGES 8
 
-/* While there is much soft state, it borrows the room that is kept for storms of news of members.
- * It gives that back at the first sign of one. */
-static uint8_t lent(struct sl_engine *e, enum traffic kind)
+/* Return the headroom that this kind may borrow. None is available during an update storm. */
+static uint8_t borrowable_share(struct sl_engine *e, enum traffic kind)
 {
     const bool is_storm = sl_view_summary(e->view)->unsettled > FEW_CHANGES ||
                           sl_meter_sum(&e->rumor_meter, e->now_ns) >= e->config.bandwidth_limit / 8;
     return is_storm ? 0 : rules[kind].borrows;
 }
 
-/* The other kinds borrow as well, so that they keep their room above that of soft state. A young
- * node does not borrow, because it sends only to the few members that have answered it, and so do
- * all that joined with it. */
-static uint8_t borrowed(struct sl_engine *e, enum traffic kind)
+/*
+ * Return the headroom in use. Under heavy kv traffic the other kinds borrow too, to keep their
+ * priority. New nodes do not borrow, because they all send to the same few validated members.
+ */
+static uint8_t borrowed_share(struct sl_engine *e, enum traffic kind)
 {
-    const bool is_much = sl_meter_sum(&e->soft_meter, e->now_ns) >= e->config.bandwidth_limit / 16;
-    return is_much && !is_young(e) ? lent(e, kind) : 0;
+    const bool is_kv_heavy =
+        sl_meter_sum(&e->soft_meter, e->now_ns) >= e->config.bandwidth_limit / 16;
+    return is_kv_heavy && !is_in_join_grace(e) ? borrowable_share(e, kind) : 0;
 }
 
-/* Bytes that this kind may take before all traffic reaches its load. Unvalidated senders' traffic
- * counts only up to their share, so a flood of it cannot use up the cap. All members send soft
- * state alike, so about as many bytes come in as go out. */
-static uint64_t room_under(struct sl_engine *e, enum traffic kind, uint64_t cap)
+/*
+ * Return the bytes left before total traffic reaches this kind's load threshold. Traffic from
+ * unvalidated senders counts only up to a fixed share, so a flood cannot exhaust the budget.
+ */
+static uint64_t available_bytes_under_limit(struct sl_engine *e, enum traffic kind, uint64_t cap)
 {
-    uint64_t limit = sixteenths(cap, rules[kind].load) + sixteenths(cap, borrowed(e, kind));
-    uint64_t most = sl_budget_cap(e) / SL_SERVED_SHARE;
+    uint64_t limit =
+        share_to_bytes(cap, rules[kind].load) + share_to_bytes(cap, borrowed_share(e, kind));
+    uint64_t max = sl_budget_cap(e) / SL_SERVED_SHARE;
     uint64_t served = sl_meter_sum(&e->served_meter, e->now_ns);
-    uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + (served < most ? served : most);
-    if (rules[kind].displaces_soft) {
+    uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + (served < max ? served : max);
+    if (rules[kind].preempts_kv) {
         uint64_t sent = sl_meter_sum(&e->soft_meter, e->now_ns);
-        uint64_t soft = 2 * (sent + sl_meter_sum(&e->repair_meter, e->now_ns));
-        most = sixteenths(e->config.bandwidth_limit, rules[SOFT].share);
-        limit += soft < most ? soft : most;
+        uint64_t kv_bytes = 2 * (sent + sl_meter_sum(&e->repair_meter, e->now_ns));
+        max = share_to_bytes(e->config.bandwidth_limit, rules[KV].share);
+        limit += kv_bytes < max ? kv_bytes : max;
     }
     return sum < limit ? limit - sum : 0;
 }
 
-static uint64_t room_for(struct sl_engine *e, enum traffic kind)
+static uint64_t available_bytes(struct sl_engine *e, enum traffic kind)
 {
-    return room_under(e, kind, sl_budget_cap(e));
+    return available_bytes_under_limit(e, kind, sl_budget_cap(e));
 }
 
 bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes)
 {
-    return bytes <= room_for(e, MEMBERS);
+    return bytes <= available_bytes(e, MEMBERS);
 }
 
-/* A joiner pulls state for as long as its cap is higher, but not in the last seconds of that time,
- * because the usual cap then holds for the same bytes. */
-#define LAST_NS (2 * SL_SECOND_NS)
+/*
+ * State syncs revert to the normal limit this long before the join grace period ends, so that their
+ * bytes have left the meter by then.
+ */
+#define GRACE_MARGIN_NS (2 * SL_SECOND_NS)
 
 bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_policy)
 {
     uint64_t cap = sl_budget_cap(e), age_ns = e->now_ns - e->started_ns;
-    if (cap > usual_cap(e) && !e->is_seed && age_ns + LAST_NS >= e->config.join_grace_ns)
-        cap = usual_cap(e);
-    return bytes <= room_under(e, is_policy ? POLICY : STATE, cap);
+    if (cap > normal_limit(e) && !e->is_seed && age_ns + GRACE_MARGIN_NS >= e->config.join_grace_ns)
+        cap = normal_limit(e);
+    return bytes <= available_bytes_under_limit(e, is_policy ? POLICY : STATE, cap);
 }
 
 void sl_budget_answered(struct sl_engine *e, const struct sl_input *input)
@@ -176,75 +194,78 @@ void sl_budget_answered(struct sl_engine *e, const struct sl_input *input)
     sl_meter_add(&e->meter, e->now_ns, input->uncharged_bytes);
 }
 
-/* Bytes that a gossip round of this kind may take, in all copies together; `used`: by earlier
- * rounds in the last second. Shares are of the usual cap, even for a joiner, because the receivers
- * have the usual cap. A round always has room for any claim, and for least_bytes. */
-static uint32_t round_of(struct sl_engine *e, enum traffic kind, uint64_t used,
-                         uint64_t least_bytes)
+/*
+ * Return the byte budget for one gossip round, given the bytes `used` in the last second. Shares
+ * are based on the normal limit even while joining, because that is the receivers' limit. The burst
+ * size is at least min_bytes, and large enough for any claim.
+ */
+static uint32_t round_budget(struct sl_engine *e, enum traffic kind, uint64_t used,
+                             uint64_t min_bytes)
 {
-    uint64_t share = sixteenths(e->config.bandwidth_limit, rules[kind].share),
-             room = room_for(e, kind);
-    if (kind == SOFT || kind == SOFT_FIRST)
-        share += sixteenths(e->config.bandwidth_limit, borrowed(e, kind));
+    uint64_t share = share_to_bytes(e->config.bandwidth_limit, rules[kind].share),
+             available = available_bytes(e, kind);
+    if (kind == KV || kind == KV_PRIORITY)
+        share += share_to_bytes(e->config.bandwidth_limit, borrowed_share(e, kind));
     uint64_t left = used < share ? share - used : 0;
     uint64_t round = share * e->config.gossip_interval_ns / SL_SECOND_NS;
     round = rules[kind].rounds * (round > SL_FRAME_BYTES_MIN ? round : SL_FRAME_BYTES_MIN);
-    round = round > least_bytes ? round : least_bytes;
-    left = left < room ? left : room;
+    round = round > min_bytes ? round : min_bytes;
+    left = left < available ? left : available;
     return (uint32_t)(left < round ? left : round);
 }
 
 uint32_t sl_budget_rumors(struct sl_engine *e, bool is_urgent)
 {
     const uint64_t used = sl_meter_sum(&e->rumor_meter, e->now_ns);
-    const uint64_t always = sixteenths(e->config.bandwidth_limit, rules[RUMORS].always);
-    const uint32_t usual = round_of(e, RUMORS, used, 0);
-    const uint64_t kept = is_urgent && used < always ? always - used : 0;
-    if (usual >= SL_FRAME_BYTES_MIN || kept <= usual)
+    const uint64_t reserved = share_to_bytes(e->config.bandwidth_limit, rules[RUMORS].reserved);
+    const uint32_t usual = round_budget(e, RUMORS, used, 0);
+    const uint64_t reserve_left = is_urgent && used < reserved ? reserved - used : 0;
+    if (usual >= SL_FRAME_BYTES_MIN || reserve_left <= usual)
         return usual;
-    return kept < SL_FRAME_BYTES_MIN ? (uint32_t)kept : SL_FRAME_BYTES_MIN;
+    return reserve_left < SL_FRAME_BYTES_MIN ? (uint32_t)reserve_left : SL_FRAME_BYTES_MIN;
 }
 
 uint32_t sl_budget_soft(struct sl_engine *e)
 {
-    return round_of(e, SOFT, sl_meter_sum(&e->soft_meter, e->now_ns), 0);
+    return round_budget(e, KV, sl_meter_sum(&e->soft_meter, e->now_ns), 0);
 }
 
-/* The longest fact needs a whole frame to each peer, and must not wait for a comparison. */
+/* Allow a burst of one full frame per peer, so that even the largest record can be gossiped. */
 uint32_t sl_budget_policy(struct sl_engine *e)
 {
     uint64_t frames_bytes = (uint64_t)e->config.gossip_fanout * e->config.frame_bytes;
-    return round_of(e, POLICY, sl_meter_sum(&e->policy_meter, e->now_ns), frames_bytes);
+    return round_budget(e, POLICY, sl_meter_sum(&e->policy_meter, e->now_ns), frames_bytes);
 }
 
 uint32_t sl_budget_soft_first(struct sl_engine *e)
 {
-    return round_of(e, SOFT_FIRST, sl_meter_sum(&e->soft_meter, e->now_ns), 0);
+    return round_budget(e, KV_PRIORITY, sl_meter_sum(&e->soft_meter, e->now_ns), 0);
 }
 
 uint32_t sl_budget_soft_asked(struct sl_engine *e)
 {
-    const uint64_t room = room_for(e, SOFT_ASKED);
-    return room < SL_BANDWIDTH_UNLIMITED ? (uint32_t)room : SL_BANDWIDTH_UNLIMITED;
+    const uint64_t available = available_bytes(e, KV_REQUESTED);
+    return available < SL_BANDWIDTH_UNLIMITED ? (uint32_t)available : SL_BANDWIDTH_UNLIMITED;
 }
 
 bool sl_budget_soft_answer(struct sl_engine *e)
 {
-    return room_for(e, SOFT_FIRST) > 0;
+    return available_bytes(e, KV_PRIORITY) > 0;
 }
 
-/* A node receives as much soft state as it sends, and a sixth of its room is for chance. Each byte
- * of own PINGs and rumors stands for three, with answers and the frames of others. A young node
- * counts like the others, or it alone would leave a gap between its changes (gossip/items/pace.h).
+/*
+ * The factor 5/12 leaves half of the budget for received kv traffic and a sixth for variance. PINGs
+ * and rumors count three times, to cover replies and other nodes' frames. The join limit is ignored
+ * so that all nodes compute similar rates for pacing (gossip/items/pace.h).
  */
 uint32_t sl_budget_soft_carried(struct sl_engine *e)
 {
-    const uint64_t cap = e->config.bandwidth_limit, least = sixteenths(cap, 1);
-    const uint64_t limit = sixteenths(cap, rules[SOFT].load + lent(e, SOFT));
+    const uint64_t cap = e->config.bandwidth_limit, min = share_to_bytes(cap, 1);
+    const uint64_t limit = share_to_bytes(cap, rules[KV].load + borrowable_share(e, KV));
     const uint64_t others =
         3 * (sl_meter_sum(&e->rumor_meter, e->now_ns) + sl_meter_sum(&e->ping_meter, e->now_ns));
-    const uint64_t carried = others < limit ? (limit - others) * 5 / 12 : 0;
-    return (uint32_t)(carried > least ? carried : least);
+    const uint64_t rate = others < limit ? (limit - others) * 5 / 12 : 0;
+    return (uint32_t)(rate > min ? rate : min);
 }
 
 void sl_budget_repair_sent(struct sl_engine *e, uint64_t bytes)
@@ -264,28 +285,29 @@ void sl_budget_policy_sent(struct sl_engine *e, uint64_t bytes)
 
 bool sl_budget_samples(struct sl_engine *e, uint64_t bytes)
 {
-    return bytes <= room_for(e, SAMPLES);
+    return bytes <= available_bytes(e, SAMPLES);
 }
 
 bool sl_budget_message_probe(struct sl_engine *e, uint64_t bytes)
 {
     const uint64_t sent = sl_meter_sum(&e->message_meter, e->now_ns);
-    return sent + bytes <= sixteenths(usual_cap(e), rules[MESSAGES].share) &&
-           bytes <= room_for(e, MESSAGES);
+    return sent + bytes <= share_to_bytes(normal_limit(e), rules[MESSAGES].share) &&
+           bytes <= available_bytes(e, MESSAGES);
 }
 
 bool sl_budget_ping(struct sl_engine *e)
 {
     uint64_t cap = sl_budget_cap(e);
-    uint64_t asked = sl_meter_sum(&e->ping_meter, e->now_ns) + SL_SMALL_FRAME_BYTES;
-    return asked <= sixteenths(cap, rules[PINGS].always) ||
-           (asked <= sixteenths(cap, rules[PINGS].share) && room_for(e, PINGS) > 0);
+    uint64_t needed = sl_meter_sum(&e->ping_meter, e->now_ns) + SL_SMALL_FRAME_BYTES;
+    return needed <= share_to_bytes(cap, rules[PINGS].reserved) ||
+           (needed <= share_to_bytes(cap, rules[PINGS].share) && available_bytes(e, PINGS) > 0);
 }
 
 bool sl_budget_answer(struct sl_engine *e, enum sl_class traffic)
 {
     const uint64_t sent = sl_meter_sum(&e->answer_meters[traffic], e->now_ns);
-    return sent < sixteenths(sl_budget_cap(e), rules[ANSWERS].always) || room_for(e, ANSWERS) > 0;
+    return sent < share_to_bytes(sl_budget_cap(e), rules[REPLIES].reserved) ||
+           available_bytes(e, REPLIES) > 0;
 }
 
 uint32_t sl_budget_unvalidated(struct sl_engine *e, uint32_t wanted_bytes)
@@ -294,12 +316,12 @@ uint32_t sl_budget_unvalidated(struct sl_engine *e, uint32_t wanted_bytes)
     return sent + wanted_bytes <= sl_budget_cap(e) / SL_SERVED_SHARE ? wanted_bytes : 0;
 }
 
-/* Cost of one helper: the request, its receipt, the answer. */
+/* Bytes per helper: a PING_REQ, a NACK, and a relayed ACK. */
 #define HELPER_BYTES (3 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 
 uint32_t sl_budget_helpers(struct sl_engine *e, uint32_t wanted)
 {
-    uint64_t affordable = room_for(e, HELPERS) / HELPER_BYTES;
+    uint64_t affordable = available_bytes(e, HELPERS) / HELPER_BYTES;
     if (affordable >= wanted)
         return wanted;
     return affordable > 0 ? (uint32_t)affordable : 1;

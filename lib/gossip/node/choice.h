@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Chooses peers by their zones. Functions with `out` return the number of distinct members found.
- * One thread. */
+/*
+ * Zone-aware peer selection. Functions with an `out` array store up to `count` distinct slots in it
+ * and return how many they found. Engine thread only.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -9,20 +11,23 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* Peers for a gossip round: most are in this node's own zone, but every zone gets some, and silent
- * zones get few. */
+/*
+ * Select gossip targets, favoring the local zone (gossip_near_percent) and avoiding silent zones.
+ */
 uint32_t sl_choice_gossip(struct sl_engine *e, uint32_t *out, uint32_t count);
-/* Helpers for a probe: in the target's zone, in a third one, and in this node's own. */
+/* Select helpers from the target's zone, a third zone, and the local zone. */
 uint32_t sl_choice_helpers(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count);
-/* Helpers outside the target's zone, the first one in a third zone if possible. */
+/* Select helpers, preferably outside the target's zone and with the first in a third zone. */
 uint32_t sl_choice_outsiders(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count);
-/* A live member that answered this node lately; SL_SLOT_NONE if there is none. */
+/* Pick a recent responder. Return SL_SLOT_NONE if there is none or it is no longer usable. */
 uint32_t sl_choice_responder(struct sl_engine *e);
-/* Replaces each of these members that is not validated by one that answered lately, of the same
- * zone if possible, or else takes it out. Returns how many are left. `except` is the target of a
- * probe, or SL_SLOT_NONE. With a target, members with expired certificates are replaced too. */
+/*
+ * Replace each unvalidated member in `slots` with a recent responder, preferably from the same
+ * zone, or remove it. Return the new count. `except` is the probe target or SL_SLOT_NONE. If there
+ * is a target, members with expired certificates are also replaced.
+ */
 uint32_t sl_choice_validated(struct sl_engine *e, uint32_t except, uint32_t *slots, uint32_t count);
-/* A random member of a zone; SL_SLOT_NONE if none is found. */
+/* Return a random peer in the zone, or SL_SLOT_NONE if none is found. */
 uint32_t sl_choice_member(struct sl_engine *e, uint32_t zone, uint32_t except);
 
 /* Number of nodes in the whole cluster that contact a member to verify a report about it, or, for

@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Functions that all rooms of the engine share: sending frames, and which members count as live. */
+/* Frame transmission and peer bookkeeping shared by all engine components. */
 #include "lib/gossip/node/core.h"
 
 #include <string.h>
 
-/* A revoked node may have missed the fact that allows it again. It gets that fact by comparing
- * facts with a peer, and must first validate the peer's address by a PING, and introduce itself
- * if the peer has forgotten it. Nodes that still deny it drop these frames. */
+/*
+ * A revoked node must be able to learn that it was reinstated. It may therefore sync policy
+ * records, validate a peer with a PING, and introduce itself to a peer that has reaped it. Nodes
+ * that still consider it revoked drop these frames.
+ */
 static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
 {
     return !sl_engine_is_mute(e) || type == SL_FRAME_STATE_REQUEST ||
@@ -36,9 +38,9 @@ bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t prob
     return true;
 }
 
-static void send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
-                 enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
-                 uint64_t to_id)
+static void send_metered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
+                         enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
+                         uint64_t to_id)
 {
     SL_ASSERT(length_bytes <= e->config.frame_bytes && to_count > 0);
     sl_meter_add(&e->meter, e->now_ns, (uint64_t)length_bytes * to_count);
@@ -50,13 +52,13 @@ static void send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_
 void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                     enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count)
 {
-    send(e, buffer, length_bytes, traffic, to, to_count, 0);
+    send_metered(e, buffer, length_bytes, traffic, to, to_count, 0);
 }
 
 void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                         enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id)
 {
-    send(e, buffer, length_bytes, traffic, to, 1, to_id);
+    send_metered(e, buffer, length_bytes, traffic, to, 1, to_id);
 }
 
 void sl_engine_send_unmetered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
@@ -90,7 +92,7 @@ void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct 
     e->answered_bytes += is_validated ? 0 : length_bytes;
     sl_meter_add(is_validated ? &e->answer_meters[traffic] : &e->unvalidated_meter, e->now_ns,
                  length_bytes);
-    send(e, buffer, length_bytes, traffic, &input->from, 1, to_id);
+    send_metered(e, buffer, length_bytes, traffic, &input->from, 1, to_id);
 }
 
 void sl_engine_drop(struct sl_engine *e, enum sl_drop reason)
@@ -128,7 +130,7 @@ void sl_engine_keep_slices(struct sl_engine *e, struct sl_slices *slices)
     e->slices = slices;
 }
 
-/* Stores the next generation, so that a reader that comes amid this step reads the slice again. */
+/* Store the next generation, so that a reader that races with this step rereads the slice. */
 void sl_engine_mark_slice(struct sl_engine *e, uint64_t id)
 {
     if (e->slices != NULL)
@@ -145,8 +147,10 @@ void sl_engine_note_member(struct sl_engine *e, uint32_t slot)
     sl_engine_note_change(e, slot != SL_SLOT_NONE ? sl_view_slot_id(e->view, slot) : 0);
 }
 
-/* The key that this node waits for may announce maintenance. A node that keeps no keys leaves the
- * verdict to the others. */
+/*
+ * A member whose service key is still expected may be in maintenance, so it is exempt too. A node
+ * without a kv store never gets the key and leaves the decision to other nodes.
+ */
 bool sl_engine_is_exempt(const struct sl_engine *e, uint32_t slot)
 {
     const uint8_t service = e->services[slot];
@@ -177,8 +181,8 @@ struct sl_endpoint sl_engine_endpoint_in(const struct sl_engine *e, uint32_t slo
 
 bool sl_engine_is_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
 {
-    const struct sl_endpoint held = sl_engine_endpoint_in(e, slot, at->plane);
-    return sl_endpoint_is_set(&held) && sl_ip_equal(&held, at);
+    const struct sl_endpoint stored = sl_engine_endpoint_in(e, slot, at->plane);
+    return sl_endpoint_is_set(&stored) && sl_ip_equal(&stored, at);
 }
 
 bool sl_engine_is_validated_at(const struct sl_engine *e, uint32_t slot,

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The part of the engine that all its rooms share: time, own word, view, sending of frames. One
- * thread. */
+/*
+ * State and helpers shared by all engine components: the clock, the view, and frame transmission.
+ * Engine thread only, except where noted.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -37,11 +39,13 @@
 
 __BEGIN_DECLS
 
-/* An entry of the engine's `services` is an enum sl_service. It has this bit, too, while the
- * member's claim says that it does not serve, and no key says why. */
+/*
+ * Flag in sl_engine.services, whose entries are otherwise enum sl_service values. It is set while a
+ * member's claim says that it is not serving but no service key gives the reason.
+ */
 #define SL_SERVICE_BY_CLAIM 0x08
 
-/* The head of an engine, which all rooms use. Each room's own state is in its *_state.h. */
+/* Shared engine state. Each component declares its private state in its *_state.h. */
 struct sl_engine {
     struct sl_config config;
     struct sl_host host;
@@ -56,38 +60,36 @@ struct sl_engine {
     struct sl_leave *leave;
     struct sl_signing_change *signing_change;
     enum sl_phase phase;
-    bool is_seed;      /* this node's address is among the seeds, so joiners ask it */
-    bool name_is_free; /* no other node has this name, so this node's claim may be spread */
-    bool has_view;     /* this node joins, and lacks only other state than the view */
+    bool is_seed;      /* this node's address is in the seed list */
+    bool name_is_free; /* no name conflict was found, so the local claim may be gossiped */
+    bool has_view;     /* still joining, but the membership sync is complete */
 
     struct sl_evidence evidence;
     uint64_t self_id, self_word;
     uint32_t self_slot;
     struct sl_view *view;
-    const struct sl_store
-        *stores[SL_STORE_KINDS]; /* the view's store, then those of items that belong to members
-                                    (lib/gossip/items/); NULL: none of this kind */
-    uint32_t refused[SL_STORE_KINDS]; /* per store: records without room since the last row */
-    uint32_t learned[SL_STORE_KINDS]; /* per store: changes by syncs since the start; its merge
-                                         counts them */
-    uint8_t *services;                /* by member slot. Other threads load relaxed */
+    const struct sl_store *stores[SL_STORE_KINDS]; /* NULL for kinds that are disabled */
+    /* Records that could not be stored since the last sync run. */
+    uint32_t refused[SL_STORE_KINDS];
+    uint32_t learned[SL_STORE_KINDS]; /* total changes learned through anti-entropy */
+    uint8_t *services;                /* per member slot; other threads use relaxed loads */
     bool *is_expired;                 /* likewise; NULL without certificates */
     struct sl_pending pending;
-    struct sl_watches watches; /* subscribers of soft state */
+    struct sl_watches watches; /* kv subscriptions */
 #define SL_MODULE_STATE(name, state) struct sl_##state *state;
     SL_MODULES(SL_MODULE_STATE)
-    struct sl_planes *planes; /* NULL: this node has one plane */
-    bool is_revoked;          /* this node is revoked, so it only receives, and asks for facts */
-    bool is_drained;          /* it announced DRAINING because its facts were too old */
-    uint64_t wall_us;         /* microseconds since 1970 when the engine's clock was 0 */
-    bool has_changed;         /* `generation` is to rise */
-    uint64_t generation;      /* sl_engine_generation(); others load it */
-    struct sl_slices *slices; /* NULL: the host wants none */
+    struct sl_planes *planes; /* NULL on a single-plane node */
+    bool is_revoked;          /* a policy record has revoked this node */
+    bool is_drained;          /* this node announced DRAINING because its policy is stale */
+    uint64_t wall_us;         /* Unix time at which now_ns was 0 */
+    bool has_changed;         /* `generation` needs to be incremented */
+    uint64_t generation;      /* change counter, read by other threads */
+    struct sl_slices *slices; /* NULL unless the host tracks changes per slice */
 
-    char failed_checks[SL_FAILED_CHECKS_SIZE]; /* of this node */
+    char failed_checks[SL_FAILED_CHECKS_SIZE]; /* this node's failed health checks */
     bool is_service_key_stale;                 /* the key does not reflect failed_checks yet */
 
-    /* Workers read it for each frame, so it shares no cache line with what each step writes. */
+    /* Workers read this for every frame, so it is aligned to avoid false sharing. */
     struct sl_fast fast __attribute__((aligned(SL_CACHE_LINE)));
 
     struct sl_timers timers __attribute__((aligned(SL_CACHE_LINE)));
@@ -95,30 +97,29 @@ struct sl_engine {
     struct sl_zones zones;
     struct sl_up_events up;
     struct sl_health health;
-    struct sl_pmtu *pmtu; /* to each zone, by its index */
+    struct sl_pmtu *pmtu; /* per zone */
     struct sl_responders responders;
     struct sl_silent_addresses silent;
-    struct sl_timer join_timer; /* asks the seeds */
-    uint64_t resumed_ns,
-        stood_ns; /* when this node last resumed after a stall, and how long that stall was */
+    struct sl_timer join_timer;    /* retries the seeds */
+    uint64_t resumed_ns, stood_ns; /* end and duration of the last local stall */
     /* Until backlog_until_ns, a received frame may have been queued for up to backlog_age_ns. */
     uint64_t backlog_until_ns, backlog_age_ns;
-    /* From this time on, all members have probed this node and validated its address. */
+    /* Estimated time by which all members will have validated this node's address. */
     uint64_t validated_ns;
 
-    struct sl_meter meter;         /* all sent and received, workers' traffic included */
+    struct sl_meter meter;         /* total RX and TX bytes, including the workers' */
     struct sl_meter served_meter;  /* the workers' served_bytes; not in `meter` */
-    struct sl_meter rumor_meter;   /* part of `meter`: own rumors, in rounds and in PINGs */
-    struct sl_meter soft_meter;    /* part of `meter`: rounds of members' state */
-    struct sl_meter policy_meter;  /* part of `meter`: rounds of hard facts */
-    struct sl_meter repair_meter;  /* part of `meter`: own questions about members' state */
+    struct sl_meter rumor_meter;   /* part of `meter`: gossiped and piggybacked rumors */
+    struct sl_meter soft_meter;    /* part of `meter`: kv gossip */
+    struct sl_meter policy_meter;  /* part of `meter`: policy gossip */
+    struct sl_meter repair_meter;  /* part of `meter`: kv sync requests */
     struct sl_meter message_meter; /* part of `meter`: probes of message recipients */
     struct sl_meter ping_meter;    /* part of `meter`: own PINGs */
     struct sl_meter
-        answer_meters[SL_CLASS_COUNT]; /* part of `meter`: answers to validated members */
-    struct sl_meter unvalidated_meter; /* part of `meter`: answers to all others */
-    uint64_t messages_paid_ns; /* when their bandwidth limit has paid for all sent messages */
-    uint32_t answered_bytes;   /* sent in answer to the step's input */
+        answer_meters[SL_CLASS_COUNT]; /* part of `meter`: replies to validated members */
+    struct sl_meter unvalidated_meter; /* part of `meter`: replies to unvalidated senders */
+    uint64_t messages_paid_ns;         /* virtual finish time of the message rate limiter */
+    uint32_t answered_bytes;           /* sent in reply to the current frame, if unvalidated */
 
     const struct sl_counters *lanes[SL_WORKERS_MAX]; /* written by the workers; load relaxed */
     uint32_t lane_count;
@@ -128,10 +129,11 @@ struct sl_engine {
     struct sl_cpu_budget work[SL_WORK_CLASSES];
 };
 
-/* A number on the wire for entry `index` of a table of `entries` (a power of two). Its low bits are
- * the index, so that an answer finds its entry. Its high bits are random, so that an answer with
- * this number validates its sender's address, because only a receiver of the request knows them. It
- * is never 0, which means "none". */
+/*
+ * Generate a nonzero request number for entry `index` of a table with `entries` (a power of two)
+ * entries. The low bits hold the index, for matching the reply. The high bits are a random nonce,
+ * so a reply that echoes them validates its source address.
+ */
 static inline uint32_t sl_next_number(struct sl_random *random, uint32_t entries, uint32_t index)
 {
     uint32_t high;
@@ -141,7 +143,7 @@ static inline uint32_t sl_next_number(struct sl_random *random, uint32_t entries
     return high + index;
 }
 
-/* Adds one to a statistic, which other threads may load. */
+/* Increment a statistic that other threads may read. */
 #define SL_STAT(engine, name) sl_count(&(engine)->stats.name, 1)
 
 /* Return the sum of one counter over all lanes. */
@@ -149,65 +151,73 @@ static inline uint32_t sl_next_number(struct sl_random *random, uint32_t entries
     sl_engine_lane_total(engine, offsetof(struct sl_counters, field))
 uint64_t sl_engine_lane_total(const struct sl_engine *e, size_t offset);
 
-/* Marks the slice of the member `id` as changed. id 0: all slices. */
+/* Mark the slice that contains member `id` as changed, or all slices if `id` is 0. */
 void sl_engine_mark_slice(struct sl_engine *e, uint64_t id);
 
-/* Notes that the member `id` has another tag, or is reached in another plane. id 0: any member. */
+/* Flag a change to a member, such as its tags or paths. An `id` of 0 stands for all members. */
 static inline void sl_engine_note_change(struct sl_engine *e, uint64_t id)
 {
     e->has_changed = true;
     sl_engine_mark_slice(e, id);
 }
 
-/* Notes that the member may have gone up or down, or has another address. SL_SLOT_NONE: any member
- * may have. */
+/*
+ * Queue a member whose up/down state or address may have changed for reevaluation. SL_SLOT_NONE
+ * queues all members.
+ */
 void sl_engine_note_member(struct sl_engine *e, uint32_t slot);
 
-/* Lends a buffer and writes the header of a frame. *length_bytes: where its records begin. false:
- * no buffer, or this node is revoked and may not send this type. */
+/*
+ * Allocate a buffer, write the frame header, and set *length_bytes to the offset of the first
+ * record. Return false if no buffer is available or a revoked node may not send this type.
+ */
 bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
                      struct sl_buffer *buffer, uint32_t *length_bytes);
-/* Sends a frame of this node's own accord. An answer goes by sl_engine_answer() instead. */
+/* Send an unsolicited frame. Use sl_engine_answer() for replies. */
 void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                     enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count);
-/* Sends a frame to one member. to_id: see struct sl_host. */
+/* Send a frame to one member. See struct sl_host for the meaning of to_id. */
 void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                         enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
-/** Like sl_engine_send_for(), for traffic that does not count toward the byte cap. */
+/** Like sl_engine_send_for(), for traffic that is exempt from the bandwidth limit. */
 void sl_engine_send_unmetered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                               enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
-/* Did the frame come from a validated member, and from its address? */
+/* Return true if the frame's source is a validated address of its sender. */
 bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_input *input);
-/* The longest frame that may answer `input` now; 0: none. Anybody can forge a source address, so an
- * unvalidated one gets no more bytes than came from it. All answers stay within the byte cap. */
+/*
+ * Return the maximum size of a reply to `input`, or 0 if the budget allows none. To prevent
+ * amplification, an unvalidated source gets no more bytes than it sent.
+ */
 uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *input,
                                 enum sl_class traffic);
-/* Sends a frame of at most sl_engine_answer_bytes() to where `input` came from. */
+/* Send a reply of at most sl_engine_answer_bytes() to the source of `input`. */
 void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
                       uint32_t length_bytes, enum sl_class traffic, uint64_t to_id);
 void sl_engine_drop(struct sl_engine *e, enum sl_drop reason);
 void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase);
-/* Publishes how many changes of the view are young, and whether this node is still joining. */
+/* Publish the number of recent view changes and the joining flag, for use in frame headers. */
 void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes);
-/* The address at which this node reaches a member; port 0: none. If the member is validated, it is
- * validated at this address. */
+/*
+ * Return the member's preferred address, with port 0 if none is usable. If the member is validated,
+ * so is this address.
+ */
 struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot);
-/* The member's address in one plane; port 0: none that this node can send to. */
+/* Return the member's address in a plane, with port 0 if none is usable. */
 struct sl_endpoint sl_engine_endpoint_in(const struct sl_engine *e, uint32_t slot, uint32_t plane);
-/* Does the member have this IP address, in the plane of `at`? */
+/* Return true if the member has this IP address in the plane of `at`. The port is ignored. */
 bool sl_engine_is_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
-/* Has the member answered from this address? */
+/* Return true if this is the member's address and a reply has validated it. */
 bool sl_engine_is_validated_at(const struct sl_engine *e, uint32_t slot,
                                const struct sl_endpoint *at);
-/* The id of a zone's name; 0: "default". Any thread. */
+/* Hash a zone name to its ID. The default zone has ID 0. Safe on any thread. */
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes);
-/* Notes that the member has become live, or is still live but may have changed its zone. */
+/* Add a live member to the peer list and its zone, or update its zone. Ignore revoked members. */
 void sl_engine_member_lives(struct sl_engine *e, uint32_t slot);
-/* The member is no longer live. */
+/* Remove a member from the peer list and its zone, and reset its path state. */
 void sl_engine_member_gone(struct sl_engine *e, uint32_t slot);
-/* Index of the zone with this name, which is added if it is new. */
+/* Return the index of the named zone, adding the zone if necessary. */
 uint32_t sl_engine_zone(struct sl_engine *e, const char *zone, uint8_t zone_bytes);
-/* Microseconds since 1970. */
+/* Return the Unix time in microseconds. */
 static inline uint64_t sl_engine_wall_us(const struct sl_engine *e)
 {
     return e->wall_us + e->now_ns / 1000;
@@ -217,14 +227,16 @@ static inline uint64_t sl_engine_max_queue_delay_ns(const struct sl_engine *e)
 {
     return e->now_ns < e->backlog_until_ns ? e->backlog_age_ns : 0;
 }
-/* A revoked node asks only for facts. While it joins, it asks like any node: it may have missed the
- * fact that allows it again, and knows no member to ask for facts. */
+/*
+ * Return true if revocation restricts this node to fetching policy records. A joining node is not
+ * restricted: it may have been reinstated, and needs peers to find out.
+ */
 static inline bool sl_engine_is_mute(const struct sl_engine *e)
 {
     return e->is_revoked && e->phase != SL_PHASE_JOINING;
 }
 
-/* Is the member with this id revoked? Any thread. */
+/* Return true if the member is revoked. Safe on any thread. */
 static inline bool sl_engine_denies(const struct sl_engine *e, uint64_t id)
 {
     const struct sl_denied *denied = __atomic_load_n(&e->fast.denied, __ATOMIC_ACQUIRE);
@@ -244,7 +256,7 @@ static inline bool sl_engine_id_is_expired(const struct sl_engine *e, uint64_t i
 {
     return e->is_expired != NULL && sl_engine_slot_is_expired(e, sl_view_find(e->view, id, NULL));
 }
-/* Is the member excused for its silence, because it announced maintenance or is revoked? */
+/* Return true if the member is exempt from failure detection (in maintenance or revoked). */
 bool sl_engine_is_exempt(const struct sl_engine *e, uint32_t slot);
 /* Returns the duration plus or minus up to 1/8, so that nodes do not act at the same time. */
 uint64_t sl_engine_jitter(struct sl_engine *e, uint64_t duration_ns);

@@ -3,16 +3,17 @@
 
 #include "lib/base/assert.h"
 
-/* One probe weighs 1/8 in the average: three unanswered ones in a row exceed a quarter. */
+/* EWMA weight of 1/8: three consecutive failures push the failure rate above 25%. */
 #define SILENCE_SHIFT 3
 #define ONE           65536u
 
-/* Members probed per period once three quarters are silent. A lone survivor of 200 then finds 199
- * deaths within half a minute (lan), and two survivors probe a dead member no more often than the
- * whole cluster did. */
-#define PROBES_OF_FEW 4
+/*
+ * Probes per period once over 75% of probes fail. With the lan profile, the sole survivor of 200
+ * nodes then detects all failures within 30 seconds.
+ */
+#define MASS_FAILURE_PROBES 4
 
-static uint32_t bounded(uint32_t value, int32_t delta)
+static uint32_t add_clamped(uint32_t value, int32_t delta)
 {
     int64_t sum = (int64_t)value + delta;
     if (sum < 0)
@@ -22,20 +23,20 @@ static uint32_t bounded(uint32_t value, int32_t delta)
 
 void sl_health_add(struct sl_health *health, int32_t delta)
 {
-    health->score = bounded(health->score, delta);
+    health->score = add_clamped(health->score, delta);
     if (delta < 0)
-        health->contradicted = bounded(health->contradicted, delta);
+        health->contradicted = add_clamped(health->contradicted, delta);
 }
 
 void sl_health_contradicted(struct sl_health *health)
 {
-    health->contradicted = bounded(health->contradicted, 1);
+    health->contradicted = add_clamped(health->contradicted, 1);
 }
 
-void sl_health_note_probe(struct sl_health *health, bool answered)
+void sl_health_note_probe(struct sl_health *health, bool acked)
 {
     health->silence -= health->silence >> SILENCE_SHIFT;
-    if (!answered)
+    if (!acked)
         health->silence += ONE >> SILENCE_SHIFT;
     health->had_mass_failure = health->silence > (health->had_mass_failure ? ONE / 64 : ONE / 4);
 }
@@ -57,7 +58,8 @@ bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *ran
 
 uint32_t sl_health_probes_per_period(const struct sl_health *health)
 {
-    return sl_health_is_mass_failure(health) && health->silence > ONE / 4 * 3 ? PROBES_OF_FEW : 1;
+    return sl_health_is_mass_failure(health) && health->silence > ONE / 4 * 3 ? MASS_FAILURE_PROBES
+                                                                              : 1;
 }
 
 uint64_t sl_health_scale(const struct sl_health *health, uint64_t duration_ns)

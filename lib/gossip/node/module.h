@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * How a module plugs into the engine (docs/architecture.md). The engine calls every module, also
- * one that this node does not use, in the order of SL_MODULES. All calls are on the engine's
- * thread; workers call no module through this interface.
+ * Interface between the engine and its modules (docs/architecture.md). Hooks run on the engine
+ * thread in the order of SL_MODULES, even for modules that are disabled on this node.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,8 +13,10 @@
 
 __BEGIN_DECLS
 
-/* The one list of modules: X(name, state). The module defines `sl_NAME_module` and `struct
- * sl_STATE`, and keeps a pointer to that in the engine's field STATE; NULL: it is not used. */
+/*
+ * X(name, state) for each module. A module defines sl_NAME_module and struct sl_STATE. The engine
+ * field STATE points to that struct, or is NULL if the module is disabled.
+ */
 #define SL_MODULES(X)       \
     X(fastprobe, fastprobe) \
     X(lease, lease)         \
@@ -29,44 +30,48 @@ struct sl_owned_change;
 struct sl_owned_shared;
 struct sl_service_command;
 
-/* Any function may be NULL. */
+/* All hooks are optional. */
 struct sl_module {
-    /* Returns 0, or -EINVAL and a sentence in `errbuf` if the module cannot work with this. */
+    /* Validate the configuration. Return 0, or -EINVAL with a message in `errbuf`. */
     int (*check)(const struct sl_config *config, char *errbuf, size_t why_bytes);
-    /* How many of its timers may be set at once. */
+    /* Return the maximum number of timers that the module arms at once. */
     uint32_t (*count_timers)(const struct sl_config *config);
-    /* Takes the module's memory, also from a dry arena. false: the arena is dry or too small.
-     * shared: for a store of items; see struct sl_engine_layout. */
+    /*
+     * Allocate the module's state. Return false in a sizing run or if the arena is too small.
+     * `shared` is for item stores; see struct sl_engine_layout.
+     */
     bool (*create)(struct sl_engine *e, struct sl_arena *arena,
                    const struct sl_owned_shared *shared);
-    /* The node has its id and its first word. */
+    /* Called once the node has its ID and initial state word. */
     void (*start)(struct sl_engine *e);
-    /* A timer is due that sl_module_timer() has given this index. */
+    /* Handle the expiry of a timer that was initialized with sl_module_timer(). */
     void (*fire)(struct sl_engine *e, uint32_t index);
 
-    /* true: the frame is the module's alone, and the engine does nothing more with it. */
+    /* Return true to consume the frame, which ends its processing in the engine. */
     bool (*take_frame)(struct sl_engine *e, const struct sl_input *input);
-    /* true: the ACK answers a PING of the module, and so no probe. */
+    /* Return true to consume an ACK that replies to one of the module's own PINGs. */
     bool (*take_ack)(struct sl_engine *e, const struct sl_input *input);
-    /* The engine has handled a frame. */
+    /* Called after the engine has processed a frame. */
     void (*after_frame)(struct sl_engine *e, const struct sl_input *input);
-    /* Does it need a round of soft state every SL_PIGGYBACK_INTERVAL_NS, even without news? */
+    /* Return true to force a kv gossip round every SL_PIGGYBACK_INTERVAL_NS, even when idle. */
     bool (*has_piggyback)(const struct sl_engine *e);
-    /* Adds records to a frame of soft state that is sent `copies` times, within a byte budget of
-     * the module's own. Returns the frame's new length. */
+    /*
+     * Append records, within the module's own budget, to a kv gossip frame that will be sent
+     * `copies` times. Return the new frame length.
+     */
     uint32_t (*piggyback)(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                           uint32_t limit_bytes, uint32_t copies);
 
-    /* A member's word has changed. previous 0: it was not known. word 0: it is being forgotten. */
+    /* A state word changed. `previous` is 0 for a new member, and `word` is 0 for a reaped one. */
     void (*member_changed)(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
-    /* A tag of a member has changed, or a key that begins with SL_RESERVED_PREFIX. */
+    /* A member's tag, or a key that starts with SL_RESERVED_PREFIX, changed. */
     void (*key_changed)(struct sl_engine *e, const struct sl_owned_change *change);
     /* Members have gone up or down in this step, or this node has begun to leave. */
     void (*traffic_changed)(struct sl_engine *e);
-    /* This node is about to announce a service. Return 0 to allow it, or the command's -errno. */
+    /* Called before the service state changes. Return 0 to allow it, or a negative errno value. */
     int (*prepare_service)(struct sl_engine *e, uint64_t now_ns,
                            const struct sl_service_command *command);
-    /* true: it still has frames to send. A leave waits for these, within its time. */
+    /* Return true while frames remain to be sent. A leave waits for them until it times out. */
     bool (*delays_leave)(const struct sl_engine *e);
 };
 
@@ -76,13 +81,13 @@ enum sl_module_number { SL_MODULES(SL_MODULE_NUMBER) SL_MODULE_COUNT };
 #define SL_MODULE_DECLARE(name, state) extern const struct sl_module sl_##name##_module;
 SL_MODULES(SL_MODULE_DECLARE)
 
-/* By number; ends with NULL. Defined in gossip/engine/upcalls.c. */
+/* Indexed by enum sl_module_number and NULL-terminated. Defined in gossip/engine/upcalls.c. */
 extern const struct sl_module *const sl_modules[];
 
-/* Kinds of timers below this one are the engine's own. */
+/* Timer kinds below this value belong to the engine. */
 #define SL_TIMER_KIND_MODULES 256
 
-/* Makes a timer call the module's `fire` with `index`. Call it before the timer is first set. */
+/* Bind a timer to the module's `fire` hook. Call this before arming the timer. */
 static inline void sl_module_timer(struct sl_timer *timer, enum sl_module_number module,
                                    uint32_t index)
 {

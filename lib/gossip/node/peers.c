@@ -7,7 +7,8 @@
 #include "lib/base/assert.h"
 #include "lib/store/view/view.h"
 
-static void take(struct sl_peer_numbers *numbers, struct sl_arena *arena, uint32_t max_members)
+static void alloc_array(struct sl_peer_numbers *numbers, struct sl_arena *arena,
+                        uint32_t max_members)
 {
     if (max_members <= UINT16_MAX)
         numbers->narrow = sl_arena_take(arena, max_members, sizeof(numbers->narrow[0]));
@@ -15,12 +16,12 @@ static void take(struct sl_peer_numbers *numbers, struct sl_arena *arena, uint32
         numbers->wide = sl_arena_take(arena, max_members, sizeof(numbers->wide[0]));
 }
 
-static uint32_t place_of(const struct sl_peers *peers, uint32_t slot)
+static uint32_t get_position(const struct sl_peers *peers, uint32_t slot)
 {
     return peers->places.narrow != NULL ? peers->places.narrow[slot] : peers->places.wide[slot];
 }
 
-static void set(struct sl_peer_numbers *numbers, uint32_t at, uint32_t number)
+static void set_element(struct sl_peer_numbers *numbers, uint32_t at, uint32_t number)
 {
     if (numbers->narrow != NULL)
         numbers->narrow[at] = (uint16_t)number;
@@ -30,8 +31,8 @@ static void set(struct sl_peer_numbers *numbers, uint32_t at, uint32_t number)
 
 void sl_peers_create(struct sl_peers *peers, struct sl_arena *arena, uint32_t max_members)
 {
-    take(&peers->slots, arena, max_members);
-    take(&peers->places, arena, max_members);
+    alloc_array(&peers->slots, arena, max_members);
+    alloc_array(&peers->places, arena, max_members);
     peers->count = 0;
     peers->cursor = 0;
 }
@@ -42,45 +43,46 @@ void sl_peers_adopt(struct sl_peers *peers, const struct sl_peers *from)
     peers->cursor = from->cursor;
 }
 
-static void put(struct sl_peers *peers, uint32_t at, uint32_t slot)
+static void store_peer(struct sl_peers *peers, uint32_t at, uint32_t slot)
 {
-    set(&peers->slots, at, slot);
-    set(&peers->places, slot, at + 1);
+    set_element(&peers->slots, at, slot);
+    set_element(&peers->places, slot, at + 1);
 }
 
-/* A newcomer may count as probed. Otherwise a member that dies and returns again and again would be
- * among the last few of every pass, and all nodes would probe it at once, because passes that began
- * together end together. */
+/*
+ * A new peer may land in the already probed part. Otherwise a flapping member would be among the
+ * last of every cycle, and nodes whose cycles are in phase would all probe it at once.
+ */
 void sl_peers_add(struct sl_peers *peers, uint32_t slot, struct sl_random *random)
 {
-    if (place_of(peers, slot) != 0)
+    if (get_position(peers, slot) != 0)
         return;
     uint32_t at = peers->count++;
     if (sl_random_below(random, peers->count) < peers->cursor) {
         if (peers->cursor < at)
-            put(peers, at, sl_peers_at(peers, peers->cursor));
+            store_peer(peers, at, sl_peers_at(peers, peers->cursor));
         at = peers->cursor++;
     }
-    put(peers, at, slot);
+    store_peer(peers, at, slot);
 }
 
 void sl_peers_remove(struct sl_peers *peers, uint32_t slot)
 {
-    uint32_t place = place_of(peers, slot);
-    if (place == 0)
+    uint32_t position = get_position(peers, slot);
+    if (position == 0)
         return;
-    uint32_t hole = place - 1;
-    set(&peers->places, slot, 0);
+    uint32_t hole = position - 1;
+    set_element(&peers->places, slot, 0);
     if (hole < peers->cursor) {
         /* Move the hole to the edge of the probed part, so that no unprobed peer lands in it. */
         uint32_t edge = --peers->cursor;
         if (hole != edge)
-            put(peers, hole, sl_peers_at(peers, edge));
+            store_peer(peers, hole, sl_peers_at(peers, edge));
         hole = edge;
     }
     uint32_t last = --peers->count;
     if (hole != last)
-        put(peers, hole, sl_peers_at(peers, last));
+        store_peer(peers, hole, sl_peers_at(peers, last));
 }
 
 uint32_t sl_peers_next(struct sl_peers *peers, struct sl_random *random)
@@ -92,8 +94,8 @@ uint32_t sl_peers_next(struct sl_peers *peers, struct sl_random *random)
     uint32_t at = peers->cursor++;
     uint32_t chosen = at + sl_random_below(random, peers->count - at);
     uint32_t slot = sl_peers_at(peers, chosen);
-    put(peers, chosen, sl_peers_at(peers, at));
-    put(peers, at, slot);
+    store_peer(peers, chosen, sl_peers_at(peers, at));
+    store_peer(peers, at, slot);
     return slot;
 }
 
@@ -106,9 +108,9 @@ static bool contains(const uint32_t *slots, uint32_t count, uint32_t slot)
     return false;
 }
 
-/* With few peers, a partial shuffle of a copy is cheaper than drawing until all are hit. */
-static uint32_t pick_from_few(const struct sl_peers *peers, struct sl_random *random,
-                              uint32_t except, uint32_t *out, uint32_t count)
+/* With few peers, a partial shuffle is cheaper than rejection sampling. */
+static uint32_t pick_by_shuffle(const struct sl_peers *peers, struct sl_random *random,
+                                uint32_t except, uint32_t *out, uint32_t count)
 {
     uint32_t eligible[2 * SL_PICK_MAX];
     uint32_t left = 0;
@@ -131,7 +133,7 @@ uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_random *random, u
 {
     SL_ASSERT(count <= SL_PICK_MAX);
     if (peers->count <= 2 * count)
-        return pick_from_few(peers, random, except, out, count);
+        return pick_by_shuffle(peers, random, except, out, count);
     uint32_t picked = 0;
     while (picked < count) {
         uint32_t slot = sl_peers_at(peers, sl_random_below(random, peers->count));

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The live members except this node, for probing in turn and for random picks. Probing is SWIM's
- * shuffled round-robin (section 4.3 of the paper): each member once per pass, so detection time is
- * bounded. The shuffle is done one swap per step, so that all steps cost the same. One thread.
+ * List of live members other than this node, for probing and random selection.
+ *
+ * Probe targets follow SWIM's randomized round-robin order (section 4.3), which bounds detection
+ * time. The list is shuffled incrementally, with one swap per probe. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -14,23 +15,22 @@
 
 __BEGIN_DECLS
 
-#define SL_PICK_MAX 16 /* peers picked in one go */
+#define SL_PICK_MAX 16 /* maximum count for sl_peers_pick() */
 
-/* An array of numbers below max_members, of 16 bits each if that is enough. */
+/* Array of values up to max_members, with 16-bit elements if they fit. */
 struct sl_peer_numbers {
     uint16_t *narrow; /* only one of the two is used */
     uint32_t *wide;
 };
 
 struct sl_peers {
-    struct sl_peer_numbers slots; /* live slots: [0, cursor) were probed in this pass, the rest were
-                                     not */
-    struct sl_peer_numbers places; /* per slot: 1 + index into `slots`; 0 = not a live peer */
+    struct sl_peer_numbers slots;  /* entries before `cursor` were probed in this cycle */
+    struct sl_peer_numbers places; /* per slot: index into `slots` plus 1, or 0 if absent */
     uint32_t count;
     uint32_t cursor;
 };
 
-/* The slot of peer `at`, below count. */
+/* Return the slot at index `at`, which must be less than `count`. */
 static inline uint32_t sl_peers_at(const struct sl_peers *peers, uint32_t at)
 {
     return peers->slots.narrow != NULL ? peers->slots.narrow[at] : peers->slots.wide[at];
@@ -46,14 +46,13 @@ static inline void sl_peers_prefetch(const struct sl_peers *peers, uint32_t slot
 }
 
 void sl_peers_create(struct sl_peers *peers, struct sl_arena *arena, uint32_t max_members);
-/* Set-up: takes the state of `from`, whose arrays were copied before. */
+/* Finish cloning `from`. The caller must already have copied the arrays. */
 void sl_peers_adopt(struct sl_peers *peers, const struct sl_peers *from);
-/* Adds a peer at a random place, perhaps among those already probed in this pass. No effect if it
- * is there already. */
+/* Add a peer unless it is present. It may randomly count as already probed in this cycle. */
 void sl_peers_add(struct sl_peers *peers, uint32_t slot, struct sl_random *random);
-void sl_peers_remove(struct sl_peers *peers, uint32_t slot); /* no effect if not there */
+void sl_peers_remove(struct sl_peers *peers, uint32_t slot); /* no-op if absent */
 
-/* The next member to probe; SL_SLOT_NONE if there is none. */
+/* Return the next member to probe, or SL_SLOT_NONE if there are no peers. */
 uint32_t sl_peers_next(struct sl_peers *peers, struct sl_random *random);
 
 /* Picks up to `count` (at most SL_PICK_MAX) distinct random peers other than `except` (may be
@@ -61,8 +60,10 @@ uint32_t sl_peers_next(struct sl_peers *peers, struct sl_random *random);
 uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_random *random, uint32_t except,
                        uint32_t *out, uint32_t count);
 
-/* Responders: the members that answered this node last, with their addresses. If most members are
- * dead or were invented, random picks reach no live one, but these probably answer. */
+/*
+ * Number of recent responders to remember. They are useful when most members are dead or fake, so
+ * that a random peer is unlikely to reply.
+ */
 #define SL_RESPONDERS_MAX 16
 
 struct sl_responder {
@@ -73,12 +74,12 @@ struct sl_responder {
 struct sl_responders {
     struct sl_responder all[SL_RESPONDERS_MAX];
     uint32_t count;
-    uint32_t next; /* index of the oldest, which the next new one replaces */
+    uint32_t next; /* next entry to overwrite */
 };
 
 void sl_responders_note(struct sl_responders *a, uint64_t id, const struct sl_endpoint *endpoint);
 
-/* A random one; NULL: there is none. */
+/* Return a random responder, or NULL if there is none. */
 const struct sl_responder *sl_responders_pick(const struct sl_responders *a,
                                               struct sl_random *random);
 

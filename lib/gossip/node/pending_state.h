@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The members whose tags this node still lacks. lib/gossip/kv/pending.h writes it. */
+/* Tracks members whose tags have not arrived yet. See lib/gossip/kv/pending.h. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -9,12 +9,12 @@
 enum sl_pending_state { SL_PENDING_NOT, SL_PENDING_NEW, SL_PENDING_AWAITED, SL_PENDING_OVERDUE };
 
 struct sl_pending {
-    uint8_t *states;      /* by member slot; NULL: no soft state. Other threads load relaxed */
-    uint64_t tag_changes; /* of live members that are not pending. Other threads load relaxed */
+    uint8_t *states;      /* per member slot, or NULL without kv; other threads use relaxed loads */
+    uint64_t tag_changes; /* counts tag changes of live, non-pending members; read likewise */
     uint32_t count, awaited;
-    uint32_t next_slot;   /* the last member whose tags were asked for */
-    bool has_waited;      /* a wait has ended since the join got the view */
-    uint64_t progress_ns; /* when the wait began, or an awaited member became whole */
-    uint64_t claim_ns;    /* the earliest time at which changed tags are claimed again */
+    uint32_t next_slot;   /* cursor for tag requests */
+    bool has_waited;      /* a wait has finished since the join's membership sync */
+    uint64_t progress_ns; /* when the wait started or an awaited member's tags last completed */
+    uint64_t claim_ns;    /* earliest time to publish a claim for changed local tags */
     struct sl_timer timer, claim_timer;
 };

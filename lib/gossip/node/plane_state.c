@@ -3,16 +3,16 @@
 #include "lib/gossip/node/core.h"
 #include "lib/wire/stand_in.h"
 
-/* A plane is silent for many if MANY of the last RECENT findings were paths that fell silent. */
-#define MANY          4
-#define RECENT        5
-/* A patchy plane is known to have many silent paths, so it needs this many in a row. */
-#define MANY_AGAIN    8
-/* Among at most this many peers, a majority in a plane is one of those that have that plane. */
-#define FEW_PEERS     16
-/* A plane that is silent for many is found within this time and this many probe periods. */
-#define FOUND_NS      (10 * SL_SECOND_NS)
-#define FOUND_PERIODS 8
+/* A plane is down if at least DOWN_THRESHOLD of the last HISTORY_LEN results are new failures. */
+#define DOWN_THRESHOLD         4
+#define HISTORY_LEN            5
+/* Consecutive new path failures that take a partially down plane fully down again. */
+#define PARTIAL_DOWN_THRESHOLD 8
+/* With up to this many peers, those without an address in a plane are left out of its majority. */
+#define FEW_PEERS              16
+/* A plane failure is assumed to be detected within DETECT_NS plus DETECT_PERIODS probe periods. */
+#define DETECT_NS              (10 * SL_SECOND_NS)
+#define DETECT_PERIODS         8
 
 _Static_assert(SL_PATH_FAILURES_REPORTED < 1 << SL_PATH_FAILURE_BITS,
                "a member's byte holds the strikes");
@@ -51,7 +51,7 @@ static void notify_path(struct sl_engine *e, enum sl_event_type type, uint32_t s
     e->host.event(e->host.context, &event);
 }
 
-static void count(struct sl_plane *p, uint32_t fail_count, uint32_t change)
+static void adjust_path_counts(struct sl_plane *p, uint32_t fail_count, uint32_t change)
 {
     if (fail_count == SL_PATH_FAILURES_REPORTED)
         p->reported += change;
@@ -66,8 +66,8 @@ static void set_fail_count(struct sl_engine *e, uint32_t slot, uint32_t plane, u
     const uint32_t before = sl_paths_fail_count(&e->planes->paths, slot, plane);
     if (fail_count == before)
         return;
-    count(p, before, UINT32_MAX);
-    count(p, fail_count, 1);
+    adjust_path_counts(p, before, UINT32_MAX);
+    adjust_path_counts(p, fail_count, 1);
     __atomic_store_n(byte, (uint8_t)(*byte ^ (before ^ fail_count) << plane * SL_PATH_FAILURE_BITS),
                      __ATOMIC_RELAXED);
     __atomic_store_n(plane == 0 ? &e->stats.paths_a_down : &e->stats.paths_b_down,
@@ -111,7 +111,7 @@ static void set_state(struct sl_engine *e, uint32_t plane, enum sl_plane_state s
     e->host.event(e->host.context, &event);
 }
 
-static bool are_most_silent(const struct sl_engine *e, uint32_t plane)
+static bool is_majority_down(const struct sl_engine *e, uint32_t plane)
 {
     const struct sl_plane *p = &e->planes->all[plane];
     uint32_t peers = e->peers.count;
@@ -138,10 +138,10 @@ void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane)
         if (was_reported)
             notify_path(e, SL_EVENT_PATH_UP, slot, plane);
     }
-    /* Answers of members that were never silent do not show that the plane is repaired. */
+    /* Require half of the failed paths to clear. Replies on other paths do not prove recovery. */
     const enum sl_plane_state state = sl_paths_state(paths, plane);
     if ((state == SL_PLANE_SILENT || state == SL_PLANE_PATCHY) && 2 * p->fresh <= p->fresh_most &&
-        !are_most_silent(e, plane))
+        !is_majority_down(e, plane))
         set_state(e, plane, SL_PLANE_UP);
 }
 
@@ -150,32 +150,35 @@ void sl_planes_set_patchy(struct sl_engine *e, uint32_t plane)
     set_state(e, plane, SL_PLANE_PATCHY);
 }
 
-/* One member may be several of the recent findings, so the paths are counted, too. */
-static bool is_silent_for_many(const struct sl_engine *e, uint32_t plane)
+/* One flapping path can appear in the history several times, so count distinct paths too. */
+static bool has_plane_failed(const struct sl_engine *e, uint32_t plane)
 {
     const struct sl_plane *p = &e->planes->all[plane];
     if (sl_paths_state(&e->planes->paths, plane) == SL_PLANE_PATCHY)
-        return (~p->recent & ((1u << MANY_AGAIN) - 1)) == 0;
-    return (__builtin_popcount(p->recent & ((1u << RECENT) - 1)) >= MANY && p->fresh >= MANY) ||
-           are_most_silent(e, plane);
+        return (~p->recent & ((1u << PARTIAL_DOWN_THRESHOLD) - 1)) == 0;
+    return (__builtin_popcount(p->recent & ((1u << HISTORY_LEN) - 1)) >= DOWN_THRESHOLD &&
+            p->fresh >= DOWN_THRESHOLD) ||
+           is_majority_down(e, plane);
 }
 
-/* Is it clear that no event about the whole plane will come? Either other members answer there, or
- * too few members have both planes to take it down. */
-static bool is_plane_spared(const struct sl_engine *e, const struct sl_plane *p)
+/*
+ * Return true if no plane-down event is expected: either the latest result in the plane was a
+ * reply, or the time to detect a plane failure has passed.
+ */
+static bool is_plane_failure_ruled_out(const struct sl_engine *e, const struct sl_plane *p)
 {
     return (p->recent & 1) == 0 ||
-           e->now_ns - p->heard_ns >= FOUND_NS + FOUND_PERIODS * e->config.probe_period_ns;
+           e->now_ns - p->heard_ns >= DETECT_NS + DETECT_PERIODS * e->config.probe_period_ns;
 }
 
-/* A path is not reported by itself if its plane is about to be, or its member to be found dead. */
-static void path_failure_again(struct sl_engine *e, uint32_t slot, uint32_t plane,
-                               uint32_t fail_count)
+/* Suppress the path-down event while the whole plane or the member itself may be down. */
+static void record_repeated_failure(struct sl_engine *e, uint32_t slot, uint32_t plane,
+                                    uint32_t fail_count)
 {
-    const bool is_alone = is_plane_spared(e, &e->planes->all[plane]);
+    const bool is_path_specific = is_plane_failure_ruled_out(e, &e->planes->all[plane]);
     if (fail_count + 1 < SL_PATH_FAILURES_REPORTED) {
         set_fail_count(e, slot, plane, fail_count + 1);
-    } else if (fail_count < SL_PATH_FAILURES_REPORTED && is_alone &&
+    } else if (fail_count < SL_PATH_FAILURES_REPORTED && is_path_specific &&
                sl_word_status(sl_view_slot_word(e->view, slot)) == SL_ALIVE) {
         set_fail_count(e, slot, plane, SL_PATH_FAILURES_REPORTED);
         notify_path(e, SL_EVENT_PATH_DOWN, slot, plane);
@@ -193,10 +196,10 @@ void sl_planes_missed(struct sl_engine *e, uint32_t slot, uint32_t plane)
     }
     if (sl_paths_are_all_down(&e->planes->paths, plane))
         return;
-    if (is_silent_for_many(e, plane))
+    if (has_plane_failed(e, plane))
         set_state(e, plane, SL_PLANE_SILENT);
     else if (fail_count != 0)
-        path_failure_again(e, slot, plane, fail_count);
+        record_repeated_failure(e, slot, plane, fail_count);
 }
 
 void sl_planes_set_link(struct sl_engine *e, uint32_t plane, bool has_link)
@@ -205,7 +208,7 @@ void sl_planes_set_link(struct sl_engine *e, uint32_t plane, bool has_link)
         set_state(e, plane, has_link ? SL_PLANE_SILENT : SL_PLANE_NO_LINK);
 }
 
-/* ---- what other threads may ask about planes and paths ---- */
+/* ---- Queries, safe on any thread ---- */
 
 enum sl_path_state sl_engine_path(const struct sl_engine *e, uint64_t id, uint32_t plane)
 {

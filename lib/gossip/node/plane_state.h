@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a node with two planes knows of each path, and of each plane as a whole.
- * lib/gossip/detect/PLANES.md has the rule. One thread. */
+/*
+ * Reachability of each path and each plane on a dual-plane node. See lib/gossip/detect/PLANES.md.
+ * Engine thread only.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -13,39 +15,39 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* A path with one strike is avoided. With this many it is reported as an event. */
+/* Failed tests before a path-down event. A path is avoided from its first failure on. */
 #define SL_PATH_FAILURES_REPORTED 5
 
 struct sl_plane {
-    uint32_t fresh;      /* silent paths that are not reported yet */
-    uint32_t reported;   /* the other silent paths */
-    uint32_t fresh_most; /* greatest `fresh` since the plane went down */
-    uint32_t recent;     /* a bit for each finding, the latest lowest; 1: a path fell silent */
-    uint64_t heard_ns;   /* when a member last answered there */
-    bool is_doubted;     /* a member has answered in the other plane alone since then */
+    uint32_t fresh;      /* failed paths without a path-down event yet */
+    uint32_t reported;   /* failed paths with a path-down event */
+    uint32_t fresh_most; /* peak of `unreported` since the plane went down */
+    uint32_t recent;     /* result history, newest in bit 0; 1 is a new path failure, 0 a reply */
+    uint64_t heard_ns;   /* time of the last reply in this plane */
+    bool is_doubted;     /* since then, a member has replied only in the other plane */
 };
 
 struct sl_planes {
     struct sl_paths paths;
     struct sl_plane all[SL_PLANES];
-    uint32_t turn; /* the plane in which the latest probe began */
+    uint32_t turn; /* plane in which the latest probe started */
 };
 
 /* Does nothing for a node with one plane. */
 void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays);
-/* The plane in which the next probe should begin. */
+/* Return the plane for the next probe. Planes alternate unless exactly one is in doubt. */
 uint32_t sl_planes_turn(struct sl_planes *planes);
-/* A member has answered in this plane. slot: SL_SLOT_NONE if it is not known at that address. */
+/* Record a reply in a plane. `slot` is SL_SLOT_NONE if the source is not the member's address. */
 void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane);
-/* Members drawn at random answer in this silent plane. */
+/* Mark a silent plane as only partially down, because randomly sampled members reply in it. */
 void sl_planes_set_patchy(struct sl_engine *e, uint32_t plane);
-/* Frames for this member are to go by this plane, unless it is silent there. */
+/* Prefer this plane for frames to the member, as long as that path is up. */
 void sl_planes_prefer(struct sl_planes *planes, uint32_t slot, uint32_t plane);
-/* The path to a live member has failed a test. */
+/* Record a failed test of the path to a live member. */
 void sl_planes_missed(struct sl_engine *e, uint32_t slot, uint32_t plane);
-/* Forgets the strikes of a path, because its member or its address is gone. */
+/* Reset a path's failure count, because the member or its address is gone. */
 void sl_planes_forget(struct sl_engine *e, uint32_t slot, uint32_t plane);
-/* A plane whose link is back stays down until a member answers there. */
+/* Record a link state change. After link up, the plane stays down until a member replies in it. */
 void sl_planes_set_link(struct sl_engine *e, uint32_t plane, bool has_link);
 
 __END_DECLS

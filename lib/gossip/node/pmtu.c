@@ -2,11 +2,11 @@
 #include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
 
-/* At 20 % packet loss, chance makes 5 % of exchanges look like this four times in a row. */
+/* Consecutive losses of large PINGs before the fallback. Fewer would react more to random loss. */
 #define LONG_LOST_MIN    4
 #define TEST_NS_MIN      (10 * SL_SECOND_NS)
 #define TEST_NS_MAX      (600 * SL_SECOND_NS)
-/* Size of a record or two: a longer frame is not worth a PING that may be lost. */
+/* Resolution of the search, about two records. A smaller gain is not worth a lost PING. */
 #define SEARCH_BYTES_MIN 64
 
 /* At any rate of random loss, a reply to a full-size PING is likelier than a confirmation. At 40%
@@ -18,18 +18,18 @@ static bool is_confirmed(const struct sl_pmtu *pmtu)
     return pmtu->confirmations == CONFIRMATIONS_MIN;
 }
 
-static void set_bytes(struct sl_engine *e, uint32_t zone, uint32_t bytes)
+static void set_zone_pmtu(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 {
-    uint32_t least = e->config.frame_bytes;
+    uint32_t min = e->config.frame_bytes;
     e->pmtu[zone].bytes = bytes;
     for (uint32_t i = 0; i < e->zones.capacity; i++)
-        least = e->pmtu[i].bytes < least ? e->pmtu[i].bytes : least;
+        min = e->pmtu[i].bytes < min ? e->pmtu[i].bytes : min;
     __atomic_store_n(&e->fast.pmtu_bytes[zone], (uint16_t)bytes, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->fast.pmtu_bytes_least, least, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->stats.pmtu_bytes, least, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.pmtu_bytes_least, min, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->stats.pmtu_bytes, min, __ATOMIC_RELAXED);
 }
 
-static void notify(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
+static void emit_pmtu_event(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
 {
     uint32_t own = sl_pmtu_zone(e, SL_SLOT_NONE);
     uint32_t slot = zone == own ? e->self_slot : sl_choice_member(e, zone, SL_SLOT_NONE);
@@ -47,7 +47,7 @@ void sl_pmtu_create(struct sl_engine *e)
         e->pmtu[i] = (struct sl_pmtu){.bytes = e->config.frame_bytes, .wait_ns = TEST_NS_MIN};
         e->fast.pmtu_bytes[i] = (uint16_t)e->config.frame_bytes;
     }
-    set_bytes(e, SL_ZONE_NONE, e->config.frame_bytes);
+    set_zone_pmtu(e, SL_ZONE_NONE, e->config.frame_bytes);
 }
 
 uint32_t sl_pmtu_zone(const struct sl_engine *e, uint32_t slot)
@@ -65,7 +65,7 @@ uint32_t sl_pmtu_least_bytes(const struct sl_engine *e)
     return e->fast.pmtu_bytes_least;
 }
 
-/* A much shorter frame says nothing about the longest frames. */
+/* Ignore frames well below the current limit, since they do not test it. */
 void sl_pmtu_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
@@ -80,7 +80,7 @@ void sl_pmtu_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 void sl_pmtu_doubt(struct sl_engine *e, uint32_t zone)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
-    /* Otherwise tests are already running. */
+    /* If the limit is already reduced, the search is sending test PINGs anyway. */
     pmtu->is_doubted = pmtu->bytes == e->config.frame_bytes;
 }
 
@@ -94,7 +94,7 @@ void sl_pmtu_long_lost(struct sl_engine *e, uint32_t zone)
     pmtu->is_doubted = false;
     pmtu->most_bytes = pmtu->bytes;
     pmtu->test_ns = e->now_ns + sl_engine_jitter(e, TEST_NS_MIN);
-    set_bytes(e, zone, SL_FRAME_BYTES_MIN);
+    set_zone_pmtu(e, zone, SL_FRAME_BYTES_MIN);
     SL_STAT(e, pmtu_black_holes);
 }
 
@@ -105,7 +105,7 @@ void sl_pmtu_confirm(struct sl_engine *e, uint32_t zone, uint32_t bytes)
         return;
     pmtu->confirmations++;
     if (is_confirmed(pmtu))
-        notify(e, SL_EVENT_PMTU_REDUCED, zone);
+        emit_pmtu_event(e, SL_EVENT_PMTU_REDUCED, zone);
 }
 
 uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone)
@@ -121,30 +121,30 @@ uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone)
         pmtu->test_ns = e->now_ns + sl_engine_jitter(e, TEST_NS_MIN);
         return pmtu->bytes + span / 2;
     }
-    /* The frame that seemed too long may have been lost by chance, or the route has changed. */
+    /* The search has converged. Retry the full size, in case the loss was random or is over. */
     pmtu->most_bytes = e->config.frame_bytes;
     pmtu->test_ns = e->now_ns + sl_engine_jitter(e, pmtu->wait_ns);
     pmtu->wait_ns = 2 * pmtu->wait_ns < TEST_NS_MAX ? 2 * pmtu->wait_ns : TEST_NS_MAX;
     return e->config.frame_bytes;
 }
 
-void sl_pmtu_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool answered)
+void sl_pmtu_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool acked)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
     if (bytes <= pmtu->bytes)
         return;
-    if (!answered) {
+    if (!acked) {
         pmtu->most_bytes = bytes < pmtu->most_bytes ? bytes : pmtu->most_bytes;
         return;
     }
-    set_bytes(e, zone, bytes);
-    pmtu->test_ns = e->now_ns; /* after a repair all tests pass, so the next one need not wait */
+    set_zone_pmtu(e, zone, bytes);
+    pmtu->test_ns = e->now_ns; /* continue immediately after a success */
     if (pmtu->most_bytes < bytes)
         pmtu->most_bytes = e->config.frame_bytes;
     if (bytes < e->config.frame_bytes)
         return;
     pmtu->wait_ns = TEST_NS_MIN;
     if (is_confirmed(pmtu))
-        notify(e, SL_EVENT_PMTU_RESTORED, zone);
+        emit_pmtu_event(e, SL_EVENT_PMTU_RESTORED, zone);
     pmtu->confirmations = 0;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Timing profiles, derived settings, and validation of struct sl_config. */
 #include "lib/api/profile.h"
 
 #include <errno.h>
@@ -39,8 +40,10 @@ static void load_common(struct sl_config *c)
     c->gossip_fanout = 3;
     c->gossip_near_percent = 50;
     c->gossip_idle_interval_ns = 1 * S;
-    /* Half of memberlist's, because the members that pushing misses (a share of e^-sends) pull the
-     * rumor. */
+    /*
+     * Half of memberlist's value, because members that the push misses (a fraction of e^-sends)
+     * pull the rumor.
+     */
     c->transmit_multiplier = 2;
     c->join_grace_ns = 60 * S;
     c->seed_bandwidth_limit = 5000000; /* three seeds serve 2,000 joiners in a few seconds */
@@ -50,14 +53,16 @@ static void load_common(struct sl_config *c)
     c->left_retention_ns = 3600 * S;
 }
 
-/* A probe takes longer than max_pause and a round trip, so a member that pauses no longer than that
- * answers before it is accused. Each accusation of a healthy member costs all members bytes. In a
- * cluster of a few members a probe ends earlier, because it runs out of helpers. */
+/*
+ * A probe lasts longer than max_pause plus an RTT, so a tolerated pause does not cause a suspicion
+ * that the whole cluster must gossip. In very small clusters a probe ends earlier for lack of
+ * helpers.
+ */
 static void load_lan(struct sl_config *c)
 {
     c->probe_period_ns = 200 * MS;
     c->probe_try_interval_ns = 100 * MS;
-    c->probe_helper_wait_ns = 250 * MS; /* 550 ms in all */
+    c->probe_helper_wait_ns = 250 * MS; /* 550 ms per probe */
     c->max_pause_ns = 500 * MS;
     c->spread_ns = 300 * MS;
     c->gossip_interval_ns = 100 * MS;
@@ -74,7 +79,7 @@ static void load_wan(struct sl_config *c)
     c->probe_try_interval_ns = 250 * MS; /* twice the RTT of an intercontinental path */
     c->probe_helpers = 5;
     c->probe_helper_rounds = 2;
-    c->probe_helper_wait_ns = 750 * MS; /* 2,250 ms in all */
+    c->probe_helper_wait_ns = 750 * MS; /* 2,250 ms per probe */
     c->max_pause_ns = 2 * S;
     c->spread_ns = 900 * MS;
     c->gossip_interval_ns = 200 * MS;
@@ -89,7 +94,7 @@ static void load_fast(struct sl_config *c)
 {
     c->probe_period_ns = 20 * MS;
     c->probe_try_interval_ns = 10 * MS;
-    c->probe_helper_wait_ns = 30 * MS; /* 60 ms in all */
+    c->probe_helper_wait_ns = 30 * MS; /* 60 ms per probe */
     c->max_pause_ns = 50 * MS;
     c->spread_ns = 60 * MS;
     c->gossip_interval_ns = 10 * MS;
@@ -100,8 +105,10 @@ static void load_fast(struct sl_config *c)
     c->repair_delay_ns = 500 * MS;
 }
 
-/* This profile is for links that are paid by the byte. A node that has nothing to say sends and
- * receives some 0.15 GB a month, IP headers included. */
+/*
+ * For links that are billed by volume. An idle node sends and receives about 0.15 GB per month,
+ * including IP headers.
+ */
 static void load_metered(struct sl_config *c)
 {
     load_wan(c);
@@ -110,43 +117,43 @@ static void load_metered(struct sl_config *c)
     c->message_bandwidth_limit = 10000;
 }
 
-/* A profile's join_bandwidth_limit brings the view of this many members in about a second. */
+/* Cluster size whose view transfers in about a second at a profile's join_bandwidth_limit. */
 #define JOINED_MEMBERS    1024
-/* Caps stay below SL_BANDWIDTH_UNLIMITED, and so does the room for state. */
+/* Upper bound on scaled byte values, which keeps them below SL_BANDWIDTH_UNLIMITED. */
 #define SCALED_BYTES_MAX  (1u << 30)
 #define TABLE_ENTRIES_MAX (1u << 20)
 
-/* Raises a value that suits `members` members to one for max_members, but not above `most`. */
-static void scale(const struct sl_config *c, uint32_t *value, uint32_t members, uint32_t most)
+/* Scale up a value tuned for a cluster of `members` in proportion to max_members, up to `max`. */
+static void scale_to_cluster_size(const struct sl_config *c, uint32_t *value, uint32_t members,
+                                  uint32_t max)
 {
     const uint64_t scaled = (uint64_t)*value * c->max_members / members;
     if (scaled > *value)
-        *value = scaled < most ? (uint32_t)scaled : most;
+        *value = scaled < max ? (uint32_t)scaled : max;
 }
 
-/* An idle node's traffic does not depend on the size, but a join or a mass failure brings bytes for
- * each member. */
+/* Idle traffic is independent of cluster size, but joins and mass failures grow linearly. */
 void sl_config_scale(struct sl_config *c)
 {
-    scale(c, &c->max_rumors, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
-    scale(c, &c->max_suspicions, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
-    scale(c, &c->kv_max_keys, SL_MEMBERS_DEFAULT, SL_KEYS_MAX);
-    scale(c, &c->kv_max_bytes, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
-    scale(c, &c->bandwidth_limit, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
-    scale(c, &c->seed_bandwidth_limit, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
-    scale(c, &c->join_bandwidth_limit, JOINED_MEMBERS, SCALED_BYTES_MAX);
+    scale_to_cluster_size(c, &c->max_rumors, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
+    scale_to_cluster_size(c, &c->max_suspicions, SL_MEMBERS_DEFAULT, TABLE_ENTRIES_MAX);
+    scale_to_cluster_size(c, &c->kv_max_keys, SL_MEMBERS_DEFAULT, SL_KEYS_MAX);
+    scale_to_cluster_size(c, &c->kv_max_bytes, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
+    scale_to_cluster_size(c, &c->bandwidth_limit, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
+    scale_to_cluster_size(c, &c->seed_bandwidth_limit, SL_MEMBERS_DEFAULT, SCALED_BYTES_MAX);
+    scale_to_cluster_size(c, &c->join_bandwidth_limit, JOINED_MEMBERS, SCALED_BYTES_MAX);
 }
 
 void sl_config_derive(struct sl_config *c)
 {
-    /* A healthy member may be silent for max_pause, must then learn of the suspicion, and its
-     * refutation must come back. The accuser probes it once more within that time, so one spread
-     * time covers both. */
+    /*
+     * A healthy member may pause for max_pause, and must then learn of the suspicion and refute it.
+     * The final probe reaches it directly, so one dissemination time covers both.
+     */
     c->suspicion_min_ns = c->max_pause_ns + c->spread_ns;
-    /* A lone accuser may be at fault itself, so it waits for others to agree, as long as the
-     * permitted detection time allows. */
+    /* A single accuser may itself be faulty, so it waits longer for confirmations. */
     c->suspicion_max_ns = 2 * c->suspicion_min_ns;
-    /* A cut of five minutes is tolerated, after the suspicions from before it are decided. */
+    /* Tolerate a five-minute partition, plus the time to resolve earlier suspicions. */
     c->zone_timeout_ns = 300 * S + c->suspicion_max_ns + c->spread_ns;
 }
 
@@ -171,8 +178,7 @@ int sl_profile_load(struct sl_config *c, const char *profile)
     return -EINVAL;
 }
 
-/* 251 is a prime, so a value keeps its digest only rarely when it is doubled or multiplied by 10.
- */
+/* Reduce a value to a nonzero byte. The prime modulus makes round values unlikely to collide. */
 static uint8_t digest(uint64_t value)
 {
     return (uint8_t)(1 + value % 251);
@@ -190,15 +196,14 @@ void sl_config_note_setup(struct sl_config *c)
 #define COUNT SL_BOUND_COUNT
 #define TIME  SL_BOUND_TIME
 
-/* Room for a key with a short value. With less than one unit of memory for each key, a store would
- * keep no records at all. */
-#define KEY_ROOM_BYTES 64
+/* Minimum memory per key, enough for a key with a short value. */
+#define MIN_BYTES_PER_KEY 64
 
-static int check_room(const struct sl_config *c, char *errbuf, size_t why_bytes)
+static int check_sizes(const struct sl_config *c, char *errbuf, size_t errbuf_size)
 {
-    const uint64_t kv_max_bytes = (uint64_t)c->kv_max_keys * KEY_ROOM_BYTES;
+    const uint64_t kv_max_bytes = (uint64_t)c->kv_max_keys * MIN_BYTES_PER_KEY;
     const uint64_t kv_max_member_bytes =
-        c->kv_max_keys != 0 ? (uint64_t)c->kv_max_member_keys * KEY_ROOM_BYTES : 0;
+        c->kv_max_keys != 0 ? (uint64_t)c->kv_max_member_keys * MIN_BYTES_PER_KEY : 0;
     const struct sl_bound bounds[] = {
         {"max_members", c->max_members, 2, SL_MEMBERS_MAX, COUNT, NULL},
         {"table_load_percent", c->table_load_percent, 0, 95, COUNT, NULL},
@@ -233,19 +238,20 @@ static int check_room(const struct sl_config *c, char *errbuf, size_t why_bytes)
          NULL},
     };
     if (c->table_load_percent > 0 && c->table_load_percent < SL_LOAD_PERCENT_MIN) {
-        snprintf(errbuf, why_bytes, "table_load_percent is %" PRIu32 ", must be 0 or at least %d",
+        snprintf(errbuf, errbuf_size, "table_load_percent is %" PRIu32 ", must be 0 or at least %d",
                  c->table_load_percent, SL_LOAD_PERCENT_MIN);
         return -EINVAL;
     }
-    return sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, why_bytes);
+    return sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, errbuf_size);
 }
 
-static int check_times(const struct sl_config *c, char *errbuf, size_t why_bytes)
+static int check_times(const struct sl_config *c, char *errbuf, size_t errbuf_size)
 {
     const uint64_t day = 86400 * S;
-    const uint64_t longest_cut_ns = c->zone_timeout_ns + c->suspicion_max_ns;
-    static const char outlives[] = "at least zone_timeout and one suspicion, so that dead and "
-                                   "left members are kept beyond the longest cut";
+    const uint64_t max_partition_ns = c->zone_timeout_ns + c->suspicion_max_ns;
+    static const char retention_hint[] =
+        "at least zone_timeout and one suspicion, so that dead and "
+        "left members are kept beyond the longest cut";
     const struct sl_bound bounds[] = {
         {"probe_period", c->probe_period_ns, 1 * MS, day, TIME, NULL},
         {"probe_try_interval", c->probe_try_interval_ns, MS / 10, day, TIME, NULL},
@@ -266,33 +272,33 @@ static int check_times(const struct sl_config *c, char *errbuf, size_t why_bytes
         {"join_grace", c->join_grace_ns, 0, day, TIME, NULL},
         {"join_retry_min", c->join_retry_min_ns, 1 * MS, day, TIME, NULL},
         {"join_retry_max", c->join_retry_max_ns, c->join_retry_min_ns, day, TIME, NULL},
-        /* Otherwise members beyond a cut would bring a dead member back. */
-        {"dead_retention", c->dead_retention_ns, longest_cut_ns, 365 * day, TIME, outlives},
-        {"left_retention", c->left_retention_ns, longest_cut_ns, 365 * day, TIME, outlives},
+        /* Otherwise the other side of a partition could resurrect a reaped member. */
+        {"dead_retention", c->dead_retention_ns, max_partition_ns, 365 * day, TIME, retention_hint},
+        {"left_retention", c->left_retention_ns, max_partition_ns, 365 * day, TIME, retention_hint},
         {"reconnect_interval", c->reconnect_interval_ns, 10 * MS, day, TIME, NULL},
         {"repair_delay", c->repair_delay_ns, c->spread_ns, day, TIME, "at least spread"},
     };
-    return sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, why_bytes);
+    return sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, errbuf_size);
 }
 
-int sl_config_check(const struct sl_config *c, char *errbuf, size_t why_bytes)
+int sl_config_check(const struct sl_config *c, char *errbuf, size_t errbuf_size)
 {
     if (c->cluster_name[0] == '\0') {
-        snprintf(errbuf, why_bytes, "the cluster's name is missing");
+        snprintf(errbuf, errbuf_size, "the cluster's name is missing");
         return -EINVAL;
     }
     if (c->name[0] == '\0') {
-        snprintf(errbuf, why_bytes, "the node's name is missing");
+        snprintf(errbuf, errbuf_size, "the node's name is missing");
         return -EINVAL;
     }
     if (!sl_endpoint_is_set(&c->v4) && !sl_endpoint_is_set(&c->v6)) {
-        snprintf(errbuf, why_bytes, "the node has no address");
+        snprintf(errbuf, errbuf_size, "the node has no address");
         return -EINVAL;
     }
-    int error = check_room(c, errbuf, why_bytes);
+    int error = check_sizes(c, errbuf, errbuf_size);
     if (error == 0)
-        error = check_times(c, errbuf, why_bytes);
+        error = check_times(c, errbuf, errbuf_size);
     SL_MODULES_WITH (sl_modules, check, m)
-        error = error != 0 ? error : m->check(c, errbuf, why_bytes);
+        error = error != 0 ? error : m->check(c, errbuf, errbuf_size);
     return error;
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The path to one zone, as probes measured it: how long an answer takes (smoothed round trip and
- * its deviation, RFC 6298, section 2) and how many tries go unanswered. All in integers. Pure; one
- * thread.
+ * Per-zone estimators for RTT (RFC 6298, section 2) and PING loss, in integer arithmetic. Not
+ * thread-safe.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,27 +10,30 @@
 __BEGIN_DECLS
 
 struct sl_round_trip {
-    uint64_t smoothed_ns; /* 0 = no answer yet */
+    uint64_t smoothed_ns; /* SRTT, or 0 before the first sample */
     uint64_t deviation_ns;
-    uint32_t lost;          /* share of unanswered tries, in 1/65536 */
-    uint32_t lost_manifest; /* that share over a longer time, at most an eighth */
+    uint32_t lost;          /* fast moving average of the loss rate, in Q16 */
+    uint32_t lost_manifest; /* slow moving average, capped at 1/8 */
 };
 
-/* A try was answered after this long. A sample counts as at most twice the timeout, so that one
- * late answer of a paused member hardly changes the timeout, and a few samples suffice to learn
- * that a path became slow. */
-void sl_round_trip_note(struct sl_round_trip *trip, uint64_t took_ns);
+/*
+ * Add an RTT sample. Samples are clamped to twice the timeout, so one reply from a paused member
+ * has little effect but a slower path is still learned within a few samples.
+ */
+void sl_round_trip_note(struct sl_round_trip *trip, uint64_t rtt_ns);
 
-/* Counts the lost and the answered tries of a probe. */
-void sl_round_trip_note_tries(struct sl_round_trip *trip, uint32_t lost, uint32_t answered);
+/* Update the loss estimate with the PINGs of one probe. */
+void sl_round_trip_note_tries(struct sl_round_trip *trip, uint32_t lost, uint32_t acked);
 
-/* Time after which an answer is late: smoothed + 4 deviations; 0: not known. */
+/* Return SRTT + 4 * RTTVAR, or 0 before the first sample. */
 uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *trip);
 
-/* The first function returns a number of tries, from `least` to `most`. With it, fewer than one
- * probe in 4,096 of a running member needs helpers. The second returns a number of helpers. With
- * it, fewer than one in 256 of these probes fails. At a loss of 1 % three of each suffice. */
-uint32_t sl_round_trip_tries(const struct sl_round_trip *trip, uint32_t least, uint32_t most);
-uint32_t sl_round_trip_helpers(const struct sl_round_trip *trip, uint32_t least, uint32_t most);
+/*
+ * Return the number of direct PINGs or helpers to use, within [min, max]. At the estimated loss
+ * rate, all direct PINGs to a live member fail once in 4,096 probes, and all helpers once in 256.
+ * At 1% loss, three of each are enough.
+ */
+uint32_t sl_round_trip_tries(const struct sl_round_trip *trip, uint32_t min, uint32_t max);
+uint32_t sl_round_trip_helpers(const struct sl_round_trip *trip, uint32_t min, uint32_t max);
 
 __END_DECLS

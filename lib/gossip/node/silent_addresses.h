@@ -15,45 +15,45 @@ __BEGIN_DECLS
 
 #define SL_SILENT_ADDRESSES 256
 
-/* Addresses that share a place also share its bucket. */
+/* Addresses that hash to the same entry share its token bucket. */
 struct sl_silent_address {
     uint64_t pinged_hash; /* the address that used all missing tokens, or 0 if several did */
     uint64_t free_ns;     /* when the bucket is full again */
     bool was_probe;       /* the last PING was sent with is_probe */
 
-    /* The rest is about one address. */
+    /* The remaining fields apply only to the address in ip_hash. */
     bool is_shared; /* several members claim it */
     bool was_synced;
     uint32_t probes;
     uint64_t ip_hash;
     uint64_t probed_ns;
-    uint64_t member_id; /* the member that was probed there last */
+    uint64_t member_id; /* member last probed at this address */
 };
 
 struct sl_silent_addresses {
-    struct sl_silent_address all[SL_SILENT_ADDRESSES]; /* by the hash */
+    struct sl_silent_address all[SL_SILENT_ADDRESSES]; /* indexed by address hash */
 };
 
 enum sl_probe_urgency {
     SL_URGENCY_NONE,
-    SL_URGENCY_SAID_DEAD, /* another node holds the member dead */
-    SL_URGENCY_FINAL,     /* the last probe before the member counts as dead */
+    SL_URGENCY_SAID_DEAD, /* another node reports the member as dead */
+    SL_URGENCY_FINAL,     /* final probe of a suspect */
 };
 
-/* May a probe of this member begin there? If so, it is noted. Its PINGs may still have to wait. */
+/* Return true if a probe of the member may start. Each of its PINGs still needs a token. */
 bool sl_silent_addresses_probe(struct sl_silent_addresses *s, const struct sl_endpoint *to,
                                uint64_t member_id, uint64_t now_ns, enum sl_probe_urgency urgency);
-/* Could any PING be sent there now? */
+/* Return true if the address's token bucket is full. */
 bool sl_silent_addresses_is_free(struct sl_silent_addresses *s, const struct sl_endpoint *to,
                                  uint64_t now_ns);
-/* Do several members claim the address, and has it left a probe unanswered? */
+/* Return true if several members claim the address and its last probe got no reply. */
 bool sl_silent_addresses_is_crowded(struct sl_silent_addresses *s, const struct sl_endpoint *to,
                                     uint64_t now_ns);
 /* Consumes a token, or returns false. Probes have priority: they may drain the bucket, while other
  * traffic needs a full one. */
 bool sl_silent_addresses_ping(struct sl_silent_addresses *s, const struct sl_endpoint *to,
                               uint64_t now_ns, bool is_probe);
-/* May a joining node ask this address for its view? It may once. Notes the request. */
+/* Allow a joining node one sync request to an address that it has not probed yet. */
 bool sl_silent_addresses_sync(struct sl_silent_addresses *s, const struct sl_endpoint *to);
 void sl_silent_addresses_heard(struct sl_silent_addresses *s, const struct sl_endpoint *from);
 

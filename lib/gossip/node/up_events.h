@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The events `up` and `down`. A room that changes something on which sl_engine_member_is_up()
- * depends only notes the member. At the end of the step, the engine compares the answer with the
- * last one that it has reported, so events and list cannot disagree. One thread.
+ * State for the `up` and `down` events. Code that changes an input of sl_engine_member_is_up() only
+ * marks the member dirty. At the end of the step, the engine compares the result with the last one
+ * reported, so events always agree with the member list. Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,12 +12,12 @@
 #include "lib/api/limits.h"
 
 struct sl_up_events {
-    uint8_t *is_up;                      /* by member slot: what the last event said */
-    uint32_t noted[SL_STEP_RECORDS_MAX]; /* slots to compare; with more, all are compared */
+    uint8_t *is_up;                      /* per member slot: the last reported state */
+    uint32_t noted[SL_STEP_RECORDS_MAX]; /* slots to check; overflow triggers a full scan */
     uint32_t noted_count;
-    uint32_t next_slot, slots_left; /* a comparison of all slots takes several steps */
+    uint32_t next_slot, slots_left; /* progress of a full scan, which spans several steps */
 
-    /* The event `joined` follows the `up` of all members, which would push it out of the feed. */
+    /* `joined` is emitted after the initial `up` events, which could push it out of the feed. */
     bool is_join_unreported;
-    struct sl_endpoint joined_by; /* the seed that answered, if any */
+    struct sl_endpoint joined_by; /* the seed that replied, if any */
 };

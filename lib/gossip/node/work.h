@@ -24,7 +24,7 @@ enum sl_work_class {
     SL_WORK_CLASSES
 };
 
-/** Return the account that pays for @p input. @p is_reply: it answers an open request. */
+/** Return the account to charge for @p input. Set @p is_reply if it matches an open request. */
 struct sl_cpu_account sl_work_account(struct sl_engine *e, const struct sl_input *input,
                                       bool is_reply);
 

@@ -6,8 +6,7 @@
 
 _Static_assert(SL_ZONES_MAX <= UINT16_MAX, "an index has 16 bits");
 
-/* There is room for all members to be in zones of this size, the least to which the zone rule
- * applies. */
+/* Members per zone assumed when sizing the table. Zone failure detection ignores smaller zones. */
 #define ZONE_MEMBERS 8
 #define ZONES_MIN    64
 
@@ -17,8 +16,8 @@ static void clear_canaries(struct sl_zone *zone)
         zone->canaries[i] = SL_SLOT_NONE;
 }
 
-/* Returns SL_ZONE_CANARIES if the slot is no canary. */
-static uint32_t place_of(const struct sl_zone *zone, uint32_t slot)
+/* Return the member's index among the canaries, or SL_ZONE_CANARIES if it is not one. */
+static uint32_t find_canary(const struct sl_zone *zone, uint32_t slot)
 {
     uint32_t i = 0;
     while (i < SL_ZONE_CANARIES && zone->canaries[i] != slot)
@@ -43,8 +42,8 @@ void sl_zones_adopt(struct sl_zones *zones, const struct sl_zones *from)
     zones->count = from->count;
 }
 
-/* The link that leads to the zone with this id, or else the one that ends its chain. */
-static uint16_t *link_to(const struct sl_zones *zones, uint64_t id)
+/* Return the link that points to the zone, or the chain's terminating link if it is absent. */
+static uint16_t *find_link(const struct sl_zones *zones, uint64_t id)
 {
     uint16_t *link = &zones->chains[id % zones->capacity], zone;
     while ((zone = __atomic_load_n(link, __ATOMIC_ACQUIRE)) != SL_ZONE_NONE &&
@@ -55,11 +54,11 @@ static uint16_t *link_to(const struct sl_zones *zones, uint64_t id)
 
 uint32_t sl_zones_find(const struct sl_zones *zones, uint64_t id)
 {
-    return __atomic_load_n(link_to(zones, id), __ATOMIC_RELAXED);
+    return __atomic_load_n(find_link(zones, id), __ATOMIC_RELAXED);
 }
 
-/* Once all places are taken, a new zone replaces one that has no live members. */
-static uint32_t free_place(struct sl_zones *zones)
+/* If the table is full, reuse the entry of a zone without live members. */
+static uint32_t alloc_zone(struct sl_zones *zones)
 {
     if (zones->count < zones->capacity)
         return zones->count++;
@@ -67,7 +66,7 @@ static uint32_t free_place(struct sl_zones *zones)
         struct sl_zone *z = &zones->all[i];
         if (z->live_count > 0)
             continue;
-        __atomic_store_n(link_to(zones, z->id), z->next, __ATOMIC_RELEASE);
+        __atomic_store_n(find_link(zones, z->id), z->next, __ATOMIC_RELEASE);
         __atomic_store_n(&z->next, SL_ZONE_NONE, __ATOMIC_RELAXED);
         return i;
     }
@@ -77,11 +76,11 @@ static uint32_t free_place(struct sl_zones *zones)
 uint32_t sl_zones_enter(struct sl_zones *zones, uint64_t id)
 {
     uint32_t zone = sl_zones_find(zones, id);
-    if (id == 0 || zone != SL_ZONE_NONE || (zone = free_place(zones)) == SL_ZONE_NONE)
+    if (id == 0 || zone != SL_ZONE_NONE || (zone = alloc_zone(zones)) == SL_ZONE_NONE)
         return zone;
     clear_canaries(&zones->all[zone]);
     __atomic_store_n(&zones->all[zone].id, id, __ATOMIC_RELAXED);
-    __atomic_store_n(link_to(zones, id), (uint16_t)zone, __ATOMIC_RELEASE);
+    __atomic_store_n(find_link(zones, id), (uint16_t)zone, __ATOMIC_RELEASE);
     return zone;
 }
 
@@ -96,9 +95,9 @@ void sl_zones_put(struct sl_zones *zones, uint32_t slot, uint32_t zone)
     struct sl_zone *z = &zones->all[zone];
     __atomic_store_n(&zones->of_slot[slot], (uint16_t)zone, __ATOMIC_RELAXED);
     z->live_count++;
-    /* A canary that has answered is not replaced by a member that has not. */
-    if (place_of(z, SL_SLOT_NONE) != SL_ZONE_CANARIES)
-        z->canaries[place_of(z, SL_SLOT_NONE)] = slot;
+    /* Use only a free entry: existing canaries may have replied, and this member has not. */
+    if (find_canary(z, SL_SLOT_NONE) != SL_ZONE_CANARIES)
+        z->canaries[find_canary(z, SL_SLOT_NONE)] = slot;
 }
 
 void sl_zones_answered(struct sl_zones *zones, uint32_t slot)
@@ -108,9 +107,9 @@ void sl_zones_answered(struct sl_zones *zones, uint32_t slot)
         return;
     struct sl_zone *z = &zones->all[zone];
     uint32_t *next = &z->canaries[z->next_canary++ % SL_ZONE_CANARIES];
-    uint32_t place = place_of(z, slot);
-    if (place != SL_ZONE_CANARIES)
-        z->canaries[place] = *next;
+    uint32_t index = find_canary(z, slot);
+    if (index != SL_ZONE_CANARIES)
+        z->canaries[index] = *next;
     *next = slot;
 }
 
@@ -123,7 +122,7 @@ void sl_zones_remove(struct sl_zones *zones, uint32_t slot)
     __atomic_store_n(&zones->of_slot[slot], (uint16_t)SL_ZONE_NONE, __ATOMIC_RELAXED);
     SL_ASSERT(z->live_count > 0);
     z->live_count--;
-    uint32_t place = place_of(z, slot);
-    if (place != SL_ZONE_CANARIES)
-        z->canaries[place] = SL_SLOT_NONE;
+    uint32_t index = find_canary(z, slot);
+    if (index != SL_ZONE_CANARIES)
+        z->canaries[index] = SL_SLOT_NONE;
 }

@@ -5,13 +5,15 @@
 
 /* ---- packing rumors into frames, the most urgent first ---- */
 
-/* A frame is full after this many records that did not fit. */
+/* Stop packing a class after this many records have failed to fit. */
 #define MISFITS_MAX 8
 
-/* Guaranteed shares of a frame's room. The most urgent class takes the rest, so no flood of a class
- * delays a more urgent one. The shares of members' classes add up to SHARES_OF_MEMBERS; the shares
- * of other classes are added while these have news. */
-#define SHARES_OF_MEMBERS 8
+/*
+ * Weights for each class's guaranteed part of a frame, which prevent starvation. Unused space goes
+ * to the classes in priority order. The membership weights add up to MEMBERSHIP_SHARES; the others
+ * count only while their class has rumors.
+ */
+#define MEMBERSHIP_SHARES 8
 static const uint32_t shares[SL_CLASS_COUNT] = {[SL_CLASS_REFUTATION] = 3,
                                                 [SL_CLASS_SUSPICION] = 3,
                                                 [SL_CLASS_MEMBERSHIP] = 2,
@@ -20,75 +22,80 @@ static const uint32_t shares[SL_CLASS_COUNT] = {[SL_CLASS_REFUTATION] = 3,
 
 static uint32_t sum_of_shares(const struct sl_rumors *rumors)
 {
-    uint32_t sum = SHARES_OF_MEMBERS;
+    uint32_t sum = MEMBERSHIP_SHARES;
     for (int c = SL_CLASS_MEMBERSHIP + 1; c < SL_CLASS_COUNT; c++)
         sum += rumors->used_lists[c] != 0 ? shares[c] : 0;
     return sum;
 }
 
 /* A frame being filled with rumors. */
-struct load {
+struct packer {
     uint8_t *frame;
     uint32_t length_bytes;
     uint32_t limit_bytes;
     struct sl_payload *payload;
-    uint32_t first;            /* entry that was loaded before all others */
-    uint32_t transitives_most; /* no further parcel once they take this many bytes */
+    uint32_t first;           /* the local node's rumor, which is packed first */
+    uint32_t transitives_max; /* byte quota for transitive records */
 };
 
-/* false: it does not fit. */
-static bool load_one(struct sl_engine *e, struct load *load, uint32_t entry)
+/* Return false if the rumor was not written, usually because it does not fit. */
+static bool pack_rumor(struct sl_engine *e, struct packer *packer, uint32_t entry)
 {
     const struct sl_rumors *rumors = &e->spread->rumors;
     const struct sl_rumor *rumor = &rumors->all[entry];
     uint32_t item = sl_rumor_item(rumors, entry);
     uint32_t bytes = sl_item_writers[item >> SL_ITEM_KIND_SHIFT](
-        e, load->frame + load->length_bytes, load->limit_bytes - load->length_bytes,
+        e, packer->frame + packer->length_bytes, packer->limit_bytes - packer->length_bytes,
         sl_item_number(item), rumor->record_type, rumor->accuser_id);
     if (bytes == 0)
         return false;
-    load->length_bytes += bytes;
-    load->payload->entries[load->payload->count++] = entry;
-    load->payload->transitive_bytes += rumor->traffic > SL_CLASS_MEMBERSHIP ? bytes : 0;
+    packer->length_bytes += bytes;
+    packer->payload->entries[packer->payload->count++] = entry;
+    packer->payload->transitive_bytes += rumor->traffic > SL_CLASS_MEMBERSHIP ? bytes : 0;
     return true;
 }
 
-/* Have parcels used up their share of this frame? */
-static bool is_over(const struct load *load, uint32_t traffic)
+static bool is_transitive_quota_used(const struct packer *packer, uint32_t traffic)
 {
     return traffic > SL_CLASS_MEMBERSHIP &&
-           load->payload->transitive_bytes >= load->transitives_most;
+           packer->payload->transitive_bytes >= packer->transitives_max;
 }
 
-static struct load begin(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
-                         uint32_t limit_bytes, struct sl_payload *payload)
+static struct packer init_packer(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
+                                 uint32_t limit_bytes, struct sl_payload *payload)
 {
-    uint32_t most = (limit_bytes - length_bytes) / SL_TRANSITIVE_SHARE;
+    uint32_t max = (limit_bytes - length_bytes) / SL_TRANSITIVE_SHARE;
     uint32_t affordable = sl_transitives_budget(e);
-    return (struct load){frame,   length_bytes,  limit_bytes,
-                         payload, SL_ENTRY_NONE, most < affordable ? most : affordable};
+    return (struct packer){frame,   length_bytes,  limit_bytes,
+                           payload, SL_ENTRY_NONE, max < affordable ? max : affordable};
 }
 
-/* Loads one class from after `entry` on, until `until_bytes`. Returns the last entry looked at. */
-static uint32_t load_class(struct sl_engine *e, struct load *load, enum sl_class traffic,
+/*
+ * Pack the rumors of one class that follow `entry`, until the frame reaches until_bytes. Return the
+ * last entry visited.
+ */
+static uint32_t pack_class(struct sl_engine *e, struct packer *packer, enum sl_class traffic,
                            uint32_t entry, uint32_t until_bytes)
 {
     uint32_t misfits = 0;
-    while (load->payload->count < SL_STEP_RECORDS_MAX && misfits < MISFITS_MAX) {
+    while (packer->payload->count < SL_STEP_RECORDS_MAX && misfits < MISFITS_MAX) {
         uint32_t next = sl_rumors_walk(&e->spread->rumors, traffic, entry);
-        if (next == SL_ENTRY_NONE || load->length_bytes >= until_bytes || is_over(load, traffic))
+        if (next == SL_ENTRY_NONE || packer->length_bytes >= until_bytes ||
+            is_transitive_quota_used(packer, traffic))
             break;
         entry = next;
-        if (next != load->first)
-            misfits += !load_one(e, load, next);
+        if (next != packer->first)
+            misfits += !pack_rumor(e, packer, next);
     }
     return entry;
 }
 
-/* Do deaths go before other members' refutations, and under any load? They do where members sign:
- * one liar can keep all members refuting there, but a death needs several accusers. In a mass
- * death the load is the deaths' own. */
-static bool pack_puts_deaths_first(const struct sl_engine *e)
+/*
+ * With signing enforced, accusations get a guaranteed spot ahead of refutations. One adversary can
+ * flood gossip with refutations, while a DEAD needs several accusers to get through. In a mass
+ * failure, the accusations are themselves the flood.
+ */
+static bool should_prioritize_accusations(const struct sl_engine *e)
 {
     return e->evidence.is_signed && !sl_health_is_mass_failure(&e->health);
 }
@@ -99,27 +106,27 @@ static uint32_t pack_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length
 {
     uint32_t reached[SL_CLASS_COUNT];
     const struct sl_rumors *rumors = &e->spread->rumors;
-    struct load load = begin(e, frame, length_bytes, limit_bytes, payload);
-    /* This node's own claim goes first, because no other node can begin to spread it. */
-    load.first = sl_slot_map_find(&rumors->map, e->spread->own_item);
+    struct packer packer = init_packer(e, frame, length_bytes, limit_bytes, payload);
+    /* The local claim goes first, because no other node can originate it. */
+    packer.first = sl_slot_map_find(&rumors->map, e->spread->own_item);
     if (sl_rumors_class(rumors, e->spread->own_item) != SL_CLASS_COUNT)
-        load_one(e, &load, load.first);
-    uint32_t room = load.limit_bytes - load.length_bytes, sum = sum_of_shares(rumors);
+        pack_rumor(e, &packer, packer.first);
+    uint32_t free_bytes = packer.limit_bytes - packer.length_bytes, sum = sum_of_shares(rumors);
     for (int c = 0; c < SL_CLASS_COUNT; c++)
         reached[c] = SL_ENTRY_NONE;
-    if (pack_puts_deaths_first(e))
+    if (should_prioritize_accusations(e))
         reached[SL_CLASS_SUSPICION] =
-            load_class(e, &load, SL_CLASS_SUSPICION, SL_ENTRY_NONE, load.length_bytes + 1);
+            pack_class(e, &packer, SL_CLASS_SUSPICION, SL_ENTRY_NONE, packer.length_bytes + 1);
     for (int c = 0; c < SL_CLASS_COUNT; c++) {
-        uint32_t until = load.length_bytes + room * shares[c] / sum;
-        reached[c] = load_class(e, &load, (enum sl_class)c, reached[c], until);
+        uint32_t until = packer.length_bytes + free_bytes * shares[c] / sum;
+        reached[c] = pack_class(e, &packer, (enum sl_class)c, reached[c], until);
     }
     for (int c = 0; c < SL_CLASS_COUNT; c++) {
-        /* SL_ENTRY_NONE: nothing of this class was loaded yet, so this begins at its start. */
+        /* Fill the remaining space in priority order. */
         if (shares[c] != 0)
-            load_class(e, &load, (enum sl_class)c, reached[c], load.limit_bytes);
+            pack_class(e, &packer, (enum sl_class)c, reached[c], packer.limit_bytes);
     }
-    return load.length_bytes;
+    return packer.length_bytes;
 }
 
 /* Appends pull-only rumors. Call it after pack_rumors(), because pushed ones go first. */
@@ -127,21 +134,21 @@ static uint32_t pack_pull_only(struct sl_engine *e, uint8_t *frame, uint32_t len
                                uint32_t limit_bytes, struct sl_payload *payload)
 {
     const struct sl_rumors *rumors = &e->spread->rumors;
-    struct load load = begin(e, frame, length_bytes, limit_bytes, payload);
+    struct packer packer = init_packer(e, frame, length_bytes, limit_bytes, payload);
     uint32_t misfits = 0;
     uint32_t entry = sl_rumors_walk_pull_only(rumors, SL_ENTRY_NONE);
     while (entry != SL_ENTRY_NONE && payload->count < SL_STEP_RECORDS_MAX &&
            misfits < MISFITS_MAX && rumors->all[entry].pull_only_until_ns > e->now_ns) {
-        if (!is_over(&load, rumors->all[entry].traffic))
-            misfits += !load_one(e, &load, entry);
+        if (!is_transitive_quota_used(&packer, rumors->all[entry].traffic))
+            misfits += !pack_rumor(e, &packer, entry);
         entry = sl_rumors_walk_pull_only(rumors, entry);
     }
-    return load.length_bytes;
+    return packer.length_bytes;
 }
 
-/* ---- the rumor block, which workers copy into answers that are sent anyway ---- */
+/* ---- Rumor blocks ---- */
 
-static void withdraw_block(struct sl_engine *e)
+static void retire_block(struct sl_engine *e)
 {
     if (e->spread->published_block == SL_BLOCKS)
         return;
@@ -151,7 +158,7 @@ static void withdraw_block(struct sl_engine *e)
     e->host.retire(e->host.context, &old->ticket);
 }
 
-static uint32_t free_block(const struct sl_engine *e)
+static uint32_t find_free_block(const struct sl_engine *e)
 {
     uint32_t i = 0;
     while (i < SL_BLOCKS &&
@@ -164,7 +171,7 @@ void sl_block_publish(struct sl_engine *e)
 {
     if (e->spread->block_version == e->spread->rumors.version)
         return;
-    uint32_t index = free_block(e);
+    uint32_t index = find_free_block(e);
     if (index == SL_BLOCKS)
         return;
     struct sl_rumor_block *block = &e->spread->blocks[index].block;
@@ -177,35 +184,37 @@ void sl_block_publish(struct sl_engine *e)
     e->spread->block_version = e->spread->rumors.version;
     const struct sl_rumor_block *published = block->bytes > 0 ? block : NULL;
     __atomic_store_n(&e->fast.block, published, __ATOMIC_RELEASE);
-    withdraw_block(e);
+    retire_block(e);
     if (published != NULL)
         e->spread->published_block = index;
 }
 
-/* ---- starting a rumor, and how often it is sent ---- */
+/* ---- Queueing and retransmit limits ---- */
 
 /* Sends per rumor: multiplier * ceil(log10(n + 1)), memberlist's retransmit limit, but at least
  * two rounds, because in a small cluster one round may miss its only peers. */
-static uint32_t sends_limit(const struct sl_engine *e)
+static uint32_t retransmit_limit(const struct sl_engine *e)
 {
     uint32_t digits = 0;
     for (uint32_t n = e->peers.count + 1; n > 0; n /= 10)
         digits++;
     uint32_t limit = e->config.transmit_multiplier * digits;
-    uint32_t least = 2 * e->config.gossip_fanout;
-    limit = limit > least ? limit : least;
+    uint32_t min = 2 * e->config.gossip_fanout;
+    limit = limit > min ? limit : min;
     return limit < SL_SENDS_MAX ? limit : SL_SENDS_MAX;
 }
 
-/* A suspicion is sent for one round, behind the deaths, because it need not reach all members. The
- * suspect also learns of it from the accuser's probes, and a few accusers are enough to confirm it.
- * After many deaths, suspicions go first, because a node holds back the death of a member that it
- * has not suspected before. */
-static uint32_t limit_of(const struct sl_engine *e, uint32_t entry)
+/*
+ * SUSPECT rumors get only one round, because a few accusers are enough and probes inform the
+ * suspect. Normally they start with a high send count, which queues them behind DEAD rumors. In a
+ * mass failure they start at 0 with a lower limit instead, because an early SUSPECT starts the
+ * receiver's hold time for the DEAD that follows.
+ */
+static uint32_t rumor_send_limit(const struct sl_engine *e, uint32_t entry)
 {
     bool once = e->spread->rumors.all[entry].record_type == SL_RECORD_SUSPECT &&
                 sl_health_is_mass_failure(&e->health);
-    return once ? e->config.gossip_fanout : sends_limit(e);
+    return once ? e->config.gossip_fanout : retransmit_limit(e);
 }
 
 void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_type,
@@ -213,7 +222,7 @@ void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_ty
 {
     struct sl_rumors *rumors = &e->spread->rumors;
     bool behind = record_type == SL_RECORD_SUSPECT && !sl_health_is_mass_failure(&e->health);
-    uint32_t sends = behind ? sends_limit(e) - e->config.gossip_fanout : 0;
+    uint32_t sends = behind ? retransmit_limit(e) - e->config.gossip_fanout : 0;
     if (!sl_rumors_add(rumors, item, record_type, traffic, accuser_id, sends)) {
         sl_engine_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
         return;
@@ -244,7 +253,7 @@ static uint32_t write_piggybacks(struct sl_engine *e, uint8_t *frame, uint32_t l
     return length_bytes;
 }
 
-static bool are_piggybacks_news(const struct sl_engine *e)
+static bool has_piggyback_updates(const struct sl_engine *e)
 {
     for (const struct sl_piggyback *r = sl_piggybacks; r->write != NULL; r++) {
         if (r->is_news(e))
@@ -253,11 +262,12 @@ static bool are_piggybacks_news(const struct sl_engine *e)
     return false;
 }
 
-static uint32_t budget_of(struct sl_engine *e)
+static uint32_t round_budget(struct sl_engine *e)
 {
     const uint64_t *used = e->spread->rumors.used_lists;
-    return sl_budget_rumors(e, used[SL_CLASS_REFUTATION] != 0 ||
-                                   (used[SL_CLASS_SUSPICION] != 0 && pack_puts_deaths_first(e)));
+    return sl_budget_rumors(
+        e, used[SL_CLASS_REFUTATION] != 0 ||
+               (used[SL_CLASS_SUSPICION] != 0 && should_prioritize_accusations(e)));
 }
 
 uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
@@ -266,8 +276,8 @@ uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_byt
     length_bytes = write_piggybacks(e, frame, length_bytes);
     if (sl_rumors_count(&e->spread->rumors) == 0)
         return length_bytes;
-    /* The share of one peer of a gossip round. */
-    uint32_t limit = length_bytes + budget_of(e) / e->config.gossip_fanout;
+    /* Use at most one peer's share of a round's budget. */
+    uint32_t limit = length_bytes + round_budget(e) / e->config.gossip_fanout;
     if (limit > limit_bytes)
         limit = limit_bytes;
     uint32_t loaded_bytes = pack_rumors(e, frame, length_bytes, limit, payload);
@@ -278,13 +288,13 @@ uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_byt
 void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends)
 {
     struct sl_gossip_state *s = e->spread;
-    /* Answers carry the rumor until repair takes over. */
+    /* After the last push, replies carry the rumor until anti-entropy takes over. */
     uint64_t pull_only_until_ns = e->now_ns + e->config.repair_delay_ns;
     for (uint32_t i = 0; i < payload->count; i++) {
         if (e->phase == SL_PHASE_LEAVING &&
             sl_rumor_item(&s->rumors, payload->entries[i]) == s->own_item)
             s->leave_sends += sends;
-        uint32_t limit = limit_of(e, payload->entries[i]);
+        uint32_t limit = rumor_send_limit(e, payload->entries[i]);
         sl_rumors_charge(&s->rumors, payload->entries[i], sends, limit, pull_only_until_ns);
     }
     sl_meter_add(&s->transitives.meter, e->now_ns, payload->transitive_bytes * (uint64_t)sends);
@@ -294,9 +304,11 @@ void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uin
 
 /* ---- rounds ---- */
 
-/* A member that has not answered this node may have claimed a false address, so it gets only PINGs.
- * A member that answered lately replaces it. Returns how many peers are left. */
-static uint32_t choose_validated(struct sl_engine *e, uint32_t *slots, uint32_t count)
+/*
+ * Replace unvalidated members, whose addresses may be a third party's, with recent responders.
+ * Return the number of distinct peers left.
+ */
+static uint32_t replace_unvalidated(struct sl_engine *e, uint32_t *slots, uint32_t count)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -316,12 +328,14 @@ void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers
 {
     out->pmtu_bytes = e->config.frame_bytes;
     out->count = 0;
-    /* Nodes that join at the same time know the same few members, and would flood them. Their sync
-     * sessions spread more than gossip would. */
+    /*
+     * Simultaneous joiners know the same few members and would flood them. Their sync sessions
+     * carry their updates instead.
+     */
     if (e->phase == SL_PHASE_JOINING && !e->has_view)
         return;
     uint32_t slots[SL_FANOUT_MAX];
-    uint32_t picked = choose_validated(e, slots, sl_choice_gossip(e, slots, fanout));
+    uint32_t picked = replace_unvalidated(e, slots, sl_choice_gossip(e, slots, fanout));
     for (uint32_t i = 0; i < picked; i++) {
         uint32_t bytes = sl_pmtu_bytes(e, sl_pmtu_zone(e, slots[i]));
         out->to[out->count] = sl_engine_endpoint(e, slots[i]);
@@ -334,13 +348,15 @@ void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers
 
 struct round {
     uint32_t budget;
-    uint32_t waiting;    /* rumors for which the round had no room so far */
-    uint32_t pmtu_bytes; /* longest frame that reaches all of its peers */
+    uint32_t waiting;    /* rumors not yet packed in this round */
+    uint32_t pmtu_bytes; /* smallest path MTU among the peers */
 };
 
-/* Fills a frame for `count` peers: an equal share of the budget for each, but at least enough for
- * any claim. If the budget is too small for that, fewer peers get the frame. Returns how many. */
-static uint32_t fill_round(struct sl_engine *e, const struct round *round, uint8_t *frame,
+/*
+ * Fill a frame for `count` peers, dividing the budget equally but allowing for at least one claim.
+ * Return the number of copies that the budget covers, which may be less than `count`.
+ */
+static uint32_t fill_frame(struct sl_engine *e, const struct round *round, uint8_t *frame,
                            uint32_t *length_bytes, uint32_t count, struct sl_payload *payload)
 {
     uint32_t budget = round->budget;
@@ -358,7 +374,7 @@ static uint32_t fill_round(struct sl_engine *e, const struct round *round, uint8
     return count;
 }
 
-/* Sends one frame to `fanout` peers, and lowers the round's budget. true: rumors did not fit. */
+/* Send one frame to up to `fanout` peers. Return true if it made progress and rumors remain. */
 static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_type type,
                        uint32_t fanout)
 {
@@ -375,7 +391,7 @@ static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_t
     if (count == 0 || !sl_engine_begin(e, type, 0, &buffer, &length))
         return false;
     struct sl_payload payload = {.count = 0};
-    count = fill_round(e, round, buffer.bytes, &length, count, &payload);
+    count = fill_frame(e, round, buffer.bytes, &length, count, &payload);
     round->budget -= length * count < round->budget ? length * count : round->budget;
     round->waiting -= payload.count < round->waiting ? payload.count : round->waiting;
     sl_engine_send(e, &buffer, length, SL_CLASS_MEMBERSHIP, peers.to, count);
@@ -384,13 +400,14 @@ static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_t
     return payload.count > 0 && round->waiting > 0;
 }
 
-/* Bounds the time of a step. */
+/* Maximum distinct frames per round, which bounds step latency. */
 #define ROUND_FRAMES_MAX 16
 
-/* While rumors wait and the budget pays for whole frames, further ones go to other peers. */
+/* Keep sending frames to new random peers while rumors remain and the budget covers full frames. */
 static void send_round(struct sl_engine *e, enum sl_frame_type type, uint32_t fanout)
 {
-    struct round round = {.budget = budget_of(e), .waiting = sl_rumors_count(&e->spread->rumors)};
+    struct round round = {.budget = round_budget(e),
+                          .waiting = sl_rumors_count(&e->spread->rumors)};
     for (uint32_t i = 0; i < ROUND_FRAMES_MAX; i++) {
         if (!send_frame(e, &round, type, fanout) || round.budget < fanout * e->config.frame_bytes)
             break;
@@ -409,11 +426,12 @@ void sl_gossip_fire(struct sl_engine *e)
     bool pushing = sl_rumors_count(&e->spread->rumors) > 0;
     /* A node that only pulls cannot know when there is something to pull. */
     bool busy = pushing || e->config.gossip_mode == SL_GOSSIP_PULL;
-    bool asks = e->config.gossip_mode != SL_GOSSIP_PUSH && !pushing;
-    /* Without news one peer still gets the view hash, so that a difference is noticed. */
-    bool news = busy || are_piggybacks_news(e);
-    send_round(e, asks ? SL_FRAME_PULL : SL_FRAME_GOSSIP, news ? e->config.gossip_fanout : 1);
-    uint64_t wait_ns = news && e->peers.count > 0 ? e->config.gossip_interval_ns
-                                                  : e->config.gossip_idle_interval_ns;
+    bool should_pull = e->config.gossip_mode != SL_GOSSIP_PUSH && !pushing;
+    /* An idle round still sends the view hash to one peer, so that divergence is detected. */
+    bool is_active = busy || has_piggyback_updates(e);
+    send_round(e, should_pull ? SL_FRAME_PULL : SL_FRAME_GOSSIP,
+               is_active ? e->config.gossip_fanout : 1);
+    uint64_t wait_ns = is_active && e->peers.count > 0 ? e->config.gossip_interval_ns
+                                                       : e->config.gossip_idle_interval_ns;
     sl_timer_set(&e->timers, &e->spread->gossip_timer, e->now_ns + sl_engine_jitter(e, wait_ns));
 }

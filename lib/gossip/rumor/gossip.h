@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Gossip rounds, and rumors that other frames piggyback. One thread. */
+/* Membership gossip rounds, and piggybacking of rumors on other frames. Engine thread only. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,33 +19,35 @@ struct sl_payload;
 struct sl_gossip_peers {
     struct sl_endpoint to[SL_FANOUT_MAX];
     uint32_t count;
-    uint32_t pmtu_bytes; /* the longest frame that the paths to all of them carry */
+    uint32_t pmtu_bytes; /* smallest path MTU among them */
 };
 
-/* Brings the next round forward, as far as the interval allows. */
+/* Schedule the next round as early as gossip_interval allows. */
 void sl_gossip_hasten(struct sl_engine *e);
-/* Starts to spread a record of this type about an item (item.h). */
+/* Queue a rumor of this record type about an item (item.h), replacing any earlier one. */
 void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_type,
                            enum sl_class traffic, uint64_t accuser_id);
 void sl_gossip_fire(struct sl_engine *e);
-/* Picks the peers of a round; none while this node joins. */
+/* Select validated peers for a round. A joiner gets none until it has the view. */
 void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out);
-/* Appends rumors to a frame, as far as room and byte budget allow, and lists them in *payload for
- * sl_gossip_charge(). */
+/*
+ * Append rumors to a frame, within limit_bytes and the budget, and return its new length. After
+ * sending it, pass *payload to sl_gossip_charge().
+ */
 uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                         uint32_t limit_bytes, struct sl_payload *payload);
 void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends);
 
-/* The packed rumors, for sl_gossip_charge(). */
+/* The rumors that were packed into one frame. */
 struct sl_payload {
     uint32_t entries[SL_STEP_RECORDS_MAX];
     uint32_t count;
-    uint32_t transitive_bytes; /* bytes of the parcels among them */
+    uint32_t transitive_bytes; /* bytes used by transitive records */
 };
 
-/* ---- the rumor block, which workers append to answers ---- */
+/* ---- Rumor blocks: preencoded rumors that workers append to replies ---- */
 
-#define SL_BLOCKS 4 /* rumor blocks: one published, the others waiting for a grace period */
+#define SL_BLOCKS 4 /* one published; the others free or in an RCU grace period */
 
 struct sl_block_slot {
     struct sl_rumor_block block;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The state of spread/ in an engine, and the includes of all its files. */
+/* Private state and common includes of the rumor component. */
 #include <stdint.h>
 
 #include "lib/gossip/node/core.h"
@@ -13,11 +13,11 @@
 struct sl_gossip_state {
     struct sl_rumors rumors;
     struct sl_transitives transitives;
-    uint32_t own_item; /* this node itself, whose rumor goes first */
+    uint32_t own_item; /* the local member, whose rumor is packed first */
     struct sl_timer gossip_timer;
     uint64_t last_round_ns;
     uint64_t leave_sends; /* sends of `own_item`, while leaving */
     struct sl_block_slot blocks[SL_BLOCKS];
-    uint32_t published_block; /* index; SL_BLOCKS = none */
+    uint32_t published_block; /* index into `blocks`, or SL_BLOCKS if none is published */
     uint64_t block_number, block_version;
 };

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Items are what rumors are about, such as members. Each kind of item has its own store, in which
- * an item has a number. spread/ knows only kinds and numbers. */
+/*
+ * An item is the subject of a rumor, identified by a kind and an index into that kind's store. The
+ * rumor queue holds only these handles; records are encoded when they are sent.
+ */
 #include <stdint.h>
 
 #include "lib/api/limits.h"
@@ -22,7 +24,7 @@ enum sl_item_kind {
 _Static_assert(SL_MEMBERS_MAX <= 1u << SL_ITEM_KIND_SHIFT, "a slot is an item's number");
 #endif
 
-/* Kind and number in one. A member's item equals its slot. */
+/* Pack a kind and a number into a handle. A member's handle equals its slot. */
 static inline uint32_t sl_item(enum sl_item_kind kind, uint32_t number)
 {
     return (uint32_t)kind << SL_ITEM_KIND_SHIFT | number;
@@ -33,13 +35,14 @@ static inline uint32_t sl_item_number(uint32_t item)
     return item & ((1u << SL_ITEM_KIND_SHIFT) - 1);
 }
 
-/* Writes a record of this type from the item's current state in its store. accuser_id: the one
- * given to sl_gossip_disseminate(). Returns the bytes written; 0: no room, or the store has no such
- * item. */
-typedef uint32_t sl_item_write_fn(struct sl_engine *e, uint8_t *out, uint32_t room_bytes,
+/*
+ * Encode the item's current state as a record of this type. accuser_id is the value passed to
+ * sl_gossip_disseminate(). Return the length, or 0 if the record does not fit or is unavailable.
+ */
+typedef uint32_t sl_item_write_fn(struct sl_engine *e, uint8_t *out, uint32_t capacity,
                                   uint32_t number, uint8_t record_type, uint64_t accuser_id);
 
-/* By kind; defined in gossip/engine/upcalls.c. */
+/* Indexed by kind. Defined in gossip/engine/upcalls.c. */
 extern sl_item_write_fn *const sl_item_writers[SL_ITEM_KIND_COUNT];
 
 __END_DECLS

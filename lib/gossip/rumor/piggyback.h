@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Piggybacks are records of higher rooms, such as zone reports. They precede the rumors in every
- * frame that carries rumors. */
+/*
+ * Hooks that let higher-level components add records, such as zone reports, ahead of the rumors in
+ * gossip frames and PINGs. Engine thread only.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -12,11 +14,11 @@ struct sl_engine;
 struct sl_piggyback {
     /* Writes its records into a frame that has none yet. Returns the frame's new length. */
     uint32_t (*write)(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes);
-    /* Are its records worth gossip rounds of their own? */
+    /* Return true if the records are new enough to justify gossiping at the active rate. */
     bool (*is_news)(const struct sl_engine *e);
 };
 
-/* Defined in gossip/engine/upcalls.c. The last one's `write` is NULL. */
+/* Terminated by an entry whose `write` is NULL. Defined in gossip/engine/upcalls.c. */
 extern const struct sl_piggyback sl_piggybacks[];
 
 __END_DECLS

@@ -21,15 +21,15 @@ void sl_rumors_create(struct sl_rumors *r, struct sl_arena *arena, uint32_t capa
     }
 }
 
-static struct sl_rumor_list *list_of(struct sl_rumors *r, const struct sl_rumor *rumor)
+static struct sl_rumor_list *get_list(struct sl_rumors *r, const struct sl_rumor *rumor)
 {
     return rumor->pushed ? &r->lists[rumor->traffic][rumor->sends] : &r->pull_only;
 }
 
-static void prepend(struct sl_rumors *r, uint32_t entry)
+static void prepend_entry(struct sl_rumors *r, uint32_t entry)
 {
     struct sl_rumor *rumor = &r->all[entry];
-    struct sl_rumor_list *list = list_of(r, rumor);
+    struct sl_rumor_list *list = get_list(r, rumor);
     rumor->previous = SL_ENTRY_NONE;
     rumor->next = list->head;
     *(list->head == SL_ENTRY_NONE ? &list->tail : &r->all[list->head].previous) = entry;
@@ -41,7 +41,7 @@ static void prepend(struct sl_rumors *r, uint32_t entry)
 static void unlink_entry(struct sl_rumors *r, uint32_t entry)
 {
     struct sl_rumor *rumor = &r->all[entry];
-    struct sl_rumor_list *list = list_of(r, rumor);
+    struct sl_rumor_list *list = get_list(r, rumor);
     uint32_t previous = rumor->previous, next = rumor->next;
     *(previous == SL_ENTRY_NONE ? &list->head : &r->all[previous].next) = next;
     *(next == SL_ENTRY_NONE ? &list->tail : &r->all[next].previous) = previous;
@@ -57,47 +57,49 @@ static void remove_entry(struct sl_rumors *r, uint32_t entry)
     r->version++;
 }
 
-/* A held rumor is known to no other member, so any that has been sent gives way before it. */
-static uint32_t most_sends(const struct sl_rumors *r, int traffic)
+/* No other member has a delayed rumor yet, so evict any that has been sent before it. */
+static uint32_t victim_send_count(const struct sl_rumors *r, int traffic)
 {
     const uint64_t used = r->used_lists[traffic], sent = used & ~(1ull << SL_SENDS_HELD | 1);
     return 63 - (uint32_t)__builtin_clzll(traffic == SL_CLASS_BULK && sent != 0 ? sent : used);
 }
 
-/* The most sent rumor of the least urgent class. News of members never replaces other such news.
- * Other kinds may replace their own, because one member could otherwise fill the table with
- * them. */
-static uint32_t find_lesser(const struct sl_rumors *r, enum sl_class traffic, uint32_t sends)
+/*
+ * Find the most-sent rumor of the lowest-priority class. A membership rumor never evicts one of its
+ * own class. Other classes do, or a single member could monopolize the table.
+ */
+static uint32_t find_pushed_victim(const struct sl_rumors *r, enum sl_class traffic, uint32_t sends)
 {
     for (int c = SL_CLASS_COUNT - 1; c >= (int)traffic; c--) {
         if (r->used_lists[c] == 0)
             continue;
-        const uint32_t most = most_sends(r, c);
-        const uint32_t own = sends == SL_SENDS_HELD && most != SL_SENDS_HELD ? 0 : sends;
-        if (c > (int)traffic || (c > SL_CLASS_MEMBERSHIP && most > own))
-            return r->lists[c][most].tail;
+        const uint32_t max = victim_send_count(r, c);
+        const uint32_t own = sends == SL_SENDS_HELD && max != SL_SENDS_HELD ? 0 : sends;
+        if (c > (int)traffic || (c > SL_CLASS_MEMBERSHIP && max > own))
+            return r->lists[c][max].tail;
     }
     return SL_ENTRY_NONE;
 }
 
-/* The oldest pull-only rumor, unless it is of a member and the new one is not. */
-static uint32_t find_pull_only(const struct sl_rumors *r, enum sl_class traffic)
+/* Return the oldest pull-only rumor. Only membership rumors may evict membership rumors. */
+static uint32_t find_pull_only_victim(const struct sl_rumors *r, enum sl_class traffic)
 {
     uint32_t oldest = r->pull_only.tail;
-    bool may_give_way = traffic <= SL_CLASS_MEMBERSHIP || oldest == SL_ENTRY_NONE ||
+    bool is_evictable = traffic <= SL_CLASS_MEMBERSHIP || oldest == SL_ENTRY_NONE ||
                         r->all[oldest].traffic > SL_CLASS_MEMBERSHIP;
-    return may_give_way ? oldest : SL_ENTRY_NONE;
+    return is_evictable ? oldest : SL_ENTRY_NONE;
 }
 
-static uint32_t make_room(struct sl_rumors *r, uint32_t item, enum sl_class traffic, uint32_t sends)
+static uint32_t alloc_entry(struct sl_rumors *r, uint32_t item, enum sl_class traffic,
+                            uint32_t sends)
 {
     if (r->map.count == r->map.capacity) {
-        uint32_t least = find_pull_only(r, traffic);
-        if (least == SL_ENTRY_NONE)
-            least = find_lesser(r, traffic, sends);
-        if (least == SL_ENTRY_NONE)
+        uint32_t victim = find_pull_only_victim(r, traffic);
+        if (victim == SL_ENTRY_NONE)
+            victim = find_pushed_victim(r, traffic, sends);
+        if (victim == SL_ENTRY_NONE)
             return SL_ENTRY_NONE;
-        remove_entry(r, least);
+        remove_entry(r, victim);
     }
     return sl_slot_map_add(&r->map, item);
 }
@@ -110,7 +112,7 @@ bool sl_rumors_add(struct sl_rumors *r, uint32_t item, uint8_t record_type, enum
     if (entry != SL_ENTRY_NONE)
         unlink_entry(r, entry);
     else
-        entry = make_room(r, item, traffic, sends);
+        entry = alloc_entry(r, item, traffic, sends);
     if (entry == SL_ENTRY_NONE)
         return false;
     struct sl_rumor *rumor = &r->all[entry];
@@ -119,7 +121,7 @@ bool sl_rumors_add(struct sl_rumors *r, uint32_t item, uint8_t record_type, enum
     rumor->traffic = (uint8_t)traffic;
     rumor->sends = (uint8_t)sends;
     rumor->pushed = true;
-    prepend(r, entry);
+    prepend_entry(r, entry);
     r->version++;
     return true;
 }
@@ -169,7 +171,7 @@ static void make_pull_only(struct sl_rumors *r, uint32_t entry, uint64_t pull_on
     unlink_entry(r, entry);
     r->all[entry].pushed = false;
     r->all[entry].pull_only_until_ns = pull_only_until_ns;
-    prepend(r, entry);
+    prepend_entry(r, entry);
     r->version++;
 }
 
@@ -185,7 +187,7 @@ void sl_rumors_charge(struct sl_rumors *r, uint32_t entry, uint32_t sends, uint3
     }
     unlink_entry(r, entry);
     rumor->sends = (uint8_t)total;
-    prepend(r, entry);
+    prepend_entry(r, entry);
 }
 
 void sl_rumors_make_pull_only(struct sl_rumors *r, uint32_t item, uint64_t pull_only_until_ns)
@@ -195,9 +197,9 @@ void sl_rumors_make_pull_only(struct sl_rumors *r, uint32_t item, uint64_t pull_
         make_pull_only(r, entry, pull_only_until_ns);
 }
 
-void sl_rumors_expire(struct sl_rumors *r, uint64_t now_ns, uint32_t most)
+void sl_rumors_expire(struct sl_rumors *r, uint64_t now_ns, uint32_t max)
 {
-    while (most-- > 0 && r->pull_only.tail != SL_ENTRY_NONE &&
+    while (max-- > 0 && r->pull_only.tail != SL_ENTRY_NONE &&
            r->all[r->pull_only.tail].pull_only_until_ns <= now_ns)
         remove_entry(r, r->pull_only.tail);
 }

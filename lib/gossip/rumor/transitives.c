@@ -6,11 +6,12 @@
 #include "lib/gossip/rumor/gossip_state.h"
 #include "lib/wire/record_prefix.h"
 
-/* A word is sent for SENT_PATIENCES times repair_delay, and remembered for KNOWN_PATIENCES
- * times. By then, all nodes that got it later have stopped sending as well, so it never counts as
- * new again. */
-#define SENT_PATIENCES  4
-#define KNOWN_PATIENCES 16
+/*
+ * How long a record is sent and retained, in multiples of repair_delay. Retention must outlast the
+ * sending by nodes that got the record later, or it would be treated as new again.
+ */
+#define SEND_REPAIR_DELAYS   4
+#define RETAIN_REPAIR_DELAYS 16
 
 void sl_transitives_create(struct sl_transitives *transitives, struct sl_arena *arena)
 {
@@ -33,17 +34,17 @@ static read_fn *const readers[UINT8_MAX + 1] = {
 
 /* ---- the store ---- */
 
-/* Index of the parcel with this type and id, else of a free place, else SL_TRANSITIVES_MAX. */
-static uint32_t find(const struct sl_transitives *p, uint8_t type, uint64_t id)
+/* Return the index of the matching or a free entry, or SL_TRANSITIVES_MAX if the table is full. */
+static uint32_t find_entry(const struct sl_transitives *p, uint8_t type, uint64_t id)
 {
-    uint32_t free_place = SL_TRANSITIVES_MAX;
+    uint32_t free_index = SL_TRANSITIVES_MAX;
     for (uint32_t i = 0; i < SL_TRANSITIVES_MAX; i++) {
         if (p->ids[i] == id && p->all[i].record[0] == type)
             return i;
-        if (p->ids[i] == 0 && free_place == SL_TRANSITIVES_MAX)
-            free_place = i;
+        if (p->ids[i] == 0 && free_index == SL_TRANSITIVES_MAX)
+            free_index = i;
     }
-    return free_place;
+    return free_index;
 }
 
 void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes)
@@ -51,40 +52,40 @@ void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t len
     struct sl_transitives *p = &e->spread->transitives;
     uint64_t id = sl_be64_load(record + SL_RECORD_AT_ID);
     uint64_t word = sl_be64_load(record + SL_RECORD_AT_WORD);
-    uint32_t place = id != 0 && length_bytes <= SL_TRANSITIVE_BYTES_MAX ? find(p, record[0], id)
-                                                                        : SL_TRANSITIVES_MAX;
-    if (place == SL_TRANSITIVES_MAX) {
+    uint32_t index = id != 0 && length_bytes <= SL_TRANSITIVE_BYTES_MAX
+                         ? find_entry(p, record[0], id)
+                         : SL_TRANSITIVES_MAX;
+    if (index == SL_TRANSITIVES_MAX) {
         sl_engine_drop(e, SL_DROP_TRANSITIVE_REJECTED);
         return;
     }
-    struct sl_transitive *transitive = &p->all[place];
-    if (p->ids[place] != 0 && word <= sl_be64_load(transitive->record + SL_RECORD_AT_WORD))
+    struct sl_transitive *transitive = &p->all[index];
+    if (p->ids[index] != 0 && word <= sl_be64_load(transitive->record + SL_RECORD_AT_WORD))
         return;
-    p->count += p->ids[place] == 0;
-    p->ids[place] = id;
+    p->count += p->ids[index] == 0;
+    p->ids[index] = id;
     transitive->taken_ns = e->now_ns;
     transitive->length_bytes = (uint16_t)length_bytes;
     memcpy(transitive->record, record, length_bytes);
     if (readers[record[0]] != NULL)
         readers[record[0]](e, record, length_bytes);
-    sl_gossip_disseminate(e, sl_item(SL_ITEM_TRANSITIVE, place), record[0],
+    sl_gossip_disseminate(e, sl_item(SL_ITEM_TRANSITIVE, index), record[0],
                           sl_record_class(record[0]), 0);
 }
 
-/* Has its word been sent for long enough? */
-static bool is_over(const struct sl_engine *e, const struct sl_transitive *transitive)
+static bool is_expired(const struct sl_engine *e, const struct sl_transitive *transitive)
 {
-    return e->now_ns - transitive->taken_ns >= SENT_PATIENCES * e->config.repair_delay_ns;
+    return e->now_ns - transitive->taken_ns >= SEND_REPAIR_DELAYS * e->config.repair_delay_ns;
 }
 
 void sl_transitives_expire(struct sl_engine *e)
 {
     struct sl_transitives *p = &e->spread->transitives;
     for (uint32_t i = 0; p->count > 0 && i < SL_TRANSITIVES_MAX; i++) {
-        if (p->ids[i] == 0 || !is_over(e, &p->all[i]))
+        if (p->ids[i] == 0 || !is_expired(e, &p->all[i]))
             continue;
         sl_rumors_remove(&e->spread->rumors, sl_item(SL_ITEM_TRANSITIVE, i));
-        if (e->now_ns - p->all[i].taken_ns < KNOWN_PATIENCES * e->config.repair_delay_ns)
+        if (e->now_ns - p->all[i].taken_ns < RETAIN_REPAIR_DELAYS * e->config.repair_delay_ns)
             continue;
         p->ids[i] = 0;
         p->count--;
@@ -96,17 +97,17 @@ void sl_transitives_expire(struct sl_engine *e)
 uint32_t sl_transitives_budget(struct sl_engine *e)
 {
     struct sl_transitives *p = &e->spread->transitives;
-    uint64_t most = e->config.bandwidth_limit / 4 / SL_TRANSITIVE_SHARE;
+    uint64_t max = e->config.bandwidth_limit / 4 / SL_TRANSITIVE_SHARE;
     uint64_t sent = sl_meter_sum(&p->meter, e->now_ns);
-    return sent < most ? (uint32_t)(most - sent) / e->config.gossip_fanout + 1 : 0;
+    return sent < max ? (uint32_t)(max - sent) / e->config.gossip_fanout + 1 : 0;
 }
 
-uint32_t sl_transitives_write(struct sl_engine *e, uint8_t *out, uint32_t room_bytes,
-                              uint32_t number, uint8_t record_type, uint64_t accuser_id)
+uint32_t sl_transitives_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t number,
+                              uint8_t record_type, uint64_t accuser_id)
 {
     (void)record_type, (void)accuser_id;
     const struct sl_transitive *transitive = &e->spread->transitives.all[number];
-    if (is_over(e, transitive) || transitive->length_bytes > room_bytes)
+    if (is_expired(e, transitive) || transitive->length_bytes > capacity)
         return 0;
     memcpy(out, transitive->record, transitive->length_bytes);
     return transitive->length_bytes;

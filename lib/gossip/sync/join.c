@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Joining. A node first asks seeds for the member with its own name, and then for the view. It gets
- * most of the view from the members in the first answers, so seeds send only a little. */
+/*
+ * A joiner first queries a seed for its own name, to detect a conflict, and then syncs the view. To
+ * spare the seeds, it fetches most of the view from members listed in the first replies.
+ */
 #include "lib/gossip/sync/join.h"
 
 #include <errno.h>
@@ -11,9 +13,11 @@
 
 /* ---- seeds in two planes ---- */
 
-/* Leading bits in which a local address equals the seed's; 0 if they are of different families. */
-static uint32_t common_bits(const struct sl_endpoint *own, const struct sl_endpoint *bound,
-                            const struct sl_endpoint *seed)
+/*
+ * Return the common prefix length plus 1, or 0 if there is no local address of the seed's family.
+ */
+static uint32_t prefix_match_score(const struct sl_endpoint *own, const struct sl_endpoint *bound,
+                                   const struct sl_endpoint *seed)
 {
     const uint8_t *ip = sl_endpoint_is_set(bound) ? bound->ip : own->ip;
     if (!sl_endpoint_is_set(own) || sl_endpoint_is_v4(own) != sl_endpoint_is_v4(seed))
@@ -24,41 +28,44 @@ static uint32_t common_bits(const struct sl_endpoint *own, const struct sl_endpo
 struct sl_endpoint sl_seed_in_its_plane(const struct sl_engine *e, const struct sl_endpoint *seed)
 {
     const struct sl_config *c = &e->config;
-    const uint32_t first = sl_endpoint_is_v4(seed) ? common_bits(&c->v4, &c->bound_v4, seed)
-                                                   : common_bits(&c->v6, &c->bound_v6, seed);
-    struct sl_endpoint placed = *seed;
-    placed.plane = e->planes != NULL &&
-                   (seed->plane != 0 || common_bits(&c->second, &c->bound_second, seed) > first);
-    return placed;
+    const uint32_t first = sl_endpoint_is_v4(seed) ? prefix_match_score(&c->v4, &c->bound_v4, seed)
+                                                   : prefix_match_score(&c->v6, &c->bound_v6, seed);
+    struct sl_endpoint result = *seed;
+    result.plane =
+        e->planes != NULL &&
+        (seed->plane != 0 || prefix_match_score(&c->second, &c->bound_second, seed) > first);
+    return result;
 }
 
-/* Does the member have this address and port, in any plane? */
-static bool seed_is_of(const struct sl_engine *e, const struct sl_endpoint *seed, uint32_t slot)
+/* Return true if the member has the seed's address and port in either plane. */
+static bool member_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *seed,
+                                uint32_t slot)
 {
     const struct sl_endpoint first = sl_engine_endpoint_in(e, slot, 0);
-    /* A node with one plane may have the same list of seeds as the others. */
+    /* Check plane b even on a single-plane node, whose seed list may include such addresses. */
     const struct sl_endpoint second = sl_cold_second(sl_view_cold(e->view, slot));
     return sl_ip_and_port_equal(seed, &first) || sl_ip_and_port_equal(seed, &second);
 }
 
-/* What to ask in the other plane, beside list[asked]: the next seed of that plane. is_late: no seed
- * has answered, maybe because it was asked in the wrong plane, so the same one is asked there. Port
- * 0: nothing. */
-static struct sl_endpoint seed_beside(const struct sl_endpoint *list, uint32_t count,
-                                      uint32_t asked, bool is_late)
+/*
+ * Return the contact to query in the other plane along with list[index], or port 0 if there is
+ * none. If is_late is set, the plane may have been guessed wrong, so use the same address.
+ */
+static struct sl_endpoint other_plane_contact(const struct sl_endpoint *list, uint32_t count,
+                                              uint32_t index, bool is_late)
 {
-    struct sl_endpoint beside = list[asked];
+    struct sl_endpoint other = list[index];
     uint32_t rank = 0, others = 0;
-    beside.plane ^= 1;
+    other.plane ^= 1;
     if (is_late)
-        return beside;
+        return other;
     for (uint32_t i = 0; i < count; i++) {
-        rank += i < asked && list[i].plane != beside.plane;
-        others += list[i].plane == beside.plane;
+        rank += i < index && list[i].plane != other.plane;
+        others += list[i].plane == other.plane;
     }
     rank = others > 0 ? rank % others : 0;
     for (uint32_t i = 0; i < count; i++) {
-        if (list[i].plane == beside.plane && rank-- == 0)
+        if (list[i].plane == other.plane && rank-- == 0)
             return list[i];
     }
     return (struct sl_endpoint){.port = 0};
@@ -66,35 +73,39 @@ static struct sl_endpoint seed_beside(const struct sl_endpoint *list, uint32_t c
 
 /* ---- from the first request to the end of a join ---- */
 
-/* Thousands of nodes may start at once, and a seed can answer some 2,000 a second. So each asks one
- * seed after another, and several at once only after ONE_BY_ONE_TRIES tries have failed. */
-#define ASKED_AT_ONCE     3
+/*
+ * Thousands of nodes may start together, and a seed serves about 2,000 per second. Contacts are
+ * therefore queried in batches only after ONE_BY_ONE_TRIES single queries.
+ */
+#define BATCH_SIZE_MIN    3
 #define ONE_BY_ONE_TRIES  3
 /* Long lists are queried in this many batches, so that a sweep takes about a second. */
 #define BATCHES_PER_SWEEP 4
 
-/* May this node be the first one of a cluster? Else it waits for one of its seeds. */
-static bool may_begin(const struct sl_engine *e)
+/* Only a seed, or a node without seeds, may start a new cluster. */
+static bool may_bootstrap(const struct sl_engine *e)
 {
     return e->is_seed || e->sync->join.seed_count == 0;
 }
 
-/* How long a node looks for a member that has joined, in units of join_retry_min_ns. All others may
- * start at the same time: then they answer, but have not joined either. A node that knew members in
- * its last life waits longer if nobody answers, because its network may start late. */
-#define PATIENCE_NEW    5
-#define PATIENCE        25
-#define PATIENCE_SILENT 150
+/*
+ * Timeouts for finding an established member, in units of join_retry_min_ns. The first applies to a
+ * new node that may bootstrap. Other nodes use the second if only joiners reply, and the third if
+ * nobody does, in case the network comes up late.
+ */
+#define TIMEOUT_NEW_CLUSTER  5
+#define TIMEOUT_ONLY_JOINERS 25
+#define TIMEOUT_NO_REPLY     150
 
-static bool is_new(const struct sl_engine *e)
+static bool is_new_bootstrap_node(const struct sl_engine *e)
 {
-    return e->sync->join.former_count == 0 && may_begin(e);
+    return e->sync->join.former_count == 0 && may_bootstrap(e);
 }
 
 bool sl_join_may_end(const struct sl_engine *e)
 {
     const struct sl_join *join = &e->sync->join;
-    uint64_t tries = is_new(e) ? PATIENCE_NEW : PATIENCE;
+    uint64_t tries = is_new_bootstrap_node(e) ? TIMEOUT_NEW_CLUSTER : TIMEOUT_ONLY_JOINERS;
     bool are_all_here =
         join->former_count > 0 && join->former_seen == (1u << join->former_count) - 1;
     if (e->now_ns < join->swept_ns || sl_endpoint_is_set(&join->established))
@@ -102,14 +113,14 @@ bool sl_join_may_end(const struct sl_engine *e)
     return are_all_here || e->now_ns - join->began_ns >= tries * e->config.join_retry_min_ns;
 }
 
-static uint64_t alone_from_ns(const struct sl_engine *e)
+static uint64_t bootstrap_deadline_ns(const struct sl_engine *e)
 {
-    uint64_t tries = is_new(e) ? PATIENCE_NEW : PATIENCE_SILENT;
+    uint64_t tries = is_new_bootstrap_node(e) ? TIMEOUT_NEW_CLUSTER : TIMEOUT_NO_REPLY;
     const uint64_t timeout_ns = e->sync->join.began_ns + tries * e->config.join_retry_min_ns;
     return timeout_ns > e->sync->join.swept_ns ? timeout_ns : e->sync->join.swept_ns;
 }
 
-static void join_done(struct sl_engine *e)
+static void complete_join(struct sl_engine *e)
 {
     sl_timer_cancel(&e->timers, &e->join_timer);
     const bool is_bootstrap = !e->has_view;
@@ -127,8 +138,8 @@ static void join_done(struct sl_engine *e)
     sl_reconnect_expedite(e);
 }
 
-/* Most clusters have little state, which takes a few round trips. */
-#define PATIENCE_STATE 5
+/* Timeout for the initial state syncs, in units of join_retry_min_ns. Most take a few RTTs. */
+#define TIMEOUT_STATE 5
 
 static bool awaits_state(struct sl_engine *e)
 {
@@ -145,23 +156,23 @@ void sl_join_state_ended(struct sl_engine *e)
     if (awaits_state(e) || (e->pending.count > 0 && !e->pending.has_waited))
         sl_timer_set(&e->timers, &e->join_timer, e->now_ns + e->config.join_retry_min_ns);
     else
-        join_done(e);
+        complete_join(e);
 }
 
 /* Called when the view is complete. */
-static void ask_for_state(struct sl_engine *e)
+static void start_state_syncs(struct sl_engine *e)
 {
     e->has_view = true;
-    sl_engine_set_phase(e, SL_PHASE_JOINING); /* shows other joiners that this view will do */
+    sl_engine_set_phase(e, SL_PHASE_JOINING); /* clears the joining flag in frame headers */
     e->pending.has_waited = false;
-    e->sync->join.state_until_ns = e->now_ns + PATIENCE_STATE * e->config.join_retry_min_ns;
+    e->sync->join.state_until_ns = e->now_ns + TIMEOUT_STATE * e->config.join_retry_min_ns;
     sl_timer_set(&e->timers, &e->join_timer, e->sync->join.state_until_ns);
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         sl_sync_state_start(e, (enum sl_store_kind)kind);
     sl_join_state_ended(e);
 }
 
-static uint64_t seed_id(const struct sl_join *join, const struct sl_endpoint *endpoint)
+static uint64_t find_seed_id(const struct sl_join *join, const struct sl_endpoint *endpoint)
 {
     for (uint32_t i = 0; i < join->seed_count; i++) {
         if (sl_ip_and_port_equal(&join->seeds[i], endpoint))
@@ -176,9 +187,8 @@ bool sl_join_seed_is_live(const struct sl_engine *e, uint32_t index)
     return id != 0 && sl_word_is_live(sl_view_word(e->view, id));
 }
 
-/* Replaces the seeds, also after each new lookup of their names. Keeps the ids that answered at the
- * same addresses. */
-static void take_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uint32_t seed_count)
+/* Replace the seeds, as after each DNS lookup. Unchanged addresses keep their member IDs. */
+static void set_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uint32_t seed_count)
 {
     const struct sl_join before = e->sync->join;
     struct sl_join *join = &e->sync->join;
@@ -190,7 +200,7 @@ static void take_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uin
             continue;
         }
         join->seeds[join->seed_count] = sl_seed_in_its_plane(e, &seeds[i]);
-        join->seed_ids[join->seed_count] = seed_id(&before, &seeds[i]);
+        join->seed_ids[join->seed_count] = find_seed_id(&before, &seeds[i]);
         join->seed_count++;
     }
     join->seeds_left = join->seed_count;
@@ -200,18 +210,18 @@ static void take_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uin
 }
 
 /* A seed whose member is known needs no reconnecting. */
-static void note_seed_member(struct sl_engine *e, struct sl_join *join, uint32_t slot)
+static void record_seed_id(struct sl_engine *e, struct sl_join *join, uint32_t slot)
 {
     for (uint32_t i = 0; i < join->seed_count; i++) {
-        if (join->seed_ids[i] == 0 && seed_is_of(e, &join->seeds[i], slot))
+        if (join->seed_ids[i] == 0 && member_has_endpoint(e, &join->seeds[i], slot))
             join->seed_ids[i] = sl_view_slot_id(e->view, slot);
     }
 }
 
-static void note_former(struct sl_engine *e, struct sl_join *join, uint32_t slot)
+static void mark_saved_member_seen(struct sl_engine *e, struct sl_join *join, uint32_t slot)
 {
     for (uint32_t i = 0; i < join->former_count; i++)
-        join->former_seen |= (uint32_t)seed_is_of(e, &join->former[i], slot) << i;
+        join->former_seen |= (uint32_t)member_has_endpoint(e, &join->former[i], slot) << i;
 }
 
 static void end_standalone(struct sl_engine *e)
@@ -229,7 +239,7 @@ bool sl_join_admit(struct sl_engine *e, const struct sl_input *input)
     return !e->fast.stays_out;
 }
 
-/* A member that has just appeared may answer, so cut a long backoff short. */
+/* A member that has just appeared may reply, so cut a long backoff short. */
 static void expedite_retry(struct sl_engine *e)
 {
     const uint64_t due_ns = e->now_ns + SL_SECOND_NS;
@@ -246,9 +256,9 @@ void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free && sl_word_is_live(word))
         expedite_retry(e);
     if (e->phase < SL_PHASE_MEMBER && join->former_count > 0 && sl_word_is_live(word))
-        note_former(e, join, slot);
+        mark_saved_member_seen(e, join, slot);
     if (join->seed_count > 0 && word != 0 && sl_word_status(word) == SL_ALIVE)
-        note_seed_member(e, join, slot);
+        record_seed_id(e, join, slot);
 }
 
 static bool is_listed(const struct sl_endpoint *list, uint32_t count,
@@ -318,8 +328,8 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     struct sl_join *join = &e->sync->join;
-    take_seeds(e, seeds, seed_count);
-    e->detect->reachability.is_joiner = !may_begin(e);
+    set_seeds(e, seeds, seed_count);
+    e->detect->reachability.is_joiner = !may_bootstrap(e);
     if (seed_count > 0)
         end_standalone(e);
     /* Joiners start at different seeds. */
@@ -328,7 +338,7 @@ int sl_engine_join(struct sl_engine *e, uint64_t now_ns, const struct sl_endpoin
     if (e->sync->reconnect.has_new_seeds)
         sl_reconnect_expedite(e);
     else if (join->seed_count + join->former_count == 0)
-        join_done(e);
+        complete_join(e);
     else
         sl_join_restart(e);
     return 0;
@@ -355,7 +365,7 @@ void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t i
         (void)sl_request_send(e, &buffer, length, pad_to_bytes, to);
 }
 
-static void ask_one(struct sl_engine *e, const struct sl_endpoint *at)
+static void query_own_record(struct sl_engine *e, const struct sl_endpoint *at)
 {
     if (sl_endpoint_is_set(at))
         sl_join_query(e, at, e->self_id, e->sync->join.ask_number, SL_CLAIM_QUESTION_BYTES);
@@ -364,11 +374,11 @@ static void ask_one(struct sl_engine *e, const struct sl_endpoint *at)
 static void query_contact(struct sl_engine *e, const struct sl_endpoint *list, uint32_t count,
                           uint32_t index)
 {
-    ask_one(e, &list[index]);
+    query_own_record(e, &list[index]);
     if (e->planes != NULL) {
         const bool is_late = e->sync->join.asked >= ONE_BY_ONE_TRIES;
-        const struct sl_endpoint beside = seed_beside(list, count, index, is_late);
-        ask_one(e, &beside);
+        const struct sl_endpoint other = other_plane_contact(list, count, index, is_late);
+        query_own_record(e, &other);
     }
 }
 
@@ -377,13 +387,15 @@ static uint32_t batch_size(const struct sl_join *join, uint32_t count, uint32_t 
     uint32_t size = count / BATCHES_PER_SWEEP;
     if (join->asked < ONE_BY_ONE_TRIES)
         size = 1;
-    else if (size < ASKED_AT_ONCE)
-        size = ASKED_AT_ONCE;
+    else if (size < BATCH_SIZE_MIN)
+        size = BATCH_SIZE_MIN;
     return size < left ? size : left;
 }
 
-/* Members that knew this node's last life contact it, and so it may know members although all of
- * its seeds are dead. Most of those members may be dead too, so it queries several. */
+/*
+ * Members that remember this node's previous run contact it, so it may have peers even if all seeds
+ * are down. Many of those may be dead too, so query several.
+ */
 static void query_members(struct sl_engine *e)
 {
     uint32_t slots[SL_PICK_MAX];
@@ -391,7 +403,7 @@ static void query_members(struct sl_engine *e)
     for (uint32_t i = 0; i < count && sl_engine_has_room(e, SL_CLAIM_QUESTION_BYTES); i++) {
         const struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
         if (sl_silent_addresses_ping(&e->silent, &endpoint, e->now_ns, false))
-            ask_one(e, &endpoint);
+            query_own_record(e, &endpoint);
     }
 }
 
@@ -423,7 +435,7 @@ static bool continue_sweep(struct sl_engine *e, bool in_session)
     return join->seeds_left + join->former_left == 0;
 }
 
-static bool conflict_is_open(const struct sl_engine *e)
+static bool is_conflict_probe_active(const struct sl_engine *e)
 {
     for (uint32_t i = 0; i < SL_PROBES_MAX; i++) {
         if (e->detect->probes[i].purpose == SL_PROBE_CONFLICT)
@@ -432,23 +444,25 @@ static bool conflict_is_open(const struct sl_engine *e)
     return false;
 }
 
-/* Is this node the first of its cluster, because nobody else answers? A node without anybody to ask
- * gets here only because it had to give up its name. */
-static bool is_first(const struct sl_engine *e)
+/*
+ * Return true if this node should stop searching and start its own cluster. A node without contacts
+ * gets here only after yielding its name.
+ */
+static bool should_bootstrap(const struct sl_engine *e)
 {
     const struct sl_join *join = &e->sync->join;
     bool has_others = join->seed_count + join->former_count > 0;
-    return may_begin(e) && (!has_others || e->now_ns >= alone_from_ns(e)) && !conflict_is_open(e) &&
-           e->stats.key_mismatch == 0;
+    return may_bootstrap(e) && (!has_others || e->now_ns >= bootstrap_deadline_ns(e)) &&
+           !is_conflict_probe_active(e) && e->stats.key_mismatch == 0;
 }
 
-/* Sets the timer to the next try, or to the time when the node begins alone if that is earlier. */
-static void set_next(struct sl_engine *e, uint64_t wait_ns)
+/* Arm the timer for the next retry or the bootstrap deadline, whichever is earlier. */
+static void schedule_retry(struct sl_engine *e, uint64_t wait_ns)
 {
     uint64_t next_ns = e->now_ns + sl_engine_jitter(e, wait_ns);
-    uint64_t alone_ns = alone_from_ns(e);
-    if (e->now_ns < alone_ns && alone_ns < next_ns)
-        next_ns = alone_ns;
+    uint64_t bootstrap_ns = bootstrap_deadline_ns(e);
+    if (e->now_ns < bootstrap_ns && bootstrap_ns < next_ns)
+        next_ns = bootstrap_ns;
     sl_timer_set(&e->timers, &e->join_timer, next_ns);
 }
 
@@ -462,22 +476,22 @@ void sl_join_fire(struct sl_engine *e)
         return;
     }
     e->has_view = false;
-    /* A node that began without seeds has never waited. It gets here by giving up its name. */
+    /* A node that started without seeds and then yielded its name has no backoff state yet. */
     if (join->wait_ns == 0)
         reset_backoff(e);
     const bool in_session = sl_sync_row(e, SL_STORE_MEMBERS)->active;
-    if (!in_session && is_first(e)) {
-        join_done(e);
+    if (!in_session && should_bootstrap(e)) {
+        complete_join(e);
         return;
     }
     /* A session with another joiner does not end the search: the cluster may be elsewhere. */
     if ((in_session && sl_endpoint_is_set(&join->established)) || !continue_sweep(e, in_session)) {
-        set_next(e, e->config.join_retry_min_ns);
+        schedule_retry(e, e->config.join_retry_min_ns);
         return;
     }
     if (join->swept_ns == UINT64_MAX)
         join->swept_ns = e->now_ns + e->config.probe_helper_wait_ns;
-    set_next(e, join->wait_ns);
+    schedule_retry(e, join->wait_ns);
     join->wait_ns *= 2;
     if (join->wait_ns > e->config.join_retry_max_ns)
         join->wait_ns = e->config.join_retry_max_ns;
@@ -503,7 +517,7 @@ void sl_join_session_ended(struct sl_engine *e, struct sl_sync *sync, bool is_do
     struct sl_join *join = &e->sync->join;
     join->established.port = 0;
     if (is_done && sync->joining && e->phase == SL_PHASE_JOINING)
-        ask_for_state(e);
+        start_state_syncs(e);
     if (is_done || e->phase != SL_PHASE_JOINING)
         return;
     reset_backoff(e);
@@ -532,8 +546,8 @@ static bool record_contact(struct sl_engine *e, const struct sl_input *input)
     return is_contact;
 }
 
-/* Does the answer concern the join or a reconnect, and not an open session? */
-static bool is_of_join(struct sl_engine *e, const struct sl_input *input)
+/* Return true if the frame replies to a join query or a hello rather than a sync request. */
+static bool handle_contact_reply(struct sl_engine *e, const struct sl_input *input)
 {
     if (record_contact(e, input) && sl_reconnect_handle_reply(e, input))
         return true;
@@ -543,7 +557,7 @@ static bool is_of_join(struct sl_engine *e, const struct sl_input *input)
     if (e->phase != SL_PHASE_JOINING || e->has_view)
         return true;
     /* Another node may have this node's name: wait for the probe of its address. */
-    if (conflict_is_open(e))
+    if (is_conflict_probe_active(e))
         return true;
     if ((input->header.unsettled & SL_UNSETTLED_JOINING) == 0)
         e->sync->join.established = input->from;
@@ -556,6 +570,6 @@ static bool is_of_join(struct sl_engine *e, const struct sl_input *input)
 
 void sl_join_answer(struct sl_engine *e, const struct sl_input *input)
 {
-    if (!is_of_join(e, input))
+    if (!handle_contact_reply(e, input))
         sl_sync_answer(e, input);
 }

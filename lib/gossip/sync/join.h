@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Joining a cluster through its seeds. One thread. */
+/* Joins a cluster through its seeds. Engine thread only. */
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
@@ -15,38 +15,40 @@ struct sl_engine;
 struct sl_input;
 struct sl_sync;
 
-/* A node has joined (SL_EVENT_SELF_JOINED) when it has the view of a member that has joined itself,
- * has the members' tags, and knows who drains and who is revoked: programs send traffic as soon as
- * it has joined. If it finds no such member for some time, it is the first one, or all others start
- * at the same time.
+/*
+ * Applications start sending traffic on SL_EVENT_SELF_JOINED. A join therefore fetches the view
+ * from an established member and then waits for tags, service states, and revocations. If no
+ * established member turns up in time, this node is the first or all nodes are starting together.
  *
  * The seeds and the saved members (`former`) are the node's contacts. A joiner queries them in
- * sweeps, and never bootstraps a cluster before it has completed one. */
+ * sweeps, and never bootstraps a cluster before it has completed one.
+ */
 struct sl_join {
     struct sl_endpoint seeds[SL_SEEDS_MAX];
-    uint64_t seed_ids[SL_SEEDS_MAX]; /* id of the node that answered there last; 0 = none yet */
+    uint64_t seed_ids[SL_SEEDS_MAX]; /* ID that last replied at each address, or 0 */
     uint32_t seed_count;
     uint64_t seeds_set_ns; /* when the seeds were last replaced */
     uint32_t next_seed;
-    uint32_t asked; /* seeds asked since the join or the last session began; one may count twice */
+    uint32_t asked; /* contacts queried since the backoff was reset */
     uint64_t wait_ns;
-    uint32_t ask_number; /* number of the request for the member with this node's name */
-    struct sl_endpoint former[SL_FORMER_MAX]; /* members of this node's last life */
+    uint32_t ask_number;                      /* nonce of the query for this node's own record */
+    struct sl_endpoint former[SL_FORMER_MAX]; /* members saved by the previous run */
     uint32_t former_count;
     bool had_peers;       /* in an earlier run, even if all of them have left since */
-    uint32_t former_seen; /* a bit for each that was live since this node's start */
+    uint32_t former_seen; /* bitmap of saved members seen since startup */
     uint32_t next_former;
     uint32_t seeds_left, former_left; /* contacts that the current sweep has yet to query */
     uint64_t swept_ns; /* when the last reply to the first sweep is due, or UINT64_MAX */
     /* A contact that replied and already has its view. Unset if only joiners have replied. */
     struct sl_endpoint established;
-    uint64_t began_ns;       /* when the join began */
-    uint64_t state_until_ns; /* with the view, the join waits for other state until then */
+    uint64_t began_ns;
+    uint64_t state_until_ns; /* deadline for the initial kv, event, and policy syncs */
 };
 
-/* May the join end with a view that has only joiners? It may if this node has looked for other
- * members long enough, or if all members of its last life are there: then the whole cluster starts
- * at once. */
+/*
+ * Return true if the join may complete although it has met only other joiners. This requires a full
+ * sweep, and either a timeout or the presence of all saved members.
+ */
 bool sl_join_may_end(const struct sl_engine *e);
 
 /* Return true if the node that last replied at this seed's address is a live member. */
@@ -72,18 +74,22 @@ void sl_join_restart(struct sl_engine *e);
 bool sl_join_admit(struct sl_engine *e, const struct sl_input *input);
 
 void sl_join_fire(struct sl_engine *e);
-/* Handles a SYNC. One that is not about the join is passed to the sync session. */
+/* Handle a SYNC frame, passing it to the sync session unless it replies to a join or hello. */
 void sl_join_answer(struct sl_engine *e, const struct sl_input *input);
-/* The `ended` of struct sl_sync_subject for members. A joiner has joined, or soon asks the next
- * seed. */
+/*
+ * Callback for the end of a membership sync run. A joiner proceeds to fetch the other stores or,
+ * after a failure, queries its contacts again.
+ */
 void sl_join_session_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done);
-/* A session about other state than members has ended. */
+/* Complete the join if the view has arrived and no other state is still awaited. */
 void sl_join_state_ended(struct sl_engine *e);
-/* A member observer: notes which member has a seed's address. */
+/* Member observer that matches members to the addresses of seeds and saved members. */
 void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
-/* Returns the seed in the plane in which this node's own address is more like the seed's, because
- * an operator names a seed by its address alone. */
+/*
+ * Return the seed with its plane set, by longest prefix match against the local addresses. The
+ * configuration does not say which plane a seed is in.
+ */
 struct sl_endpoint sl_seed_in_its_plane(const struct sl_engine *e, const struct sl_endpoint *seed);
 
 __END_DECLS

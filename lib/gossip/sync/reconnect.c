@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Tries to reach dead members and lost seeds, because otherwise a healed split would go unnoticed.
- * The same member may be dead in thousands of views. So each node's cursor goes around the table
- * from a random place, and so slowly that all nodes together send a dead member a few PINGs a
- * second.
+ * Without these retries, a healed partition would go unnoticed. A member may be DEAD in thousands
+ * of views, so each node scans its table from a random slot, at a pace that gives a dead member
+ * only a few PINGs per second from the whole cluster.
  */
 #include "lib/gossip/sync/sync_state.h"
 
@@ -12,36 +11,35 @@
 
 #include "lib/api/macros.h"
 
-/* Slots searched in one step (each reads one cell), and the pause until the next step of the same
- * turn. */
+/* Slots scanned per step, and the interval between the steps of one round. */
 #define SLOTS_PER_STEP 256
 #define STEP_NS        1000000ull
 
-/* Duration of a lap around the table: a node tries each dead member once in it. */
-static uint64_t lap_ns(const struct sl_engine *e)
+/* Return the target duration of one full scan of the table. */
+static uint64_t scan_period_ns(const struct sl_engine *e)
 {
-    uint64_t turns_ns = e->peers.count * SL_SECOND_NS / SL_VERIFIERS;
-    return turns_ns > e->config.reconnect_interval_ns ? turns_ns : e->config.reconnect_interval_ns;
+    uint64_t paced_ns = e->peers.count * SL_SECOND_NS / SL_VERIFIERS;
+    return paced_ns > e->config.reconnect_interval_ns ? paced_ns : e->config.reconnect_interval_ns;
 }
 
-/* Slots that the cursor passes in one interval, rounded at random. */
-static uint32_t slots_per_turn(struct sl_engine *e)
+/* Return the number of slots to scan in this round, with randomized rounding. */
+static uint32_t slots_per_round(struct sl_engine *e)
 {
-    uint64_t lap_us = lap_ns(e) / 1000;
+    uint64_t period_us = scan_period_ns(e) / 1000;
     uint64_t slots_us = e->config.max_members * (e->config.reconnect_interval_ns / 1000);
-    return (uint32_t)((slots_us + sl_random_next(&e->random) % lap_us) / lap_us);
+    return (uint32_t)((slots_us + sl_random_next(&e->random) % period_us) / period_us);
 }
 
-/* Asks any other member what it holds of a dead one. It may know that the member has left or was
- * removed while this node was cut off: such news is spread once, and views that differ only in dead
- * members are not repaired. The answer is merged like every other record, so it cannot remove a
- * live member, and brings back no member that this node has forgotten. */
-static void ask_how_it_ended(struct sl_engine *e, uint64_t dead_id)
+/*
+ * Request a dead member's record from a random peer, in case it left or was removed while this node
+ * was partitioned. Anti-entropy would not deliver that, because it compares only live members.
+ */
+static void refresh_tombstone(struct sl_engine *e, uint64_t dead_id)
 {
-    /* Members that have validated this node send long answers without padding. */
+    /* Padding is unnecessary once peers have validated this node. */
     const uint32_t pad_bytes = e->now_ns < e->validated_ns ? SL_CLAIM_QUESTION_BYTES : 0;
     uint32_t slot;
-    /* While changes spread, a rumor may still bring the news. */
+    /* While the view is changing, gossip may still deliver the update. */
     if (sl_view_summary(e->view)->unsettled > 0 ||
         !sl_engine_has_room(e, 2 * SL_CLAIM_QUESTION_BYTES) ||
         sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0 ||
@@ -52,8 +50,8 @@ static void ask_how_it_ended(struct sl_engine *e, uint64_t dead_id)
         (void)sl_request_range(e, &endpoint, dead_id, dead_id, 0, false, pad_bytes);
 }
 
-/* Searches some of the slots that are left of this turn. */
-static void try_dead_member(struct sl_engine *e)
+/* Continue the scan. Each round probes at most one dead member. */
+static void probe_next_dead_member(struct sl_engine *e)
 {
     struct sl_reconnect *r = &e->sync->reconnect;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && r->slots_left > 0; i++) {
@@ -64,7 +62,7 @@ static void try_dead_member(struct sl_engine *e)
         if (word == 0 || sl_word_status(word) != SL_DEAD)
             continue;
         if (sl_probe_start(e, slot, SL_PROBE_RECONNECT, word)) {
-            ask_how_it_ended(e, sl_view_slot_id(e->view, slot));
+            refresh_tombstone(e, sl_view_slot_id(e->view, slot));
             r->slots_left = 0;
         }
     }
@@ -155,7 +153,7 @@ static void request_readmission(struct sl_engine *e)
 
 /* ---- the timer ---- */
 
-static void begin_turn(struct sl_engine *e)
+static void start_round(struct sl_engine *e)
 {
     struct sl_reconnect *r = &e->sync->reconnect;
     const uint64_t interval_ns = e->config.reconnect_interval_ns;
@@ -168,11 +166,11 @@ static void begin_turn(struct sl_engine *e)
      * are few, and a seed with the wrong key can only detect that from their packets. So does a
      * node with new seeds, because it may be the only one that knows them. */
     r->tries_all_contacts = e->is_seed || e->is_revoked || r->has_new_seeds ||
-                            sl_random_next(&e->random) % lap_ns(e) < interval_ns;
+                            sl_random_next(&e->random) % scan_period_ns(e) < interval_ns;
     r->contacts_left = e->sync->join.seed_count + e->sync->join.former_count;
     r->has_new_seeds &= r->wait_ns < 2 * interval_ns;
     if (e->member->gone_count > 0)
-        r->slots_left = slots_per_turn(e);
+        r->slots_left = slots_per_round(e);
     if (e->is_revoked)
         request_readmission(e);
 }
@@ -199,20 +197,20 @@ void sl_reconnect_fire(struct sl_engine *e)
     if (e->phase != SL_PHASE_MEMBER)
         r->slots_left = r->contacts_left = 0;
     if (r->slots_left + r->contacts_left == 0)
-        begin_turn(e);
-    try_dead_member(e);
+        start_round(e);
+    probe_next_dead_member(e);
     send_hellos(e);
     uint64_t next_ns = r->slots_left + r->contacts_left > 0 ? e->now_ns + STEP_NS : r->next_turn_ns;
     sl_timer_set(&e->timers, &r->timer, next_ns > e->now_ns ? next_ns : e->now_ns + STEP_NS);
 }
 
-/* A node that nobody answers may have had a wrong key, so with new keys it tries again at once. */
+/* The old keys may be why nobody replies, so retry immediately when they change. */
 int sl_engine_note_keys(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
-    const struct sl_key_note *note = arguments;
-    if (bytes != sizeof(*note) || note->count > SL_RING_KEYS_MAX)
+    const struct sl_key_note *info = arguments;
+    if (bytes != sizeof(*info) || info->count > SL_RING_KEYS_MAX)
         return -EINVAL;
-    if (memcmp(note, &e->config.keys, bytes) == 0 || e->phase >= SL_PHASE_LEAVING)
+    if (memcmp(info, &e->config.keys, bytes) == 0 || e->phase >= SL_PHASE_LEAVING)
         return 0;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
@@ -220,5 +218,5 @@ int sl_engine_note_keys(struct sl_engine *e, uint64_t now_ns, const void *argume
         sl_join_restart(e);
     else if (e->peers.count == 0)
         sl_reconnect_expedite(e);
-    return sl_self_claim_keys(e, note) ? 0 : -EAGAIN;
+    return sl_self_claim_keys(e, info) ? 0 : -EAGAIN;
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Retries dead members, and the seeds and saved members that are missing from the view. One thread.
+/*
+ * Periodically retries dead members, and seeds and saved members that are missing from the view.
+ * Engine thread only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,16 +18,16 @@ struct sl_reconnect {
     struct sl_timer timer;
     uint64_t next_turn_ns;
     uint32_t cursor;         /* next slot to search for a dead member */
-    uint32_t slots_left;     /* to search in this turn */
-    uint32_t contacts_left;  /* seeds and saved members still to be tried in this turn */
-    uint64_t wait_ns;        /* between turns; doubles up to the reconnect interval */
+    uint32_t slots_left;     /* slots left to scan in this round */
+    uint32_t contacts_left;  /* seeds and saved members left in this round */
+    uint64_t wait_ns;        /* between rounds; doubles up to the reconnect interval */
     bool has_new_seeds;      /* until wait_ns reaches that interval */
-    bool tries_all_contacts; /* in this turn; otherwise only undiscovered seeds */
+    bool tries_all_contacts; /* in this round; otherwise only undiscovered seeds */
 };
 
-/* Sets the first turn, at a random time and slot. */
+/* Schedule the first round, at a random time and starting slot. */
 void sl_reconnect_start(struct sl_engine *e);
-/* Start a turn now, and back off from one second. Call it when the contacts or keys change. */
+/* Start a round now, and back off from one second. Call it when the contacts or keys change. */
 void sl_reconnect_expedite(struct sl_engine *e);
 /* Handle a SYNC from a seed or saved member. Return false if it is not a reply to a retry. */
 bool sl_reconnect_handle_reply(struct sl_engine *e, const struct sl_input *input);

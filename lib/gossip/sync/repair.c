@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A row of sessions starts once this node's hash has differed from other members' hashes for longer
- * than rumors take. */
+/* A sync run starts once hashes have differed for longer than gossip needs to converge. */
 #include "lib/gossip/sync/sync_private.h"
 
-/* The wait for the next row grows at most to 2^5 times its usual length. */
+/* Maximum backoff exponent after sync runs that made no progress. */
 #define FUTILE_MAX 5
 
-/* A store may refuse the items of the others, for lack of room or of their owner. To exchange them
- * again and again brings nothing. In a store that changes, an exchange that brings nothing may just
- * have raced with gossip. */
-static void state_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done)
+/*
+ * Back off if the run made no progress because items are being rejected, for lack of space or an
+ * unknown originator. If the store has changed, the run may merely have raced with gossip.
+ */
+static void handle_state_sync_end(struct sl_engine *e, struct sl_sync *sync, bool is_done)
 {
     struct sl_mismatch *m = &sync->mismatch;
     enum sl_store_kind kind = sync->subject->kind;
@@ -29,9 +29,9 @@ static void state_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done)
 
 static const struct sl_sync_subject subjects[SL_STORE_KINDS] = {
     {SL_STORE_MEMBERS, SL_FRAME_SYNC, sl_join_session_ended},
-    {SL_STORE_SOFT, SL_FRAME_STATE, state_ended},
-    {SL_STORE_EVENTS, SL_FRAME_STATE, state_ended},
-    {SL_STORE_POLICIES, SL_FRAME_STATE, state_ended},
+    {SL_STORE_SOFT, SL_FRAME_STATE, handle_state_sync_end},
+    {SL_STORE_EVENTS, SL_FRAME_STATE, handle_state_sync_end},
+    {SL_STORE_POLICIES, SL_FRAME_STATE, handle_state_sync_end},
 };
 
 void sl_sync_create(struct sl_engine *e, struct sl_arena *arena)
@@ -44,21 +44,23 @@ void sl_sync_create(struct sl_engine *e, struct sl_arena *arena)
     }
 }
 
-/* Notes a member whose hash differs from this node's. settled: no rumors are under way. true: that
- * has lasted longer than `patience`. */
-static bool note_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t peer_id,
-                          bool settled, uint64_t patience)
+/*
+ * Record a hash mismatch, and return true if it has lasted long enough to start a sync run.
+ * `settled` means that neither side has recent changes.
+ */
+static bool record_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t peer_id,
+                            bool settled, uint64_t delay_ns)
 {
     bool lapsed = e->now_ns - m->seen_ns > 4 * e->config.repair_delay_ns;
     if (lapsed)
         m->futile = 0;
     if (m->peer_id == 0 || lapsed) {
         m->since_ns = e->now_ns;
-        m->wait_ns = sl_engine_jitter(e, patience << m->futile);
+        m->wait_ns = sl_engine_jitter(e, delay_ns << m->futile);
     }
     m->peer_id = peer_id;
     m->seen_ns = e->now_ns;
-    /* Rumors under way will settle most differences, but never all under lasting churn. */
+    /* Give gossip more time during churn, but not indefinitely. */
     uint64_t wait_ns = settled ? m->wait_ns : 2 * m->wait_ns;
     return e->now_ns - m->since_ns >= wait_ns;
 }
@@ -80,7 +82,7 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
     uint32_t slot = sl_view_find(e->view, theirs->sender_id, NULL);
     bool settled = mine->unsettled == 0 && theirs->unsettled == 0;
     if (slot == SL_SLOT_NONE ||
-        !note_mismatch(e, &sync->mismatch, theirs->sender_id, settled, e->config.repair_delay_ns))
+        !record_mismatch(e, &sync->mismatch, theirs->sender_id, settled, e->config.repair_delay_ns))
         return;
     if (sl_engine_is_from_validated(e, input))
         sl_sync_start(e, &input->from, slot, false);
@@ -88,17 +90,19 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
         sl_probe_validate(e, slot); /* the next frame from there may start the sync */
 }
 
-/* ---- other kinds of state ---- */
+/* ---- Item stores ---- */
 
-/* A comparison costs little if little differs, so it need not wait for longer than rumors take. If
- * neither side had changes in the last second, there are no rumors to wait for. A revocation must
- * not wait until other changes have settled. */
-static bool lasts(struct sl_engine *e, struct sl_sync *sync, uint64_t peer_id, bool settled)
+/*
+ * Small differences are cheap to repair, so wait one dissemination time, or not at all if there are
+ * no recent changes. Policy records always wait that time, without the extension for churn.
+ */
+static bool is_state_sync_due(struct sl_engine *e, struct sl_sync *sync, uint64_t peer_id,
+                              bool settled)
 {
     bool is_policy = sync->subject->kind == SL_STORE_POLICIES;
     bool is_at_once = settled && !is_policy && sync->mismatch.futile == 0;
-    return note_mismatch(e, &sync->mismatch, peer_id, settled || is_policy,
-                         is_at_once ? 0 : e->config.spread_ns);
+    return record_mismatch(e, &sync->mismatch, peer_id, settled || is_policy,
+                           is_at_once ? 0 : e->config.spread_ns);
 }
 
 void sl_sync_state_start(struct sl_engine *e, enum sl_store_kind kind)
@@ -118,7 +122,8 @@ void sl_sync_note_state(struct sl_engine *e, enum sl_store_kind kind, uint64_t s
     if (e->phase != SL_PHASE_MEMBER || store == NULL || their_hash == store->totals.hash)
         return;
     uint32_t slot = sl_view_find(e->view, sender_id, NULL);
-    if (slot == SL_SLOT_NONE || (!sync->active && !lasts(e, sync, sender_id, unsettled == 0)))
+    if (slot == SL_SLOT_NONE ||
+        (!sync->active && !is_state_sync_due(e, sync, sender_id, unsettled == 0)))
         return;
     bool is_validated = sl_engine_is_validated_at(e, slot, from);
     if (is_validated && sync->active)
@@ -139,5 +144,5 @@ void sl_sync_state_asked(struct sl_engine *e, const struct sl_input *input)
 {
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (slot != SL_SLOT_NONE)
-        sl_probe_validate(e, slot); /* it asks again, and then gets an answer */
+        sl_probe_validate(e, slot); /* its retry will then be served */
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Starts rows (series) of sync sessions, for each kind of state. One thread. */
+/* Triggers anti-entropy: starts a sync run when store hashes keep differing. Engine thread only. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -18,25 +18,24 @@ void sl_sync_create(struct sl_engine *e, struct sl_arena *arena);
 
 /* ---- members ---- */
 
-/* Starts a row of sessions. peer: the other side of the first session; slot: its member, or
- * SL_SLOT_NONE if it is not known. */
+/* Start a membership sync run with `peer`, whose `slot` may be SL_SLOT_NONE if it is unknown. */
 void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *peer, uint32_t slot,
                    bool joining);
 void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input);
 
-/* ---- other kinds of state ---- */
+/* ---- Item stores ---- */
 
-/* Starts a row of sessions with random members, unless one is under way. After a join, it brings
- * the whole store. */
+/* Start a sync run of this store with a random member, unless one is active. */
 void sl_sync_state_start(struct sl_engine *e, enum sl_store_kind kind);
-/* Notes the hash that a member has for its store. unsettled: changes on either side
- * that are so young that rumors may still settle the difference. */
+/*
+ * Compare a member's store hash with the local one. `unsettled` counts the recent changes on both
+ * sides, which gossip may still deliver.
+ */
 void sl_sync_note_state(struct sl_engine *e, enum sl_store_kind kind, uint64_t sender_id,
                         const struct sl_endpoint *from, uint64_t their_hash, uint32_t unsettled);
-/* Another member's session brought records. It makes both stores equal, so this node need not start
- * a row for the same difference. */
+/* Restart the mismatch timer, because a peer's session is already repairing this store. */
 void sl_sync_note_repaired(struct sl_sync *sync);
-/* Handles a STATE_REQUEST. Workers answer it, unless its sender is not validated. */
+/* Handle a STATE_REQUEST that the workers did not serve, by validating its sender. */
 void sl_sync_state_asked(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -1,27 +1,27 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The first exchange compares the whole store. If more differs than fits its frames, it covers only
- * the first part of the ids. The other ids follow in spans of that width, a few at once. So a
- * session costs what differs, and leaves nothing out.
+ * The first exchange tries to compare the whole store. If the differences do not fit, it covers
+ * only a prefix of the ID space, and the rest follows in parallel spans of that width. The cost of
+ * a session is thus proportional to the differences.
  */
 #include "lib/gossip/sync/sync_private.h"
 #include "lib/wire/buckets.h"
 
-/* The whole store begins with 2^4 buckets, a span with 2 to 4: more is known about a span. */
-#define BUCKETS_BITS      4
-#define BUCKETS_BITS_SPAN 2
-/* Lists are shorter than sums if at least one in LARGE_SHARE items differs. */
-#define LARGE_SHARE       6
-/* Parts of the store that exchanges go through at the same time, one after the other. */
-#define REGIONS           32
-/* A region takes at least this many exchanges, because its last one has little to do. */
-#define REGION_SPANS      4
-/* More fruitless exchanges end the session: the other side may do this on purpose. */
-#define FRUITLESS_MAX     8
-/* Turns of one exchange: down to 2^-32 of all ids, items, records. */
-#define TURNS_MAX         12
-/* Frames of one turn: the records that one frame can ask for. */
-#define TURN_FRAMES_MAX   6
+/* Log2 of the initial bucket count, for the whole store and for one span. */
+#define BUCKETS_BITS        4
+#define BUCKETS_BITS_SPAN   2
+/* Listing items is cheaper than comparing bucket sums if more than 1/LARGE_SHARE of them differ. */
+#define LARGE_SHARE         6
+/* Number of regions into which the remaining ID space is divided for parallel exchanges. */
+#define REGIONS             32
+/* Minimum spans per region, because the last span of each is only partly used. */
+#define REGION_SPANS        4
+/* Exchanges without progress before the session fails, in case the peer stalls deliberately. */
+#define FRUITLESS_MAX       8
+/* Round trips per exchange: enough to narrow down to 2^-32 of the ID space and transfer records. */
+#define ROUND_TRIPS_MAX     12
+/* Frames per round trip: enough for all records that one frame can request. */
+#define RESPONSE_FRAMES_MAX 6
 
 void sl_spans_begin(struct sl_engine *e, struct sl_sync *sync)
 {
@@ -71,9 +71,11 @@ void sl_spans_ask(const struct sl_sync *sync, struct sl_pull *pull, struct sl_co
     pull->last_id = compare->covered_id;
 }
 
-/* The first exchange leaves the ids from here on to other exchanges. These begin at random places,
- * so that members that repair from each other do not all learn the same items first. */
-static void divide(struct sl_engine *e, struct sl_sync *sync, uint64_t first_id)
+/*
+ * Split the IDs from first_id on into regions. Start at a random ID, so that members syncing with
+ * each other do not all fetch the same items first.
+ */
+static void split_into_regions(struct sl_engine *e, struct sl_sync *sync, uint64_t first_id)
 {
     struct sl_spans *s = &sync->spans;
     uint64_t left = UINT64_MAX - first_id;
@@ -89,13 +91,13 @@ static void divide(struct sl_engine *e, struct sl_sync *sync, uint64_t first_id)
         s->region = s->width < left / REGION_SPANS ? REGION_SPANS * s->width : left;
 }
 
-/* Learns from an exchange how many ids fit into one, and what share of the items differs. */
-static void adapt(struct sl_engine *e, struct sl_sync *sync, const struct sl_pull *pull)
+/* Adjust the span width and the comparison method to the result of an exchange. */
+static void adapt_span_width(struct sl_engine *e, struct sl_sync *sync, const struct sl_pull *pull)
 {
     struct sl_spans *s = &sync->spans;
-    bool is_cut = pull->last_id != pull->span.last_id;
+    bool is_truncated = pull->last_id != pull->span.last_id;
     s->exchanged += pull->span.found;
-    s->fruitless = is_cut && pull->span.found == 0 ? s->fruitless + 1 : 0;
+    s->fruitless = is_truncated && pull->span.found == 0 ? s->fruitless + 1 : 0;
     if (pull->last_id + 1 == pull->span.first_id)
         return;
     uint32_t mine = sl_sync_totals(e, sync)->live_count;
@@ -103,7 +105,7 @@ static void adapt(struct sl_engine *e, struct sl_sync *sync, const struct sl_pul
     uint64_t covered = pull->last_id - pull->span.first_id;
     uint64_t items = all * (covered >> 32) >> 32;
     s->is_share_large = (uint64_t)pull->span.found * LARGE_SHARE > items;
-    if (is_cut)
+    if (is_truncated)
         s->width = covered;
     else if (s->width <= UINT64_MAX / 2)
         s->width += s->width / 8;
@@ -116,9 +118,9 @@ static bool has_buckets(const struct sl_input *input)
     return sl_buckets_next_record(&cursor, &buckets);
 }
 
-/* Sends one frame of this side's turn. false: it could not. */
-static bool send_turn(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                      const struct sl_input *input, struct sl_compare *compare)
+/* Send one frame in response to the peer's reply. Return false if there is no buffer. */
+static bool send_response_frame(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+                                const struct sl_input *input, struct sl_compare *compare)
 {
     struct sl_buffer buffer;
     uint32_t length = sl_sync_begin_request(e, sync, pull, &buffer, false);
@@ -137,14 +139,14 @@ static bool send_turn(struct sl_engine *e, struct sl_sync *sync, struct sl_pull 
     return true;
 }
 
-/* Takes this side's turn. true: an answer will follow. */
-static bool take_turn(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                      const struct sl_input *input)
+/* Respond to the peer's buckets. Return true if another reply is expected. */
+static bool continue_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+                              const struct sl_input *input)
 {
     struct sl_compare compare;
     uint64_t last_id = pull->last_id;
-    for (uint32_t i = 0; i < TURN_FRAMES_MAX; i++) {
-        if (!send_turn(e, sync, pull, input, &compare)) {
+    for (uint32_t i = 0; i < RESPONSE_FRAMES_MAX; i++) {
+        if (!send_response_frame(e, sync, pull, input, &compare)) {
             sync->failed = true;
             break;
         }
@@ -169,16 +171,16 @@ void sl_spans_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *
     if (pull->turns++ == 0 && sync->spans.width == UINT64_MAX && pull->last_id != UINT64_MAX) {
         pull->span.region_last_id = pull->last_id;
         sync->spans.width = pull->last_id;
-        divide(e, sync, pull->last_id + 1);
+        split_into_regions(e, sync, pull->last_id + 1);
     }
-    if (has_buckets(input) && take_turn(e, sync, pull, input)) {
-        if (pull->turns < TURNS_MAX) {
+    if (has_buckets(input) && continue_exchange(e, sync, pull, input)) {
+        if (pull->turns < ROUND_TRIPS_MAX) {
             sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_sync_patience_ns(e, sync));
             return;
         }
         sync->failed = true;
     }
-    adapt(e, sync, pull);
+    adapt_span_width(e, sync, pull);
     sync->failed |= sync->spans.fruitless > FRUITLESS_MAX;
     if (pull->last_id == pull->span.region_last_id || sync->spans.fruitless > FRUITLESS_MAX)
         sl_sync_release(e, pull);

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Sync sessions make two nodes' stores of one kind equal. A node starts them to join, or because
- * its hash and another's stayed unequal. One thread. */
+/*
+ * Anti-entropy. A session reconciles one store with a peer's, using several parallel exchanges
+ * (struct sl_pull) that each cover an ID range. A sync run is a series of sessions, started by a
+ * join or a persistent hash mismatch. Engine thread only.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -18,7 +21,7 @@ struct sl_engine;
 struct sl_input;
 struct sl_sync;
 
-/* Exchanges at once in one session, by the size of the store; powers of two. */
+/* Bounds on the parallel exchanges per session, which scale with store size. Powers of two. */
 #define SL_PULLS_MIN 8
 #define SL_PULLS_MAX 128
 
@@ -30,10 +33,10 @@ enum sl_pull_kind {
     SL_PULL_FOLLOW,  /* digests of parts that differ */
     SL_PULL_WALK_OPENING,
     SL_PULL_WALK, /* the members of a range */
-    SL_PULL_SPAN, /* other state: all that differs in a span of ids */
+    SL_PULL_SPAN, /* item stores: the differences in a span of IDs */
 };
 
-/* One exchange of a session: a request, its answer, and the turns that follow. */
+/* One exchange: a request, its reply, and any follow-up round trips. */
 struct sl_pull {
     struct sl_timer timer;
     enum sl_pull_kind kind;
@@ -43,100 +46,100 @@ struct sl_pull {
     struct sl_endpoint to;
     uint32_t zone;        /* the zone of `to` (pmtu.h) */
     uint32_t asked_bytes; /* length of the last request's frame */
-    uint32_t most_bytes;  /* longest frame of this exchange, either way */
+    uint32_t most_bytes;  /* frame size limit in both directions */
     uint64_t asked_ns;
     uint32_t failures;
     uint32_t turns;
-    bool waits_to_ask; /* it waits for the byte cap, or after a missing answer; nothing is under way
-                        */
+    bool waits_to_ask; /* no request is in flight: waiting for budget or a retry */
 };
 
 struct sl_walk {
     bool active; /* ranges are left to request */
-    bool opened; /* the first answer has come */
+    bool opened; /* the size of the peer's store is known */
     bool wrapped;
     uint64_t begin_id;
-    uint64_t next_id, last_id; /* the rest of this lap */
+    uint64_t next_id, last_id; /* range left before the walk wraps or ends */
     uint32_t range_members;
 };
 
-/* What a row of sessions is about. Constant. */
+/* Constant per-store parameters of a sync run. */
 struct sl_sync_subject {
     enum sl_store_kind kind;
-    enum sl_frame_type answer; /* the type of a frame that asks for nothing more */
-    /* The row is over. is_done: the stores agree, apart from churn; false: nobody answered. */
+    enum sl_frame_type answer; /* frame type that expects no further reply */
+    /* Called when the run ends. is_done is false if it ended for lack of a responsive peer. */
     void (*ended)(struct sl_engine *e, struct sl_sync *sync, bool is_done);
 };
 
 struct sl_mismatch {
-    uint64_t peer_id; /* the last member with another hash; 0 = none */
+    uint64_t peer_id; /* last member with a different hash, or 0 */
     uint64_t since_ns;
     uint64_t wait_ns; /* jittered, so that nodes do not all repair at once */
     uint64_t seen_ns;
-    /* Number of latest rows that brought nothing; each doubles the wait. Always 0 for members. */
+    /* Consecutive runs without progress, each of which doubles the wait. Item stores only. */
     uint32_t futile;
-    uint64_t own_hash; /* of this store, when the latest row ended */
+    uint64_t own_hash; /* local store hash at the end of the last run */
 };
 
 /* The peer of an exchange. */
 struct sl_sync_peer {
-    struct sl_endpoint endpoint; /* port 0: none */
+    struct sl_endpoint endpoint; /* port 0 if unset */
     uint32_t zone;               /* index of its zone (pmtu.h) */
 };
 
 #define SL_SYNC_UNEQUAL 4 /* a power of two */
 
-/* Sessions in a row, each with one other member. */
+/* State of a sync run. */
 struct sl_sync {
     const struct sl_sync_subject *subject;
-    struct sl_mismatch mismatch; /* the difference that starts the next row */
-    /* Only for other state than members: the latest peers in this row whose hash differed. They
-     * have items that this node lacks, or the reverse. */
+    struct sl_mismatch mismatch; /* trigger for the next run */
+    /* Item stores only: ring of peers whose hash differed during this run. */
     struct sl_sync_peer unequal[SL_SYNC_UNEQUAL];
-    uint32_t unequal_count; /* all that were noted, also overwritten ones */
-    struct sl_timer timer;  /* ends a session that lasts too long, or begins the next */
+    uint32_t unequal_count; /* total added, including overwritten entries */
+    struct sl_timer timer;  /* session timeout, or start of the next session */
     bool active;
     bool joining;
-    bool failed;             /* an answer is missing, or records did not fit */
-    bool has_settled;        /* this session's member has its view */
-    bool is_quiet;           /* the last session brought little */
-    bool is_known;           /* the last answer showed that this node is validated to its sender */
-    uint32_t window;         /* exchanges at once; see sl_sync_fill_window() */
-    uint64_t slowest_ns;     /* time of the slowest answer so far */
-    uint32_t sessions;       /* sessions in this row so far */
-    uint32_t agreed;         /* number of the latest sessions in a row that brought few changes */
-    uint32_t learned_first;  /* changes of the store by syncs, before this row */
-    uint32_t learned_before; /* changes of the store by syncs, before this session */
+    bool failed;             /* a reply was lost, or records did not fit */
+    bool has_settled;        /* the session's peer already has a complete view */
+    bool is_quiet;           /* the last session succeeded with few changes */
+    bool is_known;           /* peers appear to have validated this node */
+    uint32_t window;         /* parallel exchanges; see sl_sync_fill_window() */
+    uint64_t slowest_ns;     /* highest reply latency in this run */
+    uint32_t sessions;       /* sessions started in this run */
+    uint32_t agreed;         /* consecutive sessions with few changes */
+    uint32_t learned_first;  /* sl_engine.learned at the start of this run */
+    uint32_t learned_before; /* sl_engine.learned at the start of this session */
     uint32_t records_sent;   /* in this session */
     uint32_t their_count;    /* live items in the other store */
     uint64_t salt;
-    struct sl_endpoint peer; /* the other side of this session */
+    struct sl_endpoint peer;
     uint32_t peer_zone;
-    uint8_t differs[(1 << SL_DIGEST_BITS_MAX) / 8]; /* parts that no exchange compares yet */
-    uint32_t part_bits, next_part;                  /* there are 2^part_bits parts; 0: none */
+    uint8_t differs[(1 << SL_DIGEST_BITS_MAX) / 8]; /* bitmap of differing parts to follow up */
+    uint32_t part_bits, next_part; /* 2^part_bits parts, or none if part_bits is 0 */
     struct sl_walk walk;
     struct sl_spans spans;
     struct sl_pull *pulls;
     uint32_t pull_count;
 };
 
-/* The most exchanges at once for a store of this many items. */
+/* Return the maximum number of parallel exchanges for a store of this size. */
 uint32_t sl_sync_pulls_for(uint32_t items);
 
 /** Return whether a frame of any type is the reply that a join or a sync session is waiting for. */
 bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input);
 
-/* Does this SYNC (of members) answer an open request of this node? */
+/* Return true if this SYNC replies to a join query, claim request, or membership exchange. */
 bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input);
-/* Does it come from the very member that was asked? No other node can forge it, because only that
- * member knows the request. A member that lies from its own address is only one accuser. */
+/*
+ * Return true if the reply's sender is the member to which the exchange's request went. Only that
+ * member knows the nonce, so this authenticates its accusations.
+ */
 bool sl_sync_is_by_asked(const struct sl_engine *e, const struct sl_input *input);
-/* Handles a SYNC or a STATE. */
+/* Handle a SYNC or STATE frame. */
 void sl_sync_answer(struct sl_engine *e, const struct sl_input *input);
-/* index: the kind of store, times SL_PULLS_MAX, plus the exchange. */
+/* Handle an exchange's timer. `index` is the store kind * SL_PULLS_MAX + the exchange's index. */
 void sl_sync_fire(struct sl_engine *e, uint32_t index);
 void sl_sync_session_fire(struct sl_engine *e, uint32_t kind);
-/* Begins an exchange with the session's other side; a joiner's range walk uses any member. */
+/* Start an exchange with the session's peer, or with a random member during a bulk transfer. */
 void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                   enum sl_pull_kind kind, uint64_t first_id, uint64_t last_id);
 

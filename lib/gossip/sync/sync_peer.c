@@ -11,29 +11,33 @@ static bool is_seed(const struct sl_engine *e, uint64_t id)
     return false;
 }
 
-/* A joiner that knows few members prefers seeds, because thousands that start at once know the same
- * few, and seeds have a higher byte cap. A silent seed may be out of reach for this node alone. */
-#define FEW_MEMBERS    64
-#define SILENCES_BORNE 1
+/*
+ * A joiner with fewer peers than this prefers seeds, which have a higher bandwidth limit, because
+ * simultaneous joiners all know the same few members. It stops after more than SEED_TIMEOUTS_MAX
+ * timeouts, in case it cannot reach the seeds.
+ */
+#define FEW_MEMBERS       64
+#define SEED_TIMEOUTS_MAX 1
 
 static bool pick_responder(struct sl_engine *e, struct sl_endpoint *out, uint32_t *zone)
 {
-    const struct sl_responder *one = sl_responders_pick(&e->responders, &e->random);
-    if (one == NULL)
+    const struct sl_responder *responder = sl_responders_pick(&e->responders, &e->random);
+    if (responder == NULL)
         return false;
     uint64_t word;
-    uint32_t slot = sl_view_find(e->view, one->id, &word);
+    uint32_t slot = sl_view_find(e->view, responder->id, &word);
     if (slot != SL_SLOT_NONE && !sl_word_is_live(word))
         return false;
-    *out = one->endpoint;
+    *out = responder->endpoint;
     *zone = sl_pmtu_zone(e, slot);
     return true;
 }
 
-/* A member that has not answered may not be where it claims to be. A joiner must ask such members,
- * or the few that it has validated would have to serve all joiners; but it asks each address once.
+/*
+ * An unvalidated address may be a third party's. A joiner may still use each one once, or the few
+ * members that it has validated would have to serve all joiners.
  */
-static bool may_be_asked(struct sl_engine *e, const struct sl_sync *sync, uint32_t slot)
+static bool admit_sync_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t slot)
 {
     const struct sl_endpoint at = sl_engine_endpoint(e, slot);
     return sl_view_is_validated(e->view, slot) ||
@@ -41,23 +45,25 @@ static bool may_be_asked(struct sl_engine *e, const struct sl_sync *sync, uint32
                                               sl_silent_addresses_sync(&e->silent, &at)));
 }
 
-static bool suits(const struct sl_engine *e, const struct sl_sync *sync, uint32_t slot,
-                  bool wants_seed)
+static bool is_preferred_peer(const struct sl_engine *e, const struct sl_sync *sync, uint32_t slot,
+                              bool wants_seed)
 {
     if (!sl_sync_is_initial_view(sync) && !sl_view_is_validated(e->view, slot))
         return false;
-    /* A joiner's first views are full of seeds, so it spares them. With a whole view it does not,
-     * because after a start of all nodes the seeds are the first members that have joined. */
+    /*
+     * Seeds are overrepresented in a partial view, so they are normally avoided. Once the view is
+     * stable, allow them: after a cluster-wide start they are the first established members.
+     */
     if (sync->joining && sync->is_quiet && !wants_seed)
         return true;
     return !sl_sync_is_of_members(sync) || is_seed(e, sl_view_slot_id(e->view, slot)) == wants_seed;
 }
 
-static bool pick_unequal(struct sl_engine *e, const struct sl_sync *sync, struct sl_endpoint *out,
-                         uint32_t *zone)
+static bool pick_mismatched_peer(struct sl_engine *e, const struct sl_sync *sync,
+                                 struct sl_endpoint *out, uint32_t *zone)
 {
     uint32_t count = sync->unequal_count;
-    if (count == 0 || sync->spans.is_behind) /* then any other member has more items */
+    if (count == 0 || sync->spans.is_behind) /* when far behind, any member will do */
         return false;
     const struct sl_sync_peer *peer = &sync->unequal[sl_random_below(
         &e->random, count < SL_SYNC_UNEQUAL ? count : SL_SYNC_UNEQUAL)];
@@ -66,15 +72,16 @@ static bool pick_unequal(struct sl_engine *e, const struct sl_sync *sync, struct
     return true;
 }
 
-bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t silences,
+bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t timeouts,
                        struct sl_endpoint *out, uint32_t *zone)
 {
-    if (pick_unequal(e, sync, out, zone))
+    if (pick_mismatched_peer(e, sync, out, zone))
         return true;
     /* During a mass failure, all random picks may be dead or invented. */
     if (sl_health_is_mass_failure(&e->health) && pick_responder(e, out, zone))
         return true;
-    bool wants_seed = sync->joining && e->peers.count < FEW_MEMBERS && silences <= SILENCES_BORNE;
+    bool wants_seed =
+        sync->joining && e->peers.count < FEW_MEMBERS && timeouts <= SEED_TIMEOUTS_MAX;
     uint32_t slots[SL_PICK_MAX];
     uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, 4);
     uint32_t slot = SL_SLOT_NONE;
@@ -83,12 +90,12 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
         if (!sl_endpoint_is_set(&endpoint))
             continue;
         slot = slots[i];
-        if (suits(e, sync, slot, wants_seed))
+        if (is_preferred_peer(e, sync, slot, wants_seed))
             break;
     }
     if (slot == SL_SLOT_NONE)
         return false;
-    if (!may_be_asked(e, sync, slot)) {
+    if (!admit_sync_peer(e, sync, slot)) {
         sl_probe_validate(e, slot);
         if (sl_choice_validated(e, SL_SLOT_NONE, &slot, 1) == 0)
             return pick_responder(e, out, zone);

@@ -1,33 +1,35 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The functions that the files of a sync session share. Not for other rooms. */
+/* Functions internal to the sync component. */
 #include "lib/gossip/sync/sync_state.h"
 
 __BEGIN_DECLS
 
-/* Starts a row of sessions, as sl_sync_start() does for members. */
+/* Start a sync run of any store. No run of that store may be active. */
 void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *peer,
                    uint32_t zone, bool joining);
 void sl_sync_release(struct sl_engine *e, struct sl_pull *pull);
 
-/* How long an answer may take. */
+/* Return the reply timeout, adapted to the slowest reply so far. */
 uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sync);
 struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_sync *sync,
                                      const struct sl_pull *pull, uint8_t *frame,
                                      uint32_t length_bytes);
-/* Begins a frame of an exchange: its header and body. Returns their length, 0: no buffer. */
+/* Allocate a request and write its header and body. Return their length, or 0 on failure. */
 uint32_t sl_sync_begin_request(struct sl_engine *e, const struct sl_sync *sync,
                                const struct sl_pull *pull, struct sl_buffer *buffer,
                                bool with_claim);
-/* Makes this an answer: the frame only brings items, and is not acknowledged. */
+/* Change a request into the exchange's final frame, which carries records and gets no reply. */
 void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
                       uint8_t *frame, uint32_t length_bytes);
-/* Picks a random member, if possible not a seed, because all nodes use the seeds. A joiner that
- * knows few members picks a seed, unless too many requests (`silences`) got no answer. */
-bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t silences,
+/*
+ * Pick a peer for a request that has timed out `timeouts` times. Membership syncs avoid the seeds,
+ * except on a joiner that knows few members. Return false if there is no usable peer.
+ */
+bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t timeouts,
                        struct sl_endpoint *out, uint32_t *zone);
 
-/* walk.c: syncs the stores range by range, for large differences. */
+/* Range walk (walk.c), for small views and large differences. */
 void sl_walk_begin(struct sl_engine *e, struct sl_sync *sync);
 void sl_walk_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
 void sl_walk_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,

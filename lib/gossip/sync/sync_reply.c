@@ -4,10 +4,10 @@
 
 #include "lib/gossip/sync/sync_private.h"
 
-/* Turns of one exchange: opening, levels down to 2^-32 of all ids, items, wants. */
-#define TURNS_MAX       12
-/* Frames of one turn: the records of the widest range of a walk. */
-#define TURN_FRAMES_MAX 6
+/* Round trips per exchange: enough to narrow down to 2^-32 of the ID space and transfer records. */
+#define ROUND_TRIPS_MAX     12
+/* Frames per round trip: enough for the records in the widest range of a walk. */
+#define RESPONSE_FRAMES_MAX 6
 
 static uint32_t count_bits(const uint8_t *map, uint32_t bytes)
 {
@@ -17,9 +17,11 @@ static uint32_t count_bits(const uint8_t *map, uint32_t bytes)
     return count;
 }
 
-/* Notes the parts that differ but did not fit into the answer, so that this node compares them.
- * true: there are too many for that. */
-static bool note_parts(struct sl_sync *sync, const struct sl_input *input)
+/*
+ * Record the differing parts that the reply did not expand, for follow-up exchanges. Return true if
+ * more than half differ, so that a range walk is cheaper.
+ */
+static bool record_differing_parts(struct sl_sync *sync, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     struct sl_digest d;
@@ -31,7 +33,7 @@ static bool note_parts(struct sl_sync *sync, const struct sl_input *input)
             sync->part_bits = d.bits;
             sync->next_part = 0;
         } else if (sync->part_bits != 0 && d.depth == sync->part_bits) {
-            sync->differs[d.bucket / 8] &= (uint8_t) ~(0x80 >> d.bucket % 8); /* in the answer */
+            sync->differs[d.bucket / 8] &= (uint8_t) ~(0x80 >> d.bucket % 8); /* already expanded */
         }
     }
     return false;
@@ -44,10 +46,10 @@ static bool has_digests(const struct sl_input *input)
     return sl_digest_next(&cursor, &digest);
 }
 
-/* Sends one frame of this side's turn. It goes where the request went, because the answer's source
- * address may be forged. */
-static bool send_turn(struct sl_engine *e, const struct sl_sync *sync, struct sl_pull *pull,
-                      const struct sl_input *input, uint32_t skip, struct sl_compare *compare)
+/* Send one follow-up frame. Use the request's destination, as the reply's source may be spoofed. */
+static bool send_response_frame(struct sl_engine *e, const struct sl_sync *sync,
+                                struct sl_pull *pull, const struct sl_input *input, uint32_t skip,
+                                struct sl_compare *compare)
 {
     struct sl_buffer buffer;
     uint32_t length = sl_sync_begin_request(e, sync, pull, &buffer, false);
@@ -63,17 +65,18 @@ static bool send_turn(struct sl_engine *e, const struct sl_sync *sync, struct sl
     return true;
 }
 
-/* Takes this side's turn, in a few frames if the other side wants many records. true: an answer
- * will follow. */
-static bool take_turn(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
-                      const struct sl_input *input)
+/*
+ * Respond to the peer's digests, in several frames if needed. Return true if a reply is expected.
+ */
+static bool continue_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+                              const struct sl_input *input)
 {
     struct sl_compare compare = {.asks_bytes = 0};
     uint32_t written = 0;
     if (!has_digests(input))
         return false;
-    for (uint32_t i = 0; i < TURN_FRAMES_MAX; i++) {
-        bool sent = send_turn(e, sync, pull, input, written, &compare);
+    for (uint32_t i = 0; i < RESPONSE_FRAMES_MAX; i++) {
+        bool sent = send_response_frame(e, sync, pull, input, written, &compare);
         written += compare.written;
         compare.left_out |= !sent;
         if (!sent || compare.asks_bytes != 0 || !compare.left_out)
@@ -84,35 +87,38 @@ static bool take_turn(struct sl_engine *e, struct sl_sync *sync, struct sl_pull 
     return compare.asks_bytes != 0;
 }
 
-/* An answer longer than its request shows that this node is validated to the other one. An
- * incomplete answer that is not longer shows that it may not be. */
-static void note_length(struct sl_sync *sync, const struct sl_pull *pull,
-                        const struct sl_input *input)
+/*
+ * A reply larger than its request proves that the peer has validated this node. A truncated reply
+ * that is no larger suggests that it has not.
+ */
+static void infer_validation(struct sl_sync *sync, const struct sl_pull *pull,
+                             const struct sl_input *input)
 {
-    uint32_t least = sl_frame_records_at(SL_FRAME_SYNC) + input->records_bytes;
-    if (least > pull->asked_bytes)
+    uint32_t reply_bytes = sl_frame_records_at(SL_FRAME_SYNC) + input->records_bytes;
+    if (reply_bytes > pull->asked_bytes)
         sync->is_known = true;
     else if (input->body.sync.last_id < pull->last_id)
         sync->is_known = false;
 }
 
-/* Notes whether long frames pass. The answer may have been longer than `least`, because workers
- * drop records that are no news. */
-static void note_path(struct sl_engine *e, const struct sl_pull *pull, const struct sl_input *input)
+/* The reply's size is only a lower bound, because workers strip records that are already known. */
+static void update_pmtu(struct sl_engine *e, const struct sl_pull *pull,
+                        const struct sl_input *input)
 {
-    uint32_t least = sl_frame_records_at(SL_FRAME_SYNC) + input->records_bytes;
-    sl_pmtu_passed(e, pull->zone, least > pull->asked_bytes ? least : pull->asked_bytes);
+    uint32_t reply_bytes = sl_frame_records_at(SL_FRAME_SYNC) + input->records_bytes;
+    sl_pmtu_passed(e, pull->zone,
+                   reply_bytes > pull->asked_bytes ? reply_bytes : pull->asked_bytes);
 }
 
-/* The count decides how narrow ranges are. More items than this store can hold are of no use. */
-static void note_count(struct sl_engine *e, struct sl_sync *sync, uint32_t live_count)
+/* The peer's item count determines the range width. Clamp it to the local capacity. */
+static void update_peer_count(struct sl_engine *e, struct sl_sync *sync, uint32_t live_count)
 {
-    const uint32_t most = e->stores[sync->subject->kind]->config.max_items;
+    const uint32_t max = e->stores[sync->subject->kind]->config.max_items;
     if (live_count > sync->their_count)
-        sl_sync_set_peer_count(e, sync, live_count < most ? live_count : most);
+        sl_sync_set_peer_count(e, sync, live_count < max ? live_count : max);
 }
 
-static bool is_answer(const struct sl_sync *sync, const struct sl_input *input)
+static bool matches_exchange(const struct sl_sync *sync, const struct sl_input *input)
 {
     const struct sl_pull *pull = &sync->pulls[input->header.probe % sync->pull_count];
     const struct sl_sync_body *body = &input->body.sync;
@@ -120,17 +126,18 @@ static bool is_answer(const struct sl_sync *sync, const struct sl_input *input)
            body->salt == sync->salt && body->first_id == pull->first_id;
 }
 
-/* Was its sender asked for a claim (gossip/member/admission.h)? */
-static bool is_asked_claim(const struct sl_engine *e, const struct sl_input *input)
+/* Return true if the frame replies to a claim request (gossip/member/admission.h). */
+static bool is_claim_reply(const struct sl_engine *e, const struct sl_input *input)
 {
     return input->header.probe == sl_admission_question(e, input->header.sender_id, &input->from);
 }
 
 bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input)
 {
-    bool is_of_join = input->header.probe != 0 && input->header.probe == e->sync->join.ask_number;
-    return is_of_join || is_asked_claim(e, input) ||
-           is_answer(sl_sync_row(e, SL_STORE_MEMBERS), input);
+    bool is_join_reply =
+        input->header.probe != 0 && input->header.probe == e->sync->join.ask_number;
+    return is_join_reply || is_claim_reply(e, input) ||
+           matches_exchange(sl_sync_row(e, SL_STORE_MEMBERS), input);
 }
 
 bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input)
@@ -142,18 +149,19 @@ bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input)
         header->probe == e->sync->join.ask_number)
         return true;
     const uint8_t kind = input->body.sync.kind;
-    return kind < SL_STORE_KINDS && is_answer(sl_sync_row(e, (enum sl_store_kind)kind), input);
+    return kind < SL_STORE_KINDS &&
+           matches_exchange(sl_sync_row(e, (enum sl_store_kind)kind), input);
 }
 
 bool sl_sync_is_by_asked(const struct sl_engine *e, const struct sl_input *input)
 {
     const struct sl_sync *sync = sl_sync_row(e, SL_STORE_MEMBERS);
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (slot == SL_SLOT_NONE || input->is_by_group || !is_answer(sync, input))
+    if (slot == SL_SLOT_NONE || input->is_by_group || !matches_exchange(sync, input))
         return false;
-    struct sl_endpoint asked = sync->pulls[input->header.probe % sync->pull_count].to;
-    struct sl_endpoint held = sl_engine_endpoint_in(e, slot, asked.plane);
-    return sl_endpoint_equal(&asked, &held) && sl_ip_equal(&asked, &input->from);
+    struct sl_endpoint destination = sync->pulls[input->header.probe % sync->pull_count].to;
+    struct sl_endpoint stored = sl_engine_endpoint_in(e, slot, destination.plane);
+    return sl_endpoint_equal(&destination, &stored) && sl_ip_equal(&destination, &input->from);
 }
 
 void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
@@ -165,27 +173,27 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
     }
     struct sl_sync *sync = sl_sync_row(e, (enum sl_store_kind)body->kind);
     struct sl_pull *pull = &sync->pulls[input->header.probe % sync->pull_count];
-    if (pull->number == input->header.probe) /* the exchange may be over for this node */
+    if (pull->number == input->header.probe) /* even if the exchange has ended */
         sl_budget_answered(e, input);
-    if (is_asked_claim(e, input)) {
+    if (is_claim_reply(e, input)) {
         sl_member_validate(e, input->header.sender_id, &input->from);
         return;
     }
-    if (!is_answer(sync, input)) {
+    if (!matches_exchange(sync, input)) {
         if (body->kind != SL_STORE_MEMBERS)
             sl_sync_note_repaired(sync);
-        if (input->header.probe != 0) /* 0: a request that waits for no answer */
+        if (input->header.probe != 0) /* untracked requests use number 0 */
             sl_engine_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
     if (sl_ip_equal(&input->from, &pull->to))
         sl_member_validate(e, input->header.sender_id, &input->from);
-    note_count(e, sync, body->live_count);
+    update_peer_count(e, sync, body->live_count);
     if (pull->kind == SL_PULL_OPENING || pull->kind == SL_PULL_WALK_OPENING)
         sync->has_settled |= (input->header.unsettled & SL_UNSETTLED_JOINING) == 0;
     sl_timer_cancel(&e->timers, &pull->timer);
-    note_length(sync, pull, input);
-    note_path(e, pull, input);
+    infer_validation(sync, pull, input);
+    update_pmtu(e, pull, input);
     if (sync->window < sync->pull_count && sync->window < sl_sync_pulls_for(sync->their_count))
         sync->window++;
     if (e->now_ns - pull->asked_ns > sync->slowest_ns)
@@ -195,17 +203,17 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
         sl_sync_fill_window(e, sync);
         return;
     }
-    if (pull->kind == SL_PULL_OPENING && pull->turns == 0 && note_parts(sync, input)) {
+    if (pull->kind == SL_PULL_OPENING && pull->turns == 0 && record_differing_parts(sync, input)) {
         sl_sync_release(e, pull);
         sl_walk_begin(e, sync);
         sl_sync_fill_window(e, sync);
         return;
     }
-    bool more = take_turn(e, sync, pull, input);
+    bool more = continue_exchange(e, sync, pull, input);
     pull->turns++;
     if (pull->kind == SL_PULL_WALK || pull->kind == SL_PULL_WALK_OPENING) {
         sl_walk_answer(e, sync, pull, input);
-    } else if (more && pull->turns < TURNS_MAX) {
+    } else if (more && pull->turns < ROUND_TRIPS_MAX) {
         sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_sync_patience_ns(e, sync));
     } else {
         sl_sync_release(e, pull);

@@ -2,24 +2,23 @@
 /* Builds anti-entropy requests and sends them within the bandwidth limit. Engine thread. */
 #include "lib/gossip/sync/sync_private.h"
 
-#define NO_ROOM_WAIT_NS 50000000ull
+#define BUDGET_RETRY_NS 50000000ull
 
 uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sync)
 {
     const struct sl_config *c = &e->config;
-    uint64_t most_ns = c->probe_tries * c->probe_try_interval_ns + c->probe_helper_wait_ns;
-    uint64_t answers = 4;
-    /* Members refuse such requests silently when they have no room, and any other member will
-     * do. */
+    uint64_t max_ns = c->probe_tries * c->probe_try_interval_ns + c->probe_helper_wait_ns;
+    uint64_t rtt_factor = 4;
+    /* Peers silently drop state requests when over budget, so move on to another one quickly. */
     if (!sl_sync_is_of_members(sync)) {
-        most_ns = 2 * c->probe_try_interval_ns;
-        answers = 2;
+        max_ns = 2 * c->probe_try_interval_ns;
+        rtt_factor = 2;
     }
-    /* Workers answer at once; an answer that comes even later is still accepted. */
-    uint64_t enough_ns = answers * sync->slowest_ns;
-    if (enough_ns < 2 * c->gossip_interval_ns)
-        enough_ns = 2 * c->gossip_interval_ns;
-    return sync->slowest_ns != 0 && enough_ns < most_ns ? enough_ns : most_ns;
+    /* Workers reply immediately, and a reply after the timeout is still accepted. */
+    uint64_t adaptive_ns = rtt_factor * sync->slowest_ns;
+    if (adaptive_ns < 2 * c->gossip_interval_ns)
+        adaptive_ns = 2 * c->gossip_interval_ns;
+    return sync->slowest_ns != 0 && adaptive_ns < max_ns ? adaptive_ns : max_ns;
 }
 
 struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_sync *sync,
@@ -50,14 +49,14 @@ bool sl_sync_find_part(struct sl_sync *sync)
     return false;
 }
 
-static void write_parts(struct sl_sync *sync, struct sl_compare *compare)
+static void write_part_digests(struct sl_sync *sync, struct sl_compare *compare)
 {
     while (sl_sync_find_part(sync) &&
            sl_compare_write_digests(compare, sync->part_bits, sync->next_part, SL_FOLLOW_BITS))
         sync->next_part++;
 }
 
-static void write_opening(struct sl_compare *compare)
+static void write_root_digests(struct sl_compare *compare)
 {
     uint32_t bits = SL_DIGEST_BITS_MAX;
     /* More parts than members are a waste; the smallest frame holds 2^6. */
@@ -68,28 +67,32 @@ static void write_opening(struct sl_compare *compare)
         (void)sl_compare_write_digests(compare, 0, 0, bits);
 }
 
-static void write_question(struct sl_sync *sync, struct sl_pull *pull, struct sl_compare *compare)
+static void write_request_records(struct sl_sync *sync, struct sl_pull *pull,
+                                  struct sl_compare *compare)
 {
     if (pull->kind == SL_PULL_SPAN)
         sl_spans_ask(sync, pull, compare);
     else if (pull->kind == SL_PULL_OPENING)
-        write_opening(compare);
+        write_root_digests(compare);
     else if (pull->kind == SL_PULL_FOLLOW)
-        write_parts(sync, compare);
+        write_part_digests(sync, compare);
     else
         (void)sl_compare_write_items(compare, 0, 0);
 }
 
-/* A member that has not validated this node answers with no more bytes than it got, and a joiner
- * asks many such members. It does not answer requests about other state at all. */
+/*
+ * Return true if the peer may limit its reply to the request's size. This applies only to
+ * membership, since unvalidated state requests get no reply at all.
+ */
 static bool may_be_unvalidated(const struct sl_sync *sync, const struct sl_pull *pull)
 {
     return sl_sync_is_of_members(sync) && (pull->failures > 0 || sync->joining || !sync->is_known);
 }
 
-/* The length to which a request is padded, so that any claim fits the answer. Whole frames need
- * fewer round trips, but members cannot refuse them. So they wait until a wide window shows that
- * the cluster is large, and has room. */
+/*
+ * Return the size to pad a request to, so that the reply can hold any claim. Full-size requests
+ * save round trips but load the peers, so use them only once the window shows a large cluster.
+ */
 static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_pull *pull)
 {
     if (!may_be_unvalidated(sync, pull))
@@ -107,33 +110,37 @@ static bool needs_claim(const struct sl_sync *sync, const struct sl_pull *pull)
     return may_be_unvalidated(sync, pull) || (is_opening && sl_sync_is_of_members(sync));
 }
 
-/* An exchange is a request, an answer, and then the records of both sides. Those under way have
- * most of that still to send. Requests about other state than members also leave room to answer
- * those of others: a node that asks up to its limit would refuse them all. */
-static bool has_room(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull)
+/*
+ * Reserve budget for this exchange and for the remainder of those in flight. State requests also
+ * leave headroom for serving other nodes' requests.
+ */
+static bool has_budget(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull)
 {
-    bool is_of_members = sl_sync_is_of_members(sync);
-    uint64_t frames = is_of_members ? 2 : 4;
+    bool is_membership = sl_sync_is_of_members(sync);
+    uint64_t frames = is_membership ? 2 : 4;
     for (uint32_t i = 0; i < sync->pull_count; i++) {
         const struct sl_pull *other = &sync->pulls[i];
         if (other != pull && other->kind != SL_PULL_FREE && !other->waits_to_ask)
-            frames += is_of_members ? 4 : 1;
+            frames += is_membership ? 4 : 1;
     }
     uint64_t bytes = frames * e->config.frame_bytes;
-    return is_of_members ? sl_engine_has_room(e, bytes)
+    return is_membership ? sl_engine_has_room(e, bytes)
                          : sl_budget_state(e, bytes, sync->subject->kind == SL_STORE_POLICIES);
 }
 
-/* Sessions about members go first. Those about other state use what is left of the byte cap, so
- * their waiting is not counted as a drop. Hard facts wait only for a joiner's first view, because a
- * liar could keep the members' sessions going, and so delay its own revocation. */
-static bool may_ask(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull)
+/*
+ * Membership syncs take precedence. State syncs use the remaining budget, so their delays are not
+ * counted as drops. Policy syncs yield only to the initial join, or an adversary could delay its
+ * own revocation by keeping membership syncs running.
+ */
+static bool admit_request(struct sl_engine *e, const struct sl_sync *sync,
+                          const struct sl_pull *pull)
 {
     const struct sl_sync *members = sl_sync_row(e, SL_STORE_MEMBERS);
     if (sync != members && members->active &&
         (members->joining || sync->subject->kind != SL_STORE_POLICIES))
         return false;
-    if (has_room(e, sync, pull))
+    if (has_budget(e, sync, pull))
         return true;
     if (sl_sync_is_of_members(sync))
         sl_engine_drop(e, SL_DROP_BANDWIDTH_LIMIT);
@@ -161,20 +168,22 @@ void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const str
 void sl_sync_send_request(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
 {
     struct sl_buffer buffer;
-    /* After a missing answer short frames are tried, because the path may drop long ones. The
-     * first missing answer about state is more likely a refusal for lack of room. */
+    /*
+     * Retry with small frames in case of a PMTU black hole. For state requests, wait for the second
+     * timeout, since the first usually means that the peer was over budget.
+     */
     bool is_short = pull->failures > (pull->kind == SL_PULL_SPAN ? 1 : 0);
     pull->most_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_pmtu_bytes(e, pull->zone);
     uint64_t wait_ns = sl_sync_patience_ns(e, sync);
     uint32_t pad_bytes = padded_bytes(sync, pull);
-    pull->waits_to_ask = !may_ask(e, sync, pull);
+    pull->waits_to_ask = !admit_request(e, sync, pull);
     if (pull->waits_to_ask) {
-        wait_ns = NO_ROOM_WAIT_NS;
+        wait_ns = BUDGET_RETRY_NS;
     } else {
         uint32_t length = sl_sync_begin_request(e, sync, pull, &buffer, needs_claim(sync, pull));
         if (length != 0) {
             struct sl_compare compare = sl_sync_comparison(e, sync, pull, buffer.bytes, length);
-            write_question(sync, pull, &compare);
+            write_request_records(sync, pull, &compare);
             pull->asked_ns = e->now_ns;
             pull->asked_bytes =
                 sl_request_send(e, &buffer, length + compare.length_bytes, pad_bytes, &pull->to);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The state of sync/ in an engine, and the includes of all its files. */
+/* Private state and common includes of the sync component. */
 #include <stdint.h>
 
 #include "lib/gossip/detect/detect_state.h"
@@ -19,7 +19,6 @@ struct sl_sync_state {
     struct sl_key_mismatch key_mismatch;
 };
 
-/* The sessions about one kind of state. */
 static inline struct sl_sync *sl_sync_row(const struct sl_engine *e, enum sl_store_kind kind)
 {
     return &e->sync->rows[kind];

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The range walk syncs all ids, range by range. Each request lists this node's members in the
- * range. The answer contains the records that are missing here, and asks for those that the other
- * side lacks. This costs about as much as the missing records, whatever their share. A few ranges
- * are under way at once. Each node begins at another id, so that joiners that have got only a part
- * have different members.
+ * Range walk: syncs the view one ID range at a time, with several ranges in flight.
+ *
+ * Each request lists the local members in its range. The reply carries the records that this node
+ * lacks and requests those that the peer lacks. Walks start at a random ID, so that joiners with
+ * partial views know different members. Engine thread only.
  */
 #include "lib/gossip/sync/sync_private.h"
 
@@ -23,18 +23,18 @@ void sl_walk_begin(struct sl_engine *e, struct sl_sync *sync)
     walk->next_id = walk->begin_id;
     walk->last_id = UINT64_MAX;
     walk->opened = sync->their_count != 0;
-    /* No other range is requested until the first answer says how many members there are. */
+    /* The range width depends on the peer's member count, so wait for the first reply. */
     if (!walk->opened)
         sl_sync_open(e, sync, &sync->pulls[0], SL_PULL_WALK_OPENING, walk->begin_id, UINT64_MAX);
 }
 
-static uint64_t width(const struct sl_engine *e, const struct sl_sync *sync)
+static uint64_t range_width(const struct sl_engine *e, const struct sl_sync *sync)
 {
-    uint32_t mine = sl_sync_totals(e, sync)->item_count; /* gone ones are listed as well */
+    uint32_t mine = sl_sync_totals(e, sync)->item_count; /* tombstones are listed too */
     uint64_t all = mine > sync->their_count ? mine : sync->their_count;
-    /* The last answer for a range is partly empty, so a large store takes wider ones. */
-    const uint32_t least = sl_sync_pulls_for(sync->their_count);
-    uint64_t members = sync->walk.range_members > least ? sync->walk.range_members : least;
+    /* Each range ends with a partly empty reply, so use wider ranges in large views. */
+    const uint32_t min = sl_sync_pulls_for(sync->their_count);
+    uint64_t members = sync->walk.range_members > min ? sync->walk.range_members : min;
     return all <= members ? UINT64_MAX : UINT64_MAX / all * members;
 }
 
@@ -45,7 +45,7 @@ void sl_walk_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pu
         return;
     uint64_t first = walk->next_id;
     uint64_t left = walk->last_id - first;
-    uint64_t wide = width(e, sync) - 1;
+    uint64_t wide = range_width(e, sync) - 1;
     uint64_t last = left <= wide ? walk->last_id : first + wide;
     if (last != walk->last_id) {
         walk->next_id = last + 1;
@@ -59,7 +59,7 @@ void sl_walk_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pu
     sl_sync_open(e, sync, pull, SL_PULL_WALK, first, last);
 }
 
-static void adapt(struct sl_walk *walk, const struct sl_input *input, bool full)
+static void adapt_range_size(struct sl_walk *walk, const struct sl_input *input, bool full)
 {
     if (full && walk->range_members > MEMBERS_MIN)
         walk->range_members /= 2;
@@ -73,7 +73,7 @@ void sl_walk_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *p
     struct sl_walk *walk = &sync->walk;
     uint64_t covered = input->body.sync.last_id;
     bool full = covered < pull->last_id;
-    adapt(walk, input, full);
+    adapt_range_size(walk, input, full);
     if (!full && pull->kind == SL_PULL_WALK_OPENING) {
         walk->active = !walk->wrapped;
         walk->wrapped = true;
