@@ -319,8 +319,8 @@ TEST_F(Scenario, AKnobOutOfBoundsIsRefusedInItsOwnLine)
     EXPECT_EQ(refusal("nodes 3\nstart formed\nset probe_tries 2\nset dead_retention 10000ms\n"
                       "set spread 1s\n"),
               "f:4: set dead_retention 10000ms: dead_retention is 10s, must be between 307s and "
-              "8760h: at least zone_timeout and one suspicion, so that dead and left members are "
-              "kept beyond the longest cut");
+              "8760h: at least zone_timeout plus suspicion_max, so that dead and left members are "
+              "retained through a partition");
     EXPECT_EQ(refusal("nodes 3\nset gossip_fanout 99\nstart formed\nset probe_tries 2\n"),
               "f:2: set gossip_fanout 99: gossip_fanout is 99, must be between 1 and 16");
     EXPECT_EQ(refusal("nodes 3\nset fanout 5"),

@@ -11,8 +11,8 @@
 /* The lowest bits of a wire number hold the try, and the next ones the probe's index. */
 #define NUMBERS (SL_PROBES_MAX * SL_TRIES_MAX)
 
-_Static_assert(SL_PROBES_MAX == 64, "one bit each says which probes are under way");
-_Static_assert(SL_HELPERS_MAX <= 16, "one bit each says who sent a receipt");
+_Static_assert(SL_PROBES_MAX == 64, "probes_used is a 64-bit bitmap");
+_Static_assert(SL_HELPERS_MAX <= 16, "the helper bitmaps have 16 bits");
 
 struct sl_probe *sl_probe_find(struct sl_engine *e, uint32_t number)
 {

@@ -441,7 +441,7 @@ bool sl_engine_zone_is_unreachable(const struct sl_engine *e, const char *zone, 
 _Static_assert(SL_HEADER_BYTES + SL_PROBE_BODY_BYTES +
                        SL_ZONE_REPORTS_MAX * SL_RECORD_ZONE_REPORT_BYTES <=
                    SL_FRAME_BYTES_MIN,
-               "every frame that carries rumors has room for all zone reports");
+               "all zone reports must fit in the smallest frame");
 
 uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes)
 {

@@ -25,7 +25,8 @@ struct packed {
 _Static_assert(SL_MESSAGE_BYTES_MAX <= SL_USER_EVENT_BYTES_MAX, "an event holds a message");
 /* The documented minimum history is 4,096 events. */
 _Static_assert((8 + sizeof(struct packed)) * 4096 <= 8ull << SL_FEED_BITS, "raise SL_FEED_BITS");
-_Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX, "it fits a message");
+_Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
+               "an event must fit in the ring");
 
 size_t sl_feed_bytes(unsigned event_bits, unsigned message_bits)
 {

@@ -15,7 +15,8 @@ struct packed {
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
 
-_Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX, "it fits a message");
+_Static_assert(sizeof(struct packed) <= SL_BROADCAST_MESSAGE_BYTES_MAX,
+               "a change must fit in the ring");
 
 bool sl_watch_open(struct sl_watches *watches, struct sl_watch *watch)
 {

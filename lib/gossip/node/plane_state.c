@@ -15,7 +15,7 @@
 #define DETECT_PERIODS         8
 
 _Static_assert(SL_PATH_FAILURES_REPORTED < 1 << SL_PATH_FAILURE_BITS,
-               "a member's byte holds the strikes");
+               "the failure count must fit in its bit field");
 
 void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays)
 {

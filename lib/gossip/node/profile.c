@@ -249,9 +249,8 @@ static int check_times(const struct sl_config *c, char *errbuf, size_t errbuf_si
 {
     const uint64_t day = 86400 * S;
     const uint64_t max_partition_ns = c->zone_timeout_ns + c->suspicion_max_ns;
-    static const char retention_hint[] =
-        "at least zone_timeout and one suspicion, so that dead and "
-        "left members are kept beyond the longest cut";
+    static const char retention_hint[] = "at least zone_timeout plus suspicion_max, so that dead "
+                                         "and left members are retained through a partition";
     const struct sl_bound bounds[] = {
         {"probe_period", c->probe_period_ns, 1 * MS, day, TIME, NULL},
         {"probe_try_interval", c->probe_try_interval_ns, MS / 10, day, TIME, NULL},
@@ -284,11 +283,11 @@ static int check_times(const struct sl_config *c, char *errbuf, size_t errbuf_si
 int sl_config_check(const struct sl_config *c, char *errbuf, size_t errbuf_size)
 {
     if (c->cluster_name[0] == '\0') {
-        snprintf(errbuf, errbuf_size, "the cluster's name is missing");
+        snprintf(errbuf, errbuf_size, "the cluster name is missing");
         return -EINVAL;
     }
     if (c->name[0] == '\0') {
-        snprintf(errbuf, errbuf_size, "the node's name is missing");
+        snprintf(errbuf, errbuf_size, "the node name is missing");
         return -EINVAL;
     }
     if (!sl_endpoint_is_set(&c->v4) && !sl_endpoint_is_set(&c->v6)) {

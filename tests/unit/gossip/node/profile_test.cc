@@ -46,7 +46,7 @@ TEST_P(ConfigRetention, OutlivesTheLongestCutOrIsRefusedWithTheReason)
     (c.*GetParam().value_ns)--;
     std::string errbuf = complaint(c);
     EXPECT_EQ(errbuf.find(GetParam().knob), 0u) << errbuf;
-    EXPECT_NE(errbuf.find("zone_timeout and one suspicion"), std::string::npos) << errbuf;
+    EXPECT_NE(errbuf.find("zone_timeout plus suspicion_max"), std::string::npos) << errbuf;
 }
 
 INSTANTIATE_TEST_SUITE_P(
