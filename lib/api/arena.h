@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * All of a node's memory, allocated once at start. Parts are taken and never freed one by one.
+ * Bump allocator for a node's memory. Allocations are made at startup and never freed individually.
  *
- * A dry arena (base NULL) only counts. To size an arena, run the same constructor with a dry one:
- * used_bytes then says how much it takes, so no other code has to compute the size. Every
- * constructor must therefore run to its end without memory. It works on a struct on its stack
- * (`dry`) where it got none, writes through no pointer that it took, and returns NULL at the end.
+ * A dry arena has no memory and only counts bytes. To size an arena, run the constructor on a dry
+ * one and read used_bytes. Every constructor must therefore complete without memory: it uses a
+ * struct on its stack, does not write through allocated pointers, and returns NULL.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -26,13 +25,13 @@
 #include <string.h>
 #define SL_ARENA_RED_ZONE_BYTES SL_CACHE_LINE
 
-/* The bytes from `at` to the end of its block on the heap; 0: it lies in none. Slow. */
+/* Return the bytes from `at` to the end of its heap block, or 0 if it is not on the heap. Slow. */
 static inline size_t sl_arena_heap_bytes(void *at)
 {
     void *block = NULL;
     size_t bytes = 0;
     const char *kind = __asan_locate_address(at, NULL, 0, &block, &bytes);
-    const size_t offset = (uintptr_t)at - (uintptr_t)block; /* a block nearby is found, too */
+    const size_t offset = (uintptr_t)at - (uintptr_t)block; /* ASan may return an adjacent block */
     return strcmp(kind, "heap") == 0 && offset < bytes ? bytes - offset : 0;
 }
 #else
@@ -51,8 +50,10 @@ static inline struct sl_arena sl_arena_dry(void)
     return a;
 }
 
-/* Returns zeroed memory aligned to a cache line; NULL if the arena is dry or too small (used_bytes
- * grows in both cases). */
+/*
+ * Allocate zeroed, cache-aligned memory. Return NULL if the arena is dry or too small; used_bytes
+ * grows regardless.
+ */
 static inline void *sl_arena_take(struct sl_arena *a, size_t count, size_t each_bytes)
 {
     size_t bytes = (count * each_bytes + SL_CACHE_LINE - 1) & ~(size_t)(SL_CACHE_LINE - 1);
@@ -62,9 +63,11 @@ static inline void *sl_arena_take(struct sl_arena *a, size_t count, size_t each_
     if (a->base == NULL || a->used_bytes > a->size_bytes)
         return NULL;
 #ifdef SL_ARENA_HAS_RED_ZONES
-    /* AddressSanitizer then reports an access past the part's end. Only arenas on the heap get red
-     * zones, because nothing but free() takes them away again. To find that out is slow, so later
-     * parts look at the red zone before them. */
+    /*
+     * Add a red zone so that AddressSanitizer reports overruns. Only heap arenas are poisoned,
+     * because only free() unpoisons them. The heap test is slow, so later allocations check for the
+     * preceding red zone instead.
+     */
     if (at == 0 ? sl_arena_heap_bytes(a->base) > 0 : __asan_address_is_poisoned(a->base + at - 1)) {
         ASAN_POISON_MEMORY_REGION(a->base + at, bytes);
         ASAN_UNPOISON_MEMORY_REGION(a->base + at, count * each_bytes);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A command: a function that the engine's thread runs for another thread, which does not wait, but
- * gets the result later. To add one, write its function.
+ * Engine commands: functions that the engine thread runs asynchronously on behalf of another
+ * thread. Any sl_command_run_fn can be submitted.
  */
 #include <stdint.h>
 
@@ -15,13 +15,14 @@ struct sl_engine;
 
 #define SL_COMMAND_BYTES_MAX (SL_SEEDS_MAX * sizeof(struct sl_endpoint))
 
-/* Runs in the engine's thread, between two steps. The arguments are aligned to 8. Returns 0 or
- * -errno. */
+/* Runs on the engine thread between steps, with 8-byte aligned arguments. Returns 0 or -errno. */
 typedef int (*sl_command_run_fn)(struct sl_engine *engine, uint64_t now_ns, const void *arguments,
                                  uint32_t bytes);
 
-/* Runs in the submitter's thread, later. result: what `run` returned; -ESHUTDOWN: the engine has
- * ended. */
+/*
+ * Completion callback, run on the submitter's thread. `result` is the command's return value, or
+ * -ESHUTDOWN if the engine has stopped.
+ */
 typedef void (*sl_command_done_fn)(void *context, uint64_t token, int result);
 
 /* sl_engine_leave() as a command, without arguments. */
@@ -29,11 +30,11 @@ int sl_command_leave(struct sl_engine *engine, uint64_t now_ns, const void *none
 
 struct sl_command {
     sl_command_run_fn run;
-    const void *arguments;   /* copied */
+    const void *arguments;   /* copied on submission */
     uint32_t bytes;          /* SL_COMMAND_BYTES_MAX at most */
-    sl_command_done_fn done; /* NULL: the result is not needed */
+    sl_command_done_fn done; /* optional */
     void *context;           /* must outlive the command */
-    uint64_t token;          /* chosen by the submitter, to recognise the result */
+    uint64_t token;          /* opaque value passed to `done` */
 };
 
 __END_DECLS

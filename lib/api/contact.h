@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a node knows of its own contact with the cluster. Without contact, the silence of a member
- * says nothing about that member. */
+/*
+ * This node's connectivity to the cluster. An isolated node cannot conclude that an unresponsive
+ * member has failed.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/cdefs.h>
@@ -11,15 +13,15 @@ __BEGIN_DECLS
 struct sl_engine;
 
 struct sl_contact {
-    uint64_t answered_ns; /* when another member last answered a frame of this node */
-    uint64_t patience_ns; /* a node in contact gets an answer within this time */
-    uint64_t recovery_ns; /* time in which members that were held dead return after a cut */
+    uint64_t answered_ns; /* time of the last reply from any member */
+    uint64_t patience_ns; /* a connected node receives a reply within this time */
+    uint64_t recovery_ns; /* time for members declared dead to return after a partition */
     bool is_joining;      /* the node does not have the view yet */
     bool is_isolated;     /* between the events ISOLATED and RECONNECTED */
-    bool are_others_down; /* the network works, and the members' machines are silent */
+    bool are_others_down; /* the network works, but the members' hosts do not respond */
 };
 
-/* Any thread. */
+/* Return the current connectivity. Thread-safe. */
 struct sl_contact sl_engine_contact(const struct sl_engine *engine);
 
 __END_DECLS

@@ -93,8 +93,7 @@ enum sl_drop {
         SL_DROP_COUNT
 };
 
-/* Frame classes, most urgent first: the order in which frames and records are sent, and the rows of
- * `starling stats`. */
+/* Traffic classes, in descending order of transmit priority. */
 #define SL_CLASSES(X)           \
     X(PROBE, "probe")           \
     X(REFUTATION, "refutation") \
@@ -141,8 +140,7 @@ static inline const char *sl_class_name(enum sl_class c)
     return names[c];
 }
 
-/* Counters of one sender and receiver of frames: SL_CLASS_METRICS by class, drops by reason,
- * SL_TRAFFIC_METRICS. Each worker and the engine have their own, and only they write to it. */
+/* Traffic counters. Each worker and the engine is the only writer of its own instance. */
 struct sl_counters {
 #define SL_CLASS_FIELD(field, name, kind, unit, help) uint64_t field[SL_CLASS_COUNT];
     SL_CLASS_METRICS(SL_CLASS_FIELD)
@@ -152,7 +150,7 @@ struct sl_counters {
 };
 
 /* Single-writer increment that readers on other threads may load at any time. */
-static inline void sl_count(uint64_t *counter, uint64_t by)
+static inline void sl_count(uint64_t *counter, uint64_t delta)
 {
-    __atomic_store_n(counter, *counter + by, __ATOMIC_RELAXED);
+    __atomic_store_n(counter, *counter + delta, __ATOMIC_RELAXED);
 }

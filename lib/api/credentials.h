@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The keys with which a node proves that its claims are its own, and checks those of others. Only
- * the host has private keys (host.h). */
+/*
+ * Public keys and certificates that authenticate claims. Private keys stay with the host (host.h).
+ */
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -9,14 +10,16 @@
 #define SL_PUBLIC_KEY_BYTES 32 /* Ed25519 */
 #define SL_SIGNATURE_BYTES  64
 
-/* The public keys of a cluster's authority. It has two while its key is changed; what either has
- * signed counts. Their ids differ. */
+/*
+ * The authority's public keys. During a rotation there are two, with distinct IDs, and signatures
+ * from either are valid.
+ */
 struct sl_authority_keys {
     uint8_t first[SL_PUBLIC_KEY_BYTES];
-    uint8_t second[SL_PUBLIC_KEY_BYTES]; /* all zero: none */
+    uint8_t second[SL_PUBLIC_KEY_BYTES]; /* all zero if unused */
 };
 
-/* Names a key in the certificates and facts that it signs: its first two bytes. */
+/* Return the ID by which certificates and policy records refer to their signing key. */
 static inline uint16_t sl_signer_id(const uint8_t key[SL_PUBLIC_KEY_BYTES])
 {
     return (uint16_t)(key[0] << 8 | key[1]);
@@ -28,7 +31,7 @@ static inline bool sl_public_key_is_set(const uint8_t key[SL_PUBLIC_KEY_BYTES])
     return memcmp(key, none, sizeof(none)) != 0;
 }
 
-/* Finds the key with this id. NULL: there is none. */
+/* Return the key with the given ID, or NULL. */
 static inline const uint8_t *sl_authority_key(const struct sl_authority_keys *keys,
                                               uint16_t signer_id)
 {
@@ -46,16 +49,17 @@ static inline bool sl_authority_has_key(const struct sl_authority_keys *keys,
 /* An authority's statement that a key belongs to a name and a zone of a cluster. */
 struct sl_certificate {
     uint32_t from_s, until_s; /* seconds since 1970 */
-    uint16_t roles;           /* a bit for each; none has a meaning yet */
+    uint16_t roles;           /* bitmask; no roles are defined yet */
     uint16_t signer_id;       /* sl_signer_id() of the authority's key */
     uint8_t signature[SL_SIGNATURE_BYTES];
 };
 
 struct sl_credentials {
-    uint8_t key[SL_PUBLIC_KEY_BYTES]; /* this node's */
-    /* With an authority, certificates decide which key is whose. Without one, the first key seen
-     * for a name does. */
+    uint8_t key[SL_PUBLIC_KEY_BYTES]; /* this node's public key */
+    /*
+     * With an authority, certificates bind keys to names. Otherwise keys are trusted on first use.
+     */
     bool has_authority;
     struct sl_authority_keys authority;
-    struct sl_certificate certificate; /* this node's; only with an authority */
+    struct sl_certificate certificate; /* valid only if has_authority is set */
 };

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The fast path is the first of the library's two doors: it takes a received frame and returns a
- * verdict. It writes answers and relays into the received buffer, drops stale records, and copies
- * out records that only the engine may decide on. Threads: any number, each with a lane of its own;
- * it writes no other shared memory. It returns no errors: refused frames are counted in the lane's
- * counters.
+ * Fast-path entry point: processes a received frame and returns a verdict. It builds replies and
+ * relays in place, discards stale records, and copies new ones out for the engine.
+ *
+ * Any number of threads may call it, each with its own lane. Rejected frames are counted in the
+ * lane's counters.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -21,34 +21,35 @@ __BEGIN_DECLS
 
 enum sl_verdict {
     SL_VERDICT_DROP,   /* free the buffer; the reason is counted */
-    SL_VERDICT_ANSWER, /* the buffer now holds the answer: send it to the sender */
+    SL_VERDICT_ANSWER, /* the buffer holds a reply for the sender */
     SL_VERDICT_RELAY,  /* the buffer now holds a frame for `to` */
     SL_VERDICT_DONE,   /* nothing to send: free the buffer */
 };
 
 struct sl_frame_io {
-    uint8_t *bytes;        /* in: the frame; out: the answer or relay, in place */
+    uint8_t *bytes;        /* the received frame, overwritten by the reply or relay */
     uint32_t length_bytes; /* in and out */
-    uint32_t room_bytes;   /* bytes the buffer can hold from `bytes` on */
+    uint32_t room_bytes;   /* buffer size, measured from `bytes` */
     struct sl_endpoint from;
     struct sl_endpoint to; /* out, RELAY only */
     bool to_engine;        /* out: `input` was filled and must reach the engine */
 };
 
-/* Resets a lane, which keeps `counters`: they must outlive it. lane_count: lanes of this node that
- * receive. */
+/* Initialize a lane. `counters` must outlive it. `lane_count` is the number of RX lanes. */
 void sl_lane_init(struct sl_lane *lane, uint8_t id, uint8_t lane_count,
                   struct sl_counters *counters);
 
-/* Prefetches what sl_fast_frame() will read first of the members that this frame names. Worth it if
-   sl_view_is_far(fast->view) and the caller handles other frames first. The frame may be
-   malformed. */
+/*
+ * Prefetch the table entries of the members in a frame, which may be malformed. This helps only if
+ * sl_view_is_far(fast->view) and the caller processes other frames in between.
+ */
 void sl_fast_prefetch(const struct sl_fast *fast, const uint8_t *frame, uint32_t length_bytes);
 
-/* now_ns: the time of this burst of frames. `input` is a spare buffer of
-   sl_input_bytes(fast->frame_bytes) bytes; it is valid only if to_engine comes out true, which
-   never happens with DROP. The bytes from length_bytes up to room_bytes may be overwritten. Must
-   run inside a read-side critical section. */
+/*
+ * Process one frame inside an RCU read-side critical section. The whole buffer may be overwritten.
+ * `input` must hold sl_input_bytes(fast->frame_bytes) bytes. Its contents are valid only if
+ * io->to_engine is set on return, which never happens for DROP.
+ */
 enum sl_verdict sl_fast_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                               struct sl_frame_io *io, struct sl_input *input);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The issuer's side of a retire ticket. The issuer sets `pending`, and sl_retire_done() clears it.
+/*
+ * A retire ticket tracks one RCU grace period. The issuer sets `pending`, and the host clears it
+ * with sl_retire_done().
  */
 #include <stdbool.h>
 

@@ -1,20 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * High dynamic range histogram: counts of 64-bit values with a fixed relative error, from Gil
- * Tene's HdrHistogram (same slots, same figures as its Java and JavaScript versions).
+ * Histogram of 64-bit values with a fixed relative error. Its slots and results match the Java and
+ * JavaScript versions of Gil Tene's HdrHistogram.
  *
- * Only counts are stored. Total, extremes and percentiles are derived from them, so recording
- * touches one counter and a reader can never see a total that disagrees with the counts it looks
- * at.
+ * Only counts are stored, so recording updates a single counter. The total, extremes, and
+ * percentiles are derived from the counts.
  *
- * Threads: one writer records, resets and merges into a histogram; any thread may read it at any
- * time (relaxed loads and stores). Figures of a histogram that is being written to may each be of
- * another moment: for a set that belongs together, merge it into a histogram of your own and read
- * that.
+ * There is one writer, and any thread may read concurrently. For a consistent set of statistics,
+ * merge into a private histogram and read that.
  *
- * Size: 8 bytes a slot. From 1 ns up to 10 s, 2 significant digits take 3,584 slots (28 KiB), 3
- * take 25,600 (200 KiB).
+ * A slot is 8 bytes. A range of 1 ns to 10 s needs 3,584 slots (28 KiB) for 2 significant digits,
+ * or 25,600 (200 KiB) for 3.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -24,7 +21,7 @@
 
 __BEGIN_DECLS
 
-/* In the caller's unit. */
+/* Range and precision. The caller chooses the unit. */
 struct sl_histogram_config {
     uint64_t lowest;         /* smallest difference that matters, >= 1 */
     uint64_t highest;        /* >= 2 * lowest, <= INT64_MAX; <= 2^53 if JavaScript is to read it */
@@ -42,7 +39,7 @@ struct sl_histogram {
     uint64_t counts[]; /* writer: the recording thread; read relaxed by any */
 };
 
-/* 0, or -EINVAL if a parameter is out of its range. */
+/* Return 0, or -EINVAL if a parameter is out of range. */
 int sl_histogram_config_check(const struct sl_histogram_config *config);
 
 /* Slots that a valid configuration needs. */
@@ -51,8 +48,10 @@ uint32_t sl_histogram_config_slots(const struct sl_histogram_config *config);
 /* Arena bytes that sl_histogram_create takes; 0 if the configuration is invalid. */
 size_t sl_histogram_bytes(const struct sl_histogram_config *config);
 
-/* Carves an empty histogram out of the arena. NULL if the arena is dry or too small or the
- * configuration invalid. */
+/*
+ * Create an empty histogram. Return NULL if the arena is dry or too small, or the configuration is
+ * invalid.
+ */
 struct sl_histogram *sl_histogram_create(struct sl_arena *arena,
                                          const struct sl_histogram_config *config);
 
@@ -93,27 +92,29 @@ void sl_histogram_merge(struct sl_histogram *into, const struct sl_histogram *fr
 
 void sl_histogram_reset(struct sl_histogram *h);
 
-/* ---- any thread; all but sl_histogram_clamped read every slot ---- */
+/* ---- Readers: thread-safe, and O(slots) except for sl_histogram_clamped() ---- */
 
 uint64_t
 sl_histogram_total(const struct sl_histogram *h); /* values recorded, clamped ones included */
 uint64_t sl_histogram_clamped(const struct sl_histogram *h); /* values that were above `highest` */
 
-/* Largest value that the last count may stand for; 0 if empty. */
+/* Return the upper bound of the highest nonempty slot, or 0 if the histogram is empty. */
 uint64_t sl_histogram_max(const struct sl_histogram *h);
 
 /* Estimates the sum of all values from the middle of each slot's range. */
 uint64_t sl_histogram_sum(const struct sl_histogram *h);
 
 /*
- * The largest value that the slot at this percentile (0 to 100; others are clamped) may stand for;
- * the smallest at 0. 0 if empty. Rounds as Java and JavaScript do; HdrHistogram_c may differ by one
- * value on small totals.
+ * Return the upper bound of the slot at `percentile` (clamped to 0-100), or the lower bound for
+ * percentile 0. Return 0 if the histogram is empty. Rounding follows the Java and JavaScript
+ * versions; HdrHistogram_c may differ by one sample for small totals.
  */
 uint64_t sl_histogram_percentile(const struct sl_histogram *h, double percentile);
 
-/* Writes to up_to[i] how many values are bounds[i] or less. Bounds rise. A slot that a bound
- * divides counts as above it. */
+/*
+ * Store in up_to[i] the number of values <= bounds[i]. The bounds must be ascending. A slot that
+ * straddles a bound counts as above it.
+ */
 void sl_histogram_count_up_to(const struct sl_histogram *h, const uint64_t *bounds, uint32_t count,
                               uint64_t *up_to);
 

@@ -15,36 +15,39 @@
 struct sl_input; /* lib/wire/input.h */
 
 struct sl_buffer {
-    uint8_t *bytes;      /* where the frame begins; headers of the layers below go before it */
-    uint32_t room_bytes; /* at least the frame limit */
+    uint8_t *bytes;      /* start of the frame, after the headroom for lower-layer headers */
+    uint32_t room_bytes; /* at least the maximum frame size */
     void *host;          /* the host's handle of the buffer, e.g. its mbuf */
-    /* Set by the engine. Frames with different numbers should also leave from different UDP ports
-     * (lib/embed/spare.h). 0: from the usual port only. */
+    /*
+     * Set by the engine. A nonzero value selects an additional ECMP source port
+     * (lib/embed/spare.h).
+     */
     uint32_t flow;
 };
 
 struct sl_host {
     void *context;
-    /* Lends an empty buffer. false: none is free now (counted by the host); the engine tries again
-     * in a later step. */
+    /* Allocate an empty buffer. On failure, count it and return false; the engine retries later. */
     bool (*lend)(void *context, struct sl_buffer *buffer);
-    /* Sends one written frame to each of `to`, in its plane, and takes the buffer back. The host
-     * stamps lane and counter: one sealed frame serves the whole fan-out. to_id: the one member
-     * that the frame is for, and that shares a key with this node if both sign; 0: the frame is for
-     * all. */
+    /*
+     * Seal the frame once, send it to each endpoint in `to`, and free the buffer. The host fills in
+     * the lane and counter. A nonzero `to_id` names the only recipient, which selects the pairwise
+     * key if both nodes sign.
+     */
     void (*send)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                  enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
                  uint64_t to_id);
     void (*event)(void *context, const struct sl_event *event);
     sl_retire_fn retire; /* called with `context` */
 
-    /* Only with credentials (config.h); else both may be NULL. */
-    /* Takes a copy of an input whose claims are to be checked. Afterwards, in any thread, the host
-     * calls sl_sign_check_input(), and then steps the engine with the checked input. It may drop
-     * inputs, and counts that. */
+    /* The remaining callbacks are required only with credentials (config.h). */
+    /*
+     * Queue a copy of `input` for signature verification. The host later calls
+     * sl_sign_check_input() on any thread and steps the engine with the result. It may drop inputs
+     * if it counts them.
+     */
     void (*check)(void *context, const struct sl_input *input);
-    /* Signs with this node's private key. A step asks for few signatures, so they may be made at
-       once. */
+    /* Sign synchronously with this node's private key. A step needs only a few signatures. */
     void (*sign)(void *context, const uint8_t *message, size_t bytes,
                  uint8_t signature[SL_SIGNATURE_BYTES]);
 };

@@ -11,7 +11,7 @@ static inline bool sl_ip_equal(const struct sl_endpoint *a, const struct sl_endp
     return memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
 }
 
-/* Compares IP addresses and ports, in whatever plane. */
+/* Compares IP addresses and ports, ignoring the plane. */
 static inline bool sl_ip_and_port_equal(const struct sl_endpoint *a, const struct sl_endpoint *b)
 {
     return sl_ip_equal(a, b) && a->port == b->port;

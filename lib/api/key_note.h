@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A key note says which of the cluster's keys a member has, so that an operator sees when the next
- * step of a change is safe. It is a field of the member's claim (lib/wire/WIRE.md, Keys), so it is
- * never older than the claim, and ends with the member's life. The claim of a member with one key
- * has no note.
+ * Key info lists the cluster keys that a member has installed, so that an operator can tell when
+ * the next step of a rotation is safe. It is a field of the member's claim (lib/wire/WIRE.md),
+ * omitted if the member has only one key.
  */
 #include <stdint.h>
 #include <sys/cdefs.h>
@@ -20,15 +19,17 @@ struct sl_key_note {
     uint32_t fingerprints[SL_RING_KEYS_MAX]; /* the member seals with the first key */
 };
 
-/* The id that frames and people name a key by; never 0. */
+/* Return the key ID used in frames and shown to users. It is never 0. */
 static inline uint16_t sl_key_id(uint32_t fingerprint)
 {
     return fingerprint >> 16 != 0 ? (uint16_t)(fingerprint >> 16) : 1;
 }
 
-/* Claims the keys that this node has now. A command (command.h) with a struct sl_key_note.
- * 0; -EINVAL; -EAGAIN: there is no room for the new claim now, and nothing has changed. */
-int sl_engine_note_keys(struct sl_engine *engine, uint64_t now_ns, const void *note,
+/*
+ * Engine command: advertise this node's keys. The argument is a struct sl_key_note. Return 0,
+ * -EINVAL, or -EAGAIN if the new claim cannot be stored yet, in which case nothing changes.
+ */
+int sl_engine_note_keys(struct sl_engine *engine, uint64_t now_ns, const void *info,
                         uint32_t bytes);
 
 __END_DECLS

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Small macros that all folders use. */
+/* Common macros. */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -8,7 +8,7 @@
 
 #define SL_COUNT_OF(array) (sizeof(array) / sizeof((array)[0]))
 
-/* A loop over those of `modules` that have `member`. The array of pointers ends with NULL. */
+/* Iterate over the modules in a NULL-terminated array that implement the hook `member`. */
 #define SL_MODULES_WITH(modules, member, m)                                              \
     for (__typeof__(**(modules)) *const *next_ = (modules), *m; (m = *next_++) != NULL;) \
         if (m->member != NULL)

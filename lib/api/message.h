@@ -19,7 +19,7 @@ struct sl_user_message {
 /* A command (command.h) with a struct sl_user_message. Returns like sl_node_send() (state.h). */
 int sl_message_send(struct sl_engine *engine, uint64_t now_ns, const void *message, uint32_t bytes);
 
-/* Part of the engine's step: reports the input's first record, a MESSAGE, or counts a drop. */
+/* Emit an event for the input's first record, a MESSAGE, or count a drop. Called during a step. */
 void sl_message_take(struct sl_engine *engine, const struct sl_input *input);
 
 __END_DECLS

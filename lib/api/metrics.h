@@ -1,14 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The one list of metrics: field, name, kind, unit, help. It generates the structs that hold the
- * figures, the answer of the control socket, and the output of `starling stats`. So a new counter
- * needs a line here, and the line that counts. Drop reasons have a list of their own:
- * SL_DROP_REASONS in counters.h.
+ * Metric definitions: X(field, name, kind, unit, help). These lists generate the stats structs, the
+ * control socket's reply, and the output of `starling stats`. Drop reasons are in counters.h.
  *
- * Name: what users see; "probes.started" is `started` of the object `probes` in JSON. Kind: a
- * COUNTER only grows from the node's start on, a GAUGE is a current value. Unit: "ns", "bytes",
- * "permille"; empty: a plain number.
+ * A dot in a name denotes nesting in JSON. The kind is COUNTER or GAUGE. The unit is "ns", "bytes",
+ * "permille", or empty.
  */
 #include <stdint.h>
 
@@ -178,7 +175,7 @@
     X(cpu, "workers.cpu", GAUGE, "", "CPU on which the worker runs")                              \
     X(lcore, "workers.lcore", GAUGE, "", "DPDK lcore ID of the worker")
 
-/* A node's histograms of times: X(constant, name, help). */
+/* Latency histograms: X(constant, name, help). */
 #define SL_HISTOGRAMS(X)                                                                           \
     X(PACKET_LATENCY, "packet_latency", "time from receiving a packet to transmitting its reply")  \
     X(PROBE_RTT, "probe_rtt", "round-trip time of direct probes")                                  \
@@ -188,11 +185,11 @@
 #define SL_HISTOGRAM_CONSTANT(constant, name, help) SL_HISTOGRAM_##constant,
 enum sl_node_histogram {
     SL_HISTOGRAMS(SL_HISTOGRAM_CONSTANT)
-    /* their number */
+    /* number of histograms */
     SL_HISTOGRAM_COUNT
 };
 
-/* Metrics of such a histogram, whose name and "_ns" are the prefix: struct sl_times. */
+/* Per-histogram metrics: struct sl_times. The prefix is the histogram's name plus "_ns". */
 #define SL_PERCENTILE_COUNT 7
 #define SL_PERCENTILE_METRICS(X, prefix)                                         \
     X(count, prefix ".count", COUNTER, "", "number of samples")                  \
@@ -210,5 +207,5 @@ enum sl_node_histogram {
         10000000, 25000000, 50000000, 100000000, 250000000, 500000000, 1000000000, 2500000000, \
         5000000000, 10000000000, 60000000000
 
-/* A struct's member for a line of a list. */
+/* Expands a metric definition to a struct field. */
 #define SL_METRIC_FIELD(field, name, kind, unit, help) uint64_t field;

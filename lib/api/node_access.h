@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Functions of a running node for ports (control socket, metrics, modules). main() provides the
- * implementation, so that ports know no cores. All calls come from the control thread; results are
- * copies that the caller owns. No call delays a packet core by more than one of its loops.
+ * The interface through which the control socket, metrics, and modules access a running node
+ * without depending on its threading. Call it only on the control thread. Results are copies, and
+ * no call delays a worker by more than one loop iteration.
  */
 #include <assert.h>
 #include <stdbool.h>
@@ -26,13 +26,14 @@
 #include "lib/api/word.h"
 
 /*
- * Each report of a node is one struct. The control socket sends it as JSON, which
- * ports/control/reports.c or a module's requests.c writes. A client that computes with a report
- * reads it back into the same struct.
+ * Each report is a struct, which ports/control/reports.c or a module's requests.c encodes as JSON.
+ * Clients decode it into the same struct.
  */
 
-/* A member's flags. Each is a field of struct sl_member_info, and a boolean in JSON. A new flag is
- * set in dataplane/monitor/inspection.c. All programs that show members then show it. */
+/*
+ * Member flags. Each becomes a field of struct sl_member_info and a JSON boolean. They are set in
+ * dataplane/monitor/inspection.c.
+ */
 #define SL_MEMBER_FLAGS(X)                                                \
     X(up, "traffic may go to it; if not, its status says why")            \
     X(tags_truncated, "it has more tags: STATE has them all, under tag/") \
@@ -41,20 +42,22 @@
 
 #define SL_MEMBER_FLAG_FIELD(name, help) uint8_t name;
 
-/* A member's status, as all programs show it. Traffic may go to members that are alive or suspect;
- * any other status says why it may not. The first numbers are those of enum sl_status. */
-#define SL_MEMBER_STATUSES(X)                                                        \
-    X(ALIVE, "alive")                                                                \
-    X(SUSPECT, "suspect")                                                            \
-    X(DEAD, "dead")                                                                  \
-    X(LEFT, "left")                                                                  \
-    X(REMOVED, "removed")         /* it has left, because an operator removed it */  \
-    X(REVOKED, "revoked")         /* by the authority: all members refuse it */      \
-    X(UNREACHABLE, "unreachable") /* it may live, but this node does not reach it */ \
-    X(PENDING, "pending")         /* it lives, but its tags have not arrived yet */  \
-    X(MAINTENANCE, "maintenance") /* announced by the member */                      \
-    X(DRAINING, "draining")       /* announced by the member */                      \
-    X(EXPIRED, "expired")         /* its certificate is not valid now */             \
+/*
+ * User-visible member status. Only alive and suspect members should receive traffic. The first
+ * values match enum sl_status.
+ */
+#define SL_MEMBER_STATUSES(X)                                                          \
+    X(ALIVE, "alive")                                                                  \
+    X(SUSPECT, "suspect")                                                              \
+    X(DEAD, "dead")                                                                    \
+    X(LEFT, "left")                                                                    \
+    X(REMOVED, "removed")         /* removed by an operator */                         \
+    X(REVOKED, "revoked")         /* revoked by the authority */                       \
+    X(UNREACHABLE, "unreachable") /* possibly alive, but unreachable from this node */ \
+    X(PENDING, "pending")         /* alive, but its tags have not arrived */           \
+    X(MAINTENANCE, "maintenance") /* announced by the member */                        \
+    X(DRAINING, "draining")       /* announced by the member */                        \
+    X(EXPIRED, "expired")         /* its certificate is not valid now */               \
     X(UNHEALTHY, "unhealthy")     /* it would be up, but a health check fails */
 
 enum sl_member_status {
@@ -77,28 +80,31 @@ static inline const char *sl_member_status_name(uint32_t status)
 
 struct sl_member_info {
     uint64_t id;
-    uint64_t word;       /* generation << 24 | refutations << 2 | status (lib/api/word.h) */
-    uint64_t accuser_id; /* the accuser of a suspect or dead member, while its event is remembered;
-                            the operator's node for a removed one; 0 = none */
+    uint64_t word; /* generation << 24 | refutations << 2 | status (lib/api/word.h) */
+    /*
+     * The accuser of a suspect or dead member while the event is retained, the node that issued a
+     * removal, or 0.
+     */
+    uint64_t accuser_id;
     struct sl_endpoint v4, v6;
-    struct sl_endpoint second; /* its address in a second plane; port 0: none */
-    uint32_t refused;          /* records of its state and events that found no room at this node */
+    struct sl_endpoint second; /* address on the second plane, if any */
+    uint32_t refused;          /* its key-value and event records rejected for lack of capacity */
     uint8_t status;            /* enum sl_member_status */
     uint8_t service;           /* enum sl_service: what it announces */
-    uint8_t revoked;           /* by the authority: no member accepts anything from it */
+    uint8_t revoked;           /* revoked by the authority */
     SL_MEMBER_FLAGS(SL_MEMBER_FLAG_FIELD)
-    uint8_t paths[SL_PLANES]; /* enum sl_path_state: from the node that answers, in each plane */
-    char version[12];         /* of its program, such as 1.0.2; empty: not known */
+    uint8_t paths[SL_PLANES]; /* enum sl_path_state, as seen by the reporting node */
+    char version[12];         /* software version, or empty if unknown */
     char name[SL_NAME_BYTES_MAX + 1];
     char zone[SL_ZONE_BYTES_MAX + 1];          /* never empty: "default" */
-    char accuser[SL_NAME_BYTES_MAX + 1];       /* empty: none, or its name was not known */
-    char tags[SL_TAGS_BYTES_MAX + 1];          /* lines key=value */
+    char accuser[SL_NAME_BYTES_MAX + 1];       /* empty if there is none or it is unknown */
+    char tags[SL_TAGS_BYTES_MAX + 1];          /* key=value lines */
     char failed_checks[SL_FAILED_CHECKS_SIZE]; /* comma-separated names */
 };
 
-/* Which members a caller needs, so that the node may skip the others. All zero: all members. */
+/* Member filter. A zeroed query matches all members. */
 struct sl_member_query {
-    uint64_t after_id;  /* only greater ids: the last one of the page before */
+    uint64_t after_id;  /* pagination cursor: the last ID of the previous page */
     const char *name;   /* only the member of this name */
     const bool *slices; /* SL_SLICES flags: only members of these slices */
     bool only_unwell;   /* only members whose status is not "alive", or that have a path down */
@@ -107,11 +113,11 @@ struct sl_member_query {
 #define SL_NODE_ALARMS_MAX   24
 #define SL_NODE_REASON_BYTES 240
 
-/* A problem that the node has now. */
+/* An active alarm. */
 struct sl_alarm {
     uint64_t since_ns; /* CLOCK_REALTIME */
     char kind[24];
-    char subject[64]; /* what it is about, such as a seed; empty if its kind has only one */
+    char subject[64]; /* distinguishes alarms of one kind, such as by seed; may be empty */
     char text[240];   /* what is wrong, and where */
     char advice[240]; /* what to do */
 };
@@ -120,8 +126,8 @@ struct sl_node_info {
     struct sl_member_info self;
     uint64_t uptime_ns;
     uint64_t view_hash;
-    uint64_t last_event; /* its sequence; members that are read afterwards include that event */
-    uint64_t revocation; /* if self.revoked: the fact's revision; 0: the node no longer has it */
+    uint64_t last_event; /* sequence number; later member reads reflect this event */
+    uint64_t revocation; /* revision of the record that revoked this node, or 0 */
     uint32_t phase;      /* enum sl_phase */
     uint32_t members_by_status[SL_NODE_STATUSES]; /* this node included */
     uint32_t max_members;
@@ -129,19 +135,19 @@ struct sl_node_info {
     uint32_t alarm_count;
     char cluster[SL_NAME_BYTES_MAX + 1];
     char profile[8];
-    char port[64]; /* the port's spec as configured */
+    char port[64]; /* configured device */
     char version[32];
     char link[8];         /* the port's link: "up", "down", "gone" */
-    char second_port[64]; /* the spec of [port.b]; empty: the node has one plane */
+    char second_port[64]; /* device of [port.b], or empty with a single plane */
     char second_link[8];  /* that port's link */
-    char security[80];    /* how frames are sealed: suite and library, id of the key; or "off" */
-    char waits_for[80];   /* why the node is not ready, even as a member; empty: it is */
+    char security[80];    /* cipher suite, library, and key ID, or "off" */
+    char waits_for[80];   /* what blocks readiness, or empty if nothing does */
     char needed_for[80];  /* what blocked the latest drain; empty if unknown */
-    char revocation_reason[SL_NODE_REASON_BYTES]; /* its beginning; may be empty */
+    char revocation_reason[SL_NODE_REASON_BYTES]; /* may be truncated or empty */
     struct sl_alarm alarms[SL_NODE_ALARMS_MAX];   /* oldest first */
 };
 
-/* Counts the members that traffic may go to. While a node joins, that is only the node itself. */
+/* Count the members that are up. A joining node counts only itself. */
 static inline uint32_t sl_node_up_count(const struct sl_node_info *info)
 {
     const uint32_t count =
@@ -149,7 +155,7 @@ static inline uint32_t sl_node_up_count(const struct sl_node_info *info)
     return info->phase == SL_PHASE_JOINING && count > 1 ? 1 : count;
 }
 
-/* Members that are in the cluster, whether traffic may go to them or not. */
+/* Count the live members, including those that are not up. */
 static inline uint32_t sl_node_live_count(const struct sl_node_info *info)
 {
     uint32_t count =
@@ -166,10 +172,10 @@ static inline const char *sl_phase_name(uint32_t phase)
     return phase <= SL_PHASE_LEFT ? names[phase] : "?";
 }
 
-/* The figures of a histogram of times. */
+/* Summary of a latency histogram. */
 struct sl_times {
     SL_PERCENTILE_METRICS(SL_METRIC_FIELD, "")
-    uint64_t up_to[SL_BUCKETS]; /* how many times were at most each of SL_BUCKET_BOUNDS */
+    uint64_t up_to[SL_BUCKETS]; /* cumulative counts for SL_BUCKET_BOUNDS */
 };
 
 /* Written by the worker; other threads may load single fields relaxed. */
@@ -187,7 +193,7 @@ struct sl_daemon_stats {
 };
 
 struct sl_node_stats {
-    uint64_t time_ns; /* monotonic, when this was read: rates are differences of two reads */
+    uint64_t time_ns;            /* monotonic time of this sample, for computing rates */
     struct sl_counters counters; /* engine and workers added up */
     struct sl_engine_stats engine;
     struct sl_key_stats keys;
@@ -197,40 +203,42 @@ struct sl_node_stats {
     struct sl_worker_load workers[SL_WORKERS_MAX];
 };
 
-/* A subscriber's position among the events. All zero: starts with the oldest event that is
- * remembered; with `sequence` set: after that event. */
+/*
+ * A subscriber's position in the event feed. A zeroed cursor starts at the oldest retained event.
+ * Set `sequence` to resume after that event.
+ */
 struct sl_event_cursor {
-    uint64_t sequence; /* number of the last event that was read */
-    uint64_t position; /* where the next one is kept, or 0 */
-    uint64_t lost; /* events between the last two reads that were forgotten before they were read */
+    uint64_t sequence;         /* number of the last event that was read */
+    uint64_t position;         /* ring position of the next event, or 0 */
+    uint64_t lost;             /* events overwritten between the last two reads */
     uint64_t message_position; /* like `position`, in a feed's ring of messages */
 };
 
 enum sl_node_seed_state {
     SL_NODE_SEED_LOOKING_UP, /* its name is being resolved */
-    SL_NODE_SEED_ASKED,      /* asked often while joining, now and then afterwards */
-    SL_NODE_SEED_LEFT_OUT,   /* `why` has the reason */
+    SL_NODE_SEED_ASKED,      /* contacted often while joining, and occasionally afterward */
+    SL_NODE_SEED_LEFT_OUT,   /* see `reason` */
 };
 
 struct sl_node_seed {
     char text[264];     /* the seed as the operator wrote it */
     uint32_t state;     /* enum sl_node_seed_state */
     uint32_t addresses; /* addresses in use */
-    char why[128];      /* reason and advice; empty unless left out */
+    char why[128];      /* empty unless the seed is skipped */
 };
 
 enum sl_node_change_type {
     SL_NODE_CHANGE_PRESENT, /* no change: `item` was there when the watch began */
     SL_NODE_CHANGE_SET,     /* `item` is the new value */
-    SL_NODE_CHANGE_DELETED, /* by its owner; `item` has no value */
+    SL_NODE_CHANGE_DELETED, /* deleted by its originator; `item` has no value */
     SL_NODE_CHANGE_EXPIRED,
-    SL_NODE_CHANGE_FORGOTTEN, /* with its owner, or because its owner started anew */
+    SL_NODE_CHANGE_FORGOTTEN, /* its originator was reaped or restarted */
 };
 
-/* A change of soft state. */
+/* A change to key-value state. */
 struct sl_node_change {
-    uint64_t lost;    /* changes before this one that found no room in the watch's ring */
-    uint64_t time_ns; /* CLOCK_REALTIME; PRESENT: when the owner set it */
+    uint64_t lost;    /* preceding changes dropped because the ring was full */
+    uint64_t time_ns; /* CLOCK_REALTIME; for PRESENT, when the value was set */
     uint32_t type;    /* enum sl_node_change_type */
     struct sl_soft_item item;
 };
@@ -243,23 +251,23 @@ struct sl_node_watch; /* opaque: one subscriber's ring of changes */
 /* A packet as the port received or sent it, from its Ethernet header on. */
 struct sl_node_packet {
     uint64_t time_ns;     /* CLOCK_REALTIME */
-    uint32_t lost;        /* packets of this worker before it that were not copied */
-    uint16_t whole_bytes; /* its length */
+    uint32_t lost;        /* preceding packets on this worker that were not captured */
+    uint16_t whole_bytes; /* original length */
     uint16_t bytes;       /* bytes in `data`, SL_PACKET_BYTES_MAX at most */
     uint8_t worker;
-    uint8_t is_sent; /* else it was received */
+    uint8_t is_sent; /* 1 for TX, 0 for RX */
     uint8_t data[];
 };
 
-struct sl_capture; /* opaque: copies of packets that wait for their reader */
+struct sl_capture; /* opaque queue of captured packets */
 
 #define SL_NODE_KEYS_TEXT_BYTES 1024
 
-/* The result of reading the configuration again. Keys are written as "section.key, ...". */
+/* The result of a configuration reload. Options are listed as "section.option, ...". */
 struct sl_node_reloaded {
-    char taken[SL_NODE_KEYS_TEXT_BYTES];   /* keys that the node has applied; empty: none */
-    char waiting[SL_NODE_KEYS_TEXT_BYTES]; /* keys that changed but need a restart; empty: none */
-    char error[512];                       /* what went wrong, and what to do; empty: nothing did */
+    char taken[SL_NODE_KEYS_TEXT_BYTES];   /* options that took effect */
+    char waiting[SL_NODE_KEYS_TEXT_BYTES]; /* changed options that require a restart */
+    char error[512];                       /* empty on success */
 };
 
 typedef void (*sl_node_reloaded_fn)(void *context, const struct sl_node_reloaded *reloaded);
@@ -271,59 +279,72 @@ struct sl_node_access {
     void *context;
     int (*info)(void *context, struct sl_node_info *info);
     int (*stats)(void *context, struct sl_node_stats *stats);
-    /* Adds the times of one of the node's histograms to `into`. */
+    /* Merge one of the node's histograms into `into`. */
     void (*histogram)(void *context, enum sl_node_histogram which, struct sl_histogram *into);
-    /* Copies the sender of a frame that was refused for this reason since the last call, and the id
-     * of its key if this node lacks that key. Anybody can forge both. Returns 1, or 0: none was, or
-     * its sender is not known. Only one caller may use it. */
+    /*
+     * Get the source of a frame dropped for `reason` since the last call, and its key ID if that
+     * key is unknown. Both can be spoofed. Return 1, or 0 if there is no sample. Supports only one
+     * caller.
+     */
     int (*refused)(void *context, enum sl_drop reason, struct sl_endpoint *from, uint16_t *key_id);
-    /* Copies up to `count` known members, this node included, with id > after_id in the order of
-       ids; returns how many (fewer than `count`: the last page). A member that stays known is on
-       exactly one page. */
+    /*
+     * Copy up to `count` members with IDs above `after_id`, in ID order, including this node. A
+     * short count marks the last page. A member that exists throughout appears on exactly one page.
+     */
     int (*members)(void *context, uint64_t after_id, struct sl_member_info *out, uint32_t count);
     /* Like `members`, for the members of a query. */
     int (*search)(void *context, const struct sl_member_query *query, struct sl_member_info *out,
                   uint32_t count);
-    /* Sets a flag for each slice that has changed after the revision `since`; 0: for all slices.
-     * Returns the present revision. */
-    uint64_t (*changes)(void *context, uint64_t since, bool slices[SL_SLICES]);
-    /* Copies the event after the cursor and moves the cursor; returns 1, or 0: there is none yet.
+    /*
+     * Flag the slices that changed after revision `since`, or all if it is 0. Return the current
+     * revision.
      */
+    uint64_t (*changes)(void *context, uint64_t since, bool slices[SL_SLICES]);
+    /* Copy the next event and advance the cursor. Return 1, or 0 if there is none. */
     int (*event)(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out);
-    /* Seeds as text (address or DNS name, optional :port), resolved off the packet path. -EINVAL:
-     * one is malformed, or too many. */
+    /*
+     * Join through seeds given as HOST[:PORT], which are resolved off the packet path. Return
+     * -EINVAL if one is malformed or there are too many.
+     */
     int (*join)(void *context, const char *const *seeds, uint32_t count);
     /* Copies the state of these seeds, SL_SEEDS_MAX at most; returns how many. */
     int (*seeds)(void *context, struct sl_node_seed *out);
-    /* Has the engine's thread run a command. 0: its `done` is called later; -EAGAIN: too many wait.
-     */
+    /* Queue an engine command; its `done` is called later. Return -EAGAIN if the queue is full. */
     int (*submit)(void *context, const struct sl_command *command);
-    /* Announces a service, and keeps it for the node's next start. `done` gets the result. If it
-     * cannot be kept, `info` has an alarm from then on. -EAGAIN: too many commands wait. */
+    /*
+     * Announce a service state and persist it across restarts. A failure to persist raises an
+     * alarm. `done` receives the result. Return -EAGAIN if the command queue is full.
+     */
     int (*announce)(void *context, const struct sl_service_command *service,
                     sl_command_done_fn done, void *done_context);
-    /* Like sl_soft_get() and sl_soft_list(). owner_id 0 in `get`: this node. -ENOENT: no such
-     * value; -EOPNOTSUPP: this node keeps no soft state. */
-    int (*get)(void *context, uint64_t owner_id, const char *key, struct sl_soft_item *out);
+    /*
+     * Like sl_soft_get() and sl_soft_list(). In `get`, an originator_id of 0 selects this node.
+     * Return -ENOENT if there is no value, or -EOPNOTSUPP if key-value state is disabled.
+     */
+    int (*get)(void *context, uint64_t originator_id, const char *key, struct sl_soft_item *out);
     int (*state)(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
                  uint32_t count);
-    /* Starts to watch the items of a query, whose after_id is ignored. Changes from now on are kept
-     * for this watch, a bounded number of them, until they are read. -EMFILE: too many watches. */
+    /*
+     * Start queuing changes that match the query, ignoring its after_id. The queue is bounded.
+     * Return -EMFILE if there are too many watches.
+     */
     int (*watch)(void *context, const struct sl_soft_query *query, struct sl_node_watch **out);
-    /* Copies the next change; returns 1, or 0: there is none yet. If changes were lost, read the
-     * state again with `state`. */
+    /*
+     * Dequeue a change. Return 1, or 0 if there is none. After a loss, resynchronize with `state`.
+     */
     int (*watched)(void *context, struct sl_node_watch *watch, struct sl_node_change *out);
     void (*unwatch)(void *context, struct sl_node_watch *watch);
     /* Compares this node's keys with those of all members. */
     int (*keys)(void *context, struct sl_node_keys *out);
-    /* Starts to copy all packets that the node receives and sends, for one reader at a time. A
-     * bounded number of packets waits for the reader. -EBUSY: there is a reader. */
+    /* Start capturing all packets into a bounded queue. Return -EBUSY if a capture is active. */
     int (*capture)(void *context, struct sl_capture **out);
-    /* The next packet, which is valid until the next call; NULL: there is none yet. */
+    /* Return the next packet, valid until the next call, or NULL if there is none. */
     const struct sl_node_packet *(*captured)(void *context, struct sl_capture *capture);
     void (*capture_end)(void *context, struct sl_capture *capture);
-    /* Reads the configuration again, as SIGHUP does. 0: `done` is called, maybe before this
-     * returns. -EINPROGRESS: a reload is under way. */
+    /*
+     * Reload the configuration, like SIGHUP. On success, `done` is called, possibly before this
+     * returns. Return -EINPROGRESS if a reload is already running.
+     */
     int (*reload)(void *context, sl_node_reloaded_fn done, void *done_context);
     uint32_t module_count;
     struct {
@@ -332,8 +353,10 @@ struct sl_node_access {
     } modules[SL_NODE_MODULES_MAX];
 };
 
-/* Adds the functions by which ports read the module `module`. They are the fields of `struct
- * sl_MODULE_access`, which the module declares, and get the node's `context` like those above. */
+/*
+ * Register a module's accessors. The variable arguments initialize the module's `struct
+ * sl_MODULE_access`, whose functions receive the node's `context`.
+ */
 #define SL_NODE_EXPOSE(node, module, ...)                                    \
     do {                                                                     \
         static const struct sl_##module##_access functions_ = {__VA_ARGS__}; \
@@ -342,7 +365,7 @@ struct sl_node_access {
         (node)->modules[(node)->module_count++].functions = &functions_;     \
     } while (0)
 
-/* Returns the functions that a module has exposed; NULL: it has exposed none on this node. */
+/* Return a module's accessors, or NULL if it has not registered any. */
 #define SL_NODE_MODULE(node, module) \
     ((const struct sl_##module##_access *)sl_node_module(node, #module))
 

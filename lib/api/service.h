@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The state of its service that a member announces. A member that can be reached is not always
- * ready for work. It is soft state (soft_state.h) under a key of its own. While a member announces
- * maintenance, nobody accuses it of silence; therefore maintenance always has an end.
+ * Service state: whether a member is ready for work, as opposed to merely reachable. It is stored
+ * under a reserved key of the key-value state (soft_state.h). A member in maintenance is exempt
+ * from failure detection, so maintenance must have a deadline.
  */
 #include <stdint.h>
 
@@ -37,8 +37,11 @@ static inline const char *sl_service_name(enum sl_service service)
 }
 
 struct sl_service_command {
-    uint64_t for_ns;     /* duration, after which the node is SERVING again; 0: no end, which
-                            MAINTENANCE may not have. At most SL_MAINTENANCE_NS_MAX */
+    /*
+     * Time until the node reverts to SERVING, at most SL_MAINTENANCE_NS_MAX. Use 0 for no limit,
+     * except with MAINTENANCE.
+     */
+    uint64_t for_ns;
     uint32_t service;    /* enum sl_service */
     uint32_t is_guarded; /* nonzero: fail rather than leave a group without an owner */
 };
@@ -70,7 +73,7 @@ int sl_service_set_failed_checks(struct sl_engine *engine, uint64_t now_ns, cons
 void sl_service_get_failed_checks(const struct sl_engine *engine, uint64_t id, uint64_t now_ns,
                                   char names[SL_FAILED_CHECKS_SIZE]);
 
-/* What the member of this id has announced. Any thread inside a read-side critical section. */
+/* Return a member's service state. Requires an RCU read-side critical section. */
 enum sl_service sl_service_of(const struct sl_engine *engine, uint64_t id);
 
 __END_DECLS

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Members fall into slices by the first bits of their ids, and the engine notes when each slice has
- * last changed. A reader that keeps something of all members reads only those slices again.
- * It can never be too slow for that, as it could be for a queue of changes.
+ * Change tracking by slice, a range of member IDs with a common prefix. The engine records when
+ * each slice last changed, so a reader that caches members rereads only those slices. Unlike a
+ * queue of changes, this cannot overflow.
  */
 #include "lib/api/engine.h"
 
@@ -18,11 +18,13 @@ struct sl_slices {
     uint64_t each[SL_SLICES];
 };
 
-/* Makes the engine keep `slices`, which is all zero and outlasts it. Earlier changes are lost. */
+/* Start recording changes in `slices`, which must be zeroed and outlive the engine. */
 void sl_engine_keep_slices(struct sl_engine *engine, struct sl_slices *slices);
 
-/* Whether a member of the slice may have come or gone, or changed its claim, status, tags or paths.
- * since: sl_engine_generation() from before the caller last read the slice; 0: it never did. */
+/*
+ * Return true if the slice's members, or their claims, status, tags, or paths, may have changed.
+ * `since` is sl_engine_generation() from before the previous read, or 0 for the first read.
+ */
 static inline bool sl_slice_has_changed(const struct sl_slices *s, uint32_t slice, uint64_t since)
 {
     return since == 0 || __atomic_load_n(&s->all, __ATOMIC_RELAXED) > since ||

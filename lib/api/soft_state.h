@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Soft state: keys and values that members set for themselves and all members read. Only a key's
- * owner, the member that set it, writes it; the latest version wins. A member's state is forgotten
- * with the member. While the member is dead, its state can still be read, and is marked.
+ * Key-value state (soft state). Each entry is written only by its originator and replicated to all
+ * members; the highest version wins. A dead member's entries are marked as orphans and remain
+ * readable until the member is reaped.
  *
- * Versions are microseconds since 1970 by the owner's clock. If that clock goes back, or the owner
- * writes more often, they still rise.
+ * A version is the originator's Unix time in microseconds, adjusted to be strictly increasing.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -19,20 +18,18 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_histogram; /* lib/api/histogram.h */
 struct sl_watches;   /* lib/api/watches.h */
-struct sl_soft;      /* opaque: the soft state that this node holds */
+struct sl_soft;      /* opaque local replica */
 
 enum sl_value_type {
     SL_VALUE_BYTES,
-    SL_VALUE_NUMBER, /* a signed integer of 64 bits; on the wire it takes as few bytes as it needs
-                      */
+    SL_VALUE_NUMBER, /* int64_t, with a variable-length wire encoding */
 };
 
-/* ---- the owner: the engine's thread ---- */
+/* ---- Writers: engine thread only ---- */
 
 /* Arguments of the two commands below. The key comes first, then the value, without gaps. */
 struct sl_soft_write {
-    uint64_t
-        ttl_ns; /* 0: the value does not expire; else up to SL_SOFT_TTL_NS_MAX; rounded up to ms */
+    uint64_t ttl_ns;      /* rounded up to ms, at most SL_SOFT_TTL_NS_MAX; 0 never expires */
     int64_t number;       /* SL_VALUE_NUMBER */
     uint8_t type;         /* enum sl_value_type */
     uint8_t key_bytes;    /* 1..SL_KEY_BYTES_MAX; UTF-8 without control characters */
@@ -40,74 +37,87 @@ struct sl_soft_write {
     char bytes[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
 
-/* Set a key of this node, or delete it. Commands (command.h) with a struct sl_soft_write, which may
- * be cut off after its value. 0; -EINVAL: malformed; -ENOENT: there is no such key to delete;
- * -EPERM: the key begins with starling/; -EDQUOT: this node has as many keys
- * or bytes as one member may have; -ENOSPC: the table is full; -EMSGSIZE: longer than a frame of
- * this node; -EAGAIN: no room before a grace period ends; -EOPNOTSUPP: this node keeps no soft
- * state; -ESHUTDOWN: leaving or left. */
+/*
+ * Engine commands: set or delete one of this node's keys. The argument is a struct sl_soft_write,
+ * which may be truncated after the value. Return 0 or:
+ * - -EINVAL: The argument is malformed.
+ * - -ENOENT: The key to delete does not exist.
+ * - -EPERM: The key has the reserved prefix "starling/".
+ * - -EDQUOT: The per-member key or byte limit is reached.
+ * - -ENOSPC: The table is full.
+ * - -EMSGSIZE: The entry does not fit in a frame.
+ * - -EAGAIN: No space is available until a grace period ends.
+ * - -EOPNOTSUPP: Key-value state is disabled.
+ * - -ESHUTDOWN: The node is leaving or has left.
+ */
 int sl_soft_set(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
 int sl_soft_delete(struct sl_engine *engine, uint64_t now_ns, const void *write, uint32_t bytes);
-/* Checks for arguments that sl_soft_set() and sl_soft_delete() refuse on any node. 0, -EINVAL or
- * -EPERM. Pure. */
+/* Validate a write without an engine. Return 0, -EINVAL, or -EPERM. */
 int sl_soft_check(const struct sl_soft_write *write, uint32_t bytes);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
 /* A copy of one key and its value. */
 struct sl_soft_item {
-    uint64_t id;       /* the item's id; grows within a list */
-    uint64_t owner_id; /* member */
-    uint64_t version;  /* when the owner set it, by its clock: microseconds since 1970 */
-    uint64_t left_ns;  /* until the value expires; 0: it does not */
-    int64_t number;    /* SL_VALUE_NUMBER */
+    uint64_t id; /* item ID, by which lists are sorted */
+    uint64_t owner_id;
+    uint64_t version; /* the originator's Unix time of the write, in microseconds */
+    uint64_t left_ns; /* remaining TTL, or 0 if the value never expires */
+    int64_t number;   /* SL_VALUE_NUMBER */
     uint16_t value_bytes;
     uint8_t type;      /* enum sl_value_type */
-    uint8_t is_orphan; /* its owner is dead or has left */
+    uint8_t is_orphan; /* the originator is dead or has left */
     uint8_t key_bytes;
     uint8_t reserved[2];
-    char key[SL_KEY_BYTES_MAX + 1];         /* terminated by a zero */
-    char owner_name[SL_NAME_BYTES_MAX + 1]; /* only the control socket fills it in; empty: it is not
-                                               known */
-    uint8_t value[SL_VALUE_BYTES_MAX + 1];  /* has room for a zero */
+    char key[SL_KEY_BYTES_MAX + 1];         /* NUL-terminated */
+    char owner_name[SL_NAME_BYTES_MAX + 1]; /* Set only by the control socket. Empty if unknown. */
+    uint8_t value[SL_VALUE_BYTES_MAX + 1];  /* includes space for a terminator */
 };
 
-/* NULL: this node keeps no soft state. */
+/* Return the key-value state, or NULL if it is disabled. */
 const struct sl_soft *sl_engine_soft(const struct sl_engine *engine);
 
-/* Returns a histogram of how old other members' values are when rumors bring them, in ns. It
- * depends on the clocks of both nodes. NULL: there is no soft state. */
+/*
+ * Return the histogram of value ages on arrival by gossip, in ns, or NULL if key-value state is
+ * disabled. Clock skew affects the ages.
+ */
 const struct sl_histogram *sl_engine_state_age(const struct sl_engine *engine);
 
-/* Returns what lib/gossip/feed/watch.h needs. */
+/* Return the subscriber table, for use with lib/gossip/feed/watch.h. */
 struct sl_watches *sl_engine_watches(struct sl_engine *engine);
 
-/* Copies the value of an owner's key. now_ns: on the engine's clock. false: there is none. */
-bool sl_soft_get(const struct sl_soft *soft, uint64_t owner_id, const char *key, size_t key_bytes,
-                 uint64_t now_ns, struct sl_soft_item *out);
+/* Copy a member's value. `now_ns` is engine time. Return false if there is no such value. */
+bool sl_soft_get(const struct sl_soft *soft, uint64_t originator_id, const char *key,
+                 size_t key_bytes, uint64_t now_ns, struct sl_soft_item *out);
 
-/* Like sl_soft_get(), for a program that reads a key often. The key's id does not change, and
- * computing it takes a third of the time of a read. key_bytes: 1..SL_KEY_BYTES_MAX. */
-uint64_t sl_soft_id(const struct sl_soft *soft, uint64_t owner_id, const char *key,
+/*
+ * sl_soft_get() in two steps, so that frequent readers can cache the ID. Computing it costs a third
+ * of a read. `key_bytes` must be 1 to SL_KEY_BYTES_MAX.
+ */
+uint64_t sl_soft_id(const struct sl_soft *soft, uint64_t originator_id, const char *key,
                     size_t key_bytes);
 bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
                        struct sl_soft_item *out);
 
-/* Counts the records of a member's state and events that found no room at this node, since it
- * learned of the member. Each comes again with the next repair, and counts again. */
-uint32_t sl_engine_refused(const struct sl_engine *engine, uint64_t owner_id);
+/*
+ * Return how many of a member's key-value and event records were rejected for lack of capacity.
+ * Anti-entropy resends them, so one record can count repeatedly.
+ */
+uint32_t sl_engine_refused(const struct sl_engine *engine, uint64_t originator_id);
 
-/* Which items a list has. All zero: all of them. */
+/* Item filter. A zeroed query matches all items. */
 struct sl_soft_query {
-    uint64_t owner_id;    /* 0: any owner */
-    uint64_t after_id;    /* only items with a greater id: the last one of the page before */
+    uint64_t owner_id;    /* 0 matches any originator */
+    uint64_t after_id;    /* pagination cursor: the last ID of the previous page */
     uint8_t prefix_bytes; /* only keys that begin with `prefix` */
     char prefix[SL_KEY_BYTES_MAX];
 };
 
-/* Copies up to `count` items in the order of their ids. Returns how many; fewer than `count`: there
- * are no more. An item that stays known is on exactly one page. With an owner it looks at that
- * owner's items only, else at all of them. */
+/*
+ * Copy up to `count` items in ID order and return how many. A short count marks the last page. An
+ * item that exists throughout appears on exactly one page. A query without an originator scans all
+ * items.
+ */
 uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *query,
                       uint64_t now_ns, struct sl_soft_item *out, uint32_t count);
 

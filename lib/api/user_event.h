@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * User events: a name and some bytes that one member sends and all members report once, as an event
- * of type USER (engine_event.h). Each has a Lamport time: greater than that of every event that its
- * sender had seen (Lamport 1978). Members remember an event for SL_USER_EVENT_KEPT_NS, so a member
- * that was out of reach for a shorter time gets it afterwards. A member that joins does not report
- * events from before. Senders use only half of the room that receivers have. If many members send
- * much at once, a receiver may still lack room: it counts SL_DROP_STATE_FULL then.
+ * User events: named broadcasts that each member delivers once, as a USER event (engine_event.h),
+ * with a Lamport timestamp (Lamport 1978).
+ *
+ * Events are retained for SL_USER_EVENT_KEPT_NS, so they survive shorter partitions. A new member
+ * does not deliver events from before it joined. Senders use only half of the receivers' capacity,
+ * but concurrent bursts can still cause SL_DROP_STATE_FULL.
  */
 #include <stdint.h>
 
@@ -23,14 +23,20 @@ struct sl_user_event {
     char bytes[SL_NAME_BYTES_MAX + SL_USER_EVENT_BYTES_MAX];
 };
 
-/* Sends an event. A command (command.h) with a struct sl_user_event, which may be cut off after its
- * payload. 0; -EINVAL: malformed; -EDQUOT: this node has sent as many events lately as one member
- * may; -ENOSPC: all members together have reached their limit; -EMSGSIZE: longer than a frame of
- * this node; -EAGAIN: no room before a grace period ends; -EOPNOTSUPP: this node takes no part in
- * events; -ESHUTDOWN: leaving or left. */
+/*
+ * Engine command: broadcast an event. The argument is a struct sl_user_event, which may be
+ * truncated after the payload. Return 0 or:
+ * - -EINVAL: The event is malformed.
+ * - -EDQUOT: The per-member limit on recent events is reached.
+ * - -ENOSPC: The cluster-wide limit is reached.
+ * - -EMSGSIZE: The event does not fit in a frame.
+ * - -EAGAIN: No space is available until a grace period ends.
+ * - -EOPNOTSUPP: User events are disabled.
+ * - -ESHUTDOWN: The node is leaving or has left.
+ */
 int sl_user_event_send(struct sl_engine *engine, uint64_t now_ns, const void *event,
                        uint32_t bytes);
-/* Checks that the event is well formed: 0 or -EINVAL. Pure. */
+/* Validate an event without an engine. Return 0 or -EINVAL. */
 int sl_user_event_check(const struct sl_user_event *event, uint32_t bytes);
 
 __END_DECLS

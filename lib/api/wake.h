@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * One thread wakes another that sleeps, without a system call if that one is awake. The sleeper
- * arms the wake, and then checks its inputs once more before it sleeps; the other thread publishes
- * an input, and then calls. A call wakes at most once per arming. The host provides the function
- * that wakes: the daemon's writes to an eventfd.
+ * Cross-thread wakeup that needs no system call while the consumer is awake. The consumer arms it,
+ * rechecks its inputs, and then sleeps. The producer publishes an input and then signals. The
+ * callback (an eventfd write in the daemon) runs at most once per arming.
  */
 #include <stddef.h>
 #include <stdint.h>
@@ -15,14 +14,13 @@ struct sl_wake {
     void *context;
 };
 
-/* Called by the thread that will sleep. Inputs published before a call that did not wake are
- * visible afterwards. */
+/* Call before sleeping. Afterward, all inputs published before an earlier signal are visible. */
 static inline void sl_wake_arm(struct sl_wake *w)
 {
     __atomic_exchange_n(&w->armed, 1, __ATOMIC_ACQ_REL);
 }
 
-/* Called by the other thread, after publishing. NULL: no thread sleeps. */
+/* Wake the consumer if it is armed. Call after publishing an input. `w` may be NULL. */
 static inline void sl_wake_call(struct sl_wake *w)
 {
     if (w != NULL && __atomic_exchange_n(&w->armed, 0, __ATOMIC_ACQ_REL) != 0)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The subscribers of an engine's soft state; lib/gossip/feed/watch.h opens and closes them. */
+/* The table of key-value subscribers, managed by lib/gossip/feed/watch.h. */
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -9,8 +9,8 @@
 struct sl_watch;
 
 struct sl_watches {
-    struct sl_watch *all[SL_WATCHES_MAX]; /* NULL: free. The subscribers' thread stores, the
-                                             engine's loads */
+    /* Free entries are NULL. Written by the subscribers' thread and read by the engine. */
+    struct sl_watch *all[SL_WATCHES_MAX];
 };
 
 static inline bool sl_watches_are_none(const struct sl_watches *watches)

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A member's whole state in one 64-bit word: generation (40 bits) | refutations (22) | status (2).
+ * A member's 64-bit state word: generation (40 bits) | refutations (22) | status (2). The first two
+ * fields form the SWIM incarnation number.
  *
- * The merge rule is max(): a higher incarnation wins, and within one incarnation LEFT > DEAD >
- * SUSPECT > ALIVE. max() is commutative, associative and idempotent, so lost, duplicated and
- * reordered records cannot make two views differ for good.
+ * Words merge with max(): the higher incarnation wins, and then LEFT > DEAD > SUSPECT > ALIVE.
+ * Because max() is commutative, associative, and idempotent, views converge despite duplicated and
+ * reordered records.
  *
- * An operator may also remove a gone member. The two bits of status are used up, and a third would
- * change every word on the wire. So REMOVED is a bit beside the word, set only with status LEFT,
- * and ranks above LEFT as if it were the word's lowest bit.
+ * REMOVED does not fit in the status bits. It is a separate flag, set only with LEFT, that compares
+ * as if it were the word's lowest bit.
  *
- * Word 0 means "no such member": generations start at 1.
+ * Generations start at 1, so word 0 means "no such member".
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,8 +30,10 @@ enum sl_status {
  * receives. */
 #define SL_GENERATION_MAX  ((1ull << SL_GENERATION_BITS) - (1ull << 20))
 
-/* generation: start time in seconds since 1970, or one more than an earlier life's if the clock
- * went backwards. */
+/*
+ * Build a state word. The generation is the Unix time at startup, or the previous generation plus
+ * one if the clock went backward.
+ */
 static inline uint64_t sl_word(uint64_t generation, uint32_t refutations, enum sl_status status)
 {
     return generation << (SL_REFUTATION_BITS + 2) | (uint64_t)refutations << 2 | (uint64_t)status;
@@ -70,7 +72,9 @@ static inline bool sl_word_is_live(uint64_t word)
     return word != 0 && sl_word_status(word) <= SL_SUSPECT;
 }
 
-/* Is `word` a death of an earlier incarnation of the life that `held` shows as live? */
+/*
+ * Return true if `word` is a DEAD that the stored word `held` refutes within the same generation.
+ */
 static inline bool sl_word_is_refuted_death(uint64_t word, uint64_t held)
 {
     return sl_word_status(word) == SL_DEAD && word < held && sl_word_is_live(held) &&
@@ -82,36 +86,40 @@ static inline bool sl_word_is_accusation(uint64_t word)
     return ((word ^ word >> 1) & 1) != 0;
 }
 
-/* Valid on the wire: generation 1..SL_GENERATION_MAX. A word that others may have invented (all but
-   ALIVE) must leave room for its refutation, which must be acceptable itself. */
+/*
+ * Return true if the word is valid on the wire: its generation is 1 to SL_GENERATION_MAX and,
+ * unless it is ALIVE, a higher valid incarnation exists to refute it.
+ */
 static inline bool sl_word_is_acceptable(uint64_t word)
 {
-    uint64_t least = 1ull << SL_REFUTATION_BITS;
-    uint64_t most = SL_GENERATION_MAX << SL_REFUTATION_BITS | SL_REFUTATION_MAX;
-    uint64_t room = sl_word_status(word) != SL_ALIVE ? 1 : 0;
-    return sl_word_incarnation(word) - least <= most - least - room;
+    uint64_t min = 1ull << SL_REFUTATION_BITS;
+    uint64_t max = SL_GENERATION_MAX << SL_REFUTATION_BITS | SL_REFUTATION_MAX;
+    uint64_t headroom = sl_word_status(word) != SL_ALIVE ? 1 : 0;
+    return sl_word_incarnation(word) - min <= max - min - headroom;
 }
 
-/* Generations are start times, so none is much later than now. The bound is far off, because clocks
- * are wrong by decades. It moves on with time, so that a member can refute every accepted word
- * within a second. No correct clock shows less than the epoch, so a node without a clock uses the
- * epoch. */
+/*
+ * Generations are start times, so those far in the future are rejected. The margin is large because
+ * clocks can be wrong by decades. The limit advances with time, so any accepted word can be refuted
+ * within a second. Clock readings before the epoch are clamped to it.
+ */
 #define SL_GENERATION_EPOCH_S 1767225600ull /* 2026-01-01 */
 #define SL_GENERATION_AHEAD_S (1ull << 30)  /* 34 years */
 
-/* The greatest generation to start with: all members accept it, whatever their clocks show, and it
- * leaves room for later lives. A later time means a wrong clock, or that 34 years have passed. Then
- * each life's generation is one above the last. */
+/*
+ * The highest initial generation. Every member accepts it regardless of its clock, and it leaves
+ * headroom for restarts. Beyond this time, each restart increments the generation by one.
+ */
 #define SL_GENERATION_START_MAX (SL_GENERATION_EPOCH_S + SL_GENERATION_AHEAD_S - (1ull << 20))
 
-/* The greatest word that is accepted at this time (seconds since 1970, by this node's clock). */
+/* Return the highest word that is acceptable at Unix time `wall_s`. */
 static inline uint64_t sl_word_most(uint64_t wall_s)
 {
     uint64_t now_s = wall_s > SL_GENERATION_EPOCH_S ? wall_s : SL_GENERATION_EPOCH_S;
-    uint64_t most = now_s + SL_GENERATION_AHEAD_S;
-    if (now_s >= SL_GENERATION_MAX || most > SL_GENERATION_MAX)
-        most = SL_GENERATION_MAX;
-    return sl_word(most, SL_REFUTATION_MAX, SL_LEFT);
+    uint64_t max = now_s + SL_GENERATION_AHEAD_S;
+    if (now_s >= SL_GENERATION_MAX || max > SL_GENERATION_MAX)
+        max = SL_GENERATION_MAX;
+    return sl_word(max, SL_REFUTATION_MAX, SL_LEFT);
 }
 
 static inline uint64_t sl_word_merge(uint64_t a, uint64_t b)

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Implements starling/node.h: an engine and one lane, driven by the application's thread. */
 #include "lib/embed/embedded.h"
 
 #include <errno.h>
@@ -15,9 +16,9 @@
 #include "lib/embed/spare.h"
 #include "lib/starling/node.h"
 
-/* ---- the engine's host, made of the embedder's functions ---- */
+/* ---- Engine callbacks ---- */
 
-static bool host_lend(void *context, struct sl_buffer *buffer)
+static bool host_alloc_buffer(void *context, struct sl_buffer *buffer)
 {
     struct sl_node *node = context;
     uint8_t *frame = node->own->frame;
@@ -79,7 +80,7 @@ static void host_retire(void *context, struct sl_retire_ticket *ticket)
     sl_node_retire(node, ticket);
 }
 
-static void host_check(void *context, const struct sl_input *input)
+static void host_queue_verification(void *context, const struct sl_input *input)
 {
     const struct sl_node *node = context;
     if (!sl_node_trust_enqueue(node->own->trust, input))
@@ -93,22 +94,21 @@ static void host_sign(void *context, const uint8_t *message, size_t bytes,
     sl_ed25519_sign(&node->own->trust->credentials.node_key, message, bytes, signature);
 }
 
-/* The functions that the engine calls. */
-static struct sl_host node_host(struct sl_node *node)
+static struct sl_host make_host_callbacks(struct sl_node *node)
 {
     return (struct sl_host){
         .context = node,
-        .lend = host_lend,
+        .lend = host_alloc_buffer,
         .send = host_send,
         .event = host_event,
         .retire = host_retire,
-        .check = host_check,
+        .check = host_queue_verification,
         .sign = host_sign,
     };
 }
 
-/* Passes events to the embedder's `event`, if there is one, until that destroys the node. */
-static void node_report(struct sl_node *node)
+/* Deliver queued events to the application's callback. Stop if the callback destroys the node. */
+static void deliver_events(struct sl_node *node)
 {
     const struct sl_node_options *o = &node->options;
     if (o->event == NULL)
@@ -125,18 +125,18 @@ static void node_report(struct sl_node *node)
 struct listing {
     struct sl_counter *out;
     size_t size;
-    unsigned room, count;
+    unsigned capacity, count;
 };
 
-/* Skips the buckets of histograms, because their `item` texts do not outlast the call. */
-static void take(void *context, const struct sl_metric *metric)
+/* Histogram buckets are skipped because their `item` strings are temporary. */
+static void append_counter(void *context, const struct sl_metric *metric)
 {
     struct listing *to = context;
     const struct sl_counter counter = {
         .name = metric->name, .item = metric->item, .value = metric->value};
     if (strcmp(metric->label, "up_to_ns") == 0)
         return;
-    if (to->count < to->room)
+    if (to->count < to->capacity)
         sl_sized_store(to->out, to->size, to->count, &counter);
     to->count++;
 }
@@ -157,16 +157,16 @@ unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, un
 {
     SL_NODE_LOCK(node);
     struct sl_node_stats stats;
-    struct listing to = {.out = out, .room = out != NULL ? count : 0};
+    struct listing to = {.out = out, .capacity = out != NULL ? count : 0};
     const struct sl_engine *engine = sl_node_engine(node);
-    if (engine == NULL || (to.room > 0 && (to.size = SL_SIZE_OF(out, value)) == 0))
+    if (engine == NULL || (to.capacity > 0 && (to.size = SL_SIZE_OF(out, value)) == 0))
         return 0;
     sl_node_read_stats(node, engine, &stats);
-    sl_metrics_show(&stats, take, &to);
+    sl_metrics_show(&stats, append_counter, &to);
     return to.count;
 }
 
-/* ---- handles, which stay readable after their end ---- */
+/* ---- Handles ---- */
 
 #define ANONYMOUS (MAP_PRIVATE | MAP_ANONYMOUS)
 
@@ -185,42 +185,42 @@ void sl_handle_end(void *handle, size_t bytes)
         memset(handle, 0, bytes);
 }
 
-/* ---- a node's memory, its beginning and its end ---- */
+/* ---- Creation and destruction ---- */
 
-static int check_functions(const struct sl_node_options *o, char *why)
+static int check_callbacks(const struct sl_node_options *o, char *errbuf)
 {
     if (o->send == NULL)
-        return sl_node_refuse(why, "options.send is NULL: the node must be able to send frames");
+        return sl_node_refuse(errbuf, "options.send is NULL: the node must be able to send frames");
     if ((o->alloc_frame == NULL) != (o->free_frame == NULL))
         return sl_node_refuse(
-            why, "options.alloc_frame and options.free_frame belong together: set both or none");
+            errbuf, "options.alloc_frame and options.free_frame belong together: set both or none");
     if ((o->allocate == NULL) != (o->release == NULL))
         return sl_node_refuse(
-            why, "options.allocate and options.release belong together: set both or none");
+            errbuf, "options.allocate and options.release belong together: set both or none");
     return 0;
 }
 
-/* Takes the parts of a node's memory. With a dry arena it only counts. */
-static void carve(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c)
+/* Allocate the node's buffers from the arena. A dry arena only measures them. */
+static void alloc_buffers(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c)
 {
-    const bool lends = node->options.alloc_frame != NULL;
+    const bool has_frame_allocator = node->options.alloc_frame != NULL;
     struct sl_node_own *own = sl_arena_take(arena, 1, sizeof(*own));
     struct sl_input *input = sl_arena_take(arena, 1, sl_input_bytes(c->frame_bytes));
-    uint8_t *frame = sl_arena_take(arena, lends ? 0 : 1, c->frame_bytes);
+    uint8_t *frame = sl_arena_take(arena, has_frame_allocator ? 0 : 1, c->frame_bytes);
     void *feed = sl_arena_take(arena, 1, sl_feed_bytes(SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS));
     if (own == NULL)
         return;
     *own = (struct sl_node_own){
-        .frame_bytes = c->frame_bytes, .input = input, .frame = lends ? NULL : frame};
+        .frame_bytes = c->frame_bytes, .input = input, .frame = has_frame_allocator ? NULL : frame};
     node->own = own;
     node->feed = sl_feed_init(feed, SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS, NULL);
 }
 
 /* Creates the engine in what is left of the arena. 0 or -errno. */
-static int begin(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c,
-                 uint64_t now_ns)
+static int start_engine(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c,
+                        uint64_t now_ns)
 {
-    const struct sl_host host = node_host(node);
+    const struct sl_host host = make_host_callbacks(node);
     const uint64_t unix_ns = node->options.unix_time_ns, zero_us = sl_node_zero_us(now_ns, unix_ns);
     struct sl_node_own *own = node->own;
     node->cluster = sl_cluster_from_name(c->cluster_name);
@@ -241,18 +241,18 @@ static int begin(struct sl_node *node, struct sl_arena *arena, const struct sl_c
     return sl_engine_set_wall(node->engine, now_ns, &zero_us, sizeof(zero_us));
 }
 
-/* 0 or -ENOMEM. */
-static int allocate(struct sl_node *node, const struct sl_config *c, struct sl_arena *arena)
+/* Allocate the arena and the node's buffers. Return 0 or -ENOMEM. */
+static int alloc_arena(struct sl_node *node, const struct sl_config *c, struct sl_arena *arena)
 {
     *arena = sl_arena_dry();
-    carve(node, arena, c);
+    alloc_buffers(node, arena, c);
     const size_t bytes = arena->used_bytes + sl_engine_arena_bytes(c, NULL);
     void *memory = sl_node_allocate(&node->options, bytes + SL_CACHE_LINE);
     if (memory == NULL)
         return -ENOMEM;
     uintptr_t at = ((uintptr_t)memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
     *arena = (struct sl_arena){(uint8_t *)at, bytes, 0};
-    carve(node, arena, c);
+    alloc_buffers(node, arena, c);
     node->own->memory = memory;
     return 0;
 }
@@ -262,34 +262,34 @@ struct creation {
     struct sl_node_trust *trust;
     struct sl_config config;
     uint64_t now_ns;
-    char *why;
+    char *errbuf;
 };
 
-static int build(void *argument)
+static int init_node(void *argument)
 {
     struct creation *c = argument;
     struct sl_node *node = c->node;
     const struct sl_node_options *o = &node->options;
     struct sl_arena arena;
-    int rc = sl_node_sealing_create(o, &c->config, &node->sealing, c->why);
+    int rc = sl_node_sealing_create(o, &c->config, &node->sealing, c->errbuf);
     if (rc == 0)
-        rc = sl_node_trust_create(o, &c->config, &c->trust, c->why);
+        rc = sl_node_trust_create(o, &c->config, &c->trust, c->errbuf);
     if (rc == 0 && node->sealing != NULL)
         rc = sl_key_store_open_lane(node->sealing, &c->config);
     if (rc == 0 && c->trust != NULL)
         rc = sl_node_trust_open(o, c->trust, &c->config);
     if (rc == 0)
-        rc = allocate(node, &c->config, &arena);
+        rc = alloc_arena(node, &c->config, &arena);
     if (rc != 0)
         return rc;
     node->own->trust = c->trust;
-    rc = begin(node, &arena, &c->config, c->now_ns);
+    rc = start_engine(node, &arena, &c->config, c->now_ns);
     if (rc == 0 && node->settings.start_drained)
         rc = sl_node_start_drained(node->engine, c->now_ns, NULL, 0);
     return rc;
 }
 
-static void end(struct sl_node *node, struct sl_node_trust *trust)
+static void free_node(struct sl_node *node, struct sl_node_trust *trust)
 {
     sl_key_store_destroy(node->sealing);
     if (trust != NULL)
@@ -302,44 +302,44 @@ static void end(struct sl_node *node, struct sl_node_trust *trust)
 }
 
 int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **out,
-                   char why[SL_ERRBUF_SIZE])
+                   char errbuf[SL_ERRBUF_SIZE])
 {
     if (out == NULL)
-        return sl_node_refuse(why, "the place for the node is NULL");
+        return sl_node_refuse(errbuf, "the place for the node is NULL");
     *out = NULL;
     struct sl_node *node = sl_handle_create(sizeof(*node));
-    struct creation c = {.node = node, .now_ns = now_ns, .why = why};
+    struct creation c = {.node = node, .now_ns = now_ns, .errbuf = errbuf};
     if (node == NULL)
-        return sl_node_lacks_memory(why);
+        return sl_node_lacks_memory(errbuf);
     int rc = sl_node_configure(options, &node->options, &c.config, &node->fastprobe,
-                               &node->ownership, &node->settings, why);
+                               &node->ownership, &node->settings, errbuf);
     node->guard = (struct sl_guard){false, node->options.failed, node->options.context};
     if (rc == 0)
-        rc = check_functions(&node->options, why);
+        rc = check_callbacks(&node->options, errbuf);
     if (rc == 0)
-        rc = sl_guard_run(&node->guard, build, &c);
+        rc = sl_guard_run(&node->guard, init_node, &c);
     if (rc == 0) {
         *out = node;
         return 0;
     }
-    end(node, c.trust);
+    free_node(node, c.trust);
     if (rc == -ENOTRECOVERABLE)
-        (void)sl_node_refuse(why, "an assertion has failed; please report it, with the options");
-    return rc == -ENOMEM ? sl_node_lacks_memory(why) : rc;
+        (void)sl_node_refuse(errbuf, "an assertion has failed; please report it, with the options");
+    return rc == -ENOMEM ? sl_node_lacks_memory(errbuf) : rc;
 }
 
-/* Gives all memory back. */
-static void node_end(struct sl_node *node)
+static void free_running_node(struct sl_node *node)
 {
-    end(node, node->own->trust);
+    free_node(node, node->own->trust);
 }
 
-/* ---- the embedder's calls into a running node ---- */
+/* ---- Calls into a running node ---- */
 
-/* The node calls `send` and others while it works. If one of these called the node, or handed a
- * frame to another node that answers at once, its tables would change in the middle of an
- * operation. false: that is so, and the call must do nothing. */
-static bool enter(struct sl_node_own *own, uint64_t now_ns)
+/*
+ * Mark the node busy and advance its clock. Return false on reentry from a callback such as `send`,
+ * which would modify the tables in the middle of an operation.
+ */
+static bool enter_node(struct sl_node_own *own, uint64_t now_ns)
 {
     if (own->is_working)
         return false;
@@ -349,28 +349,28 @@ static bool enter(struct sl_node_own *own, uint64_t now_ns)
     return true;
 }
 
-/* NULL: the node has ended, or its engine runs in a worker of a DPDK program. */
-static struct sl_node_own *own_of(const struct sl_node *node)
+/* Return NULL if the node was destroyed or its engine runs on a DPDK worker. */
+static struct sl_node_own *get_local_state(const struct sl_node *node)
 {
     return node != NULL ? node->own : NULL;
 }
 
 uint64_t sl_node_deadline(const struct sl_node *node)
 {
-    const struct sl_node_own *own = own_of(node);
+    const struct sl_node_own *own = get_local_state(node);
     return own != NULL && !sl_guard_is_off(&node->guard) ? own->step.next_deadline_ns : UINT64_MAX;
 }
 
-/* The node may have ended afterwards. */
-static void leave(struct sl_node *node)
+/* Clear the busy flag and deliver events. The event callback may destroy the node. */
+static void exit_node(struct sl_node *node)
 {
     struct sl_node_own *own = node->own;
     own->is_working = false;
-    if (own->is_reporting) /* `event` has called the node */
+    if (own->is_reporting) /* reentered from the event callback */
         return;
-    node_report(node);
+    deliver_events(node);
     if (own->must_end)
-        node_end(node);
+        free_running_node(node);
 }
 
 uint64_t sl_node_now_ns(const struct sl_node *node)
@@ -379,7 +379,7 @@ uint64_t sl_node_now_ns(const struct sl_node *node)
                                     : node->read_clock(node);
 }
 
-static void step(struct sl_node *node, const struct sl_input *input)
+static void step_engine(struct sl_node *node, const struct sl_input *input)
 {
     struct sl_node_own *own = node->own;
     own->step = sl_engine_step(node->engine, own->now_ns, input);
@@ -395,7 +395,7 @@ static void step(struct sl_node *node, const struct sl_input *input)
     own->spare_bytes = 0;
 }
 
-/* Holds a full burst of all CPU budgets in long packets, which is about 120 of them. */
+/* Holds the largest burst of full-size packets that the CPU budgets admit, about 120. */
 #define VERIFY_QUEUE_INPUTS 256
 
 int sl_node_defer_verification(struct sl_node *node)
@@ -421,8 +421,8 @@ static int verify_and_merge(void *argument)
     struct sl_node *node = argument;
     struct sl_node_own *own = node->own;
     const struct sl_input *input = sl_node_trust_next(own->trust, own->zero_ns + own->now_ns);
-    if (!sl_guard_is_off(&node->guard) && enter(own, sl_node_now_ns(node)))
-        step(node, input);
+    if (!sl_guard_is_off(&node->guard) && enter_node(own, sl_node_now_ns(node)))
+        step_engine(node, input);
     return 0;
 }
 
@@ -431,12 +431,12 @@ void sl_node_verify_next(struct sl_node *node)
     if (!sl_node_has_unverified(node))
         return;
     (void)sl_guard_run(&node->guard, verify_and_merge, node);
-    leave(node);
+    exit_node(node);
 }
 
 struct command {
     struct sl_node *node;
-    sl_command_run_fn run; /* NULL: only what is due is done */
+    sl_command_run_fn run; /* NULL only steps the engine */
     const void *arguments;
     uint32_t bytes;
 };
@@ -447,7 +447,7 @@ static int run_command(void *argument)
     struct sl_node *node = c->node;
     const int rc =
         c->run != NULL ? c->run(node->engine, node->own->now_ns, c->arguments, c->bytes) : 0;
-    step(node, NULL);
+    step_engine(node, NULL);
     return rc;
 }
 
@@ -465,14 +465,15 @@ int sl_node_run_here(struct sl_node *node, uint64_t now_ns, sl_command_run_fn ru
                      const void *arguments, uint32_t bytes)
 {
     struct command command = {node, run, arguments, bytes};
-    if (!enter(node->own, now_ns))
+    if (!enter_node(node->own, now_ns))
         return -EDEADLK;
     const int rc = sl_guard_run(&node->guard, run_command, &command);
-    leave(node);
+    exit_node(node);
     return rc;
 }
 
-static int join(struct sl_engine *engine, uint64_t now_ns, const void *seeds, uint32_t bytes)
+static int join_command(struct sl_engine *engine, uint64_t now_ns, const void *seeds,
+                        uint32_t bytes)
 {
     return sl_engine_join(engine, now_ns, seeds, bytes / (uint32_t)sizeof(struct sl_endpoint));
 }
@@ -486,7 +487,7 @@ int sl_node_join(struct sl_node *node, uint64_t now_ns, const struct sl_endpoint
         if (!sl_endpoint_is_set(&seeds[i]))
             return -EINVAL;
     }
-    return sl_node_run(node, now_ns, join, seeds, count * (uint32_t)sizeof(*seeds));
+    return sl_node_run(node, now_ns, join_command, seeds, count * (uint32_t)sizeof(*seeds));
 }
 
 struct link {
@@ -515,29 +516,29 @@ int sl_node_leave(struct sl_node *node, uint64_t now_ns)
     return sl_node_run(node, now_ns, sl_command_leave, NULL, 0);
 }
 
-int sl_node_set_keys(struct sl_node *node, const char *keys, char why[SL_ERRBUF_SIZE])
+int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRBUF_SIZE])
 {
     SL_NODE_LOCK(node);
     if (sl_node_engine(node) == NULL)
         return -EBADF;
     if (sl_guard_is_off(&node->guard))
         return -ENOTRECOVERABLE;
-    if (node->own != NULL && node->own->is_working) /* the keys may be in use further up */
+    if (node->own != NULL && node->own->is_working) /* a caller may be using the keys */
         return -EDEADLK;
     struct sl_key_store *sealing = node->sealing;
     if (keys == NULL)
-        return sl_node_refuse(why, "the text of the keys is NULL");
+        return sl_node_refuse(errbuf, "the text of the keys is NULL");
     if (sealing == NULL)
-        return sl_node_refuse(why, "the node was created without keys, so it never has any");
+        return sl_node_refuse(errbuf, "the node was created without keys, so it never has any");
     if (sl_retire_is_pending(&sealing->ticket))
         return -EAGAIN;
-    int rc = sl_node_sealing_set(sealing, keys, sl_node_now_ns(node), why);
+    int rc = sl_node_sealing_set(sealing, keys, sl_node_now_ns(node), errbuf);
     if (rc != 0)
         return rc;
     sealing->ticket.pending = 1;
     sl_node_retire(node, &sealing->ticket);
-    const struct sl_key_note note = sl_key_ring_note(sealing->node.ring);
-    return sl_node_run(node, 0, sl_engine_note_keys, &note, sizeof(note));
+    const struct sl_key_note info = sl_key_ring_note(sealing->node.ring);
+    return sl_node_run(node, 0, sl_engine_note_keys, &info, sizeof(info));
 }
 
 int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_time_ns)
@@ -558,7 +559,7 @@ struct arrival {
     struct sl_frame_io io;
 };
 
-static int receive(void *argument)
+static int process_frame(void *argument)
 {
     struct arrival *a = argument;
     struct sl_node *node = a->node;
@@ -575,37 +576,37 @@ static int receive(void *argument)
     else if (verdict == SL_VERDICT_RELAY)
         o->send(o->context, a->io.bytes, a->io.length_bytes, &a->io.to);
     if (a->io.to_engine)
-        step(node, own->input);
+        step_engine(node, own->input);
     return 0;
 }
 
 void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t frame_bytes,
-                     size_t room_bytes, const struct sl_endpoint *from)
+                     size_t capacity_bytes, const struct sl_endpoint *from)
 {
-    struct sl_node_own *own = own_of(node);
-    if (own == NULL || frame == NULL || from == NULL || frame_bytes > room_bytes ||
-        !enter(own, now_ns))
+    struct sl_node_own *own = get_local_state(node);
+    if (own == NULL || frame == NULL || from == NULL || frame_bytes > capacity_bytes ||
+        !enter_node(own, now_ns))
         return;
     struct arrival a = {node,
                         {.bytes = frame,
                          .length_bytes = (uint32_t)frame_bytes,
-                         .room_bytes = (uint32_t)room_bytes,
+                         .room_bytes = (uint32_t)capacity_bytes,
                          .from = *from}};
     a.io.from.plane = from->plane != 0 && sl_endpoint_is_set(&node->options.second);
-    (void)sl_guard_run(&node->guard, receive, &a);
+    (void)sl_guard_run(&node->guard, process_frame, &a);
     own->is_working = false;
     if (a.io.to_engine)
-        leave(node);
+        exit_node(node);
 }
 
 uint64_t sl_node_poll(struct sl_node *node, uint64_t now_ns)
 {
-    if (own_of(node) != NULL)
+    if (get_local_state(node) != NULL)
         (void)sl_node_run_here(node, now_ns, NULL, NULL, 0);
     return sl_node_deadline(node);
 }
 
-static bool has_open_ticket(const struct sl_node *node)
+static bool has_pending_grace_period(const struct sl_node *node)
 {
     const struct sl_retire_ticket *const *tickets = node->own->tickets;
     uint32_t i = 0;
@@ -624,10 +625,10 @@ int sl_node_destroy(struct sl_node *node)
         return -EPERM;
     if (own->is_working)
         return -EDEADLK;
-    if (has_open_ticket(node))
+    if (has_pending_grace_period(node))
         return -EBUSY;
     own->must_end = true;
-    if (!own->is_reporting) /* else leave() ends it */
-        node_end(node);
+    if (!own->is_reporting) /* otherwise exit_node() frees it */
+        free_running_node(node);
     return 0;
 }

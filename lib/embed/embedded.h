@@ -9,16 +9,18 @@ __BEGIN_DECLS
 void sl_node_read_stats(const struct sl_node *node, const struct sl_engine *engine,
                         struct sl_node_stats *stats);
 
-/* The engine's time, any thread. */
+/* Return the engine's time. Thread-safe. */
 uint64_t sl_node_now_ns(const struct sl_node *node);
 
-/* Begins a grace period, as the engine's host. */
+/*
+ * Start an RCU grace period through the application's callback. Without one, it ends immediately.
+ */
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket);
 
-/* Runs a command of the engine and what follows from it. */
+/* Run an engine command, followed by a step. Return the command's result or -errno. */
 int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
                 uint32_t bytes);
-/* Like sl_node_run(), but never through node->run. The node must have `own`. */
+/* Like sl_node_run(), but always on the calling thread. node->own must be set. */
 int sl_node_run_here(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
                      const void *arguments, uint32_t bytes);
 
@@ -37,10 +39,12 @@ bool sl_node_has_unverified(const struct sl_node *node);
  */
 void sl_node_verify_next(struct sl_node *node);
 
-/* A handle is memory for an object whose address a program keeps. After the object's end the
- * address stays readable and shows only zeros, so a call that comes too late is an error and no
- * crash. A forked child sees every handle as ended, so it cannot reuse its parent's nonces. An
- * ended handle takes address space, but no memory. Returns zeroed memory; NULL: there is none. */
+/*
+ * Allocate zeroed memory for an object exposed to the application, or return NULL. A destroyed
+ * handle stays mapped and reads as zeros, so use after destroy returns an error instead of
+ * crashing. This costs address space but no memory. Handles are also wiped on fork, so a child
+ * cannot reuse its parent's nonces.
+ */
 void *sl_handle_create(size_t bytes);
 
 void sl_handle_end(void *handle, size_t bytes);

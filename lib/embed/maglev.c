@@ -3,8 +3,8 @@
 
 #include "lib/base/mix.h"
 
-/* Taking a place costs about as much time as this many looks, because it is hard to predict. */
-#define TAKE_LOOKS 6
+/* Cost of assigning a slot, in slot probes. It is high because of the branch misprediction. */
+#define ASSIGN_COST 6
 
 bool sl_maglev_is_valid_size(uint32_t size)
 {
@@ -21,21 +21,21 @@ struct sl_place_order sl_maglev_order(uint64_t id, uint32_t size)
                                    .step = (uint32_t)(sl_mix(id, 2) % (size - 1) + 1)};
 }
 
-bool sl_maglev_fill(struct sl_maglev *m, uint32_t *places, uint32_t size,
-                    struct sl_place_order *orders, uint32_t count, int32_t looks)
+bool sl_maglev_fill(struct sl_maglev *m, uint32_t *slots, uint32_t size,
+                    struct sl_place_order *orders, uint32_t count, int32_t budget)
 {
-    while (m->taken < size && looks > 0) {
-        struct sl_place_order *order = &orders[m->turn];
+    while (m->filled < size && budget > 0) {
+        struct sl_place_order *order = &orders[m->next_member];
         uint32_t at = order->next;
-        for (; places[at] != SL_MAGLEV_FREE && looks > 0; looks--)
+        for (; slots[at] != SL_MAGLEV_FREE && budget > 0; budget--)
             at = at + order->step < size ? at + order->step : at + order->step - size;
         order->next = at;
-        if (places[at] != SL_MAGLEV_FREE)
+        if (slots[at] != SL_MAGLEV_FREE)
             break;
-        places[at] = m->turn;
-        m->taken++;
-        m->turn = m->turn + 1 < count ? m->turn + 1 : 0;
-        looks -= TAKE_LOOKS;
+        slots[at] = m->next_member;
+        m->filled++;
+        m->next_member = m->next_member + 1 < count ? m->next_member + 1 : 0;
+        budget -= ASSIGN_COST;
     }
-    return m->taken == size;
+    return m->filled == size;
 }

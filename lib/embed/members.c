@@ -29,7 +29,7 @@ bool sl_node_is_up(const struct sl_node *node, uint64_t id)
 static bool has_path(const struct sl_engine *engine, uint64_t id, unsigned plane)
 {
     const enum sl_path_state state = sl_engine_path(engine, id, plane);
-    if (state == SL_PATH_NONE) /* the node has one plane, or the two share only the other one */
+    if (state == SL_PATH_NONE) /* single plane, or only the other plane is shared */
         return plane == 0 && sl_engine_path(engine, id, 1) == SL_PATH_NONE;
     return state != SL_PATH_DOWN;
 }
@@ -47,8 +47,11 @@ bool sl_node_is_revoked(const struct sl_node *node, uint64_t id)
     return engine != NULL && sl_is_denied(engine, id);
 }
 
-/* Pools, and programs that know of only one network, need an address at which the member is. */
-static void use_second(struct sl_member *member)
+/*
+ * Replace a placeholder address with the second-plane address, so that pools and single-plane
+ * applications get a usable one.
+ */
+static void promote_second_address(struct sl_member *member)
 {
     struct sl_endpoint *real = sl_endpoint_is_v4(&member->second) ? &member->v4 : &member->v6;
     member->v4 = (struct sl_endpoint){.port = 0};
@@ -56,8 +59,8 @@ static void use_second(struct sl_member *member)
     real->plane = 0;
 }
 
-static void describe(const struct sl_engine *engine, uint64_t id, uint64_t word,
-                     const struct sl_cold *cold, struct sl_member *out)
+static void fill_member(const struct sl_engine *engine, uint64_t id, uint64_t word,
+                        const struct sl_cold *cold, struct sl_member *out)
 {
     const struct sl_identity identity = sl_cold_identity(cold);
     memset(out, 0, sizeof(*out));
@@ -74,7 +77,7 @@ static void describe(const struct sl_engine *engine, uint64_t id, uint64_t word,
     out->is_up = sl_engine_member_is_up(engine, id);
     out->second = sl_cold_second(cold);
     if (sl_is_stand_in(&out->v4, id))
-        use_second(out);
+        promote_second_address(out);
     for (unsigned plane = 0; plane < SL_PLANES; plane++)
         out->is_up_in[plane] = out->is_up && has_path(engine, id, plane);
     out->is_revoked = sl_is_denied(engine, id);
@@ -95,7 +98,7 @@ bool sl_node_member(const struct sl_node *node, uint64_t id, struct sl_member *o
     if (cold == NULL)
         return false;
     struct sl_member member;
-    describe(engine, id, word, cold, &member);
+    fill_member(engine, id, word, cold, &member);
     sl_sized_store(out, size, 0, &member);
     return true;
 }
@@ -114,7 +117,7 @@ unsigned sl_node_members(const struct sl_node *node, uint64_t after_id, struct s
     sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, UINT64_MAX);
     while (found < count && sl_view_range_next(&range, &item)) {
         struct sl_member member;
-        describe(engine, item.id, item.word, item.cold, &member);
+        fill_member(engine, item.id, item.word, item.cold, &member);
         sl_sized_store(out, size, found++, &member);
     }
     return found;

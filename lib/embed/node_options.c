@@ -22,27 +22,28 @@
 #define NEIGHBOR_INTERVAL_NS 10000000
 #define NEIGHBOR_MULTIPLIER  3
 
-int sl_node_refuse(char *why, const char *sentence)
+int sl_node_refuse(char *errbuf, const char *message)
 {
-    if (why != NULL)
-        snprintf(why, SL_ERRBUF_SIZE, "%s", sentence);
+    if (errbuf != NULL)
+        snprintf(errbuf, SL_ERRBUF_SIZE, "%s", message);
     return -EINVAL;
 }
 
-int sl_node_lacks_memory(char *why)
+int sl_node_lacks_memory(char *errbuf)
 {
-    (void)sl_node_refuse(why, "there is no memory; less is needed with fewer options.max_members");
+    (void)sl_node_refuse(errbuf,
+                         "there is no memory; less is needed with fewer options.max_members");
     return -ENOMEM;
 }
 
-/* false: it is not there, or too long. */
-static bool take_text(char *out, size_t out_bytes, const char *text)
+/* Return false if `text` is NULL or does not fit. */
+static bool copy_string(char *out, size_t out_bytes, const char *text)
 {
     return text != NULL && (size_t)snprintf(out, out_bytes, "%s", text) < out_bytes;
 }
 
 /* Other members would refuse an invalid identity silently. */
-static int check_identity(const struct sl_config *c, char *why)
+static int check_identity(const struct sl_config *c, char *errbuf)
 {
     const struct sl_identity identity = {.v4 = c->v4,
                                          .v6 = c->v6,
@@ -53,34 +54,34 @@ static int check_identity(const struct sl_config *c, char *why)
     if (sl_identity_is_valid(&identity))
         return 0;
     if (!sl_name_is_valid(identity.name, identity.name_bytes))
-        return sl_node_refuse(why, "options.name is not UTF-8, or has control characters");
+        return sl_node_refuse(errbuf, "options.name is not UTF-8, or has control characters");
     if (identity.zone_bytes > 0 && !sl_name_is_valid(identity.zone, identity.zone_bytes))
-        return sl_node_refuse(why, "options.zone is not UTF-8, or has control characters");
-    return sl_node_refuse(why, "options.v4 or v6 is not the address of one host, IPv4 in v4 and "
-                               "IPv6 in v6");
+        return sl_node_refuse(errbuf, "options.zone is not UTF-8, or has control characters");
+    return sl_node_refuse(errbuf, "options.v4 or v6 is not the address of one host, IPv4 in v4 and "
+                                  "IPv6 in v6");
 }
 
-static bool take_tag(struct sl_fastprobe_config *fastprobe, const char *tag)
+static bool parse_fastprobe_tag(struct sl_fastprobe_config *fastprobe, const char *tag)
 {
     const char *equals = strchr(tag, '=');
     return equals != NULL && equals != tag && equals - tag <= SL_TAG_KEY_BYTES_MAX &&
-           take_text(fastprobe->tag, sizeof(fastprobe->tag), tag);
+           copy_string(fastprobe->tag, sizeof(fastprobe->tag), tag);
 }
 
-static int take_neighbors(const struct sl_node_options *o, struct sl_fastprobe_config *fastprobe,
-                          char *why)
+static int configure_fastprobe(const struct sl_node_options *o,
+                               struct sl_fastprobe_config *fastprobe, char *errbuf)
 {
     const uint64_t multiplier = o->fast_probe_multiplier;
     for (const char *const *name = o->fast_probe_members; name != NULL && *name != NULL; name++) {
         if (fastprobe->name_count == SL_FASTPROBE_MAX ||
-            !take_text(fastprobe->names[fastprobe->name_count++], sizeof(fastprobe->names[0]),
-                       *name))
+            !copy_string(fastprobe->names[fastprobe->name_count++], sizeof(fastprobe->names[0]),
+                         *name))
             return sl_node_refuse(
-                why, "options.fast_probe_members has more than 256 names, or one that is "
-                     "longer than 63 bytes");
+                errbuf, "options.fast_probe_members has more than 256 names, or one that is "
+                        "longer than 63 bytes");
     }
-    if (o->fast_probe_tag != NULL && !take_tag(fastprobe, o->fast_probe_tag))
-        return sl_node_refuse(why, "options.fast_probe_tag is no tag; write key=value");
+    if (o->fast_probe_tag != NULL && !parse_fastprobe_tag(fastprobe, o->fast_probe_tag))
+        return sl_node_refuse(errbuf, "options.fast_probe_tag is no tag; write key=value");
     fastprobe->interval_ns =
         o->fast_probe_interval_ns != 0 ? o->fast_probe_interval_ns : NEIGHBOR_INTERVAL_NS;
     fastprobe->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
@@ -89,15 +90,15 @@ static int take_neighbors(const struct sl_node_options *o, struct sl_fastprobe_c
     return 0;
 }
 
-/* Takes the address as the other members will read it. */
-static bool take_second(struct sl_config *c, const struct sl_endpoint *second)
+/* Round-trip the address through the wire encoding, so that it matches what peers will see. */
+static bool set_second_address(struct sl_config *c, const struct sl_endpoint *second)
 {
     char fields[SL_FIELDS_BYTES_MAX];
     c->second = sl_fields_second(fields, sl_fields_write_second(fields, second));
     return sl_endpoint_is_set(&c->second);
 }
 
-static int refuse_profile(const char *profile, char *errbuf)
+static int report_invalid_profile(const char *profile, char *errbuf)
 {
     const char *renamed = sl_renamed_value("profile", profile);
     if (renamed != NULL)
@@ -107,43 +108,43 @@ static int refuse_profile(const char *profile, char *errbuf)
                      "invalid profile '%.60s': expected lan, wan, fast, or metered", profile);
 }
 
-static int configure(const struct sl_node_options *o, struct sl_config *c,
-                     const struct sl_fastprobe_config *fastprobe, struct sl_host_settings *host,
-                     char *why)
+static int build_config(const struct sl_node_options *o, struct sl_config *c,
+                        const struct sl_fastprobe_config *fastprobe, struct sl_host_settings *host,
+                        char *errbuf)
 {
     const char *profile = o->profile != NULL ? o->profile : "lan";
     if (sl_profile_load(c, profile) != 0)
-        return refuse_profile(profile, why);
-    if (!take_text(c->cluster_name, sizeof(c->cluster_name), o->cluster))
-        return sl_node_refuse(why, "options.cluster is missing, or longer than 63 bytes");
-    if (!take_text(c->name, sizeof(c->name), o->name))
-        return sl_node_refuse(why, "options.name is missing, or longer than 63 bytes");
-    if (o->zone != NULL && !take_text(c->zone, sizeof(c->zone), o->zone))
-        return sl_node_refuse(why, "options.zone is longer than 63 bytes");
+        return report_invalid_profile(profile, errbuf);
+    if (!copy_string(c->cluster_name, sizeof(c->cluster_name), o->cluster))
+        return sl_node_refuse(errbuf, "options.cluster is missing, or longer than 63 bytes");
+    if (!copy_string(c->name, sizeof(c->name), o->name))
+        return sl_node_refuse(errbuf, "options.name is missing, or longer than 63 bytes");
+    if (o->zone != NULL && !copy_string(c->zone, sizeof(c->zone), o->zone))
+        return sl_node_refuse(errbuf, "options.zone is longer than 63 bytes");
     c->fastprobe = fastprobe->name_count > 0 || fastprobe->tag[0] != '\0' ? fastprobe : NULL;
     c->v4 = o->v4;
     c->v6 = o->v6;
     c->v4.plane = c->v6.plane = 0;
-    if (sl_endpoint_is_set(&o->second) && !take_second(c, &o->second))
-        return sl_node_refuse(why, "options.second is not the address of one host");
+    if (sl_endpoint_is_set(&o->second) && !set_second_address(c, &o->second))
+        return sl_node_refuse(errbuf, "options.second is not the address of one host");
     const bool is_v4 = sl_endpoint_is_v4(&o->bound);
     if (sl_endpoint_is_set(&o->bound) && !sl_endpoint_is_set(is_v4 ? &c->v4 : &c->v6))
-        return sl_node_refuse(why, "the local and the advertised address must be of one family");
+        return sl_node_refuse(errbuf, "the local and the advertised address must be of one family");
     *(is_v4 ? &c->bound_v4 : &c->bound_v6) = o->bound;
     c->has_watch = o->watch != NULL;
-    if (c->has_watch && !take_text(c->watch, sizeof(c->watch), o->watch))
-        return sl_node_refuse(why, "options.watch is longer than 63 bytes");
+    if (c->has_watch && !copy_string(c->watch, sizeof(c->watch), o->watch))
+        return sl_node_refuse(errbuf, "options.watch is longer than 63 bytes");
     c->unsigned_for_ns = o->unsigned_for_ns;
     c->ownership = o->ownership;
     if (o->ownership != NULL && o->ownership->read_clock == NULL)
-        return sl_node_refuse(why,
+        return sl_node_refuse(errbuf,
                               "options.ownership->read_clock is NULL; read CLOCK_BOOTTIME there");
-    char unread[SL_ERRBUF_SIZE];
-    char *errbuf = why != NULL ? why : unread;
-    int rc = sl_node_apply_settings(o, c, host, errbuf);
+    char scratch[SL_ERRBUF_SIZE];
+    char *message = errbuf != NULL ? errbuf : scratch;
+    int rc = sl_node_apply_settings(o, c, host, message);
     if (rc == 0)
-        rc = sl_config_check(c, errbuf, SL_ERRBUF_SIZE);
-    return rc != 0 ? rc : check_identity(c, why);
+        rc = sl_config_check(c, message, SL_ERRBUF_SIZE);
+    return rc != 0 ? rc : check_identity(c, errbuf);
 }
 
 static uint64_t read_unix_time_ns(void)
@@ -158,19 +159,19 @@ struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o)
     struct sl_hash_key secret;
     if (o->random != NULL)
         o->random(o->context, &secret, sizeof(secret));
-    else /* has worked before, and is never interrupted for so few bytes */
+    else /* tested by sl_node_configure(); small reads are never interrupted */
         SL_ASSERT(getrandom(&secret, sizeof(secret), 0) == sizeof(secret));
     return secret;
 }
 
 int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_options *copy,
-                         char *why)
+                         char *errbuf)
 {
     memset(copy, 0, sizeof(*copy));
     if (options == NULL)
-        return sl_node_refuse(why, "the options are NULL");
+        return sl_node_refuse(errbuf, "the options are NULL");
     if (!SL_SIZED_LOAD(copy, options, 0, is_insecure))
-        return sl_node_refuse(why, SL_SIZE_ERROR("options.", "sl_node_options"));
+        return sl_node_refuse(errbuf, SL_SIZE_ERROR("options.", "sl_node_options"));
     return 0;
 }
 
@@ -193,19 +194,20 @@ static int copy_ownership(struct sl_node_options *o, struct sl_ownership_copy *c
 
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_fastprobe_config *fastprobe,
-                      struct sl_ownership_copy *ownership, struct sl_host_settings *host, char *why)
+                      struct sl_ownership_copy *ownership, struct sl_host_settings *host,
+                      char *errbuf)
 {
-    if (sl_node_copy_options(options, copy, why) != 0)
+    if (sl_node_copy_options(options, copy, errbuf) != 0)
         return -EINVAL;
-    if (copy->ownership != NULL && copy_ownership(copy, ownership, why) != 0)
+    if (copy->ownership != NULL && copy_ownership(copy, ownership, errbuf) != 0)
         return -EINVAL;
     if (copy->unix_time_ns == 0)
         copy->unix_time_ns = read_unix_time_ns();
     uint8_t sample;
     if (copy->random == NULL && getrandom(&sample, sizeof(sample), 0) != sizeof(sample))
-        return sl_node_refuse(why, "getrandom() fails; allow it, or set options.random");
-    const int rc = take_neighbors(copy, fastprobe, why);
-    return rc != 0 ? rc : configure(copy, config, fastprobe, host, why);
+        return sl_node_refuse(errbuf, "getrandom() fails; allow it, or set options.random");
+    const int rc = configure_fastprobe(copy, fastprobe, errbuf);
+    return rc != 0 ? rc : build_config(copy, config, fastprobe, host, errbuf);
 }
 
 void *sl_node_allocate(const struct sl_node_options *o, size_t bytes)
@@ -216,7 +218,7 @@ void *sl_node_allocate(const struct sl_node_options *o, size_t bytes)
 void sl_node_release(const struct sl_node_options *o, void *memory)
 {
 #ifdef SL_ARENA_HAS_RED_ZONES
-    /* The program's `release` may read or reuse the memory, so an arena's red zones go first. */
+    /* Unpoison the arena's red zones, because the application may read or reuse the memory. */
     ASAN_UNPOISON_MEMORY_REGION(memory, memory != NULL ? sl_arena_heap_bytes(memory) : 0);
 #endif
     if (o->release != NULL)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Turns an embedder's options into a configuration. Set-up. */
+/* Converts the application's options to an engine configuration at startup. */
 #include "lib/api/config.h"
 #include "lib/base/hash.h"
 #include "lib/embed/settings.h"
@@ -14,23 +14,23 @@ struct sl_ownership_copy {
     struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
 };
 
-/* Copies the options that the embedder's version has, and makes a configuration of them, which may
- * point to `fastprobe` and `ownership`. fastprobe->lanes must be set. 0; -EINVAL, and a sentence in
- * `errbuf`, which may be NULL.
+/*
+ * Copy the options and build `config`, which may point to `fastprobe` and `ownership`.
+ * fastprobe->lanes must be set. Return 0, or -EINVAL with a message in `errbuf`, which may be NULL.
  */
 int sl_node_configure(const struct sl_node_options *options, struct sl_node_options *copy,
                       struct sl_config *config, struct sl_fastprobe_config *fastprobe,
                       struct sl_ownership_copy *ownership, struct sl_host_settings *host,
                       char *errbuf);
-/* The first part of sl_node_configure(): only the copy. */
+/* Copy the options, zeroing fields that the application's headers lack. Return 0 or -EINVAL. */
 int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_options *copy,
                          char *errbuf);
-/* Allocates by the embedder's function, if any: zeroed, and aligned for any type. */
+/* Allocate zeroed memory with the application's allocator, or with calloc() by default. */
 void *sl_node_allocate(const struct sl_node_options *options, size_t bytes);
 void sl_node_release(const struct sl_node_options *options, void *memory);
-/* Draws a new secret. o: a copy that sl_node_configure() has accepted. */
+/* Generate a random secret. `o` must have passed sl_node_configure(). */
 struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o);
-/* Returns -EINVAL. */
-int sl_node_refuse(char *errbuf, const char *sentence);
-/* Returns -ENOMEM. */
+/* Copy `message` to `errbuf`, which may be NULL, and return -EINVAL. */
+int sl_node_refuse(char *errbuf, const char *message);
+/* Write an out-of-memory message to `errbuf`, which may be NULL, and return -ENOMEM. */
 int sl_node_lacks_memory(char *errbuf);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A node of an embedder. Its engine is called by the functions of node.h, or runs in another thread
- * (dataplane/embed/). */
+/*
+ * State of an embedded node. Its engine runs inside the node.h calls or on another thread
+ * (dataplane/embed/).
+ */
 #include <stddef.h>
 
 #include "lib/api/engine.h"
@@ -19,56 +21,56 @@
 
 __BEGIN_DECLS
 
-/* 256 KB, which remembers at least 256 events. */
+/* A 256 KB feed, which holds at least 256 events. */
 #define SL_EMBED_FEED_BITS 15
 
-/* Each store of an engine has one ticket, and so have its rumor blocks. */
+/* An engine has one retire ticket per store and one per rumor block. */
 #define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_BLOCKS)
 
 /* The parts that a node has only if its engine runs in the caller's thread. */
 struct sl_node_own {
-    void *memory;        /* the allocation that this struct and the engine lie in */
-    struct sl_step step; /* what the last step left to do */
-    uint64_t now_ns;     /* never goes back; others load it relaxed */
+    void *memory;        /* allocation containing this struct and the engine */
+    struct sl_step step; /* result of the last step */
+    uint64_t now_ns;     /* monotonic; other threads use relaxed loads */
     uint64_t zero_ns;    /* CLOCK_REALTIME when the node's clock was 0 */
     uint32_t frame_bytes;
-    uint32_t spare_bytes; /* of copies that the byte cap has not counted yet (spare.h) */
-    bool is_working;      /* a function is changing the node, and may call the options' functions */
-    bool is_reporting;    /* events are being given to the embedder */
-    bool must_end;        /* destroyed by the embedder's `event` */
+    uint32_t spare_bytes;        /* ECMP copies not yet charged to the bandwidth limit */
+    bool is_working;             /* guards against reentry from callbacks */
+    bool is_reporting;           /* the event callback is running */
+    bool must_end;               /* destruction was requested, possibly by the event callback */
     bool defers_verification;    /* until sl_node_verify_next() */
-    struct sl_input *input;      /* spare, for the fast path */
-    uint8_t *frame;              /* the frame being written; NULL: the embedder lends */
-    struct sl_node_trust *trust; /* NULL: nobody signs anything */
+    struct sl_input *input;      /* handoff buffer from the fast path to the engine */
+    uint8_t *frame;              /* TX buffer, or NULL if the application allocates frames */
+    struct sl_node_trust *trust; /* NULL without credentials */
     struct sl_counters counters;
     struct sl_lane lane;
-    const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS]; /* all that the embedder ever got */
+    const struct sl_retire_ticket *tickets[SL_EMBED_TICKETS]; /* every ticket issued so far */
 };
 
 struct sl_node_monitor;
 struct sl_pool;
 
-/* It lies in a handle, so it is all zero after its end. */
+/* Allocated by sl_handle_create(), so it reads as zeros once destroyed. */
 struct sl_node {
-    struct sl_node_options options; /* its functions; texts were copied to the configuration */
-    struct sl_engine *engine;       /* NULL: the node has ended; any thread loads it */
+    struct sl_node_options options; /* its strings are not valid after creation */
+    struct sl_engine *engine;       /* NULL once destroyed; read by any thread */
     struct sl_guard guard;
     struct sl_cluster cluster;
     struct sl_feed *feed;
     struct sl_feed_reader cursor;
     struct sl_node_event event;   /* passed to the event callback */
-    struct sl_key_store *sealing; /* NULL: frames are in the clear */
-    struct sl_node_own *own;      /* NULL: the engine runs in another thread */
-    /* An agent's lock, called with options.context; else NULL. One thread may take it twice. */
-    void (*lock)(void *context, bool takes);
+    struct sl_key_store *sealing; /* NULL if encryption is off */
+    struct sl_node_own *own;      /* NULL if the engine runs on another thread */
+    /* An agent's recursive lock, called with options.context. NULL for other nodes. */
+    void (*lock)(void *context, bool acquire);
     /* These are set if the engine runs in another thread. An agent sets read_clock and run. */
     uint64_t (*read_clock)(const struct sl_node *node);
     void (*add_counters)(const struct sl_node *node,
                          struct sl_counters *sum); /* adds the workers' counters */
     int (*run)(struct sl_node *node, sl_command_run_fn run, const void *arguments, uint32_t bytes);
     int (*copy_alarms)(struct sl_node *node, struct sl_alarm *out); /* a count, or -errno */
-    void (*settle)(void); /* waits until the host is done with all tickets of `retire` */
-    /* Judges next hops that are no members, for any thread; NULL: there are none. */
+    void (*settle)(void); /* waits for all pending grace periods */
+    /* Optional. Reports the state of a non-member next hop. Thread-safe. */
     bool (*is_peer_up)(const struct sl_node *node, uint64_t id);
     uint64_t peer_changes; /* the engine's thread writes, any thread loads */
     struct sl_fastprobe_config fastprobe;
@@ -84,7 +86,7 @@ struct sl_node {
     bool are_pools_closed; /* the agent has stopped, so its pools read as empty */
 };
 
-/* NULL: the program has passed NULL, or a node that has ended. */
+/* Return the engine, or NULL if `node` is NULL or destroyed. */
 static inline struct sl_engine *sl_node_engine(const struct sl_node *node)
 {
     return node != NULL ? __atomic_load_n(&node->engine, __ATOMIC_RELAXED) : NULL;

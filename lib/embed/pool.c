@@ -1,6 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A pool has the members that are up, and silent ones while the node cannot know whether the
- * silence is theirs or its own. */
+/*
+ * Load-balancing pools (starling/pool.h). One thread rebuilds a Maglev table incrementally and
+ * publishes it to readers with RCU.
+ *
+ * A pool contains the members that are up. While this node may be isolated, the pool is held: it
+ * also retains silent members, those that went down without announcing it.
+ */
 #include <errno.h>
 #include <string.h>
 
@@ -22,15 +27,15 @@
 
 struct sl_pool_list {
     uint32_t count;
-    struct sl_pool_member *members; /* in the order of ids */
+    struct sl_pool_member *members; /* sorted by ID */
 };
 
-/* What readers see at one time. Does not change once it is published. */
+/* An immutable snapshot for readers. */
 struct sl_pool_view {
     const struct sl_pool_list *list;
-    uint32_t place_count, bucket_mask;
-    uint32_t *places; /* numbers of members */
-    /* By address: a member's number plus 1; 0: none. Open addressing. */
+    uint32_t slot_count, bucket_mask;
+    uint32_t *slots; /* Maglev table of member indexes */
+    /* Open-addressing table from IP address to member index + 1. Empty buckets are 0. */
     uint32_t *buckets;
 };
 
@@ -40,19 +45,19 @@ struct sl_pool_tables {
     struct sl_place_order *orders;
 };
 
-/* What becomes of members of the settled list that have fallen silent. */
+/* How to treat members that have stopped responding. */
 enum sl_pool_verdict {
-    SL_POOL_SETTLE,    /* they are gone */
-    SL_POOL_LEAVE_OUT, /* they get no traffic, but return if the node turns out to be cut off */
-    SL_POOL_HOLD,      /* they stay, because their silence may be this node's fault */
+    SL_POOL_SETTLE,    /* remove them */
+    SL_POOL_LEAVE_OUT, /* exclude them, but restore them if this node proves to be isolated */
+    SL_POOL_HOLD,      /* retain them, because the fault may be local */
 };
 
 struct sl_pool_silence {
-    uint32_t count;    /* members of the settled list that are silent */
-    uint32_t up;       /* members that are up and belong into the pool */
-    bool has_self;     /* this node is one of them */
-    uint64_t grown_ns; /* when `count` last rose */
-    bool had_reason;   /* there was a reason to hold, between the next two times */
+    uint32_t count;    /* silent members in the settled list */
+    uint32_t up;       /* members that are up and match the pool's filter */
+    bool has_self;     /* `up` includes this node */
+    uint64_t grown_ns; /* when `count` last increased */
+    bool had_reason;   /* a hold was required from first_ns to last_ns */
     uint64_t first_ns, last_ns;
     enum sl_pool_verdict verdict;
 };
@@ -65,17 +70,17 @@ enum sl_pool_stage {
     SL_POOL_FILL,
 };
 
-/* A refresh under way. */
+/* State of an incremental refresh. */
 struct sl_pool_work {
     enum sl_pool_stage stage;
     struct sl_pool_list *list;
-    uint64_t after_id; /* the last member of the node that was looked at */
+    uint64_t after_id; /* ID of the last member scanned */
     uint32_t at;       /* position in the settled list, or in the table that the stage writes */
     uint32_t silent, up;
     bool has_self;
     bool is_fallback;  /* second pass, which also accepts unhealthy members */
     bool differs;      /* `list` is not the published list */
-    bool is_too_small; /* members were left out */
+    bool is_too_small; /* the list overflowed */
     struct sl_maglev maglev;
 };
 
@@ -83,32 +88,31 @@ struct sl_pool {
     /* Equal to `now`, or NULL if readers need an agent's lock. This lets the lock-free path share
      * one test for both a destroyed and a managed pool. */
     const struct sl_pool_view *lock_free;
-    const struct sl_pool_view *now; /* the refreshing thread stores, readers load; NULL: ended */
+    const struct sl_pool_view *now; /* published view, or NULL once destroyed */
     bool is_held;                   /* the refreshing thread stores, readers load */
     struct sl_node *node;
-    struct sl_node_options options; /* the node's, because the node may end first */
+    struct sl_node_options options; /* a copy, because the node may be destroyed first */
     struct sl_pool_tables *tables;  /* one allocation, with all arrays behind the struct */
     uint32_t max_members, table_size;
     bool is_managed;                /* an agent refreshes it */
     bool is_outgrown;               /* the refreshing thread stores, readers load */
     struct sl_pool *next;           /* in the list of an agent's pools */
     struct sl_retire_ticket ticket; /* retires the view that is not `now` */
-    bool has_self;                  /* this node may be in it */
+    bool has_self;                  /* the include_self option */
     bool has_fallback;
     bool was_refreshed;
-    uint64_t generation; /* sl_node_view_version() when the last refresh began */
-    const struct sl_pool_list
-        *settled; /* the members before any silence that is still unconfirmed */
+    uint64_t generation;                /* sl_node_view_version() when the last refresh began */
+    const struct sl_pool_list *settled; /* the members before any unconfirmed failures */
     struct sl_pool_silence silence;
     struct sl_pool_work work;
     char zone[SL_ZONE_BYTES_MAX + 1];
-    char tag_key[SL_KEY_BYTES_MAX + 1]; /* empty: any member */
+    char tag_key[SL_KEY_BYTES_MAX + 1]; /* empty matches any member */
     char tag_value[SL_VALUE_BYTES_MAX + 1];
 };
 
-/* ---- beginning and end ---- */
+/* ---- Creation and destruction ---- */
 
-static int take_zone(struct sl_pool *pool, const char *zone)
+static int set_zone_filter(struct sl_pool *pool, const char *zone)
 {
     if (strlen(zone) > SL_ZONE_BYTES_MAX)
         return -EINVAL;
@@ -116,7 +120,7 @@ static int take_zone(struct sl_pool *pool, const char *zone)
     return 0;
 }
 
-static int take_tag(struct sl_pool *pool, const char *tag)
+static int set_tag_filter(struct sl_pool *pool, const char *tag)
 {
     const char *equals = strchr(tag, '=');
     const size_t key_bytes = equals != NULL ? (size_t)(equals - tag) : 0;
@@ -129,7 +133,7 @@ static int take_tag(struct sl_pool *pool, const char *tag)
     return 0;
 }
 
-/* Members may have two addresses, and half of the buckets stay empty. */
+/* Size the address table for two addresses per member at a load factor of at most 50%. */
 static uint32_t count_buckets(uint32_t members)
 {
     uint32_t count = 2;
@@ -146,7 +150,7 @@ static void set_outgrown(struct sl_pool *pool, bool is_outgrown)
     __atomic_fetch_add(&pool->node->outgrown_pools, is_outgrown ? 1 : -1u, __ATOMIC_RELAXED);
 }
 
-static void publish(struct sl_pool *pool, const struct sl_pool_view *view)
+static void publish_view(struct sl_pool *pool, const struct sl_pool_view *view)
 {
     __atomic_store_n(&pool->now, view, __ATOMIC_RELEASE);
     if (!pool->is_managed)
@@ -154,30 +158,32 @@ static void publish(struct sl_pool *pool, const struct sl_pool_view *view)
     set_outgrown(pool, view->list->count > pool->table_size / MIN_SLOTS_PER_MEMBER);
 }
 
-/* Writes to all pages of the views, so that no refresh waits for the kernel to provide many. Even a
- * small node's pool has room for many, because it also holds members that the node does not know.
+/*
+ * Allocate the tables and prefault the views, so that a refresh does not stall on page faults. The
+ * capacity can exceed max_members, because a held pool may contain members that the node does not
+ * know.
  */
-static int make_tables(struct sl_pool *pool)
+static int alloc_tables(struct sl_pool *pool)
 {
     const uint32_t known = pool->node->engine->config.max_members;
-    const uint32_t most = pool->max_members =
+    const uint32_t capacity = pool->max_members =
         known > SL_MEMBERS_DEFAULT ? known : SL_MEMBERS_DEFAULT;
-    const size_t view_words = pool->table_size + count_buckets(most);
+    const size_t view_words = pool->table_size + count_buckets(capacity);
     const size_t member_bytes = 3 * sizeof(struct sl_pool_member) + sizeof(struct sl_place_order);
     struct sl_pool_tables *t = pool->tables = sl_node_allocate(
-        &pool->options, sizeof(*t) + most * member_bytes + 2 * view_words * sizeof(uint32_t));
+        &pool->options, sizeof(*t) + capacity * member_bytes + 2 * view_words * sizeof(uint32_t));
     if (t == NULL)
         return -ENOMEM;
     for (size_t i = 0; i < 3; i++)
-        t->lists[i].members = (struct sl_pool_member *)(t + 1) + i * most;
-    t->orders = (struct sl_place_order *)(t->lists[2].members + most);
+        t->lists[i].members = (struct sl_pool_member *)(t + 1) + i * capacity;
+    t->orders = (struct sl_place_order *)(t->lists[2].members + capacity);
     for (size_t i = 0; i < 2; i++) {
-        t->views[i].places = (uint32_t *)(t->orders + most) + i * view_words;
-        t->views[i].buckets = t->views[i].places + pool->table_size;
-        explicit_bzero(t->views[i].places, view_words * sizeof(uint32_t));
+        t->views[i].slots = (uint32_t *)(t->orders + capacity) + i * view_words;
+        t->views[i].buckets = t->views[i].slots + pool->table_size;
+        explicit_bzero(t->views[i].slots, view_words * sizeof(uint32_t));
     }
     pool->settled = t->views[0].list = &t->lists[0];
-    publish(pool, &t->views[0]);
+    publish_view(pool, &t->views[0]);
     return 0;
 }
 
@@ -191,9 +197,9 @@ static int parse_options(struct sl_pool *pool, const struct sl_pool_options *opt
     pool->table_size = o.table_size != 0 ? o.table_size : SL_POOL_TABLE_SIZE_DEFAULT;
     if (pool->table_size > SL_POOL_TABLE_SIZE_MAX || !sl_maglev_is_valid_size(pool->table_size))
         return -EINVAL;
-    if (o.zone != NULL && take_zone(pool, o.zone) != 0)
+    if (o.zone != NULL && set_zone_filter(pool, o.zone) != 0)
         return -EINVAL;
-    return o.tag != NULL ? take_tag(pool, o.tag) : 0;
+    return o.tag != NULL ? set_tag_filter(pool, o.tag) : 0;
 }
 
 int sl_pool_create(struct sl_node *node, const struct sl_pool_options *options,
@@ -212,7 +218,7 @@ int sl_pool_create(struct sl_node *node, const struct sl_pool_options *options,
     pool->is_managed = node->adopt_pool != NULL;
     int rc = parse_options(pool, options);
     if (rc == 0)
-        rc = make_tables(pool);
+        rc = alloc_tables(pool);
     if (rc != 0) {
         sl_handle_end(pool, sizeof(*pool));
         return rc;
@@ -223,8 +229,8 @@ int sl_pool_create(struct sl_node *node, const struct sl_pool_options *options,
     return 0;
 }
 
-/* NULL: the pool is NULL, or was destroyed. */
-static const struct sl_pool_view *view_of(const struct sl_pool *pool)
+/* Return the published view, or NULL if the pool is NULL or destroyed. */
+static const struct sl_pool_view *current_view(const struct sl_pool *pool)
 {
     return pool != NULL ? __atomic_load_n(&pool->now, __ATOMIC_ACQUIRE) : NULL;
 }
@@ -251,7 +257,7 @@ static void unlink_pool(struct sl_pool *pool)
 
 int sl_pool_destroy(struct sl_pool *pool)
 {
-    if (view_of(pool) == NULL)
+    if (current_view(pool) == NULL)
         return pool == NULL ? 0 : -EBADF;
     if (pool->is_managed) /* an agent completes every ticket immediately */
         unlink_pool(pool);
@@ -265,10 +271,14 @@ int sl_pool_destroy(struct sl_pool *pool)
     return 0;
 }
 
-/* ---- members of the program's last run ---- */
+/* ---- Restoring a saved pool ---- */
 
-/* Takes members from all over the list, so that nodes with equal pools do not ask the same few. */
-static int recall(struct sl_node *node, const struct sl_pool_member *members, unsigned count)
+/*
+ * Use some saved members as join targets. Start at an offset derived from this node's ID, so that
+ * nodes with identical pools contact different members.
+ */
+static int add_join_targets(struct sl_node *node, const struct sl_pool_member *members,
+                            unsigned count)
 {
     struct sl_endpoint former[SL_FORMER_MAX];
     const bool has_v4 = sl_endpoint_is_set(&node->options.v4);
@@ -291,7 +301,7 @@ static int recall(struct sl_node *node, const struct sl_pool_member *members, un
 
 int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, unsigned count)
 {
-    if (view_of(pool) == NULL)
+    if (current_view(pool) == NULL)
         return -EBADF;
     if (count > pool->max_members || (count > 0 && SL_SIZE_OF(members, is_self) == 0))
         return -EINVAL;
@@ -306,7 +316,7 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
         if (i > 0 && list->members[i].id <= list->members[i - 1].id)
             return -EINVAL;
     }
-    const int rc = count > 0 ? recall(pool->node, list->members, count) : 0;
+    const int rc = count > 0 ? add_join_targets(pool->node, list->members, count) : 0;
     if (rc != 0 || count == 0)
         return rc;
     list->count = count;
@@ -318,7 +328,7 @@ int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, 
 
 bool sl_pool_is_held(const struct sl_pool *pool)
 {
-    return view_of(pool) != NULL &&
+    return current_view(pool) != NULL &&
            (__atomic_load_n(&pool->is_held, __ATOMIC_RELAXED) ||
             sl_guard_is_off(&pool->node->guard) || sl_node_engine(pool->node) == NULL);
 }
@@ -328,7 +338,7 @@ bool sl_pool_is_outgrown(const struct sl_pool *pool)
     return pool != NULL && __atomic_load_n(&pool->is_outgrown, __ATOMIC_RELAXED);
 }
 
-static const struct sl_node *node_of(const struct sl_pool *pool)
+static const struct sl_node *pool_node(const struct sl_pool *pool)
 {
     return pool != NULL ? pool->node : NULL;
 }
@@ -341,7 +351,7 @@ static const struct sl_pool_view *lock_free_view(const struct sl_pool *pool)
 /* The caller holds the node's lock, if it has one. */
 static const struct sl_pool_view *locked_view(const struct sl_pool *pool)
 {
-    const struct sl_pool_view *view = view_of(pool);
+    const struct sl_pool_view *view = current_view(pool);
     return view != NULL && !pool->node->are_pools_closed ? view : NULL;
 }
 
@@ -360,20 +370,20 @@ static uint32_t pool_bucket(const struct sl_pool_view *view, const struct sl_end
     return (uint32_t)sl_mix(words[0], words[1]) & view->bucket_mask;
 }
 
-static bool is_at(const struct sl_endpoint *own, const struct sl_endpoint *address)
+static bool matches_ip(const struct sl_endpoint *own, const struct sl_endpoint *address)
 {
     return sl_endpoint_is_set(own) && sl_ip_equal(own, address);
 }
 
-static inline const struct sl_pool_member *find(const struct sl_pool_view *view,
-                                                const struct sl_endpoint *address)
+static inline const struct sl_pool_member *find_by_address(const struct sl_pool_view *view,
+                                                           const struct sl_endpoint *address)
 {
     if (view == NULL || address == NULL)
         return NULL;
     for (uint32_t at = pool_bucket(view, address); view->buckets[at] != 0;
          at = (at + 1) & view->bucket_mask) {
         const struct sl_pool_member *member = &view->list->members[view->buckets[at] - 1];
-        if (is_at(&member->v4, address) || is_at(&member->v6, address))
+        if (matches_ip(&member->v4, address) || matches_ip(&member->v6, address))
             return member;
     }
     return NULL;
@@ -384,38 +394,38 @@ const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
 {
     const struct sl_pool_view *view = lock_free_view(pool);
     if (view != NULL)
-        return find(view, address);
-    SL_NODE_LOCK(node_of(pool));
-    return copy_for_thread(find(locked_view(pool), address));
+        return find_by_address(view, address);
+    SL_NODE_LOCK(pool_node(pool));
+    return copy_for_thread(find_by_address(locked_view(pool), address));
 }
 
-static inline const struct sl_pool_member *pick(const struct sl_pool_view *view, uint64_t hash)
+static inline const struct sl_pool_member *pick_by_hash(const struct sl_pool_view *view,
+                                                        uint64_t hash)
 {
     const uint64_t mixed = sl_mix(hash, 0);
     if (view == NULL || view->list->count == 0)
         return NULL;
-    return &view->list
-                ->members[view->places[(uint32_t)(((mixed >> 32) * view->place_count) >> 32)]];
+    return &view->list->members[view->slots[(uint32_t)(((mixed >> 32) * view->slot_count) >> 32)]];
 }
 
 /* Not inlined, so that the lock-free path needs no stack frame. */
 static __attribute__((noinline)) const struct sl_pool_member *
 pick_locked(const struct sl_pool *pool, uint64_t hash)
 {
-    SL_NODE_LOCK(node_of(pool));
-    return copy_for_thread(pick(locked_view(pool), hash));
+    SL_NODE_LOCK(pool_node(pool));
+    return copy_for_thread(pick_by_hash(locked_view(pool), hash));
 }
 
 const struct sl_pool_member *sl_pool_pick(const struct sl_pool *pool, uint64_t hash)
 {
     const struct sl_pool_view *view = lock_free_view(pool);
-    return view != NULL ? pick(view, hash) : pick_locked(pool, hash);
+    return view != NULL ? pick_by_hash(view, hash) : pick_locked(pool, hash);
 }
 
 uint64_t sl_pool_pick_id(const struct sl_pool *pool, uint64_t hash)
 {
-    SL_NODE_LOCK(node_of(pool));
-    const struct sl_pool_member *member = pick(locked_view(pool), hash);
+    SL_NODE_LOCK(pool_node(pool));
+    const struct sl_pool_member *member = pick_by_hash(locked_view(pool), hash);
     return member != NULL ? member->id : 0;
 }
 
@@ -450,9 +460,9 @@ static unsigned rank_members(const struct sl_pool_list *list, uint64_t hash, str
 unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_pool_member *out,
                            unsigned count)
 {
-    SL_NODE_LOCK(node_of(pool));
+    SL_NODE_LOCK(pool_node(pool));
     const struct sl_pool_view *view = locked_view(pool);
-    const struct sl_pool_member *first = pick(view, hash);
+    const struct sl_pool_member *first = pick_by_hash(view, hash);
     const size_t size = count > 0 ? SL_SIZE_OF(out, is_self) : 0;
     if (first == NULL || size == 0)
         return 0;
@@ -467,7 +477,7 @@ unsigned sl_pool_pick_many(const struct sl_pool *pool, uint64_t hash, struct sl_
 
 unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out, unsigned capacity)
 {
-    SL_NODE_LOCK(node_of(pool));
+    SL_NODE_LOCK(pool_node(pool));
     const struct sl_pool_view *view = locked_view(pool);
     if (view == NULL)
         return 0;
@@ -481,22 +491,28 @@ unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out,
     return view->list->count;
 }
 
-/* ---- which members belong into a pool ---- */
+/* ---- Handling of silent members ---- */
 
-#define STEP_MEMBERS 16 /* each may cost several misses of the cache */
+#define STEP_MEMBERS 16 /* members per step; each may cost several cache misses */
 
-/* A node whose own frames are lost still receives some, so the engine does not call it cut off.
- * A node that is in the pool itself can do the work, and must if it is the last survivor. */
-static bool has_reason_to_hold(const struct sl_pool_silence *s, const struct sl_contact *contact,
-                               uint64_t now_ns)
+/*
+ * Hold the pool while this node is joining or may be isolated. Missing replies count too, because
+ * the engine does not report isolation if only outbound frames are lost. An isolated node that is
+ * in its own pool serves the traffic itself, because it may be the last survivor.
+ */
+static bool should_hold_pool(const struct sl_pool_silence *s, const struct sl_contact *contact,
+                             uint64_t now_ns)
 {
-    const bool is_unanswered = now_ns >= contact->answered_ns + contact->patience_ns;
-    const bool is_alone = contact->is_isolated || is_unanswered ||
-                          (s->up == 0 && contact->answered_ns <= s->grown_ns);
-    return contact->is_joining || (is_alone && !s->has_self);
+    const bool is_reply_overdue = now_ns >= contact->answered_ns + contact->patience_ns;
+    const bool may_be_isolated = contact->is_isolated || is_reply_overdue ||
+                                 (s->up == 0 && contact->answered_ns <= s->grown_ns);
+    return contact->is_joining || (may_be_isolated && !s->has_self);
 }
 
-/* Members return one by one after a cut, and the longer it was, the more of them must. */
+/*
+ * Members return gradually after a partition, so extend the hold by the partition's duration, up to
+ * recovery_ns.
+ */
 static bool is_recovering(const struct sl_pool_silence *s, const struct sl_contact *contact,
                           uint64_t now_ns)
 {
@@ -506,14 +522,14 @@ static bool is_recovering(const struct sl_pool_silence *s, const struct sl_conta
                s->last_ns + (lasted_ns < contact->recovery_ns ? lasted_ns : contact->recovery_ns);
 }
 
-/* Decides on the silent members, of which there must be some. */
-static enum sl_pool_verdict pool_judge(struct sl_pool_silence *s, const struct sl_engine *engine,
-                                       uint64_t now_ns)
+/* Decide how to treat the silent members. There must be at least one. */
+static enum sl_pool_verdict evaluate_silent_members(struct sl_pool_silence *s,
+                                                    const struct sl_engine *engine, uint64_t now_ns)
 {
     const struct sl_contact contact = sl_engine_contact(engine);
     if (contact.are_others_down)
         return SL_POOL_SETTLE;
-    if (has_reason_to_hold(s, &contact, now_ns)) {
+    if (should_hold_pool(s, &contact, now_ns)) {
         if (!s->had_reason)
             s->first_ns = contact.answered_ns < now_ns ? contact.answered_ns : now_ns;
         s->had_reason = true;
@@ -538,24 +554,24 @@ static bool has_tag(const struct sl_pool *pool, uint64_t id)
            memcmp(value, pool->tag_value, (size_t)bytes) == 0;
 }
 
-/* A node that cannot join would otherwise take all work, beside the real cluster. */
-static bool wants_self(const struct sl_pool *pool)
+/* Exclude this node until it has joined, or it would assign all traffic to itself. */
+static bool should_include_self(const struct sl_pool *pool)
 {
     return pool->has_self &&
            __atomic_load_n(&pool->node->engine->stats.phase, __ATOMIC_RELAXED) != SL_PHASE_JOINING;
 }
 
-static bool is_wanted(const struct sl_pool *pool, const struct sl_member *member)
+static bool should_include_member(const struct sl_pool *pool, const struct sl_member *member)
 {
     const bool is_eligible =
         member->is_up ||
         (pool->work.is_fallback && sl_engine_member_is_unhealthy(pool->node->engine, member->id));
-    return is_eligible && (!member->is_self || wants_self(pool)) &&
+    return is_eligible && (!member->is_self || should_include_self(pool)) &&
            (pool->zone[0] == 0 || strcmp(pool->zone, member->zone) == 0) &&
            has_tag(pool, member->id);
 }
 
-/* The member is not up, although neither it nor the authority has said so. */
+/* Return true if the member is down only because it does not respond. */
 static bool is_silent(const struct sl_pool *pool, const struct sl_engine *engine,
                       const struct sl_member *member)
 {
@@ -568,7 +584,7 @@ static bool is_silent(const struct sl_pool *pool, const struct sl_engine *engine
            !sl_engine_is_expired(engine, sl_view_find(sl_engine_view(engine), member->id, NULL));
 }
 
-static void add(struct sl_pool *pool, struct sl_pool_member member)
+static void append_member(struct sl_pool *pool, struct sl_pool_member member)
 {
     struct sl_pool_work *w = &pool->work;
     const struct sl_pool_list *now = pool->now->list;
@@ -583,74 +599,77 @@ static void add(struct sl_pool *pool, struct sl_pool_member member)
                   memcmp(&now->members[member.index], &member, sizeof(member)) != 0;
 }
 
-static void note_silent(struct sl_pool *pool, const struct sl_pool_member *member)
+static void record_silent_member(struct sl_pool *pool, const struct sl_pool_member *member)
 {
     pool->work.silent++;
     if (pool->silence.verdict == SL_POOL_HOLD)
-        add(pool, *member);
+        append_member(pool, *member);
 }
 
-static void look_at(struct sl_pool *pool, const struct sl_engine *engine, const struct sl_member *m)
+static void scan_member(struct sl_pool *pool, const struct sl_engine *engine,
+                        const struct sl_member *m)
 {
     struct sl_pool_work *w = &pool->work;
     const struct sl_pool_member *settled = NULL;
     if (w->at < pool->settled->count && pool->settled->members[w->at].id == m->id)
         settled = &pool->settled->members[w->at++];
     w->after_id = m->id;
-    if (is_wanted(pool, m)) {
-        add(pool,
-            (struct sl_pool_member){.id = m->id, .v4 = m->v4, .v6 = m->v6, .is_self = m->is_self});
+    if (should_include_member(pool, m)) {
+        append_member(pool, (struct sl_pool_member){
+                                .id = m->id, .v4 = m->v4, .v6 = m->v6, .is_self = m->is_self});
         w->up++;
         w->has_self |= m->is_self;
     } else if (settled != NULL && is_silent(pool, engine, m)) {
-        note_silent(pool, settled);
+        record_silent_member(pool, settled);
     }
 }
 
 /* ---- collecting all members ---- */
 
-/* Members of the settled list that the node has forgotten, or does not know yet, are silent. Passes
- * those with an id below `id`. false: some are left, because `*most` is used up. */
-static bool pass_unknown(struct sl_pool *pool, uint64_t id, uint32_t *most)
+/*
+ * Count settled members below `id` that are missing from the view as silent. Return false if the
+ * budget runs out first.
+ */
+static bool scan_missing_members(struct sl_pool *pool, uint64_t id, uint32_t *budget)
 {
     const struct sl_pool_list *settled = pool->settled;
     for (uint32_t *at = &pool->work.at; *at < settled->count && settled->members[*at].id < id;) {
-        if (*most == 0)
+        if (*budget == 0)
             return false;
-        (*most)--;
-        note_silent(pool, &settled->members[(*at)++]);
+        (*budget)--;
+        record_silent_member(pool, &settled->members[(*at)++]);
     }
     return true;
 }
 
-/* Looks at some more members, and adds them to the list of `work`. true: there are no more. */
-static bool pool_collect(struct sl_pool *pool, const struct sl_engine *engine)
+/* Scan the next batch of members into the new list. Return true when the scan is complete. */
+static bool scan_batch(struct sl_pool *pool, const struct sl_engine *engine)
 {
     struct sl_member members[STEP_MEMBERS];
     members[0].size_bytes = sizeof(members[0]);
-    uint32_t most = 4 * STEP_MEMBERS;
+    uint32_t budget = 4 * STEP_MEMBERS;
     const unsigned found = sl_node_members(pool->node, pool->work.after_id, members, STEP_MEMBERS);
     for (unsigned i = 0; i < found; i++) {
-        if (!pass_unknown(pool, members[i].id, &most))
+        if (!scan_missing_members(pool, members[i].id, &budget))
             return false;
-        look_at(pool, engine, &members[i]);
+        scan_member(pool, engine, &members[i]);
     }
-    return found < STEP_MEMBERS && pass_unknown(pool, UINT64_MAX, &most);
+    return found < STEP_MEMBERS && scan_missing_members(pool, UINT64_MAX, &budget);
 }
 
-/* ---- the next view is built in steps, because the caller may be a packet loop ---- */
+/* ---- Incremental rebuild, in steps short enough for a packet loop ---- */
 
-/* Each of these takes about 10 us. */
-#define STEP_CLEARED 16384u /* places, and buckets */
-#define STEP_INDEXED 128u   /* members */
-#define STEP_LOOKS   6000   /* looks at places */
+/* Work limits that keep each step to about 10 us. */
+#define STEP_CLEARED     16384u /* slots and buckets */
+#define STEP_INDEXED     128u   /* members */
+#define STEP_SLOT_PROBES 6000   /* Maglev slot probes */
 
 static struct sl_pool_view *next_view(const struct sl_pool *pool)
 {
     return &pool->tables->views[pool->now == &pool->tables->views[0]];
 }
 
-static int begin(struct sl_pool *pool)
+static int start_refresh(struct sl_pool *pool)
 {
     struct sl_pool_list *list = pool->tables->lists;
     if (sl_retire_is_pending(&pool->ticket))
@@ -664,9 +683,11 @@ static int begin(struct sl_pool *pool)
     return -EINPROGRESS;
 }
 
-/* A held list has the silent members, too, so it can be the settled one. Members that come or leave
- * during a hold then count in the next one. */
-static int finish(struct sl_pool *pool)
+/*
+ * A held list includes the silent members, so it can become the settled list. This preserves joins
+ * and leaves that occur during a hold.
+ */
+static int finish_refresh(struct sl_pool *pool)
 {
     const struct sl_pool_work *w = &pool->work;
     if (pool->silence.verdict != SL_POOL_LEAVE_OUT)
@@ -678,13 +699,13 @@ static int finish(struct sl_pool *pool)
     return w->is_too_small ? -E2BIG : w->differs;
 }
 
-/* The list was collected under the former verdict, so another verdict may need another list. */
-static int collect(struct sl_pool *pool, const struct sl_engine *engine)
+/* Continue the scan. It uses the previous verdict, so restart it if a hold begins or ends. */
+static int collect_members(struct sl_pool *pool, const struct sl_engine *engine)
 {
     struct sl_pool_work *w = &pool->work;
     struct sl_pool_silence *s = &pool->silence;
     const bool was_held = s->verdict == SL_POOL_HOLD;
-    if (!pool_collect(pool, engine))
+    if (!scan_batch(pool, engine))
         return -EINPROGRESS;
     if (w->up == 0 && pool->has_fallback && !w->is_fallback) {
         w->list->count = 0;
@@ -697,15 +718,15 @@ static int collect(struct sl_pool *pool, const struct sl_engine *engine)
     s->count = w->silent;
     s->up = w->up;
     s->has_self = w->has_self;
-    s->verdict = s->count > 0 ? pool_judge(s, engine, now_ns) : SL_POOL_SETTLE;
+    s->verdict = s->count > 0 ? evaluate_silent_members(s, engine, now_ns) : SL_POOL_SETTLE;
     if (s->count > 0 && was_held != (s->verdict == SL_POOL_HOLD))
-        return begin(pool);
+        return start_refresh(pool);
     w->differs |= w->list->count != pool->now->list->count;
     if (!w->differs)
-        return finish(pool);
+        return finish_refresh(pool);
     struct sl_pool_view *view = next_view(pool);
     view->list = w->list;
-    view->place_count = pool->table_size;
+    view->slot_count = pool->table_size;
     view->bucket_mask = count_buckets(w->list->count) - 1;
     w->stage = SL_POOL_CLEAR;
     w->at = 0;
@@ -719,12 +740,12 @@ static void clear_part(uint32_t *table, uint32_t count, uint32_t from, int byte)
                (count - from < STEP_CLEARED ? count - from : STEP_CLEARED) * sizeof(*table));
 }
 
-static void clear(struct sl_pool_work *w, struct sl_pool_view *view)
+static void clear_tables(struct sl_pool_work *w, struct sl_pool_view *view)
 {
-    clear_part(view->places, view->place_count, w->at, SL_MAGLEV_FREE & 0xff);
+    clear_part(view->slots, view->slot_count, w->at, SL_MAGLEV_FREE & 0xff);
     clear_part(view->buckets, view->bucket_mask + 1, w->at, 0);
     w->at += STEP_CLEARED;
-    if (w->at < view->place_count || w->at <= view->bucket_mask)
+    if (w->at < view->slot_count || w->at <= view->bucket_mask)
         return;
     w->stage = SL_POOL_INDEX;
     w->at = 0;
@@ -748,54 +769,56 @@ static void index_members(struct sl_pool *pool, struct sl_pool_view *view)
         const struct sl_pool_member *member = &w->list->members[w->at];
         add_address(view, &member->v4, w->at);
         add_address(view, &member->v6, w->at);
-        pool->tables->orders[w->at] = sl_maglev_order(member->id, view->place_count);
+        pool->tables->orders[w->at] = sl_maglev_order(member->id, view->slot_count);
     }
     if (w->at == w->list->count)
         w->stage = SL_POOL_FILL;
 }
 
-static int fill(struct sl_pool *pool, struct sl_pool_view *view)
+static int fill_and_publish(struct sl_pool *pool, struct sl_pool_view *view)
 {
     struct sl_pool_work *w = &pool->work;
-    if (w->list->count > 0 && !sl_maglev_fill(&w->maglev, view->places, view->place_count,
-                                              pool->tables->orders, w->list->count, STEP_LOOKS))
+    if (w->list->count > 0 &&
+        !sl_maglev_fill(&w->maglev, view->slots, view->slot_count, pool->tables->orders,
+                        w->list->count, STEP_SLOT_PROBES))
         return -EINPROGRESS;
-    publish(pool, view);
+    publish_view(pool, view);
     pool->ticket.pending = 1;
     sl_node_retire(pool->node, &pool->ticket);
-    return finish(pool);
+    return finish_refresh(pool);
 }
 
-/* Answers and time change the verdict on silent members, although no member changes. */
-static bool is_due(struct sl_pool *pool, const struct sl_engine *engine)
+/* The verdict depends on time and replies, so it can change even if the view does not. */
+static bool needs_refresh(struct sl_pool *pool, const struct sl_engine *engine)
 {
     struct sl_pool_silence *s = &pool->silence;
     return !pool->was_refreshed || pool->generation != sl_node_view_version(pool->node) ||
-           (s->count > 0 && pool_judge(s, engine, sl_node_now_ns(pool->node)) != s->verdict);
+           (s->count > 0 &&
+            evaluate_silent_members(s, engine, sl_node_now_ns(pool->node)) != s->verdict);
 }
 
 int sl_pool_step(struct sl_pool *pool)
 {
-    const struct sl_engine *engine = sl_node_engine(node_of(pool));
+    const struct sl_engine *engine = sl_node_engine(pool_node(pool));
     if (engine == NULL)
         return -EBADF;
     if (sl_guard_is_off(&pool->node->guard))
         return -ENOTRECOVERABLE;
     switch (pool->work.stage) {
     case SL_POOL_IDLE:
-        if (!is_due(pool, engine))
+        if (!needs_refresh(pool, engine))
             return pool->work.is_too_small ? -E2BIG : 0;
-        return begin(pool) == -EAGAIN ? -EAGAIN : collect(pool, engine);
+        return start_refresh(pool) == -EAGAIN ? -EAGAIN : collect_members(pool, engine);
     case SL_POOL_COLLECT:
-        return collect(pool, engine);
+        return collect_members(pool, engine);
     case SL_POOL_CLEAR:
-        clear(&pool->work, next_view(pool));
+        clear_tables(&pool->work, next_view(pool));
         return -EINPROGRESS;
     case SL_POOL_INDEX:
         index_members(pool, next_view(pool));
         return -EINPROGRESS;
     default:
-        return fill(pool, next_view(pool));
+        return fill_and_publish(pool, next_view(pool));
     }
 }
 

@@ -12,14 +12,13 @@
 #include "lib/gossip/kv/soft.h"
 
 /* Embedders may pass NULL with 0 bytes, which memcpy() forbids. */
-static void copy(void *to, const void *from, size_t bytes)
+static void copy_bytes(void *to, const void *from, size_t bytes)
 {
     if (bytes > 0)
         memcpy(to, from, bytes);
 }
 
-/* Fills in the key. 0 or -EINVAL. */
-static int take_key(struct sl_soft_write *write, const char *key)
+static int set_key(struct sl_soft_write *write, const char *key)
 {
     const size_t key_bytes = key != NULL ? strnlen(key, SL_KEY_BYTES_MAX + 1) : 0;
     if (key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
@@ -29,9 +28,9 @@ static int take_key(struct sl_soft_write *write, const char *key)
     return 0;
 }
 
-/* The arguments are checked here, where the caller still waits for the answer. */
-static int run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn command,
-               const struct sl_soft_write *write)
+/* Validate first, so that the caller sees the error even if the command runs asynchronously. */
+static int submit_write(struct sl_node *node, uint64_t now_ns, sl_command_run_fn command,
+                        const struct sl_soft_write *write)
 {
     int rc = sl_soft_check(write, sizeof(*write));
     return rc != 0 ? rc : sl_node_run(node, now_ns, command, write, sizeof(*write));
@@ -41,27 +40,27 @@ int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const vo
                 size_t value_bytes, uint64_t ttl_ns)
 {
     struct sl_soft_write write = {.ttl_ns = ttl_ns, .type = SL_VALUE_BYTES};
-    int rc = take_key(&write, key);
+    int rc = set_key(&write, key);
     if (rc != 0 || value_bytes > SL_VALUE_BYTES_MAX || (value == NULL && value_bytes > 0))
         return -EINVAL;
     write.value_bytes = (uint16_t)value_bytes;
-    copy(write.bytes + write.key_bytes, value, value_bytes);
-    return run(node, now_ns, sl_soft_set, &write);
+    copy_bytes(write.bytes + write.key_bytes, value, value_bytes);
+    return submit_write(node, now_ns, sl_soft_set, &write);
 }
 
 int sl_node_set_number(struct sl_node *node, uint64_t now_ns, const char *key, int64_t value,
                        uint64_t ttl_ns)
 {
     struct sl_soft_write write = {.ttl_ns = ttl_ns, .number = value, .type = SL_VALUE_NUMBER};
-    int rc = take_key(&write, key);
-    return rc != 0 ? rc : run(node, now_ns, sl_soft_set, &write);
+    int rc = set_key(&write, key);
+    return rc != 0 ? rc : submit_write(node, now_ns, sl_soft_set, &write);
 }
 
 int sl_node_unset(struct sl_node *node, uint64_t now_ns, const char *key)
 {
     struct sl_soft_write write = {.type = SL_VALUE_BYTES};
-    int rc = take_key(&write, key);
-    return rc != 0 ? rc : run(node, now_ns, sl_soft_delete, &write);
+    int rc = set_key(&write, key);
+    return rc != 0 ? rc : submit_write(node, now_ns, sl_soft_delete, &write);
 }
 
 static int read_item(const struct sl_node *node, uint64_t member_id, const char *key, uint8_t type,
@@ -78,15 +77,16 @@ static int read_item(const struct sl_node *node, uint64_t member_id, const char 
 }
 
 int sl_node_get(const struct sl_node *node, uint64_t member_id, const char *key, void *value,
-                size_t room_bytes)
+                size_t capacity_bytes)
 {
     struct sl_soft_item item;
-    if (value == NULL && room_bytes > 0)
+    if (value == NULL && capacity_bytes > 0)
         return -EINVAL;
     const int rc = read_item(node, member_id, key, SL_VALUE_BYTES, &item);
     if (rc != 0)
         return rc;
-    copy(value, item.value, item.value_bytes < room_bytes ? item.value_bytes : room_bytes);
+    copy_bytes(value, item.value,
+               item.value_bytes < capacity_bytes ? item.value_bytes : capacity_bytes);
     return item.value_bytes;
 }
 
@@ -144,7 +144,7 @@ int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, cons
         return -EINVAL;
     if (payload_bytes > SL_MESSAGE_BYTES_MAX)
         return -EMSGSIZE;
-    copy(message.payload, payload, payload_bytes);
+    copy_bytes(message.payload, payload, payload_bytes);
     return sl_node_run(node, now_ns, sl_message_send, &message, sizeof(message));
 }
 
@@ -160,7 +160,7 @@ int sl_node_send_event(struct sl_node *node, uint64_t now_ns, const char *name, 
     event.name_bytes = (uint8_t)name_bytes;
     event.payload_bytes = (uint16_t)payload_bytes;
     memcpy(event.bytes, name, name_bytes);
-    copy(event.bytes + name_bytes, payload, payload_bytes);
+    copy_bytes(event.bytes + name_bytes, payload, payload_bytes);
     int rc = sl_user_event_check(&event, sizeof(event));
     return rc != 0 ? rc : sl_node_run(node, now_ns, sl_user_event_send, &event, sizeof(event));
 }

@@ -10,22 +10,23 @@
 #include "lib/embed/node_options.h"
 #include "lib/wire/input.h"
 
-static int read_one(const char *text, const char *option, enum sl_credential_kind kind,
-                    struct sl_credential *out, char *errbuf)
+static int parse_credential(const char *text, const char *option, enum sl_credential_kind kind,
+                            struct sl_credential *out, char *errbuf)
 {
-    char wrong[SL_ERRBUF_SIZE / 2];
-    int rc = sl_credential_parse(text, strlen(text), out, wrong, sizeof(wrong));
+    char reason[SL_ERRBUF_SIZE / 2];
+    int rc = sl_credential_parse(text, strlen(text), out, reason, sizeof(reason));
     if (rc == 0 && out->kind == kind)
         return 0;
     if (errbuf != NULL && rc == 0)
         snprintf(errbuf, SL_ERRBUF_SIZE, "%s: this text is of kind '%s', not '%s'", option,
                  sl_credential_kind_name(out->kind), sl_credential_kind_name(kind));
     else if (errbuf != NULL)
-        snprintf(errbuf, SL_ERRBUF_SIZE, "%s: %s", option, wrong);
+        snprintf(errbuf, SL_ERRBUF_SIZE, "%s: %s", option, reason);
     return -EINVAL;
 }
 
-static int read_all(const struct sl_node_options *o, struct sl_credential_set *set, char *errbuf)
+static int parse_credentials(const struct sl_node_options *o, struct sl_credential_set *set,
+                             char *errbuf)
 {
     int rc = 0;
     set->names = (struct sl_credential_names){"options.node_key", "options.authority_key",
@@ -35,28 +36,28 @@ static int read_all(const struct sl_node_options *o, struct sl_credential_set *s
         return sl_node_refuse(errbuf, "options.certificate also needs options.node_key and "
                                       "options.authority_key");
     if (o->node_key != NULL)
-        rc = read_one(o->node_key, set->names.node_key, SL_CREDENTIAL_NODE_KEY, &set->node_key,
-                      errbuf);
+        rc = parse_credential(o->node_key, set->names.node_key, SL_CREDENTIAL_NODE_KEY,
+                              &set->node_key, errbuf);
     if (rc == 0 && o->authority_key != NULL)
-        rc = read_one(o->authority_key, set->names.authority, SL_CREDENTIAL_AUTHORITY,
-                      &set->authority, errbuf);
+        rc = parse_credential(o->authority_key, set->names.authority, SL_CREDENTIAL_AUTHORITY,
+                              &set->authority, errbuf);
     if (rc == 0 && o->certificate != NULL)
-        rc = read_one(o->certificate, set->names.certificate, SL_CREDENTIAL_CERTIFICATE,
-                      &set->certificate, errbuf);
+        rc = parse_credential(o->certificate, set->names.certificate, SL_CREDENTIAL_CERTIFICATE,
+                              &set->certificate, errbuf);
     return rc;
 }
 
-static int take(struct sl_node_trust *t, const struct sl_node_options *o, struct sl_config *config,
-                char *errbuf)
+static int load_credentials(struct sl_node_trust *t, const struct sl_node_options *o,
+                            struct sl_config *config, char *errbuf)
 {
     struct sl_credential_set set = {.has_authority = false};
-    char wrong[2 * SL_ERRBUF_SIZE];
-    int rc = read_all(o, &set, errbuf);
+    char reason[2 * SL_ERRBUF_SIZE];
+    int rc = parse_credentials(o, &set, errbuf);
     if (rc == 0 && o->node_key != NULL) {
         rc = sl_node_credentials_take(&set, config, o->unix_time_ns / SL_SECOND_NS, &t->credentials,
-                                      wrong, sizeof(wrong));
+                                      reason, sizeof(reason));
         if (rc != 0 && errbuf != NULL)
-            snprintf(errbuf, SL_ERRBUF_SIZE, "%.*s", SL_ERRBUF_SIZE - 1, wrong);
+            snprintf(errbuf, SL_ERRBUF_SIZE, "%.*s", SL_ERRBUF_SIZE - 1, reason);
         config->credentials = &t->credentials.known;
     }
     if (rc == 0 && o->authority_key != NULL) {
@@ -80,7 +81,7 @@ int sl_node_trust_create(const struct sl_node_options *o, struct sl_config *conf
         return -ENOMEM;
     *out = memory.at;
     (*out)->memory = memory;
-    return take(*out, o, config, errbuf);
+    return load_credentials(*out, o, config, errbuf);
 }
 
 void sl_node_trust_destroy(const struct sl_node_options *o, struct sl_node_trust *t)
@@ -154,7 +155,7 @@ int sl_node_trust_parse_renewal(const struct sl_config *config, const char *text
                                 struct sl_certificate *out, char errbuf[SL_ERRBUF_SIZE])
 {
     struct sl_credential parsed;
-    int rc = read_one(text, "certificate", SL_CREDENTIAL_CERTIFICATE, &parsed, errbuf);
+    int rc = parse_credential(text, "certificate", SL_CREDENTIAL_CERTIFICATE, &parsed, errbuf);
     if (rc == 0)
         rc = sl_certificate_check_renewal("certificate", &parsed, config, errbuf, SL_ERRBUF_SIZE);
     if (rc == 0)

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The credentials of an embedder's node, and its checks of signatures. Made at set-up; then used by
- * the node's thread. */
+/* Credentials and signature verification for an embedded node. Used on the node's thread. */
 #include "lib/base/secret_memory.h"
 #include "lib/crypto/sign/certified.h"
 #include "lib/crypto/sign/check.h"
@@ -10,7 +9,7 @@
 
 struct sl_node_trust {
     struct sl_secret_memory memory;         /* holds this struct */
-    struct sl_node_credentials credentials; /* all zero: members do not sign */
+    struct sl_node_credentials credentials; /* all zero if signing is off */
     struct sl_authority_keys authority;
     struct sl_sign_check check;
     struct sl_pairing pairing;
@@ -20,14 +19,16 @@ struct sl_node_trust {
     uint32_t capacity, head, count;
 };
 
-/* Reads the credentials of the options and names them in the configuration. *out: NULL if there are
- * none. 0; -EINVAL, and a sentence in `errbuf`, which may be NULL; -ENOMEM. After an error *out is
- * to be released as well, unless it is NULL. */
+/*
+ * Parse the credentials in the options and point `config` to them. Without any, *out is unchanged.
+ * Return 0, -ENOMEM, or -EINVAL with a message in `errbuf`, which may be NULL. The caller must
+ * destroy a non-NULL *out even on failure.
+ */
 int sl_node_trust_create(const struct sl_node_options *options, struct sl_config *config,
                          struct sl_node_trust **out, char *errbuf);
 void sl_node_trust_destroy(const struct sl_node_options *options, struct sl_node_trust *trust);
 
-/* Prepares the checks of signatures in the node's own thread. 0 or -ENOMEM. */
+/* Set up signature verification on the node's thread. Return 0 or -ENOMEM. */
 int sl_node_trust_open(const struct sl_node_options *options, struct sl_node_trust *trust,
                        const struct sl_config *config);
 
@@ -37,7 +38,7 @@ int sl_node_trust_open(const struct sl_node_options *options, struct sl_node_tru
 int sl_node_trust_parse_renewal(const struct sl_config *config, const char *text,
                                 struct sl_certificate *out, char errbuf[SL_ERRBUF_SIZE]);
 
-/* Call it once the engine exists. pairs: NULL: there are none. */
+/* Attach to the engine's view, once it exists. `pairs` may be NULL. */
 void sl_node_trust_begin(struct sl_node_trust *trust, const struct sl_view *view,
                          struct sl_pairs *pairs);
 
@@ -48,6 +49,8 @@ int sl_node_trust_resize(const struct sl_node_options *options, struct sl_node_t
 /** Copy an input to the queue. Return false if that is full. */
 bool sl_node_trust_enqueue(struct sl_node_trust *trust, const struct sl_input *input);
 
-/* Checks the oldest input and returns it without its refused records; NULL: none waits. unix_ns:
- * the time. */
+/*
+ * Dequeue and verify the oldest input, removing rejected records. Return NULL if the queue is
+ * empty.
+ */
 const struct sl_input *sl_node_trust_next(struct sl_node_trust *trust, uint64_t unix_ns);

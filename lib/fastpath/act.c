@@ -1,13 +1,15 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The third stage: acts on one opened frame. */
+/* The act stage: validates a decrypted frame, dispatches on its type, and accounts for it. */
 #include "lib/fastpath/backlog.h"
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/fastpath/sealed_private.h"
 #include "lib/modules/lease/lease_record.h"
 #include "lib/wire/frame_take.h"
 
-/* Least time between two reports to the engine that settled views differ; it acts once they differ
- * for longer than the spread time. */
+/*
+ * Minimum interval between view mismatch reports to the engine, which starts anti-entropy only if
+ * the mismatch persists.
+ */
 #define MISMATCH_INTERVAL_NS 100000000ull
 
 static const uint8_t class_of_type[] = {
@@ -16,19 +18,19 @@ static const uint8_t class_of_type[] = {
 #undef CLASS
 };
 
-static bool is_of(const struct sl_endpoint *own, const struct sl_endpoint *from)
+static bool matches_ip(const struct sl_endpoint *own, const struct sl_endpoint *from)
 {
     return sl_endpoint_is_set(own) && sl_ip_equal(own, from);
 }
 
 static bool is_own_address(const struct sl_fast *fast, const struct sl_endpoint *from)
 {
-    return is_of(&fast->self_v4, from) || is_of(&fast->self_v6, from) ||
-           is_of(&fast->bound_v4, from) || is_of(&fast->bound_v6, from) ||
-           is_of(&fast->self_second, from) || is_of(&fast->bound_second, from);
+    return matches_ip(&fast->self_v4, from) || matches_ip(&fast->self_v6, from) ||
+           matches_ip(&fast->bound_v4, from) || matches_ip(&fast->bound_v6, from) ||
+           matches_ip(&fast->self_second, from) || matches_ip(&fast->bound_second, from);
 }
 
-static enum sl_verdict hand_to_engine(struct sl_frame_ctx *ctx, bool urgent)
+static enum sl_verdict mark_for_engine(struct sl_frame_ctx *ctx, bool urgent)
 {
     ctx->to_engine = true;
     ctx->urgent |= urgent;
@@ -42,10 +44,10 @@ static inline bool may_ack(struct sl_frame_ctx *ctx)
     return ctx->is_load_low || sl_frame_ctx_may_ack_under_load(ctx);
 }
 
-static inline enum sl_verdict answer_ping(struct sl_frame_ctx *ctx)
+static inline enum sl_verdict reply_to_ping(struct sl_frame_ctx *ctx)
 {
     const struct sl_probe_body *body = &ctx->body.probe;
-    /* Even without an ACK, the frame's records count, and so does its word for this node. */
+    /* Even if the ACK is suppressed, the engine must see an accusation of this node. */
     if (!may_ack(ctx)) {
         ctx->to_engine = ctx->urgent = body->target_word > ctx->self_word;
         return SL_VERDICT_DONE;
@@ -53,12 +55,16 @@ static inline enum sl_verdict answer_ping(struct sl_frame_ctx *ctx)
     bool is_accused = body->target_word > ctx->self_word;
     if (is_accused)
         ctx->to_engine = ctx->urgent = true;
-    /* A long answer may be lost on the path, so only a direct question without an accusation gets
-     * rumors. Besides, if others hold this node dead, it may have declared them dead by mistake,
-     * and such rumors must not spread. */
+    /*
+     * Piggyback rumors only on replies to direct probes without an accusation, because large
+     * packets may be lost on the path. An accused node may also have wrongly declared others dead,
+     * and should not gossip that.
+     */
     bool may_piggyback = !is_accused && ctx->frame->header.sender_id == body->prober_id;
-    /* If another node of the same name asks, answer with this life's first word: the node that
-     * started first keeps the name. */
+    /*
+     * In a name conflict, reply with this node's initial state word, because the node that started
+     * first keeps the name.
+     */
     bool name_is_disputed = body->prober_id == body->target_id;
     uint64_t word = name_is_disputed ? __atomic_load_n(&ctx->fast->birth_word, __ATOMIC_RELAXED)
                                      : ctx->self_word;
@@ -76,9 +82,11 @@ static enum sl_verdict on_ack(struct sl_frame_ctx *ctx)
 {
     const struct sl_probe_body *body = &ctx->body.probe;
     if (body->prober_id == ctx->fast->self_id)
-        return hand_to_engine(ctx, true);
-    /* Relays only the target's own ACK, so only once. Otherwise two members with crossed views
-     * could relay it for ever. */
+        return mark_for_engine(ctx, true);
+    /*
+     * Relay an ACK only if it comes directly from the target. Otherwise, two members with
+     * inconsistent views could forward it in a loop.
+     */
     if (body->target_id != ctx->frame->header.sender_id)
         return sl_frame_ctx_drop(ctx, SL_DROP_TARGET_MISMATCH);
     if (sl_frame_ctx_sender(ctx)->slot == SL_SLOT_NONE)
@@ -93,37 +101,39 @@ static enum sl_verdict on_probe(struct sl_frame_ctx *ctx)
     case SL_FRAME_PING:
         if (body->target_id != ctx->fast->self_id)
             return sl_frame_ctx_drop(ctx, SL_DROP_TARGET_MISMATCH);
-        return answer_ping(ctx);
+        return reply_to_ping(ctx);
     case SL_FRAME_PING_REQ:
         if (body->prober_id != ctx->frame->header.sender_id)
             return sl_frame_ctx_drop(ctx, SL_DROP_WIRE_FIELD);
-        return body->target_id == ctx->fast->self_id ? answer_ping(ctx) : sl_frame_ctx_help(ctx);
+        return body->target_id == ctx->fast->self_id ? reply_to_ping(ctx) : sl_frame_ctx_help(ctx);
     case SL_FRAME_ACK:
         return on_ack(ctx);
     default: /* NACK */
         if (body->prober_id != ctx->fast->self_id)
             return sl_frame_ctx_drop(ctx, SL_DROP_TARGET_MISMATCH);
-        return hand_to_engine(ctx, true);
+        return mark_for_engine(ctx, true);
     }
 }
 
-/* Another node uses this node's id. Its PING to that id is answered, so that both learn of the
- * conflict. Its SYNC_REQUEST is answered as well, because this node may be its only seed. */
-static enum sl_verdict on_conflict(struct sl_frame_ctx *ctx)
+/*
+ * Handle a frame from another node with this node's ID. Reply to its PING so that both detect the
+ * conflict, and to its SYNC_REQUEST because this node may be its only seed.
+ */
+static enum sl_verdict on_name_conflict(struct sl_frame_ctx *ctx)
 {
-    hand_to_engine(ctx, true);
+    mark_for_engine(ctx, true);
     if (ctx->frame->header.type == SL_FRAME_PING && ctx->body.probe.target_id == ctx->fast->self_id)
-        return answer_ping(ctx);
+        return reply_to_ping(ctx);
     if (ctx->frame->header.type == SL_FRAME_SYNC_REQUEST)
         return sl_frame_ctx_answer_sync(ctx);
     return SL_VERDICT_DONE;
 }
 
-static enum sl_verdict dispatch(struct sl_frame_ctx *ctx)
+static enum sl_verdict dispatch_frame(struct sl_frame_ctx *ctx)
 {
     const uint8_t type = ctx->frame->header.type;
     if (ctx->frame->header.sender_id == ctx->fast->self_id)
-        return on_conflict(ctx);
+        return on_name_conflict(ctx);
     if (type <= SL_FRAME_PING_REQ)
         return on_probe(ctx);
     if (type == SL_FRAME_GOSSIP)
@@ -134,7 +144,7 @@ static enum sl_verdict dispatch(struct sl_frame_ctx *ctx)
         return sl_frame_ctx_answer_state(ctx);
     if (type == SL_FRAME_SYNC || type == SL_FRAME_STATE) {
         ctx->digest_bytes = (uint16_t)sl_frame_ctx_keep_digests(ctx);
-        return hand_to_engine(ctx, false);
+        return mark_for_engine(ctx, false);
     }
     return sl_frame_ctx_answer_pull(ctx);
 }
@@ -158,12 +168,12 @@ static void compare_views(struct sl_frame_ctx *ctx)
     ctx->to_engine = true;
 }
 
-static inline bool is_charged(struct sl_frame_ctx *ctx)
+static inline bool counts_against_limit(struct sl_frame_ctx *ctx)
 {
     return __builtin_expect(ctx->is_load_low, 1) || sl_frame_ctx_sender_is_validated(ctx);
 }
 
-static void hand_over(struct sl_frame_ctx *ctx)
+static void fill_engine_input(struct sl_frame_ctx *ctx)
 {
     struct sl_input *input = ctx->input;
     input->received_ns = ctx->now_ns;
@@ -178,7 +188,7 @@ static void hand_over(struct sl_frame_ctx *ctx)
     input->is_checked = input->is_by_group = false;
     if (ctx->lane->seal != NULL)
         sl_sealed_note_key(ctx->lane->seal, input);
-    input->uncharged_bytes = is_charged(ctx) ? 0 : ctx->received_bytes;
+    input->uncharged_bytes = counts_against_limit(ctx) ? 0 : ctx->received_bytes;
     input->unanswered_bytes =
         ctx->received_bytes > ctx->sent_bytes ? ctx->received_bytes - ctx->sent_bytes : 0;
     input->record_count = ctx->novel_count;
@@ -191,7 +201,7 @@ static void hand_over(struct sl_frame_ctx *ctx)
 
 _Static_assert(SL_LANE_CONFIRMED == 1 << (64 - 56), "the top byte is the place");
 
-/* false: a field has a forbidden value. */
+/* Parse the frame body. Return false if a field is invalid. */
 static inline bool read_body(struct sl_frame_ctx *ctx, uint8_t type)
 {
     struct sl_sync_body *sync = &ctx->body.sync;
@@ -203,30 +213,30 @@ static inline bool read_body(struct sl_frame_ctx *ctx, uint8_t type)
     memset(&ctx->body, 0, sizeof(ctx->body));
     if (sl_frame_is_gossip(type))
         return true;
-    if (type == SL_FRAME_OLD_COUNTER) /* in the clear: a sealed one ends when it is opened */
+    /* valid only if encrypted, and then consumed by the open stage */
+    if (type == SL_FRAME_OLD_COUNTER)
         return false;
     sl_sync_body_read(ctx->io->bytes, sync);
     return sl_sync_body_is_good(sync, type);
 }
 
-/* Is this a PING that looks for another node of this name at this address, or the answer to one? */
-static bool is_of_conflict(const struct sl_frame_ctx *ctx, uint8_t type)
+/* Return true for a PING or ACK that tests for a duplicate of this node. */
+static bool is_conflict_probe(const struct sl_frame_ctx *ctx, uint8_t type)
 {
     const struct sl_probe_body *body = &ctx->body.probe;
     return (type == SL_FRAME_PING || type == SL_FRAME_ACK) &&
            body->prober_id == ctx->fast->self_id && body->target_id == ctx->fast->self_id;
 }
 
-static inline bool is_of_lease(const struct sl_frame_ctx *ctx)
+static inline bool is_lease_frame(const struct sl_frame_ctx *ctx)
 {
     return ctx->frame->header.type == SL_FRAME_GOSSIP &&
            sl_lease_record_is(ctx->io->bytes + SL_HEADER_BYTES,
                               ctx->received_bytes - SL_HEADER_BYTES);
 }
 
-/* The last checks that may refuse a frame, once its body and records can be read and before it has
- * any effect. */
-static inline enum sl_drop accept(struct sl_frame_ctx *ctx)
+/* Validate the body and filter the records. Return a drop reason, or SL_DROP_COUNT to accept. */
+static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
 {
     const struct sl_header *header = &ctx->frame->header;
     const uint8_t type = header->type;
@@ -246,27 +256,29 @@ static inline enum sl_drop accept(struct sl_frame_ctx *ctx)
         /* An attacker can replay this node's own frames from any address. */
         if (header->boot_salt == sl_lane_boot_salt(ctx->lane, ctx->fast))
             return SL_DROP_FROM_SELF;
-        if (is_own_address(ctx->fast, &ctx->io->from) && !is_of_conflict(ctx, type))
+        if (is_own_address(ctx->fast, &ctx->io->from) && !is_conflict_probe(ctx, type))
             return SL_DROP_DUPLICATE_NODE;
     }
-    return ctx->received_bytes == ctx->records_at || is_of_lease(ctx) || sl_frame_ctx_filter(ctx)
+    return ctx->received_bytes == ctx->records_at || is_lease_frame(ctx) || sl_frame_ctx_filter(ctx)
                ? SL_DROP_COUNT
                : SL_DROP_RECORD_MALFORMED;
 }
 
-/* Many joiners send their gossip to the few members that have answered them. Such a member must
- * save these bytes elsewhere, although it has not validated the senders yet. */
+/*
+ * Joining nodes concentrate their gossip on the few members that have replied to them. Those
+ * members must account for this traffic even though the senders are not yet validated.
+ */
 static inline bool is_member_gossip(struct sl_frame_ctx *ctx)
 {
     return sl_frame_is_gossip(ctx->frame->header.type) &&
            sl_frame_ctx_sender(ctx)->standing == SL_STANDING_KNOWN;
 }
 
-static inline void charge(struct sl_frame_ctx *ctx)
+static inline void charge_bandwidth(struct sl_frame_ctx *ctx)
 {
     struct sl_lane *lane = ctx->lane;
     uint32_t bytes = ctx->received_bytes + ctx->sent_bytes;
-    if (!is_charged(ctx)) {
+    if (!counts_against_limit(ctx)) {
         sl_count(&lane->counters->unvalidated_bytes, bytes);
         sl_count(&lane->counters->served_bytes, is_member_gossip(ctx) ? bytes : ctx->sent_bytes);
         return;
@@ -286,8 +298,8 @@ static inline void count_records(struct sl_frame_ctx *ctx)
     }
 }
 
-/* Unvalidated senders' frames have shares of their own (sl_frame_ctx_may_serve()). */
-static __attribute__((noinline)) bool is_beyond_share(struct sl_frame_ctx *ctx)
+/* Apply the per-sender quota. Unvalidated senders are limited by sl_frame_ctx_may_serve(). */
+static __attribute__((noinline)) bool exceeds_sender_quota(struct sl_frame_ctx *ctx)
 {
     const struct sl_header *header = &ctx->frame->header;
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
@@ -296,11 +308,11 @@ static __attribute__((noinline)) bool is_beyond_share(struct sl_frame_ctx *ctx)
                          cap);
 }
 
-static __attribute__((noinline)) enum sl_verdict act_on_lease(struct sl_frame_ctx *ctx)
+static __attribute__((noinline)) enum sl_verdict handle_lease_frame(struct sl_frame_ctx *ctx)
 {
     const enum sl_verdict verdict = sl_frame_ctx_take_lease(ctx);
     if (verdict == SL_VERDICT_DONE)
-        hand_over(ctx);
+        fill_engine_input(ctx);
     return verdict;
 }
 
@@ -314,7 +326,7 @@ static inline bool is_message(const struct sl_frame_ctx *ctx)
  * keeps a sender at its limit from losing messages that were delayed on the way. */
 #define MESSAGE_SENDER_PERCENT 125
 
-static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_frame_ctx *ctx)
+static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_ctx *ctx)
 {
     const struct sl_cpu_account account = {&ctx->lane->messages,
                                            MESSAGE_SENDER_PERCENT * SL_CPU_SENDER_PARTS,
@@ -328,34 +340,34 @@ static __attribute__((noinline)) enum sl_verdict act_on_message(struct sl_frame_
         return SL_VERDICT_DROP;
     }
     sl_cpu_charge(account, ctx->now_ns, sl_message_cost_ns(ctx->fast, ctx->received_bytes));
-    ctx->is_load_low = true; /* the engine has no bytes to charge to the byte cap */
-    hand_over(ctx);
+    ctx->is_load_low = true; /* so that the engine does not charge it to the bandwidth limit */
+    fill_engine_input(ctx);
     return SL_VERDICT_DONE;
 }
 
-static inline enum sl_verdict act(struct sl_frame_ctx *ctx)
+static inline enum sl_verdict process_frame(struct sl_frame_ctx *ctx)
 {
-    enum sl_drop refused = accept(ctx);
+    enum sl_drop refused = validate_frame(ctx);
     if (refused != SL_DROP_COUNT)
         return sl_frame_ctx_drop(ctx, refused);
-    if (__builtin_expect(is_of_lease(ctx), 0))
-        return act_on_lease(ctx);
+    if (__builtin_expect(is_lease_frame(ctx), 0))
+        return handle_lease_frame(ctx);
     if (__builtin_expect(is_message(ctx), 0))
-        return act_on_message(ctx);
+        return handle_message(ctx);
     sl_backlog_note_frame(ctx->lane, ctx->now_ns);
     ctx->is_load_low =
         sl_frame_ctx_has_room(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);
-    if (!ctx->is_load_low && is_beyond_share(ctx))
+    if (!ctx->is_load_low && exceeds_sender_quota(ctx))
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_RATE_LIMIT);
-    enum sl_verdict verdict = dispatch(ctx);
+    enum sl_verdict verdict = dispatch_frame(ctx);
     if (verdict == SL_VERDICT_DROP)
         return verdict;
-    charge(ctx);
+    charge_bandwidth(ctx);
     compare_views(ctx);
     if (ctx->received_bytes != ctx->records_at)
         count_records(ctx);
     if (ctx->to_engine || ctx->novel_count != 0)
-        hand_over(ctx);
+        fill_engine_input(ctx);
     else if (ctx->frame->header.type == SL_FRAME_GOSSIP)
         sl_count(&ctx->lane->counters->gossip_stale, 1);
     return verdict;
@@ -383,5 +395,5 @@ void sl_fast_act(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_
         0;
     ctx.received_bytes = frame->io->length_bytes;
     ctx.sent_bytes = 0;
-    frame->verdict = act(&ctx);
+    frame->verdict = process_frame(&ctx);
 }

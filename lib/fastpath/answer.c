@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Builds replies and relays, and enforces their bandwidth and amplification limits. */
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/store/view/paths.h"
 #include "lib/wire/record.h"
 
-/* Longest frame that reaches the sender. */
+/* Return the largest frame size that the path to the sender supports. */
 static uint32_t pmtu_bytes(struct sl_frame_ctx *ctx)
 {
     const struct sl_fast *fast = ctx->fast;
-    uint32_t least = __atomic_load_n(&fast->pmtu_bytes_least, __ATOMIC_RELAXED);
-    if (least == fast->frame_bytes || sl_frame_ctx_sender(ctx)->standing < SL_STANDING_KNOWN)
-        return least;
+    uint32_t min_pmtu = __atomic_load_n(&fast->pmtu_bytes_least, __ATOMIC_RELAXED);
+    if (min_pmtu == fast->frame_bytes || sl_frame_ctx_sender(ctx)->standing < SL_STANDING_KNOWN)
+        return min_pmtu;
     uint32_t slot = sl_frame_ctx_sender(ctx)->slot;
     uint16_t zone = __atomic_load_n(&fast->zone_of_slot[slot], __ATOMIC_RELAXED);
     return __atomic_load_n(&fast->pmtu_bytes[zone], __ATOMIC_RELAXED);
@@ -24,10 +25,12 @@ uint32_t sl_frame_ctx_answer_bytes(struct sl_frame_ctx *ctx)
                : limit;
 }
 
-/* Sixteenths of the byte cap that unvalidated senders may be sent in any second. The shares are
- * separate, so that thousands of joiners find room beside a flood of PINGs. They are small, because
- * requests are as long as answers and the refused ones must fit the cap as well. SYNCs count from
- * the first byte, ACKs once a quarter of the cap is used up. */
+/*
+ * Per-second reply budgets for unvalidated senders, in sixteenths of the bandwidth limit. They are
+ * separate so that a PING flood cannot starve joining nodes. They are small because requests are as
+ * large as replies, and rejected requests use bandwidth too. The SYNC budget always applies; the
+ * ACK budget applies above a quarter of the limit.
+ */
 #define UNVALIDATED_ACKS_SIXTEENTHS  2
 #define UNVALIDATED_SYNCS_SIXTEENTHS 3
 
@@ -46,26 +49,28 @@ bool sl_frame_ctx_may_serve(struct sl_frame_ctx *ctx, uint32_t bytes, enum sl_cl
         return false;
     }
     sl_meter_add(meter, ctx->now_ns, bytes);
-    if (!ctx->is_load_low) /* the request, which is as long; the answer counts when it is sent */
+    if (!ctx->is_load_low) /* count the equally large request; the reply is counted when sent */
         sl_count(&lane->counters->served_bytes, bytes);
     return true;
 }
 
-/* Bytes of the whole records at the start of a block that fit into `room_bytes`. */
-static uint32_t block_bytes_that_fit(const struct sl_rumor_block *block, uint32_t room_bytes)
+/* Return the length of the longest prefix of whole records that fits in `capacity`. */
+static uint32_t block_bytes_that_fit(const struct sl_rumor_block *block, uint32_t capacity)
 {
-    if (block->bytes <= room_bytes)
+    if (block->bytes <= capacity)
         return block->bytes;
     uint32_t fit = 0, next = 0;
-    while (next <= room_bytes) {
+    while (next <= capacity) {
         fit = next;
         next += sl_be16_load(block->records + next + 2);
     }
     return fit;
 }
 
-/* Bytes of rumors that this answer may piggyback. Each peer gets a block once per lane, so an
- * unvalidated sender that pings a lot cannot drain the quota for long. */
+/*
+ * Return how many rumor bytes this reply may piggyback. A lane sends each block to a peer only
+ * once, so frequent PINGs from one sender cannot exhaust the quota.
+ */
 static uint32_t piggyback_limit(struct sl_frame_ctx *ctx, uint64_t key)
 {
     struct sl_lane *lane = ctx->lane;
@@ -87,8 +92,8 @@ uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_
     uint32_t limit = sl_frame_ctx_answer_bytes(ctx);
     if (limit <= length_bytes)
         return length_bytes;
-    uint32_t room = limit - length_bytes;
-    uint32_t bytes = block_bytes_that_fit(block, room < quota ? room : quota);
+    uint32_t free_bytes = limit - length_bytes;
+    uint32_t bytes = block_bytes_that_fit(block, free_bytes < quota ? free_bytes : quota);
     if (bytes == 0)
         return length_bytes;
     memcpy(ctx->io->bytes + length_bytes, block->records, bytes);
@@ -97,65 +102,74 @@ uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_
     return length_bytes + bytes;
 }
 
-/* After a pause the RX queue holds every try of each probe, from the prober and all its helpers.
- * Once a quarter of the byte cap is used, answer a probe at most once directly and twice through
- * helpers of each zone. Behind a cut of one direction, the nearest helpers cannot pass an ACK on.
- * Each plane counts by itself, because the way back may be cut in one of them.
+/*
+ * After a stall, the RX queue holds every retry of each probe, from the prober and all its helpers.
+ * Above a quarter of the bandwidth limit, ACK a probe at most once directly and twice per helper
+ * zone. Zones and planes are counted separately, because a one-way partition may block the return
+ * path through one of them.
  */
-#define ACKS_DIRECT    1
-#define ACKS_RELAYED   2
-/* Soft state may keep the load above a quarter for good. So all helpers are answered while ACKs
- * have taken less than 1/FEW_ACKS_PARTS of the cap; under loss two of them are too few. */
-#define FEW_ACKS_PARTS 32
-/* ACKs to members have a share of the cap of their own, whatever the load, because others would
- * declare a silent node dead. After a long pause the queue holds probes of all members. Once they
- * have used up that share, answer each prober once a second, and none that holds this node dead,
- * because the refutation will reach it. */
-#define ACK_SIXTEENTHS 3
+#define ACKS_DIRECT      1
+#define ACKS_RELAYED     2
+/*
+ * Key-value traffic can keep the load above a quarter indefinitely, and two helpers are too few
+ * under packet loss. So ACK all helpers while ACKs use less than 1/N of the bandwidth limit.
+ */
+#define FEW_ACKS_DIVISOR 32
+/*
+ * Sixteenths of the bandwidth limit reserved for ACKs to members, so that a loaded node is not
+ * declared dead. Once this is exhausted, ACK each prober once per second. Skip probers that already
+ * consider this node dead, because the refutation will reach them.
+ */
+#define ACK_SIXTEENTHS   3
 
-/* A member is modest up to a 32nd of the cap, so three liars leave half of the ACKs' share. */
-#define MODEST_PARTS 32
+/*
+ * A sender is low-rate up to 1/N of the bandwidth limit. At 32, three adversaries can use only half
+ * of the ACK budget.
+ */
+#define LOW_RATE_DIVISOR 32
 
-static enum sl_ping_rank rank_ping(struct sl_frame_ctx *ctx, uint32_t bytes, uint64_t cap)
+static enum sl_ping_rank classify_ping(struct sl_frame_ctx *ctx, uint32_t bytes, uint64_t cap)
 {
     const struct sl_header *header = &ctx->frame->header;
     if ((header->lane & SL_LANE_PAIR) == 0)
         return SL_PING_ANY;
     const bool is_over = sl_share_take(&ctx->lane->ping_shares, header->sender_id, ctx->now_ns,
                                        bytes * ctx->lane->lane_count,
-                                       cap * 16 / (SL_SHARE_SIXTEENTHS * MODEST_PARTS));
+                                       cap * 16 / (SL_SHARE_SIXTEENTHS * LOW_RATE_DIVISOR));
     return is_over ? SL_PING_PAIRED : SL_PING_MODEST;
 }
 
-static uint32_t zone_of_sender(struct sl_frame_ctx *ctx)
+static uint32_t sender_zone(struct sl_frame_ctx *ctx)
 {
     return __atomic_load_n(&ctx->fast->zone_of_slot[sl_frame_ctx_sender(ctx)->slot],
                            __ATOMIC_RELAXED);
 }
 
-/* Returns why the PING gets no ACK, or SL_DROP_COUNT if it gets one. */
-static __attribute__((noinline)) enum sl_drop take_ack(struct sl_frame_ctx *ctx)
+/* Charge an ACK to its budget. Return SL_DROP_COUNT if it may be sent, or else the drop reason. */
+static __attribute__((noinline)) enum sl_drop charge_ack(struct sl_frame_ctx *ctx)
 {
     const uint32_t bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
     const struct sl_probe_body *body = &ctx->body.probe;
     struct sl_lane *lane = ctx->lane;
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
-    const enum sl_ping_rank rank = rank_ping(ctx, bytes, cap);
+    const enum sl_ping_rank rank = classify_ping(ctx, bytes, cap);
     uint64_t acks_bytes = sl_meter_sum(&lane->acks[rank], ctx->now_ns) + bytes;
-    bool scarce = acks_bytes * lane->lane_count * 16 > cap * ACK_SIXTEENTHS;
-    if (scarce && sl_word_status(body->target_word) == SL_DEAD)
+    bool over_budget = acks_bytes * lane->lane_count * 16 > cap * ACK_SIXTEENTHS;
+    if (over_budget && sl_word_status(body->target_word) == SL_DEAD)
         return SL_DROP_BANDWIDTH_LIMIT;
-    bool direct = !scarce && ctx->frame->header.sender_id == body->prober_id;
-    uint64_t occasion = scarce ? ctx->now_ns >> 30 : ctx->frame->header.probe;
-    uint64_t way = (scarce ? 0 : zone_of_sender(ctx) << 8) + 2 * rank + direct;
-    way += (uint64_t)ctx->io->from.plane << 4;
-    uint64_t key = sl_mix(sl_mix(body->prober_id, occasion), way) & ~255ull;
-    uint64_t *place = &lane->acked[key >> 56];
-    uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
-    const bool are_few = acks_bytes * lane->lane_count * FEW_ACKS_PARTS <= cap;
-    if (acks >= (direct || scarce ? ACKS_DIRECT : are_few ? SL_HELPERS_MAX : ACKS_RELAYED))
-        return scarce ? SL_DROP_BANDWIDTH_LIMIT : SL_DROP_PING_REDUNDANT;
-    *place = key | (acks + 1);
+    bool direct = !over_budget && ctx->frame->header.sender_id == body->prober_id;
+    uint64_t dedup_id = over_budget ? ctx->now_ns >> 30 : ctx->frame->header.probe;
+    uint64_t path = (over_budget ? 0 : sender_zone(ctx) << 8) + 2 * rank + direct;
+    path += (uint64_t)ctx->io->from.plane << 4;
+    uint64_t key = sl_mix(sl_mix(body->prober_id, dedup_id), path) & ~255ull;
+    uint64_t *entry = &lane->acked[key >> 56];
+    uint64_t acks = (*entry & ~255ull) == key ? *entry & 255 : 0;
+    const bool is_ack_rate_low = acks_bytes * lane->lane_count * FEW_ACKS_DIVISOR <= cap;
+    if (acks >= (direct || over_budget ? ACKS_DIRECT
+                 : is_ack_rate_low     ? SL_HELPERS_MAX
+                                       : ACKS_RELAYED))
+        return over_budget ? SL_DROP_BANDWIDTH_LIMIT : SL_DROP_PING_REDUNDANT;
+    *entry = key | (acks + 1);
     for (uint32_t i = 0; i <= rank; i++)
         sl_meter_add(&lane->acks[i], ctx->now_ns, bytes);
     return SL_DROP_COUNT;
@@ -166,7 +180,7 @@ bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx)
     const uint32_t bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
     if (!sl_frame_ctx_sender_is_validated(ctx))
         return sl_frame_ctx_may_serve(ctx, bytes, SL_CLASS_PROBE);
-    const enum sl_drop refused = take_ack(ctx);
+    const enum sl_drop refused = charge_ack(ctx);
     if (refused == SL_DROP_COUNT)
         return true;
     sl_count(&ctx->lane->counters->drops[refused], 1);
@@ -175,7 +189,7 @@ bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx)
 
 _Static_assert(SL_LANE_ACKED == 1 << (64 - 56), "the top byte is the place");
 
-/* Without news there is no answer. */
+/* Reply to a PULL only if there are rumors to send. */
 enum sl_verdict sl_frame_ctx_answer_pull(struct sl_frame_ctx *ctx)
 {
     const struct sl_rumor_block *block = __atomic_load_n(&ctx->fast->block, __ATOMIC_ACQUIRE);
@@ -189,16 +203,16 @@ enum sl_verdict sl_frame_ctx_answer_pull(struct sl_frame_ctx *ctx)
 
 /* ---- relaying the probes of other nodes ---- */
 
-/* A PING stays in the plane of its request if it can, because that plane has just worked. */
-static struct sl_endpoint address_of(const struct sl_frame_ctx *ctx, uint8_t type, uint32_t slot,
-                                     const struct sl_cold *cold)
+/* Prefer to relay a PING on the plane of its request, because that plane is known to work. */
+static struct sl_endpoint select_relay_address(const struct sl_frame_ctx *ctx, uint8_t type,
+                                               uint32_t slot, const struct sl_cold *cold)
 {
     if (ctx->fast->paths != NULL && type == SL_FRAME_PING)
         return sl_paths_choose(ctx->fast, slot, cold, ctx->io->from.plane, false);
     return sl_paths_usual(ctx->fast, slot, cold);
 }
 
-/* Relays no records: this node has filtered them, and a relay must not cost more than a probe. */
+/* Records are stripped: this node has already processed them, and relays must stay small. */
 enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint64_t to_id)
 {
     uint64_t word;
@@ -207,11 +221,10 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(fast->view, slot);
     if (cold == NULL || sl_word_status(word) == SL_LEFT)
         return sl_frame_ctx_drop(ctx, SL_DROP_TARGET_UNKNOWN);
-    ctx->io->to = address_of(ctx, type, slot, cold);
+    ctx->io->to = select_relay_address(ctx, type, slot, cold);
     if (!sl_endpoint_is_set(&ctx->io->to))
         return sl_frame_ctx_drop(ctx, SL_DROP_RELAY_UNREACHABLE);
-    /* An address that has not answered is left to the engine: lib/gossip/detect/deferred_relays.h.
-     */
+    /* The engine validates the target's address first; see lib/gossip/detect/deferred_relays.h. */
     if (type == SL_FRAME_PING && !sl_view_is_validated_in(fast->view, slot, ctx->io->to.plane))
         return SL_VERDICT_DONE;
     ctx->frame->relay_id = to_id;
@@ -221,14 +234,15 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
     return SL_VERDICT_RELAY;
 }
 
-/* Bytes that a relayed probe costs the helper: PING, NACK, ACK in and out; more if the ACK carries
- * rumors. Limited, because a member that alone reaches both sides of a partition is asked by
- * all. */
+/*
+ * Minimum cost of an indirect probe to the helper: PING, NACK, and the ACK in and out. Relaying is
+ * limited because a member that bridges a partition receives everyone's requests.
+ */
 #define RELAY_BYTES      (4 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 #define RELAY_SIXTEENTHS 10
 
-/* An asker that is not validated gets a NACK and the target's ACK, no more bytes than it sent. */
-static bool may_help(struct sl_frame_ctx *ctx)
+/* An unvalidated requester must pad its PING_REQ to cover the NACK and the relayed ACK. */
+static bool may_relay_for_sender(struct sl_frame_ctx *ctx)
 {
     if (sl_frame_ctx_sender_is_validated(ctx))
         return true;
@@ -241,7 +255,7 @@ static bool may_help(struct sl_frame_ctx *ctx)
 enum sl_verdict sl_frame_ctx_help(struct sl_frame_ctx *ctx)
 {
     const struct sl_probe_body *body = &ctx->body.probe;
-    if (!may_help(ctx))
+    if (!may_relay_for_sender(ctx))
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_UNVALIDATED);
     if (!sl_frame_ctx_has_room(ctx, RELAY_BYTES, RELAY_SIXTEENTHS))
         return sl_frame_ctx_drop(ctx, SL_DROP_BANDWIDTH_LIMIT);

@@ -5,8 +5,10 @@
 
 #define ACKS_MAX 2
 
-/* PINGs under a pair's key count by themselves, so no other member can use up their answers. So
- * does each plane, because the way back may be cut in one of them. */
+/*
+ * PINGs under a pairwise key are counted separately, so that an impersonator cannot use up their
+ * quota. So is each plane, because one may have a broken return path.
+ */
 bool sl_backlog_may_ack(struct sl_frame_ctx *ctx)
 {
     struct sl_lane *lane = ctx->lane;
@@ -15,12 +17,12 @@ bool sl_backlog_may_ack(struct sl_frame_ctx *ctx)
         return true;
     const uint64_t sender = header->sender_id + ((header->lane & SL_LANE_PAIR) != 0);
     const uint64_t key = sl_mix(sender, lane->backlog_end_ns + ctx->io->from.plane) & ~255ull;
-    uint64_t *place = &lane->acked[key >> 56];
-    const uint64_t acks = (*place & ~255ull) == key ? *place & 255 : 0;
+    uint64_t *entry = &lane->acked[key >> 56];
+    const uint64_t acks = (*entry & ~255ull) == key ? *entry & 255 : 0;
     if (acks == ACKS_MAX) {
         sl_count(&lane->counters->drops[SL_DROP_PING_REDUNDANT], 1);
         return false;
     }
-    *place = key | (acks + 1);
+    *entry = key | (acks + 1);
     return true;
 }

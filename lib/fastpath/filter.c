@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* Record filter: discards records that are already known and copies the rest for the engine. */
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/modules/aggregate/sample_record.h"
 #include "lib/store/diff/lacking.h"
 #include "lib/wire/record_body.h"
 #include "lib/wire/state_record.h"
 
-/* ---- records of members' state, which lie between those about members and parcels ---- */
+/* ---- Item records: key-value state, user events, and policy ---- */
 
-/* Least time between two summaries of a kind that the engine gets, because every frame of state has
- * one. */
+/*
+ * Minimum interval between forwarding summaries of one store to the engine. Every state frame
+ * carries one.
+ */
 #define SUMMARY_INTERVAL_NS 100000000ull
 
-static void take_summary(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
+static void filter_summary(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
 {
     struct sl_lane *lane = ctx->lane;
     struct sl_summary summary;
@@ -29,7 +32,7 @@ static void take_summary(struct sl_frame_ctx *ctx, struct sl_record_cursor curso
 #define SAMPLES_INTERVAL_NS 2000000ull
 
 /* Samples follow the summary. */
-static void take_samples(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
+static void filter_samples(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
 {
     struct sl_lane *lane = ctx->lane;
     const uint8_t *at =
@@ -43,7 +46,7 @@ static void take_samples(struct sl_frame_ctx *ctx, struct sl_record_cursor curso
     ctx->to_engine |= sl_frame_ctx_keep(ctx, at, length);
 }
 
-static void take_haves(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
+static void filter_haves(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
 {
     struct sl_haves haves;
     while (sl_haves_next(&cursor, &haves)) {
@@ -60,19 +63,20 @@ static void take_haves(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
     }
 }
 
-/* Handles the records before state records: hands the summary to the engine, now and then, and
- * HAVEs of items that this node lacks or is asked for. */
-static void pass_take_state_head(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
+/* Process the records that precede the items: the summary, samples, and HAVE or WANT lists. */
+static void filter_state_preamble(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
 {
-    take_summary(ctx, cursor);
-    take_samples(ctx, cursor);
-    take_haves(ctx, cursor);
+    filter_summary(ctx, cursor);
+    filter_samples(ctx, cursor);
+    filter_haves(ctx, cursor);
 }
 
-/* Takes an item that is news, but only from members at their addresses, so that no unvalidated
- * sender's frame becomes many. */
-static __attribute__((noinline)) void take_state(struct sl_frame_ctx *ctx, const uint8_t *at,
-                                                 uint32_t length)
+/*
+ * Copy a new item for the engine. The source must match a member's address, so that an outsider
+ * cannot use gossip as an amplifier.
+ */
+static __attribute__((noinline)) void copy_new_item(struct sl_frame_ctx *ctx, const uint8_t *at,
+                                                    uint32_t length)
 {
     if (sl_frame_ctx_sender(ctx)->standing < SL_STANDING_KNOWN) {
         sl_count(&ctx->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
@@ -101,16 +105,16 @@ static __attribute__((noinline)) bool is_conflicting_item(const struct sl_store 
     struct sl_state_record r;
     if (!sl_state_record_read(at, length, &r) || r.word & SL_ITEM_DELETED)
         return false;
-    uint64_t held;
-    const uint32_t slot = sl_store_find(store, r.id, &held);
-    return r.word == (held & ~(uint64_t)SL_ITEM_HIDDEN) &&
+    uint64_t stored;
+    const uint32_t slot = sl_store_find(store, r.id, &stored);
+    return r.word == (stored & ~(uint64_t)SL_ITEM_HIDDEN) &&
            sl_store_compare_content(store, slot,
                                     sl_state_content_hash(&store->config.cluster, &r)) != 0;
 }
 
-/* Takes records of this type up to the first other one. Returns where that begins. */
-static const uint8_t *filter_state(struct sl_frame_ctx *ctx, const uint8_t *at, const uint8_t *end,
-                                   enum sl_store_kind kind)
+/* Filter consecutive items of one record type. Return the first unprocessed byte. */
+static const uint8_t *filter_item_run(struct sl_frame_ctx *ctx, const uint8_t *at,
+                                      const uint8_t *end, enum sl_store_kind kind)
 {
     const struct sl_store *store = ctx->fast->stores[kind];
     const uint8_t type = *at;
@@ -122,28 +126,26 @@ static const uint8_t *filter_state(struct sl_frame_ctx *ctx, const uint8_t *at, 
             break;
         uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID);
         uint64_t word = sl_be64_load(at + SL_RECORD_AT_WORD);
-        const uint64_t held = store != NULL ? sl_table_word(&store->table, id) : 0;
+        const uint64_t stored = store != NULL ? sl_table_word(&store->table, id) : 0;
         /* Anti-entropy skips the items of a dead originator, so gossip has to break their ties. */
-        const bool may_conflict = checks_content || (held & SL_ITEM_HIDDEN) != 0;
+        const bool may_conflict = checks_content || (stored & SL_ITEM_HIDDEN) != 0;
         if (store == NULL ||
-            (word <= held && !(may_conflict && is_conflicting_item(store, at, length))))
+            (word <= stored && !(may_conflict && is_conflicting_item(store, at, length))))
             stale_count++;
         else
-            take_state(ctx, at, length);
+            copy_new_item(ctx, at, length);
     }
     ctx->stale_count += stale_count;
     return at;
 }
 
-/* Sorts records of members' state in the same way, from `at` up to the first other
- * record. Returns where that begins. */
-static const uint8_t *pass_filter_state(struct sl_frame_ctx *ctx, const uint8_t *at,
-                                        const uint8_t *end)
+/* Filter the run of item records at `at`, if any. Return the first unprocessed byte. */
+static const uint8_t *filter_items(struct sl_frame_ctx *ctx, const uint8_t *at, const uint8_t *end)
 {
     switch (*at) {
 #define FILTER(number, name, kind) \
     case number:                   \
-        return filter_state(ctx, at, end, kind);
+        return filter_item_run(ctx, at, end, kind);
         SL_STATE_RECORDS(FILTER)
 #undef FILTER
     default:
@@ -151,9 +153,9 @@ static const uint8_t *pass_filter_state(struct sl_frame_ctx *ctx, const uint8_t 
     }
 }
 
-/* ---- records about members, and the pass over a whole frame ---- */
+/* ---- Membership records and the main filter loop ---- */
 
-/* A claim with another address than this node's is another node's, whatever its incarnation. */
+/* A claim for this node's ID with a different address comes from a conflicting node. */
 static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_prefix *record)
 {
     struct sl_record_cursor cursor = {record->at, record->at + record->length_bytes};
@@ -180,10 +182,12 @@ static bool is_conflicting_claim(const struct sl_frame_ctx *ctx,
     return cold != NULL && !sl_cold_equal(cold, &identity);
 }
 
-static bool is_news_of_self(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record)
+static bool is_update_about_self(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record)
 {
-    /* The answer to a joiner may show the last life of its name: its death, or a claim with this
-       life's word, if both began in one second. */
+    /*
+     * A SYNC sent to a joining node may describe its previous run: either its death, or a claim
+     * with an identical word if both runs started in the same second.
+     */
     bool is_gone = record->type == SL_RECORD_DEAD || record->type == SL_RECORD_REMOVED;
     bool is_predecessor =
         (is_gone || record->word == ctx->self_word) && ctx->frame->header.type == SL_FRAME_SYNC;
@@ -193,8 +197,8 @@ static bool is_news_of_self(struct sl_frame_ctx *ctx, const struct sl_record_pre
            (record->word == ctx->self_word && is_conflicting_claim(ctx, record));
 }
 
-/* Is the key new to this lane? Remembers it as handed to the engine. */
-static bool is_first(struct sl_frame_ctx *ctx, uint64_t key)
+/* Return true if `key` is not in the lane's duplicate cache, and stage it for insertion. */
+static bool is_first_occurrence(struct sl_frame_ctx *ctx, uint64_t key)
 {
     if (ctx->lane->confirmed[key >> 56] == key)
         return false;
@@ -203,14 +207,14 @@ static bool is_first(struct sl_frame_ctx *ctx, uint64_t key)
     return true;
 }
 
-/* The word is held already. A further accuser shortens the suspicion, but each counts once. */
+/* For a known accusation, each distinct accuser is a confirmation and is forwarded once. */
 static bool is_new_confirmation(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record)
 {
     uint64_t key = sl_mix(sl_mix(sl_record_accuser_id(record), record->id), record->word);
     /* A forged signature must not hide the real one. */
     for (uint32_t at = SL_RECORD_ACCUSATION_BYTES; at < record->length_bytes; at += 8)
         key = sl_mix(key, sl_be64_load(record->at + at));
-    return is_first(ctx, key);
+    return is_first_occurrence(ctx, key);
 }
 
 static bool is_removed(const struct sl_view *view, uint64_t id)
@@ -219,7 +223,7 @@ static bool is_removed(const struct sl_view *view, uint64_t id)
     return slot == SL_SLOT_NONE || sl_view_is_removed(view, slot);
 }
 
-/* Is a claim with this word known, but not its signature? */
+/* Return true if the claim supplies a signature that the stored claim lacks. */
 static bool adds_signature(const struct sl_fast *fast, const struct sl_record_prefix *claim)
 {
     const struct sl_view *view = fast->view;
@@ -230,13 +234,14 @@ static bool adds_signature(const struct sl_fast *fast, const struct sl_record_pr
     return cold != NULL && cold->tail_bytes == 0;
 }
 
-static bool is_news(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record, uint64_t held)
+static bool is_new_record(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record,
+                          uint64_t stored)
 {
     if (record->id == ctx->fast->self_id)
-        return is_news_of_self(ctx, record);
-    if (held == 0)
+        return is_update_about_self(ctx, record);
+    if (stored == 0)
         return record->type == SL_RECORD_ALIVE; /* an accusation adds no member */
-    if (record->word > held)
+    if (record->word > stored)
         return true;
     if (record->type == SL_RECORD_ALIVE)
         return adds_signature(ctx->fast, record) || is_conflicting_claim(ctx, record);
@@ -269,22 +274,22 @@ void sl_fast_prefetch(const struct sl_fast *fast, const uint8_t *frame, uint32_t
         sl_sync_prefetch(fast, frame);
 }
 
-/* Sorts a record that is not plainly stale. false: malformed. */
+/* Slow path for a record that may be new. Return false if it is malformed. */
 static __attribute__((noinline)) bool
-filter_record(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record, uint64_t held)
+filter_record(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record, uint64_t stored)
 {
     if (!sl_record_body_is_good(record))
         return false;
-    bool room = ctx->novel_count < SL_STEP_RECORDS_MAX &&
+    bool fits = ctx->novel_count < SL_STEP_RECORDS_MAX &&
                 ctx->novel_bytes + record->length_bytes <= ctx->fast->frame_bytes;
     if (record->word > __atomic_load_n(&ctx->fast->word_most, __ATOMIC_RELAXED)) {
         ctx->ahead_count++;
-    } else if (!room) {
+    } else if (!fits) {
         ctx->over_count++;
-    } else if (is_news(ctx, record, held)) {
+    } else if (is_new_record(ctx, record, stored)) {
         (void)sl_frame_ctx_keep(ctx, record->at, record->length_bytes);
         ctx->novel_count++;
-    } else if (held == 0 && record->id != ctx->fast->self_id) {
+    } else if (stored == 0 && record->id != ctx->fast->self_id) {
         ctx->unknown_count++;
     } else {
         ctx->stale_count++;
@@ -292,7 +297,7 @@ filter_record(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record, u
     return true;
 }
 
-static bool is_decided(const struct sl_fast *fast, uint64_t zone_id)
+static bool is_zone_unreachable(const struct sl_fast *fast, uint64_t zone_id)
 {
     const uint32_t end = __atomic_load_n(&fast->unreachable_end, __ATOMIC_RELAXED);
     for (uint32_t i = 0; i < end; i++) {
@@ -302,14 +307,14 @@ static bool is_decided(const struct sl_fast *fast, uint64_t zone_id)
     return false;
 }
 
-/* A zone report is news until this node itself has found the zone unreachable. */
-static __attribute__((noinline)) void take_zone_reports(struct sl_frame_ctx *ctx,
-                                                        struct sl_record_cursor cursor)
+/* Forward zone reports to the engine, except for zones already known to be unreachable. */
+static __attribute__((noinline)) void filter_zone_reports(struct sl_frame_ctx *ctx,
+                                                          struct sl_record_cursor cursor)
 {
     uint64_t zone_id;
     for (uint32_t i = 0; i < SL_ZONE_REPORTS_MAX && sl_record_next_zone_report(&cursor, &zone_id);
          i++) {
-        if (is_decided(ctx->fast, zone_id))
+        if (is_zone_unreachable(ctx->fast, zone_id))
             continue;
         uint8_t *out = ctx->input->records + ctx->novel_bytes;
         uint32_t bytes = sl_record_write_zone_report(out, zone_id);
@@ -318,9 +323,8 @@ static __attribute__((noinline)) void take_zone_reports(struct sl_frame_ctx *ctx
     }
 }
 
-/* Parcels are passed on only for validated members, so an unvalidated sender's one frame never
- * becomes many. */
-static void take_transitive(struct sl_frame_ctx *ctx, const uint8_t *at, uint32_t length)
+/* Accept transitive records only from validated members, to prevent amplification. */
+static void filter_transitive(struct sl_frame_ctx *ctx, const uint8_t *at, uint32_t length)
 {
     if (length > SL_TRANSITIVE_BYTES_MAX || ctx->novel_bytes + length > ctx->fast->frame_bytes ||
         !sl_frame_ctx_sender_is_validated(ctx)) {
@@ -328,28 +332,32 @@ static void take_transitive(struct sl_frame_ctx *ctx, const uint8_t *at, uint32_
         return;
     }
     uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID), word = sl_be64_load(at + SL_RECORD_AT_WORD);
-    if (is_first(ctx, sl_mix(sl_mix(*at, id), word)))
+    if (is_first_occurrence(ctx, sl_mix(sl_mix(*at, id), word)))
         ctx->has_transitives = ctx->to_engine = sl_frame_ctx_keep(ctx, at, length);
 }
 
-/* Takes a record that is not about a member. Returns its length; 0: there is none. */
-static uint32_t take_other(struct sl_frame_ctx *ctx, const uint8_t *at, size_t left)
+/* Skip a non-membership record, forwarding it if transitive. Return its length, or 0 if invalid. */
+static uint32_t filter_skippable(struct sl_frame_ctx *ctx, const uint8_t *at, size_t left)
 {
     uint32_t length = sl_record_skippable_bytes(at, left);
     if (length >= SL_RECORD_PREFIX_BYTES && *at >= SL_RECORD_TRANSITIVE && !sl_record_is_state(*at))
-        take_transitive(ctx, at, length);
+        filter_transitive(ctx, at, length);
     return length;
 }
 
-/* About nine of a frame's hundred records are about members outside their home line if the table is
- * two thirds full. */
-#define LATE_MAX 24
+/*
+ * Maximum deferred lookups. At a load factor of 2/3, about 9 of a frame's 100 lookups need a second
+ * cache line.
+ */
+#define DEFERRED_MAX 24
 
-/* Stale = not greater than the held word, except an equal word of some types. One comparison,
- * because a branch on the record's type would be mispredicted. */
-static inline bool is_stale_but(uint32_t news_if_equal, uint8_t type, uint64_t word, uint64_t held)
+/*
+ * A record is stale if its word is below the stored one, or equal and its type is not in
+ * `new_if_equal`. This is branchless, because a branch on the type would be mispredicted.
+ */
+static inline bool is_stale(uint32_t new_if_equal, uint8_t type, uint64_t word, uint64_t stored)
 {
-    return word < held + (~(news_if_equal >> type) & 1);
+    return word < stored + (~(new_if_equal >> type) & 1);
 }
 
 /* Returns a bit for each record type that can be an update even if its word is already known. */
@@ -358,80 +366,87 @@ static inline uint32_t types_new_if_equal(const struct sl_frame_ctx *ctx)
     return SL_RECORDS_NEWS_IF_EQUAL | (is_anti_entropy(ctx) ? 1u << SL_RECORD_ALIVE : 0);
 }
 
-/* late: records whose look-ups have waited for memory. */
-static bool filter_late(struct sl_frame_ctx *ctx, const struct sl_record_prefix *late,
-                        uint32_t count)
+/* Finish the lookups that were deferred while their cache lines were prefetched. */
+static bool filter_deferred(struct sl_frame_ctx *ctx, const struct sl_record_prefix *deferred,
+                            uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        uint64_t held = sl_view_word(ctx->fast->view, late[i].id);
-        if (is_stale_but(types_new_if_equal(ctx), late[i].type, late[i].word, held) &&
-            late[i].id != ctx->fast->self_id)
+        uint64_t stored = sl_view_word(ctx->fast->view, deferred[i].id);
+        if (is_stale(types_new_if_equal(ctx), deferred[i].type, deferred[i].word, stored) &&
+            deferred[i].id != ctx->fast->self_id)
             ctx->stale_count++;
-        else if (!filter_record(ctx, &late[i], held))
+        else if (!filter_record(ctx, &deferred[i], stored))
             return false;
     }
     return true;
 }
 
-/* Takes records about members up to the first other one. Compiled twice, because deferring look-ups
- * pays only if the table exceeds the caches. */
+/*
+ * Filter a run of membership records. It is specialized on `is_far`, because deferring lookups
+ * helps only if the table exceeds the CPU caches.
+ */
 static inline __attribute__((always_inline)) bool
-filter(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor, bool is_far)
+filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor, bool is_far)
 {
     const struct sl_view *view = ctx->fast->view;
-    const uint32_t news_if_equal = types_new_if_equal(ctx);
+    const uint32_t new_if_equal = types_new_if_equal(ctx);
     uint64_t self_id = ctx->fast->self_id;
     const uint8_t *at = cursor->at, *end = cursor->end, *next;
     uint8_t type;
     uint64_t id, word;
-    struct sl_record_prefix late[LATE_MAX];
-    uint32_t stale_count = 0, late_count = 0, length;
+    struct sl_record_prefix deferred[DEFERRED_MAX];
+    uint32_t stale_count = 0, deferred_count = 0, length;
 
     for (; (length = sl_record_prefix_read(at, (size_t)(end - at), &type, &id, &word)) != 0;
          at = next) {
         next = at + length;
-        uint64_t held;
-        if (!is_far || late_count == LATE_MAX) {
-            held = sl_view_word(view, id);
-        } else if (!sl_view_word_or_prefetch(view, id, &held)) {
-            late[late_count++] = (struct sl_record_prefix){at, id, word, length, type};
+        uint64_t stored;
+        if (!is_far || deferred_count == DEFERRED_MAX) {
+            stored = sl_view_word(view, id);
+        } else if (!sl_view_word_or_prefetch(view, id, &stored)) {
+            deferred[deferred_count++] = (struct sl_record_prefix){at, id, word, length, type};
             continue;
         }
-        if (__builtin_expect(is_stale_but(news_if_equal, type, word, held) && id != self_id, 1)) {
+        if (__builtin_expect(is_stale(new_if_equal, type, word, stored) && id != self_id, 1)) {
             stale_count++;
             continue;
         }
-        /* News seldom comes alone, and merging it evicts even a small table from the caches. */
+        /*
+         * Updates tend to come in batches, and merging them evicts even a small table from the
+         * cache.
+         */
         if (!is_far && !ctx->has_prefetched) {
             ctx->has_prefetched = true; /* once a frame, because this walks the rest of it */
             prefetch_cells(view, next, end);
         }
         struct sl_record_prefix record = {at, id, word, length, type};
-        if (!filter_record(ctx, &record, held))
+        if (!filter_record(ctx, &record, stored))
             return false;
     }
     cursor->at = at;
     ctx->stale_count += stale_count;
-    return !is_far || filter_late(ctx, late, late_count);
+    return !is_far || filter_deferred(ctx, deferred, deferred_count);
 }
 
-/* Takes signed records up to the first other record, and moves the cursor there. They are compared
- * like other records; signatures are checked only if there is news. A refuted death counts as news
- * once, for the reason in lib/gossip/detect/accusation.c. false: malformed. */
+/*
+ * Filter a run of signed records and advance the cursor. Only new records go on to signature
+ * verification. An already refuted DEAD is forwarded once; see lib/gossip/detect/accusation.c.
+ * Return false if a record is malformed.
+ */
 static __attribute__((noinline)) bool filter_signed(struct sl_frame_ctx *ctx,
                                                     struct sl_record_cursor *cursor)
 {
-    const uint32_t news_if_equal = ctx->fast->signed_news_if_equal | types_new_if_equal(ctx);
+    const uint32_t new_if_equal = ctx->fast->signed_news_if_equal | types_new_if_equal(ctx);
     struct sl_record_prefix r;
     while ((r.length_bytes = sl_record_signed_read(cursor->at, (size_t)(cursor->end - cursor->at),
                                                    &r.type, &r.id, &r.word)) != 0) {
-        uint64_t held = sl_view_word(ctx->fast->view, r.id);
+        uint64_t stored = sl_view_word(ctx->fast->view, r.id);
         r.at = cursor->at;
         cursor->at += r.length_bytes;
-        if (is_stale_but(news_if_equal, r.type, r.word, held) && r.id != ctx->fast->self_id &&
-            !sl_word_is_refuted_death(r.word, held))
+        if (is_stale(new_if_equal, r.type, r.word, stored) && r.id != ctx->fast->self_id &&
+            !sl_word_is_refuted_death(r.word, stored))
             ctx->stale_count++;
-        else if (!filter_record(ctx, &r, held))
+        else if (!filter_record(ctx, &r, stored))
             return false;
     }
     return true;
@@ -441,12 +456,13 @@ bool sl_frame_ctx_filter(struct sl_frame_ctx *ctx)
 {
     const struct sl_frame_io *io = ctx->io;
     struct sl_record_cursor cursor = {io->bytes + ctx->records_at, io->bytes + io->length_bytes};
-    if (*cursor.at == SL_RECORD_ZONE_REPORT) /* may be read: the frame has records */
-        take_zone_reports(ctx, cursor);
+    if (*cursor.at == SL_RECORD_ZONE_REPORT) /* the caller ensures a nonempty record area */
+        filter_zone_reports(ctx, cursor);
     else if (*cursor.at >= SL_RECORD_SUMMARY && *cursor.at <= SL_RECORD_WANT_ITEMS)
-        pass_take_state_head(ctx, cursor);
+        filter_state_preamble(ctx, cursor);
     bool is_far = sl_view_is_far(ctx->fast->view);
-    while (is_far ? filter(ctx, &cursor, true) : filter(ctx, &cursor, false)) {
+    while (is_far ? filter_member_records(ctx, &cursor, true)
+                  : filter_member_records(ctx, &cursor, false)) {
         if (__builtin_expect(cursor.at == cursor.end, 1))
             return true;
         const uint8_t *before = cursor.at;
@@ -454,12 +470,12 @@ bool sl_frame_ctx_filter(struct sl_frame_ctx *ctx)
             return false;
         if (cursor.at != before)
             continue;
-        const uint8_t *next = pass_filter_state(ctx, cursor.at, cursor.end);
+        const uint8_t *next = filter_items(ctx, cursor.at, cursor.end);
         if (next != cursor.at) {
             cursor.at = next;
             continue;
         }
-        uint32_t length = take_other(ctx, cursor.at, (size_t)(cursor.end - cursor.at));
+        uint32_t length = filter_skippable(ctx, cursor.at, (size_t)(cursor.end - cursor.at));
         if (length == 0)
             return false;
         cursor.at += length;

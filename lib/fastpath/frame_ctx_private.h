@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The context for acting on one frame, shared by this room's files. Not for other rooms. */
+/* Per-frame context of the act stage. Private to lib/fastpath/ and modules. */
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -30,30 +30,30 @@ struct sl_frame_ctx {
         struct sl_sync_body sync;
     } body;
     uint32_t received_bytes;
-    uint32_t records_at; /* first byte behind the body */
-    bool is_load_low;    /* so low that the sender's standing does not matter */
-    /* Zero at first, from here to confirmed_count; side by side, so that few stores clear them. */
+    uint32_t records_at; /* offset of the first record */
+    bool is_load_low;    /* if set, bandwidth is charged without looking up the sender */
+    /* The fields through confirmed_count are adjacent so that a few stores clear them. */
     bool to_engine;
     bool urgent;
-    bool has_transitives; /* among the novel records */
+    bool has_transitives; /* the new records include transitive ones */
     bool has_prefetched;  /* the cells of the following records were prefetched */
     uint16_t novel_count; /* records copied to input->records */
     uint16_t novel_bytes;
-    uint16_t digest_bytes; /* comparison records behind the novel ones, for the engine */
+    uint16_t digest_bytes; /* comparison records that follow the new records */
     uint32_t sent_bytes;
     uint32_t stale_count;
     uint32_t over_count;
     uint32_t unknown_count;
     uint32_t ahead_count;
     uint32_t confirmed_count;
-    uint64_t confirmed[SL_STEP_RECORDS_MAX]; /* to be remembered if the frame is not dropped */
+    uint64_t confirmed[SL_STEP_RECORDS_MAX]; /* added to the lane's duplicate cache on handoff */
 };
 
-/* sender.c: what this node holds of the member `id`, which sent from this address. */
+/* Look up member `id` and check `from` against its known address. */
 struct sl_sender sl_sender_find(const struct sl_fast *fast, uint64_t id,
                                 const struct sl_endpoint *from);
 
-/* Looks the frame's sender up in the view, unless that was done before on the frame's way. */
+/* Return the frame's sender, looking it up on first use. */
 static inline const struct sl_sender *sl_frame_ctx_sender(struct sl_frame_ctx *ctx)
 {
     if (ctx->frame->sender.standing == SL_STANDING_OPEN)
@@ -67,12 +67,16 @@ static inline bool sl_frame_ctx_sender_is_validated(struct sl_frame_ctx *ctx)
     return sl_frame_ctx_sender(ctx)->standing == SL_STANDING_VALIDATED;
 }
 
-/* filter.c: sorts the frame's records into novel (copied out) and stale. false: one of them is
-   malformed, and nothing outside the pass was changed. */
+/*
+ * Copy the frame's new records to the engine input and count the stale ones. Return false if a
+ * record is malformed, in which case the caller must drop the frame.
+ */
 bool sl_frame_ctx_filter(struct sl_frame_ctx *ctx);
 
-/* modules/lease/lane.c: takes a GOSSIP whose first record is one of leases. DONE: the engine is to
- * get it. */
+/*
+ * Handle a GOSSIP that starts with a lease record (modules/lease/lane.c). Return DONE if it should
+ * go to the engine.
+ */
 enum sl_verdict sl_frame_ctx_take_lease(struct sl_frame_ctx *ctx);
 
 /* Relays another node's probe to the member to_id, with this node's header. */
@@ -80,32 +84,37 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
 /* Handles a PING_REQ whose target is another member. */
 enum sl_verdict sl_frame_ctx_help(struct sl_frame_ctx *ctx);
 
-/* answer.c */
+/* Reply to a PULL with the current rumors. */
 enum sl_verdict sl_frame_ctx_answer_pull(struct sl_frame_ctx *ctx);
-/* Appends rumors to an answer of length_bytes. Returns its new length. */
+/* Append rumors to a reply of `length_bytes` and return the new length. */
 uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_block *block,
                                 uint32_t length_bytes);
-/* May a PING be answered although the load is not low? */
+/* Apply the ACK rate limits that are in effect under load. Return true if the ACK may be sent. */
 bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx);
-/* The longest frame that may answer this one. Anybody can forge a source address, so an unvalidated
- * one gets no more bytes than came from it. */
+/*
+ * Return the maximum reply size. To prevent amplification, a reply to an unvalidated address is no
+ * larger than the request.
+ */
 uint32_t sl_frame_ctx_answer_bytes(struct sl_frame_ctx *ctx);
-/* May an unvalidated sender be sent `bytes` bytes? Once a quarter of the byte cap is used up,
- * traffic with such senders no longer counts towards it, and a share of its own limits their ACKs.
- * Another share always limits their SYNCs. */
+/*
+ * Charge a reply to the budget for unvalidated senders, and return false if it does not fit. SYNCs
+ * are always charged. ACKs have a separate budget that applies only under load.
+ */
 bool sl_frame_ctx_may_serve(struct sl_frame_ctx *ctx, uint32_t bytes, enum sl_class traffic);
 
-/* sync.c */
+/* Reply to a SYNC_REQUEST from the membership view. */
 enum sl_verdict sl_frame_ctx_answer_sync(struct sl_frame_ctx *ctx);
-/* Answers a STATE_REQUEST, but only from a validated member. */
+/* Reply to a STATE_REQUEST if its sender is a validated member. */
 enum sl_verdict sl_frame_ctx_answer_state(struct sl_frame_ctx *ctx);
-/* Prefetches what the answer to this SYNC_REQUEST, which may be malformed, begins with. */
+/* Prefetch the first table entries needed for a SYNC_REQUEST, which may be malformed. */
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame);
-/* Copies the frame's comparison records behind the novel ones in the input. Returns their bytes. */
+/* Append the frame's comparison records to the engine input. Return their total length. */
 uint32_t sl_frame_ctx_keep_digests(struct sl_frame_ctx *ctx);
 
-/* Copies a record behind those that the engine gets. false: no room. That can happen with a frame
- * that is longer than this node's own frames. */
+/*
+ * Append a record to the engine input. Return false if it is full, which can happen if the sender
+ * uses larger frames than this node.
+ */
 static inline bool sl_frame_ctx_keep(struct sl_frame_ctx *ctx, const uint8_t *record,
                                      uint32_t length_bytes)
 {
@@ -122,8 +131,10 @@ static inline enum sl_verdict sl_frame_ctx_drop(struct sl_frame_ctx *ctx, enum s
     return SL_VERDICT_DROP;
 }
 
-/* Makes the header in the buffer this node's, with this type; the probe number stays. Sealing adds
- * lane and counter. */
+/*
+ * Rewrite the header for transmission, preserving the probe number. The seal stage adds the lane
+ * and counter.
+ */
 static inline void sl_frame_ctx_write_header(struct sl_frame_ctx *ctx, uint8_t type)
 {
     const struct sl_view_summary *own = ctx->own;
@@ -138,7 +149,7 @@ static inline void sl_frame_ctx_write_header(struct sl_frame_ctx *ctx, uint8_t t
     sl_header_turn(ctx->io->bytes, &out);
 }
 
-/* Sets the length of the frame that leaves in the buffer, and counts it. */
+/* Set the length of the outgoing frame and update the TX counters. */
 static inline void sl_frame_ctx_sent(struct sl_frame_ctx *ctx, uint32_t length_bytes,
                                      enum sl_class traffic)
 {
@@ -149,7 +160,7 @@ static inline void sl_frame_ctx_sent(struct sl_frame_ctx *ctx, uint32_t length_b
     sl_count(&counters->tx_bytes[traffic], length_bytes);
 }
 
-/* Makes the frame in the buffer the answer, which act.c then charges to the byte cap. */
+/* Finish a reply built in place. act.c then charges it to the bandwidth limit. */
 static inline enum sl_verdict sl_frame_ctx_answer(struct sl_frame_ctx *ctx, uint8_t type,
                                                   uint32_t length_bytes, enum sl_class traffic)
 {
@@ -159,8 +170,10 @@ static inline enum sl_verdict sl_frame_ctx_answer(struct sl_frame_ctx *ctx, uint
     return SL_VERDICT_ANSWER;
 }
 
-/* Does an answer of this many bytes stay within this share of the byte cap? Each lane has an equal
- * part of the share. Multiplied out, because a division per packet is expensive. */
+/*
+ * Return true if the request and a reply of `bytes` fit within sixteenths/16 of this lane's part of
+ * the bandwidth limit. Cross-multiplied to avoid a division per packet.
+ */
 static inline bool sl_frame_ctx_has_room(struct sl_frame_ctx *ctx, uint32_t bytes,
                                          uint32_t sixteenths)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A worker's state between frames. */
+/* A lane is one worker's fast-path state: its TX counter, rate meters, and duplicate caches. */
 #include <stdint.h>
 #include <string.h>
 
@@ -17,59 +17,65 @@
 
 #define SL_LANE_BLOCKS \
     1024 /* (peer, block) pairs remembered; a collision costs one repeated block */
-#define SL_LANE_CONFIRMED 256 /* confirmations remembered so that repeats are stale */
+#define SL_LANE_CONFIRMED 256 /* size of the cache that suppresses duplicate confirmations */
 
 #define SL_LANE_ACKED 256 /* probes remembered while ACKs are limited */
 
-/* Up to this share of the byte cap, all accepted traffic counts, because looking up the sender of
- * each frame would be expensive. Above it only traffic with validated members counts, so
- * unvalidated senders cannot use up the rest. */
+/*
+ * Below this fraction of the bandwidth limit, all accepted traffic is charged, which avoids a
+ * sender lookup per frame. Above it, only validated members are charged, so that unvalidated
+ * senders cannot exhaust the rest.
+ */
 #define SL_LOW_LOAD_SIXTEENTHS 4
 
-/* Rumors are piggybacked up to this share of the byte cap. */
+/* Piggybacking stops above this fraction of the bandwidth limit. */
 #define SL_BLOCKS_SIXTEENTHS 8
 
-/* How sure it is that a PING comes from an honest member. ACKs count towards the share of their
- * rank and of the lower ones, so that a flood of PINGs leaves the higher ranks their answers. */
+/*
+ * Trust level of a PING. An ACK is charged to its own rank and all lower ones, so a flood at a low
+ * rank cannot starve the higher ranks.
+ */
 enum sl_ping_rank {
     SL_PING_ANY,
-    SL_PING_PAIRED, /* by the key of a pair */
-    SL_PING_MODEST, /* by a pair's key, from a sender of few PINGs in this second */
+    SL_PING_PAIRED, /* authenticated with a pairwise key */
+    SL_PING_MODEST, /* likewise, and its sender's PING rate is low */
     SL_PING_RANKS
 };
 
-/* A worker's private memory of the fast path. Owner: one thread. */
+/* Used by a single worker thread. */
 struct sl_lane {
     struct sl_counters *counters;
-    struct sl_seal *seal; /* NULL: frames leave and are accepted in the clear */
-    uint64_t
-        counter; /* frames stamped so far on this TX queue; sealed frames have their own counter */
-    uint64_t backlog_end_ns; /* until then, frames may have waited for over a second */
-    struct sl_meter meter;   /* bytes received and answered that count towards the cap */
+    struct sl_seal *seal;                /* NULL if encryption is off */
+    uint64_t counter;                    /* TX counter for unencrypted frames */
+    uint64_t backlog_end_ns;             /* until then, frames may have waited for over a second */
+    struct sl_meter meter;               /* RX and reply bytes charged to the bandwidth limit */
     struct sl_meter acks[SL_PING_RANKS]; /* to members, while the load is not low */
     struct sl_meter
         unvalidated_acks; /* ACKs to unvalidated senders, once `meter` no longer counts them */
     struct sl_meter unvalidated_syncs;
-    struct sl_meter piggybacked; /* rumors in its answers */
+    struct sl_meter piggybacked; /* rumor bytes in replies */
     uint8_t id;
     uint8_t lane_count;            /* lanes of the node: each has an equal share of every limit */
     uint64_t mismatch_reported_ns; /* last time a settled mismatch was handed to the engine */
     uint64_t summary_reported_ns[SL_STORE_KINDS]; /* last time a summary of each kind was handed to
                                                      the engine */
     uint64_t samples_reported_ns;                 /* last time samples were handed to the engine */
-    uint64_t old_life_told_ns; /* last time this lane answered an old counter or key */
+    uint64_t old_life_told_ns;                    /* time of the last OLD_COUNTER reply */
     uint64_t old_lives_refilled_ns;
-    uint64_t blocks_sent[SL_LANE_BLOCKS];  /* peer id mixed with block number */
-    uint64_t confirmed[SL_LANE_CONFIRMED]; /* accuser, member and word mixed */
-    uint64_t acked[SL_LANE_ACKED];         /* prober and probe number mixed | ACKs sent */
-    struct sl_shares shares;      /* bytes per member, once a quarter of the cap is used up */
-    struct sl_shares ping_shares; /* counts each sender's PINGs by the key of a pair */
-    struct sl_refused refused[SL_DROP_COUNT]; /* senders, by reason of refusal */
+    uint64_t blocks_sent[SL_LANE_BLOCKS];  /* hashes from sl_lane_block_key() */
+    uint64_t confirmed[SL_LANE_CONFIRMED]; /* hashes of accuser, member, and word */
+    uint64_t acked[SL_LANE_ACKED]; /* hash of the probe, with an ACK count in the low byte */
+    struct sl_shares shares;       /* per-sender bytes, tracked only under load */
+    struct sl_shares ping_shares;  /* per-sender bytes of pairwise-keyed PINGs */
+    struct sl_refused refused[SL_DROP_COUNT]; /* one sampled source per drop reason */
     struct sl_cpu_budget comparisons, unvalidated_comparisons;
     struct sl_cpu_budget messages; /* charged with sl_message_cost_ns() */
 };
 
-/* Makes a written frame of the engine ready to leave by this lane. to_id: as in struct sl_host. */
+/*
+ * Stamp an engine frame with the lane's counter and encrypt it if enabled. See sl_host.send for
+ * `to_id`.
+ */
 static inline void sl_lane_seal(struct sl_lane *lane, uint8_t *frame, uint32_t length_bytes,
                                 uint64_t to_id)
 {
@@ -88,8 +94,10 @@ static inline uint64_t sl_lane_boot_salt(const struct sl_lane *lane, const struc
            sl_key_epoch_salt(lane->seal->node, sl_key_epoch_load(lane->seal->node));
 }
 
-/* The key for `blocks_sent`. It contains the peer's address, so that another node cannot take its
- * turn. */
+/*
+ * Return the key for `blocks_sent`. It includes the source address, so that an impersonator cannot
+ * suppress a peer's rumors.
+ */
 static inline uint64_t sl_lane_block_key(uint64_t peer_id, const struct sl_endpoint *from,
                                          uint64_t block_number)
 {

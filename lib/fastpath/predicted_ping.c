@@ -6,7 +6,7 @@
 
 _Static_assert(SL_PREDICTED_BYTES % sizeof(sl_predicted_chunk) == 0, "templates are whole chunks");
 
-static void must_be(struct sl_predicted *u, uint32_t at, uint64_t value, uint32_t bytes)
+static void set_match_field(struct sl_predicted *u, uint32_t at, uint64_t value, uint32_t bytes)
 {
     uint8_t field[8];
     sl_be64_store(field, value << (64 - 8 * bytes));
@@ -14,18 +14,18 @@ static void must_be(struct sl_predicted *u, uint32_t at, uint64_t value, uint32_
     memset(u->mask + at, 0xff, bytes);
 }
 
-static void make_match(struct sl_predicted *u)
+static void build_match_template(struct sl_predicted *u)
 {
     memset(u->match, 0, sizeof(u->match));
     memset(u->mask, 0, sizeof(u->mask));
-    must_be(u, AT_VERSION, SL_WIRE_VERSION, 1);
-    must_be(u, SL_HEADER_TYPE_AT, SL_FRAME_PING, 1);
-    must_be(u, AT_CLUSTER, u->fast->cluster_id, 4);
-    must_be(u, AT_TARGET, u->fast->self_id, 8);
-    must_be(u, SL_PROBE_WORD_AT, u->self_word, 8);
+    set_match_field(u, AT_VERSION, SL_WIRE_VERSION, 1);
+    set_match_field(u, SL_HEADER_TYPE_AT, SL_FRAME_PING, 1);
+    set_match_field(u, AT_CLUSTER, u->fast->cluster_id, 4);
+    set_match_field(u, AT_TARGET, u->fast->self_id, 8);
+    set_match_field(u, SL_PROBE_WORD_AT, u->self_word, 8);
 }
 
-static void make_ack(struct sl_predicted *u)
+static void build_ack_template(struct sl_predicted *u)
 {
     memset(u->ack, 0, sizeof(u->ack));
     struct sl_header header = {
@@ -42,7 +42,7 @@ static void make_ack(struct sl_predicted *u)
     sl_be64_store(u->ack + SL_PROBE_WORD_AT, u->self_word);
 }
 
-static void make_templates(struct sl_predicted *u)
+static void refresh_templates(struct sl_predicted *u)
 {
     const struct sl_view_summary *own = u->fast->own;
     uint64_t view_hash = __atomic_load_n(&own->view_hash, __ATOMIC_RELAXED);
@@ -59,12 +59,12 @@ static void make_templates(struct sl_predicted *u)
     u->self_word = self_word;
     u->unsettled = unsettled;
     u->is_made = true;
-    make_match(u);
-    make_ack(u);
+    build_match_template(u);
+    build_ack_template(u);
 }
 
-/* Bytes that this lane may still use of a share of the byte cap. */
-static uint64_t room_of(const struct sl_predicted *u, uint32_t sixteenths)
+/* Return the unused bytes within sixteenths/16 of this lane's part of the bandwidth limit. */
+static uint64_t remaining_budget(const struct sl_predicted *u, uint32_t sixteenths)
 {
     uint64_t cap = __atomic_load_n(&u->fast->bandwidth_limit, __ATOMIC_RELAXED);
     uint64_t share = cap * sixteenths / (16u * u->lane->lane_count);
@@ -72,7 +72,7 @@ static uint64_t room_of(const struct sl_predicted *u, uint32_t sixteenths)
     return sum < share ? share - sum : 0;
 }
 
-static void note_block(struct sl_predicted *u)
+static void load_rumor_block(struct sl_predicted *u)
 {
     u->block = __atomic_load_n(&u->fast->block, __ATOMIC_ACQUIRE);
     if (u->block == NULL)
@@ -80,7 +80,7 @@ static void note_block(struct sl_predicted *u)
     uint64_t quota = u->fast->piggyback_bytes_per_second / u->lane->lane_count;
     uint64_t sent = sl_meter_sum(&u->lane->piggybacked, u->now_ns);
     u->blocks_room_bytes = quota > sent ? quota - sent : 0;
-    u->blocks_load_bytes = room_of(u, SL_BLOCKS_SIXTEENTHS);
+    u->blocks_load_bytes = remaining_budget(u, SL_BLOCKS_SIXTEENTHS);
 }
 
 void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
@@ -91,11 +91,11 @@ void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, stru
     u->now_ns = now_ns;
     u->frames = u->received_bytes = u->sent_bytes = u->stale_count = u->settled_count = 0;
     sl_backlog_note_frame(lane, now_ns);
-    const uint64_t room_bytes = room_of(u, SL_LOW_LOAD_SIXTEENTHS);
+    const uint64_t budget_bytes = remaining_budget(u, SL_LOW_LOAD_SIXTEENTHS);
     const bool stays_out = __atomic_load_n(&fast->stays_out, __ATOMIC_RELAXED);
-    u->room_bytes = stays_out || sl_backlog_is_read(lane, now_ns) ? 0 : room_bytes;
-    make_templates(u);
-    note_block(u);
+    u->room_bytes = stays_out || sl_backlog_is_read(lane, now_ns) ? 0 : budget_bytes;
+    refresh_templates(u);
+    load_rumor_block(u);
 }
 
 void sl_predicted_end(struct sl_predicted *u)

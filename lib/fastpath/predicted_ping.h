@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Fast path for the predicted frame: a PING to this node without news. It uses one comparison with
- * a template instead of a branch per field, and an ACK that is a template too. Any other frame is
- * left unchanged for the stages (stages.h). Both paths must decide alike about predicted frames.
+ * Header prediction for the most common frame: a PING to this node with no new records. One masked
+ * comparison with a template replaces the per-field branches, and the ACK is copied from another
+ * template. Other frames fall through unchanged to sl_fast_act(), which must treat predicted frames
+ * identically.
  *
- * These functions work on plain bytes, as act does between open and seal. For each burst:
- * sl_predicted_begin(); sl_predicted_act() for each frame; sl_predicted_end(). Threads as in
- * fast.h.
+ * This runs on a worker, between the open and seal stages. For each burst, call
+ * sl_predicted_begin(), sl_predicted_act() on each frame, and sl_predicted_end().
  */
 #include "lib/fastpath/act.h"
 #include "lib/fastpath/lane.h"
@@ -19,12 +19,12 @@ __BEGIN_DECLS
 /* Header and body of a PING, and of an ACK. */
 #define SL_PREDICTED_BYTES (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES)
 
-/* The bytes that are compared at once. */
+/* The SIMD unit of comparison. */
 typedef uint64_t sl_predicted_chunk __attribute__((vector_size(16)));
 
-/* Owner: one worker. */
+/* Per-worker state. */
 struct sl_predicted {
-    /* Templates, made anew when one of the values below them changes. */
+    /* Templates, rebuilt when one of the cached values below changes. */
     uint8_t match[SL_PREDICTED_BYTES]; /* a predicted frame's bytes where `mask` has ones */
     uint8_t mask[SL_PREDICTED_BYTES];
     uint8_t ack[SL_PREDICTED_BYTES]; /* zeros where it repeats the PING's bytes */
@@ -35,12 +35,13 @@ struct sl_predicted {
     /* State of the current burst. */
     const struct sl_fast *fast;
     struct sl_lane *lane;
-    const struct sl_rumor_block *block; /* NULL: there are no rumors */
+    const struct sl_rumor_block *block; /* NULL if there are no rumors */
     uint64_t now_ns;
-    uint64_t
-        room_bytes; /* bytes that may still be received and sent while the load counts as low */
-    /* If there is a block: bytes of all traffic up to which blocks are still sent, and bytes that
-     * blocks may still take. */
+    uint64_t room_bytes; /* RX and TX bytes left before the load is no longer low */
+    /*
+     * Total traffic allowed before piggybacking stops, and the remaining piggyback quota. Valid
+     * only if `block` is set.
+     */
     uint64_t blocks_load_bytes, blocks_room_bytes;
 
     /* Counted during the burst. */
@@ -51,7 +52,7 @@ struct sl_predicted {
 struct sl_predicted_ping {
     uint64_t sender_id;
     uint64_t prober_id;
-    uint32_t probe; /* in memory's order, because it is only copied */
+    uint32_t probe; /* kept in network byte order */
     bool is_settled;
 };
 
@@ -61,7 +62,7 @@ void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, stru
 /* Adds the burst's counts to the lane. */
 void sl_predicted_end(struct sl_predicted *u);
 
-/* Does the load still count as low with this frame and its ACK? */
+/* Return true if this frame and its ACK fit in the low-load budget. */
 static inline bool sl_predicted_has_room(const struct sl_predicted *u, uint32_t length_bytes)
 {
     return length_bytes + SL_PREDICTED_BYTES <= u->room_bytes;
@@ -86,13 +87,13 @@ sl_predicted_matches(const struct sl_predicted *u, const uint8_t *frame, uint32_
     ping->prober_id = sl_be64_load(frame + AT_PROBER);
     ping->is_settled =
         ((sl_be32_load(frame + SL_HEADER_SUMMARY_AT + 4) & SL_UNSETTLED_MASK) | u->unsettled) == 0;
-    /* One verdict over all fields, because a jump for each costs more. */
+    /* Use bitwise AND to avoid a branch per field. */
     return ((wrong[0] | wrong[1]) == 0) & (counter != 0) & (ping->sender_id != 0) &
            (ping->sender_id != self_id) & (ping->prober_id != 0) & (ping->prober_id != self_id) &
            (!ping->is_settled | (hash == u->view_hash)) & sl_predicted_has_room(u, length_bytes);
 }
 
-/* Returns whether all records behind the body are valid, about members, and stale. */
+/* Return true if all records are well-formed, stale membership records. */
 static inline __attribute__((always_inline)) bool
 sl_predicted_are_stale(const struct sl_predicted *u, const uint8_t *at, const uint8_t *end,
                        uint64_t *stale_count)
@@ -118,8 +119,10 @@ sl_predicted_are_stale(const struct sl_predicted *u, const uint8_t *at, const ui
     return true;
 }
 
-/* Does this peer have the block of rumors already, or is there none for it? *key is set to the key
- * of the peer and the block. */
+/*
+ * Return true if there are no rumors to piggyback for this peer. Otherwise, set *key for
+ * sl_predicted_take_block().
+ */
 static inline bool sl_predicted_has_block(const struct sl_predicted *u,
                                           const struct sl_predicted_ping *ping,
                                           const struct sl_endpoint *from, uint64_t *key)
@@ -130,13 +133,14 @@ static inline bool sl_predicted_has_block(const struct sl_predicted *u,
     return u->lane->blocks_sent[*key >> 54] == *key;
 }
 
-/* May this peer be sent the whole block? If so, it counts as sent. false: only the stages can
- * decide how much of it may be sent. key: from sl_predicted_has_block(). */
+/*
+ * Reserve bandwidth for the whole rumor block and mark it as sent. Return false if it does not fit,
+ * in which case sl_fast_act() must handle the frame.
+ */
 bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,
                              const struct sl_frame_io *io, uint64_t key);
 
-/* Writes the ACK over the PING, with the block of rumors behind it if that was taken. Returns its
- * length. */
+/* Overwrite the PING with the ACK, optionally followed by the rumor block. Return the length. */
 static inline __attribute__((always_inline)) uint32_t
 sl_predicted_answer(struct sl_predicted *u, uint8_t *frame, const struct sl_predicted_ping *ping,
                     bool with_block)
@@ -154,7 +158,6 @@ sl_predicted_answer(struct sl_predicted *u, uint8_t *frame, const struct sl_pred
     return SL_PREDICTED_BYTES + u->block->bytes;
 }
 
-/* Counts a frame that was answered. */
 static inline void sl_predicted_count(struct sl_predicted *u, const struct sl_predicted_ping *ping,
                                       uint32_t received_bytes, uint32_t sent_bytes,
                                       uint64_t stale_count)

@@ -6,44 +6,49 @@
 #include "lib/wire/frame_take.h"
 #include "lib/wire/input.h"
 
-/* ---- members whose counters went back ---- */
+/* ---- Recovery from counter rollback ---- */
 
-#define TELL_INTERVAL_NS    10000000ull
-/* Frames of old lives that are opened per TELL_INTERVAL_NS: several, because not every frame has
- * room for an answer. */
-#define OLD_LIVES_OPENED    8
+#define OLD_COUNTER_INTERVAL_NS 10000000ull
+/*
+ * Frames from old key epochs to decrypt per OLD_COUNTER_INTERVAL_NS. More than one is allowed,
+ * because not every frame is large enough for a reply.
+ */
+#define OLD_EPOCH_BUDGET        8
 /* Long enough that one sender's quota is well below the lane's budget. */
-#define OLD_QUOTA_PERIOD_NS (10 * TELL_INTERVAL_NS)
+#define OLD_QUOTA_PERIOD_NS     (10 * OLD_COUNTER_INTERVAL_NS)
 
-static inline void refresh_seal(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns)
+static inline void refill_old_epoch_budget(const struct sl_fast *fast, struct sl_lane *lane,
+                                           uint64_t now_ns)
 {
-    if (now_ns - lane->old_lives_refilled_ns < TELL_INTERVAL_NS)
+    if (now_ns - lane->old_lives_refilled_ns < OLD_COUNTER_INTERVAL_NS)
         return;
     lane->old_lives_refilled_ns = now_ns;
-    lane->seal->old_lives_left = OLD_LIVES_OPENED;
+    lane->seal->old_lives_left = OLD_EPOCH_BUDGET;
     lane->seal->old_period = (uint32_t)(now_ns / OLD_QUOTA_PERIOD_NS);
     lane->seal->heard.now_s = lane->seal->pair_heard.now_s =
         sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED)) -
         SL_GENERATION_AHEAD_S;
 }
 
-/* The frame is genuine, but this lane has seen greater counters from its sender, because the
- * sender's clock or memory went back, or because another node had its name meanwhile. An
- * OLD_COUNTER says which counter was seen. Anybody can replay a frame from any address, so there
- * are few such answers, and they come from the unvalidated senders' share of the byte cap. */
-static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                               struct sl_frame *frame, uint64_t newest)
+/*
+ * Tell the sender of an authentic but outdated frame the highest counter seen from it. Its clock or
+ * memory may have been rolled back, or another node may have used its name. The frame could also be
+ * a replay, so replies are rate-limited and charged to the budget for unvalidated senders.
+ */
+static void reply_old_counter(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+                              struct sl_frame *frame, uint64_t newest)
 {
     const uint32_t bytes = sl_frame_records_at(SL_FRAME_OLD_COUNTER);
     const uint8_t type = frame->header.type;
     const uint64_t sender_id = frame->header.sender_id;
     const uint8_t lane_id = frame->header.lane & (uint8_t)~SL_LANE_PAIR;
-    bool has_room = type == SL_FRAME_PING || type == SL_FRAME_ACK || type == SL_FRAME_SYNC_REQUEST;
-    /* Probes between pairs have lanes of their own, so they do not show that gossip is refused. */
+    bool reply_fits =
+        type == SL_FRAME_PING || type == SL_FRAME_ACK || type == SL_FRAME_SYNC_REQUEST;
+    /* Pairwise-keyed probes use separate counters, so they do not reveal that gossip is dropped. */
     if (lane->seal->node->pairs != NULL && sl_frame_is_gossip(type))
-        has_room = frame->io->length_bytes >= bytes;
-    if (!has_room || newest == 0 || sender_id == fast->self_id ||
-        now_ns - lane->old_life_told_ns < TELL_INTERVAL_NS)
+        reply_fits = frame->io->length_bytes >= bytes;
+    if (!reply_fits || newest == 0 || sender_id == fast->self_id ||
+        now_ns - lane->old_life_told_ns < OLD_COUNTER_INTERVAL_NS)
         return;
     struct sl_frame_ctx ctx = {.fast = fast,
                                .lane = lane,
@@ -61,32 +66,32 @@ static void answer_old_counter(const struct sl_fast *fast, struct sl_lane *lane,
 }
 
 /* Members' clocks usually differ by less than this. */
-#define CLOCKS_DIFFER_S 60
+#define CLOCK_SKEW_S 60
 
 /* Any holder of the cluster's key can send an OLD_COUNTER, so this node moves its counter only to
  * values that all others accept, even if their clocks are behind. */
-static void take_old_counter(const struct sl_fast *fast, const struct sl_lane *lane,
-                             const uint8_t *frame)
+static void handle_old_counter(const struct sl_fast *fast, const struct sl_lane *lane,
+                               const uint8_t *frame)
 {
     struct sl_old_counter_body body;
     sl_old_counter_body_read(frame, &body);
     if (body.member_id != fast->self_id)
         return;
-    const uint64_t sign = sl_be64_load(frame + AT_TAG);
+    const uint64_t tag = sl_be64_load(frame + AT_TAG);
     const uint64_t from_s = sl_key_number(body.lane_counter & SL_COUNTER_MAX) + 1ull;
-    const uint64_t most_s = sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED));
-    if (from_s + CLOCKS_DIFFER_S <= most_s)
-        sl_key_epoch_note_heard(lane->seal->node, body.lane_counter, (uint32_t)from_s, sign);
+    const uint64_t max_s = sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED));
+    if (from_s + CLOCK_SKEW_S <= max_s)
+        sl_key_epoch_note_heard(lane->seal->node, body.lane_counter, (uint32_t)from_s, tag);
     else
         sl_key_epoch_note_too_late(lane->seal->node, body.lane_counter, lane->seal->heard.now_s,
-                                   sign);
+                                   tag);
 }
 
-/* ---- the stages of a received frame ---- */
+/* ---- Open stage ---- */
 
-/* Refuses what a member sends beyond its share, before it is opened. */
-static inline bool is_over_share(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
-                                 const struct sl_header *header)
+/* Check the per-sender quota before spending time on decryption. */
+static inline bool exceeds_sender_quota(const struct sl_fast *fast, struct sl_lane *lane,
+                                        uint64_t now_ns, const struct sl_header *header)
 {
     return header->type > SL_FRAME_PING_REQ && header->type != SL_FRAME_OLD_COUNTER &&
            sl_share_is_over(&lane->shares, sl_share_id(header), now_ns,
@@ -105,36 +110,36 @@ __attribute__((noinline)) void sl_sealed_count_unknown_key(const struct sl_fast 
     sl_count(&lane->counters->seed_key_unknown, is_seed);
 }
 
-static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+static void open_batch(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                        struct sl_frame *frames, uint32_t count)
 {
     struct sl_sealed sealed[SL_SEAL_GROUP];
-    struct sl_frame *whose[SL_SEAL_GROUP];
-    uint32_t taken = 0;
+    struct sl_frame *batch[SL_SEAL_GROUP];
+    uint32_t batch_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (frames[i].verdict == SL_VERDICT_DROP)
             continue;
-        if (__builtin_expect(is_over_share(fast, lane, now_ns, &frames[i].header), 0)) {
+        if (__builtin_expect(exceeds_sender_quota(fast, lane, now_ns, &frames[i].header), 0)) {
             sl_frame_refuse(lane, &frames[i], SL_DROP_SENDER_RATE_LIMIT);
             continue;
         }
-        sealed[taken].frame = frames[i].io->bytes;
-        sealed[taken].length_bytes = frames[i].io->length_bytes;
-        sealed[taken].header = &frames[i].header;
-        whose[taken++] = &frames[i];
+        sealed[batch_count].frame = frames[i].io->bytes;
+        sealed[batch_count].length_bytes = frames[i].io->length_bytes;
+        sealed[batch_count].header = &frames[i].header;
+        batch[batch_count++] = &frames[i];
     }
-    sl_seal_open(lane->seal, sealed, taken);
-    for (uint32_t i = 0; i < taken; i++) {
+    sl_seal_open(lane->seal, sealed, batch_count);
+    for (uint32_t i = 0; i < batch_count; i++) {
         const enum sl_drop refused = sealed[i].refused;
         if (__builtin_expect(refused != SL_DROP_COUNT, 0)) {
-            sl_frame_refuse(lane, whose[i], refused);
+            sl_frame_refuse(lane, batch[i], refused);
             if (refused == SL_DROP_KEY_UNKNOWN)
-                sl_sealed_count_unknown_key(fast, lane, whose[i]);
+                sl_sealed_count_unknown_key(fast, lane, batch[i]);
             if (refused == SL_DROP_OLD_KEY_EPOCH || refused == SL_DROP_REPLAYED)
-                answer_old_counter(fast, lane, now_ns, whose[i], sealed[i].newest);
-        } else if (__builtin_expect(whose[i]->header.type == SL_FRAME_OLD_COUNTER, 0)) {
-            take_old_counter(fast, lane, whose[i]->io->bytes);
-            whose[i]->verdict = SL_VERDICT_DROP;
+                reply_old_counter(fast, lane, now_ns, batch[i], sealed[i].newest);
+        } else if (__builtin_expect(batch[i]->header.type == SL_FRAME_OLD_COUNTER, 0)) {
+            handle_old_counter(fast, lane, batch[i]->io->bytes);
+            batch[i]->verdict = SL_VERDICT_DROP;
         }
     }
 }
@@ -142,9 +147,9 @@ static void open_group(const struct sl_fast *fast, struct sl_lane *lane, uint64_
 void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                     struct sl_frame *frames, uint32_t count)
 {
-    refresh_seal(fast, lane, now_ns);
+    refill_old_epoch_budget(fast, lane, now_ns);
     for (uint32_t at = 0; at < count; at += SL_SEAL_GROUP)
-        open_group(fast, lane, now_ns, frames + at,
+        open_batch(fast, lane, now_ns, frames + at,
                    count - at < SL_SEAL_GROUP ? count - at : SL_SEAL_GROUP);
 }
 
@@ -154,36 +159,39 @@ void sl_sealed_note_key(const struct sl_seal *seal, struct sl_input *input)
         input->is_by_group = (input->header.lane & SL_LANE_PAIR) == 0;
 }
 
-/* ---- the stage "seal": an answer or relay uses a pair's key if the received frame did ---- */
+/* ---- Seal stage ---- */
 
-static inline bool is_of_pair(const struct sl_header *header)
+static inline bool uses_pair_key(const struct sl_header *header)
 {
     return (header->lane & SL_LANE_PAIR) != 0;
 }
 
-static bool asks_either_way(const struct sl_header *header)
+static bool accepts_either_key(const struct sl_header *header)
 {
     return (header->probe & SL_PROBE_EITHER) != 0;
 }
 
-/* May the reply to a frame under the group key be sealed with a pair's key? An attacker may have
- * asked in the sender's name, to collect genuine answers. So such an ACK is marked with
- * SL_PROBE_EITHER. A SYNC is no evidence that a member lives. */
-static bool may_be_paired(const struct sl_lane *lane, const struct sl_frame *frame)
+/*
+ * Return true if the response to a cluster-keyed frame may use a pairwise key. An attacker could
+ * have forged the request to collect authentic replies, so such ACKs carry SL_PROBE_EITHER. A SYNC
+ * needs no flag, because it is not evidence of liveness.
+ */
+static bool may_use_pair_key(const struct sl_lane *lane, const struct sl_frame *frame)
 {
     const struct sl_header *from = &frame->header;
     if (from->type == SL_FRAME_SYNC_REQUEST)
         return sl_seal_has_met(lane->seal, from->sender_id, from->boot_salt);
-    return (from->type == SL_FRAME_PING && asks_either_way(from)) ||
+    return (from->type == SL_FRAME_PING && accepts_either_key(from)) ||
            (from->type == SL_FRAME_PING_REQ && frame->verdict == SL_VERDICT_RELAY);
 }
 
-/* The one member that is to open the reply; 0: all. */
-static inline uint64_t receiver_of(const struct sl_lane *lane, const struct sl_frame *frame)
+/* Return the member whose pairwise key should seal the response, or 0 for the cluster key. */
+static inline uint64_t select_pair_key_peer(const struct sl_lane *lane,
+                                            const struct sl_frame *frame)
 {
     uint8_t *bytes = frame->io->bytes;
-    const bool is_paired = is_of_pair(&frame->header);
-    if (!is_paired && !may_be_paired(lane, frame))
+    const bool is_paired = uses_pair_key(&frame->header);
+    if (!is_paired && !may_use_pair_key(lane, frame))
         return 0;
     if (frame->verdict != SL_VERDICT_RELAY)
         return frame->header.sender_id;
@@ -193,24 +201,24 @@ static inline uint64_t receiver_of(const struct sl_lane *lane, const struct sl_f
     return frame->relay_id;
 }
 
-static void close_group(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
+static void seal_batch(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
 {
     const bool has_pairs = lane->seal->node->pairs != NULL;
     struct sl_sealed sealed[SL_SEAL_GROUP];
-    uint32_t taken = 0;
+    uint32_t batch_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         struct sl_frame *f = &frames[i];
         if (!sl_frame_leaves(f))
             continue;
-        sealed[taken].frame = f->io->bytes;
-        sealed[taken].length_bytes = f->io->length_bytes;
-        sealed[taken++].to_id = has_pairs ? receiver_of(lane, f) : 0;
+        sealed[batch_count].frame = f->io->bytes;
+        sealed[batch_count].length_bytes = f->io->length_bytes;
+        sealed[batch_count++].to_id = has_pairs ? select_pair_key_peer(lane, f) : 0;
     }
-    sl_seal_close(lane->seal, sealed, taken);
+    sl_seal_close(lane->seal, sealed, batch_count);
 }
 
 void sl_sealed_close(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
 {
     for (uint32_t at = 0; at < count; at += SL_SEAL_GROUP)
-        close_group(lane, frames + at, count - at < SL_SEAL_GROUP ? count - at : SL_SEAL_GROUP);
+        seal_batch(lane, frames + at, count - at < SL_SEAL_GROUP ? count - at : SL_SEAL_GROUP);
 }

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The stages "open" and "seal" of a lane that has keys. */
+/* The open and seal stages when encryption is on. */
 #include "lib/fastpath/act.h"
 #include "lib/fastpath/lane.h"
 
-/* Counts a refused frame, and notes its sender; later stages skip it. */
+/* Drop a frame: count it, sample its source, and make later stages skip it. */
 static inline void sl_frame_refuse(struct sl_lane *lane, struct sl_frame *frame,
                                    enum sl_drop reason)
 {
@@ -28,6 +28,5 @@ void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t n
                     struct sl_frame *frames, uint32_t count);
 void sl_sealed_close(struct sl_lane *lane, struct sl_frame *frames, uint32_t count);
 
-/* Notes in the input whether the group key alone has opened the frame, though members share keys in
- * pairs. */
+/* Flag the input if it used the cluster key although pairwise keys are enabled. */
 void sl_sealed_note_key(const struct sl_seal *seal, struct sl_input *input);

@@ -1,13 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The bytes that single members have sent to this worker in the running second. An honest member
- * stays far below the byte cap, because its own cap limits all that it sends. What a member sends
- * beyond its share is refused, so that a faulty member costs the others neither bytes nor time.
- * Probes do not count and are not refused: their answers have limits of their own.
+ * Per-sender byte quotas for the current second, private to one worker. An honest member's own
+ * bandwidth limit keeps it well below the quota. Excess frames are dropped, which bounds the
+ * bandwidth and CPU time that a faulty member can consume. Probes are limited separately.
  *
- * A place remembers the member that sends most among those that hash to it (Misra, Gries 1982). One
- * thread.
+ * Each bucket tracks the heaviest sender that hashes to it (Misra and Gries, 1982).
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,7 +15,7 @@
 __BEGIN_DECLS
 
 #define SL_SHARE_PLACES     512
-#define SL_SHARE_SIXTEENTHS 12 /* one member's share of the byte cap */
+#define SL_SHARE_SIXTEENTHS 12 /* per-sender quota, as a fraction of the bandwidth limit */
 
 struct sl_share {
     uint64_t id;
@@ -35,8 +33,10 @@ static inline uint32_t sl_share_second(uint64_t now_ns)
     return (uint32_t)(now_ns >> 30);
 }
 
-/* Leases under a pair's key have a share of their own. Otherwise any holder of the group key could
- * use it up in their sender's name. */
+/*
+ * Return the quota key. Pairwise-keyed GOSSIP, such as lease traffic, has its own quota, so that
+ * other holders of the cluster key cannot exhaust it by impersonation.
+ */
 static inline uint64_t sl_share_id(const struct sl_header *header)
 {
     return header->sender_id +
@@ -49,11 +49,11 @@ static inline struct sl_share *sl_share_place(struct sl_shares *shares, uint64_t
     return &shares->places[id % SL_SHARE_PLACES];
 }
 
-/* Counts a frame of a member that proved genuine. true: it is beyond the member's share. */
+/* Charge an authenticated frame to its sender. Return true if the quota is exceeded. */
 bool sl_share_take(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
                    uint64_t bandwidth_limit);
 
-/* Has this member used up its share of the running second? Costs nothing while no member has. */
+/* Return true if the sender has exceeded its quota. Skips the lookup if no sender has. */
 static inline bool sl_share_is_over(struct sl_shares *shares, uint64_t id, uint64_t now_ns,
                                     uint64_t bandwidth_limit)
 {

@@ -29,7 +29,8 @@ static inline bool is_denied(const struct sl_fast *fast, uint64_t sender_id)
     return __builtin_expect(denied != NULL, 0) && sl_denied_has(denied, sender_id);
 }
 
-static inline void admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_frame *frame)
+static inline void admit_frame(const struct sl_fast *fast, struct sl_lane *lane,
+                               struct sl_frame *frame)
 {
     const struct sl_frame_io *io = frame->io;
     enum sl_wire_error error = sl_header_take(io->bytes, io->length_bytes, &frame->header);
@@ -47,11 +48,11 @@ void sl_fast_admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_f
                    uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
-        admit(fast, lane, &frames[i]);
+        admit_frame(fast, lane, &frames[i]);
 }
 
-static inline void open_plain(const struct sl_fast *fast, struct sl_lane *lane,
-                              struct sl_frame *frame)
+static inline void drop_if_encrypted(const struct sl_fast *fast, struct sl_lane *lane,
+                                     struct sl_frame *frame)
 {
     if (__builtin_expect(frame->header.suite != 0, 0)) {
         sl_frame_refuse(lane, frame, SL_DROP_KEY_UNKNOWN);
@@ -67,7 +68,7 @@ void sl_fast_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now
         return;
     }
     for (uint32_t i = 0; i < count; i++)
-        open_plain(fast, lane, &frames[i]);
+        drop_if_encrypted(fast, lane, &frames[i]);
 }
 
 void sl_fast_seal(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
@@ -87,11 +88,11 @@ enum sl_verdict sl_fast_frame(const struct sl_fast *fast, struct sl_lane *lane, 
 {
     struct sl_frame frame;
     frame.io = io;
-    admit(fast, lane, &frame);
+    admit_frame(fast, lane, &frame);
     if (lane->seal != NULL)
         sl_sealed_open(fast, lane, now_ns, &frame, 1);
     else
-        open_plain(fast, lane, &frame);
+        drop_if_encrypted(fast, lane, &frame);
     sl_fast_act(fast, lane, now_ns, &frame, input);
     sl_fast_seal(lane, &frame, 1);
     return frame.verdict;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The fast path in four stages over a group of frames: admit -> open -> act -> seal. For hosts that
- * receive bursts; sl_fast_frame() (api/fast.h) takes one frame through all of them. A stage skips
- * frames that an earlier one refused, so one bad frame does not disturb the others. Threads as in
- * fast.h.
+ * Burst interface to the fast path: admit -> open -> act -> seal. Each stage skips frames that an
+ * earlier one dropped. sl_fast_frame() runs all four on a single frame. See api/fast.h for
+ * threading.
  */
 #include <stdint.h>
 
@@ -12,16 +11,18 @@
 
 __BEGIN_DECLS
 
-/* Checks the headers. What lies behind a header is not read yet, because it may be sealed. */
+/* Parse and validate the cleartext headers. */
 void sl_fast_admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_frame *frames,
                    uint32_t count);
 
-/* Makes sealed frames readable, all of the group at once. If the lane has keys, it refuses frames
- * in the clear; else it refuses sealed ones. */
+/*
+ * Authenticate and decrypt a burst in place. A lane with keys drops unencrypted frames, and a lane
+ * without keys drops encrypted ones.
+ */
 void sl_fast_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                   struct sl_frame *frames, uint32_t count);
 
-/* Makes the answers and relays of the group ready to leave. */
+/* Stamp the burst's replies and relays with the lane's counter, and encrypt them if enabled. */
 void sl_fast_seal(struct sl_lane *lane, struct sl_frame *frames, uint32_t count);
 
 __END_DECLS

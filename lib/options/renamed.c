@@ -62,8 +62,8 @@ static const struct sl_rename values[] = {
     {"on_revoked", "stop", "exit"},      {NULL, NULL, NULL},
 };
 
-static const struct sl_rename *find(const struct sl_rename *table, const char *scope,
-                                    const char *name, size_t length)
+static const struct sl_rename *find_rename(const struct sl_rename *table, const char *scope,
+                                           const char *name, size_t length)
 {
     for (const struct sl_rename *r = table; r->old_name != NULL; r++) {
         if ((scope == NULL || strcmp(r->scope, scope) == 0) && strlen(r->old_name) == length &&
@@ -75,17 +75,17 @@ static const struct sl_rename *find(const struct sl_rename *table, const char *s
 
 const char *sl_renamed_section(const char *section)
 {
-    const struct sl_rename *r = find(sections, NULL, section, strcspn(section, " \t"));
+    const struct sl_rename *r = find_rename(sections, NULL, section, strcspn(section, " \t"));
     return r != NULL ? r->new_name : NULL;
 }
 
 const struct sl_rename *sl_renamed_option(const char *section, const char *name)
 {
-    return find(options, section, name, strlen(name));
+    return find_rename(options, section, name, strlen(name));
 }
 
 const char *sl_renamed_value(const char *option, const char *value)
 {
-    const struct sl_rename *r = find(values, option, value, strlen(value));
+    const struct sl_rename *r = find_rename(values, option, value, strlen(value));
     return r != NULL ? r->new_name : NULL;
 }

@@ -13,16 +13,18 @@ struct sl_unit {
     uint64_t factor;
 };
 
-/* Each list ends with a unit without a name. */
+/* Each list is terminated by an entry with a NULL name. */
 extern const struct sl_unit sl_time_units[]; /* h, m, s, ms, us, ns; values are nanoseconds */
 extern const struct sl_unit sl_size_units[]; /* KB to GB, KiB to GiB, B or none; values are bytes */
 extern const struct sl_unit sl_rate_units[]; /* the same, with an optional "/s" */
 
-/* Takes the digits at *text and moves it behind them; no signs or blanks, which strtoull() takes.
- * false: there are none, or the number is too large. */
+/*
+ * Parse decimal digits and advance *text. Unlike strtoull(), reject signs and leading spaces.
+ * Return false if there are no digits or on overflow.
+ */
 bool sl_digits_parse(const char **text, uint64_t *value);
 
-/* false: `text` is not a number and one of the units, or too large. 0 needs no unit. */
+/* Parse a number with a unit, which 0 may omit. Return false if it is malformed or overflows. */
 bool sl_quantity_parse(const char *text, const struct sl_unit *units, uint64_t *value);
 
 /* Writes the value in the first unit that divides it. */

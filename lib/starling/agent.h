@@ -125,7 +125,7 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **age
  *
  * The node contacts them in the background, and merges with their cluster. This function returns
  * once the agent has accepted them; sl_agent_check_seeds() shows the result. An added seed
- * stays until newer ones need its place.
+ * stays until newer ones overwrite it.
  *
  * @param agent
  *   Agent handle.

@@ -338,7 +338,7 @@ int sl_owner_set_voters(struct sl_node *node, uint64_t now_ns,
                         const struct sl_owner_voters *voters);
 
 /**
- * Report that the machine may have been restored from a snapshot.
+ * Report that the host may have been restored from a snapshot.
  *
  * The node stops serving, requests its groups again, and does not vote for 4 seconds.
  *

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Statistics of a numeric key of soft state (soft_state.h) over all live members, or over those of
- * one zone. Members exchange samples of a key only while one of them asks for it, and at a byte
- * rate that does not grow with the cluster. So results are estimates, with their expected error;
- * estimates over all members are better than those over a zone, because nodes improve them
- * together. They are exact where a node has a sample of every member, as in clusters below
- * SL_SAMPLES_MAX members after a few seconds.
+ * Statistics of a numeric key (soft_state.h) across all live members or one zone.
+ *
+ * Members gossip samples of a key only while it is requested, at a rate independent of cluster
+ * size. Results are estimates with error bounds. Cluster-wide estimates are more precise than
+ * per-zone ones, because nodes average them. With fewer than SL_SAMPLES_MAX members, results become
+ * exact within seconds.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -18,15 +18,17 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-/* Asks all members for samples of a key, for SL_AGGREGATE_ASKED_NS. Ask again within that time to
- * continue. A command (command.h) whose argument is the key, not terminated. 0, -EINVAL: the key is
- * empty or longer than SL_AGGREGATE_KEY_BYTES_MAX, -EBUSY: members ask for SL_AGGREGATES_MAX other
- * keys already, or an error of sl_soft_set(). */
+/*
+ * Engine command: request samples of a key for SL_AGGREGATE_ASKED_NS. Repeat it to extend the
+ * request. The key is not NUL-terminated. Return 0, -EINVAL for an invalid key, -EBUSY if
+ * SL_AGGREGATES_MAX other keys are active, or an error of sl_soft_set().
+ */
 int sl_aggregate_ask(struct sl_engine *engine, uint64_t now_ns, const void *key, uint32_t bytes);
 
-/* Like sl_aggregate_ask(), for a caller that may not change the node. It leaves the last of the
- * SL_AGGREGATES_MAX places free, so that readers cannot keep all members from asking for a key.
- * It does nothing while the key is asked for during more than half of SL_AGGREGATE_ASKED_NS. */
+/*
+ * Like sl_aggregate_ask(), for read-only clients. It never uses the last free slot, so they cannot
+ * lock out other requests. It does nothing while more than half of the request's TTL remains.
+ */
 int sl_aggregate_ask_as_reader(struct sl_engine *engine, uint64_t now_ns, const void *key,
                                uint32_t bytes);
 
@@ -35,25 +37,32 @@ struct sl_aggregate {
     uint32_t sample_count; /* members that the estimates are made from */
     double count;          /* members that have the key */
     double sum, mean;
-    /* In 99 of 100 cases the true value differs by less than these errors. They are too small if
-     * few members hold most of the sum, because a sample may have none of them, or if much has
-     * changed in the last seconds, because samples take time to arrive. 0: exact. */
+    /*
+     * Half-widths of the 99% confidence intervals, or 0 if exact. They are underestimates if a few
+     * members dominate the sum, or if values changed in the last few seconds.
+     */
     double count_error, sum_error, mean_error;
     double rank_error; /* error of the percentiles, in points of rank */
-    /* [p]: p % of the values are not greater; [0] is the least and [100] the greatest. All 0 if no
-     * sample has a value. */
+    /*
+     * Indexed by percentile, so [0] is the minimum and [100] the maximum. All zero if no sample has
+     * a value.
+     */
     int64_t percentiles[101];
 };
 
-/* Estimates from the samples that this node has. zone: its name; NULL: all members. Any thread.
- * false: nobody asks for the key, no sample has come yet, or no live member is in the zone. */
+/*
+ * Compute the estimate for `zone`, or for the cluster if it is NULL. Thread-safe. Return false if
+ * the key is not requested, no sample has arrived, or the zone has no live members.
+ */
 bool sl_aggregate_read(const struct sl_engine *engine, const char *key, size_t key_bytes,
                        const char *zone, struct sl_aggregate *out);
 
-/* Ports get these functions by SL_NODE_MODULE() of lib/api/node_access.h. */
+/* Accessors available through SL_NODE_MODULE(). */
 struct sl_aggregate_access {
-    /* Like sl_aggregate_read(). zone: its name; empty: all members. Where that returns false,
-     * sample_count is 0. */
+    /*
+     * Like sl_aggregate_read(), but an empty `zone` selects the cluster, and sample_count is 0 if
+     * there is no estimate.
+     */
     int (*read)(void *context, const char *key, const char *zone, struct sl_aggregate *out);
 };
 

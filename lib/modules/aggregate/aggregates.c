@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Sends and receives samples of the keys that members ask for. They ride
- * in the rounds of soft state, and while nobody asks, there are none. Each node sends the youngest
- * samples that it has, its own first, so that the copies of a sample double several times within a
- * second. Then younger samples replace it. The engine's thread.
+ * Exchanges samples of requested keys by piggybacking them on key-value gossip rounds. Each node
+ * sends its own sample and the newest ones that it received directly. Everything except
+ * sl_aggregate_read() runs on the engine thread.
  */
 #include <errno.h>
 #include <math.h>
@@ -19,34 +18,33 @@
 #include "lib/modules/aggregate/samples.h"
 #include "lib/wire/state_record.h"
 
-/* A key whose aggregate some member asks for. It asks by setting an expiring key of its own soft
- * state, which contains the name of the wanted key. */
+/* A requested key. A member requests KEY by setting "starling/want/KEY" with a TTL. */
 struct sl_interest {
-    uint64_t until_ns; /* 0: nobody has asked */
-    uint32_t key_hash; /* the hash that records of samples carry */
+    uint64_t until_ns; /* the entry is free after this time */
+    uint32_t key_hash; /* identifies the key in sample records */
     uint8_t key_bytes;
     char key[SL_AGGREGATE_KEY_BYTES_MAX];
 };
 
-/* Even the smallest record has room for a key, an extreme at either end and this node's own
- * sample. */
+/* The smallest record must fit the key, a minimum, a maximum, and this node's sample. */
 #define SL_SAMPLES_RECORD_BYTES_MIN \
     (SL_SAMPLES_HEAD_BYTES + SL_AGGREGATE_KEY_BYTES_MAX + 3 * SL_SAMPLE_BYTES_MAX)
 
-/* This time is added to a sample's age at each hop. Without it, an extreme that all nodes pass on
- * at once would hardly age, and outlive its member's value by far. */
+/*
+ * Added to a sample's age at each hop. Otherwise, an extreme that is forwarded immediately would
+ * barely age and would circulate long after the value changed.
+ */
 #define HOP_MS 64
 
 #define SAMPLES_SENT_MAX 64
-#define NUMBER_MAX       0x1p62 /* greater numbers are clamped in outlines */
+#define NUMBER_MAX       0x1p62 /* sketch values are clamped to this magnitude */
 
-/* A node that receives samples of a key learns that members ask for it, for LESS_S seconds less
- * than the sender. Otherwise nodes would keep a question alive among themselves. */
-#define LESS_S 2
+/* Subtracted from a request's TTL at each hop, so that nodes cannot keep it alive in a loop. */
+#define HOP_TTL_DECREMENT_S 2
 
 _Static_assert(SL_SKETCH_PARTS == SL_WIRE_SKETCH_PARTS, "all parts are sent");
 
-/* Numbers in an outline are whole: a share in 32,767ths, a mean in 256ths. */
+/* Fixed-point units of the sketch on the wire: 1/32,767 for the share and 1/256 for the mean. */
 static const double units[SL_SKETCH_PARTS] = {1.0 / INT16_MAX, 1.0 / 256, 1, 1, 1, 1, 1};
 
 static uint32_t now_ms(const struct sl_engine *e)
@@ -58,11 +56,11 @@ static uint32_t now_ms(const struct sl_engine *e)
 
 struct writer {
     uint8_t *record;
-    uint32_t length_bytes, room_bytes;
+    uint32_t length_bytes, capacity;
     uint32_t count;
 };
 
-/* Writes samples as far as there is room. */
+/* Write as many samples as fit. */
 static void write_samples(const struct sl_engine *e, struct writer *w,
                           const struct sl_sample *samples, uint64_t count)
 {
@@ -74,7 +72,7 @@ static void write_samples(const struct sl_engine *e, struct writer *w,
             .has_value = samples[i].has_value,
         };
         uint32_t bytes =
-            sl_sample_write(w->record + w->length_bytes, w->room_bytes - w->length_bytes, &sample);
+            sl_sample_write(w->record + w->length_bytes, w->capacity - w->length_bytes, &sample);
         if (bytes == 0)
             return;
         w->length_bytes += bytes;
@@ -83,9 +81,9 @@ static void write_samples(const struct sl_engine *e, struct writer *w,
 }
 
 static void write_extremes(const struct sl_engine *e, struct writer *w, const struct sl_samples *s,
-                           uint64_t most)
+                           uint64_t max_count)
 {
-    for (uint64_t i = 0; i < most; i++) {
+    for (uint64_t i = 0; i < max_count; i++) {
         write_samples(e, w, &s->greatest.all[i], i < s->greatest.count);
         write_samples(e, w, &s->least.all[i], i < s->least.count);
     }
@@ -95,9 +93,9 @@ static void write_key(const struct sl_engine *e, struct writer *w,
                       const struct sl_interest *interest, struct sl_samples_head *head)
 {
     uint64_t left_s = (interest->until_ns - e->now_ns) / SL_SECOND_NS;
-    if (left_s <= LESS_S)
+    if (left_s <= HOP_TTL_DECREMENT_S)
         return;
-    head->left_s = (uint8_t)(left_s - LESS_S);
+    head->left_s = (uint8_t)(left_s - HOP_TTL_DECREMENT_S);
     head->key_bytes = interest->key_bytes;
     memcpy(w->record + w->length_bytes, interest->key, interest->key_bytes);
     w->length_bytes += interest->key_bytes;
@@ -106,33 +104,36 @@ static void write_key(const struct sl_engine *e, struct writer *w,
 static void write_sketch(struct writer *w, const struct sl_sketch *sketch,
                          struct sl_samples_head *head)
 {
-    struct sl_wire_sketch whole;
+    struct sl_wire_sketch wire;
     if (sketch->weight == 0)
         return;
     for (int i = 0; i < SL_SKETCH_PARTS; i++)
-        whole.parts[i] = llround(fmin(fmax(sketch->parts[i] / units[i], -NUMBER_MAX), NUMBER_MAX));
+        wire.parts[i] = llround(fmin(fmax(sketch->parts[i] / units[i], -NUMBER_MAX), NUMBER_MAX));
     uint32_t bytes =
-        sl_sketch_write(w->record + w->length_bytes, w->room_bytes - w->length_bytes, &whole);
+        sl_sketch_write(w->record + w->length_bytes, w->capacity - w->length_bytes, &wire);
     head->sketch_bytes = (uint8_t)bytes;
     w->length_bytes += bytes;
 }
 
-/* number: counts the key's records, which take turns in what they carry besides samples. Returns
- * the record's length. */
+/*
+ * Write a sample record and return its length. The sequence `number` rotates the extra content
+ * between the key name, the sketch, and additional extremes.
+ */
 static uint32_t samples_write_record(const struct sl_engine *e, const struct sl_interest *interest,
                                      const struct sl_samples *s, uint32_t number, uint8_t *out,
-                                     uint32_t room_bytes)
+                                     uint32_t capacity)
 {
     struct sl_sample youngest[SAMPLES_SENT_MAX];
-    struct writer w = {out, SL_SAMPLES_HEAD_BYTES, room_bytes, 0};
+    struct writer w = {out, SL_SAMPLES_HEAD_BYTES, capacity, 0};
     struct sl_samples_head head = {.key_hash = interest->key_hash};
-    bool are_many = e->peers.count >= SL_SAMPLES_MAX; /* else readers have all members' samples */
+    bool is_large_cluster =
+        e->peers.count >= SL_SAMPLES_MAX; /* otherwise every member is sampled */
     bool has_more_extremes = number % 4 == 2;
     if (number % 4 == 0)
         write_key(e, &w, interest, &head);
     else if (!has_more_extremes)
         write_sketch(&w, &s->sketch, &head);
-    if (are_many)
+    if (is_large_cluster)
         write_extremes(e, &w, s, has_more_extremes ? SL_EXTREMES_MAX : 1);
     head.extreme_count = (uint8_t)w.count;
     write_samples(e, &w, youngest, sl_samples_youngest(s, youngest, SAMPLES_SENT_MAX));
@@ -156,23 +157,22 @@ static uint32_t find_member(const struct sl_engine *e, uint32_t upper_half)
     return SL_SLOT_NONE;
 }
 
-static void take_sketch(struct sl_samples *s, const struct sl_samples_cursor *cursor)
+static void merge_sketch(struct sl_samples *s, const struct sl_samples_cursor *cursor)
 {
-    struct sl_wire_sketch whole;
-    struct sl_sketch heard;
-    if (!sl_samples_read_sketch(cursor, &whole))
+    struct sl_wire_sketch wire;
+    struct sl_sketch received;
+    if (!sl_samples_read_sketch(cursor, &wire))
         return;
     for (int i = 0; i < SL_SKETCH_PARTS; i++)
-        heard.parts[i] = (double)whole.parts[i] * units[i];
-    sl_sketch_add(&s->sketch, &heard);
+        received.parts[i] = (double)wire.parts[i] * units[i];
+    sl_sketch_add(&s->sketch, &received);
 }
 
-/* by_slot: the frame's sender. */
-static void samples_take_record(struct sl_engine *e, struct sl_samples *s,
-                                struct sl_samples_cursor *cursor, uint32_t by_slot)
+static void merge_sample_record(struct sl_engine *e, struct sl_samples *s,
+                                struct sl_samples_cursor *cursor, uint32_t sender_slot)
 {
     struct sl_wire_sample sample;
-    take_sketch(s, cursor);
+    merge_sketch(s, cursor);
     for (uint32_t i = 0; i < 2 * SAMPLES_SENT_MAX && sl_samples_next(cursor, &sample); i++) {
         uint32_t slot = find_member(e, sample.member);
         if (slot == SL_SLOT_NONE || slot == e->self_slot || sl_engine_slot_is_expired(e, slot))
@@ -183,7 +183,7 @@ static void samples_take_record(struct sl_engine *e, struct sl_samples *s,
             .slot = slot & 0xffffff,
             .zone = sl_sample_zone(sl_zones_of(&e->zones, slot)) & 0x7f,
             .has_value = sample.has_value,
-            .by_slot = by_slot & 0xffffff,
+            .by_slot = sender_slot & 0xffffff,
         };
         if (i >= cursor->head.extreme_count)
             sl_samples_put(s, &one);
@@ -196,7 +196,7 @@ static void samples_take_record(struct sl_engine *e, struct sl_samples *s,
 #define SL_SAMPLES_WORDS (sizeof(struct sl_samples) / sizeof(uint64_t))
 
 struct sl_published_samples {
-    uint64_t sequence; /* odd: being written */
+    uint64_t sequence; /* odd during a write */
     uint64_t words[SL_SAMPLES_WORDS];
 };
 
@@ -204,7 +204,7 @@ _Static_assert(sizeof(struct sl_samples) % sizeof(uint64_t) == 0, "copied by wor
 
 /* Words are stored with release and loaded with acquire order, which costs nothing on x86. So a
  * reader that sees one of the writer's words also sees its odd sequence number. */
-static void published_write(struct sl_published_samples *p, const struct sl_samples *samples)
+static void publish_samples(struct sl_published_samples *p, const struct sl_samples *samples)
 {
     const uint8_t *from = (const uint8_t *)samples;
     uint64_t word;
@@ -216,7 +216,7 @@ static void published_write(struct sl_published_samples *p, const struct sl_samp
     __atomic_store_n(&p->sequence, p->sequence + 1, __ATOMIC_RELEASE);
 }
 
-static void published_read(const struct sl_published_samples *p, struct sl_samples *out)
+static void read_published_samples(const struct sl_published_samples *p, struct sl_samples *out)
 {
     uint8_t *to = (uint8_t *)out;
     uint64_t before, word;
@@ -229,18 +229,20 @@ static void published_read(const struct sl_published_samples *p, struct sl_sampl
     } while (before % 2 != 0 || __atomic_load_n(&p->sequence, __ATOMIC_RELAXED) != before);
 }
 
-/* ---- the keys that members ask for ---- */
+/* ---- Requested keys ---- */
 
-/* Bytes of all copies of the samples that a node usually sends in a turn. Five turns a second make
- * 1,900 bytes; a longer turn delays the next. */
-#define TURN_BYTES    380
-/* Rounds do not come just when a turn is due, so a late turn lets the next one come earlier. */
-#define TURN_EARLY_NS SL_PIGGYBACK_INTERVAL_NS
+/*
+ * Sample bytes per round, summed over all recipients. Five rounds per second use 1,900 bytes. A
+ * larger round delays the next one.
+ */
+#define ROUND_BYTES   380
+/* Maximum pacing credit, which compensates for gossip rounds that come after the due time. */
+#define MAX_CREDIT_NS SL_PIGGYBACK_INTERVAL_NS
 
 struct sl_aggregates {
     struct sl_interest interests[SL_AGGREGATES_MAX];
-    uint64_t next_turn_ns;
-    uint32_t turn;                                /* the key that was last sent */
+    uint64_t next_round_ns;
+    uint32_t current;                             /* index of the key that was sent last */
     uint32_t records[SL_AGGREGATES_MAX];          /* number of records written for each key */
     struct sl_samples samples[SL_AGGREGATES_MAX]; /* by the index of the interest */
     struct sl_published_samples published[SL_AGGREGATES_MAX];
@@ -252,7 +254,7 @@ static const char prefix[] = SL_RESERVED_PREFIX "want/";
 _Static_assert(PREFIX_BYTES + SL_AGGREGATE_KEY_BYTES_MAX == SL_KEY_BYTES_MAX,
                "the prefix leaves this room");
 
-/* The entry of a key, or else a free one; NULL: none is free. */
+/* Return the key's entry, or else a free entry, or NULL if the table is full. */
 static struct sl_interest *find_interest(const struct sl_engine *e, const char *key,
                                          uint32_t key_bytes)
 {
@@ -267,7 +269,7 @@ static struct sl_interest *find_interest(const struct sl_engine *e, const char *
     return available;
 }
 
-/* Some member asks for this key for left_ns more. Ignored if the key is malformed. */
+/* Start or extend a request for `key`. Invalid keys are ignored. */
 static void add_interest(struct sl_engine *e, const char *key, uint32_t key_bytes, uint64_t left_ns)
 {
     uint64_t until_ns =
@@ -284,7 +286,7 @@ static void add_interest(struct sl_engine *e, const char *key, uint32_t key_byte
     memcpy(one->key, key, key_bytes);
 }
 
-static void key_changed(struct sl_engine *e, const struct sl_owned_change *change)
+static void on_key_changed(struct sl_engine *e, const struct sl_owned_change *change)
 {
     const struct sl_owned_cold *cold = change->cold;
     if (e->aggregates == NULL || !sl_soft_is_under(cold->text, cold->key_bytes, prefix) ||
@@ -329,21 +331,21 @@ int sl_aggregate_ask(struct sl_engine *e, uint64_t now_ns, const void *key, uint
     return sl_soft_write(e, now_ns, &write);
 }
 
-static bool is_asked(const struct sl_engine *e, uint32_t index)
+static bool is_requested(const struct sl_engine *e, uint32_t index)
 {
     return e->aggregates->interests[index].until_ns > e->now_ns;
 }
 
-static bool are_asked(const struct sl_engine *e)
+static bool has_requests(const struct sl_engine *e)
 {
     bool any = false;
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX; i++)
-        any |= is_asked(e, i);
+        any |= is_requested(e, i);
     return any;
 }
 
-/* The samples of an interest, which has not ended. */
-static struct sl_samples *samples_of(struct sl_engine *e, uint32_t index)
+/* Return the samples for an active request, resetting them if the entry now has a different key. */
+static struct sl_samples *get_samples(struct sl_engine *e, uint32_t index)
 {
     const struct sl_interest *interest = &e->aggregates->interests[index];
     struct sl_samples *s = &e->aggregates->samples[index];
@@ -357,7 +359,7 @@ static struct sl_samples *samples_of(struct sl_engine *e, uint32_t index)
 
 /* ---- sending ---- */
 
-static void add_own(struct sl_engine *e, struct sl_samples *s)
+static void add_local_sample(struct sl_engine *e, struct sl_samples *s)
 {
     struct sl_soft_item item;
     bool has_value =
@@ -414,70 +416,72 @@ static void exclude_expired(const struct sl_engine *e, struct sl_samples *s)
     }
 }
 
-/* Removes the published samples of keys that nobody asks for any more. */
-static void end_old(struct sl_engine *e)
+/* Clear the samples of expired requests, including the readers' copy. */
+static void clear_expired_requests(struct sl_engine *e)
 {
     for (uint32_t i = 0; i < SL_AGGREGATES_MAX; i++) {
         struct sl_samples *s = &e->aggregates->samples[i];
-        if (s->key_bytes == 0 || is_asked(e, i))
+        if (s->key_bytes == 0 || is_requested(e, i))
             continue;
         memset(s, 0, sizeof(*s));
-        published_write(&e->aggregates->published[i], s);
+        publish_samples(&e->aggregates->published[i], s);
     }
 }
 
-/* A frame that is sent for the samples alone is charged to them. */
-static bool leaves_alone(struct sl_engine *e, uint32_t length_bytes, uint32_t copies)
+/* If the frame is sent only to carry samples, its header is charged to them too. */
+static bool is_samples_only_frame(struct sl_engine *e, uint32_t length_bytes, uint32_t copies)
 {
     return copies == 1 || sl_budget_soft(e) / copies <= length_bytes;
 }
 
-static void charge(struct sl_engine *e, uint32_t bytes)
+static void charge_sample_bytes(struct sl_engine *e, uint32_t bytes)
 {
     struct sl_aggregates *a = e->aggregates;
-    uint64_t earliest_ns = e->now_ns - TURN_EARLY_NS;
-    if (a->next_turn_ns < earliest_ns)
-        a->next_turn_ns = earliest_ns;
-    a->next_turn_ns += SL_PIGGYBACK_INTERVAL_NS * bytes / TURN_BYTES;
+    uint64_t earliest_ns = e->now_ns - MAX_CREDIT_NS;
+    if (a->next_round_ns < earliest_ns)
+        a->next_round_ns = earliest_ns;
+    a->next_round_ns += SL_PIGGYBACK_INTERVAL_NS * bytes / ROUND_BYTES;
 }
 
-static uint32_t piggyback(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
-                          uint32_t limit_bytes, uint32_t copies)
+static uint32_t piggyback_samples(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
+                                  uint32_t limit_bytes, uint32_t copies)
 {
     struct sl_aggregates *a = e->aggregates;
-    if (e->now_ns < a->next_turn_ns)
+    if (e->now_ns < a->next_round_ns)
         return length_bytes;
-    end_old(e);
-    if (!are_asked(e))
+    clear_expired_requests(e);
+    if (!has_requests(e))
         return length_bytes;
     do {
-        a->turn = (a->turn + 1) % SL_AGGREGATES_MAX;
-    } while (!is_asked(e, a->turn));
+        a->current = (a->current + 1) % SL_AGGREGATES_MAX;
+    } while (!is_requested(e, a->current));
 
-    struct sl_samples *s = samples_of(e, a->turn);
+    struct sl_samples *s = get_samples(e, a->current);
     sl_samples_expire(s, now_ms(e));
-    add_own(e, s);
+    add_local_sample(e, s);
     count_members(e, s);
     exclude_expired(e, s);
     correct_sketch(s);
-    published_write(&a->published[a->turn], s);
+    publish_samples(&a->published[a->current], s);
 
-    uint32_t room = TURN_BYTES / copies > SL_SAMPLES_RECORD_BYTES_MIN ? TURN_BYTES / copies
-                                                                      : SL_SAMPLES_RECORD_BYTES_MIN;
-    uint32_t alone = leaves_alone(e, length_bytes, copies) ? length_bytes : 0;
+    uint32_t capacity = ROUND_BYTES / copies > SL_SAMPLES_RECORD_BYTES_MIN
+                            ? ROUND_BYTES / copies
+                            : SL_SAMPLES_RECORD_BYTES_MIN;
+    uint32_t overhead = is_samples_only_frame(e, length_bytes, copies) ? length_bytes : 0;
     if (copies == 1)
-        room -= alone;
-    if (length_bytes + room > limit_bytes || !sl_budget_samples(e, (uint64_t)room * copies))
+        capacity -= overhead;
+    if (length_bytes + capacity > limit_bytes || !sl_budget_samples(e, (uint64_t)capacity * copies))
         return length_bytes;
-    uint32_t written = samples_write_record(e, &e->aggregates->interests[a->turn], s,
-                                            a->records[a->turn]++, frame + length_bytes, room);
-    charge(e, (written + alone) * copies);
+    uint32_t written =
+        samples_write_record(e, &e->aggregates->interests[a->current], s, a->records[a->current]++,
+                             frame + length_bytes, capacity);
+    charge_sample_bytes(e, (written + overhead) * copies);
     return length_bytes + written;
 }
 
 /* ---- receiving ---- */
 
-static void after_frame(struct sl_engine *e, const struct sl_input *input)
+static void receive_samples(struct sl_engine *e, const struct sl_input *input)
 {
     const uint8_t *at = input->records, *end = at + input->records_bytes;
     struct sl_summary summary;
@@ -491,16 +495,16 @@ static void after_frame(struct sl_engine *e, const struct sl_input *input)
         return;
     if (cursor.head.key_bytes != 0)
         add_interest(e, cursor.head.key, cursor.head.key_bytes, cursor.head.left_s * SL_SECOND_NS);
-    const uint32_t by_slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (sl_engine_slot_is_expired(e, by_slot))
+    const uint32_t sender_slot = sl_view_find(e->view, input->header.sender_id, NULL);
+    if (sl_engine_slot_is_expired(e, sender_slot))
         return;
-    for (uint32_t i = 0; i < SL_AGGREGATES_MAX && by_slot != SL_SLOT_NONE; i++) {
-        if (is_asked(e, i) && e->aggregates->interests[i].key_hash == cursor.head.key_hash)
-            samples_take_record(e, samples_of(e, i), &cursor, by_slot);
+    for (uint32_t i = 0; i < SL_AGGREGATES_MAX && sender_slot != SL_SLOT_NONE; i++) {
+        if (is_requested(e, i) && e->aggregates->interests[i].key_hash == cursor.head.key_hash)
+            merge_sample_record(e, get_samples(e, i), &cursor, sender_slot);
     }
 }
 
-static void member_changed(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     if (e->aggregates == NULL || sl_word_is_live(word) || !sl_word_is_live(previous))
         return;
@@ -525,7 +529,7 @@ bool sl_aggregate_read(const struct sl_engine *e, const char *key, size_t key_by
 {
     for (uint32_t i = 0; e->aggregates != NULL && i < SL_AGGREGATES_MAX; i++) {
         struct sl_samples s;
-        published_read(&e->aggregates->published[i], &s);
+        read_published_samples(&e->aggregates->published[i], &s);
         if (key_bytes != 0 && s.key_bytes == key_bytes && memcmp(s.key, key, key_bytes) == 0)
             return sl_estimate(&s, zone == NULL ? SL_ZONE_ALL : find_zone(e, &s, zone), out);
     }
@@ -534,8 +538,8 @@ bool sl_aggregate_read(const struct sl_engine *e, const char *key, size_t key_by
 
 /* ---- the module ---- */
 
-static bool create(struct sl_engine *e, struct sl_arena *arena,
-                   const struct sl_owned_shared *shared)
+static bool create_module(struct sl_engine *e, struct sl_arena *arena,
+                          const struct sl_owned_shared *shared)
 {
     (void)shared;
     if (e->config.kv_max_keys == 0)
@@ -545,10 +549,10 @@ static bool create(struct sl_engine *e, struct sl_arena *arena,
 }
 
 const struct sl_module sl_aggregate_module = {
-    .create = create,
-    .after_frame = after_frame,
-    .has_piggyback = are_asked,
-    .piggyback = piggyback,
-    .member_changed = member_changed,
-    .key_changed = key_changed,
+    .create = create_module,
+    .after_frame = receive_samples,
+    .has_piggyback = has_requests,
+    .piggyback = piggyback_samples,
+    .member_changed = on_member_changed,
+    .key_changed = on_key_changed,
 };

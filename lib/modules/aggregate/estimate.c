@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Gossip prefers peers of the own zone, so a node has more samples of its zone than of others.
- * Therefore a sample stands for several members. Their number is its weight: the zone's members
- * divided by the zone's samples. Errors follow from the weights (Horvitz and Thompson, 1952): the
- * part of a sample of weight w in the variance is w (w - 1) times its squared distance from the
- * mean.
+ * Horvitz-Thompson estimator (1952). Gossip favors the local zone, so each sample is weighted by
+ * its zone's member count divided by its zone's sample count. A sample of weight w contributes w (w
+ * - 1) times its squared deviation to the variance.
  */
 #include "lib/modules/aggregate/estimate.h"
 
@@ -21,8 +19,8 @@ struct weighted {
 };
 
 /* Copies the samples of a zone with their weights. Returns how many. */
-static uint32_t weigh(const struct sl_samples *s, uint32_t zone, struct weighted *out,
-                      uint32_t *member_count)
+static uint32_t weight_samples(const struct sl_samples *s, uint32_t zone, struct weighted *out,
+                               uint32_t *member_count)
 {
     uint32_t samples[SL_SAMPLE_ZONES_MAX] = {0}, sampled_members = 0, count = 0;
     for (uint32_t i = 0; i < s->count; i++)
@@ -34,7 +32,7 @@ static uint32_t weigh(const struct sl_samples *s, uint32_t zone, struct weighted
         *member_count += s->zone_members[z];
         sampled_members += samples[z] > 0 ? s->zone_members[z] : 0;
     }
-    /* Members of zones without any sample are taken to be like the others. */
+    /* Assume that unsampled zones resemble the sampled ones. */
     double scale = sampled_members > 0 ? (double)*member_count / sampled_members : 1;
     for (uint32_t i = 0; i < s->count; i++) {
         uint32_t z = s->all[i].zone;
@@ -47,9 +45,11 @@ static uint32_t weigh(const struct sl_samples *s, uint32_t zone, struct weighted
     return count;
 }
 
-/* If all of n samples are alike, then with 99 % certainty at most 4.6 / n of the members are not:
- * (1 - 4.6 / n)^n = 1 %. Returns how many members without a sample may differ. */
-static double count_of_others(uint32_t samples, uint32_t member_count)
+/*
+ * Bound the number of unsampled members that may differ from n identical samples. With 99%
+ * confidence, their fraction is at most 4.6 / n, because (1 - 4.6 / n)^n is about 1%.
+ */
+static double max_unsampled_outliers(uint32_t samples, uint32_t member_count)
 {
     return samples < member_count ? (member_count - samples) * fmin(1, 4.6 / samples) : 0;
 }
@@ -63,35 +63,37 @@ static void estimate_sums(const struct weighted *all, uint32_t count, struct sl_
     out->mean = out->count > 0 ? out->sum / out->count : 0;
 
     double share = out->count / out->member_count, each = out->sum / out->member_count;
-    double of_count = 0, of_sum = 0, of_mean = 0;
+    double count_variance = 0, sum_variance = 0, mean_variance = 0;
     for (uint32_t i = 0; i < count; i++) {
         double has = all[i].has_value, value = has * (double)all[i].value;
         double part = all[i].weight * (all[i].weight - 1);
-        of_count += part * (has - share) * (has - share);
-        of_sum += part * (value - each) * (value - each);
-        of_mean += part * (value - has * out->mean) * (value - has * out->mean);
+        count_variance += part * (has - share) * (has - share);
+        sum_variance += part * (value - each) * (value - each);
+        mean_variance += part * (value - has * out->mean) * (value - has * out->mean);
     }
-    double other = count_of_others(count, out->member_count);
-    out->count_error = fmax(DEVIATIONS * sqrt(of_count), other);
-    out->sum_error = fmax(DEVIATIONS * sqrt(of_sum), other * fabs(out->mean));
-    out->mean_error = out->count > 0 ? DEVIATIONS * sqrt(of_mean) / out->count : 0;
+    double other = max_unsampled_outliers(count, out->member_count);
+    out->count_error = fmax(DEVIATIONS * sqrt(count_variance), other);
+    out->sum_error = fmax(DEVIATIONS * sqrt(sum_variance), other * fabs(out->mean));
+    out->mean_error = out->count > 0 ? DEVIATIONS * sqrt(mean_variance) / out->count : 0;
 }
 
-static uint32_t digit(const struct weighted *one, uint32_t shift)
+static uint32_t radix_digit(const struct weighted *one, uint32_t shift)
 {
     return ((uint64_t)one->value ^ 1ull << 63) >> shift & 0xff;
 }
 
-/* Sorts by value, byte for byte from the lowest one (radix sort), because the engine sorts in a
- * step. Bytes that all values share cost little. */
-static void sort(struct weighted *all, uint32_t count)
+/*
+ * LSD radix sort by value, which keeps the engine step short. Bytes common to all values are
+ * skipped.
+ */
+static void radix_sort(struct weighted *all, uint32_t count)
 {
     struct weighted other[SL_SAMPLES_MAX], *from = all, *to = other;
     for (uint32_t shift = 0; shift < 64; shift += 8) {
         uint32_t counts[256] = {0}, before = 0;
         for (uint32_t i = 0; i < count; i++)
-            counts[digit(&from[i], shift)]++;
-        if (counts[digit(&from[0], shift)] == count)
+            counts[radix_digit(&from[i], shift)]++;
+        if (counts[radix_digit(&from[0], shift)] == count)
             continue;
         for (uint32_t d = 0; d < 256; d++) {
             uint32_t here = counts[d];
@@ -99,7 +101,7 @@ static void sort(struct weighted *all, uint32_t count)
             before += here;
         }
         for (uint32_t i = 0; i < count; i++)
-            to[counts[digit(&from[i], shift)]++] = from[i];
+            to[counts[radix_digit(&from[i], shift)]++] = from[i];
         struct weighted *sorted = to;
         to = from;
         from = sorted;
@@ -108,7 +110,7 @@ static void sort(struct weighted *all, uint32_t count)
         memcpy(all, from, count * sizeof(*all));
 }
 
-/* Sorts the samples. */
+/* Compacts and sorts `all` as a side effect. */
 static void estimate_percentiles(struct weighted *all, uint32_t count, struct sl_aggregate *out)
 {
     uint32_t with_value = 0;
@@ -121,7 +123,7 @@ static void estimate_percentiles(struct weighted *all, uint32_t count, struct sl
     }
     if (with_value == 0)
         return;
-    sort(all, with_value);
+    radix_sort(all, with_value);
     for (uint32_t i = 0, p = 0; i < with_value; i++) {
         below += all[i].weight;
         bool is_last = i == with_value - 1;
@@ -136,7 +138,7 @@ bool sl_estimate_own(const struct sl_samples *s, uint32_t zone, struct sl_aggreg
 {
     struct weighted all[SL_SAMPLES_MAX];
     memset(out, 0, sizeof(*out));
-    out->sample_count = weigh(s, zone, all, &out->member_count);
+    out->sample_count = weight_samples(s, zone, all, &out->member_count);
     if (out->sample_count == 0 || out->member_count == 0)
         return false;
     estimate_sums(all, out->sample_count, out);

@@ -9,10 +9,12 @@ __BEGIN_DECLS
 
 #define SL_ZONE_ALL UINT32_MAX
 
-/* Estimates from the samples alone. zone: an index, or SL_ZONE_ALL. false: there is no sample, or
- * no member. */
+/*
+ * Estimate from local samples only. `zone` is an index or SL_ZONE_ALL. Return false if there are no
+ * samples or no members.
+ */
 bool sl_estimate_own(const struct sl_samples *samples, uint32_t zone, struct sl_aggregate *out);
-/* Estimates with the outline too, which covers all members. */
+/* Like sl_estimate_own(), but refine cluster-wide estimates with the sketch and the extremes. */
 bool sl_estimate(const struct sl_samples *samples, uint32_t zone, struct sl_aggregate *out);
 
 __END_DECLS

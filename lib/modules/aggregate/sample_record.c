@@ -52,13 +52,13 @@ bool sl_samples_read_sketch(const struct sl_samples_cursor *cursor, struct sl_wi
     return true;
 }
 
-uint32_t sl_sketch_write(uint8_t *out, uint32_t room_bytes, const struct sl_wire_sketch *sketch)
+uint32_t sl_sketch_write(uint8_t *out, uint32_t capacity, const struct sl_wire_sketch *sketch)
 {
     uint32_t length = 0;
     for (uint32_t i = 0; i < SL_WIRE_SKETCH_PARTS; i++) {
         uint8_t value[8];
         uint32_t bytes = sl_number_write(value, sketch->parts[i]);
-        if (length + 1 + bytes > room_bytes)
+        if (length + 1 + bytes > capacity)
             return 0;
         out[length++] = (uint8_t)bytes;
         sl_copy_short(out + length, value, bytes);
@@ -86,11 +86,11 @@ bool sl_samples_next(struct sl_samples_cursor *cursor, struct sl_wire_sample *ou
     return true;
 }
 
-uint32_t sl_sample_write(uint8_t *out, uint32_t room_bytes, const struct sl_wire_sample *sample)
+uint32_t sl_sample_write(uint8_t *out, uint32_t capacity, const struct sl_wire_sample *sample)
 {
     uint8_t value[8];
     uint32_t value_bytes = sample->has_value ? sl_number_write(value, sample->value) : 0;
-    if (SAMPLE_HEAD_BYTES + value_bytes > room_bytes)
+    if (SAMPLE_HEAD_BYTES + value_bytes > capacity)
         return 0;
     uint32_t age = (sample->age_ms + AGE_UNIT_MS / 2) / AGE_UNIT_MS;
     sl_be32_store(out, sample->member);

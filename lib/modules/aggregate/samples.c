@@ -3,19 +3,22 @@
 
 #include <string.h>
 
-/* An extreme value reaches 99 % of 10,000 members in less than two seconds. */
+/* Lifetime of an extreme. It reaches 99% of 10,000 members in under two seconds. */
 #define EXTREME_MS 3000
 
-static bool is_younger(const struct sl_sample *a, const struct sl_sample *b)
+static bool is_newer(const struct sl_sample *a, const struct sl_sample *b)
 {
     return (int32_t)(a->born_ms - b->born_ms) > 0;
 }
 
-/* A member of a small cluster sends samples to each other one several times in this time. */
+/*
+ * How long a direct sample takes precedence over relayed ones. In a small cluster, each member
+ * contacts every other several times in this period.
+ */
 #define DIRECT_MS 5000
 
-/* Second-hand samples from one member fill at most a 16th of all places. */
-#define PROVISIONAL_SHARE 16
+/* One sender's relayed samples may cover at most 1/N of the sampled members. */
+#define RELAYED_DIVISOR 16
 
 static bool is_direct(const struct sl_sample *sample)
 {
@@ -27,36 +30,38 @@ static bool may_replace(const struct sl_sample *sample, const struct sl_sample *
     if (is_direct(held) && !is_direct(sample) &&
         (int32_t)(sample->born_ms - held->born_ms) < DIRECT_MS)
         return false;
-    return is_younger(sample, held);
+    return is_newer(sample, held);
 }
 
-static uint32_t provisional_most(const struct sl_samples *s)
+static uint32_t relayed_sample_quota(const struct sl_samples *s)
 {
     uint32_t members = 0;
     for (uint32_t zone = 0; zone < s->zone_count; zone++)
         members += s->zone_members[zone];
-    const uint32_t most = (members < SL_SAMPLES_MAX ? members : SL_SAMPLES_MAX) / PROVISIONAL_SHARE;
-    return most == 0 ? 1 : most;
+    const uint32_t quota = (members < SL_SAMPLES_MAX ? members : SL_SAMPLES_MAX) / RELAYED_DIVISOR;
+    return quota == 0 ? 1 : quota;
 }
 
-/* Where a sample of a member without one may go: a free place, or that of the oldest one. If its
- * sender has used up its share, only that sender's samples may be replaced. */
-static struct sl_sample *place_for(struct sl_samples *s, const struct sl_sample *sample)
+/*
+ * Choose the entry for a newly sampled member: a free one, or else the oldest. A sender at its
+ * quota may evict only its own relayed samples.
+ */
+static struct sl_sample *choose_entry(struct sl_samples *s, const struct sl_sample *sample)
 {
-    struct sl_sample *oldest = NULL, *oldest_alike = NULL;
-    uint32_t alike = 0;
+    struct sl_sample *oldest = NULL, *sender_oldest = NULL;
+    uint32_t sender_count = 0;
     for (uint32_t i = 0; i < s->count; i++) {
         struct sl_sample *held = &s->all[i];
-        if (oldest == NULL || is_younger(oldest, held))
+        if (oldest == NULL || is_newer(oldest, held))
             oldest = held;
         if (is_direct(sample) || is_direct(held) || held->by_slot != sample->by_slot)
             continue;
-        alike++;
-        if (oldest_alike == NULL || is_younger(oldest_alike, held))
-            oldest_alike = held;
+        sender_count++;
+        if (sender_oldest == NULL || is_newer(sender_oldest, held))
+            sender_oldest = held;
     }
-    if (alike != 0 && alike >= provisional_most(s))
-        return oldest_alike;
+    if (sender_count != 0 && sender_count >= relayed_sample_quota(s))
+        return sender_oldest;
     return s->count < SL_SAMPLES_MAX ? &s->all[s->count] : oldest;
 }
 
@@ -69,10 +74,10 @@ void sl_samples_put(struct sl_samples *s, const struct sl_sample *sample)
             s->all[i] = *sample;
         return;
     }
-    struct sl_sample *place = place_for(s, sample);
-    const bool is_free = place == &s->all[s->count];
-    if (is_free || is_younger(sample, place))
-        *place = *sample;
+    struct sl_sample *entry = choose_entry(s, sample);
+    const bool is_free = entry == &s->all[s->count];
+    if (is_free || is_newer(sample, entry))
+        *entry = *sample;
     s->count += is_free;
 }
 
@@ -94,18 +99,18 @@ static void remove_slot(struct sl_extremes *x, uint32_t slot)
     }
 }
 
-static bool has_younger(const struct sl_extremes *x, const struct sl_sample *sample)
+static bool has_newer_sample(const struct sl_extremes *x, const struct sl_sample *sample)
 {
     for (uint64_t i = 0; i < x->count; i++) {
         if (x->all[i].slot == sample->slot)
-            return !is_younger(sample, &x->all[i]);
+            return !is_newer(sample, &x->all[i]);
     }
     return false;
 }
 
-static void insert(struct sl_extremes *x, const struct sl_sample *sample, bool greatest)
+static void insert_extreme(struct sl_extremes *x, const struct sl_sample *sample, bool greatest)
 {
-    if (has_younger(x, sample))
+    if (has_newer_sample(x, sample))
         return;
     remove_slot(x, sample->slot);
     uint64_t at = 0;
@@ -123,11 +128,11 @@ static void insert(struct sl_extremes *x, const struct sl_sample *sample, bool g
 
 void sl_samples_put_extreme(struct sl_samples *s, const struct sl_sample *sample)
 {
-    insert(&s->least, sample, false);
-    insert(&s->greatest, sample, true);
+    insert_extreme(&s->least, sample, false);
+    insert_extreme(&s->greatest, sample, true);
 }
 
-static void expire(struct sl_extremes *x, uint32_t now_ms)
+static void expire_extremes(struct sl_extremes *x, uint32_t now_ms)
 {
     for (uint64_t i = x->count; i-- > 0;) {
         if ((int32_t)(now_ms - x->all[i].born_ms) > EXTREME_MS)
@@ -137,8 +142,8 @@ static void expire(struct sl_extremes *x, uint32_t now_ms)
 
 void sl_samples_expire(struct sl_samples *s, uint32_t now_ms)
 {
-    expire(&s->least, now_ms);
-    expire(&s->greatest, now_ms);
+    expire_extremes(&s->least, now_ms);
+    expire_extremes(&s->greatest, now_ms);
 }
 
 /* ---- samples and extremes together ---- */
@@ -163,9 +168,9 @@ uint32_t sl_samples_youngest(const struct sl_samples *s, struct sl_sample *out, 
         uint32_t at = found;
         if (!is_direct(sample))
             continue;
-        if (found == count && !is_younger(sample, &out[--at]))
+        if (found == count && !is_newer(sample, &out[--at]))
             continue;
-        for (; at > 0 && is_younger(sample, &out[at - 1]); at--)
+        for (; at > 0 && is_newer(sample, &out[at - 1]); at--)
             out[at] = out[at - 1];
         out[at] = *sample;
         found += found < count;

@@ -3,12 +3,16 @@
 
 #include <math.h>
 
-/* How far a node with SL_SAMPLES_MAX samples corrects its outline, each time. A smaller value is
- * more precise, but follows changes later. */
+/*
+ * Gain of each correction with a full sample table. A lower gain is more precise but tracks changes
+ * more slowly.
+ */
 #define CORRECTION 0.2
 
-/* With fewer than this many samples a node has no outline of its own, because percentiles of few
- * samples are wrong in the same direction at all nodes. */
+/*
+ * Minimum samples to initialize a sketch. Percentiles of small samples have the same bias on every
+ * node, which averaging cannot remove.
+ */
 #define SAMPLES_MIN 128
 
 /* Errors of improved estimates as a fraction of those from the node's own samples; measured with
@@ -17,29 +21,29 @@
 
 static const int marks[SL_SKETCH_MARK_COUNT] = {10, 25, 50, 75, 90};
 
-void sl_sketch_add(struct sl_sketch *sum, const struct sl_sketch *heard)
+void sl_sketch_add(struct sl_sketch *sum, const struct sl_sketch *received)
 {
     sum->weight++;
     for (int i = 0; i < SL_SKETCH_PARTS; i++)
-        sum->parts[i] += (heard->parts[i] - sum->parts[i]) / sum->weight;
+        sum->parts[i] += (received->parts[i] - sum->parts[i]) / sum->weight;
 }
 
-/* What the node's own samples say of a part, and the range in which it must be. */
-struct own_part {
-    double value, least, most;
+/* The local estimate of one sketch component, with its confidence interval. */
+struct local_estimate {
+    double value, min, max;
 };
 
-static struct own_part find_part(const struct sl_aggregate *own, int part)
+static struct local_estimate estimate_component(const struct sl_aggregate *own, int part)
 {
     if (part < SL_SKETCH_MARKS) {
         bool is_share = part == SL_SKETCH_SHARE;
         double value = is_share ? own->count / own->member_count : own->mean;
         double error = is_share ? own->count_error / own->member_count : own->mean_error;
-        double most = is_share ? fmin(value + error, 1) : value + error;
-        return (struct own_part){value, value - error, most};
+        double max = is_share ? fmin(value + error, 1) : value + error;
+        return (struct local_estimate){value, value - error, max};
     }
     double at = marks[part - SL_SKETCH_MARKS], error = ceil(own->rank_error);
-    return (struct own_part){
+    return (struct local_estimate){
         (double)own->percentiles[(int)at],
         (double)own->percentiles[(int)fmax(at - error, 0)],
         (double)own->percentiles[(int)fmin(at + error, 100)],
@@ -52,44 +56,47 @@ void sl_sketch_correct(struct sl_sketch *o, const struct sl_aggregate *own)
     if (o->weight == 0 && own->sample_count < SAMPLES_MIN)
         return;
     for (int i = 0; i < SL_SKETCH_PARTS; i++) {
-        struct own_part part = find_part(own, i);
+        struct local_estimate part = estimate_component(own, i);
         if (o->weight == 0)
             o->parts[i] = part.value;
         o->parts[i] += correction * (part.value - o->parts[i]);
-        o->parts[i] = fmin(fmax(o->parts[i], part.least), part.most);
+        o->parts[i] = fmin(fmax(o->parts[i], part.min), part.max);
     }
     o->weight = 1;
 }
 
-static int64_t keep_between(double value, int64_t least, int64_t most)
+static int64_t clamp_and_round(double value, int64_t min, int64_t max)
 {
-    if (value <= (double)least)
-        return least;
-    return value >= (double)most ? most : (int64_t)llround(value);
+    if (value <= (double)min)
+        return min;
+    return value >= (double)max ? max : (int64_t)llround(value);
 }
 
-/* Moves the percentiles behind a mark, up to the next one, as these two are moved. The least and
- * the greatest value stay. */
-static void move_between(int64_t *percentiles, int first, int last, double first_by, double last_by)
+/*
+ * Shift the percentiles in (first, last] by a linearly interpolated offset. The minimum and maximum
+ * do not move.
+ */
+static void shift_range(int64_t *percentiles, int first, int last, double first_offset,
+                        double last_offset)
 {
     for (int p = first + 1; p <= last && p < 100; p++) {
-        double by = first_by + (last_by - first_by) * (p - first) / (last - first);
+        double offset = first_offset + (last_offset - first_offset) * (p - first) / (last - first);
         percentiles[p] =
-            keep_between((double)percentiles[p] + by, percentiles[p - 1], percentiles[100]);
+            clamp_and_round((double)percentiles[p] + offset, percentiles[p - 1], percentiles[100]);
     }
 }
 
-static void move_percentiles(const struct sl_sketch *o, int64_t *percentiles)
+static void shift_percentiles(const struct sl_sketch *o, int64_t *percentiles)
 {
     int before = 0;
-    double before_by = 0;
+    double previous_offset = 0;
     for (int i = 0; i < SL_SKETCH_MARK_COUNT; i++) {
-        double by = o->parts[SL_SKETCH_MARKS + i] - (double)percentiles[marks[i]];
-        move_between(percentiles, before, marks[i], before_by, by);
+        double offset = o->parts[SL_SKETCH_MARKS + i] - (double)percentiles[marks[i]];
+        shift_range(percentiles, before, marks[i], previous_offset, offset);
         before = marks[i];
-        before_by = by;
+        previous_offset = offset;
     }
-    move_between(percentiles, before, 100, before_by, 0);
+    shift_range(percentiles, before, 100, previous_offset, 0);
 }
 
 void sl_sketch_apply(const struct sl_sketch *o, struct sl_aggregate *out)
@@ -103,5 +110,5 @@ void sl_sketch_apply(const struct sl_sketch *o, struct sl_aggregate *out)
     out->sum_error *= PRECISION;
     out->mean_error *= PRECISION;
     out->rank_error *= PRECISION;
-    move_percentiles(o, out->percentiles);
+    shift_percentiles(o, out->percentiles);
 }

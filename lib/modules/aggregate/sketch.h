@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * An outline: a node's estimate of a key over all members, in a few numbers. Each node takes the
- * mean of its own outline and of those that it receives, and corrects it a little towards its own
- * samples. So the samples of all nodes count in every node's outline. Lost and repeated frames do
- * no harm, because nothing is added up. No outline leaves the range that the node's own samples
- * allow, so liars cannot move it further.
+ * A sketch is a compact estimate of a key's distribution across the cluster. Each node averages its
+ * sketch with those it receives, then nudges it toward its own samples, so every sketch reflects
+ * all nodes' samples. Averaging tolerates lost and duplicated frames. The result is clamped to the
+ * local confidence interval, which limits an adversary's influence.
  *
- * It uses floating point, because no decision depends on it. Pure functions.
+ * Floating point is acceptable here because no protocol decision depends on the result.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,7 +18,7 @@ __BEGIN_DECLS
 enum sl_sketch_part {
     SL_SKETCH_SHARE, /* share of the members that have the key */
     SL_SKETCH_MEAN,
-    SL_SKETCH_MARKS /* percentiles: the first of them */
+    SL_SKETCH_MARKS /* index of the first percentile */
 };
 
 #define SL_SKETCH_MARK_COUNT 5
@@ -27,14 +26,14 @@ enum sl_sketch_part {
 
 struct sl_sketch {
     double parts[SL_SKETCH_PARTS];
-    double weight; /* number of outlines whose mean this is; 0: there is no outline */
+    double weight; /* number of sketches averaged, or 0 if empty */
 };
 
-/* `sum` becomes the mean of both. */
-void sl_sketch_add(struct sl_sketch *sum, const struct sl_sketch *heard);
-/* Corrects the outline by an estimate from the node's own samples. */
+/* Add a received sketch to the running mean in `sum`. */
+void sl_sketch_add(struct sl_sketch *sum, const struct sl_sketch *received);
+/* Move the sketch toward the local estimate and clamp it to that estimate's error bounds. */
 void sl_sketch_correct(struct sl_sketch *sketch, const struct sl_aggregate *own);
-/* Uses the outline to improve an estimate from the node's own samples. */
+/* Refine a local estimate with the sketch. */
 void sl_sketch_apply(const struct sl_sketch *sketch, struct sl_aggregate *own);
 
 __END_DECLS

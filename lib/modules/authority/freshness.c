@@ -7,8 +7,8 @@
 #include "lib/modules/authority/heartbeats.h"
 #include "lib/modules/authority/policies_state.h"
 
-/* Thousands of members may lose the store at the same time: this many per second announce it. */
-#define TOLD_PER_SECOND 200
+/* Cluster-wide rate of freshness announcements, since all members can become stale at once. */
+#define ANNOUNCEMENTS_PER_SEC 200
 
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns)
 {
@@ -25,8 +25,8 @@ enum sl_freshness sl_freshness_of(const struct sl_engine *e, uint64_t age_ns)
     return age_ns <= e->config.stale_ns ? SL_DEGRADED : SL_STALE;
 }
 
-/* A node's start counts as a heartbeat, unless the node needs a real heartbeat to serve. */
-static uint64_t missed_ns(const struct sl_engine *e, uint64_t now_ns)
+/* Return the time since the last heartbeat or since startup, whichever is shorter. */
+static uint64_t time_without_heartbeat_ns(const struct sl_engine *e, uint64_t now_ns)
 {
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
     return age_ns < now_ns - e->started_ns ? age_ns : now_ns - e->started_ns;
@@ -36,12 +36,13 @@ bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns)
 {
     if (e->config.on_stale == SL_STALE_DRAIN)
         return sl_freshness_age_ns(e, now_ns) > e->config.stale_ns;
-    return e->config.on_stale == SL_STALE_GRACE && missed_ns(e, now_ns) > e->config.grace_ns;
+    return e->config.on_stale == SL_STALE_GRACE &&
+           time_without_heartbeat_ns(e, now_ns) > e->config.grace_ns;
 }
 
 /* ---- heartbeats ---- */
 
-static bool must_tell(const struct sl_engine *e)
+static bool is_heartbeat_due(const struct sl_engine *e)
 {
     bool is_elected = e->policies->relays.is_elected;
     return e->now_ns - e->policies->heartbeat.told_ns >
@@ -52,13 +53,13 @@ void sl_freshness_heartbeat(struct sl_engine *e, uint64_t revision)
 {
     __atomic_store_n(&e->policies->heartbeat.revision, revision, __ATOMIC_RELAXED);
     __atomic_store_n(&e->policies->heartbeat.at_ns, e->now_ns, __ATOMIC_RELAXED);
-    if (must_tell(e))
+    if (is_heartbeat_due(e))
         sl_heartbeats_write(e, revision);
 }
 
-/* ---- what follows from their age ---- */
+/* ---- Reaction to stale policy ---- */
 
-static void report(struct sl_engine *e, bool is_stale)
+static void emit_freshness_event(struct sl_engine *e, bool is_stale)
 {
     const struct sl_event event = {
         .type = is_stale ? SL_EVENT_POLICY_STALE : SL_EVENT_POLICY_FRESH,
@@ -68,24 +69,26 @@ static void report(struct sl_engine *e, bool is_stale)
     e->host.event(e->host.context, &event);
 }
 
-/* A service that an operator announced stays. false: there is no room for the announcement now. */
-static bool announce_service(struct sl_engine *e, bool is_closed)
+/*
+ * Drain or resume without overriding a state set by the operator. Return false if the write fails.
+ */
+static bool announce_service(struct sl_engine *e, bool must_drain)
 {
-    const struct sl_service_command command = {.service = is_closed ? SL_SERVICE_DRAINING
-                                                                    : SL_SERVICE_SERVING};
+    const struct sl_service_command command = {.service = must_drain ? SL_SERVICE_DRAINING
+                                                                     : SL_SERVICE_SERVING};
     const enum sl_service service = sl_service_of(e, e->self_id);
-    bool is_due = is_closed ? service == SL_SERVICE_SERVING || service == SL_SERVICE_UNHEALTHY
-                            : e->is_drained;
+    bool is_due = must_drain ? service == SL_SERVICE_SERVING || service == SL_SERVICE_UNHEALTHY
+                             : e->is_drained;
     if (!is_due)
         return true;
     if (sl_service_write(e, e->now_ns, &command) != 0)
         return false;
-    e->is_drained = is_closed;
+    e->is_drained = must_drain;
     return true;
 }
 
-/* An announcement that finds no room is repeated later. */
-static void tell(struct sl_engine *e, struct sl_freshness_state *f)
+/* A failed announcement is rescheduled by the next poll. */
+static void announce_changes(struct sl_engine *e, struct sl_freshness_state *f)
 {
     if (f->told_stale != f->is_stale && sl_freshness_write(e, f->is_stale ? "stale" : "fresh"))
         f->told_stale = f->is_stale;
@@ -93,17 +96,17 @@ static void tell(struct sl_engine *e, struct sl_freshness_state *f)
         f->told_closed = f->is_closed;
 }
 
-static void plan_telling(struct sl_engine *e, struct sl_freshness_state *f)
+static void schedule_announcement(struct sl_engine *e, struct sl_freshness_state *f)
 {
     bool is_known = f->told_stale == f->is_stale && f->told_closed == f->is_closed;
     if (is_known || e->phase != SL_PHASE_MEMBER) {
         f->announce_ns = 0;
     } else if (f->announce_ns == 0) {
-        uint64_t span_ns = e->peers.count * SL_SECOND_NS / TOLD_PER_SECOND;
+        uint64_t span_ns = e->peers.count * SL_SECOND_NS / ANNOUNCEMENTS_PER_SEC;
         f->announce_ns = e->now_ns + 1 + sl_random_next(&e->random) % (span_ns + 1);
     } else if (e->now_ns >= f->announce_ns) {
         f->announce_ns = 0;
-        tell(e, f);
+        announce_changes(e, f);
     }
 }
 
@@ -111,43 +114,43 @@ void sl_freshness_look(struct sl_engine *e)
 {
     struct sl_freshness_state *f = &e->policies->freshness;
     enum sl_freshness level = sl_freshness_of(e, sl_freshness_age_ns(e, e->now_ns));
-    bool is_stale = missed_ns(e, e->now_ns) > e->config.stale_ns;
+    bool is_stale = time_without_heartbeat_ns(e, e->now_ns) > e->config.stale_ns;
     __atomic_store_n(&e->stats.policy_freshness, (uint64_t)level, __ATOMIC_RELAXED);
     sl_count(&e->stats.policy_stale_s, is_stale);
     if (is_stale != f->is_stale)
-        report(e, is_stale);
+        emit_freshness_event(e, is_stale);
     f->is_stale = is_stale;
     f->is_closed = e->is_revoked || sl_freshness_is_closed(e, e->now_ns);
-    plan_telling(e, f);
+    schedule_announcement(e, f);
 }
 
 /* ---- the election of relays ---- */
 
-/* Members that are looked at in one call. With few zones the search ends after a dozen. */
-#define LOOKED_AT_MAX 256
+/* Members scanned per call. With few zones, the scan ends after about a dozen. */
+#define SCAN_MAX 256
 
-/* A turn is long enough to connect to the store and to read it. */
-#define TURN_NS (10 * SL_SECOND_NS)
-#define TURN_S  10
+/* Term of a temporary relay: long enough to connect to the store and read it. */
+#define TERM_NS (10 * SL_SECOND_NS)
+#define TERM_S  10
 
-static bool is_candidate(const struct sl_engine *e, const struct sl_item *item)
+static bool is_eligible_relay(const struct sl_engine *e, const struct sl_item *item)
 {
     return sl_word_is_live(item->word) &&
            sl_zones_of(&e->zones, item->slot) == sl_zones_of(&e->zones, e->self_slot) &&
            !sl_engine_denies(e, item->id);
 }
 
-/* Counts members of the own zone with lesser ids, until there are enough, or no more. */
-static void elect(struct sl_engine *e, struct sl_relays *r)
+/* This node is elected if fewer than SL_RELAYS_PER_ZONE eligible members have lower IDs. */
+static void run_election(struct sl_engine *e, struct sl_relays *r)
 {
     struct sl_store_range range;
     struct sl_item item;
-    uint32_t looked_at = 0;
+    uint32_t scanned = 0;
     sl_store_range_begin(&range, sl_view_store(e->view), r->next_id + 1, e->self_id - 1);
     while (r->found < SL_RELAYS_PER_ZONE && sl_store_range_next(&range, &item)) {
         r->next_id = item.id;
-        r->found += is_candidate(e, &item);
-        if (++looked_at == LOOKED_AT_MAX)
+        r->found += is_eligible_relay(e, &item);
+        if (++scanned == SCAN_MAX)
             return;
     }
     r->is_elected = r->found < SL_RELAYS_PER_ZONE;
@@ -155,9 +158,9 @@ static void elect(struct sl_engine *e, struct sl_relays *r)
     r->found = 0;
 }
 
-/* ---- turns of other members, while no relay reaches the store ---- */
+/* ---- Temporary relays ---- */
 
-static uint32_t members_of_zone(const struct sl_engine *e)
+static uint32_t count_local_zone_members(const struct sl_engine *e)
 {
     uint32_t zone = sl_zones_of(&e->zones, e->self_slot), others = 0;
     if (zone != SL_ZONE_NONE)
@@ -167,20 +170,22 @@ static uint32_t members_of_zone(const struct sl_engine *e)
     return e->peers.count + 1 > others ? e->peers.count + 1 - others : 1;
 }
 
-/* On average, one member of a zone has its turn at a time. */
-static void draw_turn(struct sl_engine *e, struct sl_relays *r)
+/* While heartbeats are missing, volunteer at a rate that averages one temporary relay per zone. */
+static void maybe_volunteer_as_relay(struct sl_engine *e, struct sl_relays *r)
 {
     bool is_missed = sl_freshness_age_ns(e, e->now_ns) > e->config.fresh_ns;
     if (is_missed && e->now_ns >= r->until_ns &&
-        sl_random_below(&e->random, TURN_S * members_of_zone(e)) == 0)
-        r->until_ns = e->now_ns + TURN_NS;
+        sl_random_below(&e->random, TERM_S * count_local_zone_members(e)) == 0)
+        r->until_ns = e->now_ns + TERM_NS;
 }
 
-/* A node that joins knows nobody yet, and would elect itself. After a power cut that would be all
- * nodes at once. */
+/*
+ * A joining node knows no peers and would elect itself. Wait one to three times this long, so that
+ * nodes do not all hit the store after a power outage.
+ */
 #define JOINING_NS (10 * SL_SECOND_NS)
 
-static bool must_wait(struct sl_engine *e, struct sl_relays *r)
+static bool is_in_join_delay(struct sl_engine *e, struct sl_relays *r)
 {
     if (r->patience_ns == 0)
         r->patience_ns = JOINING_NS + sl_random_next(&e->random) % (2 * JOINING_NS);
@@ -190,18 +195,17 @@ static bool must_wait(struct sl_engine *e, struct sl_relays *r)
 void sl_relays_look(struct sl_engine *e)
 {
     struct sl_relays *r = &e->policies->relays;
-    if (must_wait(e, r))
+    if (is_in_join_delay(e, r))
         return;
-    elect(e, r);
-    draw_turn(e, r);
+    run_election(e, r);
+    maybe_volunteer_as_relay(e, r);
     __atomic_store_n(&r->is_relay, r->is_elected || e->now_ns < r->until_ns, __ATOMIC_RELAXED);
 }
 
 /* ---- revisions that others hold ---- */
 
-/* Did a read of the store after the report show that it lacks the revision? Then the report was
- * false. */
-static bool is_disproven(const struct sl_engine *e, const struct sl_relays *r)
+/* Return true if a later read of the store showed that the advertised revision does not exist. */
+static bool is_advertised_revision_bogus(const struct sl_engine *e, const struct sl_relays *r)
 {
     return r->unseen > e->policies->heartbeat.revision &&
            r->unseen_since_ns < e->policies->heartbeat.at_ns;
@@ -211,7 +215,8 @@ void sl_relays_heard(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_relays *r = &e->policies->relays;
     uint64_t revision = input->header.authority_revision;
-    if (r->unseen != 0 && (r->unseen <= sl_policies_revision(e) || is_disproven(e, r)))
+    if (r->unseen != 0 &&
+        (r->unseen <= sl_policies_revision(e) || is_advertised_revision_bogus(e, r)))
         __atomic_store_n(&r->unseen, 0, __ATOMIC_RELAXED);
     if (revision <= sl_policies_revision(e) ||
         sl_view_find(e->view, input->header.sender_id, NULL) == SL_SLOT_NONE)
@@ -220,7 +225,7 @@ void sl_relays_heard(struct sl_engine *e, const struct sl_input *input)
         r->unseen_since_ns = e->now_ns;
     if (revision > r->unseen)
         __atomic_store_n(&r->unseen, revision, __ATOMIC_RELAXED);
-    /* The sender's store has another hash than this node's. */
+    /* Report a hash that is guaranteed to differ from ours. */
     sl_sync_note_state(e, SL_STORE_POLICIES, input->header.sender_id, &input->from,
                        ~e->stores[SL_STORE_POLICIES]->totals.hash, 0);
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * How old this node's facts may be: the time since it or another member reached the authority's
- * store, and what this node does when that is too long ago.
+ * Policy freshness, the time since any member last reached the policy store, and the election of
+ * the relays that read it.
  *
- * Relays read the store. In each zone these are the live members with the least ids, which are
- * hashes of their names: all members agree on them without any message (Thaler, Ravishankar 1998).
- * Others take turns, one at a time, while no relay reaches the store.
+ * Each zone's relays are its live members with the lowest IDs. IDs are hashes, so all nodes agree
+ * without messages (Thaler and Ravishankar, 1998). If no relay reaches the store, random other
+ * members act as temporary relays.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,24 +22,24 @@ __BEGIN_DECLS
 #define SL_HEARTBEAT_MISSED_NS  4000000000ull
 
 struct sl_freshness_state {
-    uint64_t announce_ns;     /* when this node announces the next two fields; 0: it has done so */
-    bool is_stale, is_closed; /* at the last check; a revoked node is closed, too */
-    bool told_stale, told_closed; /* the values that were announced last */
+    uint64_t announce_ns;     /* when to announce the current state, or 0 if not scheduled */
+    bool is_stale, is_closed; /* as of the last poll; revocation also sets must_drain */
+    bool told_stale, told_closed;
 };
 
 /* ---- any thread ---- */
 
-/* Time since the last heartbeat; UINT64_MAX: there was none. */
+/* Return the time since the last heartbeat, or UINT64_MAX if there was none. */
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns);
 enum sl_freshness sl_freshness_of(const struct sl_engine *e, uint64_t age_ns);
-/* Must this node not serve now? */
+/* Return true if the on_stale setting requires this node to stop serving. */
 bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns);
 
 /* ---- the engine's thread ---- */
 
-/* This node has just reached the store, whose greatest revision this is. */
+/* Record a successful read of the store, whose highest revision is `revision`. */
 void sl_freshness_heartbeat(struct sl_engine *e, uint64_t revision);
-/* Call it once a second. */
+/* Reevaluate freshness and announce changes. Call it once per second. */
 void sl_freshness_look(struct sl_engine *e);
 
 /* ---- relays; the engine's thread ---- */
@@ -50,20 +50,22 @@ struct sl_engine;
 struct sl_input;
 
 struct sl_relays {
-    uint64_t next_id; /* where the search for members with lesser ids goes on */
-    uint32_t found;   /* such members in this node's zone */
+    uint64_t next_id; /* cursor of the incremental election scan */
+    uint32_t found;   /* eligible members with lower IDs found so far */
     bool is_elected;
-    uint64_t patience_ns; /* a node that joins reads the store only after this time; 0: not drawn */
-    uint64_t until_ns;    /* this node takes its turn until then */
-    bool is_relay;        /* elected, or in its turn; any thread loads it relaxed */
-    uint64_t unseen;      /* revision that a member holds and this node does not; 0: none */
+    uint64_t patience_ns; /* random delay before a joining node may be a relay; set lazily */
+    uint64_t until_ns;    /* end of this node's term as a temporary relay */
+    bool is_relay;        /* elected or temporary; other threads use relaxed loads */
+    uint64_t unseen;      /* highest advertised revision that this node lacks, or 0 */
     uint64_t unseen_since_ns;
 };
 
-/* Call it once a second. */
+/* Reevaluate whether this node is a relay. Call it once per second. */
 void sl_relays_look(struct sl_engine *e);
-/* A frame's header says which revision its sender, a member, holds. If this node does not get that
- * revision, it compares its facts with the sender's. */
+/*
+ * Check the policy revision in a member's frame header. If this node stays behind, it starts
+ * anti-entropy with the sender.
+ */
 void sl_relays_heard(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

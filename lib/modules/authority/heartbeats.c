@@ -42,7 +42,7 @@ void sl_heartbeats_write(struct sl_engine *e, uint64_t revision)
         .key_bytes = sizeof(SL_HEARTBEAT_KEY) - 1,
     };
     memcpy(write.bytes, SL_HEARTBEAT_KEY, write.key_bytes);
-    (void)sl_soft_write(e, e->now_ns, &write); /* without room the next heartbeat tries again */
+    (void)sl_soft_write(e, e->now_ns, &write); /* on failure, the next heartbeat retries */
 }
 
 bool sl_freshness_write(struct sl_engine *e, const char *level)

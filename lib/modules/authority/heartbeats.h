@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Two keys about the authority's store (lib/modules/authority/policy_api.h). A heartbeat says that
- * a member has just reached the store; its value is the store's greatest revision. The other key
- * says how fresh the member's facts are. A heartbeat expires, and its remaining time gives its age,
- * whatever members' clocks show. The engine's thread.
+ * Reserved key-value entries for policy freshness. A heartbeat states that a member has reached the
+ * policy store, and holds the store's highest revision. Its age is derived from its remaining TTL,
+ * so clock skew does not matter. The freshness key holds the member's own level. Engine thread
+ * only.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -22,17 +22,17 @@ __BEGIN_DECLS
 /* The latest heartbeat: a member, perhaps this one, reached the authority's store. Other
  * threads may load the fields relaxed. */
 struct sl_heartbeat {
-    uint64_t at_ns;    /* on the engine's clock; 0: there was none */
-    uint64_t told_ns;  /* time of the latest heartbeat that was spread to all members */
+    uint64_t at_ns;    /* engine time, or 0 if there was none */
+    uint64_t told_ns;  /* time of the latest gossiped heartbeat */
     uint64_t revision; /* greatest revision in the store */
 };
 
-/* The module's key_changed. */
+/* The module's key_changed hook: record a heartbeat. */
 void sl_heartbeats_note(struct sl_engine *e, const struct sl_owned_change *change);
 
 /* Announces that this node has just reached the store. */
 void sl_heartbeats_write(struct sl_engine *e, uint64_t revision);
-/* Announces how fresh this node's facts are: the name of a level. false: there is no room now. */
+/* Publish this node's freshness level. Return false if the write fails. */
 bool sl_freshness_write(struct sl_engine *e, const char *level);
 
 __END_DECLS

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A node's authority, as the node reports it: where its facts are kept, and what the node knows of
- * them (policy_api.h). */
+/* Report on a node's policy store configuration and policy status (policy_api.h). */
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
@@ -14,15 +13,17 @@
 #define SL_STORE_USER_BYTES   64
 
 struct sl_authority_store {
-    /* "file:/PATH"; or "http://HOST:PORT" or "https://HOST:PORT" of etcd's servers, separated by
-     * commas. Empty: none; gossip brings the facts. */
+    /*
+     * "file:/PATH", or a comma-separated list of etcd URLs. If empty, the node receives policy
+     * records only through gossip.
+     */
     char place[SL_STORE_PLACE_BYTES];
     char prefix[SL_STORE_PREFIX_BYTES]; /* prefix of all keys in etcd */
     char cluster[SL_NAME_BYTES_MAX + 1];
-    /* Credentials for etcd; empty: none. All are paths, except the user's name. */
+    /* Optional etcd credentials. All except `user` are paths. */
     char ca[SL_STORE_PATH_BYTES], certificate[SL_STORE_PATH_BYTES], key[SL_STORE_PATH_BYTES];
     char user[SL_STORE_USER_BYTES], password_file[SL_STORE_PATH_BYTES];
-    struct sl_authority_keys authority; /* the keys that sign its facts */
+    struct sl_authority_keys authority; /* keys that verify policy records */
 };
 
 struct sl_node_authority {
@@ -31,10 +32,9 @@ struct sl_node_authority {
     uint8_t is_reading; /* this node reads the store now */
 };
 
-/* Ports get these functions by SL_NODE_MODULE() of lib/api/node_access.h. */
+/* Accessors available through SL_NODE_MODULE(). */
 struct sl_authority_access {
-    /* Copies hard facts, like sl_policies_list(). -EOPNOTSUPP, also from `status`: this node knows
-     * no authority. */
+    /* Like sl_policies_list(). Both functions return -EOPNOTSUPP if no authority is configured. */
     int (*policies)(void *context, uint64_t *after, struct sl_policy *out, uint32_t count);
     int (*status)(void *context, struct sl_node_authority *out);
 };

@@ -1,23 +1,27 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* The authority module: the local replica of the policy records, its commands, and its readers. */
 
 #include <errno.h>
 
 #include "lib/api/macros.h"
 #include "lib/modules/authority/policies_state.h"
 
-/* Room for a key and a short value or reason, and for some long ones. */
+/* Storage per record (a key and a short value), plus an allowance for some long records. */
 #define BYTES_MEAN 128
 #define LONG_BYTES (1u << 15)
 
-/* Room for facts that are replaced within a grace period. */
+/* Storage for replaced records that await an RCU grace period. */
 #define SPARE_BYTES (1u << 16)
 
-#define LOOK_NS SL_SECOND_NS /* between two checks of what changes with time */
-#define SOON_NS 50000ull     /* the pause if one look could not finish */
+#define POLL_INTERVAL_NS SL_SECOND_NS
+#define RESUME_DELAY_NS  50000ull /* delay before continuing an unfinished scan */
 
-/* The sl_owned_changed_fn of facts. A fact that this version does not understand leaves the former
- * fact in force. */
-static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_change *change)
+/*
+ * Handle a stored policy record. If this version cannot parse it, the previous revocation state
+ * stays in force.
+ */
+static void on_policy_changed(struct sl_engine *e, struct sl_owned *o,
+                              const struct sl_owned_change *change)
 {
     uint64_t revision = sl_policy_revision(change->word);
     struct sl_state_record record = sl_owned_record(change->cold, change->word, e->now_ns);
@@ -33,8 +37,8 @@ static void changed(struct sl_engine *e, struct sl_owned *o, const struct sl_own
         sl_revocations_note(e, sl_store_find(&o->store, record.id, NULL), &policy);
 }
 
-static bool create(struct sl_engine *e, struct sl_arena *arena,
-                   const struct sl_owned_shared *shared)
+static bool create_module(struct sl_engine *e, struct sl_arena *arena,
+                          const struct sl_owned_shared *shared)
 {
     const struct sl_config *c = &e->config;
     if (c->authority == NULL)
@@ -50,40 +54,40 @@ static bool create(struct sl_engine *e, struct sl_arena *arena,
         .bytes_each = UINT32_MAX,
         .spare_bytes = SPARE_BYTES,
         .max_rumors = c->max_policy_records + sl_revocations_reserve(c->max_policy_records),
-        .changed = changed,
+        .changed = on_policy_changed,
         .is_urgent = sl_policy_names_member,
         .shared = shared,
     };
     e->policies = sl_arena_take(arena, 1, sizeof(*e->policies));
-    bool whole = sl_revocations_create(e, arena);
-    return sl_owned_create(e, arena, &config) && whole;
+    bool is_allocated = sl_revocations_create(e, arena);
+    return sl_owned_create(e, arena, &config) && is_allocated;
 }
 
-/* Runs once a second, for what changes with time alone. */
-static void fire(struct sl_engine *e, uint32_t index)
+/* Update time-dependent state: revocation periods, the relay election, and freshness. */
+static void on_timer(struct sl_engine *e, uint32_t index)
 {
     (void)index;
-    bool goes_on = e->policies->revocations.next_slot != 0; /* the second is not over */
+    bool is_resuming = e->policies->revocations.next_slot != 0;
     bool more = sl_revocations_look(e);
-    if (!goes_on) {
+    if (!is_resuming) {
         sl_relays_look(e);
         sl_freshness_look(e);
     }
-    sl_timer_set(&e->timers, &e->policies->timer, e->now_ns + (more ? SOON_NS : LOOK_NS));
+    sl_timer_set(&e->timers, &e->policies->timer,
+                 e->now_ns + (more ? RESUME_DELAY_NS : POLL_INTERVAL_NS));
 }
 
 /* ---- commands ---- */
 
-/* Returns 0 or -errno. */
-static int check_phase(const struct sl_engine *e)
+static int check_accepts_commands(const struct sl_engine *e)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
     return e->policies == NULL ? -EOPNOTSUPP : 0;
 }
 
-static bool is_of_authority(const struct sl_engine *e, const struct sl_owned *o,
-                            const struct sl_state_record *r)
+static bool is_authority_record(const struct sl_engine *e, const struct sl_owned *o,
+                                const struct sl_state_record *r)
 {
     return r->owner_id == o->config.sole_owner_id &&
            r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
@@ -93,19 +97,19 @@ int sl_policies_put(struct sl_engine *e, uint64_t now_ns, const void *record, ui
 {
     struct sl_state_record r;
     struct sl_policy policy;
-    int error = check_phase(e);
+    int error = check_accepts_commands(e);
     if (error)
         return error;
     struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
     if (!sl_policy_read(record, bytes, &policy) || !sl_state_record_read(record, bytes, &r) ||
-        !is_of_authority(e, o, &r) ||
+        !is_authority_record(e, o, &r) ||
         sl_authority_key(e->config.authority, policy.signer_id) == NULL)
         return -EINVAL;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    bool is_news = r.word > sl_table_word(&o->store.table, r.id);
+    bool is_new = r.word > sl_table_word(&o->store.table, r.id);
     error = sl_own_bring(e, o, &r);
-    if (error == 0 && is_news)
+    if (error == 0 && is_new)
         sl_revocations_tell(e, sl_policy_member_id(&policy, &e->cluster), record, bytes);
     return error;
 }
@@ -114,7 +118,7 @@ int sl_policies_heartbeat(struct sl_engine *e, uint64_t now_ns, const void *argu
                           uint32_t bytes)
 {
     const struct sl_authority_heartbeat *heartbeat = arguments;
-    int error = check_phase(e);
+    int error = check_accepts_commands(e);
     if (error)
         return error;
     if (bytes != sizeof(*heartbeat))
@@ -126,9 +130,9 @@ int sl_policies_heartbeat(struct sl_engine *e, uint64_t now_ns, const void *argu
     return 0;
 }
 
-/* ---- reads from any thread: no lock, nothing written ---- */
+/* ---- Lock-free readers ---- */
 
-static uint64_t greatest(uint64_t a, uint64_t b)
+static uint64_t max_u64(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
 }
@@ -144,7 +148,7 @@ bool sl_policies_status(const struct sl_engine *e, uint64_t now_ns, struct sl_au
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
     *out = (struct sl_authority_status){
         .revision = held,
-        .heard_revision = greatest(held, greatest(unseen, stored)),
+        .heard_revision = max_u64(held, max_u64(unseen, stored)),
         .store_revision = stored,
         .heartbeat_age_ns = age_ns,
         .digest = __atomic_load_n(&f->digest, __ATOMIC_RELAXED),
@@ -163,8 +167,8 @@ bool sl_policies_is_relay(const struct sl_engine *e)
     return e->policies != NULL && __atomic_load_n(&e->policies->relays.is_relay, __ATOMIC_RELAXED);
 }
 
-/* false: the fact is gone, or needs a later version of this program. */
-static bool copy(const struct sl_owned *o, uint64_t id, struct sl_policy *out)
+/* Return false if the record does not exist or this version cannot parse it. */
+static bool copy_policy(const struct sl_owned *o, uint64_t id, struct sl_policy *out)
 {
     uint64_t word;
     const struct sl_owned_cold *cold = sl_owned_read(o, id, &word);
@@ -185,7 +189,7 @@ uint32_t sl_policies_list(const struct sl_engine *e, uint64_t *after, struct sl_
         return 0;
     sl_store_range_begin(&range, &o->store, *after + 1, UINT64_MAX);
     while (found < count && sl_store_range_next(&range, &item)) {
-        found += copy(o, item.id, &out[found]);
+        found += copy_policy(o, item.id, &out[found]);
         *after = item.id;
     }
     return found;
@@ -197,7 +201,7 @@ bool sl_policies_get(const struct sl_engine *e, const char *key, uint32_t key_by
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
     if (o == NULL || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
         return false;
-    return copy(o, sl_item_id(&e->cluster, o->config.sole_owner_id, key, key_bytes), out);
+    return copy_policy(o, sl_item_id(&e->cluster, o->config.sole_owner_id, key, key_bytes), out);
 }
 
 /* ---- the module ---- */
@@ -207,12 +211,13 @@ static uint32_t count_timers(const struct sl_config *c)
     return c->authority != NULL;
 }
 
-static void start(struct sl_engine *e)
+static void start_module(struct sl_engine *e)
 {
     if (e->policies == NULL)
         return;
     sl_module_timer(&e->policies->timer, SL_MODULE_authority, 0);
-    sl_timer_set(&e->timers, &e->policies->timer, e->now_ns + sl_random_next(&e->random) % LOOK_NS);
+    sl_timer_set(&e->timers, &e->policies->timer,
+                 e->now_ns + sl_random_next(&e->random) % POLL_INTERVAL_NS);
 }
 
 static void after_frame(struct sl_engine *e, const struct sl_input *input)
@@ -223,9 +228,9 @@ static void after_frame(struct sl_engine *e, const struct sl_input *input)
 
 const struct sl_module sl_authority_module = {
     .count_timers = count_timers,
-    .create = create,
-    .start = start,
-    .fire = fire,
+    .create = create_module,
+    .start = start_module,
+    .fire = on_timer,
     .after_frame = after_frame,
     .key_changed = sl_heartbeats_note,
 };

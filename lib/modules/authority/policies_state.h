@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The state of facts/, and the includes of all its files. */
+/* State and common includes of the authority module. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -11,17 +11,17 @@
 #include "lib/modules/authority/policy_api.h"
 #include "lib/modules/authority/revocations.h"
 
-/* Other threads load fields relaxed, if sl_policies_status() reads them. */
+/* sl_policies_status() reads some fields from other threads with relaxed loads. */
 struct sl_policies {
     struct sl_timer timer; /* once a second */
     struct sl_heartbeat heartbeat;
     struct sl_revocations revocations;
     struct sl_relays relays;
     struct sl_freshness_state freshness;
-    uint64_t digest; /* hash of all facts */
+    uint64_t digest; /* hash of all policy records */
 };
 
-/* The greatest revision held. */
+/* Return the highest revision stored on this node. */
 static inline uint64_t sl_policies_revision(const struct sl_engine *e)
 {
     return __atomic_load_n(&sl_view_summary(e->view)->authority_revision, __ATOMIC_RELAXED);

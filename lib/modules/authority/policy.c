@@ -6,7 +6,7 @@
 #include "lib/store/view/denied.h"
 #include "lib/wire/identity.h"
 
-/* Offsets in a fact's value on the wire. */
+/* Field offsets within the encoded value. */
 #define AT_SIGNER    0
 #define AT_OPERATION 2
 #define AT_RESERVED  3
@@ -16,7 +16,7 @@
 #define ID_DIGITS 16
 static const char DIGITS[] = "0123456789abcdef";
 
-static const char OF_MEMBER[] = "member/", OF_ID[] = "id/", OF_SET[] = "set/";
+static const char MEMBER_PREFIX[] = "member/", ID_PREFIX[] = "id/", SET_PREFIX[] = "set/";
 
 /* ---- keys ---- */
 
@@ -28,11 +28,12 @@ static bool begins_with(const char *key, size_t key_bytes, const char *prefix)
 
 bool sl_policy_names_member(const char *key, uint32_t key_bytes)
 {
-    return begins_with(key, key_bytes, OF_MEMBER) || begins_with(key, key_bytes, OF_ID);
+    return begins_with(key, key_bytes, MEMBER_PREFIX) || begins_with(key, key_bytes, ID_PREFIX);
 }
 
-/* What follows the prefix in a key; NULL: the key has another prefix. */
-static const char *behind(const struct sl_policy *policy, const char *prefix, size_t *left_bytes)
+/* Return the part of the key after `prefix`, or NULL if the prefix does not match. */
+static const char *strip_key_prefix(const struct sl_policy *policy, const char *prefix,
+                                    size_t *left_bytes)
 {
     size_t bytes = strlen(prefix);
     if (!begins_with(policy->key, policy->key_bytes, prefix))
@@ -57,25 +58,25 @@ bool sl_policy_name_member(struct sl_policy *policy, const struct sl_cluster *cl
     char text[ID_DIGITS];
     if (!sl_name_is_valid(name, name_bytes))
         return false;
-    if (name_bytes <= SL_KEY_BYTES_MAX - (sizeof(OF_MEMBER) - 1)) {
-        set_key(policy, OF_MEMBER, name, name_bytes);
+    if (name_bytes <= SL_KEY_BYTES_MAX - (sizeof(MEMBER_PREFIX) - 1)) {
+        set_key(policy, MEMBER_PREFIX, name, name_bytes);
         return true;
     }
     uint64_t id = sl_member_id(cluster, name, name_bytes);
     for (uint32_t i = 0; i < ID_DIGITS; i++)
         text[i] = DIGITS[id >> 4 * (ID_DIGITS - 1 - i) & 15];
-    set_key(policy, OF_ID, text, ID_DIGITS);
+    set_key(policy, ID_PREFIX, text, ID_DIGITS);
     return true;
 }
 
-/* A list of denied ids cannot hold one special id; hardly any name hashes to it. */
-static uint64_t deniable(uint64_t id)
+/* Return 0 for the one ID that the deny list reserves. A name is very unlikely to hash to it. */
+static uint64_t reject_reserved_id(uint64_t id)
 {
     return id == SL_DENIED_GONE ? 0 : id;
 }
 
-/* 0: it is no id as sl_policy_name_member() writes it. */
-static uint64_t read_id(const char *text, size_t text_bytes)
+/* Parse 16 lowercase hexadecimal digits. Return 0 on error. */
+static uint64_t parse_hex_id(const char *text, size_t text_bytes)
 {
     uint64_t id = 0;
     for (size_t i = 0; i < text_bytes; i++) {
@@ -85,19 +86,19 @@ static uint64_t read_id(const char *text, size_t text_bytes)
             return 0;
         id = id << 4 | (uint64_t)(digit - DIGITS);
     }
-    return deniable(id);
+    return reject_reserved_id(id);
 }
 
 uint64_t sl_policy_member_id(const struct sl_policy *policy, const struct sl_cluster *cluster)
 {
     size_t left;
-    const char *name = behind(policy, OF_MEMBER, &left);
+    const char *name = strip_key_prefix(policy, MEMBER_PREFIX, &left);
     if (policy->operation == SL_POLICY_SET)
         return 0;
     if (name != NULL)
-        return deniable(sl_member_id(cluster, name, left));
-    const char *id = behind(policy, OF_ID, &left);
-    return id == NULL ? 0 : read_id(id, left);
+        return reject_reserved_id(sl_member_id(cluster, name, left));
+    const char *id = strip_key_prefix(policy, ID_PREFIX, &left);
+    return id == NULL ? 0 : parse_hex_id(id, left);
 }
 
 static bool has_valid_key(const struct sl_policy *policy)
@@ -106,9 +107,10 @@ static bool has_valid_key(const struct sl_policy *policy)
     if (!sl_name_is_valid(policy->key, policy->key_bytes))
         return false;
     if (policy->operation == SL_POLICY_SET)
-        return behind(policy, OF_SET, &left) != NULL;
-    const char *id = behind(policy, OF_ID, &left);
-    return id != NULL ? read_id(id, left) != 0 : behind(policy, OF_MEMBER, &left) != NULL;
+        return strip_key_prefix(policy, SET_PREFIX, &left) != NULL;
+    const char *id = strip_key_prefix(policy, ID_PREFIX, &left);
+    return id != NULL ? parse_hex_id(id, left) != 0
+                      : strip_key_prefix(policy, MEMBER_PREFIX, &left) != NULL;
 }
 
 /* ---- the record ---- */
@@ -121,7 +123,7 @@ static bool is_valid(const struct sl_policy *policy)
            (policy->until_s == 0 || policy->until_s > policy->from_s) && has_valid_key(policy);
 }
 
-uint32_t sl_policy_write(uint8_t *out, uint32_t room_bytes, const struct sl_cluster *cluster,
+uint32_t sl_policy_write(uint8_t *out, uint32_t capacity, const struct sl_cluster *cluster,
                          const struct sl_policy *policy)
 {
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
@@ -147,7 +149,7 @@ uint32_t sl_policy_write(uint8_t *out, uint32_t room_bytes, const struct sl_clus
         .text = text,
         .tail = tail,
     };
-    return sl_state_record_write(out, room_bytes, SL_RECORD_POLICY, &record);
+    return sl_state_record_write(out, capacity, SL_RECORD_POLICY, &record);
 }
 
 bool sl_policy_of_record(const struct sl_state_record *r, struct sl_policy *out)
@@ -182,8 +184,8 @@ bool sl_policy_read(const uint8_t *record, uint32_t length_bytes, struct sl_poli
 
 /* ---- the signature ---- */
 
-static bool message_of(struct sl_message *out, const struct sl_policy *policy,
-                       const struct sl_cluster *cluster)
+static bool build_signed_message(struct sl_message *out, const struct sl_policy *policy,
+                                 const struct sl_cluster *cluster)
 {
     uint8_t record[SL_STATE_BYTES_MAX];
     uint32_t bytes = sl_policy_write(record, sizeof(record), cluster, policy);
@@ -198,7 +200,7 @@ bool sl_policy_sign(struct sl_policy *policy, const struct sl_cluster *cluster,
 {
     struct sl_message message;
     policy->signer_id = sl_signer_id(sl_ed25519_public(authority));
-    if (!message_of(&message, policy, cluster))
+    if (!build_signed_message(&message, policy, cluster))
         return false;
     sl_ed25519_sign(authority, message.text, message.bytes, policy->signature);
     return true;
@@ -209,6 +211,6 @@ bool sl_policy_is_good(const struct sl_policy *policy, const struct sl_cluster *
 {
     const uint8_t *key = sl_authority_key(authority, policy->signer_id);
     struct sl_message message;
-    return key != NULL && message_of(&message, policy, cluster) &&
+    return key != NULL && build_signed_message(&message, policy, cluster) &&
            sl_ed25519_verify(key, message.text, message.bytes, policy->signature);
 }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A hard fact (lib/modules/authority/policy_api.h) as a record that its authority signs. See
- * WIRE.md, "Facts". Pure functions, any thread. */
+/* Encoding and signing of policy records (lib/wire/WIRE.md). Stateless and thread-safe. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -12,8 +11,10 @@
 
 __BEGIN_DECLS
 
-/* The revision is in the version's bits from the 16th up, because notes name versions by these
- * (lib/wire/have_record.h). */
+/*
+ * The revision starts at bit 16 of the item version, because HAVE records omit the lower bits
+ * (lib/wire/have_record.h).
+ */
 #define SL_REVISION_SHIFT (16 + SL_ITEM_STATUS_BITS)
 
 static inline uint64_t sl_policy_word(uint64_t revision)
@@ -25,28 +26,34 @@ static inline uint64_t sl_policy_revision(uint64_t word)
     return word >> SL_REVISION_SHIFT;
 }
 
-/* Sets the key of a fact about a member: "member/NAME", or "id/" and the member's id in 16
- * hexadecimal digits, if its name is too long for that. false: no member can have this name. */
+/*
+ * Set the record's key to "member/NAME", or to "id/" plus the hexadecimal member ID if the name is
+ * too long. Return false if the name is invalid.
+ */
 bool sl_policy_name_member(struct sl_policy *policy, const struct sl_cluster *cluster,
                            const char *name, size_t name_bytes);
-/* Is this the key of a fact about a member? */
+/* Return true if the key refers to a member. */
 bool sl_policy_names_member(const char *key, uint32_t key_bytes);
-/* The id of the member that a fact is about; 0: it is about none. */
+/* Return the ID of the member that the record refers to, or 0 if there is none. */
 uint64_t sl_policy_member_id(const struct sl_policy *policy, const struct sl_cluster *cluster);
 
-/* Writes the record, at most SL_STATE_BYTES_MAX. Returns its bytes; 0: the fact is malformed, or
- * there is no room. */
-uint32_t sl_policy_write(uint8_t *out, uint32_t room_bytes, const struct sl_cluster *cluster,
+/*
+ * Encode the record in at most SL_STATE_BYTES_MAX bytes. Return its length, or 0 if it is invalid
+ * or does not fit.
+ */
+uint32_t sl_policy_write(uint8_t *out, uint32_t capacity, const struct sl_cluster *cluster,
                          const struct sl_policy *policy);
-/* false: malformed. Checks neither the signature nor that the record's id is that of its key. */
+/*
+ * Decode a record, or return false if it is malformed. The signature and item ID are not verified.
+ */
 bool sl_policy_read(const uint8_t *record, uint32_t length_bytes, struct sl_policy *out);
 /* Like sl_policy_read(), for a state record that was read already. */
 bool sl_policy_of_record(const struct sl_state_record *record, struct sl_policy *out);
 
-/* Signs it with the authority's key, and names that key in it. false: the fact is malformed. */
+/* Sign the record and set its signer_id. Return false if it is invalid. */
 bool sl_policy_sign(struct sl_policy *policy, const struct sl_cluster *cluster,
                     const struct sl_private_key *authority);
-/* Did one of these keys sign it, for this cluster? */
+/* Return true if one of the authority's keys signed the record for this cluster. */
 bool sl_policy_is_good(const struct sl_policy *policy, const struct sl_cluster *cluster,
                        const struct sl_authority_keys *authority);
 

@@ -5,11 +5,10 @@
 
 #define DENIED_MIN 4u
 
-/* Most changes in one check, because each change may read all revocations. */
+/* Maximum changes per poll. Each one may scan all revocations. */
 #define CHANGES_MAX 8
 
-/* Slots of facts. */
-static uint32_t slots(const struct sl_engine *e)
+static uint32_t policy_slot_count(const struct sl_engine *e)
 {
     return e->config.max_policy_records + sl_revocations_reserve(e->config.max_policy_records);
 }
@@ -18,11 +17,11 @@ bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena)
 {
     struct sl_revocations r = {.next_change_s = UINT64_MAX};
     uint32_t max_denied = DENIED_MIN;
-    while (max_denied < slots(e))
+    while (max_denied < policy_slot_count(e))
         max_denied *= 2;
-    r.all = sl_arena_take(arena, slots(e), sizeof(*r.all));
-    bool whole = sl_denied_create(&r.denied, arena, max_denied);
-    if (e->policies == NULL || r.all == NULL || !whole)
+    r.all = sl_arena_take(arena, policy_slot_count(e), sizeof(*r.all));
+    bool is_allocated = sl_denied_create(&r.denied, arena, max_denied);
+    if (e->policies == NULL || r.all == NULL || !is_allocated)
         return false;
     e->policies->revocations = r;
     return true;
@@ -30,7 +29,8 @@ bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena)
 
 /* ---- enforcement ---- */
 
-static void report(struct sl_engine *e, uint64_t id, uint32_t policy_slot, bool is_revoked)
+static void emit_revocation_event(struct sl_engine *e, uint64_t id, uint32_t policy_slot,
+                                  bool is_revoked)
 {
     static const char prefix[] = "member/";
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
@@ -51,12 +51,12 @@ static void report(struct sl_engine *e, uint64_t id, uint32_t policy_slot, bool 
     e->host.event(e->host.context, &event);
 }
 
-static void enforce(struct sl_engine *e, uint64_t id, bool is_revoked)
+static void set_revoked(struct sl_engine *e, uint64_t id, bool is_revoked)
 {
     uint64_t word;
     uint32_t slot = sl_view_find(e->view, id, &word);
-    bool has_room = sl_denied_set(&e->policies->revocations.denied, id, is_revoked);
-    SL_ASSERT(has_room); /* there is a place for each fact */
+    bool is_stored = sl_denied_set(&e->policies->revocations.denied, id, is_revoked);
+    SL_ASSERT(is_stored); /* the deny list has an entry for every record */
     __atomic_store_n(&e->fast.denied, &e->policies->revocations.denied, __ATOMIC_RELEASE);
     uint64_t revoked = e->policies->revocations.denied.count;
     __atomic_store_n(&e->stats.policy_revoked_members, revoked, __ATOMIC_RELAXED);
@@ -70,19 +70,19 @@ static void enforce(struct sl_engine *e, uint64_t id, bool is_revoked)
         sl_engine_member_lives(e, slot);
 }
 
-/* Two facts may be about one member: by its name, and by its id. */
+/* A member can have two records: one by name and one by ID. */
 static bool is_revoked_by_any(const struct sl_engine *e, uint64_t member_id)
 {
     const struct sl_revocation *all = e->policies->revocations.all;
-    for (uint32_t i = 0; i < slots(e); i++) {
+    for (uint32_t i = 0; i < policy_slot_count(e); i++) {
         if (all[i].member_id == member_id && all[i].is_in_force)
             return true;
     }
     return false;
 }
 
-/* Returns whether something changed. */
-static bool look_at(struct sl_engine *e, uint32_t slot, uint64_t wall_s)
+/* Return true if the member's revocation state changed. */
+static bool evaluate_revocation(struct sl_engine *e, uint32_t slot, uint64_t wall_s)
 {
     struct sl_revocation *r = &e->policies->revocations.all[slot];
     bool is_in_force =
@@ -94,23 +94,23 @@ static bool look_at(struct sl_engine *e, uint32_t slot, uint64_t wall_s)
     bool is_revoked = is_in_force || is_revoked_by_any(e, r->member_id);
     if (is_revoked == was_revoked)
         return false;
-    enforce(e, r->member_id, is_revoked);
-    report(e, r->member_id, slot, is_revoked);
+    set_revoked(e, r->member_id, is_revoked);
+    emit_revocation_event(e, r->member_id, slot, is_revoked);
     return true;
 }
 
 /* ---- times ---- */
 
-/* After the clock went back, what has ended may be in force again. */
-static bool has_gone_back(struct sl_revocations *revocations, uint64_t wall_s)
+/* A backward clock step can put an expired revocation back in force. */
+static bool detect_clock_rollback(struct sl_revocations *revocations, uint64_t wall_s)
 {
     bool is_back = wall_s < revocations->latest_s;
     revocations->latest_s = wall_s;
     return is_back;
 }
 
-static void note_times(struct sl_revocations *revocations, const struct sl_revocation *r,
-                       uint64_t wall_s)
+static void schedule_next_change(struct sl_revocations *revocations, const struct sl_revocation *r,
+                                 uint64_t wall_s)
 {
     uint64_t next_s = r->from_s > wall_s ? r->from_s : r->until_s;
     if (r->is_revocation && next_s > wall_s && next_s < revocations->next_change_s)
@@ -124,14 +124,14 @@ void sl_revocations_note(struct sl_engine *e, uint32_t slot, const struct sl_pol
     uint64_t member_id = sl_policy_member_id(policy, &e->cluster);
     if (member_id == 0)
         return;
-    if (has_gone_back(&e->policies->revocations, wall_s))
+    if (detect_clock_rollback(&e->policies->revocations, wall_s))
         e->policies->revocations.next_change_s = 0;
     r->member_id = member_id;
     r->from_s = policy->from_s;
     r->until_s = policy->until_s;
     r->is_revocation = policy->operation == SL_POLICY_REVOKE;
-    note_times(&e->policies->revocations, r, wall_s);
-    (void)look_at(e, slot, wall_s);
+    schedule_next_change(&e->policies->revocations, r, wall_s);
+    (void)evaluate_revocation(e, slot, wall_s);
 }
 
 bool sl_revocations_look(struct sl_engine *e)
@@ -139,7 +139,7 @@ bool sl_revocations_look(struct sl_engine *e)
     struct sl_revocations *revocations = &e->policies->revocations;
     uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
     uint32_t changes = 0;
-    if (has_gone_back(revocations, wall_s)) {
+    if (detect_clock_rollback(revocations, wall_s)) {
         revocations->next_slot = 0;
         revocations->next_change_s = 0;
     }
@@ -148,12 +148,12 @@ bool sl_revocations_look(struct sl_engine *e)
             return false;
         revocations->next_change_s = UINT64_MAX;
     }
-    while (revocations->next_slot < slots(e) && changes < CHANGES_MAX) {
+    while (revocations->next_slot < policy_slot_count(e) && changes < CHANGES_MAX) {
         uint32_t slot = revocations->next_slot++;
-        note_times(revocations, &revocations->all[slot], wall_s);
-        changes += look_at(e, slot, wall_s);
+        schedule_next_change(revocations, &revocations->all[slot], wall_s);
+        changes += evaluate_revocation(e, slot, wall_s);
     }
-    if (revocations->next_slot < slots(e))
+    if (revocations->next_slot < policy_slot_count(e))
         return true;
     revocations->next_slot = 0;
     return false;

@@ -3,8 +3,8 @@
 
 #include "lib/base/bytes.h"
 
-#define BITS_PER_SESSION 32 /* a session sets two, so 1 in 16 of other packets passes */
-#define YOUR_AT          8  /* where a packet has the receiver's discriminator */
+#define BITS_PER_SESSION 32 /* a session sets two bits, so false positives are at most 1/16 */
+#define YOUR_AT          8  /* offset of Your Discriminator */
 
 void sl_bfd_filter_create(struct sl_bfd_filter *f, struct sl_arena *arena, uint32_t sessions)
 {
@@ -16,41 +16,41 @@ void sl_bfd_filter_create(struct sl_bfd_filter *f, struct sl_arena *arena, uint3
     f->counts = sl_arena_take(arena, bits, sizeof(f->counts[0]));
 }
 
-static uint32_t bit_of(const struct sl_bfd_filter *f, const void *bytes, size_t length_bytes)
+static uint32_t hash_to_bit(const struct sl_bfd_filter *f, const void *bytes, size_t length_bytes)
 {
     return (uint32_t)sl_hash(&f->key, bytes, length_bytes) & f->mask;
 }
 
-static bool has(const struct sl_bfd_filter *f, uint32_t bit)
+static bool test_bit(const struct sl_bfd_filter *f, uint32_t bit)
 {
     return __atomic_load_n(&f->bits[bit / 64], __ATOMIC_RELAXED) >> bit % 64 & 1;
 }
 
-static void flip(struct sl_bfd_filter *f, uint32_t bit)
+static void toggle_bit(struct sl_bfd_filter *f, uint32_t bit)
 {
     __atomic_store_n(&f->bits[bit / 64], f->bits[bit / 64] ^ 1ull << bit % 64, __ATOMIC_RELAXED);
 }
 
-static void count(struct sl_bfd_filter *f, uint32_t bit, bool is_added)
+static void update_refcount(struct sl_bfd_filter *f, uint32_t bit, bool is_added)
 {
     uint8_t *sessions = &f->counts[bit];
     if (*sessions == UINT8_MAX)
         return;
     *sessions = (uint8_t)(*sessions + (is_added ? 1 : -1));
-    if (has(f, bit) != (*sessions != 0))
-        flip(f, bit);
+    if (test_bit(f, bit) != (*sessions != 0))
+        toggle_bit(f, bit);
 }
 
 void sl_bfd_filter_add(struct sl_bfd_filter *f, const uint8_t remote[16], uint32_t discriminator)
 {
-    count(f, bit_of(f, remote, 16), true);
-    count(f, bit_of(f, &discriminator, sizeof(discriminator)), true);
+    update_refcount(f, hash_to_bit(f, remote, 16), true);
+    update_refcount(f, hash_to_bit(f, &discriminator, sizeof(discriminator)), true);
 }
 
 void sl_bfd_filter_remove(struct sl_bfd_filter *f, const uint8_t remote[16], uint32_t discriminator)
 {
-    count(f, bit_of(f, remote, 16), false);
-    count(f, bit_of(f, &discriminator, sizeof(discriminator)), false);
+    update_refcount(f, hash_to_bit(f, remote, 16), false);
+    update_refcount(f, hash_to_bit(f, &discriminator, sizeof(discriminator)), false);
 }
 
 enum sl_bfd_sender sl_bfd_filter_look(const struct sl_bfd_filter *f, const uint8_t remote[16],
@@ -58,17 +58,20 @@ enum sl_bfd_sender sl_bfd_filter_look(const struct sl_bfd_filter *f, const uint8
 {
     uint32_t discriminator = sl_be32_load(bytes + YOUR_AT);
     if (discriminator == 0)
-        return has(f, bit_of(f, remote, 16)) ? SL_BFD_SENDER_GREETS : SL_BFD_SENDER_UNKNOWN;
-    return has(f, bit_of(f, &discriminator, sizeof(discriminator))) ? SL_BFD_SENDER_KNOWS
-                                                                    : SL_BFD_SENDER_UNKNOWN;
+        return test_bit(f, hash_to_bit(f, remote, 16)) ? SL_BFD_SENDER_GREETS
+                                                       : SL_BFD_SENDER_UNKNOWN;
+    return test_bit(f, hash_to_bit(f, &discriminator, sizeof(discriminator)))
+               ? SL_BFD_SENDER_KNOWS
+               : SL_BFD_SENDER_UNKNOWN;
 }
 
 enum sl_bfd_sender sl_bfd_filter_look_echo(const struct sl_bfd_filter *f, const uint8_t from[16],
                                            const uint8_t to[16], const uint8_t *bytes)
 {
     uint32_t discriminator = sl_be32_load(bytes);
-    if (has(f, bit_of(f, &discriminator, sizeof(discriminator))))
+    if (test_bit(f, hash_to_bit(f, &discriminator, sizeof(discriminator))))
         return SL_BFD_SENDER_KNOWS;
-    return has(f, bit_of(f, to, 16)) || has(f, bit_of(f, from, 16)) ? SL_BFD_SENDER_GREETS
-                                                                    : SL_BFD_SENDER_UNKNOWN;
+    return test_bit(f, hash_to_bit(f, to, 16)) || test_bit(f, hash_to_bit(f, from, 16))
+               ? SL_BFD_SENDER_GREETS
+               : SL_BFD_SENDER_UNKNOWN;
 }

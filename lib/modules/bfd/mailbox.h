@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Sessions that one thread requests and another thread runs; neither waits for the other. Each
- * session has a place here: the first thread writes its configuration there, the second one its
- * status. A new change replaces one that was not read yet.
+ * Nonblocking exchange between the thread that configures BFD sessions and the thread that runs
+ * them. Each session has a slot with its configuration and its status. The latest value overwrites
+ * any unread one.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,50 +16,56 @@ __BEGIN_DECLS
 
 struct sl_bfd_report {
     struct sl_bfd_status status;
-    uint64_t since_ns; /* when the state began, by the clock of the thread that has the session */
+    uint64_t since_ns; /* time of the last state change, on the session thread's clock */
     uint64_t ups, downs;
 };
 
 struct sl_bfd_mailbox; /* opaque, in the arena */
 
-/* wake: wakes the thread that wants sessions when one has changed. Returns NULL if the arena is dry
- * or too small. */
+/*
+ * Create a mailbox, or return NULL if the arena is dry or too small. `wake` signals status changes
+ * to the configuring thread.
+ */
 struct sl_bfd_mailbox *sl_bfd_mailbox_create(struct sl_arena *arena, uint32_t capacity,
                                              struct sl_wake *wake);
 
-/* ---- the thread that wants sessions ---- */
+/* ---- Configuring thread ---- */
 
-/* Requests sl_bfd_set() from the other thread; the place is chosen here. 0, -EINVAL or -ENOSPC. */
+/*
+ * Request that a session be created or updated, and assign its slot. Return 0, -EINVAL, or -ENOSPC.
+ */
 int sl_bfd_mailbox_set(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_config *config);
 
-/* Nothing happens if there is no such session. */
+/* Request that a session be removed. Unknown discriminators are ignored. */
 void sl_bfd_mailbox_remove(struct sl_bfd_mailbox *mailbox, uint32_t discriminator);
 
-/* false: there is no such session, or not yet. */
+/* Copy a session's report. Return false if it does not exist or has not started yet. */
 bool sl_bfd_mailbox_read(const struct sl_bfd_mailbox *mailbox, uint32_t discriminator,
                          struct sl_bfd_report *out);
 
-/* Takes the next session that has begun or changed; false: there is none. */
+/* Dequeue the next session that has started or changed. Return false if there is none. */
 bool sl_bfd_mailbox_next_changed(struct sl_bfd_mailbox *mailbox, uint32_t *discriminator);
 
-/* Copies the configuration of the first session from that place on; false: there is none. */
-bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *mailbox, uint32_t place,
+/* Copy the first configuration at or after `slot`. Return false if there is none. */
+bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *mailbox, uint32_t slot,
                          struct sl_bfd_config *out);
 
-/* ---- the thread that runs sessions ---- */
+/* ---- Session thread ---- */
 
-/* Takes the next place whose session is to change; discriminator 0: there is to be none. false:
- * nothing has changed. */
+/*
+ * Dequeue the next configuration change. A discriminator of 0 requests removal. Return false if
+ * there is none.
+ */
 bool sl_bfd_mailbox_next_wish(struct sl_bfd_mailbox *mailbox, struct sl_bfd_config *out);
 
-/* Writes a session's status to its place. is_news: the other thread is notified. */
+/* Publish a session's status, and wake the configuring thread if `notify` is set. */
 void sl_bfd_mailbox_write(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_status *status,
-                          uint64_t now_ns, bool is_news);
+                          uint64_t now_ns, bool notify);
 
-/* The place has no session any more. */
-void sl_bfd_mailbox_clear(struct sl_bfd_mailbox *mailbox, uint32_t place);
+/* Clear the report of a removed session. */
+void sl_bfd_mailbox_clear(struct sl_bfd_mailbox *mailbox, uint32_t slot);
 
-/* Another place has the same session now: it begins with a copy of the report. */
+/* Copy a report to another slot that now shares the same session. */
 void sl_bfd_mailbox_copy(struct sl_bfd_mailbox *mailbox, uint32_t from, uint32_t to);
 
 __END_DECLS

@@ -101,17 +101,16 @@ void sl_bfd_packet_write(uint8_t *out, const struct sl_bfd_packet *p)
 
 /* ---- authentication ---- */
 
-/* The section (4.4): type, length, key id, a reserved byte, the packet's number, the hash. */
+/* Layout (section 4.4): type, length, key ID, reserved, sequence number, hash. */
 #define NUMBER_AT 4
 #define HASH_AT   8
 
-/* A packet's number may skip this many times the number of lost packets that brings the session
- * down. */
+/* The sequence number may advance by up to 3 * Detect Mult (section 6.7.4). */
 #define WINDOW_MULTIPLIERS 3
 
-/* The hash is made over the packet with the key in its place. */
-static void hash(const struct sl_bfd_auth *auth, const uint8_t *packet,
-                 uint8_t out[SHA1_DIGEST_SIZE])
+/* Hash the packet with the key substituted for the hash field. */
+static void compute_auth_hash(const struct sl_bfd_auth *auth, const uint8_t *packet,
+                              uint8_t out[SHA1_DIGEST_SIZE])
 {
     struct sha1_ctx sha1;
     sha1_init(&sha1);
@@ -129,17 +128,18 @@ void sl_bfd_auth_sign(const struct sl_bfd_auth *auth, struct sl_bfd_auth_window 
     section[2] = auth->key_id;
     section[3] = 0;
     sl_be32_store(section + NUMBER_AT, ++window->sent);
-    hash(auth, packet, section + HASH_AT);
+    compute_auth_hash(auth, packet, section + HASH_AT);
 }
 
-/* Numbers are compared modulo 2^32. */
-static bool is_expected(const struct sl_bfd_auth *auth, const struct sl_bfd_auth_window *window,
-                        uint32_t number, uint8_t detect_multiplier)
+/* Sequence numbers are compared modulo 2^32. */
+static bool is_sequence_in_window(const struct sl_bfd_auth *auth,
+                                  const struct sl_bfd_auth_window *window, uint32_t number,
+                                  uint8_t detect_multiplier)
 {
     uint32_t ahead = number - window->received;
-    uint32_t least = auth->type == SL_BFD_AUTH_METICULOUS_SHA1 ? 1 : 0;
+    uint32_t min_ahead = auth->type == SL_BFD_AUTH_METICULOUS_SHA1 ? 1 : 0;
     return !window->received_known ||
-           (ahead >= least && ahead <= WINDOW_MULTIPLIERS * (uint32_t)detect_multiplier);
+           (ahead >= min_ahead && ahead <= WINDOW_MULTIPLIERS * (uint32_t)detect_multiplier);
 }
 
 bool sl_bfd_auth_check(const struct sl_bfd_auth *auth, struct sl_bfd_auth_window *window,
@@ -151,9 +151,9 @@ bool sl_bfd_auth_check(const struct sl_bfd_auth *auth, struct sl_bfd_auth_window
         section[2] != auth->key_id)
         return false;
     uint32_t number = sl_be32_load(section + NUMBER_AT);
-    if (!is_expected(auth, window, number, read->detect_multiplier))
+    if (!is_sequence_in_window(auth, window, number, read->detect_multiplier))
         return false;
-    hash(auth, packet, expected);
+    compute_auth_hash(auth, packet, expected);
     if (!memeql_sec(expected, section + HASH_AT, sizeof(expected)))
         return false;
     window->received = number;

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A judge decides whether a neighbor is up, as routing daemons see it: by the sessions of
- * sessions.h in another thread, or by what the cluster knows of a member. All calls come from one
- * thread. */
+/*
+ * A provider supplies the peer state that routing daemons see, either from real BFD sessions
+ * (sessions.h) or from cluster membership. All calls come from one thread.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -10,13 +11,15 @@
 
 struct sl_bfd_provider {
     void *context;
-    /* Like sl_bfd_set(). It may also return -ENODEV or -EAFNOSUPPORT if it cannot reach the
-     * neighbor; the judge reports these to people itself. */
+    /*
+     * Like sl_bfd_set(). May also return -ENODEV or -EAFNOSUPPORT if the peer is unreachable; the
+     * provider reports those errors to the operator itself.
+     */
     int (*set)(void *context, const struct sl_bfd_config *config);
-    /* Nothing happens if there is no such session. */
+    /* Remove a session. Unknown discriminators are ignored. */
     void (*remove)(void *context, uint32_t discriminator);
-    /* false: there is no such session. */
+    /* Copy a session's status. Return false if it does not exist. */
     bool (*status)(void *context, uint32_t discriminator, struct sl_bfd_status *out);
-    /* Takes the next session that has changed; false: there is none. */
+    /* Dequeue the next changed session. Return false if there is none. */
     bool (*next_changed)(void *context, uint32_t *discriminator);
 };

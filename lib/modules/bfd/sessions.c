@@ -8,15 +8,19 @@
 
 /* ---- sending (RFC 5880, 6.8.7) ---- */
 
-/* Each interval is 75 to 90 % of the agreed one: then sessions do not fall into step, and it suits
- * a multiplier of 1 as well. A thousandth of a microsecond is a nanosecond. */
+/*
+ * Use 75-90% of the negotiated interval, which avoids synchronization and is also valid for a
+ * Detect Mult of 1. Multiplying microseconds by per mille gives nanoseconds.
+ */
 uint64_t sl_bfd_jittered_ns(struct sl_bfd_sessions *t, uint32_t interval_us)
 {
     return (uint64_t)interval_us * (750 + sl_random_below(&t->random, 151));
 }
 
-/* A path without a local address uses the one by which the other side knows this host, because that
- * side would refuse packets from another. */
+/*
+ * With a wildcard local address, send from the address that the peer targets, because it would
+ * reject any other.
+ */
 struct sl_bfd_path sl_bfd_path_out(const struct sl_bfd_session *s)
 {
     struct sl_bfd_path path = s->config.path;
@@ -25,8 +29,8 @@ struct sl_bfd_path sl_bfd_path_out(const struct sl_bfd_session *s)
     return path;
 }
 
-/* false: there was no buffer. */
-static bool transmit(struct sl_bfd_sessions *t, struct sl_bfd_session *s, bool is_final)
+/* Return false if no buffer is available. */
+static bool send_control_packet(struct sl_bfd_sessions *t, struct sl_bfd_session *s, bool is_final)
 {
     struct sl_buffer buffer;
     const struct sl_bfd_config *config = &s->config;
@@ -58,17 +62,17 @@ static bool transmit(struct sl_bfd_sessions *t, struct sl_bfd_session *s, bool i
     return true;
 }
 
-/* Sends the answer to a Poll; it does not change the times of periodic packets. */
+/* Reply to a Poll without affecting the periodic schedule. */
 static void bfd_send_final(struct sl_bfd_sessions *t, struct sl_bfd_session *s)
 {
-    (void)transmit(t, s, true); /* the next Poll asks again */
+    (void)send_control_packet(t, s, true); /* on failure, the peer polls again */
 }
 
 void sl_bfd_send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     if (s->config.is_passive && s->status.remote.discriminator == 0)
         return;
-    if (!transmit(t, s, false)) {
+    if (!send_control_packet(t, s, false)) {
         sl_timer_set(&t->timers, &s->send_timer, now_ns + SL_BFD_RETRY_NS);
         return;
     }
@@ -77,15 +81,15 @@ void sl_bfd_send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t n
         sl_timer_set(&t->timers, &s->send_timer, now_ns + sl_bfd_jittered_ns(t, s->interval_us));
 }
 
-/* ---- how two sides agree on intervals: Poll Sequences (6.5) ---- */
+/* ---- Poll Sequences (6.5) ---- */
 
-static uint32_t greater(uint32_t a, uint32_t b)
+static uint32_t max_u32(uint32_t a, uint32_t b)
 {
     return a > b ? a : b;
 }
 
-/* While the other side is unknown, nobody could answer a Poll. */
-static void poll_begin(struct sl_bfd_session *s)
+/* A Poll is pointless until the peer is known. */
+static void start_poll_sequence(struct sl_bfd_session *s)
 {
     if (s->status.remote.discriminator == 0)
         return;
@@ -95,8 +99,8 @@ static void poll_begin(struct sl_bfd_session *s)
         s->poll.running = true;
 }
 
-/* A packet came, with or without the Final bit. */
-static void bfd_poll_heard(struct sl_bfd_session *s, bool is_final)
+/* Advance the Poll Sequence for a received packet. */
+static void update_poll_sequence(struct sl_bfd_session *s, bool is_final)
 {
     struct sl_bfd_poll *poll = &s->poll;
     if (!is_final) {
@@ -115,7 +119,7 @@ static void bfd_poll_heard(struct sl_bfd_session *s, bool is_final)
 
 /* ---- the intervals of each state (6.8.2 to 6.8.4) ---- */
 
-/* The interval of periodic packets (6.8.7); 0: none are sent. */
+/* Return the periodic TX interval (6.8.7), or 0 if periodic transmission is off. */
 static uint32_t interval_us(const struct sl_bfd_session *s)
 {
     const struct sl_bfd_remote *remote = &s->status.remote;
@@ -123,16 +127,16 @@ static uint32_t interval_us(const struct sl_bfd_session *s)
         return s->config.is_passive ? 0 : s->tx_us;
     bool is_demanded = remote->demand && s->status.state == SL_BFD_UP &&
                        s->remote_state == SL_BFD_UP && !s->poll.running;
-    return remote->min_rx_us == 0 || is_demanded ? 0 : greater(s->tx_us, remote->min_rx_us);
+    return remote->min_rx_us == 0 || is_demanded ? 0 : max_u32(s->tx_us, remote->min_rx_us);
 }
 
-static uint64_t later(uint64_t a_ns, uint64_t b_ns)
+static uint64_t max_u64(uint64_t a_ns, uint64_t b_ns)
 {
     return a_ns > b_ns ? a_ns : b_ns;
 }
 
 /* Recalculates when the next packet is due, and the Detection Time. */
-static void bfd_pace(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
+static void update_timers(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     uint32_t interval = interval_us(s);
     if (interval != s->interval_us) {
@@ -141,16 +145,16 @@ static void bfd_pace(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64
             sl_timer_cancel(&t->timers, &s->send_timer);
         else
             sl_timer_set(&t->timers, &s->send_timer,
-                         later(now_ns, s->sent_ns + sl_bfd_jittered_ns(t, interval)));
+                         max_u64(now_ns, s->sent_ns + sl_bfd_jittered_ns(t, interval)));
     }
     const struct sl_bfd_remote *remote = &s->status.remote;
     if (remote->discriminator == 0)
         return;
     s->detection_ns =
-        1000ull * remote->detect_multiplier * greater(s->rx_us, remote->min_tx_us); /* 6.8.4 */
+        1000ull * remote->detect_multiplier * max_u32(s->rx_us, remote->min_tx_us); /* 6.8.4 */
     uint64_t silent_ns = s->heard_ns + s->detection_ns;
     if (!sl_timer_is_set(&s->detect_timer) || silent_ns < s->detect_timer.deadline_ns)
-        sl_timer_set(&t->timers, &s->detect_timer, later(now_ns, silent_ns));
+        sl_timer_set(&t->timers, &s->detect_timer, max_u64(now_ns, silent_ns));
 }
 
 /* While the session is up, a longer send interval or a shorter receive interval takes effect only
@@ -158,24 +162,24 @@ static void bfd_pace(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64
 void sl_bfd_set_intervals(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     bool is_up = s->status.state == SL_BFD_UP;
-    uint32_t tx_us = is_up ? s->config.min_tx_us : greater(s->config.min_tx_us, SL_BFD_SLOW_US);
+    uint32_t tx_us = is_up ? s->config.min_tx_us : max_u32(s->config.min_tx_us, SL_BFD_SLOW_US);
     bool has_echo = sl_bfd_plan_echo(t, s, now_ns);
-    uint32_t rx_us = has_echo ? greater(s->config.min_rx_us, SL_BFD_SLOW_US) : s->config.min_rx_us;
+    uint32_t rx_us = has_echo ? max_u32(s->config.min_rx_us, SL_BFD_SLOW_US) : s->config.min_rx_us;
     if (tx_us != s->desired_min_tx_us || rx_us != s->required_min_rx_us)
-        poll_begin(s);
+        start_poll_sequence(s);
     s->desired_min_tx_us = tx_us;
     s->required_min_rx_us = rx_us;
     if (!is_up || tx_us < s->tx_us)
         s->tx_us = tx_us;
     if (!is_up || rx_us > s->rx_us)
         s->rx_us = rx_us;
-    bfd_pace(t, s, now_ns);
+    update_timers(t, s, now_ns);
 }
 
-static void note_turn(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
+static void report_transition(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     const struct sl_bfd_path *path = &s->config.path;
-    const struct sl_bfd_turn turn = {
+    const struct sl_bfd_turn transition = {
         .remote = sl_bfd_remote_endpoint(path),
         .is_up = s->status.state == SL_BFD_UP,
         .diagnostic = s->status.diagnostic,
@@ -185,7 +189,7 @@ static void note_turn(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint6
     };
     s->turned_ns = now_ns;
     if (t->host.turned != NULL)
-        t->host.turned(t->host.context, &turn);
+        t->host.turned(t->host.context, &transition);
 }
 
 void sl_bfd_enter(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
@@ -197,17 +201,19 @@ void sl_bfd_enter(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_b
     sl_bfd_set_intervals(t, s, now_ns);
     t->host.changed(t->host.context, &s->status);
     if (was_up != (state == SL_BFD_UP))
-        note_turn(t, s, now_ns);
+        report_transition(t, s, now_ns);
 }
 
 /* ---- the table, and finding a session in it ---- */
 
-#define FIRST_PORT 49152 /* lowest source port that a sender may use (RFC 5881, 4) */
+#define FIRST_PORT       49152 /* lowest source port that a sender may use (RFC 5881, 4) */
 /* Many sessions may begin at once, but their first packets are spread over this time. */
-#define FIRST_NS   250000000u
-/* Before its first packet, a session listens for LISTENS intervals. The other side may still regard
- * it as up (sl_bfd_receive()), and would go down if it received a packet in state Down. */
-#define LISTENS    2
+#define START_JITTER_NS  250000000u
+/*
+ * Intervals to wait before a session's first packet. After a restart, the peer may still be Up (see
+ * sl_bfd_receive()), and a Down packet would reset it.
+ */
+#define LISTEN_INTERVALS 2
 
 struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t capacity,
                                                const struct sl_bfd_host *host,
@@ -234,7 +240,7 @@ struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t 
     return t;
 }
 
-static uint32_t *chain(const struct sl_bfd_sessions *t, const struct sl_bfd_path *path)
+static uint32_t *address_bucket(const struct sl_bfd_sessions *t, const struct sl_bfd_path *path)
 {
     uint64_t high, low;
     memcpy(&high, path->remote, sizeof(high));
@@ -242,13 +248,14 @@ static uint32_t *chain(const struct sl_bfd_sessions *t, const struct sl_bfd_path
     return &t->by_address[sl_mix(high, low) & t->address_mask];
 }
 
-static struct sl_bfd_session *find(const struct sl_bfd_sessions *t, uint32_t discriminator)
+static struct sl_bfd_session *find_by_discriminator(const struct sl_bfd_sessions *t,
+                                                    uint32_t discriminator)
 {
-    uint32_t place = sl_slot_map_find(&t->by_discriminator, discriminator);
-    return place != SL_ENTRY_NONE ? &t->all[place] : NULL;
+    uint32_t slot = sl_slot_map_find(&t->by_discriminator, discriminator);
+    return slot != SL_ENTRY_NONE ? &t->all[slot] : NULL;
 }
 
-static bool is_on(const struct sl_bfd_path *own, const struct sl_bfd_path *path)
+static bool matches_packet_path(const struct sl_bfd_path *own, const struct sl_bfd_path *path)
 {
     return own->is_multihop == path->is_multihop &&
            memcmp(own->remote, path->remote, sizeof(own->remote)) == 0 &&
@@ -256,8 +263,8 @@ static bool is_on(const struct sl_bfd_path *own, const struct sl_bfd_path *path)
            sl_bfd_is_local(own, path->local);
 }
 
-/* A path without a local address matches the neighbor's only session. */
-static bool is_same(const struct sl_bfd_path *a, const struct sl_bfd_path *b)
+/* A wildcard local address on either side matches any address. */
+static bool is_same_path(const struct sl_bfd_path *a, const struct sl_bfd_path *b)
 {
     return a->is_multihop == b->is_multihop && a->interface == b->interface &&
            memcmp(a->remote, b->remote, sizeof(a->remote)) == 0 &&
@@ -265,23 +272,23 @@ static bool is_same(const struct sl_bfd_path *a, const struct sl_bfd_path *b)
 }
 
 static struct sl_bfd_session *
-search(const struct sl_bfd_sessions *t, const struct sl_bfd_path *path,
-       bool (*matches)(const struct sl_bfd_path *own, const struct sl_bfd_path *path))
+find_by_address(const struct sl_bfd_sessions *t, const struct sl_bfd_path *path,
+                bool (*matches)(const struct sl_bfd_path *own, const struct sl_bfd_path *path))
 {
-    uint32_t place = *chain(t, path);
-    while (place != SL_ENTRY_NONE && !matches(&t->all[place].config.path, path))
-        place = t->all[place].next;
-    return place != SL_ENTRY_NONE ? &t->all[place] : NULL;
+    uint32_t slot = *address_bucket(t, path);
+    while (slot != SL_ENTRY_NONE && !matches(&t->all[slot].config.path, path))
+        slot = t->all[slot].next;
+    return slot != SL_ENTRY_NONE ? &t->all[slot] : NULL;
 }
 
-/* The session of a packet that names none; NULL: there is none. */
+/* Demultiplex a packet whose Your Discriminator is 0. Return NULL if no session matches. */
 static struct sl_bfd_session *bfd_find_path(const struct sl_bfd_sessions *t,
                                             const struct sl_bfd_path *path)
 {
-    return search(t, path, is_on);
+    return find_by_address(t, path, matches_packet_path);
 }
 
-static bool is_neighbor(const struct sl_bfd_path *own, const struct sl_bfd_path *path)
+static bool is_single_hop_peer(const struct sl_bfd_path *own, const struct sl_bfd_path *path)
 {
     return !own->is_multihop && memcmp(own->remote, path->remote, sizeof(own->remote)) == 0;
 }
@@ -291,18 +298,18 @@ struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *t,
 {
     struct sl_bfd_path path = {.is_multihop = false};
     memcpy(path.remote, remote, sizeof(path.remote));
-    return search(t, &path, is_neighbor);
+    return find_by_address(t, &path, is_single_hop_peer);
 }
 
 uint32_t sl_bfd_find(const struct sl_bfd_sessions *t, const struct sl_bfd_path *path)
 {
-    const struct sl_bfd_session *s = search(t, path, is_same);
+    const struct sl_bfd_session *s = find_by_address(t, path, is_same_path);
     return s != NULL ? s->status.discriminator : 0;
 }
 
 const struct sl_bfd_status *sl_bfd_status(const struct sl_bfd_sessions *t, uint32_t discriminator)
 {
-    const struct sl_bfd_session *s = find(t, discriminator);
+    const struct sl_bfd_session *s = find_by_discriminator(t, discriminator);
     return s != NULL ? &s->status : NULL;
 }
 
@@ -311,39 +318,39 @@ const struct sl_bfd_filter *sl_bfd_filter(const struct sl_bfd_sessions *t)
     return &t->filter;
 }
 
-/* ---- sessions come, change and go ---- */
+/* ---- Session lifecycle ---- */
 
 static uint64_t first_packet_ns(struct sl_bfd_sessions *t, const struct sl_bfd_config *config)
 {
     uint32_t longer_us =
         config->min_tx_us > config->min_rx_us ? config->min_tx_us : config->min_rx_us;
-    uint64_t listens_us = (uint64_t)LISTENS * longer_us;
+    uint64_t listens_us = (uint64_t)LISTEN_INTERVALS * longer_us;
     return 1000 * (listens_us < SL_BFD_SLOW_US ? listens_us : SL_BFD_SLOW_US) +
-           sl_random_below(&t->random, FIRST_NS);
+           sl_random_below(&t->random, START_JITTER_NS);
 }
 
-static struct sl_bfd_session *add(struct sl_bfd_sessions *t, const struct sl_bfd_config *config,
-                                  uint64_t now_ns)
+static struct sl_bfd_session *add_session(struct sl_bfd_sessions *t,
+                                          const struct sl_bfd_config *config, uint64_t now_ns)
 {
-    uint32_t place = sl_slot_map_add(&t->by_discriminator, config->discriminator);
-    if (place == SL_ENTRY_NONE)
+    uint32_t slot = sl_slot_map_add(&t->by_discriminator, config->discriminator);
+    if (slot == SL_ENTRY_NONE)
         return NULL;
-    struct sl_bfd_session *s = &t->all[place];
-    uint32_t *head = chain(t, &config->path);
+    struct sl_bfd_session *s = &t->all[slot];
+    uint32_t *head = address_bucket(t, &config->path);
     *s = (struct sl_bfd_session){
         .status = {.discriminator = config->discriminator, .state = SL_BFD_DOWN},
         .config = *config,
         .remote_state = SL_BFD_DOWN,
-        .source_port = (uint16_t)(FIRST_PORT + place),
+        .source_port = (uint16_t)(FIRST_PORT + slot),
         .turned_ns = now_ns,
         .sent_ns = now_ns,
         .auth = {.sent = (uint32_t)sl_random_next(&t->random)},
-        .send_timer = {.kind = SL_BFD_TIMER_SEND, .index = place},
-        .detect_timer = {.kind = SL_BFD_TIMER_DETECT, .index = place},
-        .echo.timer = {.kind = SL_BFD_TIMER_ECHO, .index = place},
+        .send_timer = {.kind = SL_BFD_TIMER_SEND, .index = slot},
+        .detect_timer = {.kind = SL_BFD_TIMER_DETECT, .index = slot},
+        .echo.timer = {.kind = SL_BFD_TIMER_ECHO, .index = slot},
         .next = *head,
     };
-    *head = place;
+    *head = slot;
     sl_bfd_filter_add(&t->filter, config->path.remote, config->discriminator);
     sl_bfd_set_intervals(t, s, now_ns);
     if (s->interval_us != 0)
@@ -352,41 +359,42 @@ static struct sl_bfd_session *add(struct sl_bfd_sessions *t, const struct sl_bfd
 }
 
 /* The map reuses the entry freed last, so the session keeps its index. */
-static void renumber(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint32_t discriminator)
+static void set_discriminator(struct sl_bfd_sessions *t, struct sl_bfd_session *s,
+                              uint32_t discriminator)
 {
-    uint32_t place = (uint32_t)(s - t->all);
-    sl_slot_map_remove(&t->by_discriminator, place);
-    SL_ASSERT(sl_slot_map_add(&t->by_discriminator, discriminator) == place);
+    uint32_t slot = (uint32_t)(s - t->all);
+    sl_slot_map_remove(&t->by_discriminator, slot);
+    SL_ASSERT(sl_slot_map_add(&t->by_discriminator, discriminator) == slot);
     sl_bfd_filter_add(&t->filter, s->config.path.remote, discriminator);
     sl_bfd_filter_remove(&t->filter, s->config.path.remote, s->status.discriminator);
     s->status.discriminator = discriminator;
 }
 
 void sl_bfd_renumber(struct sl_bfd_sessions *t, uint32_t discriminator, uint32_t other,
-                     uint32_t place, uint64_t now_ns)
+                     uint32_t slot, uint64_t now_ns)
 {
-    struct sl_bfd_session *s = find(t, discriminator);
-    if (s == NULL || find(t, other) != NULL)
+    struct sl_bfd_session *s = find_by_discriminator(t, discriminator);
+    if (s == NULL || find_by_discriminator(t, other) != NULL)
         return;
-    renumber(t, s, other);
-    s->status.place = place;
+    set_discriminator(t, s, other);
+    s->status.place = slot;
     sl_bfd_send(t, s, now_ns);
 }
 
-static void forget(struct sl_bfd_sessions *t, struct sl_bfd_session *s)
+static void free_session(struct sl_bfd_sessions *t, struct sl_bfd_session *s)
 {
-    uint32_t place = (uint32_t)(s - t->all), *link = chain(t, &s->config.path);
-    while (*link != place)
+    uint32_t slot = (uint32_t)(s - t->all), *link = address_bucket(t, &s->config.path);
+    while (*link != slot)
         link = &t->all[*link].next;
     *link = s->next;
     sl_bfd_filter_remove(&t->filter, s->config.path.remote, s->status.discriminator);
     sl_timer_cancel(&t->timers, &s->send_timer);
     sl_timer_cancel(&t->timers, &s->detect_timer);
     sl_timer_cancel(&t->timers, &s->echo.timer);
-    sl_slot_map_remove(&t->by_discriminator, place);
+    sl_slot_map_remove(&t->by_discriminator, slot);
 }
 
-/* Switches the session off or on (6.8.16). Returns whether the state has changed. */
+/* Apply the administrative state (6.8.16). Return true if the state changed. */
 static bool set_admin_down(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     bool is_down = s->config.is_admin_down;
@@ -400,32 +408,35 @@ static bool set_admin_down(struct sl_bfd_sessions *t, struct sl_bfd_session *s, 
 /* Without an AdminDown packet, the other side would detect a fault a Detection Time later. */
 void sl_bfd_remove(struct sl_bfd_sessions *t, uint32_t discriminator, uint64_t now_ns)
 {
-    struct sl_bfd_session *s = find(t, discriminator);
+    struct sl_bfd_session *s = find_by_discriminator(t, discriminator);
     if (s == NULL)
         return;
     s->config.is_admin_down = true;
     if (set_admin_down(t, s, now_ns))
         sl_bfd_send(t, s, now_ns);
-    forget(t, s);
+    free_session(t, s);
 }
 
-/* The session that has this discriminator, or else this path. */
-static struct sl_bfd_session *find_own(struct sl_bfd_sessions *t,
-                                       const struct sl_bfd_config *config, uint64_t now_ns)
+/*
+ * Find the session to update. If the discriminator is in use on another path, remove that session.
+ */
+static struct sl_bfd_session *find_session_to_update(struct sl_bfd_sessions *t,
+                                                     const struct sl_bfd_config *config,
+                                                     uint64_t now_ns)
 {
-    struct sl_bfd_session *s = find(t, config->discriminator);
-    if (s != NULL && is_same(&s->config.path, &config->path))
+    struct sl_bfd_session *s = find_by_discriminator(t, config->discriminator);
+    if (s != NULL && is_same_path(&s->config.path, &config->path))
         return s;
     if (s != NULL)
         sl_bfd_remove(t, config->discriminator, now_ns);
-    return search(t, &config->path, is_same);
+    return find_by_address(t, &config->path, is_same_path);
 }
 
-static void change(struct sl_bfd_session *s, const struct sl_bfd_config *config)
+static void apply_config(struct sl_bfd_session *s, const struct sl_bfd_config *config)
 {
     const struct sl_bfd_path before = s->config.path;
     s->config = *config;
-    if (sl_bfd_is_local(&config->path, before.local)) /* an equal address, or any */
+    if (sl_bfd_is_local(&config->path, before.local)) /* same address, or a wildcard */
         s->config.path = before;
 }
 
@@ -433,26 +444,26 @@ int sl_bfd_set(struct sl_bfd_sessions *t, const struct sl_bfd_config *config, ui
 {
     if (!sl_bfd_config_is_valid(config))
         return -EINVAL;
-    struct sl_bfd_session *s = find_own(t, config, now_ns);
+    struct sl_bfd_session *s = find_session_to_update(t, config, now_ns);
     if (s == NULL)
-        s = add(t, config, now_ns);
+        s = add_session(t, config, now_ns);
     if (s == NULL)
         return -ENOSPC;
-    bool is_news = s->status.discriminator != config->discriminator;
-    if (is_news)
-        renumber(t, s, config->discriminator);
-    change(s, config);
+    bool must_send = s->status.discriminator != config->discriminator;
+    if (must_send)
+        set_discriminator(t, s, config->discriminator);
+    apply_config(s, config);
     s->status.place = config->place;
-    is_news |= set_admin_down(t, s, now_ns);
+    must_send |= set_admin_down(t, s, now_ns);
     sl_bfd_set_intervals(t, s, now_ns);
-    if (is_news)
+    if (must_send)
         sl_bfd_send(t, s, now_ns);
     return 0;
 }
 
 /* ---- timers ---- */
 
-/* The time since both the last call and the next timer's deadline counts as a stall. */
+/* A stall is measured from the later of the previous call and the earliest timer deadline. */
 void sl_bfd_note_time(struct sl_bfd_sessions *t, uint64_t now_ns)
 {
     uint64_t due_ns = sl_timers_next_ns(&t->timers);
@@ -467,9 +478,12 @@ void sl_bfd_excuse(struct sl_bfd_sessions *t, uint64_t lost_ns)
     t->stalled_ns += lost_ns;
 }
 
-/* Checks the Detection Time (6.8.4). Once the other side is forgotten, packets go out at this
- * side's own rate again (6.8.18). */
-static void check_silence(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
+/*
+ * Check the Detection Time (6.8.4). On expiry, clear the remote state, which restores the local TX
+ * rate (6.8.18).
+ */
+static void check_detection_timeout(struct sl_bfd_sessions *t, struct sl_bfd_session *s,
+                                    uint64_t now_ns)
 {
     uint64_t end_ns = s->heard_ns + s->detection_ns + t->stalled_ns - s->stalled_ns;
     if (now_ns < end_ns) {
@@ -482,7 +496,7 @@ static void check_silence(struct sl_bfd_sessions *t, struct sl_bfd_session *s, u
         sl_bfd_enter(t, s, SL_BFD_DOWN, SL_BFD_DIAGNOSTIC_EXPIRED, now_ns);
         sl_bfd_send(t, s, now_ns);
     } else {
-        bfd_pace(t, s, now_ns);
+        update_timers(t, s, now_ns);
         t->host.changed(t->host.context, &s->status);
     }
 }
@@ -501,7 +515,7 @@ void sl_bfd_fire(struct sl_bfd_sessions *t, uint64_t now_ns)
             return;
         struct sl_bfd_session *s = &t->all[timer->index];
         if (timer->kind == SL_BFD_TIMER_DETECT)
-            check_silence(t, s, now_ns);
+            check_detection_timeout(t, s, now_ns);
         else if (timer->kind == SL_BFD_TIMER_ECHO)
             sl_bfd_fire_echo(t, s, now_ns);
         else
@@ -512,51 +526,54 @@ void sl_bfd_fire(struct sl_bfd_sessions *t, uint64_t now_ns)
 /* ---- receiving (6.8.6) ---- */
 
 /* A router may see packets for others, whose discriminators are not ours. */
-static struct sl_bfd_session *select(const struct sl_bfd_sessions *t,
-                                     const struct sl_bfd_packet *packet,
-                                     const struct sl_bfd_path *path)
+static struct sl_bfd_session *demux_session(const struct sl_bfd_sessions *t,
+                                            const struct sl_bfd_packet *packet,
+                                            const struct sl_bfd_path *path)
 {
     if (packet->your_discriminator == 0)
         return bfd_find_path(t, path);
-    uint32_t place = sl_slot_map_find(&t->by_discriminator, packet->your_discriminator);
-    if (place == SL_ENTRY_NONE)
+    uint32_t slot = sl_slot_map_find(&t->by_discriminator, packet->your_discriminator);
+    if (slot == SL_ENTRY_NONE)
         return NULL;
-    const struct sl_bfd_path *own = &t->all[place].config.path;
+    const struct sl_bfd_path *own = &t->all[slot].config.path;
     bool is_ours = own->is_multihop == path->is_multihop && sl_bfd_is_local(own, path->local);
-    return is_ours ? &t->all[place] : NULL;
+    return is_ours ? &t->all[slot] : NULL;
 }
 
-/* Over several hops anybody can send in a neighbor's name (RFC 5883, 6). A sender that knows our
- * discriminator has seen our packets. A neighbor that restarted is ignored for a Detection Time,
- * then accepted. */
-static bool is_blind(const struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
+/*
+ * Multihop packets are easy to spoof (RFC 5883, 6), so an Up session requires its discriminator. As
+ * a result, a restarted peer is ignored for one Detection Time.
+ */
+static bool may_be_spoofed(const struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
 {
     return s->config.path.is_multihop && s->status.state == SL_BFD_UP &&
            packet->your_discriminator == 0;
 }
 
-/* After twice the Detection Time any number may follow (6.8.1, bfd.AuthSeqKnown). */
+/* The sequence number resynchronizes after twice the Detection Time (6.8.1, bfd.AuthSeqKnown). */
 static bool is_authentic(struct sl_bfd_session *s, const uint8_t *bytes,
                          const struct sl_bfd_packet *packet, uint64_t now_ns)
 {
     if (s->config.auth.type == SL_BFD_AUTH_NONE)
-        return packet->auth_bytes == 0 && !is_blind(s, packet);
+        return packet->auth_bytes == 0 && !may_be_spoofed(s, packet);
     if (now_ns - s->heard_ns >= 2 * s->detection_ns)
         s->auth.received_known = false;
     return packet->auth_bytes != 0 && sl_bfd_auth_check(&s->config.auth, &s->auth, bytes, packet);
 }
 
-/* This host was restarted, and the other side has not noticed. Then the state is that of a
- * handshake whose last packet has just come. */
-static void resume(struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
+/*
+ * If the peer is still Up after a local restart, skip to Init so that this packet completes the
+ * handshake.
+ */
+static void resume_after_restart(struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
 {
     if (s->status.state == SL_BFD_DOWN && s->status.sent.packets == 0 &&
         packet->state == SL_BFD_UP && packet->your_discriminator == s->status.discriminator)
         s->status.state = SL_BFD_INIT;
 }
 
-/* Returns whether the other side has sent new values. Its state alone is no news. */
-static bool learn(struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
+/* Store the peer's parameters. Return true if they or its AdminDown status changed. */
+static bool update_remote_state(struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
 {
     const struct sl_bfd_remote remote = {
         .discriminator = packet->my_discriminator,
@@ -578,7 +595,7 @@ static bool learn(struct sl_bfd_session *s, const struct sl_bfd_packet *packet)
 }
 
 /* The state machine (6.2). Returns whether the state has changed. */
-static bool advance(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
+static bool run_state_machine(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     uint8_t own = s->status.state, other = s->remote_state;
     if (own == SL_BFD_DOWN && other == SL_BFD_DOWN)
@@ -594,19 +611,19 @@ static bool advance(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_
     return true;
 }
 
-static void answer(struct sl_bfd_sessions *t, struct sl_bfd_session *s, bool is_poll, bool is_news,
-                   uint64_t now_ns)
+static void update_and_reply(struct sl_bfd_sessions *t, struct sl_bfd_session *s, bool is_poll,
+                             bool remote_changed, uint64_t now_ns)
 {
-    bool has_moved = advance(t, s, now_ns);
-    if (!has_moved && is_news) {
-        sl_bfd_set_intervals(t, s, now_ns); /* it may allow other echo packets */
+    bool state_changed = run_state_machine(t, s, now_ns);
+    if (!state_changed && remote_changed) {
+        sl_bfd_set_intervals(t, s, now_ns); /* the Echo interval may have changed */
         t->host.changed(t->host.context, &s->status);
-    } else if (!has_moved) {
-        bfd_pace(t, s, now_ns);
+    } else if (!state_changed) {
+        update_timers(t, s, now_ns);
     }
     if (is_poll)
         bfd_send_final(t, s);
-    else if (has_moved) /* the other side need not wait for it */
+    else if (state_changed) /* signal the new state immediately */
         sl_bfd_send(t, s, now_ns);
 }
 
@@ -618,7 +635,7 @@ enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *t, const uint8_t *bytes,
     enum sl_bfd_drop drop = sl_bfd_packet_read(bytes, length_bytes, &packet);
     if (drop != SL_BFD_TAKEN)
         return drop;
-    struct sl_bfd_session *s = select(t, &packet, path);
+    struct sl_bfd_session *s = demux_session(t, &packet, path);
     if (s == NULL)
         return SL_BFD_DROP_NO_SESSION;
     if (ttl < s->config.min_ttl)
@@ -631,13 +648,13 @@ enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *t, const uint8_t *bytes,
     s->heard_ns = now_ns;
     s->stalled_ns = t->stalled_ns;
     memcpy(s->heard_at, path->local, sizeof(s->heard_at));
-    resume(s, &packet);
-    bool is_news = learn(s, &packet);
-    bfd_poll_heard(s, packet.final);
+    resume_after_restart(s, &packet);
+    bool remote_changed = update_remote_state(s, &packet);
+    update_poll_sequence(s, packet.final);
     if (s->status.state == SL_BFD_ADMIN_DOWN) {
-        bfd_pace(t, s, now_ns);
+        update_timers(t, s, now_ns);
         return SL_BFD_DROP_ADMIN_DOWN;
     }
-    answer(t, s, packet.poll, is_news, now_ns);
+    update_and_reply(t, s, packet.poll, remote_changed, now_ns);
     return SL_BFD_TAKEN;
 }

@@ -1,21 +1,18 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Bidirectional Forwarding Detection, asynchronous mode (RFC 5880; over one hop RFC 5881, over
- * several RFC 5883): a table of sessions. One thread. Time comes in with each call and never goes
- * back.
+ * BFD session table in asynchronous mode (RFC 5880), single-hop (RFC 5881) and multihop (RFC 5883).
+ * It is single-threaded, and the caller supplies a monotonic time. Section numbers refer to RFC
+ * 5880.
  *
- * The host first hands over the packets that wait, with sl_bfd_receive(), then calls sl_bfd_fire()
- * when the deadline has come: a packet that waits in a queue does not count as received. If the
- * host comes late, this node stood still, and may have lost packets: that time does not count as
- * silence of others.
+ * Drain the RX queue with sl_bfd_receive() before calling sl_bfd_fire(). A late call is treated as
+ * a local stall, which extends the Detection Time.
  *
- * A neighbor that asks for demand mode gets it (6.6); this side never asks for it.
+ * Demand mode (6.6) is honored but never requested.
  *
- * Echo packets (6.4) are addressed to their own sender, whose neighbor returns them as a router
- * does, without its BFD. This side's echo packets decide a session's state only once one has come
- * back, because a neighbor that allows them may still not forward them. From then on control
- * packets of the other side are needed once a second only (6.8.3).
+ * Echo (6.4) is used for detection only after one echo has returned, because a peer may advertise
+ * Echo without forwarding the packets. The peer's Control packets are then slowed to one per second
+ * (6.8.3).
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -27,7 +24,7 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_SLOW_US  1000000 /* least interval of a session that is not up (6.8.3) */
+#define SL_BFD_SLOW_US  1000000 /* minimum TX interval while not Up (6.8.3) */
 #define SL_BFD_FIRE_MAX 64      /* timers that one call fires */
 #define SL_BFD_LATE_NS  1000000 /* the host may be this late without a stall being assumed */
 #define SL_BFD_RETRY_NS 1000000
@@ -37,79 +34,96 @@ struct sl_bfd_sessions; /* opaque, in the arena */
 /* Functions that the program provides. They must not call back into the table. */
 struct sl_bfd_host {
     void *context;
-    /* Lends an empty buffer of SL_BFD_PACKET_BYTES_MAX at least. false: none is free now; a
-     * periodic packet is tried again after SL_BFD_RETRY_NS. */
+    /*
+     * Allocate a buffer of at least SL_BFD_PACKET_BYTES_MAX. If this returns false, a periodic
+     * packet is retried after SL_BFD_RETRY_NS.
+     */
     bool (*lend)(void *context, struct sl_buffer *buffer);
-    /* Sends a packet with TTL 255 and takes the buffer back. */
+    /* Send a packet with TTL 255 and free the buffer. */
     void (*send)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                  const struct sl_bfd_path *path, uint16_t source_port);
-    /* Sends an echo packet, which goes to the neighbor at `remote` whatever its own address says.
-     * NULL: there are no echo packets. */
+    /*
+     * Send an Echo packet with `remote` as the next hop, regardless of its destination address.
+     * NULL disables Echo.
+     */
     void (*send_echo)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                       const uint8_t remote[16], const struct sl_bfd_echo_head *head);
-    /* The session's state has changed, or the other side has sent new values. */
+    /* Called when the session state or the peer's parameters change. */
     void (*changed)(void *context, const struct sl_bfd_status *status);
-    /* The session came up or went down, also if it is removed here. NULL: not needed. */
-    void (*turned)(void *context, const struct sl_bfd_turn *turn);
+    /* Optional. Called when a session enters or leaves Up, including on removal. */
+    void (*turned)(void *context, const struct sl_bfd_turn *transition);
 };
 
-/* Returns NULL if the arena is dry or too small. secret: the key of all random numbers. */
+/*
+ * Create a table, or return NULL if the arena is dry or too small. `secret` seeds the random
+ * generator.
+ */
 struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t capacity,
                                                const struct sl_bfd_host *host,
                                                struct sl_hash_key secret);
 
-/* Adds a session, or changes the one with this discriminator. A session of the same path gets a new
-   discriminator and stays as it is (6.3), so that it survives a restart of the program that chose
-   it. `any` local address is the same path as one that is known. 0; -EINVAL: a value that is not
-   allowed; -ENOSPC. */
+/*
+ * Add a session or update the one with this discriminator. An existing session on the same path
+ * adopts the new discriminator and keeps its state (6.3), so it survives a client restart. A
+ * wildcard local address matches any. Return 0, -EINVAL, or -ENOSPC.
+ */
 int sl_bfd_set(struct sl_bfd_sessions *sessions, const struct sl_bfd_config *config,
                uint64_t now_ns);
 
-/* The session goes on as it is under another discriminator and place. Nothing happens if there is
- * none, or if another one has that discriminator. */
+/*
+ * Change a session's discriminator and slot without changing its state. Does nothing if the session
+ * does not exist or `other` is in use.
+ */
 void sl_bfd_renumber(struct sl_bfd_sessions *sessions, uint32_t discriminator, uint32_t other,
-                     uint32_t place, uint64_t now_ns);
+                     uint32_t slot, uint64_t now_ns);
 
-/* Switches the session off, notifies the host and the other side, and forgets it. Nothing happens
- * if there is none. */
+/* Signal AdminDown to the host and the peer, and delete the session if it exists. */
 void sl_bfd_remove(struct sl_bfd_sessions *sessions, uint32_t discriminator, uint64_t now_ns);
 
-/* NULL: there is none. Valid until the next call. */
+/* Return a session's status, valid until the next call, or NULL if it does not exist. */
 const struct sl_bfd_status *sl_bfd_status(const struct sl_bfd_sessions *sessions,
                                           uint32_t discriminator);
 
-/* The discriminator of the session with this very path; 0: there is none. */
+/* Return the discriminator of the session on `path`, or 0 if there is none. */
 uint32_t sl_bfd_find(const struct sl_bfd_sessions *sessions, const struct sl_bfd_path *path);
 
-/* path: the packet's addresses, interface and port. ttl: with which it came.
+/*
+ * Process a Control packet that arrived on `path` with `ttl`.
  *
- * If the other side is up under the discriminator of a session that has sent nothing yet, the
- * session is up, too: this host had it before a restart. The other side has received that session's
- * packets within its Detection Time, and will soon report it if they stop. */
+ * If the peer is Up and uses the discriminator of a session that has not sent anything yet, that
+ * session goes straight to Up. This resumes a session after a restart within the peer's Detection
+ * Time.
+ */
 enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *sessions, const uint8_t *bytes,
                                 uint32_t length_bytes, const struct sl_bfd_path *path, uint8_t ttl,
                                 uint64_t now_ns);
 
-/* Like sl_bfd_receive(), for a packet to SL_BFD_PORT_ECHO: one of this side's own, or a
- * neighbor's, which is returned if it is at most SL_BFD_PACKET_BYTES_MAX long. */
+/*
+ * Process an Echo packet. A peer's packet is looped back if it is at most SL_BFD_PACKET_BYTES_MAX
+ * long.
+ */
 enum sl_bfd_drop sl_bfd_receive_echo(struct sl_bfd_sessions *sessions, const uint8_t *bytes,
                                      uint32_t length_bytes, const struct sl_bfd_echo_head *head,
                                      uint64_t now_ns);
 
-/* Reports a stall of `lost_ns` that had another cause than late calls, such as a queue that nobody
- * read. That time does not count as silence of others. */
+/*
+ * Extend all detection timers by a stall that the table cannot detect, such as an unpolled RX
+ * queue.
+ */
 void sl_bfd_excuse(struct sl_bfd_sessions *sessions, uint64_t lost_ns);
 
-/* The host is running but fires later on purpose, so its delay does not count as a stall. */
+/*
+ * Advance the clock without running timers, so that a deliberate delay is not treated as a stall.
+ */
 void sl_bfd_note_time(struct sl_bfd_sessions *sessions, uint64_t now_ns);
 
 /* The filter for the threads that receive packets. Its address is constant. */
 const struct sl_bfd_filter *sl_bfd_filter(const struct sl_bfd_sessions *sessions);
 
-/* When sl_bfd_fire() is to be called next; UINT64_MAX: never. */
+/* Return when to call sl_bfd_fire() next, or UINT64_MAX if no timer is set. */
 uint64_t sl_bfd_deadline_ns(const struct sl_bfd_sessions *sessions);
 
-/* Fires what is due, up to SL_BFD_FIRE_MAX timers. */
+/* Run up to SL_BFD_FIRE_MAX expired timers. */
 void sl_bfd_fire(struct sl_bfd_sessions *sessions, uint64_t now_ns);
 
 __END_DECLS

@@ -3,8 +3,7 @@
 #include "lib/base/bytes.h"
 #include "lib/modules/bfd/sessions_private.h"
 
-/* This side's packets: the session's discriminator, a number, and a hash of both that nobody else
- * can make. */
+/* Echo payload: discriminator, sequence number, and a keyed hash of both. */
 #define NUMBER_AT  4
 #define TAG_AT     8
 #define ECHO_BYTES 16
@@ -12,14 +11,16 @@
 /* Echo packets come back through one router, or through a device that leaves the TTL unchanged. */
 #define TTL_BACK_MIN (SL_BFD_TTL_DIRECT - 1)
 
-/* This many of the other side's echo packets may come at once, after a delay on the path. */
-#define THEIRS_AT_ONCE 8
+/* Burst allowance for the peer's echoes, which delays on the path can bunch together. */
+#define PEER_ECHO_BURST 8
 
-/* ---- this side's echo packets ---- */
+/* ---- Locally originated echoes ---- */
 
-/* Echo packets must go to this host and pass the neighbor, which forwards no link-local
- * addresses. */
-static uint32_t allowed_us(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
+/*
+ * Return the negotiated Echo interval, or 0 if Echo cannot be used. A link-local address rules it
+ * out, because the peer would not forward the packets.
+ */
+static uint32_t negotiated_echo_us(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
 {
     const struct sl_bfd_path path = sl_bfd_path_out(s);
     uint32_t own_us = s->config.echo_tx_us, other_us = s->status.remote.min_echo_rx_us;
@@ -29,10 +30,10 @@ static uint32_t allowed_us(const struct sl_bfd_sessions *t, const struct sl_bfd_
     return own_us > other_us ? own_us : other_us;
 }
 
-/* Until an echo packet has come back, they are sent slowly, only to find out whether any does. */
+/* Send at the slow rate until the first echo returns. */
 bool sl_bfd_plan_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
-    uint32_t allowed = allowed_us(t, s), interval = allowed;
+    uint32_t allowed = negotiated_echo_us(t, s), interval = allowed;
     if (allowed == 0 || s->status.echo_us != 0)
         s->status.echo_us = allowed;
     else if (interval < SL_BFD_SLOW_US)
@@ -48,12 +49,12 @@ bool sl_bfd_plan_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint6
     return s->status.echo_us != 0;
 }
 
-static uint64_t tag_of(const struct sl_bfd_sessions *t, const uint8_t *packet)
+static uint64_t compute_echo_tag(const struct sl_bfd_sessions *t, const uint8_t *packet)
 {
     return sl_hash(&t->filter.key, packet, TAG_AT);
 }
 
-static void send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
+static void send_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     const struct sl_bfd_path path = sl_bfd_path_out(s);
     const struct sl_endpoint own = sl_endpoint_v6(path.local, SL_BFD_PORT_ECHO);
@@ -62,21 +63,20 @@ static void send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t n
     struct sl_buffer buffer;
     if (!t->host.lend(t->host.context, &buffer)) {
         s->echo.due_ns = now_ns + SL_BFD_RETRY_NS;
-        s->echo.heard_ns += SL_BFD_RETRY_NS; /* the neighbor is not to blame for this gap */
+        s->echo.heard_ns += SL_BFD_RETRY_NS; /* do not count a local TX failure as loss */
         return;
     }
     s->echo.due_ns = now_ns + sl_bfd_jittered_ns(t, s->echo.interval_us);
     sl_be32_store(buffer.bytes, s->status.discriminator);
     sl_be32_store(buffer.bytes + NUMBER_AT, ++s->echo.sent);
-    sl_be64_store(buffer.bytes + TAG_AT, tag_of(t, buffer.bytes));
+    sl_be64_store(buffer.bytes + TAG_AT, compute_echo_tag(t, buffer.bytes));
     s->status.echo_sent.packets++;
     s->status.echo_sent.bytes += ECHO_BYTES;
     t->host.send_echo(t->host.context, &buffer, ECHO_BYTES, path.remote, &head);
 }
 
-/* The time at which too many echo packets are missing; UINT64_MAX: they do not decide the session's
- * state. */
-static uint64_t silent_ns(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
+/* Return the Echo detection deadline, or UINT64_MAX if Echo is not active. */
+static uint64_t echo_deadline_ns(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
 {
     const struct sl_bfd_echo *e = &s->echo;
     uint64_t detection_ns = 1000ull * s->config.detect_multiplier * s->status.echo_us;
@@ -86,28 +86,28 @@ static uint64_t silent_ns(const struct sl_bfd_sessions *t, const struct sl_bfd_s
 
 void sl_bfd_fire_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
-    if (now_ns >= silent_ns(t, s)) {
+    if (now_ns >= echo_deadline_ns(t, s)) {
         sl_bfd_enter(t, s, SL_BFD_DOWN, SL_BFD_DIAGNOSTIC_ECHO_FAILED, now_ns);
         sl_bfd_send(t, s, now_ns);
         return;
     }
     if (now_ns >= s->echo.due_ns)
-        send(t, s, now_ns);
-    uint64_t end_ns = silent_ns(t, s);
+        send_echo(t, s, now_ns);
+    uint64_t end_ns = echo_deadline_ns(t, s);
     sl_timer_set(&t->timers, &s->echo.timer, end_ns < s->echo.due_ns ? end_ns : s->echo.due_ns);
 }
 
-static struct sl_bfd_session *own_session(const struct sl_bfd_sessions *t, const uint8_t *bytes,
-                                          uint32_t length_bytes)
+static struct sl_bfd_session *find_originating_session(const struct sl_bfd_sessions *t,
+                                                       const uint8_t *bytes, uint32_t length_bytes)
 {
-    if (length_bytes != ECHO_BYTES || sl_be64_load(bytes + TAG_AT) != tag_of(t, bytes))
+    if (length_bytes != ECHO_BYTES || sl_be64_load(bytes + TAG_AT) != compute_echo_tag(t, bytes))
         return NULL;
-    uint32_t place = sl_slot_map_find(&t->by_discriminator, sl_be32_load(bytes));
-    return place != SL_ENTRY_NONE ? &t->all[place] : NULL;
+    uint32_t slot = sl_slot_map_find(&t->by_discriminator, sl_be32_load(bytes));
+    return slot != SL_ENTRY_NONE ? &t->all[slot] : NULL;
 }
 
-static enum sl_bfd_drop take_own(struct sl_bfd_sessions *t, struct sl_bfd_session *s,
-                                 uint32_t number, uint64_t now_ns)
+static enum sl_bfd_drop handle_returned_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s,
+                                             uint32_t number, uint64_t now_ns)
 {
     struct sl_bfd_echo *e = &s->echo;
     uint32_t ahead = number - e->heard; /* modulo 2^32 */
@@ -120,28 +120,30 @@ static enum sl_bfd_drop take_own(struct sl_bfd_sessions *t, struct sl_bfd_sessio
     s->status.echo_received.packets++;
     s->status.echo_received.bytes += ECHO_BYTES;
     if (s->status.echo_us == 0) {
-        s->status.echo_us = allowed_us(t, s);
+        s->status.echo_us = negotiated_echo_us(t, s);
         sl_bfd_set_intervals(t, s, now_ns);
     }
     return SL_BFD_TAKEN;
 }
 
-/* ---- the other side's echo packets ---- */
+/* ---- Loopback of the peer's echoes ---- */
 
-/* The other side's packets may come a quarter faster than this side allows (6.8.9). */
-static bool has_share(struct sl_bfd_session *s, uint64_t now_ns)
+/* Rate-limit the peer's echoes, allowing for 25% jitter (6.8.9). */
+static bool admit_peer_echo(struct sl_bfd_session *s, uint64_t now_ns)
 {
     uint64_t each_ns = 750ull * s->config.min_echo_rx_us, *used_ns = &s->echo.theirs_ns;
     if (*used_ns < now_ns)
         *used_ns = now_ns;
-    if (*used_ns - now_ns >= THEIRS_AT_ONCE * each_ns)
+    if (*used_ns - now_ns >= PEER_ECHO_BURST * each_ns)
         return false;
     *used_ns += each_ns;
     return true;
 }
 
-/* Most echo packets are addressed to their sender, and go on to it. Those of FRR over IPv6 are
- * addressed to this host, which is to answer. */
+/*
+ * An echo is normally addressed to its sender. FRR addresses IPv6 echoes to this host instead, so
+ * swap the addresses in that case.
+ */
 static struct sl_bfd_session *find_sender(const struct sl_bfd_sessions *t,
                                           struct sl_bfd_echo_head *head)
 {
@@ -157,9 +159,9 @@ static struct sl_bfd_session *find_sender(const struct sl_bfd_sessions *t,
     return s;
 }
 
-static enum sl_bfd_drop give_back(struct sl_bfd_sessions *t, const uint8_t *bytes,
-                                  uint32_t length_bytes, struct sl_bfd_echo_head head,
-                                  uint64_t now_ns)
+static enum sl_bfd_drop loop_back_echo(struct sl_bfd_sessions *t, const uint8_t *bytes,
+                                       uint32_t length_bytes, struct sl_bfd_echo_head head,
+                                       uint64_t now_ns)
 {
     struct sl_buffer buffer;
     struct sl_bfd_session *s = find_sender(t, &head);
@@ -171,11 +173,11 @@ static enum sl_bfd_drop give_back(struct sl_bfd_sessions *t, const uint8_t *byte
         return SL_BFD_DROP_ADMIN_DOWN;
     if (s->config.min_echo_rx_us == 0 || t->host.send_echo == NULL)
         return SL_BFD_DROP_ECHO_OFF;
-    if (!has_share(s, now_ns))
+    if (!admit_peer_echo(s, now_ns))
         return SL_BFD_DROP_ECHO_FAST;
     if (!t->host.lend(t->host.context, &buffer))
-        return SL_BFD_TAKEN; /* the host has counted that */
-    head.ttl--;              /* FRR recognises returned packets by their TTL */
+        return SL_BFD_TAKEN; /* the host counts the allocation failure */
+    head.ttl--;              /* FRR recognizes returned packets by their TTL */
     head.interface = s->config.path.interface;
     memcpy(buffer.bytes, bytes, length_bytes);
     t->host.send_echo(t->host.context, &buffer, length_bytes, s->config.path.remote, &head);
@@ -188,9 +190,10 @@ enum sl_bfd_drop sl_bfd_receive_echo(struct sl_bfd_sessions *t, const uint8_t *b
 {
     if (length_bytes > SL_BFD_PACKET_BYTES_MAX)
         return SL_BFD_DROP_LENGTH;
-    struct sl_bfd_session *s = own_session(t, bytes, length_bytes);
+    struct sl_bfd_session *s = find_originating_session(t, bytes, length_bytes);
     if (s == NULL)
-        return give_back(t, bytes, length_bytes, *head, now_ns);
-    return head->ttl >= TTL_BACK_MIN ? take_own(t, s, sl_be32_load(bytes + NUMBER_AT), now_ns)
-                                     : SL_BFD_DROP_TTL;
+        return loop_back_echo(t, bytes, length_bytes, *head, now_ns);
+    return head->ttl >= TTL_BACK_MIN
+               ? handle_returned_echo(t, s, sl_be32_load(bytes + NUMBER_AT), now_ns)
+               : SL_BFD_DROP_TTL;
 }

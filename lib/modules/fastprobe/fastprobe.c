@@ -1,14 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * PINGs to fast neighbors. Intervals are shortened by up to a quarter at random (RFC 5880, section
- * 6.8.7). PINGs leave at MOMENTS fixed moments of an interval. With 256 neighbors, one step of the
- * engine then sends about nine, which costs less than a step for each.
+ * Selects fast-probe neighbors and schedules their PINGs, on the engine thread. Intervals have up
+ * to 25% jitter (RFC 5880, section 6.8.7) and are rounded to ticks, so that one engine step sends a
+ * batch (about nine PINGs with 256 neighbors).
  *
- * A neighbor that misses an answer, or whose path has lost a frame, gets ten times as many PINGs
- * for a while. So a random loss does not bring it down, and a loss of 1 % is confirmed soon. The
- * extra PINGs of a second are at most EXTRA times the usual ones: a neighbor that often pauses
- * gets them from all its probers, and the least byte cap (sl_fastprobe_cap_bytes) lets it answer no
- * more.
+ * After a missed ACK or a loss, a neighbor is boosted to BOOST_FACTOR times the probe rate. This
+ * keeps random loss from bringing it down and confirms 1% loss quickly. Boosted PINGs are limited
+ * to BOOST_CREDIT per regular PING, because a neighbor that pauses often is boosted by all its
+ * probers and must stay within its bandwidth limit.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -23,42 +22,44 @@
 #include "lib/gossip/kv/soft.h"
 #include "lib/modules/fastprobe/fastprobe_state.h"
 
-#define NUMBERS \
-    (SL_FASTPROBE_MAX * SL_QUALITY_PINGS) /* on the wire: index, then the PING's place */
-#define HURRY   10
-#define MOMENTS 32
-#define EXTRA   3
+#define PING_IDS                                                                \
+    /* The low bits of a probe number encode the neighbor and its PING slot. */ \
+    (SL_FASTPROBE_MAX * SL_QUALITY_PINGS)
+#define BOOST_FACTOR       10
+#define TICKS_PER_INTERVAL 32
+#define BOOST_CREDIT       3
 
-_Static_assert((NUMBERS & (NUMBERS - 1)) == 0, "the low bits of a number say which PING it is");
+_Static_assert((PING_IDS & (PING_IDS - 1)) == 0, "the low bits of a number say which PING it is");
 
-/* At most about one neighbor in HURRY is hurried, so the hurried ones get no more PINGs than all
- * neighbors usually do. A far neighbor is never hurried, because its answers would come after
- * their PINGs were forgotten. When a plane fails, all neighbors need the other one at once. */
-static bool may_hurry(const struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
+/*
+ * Boost only about one neighbor in BOOST_FACTOR, which at most doubles the total rate. A plane
+ * switch is exempt, because a plane failure affects all neighbors. Never boost a distant neighbor,
+ * whose PING slots would be reused before the ACKs arrive.
+ */
+static bool may_boost_rate(const struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
 {
-    const bool has_room =
-        p->is_hurried || p->has_switched || fastprobe->hurried <= fastprobe->map.count / HURRY;
+    const bool is_within_quota = p->is_hurried || p->has_switched ||
+                                 fastprobe->hurried <= fastprobe->map.count / BOOST_FACTOR;
     bool is_far = p->round_trip.smoothed_ns > 3 * fastprobe->config->interval_ns;
-    return !is_far && p->extra > 0 && has_room;
+    return !is_far && p->extra > 0 && is_within_quota;
 }
 
-/* Each usual PING allows EXTRA more later; the credit is limited to one second. */
-static void count_extra(const struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p)
+/* Each regular PING earns BOOST_CREDIT boosted ones, up to one second's worth. */
+static void update_boost_credit(const struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p)
 {
     if (p->is_hurried)
         p->extra -= p->extra > 0;
-    else if (p->extra < EXTRA * SL_SECOND_NS / fastprobe->config->interval_ns)
-        p->extra += EXTRA;
+    else if (p->extra < BOOST_CREDIT * SL_SECOND_NS / fastprobe->config->interval_ns)
+        p->extra += BOOST_CREDIT;
 }
 
-static void set_hurried(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p,
-                        bool is_hurried)
+static void set_boosted(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p,
+                        bool is_boosted)
 {
-    fastprobe->hurried += (uint32_t)is_hurried - (uint32_t)p->is_hurried;
-    p->is_hurried = is_hurried;
+    fastprobe->hurried += (uint32_t)is_boosted - (uint32_t)p->is_hurried;
+    p->is_hurried = is_boosted;
 }
 
-/* Begins to probe a neighbor. */
 static void fastprobe_start(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     uint64_t interval_ns = e->fastprobe->config->interval_ns;
@@ -68,12 +69,11 @@ static void fastprobe_start(struct sl_engine *e, struct sl_fastprobe_peer *p)
 
 static void fastprobe_stop(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
-    set_hurried(e->fastprobe, p, false);
+    set_boosted(e->fastprobe, p, false);
     sl_timer_cancel(&e->timers, &p->timer);
 }
 
-/* The PINGs take turns between the planes in which the neighbor answers, so both paths are
- * watched. */
+/* Alternate between the working planes, so that both paths are monitored. */
 static struct sl_endpoint next_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     const uint32_t other = p->endpoint.plane ^ 1u;
@@ -88,8 +88,10 @@ static struct sl_endpoint next_address(struct sl_engine *e, struct sl_fastprobe_
     return sl_endpoint_is_set(&at) ? at : sl_engine_endpoint(e, p->slot);
 }
 
-/* A neighbor that has moved knows the numbers of earlier PINGs, and could send their answers in
- * the name of its new address. */
+/*
+ * Cancel outstanding PINGs when switching to an unvalidated address. The neighbor knows their
+ * numbers and could use them to spoof ACKs from that address.
+ */
 static void choose_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     const struct sl_endpoint before = p->endpoint;
@@ -100,8 +102,10 @@ static void choose_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
         p->pings[i].number = 0;
 }
 
-/* false: this node could not send the PING. An address that has not answered gets only one a
- * second, which is no excuse for its silence. */
+/*
+ * Return false on a local failure to send. A PING suppressed by the rate limit for unvalidated
+ * addresses counts as sent, so it does not extend the timeout.
+ */
 static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     struct sl_buffer buffer;
@@ -114,8 +118,8 @@ static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
          !sl_silent_addresses_ping(&e->silent, &p->endpoint, e->now_ns, false)))
         return true;
     struct sl_fastprobe_ping *ping = &p->pings[p->quality.sent % SL_QUALITY_PINGS];
-    uint32_t place = (uint32_t)(ping - p->pings);
-    uint32_t number = sl_answers_number(e, NUMBERS, index * SL_QUALITY_PINGS + place);
+    uint32_t ping_slot = (uint32_t)(ping - p->pings);
+    uint32_t number = sl_answers_number(e, PING_IDS, index * SL_QUALITY_PINGS + ping_slot);
     if (!sl_engine_begin(e, SL_FRAME_PING, number | sl_answers_way(e, p->slot), &buffer, &length))
         return false;
     const struct sl_probe_body body = {p->id, e->self_id, sl_view_slot_word(e->view, p->slot)};
@@ -124,58 +128,59 @@ static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
     *ping =
         (struct sl_fastprobe_ping){e->now_ns, number, p->is_hurried, (uint8_t)p->endpoint.plane};
     sl_quality_sent(&p->quality);
-    count_extra(e->fastprobe, p);
+    update_boost_credit(e->fastprobe, p);
     SL_STAT(e, fastprobe_pings);
     return true;
 }
 
 /* When the PING after one at from_ns is due. */
-static uint64_t next_ns(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns)
+static uint64_t next_ping_ns(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns)
 {
-    uint64_t interval_ns = e->fastprobe->config->interval_ns, moment_ns = interval_ns / MOMENTS;
+    uint64_t interval_ns = e->fastprobe->config->interval_ns,
+             tick_ns = interval_ns / TICKS_PER_INTERVAL;
     bool is_doubtful =
         sl_fastprobe_is_up(e->fastprobe, p) &&
         (sl_fastprobe_has_missed(e, p) || sl_quality_is_in_doubt(&p->quality, e->now_ns));
-    set_hurried(e->fastprobe, p, is_doubtful && may_hurry(e->fastprobe, p));
+    set_boosted(e->fastprobe, p, is_doubtful && may_boost_rate(e->fastprobe, p));
     if (p->is_hurried) {
-        interval_ns /= HURRY;
-        moment_ns = 1;
+        interval_ns /= BOOST_FACTOR;
+        tick_ns = 1;
     }
-    uint64_t shorter_ns = sl_random_next(&e->random) % (interval_ns / 4 - moment_ns);
+    uint64_t shorter_ns = sl_random_next(&e->random) % (interval_ns / 4 - tick_ns);
     uint64_t at_ns = from_ns + interval_ns - shorter_ns;
-    return at_ns - at_ns % moment_ns;
+    return at_ns - at_ns % tick_ns;
 }
 
-static void fire_peer(struct sl_engine *e, uint32_t index)
+static void on_neighbor_timer(struct sl_engine *e, uint32_t index)
 {
     struct sl_fastprobe_peer *p = &e->fastprobe->peers[index];
     if (e->phase >= SL_PHASE_LEAVING)
         return;
     sl_fastprobe_look(e, p);
-    if (p->id == 0) /* its accusation caused a new check, and it is no longer a neighbor */
+    if (p->id == 0) /* the accusation caused the entry to be freed */
         return;
     if (e->now_ns >= p->next_ns) {
         if (!send_ping(e, p))
             sl_fastprobe_excuse(e, p, e->now_ns);
         /* PINGs that a stall has prevented are not sent later. */
-        p->next_ns = next_ns(e, p, p->next_ns);
+        p->next_ns = next_ping_ns(e, p, p->next_ns);
         if (p->next_ns <= e->now_ns)
-            p->next_ns = next_ns(e, p, e->now_ns);
+            p->next_ns = next_ping_ns(e, p, e->now_ns);
     }
     uint64_t down_ns = sl_fastprobe_down_ns(e, p);
     sl_timer_set(&e->timers, &p->timer, down_ns < p->next_ns ? down_ns : p->next_ns);
 }
 
-/* The PING that the frame answers; NULL: this room did not send it. */
-static struct sl_fastprobe_ping *asked(struct sl_engine *e, const struct sl_input *input,
-                                       struct sl_fastprobe_peer **whose)
+/* Return the outstanding fast probe that this ACK matches, or NULL. */
+static struct sl_fastprobe_ping *match_ack(struct sl_engine *e, const struct sl_input *input,
+                                           struct sl_fastprobe_peer **peer)
 {
-    uint32_t number = sl_answers_asked(e, input), entry = number % NUMBERS;
+    uint32_t number = sl_answers_asked(e, input), entry = number % PING_IDS;
     if (e->fastprobe == NULL || number == 0)
         return NULL;
     struct sl_fastprobe_peer *p = &e->fastprobe->peers[entry / SL_QUALITY_PINGS];
     struct sl_fastprobe_ping *ping = &p->pings[entry % SL_QUALITY_PINGS];
-    *whose = p;
+    *peer = p;
     if (ping->number != number || input->body.probe.target_id != p->id ||
         input->header.sender_id != p->id)
         return NULL;
@@ -186,9 +191,8 @@ static struct sl_fastprobe_ping *asked(struct sl_engine *e, const struct sl_inpu
                : NULL;
 }
 
-/* The neighbor has answered in this plane. Its other path is tested if an answer was missing
- * there, or if it is not validated yet. */
-static void note_plane(struct sl_engine *e, struct sl_fastprobe_peer *p, uint32_t plane)
+/* Record an ACK on `plane`. Test the other path if it missed an ACK or is not yet validated. */
+static void record_plane_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, uint32_t plane)
 {
     sl_planes_heard(e, p->slot, plane);
     if (p->has_switched && p->missed_plane != plane &&
@@ -199,30 +203,30 @@ static void note_plane(struct sl_engine *e, struct sl_fastprobe_peer *p, uint32_
     p->has_switched = false;
 }
 
-/* ---- the choice of neighbors: by the configuration's names, zones and tags ---- */
+/* ---- Neighbor selection ---- */
 
-#define SEEK_NS    10000000ull
-#define SEEK_SLOTS 64
+#define SCAN_INTERVAL_NS 10000000ull
+#define SCAN_BATCH       64
 
-/* Looks for members that have no place, and counts them. */
-static void seek_again(struct sl_engine *e)
+/* Schedule a scan for matching members that have no entry. */
+static void schedule_scan(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
     fastprobe->seeks_again = sl_timer_is_set(&fastprobe->seek_timer);
     if (fastprobe->seeks_again)
         return;
     fastprobe->cursor = fastprobe->left_out = 0;
-    sl_timer_set(&e->timers, &fastprobe->seek_timer, e->now_ns + SEEK_NS);
+    sl_timer_set(&e->timers, &fastprobe->seek_timer, e->now_ns + SCAN_INTERVAL_NS);
 }
 
 /* Reads the configuration, before the first member is known. */
-static void fastprobe_choose(struct sl_engine *e)
+static void load_config(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
     const struct sl_fastprobe_config *c = fastprobe->config;
     uint64_t one_bytes = sl_fastprobe_cap_bytes(c, 1);
-    uint64_t room = e->config.bandwidth_limit / one_bytes;
-    fastprobe->room = room < SL_FASTPROBE_MAX ? (uint32_t)room : SL_FASTPROBE_MAX;
+    uint64_t capacity = e->config.bandwidth_limit / one_bytes;
+    fastprobe->room = capacity < SL_FASTPROBE_MAX ? (uint32_t)capacity : SL_FASTPROBE_MAX;
     for (uint32_t i = 0; i < c->name_count; i++)
         fastprobe->listed[i] = sl_member_id(&e->cluster, c->names[i], strlen(c->names[i]));
 }
@@ -236,7 +240,7 @@ static bool is_listed(const struct sl_fastprobe *fastprobe, uint64_t id)
     return false;
 }
 
-static bool is_of_own_zone(const struct sl_engine *e, uint32_t slot)
+static bool is_in_local_zone(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
     const char *own = e->config.zone;
@@ -264,17 +268,17 @@ static bool has_tag(const struct sl_engine *e, uint64_t id)
            memcmp(cold->text + cold->key_bytes, equals + 1, cold->value_bytes) == 0;
 }
 
-static bool is_wanted(const struct sl_engine *e, uint32_t slot)
+static bool should_probe_member(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_fastprobe_config *c = e->fastprobe->config;
     uint64_t id = sl_view_slot_id(e->view, slot);
-    return is_listed(e->fastprobe, id) || (c->same_zone != 0 && is_of_own_zone(e, slot)) ||
+    return is_listed(e->fastprobe, id) || (c->same_zone != 0 && is_in_local_zone(e, slot)) ||
            (c->tag[0] != '\0' && has_tag(e, id));
 }
 
 /* ---- entries ---- */
 
-static struct sl_fastprobe_peer *find(const struct sl_engine *e, uint32_t slot)
+static struct sl_fastprobe_peer *find_neighbor(const struct sl_engine *e, uint32_t slot)
 {
     uint32_t entry = sl_slot_map_find(&e->fastprobe->map, slot);
     return entry == SL_ENTRY_NONE ? NULL : &e->fastprobe->peers[entry];
@@ -286,7 +290,7 @@ static void set_dead(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p
     p->is_dead = is_dead;
 }
 
-static void release(struct sl_engine *e, struct sl_fastprobe_peer *p)
+static void free_neighbor(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     struct sl_fastprobe_figures *f = sl_fastprobe_figures_of(e->fastprobe, p);
     fastprobe_stop(e, p);
@@ -299,8 +303,8 @@ static void release(struct sl_engine *e, struct sl_fastprobe_peer *p)
     sl_slot_map_remove(&e->fastprobe->map, (uint32_t)(p - e->fastprobe->peers));
 }
 
-/* Releases the place of the dead neighbor that has been silent longest. */
-static void take_place_of_dead(struct sl_engine *e)
+/* Evict the dead neighbor that has been silent the longest. */
+static void evict_dead_neighbor(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
     struct sl_fastprobe_peer *oldest = NULL;
@@ -309,15 +313,15 @@ static void take_place_of_dead(struct sl_engine *e)
         if (p->is_dead && (oldest == NULL || p->heard_ns < oldest->heard_ns))
             oldest = p;
     }
-    release(e, oldest);
+    free_neighbor(e, oldest);
 }
 
-/* false: there is no place. */
-static bool add(struct sl_engine *e, uint32_t slot)
+/* Return false if the table is full. */
+static bool add_neighbor(struct sl_engine *e, uint32_t slot)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
     if (fastprobe->map.count >= fastprobe->room && fastprobe->dead > 0)
-        take_place_of_dead(e);
+        evict_dead_neighbor(e);
     uint32_t entry = fastprobe->map.count < fastprobe->room ? sl_slot_map_add(&fastprobe->map, slot)
                                                             : SL_ENTRY_NONE;
     if (entry == SL_ENTRY_NONE)
@@ -334,50 +338,50 @@ static bool add(struct sl_engine *e, uint32_t slot)
     return true;
 }
 
-/* A place has become free, or may be taken. */
-static void seek_if_left_out(struct sl_engine *e)
+/* Call when an entry becomes free or evictable. */
+static void rescan_if_skipped(struct sl_engine *e)
 {
     if (e->fastprobe->left_out != 0 || e->stats.fastprobe_skipped != 0)
-        seek_again(e);
+        schedule_scan(e);
 }
 
-static void compare(struct sl_engine *e, uint32_t slot)
+static void reconcile_neighbor(struct sl_engine *e, uint32_t slot)
 {
-    struct sl_fastprobe_peer *p = find(e, slot);
-    bool wanted = slot != e->self_slot && is_wanted(e, slot);
+    struct sl_fastprobe_peer *p = find_neighbor(e, slot);
+    bool wanted = slot != e->self_slot && should_probe_member(e, slot);
     if (p == NULL && wanted) {
-        if (!add(e, slot))
-            seek_again(e);
+        if (!add_neighbor(e, slot))
+            schedule_scan(e);
     } else if (p != NULL && !wanted) {
-        release(e, p);
-        seek_if_left_out(e);
+        free_neighbor(e, p);
+        rescan_if_skipped(e);
     } else if (p != NULL && p->is_dead) {
         set_dead(e->fastprobe, p, false);
         fastprobe_start(e, p);
     }
 }
 
-static void member_changed(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
     if (e->fastprobe == NULL)
         return;
     if (sl_word_is_live(word)) {
-        compare(e, slot);
+        reconcile_neighbor(e, slot);
         return;
     }
-    struct sl_fastprobe_peer *p = find(e, slot);
+    struct sl_fastprobe_peer *p = find_neighbor(e, slot);
     if (p == NULL)
         return;
     sl_fastprobe_gone(e, p);
     fastprobe_stop(e, p);
     set_dead(e->fastprobe, p, true);
     if (word == 0 || sl_word_status(word) == SL_LEFT)
-        release(e, p);
-    seek_if_left_out(e);
+        free_neighbor(e, p);
+    rescan_if_skipped(e);
 }
 
-static void key_changed(struct sl_engine *e, const struct sl_owned_change *change)
+static void on_key_changed(struct sl_engine *e, const struct sl_owned_change *change)
 {
     const struct sl_owned_cold *cold = change->cold;
     if (e->fastprobe == NULL || !sl_soft_is_under(cold->text, cold->key_bytes, SL_TAG_PREFIX))
@@ -385,34 +389,37 @@ static void key_changed(struct sl_engine *e, const struct sl_owned_change *chang
     uint64_t word;
     uint32_t slot = sl_view_find(e->view, cold->owner_id, &word);
     if (slot != SL_SLOT_NONE && sl_word_is_live(word))
-        compare(e, slot);
+        reconcile_neighbor(e, slot);
 }
 
-/* Gives the member a place if it should have one. Returns true if no place is free. */
-static bool lacks_place(struct sl_engine *e, uint32_t slot)
+/*
+ * Add the member if it matches and has no entry. Return true if it was skipped for lack of
+ * capacity.
+ */
+static bool add_or_skip_neighbor(struct sl_engine *e, uint32_t slot)
 {
     return sl_word_is_live(sl_view_slot_word(e->view, slot)) && slot != e->self_slot &&
-           find(e, slot) == NULL && is_wanted(e, slot) && !add(e, slot);
+           find_neighbor(e, slot) == NULL && should_probe_member(e, slot) && !add_neighbor(e, slot);
 }
 
-/* Looks through the table for members without an entry, a part at a time. */
-static void seek(struct sl_engine *e)
+/* Scan the next batch of member slots. */
+static void scan_members(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
-    uint32_t end = fastprobe->cursor + SEEK_SLOTS;
+    uint32_t end = fastprobe->cursor + SCAN_BATCH;
     end = end < e->config.max_members ? end : e->config.max_members;
-    sl_timer_set(&e->timers, &fastprobe->seek_timer, e->now_ns + SEEK_NS);
+    sl_timer_set(&e->timers, &fastprobe->seek_timer, e->now_ns + SCAN_INTERVAL_NS);
     for (; fastprobe->cursor < end; fastprobe->cursor++)
-        fastprobe->left_out += lacks_place(e, fastprobe->cursor);
+        fastprobe->left_out += add_or_skip_neighbor(e, fastprobe->cursor);
     if (end < e->config.max_members)
         return;
     sl_timer_cancel(&e->timers, &fastprobe->seek_timer);
     __atomic_store_n(&e->stats.fastprobe_skipped, fastprobe->left_out, __ATOMIC_RELAXED);
     if (fastprobe->seeks_again)
-        seek_again(e);
+        schedule_scan(e);
 }
 
-/* ---- what any thread may read ---- */
+/* ---- Thread-safe readers ---- */
 
 const char *sl_fastprobe_state_name(enum sl_fastprobe_state state)
 {
@@ -421,7 +428,7 @@ const char *sl_fastprobe_state_name(enum sl_fastprobe_state state)
     return state < SL_FASTPROBE_STATES ? names[state] : "unknown";
 }
 
-static uint64_t load(const uint64_t *field)
+static uint64_t load_relaxed(const uint64_t *field)
 {
     return __atomic_load_n(field, __ATOMIC_RELAXED);
 }
@@ -431,7 +438,7 @@ enum sl_fastprobe_state sl_fastprobe_state(const struct sl_engine *e, uint64_t i
     for (uint32_t i = 0; e->fastprobe != NULL && id != 0 && i < SL_FASTPROBE_MAX; i++) {
         const struct sl_fastprobe_figures *f = &e->fastprobe->figures[i];
         if (__atomic_load_n(&f->id, __ATOMIC_ACQUIRE) == id)
-            return (enum sl_fastprobe_state)load(&f->state);
+            return (enum sl_fastprobe_state)load_relaxed(&f->state);
     }
     return SL_FASTPROBE_NONE;
 }
@@ -446,11 +453,11 @@ uint32_t sl_fastprobe_list(const struct sl_engine *e,
         if (id == 0)
             continue;
         out[count++] = (struct sl_fastprobe_figures){id,
-                                                     load(&f->state),
-                                                     load(&f->round_trip_ns),
-                                                     load(&f->usual_ns),
-                                                     load(&f->lost_ppm),
-                                                     load(&f->flaps)};
+                                                     load_relaxed(&f->state),
+                                                     load_relaxed(&f->round_trip_ns),
+                                                     load_relaxed(&f->usual_ns),
+                                                     load_relaxed(&f->lost_ppm),
+                                                     load_relaxed(&f->flaps)};
     }
     return count;
 }
@@ -458,15 +465,15 @@ uint32_t sl_fastprobe_list(const struct sl_engine *e,
 /* ---- the module ---- */
 
 #define MS         1000000ull
-#define SEEK_TIMER SL_FASTPROBE_MAX /* the indexes below are the peers' */
+#define SCAN_TIMER SL_FASTPROBE_MAX /* lower timer indexes belong to the neighbors */
 
-/* A PING and its answer, to the neighbor and from it. */
+/* A PING and an ACK in each direction. */
 #define FASTPROBE_BYTES     (4ull * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
-/* Above a quarter of the cap answers are counted one by one, and above half of it gossip waits. */
+/* Fast probes may use 1/N of the bandwidth limit. ACKs are rate-limited above a quarter of it. */
 #define FASTPROBE_CAP_SHARE 4
 
-/* The port chooses a worker by addresses and ports, so all neighbors may arrive at one worker. */
-static uint32_t fastprobe_share(const struct sl_fastprobe_config *fastprobe)
+/* RSS may steer all neighbors to one worker. */
+static uint32_t bandwidth_divisor(const struct sl_fastprobe_config *fastprobe)
 {
     return fastprobe->lanes * 2 > FASTPROBE_CAP_SHARE ? fastprobe->lanes * 2 : FASTPROBE_CAP_SHARE;
 }
@@ -474,19 +481,20 @@ static uint32_t fastprobe_share(const struct sl_fastprobe_config *fastprobe)
 uint64_t sl_fastprobe_cap_bytes(const struct sl_fastprobe_config *fastprobe, uint32_t count)
 {
     /* Intervals are shorter by an eighth on average. */
-    return fastprobe_share(fastprobe) * count * FASTPROBE_BYTES * 1000 * MS /
+    return bandwidth_divisor(fastprobe) * count * FASTPROBE_BYTES * 1000 * MS /
            (fastprobe->interval_ns * 7 / 8);
 }
 
-static void explain_share(char *out, size_t out_bytes, const struct sl_fastprobe_config *fastprobe)
+static void format_limit_reason(char *out, size_t out_bytes,
+                                const struct sl_fastprobe_config *fastprobe)
 {
-    if (fastprobe_share(fastprobe) == FASTPROBE_CAP_SHARE)
+    if (bandwidth_divisor(fastprobe) == FASTPROBE_CAP_SHARE)
         snprintf(out, out_bytes, "may take a quarter");
     else
         snprintf(out, out_bytes, "may all come to one of %" PRIu32 " workers", fastprobe->lanes);
 }
 
-static int check(const struct sl_config *c, char *errbuf, size_t why_bytes)
+static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_size)
 {
     const struct sl_fastprobe_config *fastprobe = c->fastprobe;
     if (fastprobe == NULL)
@@ -495,28 +503,28 @@ static int check(const struct sl_config *c, char *errbuf, size_t why_bytes)
         {"interval", fastprobe->interval_ns, 3 * MS, 50 * MS, SL_BOUND_TIME, NULL},
         {"multiplier", fastprobe->multiplier, 2, 50, SL_BOUND_COUNT, NULL},
     };
-    int error = sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, why_bytes);
+    int error = sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, errbuf_size);
     if (error)
         return error;
     uint32_t count = fastprobe->name_count > 0 ? fastprobe->name_count : 1;
-    uint64_t least = sl_fastprobe_cap_bytes(fastprobe, count);
-    bool is_joining = c->bandwidth_limit >= least;
+    uint64_t required = sl_fastprobe_cap_bytes(fastprobe, count);
+    bool is_joining = c->bandwidth_limit >= required;
     uint32_t cap = is_joining ? c->join_bandwidth_limit : c->bandwidth_limit;
-    if (cap >= least || c->bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
+    if (cap >= required || c->bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
         return 0;
     char interval[32], share[64];
     sl_bound_write(interval, sizeof(interval), fastprobe->interval_ns, SL_BOUND_TIME);
-    explain_share(share, sizeof(share), fastprobe);
-    snprintf(errbuf, why_bytes,
+    format_limit_reason(share, sizeof(share), fastprobe);
+    snprintf(errbuf, errbuf_size,
              "%s is %" PRIu32 ", must be at least %" PRIu64 ": PINGs of %" PRIu32
              " fast neighbors every %s and their answers take %" PRIu64 " bytes a second, and %s",
-             is_joining ? "join_bandwidth_limit" : "bandwidth_limit", cap, least, count, interval,
-             least / fastprobe_share(fastprobe), share);
+             is_joining ? "join_bandwidth_limit" : "bandwidth_limit", cap, required, count,
+             interval, required / bandwidth_divisor(fastprobe), share);
     return -EINVAL;
 }
 
-static bool create(struct sl_engine *e, struct sl_arena *arena,
-                   const struct sl_owned_shared *shared)
+static bool create_module(struct sl_engine *e, struct sl_arena *arena,
+                          const struct sl_owned_shared *shared)
 {
     (void)shared;
     const struct sl_fastprobe_config *c = e->config.fastprobe;
@@ -532,8 +540,8 @@ static bool create(struct sl_engine *e, struct sl_arena *arena,
     fastprobe->map = map;
     for (uint32_t i = 0; i < SL_FASTPROBE_MAX; i++)
         sl_module_timer(&fastprobe->peers[i].timer, SL_MODULE_fastprobe, i);
-    sl_module_timer(&fastprobe->seek_timer, SL_MODULE_fastprobe, SEEK_TIMER);
-    fastprobe_choose(e);
+    sl_module_timer(&fastprobe->seek_timer, SL_MODULE_fastprobe, SCAN_TIMER);
+    load_config(e);
     return true;
 }
 
@@ -542,24 +550,24 @@ static uint32_t count_timers(const struct sl_config *c)
     return c->fastprobe != NULL ? SL_FASTPROBE_MAX + 1 : 0;
 }
 
-static void start(struct sl_engine *e)
+static void start_module(struct sl_engine *e)
 {
     if (e->fastprobe != NULL)
         sl_timer_set(&e->timers, &e->fastprobe->seek_timer, e->now_ns);
 }
 
-static void fire(struct sl_engine *e, uint32_t index)
+static void on_timer(struct sl_engine *e, uint32_t index)
 {
-    if (index == SEEK_TIMER)
-        seek(e);
+    if (index == SCAN_TIMER)
+        scan_members(e);
     else
-        fire_peer(e, index);
+        on_neighbor_timer(e, index);
 }
 
-static bool take_ack(struct sl_engine *e, const struct sl_input *input)
+static bool handle_ack(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_fastprobe_peer *p;
-    struct sl_fastprobe_ping *ping = asked(e, input, &p);
+    struct sl_fastprobe_ping *ping = match_ack(e, input, &p);
     if (ping == NULL)
         return false;
     sl_budget_answered(e, input);
@@ -568,25 +576,25 @@ static bool take_ack(struct sl_engine *e, const struct sl_input *input)
     if (!sl_view_is_validated(e->view, p->slot))
         sl_member_validate(e, p->id, &p->endpoint);
     if (e->planes != NULL)
-        note_plane(e, p, ping->plane);
-    uint64_t took_ns = input->received_ns > ping->sent_ns ? input->received_ns - ping->sent_ns : 0;
+        record_plane_ack(e, p, ping->plane);
+    uint64_t rtt_ns = input->received_ns > ping->sent_ns ? input->received_ns - ping->sent_ns : 0;
     uint64_t age = (p->quality.sent - 1 - (uint64_t)(ping - p->pings)) % SL_QUALITY_PINGS;
     ping->number = 0;
-    sl_round_trip_note(&p->round_trip, took_ns);
-    if (sl_quality_answered(&p->quality, p->quality.sent - 1 - age, ping->is_hurried ? 0 : took_ns,
+    sl_round_trip_note(&p->round_trip, rtt_ns);
+    if (sl_quality_answered(&p->quality, p->quality.sent - 1 - age, ping->is_hurried ? 0 : rtt_ns,
                             e->now_ns))
         SL_STAT(e, fastprobe_lost);
-    sl_fastprobe_heard(e, p, took_ns, input->body.probe.target_word);
+    sl_fastprobe_heard(e, p, rtt_ns, input->body.probe.target_word);
     return true;
 }
 
 const struct sl_module sl_fastprobe_module = {
-    .check = check,
+    .check = check_config,
     .count_timers = count_timers,
-    .create = create,
-    .start = start,
-    .fire = fire,
-    .take_ack = take_ack,
-    .member_changed = member_changed,
-    .key_changed = key_changed,
+    .create = create_module,
+    .start = start_module,
+    .fire = on_timer,
+    .take_ack = handle_ack,
+    .member_changed = on_member_changed,
+    .key_changed = on_key_changed,
 };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The state of fastprobe/, and the includes of all its files. */
+/* State and common includes of the fast-probe module. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -13,8 +13,8 @@
 
 struct sl_fastprobe_ping {
     uint64_t sent_ns;
-    uint32_t number; /* on the wire; 0: answered, or never sent */
-    bool is_hurried; /* many hurried PINGs are open at once, so their times would count too much */
+    uint32_t number; /* probe number, or 0 if not outstanding */
+    bool is_hurried; /* excluded from the median RTT, which a burst would skew */
     uint8_t plane;
 };
 
@@ -27,42 +27,42 @@ struct sl_fastprobe_peer {
     struct sl_fastprobe_ping pings[SL_QUALITY_PINGS];
     struct sl_quality quality;
     struct sl_round_trip round_trip;
-    bool is_hurried;      /* gets more PINGs than usual */
-    bool has_switched;    /* an answer was missing, and the next PING went by the other plane */
-    uint8_t missed_plane; /* the plane in which that answer was missing */
-    uint32_t extra;       /* PINGs that it may get beyond the usual ones */
-    bool is_dead;         /* keeps its place, with its history, until another member needs it */
+    bool is_hurried;      /* probed at the increased rate */
+    bool has_switched;    /* an ACK was missed, and the next PING used the other plane */
+    uint8_t missed_plane; /* the plane of the missed ACK */
+    uint32_t extra;       /* boosted PINGs still allowed */
+    bool is_dead;         /* the entry and its history are kept until it is evicted */
 
-    uint64_t heard_ns; /* its silence counts from this time: an answer, or the end of a stall */
-    uint64_t stood_ns; /* the stood_ns of struct sl_fastprobe at that time */
-    uint32_t excuses;  /* stalls since the last answer */
+    uint64_t heard_ns; /* the last ACK, or the end of a local stall */
+    uint64_t stood_ns; /* sl_fastprobe.stalled_ns at silent_since_ns */
+    uint32_t excuses;  /* timeout restarts since the last ACK */
 
-    uint32_t answers; /* in a row, while it is not up */
-    uint64_t up_ns;   /* when it came up, or back-off last fell */
-    uint64_t hold_ns; /* earliest time at which it may be up */
-    uint32_t backoff; /* doublings of the time that it takes to be up again */
+    uint32_t answers; /* consecutive ACKs while not up */
+    uint64_t up_ns;   /* when it came up, or when `backoff` last decreased */
+    uint64_t hold_ns; /* end of the hold-down period */
+    uint32_t backoff; /* exponent of the hold-down time */
 };
 
 struct sl_fastprobe {
     const struct sl_fastprobe_config *config;
     uint64_t listed[SL_FASTPROBE_MAX]; /* ids of the names in the configuration */
-    uint32_t room;                     /* neighbors that the byte cap allows */
-    uint32_t hurried;                  /* neighbors that get more PINGs than usual */
+    uint32_t room;                     /* neighbors that the bandwidth limit allows */
+    uint32_t hurried;                  /* number of boosted neighbors */
     uint32_t dead;                     /* neighbors that are dead */
     struct sl_slot_map map;
     struct sl_fastprobe_peer peers[SL_FASTPROBE_MAX];
-    uint64_t looked_ns; /* step in which a stall was last looked for */
-    uint64_t stood_ns;  /* total time that this node stood still */
+    uint64_t looked_ns; /* time of the last stall check */
+    uint64_t stood_ns;  /* cumulative local stall time */
 
     struct sl_timer seek_timer;
-    uint32_t cursor;   /* next slot to look at */
-    uint32_t left_out; /* members without a place, found so far */
-    bool seeks_again;  /* something changed behind the cursor */
+    uint32_t cursor;   /* next member slot to scan */
+    uint32_t left_out; /* matching members without an entry, in the current scan */
+    bool seeks_again;  /* something changed during the scan */
 
-    struct sl_fastprobe_figures figures[SL_FASTPROBE_MAX]; /* per peer; id 0: none */
+    /* parallel to `peers`; free if id is 0 */
+    struct sl_fastprobe_figures figures[SL_FASTPROBE_MAX];
 };
 
-/* The index of a neighbor is that of its figures and of its timer. */
 static inline struct sl_fastprobe_figures *
 sl_fastprobe_figures_of(struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
 {

@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a candidate does about one group: it stands by, tries to get the group, or serves it. Only
- * count_lease() opens the fence. */
+/*
+ * The candidate side of the lease protocol (README.md): requesting votes, handovers, and the
+ * per-group state machine. Only evaluate_lease() opens the fence. Engine thread only.
+ */
 #include <errno.h>
 
 #include "lib/modules/lease/lease_private.h"
 
-static void lower(uint64_t *due_ns, uint64_t at_ns)
+static void lower_deadline(uint64_t *due_ns, uint64_t at_ns)
 {
     *due_ns = sl_lease_least(*due_ns, at_ns);
 }
 
-/* ---- ASKs, each about all groups of the candidate, and the GRANTs that answer them ---- */
+/* ---- ASK and GRANT ---- */
 
-#define DOUBLINGS_MAX  10
-/* Losses seldom leave this many ASKs in a row without a majority's answers. */
-#define UNANSWERED_MAX 8
+#define DOUBLINGS_MAX      10
+/* Packet loss alone rarely leaves this many consecutive ASKs without a quorum of replies. */
+#define MISSED_REPLIES_MAX 8
 
-static void describe(const struct sl_lease *l, struct sl_ask *ask)
+static void build_ask(const struct sl_lease *l, struct sl_ask *ask)
 {
     *ask = (struct sl_ask){
         .life = l->life,
@@ -32,32 +34,36 @@ static void describe(const struct sl_lease *l, struct sl_ask *ask)
     }
 }
 
-/* Has a majority answered the latest ASK, and has that renewed each lease? A witness that has just
- * started answers without a promise, so it does not make up for an answer that was lost. */
-static bool was_ask_enough(const struct sl_lease *l)
+/*
+ * Return true if a majority replied to the latest ASK and every lease was renewed. Both checks are
+ * needed, because a voter that has just started replies without voting.
+ */
+static bool did_last_ask_succeed(const struct sl_lease *l)
 {
     const uint64_t renewed_ns = sl_lease_asked_ns(l) + sl_lease_length_ns(l);
-    uint32_t answers = 0;
+    uint32_t replies = 0;
     for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         if (g->until_ns != 0 && g->until_ns < renewed_ns && g->config->quorum == SL_QUORUM_REQUIRED)
             return false;
     }
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
-        answers += v->asked_ns != 0 && v->grant.number == l->number;
-    return answers >= sl_lease_majority(l);
+        replies += v->asked_ns != 0 && v->grant.number == l->number;
+    return replies >= sl_lease_majority(l);
 }
 
-/* Have many ASKs in a row had no answers of a majority? Late answers count, because on a long path
- * the next ASK leaves before they come. */
-static bool asking_is_unanswered(const struct sl_lease *l)
+/*
+ * Return true if no majority has replied to the recent ASKs. Late replies count, because on a long
+ * path the next ASK is sent before they arrive.
+ */
+static bool is_quorum_unresponsive(const struct sl_lease *l)
 {
-    uint32_t answers = 0;
+    uint32_t replies = 0;
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
-        answers += v->asked_ns != 0 && l->number - v->grant.number <= UNANSWERED_MAX;
-    return answers < sl_lease_majority(l);
+        replies += v->asked_ns != 0 && l->number - v->grant.number <= MISSED_REPLIES_MAX;
+    return replies < sl_lease_majority(l);
 }
 
-static void ask_one(struct sl_engine *e, struct sl_contender *to, struct sl_ask *ask)
+static void send_ask_to(struct sl_engine *e, struct sl_contender *to, struct sl_ask *ask)
 {
     struct sl_grant grant;
     uint8_t record[SL_ASK_BYTES + sizeof(ask->groups.all)];
@@ -76,16 +82,19 @@ static uint64_t retry_ns(const struct sl_lease *l)
     return sl_lease_asked_ns(l) + (2 * l->step_ns << l->retries);
 }
 
-/* Only a wait that has passed doubles the next one: tries of groups send many ASKs at once. */
-static void count_retry(struct sl_lease *l)
+/*
+ * Back off only after a retry interval has elapsed, because acquisition attempts send ASKs in
+ * bursts.
+ */
+static void update_retry_backoff(struct sl_lease *l)
 {
-    if (was_ask_enough(l))
+    if (did_last_ask_succeed(l))
         l->retries = 0;
     else if (l->now_ns >= retry_ns(l) && l->retries < DOUBLINGS_MAX)
         l->retries++;
 }
 
-/* Numbers wrap, so a group's first number would seem to be a later one after 2^31 ASKs. */
+/* Keep first_number recent. Otherwise it would appear to be in the future after 2^31 ASKs. */
 static void advance_first_numbers(struct sl_lease *l)
 {
     const uint32_t oldest = l->number - SL_LEASE_ASKS;
@@ -99,20 +108,20 @@ void sl_asking_send(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     struct sl_ask ask;
-    count_retry(l);
+    update_retry_backoff(l);
     l->repeats -= l->repeats > 0;
     l->must_ask = false;
     l->sent_ns[++l->number % SL_LEASE_ASKS] = l->now_ns;
     advance_first_numbers(l);
     l->renew_ns =
         l->now_ns + l->promise_ns / 4 - sl_random_next(&e->random) % (l->promise_ns / 100);
-    describe(l, &ask);
+    build_ask(l, &ask);
     for (uint32_t i = 0; i < l->voter_count; i++)
-        ask_one(e, &l->voters[i].as_contender, &ask);
+        send_ask_to(e, &l->voters[i].as_contender, &ask);
     for (struct sl_contender *r = l->contenders; r < l->contenders + l->contender_count; r++) {
         r->silent_ns = r->silent_ns != 0 ? r->silent_ns : l->now_ns;
         if (sl_voters_find(l, r->id) == NULL)
-            ask_one(e, r, &ask);
+            send_ask_to(e, r, &ask);
     }
     SL_STAT(e, vip_vote_requests);
 }
@@ -121,33 +130,33 @@ void sl_asking_try_newcomer(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     struct sl_ask ask;
-    describe(l, &ask);
+    build_ask(l, &ask);
     ask.version++;
     ask.voters_hash += l->newcomer.id;
     l->newcomer.lacks_groups = l->is_candidate;
-    ask_one(e, &l->newcomer, &ask);
+    send_ask_to(e, &l->newcomer, &ask);
 }
 
 uint64_t sl_asking_due_ns(const struct sl_lease *l)
 {
-    const uint64_t asked_ns = sl_lease_asked_ns(l);
+    const uint64_t ask_sent_ns = sl_lease_asked_ns(l);
     if (l->must_ask)
         return 0;
     if (l->repeats > 0)
-        return asked_ns + l->step_ns;
-    if (!was_ask_enough(l))
+        return ask_sent_ns + l->step_ns;
+    if (!did_last_ask_succeed(l))
         return sl_lease_least(retry_ns(l), l->renew_ns);
-    return asked_ns + l->promise_ns;
+    return ask_sent_ns + l->promise_ns;
 }
 
-/* A pause makes one round trip long, so the estimate rises slowly and falls at once. */
-static void note_round_trip(struct sl_voter *v, uint64_t taken_ns)
+/* A pause inflates a single RTT sample, so the estimate rises slowly but falls immediately. */
+static void update_rtt(struct sl_voter *v, uint64_t rtt_ns)
 {
-    const bool is_shorter = v->asked_ns == 0 || taken_ns < v->round_trip_ns;
-    v->round_trip_ns = is_shorter ? taken_ns : (3 * v->round_trip_ns + taken_ns) / 4;
+    const bool is_shorter = v->asked_ns == 0 || rtt_ns < v->round_trip_ns;
+    v->round_trip_ns = is_shorter ? rtt_ns : (3 * v->round_trip_ns + rtt_ns) / 4;
 }
 
-static void note_holders(const struct sl_lease *l, struct sl_voter *v)
+static void record_holders(const struct sl_lease *l, struct sl_voter *v)
 {
     memset(v->holders, 0, sizeof(v->holders));
     for (uint8_t h = 0; h < v->grant.holder_count; h++) {
@@ -157,7 +166,7 @@ static void note_holders(const struct sl_lease *l, struct sl_voter *v)
     }
 }
 
-static void count_votes(struct sl_lease *l, struct sl_voter *v)
+static void record_votes(struct sl_lease *l, struct sl_voter *v)
 {
     for (uint32_t i = 0; i < l->config->group_count; i++) {
         const struct sl_group *g = &l->groups[i];
@@ -167,7 +176,7 @@ static void count_votes(struct sl_lease *l, struct sl_voter *v)
     }
 }
 
-static void take_vote(struct sl_lease *l, struct sl_voter *v, const struct sl_grant *grant)
+static void handle_voter_grant(struct sl_lease *l, struct sl_voter *v, const struct sl_grant *grant)
 {
     const uint64_t sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
     sl_contender_take(l, &v->as_contender, grant);
@@ -181,12 +190,12 @@ static void take_vote(struct sl_lease *l, struct sl_voter *v, const struct sl_gr
         v->has_list_ns = l->now_ns;
     if (grant->flags & SL_GRANT_NO_VOTE)
         return;
-    note_round_trip(v, l->now_ns - sent_ns);
+    update_rtt(v, l->now_ns - sent_ns);
     v->grant = *grant;
     v->asked_ns = sent_ns;
     v->answered_ns = l->now_ns;
-    note_holders(l, v);
-    count_votes(l, v);
+    record_holders(l, v);
+    record_votes(l, v);
 }
 
 void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant)
@@ -204,30 +213,36 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
         sl_contender_take(l, contender, grant);
     /* Other nodes send ASKs only for a proposal, so their copy of the votes would go stale. */
     if (voter != NULL && l->is_candidate)
-        take_vote(l, voter, grant);
+        handle_voter_grant(l, voter, grant);
     sl_proposal_handle_grant(l, id, grant);
 }
 
-/* ---- HANDOVERs only say when to give and when to ask; the witnesses decide as always ---- */
+/* ---- Handover: coordinates timing only; ownership still requires votes ---- */
 
 _Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "note_to has a bit for each candidate");
 
-/* Steps for which an owner that has handed a group over leaves it to the next one. */
-#define REST_STEPS 8
+/* Steps that a former owner waits after a handover before it competes again. */
+#define HOLDOFF_STEPS 8
 
-/* A candidate that has accepted an impaired owner's offer may fail to serve. Each try costs a gap.
+/*
+ * Delay before offering a group again after a handover. The successor may be unable to serve, and
+ * each attempt interrupts traffic.
  */
 #define OFFER_AGAIN_NS 60000000000ull
 
-/* A take-back fails if the candidate cannot serve after all, or if the files differ about who is
- * better. Each such one makes the wait 2^TAKE_BACK_SHIFT times as long, and the last ends them. */
-#define TAKE_BACK_SHIFT 4
-#define TAKE_BACKS_MAX  3
+/*
+ * Preemption fails if the candidate cannot serve, or if nodes disagree about priorities. Each
+ * failure multiplies the delay by 2^PREEMPT_BACKOFF_SHIFT, for at most PREEMPTS_MAX attempts.
+ */
+#define PREEMPT_BACKOFF_SHIFT 4
+#define PREEMPTS_MAX          3
 
-/* Sends a HANDOVER at the end of this turn, and repeats it. to: a candidate's index, or
- * SL_LEASE_NOBODY: all others. */
-static void handover_note(struct sl_lease *l, struct sl_group *g, enum sl_handover_step step,
-                          uint32_t to)
+/*
+ * Queue a HANDOVER, to be sent SL_LEASE_SENDS times. `to` is a candidate index, or SL_LEASE_NOBODY
+ * for all other candidates.
+ */
+static void queue_handover(struct sl_lease *l, struct sl_group *g, enum sl_handover_step step,
+                           uint32_t to)
 {
     const uint32_t others = ((1u << g->config->candidate_count) - 1) & ~(1u << g->self);
     g->note_step = (uint8_t)step;
@@ -237,8 +252,8 @@ static void handover_note(struct sl_lease *l, struct sl_group *g, enum sl_handov
     l->notes_ns = l->now_ns;
 }
 
-/* Sends one frame with all groups that have this step for the member `id`. */
-static void send_to(struct sl_engine *e, uint8_t step, uint64_t id, uint8_t *waiting)
+/* Batch all groups with this step pending for member `id` into one frame. */
+static void send_handover_to(struct sl_engine *e, uint8_t step, uint64_t id, uint8_t *waiting)
 {
     const struct sl_lease *l = e->lease;
     struct sl_handover handover = {.candidate_id = id, .step = step};
@@ -269,30 +284,30 @@ void sl_handover_send(struct sl_engine *e)
     for (uint32_t i = 0; i < l->config->group_count; i++) {
         const struct sl_group *g = &l->groups[i];
         while (waiting[i] != 0)
-            send_to(e, g->note_step, g->candidates[__builtin_ctz(waiting[i])], waiting);
+            send_handover_to(e, g->note_step, g->candidates[__builtin_ctz(waiting[i])], waiting);
     }
 }
 
-/* A candidate that lacks a majority would leave the group without an owner. */
+/* Decline without a required quorum, which would leave the group with no owner. */
 static void accept_invitation(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
-    const bool is_short = sl_lease_has_been_short(l, l->step_ns);
-    if (!g->is_wanted && (!is_short || g->config->quorum == SL_QUORUM_OPTIONAL))
-        handover_note(l, g, SL_HANDOVER_REQUEST, SL_LEASE_NOBODY);
+    const bool lacks_quorum = sl_lease_has_been_short(l, l->step_ns);
+    if (!g->is_wanted && (!lacks_quorum || g->config->quorum == SL_QUORUM_OPTIONAL))
+        queue_handover(l, g, SL_HANDOVER_REQUEST, SL_LEASE_NOBODY);
 }
 
-static void hand_over(struct sl_engine *e, struct sl_group *g, uint32_t to)
+static void release_to_candidate(struct sl_engine *e, struct sl_group *g, uint32_t to)
 {
     struct sl_lease *l = e->lease;
     sl_group_give(e, g, SL_OWNER_MOVED);
-    g->rest_ns = l->now_ns + REST_STEPS * l->step_ns;
+    g->rest_ns = l->now_ns + HOLDOFF_STEPS * l->step_ns;
     g->take_back_ns = l->now_ns + g->config->preempt_delay_ns;
     g->offer_ns = l->now_ns + OFFER_AGAIN_NS;
-    handover_note(l, g, SL_HANDOVER_YOURS, to);
+    queue_handover(l, g, SL_HANDOVER_YOURS, to);
 }
 
-static void count_take_back(const struct sl_lease *l, struct sl_group *g)
+static void record_preemption(const struct sl_lease *l, struct sl_group *g)
 {
     if (!g->is_taking_back)
         return;
@@ -301,7 +316,7 @@ static void count_take_back(const struct sl_lease *l, struct sl_group *g)
     g->taken_back_ns = l->now_ns;
 }
 
-static void take_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint8_t step)
+static void handle_handover_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint8_t step)
 {
     const uint32_t from = sl_group_candidate(g, id);
     const bool has_released = step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE;
@@ -317,10 +332,10 @@ static void take_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint
             accept_invitation(e, g);
     } else if (step == SL_HANDOVER_REQUEST) {
         if (g->until_ns != 0)
-            hand_over(e, g, from);
+            release_to_candidate(e, g, from);
     } else if (step == SL_HANDOVER_YOURS && !g->is_wanted) {
         g->note_sends = 0;
-        count_take_back(e->lease, g);
+        record_preemption(e->lease, g);
         sl_group_want(e->lease, g);
     } else if (!g->is_wanted && g->try_ns == 0) {
         g->last_owner_id = id;
@@ -332,11 +347,11 @@ void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover
 {
     struct sl_lease *l = e->lease;
     for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
-        bool is_meant = false;
+        bool matches = false;
         for (uint32_t i = 0; i < handover->groups.count; i++)
-            is_meant |= sl_group_ids_overlap(&handover->groups.all[i], &g->id);
-        if (is_meant && g->self != SL_LEASE_NOBODY && sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE)
-            take_step(e, g, id, handover->step);
+            matches |= sl_group_ids_overlap(&handover->groups.all[i], &g->id);
+        if (matches && g->self != SL_LEASE_NOBODY && sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE)
+            handle_handover_step(e, g, id, handover->step);
     }
 }
 
@@ -364,15 +379,17 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
     if (to == g->self)
         accept_invitation(e, g);
     else
-        handover_note(l, g, SL_HANDOVER_INVITE, to);
+        queue_handover(l, g, SL_HANDOVER_INVITE, to);
     sl_lease_turn(e);
     return result;
 }
 
 /* ---- require_quorum = no ---- */
 
-/* May this node serve without a majority? A node that has just started may not know its witnesses'
- * addresses yet. */
+/*
+ * Return true if this node may serve without a majority. It never may just after startup, when it
+ * might not know the voters' addresses.
+ */
 static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
                          const struct sl_votes *votes)
 {
@@ -384,35 +401,41 @@ static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
            (l->short_ns == 0 || sl_lease_has_been_short(l, SL_LEASE_SENDS * l->step_ns));
 }
 
-/* After a cut, an owner without a majority yields to one that has it, or to a better one that it
- * knows of only through witnesses. */
+/*
+ * After a partition heals, an owner without a majority yields to one that has it, or to a
+ * higher-priority one that it sees only through the voters.
+ */
 static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
-                       const struct sl_votes *votes, const struct sl_rivalry *rivalry)
+                       const struct sl_votes *votes, const struct sl_rivalry *contention)
 {
     const uint32_t contender = sl_group_candidate(g, votes->contender_id);
     return votes->contender_votes >= sl_lease_majority(l) ||
-           (contender != SL_LEASE_NOBODY && !(rivalry->answering >> contender & 1) &&
+           (contender != SL_LEASE_NOBODY && !(contention->answering >> contender & 1) &&
             sl_group_is_better(g, contender, g->self));
 }
 
-/* The deadline still follows the ASKs, so that the fence closes if this node hangs. */
-static void serve_on(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason why)
+/*
+ * Extend the lease regardless of votes. The deadline still tracks the ASKs, so the fence closes if
+ * this node hangs.
+ */
+static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *g,
+                                         enum sl_owner_reason reason)
 {
-    sl_group_serve(e, g, sl_lease_asked_ns(e->lease) + sl_lease_length_ns(e->lease), why);
+    sl_group_serve(e, g, sl_lease_asked_ns(e->lease) + sl_lease_length_ns(e->lease), reason);
 }
 
-/* ---- this node wants the group ---- */
+/* ---- Acquiring and renewing ---- */
 
-/* The random rest keeps two candidates that split the votes from splitting them again. */
-static void give_votes_back(struct sl_engine *e, struct sl_group *g)
+/* The random backoff prevents repeated split votes. */
+static void release_and_back_off(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
     sl_group_give(e, g, SL_OWNER_STANDBY);
     g->rest_ns = l->now_ns + l->step_ns + sl_random_next(&e->random) % (2 * l->step_ns);
 }
 
-/* The fence has closed by itself, and the host must learn that even if the lease goes on. */
-static void note_expiry(struct sl_engine *e, struct sl_group *g)
+/* The fence closes on expiry, so notify the host even if the lease is about to be reacquired. */
+static void check_lease_expiry(struct sl_engine *e, struct sl_group *g)
 {
     if (g->until_ns == 0 || g->until_ns > e->lease->now_ns)
         return;
@@ -420,42 +443,42 @@ static void note_expiry(struct sl_engine *e, struct sl_group *g)
     sl_group_want(e->lease, g);
 }
 
-/* A try also leaves time for the rivals' answers. */
-static uint64_t try_end_ns(const struct sl_group *g, const struct sl_rivalry *rivalry)
+/* Allow enough time for the contenders to reply. */
+static uint64_t attempt_deadline_ns(const struct sl_group *g, const struct sl_rivalry *contention)
 {
-    return sl_lease_most(g->try_end_ns, g->wanted_ns + 2 * rivalry->round_trip_ns);
+    return sl_lease_most(g->try_end_ns, g->wanted_ns + 2 * contention->round_trip_ns);
 }
 
-static void count_lease(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
-                        const struct sl_rivalry *rivalry)
+static void evaluate_lease(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
+                           const struct sl_rivalry *contention)
 {
     struct sl_lease *l = e->lease;
-    uint32_t promises;
-    const uint64_t voted_until_ns = sl_voters_voted_until_ns(l, sl_lease_index(l, g), &promises);
+    uint32_t vote_count;
+    const uint64_t voted_until_ns = sl_voters_voted_until_ns(l, sl_lease_index(l, g), &vote_count);
     const bool serves_anyway = g->until_ns != 0 && g->config->quorum == SL_QUORUM_OPTIONAL;
-    const bool is_over = g->until_ns == 0 && l->now_ns >= try_end_ns(g, rivalry);
-    const bool has_asked = l->now_ns - sl_lease_asked_ns(l) < sl_lease_length_ns(l);
-    if (g->until_ns != 0 ? rivalry->must_stop : !rivalry->may_begin) {
+    const bool is_over = g->until_ns == 0 && l->now_ns >= attempt_deadline_ns(g, contention);
+    const bool is_ask_recent = l->now_ns - sl_lease_asked_ns(l) < sl_lease_length_ns(l);
+    if (g->until_ns != 0 ? contention->must_stop : !contention->may_begin) {
         if (g->until_ns != 0 || is_over)
-            give_votes_back(e, g);
+            release_and_back_off(e, g);
         return;
     }
     if (voted_until_ns > l->now_ns && serves_anyway)
-        serve_on(e, g, SL_OWNER_MAJORITY);
+        extend_lease_unconditionally(e, g, SL_OWNER_MAJORITY);
     else if (voted_until_ns > l->now_ns)
         sl_group_serve(e, g, voted_until_ns, SL_OWNER_MAJORITY);
-    else if (serves_anyway ? !must_yield(l, g, votes, rivalry)
-                           : is_over && has_asked && is_unopposed(l, g, votes))
-        serve_on(e, g, SL_OWNER_UNOPPOSED);
+    else if (serves_anyway ? !must_yield(l, g, votes, contention)
+                           : is_over && is_ask_recent && is_unopposed(l, g, votes))
+        extend_lease_unconditionally(e, g, SL_OWNER_UNOPPOSED);
     else if (serves_anyway || is_over)
-        give_votes_back(e, g);
+        release_and_back_off(e, g);
     if (g->until_ns != 0)
-        sl_report_owner(e, g, e->self_id, promises, g->until_ns);
+        sl_report_owner(e, g, e->self_id, vote_count, g->until_ns);
 }
 
-/* ---- this node does not serve the group ---- */
+/* ---- Standby ---- */
 
-static bool is_list_refused(const struct sl_lease *l)
+static bool is_voter_list_rejected(const struct sl_lease *l)
 {
     bool is_refused = false;
     for (uint32_t i = 0; i < l->voter_count; i++)
@@ -463,155 +486,169 @@ static bool is_list_refused(const struct sl_lease *l)
     return is_refused;
 }
 
-/* Reports another owner, and returns why this node does not serve. While answers are on their way,
- * or one of them was lost, the last owner stays. */
-static enum sl_owner_reason observe(struct sl_engine *e, struct sl_group *g,
-                                    const struct sl_votes *votes, const struct sl_rivalry *rivalry)
+/*
+ * Update the reported owner and return why this node is not serving. Keep the previous owner while
+ * missing replies could still give it a majority.
+ */
+static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl_group *g,
+                                                  const struct sl_votes *votes,
+                                                  const struct sl_rivalry *contention)
 {
     const struct sl_lease *l = e->lease;
     const uint32_t majority = sl_lease_majority(l);
     const uint64_t known_id = g->report.owner_id;
-    const bool is_short = sl_lease_is_isolated(l);
-    const uint32_t least = g->config->quorum == SL_QUORUM_OPTIONAL && !g->is_wanted ? 1 : majority;
+    const bool lacks_quorum = sl_lease_is_isolated(l);
+    const uint32_t min_votes =
+        g->config->quorum == SL_QUORUM_OPTIONAL && !g->is_wanted ? 1 : majority;
     const uint32_t possible = l->voter_count - votes->answers +
                               (votes->contender_id == known_id ? votes->contender_votes : 0);
-    if (votes->contender_votes >= least) {
+    if (votes->contender_votes >= min_votes) {
         sl_report_owner(e, g, votes->contender_id, votes->contender_votes, votes->contender_ns);
         return SL_OWNER_STANDBY;
     }
-    if (rivalry->owner_id != 0) {
-        sl_report_owner(e, g, rivalry->owner_id, votes->contender_votes, rivalry->owner_ns);
+    if (contention->owner_id != 0) {
+        sl_report_owner(e, g, contention->owner_id, votes->contender_votes, contention->owner_ns);
         return SL_OWNER_STANDBY;
     }
-    if (!is_short && known_id != 0 && possible >= majority)
+    if (!lacks_quorum && known_id != 0 && possible >= majority)
         return SL_OWNER_STANDBY;
     sl_report_owner(e, g, 0, 0, 0);
-    if (is_short)
-        return is_list_refused(l) ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
+    if (lacks_quorum)
+        return is_voter_list_rejected(l) ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
     return votes->answers - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
 }
 
-/* Has `times` the wait passed that the failed take-backs have earned? */
-static bool has_backed_off(const struct sl_lease *l, const struct sl_group *g, uint32_t times)
+/* Return true if `times` the current preemption backoff has elapsed. */
+static bool is_preempt_backoff_over(const struct sl_lease *l, const struct sl_group *g,
+                                    uint32_t times)
 {
     return g->take_backs == 0 || (l->now_ns - g->taken_back_ns) >>
-                                     TAKE_BACK_SHIFT * g->take_backs >=
+                                     PREEMPT_BACKOFF_SHIFT * g->take_backs >=
                                      times * g->config->preempt_delay_ns;
 }
 
-static void take_back(struct sl_lease *l, struct sl_group *g)
+static void maybe_preempt(struct sl_lease *l, struct sl_group *g)
 {
     const struct sl_owner_candidate *all = g->config->candidates;
     const uint32_t owner = (uint32_t)g->report.owner;
     if (g->config->preempt_delay_ns == 0 || l->now_ns < g->take_back_ns || l->short_ns != 0 ||
         owner == SL_LEASE_NOBODY || all[owner].priority >= all[g->self].priority)
         return;
-    if (g->take_backs == TAKE_BACKS_MAX || !has_backed_off(l, g, 1))
+    if (g->take_backs == PREEMPTS_MAX || !is_preempt_backoff_over(l, g, 1))
         return;
     g->take_back_ns = l->now_ns + l->promise_ns;
-    handover_note(l, g, SL_HANDOVER_REQUEST, owner);
+    queue_handover(l, g, SL_HANDOVER_REQUEST, owner);
     g->is_taking_back = true;
 }
 
-/* Old answers may show the group free when the witnesses are gone. Each group would then be tried
- * again and again, each time with ASKs of its own. */
-static void stand_by(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
-                     const struct sl_rivalry *rivalry)
+/*
+ * Require recent replies before an attempt. Stale ones could show the group as free after the
+ * voters have failed, which would cause a flood of ASKs.
+ */
+static void run_standby(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
+                        const struct sl_rivalry *contention)
 {
     struct sl_lease *l = e->lease;
-    const bool is_free = votes->free >= sl_lease_majority(l) && !asking_is_unanswered(l);
-    /* The fault may have hit the last owner, too. It asks every P / 4, and comes first, so that its
-     * connections live on. */
+    const bool is_free = votes->free >= sl_lease_majority(l) && !is_quorum_unresponsive(l);
+    /*
+     * The outage may have affected the previous owner too. It retries every quarter of the lease
+     * duration, so let it win and preserve its connections.
+     */
     if (g->config->quorum == SL_QUORUM_REQUIRED && sl_lease_has_been_short(l, l->promise_ns / 4) &&
         g->last_owner_id != 0 && g->last_owner_id != e->self_id)
         g->rest_ns = l->now_ns + l->promise_ns / 2;
-    if (rivalry->owner_id != 0 || rivalry->is_silent)
+    if (contention->owner_id != 0 || contention->is_silent)
         g->try_ns = 0;
     else if (g->try_ns == 0 && (is_free || is_unopposed(l, g, votes)))
         sl_group_plan_try(e, g);
     if (g->try_ns != 0 && g->try_ns <= l->now_ns)
         sl_group_want(l, g);
     else
-        take_back(l, g);
+        maybe_preempt(l, g);
 }
 
-static void step_aside(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason obstacle)
+static void withdraw_candidacy(struct sl_engine *e, struct sl_group *g,
+                               enum sl_owner_reason blocker)
 {
-    /* A node that drains during a try may hold votes that a third candidate is waiting for. */
+    /* A node that drains during an attempt may hold votes that a third candidate needs. */
     if (g->until_ns != 0 || (g->is_wanted && sl_drain_is_pending(e->lease)))
-        handover_note(e->lease, g, SL_HANDOVER_FREE, SL_LEASE_NOBODY);
+        queue_handover(e->lease, g, SL_HANDOVER_FREE, SL_LEASE_NOBODY);
     else if (g->note_step == SL_HANDOVER_REQUEST)
         g->note_sends = 0;
     if (g->is_wanted)
-        sl_group_give(e, g, obstacle);
+        sl_group_give(e, g, blocker);
     g->try_ns = 0;
 }
 
-/* ---- the turn ---- */
+/* ---- Per-group state machine ---- */
 
-/* An impaired owner invites all other candidates. Only one without any obstacle accepts. */
-static void offer(struct sl_lease *l, struct sl_group *g)
+/* An impaired owner offers the group to all candidates. Only healthy ones accept. */
+static void offer_if_impaired(struct sl_lease *l, struct sl_group *g)
 {
     if (!sl_group_is_impaired(g)) {
         g->offer_ns = 0;
     } else if (g->until_ns != 0 && l->now_ns >= g->offer_ns) {
         g->offer_ns = l->now_ns + l->promise_ns / 2;
-        handover_note(l, g, SL_HANDOVER_OFFER, SL_LEASE_NOBODY);
+        queue_handover(l, g, SL_HANDOVER_OFFER, SL_LEASE_NOBODY);
     }
 }
 
-/* A standby asks again when the owner's promises would end. That ASK does not want the group, so it
- * cannot get in the way of a handover. */
-static void plan(const struct sl_lease *l, const struct sl_group *g, const struct sl_votes *votes,
-                 const struct sl_rivalry *rivalry, struct sl_lease_due *due)
+/*
+ * A standby polls the voters when the owner's votes would expire. That ASK does not request the
+ * group, so it cannot interfere with a handover.
+ */
+static void update_deadlines(const struct sl_lease *l, const struct sl_group *g,
+                             const struct sl_votes *votes, const struct sl_rivalry *contention,
+                             struct sl_lease_due *due)
 {
     const uint64_t soonest_ns = sl_lease_asked_ns(l) + l->step_ns;
-    /* Where only its answers keep this node from the group, a rival is asked before they end. */
-    if (rivalry->is_contested ||
-        (rivalry->owner_id != 0 && votes->contender_id != rivalry->owner_id))
-        lower(&due->ask_ns, l->renew_ns);
-    if (rivalry->owner_id != 0)
-        lower(&due->turn_ns, rivalry->owner_ns);
+    /* If exclusion depends on a contender's replies, refresh them before they expire. */
+    if (contention->is_contested ||
+        (contention->owner_id != 0 && votes->contender_id != contention->owner_id))
+        lower_deadline(&due->ask_ns, l->renew_ns);
+    if (contention->owner_id != 0)
+        lower_deadline(&due->turn_ns, contention->owner_ns);
     if (g->is_wanted) {
-        lower(&due->ask_ns, g->until_ns != 0 ? l->renew_ns : soonest_ns);
-        lower(&due->turn_ns, g->until_ns != 0 ? g->until_ns : try_end_ns(g, rivalry));
+        lower_deadline(&due->ask_ns, g->until_ns != 0 ? l->renew_ns : soonest_ns);
+        lower_deadline(&due->turn_ns,
+                       g->until_ns != 0 ? g->until_ns : attempt_deadline_ns(g, contention));
     } else if (g->try_ns != 0) {
-        lower(&due->turn_ns, g->try_ns);
+        lower_deadline(&due->turn_ns, g->try_ns);
     } else if (votes->free_ns > sl_lease_asked_ns(l)) {
-        lower(&due->ask_ns, sl_lease_most(votes->free_ns, soonest_ns));
-    } else if (votes->free_ns != 0) { /* an answer that would show the group free is missing */
-        lower(&due->ask_ns, soonest_ns + l->step_ns);
+        lower_deadline(&due->ask_ns, sl_lease_most(votes->free_ns, soonest_ns));
+    } else if (votes->free_ns != 0) { /* a reply that may show the group as free is missing */
+        lower_deadline(&due->ask_ns, soonest_ns + l->step_ns);
     }
     if (!g->is_wanted && g->config->quorum == SL_QUORUM_OPTIONAL &&
         votes->contender_ns > sl_lease_asked_ns(l))
-        lower(&due->ask_ns, sl_lease_most(votes->contender_ns, soonest_ns));
+        lower_deadline(&due->ask_ns, sl_lease_most(votes->contender_ns, soonest_ns));
 }
 
 void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
 {
     struct sl_lease *l = e->lease;
     const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
-    const enum sl_owner_reason obstacle = sl_group_blocker(e, g);
-    const bool is_eligible = obstacle == SL_LEASE_ELIGIBLE;
+    const enum sl_owner_reason blocker = sl_group_blocker(e, g);
+    const bool is_eligible = blocker == SL_LEASE_ELIGIBLE;
     if (!is_eligible || sl_group_is_impaired(g) || sl_lease_is_isolated(l))
         g->take_back_ns = l->now_ns + g->config->preempt_delay_ns;
     if (!is_eligible)
-        step_aside(e, g, obstacle);
-    note_expiry(e, g);
-    const struct sl_rivalry rivalry = sl_contenders_count(e, g);
-    __atomic_store_n(&g->report.standbys, rivalry.standbys, __ATOMIC_RELAXED);
+        withdraw_candidacy(e, g, blocker);
+    check_lease_expiry(e, g);
+    const struct sl_rivalry contention = sl_contenders_count(e, g);
+    __atomic_store_n(&g->report.standbys, contention.standbys, __ATOMIC_RELAXED);
     if (g->is_wanted)
-        count_lease(e, g, &votes, &rivalry);
-    if (g->until_ns != 0 && has_backed_off(l, g, 2))
+        evaluate_lease(e, g, &votes, &contention);
+    if (g->until_ns != 0 && is_preempt_backoff_over(l, g, 2))
         g->take_backs = 0;
-    offer(l, g);
+    offer_if_impaired(l, g);
     if (g->until_ns == 0) {
-        const enum sl_owner_reason why = observe(e, g, &votes, &rivalry);
+        const enum sl_owner_reason reason = update_observed_owner(e, g, &votes, &contention);
         const enum sl_owner_reason own =
-            sl_group_is_impaired(g) ? (enum sl_owner_reason)__builtin_ctz(g->obstacles) : why;
-        sl_report_why(g, is_eligible ? own : obstacle);
+            sl_group_is_impaired(g) ? (enum sl_owner_reason)__builtin_ctz(g->obstacles) : reason;
+        sl_report_why(g, is_eligible ? own : blocker);
     }
     if (is_eligible && !g->is_wanted)
-        stand_by(e, g, &votes, &rivalry);
-    plan(l, g, &votes, &rivalry, due);
+        run_standby(e, g, &votes, &contention);
+    update_deadlines(l, g, &votes, &contention, due);
 }

@@ -1,68 +1,71 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which configurations of groups and witnesses are allowed. */
+/* Validation of the failover configuration. */
 #include <errno.h>
 
 #include "lib/base/refuse.h"
 #include "lib/modules/lease/lease_private.h"
 
-#define VOTERS_FOR_ONE 3
-#define HOST_OBSTACLES ((2u << SL_OWNER_NO_FENCE) - (1u << SL_OWNER_NO_CARRIER))
+#define QUORUM_VOTERS_MIN 3
+#define HOST_BLOCKERS     ((2u << SL_OWNER_NO_FENCE) - (1u << SL_OWNER_NO_CARRIER))
 
-/* A renewal is due every quarter of the promise, and counts for 0.8 of it. So an owner survives a
- * pause of 0.55 promises. Hosts that promise short pauses get more room for the unexpected. */
+/*
+ * A lease is renewed every 0.25 of its duration and is valid for 0.8, so an owner survives a pause
+ * of 0.55 durations. The 300 ms minimum adds a margin when max_pause is short.
+ */
 uint64_t sl_ownership_usual_lease_duration_ns(uint64_t max_pause_ns)
 {
     const uint64_t twice_ns = 2 * max_pause_ns / SL_LEASE_MS * SL_LEASE_MS;
     return sl_lease_least(sl_lease_most(twice_ns, 300 * SL_LEASE_MS), SL_OWNER_LEASE_NS_MAX);
 }
 
-static bool is_name(const char name[SL_NAME_BYTES_MAX + 1])
+static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])
 {
     const size_t bytes = strnlen(name, SL_NAME_BYTES_MAX + 1);
     return bytes > 0 && bytes <= SL_NAME_BYTES_MAX && sl_name_is_valid(name, bytes);
 }
 
-static int check_voters(const struct sl_owner_voters *w, char *errbuf, size_t why_bytes)
+static int check_voters(const struct sl_owner_voters *w, char *errbuf, size_t errbuf_size)
 {
     if (w->count == 0 || w->count > SL_OWNER_VOTERS_MAX)
-        return sl_refuse(EINVAL, errbuf, why_bytes, "%u witnesses are named, must be 1 to %d",
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "%u witnesses are named, must be 1 to %d",
                          w->count, SL_OWNER_VOTERS_MAX);
     if (w->version == 0 || w->version > UINT16_MAX)
-        return sl_refuse(EINVAL, errbuf, why_bytes,
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "the version of the list of witnesses is %u, must be 1 to 65535",
                          w->version);
     for (uint32_t i = 0; i < w->count; i++) {
-        if (!is_name(w->names[i]))
-            return sl_refuse(EINVAL, errbuf, why_bytes, "witness %u has no valid name", i + 1);
+        if (!is_valid_name(w->names[i]))
+            return sl_refuse(EINVAL, errbuf, errbuf_size, "witness %u has no valid name", i + 1);
         for (uint32_t k = 0; k < i; k++) {
             if (strcmp(w->names[i], w->names[k]) == 0)
-                return sl_refuse(EINVAL, errbuf, why_bytes, "witness '%s' is named twice",
+                return sl_refuse(EINVAL, errbuf, errbuf_size, "witness '%s' is named twice",
                                  w->names[i]);
         }
     }
     return 0;
 }
 
-static int check_candidates(const struct sl_owner_group *g, char *errbuf, size_t why_bytes)
+static int check_candidates(const struct sl_owner_group *g, char *errbuf, size_t errbuf_size)
 {
     if (g->candidate_count == 0 || g->candidate_count > SL_OWNER_CANDIDATES_MAX)
-        return sl_refuse(EINVAL, errbuf, why_bytes,
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "group '%s' has %u candidates, must have 1 to %d", g->name,
                          g->candidate_count, SL_OWNER_CANDIDATES_MAX);
     for (uint32_t i = 0; i < g->candidate_count; i++) {
-        if (!is_name(g->candidates[i].name))
-            return sl_refuse(EINVAL, errbuf, why_bytes,
+        if (!is_valid_name(g->candidates[i].name))
+            return sl_refuse(EINVAL, errbuf, errbuf_size,
                              "group '%s' has no valid name for candidate %u", g->name, i + 1);
         for (uint32_t k = 0; k < i; k++) {
             if (strcmp(g->candidates[i].name, g->candidates[k].name) == 0)
-                return sl_refuse(EINVAL, errbuf, why_bytes, "group '%s' names candidate '%s' twice",
-                                 g->name, g->candidates[i].name);
+                return sl_refuse(EINVAL, errbuf, errbuf_size,
+                                 "group '%s' names candidate '%s' twice", g->name,
+                                 g->candidates[i].name);
         }
     }
     return 0;
 }
 
-static bool share_address(const struct sl_owner_group *a, const struct sl_owner_group *b)
+static bool have_common_address(const struct sl_owner_group *a, const struct sl_owner_group *b)
 {
     return (sl_be32_load(a->address4) != 0 &&
             memcmp(a->address4, b->address4, sizeof(a->address4)) == 0) ||
@@ -70,31 +73,31 @@ static bool share_address(const struct sl_owner_group *a, const struct sl_owner_
 }
 
 static int check_group(const struct sl_ownership_config *c, uint32_t index, char *errbuf,
-                       size_t why_bytes)
+                       size_t errbuf_size)
 {
     const struct sl_owner_group *g = &c->groups[index];
-    if (!is_name(g->name))
-        return sl_refuse(EINVAL, errbuf, why_bytes, "group %u has no valid name", index + 1);
+    if (!is_valid_name(g->name))
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "group %u has no valid name", index + 1);
     for (uint32_t k = 0; k < index; k++) {
         if (strcmp(g->name, c->groups[k].name) == 0)
-            return sl_refuse(EINVAL, errbuf, why_bytes, "group '%s' is there twice", g->name);
-        if (share_address(g, &c->groups[k]))
-            return sl_refuse(EINVAL, errbuf, why_bytes, "group '%s' has an address of group '%s'",
+            return sl_refuse(EINVAL, errbuf, errbuf_size, "group '%s' is there twice", g->name);
+        if (have_common_address(g, &c->groups[k]))
+            return sl_refuse(EINVAL, errbuf, errbuf_size, "group '%s' has an address of group '%s'",
                              g->name, c->groups[k].name);
     }
-    if (g->quorum > SL_QUORUM_OPTIONAL || (g->blockers & ~HOST_OBSTACLES) != 0)
-        return sl_refuse(EINVAL, errbuf, why_bytes,
+    if (g->quorum > SL_QUORUM_OPTIONAL || (g->blockers & ~HOST_BLOCKERS) != 0)
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "group '%s' has an unknown quorum mode or blocker", g->name);
-    if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < VOTERS_FOR_ONE)
-        return sl_refuse(EINVAL, errbuf, why_bytes,
+    if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < QUORUM_VOTERS_MIN)
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "group '%s' prefers one owner, which needs 3 witnesses or more, so that "
                          "one may fail: name a third member, or set require_quorum = no",
                          g->name);
-    return check_candidates(g, errbuf, why_bytes);
+    return check_candidates(g, errbuf, errbuf_size);
 }
 
 int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes, char *errbuf,
-                       size_t why_bytes)
+                       size_t errbuf_size)
 {
     const uint64_t ask_bytes = SL_HEADER_BYTES + SL_ASK_BYTES +
                                (uint64_t)SL_GROUP_ID_BYTES * c->group_count +
@@ -102,19 +105,19 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
     if (c->lease_duration_ns != 0 &&
         (c->lease_duration_ns < SL_OWNER_LEASE_NS_MIN ||
          c->lease_duration_ns > SL_OWNER_LEASE_NS_MAX || c->lease_duration_ns % SL_LEASE_MS != 0))
-        return sl_refuse(EINVAL, errbuf, why_bytes,
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "lease_duration must be 100 ms to 4 s, in whole ms");
     if (c->group_count > SL_OWNER_GROUPS_MAX)
-        return sl_refuse(EINVAL, errbuf, why_bytes, "there are %u groups, must be at most %d",
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "there are %u groups, must be at most %d",
                          c->group_count, SL_OWNER_GROUPS_MAX);
     if (c->group_count > 0 && c->groups == NULL)
-        return sl_refuse(EINVAL, errbuf, why_bytes, "the array of groups is NULL");
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "the array of groups is NULL");
     if (ask_bytes > frame_bytes)
-        return sl_refuse(EINVAL, errbuf, why_bytes,
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "max_udp_payload is %u, must be at least %u for %u groups", frame_bytes,
                          (uint32_t)ask_bytes, c->group_count);
-    int error = check_voters(&c->voters, errbuf, why_bytes);
+    int error = check_voters(&c->voters, errbuf, errbuf_size);
     for (uint32_t i = 0; error == 0 && i < c->group_count; i++)
-        error = check_group(c, i, errbuf, why_bytes);
+        error = check_group(c, i, errbuf, errbuf_size);
     return error;
 }

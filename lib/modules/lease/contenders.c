@@ -1,51 +1,53 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * Majorities exclude each other only if they are of one list of witnesses, and a group that prefers
- * any owner needs none. So a candidate also sends its ASKs to its rivals, the other candidates, and
- * each GRANT has its sender's own role in the groups. A role can forbid serving, but never allows
- * it.
+ * A second layer of mutual exclusion. Quorums intersect only if candidates use the same voter list,
+ * and require_quorum = no needs no quorum. A candidate therefore also sends its ASKs to the other
+ * candidates (its contenders), whose GRANTs report their role in each group. A role can forbid
+ * serving but never authorizes it.
  */
 #include "lib/modules/lease/lease_private.h"
 
-/* ---- this node's answer ---- */
+/* ---- Reporting this node's roles ---- */
 
-static enum sl_role role_in(const struct sl_engine *e, const struct sl_group *g)
+static enum sl_role local_role(const struct sl_engine *e, const struct sl_group *g)
 {
     const struct sl_lease *l = e->lease;
     if (g->until_ns > l->now_ns && g->report.reason == SL_OWNER_MAJORITY)
         return SL_ROLE_ELECTED;
     if (g->until_ns > l->now_ns)
         return g->was_elected ? SL_ROLE_SERVES_ON : SL_ROLE_SERVES;
-    /* The fence of a life that has crashed may still be open. */
+    /* The fence of a crashed previous instance may still be open. */
     if (g->is_wanted || l->now_ns - l->started_ns < l->promise_ns)
         return SL_ROLE_WANTS;
-    const bool is_sound = sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE && !sl_drain_is_pending(l) &&
-                          (g->config->quorum == SL_QUORUM_OPTIONAL || !sl_lease_is_isolated(l));
-    return is_sound ? SL_ROLE_STANDBY : SL_ROLE_NONE;
+    const bool can_serve = sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE && !sl_drain_is_pending(l) &&
+                           (g->config->quorum == SL_QUORUM_OPTIONAL || !sl_lease_is_isolated(l));
+    return can_serve ? SL_ROLE_STANDBY : SL_ROLE_NONE;
 }
 
-void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker *asker,
+void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker *requester,
                                struct sl_grant *grant)
 {
     const struct sl_lease *l = e->lease;
     for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
-        const enum sl_role role = g->self == SL_LEASE_NOBODY ? SL_ROLE_NONE : role_in(e, g);
+        const enum sl_role role = g->self == SL_LEASE_NOBODY ? SL_ROLE_NONE : local_role(e, g);
         const bool is_unconfirmed = role >= SL_ROLE_SERVES && l->is_confirmed != NULL &&
                                     !l->is_confirmed(l->config->context, sl_lease_index(l, g));
-        for (uint32_t place = 0; role != SL_ROLE_NONE && place < asker->count; place++) {
-            if (!sl_group_ids_overlap(&g->id, &l->promises.all[asker->promises[place]].group_id))
+        for (uint32_t position = 0; role != SL_ROLE_NONE && position < requester->count;
+             position++) {
+            if (!sl_group_ids_overlap(&g->id,
+                                      &l->promises.all[requester->promises[position]].group_id))
                 continue;
             if (sl_group_is_impaired(g))
-                sl_group_bits_add(&grant->impaired, place);
+                sl_group_bits_add(&grant->impaired, position);
             if (is_unconfirmed)
-                sl_group_bits_add(&grant->unconfirmed, place);
-            grant->roles[place] = (uint8_t)sl_lease_most(grant->roles[place], role);
-            grant->role_count = (uint8_t)sl_lease_most(grant->role_count, place + 1);
+                sl_group_bits_add(&grant->unconfirmed, position);
+            grant->roles[position] = (uint8_t)sl_lease_most(grant->roles[position], role);
+            grant->role_count = (uint8_t)sl_lease_most(grant->role_count, position + 1);
         }
     }
 }
 
-/* ---- the rivals' answers ---- */
+/* ---- Tracking contenders ---- */
 
 struct sl_contender *sl_contenders_find(struct sl_lease *l, uint64_t id)
 {
@@ -67,8 +69,11 @@ void sl_contenders_add(struct sl_lease *l, struct sl_group *g)
     }
 }
 
-/* What a rival got by its former list lasts for up to a promise, also beyond a crash. */
-static void note_list(const struct sl_lease *l, struct sl_contender *r, bool is_same)
+/*
+ * A lease obtained under a previous voter list can last one more lease duration, even after a
+ * crash.
+ */
+static void record_voter_list_match(const struct sl_lease *l, struct sl_contender *r, bool is_same)
 {
     if (!is_same)
         r->same_list_ns = 0;
@@ -79,24 +84,24 @@ static void note_list(const struct sl_lease *l, struct sl_contender *r, bool is_
 void sl_contender_take(const struct sl_lease *l, struct sl_contender *r,
                        const struct sl_grant *grant)
 {
-    const uint64_t asked_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
-    if (asked_ns < r->asked_ns ||
-        (asked_ns == r->asked_ns && !sl_lease_is_newer(grant->number, r->number)))
+    const uint64_t ask_sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
+    if (ask_sent_ns < r->asked_ns ||
+        (ask_sent_ns == r->asked_ns && !sl_lease_is_newer(grant->number, r->number)))
         return;
     r->silent_ns = 0;
-    note_list(l, r, (grant->flags & SL_GRANT_SAME_LIST) != 0);
+    record_voter_list_match(l, r, (grant->flags & SL_GRANT_SAME_LIST) != 0);
     r->lacks_groups = (grant->flags & SL_GRANT_SEND_GROUPS) != 0;
     if (r->lacks_groups)
         return;
-    r->asked_ns = asked_ns;
+    r->asked_ns = ask_sent_ns;
     r->number = grant->number;
-    r->round_trip_ns = l->now_ns - asked_ns;
+    r->round_trip_ns = l->now_ns - ask_sent_ns;
     memcpy(r->roles, grant->roles, sizeof(r->roles));
     r->unconfirmed = grant->unconfirmed;
     r->impaired = grant->impaired;
 }
 
-/* A rival that starts may have another list, and has not been silent in this life. */
+/* Reset a restarted contender's state, because its voter list may have changed. */
 void sl_contenders_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
     struct sl_contender *r = sl_contenders_find(l, id);
@@ -104,23 +109,25 @@ void sl_contenders_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask
         return;
     r->life = ask->life;
     r->silent_ns = 0;
-    note_list(l, r, ask->voters_hash == l->voters_hash);
+    record_voter_list_match(l, r, ask->voters_hash == l->voters_hash);
 }
 
-/* ---- what follows from them ---- */
+/* ---- Evaluation ---- */
 
-/* A rival that served when it answered has stopped by then, unless it has renewed its lease. */
-static enum sl_role role_of(const struct sl_lease *l, const struct sl_contender *r,
-                            const struct sl_group *g)
+/* A reported role expires after one lease validity period, like the lease behind it. */
+static enum sl_role contender_role(const struct sl_lease *l, const struct sl_contender *r,
+                                   const struct sl_group *g)
 {
     const bool is_current =
         r != NULL && r->asked_ns != 0 && l->now_ns < r->asked_ns + sl_lease_length_ns(l);
     return is_current ? (enum sl_role)r->roles[sl_lease_index(l, g)] : SL_ROLE_NONE;
 }
 
-/* Could the rival get the group without any witness of this node's majority? One with another list,
- * or an unknown one, counts until it has been silent for longer than its fence stays open. A node
- * that starts may not reach it at once. */
+/*
+ * Return true if the contender could acquire the group without any voter in this node's majority.
+ * One with a different or unknown voter list counts until it has been silent for a full lease
+ * duration. Silence is ignored just after startup, when it may not be reachable yet.
+ */
 static bool may_compete(const struct sl_lease *l, const struct sl_contender *r,
                         const struct sl_group *g)
 {
@@ -133,8 +140,10 @@ static bool may_compete(const struct sl_lease *l, const struct sl_contender *r,
            l->now_ns < l->started_ns + SL_LEASE_WAIT_NS;
 }
 
-/* Each of two rivals first wants the group, and then asks the other. So at least one of them finds
- * that the other wants it, too (Dekker's flags). */
+/*
+ * Each candidate declares its intent before querying the other, so at least one of them sees a
+ * conflict (as in Dekker's algorithm).
+ */
 static bool has_consented(const struct sl_lease *l, const struct sl_contender *r,
                           const struct sl_group *g)
 {
@@ -143,14 +152,14 @@ static bool has_consented(const struct sl_lease *l, const struct sl_contender *r
            r->roles[sl_lease_index(l, g)] < SL_ROLE_WANTS;
 }
 
-/* Both sides must come to the same result, so ids decide a tie: their files may differ. */
-static void count_owner(const struct sl_engine *e, const struct sl_contender *r,
-                        const struct sl_group *g, struct sl_rivalry *out)
+/* Break ties by ID rather than priority, because the two configurations may differ. */
+static void check_competing_owner(const struct sl_engine *e, const struct sl_contender *r,
+                                  const struct sl_group *g, struct sl_rivalry *out)
 {
-    const enum sl_role role = role_of(e->lease, r, g);
+    const enum sl_role role = contender_role(e->lease, r, g);
     if (role < SL_ROLE_SERVES)
         return;
-    const enum sl_role own = role_in(e, g);
+    const enum sl_role own = local_role(e, g);
     out->owner_id = r->id;
     out->owner_ns = r->asked_ns + sl_lease_length_ns(e->lease);
     out->may_begin = false;
@@ -163,9 +172,9 @@ struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl
     struct sl_rivalry out = {.may_begin = true};
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
         const struct sl_contender *r = g->contenders[i];
-        out.standbys += role_of(l, r, g) == SL_ROLE_STANDBY;
-        out.answering |= (uint32_t)(role_of(l, r, g) != SL_ROLE_NONE) << i;
-        count_owner(e, r, g, &out);
+        out.standbys += contender_role(l, r, g) == SL_ROLE_STANDBY;
+        out.answering |= (uint32_t)(contender_role(l, r, g) != SL_ROLE_NONE) << i;
+        check_competing_owner(e, r, g, &out);
         if (!may_compete(l, r, g))
             continue;
         out.is_contested = true;
@@ -173,10 +182,10 @@ struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl
         out.is_silent |= r->silent_ns != 0 && l->now_ns - r->silent_ns > l->promise_ns / 4;
         out.round_trip_ns = sl_lease_most(out.round_trip_ns, r->round_trip_ns);
     }
-    /* A witness may be a candidate by its own file. */
+    /* A voter may be a candidate in its own configuration. */
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
         if (sl_group_candidate(g, v->id) == SL_LEASE_NOBODY)
-            count_owner(e, &v->as_contender, g, &out);
+            check_competing_owner(e, &v->as_contender, g, &out);
     }
     return out;
 }

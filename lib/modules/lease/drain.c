@@ -44,8 +44,10 @@ static enum coverage contender_coverage(const struct sl_engine *e, const struct 
                           sl_lease_is_newer(r->number, l->drain.last_stale_number);
     if (!is_fresh)
         return sl_word_is_live(sl_view_word(e->view, r->id)) ? COVERAGE_UNKNOWN : COVERAGE_NONE;
-    /* An impaired rival may be unable to carry traffic. It still counts for an impaired node, or a
-     * fault that all candidates share would prevent every drain. */
+    /*
+     * An impaired contender may be unable to carry traffic. It still counts for an impaired node,
+     * or a fault that all candidates share would prevent every drain.
+     */
     if (sl_group_bits_has(&r->impaired, group) && !l->groups[group].was_impaired)
         return COVERAGE_NONE;
     switch (r->roles[group]) {
@@ -104,7 +106,7 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
                                      : l->drain.deadline_ns;
     const bool is_overdue = coverage != COVERAGE_SERVED && l->now_ns >= deadline_ns;
     if (l->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY) {
-        /* A standby that misses the HANDOVER finds the group free within one promise. */
+        /* A standby that misses the HANDOVER finds the group free within one lease duration. */
         enter_phase(l, SL_DRAIN_RELEASED, sl_lease_least(2 * l->promise_ns, PHASE_TIMEOUT_NS));
     } else if (coverage == COVERAGE_NONE || is_overdue) {
         l->drain.phase = SL_DRAIN_REFUSED;

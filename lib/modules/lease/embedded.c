@@ -33,11 +33,11 @@ unsigned sl_owner_list(const struct sl_node *node, struct sl_owner_report *out, 
     return groups;
 }
 
-int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t why,
+int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, uint32_t reason,
                          bool is_present)
 {
-    const struct sl_owner_blocker obstacle = {group, why, is_present};
-    return sl_node_run(node, now_ns, sl_ownership_set_blocker, &obstacle, sizeof(obstacle));
+    const struct sl_owner_blocker blocker = {group, reason, is_present};
+    return sl_node_run(node, now_ns, sl_ownership_set_blocker, &blocker, sizeof(blocker));
 }
 
 int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to)
@@ -50,12 +50,11 @@ int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, co
     return sl_node_run(node, now_ns, sl_ownership_move, &move, sizeof(move));
 }
 
-int sl_owner_set_voters(struct sl_node *node, uint64_t now_ns,
-                        const struct sl_owner_voters *witnesses)
+int sl_owner_set_voters(struct sl_node *node, uint64_t now_ns, const struct sl_owner_voters *voters)
 {
-    if (witnesses == NULL)
+    if (voters == NULL)
         return -EINVAL;
-    return sl_node_run(node, now_ns, sl_ownership_set_voters, witnesses, sizeof(*witnesses));
+    return sl_node_run(node, now_ns, sl_ownership_set_voters, voters, sizeof(*voters));
 }
 
 int sl_owner_report_snapshot(struct sl_node *node, uint64_t now_ns)

@@ -11,8 +11,8 @@ bool sl_lease_find_endpoint(const struct sl_engine *e, uint64_t id, struct sl_en
     return sl_endpoint_is_set(endpoint);
 }
 
-static void send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
-                 const struct sl_endpoint *to)
+static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t bytes, uint64_t id,
+                        const struct sl_endpoint *to)
 {
     struct sl_buffer buffer;
     uint32_t length;
@@ -29,17 +29,17 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
                    const struct sl_endpoint *to)
 {
     const uint32_t slot = e->planes != NULL ? sl_view_find(e->view, id, NULL) : SL_SLOT_NONE;
-    send(e, record, bytes, id, to);
+    send_record(e, record, bytes, id, to);
     if (slot == SL_SLOT_NONE)
         return;
     const struct sl_endpoint other = sl_engine_endpoint_in(e, slot, to->plane ^ 1u);
     if (sl_endpoint_is_set(&other))
-        send(e, record, bytes, id, &other);
+        send_record(e, record, bytes, id, &other);
 }
 
-/* An unvalidated address gets a GRANT like any other answer: a short one, within the byte cap. */
-static void answer_unvalidated(struct sl_engine *e, const struct sl_input *input,
-                               struct sl_grant *grant)
+/* A GRANT to an unvalidated address is subject to the amplification and bandwidth limits. */
+static void reply_unvalidated(struct sl_engine *e, const struct sl_input *input,
+                              struct sl_grant *grant)
 {
     struct sl_buffer buffer;
     uint32_t length;
@@ -55,7 +55,8 @@ static void answer_unvalidated(struct sl_engine *e, const struct sl_input *input
     sl_engine_answer(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
 }
 
-static void answer(struct sl_engine *e, const struct sl_input *input, const struct sl_ask *ask)
+static void reply_to_ask(struct sl_engine *e, const struct sl_input *input,
+                         const struct sl_ask *ask)
 {
     struct sl_grant grant;
     uint8_t record[SL_GRANT_BYTES_MAX];
@@ -63,21 +64,23 @@ static void answer(struct sl_engine *e, const struct sl_input *input, const stru
     if (!sl_voter_answer(e, id, ask, &grant))
         return;
     if (sl_engine_is_from_validated(e, input))
-        send(e, record, sl_grant_write(record, &grant), id, &input->from);
+        send_record(e, record, sl_grant_write(record, &grant), id, &input->from);
     else
-        answer_unvalidated(e, input, &grant);
+        reply_unvalidated(e, input, &grant);
 }
 
 /* Modeled CPU times; see the table in SECURITY.md. */
 #define COST_FRAME_NS      3000ull
 #define COST_COMPARISON_NS 2ull /* of two group IDs */
 
-/* Percent of a core. A witness that does not configure a group counts its candidates as
- * bystanders, so their budget has to carry SL_OWNER_ASKERS_MAX honest ones. */
+/*
+ * CPU budgets, in percent of a core. Candidates of groups that a voter has not configured count as
+ * bystanders, so that budget must support SL_OWNER_ASKERS_MAX honest ones.
+ */
 #define PEER_PERCENT      40
 #define BYSTANDER_PERCENT 10
 
-static struct sl_cpu_account account_of(struct sl_lease *l, uint64_t id)
+static struct sl_cpu_account sender_cpu_account(struct sl_lease *l, uint64_t id)
 {
     bool is_peer = sl_voters_find(l, id) != NULL;
     for (uint32_t i = 0; !is_peer && i < l->config->group_count; i++)
@@ -87,16 +90,19 @@ static struct sl_cpu_account account_of(struct sl_lease *l, uint64_t id)
     return (struct sl_cpu_account){&l->bystander_budget, BYSTANDER_PERCENT, id};
 }
 
-/* A frame can cause a turn, in which each configured group may scan all promises. */
+/* A frame can trigger an update, in which each configured group may scan the whole vote table. */
 static uint64_t frame_cost_ns(const struct sl_lease *l)
 {
     return COST_FRAME_NS +
            COST_COMPARISON_NS * l->config->group_count * (l->promises.count + SL_OWNER_GROUPS_MAX);
 }
 
-/* Returns why the record is dropped, or SL_DROP_COUNT. A GRANT names its receiver by its life. */
-static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *input,
-                                struct sl_cpu_account account)
+/*
+ * Return a drop reason, or SL_DROP_COUNT on success. A GRANT is addressed by instance ID instead of
+ * member ID.
+ */
+static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *input,
+                                  struct sl_cpu_account account)
 {
     const uint64_t id = input->header.sender_id;
     union {
@@ -110,7 +116,7 @@ static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *inpu
         sl_cpu_charge(account, e->now_ns,
                       COST_COMPARISON_NS * sl_voter_max_comparisons(e->lease, id, &record.ask));
         sl_contenders_note_ask(e->lease, id, &record.ask);
-        answer(e, input, &record.ask);
+        reply_to_ask(e, input, &record.ask);
     } else if (sl_grant_read(input->records, input->records_bytes, &record.grant)) {
         sl_asking_take(e, id, &record.grant);
     } else if (sl_handover_read(input->records, input->records_bytes, &record.handover)) {
@@ -125,24 +131,23 @@ static enum sl_drop take_record(struct sl_engine *e, const struct sl_input *inpu
 
 bool sl_lease_take(struct sl_engine *e, const struct sl_input *input)
 {
-    /* Any holder of the group key can seal a frame in another member's name. */
+    /* Any holder of the cluster key can impersonate another member. */
     if (e->lease == NULL || input->header.sender_id == e->self_id ||
         (input->is_by_group && e->evidence.is_signed)) {
         sl_engine_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
-    const struct sl_cpu_account account = account_of(e->lease, input->header.sender_id);
+    const struct sl_cpu_account account = sender_cpu_account(e->lease, input->header.sender_id);
     if (!sl_work_admit(e, account, frame_cost_ns(e->lease)))
         return false;
     sl_count(&e->stats.vip_rx_bytes, SL_HEADER_BYTES + input->records_bytes);
     sl_lease_read_clock(e->lease);
-    const enum sl_drop refused = take_record(e, input, account);
+    const enum sl_drop refused = handle_record(e, input, account);
     if (refused != SL_DROP_COUNT) {
         sl_engine_drop(e, refused);
         return false;
     }
-    /* Another node's ASK changes only reports, and a candidate has its next turn within a promise.
-     */
+    /* An ASK affects only reports, and a candidate updates those within a lease duration anyway. */
     const bool is_ask = input->records[0] == SL_RECORD_ASK;
     if (!is_ask || !e->lease->is_candidate)
         sl_lease_turn(e);

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* How a group is known on the wire: by its name and by each of its addresses (WIRE.md, "Leases").
- * Pure functions, any thread. */
+/* The wire identifier of a group, derived from its name and addresses (lib/wire/WIRE.md). */
 #include <stdbool.h>
 #include <string.h>
 
@@ -13,7 +12,7 @@
 
 struct sl_group_id {
     uint32_t name;   /* never 0 */
-    uint32_t v4, v6; /* 0: the group has no such address */
+    uint32_t v4, v6; /* 0 if the group has no address of that family */
 };
 
 static inline bool sl_group_has_v6(const struct sl_owner_group *g)
@@ -41,8 +40,10 @@ static inline bool sl_group_ids_equal(const struct sl_group_id *a, const struct 
     return a->name == b->name && a->v4 == b->v4 && a->v6 == b->v6;
 }
 
-/* Do the groups share their name or an address? Then they must not have different owners. Two
- * hashes that are equal by chance only forbid too much. */
+/*
+ * Return true if the groups share a name or an address, and so must not have different owners. A
+ * hash collision is safe: it can only prevent ownership.
+ */
 static inline bool sl_group_ids_overlap(const struct sl_group_id *a, const struct sl_group_id *b)
 {
     return a->name == b->name || (a->v4 != 0 && a->v4 == b->v4) || (a->v6 != 0 && a->v6 == b->v6);

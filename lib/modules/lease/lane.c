@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames of leases go to the engine at once. They do not count towards the byte cap, so no other
- * traffic delays a renewal, and a witness of many candidates has as many bytes left as any member.
- * Only their sender's share limits them. */
+/*
+ * Fast-path handling of lease frames, which go to the engine as urgent. Only the per-sender quota
+ * applies. They are exempt from the bandwidth limit, so other traffic cannot delay a renewal and a
+ * busy voter keeps its gossip budget.
+ */
 #include "lib/fastpath/frame_ctx_private.h"
 
 enum sl_verdict sl_frame_ctx_take_lease(struct sl_frame_ctx *ctx)
@@ -16,6 +18,6 @@ enum sl_verdict sl_frame_ctx_take_lease(struct sl_frame_ctx *ctx)
     if (!sl_frame_ctx_keep(ctx, record, sl_be16_load(record + 2)))
         return sl_frame_ctx_drop(ctx, SL_DROP_LEASE_REJECTED);
     ctx->urgent = true;
-    ctx->is_load_low = true; /* the engine has no bytes to charge for it */
+    ctx->is_load_low = true; /* so that the engine does not charge it to the bandwidth limit */
     return SL_VERDICT_DONE;
 }

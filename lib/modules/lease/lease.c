@@ -1,29 +1,29 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A node's leases: their reports, groups, beginning and turn, and the host's commands. */
+/* The lease module: status reports, group state transitions, the update loop, and host commands. */
 #include <errno.h>
 
 #include "lib/base/refuse.h"
 #include "lib/gossip/detect/probe.h"
 #include "lib/modules/lease/lease_private.h"
 
-/* ---- what the host and other threads learn of groups and witnesses ---- */
+/* ---- Reports, readable from any thread ---- */
 
-static void put(uint64_t *field, uint64_t value)
+static void store_relaxed(uint64_t *field, uint64_t value)
 {
     __atomic_store_n(field, value, __ATOMIC_RELAXED);
 }
 
-static uint64_t get(const uint64_t *field)
+static uint64_t load_relaxed(const uint64_t *field)
 {
     return __atomic_load_n(field, __ATOMIC_RELAXED);
 }
 
 static void report_event(struct sl_engine *e, const struct sl_group *g, enum sl_event_type type,
-                         uint64_t id, enum sl_owner_reason why)
+                         uint64_t id, enum sl_owner_reason reason)
 {
     uint64_t word = 0;
     const uint32_t slot = sl_view_find(e->view, id, &word), candidate = sl_group_candidate(g, id);
-    const char *text = sl_owner_reason_name(why);
+    const char *text = sl_owner_reason_name(reason);
     const struct sl_event event = {
         .type = type,
         .id = id,
@@ -42,33 +42,33 @@ void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
                      uint64_t until_ns)
 {
     struct sl_owner_report *r = &g->report;
-    put(&r->votes, votes);
-    put(&r->until_ns, until_ns);
+    store_relaxed(&r->votes, votes);
+    store_relaxed(&r->until_ns, until_ns);
     if (r->owner_id == owner_id)
         return;
-    put(&r->owner_id, owner_id);
-    put(&r->owner, sl_group_candidate(g, owner_id));
-    put(&r->since_ns, e->lease->now_ns);
-    put(&r->changes, r->changes + 1);
+    store_relaxed(&r->owner_id, owner_id);
+    store_relaxed(&r->owner, sl_group_candidate(g, owner_id));
+    store_relaxed(&r->since_ns, e->lease->now_ns);
+    store_relaxed(&r->changes, r->changes + 1);
     if (owner_id != 0)
         g->last_owner_id = owner_id;
     if (owner_id != 0 && owner_id != e->self_id)
         report_event(e, g, SL_EVENT_VIP_MOVED, owner_id, SL_OWNER_STANDBY);
 }
 
-void sl_report_why(struct sl_group *g, enum sl_owner_reason why)
+void sl_report_why(struct sl_group *g, enum sl_owner_reason reason)
 {
-    put(&g->report.reason, why);
+    store_relaxed(&g->report.reason, reason);
 }
 
 void sl_report_voters(struct sl_lease *l)
 {
     for (uint32_t i = 0; i < l->voter_count; i++) {
         const struct sl_voter *v = &l->voters[i];
-        put(&l->reports[i].id, v->id);
-        put(&l->reports[i].answered_ns, v->heard_ns);
-        put(&l->reports[i].round_trip_ns, v->round_trip_ns);
-        put(&l->reports[i].version, v->version);
+        store_relaxed(&l->reports[i].id, v->id);
+        store_relaxed(&l->reports[i].answered_ns, v->heard_ns);
+        store_relaxed(&l->reports[i].round_trip_ns, v->round_trip_ns);
+        store_relaxed(&l->reports[i].version, v->version);
     }
     __atomic_store_n(&l->report_count, l->voter_count, __ATOMIC_RELEASE);
 }
@@ -80,14 +80,14 @@ uint32_t sl_ownership_list(const struct sl_engine *e,
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_owner_report *r = &e->lease->groups[i].report;
         out[i] = (struct sl_owner_report){
-            .reason = get(&r->reason),
-            .owner_id = get(&r->owner_id),
-            .owner = get(&r->owner),
-            .since_ns = get(&r->since_ns),
-            .until_ns = get(&r->until_ns),
-            .votes = get(&r->votes),
-            .changes = get(&r->changes),
-            .standbys = get(&r->standbys),
+            .reason = load_relaxed(&r->reason),
+            .owner_id = load_relaxed(&r->owner_id),
+            .owner = load_relaxed(&r->owner),
+            .since_ns = load_relaxed(&r->since_ns),
+            .until_ns = load_relaxed(&r->until_ns),
+            .votes = load_relaxed(&r->votes),
+            .changes = load_relaxed(&r->changes),
+            .standbys = load_relaxed(&r->standbys),
         };
     }
     return count;
@@ -100,8 +100,9 @@ uint32_t sl_ownership_voters(const struct sl_engine *e,
         e->lease == NULL ? 0 : __atomic_load_n(&e->lease->report_count, __ATOMIC_ACQUIRE);
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_owner_voter_report *r = &e->lease->reports[i];
-        out[i] = (struct sl_owner_voter_report){get(&r->id), get(&r->answered_ns),
-                                                get(&r->round_trip_ns), get(&r->version)};
+        out[i] = (struct sl_owner_voter_report){load_relaxed(&r->id), load_relaxed(&r->answered_ns),
+                                                load_relaxed(&r->round_trip_ns),
+                                                load_relaxed(&r->version)};
     }
     return count;
 }
@@ -112,10 +113,9 @@ const uint64_t *sl_ownership_deadline(const struct sl_engine *e, uint32_t group)
     return &e->lease->groups[group].until_ns;
 }
 
-/* ---- one group: its candidates, and how this node takes it and gives it up ---- */
+/* ---- Group state ---- */
 
-static void group_start(struct sl_engine *e, struct sl_group *g,
-                        const struct sl_owner_group *config)
+static void init_group(struct sl_engine *e, struct sl_group *g, const struct sl_owner_group *config)
 {
     g->config = config;
     g->id = sl_group_id_of(&e->cluster, config);
@@ -150,7 +150,10 @@ bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t t
     return a->priority != b->priority ? a->priority > b->priority : strcmp(a->name, b->name) < 0;
 }
 
-/* The view only orders the candidates. If it is wrong, two ask at once, or one waits a step. */
+/*
+ * The view only staggers attempts. If it is wrong, two candidates collide or one waits an extra
+ * step.
+ */
 void sl_group_plan_try(struct sl_engine *e, struct sl_group *g)
 {
     const struct sl_lease *l = e->lease;
@@ -205,37 +208,37 @@ static void set_deadline(struct sl_lease *l, struct sl_group *g, uint64_t until_
 }
 
 void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
-                    enum sl_owner_reason why)
+                    enum sl_owner_reason reason)
 {
     const bool is_new = g->until_ns == 0;
     if (until_ns > g->until_ns)
         set_deadline(e->lease, g, until_ns);
-    sl_report_why(g, why);
-    g->was_elected |= why == SL_OWNER_MAJORITY;
+    sl_report_why(g, reason);
+    g->was_elected |= reason == SL_OWNER_MAJORITY;
     if (!is_new)
         return;
     SL_STAT(e, vip_acquisitions);
     SL_STAT(e, vip_groups_owned);
     sl_report_owner(e, g, e->self_id, 0, until_ns);
-    report_event(e, g, SL_EVENT_VIP_ACQUIRED, e->self_id, why);
+    report_event(e, g, SL_EVENT_VIP_ACQUIRED, e->self_id, reason);
 }
 
-void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason why)
+void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason)
 {
     if (g->until_ns == 0)
         return;
     set_deadline(e->lease, g, 0);
     __atomic_store_n(&e->stats.vip_groups_owned, e->stats.vip_groups_owned - 1, __ATOMIC_RELAXED);
-    sl_count(&e->stats.vip_leases_expired, why == SL_OWNER_EXPIRED);
+    sl_count(&e->stats.vip_leases_expired, reason == SL_OWNER_EXPIRED);
     sl_report_why(g, SL_OWNER_REQUESTING);
     sl_report_owner(e, g, 0, 0, 0);
-    report_event(e, g, SL_EVENT_VIP_RELEASED, e->self_id, why);
+    report_event(e, g, SL_EVENT_VIP_RELEASED, e->self_id, reason);
 }
 
-void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason why)
+void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason)
 {
     struct sl_lease *l = e->lease;
-    sl_group_close(e, g, why);
+    sl_group_close(e, g, reason);
     g->is_wanted = false;
     for (uint32_t i = 0; i < l->voter_count; i++)
         l->voters[i].valid_ns[sl_lease_index(l, g)] = 0;
@@ -243,15 +246,15 @@ void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason
     l->repeats = SL_LEASE_SENDS;
 }
 
-/* ---- the turn of all groups, and the host's commands ---- */
+/* ---- Update loop and commands ---- */
 
 void sl_lease_read_clock(struct sl_lease *l)
 {
     l->now_ns = l->config->read_clock(l->config->context);
 }
 
-/* Nothing of an earlier life is known, and nothing that it was promised counts. */
-static void begin_life(struct sl_engine *e)
+/* A new instance inherits no votes, and grants none until all earlier ones must have expired. */
+static void start_instance(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     sl_random_stir(&e->random, l->now_ns ^ e->wall_us);
@@ -261,7 +264,7 @@ static void begin_life(struct sl_engine *e)
     l->must_ask = true;
 }
 
-static void start(struct sl_engine *e)
+static void start_module(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     if (l == NULL)
@@ -273,10 +276,10 @@ static void start(struct sl_engine *e)
     l->promise_ns = c->lease_duration_ns != 0
                         ? c->lease_duration_ns
                         : sl_ownership_usual_lease_duration_ns(e->config.max_pause_ns);
-    begin_life(e);
+    start_instance(e);
     sl_voters_set(e, &c->voters);
     for (uint32_t i = 0; i < c->group_count; i++) {
-        group_start(e, &l->groups[i], &c->groups[i]);
+        init_group(e, &l->groups[i], &c->groups[i]);
         l->is_candidate |= l->groups[i].self != SL_LEASE_NOBODY;
     }
     sl_voter_start(l);
@@ -284,9 +287,11 @@ static void start(struct sl_engine *e)
     sl_timer_set(&e->timers, &l->timer, e->now_ns);
 }
 
-/* Reports a group of which this node is no candidate. The node knows the witnesses' answers only if
- * it asks for other groups, and else its own promise. */
-static void watch(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
+/*
+ * Report the owner of a group for which this node is not a candidate. Use the voters' replies if it
+ * has any, or else its own vote.
+ */
+static void observe_group(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
 {
     const struct sl_lease *l = e->lease;
     const struct sl_asker *holder = sl_voter_holder(l, sl_lease_index(l, g), NULL);
@@ -301,7 +306,7 @@ static void watch(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *
     }
 }
 
-static struct sl_lease_due decide(struct sl_engine *e)
+static struct sl_lease_due update_groups(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     struct sl_lease_due due = {SL_LEASE_NEVER, SL_LEASE_NEVER};
@@ -309,7 +314,7 @@ static struct sl_lease_due decide(struct sl_engine *e)
     sl_drain_advance(e, &due);
     for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         if (g->self == SL_LEASE_NOBODY)
-            watch(e, g, &due);
+            observe_group(e, g, &due);
         else
             sl_candidate_decide(e, g, &due);
     }
@@ -324,16 +329,16 @@ void sl_lease_turn(struct sl_engine *e)
     if (e->phase == SL_PHASE_LEFT)
         return;
     sl_lease_read_clock(l);
-    struct sl_lease_due due = decide(e);
+    struct sl_lease_due due = update_groups(e);
     if (due.ask_ns <= l->now_ns) {
         sl_asking_send(e);
-        due = decide(e);
+        due = update_groups(e);
     }
     if (l->notes_ns != 0 && l->notes_ns <= l->now_ns)
         sl_handover_send(e);
     sl_report_voters(l);
 
-    /* The engine's clock only wakes this room, so the two clocks need not agree. */
+    /* The timer is set with a relative delay, so the lease and engine clocks need not agree. */
     uint64_t next_ns = sl_lease_least(due.ask_ns, due.turn_ns);
     next_ns = l->notes_ns != 0 ? sl_lease_least(next_ns, l->notes_ns) : next_ns;
     if (next_ns == SL_LEASE_NEVER)
@@ -343,8 +348,8 @@ void sl_lease_turn(struct sl_engine *e)
                      e->now_ns + (next_ns > l->now_ns ? next_ns - l->now_ns : 1));
 }
 
-/* Are frames still to be sent that hand a group over? */
-static bool hands_over(const struct sl_engine *e)
+/* Return true if a release or HANDOVER still has transmissions pending. */
+static bool is_handover_pending(const struct sl_engine *e)
 {
     return e->lease->repeats > 0 || e->lease->notes_ns != 0;
 }
@@ -370,9 +375,9 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
         (o->group >= count && o->group != SL_OWNER_ALL_GROUPS))
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {
-        uint32_t *obstacles = &e->lease->groups[i].obstacles;
+        uint32_t *blockers = &e->lease->groups[i].obstacles;
         if (o->group == i || o->group == SL_OWNER_ALL_GROUPS)
-            *obstacles = o->is_present ? *obstacles | 1u << o->why : *obstacles & ~(1u << o->why);
+            *blockers = o->is_present ? *blockers | 1u << o->why : *blockers & ~(1u << o->why);
     }
     sl_lease_turn(e);
     return 0;
@@ -407,15 +412,15 @@ int sl_ownership_note_snapshot(struct sl_engine *e, uint64_t now_ns, const void 
     }
     for (uint32_t i = 0; i < l->voter_count; i++)
         l->voters[i].asked_ns = 0;
-    begin_life(e);
+    start_instance(e);
     sl_lease_turn(e);
     return 0;
 }
 
 /* ---- the module ---- */
 
-/* Witnesses refuse an ASK whose groups overlap, even if only their hashes do. */
-static int check_hash_collisions(const struct sl_config *c, char *why, size_t why_bytes)
+/* Voters reject an ASK whose groups overlap, even if only their hashes do. */
+static int check_hash_collisions(const struct sl_config *c, char *errbuf, size_t errbuf_size)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(c->cluster_name);
     const struct sl_owner_group *groups = c->ownership->groups;
@@ -424,7 +429,7 @@ static int check_hash_collisions(const struct sl_config *c, char *why, size_t wh
         ids[i] = sl_group_id_of(&cluster, &groups[i]);
         for (uint32_t k = 0; k < i; k++) {
             if (sl_group_ids_overlap(&ids[i], &ids[k]))
-                return sl_refuse(EINVAL, why, why_bytes,
+                return sl_refuse(EINVAL, errbuf, errbuf_size,
                                  "the names or IPv6 addresses of groups '%s' and '%s' have the "
                                  "same hash: change one of them",
                                  groups[k].name, groups[i].name);
@@ -433,12 +438,12 @@ static int check_hash_collisions(const struct sl_config *c, char *why, size_t wh
     return 0;
 }
 
-static int check(const struct sl_config *c, char *why, size_t why_bytes)
+static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_size)
 {
     if (c->ownership == NULL)
         return 0;
-    const int rc = sl_ownership_check(c->ownership, c->frame_bytes, why, why_bytes);
-    return rc != 0 ? rc : check_hash_collisions(c, why, why_bytes);
+    const int rc = sl_ownership_check(c->ownership, c->frame_bytes, errbuf, errbuf_size);
+    return rc != 0 ? rc : check_hash_collisions(c, errbuf, errbuf_size);
 }
 
 static uint32_t count_timers(const struct sl_config *c)
@@ -446,8 +451,8 @@ static uint32_t count_timers(const struct sl_config *c)
     return c->ownership != NULL;
 }
 
-static bool create(struct sl_engine *e, struct sl_arena *arena,
-                   const struct sl_owned_shared *shared)
+static bool create_module(struct sl_engine *e, struct sl_arena *arena,
+                          const struct sl_owned_shared *shared)
 {
     (void)shared;
     if (e->config.ownership == NULL)
@@ -456,15 +461,17 @@ static bool create(struct sl_engine *e, struct sl_arena *arena,
     return e->lease != NULL;
 }
 
-static void fire(struct sl_engine *e, uint32_t index)
+static void on_timer(struct sl_engine *e, uint32_t index)
 {
     (void)index;
     sl_lease_turn(e);
 }
 
-/* Only a validated candidate gets whole GRANTs under any load, so it must not wait for its probe.
+/*
+ * Validate the sender of an ASK immediately, because only validated candidates get full GRANTs
+ * under load.
  */
-static bool take_frame(struct sl_engine *e, const struct sl_input *input)
+static bool handle_frame(struct sl_engine *e, const struct sl_input *input)
 {
     if (!sl_lease_record_is(input->records, input->records_bytes))
         return false;
@@ -475,7 +482,7 @@ static bool take_frame(struct sl_engine *e, const struct sl_input *input)
 }
 
 /* This node may no longer be eligible. */
-static void traffic_changed(struct sl_engine *e)
+static void on_eligibility_changed(struct sl_engine *e)
 {
     if (e->lease == NULL)
         return;
@@ -489,17 +496,17 @@ static void traffic_changed(struct sl_engine *e)
 
 static bool delays_leave(const struct sl_engine *e)
 {
-    return e->lease != NULL && hands_over(e);
+    return e->lease != NULL && is_handover_pending(e);
 }
 
 const struct sl_module sl_lease_module = {
-    .check = check,
+    .check = check_config,
     .count_timers = count_timers,
-    .create = create,
-    .start = start,
-    .fire = fire,
-    .take_frame = take_frame,
-    .traffic_changed = traffic_changed,
+    .create = create_module,
+    .start = start_module,
+    .fire = on_timer,
+    .take_frame = handle_frame,
+    .traffic_changed = on_eligibility_changed,
     .prepare_service = sl_drain_prepare_service,
     .delays_leave = delays_leave,
 };

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The state of lease/, and the functions that its files share. All times are of the leases' clock.
+/*
+ * Internals of the lease module (README.md). All times are on the host's lease clock (read_clock),
+ * not the engine's.
  */
 #include "lib/gossip/node/core.h"
 #include "lib/modules/lease/frames.h"
@@ -11,78 +13,81 @@ __BEGIN_DECLS
 
 #define SL_LEASE_MS       1000000ull
 #define SL_LEASE_NEVER    UINT64_MAX
-#define SL_LEASE_ASKS     64 /* the latest ASKs, whose answers count */
-#define SL_LEASE_SENDS    3  /* copies of what hands a group over, and ASKs of one try */
+#define SL_LEASE_ASKS     64 /* window of recent ASKs whose replies are accepted */
+#define SL_LEASE_SENDS    3  /* transmissions per release, HANDOVER, or attempt */
 #define SL_LEASE_NOBODY   SL_OWNER_CANDIDATES_MAX
-#define SL_LEASE_ELIGIBLE SL_OWNER_MAJORITY /* in the place of an obstacle: there is none */
-/* No promise of an earlier life or list lasts longer. */
+#define SL_LEASE_ELIGIBLE SL_OWNER_MAJORITY /* sentinel for "no blocker" */
+/* Time after which all votes from a previous instance or voter list have expired. */
 #define SL_LEASE_WAIT_NS  SL_OWNER_LEASE_NS_MAX
 
-/* ---- this node as a witness ---- */
+/* ---- Voter state ---- */
 
-/* One life of a candidate. */
+/* One running instance of a candidate. */
 struct sl_asker {
-    uint64_t id; /* 0: the entry is free */
+    uint64_t id; /* 0 if the entry is free */
     uint64_t life;
-    uint64_t until_ns; /* end of all promises to it */
-    uint32_t number;   /* of its newest ASK */
+    uint64_t until_ns; /* expiry of all votes granted to it */
+    uint32_t number;   /* sequence number of its newest ASK */
     uint32_t count;
-    uint16_t promises[SL_OWNER_GROUPS_MAX]; /* by place in its list of groups */
+    uint16_t promises[SL_OWNER_GROUPS_MAX]; /* vote table index for each of its groups */
 };
 
-/* One group. The first entries are those of the configured groups, in their order. Entries whose
- * ids overlap are never promised to different askers at once. */
+/*
+ * This node's vote for one group. The configured groups come first, in order. Overlapping entries
+ * are never granted to different requesters at the same time.
+ */
 struct sl_vote {
     struct sl_group_id group_id;
-    bool has_overlap; /* false: no other entry's id overlaps, so no search is needed */
-    uint16_t holder;  /* 1 + index of the asker; 0: none */
-    uint16_t users;   /* askers that list it, and the configuration; 0: the entry is free */
+    bool has_overlap; /* another entry may overlap, so lookups must scan the table */
+    uint16_t holder;  /* requester index + 1, or 0 if not granted */
+    uint16_t users;   /* references from requesters and the configuration; 0 if free */
 };
 
 struct sl_granted_votes {
-    uint64_t ready_ns; /* end of the silence after a start */
-    /* The list by which this node votes. It follows the node's own once no candidate has asked by
-     * the one before, so that no order of reloads takes an owner's votes. */
+    uint64_t ready_ns; /* no votes are granted before this time */
+    /*
+     * The voter list under which this node votes. After a reload, it changes only once candidates
+     * have stopped using the old list, so nodes can reload in any order.
+     */
     uint16_t version;
     uint64_t voters_hash;
-    uint64_t in_use_ns; /* until then, a candidate that has that list may ask again */
-    uint32_t count;     /* later entries of `all` have never been used */
+    uint64_t in_use_ns; /* the list counts as in use until this time */
+    uint32_t count;     /* high-water mark of `all` */
     struct sl_asker askers[SL_OWNER_ASKERS_MAX];
     struct sl_vote all[SL_OWNER_VOTES_MAX];
 };
 
-/* ---- this node as a candidate ---- */
+/* ---- Candidate state ---- */
 
 /* What this node knows of another candidate (contenders.c). */
 struct sl_contender {
     uint64_t id, life;
-    struct sl_endpoint endpoint; /* stays when the view forgets the member */
+    struct sl_endpoint endpoint; /* retained if the member is reaped */
     bool lacks_groups;
-    uint64_t
-        same_list_ns; /* from then on it has only this node's witnesses; 0: others, or not known */
-    uint64_t silent_ns; /* when the first ASK after its last answer was sent; 0: none was */
-    uint64_t asked_ns;  /* when the ASK that brought `roles` was sent; 0: there is no answer */
-    uint32_t number;    /* of that ASK */
+    uint64_t same_list_ns; /* when its voter list counts as ours; 0 if different or unknown */
+    uint64_t silent_ns;    /* send time of the first ASK since its last reply, or 0 */
+    uint64_t asked_ns;     /* send time of the ASK that returned `roles`, or 0 */
+    uint32_t number;       /* sequence number of that ASK */
     uint64_t round_trip_ns;
     uint8_t roles[SL_OWNER_GROUPS_MAX];         /* enum sl_role, by group */
     struct sl_group_bits unconfirmed, impaired; /* as in struct sl_grant */
 };
 
-/* What this node knows of one witness. */
+/* A candidate's view of one voter. */
 struct sl_voter {
     uint64_t id;
     struct sl_contender as_contender;
     bool refuses_list;
-    bool has_agreed;       /* it has had this node's list, or the list came by a checked step */
-    uint64_t heard_ns;     /* when its newest answer came, also one with flags */
-    struct sl_grant grant; /* its newest answer without flags */
-    uint64_t asked_ns;     /* when the ASK of `grant` was sent; 0: there is no answer */
-    uint64_t answered_ns;  /* when `grant` came */
+    bool has_agreed;       /* it has accepted our list, or the list came from a checked reload */
+    uint64_t heard_ns;     /* time of its latest reply of any kind */
+    struct sl_grant grant; /* its latest reply without SL_GRANT_NO_VOTE */
+    uint64_t asked_ns;     /* send time of the ASK that returned `grant`, or 0 */
+    uint64_t answered_ns;  /* arrival time of `grant` */
     uint64_t round_trip_ns;
-    uint64_t has_list_ns; /* since when it is known to have this node's list; 0: it is not */
+    uint64_t has_list_ns; /* when it was first seen with our list, or 0 */
     uint16_t version;
-    uint8_t holders[SL_OWNER_GROUPS_MAX];   /* by group: 1 + index in `grant`; 0: it is free */
-    uint64_t valid_ns[SL_OWNER_GROUPS_MAX]; /* how long its promise of each group counts */
+    uint8_t holders[SL_OWNER_GROUPS_MAX]; /* per group: index in grant.holders + 1, or 0 if free */
+    uint64_t valid_ns[SL_OWNER_GROUPS_MAX]; /* per group: when its vote stops counting */
 };
 
 struct sl_group {
@@ -90,23 +95,23 @@ struct sl_group {
     struct sl_group_id id;
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
     uint32_t self;                                /* this node's index there, or SL_LEASE_NOBODY */
-    uint32_t obstacles;                           /* the host's */
+    uint32_t obstacles;                           /* bitmask of enum sl_owner_reason */
     struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
-    bool is_wanted;         /* ASKs ask for it */
-    uint32_t first_number;  /* answers to earlier ASKs do not count */
-    uint32_t wanted_number; /* the last ASK before the present try */
-    uint64_t wanted_ns;     /* when that try began */
+    bool is_wanted;         /* ASKs request this group */
+    uint32_t first_number;  /* replies to earlier ASKs do not count */
+    uint32_t wanted_number; /* the last ASK before the current attempt */
+    uint64_t wanted_ns;     /* start of the current attempt */
     bool was_elected;       /* it has had a majority since it began to serve */
-    uint64_t until_ns;      /* the host's deadline; 0: not served. Any thread loads it */
-    uint64_t try_ns;        /* while it is not wanted: when to ask for it; 0: not planned */
-    uint64_t try_end_ns;    /* while it is wanted and not served: when to give the votes back */
-    uint64_t rest_ns;       /* no try is planned for an earlier time */
-    uint64_t take_back_ns;  /* when to request it from a worse owner */
-    uint32_t take_backs;    /* in a row after which this node did not keep the group for long */
-    bool is_taking_back;    /* the last REQUEST was a take-back */
-    uint64_t taken_back_ns; /* when the last of these take-backs got the group */
-    uint64_t offer_ns;      /* when an owner that is impaired invites the others again */
+    uint64_t until_ns;      /* fence deadline, or 0 if not serving; read by any thread */
+    uint64_t try_ns;        /* time of the next attempt, or 0 if none is scheduled */
+    uint64_t try_end_ns;    /* when an unsuccessful attempt releases its votes */
+    uint64_t rest_ns;       /* earliest time for the next attempt */
+    uint64_t take_back_ns;  /* when to preempt a lower-priority owner */
+    uint32_t take_backs;    /* consecutive preemptions that did not last */
+    bool is_taking_back;    /* the last REQUEST was a preemption */
+    uint64_t taken_back_ns; /* when the last preemption was accepted */
+    uint64_t offer_ns;      /* when an impaired owner next offers the group */
     uint64_t last_owner_id;
     bool needs_successor; /* this node was eligible when the pending drain began */
     bool was_impaired;    /* at that time */
@@ -135,7 +140,7 @@ struct sl_drain {
     const struct sl_owner_group *blocker; /* written by the engine, read by any thread */
 };
 
-/* The check that a majority of a proposed list of witnesses is able to vote (voter.c). */
+/* A check that a majority of a proposed voter list is able to vote (voter.c). */
 struct sl_proposal {
     uint64_t voters_hash;
     uint64_t expires_ns; /* 0 if there is no proposal */
@@ -152,12 +157,12 @@ struct sl_lease {
     struct sl_timer timer;
     uint64_t now_ns, started_ns, promise_ns, life;
 
-    uint16_t version; /* of the list of witnesses */
+    uint16_t version; /* version of the voter list */
     uint64_t voters_hash;
-    uint64_t list_ns; /* since when this node has the list */
+    uint64_t list_ns; /* when the list was installed */
     uint32_t voter_count;
     struct sl_voter voters[SL_OWNER_VOTERS_MAX];
-    struct sl_contender newcomer; /* the witness that `proposal` adds, if any */
+    struct sl_contender newcomer; /* the voter that `proposal` adds, if any */
     struct sl_proposal proposal;
     uint32_t report_count; /* any thread loads it */
     struct sl_owner_voter_report reports[SL_OWNER_VOTERS_MAX];
@@ -165,41 +170,41 @@ struct sl_lease {
     struct sl_group groups[SL_OWNER_GROUPS_MAX];
     bool is_candidate, is_voter;
 
-    uint32_t number;                 /* of the latest ASK */
-    uint64_t sent_ns[SL_LEASE_ASKS]; /* by number; 0: not sent */
+    uint32_t number;                 /* sequence number of the latest ASK */
+    uint64_t sent_ns[SL_LEASE_ASKS]; /* ring indexed by sequence number; 0 if unused */
     uint64_t renew_ns;               /* when an owner sends the next ASK */
-    uint64_t step_ns;                /* longer than a round trip to any witness that answers */
-    uint64_t short_ns; /* since when too few witnesses answer; 0: a majority answers */
-    uint32_t retries;  /* waits in a row after which the ASK was not enough */
-    uint32_t repeats;  /* ASKs still to be sent because a group was given up */
+    uint64_t step_ns;  /* protocol time unit: about 1.5 times the slowest voter's RTT */
+    uint64_t short_ns; /* when a majority stopped replying, or 0 while it replies */
+    uint32_t retries;  /* backoff exponent for unsuccessful ASKs */
+    uint32_t repeats;  /* remaining ASKs that announce a release */
     bool must_ask;
-    uint64_t notes_ns; /* when to send HANDOVERs; 0: there are none */
+    uint64_t notes_ns; /* when to send queued HANDOVERs, or 0 */
 
     struct sl_drain drain;
     struct sl_granted_votes promises;
-    struct sl_cpu_budget peer_budget;      /* for configured witnesses and candidates */
+    struct sl_cpu_budget peer_budget;      /* for configured voters and candidates */
     struct sl_cpu_budget bystander_budget; /* for all other members */
     uint32_t contender_count;
     struct sl_contender contenders[SL_OWNER_GROUPS_MAX * (SL_OWNER_CANDIDATES_MAX - 1)];
 };
 
-/* What the rivals that answer say of one group. */
+/* Summary of the contenders' roles in one group. */
 struct sl_rivalry {
-    uint64_t owner_id, owner_ns; /* one that serves, and until when its answer counts; 0: none */
+    uint64_t owner_id, owner_ns; /* a serving contender and the expiry of its reply, or 0 */
     bool may_begin, must_stop;
-    bool is_contested;      /* this node needs the consent of some rivals */
-    bool is_silent;         /* one of these does not answer */
-    uint64_t round_trip_ns; /* the longest to one of these */
+    bool is_contested;      /* this node needs the consent of some contenders */
+    bool is_silent;         /* one of them is unresponsive */
+    uint64_t round_trip_ns; /* the longest RTT among them */
     uint32_t standbys;
     uint32_t answering; /* a bit for each candidate that has a role */
 };
 
-/* What the witnesses that answer say of one group. */
+/* Tally of the responsive voters for one group. */
 struct sl_votes {
     uint32_t answers;
-    uint32_t free;         /* witnesses at which the group is free, or this node's */
-    uint64_t free_ns;      /* when a majority will be free; SL_LEASE_NEVER: too few answers */
-    uint64_t contender_id; /* the other member with the most votes; 0: there is none */
+    uint32_t free;         /* voters whose vote is free or granted to this node */
+    uint64_t free_ns;      /* when a majority will be free, or SL_LEASE_NEVER without a quorum */
+    uint64_t contender_id; /* the other member with the most votes, or 0 */
     uint32_t contender_votes;
     uint64_t contender_ns; /* when the last of these votes ends */
 };
@@ -219,8 +224,10 @@ static inline uint32_t sl_lease_majority(const struct sl_lease *l)
     return l->voter_count / 2 + 1;
 }
 
-/* How long a promise counts, from the sending of its ASK. One clock may run at 0.9 and the other at
- * 1.1 of true time, and 0.8 is less than 0.9 / 1.1. */
+/*
+ * Return how long a candidate may rely on a vote, measured from sending the ASK. Clocks may run at
+ * 0.9 to 1.1 times real time, and 0.8 < 0.9 / 1.1.
+ */
 static inline uint64_t sl_lease_length_ns(const struct sl_lease *l)
 {
     return l->promise_ns / 5 * 4;
@@ -231,7 +238,10 @@ static inline uint64_t sl_lease_asked_ns(const struct sl_lease *l)
     return l->sent_ns[l->number % SL_LEASE_ASKS];
 }
 
-/* These obstacles may hit all candidates alike, and an owner that has them is better than none. */
+/*
+ * These blockers only lower a candidate's preference. They can affect all candidates at once, and
+ * an impaired owner is better than none.
+ */
 #define SL_LEASE_IMPAIRMENTS \
     (1u << SL_OWNER_NO_GATEWAY | 1u << SL_OWNER_NO_PLANE | 1u << SL_OWNER_UNREACHABLE)
 
@@ -240,19 +250,19 @@ static inline bool sl_group_is_impaired(const struct sl_group *g)
     return (g->obstacles & SL_LEASE_IMPAIRMENTS) != 0;
 }
 
-/* Numbers of ASKs wrap around. */
+/* Compare ASK sequence numbers modulo 2^32. */
 static inline bool sl_lease_is_newer(uint32_t number, uint32_t than)
 {
     return (int32_t)(number - than) > 0;
 }
 
-/* Have too few witnesses answered for this time? */
+/* Return true if no majority has been replying for at least `for_ns`. */
 static inline bool sl_lease_has_been_short(const struct sl_lease *l, uint64_t for_ns)
 {
     return l->short_ns != 0 && l->now_ns - l->short_ns >= for_ns;
 }
 
-/* Answers are missing for longer than a loss of frames explains. */
+/* Return true if the quorum has been missing for longer than packet loss would explain. */
 static inline bool sl_lease_is_isolated(const struct sl_lease *l)
 {
     return sl_lease_has_been_short(l, l->promise_ns / 2);
@@ -269,65 +279,69 @@ static inline bool sl_drain_is_pending(const struct sl_lease *l)
 }
 
 /* lease.c */
-/* Does all that is due or follows from a change of this node, and sets the timer. */
+/* Reevaluate all groups, send any frames that are due, and rearm the timer. */
 void sl_lease_turn(struct sl_engine *e);
 void sl_lease_read_clock(struct sl_lease *l);
-/* Begins a command. false: this node has no `ownership`. */
+/* Update the clocks at the start of a command. Return false if failover is not configured. */
 bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns);
 
 /* Index of the member among the candidates, or SL_LEASE_NOBODY. */
 uint32_t sl_group_candidate(const struct sl_group *g, uint64_t id);
 bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t than);
-/* Plans a try for this node's turn: each better candidate that is up asks one step earlier. */
+/* Schedule an acquisition attempt, delayed by one step per higher-priority candidate that is up. */
 void sl_group_plan_try(struct sl_engine *e, struct sl_group *g);
-/* Why this node is not eligible; SL_LEASE_ELIGIBLE: it is. */
+/* Return what prevents this node from owning the group, or SL_LEASE_ELIGIBLE. */
 enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl_group *g);
 void sl_group_want(struct sl_lease *l, struct sl_group *g);
-/* Opens the host's fence until until_ns, unless it is open for longer. */
+/* Open the fence, or extend it, until `until_ns`. The deadline is never shortened. */
 void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
-                    enum sl_owner_reason why);
+                    enum sl_owner_reason reason);
 /* Closes the host's fence. */
-void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason why);
-/* Closes the fence, and then gives the witnesses' promises back. */
-void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason why);
+void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
+/* Close the fence and then release the votes. */
+void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
 
 void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
                      uint64_t until_ns);
-void sl_report_why(struct sl_group *g, enum sl_owner_reason why);
+void sl_report_why(struct sl_group *g, enum sl_owner_reason reason);
 void sl_report_voters(struct sl_lease *l);
 
 /* voter.c */
 void sl_voter_start(struct sl_lease *l);
-/* The GRANT may name up to SL_HOLDERS_MAX holders. false: the ASK gets no answer. */
+/* Process an ASK and fill in the GRANT. Return false if no reply should be sent. */
 bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                      struct sl_grant *grant);
 /** Return an upper bound on the group IDs that sl_voter_answer() compares for this ASK. */
 uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
-/* Shortens a GRANT to one holder: several become the holder 0, until the first promise ends. */
+/* Shorten a GRANT by merging multiple holders into one with ID 0 and the earliest expiry. */
 void sl_voter_sum_up(struct sl_grant *grant);
-/* The asker to which a group, or one that overlaps with it, is promised now; NULL: none but
- * `except`. */
+/*
+ * Return a requester other than `except` that holds the vote for this group or an overlapping one,
+ * or NULL.
+ */
 const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t group,
                                        const struct sl_asker *except);
 
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
-/* NULL: the member is no witness. */
+/* Return NULL if the member is not a voter. */
 struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id);
-/* Count a reply toward the proposed list of witnesses. */
+/* Count a reply toward the proposed voter list. */
 void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_grant *grant);
-/* Updates step_ns and short_ns. */
+/* Update step_ns and quorum_lost_ns from the voters' replies. */
 void sl_voters_review(struct sl_engine *e);
 struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group);
-/* Does a witness give reason to fear that another majority, of another list, promises the group? */
+/*
+ * Return true if a voter's reply suggests that a majority of a different list may grant the group.
+ */
 bool sl_voters_object(const struct sl_lease *l, uint32_t group);
-/* When the promises of a majority end. *votes: the promises that count now. */
+/* Return when this node's majority expires, and set *votes to the number of valid votes. */
 uint64_t sl_voters_voted_until_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
 
 /* contenders.c */
 void sl_contenders_add(struct sl_lease *l, struct sl_group *g);
-/* NULL: the member is no candidate of this node's groups. */
+/* Return NULL if the member is not a candidate for any of this node's groups. */
 struct sl_contender *sl_contenders_find(struct sl_lease *l, uint64_t id);
-void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker *asker,
+void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker *requester,
                                struct sl_grant *grant);
 void sl_contenders_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
 void sl_contender_take(const struct sl_lease *l, struct sl_contender *r,
@@ -336,16 +350,19 @@ struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl
 
 /* candidate.c */
 void sl_asking_send(struct sl_engine *e);
-/* Sends `newcomer` the latest ASK by the next list, which adds it. No promise of it counts yet. */
+/*
+ * Send the latest ASK to the proposed voter, under the next list version. Its votes do not count
+ * yet.
+ */
 void sl_asking_try_newcomer(struct sl_engine *e);
 void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant);
-/* When the next ASK is due, apart from the needs of single groups. */
+/* Return when the next ASK is due, ignoring per-group deadlines. */
 uint64_t sl_asking_due_ns(const struct sl_lease *l);
 
 struct sl_lease_due {
     uint64_t ask_ns, turn_ns;
 };
-/* Decides about one group, and lowers the times in `due` to the group's needs. */
+/* Run one group's state machine, and lower the times in `due` to its next deadlines. */
 void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due);
 
 void sl_handover_send(struct sl_engine *e);

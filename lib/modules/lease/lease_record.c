@@ -2,7 +2,7 @@
 #include "lib/modules/lease/lease_record.h"
 
 #define NS_PER_MS        1000000u
-#define HAS_ROLES        0x10 /* flag of a GRANT: a count and the roles stand in front of the holders */
+#define HAS_ROLES        0x10 /* GRANT flag: a role count and the roles precede the holders */
 #define ROLE_UNCONFIRMED 0x80 /* flag in a role's byte */
 #define ROLE_IMPAIRED    0x40 /* likewise */
 

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The records of leases: ASK, GRANT and HANDOVER (WIRE.md, "Leases"). Each is the first record of a
- * GOSSIP frame. Unknown flags and further records are ignored, so later versions have room. Pure
- * functions, any thread. */
+/*
+ * Encoding of the ASK, GRANT, and HANDOVER records (lib/wire/WIRE.md). Each is the first record of
+ * a GOSSIP frame. Unknown flags and trailing records are ignored for forward compatibility.
+ * Stateless and thread-safe.
+ */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -22,19 +24,19 @@ __BEGIN_DECLS
     (SL_GRANT_BYTES + 1 + SL_OWNER_GROUPS_MAX + SL_HOLDERS_MAX * SL_HOLDER_BYTES)
 #define SL_HANDOVER_BYTES 16 /* without ids */
 
-/* A bit for each place in the candidate's list of groups. */
+/* Bitmap indexed by position in the candidate's group list. */
 struct sl_group_bits {
     uint8_t bytes[12];
 };
 
-static inline bool sl_group_bits_has(const struct sl_group_bits *bits, uint32_t place)
+static inline bool sl_group_bits_has(const struct sl_group_bits *bits, uint32_t position)
 {
-    return (bits->bytes[place / 8] & 0x80 >> place % 8) != 0;
+    return (bits->bytes[position / 8] & 0x80 >> position % 8) != 0;
 }
 
-static inline void sl_group_bits_add(struct sl_group_bits *bits, uint32_t place)
+static inline void sl_group_bits_add(struct sl_group_bits *bits, uint32_t position)
 {
-    bits->bytes[place / 8] |= (uint8_t)(0x80 >> place % 8);
+    bits->bytes[position / 8] |= (uint8_t)(0x80 >> position % 8);
 }
 
 struct sl_group_ids {
@@ -43,34 +45,33 @@ struct sl_group_ids {
 };
 
 struct sl_ask {
-    uint64_t voter_id; /* the receiver, so that a recorded ASK is of no use at another one */
-    uint64_t life;     /* random; a witness takes each life for another candidate */
+    uint64_t voter_id; /* the recipient, which prevents replay to another voter */
+    uint64_t life;     /* random; voters treat each instance as a separate candidate */
     uint32_t number;
-    uint16_t version; /* of the list of witnesses */
+    uint16_t version; /* version of the voter list */
     uint16_t lease_duration_ms;
     uint64_t voters_hash;
     struct sl_group_bits wanted;
-    struct sl_group_ids groups; /* all of this life; none unless the witness has asked for them */
+    struct sl_group_ids groups; /* sent only when the voter requests them */
 };
 
-#define SL_GRANT_SEND_GROUPS 0x02 /* the witness lacks the ids of this life's groups */
-#define SL_GRANT_OTHER_LIST  0x04 /* the witness refuses the list of witnesses */
-#define SL_GRANT_SAME_LIST   0x08 /* as a candidate, the sender has the asker's witnesses */
+#define SL_GRANT_SEND_GROUPS 0x02 /* the voter needs this instance's group IDs */
+#define SL_GRANT_OTHER_LIST  0x04 /* the voter rejects the requester's voter list */
+#define SL_GRANT_SAME_LIST   0x08 /* the sender is configured with the same voter list */
 #define SL_GRANT_NO_VOTE     (SL_GRANT_SEND_GROUPS | SL_GRANT_OTHER_LIST)
 
-/* What the sender of a GRANT does itself about a group. Of two that serve, the greater role stays.
- */
+/* The role of a GRANT's sender in a group. If two nodes serve, the higher role wins. */
 enum sl_role {
-    SL_ROLE_NONE, /* it is no candidate, or cannot serve */
+    SL_ROLE_NONE, /* not a candidate, or unable to serve */
     SL_ROLE_STANDBY,
     SL_ROLE_WANTS,
-    SL_ROLE_SERVES,    /* it began without a majority */
-    SL_ROLE_SERVES_ON, /* it has lost its majority */
-    SL_ROLE_ELECTED,   /* it serves by a majority */
+    SL_ROLE_SERVES,    /* serving, and never had a majority */
+    SL_ROLE_SERVES_ON, /* still serving after losing its majority */
+    SL_ROLE_ELECTED,   /* serving with a majority */
 };
 
 struct sl_holder {
-    uint64_t id; /* 0: the witness cannot promise these groups for another reason */
+    uint64_t id; /* 0 if the votes are withheld or several holders were merged */
     uint16_t left_ms;
     struct sl_group_bits groups;
 };
@@ -78,13 +79,13 @@ struct sl_holder {
 struct sl_grant {
     uint64_t life;
     uint32_t number;
-    uint16_t version; /* of the witness's list */
+    uint16_t version; /* version of the voter's list */
     uint8_t flags;
     uint8_t holder_count;
     struct sl_group_bits granted;
     struct sl_holder holders[SL_HOLDERS_MAX];
     uint8_t role_count;                 /* the other roles are SL_ROLE_NONE */
-    uint8_t roles[SL_OWNER_GROUPS_MAX]; /* enum sl_role, by place in the asker's list */
+    uint8_t roles[SL_OWNER_GROUPS_MAX]; /* enum sl_role, in the order of the requester's groups */
     struct sl_group_bits unconfirmed;   /* it has the lease, but its host does not serve yet */
     struct sl_group_bits impaired;      /* its gateway or plane is down, or it is unreachable */
 };
@@ -92,8 +93,8 @@ struct sl_grant {
 enum sl_handover_step {
     SL_HANDOVER_INVITE = 1, /* to a candidate: request these groups */
     SL_HANDOVER_REQUEST,    /* to the owner: give them to the sender */
-    SL_HANDOVER_YOURS,      /* to the requester: ask for them now */
-    SL_HANDOVER_FREE,       /* to all other candidates: ask for them in your turn */
+    SL_HANDOVER_YOURS,      /* to the requester: acquire them now */
+    SL_HANDOVER_FREE,       /* to all other candidates: acquire them in priority order */
     SL_HANDOVER_OFFER,      /* to all other candidates: like INVITE, unless you are impaired */
 };
 
@@ -103,19 +104,19 @@ struct sl_handover {
     struct sl_group_ids groups;
 };
 
-/* Do these bytes begin with a whole record of a lease's type? */
+/* Return true if the buffer starts with a complete lease record. */
 static inline bool sl_lease_record_is(const uint8_t *at, size_t bytes)
 {
     return bytes >= 4 && *at >= SL_RECORD_ASK && *at <= SL_RECORD_HANDOVER &&
            sl_be16_load(at + 2) >= 4 && sl_be16_load(at + 2) <= bytes;
 }
 
-/* Each reads one record of exactly `bytes` bytes. false: another type, or malformed. */
+/* Parse a record of exactly `bytes` bytes. Return false if it has another type or is malformed. */
 bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out);
 bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out);
 bool sl_handover_read(const uint8_t *at, uint32_t bytes, struct sl_handover *out);
 
-/* Each returns the bytes written. */
+/* Encode a record and return its length. */
 uint32_t sl_ask_write(uint8_t *out, const struct sl_ask *ask);
 uint32_t sl_grant_write(uint8_t *out, const struct sl_grant *grant);
 uint32_t sl_handover_write(uint8_t *out, const struct sl_handover *handover);

@@ -11,17 +11,17 @@
 /* A group, and its owner as far as this node knows. */
 struct sl_node_owner {
     uint64_t for_ns;    /* time since the owner, or the lack of one, became known */
-    uint64_t left_ns;   /* time until the lease, or the promises to the owner, end */
+    uint64_t left_ns;   /* time until the lease, or the owner's votes, expire */
     uint64_t changes;   /* times that the owner has changed */
     uint32_t why;       /* enum sl_owner_reason */
     uint32_t prefer;    /* enum sl_owner_quorum */
-    uint32_t votes;     /* witnesses that have promised the group to the owner */
-    uint32_t witnesses; /* witnesses in the list */
-    uint32_t serves;    /* 1: this node may serve the group now */
+    uint32_t votes;     /* votes held by the owner */
+    uint32_t witnesses; /* size of the voter list */
+    uint32_t serves;    /* nonzero if this node may serve the group now */
     char name[SL_NAME_BYTES_MAX + 1];
-    char owner[SL_NAME_BYTES_MAX + 1];         /* empty: none is known */
-    char address4[24], address6[56];           /* with prefix length; empty: none */
-    char candidates[SL_NODE_CANDIDATES_BYTES]; /* names, separated by blanks */
+    char owner[SL_NAME_BYTES_MAX + 1];         /* empty if unknown */
+    char address4[24], address6[56];           /* CIDR notation, or empty */
+    char candidates[SL_NODE_CANDIDATES_BYTES]; /* space-separated names */
 };
 
 struct sl_node_move {
@@ -29,12 +29,14 @@ struct sl_node_move {
     char to[SL_NAME_BYTES_MAX + 1]; /* one of its candidates */
 };
 
-/* Ports get these functions by SL_NODE_MODULE() of lib/api/node_access.h. */
+/* Accessors available through SL_NODE_MODULE(). */
 struct sl_lease_access {
-    /* Copies the groups, and returns how many. -EOPNOTSUPP: the node has none. */
+    /* Copy the groups. Return how many, or -EOPNOTSUPP if the node has none. */
     int (*owners)(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
-    /* Begins to move a group. 0: `done` gets the result of sl_ownership_move(). -ESRCH: there is no
-     * such group. */
+    /*
+     * Start moving a group; `done` receives the result of sl_ownership_move(). Return 0, or -ESRCH
+     * for an unknown group.
+     */
     int (*move)(void *context, const struct sl_node_move *move, sl_command_done_fn done,
                 void *done_context);
 };

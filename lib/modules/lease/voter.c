@@ -1,35 +1,38 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A witness promises each name and each address to one life of one candidate at a time. A candidate
- * lists the witnesses as its voters, and adds up their answers. */
+/*
+ * Voting (README.md). A voter grants each group name and address to one candidate instance at a
+ * time. This file also maintains the candidate's voter list and tallies the replies. Engine thread
+ * only.
+ */
 #include <errno.h>
 
 #include "lib/modules/lease/lease_private.h"
 
-/* Lives of one member that may have promises at once, so that one member cannot fill the tables. */
-#define LIVES_MAX 4
+/* Concurrent instances per member, so that one member cannot fill the tables. */
+#define INSTANCES_MAX 4
 
 #define NO_VOTE SL_OWNER_VOTES_MAX
 
-static uint16_t as_holder(const struct sl_granted_votes *p, const struct sl_asker *asker)
+static uint16_t encode_holder(const struct sl_granted_votes *p, const struct sl_asker *requester)
 {
-    return (uint16_t)(1 + (asker - p->askers));
+    return (uint16_t)(1 + (requester - p->askers));
 }
 
-static const struct sl_asker *holder_of(const struct sl_lease *l, const struct sl_vote *promise)
+static const struct sl_asker *unexpired_holder(const struct sl_lease *l, const struct sl_vote *vote)
 {
     const struct sl_asker *holder =
-        promise->holder == 0 ? NULL : &l->promises.askers[promise->holder - 1];
+        vote->holder == 0 ? NULL : &l->promises.askers[vote->holder - 1];
     return holder != NULL && holder->until_ns > l->now_ns ? holder : NULL;
 }
 
-const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t promise,
+const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t vote,
                                        const struct sl_asker *except)
 {
     const struct sl_granted_votes *p = &l->promises;
-    const struct sl_vote *own = &p->all[promise];
+    const struct sl_vote *own = &p->all[vote];
     const struct sl_vote *end = own->has_overlap ? p->all + p->count : own + 1;
     for (const struct sl_vote *one = own->has_overlap ? p->all : own; one < end; one++) {
-        const struct sl_asker *holder = holder_of(l, one);
+        const struct sl_asker *holder = unexpired_holder(l, one);
         if (holder != NULL && holder != except &&
             sl_group_ids_overlap(&one->group_id, &own->group_id))
             return holder;
@@ -37,39 +40,40 @@ const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t promis
     return NULL;
 }
 
-/* ---- a witness's tables ---- */
+/* ---- Vote table ---- */
 
-static void release(struct sl_granted_votes *p, const struct sl_asker *asker)
+static void release_votes(struct sl_granted_votes *p, const struct sl_asker *requester)
 {
-    for (uint32_t i = 0; i < asker->count; i++) {
-        struct sl_vote *promise = &p->all[asker->promises[i]];
-        if (promise->holder == as_holder(p, asker))
-            promise->holder = 0;
+    for (uint32_t i = 0; i < requester->count; i++) {
+        struct sl_vote *vote = &p->all[requester->promises[i]];
+        if (vote->holder == encode_holder(p, requester))
+            vote->holder = 0;
     }
 }
 
-static void forget(struct sl_granted_votes *p, struct sl_asker *asker)
+static void free_requester(struct sl_granted_votes *p, struct sl_asker *requester)
 {
-    release(p, asker);
-    for (uint32_t i = 0; i < asker->count; i++)
-        p->all[asker->promises[i]].users--;
-    *asker = (struct sl_asker){.id = 0};
+    release_votes(p, requester);
+    for (uint32_t i = 0; i < requester->count; i++)
+        p->all[requester->promises[i]].users--;
+    *requester = (struct sl_asker){.id = 0};
 }
 
-/* Forgets the askers whose promises have ended: those of the member `id`, or all if it is 0. */
-static void forget_ended(struct sl_lease *l, uint64_t id)
+/* Free the expired requesters of member `id`, or of all members if it is 0. */
+static void free_expired_requesters(struct sl_lease *l, uint64_t id)
 {
     struct sl_granted_votes *p = &l->promises;
     for (struct sl_asker *a = p->askers; a < p->askers + SL_OWNER_ASKERS_MAX; a++) {
         if (a->id != 0 && (id == 0 || a->id == id) && a->until_ns <= l->now_ns)
-            forget(p, a);
+            free_requester(p, a);
     }
 }
 
-static struct sl_asker *find_asker(struct sl_granted_votes *p, uint64_t id, uint64_t life)
+static struct sl_asker *find_requester(struct sl_granted_votes *p, uint64_t id,
+                                       uint64_t instance_id)
 {
     for (struct sl_asker *a = p->askers; a < p->askers + SL_OWNER_ASKERS_MAX; a++) {
-        if (a->id == id && a->life == life)
+        if (a->id == id && a->life == instance_id)
             return a;
     }
     return NULL;
@@ -92,7 +96,7 @@ void sl_voter_start(struct sl_lease *l)
         add_vote(&l->promises, i, &l->groups[i].id);
 }
 
-static uint32_t use_vote(struct sl_granted_votes *p, const struct sl_group_id *id)
+static uint32_t ref_vote_entry(struct sl_granted_votes *p, const struct sl_group_id *id)
 {
     uint32_t unused = p->count;
     for (uint32_t i = p->count; i-- > 0;) {
@@ -108,25 +112,26 @@ static uint32_t use_vote(struct sl_granted_votes *p, const struct sl_group_id *i
     return unused;
 }
 
-/* NULL: there is no room. */
-static struct sl_asker *add_asker(struct sl_granted_votes *p, uint64_t id, const struct sl_ask *ask)
+/* Return NULL if a table is full or the member has too many instances. */
+static struct sl_asker *add_requester(struct sl_granted_votes *p, uint64_t id,
+                                      const struct sl_ask *ask)
 {
-    struct sl_asker *asker = find_asker(p, 0, 0);
-    uint32_t lives = 0;
+    struct sl_asker *requester = find_requester(p, 0, 0);
+    uint32_t instances = 0;
     for (uint32_t i = 0; i < SL_OWNER_ASKERS_MAX; i++)
-        lives += p->askers[i].id == id;
-    if (asker == NULL || lives >= LIVES_MAX)
+        instances += p->askers[i].id == id;
+    if (requester == NULL || instances >= INSTANCES_MAX)
         return NULL;
-    *asker = (struct sl_asker){.id = id, .life = ask->life};
-    while (asker->count < ask->groups.count) {
-        const uint32_t promise = use_vote(p, &ask->groups.all[asker->count]);
-        if (promise == NO_VOTE) {
-            forget(p, asker);
+    *requester = (struct sl_asker){.id = id, .life = ask->life};
+    while (requester->count < ask->groups.count) {
+        const uint32_t vote = ref_vote_entry(p, &ask->groups.all[requester->count]);
+        if (vote == NO_VOTE) {
+            free_requester(p, requester);
             return NULL;
         }
-        asker->promises[asker->count++] = (uint16_t)promise;
+        requester->promises[requester->count++] = (uint16_t)vote;
     }
-    return asker;
+    return requester;
 }
 
 static bool has_overlapping_groups(const struct sl_group_ids *groups)
@@ -140,36 +145,39 @@ static bool has_overlapping_groups(const struct sl_group_ids *groups)
     return false;
 }
 
-static struct sl_asker *admit(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
+static struct sl_asker *admit_requester(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
-    /* No valid configuration has such a list, and each overlap costs a scan of all promises. */
+    /* No valid configuration has such a list, and each overlap costs a scan of the vote table. */
     if (has_overlapping_groups(&ask->groups))
         return NULL;
-    forget_ended(l, id);
-    struct sl_asker *asker = add_asker(&l->promises, id, ask);
-    if (asker != NULL)
-        return asker;
-    forget_ended(l, 0);
-    return add_asker(&l->promises, id, ask);
+    free_expired_requesters(l, id);
+    struct sl_asker *requester = add_requester(&l->promises, id, ask);
+    if (requester != NULL)
+        return requester;
+    free_expired_requesters(l, 0);
+    return add_requester(&l->promises, id, ask);
 }
 
-/* Each group of a new asker scans the promises twice in each of the two attempts of admit(), and
- * once for the answer. */
+/*
+ * Vote table scans per group of a new requester: two in each of admit_requester()'s two attempts,
+ * and one for the reply.
+ */
 #define ADMISSION_SCANS 5
 
 uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
-    const struct sl_asker *asker = find_asker(&l->promises, id, ask->life);
+    const struct sl_asker *requester = find_requester(&l->promises, id, ask->life);
     const uint32_t entries = l->promises.count + l->config->group_count;
-    if (asker != NULL)
-        return asker->count * entries;
+    if (requester != NULL)
+        return requester->count * entries;
     return ADMISSION_SCANS * ask->groups.count * (entries + ask->groups.count);
 }
 
-/* ---- a witness's answer ---- */
+/* ---- Replying to an ASK ---- */
 
-/* The last entry sums up all holders that find no room. */
-static void name_holder(struct sl_grant *grant, uint32_t place, uint64_t id, uint64_t left_ns)
+/* If the GRANT is full, merge further holders into its last entry. */
+static void add_holder_to_grant(struct sl_grant *grant, uint32_t position, uint64_t id,
+                                uint64_t left_ns)
 {
     const uint16_t left_ms = (uint16_t)((left_ns + SL_LEASE_MS - 1) / SL_LEASE_MS);
     struct sl_holder *h = grant->holders, *end = h + grant->holder_count;
@@ -183,7 +191,7 @@ static void name_holder(struct sl_grant *grant, uint32_t place, uint64_t id, uin
         *h = (struct sl_holder){.id = id, .left_ms = left_ms};
         grant->holder_count++;
     }
-    sl_group_bits_add(&h->groups, place);
+    sl_group_bits_add(&h->groups, position);
 }
 
 void sl_voter_sum_up(struct sl_grant *grant)
@@ -198,13 +206,13 @@ void sl_voter_sum_up(struct sl_grant *grant)
     }
 }
 
-/* Is the member a candidate of each configured group that overlaps with this one? */
-static bool may_have(const struct sl_lease *l, uint32_t promise, uint64_t id)
+/* Return true if the member is a candidate for every configured group that overlaps this one. */
+static bool is_allowed_candidate(const struct sl_lease *l, uint32_t vote, uint64_t id)
 {
-    const struct sl_vote *own = &l->promises.all[promise];
+    const struct sl_vote *own = &l->promises.all[vote];
     const uint32_t count = l->config->group_count;
     if (!own->has_overlap)
-        return promise >= count || sl_group_candidate(&l->groups[promise], id) != SL_LEASE_NOBODY;
+        return vote >= count || sl_group_candidate(&l->groups[vote], id) != SL_LEASE_NOBODY;
     for (const struct sl_group *g = l->groups; g < l->groups + count; g++) {
         if (sl_group_ids_overlap(&g->id, &own->group_id) &&
             sl_group_candidate(g, id) == SL_LEASE_NOBODY)
@@ -213,46 +221,51 @@ static bool may_have(const struct sl_lease *l, uint32_t promise, uint64_t id)
     return true;
 }
 
-static void promise(struct sl_lease *l, struct sl_asker *asker, const struct sl_ask *ask,
-                    struct sl_grant *grant)
+static void grant_votes(struct sl_lease *l, struct sl_asker *requester, const struct sl_ask *ask,
+                        struct sl_grant *grant)
 {
-    const uint64_t promise_ns = ask->lease_duration_ms * SL_LEASE_MS;
-    /* A promise that has ended must not come back with the asker's new until_ns. */
-    release(&l->promises, asker);
-    for (uint32_t place = 0; place < asker->count; place++) {
-        const uint32_t index = asker->promises[place];
-        const struct sl_asker *contender = sl_voter_holder(l, index, asker);
+    const uint64_t duration_ns = ask->lease_duration_ms * SL_LEASE_MS;
+    /* Release first, so that extending until_ns does not revive an expired vote. */
+    release_votes(&l->promises, requester);
+    for (uint32_t position = 0; position < requester->count; position++) {
+        const uint32_t index = requester->promises[position];
+        const struct sl_asker *contender = sl_voter_holder(l, index, requester);
         if (contender != NULL) {
-            name_holder(grant, place, contender->id, contender->until_ns - l->now_ns);
-        } else if (!may_have(l, index, asker->id)) {
-            name_holder(grant, place, 0, promise_ns);
-        } else if (sl_group_bits_has(&ask->wanted, place)) {
-            l->promises.all[index].holder = as_holder(&l->promises, asker);
-            sl_group_bits_add(&grant->granted, place);
+            add_holder_to_grant(grant, position, contender->id, contender->until_ns - l->now_ns);
+        } else if (!is_allowed_candidate(l, index, requester->id)) {
+            add_holder_to_grant(grant, position, 0, duration_ns);
+        } else if (sl_group_bits_has(&ask->wanted, position)) {
+            l->promises.all[index].holder = encode_holder(&l->promises, requester);
+            sl_group_bits_add(&grant->granted, position);
         }
     }
-    /* The promise for an ASK's first copy outlasts the candidate's count for all of them. */
-    if (asker->until_ns <= l->now_ns || ask->number != asker->number)
-        asker->until_ns = sl_lease_most(asker->until_ns, l->now_ns + promise_ns);
-    asker->number = ask->number;
+    /*
+     * A duplicate ASK needs no extension, because the candidate counts from when it sent the
+     * original.
+     */
+    if (requester->until_ns <= l->now_ns || ask->number != requester->number)
+        requester->until_ns = sl_lease_most(requester->until_ns, l->now_ns + duration_ns);
+    requester->number = ask->number;
 }
 
-/* Promise nothing new. Earlier promises run to their end, because the asker still counts on them.
+/*
+ * Grant nothing new. Existing votes remain until they expire, because the requester relies on them.
  */
-static void withhold(const struct sl_asker *asker, struct sl_grant *grant, uint64_t retry_ns)
+static void withhold_votes(const struct sl_asker *requester, struct sl_grant *grant,
+                           uint64_t retry_ns)
 {
-    for (uint32_t place = 0; place < asker->count; place++)
-        name_holder(grant, place, 0, retry_ns);
+    for (uint32_t position = 0; position < requester->count; position++)
+        add_holder_to_grant(grant, position, 0, retry_ns);
 }
 
-static bool wants_any(const struct sl_ask *ask)
+static bool requests_any_group(const struct sl_ask *ask)
 {
     static const struct sl_group_bits none;
     return memcmp(&ask->wanted, &none, sizeof(none)) != 0;
 }
 
-/* A witness accepts its own list, and the next version. */
-static bool accepts_list(struct sl_lease *l, const struct sl_ask *ask)
+/* A voter accepts its own list and the next version. */
+static bool accept_voter_list(struct sl_lease *l, const struct sl_ask *ask)
 {
     struct sl_granted_votes *p = &l->promises;
     if (l->now_ns >= p->in_use_ns) {
@@ -271,42 +284,44 @@ bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
 {
     struct sl_lease *l = e->lease;
     struct sl_granted_votes *p = &l->promises;
-    /* Two nodes of one name would have two votes. */
+    /* Wait until the name is known to be unique, or two nodes could cast the same vote. */
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
         return false;
-    const bool is_accepted = accepts_list(l, ask);
+    const bool is_accepted = accept_voter_list(l, ask);
     *grant = (struct sl_grant){.life = ask->life, .number = ask->number, .version = p->version};
     grant->flags |= is_accepted ? 0 : SL_GRANT_OTHER_LIST;
     grant->flags |= ask->voters_hash == l->voters_hash ? SL_GRANT_SAME_LIST : 0;
-    struct sl_asker *asker = find_asker(p, id, ask->life);
-    if (asker == NULL && ask->groups.count == 0) {
+    struct sl_asker *requester = find_requester(p, id, ask->life);
+    if (requester == NULL && ask->groups.count == 0) {
         grant->flags |= SL_GRANT_SEND_GROUPS;
         return true;
     }
-    if (asker == NULL && (asker = admit(l, id, ask)) == NULL) {
+    if (requester == NULL && (requester = admit_requester(l, id, ask)) == NULL) {
         sl_engine_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
-    sl_contenders_write_roles(e, asker, grant);
+    sl_contenders_write_roles(e, requester, grant);
     if (!is_accepted)
         return true;
-    /* A late ASK without a group must not end a later promise of that group. A copy of the
-     * newest one is answered, because it may have come by the only plane whose way back works. */
-    if (asker->until_ns > l->now_ns && sl_lease_is_newer(asker->number, ask->number))
+    /*
+     * Ignore a reordered ASK, which could release a newer vote. Reply to a duplicate of the newest,
+     * because it may have arrived on the only plane with a working return path.
+     */
+    if (requester->until_ns > l->now_ns && sl_lease_is_newer(requester->number, ask->number))
         return false;
     if (l->now_ns < p->ready_ns)
-        withhold(asker, grant, p->ready_ns - l->now_ns);
-    else if (wants_any(ask) && sl_engine_id_is_expired(e, id))
-        withhold(asker, grant, ask->lease_duration_ms * SL_LEASE_MS);
+        withhold_votes(requester, grant, p->ready_ns - l->now_ns);
+    else if (requests_any_group(ask) && sl_engine_id_is_expired(e, id))
+        withhold_votes(requester, grant, ask->lease_duration_ms * SL_LEASE_MS);
     else
-        promise(l, asker, ask, grant);
+        grant_votes(l, requester, ask, grant);
     SL_STAT(e, vip_vote_replies);
     return true;
 }
 
 /* ---- a candidate's list of voters ---- */
 
-/* Candidates ask this long after one another, unless a round trip is longer. */
+/* Minimum delay between successive candidates' attempts. Longer RTTs increase it. */
 #define STEP_NS_MIN (5 * SL_LEASE_MS)
 
 /* Bounds the age of the replies that justify a new list; allows several round trips on a WAN. */
@@ -323,7 +338,8 @@ struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id)
     return NULL;
 }
 
-static uint64_t id_at(const struct sl_engine *e, const struct sl_owner_voters *list, uint32_t i)
+static uint64_t voter_id_at(const struct sl_engine *e, const struct sl_owner_voters *list,
+                            uint32_t i)
 {
     return sl_member_id(&e->cluster, list->names[i], strlen(list->names[i]));
 }
@@ -332,11 +348,11 @@ static bool is_listed(const struct sl_engine *e, const struct sl_owner_voters *l
 {
     bool is_found = false;
     for (uint32_t i = 0; i < list->count; i++)
-        is_found |= id_at(e, list, i) == id;
+        is_found |= voter_id_at(e, list, i) == id;
     return is_found;
 }
 
-/* Witnesses that stay keep their promises, so an owner serves on. */
+/* Votes from retained voters stay valid, so an owner keeps serving. */
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
 {
     struct sl_lease *l = e->lease;
@@ -346,7 +362,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
     }
     l->voters_hash = 0;
     for (uint32_t i = 0; i < list->count; i++) {
-        const uint64_t id = id_at(e, list, i);
+        const uint64_t id = voter_id_at(e, list, i);
         struct sl_voter *found = sl_voters_find(l, id);
         if (found == NULL)
             *(found = &l->voters[l->voter_count++]) =
@@ -366,8 +382,10 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
     sl_report_voters(l);
 }
 
-/* Have all promises to candidates with the list before this one ended? Only candidates can know,
- * and only they count votes. */
+/*
+ * Return true once all votes under the previous list have expired. A non-candidate gets no replies,
+ * so it just waits.
+ */
 static bool is_list_settled(const struct sl_lease *l)
 {
     uint32_t settled = 0;
@@ -384,16 +402,18 @@ static bool has_voted_lately(const struct sl_lease *l, const struct sl_voter *v)
     return v->asked_ns != 0 && l->now_ns - v->answered_ns <= 2 * l->promise_ns;
 }
 
-/* Would the sender of this GRANT vote under the next version of the list? */
+/* Return true if the GRANT's sender would vote under the next version of the list. */
 static bool can_vote(const struct sl_lease *l, const struct sl_grant *grant, bool is_newcomer)
 {
-    /* A current witness is queried with the current list, which it refuses once it has moved on. */
+    /* An existing voter is queried with the current list, which it rejects once it has moved on. */
     if (grant->flags & SL_GRANT_OTHER_LIST)
         return grant->version > l->version + is_newcomer;
     if (grant->version < l->version || (l->is_candidate && (grant->flags & SL_GRANT_SEND_GROUPS)))
         return false;
-    /* Holder 0 means that the witness has just started or does not know this candidate, except in
-     * the last entry, where it stands for the holders that did not fit. */
+    /*
+     * Holder 0 means that the voter has just started or does not know this candidate, except in the
+     * last entry, where it stands for the holders that did not fit.
+     */
     for (uint32_t h = 0; h < grant->holder_count && h < SL_HOLDERS_MAX - 1; h++) {
         for (uint32_t i = 0; grant->holders[h].id == 0 && i < l->config->group_count; i++) {
             if (l->groups[i].self != SL_LEASE_NOBODY &&
@@ -416,7 +436,7 @@ void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_g
 }
 
 /* Start a proposal, unless one for this list is still running. */
-static void propose(struct sl_engine *e, const struct sl_owner_voters *list)
+static void start_proposal(struct sl_engine *e, const struct sl_owner_voters *list)
 {
     struct sl_lease *l = e->lease;
     struct sl_proposal next = {.expires_ns = l->now_ns + PROPOSAL_LIFETIME_NS,
@@ -424,7 +444,7 @@ static void propose(struct sl_engine *e, const struct sl_owner_voters *list)
                                .count = list->count};
     l->newcomer = (struct sl_contender){.id = 0};
     for (uint32_t i = 0; i < list->count; i++) {
-        next.ids[i] = id_at(e, list, i);
+        next.ids[i] = voter_id_at(e, list, i);
         next.voters_hash += next.ids[i];
         if (sl_voters_find(l, next.ids[i]) == NULL)
             l->newcomer.id = next.ids[i];
@@ -433,7 +453,7 @@ static void propose(struct sl_engine *e, const struct sl_owner_voters *list)
         l->proposal = next;
 }
 
-/* Return whether a majority of the proposed witnesses has replied. If not, query them again. */
+/* Return true if a majority of the proposed voters has replied. Otherwise, query them again. */
 static bool poll_proposal(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
@@ -466,7 +486,7 @@ int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *ar
         return -EINVAL;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < list->count; i++)
-        kept += sl_voters_find(l, id_at(e, list, i)) != NULL;
+        kept += sl_voters_find(l, voter_id_at(e, list, i)) != NULL;
     const uint32_t changes = list->count - kept + l->voter_count - kept;
     if (changes == 0 && list->version == l->version)
         return 0;
@@ -474,7 +494,7 @@ int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *ar
         return -EINVAL;
     if (!is_list_settled(l))
         return -EAGAIN;
-    propose(e, list);
+    start_proposal(e, list);
     if (!poll_proposal(e))
         return -EHOSTUNREACH;
     l->proposal.expires_ns = 0;
@@ -493,9 +513,9 @@ int sl_ownership_propose_voters(struct sl_engine *e, uint64_t now_ns, const void
     return sl_ownership_set_voters(e, now_ns, arguments, bytes);
 }
 
-/* ---- what the voters' answers add up to ---- */
+/* ---- Tallying votes ---- */
 
-static bool is_answering(const struct sl_lease *l, const struct sl_voter *v)
+static bool is_responsive(const struct sl_lease *l, const struct sl_voter *v)
 {
     return v->asked_ns != 0 && v->asked_ns + l->promise_ns / 2 >= sl_lease_asked_ns(l);
 }
@@ -504,24 +524,26 @@ void sl_voters_review(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     uint64_t longest_ns = 0;
-    uint32_t answers = 0, lately = 0;
+    uint32_t replies = 0, lately = 0;
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
-        answers += is_answering(l, v);
+        replies += is_responsive(l, v);
         if (!has_voted_lately(l, v))
             continue;
         lately++;
         longest_ns = sl_lease_most(longest_ns, v->round_trip_ns);
     }
     l->step_ns = sl_lease_least(sl_lease_most(longest_ns / 2 * 3, STEP_NS_MIN), l->promise_ns / 4);
-    if (answers >= sl_lease_majority(l))
+    if (replies >= sl_lease_majority(l))
         l->short_ns = 0;
     else if (l->short_ns == 0)
         l->short_ns = l->now_ns;
     __atomic_store_n(&e->stats.vip_voters_reachable, lately, __ATOMIC_RELAXED);
 }
 
-/* A node that starts cannot know how its list differs from that of a witness. A witness that has
- * agreed once has no such veto, so one that goes wrong later holds up no take-over. */
+/*
+ * A starting node cannot tell how its list differs from a voter's, so that voter has a veto. It
+ * loses the veto once it has agreed, so that a later misconfiguration cannot block failover.
+ */
 bool sl_voters_object(const struct sl_lease *l, uint32_t group)
 {
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
@@ -534,8 +556,7 @@ bool sl_voters_object(const struct sl_lease *l, uint32_t group)
     return false;
 }
 
-/* Adds a value to `count` values in rising order. */
-static void insert(uint64_t *values, uint32_t count, uint64_t value)
+static void insert_sorted(uint64_t *values, uint32_t count, uint64_t value)
 {
     for (; count > 0 && values[count - 1] > value; count--)
         values[count] = values[count - 1];
@@ -548,13 +569,13 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
     struct sl_votes votes = {.free_ns = SL_LEASE_NEVER};
     uint64_t ends_ns[SL_OWNER_VOTERS_MAX], ids[SL_OWNER_VOTERS_MAX];
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
-        if (!is_answering(l, v))
+        if (!is_responsive(l, v))
             continue;
         const struct sl_holder *h =
             v->holders[group] == 0 ? NULL : &v->grant.holders[v->holders[group] - 1];
         const uint64_t end_ns = h == NULL ? 0 : v->answered_ns + h->left_ms * SL_LEASE_MS;
         const uint64_t id = h == NULL || h->id == e->self_id ? 0 : h->id;
-        insert(ends_ns, votes.answers, end_ns);
+        insert_sorted(ends_ns, votes.answers, end_ns);
         ids[votes.answers++] = id;
         votes.free += h == NULL;
         uint32_t equal = 0;
@@ -577,7 +598,7 @@ uint64_t sl_voters_voted_until_ns(const struct sl_lease *l, uint32_t group, uint
     uint64_t ends_ns[SL_OWNER_VOTERS_MAX] = {0};
     *votes = 0;
     for (uint32_t i = 0; i < l->voter_count; i++) {
-        insert(ends_ns, i, l->voters[i].valid_ns[group]);
+        insert_sorted(ends_ns, i, l->voters[i].valid_ns[group]);
         *votes += l->voters[i].valid_ns[group] > l->now_ns;
     }
     return ends_ns[l->voter_count - sl_lease_majority(l)];
