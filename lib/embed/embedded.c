@@ -190,13 +190,13 @@ void sl_handle_end(void *handle, size_t bytes)
 static int check_callbacks(const struct sl_node_options *o, char *errbuf)
 {
     if (o->send == NULL)
-        return sl_node_refuse(errbuf, "options.send is NULL: the node must be able to send frames");
+        return sl_node_refuse(errbuf, "options.send is NULL: a send callback is required");
     if ((o->alloc_frame == NULL) != (o->free_frame == NULL))
         return sl_node_refuse(
-            errbuf, "options.alloc_frame and options.free_frame belong together: set both or none");
+            errbuf, "options.alloc_frame and options.free_frame must both be set or both be NULL");
     if ((o->allocate == NULL) != (o->release == NULL))
         return sl_node_refuse(
-            errbuf, "options.allocate and options.release belong together: set both or none");
+            errbuf, "options.allocate and options.release must both be set or both be NULL");
     return 0;
 }
 
@@ -305,7 +305,7 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
                    char errbuf[SL_ERRBUF_SIZE])
 {
     if (out == NULL)
-        return sl_node_refuse(errbuf, "the place for the node is NULL");
+        return sl_node_refuse(errbuf, "argument 'node' must not be NULL");
     *out = NULL;
     struct sl_node *node = sl_handle_create(sizeof(*node));
     struct creation c = {.node = node, .now_ns = now_ns, .errbuf = errbuf};
@@ -324,7 +324,8 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
     }
     free_node(node, c.trust);
     if (rc == -ENOTRECOVERABLE)
-        (void)sl_node_refuse(errbuf, "an assertion has failed; please report it, with the options");
+        (void)sl_node_refuse(
+            errbuf, "an internal assertion failed; please report it and include the options");
     return rc == -ENOMEM ? sl_node_lacks_memory(errbuf) : rc;
 }
 
@@ -527,9 +528,9 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRB
         return -EDEADLK;
     struct sl_key_store *sealing = node->sealing;
     if (keys == NULL)
-        return sl_node_refuse(errbuf, "the text of the keys is NULL");
+        return sl_node_refuse(errbuf, "argument 'keys' must not be NULL");
     if (sealing == NULL)
-        return sl_node_refuse(errbuf, "the node was created without keys, so it never has any");
+        return sl_node_refuse(errbuf, "cannot set keys on a node that was created without keys");
     if (sl_retire_is_pending(&sealing->ticket))
         return -EAGAIN;
     int rc = sl_node_sealing_set(sealing, keys, sl_node_now_ns(node), errbuf);

@@ -31,8 +31,7 @@ int sl_node_refuse(char *errbuf, const char *message)
 
 int sl_node_lacks_memory(char *errbuf)
 {
-    (void)sl_node_refuse(errbuf,
-                         "there is no memory; less is needed with fewer options.max_members");
+    (void)sl_node_refuse(errbuf, "out of memory; reduce options.max_members");
     return -ENOMEM;
 }
 
@@ -57,8 +56,8 @@ static int check_identity(const struct sl_config *c, char *errbuf)
         return sl_node_refuse(errbuf, "options.name is not UTF-8, or has control characters");
     if (identity.zone_bytes > 0 && !sl_name_is_valid(identity.zone, identity.zone_bytes))
         return sl_node_refuse(errbuf, "options.zone is not UTF-8, or has control characters");
-    return sl_node_refuse(errbuf, "options.v4 or v6 is not the address of one host, IPv4 in v4 and "
-                                  "IPv6 in v6");
+    return sl_node_refuse(
+        errbuf, "options.v4 or v6 is not a unicast address (use v4 for IPv4 and v6 for IPv6)");
 }
 
 static bool parse_fastprobe_tag(struct sl_fastprobe_config *fastprobe, const char *tag)
@@ -81,7 +80,7 @@ static int configure_fastprobe(const struct sl_node_options *o,
                         "longer than 63 bytes");
     }
     if (o->fast_probe_tag != NULL && !parse_fastprobe_tag(fastprobe, o->fast_probe_tag))
-        return sl_node_refuse(errbuf, "options.fast_probe_tag is no tag; write key=value");
+        return sl_node_refuse(errbuf, "invalid options.fast_probe_tag: expected key=value");
     fastprobe->interval_ns =
         o->fast_probe_interval_ns != 0 ? o->fast_probe_interval_ns : NEIGHBOR_INTERVAL_NS;
     fastprobe->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
@@ -126,10 +125,11 @@ static int build_config(const struct sl_node_options *o, struct sl_config *c,
     c->v6 = o->v6;
     c->v4.plane = c->v6.plane = 0;
     if (sl_endpoint_is_set(&o->second) && !set_second_address(c, &o->second))
-        return sl_node_refuse(errbuf, "options.second is not the address of one host");
+        return sl_node_refuse(errbuf, "options.second is not a unicast address");
     const bool is_v4 = sl_endpoint_is_v4(&o->bound);
     if (sl_endpoint_is_set(&o->bound) && !sl_endpoint_is_set(is_v4 ? &c->v4 : &c->v6))
-        return sl_node_refuse(errbuf, "the local and the advertised address must be of one family");
+        return sl_node_refuse(
+            errbuf, "the local and advertised addresses must have the same address family");
     *(is_v4 ? &c->bound_v4 : &c->bound_v6) = o->bound;
     c->has_watch = o->watch != NULL;
     if (c->has_watch && !copy_string(c->watch, sizeof(c->watch), o->watch))
@@ -137,8 +137,8 @@ static int build_config(const struct sl_node_options *o, struct sl_config *c,
     c->unsigned_for_ns = o->unsigned_for_ns;
     c->ownership = o->ownership;
     if (o->ownership != NULL && o->ownership->read_clock == NULL)
-        return sl_node_refuse(errbuf,
-                              "options.ownership->read_clock is NULL; read CLOCK_BOOTTIME there");
+        return sl_node_refuse(errbuf, "options.ownership->read_clock is NULL; set it to a function "
+                                      "that reads CLOCK_BOOTTIME");
     char scratch[SL_ERRBUF_SIZE];
     char *message = errbuf != NULL ? errbuf : scratch;
     int rc = sl_node_apply_settings(o, c, host, message);
@@ -169,7 +169,7 @@ int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_o
 {
     memset(copy, 0, sizeof(*copy));
     if (options == NULL)
-        return sl_node_refuse(errbuf, "the options are NULL");
+        return sl_node_refuse(errbuf, "argument 'options' must not be NULL");
     if (!SL_SIZED_LOAD(copy, options, 0, is_insecure))
         return sl_node_refuse(errbuf, SL_SIZE_ERROR("options.", "sl_node_options"));
     return 0;
@@ -205,7 +205,8 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
         copy->unix_time_ns = read_unix_time_ns();
     uint8_t sample;
     if (copy->random == NULL && getrandom(&sample, sizeof(sample), 0) != sizeof(sample))
-        return sl_node_refuse(errbuf, "getrandom() fails; allow it, or set options.random");
+        return sl_node_refuse(errbuf,
+                              "getrandom() failed; allow the system call, or set options.random");
     const int rc = configure_fastprobe(copy, fastprobe, errbuf);
     return rc != 0 ? rc : build_config(copy, config, fastprobe, host, errbuf);
 }

@@ -20,7 +20,7 @@ static int load_keys(struct sl_key_store *s, const char *name, const char *keys,
             sl_key_store_activate(s, now_ns);
             return 0;
         }
-        snprintf(reason, sizeof(reason), "no library can do %s on this machine", suite);
+        snprintf(reason, sizeof(reason), "no crypto library supports %s on this host", suite);
     }
     if (errbuf != NULL)
         snprintf(errbuf, SL_ERRBUF_SIZE, "%s: %.*s", name, SL_ERRBUF_SIZE - 20, reason);

@@ -18,8 +18,8 @@ static int parse_credential(const char *text, const char *option, enum sl_creden
     if (rc == 0 && out->kind == kind)
         return 0;
     if (errbuf != NULL && rc == 0)
-        snprintf(errbuf, SL_ERRBUF_SIZE, "%s: this text is of kind '%s', not '%s'", option,
-                 sl_credential_kind_name(out->kind), sl_credential_kind_name(kind));
+        snprintf(errbuf, SL_ERRBUF_SIZE, "%s: found a credential of kind '%s', expected '%s'",
+                 option, sl_credential_kind_name(out->kind), sl_credential_kind_name(kind));
     else if (errbuf != NULL)
         snprintf(errbuf, SL_ERRBUF_SIZE, "%s: %s", option, reason);
     return -EINVAL;
@@ -75,7 +75,8 @@ int sl_node_trust_create(const struct sl_node_options *o, struct sl_config *conf
     if (o->node_key == NULL && o->authority_key == NULL && o->certificate == NULL)
         return 0;
     if (!sl_ed25519_start())
-        return sl_node_refuse(errbuf, "libsodium does not start; is getrandom() filtered?");
+        return sl_node_refuse(errbuf,
+                              "cannot initialize libsodium; check that getrandom() is allowed");
     struct sl_secret_memory memory;
     if (sl_secret_memory_take(&memory, sizeof(**out)) != 0)
         return -ENOMEM;

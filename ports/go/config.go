@@ -79,7 +79,7 @@ var fieldNames = strings.NewReplacer(
 	"options.max_members", "Config.MaxMembers",
 	"options.watch", "Config.Watch",
 	"options.v4 or v6", "Config.Listen or Config.Advertise",
-	", IPv4 in v4 and IPv6 in v6", "",
+	" (use v4 for IPv4 and v6 for IPv6)", "",
 	", or set options.random", "",
 )
 

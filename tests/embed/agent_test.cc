@@ -230,7 +230,7 @@ TEST(Agent, SaysWhyItDoesNotStart)
         {"not found", [](Agent &a) { a.node.keys = nullptr, a.options.key_file = "/no/keys"; }},
         {"HOST:PORT", [](Agent &a) { a.options.listen = "127.0.0.1"; }},
         {"HOST:PORT", [](Agent &a) { a.options.listen = "[::1]:65536"; }},
-        {"one family", [](Agent &a) { a.options.advertise = "[::1]:0"; }},
+        {"same address family", [](Agent &a) { a.options.advertise = "[::1]:0"; }},
         {"options.name", [](Agent &a) { a.node.name = nullptr; }},
         {"NULL", [](Agent &a) { a.options.node = nullptr; }},
         {"kv_max_keys",

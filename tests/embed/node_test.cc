@@ -151,7 +151,7 @@ TEST(EmbeddedNode, LeavesNothingBehindWhenMemoryEnds)
         if (rc == 0)
             break;
         EXPECT_EQ(-ENOMEM, rc);
-        EXPECT_NE(nullptr, strstr(errbuf, "no memory")) << errbuf;
+        EXPECT_NE(nullptr, strstr(errbuf, "out of memory")) << errbuf;
         EXPECT_TRUE(host.blocks.empty());
     }
     EXPECT_GT(host.allowed, 0u);

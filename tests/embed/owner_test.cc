@@ -320,8 +320,8 @@ TEST_F(Owner, AWrongConfigurationIsRefusedWithASentence)
         {[&] { a.config.read_clock = nullptr; }, "CLOCK_BOOTTIME"},
         {[&] { a.config.lease_duration_ns = 99 * MS; }, "100 ms to 4 s"},
         {[&] { a.config.group_count = 91; }, "at most 90"},
-        {[&] { a.config.voters = List(1, "ab"); }, "needs 3 witnesses"},
-        {[&] { a.config.voters = List(1, "aba"); }, "'a' is named twice"},
+        {[&] { a.config.voters = List(1, "ab"); }, "needs at least 3 voters"},
+        {[&] { a.config.voters = List(1, "aba"); }, "'a' is listed twice"},
         {[&] { a.config.voters.version = 0; }, "version"},
         {[&] { a.config.size_bytes = 0; }, "ownership->size_bytes"},
         {[&] { a.group.size_bytes += 8; }, "groups[0].size_bytes"},
@@ -329,9 +329,9 @@ TEST_F(Owner, AWrongConfigurationIsRefusedWithASentence)
         {[&] { a.group.candidate_count = 0; }, "0 candidates"},
         {[&] { a.group.candidates[1].name[0] = 'd'; }, "'d' twice"},
         {[&] { a.config.groups = same_v4, a.config.group_count = 2; },
-         "'y' has an address of group 'x'"},
+         "'y' has the same address as group 'x'"},
         {[&] { a.config.groups = same_v6, a.config.group_count = 2; },
-         "'y' has an address of group 'x'"},
+         "'y' has the same address as group 'x'"},
     };
     for (const auto &[spoil, sentence] : cases) {
         char errbuf[SL_ERRBUF_SIZE] = "";

@@ -91,7 +91,7 @@ TEST(EmbeddedTrust, SaysWhichCredentialIsWrong)
     };
     const Wrong wrongs[] = {
         {"options.node_key: ", [](Certified &h) { h.options.node_key = "nonsense"; }},
-        {"options.authority_key: this text is of kind 'node key', not 'authority'",
+        {"options.authority_key: found a credential of kind 'node key', expected 'authority'",
          [](Certified &h) { h.options.authority_key = h.options.node_key; }},
         {"options.certificate also needs", [](Certified &h) { h.options.node_key = nullptr; }},
         {"options.certificate also needs", [](Certified &h) { h.options.authority_key = nullptr; }},

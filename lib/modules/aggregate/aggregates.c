@@ -252,7 +252,7 @@ static const char prefix[] = SL_RESERVED_PREFIX "want/";
 #define PREFIX_BYTES (sizeof(prefix) - 1)
 
 _Static_assert(PREFIX_BYTES + SL_AGGREGATE_KEY_BYTES_MAX == SL_KEY_BYTES_MAX,
-               "the prefix leaves this room");
+               "the prefix and the longest key must fill a key exactly");
 
 /* Return the key's entry, or else a free entry, or NULL if the table is full. */
 static struct sl_interest *find_interest(const struct sl_engine *e, const char *key,

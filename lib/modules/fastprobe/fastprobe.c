@@ -489,9 +489,9 @@ static void format_limit_reason(char *out, size_t out_bytes,
                                 const struct sl_fastprobe_config *fastprobe)
 {
     if (bandwidth_divisor(fastprobe) == FASTPROBE_CAP_SHARE)
-        snprintf(out, out_bytes, "may take a quarter");
+        snprintf(out, out_bytes, "may use only a quarter of the limit");
     else
-        snprintf(out, out_bytes, "may all come to one of %" PRIu32 " workers", fastprobe->lanes);
+        snprintf(out, out_bytes, "may all arrive at one of %" PRIu32 " workers", fastprobe->lanes);
 }
 
 static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_size)
@@ -516,8 +516,8 @@ static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_s
     sl_bound_write(interval, sizeof(interval), fastprobe->interval_ns, SL_BOUND_TIME);
     format_limit_reason(share, sizeof(share), fastprobe);
     snprintf(errbuf, errbuf_size,
-             "%s is %" PRIu32 ", must be at least %" PRIu64 ": PINGs of %" PRIu32
-             " fast neighbors every %s and their answers take %" PRIu64 " bytes a second, and %s",
+             "%s is %" PRIu32 ", must be at least %" PRIu64 ": probing %" PRIu32
+             " neighbors every %s uses %" PRIu64 " bytes per second, and probes %s",
              is_joining ? "join_bandwidth_limit" : "bandwidth_limit", cap, required, count,
              interval, required / bandwidth_divisor(fastprobe), share);
     return -EINVAL;

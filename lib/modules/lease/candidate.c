@@ -219,7 +219,7 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
 
 /* ---- Handover: coordinates timing only; ownership still requires votes ---- */
 
-_Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "note_to has a bit for each candidate");
+_Static_assert(SL_OWNER_CANDIDATES_MAX <= 8, "handover_to has a bit for each candidate");
 
 /* Steps that a former owner waits after a handover before it competes again. */
 #define HOLDOFF_STEPS 8

@@ -27,18 +27,17 @@ static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])
 static int check_voters(const struct sl_owner_voters *w, char *errbuf, size_t errbuf_size)
 {
     if (w->count == 0 || w->count > SL_OWNER_VOTERS_MAX)
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "%u witnesses are named, must be 1 to %d",
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "%u voters are configured; expected 1 to %d",
                          w->count, SL_OWNER_VOTERS_MAX);
     if (w->version == 0 || w->version > UINT16_MAX)
         return sl_refuse(EINVAL, errbuf, errbuf_size,
-                         "the version of the list of witnesses is %u, must be 1 to 65535",
-                         w->version);
+                         "invalid voters_version %u: expected 1 to 65535", w->version);
     for (uint32_t i = 0; i < w->count; i++) {
         if (!is_valid_name(w->names[i]))
-            return sl_refuse(EINVAL, errbuf, errbuf_size, "witness %u has no valid name", i + 1);
+            return sl_refuse(EINVAL, errbuf, errbuf_size, "voter %u has an invalid name", i + 1);
         for (uint32_t k = 0; k < i; k++) {
             if (strcmp(w->names[i], w->names[k]) == 0)
-                return sl_refuse(EINVAL, errbuf, errbuf_size, "witness '%s' is named twice",
+                return sl_refuse(EINVAL, errbuf, errbuf_size, "voter '%s' is listed twice",
                                  w->names[i]);
         }
     }
@@ -49,16 +48,16 @@ static int check_candidates(const struct sl_owner_group *g, char *errbuf, size_t
 {
     if (g->candidate_count == 0 || g->candidate_count > SL_OWNER_CANDIDATES_MAX)
         return sl_refuse(EINVAL, errbuf, errbuf_size,
-                         "group '%s' has %u candidates, must have 1 to %d", g->name,
+                         "group '%s' has %u candidates; expected 1 to %d", g->name,
                          g->candidate_count, SL_OWNER_CANDIDATES_MAX);
     for (uint32_t i = 0; i < g->candidate_count; i++) {
         if (!is_valid_name(g->candidates[i].name))
             return sl_refuse(EINVAL, errbuf, errbuf_size,
-                             "group '%s' has no valid name for candidate %u", g->name, i + 1);
+                             "group '%s' has an invalid name for candidate %u", g->name, i + 1);
         for (uint32_t k = 0; k < i; k++) {
             if (strcmp(g->candidates[i].name, g->candidates[k].name) == 0)
                 return sl_refuse(EINVAL, errbuf, errbuf_size,
-                                 "group '%s' names candidate '%s' twice", g->name,
+                                 "group '%s' lists candidate '%s' twice", g->name,
                                  g->candidates[i].name);
         }
     }
@@ -77,21 +76,22 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
 {
     const struct sl_owner_group *g = &c->groups[index];
     if (!is_valid_name(g->name))
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "group %u has no valid name", index + 1);
+        return sl_refuse(EINVAL, errbuf, errbuf_size, "group %u has an invalid name", index + 1);
     for (uint32_t k = 0; k < index; k++) {
         if (strcmp(g->name, c->groups[k].name) == 0)
-            return sl_refuse(EINVAL, errbuf, errbuf_size, "group '%s' is there twice", g->name);
+            return sl_refuse(EINVAL, errbuf, errbuf_size, "group '%s' is defined twice", g->name);
         if (have_common_address(g, &c->groups[k]))
-            return sl_refuse(EINVAL, errbuf, errbuf_size, "group '%s' has an address of group '%s'",
-                             g->name, c->groups[k].name);
+            return sl_refuse(EINVAL, errbuf, errbuf_size,
+                             "group '%s' has the same address as group '%s'", g->name,
+                             c->groups[k].name);
     }
     if (g->quorum > SL_QUORUM_OPTIONAL || (g->blockers & ~HOST_BLOCKERS) != 0)
         return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "group '%s' has an unknown quorum mode or blocker", g->name);
     if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < QUORUM_VOTERS_MIN)
         return sl_refuse(EINVAL, errbuf, errbuf_size,
-                         "group '%s' prefers one owner, which needs 3 witnesses or more, so that "
-                         "one may fail: name a third member, or set require_quorum = no",
+                         "group '%s' requires a quorum, which needs at least 3 voters to tolerate "
+                         "a failure: add a third voter, or set require_quorum = no",
                          g->name);
     return check_candidates(g, errbuf, errbuf_size);
 }
@@ -108,8 +108,9 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
         return sl_refuse(EINVAL, errbuf, errbuf_size,
                          "lease_duration must be 100 ms to 4 s, in whole ms");
     if (c->group_count > SL_OWNER_GROUPS_MAX)
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "there are %u groups, must be at most %d",
-                         c->group_count, SL_OWNER_GROUPS_MAX);
+        return sl_refuse(EINVAL, errbuf, errbuf_size,
+                         "%u groups are configured; expected at most %d", c->group_count,
+                         SL_OWNER_GROUPS_MAX);
     if (c->group_count > 0 && c->groups == NULL)
         return sl_refuse(EINVAL, errbuf, errbuf_size, "the array of groups is NULL");
     if (ask_bytes > frame_bytes)

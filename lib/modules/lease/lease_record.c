@@ -10,7 +10,7 @@ _Static_assert(SL_OWNER_GROUPS_MAX <= 8 * sizeof(struct sl_group_bits), "a bit f
 _Static_assert(sizeof(struct sl_group_id) == SL_GROUP_ID_BYTES, "callers size records by it");
 
 _Static_assert(SL_ASK_BYTES >= SL_GRANT_BYTES + SL_HOLDER_BYTES,
-               "an unvalidated asker gets a GRANT");
+               "a minimal GRANT must not be larger than an ASK");
 
 static uint32_t write_head(uint8_t *out, uint8_t type, uint8_t flags, uint32_t bytes)
 {

@@ -263,9 +263,9 @@ TEST_F(Options, FastNeighborsThatCannotBeAreRefusedWithAReason)
     EXPECT_EQ(
         complaint("[fast_probe]\nmembers = n2\n"),
         "FILE: [protocol] bandwidth_limit: bandwidth_limit is 100000, must be at least 175542: "
-        "PINGs of 1 "
-        "fast neighbors every 10ms and their answers take 43885 bytes a second, and may take "
-        "a quarter");
+        "probing 1 "
+        "neighbors every 10ms uses 43885 bytes per second, and probes may use only "
+        "a quarter of the limit");
     EXPECT_EQ(complaint("[fast_probe]\nsame_zone = yes\ninterval = 1s\n"),
               "FILE:10: [fast_probe] interval: interval is 1s, must be between 3ms and 50ms");
     EXPECT_EQ(complaint("[fast_probe]\ntag = router\n"),

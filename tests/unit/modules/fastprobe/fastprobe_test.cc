@@ -466,20 +466,18 @@ TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     Name("n3");
     EXPECT_NE(sl_config_check(&config, errbuf, sizeof(errbuf)), 0);
     EXPECT_STREQ(
-        errbuf,
-        "bandwidth_limit is 100000, must be at least 351085: PINGs of 2 fast neighbors every "
-        "10ms and their answers take 87771 bytes a second, and may take a quarter");
+        errbuf, "bandwidth_limit is 100000, must be at least 351085: probing 2 neighbors every "
+                "10ms uses 87771 bytes per second, and probes may use only a quarter of the limit");
     config.bandwidth_limit = config.join_bandwidth_limit = 351085;
     EXPECT_EQ(sl_config_check(&config, errbuf, sizeof(errbuf)), 0) << errbuf;
     fastprobe_.lanes = 2;
     EXPECT_EQ(sl_config_check(&config, errbuf, sizeof(errbuf)), 0) << errbuf;
     fastprobe_.lanes = 4; // each has a quarter of the cap, and one may get all PINGs
     EXPECT_NE(sl_config_check(&config, errbuf, sizeof(errbuf)), 0);
-    EXPECT_STREQ(
-        errbuf,
-        "bandwidth_limit is 351085, must be at least 702171: PINGs of 2 fast neighbors every "
-        "10ms and their answers take 87771 bytes a second, and may all come to one of 4 "
-        "workers");
+    EXPECT_STREQ(errbuf,
+                 "bandwidth_limit is 351085, must be at least 702171: probing 2 neighbors every "
+                 "10ms uses 87771 bytes per second, and probes may all arrive at one of 4 "
+                 "workers");
 }
 
 } // namespace
