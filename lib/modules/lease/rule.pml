@@ -1,46 +1,46 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * The rule of README.md as a model for spin, which tries all orders of events. tests/scripts/lease_model_test.py runs it.
+ * Spin model of the lease protocol in README.md, run by tests/scripts/lease_model_test.py.
  *
- * Two majorities share a witness. So there are never two owners if no witness promises a group to a rival while a
- * candidate still counts on that witness. The model has one witness, one candidate with three ASKs under way, and a
- * rival that may ask at any time. Frames may be lost, doubled, overtaken or late without a bound. Time passes in ticks.
- * Over one promise the two clocks may differ by DRIFT ticks. A node that does nothing for some ticks is paused.
+ * Any two majorities share a voter, so it suffices to show that no voter grants a group to a contender while a
+ * candidate still relies on its vote. The model has one voter, one candidate with up to three ASKs in flight, and a
+ * contender that may request the vote at any time. Frames can be lost, duplicated, reordered, or delayed indefinitely,
+ * and nodes can pause. Over one lease duration of P ticks, the two clocks may drift apart by DRIFT ticks.
  */
 #define P     5
 #define DRIFT 1
 #define L     (P - DRIFT)
 #define ASKS  3
 
-/* The environment's FAULT leaves one rule out. */
-#define NO_MARGIN     1 /* a promise counts for all of P */
-#define FROM_GRANT    2 /* it counts from the GRANT */
-#define NO_WAIT       3 /* a witness that starts promises at once */
-#define OLD_GRANTS    4 /* answers from before a give count */
-#define ANY_ORDER     5 /* a witness takes an older ASK after a newer one */
-#define FENCE_LAST     6 /* the candidate gives the group up before it closes the fence */
-#define ONE_LIFE      7 /* a witness takes another life of the candidate for the same one */
-#define CLOCK_STOPS   8 /* the candidate's clock stands still while its host sleeps */
-#define SNAPSHOT      9 /* a witness goes back to an earlier state, and does not wait */
+/* The environment variable FAULT injects one of these faults. */
+#define NO_MARGIN     1 /* the candidate relies on a vote for all of P */
+#define FROM_GRANT    2 /* validity is measured from the GRANT instead of the ASK */
+#define NO_WAIT       3 /* a restarted voter votes immediately */
+#define OLD_GRANTS    4 /* GRANTs from before a release are counted */
+#define ANY_ORDER     5 /* the voter accepts an older ASK after a newer one */
+#define FENCE_LAST    6 /* the candidate releases the group before closing the fence */
+#define SAME_INSTANCE 7 /* the voter confuses two instances of the candidate */
+#define CLOCK_STOPS   8 /* the candidate's clock stops while its host is suspended */
+#define SNAPSHOT      9 /* the voter is restored from a snapshot and does not wait */
 byte fault;
 
-/* The witness. */
-bool holds;  /* the group is the candidate's */
-byte until;  /* ticks until the promises to the candidate end */
-byte waits;  /* ticks until it may promise after a start */
+/* The voter. */
+bool holds;  /* the candidate holds the vote */
+byte until;  /* ticks until the vote expires */
+byte waits;  /* ticks until it may vote after a restart */
 
 /* The candidate. */
-byte valid;  /* ticks for which it counts on the witness */
+byte valid;  /* ticks for which it relies on the vote */
 bool wants;
 
-/* ASKs, the oldest first. */
+/* ASKs in flight, oldest first. */
 typedef Ask {
-    bool wanted;    /* it asks for the group */
-    bool granted;   /* a GRANT of the group is under way */
-    bool is_old;    /* the witness has taken this ASK or a newer one */
-    bool is_newest; /* the witness has taken this ASK last */
-    bool is_void;   /* the candidate has given the group up since */
-    byte age        /* by the candidate's clock; P at most */
+    bool wanted;    /* it requests the group */
+    bool granted;   /* a GRANT of the group is in flight */
+    bool is_old;    /* the voter has processed this ASK or a newer one */
+    bool is_newest; /* the voter processed this ASK last */
+    bool is_void;   /* the candidate has since released the group */
+    byte age        /* on the candidate's clock; saturates at P */
 };
 Ask asks[ASKS];
 byte count;
@@ -60,7 +60,7 @@ inline send() {
     count++
 }
 
-/* ASK number m and all copies of it and of its GRANT are lost. */
+/* Drop ASK m, its GRANT, and all their duplicates. */
 inline lose() {
     for (i : m .. ASKS - 2) {
         asks[i].wanted = asks[i + 1].wanted; asks[i].granted = asks[i + 1].granted;
@@ -72,9 +72,8 @@ inline lose() {
     count--; i = 0
 }
 
-/* The witness remembers the newest number only as long as its promise lasts. It answers a copy of that ASK again,
- * without a longer promise. */
-inline take_ask() {
+/* The voter remembers the newest sequence number until the vote expires. A duplicate does not extend the vote. */
+inline handle_ask() {
     if
     :: waits == 0 && (!asks[m].is_old || until == 0 || fault == ANY_ORDER) ->
         holds = asks[m].wanted;
@@ -89,7 +88,7 @@ inline take_ask() {
     fi
 }
 
-inline take_grant() {
+inline handle_grant() {
     i = (fault == NO_MARGIN -> P : L);
     if
     :: fault == FROM_GRANT
@@ -108,12 +107,12 @@ active proctype all() {
     do
     :: d_step { tick(false) }
     :: d_step { fault == CLOCK_STOPS -> tick(true) }
-    :: d_step { until > 0 && until <= DRIFT -> until = 0 } /* the witness's clock is fast */
+    :: d_step { until > 0 && until <= DRIFT -> until = 0 } /* the voter's clock runs fast */
     :: d_step { waits > 0 && waits <= DRIFT -> waits = 0 }
-    :: d_step { holds = false; until = 0; waits = (fault == NO_WAIT -> 0 : P) } /* it starts again */
+    :: d_step { holds = false; until = 0; waits = (fault == NO_WAIT -> 0 : P) } /* the voter restarts */
     :: d_step { fault == SNAPSHOT -> holds = false }
     :: d_step { count < ASKS -> wants = true; send() }
-    :: d_step { /* the candidate gives the group up */
+    :: d_step { /* the candidate releases the group */
         count < ASKS -> wants = false;
         if :: fault != FENCE_LAST -> valid = 0 :: else fi;
         for (i : 0 .. ASKS - 1) { asks[i].is_void = (i < count) }
@@ -123,11 +122,11 @@ active proctype all() {
     :: atomic {
         count > 0;
         if :: m = 0 :: count > 1 -> m = 1 :: count > 2 -> m = 2 fi;
-        if :: d_step { lose(); skip } :: d_step { take_ask() } :: d_step { take_grant() } fi;
+        if :: d_step { lose(); skip } :: d_step { handle_ask() } :: d_step { handle_grant() } fi;
         m = 0
     }
-    :: d_step { /* a rival gets the witness's promise */
-        waits == 0 && (!holds || until == 0 || fault == ONE_LIFE) -> assert(valid == 0)
+    :: d_step { /* a contender obtains the vote */
+        waits == 0 && (!holds || until == 0 || fault == SAME_INSTANCE) -> assert(valid == 0)
     }
     od
 }
