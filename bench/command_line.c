@@ -24,7 +24,7 @@ static void describe_duration(const struct bench_option *option, FILE *out)
     fprintf(out, "a duration from %s to %s", min, max);
 }
 
-static void describe(const struct bench_option *option, FILE *out)
+static void print_valid_values(const struct bench_option *option, FILE *out)
 {
     switch (option->kind) {
     case BENCH_OPTION_FLAG:
@@ -49,11 +49,11 @@ static void describe(const struct bench_option *option, FILE *out)
     }
 }
 
-static _Noreturn void refuse(const struct bench_option *option, const char *given)
+static _Noreturn void exit_invalid_value(const struct bench_option *option, const char *given)
 {
     fprintf(stderr, "%s: --%s%s%s: expected ", program_invocation_short_name, option->name,
             given != NULL ? " " : "", given != NULL ? given : "");
-    describe(option, stderr);
+    print_valid_values(option, stderr);
     fputc('\n', stderr);
     exit(2);
 }
@@ -121,7 +121,7 @@ static _Noreturn void print_help(const struct bench_option *options, const char 
         if (options->kind == BENCH_OPTION_NUMBER || options->kind == BENCH_OPTION_DURATION ||
             options->kind == BENCH_OPTION_WORD) {
             printf(" (");
-            describe(options, stdout);
+            print_valid_values(options, stdout);
             putchar(')');
         }
         putchar('\n');
@@ -150,13 +150,13 @@ int bench_options_read(int argc, char **argv, const struct bench_option *options
         if (code == 'h')
             print_help(options, usage);
         if (code < FIRST_CODE && optopt >= FIRST_CODE) /* a missing or unexpected value */
-            refuse(&options[optopt - FIRST_CODE], NULL);
+            exit_invalid_value(&options[optopt - FIRST_CODE], NULL);
         if (code < FIRST_CODE && optopt != 0)
             errx(2, "-%c: no such option; see --help", optopt);
         if (code < FIRST_CODE)
             errx(2, "%s: no such option; see --help", argv[optind - 1]);
         if (!read_value(&options[code - FIRST_CODE], optarg))
-            refuse(&options[code - FIRST_CODE], optarg);
+            exit_invalid_value(&options[code - FIRST_CODE], optarg);
     }
     if (argc - optind > max_operands)
         errx(2, "unexpected argument '%s'; see --help", argv[optind + max_operands]);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The options of a program, as a table that ends with a nameless entry. */
+/* Table-driven option parser for the benchmark programs. A NULL name terminates a table. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -19,7 +19,7 @@ struct bench_u64 {
     bool is_set;
 };
 
-/* A row of a command's table, which says what is allowed, what it means, and what errors print. */
+/* One option. The same entry drives parsing, --help and error messages. */
 struct bench_option {
     const char *name; /* without the dashes */
     enum bench_option_kind kind;

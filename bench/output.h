@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Turns a report that could not be written into an error. */
+/* Detects write errors on standard output. */
 
-/* Call once, at the program's start. If standard output is incomplete at exit, the program prints
- * one line and returns 1. That includes a closed pipe, which would otherwise end the program
- * silently. */
+/*
+ * Call once at startup. If any write to stdout fails, including to a closed pipe, the program
+ * prints an error when it exits and returns status 1.
+ */
 void bench_output_guard(void);

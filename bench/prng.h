@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Quick random numbers for simulations, benchmarks and tests: splitmix64 (Steele, Lea, Flood 2014).
- * One of them gives away all others, so nodes use lib/base/random.h. */
+/*
+ * SplitMix64 (Steele, Lea and Flood 2014) for simulations, benchmarks and tests. Its output is
+ * predictable, so production code uses lib/base/random.h.
+ */
 #include <stdint.h>
 
 struct sl_prng {

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Measures a forwarder on DPDK's null port, for scripts/dev/try-forwarders: prints the CPU time of
- * its main thread for each packet, in nanoseconds, and ends the program. The linker puts the
- * functions here in front of those of DPDK and Starling (--wrap). */
+/*
+ * Measures a forwarder on DPDK's null PMD for scripts/dev/try-forwarders. It prints the main
+ * thread's CPU time per packet, in nanoseconds, and exits. It is linked in with --wrap.
+ */
 #include <pthread.h>
 #include <rte_ethdev.h>
 #include <starling/dpdk.h>
@@ -18,7 +19,7 @@ int __real_rte_eth_dev_start(uint16_t port);
 int __real_sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **dpdk,
                           char *errbuf);
 
-/* The null port leaves its packets as they are, so each keeps this one: UDP to another address. */
+/* The null PMD does not write packet data, so prefill each mbuf with a UDP packet to forward. */
 static void fill_packet(struct rte_mempool *pool, void *context, void *mbuf, unsigned index)
 {
     static const uint8_t packet[64] = {2,    0, 0,   0,  0, 1, 2, 0, 0,  0,  0, 2, 8,  0,
@@ -33,12 +34,12 @@ static void fill_pool(struct rte_mempool *pool, void *context)
     rte_mempool_obj_iter(pool, fill_packet, context);
 }
 
-static int compare(const void *a, const void *b)
+static int compare_doubles(const void *a, const void *b)
 {
     return (*(const double *)a > *(const double *)b) - (*(const double *)a < *(const double *)b);
 }
 
-static void *measure(void *clock)
+static void *measure_thread(void *clock)
 {
     double costs[SAMPLES + 1], before_ns = 0, before = 0;
     usleep(START_US);
@@ -53,8 +54,8 @@ static void *measure(void *clock)
         before_ns = now_ns;
         before = (double)stats.opackets;
     }
-    qsort(costs + 1, SAMPLES, sizeof(*costs), compare);
-    fprintf(stderr, "\ncost %.2f\n", costs[1 + SAMPLES / 4]); /* other programs only add time */
+    qsort(costs + 1, SAMPLES, sizeof(*costs), compare_doubles);
+    fprintf(stderr, "\ncost %.2f\n", costs[1 + SAMPLES / 4]); /* lower quartile, to reject noise */
     _exit(0);
 }
 
@@ -64,11 +65,11 @@ int __wrap_rte_eth_dev_start(uint16_t port)
     pthread_t thread;
     rte_mempool_walk(fill_pool, NULL);
     pthread_getcpuclockid(pthread_self(), &clock);
-    pthread_create(&thread, NULL, measure, &clock);
+    pthread_create(&thread, NULL, measure_thread, &clock);
     return __real_rte_eth_dev_start(port);
 }
 
-/* The node gets a pool of its own, because the null port would receive its frames again. */
+/* Use a separate pool, or the null PMD would deliver the node's freed TX mbufs as RX packets. */
 int __wrap_sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **dpdk,
                           char *errbuf)
 {

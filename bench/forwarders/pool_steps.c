@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Measures the steps of sl_pool_refresh() for scripts/dev/try-forwarders. It fills the node's table
- * itself, and so it is linked with the library's inner archives. */
+/*
+ * Times the steps of sl_pool_refresh() for scripts/dev/try-forwarders. It fills the member table
+ * directly, so it links against the internal libraries.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -12,7 +14,7 @@
 #include "lib/store/view/view.h"
 
 #define STEPS_MAX 4096
-#define RUNS      5 /* each step counts with its least time, which leaves interrupts out */
+#define RUNS      5 /* the fastest run of each step is used, to exclude interrupts */
 
 static uint64_t now_ns(void)
 {
@@ -40,8 +42,8 @@ static void add_member(struct sl_node *node, unsigned number)
                 sl_word(1, 0, SL_ALIVE), &identity, &slot);
 }
 
-/* A new pool, so that the faults of its pages count. */
-static unsigned time_steps(struct sl_node *node, uint64_t least_ns[STEPS_MAX])
+/* Use a new pool for each run so that page faults are included. */
+static unsigned time_steps(struct sl_node *node, uint64_t min_ns[STEPS_MAX])
 {
     struct sl_pool *pool;
     unsigned steps = 0;
@@ -50,8 +52,8 @@ static unsigned time_steps(struct sl_node *node, uint64_t least_ns[STEPS_MAX])
         const uint64_t begun_ns = now_ns();
         rc = sl_pool_refresh(pool);
         const uint64_t took_ns = now_ns() - begun_ns;
-        if (least_ns[steps] == 0 || took_ns < least_ns[steps])
-            least_ns[steps] = took_ns;
+        if (min_ns[steps] == 0 || took_ns < min_ns[steps])
+            min_ns[steps] = took_ns;
     }
     sl_pool_destroy(pool);
     return steps;
@@ -71,15 +73,15 @@ int main(void)
     if (sl_node_create(&options, 1, &node, NULL) != 0)
         return 1;
     for (unsigned i = 0, members = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
-        uint64_t least_ns[STEPS_MAX] = {0}, longest_ns = 0, all_ns = 0;
+        uint64_t min_ns[STEPS_MAX] = {0}, longest_ns = 0, all_ns = 0;
         unsigned steps = 0;
         while (members < counts[i])
             add_member(node, members++);
         for (unsigned run = 0; run < RUNS; run++)
-            steps = time_steps(node, least_ns);
+            steps = time_steps(node, min_ns);
         for (unsigned step = 0; step < steps; step++) {
-            longest_ns = least_ns[step] > longest_ns ? least_ns[step] : longest_ns;
-            all_ns += least_ns[step];
+            longest_ns = min_ns[step] > longest_ns ? min_ns[step] : longest_ns;
+            all_ns += min_ns[step];
         }
         printf("%u members: a refresh has %u steps, the longest of %.1f us, and takes %.1f ms\n",
                members, steps, (double)longest_ns / 1e3, (double)all_ns / 1e6);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The floor: the least that any program would do with the frames. */
+/* The baseline responder, which does the minimum work that any program would need per frame. */
 #include "bench/rate/tested_node.h"
 
 #include <netinet/in.h>
@@ -10,10 +10,9 @@
 
 #include "bench/rate/sums.h"
 
-/* ---- all that does not read a whole frame ---- */
+/* ---- headers and bursts ---- */
 
-/* Offsets of a frame's parts. Compiled once per family and kind of checksum, so that the floor
- * decides nothing per packet. */
+/* Pointers to the headers of a packet. Inlining specializes the code for each address family. */
 struct view {
     struct rte_ether_hdr *ether;
     void *ip;
@@ -23,7 +22,7 @@ struct view {
     bool v6;
 };
 
-static __rte_always_inline struct view view_of(struct rte_mbuf *m, bool v6)
+static __rte_always_inline struct view locate_headers(struct rte_mbuf *m, bool v6)
 {
     struct view v;
     v.v6 = v6;
@@ -35,7 +34,7 @@ static __rte_always_inline struct view view_of(struct rte_mbuf *m, bool v6)
     return v;
 }
 
-static __rte_always_inline bool has_sound_headers(const struct rte_mbuf *m, const struct view *v)
+static __rte_always_inline bool has_valid_headers(const struct rte_mbuf *m, const struct view *v)
 {
     const struct rte_ipv4_hdr *v4 = (const struct rte_ipv4_hdr *)v->ip;
     const struct rte_ipv6_hdr *v6 = (const struct rte_ipv6_hdr *)v->ip;
@@ -50,8 +49,8 @@ static __rte_always_inline bool has_sound_headers(const struct rte_mbuf *m, cons
            rte_be_to_cpu_16(v4->total_length) == m->data_len - sizeof(*v->ether);
 }
 
-/* Turns the headers around, for a payload of this size; the checksums are 0. */
-static __rte_always_inline void turn_headers(const struct view *v, uint16_t udp_bytes)
+/* Swap the addresses and ports, set the lengths, and clear the checksums. */
+static __rte_always_inline void reflect_headers(const struct view *v, uint16_t udp_bytes)
 {
     rte_be16_t port = v->udp->src_port;
     v->udp->src_port = v->udp->dst_port;
@@ -75,9 +74,9 @@ static __rte_always_inline void turn_headers(const struct view *v, uint16_t udp_
     }
 }
 
-/* Overwrites the start of the payload with a prepared answer; the rest of a long one stays. */
-static __rte_always_inline void write_answer(const struct bench_worker *worker, struct rte_mbuf *m,
-                                             const struct view *v)
+/* Overwrite the start of the payload with a canned reply. */
+static __rte_always_inline void write_reply(const struct bench_worker *worker, struct rte_mbuf *m,
+                                            const struct view *v)
 {
     const struct bench_frames *frames = &worker->frames;
     const bool is_ack = v->payload[SL_HEADER_TYPE_AT] == SL_FRAME_PING;
@@ -93,7 +92,7 @@ static __rte_always_inline void write_answer(const struct bench_worker *worker, 
                sl_frame_records_at(SL_FRAME_SYNC));
     m->data_len = (uint16_t)(v->header_bytes + bytes);
     m->pkt_len = m->data_len;
-    turn_headers(v, (uint16_t)(bytes + sizeof(struct rte_udp_hdr)));
+    reflect_headers(v, (uint16_t)(bytes + sizeof(struct rte_udp_hdr)));
 }
 
 /* The packets of a burst: received, to send, and to free. */
@@ -109,21 +108,22 @@ static __rte_always_inline void receive_burst(const struct bench_worker *worker,
     b->sent_count = b->freed_count = 0;
 }
 
-/* Returns whether the packet is a request. If so, its answer is written, without checksums. */
-static __rte_always_inline bool answer(struct bench_worker *worker, struct burst *b,
-                                       struct rte_mbuf *m, const struct view *v, bool is_sound)
+/* If the packet is a valid request, turn it into a reply without checksums and return true. */
+static __rte_always_inline bool handle_packet(struct bench_worker *worker, struct burst *b,
+                                              struct rte_mbuf *m, const struct view *v,
+                                              bool is_valid)
 {
-    worker->drops += !is_sound;
-    if (!is_sound || v->payload[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP) {
+    worker->drops += !is_valid;
+    if (!is_valid || v->payload[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP) {
         b->freed[b->freed_count++] = m;
         return false;
     }
-    write_answer(worker, m, v);
+    write_reply(worker, m, v);
     b->sent[b->sent_count++] = m;
     return true;
 }
 
-/* Returns the number of packets that came. */
+/* Send the replies and free the other packets. Return the size of the received burst. */
 static __rte_always_inline unsigned send_burst(struct bench_worker *worker, struct burst *b)
 {
     uint16_t port = worker->node->wire.port.ethdev_id, queue = worker->core->receiver.queue;
@@ -139,9 +139,10 @@ static __rte_always_inline unsigned send_burst(struct bench_worker *worker, stru
 
 /* ---- sealed frames ---- */
 
-/* The cipher library's cost of opening frames and sealing their answers, in a program that knows
- * the place of each frame's key without a look-up. Its keys are as small as the node's, in the same
- * order, and prefetched by the same code. */
+/*
+ * Measure only the cost of decrypting requests and encrypting replies. The keys have the same size
+ * and order as the node's, but are indexed directly instead of looked up.
+ */
 static __rte_always_inline unsigned respond_sealed(struct bench_worker *worker, bool v6)
 {
     const struct sl_aead *aead = bench_sealing_aead(&worker->node->sealing);
@@ -151,15 +152,15 @@ static __rte_always_inline unsigned respond_sealed(struct bench_worker *worker, 
     for (unsigned i = 0; i < b.in_count; i++)
         sl_receiver_prefetch(b.in[i]);
     for (unsigned i = 0; i < b.in_count; i++) {
-        const struct view v = view_of(b.in[i], v6);
-        const uint32_t place = bench_frames_of(&worker->frames, b.in[i])->place;
-        sl_envelope_text(&texts[i], bench_keys_find(&worker->baseline_keys, place, v.payload),
+        const struct view v = locate_headers(b.in[i], v6);
+        const uint32_t slot = bench_frames_of(&worker->frames, b.in[i])->place;
+        sl_envelope_text(&texts[i], bench_keys_find(&worker->baseline_keys, slot, v.payload),
                          v.payload, b.in[i]->data_len - v.header_bytes);
     }
     sl_aead_open_n(aead, texts, b.in_count);
-    for (unsigned i = 0; i < b.in_count; i++) { /* any one key stands for the responder's own */
-        const struct view v = view_of(b.in[i], v6);
-        if (answer(worker, &b, b.in[i], &v, texts[i].is_good))
+    for (unsigned i = 0; i < b.in_count; i++) { /* any key will do for the replies */
+        const struct view v = locate_headers(b.in[i], v6);
+        if (handle_packet(worker, &b, b.in[i], &v, texts[i].is_good))
             sl_envelope_text(&texts[b.sent_count - 1], texts[0].key, v.payload,
                              b.in[i]->data_len - v.header_bytes);
     }
@@ -167,42 +168,43 @@ static __rte_always_inline unsigned respond_sealed(struct bench_worker *worker, 
     return send_burst(worker, &b);
 }
 
-/* ---- frames in the clear: checksums are vectorised, for a whole burst at a time ---- */
+/* ---- unencrypted frames, with vectorized checksums ---- */
 
-/* The pseudo header's protocol and length; its addresses precede UDP's header. */
-static inline uint64_t pseudo_of(const struct view *v)
+/* Sum the pseudo-header's protocol and length. checksum_span() covers its addresses. */
+static inline uint64_t pseudo_header_sum(const struct view *v)
 {
     return rte_cpu_to_be_16(IPPROTO_UDP) + (uint64_t)v->udp->dgram_len;
 }
 
-static __rte_always_inline struct bench_span span_of(const struct view *v, uint32_t udp_bytes)
+static __rte_always_inline struct bench_span checksum_span(const struct view *v, uint32_t udp_bytes)
 {
     const uint32_t address_bytes = v->v6 ? 32 : 8;
     return (struct bench_span){(const uint8_t *)v->udp - address_bytes, address_bytes + udp_bytes};
 }
 
 /* Sums the IPv4 header, which is too short for vectors. */
-static __rte_always_inline uint16_t header_sum(const struct view *v)
+static __rte_always_inline uint16_t ipv4_header_sum(const struct view *v)
 {
     uint32_t words[sizeof(struct rte_ipv4_hdr) / 4];
     memcpy(words, v->ip, sizeof(words));
     return bench_sum_fold((uint64_t)words[0] + words[1] + words[2] + words[3] + words[4]);
 }
 
-static __rte_always_inline bool has_sound_sums(const struct view *v, uint64_t sum)
+static __rte_always_inline bool has_valid_checksums(const struct view *v, uint64_t sum)
 {
-    return (v->v6 || header_sum(v) == 0xffff) && bench_sum_fold(sum + pseudo_of(v)) == 0xffff;
+    return (v->v6 || ipv4_header_sum(v) == 0xffff) &&
+           bench_sum_fold(sum + pseudo_header_sum(v)) == 0xffff;
 }
 
-static __rte_always_inline void sum_up(const struct view *v, uint64_t sum)
+static __rte_always_inline void write_checksums(const struct view *v, uint64_t sum)
 {
-    uint16_t checksum = (uint16_t)~bench_sum_fold(sum + pseudo_of(v));
+    uint16_t checksum = (uint16_t)~bench_sum_fold(sum + pseudo_header_sum(v));
     v->udp->dgram_cksum = checksum == 0 ? 0xffff : checksum;
     if (!v->v6)
-        ((struct rte_ipv4_hdr *)v->ip)->hdr_checksum = (uint16_t)~header_sum(v);
+        ((struct rte_ipv4_hdr *)v->ip)->hdr_checksum = (uint16_t)~ipv4_header_sum(v);
 }
 
-static __rte_always_inline unsigned respond_with_sums(struct bench_worker *worker, bool v6)
+static __rte_always_inline unsigned respond_unencrypted(struct bench_worker *worker, bool v6)
 {
     struct burst b;
     struct bench_span spans[BENCH_BURST];
@@ -210,20 +212,20 @@ static __rte_always_inline unsigned respond_with_sums(struct bench_worker *worke
     const bench_sums_fn add = worker->node->sums;
     receive_burst(worker, &b);
     for (unsigned i = 0; i < b.in_count; i++) {
-        struct view v = view_of(b.in[i], v6);
-        spans[i] = span_of(&v, b.in[i]->data_len - v.header_bytes + (uint32_t)sizeof(*v.udp));
+        struct view v = locate_headers(b.in[i], v6);
+        spans[i] = checksum_span(&v, b.in[i]->data_len - v.header_bytes + (uint32_t)sizeof(*v.udp));
     }
     add(spans, b.in_count, sums);
     for (unsigned i = 0; i < b.in_count; i++) {
-        struct view v = view_of(b.in[i], v6);
-        bool is_sound = has_sound_headers(b.in[i], &v) && has_sound_sums(&v, sums[i]);
-        if (answer(worker, &b, b.in[i], &v, is_sound))
-            spans[b.sent_count - 1] = span_of(&v, rte_be_to_cpu_16(v.udp->dgram_len));
+        struct view v = locate_headers(b.in[i], v6);
+        bool is_valid = has_valid_headers(b.in[i], &v) && has_valid_checksums(&v, sums[i]);
+        if (handle_packet(worker, &b, b.in[i], &v, is_valid))
+            spans[b.sent_count - 1] = checksum_span(&v, rte_be_to_cpu_16(v.udp->dgram_len));
     }
     add(spans, b.sent_count, sums);
     for (unsigned i = 0; i < b.sent_count; i++) {
-        struct view v = view_of(b.sent[i], v6);
-        sum_up(&v, sums[i]);
+        struct view v = locate_headers(b.sent[i], v6);
+        write_checksums(&v, sums[i]);
     }
     return send_burst(worker, &b);
 }
@@ -233,5 +235,5 @@ unsigned bench_baseline(struct bench_worker *worker)
     const struct bench_load *load = &worker->node->load;
     if (load->suite != 0)
         return load->v6 ? respond_sealed(worker, true) : respond_sealed(worker, false);
-    return load->v6 ? respond_with_sums(worker, true) : respond_with_sums(worker, false);
+    return load->v6 ? respond_unencrypted(worker, true) : respond_unencrypted(worker, false);
 }

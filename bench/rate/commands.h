@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The commands of `starling-bench`, each in the file of its name; `sealed` is in packet.c. */
+/* The subcommands of starling-bench. */
 #include <stdbool.h>
 
 #include "bench/command_line.h"
@@ -11,8 +11,10 @@ struct bench_command {
     const char *name, *about;
     const struct bench_option *options; /* ends with a nameless entry */
 
-    /* Runs once the options are read. argv is the program's, because EAL may have to restart it.
-     * Returns the exit code: 0; 1 if it could not run or found a fault; 2 for wrong usage. */
+    /*
+     * Run the command after its options are parsed. argv is needed to re-execute the program if EAL
+     * initialization fails. Return 0 on success, 1 on failure or 2 for a usage error.
+     */
     int (*run)(char **argv);
 };
 

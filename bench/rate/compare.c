@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* `starling-bench compare`: CPU time per PING for Starling and for other responders. */
 #include <rte_ip.h>
 #include <rte_udp.h>
 #include <stdio.h>
@@ -24,14 +25,14 @@ static const char *const texts[SYSTEMS] = {
 
 struct row {
     double acks_per_s[BENCH_TRIALS_MAX], cpu_ns[BENCH_TRIALS_MAX];
-    uint32_t trials; /* 0: skipped */
+    uint32_t trials; /* 0 if this responder was skipped */
 };
 
 struct comparison {
-    struct bench_places places;
+    struct bench_places cpus;
     struct bench_node *node;
     struct bench_kernel_peer *kernel;
-    struct bench_memberlist_peer *memberlist; /* NULL: skipped */
+    struct bench_memberlist_peer *memberlist; /* NULL if it is not available */
     struct bench_node_ping ping;
     struct row rows[SYSTEMS];
 };
@@ -41,7 +42,7 @@ static struct {
     bool clear, json, no_huge;
 } options = {.members = 10000, .records = 4, .trial_ms = 400, .repetitions = 5};
 
-static const struct bench_option known[] = {
+static const struct bench_option option_table[] = {
     {"members", BENCH_OPTION_NUMBER, &options.members, BENCH_MEMBERS_MIN, BENCH_MEMBERS_MAX, NULL,
      "members known to Starling"},
     {"records", BENCH_OPTION_NUMBER, &options.records, 0, 24, NULL, "known records in each PING"},
@@ -55,7 +56,7 @@ static const struct bench_option known[] = {
     {NULL, BENCH_OPTION_FLAG, NULL, 0, 0, NULL, NULL},
 };
 
-static void note(struct row *row, double acks_per_s, double cpu_ns)
+static void record_trial(struct row *row, double acks_per_s, double cpu_ns)
 {
     row->acks_per_s[row->trials] = acks_per_s;
     row->cpu_ns[row->trials++] = cpu_ns;
@@ -71,34 +72,35 @@ static int run_node(struct comparison *c)
     urcu_qsbr_thread_offline();
     if (rc != 0 || closed.pps[BENCH_NODE][0] <= 0 || closed.pps[BENCH_BASELINE][0] <= 0)
         return -1;
-    note(&c->rows[STARLING], closed.pps[BENCH_NODE][0], 1e9 / closed.pps[BENCH_NODE][0]);
-    note(&c->rows[BASELINE], closed.pps[BENCH_BASELINE][0], 1e9 / closed.pps[BENCH_BASELINE][0]);
+    record_trial(&c->rows[STARLING], closed.pps[BENCH_NODE][0], 1e9 / closed.pps[BENCH_NODE][0]);
+    record_trial(&c->rows[BASELINE], closed.pps[BENCH_BASELINE][0],
+                 1e9 / closed.pps[BENCH_BASELINE][0]);
     return 0;
 }
 
 static int run_once(struct comparison *c)
 {
-    struct bench_peer_figure figure;
-    bench_places_go_to_answer(&c->places);
+    struct bench_peer_figure result;
+    bench_places_go_to_answer(&c->cpus);
     if (run_node(c) != 0)
         return -1;
-    bench_places_go_to_ask(&c->places);
+    bench_places_go_to_ask(&c->cpus);
     bench_progress("compare: %s", names[STARLING_UDP]);
-    if (bench_node_peer_run(c->node, &c->ping, c->places.cpu, options.trial_ms, &figure) != 0)
+    if (bench_node_peer_run(c->node, &c->ping, c->cpus.cpu, options.trial_ms, &result) != 0)
         return -1;
-    note(&c->rows[STARLING_UDP], figure.acks_per_s, figure.cpu_ns_per_ack);
+    record_trial(&c->rows[STARLING_UDP], result.acks_per_s, result.cpu_ns_per_ack);
     bench_progress("compare: a kernel socket");
-    if (bench_kernel_peer_run(c->kernel, options.trial_ms, &figure) != 0)
+    if (bench_kernel_peer_run(c->kernel, options.trial_ms, &result) != 0)
         return -1;
-    note(&c->rows[KERNEL], figure.acks_per_s, figure.cpu_ns_per_ack);
+    record_trial(&c->rows[KERNEL], result.acks_per_s, result.cpu_ns_per_ack);
     bench_progress("compare: %s", names[MEMBERLIST]);
     if (c->memberlist != NULL &&
-        bench_memberlist_peer_run(c->memberlist, options.trial_ms, &figure) == 0)
-        note(&c->rows[MEMBERLIST], figure.acks_per_s, figure.cpu_ns_per_ack);
+        bench_memberlist_peer_run(c->memberlist, options.trial_ms, &result) == 0)
+        record_trial(&c->rows[MEMBERLIST], result.acks_per_s, result.cpu_ns_per_ack);
     return 0;
 }
 
-/* The kernel's responder gets the same PINGs that Starling answers. The copy is not sealed. */
+/* Save a plaintext PING for the socket-based responders, so that all get the same input. */
 static void copy_ping(struct comparison *c)
 {
     struct bench_worker *worker = &c->node->workers[0];
@@ -118,7 +120,7 @@ static void copy_ping(struct comparison *c)
     rte_pktmbuf_free(m);
 }
 
-static double ratio(const struct comparison *c, enum system system)
+static double median_cpu_ratio(const struct comparison *c, enum system system)
 {
     double ratios[BENCH_TRIALS_MAX];
     const struct row *row = &c->rows[system];
@@ -127,7 +129,7 @@ static double ratio(const struct comparison *c, enum system system)
     return bench_spread_of(ratios, row->trials).median;
 }
 
-static void report(const struct comparison *c)
+static void print_json(const struct comparison *c)
 {
     json_t *rows = json_array(), *ratios = json_object();
     for (int i = 0; i < SYSTEMS; i++) {
@@ -140,7 +142,7 @@ static void report(const struct comparison *c)
                             bench_spread_of(row->acks_per_s, row->trials).median, "cpu_ns_per_ack",
                             cpu.median, "cpu_ns_min", cpu.least, "cpu_ns_max", cpu.most));
         if (i != STARLING)
-            json_object_set_new(ratios, names[i], json_real(ratio(c, (enum system)i)));
+            json_object_set_new(ratios, names[i], json_real(median_cpu_ratio(c, (enum system)i)));
     }
     bench_json_print(json_pack("{s:s, s:b, s:o, s:o, s:i, s:i, s:i, s:i}", "kind", "compare",
                                "sealed", (int)!options.clear, "rows", rows, "ratios", ratios,
@@ -149,7 +151,7 @@ static void report(const struct comparison *c)
                                (int)options.trial_ms));
 }
 
-static void print(const struct comparison *c)
+static void print_table(const struct comparison *c)
 {
     printf(
         "PING answered%s, %u members, %u known records each; median [least .. most] of %u trials "
@@ -163,7 +165,7 @@ static void print(const struct comparison *c)
         if (row->trials > 0)
             printf("  %-24s %11.0f  %8.1f [%.1f .. %.1f]  %8.2f  %s\n", names[i],
                    bench_spread_of(row->acks_per_s, row->trials).median, cpu.median, cpu.least,
-                   cpu.most, ratio(c, (enum system)i), texts[i]);
+                   cpu.most, median_cpu_ratio(c, (enum system)i), texts[i]);
     }
     printf("\n  ratio: CPU time per ack over Starling's\n  %s\n", bench_machine());
 }
@@ -177,7 +179,7 @@ static int run_on_node(struct comparison *c)
     if (rc != 0)
         return rc;
     copy_ping(c);
-    c->kernel = bench_kernel_peer_start(c->places.cpu, c->ping.frame, c->ping.bytes,
+    c->kernel = bench_kernel_peer_start(c->cpus.cpu, c->ping.frame, c->ping.bytes,
                                         SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
     rc = c->kernel != NULL ? 0 : -1;
     for (uint32_t i = 0; rc == 0 && i < options.repetitions; i++)
@@ -190,7 +192,7 @@ static int run_on_node(struct comparison *c)
     return rc;
 }
 
-static int measure(struct comparison *c, char **argv)
+static int run_comparison(struct comparison *c, char **argv)
 {
     const struct bench_load load = {.what = BENCH_PING_ACK,
                                     .members = options.members,
@@ -209,21 +211,22 @@ static int measure(struct comparison *c, char **argv)
     return rc;
 }
 
-static int run(char **argv)
+static int run_compare(char **argv)
 {
     struct comparison *c = calloc(1, sizeof(*c));
     if (c == NULL || (c->node = calloc(1, sizeof(*c->node))) == NULL)
         return 1;
-    c->places = bench_places_find();
-    c->memberlist = bench_memberlist_peer_start(c->places.cpu, !options.clear);
-    int rc = measure(c, argv);
+    c->cpus = bench_places_find();
+    c->memberlist = bench_memberlist_peer_start(c->cpus.cpu, !options.clear);
+    int rc = run_comparison(c, argv);
     bench_memberlist_peer_stop(c->memberlist);
     if (rc == 0)
-        (options.json ? report : print)(c);
+        (options.json ? print_json : print_table)(c);
     free(c->node);
     free(c);
     return rc == 0 ? 0 : 1;
 }
 
 const struct bench_command bench_compare = {
-    "compare", "PINGs answered by Starling, bare DPDK, a kernel socket and memberlist", known, run};
+    "compare", "PINGs answered by Starling, bare DPDK, a kernel socket and memberlist",
+    option_table, run_compare};

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * `starling-bench crowd`: up to a million members behind one socket on the loopback interface, for
- * one real node to join. One real view and the real fast path answer in each member's name, with
- * sealed frames, and within that member's byte cap. The crowd is kinder than a cluster: it loses
- * nothing, and sends each piece of news once. So it measures the node, and not the protocol.
+ * `starling-bench crowd` emulates up to a million members behind one loopback socket, for a real
+ * node to join. One shared view and the real fast path reply on behalf of each member, within its
+ * bandwidth limit. There is no loss and each update is sent once, so this measures the node's
+ * capacity, not the protocol.
  */
 #include <err.h>
 #include <netinet/in.h>
@@ -24,15 +24,15 @@
 #define MS              1000000ull
 #define TICK_NS         (10 * MS)
 #define VISITS_PER_TICK 100
-#define DELAYED_MAX     4096 /* frames on their way to the node */
+#define DELAYED_MAX     4096 /* capacity of the delay queue */
 #define TAG_KEY         "tag/role"
 
 static uint32_t member_count = 130000, zone_count, tag_bytes, rtt_ms, udp_port;
 static const char *key_file = SL_KEY_FILE;
 
 struct member {
-    struct sl_meter meter, unvalidated_syncs; /* its part of the lane that all share */
-    bool has_validated;                       /* the node has answered it */
+    struct sl_meter meter, unvalidated_syncs; /* per-member state of the shared lane */
+    bool has_validated;                       /* the node has sent it an ACK */
 };
 
 struct delayed {
@@ -52,17 +52,18 @@ struct crowd {
     int socket;
     uint64_t now_ns, changed_ns;
     struct sl_prng random;
-    struct sl_endpoint node; /* port 0: it has not come yet */
+    struct sl_endpoint node; /* address of the real node; port 0 until it sends */
     uint32_t node_slot;
     struct delayed delayed[DELAYED_MAX];
-    uint32_t queued, sent;                  /* frames put into `delayed` so far, and taken out */
-    uint32_t first_crashed, first_reported; /* the members from these numbers on */
-    uint32_t visits, restarts;              /* those that are still to be played */
+    uint32_t queued, sent; /* producer and consumer counters of `delayed` */
+    /* Members from these indexes upward have crashed, or have been reported dead. */
+    uint32_t first_crashed, first_reported;
+    uint32_t visits, restarts; /* pending operations */
 };
 
 /* ---- the members ---- */
 
-static struct sl_endpoint address_of(uint32_t member)
+static struct sl_endpoint member_address(uint32_t member)
 {
     struct sl_endpoint at = bench_member_v4(member);
     at.ip[12] = IN_LOOPBACKNET;
@@ -70,7 +71,7 @@ static struct sl_endpoint address_of(uint32_t member)
     return at;
 }
 
-/* Gives the member its tag, and returns the note for its claim. */
+/* Store the member's tag, and return the tag summary for its claim. */
 static struct sl_tag_note add_tag(struct crowd *c, uint32_t member)
 {
     struct sl_owned *soft = sl_owned_of(c->engine, SL_STORE_SOFT);
@@ -83,8 +84,8 @@ static struct sl_tag_note add_tag(struct crowd *c, uint32_t member)
         .key_bytes = strlen(TAG_KEY),
         .value_bytes = (uint16_t)tag_bytes,
         .text = text};
-    struct sl_owned_place place = {member, SL_SLOT_NONE, 0};
-    sl_owned_put(c->engine, soft, &place, &tag);
+    struct sl_owned_place position = {member, SL_SLOT_NONE, 0};
+    sl_owned_put(c->engine, soft, &position, &tag);
     return (struct sl_tag_note){
         sl_owned_moment(tag.word), soft->owners[member].digest, 1, {(uint32_t)(tag.id >> 32)}};
 }
@@ -97,27 +98,28 @@ static void add_member(struct crowd *c, uint32_t member)
     uint32_t slot;
     if (zone_count > 0)
         identity.zone_bytes = (uint8_t)sprintf(zone, "rack-%u", member % zone_count);
-    identity.v4 = address_of(member);
+    identity.v4 = member_address(member);
     identity.zone = zone;
     identity.fields = fields;
     SL_ASSERT(sl_view_add(view, c->members.ids[member], c->engine->self_word, &identity, &slot) ==
                   0 &&
               slot == member);
-    const struct sl_tag_note note = tag_bytes > 0 ? add_tag(c, member) : (struct sl_tag_note){0};
-    identity.fields_bytes = sl_fields_write_tag_note(fields, &note);
+    const struct sl_tag_note tag_info =
+        tag_bytes > 0 ? add_tag(c, member) : (struct sl_tag_note){0};
+    identity.fields_bytes = sl_fields_write_tag_note(fields, &tag_info);
     identity.fields_bytes +=
         sl_fields_write_setup_note(fields + identity.fields_bytes, &c->engine->config.setup);
     SL_ASSERT(sl_view_describe(view, slot, &identity) == 0);
     sl_view_maintain(view, SL_STEP_RETURNS_MAX);
 }
 
-static void retire(void *context, struct sl_retire_ticket *ticket)
+static void host_retire(void *context, struct sl_retire_ticket *ticket)
 {
     (void)context;
     sl_retire_done(ticket);
 }
 
-static void populate(struct crowd *c)
+static void create_members(struct crowd *c)
 {
     struct sl_config config;
     sl_profile_load(&config, "lan");
@@ -133,7 +135,7 @@ static void populate(struct crowd *c)
     if (arena.base == NULL || c->each == NULL)
         err(1, "memory for %u members", member_count);
     memset(arena.base, 0, arena.size_bytes);
-    c->engine = sl_engine_create(&arena, &config, NULL, &(struct sl_host){.retire = retire},
+    c->engine = sl_engine_create(&arena, &config, NULL, &(struct sl_host){.retire = host_retire},
                                  (struct sl_hash_key){1, 1}, (uint64_t)time(NULL) - 3600, 1);
     for (uint32_t member = 1; member <= member_count; member++)
         add_member(c, member);
@@ -144,7 +146,7 @@ static void populate(struct crowd *c)
 
 /* ---- sending ---- */
 
-static void send_as(struct crowd *c, uint32_t member, const uint8_t *frame, uint32_t bytes)
+static void send_from_member(struct crowd *c, uint32_t member, const uint8_t *frame, uint32_t bytes)
 {
     if (c->queued - c->sent == DELAYED_MAX)
         return;
@@ -153,10 +155,10 @@ static void send_as(struct crowd *c, uint32_t member, const uint8_t *frame, uint
     bench_senders_seal(&c->senders, member, memcpy(d->frame, frame, bytes), bytes);
 }
 
-/* The message that names the member's address, as the source of a packet or as its destination. */
+/* Buffer for an IP_PKTINFO control message, which holds the emulated member's address. */
 union own_address {
     struct cmsghdr head;
-    char room[CMSG_SPACE(sizeof(struct in_pktinfo))];
+    char buffer[CMSG_SPACE(sizeof(struct in_pktinfo))];
 };
 
 static void send_due(struct crowd *c)
@@ -169,7 +171,7 @@ static void send_due(struct crowd *c)
             .head = {CMSG_LEN(sizeof(struct in_pktinfo)), IPPROTO_IP, IP_PKTINFO}};
         struct in_pktinfo info = {0};
         memcpy(&to.sin_addr, c->node.ip + 12, sizeof(to.sin_addr));
-        memcpy(&info.ipi_spec_dst, address_of(d->member).ip + 12, sizeof(info.ipi_spec_dst));
+        memcpy(&info.ipi_spec_dst, member_address(d->member).ip + 12, sizeof(info.ipi_spec_dst));
         memcpy(CMSG_DATA(&own.head), &info, sizeof(info));
         sendmsg(c->socket,
                 &(struct msghdr){&to, sizeof(to), &(struct iovec){d->frame, d->bytes}, 1, &own,
@@ -184,8 +186,8 @@ static bool is_unsettled(const struct crowd *c)
 }
 
 /* Writes a header, and returns where the records begin. */
-static uint32_t begin(const struct crowd *c, uint8_t *frame, uint32_t member, uint8_t type,
-                      uint32_t probe)
+static uint32_t write_header(const struct crowd *c, uint8_t *frame, uint32_t member, uint8_t type,
+                             uint32_t probe)
 {
     const struct sl_header header = {.type = type,
                                      .cluster_id = c->members.cluster.id,
@@ -202,9 +204,9 @@ static void send_probe(struct crowd *c, uint32_t member, uint8_t type, uint32_t 
                        const struct sl_probe_body *body)
 {
     _Alignas(8) uint8_t frame[SL_FRAME_BYTES];
-    const uint32_t bytes = begin(c, frame, member, type, probe);
+    const uint32_t bytes = write_header(c, frame, member, type, probe);
     sl_probe_body_write(frame, body);
-    send_as(c, member, frame, bytes);
+    send_from_member(c, member, frame, bytes);
 }
 
 static void ping_node(struct crowd *c, uint32_t member)
@@ -215,10 +217,10 @@ static void ping_node(struct crowd *c, uint32_t member)
     send_probe(c, member, SL_FRAME_PING, c->queued + 1, &body);
 }
 
-/* ---- answering ---- */
+/* ---- receiving ---- */
 
-/* Takes the node's own claims into the view. */
-static void take_claims(struct crowd *c, const struct sl_input *input)
+/* Merge the real node's own ALIVE records into the view. */
+static void merge_claims(struct crowd *c, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     enum sl_wire_error error;
@@ -235,7 +237,7 @@ static void take_claims(struct crowd *c, const struct sl_input *input)
 }
 
 /* Runs the fast path as this member. */
-static void answer(struct crowd *c, uint32_t member, uint8_t *frame, uint32_t bytes)
+static void run_fast_path(struct crowd *c, uint32_t member, uint8_t *frame, uint32_t bytes)
 {
     static _Alignas(SL_CACHE_LINE) uint8_t input[sizeof(struct sl_input) + SL_FRAME_BYTES];
     struct member *m = &c->each[member];
@@ -251,21 +253,23 @@ static void answer(struct crowd *c, uint32_t member, uint8_t *frame, uint32_t by
     fast.word_most = UINT64_MAX;
     if (member == 1)
         fast.bandwidth_limit = c->engine->config.seed_bandwidth_limit;
-    io.from.ip[15] ^= !m->has_validated; /* the shared view has validated only the true address */
+    io.from.ip[15] ^= !m->has_validated; /* alter the source so that it appears unvalidated */
     c->lane.meter = m->meter;
     c->lane.unvalidated_syncs = m->unvalidated_syncs;
     sl_share_place(&c->lane.shares, sl_be64_load(frame + SL_HEADER_SENDER_AT))->bytes = 0;
     if (sl_fast_frame(&fast, &c->lane, c->now_ns, &io, (void *)input) == SL_VERDICT_ANSWER)
-        send_as(c, member, frame, io.length_bytes);
+        send_from_member(c, member, frame, io.length_bytes);
     m->meter = c->lane.meter;
     m->unvalidated_syncs = c->lane.unvalidated_syncs;
     if (io.to_engine)
-        take_claims(c, (void *)input);
+        merge_claims(c, (void *)input);
 }
 
-/* Does what the member's engine would. Nothing is lost, so the node asks for help only if the
- * target has crashed, and gets just a receipt. */
-static void act(struct crowd *c, uint32_t member, uint8_t *frame, uint32_t bytes)
+/*
+ * Emulate the member's engine. Without loss, the node sends a PING_REQ only for a crashed target,
+ * so it gets only a NACK.
+ */
+static void handle_frame(struct crowd *c, uint32_t member, uint8_t *frame, uint32_t bytes)
 {
     struct sl_header header;
     struct sl_probe_body body;
@@ -280,11 +284,11 @@ static void act(struct crowd *c, uint32_t member, uint8_t *frame, uint32_t bytes
              c->node_slot != SL_SLOT_NONE)
         ping_node(c, member);
     else
-        answer(c, member, frame, bytes);
+        run_fast_path(c, member, frame, bytes);
 }
 
-/* false: no packet waits. */
-static bool receive(struct crowd *c)
+/* Handle one packet. Return false if the socket is empty. */
+static bool receive_packet(struct crowd *c)
 {
     static _Alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES];
     struct sockaddr_in from;
@@ -302,28 +306,28 @@ static bool receive(struct crowd *c)
     if (member == 0 || member >= c->first_crashed ||
         !bench_senders_open(&c->senders, frame, (uint32_t)bytes))
         return true;
-    /* The shared lane has no keys, so it gets the frame as one in the clear. */
+    /* The shared lane has no keys, so mark the decrypted frame as unencrypted. */
     frame[AT_SUITE] = 0;
     memset(frame + SL_HEADER_KEY_AT, 0, sizeof(uint32_t));
     memset(frame + AT_TAG, 0, SL_AEAD_TAG_BYTES);
     c->node = sl_endpoint_v4((const uint8_t *)&from.sin_addr, ntohs(from.sin_port));
-    act(c, member, frame, (uint32_t)bytes);
+    handle_frame(c, member, frame, (uint32_t)bytes);
     return true;
 }
 
-/* ---- what happens in the crowd ---- */
+/* ---- emulated cluster events ---- */
 
-static uint32_t draw_live(struct crowd *c)
+static uint32_t random_live_member(struct crowd *c)
 {
     return 1 + sl_prng_below(&c->random, c->first_crashed - 1);
 }
 
-/* Plays the next death or restart, and writes its record. */
-static uint32_t write_news(struct crowd *c, uint8_t *out, uint32_t room_bytes)
+/* Apply the next pending crash or restart, and write its record. */
+static uint32_t write_update(struct crowd *c, uint8_t *out, uint32_t capacity_bytes)
 {
     struct sl_view *view = c->engine->view;
     const bool is_death = c->first_reported > c->first_crashed;
-    const uint32_t member = is_death ? --c->first_reported : draw_live(c);
+    const uint32_t member = is_death ? --c->first_reported : random_live_member(c);
     const uint64_t held = sl_view_slot_word(view, member), id = c->members.ids[member];
     const uint64_t word = is_death ? sl_word_with_status(held, SL_DEAD)
                                    : sl_word(sl_word_generation(held) + 1, 0, SL_ALIVE);
@@ -331,35 +335,35 @@ static uint32_t write_news(struct crowd *c, uint8_t *out, uint32_t room_bytes)
     sl_view_raise(view, member, word);
     c->changed_ns = c->now_ns;
     c->restarts -= !is_death;
-    return is_death ? sl_record_write_accusation(out, room_bytes, id, word, c->members.ids[1])
-                    : sl_record_write_alive(out, room_bytes, id, word, &identity);
+    return is_death ? sl_record_write_accusation(out, capacity_bytes, id, word, c->members.ids[1])
+                    : sl_record_write_alive(out, capacity_bytes, id, word, &identity);
 }
 
-static void play_tick(struct crowd *c)
+static void run_tick(struct crowd *c)
 {
     _Alignas(8) uint8_t frame[SL_FRAME_BYTES];
-    const uint32_t sender = draw_live(c);
+    const uint32_t sender = random_live_member(c);
     uint32_t bytes = SL_HEADER_BYTES;
     if (sl_prng_below(&c->random, (uint32_t)(c->engine->config.probe_period_ns / TICK_NS)) == 0)
         ping_node(c, sender);
     for (uint32_t i = 0; i < VISITS_PER_TICK && c->visits > 0; i++) {
         const uint32_t member = 1 + --c->visits % (c->first_crashed - 1);
-        send_as(c, member, frame, begin(c, frame, member, SL_FRAME_GOSSIP, 0));
+        send_from_member(c, member, frame, write_header(c, frame, member, SL_FRAME_GOSSIP, 0));
         if (c->visits == 0)
             puts("visited");
     }
     while (bytes < SL_FRAME_BYTES_MIN && (c->first_reported > c->first_crashed || c->restarts > 0))
-        bytes += write_news(c, frame + bytes, SL_FRAME_BYTES - bytes);
-    if (bytes > begin(c, frame, sender, SL_FRAME_GOSSIP, 0))
-        send_as(c, sender, frame, bytes);
+        bytes += write_update(c, frame + bytes, SL_FRAME_BYTES - bytes);
+    if (bytes > write_header(c, frame, sender, SL_FRAME_GOSSIP, 0))
+        send_from_member(c, sender, frame, bytes);
 }
 
-#define ORDERS                                                                                   \
+#define COMMAND_HELP                                                                             \
     "Type `crash N`, `restart N`, or `visit N` for a frame from each of N members. Ctrl-D ends " \
     "the crowd."
 
-/* false: the input has ended. */
-static bool read_order(struct crowd *c)
+/* Read one command from stdin. Return false at end of file. */
+static bool read_command(struct crowd *c)
 {
     char line[64];
     uint32_t count;
@@ -369,23 +373,23 @@ static bool read_order(struct crowd *c)
         c->first_crashed -= count;
     else if (sscanf(line, "restart %u", &c->restarts) != 1 &&
              sscanf(line, "visit %u", &c->visits) != 1)
-        puts(ORDERS);
+        puts(COMMAND_HELP);
     return true;
 }
 
-static void serve(struct crowd *c)
+static void run_event_loop(struct crowd *c)
 {
     for (uint64_t tick_ns = 0;;) {
         struct pollfd fds[] = {{.fd = c->socket, .events = POLLIN}, {.fd = 0, .events = POLLIN}};
         poll(fds, SL_COUNT_OF(fds), c->sent != c->queued ? 1 : TICK_NS / MS);
         c->now_ns = sl_time_ns(CLOCK_MONOTONIC);
-        for (uint32_t i = 0; i < 32 && receive(c);)
+        for (uint32_t i = 0; i < 32 && receive_packet(c);)
             i++;
-        if (fds[1].revents != 0 && !read_order(c))
+        if (fds[1].revents != 0 && !read_command(c))
             return;
         if (c->now_ns >= tick_ns && c->node_slot != SL_SLOT_NONE) {
             tick_ns = c->now_ns + TICK_NS;
-            play_tick(c);
+            run_tick(c);
         }
         send_due(c);
     }
@@ -405,7 +409,7 @@ static int open_socket(void)
     return fd;
 }
 
-static int run(char **argv)
+static int run_crowd(char **argv)
 {
     static struct crowd c = {.random = {1}, .node_slot = SL_SLOT_NONE};
     struct sl_key_ring ring;
@@ -420,14 +424,15 @@ static int run(char **argv)
         return 1;
     c.senders.gap = 1;
     c.socket = open_socket();
-    populate(&c);
-    setvbuf(stdin, NULL, _IONBF, 0); /* poll() does not see what a buffer holds */
+    create_members(&c);
+    setvbuf(stdin, NULL, _IONBF, 0); /* poll() cannot see buffered input */
     setvbuf(stdout, NULL, _IOLBF, 0);
-    printf("%u members wait for a node with these flags:\n"
-           "--cluster.name=bench --port.address=127.0.0.1/8 --join.seeds=127.1.0.1:%u\n" ORDERS
-           "\n",
-           member_count, udp_port);
-    serve(&c);
+    printf(
+        "%u members wait for a node with these flags:\n"
+        "--cluster.name=bench --port.address=127.0.0.1/8 --join.seeds=127.1.0.1:%u\n" COMMAND_HELP
+        "\n",
+        member_count, udp_port);
+    run_event_loop(&c);
     return 0;
 }
 
@@ -447,4 +452,4 @@ static const struct bench_option options[] = {
 
 const struct bench_command bench_crowd = {
     "crowd", "emulates a large cluster on the loopback interface, for a real node to join", options,
-    run};
+    run_crowd};

@@ -70,46 +70,46 @@ void bench_members_destroy(struct bench_members *m)
 }
 
 static uint32_t put_claim(const struct bench_members *m, uint32_t number, uint8_t *at,
-                          uint32_t room_bytes)
+                          uint32_t capacity_bytes)
 {
     char name[BENCH_NAME_BYTES];
     struct sl_identity identity = bench_member_identity(m, number, name);
-    return sl_record_write_alive(at, room_bytes, m->ids[number], m->words[number], &identity);
+    return sl_record_write_alive(at, capacity_bytes, m->ids[number], m->words[number], &identity);
 }
 
 uint32_t bench_member_put_refuted(const struct bench_members *m, uint32_t number, uint8_t *at,
-                                  uint32_t room_bytes)
+                                  uint32_t capacity_bytes)
 {
     uint64_t accused = sl_word(sl_word_generation(m->words[number]), 0, SL_SUSPECT);
     uint64_t accuser_id = m->ids[number == 1 ? 2 : 1];
-    return sl_record_write_accusation(at, room_bytes, m->ids[number], accused, accuser_id);
+    return sl_record_write_accusation(at, capacity_bytes, m->ids[number], accused, accuser_id);
 }
 
 uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
-                                struct sl_prng *random, uint8_t *at, uint32_t room_bytes)
+                                struct sl_prng *random, uint8_t *at, uint32_t capacity_bytes)
 {
-    return sl_prng_below(random, 2) != 0 ? put_claim(m, number, at, room_bytes)
-                                         : bench_member_put_refuted(m, number, at, room_bytes);
+    return sl_prng_below(random, 2) != 0 ? put_claim(m, number, at, capacity_bytes)
+                                         : bench_member_put_refuted(m, number, at, capacity_bytes);
 }
 
 uint32_t bench_member_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,
-                                uint32_t room_bytes)
+                                uint32_t capacity_bytes)
 {
     uint64_t before = m->words[number];
     m->words[number] = sl_word_refute(before);
-    uint32_t bytes = put_claim(m, number, at, room_bytes);
+    uint32_t bytes = put_claim(m, number, at, capacity_bytes);
     if (bytes == 0)
         m->words[number] = before;
     return bytes;
 }
 
-/* ---- soft state ---- */
+/* ---- kv state ---- */
 
 #define KEY_BYTES   (sizeof(BENCH_ITEM_KEY) - 1)
 #define VALUE_BYTES 64
 
 uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, uint8_t *at,
-                              uint32_t room_bytes)
+                              uint32_t capacity_bytes)
 {
     char text[KEY_BYTES + VALUE_BYTES];
     memcpy(text, BENCH_ITEM_KEY, KEY_BYTES);
@@ -122,14 +122,14 @@ uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, ui
         .value_bytes = VALUE_BYTES,
         .text = text,
     };
-    return sl_state_record_write(at, room_bytes, SL_RECORD_STATE, &record);
+    return sl_state_record_write(at, capacity_bytes, SL_RECORD_STATE, &record);
 }
 
 uint32_t bench_item_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,
-                              uint32_t room_bytes)
+                              uint32_t capacity_bytes)
 {
     m->versions[number]++;
-    uint32_t bytes = bench_item_put_stale(m, number, at, room_bytes);
+    uint32_t bytes = bench_item_put_stale(m, number, at, capacity_bytes);
     m->versions[number] -= bytes == 0;
     return bytes;
 }

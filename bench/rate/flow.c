@@ -43,7 +43,7 @@ static struct {
     struct bench_files files;
 } options = {.keys = 16000, .trial_ms = 3000, .deadline_ms = 500};
 
-static const struct bench_option known[] = {
+static const struct bench_option option_table[] = {
     {"sender", BENCH_OPTION_TEXT, &options.sender, 0, 0, NULL, "control socket to write to"},
     {"receiver", BENCH_OPTION_TEXT, &options.receiver, 0, 0, NULL,
      "control socket to consume from; without it, only replies are counted"},
@@ -104,7 +104,7 @@ static double cpu_ns(uint32_t pid)
 }
 
 /* A new tag makes the receiver's older values and events invisible. */
-static void reset(struct flow *f)
+static void reset_trial(struct flow *f)
 {
     f->start_ns = sl_time_ns(CLOCK_MONOTONIC);
     f->now_ns = f->last_reply_ns = f->last_delivery_ns = 0;
@@ -187,7 +187,7 @@ static void read_lines(struct flow *f, struct connection *c,
 }
 
 /* Write the queued requests, and wait up to a millisecond for input. */
-static void exchange(struct flow *f)
+static void poll_connections(struct flow *f)
 {
     struct pollfd fds[] = {{f->sender.client.fd, POLLIN, 0}, {f->receiver.client.fd, POLLIN, 0}};
     const ssize_t sent =
@@ -217,14 +217,14 @@ static void subscribe(struct flow *f)
         options.request == REQUEST_SET
             ? sl_control_send(&f->receiver.client, "watch", NULL)
             : sl_control_send(&f->receiver.client, "events", json_pack("{s:b}", "follow", 1));
-    reset(f);
+    reset_trial(f);
     while (f->counts.delivered == 0 || has_pending_replies(f) || f->is_listing) {
         if (error != 0 || f->now_ns > SETUP_TIMEOUT_MS * MS_NS)
             errx(1, "nothing arrives at %s; check that both nodes are in one cluster",
                  options.receiver);
         if (!has_pending_replies(f) && f->now_ns >= f->counts.sent * MARKER_RETRY_NS)
             queue_request(f, f->now_ns);
-        exchange(f);
+        poll_connections(f);
     }
 }
 
@@ -237,24 +237,24 @@ static void offer_load(struct flow *f)
     while (f->counts.sent < f->planned && f->now_ns < end_ms * MS_NS) {
         const uint64_t due_ns = (uint64_t)f->counts.sent * 1000 / rate * MS_NS;
         if (due_ns > f->now_ns || !queue_request(f, options.rate != 0 ? due_ns : f->now_ns))
-            exchange(f);
+            poll_connections(f);
     }
     if (options.rate == 0)
         f->planned = f->counts.sent;
 }
 
 /* Whatever is still missing after twice the deadline without any progress counts as lost. */
-static void drain(struct flow *f)
+static void wait_for_deliveries(struct flow *f)
 {
     const uint64_t quiet_ns = 2 * options.deadline_ms * MS_NS, from_ns = f->now_ns;
     while (has_pending_replies(f)) {
         if (f->now_ns > from_ns + SETUP_TIMEOUT_MS * MS_NS)
             errx(1, "%s stopped replying; see the node's log", options.sender);
-        exchange(f);
+        poll_connections(f);
     }
     while (options.receiver != NULL && f->counts.delivered < f->counts.accepted &&
            (f->now_ns < f->last_delivery_ns + quiet_ns || f->now_ns < f->last_reply_ns + quiet_ns))
-        exchange(f);
+        poll_connections(f);
 }
 
 static json_t *result_json(const struct flow *f)
@@ -278,16 +278,16 @@ static json_t *result_json(const struct flow *f)
     return result;
 }
 
-static int measure(struct flow *f)
+static int run_trial(struct flow *f)
 {
     static const char *const names[] = {"sender_cpu_ns", "receiver_cpu_ns", "generator_cpu_ns"};
     const uint32_t pids[] = {f->sender.client.pid, f->receiver.client.pid, (uint32_t)getpid()};
     double before_ns[SL_COUNT_OF(pids)];
     for (size_t i = 0; i < SL_COUNT_OF(pids); i++)
         before_ns[i] = cpu_ns(pids[i]);
-    reset(f);
+    reset_trial(f);
     offer_load(f);
-    drain(f);
+    wait_for_deliveries(f);
     json_t *result = result_json(f);
     for (size_t i = 0; i < SL_COUNT_OF(pids); i++)
         json_object_set_new(result, names[i], json_real(cpu_ns(pids[i]) - before_ns[i]));
@@ -298,7 +298,7 @@ static int measure(struct flow *f)
     return bench_files_write(&options.files, &report) == 0 ? 0 : 1;
 }
 
-static int run(char **argv)
+static int run_flow(char **argv)
 {
     static struct flow flow; /* too large for the stack */
     (void)argv;
@@ -315,8 +315,9 @@ static int run(char **argv)
     open_connection(&flow.receiver, options.receiver);
     if (options.receiver != NULL)
         subscribe(&flow);
-    return measure(&flow);
+    return run_trial(&flow);
 }
 
 const struct bench_command bench_flow_command = {
-    "flow", "updates or messages from one running node to another; prints JSON", known, run};
+    "flow", "updates or messages from one running node to another; prints JSON", option_table,
+    run_flow};

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The frames that come to the node: drawn once each, then repaired after an answer has overwritten
- * their start. A frame belongs to one mbuf permanently. So an mbuf that was freed and comes back
- * needs no new records, and the generator does not push the measured data out of the cache. One
- * thread per set. */
+/*
+ * Generates the test frames. Each frame is bound to one mbuf, and only its headers are restored
+ * after an in-place reply has overwritten them. This keeps the generator from evicting the node's
+ * data from the cache. Each frame set belongs to one thread.
+ */
 #include <rte_mbuf.h>
 
 #include "bench/rate/emulated_members.h"
@@ -16,28 +17,28 @@
 
 struct bench_frame {
     uint64_t counter;
-    uint64_t first_id; /* SYNC_REQUEST */
+    uint64_t first_id; /* start of the ID range in a SYNC_REQUEST */
     uint32_t sender;   /* member number */
-    uint32_t place;    /* of the sender in the order in which senders take turns */
+    uint32_t place;    /* the sender's position in the round-robin order */
     uint32_t probe;
-    uint16_t bytes; /* Ethernet frame without check sequence */
+    uint16_t bytes; /* Ethernet frame length without the FCS */
     uint16_t records;
-    uint16_t ip_checksum, udp_checksum; /* as stored */
+    uint16_t ip_checksum, udp_checksum; /* in network byte order */
     uint8_t type;                       /* enum sl_frame_type */
-    bool has_news;                      /* the node may see it only once */
+    bool has_news;                      /* contains new records, so it cannot be reused */
 };
 
 struct bench_frames {
     const struct bench_load *load;
     struct bench_members *members;
-    struct bench_senders *senders; /* seal the frames; NULL: frames are in the clear */
+    struct bench_senders *senders; /* NULL if encryption is off */
     struct sl_prng random;
-    struct bench_frame *frames; /* by the number in the mbuf */
+    struct bench_frame *frames; /* indexed by an mbuf dynamic field */
     uint32_t count;
-    uint32_t first, step; /* novel claims are about members first, first + step, ... */
-    uint32_t place;       /* of the next sender */
+    uint32_t first, step; /* offset and stride of the members that this set updates */
+    uint32_t place;       /* round-robin position of the next sender */
     bool is_random;       /* draw the next sender at random */
-    uint64_t range_ids;   /* ids that a sync request asks for */
+    uint64_t range_ids;   /* width of the ID range in a sync request */
     uint8_t starts[SL_FRAME_TYPE_END][BENCH_START_BYTES_MAX];
 };
 
@@ -45,7 +46,7 @@ struct bench_frames {
 struct bench_frames_config {
     const struct bench_load *load;
     struct bench_members *members;
-    struct bench_senders *senders;  /* NULL: frames are in the clear */
+    struct bench_senders *senders;  /* NULL if encryption is off */
     const struct sl_net *net;       /* the node's addresses */
     struct rte_ether_addr peer_mac; /* the sender's MAC address */
     uint64_t target_id;             /* the target that PINGs name */
@@ -54,15 +55,14 @@ struct bench_frames_config {
     uint32_t first, step;
 };
 
-/* 0, or -1 after one line on stderr. */
+/* Return 0, or -1 after printing an error. */
 int bench_frames_create(struct bench_frames *f, const struct bench_frames_config *config);
 void bench_frames_destroy(struct bench_frames *f);
 
-/* Draws frame `number` anew in an mbuf of its own. */
+/* Generate new contents for frame `number` and bind it to the mbuf. */
 void bench_frames_draw(struct bench_frames *f, uint32_t number, struct rte_mbuf *m);
 
-/* Repairs the frame in the mbuf, because an answer overwrites its start and its lengths. A PING
-   gets a new probe number, like every PING that a node receives. */
+/* Restore the headers and lengths that a reply overwrote. A PING also gets a new probe number. */
 void bench_frames_restore(struct bench_frames *f, struct rte_mbuf *m);
 
 /* The frame that an mbuf holds. */

@@ -30,20 +30,20 @@
 #include "ports/os/plain_text.h"
 
 #define MS      1000000ull
-#define PACKETS 8191 /* of each queue */
+#define PACKETS 8191 /* mbufs per queue */
 
 /* Senders differ in their UDP port, so that RSS spreads them over the node's workers. */
 #define FIRST_PORT 20000
 #define PORTS      4096
 
-/* This member asks the questions. It sends none of the load, which is sealed earlier. */
-#define ASKER 1
+/* Sender of control requests. It is not used for the load, which is sealed in advance. */
+#define CONTROL_SENDER 1
 
 /* ---- frames ---- */
 
-/* Begins a frame of a member in an empty mbuf: header and, for a PING, the body. Returns it. */
-static uint8_t *generator_begin(const struct bench_generator *g, struct rte_mbuf *m, uint8_t type,
-                                uint32_t member, uint32_t probe)
+/* Write a frame header, and the body of a PING, to an empty mbuf. Return the frame. */
+static uint8_t *write_frame_header(const struct bench_generator *g, struct rte_mbuf *m,
+                                   uint8_t type, uint32_t member, uint32_t probe)
 {
     uint8_t *frame = rte_pktmbuf_mtod(m, uint8_t *);
     const struct sl_header header = {.type = type,
@@ -52,19 +52,22 @@ static uint8_t *generator_begin(const struct bench_generator *g, struct rte_mbuf
                                      .boot_salt = g->boot_salt,
                                      .counter = 1,
                                      .probe = probe,
-                                     .unsettled = 1}; /* it has no view that could be compared */
+                                     .unsettled = 1}; /* prevents view hash comparison */
     sl_header_write(frame, &header);
-    /* The PING seems relayed for the asker. It takes the same way through a node, but its ACK gets
-     * no rumors, which a node that is alone would have for ever. */
+    /*
+     * Make the PING look relayed. It follows the same code path, but its ACK carries no rumors,
+     * which a standalone node would otherwise repeat indefinitely.
+     */
     if (type == SL_FRAME_PING)
         sl_probe_body_write(
-            frame, &(struct sl_probe_body){g->target.id, g->members.ids[ASKER], g->target.word});
+            frame,
+            &(struct sl_probe_body){g->target.id, g->members.ids[CONTROL_SENDER], g->target.word});
     return frame;
 }
 
-/* Seals that frame, and puts Ethernet, IP and UDP before it. A flow has one UDP port. */
-static void generator_finish(struct bench_generator *g, struct rte_mbuf *m, uint32_t member,
-                             uint32_t flow, uint32_t frame_bytes)
+/* Seal the frame and prepend Ethernet, IP and UDP headers. `flow` selects the source port. */
+static void seal_and_encapsulate(struct bench_generator *g, struct rte_mbuf *m, uint32_t member,
+                                 uint32_t flow, uint32_t frame_bytes)
 {
     struct sl_net net = g->net;
     net.udp_port = (uint16_t)(FIRST_PORT + flow % PORTS);
@@ -74,22 +77,24 @@ static void generator_finish(struct bench_generator *g, struct rte_mbuf *m, uint
     sl_net_wrap(&net, m, &g->config.to, &g->config.mac, 0);
 }
 
-static struct rte_mbuf *allocate(struct bench_generator *g)
+static struct rte_mbuf *alloc_mbuf(struct bench_generator *g)
 {
     struct rte_mbuf *m = rte_pktmbuf_alloc(g->queues[0].pool);
     SL_ASSERT(m != NULL);
     return m;
 }
 
-static void transmit(struct bench_queue *q, struct rte_mbuf *m)
+static void send_packet(struct bench_queue *q, struct rte_mbuf *m)
 {
     if (rte_eth_tx_burst(q->generator->port.ethdev_id, q->number, &m, 1) == 0)
         rte_pktmbuf_free(m);
 }
 
-/* Returns the frame in a received packet if it is of the cluster; then the caller frees the packet.
- * Handles and frees any other. */
-static uint8_t *generator_take(struct bench_queue *q, struct rte_mbuf *m)
+/*
+ * Return the payload if the packet is a frame of this cluster; the caller then frees the mbuf.
+ * Otherwise consume the packet, handling ARP and ND, and return NULL.
+ */
+static uint8_t *classify_packet(struct bench_queue *q, struct rte_mbuf *m)
 {
     struct bench_generator *g = q->generator;
     uint8_t *frame = rte_pktmbuf_mtod_offset(m, uint8_t *, g->payload_at);
@@ -111,12 +116,12 @@ static uint8_t *generator_take(struct bench_queue *q, struct rte_mbuf *m)
 }
 
 /* Polls each queue once. Returns a packet with a frame of the cluster, or NULL. */
-static struct rte_mbuf *receive(struct bench_generator *g)
+static struct rte_mbuf *poll_queues(struct bench_generator *g)
 {
     struct rte_mbuf *m;
     for (uint16_t i = 0; i < g->port.queues; i++)
         if (rte_eth_rx_burst(g->port.ethdev_id, i, &m, 1) == 1 &&
-            generator_take(&g->queues[i], m) != NULL)
+            classify_packet(&g->queues[i], m) != NULL)
             return m;
     return NULL;
 }
@@ -132,17 +137,17 @@ static struct rte_mbuf *neighbor_allocate(void *context)
 
 static void neighbor_transmit(void *context, struct rte_mbuf *m)
 {
-    transmit(((struct bench_generator *)context)->locker, m);
+    send_packet(((struct bench_generator *)context)->locker, m);
 }
 
-static void neighbor_rival(void *context, const struct sl_address_conflict *rival)
+static void on_address_conflict(void *context, const struct sl_address_conflict *conflict)
 {
-    (void)context, (void)rival; /* resolve() reads the state of the address */
+    (void)context, (void)conflict; /* resolve_addresses() reads the state of the address */
 }
 
 static volatile sig_atomic_t is_interrupted; /* the signal's number */
 
-static void note_signal(int number)
+static void handle_signal(int number)
 {
     is_interrupted = number;
 }
@@ -150,7 +155,7 @@ static void note_signal(int number)
 /* Defers termination until the port is closed, which restores the interface. */
 static void defer_signals(void)
 {
-    const struct sigaction action = {.sa_handler = note_signal};
+    const struct sigaction action = {.sa_handler = handle_signal};
     sigaction(SIGINT, &action, NULL);
     sigaction(SIGTERM, &action, NULL);
     if (signal(SIGHUP, SIG_IGN) != SIG_IGN) /* respects nohup */
@@ -182,12 +187,11 @@ static int await_link(struct bench_generator *g)
     return -1;
 }
 
-/* Takes the generator's address if it is free, and finds the node's MAC address unless it is known.
- */
-static int resolve(struct bench_generator *g)
+/* Run duplicate address detection, and resolve the node's MAC address if it was not given. */
+static int resolve_addresses(struct bench_generator *g)
 {
-    const struct sl_neighbor_host host = {g, neighbor_allocate, neighbor_transmit, neighbor_rival,
-                                          NULL};
+    const struct sl_neighbor_host host = {g, neighbor_allocate, neighbor_transmit,
+                                          on_address_conflict, NULL};
     uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
     const uint64_t end_ns = now_ns + LINK_MS * MS;
     g->neighbors = sl_neighbors_create(&g->net, &host);
@@ -195,7 +199,7 @@ static int resolve(struct bench_generator *g)
     sl_neighbor_start(g->neighbors, now_ns);
     for (; now_ns < end_ns; now_ns = sl_time_ns(CLOCK_MONOTONIC)) {
         exit_if_interrupted(g);
-        rte_pktmbuf_free(receive(g));
+        rte_pktmbuf_free(poll_queues(g));
         sl_neighbor_tick(g->neighbors, now_ns);
         if (sl_neighbors_address(g->neighbors) == SL_ADDRESS_TAKEN) {
             warnx("another host has the address of %s; name a free one with --from",
@@ -224,79 +228,83 @@ static void create_net(struct bench_generator *g)
                              .dscp = 48,
                              .hop_limit = 64,
                              .mtu = g->port.mtu};
-    family->set = true; /* with a prefix of no bits: the node is on the link */
+    family->set = true; /* prefix length 0 makes every address on-link */
     memcpy(family->address, g->config.from.ip + (is_v4 ? 12 : 0), is_v4 ? 4 : 16);
     sl_nd_link_local(g->net.link_local, &g->port.mac);
     g->payload_at = sl_link_bytes(&g->net) + bench_header_bytes(!is_v4) - BENCH_ETHER_BYTES;
 }
 
-/* ---- questions to the node ---- */
+/* ---- control requests ---- */
 
-#define ASK_TRIES 15
-#define ASK_MS    100
+#define REQUEST_TRIES      15
+#define REQUEST_TIMEOUT_MS 100
 
-/* A frame without its header, and then its answer. */
-struct question {
-    uint8_t type, answer_type;
+/* A request whose header is filled in when it is sent. The reply overwrites it. */
+struct request {
+    uint8_t type, reply_type;
     uint32_t bytes;
     uint8_t frame[SL_FRAME_BYTES];
 };
 
-/* Takes the packet. Returns whether it was the answer, which is then in the question's place. */
-static bool take_answer(struct bench_generator *g, struct rte_mbuf *m, uint32_t probe,
-                        struct question *q)
+/* Consume the packet. Return true if it is the reply, which is copied to `q`, or an echo. */
+static bool match_reply(struct bench_generator *g, struct rte_mbuf *m, uint32_t probe,
+                        struct request *q)
 {
     uint8_t *frame = rte_pktmbuf_mtod_offset(m, uint8_t *, g->payload_at);
     const uint32_t bytes = m->data_len - g->payload_at;
     const bool is_for_probe =
         sl_be32_load(frame + SL_HEADER_PROBE_AT) == probe && bytes <= sizeof(q->frame);
     g->target.is_echo |= is_for_probe && frame[SL_HEADER_TYPE_AT] == q->type;
-    const bool is_answer = is_for_probe && frame[SL_HEADER_TYPE_AT] == q->answer_type &&
-                           bytes >= sl_frame_records_at(q->answer_type) &&
-                           (g->config.key == NULL || bench_senders_open(&g->senders, frame, bytes));
-    if (is_answer)
+    const bool is_reply = is_for_probe && frame[SL_HEADER_TYPE_AT] == q->reply_type &&
+                          bytes >= sl_frame_records_at(q->reply_type) &&
+                          (g->config.key == NULL || bench_senders_open(&g->senders, frame, bytes));
+    if (is_reply)
         memcpy(q->frame, frame, q->bytes = bytes);
     rte_pktmbuf_free(m);
-    return is_answer || (is_for_probe && g->target.is_echo);
+    return is_reply || (is_for_probe && g->target.is_echo);
 }
 
-/* false: no answer came. */
-static bool ask(struct bench_generator *g, struct question *q, int tries)
+/* Send a request until it gets a reply. Return false after `tries` timeouts. */
+static bool send_request(struct bench_generator *g, struct request *q, int tries)
 {
     while (tries-- > 0) {
         const uint32_t probe = SL_PROBE_EITHER - 1 - (uint32_t)rte_rand_max(1u << BENCH_AHEAD_BITS);
         const uint32_t at =
             q->type == SL_FRAME_PING ? sl_frame_records_at(q->type) : SL_HEADER_BYTES;
-        struct rte_mbuf *m = allocate(g);
-        memcpy(generator_begin(g, m, q->type, ASKER, probe) + at, q->frame + at, q->bytes - at);
-        generator_finish(g, m, ASKER, ASKER, q->bytes);
-        transmit(g->queues, m);
-        for (const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + ASK_MS * MS;
+        struct rte_mbuf *m = alloc_mbuf(g);
+        memcpy(write_frame_header(g, m, q->type, CONTROL_SENDER, probe) + at, q->frame + at,
+               q->bytes - at);
+        seal_and_encapsulate(g, m, CONTROL_SENDER, CONTROL_SENDER, q->bytes);
+        send_packet(g->queues, m);
+        for (const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + REQUEST_TIMEOUT_MS * MS;
              sl_time_ns(CLOCK_MONOTONIC) < end_ns;)
-            if ((m = receive(g)) != NULL && take_answer(g, m, probe, q))
+            if ((m = poll_queues(g)) != NULL && match_reply(g, m, probe, q))
                 return true;
     }
     return false;
 }
 
-/* Asks for the node's first records from this id on, and notes how many members are alive. The
- * request is padded, because an unvalidated sender gets no more bytes than it has sent. */
-static bool pull(struct bench_generator *g, uint64_t first_id, uint64_t last_id, struct question *q)
+/*
+ * Request the records in an ID range and update the live member count. The request is padded,
+ * because a reply to an unvalidated address cannot be larger than the request.
+ */
+static bool request_sync(struct bench_generator *g, uint64_t first_id, uint64_t last_id,
+                         struct request *q)
 {
     const uint32_t at = sl_frame_records_at(SL_FRAME_SYNC_REQUEST);
-    *q = (struct question){SL_FRAME_SYNC_REQUEST, SL_FRAME_SYNC, SL_FRAME_BYTES_MIN, {0}};
+    *q = (struct request){SL_FRAME_SYNC_REQUEST, SL_FRAME_SYNC, SL_FRAME_BYTES_MIN, {0}};
     struct sl_sync_body body = {.first_id = first_id, .last_id = last_id};
     sl_sync_body_write(q->frame, &body);
     sl_record_write_pad(q->frame + at, q->bytes - at);
-    if (!ask(g, q, ASK_TRIES))
+    if (!send_request(g, q, REQUEST_TRIES))
         return false;
     sl_sync_body_read(q->frame, &body);
     g->target.live_count = body.live_count;
     return true;
 }
 
-/* Finds a record of this type in the answer to a pull. */
-static bool find_record(const struct question *q, uint8_t type, struct sl_record *record)
+/* Find a record of the given type in a SYNC reply. */
+static bool find_record(const struct request *q, uint8_t type, struct sl_record *record)
 {
     struct sl_record_cursor cursor = {q->frame + sl_frame_records_at(SL_FRAME_SYNC),
                                       q->frame + q->bytes};
@@ -307,8 +315,8 @@ static bool find_record(const struct question *q, uint8_t type, struct sl_record
     return false;
 }
 
-/* A node answers no frame that it cannot open, so its silence has several possible causes. */
-static int refuse_silence(const struct bench_generator *g)
+/* A node silently drops frames that it cannot decrypt, so list all likely causes. */
+static int report_no_reply(const struct bench_generator *g)
 {
     char sealed[48] = "in the clear";
     if (g->config.key != NULL)
@@ -321,13 +329,13 @@ static int refuse_silence(const struct bench_generator *g)
     return -1;
 }
 
-static int identify(struct bench_generator *g)
+static int identify_node(struct bench_generator *g)
 {
     struct bench_target *t = &g->target;
-    struct question q;
+    struct request q;
     struct sl_record own;
-    if (!pull(g, 1, UINT64_MAX, &q))
-        return refuse_silence(g);
+    if (!request_sync(g, 1, UINT64_MAX, &q))
+        return report_no_reply(g);
     if (t->is_echo) {
         t->id = g->members.ids[0];
         snprintf(t->name, sizeof(t->name), "an echo");
@@ -336,7 +344,7 @@ static int identify(struct bench_generator *g)
     t->id = sl_be64_load(q.frame + SL_HEADER_SENDER_AT);
     t->is_in_use = t->live_count > 1 || find_record(&q, SL_RECORD_DEAD, &own) ||
                    (sl_be32_load(q.frame + SL_HEADER_SUMMARY_AT + 4) & SL_UNSETTLED_JOINING) != 0;
-    if (!pull(g, t->id, t->id, &q) || !find_record(&q, SL_RECORD_ALIVE, &own)) {
+    if (!request_sync(g, t->id, t->id, &q) || !find_record(&q, SL_RECORD_ALIVE, &own)) {
         warnx("the node does not give its name; try again once it has joined");
         return -1;
     }
@@ -349,7 +357,7 @@ static int identify(struct bench_generator *g)
 int bench_generator_check(struct bench_generator *g)
 {
     const uint64_t generation = sl_word_generation(g->target.word);
-    if (identify(g) != 0)
+    if (identify_node(g) != 0)
         return -1;
     if (sl_word_generation(g->target.word) == generation)
         return 0;
@@ -357,11 +365,11 @@ int bench_generator_check(struct bench_generator *g)
     return -1;
 }
 
-/* Sends one PING and waits for its answer, so that the node is awake. */
-static void generator_wake(struct bench_generator *g)
+/* Sends one PING and waits for its reply, so that the node is awake. */
+static void wake_node(struct bench_generator *g)
 {
-    struct question q = {SL_FRAME_PING, SL_FRAME_ACK, sl_frame_records_at(SL_FRAME_PING), {0}};
-    (void)ask(g, &q, 1);
+    struct request q = {SL_FRAME_PING, SL_FRAME_ACK, sl_frame_records_at(SL_FRAME_PING), {0}};
+    (void)send_request(g, &q, 1);
 }
 
 /* ---- introducing members ---- */
@@ -370,47 +378,51 @@ static void generator_wake(struct bench_generator *g)
 #define BATCH_TRIES    20
 #define BATCH_PAUSE_MS 10
 
-/* Each member sends its own claim, because a node takes only few at second hand. All claims
- * are of one flow, so that one worker gets them, their leave and the question, in this order. */
-static void join(struct bench_generator *g, uint32_t number)
+/*
+ * Each member sends its own claim, because a node limits provisional members. All use one flow, so
+ * that one worker receives the joins, leaves and sync request in order.
+ */
+static void send_join(struct bench_generator *g, uint32_t number)
 {
     char name[BENCH_NAME_BYTES];
     struct sl_identity identity = bench_member_identity(&g->members, number, name);
-    struct rte_mbuf *m = allocate(g);
+    struct rte_mbuf *m = alloc_mbuf(g);
     identity.v4 = (struct sl_endpoint){0};
     *(sl_endpoint_is_v4(&g->config.from) ? &identity.v4 : &identity.v6) = g->config.from;
-    uint8_t *records = generator_begin(g, m, SL_FRAME_GOSSIP, number, 0) + SL_HEADER_BYTES;
+    uint8_t *records = write_frame_header(g, m, SL_FRAME_GOSSIP, number, 0) + SL_HEADER_BYTES;
     const uint32_t bytes = sl_record_write_alive(records, SL_FRAME_BYTES, g->members.ids[number],
                                                  g->members.words[number], &identity);
-    generator_finish(g, m, number, ASKER, SL_HEADER_BYTES + bytes);
-    transmit(g->queues, m);
+    seal_and_encapsulate(g, m, number, CONTROL_SENDER, SL_HEADER_BYTES + bytes);
+    send_packet(g->queues, m);
 }
 
-static void leave(struct bench_generator *g, uint32_t first, uint32_t end)
+static void send_leaves(struct bench_generator *g, uint32_t first, uint32_t end)
 {
-    struct rte_mbuf *m = allocate(g);
-    uint8_t *frame = generator_begin(g, m, SL_FRAME_GOSSIP, ASKER, 0);
+    struct rte_mbuf *m = alloc_mbuf(g);
+    uint8_t *frame = write_frame_header(g, m, SL_FRAME_GOSSIP, CONTROL_SENDER, 0);
     uint32_t bytes = SL_HEADER_BYTES;
     for (uint32_t number = first; number < end; number++)
         bytes += sl_record_write_left(frame + bytes, SL_FRAME_BYTES - bytes, g->members.ids[number],
                                       sl_word_with_status(g->members.words[number], SL_LEFT));
-    generator_finish(g, m, ASKER, ASKER, bytes);
-    transmit(g->queues, m);
+    seal_and_encapsulate(g, m, CONTROL_SENDER, CONTROL_SENDER, bytes);
+    send_packet(g->queues, m);
 }
 
-/* Done once the node knows the last of them, and is alone again. A node drops the leave of a member
- * whose claim it has not merged yet, so that may take several tries. */
+/*
+ * Retry until the node lists the last member as left and is the only live member. It ignores a LEFT
+ * for a member whose claim it has not merged yet.
+ */
 static bool introduce_batch(struct bench_generator *g, uint32_t first, uint32_t end)
 {
-    struct question q;
+    struct request q;
     struct sl_record last;
     for (int try = 0; try < BATCH_TRIES; try++) {
         for (uint32_t number = first; number < end; number++)
-            join(g, number);
-        generator_wake(g);
-        leave(g, first, end);
-        generator_wake(g);
-        if (!pull(g, g->members.ids[end - 1], g->members.ids[end - 1], &q))
+            send_join(g, number);
+        wake_node(g);
+        send_leaves(g, first, end);
+        wake_node(g);
+        if (!request_sync(g, g->members.ids[end - 1], g->members.ids[end - 1], &q))
             return false;
         if (find_record(&q, SL_RECORD_LEFT, &last) && g->target.live_count == 1)
             return true;
@@ -424,9 +436,10 @@ int bench_generator_introduce(struct bench_generator *g)
     const struct bench_target *t = &g->target;
     const uint32_t count = g->members.count;
     bool is_done = !t->is_in_use;
-    for (uint32_t i = 0; !t->is_echo && i < count; i++) /* an older life might be a recorded one */
+    /* an older generation could be taken for a replay */
+    for (uint32_t i = 0; !t->is_echo && i < count; i++)
         g->members.words[i] = sl_word(sl_word_generation(t->word), 1, SL_ALIVE);
-    g->senders.gap = 1; /* else the asker's counter would overtake the clock */
+    g->senders.gap = 1; /* keep the TX counter from running ahead of the clock */
     /* A signal takes effect between two batches, when no invented member is alive. */
     for (uint32_t first = 1; is_done && !is_interrupted && !t->is_echo && first < count;
          first += BATCH) {
@@ -460,7 +473,7 @@ static int open_queue(struct bench_generator *g, uint16_t number)
     return 0;
 }
 
-/* A node refuses counters below those of the sender's last run, so they follow the clock. */
+/* Derive TX counters from the clock, because the node rejects those below an earlier run's. */
 static int open_senders(struct bench_generator *g)
 {
     const double counter = (double)sl_time_ns(CLOCK_REALTIME) / 1e9 * (1u << SL_KEY_FRAMES_BITS);
@@ -488,7 +501,7 @@ int bench_generator_open(struct bench_generator *g, const struct bench_generator
     if (sl_port_open(&g->port, &port) != 0 || await_link(g) != 0)
         return -1;
     create_net(g);
-    return resolve(g) != 0 ? -1 : identify(g);
+    return resolve_addresses(g) != 0 ? -1 : identify_node(g);
 }
 
 void bench_generator_close(struct bench_generator *g)
@@ -508,17 +521,17 @@ void bench_generator_close(struct bench_generator *g)
 
 /* ---- preparing PINGs ---- */
 
-#define FIRST_SENDER 2
-#define LINGER_MS    50 /* the wait for an answer */
-#define PATIENT_MS   2000
-#define LATE_MS      1
+#define FIRST_SENDER  2
+#define LINGER_MS     50 /* reply timeout */
+#define LONG_DRAIN_MS 2000
+#define LATE_MS       1
 
-static uint64_t tsc_of_ms(uint64_t ms)
+static uint64_t ms_to_tsc(uint64_t ms)
 {
     return rte_get_tsc_hz() / 1000 * ms;
 }
 
-static double seconds_of(uint64_t tsc)
+static double tsc_to_seconds(uint64_t tsc)
 {
     return (double)tsc / (double)rte_get_tsc_hz();
 }
@@ -532,63 +545,65 @@ static uint32_t next_sender(struct bench_queue *q)
     return q->sender;
 }
 
-static void write_ping(struct bench_queue *q, struct rte_mbuf *m, uint32_t place)
+static void write_ping(struct bench_queue *q, struct rte_mbuf *m, uint32_t slot)
 {
     struct bench_generator *g = q->generator;
     const uint32_t sender = next_sender(q), bytes = g->frame_bytes - g->payload_at;
     uint32_t at = sl_frame_records_at(SL_FRAME_PING);
     rte_pktmbuf_reset(m);
-    uint8_t *frame = generator_begin(g, m, SL_FRAME_PING, sender,
-                                     ((uint32_t)q->number << BENCH_AHEAD_BITS | place) + 1);
+    uint8_t *frame = write_frame_header(g, m, SL_FRAME_PING, sender,
+                                        ((uint32_t)q->number << BENCH_AHEAD_BITS | slot) + 1);
     for (uint32_t i = 0; i < g->config.load.records; i++)
         at += bench_member_put_refuted(&g->members, bench_member_draw(&g->members, &q->random),
                                        frame + at, bytes - at);
     if (at < bytes)
         sl_record_write_pad(frame + at, bytes - at);
-    generator_finish(g, m, sender, sender, bytes);
+    seal_and_encapsulate(g, m, sender, sender, bytes);
 }
 
-/* Fills the ring, or prepares as many PINGs as the pace can send until the end. */
-static int fill(void *queue)
+/* Prepare enough PINGs for the rest of the trial, up to the ring size. */
+static int refill_ring(void *queue)
 {
     struct bench_queue *q = queue;
     const struct bench_generator *g = q->generator;
-    const double seconds = seconds_of(g->end_tsc - g->start_tsc);
+    const double seconds = tsc_to_seconds(g->end_tsc - g->start_tsc);
     const double pps = g->pace.pps > 0 ? g->pace.pps / g->port.queues : 1e9;
     const uint64_t wanted =
         RTE_MIN((uint64_t)(pps * seconds) + BENCH_BURST, (uint64_t)g->config.ahead);
     struct rte_mbuf *m = rte_pktmbuf_alloc(q->pool);
     SL_ASSERT(m != NULL);
     for (; q->prepared - q->used < wanted; q->prepared++) {
-        const uint32_t place = (uint32_t)(q->prepared % g->config.ahead);
-        write_ping(q, m, place);
-        memcpy(q->frames + (size_t)place * g->frame_bytes, rte_pktmbuf_mtod(m, void *),
+        const uint32_t slot = (uint32_t)(q->prepared % g->config.ahead);
+        write_ping(q, m, slot);
+        memcpy(q->frames + (size_t)slot * g->frame_bytes, rte_pktmbuf_mtod(m, void *),
                g->frame_bytes);
     }
     rte_pktmbuf_free(m);
     return 0;
 }
 
-/* Sealing a PING costs about as much as answering it, so the generator seals PINGs before it sends
- * them: a trial has parts, each of which sends what was prepared before it. */
+/*
+ * Sealing a PING costs about as much as replying to it, so PINGs are sealed in advance. A trial is
+ * split into parts, and the rings are refilled between them.
+ */
 int bench_generator_prepare(struct bench_generator *g)
 {
     const struct bench_load *load = &g->config.load;
-    const uint32_t least = g->payload_at + sl_frame_records_at(SL_FRAME_PING) +
-                           load->records * SL_RECORD_ACCUSATION_BYTES;
-    g->frame_bytes = load->frame_bytes == 0 ? least : load->frame_bytes - BENCH_FCS_BYTES;
-    if (g->frame_bytes != least && g->frame_bytes < least + SL_RECORD_HEAD_BYTES) {
+    const uint32_t min = g->payload_at + sl_frame_records_at(SL_FRAME_PING) +
+                         load->records * SL_RECORD_ACCUSATION_BYTES;
+    g->frame_bytes = load->frame_bytes == 0 ? min : load->frame_bytes - BENCH_FCS_BYTES;
+    if (g->frame_bytes != min && g->frame_bytes < min + SL_RECORD_HEAD_BYTES) {
         warnx("--frame-bytes %u: a PING with %u records takes %u bytes, or with "
               "padding %u or more",
-              load->frame_bytes, load->records, least + BENCH_FCS_BYTES,
-              least + BENCH_FCS_BYTES + SL_RECORD_HEAD_BYTES);
+              load->frame_bytes, load->records, min + BENCH_FCS_BYTES,
+              min + BENCH_FCS_BYTES + SL_RECORD_HEAD_BYTES);
         return -1;
     }
-    const uint32_t most = g->port.mtu + sl_link_bytes(&g->net);
-    if (g->frame_bytes > most) {
+    const uint32_t max = g->port.mtu + sl_link_bytes(&g->net);
+    if (g->frame_bytes > max) {
         warnx("port %s: its MTU of %u allows frames of %u bytes, not %u; lower --frame-bytes or "
               "--records",
-              g->config.spec.text, g->port.mtu, most + BENCH_FCS_BYTES,
+              g->config.spec.text, g->port.mtu, max + BENCH_FCS_BYTES,
               g->frame_bytes + BENCH_FCS_BYTES);
         return -1;
     }
@@ -605,52 +620,54 @@ int bench_generator_prepare(struct bench_generator *g)
 
 /* ---- sending and receiving ---- */
 
-static uint64_t end_of(const struct bench_generator *g)
+static uint64_t part_end_tsc(const struct bench_generator *g)
 {
     return is_interrupted ? 0 : __atomic_load_n(&g->end_tsc, __ATOMIC_RELAXED);
 }
 
-/* Answers are not opened: their type and probe number are readable. RSS may bring them to any
- * queue. Returns whether there were any. */
-static bool receive_answers(struct bench_queue *q)
+/*
+ * Match replies by their plaintext type and probe number, without decrypting them. RSS may deliver
+ * a reply to any queue. Return true if any reply matched.
+ */
+static bool receive_replies(struct bench_queue *q)
 {
     struct bench_generator *g = q->generator;
     struct rte_mbuf *burst[BENCH_BURST];
-    const uint8_t answer_type = g->target.is_echo ? SL_FRAME_PING : SL_FRAME_ACK;
+    const uint8_t reply_type = g->target.is_echo ? SL_FRAME_PING : SL_FRAME_ACK;
     const uint16_t count = rte_eth_rx_burst(g->port.ethdev_id, q->number, burst, BENCH_BURST);
     const uint64_t now_tsc = rte_rdtsc();
-    const uint64_t part_tsc = RTE_MIN(now_tsc, end_of(g) - 1);
+    const uint64_t part_tsc = RTE_MIN(now_tsc, part_end_tsc(g) - 1);
     const uint64_t trial_tsc = g->done_tsc + RTE_MAX(part_tsc, g->start_tsc) - g->start_tsc;
-    struct sl_histogram *latency_ns = q->latency_ns[trial_tsc / tsc_of_ms(1000)];
+    struct sl_histogram *latency_ns = q->latency_ns[trial_tsc / ms_to_tsc(1000)];
     const double ns_per_tsc = 1e9 / (double)rte_get_tsc_hz();
-    uint32_t done = 0, answers[BENCH_QUEUES_MAX] = {0};
+    uint32_t done = 0, replies[BENCH_QUEUES_MAX] = {0};
     for (uint16_t i = 0; i < count; i++) {
-        const uint8_t *frame = generator_take(q, burst[i]);
+        const uint8_t *frame = classify_packet(q, burst[i]);
         if (frame == NULL)
             continue;
         burst[done++] = burst[i];
         const uint32_t probe = sl_be32_load(frame + SL_HEADER_PROBE_AT) - 1;
-        const uint32_t queue = probe >> BENCH_AHEAD_BITS, place = probe % (1u << BENCH_AHEAD_BITS);
-        if (frame[SL_HEADER_TYPE_AT] != answer_type || queue >= g->port.queues ||
-            place >= g->config.ahead)
+        const uint32_t queue = probe >> BENCH_AHEAD_BITS, slot = probe % (1u << BENCH_AHEAD_BITS);
+        if (frame[SL_HEADER_TYPE_AT] != reply_type || queue >= g->port.queues ||
+            slot >= g->config.ahead)
             continue;
-        uint64_t *due = &g->queues[queue].due_tsc[place];
+        uint64_t *due = &g->queues[queue].due_tsc[slot];
         const uint64_t due_tsc = __atomic_load_n(due, __ATOMIC_RELAXED);
         if (due_tsc < g->start_tsc) /* a duplicate, or too late for its part of the trial */
             continue;
         __atomic_store_n(due, 0, __ATOMIC_RELAXED);
-        answers[queue]++;
+        replies[queue]++;
         q->answer_tsc = now_tsc;
         sl_histogram_record(latency_ns,
                             (uint64_t)((double)(now_tsc - RTE_MIN(due_tsc, now_tsc)) * ns_per_tsc));
     }
-    for (uint16_t i = 0; done > 0 && i < g->port.queues; i++) /* once a burst, because it is slow */
-        __atomic_fetch_add(&g->queues[i].answered, answers[i], __ATOMIC_RELAXED);
+    for (uint16_t i = 0; done > 0 && i < g->port.queues; i++) /* one atomic add per burst */
+        __atomic_fetch_add(&g->queues[i].answered, replies[i], __ATOMIC_RELAXED);
     rte_pktmbuf_free_bulk(burst, done);
     return q->answer_tsc == now_tsc;
 }
 
-static uint64_t answers_of(const struct bench_queue *q)
+static uint64_t reply_count(const struct bench_queue *q)
 {
     return __atomic_load_n(&q->answered, __ATOMIC_RELAXED);
 }
@@ -662,16 +679,16 @@ static uint32_t send_pings(struct bench_queue *q, uint32_t count, double due_tsc
     struct bench_generator *g = q->generator;
     struct rte_mbuf *burst[BENCH_BURST];
     if (q->prepared - q->used < count) {
-        __atomic_store_n(&g->end_tsc, RTE_MIN(rte_rdtsc(), end_of(g)), __ATOMIC_RELAXED);
+        __atomic_store_n(&g->end_tsc, RTE_MIN(rte_rdtsc(), part_end_tsc(g)), __ATOMIC_RELAXED);
         return 0;
     }
     if (rte_pktmbuf_alloc_bulk(q->pool, burst, count) != 0)
         return 0;
-    for (uint32_t i = 0, place = (uint32_t)(q->used % g->config.ahead); i < count; i++) {
+    for (uint32_t i = 0, slot = (uint32_t)(q->used % g->config.ahead); i < count; i++) {
         memcpy(rte_pktmbuf_append(burst[i], (uint16_t)g->frame_bytes),
-               q->frames + (size_t)place * g->frame_bytes, g->frame_bytes);
-        __atomic_store_n(&q->due_tsc[place], (uint64_t)(due_tsc + i * interval), __ATOMIC_RELAXED);
-        place = place + 1 < g->config.ahead ? place + 1 : 0;
+               q->frames + (size_t)slot * g->frame_bytes, g->frame_bytes);
+        __atomic_store_n(&q->due_tsc[slot], (uint64_t)(due_tsc + i * interval), __ATOMIC_RELAXED);
+        slot = slot + 1 < g->config.ahead ? slot + 1 : 0;
     }
     const uint32_t sent = rte_eth_tx_burst(g->port.ethdev_id, q->number, burst, (uint16_t)count);
     rte_pktmbuf_free_bulk(burst + sent, count - sent);
@@ -685,9 +702,9 @@ static void send_at_rate(struct bench_queue *q)
     const struct bench_generator *g = q->generator;
     const double interval = (double)rte_get_tsc_hz() * g->port.queues / g->pace.pps;
     const double start = (double)g->start_tsc + interval * q->number / g->port.queues;
-    const double late_tsc = (double)tsc_of_ms(LATE_MS);
+    const double late_tsc = (double)ms_to_tsc(LATE_MS);
     uint64_t done = 0, now_tsc;
-    while ((now_tsc = rte_rdtsc()) < end_of(g)) {
+    while ((now_tsc = rte_rdtsc()) < part_end_tsc(g)) {
         const uint64_t due =
             (double)now_tsc < start ? 0 : 1 + (uint64_t)(((double)now_tsc - start) / interval);
         const uint32_t count = (uint32_t)RTE_MIN(due - done, (uint64_t)BENCH_BURST);
@@ -700,28 +717,28 @@ static void send_at_rate(struct bench_queue *q)
         q->offered += sent;
         q->unsent += count - sent;
         done += count;
-        receive_answers(q);
+        receive_replies(q);
     }
-    const double behind = ((double)end_of(g) - late_tsc - start) / interval - (double)done;
+    const double behind = ((double)part_end_tsc(g) - late_tsc - start) / interval - (double)done;
     q->unsent += behind > 0 ? (uint64_t)behind : 0;
 }
 
-/* PINGs in flight are given up once no answer has come for a while. */
+/* Closed loop: keep the window full. Outstanding PINGs are written off after LINGER_MS. */
 static void send_in_window(struct bench_queue *q)
 {
     const struct bench_generator *g = q->generator;
-    uint64_t answered = answers_of(q), lost = q->offered - answered, since_tsc = g->start_tsc;
-    for (uint64_t now_tsc; (now_tsc = rte_rdtsc()) < end_of(g);) {
-        if (q->offered + BENCH_BURST <= answered + lost + g->pace.window)
+    uint64_t replied = reply_count(q), lost = q->offered - replied, since_tsc = g->start_tsc;
+    for (uint64_t now_tsc; (now_tsc = rte_rdtsc()) < part_end_tsc(g);) {
+        if (q->offered + BENCH_BURST <= replied + lost + g->pace.window)
             q->offered += send_pings(q, BENCH_BURST, (double)now_tsc, 0);
-        receive_answers(q);
-        if (answered == answers_of(q) && now_tsc - since_tsc <= tsc_of_ms(LINGER_MS))
+        receive_replies(q);
+        if (replied == reply_count(q) && now_tsc - since_tsc <= ms_to_tsc(LINGER_MS))
             continue;
-        if (answered == answers_of(q))
-            lost = q->offered - answered;
-        if (answered < g->pace.window)
+        if (replied == reply_count(q))
+            lost = q->offered - replied;
+        if (replied < g->pace.window)
             q->ramp_tsc = now_tsc;
-        answered = answers_of(q);
+        replied = reply_count(q);
         since_tsc = now_tsc;
     }
 }
@@ -731,7 +748,7 @@ static int run_part(void *queue)
     struct bench_queue *q = queue;
     const struct bench_generator *g = q->generator;
     while (rte_rdtsc() < g->start_tsc)
-        receive_answers(q);
+        receive_replies(q);
     (g->pace.pps > 0 ? send_at_rate : send_in_window)(q);
     return 0;
 }
@@ -747,10 +764,11 @@ static void run_on_queues(struct bench_generator *g, lcore_function_t *run)
     exit_if_interrupted(g);
 }
 
-/* Receives the last answers of a part, and adds the part's counts to `flow`. */
+/* Receives the last replies of a part, and adds the part's counts to `flow`. */
 static void finish_part(struct bench_generator *g, struct bench_flow *flow)
 {
-    const uint64_t limit_tsc = g->end_tsc + tsc_of_ms(g->pace.is_patient ? PATIENT_MS : LINGER_MS);
+    const uint64_t limit_tsc =
+        g->end_tsc + ms_to_tsc(g->pace.is_patient ? LONG_DRAIN_MS : LINGER_MS);
     uint64_t last_tsc = g->end_tsc, awaited;
     const uint64_t window = g->pace.window;
     double seconds = 0;
@@ -759,26 +777,26 @@ static void finish_part(struct bench_generator *g, struct bench_flow *flow)
         goes_on = rte_rdtsc() < limit_tsc;
         awaited = 0;
         for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
-            goes_on |= receive_answers(q);
+            goes_on |= receive_replies(q);
             awaited += q->offered - q->answered;
         }
     } while (goes_on && awaited > 0);
     for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
         last_tsc = RTE_MAX(last_tsc, q->answer_tsc);
-        /* A shaper's saved credit hastens the first window, so that counts at the later pace. */
+        /* A shaper's burst credit speeds up the first window, so extrapolate from the rest. */
         if (g->pace.pps == 0 && q->answered > 2 * window && q->ramp_tsc > g->start_tsc)
-            seconds = RTE_MAX(seconds, seconds_of(last_tsc - q->ramp_tsc) * (double)q->answered /
-                                           (double)(q->answered - window));
+            seconds = RTE_MAX(seconds, tsc_to_seconds(last_tsc - q->ramp_tsc) *
+                                           (double)q->answered / (double)(q->answered - window));
         flow->offered += q->offered;
         flow->answered += q->answered;
         flow->unsent += q->unsent;
         flow->late += q->late;
         q->offered = q->answered = q->unsent = q->late = 0;
     }
-    flow->seconds += RTE_MAX(seconds, seconds_of(last_tsc - g->start_tsc));
+    flow->seconds += RTE_MAX(seconds, tsc_to_seconds(last_tsc - g->start_tsc));
 }
 
-static void open_seconds(struct bench_generator *g, uint32_t seconds)
+static void alloc_histograms(struct bench_generator *g, uint32_t seconds)
 {
     for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
         q->latency_ns = calloc(seconds, sizeof(*q->latency_ns));
@@ -789,8 +807,8 @@ static void open_seconds(struct bench_generator *g, uint32_t seconds)
 }
 
 /* Moves the queues' latencies of one second of the trial to `l`, which may be NULL. */
-static void close_second(struct bench_generator *g, uint32_t second, uint64_t from_tsc,
-                         uint64_t to_tsc, struct bench_latency *l)
+static void merge_interval_histograms(struct bench_generator *g, uint32_t second, uint64_t from_tsc,
+                                      uint64_t to_tsc, struct bench_latency *l)
 {
     struct sl_histogram *sum = g->queues[0].latency_ns[second];
     for (uint16_t i = 1; i < g->port.queues; i++) {
@@ -805,25 +823,26 @@ static void close_second(struct bench_generator *g, uint32_t second, uint64_t fr
     }
     l->intervals = reallocarray(l->intervals, l->count + 1, sizeof(*l->intervals));
     SL_ASSERT(l->intervals != NULL);
-    l->intervals[l->count++] = (struct sl_hdr_entry){
-        "starling", sum, seconds_of(from_tsc - l->start_tsc), seconds_of(to_tsc - from_tsc)};
+    l->intervals[l->count++] =
+        (struct sl_hdr_entry){"starling", sum, tsc_to_seconds(from_tsc - l->start_tsc),
+                              tsc_to_seconds(to_tsc - from_tsc)};
 }
 
 struct bench_flow bench_generator_run(struct bench_generator *g, const struct bench_pace *pace,
                                       uint32_t ms, struct bench_latency *latency)
 {
-    const uint64_t missed = sl_port_counts(&g->port).missed, trial_tsc = tsc_of_ms(ms);
+    const uint64_t missed = sl_port_counts(&g->port).missed, trial_tsc = ms_to_tsc(ms);
     struct bench_flow flow = {0};
     uint64_t from_tsc = 0;
     uint32_t second = 0;
     g->pace = *pace;
-    open_seconds(g, (ms + 999) / 1000);
+    alloc_histograms(g, (ms + 999) / 1000);
     for (g->done_tsc = 0; g->done_tsc < trial_tsc; g->done_tsc += g->end_tsc - g->start_tsc) {
         g->end_tsc = g->start_tsc + trial_tsc - g->done_tsc;
-        run_on_queues(g, fill);
-        /* After a silence a node takes PINGs for old ones at first, and answers only a few. */
-        generator_wake(g);
-        g->start_tsc = rte_rdtsc() + tsc_of_ms(2 * SL_BACKLOG_NS / 1000000);
+        run_on_queues(g, refill_ring);
+        /* After an idle period, a node treats the first PINGs as stale backlog and drops most. */
+        wake_node(g);
+        g->start_tsc = rte_rdtsc() + ms_to_tsc(2 * SL_BACKLOG_NS / 1000000);
         g->end_tsc = g->start_tsc + trial_tsc - g->done_tsc;
         run_on_queues(g, run_part);
         finish_part(g, &flow);
@@ -831,10 +850,10 @@ struct bench_flow bench_generator_run(struct bench_generator *g, const struct be
             from_tsc = g->start_tsc;
         for (; second * 1000 < ms; second++) {
             const uint64_t to_tsc =
-                g->start_tsc + tsc_of_ms(RTE_MIN(ms, (second + 1) * 1000)) - g->done_tsc;
+                g->start_tsc + ms_to_tsc(RTE_MIN(ms, (second + 1) * 1000)) - g->done_tsc;
             if (to_tsc > g->end_tsc)
                 break;
-            close_second(g, second, from_tsc, to_tsc, latency);
+            merge_interval_histograms(g, second, from_tsc, to_tsc, latency);
             from_tsc = to_tsc;
         }
     }
@@ -854,13 +873,12 @@ int bench_generator_capture(struct bench_generator *g, const char *path)
         uint32_t magic;
         uint16_t major, minor;
         uint32_t reserved[2], longest_bytes, link_type;
-    } head = {0xa1b2c3d4,      2, 4, {0},
-              BENCH_FRAME_MAX, 1}; /* in this machine's byte order; Ethernet */
+    } head = {0xa1b2c3d4, 2, 4, {0}, BENCH_FRAME_MAX, 1}; /* host byte order; link type Ethernet */
     struct rte_mbuf *m = rte_pktmbuf_alloc(g->queues[0].pool);
     FILE *out = fopen(path, "we");
     bool is_written = out != NULL && fwrite(&head, sizeof(head), 1, out) == 1;
     for (uint32_t i = 0; is_written && !is_interrupted && i < g->config.ahead; i++) {
-        /* a microsecond apart */
+        /* Timestamps are 1 us apart. */
         const uint32_t packet[] = {i / 1000000, i % 1000000, g->frame_bytes, g->frame_bytes};
         write_ping(&g->queues[i % g->port.queues], m, i);
         is_written = fwrite(packet, sizeof(packet), 1, out) == 1 &&

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The traffic generator: many senders behind one address, which PING a node elsewhere on the link.
+ * A traffic generator that PINGs a node on the same link, as many senders behind one address.
  *
- * No frame of the load can add a member to a table: its only records are accusations that were
- * refuted since. So that a node knows the accused, they are introduced first: a few at a time join,
- * and leave at once. A node does not probe members that have left, and one that joins later does
- * not learn of them. Even that is done only to a node that is alone.
+ * The load contains only refuted accusations, so it cannot add members to the node. To make the
+ * accused members known, the generator first lets them join and leave in small batches. Members
+ * that have left are neither probed nor passed on to new nodes. This is done only if the node is
+ * standalone.
  *
  * Threads: queue i belongs to lcore i during a trial, and all queues to lcore 0 between trials.
  */
@@ -20,25 +20,25 @@
 #include "ports/net/neighbor.h"
 
 #define BENCH_QUEUES_MAX 16
-#define BENCH_AHEAD_BITS 26 /* of a probe number: the place in a queue, whose number is above */
+#define BENCH_AHEAD_BITS 26 /* ring slot bits in a probe number; the queue is above them */
 
 struct bench_generator_config {
     struct sl_port_spec spec;
     struct sl_endpoint from, to;
-    struct rte_ether_addr mac; /* the node's; all zero: it is asked for */
+    struct rte_ether_addr mac; /* the node's MAC, or zero to resolve it */
     uint16_t vlan_id;
     const char *cluster;
-    const struct sl_group_key *key; /* NULL: frames are in the clear */
-    struct bench_load load;         /* members, records, frame_bytes; `workers`: the queues */
-    uint32_t ahead;                 /* most PINGs that each queue prepares before it sends */
+    const struct sl_group_key *key; /* NULL if encryption is off */
+    struct bench_load load;         /* `workers` is the number of queues */
+    uint32_t ahead; /* maximum number of PINGs that each queue prepares in advance */
 };
 
-/* The node, as it has answered. */
+/* What the generator has learned about the node under test. */
 struct bench_target {
-    bool is_echo; /* it sends all frames back as they came, as testpmd's macswap does */
+    bool is_echo; /* it reflects frames, like testpmd in macswap mode */
     uint64_t id, word;
     uint32_t live_count;
-    bool is_in_use; /* it has other members, live or dead, or looks for them */
+    bool is_in_use; /* it has other members, live or dead, or is joining */
     char name[SL_NAME_BYTES_MAX + 1];
 };
 
@@ -46,26 +46,26 @@ struct bench_queue {
     struct bench_generator *generator;
     uint16_t number;
     struct rte_mempool *pool;
-    uint32_t sender; /* of its last PING; the queues divide the members among them */
+    uint32_t sender; /* sender of the last PING; each queue has its own senders */
     struct sl_prng random;
 
     /* A ring of PINGs that wait to be sent, each with all its headers. */
     uint8_t *frames;
-    uint64_t *due_tsc;       /* of each frame in flight; else 0. Any queue clears it, atomically */
-    uint64_t prepared, used; /* frames put into the ring so far, and taken out */
+    uint64_t *due_tsc;       /* send time of each frame in flight, or 0; cleared by any queue */
+    uint64_t prepared, used; /* producer and consumer counters of the ring */
 
     /* Counts of the running trial. */
-    uint64_t offered, unsent, late;   /* see struct bench_flow */
-    uint64_t ramp_tsc;                /* closed loop: when the first window was answered */
-    uint64_t answer_tsc;              /* when the last answer came to this queue */
-    struct sl_histogram **latency_ns; /* of the answers that came to this queue, for each second */
+    uint64_t offered, unsent, late;        /* see struct bench_flow */
+    uint64_t ramp_tsc;                     /* closed loop: when the first window was answered */
+    uint64_t answer_tsc;                   /* when the last reply came to this queue */
+    struct sl_histogram **latency_ns;      /* one histogram for each second of the trial */
     uint64_t answered __rte_cache_aligned; /* any queue adds to it, atomically */
 };
 
 struct bench_pace {
-    double pps;      /* open loop: PINGs per second, of all queues; 0: closed loop */
+    double pps;      /* total open-loop rate, or 0 for a closed loop */
     uint32_t window; /* closed loop: PINGs that each queue keeps in flight */
-    bool is_patient; /* the last answers may take 2 s, as in RFC 2544, instead of 50 ms */
+    bool is_patient; /* wait 2 s for the last replies (RFC 2544) instead of 50 ms */
 };
 
 struct bench_generator {
@@ -77,39 +77,39 @@ struct bench_generator {
     uint64_t boot_salt;
     struct sl_port port;
     struct sl_net net;
-    uint32_t payload_at;  /* in a frame */
-    uint32_t frame_bytes; /* of each PING of the load */
+    uint32_t payload_at;  /* offset of the UDP payload */
+    uint32_t frame_bytes; /* length of each PING, without the FCS */
     struct sl_neighbors *neighbors;
     rte_spinlock_t neighbors_lock;
-    struct bench_queue *locker; /* the queue that holds the lock, and sends for the table */
+    struct bench_queue *locker; /* the lock holder, whose queue sends ARP and ND packets */
 
-    /* The running part of a trial; a queue that has no PINGs left lowers the end, atomically. */
+    /* The current part of a trial. A queue that runs out of PINGs lowers end_tsc atomically. */
     struct bench_pace pace;
     uint64_t start_tsc, end_tsc;
     uint64_t done_tsc; /* the length of the earlier parts */
-    bool was_slow;     /* in some trial more PINGs were unsent or missed than lost */
+    bool was_slow;     /* in some trial, the generator dropped more than the node did */
     struct bench_queue queues[BENCH_QUEUES_MAX];
 };
 
-/* ---- the node; each int is 0, or -1 after one line on stderr ---- */
+/* ---- setup: these return 0, or -1 after printing an error ---- */
 
-/* Opens the port, finds the node, and fills in `target`. EAL must run; close it in both cases. */
+/* Open the port and identify the node. Requires EAL. Close the generator even if this fails. */
 int bench_generator_open(struct bench_generator *g, const struct bench_generator_config *config);
 void bench_generator_close(struct bench_generator *g);
 
-/* Has the node know the members that records will be about. Refuses a node that is not alone. */
+/* Make the emulated members known to the node. Fails unless the node is standalone. */
 int bench_generator_introduce(struct bench_generator *g);
 
-/* Does the node still answer, in the same life? If not, the figures are worthless. */
+/* Verify that the node still replies and has not restarted, which would invalidate the results. */
 int bench_generator_check(struct bench_generator *g);
 
 /* ---- the load ---- */
 
-/* Counts of PINGs: offered = answered + lost + missed. */
+/* PING counts. Each offered PING is either replied to, lost or missed. */
 struct bench_flow {
-    double seconds; /* until the end, or until the last answer if that came later */
+    double seconds; /* until the end, or until the last reply if that came later */
     uint64_t offered, answered, lost;
-    uint64_t missed; /* the generator's port dropped their answers */
+    uint64_t missed; /* the generator's port dropped their replies */
     uint64_t unsent; /* due, but not offered: the port was full, or the generator too slow */
     uint64_t late;   /* offered over a millisecond after they were due */
 };
@@ -118,12 +118,12 @@ struct bench_flow {
 struct bench_latency {
     struct sl_histogram *all_ns;
     bool wants_intervals;
-    uint64_t start_tsc;             /* from which the intervals' times count */
+    uint64_t start_tsc;             /* time origin of the intervals */
     struct sl_hdr_entry *intervals; /* one for each second of each trial */
     uint32_t count;
 };
 
-/* Takes the memory of the queues' rings. */
+/* Determine the frame size and allocate the queues' rings. */
 int bench_generator_prepare(struct bench_generator *g);
 
 /* Sends PINGs for `ms`, and pauses whenever it must prepare more; pauses do not count as time.

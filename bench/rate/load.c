@@ -44,18 +44,18 @@ static uint32_t default_records(enum bench_case what)
     }
 }
 
-int bench_load_complete(struct bench_load *load, bool records_asked)
+int bench_load_complete(struct bench_load *load, bool has_record_count)
 {
-    if (!records_asked)
+    if (!has_record_count)
         load->records = default_records(load->what);
     if (load->frame_bytes == 0 && load->records == BENCH_RECORDS_FILL)
         load->frame_bytes = BENCH_FRAME_MAX;
-    uint32_t least = bench_header_bytes(load->v6) + fixed_bytes(load->what) + BENCH_FCS_BYTES;
-    if (load->frame_bytes != 0 && load->frame_bytes < least) {
+    uint32_t min = bench_header_bytes(load->v6) + fixed_bytes(load->what) + BENCH_FCS_BYTES;
+    if (load->frame_bytes != 0 && load->frame_bytes < min) {
         fprintf(stderr,
                 "starling-bench: --frame-bytes %u: a frame of %s over IPv%c takes %u bytes or more "
                 "(Ethernet %d, IP and UDP, frame header and body, check sequence %d)\n",
-                load->frame_bytes, bench_case_names[load->what], load->v6 ? '6' : '4', least,
+                load->frame_bytes, bench_case_names[load->what], load->v6 ? '6' : '4', min,
                 BENCH_ETHER_BYTES, BENCH_FCS_BYTES);
         return -1;
     }

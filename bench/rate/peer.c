@@ -26,115 +26,115 @@
 #include "ports/device/udp_socket.h"
 #include "ports/os/clocks.h"
 
-/* ---- asking ---- */
+/* ---- client ---- */
 
-#define WINDOW       256 /* more than a batch of 32, less than the socket's buffer holds */
-#define ONCE         32
-#define ANSWER_BYTES 256
-#define PATIENCE_US  20000 /* pings in flight count as lost after this silence */
+#define WINDOW      256 /* more than a batch of 32, less than the socket's buffer holds */
+#define BATCH       32
+#define REPLY_BYTES 256
+#define TIMEOUT_US  20000 /* pings in flight count as lost after this silence */
 
 struct bench_places bench_places_find(void)
 {
-    struct bench_places places = {.cpu = 0};
-    sched_getaffinity(0, sizeof(places.others), &places.others);
+    struct bench_places layout = {.cpu = 0};
+    sched_getaffinity(0, sizeof(layout.others), &layout.others);
     for (int cpu = 0; cpu < CPU_SETSIZE; cpu++)
-        if (CPU_ISSET((size_t)cpu, &places.others))
-            places.cpu = cpu;
-    if (CPU_COUNT(&places.others) > 1)
-        CPU_CLR((size_t)places.cpu, &places.others);
-    return places;
+        if (CPU_ISSET((size_t)cpu, &layout.others))
+            layout.cpu = cpu;
+    if (CPU_COUNT(&layout.others) > 1)
+        CPU_CLR((size_t)layout.cpu, &layout.others);
+    return layout;
 }
 
-void bench_places_go_to_answer(const struct bench_places *places)
+void bench_places_go_to_answer(const struct bench_places *layout)
 {
     cpu_set_t cpus;
     CPU_ZERO(&cpus);
-    CPU_SET((size_t)places->cpu, &cpus);
+    CPU_SET((size_t)layout->cpu, &cpus);
     sched_setaffinity(0, sizeof(cpus), &cpus);
 }
 
-void bench_places_go_to_ask(const struct bench_places *places)
+void bench_places_go_to_ask(const struct bench_places *layout)
 {
-    sched_setaffinity(0, sizeof(places->others), &places->others);
+    sched_setaffinity(0, sizeof(layout->others), &layout->others);
 }
 
-/* 0, or -1 after one line on stderr. */
-static int asker_open(struct bench_asker *asker, uint16_t port, const uint8_t *ping,
-                      uint32_t ping_bytes)
+/* Return 0, or -1 after printing an error. */
+static int client_open(struct bench_asker *client, uint16_t port, const uint8_t *ping,
+                       uint32_t ping_bytes)
 {
     struct sockaddr_in to = {
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    struct timeval patience = {0, PATIENCE_US};
-    *asker = (struct bench_asker){.ping = ping, .ping_bytes = ping_bytes};
-    asker->fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (asker->fd >= 0 && connect(asker->fd, (struct sockaddr *)&to, sizeof(to)) == 0 &&
-        setsockopt(asker->fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience)) == 0)
+    struct timeval timeout = {0, TIMEOUT_US};
+    *client = (struct bench_asker){.ping = ping, .ping_bytes = ping_bytes};
+    client->fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (client->fd >= 0 && connect(client->fd, (struct sockaddr *)&to, sizeof(to)) == 0 &&
+        setsockopt(client->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == 0)
         return 0;
     fprintf(stderr, "starling-bench: a socket to 127.0.0.1 port %u: %s\n", port, strerror(errno));
     return -1;
 }
 
-static void asker_close(struct bench_asker *asker)
+static void client_close(struct bench_asker *client)
 {
-    if (asker->fd >= 0)
-        close(asker->fd);
+    if (client->fd >= 0)
+        close(client->fd);
 }
 
-static unsigned send_some(const struct bench_asker *asker, unsigned count)
+static unsigned send_batch(const struct bench_asker *client, unsigned count)
 {
-    static uint8_t pings[ONCE][BENCH_FRAME_MAX];
-    struct mmsghdr messages[ONCE];
-    struct iovec parts[ONCE];
+    static uint8_t pings[BATCH][BENCH_FRAME_MAX];
+    struct mmsghdr messages[BATCH];
+    struct iovec parts[BATCH];
     memset(messages, 0, sizeof(messages));
     for (unsigned i = 0; i < count; i++) {
         parts[i] =
-            (struct iovec){memcpy(pings[i], asker->ping, asker->ping_bytes), asker->ping_bytes};
-        if (asker->senders != NULL)
-            bench_senders_seal(asker->senders, asker->member, pings[i], asker->ping_bytes);
+            (struct iovec){memcpy(pings[i], client->ping, client->ping_bytes), client->ping_bytes};
+        if (client->senders != NULL)
+            bench_senders_seal(client->senders, client->member, pings[i], client->ping_bytes);
         messages[i].msg_hdr.msg_iov = &parts[i];
         messages[i].msg_hdr.msg_iovlen = 1;
     }
-    int sent = sendmmsg(asker->fd, messages, count, 0);
+    int sent = sendmmsg(client->fd, messages, count, 0);
     return sent > 0 ? (unsigned)sent : 0;
 }
 
-static unsigned receive_some(const struct bench_asker *asker)
+static unsigned receive_batch(const struct bench_asker *client)
 {
-    static uint8_t answers[ONCE][ANSWER_BYTES];
-    struct mmsghdr messages[ONCE];
-    struct iovec parts[ONCE];
+    static uint8_t replies[BATCH][REPLY_BYTES];
+    struct mmsghdr messages[BATCH];
+    struct iovec parts[BATCH];
     memset(messages, 0, sizeof(messages));
-    for (unsigned i = 0; i < ONCE; i++) {
-        parts[i] = (struct iovec){answers[i], ANSWER_BYTES};
+    for (unsigned i = 0; i < BATCH; i++) {
+        parts[i] = (struct iovec){replies[i], REPLY_BYTES};
         messages[i].msg_hdr.msg_iov = &parts[i];
         messages[i].msg_hdr.msg_iovlen = 1;
     }
-    int received = recvmmsg(asker->fd, messages, ONCE, MSG_WAITFORONE, NULL);
+    int received = recvmmsg(client->fd, messages, BATCH, MSG_WAITFORONE, NULL);
     return received > 0 ? (unsigned)received : 0;
 }
 
-/* Sends pings for `ms`. Returns the number of answers, and the time taken in *elapsed_ns. */
-static uint64_t asker_run(struct bench_asker *asker, uint32_t ms, uint64_t *elapsed_ns)
+/* Sends pings for `ms`. Returns the number of replies, and the time taken in *elapsed_ns. */
+static uint64_t client_run(struct bench_asker *client, uint32_t ms, uint64_t *elapsed_ns)
 {
-    uint64_t start = sl_time_ns(CLOCK_MONOTONIC), end = start + ms * 1000000ull, answers = 0;
+    uint64_t start = sl_time_ns(CLOCK_MONOTONIC), end = start + ms * 1000000ull, replies = 0;
     unsigned out = 0;
     while (sl_time_ns(CLOCK_MONOTONIC) < end) {
-        while (out + ONCE <= WINDOW) {
-            unsigned sent = send_some(asker, ONCE);
+        while (out + BATCH <= WINDOW) {
+            unsigned sent = send_batch(client, BATCH);
             out += sent;
-            if (sent < ONCE)
+            if (sent < BATCH)
                 break;
         }
-        unsigned received = receive_some(asker);
-        answers += received;
+        unsigned received = receive_batch(client);
+        replies += received;
         out = received == 0 || received > out ? 0 : out - received;
     }
-    for (unsigned received; out > 0 && (received = receive_some(asker)) > 0;) {
-        answers += received; /* the responder spent its time on these too */
+    for (unsigned received; out > 0 && (received = receive_batch(client)) > 0;) {
+        replies += received; /* the responder spent its time on these too */
         out -= received < out ? received : out;
     }
     *elapsed_ns = sl_time_ns(CLOCK_MONOTONIC) - start;
-    return answers;
+    return replies;
 }
 
 /* Starts a server on `cpu`; *clock then measures its CPU time. 0 or -errno. */
@@ -155,35 +155,35 @@ static int start_thread(void *(*serve)(void *), void *peer, int cpu, pthread_t *
 /* ---- a kernel socket ---- */
 
 #define DATAGRAM_BYTES 2048
-#define LOOK_UP_US     50000 /* how often an idle server checks whether it should end */
+#define IDLE_POLL_US   50000 /* how often an idle server checks whether it should end */
 
 struct bench_kernel_peer {
-    struct bench_asker asker;
+    struct bench_asker client;
     pthread_t thread;
     clockid_t clock; /* measures the server's CPU time */
     int fd;
-    uint32_t answer_bytes;
-    bool stop; /* written by the asking thread, read by the server */
-    uint8_t pings[ONCE][DATAGRAM_BYTES];
-    uint8_t answer[DATAGRAM_BYTES];
+    uint32_t reply_bytes;
+    bool stop; /* set by the client thread */
+    uint8_t pings[BATCH][DATAGRAM_BYTES];
+    uint8_t reply[DATAGRAM_BYTES];
 };
 
-/* Answers with one prepared datagram: the least that a server over sockets could do. */
-static void *serve_ready_answer(void *argument)
+/* Reply with a canned datagram, which is the minimum work for a socket-based server. */
+static void *serve_canned_reply(void *argument)
 {
     struct bench_kernel_peer *p = argument;
-    struct sockaddr_in from[ONCE];
-    struct mmsghdr messages[ONCE];
-    struct iovec in[ONCE], out = {p->answer, p->answer_bytes};
+    struct sockaddr_in from[BATCH];
+    struct mmsghdr messages[BATCH];
+    struct iovec in[BATCH], out = {p->reply, p->reply_bytes};
     while (!__atomic_load_n(&p->stop, __ATOMIC_RELAXED)) {
-        for (int i = 0; i < ONCE; i++) {
+        for (int i = 0; i < BATCH; i++) {
             in[i] = (struct iovec){p->pings[i], DATAGRAM_BYTES};
             messages[i].msg_hdr = (struct msghdr){.msg_name = &from[i],
                                                   .msg_namelen = sizeof(from[i]),
                                                   .msg_iov = &in[i],
                                                   .msg_iovlen = 1};
         }
-        int n = recvmmsg(p->fd, messages, ONCE, MSG_WAITFORONE, NULL);
+        int n = recvmmsg(p->fd, messages, BATCH, MSG_WAITFORONE, NULL);
         for (int i = 0; i < n; i++)
             messages[i].msg_hdr.msg_iov = &out;
         for (int sent = 0, once; sent < n; sent += once) {
@@ -198,11 +198,11 @@ static void *serve_ready_answer(void *argument)
 static int open_server(struct bench_kernel_peer *p, uint16_t *port)
 {
     struct sockaddr_in at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    struct timeval look_up = {0, LOOK_UP_US};
+    struct timeval timeout = {0, IDLE_POLL_US};
     socklen_t bytes = sizeof(at);
     p->fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (p->fd < 0 || bind(p->fd, (struct sockaddr *)&at, sizeof(at)) != 0 ||
-        setsockopt(p->fd, SOL_SOCKET, SO_RCVTIMEO, &look_up, sizeof(look_up)) != 0 ||
+        setsockopt(p->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) != 0 ||
         getsockname(p->fd, (struct sockaddr *)&at, &bytes) != 0)
         return -errno;
     *port = ntohs(at.sin_port);
@@ -210,18 +210,18 @@ static int open_server(struct bench_kernel_peer *p, uint16_t *port)
 }
 
 struct bench_kernel_peer *bench_kernel_peer_start(int cpu, const uint8_t *ping, uint32_t ping_bytes,
-                                                  uint32_t answer_bytes)
+                                                  uint32_t reply_bytes)
 {
     struct bench_kernel_peer *p = calloc(1, sizeof(*p));
     uint16_t port = 0;
     if (p == NULL)
         return NULL;
-    p->answer_bytes = answer_bytes;
-    memcpy(p->answer, ping, ping_bytes < answer_bytes ? ping_bytes : answer_bytes);
+    p->reply_bytes = reply_bytes;
+    memcpy(p->reply, ping, ping_bytes < reply_bytes ? ping_bytes : reply_bytes);
     int error = open_server(p, &port);
     if (error == 0)
-        error = start_thread(serve_ready_answer, p, cpu, &p->thread, &p->clock);
-    if (error == 0 && asker_open(&p->asker, port, ping, ping_bytes) == 0)
+        error = start_thread(serve_canned_reply, p, cpu, &p->thread, &p->clock);
+    if (error == 0 && client_open(&p->client, port, ping, ping_bytes) == 0)
         return p;
     fprintf(stderr, "starling-bench: no UDP server on 127.0.0.1: %s\n", strerror(-error));
     free(p);
@@ -232,11 +232,11 @@ int bench_kernel_peer_run(struct bench_kernel_peer *p, uint32_t ms, struct bench
 {
     uint64_t elapsed_ns;
     uint64_t before_ns = sl_time_ns(p->clock);
-    uint64_t answers = asker_run(&p->asker, ms, &elapsed_ns);
-    if (answers == 0)
+    uint64_t replies = client_run(&p->client, ms, &elapsed_ns);
+    if (replies == 0)
         return -1;
-    out->acks_per_s = (double)answers * 1e9 / (double)elapsed_ns;
-    out->cpu_ns_per_ack = (double)(sl_time_ns(p->clock) - before_ns) / (double)answers;
+    out->acks_per_s = (double)replies * 1e9 / (double)elapsed_ns;
+    out->cpu_ns_per_ack = (double)(sl_time_ns(p->clock) - before_ns) / (double)replies;
     return 0;
 }
 
@@ -246,7 +246,7 @@ void bench_kernel_peer_stop(struct bench_kernel_peer *p)
         return;
     __atomic_store_n(&p->stop, true, __ATOMIC_RELAXED);
     pthread_join(p->thread, NULL);
-    asker_close(&p->asker);
+    client_close(&p->client);
     close(p->fd);
     free(p);
 }
@@ -257,21 +257,23 @@ void bench_kernel_peer_stop(struct bench_kernel_peer *p)
 #define PROGRAM "bench/rate/starling-bench-memberlist"
 
 struct bench_memberlist_peer {
-    struct bench_asker asker;
+    struct bench_asker client;
     uint8_t sealed[64]; /* the sealed ping, if sealing is on */
     pid_t pid;
     FILE *to, *from;
 };
 
-/* Type 0, then MessagePack: {"SeqNo": uint32, "Node": "bench"}: the least that memberlist
- * answers. */
-static const uint8_t least_ping[] = {0, 0x82, 0xa5, 'S', 'e', 'q', 'N',  'o', 0xce, 0,   0,   0,
-                                     1, 0xa4, 'N',  'o', 'd', 'e', 0xa5, 'b', 'e',  'n', 'c', 'h'};
+/* The smallest valid memberlist PING: type 0, then {"SeqNo": 1, "Node": "bench"} in MessagePack. */
+static const uint8_t minimal_ping[] = {0,    0x82, 0xa5, 'S', 'e', 'q',  'N', 'o',
+                                       0xce, 0,    0,    0,   1,   0xa4, 'N', 'o',
+                                       'd',  'e',  0xa5, 'b', 'e', 'n',  'c', 'h'};
 
 #define SECRET "0123456789abcdef"
 
-/* Version 1, nonce, text, tag (memberlist, security.go: encryptPayload). Returns the length; 0: no
- * library has the cipher. */
+/*
+ * Encrypt the PING in memberlist's format: version 1, nonce, ciphertext and tag. Return its length,
+ * or 0 if AES-128-GCM is unavailable.
+ */
 static uint32_t seal_ping(uint8_t *out)
 {
     _Alignas(64) uint8_t key[SL_AEAD_PREPARED_BYTES_MAX];
@@ -282,17 +284,17 @@ static uint32_t seal_ping(uint8_t *out)
                                .nonce = out + 1,
                                .head = out,
                                .text = text,
-                               .text_bytes = sizeof(least_ping),
-                               .tag = text + sizeof(least_ping)};
+                               .text_bytes = sizeof(minimal_ping),
+                               .tag = text + sizeof(minimal_ping)};
     out[0] = 1;
-    memcpy(text, least_ping, sizeof(least_ping));
+    memcpy(text, minimal_ping, sizeof(minimal_ping));
     bool works = memory != NULL && sl_aead_init(&aead, SL_SUITE_AES_128_GCM, memory) == 0;
     if (works) {
         sl_aead_key_set(&aead, (struct sl_aead_key *)(void *)key, (const uint8_t *)SECRET);
         sl_aead_seal_n(&aead, &one, 1);
     }
     free(memory);
-    return works ? 1 + SL_AEAD_NONCE_BYTES + sizeof(least_ping) + SL_AEAD_TAG_BYTES : 0;
+    return works ? 1 + SL_AEAD_NONCE_BYTES + sizeof(minimal_ping) + SL_AEAD_TAG_BYTES : 0;
 }
 
 static int find_program(char *path, size_t path_bytes)
@@ -344,8 +346,8 @@ static int start_program(struct bench_memberlist_peer *p, int cpu, bool is_seale
     p->from = fdopen(from[0], "r");
     if (p->pid > 0 && p->to != NULL && p->from != NULL &&
         fgets(line, sizeof(line), p->from) != NULL)
-        return asker_open(&p->asker, (uint16_t)atoi(line), is_sealed ? p->sealed : least_ping,
-                          is_sealed ? seal_ping(p->sealed) : (uint32_t)sizeof(least_ping));
+        return client_open(&p->client, (uint16_t)atoi(line), is_sealed ? p->sealed : minimal_ping,
+                           is_sealed ? seal_ping(p->sealed) : (uint32_t)sizeof(minimal_ping));
     fprintf(stderr, "starling-bench: memberlist skipped: %s does not start\n", path);
     return -1;
 }
@@ -355,7 +357,7 @@ struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool is_seale
     struct bench_memberlist_peer *p = calloc(1, sizeof(*p));
     if (p == NULL)
         return NULL;
-    p->asker.fd = -1;
+    p->client.fd = -1;
     if (start_program(p, cpu, is_sealed) == 0)
         return p;
     bench_memberlist_peer_stop(p);
@@ -375,12 +377,12 @@ int bench_memberlist_peer_run(struct bench_memberlist_peer *p, uint32_t ms,
 {
     uint64_t elapsed_ns;
     double before = cpu_ns(p);
-    uint64_t answers = asker_run(&p->asker, ms, &elapsed_ns);
+    uint64_t replies = client_run(&p->client, ms, &elapsed_ns);
     double used = cpu_ns(p) - before;
-    if (answers == 0 || used <= 0)
+    if (replies == 0 || used <= 0)
         return -1;
-    out->acks_per_s = (double)answers * 1e9 / (double)elapsed_ns;
-    out->cpu_ns_per_ack = used / (double)answers;
+    out->acks_per_s = (double)replies * 1e9 / (double)elapsed_ns;
+    out->cpu_ns_per_ack = used / (double)replies;
     return 0;
 }
 
@@ -394,55 +396,56 @@ void bench_memberlist_peer_stop(struct bench_memberlist_peer *p)
         fclose(p->from);
     if (p->pid > 0)
         waitpid(p->pid, NULL, 0);
-    asker_close(&p->asker);
+    client_close(&p->client);
     free(p);
 }
 
 /* ---- the node under test behind the kernel's UDP sockets, as with port.device = udp ---- */
 
-#define LOOK_UP_MS 50 /* how often an idle server checks whether it should end */
+#define IDLE_POLL_MS 50 /* how often an idle server checks whether it should end */
 
 struct bench_node_peer {
-    struct bench_asker asker;
+    struct bench_asker client;
     struct bench_node *node;
     struct sl_udp_socket *socket;
     struct sl_endpoint member; /* the apparent sender */
-    rte_be32_t asker_ip;       /* the loopback address, which a node refuses as a source */
-    rte_be16_t asker_port;
+    rte_be32_t client_ip;      /* the loopback address, which a node refuses as a source */
+    rte_be16_t client_port;
     pthread_t thread;
     clockid_t clock; /* measures the server's CPU time */
-    bool stop;       /* written by the asking thread, read by the server */
+    bool stop;       /* set by the client thread */
 };
 
-static struct rte_ipv4_hdr *ip_of(struct rte_mbuf *m)
+static struct rte_ipv4_hdr *ipv4_header(struct rte_mbuf *m)
 {
     return rte_pktmbuf_mtod_offset(m, struct rte_ipv4_hdr *, sizeof(struct rte_ether_hdr));
 }
 
 /* Rewrites the headers, so that the frame seems to come from the member over a link. */
-static void disguise(struct bench_node_peer *p, struct rte_mbuf *m)
+static void rewrite_as_member(struct bench_node_peer *p, struct rte_mbuf *m)
 {
-    struct rte_ipv4_hdr *ip = ip_of(m);
+    struct rte_ipv4_hdr *ip = ipv4_header(m);
     struct rte_udp_hdr *udp = (struct rte_udp_hdr *)(ip + 1);
-    p->asker_ip = ip->src_addr;
-    p->asker_port = udp->src_port;
+    p->client_ip = ip->src_addr;
+    p->client_port = udp->src_port;
     memcpy(&ip->src_addr, p->member.ip + sizeof(SL_V4_PREFIX), sizeof(ip->src_addr));
     memcpy(&ip->dst_addr, p->node->net.v4.address, sizeof(ip->dst_addr));
     udp->src_port = rte_cpu_to_be_16(p->member.port);
     udp->dst_port = rte_cpu_to_be_16(p->node->net.udp_port);
-    udp->dgram_cksum = 0; /* none */
+    udp->dgram_cksum = 0; /* no UDP checksum */
     ip->hdr_checksum = 0;
     ip->hdr_checksum = rte_ipv4_cksum(ip); /* the node's ring port has no checksum offload */
 }
 
-static uint16_t transmit(void *context, uint16_t queue, struct rte_mbuf **packets, uint16_t count)
+static uint16_t transmit_to_client(void *context, uint16_t queue, struct rte_mbuf **packets,
+                                   uint16_t count)
 {
     struct bench_node_peer *p = context;
     (void)queue;
     for (uint16_t i = 0; i < count; i++) {
-        struct rte_ipv4_hdr *ip = ip_of(packets[i]);
-        ip->dst_addr = p->asker_ip;
-        ((struct rte_udp_hdr *)(ip + 1))->dst_port = p->asker_port;
+        struct rte_ipv4_hdr *ip = ipv4_header(packets[i]);
+        ip->dst_addr = p->client_ip;
+        ((struct rte_udp_hdr *)(ip + 1))->dst_port = p->client_port;
     }
     uint16_t sent = sl_udp_socket_send(p->socket, packets, count);
     rte_pktmbuf_free_bulk(packets, sent);
@@ -454,18 +457,18 @@ static void *serve_as_node(void *argument)
     struct bench_node_peer *p = argument;
     struct sl_worker *w = p->node->workers[0].core;
     struct pollfd bell = {.fd = sl_udp_socket_bell(p->socket), .events = POLLIN};
-    rte_thread_register(); /* gives the thread a packet cache */
+    rte_thread_register(); /* enables the per-lcore mempool cache */
     urcu_qsbr_register_thread();
     while (!__atomic_load_n(&p->stop, __ATOMIC_RELAXED)) {
         struct rte_mbuf *packets[SL_BURST];
         uint16_t count = sl_udp_socket_receive(p->socket, packets, SL_BURST);
         for (uint16_t i = 0; i < count; i++)
-            disguise(p, packets[i]);
+            rewrite_as_member(p, packets[i]);
         sl_receiver_take(&w->receiver, packets, count, sl_clock_now(w->clock));
         sl_transmitter_flush(&w->transmitter);
         urcu_qsbr_thread_offline();
         if (count == 0)
-            poll(&bell, 1, LOOK_UP_MS);
+            poll(&bell, 1, IDLE_POLL_MS);
         urcu_qsbr_thread_online();
     }
     urcu_qsbr_unregister_thread();
@@ -487,14 +490,14 @@ int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *p
 {
     static struct bench_node_peer p; /* one at a time */
     struct sl_transmitter *t = &node->workers[0].core->transmitter;
-    uint64_t elapsed_ns = 0, answers = 0;
+    uint64_t elapsed_ns = 0, replies = 0;
     p = (struct bench_node_peer){.node = node, .member = ping->from};
     int error = open_socket(&p, BENCH_NODE_PEER_PORT);
     if (error == 0)
-        error = asker_open(&p.asker, BENCH_NODE_PEER_PORT, ping->frame, ping->bytes);
-    p.asker.senders = node->workers[0].frames.senders;
-    p.asker.member = bench_member_at(ping->from.ip + sizeof(SL_V4_PREFIX));
-    t->transmit = transmit;
+        error = client_open(&p.client, BENCH_NODE_PEER_PORT, ping->frame, ping->bytes);
+    p.client.senders = node->workers[0].frames.senders;
+    p.client.member = bench_member_at(ping->from.ip + sizeof(SL_V4_PREFIX));
+    t->transmit = transmit_to_client;
     t->context = &p;
     if (error == 0)
         error = start_thread(serve_as_node, &p, cpu, &p.thread, &p.clock);
@@ -503,16 +506,16 @@ int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *p
         return -1;
     }
     uint64_t before_ns = sl_time_ns(p.clock);
-    answers = asker_run(&p.asker, ms, &elapsed_ns);
+    replies = client_run(&p.client, ms, &elapsed_ns);
     uint64_t cpu_ns = sl_time_ns(p.clock) - before_ns;
     __atomic_store_n(&p.stop, true, __ATOMIC_RELAXED);
     pthread_join(p.thread, NULL);
     t->transmit = NULL;
-    asker_close(&p.asker);
+    client_close(&p.client);
     sl_udp_socket_close(p.socket);
-    if (answers == 0)
+    if (replies == 0)
         return -1;
-    out->acks_per_s = (double)answers * 1e9 / (double)elapsed_ns;
-    out->cpu_ns_per_ack = (double)cpu_ns / (double)answers;
+    out->acks_per_s = (double)replies * 1e9 / (double)elapsed_ns;
+    out->cpu_ns_per_ack = (double)cpu_ns / (double)replies;
     return 0;
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Responders to compare with, reached by UDP on loopback: a socket of the kernel's, and memberlist
- * nodes. Each runs on the last CPU that the process may use, like the node under test; the asking
- * thread runs on another CPU if there is one.
+ * Responders on the loopback interface for `starling-bench compare`. Each runs on the last
+ * available CPU, like the node under test. The client runs on another CPU if there is one.
  */
 #include <sched.h>
 #include <stdbool.h>
@@ -20,34 +19,33 @@ struct bench_peer_figure {
     double cpu_ns_per_ack; /* the responder's CPU time */
 };
 
-/* ---- asking: a closed loop with a window of pings, all alike ---- */
+/* ---- client: sends identical PINGs in a closed loop ---- */
 
 struct bench_asker {
-    int fd; /* connected */
+    int fd; /* connected UDP socket */
     const uint8_t *ping;
     uint32_t ping_bytes;
-    struct bench_senders *senders; /* not NULL: each ping is sealed anew, as one of `member` */
+    struct bench_senders *senders; /* if not NULL, each PING is sealed as `member` */
     uint32_t member;
 };
 
-/* The last CPU answers and the others send; a single CPU does both. Find the CPUs before the
- * process pins itself. */
+/* CPUs for the server and the client. Determine them before the process pins itself. */
 struct bench_places {
     int cpu;
     cpu_set_t others;
 };
 struct bench_places bench_places_find(void);
 
-/* Moves the calling thread. */
-void bench_places_go_to_answer(const struct bench_places *places);
-void bench_places_go_to_ask(const struct bench_places *places);
+/* Set the CPU affinity of the calling thread. */
+void bench_places_go_to_answer(const struct bench_places *layout);
+void bench_places_go_to_ask(const struct bench_places *layout);
 
-/* ---- a socket, recvmmsg() and sendmmsg() of up to 32, answering with a ready datagram ---- */
+/* ---- kernel UDP socket that sends a canned reply ---- */
 
 struct bench_kernel_peer;
 
 struct bench_kernel_peer *bench_kernel_peer_start(int cpu, const uint8_t *ping, uint32_t ping_bytes,
-                                                  uint32_t answer_bytes);
+                                                  uint32_t reply_bytes);
 int bench_kernel_peer_run(struct bench_kernel_peer *peer, uint32_t ms,
                           struct bench_peer_figure *out);
 void bench_kernel_peer_stop(struct bench_kernel_peer *peer);
@@ -56,13 +54,13 @@ void bench_kernel_peer_stop(struct bench_kernel_peer *peer);
 
 struct bench_memberlist_peer;
 
-/* Returns NULL after one line on stderr about what is missing. is_sealed: use AES-128-GCM. */
+/* Start memberlist, optionally with AES-128-GCM. Return NULL after printing an error. */
 struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool is_sealed);
 int bench_memberlist_peer_run(struct bench_memberlist_peer *peer, uint32_t ms,
                               struct bench_peer_figure *out);
 void bench_memberlist_peer_stop(struct bench_memberlist_peer *peer);
 
-/* ---- the node under test, whose worker's own thread only sends pings meanwhile ---- */
+/* ---- the node under test, behind a kernel UDP socket ---- */
 
 #define BENCH_NODE_PEER_PORT 27949
 
@@ -72,7 +70,7 @@ struct bench_node_ping {
     struct sl_endpoint from; /* the member that pings */
 };
 
-/* 0, or -1 after one line on stderr. */
+/* Return 0, or -1 after printing an error. */
 int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *ping, int cpu,
                         uint32_t ms, struct bench_peer_figure *out);
 

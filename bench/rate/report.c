@@ -79,7 +79,7 @@ static void add_point(struct curve *c, double pps)
 }
 
 /* Bisect between the highest point that passed and the next one (RFC 2544, 26.1). */
-static void refine(struct curve *c, double max_loss)
+static void bisect_rate(struct curve *c, double max_loss)
 {
     for (int step = 0; step < BISECTIONS_MAX; step++) {
         size_t next = c->count;
@@ -110,8 +110,8 @@ json_t *bench_search(bench_trial_fn trial, void *context, double pps, uint32_t t
         add_point(&c, pps * step / 10);
     for (int i = 0; i < GROW_STEPS_MAX && c.points[c.count - 1].result.loss <= PDR_LOSS; i++)
         add_point(&c, c.points[c.count - 1].offered_pps * 2);
-    refine(&c, PDR_LOSS);
-    refine(&c, 0);
+    bisect_rate(&c, PDR_LOSS);
+    bisect_rate(&c, 0);
     json_t *load = json_array();
     for (const struct point *p = c.points; p < c.points + c.count; p++)
         json_array_append_new(load, json_pack("[f, f]", p->offered_pps, p->result.answered_pps));
@@ -135,26 +135,26 @@ void bench_search_add_latency(json_t *search, const struct sl_histogram *latency
                            json_pack("{s:f, s:o}", "latency_at_pps", pps, "latency", latency));
 }
 
-static double mpps_of(const json_t *search, const char *key)
+static double get_mpps(const json_t *search, const char *key)
 {
     return json_number_value(json_object_get(search, key)) / 1e6;
 }
 
-static int trial_ms_of(const json_t *search)
+static int get_trial_ms(const json_t *search)
 {
     return (int)json_integer_value(json_object_get(search, "trial_ms"));
 }
 
-void bench_search_print(const char *who, const json_t *search)
+void bench_search_print(const char *label, const json_t *search)
 {
     printf("  %-10s without loss (NDR) %.3g Mpps, with 0.1 %% (PDR) %.3g; open loop, trials of %d "
            "ms\n",
-           who, mpps_of(search, "ndr_pps"), mpps_of(search, "pdr_pps"), trial_ms_of(search));
+           label, get_mpps(search, "ndr_pps"), get_mpps(search, "pdr_pps"), get_trial_ms(search));
 }
 
-/* ---- the picture, as gnuplot's input ---- */
+/* ---- gnuplot script ---- */
 
-/* A title may hold the name that a node sent, which must not end gnuplot's string. */
+/* Sanitize the text: it may contain a remote node's name, which must not escape the quotes. */
 static void put_label(FILE *out, const char *text, double y, const char *font)
 {
     fputs("set label '", out);
@@ -209,14 +209,14 @@ static void put_script(FILE *out, const struct bench_report *r, int picture_fd)
     }
     put_label(out, r->title, 0.96, "14");
     put_label(out, bench_machine(), 0.03, "11");
-    fprintf(out, "set title 'Throughput: open loop, trials of %d ms'\n", trial_ms_of(r->search));
+    fprintf(out, "set title 'Throughput: open loop, trials of %d ms'\n", get_trial_ms(r->search));
     fputs("set multiplot layout 1,2 margins 0.09, 0.97, 0.17, 0.83 spacing 0.09\n"
           "set grid lc '#d0d0d0'\nset key top left reverse Left\n"
           "set xlabel 'offered, Mpps'\nset ylabel 'answered, Mpps'\nset xrange [0:*]\n"
           "set yrange [0:*]\nset offsets 0, 0, graph 0.2, 0\nplot",
           out);
     for (int i = 0; i < sides; i++) {
-        const double ndr = mpps_of(searches[i], "ndr_pps"), pdr = mpps_of(searches[i], "pdr_pps");
+        const double ndr = get_mpps(searches[i], "ndr_pps"), pdr = get_mpps(searches[i], "pdr_pps");
         fprintf(out,
                 " $load%d using ($1/1e6):($2/1e6) with linespoints lt %d title '%s: NDR %.3f "
                 "(square), PDR %.3f (circle)',"
@@ -233,25 +233,25 @@ static void put_script(FILE *out, const struct bench_report *r, int picture_fd)
         fprintf(
             out,
             " $latency%d using (100/(100-$1)):($2/1e3) with lines lt %d title '%s at %.3f Mpps',",
-            i, i + 1, names[i], mpps_of(searches[i], "latency_at_pps"));
+            i, i + 1, names[i], get_mpps(searches[i], "latency_at_pps"));
     fputs("\nunset multiplot\n", out);
 }
 
 /* ---- files ---- */
 
-static int refuse(const char *option, const char *path, const char *why)
+static int option_error(const char *option, const char *path, const char *reason)
 {
-    warnx("--%s %s: %s", option, path, why);
+    warnx("--%s %s: %s", option, path, reason);
     return -1;
 }
 
-/* Leaves the file as it is, so that a run that fails loses nothing. */
+/* Check that the path is writable without truncating an existing file. */
 static int check_path(const char *option, const char *path)
 {
     const bool is_new = access(path, F_OK) != 0;
     const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
     if (fd < 0)
-        return refuse(option, path, strerror(errno));
+        return option_error(option, path, strerror(errno));
     close(fd);
     return is_new ? unlink(path) : 0;
 }
@@ -259,26 +259,26 @@ static int check_path(const char *option, const char *path)
 int bench_files_check(const struct bench_files *files)
 {
     if (files->hdr != NULL && !sl_hdr_path_is_good(files->hdr))
-        return refuse("hdr", files->hdr, "expected a name that ends in " SL_HDR_ENDINGS);
+        return option_error("hdr", files->hdr, "expected a name that ends in " SL_HDR_ENDINGS);
     if (files->svg != NULL && system("gnuplot --version >/dev/null 2>&1") != 0)
-        return refuse("svg", files->svg,
-                      "this needs gnuplot; install it with: apt-get install gnuplot-nox");
+        return option_error("svg", files->svg,
+                            "this needs gnuplot; install it with: apt-get install gnuplot-nox");
     if (files->hdr != NULL && check_path("hdr", files->hdr) != 0)
         return -1;
     return files->svg != NULL ? check_path("svg", files->svg) : 0;
 }
 
-static int draw(const char *path, const struct bench_report *report)
+static int write_svg(const char *path, const struct bench_report *report)
 {
     const int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC, 0666); /* gnuplot inherits it */
     if (fd < 0)
-        return refuse("svg", path, strerror(errno));
+        return option_error("svg", path, strerror(errno));
     FILE *gnuplot = popen("gnuplot", "we");
     if (gnuplot != NULL)
         put_script(gnuplot, report, fd);
     const bool is_drawn = gnuplot != NULL && pclose(gnuplot) == 0;
     close(fd);
-    return is_drawn ? 0 : refuse("svg", path, "gnuplot has failed; see its lines above");
+    return is_drawn ? 0 : option_error("svg", path, "gnuplot has failed; see its lines above");
 }
 
 int bench_files_write(const struct bench_files *files, const struct bench_report *r)
@@ -287,8 +287,8 @@ int bench_files_write(const struct bench_files *files, const struct bench_report
                           ? 0
                           : sl_hdr_save(files->hdr, r->latencies, r->latency_count, r->latency_s);
     if (error != 0)
-        return refuse("hdr", files->hdr, strerror(-error));
-    return files->svg != NULL ? draw(files->svg, r) : 0;
+        return option_error("hdr", files->hdr, strerror(-error));
+    return files->svg != NULL ? write_svg(files->svg, r) : 0;
 }
 
 /* ---- statistics ---- */
@@ -318,13 +318,13 @@ struct bench_spread bench_spread_of(const double *values, uint32_t count)
 
 uint64_t bench_cost_of_reading(void)
 {
-    uint64_t least = UINT64_MAX;
+    uint64_t min = UINT64_MAX;
     for (int i = 0; i < 1000; i++) {
         uint64_t start = rte_rdtsc_precise(), end = rte_rdtsc_precise();
-        if (end - start < least)
-            least = end - start;
+        if (end - start < min)
+            min = end - start;
     }
-    return least;
+    return min;
 }
 
 struct sl_histogram *bench_histogram_create(void)

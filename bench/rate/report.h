@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What a run reports: its progress, statistics, a responder's highest rates, and files. */
+/* Progress output, statistics, the NDR/PDR search, and result files. */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -13,8 +13,8 @@
 __BEGIN_DECLS
 
 struct bench_trial_result {
-    double loss;         /* share of the frames that were due, and not answered */
-    double answered_pps; /* until the last answer, so that a buffer does not raise it */
+    double loss;         /* fraction of the scheduled frames that got no reply */
+    double answered_pps; /* measured up to the last reply, so buffering cannot inflate it */
 };
 
 /* Runs one trial at this rate. */
@@ -29,12 +29,12 @@ json_t *bench_search(bench_trial_fn trial, void *context, double pps, uint32_t t
 void bench_search_add_latency(json_t *search, const struct sl_histogram *latency_ns, double pps);
 
 /* Prints NDR and PDR in one line. */
-void bench_search_print(const char *who, const json_t *search);
+void bench_search_print(const char *label, const json_t *search);
 
-/* Names the version, the CPU and the system, in a static text. */
+/* Return a static string that describes the version, CPU and operating system. */
 const char *bench_machine(void);
 
-/* Paths; NULL: not wanted. */
+/* Output paths. Each may be NULL. */
 struct bench_files {
     const char *svg, *hdr;
 };
@@ -52,24 +52,23 @@ struct bench_files {
             "writes the latency to this file in a format of HdrHistogram: NAME.hgrm or NAME.hlog" \
     }
 
-/* Finds out before a run whether its files can be made. 0, or -1 after one line on stderr. */
+/* Check before a run that its files can be written. Return 0, or -1 after printing an error. */
 int bench_files_check(const struct bench_files *files);
 
 struct bench_report {
     const char *title;
-    const json_t *search, *baseline_search; /* the floor's may be NULL */
+    const json_t *search, *baseline_search; /* baseline_search may be NULL */
     const struct sl_hdr_entry *latencies;
     uint32_t latency_count;
     double latency_s; /* time in which latency was measured */
 };
 
-/* 0, or -1 after one line on stderr. */
+/* Return 0, or -1 after printing an error. */
 int bench_files_write(const struct bench_files *files, const struct bench_report *report);
 
 /* ---- progress ---- */
 
-/* Shows what is being done as one line on stderr, which the next one replaces. If that is no
- * terminal, a line is added every ten seconds. */
+/* Update the progress line on stderr. If stderr is not a terminal, log at most every 10 s. */
 void bench_progress(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void bench_progress_end(void); /* erases the line */
 
@@ -81,15 +80,15 @@ struct bench_spread {
     double median, least, most;
 };
 
-/* The middle value; reorders. 0 if there are none. */
+/* Sort the values and return the median, or 0 if there are none. */
 double bench_median(double *values, size_t count);
 
-/* Ticks of the TSC between two readings with nothing between them. */
+/* Return the TSC cycles between two back-to-back reads. */
 uint64_t bench_cost_of_reading(void);
 
 struct bench_spread bench_spread_of(const double *values, uint32_t count);
 
-/* Returns an empty histogram of nanoseconds, for free(). Ends the process if there is no memory. */
+/* Returns an empty histogram of nanoseconds, for free(). Exits if there is no memory. */
 struct sl_histogram *bench_histogram_create(void);
 
 __END_DECLS

@@ -52,15 +52,15 @@ void bench_sealing_destroy(struct bench_sealing *s)
     s->memory = NULL;
 }
 
-int bench_keys_create(struct bench_keys *k, const struct bench_sealing *sealing, uint32_t places)
+int bench_keys_create(struct bench_keys *k, const struct bench_sealing *sealing, uint32_t slots)
 {
     k->sealing = sealing;
     k->prepared =
-        aligned_alloc(SL_CACHE_LINE, (size_t)places * bench_sealing_aead(sealing)->prepared_bytes);
-    k->numbers = calloc(places, sizeof(*k->numbers));
+        aligned_alloc(SL_CACHE_LINE, (size_t)slots * bench_sealing_aead(sealing)->prepared_bytes);
+    k->numbers = calloc(slots, sizeof(*k->numbers));
     if (k->prepared != NULL && k->numbers != NULL)
         return 0;
-    fprintf(stderr, "starling-bench: no memory for the keys of %u members\n", places);
+    fprintf(stderr, "starling-bench: no memory for the keys of %u members\n", slots);
     return -1;
 }
 
@@ -70,17 +70,16 @@ void bench_keys_destroy(struct bench_keys *k)
     free(k->numbers);
 }
 
-const struct sl_aead_key *bench_keys_find(struct bench_keys *k, uint32_t place,
-                                          const uint8_t *frame)
+const struct sl_aead_key *bench_keys_find(struct bench_keys *k, uint32_t slot, const uint8_t *frame)
 {
     const struct bench_sealing *s = k->sealing;
     const uint32_t number = sl_key_number(sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX);
-    void *key = k->prepared + (size_t)place * bench_sealing_aead(s)->prepared_bytes;
-    if (__builtin_expect(k->numbers[place] != number, 0)) {
+    void *key = k->prepared + (size_t)slot * bench_sealing_aead(s)->prepared_bytes;
+    if (__builtin_expect(k->numbers[slot] != number, 0)) {
         const uint64_t secret[SL_SECRET_BYTES / 8] = {sl_be64_load(frame + SL_HEADER_SENDER_AT)};
         sl_envelope_key(s->aeads, &s->ring.keys[0],
                         s->node.pairs != NULL ? (const uint8_t *)secret : NULL, frame, number, key);
-        k->numbers[place] = number;
+        k->numbers[slot] = number;
     }
     return key;
 }
@@ -92,7 +91,7 @@ int bench_senders_create(struct bench_senders *s, const struct bench_sealing *se
     s->counters = malloc(members * sizeof(*s->counters));
     if (bench_keys_create(&s->keys, sealing, members) != 0 || s->counters == NULL)
         return -1;
-    for (uint32_t i = 0; i < members; i++) /* so that they do not all change their keys at once */
+    for (uint32_t i = 0; i < members; i++) /* stagger the senders' rekeying */
         s->counters[i] = counter + ((uint64_t)i << SL_KEY_FRAMES_BITS) / members;
     return 0;
 }

@@ -21,7 +21,7 @@
 
 /* ---- EAL ---- */
 
-/* Writes "0@3,1@2", with the last CPUs that this process may use. -1: there are not enough. */
+/* Format an --lcores map, such as "0@3,1@2", from the last CPUs. Return -1 if there are too few. */
 static int choose_lcores(unsigned lcores, char *out, size_t out_bytes)
 {
     cpu_set_t cpus;
@@ -52,7 +52,7 @@ static ssize_t write_redacted(void *cookie, const char *text, size_t size)
     return (ssize_t)size;
 }
 
-static int try_start(const struct bench_eal *eal, const char *lcores, bool hugepages)
+static int init_eal(const struct bench_eal *eal, const char *lcores, bool hugepages)
 {
     char memory[16];
     snprintf(memory, sizeof(memory), "%u", eal->memory_mb);
@@ -99,7 +99,7 @@ int bench_eal_start(const struct bench_eal *eal, char **argv, bool *hugepages)
                 eal->memory_mb);
         *hugepages = false;
     }
-    if (try_start(eal, lcores, *hugepages) >= 0)
+    if (init_eal(eal, lcores, *hugepages) >= 0)
         return 0;
     if (*hugepages) {
         fprintf(stderr, "starling-bench: hugepages are not usable (%s): using none\n",

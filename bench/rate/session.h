@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Start and end of every command that runs packets: EAL with room for its load, and this
- * thread registered with RCU, offline. */
+/* EAL and RCU setup for the commands that process packets. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -11,13 +10,15 @@
 
 __BEGIN_DECLS
 
-/* *hugepages: in, whether they may be used; out, whether they are. 0, or -1 after one line on
- * stderr. */
+/*
+ * Initialize EAL and register this thread with RCU, offline. *hugepages is cleared if none are
+ * available. Return 0, or -1 after printing an error.
+ */
 int bench_session_start(char **argv, const struct bench_load *load, bool *hugepages);
 
 void bench_session_end(void);
 
-/* Prints one object on a line of stdout, with version and machine, and frees it. */
+/* Add the version and host to the object, print it on one line, and release it. */
 void bench_json_print(json_t *object);
 
 /* ---- EAL ---- */
@@ -25,12 +26,12 @@ void bench_json_print(json_t *object);
 struct bench_eal {
     unsigned lcores;    /* each on a CPU of its own, the last ones that this process may use */
     uint32_t memory_mb; /* memory for DPDK */
-    const char *device; /* EAL's argument for it; NULL: none. No other PCI device is opened */
+    const char *device; /* EAL argument for the only device to probe, or NULL */
 };
 
 /* Starts EAL, quietly; lcore 0 is the calling thread. Without enough free hugepages it prints a
  * note and uses none. If hugepages turn out unusable, it restarts the program with --no-huge,
- * because EAL starts only once per process. Returns 0, or -1 after one line on stderr. */
+ * because EAL starts only once per process. Returns 0, or -1 after printing an error. */
 int bench_eal_start(const struct bench_eal *eal, char **argv, bool *hugepages);
 
 __END_DECLS

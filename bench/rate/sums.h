@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Internet checksums (RFC 1071) with the widest vectors that this CPU has. DPDK's functions are
- * compiled for a CPU of 2008, as Debian builds them. Any thread. */
+/*
+ * Internet checksums (RFC 1071) that use AVX2 if available. Debian builds DPDK's own checksum
+ * functions for a baseline CPU without it. Thread-safe.
+ */
 #include <stdint.h>
 
 __BEGIN_DECLS
@@ -13,7 +15,7 @@ struct bench_span {
     uint32_t bytes;
 };
 
-/* The sum of each span's 16-bit words in memory's order; carries not folded. */
+/* Compute the unfolded sum of each span's 16-bit words, without byte swapping. */
 typedef void (*bench_sums_fn)(const struct bench_span *spans, uint32_t count, uint64_t *sums);
 
 bench_sums_fn bench_sums_best(void);

@@ -1,16 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * starling-scale plays crashes in a cluster that is too large for starling-sim, with the real
- * engine and fast path. The cluster has run for long; it has the profile lan, one zone, no soft
- * state and no sealing. Its network has a round trip of 1 ms, and loses 1 % of the frames.
+ * starling-scale simulates crashes in clusters that are too large for starling-sim, using the real
+ * engine and fast path. The cluster is preformed, with the lan profile, one zone, no kv state and
+ * no encryption. The network has a 1 ms RTT and 1% loss. There are two modes:
  *
- * Whole: each member is an engine, and all share one region of memory (pieces.h). A node grows with
- * each change of its view, so this suits a few crashes.
+ * Whole: each member has an engine, and all share one memory region (pieces.h). Memory use grows
+ * with every view change, so this mode suits a few crashes.
  *
- * Folded: member m is copy m / engines of engine m % engines. All copies of an engine make the same
- * choices, shifted by their number, so one engine computes them all. A frame for copy k reaches the
- * engine with all its ids shifted back by k. Each view has all members, and each frame comes from a
- * real engine. A crash takes all copies of an engine, so this suits mass failures.
+ * Folded: member m is copy m / engines of engine m % engines. The copies are symmetric, so one
+ * engine computes them all: the member IDs in a frame for copy k are shifted back by k copies. Each
+ * view still has all members. All copies of an engine crash together, so this mode suits mass
+ * failures.
  */
 #include <err.h>
 #include <inttypes.h>
@@ -58,14 +58,14 @@ static const struct bench_option options[] = {
 
 static struct bench_members members;
 static uint8_t *colds;  /* the cold records, which all views share */
-static uint32_t *by_id; /* a hash table of 2 * member_count cells: a member's number + 1 */
+static uint32_t *by_id; /* hash table from ID to member index + 1 */
 
-static struct sl_cold *cold_of(uint32_t member)
+static struct sl_cold *member_cold(uint32_t member)
 {
     return (void *)(colds + COLD_BYTES * member);
 }
 
-static uint32_t *cell_of(uint64_t id)
+static uint32_t *find_id_cell(uint64_t id)
 {
     uint32_t cell = (uint32_t)id % (2 * member_count);
     while (by_id[cell] != 0 && members.ids[by_id[cell] - 1] != id)
@@ -76,7 +76,7 @@ static uint32_t *cell_of(uint64_t id)
 static const struct sl_cold *find_cold(void *host, uint64_t id)
 {
     (void)host;
-    return cold_of(*cell_of(id) - 1);
+    return member_cold(*find_id_cell(id) - 1);
 }
 
 static void make_members(void)
@@ -89,26 +89,27 @@ static void make_members(void)
         char name[BENCH_NAME_BYTES];
         const struct sl_identity identity = bench_member_identity(&members, m, name);
         SL_ASSERT(sl_cold_bytes(&identity) <= COLD_BYTES);
-        sl_cold_write(cold_of(m), members.ids[m], &identity);
-        *cell_of(members.ids[m]) = m + 1;
+        sl_cold_write(member_cold(m), members.ids[m], &identity);
+        *find_id_cell(members.ids[m]) = m + 1;
     }
 }
 
-/* ---- the fold ---- */
+/* ---- folding ---- */
 
-static uint32_t shifted(uint32_t member, uint32_t copy)
+static uint32_t shift_member(uint32_t member, uint32_t copy)
 {
     return (member + member_count - copy * engine_count) % member_count;
 }
 
 static const struct sl_cold *shift_id(uint8_t *at, uint32_t copy)
 {
-    const struct sl_cold *cold = cold_of(shifted(*cell_of(sl_be64_load(at)) - 1, copy));
+    const struct sl_cold *cold =
+        member_cold(shift_member(*find_id_cell(sl_be64_load(at)) - 1, copy));
     sl_be64_store(at, cold->id);
     return cold;
 }
 
-/* Syncs keep their records, because digests depend on the ids. WIRE.md has the offsets. */
+/* Translate the IDs in a frame. Sync records are left alone, because digests depend on the IDs. */
 static void shift_frame(uint8_t *frame, uint32_t bytes, uint32_t copy)
 {
     enum { LENGTH_AT = 2, ID_AT = 4, WORD_AT = 12, ACCUSER_AT = 20 };
@@ -144,23 +145,23 @@ struct node {
     uint32_t second, bytes; /* what it has sent and received in that second */
 };
 
-/* A frame that arrives, or without bytes a deadline. */
+/* A frame arrival, or a timer if `bytes` is 0. */
 struct event {
     struct event *next;
     uint32_t to, from, bytes;
     uint8_t frame[];
 };
 
-static struct node *nodes, *node; /* all, and the one whose turn it is */
+static struct node *nodes, *node; /* all nodes, and the one that is running */
 static struct event **calendar;   /* a list for each tick */
-static uint32_t tick, survivors;  /* the engines from number `survivors` on crash */
+static uint32_t tick, survivors;  /* engines with an index of `survivors` or more crash */
 static uint32_t *knowers;         /* for each member, the survivors that know of its death */
 static struct sl_prng prng;
 
 static struct {
     uint64_t known;        /* pairs of a survivor and a death that it knows of */
     uint32_t widely_known; /* deaths that 99 % of the survivors know of */
-    uint64_t false_deaths, bytes, most_bytes, longest_step_ns, trace;
+    uint64_t false_deaths, bytes, peak_bytes, longest_step_ns, trace;
 } seen;
 
 static uint64_t now_ns(void)
@@ -178,7 +179,7 @@ static bool is_down(uint32_t member)
     return tick >= CRASH_TICK && member % engine_count >= survivors;
 }
 
-static struct event *schedule(uint32_t at_tick, uint32_t to, uint32_t bytes)
+static struct event *schedule_event(uint32_t at_tick, uint32_t to, uint32_t bytes)
 {
     struct event *e = malloc(sizeof(*e) + bytes);
     if (e == NULL)
@@ -191,7 +192,7 @@ static void count_bytes(uint32_t bytes)
 {
     node->bytes = bytes + (node->second == tick / TICKS_PER_S ? node->bytes : 0);
     node->second = tick / TICKS_PER_S;
-    seen.most_bytes = node->bytes > seen.most_bytes ? node->bytes : seen.most_bytes;
+    seen.peak_bytes = node->bytes > seen.peak_bytes ? node->bytes : seen.peak_bytes;
     seen.bytes += bytes;
 }
 
@@ -202,8 +203,8 @@ static void transmit(const uint8_t *frame, uint32_t bytes, const struct sl_endpo
     if (sl_prng_below(&prng, 100) == 0)
         return;
     struct event *e =
-        schedule(tick + DELAY_TICKS + sl_prng_below(&prng, 3), member % engine_count, bytes);
-    e->from = shifted((uint32_t)(node - nodes), copy);
+        schedule_event(tick + DELAY_TICKS + sl_prng_below(&prng, 3), member % engine_count, bytes);
+    e->from = shift_member((uint32_t)(node - nodes), copy);
     memcpy(e->frame, frame, bytes);
     if (copy != 0)
         shift_frame(e->frame, bytes, copy);
@@ -211,7 +212,7 @@ static void transmit(const uint8_t *frame, uint32_t bytes, const struct sl_endpo
 
 /* ---- the engines' host ---- */
 
-static bool lend(void *context, struct sl_buffer *buffer)
+static bool alloc_frame(void *context, struct sl_buffer *buffer)
 {
     static _Alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES];
     *buffer = (struct sl_buffer){frame, sizeof(frame), context, 0};
@@ -228,28 +229,27 @@ static void send_frame(void *context, struct sl_buffer *buffer, uint32_t bytes,
         transmit(buffer->bytes, bytes, &to[i]);
 }
 
-static void note_event(void *context, const struct sl_event *e)
+static void handle_event(void *context, const struct sl_event *e)
 {
     (void)context;
     if (e->type != SL_EVENT_MEMBER_DEAD || !sl_word_is_live(e->previous_word))
         return;
-    const uint32_t member = *cell_of(e->id) - 1;
+    const uint32_t member = *find_id_cell(e->id) - 1;
     seen.false_deaths += !is_down(member);
     seen.known += is_down(member);
-    /* The first probe of a member comes after a random time, so single crashes differ by a second.
-     */
+    /* Report the median, because detection time varies with the random time of the first probe. */
     if (is_down(member) && ++knowers[member] == (survivors * 99 + 99) / 100 &&
         ++seen.widely_known == (crash_count + 1) / 2)
         printf("median crash known to 99 %%: %.2f s\n", since_crash_s());
 }
 
-static void retire(void *context, struct sl_retire_ticket *ticket)
+static void host_retire(void *context, struct sl_retire_ticket *ticket)
 {
     (void)context;
     sl_retire_done(ticket);
 }
 
-static void step(const struct sl_input *input)
+static void step_engine(const struct sl_input *input)
 {
     struct sl_step s = {.more = true};
     for (; s.more; input = NULL) {
@@ -261,11 +261,11 @@ static void step(const struct sl_input *input)
     const uint32_t wake_tick =
         tick + (uint32_t)((s.next_deadline_ns - now_ns() + TICK_NS - 1) / TICK_NS);
     if (wake_tick != node->wake_tick && wake_tick < (uint64_t)duration_ms * TICKS_PER_S / 1000)
-        schedule(wake_tick, (uint32_t)(node - nodes), 0);
+        schedule_event(wake_tick, (uint32_t)(node - nodes), 0);
     node->wake_tick = wake_tick;
 }
 
-static void receive(const struct event *e)
+static void receive_frame(const struct event *e)
 {
     static _Alignas(SL_CACHE_LINE) uint8_t frame[SL_FRAME_BYTES],
         input[sizeof(struct sl_input) + SL_FRAME_BYTES];
@@ -285,7 +285,7 @@ static void receive(const struct event *e)
     if (verdict == SL_VERDICT_ANSWER || verdict == SL_VERDICT_RELAY)
         transmit(frame, io.length_bytes, verdict == SL_VERDICT_ANSWER ? &io.from : &io.to);
     if (io.to_engine)
-        step((void *)input);
+        step_engine((void *)input);
 }
 
 /* ---- a formed cluster ---- */
@@ -294,20 +294,20 @@ static struct sl_config config;
 static size_t own_bytes, array_bytes; /* a node's memory has its lane and engine, then the arrays */
 static uint8_t *region;               /* the memory of all nodes; NULL if the cluster is folded */
 
-static void enter(uint32_t number)
+static void switch_to_node(uint32_t number)
 {
     node = &nodes[number];
     if (region != NULL)
-        pieces_enter(&node->pieces);
+        pieces_load(&node->pieces);
 }
 
-static void leave(size_t kept_bytes)
+static void save_node(size_t kept_bytes)
 {
     if (region != NULL)
-        pieces_leave(kept_bytes);
+        pieces_save(kept_bytes);
 }
 
-static void configure(bool is_whole)
+static void init_config(bool is_whole)
 {
     struct sl_arena own = sl_arena_dry(), arrays = sl_arena_dry();
     sl_profile_load(&config, "lan");
@@ -327,10 +327,10 @@ static void configure(bool is_whole)
 }
 
 /* `memory` has been zeroed, or holds another new engine. */
-static struct sl_engine *create(uint32_t member, uint8_t *memory)
+static struct sl_engine *create_engine(uint32_t member, uint8_t *memory)
 {
     static const struct sl_host host = {
-        .lend = lend, .send = send_frame, .event = note_event, .retire = retire};
+        .lend = alloc_frame, .send = send_frame, .event = handle_event, .retire = host_retire};
     struct sl_arena own = {memset(memory, 0, own_bytes), own_bytes, 0},
                     arrays = {memory + own_bytes, array_bytes, 0};
     const struct sl_engine_layout layout = {.shared_cold = find_cold, .array_arena = &arrays};
@@ -341,27 +341,27 @@ static struct sl_engine *create(uint32_t member, uint8_t *memory)
                             BENCH_GENERATION, now_ns());
 }
 
-static void create_all(bool is_whole)
+static void create_engines(bool is_whole)
 {
-    if (is_whole) { /* new engines differ in few pieces, so one of them is the base */
+    if (is_whole) { /* new engines are nearly identical, so use one as the base image */
         region = pieces_create(own_bytes + array_bytes);
-        create(0, region);
+        create_engine(0, region);
         memset(region + own_bytes, 0, array_bytes);
         pieces_set_base();
     }
     for (uint32_t i = 0; i < engine_count; i++) {
-        enter(i);
+        switch_to_node(i);
         node->lane = is_whole ? (void *)region : pieces_map(own_bytes + array_bytes);
-        node->engine = create(i, (uint8_t *)node->lane);
-        leave(own_bytes);
+        node->engine = create_engine(i, (uint8_t *)node->lane);
+        save_node(own_bytes);
     }
 }
 
-/* One more engine learns all members, and the others get a copy of its arrays. */
-static void form(void)
+/* Preload all members into a template engine, and copy its arrays to the others. */
+static void form_cluster(void)
 {
     uint8_t *memory = pieces_map(own_bytes + array_bytes);
-    struct sl_engine *model = create(member_count - 1, memory);
+    struct sl_engine *model = create_engine(member_count - 1, memory);
     for (uint32_t m = 0; m < member_count; m++)
         SL_ASSERT(sl_engine_preload(
                       model, &(struct sl_preload_member){members.ids[m], model->self_word, NULL},
@@ -371,47 +371,47 @@ static void form(void)
     if (region != NULL)
         pieces_set_base();
     for (uint32_t i = 0; i < engine_count; i++) {
-        enter(i);
+        switch_to_node(i);
         sl_engine_preload_like(node->engine, model);
         sl_peers_remove(&node->engine->peers,
-                        node->engine->self_slot); /* it may be the model's twin */
-        step(NULL);
-        leave(SIZE_MAX);
+                        node->engine->self_slot); /* it may have the template's identity */
+        step_engine(NULL);
+        save_node(SIZE_MAX);
     }
 }
 
 /* ---- the run ---- */
 
-static void play_tick(void)
+static void run_tick(void)
 {
     for (struct event *e; (e = calendar[tick]) != NULL; free(e)) {
         calendar[tick] = e->next;
         if (is_down(e->to) || (e->bytes == 0 && nodes[e->to].wake_tick != tick))
             continue;
-        enter(e->to);
+        switch_to_node(e->to);
         if (e->bytes > 0)
-            receive(e);
+            receive_frame(e);
         else
-            step(NULL);
-        leave(SIZE_MAX);
+            step_engine(NULL);
+        save_node(SIZE_MAX);
     }
 }
 
 /* Returns whether 99 % of the deaths became known. */
-static bool play(void)
+static bool run_simulation(void)
 {
     static const uint32_t percents[] = {50, 90, 99};
     const uint64_t pairs = (uint64_t)crash_count * survivors;
     uint32_t reached = 0;
     for (; tick < (uint64_t)duration_ms * TICKS_PER_S / 1000 && reached < SL_COUNT_OF(percents);
          tick++) {
-        play_tick();
+        run_tick();
         if (pairs > 0 && seen.known * 100 >= pairs * percents[reached])
             printf("%u %% of all deaths known: %.2f s\n", percents[reached++], since_crash_s());
     }
     printf("false deaths: %" PRIu64 "\n", seen.false_deaths);
     printf("mean traffic: %.2f KB/s\n", (double)seen.bytes / survivors / tick * TICKS_PER_S / 1e3);
-    printf("most traffic: %.1f KB/s\n", (double)seen.most_bytes / 1e3);
+    printf("most traffic: %.1f KB/s\n", (double)seen.peak_bytes / 1e3);
     if (times_steps)
         printf("longest step: %.2f ms\n", (double)seen.longest_step_ns / 1e6);
     printf("trace: %016" PRIx64 "\n", seen.trace);
@@ -438,10 +438,10 @@ int main(int argc, char **argv)
     knowers = pieces_map(member_count * sizeof(*knowers));
     calendar = pieces_map((duration_ms / 1000 + 2) * TICKS_PER_S * sizeof(*calendar));
     make_members();
-    configure(is_whole);
-    create_all(is_whole);
-    form();
-    if (!play())
+    init_config(is_whole);
+    create_engines(is_whole);
+    form_cluster();
+    if (!run_simulation())
         errx(1, "fewer than 99 %% of the deaths are known after %u ms; raise --duration",
              duration_ms);
     return seen.false_deaths > 0;

@@ -19,7 +19,7 @@ enum state { UNLISTED, LOADED, WRITTEN };
 static uint8_t *region, *base;
 static uint8_t *states; /* an enum state for each piece of the region */
 static size_t region_bytes;
-static struct pieces *current; /* NULL between turns */
+static struct pieces *current; /* the loaded node, or NULL */
 
 void *pieces_map(size_t bytes)
 {
@@ -32,7 +32,7 @@ void *pieces_map(size_t bytes)
 
 uint8_t *pieces_create(size_t bytes)
 {
-    /* A new node's list is long for a moment, and the next node needs that memory again. */
+    /* Each new node briefly needs a long list. Keep that memory in the heap for the next node. */
     mallopt(M_MMAP_THRESHOLD, 1 << 24);
     mallopt(M_TRIM_THRESHOLD, 1 << 26);
     region_bytes = bytes;
@@ -46,15 +46,15 @@ void pieces_set_base(void)
     memcpy(base, region, region_bytes);
 }
 
-static void resize(struct pieces *node)
+static void resize_list(struct pieces *node)
 {
-    node->room = node->count + node->count / 4 + 64;
-    node->all = reallocarray(node->all, node->room, sizeof(node->all[0]));
+    node->capacity = node->count + node->count / 4 + 64;
+    node->all = reallocarray(node->all, node->capacity, sizeof(node->all[0]));
     if (node->all == NULL)
         err(1, "a node's memory");
 }
 
-void pieces_enter(struct pieces *node)
+void pieces_load(struct pieces *node)
 {
     for (const struct piece *p = node->all; p < node->all + node->count; p++) {
         memcpy(region + (size_t)p->number * PIECE_BYTES, p->bytes, PIECE_BYTES);
@@ -63,7 +63,7 @@ void pieces_enter(struct pieces *node)
     current = node;
 }
 
-void pieces_leave(size_t kept_bytes)
+void pieces_save(size_t kept_bytes)
 {
     struct pieces *node = current;
     current = NULL;
@@ -78,33 +78,33 @@ void pieces_leave(size_t kept_bytes)
         memcpy(region + at, base + at, PIECE_BYTES);
         states[number] = UNLISTED;
     }
-    if (node->room > 2 * node->count + 64)
-        resize(node);
+    if (node->capacity > 2 * node->count + 64)
+        resize_list(node);
 }
 
-static inline void note_store(const void *address, size_t bytes)
+static inline void mark_dirty(const void *address, size_t bytes)
 {
     const size_t at = (uintptr_t)address - (uintptr_t)region;
     if (at >= region_bytes || current == NULL)
         return;
     for (size_t number = at / PIECE_BYTES; number * PIECE_BYTES < at + bytes; number++) {
         if (states[number] == UNLISTED) {
-            if (current->count == current->room)
-                resize(current);
+            if (current->count == current->capacity)
+                resize_list(current);
             current->all[current->count++].number = (uint32_t)number;
         }
         states[number] = WRITTEN;
     }
 }
 
-/* ---- what the compiler and the linker call ---- */
+/* ---- instrumentation hooks ---- */
 
 #pragma GCC diagnostic ignored "-Wmissing-prototypes"
 
 #define BEFORE_STORE(bytes)                      \
     void __asan_store##bytes##_noabort(void *to) \
     {                                            \
-        note_store(to, bytes);                   \
+        mark_dirty(to, bytes);                   \
     }
 
 BEFORE_STORE(1)
@@ -115,7 +115,7 @@ BEFORE_STORE(16)
 
 void __asan_storeN_noabort(void *to, size_t bytes)
 {
-    note_store(to, bytes);
+    mark_dirty(to, bytes);
 }
 
 void __asan_handle_no_return(void)
@@ -126,7 +126,7 @@ void __asan_handle_no_return(void)
     void *__real_##name(void *to, type from, size_t bytes); \
     void *__wrap_##name(void *to, type from, size_t bytes)  \
     {                                                       \
-        note_store(to, bytes);                              \
+        mark_dirty(to, bytes);                              \
         return __real_##name(to, from, bytes);              \
     }
 

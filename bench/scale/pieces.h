@@ -1,32 +1,32 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Many nodes in one region of memory, in turns. A node is only the list of 32-byte pieces in which
- * its memory differs from a common base: some 12 KB, where its own copy would take megabytes.
+ * Time-shares one memory region among many nodes. Each node stores only the 32-byte pieces in which
+ * it differs from a base image: about 12 KB instead of several megabytes.
  *
- * The compiler finds the pieces. This program's copy of lib/ is compiled as for the kernel's
- * address sanitizer, which calls a function before each store, and the linker redirects memcpy(),
- * memmove() and memset(). Other code may not write to the region during a node's turn. One thread.
+ * Writes are tracked by compiling lib/ with KASAN instrumentation, which calls a hook before each
+ * store, and by wrapping memcpy(), memmove() and memset(). Uninstrumented code must not write to
+ * the region while a node is loaded. Not thread-safe.
  */
 #include <stddef.h>
 #include <stdint.h>
 
 struct pieces {
     struct piece *all;
-    uint32_t count, room;
+    uint32_t count, capacity;
 };
 
-/* Returns zeroed memory that is never freed, or ends the program. */
+/* Returns zeroed memory that is never freed, or exits. */
 void *pieces_map(size_t bytes);
 
-/* Makes the region, once, and returns it. */
+/* Allocate the shared region. Call this only once. */
 uint8_t *pieces_create(size_t bytes);
 
-/* What the region holds now becomes the base. No node may have its turn. */
+/* Make the current contents of the region the base image. No node may be loaded. */
 void pieces_set_base(void);
 
-/* Begins a node's turn: the region holds its memory. */
-void pieces_enter(struct pieces *node);
+/* Load a node's memory into the region. */
+void pieces_load(struct pieces *node);
 
-/* Ends the turn. The node keeps its changes of the region's first `kept_bytes`. */
-void pieces_leave(size_t kept_bytes);
+/* Save the node's changes to the first `kept_bytes`, and restore the base image. */
+void pieces_save(size_t kept_bytes);

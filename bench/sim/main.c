@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
+/* starling-sim: command dispatch and the `run` command. */
 #include <err.h>
 #include <inttypes.h>
 #include <string.h>
@@ -41,8 +42,7 @@ static uint64_t resident_mb(void)
     return (uint64_t)used.ru_maxrss / 1024;
 }
 
-/* On a terminal, one line that changes. Elsewhere, a line now and then, once a run takes longer
-   than this. */
+/* If stderr is not a terminal, print progress after QUIET_MS and then every LINES_MS. */
 #define QUIET_MS 2000
 #define LINES_MS 10000
 
@@ -57,7 +57,7 @@ static void show_progress(const struct sim_world *w, uint64_t began_ms)
             now_ms == 0 ? 0 : (all_ms - now_ms) * wall_ms / now_ms / 1000);
 }
 
-static void play(struct sim_world *w)
+static void run_with_progress(struct sim_world *w)
 {
     bool terminal = isatty(STDERR_FILENO) != 0;
     uint64_t began_ms = sim_wall_ms(), due_ms = began_ms + (terminal ? SHOWN_EVERY_MS : QUIET_MS);
@@ -73,7 +73,7 @@ static void play(struct sim_world *w)
         fputs("\033[K", stderr);
 }
 
-static bool play_and_report(const struct sim_scenario *s, const struct request *r)
+static bool run_and_report(const struct sim_scenario *s, const struct request *r)
 {
     static struct sim_world w;
     struct sim_capture capture;
@@ -85,7 +85,7 @@ static bool play_and_report(const struct sim_scenario *s, const struct request *
     cost.build_ms = sim_wall_ms() - began_ms;
     if (r->capture != NULL)
         sim_capture_begin(&capture, r->capture, &w, s->node_count - 1);
-    play(&w);
+    run_with_progress(&w);
     if (r->capture != NULL)
         sim_capture_end(&capture, r->capture);
     sim_world_finish(&w);
@@ -96,7 +96,7 @@ static bool play_and_report(const struct sim_scenario *s, const struct request *
     return good;
 }
 
-static void parse(int argc, char **argv, struct request *r)
+static void parse_options(int argc, char **argv, struct request *r)
 {
     const struct bench_option options[] = {
         {"seed", BENCH_OPTION_U64, &r->seed, .help = "overrides the scenario's seed"},
@@ -111,17 +111,17 @@ static void parse(int argc, char **argv, struct request *r)
         errx(2, "no scenario file; see --help");
 }
 
-static int run(int argc, char **argv)
+static int run_command(int argc, char **argv)
 {
     static struct sim_scenario scenario;
     struct request r;
     char errbuf[SIM_ERRBUF_SIZE];
-    parse(argc, argv, &r);
+    parse_options(argc, argv, &r);
     if (sim_scenario_read(&scenario, r.path, errbuf, sizeof(errbuf)) != 0) {
         fprintf(stderr, "%s\n", errbuf);
         return 2;
     }
-    return play_and_report(&scenario, &r) ? 0 : 1;
+    return run_and_report(&scenario, &r) ? 0 : 1;
 }
 
 int main(int argc, char **argv)
@@ -130,13 +130,13 @@ int main(int argc, char **argv)
     sl_standard_files_fill();
     bench_output_guard();
     if (strcmp(command, "run") == 0)
-        return run(argc - 1, argv + 1);
+        return run_command(argc - 1, argv + 1);
     if (strcmp(command, "plot") == 0)
         return sim_plot_main(argc - 1, argv + 1);
     if (strcmp(command, "swarm") == 0)
         return sim_swarm_main(argc - 1, argv + 1, argv[0]);
     if (strcmp(command, "--help") == 0 || strcmp(command, "-h") == 0)
-        return run(argc, argv); /* its help covers all commands */
+        return run_command(argc, argv); /* its help covers all commands */
     if (strcmp(command, "--version") == 0 || strcmp(command, "-V") == 0) {
         printf("starling-sim %s\n", sl_build_version);
         return 0;

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Memory and growing arrays for what is watched during a run. */
+/* Allocation helpers for the simulator. They exit the process when memory runs out. */
 #include <err.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
 
-/* Returns what an allocator has returned; ends the program if that is NULL. */
+/* Return the result of an allocation, or exit if it is NULL. */
 static inline void *sim_allocated(void *memory)
 {
     if (memory == NULL)
@@ -14,7 +14,7 @@ static inline void *sim_allocated(void *memory)
     return memory;
 }
 
-/* Makes room for one more element; ends the program if out of memory. */
+/* Grow an array, if necessary, so that it can hold one more element. */
 static inline void *sim_grow(void *array, uint32_t count, uint32_t *capacity, size_t each)
 {
     if (count < *capacity)

@@ -20,7 +20,8 @@ const char *sim_rule_text(enum sim_rule rule)
 }
 
 static bool __attribute__((format(printf, 4, 5)))
-broken(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, const char *format, ...)
+record_violation(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, const char *format,
+                 ...)
 {
     if (v->broken[rule]++ != 0)
         return false;
@@ -36,42 +37,43 @@ broken(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, const char 
 void sim_check_fails(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, uint32_t viewer,
                      uint32_t member)
 {
-    broken(v, rule, at_ns, "n%u, about n%u", viewer + 1, member + 1);
+    record_violation(v, rule, at_ns, "n%u, about n%u", viewer + 1, member + 1);
 }
 
-static bool may_rise(struct sim_invariants *v, const struct sim_change *c)
+static bool check_incarnation(struct sim_invariants *v, const struct sim_change *c)
 {
     if (sl_word_incarnation(c->word) <= sl_word_incarnation(c->issued))
         return true;
-    return broken(v, SIM_RULE_INCARNATION, c->at_ns,
-                  "n%u holds word %016" PRIx64 " of n%u, which has never been above %016" PRIx64,
-                  c->viewer + 1, c->word, c->member + 1, c->issued);
+    return record_violation(v, SIM_RULE_INCARNATION, c->at_ns,
+                            "n%u holds word %016" PRIx64
+                            " of n%u, which has never been above %016" PRIx64,
+                            c->viewer + 1, c->word, c->member + 1, c->issued);
 }
 
 bool sim_check_believed(struct sim_invariants *v, const struct sim_change *c)
 {
     if (!sl_word_is_live(c->word) || c->gone_ns <= c->grace_ns)
         return true;
-    return broken(v, SIM_RULE_RESURRECTION, c->at_ns,
-                  "n%u holds n%u alive (word %016" PRIx64
-                  ") and could have known better for %" PRIu64 " ms",
-                  c->viewer + 1, c->member + 1, c->word, c->gone_ns / 1000000);
+    return record_violation(v, SIM_RULE_RESURRECTION, c->at_ns,
+                            "n%u holds n%u alive (word %016" PRIx64
+                            ") and could have known better for %" PRIu64 " ms",
+                            c->viewer + 1, c->member + 1, c->word, c->gone_ns / 1000000);
 }
 
 bool sim_check_held(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer, uint32_t member,
                     uint64_t before, uint64_t now)
 {
-    if (now >= before || now == 0) /* 0: forgotten */
+    if (now >= before || now == 0) /* 0 means that the member was reaped */
         return true;
-    return broken(v, SIM_RULE_MONOTONE, at_ns,
-                  "n%u's word of n%u fell from %016" PRIx64 " to %016" PRIx64, viewer + 1,
-                  member + 1, before, now);
+    return record_violation(v, SIM_RULE_MONOTONE, at_ns,
+                            "n%u's word of n%u fell from %016" PRIx64 " to %016" PRIx64, viewer + 1,
+                            member + 1, before, now);
 }
 
 bool sim_check_change(struct sim_invariants *v, const struct sim_change *c)
 {
     bool good = sim_check_held(v, c->at_ns, c->viewer, c->member, c->previous, c->word);
-    good &= may_rise(v, c);
+    good &= check_incarnation(v, c);
     good &= sim_check_believed(v, c);
     return good;
 }
@@ -79,11 +81,11 @@ bool sim_check_change(struct sim_invariants *v, const struct sim_change *c)
 bool sim_check_refuted(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t accused,
                        uint64_t now)
 {
-    if (!sl_word_is_live(now) || now > accused) /* a node that leaves does not answer */
+    if (!sl_word_is_live(now) || now > accused) /* a leaving node does not refute */
         return true;
-    return broken(v, SIM_RULE_REFUTES, at_ns,
-                  "n%u received the accusation %016" PRIx64 " and is still %016" PRIx64, node + 1,
-                  accused, now);
+    return record_violation(v, SIM_RULE_REFUTES, at_ns,
+                            "n%u received the accusation %016" PRIx64 " and is still %016" PRIx64,
+                            node + 1, accused, now);
 }
 
 /* After the first step, 64 timers fire in each further step; an engine has a timer per suspicion
@@ -97,29 +99,32 @@ bool sim_check_work(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uin
 {
     if (steps <= STEPS_MAX && sent <= steps * SENT_MAX)
         return true;
-    return broken(v, SIM_RULE_WORK, at_ns, "n%u: %u frames in %u steps", node + 1, sent, steps);
+    return record_violation(v, SIM_RULE_WORK, at_ns, "n%u: %u frames in %u steps", node + 1, sent,
+                            steps);
 }
 
 bool sim_check_queue(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t waiting,
-                     uint64_t room)
+                     uint64_t capacity)
 {
-    if (waiting <= room)
+    if (waiting <= capacity)
         return true;
-    return broken(v, SIM_RULE_QUEUES, at_ns, "n%u: %" PRIu64 " in room for %" PRIu64, node + 1,
-                  waiting, room);
+    return record_violation(v, SIM_RULE_QUEUES, at_ns, "n%u: %" PRIu64 " in room for %" PRIu64,
+                            node + 1, waiting, capacity);
 }
 
-/* A node cannot refuse what others send, and they may all send at once: for example, when many wake
- * from a pause and answer its PINGs. It then saves these bytes in the next second. */
-#define PEAK_SHARE 4 /* a single second may exceed the cap by 1/PEAK_SHARE */
+/*
+ * A node cannot control incoming bursts, such as the ACKs of many peers that resume from a pause
+ * together. It compensates by sending less in the next second.
+ */
+#define PEAK_SHARE 4 /* a single second may exceed the limit by 1/PEAK_SHARE */
 
 bool sim_check_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,
                      uint64_t cap_bytes)
 {
     if (bytes <= cap_bytes + cap_bytes / PEAK_SHARE)
         return true;
-    return broken(v, SIM_RULE_BYTE_CAP, at_ns, "n%u: %" PRIu64 " bytes, cap %" PRIu64, node + 1,
-                  bytes, cap_bytes);
+    return record_violation(v, SIM_RULE_BYTE_CAP, at_ns, "n%u: %" PRIu64 " bytes, cap %" PRIu64,
+                            node + 1, bytes, cap_bytes);
 }
 
 bool sim_check_mean_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t node,
@@ -127,9 +132,9 @@ bool sim_check_mean_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t nod
 {
     if (mean_bytes <= cap_bytes)
         return true;
-    return broken(v, SIM_RULE_BYTE_CAP, at_ns,
-                  "n%u: %" PRIu64 " bytes a second for %d s, cap %" PRIu64, node + 1, mean_bytes,
-                  SIM_MEAN_SECONDS, cap_bytes);
+    return record_violation(v, SIM_RULE_BYTE_CAP, at_ns,
+                            "n%u: %" PRIu64 " bytes a second for %d s, cap %" PRIu64, node + 1,
+                            mean_bytes, SIM_MEAN_SECONDS, cap_bytes);
 }
 
 bool sim_check_bytes_down(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,
@@ -137,9 +142,9 @@ bool sim_check_bytes_down(struct sim_invariants *v, uint64_t at_ns, uint32_t nod
 {
     if (bytes <= cap_bytes)
         return true;
-    return broken(v, SIM_RULE_DOWN_CAP, at_ns,
-                  "n%u is down and got %" PRIu64 " bytes, cap %" PRIu64, node + 1, bytes,
-                  cap_bytes);
+    return record_violation(v, SIM_RULE_DOWN_CAP, at_ns,
+                            "n%u is down and got %" PRIu64 " bytes, cap %" PRIu64, node + 1, bytes,
+                            cap_bytes);
 }
 
 bool sim_check_session(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t took_ns,
@@ -147,9 +152,9 @@ bool sim_check_session(struct sim_invariants *v, uint64_t at_ns, uint32_t node, 
 {
     if (took_ns <= bound_ns)
         return true;
-    return broken(v, SIM_RULE_REPAIR_ENDS, at_ns,
-                  "n%u: a session has lasted %" PRIu64 " ms, bound %" PRIu64 " ms", node + 1,
-                  took_ns / 1000000, bound_ns / 1000000);
+    return record_violation(v, SIM_RULE_REPAIR_ENDS, at_ns,
+                            "n%u: a session has lasted %" PRIu64 " ms, bound %" PRIu64 " ms",
+                            node + 1, took_ns / 1000000, bound_ns / 1000000);
 }
 
 bool sim_check_repair(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t peer,
@@ -157,9 +162,10 @@ bool sim_check_repair(struct sim_invariants *v, uint64_t at_ns, uint32_t node, u
 {
     if (after < before)
         return true;
-    return broken(v, SIM_RULE_REPAIR_SHRINKS, at_ns,
-                  "n%u repaired with n%u: they differed in %u members, and still do in %u",
-                  node + 1, peer + 1, before, after);
+    return record_violation(
+        v, SIM_RULE_REPAIR_SHRINKS, at_ns,
+        "n%u repaired with n%u: they differed in %u members, and still do in %u", node + 1,
+        peer + 1, before, after);
 }
 
 bool sim_check_digest(struct sim_invariants *v, uint64_t at_ns, uint32_t a, uint32_t b,
@@ -167,99 +173,104 @@ bool sim_check_digest(struct sim_invariants *v, uint64_t at_ns, uint32_t a, uint
 {
     if ((hash_a == hash_b) == same)
         return true;
-    return broken(v, SIM_RULE_DIGEST, at_ns,
-                  "n%u %016" PRIx64 " and n%u %016" PRIx64 ": views %s, hashes %s", a + 1, hash_a,
-                  b + 1, hash_b, same ? "equal" : "differ", hash_a == hash_b ? "equal" : "differ");
+    return record_violation(v, SIM_RULE_DIGEST, at_ns,
+                            "n%u %016" PRIx64 " and n%u %016" PRIx64 ": views %s, hashes %s", a + 1,
+                            hash_a, b + 1, hash_b, same ? "equal" : "differ",
+                            hash_a == hash_b ? "equal" : "differ");
 }
 
-static bool may_hold(struct sim_invariants *v, const struct sim_holding *h)
+static bool check_version_was_written(struct sim_invariants *v, const struct sim_holding *h)
 {
     if (h->is_written)
         return true;
-    return broken(v, SIM_RULE_STATE_WRITTEN, h->at_ns,
-                  "n%u holds word %016" PRIx64 " of a key of n%u, which never wrote it",
-                  h->viewer + 1, h->word, h->owner + 1);
+    return record_violation(v, SIM_RULE_STATE_WRITTEN, h->at_ns,
+                            "n%u holds word %016" PRIx64 " of a key of n%u, which never wrote it",
+                            h->viewer + 1, h->word, h->owner + 1);
 }
 
-static bool may_return(struct sim_invariants *v, const struct sim_holding *h)
+static bool check_item_not_resurrected(struct sim_invariants *v, const struct sim_holding *h)
 {
     if (h->gone_ns <= h->grace_ns)
         return true;
-    return broken(v, SIM_RULE_STATE_RETURNS, h->at_ns,
-                  "n%u takes word %016" PRIx64 " of a key of n%u"
-                  ", and all could have known of its end for %" PRIu64 " ms",
-                  h->viewer + 1, h->word, h->owner + 1, h->gone_ns / 1000000);
+    return record_violation(v, SIM_RULE_STATE_RETURNS, h->at_ns,
+                            "n%u takes word %016" PRIx64 " of a key of n%u"
+                            ", and all could have known of its end for %" PRIu64 " ms",
+                            h->viewer + 1, h->word, h->owner + 1, h->gone_ns / 1000000);
 }
 
 bool sim_check_holding(struct sim_invariants *v, const struct sim_holding *h)
 {
-    bool good = may_hold(v, h);
-    good &= may_return(v, h);
+    bool good = check_version_was_written(v, h);
+    good &= check_item_not_resurrected(v, h);
     if (sl_item_version(h->word) >= sl_item_version(h->before))
         return good;
-    return broken(v, SIM_RULE_STATE_FALLS, h->at_ns,
-                  "n%u's word of a key of n%u fell from %016" PRIx64 " to %016" PRIx64,
-                  h->viewer + 1, h->owner + 1, h->before, h->word);
+    return record_violation(v, SIM_RULE_STATE_FALLS, h->at_ns,
+                            "n%u's word of a key of n%u fell from %016" PRIx64 " to %016" PRIx64,
+                            h->viewer + 1, h->owner + 1, h->before, h->word);
 }
 
-bool sim_check_reported(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer, uint32_t owner,
-                        bool is_twice)
+bool sim_check_reported(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer,
+                        uint32_t originator, bool is_duplicate)
 {
-    return !is_twice ||
-           broken(v, SIM_RULE_EVENT_TWICE, at_ns, "n%u, an event of n%u", viewer + 1, owner + 1);
+    return !is_duplicate || record_violation(v, SIM_RULE_EVENT_TWICE, at_ns, "n%u, an event of n%u",
+                                             viewer + 1, originator + 1);
 }
 
 /* ---- BFD sessions and fast neighbors ---- */
 
-static bool has_lasted(struct sim_invariants *v, enum sim_rule rule, const struct sim_lasting *l,
-                       const char *what)
+static bool record_timing_violation(struct sim_invariants *v, enum sim_rule rule,
+                                    const struct sim_lasting *l, const char *what)
 {
-    return broken(v, rule, l->at_ns,
-                  "n%u %s n%u: it has lasted %" PRIu64 " us, bound %" PRIu64 " us", l->node + 1,
-                  what, l->other + 1, l->lasted_ns / 1000, l->bound_ns / 1000);
+    return record_violation(
+        v, rule, l->at_ns, "n%u %s n%u: it has lasted %" PRIu64 " us, bound %" PRIu64 " us",
+        l->node + 1, what, l->other + 1, l->lasted_ns / 1000, l->bound_ns / 1000);
 }
 
 bool sim_check_heard(struct sim_invariants *v, const struct sim_lasting *deafness)
 {
     return deafness->lasted_ns <= deafness->bound_ns ||
-           has_lasted(v, SIM_RULE_SESSION_DEAF, deafness, "is up, but receives nothing from");
+           record_timing_violation(v, SIM_RULE_SESSION_DEAF, deafness,
+                                   "is up, but receives nothing from");
 }
 
 bool sim_check_silence(struct sim_invariants *v, const struct sim_lasting *silence)
 {
     return silence->lasted_ns >= silence->bound_ns ||
-           has_lasted(v, SIM_RULE_SESSION_HASTY, silence, "is down by a silence of");
+           record_timing_violation(v, SIM_RULE_SESSION_HASTY, silence, "is down by a silence of");
 }
 
 bool sim_check_pause(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t other)
 {
-    return broken(v, SIM_RULE_SESSION_PAUSE, at_ns, "n%u is down for n%u", node + 1, other + 1);
+    return record_violation(v, SIM_RULE_SESSION_PAUSE, at_ns, "n%u is down for n%u", node + 1,
+                            other + 1);
 }
 
 bool sim_check_agreement(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t other,
                          bool agrees)
 {
-    return agrees || broken(v, SIM_RULE_SESSION_SPLIT, at_ns,
+    return agrees ||
+           record_violation(v, SIM_RULE_SESSION_SPLIT, at_ns,
                             "n%u does not follow the state that n%u sent", node + 1, other + 1);
 }
 
 bool sim_check_return(struct sim_invariants *v, const struct sim_lasting *wait)
 {
     return wait->lasted_ns <= wait->bound_ns ||
-           has_lasted(v, SIM_RULE_SESSION_RETURNS, wait, "is still down for");
+           record_timing_violation(v, SIM_RULE_SESSION_RETURNS, wait, "is still down for");
 }
 
 bool sim_check_back_off(struct sim_invariants *v, const struct sim_lasting *absence)
 {
     return absence->lasted_ns >= absence->bound_ns ||
-           has_lasted(v, SIM_RULE_BACK_OFF, absence, "is up again for");
+           record_timing_violation(v, SIM_RULE_BACK_OFF, absence, "is up again for");
 }
 
 bool sim_check_one_owner(struct sim_invariants *v, uint64_t at_ns, const char *group, uint32_t node,
-                         uint32_t other, bool is_twice)
+                         uint32_t other, bool is_duplicate)
 {
-    return !is_twice || broken(v, SIM_RULE_ONE_OWNER, at_ns, "n%u and n%u both serve '%s'",
-                               node + 1, other + 1, group);
+    return !is_duplicate ||
+           record_violation(v, SIM_RULE_ONE_OWNER, at_ns, "n%u and n%u both serve '%s'", node + 1,
+                            other + 1, group);
 }
 
 uint64_t sim_invariants_broken(const struct sim_invariants *v)

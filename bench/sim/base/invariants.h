@@ -1,15 +1,16 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Rules that must always hold (reliability rules of the design). Checkers see plain facts, so that
- *    a test can show each of them a violation. "Nothing is allocated after the start" needs no
- *    checker: an engine's arena is complete when sl_engine_create() has returned (node.c), and lib/
- *    calls no allocator, which a test checks with the linker. */
+/*
+ * Invariants that every simulation checks. The check functions operate on plain values so that unit
+ * tests can trigger each violation. A viewer is the node whose membership view is being examined.
+ * Times named at_ns are relative to the start of the run.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
 __BEGIN_DECLS
 
-/* name, rule */
+/* X(name, description) */
 #define SIM_RULES(X)                                                                       \
     X(MONOTONE, "a word that a viewer holds never falls")                                  \
     X(INCARNATION, "only a member raises its own incarnation")                             \
@@ -36,7 +37,7 @@ __BEGIN_DECLS
     X(UP_BY_EVENTS, "the events `up` and `down` give the list of the members that are up") \
     X(STAYS_AWAY, "no node gives traffic to a member that is known not to serve")          \
     X(EXEMPT, "no joiner accuses a member that is known to be in maintenance")             \
-    X(NEWS_ARRIVES, "a node that has joined learns of a crash soon after the others")      \
+    X(CRASH_LEARNED, "a node that has joined learns of a crash soon after the others")     \
     X(EVENT_ARRIVES, "a node reports each event that was accepted, or refuses it audibly") \
     X(EVENT_TWICE, "a node reports a user's event once at most")                           \
     X(SESSION_DEAF, "no BFD session is up that received nothing for its detection time")   \
@@ -61,107 +62,106 @@ struct sim_invariants {
     char first[SIM_RULE_COUNT][192]; /* details of the first violation */
 };
 
-/* A viewer's word of a member has changed. */
+/* A change in the state word that a viewer stores for a member. */
 struct sim_change {
-    uint64_t at_ns; /* since the start */
+    uint64_t at_ns;
     uint32_t viewer, member;
     uint64_t word, previous;
-    uint64_t issued; /* the highest word that the member itself has had */
-    /* time in which the viewer could have learned that the life of this word has ended; 0: it has
-     * not ended */
+    uint64_t issued; /* highest state word that the member itself has issued */
+    /* How long the viewer has had to learn that this generation ended, or 0 if it is current. */
     uint64_t gone_ns;
-    /* time for which news of that life may be in flight, and its end may take to be detected */
+    /* Time allowed for detecting the end of the generation and for stale updates to drain. */
     uint64_t grace_ns;
 };
 
-/* A viewer holds another word of an owner's item than before. */
+/* A change in the version that a viewer stores for a kv item. */
 struct sim_holding {
-    uint64_t at_ns; /* since the start */
+    uint64_t at_ns;
     uint32_t viewer, owner;
-    uint64_t word, before; /* before: 0 = it did not know the item */
-    bool is_written;       /* the owner wrote it, in any of its lives */
-    /* time in which all nodes could have learned that the item is deleted or void; 0: it is
-     * neither, or has not just become live at the viewer */
+    uint64_t word, before; /* `before` is 0 if the viewer did not have the item */
+    bool is_written;       /* the originator wrote this version, in any generation */
+    /*
+     * How long all nodes have had to learn that the item was deleted or invalidated. It is 0 if the
+     * item is valid, or if this change does not make it live at the viewer.
+     */
     uint64_t gone_ns;
-    uint64_t grace_ns; /* time in which a node that missed it may still spread the item */
+    uint64_t grace_ns; /* how long a node that missed the deletion may still gossip the item */
 };
 
-/* Notes that a rule about what a viewer knows of a member is broken. */
+/* Record a violation of a rule about a viewer's knowledge of a member. */
 void sim_check_fails(struct sim_invariants *invariants, enum sim_rule rule, uint64_t at_ns,
                      uint32_t viewer, uint32_t member);
 
-/* Each returns whether the rule holds. */
+/* Each check below returns true if its rule holds, and records a violation otherwise. */
 bool sim_check_holding(struct sim_invariants *invariants, const struct sim_holding *holding);
-/* is_twice: this life of the viewer has reported the owner's event before. */
+/* `is_duplicate` is true if the viewer has already reported this event since it started. */
 bool sim_check_reported(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
-                        uint32_t owner, bool is_twice);
+                        uint32_t originator, bool is_duplicate);
 bool sim_check_change(struct sim_invariants *invariants, const struct sim_change *change);
 bool sim_check_held(struct sim_invariants *invariants, uint64_t at_ns, uint32_t viewer,
                     uint32_t member, uint64_t before, uint64_t now);
-/* Checks a word that is held or taken over. Its life (a generation of the member's words) ended
- *    when the member stopped, left, or went on under a higher generation. gone_ns begins then, or
- * when the viewer had joined, if that was later. It leaves out all time in which some node could
- * not learn of that end, and so still spreads the life afterwards. The cases are: the member's zone
- * was cut from another; a node was paused for longer than max_pause, starved or clogged; or no node
- * ran in the member's zone, which looks like a cut until the patience with unreachable zones ends.
+/*
+ * Check that a viewer does not consider a generation alive long after it ended (by a crash, a leave
+ * or a newer generation). gone_ns counts from that end, or from the viewer's join if later. It
+ * excludes blackouts (enum sim_silence_kind), after which nodes legitimately gossip stale state.
  */
 bool sim_check_believed(struct sim_invariants *invariants, const struct sim_change *change);
-/* bytes: sent and received in the last second. */
+/* Check the bytes sent and received in the last second against the bandwidth limit. */
 bool sim_check_bytes(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                      uint64_t bytes, uint64_t cap_bytes);
-/* mean_bytes: sent and received a second, in the last SIM_MEAN_SECONDS. */
+/* Length of the window over which sim_check_mean_bytes() expects the rate to be averaged. */
 #define SIM_MEAN_SECONDS 3
 bool sim_check_mean_bytes(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                           uint64_t mean_bytes, uint64_t cap_bytes);
-/* bytes: received at the address of a node that is down. sim_check_bytes() covers running nodes. */
+/* Check the bytes sent to a stopped node in the last second against the bandwidth limit. */
 bool sim_check_bytes_down(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                           uint64_t bytes, uint64_t cap_bytes);
-/* accused: the word that the node received; now: its own word afterwards. */
+/* Check that the node's state word, `now`, supersedes the accusation that it just received. */
 bool sim_check_refuted(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                        uint64_t accused, uint64_t now);
-/* steps: in a row without new input; sent: copies of frames in all of them. */
+/* Check the number of consecutive engine steps without input, and the frames that they sent. */
 bool sim_check_work(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                     uint32_t steps, uint32_t sent);
 bool sim_check_queue(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
-                     uint64_t waiting, uint64_t room);
-/* took_ns: duration of a session so far. */
+                     uint64_t waiting, uint64_t capacity);
+/* Check that an anti-entropy session has not run for longer than `bound_ns`. */
 bool sim_check_session(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                        uint64_t took_ns, uint64_t bound_ns);
-/* before, after: members in which the two views differed when a session began, and when it had
-   ended. Only in a quiet cluster, where nothing happened lately, and for a session that was fully
-   answered. */
+/*
+ * Check that an anti-entropy session reduced the number of members on which two views differ. This
+ * is valid only for a session that completed while the cluster was stable.
+ */
 bool sim_check_repair(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                       uint32_t peer, uint32_t before, uint32_t after);
-/* same: the two views hold the same live members. */
+/* Check that two view hashes match exactly when the views have the `same` live members. */
 bool sim_check_digest(struct sim_invariants *invariants, uint64_t at_ns, uint32_t a, uint32_t b,
                       uint64_t hash_a, uint64_t hash_b, bool same);
 
-/* A state between two nodes that has lasted for some time. */
+/* How long a condition between two nodes has lasted, and the limit to compare it with. */
 struct sim_lasting {
-    uint64_t at_ns; /* since the start */
+    uint64_t at_ns;
     uint32_t node, other;
     uint64_t lasted_ns, bound_ns;
 };
 
-/* BFD sessions. The node's side is up, and has received nothing for `lasted_ns`. */
+/* Check that a BFD session that is up has received a packet within its detection time. */
 bool sim_check_heard(struct sim_invariants *invariants, const struct sim_lasting *deafness);
-/* The node's side has timed out after a silence of `lasted_ns`. */
+/* Check that a BFD session did not time out before its detection time. */
 bool sim_check_silence(struct sim_invariants *invariants, const struct sim_lasting *silence);
-/* The node's side has timed out, although no packet was lost and the other node paused for no
- * longer than promised. */
+/* Record a violation: a BFD session timed out during a peer pause that its timers allow. */
 bool sim_check_pause(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                      uint32_t other);
-/* agrees: the side has gone down if, and only if, the other side reported that it is down. */
+/* Check that a BFD session followed the state that its peer signaled. */
 bool sim_check_agreement(struct sim_invariants *invariants, uint64_t at_ns, uint32_t node,
                          uint32_t other, bool agrees);
-/* The node's side is down, although there has been no fault for `lasted_ns`. */
+/* Check that a BFD session does not stay down too long after the last fault. */
 bool sim_check_return(struct sim_invariants *invariants, const struct sim_lasting *wait);
-/* A fast neighbor is up again after it was down for `lasted_ns`. */
+/* Check that a flapping fast neighbor stayed down for its whole backoff time. */
 bool sim_check_back_off(struct sim_invariants *invariants, const struct sim_lasting *absence);
 
-/* The node serves the group. is_twice: so does the other one. */
+/* Record a violation if `is_duplicate`, which means that both nodes serve the group. */
 bool sim_check_one_owner(struct sim_invariants *invariants, uint64_t at_ns, const char *group,
-                         uint32_t node, uint32_t other, bool is_twice);
+                         uint32_t node, uint32_t other, bool is_duplicate);
 
 uint64_t sim_invariants_broken(const struct sim_invariants *invariants);
 

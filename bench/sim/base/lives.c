@@ -40,10 +40,10 @@ void sim_lives_end(struct sim_lives *l, uint32_t node, uint64_t at_ns)
 {
     if (l->latest[node] == SIM_LIFE_NONE)
         return;
-    struct sim_life *life = &l->all[l->latest[node]];
-    if (life->ended_ns != SIM_ENDLESS)
+    struct sim_life *generation = &l->all[l->latest[node]];
+    if (generation->ended_ns != SIM_ENDLESS)
         return;
-    life->ended_ns = at_ns;
+    generation->ended_ns = at_ns;
     l->ended++;
 }
 
@@ -64,14 +64,14 @@ bool sim_lives_are_two(const struct sim_lives *l, uint32_t node, uint64_t genera
     return count > 1;
 }
 
-void sim_silence_begin(struct sim_lives *l, const struct sim_silence *silence)
+void sim_silence_begin(struct sim_lives *l, const struct sim_silence *blackout)
 {
     l->silences =
         sim_grow(l->silences, l->silence_count, &l->silence_capacity, sizeof(*l->silences));
     uint32_t at = l->silence_count++;
-    for (; at > 0 && l->silences[at - 1].from_ns > silence->from_ns; at--)
+    for (; at > 0 && l->silences[at - 1].from_ns > blackout->from_ns; at--)
         l->silences[at] = l->silences[at - 1];
-    l->silences[at] = *silence;
+    l->silences[at] = *blackout;
 }
 
 void sim_silence_end(struct sim_lives *l, enum sim_silence_kind kind, uint32_t a, uint32_t b,
@@ -84,22 +84,22 @@ void sim_silence_end(struct sim_lives *l, enum sim_silence_kind kind, uint32_t a
     }
 }
 
-static bool concerns(const struct sim_silence *s, uint32_t zone)
+static bool affects_zone(const struct sim_silence *s, uint32_t zone)
 {
     return s->kind == SIM_SILENCE_NODE || s->a == zone || s->b == zone;
 }
 
-/* Silences may overlap: at_ns is the end of the part that is already counted. */
+/* Blackouts may overlap, so at_ns tracks how far the interval has been accounted for. */
 uint64_t sim_lives_heard_ns(const struct sim_lives *l, uint32_t zone, uint64_t from_ns,
                             uint64_t until_ns)
 {
-    uint64_t at_ns = from_ns, heard_ns = 0;
+    uint64_t at_ns = from_ns, connected_ns = 0;
     for (uint32_t i = 0; i < l->silence_count; i++) {
         const struct sim_silence *s = &l->silences[i];
-        if (!concerns(s, zone) || s->from_ns >= until_ns || s->until_ns <= at_ns)
+        if (!affects_zone(s, zone) || s->from_ns >= until_ns || s->until_ns <= at_ns)
             continue;
-        heard_ns += s->from_ns > at_ns ? s->from_ns - at_ns : 0;
+        connected_ns += s->from_ns > at_ns ? s->from_ns - at_ns : 0;
         at_ns = s->until_ns;
     }
-    return heard_ns + (at_ns < until_ns ? until_ns - at_ns : 0);
+    return connected_ns + (at_ns < until_ns ? until_ns - at_ns : 0);
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Records when lives ended, and for how long all nodes could have learned of that: not during a
- * cut, and not while some node received nothing. */
+/*
+ * Ground truth for the resurrection invariants: when each node generation ended, and the blackouts
+ * during which some nodes could not have learned about it.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -10,18 +12,20 @@ __BEGIN_DECLS
 #define SIM_LIFE_NONE UINT32_MAX
 #define SIM_ENDLESS   UINT64_MAX
 
-/* A generation of a node's words. Two lives that began in one second share it: the later one
- * counts. */
+/*
+ * One run of a node. Two runs that start in the same second share a generation number; lookups
+ * return the later one.
+ */
 struct sim_life {
     uint64_t generation;
-    uint64_t ended_ns; /* SIM_ENDLESS: it goes on */
-    uint32_t earlier;  /* number of the same node's previous life; SIM_LIFE_NONE */
+    uint64_t ended_ns; /* SIM_ENDLESS while it is running */
+    uint32_t earlier;  /* index of the node's previous entry, or SIM_LIFE_NONE */
 };
 
-/* After a silence, nodes that received nothing still spread what they knew before. */
+/* A blackout is a period in which some nodes miss updates. They gossip stale state afterward. */
 enum sim_silence_kind {
-    SIM_SILENCE_CUT,   /* between zones a and b, in one direction at least */
-    SIM_SILENCE_EMPTY, /* no node runs in zone a (and b), which may look like a cut */
+    SIM_SILENCE_CUT,   /* zones a and b are partitioned in at least one direction */
+    SIM_SILENCE_EMPTY, /* zone a (equal to b) has no running node, so it looks partitioned */
     SIM_SILENCE_NODE,  /* node a is paused, starved or clogged */
 };
 
@@ -33,28 +37,28 @@ struct sim_silence {
 
 struct sim_lives {
     struct sim_life *all;
-    uint32_t *latest;             /* per node: number in `all`; SIM_LIFE_NONE */
-    struct sim_silence *silences; /* in the order in which they began */
+    uint32_t *latest;             /* each node's newest index in `all`, or SIM_LIFE_NONE */
+    struct sim_silence *silences; /* sorted by start time */
     uint32_t count, capacity, silence_count, silence_capacity, node_count;
-    uint32_t ended; /* number of lives that have ended */
+    uint32_t ended; /* number of generations that have ended */
 };
 
-/* false: out of memory. Later growth ends the program if there is no memory. */
+/* Return false if out of memory. Later allocation failures exit the process. */
 bool sim_lives_create(struct sim_lives *lives, uint32_t nodes);
 void sim_lives_destroy(struct sim_lives *lives);
 
-/* From now on a node's words are of this generation (or still are): its other lives have ended. */
+/* Make this the node's current generation, ending the previous one if it differs. */
 void sim_lives_begin(struct sim_lives *lives, uint32_t node, uint64_t generation, uint64_t at_ns);
 void sim_lives_end(struct sim_lives *lives, uint32_t node, uint64_t at_ns);
-/* Returns when that life ended. SIM_ENDLESS: it goes on; 0: the node has had no such life. */
+/* Return when a generation ended, SIM_ENDLESS if it is running, or 0 if it never existed. */
 uint64_t sim_lives_ended_ns(const struct sim_lives *lives, uint32_t node, uint64_t generation);
-/* Did the node have two lives of this generation, because both began in one second? */
+/* Return true if the node started more than once with this generation number. */
 bool sim_lives_are_two(const struct sim_lives *lives, uint32_t node, uint64_t generation);
 
-void sim_silence_begin(struct sim_lives *lives, const struct sim_silence *silence);
+void sim_silence_begin(struct sim_lives *lives, const struct sim_silence *blackout);
 void sim_silence_end(struct sim_lives *lives, enum sim_silence_kind kind, uint32_t a, uint32_t b,
                      uint64_t at_ns);
-/* Returns the part of this period in which news of the zone's members could reach all nodes. */
+/* Return how much of the interval was outside all blackouts that affect the zone. */
 uint64_t sim_lives_heard_ns(const struct sim_lives *lives, uint32_t zone, uint64_t from_ns,
                             uint64_t until_ns);
 

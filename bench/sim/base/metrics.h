@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The figures of a run. This list is the only place to add one: then scenarios may expect it and
-   reports show it. */
+/* The metrics of a run. A metric added here appears in reports and can be used in `expect`. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -134,8 +133,10 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(nodes_up, COUNT, "at the end: nodes that run")                                           \
     X(violations, COUNT, "violations of invariants")
 
-/* When several runs are judged as one, these metrics are added up; otherwise the worst run
- * counts. */
+/*
+ * When runs with several seeds are combined, these metrics are summed. For the others, the worst
+ * run is used.
+ */
 #define SIM_METRICS_ADDED(X) \
     X(events)                \
     X(frames_sent)           \
@@ -185,9 +186,9 @@ struct sim_metrics {
 const char *sim_metric_name(enum sim_metric metric);
 const char *sim_metric_text(enum sim_metric metric);
 bool sim_metric_is_added(enum sim_metric metric);
-/* Whether it counts deaths of members that a viewer saw. */
+/* Return true if the metric counts DEAD events reported by viewers. */
 bool sim_metric_is_of_deaths(enum sim_metric metric);
-/* Whether it is known while the run goes on. */
+/* Return true if the metric can be read before the run ends. */
 bool sim_metric_is_live(enum sim_metric metric);
 enum sim_unit sim_metric_unit(enum sim_metric metric);
 

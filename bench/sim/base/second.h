@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Bytes in the last second: a sliding window of 0.99 to 1 s, so that no sum is greater than that of
-   a whole second. (An engine counts up to 1.05 s, to be on the safe side.) */
+/*
+ * Sliding-window byte counter. The window spans 0.99 to 1 s, so it never overstates the traffic of
+ * one second.
+ */
 #include <stdint.h>
 #include <string.h>
 
@@ -9,12 +11,12 @@
 #define SIM_SECOND_PART_NS 10000000u
 
 struct sim_second {
-    uint32_t parts[SIM_SECOND_PARTS]; /* the running one included */
+    uint32_t parts[SIM_SECOND_PARTS]; /* ring of buckets, including the current one */
     uint32_t sum;
-    uint64_t part_number; /* time / SIM_SECOND_PART_NS of the running part */
+    uint64_t part_number; /* time / SIM_SECOND_PART_NS of the current bucket */
 };
 
-/* Adds bytes at this time, and returns the sum. */
+/* Add bytes to the current bucket and return the total for the window. */
 static inline uint32_t sim_second_add(struct sim_second *s, uint64_t now_ns, uint32_t bytes)
 {
     uint64_t number = now_ns / SIM_SECOND_PART_NS;

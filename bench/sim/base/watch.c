@@ -7,11 +7,12 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/language/scenario.h"
 
-uint32_t sim_watch_news(struct sim_watch *w, enum sim_news_kind kind, const struct sim_news *news)
+uint32_t sim_watch_news(struct sim_watch *w, enum sim_news_kind kind,
+                        const struct sim_news *incident)
 {
     struct sim_news_list *list = &w->news[kind];
     list->all = sim_grow(list->all, list->count, &list->capacity, sizeof(*list->all));
-    list->all[list->count] = *news;
+    list->all[list->count] = *incident;
     return list->count++;
 }
 
@@ -68,7 +69,7 @@ uint64_t sim_news_latency(const struct sim_news *n, uint8_t *counts, uint32_t to
         uint8_t *state = &counts[n->sights[i].viewer];
         if (*state != 1)
             continue;
-        *state = 2; /* counted, because a viewer may learn the same twice */
+        *state = 2; /* mark the viewer so that a repeated observation is not counted */
         if (++seen == wanted)
             latency_ns = n->sights[i].at_ns - n->at_ns;
     }
@@ -103,7 +104,7 @@ uint64_t sim_watch_equal(const struct sim_watch *w, const struct sim_samples *sa
     return took_ns;
 }
 
-static int compare(const void *a, const void *b)
+static int compare_u64(const void *a, const void *b)
 {
     uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
     return x < y ? -1 : x > y;
@@ -113,7 +114,7 @@ uint64_t sim_percentile(uint64_t *values, uint32_t count, uint32_t percentile)
 {
     if (count == 0)
         return SIM_NEVER;
-    qsort(values, count, sizeof(*values), compare);
+    qsort(values, count, sizeof(*values), compare_u64);
     uint64_t rank = ((uint64_t)count * percentile + 99) / 100;
     return values[rank == 0 ? 0 : rank - 1];
 }

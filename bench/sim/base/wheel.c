@@ -26,7 +26,7 @@ void sim_wheel_destroy(struct sim_wheel *wheel)
     memset(wheel, 0, sizeof(*wheel));
 }
 
-static void grow(struct sim_wheel *wheel)
+static void add_slab(struct sim_wheel *wheel)
 {
     void **slabs = realloc(wheel->slabs, (wheel->slab_count + 1) * sizeof(*slabs));
     struct sim_chunk *slab = aligned_alloc(64, PER_SLAB * sizeof(*slab));
@@ -40,11 +40,11 @@ static void grow(struct sim_wheel *wheel)
     }
 }
 
-/* Takes the chunk that was given back last, because it is still in the cache. */
-static struct sim_chunk *take_chunk(struct sim_wheel *wheel)
+/* Reuse the most recently freed chunk, which is likely to be cached. */
+static struct sim_chunk *alloc_chunk(struct sim_wheel *wheel)
 {
     if (wheel->unused == NULL)
-        grow(wheel);
+        add_slab(wheel);
     struct sim_chunk *chunk = wheel->unused;
     wheel->unused = chunk->next;
     chunk->next = NULL;
@@ -52,7 +52,7 @@ static struct sim_chunk *take_chunk(struct sim_wheel *wheel)
     return chunk;
 }
 
-static void give_first(struct sim_wheel *wheel, struct sim_chunks *list)
+static void free_first_chunk(struct sim_wheel *wheel, struct sim_chunks *list)
 {
     struct sim_chunk *chunk = list->first;
     list->first = chunk->next;
@@ -62,10 +62,10 @@ static void give_first(struct sim_wheel *wheel, struct sim_chunks *list)
     wheel->unused = chunk;
 }
 
-static void append(struct sim_wheel *wheel, struct sim_chunks *list, struct sim_link *link)
+static void append_entry(struct sim_wheel *wheel, struct sim_chunks *list, struct sim_link *link)
 {
     if (list->last == NULL || list->last->count == SIM_CHUNK_ENTRIES) {
-        struct sim_chunk *chunk = take_chunk(wheel);
+        struct sim_chunk *chunk = alloc_chunk(wheel);
         if (list->last == NULL)
             list->first = chunk;
         else
@@ -75,16 +75,16 @@ static void append(struct sim_wheel *wheel, struct sim_chunks *list, struct sim_
     list->last->due[list->last->count++] = (struct sim_due){link, link->kind, link->owner};
 }
 
-static void place(struct sim_wheel *wheel, struct sim_link *link)
+static void insert_timer(struct sim_wheel *wheel, struct sim_link *link)
 {
     bool far = link->tick - wheel->tick >= SIM_WHEEL_SLOTS;
-    append(wheel, far ? &wheel->far : &wheel->slots[link->tick % SIM_WHEEL_SLOTS], link);
+    append_entry(wheel, far ? &wheel->far : &wheel->slots[link->tick % SIM_WHEEL_SLOTS], link);
 }
 
 void sim_wheel_set(struct sim_wheel *wheel, struct sim_link *link, uint64_t tick)
 {
     link->tick = tick > wheel->tick ? tick : wheel->tick + 1;
-    place(wheel, link);
+    insert_timer(wheel, link);
 }
 
 struct sim_link *sim_wheel_take(struct sim_wheel *wheel)
@@ -92,7 +92,7 @@ struct sim_link *sim_wheel_take(struct sim_wheel *wheel)
     struct sim_chunks *list = &wheel->slots[wheel->tick % SIM_WHEEL_SLOTS];
     while (list->first != NULL) {
         if (wheel->taken == list->first->count) {
-            give_first(wheel, list);
+            free_first_chunk(wheel, list);
             wheel->taken = 0;
             continue;
         }
@@ -105,17 +105,17 @@ struct sim_link *sim_wheel_take(struct sim_wheel *wheel)
     return NULL;
 }
 
-/* Links that are still too far away go to the end of the new list. */
-static void look_through_far(struct sim_wheel *wheel)
+/* Move timers that are now in range onto the wheel, and requeue the others. */
+static void rescan_overflow_list(struct sim_wheel *wheel)
 {
     struct sim_chunks old = wheel->far;
     wheel->far = (struct sim_chunks){NULL, NULL};
     while (old.first != NULL) {
         for (uint32_t i = 0; i < old.first->count; i++) {
             if (old.first->due[i].link->tick > wheel->tick)
-                place(wheel, old.first->due[i].link);
+                insert_timer(wheel, old.first->due[i].link);
         }
-        give_first(wheel, &old);
+        free_first_chunk(wheel, &old);
     }
 }
 
@@ -123,5 +123,5 @@ void sim_wheel_advance(struct sim_wheel *wheel)
 {
     wheel->tick++;
     if (wheel->tick % SIM_WHEEL_SLOTS == 0)
-        look_through_far(wheel);
+        rescan_overflow_list(wheel);
 }

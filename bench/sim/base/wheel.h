@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The timers of virtual time: for each tick the links that are due then, in the order in which they
- * were set. Buckets beat heaps (measured: 43 ns against 350 ns an event with a million pending). A
- * tick's entries lie together in chunks of a cache line, so setting one touches no other link, and
- * looking ahead touches none at all. A link that is canceled or moved leaves an entry behind that
- * no longer counts. Links beyond the wheel wait in a list that is searched once per turn.
+ * Timer wheel for virtual time. Timers that expire in the same tick fire in the order in which they
+ * were set. With a million timers pending, an event costs 43 ns, against 350 ns with a heap.
+ *
+ * Each slot stores its entries in cache-line chunks, so setting a timer touches no other timer.
+ * Canceling or rescheduling leaves a stale entry that is skipped later. Timers beyond the wheel's
+ * range wait in an overflow list that is scanned once per revolution.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,16 +17,16 @@ __BEGIN_DECLS
 #define SIM_WHEEL_SLOTS   65536u
 #define SIM_CHUNK_ENTRIES 3 /* this many entries fill a cache line */
 
-/* Embedded in everything that is timed. All zero except kind and owner at first. */
+/* A timer, embedded in the object that it schedules. Initialize `tick` to 0. */
 struct sim_link {
-    uint64_t tick; /* 0: not set */
-    uint32_t kind; /* chosen by the owner: what to do */
+    uint64_t tick; /* expiry tick, or 0 if not armed */
+    uint32_t kind; /* caller-defined event type */
     uint32_t owner;
 };
 
 struct sim_due {
     struct sim_link *link;
-    uint32_t kind, owner; /* copied from the link */
+    uint32_t kind, owner; /* copied from the timer */
 };
 
 struct sim_chunk {
@@ -44,8 +45,8 @@ struct sim_wheel {
     struct sim_chunk *unused;
     void **slabs;
     uint32_t slab_count;
-    uint32_t taken; /* entries taken from the running tick's first chunk */
-    uint64_t tick;  /* now */
+    uint32_t taken; /* entries consumed from the current tick's first chunk */
+    uint64_t tick;  /* current time */
 };
 
 static inline uint64_t sim_tick_ns(uint64_t tick)
@@ -53,7 +54,7 @@ static inline uint64_t sim_tick_ns(uint64_t tick)
     return tick << SIM_TICK_SHIFT;
 }
 
-/* The first tick that is not before a time. */
+/* Convert nanoseconds to ticks, rounding up. */
 static inline uint64_t sim_tick_at(uint64_t ns)
 {
     return (ns + (1u << SIM_TICK_SHIFT) - 1) >> SIM_TICK_SHIFT;
@@ -64,28 +65,29 @@ static inline bool sim_link_is_set(const struct sim_link *link)
     return link->tick != 0;
 }
 
-/* tick: not 0. false: no memory */
+/* Start the wheel at `tick`, which must not be 0. Return false if out of memory. */
 bool sim_wheel_create(struct sim_wheel *wheel, uint64_t tick);
 void sim_wheel_destroy(struct sim_wheel *wheel);
 
-/* Sets or moves. The tick must be later than now; an earlier time is due at the next tick. Ends the
-   program if out of memory. */
+/* Arm or reschedule a timer. If `tick` is not in the future, the timer fires on the next tick. */
 void sim_wheel_set(struct sim_wheel *wheel, struct sim_link *link, uint64_t tick);
 
-/* The link must stay where it is until its tick is over. */
+/* Cancel a timer. Its memory must remain valid until the original expiry tick has passed. */
 static inline void sim_wheel_cancel(struct sim_link *link)
 {
     link->tick = 0;
 }
 
-/* Takes the next link that is due now; NULL: this tick has no more. */
+/* Dequeue the next timer of the current tick, or return NULL if none is left. */
 struct sim_link *sim_wheel_take(struct sim_wheel *wheel);
 
-/* Continues with the next tick, when this one has no more links. */
+/* Advance by one tick. All timers of the current tick must have been dequeued. */
 void sim_wheel_advance(struct sim_wheel *wheel);
 
-/* Returns the links that may be due in `ticks` ticks (fewer than SIM_WHEEL_SLOTS), or NULL. Read
- * only. */
+/*
+ * Return the possibly stale entries that are due `ticks` from now, or NULL. `ticks` must be less
+ * than SIM_WHEEL_SLOTS.
+ */
 static inline const struct sim_chunk *sim_wheel_ahead(const struct sim_wheel *wheel, uint32_t ticks)
 {
     return wheel->slots[(wheel->tick + ticks) % SIM_WHEEL_SLOTS].first;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A liar's frames: when it sends one, in whose name, with which header and body. */
+/* Schedules the adversary's frames and builds their headers and bodies. */
 #include "bench/sim/faults/adversary_frame.h"
 #include "lib/wire/record_prefix.h"
 
@@ -7,13 +7,13 @@
 
 /* ---- records ---- */
 
-static struct sim_recorded *recorded_of(struct sim_forgery *l, uint32_t topic)
+static struct sim_recorded *random_capture_slot(struct sim_forgery *l, uint32_t topic)
 {
     return &l->world->adversaries.recorded[topic][sim_forgery_below(l, SIM_RECORDED_EACH)];
 }
 
-/* Keeps genuine records in random places, so that some stay for long. */
-static void record(struct sim_forgery *l, const struct sim_tapped *t)
+/* Save genuine records for replay. Random replacement lets some of them become very old. */
+static void capture_records(struct sim_forgery *l, const struct sim_tapped *t)
 {
     uint32_t at = sl_frame_records_at(t->bytes[SL_HEADER_TYPE_AT]), length;
     for (; at + SL_RECORD_HEAD_BYTES <= t->length_bytes; at += length) {
@@ -21,8 +21,8 @@ static void record(struct sim_forgery *l, const struct sim_tapped *t)
         length = sl_be16_load(t->bytes + at + 2);
         if (length < SL_RECORD_HEAD_BYTES || length > t->length_bytes - at)
             return;
-        struct sim_recorded *r = recorded_of(l, (uint32_t)(type >= SL_RECORD_SKIPPABLE) +
-                                                    (type >= SL_RECORD_TRANSITIVE));
+        struct sim_recorded *r = random_capture_slot(l, (uint32_t)(type >= SL_RECORD_SKIPPABLE) +
+                                                            (type >= SL_RECORD_TRANSITIVE));
         if (length > SIM_RECORDED_BYTES || (r->length_bytes != 0 && sim_forgery_chance(l, 90)))
             continue;
         r->length_bytes = length;
@@ -30,17 +30,17 @@ static void record(struct sim_forgery *l, const struct sim_tapped *t)
     }
 }
 
-/* Repeats a genuine record, perhaps with another byte, type or signature. */
-static void repeat(struct sim_forgery *l, uint32_t topic)
+/* Append a captured record, sometimes with a modified byte, type or signature. */
+static void replay_record(struct sim_forgery *l, uint32_t topic)
 {
-    const struct sim_recorded *r = recorded_of(l, topic);
+    const struct sim_recorded *r = random_capture_slot(l, topic);
     uint8_t *out = sim_forgery_end(l);
     if (r->length_bytes <= SL_RECORD_HEAD_BYTES || r->length_bytes > sim_forgery_room(l))
         return;
     memcpy(out, r->bytes, r->length_bytes);
     l->length_bytes += r->length_bytes;
     if (*out == SL_RECORD_SUSPECT &&
-        sim_forgery_chance(l, 50)) { /* one signature is good for both */
+        sim_forgery_chance(l, 50)) { /* a SUSPECT signature is also valid for DEAD */
         *out = SL_RECORD_DEAD;
         sl_be64_store(out + SL_RECORD_AT_WORD, sl_be64_load(out + SL_RECORD_AT_WORD) + 1);
     }
@@ -63,7 +63,7 @@ static void add_records(struct sim_forgery *l)
         topic = sim_forgery_below(l, 3);
     for (uint32_t left = sim_forgery_below(l, RECORDS_MAX); left > 0; left--) {
         if (sim_forgery_chance(l, 25))
-            repeat(l, topic);
+            replay_record(l, topic);
         else
             invent[topic](l);
     }
@@ -71,7 +71,7 @@ static void add_records(struct sim_forgery *l)
 
 /* ---- header and body ---- */
 
-static void begin(struct sim_forgery *l, uint8_t type, uint32_t probe)
+static void write_header(struct sim_forgery *l, uint8_t type, uint32_t probe)
 {
     struct sim_world *w = l->world;
     const struct sl_view *view = sl_engine_view(w->nodes[l->to].engine);
@@ -102,7 +102,7 @@ static void write_probe(struct sim_forgery *l, uint32_t target, uint32_t prober)
     sl_probe_body_write(l->frame, &body);
 }
 
-/* Writes a body like this one, with some other numbers. */
+/* Write a sync body with some of its fields fuzzed. */
 static void write_sync(struct sim_forgery *l, struct sl_sync_body body)
 {
     const bool is_of_state = sl_frame_is_state(l->frame[SL_HEADER_TYPE_AT]);
@@ -119,10 +119,10 @@ static void write_sync(struct sim_forgery *l, struct sl_sync_body body)
 static void write_body(struct sim_forgery *l)
 {
     const uint8_t type = l->frame[SL_HEADER_TYPE_AT];
-    const bool is_answer = type == SL_FRAME_ACK || type == SL_FRAME_NACK;
+    const bool is_reply = type == SL_FRAME_ACK || type == SL_FRAME_NACK;
     if (type <= SL_FRAME_PING_REQ) {
         const uint32_t target = type == SL_FRAME_PING ? l->to : sim_forgery_member(l);
-        const uint32_t prober = is_answer ? l->to : l->sender;
+        const uint32_t prober = is_reply ? l->to : l->sender;
         write_probe(l, target, sim_forgery_chance(l, 30) ? sim_forgery_member(l) : prober);
     } else if (!sl_frame_is_gossip(type)) {
         write_sync(l, (struct sl_sync_body){
@@ -136,7 +136,7 @@ static void write_body(struct sim_forgery *l)
 
 /* ---- sealing ---- */
 
-/* Counters change their meaning at the bounds for a known life, for the far future, and for all. */
+/* Choose a TX counter near the real one, or near a limit that replay protection checks. */
 static uint64_t draw_counter(struct sim_forgery *l, uint64_t usual)
 {
     static const uint64_t ahead_s[] = {0, 16, 4096, SL_KEY_EPOCH_AHEAD_S, SL_GENERATION_AHEAD_S};
@@ -146,8 +146,8 @@ static uint64_t draw_counter(struct sim_forgery *l, uint64_t usual)
     return (start_s + 2 - sim_forgery_below(l, 5)) << SL_KEY_FRAMES_BITS | 1;
 }
 
-/* Turns the frame into one that makes its receiver count on from somewhere else. */
-static void write_recount(struct sim_forgery *l)
+/* Convert the frame to an OLD_COUNTER, which tells the receiver to advance its TX counter. */
+static void write_old_counter(struct sim_forgery *l)
 {
     const uint64_t id = l->world->directory.entries[l->to].id;
     const uint64_t counter = draw_counter(l, l->world->nodes[l->to].sealing.seal.counter);
@@ -157,10 +157,13 @@ static void write_recount(struct sim_forgery *l)
     sl_old_counter_body_write(l->frame, &body);
 }
 
-/* Other topics use a lane that the member does not, so that its own frames still count. */
+/*
+ * Unless counters are the target, use a lane that the spoofed member does not, so that its real
+ * frames are not dropped as replays.
+ */
 static struct sim_envelope draw_envelope(struct sim_forgery *l)
 {
-    const struct sl_seal *true_one = &l->world->nodes[l->sender].sealing.seal;
+    const struct sl_seal *real_seal = &l->world->nodes[l->sender].sealing.seal;
     struct sim_envelope e = {
         .boot_salt = 1,
         .lane = 1,
@@ -168,13 +171,13 @@ static struct sim_envelope draw_envelope(struct sim_forgery *l)
     };
     if (l->plot->topic != SIM_ABOUT_COUNTERS)
         return e;
-    e.boot_salt = sim_forgery_number(l, true_one->boot_salt, UINT64_MAX);
+    e.boot_salt = sim_forgery_number(l, real_seal->boot_salt, UINT64_MAX);
     e.lane = sim_forgery_is_wild(l) ? (uint8_t)sim_forgery_below(l, 256) : 0;
-    e.counter = draw_counter(l, true_one->counter) & SL_COUNTER_MAX;
+    e.counter = draw_counter(l, real_seal->counter) & SL_COUNTER_MAX;
     return e;
 }
 
-static void send(struct sim_forgery *l)
+static void send_forgery(struct sim_forgery *l)
 {
     struct sim_world *w = l->world;
     struct sim_node *adversary = &w->nodes[l->plot->node];
@@ -195,71 +198,73 @@ static void send(struct sim_forgery *l)
         &to, l->frame, l->length_bytes);
 }
 
-/* ---- plots ---- */
+/* ---- attacks ---- */
 
-static bool is_reached(const struct sim_world *w, const struct sim_plot *p, uint32_t node)
+static bool is_valid_target(const struct sim_world *w, const struct sim_plot *p, uint32_t node)
 {
     return node < w->scenario->node_count && node != p->node &&
            w->nodes[node].state != SIM_NODE_DOWN;
 }
 
-static void send_unasked(struct sim_world *w, const struct sim_plot *p)
+static void send_unsolicited(struct sim_world *w, const struct sim_plot *p)
 {
     struct sim_forgery l = {.world = w, .plot = p};
     l.to = sim_forgery_chance(&l, 20) ? p->victim : sim_forgery_below(&l, w->scenario->node_count);
-    if (!is_reached(w, p, l.to))
+    if (!is_valid_target(w, p, l.to))
         return;
     l.sender = sim_forgery_chance(&l, p->disguised_percent) ? sim_forgery_member(&l) : p->node;
     const uint32_t type = 1 + sim_forgery_among(&l, p->frame_types, SL_FRAME_STATE);
-    begin(&l, (uint8_t)type,
-          (uint32_t)sim_forgery_number(&l, sim_forgery_below(&l, 1u << 30), UINT32_MAX));
+    write_header(&l, (uint8_t)type,
+                 (uint32_t)sim_forgery_number(&l, sim_forgery_below(&l, 1u << 30), UINT32_MAX));
     write_body(&l);
     if (p->topic == SIM_ABOUT_COUNTERS && type == SL_FRAME_NACK)
-        write_recount(&l);
+        write_old_counter(&l);
     if (p->topic != SIM_ABOUT_COUNTERS)
         add_records(&l);
-    send(&l);
+    send_forgery(&l);
 }
 
-/* Answers a question in the name of its receiver, and sooner. A frame that the liar cannot open
- * still shows its type and number. */
-static void answer(struct sim_world *w, const struct sim_plot *p, const struct sim_tapped *t,
-                   bool is_open)
+/*
+ * Send a spoofed reply ahead of the real one. The type and probe number of a request are visible
+ * even if the adversary cannot decrypt it.
+ */
+static void send_forged_reply(struct sim_world *w, const struct sim_plot *p,
+                              const struct sim_tapped *t, bool is_open)
 {
     struct sim_forgery l = {.world = w, .plot = p, .sender = t->to, .to = t->from};
-    const uint8_t asked = t->bytes[SL_HEADER_TYPE_AT];
+    const uint8_t request_type = t->bytes[SL_HEADER_TYPE_AT];
     const uint32_t probe = sl_be32_load(t->bytes + SL_HEADER_PROBE_AT);
-    if (asked == SL_FRAME_PING || asked == SL_FRAME_PING_REQ) {
+    if (request_type == SL_FRAME_PING || request_type == SL_FRAME_PING_REQ) {
         struct sl_probe_body body;
         sl_probe_body_read(t->bytes, &body);
         const uint32_t target = sim_directory_find(&w->directory, body.target_id);
         const uint32_t prober = sim_directory_find(&w->directory, body.prober_id);
-        begin(&l, sim_forgery_chance(&l, 90) ? SL_FRAME_ACK : SL_FRAME_NACK, probe);
+        write_header(&l, sim_forgery_chance(&l, 90) ? SL_FRAME_ACK : SL_FRAME_NACK, probe);
         write_probe(&l, target != SIM_NODE_NONE ? target : t->to,
                     prober != SIM_NODE_NONE ? prober : t->from);
     } else {
         struct sl_sync_body body = {.last_id = UINT64_MAX, .salt = 1, .kind = SL_STORE_SOFT};
         if (is_open)
             sl_sync_body_read(t->bytes, &body);
-        begin(&l, (uint8_t)(asked + 1), probe);
+        write_header(&l, (uint8_t)(request_type + 1), probe);
         write_sync(&l, body);
     }
     if (sim_forgery_chance(&l, 50))
         add_records(&l);
-    send(&l);
+    send_forgery(&l);
 }
 
-/* Every question that may show a crash gets an answer, and others at the plot's pace. */
-static bool wants_to_answer(const struct sim_world *w, struct sim_plot *p,
-                            const struct sim_tapped *t)
+/* Always reply to requests that could reveal a crash. Rate-limit the other replies. */
+static bool should_forge_reply(const struct sim_world *w, struct sim_plot *p,
+                               const struct sim_tapped *t)
 {
     const uint8_t type = t->bytes[SL_HEADER_TYPE_AT];
-    const bool is_question = type == SL_FRAME_PING || type == SL_FRAME_PING_REQ ||
-                             type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_STATE_REQUEST;
-    if (p->topic != SIM_ABOUT_ANSWERS || !is_question || t->to >= w->scenario->node_count ||
-        !is_reached(w, p, t->from) || (p->disguised_percent == 0 && t->to != p->node))
+    const bool is_request = type == SL_FRAME_PING || type == SL_FRAME_PING_REQ ||
+                            type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_STATE_REQUEST;
+    if (p->topic != SIM_ABOUT_ANSWERS || !is_request || t->to >= w->scenario->node_count ||
+        !is_valid_target(w, p, t->from) || (p->disguised_percent == 0 && t->to != p->node))
         return false;
-    if (type == SL_FRAME_PING_REQ || !is_reached(w, p, t->to))
+    if (type == SL_FRAME_PING_REQ || !is_valid_target(w, p, t->to))
         return true;
     if (w->now_ns < p->next_ns)
         return false;
@@ -275,10 +280,10 @@ static void read_tap(struct sim_world *w, struct sim_plot *first)
         struct sim_forgery l = {.world = w, .plot = first};
         const bool is_open = sim_sealing_read(&w->nodes[first->node], t->bytes, t->length_bytes);
         if (is_open)
-            record(&l, t);
+            capture_records(&l, t);
         for (struct sim_plot *p = first; p < all->plots + all->count; p++) {
-            if (p->node == first->node && wants_to_answer(w, p, t))
-                answer(w, p, t, is_open);
+            if (p->node == first->node && should_forge_reply(w, p, t))
+                send_forged_reply(w, p, t, is_open);
         }
     }
 }
@@ -320,7 +325,7 @@ void sim_adversaries_run(struct sim_world *w)
         if (p->topic == SIM_ABOUT_ANSWERS)
             continue;
         for (; p->next_ns <= w->now_ns; p->next_ns += p->every_ns)
-            send_unasked(w, p);
+            send_unsolicited(w, p);
         all->next_ns = p->next_ns < all->next_ns ? p->next_ns : all->next_ns;
     }
 }

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A frame that a liar is writing, and what the files that write its parts share. */
+/* A forged frame under construction, and helpers that generate its fields. */
 #include "bench/sim/world/world.h"
 
 struct sim_forgery {
     struct sim_world *world;
     const struct sim_plot *plot;
-    uint32_t sender; /* the node that the header names */
+    uint32_t sender; /* sender to put in the header */
     uint32_t to;
     uint8_t *frame;
     uint32_t length_bytes;
@@ -14,19 +14,19 @@ struct sim_forgery {
 
 uint32_t sim_forgery_below(struct sim_forgery *forgery, uint32_t bound);
 bool sim_forgery_chance(struct sim_forgery *forgery, uint32_t percent);
-/* Is this one of the times that the plot goes to extremes? */
+/* Decide at random whether to fuzz the next field. */
 bool sim_forgery_is_wild(struct sim_forgery *forgery);
-/* A number below `count` whose bit is set in `mask`, if there is one. */
+/* Return a random index below `count` whose bit is set in `mask`, or any if no bit is set. */
 uint32_t sim_forgery_among(struct sim_forgery *forgery, uint32_t mask, uint32_t count);
-/* Mostly `usual`; else a number near it, near 0 or near `most`, or any. */
-uint64_t sim_forgery_number(struct sim_forgery *forgery, uint64_t usual, uint64_t most);
-/* The liar, its victim, the frame's receiver, or any node, also one that never ran. */
+/* Return `usual` or, when fuzzing, a value that is random or near `usual`, 0 or `max`. */
+uint64_t sim_forgery_number(struct sim_forgery *forgery, uint64_t usual, uint64_t max);
+/* Choose the adversary, its victim, the receiver or a random node, which may never have run. */
 uint32_t sim_forgery_member(struct sim_forgery *forgery);
-/* The id of a node; seldom any number. */
+/* Return the node's ID, occasionally fuzzed. */
 uint64_t sim_forgery_id(struct sim_forgery *forgery, uint32_t node);
-/* The member's word, a slightly greater one, or one at a bound. */
+/* Return the member's state word, a slightly higher one, or a boundary value. */
 uint64_t sim_forgery_word(struct sim_forgery *forgery, uint32_t member, enum sl_status status);
-/* Seconds since 1970. */
+/* Return the simulated Unix time in seconds. */
 uint64_t sim_forgery_wall_s(const struct sim_forgery *forgery);
 
 static inline bool sim_forgery_has_planes(const struct sim_forgery *forgery, uint32_t node)
@@ -45,11 +45,11 @@ static inline uint32_t sim_forgery_room(const struct sim_forgery *forgery)
     return forgery->world->scenario->options.config.frame_bytes - forgery->length_bytes;
 }
 
-/* ---- Each of these appends one record, if there is room. ---- */
+/* ---- Each of these appends one record if it fits. ---- */
 
-/* A claim or an accusation. */
+/* Append a claim or an accusation. */
 void sim_forgery_of_member(struct sim_forgery *forgery);
-/* A record of a type from 128 to 191. */
+/* Append a skippable record (types 128 to 191). */
 void sim_forgery_of_notes(struct sim_forgery *forgery);
-/* Soft state, an event, a fact or a parcel. */
+/* Append a kv, event, policy or unknown transitive record. */
 void sim_forgery_of_state(struct sim_forgery *forgery);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The records that a liar writes, and the numbers in them. */
+/* Generates the adversary's forged records. */
 #include <stdio.h>
 
 #include "bench/sim/faults/adversary_frame.h"
@@ -14,9 +14,9 @@
 #include "lib/wire/record.h"
 #include "lib/wire/state_record.h"
 
-/* ---- the numbers that a liar puts into fields ---- */
+/* ---- field values ---- */
 
-static uint64_t any(struct sim_forgery *l)
+static uint64_t random_u64(struct sim_forgery *l)
 {
     return sl_prng_next(&l->world->forgeries.prng);
 }
@@ -45,25 +45,31 @@ uint32_t sim_forgery_among(struct sim_forgery *l, uint32_t mask, uint32_t count)
     return drawn;
 }
 
-uint64_t sim_forgery_number(struct sim_forgery *l, uint64_t usual, uint64_t most)
+uint64_t sim_forgery_number(struct sim_forgery *l, uint64_t usual, uint64_t max)
 {
     if (!sim_forgery_is_wild(l))
         return usual;
-    const uint64_t little = sim_forgery_below(l, 3), random = any(l);
+    const uint64_t little = sim_forgery_below(l, 3), random = random_u64(l);
     const uint64_t choices[] = {
-        usual + 1 + little, usual - 1 - little,       little, most - little,
-        most + 1,           random >> (random & 63u), random, most / 2 + little,
+        usual + 1 + little,
+        usual - 1 - little,
+        little,
+        max - little,
+        max + 1,
+        random >> (random & 63u),
+        random,
+        max / 2 + little,
     };
     return choices[sim_forgery_below(l, SL_COUNT_OF(choices))];
 }
 
-static void forgery_fill(struct sim_forgery *l, void *out, size_t bytes)
+static void fill_fuzz_bytes(struct sim_forgery *l, void *out, size_t bytes)
 {
     const bool is_even = sim_forgery_chance(l, 30);
     uint64_t random = sim_forgery_chance(l, 50) ? 0 : UINT64_MAX;
     for (size_t i = 0; i < bytes; i++) {
         if (i % 8 == 0 && !is_even)
-            random = any(l);
+            random = random_u64(l);
         ((uint8_t *)out)[i] = (uint8_t)(random >> i % 8 * 8);
     }
 }
@@ -86,7 +92,7 @@ uint64_t sim_forgery_wall_s(const struct sim_forgery *l)
     return SIM_WALL_S + sim_world_ns(l->world) / SL_SECOND_NS;
 }
 
-/* The rules for words change at the bound, and one and two minutes below it. */
+/* Target the boundary cases: the highest accepted generation, and 60 s and 120 s below it. */
 static uint64_t draw_generation(struct sim_forgery *l, uint64_t usual)
 {
     const uint64_t bound = sl_word_generation(sl_word_most(sim_forgery_wall_s(l)));
@@ -108,26 +114,26 @@ uint64_t sim_forgery_word(struct sim_forgery *l, uint32_t member, enum sl_status
     return sl_word(draw_generation(l, sl_word_generation(word)), (uint32_t)refutations, status);
 }
 
-/* ---- a liar's claims and accusations ---- */
+/* ---- claims and accusations ---- */
 
-/* The liar has made the keys of members that never ran. No authority has certified those. */
+/* The adversary has uncertified keys for nodes that never ran. Otherwise it uses its own key. */
 static uint32_t signer_for(const struct sim_forgery *l, uint32_t author)
 {
     return l->world->nodes[author].life == 0 ? author : l->plot->node;
 }
 
-static bool is_to_be_signed(struct sim_forgery *l)
+static bool should_sign(struct sim_forgery *l)
 {
     return l->world->signer.credentials != NULL && sim_forgery_chance(l, 80);
 }
 
-/* Another member's address or nobody's, another zone, and fields that no node knows. */
-static void bend_identity(struct sim_forgery *l, struct sl_identity *identity, char *text)
+/* Randomly substitute a wrong address, a different zone or unknown extension fields. */
+static void fuzz_identity(struct sim_forgery *l, struct sl_identity *identity, char *text)
 {
     const struct sim_scenario *s = l->world->scenario;
     if (sim_forgery_is_wild(l))
         identity->v4 = sim_endpoint_of(sim_forgery_member(l), sim_forgery_chance(l, 30));
-    /* The first address stays. No node could probe a member without it, or find it dead. */
+    /* Keep the IPv4 address: without it, no node could probe the member or declare it dead. */
     if (sim_forgery_is_wild(l) && sim_forgery_chance(l, 30))
         identity->v6 = (struct sl_endpoint){.ip = {0x20, 0x01, 0x0d, 0xb8}, .port = SL_UDP_PORT};
     if (sim_forgery_is_wild(l) && sim_forgery_chance(l, 50)) {
@@ -141,13 +147,13 @@ static void bend_identity(struct sim_forgery *l, struct sl_identity *identity, c
     if (sim_forgery_is_wild(l)) {
         identity->fields = text + 3;
         identity->fields_bytes = (uint8_t)(2 + sim_forgery_below(l, SL_FIELDS_BYTES_MAX - 1));
-        forgery_fill(l, text + 3, identity->fields_bytes);
+        fill_fuzz_bytes(l, text + 3, identity->fields_bytes);
         text[4] = (char)(identity->fields_bytes - 2);
     }
 }
 
-/* Another member's address in either plane, or nobody's, as the second one. */
-static void bend_second(struct sim_forgery *l, struct sl_identity *identity, char *fields)
+/* Set the second-plane address to that of another member, or to an unused one. */
+static void fuzz_second_address(struct sim_forgery *l, struct sl_identity *identity, char *fields)
 {
     const uint32_t whose = sim_forgery_member(l);
     const struct sl_endpoint second = sim_forgery_chance(l, 80)
@@ -182,10 +188,10 @@ static uint32_t write_claim(struct sim_forgery *l, enum sl_status status)
     const uint64_t word = sim_forgery_word(l, member, status);
     struct sl_identity identity = sl_cold_identity(entry->cold);
     char text[3 + SL_FIELDS_BYTES_MAX];
-    bend_identity(l, &identity, text);
+    fuzz_identity(l, &identity, text);
     if (sim_forgery_has_planes(l, l->plot->node) && sim_forgery_chance(l, 30))
-        bend_second(l, &identity, text + 3);
-    if (is_to_be_signed(l))
+        fuzz_second_address(l, &identity, text + 3);
+    if (should_sign(l))
         return write_signed_claim(l, member, word, &identity);
     if (status == SL_LEFT)
         return sl_record_write_left(sim_forgery_end(l), sim_forgery_room(l), entry->id, word);
@@ -200,7 +206,7 @@ static uint32_t write_accusation(struct sim_forgery *l, enum sl_status status)
     const uint32_t accuser = sim_forgery_chance(l, 60) ? l->sender : sim_forgery_member(l);
     const uint64_t id = l->world->directory.entries[member].id,
                    accuser_id = sim_forgery_id(l, accuser);
-    const bool is_signed = status != SL_LEFT && is_to_be_signed(l);
+    const bool is_signed = status != SL_LEFT && should_sign(l);
     if (accuser_id == 0 || accuser_id == id)
         return 0;
     return sim_signer_accuse(l->world, is_signed ? signer_for(l, accuser) : SIM_NODE_NONE, id,
@@ -221,7 +227,7 @@ void sim_forgery_of_member(struct sim_forgery *l)
     l->length_bytes += kinds[i].write(l, kinds[i].status);
 }
 
-/* ---- records that concern one frame alone: reports, comparisons, notes and samples ---- */
+/* ---- skippable records: zone reports, digests, HAVEs and samples ---- */
 
 static uint8_t draw_store(struct sim_forgery *l)
 {
@@ -255,7 +261,7 @@ static uint32_t write_digest(struct sim_forgery *l)
     out[4] = (uint8_t)sim_forgery_number(l, depth, SL_DIGEST_DEPTH_MAX - d.bits);
     sl_be32_store(out + 8,
                   (uint32_t)sim_forgery_number(l, sim_forgery_below(l, 1u << depth), UINT32_MAX));
-    forgery_fill(l, out + SL_DIGEST_HEAD_BYTES, length - SL_DIGEST_HEAD_BYTES);
+    fill_fuzz_bytes(l, out + SL_DIGEST_HEAD_BYTES, length - SL_DIGEST_HEAD_BYTES);
     return length;
 }
 
@@ -271,53 +277,53 @@ static uint32_t write_buckets(struct sim_forgery *l)
         uint8_t *contents = sl_buckets_add(&writer, sim_forgery_room(l), &b);
         if (contents == NULL)
             break;
-        forgery_fill(l, contents, (size_t)(writer.out + writer.length_bytes - contents));
+        fill_fuzz_bytes(l, contents, (size_t)(writer.out + writer.length_bytes - contents));
     }
     if (writer.length_bytes != 0)
         writer.out[4] = (uint8_t)sim_forgery_number(l, depth, SL_BUCKETS_DEPTH_MAX);
     return writer.length_bytes;
 }
 
-static uint32_t write_summary_of(struct sim_forgery *l, uint8_t kind)
+static uint32_t write_store_summary(struct sim_forgery *l, uint8_t kind)
 {
     struct sl_summary s = {.kind = kind, .unsettled = (uint32_t)sim_forgery_number(l, 0, 0xffffff)};
-    forgery_fill(l, &s.hash, sizeof(s.hash));
+    fill_fuzz_bytes(l, &s.hash, sizeof(s.hash));
     return sim_forgery_room(l) < SL_SUMMARY_BYTES ? 0 : sl_summary_write(sim_forgery_end(l), &s);
 }
 
 static uint32_t write_summary(struct sim_forgery *l)
 {
-    return write_summary_of(l, draw_store(l));
+    return write_store_summary(l, draw_store(l));
 }
 
-static uint32_t write_notes(struct sim_forgery *l)
+static uint32_t write_haves(struct sim_forgery *l)
 {
     const struct sim_items *items = &l->world->items;
-    struct sl_haves notes = {
+    struct sl_haves haves = {
         .type = sim_forgery_chance(l, 50) ? SL_RECORD_HAVE : SL_RECORD_WANT_ITEMS,
         .kind = draw_store(l),
         .count = (uint8_t)(1 + sim_forgery_below(l, SL_HAVES_MAX)),
     };
-    forgery_fill(l, notes.all, sizeof(notes.all));
-    for (uint32_t i = 0; i < notes.count && items->count > 0 && !sim_forgery_is_wild(l); i++) {
+    fill_fuzz_bytes(l, haves.all, sizeof(haves.all));
+    for (uint32_t i = 0; i < haves.count && items->count > 0 && !sim_forgery_is_wild(l); i++) {
         const struct sim_item *item = &items->all[sim_forgery_below(l, items->count)];
-        notes.all[i] = sl_have_of(item->id, items->versions[item->latest].word);
-        notes.all[i].time = (uint16_t)(notes.all[i].time + sim_forgery_below(l, 50));
+        haves.all[i] = sl_have_of(item->id, items->versions[item->latest].word);
+        haves.all[i].time = (uint16_t)(haves.all[i].time + sim_forgery_below(l, 50));
     }
-    return sl_haves_write(sim_forgery_end(l), sim_forgery_room(l), &notes);
+    return sl_haves_write(sim_forgery_end(l), sim_forgery_room(l), &haves);
 }
 
-/* Room for the key's name and the longest outline. */
-#define SAMPLES_LEAST_BYTES 100
+/* Enough space for the key name and the largest sketch. */
+#define SAMPLES_MIN_BYTES 100
 
-/* Samples count only behind a summary. */
+/* Receivers ignore samples unless a summary precedes them, so write both. */
 static uint32_t write_samples(struct sim_forgery *l)
 {
     static const char key[] = "load";
-    l->length_bytes += write_summary_of(l, SL_STORE_SOFT);
+    l->length_bytes += write_store_summary(l, SL_STORE_SOFT);
     uint8_t *out = sim_forgery_end(l);
     uint32_t length = SL_SAMPLES_HEAD_BYTES + sizeof(key) - 1;
-    if (sim_forgery_room(l) < SAMPLES_LEAST_BYTES)
+    if (sim_forgery_room(l) < SAMPLES_MIN_BYTES)
         return 0;
     struct sl_wire_sketch sketch;
     for (uint32_t i = 0; i < SL_WIRE_SKETCH_PARTS; i++)
@@ -348,14 +354,14 @@ static uint32_t write_samples(struct sim_forgery *l)
     return length;
 }
 
-/* Padding up to a whole frame, or any skippable type with any bytes. */
+/* Write padding or another skippable record with random length and contents. */
 static uint32_t write_filler(struct sim_forgery *l)
 {
     if (sim_forgery_room(l) <= SL_RECORD_HEAD_BYTES)
         return 0;
     const uint32_t length =
         SL_RECORD_HEAD_BYTES + sim_forgery_below(l, sim_forgery_room(l) - SL_RECORD_HEAD_BYTES);
-    forgery_fill(l, sim_forgery_end(l), length);
+    fill_fuzz_bytes(l, sim_forgery_end(l), length);
     sl_be32_store(sim_forgery_end(l), (SL_RECORD_PAD + sim_forgery_below(l, 16)) << 24 | length);
     if (*sim_forgery_end(l) == SL_RECORD_MESSAGE && length >= SL_RECORD_PREFIX_BYTES) {
         const uint64_t generation = sl_word_generation(l->world->nodes[l->to].word);
@@ -369,14 +375,14 @@ void sim_forgery_of_notes(struct sim_forgery *l)
 {
     static uint32_t (*const kinds[])(struct sim_forgery * l) = {
         write_zone_report, write_digest,  write_buckets, write_summary,
-        write_notes,       write_samples, write_filler,
+        write_haves,       write_samples, write_filler,
     };
     const uint32_t i = sim_forgery_among(l, l->plot->record_kinds, SL_COUNT_OF(kinds));
     const uint32_t length = kinds[i](l);
     l->length_bytes += length;
 }
 
-/* ---- a liar's items: soft state, events and facts; and parcels ---- */
+/* ---- kv, event, policy and transitive records ---- */
 
 #define EVENT_KEY_BYTES 12
 
@@ -386,7 +392,7 @@ struct item {
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
 };
 
-/* A key that the scenario's users set at some time, or one that members set for each other. */
+/* Choose a key that the scenario writes, or a well-known one such as a reserved key. */
 static uint8_t draw_key(struct sim_forgery *l, char *key)
 {
     static const char *const known[] = {
@@ -412,7 +418,7 @@ static uint8_t draw_key(struct sim_forgery *l, char *key)
                              sim_forgery_below(l, variants));
 }
 
-static void begin_item(struct sim_forgery *l, struct item *item)
+static void init_item(struct sim_forgery *l, struct item *item)
 {
     const uint64_t now_us = SIM_WALL_S * 1000000 + sim_world_ns(l->world) / 1000;
     const uint64_t version = sim_forgery_number(l, now_us + 1000000, now_us + SL_ITEM_AHEAD_US);
@@ -427,8 +433,8 @@ static void begin_item(struct sim_forgery *l, struct item *item)
     };
 }
 
-/* The id is that of the owner's key, of another member's key, or of a member's floor. */
-static void name_item(struct sim_forgery *l, struct item *item)
+/* Derive the item ID. Fuzzing may substitute the ID of another member's key or of a manifest. */
+static void set_item_id(struct sim_forgery *l, struct item *item)
 {
     struct sl_state_record *r = &item->record;
     const uint64_t owner_id =
@@ -456,7 +462,7 @@ static uint32_t write_value(struct sim_forgery *l)
 {
     struct item item;
     struct sl_state_record *r = &item.record;
-    begin_item(l, &item);
+    init_item(l, &item);
     r->key_bytes = draw_key(l, item.text);
     uint8_t *value = (uint8_t *)item.text + r->key_bytes;
     r->is_number = sim_forgery_chance(l, 50);
@@ -466,9 +472,9 @@ static uint32_t write_value(struct sim_forgery *l)
     } else {
         r->value_bytes =
             (uint16_t)(sim_forgery_number(l, 8, SL_VALUE_BYTES_MAX) % (SL_VALUE_BYTES_MAX + 1));
-        forgery_fill(l, value, r->value_bytes);
+        fill_fuzz_bytes(l, value, r->value_bytes);
     }
-    name_item(l, &item);
+    set_item_id(l, &item);
     return write_item(l, &item, SL_RECORD_STATE);
 }
 
@@ -481,9 +487,9 @@ static uint32_t write_deletion(struct sim_forgery *l)
 {
     const struct sim_items *items = &l->world->items;
     struct item item;
-    begin_item(l, &item);
+    init_item(l, &item);
     item.record.key_bytes = draw_key(l, item.text);
-    name_item(l, &item);
+    set_item_id(l, &item);
     if (items->count > 0 && sim_forgery_is_wild(l))
         item.record.id = items->all[sim_forgery_below(l, items->count)].id;
     item.record.key_bytes = sim_forgery_chance(l, 50) ? 0 : item.record.key_bytes;
@@ -495,13 +501,13 @@ static uint32_t write_deletion(struct sim_forgery *l)
 static uint32_t write_manifest(struct sim_forgery *l)
 {
     struct item item;
-    begin_item(l, &item);
+    init_item(l, &item);
     struct sl_state_record *r = &item.record;
     const uint32_t bits = sim_forgery_below(l, 3), index = sim_forgery_below(l, 1u << bits);
     r->id = sl_manifest_part_id(&l->world->directory.cluster, r->owner_id, index);
     r->value_bytes = sl_manifest_part_begin((uint8_t *)item.text, bits, index);
     if (sim_forgery_is_wild(l))
-        forgery_fill(l, (uint8_t *)item.text, r->value_bytes);
+        fill_fuzz_bytes(l, (uint8_t *)item.text, r->value_bytes);
     return write_item(l, &item, draw_type(l));
 }
 
@@ -509,22 +515,22 @@ static uint32_t write_event(struct sim_forgery *l)
 {
     struct item item;
     struct sl_state_record *r = &item.record;
-    const uint64_t most = sl_word_generation(sl_word_most(sim_forgery_wall_s(l))) << 20;
-    begin_item(l, &item);
+    const uint64_t max = sl_word_generation(sl_word_most(sim_forgery_wall_s(l))) << 20;
+    init_item(l, &item);
     r->has_ttl = !sim_forgery_is_wild(l);
     r->left_ms = (uint32_t)sim_forgery_number(l, SL_USER_EVENT_KEPT_NS / 1000000, UINT32_MAX);
     r->key_bytes = EVENT_KEY_BYTES;
     r->value_bytes =
         (uint16_t)(sim_forgery_number(l, 2, SL_VALUE_BYTES_MAX) % (SL_VALUE_BYTES_MAX + 1));
-    forgery_fill(l, item.text, sizeof(item.text));
-    sl_be64_store((uint8_t *)item.text, sim_forgery_number(l, 1, most));
+    fill_fuzz_bytes(l, item.text, sizeof(item.text));
+    sl_be64_store((uint8_t *)item.text, sim_forgery_number(l, 1, max));
     item.text[EVENT_KEY_BYTES] = (char)sim_forgery_number(l, 1, UINT8_MAX);
     item.text[EVENT_KEY_BYTES + 1] = 'x';
-    name_item(l, &item);
+    set_item_id(l, &item);
     return write_item(l, &item, SL_RECORD_EVENT);
 }
 
-/* A decision that the authority did not sign. */
+/* Write a policy record that is signed by the adversary instead of the authority. */
 static uint32_t write_policy(struct sim_forgery *l)
 {
     const struct sim_world *w = l->world;
@@ -552,7 +558,7 @@ static uint32_t write_transitive(struct sim_forgery *l)
     const uint32_t length = SL_RECORD_PREFIX_BYTES + sim_forgery_below(l, SL_TRANSITIVE_BYTES_MAX);
     if (length > sim_forgery_room(l))
         return 0;
-    forgery_fill(l, out, length);
+    fill_fuzz_bytes(l, out, length);
     sl_be32_store(out, type << 24 | length);
     sl_be64_store(out + SL_RECORD_AT_ID, sim_forgery_id(l, sim_forgery_member(l)));
     sl_be64_store(out + SL_RECORD_AT_WORD, sim_forgery_number(l, l->world->now_ns, UINT64_MAX));

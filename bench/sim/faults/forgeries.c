@@ -12,7 +12,7 @@
 /* ---- single forged records ---- */
 
 /* Writes the header of a gossip frame from `sender_id`. Returns the offset of its records. */
-static uint32_t gossip_begin(struct sim_world *w, uint64_t sender_id, uint64_t boot_salt)
+static uint32_t write_gossip_header(struct sim_world *w, uint64_t sender_id, uint64_t boot_salt)
 {
     struct sl_header header = {
         .type = SL_FRAME_GOSSIP,
@@ -25,8 +25,8 @@ static uint32_t gossip_begin(struct sim_world *w, uint64_t sender_id, uint64_t b
     return sl_frame_records_at(SL_FRAME_GOSSIP);
 }
 
-/* The member's own word, `up` incarnations higher. A member that never ran is made up. */
-static uint64_t word_of(const struct sim_node *member, const struct sim_action *a)
+/* Raise the member's state word by a->number incarnations. Invent one if the member never ran. */
+static uint64_t forged_word(const struct sim_node *member, const struct sim_action *a)
 {
     uint64_t word = member->issued != 0 ? member->issued : sl_word(SIM_WALL_S, 0, SL_ALIVE);
     for (uint32_t i = 0; i < a->number; i++)
@@ -38,28 +38,28 @@ static uint32_t write_record(struct sim_world *w, struct sim_node *member,
                              const struct sim_action *a, uint64_t sender_id, uint32_t at)
 {
     const struct sim_entry *entry = &w->directory.entries[member->number];
-    uint32_t room = w->scenario->options.config.frame_bytes - at;
-    uint64_t word = word_of(member, a);
+    uint32_t capacity = w->scenario->options.config.frame_bytes - at;
+    uint64_t word = forged_word(member, a);
     member->forged = sl_word_merge(member->forged, word);
     if (a->status == SL_ALIVE || a->status == SL_LEFT)
         return at + sim_signer_forge(w, a->from == SIM_FROM_STRANGER ? 0 : a->from, member->number,
-                                     word, w->lent + at, room);
+                                     word, w->lent + at, capacity);
     uint32_t signer = a->from == SIM_FROM_STRANGER ? SIM_NODE_NONE : a->from;
-    return at + sim_signer_accuse(w, signer, entry->id, word, sender_id, w->lent + at, room);
+    return at + sim_signer_accuse(w, signer, entry->id, word, sender_id, w->lent + at, capacity);
 }
 
-static void send(struct sim_world *w, struct sim_node *member, const struct sim_action *a,
-                 uint32_t to)
+static void send_forged_record(struct sim_world *w, struct sim_node *member,
+                               const struct sim_action *a, uint32_t to)
 {
-    bool strange = a->from == SIM_FROM_STRANGER;
+    bool from_stranger = a->from == SIM_FROM_STRANGER;
     if (member->number == a->from && (a->status == SL_SUSPECT || a->status == SL_DEAD))
-        return; /* no node can accuse itself: there is no such record */
-    struct sim_node *sender = strange ? NULL : &w->nodes[a->from];
-    uint64_t id = strange ? sim_stranger_id(&w->directory) : w->directory.entries[a->from].id;
-    uint64_t salt = strange ? 1 : sl_engine_fast(sender->engine)->boot_salt;
-    uint32_t length = gossip_begin(w, id, salt);
+        return; /* the wire format has no self-accusation */
+    struct sim_node *sender = from_stranger ? NULL : &w->nodes[a->from];
+    uint64_t id = from_stranger ? sim_stranger_id(&w->directory) : w->directory.entries[a->from].id;
+    uint64_t salt = from_stranger ? 1 : sl_engine_fast(sender->engine)->boot_salt;
+    uint32_t length = write_gossip_header(w, id, salt);
     length = write_record(w, member, a, id, length);
-    if (strange) {
+    if (from_stranger) {
         sl_header_stamp(w->lent, 0, ++w->strange_frames);
         sim_world_send_strange(w, to, w->lent, length);
         return;
@@ -80,7 +80,7 @@ void sim_forge(struct sim_world *w, const struct sim_action *a)
         for (uint32_t to = 0; to < w->scenario->node_count; to++) {
             if (members[member] != 0 && receivers[to] != 0 && to != a->from &&
                 w->nodes[to].state != SIM_NODE_DOWN)
-                send(w, &w->nodes[member], a, to);
+                send_forged_record(w, &w->nodes[member], a, to);
         }
     }
     free(members);
@@ -108,8 +108,10 @@ void sim_forgeries_begin(struct sim_world *w, uint32_t node, uint64_t until_ns,
     l->next_ns = w->now_ns;
 }
 
-/* In whose name it accuses: a random member that never ran, or one that runs. SIM_NODE_NONE: there
- * is none. */
+/*
+ * Choose the accuser to put in a record, according to the mode. Return SIM_NODE_NONE if no node
+ * qualifies.
+ */
 static uint32_t draw_accuser(struct sim_world *w, const struct sim_adversary *adversary)
 {
     if (adversary->forgery_mode != SIM_INVENTING && adversary->forgery_mode != SIM_NAMING)
@@ -126,10 +128,9 @@ static uint32_t draw_accuser(struct sim_world *w, const struct sim_adversary *ad
     return SIM_NODE_NONE;
 }
 
-/* Writes a lie about a running member: that it is suspect or dead, or, if forged, a higher claim in
- * its name. */
+/* Write a false accusation of a running member, or a forged claim. Return its length, or 0. */
 static uint32_t write_forgery(struct sim_world *w, const struct sim_adversary *adversary,
-                              uint32_t number, uint8_t *out, uint32_t room_bytes)
+                              uint32_t number, uint8_t *out, uint32_t capacity_bytes)
 {
     struct sim_node *victim = &w->nodes[number];
     const struct sim_entry *entry = &w->directory.entries[number];
@@ -141,40 +142,40 @@ static uint32_t write_forgery(struct sim_world *w, const struct sim_adversary *a
     if (accuser == SIM_NODE_NONE || accuser == number)
         return 0;
     if (adversary->forgery_mode == SIM_INVENTING && kind % 8 == 0)
-        return sim_signer_invent(w, adversary->node, accuser, out, room_bytes);
+        return sim_signer_invent(w, adversary->node, accuser, out, capacity_bytes);
     if (adversary->forgery_mode == SIM_FORGING && kind % 2 == 0) {
         uint64_t word = sl_word_refute(victim->word);
         victim->forged = sl_word_merge(victim->forged, word);
         if (w->signer.credentials != NULL && (kind & 2) != 0)
             word = sl_word_with_status(word, SL_LEFT);
-        return sim_signer_forge(w, adversary->node, number, word, out, room_bytes);
+        return sim_signer_forge(w, adversary->node, number, word, out, capacity_bytes);
     }
     uint64_t word = sl_word_with_status(victim->word, kind & 2 ? SL_DEAD : SL_SUSPECT);
-    /* The liar has the keys of the members that it invented, but no others. */
+    /* Apart from its own key, the adversary has only those of members that it invented. */
     uint32_t signer = adversary->forgery_mode == SIM_INVENTING ? accuser : adversary->node;
     if (adversary->forgery_mode == SIM_NAMING && (kind & 4) != 0)
         signer = SIM_NODE_NONE;
     return sim_signer_accuse(w, signer, entry->id, word, w->directory.entries[accuser].id, out,
-                             room_bytes);
+                             capacity_bytes);
 }
 
-static void forgery(struct sim_world *w, const struct sim_adversary *adversary)
+static void send_forgery_round(struct sim_world *w, const struct sim_adversary *adversary)
 {
     struct sim_node *node = &w->nodes[adversary->node];
     const struct sl_config *c = &w->scenario->options.config;
-    uint32_t length = gossip_begin(w, w->directory.entries[adversary->node].id,
-                                   sl_engine_fast(node->engine)->boot_salt);
+    uint32_t length = write_gossip_header(w, w->directory.entries[adversary->node].id,
+                                          sl_engine_fast(node->engine)->boot_salt);
     uint32_t victim = 0;
     for (uint32_t i = 0; i < FORGERIES_PER_FRAME; i++) {
-        /* Its accusers agree with each other. */
+        /* Spoofed accusers all target one victim, so that they confirm each other. */
         if (i == 0 || adversary->forgery_mode < SIM_INVENTING)
             victim = sl_prng_below(&w->forgeries.prng, w->scenario->node_count);
         length += write_forgery(w, adversary, victim, w->lent + length, c->frame_bytes - length);
     }
     sl_lane_seal(node->lane, w->lent, length, 0);
     for (uint32_t i = 0; i < c->gossip_fanout; i++) {
-        uint32_t who = sl_prng_below(&w->forgeries.prng, w->scenario->node_count);
-        struct sl_endpoint to = sim_node_endpoint(&w->nodes[who]);
+        uint32_t selector = sl_prng_below(&w->forgeries.prng, w->scenario->node_count);
+        struct sl_endpoint to = sim_node_endpoint(&w->nodes[selector]);
         sim_world_send_false(w, adversary->node, &to, w->lent, length);
     }
 }
@@ -189,7 +190,7 @@ void sim_forgeries_run(struct sim_world *w)
             continue;
         }
         if (w->nodes[l->adversaries[i].node].state == SIM_NODE_UP)
-            forgery(w, &l->adversaries[i]);
+            send_forgery_round(w, &l->adversaries[i]);
         i++;
     }
     if (l->count == 0)

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Members that lie: besides their engines' frames they send accusations against running members.
-   Some also send claims in others' names with raised incarnations, or accuse in the names of
-   members that never ran. */
+/*
+ * Simple adversaries, which gossip false accusations against running members. Depending on the
+ * mode, they also forge claims or spoof the accuser. See adversary.h for arbitrary frames.
+ */
 #include <stdint.h>
 
 #include "bench/prng.h"
@@ -24,18 +25,20 @@ struct sim_forgeries {
     struct sl_prng prng;
     struct sim_adversary adversaries[SIM_ADVERSARIES_MAX];
     uint32_t count;
-    uint64_t next_ns; /* in the engines' time; SIM_NEVER: no member lies */
+    uint64_t next_ns; /* engine time of the next round, or SIM_NEVER */
 };
 
 void sim_forgeries_create(struct sim_world *world);
-/* Lies from now on, once per gossip interval. With SIM_ADVERSARIES_MAX liars, further ones are
- * ignored. */
+/*
+ * Make a node send forgeries once per gossip interval. The call is ignored if SIM_ADVERSARIES_MAX
+ * adversaries are already active.
+ */
 void sim_forgeries_begin(struct sim_world *world, uint32_t node, uint64_t until_ns,
                          enum sim_forgery_mode forgery_mode);
-/* Sends what is due. */
+/* Send one round of forgeries and remove expired adversaries. */
 void sim_forgeries_run(struct sim_world *world);
 
-/* ---- one false record, in a member's name or from an unknown address ---- */
+/* ---- the `forge` action ---- */
 
 /* Sends a forged record about each member of the action's set to each of its running receivers. */
 void sim_forge(struct sim_world *world, const struct sim_action *action);

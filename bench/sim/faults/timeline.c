@@ -15,21 +15,23 @@
 #include "lib/api/user_event.h"
 #include "lib/modules/aggregate/aggregate.h"
 
-/* ---- actions of a node's users: leaves, new claims, removals, soft state, events ---- */
+/* ---- operator actions: leave, update, remove, kv writes and events ---- */
 
-/* Keys that take turns are counted from the action's first time on. */
+/* Format the key name. A pattern such as load*100 cycles through its keys across repetitions. */
 static void write_key(const struct sim_world *w, const struct sim_action *a, uint32_t time,
                       struct sl_soft_write *write)
 {
-    uint64_t turn = a->every_ns == 0 ? 0 : (sim_world_ns(w) - a->at_ns) / a->every_ns;
+    uint64_t repetition = a->every_ns == 0 ? 0 : (sim_world_ns(w) - a->at_ns) / a->every_ns;
     int bytes = a->keys == 0 ? snprintf(write->bytes, sizeof(write->bytes), "%s", a->text)
                              : snprintf(write->bytes, sizeof(write->bytes), "%s%u", a->text,
-                                        (uint32_t)((turn * a->times + time) % a->keys));
+                                        (uint32_t)((repetition * a->times + time) % a->keys));
     write->key_bytes = (uint8_t)bytes;
 }
 
-/* The product of three shares: mostly small, seldom large, as load is. Its standard deviation is
- * 1.17 times its mean, which is an eighth of the greatest. */
+/*
+ * Model load as the product of three uniform variables. The mean is greatest / 8, and the standard
+ * deviation is 1.17 times the mean.
+ */
 static int64_t draw_skewed(struct sl_prng *prng, uint32_t greatest)
 {
     uint64_t value = greatest;
@@ -80,8 +82,7 @@ static void node_send_event(struct sim_node *node, const char *name)
     sim_node_step(node, NULL);
 }
 
-/* Asks for the aggregates of a key. */
-static void node_ask(struct sim_node *node, const char *key)
+static void node_request_aggregate(struct sim_node *node, const char *key)
 {
     (void)sl_aggregate_ask(node->engine, sim_node_now_ns(node), key, (uint32_t)strlen(key));
     sim_node_step(node, NULL);
@@ -94,7 +95,7 @@ static void node_leave(struct sim_node *node)
 }
 
 /* Viewers that already hold the removal have nothing to learn. */
-static void exclude_informed(const struct sim_world *w, uint64_t id, struct sim_news *news)
+static void exclude_informed(const struct sim_world *w, uint64_t id, struct sim_news *incident)
 {
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         uint64_t word = 0;
@@ -104,7 +105,7 @@ static void exclude_informed(const struct sim_world *w, uint64_t id, struct sim_
         uint32_t slot = sl_view_find(view, id, &word);
         if (slot != SL_SLOT_NONE && sl_word_status(word) == SL_LEFT &&
             sl_view_is_removed(view, slot))
-            sim_watch_blind(news, i);
+            sim_watch_blind(incident, i);
     }
 }
 
@@ -119,20 +120,20 @@ static void node_remove(struct sim_node *node, uint32_t number)
     uint64_t held = sl_view_word(sl_engine_view(node->engine), id);
     if (held == 0 || sl_word_is_live(held))
         return;
-    struct sim_news news = {
+    struct sim_news incident = {
         .at_ns = sim_world_ns(w),
         .word = sl_word_with_status(held, SL_LEFT),
         .node = number,
         .earlier = member->removal,
     };
-    exclude_informed(w, id, &news);
-    /* Noted first, because its own event comes before the call returns. */
-    member->removal = sim_watch_news(&w->watch, SIM_NEWS_REMOVAL, &news);
+    exclude_informed(w, id, &incident);
+    /* Record the incident first, because sl_engine_remove() reports the event synchronously. */
+    member->removal = sim_watch_news(&w->watch, SIM_NEWS_REMOVAL, &incident);
     (void)sl_engine_remove(node->engine, sim_node_now_ns(node), name, name_bytes);
     sim_node_step(node, NULL);
 }
 
-/* Claims its identity anew, with a higher incarnation. */
+/* Make the node issue a claim with a higher incarnation, and track its dissemination. */
 static void node_update(struct sim_node *node, bool fails_check)
 {
     struct sim_world *w = node->world;
@@ -141,33 +142,35 @@ static void node_update(struct sim_node *node, bool fails_check)
                                : sl_engine_announce(node->engine, now_ns);
     if (rc != 0 || (fails_check && sl_engine_self_word(node->engine) == before))
         return;
-    struct sim_news news = {
+    struct sim_news incident = {
         .at_ns = sim_world_ns(w),
         .word = sl_engine_self_word(node->engine),
         .node = node->number,
         .earlier = node->update,
     };
-    node->update = sim_watch_news(&w->watch, SIM_NEWS_UPDATE, &news);
+    node->update = sim_watch_news(&w->watch, SIM_NEWS_UPDATE, &incident);
     sim_node_step(node, NULL);
 }
 
 /* ---- the effect of each action on one node ---- */
 
-/* A node's place among those that an action has chosen. */
+/* Position of a node among those that an action selected. */
 struct sim_rank {
     uint32_t index, count;
 };
 
-static void later(struct sim_node *node, enum sim_chore chore, uint64_t in_ns)
+static void schedule_task(struct sim_node *node, enum sim_chore chore, uint64_t in_ns)
 {
     struct sim_world *w = node->world;
     node->chore = chore;
     sim_wheel_set(&w->wheel, &node->chore_link, sim_tick_at(w->now_ns + in_ns));
 }
 
-/* Excludes viewers that hold the node dead already or never knew it; all of them if another node
- * goes on under its name. */
-static void note_blind(const struct sim_node *crashed, struct sim_news *news)
+/*
+ * Exclude viewers that do not consider the node alive. If a running node has the same name, exclude
+ * all viewers.
+ */
+static void exclude_unaffected_viewers(const struct sim_node *crashed, struct sim_news *incident)
 {
     const struct sim_world *w = crashed->world;
     uint64_t id = w->directory.entries[crashed->number].id;
@@ -175,29 +178,29 @@ static void note_blind(const struct sim_node *crashed, struct sim_news *news)
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (w->nodes[i].state != SIM_NODE_DOWN &&
             (goes_on || !sl_word_is_live(sl_view_word(sl_engine_view(w->nodes[i].engine), id))))
-            sim_watch_blind(news, i);
+            sim_watch_blind(incident, i);
     }
 }
 
-static void crash(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void crash_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)a, (void)rank;
     struct sim_world *w = node->world;
-    struct sim_news news = {.at_ns = sim_world_ns(w), .node = node->number};
+    struct sim_news incident = {.at_ns = sim_world_ns(w), .node = node->number};
     sim_node_stop(node);
-    news.earlier = SIM_NEWS_NONE;
-    note_blind(node, &news);
-    node->crash = sim_watch_news(&w->watch, SIM_NEWS_CRASH, &news);
+    incident.earlier = SIM_NEWS_NONE;
+    exclude_unaffected_viewers(node, &incident);
+    node->crash = sim_watch_news(&w->watch, SIM_NEWS_CRASH, &incident);
     sim_world_count(w, SIM_METRIC_resurrection_chances, 1);
 }
 
-/* Records a silence, unless it is within max_pause: then the node soon catches up. */
-static void hears_nothing(struct sim_node *node, uint64_t from_ns, uint64_t until_ns)
+/* Record that the node misses updates. Ignore gaps up to max_pause, as it soon catches up. */
+static void record_blackout(struct sim_node *node, uint64_t from_ns, uint64_t until_ns)
 {
     if (until_ns - from_ns <= node->world->scenario->options.config.max_pause_ns)
         return;
-    struct sim_silence silence = {from_ns, until_ns, SIM_SILENCE_NODE, node->number, 0};
-    sim_silence_begin(&node->world->lives, &silence);
+    struct sim_silence blackout = {from_ns, until_ns, SIM_SILENCE_NODE, node->number, 0};
+    sim_silence_begin(&node->world->lives, &blackout);
 }
 
 /* The links of the chosen nodes stop one by one, and come back in random order. */
@@ -208,10 +211,10 @@ static void clog_links(struct sim_node *node, const struct sim_action *a, struct
     node->clog_from_ns = w->now_ns + quarter_ns * rank.index / rank.count;
     node->clog_until_ns = w->now_ns + 3 * quarter_ns + sl_prng_next(&w->prng) % (quarter_ns + 1);
     node->exempt_until_ns = node->clog_until_ns + sim_world_echo_ns(w);
-    hears_nothing(node, node->clog_from_ns, node->clog_until_ns);
+    record_blackout(node, node->clog_from_ns, node->clog_until_ns);
 }
 
-static void leave(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void leave_cluster(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)a, (void)rank;
     node->crash = SIM_NEWS_NONE;
@@ -219,32 +222,32 @@ static void leave(struct sim_node *node, const struct sim_action *a, struct sim_
     node_leave(node);
 }
 
-static void start(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void schedule_start(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     sim_world_count(node->world, SIM_METRIC_resurrection_chances, 1);
-    later(node, SIM_CHORE_START, a->duration_ns * rank.index / rank.count);
+    schedule_task(node, SIM_CHORE_START, a->duration_ns * rank.index / rank.count);
 }
 
-static void pause_for(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void pause_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
-    hears_nothing(node, node->world->now_ns, node->world->now_ns + a->duration_ns);
+    record_blackout(node, node->world->now_ns, node->world->now_ns + a->duration_ns);
     if (a->verb == SIM_FREEZE)
         sim_node_freeze(node);
     else
         sim_node_pause(node);
-    later(node, SIM_CHORE_RESUME, a->duration_ns);
+    schedule_task(node, SIM_CHORE_RESUME, a->duration_ns);
 }
 
-static void starve(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void starve_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
     uint64_t until_ns = node->world->now_ns + a->duration_ns;
-    hears_nothing(node, node->world->now_ns, until_ns);
+    record_blackout(node, node->world->now_ns, until_ns);
     sim_node_starve(node, a->millionths, until_ns);
 }
 
-static void forgery(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void start_adversary(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
     if (a->forgery_mode >= SIM_ABOUT_MEMBERS)
@@ -261,7 +264,7 @@ static void change_clock(struct sim_node *node, const struct sim_action *a, stru
     node->clock_s += a->back ? -step_s : step_s;
 }
 
-static void drift(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void set_clock_drift(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
     sim_node_drift(node, a->back ? -(int32_t)a->millionths : (int32_t)a->millionths);
@@ -292,14 +295,15 @@ static void stop_serving(struct sim_node *node, const struct sim_action *a, stru
         return;
     if (a->verb == SIM_MAINTAIN)
         node->maintained_ns = node->world->now_ns + a->duration_ns;
-    /* The end is not checked, because clocks drift. */
+    /* Skip the last eighth of the period in the checks, to allow for clock drift. */
     node->away = (struct sim_away){.service = command.service,
                                    .word = sl_engine_self_word(node->engine),
                                    .until_ns = node->world->now_ns + a->duration_ns / 8 * 7};
     sim_node_step(node, NULL);
 }
 
-static void change_ring(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void set_rx_ring_size(struct sim_node *node, const struct sim_action *a,
+                             struct sim_rank rank)
 {
     (void)rank;
     node->ring = a->number;
@@ -329,19 +333,21 @@ static void send_event(struct sim_node *node, const struct sim_action *a, struct
     node_send_event(node, a->text);
 }
 
-static void ask(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void request_aggregate(struct sim_node *node, const struct sim_action *a,
+                              struct sim_rank rank)
 {
     (void)rank;
-    node_ask(node, a->text);
+    node_request_aggregate(node, a->text);
 }
 
-static void decide(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void commit_policy(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
     sim_authority_decide(node->world, node->number, a->verb == SIM_REVOKE);
 }
 
-static void lose_store(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+static void start_store_outage(struct sim_node *node, const struct sim_action *a,
+                               struct sim_rank rank)
 {
     (void)rank;
     sim_authority_lose(node->world, node->number, node->world->now_ns + a->duration_ns);
@@ -367,52 +373,36 @@ static void change_groups(struct sim_node *node, const struct sim_action *a, str
 static void act_on_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     static void (*const acts[])(struct sim_node *, const struct sim_action *, struct sim_rank) = {
-        [SIM_CRASH] = crash,
-        [SIM_RESTART] = start,
-        [SIM_PAUSE] = pause_for,
-        [SIM_LEAVE] = leave,
-        [SIM_JOIN] = start,
-        [SIM_CLOCK] = change_clock,
-        [SIM_DRIFT] = drift,
-        [SIM_UPDATE] = change_claim,
-        [SIM_FAIL_CHECK] = change_claim,
-        [SIM_MOVE] = change_claim,
-        [SIM_CLOG] = clog_links,
-        [SIM_STARVE] = starve,
-        [SIM_RING] = change_ring,
-        [SIM_KEY] = change_key,
-        [SIM_FORGERY] = forgery,
-        [SIM_SET] = change_state,
-        [SIM_DELETE] = change_state,
-        [SIM_EVENT] = send_event,
-        [SIM_ASK] = ask,
-        [SIM_REVOKE] = decide,
-        [SIM_ALLOW] = decide,
-        [SIM_OUTAGE] = lose_store,
-        [SIM_REWIND] = rewind_counter,
-        [SIM_FREEZE] = pause_for,
-        [SIM_UNFIT] = change_groups,
-        [SIM_FIT] = change_groups,
-        [SIM_HAND] = change_groups,
-        [SIM_RELIST] = change_groups,
-        [SIM_EDIT] = change_groups,
-        [SIM_DRAIN] = stop_serving,
-        [SIM_MAINTAIN] = stop_serving,
-        [SIM_MISADVERTISE] = misadvertise,
+        [SIM_CRASH] = crash_node,        [SIM_RESTART] = schedule_start,
+        [SIM_PAUSE] = pause_node,        [SIM_LEAVE] = leave_cluster,
+        [SIM_JOIN] = schedule_start,     [SIM_CLOCK] = change_clock,
+        [SIM_DRIFT] = set_clock_drift,   [SIM_UPDATE] = change_claim,
+        [SIM_FAIL_CHECK] = change_claim, [SIM_MOVE] = change_claim,
+        [SIM_CLOG] = clog_links,         [SIM_STARVE] = starve_node,
+        [SIM_RING] = set_rx_ring_size,   [SIM_KEY] = change_key,
+        [SIM_FORGERY] = start_adversary, [SIM_SET] = change_state,
+        [SIM_DELETE] = change_state,     [SIM_EVENT] = send_event,
+        [SIM_ASK] = request_aggregate,   [SIM_REVOKE] = commit_policy,
+        [SIM_ALLOW] = commit_policy,     [SIM_OUTAGE] = start_store_outage,
+        [SIM_REWIND] = rewind_counter,   [SIM_FREEZE] = pause_node,
+        [SIM_UNFIT] = change_groups,     [SIM_FIT] = change_groups,
+        [SIM_HAND] = change_groups,      [SIM_RELIST] = change_groups,
+        [SIM_EDIT] = change_groups,      [SIM_DRAIN] = stop_serving,
+        [SIM_MAINTAIN] = stop_serving,   [SIM_MISADVERTISE] = misadvertise,
     };
     acts[a->verb](node, a, rank);
 }
 
-/* ---- actions on the network, and their consequences for the checks of a run ---- */
+/* ---- network actions ---- */
 
-static void zone_news(struct sim_world *w, enum sim_news_kind kind, uint32_t zone)
+static void record_zone_incident(struct sim_world *w, enum sim_news_kind kind, uint32_t zone)
 {
-    struct sim_news news = {
+    struct sim_news incident = {
         .at_ns = sim_world_ns(w), .node = zone, .of_zone = true, .earlier = SIM_NEWS_NONE};
-    sim_watch_news(&w->watch, kind, &news);
+    sim_watch_news(&w->watch, kind, &incident);
 }
 
-static uint32_t count_in(const uint8_t *set, uint32_t first, uint32_t count)
+static uint32_t count_selected(const uint8_t *set, uint32_t first, uint32_t count)
 {
     uint32_t sum = 0;
     for (uint32_t i = 0; i < count; i++)
@@ -420,68 +410,70 @@ static uint32_t count_in(const uint8_t *set, uint32_t first, uint32_t count)
     return sum;
 }
 
-/* A zone that is cut from all others is news; so is its healing. */
+/* Record an incident when a whole zone becomes isolated or is reconnected. */
 static void report_zones(struct sim_world *w, const struct sim_action *a, const uint8_t *set_a,
                          const uint8_t *set_b)
 {
     const struct sim_scenario *s = w->scenario;
-    uint32_t in_a = count_in(set_a, 0, s->node_count);
+    uint32_t in_a = count_selected(set_a, 0, s->node_count);
     for (uint32_t zone = 0; zone < s->zone_count; zone++) {
         uint32_t first = s->zones[zone].first, count = s->zones[zone].count;
-        uint32_t of_a = count_in(set_a, first, count), of_b = count_in(set_b, first, count);
-        bool cut = a->verb == SIM_CUT && !a->one_way && sim_pick_is_all(&a->b, s->node_count) &&
-                   of_a == count && in_a == count;
+        uint32_t of_a = count_selected(set_a, first, count),
+                 of_b = count_selected(set_b, first, count);
+        bool partition = a->verb == SIM_CUT && !a->one_way &&
+                         sim_pick_is_all(&a->b, s->node_count) && of_a == count && in_a == count;
         bool heals = a->verb == SIM_HEAL && w->is_isolated[zone] && of_a + of_b > 0;
-        if (cut)
-            zone_news(w, SIM_NEWS_UNREACHABLE, zone);
+        if (partition)
+            record_zone_incident(w, SIM_NEWS_UNREACHABLE, zone);
         if (heals)
-            zone_news(w, SIM_NEWS_REACHABLE, zone);
-        w->is_isolated[zone] = (w->is_isolated[zone] || cut) && !heals;
+            record_zone_incident(w, SIM_NEWS_REACHABLE, zone);
+        w->is_isolated[zone] = (w->is_isolated[zone] || partition) && !heals;
     }
 }
 
-/* With this loss between two nodes, one may spread outdated news for a long time. */
-#define DEAF_MILLIONTHS 500000u
+/* Loss rate from which the invariants treat a path as partitioned. */
+#define PARTITION_LOSS_PPM 500000u
 
-static void find_cuts(const struct sim_world *w, bool cuts[SIM_ZONES_MAX][SIM_ZONES_MAX])
+static void find_partitions(const struct sim_world *w,
+                            bool partitions[SIM_ZONES_MAX][SIM_ZONES_MAX])
 {
     const struct sim_places *p = &w->network.places;
     for (uint32_t from = 0; from < p->count; from++) {
         for (uint32_t to = 0; to < p->count; to++) {
-            const struct sim_way *way = sim_places_way(p, from, to);
-            if (!way->cut && way->loss < DEAF_MILLIONTHS)
+            const struct sim_way *path = sim_places_way(p, from, to);
+            if (!path->cut && path->loss < PARTITION_LOSS_PPM)
                 continue;
-            cuts[p->zones[from]][p->zones[to]] = true;
-            cuts[p->zones[to]][p->zones[from]] = true;
+            partitions[p->zones[from]][p->zones[to]] = true;
+            partitions[p->zones[to]][p->zones[from]] = true;
         }
     }
 }
 
-/* Notes that zones which are cut from each other do not receive each other's news. */
-static void note_cuts(struct sim_world *w)
+/* Start or end a blackout for each pair of zones whose partition state changed. */
+static void record_partitions(struct sim_world *w)
 {
-    bool cuts[SIM_ZONES_MAX][SIM_ZONES_MAX] = {{false}};
-    find_cuts(w, cuts);
+    bool partitions[SIM_ZONES_MAX][SIM_ZONES_MAX] = {{false}};
+    find_partitions(w, partitions);
     for (uint32_t a = 0; a < w->scenario->zone_count; a++) {
         for (uint32_t b = 0; b <= a; b++) {
-            struct sim_silence silence = {w->now_ns, SIM_ENDLESS, SIM_SILENCE_CUT, a, b};
-            if (cuts[a][b] && !w->is_cut[a][b])
-                sim_silence_begin(&w->lives, &silence);
-            if (!cuts[a][b] && w->is_cut[a][b])
+            struct sim_silence blackout = {w->now_ns, SIM_ENDLESS, SIM_SILENCE_CUT, a, b};
+            if (partitions[a][b] && !w->is_cut[a][b])
+                sim_silence_begin(&w->lives, &blackout);
+            if (!partitions[a][b] && w->is_cut[a][b])
                 sim_silence_end(&w->lives, SIM_SILENCE_CUT, a, b, w->now_ns);
-            w->is_cut[a][b] = cuts[a][b];
+            w->is_cut[a][b] = partitions[a][b];
         }
     }
 }
 
-/* In a cut between some nodes and all, removes these nodes from `all`. */
-static void leave_out(uint8_t *all, const uint8_t *others, uint32_t count)
+/* Set `all` to the complement of `others`. */
+static void complement_set(uint8_t *all, const uint8_t *others, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
         all[i] = others[i] == 0;
 }
 
-static void plug(struct sim_world *w, const struct sim_action *a, const uint8_t *set)
+static void set_link_state(struct sim_world *w, const struct sim_action *a, const uint8_t *set)
 {
     const uint8_t plane = (uint8_t)(1u << a->number);
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
@@ -500,27 +492,28 @@ static void act_on_network(struct sim_world *w, const struct sim_action *a)
     uint8_t *set_a = sim_world_pick_set(w, &a->a, a->verb);
     uint8_t *set_b = sim_world_pick_set(w, &a->b, a->verb);
     if (a->verb == SIM_CUT && sim_pick_is_all(&a->b, nodes))
-        leave_out(set_b, set_a, nodes);
+        complement_set(set_b, set_a, nodes);
     else if (a->verb == SIM_CUT && sim_pick_is_all(&a->a, nodes))
-        leave_out(set_a, set_b, nodes);
+        complement_set(set_a, set_b, nodes);
     if (a->verb >= SIM_BLOCK && a->verb <= SIM_PLUG)
         sim_planes_act(w, a);
     if (a->verb == SIM_UNPLUG || a->verb == SIM_PLUG)
-        plug(w, a, set_a);
+        set_link_state(w, a, set_a);
     else
         sim_network_act(&w->network, a, set_a, set_b, w->now_ns);
     report_zones(w, a, set_a, set_b);
     if (a->verb == SIM_HEAL)
         w->healed_ns = w->now_ns;
-    note_cuts(w);
+    record_partitions(w);
     free(set_a);
     free(set_b);
 }
 
-/* ---- due actions ---- */
+/* ---- scheduling ---- */
 
-/* Spreads the nodes' turns evenly over the action's time. */
-static void add_turn(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
+/* Queue the action for one node, staggering the nodes evenly over the action's duration. */
+static void queue_staggered_action(struct sim_node *node, const struct sim_action *a,
+                                   struct sim_rank rank)
 {
     struct sim_world *w = node->world;
     uint64_t at_ns = sim_world_ns(w) + a->duration_ns * rank.index / rank.count;
@@ -531,40 +524,41 @@ static void add_turn(struct sim_node *node, const struct sim_action *a, struct s
     w->turns[i] = (struct sim_turn){at_ns, node->number, a->verb};
 }
 
-static void take_turns(struct sim_world *w)
+static void run_staggered_actions(struct sim_world *w)
 {
-    uint32_t taken = 0;
-    for (; taken < w->turn_count && w->turns[taken].at_ns <= sim_world_ns(w); taken++) {
-        struct sim_node *node = &w->nodes[w->turns[taken].node];
-        enum sim_verb verb = w->turns[taken].verb;
+    uint32_t done = 0;
+    for (; done < w->turn_count && w->turns[done].at_ns <= sim_world_ns(w); done++) {
+        struct sim_node *node = &w->nodes[w->turns[done].node];
+        enum sim_verb verb = w->turns[done].verb;
         if (!sim_node_fits(node, verb))
             continue;
         sim_watch_act(&w->watch, sim_world_ns(w));
-        struct sim_action act = {.verb = verb};
-        act_on_node(node, &act, (struct sim_rank){0, 1});
+        struct sim_action run_action = {.verb = verb};
+        act_on_node(node, &run_action, (struct sim_rank){0, 1});
     }
-    if (taken == 0)
+    if (done == 0)
         return;
-    w->turn_count -= taken;
-    memmove(w->turns, w->turns + taken, w->turn_count * sizeof(*w->turns));
+    w->turn_count -= done;
+    memmove(w->turns, w->turns + done, w->turn_count * sizeof(*w->turns));
 }
 
-static bool dies_whole(const struct sim_world *w, const struct sim_pick *who, uint32_t zone)
+static bool selects_whole_zone(const struct sim_world *w, const struct sim_pick *selector,
+                               uint32_t zone)
 {
     const struct sim_zone *z = &w->scenario->zones[zone];
     for (uint32_t i = 0; i < z->count; i++) {
-        if (!sim_pick_has(who, z->first + i))
+        if (!sim_pick_has(selector, z->first + i))
             return false;
     }
     return true;
 }
 
-static void report_dying_zones(struct sim_world *w, const struct sim_action *a)
+static void record_zone_crashes(struct sim_world *w, const struct sim_action *a)
 {
     bool at_once = a->verb == SIM_CRASH && a->duration_ns == 0;
     for (uint32_t zone = 0; at_once && zone < w->scenario->zone_count; zone++) {
-        if (dies_whole(w, &a->who, zone))
-            zone_news(w, SIM_NEWS_UNREACHABLE, zone);
+        if (selects_whole_zone(w, &a->who, zone))
+            record_zone_incident(w, SIM_NEWS_UNREACHABLE, zone);
     }
 }
 
@@ -578,8 +572,11 @@ static void remove_all(struct sim_world *w, const struct sim_action *a)
     free(chosen);
 }
 
-/* Nodes that come and go, and their users, are no faults. Loss is judged by its share. */
-static void note_fault(struct sim_world *w, const struct sim_action *a)
+/*
+ * Record the end of the latest fault. Churn and user actions are not faults, and loss is evaluated
+ * separately by its rate.
+ */
+static void record_fault_time(struct sim_world *w, const struct sim_action *a)
 {
     const bool is_usual = a->verb == SIM_CRASH || a->verb == SIM_RESTART || a->verb == SIM_JOIN ||
                           a->verb == SIM_LEAVE || a->verb == SIM_UPDATE || a->verb == SIM_LOSS ||
@@ -588,9 +585,9 @@ static void note_fault(struct sim_world *w, const struct sim_action *a)
         w->disturbed_ns = w->now_ns + a->duration_ns;
 }
 
-static void act(struct sim_world *w, const struct sim_action *a)
+static void run_action(struct sim_world *w, const struct sim_action *a)
 {
-    note_fault(w, a);
+    record_fault_time(w, a);
     if (a->verb >= SIM_CUT) {
         act_on_network(w, a);
         return;
@@ -619,14 +616,14 @@ static void act(struct sim_world *w, const struct sim_action *a)
     if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_FORGERY ||
         a->verb == SIM_OUTAGE)
         sim_watch_act(&w->watch, sim_world_ns(w) + a->duration_ns);
-    report_dying_zones(w, a);
+    record_zone_crashes(w, a);
     uint32_t *chosen = sim_allocated(malloc(w->scenario->node_count * sizeof(*chosen)));
     uint32_t count = sim_world_pick(w, &a->who, a->verb, chosen);
-    bool in_turns = a->duration_ns != 0 && (a->verb == SIM_CRASH || a->verb == SIM_LEAVE);
+    bool is_staggered = a->duration_ns != 0 && (a->verb == SIM_CRASH || a->verb == SIM_LEAVE);
     for (uint32_t i = 0; i < count; i++) {
         struct sim_rank rank = {i, count};
-        if (in_turns)
-            add_turn(&w->nodes[chosen[i]], a, rank);
+        if (is_staggered)
+            queue_staggered_action(&w->nodes[chosen[i]], a, rank);
         else
             act_on_node(&w->nodes[chosen[i]], a, rank);
     }
@@ -648,7 +645,7 @@ void sim_timeline_run(struct sim_world *w)
         const struct sim_action *a = &w->scenario->actions[i];
         uint64_t *due_ns = &w->action_due_ns[i];
         if (*due_ns <= now_ns) {
-            act(w, a);
+            run_action(w, a);
             sim_watch_act(&w->watch, now_ns);
             uint64_t next_ns = *due_ns + a->every_ns;
             *due_ns = a->every_ns == 0 || next_ns > a->until_ns ? SIM_NEVER : next_ns;
@@ -656,7 +653,7 @@ void sim_timeline_run(struct sim_world *w)
         if (*due_ns < w->next_action_ns)
             w->next_action_ns = *due_ns;
     }
-    take_turns(w);
+    run_staggered_actions(w);
     if (w->turn_count > 0 && w->turns[0].at_ns < w->next_action_ns)
         w->next_action_ns = w->turns[0].at_ns;
 }

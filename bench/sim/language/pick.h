@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The nodes in a line of a scenario: some are fixed, others are drawn when the line is due. */
+/* Node selectors of the scenario language. Some are fixed; others are evaluated at run time. */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -27,10 +27,11 @@ struct sim_range {
 
 struct sim_pick {
     enum sim_pick_kind kind;
-    bool but;        /* all except these, which are of the last four kinds */
+    bool but;        /* invert the selection; valid for the last four kinds */
     uint32_t number; /* COUNT: nodes; SHARE: millionths; NAMED: the name's index */
-    uint32_t count;  /* RANGES */
-    struct sim_range ranges[SIM_RANGES_MAX + 1]; /* "all but" a list has one more part */
+    uint32_t count;  /* number of entries in `ranges` */
+    /* the complement of a list needs one extra range */
+    struct sim_range ranges[SIM_RANGES_MAX + 1];
 };
 
 static inline struct sim_pick sim_pick_range(uint32_t first, uint32_t last)

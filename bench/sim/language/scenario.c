@@ -14,8 +14,8 @@
 
 /* ---- names and planes ---- */
 
-/* At most two nodes share a name: with three it would be unclear which two have met. */
-static bool is_shared(const struct sim_scenario *s, uint32_t node)
+/* Limit a name to two nodes, so that the parties to a name conflict are unambiguous. */
+static bool has_shared_name(const struct sim_scenario *s, uint32_t node)
 {
     for (uint32_t i = 0; i < s->shared_count; i++) {
         if (s->shared[i].node == node || s->shared[i].first == node)
@@ -33,7 +33,7 @@ static bool parse_name(struct sim_words *w, struct sim_scenario *s)
         return false;
     if (shared.node == shared.first)
         return sim_refuse(w, "n%u as itself, expected another node", shared.node + 1);
-    if (is_shared(s, shared.node) || is_shared(s, shared.first))
+    if (has_shared_name(s, shared.node) || has_shared_name(s, shared.first))
         return sim_refuse(w, "a node that shares a name already, expected two others");
     if (s->shared_count == SIM_SHARED_MAX)
         return sim_refuse(w, "one shared name more, expected at most %d", SIM_SHARED_MAX);
@@ -59,15 +59,15 @@ static bool parse_spare(struct sim_words *w, struct sim_scenario *s)
     return sim_accept(w, "ports") || sim_refuse(w, "'spare', expected 'spare ports'");
 }
 
-/* ---- the file ---- */
+/* ---- top-level statements ---- */
 
 #define RTT_NS         1000000ull
 #define JITTER_NS      200000ull
 #define RUN_NS         60000000000ull
 #define TEXT_BYTES_MAX (1u << 20)
 
-/* Peers must accept the name, and a line that uses it must mean the zone. */
-static bool is_zone_name(struct sim_words *w, const struct sim_scenario *s, const char *name)
+/* A zone name must be valid on the wire, unique, and distinct from any node selector. */
+static bool check_zone_name(struct sim_words *w, const struct sim_scenario *s, const char *name)
 {
     struct sl_identity identity = {
         .v4 = {.port = SL_UDP_PORT, .ip = {[10] = 0xff, 0xff, 10, 0, 0, 1}},
@@ -99,7 +99,7 @@ static bool add_zone(struct sim_words *w, struct sim_scenario *s, const char *na
     if (count == 0 || s->node_count + count > SIM_NODES_MAX)
         return sim_refuse(w, "%llu nodes, expected 1 to %d in all", (unsigned long long)count,
                           SIM_NODES_MAX);
-    if (!is_zone_name(w, s, name))
+    if (!check_zone_name(w, s, name))
         return false;
     struct sim_zone *zone = &s->zones[s->zone_count++];
     strcpy(zone->name, name);
@@ -109,18 +109,18 @@ static bool add_zone(struct sim_words *w, struct sim_scenario *s, const char *na
     return true;
 }
 
-static bool zone_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_zone(struct sim_words *w, struct sim_scenario *s)
 {
     const char *name = sim_take(w, "a zone's name");
     return name != NULL && add_zone(w, s, name);
 }
 
-static bool nodes_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_nodes(struct sim_words *w, struct sim_scenario *s)
 {
     return add_zone(w, s, "default");
 }
 
-static bool profile_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_profile(struct sim_words *w, struct sim_scenario *s)
 {
     struct sl_config config;
     const char *expected = "'lan', 'wan', 'fast' or 'metered'";
@@ -133,15 +133,15 @@ static bool profile_line(struct sim_words *w, struct sim_scenario *s)
     return true;
 }
 
-static uint32_t count_nodes(const struct sim_pick *who)
+static uint32_t count_nodes(const struct sim_pick *selector)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < who->count; i++)
-        count += who->ranges[i].last - who->ranges[i].first + 1;
+    for (uint32_t i = 0; i < selector->count; i++)
+        count += selector->ranges[i].last - selector->ranges[i].first + 1;
     return count;
 }
 
-static bool seeds_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_seeds(struct sim_words *w, struct sim_scenario *s)
 {
     if (!sim_take_range(w, s, &s->seeds))
         return false;
@@ -150,7 +150,7 @@ static bool seeds_line(struct sim_words *w, struct sim_scenario *s)
     return true;
 }
 
-static bool start_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_start(struct sim_words *w, struct sim_scenario *s)
 {
     s->is_formed = sim_accept(w, "formed");
     if (!s->is_formed)
@@ -159,31 +159,30 @@ static bool start_line(struct sim_words *w, struct sim_scenario *s)
     return sim_at_end(w) || sim_take_range(w, s, &s->formed);
 }
 
-static bool run_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_run(struct sim_words *w, struct sim_scenario *s)
 {
     return sim_take_duration(w, &s->run_ns);
 }
 
-static bool seed_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_seed(struct sim_words *w, struct sim_scenario *s)
 {
     return sim_take_number(w, "a number", &s->seed);
 }
 
-static bool sealed_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_sealed(struct sim_words *w, struct sim_scenario *s)
 {
     (void)w;
     s->is_sealed = true;
     return true;
 }
 
-static bool tags_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_tags(struct sim_words *w, struct sim_scenario *s)
 {
     s->changes_identities = true;
     return sim_take_u32(w, "a number of tags", SL_TAGS_NAMED_MAX, &s->tag_count);
 }
 
-/* Each node has keys of its own; any credentials make room for them. */
-static bool claims_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_claims(struct sim_words *w, struct sim_scenario *s)
 {
     s->signs_claims = s->changes_identities = true;
     if (!sim_take_keyword(w, "signed"))
@@ -192,26 +191,26 @@ static bool claims_line(struct sim_words *w, struct sim_scenario *s)
     return true;
 }
 
-static bool authority_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_authority(struct sim_words *w, struct sim_scenario *s)
 {
     (void)w;
     s->decides_policies = true;
     return true;
 }
 
-static bool saved_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_saved_state(struct sim_words *w, struct sim_scenario *s)
 {
     s->has_saved_state = true;
     return sim_take_keyword(w, "state");
 }
 
-static bool private_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_private_records(struct sim_words *w, struct sim_scenario *s)
 {
     s->has_private_records = s->changes_identities = true;
     return sim_take_keyword(w, "records");
 }
 
-static bool merge_line(struct sim_words *w, struct sim_scenario *s)
+static bool parse_merge(struct sim_words *w, struct sim_scenario *s)
 {
     return sim_take_keyword(w, "within") && sim_take_duration(w, &s->merge_timeout_ns);
 }
@@ -221,32 +220,32 @@ static const struct statement {
     bool (*parse)(struct sim_words *w, struct sim_scenario *s);
     bool needs_nodes, comes_once;
 } statements[] = {
-    {"nodes", nodes_line, false, true},
-    {"zone", zone_line, false, false},
-    {"profile", profile_line, false, true},
+    {"nodes", parse_nodes, false, true},
+    {"zone", parse_zone, false, false},
+    {"profile", parse_profile, false, true},
     {"set", sim_parse_set, false, false},
-    {"seeds", seeds_line, true, true},
-    {"start", start_line, true, true},
-    {"run", run_line, false, true},
-    {"seed", seed_line, false, true},
+    {"seeds", parse_seeds, true, true},
+    {"start", parse_start, true, true},
+    {"run", parse_run, false, true},
+    {"seed", parse_seed, false, true},
     {"name", parse_name, true, false},
-    {"sealed", sealed_line, false, true},
-    {"claims", claims_line, false, true},
-    {"authority", authority_line, false, true},
+    {"sealed", parse_sealed, false, true},
+    {"claims", parse_claims, false, true},
+    {"authority", parse_authority, false, true},
     {"fastprobe", sim_parse_fastprobe, true, false},
     {"bfd", sim_parse_bfd, true, false},
     {"group", sim_parse_group, true, false},
     {"voters", sim_parse_voters, true, false},
     {"planes", parse_planes, true, true},
     {"spare", parse_spare, false, true},
-    {"tags", tags_line, false, true},
-    {"saved", saved_line, false, true},
-    {"private", private_line, false, true},
-    {"merge", merge_line, false, true},
+    {"tags", parse_tags, false, true},
+    {"saved", parse_saved_state, false, true},
+    {"private", parse_private_records, false, true},
+    {"merge", parse_merge, false, true},
 };
 #define STATEMENTS SL_COUNT_OF(statements)
 
-/* lines: where each statement was first; 0: nowhere yet. */
+/* `lines` holds the line on which each statement last appeared, or 0 if it has not. */
 static bool parse_statement(struct sim_words *w, struct sim_scenario *s, size_t i, uint32_t *lines)
 {
     const struct statement *statement = &statements[i];
@@ -293,7 +292,7 @@ static void set_defaults(struct sim_scenario *s, const char *path)
 }
 
 /* In a cluster without running nodes every expectation would hold. */
-static bool somebody_runs(const struct sim_scenario *s)
+static bool starts_any_node(const struct sim_scenario *s)
 {
     bool starts = s->is_formed;
     for (uint32_t i = 0; i < s->action_count; i++) {
@@ -303,7 +302,8 @@ static bool somebody_runs(const struct sim_scenario *s)
     return starts;
 }
 
-static bool happens(struct sim_words *w, const struct sim_scenario *s, const struct sim_action *a)
+static bool check_action_time(struct sim_words *w, const struct sim_scenario *s,
+                              const struct sim_action *a)
 {
     uint64_t last_ns = a->at_ns + (sim_verb_takes_turns(a->verb) ? a->duration_ns : 0);
     if (last_ns <= s->run_ns)
@@ -314,7 +314,7 @@ static bool happens(struct sim_words *w, const struct sim_scenario *s, const str
                       (unsigned long long)s->run_ns / 1000000);
 }
 
-static bool share_in_turn(struct sim_words *w, const struct sim_scenario *s)
+static bool check_duplicate_names(struct sim_words *w, const struct sim_scenario *s)
 {
     for (uint32_t i = 0; i < s->shared_count && s->is_formed; i++) {
         const struct sim_shared_name *shared = &s->shared[i];
@@ -327,20 +327,20 @@ static bool share_in_turn(struct sim_words *w, const struct sim_scenario *s)
 }
 
 /* Checks that need the whole file. */
-static bool finish(struct sim_words *w, struct sim_scenario *s)
+static bool validate_scenario(struct sim_words *w, struct sim_scenario *s)
 {
     w->line = 0;
     if (s->node_count == 0)
         return sim_refuse(w, "no node in it, expected 'nodes' or 'zone' somewhere");
-    if (!somebody_runs(s))
+    if (!starts_any_node(s))
         return sim_refuse(w, "nobody ever runs, expected 'start formed', or 'join' somewhere");
     if (s->seeds.count == 0)
         s->seeds = sim_pick_range(0, s->node_count < 3 ? s->node_count - 1 : 2);
     for (uint32_t i = 0; i < s->action_count; i++) {
-        if (!happens(w, s, &s->actions[i]))
+        if (!check_action_time(w, s, &s->actions[i]))
             return false;
     }
-    if (!share_in_turn(w, s) || !sim_settings_finish(w, s))
+    if (!check_duplicate_names(w, s) || !sim_settings_finish(w, s))
         return false;
     for (uint32_t i = 0; i < s->expect_count; i++) {
         struct sim_expect *x = &s->expects[i];
@@ -357,10 +357,10 @@ static bool finish(struct sim_words *w, struct sim_scenario *s)
     return true;
 }
 
-int sim_scenario_parse(struct sim_scenario *s, const char *path, const char *text, char *why,
-                       size_t why_bytes)
+int sim_scenario_parse(struct sim_scenario *s, const char *path, const char *text, char *errbuf,
+                       size_t errbuf_size)
 {
-    struct sim_words w = {.path = path, .why = why, .why_bytes = why_bytes};
+    struct sim_words w = {.path = path, .why = errbuf, .why_bytes = errbuf_size};
     uint32_t lines[STATEMENTS] = {0};
     set_defaults(s, path);
     for (;;) {
@@ -372,10 +372,10 @@ int sim_scenario_parse(struct sim_scenario *s, const char *path, const char *tex
             break;
         text += length + 1;
     }
-    return finish(&w, s) ? 0 : -EINVAL;
+    return validate_scenario(&w, s) ? 0 : -EINVAL;
 }
 
-int sim_scenario_read(struct sim_scenario *s, const char *path, char *why, size_t why_bytes)
+int sim_scenario_read(struct sim_scenario *s, const char *path, char *errbuf, size_t errbuf_size)
 {
     FILE *file = fopen(path, "r");
     char *text = calloc(1, TEXT_BYTES_MAX + 1);
@@ -386,12 +386,12 @@ int sim_scenario_read(struct sim_scenario *s, const char *path, char *why, size_
     if (error == 0 && getc(file) != EOF)
         error = -EFBIG;
     if (error == 0 && strlen(text) != length) {
-        snprintf(why, why_bytes, "%s: a byte of 0 in it, expected a scenario file", path);
+        snprintf(errbuf, errbuf_size, "%s: a byte of 0 in it, expected a scenario file", path);
         error = -EINVAL;
     } else if (error != 0) {
-        snprintf(why, why_bytes, "%s: %s; expected a scenario file", path, strerror(-error));
+        snprintf(errbuf, errbuf_size, "%s: %s; expected a scenario file", path, strerror(-error));
     } else {
-        error = sim_scenario_parse(s, path, text, why, why_bytes);
+        error = sim_scenario_parse(s, path, text, errbuf, errbuf_size);
     }
     if (file != NULL)
         fclose(file);

@@ -18,13 +18,13 @@ __BEGIN_DECLS
 #define SIM_EXPECTS_MAX   256
 #define SIM_SETTINGS_MAX  64
 #define SIM_PATHS_MAX     256   /* round trips and delays of the topology */
-#define SIM_SHARED_MAX    16    /* most names that two nodes share */
-#define SIM_FASTPROBE_MAX 8     /* lines that choose fast neighbors */
-#define SIM_BFD_MAX       8     /* lines that make BFD sessions */
-#define SIM_LISTS_MAX     16    /* lists of witnesses */
-#define SIM_SESSIONS_MAX  16384 /* sessions that one line makes */
+#define SIM_SHARED_MAX    16    /* `name` statements */
+#define SIM_FASTPROBE_MAX 8     /* `fastprobe` statements */
+#define SIM_BFD_MAX       8     /* `bfd` statements */
+#define SIM_LISTS_MAX     16    /* voter lists */
+#define SIM_SESSIONS_MAX  16384 /* sessions per `bfd` statement */
 #define SIM_TEXT_MAX      160   /* bytes of one line */
-#define SIM_RING_MAX      1024  /* packets that wait for a node at most */
+#define SIM_RING_MAX      1024  /* RX ring size, in packets */
 #define SIM_MILLION       1000000u
 #define SIM_ERRBUF_SIZE   512
 #define SIM_TEXT_BYTES    64 /* bytes of an action's text, with the terminator */
@@ -34,8 +34,10 @@ struct sim_zone {
     uint32_t first, count; /* nodes */
 };
 
-/* The order counts: actions from CUT on are on the network (timeline.c), and those from FORGE on
- * need no running node (picking.c). */
+/*
+ * Order matters: verbs from SIM_CUT on act on the network (timeline.c), and verbs from SIM_FORGE on
+ * do not need a running node (picking.c).
+ */
 enum sim_verb {
     SIM_CRASH,
     SIM_RESTART,
@@ -99,13 +101,13 @@ enum sim_verb {
 /* The values that an action sets: bytes, or numbers that are drawn from a distribution. */
 enum sim_values { SIM_VALUES_BYTES, SIM_VALUES_UNIFORM, SIM_VALUES_SKEWED };
 
-/* A liar's behavior besides accusing running members. */
+/* What an adversary forges. */
 enum sim_forgery_mode {
     SIM_ACCUSING,
-    SIM_FORGING,   /* claims in others' names, too */
-    SIM_INVENTING, /* accuses in the names of members that it invents */
-    SIM_NAMING,    /* accuses in the names of running members */
-    /* The topics of a liar that sends any frame (adversary.h). */
+    SIM_FORGING,   /* also forges other members' claims */
+    SIM_INVENTING, /* uses invented members as accusers */
+    SIM_NAMING,    /* uses running members as accusers */
+    /* Attack topics for an adversary that sends arbitrary frames (adversary.h). */
     SIM_ABOUT_MEMBERS,
     SIM_ABOUT_NOTES,
     SIM_ABOUT_STATE,
@@ -114,67 +116,74 @@ enum sim_forgery_mode {
 };
 
 struct sim_action {
-    uint64_t at_ns, every_ns, until_ns; /* every_ns 0: once */
+    uint64_t at_ns, every_ns, until_ns; /* every_ns is 0 for a one-time action */
     enum sim_verb verb;
     struct sim_pick who;
-    struct sim_pick a, b; /* from CUT on: the ways between a and b; ALL: b others, or everywhere;
-                             forge: a receives it */
-    uint64_t duration_ns; /* pause, join, clog, starve, lie, outage, burst, reorder, replay; clock,
-                             restore: how far;    set: time to live, 0 = endless;    rtt, delay: one
-                             way */
-    uint64_t jitter_ns;   /* rtt, delay */
-    uint32_t number;      /* ring: packets; set: bytes of the value, or the greatest number; mtu:
-                             bytes; pick: of the name; forge: incarnations up; move: the zone, or
-                             SIM_SAME_ZONE; read: the zone, or SIM_ALL_ZONES; key: its number; block,
-                             unplug: the plane */
-    enum sim_key_change change; /* key */
-    enum sim_values values;     /* set */
-    uint32_t from;              /* forge, remove, hand: the sending node, or SIM_FROM_STRANGER */
-    enum sl_status status;      /* forge */
-    enum sim_forgery_mode forgery_mode; /* lie */
-    bool back;                          /* clock: into the past; drift: slower */
-    uint64_t interval_ns;               /* lie about: between two frames */
+    /* The two sides of a network action. For `forge`, `a` selects the receivers. */
+    struct sim_pick a, b;
+    /*
+     * How long the action lasts. For `clock` and `restore` it is the offset, for `set` the TTL (0
+     * for none), and for `rtt` and `delay` the one-way delay.
+     */
+    uint64_t duration_ns;
+    uint64_t jitter_ns; /* used by `rtt` and `delay` */
+    /*
+     * Argument that depends on the verb:
+     * - ring, mtu: the size in packets or bytes
+     * - set: the value length, or the maximum numeric value
+     * - pick, key, block, unplug: the index of the name, key or plane
+     * - forge: the incarnation increment
+     * - move, read: the zone, or SIM_SAME_ZONE and SIM_ALL_ZONES respectively
+     */
+    uint32_t number;
+    enum sim_key_change change;
+    enum sim_values values;
+    uint32_t from; /* node that performs the action, or SIM_FROM_STRANGER */
+    enum sl_status status;
+    enum sim_forgery_mode forgery_mode;
+    bool back;            /* `clock` steps backward, or `drift` slows the clock */
+    uint64_t interval_ns; /* time between an adversary's frames */
     uint32_t millionths;
     bool one_way;              /* from a to b */
-    char text[SIM_TEXT_BYTES]; /* set, delete, ask, read: the key; event: its name */
-    /* set, delete: number of keys that take turns; 0: one key, whose name is `text` */
+    char text[SIM_TEXT_BYTES]; /* key or event name */
+    /* Number of keys to cycle through, or 0 to use the single key `text`. */
     uint32_t keys;
-    uint32_t times; /* set, delete: keys each time */
+    uint32_t times; /* keys written per repetition */
     uint32_t line;
 };
 
 enum sim_expect_kind {
-    SIM_EXPECT_DEAD,        /* every named crash is seen */
-    SIM_EXPECT_REMOVED,     /* every named member's removal is held */
-    SIM_EXPECT_REVOKED,     /* every revocation of a named member is enforced */
-    SIM_EXPECT_SPREAD,      /* every named node's update is held */
-    SIM_EXPECT_UNREACHABLE, /* every loss of the whole zone is reported outside it */
-    SIM_EXPECT_REACHABLE,   /* the end of every such loss is reported */
-    SIM_EXPECT_JOINED,      /* every named start has its view */
-    SIM_EXPECT_STATE,       /* every write of the named owners is held */
-    SIM_EXPECT_STATES,      /* soft states agree after the last action */
-    SIM_EXPECT_POLICIES,    /* nodes hold all facts after the last action */
-    SIM_EXPECT_EQUAL,       /* views agree with the truth after the last action */
+    SIM_EXPECT_DEAD,        /* time to detect a crash */
+    SIM_EXPECT_REMOVED,     /* time to disseminate a removal */
+    SIM_EXPECT_REVOKED,     /* time to enforce a revocation */
+    SIM_EXPECT_SPREAD,      /* time to disseminate an update */
+    SIM_EXPECT_UNREACHABLE, /* time to report a zone as unreachable */
+    SIM_EXPECT_REACHABLE,   /* time to report it as reachable again */
+    SIM_EXPECT_JOINED,      /* time to join */
+    SIM_EXPECT_STATE,       /* time to disseminate a kv write */
+    SIM_EXPECT_STATES,      /* convergence time of kv state */
+    SIM_EXPECT_POLICIES,    /* convergence time of policy records */
+    SIM_EXPECT_EQUAL,       /* convergence time of membership views */
     SIM_EXPECT_METRIC,
-    SIM_EXPECT_COUNT,   /* deaths of named members that named viewers saw */
-    SIM_EXPECT_FLAPS,   /* how often one of these members came back for one of these viewers */
-    SIM_EXPECT_CHANGES, /* how often one of these viewers reported one of these members */
-    SIM_EXPECT_REVIVED, /* how long each member took to come back */
+    SIM_EXPECT_COUNT,   /* DEAD events for selected members and viewers */
+    SIM_EXPECT_FLAPS,   /* maximum recoveries per viewer and member */
+    SIM_EXPECT_CHANGES, /* maximum events per viewer and member */
+    SIM_EXPECT_REVIVED, /* time for which a running member is considered dead */
 };
 
 enum sim_compare { SIM_LESS_EQUAL, SIM_LESS, SIM_EQUAL, SIM_GREATER_EQUAL };
 
 struct sim_expect {
     enum sim_expect_kind kind;
-    struct sim_pick who; /* UNREACHABLE, REACHABLE: the zone's number */
-    struct sim_pick by;  /* COUNT, FLAPS: viewers */
-    bool has_moment;     /* EQUAL, METRIC: at_ns */
-    bool after_first;    /* DEAD: measured from the first viewer's sight on */
+    struct sim_pick who; /* selected members, or the zone index for zone expectations */
+    struct sim_pick by;  /* selected viewers */
+    bool has_moment;     /* evaluate at at_ns instead of at the end */
+    bool after_first;    /* measure from the first detection instead of the crash */
     uint64_t at_ns;
     uint32_t millionths; /* share of the viewers */
-    uint32_t percentile; /* of the latencies: 1..100, 100 = the worst */
+    uint32_t percentile; /* latency percentile, from 1 to 100 */
     uint64_t within_ns;
-    uint64_t within_rounds; /* if not 0: within_ns is this number of gossip intervals */
+    uint64_t within_rounds; /* deadline in gossip intervals; if nonzero, it sets within_ns */
     uint32_t metric;        /* enum sim_metric */
     enum sim_compare compare;
     uint64_t value;
@@ -184,7 +193,7 @@ struct sim_expect {
 
 /* set KEY VALUE [for RANGE] */
 struct sim_setting {
-    struct sim_pick who; /* ALL, or RANGES */
+    struct sim_pick who; /* SIM_PICK_ALL or SIM_PICK_RANGES */
     uint32_t option;     /* see option_at() in settings.c */
     uint32_t line;
     char value[32];
@@ -196,22 +205,21 @@ struct sim_shared_name {
     uint32_t line;
 };
 
-/* fastprobe WHO MEMBERS every TIME xN: fast neighbors (lib/modules/fastprobe/fast_neighbors.h) of
- * these nodes */
+/* A `fastprobe` statement, which configures fast neighbors on the selected nodes. */
 struct sim_fastprobe {
     struct sim_pick who;
     struct sl_fastprobe_config config;
     uint32_t line;
 };
 
-/* bfd WHO WHOM every TIME xN, or by gossip: BFD sessions between each two of these nodes */
+/* A `bfd` statement, which creates a session for each pair of nodes from two sets. */
 struct sim_bfd {
     struct sim_pick who, whom;
-    uint64_t interval_ns; /* between packets; 0: gossip decides */
+    uint64_t interval_ns; /* TX interval, or 0 if the state comes from gossip */
     uint32_t multiplier;
 };
 
-/* The lines `voters` and `group`. Nodes are there by name and by number. */
+/* The `voters` and `group` statements. Nodes are stored both by name and by index. */
 struct sim_owners {
     uint64_t promise_ns;
     uint32_t list_count, group_count;
@@ -219,13 +227,13 @@ struct sim_owners {
     uint32_t witnesses[SIM_LISTS_MAX][SL_OWNER_VOTERS_MAX];
     struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
     uint32_t candidates[SL_OWNER_GROUPS_MAX][SL_OWNER_CANDIDATES_MAX];
-    bool is_changing[SL_OWNER_GROUPS_MAX]; /* nodes differ in its name and addresses */
+    bool is_changing[SL_OWNER_GROUPS_MAX]; /* its name and addresses vary between nodes */
 };
 
 /* pick NAME WHO */
 struct sim_name {
     char text[SIM_NAME_BYTES];
-    uint64_t from_ns; /* before that time it names no nodes */
+    uint64_t from_ns; /* time at which the `pick` action defines the name */
 };
 
 struct sim_scenario {
@@ -234,11 +242,11 @@ struct sim_scenario {
     uint32_t setting_count, name_count;
     struct sim_name names[SIM_NAMES_MAX];
     struct sim_setting settings[SIM_SETTINGS_MAX];
-    struct sl_options options; /* config: profile and knobs; identity is each node's */
+    struct sl_options options; /* profile and settings common to all nodes */
     uint32_t node_count, zone_count;
     struct sim_zone zones[SIM_ZONES_MAX];
     uint32_t path_count;
-    struct sim_action paths[SIM_PATHS_MAX]; /* RTT and DELAY, in this order, from the start on */
+    struct sim_action paths[SIM_PATHS_MAX]; /* initial `rtt` and `delay` statements */
     uint32_t shared_count;
     struct sim_shared_name shared[SIM_SHARED_MAX];
     uint32_t fastprobe_count;
@@ -246,19 +254,18 @@ struct sim_scenario {
     uint32_t bfd_count;
     struct sim_bfd bfd[SIM_BFD_MAX];
     struct sim_owners owners;
-    struct sim_pick formed;  /* RANGES */
-    struct sim_pick planes;  /* RANGES: nodes that have two planes */
-    uint32_t tag_count;      /* tags of each node that starts */
-    bool has_ecmp_ports;     /* later tries of a probe also leave from another UDP port */
-    bool is_sealed;          /* frames are sealed */
-    bool is_formed;          /* else no node runs at first */
-    bool changes_identities; /* addresses, zones or names: views keep cold records of their
-                                own */
+    struct sim_pick formed;
+    struct sim_pick planes; /* nodes that have two planes */
+    uint32_t tag_count;     /* tags of each node that starts */
+    bool has_ecmp_ports;    /* later tries of a probe also leave from another UDP port */
+    bool is_sealed;
+    bool is_formed;          /* the `formed` nodes start as members of one cluster */
+    bool changes_identities; /* Identities can change, so views cannot share their cold records. */
     bool signs_claims;       /* [security] signing = on */
     bool has_authority;      /* an authority certified the members' keys */
-    bool decides_policies;   /* an authority decides hard facts */
-    bool has_adversary;      /* a line `lie ... about`: nodes may hold what nobody wrote */
-    struct sim_pick seeds;   /* RANGES */
+    bool decides_policies;   /* an authority issues policy records */
+    bool has_adversary;      /* `lie ... about` is used, so nodes may store forged data */
+    struct sim_pick seeds;
 
     bool has_saved_state;      /* members and maintenance survive a restart */
     bool has_private_records;  /* each node stores its own copy of a key, with its own expiry */
@@ -270,21 +277,21 @@ struct sim_scenario {
     struct sim_expect expects[SIM_EXPECTS_MAX];
 };
 
-/* Whether the verb applies to its nodes one after the other, over the action's duration. */
+/* Return true if the verb can be staggered across its nodes with `over TIME`. */
 bool sim_verb_takes_turns(enum sim_verb verb);
-/* NULL: no such verb. */
+/* Return the keyword of a verb, or NULL if the value is out of range. */
 const char *sim_verb_name(uint32_t verb);
 
-/* The groups with the list of witnesses that has this index, and without functions. */
+/* Build a failover configuration, without callbacks, that uses the given voter list. */
 struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *scenario,
                                                   uint32_t list);
 
-/* 0, or -errno and in `errbuf` one line: "file:line: what, expected ...". */
+/* Load a scenario file. Return 0, or a negative errno value with a message in `errbuf`. */
 int sim_scenario_read(struct sim_scenario *scenario, const char *path, char *errbuf,
-                      size_t why_bytes);
+                      size_t errbuf_size);
 
 /* Like sim_scenario_read(), but from `text`; `path` is used only as its name. */
 int sim_scenario_parse(struct sim_scenario *scenario, const char *path, const char *text,
-                       char *errbuf, size_t why_bytes);
+                       char *errbuf, size_t errbuf_size);
 
 __END_DECLS

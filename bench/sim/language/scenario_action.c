@@ -5,9 +5,9 @@
 #include "bench/sim/language/scenario_lines.h"
 #include "lib/api/macros.h"
 
-/* ---- actions that change the ways between nodes ---- */
+/* ---- network actions ---- */
 
-static bool parse_cut(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_partition(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     if (sim_at_end(w))
         return sim_take(w, "'cut A' (from all others), 'cut A B' or 'cut A -> B'") != NULL;
@@ -63,7 +63,7 @@ static bool parse_mtu(struct sim_words *w, struct sim_scenario *s, struct sim_ac
 
 /* ---- faults of one plane ---- */
 
-static bool take_plane(struct sim_words *w, const struct sim_scenario *s, struct sim_action *a)
+static bool parse_plane(struct sim_words *w, const struct sim_scenario *s, struct sim_action *a)
 {
     if (s->planes.count == 0)
         return sim_refuse(w, "a fault of one plane, expected 'planes' first");
@@ -73,7 +73,7 @@ static bool take_plane(struct sim_words *w, const struct sim_scenario *s, struct
 
 static bool parse_block(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return take_plane(w, s, a) && sim_take_between(w, s, a);
+    return parse_plane(w, s, a) && sim_take_between(w, s, a);
 }
 
 static bool parse_plug(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
@@ -84,11 +84,11 @@ static bool parse_plug(struct sim_words *w, struct sim_scenario *s, struct sim_a
            sim_refuse(w, "two sides, expected the nodes whose cable it is");
 }
 
-/* ---- actions that send records: by liars, forgers and operators ---- */
+/* ---- forged records and removals ---- */
 
 #define FORGED_UP_MAX 65536u
 
-static bool take_status(struct sim_words *w, enum sl_status *status)
+static bool parse_status(struct sim_words *w, enum sl_status *status)
 {
     static const char *const names[] = {"alive", "suspect", "dead", "left"}; /* enum sl_status */
     const char *expected = "'alive', 'suspect', 'dead' or 'left'", *word = sim_take(w, expected);
@@ -103,7 +103,7 @@ static bool take_status(struct sim_words *w, enum sl_status *status)
 }
 
 /* The sender: a member, or an unknown address. */
-static bool take_sender(struct sim_words *w, const struct sim_scenario *s, struct sim_action *a)
+static bool parse_sender(struct sim_words *w, const struct sim_scenario *s, struct sim_action *a)
 {
     a->from = SIM_FROM_STRANGER;
     return sim_accept(w, "stranger") || sim_take_node(w, s, "one node or 'stranger'", &a->from);
@@ -117,18 +117,18 @@ static bool parse_remove(struct sim_words *w, struct sim_scenario *s, struct sim
 
 static bool parse_forge(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    if (!take_status(w, &a->status) || !sim_take_keyword(w, "of") || !sim_take_who(w, s, &a->who))
+    if (!parse_status(w, &a->status) || !sim_take_keyword(w, "of") || !sim_take_who(w, s, &a->who))
         return false;
     if (sim_accept(w, "up") &&
         !sim_take_u32(w, "a number of incarnations", FORGED_UP_MAX, &a->number))
         return false;
-    if (!sim_take_keyword(w, "from") || !take_sender(w, s, a))
+    if (!sim_take_keyword(w, "from") || !parse_sender(w, s, a))
         return false;
     return !sim_accept(w, "to") || sim_take_who(w, s, &a->a);
 }
 
 /* TOPIC every TIME */
-static bool take_topic(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_topic(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     static const char *const topics[] = {"members", "notes", "state", "counters", "answers"};
     const char *expected = "'members', 'notes', 'state', 'counters' or 'answers'";
@@ -153,18 +153,18 @@ static bool parse_forgery(struct sim_words *w, struct sim_scenario *s, struct si
         a->forgery_mode = SIM_INVENTING;
     else if (sim_accept(w, "naming"))
         a->forgery_mode = SIM_NAMING;
-    else if (sim_accept(w, "about") && !take_topic(w, s, a))
+    else if (sim_accept(w, "about") && !parse_topic(w, s, a))
         return false;
     return sim_take_keyword(w, "for") && sim_take_duration(w, &a->duration_ns);
 }
 
-/* ---- actions on soft state, and users' events ---- */
+/* ---- kv writes and user events ---- */
 
 #define VALUE_BYTES 32u
 #define TIMES_MAX   1000000u
 
-/* "load*100" means load0 to load99, which take turns. */
-static bool take_key(struct sim_words *w, struct sim_action *a)
+/* Parse a key, or a pattern such as "load*100" for load0 to load99. */
+static bool parse_key(struct sim_words *w, struct sim_action *a)
 {
     const char *key = sim_take(w, "a key, such as load, or load*100 for load0 to load99");
     if (key == NULL)
@@ -186,7 +186,7 @@ static bool take_key(struct sim_words *w, struct sim_action *a)
 }
 
 /* Parses `of 8 bytes` or `to uniform 1000`; the default is VALUE_BYTES bytes. */
-static bool take_values(struct sim_words *w, struct sim_action *a)
+static bool parse_values(struct sim_words *w, struct sim_action *a)
 {
     if (sim_accept(w, "of"))
         return sim_take_u32(w, "a number of bytes", SL_VALUE_BYTES_MAX, &a->number) &&
@@ -207,9 +207,9 @@ static bool parse_state(struct sim_words *w, struct sim_scenario *s, struct sim_
 {
     a->number = VALUE_BYTES;
     a->times = 1;
-    if (!sim_take_who(w, s, &a->who) || !take_key(w, a))
+    if (!sim_take_who(w, s, &a->who) || !parse_key(w, a))
         return false;
-    if (a->verb == SIM_SET && !take_values(w, a))
+    if (a->verb == SIM_SET && !parse_values(w, a))
         return false;
     if (a->verb == SIM_SET && sim_accept(w, "for") && !sim_take_duration(w, &a->duration_ns))
         return false;
@@ -229,7 +229,7 @@ static bool parse_event(struct sim_words *w, struct sim_scenario *s, struct sim_
     return true;
 }
 
-static bool take_aggregated(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_aggregate_key(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     const char *key = sim_take_who(w, s, &a->who) ? sim_take(w, "a key") : NULL;
     if (key == NULL)
@@ -241,30 +241,32 @@ static bool take_aggregated(struct sim_words *w, struct sim_scenario *s, struct 
     return true;
 }
 
-static bool parse_ask(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_aggregate_request(struct sim_words *w, struct sim_scenario *s,
+                                    struct sim_action *a)
 {
-    return take_aggregated(w, s, a);
+    return parse_aggregate_key(w, s, a);
 }
 
 /* Parses `WHO KEY [of zone Z]`. */
 static bool parse_read(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->number = SIM_ALL_ZONES;
-    return take_aggregated(w, s, a) && (!sim_accept(w, "of") || (sim_take_keyword(w, "zone") &&
-                                                                 sim_take_zone(w, s, &a->number)));
+    return parse_aggregate_key(w, s, a) &&
+           (!sim_accept(w, "of") ||
+            (sim_take_keyword(w, "zone") && sim_take_zone(w, s, &a->number)));
 }
 
-/* Over time, a random draw may choose any node. */
-static uint32_t count_owners(const struct sim_scenario *s, const struct sim_pick *who)
+/* Return an upper bound: a repeated random selection may eventually include every node. */
+static uint32_t count_originators(const struct sim_scenario *s, const struct sim_pick *selector)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < s->node_count; i++)
-        count += who->kind != SIM_PICK_RANGES || sim_pick_has(who, i);
+        count += selector->kind != SIM_PICK_RANGES || sim_pick_has(selector, i);
     return count;
 }
 
-/* Has an earlier action set the same keys of all nodes? */
-static bool is_again(const struct sim_scenario *s, uint32_t action)
+/* Return true if an earlier action sets the same keys on all nodes. */
+static bool rewrites_same_keys(const struct sim_scenario *s, uint32_t action)
 {
     const struct sim_action *a = &s->actions[action];
     for (uint32_t i = 0; i < action; i++) {
@@ -276,20 +278,18 @@ static bool is_again(const struct sim_scenario *s, uint32_t action)
     return false;
 }
 
-/* Keys in which relays report that they read the authority's store, and nodes that it is out of
- * reach. */
+/* Keys reserved for status reports about the authority's store. */
 #define RELAYS_KEYS 256
 
-/* Each owner may also have a floor (lib/gossip/items/manifest.h). A node that asks for an aggregate
- * sets a key, too. */
+/* Allow one manifest per node. Aggregate requests and service states also use a key each. */
 uint32_t sim_state_keys(const struct sim_scenario *s)
 {
     uint64_t keys = (uint64_t)s->tag_count * s->node_count;
     for (uint32_t i = 0; i < s->action_count; i++) {
         const struct sim_action *a = &s->actions[i];
         if (a->verb == SIM_ASK || a->verb == SIM_DRAIN || a->verb == SIM_FAIL_CHECK ||
-            a->verb == SIM_MAINTAIN || (a->verb == SIM_SET && !is_again(s, i)))
-            keys += (uint64_t)count_owners(s, &a->who) * (a->keys == 0 ? 1 : a->keys);
+            a->verb == SIM_MAINTAIN || (a->verb == SIM_SET && !rewrites_same_keys(s, i)))
+            keys += (uint64_t)count_originators(s, &a->who) * (a->keys == 0 ? 1 : a->keys);
     }
     keys += keys == 0 ? 0 : s->node_count;
     keys += s->decides_policies ? RELAYS_KEYS : 0;
@@ -313,7 +313,7 @@ static bool parse_misadvertise(struct sim_words *w, struct sim_scenario *s, stru
     return sim_take_who(w, s, &a->who);
 }
 
-static bool parse_of_owners(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_failover_action(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->from = SIM_FROM_STRANGER;
     if (s->owners.group_count == 0)
@@ -323,9 +323,9 @@ static bool parse_of_owners(struct sim_words *w, struct sim_scenario *s, struct 
             sim_take_node(w, s, "the node whose operator moves the groups", &a->from));
 }
 
-/* ---- the authority's decisions, and the faults of its store ---- */
+/* ---- policy changes and authority store faults ---- */
 
-static bool is_there(struct sim_words *w, const struct sim_scenario *s)
+static bool require_authority(struct sim_words *w, const struct sim_scenario *s)
 {
     return s->decides_policies ||
            sim_refuse(w, "nobody decides this; expected a line 'authority' before");
@@ -333,19 +333,19 @@ static bool is_there(struct sim_words *w, const struct sim_scenario *s)
 
 static bool parse_decision(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return is_there(w, s) && sim_take_who(w, s, &a->who);
+    return require_authority(w, s) && sim_take_who(w, s, &a->who);
 }
 
 /* Parses `WHO for TIME`. */
 static bool parse_outage(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return is_there(w, s) && sim_take_who(w, s, &a->who) && sim_take_keyword(w, "for") &&
+    return require_authority(w, s) && sim_take_who(w, s, &a->who) && sim_take_keyword(w, "for") &&
            sim_take_duration(w, &a->duration_ns);
 }
 
 static bool parse_restore(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return is_there(w, s) && sim_take_duration(w, &a->duration_ns);
+    return require_authority(w, s) && sim_take_duration(w, &a->duration_ns);
 }
 
 /* ---- other verbs ---- */
@@ -361,24 +361,25 @@ static bool parse_restore(struct sim_words *w, struct sim_scenario *s, struct si
 
 typedef bool (*parse_fn)(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
 
-static bool who_only(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_nodes(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     return sim_take_who(w, s, &a->who);
 }
 
-static bool pause(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_nodes_and_duration(struct sim_words *w, struct sim_scenario *s,
+                                     struct sim_action *a)
 {
     return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "for") &&
            sim_take_duration(w, &a->duration_ns);
 }
 
-static bool turns(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_staggered(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     return sim_take_who(w, s, &a->who) &&
            (!sim_accept(w, "over") || sim_take_duration(w, &a->duration_ns));
 }
 
-static bool pick(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_pick(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     const char *name = sim_take(w, "a name for the nodes that are picked");
     if (name == NULL)
@@ -406,7 +407,7 @@ static bool pick(struct sim_words *w, struct sim_scenario *s, struct sim_action 
     return true;
 }
 
-static bool drift(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_drift(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     const char *expected = "'faster' or 'slower'";
     if (!sim_take_who(w, s, &a->who) || !sim_take_keyword(w, "by") ||
@@ -414,28 +415,28 @@ static bool drift(struct sim_words *w, struct sim_scenario *s, struct sim_action
         return false;
     if (a->millionths > DRIFT_MAX)
         return sim_refuse(w, "a clock that drifts by more than 10%%, expected less");
-    const char *way = sim_take(w, expected);
-    if (way == NULL)
+    const char *direction = sim_take(w, expected);
+    if (direction == NULL)
         return false;
-    a->back = strcmp(way, "slower") == 0;
-    return a->back || strcmp(way, "faster") == 0 ||
-           sim_refuse(w, "'%s', expected %s", way, expected);
+    a->back = strcmp(direction, "slower") == 0;
+    return a->back || strcmp(direction, "faster") == 0 ||
+           sim_refuse(w, "'%s', expected %s", direction, expected);
 }
 
-static bool clock_step(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_clock_step(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     if (!sim_take_who(w, s, &a->who))
         return false;
-    const char *expected = "'forward' or 'back'", *way = sim_take(w, expected);
-    if (way == NULL)
+    const char *expected = "'forward' or 'back'", *direction = sim_take(w, expected);
+    if (direction == NULL)
         return false;
-    a->back = strcmp(way, "back") == 0;
-    if (!a->back && strcmp(way, "forward") != 0)
-        return sim_refuse(w, "'%s', expected %s", way, expected);
+    a->back = strcmp(direction, "back") == 0;
+    if (!a->back && strcmp(direction, "forward") != 0)
+        return sim_refuse(w, "'%s', expected %s", direction, expected);
     return sim_take_duration(w, &a->duration_ns);
 }
 
-static bool starve(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_starve(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "to") &&
            sim_take_share(w, &a->millionths) &&
@@ -443,33 +444,33 @@ static bool starve(struct sim_words *w, struct sim_scenario *s, struct sim_actio
            sim_take_keyword(w, "for") && sim_take_duration(w, &a->duration_ns);
 }
 
-static bool ring(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_ring(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "to") &&
            sim_take_u32(w, "a number of packets", SIM_RING_MAX, &a->number) &&
            sim_take_keyword(w, "packets");
 }
 
-static bool needs_seal(struct sim_words *w, const struct sim_scenario *s, const char *what)
+static bool require_sealed(struct sim_words *w, const struct sim_scenario *s, const char *what)
 {
     return s->is_sealed ||
            sim_refuse(w, "%s, but frames are in the clear; expected a line 'sealed' before", what);
 }
 
-static bool rewind_counter(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_rewind(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return needs_seal(w, s, "a counter") && sim_take_who(w, s, &a->who) &&
+    return require_sealed(w, s, "a counter") && sim_take_who(w, s, &a->who) &&
            sim_take_keyword(w, "by") &&
            sim_take_u32(w, "a number of frames", UINT32_MAX, &a->number) &&
            sim_take_keyword(w, "frames");
 }
 
 /* Parses `N install|use|retire WHO`. */
-static bool key(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_key_change(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     static const char *const changes[] = {"install", "use", "retire"}; /* enum sim_key_change */
     const char *expected = "'install', 'use' or 'retire'", *word;
-    if (!needs_seal(w, s, "a key") ||
+    if (!require_sealed(w, s, "a key") ||
         !sim_take_u32(w, "a key's number", SIM_KEYS_MAX, &a->number) ||
         (word = sim_take(w, expected)) == NULL)
         return false;
@@ -481,28 +482,28 @@ static bool key(struct sim_words *w, struct sim_scenario *s, struct sim_action *
     return sim_refuse(w, "'%s', expected %s", word, expected);
 }
 
-static bool share_only(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_percentage(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     (void)s;
     return sim_take_share(w, &a->millionths);
 }
 
-static bool reorder(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_reorder(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return share_only(w, s, a) && sim_take_keyword(w, "by") &&
+    return parse_percentage(w, s, a) && sim_take_keyword(w, "by") &&
            sim_take_duration(w, &a->duration_ns);
 }
 
-static bool replay(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_replay(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return share_only(w, s, a) && sim_take_keyword(w, "after") &&
+    return parse_percentage(w, s, a) && sim_take_keyword(w, "after") &&
            sim_take_duration(w, &a->duration_ns);
 }
 
-static bool service(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_service_action(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     s->changes_identities = true;
-    return pause(w, s, a);
+    return parse_nodes_and_duration(w, s, a);
 }
 
 static const struct {
@@ -510,50 +511,50 @@ static const struct {
     enum sim_verb verb;
     parse_fn parse;
 } verbs[] = {
-    {"crash", SIM_CRASH, turns},
-    {"restart", SIM_RESTART, turns},
-    {"pause", SIM_PAUSE, pause},
-    {"leave", SIM_LEAVE, turns},
-    {"join", SIM_JOIN, turns},
+    {"crash", SIM_CRASH, parse_staggered},
+    {"restart", SIM_RESTART, parse_staggered},
+    {"pause", SIM_PAUSE, parse_nodes_and_duration},
+    {"leave", SIM_LEAVE, parse_staggered},
+    {"join", SIM_JOIN, parse_staggered},
     {"move", SIM_MOVE, parse_move},
     {"misadvertise", SIM_MISADVERTISE, parse_misadvertise},
-    {"clock", SIM_CLOCK, clock_step},
-    {"drift", SIM_DRIFT, drift},
-    {"update", SIM_UPDATE, who_only},
-    {"fail_check", SIM_FAIL_CHECK, who_only},
-    {"drain", SIM_DRAIN, service},
-    {"maintain", SIM_MAINTAIN, service},
-    {"clog", SIM_CLOG, pause},
-    {"starve", SIM_STARVE, starve},
-    {"ring", SIM_RING, ring},
-    {"key", SIM_KEY, key},
-    {"rewind", SIM_REWIND, rewind_counter},
+    {"clock", SIM_CLOCK, parse_clock_step},
+    {"drift", SIM_DRIFT, parse_drift},
+    {"update", SIM_UPDATE, parse_nodes},
+    {"fail_check", SIM_FAIL_CHECK, parse_nodes},
+    {"drain", SIM_DRAIN, parse_service_action},
+    {"maintain", SIM_MAINTAIN, parse_service_action},
+    {"clog", SIM_CLOG, parse_nodes_and_duration},
+    {"starve", SIM_STARVE, parse_starve},
+    {"ring", SIM_RING, parse_ring},
+    {"key", SIM_KEY, parse_key_change},
+    {"rewind", SIM_REWIND, parse_rewind},
     {"lie", SIM_FORGERY, parse_forgery},
     {"set", SIM_SET, parse_state},
     {"delete", SIM_DELETE, parse_state},
     {"event", SIM_EVENT, parse_event},
-    {"ask", SIM_ASK, parse_ask},
+    {"ask", SIM_ASK, parse_aggregate_request},
     {"read", SIM_READ, parse_read},
     {"revoke", SIM_REVOKE, parse_decision},
     {"allow", SIM_ALLOW, parse_decision},
     {"outage", SIM_OUTAGE, parse_outage},
-    {"freeze", SIM_FREEZE, pause},
-    {"unfit", SIM_UNFIT, parse_of_owners},
-    {"fit", SIM_FIT, parse_of_owners},
-    {"hand", SIM_HAND, parse_of_owners},
-    {"relist", SIM_RELIST, parse_of_owners},
-    {"edit", SIM_EDIT, parse_of_owners},
+    {"freeze", SIM_FREEZE, parse_nodes_and_duration},
+    {"unfit", SIM_UNFIT, parse_failover_action},
+    {"fit", SIM_FIT, parse_failover_action},
+    {"hand", SIM_HAND, parse_failover_action},
+    {"relist", SIM_RELIST, parse_failover_action},
+    {"edit", SIM_EDIT, parse_failover_action},
     {"restore", SIM_RESTORE, parse_restore},
     {"forge", SIM_FORGE, parse_forge},
     {"remove", SIM_REMOVE, parse_remove},
-    {"pick", SIM_PICK, pick},
-    {"cut", SIM_CUT, parse_cut},
+    {"pick", SIM_PICK, parse_pick},
+    {"cut", SIM_CUT, parse_partition},
     {"heal", SIM_HEAL, parse_heal},
     {"loss", SIM_LOSS, parse_loss},
-    {"duplicate", SIM_DUPLICATE, share_only},
-    {"reorder", SIM_REORDER, reorder},
-    {"replay", SIM_REPLAY, replay},
-    {"corrupt", SIM_CORRUPT, share_only},
+    {"duplicate", SIM_DUPLICATE, parse_percentage},
+    {"reorder", SIM_REORDER, parse_reorder},
+    {"replay", SIM_REPLAY, parse_replay},
+    {"corrupt", SIM_CORRUPT, parse_percentage},
     {"burst", SIM_BURST, parse_burst},
     {"mtu", SIM_MTU, parse_mtu},
     {"rtt", SIM_RTT, parse_rtt},
@@ -579,7 +580,7 @@ const char *sim_verb_name(uint32_t verb)
     return NULL;
 }
 
-static bool parse_when(struct sim_words *w, struct sim_action *a)
+static bool parse_schedule(struct sim_words *w, struct sim_action *a)
 {
     if (!sim_accept(w, "at"))
         return true;
@@ -619,28 +620,28 @@ static bool add_path(struct sim_words *w, struct sim_scenario *s, const struct s
     return true;
 }
 
-static bool is_picked(struct sim_words *w, const struct sim_scenario *s, const struct sim_pick *who,
-                      uint64_t at_ns)
+static bool check_name_defined(struct sim_words *w, const struct sim_scenario *s,
+                               const struct sim_pick *selector, uint64_t at_ns)
 {
-    if (who->kind != SIM_PICK_NAMED || at_ns >= s->names[who->number].from_ns)
+    if (selector->kind != SIM_PICK_NAMED || at_ns >= s->names[selector->number].from_ns)
         return true;
     return sim_refuse(w, "'%s' is picked at %llu ms, expected a time from then on",
-                      s->names[who->number].text,
-                      (unsigned long long)s->names[who->number].from_ns / 1000000);
+                      s->names[selector->number].text,
+                      (unsigned long long)s->names[selector->number].from_ns / 1000000);
 }
 
-static bool are_picked(struct sim_words *w, const struct sim_scenario *s,
-                       const struct sim_action *a)
+static bool check_names_defined(struct sim_words *w, const struct sim_scenario *s,
+                                const struct sim_action *a)
 {
-    return is_picked(w, s, &a->who, a->at_ns) && is_picked(w, s, &a->a, a->at_ns) &&
-           is_picked(w, s, &a->b, a->at_ns);
+    return check_name_defined(w, s, &a->who, a->at_ns) &&
+           check_name_defined(w, s, &a->a, a->at_ns) && check_name_defined(w, s, &a->b, a->at_ns);
 }
 
 bool sim_parse_action(struct sim_words *w, struct sim_scenario *s)
 {
     struct sim_action a = {.until_ns = UINT64_MAX, .line = w->line};
     bool timed = w->count > 0 && strcmp(w->words[0], "at") == 0;
-    if (!parse_when(w, &a))
+    if (!parse_schedule(w, &a))
         return false;
     const char *word = sim_take(w, VERBS);
     if (word == NULL)
@@ -649,7 +650,7 @@ bool sim_parse_action(struct sim_words *w, struct sim_scenario *s)
         if (strcmp(word, verbs[i].word) != 0)
             continue;
         a.verb = verbs[i].verb;
-        if (!verbs[i].parse(w, s, &a) || !sim_take_end(w) || !are_picked(w, s, &a))
+        if (!verbs[i].parse(w, s, &a) || !sim_take_end(w) || !check_names_defined(w, s, &a))
             return false;
         return !timed && (a.verb == SIM_RTT || a.verb == SIM_DELAY) ? add_path(w, s, &a)
                                                                     : add_action(w, s, &a);

@@ -9,20 +9,20 @@
     "dead, removed, revoked, spread, unreachable, reachable, joined, revived, flaps, " \
     "changes, views, state, states, facts or a metric"
 
-static bool take_rounds(struct sim_words *w, struct sim_expect *x)
+static bool parse_rounds(struct sim_words *w, struct sim_expect *x)
 {
     return sim_take_number(w, "a number of rounds", &x->within_rounds) &&
            (sim_accept(w, "round") || sim_take_keyword(w, "rounds"));
 }
 
-/* Whether the last word is "rounds", as in "6 rounds" instead of "6s". */
+/* Return whether the last word is "rounds", as in "6 rounds" instead of "6s". */
 static bool is_in_rounds(const struct sim_words *w)
 {
     const char *last = w->words[w->count - 1];
     return strcmp(last, "rounds") == 0 || strcmp(last, "round") == 0;
 }
 
-static bool take_percentile(struct sim_words *w, struct sim_expect *x)
+static bool parse_percentile(struct sim_words *w, struct sim_expect *x)
 {
     static const struct {
         const char *word;
@@ -38,104 +38,106 @@ static bool take_percentile(struct sim_words *w, struct sim_expect *x)
     if (!sim_take_keyword(w, "within"))
         return false;
     if (x->kind == SIM_EXPECT_SPREAD && is_in_rounds(w))
-        return take_rounds(w, x);
+        return parse_rounds(w, x);
     return sim_take_duration(w, &x->within_ns);
 }
 
-/* Reads whose event it is: a range, or the word for all that had the event. */
-static bool take_whose(struct sim_words *w, const struct sim_scenario *s, const char *all,
-                       struct sim_expect *x)
+/* Parse a node set, or the keyword `all`, which selects every affected node. */
+static bool parse_subjects(struct sim_words *w, const struct sim_scenario *s, const char *all,
+                           struct sim_expect *x)
 {
     x->who.kind = SIM_PICK_ALL;
     return sim_accept(w, all) || sim_take_set(w, s, &x->who);
 }
 
-static bool spread(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
+static bool parse_dissemination(struct sim_words *w, const struct sim_scenario *s,
+                                struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_SPREAD;
-    return take_whose(w, s, "updated", x) && sim_take_keyword(w, "at") &&
-           sim_take_share(w, &x->millionths) && take_percentile(w, x);
+    return parse_subjects(w, s, "updated", x) && sim_take_keyword(w, "at") &&
+           sim_take_share(w, &x->millionths) && parse_percentile(w, x);
 }
 
-static bool state(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
+static bool parse_state(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_STATE;
-    return take_whose(w, s, "written", x) && sim_take_keyword(w, "at") &&
-           sim_take_share(w, &x->millionths) && take_percentile(w, x);
+    return parse_subjects(w, s, "written", x) && sim_take_keyword(w, "at") &&
+           sim_take_share(w, &x->millionths) && parse_percentile(w, x);
 }
 
-static bool removed(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
+static bool parse_removed(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_REMOVED;
-    return take_whose(w, s, "removed", x) && sim_take_keyword(w, "at") &&
-           sim_take_share(w, &x->millionths) && take_percentile(w, x);
+    return parse_subjects(w, s, "removed", x) && sim_take_keyword(w, "at") &&
+           sim_take_share(w, &x->millionths) && parse_percentile(w, x);
 }
 
-static bool revoked(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
+static bool parse_revoked(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_REVOKED;
-    return take_whose(w, s, "revoked", x) && sim_take_keyword(w, "at") &&
-           sim_take_share(w, &x->millionths) && take_percentile(w, x);
+    return parse_subjects(w, s, "revoked", x) && sim_take_keyword(w, "at") &&
+           sim_take_share(w, &x->millionths) && parse_percentile(w, x);
 }
 
-static bool zone(struct sim_words *w, const struct sim_scenario *s, enum sim_expect_kind kind,
-                 struct sim_expect *x)
+static bool parse_zone(struct sim_words *w, const struct sim_scenario *s, enum sim_expect_kind kind,
+                       struct sim_expect *x)
 {
     x->kind = kind;
     uint32_t number;
     if (!sim_take_keyword(w, "zone") || !sim_take_zone(w, s, &number))
         return false;
     x->who = sim_pick_range(number, number);
-    return sim_take_keyword(w, "at") && sim_take_share(w, &x->millionths) && take_percentile(w, x);
+    return sim_take_keyword(w, "at") && sim_take_share(w, &x->millionths) && parse_percentile(w, x);
 }
 
-static bool dead(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
+static bool parse_dead(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_DEAD;
-    if (!take_whose(w, s, "crashed", x) || !sim_take_keyword(w, "at") ||
+    if (!parse_subjects(w, s, "crashed", x) || !sim_take_keyword(w, "at") ||
         !sim_take_share(w, &x->millionths))
         return false;
     x->after_first = sim_accept(w, "after");
-    return (!x->after_first || sim_take_keyword(w, "first")) && take_percentile(w, x);
+    return (!x->after_first || sim_take_keyword(w, "first")) && parse_percentile(w, x);
 }
 
-static bool joined(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
+static bool parse_joined(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_JOINED;
-    return sim_take_set(w, s, &x->who) && take_percentile(w, x);
+    return sim_take_set(w, s, &x->who) && parse_percentile(w, x);
 }
 
-/* "at 20s", if it is there. */
-static bool take_moment(struct sim_words *w, struct sim_expect *x)
+/* Parse an optional "at TIME". Return false if it is absent or invalid. */
+static bool parse_at_time(struct sim_words *w, struct sim_expect *x)
 {
     x->has_moment = sim_accept(w, "at");
     return x->has_moment && sim_take_duration(w, &x->at_ns);
 }
 
 /* Parses `of MEMBERS [by VIEWERS]`. */
-static bool take_seen(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
+static bool parse_members_and_viewers(struct sim_words *w, const struct sim_scenario *s,
+                                      struct sim_expect *x)
 {
     x->by.kind = SIM_PICK_ALL;
     return sim_take_set(w, s, &x->who) && (!sim_accept(w, "by") || sim_take_set(w, s, &x->by));
 }
 
-static bool revived(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
+static bool parse_revived(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_REVIVED;
-    return take_seen(w, s, x) && take_percentile(w, x);
+    return parse_members_and_viewers(w, s, x) && parse_percentile(w, x);
 }
 
-static bool views(struct sim_words *w, struct sim_expect *x)
+static bool parse_views_equal(struct sim_words *w, struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_EQUAL;
     if (!sim_take_keyword(w, "equal") || !sim_take_keyword(w, "at") ||
         !sim_take_share(w, &x->millionths))
         return false;
-    return take_moment(w, x) ||
+    return parse_at_time(w, x) ||
            (sim_take_keyword(w, "within") && sim_take_duration(w, &x->within_ns));
 }
 
-static bool states(struct sim_words *w, struct sim_expect *x)
+static bool parse_states_equal(struct sim_words *w, struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_STATES;
     if (!sim_take_keyword(w, "equal") || !sim_take_keyword(w, "at") ||
@@ -146,7 +148,7 @@ static bool states(struct sim_words *w, struct sim_expect *x)
     return sim_take_keyword(w, "within") && sim_take_duration(w, &x->within_ns);
 }
 
-static bool policies(struct sim_words *w, struct sim_expect *x)
+static bool parse_policies_equal(struct sim_words *w, struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_POLICIES;
     return sim_take_keyword(w, "equal") && sim_take_keyword(w, "at") &&
@@ -154,7 +156,7 @@ static bool policies(struct sim_words *w, struct sim_expect *x)
            sim_take_duration(w, &x->within_ns);
 }
 
-static bool take_share(struct sim_words *w, uint64_t *value)
+static bool parse_percentage(struct sim_words *w, uint64_t *value)
 {
     uint32_t millionths = 0;
     bool good = sim_take_share(w, &millionths);
@@ -162,7 +164,7 @@ static bool take_share(struct sim_words *w, uint64_t *value)
     return good;
 }
 
-static bool take_value(struct sim_words *w, struct sim_expect *x)
+static bool parse_value(struct sim_words *w, struct sim_expect *x)
 {
     switch (sim_metric_unit((enum sim_metric)x->metric)) {
     case SIM_UNIT_COUNT:
@@ -172,34 +174,35 @@ static bool take_value(struct sim_words *w, struct sim_expect *x)
     case SIM_UNIT_NS:
         return sim_take_duration(w, &x->value);
     case SIM_UNIT_SHARE:
-        return take_share(w, &x->value);
+        return parse_percentage(w, &x->value);
     }
     return false;
 }
 
-static bool take_comparison(struct sim_words *w, struct sim_expect *x)
+static bool parse_comparison(struct sim_words *w, struct sim_expect *x)
 {
     static const char *const signs[] = {"<=", "<", "==", ">="}; /* enum sim_compare */
     for (uint32_t i = 0; i < SL_COUNT_OF(signs); i++) {
         if (!sim_accept(w, signs[i]))
             continue;
         x->compare = (enum sim_compare)i;
-        return take_value(w, x);
+        return parse_value(w, x);
     }
     const char *sign = sim_take(w, "'<=', '<', '==' or '>='");
     return sign != NULL && sim_refuse(w, "'%s', expected '<=', '<', '==' or '>='", sign);
 }
 
 /* Parses a bound on the highest count of any one viewer and member. */
-static bool worst(struct sim_words *w, const struct sim_scenario *s, enum sim_expect_kind kind,
-                  struct sim_expect *x)
+static bool parse_pair_limit(struct sim_words *w, const struct sim_scenario *s,
+                             enum sim_expect_kind kind, struct sim_expect *x)
 {
     x->kind = kind;
     x->metric = SIM_METRIC_dead_seen; /* gives the value its unit, a count */
-    return sim_take_keyword(w, "of") && take_seen(w, s, x) && take_comparison(w, x);
+    return sim_take_keyword(w, "of") && parse_members_and_viewers(w, s, x) &&
+           parse_comparison(w, x);
 }
 
-static bool metric(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
+static bool parse_metric(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
 {
     const char *name = sim_take(w, KINDS);
     if (name == NULL)
@@ -217,18 +220,18 @@ static bool metric(struct sim_words *w, const struct sim_scenario *s, struct sim
                               "'%s' of some members, expected a count of deaths, such as "
                               "false_dead",
                               name);
-        return take_seen(w, s, x) && take_comparison(w, x);
+        return parse_members_and_viewers(w, s, x) && parse_comparison(w, x);
     }
-    if (!take_comparison(w, x))
+    if (!parse_comparison(w, x))
         return false;
-    if (sim_at_end(w) || take_moment(w, x))
+    if (sim_at_end(w) || parse_at_time(w, x))
         return !x->has_moment || sim_metric_is_live((enum sim_metric)x->metric) ||
                sim_refuse(w, "'%s' at a moment, but it is known at the end only", name);
     return !x->has_moment && sim_take_end(w);
 }
 
 /* The line as written, for reports. */
-static void keep_text(struct sim_expect *x, const char *line, size_t length)
+static void save_source_text(struct sim_expect *x, const char *line, size_t length)
 {
     const char *comment = memchr(line, '#', length);
     if (comment != NULL)
@@ -250,38 +253,38 @@ bool sim_parse_expect(struct sim_words *w, struct sim_scenario *s, const char *l
     if (s->expect_count == SIM_EXPECTS_MAX)
         return sim_refuse(w, "one expectation more, expected at most %d", SIM_EXPECTS_MAX);
     if (sim_accept(w, "dead"))
-        good = dead(w, s, &x);
+        good = parse_dead(w, s, &x);
     else if (sim_accept(w, "removed"))
-        good = removed(w, s, &x);
+        good = parse_removed(w, s, &x);
     else if (sim_accept(w, "revoked"))
-        good = revoked(w, s, &x);
+        good = parse_revoked(w, s, &x);
     else if (sim_accept(w, "facts"))
-        good = policies(w, &x);
+        good = parse_policies_equal(w, &x);
     else if (sim_accept(w, "spread"))
-        good = spread(w, s, &x);
+        good = parse_dissemination(w, s, &x);
     else if (sim_accept(w, "unreachable"))
-        good = zone(w, s, SIM_EXPECT_UNREACHABLE, &x);
+        good = parse_zone(w, s, SIM_EXPECT_UNREACHABLE, &x);
     else if (sim_accept(w, "reachable"))
-        good = zone(w, s, SIM_EXPECT_REACHABLE, &x);
+        good = parse_zone(w, s, SIM_EXPECT_REACHABLE, &x);
     else if (sim_accept(w, "joined"))
-        good = joined(w, s, &x);
+        good = parse_joined(w, s, &x);
     else if (sim_accept(w, "views"))
-        good = views(w, &x);
+        good = parse_views_equal(w, &x);
     else if (sim_accept(w, "state"))
-        good = state(w, s, &x);
+        good = parse_state(w, s, &x);
     else if (sim_accept(w, "states"))
-        good = states(w, &x);
+        good = parse_states_equal(w, &x);
     else if (sim_accept(w, "revived"))
-        good = revived(w, s, &x);
+        good = parse_revived(w, s, &x);
     else if (sim_accept(w, "flaps"))
-        good = worst(w, s, SIM_EXPECT_FLAPS, &x);
+        good = parse_pair_limit(w, s, SIM_EXPECT_FLAPS, &x);
     else if (sim_accept(w, "changes"))
-        good = worst(w, s, SIM_EXPECT_CHANGES, &x);
+        good = parse_pair_limit(w, s, SIM_EXPECT_CHANGES, &x);
     else
-        good = metric(w, s, &x);
+        good = parse_metric(w, s, &x);
     if (!good || !sim_take_end(w))
         return false;
-    keep_text(&x, line, length);
+    save_source_text(&x, line, length);
     s->expects[s->expect_count++] = x;
     return true;
 }

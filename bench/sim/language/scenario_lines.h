@@ -3,10 +3,10 @@
 /* Parsers for the kinds of lines that have a grammar of their own. */
 #include "bench/sim/language/words.h"
 
-/* "at 30s ..." or a verb; false if the line is none of these or was refused. */
+/* Parse an action with its optional schedule. Return false on a syntax error. */
 bool sim_parse_action(struct sim_words *words, struct sim_scenario *scenario);
 
-/* Room that the scenario's soft state takes, in keys of all members. */
+/* Return the number of kv keys that the scenario needs across all members. */
 uint32_t sim_state_keys(const struct sim_scenario *s);
 /* Parses the rest of the line after "expect". */
 bool sim_parse_expect(struct sim_words *words, struct sim_scenario *scenario, const char *line,

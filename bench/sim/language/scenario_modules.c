@@ -5,10 +5,10 @@
 
 #include "bench/sim/language/scenario_lines.h"
 
-/* ---- the lines that choose fast neighbors ---- */
+/* ---- fastprobe ---- */
 
-static bool take_members(struct sim_words *w, const struct sim_scenario *s,
-                         struct sl_fastprobe_config *config)
+static bool parse_neighbors(struct sim_words *w, const struct sim_scenario *s,
+                            struct sl_fastprobe_config *config)
 {
     struct sim_pick members;
     if (!sim_take_range(w, s, &members))
@@ -23,16 +23,15 @@ static bool take_members(struct sim_words *w, const struct sim_scenario *s,
     return true;
 }
 
-/* Takes a number of intervals, such as x3. */
-static bool take_multiplier(struct sim_words *w, uint32_t most, uint32_t *multiplier)
+/* Parse a detection multiplier, such as x3. */
+static bool parse_multiplier(struct sim_words *w, uint32_t max, uint32_t *multiplier)
 {
     const char *expected = "x and a number of intervals, such as x3", *rest;
     const char *word = sim_take(w, expected);
     uint64_t value;
     if (word == NULL)
         return false;
-    if (word[0] != 'x' || !sim_word_digits(word + 1, &value, &rest) || *rest != '\0' ||
-        value > most)
+    if (word[0] != 'x' || !sim_word_digits(word + 1, &value, &rest) || *rest != '\0' || value > max)
         return sim_refuse(w, "'%s', expected %s", word, expected);
     *multiplier = (uint32_t)value;
     return true;
@@ -44,34 +43,34 @@ bool sim_parse_fastprobe(struct sim_words *w, struct sim_scenario *s)
         return sim_refuse(w, "one 'fastprobe' more, expected at most %d", SIM_FASTPROBE_MAX);
     struct sim_fastprobe *fastprobe = &s->fastprobe[s->fastprobe_count++];
     fastprobe->line = w->line;
-    return sim_take_range(w, s, &fastprobe->who) && take_members(w, s, &fastprobe->config) &&
+    return sim_take_range(w, s, &fastprobe->who) && parse_neighbors(w, s, &fastprobe->config) &&
            sim_take_keyword(w, "every") && sim_take_duration(w, &fastprobe->config.interval_ns) &&
-           take_multiplier(w, UINT32_MAX, &fastprobe->config.multiplier);
+           parse_multiplier(w, UINT32_MAX, &fastprobe->config.multiplier);
 }
 
-/* ---- the lines that make BFD sessions ---- */
+/* ---- bfd ---- */
 
 #define INTERVAL_NS_MIN 3000000ull
 #define INTERVAL_NS_MAX 60000000000ull
 
 static uint32_t count_pairs(const struct sim_scenario *s, const struct sim_bfd *bfd)
 {
-    uint32_t who = 0, whom = 0, both = 0;
+    uint32_t selector = 0, whom = 0, both = 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
         bool a = sim_pick_has(&bfd->who, i), b = sim_pick_has(&bfd->whom, i);
-        who += a;
+        selector += a;
         whom += b;
         both += a && b;
     }
-    return who * whom - both;
+    return selector * whom - both;
 }
 
-static bool take_pace(struct sim_words *w, struct sim_bfd *bfd)
+static bool parse_bfd_timers(struct sim_words *w, struct sim_bfd *bfd)
 {
     if (sim_accept(w, "by"))
         return sim_take_keyword(w, "gossip");
     if (!sim_take_keyword(w, "every") || !sim_take_duration(w, &bfd->interval_ns) ||
-        !take_multiplier(w, UINT8_MAX, &bfd->multiplier))
+        !parse_multiplier(w, UINT8_MAX, &bfd->multiplier))
         return false;
     return (bfd->interval_ns >= INTERVAL_NS_MIN && bfd->interval_ns <= INTERVAL_NS_MAX) ||
            sim_refuse(w, "an interval of %llu us, expected 3ms to 60s",
@@ -88,25 +87,25 @@ bool sim_parse_bfd(struct sim_words *w, struct sim_scenario *s)
     uint32_t pairs = count_pairs(s, bfd);
     if (pairs == 0 || pairs > SIM_SESSIONS_MAX)
         return sim_refuse(w, "%u pairs of nodes, expected 1 to %d", pairs, SIM_SESSIONS_MAX);
-    return take_pace(w, bfd);
+    return parse_bfd_timers(w, bfd);
 }
 
-/* ---- the lines about groups and their witnesses ---- */
+/* ---- voters and group ---- */
 
-/* Takes nodes in the order in which the line names them. Returns how many; 0: refused. */
-static uint32_t take_nodes(struct sim_words *w, const struct sim_scenario *s, uint32_t most,
-                           uint32_t *nodes)
+/* Parse a node list, preserving its order. Return the count, or 0 on error. */
+static uint32_t parse_node_list(struct sim_words *w, const struct sim_scenario *s, uint32_t max,
+                                uint32_t *nodes)
 {
-    struct sim_pick who;
+    struct sim_pick selector;
     uint32_t count = 0;
-    if (!sim_take_range(w, s, &who))
+    if (!sim_take_range(w, s, &selector))
         return 0;
-    if (who.kind == SIM_PICK_ALL)
-        who = sim_pick_range(0, s->node_count - 1);
-    for (const struct sim_range *r = who.ranges; r < who.ranges + who.count; r++) {
+    if (selector.kind == SIM_PICK_ALL)
+        selector = sim_pick_range(0, s->node_count - 1);
+    for (const struct sim_range *r = selector.ranges; r < selector.ranges + selector.count; r++) {
         for (uint32_t node = r->first; node <= r->last; node++) {
-            if (count == most)
-                return sim_refuse(w, "more nodes, expected at most %u", most);
+            if (count == max)
+                return sim_refuse(w, "more nodes, expected at most %u", max);
             nodes[count++] = node;
         }
     }
@@ -122,7 +121,7 @@ struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *s, 
                                         .group_count = o->group_count};
 }
 
-static bool is_allowed(struct sim_words *w, const struct sim_scenario *s)
+static bool check_failover_config(struct sim_words *w, const struct sim_scenario *s)
 {
     char errbuf[SIM_ERRBUF_SIZE];
     const struct sl_ownership_config c = sim_scenario_ownership(s, s->owners.list_count - 1);
@@ -138,12 +137,12 @@ bool sim_parse_voters(struct sim_words *w, struct sim_scenario *s)
     struct sl_owner_voters *list = &o->lists[o->list_count];
     uint32_t *nodes = o->witnesses[o->list_count];
     list->version = ++o->list_count;
-    list->count = take_nodes(w, s, SL_OWNER_VOTERS_MAX, nodes);
+    list->count = parse_node_list(w, s, SL_OWNER_VOTERS_MAX, nodes);
     for (uint32_t i = 0; i < list->count; i++)
         snprintf(list->names[i], sizeof(list->names[i]), "n%u", nodes[i] + 1);
     return list->count > 0 &&
            (!sim_accept(w, "lease_duration") || sim_take_duration(w, &o->promise_ns)) &&
-           is_allowed(w, s);
+           check_failover_config(w, s);
 }
 
 /* `vip*3` means the groups vip0, vip1 and vip2. */
@@ -178,7 +177,7 @@ bool sim_parse_group(struct sim_words *w, struct sim_scenario *s)
     const char *name = sim_take(w, "a group's name");
     if (name == NULL)
         return false;
-    group.candidate_count = take_nodes(w, s, SL_OWNER_CANDIDATES_MAX, nodes);
+    group.candidate_count = parse_node_list(w, s, SL_OWNER_CANDIDATES_MAX, nodes);
     for (uint32_t i = 0; i < group.candidate_count; i++) {
         snprintf(group.candidates[i].name, sizeof(group.candidates[i].name), "n%u", nodes[i] + 1);
         group.candidates[i].priority = SL_OWNER_CANDIDATES_MAX - i;
@@ -190,5 +189,5 @@ bool sim_parse_group(struct sim_words *w, struct sim_scenario *s)
         s->owners.is_changing[i] = is_changing;
     return group.candidate_count > 0 &&
            (!sim_accept(w, "back") || sim_take_duration(w, &group.preempt_delay_ns)) &&
-           add_groups(w, &s->owners, name, &group, nodes) && is_allowed(w, s);
+           add_groups(w, &s->owners, name, &group, nodes) && check_failover_config(w, s);
 }

@@ -21,7 +21,7 @@
 #define SIZE(name)     KNOB(SL_OPTION_SIZE, #name, name)
 #define DURATION(name) KNOB(SL_OPTION_DURATION, #name, name##_ns)
 
-/* Settings that starlingd takes from its profile alone. lib/api/config.h explains them. */
+/* Parameters that starlingd derives from its profile and does not expose. See lib/api/config.h. */
 static const struct sl_option knobs[] = {
     NUMBER(table_load_percent),
     SIZE(member_record_bytes),
@@ -50,10 +50,10 @@ static const struct sl_option knobs[] = {
 };
 #define KNOB_COUNT SL_COUNT_OF(knobs)
 
-/* The simulator's own knobs are numbered after starlingd's keys. */
-static const struct sl_option *option_at(uint32_t row)
+/* The simulator's parameters are indexed after starlingd's options. */
+static const struct sl_option *option_at(uint32_t index)
 {
-    return row < sl_option_count() ? sl_option_at(row) : &knobs[row - sl_option_count()];
+    return index < sl_option_count() ? sl_option_at(index) : &knobs[index - sl_option_count()];
 }
 
 static int find_option(const char *key)
@@ -65,7 +65,7 @@ static int find_option(const char *key)
     return sl_option_find("protocol", key);
 }
 
-static void suggest(const char *key, char *out, size_t out_bytes)
+static void suggest_option(const char *key, char *out, size_t out_bytes)
 {
     uint32_t best = sl_typo_tolerance(key) + 1;
     sl_option_suggest("protocol", key, out, out_bytes);
@@ -78,7 +78,7 @@ static void suggest(const char *key, char *out, size_t out_bytes)
     }
 }
 
-static bool is_twice(struct sim_words *w, const struct sim_scenario *s, const char *key)
+static bool reject_duplicate(struct sim_words *w, const struct sim_scenario *s, const char *key)
 {
     for (uint32_t i = 0; i < s->setting_count; i++) {
         if (s->settings[i].who.kind == SIM_PICK_ALL &&
@@ -89,8 +89,10 @@ static bool is_twice(struct sim_words *w, const struct sim_scenario *s, const ch
     return false;
 }
 
-/* Table sizes are equal on all nodes, and the checks of a run know only one set of byte caps. */
-static bool may_differ(const char *key)
+/*
+ * The memory layout and the invariants require equal table sizes and bandwidth limits on all nodes.
+ */
+static bool is_per_node_option(const char *key)
 {
     static const char *const same[] = {
         "max_members",     "table_load_percent",   "member_record_bytes", "max_rumors",
@@ -104,16 +106,17 @@ static bool may_differ(const char *key)
     return true;
 }
 
-static bool take_whose(struct sim_words *w, const struct sim_scenario *s, const char *key,
-                       struct sim_pick *who)
+static bool parse_for_clause(struct sim_words *w, const struct sim_scenario *s, const char *key,
+                             struct sim_pick *selector)
 {
-    *who = (struct sim_pick){.kind = SIM_PICK_ALL};
+    *selector = (struct sim_pick){.kind = SIM_PICK_ALL};
     if (!sim_accept(w, "for"))
-        return !is_twice(w, s, key);
+        return !reject_duplicate(w, s, key);
     if (s->node_count == 0)
         return sim_refuse(w, "'for' before any node, expected 'nodes' or 'zone' first");
-    return sim_take_range(w, s, who) &&
-           (may_differ(key) || sim_refuse(w, "%s for some nodes, expected it for all", key));
+    return sim_take_range(w, s, selector) &&
+           (is_per_node_option(key) ||
+            sim_refuse(w, "%s for some nodes, expected it for all", key));
 }
 
 bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
@@ -124,49 +127,50 @@ bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
     const char *value = sim_take(w, "the value behind its key");
     if (key == NULL || value == NULL)
         return false;
-    int row = find_option(key);
-    if (row < 0) {
-        suggest(key, errbuf, sizeof(errbuf));
+    int index = find_option(key);
+    if (index < 0) {
+        suggest_option(key, errbuf, sizeof(errbuf));
         return sim_refuse(w,
                           "no knob '%s', expected a key of starlingd's [protocol] or one from "
                           "bench/sim/language/settings.c%s",
                           key, errbuf);
     }
-    if (sl_option_parse(option_at((uint32_t)row), value, &tried, errbuf, sizeof(errbuf)) != 0)
+    if (sl_option_parse(option_at((uint32_t)index), value, &tried, errbuf, sizeof(errbuf)) != 0)
         return sim_refuse(w, "%s is '%s', %s", key, value, errbuf);
-    struct sim_pick who;
-    if (!take_whose(w, s, key, &who))
+    struct sim_pick selector;
+    if (!parse_for_clause(w, s, key, &selector))
         return false;
     if (s->setting_count == SIM_SETTINGS_MAX)
         return sim_refuse(w, "one 'set' more, expected at most %d", SIM_SETTINGS_MAX);
     struct sim_setting *setting = &s->settings[s->setting_count++];
-    setting->option = (uint32_t)row;
+    setting->option = (uint32_t)index;
     setting->line = w->line;
-    setting->who = who;
+    setting->who = selector;
     snprintf(setting->value, sizeof(setting->value), "%s", value);
     return true;
 }
 
-static bool sets(const struct sim_setting *setting, const char *key)
+static bool has_key(const struct sim_setting *setting, const char *key)
 {
     return strcmp(option_at(setting->option)->key, key) == 0;
 }
 
-/* Suspicion times, tables and caps are derived from these, unless they are set themselves. */
-static bool others_follow(const struct sim_setting *setting)
+/* These settings determine the default suspicion timeouts, table sizes and bandwidth limits. */
+static bool is_base_setting(const struct sim_setting *setting)
 {
-    return sets(setting, "max_pause") || sets(setting, "spread") || sets(setting, "max_members");
+    return has_key(setting, "max_pause") || has_key(setting, "spread") ||
+           has_key(setting, "max_members");
 }
 
-/* Applies the settings for all nodes and for this one, except `but`. */
-static void apply(const struct sim_scenario *s, uint32_t node, uint32_t but, bool first_turn,
-                  struct sl_options *options)
+/* Apply either the base settings of a node or the remaining ones, except index `skipped`. */
+static void apply_settings(const struct sim_scenario *s, uint32_t node, uint32_t skipped,
+                           bool is_base, struct sl_options *options)
 {
     char errbuf[SL_OPTIONS_WHY];
     for (uint32_t i = 0; i < s->setting_count; i++) {
         const struct sim_setting *setting = &s->settings[i];
-        bool meant = setting->who.kind == SIM_PICK_ALL || sim_pick_has(&setting->who, node);
-        if (i != but && meant && others_follow(setting) == first_turn)
+        bool applies = setting->who.kind == SIM_PICK_ALL || sim_pick_has(&setting->who, node);
+        if (i != skipped && applies && is_base_setting(setting) == is_base)
             sl_option_parse(option_at(setting->option), setting->value, options, errbuf,
                             sizeof(errbuf));
     }
@@ -174,7 +178,7 @@ static void apply(const struct sim_scenario *s, uint32_t node, uint32_t but, boo
 
 #define NO_NODE UINT32_MAX
 
-/* Room for this number of facts takes 30 KB per node. */
+/* Capacity of the policy store, which costs 30 KB per node. */
 #define POLICIES 256
 
 static bool sends_events(const struct sim_scenario *s)
@@ -186,8 +190,10 @@ static bool sends_events(const struct sim_scenario *s)
     return false;
 }
 
-/* Each node has its own values then. The stores are small, but one member may take the same part
- * of them as in the profiles. */
+/*
+ * Keep the stores small, because each node has its own copy of every value. One member can use half
+ * of a store.
+ */
 static void size_private_stores(struct sl_config *c)
 {
     c->kv_max_member_keys = c->kv_max_keys + 256;
@@ -197,8 +203,8 @@ static void size_private_stores(struct sl_config *c)
     c->max_events = 256;
 }
 
-/* The profile's values with all settings except `but`. */
-static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t but,
+/* Load the profile and apply all settings except index `skipped`. */
+static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t skipped,
                         struct sl_options *options)
 {
     struct sl_config *c = &options->config;
@@ -207,20 +213,20 @@ static void make_config(const struct sim_scenario *s, uint32_t node, uint32_t bu
     strcpy(c->name, "n1");
     c->v4 = (struct sl_endpoint){.port = SL_UDP_PORT};
     c->max_members = s->node_count < 2 ? 2 : s->node_count;
-    apply(s, node, but, true, options);
+    apply_settings(s, node, skipped, true, options);
     sl_config_scale(c);
     sl_config_derive(c);
     c->kv_max_keys = sim_state_keys(s);
-    c->kv_max_bytes = UINT32_MAX; /* takes no memory, because all nodes share the values */
+    c->kv_max_bytes = UINT32_MAX; /* costs no memory, because nodes share the values */
     static const struct sl_credentials any;
     c->credentials = s->signs_claims ? &any : NULL;
     if (!sends_events(s))
-        c->max_events = 0; /* takes no memory then */
+        c->max_events = 0; /* saves the memory of the event store */
     c->authority = s->decides_policies ? &sim_authority_keys : NULL;
     c->max_policy_records = POLICIES;
     if (s->has_private_records)
         size_private_stores(c);
-    apply(s, node, but, false, options);
+    apply_settings(s, node, skipped, false, options);
 }
 
 const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenario *s,
@@ -247,8 +253,8 @@ void sim_settings_of_node(const struct sim_scenario *s, uint32_t node, struct sl
     config->fastprobe = sim_settings_fastprobe(s, node);
 }
 
-/* The last line without which the configuration would be valid. */
-static uint32_t find_culprit(const struct sim_scenario *s, uint32_t node)
+/* Return the last setting whose removal would make the configuration valid. */
+static uint32_t find_invalid_setting(const struct sim_scenario *s, uint32_t node)
 {
     char errbuf[SIM_ERRBUF_SIZE];
     struct sl_options options = s->options;
@@ -260,15 +266,15 @@ static uint32_t find_culprit(const struct sim_scenario *s, uint32_t node)
     return s->setting_count - 1;
 }
 
-static bool check(struct sim_words *w, const struct sim_scenario *s, uint32_t node,
-                  const struct sl_config *config)
+static bool check_config(struct sim_words *w, const struct sim_scenario *s, uint32_t node,
+                         const struct sl_config *config)
 {
     char errbuf[SIM_ERRBUF_SIZE];
     if (sl_config_check(config, errbuf, sizeof(errbuf)) == 0)
         return true;
     if (s->setting_count == 0)
         return sim_refuse(w, "%s", errbuf);
-    const struct sim_setting *setting = &s->settings[find_culprit(s, node)];
+    const struct sim_setting *setting = &s->settings[find_invalid_setting(s, node)];
     w->line = setting->line;
     return sim_refuse(w, "set %s %s: %s", option_at(setting->option)->key, setting->value, errbuf);
 }
@@ -287,18 +293,19 @@ static bool check_fastprobe(struct sim_words *w, const struct sim_scenario *s)
     return true;
 }
 
-static bool check_owners(struct sim_words *w, const struct sim_scenario *s)
+static bool check_failover(struct sim_words *w, const struct sim_scenario *s)
 {
     const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
     struct sl_config config = s->options.config;
     config.ownership = s->owners.list_count > 0 ? &ownership : NULL;
-    return check(w, s, NO_NODE, &config);
+    return check_config(w, s, NO_NODE, &config);
 }
 
 bool sim_settings_finish(struct sim_words *w, struct sim_scenario *s)
 {
     make_config(s, NO_NODE, UINT32_MAX, &s->options);
-    if (!check(w, s, NO_NODE, &s->options.config) || !check_fastprobe(w, s) || !check_owners(w, s))
+    if (!check_config(w, s, NO_NODE, &s->options.config) || !check_fastprobe(w, s) ||
+        !check_failover(w, s))
         return false;
     for (uint32_t i = 0; i < s->setting_count; i++) {
         struct sl_config config;
@@ -306,7 +313,7 @@ bool sim_settings_finish(struct sim_words *w, struct sim_scenario *s)
         if (s->settings[i].who.kind == SIM_PICK_ALL)
             continue;
         sim_settings_of_node(s, node, &config);
-        if (!check(w, s, node, &config))
+        if (!check_config(w, s, node, &config))
             return false;
     }
     return true;
@@ -321,13 +328,14 @@ uint64_t sim_settle_ns(const struct sim_scenario *s)
                           c->probe_helper_rounds * c->probe_helper_wait_ns;
     /* If its accuser has crashed too, the other nodes' later probes decide. */
     uint64_t decided_ns = 2 * c->suspicion_max_ns + c->spread_ns;
-    /* Both sides of a cut hold the other dead. Each tries to reconnect within one interval, and
-     * again if the answer still finds it under suspicion. */
+    /*
+     * After a partition, each side considers the other dead. Allow two reconnect attempts, because
+     * the first may find the peer still under suspicion.
+     */
     uint64_t met_ns = 2 * c->reconnect_interval_ns;
-    /* A joiner may have just begun its longest wait. */
+    /* A joining node may have just started its longest backoff. */
     uint64_t joined_ns = c->join_retry_max_ns;
-    /* Repair fixes what spreading has missed: a difference, a refutation, and news that these
-     * bring. */
+    /* Allow three anti-entropy rounds: for a difference, its refutation and resulting updates. */
     uint64_t repaired_ns = 3 * (c->repair_delay_ns + c->spread_ns);
     return accused_ns + decided_ns + met_ns + joined_ns + repaired_ns;
 }

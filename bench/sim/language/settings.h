@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The lines "set KEY VALUE": the nodes' configuration. The order of the lines does not matter. */
+/* Builds node configurations from `set KEY VALUE` statements. */
 #include "bench/sim/language/words.h"
 
 __BEGIN_DECLS
@@ -15,11 +15,11 @@ void sim_settings_of_node(const struct sim_scenario *scenario, uint32_t node,
 /* How long views may differ after the last fault. */
 uint64_t sim_settle_ns(const struct sim_scenario *scenario);
 
-/* NULL: the node has no fast neighbors. */
+/* Return the node's fast probe configuration, or NULL if it has none. */
 const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenario *scenario,
                                                          uint32_t node);
 
-/* After the last line: makes the configuration, or refuses it and names the line at fault. */
+/* Build and validate the configuration after parsing. On error, report the offending line. */
 bool sim_settings_finish(struct sim_words *words, struct sim_scenario *scenario);
 
 __END_DECLS

@@ -45,7 +45,7 @@ bool sim_refuse(struct sim_words *w, const char *format, ...)
     if (at >= 0 && (size_t)at < w->why_bytes)
         vsnprintf(w->why + at, w->why_bytes - (size_t)at, format, arguments);
     va_end(arguments);
-    for (char *c = w->why; *c != '\0'; c++) { /* the file's bytes might control a terminal */
+    for (char *c = w->why; *c != '\0'; c++) { /* keep escape sequences off the terminal */
         if (iscntrl((unsigned char)*c))
             *c = '?';
     }
@@ -104,18 +104,18 @@ bool sim_take_number(struct sim_words *w, const char *expected, uint64_t *value)
     return sim_refuse(w, "'%s', expected %s", word, expected);
 }
 
-bool sim_take_u32(struct sim_words *w, const char *expected, uint64_t most, uint32_t *value)
+bool sim_take_u32(struct sim_words *w, const char *expected, uint64_t max, uint32_t *value)
 {
     uint64_t number;
     if (!sim_take_number(w, expected, &number))
         return false;
     *value = (uint32_t)number;
-    return number <= most || sim_refuse(w, "%llu, expected at most %llu",
-                                        (unsigned long long)number, (unsigned long long)most);
+    return number <= max || sim_refuse(w, "%llu, expected at most %llu", (unsigned long long)number,
+                                       (unsigned long long)max);
 }
 
-static bool scaled(const char *word, const char *const *units, const uint64_t *factors,
-                   uint64_t *value)
+static bool parse_with_unit(const char *word, const char *const *units, const uint64_t *factors,
+                            uint64_t *value)
 {
     const char *rest;
     if (!sim_word_digits(word, value, &rest))
@@ -127,17 +127,17 @@ static bool scaled(const char *word, const char *const *units, const uint64_t *f
     return false;
 }
 
-static bool duration(const char *word, uint64_t *ns)
+static bool parse_duration(const char *word, uint64_t *ns)
 {
     static const char *const units[] = {"us", "ms", "s", "m", "h", NULL};
     static const uint64_t factors[] = {1000, 1000000, 1000000000, 60000000000, 3600000000000};
-    return scaled(word, units, factors, ns) && *ns <= 1000 * factors[4];
+    return parse_with_unit(word, units, factors, ns) && *ns <= 1000 * factors[4];
 }
 
 static bool next_is_duration(const struct sim_words *w)
 {
     uint64_t ns;
-    return !sim_at_end(w) && duration(w->words[w->next], &ns);
+    return !sim_at_end(w) && parse_duration(w->words[w->next], &ns);
 }
 
 bool sim_take_duration(struct sim_words *w, uint64_t *ns)
@@ -146,7 +146,7 @@ bool sim_take_duration(struct sim_words *w, uint64_t *ns)
     const char *word = sim_take(w, expected);
     if (word == NULL)
         return false;
-    if (duration(word, ns))
+    if (parse_duration(word, ns))
         return true;
     return sim_refuse(w, "'%s', expected %s", word, expected);
 }
@@ -159,13 +159,13 @@ bool sim_take_bytes(struct sim_words *w, uint64_t *bytes)
     const char *word = sim_take(w, expected);
     if (word == NULL)
         return false;
-    if (scaled(word, units, factors, bytes))
+    if (parse_with_unit(word, units, factors, bytes))
         return true;
     return sim_refuse(w, "'%s', expected %s", word, expected);
 }
 
-/* "12", "0.5", "0.0001" before the sign */
-static bool word_share(const char *word, uint32_t *millionths)
+/* Parse a percentage with up to four decimal places, such as "0.5%". */
+static bool parse_percentage(const char *word, uint32_t *millionths)
 {
     uint64_t value;
     const char *rest;
@@ -188,7 +188,7 @@ bool sim_take_share(struct sim_words *w, uint32_t *millionths)
     const char *word = sim_take(w, expected);
     if (word == NULL)
         return false;
-    return word_share(word, millionths) || sim_refuse(w, "'%s', expected %s", word, expected);
+    return parse_percentage(word, millionths) || sim_refuse(w, "'%s', expected %s", word, expected);
 }
 
 bool sim_take_end(struct sim_words *w)
@@ -196,7 +196,7 @@ bool sim_take_end(struct sim_words *w)
     return sim_at_end(w) || sim_refuse(w, "'%s', expected the end of the line", w->words[w->next]);
 }
 
-/* ---- words that name nodes ---- */
+/* ---- node selectors ---- */
 
 #define FIXED "n7, n3-n10, n1,n5-n9, zone NAME, all, all but n7"
 #define NODES                                                                              \
@@ -221,12 +221,12 @@ bool sim_take_zone(struct sim_words *w, const struct sim_scenario *s, uint32_t *
            sim_refuse(w, "'%s' is no zone, expected one of the zones declared above", word);
 }
 
-static struct sim_pick nodes_of(const struct sim_scenario *s, uint32_t zone)
+static struct sim_pick zone_nodes(const struct sim_scenario *s, uint32_t zone)
 {
     return sim_pick_range(s->zones[zone].first, s->zones[zone].first + s->zones[zone].count - 1);
 }
 
-static bool node_number(const char *word, const char **rest, uint32_t *node)
+static bool parse_node_number(const char *word, const char **rest, uint32_t *node)
 {
     uint64_t number;
     if (*word != 'n' || !sim_word_digits(word + 1, &number, rest) || number == 0 ||
@@ -236,25 +236,26 @@ static bool node_number(const char *word, const char **rest, uint32_t *node)
     return true;
 }
 
-/* "n3-n10" of "n3-n10,n12" */
-static bool range(const char *word, const char **rest, struct sim_range *r)
+/* Parse one element of a node list, such as "n3-n10". */
+static bool parse_range(const char *word, const char **rest, struct sim_range *r)
 {
-    if (!node_number(word, rest, &r->first))
+    if (!parse_node_number(word, rest, &r->first))
         return false;
     r->last = r->first;
-    if (**rest == '-' && !node_number(*rest + 1, rest, &r->last))
+    if (**rest == '-' && !parse_node_number(*rest + 1, rest, &r->last))
         return false;
     return r->last >= r->first;
 }
 
-static bool ranges(const char *word, struct sim_pick *who)
+static bool parse_range_list(const char *word, struct sim_pick *selector)
 {
     const char *rest = word;
-    *who = (struct sim_pick){.kind = SIM_PICK_RANGES};
+    *selector = (struct sim_pick){.kind = SIM_PICK_RANGES};
     for (;;) {
-        if (who->count == SIM_RANGES_MAX || !range(rest, &rest, &who->ranges[who->count]))
+        if (selector->count == SIM_RANGES_MAX ||
+            !parse_range(rest, &rest, &selector->ranges[selector->count]))
             return false;
-        who->count++;
+        selector->count++;
         if (*rest == '\0')
             return true;
         if (*rest++ != ',')
@@ -262,99 +263,103 @@ static bool ranges(const char *word, struct sim_pick *who)
     }
 }
 
-static bool exist(struct sim_words *w, const struct sim_scenario *s, const struct sim_pick *who)
+static bool check_ranges(struct sim_words *w, const struct sim_scenario *s,
+                         const struct sim_pick *selector)
 {
-    for (uint32_t i = 0; i < who->count; i++) {
-        if (who->ranges[i].last >= s->node_count)
-            return sim_refuse(w, "n%u does not exist, expected n1 to n%u", who->ranges[i].last + 1,
-                              s->node_count);
+    for (uint32_t i = 0; i < selector->count; i++) {
+        if (selector->ranges[i].last >= s->node_count)
+            return sim_refuse(w, "n%u does not exist, expected n1 to n%u",
+                              selector->ranges[i].last + 1, s->node_count);
         for (uint32_t j = 0; j < i; j++) {
-            if (who->ranges[i].first <= who->ranges[j].last &&
-                who->ranges[j].first <= who->ranges[i].last)
+            if (selector->ranges[i].first <= selector->ranges[j].last &&
+                selector->ranges[j].first <= selector->ranges[i].last)
                 return sim_refuse(w, "a list with n%u twice, expected each node once",
-                                  (who->ranges[i].first > who->ranges[j].first
-                                       ? who->ranges[i].first
-                                       : who->ranges[j].first) +
+                                  (selector->ranges[i].first > selector->ranges[j].first
+                                       ? selector->ranges[i].first
+                                       : selector->ranges[j].first) +
                                       1);
         }
     }
     return true;
 }
 
-/* All but a list: the nodes before, between and after its parts. */
-static bool complement(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *who)
+/* Replace a list of ranges with its complement, for "all but". */
+static bool invert_ranges(struct sim_words *w, const struct sim_scenario *s,
+                          struct sim_pick *selector)
 {
     struct sim_pick all = {.kind = SIM_PICK_RANGES};
     for (uint32_t node = 0; node < s->node_count;) {
         uint32_t first = node;
-        bool in = sim_pick_has(who, first);
-        while (node < s->node_count && sim_pick_has(who, node) == in)
+        bool in = sim_pick_has(selector, first);
+        while (node < s->node_count && sim_pick_has(selector, node) == in)
             node++;
         if (!in)
             all.ranges[all.count++] = (struct sim_range){first, node - 1};
     }
-    *who = all;
+    *selector = all;
     return all.count > 0 || sim_refuse(w, "all but all nodes, of which there are none; expected "
                                           "fewer nodes behind 'but'");
 }
 
-/* Nodes that stay the same for the whole run. */
-static bool fixed(struct sim_words *w, const struct sim_scenario *s, const char *word,
-                  struct sim_pick *who, bool *good)
+/* Return true if the word starts a fixed selector. *good reports whether that is valid. */
+static bool match_fixed_selector(struct sim_words *w, const struct sim_scenario *s,
+                                 const char *word, struct sim_pick *selector, bool *good)
 {
     uint32_t zone;
     *good = true;
     if (strcmp(word, "zone") == 0) {
         *good = sim_take_zone(w, s, &zone);
         if (*good)
-            *who = nodes_of(s, zone);
+            *selector = zone_nodes(s, zone);
         return true;
     }
-    if (!ranges(word, who))
+    if (!parse_range_list(word, selector))
         return false;
-    *good = exist(w, s, who);
+    *good = check_ranges(w, s, selector);
     return true;
 }
 
-static bool named(const struct sim_scenario *s, const char *word, struct sim_pick *who)
+static bool match_named_selector(const struct sim_scenario *s, const char *word,
+                                 struct sim_pick *selector)
 {
-    *who = (struct sim_pick){.kind = SIM_PICK_NAMED};
-    for (; who->number < s->name_count; who->number++) {
-        if (strcmp(s->names[who->number].text, word) == 0)
+    *selector = (struct sim_pick){.kind = SIM_PICK_NAMED};
+    for (; selector->number < s->name_count; selector->number++) {
+        if (strcmp(s->names[selector->number].text, word) == 0)
             return true;
     }
     return false;
 }
 
-static bool happened(const char *word, struct sim_pick *who)
+static bool match_state_selector(const char *word, struct sim_pick *selector)
 {
     bool crashed = strcmp(word, "crashed") == 0;
-    *who = (struct sim_pick){.kind = crashed ? SIM_PICK_CRASHED : SIM_PICK_LEAVERS};
+    *selector = (struct sim_pick){.kind = crashed ? SIM_PICK_CRASHED : SIM_PICK_LEAVERS};
     if (strcmp(word, "owners") == 0)
-        who->kind = SIM_PICK_OWNERS;
-    return who->kind != SIM_PICK_LEAVERS || strcmp(word, "leavers") == 0;
+        selector->kind = SIM_PICK_OWNERS;
+    return selector->kind != SIM_PICK_LEAVERS || strcmp(word, "leavers") == 0;
 }
 
-static bool drawn(struct sim_words *w, const char *word, struct sim_pick *who, bool *good)
+static bool match_random_selector(struct sim_words *w, const char *word, struct sim_pick *selector,
+                                  bool *good)
 {
     uint64_t count;
     const char *rest;
     *good = true;
-    *who = (struct sim_pick){.kind = SIM_PICK_SHARE};
-    if (word_share(word, &who->number))
+    *selector = (struct sim_pick){.kind = SIM_PICK_SHARE};
+    if (parse_percentage(word, &selector->number))
         return true;
     if (!sim_word_digits(word, &count, &rest) || *rest != '\0' || count == 0 ||
         count > SIM_NODES_MAX)
         return false;
-    *who = (struct sim_pick){.kind = SIM_PICK_COUNT, .number = (uint32_t)count};
+    *selector = (struct sim_pick){.kind = SIM_PICK_COUNT, .number = (uint32_t)count};
     *good = sim_accept(w, "node") || sim_take_keyword(w, "nodes");
     return true;
 }
 
-enum sorts { FIXED_ONES = 0, NAMED_ONES = 1, HAPPENED_ONES = 2, DRAWN_ONES = 4 };
+enum allowed { ALLOW_FIXED = 0, ALLOW_NAMED = 1, ALLOW_STATE = 2, ALLOW_RANDOM = 4 };
 
-static bool take_nodes(struct sim_words *w, const struct sim_scenario *s, uint32_t sorts,
-                       const char *expected, struct sim_pick *who)
+static bool parse_selector(struct sim_words *w, const struct sim_scenario *s, uint32_t allowed,
+                           const char *expected, struct sim_pick *selector)
 {
     bool good;
     const char *word = sim_take(w, expected);
@@ -362,70 +367,69 @@ static bool take_nodes(struct sim_words *w, const struct sim_scenario *s, uint32
         return false;
     bool all = strcmp(word, "all") == 0, but = all && sim_accept(w, "but");
     if (all && !but) {
-        *who = sim_pick_range(0, s->node_count - 1);
+        *selector = sim_pick_range(0, s->node_count - 1);
         return true;
     }
     if (but && (word = sim_take(w, "the nodes that are left out")) == NULL)
         return false;
-    if (fixed(w, s, word, who, &good))
-        return good && (!but || complement(w, s, who));
-    if (((sorts & NAMED_ONES) != 0 && named(s, word, who)) ||
-        ((sorts & HAPPENED_ONES) != 0 && happened(word, who))) {
-        who->but = but;
+    if (match_fixed_selector(w, s, word, selector, &good))
+        return good && (!but || invert_ranges(w, s, selector));
+    if (((allowed & ALLOW_NAMED) != 0 && match_named_selector(s, word, selector)) ||
+        ((allowed & ALLOW_STATE) != 0 && match_state_selector(word, selector))) {
+        selector->but = but;
         return true;
     }
-    if ((sorts & DRAWN_ONES) != 0 && !but && drawn(w, word, who, &good))
+    if ((allowed & ALLOW_RANDOM) != 0 && !but && match_random_selector(w, word, selector, &good))
         return good;
     return sim_refuse(w, "'%s', expected %s", word, expected);
 }
 
-bool sim_take_range(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *who)
+bool sim_take_range(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *selector)
 {
-    return take_nodes(w, s, FIXED_ONES, FIXED, who);
+    return parse_selector(w, s, ALLOW_FIXED, FIXED, selector);
 }
 
 bool sim_take_node(struct sim_words *w, const struct sim_scenario *s, const char *expected,
                    uint32_t *node)
 {
-    struct sim_pick who;
-    if (!sim_take_range(w, s, &who))
+    struct sim_pick selector;
+    if (!sim_take_range(w, s, &selector))
         return false;
-    *node = who.ranges[0].first;
-    return (who.count == 1 && who.ranges[0].last == *node) ||
+    *node = selector.ranges[0].first;
+    return (selector.count == 1 && selector.ranges[0].last == *node) ||
            sim_refuse(w, "several nodes, expected %s", expected);
 }
 
-bool sim_take_set(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *who)
+bool sim_take_set(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *selector)
 {
-    return take_nodes(w, s, NAMED_ONES, FIXED " or a pick's name", who);
+    return parse_selector(w, s, ALLOW_NAMED, FIXED " or a pick's name", selector);
 }
 
-bool sim_take_who(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *who)
+bool sim_take_who(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *selector)
 {
-    return take_nodes(w, s, NAMED_ONES | HAPPENED_ONES | DRAWN_ONES, NODES, who);
+    return parse_selector(w, s, ALLOW_NAMED | ALLOW_STATE | ALLOW_RANDOM, NODES, selector);
 }
 
 bool sim_word_is_nodes(const char *word)
 {
     static const char *const words[] = {"all", "but", "crashed", "leavers", "owners", "zone", "->"};
-    struct sim_pick who;
+    struct sim_pick selector;
     uint32_t share;
     for (size_t i = 0; i < SL_COUNT_OF(words); i++) {
         if (strcmp(word, words[i]) == 0)
             return true;
     }
-    return ranges(word, &who) || word_share(word, &share) ||
+    return parse_range_list(word, &selector) || parse_percentage(word, &share) ||
            strspn(word, "0123456789") == strlen(word);
 }
 
-/* One of the two sides. */
-static bool take_side(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *who)
+static bool parse_side(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *selector)
 {
     uint32_t zone;
     if (sim_at_end(w) || !find_zone(s, w->words[w->next], &zone))
-        return sim_take_who(w, s, who);
+        return sim_take_who(w, s, selector);
     w->next++;
-    *who = nodes_of(s, zone);
+    *selector = zone_nodes(s, zone);
     return true;
 }
 
@@ -434,10 +438,10 @@ bool sim_take_between(struct sim_words *w, const struct sim_scenario *s, struct 
     a->a = a->b = (struct sim_pick){.kind = SIM_PICK_ALL};
     if (sim_at_end(w) || next_is_duration(w))
         return true;
-    if (!take_side(w, s, &a->a))
+    if (!parse_side(w, s, &a->a))
         return false;
     a->one_way = sim_accept(w, "->");
     if (!a->one_way && (sim_at_end(w) || next_is_duration(w)))
         return true;
-    return take_side(w, s, &a->b);
+    return parse_side(w, s, &a->b);
 }

@@ -5,7 +5,8 @@
 #include "lib/api/macros.h"
 #include "lib/wire/frame.h"
 
-static bool counts(const struct sim_world *w, const uint8_t *frame, uint32_t length_bytes)
+static bool is_measured_frame(const struct sim_world *w, const uint8_t *frame,
+                              uint32_t length_bytes)
 {
     if (w->now_ns >= w->copies.until_ns || length_bytes <= SL_HEADER_BYTES)
         return false;
@@ -23,13 +24,13 @@ void sim_copies_written(struct sim_world *w)
 
 void sim_copies_sent(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes)
 {
-    if (counts(node->world, frame, length_bytes))
+    if (is_measured_frame(node->world, frame, length_bytes))
         node->state_sent_bytes += length_bytes;
 }
 
 void sim_copies_received(struct sim_world *w, const uint8_t *frame, uint32_t length_bytes)
 {
-    if (counts(w, frame, length_bytes))
+    if (is_measured_frame(w, frame, length_bytes))
         w->copies.received_bytes += length_bytes;
 }
 
@@ -39,21 +40,21 @@ void sim_copies_taken(struct sim_world *w, uint32_t record_bytes)
         w->copies.new_bytes += record_bytes;
 }
 
-static uint64_t ratio(uint64_t value, uint64_t to)
+static uint64_t ratio_ppm(uint64_t value, uint64_t to)
 {
     return to == 0 ? 0 : (uint64_t)((unsigned __int128)value * SIM_MILLION / to);
 }
 
 void sim_copies_finish(struct sim_world *w)
 {
-    uint64_t most = 0, sum = 0, senders = 0;
+    uint64_t max = 0, sum = 0, senders = 0;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         const uint64_t bytes = w->nodes[i].state_sent_bytes;
-        most = bytes > most ? bytes : most;
+        max = bytes > max ? bytes : max;
         sum += bytes;
         senders += bytes != 0;
     }
     w->metrics.values[SIM_METRIC_state_copies] =
-        ratio(w->copies.received_bytes, w->copies.new_bytes);
-    w->metrics.values[SIM_METRIC_state_busiest] = ratio(most * senders, sum);
+        ratio_ppm(w->copies.received_bytes, w->copies.new_bytes);
+    w->metrics.values[SIM_METRIC_state_busiest] = ratio_ppm(max * senders, sum);
 }

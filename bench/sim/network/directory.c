@@ -43,7 +43,7 @@ static int compare_ids(const void *a, const void *b, void *entries)
     return x < y ? -1 : x > y;
 }
 
-static bool allocate(struct sim_directory *d)
+static bool alloc_tables(struct sim_directory *d)
 {
     uint32_t cells = 16;
     while (cells < 2 * d->count)
@@ -56,9 +56,9 @@ static bool allocate(struct sim_directory *d)
     return d->entries != NULL && d->index != NULL && d->by_id != NULL && d->colds != NULL;
 }
 
-/* `named` is the node whose name this node has. */
-static void enter(struct sim_directory *d, uint32_t node, uint32_t named, const char *zone,
-                  bool has_planes, uint8_t **at)
+/* `named` is the index from which the name is derived. It differs from `node` for a duplicate. */
+static void add_entry(struct sim_directory *d, uint32_t node, uint32_t named, const char *zone,
+                      bool has_planes, uint8_t **at)
 {
     const struct sl_endpoint second = sim_second_endpoint_of(node, 0);
     char fields[SL_FIELDS_BYTES_MAX];
@@ -83,8 +83,9 @@ static void enter(struct sim_directory *d, uint32_t node, uint32_t named, const 
     d->index[cell] = (struct sim_index_cell){entry->id, node + 1};
 }
 
-/* Links the node with its namesake. Returns the node whose name it has. */
-static uint32_t link_namesakes(struct sim_directory *d, const struct sim_scenario *s, uint32_t node)
+/* Link two nodes that share a name. Return the index from which the node's name is derived. */
+static uint32_t link_duplicate_name(struct sim_directory *d, const struct sim_scenario *s,
+                                    uint32_t node)
 {
     d->entries[node].namesake = SIM_NODE_NONE;
     for (uint32_t i = 0; i < s->shared_count; i++) {
@@ -102,14 +103,14 @@ bool sim_directory_create(struct sim_directory *d, const struct sim_scenario *s)
     memset(d, 0, sizeof(*d));
     d->count = s->node_count;
     d->cluster = sl_cluster_from_name(s->options.config.cluster_name);
-    if (!allocate(d))
+    if (!alloc_tables(d))
         return false;
     uint8_t *at = d->colds;
     for (uint32_t z = 0; z < s->zone_count; z++) {
         const struct sim_zone *zone = &s->zones[z];
         for (uint32_t node = zone->first; node < zone->first + zone->count; node++) {
-            enter(d, node, link_namesakes(d, s, node), zone->name, sim_pick_has(&s->planes, node),
-                  &at);
+            add_entry(d, node, link_duplicate_name(d, s, node), zone->name,
+                      sim_pick_has(&s->planes, node), &at);
             d->entries[node].zone = z;
             d->by_id[node] = node;
         }

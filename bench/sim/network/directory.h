@@ -18,7 +18,7 @@ struct sim_entry {
 /* The index has ids and nodes side by side, so that a look-up is one load. */
 struct sim_index_cell {
     uint64_t id;
-    uint32_t node; /* 1 + node; 0 = none */
+    uint32_t node; /* node index + 1, or 0 if the cell is empty */
 };
 
 struct sim_directory {
@@ -33,7 +33,7 @@ struct sim_directory {
 
 #define SIM_NODE_NONE UINT32_MAX
 
-/* false: no memory */
+/* Return false if out of memory. */
 bool sim_directory_create(struct sim_directory *directory, const struct sim_scenario *scenario);
 void sim_directory_destroy(struct sim_directory *directory);
 
@@ -46,10 +46,10 @@ const struct sl_cold *sim_directory_cold(void *directory, uint64_t id); /* a sl_
 struct sl_endpoint sim_endpoint_of(uint32_t node, uint8_t moves);
 /* Returns its address in plane b. */
 struct sl_endpoint sim_second_endpoint_of(uint32_t node, uint8_t moves);
-/* SIM_NODE_NONE if no node can have the address; *moves: after how many moves the node has it. */
+/* Decode an address into a node index and a move count. Return SIM_NODE_NONE if it is invalid. */
 uint32_t sim_node_at(const struct sl_endpoint *endpoint, uint8_t *moves);
 
-/* The id by which a node outside the cluster accuses. */
+/* Return the sender ID for forged frames from outside the cluster. */
 uint64_t sim_stranger_id(const struct sim_directory *directory);
 
 __END_DECLS

@@ -11,7 +11,7 @@
 
 #define PPM 1000000u
 
-/* Later times count as never. */
+/* Deadlines further away than this are treated as infinite. */
 #define FAR_NS (1ull << 60)
 
 uint64_t sim_node_now_ns(const struct sim_node *node)
@@ -85,7 +85,7 @@ void sim_node_move(struct sim_node *node, uint32_t zone)
     node->next_zone = zone != SIM_SAME_ZONE ? zone : now;
 }
 
-/* After 256 moves it has its first address again. */
+/* The move count is one byte of the address, so it wraps after 256 moves. */
 void sim_node_settle(struct sim_node *node)
 {
     node->is_misadvertised = node->misadvertises_next;
@@ -97,7 +97,7 @@ void sim_node_settle(struct sim_node *node)
     node->world->directory.entries[node->number].zone = node->next_zone;
 }
 
-/* ---- a node's traffic: the run's figures, and the check of its byte caps ---- */
+/* ---- bandwidth accounting ---- */
 
 void sim_node_is_young_until(struct sim_node *node, uint64_t until_ns)
 {
@@ -109,12 +109,12 @@ void sim_node_has_joined(struct sim_node *node)
 {
     const struct sl_config *c = &node->world->scenario->options.config;
     node->joined_ns = node->world->now_ns;
-    /* A second that began under the joiner's cap is judged by it. */
+    /* Keep the join limit until the one-second window no longer includes join traffic. */
     node->young_until_ns = node->joined_ns + SL_SECOND_NS;
     sim_node_is_young_until(node, node->born_ns + c->join_grace_ns + SL_SECOND_NS);
 }
 
-static uint64_t cap_of(const struct sim_node *node)
+static uint64_t current_bandwidth_limit(const struct sim_node *node)
 {
     const struct sl_config *c = &node->world->scenario->options.config;
     if (node->is_seed)
@@ -125,39 +125,42 @@ static uint64_t cap_of(const struct sim_node *node)
                : c->bandwidth_limit;
 }
 
-static void check_mean(struct sim_node *node, uint32_t bytes)
+static void check_mean_bandwidth(struct sim_node *node, uint32_t bytes)
 {
     struct sim_world *w = node->world;
-    const uint64_t usual = w->scenario->options.config.bandwidth_limit, cap = cap_of(node);
+    const uint64_t usual = w->scenario->options.config.bandwidth_limit,
+                   cap = current_bandwidth_limit(node);
     const uint32_t counted = cap > usual ? (uint32_t)(bytes * usual / cap) : bytes;
     const uint64_t sum = sim_second_add(&node->mean, w->now_ns / SIM_MEAN_SECONDS, counted);
     sim_check_mean_bytes(&w->invariants, sim_world_ns(w), node->number, sum / SIM_MEAN_SECONDS,
                          usual);
 }
 
-void sim_node_meter(struct sim_node *node, uint32_t bytes, bool is_refused)
+void sim_node_meter(struct sim_node *node, uint32_t bytes, bool is_exempt)
 {
     struct sim_world *w = node->world;
-    uint64_t *most = &w->metrics.values[SIM_METRIC_bytes_per_node_1s];
+    uint64_t *max = &w->metrics.values[SIM_METRIC_bytes_per_node_1s];
     uint64_t sum = sim_second_add(&node->meter, w->now_ns, bytes);
     w->bytes += bytes;
     w->packets++;
-    if (sum > *most)
-        *most = sum;
-    sum -= sim_second_add(&node->refused, w->now_ns, is_refused ? bytes : 0);
+    if (sum > *max)
+        *max = sum;
+    sum -= sim_second_add(&node->refused, w->now_ns, is_exempt ? bytes : 0);
     if (node->is_adversary)
         return;
-    sim_check_bytes(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
-    if (!is_refused)
-        check_mean(node, bytes);
+    sim_check_bytes(&w->invariants, sim_world_ns(w), node->number, sum,
+                    current_bandwidth_limit(node));
+    if (!is_exempt)
+        check_mean_bandwidth(node, bytes);
 }
 
 void sim_node_meter_down(struct sim_node *node, uint32_t bytes)
 {
     struct sim_world *w = node->world;
-    uint64_t *most = &w->metrics.values[SIM_METRIC_bytes_to_down_1s];
+    uint64_t *max = &w->metrics.values[SIM_METRIC_bytes_to_down_1s];
     uint64_t sum = sim_second_add(&node->meter, w->now_ns, bytes);
-    if (sum > *most)
-        *most = sum;
-    sim_check_bytes_down(&w->invariants, sim_world_ns(w), node->number, sum, cap_of(node));
+    if (sum > *max)
+        *max = sum;
+    sim_check_bytes_down(&w->invariants, sim_world_ns(w), node->number, sum,
+                         current_bandwidth_limit(node));
 }

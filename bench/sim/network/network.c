@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* ---- places: sets of nodes that the network treats alike ---- */
+/* ---- segments ---- */
 
 bool sim_places_create(struct sim_places *p, const uint32_t *zone_of_node, uint32_t node_count,
                        uint32_t zone_count)
@@ -32,50 +32,52 @@ void sim_places_destroy(struct sim_places *p)
     memset(p, 0, sizeof(*p));
 }
 
-/* ---- a fault splits places ---- */
+/* ---- splitting segments ---- */
 
-static void make_room(struct sim_places *p, uint32_t count)
+static void grow_segments(struct sim_places *p, uint32_t count)
 {
-    uint32_t room = p->room;
-    while (room < count)
-        room *= 2;
-    if (room == p->room)
+    uint32_t capacity = p->room;
+    while (capacity < count)
+        capacity *= 2;
+    if (capacity == p->room)
         return;
-    struct sim_way *ways = calloc((size_t)room * room, sizeof(*ways));
-    p->zones = realloc(p->zones, room * sizeof(*p->zones));
-    if (ways == NULL || p->zones == NULL)
+    struct sim_way *paths = calloc((size_t)capacity * capacity, sizeof(*paths));
+    p->zones = realloc(p->zones, capacity * sizeof(*p->zones));
+    if (paths == NULL || p->zones == NULL)
         errx(1, "out of memory for %u sets of nodes with faults of their own", count);
     for (uint32_t from = 0; from < p->count; from++)
-        memcpy(&ways[from * room], &p->ways[from * p->room], p->count * sizeof(*ways));
+        memcpy(&paths[from * capacity], &p->ways[from * p->room], p->count * sizeof(*paths));
     free(p->ways);
-    p->ways = ways;
-    p->room = room;
+    p->ways = paths;
+    p->room = capacity;
 }
 
-/* Adds a place that is like the given one. Returns its number. */
-static uint32_t add_like(struct sim_places *p, uint32_t place)
+/* Add a segment with the same paths as an existing one, and return its index. */
+static uint32_t clone_segment(struct sim_places *p, uint32_t segment)
 {
     uint32_t added = p->count++;
-    p->zones[added] = p->zones[place];
+    p->zones[added] = p->zones[segment];
     for (uint32_t other = 0; other < added; other++) {
-        *sim_places_way(p, added, other) = *sim_places_way(p, place, other);
-        *sim_places_way(p, other, added) = *sim_places_way(p, other, place);
+        *sim_places_way(p, added, other) = *sim_places_way(p, segment, other);
+        *sim_places_way(p, other, added) = *sim_places_way(p, other, segment);
     }
-    *sim_places_way(p, added, added) = *sim_places_way(p, place, place);
+    *sim_places_way(p, added, added) = *sim_places_way(p, segment, segment);
     return added;
 }
 
-/* Marks each place: 1 has only nodes of the set, 2 only others, 3 both. Returns the number of those
- * with both. */
-static uint32_t find_both(const struct sim_places *p, const uint8_t *set,
-                          uint8_t has[SIM_PLACES_MAX])
+/*
+ * Classify each segment as inside the set (1), outside it (2) or mixed (3). Return the number of
+ * mixed segments.
+ */
+static uint32_t count_mixed_segments(const struct sim_places *p, const uint8_t *set,
+                                     uint8_t has[SIM_PLACES_MAX])
 {
     uint32_t both = 0;
     memset(has, 0, SIM_PLACES_MAX);
     for (uint32_t node = 0; node < p->node_count; node++)
         has[p->of_node[node]] |= set[node] != 0 ? 1 : 2;
-    for (uint32_t place = 0; place < p->count; place++)
-        both += has[place] == 3;
+    for (uint32_t segment = 0; segment < p->count; segment++)
+        both += has[segment] == 3;
     return both;
 }
 
@@ -83,27 +85,27 @@ void sim_places_split(struct sim_places *p, const uint8_t *set)
 {
     uint8_t has[SIM_PLACES_MAX];
     uint32_t parts[SIM_PLACES_MAX], before;
-    uint32_t both = find_both(p, set, has);
+    uint32_t both = count_mixed_segments(p, set, has);
     if (p->count + both > SIM_PLACES_MAX) {
         sim_places_join(p);
-        both = find_both(p, set, has);
+        both = count_mixed_segments(p, set, has);
     }
     if (p->count + both > SIM_PLACES_MAX)
         errx(1, "more than %d sets of nodes with faults of their own", SIM_PLACES_MAX);
-    make_room(p, p->count + both);
+    grow_segments(p, p->count + both);
     before = p->count;
-    for (uint32_t place = 0; place < before; place++)
-        parts[place] = has[place] == 3 ? add_like(p, place) : place;
+    for (uint32_t segment = 0; segment < before; segment++)
+        parts[segment] = has[segment] == 3 ? clone_segment(p, segment) : segment;
     for (uint32_t node = 0; node < p->node_count; node++) {
         if (set[node] != 0)
             p->of_node[node] = (uint16_t)parts[p->of_node[node]];
     }
 }
 
-/* ---- places that are alike again are joined ---- */
+/* ---- merging segments ---- */
 
-/* A cut that has ended does not make two ways differ. */
-static bool is_alike(const struct sim_way *a, const struct sim_way *b)
+/* Compare current conditions only, ignoring the times of past partitions. */
+static bool paths_equal(const struct sim_way *a, const struct sim_way *b)
 {
     return a->delay_ns == b->delay_ns && a->jitter_ns == b->jitter_ns && a->loss == b->loss &&
            a->burst == b->burst && (a->burst == 0 || a->burst_ns == b->burst_ns) &&
@@ -111,23 +113,24 @@ static bool is_alike(const struct sim_way *a, const struct sim_way *b)
            a->flows == b->flows;
 }
 
-static bool are_alike(const struct sim_places *p, uint32_t a, uint32_t b)
+static bool can_merge_segments(const struct sim_places *p, uint32_t a, uint32_t b)
 {
     const struct sim_way *within = sim_places_way(p, a, a);
-    if (p->zones[a] != p->zones[b] || !is_alike(within, sim_places_way(p, b, b)) ||
-        !is_alike(within, sim_places_way(p, a, b)) || !is_alike(within, sim_places_way(p, b, a)))
+    if (p->zones[a] != p->zones[b] || !paths_equal(within, sim_places_way(p, b, b)) ||
+        !paths_equal(within, sim_places_way(p, a, b)) ||
+        !paths_equal(within, sim_places_way(p, b, a)))
         return false;
     for (uint32_t c = 0; c < p->count; c++) {
         if (c != a && c != b &&
-            (!is_alike(sim_places_way(p, a, c), sim_places_way(p, b, c)) ||
-             !is_alike(sim_places_way(p, c, a), sim_places_way(p, c, b))))
+            (!paths_equal(sim_places_way(p, a, c), sim_places_way(p, b, c)) ||
+             !paths_equal(sim_places_way(p, c, a), sim_places_way(p, c, b))))
             return false;
     }
     return true;
 }
 
-/* Merges the place `gone` into `into`; the last place takes over its number. */
-static void drop(struct sim_places *p, uint32_t gone, uint32_t into)
+/* Merge segment `gone` into `into`, and move the last segment to the freed index. */
+static void merge_segment(struct sim_places *p, uint32_t gone, uint32_t into)
 {
     uint32_t last = --p->count;
     for (uint32_t node = 0; node < p->node_count; node++) {
@@ -145,7 +148,7 @@ static void drop(struct sim_places *p, uint32_t gone, uint32_t into)
         *sim_places_way(p, other, gone) = *sim_places_way(p, other, last);
 }
 
-static void keep_later(struct sim_way *kept, const struct sim_way *gone)
+static void merge_partition_times(struct sim_way *kept, const struct sim_way *gone)
 {
     if (gone->healed_ns > kept->healed_ns)
         kept->healed_ns = gone->healed_ns;
@@ -157,20 +160,20 @@ void sim_places_join(struct sim_places *p)
 {
     for (uint32_t a = 0; a < p->count; a++) {
         for (uint32_t b = a + 1; b < p->count;) {
-            if (!are_alike(p, a, b)) {
+            if (!can_merge_segments(p, a, b)) {
                 b++;
                 continue;
             }
             for (uint32_t c = 0; c < p->count; c++) {
-                keep_later(sim_places_way(p, a, c), sim_places_way(p, b, c));
-                keep_later(sim_places_way(p, c, a), sim_places_way(p, c, b));
+                merge_partition_times(sim_places_way(p, a, c), sim_places_way(p, b, c));
+                merge_partition_times(sim_places_way(p, c, a), sim_places_way(p, c, b));
             }
-            drop(p, b, a);
+            merge_segment(p, b, a);
         }
     }
 }
 
-/* ---- what happens to a packet, and the actions that change it ---- */
+/* ---- packet delivery and network actions ---- */
 
 int sim_network_create(struct sim_network *n, const struct sim_scenario *s, uint64_t seed)
 {
@@ -208,150 +211,152 @@ static bool draw_chance(struct sim_network *n, uint32_t millionths)
     return millionths != 0 && sl_prng_below(&n->prng, SIM_MILLION) < millionths;
 }
 
-static uint64_t draw_delay(struct sim_network *n, const struct sim_way *way)
+static uint64_t draw_delay(struct sim_network *n, const struct sim_way *path)
 {
-    uint64_t delay_ns = way->delay_ns;
-    if (way->jitter_ns != 0)
-        delay_ns += sl_prng_next(&n->prng) % (way->jitter_ns + 1);
+    uint64_t delay_ns = path->delay_ns;
+    if (path->jitter_ns != 0)
+        delay_ns += sl_prng_next(&n->prng) % (path->jitter_ns + 1);
     if (draw_chance(n, n->reorder))
         delay_ns += sl_prng_next(&n->prng) % (n->reorder_ns + 1);
     return delay_ns;
 }
 
-static uint64_t chance_of(uint64_t salt, uint64_t what)
+static uint64_t salted_hash(uint64_t salt, uint64_t what)
 {
     struct sl_prng prng = {salt + what * 0xd1342543de82ef95ull}; /* odd, so no two values collide */
     return sl_prng_next(&prng);
 }
 
-/* Each pair of nodes has its own bursts. Time is divided into windows, and for each window chance
-   decides whether the pair loses everything in it (Gilbert's model: consecutive windows make longer
-   bursts). This needs no state, so 10^8 pairs cost nothing. */
-static bool is_in_burst(const struct sim_network *n, const struct sim_way *way,
+/*
+ * Model burst loss by dividing time into windows, in each of which a pair of nodes loses either all
+ * packets or none. A hash of the pair and the window decides, so no per-pair state is needed.
+ */
+static bool is_in_burst(const struct sim_network *n, const struct sim_way *path,
                         const struct sim_passage *p)
 {
-    if (way->burst == 0)
+    if (path->burst == 0)
         return false;
-    uint64_t pair = chance_of(n->burst_salt, (uint64_t)p->from << 32 | p->to);
-    uint64_t window = (p->now_ns + pair % way->burst_ns) / way->burst_ns;
-    return chance_of(pair, window) % SIM_MILLION < way->burst;
+    uint64_t pair = salted_hash(n->burst_salt, (uint64_t)p->from << 32 | p->to);
+    uint64_t window = (p->now_ns + pair % path->burst_ns) / path->burst_ns;
+    return salted_hash(pair, window) % SIM_MILLION < path->burst;
 }
 
-static bool is_in_lost_flow(const struct sim_network *n, const struct sim_way *way,
+static bool is_in_lost_flow(const struct sim_network *n, const struct sim_way *path,
                             const struct sim_passage *p)
 {
     const uint64_t flow = (uint64_t)p->from << 40 | (uint64_t)p->to << 16 | p->flow << 1 | p->plane;
-    return way->flows != 0 && chance_of(~n->burst_salt, flow) % SIM_MILLION < way->flows;
+    return path->flows != 0 && salted_hash(~n->burst_salt, flow) % SIM_MILLION < path->flows;
 }
 
-static bool is_lost(struct sim_network *n, const struct sim_way *way, const struct sim_passage *p)
+static bool is_lost(struct sim_network *n, const struct sim_way *path, const struct sim_passage *p)
 {
-    /* A damaged frame is lost in any case: a sealed one does not open, an open one fails the UDP
-       checksum. */
-    return draw_chance(n, way->loss) || draw_chance(n, n->corrupt) ||
-           (way->mtu_bytes != 0 && p->length_bytes > way->mtu_bytes) || is_in_burst(n, way, p);
+    /* A corrupt frame counts as lost: it would fail authentication or the UDP checksum. */
+    return draw_chance(n, path->loss) || draw_chance(n, n->corrupt) ||
+           (path->mtu_bytes != 0 && p->length_bytes > path->mtu_bytes) || is_in_burst(n, path, p);
 }
 
 struct sim_fate sim_network_decide(struct sim_network *n, const struct sim_passage *p)
 {
-    struct sim_fate fate = {.copies = 0};
-    const struct sim_way *way = sim_places_between(&n->places, p->from, p->to);
-    if (way->cut || (way->blocked >> p->plane & 1) != 0 || is_in_lost_flow(n, way, p))
-        return fate;
-    if (!is_lost(n, way, p))
-        fate.delay_ns[fate.copies++] = draw_delay(n, way);
+    struct sim_fate delivery = {.copies = 0};
+    const struct sim_way *path = sim_places_between(&n->places, p->from, p->to);
+    if (path->cut || (path->blocked >> p->plane & 1) != 0 || is_in_lost_flow(n, path, p))
+        return delivery;
+    if (!is_lost(n, path, p))
+        delivery.delay_ns[delivery.copies++] = draw_delay(n, path);
     if (draw_chance(n, n->duplicate))
-        fate.delay_ns[fate.copies++] = draw_delay(n, way);
-    fate.comes_again = draw_chance(n, n->replay);
-    if (fate.comes_again)
-        fate.again_ns = n->replay_ns + draw_delay(n, way);
-    return fate;
+        delivery.delay_ns[delivery.copies++] = draw_delay(n, path);
+    delivery.comes_again = draw_chance(n, n->replay);
+    if (delivery.comes_again)
+        delivery.again_ns = n->replay_ns + draw_delay(n, path);
+    return delivery;
 }
 
-static bool is_good(const struct sim_way *way)
+static bool is_path_healthy(const struct sim_way *path)
 {
-    return !way->cut && way->loss == 0 && way->burst == 0 && way->mtu_bytes == 0 && way->flows == 0;
+    return !path->cut && path->loss == 0 && path->burst == 0 && path->mtu_bytes == 0 &&
+           path->flows == 0;
 }
 
 bool sim_network_is_good(const struct sim_network *n, uint32_t a, uint32_t b)
 {
     return n->duplicate == 0 && n->reorder == 0 && n->replay == 0 && n->corrupt == 0 &&
-           is_good(sim_places_between(&n->places, a, b)) &&
-           is_good(sim_places_between(&n->places, b, a));
+           is_path_healthy(sim_places_between(&n->places, a, b)) &&
+           is_path_healthy(sim_places_between(&n->places, b, a));
 }
 
 bool sim_network_is_all_good(const struct sim_network *n)
 {
     for (uint32_t i = 0; i < n->places.count * n->places.count; i++) {
-        struct sim_way way = *sim_places_way(&n->places, i / n->places.count, i % n->places.count);
-        way.loss = way.loss > SIM_MILLION / 100 ? way.loss : 0;
-        if (!is_good(&way) || way.flows != 0 || way.blocked != 0 || way.mtu_bytes != 0)
+        struct sim_way path = *sim_places_way(&n->places, i / n->places.count, i % n->places.count);
+        path.loss = path.loss > SIM_MILLION / 100 ? path.loss : 0;
+        if (!is_path_healthy(&path) || path.flows != 0 || path.blocked != 0 || path.mtu_bytes != 0)
             return false;
     }
     return n->duplicate == 0 && n->reorder == 0 && n->replay == 0 && n->corrupt == 0;
 }
 
-static void change(struct sim_way *way, const struct sim_action *a, uint64_t now_ns)
+static void update_path(struct sim_way *path, const struct sim_action *a, uint64_t now_ns)
 {
     switch (a->verb) {
     case SIM_CUT:
-        way->cut_ns = way->cut ? way->cut_ns : now_ns;
-        way->cut = true;
+        path->cut_ns = path->cut ? path->cut_ns : now_ns;
+        path->cut = true;
         return;
     case SIM_HEAL:
-        way->healed_ns = way->cut ? now_ns : way->healed_ns;
-        way->cut = false;
+        path->healed_ns = path->cut ? now_ns : path->healed_ns;
+        path->cut = false;
         return;
     case SIM_LOSS:
-        way->loss = a->millionths;
+        path->loss = a->millionths;
         return;
     case SIM_FLOWS:
-        way->flows = a->millionths;
+        path->flows = a->millionths;
         return;
     case SIM_BLOCK:
-        way->blocked |= (uint8_t)(1u << a->number);
+        path->blocked |= (uint8_t)(1u << a->number);
         return;
     case SIM_UNBLOCK:
-        way->blocked &= (uint8_t) ~(1u << a->number);
+        path->blocked &= (uint8_t) ~(1u << a->number);
         return;
     case SIM_BURST:
-        way->burst = a->millionths;
-        way->burst_ns = a->duration_ns;
+        path->burst = a->millionths;
+        path->burst_ns = a->duration_ns;
         return;
     case SIM_MTU:
-        way->mtu_bytes = a->number;
+        path->mtu_bytes = a->number;
         return;
     case SIM_RTT:
     case SIM_DELAY:
-        way->delay_ns = a->duration_ns;
-        way->jitter_ns = a->jitter_ns;
+        path->delay_ns = a->duration_ns;
+        path->jitter_ns = a->jitter_ns;
         return;
     default:
         return;
     }
 }
 
-static void mark_places(const struct sim_places *p, const uint8_t *set, bool marks[SIM_PLACES_MAX])
+static void mark_segments(const struct sim_places *p, const uint8_t *set,
+                          bool marks[SIM_PLACES_MAX])
 {
     memset(marks, 0, SIM_PLACES_MAX * sizeof(*marks));
     for (uint32_t node = 0; node < p->node_count; node++)
         marks[p->of_node[node]] |= set[node] != 0;
 }
 
-static void change_ways(struct sim_network *n, const struct sim_action *a, const uint8_t *set_a,
-                        const uint8_t *set_b, uint64_t now_ns)
+static void update_paths(struct sim_network *n, const struct sim_action *a, const uint8_t *set_a,
+                         const uint8_t *set_b, uint64_t now_ns)
 {
     struct sim_places *p = &n->places;
     bool in_a[SIM_PLACES_MAX], in_b[SIM_PLACES_MAX];
     sim_places_split(p, set_a);
     sim_places_split(p, set_b);
-    mark_places(p, set_a, in_a);
-    mark_places(p, set_b, in_b);
+    mark_segments(p, set_a, in_a);
+    mark_segments(p, set_b, in_b);
     for (uint32_t from = 0; from < p->count; from++) {
         for (uint32_t to = 0; to < p->count; to++) {
             bool forth = in_a[from] && in_b[to], back = in_a[to] && in_b[from];
             if (forth || (back && !a->one_way))
-                change(sim_places_way(p, from, to), a, now_ns);
+                update_path(sim_places_way(p, from, to), a, now_ns);
         }
     }
 }
@@ -375,7 +380,7 @@ void sim_network_act(struct sim_network *n, const struct sim_action *a, const ui
         n->replay_ns = a->duration_ns;
         return;
     default:
-        change_ways(n, a, set_a, set_b, now_ns);
+        update_paths(n, a, set_a, set_b, now_ns);
         return;
     }
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Decides what happens to a packet between two nodes. The timeline sets the faults.
+ * The network model: decides whether each packet is lost, delayed, duplicated or replayed.
  *
- * Nodes that the network treats alike share one place: at first a zone, and parts of it once a
- * fault concerns only some of its nodes. So faults of any nodes do not make packets slower: two
- * small loads find the way.
+ * Nodes with identical network conditions form a segment. Each zone starts as one segment and is
+ * split when a fault affects only some of its nodes. Conditions are stored per pair of segments, so
+ * the cost per packet does not depend on the number of faults.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -17,35 +17,37 @@ __BEGIN_DECLS
 
 #define SIM_PLACES_MAX 1024
 
-/* The way from one place to another, or within one. */
+/* Conditions on the one-way path between two segments, or within one. */
 struct sim_way {
-    uint64_t delay_ns, jitter_ns; /* jitter: added, uniform in 0..jitter */
+    uint64_t delay_ns, jitter_ns; /* a uniform 0 to jitter_ns is added to the delay */
     uint64_t burst_ns;            /* length of a burst */
-    uint64_t cut_ns, healed_ns;   /* start and end of its last cut; 0: there was none */
-    uint32_t loss, burst;         /* in millionths: of packets, of the time */
-    uint32_t flows; /* millionths of the flows that are lost, as behind one of many equal links */
-    uint32_t mtu_bytes; /* longer packets are lost; 0: no limit */
+    uint64_t cut_ns, healed_ns;   /* start and end of the last partition, or 0 */
+    uint32_t loss, burst;         /* packet loss and fraction of time in a burst, in ppm */
+    uint32_t flows;               /* ppm of flows that are blackholed, as by a failed ECMP link */
+    uint32_t mtu_bytes;           /* longer packets are dropped; 0 disables the limit */
     bool cut;
-    uint8_t blocked; /* a bit for each plane in which nothing passes */
+    uint8_t blocked; /* bitmask of blocked planes */
 };
 
 struct sim_places {
     uint16_t *of_node;
-    struct sim_way *ways; /* from * room + to */
-    uint32_t *zones;      /* by place */
+    struct sim_way *ways; /* matrix indexed by from * capacity + to */
+    uint32_t *zones;      /* zone of each segment */
     uint32_t count, room, node_count;
 };
 
-/* One place per zone. false: no memory */
-bool sim_places_create(struct sim_places *places, const uint32_t *zone_of_node, uint32_t node_count,
-                       uint32_t zone_count);
-void sim_places_destroy(struct sim_places *places);
+/* Create one segment per zone. Return false if out of memory. */
+bool sim_places_create(struct sim_places *segments, const uint32_t *zone_of_node,
+                       uint32_t node_count, uint32_t zone_count);
+void sim_places_destroy(struct sim_places *segments);
 
-/* Splits places so that none has nodes both inside and outside `set` (one byte per node, not 0).
- * Ends the program if more than SIM_PLACES_MAX places differ, or if out of memory. */
-void sim_places_split(struct sim_places *places, const uint8_t *set);
-/* Joins places of one zone if all their ways are equal. */
-void sim_places_join(struct sim_places *places);
+/*
+ * Split segments so that each is entirely inside or outside `set`, which has one flag per node.
+ * Exit if that needs more than SIM_PLACES_MAX segments.
+ */
+void sim_places_split(struct sim_places *segments, const uint8_t *set);
+/* Merge segments of the same zone that have identical paths. */
+void sim_places_join(struct sim_places *segments);
 
 static inline struct sim_way *sim_places_way(const struct sim_places *p, uint32_t from, uint32_t to)
 {
@@ -69,9 +71,9 @@ struct sim_network {
 #define SIM_COPIES_MAX 2 /* a packet and its duplicate */
 
 struct sim_fate {
-    uint32_t copies; /* 0: lost */
+    uint32_t copies; /* 0 if the packet is lost */
     uint64_t delay_ns[SIM_COPIES_MAX];
-    bool comes_again; /* after again_ns */
+    bool comes_again; /* replay the packet after replay_delay_ns */
     uint64_t again_ns;
 };
 
@@ -82,17 +84,16 @@ struct sim_passage {
     uint32_t plane, flow;
 };
 
-/* 0 or -ENOMEM */
+/* Return 0 or -ENOMEM. */
 int sim_network_create(struct sim_network *network, const struct sim_scenario *scenario,
                        uint64_t seed);
 void sim_network_destroy(struct sim_network *network);
-struct sim_fate sim_network_decide(struct sim_network *network, const struct sim_passage *passage);
-/* Whether nothing is lost, late or repeated between two nodes. */
+struct sim_fate sim_network_decide(struct sim_network *network, const struct sim_passage *info);
+/* Return whether nothing is lost, late or repeated between two nodes. */
 bool sim_network_is_good(const struct sim_network *network, uint32_t a, uint32_t b);
-/* Whether that holds for all nodes, in all planes and flows, except for a loss of up to 1 %. */
+/* Return true if the network has no fault other than up to 1% loss. */
 bool sim_network_is_all_good(const struct sim_network *network);
-/* Applies an action with a verb from SIM_CUT on. `a` and `b` have one byte per node, not 0 if the
- * node is in the action's first or second set. */
+/* Apply a network action. `a` and `b` have one flag per node and select its two sides. */
 void sim_network_act(struct sim_network *network, const struct sim_action *action, const uint8_t *a,
                      const uint8_t *b, uint64_t now_ns);
 

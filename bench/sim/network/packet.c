@@ -7,9 +7,9 @@
 
 #define PER_SLAB 256
 
-void sim_packet_pool_create(struct sim_packet_pool *pool, uint32_t room_bytes)
+void sim_packet_pool_create(struct sim_packet_pool *pool, uint32_t capacity_bytes)
 {
-    *pool = (struct sim_packet_pool){.room_bytes = room_bytes};
+    *pool = (struct sim_packet_pool){.room_bytes = capacity_bytes};
 }
 
 void sim_packet_pool_destroy(struct sim_packet_pool *pool)
@@ -20,7 +20,7 @@ void sim_packet_pool_destroy(struct sim_packet_pool *pool)
     pool->slabs = NULL;
 }
 
-static void grow(struct sim_packet_pool *pool)
+static void grow_pool(struct sim_packet_pool *pool)
 {
     size_t each = (sizeof(struct sim_packet) + pool->room_bytes + 63) & ~(size_t)63;
     void **slabs = realloc(pool->slabs, (pool->slab_count + 1) * sizeof(*slabs));
@@ -37,11 +37,11 @@ static void grow(struct sim_packet_pool *pool)
     }
 }
 
-/* Takes the packet that was given back last, because it is still in the cache. */
+/* Reuse the most recently freed packet, which is likely to be cached. */
 struct sim_packet *sim_packet_take(struct sim_packet_pool *pool)
 {
     if (pool->unused == NULL)
-        grow(pool);
+        grow_pool(pool);
     struct sim_packet *packet = pool->unused;
     pool->unused = packet->next;
     pool->taken++;
@@ -88,7 +88,7 @@ struct sim_replay_slab {
     uint8_t bytes[SLAB_BYTES] __attribute__((aligned(8)));
 };
 
-static uint32_t room_of(uint32_t length_bytes)
+static uint32_t replay_entry_size(uint32_t length_bytes)
 {
     return ((uint32_t)sizeof(struct sim_old) + length_bytes + 7) & ~7u;
 }
@@ -110,14 +110,14 @@ static struct sim_replay_slab *add_slab(struct sim_replay *r)
 
 void sim_replay_add(struct sim_replay *r, const struct sim_old *head, const uint8_t *bytes)
 {
-    uint32_t room = room_of(head->length_bytes);
+    uint32_t size = replay_entry_size(head->length_bytes);
     struct sim_replay_slab *slab = r->last;
-    if (slab == NULL || slab->written + room > SLAB_BYTES)
+    if (slab == NULL || slab->written + size > SLAB_BYTES)
         slab = add_slab(r);
     struct sim_old *old = (void *)(slab->bytes + slab->written);
     *old = *head;
     memcpy(old->bytes, bytes, head->length_bytes);
-    slab->written += room;
+    slab->written += size;
     r->count++;
 }
 
@@ -133,7 +133,7 @@ void sim_replay_drop(struct sim_replay *r)
 {
     struct sim_replay_slab *slab = r->first;
     const struct sim_old *old = (const void *)(slab->bytes + slab->read);
-    slab->read += room_of(old->length_bytes);
+    slab->read += replay_entry_size(old->length_bytes);
     r->count--;
     if (slab->read < slab->written)
         return;

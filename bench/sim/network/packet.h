@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Datagrams in flight, from a pool that grows when needed and never shrinks, and the copies that
- * replays and liars keep of them. */
+/* Packet buffers: a pool that grows on demand, the replay queue and the adversary's tap. */
 #include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
@@ -13,15 +12,15 @@ __BEGIN_DECLS
 #define SIM_SIDE_NONE UINT32_MAX
 
 struct sim_packet {
-    struct sim_link link;    /* first; its owner is the node that the packet goes to */
+    struct sim_link link;    /* must be first; its `owner` is the destination node */
     struct sim_packet *next; /* in a queue */
-    uint64_t sent_ns;        /* by the world's time */
+    uint64_t sent_ns;        /* simulator time */
     uint32_t from;           /* the sending node */
     uint32_t length_bytes;
-    uint32_t side; /* the BFD side that receives it; SIM_SIDE_NONE: the engine does */
+    uint32_t side; /* receiving BFD side, or SIM_SIDE_NONE for gossip */
     uint8_t plane, flow;
     bool is_metered; /* the receiver has counted its bytes */
-    uint8_t bytes[]; /* pool->room_bytes of them */
+    uint8_t bytes[]; /* sized by the pool */
 };
 
 /* First in, first out. */
@@ -35,20 +34,18 @@ struct sim_packet_pool {
     void **slabs;
     uint32_t slab_count;
     uint32_t room_bytes;
-    uint64_t taken; /* packets that are out of the pool now */
+    uint64_t taken; /* packets currently allocated */
 };
 
-void sim_packet_pool_create(struct sim_packet_pool *pool, uint32_t room_bytes);
+void sim_packet_pool_create(struct sim_packet_pool *pool, uint32_t capacity_bytes);
 void sim_packet_pool_destroy(struct sim_packet_pool *pool);
-struct sim_packet *
-sim_packet_take(struct sim_packet_pool *pool); /* ends the program if out of memory */
+struct sim_packet *sim_packet_take(struct sim_packet_pool *pool); /* exits if out of memory */
 void sim_packet_give(struct sim_packet_pool *pool, struct sim_packet *packet);
 
 void sim_packet_queue_add(struct sim_packet_queue *queue, struct sim_packet *packet);
 struct sim_packet *sim_packet_queue_take(struct sim_packet_queue *queue); /* NULL if empty */
 
-/* Copies of packets that will come once more, long after: stored without padding, first in, first
- * out. A copy that is due before an earlier one waits for it. */
+/* A packet saved for replay. The queue is FIFO, so an entry can be delayed by earlier ones. */
 struct sim_old {
     uint64_t due_ns;
     uint32_t from, to; /* nodes */
@@ -64,14 +61,14 @@ struct sim_replay {
     uint64_t count;
 };
 
-/* Ends the program if out of memory. */
+/* Exits if out of memory. */
 void sim_replay_add(struct sim_replay *replay, const struct sim_old *head, const uint8_t *bytes);
-/* The first, if it is due; NULL if not. */
+/* Return the head of the queue if it is due, or NULL. */
 const struct sim_old *sim_replay_due(const struct sim_replay *replay, uint64_t now_ns);
-void sim_replay_drop(struct sim_replay *replay); /* drops the first copy */
+void sim_replay_drop(struct sim_replay *replay); /* removes the head of the queue */
 void sim_replay_destroy(struct sim_replay *replay);
 
-/* Frames that a liar on the link has seen in the running tick, as they are on the wire. */
+/* Frames that the adversary has captured from the wire during the current tick. */
 #define SIM_TAP_FRAMES 16
 #define SIM_TAP_BYTES  1500
 
@@ -87,7 +84,7 @@ struct sim_tap {
     struct sim_tapped frames[SIM_TAP_FRAMES];
 };
 
-/* The liar misses frames for which there is no room. */
+/* Capture a frame, unless the tap is disabled or full. */
 static inline void sim_tap_put(struct sim_tap *tap, uint32_t from, uint32_t to,
                                const uint8_t *bytes, uint32_t length_bytes)
 {

@@ -11,9 +11,9 @@
 #include "lib/base/hash.h"
 #include "lib/crypto/seal/key_epoch.h"
 
-/* ---- the stand-in ---- */
+/* ---- fake AEAD ---- */
 
-static bool init(struct sl_aead *aead)
+static bool fake_aead_init(struct sl_aead *aead)
 {
     (void)aead;
     return true;
@@ -25,14 +25,14 @@ static void key_set(const struct sl_aead *aead, struct sl_aead_key *key, const u
     memcpy(key, raw, sizeof(struct sl_hash_key));
 }
 
-/* Sealed text is unreadable, so that nothing works without opening it. */
-static void turn(const struct sl_hash_key *key, const struct sl_aead_text *t)
+/* Scramble the payload so that code that forgets to decrypt it fails. */
+static void xor_payload(const struct sl_hash_key *key, const struct sl_aead_text *t)
 {
     for (uint32_t i = 0; i < t->text_bytes; i++)
         t->text[i] ^= (uint8_t)(key->k1 | 1);
 }
 
-static void tag_of(const struct sl_hash_key *key, const struct sl_aead_text *t, uint8_t *tag)
+static void compute_tag(const struct sl_hash_key *key, const struct sl_aead_text *t, uint8_t *tag)
 {
     struct sl_hash_key then = {sl_hash(key, t->head, t->head_bytes), key->k1};
     uint64_t hash = sl_hash(&then, t->text, t->text_bytes);
@@ -40,30 +40,31 @@ static void tag_of(const struct sl_hash_key *key, const struct sl_aead_text *t, 
     memcpy(tag + 8, &hash, 8);
 }
 
-static void seal_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void seal_burst(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_hash_key *key = (const struct sl_hash_key *)(const void *)texts[i].key;
-        turn(key, &texts[i]);
-        tag_of(key, &texts[i], texts[i].tag);
+        xor_payload(key, &texts[i]);
+        compute_tag(key, &texts[i], texts[i].tag);
     }
 }
 
-static void open_n(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void open_burst(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_hash_key *key = (const struct sl_hash_key *)(const void *)texts[i].key;
         uint8_t tag[SL_AEAD_TAG_BYTES];
-        tag_of(key, &texts[i], tag);
+        compute_tag(key, &texts[i], tag);
         texts[i].is_good = sl_tags_are_equal(tag, texts[i].tag);
-        turn(key, &texts[i]);
+        xor_payload(key, &texts[i]);
     }
 }
 
 static const struct sl_aead_library stand_in = {
-    "simulated", sizeof(struct sl_hash_key), false, init, key_set, seal_n, open_n};
+    "simulated", sizeof(struct sl_hash_key), false, fake_aead_init, key_set, seal_burst,
+    open_burst};
 
 static const struct sl_aead aeads[SL_SUITE_COUNT] = {
     [SL_SUITE_AES_128_GCM] = {
@@ -71,22 +72,22 @@ static const struct sl_aead aeads[SL_SUITE_COUNT] = {
 
 /* ---- nodes ---- */
 
-static struct sl_group_key key_of(uint32_t number)
+static struct sl_group_key make_group_key(uint32_t number)
 {
     uint8_t secret[SL_SECRET_BYTES] = {(uint8_t)number};
     return sl_group_key_make(SL_SUITE_AES_128_GCM, secret);
 }
 
-static void take_first_key(struct sl_key_ring *ring)
+static void install_initial_key(struct sl_key_ring *ring)
 {
-    const struct sl_group_key first = key_of(1);
+    const struct sl_group_key first = make_group_key(1);
     if (ring->count == 0)
         (void)sl_key_ring_install(ring, &first);
 }
 
 /* A keyed hash of both public keys stands in for X25519, as one does for signatures. */
-static bool agree(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
-                  uint8_t shared[SL_SECRET_BYTES])
+static bool fake_key_agreement(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
+                               uint8_t shared[SL_SECRET_BYTES])
 {
     static const struct sl_hash_key secret = {0x0ddba11, 0x5ca1ab1e};
     const uint64_t mine = sl_be64_load(own), other = sl_be64_load(key);
@@ -96,7 +97,7 @@ static bool agree(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
     return true;
 }
 
-static void create(struct sim_node *node, struct sl_arena *arena)
+static void create_seal_state(struct sim_node *node, struct sl_arena *arena)
 {
     struct sim_sealing *s = &node->sealing;
     const struct sl_credentials *credentials = node->world->signer.credentials;
@@ -105,8 +106,8 @@ static void create(struct sim_node *node, struct sl_arena *arena)
         (void)sl_pairs_create(&s->pairs, arena, sl_engine_self_id(node->engine), members);
         const uint8_t *key = credentials[node->number].key;
         s->node.pairs = &s->pairs;
-        s->pairing =
-            (struct sl_pairing){&s->pairs, sl_engine_view(node->engine), agree, key, key, 0, 0};
+        s->pairing = (struct sl_pairing){
+            &s->pairs, sl_engine_view(node->engine), fake_key_agreement, key, key, 0, 0};
     }
     (void)sl_seal_create(&s->seal, arena, &s->node, members, 0);
 }
@@ -119,16 +120,16 @@ int sim_sealing_start(struct sim_node *node, uint64_t wall_s)
         return 0;
     s->node =
         (struct sl_seal_node){.aeads = aeads, .ring = &s->ring, .life = sl_key_epoch_at(wall_s)};
-    take_first_key(&s->ring);
+    install_initial_key(&s->ring);
     struct sl_arena arena = sl_arena_dry();
-    create(node, &arena);
+    create_seal_state(node, &arena);
     size_t bytes = arena.used_bytes;
-    s->memory = calloc(1, bytes + SL_CACHE_LINE); /* pages take room once they are written */
+    s->memory = calloc(1, bytes + SL_CACHE_LINE); /* pages become resident on first write */
     if (s->memory == NULL)
         return -ENOMEM;
     uintptr_t at = ((uintptr_t)s->memory + SL_CACHE_LINE - 1) & ~(uintptr_t)(SL_CACHE_LINE - 1);
     arena = (struct sl_arena){(uint8_t *)at, bytes, 0};
-    create(node, &arena);
+    create_seal_state(node, &arena);
     node->lane->seal = &s->seal;
     return 0;
 }
@@ -152,9 +153,9 @@ void sim_sealing_work(struct sim_node *node, bool is_idle)
 
 void sim_sealing_change(struct sim_node *node, enum sim_key_change change, uint32_t number)
 {
-    const struct sl_group_key key = key_of(number);
+    const struct sl_group_key key = make_group_key(number);
     struct sl_key_ring *ring = &node->sealing.ring;
-    take_first_key(ring);
+    install_initial_key(ring);
     if (change == SIM_KEY_INSTALL)
         (void)sl_key_ring_install(ring, &key);
     else if (change == SIM_KEY_USE)
@@ -170,10 +171,12 @@ void sim_sealing_rewind(struct sim_node *node, uint32_t frames)
     seal->counter = seal->counter - first > frames ? seal->counter - frames : first;
 }
 
-/* ---- liars ---- */
+/* ---- adversary support ---- */
 
-/* Prepares the key of a stamped frame in `trial_key`. peer_id: the other member, if the frame is
- * one of a pair. Without the pair's secret it is the key for all, which no receiver tries. */
+/*
+ * Derive the frame's key into `trial_key`. If the pairwise secret for `peer_id` is unknown, fall
+ * back to the group key, which the receiver will reject.
+ */
 static void prepare_key(struct sim_sealing *s, const struct sl_group_key *group,
                         const uint8_t *frame, uint64_t peer_id)
 {
@@ -198,7 +201,7 @@ void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint
     sl_envelope_stamp(frame, group, e->boot_salt, e->lane, e->counter);
     prepare_key(s, group, frame, to_id);
     sl_envelope_text(&text, s->seal.trial_key, frame, length_bytes);
-    seal_n(NULL, &text, 1);
+    seal_burst(NULL, &text, 1);
 }
 
 bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_bytes)
@@ -215,6 +218,6 @@ bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_byt
         return false;
     prepare_key(s, group, frame, header.sender_id);
     sl_envelope_text(&text, s->seal.trial_key, frame, length_bytes);
-    open_n(NULL, &text, 1);
+    open_burst(NULL, &text, 1);
     return text.is_good;
 }

@@ -11,8 +11,9 @@
 #include "lib/base/bytes.h"
 
 /* The frame arrives after delay_ns. */
-static struct sim_packet *deliver(struct sim_world *w, uint32_t from, uint32_t to,
-                                  const uint8_t *bytes, uint32_t length_bytes, uint64_t delay_ns)
+static struct sim_packet *schedule_arrival(struct sim_world *w, uint32_t from, uint32_t to,
+                                           const uint8_t *bytes, uint32_t length_bytes,
+                                           uint64_t delay_ns)
 {
     struct sim_packet *packet = sim_packet_take(&w->pool);
     packet->from = from;
@@ -27,7 +28,7 @@ static struct sim_packet *deliver(struct sim_world *w, uint32_t from, uint32_t t
     return packet;
 }
 
-/* Delay of frames from strangers. */
+/* Delay of frames from outside the cluster. */
 #define SIM_STRANGE_NS 1000000u
 
 uint32_t sim_world_at(const struct sim_world *w, const struct sl_endpoint *endpoint)
@@ -48,7 +49,7 @@ static bool is_clogged(const struct sim_world *w, uint32_t node)
     return w->now_ns >= n->clog_from_ns && w->now_ns < n->clog_until_ns;
 }
 
-/* BFD sessions have a wire of their own, which faults of one plane do not concern. */
+/* BFD uses a separate pseudo-plane, so single-plane faults do not affect it. */
 #define PLANE_OF_SESSIONS SL_PLANES
 
 static bool is_unplugged(const struct sim_world *w, uint32_t from, uint32_t to, uint32_t plane)
@@ -56,20 +57,20 @@ static bool is_unplugged(const struct sim_world *w, uint32_t from, uint32_t to, 
     return ((w->nodes[from].unplugged | w->nodes[to].unplugged) >> plane & 1) != 0;
 }
 
-static struct sim_fate decide(struct sim_world *w, uint32_t from, uint32_t to, uint32_t plane,
-                              uint32_t length_bytes)
+static struct sim_fate plan_delivery(struct sim_world *w, uint32_t from, uint32_t to,
+                                     uint32_t plane, uint32_t length_bytes)
 {
-    struct sim_fate fate = {.copies = 0};
-    struct sim_passage passage = {
+    struct sim_fate delivery = {.copies = 0};
+    struct sim_passage info = {
         .now_ns = w->now_ns, .from = from, .to = to, .plane = plane, .flow = w->flow};
     sim_world_count(w, SIM_METRIC_frames_sent, 1);
-    passage.length_bytes = length_bytes;
+    info.length_bytes = length_bytes;
     if (to < w->scenario->node_count && !is_clogged(w, from) && !is_clogged(w, to) &&
         !is_unplugged(w, from, to, plane))
-        fate = sim_network_decide(&w->network, &passage);
-    if (fate.copies == 0)
+        delivery = sim_network_decide(&w->network, &info);
+    if (delivery.copies == 0)
         sim_world_count(w, SIM_METRIC_frames_lost, 1);
-    return fate;
+    return delivery;
 }
 
 void sim_world_send(struct sim_world *w, uint32_t from, const struct sl_endpoint *endpoint,
@@ -85,32 +86,32 @@ void sim_world_send_false(struct sim_world *w, uint32_t from, const struct sl_en
                           const uint8_t *bytes, uint32_t length_bytes)
 {
     uint32_t to = sim_world_at(w, endpoint);
-    struct sim_fate fate = decide(w, from, to, endpoint->plane, length_bytes);
-    for (uint32_t i = 0; i < fate.copies; i++)
-        deliver(w, from, to, bytes, length_bytes, fate.delay_ns[i])->plane =
+    struct sim_fate delivery = plan_delivery(w, from, to, endpoint->plane, length_bytes);
+    for (uint32_t i = 0; i < delivery.copies; i++)
+        schedule_arrival(w, from, to, bytes, length_bytes, delivery.delay_ns[i])->plane =
             (uint8_t)endpoint->plane;
-    if (!fate.comes_again)
+    if (!delivery.comes_again)
         return;
-    struct sim_old old = {w->now_ns + fate.again_ns, from, to, length_bytes, endpoint->plane};
+    struct sim_old old = {w->now_ns + delivery.again_ns, from, to, length_bytes, endpoint->plane};
     sim_replay_add(&w->replay, &old, bytes);
 }
 
-/* BFD packets are never replayed, because nothing would protect a session without keys. */
+/* BFD packets are not replayed, because unauthenticated sessions have no replay protection. */
 struct sim_fate sim_world_send_session(struct sim_world *w, uint32_t from, uint32_t side,
                                        const uint8_t *bytes, uint32_t length_bytes)
 {
     uint32_t to = w->sessions.sides[side].node;
     w->flow = 0;
-    struct sim_fate fate = decide(w, from, to, PLANE_OF_SESSIONS, length_bytes);
-    for (uint32_t i = 0; i < fate.copies; i++)
-        deliver(w, from, to, bytes, length_bytes, fate.delay_ns[i])->side = side;
-    return fate;
+    struct sim_fate delivery = plan_delivery(w, from, to, PLANE_OF_SESSIONS, length_bytes);
+    for (uint32_t i = 0; i < delivery.copies; i++)
+        schedule_arrival(w, from, to, bytes, length_bytes, delivery.delay_ns[i])->side = side;
+    return delivery;
 }
 
 void sim_world_send_strange(struct sim_world *w, uint32_t to, const uint8_t *bytes,
                             uint32_t length_bytes)
 {
-    deliver(w, w->scenario->node_count, to, bytes, length_bytes, SIM_STRANGE_NS);
+    schedule_arrival(w, w->scenario->node_count, to, bytes, length_bytes, SIM_STRANGE_NS);
 }
 
 void sim_world_replay(struct sim_world *w)
@@ -120,7 +121,7 @@ void sim_world_replay(struct sim_world *w)
         sim_world_count(w, SIM_METRIC_replayed, 1);
         w->replayed_ns = w->now_ns;
         sim_world_count(w, SIM_METRIC_resurrection_chances, 1);
-        deliver(w, old->from, old->to, old->bytes, old->length_bytes, 0)->plane =
+        schedule_arrival(w, old->from, old->to, old->bytes, old->length_bytes, 0)->plane =
             (uint8_t)old->plane;
         sim_replay_drop(&w->replay);
     }
@@ -135,7 +136,7 @@ void sim_world_replay(struct sim_world *w)
 struct pcap_header {
     uint32_t magic;
     uint16_t major, minor;
-    uint32_t zone, accuracy, length_most, link;
+    uint32_t zone, accuracy, snaplen, link;
 };
 
 struct pcap_packet {

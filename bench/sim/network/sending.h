@@ -1,10 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Brings packets from node to node: addresses, the network's decision, and the wheel.
- *
- * A capture writes everything that one node receives in its first life to a pcap file, as IPv4
- * packets without checksums. Wireshark and tcpdump read it.
+ * Sends packets through the network model and schedules their arrival. It can also write the frames
+ * that one node receives before its first restart to a pcap file, as IPv4 without checksums.
  */
 #include <stdint.h>
 #include <stdio.h>
@@ -16,24 +14,23 @@ __BEGIN_DECLS
 
 struct sim_world;
 
-/* The node that has the address now; SIM_NODE_NONE: none. */
+/* Return the node that currently has this address, or SIM_NODE_NONE. */
 uint32_t sim_world_at(const struct sim_world *world, const struct sl_endpoint *endpoint);
-/* A node's address now; for numbers after the last node, a stranger's. */
+/* Return a node's current address. An index beyond the last node yields an outside address. */
 struct sl_endpoint sim_world_endpoint(const struct sim_world *world, uint32_t node);
-/* Copies bytes onto the network. */
+/* Send a copy of the frame and charge it to the sender's bandwidth. */
 void sim_world_send(struct sim_world *world, uint32_t from, const struct sl_endpoint *to,
                     const uint8_t *bytes, uint32_t length_bytes);
-/* Like sim_world_send(), for liars and forgers. The bytes are not charged to the node, because no
- * engine's budget bounds them. */
+/* Send a frame without charging it to the sender. Used for forged frames and lease traffic. */
 void sim_world_send_false(struct sim_world *world, uint32_t from, const struct sl_endpoint *to,
                           const uint8_t *bytes, uint32_t length_bytes);
-/* Sends a packet to a side of a BFD session. Nodes keep their addresses in sessions. */
+/* Send a BFD packet to the given session side. Address changes do not affect BFD. */
 struct sim_fate sim_world_send_session(struct sim_world *world, uint32_t from, uint32_t side,
                                        const uint8_t *bytes, uint32_t length_bytes);
 /* Sends from an address without a node; the network's faults do not apply. */
 void sim_world_send_strange(struct sim_world *world, uint32_t to, const uint8_t *bytes,
                             uint32_t length_bytes);
-/* Sends again the old packets that are due. */
+/* Deliver the replayed packets that are due. */
 void sim_world_replay(struct sim_world *world);
 
 /* ---- capture to a pcap file ---- */
@@ -43,7 +40,7 @@ struct sim_capture {
     uint32_t node;
 };
 
-/* Ends the program if the file cannot be written. */
+/* Exits if the file cannot be written. */
 void sim_capture_begin(struct sim_capture *capture, const char *path, struct sim_world *world,
                        uint32_t node);
 void sim_capture_end(struct sim_capture *capture, const char *path);

@@ -23,8 +23,8 @@ void sim_sign(const struct sl_credentials *credentials, const uint8_t *message, 
     sl_be64_store(signature, sl_hash(&key, message, bytes));
 }
 
-static bool verify(const uint8_t *key, const uint8_t *message, size_t bytes,
-                   const uint8_t *signature)
+static bool verify_signature(const uint8_t *key, const uint8_t *message, size_t bytes,
+                             const uint8_t *signature)
 {
     struct sl_credentials signer = {.has_authority = false};
     uint8_t right[SL_SIGNATURE_BYTES];
@@ -36,7 +36,7 @@ static bool verify(const uint8_t *key, const uint8_t *message, size_t bytes,
 /* ---- checks ---- */
 
 /* Gives the node the authority's certificate for its key. */
-static void certify(struct sim_world *w, uint32_t node)
+static void issue_certificate(struct sim_world *w, uint32_t node)
 {
     static const struct sl_credentials authority = {.key = "authority"};
     struct sl_credentials *c = &w->signer.credentials[node];
@@ -74,10 +74,10 @@ bool sim_signer_create(struct sim_world *w)
     for (uint32_t i = 0; o->credentials != NULL && i < w->scenario->node_count; i++) {
         sl_be64_store(o->credentials[i].key, i + 1);
         if (w->scenario->has_authority)
-            certify(w, i);
+            issue_certificate(w, i);
     }
     o->check->cluster = w->directory.cluster;
-    o->check->verify = verify;
+    o->check->verify = verify_signature;
     return true;
 }
 
@@ -134,52 +134,52 @@ void sim_signer_claim(const struct sim_world *w, uint32_t node, uint64_t word,
            SL_SIGNATURE_BYTES);
 }
 
-/* An ALIVE or LEFT that shows these credentials. */
+/* Write an ALIVE or LEFT record that carries the credentials `shown`, signed by `signer`. */
 static uint32_t write_claim(const struct sim_world *w, uint32_t claimed, uint64_t word,
                             const struct sl_credentials *shown, uint32_t signer, uint8_t *out,
-                            uint32_t room_bytes)
+                            uint32_t capacity_bytes)
 {
     const struct sim_entry *entry = &w->directory.entries[claimed];
     struct sl_identity identity = sl_cold_identity(entry->cold);
     uint8_t tail[SL_TAIL_BYTES_MAX] = {0};
     identity.signed_last = (struct sl_signed){word, tail, sl_signing_write_tail(tail, shown)};
-    uint32_t length = sl_record_write_signed(out, room_bytes, entry->id, &identity);
+    uint32_t length = sl_record_write_signed(out, capacity_bytes, entry->id, &identity);
     if (length != 0)
         sim_signer_sign(w, signer, out, length);
     return length;
 }
 
 uint32_t sim_signer_accuse(const struct sim_world *w, uint32_t signer, uint64_t id, uint64_t word,
-                           uint64_t accuser_id, uint8_t *out, uint32_t room_bytes)
+                           uint64_t accuser_id, uint8_t *out, uint32_t capacity_bytes)
 {
     const uint8_t blank[SL_SIGNATURE_BYTES] = {0};
     if (w->signer.credentials == NULL || signer == SIM_NODE_NONE)
-        return sl_record_write_accusation(out, room_bytes, id, word, accuser_id);
+        return sl_record_write_accusation(out, capacity_bytes, id, word, accuser_id);
     uint32_t length =
-        sl_record_write_signed_accusation(out, room_bytes, id, word, accuser_id, blank);
+        sl_record_write_signed_accusation(out, capacity_bytes, id, word, accuser_id, blank);
     if (length != 0)
         sim_signer_sign(w, signer, out, length);
     return length;
 }
 
 uint32_t sim_signer_invent(struct sim_world *w, uint32_t adversary, uint32_t invented, uint8_t *out,
-                           uint32_t room_bytes)
+                           uint32_t capacity_bytes)
 {
     const struct sim_entry *entry = &w->directory.entries[invented];
     struct sl_identity identity = sl_cold_identity(entry->cold);
     uint64_t word = sl_word(SIM_WALL_S, 0, SL_ALIVE);
     w->nodes[invented].forged = sl_word_merge(w->nodes[invented].forged, word);
     if (w->signer.credentials == NULL)
-        return sl_record_write_alive(out, room_bytes, entry->id, word, &identity);
+        return sl_record_write_alive(out, capacity_bytes, entry->id, word, &identity);
     struct sl_credentials shown = w->signer.credentials[invented];
     shown.certificate = w->signer.credentials[adversary].certificate;
-    return write_claim(w, invented, word, &shown, invented, out, room_bytes);
+    return write_claim(w, invented, word, &shown, invented, out, capacity_bytes);
 }
 
 enum forgery { UNSIGNED, OWN_KEY, THEIR_KEY, FORGERIES };
 
 uint32_t sim_signer_forge(struct sim_world *w, uint32_t adversary, uint32_t victim, uint64_t word,
-                          uint8_t *out, uint32_t room_bytes)
+                          uint8_t *out, uint32_t capacity_bytes)
 {
     const struct sim_entry *entry = &w->directory.entries[victim];
     struct sl_identity identity = sl_cold_identity(entry->cold);
@@ -188,9 +188,9 @@ uint32_t sim_signer_forge(struct sim_world *w, uint32_t adversary, uint32_t vict
                             : (enum forgery)sl_prng_below(&w->forgeries.prng, FORGERIES);
     if (kind == UNSIGNED)
         return sl_word_status(word) == SL_LEFT
-                   ? sl_record_write_left(out, room_bytes, entry->id, word)
-                   : sl_record_write_alive(out, room_bytes, entry->id, word, &identity);
+                   ? sl_record_write_left(out, capacity_bytes, entry->id, word)
+                   : sl_record_write_alive(out, capacity_bytes, entry->id, word, &identity);
     const struct sl_credentials *shown =
         &w->signer.credentials[kind == OWN_KEY ? adversary : victim];
-    return write_claim(w, victim, word, shown, adversary, out, room_bytes);
+    return write_claim(w, victim, word, shown, adversary, out, capacity_bytes);
 }

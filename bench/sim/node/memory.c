@@ -11,12 +11,12 @@
  * uses most of its memory and stays below this size. Stores reserve far more than they touch. */
 #define DENSE_BYTES_MAX (256ul << 10)
 
-static size_t whole_pages(size_t bytes)
+static size_t round_up_to_page(size_t bytes)
 {
     return (bytes + PAGE_BYTES - 1) & ~(PAGE_BYTES - 1);
 }
 
-static void *map(void *at, size_t bytes, int file)
+static void *map_private(void *at, size_t bytes, int file)
 {
     int flags = MAP_PRIVATE | MAP_NORESERVE;
     flags |= at != NULL ? MAP_FIXED : 0;
@@ -31,13 +31,13 @@ static void *map(void *at, size_t bytes, int file)
 bool sim_memory_create(struct sim_memory *m, uint32_t count, size_t own_bytes, size_t array_bytes)
 {
     *m = (struct sim_memory){
-        .own_bytes = whole_pages(own_bytes),
-        .array_bytes = whole_pages(array_bytes),
+        .own_bytes = round_up_to_page(own_bytes),
+        .array_bytes = round_up_to_page(array_bytes),
         .count = count,
         .image = -1,
     };
-    m->own = map(NULL, count * m->own_bytes, -1);
-    m->arrays = map(NULL, count * m->array_bytes, -1);
+    m->own = map_private(NULL, count * m->own_bytes, -1);
+    m->arrays = map_private(NULL, count * m->array_bytes, -1);
     if (m->own == NULL || m->arrays == NULL)
         return false;
     if (m->own_bytes <= DENSE_BYTES_MAX)
@@ -82,11 +82,11 @@ bool sim_memory_keep(struct sim_memory *m, uint32_t node)
 
 bool sim_memory_share(struct sim_memory *m, uint32_t node)
 {
-    return map(sim_memory_arrays(m, node), m->image_bytes, m->image) != NULL;
+    return map_private(sim_memory_arrays(m, node), m->image_bytes, m->image) != NULL;
 }
 
 bool sim_memory_clear(struct sim_memory *m, uint32_t node)
 {
-    return map(sim_memory_own(m, node), m->own_bytes, -1) != NULL &&
-           map(sim_memory_arrays(m, node), m->array_bytes, -1) != NULL;
+    return map_private(sim_memory_own(m, node), m->own_bytes, -1) != NULL &&
+           map_private(sim_memory_arrays(m, node), m->array_bytes, -1) != NULL;
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Memory of the nodes. Each has a part of its own, and a part with the arrays of its engine.
- * In a formed cluster the arrays are the same for all at first, so the nodes share one
- * image, page by page, until they write there (10,000 views of 10,000 members would be 3 GB).
+ * Node memory. Each node has a private region and a region for its engine's arrays. In a preformed
+ * cluster the arrays start out identical, so nodes map one copy-on-write image. Otherwise, 10,000
+ * views of 10,000 members would need 3 GB.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -12,19 +12,19 @@
 __BEGIN_DECLS
 
 struct sim_memory {
-    uint8_t *own, *arrays; /* these parts of all nodes, in the nodes' order */
+    uint8_t *own, *arrays; /* the regions of all nodes, in node order */
     size_t own_bytes, array_bytes;
     uint32_t count;
-    int image; /* file with one node's arrays, without the zeroes at their end; -1: none */
+    int image; /* memfd with the shared image, or -1 */
     size_t image_bytes;
 };
 
-/* false: no memory */
+/* Return false if out of memory. */
 bool sim_memory_create(struct sim_memory *memory, uint32_t count, size_t own_bytes,
                        size_t array_bytes);
 void sim_memory_destroy(struct sim_memory *memory);
 
-/* A node's two parts, page aligned; zero unless written. */
+/* Both regions are page-aligned and initially zero. */
 static inline uint8_t *sim_memory_own(const struct sim_memory *memory, uint32_t node)
 {
     return memory->own + node * memory->own_bytes;
@@ -35,11 +35,11 @@ static inline uint8_t *sim_memory_arrays(const struct sim_memory *memory, uint32
     return memory->arrays + node * memory->array_bytes;
 }
 
-/* Makes the image of a node's arrays. */
+/* Save a node's arrays as the shared image. */
 bool sim_memory_keep(struct sim_memory *memory, uint32_t node);
-/* Replaces a node's arrays by a copy of the image. */
+/* Map the shared image over a node's arrays, copy-on-write. */
 bool sim_memory_share(struct sim_memory *memory, uint32_t node);
-/* Makes both parts zero again. */
+/* Reset both of a node's regions to zero. */
 bool sim_memory_clear(struct sim_memory *memory, uint32_t node);
 
 __END_DECLS

@@ -21,9 +21,9 @@
 #include "lib/wire/record_prefix.h"
 #include "lib/wire/state_record.h"
 
-/* ---- the functions that an engine calls in its host ---- */
+/* ---- host callbacks ---- */
 
-static bool lend(void *context, struct sl_buffer *buffer)
+static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
 {
     struct sim_world *w = ((struct sim_node *)context)->world;
     *buffer = (struct sl_buffer){w->lent, w->scenario->options.config.frame_bytes, NULL, 0};
@@ -42,9 +42,9 @@ static uint32_t sample_bytes(const uint8_t *frame, uint32_t length_bytes)
     return at + SL_SUMMARY_BYTES + samples == end && samples != 0 ? length_bytes : samples;
 }
 
-/* The byte cap counts the copy after the engine's step, as with any other host. */
-static void send_copy(struct sim_node *node, const struct sl_buffer *buffer, uint32_t length_bytes,
-                      const struct sl_endpoint *to, uint64_t to_id)
+/* Send a copy from an ECMP port. It is charged to the engine's budget after the step. */
+static void send_ecmp_copy(struct sim_node *node, const struct sl_buffer *buffer,
+                           uint32_t length_bytes, const struct sl_endpoint *to, uint64_t to_id)
 {
     _Alignas(8) uint8_t copy[SL_SPARE_BYTES_MAX];
     memcpy(copy, buffer->bytes, length_bytes);
@@ -54,23 +54,23 @@ static void send_copy(struct sim_node *node, const struct sl_buffer *buffer, uin
     sim_world_send(node->world, node->number, to, copy, length_bytes);
 }
 
-static void send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
-                 enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
-                 uint64_t to_id)
+static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
+                      enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count,
+                      uint64_t to_id)
 {
     struct sim_node *node = context;
     if (traffic == SL_CLASS_BULK && buffer->bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST)
         sim_repairs_asked(node, sim_world_at(node->world, to));
     if (traffic == SL_CLASS_STATE)
         node->world->sample_bytes += (uint64_t)to_count * sample_bytes(buffer->bytes, length_bytes);
-    const bool is_of_lease = sim_leases_count(node, buffer->bytes, length_bytes, false);
+    const bool is_lease = sim_leases_count(node, buffer->bytes, length_bytes, false);
     if (node->world->scenario->has_ecmp_ports &&
         sl_spare_is_wanted(sl_engine_view(node->engine), buffer, length_bytes, to, to_id))
-        send_copy(node, buffer, length_bytes, to, to_id);
+        send_ecmp_copy(node, buffer, length_bytes, to, to_id);
     sl_lane_seal(node->lane, buffer->bytes, length_bytes, to_id);
     node->sent += to_count;
     node->world->flow = 0;
-    if (is_of_lease) { /* outside the byte cap */
+    if (is_lease) { /* lease traffic is exempt from the bandwidth limit */
         sim_node_meter(node, length_bytes, true);
         sim_world_send_false(node->world, node->number, to, buffer->bytes, length_bytes);
         return;
@@ -79,25 +79,25 @@ static void send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
         sim_world_send(node->world, node->number, &to[i], buffer->bytes, length_bytes);
 }
 
-static void event(void *context, const struct sl_event *event)
+static void host_event(void *context, const struct sl_event *event)
 {
     struct sim_node *node = context;
     sim_world_event(node->world, node, event);
 }
 
-static void retire(void *context, struct sl_retire_ticket *ticket)
+static void host_retire(void *context, struct sl_retire_ticket *ticket)
 {
     (void)context;
     sl_retire_done(ticket);
 }
 
-static void check(void *context, const struct sl_input *input)
+static void host_verify(void *context, const struct sl_input *input)
 {
     sim_signer_take(context, input);
 }
 
-static void sign(void *context, const uint8_t *message, size_t bytes,
-                 uint8_t signature[SL_SIGNATURE_BYTES])
+static void host_sign(void *context, const uint8_t *message, size_t bytes,
+                      uint8_t signature[SL_SIGNATURE_BYTES])
 {
     const struct sim_node *node = context;
     sim_sign(&node->world->signer.credentials[node->number], message, bytes, signature);
@@ -105,17 +105,16 @@ static void sign(void *context, const uint8_t *message, size_t bytes,
 
 static struct sl_host node_host(struct sim_node *node)
 {
-    return (struct sl_host){node, lend, send, event, retire, check, sign};
+    return (struct sl_host){node,        host_alloc_frame, host_send, host_event,
+                            host_retire, host_verify,      host_sign};
 }
 
-/* ---- lives ---- */
+/* ---- start and stop ---- */
 
-/* Time until a whole second has passed without answers to the requests that the node sent as a
- * joiner. */
-#define LAST_ANSWERS_NS 2000000000u
+/* How long the join limit applies to a stopped node, because replies to it are still in flight. */
+#define LAST_REPLIES_NS 2000000000u
 
-/* Records the node's new word, and updates the true hash. The true hash covers the nodes that run.
- */
+/* Record the node's new state word and update the ground-truth view hash. */
 static void set_word(struct sim_node *node, uint64_t word)
 {
     struct sim_world *w = node->world;
@@ -151,8 +150,8 @@ const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t n
                                       sim_node_engine_offset());
 }
 
-/* A zone without running nodes looks like one that is cut off, until zone_timeout has passed. */
-static void note_zone(const struct sim_node *node, int more)
+/* A zone without running nodes looks partitioned until zone_timeout has passed. */
+static void update_zone_count(const struct sim_node *node, int more)
 {
     struct sim_world *w = node->world;
     uint32_t zone = w->directory.entries[node->number].zone;
@@ -161,17 +160,17 @@ static void note_zone(const struct sim_node *node, int more)
     w->zone_up[zone] += (uint32_t)more;
     if (w->zone_up[zone] > 0)
         return;
-    struct sim_silence silence = {
+    struct sim_silence blackout = {
         .from_ns = w->now_ns,
         .until_ns = w->now_ns + w->scenario->options.config.zone_timeout_ns,
         .kind = SIM_SILENCE_EMPTY,
         .a = zone,
         .b = zone,
     };
-    sim_silence_begin(&w->lives, &silence);
+    sim_silence_begin(&w->lives, &blackout);
 }
 
-static int create(struct sim_node *node, const struct sl_config *base, uint64_t wall_s)
+static int create_engine(struct sim_node *node, const struct sl_config *base, uint64_t wall_s)
 {
     struct sim_world *w = node->world;
     struct sl_config config = *base;
@@ -210,22 +209,22 @@ static int create(struct sim_node *node, const struct sl_config *base, uint64_t 
     memset(&node->refused, 0, sizeof(node->refused));
     memset(&node->mean, 0, sizeof(node->mean));
     w->up_count++;
-    note_zone(node, 1);
+    update_zone_count(node, 1);
     set_word(node, sl_engine_self_word(node->engine));
     return sim_sessions_start(node) ? 0 : -ENOMEM;
 }
 
 static uint32_t list_seeds(const struct sim_node *node, struct sl_endpoint *seeds, uint64_t *ids)
 {
-    const struct sim_pick *who = &node->world->scenario->seeds;
+    const struct sim_pick *selector = &node->world->scenario->seeds;
     uint32_t count = 0;
-    for (uint32_t r = 0; r < who->count; r++) {
-        for (uint32_t i = who->ranges[r].first; i <= who->ranges[r].last; i++) {
+    for (uint32_t r = 0; r < selector->count; r++) {
+        for (uint32_t i = selector->ranges[r].first; i <= selector->ranges[r].last; i++) {
             seeds[count] = sim_node_endpoint(&node->world->nodes[i]);
             ids[count++] = node->world->directory.entries[i].id;
         }
     }
-    /* A host names seeds by their addresses alone, without their planes. */
+    /* Add the second-plane addresses. As in a real configuration, their plane is not specified. */
     for (uint32_t i = 0, firsts = count; i < firsts && count < SL_SEEDS_MAX; i++) {
         const uint32_t seed = sim_world_at(node->world, &seeds[i]);
         if (!sim_pick_has(&node->world->scenario->planes, seed))
@@ -237,7 +236,7 @@ static uint32_t list_seeds(const struct sim_node *node, struct sl_endpoint *seed
     return count;
 }
 
-static void give_tags(struct sim_node *node)
+static void set_initial_tags(struct sim_node *node)
 {
     char text[SL_TAGS_BYTES_MAX];
     size_t bytes = 0;
@@ -258,10 +257,10 @@ int sim_node_start(struct sim_node *node)
     sim_node_settle(node);
     struct sl_config config;
     sim_settings_of_node(w->scenario, node->number, &config);
-    int error = create(node, &config, (uint64_t)wall_s);
+    int error = create_engine(node, &config, (uint64_t)wall_s);
     if (error)
         return error;
-    give_tags(node);
+    set_initial_tags(node);
     if (w->scenario->has_saved_state)
         sim_saved_state_load(node);
     uint32_t count = list_seeds(node, seeds, ids);
@@ -296,20 +295,22 @@ int sim_node_form(struct sim_node *node, const struct sim_node *like)
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t ids[SL_SEEDS_MAX];
     sim_settings_of_node(node->world->scenario, node->number, &config);
-    config.join_grace_ns = 0; /* it has joined long ago */
-    /* Its clock shows the time of its start. Signed items that expire, and the bounds that a liar
-     * aims at, need clocks that agree. */
+    config.join_grace_ns = 0; /* it is an established member */
+    /*
+     * The wall clock is normally backdated by a day. Signed TTLs and the adversary's boundary
+     * values need accurate clocks, so they disable that.
+     */
     const bool has_right_clock = config.credentials != NULL || node->world->scenario->has_adversary;
-    int error = create(node, &config, SIM_WALL_S - (has_right_clock ? 1 : 86400));
+    int error = create_engine(node, &config, SIM_WALL_S - (has_right_clock ? 1 : 86400));
     if (error)
         return error;
     node->joined_ns = node->born_ns;
     node->young_until_ns = 0;
     struct sim_memory *memory = &node->world->memory;
-    bool alone = node->world->scenario->changes_identities;
-    if (like == NULL || alone) {
+    bool has_private_view = node->world->scenario->changes_identities;
+    if (like == NULL || has_private_view) {
         error = preload_all(node);
-        if (error == 0 && !alone && !sim_memory_keep(memory, node->number))
+        if (error == 0 && !has_private_view && !sim_memory_keep(memory, node->number))
             error = -ENOMEM;
     } else if (sim_memory_share(memory, node->number)) {
         sl_engine_preload_like(node->engine, like->engine);
@@ -383,24 +384,24 @@ void sim_node_stop(struct sim_node *node)
     node->down_ns = w->now_ns;
     memset(&node->meter, 0, sizeof(node->meter));
     memset(&node->refused, 0, sizeof(node->refused));
-    if (node->young_until_ns > w->now_ns + LAST_ANSWERS_NS)
-        node->young_until_ns = w->now_ns + LAST_ANSWERS_NS;
+    if (node->young_until_ns > w->now_ns + LAST_REPLIES_NS)
+        node->young_until_ns = w->now_ns + LAST_REPLIES_NS;
     w->up_count--;
     sim_lives_end(&w->lives, node->number, w->now_ns);
-    note_zone(node, -1);
+    update_zone_count(node, -1);
 }
 
 /* ---- steps of the engine ---- */
 
-static uint64_t due_ns(const struct sim_node *node)
+static uint64_t next_wakeup_ns(const struct sim_node *node)
 {
     bool waits = node->backlog.count > 0 || node->deadline_ns < node->next_poll_ns;
     return node->is_starved && waits ? node->next_poll_ns : node->deadline_ns;
 }
 
-static void set_wake(struct sim_node *node)
+static void arm_timer(struct sim_node *node)
 {
-    uint64_t tick = sim_tick_at(due_ns(node));
+    uint64_t tick = sim_tick_at(next_wakeup_ns(node));
     if (!sim_link_is_set(&node->wake) || tick < node->wake.tick)
         sim_wheel_set(&node->world->wheel, &node->wake, tick);
 }
@@ -426,7 +427,7 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
     node->spare_bytes = 0;
     sim_check_work(&w->invariants, sim_world_ns(w), node->number, steps, node->sent);
     node->deadline_ns = sim_node_world_ns(node, step.next_deadline_ns);
-    set_wake(node);
+    arm_timer(node);
     uint64_t word = sl_engine_self_word(node->engine);
     if (word != node->word)
         set_word(node, word);
@@ -440,10 +441,12 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
 
 /* ---- packets ---- */
 
-/* A liar's accusation needs no answer if no other node accepts it either: it is about a later word
- * (lib/gossip/detect/refute.c), or it is in an answer from which false signatures are taken out
- * first. */
-static bool may_be_refused(const struct sim_node *node, const struct sl_input *input, uint64_t word)
+/*
+ * Return true if the node need not refute a forged accusation: it is for a future incarnation or
+ * generation, or it is in a frame whose signatures are verified first.
+ */
+static bool may_ignore_accusation(const struct sim_node *node, const struct sl_input *input,
+                                  uint64_t word)
 {
     const struct sim_scenario *s = node->world->scenario;
     if (s->signs_claims && sl_word_incarnation(word) > sl_word_incarnation(node->word))
@@ -453,24 +456,25 @@ static bool may_be_refused(const struct sim_node *node, const struct sl_input *i
             (s->signs_claims && sl_sign_holds_frame(input->header.type)));
 }
 
-/* The greatest accusation of the node itself in the engine's input. */
-static uint64_t accusation(const struct sim_node *node, const struct sl_input *input)
+/* Return the highest accusation against this node in the input, or 0. */
+static uint64_t find_own_accusation(const struct sim_node *node, const struct sl_input *input)
 {
     uint64_t self_id = sl_engine_self_id(node->engine), worst = 0, id, word;
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     enum sl_wire_error error;
     uint8_t type;
     while (sl_record_next_prefix(&cursor, &type, &id, &word, &error)) {
-        if (id == self_id && sl_word_is_accusation(word) && !may_be_refused(node, input, word))
+        if (id == self_id && sl_word_is_accusation(word) &&
+            !may_ignore_accusation(node, input, word))
             worst = sl_word_merge(worst, word);
     }
     return worst;
 }
 
-static void hand_to_engine(struct sim_node *node, const struct sl_input *input)
+static void deliver_to_engine(struct sim_node *node, const struct sl_input *input)
 {
     struct sim_world *w = node->world;
-    uint64_t accused = input->record_count > 0 ? accusation(node, input) : 0;
+    uint64_t accused = input->record_count > 0 ? find_own_accusation(node, input) : 0;
     sim_node_step(node, input);
     if (accused != 0 && node->state != SIM_NODE_DOWN)
         sim_check_refuted(&w->invariants, sim_world_ns(w), node->number, accused,
@@ -511,38 +515,38 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
     else if (verdict == SL_VERDICT_RELAY)
         sim_world_send(w, node->number, &io.to, io.bytes, io.length_bytes);
     if (io.to_engine)
-        hand_to_engine(node, w->input);
+        deliver_to_engine(node, w->input);
     else
         sim_sealing_work(node, false);
     return verdict != SL_VERDICT_DROP;
 }
 
-/* The node's poll has found the packet. */
+/* Pass a received packet to BFD or the fast path, and free it. */
 static void process_packet(struct sim_node *node, struct sim_packet *packet)
 {
     uint32_t length_bytes = packet->length_bytes;
     if (packet->side != SIM_SIDE_NONE) {
         sim_sessions_receive(node, packet);
     } else {
-        bool is_taken = accept_packet(node, packet);
-        bool is_of_lease = is_taken && sim_leases_count(node, packet->bytes, length_bytes, true);
+        bool is_accepted = accept_packet(node, packet);
+        bool is_lease = is_accepted && sim_leases_count(node, packet->bytes, length_bytes, true);
         if (!packet->is_metered)
             sim_node_meter(node, length_bytes,
-                           !is_taken || is_of_lease || node->world->scenario->has_adversary);
+                           !is_accepted || is_lease || node->world->scenario->has_adversary);
     }
     sim_packet_give(&node->world->pool, packet);
 }
 
-static void process_backlog(struct sim_node *node, uint32_t most)
+static void process_backlog(struct sim_node *node, uint32_t max)
 {
     struct sim_packet *packet;
-    while (most-- > 0 && node->state == SIM_NODE_UP &&
+    while (max-- > 0 && node->state == SIM_NODE_UP &&
            (packet = sim_packet_queue_take(&node->backlog)) != NULL)
         process_packet(node, packet);
 }
 
-/* A late step gives the engine the time, but lost packets must be reported separately. */
-static void step_late(struct sim_node *node)
+/* Step the engine and report any RX overflow, which it cannot infer from the time. */
+static void step_and_report_overflow(struct sim_node *node)
 {
     sim_node_step(node, NULL);
     if (node->state == SIM_NODE_UP && node->overflowed != 0) {
@@ -552,7 +556,7 @@ static void step_late(struct sim_node *node)
     node->overflowed = 0;
 }
 
-/* Polls that found nothing were not simulated. */
+/* Advance a starved node's poll schedule past the idle polls, which are not simulated. */
 static void skip_idle_polls(struct sim_node *node)
 {
     uint64_t now_ns = node->world->now_ns;
@@ -562,7 +566,7 @@ static void skip_idle_polls(struct sim_node *node)
     node->next_poll_ns += missed * node->poll_every_ns;
 }
 
-static void wait_in_ring(struct sim_node *node, struct sim_packet *packet)
+static void enqueue_rx(struct sim_node *node, struct sim_packet *packet)
 {
     struct sim_world *w = node->world;
     if (node->backlog.count < node->ring) {
@@ -595,9 +599,9 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
             sim_node_meter(node, packet->length_bytes, w->scenario->has_adversary);
         if (node->backlog.count == 0)
             skip_idle_polls(node);
-        wait_in_ring(node, packet);
+        enqueue_rx(node, packet);
         if (node->state == SIM_NODE_UP)
-            set_wake(node);
+            arm_timer(node);
         return;
     }
     packet->is_metered = false;
@@ -611,10 +615,10 @@ static void catch_up(struct sim_node *node)
 {
     process_backlog(node, UINT32_MAX);
     if (node->state == SIM_NODE_UP)
-        step_late(node);
+        step_and_report_overflow(node);
 }
 
-static void poll(struct sim_node *node)
+static void poll_starved_node(struct sim_node *node)
 {
     struct sim_world *w = node->world;
     node->is_starved = w->now_ns < node->starved_until_ns;
@@ -625,21 +629,24 @@ static void poll(struct sim_node *node)
 void sim_node_wake(struct sim_node *node)
 {
     struct sim_world *w = node->world;
-    if (due_ns(node) > w->now_ns && !(node->is_starved && node->next_poll_ns <= w->now_ns)) {
-        set_wake(node); /* the deadline has moved meanwhile */
+    if (next_wakeup_ns(node) > w->now_ns &&
+        !(node->is_starved && node->next_poll_ns <= w->now_ns)) {
+        arm_timer(node); /* the deadline has moved meanwhile */
         return;
     }
     sim_world_count(w, SIM_METRIC_events, 1);
     if (node->is_starved)
-        poll(node);
+        poll_starved_node(node);
     if (node->state == SIM_NODE_UP)
-        step_late(node);
+        step_and_report_overflow(node);
 }
 
-/* ---- the pace of a node: it is paused, frozen or starved, or its clock drifts ---- */
+/* ---- pauses, starvation and clock drift ---- */
 
-/* All others probe a node that seems dead. To answer them after a pause that was too long, it needs
-   a joiner's cap until a second without such answers has passed. */
+/*
+ * After a long pause, a node replies to probes from all peers at once. Allow it the join bandwidth
+ * limit for this long.
+ */
 #define AWAKE_NS 2000000000u
 
 void sim_node_pause(struct sim_node *node)
@@ -657,7 +664,7 @@ void sim_node_freeze(struct sim_node *node)
     sim_node_pause(node);
 }
 
-static void thaw(struct sim_node *node)
+static void unfreeze_clock(struct sim_node *node)
 {
     sim_fences_advance(node->world);
     node->drift_at_ns = node->frozen_at_ns;
@@ -670,7 +677,7 @@ void sim_node_resume(struct sim_node *node)
 {
     struct sim_world *w = node->world;
     if (node->frozen_at_ns != 0)
-        thaw(node);
+        unfreeze_clock(node);
     node->state = SIM_NODE_UP;
     node->resumed_ns = w->now_ns;
     if (w->now_ns - node->paused_ns > w->scenario->options.config.max_pause_ns) {

@@ -16,7 +16,7 @@ struct pool {
     uint64_t total, events; /* see struct sim_curve */
 };
 
-static void add(struct pool *p, uint64_t after_ns)
+static void add_latency(struct pool *p, uint64_t after_ns)
 {
     if (p->count == p->capacity) {
         p->capacity = p->capacity == 0 ? 1024 : 2 * p->capacity;
@@ -25,50 +25,50 @@ static void add(struct pool *p, uint64_t after_ns)
     p->after_ns[p->count++] = after_ns;
 }
 
-static void pool_one(struct pool *p, const struct sim_world *w, const struct sim_news *n,
-                     uint8_t *counts)
+static void collect_incident_latencies(struct pool *p, const struct sim_world *w,
+                                       const struct sim_news *n, uint8_t *counts)
 {
     p->total += sim_mark_viewers(w, n, counts);
     p->events++;
     for (uint32_t i = 0; i < n->count; i++) {
         uint8_t *is_counted = &counts[n->sights[i].viewer];
         if (*is_counted)
-            add(p, n->sights[i].at_ns - n->at_ns);
+            add_latency(p, n->sights[i].at_ns - n->at_ns);
         *is_counted = 0; /* a viewer may see the same death twice */
     }
 }
 
-static void pool_news(struct pool *p, const struct sim_world *w, enum sim_news_kind kind)
+static void collect_latencies(struct pool *p, const struct sim_world *w, enum sim_news_kind kind)
 {
     uint8_t *counts = sim_allocated(malloc(w->scenario->node_count));
     for (uint32_t i = 0; i < w->watch.news[kind].count; i++)
-        pool_one(p, w, &w->watch.news[kind].all[i], counts);
+        collect_incident_latencies(p, w, &w->watch.news[kind].all[i], counts);
     free(counts);
 }
 
-static void pool_joins(struct pool *p, const struct sim_world *w)
+static void collect_join_latencies(struct pool *p, const struct sim_world *w)
 {
     for (uint32_t i = 0; i < w->watch.start_count; i++) {
         if (w->watch.starts[i].took_ns != SIM_NEVER)
-            add(p, w->watch.starts[i].took_ns);
+            add_latency(p, w->watch.starts[i].took_ns);
         p->total++;
         p->events++;
     }
 }
 
-static int compare(const void *a, const void *b)
+static int compare_u64(const void *a, const void *b)
 {
     uint64_t x = *(const uint64_t *)a, y = *(const uint64_t *)b;
     return x < y ? -1 : x > y;
 }
 
-/* Steps of about equal height; always includes the last point. */
-static bool draw_pool(const struct pool *p, struct sim_curve *c)
+/* Downsample the latencies to a cumulative distribution with steps of about equal height. */
+static bool build_cdf(const struct pool *p, struct sim_curve *c)
 {
     uint64_t step = p->count / (SIM_CURVE_POINTS - 1) + 1;
     memset(c, 0, sizeof(*c));
     if (p->count != 0)
-        qsort(p->after_ns, p->count, sizeof(*p->after_ns), compare);
+        qsort(p->after_ns, p->count, sizeof(*p->after_ns), compare_u64);
     c->events = p->events;
     c->total = p->total;
     for (uint64_t i = 0; i < p->count; i += step) {
@@ -84,7 +84,7 @@ static bool draw_pool(const struct pool *p, struct sim_curve *c)
     return c->count != 0;
 }
 
-static void draw_views(const struct sim_world *w, struct sim_curve *c)
+static void build_view_curve(const struct sim_world *w, struct sim_curve *c)
 {
     const struct sim_watch *watch = &w->watch;
     uint32_t first = 0;
@@ -116,14 +116,14 @@ bool sim_curve_make(const struct sim_world *w, enum sim_curve_kind kind, struct 
     struct pool pool = {.count = 0};
     if (kind == SIM_CURVE_VIEWS) {
         memset(c, 0, sizeof(*c));
-        draw_views(w, c);
+        build_view_curve(w, c);
         return c->count != 0;
     }
     if (kind == SIM_CURVE_JOINS)
-        pool_joins(&pool, w);
+        collect_join_latencies(&pool, w);
     else
-        pool_news(&pool, w, kind == SIM_CURVE_DEATHS ? SIM_NEWS_CRASH : SIM_NEWS_UPDATE);
-    bool any = draw_pool(&pool, c);
+        collect_latencies(&pool, w, kind == SIM_CURVE_DEATHS ? SIM_NEWS_CRASH : SIM_NEWS_UPDATE);
+    bool any = build_cdf(&pool, c);
     free(pool.after_ns);
     return any;
 }
@@ -148,7 +148,7 @@ uint64_t *sim_detections(const struct sim_world *w, uint32_t millionths, uint32_
         *count += values[*count] != SIM_NEVER;
     }
     free(counts);
-    qsort(values, *count, sizeof(*values), compare);
+    qsort(values, *count, sizeof(*values), compare_u64);
     return values;
 }
 
@@ -178,8 +178,7 @@ static void write_row(const struct sim_curve *c, uint64_t after_ns, FILE *out)
             after_ns / 10000000 % 100, millionths / 10000, millionths / 1000 % 10, length, bar);
 }
 
-/* Rows from the first point to the time when nearly all of the final height was reached; then the
- * last point. */
+/* Print evenly spaced rows up to 99.5% of the final value, and then the last point. */
 static void write_rows(const struct sim_curve *c, FILE *out)
 {
     const struct sim_point *last = &c->points[c->count - 1];
@@ -197,7 +196,7 @@ void sim_curve_text(const struct sim_world *w, FILE *out)
 {
     static struct sim_curve curve;
     char total[32];
-    for (int kind = 0; kind < SIM_CURVE_VIEWS; kind++) { /* a split's views go up and down */
+    for (int kind = 0; kind < SIM_CURVE_VIEWS; kind++) { /* the view curve is not monotonic */
         if (!sim_curve_make(w, (enum sim_curve_kind)kind, &curve))
             continue;
         write_thousands(curve.total, total, sizeof(total));

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A finished run as curves: the share of the expected viewers that knew of an event, against the
- * time since that event. */
+/* Convergence curves: the fraction of viewers that know of an incident, over time. */
 #include <stdio.h>
 
 #include "bench/sim/world/world.h"
@@ -11,20 +10,20 @@ __BEGIN_DECLS
 #define SIM_CURVE_POINTS 400 /* more than a screen shows */
 
 enum sim_curve_kind {
-    SIM_CURVE_DEATHS,  /* viewers of all crashes that hold it dead */
-    SIM_CURVE_UPDATES, /* viewers of all updates that hold it */
-    SIM_CURVE_JOINS,   /* started nodes that have their view */
-    SIM_CURVE_VIEWS,   /* views that are right, after the last action; only if they were sampled */
+    SIM_CURVE_DEATHS,  /* viewers that have detected a crash */
+    SIM_CURVE_UPDATES, /* viewers that have received an update */
+    SIM_CURVE_JOINS,   /* started nodes that have joined */
+    SIM_CURVE_VIEWS,   /* correct views after the last action, if sampled */
     SIM_CURVE_KINDS,
 };
 
 struct sim_point {
     uint64_t after_ns;
-    uint32_t millionths; /* reached by then */
+    uint32_t millionths; /* fraction reached by that time */
 };
 
 struct sim_curve {
-    uint64_t events; /* crashes, updates, starts; VIEWS: 1 */
+    uint64_t events; /* number of incidents; 1 for SIM_CURVE_VIEWS */
     uint64_t total;  /* pairs of an event and a viewer */
     uint32_t count;
     struct sim_point points[SIM_CURVE_POINTS];
@@ -42,7 +41,7 @@ uint32_t sim_curve_at(const struct sim_curve *curve, uint64_t after_ns);
  * that never reached that share are left out. The caller frees. */
 uint64_t *sim_detections(const struct sim_world *world, uint32_t millionths, uint32_t *count);
 
-/* The first curve that the run has, in ten lines. */
+/* Print the first available curve as a bar chart. */
 void sim_curve_text(const struct sim_world *world, FILE *out);
 
 __END_DECLS

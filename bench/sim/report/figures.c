@@ -23,17 +23,18 @@ uint32_t sim_mark_viewers(const struct sim_world *w, const struct sim_news *n, u
     return total;
 }
 
-/* In news about a zone, `node` is the zone's number. */
-static bool names(const struct sim_world *w, enum sim_news_kind kind, const struct sim_pick *who,
-                  uint32_t node)
+/* For zone incidents, `node` is a zone index. */
+static bool is_selected(const struct sim_world *w, enum sim_news_kind kind,
+                        const struct sim_pick *selector, uint32_t node)
 {
     bool of_nodes = kind <= SIM_NEWS_REVOCATION;
-    return of_nodes ? sim_world_has(w, who, node) : sim_pick_has(who, node);
+    return of_nodes ? sim_world_has(w, selector, node) : sim_pick_has(selector, node);
 }
 
-/* Latencies of the named nodes' news or starts; *count: how many. The caller frees. */
-static uint64_t *news_latencies(const struct sim_world *w, enum sim_news_kind kind,
-                                const struct sim_pick *who, uint32_t millionths, uint32_t *count)
+/* Return one latency for each incident of the selected nodes. The caller frees the array. */
+static uint64_t *incident_latencies(const struct sim_world *w, enum sim_news_kind kind,
+                                    const struct sim_pick *selector, uint32_t millionths,
+                                    uint32_t *count)
 {
     const struct sim_news_list *list = &w->watch.news[kind];
     uint64_t *values = sim_allocated(malloc((list->count + 1) * sizeof(*values)));
@@ -41,11 +42,11 @@ static uint64_t *news_latencies(const struct sim_world *w, enum sim_news_kind ki
     *count = 0;
     for (uint32_t i = 0; i < list->count; i++) {
         const struct sim_news *n = &list->all[i];
-        if (!names(w, kind, who, n->node))
+        if (!is_selected(w, kind, selector, n->node))
             continue;
         uint32_t total = sim_mark_viewers(w, n, counts);
         if (total == 0 && n->blind_count > 0)
-            values[(*count)++] = 0; /* all possible viewers knew it, or never knew it alive */
+            values[(*count)++] = 0; /* no viewer had anything to learn */
         else if (total > 0)
             values[(*count)++] = sim_news_latency(n, counts, total, millionths);
     }
@@ -53,66 +54,65 @@ static uint64_t *news_latencies(const struct sim_world *w, enum sim_news_kind ki
     return values;
 }
 
-static uint64_t news_percentile(const struct sim_world *w, enum sim_news_kind kind,
-                                const struct sim_pick *who, uint32_t millionths,
-                                uint32_t percentile)
+static uint64_t incident_percentile(const struct sim_world *w, enum sim_news_kind kind,
+                                    const struct sim_pick *selector, uint32_t millionths,
+                                    uint32_t percentile)
 {
     uint32_t count;
-    uint64_t *values = news_latencies(w, kind, who, millionths, &count);
+    uint64_t *values = incident_latencies(w, kind, selector, millionths, &count);
     uint64_t latency_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
     free(values);
     return latency_ns;
 }
 
-static uint64_t *join_latencies(const struct sim_world *w, const struct sim_pick *who,
+static uint64_t *join_latencies(const struct sim_world *w, const struct sim_pick *selector,
                                 uint32_t *count)
 {
     uint64_t *values = sim_allocated(malloc((w->watch.start_count + 1) * sizeof(*values)));
     *count = 0;
     for (uint32_t i = 0; i < w->watch.start_count; i++) {
-        if (sim_world_has(w, who, w->watch.starts[i].node))
+        if (sim_world_has(w, selector, w->watch.starts[i].node))
             values[(*count)++] = w->watch.starts[i].took_ns;
     }
     return values;
 }
 
-static uint64_t join_percentile(const struct sim_world *w, const struct sim_pick *who,
+static uint64_t join_percentile(const struct sim_world *w, const struct sim_pick *selector,
                                 uint32_t percentile)
 {
     uint32_t count;
-    uint64_t *values = join_latencies(w, who, &count);
+    uint64_t *values = join_latencies(w, selector, &count);
     uint64_t took_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
     free(values);
     return took_ns;
 }
 
-static uint64_t state_percentile(const struct sim_world *w, const struct sim_pick *who,
+static uint64_t state_percentile(const struct sim_world *w, const struct sim_pick *selector,
                                  uint32_t percentile)
 {
     uint32_t count;
-    uint64_t *values = sim_state_latencies(w, who, SIM_USUAL_SHARE, &count);
+    uint64_t *values = sim_state_latencies(w, selector, SIM_USUAL_SHARE, &count);
     uint64_t age_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
     free(values);
     return age_ns;
 }
 
-/* SIM_NEVER: the expected event did not happen. */
-static void set(struct sim_world *w, enum sim_metric metric, uint64_t value)
+static void set_metric(struct sim_world *w, enum sim_metric metric, uint64_t value)
 {
     w->metrics.values[metric] = value;
 }
 
-static void set_readings(struct sim_world *w)
+static void set_aggregate_metrics(struct sim_world *w)
 {
     struct sim_readings *r = &w->readings;
-    set(w, SIM_METRIC_count_error_p50, sim_readings_percentile(r, SIM_COUNT_ERROR, 50));
-    set(w, SIM_METRIC_count_error_p99, sim_readings_percentile(r, SIM_COUNT_ERROR, 99));
-    set(w, SIM_METRIC_sum_error_p50, sim_readings_percentile(r, SIM_SUM_ERROR, 50));
-    set(w, SIM_METRIC_sum_error_p99, sim_readings_percentile(r, SIM_SUM_ERROR, 99));
-    set(w, SIM_METRIC_mean_error_p50, sim_readings_percentile(r, SIM_MEAN_ERROR, 50));
-    set(w, SIM_METRIC_mean_error_p99, sim_readings_percentile(r, SIM_MEAN_ERROR, 99));
-    set(w, SIM_METRIC_rank_error_p50, sim_readings_percentile(r, SIM_RANK_ERROR, 50));
-    set(w, SIM_METRIC_rank_error_p99, sim_readings_percentile(r, SIM_RANK_ERROR, 99));
+    set_metric(w, SIM_METRIC_count_error_p50, sim_readings_percentile(r, SIM_COUNT_ERROR, 50));
+    set_metric(w, SIM_METRIC_count_error_p99, sim_readings_percentile(r, SIM_COUNT_ERROR, 99));
+    set_metric(w, SIM_METRIC_sum_error_p50, sim_readings_percentile(r, SIM_SUM_ERROR, 50));
+    set_metric(w, SIM_METRIC_sum_error_p99, sim_readings_percentile(r, SIM_SUM_ERROR, 99));
+    set_metric(w, SIM_METRIC_mean_error_p50, sim_readings_percentile(r, SIM_MEAN_ERROR, 50));
+    set_metric(w, SIM_METRIC_mean_error_p99, sim_readings_percentile(r, SIM_MEAN_ERROR, 99));
+    set_metric(w, SIM_METRIC_rank_error_p50, sim_readings_percentile(r, SIM_RANK_ERROR, 50));
+    set_metric(w, SIM_METRIC_rank_error_p99, sim_readings_percentile(r, SIM_RANK_ERROR, 99));
 }
 
 void sim_world_finish(struct sim_world *w)
@@ -121,45 +121,49 @@ void sim_world_finish(struct sim_world *w)
     for (uint32_t i = 0; i < w->scenario->node_count; i++)
         sim_node_absorb(&w->nodes[i]);
     uint64_t node_ms = w->node_ns / 1000000 + 1;
-    set(w, SIM_METRIC_bytes_per_node_mean, w->bytes * 1000 / node_ms);
-    set(w, SIM_METRIC_packets_per_node_mean, w->packets * 1000 / node_ms);
-    set(w, SIM_METRIC_state_bytes_mean, w->state_bytes * 1000 / node_ms);
-    set(w, SIM_METRIC_sample_bytes_mean, 2 * w->sample_bytes * 1000 / node_ms);
-    set_readings(w);
+    set_metric(w, SIM_METRIC_bytes_per_node_mean, w->bytes * 1000 / node_ms);
+    set_metric(w, SIM_METRIC_packets_per_node_mean, w->packets * 1000 / node_ms);
+    set_metric(w, SIM_METRIC_state_bytes_mean, w->state_bytes * 1000 / node_ms);
+    set_metric(w, SIM_METRIC_sample_bytes_mean, 2 * w->sample_bytes * 1000 / node_ms);
+    set_aggregate_metrics(w);
     sim_fastprobe_finish(w);
     sim_planes_finish(w);
     sim_sessions_finish(w);
     sim_fences_finish(w);
-    set(w, SIM_METRIC_state_age_p50, state_percentile(w, &all, 50));
-    set(w, SIM_METRIC_state_age_p99, state_percentile(w, &all, 99));
-    set(w, SIM_METRIC_state_age_max, state_percentile(w, &all, 100));
-    set(w, SIM_METRIC_state_lost, sim_state_lost(w));
-    set(w, SIM_METRIC_state_split, sim_state_split(w));
+    set_metric(w, SIM_METRIC_state_age_p50, state_percentile(w, &all, 50));
+    set_metric(w, SIM_METRIC_state_age_p99, state_percentile(w, &all, 99));
+    set_metric(w, SIM_METRIC_state_age_max, state_percentile(w, &all, 100));
+    set_metric(w, SIM_METRIC_state_lost, sim_state_lost(w));
+    set_metric(w, SIM_METRIC_state_split, sim_state_split(w));
     sim_estimates_finish(w);
     sim_copies_finish(w);
-    set(w, SIM_METRIC_event_age_p50, sim_event_percentile(w, 50));
-    set(w, SIM_METRIC_event_age_p99, sim_event_percentile(w, 99));
-    set(w, SIM_METRIC_events_missed, sim_events_missed(w));
-    set(w, SIM_METRIC_repairs_judged, w->repairs.judged);
-    set(w, SIM_METRIC_views_wrong, w->up_count - sim_views_right(w));
-    set(w, SIM_METRIC_misdirected, sim_nodes_misdirected(w));
-    set(w, SIM_METRIC_nodes_up, w->up_count);
-    set(w, SIM_METRIC_violations, sim_invariants_broken(&w->invariants));
-    set(w, SIM_METRIC_detect_p50, news_percentile(w, SIM_NEWS_CRASH, &all, 990000, 50));
-    set(w, SIM_METRIC_detect_p99, news_percentile(w, SIM_NEWS_CRASH, &all, 990000, 99));
-    set(w, SIM_METRIC_detect_max, news_percentile(w, SIM_NEWS_CRASH, &all, 990000, 100));
-    set(w, SIM_METRIC_detect_first_p50, news_percentile(w, SIM_NEWS_CRASH, &all, 1, 50));
-    set(w, SIM_METRIC_spread_p50, news_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 50));
-    set(w, SIM_METRIC_spread_p99, news_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 99));
-    set(w, SIM_METRIC_spread_max, news_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 100));
-    set(w, SIM_METRIC_spread_all_p50, news_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 50));
-    set(w, SIM_METRIC_spread_all_p99, news_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 99));
-    set(w, SIM_METRIC_spread_all_max, news_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 100));
-    set(w, SIM_METRIC_join_p50, join_percentile(w, &all, 50));
-    set(w, SIM_METRIC_join_max, join_percentile(w, &all, 100));
+    set_metric(w, SIM_METRIC_event_age_p50, sim_event_percentile(w, 50));
+    set_metric(w, SIM_METRIC_event_age_p99, sim_event_percentile(w, 99));
+    set_metric(w, SIM_METRIC_events_missed, sim_events_missed(w));
+    set_metric(w, SIM_METRIC_repairs_judged, w->repairs.judged);
+    set_metric(w, SIM_METRIC_views_wrong, w->up_count - sim_views_right(w));
+    set_metric(w, SIM_METRIC_misdirected, sim_nodes_misdirected(w));
+    set_metric(w, SIM_METRIC_nodes_up, w->up_count);
+    set_metric(w, SIM_METRIC_violations, sim_invariants_broken(&w->invariants));
+    set_metric(w, SIM_METRIC_detect_p50, incident_percentile(w, SIM_NEWS_CRASH, &all, 990000, 50));
+    set_metric(w, SIM_METRIC_detect_p99, incident_percentile(w, SIM_NEWS_CRASH, &all, 990000, 99));
+    set_metric(w, SIM_METRIC_detect_max, incident_percentile(w, SIM_NEWS_CRASH, &all, 990000, 100));
+    set_metric(w, SIM_METRIC_detect_first_p50, incident_percentile(w, SIM_NEWS_CRASH, &all, 1, 50));
+    set_metric(w, SIM_METRIC_spread_p50, incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 50));
+    set_metric(w, SIM_METRIC_spread_p99, incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 99));
+    set_metric(w, SIM_METRIC_spread_max,
+               incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 100));
+    set_metric(w, SIM_METRIC_spread_all_p50,
+               incident_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 50));
+    set_metric(w, SIM_METRIC_spread_all_p99,
+               incident_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 99));
+    set_metric(w, SIM_METRIC_spread_all_max,
+               incident_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 100));
+    set_metric(w, SIM_METRIC_join_p50, join_percentile(w, &all, 50));
+    set_metric(w, SIM_METRIC_join_max, join_percentile(w, &all, 100));
 }
 
-/* ---- decides whether expectations held ---- */
+/* ---- expectations ---- */
 
 const char *sim_compare_text(enum sim_compare compare)
 {
@@ -206,11 +210,11 @@ bool sim_expect_wants_much(const struct sim_expect *x)
 }
 
 /* Measures from the first viewer's report on, instead of from the crash. */
-static void leave_out_first(const struct sim_world *w, const struct sim_expect *x, uint64_t *values,
-                            uint32_t count)
+static void subtract_first_detection(const struct sim_world *w, const struct sim_expect *x,
+                                     uint64_t *values, uint32_t count)
 {
     uint32_t same;
-    uint64_t *firsts = news_latencies(w, SIM_NEWS_CRASH, &x->who, 1, &same);
+    uint64_t *firsts = incident_latencies(w, SIM_NEWS_CRASH, &x->who, 1, &same);
     for (uint32_t i = 0; i < count; i++) {
         if (values[i] != SIM_NEVER)
             values[i] -= firsts[i];
@@ -224,24 +228,24 @@ uint64_t *sim_world_latencies(const struct sim_world *w, const struct sim_expect
     uint64_t *values;
     switch (x->kind) {
     case SIM_EXPECT_DEAD:
-        values = news_latencies(w, SIM_NEWS_CRASH, &x->who, x->millionths, count);
+        values = incident_latencies(w, SIM_NEWS_CRASH, &x->who, x->millionths, count);
         if (x->after_first)
-            leave_out_first(w, x, values, *count);
+            subtract_first_detection(w, x, values, *count);
         return values;
     case SIM_EXPECT_REVIVED:
         return sim_tally_latencies(w, (uint32_t)(x - w->scenario->expects), count);
     case SIM_EXPECT_REMOVED:
-        return news_latencies(w, SIM_NEWS_REMOVAL, &x->who, x->millionths, count);
+        return incident_latencies(w, SIM_NEWS_REMOVAL, &x->who, x->millionths, count);
     case SIM_EXPECT_REVOKED:
-        return news_latencies(w, SIM_NEWS_REVOCATION, &x->who, x->millionths, count);
+        return incident_latencies(w, SIM_NEWS_REVOCATION, &x->who, x->millionths, count);
     case SIM_EXPECT_SPREAD:
-        return news_latencies(w, SIM_NEWS_UPDATE, &x->who, x->millionths, count);
+        return incident_latencies(w, SIM_NEWS_UPDATE, &x->who, x->millionths, count);
     case SIM_EXPECT_STATE:
         return sim_state_latencies(w, &x->who, x->millionths, count);
     case SIM_EXPECT_UNREACHABLE:
-        return news_latencies(w, SIM_NEWS_UNREACHABLE, &x->who, x->millionths, count);
+        return incident_latencies(w, SIM_NEWS_UNREACHABLE, &x->who, x->millionths, count);
     case SIM_EXPECT_REACHABLE:
-        return news_latencies(w, SIM_NEWS_REACHABLE, &x->who, x->millionths, count);
+        return incident_latencies(w, SIM_NEWS_REACHABLE, &x->who, x->millionths, count);
     case SIM_EXPECT_JOINED:
         return join_latencies(w, &x->who, count);
     default:
@@ -278,8 +282,7 @@ bool sim_world_judge(struct sim_world *w, const struct sim_expect *x, uint64_t *
         return compare_holds(x->compare, *measured, x->value);
     default:
         values = sim_world_latencies(w, x, &count);
-        /* It passes if there was no revival at all, but fails if there was no crash or no join at
-         * all. */
+        /* With no samples, `revived` passes and the other expectations fail. */
         *measured = x->kind == SIM_EXPECT_REVIVED && count == 0
                         ? 0
                         : sim_percentile(values, count, x->percentile);

@@ -23,17 +23,17 @@
 /* Colors that people with most kinds of color blindness can distinguish, also in print. */
 static const char *const colors[] = {"#1f5f8b", "#c8553d", "#7d5ba6", "#588157"};
 
-static FILE *open_in(const char *folder, const char *name)
+static FILE *create_file(const char *dir, const char *name)
 {
     char path[PATH_MAX];
-    int length = snprintf(path, sizeof(path), "%s/%s", folder, name);
+    int length = snprintf(path, sizeof(path), "%s/%s", dir, name);
     FILE *file = length > 0 && (size_t)length < sizeof(path) ? fopen(path, "w") : NULL;
     if (file == NULL)
-        err(1, "%s/%s", folder, name);
+        err(1, "%s/%s", dir, name);
     return file;
 }
 
-static void close_written(FILE *file, const char *name)
+static void close_or_exit(FILE *file, const char *name)
 {
     bool failed = ferror(file) != 0;
     if (fclose(file) != 0 || failed)
@@ -41,7 +41,7 @@ static void close_written(FILE *file, const char *name)
 }
 
 /* In gnuplot's single quotes only the quote itself is special. */
-static void quote(FILE *out, const char *text)
+static void write_quoted(FILE *out, const char *text)
 {
     fputc('\'', out);
     for (; *text != '\0'; text++) {
@@ -52,7 +52,7 @@ static void quote(FILE *out, const char *text)
     fputc('\'', out);
 }
 
-static const char *base_of(const char *path)
+static const char *base_name(const char *path)
 {
     const char *slash = strrchr(path, '/');
     return slash == NULL ? path : slash + 1;
@@ -61,18 +61,18 @@ static const char *base_of(const char *path)
 static void write_title(const struct sim_world *w, const char *what, char *out, size_t out_bytes)
 {
     const struct sim_scenario *s = w->scenario;
-    snprintf(out, out_bytes, "%s   (%.200s: %u nodes, seed %" PRIu64 ")", what, base_of(s->path),
+    snprintf(out, out_bytes, "%s   (%.200s: %u nodes, seed %" PRIu64 ")", what, base_name(s->path),
              s->node_count, w->seed);
 }
 
-static FILE *begin_script(const char *folder, const char *svg, const char *title)
+static FILE *open_script(const char *dir, const char *svg, const char *title)
 {
-    FILE *out = open_in(folder, SIM_PLOT_SCRIPT);
+    FILE *out = create_file(dir, SIM_PLOT_SCRIPT);
     fprintf(out, "set terminal svg noenhanced size 820,480 font 'Helvetica,14' "
                  "background '#ffffff'\nset output ");
-    quote(out, svg);
+    write_quoted(out, svg);
     fprintf(out, "\nset title ");
-    quote(out, title);
+    write_quoted(out, title);
     fprintf(out, " textcolor '#222222' \n"
                  "set border 3 linecolor '#888888'\nset tics nomirror textcolor '#444444'\n"
                  "set grid xtics ytics linecolor '#e4e4e4' linetype 1\nset samples 2\n"
@@ -88,15 +88,16 @@ struct line {
     enum sim_curve_kind kind;
 };
 
-/* The time when each curve has reached all but a thousandth of its final height, and some more: one
-   late viewer must not compress the rest. */
-static double interesting_s(const struct sim_curve *c)
+/*
+ * Return when the curve reaches 99.9% of its maximum, so that outliers do not stretch the x axis.
+ */
+static double plot_range_s(const struct sim_curve *c)
 {
-    uint64_t most = 0;
+    uint64_t max = 0;
     uint32_t i = 0;
     for (uint32_t j = 0; j < c->count; j++)
-        most = c->points[j].millionths > most ? c->points[j].millionths : most;
-    while (i + 1 < c->count && (uint64_t)c->points[i].millionths * 1000 < most * 999)
+        max = c->points[j].millionths > max ? c->points[j].millionths : max;
+    while (i + 1 < c->count && (uint64_t)c->points[i].millionths * 1000 < max * 999)
         i++;
     return (double)c->points[i].after_ns / SECOND;
 }
@@ -117,13 +118,13 @@ static void write_curve(const struct sim_curve *c, double until_s, FILE *data)
 }
 
 static void write_lines(const struct line *lines, uint32_t count, const char *title,
-                        const char *folder, const char *svg)
+                        const char *dir, const char *svg)
 {
     double until_s = 0;
     for (uint32_t i = 0; i < count; i++)
-        until_s = fmax(until_s, interesting_s(lines[i].curve));
+        until_s = fmax(until_s, plot_range_s(lines[i].curve));
     until_s = until_s * 1.15 + 0.01;
-    FILE *out = begin_script(folder, svg, title);
+    FILE *out = open_script(dir, svg, title);
     fprintf(out,
             "set xlabel 'time since it happened (s)'\nset ylabel 'share (%%)'\n"
             "set xrange [0:%.6f]\nset yrange [0:103]\nset ytics 20\nplot",
@@ -131,21 +132,20 @@ static void write_lines(const struct line *lines, uint32_t count, const char *ti
     for (uint32_t i = 0; i < count; i++) {
         char name[32];
         snprintf(name, sizeof(name), "curve-%u.data", i);
-        FILE *data = open_in(folder, name);
+        FILE *data = create_file(dir, name);
         write_curve(lines[i].curve, until_s, data);
-        close_written(data, name);
-        fprintf(out, " '%s/%s' with steps linewidth 2.5 linecolor '%s' title ", folder, name,
+        close_or_exit(data, name);
+        fprintf(out, " '%s/%s' with steps linewidth 2.5 linecolor '%s' title ", dir, name,
                 colors[lines[i].kind]);
-        quote(out, sim_curve_name(lines[i].kind));
+        write_quoted(out, sim_curve_name(lines[i].kind));
         fputc(',', out);
     }
     fprintf(out, "\n");
-    close_written(out, SIM_PLOT_SCRIPT);
+    close_or_exit(out, SIM_PLOT_SCRIPT);
 }
 
-/* Each writes gnuplot's input for one run into `folder`, or returns false if the run
- * has no data for it. */
-static bool plot_convergence(const struct sim_world *w, const char *folder, const char *svg)
+/* Write the gnuplot script and data to `dir`. Return false if there is nothing to plot. */
+static bool plot_convergence(const struct sim_world *w, const char *dir, const char *svg)
 {
     static struct sim_curve curves[SIM_CURVE_KINDS];
     struct line lines[SIM_CURVE_KINDS];
@@ -159,7 +159,7 @@ static bool plot_convergence(const struct sim_world *w, const char *folder, cons
     if (count == 0)
         return false;
     write_title(w, "Who knows, and how soon", title, sizeof(title));
-    write_lines(lines, count, title, folder, svg);
+    write_lines(lines, count, title, dir, svg);
     return true;
 }
 
@@ -173,7 +173,7 @@ static void write_steps(const uint64_t *values, uint32_t count, double until_s, 
     fprintf(data, "%.6f 100\n", until_s);
 }
 
-static bool plot_detection(const struct sim_world *w, const char *folder, const char *svg)
+static bool plot_detection(const struct sim_world *w, const char *dir, const char *svg)
 {
     static const struct {
         uint32_t millionths;
@@ -190,7 +190,7 @@ static bool plot_detection(const struct sim_world *w, const char *folder, const 
         double margin_s = (until_s - from_s) / 10 + 0.01;
         char title[512];
         write_title(w, "From a crash to DEAD", title, sizeof(title));
-        FILE *out = begin_script(folder, svg, title);
+        FILE *out = open_script(dir, svg, title);
         fprintf(out,
                 "set xlabel 'time since the crash (s)'\nset ylabel 'share of %u crashes (%%)'\n"
                 "set xrange [%.6f:%.6f]\nset yrange [0:103]\nset ytics 20\nplot",
@@ -198,14 +198,14 @@ static bool plot_detection(const struct sim_world *w, const char *folder, const 
         for (int i = 0; i < 2; i++) {
             char name[32];
             snprintf(name, sizeof(name), "detection-%d.data", i);
-            FILE *data = open_in(folder, name);
+            FILE *data = create_file(dir, name);
             write_steps(values[i], counts[i], until_s + margin_s, data);
-            close_written(data, name);
-            fprintf(out, " '%s/%s' with steps linewidth 2.5 linecolor '%s' title '%s',", folder,
-                    name, colors[1 - i], of[i].title);
+            close_or_exit(data, name);
+            fprintf(out, " '%s/%s' with steps linewidth 2.5 linecolor '%s' title '%s',", dir, name,
+                    colors[1 - i], of[i].title);
         }
         fprintf(out, "\n");
-        close_written(out, SIM_PLOT_SCRIPT);
+        close_or_exit(out, SIM_PLOT_SCRIPT);
     }
     free(values[0]);
     free(values[1]);
@@ -222,7 +222,7 @@ static const char usage[] =
     "drawn, 1 if not,\n"
     "  2 for a bad scenario or wrong usage; whether expectations held is for `run` to say.\n";
 
-#define FOLDER_BYTES 1024
+#define DIR_BYTES 1024
 
 extern char **environ;
 
@@ -233,7 +233,7 @@ struct request {
     int file_count;
 };
 
-static void parse(int argc, char **argv, struct request *r)
+static void parse_options(int argc, char **argv, struct request *r)
 {
     const struct bench_option options[] = {
         {"seed", BENCH_OPTION_U64, &r->seed, .help = "overrides the scenario's seed"},
@@ -249,13 +249,13 @@ static void parse(int argc, char **argv, struct request *r)
         errx(2, "no scenario file; see --help");
 }
 
-/* Runs gnuplot on the folder's script. Returns false after a line about what went wrong. */
-static bool run_gnuplot(const char *folder)
+/* Run gnuplot on the script in `dir`. Return false if it fails. */
+static bool run_gnuplot(const char *dir)
 {
     char script[PATH_MAX];
     int status;
     pid_t child;
-    snprintf(script, sizeof(script), "%s/%s", folder, SIM_PLOT_SCRIPT);
+    snprintf(script, sizeof(script), "%s/%s", dir, SIM_PLOT_SCRIPT);
     char *arguments[] = {(char *)"gnuplot", script, NULL};
     int error = posix_spawnp(&child, arguments[0], NULL, NULL, arguments, environ);
     if (error == ENOENT)
@@ -269,30 +269,30 @@ static bool run_gnuplot(const char *folder)
     return WIFEXITED(status) && WEXITSTATUS(status) == 0;
 }
 
-static void make_folder(char folder[FOLDER_BYTES])
+static void make_dir(char dir[DIR_BYTES])
 {
-    const char *place = getenv("TMPDIR");
-    int length = snprintf(folder, FOLDER_BYTES, "%s/starling-sim-XXXXXX", place ? place : "/tmp");
-    if (length >= FOLDER_BYTES || mkdtemp(folder) == NULL)
-        err(1, "%s", folder);
+    const char *tmpdir = getenv("TMPDIR");
+    int length = snprintf(dir, DIR_BYTES, "%s/starling-sim-XXXXXX", tmpdir ? tmpdir : "/tmp");
+    if (length >= DIR_BYTES || mkdtemp(dir) == NULL)
+        err(1, "%s", dir);
 }
 
-static void remove_folder(const char *folder)
+static void remove_dir(const char *dir)
 {
     static const char *const names[] = {SIM_PLOT_SCRIPT,   "curve-0.data", "curve-1.data",
                                         "curve-2.data",    "curve-3.data", "detection-0.data",
                                         "detection-1.data"};
     char path[PATH_MAX];
     for (size_t i = 0; i < SL_COUNT_OF(names); i++) {
-        snprintf(path, sizeof(path), "%s/%s", folder, names[i]);
+        snprintf(path, sizeof(path), "%s/%s", dir, names[i]);
         unlink(path);
     }
-    rmdir(folder);
+    rmdir(dir);
 }
 
-/* out/NAME-what.svg */
-static void name_svg(const struct request *r, const struct sim_world *w, const char *what,
-                     char *svg)
+/* Build the output path, OUT_DIR/SCENARIO-WHAT.svg. */
+static void make_svg_path(const struct request *r, const struct sim_world *w, const char *what,
+                          char *svg)
 {
     const char *slash = strrchr(w->scenario->path, '/');
     const char *base = slash == NULL ? w->scenario->path : slash + 1;
@@ -302,7 +302,7 @@ static void name_svg(const struct request *r, const struct sim_world *w, const c
         errx(2, "--out: a path that is too long");
 }
 
-/* Prints the whole path, because the current folder may not be the expected one. */
+/* Print the absolute path of the output file. */
 static void print_path(const char *svg)
 {
     char *whole = realpath(svg, NULL);
@@ -314,28 +314,28 @@ static bool draw_all(const struct request *r, const struct sim_world *w)
 {
     static const struct {
         const char *what;
-        bool (*write)(const struct sim_world *w, const char *folder, const char *svg);
+        bool (*write)(const struct sim_world *w, const char *dir, const char *svg);
     } plots[] = {{"convergence", plot_convergence}, {"detection", plot_detection}};
-    char folder[FOLDER_BYTES], svg[PATH_MAX];
+    char dir[DIR_BYTES], svg[PATH_MAX];
     bool drawn = true;
     uint32_t count = 0;
-    make_folder(folder);
+    make_dir(dir);
     for (size_t i = 0; drawn && i < SL_COUNT_OF(plots); i++) {
-        name_svg(r, w, plots[i].what, svg);
-        if (!plots[i].write(w, folder, svg))
+        make_svg_path(r, w, plots[i].what, svg);
+        if (!plots[i].write(w, dir, svg))
             continue;
-        drawn = run_gnuplot(folder);
+        drawn = run_gnuplot(dir);
         if (drawn)
             print_path(svg);
         count++;
     }
     if (count == 0)
         warnx("%s: nothing to draw: nobody crashed, joined or was updated", w->scenario->path);
-    remove_folder(folder);
+    remove_dir(dir);
     return drawn;
 }
 
-static bool plot(const struct request *r, const char *path)
+static bool plot_scenario(const struct request *r, const char *path)
 {
     static struct sim_scenario scenario;
     static struct sim_world w;
@@ -357,10 +357,10 @@ int sim_plot_main(int argc, char **argv)
 {
     struct request r;
     bool drawn = true;
-    parse(argc, argv, &r);
+    parse_options(argc, argv, &r);
     if (access(r.out_dir, W_OK) != 0)
         err(2, "--out %s", r.out_dir);
     for (int i = 0; i < r.file_count; i++)
-        drawn &= plot(&r, r.files[i]);
+        drawn &= plot_scenario(&r, r.files[i]);
     return drawn ? 0 : 1;
 }

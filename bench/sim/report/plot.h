@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A run's curves as SVG, by gnuplot. */
+/* The `plot` command, which renders a run's curves as SVG with gnuplot. */
 #include "bench/sim/report/curve.h"
 
-#define SIM_PLOT_SCRIPT "plot.gnuplot" /* in the folder */
+#define SIM_PLOT_SCRIPT "plot.gnuplot" /* created in a temporary directory */
 
-/* The command, whose arguments begin with its name; returns the exit code. */
+/* Run the command and return its exit status. argv[0] is the command name. */
 int sim_plot_main(int argc, char **argv);

@@ -8,7 +8,7 @@
 #include "bench/sim/report/curve.h"
 #include "lib/api/macros.h"
 
-static enum sim_unit unit_of(const struct sim_expect *x)
+static enum sim_unit expectation_unit(const struct sim_expect *x)
 {
     if (x->kind == SIM_EXPECT_EQUAL && x->has_moment)
         return SIM_UNIT_SHARE;
@@ -17,7 +17,7 @@ static enum sim_unit unit_of(const struct sim_expect *x)
     return x->kind == SIM_EXPECT_METRIC ? sim_metric_unit((enum sim_metric)x->metric) : SIM_UNIT_NS;
 }
 
-static void write_value(enum sim_unit unit, uint64_t value, char *out, size_t out_bytes)
+static void format_value(enum sim_unit unit, uint64_t value, char *out, size_t out_bytes)
 {
     if (unit == SIM_UNIT_NS && value == SIM_NEVER)
         snprintf(out, out_bytes, "never");
@@ -32,7 +32,7 @@ static void write_value(enum sim_unit unit, uint64_t value, char *out, size_t ou
         snprintf(out, out_bytes, "%" PRIu64, value);
 }
 
-static bool text_invariants(const struct sim_world *w, FILE *out)
+static bool print_violations(const struct sim_world *w, FILE *out)
 {
     bool good = true;
     for (int rule = 0; rule < SIM_RULE_COUNT; rule++) {
@@ -46,12 +46,12 @@ static bool text_invariants(const struct sim_world *w, FILE *out)
     return good;
 }
 
-static void text_metrics(const struct sim_world *w, FILE *out)
+static void print_metrics(const struct sim_world *w, FILE *out)
 {
     char value[48];
     for (int m = 0; m < SIM_METRIC_COUNT; m++) {
         enum sim_metric metric = (enum sim_metric)m;
-        write_value(sim_metric_unit(metric), w->metrics.values[m], value, sizeof(value));
+        format_value(sim_metric_unit(metric), w->metrics.values[m], value, sizeof(value));
         fprintf(out, "  %-22s %14s  %s\n", sim_metric_name(metric), value, sim_metric_text(metric));
     }
 }
@@ -64,17 +64,17 @@ static const char *const reading_names[SIM_READINGS] = {
     [SIM_RANK_ERROR] = "rank",
 };
 
-static void text_moments(const struct sim_world *w, FILE *out)
+static void print_aggregate_errors(const struct sim_world *w, FILE *out)
 {
     const struct sim_readings *r = &w->readings;
     for (uint32_t i = 0; i < r->moment_count; i++) {
         const struct sim_moment *m = &r->moments[i];
         char at[48], error[48];
-        write_value(SIM_UNIT_NS, m->at_ns, at, sizeof(at));
+        format_value(SIM_UNIT_NS, m->at_ns, at, sizeof(at));
         fprintf(out, "read   line %u, %s: errors of 99%% of %" PRIu32 " nodes are up to:", m->line,
                 at, m->count);
         for (int j = 0; j < SIM_READINGS; j++) {
-            write_value(SIM_UNIT_SHARE, m->p99[j], error, sizeof(error));
+            format_value(SIM_UNIT_SHARE, m->p99[j], error, sizeof(error));
             fprintf(out, " %s %s", reading_names[j], error);
         }
         fputc('\n', out);
@@ -88,18 +88,18 @@ bool sim_report_text(struct sim_world *w, const struct sim_cost *cost, FILE *out
     bool good = true;
     fprintf(out, "%s: %u nodes, %" PRIu64 " s, seed %" PRIu64 ", trace %016" PRIx64 "\n", s->path,
             s->node_count, s->run_ns / SL_SECOND_NS, w->seed, w->trace);
-    text_metrics(w, out);
-    text_moments(w, out);
+    print_metrics(w, out);
+    print_aggregate_errors(w, out);
     sim_curve_text(w, out);
     for (uint32_t i = 0; i < s->expect_count; i++) {
         uint64_t measured;
         bool held = sim_world_judge(w, &s->expects[i], &measured);
         good &= held;
-        write_value(unit_of(&s->expects[i]), measured, value, sizeof(value));
+        format_value(expectation_unit(&s->expects[i]), measured, value, sizeof(value));
         fprintf(out, "%s line %u: %s: %s\n", held ? "ok    " : "FAILED", s->expects[i].line,
                 s->expects[i].text, value);
     }
-    good &= text_invariants(w, out);
+    good &= print_violations(w, out);
     uint64_t run_ms = cost->wall_ms - cost->build_ms + 1;
     fprintf(out,
             "%s: %" PRIu64 " ms (%" PRIu64 " to build), %" PRIu64 " events/s, %" PRIu64 " MB\n",
@@ -127,7 +127,7 @@ static json_t *json_metrics(const struct sim_metrics *metrics)
     return all;
 }
 
-/* Adds what percentiles over many runs need. */
+/* Include the raw latencies so that percentiles can be computed across runs. */
 static void json_add_latencies(const struct sim_world *w, const struct sim_expect *x, json_t *one)
 {
     uint32_t count;
@@ -150,7 +150,7 @@ static void json_add_metric(const struct sim_expect *x, json_t *one)
     json_object_set_new(one, "added", json_boolean(sim_expect_is_added(x)));
 }
 
-/* Adds how several runs are judged as one. */
+/* Add the flags that control how several runs are combined. */
 static void json_add_kind(const struct sim_expect *x, json_t *one)
 {
     json_object_set_new(one, "none_holds", json_boolean(x->kind == SIM_EXPECT_REVIVED));
@@ -166,7 +166,7 @@ static json_t *json_expects(struct sim_world *w, bool *good)
         bool held = sim_world_judge(w, x, &measured);
         *good &= held;
         json_t *one = json_pack("{s:s, s:i, s:b, s:o}", "text", x->text, "line", (int)x->line, "ok",
-                                held, "measured", json_value(unit_of(x), measured));
+                                held, "measured", json_value(expectation_unit(x), measured));
         json_add_latencies(w, x, one);
         if (sim_expect_compares(x))
             json_add_metric(x, one);
@@ -191,7 +191,7 @@ static json_t *json_invariants(const struct sim_world *w, bool *good)
     return list;
 }
 
-static json_t *json_moments(const struct sim_world *w)
+static json_t *json_aggregate_errors(const struct sim_world *w)
 {
     const struct sim_readings *r = &w->readings;
     json_t *list = json_array();
@@ -219,7 +219,7 @@ bool sim_report_json(struct sim_world *w, const struct sim_cost *cost, FILE *out
         json_pack("{s:b, s:s, s:I, s:s, s:o, s:o, s:o, s:o, s:I, s:I}", "ok", good, "scenario",
                   w->scenario->path, "seed", (json_int_t)w->seed, "trace_hash", trace,
                   "expectations", expects, "broken", broken, "metrics", json_metrics(&w->metrics),
-                  "aggregates", json_moments(w), "wall_ms", (json_int_t)cost->wall_ms,
+                  "aggregates", json_aggregate_errors(w), "wall_ms", (json_int_t)cost->wall_ms,
                   "resident_mb", (json_int_t)cost->resident_mb);
     json_dumpf(all, out, JSON_COMPACT);
     fputc('\n', out);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A finished run, for people or as one JSON object. */
+/* Prints the results of a run as text or JSON. */
 #include <stdio.h>
 
 #include "bench/sim/report/figures.h"
@@ -9,8 +9,8 @@ __BEGIN_DECLS
 
 /* Real time and memory that a run took. */
 struct sim_cost {
-    uint64_t wall_ms, build_ms; /* build_ms: part of wall_ms, to build the cluster */
-    uint64_t resident_mb;       /* highest of the process so far */
+    uint64_t wall_ms, build_ms; /* build_ms is the setup time, included in wall_ms */
+    uint64_t resident_mb;       /* peak RSS of the process */
 };
 
 /* Each returns whether all expectations and invariants held. */

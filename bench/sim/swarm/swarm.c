@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Plays drawn drafts, shrinks those that fail, and reports them. Shrinking is greedy: delta
- * debugging with a few more kinds of steps (Zeller and Hildebrandt 2002). */
+/*
+ * Runs generated scenarios, and minimizes and reports those that fail. Minimization is a greedy
+ * form of delta debugging (Zeller and Hildebrandt 2002).
+ */
 #include "bench/sim/swarm/swarm.h"
 
 #include <err.h>
@@ -23,7 +25,7 @@
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 
-/* ---- playing ---- */
+/* ---- running a scenario ---- */
 
 /* CPU time after which a case counts as hanging; normal ones take seconds. Real time would depend
  * on the machine's load. */
@@ -39,7 +41,7 @@ static void name_expectation(const struct sim_expect *x, char *what, size_t what
     snprintf(what, what_bytes, "%.*s", (int)length, text);
 }
 
-static void judge_rule(const struct sim_world *w, enum sim_rule rule, struct sim_verdict *v)
+static void report_if_violated(const struct sim_world *w, enum sim_rule rule, struct sim_verdict *v)
 {
     if (w->invariants.broken[rule] == 0)
         return;
@@ -47,11 +49,11 @@ static void judge_rule(const struct sim_world *w, enum sim_rule rule, struct sim
     snprintf(v->detail, sizeof(v->detail), "%s", w->invariants.first[rule]);
 }
 
-/* Names the gravest failure: first an invariant, then an expectation, then the bytes. */
-static void judge(struct sim_world *w, struct sim_verdict *v)
+/* Report the most serious failure: an invariant, an expectation, or lastly the bandwidth limit. */
+static void evaluate_run(struct sim_world *w, struct sim_verdict *v)
 {
     uint64_t measured;
-    judge_rule(w, SIM_RULE_BYTE_CAP, v);
+    report_if_violated(w, SIM_RULE_BYTE_CAP, v);
     for (uint32_t i = w->scenario->expect_count; i-- > 0;) {
         const struct sim_expect *x = &w->scenario->expects[i];
         bool held = sim_world_judge(w, x, &measured);
@@ -66,11 +68,11 @@ static void judge(struct sim_world *w, struct sim_verdict *v)
     }
     for (int rule = SIM_RULE_COUNT; rule-- > 0;) {
         if (rule != SIM_RULE_BYTE_CAP)
-            judge_rule(w, (enum sim_rule)rule, v);
+            report_if_violated(w, (enum sim_rule)rule, v);
     }
 }
 
-static void play(const char *text, struct sim_verdict *v)
+static void run_scenario(const char *text, struct sim_verdict *v)
 {
     static struct sim_scenario scenario;
     static struct sim_world world;
@@ -84,7 +86,7 @@ static void play(const char *text, struct sim_verdict *v)
     sim_world_run(&world, scenario.run_ns);
     sim_world_finish(&world);
     v->events = world.metrics.values[SIM_METRIC_events];
-    judge(&world, v);
+    evaluate_run(&world, v);
 }
 
 void sim_swarm_play(const char *text, struct sim_verdict *verdict)
@@ -103,12 +105,11 @@ void sim_swarm_play(const char *text, struct sim_verdict *verdict)
         signal(SIGINT, SIG_DFL);
         signal(SIGTERM, SIG_DFL);
         setitimer(ITIMER_PROF, &(struct itimerval){.it_value.tv_sec = HANGS_S}, NULL);
-        play(text, shared);
+        run_scenario(text, shared);
         _exit(0);
     }
     int status;
-    while (waitpid(child, &status, 0) <
-           0) /* interrupted by Ctrl-C, which a terminal sends to both */
+    while (waitpid(child, &status, 0) < 0) /* interrupted by a signal, so stop the child too */
         kill(child, SIGINT);
     *verdict = *shared;
     munmap(shared, sizeof(*shared));
@@ -124,9 +125,9 @@ void sim_swarm_play(const char *text, struct sim_verdict *verdict)
         snprintf(verdict->what, sizeof(verdict->what), "the program runs to its end");
 }
 
-/* ---- shrinking: smaller and smaller drafts that still fail ---- */
+/* ---- minimization ---- */
 
-/* Any change changes every draw of the run, so a smaller case gets several chances to fail. */
+/* Any edit changes the run's random sequence, so try each candidate with this many seeds. */
 #define CHANCES 3
 
 struct shrinking {
@@ -136,17 +137,17 @@ struct shrinking {
     bool interrupted;
 };
 
-static bool over(const struct shrinking *s)
+static bool should_stop(const struct shrinking *s)
 {
     return s->interrupted || sim_wall_ms() >= s->end_ms;
 }
 
 /* Keeps the smaller draft if it fails in the same way. */
-static bool keep(struct shrinking *s, const struct sim_draft *smaller)
+static bool try_candidate(struct shrinking *s, const struct sim_draft *smaller)
 {
     char text[SIM_DRAFT_TEXT_BYTES];
     struct sim_draft draft = *smaller;
-    for (uint32_t i = 0; i < CHANCES && !over(s); i++, draft.run_seed++) {
+    for (uint32_t i = 0; i < CHANCES && !should_stop(s); i++, draft.run_seed++) {
         struct sim_verdict verdict;
         if (!sim_draft_write(&draft, text))
             return false;
@@ -163,7 +164,7 @@ static bool keep(struct shrinking *s, const struct sim_draft *smaller)
 
 /* ---- steps; each returns whether it made the best draft smaller ---- */
 
-static bool fewer_nodes(struct shrinking *s, uint32_t of, uint32_t in)
+static bool shrink_nodes(struct shrinking *s, uint32_t of, uint32_t in)
 {
     struct sim_draft draft = *s->best;
     uint32_t before = sim_draft_nodes(&draft);
@@ -177,7 +178,7 @@ static bool fewer_nodes(struct shrinking *s, uint32_t of, uint32_t in)
     draft.joiners = draft.joiners * of / in;
     if (draft.joiners > nodes - SIM_DRAFT_NODES_MIN)
         draft.joiners = nodes - SIM_DRAFT_NODES_MIN;
-    return keep(s, &draft);
+    return try_candidate(s, &draft);
 }
 
 static void drop_events(struct sim_draft *draft, uint32_t first, uint32_t count)
@@ -187,14 +188,14 @@ static void drop_events(struct sim_draft *draft, uint32_t first, uint32_t count)
             (draft->event_count - first) * sizeof(draft->events[0]));
 }
 
-static bool fewer_events(struct shrinking *s)
+static bool shrink_events(struct shrinking *s)
 {
     bool smaller = false;
     for (uint32_t size = s->best->event_count; size > 0; size /= 2) {
         for (uint32_t first = 0; first + size <= s->best->event_count;) {
             struct sim_draft draft = *s->best;
             drop_events(&draft, first, size);
-            if (keep(s, &draft))
+            if (try_candidate(s, &draft))
                 smaller = true;
             else
                 first += size;
@@ -203,7 +204,7 @@ static bool fewer_events(struct shrinking *s)
     return smaller;
 }
 
-static bool once_each(struct shrinking *s)
+static bool shrink_repetitions(struct shrinking *s)
 {
     bool smaller = false;
     for (uint32_t i = 0; i < s->best->event_count; i++) {
@@ -211,12 +212,12 @@ static bool once_each(struct shrinking *s)
         if (draft.events[i].every_ms == 0)
             continue;
         draft.events[i].every_ms = 0;
-        smaller |= keep(s, &draft);
+        smaller |= try_candidate(s, &draft);
     }
     return smaller;
 }
 
-static bool fewer_knobs(struct shrinking *s)
+static bool shrink_settings(struct shrinking *s)
 {
     bool smaller = false;
     for (uint32_t i = 0; i < s->best->knob_count;) {
@@ -224,7 +225,7 @@ static bool fewer_knobs(struct shrinking *s)
         draft.knob_count--;
         memmove(draft.knobs[i], draft.knobs[i + 1],
                 (draft.knob_count - i) * sizeof(draft.knobs[0]));
-        if (keep(s, &draft))
+        if (try_candidate(s, &draft))
             smaller = true;
         else
             i++;
@@ -232,7 +233,7 @@ static bool fewer_knobs(struct shrinking *s)
     return smaller;
 }
 
-static bool fewer_lines(struct shrinking *s)
+static bool shrink_statements(struct shrinking *s)
 {
     bool smaller = false;
     for (uint32_t i = 0; i < s->best->line_count;) {
@@ -240,7 +241,7 @@ static bool fewer_lines(struct shrinking *s)
         draft.line_count--;
         memmove(draft.lines[i], draft.lines[i + 1],
                 (draft.line_count - i) * sizeof(draft.lines[0]));
-        if (keep(s, &draft))
+        if (try_candidate(s, &draft))
             smaller = true;
         else
             i++;
@@ -248,34 +249,34 @@ static bool fewer_lines(struct shrinking *s)
     return smaller;
 }
 
-static bool in_the_clear(struct shrinking *s)
+static bool try_without_encryption(struct shrinking *s)
 {
     struct sim_draft draft = *s->best;
     draft.is_sealed = false;
-    return s->best->is_sealed && keep(s, &draft);
+    return s->best->is_sealed && try_candidate(s, &draft);
 }
 
-static bool no_joiners(struct shrinking *s)
+static bool try_without_joiners(struct shrinking *s)
 {
     struct sim_draft draft = *s->best;
     draft.joiners = 0;
-    return s->best->joiners != 0 && keep(s, &draft);
+    return s->best->joiners != 0 && try_candidate(s, &draft);
 }
 
-static bool fewer_zones(struct shrinking *s)
+static bool shrink_zones(struct shrinking *s)
 {
     struct sim_draft draft = *s->best;
     if (draft.zone_count == 1)
         return false;
-    draft.zone_count--; /* an event that names it is refused: no smaller draft */
+    draft.zone_count--; /* rejected by the parser if an action uses this zone */
     draft.zone_nodes[draft.zone_count - 1] += draft.zone_nodes[draft.zone_count];
     for (uint32_t i = 0; i < draft.zone_count; i++)
         draft.far_rtt_us[i][draft.zone_count] = 0;
-    return keep(s, &draft);
+    return try_candidate(s, &draft);
 }
 
 /* Ends the faults earlier. */
-static bool shorter(struct shrinking *s, uint64_t faults_ms)
+static bool shrink_duration(struct shrinking *s, uint64_t faults_ms)
 {
     struct sim_draft draft = *s->best;
     if (faults_ms < 1000 || (draft.joiners != 0 && draft.join_at_ms >= faults_ms))
@@ -287,18 +288,18 @@ static bool shorter(struct shrinking *s, uint64_t faults_ms)
         else if (draft.events[i].until_ms >= faults_ms)
             draft.events[i].until_ms = faults_ms;
     }
-    return keep(s, &draft);
+    return try_candidate(s, &draft);
 }
 
-static bool no_settling(struct shrinking *s)
+static bool try_without_healing(struct shrinking *s)
 {
     struct sim_draft draft = *s->best;
     draft.settles = false;
-    return s->best->settles && keep(s, &draft);
+    return s->best->settles && try_candidate(s, &draft);
 }
 
 /* Removes all time before the first event. */
-static bool sooner(struct shrinking *s)
+static bool shrink_initial_delay(struct shrinking *s)
 {
     struct sim_draft draft = *s->best;
     uint64_t first_ms = draft.joiners != 0 ? draft.join_at_ms : UINT64_MAX;
@@ -308,42 +309,42 @@ static bool sooner(struct shrinking *s)
     }
     if (first_ms <= 1000 || first_ms >= draft.faults_ms)
         return false;
-    uint64_t by_ms = first_ms - 1000; /* nodes have met a few others by then */
+    uint64_t by_ms = first_ms - 1000; /* keep one second of warm-up */
     for (uint32_t i = 0; i < draft.event_count; i++) {
         draft.events[i].at_ms -= by_ms;
         draft.events[i].until_ms -= draft.events[i].every_ms != 0 ? by_ms : 0;
     }
     draft.join_at_ms -= draft.joiners != 0 ? by_ms : 0;
     draft.faults_ms -= by_ms;
-    return keep(s, &draft);
+    return try_candidate(s, &draft);
 }
 
 void sim_swarm_shrink(struct sim_draft *draft, struct sim_verdict *verdict, uint64_t limit_ms)
 {
     struct shrinking s = {.best = draft, .verdict = verdict, .end_ms = sim_wall_ms() + limit_ms};
     bool smaller = true;
-    while (smaller && !over(&s)) {
-        smaller = no_settling(&s);
-        while (fewer_nodes(&s, 1, 2))
+    while (smaller && !should_stop(&s)) {
+        smaller = try_without_healing(&s);
+        while (shrink_nodes(&s, 1, 2))
             smaller = true;
-        smaller |= fewer_events(&s);
-        smaller |= shorter(&s, s.best->faults_ms / 2);
-        smaller |= shorter(&s, s.best->faults_ms * 3 / 4);
-        smaller |= sooner(&s);
-        smaller |= in_the_clear(&s);
-        smaller |= no_joiners(&s);
-        smaller |= once_each(&s);
-        smaller |= fewer_knobs(&s);
-        smaller |= fewer_lines(&s);
-        smaller |= fewer_zones(&s);
-        smaller |= fewer_nodes(&s, 3, 4);
+        smaller |= shrink_events(&s);
+        smaller |= shrink_duration(&s, s.best->faults_ms / 2);
+        smaller |= shrink_duration(&s, s.best->faults_ms * 3 / 4);
+        smaller |= shrink_initial_delay(&s);
+        smaller |= try_without_encryption(&s);
+        smaller |= try_without_joiners(&s);
+        smaller |= shrink_repetitions(&s);
+        smaller |= shrink_settings(&s);
+        smaller |= shrink_statements(&s);
+        smaller |= shrink_zones(&s);
+        smaller |= shrink_nodes(&s, 3, 4);
     }
     verdict->interrupted = s.interrupted;
 }
 
 /* ---- the report ---- */
 
-static void text_verbs(const struct sim_swarm *s, FILE *out)
+static void print_verb_counts(const struct sim_swarm *s, FILE *out)
 {
     const char *name;
     fprintf(out, "  seeds with");
@@ -352,7 +353,7 @@ static void text_verbs(const struct sim_swarm *s, FILE *out)
     fprintf(out, "\n");
 }
 
-static void text_kinds(const struct sim_swarm *s, FILE *out)
+static void print_failures(const struct sim_swarm *s, FILE *out)
 {
     for (uint32_t i = 0; i < s->kind_count; i++) {
         const struct sim_failure_kind *kind = &s->kinds[i];
@@ -361,7 +362,7 @@ static void text_kinds(const struct sim_swarm *s, FILE *out)
     }
 }
 
-static void text_detected(struct sim_swarm *s, FILE *out)
+static void print_detection_times(struct sim_swarm *s, FILE *out)
 {
     if (s->detected_count == 0)
         return;
@@ -373,25 +374,25 @@ static void text_detected(struct sim_swarm *s, FILE *out)
             sim_percentile(s->detected_ns, s->detected_count, 100) / 1000000);
 }
 
-/* Each sorts settled_ns. */
+/* Sorts settled_ns as a side effect. */
 static void report_text(struct sim_swarm *s, FILE *out)
 {
-    text_kinds(s, out);
+    print_failures(s, out);
     fprintf(out,
             "swarm: %" PRIu64 " seeds from %" PRIu64 ", %" PRIu64 " failed, %" PRIu64
             " events, %" PRIu64 " s\n",
             s->seeds, s->first_seed, s->failures, s->events, s->wall_ms / 1000);
-    text_verbs(s, out);
-    text_detected(s, out);
+    print_verb_counts(s, out);
+    print_detection_times(s, out);
     if (s->settled_count == 0)
         return;
     uint64_t p50_ns = sim_percentile(s->settled_ns, s->settled_count, 50);
-    uint64_t most_ns = sim_percentile(s->settled_ns, s->settled_count, 100);
+    uint64_t max_ns = sim_percentile(s->settled_ns, s->settled_count, 100);
     fprintf(out,
             "  views equal after the last fault: p50 %" PRIu64 ".%" PRIu64 " s, most %" PRIu64
             ".%" PRIu64 " s\n",
-            p50_ns / SL_SECOND_NS, p50_ns / 100000000 % 10, most_ns / SL_SECOND_NS,
-            most_ns / 100000000 % 10);
+            p50_ns / SL_SECOND_NS, p50_ns / 100000000 % 10, max_ns / SL_SECOND_NS,
+            max_ns / 100000000 % 10);
 }
 
 static json_t *json_kinds(const struct sim_swarm *s)
@@ -456,7 +457,7 @@ static const char usage[] =
     "  Each seed has a second scenario of operations: restarts, stalls and operator mistakes in a\n"
     "  small cluster, with a deadline for each recovery.\n";
 
-/* A small case is worth some waiting, but this is enough: a large one is still useful. */
+/* Time limit for minimizing one failure. */
 #define SHRINK_MS 60000
 
 struct request {
@@ -470,13 +471,13 @@ struct request {
 
 static volatile sig_atomic_t stopped;
 
-static void stop(int signal)
+static void handle_stop_signal(int signal)
 {
     (void)signal;
     stopped = 1;
 }
 
-static void parse(int argc, char **argv, struct request *r)
+static void parse_options(int argc, char **argv, struct request *r)
 {
     /* Indexed by enum sim_draft_adversary. */
     static const char *const adversaries[] = {"none", "signed", "key", "silent", NULL};
@@ -514,8 +515,8 @@ static void write_case(const struct sim_draft *draft, const struct sim_verdict *
         err(1, "%s", file);
 }
 
-/* Finds the failure's kind, or begins a new one. */
-static struct sim_failure_kind *kind_of(struct sim_swarm *swarm, const char *what)
+/* Find or create the entry for this kind of failure. */
+static struct sim_failure_kind *get_failure_kind(struct sim_swarm *swarm, const char *what)
 {
     static struct sim_failure_kind beyond = {.failures = 1};
     for (uint32_t i = 0; i < swarm->kind_count; i++) {
@@ -525,7 +526,7 @@ static struct sim_failure_kind *kind_of(struct sim_swarm *swarm, const char *wha
     return swarm->kind_count == SIM_KINDS_MAX ? &beyond : &swarm->kinds[swarm->kind_count++];
 }
 
-static void name_case(const struct request *r, uint64_t seed, const char *suffix, char *file)
+static void make_case_path(const struct request *r, uint64_t seed, const char *suffix, char *file)
 {
     int length =
         snprintf(file, PATH_MAX, "%s/swarm-%" PRIu64 "%s.scenario", r->out_dir, seed, suffix);
@@ -535,28 +536,28 @@ static void name_case(const struct request *r, uint64_t seed, const char *suffix
 
 /* Prints one line per failure with the command that repeats it, and shrinks the first of each
  * kind. */
-static void note_failure(struct sim_swarm *swarm, const struct request *r, struct sim_draft *draft,
-                         const struct sim_verdict *verdict)
+static void report_failure(struct sim_swarm *swarm, const struct request *r,
+                           struct sim_draft *draft, const struct sim_verdict *verdict)
 {
     FILE *out = r->json ? stderr : stdout;
     char file[PATH_MAX];
-    name_case(r, draft->seed, "", file);
+    make_case_path(r, draft->seed, "", file);
     write_case(draft, verdict, file);
     fprintf(out, "FAILED seed %" PRIu64 ": %s: %s\n  %s run %s\n", draft->seed, verdict->what,
             verdict->detail, swarm->program, file);
     fflush(out);
-    struct sim_failure_kind *kind = kind_of(swarm, verdict->what);
+    struct sim_failure_kind *kind = get_failure_kind(swarm, verdict->what);
     swarm->failures++;
     if (kind->failures++ != 0)
         return;
     kind->verdict = *verdict;
     kind->seed = draft->seed;
     sim_swarm_shrink(draft, &kind->verdict, SHRINK_MS);
-    name_case(r, draft->seed, "-small", kind->file);
+    make_case_path(r, draft->seed, "-small", kind->file);
     write_case(draft, &kind->verdict, kind->file);
 }
 
-static void keep_time(uint64_t **times_ns, uint32_t *count, uint64_t time_ns)
+static void append_time(uint64_t **times_ns, uint32_t *count, uint64_t time_ns)
 {
     if (time_ns == UINT64_MAX)
         return;
@@ -566,17 +567,17 @@ static void keep_time(uint64_t **times_ns, uint32_t *count, uint64_t time_ns)
     (*times_ns)[(*count)++] = time_ns;
 }
 
-static void note(struct sim_swarm *swarm, const struct sim_verdict *v)
+static void record_result(struct sim_swarm *swarm, const struct sim_verdict *v)
 {
     swarm->seeds++;
     swarm->events += v->events;
     for (uint32_t verb = 0; verb < 64; verb++)
         swarm->verb_seeds[verb] += v->verbs >> verb & 1;
-    keep_time(&swarm->settled_ns, &swarm->settled_count, v->settled_ns);
-    keep_time(&swarm->detected_ns, &swarm->detected_count, v->detected_ns);
+    append_time(&swarm->settled_ns, &swarm->settled_count, v->settled_ns);
+    append_time(&swarm->detected_ns, &swarm->detected_count, v->detected_ns);
 }
 
-static struct sim_verdict play_draft(const struct sim_draft *draft)
+static struct sim_verdict run_draft(const struct sim_draft *draft)
 {
     struct sim_verdict verdict;
     char text[SIM_DRAFT_TEXT_BYTES];
@@ -596,30 +597,31 @@ static void try_seed(struct sim_swarm *swarm, const struct request *r, uint64_t 
     else
         sim_draft_draw(&draft, seed);
     if (!r->only_operations)
-        verdict = play_draft(&draft);
+        verdict = run_draft(&draft);
     if (r->adversary == SIM_ADVERSARY_NONE && verdict.what[0] == '\0') {
         const struct sim_verdict first = verdict;
         sim_draft_draw_operations(&draft, seed);
-        verdict = play_draft(&draft);
+        verdict = run_draft(&draft);
         verdict.events += first.events;
         verdict.verbs |= first.verbs;
         verdict.settled_ns = first.settled_ns;
     }
     if (verdict.interrupted)
         return;
-    note(swarm, &verdict);
+    record_result(swarm, &verdict);
     if (verdict.what[0] != '\0')
-        note_failure(swarm, r, &draft, &verdict);
+        report_failure(swarm, r, &draft, &verdict);
 }
 
 int sim_swarm_main(int argc, char **argv, const char *program)
 {
     static struct sim_swarm swarm;
     struct request r;
-    parse(argc, argv, &r);
+    parse_options(argc, argv, &r);
     if (access(r.out_dir, W_OK) != 0)
         err(2, "--out %s", r.out_dir);
-    const struct sigaction on_stop = {.sa_handler = stop}; /* waiting for a case ends, too */
+    /* no SA_RESTART, to interrupt waitpid() */
+    const struct sigaction on_stop = {.sa_handler = handle_stop_signal};
     sigaction(SIGINT, &on_stop, NULL);
     sigaction(SIGTERM, &on_stop, NULL);
     swarm.program = program;

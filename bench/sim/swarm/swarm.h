@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Whole scenarios drawn from seeds (swarm testing: Groce et al. 2012; the two phases are those of
- * TigerBeetle's VOPR). First come faults, during which the invariants are checked. Then everything
- * heals, and the views must agree within a time that follows from the configuration. A draft is run
- * as the scenario text that is written for it, so every failure is a file for `run`.
+ * Generates random scenarios (swarm testing, Groce et al. 2012). As in TigerBeetle's VOPR, a fault
+ * phase checks the invariants, and then all faults are healed and the views must converge by a
+ * deadline. A generated scenario, called a draft, is converted to text before it runs, so every
+ * failure can be reproduced with `starling-sim run`.
  */
 #include <stdio.h>
 
@@ -23,48 +23,48 @@ __BEGIN_DECLS
 /* A line of the timeline. It names only zones, shares and n1 to n4, so that it stays valid with
    fewer nodes. */
 struct sim_draft_event {
-    uint64_t at_ms, every_ms, until_ms; /* every 0: once */
+    uint64_t at_ms, every_ms, until_ms; /* every_ms is 0 for a one-time action */
     char what[72];
 };
 
-/* In a liar's draft n4 is one of SIM_ADVERSARY_MEMBERS members, and lies until it is switched off.
- */
+/* Cluster size in adversary drafts. Node n4 is the adversary. */
 #define SIM_ADVERSARY_MEMBERS 20
 
 enum sim_draft_adversary {
     SIM_ADVERSARY_NONE,
     SIM_ADVERSARY_SIGNED, /* members sign, and an authority has certified their keys */
-    SIM_ADVERSARY_KEY,    /* members have the cluster's key alone */
-    SIM_ADVERSARY_SILENT, /* the draft of SIM_ADVERSARY_SIGNED without its lies, to compare times */
+    SIM_ADVERSARY_KEY,    /* members have only the cluster key */
+    SIM_ADVERSARY_SILENT, /* SIM_ADVERSARY_SIGNED without attacks, as a baseline */
 };
 
 struct sim_draft {
-    uint64_t seed;     /* the draft was drawn from it */
-    uint64_t run_seed; /* the run uses it */
+    uint64_t seed;     /* seed for generating the draft */
+    uint64_t run_seed; /* seed for the simulation */
     const char *profile;
     enum sim_draft_adversary adversary;
     bool is_sealed;
-    const char *planes;    /* the nodes that have two planes; NULL: none */
-    bool decides_policies; /* an authority decides hard facts */
+    const char *planes;    /* selector for nodes with two planes, or NULL */
+    bool decides_policies; /* an authority issues policy records */
     uint32_t zone_count, zone_nodes[SIM_DRAFT_ZONES_MAX];
-    uint32_t joiners; /* number of the last nodes, which join later */
-    uint32_t unused;  /* number of nodes behind the joiners, which never run */
+    uint32_t joiners; /* nodes that join during the run */
+    uint32_t unused;  /* highest-numbered nodes, which never start */
     /* If not 0, the seeds are this many of the first nodes, and all unused nodes. */
     uint32_t live_seeds;
     uint32_t merge_timeout_ms; /* argument of `merge within`, or 0 to omit the statement */
     uint64_t join_at_ms, join_over_ms;
     uint64_t rtt_us, jitter_us;
-    uint64_t far_rtt_us[SIM_DRAFT_ZONES_MAX][SIM_DRAFT_ZONES_MAX]; /* i < j; 0: as within a zone */
+    /* RTT between zones i and j, for i < j. If it is 0, rtt_us applies. */
+    uint64_t far_rtt_us[SIM_DRAFT_ZONES_MAX][SIM_DRAFT_ZONES_MAX];
     uint32_t knob_count, line_count, event_count;
-    char lines[SIM_DRAFT_LINES_MAX][48]; /* lines of the topology about n1 to n4 */
+    char lines[SIM_DRAFT_LINES_MAX][48]; /* additional topology statements */
     char knobs[SIM_DRAFT_KNOBS_MAX][48];
     struct sim_draft_event events[SIM_DRAFT_EVENTS_MAX];
     uint64_t faults_ms; /* how long the faults last */
-    bool promises;      /* mild enough that no member may be declared dead falsely */
+    bool promises;      /* faults are within the profile's limits, so false deaths are errors */
     bool settles;       /* heals and waits for the views to agree */
 };
 
-/* Each draws a draft; equal seeds give equal drafts. */
+/* Generate a draft deterministically from a seed. */
 void sim_draft_draw(struct sim_draft *draft, uint64_t seed);
 void sim_draft_draw_adversary(struct sim_draft *draft, uint64_t seed,
                               enum sim_draft_adversary adversary);
@@ -72,30 +72,28 @@ void sim_draft_draw_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add(struct sim_draft *draft, const struct sim_draft_event *event);
 
 uint32_t sim_draft_nodes(const struct sim_draft *draft);
-/* Returns false if the text has no room or is refused; a test makes sure that drawn drafts are
- * accepted. */
+/* Format a draft as scenario text. Return false if the text is too long or does not parse. */
 bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYTES]);
 
 /* The result of one scenario. */
 struct sim_verdict {
-    char what[112]; /* the rule or expectation that did not hold; "": all held */
+    char what[112]; /* the failed invariant or expectation; empty on success */
     char detail[200];
     uint64_t events;
-    uint64_t settled_ns;  /* from the last action to equal views; SIM_NEVER */
-    uint64_t detected_ns; /* what its `expect dead` measured; SIM_NEVER: it has none */
+    uint64_t settled_ns;  /* convergence time after the last action, or SIM_NEVER */
+    uint64_t detected_ns; /* result of `expect dead`, or SIM_NEVER */
     uint64_t verbs;       /* one bit for each verb in its timeline */
-    bool interrupted;     /* by Ctrl-C: no verdict */
+    bool interrupted;     /* stopped by SIGINT or SIGTERM, so there is no result */
 };
 
-/* Runs a scenario in a process of its own, so that a failed assertion is a verdict like others. */
+/* Run a scenario in a child process, so that a crash is reported like any other failure. */
 void sim_swarm_play(const char *text, struct sim_verdict *verdict);
 
-/* Makes the draft smaller while it fails with the same `what`, for at most
-   limit_ms. The verdict becomes that of the smaller draft. */
+/* Minimize a failing draft for up to `limit_ms`, preserving its failure. Update the verdict. */
 void sim_swarm_shrink(struct sim_draft *draft, struct sim_verdict *verdict, uint64_t limit_ms);
 
 /* Findings of a swarm so far. */
-#define SIM_KINDS_MAX 32 /* kinds of failures; cases of further kinds are only counted */
+#define SIM_KINDS_MAX 32 /* distinct failures to minimize and summarize */
 
 struct sim_failure_kind {
     struct sim_verdict verdict; /* the verdict of the shrunk case */
@@ -104,16 +102,16 @@ struct sim_failure_kind {
 };
 
 struct sim_swarm {
-    const char *program; /* as the user called it */
+    const char *program; /* argv[0] */
     uint64_t first_seed, seeds, failures, events, wall_ms;
-    uint64_t verb_seeds[64]; /* per verb: in how many seeds' timelines it is */
+    uint64_t verb_seeds[64]; /* number of seeds that used each verb */
     uint64_t *settled_ns;    /* per seed that settled */
     uint64_t *detected_ns;   /* per seed that measured a crash */
     uint32_t settled_count, detected_count, kind_count;
     struct sim_failure_kind kinds[SIM_KINDS_MAX];
 };
 
-/* The command, whose arguments begin with its name; returns the exit code. */
+/* Run the `swarm` command and return its exit status. argv[0] is the command name. */
 int sim_swarm_main(int argc, char **argv, const char *program);
 
 __END_DECLS

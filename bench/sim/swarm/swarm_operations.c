@@ -47,9 +47,9 @@ static void add_statement(struct sim_draft *draft, const char *text)
     snprintf(draft->lines[draft->line_count++], sizeof(draft->lines[0]), "%s", text);
 }
 
-static void crash_and_restart(struct generator *g, const char *who)
+static void crash_and_restart(struct generator *g, const char *selector)
 {
-    add_after(g, 1000, "crash %s", who);
+    add_after(g, 1000, "crash %s", selector);
     add_after(g, random_between(g, 100, 2000), "restart crashed");
 }
 
@@ -57,16 +57,16 @@ static void crash_and_restart(struct generator *g, const char *who)
 static void restart_all_seeds(struct generator *g)
 {
     static const char *const seeds[] = {"n1", "n1-n2", "n1-n3"};
-    const char *who = seeds[g->draft->live_seeds - 1];
+    const char *selector = seeds[g->draft->live_seeds - 1];
     if (random_chance(g, 50))
-        add_after(g, 0, "maintain %s for %ums", who, RECOVERY_MS);
-    crash_and_restart(g, who);
+        add_after(g, 0, "maintain %s for %ums", selector, RECOVERY_MS);
+    crash_and_restart(g, selector);
 }
 
 static void restart_some_nodes(struct generator *g)
 {
-    static const char *const who[] = {"n1", "2 nodes", "all but n4", "all"};
-    crash_and_restart(g, who[random_between(g, 0, SL_COUNT_OF(who) - 1)]);
+    static const char *const selector[] = {"n1", "2 nodes", "all but n4", "all"};
+    crash_and_restart(g, selector[random_between(g, 0, SL_COUNT_OF(selector) - 1)]);
 }
 
 /* The others have no reason to contact a seed that left, so it must find them itself. */

@@ -18,14 +18,15 @@ struct page {
     bool full;
 };
 
-static void __attribute__((format(printf, 2, 3))) line(struct page *p, const char *format, ...)
+static void __attribute__((format(printf, 2, 3)))
+append_text(struct page *p, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    size_t room = SIM_DRAFT_TEXT_BYTES - p->length;
-    int length = vsnprintf(p->text + p->length, room, format, arguments);
+    size_t capacity = SIM_DRAFT_TEXT_BYTES - p->length;
+    int length = vsnprintf(p->text + p->length, capacity, format, arguments);
     va_end(arguments);
-    p->full |= length < 0 || (size_t)length >= room;
+    p->full |= length < 0 || (size_t)length >= capacity;
     if (!p->full)
         p->length += (size_t)length;
 }
@@ -38,16 +39,17 @@ uint32_t sim_draft_nodes(const struct sim_draft *draft)
     return nodes;
 }
 
-/* when: "at 5s " or "" */
+/* `when` is a prefix for each line, such as "at 5s ", and may be empty. */
 static void write_paths(struct page *p, const struct sim_draft *draft, const char *when)
 {
-    line(p, "%srtt %" PRIu64 "us jitter %" PRIu64 "us\n", when, draft->rtt_us, draft->jitter_us);
+    append_text(p, "%srtt %" PRIu64 "us jitter %" PRIu64 "us\n", when, draft->rtt_us,
+                draft->jitter_us);
     for (uint32_t i = 0; i < draft->zone_count; i++) {
         for (uint32_t j = i + 1; j < draft->zone_count; j++) {
             uint64_t rtt_us = draft->far_rtt_us[i][j];
             if (rtt_us != 0)
-                line(p, "%srtt z%u z%u %" PRIu64 "us jitter %" PRIu64 "us\n", when, i + 1, j + 1,
-                     rtt_us, rtt_us / 10);
+                append_text(p, "%srtt z%u z%u %" PRIu64 "us jitter %" PRIu64 "us\n", when, i + 1,
+                            j + 1, rtt_us, rtt_us / 10);
         }
     }
 }
@@ -55,54 +57,54 @@ static void write_paths(struct page *p, const struct sim_draft *draft, const cha
 static void write_seeds(struct page *p, const struct sim_draft *draft)
 {
     const uint32_t nodes = sim_draft_nodes(draft);
-    line(p, "seeds n1-n%u", draft->live_seeds);
+    append_text(p, "seeds n1-n%u", draft->live_seeds);
     if (draft->unused != 0)
-        line(p, ",n%u-n%u", nodes - draft->unused + 1, nodes);
-    line(p, "\n");
+        append_text(p, ",n%u-n%u", nodes - draft->unused + 1, nodes);
+    append_text(p, "\n");
 }
 
 static void write_topology(struct page *p, const struct sim_draft *draft)
 {
     uint32_t nodes = sim_draft_nodes(draft) - draft->unused;
     for (uint32_t i = 0; i < draft->zone_count; i++)
-        line(p, "zone z%u %u\n", i + 1, draft->zone_nodes[i]);
+        append_text(p, "zone z%u %u\n", i + 1, draft->zone_nodes[i]);
     write_paths(p, draft, "");
-    line(p, "profile %s\n", draft->profile);
+    append_text(p, "profile %s\n", draft->profile);
     if (draft->live_seeds != 0)
         write_seeds(p, draft);
     if (draft->merge_timeout_ms != 0)
-        line(p, "merge within %ums\n", draft->merge_timeout_ms);
+        append_text(p, "merge within %ums\n", draft->merge_timeout_ms);
     if (draft->is_sealed)
-        line(p, "sealed\n");
+        append_text(p, "sealed\n");
     if (draft->adversary == SIM_ADVERSARY_SIGNED || draft->adversary == SIM_ADVERSARY_SILENT)
-        line(p, "claims signed certified\n");
+        append_text(p, "claims signed certified\n");
     if (draft->planes != NULL)
-        line(p, "planes %s\n", draft->planes);
+        append_text(p, "planes %s\n", draft->planes);
     if (draft->decides_policies)
-        line(p, "authority\n");
+        append_text(p, "authority\n");
     for (uint32_t i = 0; i < draft->knob_count; i++)
-        line(p, "set %s\n", draft->knobs[i]);
+        append_text(p, "set %s\n", draft->knobs[i]);
     for (uint32_t i = 0; i < draft->line_count; i++)
-        line(p, "%s\n", draft->lines[i]);
-    line(p, "start formed n1-n%u\n", nodes - draft->joiners);
+        append_text(p, "%s\n", draft->lines[i]);
+    append_text(p, "start formed n1-n%u\n", nodes - draft->joiners);
 }
 
 static void write_timeline(struct page *p, const struct sim_draft *draft)
 {
     uint32_t nodes = sim_draft_nodes(draft) - draft->unused;
     if (draft->joiners != 0)
-        line(p, "at %" PRIu64 "ms join n%u-n%u over %" PRIu64 "ms\n", draft->join_at_ms,
-             nodes - draft->joiners + 1, nodes, draft->join_over_ms);
+        append_text(p, "at %" PRIu64 "ms join n%u-n%u over %" PRIu64 "ms\n", draft->join_at_ms,
+                    nodes - draft->joiners + 1, nodes, draft->join_over_ms);
     for (uint32_t i = 0; i < draft->event_count; i++) {
         const struct sim_draft_event *e = &draft->events[i];
-        line(p, "at %" PRIu64 "ms ", e->at_ms);
+        append_text(p, "at %" PRIu64 "ms ", e->at_ms);
         if (e->every_ms != 0)
-            line(p, "every %" PRIu64 "ms until %" PRIu64 "ms ", e->every_ms, e->until_ms);
-        line(p, "%s\n", e->what);
+            append_text(p, "every %" PRIu64 "ms until %" PRIu64 "ms ", e->every_ms, e->until_ms);
+        append_text(p, "%s\n", e->what);
     }
 }
 
-static bool has(const struct sim_draft *draft, const char *verb)
+static bool has_action(const struct sim_draft *draft, const char *verb)
 {
     size_t length = strlen(verb);
     for (uint32_t i = 0; i < draft->event_count; i++) {
@@ -112,9 +114,8 @@ static bool has(const struct sim_draft *draft, const char *verb)
     return false;
 }
 
-/* The time when the last copy of an old packet has come; the copy counts, because the first one may
- * have been lost. */
-static uint64_t quiet_ms(const struct sim_draft *draft)
+/* Return the time by which all replayed packets have arrived. */
+static uint64_t last_replay_ms(const struct sim_draft *draft)
 {
     uint64_t longest_ms = 0, after_ms;
     for (uint32_t i = 0; i < draft->event_count; i++) {
@@ -151,55 +152,59 @@ static void write_healing(struct page *p, const struct sim_draft *draft)
         {"unplug b", "plug b"},
     };
     for (size_t i = 0; i < SL_COUNT_OF(cures); i++) {
-        if (has(draft, cures[i].verb))
-            line(p, "at %" PRIu64 "ms %s\n", draft->faults_ms, cures[i].cure);
+        if (has_action(draft, cures[i].verb))
+            append_text(p, "at %" PRIu64 "ms %s\n", draft->faults_ms, cures[i].cure);
     }
     char when[32];
     snprintf(when, sizeof(when), "at %" PRIu64 "ms ", draft->faults_ms);
-    if (has(draft, "rtt") || has(draft, "delay"))
+    if (has_action(draft, "rtt") || has_action(draft, "delay"))
         write_paths(p, draft, when);
-    if (!has(draft, "crash") && has(draft, "leave"))
-        line(p, "at %" PRIu64 "ms restart n1-n3\n", draft->faults_ms);
-    if (has(draft, "replay"))
-        line(p, "at %" PRIu64 "ms replay 0%% after 0ms # from here it is quiet\n", quiet_ms(draft));
+    if (!has_action(draft, "crash") && has_action(draft, "leave"))
+        append_text(p, "at %" PRIu64 "ms restart n1-n3\n", draft->faults_ms);
+    if (has_action(draft, "replay"))
+        append_text(p, "at %" PRIu64 "ms replay 0%% after 0ms # from here it is quiet\n",
+                    last_replay_ms(draft));
 }
 
-/* Twice the longest time that the same drafts without lies take to find a crash. */
+/* Twice the worst detection time of the same drafts without an adversary. */
 #define ADVERSARY_DETECTS_MS 5600
 
-/* Without signatures nothing is promised while the liar sends, but no damage may outlast it. */
-static void write_adversaries_votes(struct page *p, const struct sim_draft *draft, uint64_t wait_ms)
+/* Without signing, there are no guarantees during an attack, but the cluster must recover. */
+static void write_adversary_expectations(struct page *p, const struct sim_draft *draft,
+                                         uint64_t wait_ms)
 {
     if (draft->settles) {
-        line(p, "at %" PRIu64 "ms crash n4\n", draft->faults_ms);
-        /* Relays renew their heartbeats all the time, so states are equal only now and then. */
-        line(p, "expect states equal at 99%% within %" PRIu64 "ms\n", wait_ms);
-        line(p, "expect state_lost == 0\n");
+        append_text(p, "at %" PRIu64 "ms crash n4\n", draft->faults_ms);
+        /* Relay heartbeats keep changing the kv state, so it converges only intermittently. */
+        append_text(p, "expect states equal at 99%% within %" PRIu64 "ms\n", wait_ms);
+        append_text(p, "expect state_lost == 0\n");
     }
     if (draft->adversary == SIM_ADVERSARY_KEY)
         return;
-    line(p, "expect false_dead == 0\nexpect lied_dead == 0\n");
+    append_text(p, "expect false_dead == 0\nexpect lied_dead == 0\n");
     if (!draft->settles)
         return;
-    line(p, "expect facts equal at 100%% within %" PRIu64 "ms\n", wait_ms);
-    line(p, "expect events_missed == 0\n");
-    if (has(draft, "crash n5"))
-        line(p, "expect dead n5 at 100%% max within %ums\n", ADVERSARY_DETECTS_MS);
+    append_text(p, "expect facts equal at 100%% within %" PRIu64 "ms\n", wait_ms);
+    append_text(p, "expect events_missed == 0\n");
+    if (has_action(draft, "crash n5"))
+        append_text(p, "expect dead n5 at 100%% max within %ums\n", ADVERSARY_DETECTS_MS);
 }
 
-/* Witnesses and some candidates of each group are among the seeds, which run in the end. A change
- * of the list that a fault has interrupted may leave no majority. */
-static void write_owners_votes(struct page *p, const struct sim_draft *draft)
+/*
+ * The seeds are running at the end, and include the voters and a candidate of each group. Skip the
+ * check after a voter change, which can leave no quorum if it was interrupted.
+ */
+static void write_failover_expectations(struct page *p, const struct sim_draft *draft)
 {
     bool has_groups = false;
     for (uint32_t i = 0; i < draft->line_count; i++)
         has_groups |= strncmp(draft->lines[i], "group", strlen("group")) == 0;
-    if (has_groups && draft->settles && !has(draft, "relist"))
-        line(p, "expect groups_unserved == 0\nexpect groups_doubled == 0\n");
+    if (has_groups && draft->settles && !has_action(draft, "relist"))
+        append_text(p, "expect groups_unserved == 0\nexpect groups_doubled == 0\n");
 }
 
 /* The bound depends on the settings, which only the language's parser knows. */
-static bool settle_ms(const char *text, uint64_t *ms)
+static bool get_convergence_deadline(const char *text, uint64_t *ms)
 {
     char errbuf[SIM_ERRBUF_SIZE];
     struct sim_scenario *s = calloc(1, sizeof(*s));
@@ -214,25 +219,25 @@ bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYT
 {
     struct page page = {.text = text};
     uint64_t wait_ms;
-    line(&page, "# starling-sim swarm, seed %" PRIu64 "\n", draft->seed);
+    append_text(&page, "# starling-sim swarm, seed %" PRIu64 "\n", draft->seed);
     write_topology(&page, draft);
-    if (page.full || !settle_ms(text, &wait_ms))
+    if (page.full || !get_convergence_deadline(text, &wait_ms))
         return false;
     /* Signatures do not protect the counters of gossip. */
-    if (draft->adversary == SIM_ADVERSARY_KEY || has(draft, "lie n4 about counters"))
+    if (draft->adversary == SIM_ADVERSARY_KEY || has_action(draft, "lie n4 about counters"))
         wait_ms += SIM_FORGERIES_ECHO_NS / MS;
-    line(&page, "seed %" PRIu64 "\n", draft->run_seed);
-    line(&page, "run %" PRIu64 "ms\n",
-         draft->settles ? quiet_ms(draft) + wait_ms + 1000 : draft->faults_ms);
+    append_text(&page, "seed %" PRIu64 "\n", draft->run_seed);
+    append_text(&page, "run %" PRIu64 "ms\n",
+                draft->settles ? last_replay_ms(draft) + wait_ms + 1000 : draft->faults_ms);
     write_timeline(&page, draft);
     if (draft->settles) {
         write_healing(&page, draft);
-        line(&page, "expect views equal at 100%% within %" PRIu64 "ms\n", wait_ms);
+        append_text(&page, "expect views equal at 100%% within %" PRIu64 "ms\n", wait_ms);
     }
     if (draft->adversary != SIM_ADVERSARY_NONE)
-        write_adversaries_votes(&page, draft, wait_ms);
-    write_owners_votes(&page, draft);
+        write_adversary_expectations(&page, draft, wait_ms);
+    write_failover_expectations(&page, draft);
     if (draft->promises)
-        line(&page, "expect false_dead == 0\n");
-    return !page.full && settle_ms(text, &wait_ms);
+        append_text(&page, "expect false_dead == 0\n");
+    return !page.full && get_convergence_deadline(text, &wait_ms);
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Reads the nodes' own estimates of how long a change takes (items.h). */
+/* Samples the nodes' own estimates of kv propagation time. */
 #include <stdlib.h>
 
 #include "bench/sim/base/grow.h"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Figures of soft state and users' events at the end of a run. */
+/* Computes the metrics for kv state and user events at the end of a run. */
 #include <stdlib.h>
 
 #include "bench/sim/base/grow.h"
@@ -7,15 +7,15 @@
 #include "bench/sim/truth/picking.h"
 #include "bench/sim/world/world.h"
 
-/* ---- how long changes took ---- */
+/* ---- propagation latency ---- */
 
-static bool is_over(const struct sim_world *w, const struct sim_version *v)
+static bool is_expiring_or_deleted(const struct sim_world *w, const struct sim_version *v)
 {
     const struct sim_item *item = &w->items.all[v->item];
     return v->cold->has_ttl || sim_item_end(w, item) != NULL;
 }
 
-static uint32_t find_share(const struct sim_items *items, uint32_t millionths)
+static uint32_t find_threshold_index(const struct sim_items *items, uint32_t millionths)
 {
     uint32_t share = 0;
     while (items->shares[share] != millionths)
@@ -23,11 +23,11 @@ static uint32_t find_share(const struct sim_items *items, uint32_t millionths)
     return share;
 }
 
-uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *who,
+uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *selector,
                               uint32_t millionths, uint32_t *count)
 {
     const struct sim_items *items = &w->items;
-    uint32_t share = find_share(items, millionths);
+    uint32_t share = find_threshold_index(items, millionths);
     uint64_t *values = sim_allocated(malloc((items->version_count + 1) * sizeof(*values)));
     *count = 0;
     for (uint32_t i = 0; i < items->version_count; i++) {
@@ -36,7 +36,8 @@ uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *
         uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
         bool is_refused = v->held == 0 && v->reached == 0 && took_ns == SIM_NEVER;
         if (item->is_event || sim_item_is_manifest(w, item) || is_refused ||
-            !sim_world_has(w, who, item->owner) || (took_ns == SIM_NEVER && is_over(w, v)))
+            !sim_world_has(w, selector, item->owner) ||
+            (took_ns == SIM_NEVER && is_expiring_or_deleted(w, v)))
             continue;
         values[(*count)++] = took_ns;
     }
@@ -46,7 +47,7 @@ uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *
 uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
 {
     const struct sim_items *items = &w->items;
-    uint32_t share = find_share(items, SIM_USUAL_SHARE), count = 0;
+    uint32_t share = find_threshold_index(items, SIM_USUAL_SHARE), count = 0;
     uint64_t *values = sim_allocated(malloc((items->version_count + 1) * sizeof(*values)));
     for (uint32_t i = 0; i < items->version_count; i++) {
         const struct sim_version *v = &items->versions[i];
@@ -58,30 +59,30 @@ uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
     return age_ns;
 }
 
-/* ---- what is missing ---- */
+/* ---- missing items ---- */
 
-/* Time for spreading, and for the repair of what spreading has missed. */
-static uint64_t patience_ns(const struct sim_world *w)
+/* Time allowed for gossip, and for anti-entropy to repair what gossip missed. */
+static uint64_t delivery_timeout_ns(const struct sim_world *w)
 {
     const struct sl_config *c = &w->scenario->options.config;
     return 3 * (c->repair_delay_ns + c->spread_ns);
 }
 
-/* Whether the node has had time to receive what `owner` wrote at `at_ns`. */
-static bool had_time(const struct sim_world *w, const struct sim_node *node, uint32_t owner,
-                     uint64_t at_ns)
+/* Return true if the node has had time to receive what `originator` wrote at `at_ns`. */
+static bool should_have_received(const struct sim_world *w, const struct sim_node *node,
+                                 uint32_t originator, uint64_t at_ns)
 {
     if (node->state != SIM_NODE_UP || node->joined_ns == SIM_NEVER ||
-        sim_authority_revokes(w, node->number) || sim_authority_revokes(w, owner))
+        sim_authority_revokes(w, node->number) || sim_authority_revokes(w, originator))
         return false;
     uint64_t from_ns = w->start_ns + at_ns;
     from_ns = node->joined_ns > from_ns ? node->joined_ns : from_ns;
-    return sim_lives_heard_ns(&w->lives, w->directory.entries[owner].zone, from_ns, w->now_ns) >
-           patience_ns(w);
+    return sim_lives_heard_ns(&w->lives, w->directory.entries[originator].zone, from_ns,
+                              w->now_ns) > delivery_timeout_ns(w);
 }
 
-static bool lacks(const struct sim_node *node, const struct sim_item *item, uint64_t latest,
-                  bool is_gone)
+static bool has_stale_version(const struct sim_node *node, const struct sim_item *item,
+                              uint64_t latest, bool is_gone)
 {
     const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
     uint64_t held = sl_table_word(&store->table, item->id);
@@ -101,7 +102,8 @@ static bool is_lost(const struct sim_world *w, const struct sim_item *item)
         return false;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         const struct sim_node *node = &w->nodes[i];
-        if (had_time(w, node, item->owner, at_ns) && lacks(node, item, latest->word, end != NULL))
+        if (should_have_received(w, node, item->owner, at_ns) &&
+            has_stale_version(node, item, latest->word, end != NULL))
             return true;
     }
     return false;
@@ -115,11 +117,12 @@ uint64_t sim_state_lost(const struct sim_world *w)
     return lost;
 }
 
-static bool is_split(const struct sim_world *w, const struct sim_item *item)
+static bool has_diverged(const struct sim_world *w, const struct sim_item *item)
 {
     const struct sim_version *latest = &w->items.versions[item->latest];
-    uint64_t least = UINT64_MAX, most = 0;
-    if (item->is_event || w->nodes[item->owner].state != SIM_NODE_DOWN || is_over(w, latest))
+    uint64_t min = UINT64_MAX, max = 0;
+    if (item->is_event || w->nodes[item->owner].state != SIM_NODE_DOWN ||
+        is_expiring_or_deleted(w, latest))
         return false;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         const struct sim_node *node = &w->nodes[i];
@@ -127,32 +130,32 @@ static bool is_split(const struct sim_world *w, const struct sim_item *item)
             continue;
         const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_SOFT];
         const uint64_t version = sl_item_version(sl_table_word(&store->table, item->id));
-        least = version < least ? version : least;
-        most = version > most ? version : most;
+        min = version < min ? version : min;
+        max = version > max ? version : max;
     }
-    return least < most;
+    return min < max;
 }
 
 uint64_t sim_state_split(const struct sim_world *w)
 {
     uint64_t split = 0;
     for (uint32_t i = 0; i < w->items.count; i++)
-        split += is_split(w, &w->items.all[i]);
+        split += has_diverged(w, &w->items.all[i]);
     return split;
 }
 
-/* Members forget events after a while, so a longer cut may well keep one from a node. */
+/* Events are retained only briefly, so one that was lost in a longer blackout does not count. */
 bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
                          const struct sim_node *node)
 {
     const struct sim_version *sent = &w->items.versions[item->latest];
     uint64_t sent_ns = w->start_ns + sent->at_ns;
-    uint64_t heard_ns =
+    uint64_t connected_ns =
         sim_lives_heard_ns(&w->lives, w->directory.entries[item->owner].zone, sent_ns, w->now_ns);
     return sent->held > 0 && !w->nodes[item->owner].is_adversary &&
            (item->reported[node->number / 64] >> node->number % 64 & 1) == 0 &&
-           had_time(w, node, item->owner, sent->at_ns) && node->joined_ns <= sent_ns &&
-           w->now_ns - sent_ns - heard_ns < SL_USER_EVENT_KEPT_NS;
+           should_have_received(w, node, item->owner, sent->at_ns) && node->joined_ns <= sent_ns &&
+           w->now_ns - sent_ns - connected_ns < SL_USER_EVENT_KEPT_NS;
 }
 
 uint64_t sim_events_missed(const struct sim_world *w)

@@ -18,13 +18,13 @@
 /* A node cannot know how long a record waited in its queue, which it drains within this time. */
 #define QUEUE_DRAIN_NS         SL_SECOND_NS
 
-static int compare(const void *a, const void *b)
+static int compare_u32(const void *a, const void *b)
 {
     uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
     return x < y ? -1 : x > y;
 }
 
-static void list_shares(struct sim_items *items, const struct sim_scenario *s)
+static void collect_thresholds(struct sim_items *items, const struct sim_scenario *s)
 {
     uint32_t count = 1, kept = 1;
     uint32_t *shares = sim_allocated(malloc((s->expect_count + 1) * sizeof(*shares)));
@@ -33,7 +33,7 @@ static void list_shares(struct sim_items *items, const struct sim_scenario *s)
         if (s->expects[i].kind == SIM_EXPECT_STATE)
             shares[count++] = s->expects[i].millionths;
     }
-    qsort(shares, count, sizeof(*shares), compare);
+    qsort(shares, count, sizeof(*shares), compare_u32);
     for (uint32_t i = 1; i < count; i++) {
         if (shares[i] != shares[kept - 1])
             shares[kept++] = shares[i];
@@ -46,7 +46,7 @@ void sim_items_create(struct sim_world *w)
 {
     struct sim_items *items = &w->items;
     memset(items, 0, sizeof(*items));
-    list_shares(items, w->scenario);
+    collect_thresholds(items, w->scenario);
     items->index_cells = INDEX_CELLS_MIN;
     items->index = sim_allocated(calloc(items->index_cells, sizeof(*items->index)));
 }
@@ -68,7 +68,7 @@ void sim_items_destroy(struct sim_items *items)
 /* ---- all versions that were ever written, found by id ---- */
 
 /* Ids are hashes already. */
-static uint32_t *seek(const struct sim_items *items, uint64_t id)
+static uint32_t *find_index_cell(const struct sim_items *items, uint64_t id)
 {
     uint32_t mask = items->index_cells - 1, cell = (uint32_t)id & mask;
     while (items->index[cell] != 0 && items->all[items->index[cell] - 1].id != id)
@@ -76,10 +76,10 @@ static uint32_t *seek(const struct sim_items *items, uint64_t id)
     return &items->index[cell];
 }
 
-/* NULL: no such item or version was ever written. */
+/* Return NULL if the item was never written. */
 static struct sim_item *item_find(const struct sim_items *items, uint64_t id)
 {
-    uint32_t found = *seek(items, id);
+    uint32_t found = *find_index_cell(items, id);
     return found == 0 ? NULL : &items->all[found - 1];
 }
 
@@ -108,7 +108,7 @@ const struct sim_version *sim_item_end(const struct sim_world *w, const struct s
     return item->voided_by == SIM_VERSION_NONE ? NULL : &w->items.versions[item->voided_by];
 }
 
-/* ---- an owner writes a version ---- */
+/* ---- recording writes ---- */
 
 static void grow_index(struct sim_items *items)
 {
@@ -118,14 +118,14 @@ static void grow_index(struct sim_items *items)
     items->index_cells *= 2;
     items->index = sim_allocated(calloc(items->index_cells, sizeof(*items->index)));
     for (uint32_t i = 0; i < items->count; i++)
-        *seek(items, items->all[i].id) = i + 1;
+        *find_index_cell(items, items->all[i].id) = i + 1;
 }
 
-static struct sim_item *take_item(struct sim_world *w, const struct sl_owned_cold *cold,
-                                  bool is_event)
+static struct sim_item *get_or_add_item(struct sim_world *w, const struct sl_owned_cold *cold,
+                                        bool is_event)
 {
     struct sim_items *items = &w->items;
-    uint32_t *cell = seek(items, cold->id);
+    uint32_t *cell = find_index_cell(items, cold->id);
     if (*cell != 0)
         return &items->all[*cell - 1];
     items->all = sim_grow(items->all, items->count, &items->capacity, sizeof(*items->all));
@@ -144,13 +144,13 @@ static struct sim_item *take_item(struct sim_world *w, const struct sl_owned_col
     return &items->all[items->count - 1];
 }
 
-static struct sl_owned_cold *copy(const struct sl_owned_cold *cold)
+static struct sl_owned_cold *clone_record(const struct sl_owned_cold *cold)
 {
     size_t bytes = sl_owned_cold_record_bytes(cold);
     return memcpy(sim_allocated(malloc(bytes)), cold, bytes);
 }
 
-/* Links a version where it belongs: a new life whose clock went back writes lower ones. */
+/* Insert in version order. A node that restarts with an earlier clock can write lower versions. */
 static void link_version(struct sim_items *items, struct sim_item *item, uint32_t added)
 {
     uint32_t *link = &item->latest;
@@ -161,44 +161,48 @@ static void link_version(struct sim_items *items, struct sim_item *item, uint32_
     *link = added;
 }
 
-/* Each node passes each change on to a few others, by rounds that may take a quarter of its byte
- * cap (lib/gossip/node/budget.c). So if much is written at once, the last change has to wait. */
-static void carry(struct sim_world *w, struct sim_version *v)
+/*
+ * Estimate the gossip backlog. Each node forwards each write to gossip_fanout peers, using at most
+ * a quarter of its bandwidth limit.
+ */
+static void update_tx_backlog(struct sim_world *w, struct sim_version *v)
 {
     const struct sl_config *c = &w->scenario->options.config;
     struct sim_items *items = &w->items;
     uint64_t bytes = (uint32_t)SL_STATE_HEAD_BYTES + v->cold->key_bytes + v->cold->value_bytes;
-    uint64_t takes_ns = bytes * c->gossip_fanout * SL_SECOND_NS / (c->bandwidth_limit / 4);
+    uint64_t tx_ns = bytes * c->gossip_fanout * SL_SECOND_NS / (c->bandwidth_limit / 4);
     uint64_t from_ns = items->carried_at_ns > v->at_ns ? items->carried_at_ns : v->at_ns;
-    items->carrying_ns += takes_ns;
-    items->carried_at_ns = from_ns + takes_ns;
+    items->carrying_ns += tx_ns;
+    items->carried_at_ns = from_ns + tx_ns;
     v->carried_ns = items->carrying_ns - (items->carried_at_ns - v->at_ns);
 }
 
-/* A floor must end the older items that its owner does not hold live. This does not read the
- * floor's list, so that a wrong list is noticed. */
-static void void_others(struct sim_items *items, const struct sim_node *owner, uint32_t floor)
+/*
+ * A manifest invalidates the older items that its originator no longer has. Read the originator's
+ * store instead of the manifest, so that an incorrect manifest is detected.
+ */
+static void invalidate_older_items(struct sim_items *items, const struct sim_node *originator,
+                                   uint32_t manifest)
 {
-    const struct sl_store *store = sl_engine_fast(owner->engine)->stores[SL_STORE_SOFT];
+    const struct sl_store *store = sl_engine_fast(originator->engine)->stores[SL_STORE_SOFT];
     for (struct sim_item *item = items->all; item < items->all + items->count; item++) {
-        if (item->owner == owner->number && !item->is_event &&
+        if (item->owner == originator->number && !item->is_event &&
             item->voided_by == SIM_VERSION_NONE &&
-            items->versions[item->latest].word < items->versions[floor].word &&
+            items->versions[item->latest].word < items->versions[manifest].word &&
             !sl_owned_is_kept(sl_table_word(&store->table, item->id)))
-            item->voided_by = floor;
+            item->voided_by = manifest;
     }
 }
 
-/* This is struct sl_owned_shared's `keep`. A write that the engine then refuses is held by nobody.
- */
-static void items_keep(void *host, enum sl_store_kind kind, uint64_t word,
-                       const struct sl_owned_cold *cold)
+/* Engine callback that records a new version. The engine may still reject the write. */
+static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
+                            const struct sl_owned_cold *cold)
 {
     struct sim_world *w = ((struct sim_node *)host)->world;
     struct sim_items *items = &w->items;
-    if (kind == SL_STORE_POLICIES) /* the authority keeps facts itself */
+    if (kind == SL_STORE_POLICIES) /* authority.c stores policy records */
         return;
-    struct sim_item *item = take_item(w, cold, kind == SL_STORE_EVENTS);
+    struct sim_item *item = get_or_add_item(w, cold, kind == SL_STORE_EVENTS);
     uint32_t number = items->version_count;
     items->versions =
         sim_grow(items->versions, number, &items->version_capacity, sizeof(*items->versions));
@@ -207,29 +211,29 @@ static void items_keep(void *host, enum sl_store_kind kind, uint64_t word,
     items->versions[number] = (struct sim_version){
         .word = word,
         .at_ns = sim_world_ns(w),
-        .cold = copy(cold),
+        .cold = clone_record(cold),
         .item = (uint32_t)(item - items->all),
     };
     sim_copies_written(w);
     sim_estimates_written(w);
-    carry(w, &items->versions[number]);
+    update_tx_backlog(w, &items->versions[number]);
     for (uint32_t i = 0; i < items->share_count; i++)
         items->reached_ns[(size_t)number * items->share_count + i] = SIM_NEVER;
     items->version_count++;
     link_version(items, item, number);
     item->voided_by = SIM_VERSION_NONE;
     if (cold->id == cold->owner_id)
-        void_others(items, host, number);
+        invalidate_older_items(items, host, number);
 }
 
-/* ---- which nodes hold which version, and when most of them did ---- */
+/* ---- tracking coverage ---- */
 
 static bool is_live(uint64_t word)
 {
     return word != 0 && !(word & SL_ITEM_DELETED);
 }
 
-static void note_reached(struct sim_world *w, uint32_t number)
+static void update_coverage(struct sim_world *w, uint32_t number)
 {
     struct sim_items *items = &w->items;
     struct sim_version *v = &items->versions[number];
@@ -240,10 +244,9 @@ static void note_reached(struct sim_world *w, uint32_t number)
             sim_world_ns(w) - v->at_ns;
 }
 
-/* Counts a node that holds `word` now and held `before`: for this version, and for the open ones
- * between, which it has skipped. */
-static void count_up(struct sim_world *w, const struct sim_item *item, uint64_t before,
-                     uint64_t word)
+/* Count a node as a holder of version `word`, and of the open versions that it skipped. */
+static void add_holder(struct sim_world *w, const struct sim_item *item, uint64_t before,
+                       uint64_t word)
 {
     struct sim_items *items = &w->items;
     bool is_first = true;
@@ -255,12 +258,12 @@ static void count_up(struct sim_world *w, const struct sim_item *item, uint64_t 
         if (version <= sl_item_version(before) || (!is_first && v->reached == items->share_count))
             return;
         v->held++;
-        note_reached(w, i);
+        update_coverage(w, i);
         is_first = false;
     }
 }
 
-static void count_down(struct sim_items *items, const struct sim_item *item, uint64_t word)
+static void remove_holder(struct sim_items *items, const struct sim_item *item, uint64_t word)
 {
     bool is_first = true;
     for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = items->versions[i].earlier) {
@@ -274,9 +277,11 @@ static void count_down(struct sim_items *items, const struct sim_item *item, uin
     }
 }
 
-/* Returns the time in which all nodes could have learned that the item is void; 0: it is not void.
- * The time needed to pass on all later changes does not count. */
-static uint64_t gone_ns(const struct sim_world *w, const struct sim_item *item)
+/*
+ * Return how long all nodes have had to learn that the item is invalid, or 0 if it is valid.
+ * Blackouts and the gossip backlog are excluded.
+ */
+static uint64_t time_since_invalidation(const struct sim_world *w, const struct sim_item *item)
 {
     const struct sim_version *end = sim_item_end(w, item);
     if (end == NULL)
@@ -284,13 +289,13 @@ static uint64_t gone_ns(const struct sim_world *w, const struct sim_item *item)
     uint64_t from_ns = w->start_ns + end->at_ns;
     if (w->replayed_ns > from_ns)
         from_ns = w->replayed_ns;
-    uint64_t heard_ns =
+    uint64_t connected_ns =
         sim_lives_heard_ns(&w->lives, w->directory.entries[item->owner].zone, from_ns, w->now_ns);
     uint64_t busy_ns = w->items.carrying_ns - end->carried_ns;
-    return heard_ns > busy_ns ? heard_ns - busy_ns : 0;
+    return connected_ns > busy_ns ? connected_ns - busy_ns : 0;
 }
 
-static const struct sl_store *store_of(const struct sim_node *node, enum sl_store_kind kind)
+static const struct sl_store *node_store(const struct sim_node *node, enum sl_store_kind kind)
 {
     return sl_engine_fast(node->engine)->stores[kind];
 }
@@ -303,8 +308,8 @@ static void check_ttl(const struct sim_node *node, const struct sim_item *item, 
     const struct sim_version *version = version_find(&w->items, item, word);
     if (version == NULL || !version->cold->has_ttl || item->is_event)
         return;
-    const uint64_t owner_ns = sim_node_now_ns(&w->nodes[item->owner]);
-    const int32_t remaining_ms = (int32_t)(version->cold->expires_ms - sl_owned_ms(owner_ns));
+    const uint64_t originator_ns = sim_node_now_ns(&w->nodes[item->owner]);
+    const int32_t remaining_ms = (int32_t)(version->cold->expires_ms - sl_owned_ms(originator_ns));
     if (is_live(version->word) && !is_live(word) && remaining_ms > TTL_EARLY_TOLERANCE_MS)
         sim_check_fails(&w->invariants, SIM_RULE_EXPIRES_EARLY, sim_world_ns(w), node->number,
                         item->owner);
@@ -314,8 +319,8 @@ static void check_ttl(const struct sim_node *node, const struct sim_item *item, 
                         item->owner);
 }
 
-static void check(const struct sim_node *node, const struct sim_item *item, uint64_t before,
-                  uint64_t word)
+static void check_item_change(const struct sim_node *node, const struct sim_item *item,
+                              uint64_t before, uint64_t word)
 {
     struct sim_world *w = node->world;
     struct sim_holding holding = {
@@ -328,23 +333,23 @@ static void check(const struct sim_node *node, const struct sim_item *item, uint
         .grace_ns = sim_world_grace_ns(w),
     };
     if (is_live(word) && !is_live(before) && !item->is_event)
-        holding.gone_ns = gone_ns(w, item);
+        holding.gone_ns = time_since_invalidation(w, item);
     if (w->scenario->has_private_records && !w->scenario->has_adversary)
         check_ttl(node, item, before, word);
     sim_check_holding(&w->invariants, &holding);
 }
 
-/* Did the owner write this word in its present life, and has the key not ended since? */
-static bool has_lasted(const struct sim_world *w, const struct sim_item *item, uint64_t word)
+/* Return true if the running originator wrote this version and the key has stayed live since. */
+static bool is_still_valid(const struct sim_world *w, const struct sim_item *item, uint64_t word)
 {
-    const struct sim_node *owner = &w->nodes[item->owner];
-    if (owner->state == SIM_NODE_DOWN || sim_node_namesake(owner) != NULL)
+    const struct sim_node *originator = &w->nodes[item->owner];
+    if (originator->state == SIM_NODE_DOWN || sim_node_namesake(originator) != NULL)
         return false;
     for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = w->items.versions[i].earlier) {
         const struct sim_version *v = &w->items.versions[i];
         const uint64_t at_ns = w->start_ns + v->at_ns;
-        if (!is_live(v->word) || at_ns < owner->born_ns ||
-            (v->cold->has_ttl && sl_owned_left_ms(v->cold, sim_node_now_ns(owner)) == 0))
+        if (!is_live(v->word) || at_ns < originator->born_ns ||
+            (v->cold->has_ttl && sl_owned_left_ms(v->cold, sim_node_now_ns(originator)) == 0))
             return false;
         if (sl_item_version(v->word) == sl_item_version(word))
             return true;
@@ -352,45 +357,45 @@ static bool has_lasted(const struct sim_world *w, const struct sim_item *item, u
     return false;
 }
 
-/* A node may forget the keys of a member that it holds dead, or has forgotten. */
-static void check_forgotten(const struct sim_node *node, const struct sim_item *item,
-                            uint64_t before)
+/* A node may drop a live key only if it no longer considers the originator alive. */
+static void check_dropped_item(const struct sim_node *node, const struct sim_item *item,
+                               uint64_t before)
 {
     struct sim_world *w = node->world;
-    const uint64_t owner_id = w->directory.entries[item->owner].id;
+    const uint64_t originator_id = w->directory.entries[item->owner].id;
     if (is_live(before) && !(before & SL_ITEM_HIDDEN) && !item->is_event &&
         !sim_item_is_manifest(w, item) &&
-        sl_word_is_live(sl_view_word(sl_engine_view(node->engine), owner_id)) &&
-        !sim_world_may_be_forged(w, item->owner) && has_lasted(w, item, before))
+        sl_word_is_live(sl_view_word(sl_engine_view(node->engine), originator_id)) &&
+        !sim_world_may_be_forged(w, item->owner) && is_still_valid(w, item, before))
         sim_check_fails(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_ns(w), node->number,
                         item->owner);
 }
 
-/* An item that no engine wrote must belong to a member for which a liar can speak. */
-static void check_invented(const struct sim_node *node, uint64_t id, uint64_t word)
+/* An item that no engine wrote must belong to a member that the adversary can impersonate. */
+static void check_unknown_item(const struct sim_node *node, uint64_t id, uint64_t word)
 {
     struct sim_world *w = node->world;
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS && word != 0; kind++) {
-        const struct sl_store *store = store_of(node, (enum sl_store_kind)kind);
+        const struct sl_store *store = node_store(node, (enum sl_store_kind)kind);
         const uint32_t slot = store == NULL ? SL_SLOT_NONE : sl_store_find(store, id, NULL);
         if (slot == SL_SLOT_NONE)
             continue;
         const struct sl_owned_cold *cold = sl_store_cold(store, slot);
-        const uint32_t owner = sim_directory_find(&w->directory, cold->owner_id);
+        const uint32_t originator = sim_directory_find(&w->directory, cold->owner_id);
         const struct sim_holding holding = {
-            .at_ns = sim_world_ns(w), .viewer = node->number, .owner = owner, .word = word};
-        if (owner == SIM_NODE_NONE || !sim_world_may_be_forged(w, owner))
+            .at_ns = sim_world_ns(w), .viewer = node->number, .owner = originator, .word = word};
+        if (originator == SIM_NODE_NONE || !sim_world_may_be_forged(w, originator))
             sim_check_holding(&w->invariants, &holding);
     }
 }
 
-static void held(void *host, uint64_t id, uint64_t before, uint64_t word)
+static void on_item_change(void *host, uint64_t id, uint64_t before, uint64_t word)
 {
     struct sim_node *node = host;
     struct sim_world *w = node->world;
     struct sim_item *item = item_find(&w->items, id);
     if (item == NULL && w->scenario->has_adversary && sim_policy_find(w, id, word) == NULL) {
-        check_invented(node, id, word);
+        check_unknown_item(node, id, word);
         return;
     }
     if (item == NULL) {
@@ -400,22 +405,22 @@ static void held(void *host, uint64_t id, uint64_t before, uint64_t word)
     item->live += is_live(word);
     item->live -= is_live(before);
     if (word == 0) {
-        count_down(&w->items, item, before);
-        check_forgotten(node, item, before);
+        remove_holder(&w->items, item, before);
+        check_dropped_item(node, item, before);
         return;
     }
     if (!sim_world_may_be_forged(w, item->owner))
-        check(node, item, before, word);
+        check_item_change(node, item, before, word);
     if (sl_item_version(word) <= sl_item_version(before))
         return;
-    count_up(w, item, before, word);
+    add_holder(w, item, before, word);
     const struct sl_owned_cold *cold = w->items.versions[item->latest].cold;
     if (item->owner != node->number)
         sim_copies_taken(
             w, sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed));
 }
 
-static const struct sl_owned_cold *find(void *host, uint64_t id, uint64_t word)
+static const struct sl_owned_cold *find_shared_record(void *host, uint64_t id, uint64_t word)
 {
     const struct sim_world *w = ((struct sim_node *)host)->world;
     const struct sim_items *items = &w->items;
@@ -430,20 +435,21 @@ static const struct sl_owned_cold *find(void *host, uint64_t id, uint64_t word)
 
 struct sl_owned_shared sim_items_shared(const struct sim_scenario *s, struct sim_node *node)
 {
-    return (struct sl_owned_shared){node, items_keep, s->has_private_records ? NULL : find, held};
+    return (struct sl_owned_shared){
+        node, on_item_written, s->has_private_records ? NULL : find_shared_record, on_item_change};
 }
 
-static void drop_all(struct sim_node *node, const struct sl_store *store)
+static void release_items(struct sim_node *node, const struct sl_store *store)
 {
     for (uint32_t slot = 0; store != NULL && slot < store->used_slots; slot++) {
         uint64_t word = sl_store_slot_word(store, slot);
         if (word == 0)
             continue;
         struct sim_item *item = item_find(&node->world->items, sl_store_slot_id(store, slot));
-        if (item == NULL) /* a liar's */
+        if (item == NULL) /* forged by the adversary */
             continue;
         item->live -= is_live(word);
-        count_down(&node->world->items, item, word);
+        remove_holder(&node->world->items, item, word);
         if (item->is_event)
             item->reported[node->number / 64] &= ~(1ull << node->number % 64);
     }
@@ -451,8 +457,8 @@ static void drop_all(struct sim_node *node, const struct sl_store *store)
 
 void sim_items_stop(struct sim_node *node)
 {
-    drop_all(node, store_of(node, SL_STORE_SOFT));
-    drop_all(node, store_of(node, SL_STORE_EVENTS));
+    release_items(node, node_store(node, SL_STORE_SOFT));
+    release_items(node, node_store(node, SL_STORE_EVENTS));
 }
 
 void sim_items_sample(struct sim_world *w)
@@ -466,7 +472,7 @@ void sim_items_sample(struct sim_world *w)
     items->seen_up = w->up_count;
     for (uint32_t i = items->first_open; i < items->version_count; i++) {
         if (items->versions[i].held > 0)
-            note_reached(w, i);
+            update_coverage(w, i);
     }
 }
 
@@ -474,27 +480,27 @@ void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
 {
     struct sim_world *w = viewer->world;
     struct sim_item *item = item_find(&w->items, event->user.event_id);
-    if (item == NULL || !item->is_event) /* a liar's */
+    if (item == NULL || !item->is_event) /* forged by the adversary */
         return;
     uint64_t *word = &item->reported[viewer->number / 64], bit = 1ull << viewer->number % 64;
-    bool is_twice = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->owner);
+    bool is_duplicate = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->owner);
     *word |= bit;
-    sim_world_count(w, SIM_METRIC_events_twice, is_twice);
-    sim_check_reported(&w->invariants, sim_world_ns(w), viewer->number, item->owner, is_twice);
+    sim_world_count(w, SIM_METRIC_events_twice, is_duplicate);
+    sim_check_reported(&w->invariants, sim_world_ns(w), viewer->number, item->owner, is_duplicate);
 }
 
 /* If more than half of the hashes are equal, one pass finds that hash (Boyer and Moore 1981). */
-uint32_t sim_states_equal(const struct sim_world *w, uint32_t *of_all)
+uint32_t sim_states_equal(const struct sim_world *w, uint32_t *total)
 {
-    *of_all = 0;
+    *total = 0;
     uint64_t hash = 0;
     uint32_t lead = 0, equal = 0;
     for (uint32_t pass = 0; pass < 2; pass++) {
         for (uint32_t i = 0; i < w->scenario->node_count; i++) {
             if (w->nodes[i].state == SIM_NODE_DOWN || sim_authority_revokes(w, i))
                 continue;
-            const struct sl_store *store = store_of(&w->nodes[i], SL_STORE_SOFT);
-            *of_all += pass;
+            const struct sl_store *store = node_store(&w->nodes[i], SL_STORE_SOFT);
+            *total += pass;
             uint64_t own = store == NULL ? 0 : store->totals.hash;
             if (pass == 1) {
                 equal += own == hash;

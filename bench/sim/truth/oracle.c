@@ -49,7 +49,7 @@ void sim_planes_report(struct sim_node *node)
                             (node->unplugged >> plane & 1) == 0);
 }
 
-static void planes_event(struct sim_world *w, const struct sl_event *event)
+static void handle_plane_event(struct sim_world *w, const struct sl_event *event)
 {
     struct sim_planes *p = &w->planes;
     const uint32_t plane = event->user.name[0] == 'b';
@@ -91,29 +91,32 @@ void sim_planes_destroy(struct sim_planes *p)
 
 /* ---- members ---- */
 
-static bool is_way_cut(const struct sim_world *w, uint32_t from, uint32_t to)
+static bool is_path_partitioned(const struct sim_world *w, uint32_t from, uint32_t to)
 {
-    const struct sim_way *way = sim_places_between(&w->network.places, from, to);
-    bool echo = way->healed_ns != 0 && w->now_ns - way->healed_ns < sim_world_echo_ns(w);
-    return way->cut || echo;
+    const struct sim_way *path = sim_places_between(&w->network.places, from, to);
+    bool is_recent = path->healed_ns != 0 && w->now_ns - path->healed_ns < sim_world_echo_ns(w);
+    return path->cut || is_recent;
 }
 
-/* An allowance may reach a node late, if its relays cannot read the store. */
-static bool still_refuses(const struct sim_world *w, uint32_t node, uint32_t member)
+/* A node may learn late that a revocation was lifted, if the relays cannot reach the store. */
+static bool is_still_denied(const struct sim_world *w, uint32_t node, uint32_t member)
 {
     return w->nodes[node].state != SIM_NODE_DOWN &&
            sl_is_denied(w->nodes[node].engine, w->directory.entries[member].id);
 }
 
-/* True also shortly after a cut, while deaths that it caused are still spreading. A revoked node is
- * as good as cut off from all that know of it. */
-static bool is_cut(const struct sim_world *w, uint32_t a, uint32_t b)
+/*
+ * Also true shortly after a partition heals, while its DEAD records are still being gossiped. A
+ * revocation counts as a partition.
+ */
+static bool are_partitioned(const struct sim_world *w, uint32_t a, uint32_t b)
 {
     uint32_t zone_a = w->directory.entries[a].zone, zone_b = w->directory.entries[b].zone;
-    bool echo =
+    bool is_recent =
         w->healed_ns != 0 && zone_a != zone_b && w->now_ns - w->healed_ns < sim_world_echo_ns(w);
-    return echo || is_way_cut(w, a, b) || is_way_cut(w, b, a) || sim_authority_lets_refuse(w, a) ||
-           sim_authority_lets_refuse(w, b) || still_refuses(w, a, b) || still_refuses(w, b, a);
+    return is_recent || is_path_partitioned(w, a, b) || is_path_partitioned(w, b, a) ||
+           sim_authority_lets_refuse(w, a) || sim_authority_lets_refuse(w, b) ||
+           is_still_denied(w, a, b) || is_still_denied(w, b, a);
 }
 
 static bool is_exempt(const struct sim_node *member)
@@ -124,8 +127,8 @@ static bool is_exempt(const struct sim_node *member)
     return paused || w->now_ns < member->exempt_until_ns;
 }
 
-/* After the retention time an old packet may bring a life back, until it is found dead again. */
-static bool is_forgotten(const struct sim_world *w, uint64_t ended_ns)
+/* After the retention time, a stale packet may legitimately resurrect a member for a while. */
+static bool is_past_retention(const struct sim_world *w, uint64_t ended_ns)
 {
     const struct sl_config *c = &w->scenario->options.config;
     uint64_t kept_ns =
@@ -133,9 +136,11 @@ static bool is_forgotten(const struct sim_world *w, uint64_t ended_ns)
     return w->now_ns - ended_ns > kept_ns;
 }
 
-/* Returns when the life of this word ended; SIM_ENDLESS: it goes on, or never existed. Two nodes of
- * one name that started in the same second share a generation. */
-static uint64_t find_end(const struct sim_world *w, uint32_t member, uint64_t word)
+/*
+ * Return when the generation of this state word ended, or SIM_ENDLESS if it is running or unknown.
+ * Two nodes with the same name can share a generation number.
+ */
+static uint64_t generation_end_ns(const struct sim_world *w, uint32_t member, uint64_t word)
 {
     uint64_t generation = sl_word_generation(word);
     uint32_t other = w->directory.entries[member].namesake;
@@ -146,7 +151,7 @@ static uint64_t find_end(const struct sim_world *w, uint32_t member, uint64_t wo
     return ended_ns == 0 ? SIM_ENDLESS : ended_ns;
 }
 
-/* Does a running node know that the life of this word has ended? */
+/* Return true if any running node has a DEAD or LEFT record that supersedes this state word. */
 static bool is_known_gone(const struct sim_world *w, uint32_t member, uint64_t word)
 {
     uint64_t id = w->directory.entries[member].id;
@@ -162,12 +167,12 @@ static bool is_known_gone(const struct sim_world *w, uint32_t member, uint64_t w
 uint64_t sim_world_gone_ns(const struct sim_world *w, uint32_t viewer, uint32_t member,
                            uint64_t word)
 {
-    uint64_t ended_ns = find_end(w, member, word);
+    uint64_t ended_ns = generation_end_ns(w, member, word);
     uint64_t joined_ns = w->nodes[viewer].joined_ns;
-    /* A revoked node receives no news, and no node probes it. */
+    /* A revoked node receives no updates and is not probed. */
     if (sim_authority_revokes(w, viewer) || sim_authority_revokes(w, member))
         return 0;
-    if (ended_ns == SIM_ENDLESS || joined_ns == SIM_NEVER || is_forgotten(w, ended_ns))
+    if (ended_ns == SIM_ENDLESS || joined_ns == SIM_NEVER || is_past_retention(w, ended_ns))
         return 0;
     uint64_t from_ns = ended_ns > joined_ns ? ended_ns : joined_ns;
     if (w->now_ns < w->nodes[member].maintained_ns)
@@ -176,7 +181,7 @@ uint64_t sim_world_gone_ns(const struct sim_world *w, uint32_t viewer, uint32_t 
         from_ns = w->nodes[member].maintained_ns;
     if (w->now_ns - from_ns <= sim_world_grace_ns(w))
         return w->now_ns - from_ns;
-    /* An old packet is accepted until others object, or until the member is found dead anew. */
+    /* A replayed packet restarts the grace period if the viewer has no way to know it is stale. */
     if (w->replayed_ns > from_ns && (joined_ns > ended_ns || !is_known_gone(w, member, word)))
         return w->now_ns - w->replayed_ns;
     return sim_lives_heard_ns(&w->lives, w->directory.entries[member].zone, from_ns, w->now_ns);
@@ -189,19 +194,20 @@ static void count_death(struct sim_world *w, const struct sim_node *viewer,
     sim_tallies_count(w, viewer, member, metric);
 }
 
-/* Is this the death of an earlier life, whose clock may have been ahead of the present one's? If
-   both lives began in one second, their words are alike; but nobody knows the present life before
-   it has joined. */
-static bool is_of_earlier_life(const struct sim_world *w, const struct sim_node *member,
-                               uint64_t word)
+/*
+ * Return true if the state word belongs to a previous run of the member. If two runs share a
+ * generation number, assume the previous one until the member has joined.
+ */
+static bool is_previous_generation(const struct sim_world *w, const struct sim_node *member,
+                                   uint64_t word)
 {
-    return find_end(w, member->number, word) != SIM_ENDLESS ||
+    return generation_end_ns(w, member->number, word) != SIM_ENDLESS ||
            (member->joined_ns == SIM_NEVER &&
             sim_lives_are_two(&w->lives, member->number, sl_word_generation(word)));
 }
 
-static void saw_dead(struct sim_world *w, const struct sim_node *viewer, struct sim_node *member,
-                     const struct sl_event *event)
+static void handle_member_dead(struct sim_world *w, const struct sim_node *viewer,
+                               struct sim_node *member, const struct sl_event *event)
 {
     count_death(w, viewer, member, SIM_METRIC_dead_seen);
     if (member->state == SIM_NODE_DOWN) {
@@ -210,7 +216,7 @@ static void saw_dead(struct sim_world *w, const struct sim_node *viewer, struct 
                             viewer->number);
         return;
     }
-    if (is_of_earlier_life(w, member, event->word))
+    if (is_previous_generation(w, member, event->word))
         return;
     uint32_t accuser = sim_directory_find(&w->directory, event->accuser_id);
     if (accuser == SIM_NODE_NONE)
@@ -219,8 +225,8 @@ static void saw_dead(struct sim_world *w, const struct sim_node *viewer, struct 
     sim_tallies_death(w, viewer, member);
     if (event->accuser_id == sim_stranger_id(&w->directory) || w->nodes[accuser].has_lied) {
         count_death(w, viewer, member, SIM_METRIC_lied_dead);
-    } else if (known || is_cut(w, accuser, member->number) ||
-               is_cut(w, viewer->number, member->number)) {
+    } else if (known || are_partitioned(w, accuser, member->number) ||
+               are_partitioned(w, viewer->number, member->number)) {
         member->cut_word = known ? member->cut_word : event->word;
         count_death(w, viewer, member, SIM_METRIC_cut_dead);
     } else if (!is_exempt(member)) {
@@ -232,8 +238,8 @@ static void saw_dead(struct sim_world *w, const struct sim_node *viewer, struct 
 }
 
 /* A viewer that learns a later update has also learned the ones before it. */
-static void saw_updates(struct sim_world *w, const struct sim_node *viewer,
-                        const struct sim_node *member, const struct sl_event *event)
+static void record_observed_updates(struct sim_world *w, const struct sim_node *viewer,
+                                    const struct sim_node *member, const struct sl_event *event)
 {
     struct sim_news *all = w->watch.news[SIM_NEWS_UPDATE].all;
     for (uint32_t i = member->update; i != SIM_NEWS_NONE; i = all[i].earlier) {
@@ -244,19 +250,20 @@ static void saw_updates(struct sim_world *w, const struct sim_node *viewer,
     }
 }
 
-static void saw_removed(struct sim_world *w, const struct sim_node *viewer,
-                        const struct sim_node *member, const struct sl_event *event)
+static void handle_member_removed(struct sim_world *w, const struct sim_node *viewer,
+                                  const struct sim_node *member, const struct sl_event *event)
 {
     struct sim_news *all = w->watch.news[SIM_NEWS_REMOVAL].all;
-    bool lives =
-        member->state != SIM_NODE_DOWN && find_end(w, member->number, event->word) == SIM_ENDLESS;
-    /* A liar's removal can take the place of a death. */
+    bool is_alive = member->state != SIM_NODE_DOWN &&
+                    generation_end_ns(w, member->number, event->word) == SIM_ENDLESS;
+    /* A forged removal of a crashed member counts as a detection. */
     if (w->scenario->has_adversary && member->state == SIM_NODE_DOWN &&
         member->crash != SIM_NEWS_NONE)
         sim_watch_sight(&w->watch.news[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
                         viewer->number);
     sim_world_count(w, SIM_METRIC_removed_seen, 1);
-    sim_world_count(w, SIM_METRIC_removed_living, lives && sl_word_is_live(event->previous_word));
+    sim_world_count(w, SIM_METRIC_removed_living,
+                    is_alive && sl_word_is_live(event->previous_word));
     for (uint32_t i = member->removal; i != SIM_NEWS_NONE; i = all[i].earlier) {
         if (all[i].word < event->previous_word)
             return;
@@ -265,20 +272,21 @@ static void saw_removed(struct sim_world *w, const struct sim_node *viewer,
     }
 }
 
-static void saw_decision(struct sim_world *w, const struct sim_node *viewer,
-                         const struct sim_node *member, const struct sl_event *event)
+static void handle_policy_event(struct sim_world *w, const struct sim_node *viewer,
+                                const struct sim_node *member, const struct sl_event *event)
 {
     struct sim_news *all = w->watch.news[SIM_NEWS_REVOCATION].all;
     if (event->type == SL_EVENT_REVOKED)
         sim_watch_sight(&all[member->revocation], sim_world_ns(w), viewer->number);
     else if (!sim_authority_allowed(w, member->number))
         sim_world_count(w, SIM_METRIC_unrevoked, 1);
-    else if (!sim_authority_revokes(w, member->number)) /* this viewer has refused it until now */
+    /* the viewer only now lifted the revocation */
+    else if (!sim_authority_revokes(w, member->number))
         w->authority.refused_until_ns[member->number] = w->now_ns + sim_world_echo_ns(w);
 }
 
 /* Returns the highest word of the member that can exist. */
-static uint64_t find_issued(const struct sim_node *member)
+static uint64_t max_issued_word(const struct sim_node *member)
 {
     const struct sim_node *other = sim_node_namesake(member);
     uint64_t issued = sl_word_merge(member->issued, member->forged);
@@ -286,8 +294,8 @@ static uint64_t find_issued(const struct sim_node *member)
                          : sl_word_merge(issued, sl_word_merge(other->issued, other->forged));
 }
 
-static void check_away(struct sim_world *w, const struct sim_node *viewer,
-                       const struct sim_node *member, const struct sl_event *event)
+static void check_out_of_service(struct sim_world *w, const struct sim_node *viewer,
+                                 const struct sim_node *member, const struct sl_event *event)
 {
     const struct sim_away *away = &member->away;
     if (w->now_ns >= away->until_ns || !away->is_known || member->forged != 0 ||
@@ -296,15 +304,15 @@ static void check_away(struct sim_world *w, const struct sim_node *viewer,
     if (event->type == SL_EVENT_MEMBER_UP)
         sim_check_fails(&w->invariants, SIM_RULE_STAYS_AWAY, sim_world_ns(w), viewer->number,
                         member->number);
-    /* A lie in the viewer's name can reach the viewer, and looks like its own accusation. */
+    /* A forged accusation that names the viewer as accuser looks like the viewer's own. */
     if (event->type == SL_EVENT_MEMBER_SUSPECT && away->service == SL_SERVICE_MAINTENANCE &&
         event->accuser_id == w->directory.entries[viewer->number].id && !viewer->has_lied)
         sim_check_fails(&w->invariants, SIM_RULE_EXEMPT, sim_world_ns(w), viewer->number,
                         member->number);
 }
 
-static void saw_change(struct sim_world *w, const struct sim_node *viewer, struct sim_node *member,
-                       const struct sl_event *event)
+static void handle_member_change(struct sim_world *w, const struct sim_node *viewer,
+                                 struct sim_node *member, const struct sl_event *event)
 {
     struct sim_change change = {
         .at_ns = sim_world_ns(w),
@@ -312,7 +320,7 @@ static void saw_change(struct sim_world *w, const struct sim_node *viewer, struc
         .member = member->number,
         .word = event->word,
         .previous = event->previous_word,
-        .issued = find_issued(member),
+        .issued = max_issued_word(member),
         .gone_ns = sim_world_gone_ns(w, viewer->number, member->number, event->word),
         .grace_ns = sim_world_grace_ns(w),
     };
@@ -328,22 +336,22 @@ static void saw_change(struct sim_world *w, const struct sim_node *viewer, struc
     if (w->scenario->has_adversary && sl_word_status(event->word) == SL_LEFT &&
         sl_word_is_live(member->word) && event->word > member->word)
         count_death(w, viewer, member, SIM_METRIC_lied_dead);
-    check_away(w, viewer, member, event);
+    check_out_of_service(w, viewer, member, event);
     /* A restart at a new address is one change, although `updated` follows `alive`. */
     if (event->type != SL_EVENT_MEMBER_UPDATED || event->word != event->previous_word)
         sim_tallies_event(w, viewer, member, event);
     if (sl_word_status(event->word) == SL_LEFT)
         sim_fastprobe_forgotten(w, viewer, member);
     if (event->type == SL_EVENT_MEMBER_DEAD)
-        saw_dead(w, viewer, member, event);
+        handle_member_dead(w, viewer, member, event);
     else
         sim_tallies_change(w, viewer, member, event);
-    saw_updates(w, viewer, member, event);
+    record_observed_updates(w, viewer, member, event);
 }
 
 /* A viewer outside the zone reports that the zone is gone, or back. */
-static void saw_zone(struct sim_world *w, const struct sim_node *viewer,
-                     const struct sl_event *event)
+static void handle_zone_event(struct sim_world *w, const struct sim_node *viewer,
+                              const struct sl_event *event)
 {
     bool gone = event->type == SL_EVENT_ZONE_UNREACHABLE;
     struct sim_news_list *list = &w->watch.news[gone ? SIM_NEWS_UNREACHABLE : SIM_NEWS_REACHABLE];
@@ -376,24 +384,24 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
     w->trace = sim_trace_mix(w->trace, event->id);
     viewer->has_news = true;
     if (sl_event_is_of_zone(event->type)) {
-        saw_zone(w, viewer, event);
+        handle_zone_event(w, viewer, event);
         return;
     }
     switch (event->type) {
     case SL_EVENT_MEMBER_REMOVED:
-        saw_removed(w, viewer, find_member(w, event->id), event);
-        saw_change(w, viewer, find_member(w, event->id), event);
+        handle_member_removed(w, viewer, find_member(w, event->id), event);
+        handle_member_change(w, viewer, find_member(w, event->id), event);
         return;
     case SL_EVENT_MEMBER_ALIVE:
     case SL_EVENT_MEMBER_SUSPECT:
     case SL_EVENT_MEMBER_DEAD:
     case SL_EVENT_MEMBER_LEFT:
     case SL_EVENT_MEMBER_UPDATED:
-        saw_change(w, viewer, find_member(w, event->id), event);
+        handle_member_change(w, viewer, find_member(w, event->id), event);
         return;
     case SL_EVENT_MEMBER_UP:
         viewer->up_sum += event->id;
-        check_away(w, viewer, find_member(w, event->id), event);
+        check_out_of_service(w, viewer, find_member(w, event->id), event);
         return;
     case SL_EVENT_MEMBER_DOWN:
         viewer->up_sum -= event->id;
@@ -406,7 +414,7 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
         return;
     case SL_EVENT_REVOKED:
     case SL_EVENT_UNREVOKED:
-        saw_decision(w, viewer, find_member(w, event->id), event);
+        handle_policy_event(w, viewer, find_member(w, event->id), event);
         return;
     case SL_EVENT_NEIGHBOR_UP:
     case SL_EVENT_NEIGHBOR_DOWN:
@@ -417,7 +425,7 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
     case SL_EVENT_PLANE_UP:
     case SL_EVENT_PATH_DOWN:
     case SL_EVENT_PATH_UP:
-        planes_event(w, event);
+        handle_plane_event(w, event);
         return;
     case SL_EVENT_POLICY_STALE:
         sim_world_count(w, SIM_METRIC_policies_stale, 1);

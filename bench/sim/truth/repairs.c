@@ -5,29 +5,28 @@
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 
-/* Tries of one request, and the fewest members that one request of a range sync asks for
- * (lib/gossip/sync/). */
-#define TRIES         6
-#define TURNS         12
-#define RANGE_MEMBERS 16
-/* Time to wait in turn for room in the byte cap. */
-#define ROOM_NS       60000000000ull
-#define BARE_TRY_NS   SL_SECOND_NS
+/* Retry limits and minimum range size of the sync protocol (lib/gossip/sync/). */
+#define TRIES             6
+#define ROUNDS            12
+#define RANGE_MEMBERS     16
+/* Time that a session may spend waiting for bandwidth. */
+#define BANDWIDTH_WAIT_NS 60000000000ull
+#define BARE_TRY_NS       SL_SECOND_NS
 
-static uint64_t patience_ns(const struct sl_config *c)
+static uint64_t request_timeout_ns(const struct sl_config *c)
 {
     return (c->probe_tries * c->probe_try_interval_ns + c->probe_helper_wait_ns) * 9 / 8;
 }
 
-/* An opening, and a range sync without any answer: at worst its ranges are asked one after the
- * other. */
+/* In the worst case, the opening exchange and then each range time out in sequence. */
 uint64_t sim_repair_bound_ns(const struct sim_world *w)
 {
     uint64_t ranges = w->scenario->node_count / RANGE_MEMBERS + 2;
-    return (TURNS + TRIES + TRIES * ranges) * patience_ns(&w->scenario->options.config) + ROOM_NS;
+    return (ROUNDS + TRIES + TRIES * ranges) * request_timeout_ns(&w->scenario->options.config) +
+           BANDWIDTH_WAIT_NS;
 }
 
-/* All faults are over, and their consequences have spread. */
+/* Return true if the effects of the last action have had time to propagate. */
 static bool is_quiet(const struct sim_world *w)
 {
     uint64_t spread_ns = w->scenario->options.config.spread_ns;
@@ -36,40 +35,43 @@ static bool is_quiet(const struct sim_world *w)
     return sim_world_ns(w) > w->watch.last_action_ns + spread_ns;
 }
 
-static uint64_t life_of(const struct sim_world *w, uint32_t viewer, uint32_t member)
+static uint64_t live_incarnation(const struct sim_world *w, uint32_t viewer, uint32_t member)
 {
     const struct sl_view *view = sl_engine_view(w->nodes[viewer].engine);
     uint64_t word = sl_view_word(view, w->directory.entries[member].id);
     return sl_word_is_live(word) ? sl_word_incarnation(word) : 0;
 }
 
-static bool is_cut_from(const struct sim_world *w, uint32_t a, uint32_t b)
+static bool are_partitioned(const struct sim_world *w, uint32_t a, uint32_t b)
 {
     return sim_places_between(&w->network.places, a, b)->cut ||
            sim_places_between(&w->network.places, b, a)->cut;
 }
 
 /* Others refuse what a revoked node sends, and send it nothing. */
-static bool has_revoked(const struct sim_world *w, const struct sim_repair *r, uint32_t member)
+static bool involves_revoked_node(const struct sim_world *w, const struct sim_repair *r,
+                                  uint32_t member)
 {
     return sim_authority_revokes(w, member) || sim_authority_revokes(w, r->node) ||
            sim_authority_revokes(w, r->peer);
 }
 
-/* A cut still separates the member from one of the two, which therefore accuses it again and again;
- * or two nodes claim to be the member. */
-static bool keeps_changing(const struct sim_world *w, const struct sim_repair *r, uint32_t member)
+/*
+ * A member's state cannot converge while a partition causes repeated accusations, or while two
+ * nodes use its name.
+ */
+static bool is_unstable(const struct sim_world *w, const struct sim_repair *r, uint32_t member)
 {
     const struct sim_node *claimant = &w->nodes[member];
-    bool restless = is_cut_from(w, member, r->node) || is_cut_from(w, member, r->peer) ||
+    bool unstable = are_partitioned(w, member, r->node) || are_partitioned(w, member, r->peer) ||
                     (claimant->state != SIM_NODE_DOWN && sim_node_is_doubled(claimant));
     bool is_one_of_them = member == r->node || member == r->peer;
-    for (uint32_t i = 0; i < w->scenario->node_count && is_one_of_them && !restless; i++)
-        restless = is_cut_from(w, member, i);
-    return restless;
+    for (uint32_t i = 0; i < w->scenario->node_count && is_one_of_them && !unstable; i++)
+        unstable = are_partitioned(w, member, i);
+    return unstable;
 }
 
-static void follow(struct sim_node *node, uint32_t peer, uint64_t number)
+static void track_session(struct sim_node *node, uint32_t peer, uint64_t number)
 {
     struct sim_world *w = node->world;
     struct sim_repair *r = &w->repairs.followed[w->repairs.count];
@@ -83,16 +85,15 @@ static void follow(struct sim_node *node, uint32_t peer, uint64_t number)
         .began_ns = w->now_ns,
     };
     for (uint32_t i = 0; i < w->scenario->node_count && r->count < SIM_REPAIR_MEMBERS_MAX; i++) {
-        if (life_of(w, r->node, i) != life_of(w, peer, i) && !has_revoked(w, r, i) &&
-            !keeps_changing(w, r, i))
+        if (live_incarnation(w, r->node, i) != live_incarnation(w, peer, i) &&
+            !involves_revoked_node(w, r, i) && !is_unstable(w, r, i))
             r->members[r->count++] = i;
     }
     w->repairs.count += r->count > 0;
 }
 
-/* A node without an answer may ask another peer: then the session is no longer between these
- * two. */
-static void forget_others(struct sim_repairs *repairs, uint32_t node, uint32_t peer)
+/* Stop tracking a session when the node switches to a different peer. */
+static void untrack_if_peer_changed(struct sim_repairs *repairs, uint32_t node, uint32_t peer)
 {
     for (uint32_t i = 0; i < repairs->count; i++) {
         struct sim_repair *r = &repairs->followed[i];
@@ -106,61 +107,64 @@ void sim_repairs_asked(struct sim_node *node, uint32_t peer)
     struct sim_world *w = node->world;
     const struct sl_engine_stats *stats = sl_engine_stats(node->engine);
     if (stats->syncs_started == node->sync_number) {
-        forget_others(&w->repairs, node->number, peer);
+        untrack_if_peer_changed(&w->repairs, node->number, peer);
         return;
     }
     node->sync_number = stats->syncs_started;
     node->sync_began_ns = w->now_ns;
     if (stats->phase == SL_PHASE_MEMBER && w->repairs.count < SIM_REPAIRS_MAX && is_quiet(w) &&
         peer < w->scenario->node_count && w->nodes[peer].state == SIM_NODE_UP)
-        follow(node, peer, node->sync_number);
+        track_session(node, peer, node->sync_number);
 }
 
-static uint32_t differing(const struct sim_world *w, const struct sim_repair *r)
+static uint32_t count_differences(const struct sim_world *w, const struct sim_repair *r)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < r->count; i++)
-        count += life_of(w, r->node, r->members[i]) != life_of(w, r->peer, r->members[i]);
+        count += live_incarnation(w, r->node, r->members[i]) !=
+                 live_incarnation(w, r->peer, r->members[i]);
     return count;
 }
 
-/* A member that the other view holds dead is probed, then suspected, then probed for the last time;
-   this takes twice as long on a node with poor health. If the member has never answered the node,
-   the tries of both probes are a second apart (lib/gossip/node/silent_addresses.h). */
-static uint64_t effect_ns(const struct sl_config *c)
+/*
+ * Return how long a session may need to have an effect. A member that the peer considers dead is
+ * probed, suspected and probed again, which takes twice as long with poor local health. Retries to
+ * an address that has never replied are one second apart.
+ */
+static uint64_t effect_deadline_ns(const struct sl_config *c)
 {
-    uint64_t asked_ns = c->probe_tries * c->probe_try_interval_ns +
+    uint64_t probe_ns = c->probe_tries * c->probe_try_interval_ns +
                         (c->probe_helper_rounds + 1) * c->probe_helper_wait_ns;
     uint64_t bare_ns = (c->probe_tries - 1) * BARE_TRY_NS;
-    return 2 * (2 * asked_ns + c->suspicion_max_ns + c->spread_ns) + 2 * bare_ns;
+    return 2 * (2 * probe_ns + c->suspicion_max_ns + c->spread_ns) + 2 * bare_ns;
 }
 
-/* Long frames may be lost on this way. */
+/* Return true if the path MTU is smaller than the largest frame. */
 static bool loses_long_frames(const struct sim_world *w, uint32_t from, uint32_t to)
 {
     uint32_t mtu = sim_places_between(&w->network.places, from, to)->mtu_bytes;
     return mtu != 0 && mtu < w->scenario->options.config.frame_bytes;
 }
 
-/* A node that still joins has only a part of its table for members that others name unsolicited. */
+/* A joining node limits provisional members, so it may reject some even if its table has space. */
 static bool refuses_members(const struct sim_node *node)
 {
     return node->was_full || node->joined_ns == SIM_NEVER;
 }
 
-/* No session can repair what had no room in a table or on the way. */
-static bool lacks_room(const struct sim_world *w, const struct sim_repair *r)
+/* A session cannot repair entries that do not fit in the table or the path MTU. */
+static bool is_capacity_limited(const struct sim_world *w, const struct sim_repair *r)
 {
     return refuses_members(&w->nodes[r->node]) || refuses_members(&w->nodes[r->peer]) ||
            loses_long_frames(w, r->node, r->peer) || loses_long_frames(w, r->peer, r->node);
 }
 
-/* Returns whether the session needs no further look. */
-static bool judge(struct sim_world *w, struct sim_repair *r)
+/* Return true once the session no longer needs to be tracked. */
+static bool evaluate_session(struct sim_world *w, struct sim_repair *r)
 {
     const struct sim_node *node = &w->nodes[r->node], *peer = &w->nodes[r->peer];
     if (node->state != SIM_NODE_UP || peer->state != SIM_NODE_UP || node->life != r->life ||
-        peer->life != r->peer_life || !is_quiet(w) || lacks_room(w, r))
+        peer->life != r->peer_life || !is_quiet(w) || is_capacity_limited(w, r))
         return true;
     const struct sl_engine_stats *stats = sl_engine_stats(node->engine);
     if (stats->syncs_finished < r->number)
@@ -168,10 +172,10 @@ static bool judge(struct sim_world *w, struct sim_repair *r)
     if (r->ended_ns == 0) {
         r->ended_ns = w->now_ns;
         if (stats->syncs_failed > r->failed)
-            return true; /* a lost answer may have been the one that mattered */
+            return true; /* a failed session need not make progress */
     }
-    uint32_t left = differing(w, r);
-    bool late = w->now_ns - r->ended_ns > effect_ns(&w->scenario->options.config);
+    uint32_t left = count_differences(w, r);
+    bool late = w->now_ns - r->ended_ns > effect_deadline_ns(&w->scenario->options.config);
     if (left == r->count && !late)
         return false;
     w->repairs.judged++;
@@ -183,7 +187,7 @@ void sim_repairs_run(struct sim_world *w)
 {
     struct sim_repairs *repairs = &w->repairs;
     for (uint32_t i = 0; i < repairs->count;) {
-        if (judge(w, &repairs->followed[i]))
+        if (evaluate_session(w, &repairs->followed[i]))
             repairs->followed[i] = repairs->followed[--repairs->count];
         else
             i++;

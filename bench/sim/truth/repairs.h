@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Follows sessions that make two views equal. Each must end; and once all faults are over, the two
- * views must differ in fewer members after it than before.
+ * Checks anti-entropy sessions. Each must terminate and, once all faults have ended, must reduce
+ * the difference between the two views.
  */
 #include <stdint.h>
 
@@ -12,14 +12,14 @@ struct sim_world;
 struct sim_node;
 
 #define SIM_REPAIRS_MAX        8   /* sessions followed at once */
-#define SIM_REPAIR_MEMBERS_MAX 256 /* the first of the members that differ */
+#define SIM_REPAIR_MEMBERS_MAX 256 /* differing members tracked per session */
 
 struct sim_repair {
     uint32_t node, peer;
-    uint32_t life, peer_life;    /* in a later life the session shows nothing */
-    uint64_t number;             /* counts the node's sessions */
+    uint32_t life, peer_life;    /* start counts, to detect a restart during the session */
+    uint64_t number;             /* the node's sequence number for this session */
     uint64_t failed;             /* its sessions that had failed before this one */
-    uint64_t began_ns, ended_ns; /* ended: 0 while it goes on */
+    uint64_t began_ns, ended_ns; /* ended_ns is 0 while the session is running */
     uint32_t count;              /* members that differed */
     uint32_t members[SIM_REPAIR_MEMBERS_MAX];
 };
@@ -27,17 +27,17 @@ struct sim_repair {
 struct sim_repairs {
     struct sim_repair followed[SIM_REPAIRS_MAX];
     uint32_t count;
-    uint64_t judged; /* number of sessions that were judged */
+    uint64_t judged; /* number of sessions whose result was checked */
 };
 
 /* Records a sync request from `node` to `peer`, which may begin a new session. */
 void sim_repairs_asked(struct sim_node *node, uint32_t peer);
-/* Called now and then: checks the sessions that are followed. */
+/* Check the results of the tracked sessions. Called on each sample. */
 void sim_repairs_run(struct sim_world *world);
-/* Called more rarely: looks for sessions that do not end. */
+/* Check for sessions that do not terminate. Called once per second. */
 void sim_repairs_check_ends(struct sim_world *world);
 
-/* Returns the longest time that a session may take, including a wait for room in the byte cap. */
+/* Return the maximum duration of a session, including time spent waiting for bandwidth. */
 uint64_t sim_repair_bound_ns(const struct sim_world *world);
 
 __END_DECLS

@@ -36,9 +36,9 @@ void sim_tallies_destroy(struct sim_world *w)
     free(w->tallies);
 }
 
-/* Two nodes of one name are one member. */
-static bool concerns(const struct sim_world *w, const struct sim_expect *x,
-                     const struct sim_node *viewer, const struct sim_node *member)
+/* Two nodes with the same name count as one member. */
+static bool expectation_matches(const struct sim_world *w, const struct sim_expect *x,
+                                const struct sim_node *viewer, const struct sim_node *member)
 {
     const struct sim_node *other = sim_node_namesake(member);
     return sim_world_has(w, &x->by, viewer->number) &&
@@ -48,8 +48,8 @@ static bool concerns(const struct sim_world *w, const struct sim_expect *x,
 
 /* ---- deaths ---- */
 
-static void fall(struct sim_tally *t, uint64_t at_ns, const struct sim_node *viewer,
-                 const struct sim_node *member)
+static void start_false_death(struct sim_tally *t, uint64_t at_ns, const struct sim_node *viewer,
+                              const struct sim_node *member)
 {
     t->now = sim_grow(t->now, t->now_count, &t->now_capacity, sizeof(*t->now));
     t->now[t->now_count++] =
@@ -61,7 +61,8 @@ void sim_tallies_count(struct sim_world *w, const struct sim_node *viewer,
 {
     for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
         const struct sim_expect *x = &w->scenario->expects[i];
-        if (x->kind == SIM_EXPECT_COUNT && x->metric == metric && concerns(w, x, viewer, member))
+        if (x->kind == SIM_EXPECT_COUNT && x->metric == metric &&
+            expectation_matches(w, x, viewer, member))
             w->tallies[i].value++;
     }
 }
@@ -71,20 +72,20 @@ void sim_tallies_death(struct sim_world *w, const struct sim_node *viewer,
 {
     for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
         const struct sim_expect *x = &w->scenario->expects[i];
-        if (x->kind == SIM_EXPECT_REVIVED && concerns(w, x, viewer, member))
-            fall(&w->tallies[i], sim_world_ns(w), viewer, member);
+        if (x->kind == SIM_EXPECT_REVIVED && expectation_matches(w, x, viewer, member))
+            start_false_death(&w->tallies[i], sim_world_ns(w), viewer, member);
     }
 }
 
-/* The viewer knows that the member is alive again, or that it is gone. */
-static void rise(struct sim_world *w, struct sim_tally *t, const struct sim_node *viewer,
-                 const struct sim_node *member, bool lives)
+/* Stop timing a false death, and record its duration if the member recovered without a restart. */
+static void end_false_death(struct sim_world *w, struct sim_tally *t, const struct sim_node *viewer,
+                            const struct sim_node *member, bool is_alive)
 {
     for (uint32_t i = 0; i < t->now_count; i++) {
         const struct sim_fall *f = &t->now[i];
         if (f->viewer != viewer->number || f->member != member->number)
             continue;
-        if (lives && f->viewer_life == viewer->life && f->member_life == member->life) {
+        if (is_alive && f->viewer_life == viewer->life && f->member_life == member->life) {
             t->lasted_ns =
                 sim_grow(t->lasted_ns, t->lasted_count, &t->lasted_capacity, sizeof(*t->lasted_ns));
             t->lasted_ns[t->lasted_count++] = sim_world_ns(w) - f->at_ns;
@@ -109,7 +110,7 @@ void sim_tallies_event(struct sim_world *w, const struct sim_node *viewer,
 {
     for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
         const struct sim_expect *x = &w->scenario->expects[i];
-        if (x->kind == SIM_EXPECT_CHANGES && concerns(w, x, viewer, member))
+        if (x->kind == SIM_EXPECT_CHANGES && expectation_matches(w, x, viewer, member))
             count_pair(w, &w->tallies[i], viewer, event);
     }
 }
@@ -117,18 +118,18 @@ void sim_tallies_event(struct sim_world *w, const struct sim_node *viewer,
 void sim_tallies_change(struct sim_world *w, const struct sim_node *viewer,
                         const struct sim_node *member, const struct sl_event *event)
 {
-    bool lives = sl_word_is_live(event->word);
+    bool is_alive = sl_word_is_live(event->word);
     bool was_dead = event->previous_word != 0 && sl_word_status(event->previous_word) == SL_DEAD;
     if (!was_dead)
         return;
     for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
         const struct sim_expect *x = &w->scenario->expects[i];
         if ((x->kind != SIM_EXPECT_REVIVED && x->kind != SIM_EXPECT_FLAPS) ||
-            !concerns(w, x, viewer, member))
+            !expectation_matches(w, x, viewer, member))
             continue;
         if (x->kind == SIM_EXPECT_REVIVED)
-            rise(w, &w->tallies[i], viewer, member, lives);
-        else if (lives)
+            end_false_death(w, &w->tallies[i], viewer, member, is_alive);
+        else if (is_alive)
             count_pair(w, &w->tallies[i], viewer, event);
     }
 }
@@ -151,9 +152,9 @@ uint64_t *sim_tally_latencies(const struct sim_world *w, uint32_t expect, uint32
     return values;
 }
 
-/* ---- at a moment ---- */
+/* ---- sampled values ---- */
 
-static uint64_t value_now(const struct sim_world *w, const struct sim_expect *x)
+static uint64_t current_value(const struct sim_world *w, const struct sim_expect *x)
 {
     if (x->kind == SIM_EXPECT_EQUAL)
         return w->up_count == 0 ? 0 : (uint64_t)sim_views_right(w) * SIM_MILLION / w->up_count;
@@ -179,7 +180,7 @@ uint32_t sim_views_right(const struct sim_world *w)
     return right;
 }
 
-static bool is_misdirected(const struct sim_world *w, const struct sim_node *viewer)
+static bool considers_stopped_node_up(const struct sim_world *w, const struct sim_node *viewer)
 {
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (w->nodes[i].state == SIM_NODE_DOWN &&
@@ -193,7 +194,7 @@ uint32_t sim_nodes_misdirected(const struct sim_world *w)
 {
     uint32_t count = 0;
     for (uint32_t i = 0; i < w->scenario->node_count; i++)
-        count += w->nodes[i].state != SIM_NODE_DOWN && is_misdirected(w, &w->nodes[i]);
+        count += w->nodes[i].state != SIM_NODE_DOWN && considers_stopped_node_up(w, &w->nodes[i]);
     return count;
 }
 
@@ -204,7 +205,7 @@ void sim_tallies_sample(struct sim_world *w)
         struct sim_tally *t = &w->tallies[i];
         if (!x->has_moment || t->taken || sim_world_ns(w) < x->at_ns)
             continue;
-        t->value = value_now(w, x);
+        t->value = current_value(w, x);
         t->taken = true;
     }
 }

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Samples a run, and checks what users may read between two stable states. Bounds of time hold only
- * while nothing disturbs the cluster, except that nodes come and go. */
+/*
+ * Checks the state that users could read at any time, not only after convergence. Deadlines are
+ * enforced only while there are no faults other than node churn.
+ */
 #include "bench/sim/world/sampler.h"
 
 #include <stdio.h>
@@ -14,15 +16,15 @@
 #include "lib/api/service.h"
 #include "lib/api/soft_state.h"
 
-/* ---- checks of one moment: who is up, and what has arrived ---- */
+/* ---- member status and event delivery ---- */
 
-/* Tests of a path that was bad are repeated within this time. */
+/* A failed path is retested within this time. */
 #define PATH_TESTS_NS 20000000000ull
 
 #define FEW_CRASHES 3
 
-/* Has the cluster been undisturbed, and the node a member, for `for_ns`? */
-static bool is_calm(const struct sim_world *w, const struct sim_node *node, uint64_t for_ns)
+/* Return true if the node has been a member of a fault-free cluster for `for_ns`. */
+static bool has_been_stable(const struct sim_world *w, const struct sim_node *node, uint64_t for_ns)
 {
     return node->state == SIM_NODE_UP && node->joined_ns != SIM_NEVER && !node->was_full &&
            w->now_ns - node->joined_ns >= for_ns && w->now_ns >= w->disturbed_ns + for_ns &&
@@ -50,8 +52,8 @@ static bool has_forged_claim(const struct sim_node *member)
            sl_word_generation(member->forged) == sl_word_generation(member->word);
 }
 
-static void check_up(struct sim_world *w, const struct sim_node *viewer,
-                     const struct sim_node *member)
+static void check_member_up(struct sim_world *w, const struct sim_node *viewer,
+                            const struct sim_node *member)
 {
     const uint64_t id = w->directory.entries[member->number].id;
     const uint64_t held = sl_view_word(sl_engine_view(viewer->engine), id);
@@ -59,7 +61,7 @@ static void check_up(struct sim_world *w, const struct sim_node *viewer,
     if (member->state == SIM_NODE_DOWN || held != member->word || !sl_word_is_live(held))
         return;
     if (!sl_engine_member_is_up(viewer->engine, id)) {
-        if (is_calm(w, viewer, bound_ns) && is_calm(w, member, bound_ns))
+        if (has_been_stable(w, viewer, bound_ns) && has_been_stable(w, member, bound_ns))
             sim_check_fails(&w->invariants, SIM_RULE_UP_AGAIN, sim_world_ns(w), viewer->number,
                             member->number);
     } else if (member->has_tags && !has_tags(viewer, member) && !has_forged_claim(member) &&
@@ -69,7 +71,7 @@ static void check_up(struct sim_world *w, const struct sim_node *viewer,
     }
 }
 
-/* Only one of few crashes counts, because nodes hold back many deaths at once. */
+/* Check that all nodes learn of the last crash. Skip mass failures, which nodes apply late. */
 static void check_last_crash(struct sim_world *w)
 {
     const struct sim_news_list *crashes = &w->watch.news[SIM_NEWS_CRASH];
@@ -89,15 +91,16 @@ static void check_last_crash(struct sim_world *w)
         w->disturbed_ns + sim_world_echo_ns(w) + since_ns > w->now_ns)
         return;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (is_calm(w, &w->nodes[i], since_ns) &&
+        if (has_been_stable(w, &w->nodes[i], since_ns) &&
             sl_engine_member_is_up(w->nodes[i].engine, w->directory.entries[crash->node].id))
-            sim_check_fails(&w->invariants, SIM_RULE_NEWS_ARRIVES, sim_world_ns(w), i, crash->node);
+            sim_check_fails(&w->invariants, SIM_RULE_CRASH_LEARNED, sim_world_ns(w), i,
+                            crash->node);
     }
 }
 
 static void check_events(struct sim_world *w, const struct sim_node *viewer)
 {
-    if (!is_calm(w, viewer, sim_settle_ns(w->scenario)) ||
+    if (!has_been_stable(w, viewer, sim_settle_ns(w->scenario)) ||
         sl_engine_counters(viewer->engine)->drops[SL_DROP_STATE_FULL] != 0)
         return;
     for (uint32_t i = 0; i < w->items.count; i++) {
@@ -108,7 +111,7 @@ static void check_events(struct sim_world *w, const struct sim_node *viewer)
     }
 }
 
-static bool is_known_away(const struct sim_world *w, const struct sim_node *member)
+static bool is_service_state_disseminated(const struct sim_world *w, const struct sim_node *member)
 {
     const uint64_t id = w->directory.entries[member->number].id;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
@@ -133,8 +136,8 @@ static void check_up_events(struct sim_world *w, const struct sim_node *viewer)
                         viewer->number);
 }
 
-/* Checks what holds while the cluster runs; some of it only once a second. */
-static void moments_check(struct sim_world *w, bool is_second)
+/* `is_second` is true once per second and enables the more expensive checks. */
+static void check_visible_state(struct sim_world *w, bool is_second)
 {
     if (w->scenario->has_adversary || (!is_second && w->scenario->tag_count == 0))
         return;
@@ -143,23 +146,23 @@ static void moments_check(struct sim_world *w, bool is_second)
     if (is_second)
         check_last_crash(w);
     for (struct sim_node *n = w->nodes; is_second && n < w->nodes + w->scenario->node_count; n++)
-        n->away.is_known |= w->now_ns < n->away.until_ns && is_known_away(w, n);
+        n->away.is_known |= w->now_ns < n->away.until_ns && is_service_state_disseminated(w, n);
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++) {
         const struct sim_node *viewer = &w->nodes[w->watched[i]];
         if (viewer->state == SIM_NODE_DOWN)
             continue;
         for (uint32_t member = 0; member < w->scenario->node_count; member++)
-            check_up(w, viewer, &w->nodes[member]);
+            check_member_up(w, viewer, &w->nodes[member]);
         if (is_second)
             check_events(w, viewer);
     }
 }
 
-/* ---- taking samples ---- */
+/* ---- sampling ---- */
 
 #define CHECK_EVERY 10 /* samples between two checks */
 
-static const struct sl_view *view_of(const struct sim_world *w, uint32_t node)
+static const struct sl_view *node_view(const struct sim_world *w, uint32_t node)
 {
     return sl_engine_view(w->nodes[node].engine);
 }
@@ -179,24 +182,25 @@ void sim_sampler_create(struct sim_world *w)
     }
 }
 
-static void sample_equality(struct sim_world *w)
+static void sample_views(struct sim_world *w)
 {
     sim_watch_sample(&w->watch.views, sim_world_ns(w), sim_views_right(w), w->up_count);
 }
 
 static void sample_states(struct sim_world *w)
 {
-    uint32_t of_all, equal = sim_states_equal(w, &of_all);
-    sim_watch_sample(&w->watch.states, sim_world_ns(w), equal, of_all);
+    uint32_t total, equal = sim_states_equal(w, &total);
+    sim_watch_sample(&w->watch.states, sim_world_ns(w), equal, total);
 }
 
 static void sample_policies(struct sim_world *w)
 {
-    uint32_t of_all, equal = sim_policies_equal(w, &of_all);
-    sim_watch_sample(&w->watch.policies, sim_world_ns(w), equal, of_all);
+    uint32_t total, equal = sim_policies_equal(w, &total);
+    sim_watch_sample(&w->watch.policies, sim_world_ns(w), equal, total);
 }
 
-static void check_believed(struct sim_world *w, uint32_t viewer, uint32_t member, uint64_t word)
+static void check_no_resurrection(struct sim_world *w, uint32_t viewer, uint32_t member,
+                                  uint64_t word)
 {
     struct sim_change held = {
         .at_ns = sim_world_ns(w),
@@ -209,7 +213,7 @@ static void check_believed(struct sim_world *w, uint32_t viewer, uint32_t member
     sim_check_believed(&w->invariants, &held);
 }
 
-static void check_words(struct sim_world *w, uint32_t index)
+static void check_watched_view(struct sim_world *w, uint32_t index)
 {
     uint32_t viewer = w->watched[index];
     uint64_t *words = w->watched_words[index];
@@ -224,15 +228,15 @@ static void check_words(struct sim_world *w, uint32_t index)
         memset(words, 0, w->scenario->node_count * sizeof(*words));
     w->watched_lives[index] = node->life;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        uint64_t now = sl_view_word(view_of(w, viewer), w->directory.entries[i].id);
+        uint64_t now = sl_view_word(node_view(w, viewer), w->directory.entries[i].id);
         sim_check_held(&w->invariants, sim_world_ns(w), viewer, i, words[i], now);
         words[i] = now;
         if (w->lives.ended > 0 && !sim_world_may_be_forged(w, i))
-            check_believed(w, viewer, i, now);
+            check_no_resurrection(w, viewer, i, now);
     }
 }
 
-static uint32_t draw_running(struct sim_world *w)
+static uint32_t random_running_node(struct sim_world *w)
 {
     uint32_t node = sl_prng_below(&w->prng, w->scenario->node_count);
     while (w->nodes[node].state == SIM_NODE_DOWN)
@@ -240,7 +244,7 @@ static uint32_t draw_running(struct sim_world *w)
     return node;
 }
 
-static uint64_t life_of(const struct sl_view *view, uint64_t id)
+static uint64_t live_incarnation(const struct sl_view *view, uint64_t id)
 {
     uint64_t word = sl_view_word(view, id);
     return sl_word_is_live(word) ? sl_word_incarnation(word) : 0;
@@ -249,8 +253,8 @@ static uint64_t life_of(const struct sl_view *view, uint64_t id)
 /* The view hash covers contents, and an adversary can issue two claims with one incarnation. */
 static bool have_same_claim(const struct sl_view *a, const struct sl_view *b, uint64_t id)
 {
-    const uint64_t incarnation = life_of(a, id);
-    if (incarnation != life_of(b, id))
+    const uint64_t incarnation = live_incarnation(a, id);
+    if (incarnation != live_incarnation(b, id))
         return false;
     if (incarnation == 0)
         return true;
@@ -263,15 +267,15 @@ static void check_digests(struct sim_world *w)
 {
     if (w->up_count == 0)
         return;
-    uint32_t a = draw_running(w), b = draw_running(w);
+    uint32_t a = random_running_node(w), b = random_running_node(w);
     bool same = true;
     for (uint32_t i = 0; i < w->scenario->node_count && same; i++) {
         uint64_t id = w->directory.entries[i].id;
-        same = have_same_claim(view_of(w, a), view_of(w, b), id);
+        same = have_same_claim(node_view(w, a), node_view(w, b), id);
     }
-    uint64_t hash_a = sl_view_summary(view_of(w, a))->view_hash;
-    uint64_t hash_b = sl_view_summary(view_of(w, b))->view_hash;
-    uint64_t counted_a = sl_store_range_hash(sl_view_store(view_of(w, a)), 0, UINT64_MAX);
+    uint64_t hash_a = sl_view_summary(node_view(w, a))->view_hash;
+    uint64_t hash_b = sl_view_summary(node_view(w, b))->view_hash;
+    uint64_t counted_a = sl_store_range_hash(sl_view_store(node_view(w, a)), 0, UINT64_MAX);
     sim_check_digest(&w->invariants, sim_world_ns(w), a, b, hash_a, hash_b, same);
     sim_check_digest(&w->invariants, sim_world_ns(w), a, a, hash_a, counted_a, true);
 }
@@ -281,7 +285,7 @@ void sim_sampler_run(struct sim_world *w)
     uint64_t number = w->next_sample_ns / SIM_SAMPLE_NS;
     w->next_sample_ns += SIM_SAMPLE_NS;
     if (w->samples_equality)
-        sample_equality(w);
+        sample_views(w);
     if (w->samples_states)
         sample_states(w);
     if (w->samples_policies)
@@ -291,12 +295,12 @@ void sim_sampler_run(struct sim_world *w)
     sim_repairs_run(w);
     sim_sessions_check(w);
     sim_connectivity_sample(w);
-    moments_check(w, number % CHECK_EVERY == 0);
+    check_visible_state(w, number % CHECK_EVERY == 0);
     if (number % CHECK_EVERY != 0)
         return;
     sim_repairs_check_ends(w);
     sim_sessions_judge_all(w);
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
-        check_words(w, i);
+        check_watched_view(w, i);
     check_digests(w);
 }

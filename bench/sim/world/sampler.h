@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Checks views from outside: how many are right, and whether the invariants hold. */
+/* Periodically inspects the nodes to measure convergence and check invariants. */
 #include "bench/sim/world/world.h"
 
 __BEGIN_DECLS

@@ -11,44 +11,44 @@
 #include "lib/wire/frame.h"
 #include "lib/wire/input.h"
 
-/* Thousands of nodes do not fit into the cache, so data for the next ticks is loaded while the
-   present one runs. Only speed depends on it. */
+/*
+ * Thousands of nodes do not fit in the CPU cache, so the loop prefetches data for upcoming ticks.
+ */
 struct sim_world;
 
-/* ---- looking ahead ---- */
+/* ---- prefetching ---- */
 
 /* How many ticks ahead data is prefetched; the second prefetch uses what the first has loaded. A
  * tick of a busy cluster takes some microseconds, a load from memory a tenth of a microsecond. */
 #define NODES_AHEAD 8 /* the packet, the node, its engine and its lane */
 #define DEEP_AHEAD  4 /* what these point to */
 
-static void load(const void *from, size_t bytes)
+static void prefetch_range(const void *from, size_t bytes)
 {
     for (size_t at = 0; at < bytes; at += SL_CACHE_LINE)
         __builtin_prefetch((const char *)from + at);
 }
 
 /* A node's number alone gives the addresses of its lane, counters and engine. */
-static void load_node(const struct sim_world *w, const struct sim_due *due)
+static void prefetch_node(const struct sim_world *w, const struct sim_due *due)
 {
     const struct sim_node *node = &w->nodes[due->owner];
-    load(node, offsetof(struct sim_node, item_hash));
+    prefetch_range(node, offsetof(struct sim_node, item_hash));
     sl_engine_prefetch(sim_node_engine_at(w, due->owner));
     if (due->kind != SIM_LINK_PACKET)
         return;
     const uint8_t *own = sim_memory_own(&w->memory, due->owner);
-    load(due->link, sizeof(struct sim_packet) + SL_HEADER_BYTES);
-    load(own, SL_CACHE_LINE);
-    load(own + sizeof(struct sl_lane), sizeof(struct sl_counters));
+    prefetch_range(due->link, sizeof(struct sim_packet) + SL_HEADER_BYTES);
+    prefetch_range(own, SL_CACHE_LINE);
+    prefetch_range(own + sizeof(struct sl_lane), sizeof(struct sl_counters));
 }
 
-/* Once per tick. */
-static void look_ahead(const struct sim_world *w)
+static void prefetch_upcoming(const struct sim_world *w)
 {
     const struct sim_chunk *chunk = sim_wheel_ahead(&w->wheel, NODES_AHEAD);
     for (; chunk != NULL; chunk = chunk->next) {
         for (uint32_t i = 0; i < chunk->count; i++)
-            load_node(w, &chunk->due[i]);
+            prefetch_node(w, &chunk->due[i]);
     }
     for (chunk = sim_wheel_ahead(&w->wheel, DEEP_AHEAD); chunk != NULL; chunk = chunk->next) {
         for (uint32_t i = 0; i < chunk->count; i++) {
@@ -61,7 +61,7 @@ static void look_ahead(const struct sim_world *w)
 
 /* ---- the loop ---- */
 
-static int form(struct sim_world *w)
+static int form_initial_cluster(struct sim_world *w)
 {
     const struct sim_pick *formed = &w->scenario->formed;
     const struct sim_node *like = NULL;
@@ -99,7 +99,7 @@ static int create_nodes(struct sim_world *w)
     }
     for (uint32_t i = 0; i < s->node_count; i++)
         w->nodes[i].is_seed = sim_pick_has(&s->seeds, i);
-    return s->is_formed ? form(w) : 0;
+    return s->is_formed ? form_initial_cluster(w) : 0;
 }
 
 int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t seed)
@@ -109,13 +109,13 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     w->seed = seed;
     w->prng.state = seed;
     w->start_ns = w->now_ns = sim_tick_ns(SIM_START_TICK);
-    struct sl_config room = s->options.config;
-    room.fastprobe = s->fastprobe_count > 0 ? &s->fastprobe[0].config : NULL;
+    struct sl_config largest = s->options.config;
+    largest.fastprobe = s->fastprobe_count > 0 ? &s->fastprobe[0].config : NULL;
     const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
-    room.ownership = s->owners.list_count > 0 ? &ownership : NULL;
+    largest.ownership = s->owners.list_count > 0 ? &ownership : NULL;
     if (s->planes.count > 0)
-        room.second = sim_second_endpoint_of(0, 0);
-    const struct sl_config *config = &room;
+        largest.second = sim_second_endpoint_of(0, 0);
+    const struct sl_config *config = &largest;
     sim_packet_pool_create(&w->pool, config->frame_bytes);
     w->lent = malloc(config->frame_bytes);
     w->input = malloc(sl_input_bytes(config->frame_bytes));
@@ -182,15 +182,15 @@ void sim_world_destroy(struct sim_world *w)
     sim_tallies_destroy(w);
 }
 
-static void run_chore(struct sim_node *node)
+static void run_task(struct sim_node *node)
 {
-    enum sim_chore chore = node->chore;
+    enum sim_chore task = node->chore;
     node->chore = SIM_CHORE_NONE;
     sim_watch_act(&node->world->watch, sim_world_ns(node->world));
-    if (chore == SIM_CHORE_RESUME && node->state == SIM_NODE_PAUSED)
+    if (task == SIM_CHORE_RESUME && node->state == SIM_NODE_PAUSED)
         sim_node_resume(node);
-    /* Without memory the node stays down, which nodes_up shows. */
-    if (chore == SIM_CHORE_START && node->state == SIM_NODE_DOWN && sim_node_start(node) == 0)
+    /* If allocation fails, the node stays down. The nodes_up metric reveals that. */
+    if (task == SIM_CHORE_START && node->state == SIM_NODE_DOWN && sim_node_start(node) == 0)
         sim_node_step(node, NULL);
 }
 
@@ -204,7 +204,7 @@ static void handle_event(struct sim_world *w, struct sim_link *link)
     else if (link->kind == SIM_LINK_SESSIONS)
         sim_sessions_turn(node);
     else
-        run_chore(node);
+        run_task(node);
 }
 
 void sim_world_run(struct sim_world *w, uint64_t until_ns)
@@ -222,7 +222,7 @@ void sim_world_run(struct sim_world *w, uint64_t until_ns)
         if (w->now_ns >= w->authority.next_ns)
             sim_authority_run(w, sim_node_step);
         sim_world_replay(w);
-        look_ahead(w);
+        prefetch_upcoming(w);
         while ((link = sim_wheel_take(&w->wheel)) != NULL)
             handle_event(w, link);
         if (sim_world_ns(w) >= w->next_sample_ns)

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * One cluster in one process and virtual time. One wheel has everything that will happen; one seed
- * gives all random numbers. Times inside are the engines'; sim_world_ns() gives the time since the
- * start.
+ * The state of one simulation, which runs on a single thread in virtual time. One timer wheel
+ * schedules packets and node wakeups, and one seed determines all random numbers. now_ns starts at
+ * a nonzero value; sim_world_ns() returns the time since the start of the run.
  */
 #include "bench/sim/base/invariants.h"
 #include "bench/sim/base/lives.h"
@@ -35,11 +35,11 @@ __BEGIN_DECLS
 #define SIM_START_TICK  (1ull << 25)
 #define SIM_WALL_S      1800000000ull /* seconds since 1970 at the start */
 #define SIM_SAMPLE_NS   100000000ull
-#define SIM_WATCHED_MAX 8 /* viewers whose every word is compared with its earlier value */
+#define SIM_WATCHED_MAX 8 /* randomly chosen nodes whose whole view is checked */
 
 enum sim_link_kind { SIM_LINK_PACKET, SIM_LINK_WAKE, SIM_LINK_CHORE, SIM_LINK_SESSIONS };
 
-/* A node whose turn comes later, in an action that takes some time. */
+/* A pending action on one node, from a statement that is staggered with `over TIME`. */
 struct sim_turn {
     uint64_t at_ns; /* since the start */
     uint32_t node;
@@ -54,38 +54,39 @@ struct sim_world {
     struct sim_packet_pool pool;
     struct sim_network network;
     struct sim_replay replay;
-    struct sim_capture *capture; /* NULL: none */
-    uint64_t replayed_ns;        /* when the last old packet came */
+    struct sim_capture *capture; /* NULL unless --capture is used */
+    uint64_t replayed_ns;        /* time of the last replayed packet */
     struct sim_forgeries forgeries;
     struct sim_lives lives;
     struct sim_signer signer;
     struct sim_authority authority;
     struct sim_repairs repairs;
     struct sim_node *nodes;
-    bool is_isolated[SIM_ZONES_MAX]; /* from all others */
-    uint64_t healed_ns;              /* end of the last cut; 0: there was none */
-    uint64_t disturbed_ns;           /* end of the last fault, other than that nodes come and go */
+    bool is_isolated[SIM_ZONES_MAX]; /* the zone is partitioned from all others */
+    uint64_t healed_ns;              /* when a partition last healed, or 0 */
+    uint64_t disturbed_ns;           /* end of the last fault other than node churn */
     uint64_t disconnected_ns;        /* latest sample at which the nodes were unable to merge */
-    bool is_cut[SIM_ZONES_MAX][SIM_ZONES_MAX]; /* in one direction at least, between some nodes */
-    uint32_t zone_up[SIM_ZONES_MAX];           /* nodes that run there */
-    struct sl_prng prng;                       /* for the timeline, and for nodes' seeds */
-    uint64_t *action_due_ns;                   /* SIM_NEVER: done */
-    struct sim_turn *turns;                    /* in the order of time */
+    /* Set if any path between the two zones is partitioned. */
+    bool is_cut[SIM_ZONES_MAX][SIM_ZONES_MAX];
+    uint32_t zone_up[SIM_ZONES_MAX]; /* running nodes in each zone */
+    struct sl_prng prng;             /* for the timeline, and for nodes' seeds */
+    uint64_t *action_due_ns;         /* next run time of each action, or SIM_NEVER */
+    struct sim_turn *turns;          /* in the order of time */
     uint32_t turn_count, turn_capacity;
     uint64_t next_action_ns;
-    uint8_t *named[SIM_NAMES_MAX]; /* one byte per node; NULL: not picked yet */
+    uint8_t *named[SIM_NAMES_MAX]; /* node sets defined by `pick`; NULL until it runs */
 
     uint64_t trace;
-    uint64_t true_hash; /* the view hash of the nodes that run */
+    uint64_t true_hash; /* view hash that a correct view would have */
     uint32_t up_count;
     uint64_t node_ns;        /* total uptime of all nodes that stopped */
     uint64_t bytes, packets; /* sent and received */
-    uint64_t state_bytes;    /* part of `bytes`: sent in rounds of soft state and users' events */
+    uint64_t state_bytes;    /* bytes of kv and event gossip sent */
     uint64_t sample_bytes;   /* sent for aggregates */
     struct sim_readings readings;
     struct sim_fastprobe_sights fastprobe;
     struct sim_planes planes;
-    uint32_t flow; /* of the frame that is being sent: struct sl_buffer */
+    uint32_t flow; /* ECMP flow of the frame that is being sent */
     struct sim_sessions sessions;
     struct sim_fences fences;
     struct sim_items items;
@@ -97,18 +98,18 @@ struct sim_world {
     bool samples_equality, samples_states, samples_policies;
     struct sim_tally *tallies; /* in the order of the scenario's expectations */
     uint64_t next_sample_ns;
-    uint64_t *watched_words[SIM_WATCHED_MAX]; /* 0 = not known */
+    uint64_t *watched_words[SIM_WATCHED_MAX]; /* state words at the previous check */
     uint32_t watched[SIM_WATCHED_MAX];
     uint32_t watched_lives[SIM_WATCHED_MAX];
 
-    uint8_t *lent;          /* the one buffer that engines write frames into */
-    struct sl_input *input; /* the one input */
+    uint8_t *lent;          /* TX buffer shared by all engines */
+    struct sl_input *input; /* input buffer shared by all engines */
     struct sim_memory memory;
-    uint64_t strange_frames; /* sent by a stranger */
+    uint64_t strange_frames; /* TX counter for forged frames from outside */
     struct sim_adversaries adversaries;
 };
 
-/* Builds the cluster as it is at time 0. 0 or -ENOMEM. */
+/* Build the initial cluster. Return 0 or -ENOMEM. */
 int sim_world_create(struct sim_world *world, const struct sim_scenario *scenario, uint64_t seed);
 void sim_world_destroy(struct sim_world *world);
 
@@ -120,8 +121,10 @@ static inline uint64_t sim_world_ns(const struct sim_world *world)
     return world->now_ns - world->start_ns;
 }
 
-/* Can a liar make nodes hold words and items that this member never had? It can do so in its own
- * name, in all names where members do not sign, and without an authority in unused names. */
+/*
+ * Return true if the adversary can create accepted records for this member: for itself, for any
+ * member if signing is off, and for unused names if there is no authority.
+ */
 static inline bool sim_world_may_be_forged(const struct sim_world *world, uint32_t member)
 {
     const struct sim_scenario *s = world->scenario;
@@ -135,15 +138,14 @@ static inline void sim_world_count(struct sim_world *world, enum sim_metric metr
     world->metrics.values[metric] += by;
 }
 
-/* How long deaths that a fault has caused may still spread after it. */
+/* Return how long DEAD records can keep appearing after the fault that caused them has ended. */
 static inline uint64_t sim_world_echo_ns(const struct sim_world *world)
 {
     const struct sl_config *c = &world->scenario->options.config;
     return 2 * c->suspicion_max_ns + c->spread_ns;
 }
 
-/* Returns how long news of a life may be in flight, plus how long its end may take to be
- * detected. */
+/* Return the time allowed for detecting that a generation ended and for stale updates to drain. */
 static inline uint64_t sim_world_grace_ns(const struct sim_world *world)
 {
     return 60000000000ull + 4 * world->scenario->options.config.suspicion_max_ns;

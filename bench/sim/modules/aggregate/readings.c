@@ -13,19 +13,19 @@
 #include "lib/modules/aggregate/aggregate.h"
 
 struct truth {
-    int64_t *values; /* rising */
+    int64_t *values; /* in ascending order */
     uint32_t count;
     double sum;
 };
 
-static int compare(const void *a, const void *b)
+static int compare_i64(const void *a, const void *b)
 {
     int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
     return (x > y) - (x < y);
 }
 
-/* Asks each owner for its own value. */
-static struct truth find_truth(const struct sim_world *w, const struct sim_action *a)
+/* Collect each running node's own value of the key. */
+static struct truth collect_true_values(const struct sim_world *w, const struct sim_action *a)
 {
     struct truth t = {malloc(w->scenario->node_count * sizeof(*t.values)), 0, 0};
     struct sl_soft_item item;
@@ -33,8 +33,8 @@ static struct truth find_truth(const struct sim_world *w, const struct sim_actio
         errx(1, "out of memory for %u nodes", w->scenario->node_count);
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         const struct sim_node *node = &w->nodes[i];
-        bool is_meant = a->number == SIM_ALL_ZONES || w->directory.entries[i].zone == a->number;
-        if (node->state == SIM_NODE_DOWN || !is_meant ||
+        bool zone_matches = a->number == SIM_ALL_ZONES || w->directory.entries[i].zone == a->number;
+        if (node->state == SIM_NODE_DOWN || !zone_matches ||
             !sl_soft_get(sl_engine_soft(node->engine), w->directory.entries[i].id, a->text,
                          strlen(a->text), sim_node_now_ns(node), &item) ||
             item.type != SL_VALUE_NUMBER)
@@ -42,11 +42,11 @@ static struct truth find_truth(const struct sim_world *w, const struct sim_actio
         t.values[t.count++] = item.number;
         t.sum += (double)item.number;
     }
-    qsort(t.values, t.count, sizeof(*t.values), compare);
+    qsort(t.values, t.count, sizeof(*t.values), compare_i64);
     return t;
 }
 
-static uint64_t error_of(double read, double true_value)
+static uint64_t relative_error(double read, double true_value)
 {
     if (read == true_value)
         return 0;
@@ -76,21 +76,22 @@ static uint64_t rank_error(const struct truth *t, const struct sl_aggregate *rea
         return SIM_MILLION;
     int64_t value = read->percentiles[percentile];
     uint64_t wanted = (uint64_t)percentile * (SIM_MILLION / 100);
-    uint64_t least = (uint64_t)count_below(t, value, false) * SIM_MILLION / t->count;
-    uint64_t most = (uint64_t)count_below(t, value, true) * SIM_MILLION / t->count;
-    if (wanted < least)
-        return least - wanted;
-    return wanted > most ? wanted - most : 0;
+    uint64_t min = (uint64_t)count_below(t, value, false) * SIM_MILLION / t->count;
+    uint64_t max = (uint64_t)count_below(t, value, true) * SIM_MILLION / t->count;
+    if (wanted < min)
+        return min - wanted;
+    return wanted > max ? wanted - max : 0;
 }
 
-static void add(struct sim_readings *r, enum sim_reading which, uint64_t error)
+static void add_error(struct sim_readings *r, enum sim_reading which, uint64_t error)
 {
     r->errors[which] =
         sim_grow(r->errors[which], r->count, &r->capacities[which], sizeof(*r->errors[which]));
     r->errors[which][r->count] = error;
 }
 
-static void judge(struct sim_readings *r, const struct truth *t, const struct sl_aggregate *read)
+static void record_errors(struct sim_readings *r, const struct truth *t,
+                          const struct sl_aggregate *read)
 {
     static const uint32_t percentiles[] = {50, 90, 99};
     uint64_t worst = 0;
@@ -98,22 +99,22 @@ static void judge(struct sim_readings *r, const struct truth *t, const struct sl
         uint64_t error = rank_error(t, read, percentiles[i]);
         worst = error > worst ? error : worst;
     }
-    add(r, SIM_COUNT_ERROR, error_of(read->count, t->count));
-    add(r, SIM_SUM_ERROR, error_of(read->sum, t->sum));
-    add(r, SIM_MEAN_ERROR, error_of(read->mean, t->count == 0 ? 0 : t->sum / t->count));
-    add(r, SIM_RANK_ERROR, worst);
+    add_error(r, SIM_COUNT_ERROR, relative_error(read->count, t->count));
+    add_error(r, SIM_SUM_ERROR, relative_error(read->sum, t->sum));
+    add_error(r, SIM_MEAN_ERROR, relative_error(read->mean, t->count == 0 ? 0 : t->sum / t->count));
+    add_error(r, SIM_RANK_ERROR, worst);
     r->count++;
 }
 
-static void judge_nothing(struct sim_readings *r)
+static void record_missing_estimate(struct sim_readings *r)
 {
     for (int i = 0; i < SIM_READINGS; i++)
-        add(r, (enum sim_reading)i, SIM_MILLION);
+        add_error(r, (enum sim_reading)i, SIM_MILLION);
     r->count++;
 }
 
-static void add_moment(struct sim_readings *r, const struct sim_world *w,
-                       const struct sim_action *a, uint32_t first)
+static void add_summary(struct sim_readings *r, const struct sim_world *w,
+                        const struct sim_action *a, uint32_t first)
 {
     struct sim_moment m = {.at_ns = sim_world_ns(w), .line = a->line, .count = r->count - first};
     for (int i = 0; i < SIM_READINGS; i++) {
@@ -126,7 +127,7 @@ static void add_moment(struct sim_readings *r, const struct sim_world *w,
 
 void sim_readings_take(struct sim_world *w, const struct sim_action *a)
 {
-    struct truth truth = find_truth(w, a);
+    struct truth truth = collect_true_values(w, a);
     const char *zone = a->number == SIM_ALL_ZONES ? NULL : w->scenario->zones[a->number].name;
     uint8_t *readers = sim_world_pick_set(w, &a->who, a->verb);
     uint32_t count_before = w->readings.count;
@@ -135,12 +136,12 @@ void sim_readings_take(struct sim_world *w, const struct sim_action *a)
         if (readers[i] == 0)
             continue;
         if (sl_aggregate_read(w->nodes[i].engine, a->text, strlen(a->text), zone, &read))
-            judge(&w->readings, &truth, &read);
+            record_errors(&w->readings, &truth, &read);
         else
-            judge_nothing(&w->readings);
+            record_missing_estimate(&w->readings);
     }
     if (w->readings.count > count_before)
-        add_moment(&w->readings, w, a, count_before);
+        add_summary(&w->readings, w, a, count_before);
     sim_world_count(w, SIM_METRIC_aggregates_read, w->readings.count - count_before);
     free(readers);
     free(truth.values);

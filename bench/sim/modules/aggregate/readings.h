@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* How far aggregates (lib/modules/aggregate/aggregate.h) that nodes read are from the truth: what
- * the running nodes have set for themselves at that moment. */
+/* Measures the error of each node's aggregate estimate against the values on the running nodes. */
 #include <stdint.h>
 
 __BEGIN_DECLS
@@ -29,7 +28,7 @@ struct sim_readings {
     uint32_t moment_count, moment_capacity;
 };
 
-/* Lets the action's nodes read the aggregate. A node that has none yet counts as 100 % wrong. */
+/* Read the aggregate on the selected nodes. A missing estimate counts as a 100% error. */
 void sim_readings_take(struct sim_world *world, const struct sim_action *action);
 /* Sorts the errors. Returns 0 if no node has read. */
 uint64_t sim_readings_percentile(struct sim_readings *readings, enum sim_reading which,

@@ -12,7 +12,7 @@
 #include "lib/gossip/items/item.h"
 #include "lib/modules/authority/policy.h"
 
-/* ---- what the authority has decided, and which of its facts nodes hold ---- */
+/* ---- queries ---- */
 
 bool sim_authority_revokes(const struct sim_world *w, uint32_t member)
 {
@@ -35,7 +35,7 @@ bool sim_authority_allowed(const struct sim_world *w, uint32_t member)
     return false;
 }
 
-static const struct sim_policy *find(const struct sim_world *w, uint64_t id, uint64_t word)
+static const struct sim_policy *find_policy(const struct sim_world *w, uint64_t id, uint64_t word)
 {
     const struct sim_authority *a = &w->authority;
     for (uint32_t i = a->count; i-- > 0;) {
@@ -47,29 +47,29 @@ static const struct sim_policy *find(const struct sim_world *w, uint64_t id, uin
 
 const struct sl_owned_cold *sim_policy_find(const struct sim_world *w, uint64_t id, uint64_t word)
 {
-    const struct sim_policy *policy = find(w, id, word);
+    const struct sim_policy *policy = find_policy(w, id, word);
     return policy == NULL ? NULL : policy->cold;
 }
 
 void sim_policy_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word)
 {
-    if (find(node->world, id, word) == NULL)
+    if (find_policy(node->world, id, word) == NULL)
         errx(1, "n%u holds an item that nobody has written", node->number + 1);
     sim_world_count(node->world, SIM_METRIC_unrevoked, word < before);
 }
 
-/* Revoked nodes do not count, because they receive no facts. */
-uint32_t sim_policies_equal(const struct sim_world *w, uint32_t *of_all)
+/* Revoked nodes are excluded because they receive no updates. */
+uint32_t sim_policies_equal(const struct sim_world *w, uint32_t *total)
 {
     uint32_t equal = 0;
-    *of_all = 0;
+    *total = 0;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         const struct sim_node *node = &w->nodes[i];
         if (node->state == SIM_NODE_DOWN || sim_authority_revokes(w, i))
             continue;
         const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_POLICIES];
         equal += store->totals.hash == w->authority.hash;
-        ++*of_all;
+        ++*total;
     }
     return equal;
 }
@@ -77,16 +77,15 @@ uint32_t sim_policies_equal(const struct sim_world *w, uint32_t *of_all)
 /* ---- the store ---- */
 
 #define POLL_NS 10000000ull
-#define LOOK_NS SL_SECOND_NS /* between searches for relays */
+#define SCAN_NS SL_SECOND_NS /* interval between scans for relays */
 
-/* Interval at which the store proves that it is reachable. */
+/* Interval between heartbeats from the store. */
 #define HEARTBEAT_NS SL_SECOND_NS
 
-/* Time from a commit until a reader has the fact: the store's servers agree, then it answers. */
+/* Delay from a commit until readers see it, which models the store's consensus round. */
 #define COMMIT_NS 50000000ull
 
-/* Time for a reader to connect and get all facts. After an outage it may have to wait for its next
- * attempt. */
+/* Time for a reader to connect, and its maximum retry delay after an outage. */
 #define CONNECT_NS   200000000ull
 #define RECONNECT_NS 2000000000ull
 
@@ -113,9 +112,9 @@ void sim_authority_destroy(struct sim_authority *a)
     free(a->refused_until_ns);
 }
 
-/* ---- deciding ---- */
+/* ---- committing records ---- */
 
-static uint64_t greatest_stored(const struct sim_authority *a)
+static uint64_t max_stored_revision(const struct sim_authority *a)
 {
     uint64_t greatest = 0;
     for (uint32_t i = 0; i < a->count; i++) {
@@ -128,7 +127,7 @@ static uint64_t greatest_stored(const struct sim_authority *a)
 /* Returns one more than the greatest revision in the store and on the operator's node. */
 static uint64_t next_revision(const struct sim_world *w, uint32_t member)
 {
-    uint64_t greatest = greatest_stored(&w->authority);
+    uint64_t greatest = max_stored_revision(&w->authority);
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         struct sl_authority_status status;
         if (i == member || w->nodes[i].state != SIM_NODE_UP ||
@@ -139,8 +138,8 @@ static uint64_t next_revision(const struct sim_world *w, uint32_t member)
     return greatest + 1;
 }
 
-/* The last fact about a member; NULL: there is none. */
-static const struct sim_policy *latest(const struct sim_authority *a, uint32_t member)
+/* Return the newest policy record about a member, or NULL. */
+static const struct sim_policy *find_latest_policy(const struct sim_authority *a, uint32_t member)
 {
     for (uint32_t i = a->count; i-- > 0;) {
         if (a->policies[i].member == member)
@@ -149,7 +148,7 @@ static const struct sim_policy *latest(const struct sim_authority *a, uint32_t m
     return NULL;
 }
 
-static void sign(const struct sim_world *w, struct sim_policy *f)
+static void sign_policy(const struct sim_world *w, struct sim_policy *f)
 {
     struct sl_credentials authority = {.has_authority = false};
     struct sl_message message;
@@ -158,13 +157,13 @@ static void sign(const struct sim_world *w, struct sim_policy *f)
     sim_sign(&authority, message.text, message.bytes, f->record + f->bytes - SL_SIGNATURE_BYTES);
 }
 
-static void write(struct sim_world *w, struct sim_policy *f, struct sl_policy *policy)
+static void encode_policy(struct sim_world *w, struct sim_policy *f, struct sl_policy *policy)
 {
     const struct sl_cluster *cluster = &w->directory.cluster;
     struct sl_state_record r;
     policy->signer_id = sl_signer_id(sim_authority_keys.first);
     f->bytes = (uint16_t)sl_policy_write(f->record, sizeof(f->record), cluster, policy);
-    sign(w, f);
+    sign_policy(w, f);
     if (!sl_state_record_read(f->record, f->bytes, &r))
         errx(1, "the authority wrote a malformed fact");
     f->cold = sim_allocated(malloc(sl_owned_cold_bytes(&r)));
@@ -173,19 +172,19 @@ static void write(struct sim_world *w, struct sim_policy *f, struct sl_policy *p
     f->word = r.word;
 }
 
-/* A revoked node receives no later decisions, nor earlier ones that it still lacks. */
-static void note_news(struct sim_world *w, uint32_t member)
+/* Track a revocation. Revoked nodes receive no policy records, so exclude them as viewers. */
+static void record_revocation(struct sim_world *w, uint32_t member)
 {
     struct sim_news_list *list = &w->watch.news[SIM_NEWS_REVOCATION];
     for (uint32_t i = 0; i < list->count; i++)
         sim_watch_blind(&list->all[i], member);
-    struct sim_news news = {
+    struct sim_news incident = {
         .at_ns = sim_world_ns(w), .node = member, .earlier = w->nodes[member].revocation};
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (sim_authority_revokes(w, i) && i != member)
-            sim_watch_blind(&news, i);
+            sim_watch_blind(&incident, i);
     }
-    w->nodes[member].revocation = sim_watch_news(&w->watch, SIM_NEWS_REVOCATION, &news);
+    w->nodes[member].revocation = sim_watch_news(&w->watch, SIM_NEWS_REVOCATION, &incident);
 }
 
 /* Nodes hash contents only if they keep their own records; see sim_items_shared(). */
@@ -201,8 +200,8 @@ void sim_authority_decide(struct sim_world *w, uint32_t member, bool is_revoked)
 {
     struct sim_authority *a = &w->authority;
     const struct sl_cluster *cluster = &w->directory.cluster;
-    const struct sim_policy *before = latest(a, member);
-    /* A store that has lost the decision needs it again. */
+    const struct sim_policy *before = find_latest_policy(a, member);
+    /* Skip a duplicate, unless the store has lost the original. */
     if (before != NULL && before->is_stored && before->is_revocation == is_revoked)
         return;
     struct sl_policy policy = {.revision = next_revision(w, member),
@@ -215,12 +214,12 @@ void sim_authority_decide(struct sim_world *w, uint32_t member, bool is_revoked)
     struct sim_policy *f = &a->policies[a->count++];
     *f = (struct sim_policy){
         .at_ns = sim_world_ns(w), .member = member, .is_revocation = is_revoked, .is_stored = true};
-    write(w, f, &policy);
+    encode_policy(w, f, &policy);
     a->hash += hash_policy(w, f);
     a->refused_until_ns[member] = is_revoked ? SIM_ENDLESS : w->now_ns + sim_world_echo_ns(w);
     sim_world_count(w, SIM_METRIC_policies_committed, 1);
     if (is_revoked)
-        note_news(w, member);
+        record_revocation(w, member);
 }
 
 /* ---- faults ---- */
@@ -244,7 +243,7 @@ void sim_authority_restore(struct sim_world *w, uint64_t back_ns)
 
 /* ---- readers ---- */
 
-static bool reads(const struct sim_world *w, uint32_t node)
+static bool is_running_relay(const struct sim_world *w, uint32_t node)
 {
     return w->nodes[node].state == SIM_NODE_UP && sl_policies_is_relay(w->nodes[node].engine);
 }
@@ -256,7 +255,7 @@ static void find_readers(struct sim_world *w)
     uint32_t kept = 0;
     for (uint32_t i = 0; i < a->reader_count; i++) {
         const struct sim_reader *r = &a->readers[i];
-        if (reads(w, r->node) && w->nodes[r->node].life == r->life)
+        if (is_running_relay(w, r->node) && w->nodes[r->node].life == r->life)
             a->readers[kept++] = *r;
     }
     a->reader_count = kept;
@@ -264,7 +263,7 @@ static void find_readers(struct sim_world *w)
         while (next < kept && a->readers[next].node < node)
             next++;
         bool is_known = next < kept && a->readers[next].node == node;
-        if (!is_known && reads(w, node) && a->reader_count < SIM_READERS_MAX)
+        if (!is_known && is_running_relay(w, node) && a->reader_count < SIM_READERS_MAX)
             a->readers[a->reader_count++] = (struct sim_reader){
                 .node = node,
                 .life = w->nodes[node].life,
@@ -289,7 +288,7 @@ static void read_policies(struct sim_world *w, struct sim_reader *r, sim_step_fn
         const struct sim_policy *f = &a->policies[r->seen];
         if (!f->is_stored)
             continue;
-        uint64_t record[sizeof(f->record) / 8 + 1]; /* aligned, as a command's arguments */
+        uint64_t record[sizeof(f->record) / 8 + 1]; /* command arguments must be aligned */
         memcpy(record, f->record, f->bytes);
         if (sl_policies_put(node->engine, sim_node_now_ns(node), record, f->bytes) != 0)
             sim_world_count(w, SIM_METRIC_policies_refused, 1);
@@ -297,11 +296,11 @@ static void read_policies(struct sim_world *w, struct sim_reader *r, sim_step_fn
     }
 }
 
-static void beat(struct sim_world *w, struct sim_reader *r, sim_step_fn step)
+static void deliver_heartbeat(struct sim_world *w, struct sim_reader *r, sim_step_fn step)
 {
     r->heartbeat_ns = w->now_ns + HEARTBEAT_NS;
     struct sim_node *node = &w->nodes[r->node];
-    const struct sl_authority_heartbeat heartbeat = {greatest_stored(&w->authority), true};
+    const struct sl_authority_heartbeat heartbeat = {max_stored_revision(&w->authority), true};
     (void)sl_policies_heartbeat(node->engine, sim_node_now_ns(node), &heartbeat, sizeof(heartbeat));
     step(node, NULL);
 }
@@ -309,10 +308,10 @@ static void beat(struct sim_world *w, struct sim_reader *r, sim_step_fn step)
 void sim_authority_run(struct sim_world *w, sim_step_fn step)
 {
     struct sim_authority *a = &w->authority;
-    bool is_look = w->now_ns >= a->next_look_ns;
+    bool is_scan_due = w->now_ns >= a->next_look_ns;
     a->next_ns = w->now_ns + POLL_NS;
-    if (is_look) {
-        a->next_look_ns = w->now_ns + LOOK_NS;
+    if (is_scan_due) {
+        a->next_look_ns = w->now_ns + SCAN_NS;
         find_readers(w);
         qsort(a->readers, a->reader_count, sizeof(*a->readers), compare_readers);
     }
@@ -327,6 +326,6 @@ void sim_authority_run(struct sim_world *w, sim_step_fn step)
             continue;
         read_policies(w, r, step);
         if (w->now_ns >= r->heartbeat_ns)
-            beat(w, r, step);
+            deliver_heartbeat(w, r, step);
     }
 }

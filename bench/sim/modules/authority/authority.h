@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The authority that decides hard facts (lib/modules/authority/policy_api.h), and its store, which
- * relays read. The store can be out of reach, and can lose its latest facts, as if it were restored
- * from an old copy. All nodes share the records of facts, as those of soft state (items.h).
+ * Models the authority and the external store from which relay nodes read its policy records. The
+ * store can become unreachable, or lose recent records as if restored from a backup. Nodes share
+ * one copy of each record, as they do for kv items (truth/items.h).
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,12 +19,12 @@ struct sl_input;
 
 #define SIM_READERS_MAX 1024
 
-/* One fact that the authority has committed. */
+/* A committed policy record. */
 struct sim_policy {
-    uint64_t id, word, at_ns; /* at: since the start */
+    uint64_t id, word, at_ns; /* at_ns is relative to the start of the run */
     uint32_t member;
     bool is_revocation;
-    bool is_stored; /* false: the store has lost it */
+    bool is_stored; /* cleared when a restore drops the record */
     uint16_t bytes;
     uint8_t record[SL_STATE_HEAD_BYTES + SL_KEY_BYTES_MAX + 12 + SL_STATE_TAIL_BYTES];
     struct sl_owned_cold *cold;
@@ -34,17 +34,17 @@ struct sim_policy {
 struct sim_reader {
     uint32_t node, life;
     uint64_t ready_ns;     /* when it is connected */
-    uint64_t heartbeat_ns; /* when the store next proves that it is reachable */
-    uint32_t seen;         /* facts that it has read, from the first on */
+    uint64_t heartbeat_ns; /* time of the next heartbeat from the store */
+    uint32_t seen;         /* index of the next record to read */
 };
 
 struct sim_authority {
-    struct sim_policy *policies; /* in the order of time */
+    struct sim_policy *policies; /* in commit order */
     uint32_t count, capacity;
-    uint64_t hash;              /* the hash of a node that holds all committed facts */
-    uint64_t *lost_until_ns;    /* per node: it cannot reach the store until then */
-    uint64_t *refused_until_ns; /* per node: since its revocation others may refuse its frames;
-                                   SIM_ENDLESS: it is still revoked */
+    uint64_t hash;           /* store hash of a node that is up to date */
+    uint64_t *lost_until_ns; /* end of each node's store outage */
+    /* For each node, until when peers may reject its frames. SIM_ENDLESS while it is revoked. */
+    uint64_t *refused_until_ns;
     uint32_t reader_count;
     struct sim_reader readers[SIM_READERS_MAX];
     uint64_t next_ns, next_look_ns;
@@ -53,32 +53,31 @@ struct sim_authority {
 /* The authority's public key, for struct sl_config. */
 extern const struct sl_authority_keys sim_authority_keys;
 
-/* Ends the program if out of memory. */
+/* Exits if out of memory. */
 void sim_authority_create(struct sim_world *world);
 void sim_authority_destroy(struct sim_authority *authority);
 
-/* Commits that `member` is revoked or allowed again, unless that is already its state. */
+/* Commit a record that revokes or allows `member`, unless the store already has that state. */
 void sim_authority_decide(struct sim_world *world, uint32_t member, bool is_revoked);
 /* Keeps `node` from reaching the store until `until_ns`. */
 void sim_authority_lose(struct sim_world *world, uint32_t node, uint64_t until_ns);
 /* Rolls the store back by `back_ns`. */
 void sim_authority_restore(struct sim_world *world, uint64_t back_ns);
-/* Lets the relays read new facts from the store. `step` runs a relay's engine after each command.
- */
+/* Callback with which sim_authority_run() steps a relay's engine after each command. */
 typedef void (*sim_step_fn)(struct sim_node *node, const struct sl_input *input);
 void sim_authority_run(struct sim_world *world, sim_step_fn step);
 
-/* Whether the last decision revoked `member`. A revoked member receives no news. */
+/* Return true if `member` is currently revoked. */
 bool sim_authority_revokes(const struct sim_world *world, uint32_t member);
-/* Whether `member` is revoked, or was allowed again too recently for all nodes to know. */
+/* Return whether `member` is revoked, or was allowed again too recently for all nodes to know. */
 bool sim_authority_lets_refuse(const struct sim_world *world, uint32_t member);
-/* Whether the authority has ever allowed `member` again. */
+/* Return whether the authority has ever allowed `member` again. */
 bool sim_authority_allowed(const struct sim_world *world, uint32_t member);
-/* These are struct sl_owned_shared's `find` and `held`. */
+/* The policy store's part of the shared-record callbacks; see sim_items_shared(). */
 const struct sl_owned_cold *sim_policy_find(const struct sim_world *world, uint64_t id,
                                             uint64_t word);
 void sim_policy_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word);
-/* Returns how many nodes hold all facts, and in *of_all how many should. */
-uint32_t sim_policies_equal(const struct sim_world *world, uint32_t *of_all);
+/* Return the number of nodes that have all policy records. *total is the number that should. */
+uint32_t sim_policies_equal(const struct sim_world *world, uint32_t *total);
 
 __END_DECLS

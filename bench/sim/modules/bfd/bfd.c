@@ -12,42 +12,44 @@
 #include "lib/base/assert.h"
 #include "ports/os/allocate.h"
 
-/* ---- the truth: verdicts are compared with what happened to nodes and paths ---- */
+/* ---- tolerances and helpers ---- */
 
 /* Allowance for ticks and for hosts that are a little late. */
-#define SLACK_NS    2000000u
-/* Clocks drift by less than a hundredth. */
-#define DRIFT_SHARE 100
+#define SLACK_NS             2000000u
+/* Allow for 1% of clock drift. */
+#define DRIFT_SHARE          100
 /* How often a fast neighbor's timeout restarts while this node cannot send
  * (lib/modules/fastprobe/verdict.c). */
-#define EXCUSES     16
-/* The time that a fast neighbor's first answer may take. */
-#define FIRST_NS    SL_SECOND_NS
-#define NS_OF_SLOW  (1000ull * SL_BFD_SLOW_US)
+#define TIMEOUT_RESTARTS_MAX 16
+/* Timeout for the first reply from a fast neighbor. */
+#define FIRST_NS             SL_SECOND_NS
+#define NS_OF_SLOW           (1000ull * SL_BFD_SLOW_US)
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t min_u64(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
-static uint64_t most(uint64_t a, uint64_t b)
+static uint64_t max_u64(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
 }
 
-static struct sim_side *peer_of(const struct sim_world *w, const struct sim_side *side)
+static struct sim_side *peer_side(const struct sim_world *w, const struct sim_side *side)
 {
     return &w->sessions.sides[(side - w->sessions.sides) ^ 1];
 }
 
-static const struct sim_way *way_to(const struct sim_world *w, const struct sim_side *side)
+static const struct sim_way *inbound_path(const struct sim_world *w, const struct sim_side *side)
 {
     return sim_places_between(&w->network.places, side->other, side->node);
 }
 
-/* Returns the other node's longest pause that a session must survive: all but one of its intervals
- * may lack a packet. Ticks make each pause a little longer. */
-static uint64_t voted_until_ns(const struct sim_side *side)
+/*
+ * Return the longest peer pause that the session must survive: multiplier - 1 intervals, plus slack
+ * for tick rounding.
+ */
+static uint64_t tolerated_pause_ns(const struct sim_side *side)
 {
     uint64_t interval_ns = side->asked->interval_ns;
     return sim_side_is_by_gossip(side)
@@ -63,19 +65,19 @@ static uint64_t clogged_since_ns(const struct sim_world *w, const struct sim_nod
     return is_clogged ? node->clog_from_ns : SIM_NEVER;
 }
 
-/* Returns since when no packet can reach this side; SIM_NEVER: packets can. */
-static uint64_t deaf_since_ns(const struct sim_world *w, const struct sim_side *side)
+/* Return the time since which packets cannot reach this side, or SIM_NEVER if they can. */
+static uint64_t unreachable_since_ns(const struct sim_world *w, const struct sim_side *side)
 {
     const struct sim_node *other = &w->nodes[side->other];
-    const struct sim_way *way = way_to(w, side);
+    const struct sim_way *path = inbound_path(w, side);
     uint64_t since_ns =
-        least(clogged_since_ns(w, other), clogged_since_ns(w, &w->nodes[side->node]));
-    if (way->cut)
-        since_ns = least(since_ns, way->cut_ns);
+        min_u64(clogged_since_ns(w, other), clogged_since_ns(w, &w->nodes[side->node]));
+    if (path->cut)
+        since_ns = min_u64(since_ns, path->cut_ns);
     if (other->state == SIM_NODE_DOWN)
-        since_ns = least(since_ns, other->down_ns);
-    if (other->state == SIM_NODE_PAUSED && w->now_ns - other->paused_ns > voted_until_ns(side))
-        since_ns = least(since_ns, other->paused_ns);
+        since_ns = min_u64(since_ns, other->down_ns);
+    if (other->state == SIM_NODE_PAUSED && w->now_ns - other->paused_ns > tolerated_pause_ns(side))
+        since_ns = min_u64(since_ns, other->paused_ns);
     return since_ns;
 }
 
@@ -86,30 +88,32 @@ static uint64_t starved_until_ns(const struct sim_node *node)
 }
 
 /* Returns when the node recovered from its last fault. */
-static uint64_t whole_since_ns(const struct sim_node *node, uint64_t promise_ns)
+static uint64_t healthy_since_ns(const struct sim_node *node, uint64_t max_pause_ns)
 {
-    bool was_long = node->resumed_ns > node->paused_ns + promise_ns;
-    uint64_t since_ns = most(node->born_ns, was_long ? node->resumed_ns : 0);
-    return most(since_ns, most(node->clog_until_ns, starved_until_ns(node)));
+    bool was_long = node->resumed_ns > node->paused_ns + max_pause_ns;
+    uint64_t since_ns = max_u64(node->born_ns, was_long ? node->resumed_ns : 0);
+    return max_u64(since_ns, max_u64(node->clog_until_ns, starved_until_ns(node)));
 }
 
 /* When the last fault of the session's path and nodes has ended, or will end. */
 static uint64_t good_since_ns(const struct sim_world *w, const struct sim_side *side)
 {
-    uint64_t nodes_ns = most(whole_since_ns(&w->nodes[side->node], voted_until_ns(side)),
-                             whole_since_ns(&w->nodes[side->other], voted_until_ns(side)));
-    return most(nodes_ns, most(way_to(w, side)->healed_ns, way_to(w, peer_of(w, side))->healed_ns));
+    uint64_t nodes_ns = max_u64(healthy_since_ns(&w->nodes[side->node], tolerated_pause_ns(side)),
+                                healthy_since_ns(&w->nodes[side->other], tolerated_pause_ns(side)));
+    return max_u64(nodes_ns, max_u64(inbound_path(w, side)->healed_ns,
+                                     inbound_path(w, peer_side(w, side))->healed_ns));
 }
 
 static uint64_t fault_since_ns(const struct sim_world *w, const struct sim_side *side)
 {
-    return least(deaf_since_ns(w, side), deaf_since_ns(w, peer_of(w, side)));
+    return min_u64(unreachable_since_ns(w, side), unreachable_since_ns(w, peer_side(w, side)));
 }
 
 /* ---- changes ---- */
 
-static struct sim_lasting lasting(const struct sim_world *w, const struct sim_side *side,
-                                  uint64_t lasted_ns, uint64_t bound_ns)
+static struct sim_lasting make_timed_condition(const struct sim_world *w,
+                                               const struct sim_side *side, uint64_t lasted_ns,
+                                               uint64_t bound_ns)
 {
     return (struct sim_lasting){sim_world_ns(w), side->node, side->other, lasted_ns, bound_ns};
 }
@@ -122,58 +126,58 @@ static uint64_t silent_ns(const struct sim_world *w, const struct sim_side *side
     if (node->resumed_ns <= side->heard_ns)
         return silent_ns;
     /* Only the time after the next timer's deadline counts as a pause. */
-    uint64_t stood_ns = node->resumed_ns - most(node->paused_ns, side->heard_ns);
-    return silent_ns - stood_ns + least(stood_ns, side->asked->interval_ns);
+    uint64_t stalled_ns = node->resumed_ns - max_u64(node->paused_ns, side->heard_ns);
+    return silent_ns - stalled_ns + min_u64(stalled_ns, side->asked->interval_ns);
 }
 
 /* Counts a false alarm if the side timed out although its path was good. */
-static void blame(struct sim_world *w, const struct sim_side *side)
+static void check_false_timeout(struct sim_world *w, const struct sim_side *side)
 {
     bool by_gossip = sim_side_is_by_gossip(side);
     uint64_t echo_ns = by_gossip ? sim_world_echo_ns(w) : side->detection_ns + 2 * side->delay_ns;
-    if (w->now_ns < good_since_ns(w, side) + echo_ns || (!by_gossip && !peer_of(w, side)->is_up))
+    if (w->now_ns < good_since_ns(w, side) + echo_ns || (!by_gossip && !peer_side(w, side)->is_up))
         return;
     if (w->nodes[side->other].has_left || sim_authority_revokes(w, side->other))
         return;
     sim_world_count(w, SIM_METRIC_sessions_false_down, 1);
-    uint64_t calm_ns = w->now_ns - most(side->lost_ns, side->late_ns);
+    uint64_t calm_ns = w->now_ns - max_u64(side->lost_ns, side->late_ns);
     if (!by_gossip && calm_ns > side->detection_ns + side->asked->interval_ns + echo_ns)
         sim_check_pause(&w->invariants, sim_world_ns(w), side->node, side->other);
 }
 
-static void went_down(struct sim_world *w, struct sim_side *side, bool is_silence)
+static void handle_session_down(struct sim_world *w, struct sim_side *side, bool is_timeout)
 {
     uint64_t fault_ns = fault_since_ns(w, side);
-    if (is_silence && !sim_side_is_by_gossip(side)) {
-        struct sim_lasting silence = lasting(w, side, silent_ns(w, side),
-                                             side->detection_ns - side->detection_ns / DRIFT_SHARE);
+    if (is_timeout && !sim_side_is_by_gossip(side)) {
+        struct sim_lasting silence = make_timed_condition(
+            w, side, silent_ns(w, side), side->detection_ns - side->detection_ns / DRIFT_SHARE);
         sim_check_silence(&w->invariants, &silence);
     }
     if (fault_ns != SIM_NEVER)
         sim_times_add(&w->sessions.down, w->now_ns - fault_ns);
-    else if (is_silence)
-        blame(w, side);
+    else if (is_timeout)
+        check_false_timeout(w, side);
 }
 
-/* Records that a side went up or down; is_silence: it timed out. */
-static void sessions_changed(struct sim_world *w, struct sim_side *side, bool is_up,
-                             bool is_silence)
+/* Records that a side went up or down; is_timeout: it timed out. */
+static void record_state_change(struct sim_world *w, struct sim_side *side, bool is_up,
+                                bool is_timeout)
 {
     if (side->is_up == is_up)
         return;
     side->is_up = is_up;
     if (!is_up)
-        went_down(w, side, is_silence);
+        handle_session_down(w, side, is_timeout);
     else if (side->changed_ns != 0 && good_since_ns(w, side) <= w->now_ns)
-        sim_times_add(&w->sessions.up, w->now_ns - most(side->changed_ns, good_since_ns(w, side)));
+        sim_times_add(&w->sessions.up,
+                      w->now_ns - max_u64(side->changed_ns, good_since_ns(w, side)));
     side->changed_ns = w->now_ns;
 }
 
-/* ---- what must hold at any time ---- */
+/* ---- invariants ---- */
 
-/* Returns how long a side may stay up without receiving; SIM_NEVER: gossip decides, with no
- * bound. */
-static uint64_t bearable_ns(const struct sim_world *w, const struct sim_side *side)
+/* Return how long a side may stay up without receiving, or SIM_NEVER if there is no bound. */
+static uint64_t max_silence_ns(const struct sim_world *w, const struct sim_side *side)
 {
     const struct sl_fastprobe_config *fastprobe = sim_settings_fastprobe(w->scenario, side->node);
     uint64_t id = w->directory.entries[side->other].id;
@@ -183,55 +187,61 @@ static uint64_t bearable_ns(const struct sim_world *w, const struct sim_side *si
     if (fastprobe == NULL || state == SL_FASTPROBE_NONE)
         return SIM_NEVER;
     uint64_t window_ns = (fastprobe->multiplier + 1) * fastprobe->interval_ns;
-    return (1 + EXCUSES) * (state == SL_FASTPROBE_STARTING ? FIRST_NS : window_ns) + SLACK_NS;
+    return (1 + TIMEOUT_RESTARTS_MAX) * (state == SL_FASTPROBE_STARTING ? FIRST_NS : window_ns) +
+           SLACK_NS;
 }
 
-static void check_up(struct sim_world *w, const struct sim_side *side)
+static void check_up_session(struct sim_world *w, const struct sim_side *side)
 {
     const struct sim_node *node = &w->nodes[side->node];
-    uint64_t from_ns = most(node->born_ns, most(node->resumed_ns, starved_until_ns(node)));
-    uint64_t heard_ns = sim_side_is_by_gossip(side) ? deaf_since_ns(w, side) : side->heard_ns;
-    from_ns = most(from_ns, most(heard_ns, side->changed_ns));
+    uint64_t from_ns = max_u64(node->born_ns, max_u64(node->resumed_ns, starved_until_ns(node)));
+    uint64_t last_rx_ns =
+        sim_side_is_by_gossip(side) ? unreachable_since_ns(w, side) : side->heard_ns;
+    from_ns = max_u64(from_ns, max_u64(last_rx_ns, side->changed_ns));
     if (from_ns >= w->now_ns)
         return;
-    struct sim_lasting deafness = lasting(w, side, w->now_ns - from_ns, bearable_ns(w, side));
+    struct sim_lasting deafness =
+        make_timed_condition(w, side, w->now_ns - from_ns, max_silence_ns(w, side));
     sim_check_heard(&w->invariants, &deafness);
 }
 
-/* Packets of sessions that are down come once a second: three are needed, and a side that has
- * received some may wait for more until it times out. If packets are authenticated, a node that
- * restarts is refused for up to two detection times (RFC 5880, 6.8.1, bfd.AuthSeqKnown). */
-static uint64_t return_ns(const struct sim_world *w, const struct sim_side *side)
+/*
+ * Return the deadline for recovery. The handshake needs three packets at the slow TX rate, and a
+ * partial handshake may have to time out first. With authentication, a restarted peer is rejected
+ * for up to two more detection times (RFC 5880, 6.8.1, bfd.AuthSeqKnown).
+ */
+static uint64_t recovery_deadline_ns(const struct sim_world *w, const struct sim_side *side)
 {
-    uint64_t slow_ns = most(NS_OF_SLOW, side->asked->interval_ns);
-    uint64_t way_ns = way_to(w, side)->delay_ns + way_to(w, peer_of(w, side))->delay_ns;
+    uint64_t slow_ns = max_u64(NS_OF_SLOW, side->asked->interval_ns);
+    uint64_t path_ns =
+        inbound_path(w, side)->delay_ns + inbound_path(w, peer_side(w, side))->delay_ns;
     uint32_t detections = w->scenario->is_sealed ? 3 : 1;
-    return (3 + detections * side->asked->multiplier) * slow_ns + 3 * way_ns;
+    return (3 + detections * side->asked->multiplier) * slow_ns + 3 * path_ns;
 }
 
-/* A session by gossip needs time for all views to agree. A fast neighbor needs time for its
- * longest back-off to end. */
-static void check_unknown(struct sim_world *w, const struct sim_side *side)
+/* Allow time for the views to converge and for a fast neighbor's longest backoff. */
+static void check_gossip_recovery(struct sim_world *w, const struct sim_side *side)
 {
-    uint64_t calm_ns = sim_world_ns(w) - least(w->watch.last_action_ns, sim_world_ns(w));
+    uint64_t calm_ns = sim_world_ns(w) - min_u64(w->watch.last_action_ns, sim_world_ns(w));
     struct sim_lasting wait =
-        lasting(w, side, calm_ns, sim_settle_ns(w->scenario) + SIM_HELD_NS_MAX);
+        make_timed_condition(w, side, calm_ns, sim_settle_ns(w->scenario) + SIM_HELD_NS_MAX);
     if (sim_network_is_good(&w->network, side->node, side->other) &&
         !sim_authority_revokes(w, side->node) && !sim_authority_revokes(w, side->other))
         sim_check_return(&w->invariants, &wait);
 }
 
-static void check_down(struct sim_world *w, const struct sim_side *side)
+static void check_down_session(struct sim_world *w, const struct sim_side *side)
 {
-    uint64_t lost_ns = most(side->lost_ns, peer_of(w, side)->lost_ns);
-    uint64_t from_ns = most(side->changed_ns, most(good_since_ns(w, side), lost_ns));
+    uint64_t lost_ns = max_u64(side->lost_ns, peer_side(w, side)->lost_ns);
+    uint64_t from_ns = max_u64(side->changed_ns, max_u64(good_since_ns(w, side), lost_ns));
     if (from_ns >= w->now_ns || fault_since_ns(w, side) != SIM_NEVER)
         return;
     if (sim_side_is_by_gossip(side)) {
-        check_unknown(w, side);
+        check_gossip_recovery(w, side);
         return;
     }
-    struct sim_lasting wait = lasting(w, side, w->now_ns - from_ns, return_ns(w, side));
+    struct sim_lasting wait =
+        make_timed_condition(w, side, w->now_ns - from_ns, recovery_deadline_ns(w, side));
     sim_check_return(&w->invariants, &wait);
 }
 
@@ -242,13 +252,13 @@ void sim_sessions_check(struct sim_world *w)
         if (w->nodes[side->node].state != SIM_NODE_UP)
             continue;
         if (side->is_up)
-            check_up(w, side);
+            check_up_session(w, side);
         else
-            check_down(w, side);
+            check_down_session(w, side);
     }
 }
 
-/* ---- figures ---- */
+/* ---- metrics ---- */
 
 void sim_sessions_finish(struct sim_world *w)
 {
@@ -263,33 +273,35 @@ void sim_sessions_finish(struct sim_world *w)
     values[SIM_METRIC_session_up_max] = sim_times_percentile(&s->up, 100);
 }
 
-/* ---- which sessions there are ---- */
+/* ---- session setup ---- */
 
-/* A discriminator encodes the side and the life of its node. */
-#define LIFE_SHIFT 20
+/* A discriminator combines the node's start count with the index of the side. */
+#define GENERATION_SHIFT 20
 
-static struct sim_speaker *speaker_of(const struct sim_node *node)
+static struct sim_speaker *node_speaker(const struct sim_node *node)
 {
     struct sim_speaker *all = node->world->sessions.speakers;
     return all == NULL ? NULL : &all[node->number];
 }
 
-static void add(struct sim_sessions *s, const struct sim_bfd *asked, uint32_t node, uint32_t other)
+static void add_side(struct sim_sessions *s, const struct sim_bfd *params, uint32_t node,
+                     uint32_t other)
 {
     struct sim_speaker *speaker = &s->speakers[node];
     s->sides[s->count] =
-        (struct sim_side){.asked = asked, .node = node, .other = other, .next = speaker->first};
+        (struct sim_side){.asked = params, .node = node, .other = other, .next = speaker->first};
     speaker->first = s->count++;
 }
 
-static bool have_session(const struct sim_bfd *asked, uint32_t a, uint32_t b)
+static bool have_session(const struct sim_bfd *params, uint32_t a, uint32_t b)
 {
-    return (sim_pick_has(&asked->who, a) && sim_pick_has(&asked->whom, b)) ||
-           (sim_pick_has(&asked->who, b) && sim_pick_has(&asked->whom, a));
+    return (sim_pick_has(&params->who, a) && sim_pick_has(&params->whom, b)) ||
+           (sim_pick_has(&params->who, b) && sim_pick_has(&params->whom, a));
 }
 
-/* Two nodes have one session, by the first line that names both. */
-static const struct sim_bfd *asked_of(const struct sim_scenario *s, uint32_t a, uint32_t b)
+/* Return the first `bfd` statement that covers both nodes, or NULL. */
+static const struct sim_bfd *find_session_params(const struct sim_scenario *s, uint32_t a,
+                                                 uint32_t b)
 {
     for (uint32_t i = 0; i < s->bfd_count; i++) {
         if (have_session(&s->bfd[i], a, b))
@@ -298,17 +310,17 @@ static const struct sim_bfd *asked_of(const struct sim_scenario *s, uint32_t a, 
     return NULL;
 }
 
-static uint32_t each_pair(const struct sim_scenario *s, struct sim_sessions *out)
+static uint32_t enumerate_sessions(const struct sim_scenario *s, struct sim_sessions *out)
 {
     uint32_t count = 0;
     for (uint32_t a = 0; a < s->node_count; a++) {
         for (uint32_t b = a + 1; b < s->node_count; b++) {
-            const struct sim_bfd *asked = asked_of(s, a, b);
-            count += asked != NULL;
-            if (asked == NULL || out == NULL)
+            const struct sim_bfd *params = find_session_params(s, a, b);
+            count += params != NULL;
+            if (params == NULL || out == NULL)
                 continue;
-            add(out, asked, a, b);
-            add(out, asked, b, a);
+            add_side(out, params, a, b);
+            add_side(out, params, b, a);
         }
     }
     return count;
@@ -320,7 +332,7 @@ bool sim_sessions_create(struct sim_world *w)
     struct sim_sessions *s = &w->sessions;
     if (scenario->bfd_count == 0)
         return true;
-    s->sides = calloc(2ull * each_pair(scenario, NULL), sizeof(*s->sides));
+    s->sides = calloc(2ull * enumerate_sessions(scenario, NULL), sizeof(*s->sides));
     s->speakers = calloc(scenario->node_count, sizeof(*s->speakers));
     if (s->sides == NULL || s->speakers == NULL)
         return false;
@@ -328,7 +340,7 @@ bool sim_sessions_create(struct sim_world *w)
         s->speakers[i].first = SIM_SIDE_NONE;
         s->speakers[i].wake = (struct sim_link){.kind = SIM_LINK_SESSIONS, .owner = i};
     }
-    each_pair(scenario, s);
+    enumerate_sessions(scenario, s);
     return true;
 }
 
@@ -341,9 +353,9 @@ void sim_sessions_destroy(struct sim_world *w)
     free(s->speakers);
 }
 
-/* ---- the table's host ---- */
+/* ---- host callbacks ---- */
 
-static bool lend(void *context, struct sl_buffer *buffer)
+static bool alloc_packet(void *context, struct sl_buffer *buffer)
 {
     static uint8_t bytes[SL_BFD_PACKET_BYTES_MAX];
     (void)context;
@@ -351,9 +363,9 @@ static bool lend(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-/* A path that has just become longer delays a packet, too. */
-static void note_passage(const struct sim_world *w, struct sim_side *to,
-                         const struct sim_fate *fate)
+/* Record whether a packet will be lost or late. An increase in path delay also makes it late. */
+static void record_loss_or_delay(const struct sim_world *w, struct sim_side *to,
+                                 const struct sim_fate *fate)
 {
     uint64_t usual_ns = sim_places_between(&w->network.places, to->other, to->node)->delay_ns;
     uint64_t before_ns = to->delay_ns != 0 && to->delay_ns < usual_ns ? to->delay_ns : usual_ns;
@@ -373,25 +385,25 @@ static void send_packet(void *context, struct sl_buffer *buffer, uint32_t length
     uint32_t to = (path->interface - 1) ^ 1;
     (void)source_port;
     struct sim_fate fate = sim_world_send_session(w, node->number, to, buffer->bytes, length_bytes);
-    note_passage(w, &w->sessions.sides[to], &fate);
+    record_loss_or_delay(w, &w->sessions.sides[to], &fate);
 }
 
-static void changed(void *context, const struct sl_bfd_status *status)
+static void on_state_change(void *context, const struct sl_bfd_status *status)
 {
     struct sim_world *w = ((struct sim_node *)context)->world;
-    sessions_changed(w, &w->sessions.sides[status->place], status->state == SL_BFD_UP,
-                     status->diagnostic == SL_BFD_DIAGNOSTIC_EXPIRED);
+    record_state_change(w, &w->sessions.sides[status->place], status->state == SL_BFD_UP,
+                        status->diagnostic == SL_BFD_DIAGNOSTIC_EXPIRED);
 }
 
-/* ---- a node's life ---- */
+/* ---- node lifecycle ---- */
 
-static struct sl_bfd_config configure(const struct sim_node *node, uint32_t at)
+static struct sl_bfd_config make_session_config(const struct sim_node *node, uint32_t at)
 {
     const struct sim_side *side = &node->world->sessions.sides[at];
     struct sl_endpoint remote = sim_endpoint_of(side->other, 0);
     uint32_t interval_us = (uint32_t)(side->asked->interval_ns / 1000);
     struct sl_bfd_config config = {
-        .discriminator = node->life << LIFE_SHIFT | (at + 1),
+        .discriminator = node->life << GENERATION_SHIFT | (at + 1),
         .place = at,
         .min_tx_us = interval_us,
         .min_rx_us = interval_us,
@@ -405,11 +417,11 @@ static struct sl_bfd_config configure(const struct sim_node *node, uint32_t at)
     return config;
 }
 
-static uint32_t count_spoken(const struct sim_node *node)
+static uint32_t count_packet_sessions(const struct sim_node *node)
 {
     const struct sim_side *sides = node->world->sessions.sides;
     uint32_t count = 0;
-    for (uint32_t at = speaker_of(node)->first; at != SIM_SIDE_NONE; at = sides[at].next)
+    for (uint32_t at = node_speaker(node)->first; at != SIM_SIDE_NONE; at = sides[at].next)
         count += !sim_side_is_by_gossip(&sides[at]);
     return count;
 }
@@ -418,7 +430,7 @@ static struct sl_bfd_sessions *create_table(struct sim_node *node, struct sim_sp
                                             uint32_t count)
 {
     const struct sl_bfd_host host = {
-        .context = node, .lend = lend, .send = send_packet, .changed = changed};
+        .context = node, .lend = alloc_packet, .send = send_packet, .changed = on_state_change};
     const struct sl_hash_key secret = {sl_prng_next(&node->world->prng), 0};
     struct sl_arena arena = sl_arena_dry();
     sl_bfd_sessions_create(&arena, count, &host, secret);
@@ -429,8 +441,8 @@ static struct sl_bfd_sessions *create_table(struct sim_node *node, struct sim_sp
 bool sim_sessions_start(struct sim_node *node)
 {
     const struct sim_side *sides = node->world->sessions.sides;
-    struct sim_speaker *speaker = speaker_of(node);
-    uint32_t count = speaker == NULL ? 0 : count_spoken(node);
+    struct sim_speaker *speaker = node_speaker(node);
+    uint32_t count = speaker == NULL ? 0 : count_packet_sessions(node);
     node->has_news = true;
     if (count == 0)
         return true;
@@ -438,7 +450,7 @@ bool sim_sessions_start(struct sim_node *node)
     if (speaker->table == NULL)
         return false;
     for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = sides[at].next) {
-        struct sl_bfd_config config = configure(node, at);
+        struct sl_bfd_config config = make_session_config(node, at);
         if (!sim_side_is_by_gossip(&sides[at]))
             SL_ASSERT(sl_bfd_set(speaker->table, &config, sim_node_now_ns(node)) == 0);
     }
@@ -448,13 +460,13 @@ bool sim_sessions_start(struct sim_node *node)
 
 void sim_sessions_pause(struct sim_node *node)
 {
-    if (speaker_of(node) != NULL)
-        sim_wheel_cancel(&speaker_of(node)->wake);
+    if (node_speaker(node) != NULL)
+        sim_wheel_cancel(&node_speaker(node)->wake);
 }
 
 void sim_sessions_stop(struct sim_node *node)
 {
-    struct sim_speaker *speaker = speaker_of(node);
+    struct sim_speaker *speaker = node_speaker(node);
     struct sim_side *sides = node->world->sessions.sides;
     if (speaker == NULL)
         return;
@@ -465,9 +477,9 @@ void sim_sessions_stop(struct sim_node *node)
         sides[at].is_up = false;
 }
 
-/* ---- packets and time ---- */
+/* ---- packets and timers ---- */
 
-static void set_wake(struct sim_node *node, struct sim_speaker *speaker)
+static void arm_timer(struct sim_node *node, struct sim_speaker *speaker)
 {
     uint64_t due_ns = sl_bfd_deadline_ns(speaker->table);
     if (due_ns == UINT64_MAX)
@@ -481,7 +493,7 @@ static void set_wake(struct sim_node *node, struct sim_speaker *speaker)
  * SL_BFD_LATE_NS after the deadline. */
 void sim_sessions_turn(struct sim_node *node)
 {
-    struct sim_speaker *speaker = speaker_of(node);
+    struct sim_speaker *speaker = node_speaker(node);
     uint64_t now_ns = sim_node_now_ns(node), due_ns;
     if (speaker == NULL || speaker->table == NULL || node->state != SIM_NODE_UP)
         return;
@@ -492,20 +504,20 @@ void sim_sessions_turn(struct sim_node *node)
         }
         sl_bfd_fire(speaker->table, now_ns);
     }
-    set_wake(node, speaker);
+    arm_timer(node, speaker);
 }
 
 /* Records the packet's arrival and the detection time that it implies. */
-static void note_heard(struct sim_side *side, const struct sl_bfd_packet *packet, uint64_t now_ns)
+static void record_rx(struct sim_side *side, const struct sl_bfd_packet *packet, uint64_t now_ns)
 {
     uint64_t desired_ns = 1000ull * packet->desired_min_tx_us, own_ns = side->asked->interval_ns;
     side->heard_ns = now_ns;
     side->detection_ns = packet->detect_multiplier * (desired_ns > own_ns ? desired_ns : own_ns);
 }
 
-/* An overtaken packet carries its sender's earlier interval, which may be shorter than the present
- * one. */
-static void note_order(struct sim_side *side, const struct sim_packet *packet, uint64_t now_ns)
+/* Treat a reordered packet as late: it may advertise an older, shorter TX interval. */
+static void detect_reordering(struct sim_side *side, const struct sim_packet *packet,
+                              uint64_t now_ns)
 {
     if (packet->sent_ns < side->newest_ns)
         side->late_ns = now_ns;
@@ -516,26 +528,26 @@ static void note_order(struct sim_side *side, const struct sim_packet *packet, u
 void sim_sessions_receive(struct sim_node *node, const struct sim_packet *packet)
 {
     struct sim_world *w = node->world;
-    struct sim_speaker *speaker = speaker_of(node);
+    struct sim_speaker *speaker = node_speaker(node);
     struct sim_side *side = &w->sessions.sides[packet->side];
     struct sl_bfd_path path = {.interface = packet->side + 1};
-    struct sl_bfd_packet said;
+    struct sl_bfd_packet parsed;
     struct sl_endpoint from = sim_endpoint_of(packet->from, 0);
     bool was_up = side->is_up;
     w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)node->number << 40);
     w->trace = sim_trace_bytes(w->trace, packet->bytes, packet->length_bytes);
     memcpy(path.remote, from.ip, sizeof(path.remote));
-    note_order(side, packet, w->now_ns);
+    detect_reordering(side, packet, w->now_ns);
     if (sl_bfd_receive(speaker->table, packet->bytes, packet->length_bytes, &path,
                        SL_BFD_TTL_DIRECT, sim_node_now_ns(node)) != SL_BFD_TAKEN) {
         side->late_ns = w->now_ns;
         return;
     }
-    SL_ASSERT(sl_bfd_packet_read(packet->bytes, packet->length_bytes, &said) == SL_BFD_TAKEN);
-    note_heard(side, &said, w->now_ns);
+    SL_ASSERT(sl_bfd_packet_read(packet->bytes, packet->length_bytes, &parsed) == SL_BFD_TAKEN);
+    record_rx(side, &parsed, w->now_ns);
     sim_check_agreement(&w->invariants, sim_world_ns(w), side->node, side->other,
-                        said.state >= SL_BFD_INIT ? !was_up || side->is_up : !side->is_up);
-    set_wake(node, speaker);
+                        parsed.state >= SL_BFD_INIT ? !was_up || side->is_up : !side->is_up);
+    arm_timer(node, speaker);
 }
 
 void sim_sessions_lost(struct sim_world *w, const struct sim_packet *packet)
@@ -546,7 +558,7 @@ void sim_sessions_lost(struct sim_world *w, const struct sim_packet *packet)
 void sim_sessions_judge(struct sim_node *node)
 {
     struct sim_world *w = node->world;
-    const struct sim_speaker *speaker = speaker_of(node);
+    const struct sim_speaker *speaker = node_speaker(node);
     node->has_news = false;
     if (speaker == NULL || node->state != SIM_NODE_UP)
         return;
@@ -554,7 +566,7 @@ void sim_sessions_judge(struct sim_node *node)
         struct sim_side *side = &w->sessions.sides[at];
         uint64_t id = w->directory.entries[side->other].id;
         if (sim_side_is_by_gossip(side))
-            sessions_changed(w, side, sl_engine_member_is_up(node->engine, id), true);
+            record_state_change(w, side, sl_engine_member_is_up(node->engine, id), true);
     }
 }
 

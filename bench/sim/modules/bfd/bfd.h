@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* BFD sessions between nodes. Each side is a session of lib/modules/bfd/, or follows the other
- * node's status in gossip. Their verdicts are compared with what happened. */
+/*
+ * Simulated BFD sessions (RFC 5880). Each side either runs lib/modules/bfd/ or follows its peer's
+ * gossip status. State changes are checked against the injected faults.
+ */
 #include "bench/sim/base/watch.h"
 #include "bench/sim/language/scenario.h"
 #include "bench/sim/network/packet.h"
@@ -12,38 +14,38 @@ __BEGIN_DECLS
 struct sim_node;
 struct sim_world;
 
-/* A delay of 1/SIM_MOMENTS of an interval does not affect a session: jitter leaves a tenth. */
+/* Sessions tolerate a delay of 1/SIM_MOMENTS of the interval, which is less than the TX jitter. */
 #define SIM_MOMENTS 32
 
-/* One node's side of a session. Times are the world's. */
+/* One endpoint of a session. All times are on the simulator's clock. */
 struct sim_side {
     const struct sim_bfd *asked;
     uint32_t node, other;
     uint32_t next; /* next side of this node, or SIM_SIDE_NONE */
     bool is_up;
-    uint64_t changed_ns;   /* when it came up or went down last; 0: never */
+    uint64_t changed_ns;   /* time of the last state change, or 0 */
     uint64_t heard_ns;     /* when it last accepted a packet */
     uint64_t detection_ns; /* silence after which it times out (RFC 5880, 6.8.4) */
     uint64_t lost_ns;      /* when a packet to it was last lost */
     uint64_t late_ns;      /* when a packet to it was last late, reordered or refused */
-    uint64_t newest_ns;    /* when the newest packet that has come to it was sent */
-    uint64_t delay_ns;     /* path delay towards it, at the last packet */
+    uint64_t newest_ns;    /* latest send time among the received packets */
+    uint64_t delay_ns;     /* inbound path delay when the last packet was sent */
 };
 
 /* A node's sessions. */
 struct sim_speaker {
-    struct sl_bfd_sessions *table; /* NULL: it has none with packets, or does not run */
+    struct sl_bfd_sessions *table; /* NULL if stopped, or without packet-based sessions */
     void *memory;
     struct sim_link wake;
     uint32_t first; /* its first side, or SIM_SIDE_NONE */
 };
 
 struct sim_sessions {
-    struct sim_side *sides;       /* 2 i and 2 i + 1 are the two of one session */
+    struct sim_side *sides;       /* entries 2i and 2i + 1 form one session */
     uint32_t count;               /* number of sides */
-    struct sim_speaker *speakers; /* by node; NULL: there are no sessions */
-    struct sim_times down;        /* from a fault until a side was down */
-    struct sim_times up;          /* from the end of all faults until it was up again */
+    struct sim_speaker *speakers; /* indexed by node; NULL without sessions */
+    struct sim_times down;        /* latency from a fault to session down */
+    struct sim_times up;          /* latency from the end of all faults to session up */
 };
 
 static inline bool sim_side_is_by_gossip(const struct sim_side *side)
@@ -51,11 +53,11 @@ static inline bool sim_side_is_by_gossip(const struct sim_side *side)
     return side->asked->interval_ns == 0;
 }
 
-/* false: no memory */
+/* Return false if out of memory. */
 bool sim_sessions_create(struct sim_world *world);
 void sim_sessions_destroy(struct sim_world *world);
 
-/* A life of the node begins, is interrupted, or ends. false: no memory */
+/* Called when a node starts, pauses or stops. Starting returns false if out of memory. */
 bool sim_sessions_start(struct sim_node *node);
 void sim_sessions_pause(struct sim_node *node);
 void sim_sessions_stop(struct sim_node *node);
@@ -63,14 +65,16 @@ void sim_sessions_stop(struct sim_node *node);
 /* Runs the timers that are due. Called after packets and by the wheel. */
 void sim_sessions_turn(struct sim_node *node);
 void sim_sessions_receive(struct sim_node *node, const struct sim_packet *packet);
-/* A packet found no room at its receiver. */
+/* Record that a BFD packet was dropped because the RX ring was full. */
 void sim_sessions_lost(struct sim_world *world, const struct sim_packet *packet);
-/* Queries the engine again for the sessions that gossip decides: at a node with news, and at all
- * nodes once a second, as starlingd does. */
+/*
+ * Refresh the sessions whose state comes from gossip. As in starlingd, this happens after each
+ * event and once per second.
+ */
 void sim_sessions_judge(struct sim_node *node);
 void sim_sessions_judge_all(struct sim_world *world);
 
-/* Checks what must hold at any time. */
+/* Check the BFD invariants for all sessions. */
 void sim_sessions_check(struct sim_world *world);
 /* Sets the metrics, at the end of a run. */
 void sim_sessions_finish(struct sim_world *world);

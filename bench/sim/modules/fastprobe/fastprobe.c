@@ -7,11 +7,11 @@
 #include "bench/sim/language/settings.h"
 #include "bench/sim/world/world.h"
 
-/* A node that resumes answers within a round trip, while others may still find it silent. */
+/* A node still counts as paused for this long after it resumes, while its replies are in flight. */
 #define AWAKE_NS 10000000u
 
-/* A neighbor may pause for one interval less than it takes to be down. */
-static uint64_t voted_until_ns(const struct sim_node *viewer)
+/* A neighbor may pause for multiplier - 1 intervals without being reported down. */
+static uint64_t tolerated_pause_ns(const struct sim_node *viewer)
 {
     const struct sl_fastprobe_config *fastprobe =
         sim_settings_fastprobe(viewer->world->scenario, viewer->number);
@@ -20,12 +20,11 @@ static uint64_t voted_until_ns(const struct sim_node *viewer)
 
 /* ---- back-off ---- */
 
-/* The rules of lib/modules/fastprobe/verdict.h in numbers: each flap doubles the least time for
- * which the neighbor is down, up to 10 s. Each minute that it stays up removes one doubling. */
-#define CALM_NS 59000000000ull /* a little less, because clocks drift */
+/* Each flap doubles the hold-down time, up to 10 s. Each minute of uptime halves it again. */
+#define CALM_NS 59000000000ull /* just under a minute, to allow for clock drift */
 
-static struct sim_flaps *flaps_of(struct sim_world *w, const struct sim_node *viewer,
-                                  const struct sim_node *member)
+static struct sim_flaps *get_flap_state(struct sim_world *w, const struct sim_node *viewer,
+                                        const struct sim_node *member)
 {
     struct sim_flaps ***all = &w->fastprobe.flaps, **own;
     uint32_t count = w->scenario->node_count;
@@ -42,7 +41,7 @@ static struct sim_flaps *flaps_of(struct sim_world *w, const struct sim_node *vi
     return flaps;
 }
 
-static void hold_down(struct sim_world *w, const struct sim_node *viewer, struct sim_flaps *f)
+static void start_hold_down(struct sim_world *w, const struct sim_node *viewer, struct sim_flaps *f)
 {
     const struct sl_fastprobe_config *fastprobe =
         sim_settings_fastprobe(w->scenario, viewer->number);
@@ -54,10 +53,10 @@ static void hold_down(struct sim_world *w, const struct sim_node *viewer, struct
     f->down_ns = w->now_ns;
 }
 
-static void saw_up(struct sim_world *w, const struct sim_node *viewer,
-                   const struct sim_node *member)
+static void handle_neighbor_up(struct sim_world *w, const struct sim_node *viewer,
+                               const struct sim_node *member)
 {
-    struct sim_flaps *f = flaps_of(w, viewer, member);
+    struct sim_flaps *f = get_flap_state(w, viewer, member);
     struct sim_lasting absence = {
         .at_ns = sim_world_ns(w),
         .node = viewer->number,
@@ -73,20 +72,20 @@ void sim_fastprobe_forgotten(struct sim_world *w, const struct sim_node *viewer,
                              const struct sim_node *member)
 {
     if (w->fastprobe.flaps != NULL)
-        *flaps_of(w, viewer, member) = (struct sim_flaps){.life = viewer->life};
+        *get_flap_state(w, viewer, member) = (struct sim_flaps){.life = viewer->life};
 }
 
 /* ---- reports ---- */
 
-static void saw_down(struct sim_world *w, const struct sim_node *viewer,
-                     const struct sim_node *member)
+static void handle_neighbor_down(struct sim_world *w, const struct sim_node *viewer,
+                                 const struct sim_node *member)
 {
     if (member->state == SIM_NODE_DOWN) {
         sim_times_add(&w->fastprobe.down, w->now_ns - member->down_ns);
         return;
     }
     bool pauses = member->state == SIM_NODE_PAUSED || w->now_ns - member->resumed_ns < AWAKE_NS;
-    bool is_exempt = pauses && w->now_ns - member->paused_ns > voted_until_ns(viewer);
+    bool is_exempt = pauses && w->now_ns - member->paused_ns > tolerated_pause_ns(viewer);
     sim_world_count(w, SIM_METRIC_neighbors_false_down, !is_exempt && !member->has_left);
 }
 
@@ -94,29 +93,29 @@ void sim_fastprobe_event(struct sim_world *w, const struct sim_node *viewer,
                          const struct sim_node *member, const struct sl_event *event)
 {
     if (event->type == SL_EVENT_NEIGHBOR_UP) {
-        saw_up(w, viewer, member);
+        handle_neighbor_up(w, viewer, member);
     } else if (event->type == SL_EVENT_NEIGHBOR_DOWN) {
-        hold_down(w, viewer, flaps_of(w, viewer, member));
-        saw_down(w, viewer, member);
+        start_hold_down(w, viewer, get_flap_state(w, viewer, member));
+        handle_neighbor_down(w, viewer, member);
     } else if (event->type == SL_EVENT_NEIGHBOR_DEGRADED) {
         sim_world_count(w, SIM_METRIC_neighbors_degraded, 1);
         sim_times_add(&w->fastprobe.degraded, sim_world_ns(w) - w->watch.last_action_ns);
     }
 }
 
-static void set(struct sim_world *w, enum sim_metric metric, struct sim_times *times,
-                uint32_t percentile)
+static void set_percentile_metric(struct sim_world *w, enum sim_metric metric,
+                                  struct sim_times *times, uint32_t percentile)
 {
     w->metrics.values[metric] = sim_times_percentile(times, percentile);
 }
 
 void sim_fastprobe_finish(struct sim_world *w)
 {
-    set(w, SIM_METRIC_neighbor_down_p50, &w->fastprobe.down, 50);
-    set(w, SIM_METRIC_neighbor_down_p99, &w->fastprobe.down, 99);
-    set(w, SIM_METRIC_neighbor_down_max, &w->fastprobe.down, 100);
-    set(w, SIM_METRIC_neighbor_degraded_p50, &w->fastprobe.degraded, 50);
-    set(w, SIM_METRIC_neighbor_degraded_p99, &w->fastprobe.degraded, 99);
+    set_percentile_metric(w, SIM_METRIC_neighbor_down_p50, &w->fastprobe.down, 50);
+    set_percentile_metric(w, SIM_METRIC_neighbor_down_p99, &w->fastprobe.down, 99);
+    set_percentile_metric(w, SIM_METRIC_neighbor_down_max, &w->fastprobe.down, 100);
+    set_percentile_metric(w, SIM_METRIC_neighbor_degraded_p50, &w->fastprobe.degraded, 50);
+    set_percentile_metric(w, SIM_METRIC_neighbor_degraded_p99, &w->fastprobe.degraded, 99);
 }
 
 void sim_fastprobe_destroy(struct sim_fastprobe_sights *fastprobe, uint32_t node_count)

@@ -9,7 +9,7 @@
 
 __BEGIN_DECLS
 
-#define SIM_HELD_NS_MAX (10 * SL_SECOND_NS) /* no back-off is longer */
+#define SIM_HELD_NS_MAX (10 * SL_SECOND_NS) /* maximum flap backoff */
 
 struct sim_node;
 struct sim_world;
@@ -17,21 +17,21 @@ struct sl_event;
 
 /* A viewer's reports about a flapping neighbor, and the back-off that follows from them. */
 struct sim_flaps {
-    uint32_t life; /* the viewer's life */
+    uint32_t life; /* the viewer's start count when this entry was created */
     uint32_t doublings;
-    uint64_t up_ns, down_ns; /* time of the last such report; 0: never */
-    uint64_t held_ns;        /* least time for which the neighbor stays down */
+    uint64_t up_ns, down_ns; /* time of the last up and down event, or 0 */
+    uint64_t held_ns;        /* minimum time for which the neighbor must stay down */
 };
 
 struct sim_fastprobe_sights {
     struct sim_times down;     /* from a crash until a node reported its neighbor down */
     struct sim_times degraded; /* from the last action until a node reported a degraded path */
-    struct sim_flaps **flaps;  /* by viewer and neighbor; NULL: that viewer has reported nothing */
+    struct sim_flaps **flaps;  /* indexed by viewer and neighbor; allocated on demand */
 };
 
 void sim_fastprobe_event(struct sim_world *world, const struct sim_node *viewer,
                          const struct sim_node *member, const struct sl_event *event);
-/* The viewer has seen the member leave, and knows nothing of its flaps any more. */
+/* Reset the flap history when the viewer sees the member leave. */
 void sim_fastprobe_forgotten(struct sim_world *world, const struct sim_node *viewer,
                              const struct sim_node *member);
 /* Sets the metrics, at the end of a run. */

@@ -15,34 +15,37 @@
 
 /* ---- fences: which nodes serve each group ---- */
 
-static const struct sim_node *node_of(const struct sim_world *w, uint32_t group, uint32_t candidate)
+static const struct sim_node *candidate_node(const struct sim_world *w, uint32_t group,
+                                             uint32_t candidate)
 {
     return &w->nodes[w->scenario->owners.candidates[group][candidate]];
 }
 
-static uint32_t candidates_of(const struct sim_world *w, uint32_t group)
+static uint32_t count_candidates(const struct sim_world *w, uint32_t group)
 {
     return w->scenario->owners.groups[group].candidate_count;
 }
 
-/* When the fence closes, by the world's clock; 0: it was closed when the node's clock last changed
- * its rate. A frozen machine serves nothing. */
-static uint64_t end_ns(const struct sim_world *w, uint32_t group, uint32_t candidate)
+/*
+ * Return the simulator time at which the fence closes. Return 0 if the host is frozen, or if the
+ * fence closed before the last change of clock rate.
+ */
+static uint64_t fence_close_ns(const struct sim_world *w, uint32_t group, uint32_t candidate)
 {
-    const struct sim_node *node = node_of(w, group, candidate);
+    const struct sim_node *node = candidate_node(w, group, candidate);
     const uint64_t until_ns = w->fences.groups[group].fences[candidate].until_ns;
     return node->frozen_at_ns != 0 || until_ns <= node->drift_at_ns
                ? 0
                : sim_node_world_ns(node, until_ns);
 }
 
-static void advance(struct sim_world *w, uint32_t group)
+static void update_group_stats(struct sim_world *w, uint32_t group)
 {
     struct sim_served *g = &w->fences.groups[group];
     uint64_t *longest_ns = &w->metrics.values[SIM_METRIC_two_owners_max];
     uint64_t last_ns = 0, second_ns = 0;
-    for (uint32_t i = 0; i < candidates_of(w, group); i++) {
-        uint64_t at_ns = g->fences[i].is_crashed ? 0 : end_ns(w, group, i);
+    for (uint32_t i = 0; i < count_candidates(w, group); i++) {
+        uint64_t at_ns = g->fences[i].is_crashed ? 0 : fence_close_ns(w, group, i);
         at_ns = at_ns < w->now_ns ? at_ns : w->now_ns;
         if (at_ns > second_ns)
             second_ns = at_ns < last_ns ? at_ns : last_ns;
@@ -61,33 +64,34 @@ static void advance(struct sim_world *w, uint32_t group)
 void sim_fences_advance(struct sim_world *w)
 {
     for (uint32_t group = 0; group < w->scenario->owners.group_count; group++)
-        advance(w, group);
+        update_group_stats(w, group);
 }
 
-static bool serves(const struct sim_world *w, uint32_t group, uint32_t candidate)
+static bool is_serving(const struct sim_world *w, uint32_t group, uint32_t candidate)
 {
     return !w->fences.groups[group].fences[candidate].is_crashed &&
-           end_ns(w, group, candidate) > w->now_ns;
+           fence_close_ns(w, group, candidate) > w->now_ns;
 }
 
-/* A machine whose clock stood still may use what it asked for before, but nothing more. */
-static bool counts(const struct sim_world *w, uint32_t group, uint32_t candidate)
+/* Leases requested before a freeze are exempt, because the host cannot tell that they expired. */
+static bool has_nonexempt_lease(const struct sim_world *w, uint32_t group, uint32_t candidate)
 {
-    return end_ns(w, group, candidate) > w->now_ns &&
+    return fence_close_ns(w, group, candidate) > w->now_ns &&
            w->fences.groups[group].fences[candidate].until_ns >
-               node_of(w, group, candidate)->leases.exempt_until_ns;
+               candidate_node(w, group, candidate)->leases.exempt_until_ns;
 }
 
-static void check_alone(struct sim_world *w, uint32_t group, uint32_t candidate)
+static void check_single_owner(struct sim_world *w, uint32_t group, uint32_t candidate)
 {
     const struct sl_owner_group *config = &w->scenario->owners.groups[group];
-    if (config->quorum != SL_QUORUM_REQUIRED || !counts(w, group, candidate))
+    if (config->quorum != SL_QUORUM_REQUIRED || !has_nonexempt_lease(w, group, candidate))
         return;
     for (uint32_t i = 0; i < config->candidate_count; i++) {
         if (i != candidate)
             sim_check_one_owner(&w->invariants, sim_world_ns(w), config->name,
-                                node_of(w, group, candidate)->number, node_of(w, group, i)->number,
-                                counts(w, group, i));
+                                candidate_node(w, group, candidate)->number,
+                                candidate_node(w, group, i)->number,
+                                has_nonexempt_lease(w, group, i));
     }
 }
 
@@ -96,13 +100,13 @@ void sim_fences_set(struct sim_node *node, uint32_t group, uint64_t until_ns)
     struct sim_world *w = node->world;
     struct sim_served *g = &w->fences.groups[group];
     uint32_t self = 0;
-    while (node_of(w, group, self) != node)
+    while (candidate_node(w, group, self) != node)
         self++;
-    advance(w, group);
-    const bool was_open = serves(w, group, self);
+    update_group_stats(w, group);
+    const bool was_open = is_serving(w, group, self);
     g->fences[self] = (struct sim_fence){.until_ns = until_ns};
-    check_alone(w, group, self);
-    if (was_open || !serves(w, group, self))
+    check_single_owner(w, group, self);
+    if (was_open || !is_serving(w, group, self))
         return;
     if (g->served_ns != 0) {
         sim_times_add(&w->fences.gaps, w->now_ns - g->served_ns);
@@ -116,9 +120,9 @@ void sim_fences_crash(struct sim_node *node)
     struct sim_world *w = node->world;
     sim_fences_advance(w);
     for (uint32_t group = 0; group < w->scenario->owners.group_count; group++) {
-        for (uint32_t i = 0; i < candidates_of(w, group); i++) {
+        for (uint32_t i = 0; i < count_candidates(w, group); i++) {
             struct sim_fence *fence = &w->fences.groups[group].fences[i];
-            if (node_of(w, group, i) == node)
+            if (candidate_node(w, group, i) == node)
                 *fence = (struct sim_fence){node->frozen_at_ns != 0 ? 0 : fence->until_ns, true};
         }
     }
@@ -129,8 +133,8 @@ bool sim_fences_is_owner(const struct sim_node *node)
     const struct sim_world *w = node->world;
     bool is_owner = false;
     for (uint32_t group = 0; group < w->scenario->owners.group_count; group++) {
-        for (uint32_t i = 0; i < candidates_of(w, group); i++)
-            is_owner |= node_of(w, group, i) == node && serves(w, group, i);
+        for (uint32_t i = 0; i < count_candidates(w, group); i++)
+            is_owner |= candidate_node(w, group, i) == node && is_serving(w, group, i);
     }
     return is_owner;
 }
@@ -141,11 +145,11 @@ void sim_fences_finish(struct sim_world *w)
     sim_fences_advance(w);
     for (uint32_t group = 0; group < w->scenario->owners.group_count; group++) {
         uint32_t owners = 0;
-        for (uint32_t i = 0; i < candidates_of(w, group); i++)
-            owners += serves(w, group, i);
+        for (uint32_t i = 0; i < count_candidates(w, group); i++)
+            owners += is_serving(w, group, i);
         values[SIM_METRIC_groups_unserved] += owners == 0;
         values[SIM_METRIC_groups_doubled] += owners > 1;
-        values[SIM_METRIC_groups_at_best] += serves(w, group, 0);
+        values[SIM_METRIC_groups_at_best] += is_serving(w, group, 0);
     }
     values[SIM_METRIC_owner_gap_p50] = sim_times_percentile(&w->fences.gaps, 50);
     values[SIM_METRIC_owner_gap_p99] = sim_times_percentile(&w->fences.gaps, 99);
@@ -154,7 +158,7 @@ void sim_fences_finish(struct sim_world *w)
 
 /* ---- a node's configuration, traffic and commands ---- */
 
-/* The leases' clock is not the engine's, so that a mix of the two shows. */
+/* Offset the lease clock from the engine clock, to expose code that confuses the two. */
 #define CLOCK_AHEAD_NS (1ull << 50)
 #define HEADERS_BYTES  42 /* Ethernet, IPv4 and UDP */
 
@@ -173,25 +177,25 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
     sim_fences_set(context, group, until_ns == 0 ? 0 : until_ns - CLOCK_AHEAD_NS);
 }
 
-static bool has(const uint32_t *nodes, uint32_t count, uint32_t node)
+static bool contains_node(const uint32_t *nodes, uint32_t count, uint32_t node)
 {
     while (count > 0 && nodes[count - 1] != node)
         count--;
     return count > 0;
 }
 
-static bool is_named(const struct sim_owners *o, uint32_t node)
+static bool is_voter_or_candidate(const struct sim_owners *o, uint32_t node)
 {
     bool is_found = false;
     for (uint32_t i = 0; i < o->list_count; i++)
-        is_found |= has(o->witnesses[i], o->lists[i].count, node);
+        is_found |= contains_node(o->witnesses[i], o->lists[i].count, node);
     for (uint32_t i = 0; i < o->group_count; i++)
-        is_found |= has(o->candidates[i], o->groups[i].candidate_count, node);
+        is_found |= contains_node(o->candidates[i], o->groups[i].candidate_count, node);
     return is_found;
 }
 
-/* Any two of the three forms have one thing in common: the name, or one of the addresses. */
-static void change(struct sl_owner_group *g, uint32_t index, uint32_t form)
+/* Produce one of three variants of a group. Any two share either the name or one address. */
+static void vary_group_config(struct sl_owner_group *g, uint32_t index, uint32_t form)
 {
     if (form == 0)
         snprintf(g->name, sizeof(g->name), "#%u", index);
@@ -205,7 +209,7 @@ const struct sl_ownership_config *sim_leases_config(struct sim_node *node)
 {
     const struct sim_scenario *s = node->world->scenario;
     struct sim_leases *l = &node->leases;
-    if (!is_named(&s->owners, node->number))
+    if (!is_voter_or_candidate(&s->owners, node->number))
         return NULL;
     const size_t bytes = sizeof(*l->config) + s->owners.group_count * sizeof(*s->owners.groups);
     if (l->config == NULL && (l->config = malloc(bytes)) == NULL)
@@ -221,7 +225,7 @@ const struct sl_ownership_config *sim_leases_config(struct sim_node *node)
     for (uint32_t i = 0; i < c->group_count; i++) {
         l->config->groups[i] = s->owners.groups[i];
         if (s->owners.is_changing[i])
-            change(&l->config->groups[i], i, (node->number + l->starts + i) % 3);
+            vary_group_config(&l->config->groups[i], i, (node->number + l->starts + i) % 3);
     }
     return c;
 }
@@ -240,11 +244,11 @@ void sim_leases_absorb(struct sim_node *node)
 {
     struct sim_world *w = node->world;
     uint64_t *bytes = node->leases.bytes;
-    const uint64_t most = bytes[0] > bytes[1] ? bytes[0] : bytes[1];
-    const uint64_t rate = most * 1000 / ((w->now_ns - node->born_ns) / 1000000 + 1);
+    const uint64_t max = bytes[0] > bytes[1] ? bytes[0] : bytes[1];
+    const uint64_t rate = max * 1000 / ((w->now_ns - node->born_ns) / 1000000 + 1);
     uint64_t *owner_bytes = &w->metrics.values[SIM_METRIC_owner_bytes];
     if (node->leases.config == NULL)
-        sim_world_count(w, SIM_METRIC_bystander_bytes, most);
+        sim_world_count(w, SIM_METRIC_bystander_bytes, max);
     else if (rate > *owner_bytes && sim_fences_is_owner(node))
         *owner_bytes = rate;
     sim_world_count(w, SIM_METRIC_leases_expired,
@@ -255,11 +259,11 @@ void sim_leases_absorb(struct sim_node *node)
 void sim_leases_excuse(struct sim_node *node)
 {
     const struct sim_scenario *s = node->world->scenario;
-    const uint64_t promise_ns =
+    const uint64_t lease_duration_ns =
         s->owners.promise_ns != 0
             ? s->owners.promise_ns
             : sl_ownership_usual_lease_duration_ns(s->options.config.max_pause_ns);
-    node->leases.exempt_until_ns = sim_node_now_ns(node) + promise_ns / 5 * 4;
+    node->leases.exempt_until_ns = sim_node_now_ns(node) + lease_duration_ns / 5 * 4;
 }
 
 void sim_leases_set_fit(struct sim_node *node, bool is_fit)
@@ -276,7 +280,7 @@ void sim_leases_hand(struct sim_node *node, uint32_t to)
         (void)sl_ownership_move(node->engine, sim_node_now_ns(node), &move, sizeof(move));
 }
 
-static void submit_list(struct sim_node *node, sl_command_run_fn run)
+static void submit_voter_list(struct sim_node *node, sl_command_run_fn run)
 {
     struct sim_leases *l = &node->leases;
     const struct sl_owner_voters *list = &node->world->scenario->owners.lists[l->reload_list];
@@ -288,30 +292,30 @@ static void submit_list(struct sim_node *node, sl_command_run_fn run)
     sim_world_count(node->world, SIM_METRIC_lists_taken, result == 0);
 }
 
-static void reload(struct sim_node *node, uint32_t list)
+static void start_reload(struct sim_node *node, uint32_t list)
 {
     if (list >= node->world->scenario->owners.list_count)
         return;
     node->leases.reload_list = list;
     node->leases.reload_until_ns = sim_node_now_ns(node) + RELOAD_TIMEOUT_NS;
-    submit_list(node, sl_ownership_propose_voters);
+    submit_voter_list(node, sl_ownership_propose_voters);
 }
 
 void sim_leases_poll_reload(struct sim_node *node)
 {
     if (sim_node_now_ns(node) < node->leases.reload_until_ns)
-        submit_list(node, sl_ownership_set_voters);
+        submit_voter_list(node, sl_ownership_set_voters);
     else
         node->leases.reload_until_ns = 0;
 }
 
 void sim_leases_relist(struct sim_node *node)
 {
-    reload(node, node->leases.list + 1);
+    start_reload(node, node->leases.list + 1);
 }
 
 void sim_leases_edit(struct sim_node *node)
 {
     node->leases.list = sl_prng_below(&node->world->prng, node->world->scenario->owners.list_count);
-    reload(node, node->leases.list);
+    start_reload(node, node->leases.list);
 }

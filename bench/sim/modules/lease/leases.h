@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A node's configuration of groups and witnesses, and its traffic for them.
- *
- * The truth about groups: which nodes serve each of them, by the deadlines that engines have given
- * to their hosts. A fence stays open until its deadline, whatever becomes of its node's process.
+ * Simulates VIP failover: each node's groups and voters, its lease traffic, and its fences. The
+ * fences are the ground truth of which nodes serve a group. A fence stays open until the deadline
+ * that the engine set, even if the process pauses or crashes.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -19,48 +18,54 @@ struct sim_ownership;
 struct sim_world;
 
 struct sim_leases {
-    struct sim_ownership *config; /* NULL: neither candidate nor witness, or never started */
-    uint32_t list;                /* index of its list of witnesses; it outlives a crash */
+    struct sim_ownership *config; /* NULL unless it has started as a candidate or voter */
+    uint32_t list;                /* index of its voter list; preserved across restarts */
     uint32_t starts;
     uint32_t reload_list;     /* index of the list that a pending reload proposes */
     uint64_t reload_until_ns; /* when that reload times out; 0 if none is pending */
-    uint64_t exempt_until_ns; /* latest deadline that an ASK from before a freeze can bring */
-    uint64_t bytes[2];        /* sent and received in this life, on the wire */
+    uint64_t exempt_until_ns; /* latest deadline that an ASK sent before a freeze can obtain */
+    uint64_t bytes[2];        /* wire bytes sent and received since the node started */
 };
 
-/* The configuration for the node's next life; NULL: it needs none. */
+/* Build the failover configuration for a starting node. Return NULL if it needs none. */
 const struct sl_ownership_config *sim_leases_config(struct sim_node *node);
-/* Is this opened frame one of leases? Then it is counted. */
+/* If this plaintext frame carries lease records, count its bytes and return true. */
 bool sim_leases_count(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
                       bool is_received);
-/* Adds this life's figures to the run's. */
+/* Add the node's lease statistics to the run's metrics. */
 void sim_leases_absorb(struct sim_node *node);
-/* The node goes on after a freeze. */
+/* After a freeze, exempt leases that were requested earlier from the single-owner invariant. */
 void sim_leases_excuse(struct sim_node *node);
 
 /* Commands; the caller steps the node afterwards. */
 void sim_leases_set_fit(struct sim_node *node, bool is_fit);
-/* The node's operator moves to `to` all groups of which that is a candidate. */
+/* Make `node` request a handover of every group to node `to`. */
 void sim_leases_hand(struct sim_node *node, uint32_t to);
-/* The node takes the next list of witnesses, unless its engine refuses that. */
+/* Propose the next voter list. The engine may reject it. */
 void sim_leases_relist(struct sim_node *node);
-/* The node's file gets a random list. The node reloads it if it can, and else starts with it next.
+/*
+ * Write a random voter list to the node's configuration and reload it. If the reload fails, the
+ * list takes effect at the next start.
  */
 void sim_leases_edit(struct sim_node *node);
-/* Retry a pending reload, which waits for replies from the witnesses. */
+/* Retry a pending reload, which waits for replies from the voters. */
 void sim_leases_poll_reload(struct sim_node *node);
 
 /* ---- fences: which nodes serve each group ---- */
 
 struct sim_fence {
-    uint64_t until_ns; /* by its node's clock */
-    bool is_crashed;   /* it counts as open for safety (kill -9), and as closed for gaps (power) */
+    uint64_t until_ns; /* deadline on the node's own clock */
+    /*
+     * After a crash, assume the worst: the fence is open for the safety check (SIGKILL), but closed
+     * when measuring downtime (power loss).
+     */
+    bool is_crashed;
 };
 
 struct sim_served {
     struct sim_fence fences[SL_OWNER_CANDIDATES_MAX];
-    uint64_t seen_ns;   /* what follows is true up to this time of the world */
-    uint64_t served_ns; /* when it was served last; 0: never */
+    uint64_t seen_ns;   /* simulator time of the last update to the fields below */
+    uint64_t served_ns; /* last time at which the group had an owner, or 0 */
     uint64_t twice_ns;  /* how long it has had two owners without a break */
     uint32_t owner;     /* the candidate that served it last */
 };
@@ -70,12 +75,12 @@ struct sim_fences {
     struct sim_times gaps;
 };
 
-/* Brings the figures up to now. Call it before a node's clock or state changes. */
+/* Update the ownership statistics. Call this before changing a node's clock or state. */
 void sim_fences_advance(struct sim_world *world);
-/* The node's engine has set a deadline, by the node's clock. */
+/* Record a fence deadline, given on the node's own clock. */
 void sim_fences_set(struct sim_node *node, uint32_t group, uint64_t until_ns);
 void sim_fences_crash(struct sim_node *node);
-/* Does the node serve any group now? */
+/* Return true if the node currently serves any group. */
 bool sim_fences_is_owner(const struct sim_node *node);
 /* Sets the metrics, at the end of a run. */
 void sim_fences_finish(struct sim_world *world);
