@@ -18,9 +18,9 @@ enum system { STARLING, BASELINE, STARLING_UDP, KERNEL, MEMBERLIST, SYSTEMS };
 static const char *const names[SYSTEMS] = {"starling", "floor", "starling_udp", "kernel_udp",
                                            "memberlist"};
 static const char *const texts[SYSTEMS] = {
-    "one worker over a ring", "a floor over the same ring (`packet` says what it does)",
+    "one worker over a ring", "a minimal responder over the same ring",
     "the same worker over a kernel socket (port.device = udp)",
-    "one socket, recvmmsg and sendmmsg of 32, a ready answer",
+    "one socket, recvmmsg and sendmmsg of 32, a canned reply",
     "HashiCorp memberlist, its defaults"};
 
 struct row {
@@ -48,7 +48,8 @@ static const struct bench_option option_table[] = {
     {"records", BENCH_OPTION_NUMBER, &options.records, 0, 24, NULL, "known records in each PING"},
     {"clear", BENCH_OPTION_FLAG, &options.clear, 0, 0, NULL,
      "Starling and memberlist do not encrypt; by default they use AES-128-GCM"},
-    {"trial-time", BENCH_OPTION_DURATION, &options.trial_ms, 20, 60000, NULL, "a trial's time"},
+    {"trial-time", BENCH_OPTION_DURATION, &options.trial_ms, 20, 60000, NULL,
+     "duration of each trial"},
     {"repetitions", BENCH_OPTION_NUMBER, &options.repetitions, 1, BENCH_TRIALS_MAX, NULL,
      "trials of each responder"},
     {"json", BENCH_OPTION_FLAG, &options.json, 0, 0, NULL, "one JSON object"},
@@ -153,12 +154,11 @@ static void print_json(const struct comparison *c)
 
 static void print_table(const struct comparison *c)
 {
-    printf(
-        "PING answered%s, %u members, %u known records each; median [least .. most] of %u trials "
-        "of %u ms\n\n  %-24s %11s  %26s  %8s\n",
-        !options.clear ? ", sealed with AES-128-GCM (except kernel_udp)" : "", options.members,
-        options.records, options.repetitions, options.trial_ms, "", "acks/s", "CPU ns per ack",
-        "ratio");
+    printf("PING answered%s, %u members, %u known records each; median [min .. max] of %u trials "
+           "of %u ms\n\n  %-24s %11s  %26s  %8s\n",
+           !options.clear ? ", sealed with AES-128-GCM (except kernel_udp)" : "", options.members,
+           options.records, options.repetitions, options.trial_ms, "", "acks/s", "CPU ns per ack",
+           "ratio");
     for (int i = 0; i < SYSTEMS; i++) {
         const struct row *row = &c->rows[i];
         struct bench_spread cpu = bench_spread_of(row->cpu_ns, row->trials);

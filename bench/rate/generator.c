@@ -213,7 +213,7 @@ static int resolve_addresses(struct bench_generator *g)
             return 0;
         sl_neighbor_resolve(g->neighbors, g->config.to.ip, now_ns);
     }
-    warnx("%s answers no ARP or neighbor discovery on %s; check that the node "
+    warnx("%s does not reply to ARP or neighbor discovery on %s; check that the node "
           "runs there, with that address",
           sl_endpoint_text(&g->config.to).text, g->config.spec.text);
     return -1;
@@ -345,7 +345,7 @@ static int identify_node(struct bench_generator *g)
     t->is_in_use = t->live_count > 1 || find_record(&q, SL_RECORD_DEAD, &own) ||
                    (sl_be32_load(q.frame + SL_HEADER_SUMMARY_AT + 4) & SL_UNSETTLED_JOINING) != 0;
     if (!request_sync(g, t->id, t->id, &q) || !find_record(&q, SL_RECORD_ALIVE, &own)) {
-        warnx("the node does not give its name; try again once it has joined");
+        warnx("the node did not return its own record; try again once it has joined");
         return -1;
     }
     t->word = own.word;
@@ -361,7 +361,7 @@ int bench_generator_check(struct bench_generator *g)
         return -1;
     if (sl_word_generation(g->target.word) == generation)
         return 0;
-    warnx("%s has restarted meanwhile; measure again", g->target.name);
+    warnx("%s restarted during the test; measure again", g->target.name);
     return -1;
 }
 

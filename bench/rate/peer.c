@@ -328,11 +328,12 @@ static int start_program(struct bench_memberlist_peer *p, int cpu, bool is_seale
     char path[640], line[64];
     int to[2], from[2];
     if (find_program(path, sizeof(path)) != 0) {
-        fprintf(stderr,
-                "starling-bench: memberlist skipped: no %s below this program; in the source's "
-                "folder run `scripts/install-deps --optional`, `meson setup --reconfigure build` "
-                "and `ninja -C build programs`, then build/starling-bench\n",
-                PROGRAM);
+        fprintf(
+            stderr,
+            "starling-bench: memberlist skipped: no %s below this program; in the source's "
+            "directory run `scripts/install-deps --optional`, `meson setup --reconfigure build` "
+            "and `ninja -C build programs`, then build/starling-bench\n",
+            PROGRAM);
         return -1;
     }
     if (pipe2(to, O_CLOEXEC) != 0 || pipe2(from, O_CLOEXEC) != 0)

@@ -13,7 +13,7 @@ int bench_sealing_create(struct bench_sealing *s, const struct sl_group_key *key
     memset(s, 0, sizeof(*s));
     s->memory = aligned_alloc(SL_CACHE_LINE, sl_aead_memory_bytes());
     if (s->memory == NULL || sl_aead_init(&s->aeads[suite], suite, s->memory) != 0) {
-        fprintf(stderr, "starling-bench: no library does %s on this machine\n",
+        fprintf(stderr, "starling-bench: no crypto library supports %s on this host\n",
                 sl_suite_name(suite));
         return -1;
     }

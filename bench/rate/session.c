@@ -106,7 +106,7 @@ int bench_eal_start(const struct bench_eal *eal, char **argv, bool *hugepages)
                 rte_strerror(rte_errno));
         restart_without_hugepages(argv);
     }
-    fprintf(stderr, "starling-bench: DPDK does not start: %s\n", rte_strerror(rte_errno));
+    fprintf(stderr, "starling-bench: cannot initialize DPDK: %s\n", rte_strerror(rte_errno));
     return -1;
 }
 

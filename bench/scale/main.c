@@ -47,8 +47,7 @@ static const struct bench_option options[] = {
      "members that crash at once; default 1"},
     {"duration", BENCH_OPTION_DURATION, &duration_ms, 1000, 3600000, NULL,
      "longest simulated time; default 60s"},
-    {"seed", BENCH_OPTION_NUMBER, &seed, 1, UINT32_MAX, NULL,
-     "start of the random numbers; default 1"},
+    {"seed", BENCH_OPTION_NUMBER, &seed, 1, UINT32_MAX, NULL, "random seed; default 1"},
     {"time-steps", BENCH_OPTION_FLAG, &times_steps, 0, 0, NULL,
      "also measures the CPU time of each step of an engine"},
     {0},
@@ -423,7 +422,7 @@ int main(int argc, char **argv)
     bench_output_guard();
     bench_options_read(argc, argv, options,
                        "usage: starling-scale [OPTION...]\n"
-                       "plays crashes in a large cluster, until 99 % of the deaths are known\n",
+                       "simulates crashes in a large cluster, until 99 % of the deaths are known\n",
                        0);
     const bool is_whole = engine_count == 0;
     engine_count = is_whole ? member_count : engine_count;

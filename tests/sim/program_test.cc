@@ -178,7 +178,8 @@ TEST_F(Program, AScenarioInWhichNobodyRunsIsExitCode2)
 {
     write("nodes 20\nrun 1s\nexpect false_dead == 0\n");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run " + path), 2);
-    EXPECT_EQ(output, path + ": nobody ever runs, expected 'start formed', or 'join' somewhere\n");
+    EXPECT_EQ(output,
+              path + ": no node is ever started, expected 'start formed', or 'join' somewhere\n");
 }
 
 TEST_F(Program, AStartThatNeverJoinedIsNoTimeOfZero)

@@ -23,9 +23,9 @@ TEST(Readings, Refusals)
     EXPECT_EQ(refusal("at 1s set n1 load to 5"), "f:7: '5', expected 'uniform' or 'skewed'");
     EXPECT_EQ(refusal("at 1s ask n1"), "f:7: the line ends, expected a key");
     EXPECT_EQ(refusal("at 1s read n1 load of zone west"),
-              "f:7: 'west' is no zone, expected one of the zones declared above");
+              "f:7: 'west' is not a zone, expected one of the zones declared above");
     EXPECT_EQ(refusal("expect sum_error_p99 <= 5"),
-              "f:7: '5', expected a share such as 1% or 0.5%");
+              "f:7: '5', expected a percentage such as 1% or 0.5%");
 }
 
 TEST(Readings, AChangeOfAllNodesKeysTakesNoFurtherRoom)

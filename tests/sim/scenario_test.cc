@@ -151,7 +151,7 @@ TEST_F(Scenario, AllButSomeNodesAreTheOthers)
         EXPECT_EQ(sim_pick_has(&s->actions[1].who, node), node < 4);
     }
     EXPECT_EQ(refusal("nodes 9\ncrash all but n1-n9"),
-              "f:2: all but all nodes, of which there are none; expected fewer nodes behind 'but'");
+              "f:2: all but all nodes, of which there are none; expected fewer nodes after 'but'");
     EXPECT_NE(refusal("nodes 9\ncrash all but 1%").find("'1%', expected"), std::string::npos);
 }
 
@@ -175,7 +175,7 @@ TEST_F(Scenario, NodesThatWerePickedHaveAName)
     EXPECT_EQ(refusal("nodes 9\nat 5s pick bad n1\nat 4s crash bad"),
               "f:3: 'bad' is picked at 5000 ms, expected a time from then on");
     EXPECT_EQ(refusal("nodes 9\npick n1 n2"),
-              "f:2: a pick named 'n1', which means nodes; expected another name");
+              "f:2: a pick named 'n1', which is a node selector; expected another name");
     EXPECT_EQ(refusal("zone a 9\npick a n2"),
               "f:2: a pick named as zone 'a', expected another name");
     EXPECT_EQ(refusal("nodes 9\npick a n2\npick a n3"),
@@ -235,7 +235,7 @@ TEST_F(Scenario, Expectations)
 
 TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
 {
-    EXPECT_EQ(refusal(""), "f: no node in it, expected 'nodes' or 'zone' somewhere");
+    EXPECT_EQ(refusal(""), "f: no nodes are declared, expected 'nodes' or 'zone' somewhere");
     EXPECT_EQ(refusal("run 5s\ncrash n1"), "f:2: 'crash', expected 'nodes' or 'zone' first");
     EXPECT_EQ(refusal("nodes many"), "f:1: 'many', expected a number of nodes");
     EXPECT_EQ(refusal("nodes 20000"), "f:1: 20000 nodes, expected 1 to 16384 in all");
@@ -244,10 +244,11 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
     EXPECT_EQ(refusal("nodes 3\nrun 6s 7s"), "f:2: '7s', expected the end of the line");
     EXPECT_EQ(refusal("nodes 3\nprofile moon"),
               "f:2: 'moon', expected 'lan', 'wan', 'fast' or 'metered'");
-    EXPECT_EQ(refusal("nodes 3\nset probe_periot 1s"),
-              "f:2: no knob 'probe_periot', expected a key of starlingd's [protocol] or one from "
-              "bench/sim/language/settings.c; did you mean "
-              "'probe_period'?");
+    EXPECT_EQ(
+        refusal("nodes 3\nset probe_periot 1s"),
+        "f:2: unknown setting 'probe_periot', expected a key of starlingd's [protocol] or one from "
+        "bench/sim/language/settings.c; did you mean "
+        "'probe_period'?");
     EXPECT_EQ(refusal("nodes 3\nset probe_tries x"),
               "f:2: probe_tries is 'x', expected a non-negative integer");
     EXPECT_EQ(refusal("nodes 3\nat 5s crash n4"), "f:2: n4 does not exist, expected n1 to n3");
@@ -276,7 +277,7 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
               "f:2: a round trip has no direction, expected 'delay A -> B TIME', which is the time "
               "of that one way");
     EXPECT_EQ(refusal("nodes 3\ndelay 1% 5ms"),
-              "f:2: nodes that are drawn, expected fixed ones, or 'at 0s' first");
+              "f:2: dynamically selected nodes, expected fixed ones, or 'at 0s' first");
     EXPECT_EQ(refusal("nodes 3\npause n1 5s"), "f:2: '5s', expected 'for'");
     EXPECT_EQ(refusal("nodes 3\nexpect dead n1 within 5s"), "f:2: 'within', expected 'at'");
     EXPECT_EQ(refusal("nodes 3\nburst 5%"), "f:2: the line ends, expected 'for'");
@@ -296,7 +297,7 @@ TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
     EXPECT_EQ(refusal("nodes 3\nring n1 to 2000 packets"), "f:2: 2000, expected at most 1024");
     EXPECT_EQ(refusal("nodes 3\nlie n1 loudly"), "f:2: 'loudly', expected 'for'");
     EXPECT_EQ(refusal("nodes 3\nexpect unreachable zone mars at 99% within 5s"),
-              "f:2: 'mars' is no zone, expected one of the zones declared above");
+              "f:2: 'mars' is not a zone, expected one of the zones declared above");
     EXPECT_EQ(refusal("nodes 3\nexpect spread n1 at 99% within six rounds"),
               "f:2: 'six', expected a number of rounds");
     EXPECT_EQ(refusal("nodes 3\nexpect spread crashed at 99% within 5s"),
@@ -324,7 +325,7 @@ TEST_F(Scenario, AKnobOutOfBoundsIsRefusedInItsOwnLine)
     EXPECT_EQ(refusal("nodes 3\nset gossip_fanout 99\nstart formed\nset probe_tries 2\n"),
               "f:2: set gossip_fanout 99: gossip_fanout is 99, must be between 1 and 16");
     EXPECT_EQ(refusal("nodes 3\nset fanout 5"),
-              "f:2: no knob 'fanout', expected a key of starlingd's [protocol] or one from "
+              "f:2: unknown setting 'fanout', expected a key of starlingd's [protocol] or one from "
               "bench/sim/language/settings.c; did you mean "
               "'gossip_fanout'?");
 }
@@ -358,7 +359,7 @@ TEST_F(Scenario, ARecordMayBeForged)
               "f:2: 'gone', expected 'alive', 'suspect', 'dead' or 'left'");
     EXPECT_EQ(refusal("nodes 9\nforge dead of n7"), "f:2: the line ends, expected 'from'");
     EXPECT_EQ(refusal("nodes 9\nremove n7 by n2-n3"),
-              "f:2: several nodes, expected the one whose operator says so");
+              "f:2: several nodes, expected the node that issues the removal");
     EXPECT_EQ(refusal("nodes 9\nremove n7"), "f:2: the line ends, expected 'by'");
     EXPECT_EQ(refusal("nodes 9\nforge dead of n7 from n2-n3"),
               "f:2: several nodes, expected one node or 'stranger'");
@@ -373,9 +374,9 @@ TEST_F(Scenario, RoomForMembersIsWhatIsSet)
 TEST_F(Scenario, NoLineIsSwallowed)
 {
     EXPECT_EQ(refusal("nodes 3"),
-              "f: nobody ever runs, expected 'start formed', or 'join' somewhere");
+              "f: no node is ever started, expected 'start formed', or 'join' somewhere");
     EXPECT_EQ(refusal("nodes 3\nstart empty\nrestart crashed\n"),
-              "f: nobody ever runs, expected 'start formed', or 'join' somewhere");
+              "f: no node is ever started, expected 'start formed', or 'join' somewhere");
     EXPECT_EQ(refusal("nodes 5\nnodes 5"),
               "f:2: 'nodes' a second time (first in line 1), expected it once");
     EXPECT_EQ(refusal("zone a 5\nzone a 5"),
@@ -391,7 +392,7 @@ TEST_F(Scenario, NoLineIsSwallowed)
     EXPECT_EQ(refusal("nodes 5\nstart empty\nat 30s join n1-n5 over 31s"),
               "f:3: 'join' at 61000 ms, but the run ends at 60000 ms; expected a longer 'run'");
     EXPECT_EQ(refusal("nodes 5\nat 9s every 1s until 5s crash n1"),
-              "f:2: until a time before the first, expected a later one");
+              "f:2: 'until' is before the start time, expected a later one");
 }
 
 TEST_F(Scenario, AZonesNameMeansNothingElse)
@@ -399,8 +400,8 @@ TEST_F(Scenario, AZonesNameMeansNothingElse)
     for (const char *name : {"n7", "n1-n3", "all", "crashed", "5", "1%", "->"})
         EXPECT_EQ(refusal(std::string("zone ") + name + " 5"),
                   std::string("f:1: a zone named '") + name +
-                      "', which means nodes; expected another name");
-    EXPECT_EQ(refusal("zone \xff 5"), "f:1: a zone's name that peers refuse, expected UTF-8 "
+                      "', which is a node selector; expected another name");
+    EXPECT_EQ(refusal("zone \xff 5"), "f:1: invalid zone name, expected UTF-8 "
                                       "without control characters");
     EXPECT_EQ(refusal("zone left 5\ncrash \x1b[31m").find('\x1b'), std::string::npos);
 }
@@ -452,7 +453,7 @@ TEST_F(Scenario, TwoNodesMayHaveOneName)
     EXPECT_EQ(refusal("nodes 9\nname n9 as n3\nname n8 as n3"),
               "f:3: a node that shares a name already, expected two others");
     EXPECT_EQ(refusal("nodes 9\nname n8-n9 as n3"),
-              "f:2: several nodes, expected the one that has another's name");
+              "f:2: several nodes, expected the node to rename");
 }
 
 TEST_F(Scenario, AMissingFileIsNamed)

@@ -56,7 +56,7 @@ TEST_F(StateLanguage, Refusals)
     EXPECT_EQ(refusal("at 1s set n1"),
               "f:6: the line ends, expected a key, such as load, or load*100 for load0 to load99");
     EXPECT_EQ(refusal("at 1s set n1 load*0"),
-              "f:6: 'load*0', expected a number of keys behind '*', at most 8388608");
+              "f:6: 'load*0', expected a number of keys after '*', at most 8388608");
     EXPECT_EQ(refusal("at 1s set n1 load of 2000 bytes"), "f:6: 2000, expected at most 1024");
     EXPECT_EQ(refusal("expect states equal at 50% within 1s"),
               "f:6: equal states at half of the nodes or fewer, expected more");

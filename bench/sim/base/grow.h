@@ -10,7 +10,7 @@
 static inline void *sim_allocated(void *memory)
 {
     if (memory == NULL)
-        errx(1, "out of memory for what is watched: a shorter run would do");
+        errx(1, "out of memory while recording observations; use a shorter run");
     return memory;
 }
 

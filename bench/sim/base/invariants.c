@@ -56,7 +56,7 @@ bool sim_check_believed(struct sim_invariants *v, const struct sim_change *c)
         return true;
     return record_violation(v, SIM_RULE_RESURRECTION, c->at_ns,
                             "n%u holds n%u alive (word %016" PRIx64
-                            ") and could have known better for %" PRIu64 " ms",
+                            ") although it has been gone for %" PRIu64 " ms",
                             c->viewer + 1, c->member + 1, c->word, c->gone_ns / 1000000);
 }
 
@@ -108,8 +108,9 @@ bool sim_check_queue(struct sim_invariants *v, uint64_t at_ns, uint32_t node, ui
 {
     if (waiting <= capacity)
         return true;
-    return record_violation(v, SIM_RULE_QUEUES, at_ns, "n%u: %" PRIu64 " in room for %" PRIu64,
-                            node + 1, waiting, capacity);
+    return record_violation(v, SIM_RULE_QUEUES, at_ns,
+                            "n%u: %" PRIu64 " entries, capacity %" PRIu64, node + 1, waiting,
+                            capacity);
 }
 
 /*
@@ -236,7 +237,7 @@ bool sim_check_heard(struct sim_invariants *v, const struct sim_lasting *deafnes
 bool sim_check_silence(struct sim_invariants *v, const struct sim_lasting *silence)
 {
     return silence->lasted_ns >= silence->bound_ns ||
-           record_timing_violation(v, SIM_RULE_SESSION_HASTY, silence, "is down by a silence of");
+           record_timing_violation(v, SIM_RULE_SESSION_HASTY, silence, "timed out too early on");
 }
 
 bool sim_check_pause(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t other)

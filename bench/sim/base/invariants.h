@@ -12,21 +12,21 @@ __BEGIN_DECLS
 
 /* X(name, description) */
 #define SIM_RULES(X)                                                                       \
-    X(MONOTONE, "a word that a viewer holds never falls")                                  \
+    X(MONOTONE, "a stored state word never decreases")                                     \
     X(INCARNATION, "only a member raises its own incarnation")                             \
-    X(RESURRECTION, "nobody long gone is held alive")                                      \
-    X(REFUTES, "a running node answers an accusation at once")                             \
+    X(RESURRECTION, "a member that is long gone is not considered alive")                  \
+    X(REFUTES, "a running node refutes an accusation immediately")                         \
     X(WORK, "a step does a bounded amount of work")                                        \
-    X(QUEUES, "no queue grows beyond its room")                                            \
-    X(BYTE_CAP, "no node sends and takes more than its cap allows")                        \
-    X(DOWN_CAP, "no node that is down gets more than its cap in any 1 s")                  \
-    X(REPAIR_ENDS, "a session that repairs ends")                                          \
-    X(REPAIR_SHRINKS, "a session that repairs leaves less that differs")                   \
+    X(QUEUES, "no queue exceeds its capacity")                                             \
+    X(BYTE_CAP, "no node exceeds its bandwidth limit")                                     \
+    X(DOWN_CAP, "traffic to a stopped node stays within its bandwidth limit")              \
+    X(REPAIR_ENDS, "every anti-entropy session terminates")                                \
+    X(REPAIR_SHRINKS, "an anti-entropy session reduces the difference between views")      \
     X(DIGEST, "equal view hashes mean equal views, and the hash is that of the view")      \
-    X(STATE_FALLS, "the version of a key that a viewer holds never falls")                 \
-    X(STATE_WRITTEN, "nobody holds a version that its owner never wrote")                  \
+    X(STATE_FALLS, "the stored version of a key never decreases")                          \
+    X(STATE_WRITTEN, "every stored version was written by its originator")                 \
     X(STATE_RETURNS, "a deleted key never returns")                                        \
-    X(STATE_STAYS, "a key that has not ended never vanishes")                              \
+    X(STATE_STAYS, "a live key never disappears")                                          \
     X(EXPIRES_EARLY, "no key expires before its TTL has elapsed")                          \
     X(EXPIRED_RETURNS, "an expired key does not spread")                                   \
     X(ONE_CLUSTER, "nodes that can reach each other merge in time")                        \
@@ -35,18 +35,18 @@ __BEGIN_DECLS
     X(UP_IS_WHOLE, "a member is up only with its tags")                                    \
     X(UP_AGAIN, "a member that is held alive is up soon after the last fault")             \
     X(UP_BY_EVENTS, "the events `up` and `down` give the list of the members that are up") \
-    X(STAYS_AWAY, "no node gives traffic to a member that is known not to serve")          \
+    X(STAYS_AWAY, "a member that is known to be out of service is not reported up")        \
     X(EXEMPT, "no joiner accuses a member that is known to be in maintenance")             \
     X(CRASH_LEARNED, "a node that has joined learns of a crash soon after the others")     \
-    X(EVENT_ARRIVES, "a node reports each event that was accepted, or refuses it audibly") \
-    X(EVENT_TWICE, "a node reports a user's event once at most")                           \
-    X(SESSION_DEAF, "no BFD session is up that received nothing for its detection time")   \
-    X(SESSION_HASTY, "no BFD session is down before a detection time of silence")          \
+    X(EVENT_ARRIVES, "a node reports each accepted event, or counts it as dropped")        \
+    X(EVENT_TWICE, "a node reports a user event at most once")                             \
+    X(SESSION_DEAF, "a BFD session goes down when its detection time expires")             \
+    X(SESSION_HASTY, "a BFD session does not time out before its detection time")          \
     X(SESSION_PAUSE, "no BFD session goes down in a pause that its timers allow")          \
-    X(SESSION_SPLIT, "a BFD session goes down if, and only if, its other side is")         \
+    X(SESSION_SPLIT, "a BFD session follows the state that its peer signals")              \
     X(SESSION_RETURNS, "a BFD session is up soon after its last fault")                    \
     X(BACK_OFF, "each flap of a fast neighbor lasts longer than the one before")           \
-    X(ONE_OWNER, "no two nodes serve a group that prefers one owner")
+    X(ONE_OWNER, "a group that requires a quorum never has two owners")
 
 enum sim_rule {
 #define SIM_RULE_ENUM(name, text) SIM_RULE_##name,

@@ -31,7 +31,7 @@ static void add_slab(struct sim_wheel *wheel)
     void **slabs = realloc(wheel->slabs, (wheel->slab_count + 1) * sizeof(*slabs));
     struct sim_chunk *slab = aligned_alloc(64, PER_SLAB * sizeof(*slab));
     if (slabs == NULL || slab == NULL)
-        errx(1, "out of memory for what is to happen: fewer nodes would do");
+        errx(1, "out of memory for timers; use fewer nodes");
     wheel->slabs = slabs;
     wheel->slabs[wheel->slab_count++] = slab;
     for (uint32_t i = 0; i < PER_SLAB; i++) {

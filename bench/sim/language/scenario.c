@@ -27,16 +27,15 @@ static bool has_shared_name(const struct sim_scenario *s, uint32_t node)
 static bool parse_name(struct sim_words *w, struct sim_scenario *s)
 {
     struct sim_shared_name shared = {.line = w->line};
-    if (!sim_take_node(w, s, "the one that has another's name", &shared.node) ||
-        !sim_take_keyword(w, "as") ||
-        !sim_take_node(w, s, "the one whose name it is", &shared.first))
+    if (!sim_take_node(w, s, "the node to rename", &shared.node) || !sim_take_keyword(w, "as") ||
+        !sim_take_node(w, s, "the node whose name to use", &shared.first))
         return false;
     if (shared.node == shared.first)
         return sim_refuse(w, "n%u as itself, expected another node", shared.node + 1);
     if (has_shared_name(s, shared.node) || has_shared_name(s, shared.first))
         return sim_refuse(w, "a node that shares a name already, expected two others");
     if (s->shared_count == SIM_SHARED_MAX)
-        return sim_refuse(w, "one shared name more, expected at most %d", SIM_SHARED_MAX);
+        return sim_refuse(w, "too many shared names, expected at most %d", SIM_SHARED_MAX);
     s->shared[s->shared_count++] = shared;
     s->changes_identities = true;
     return true;
@@ -79,14 +78,15 @@ static bool check_zone_name(struct sim_words *w, const struct sim_scenario *s, c
     if (strlen(name) > SL_ZONE_BYTES_MAX)
         return sim_refuse(w, "'%s', expected a name of at most %d bytes", name, SL_ZONE_BYTES_MAX);
     if (!sl_identity_is_valid(&identity))
-        return sim_refuse(w, "a zone's name that peers refuse, expected UTF-8 without control "
+        return sim_refuse(w, "invalid zone name, expected UTF-8 without control "
                              "characters");
     for (uint32_t i = 0; i < s->zone_count; i++) {
         if (strcmp(s->zones[i].name, name) == 0)
             return sim_refuse(w, "zone '%s' a second time, expected each zone once", name);
     }
     return !sim_word_is_nodes(name) ||
-           sim_refuse(w, "a zone named '%s', which means nodes; expected another name", name);
+           sim_refuse(w, "a zone named '%s', which is a node selector; expected another name",
+                      name);
 }
 
 static bool add_zone(struct sim_words *w, struct sim_scenario *s, const char *name)
@@ -95,7 +95,7 @@ static bool add_zone(struct sim_words *w, struct sim_scenario *s, const char *na
     if (!sim_take_number(w, "a number of nodes", &count))
         return false;
     if (s->zone_count == SIM_ZONES_MAX)
-        return sim_refuse(w, "one zone more, expected at most %d", SIM_ZONES_MAX);
+        return sim_refuse(w, "too many zones, expected at most %d", SIM_ZONES_MAX);
     if (count == 0 || s->node_count + count > SIM_NODES_MAX)
         return sim_refuse(w, "%llu nodes, expected 1 to %d in all", (unsigned long long)count,
                           SIM_NODES_MAX);
@@ -331,9 +331,10 @@ static bool validate_scenario(struct sim_words *w, struct sim_scenario *s)
 {
     w->line = 0;
     if (s->node_count == 0)
-        return sim_refuse(w, "no node in it, expected 'nodes' or 'zone' somewhere");
+        return sim_refuse(w, "no nodes are declared, expected 'nodes' or 'zone' somewhere");
     if (!starts_any_node(s))
-        return sim_refuse(w, "nobody ever runs, expected 'start formed', or 'join' somewhere");
+        return sim_refuse(w,
+                          "no node is ever started, expected 'start formed', or 'join' somewhere");
     if (s->seeds.count == 0)
         s->seeds = sim_pick_range(0, s->node_count < 3 ? s->node_count - 1 : 2);
     for (uint32_t i = 0; i < s->action_count; i++) {
@@ -386,7 +387,8 @@ int sim_scenario_read(struct sim_scenario *s, const char *path, char *errbuf, si
     if (error == 0 && getc(file) != EOF)
         error = -EFBIG;
     if (error == 0 && strlen(text) != length) {
-        snprintf(errbuf, errbuf_size, "%s: a byte of 0 in it, expected a scenario file", path);
+        snprintf(errbuf, errbuf_size, "%s: file contains a NUL byte, expected a scenario file",
+                 path);
         error = -EINVAL;
     } else if (error != 0) {
         snprintf(errbuf, errbuf_size, "%s: %s; expected a scenario file", path, strerror(-error));

@@ -81,7 +81,7 @@ static bool parse_plug(struct sim_words *w, struct sim_scenario *s, struct sim_a
     if (!parse_block(w, s, a))
         return false;
     return (!a->one_way && a->b.kind == SIM_PICK_ALL) ||
-           sim_refuse(w, "two sides, expected the nodes whose cable it is");
+           sim_refuse(w, "two sides, expected one set of nodes");
 }
 
 /* ---- forged records and removals ---- */
@@ -112,7 +112,7 @@ static bool parse_sender(struct sim_words *w, const struct sim_scenario *s, stru
 static bool parse_remove(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "by") &&
-           sim_take_node(w, s, "the one whose operator says so", &a->from);
+           sim_take_node(w, s, "the node that issues the removal", &a->from);
 }
 
 static bool parse_forge(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
@@ -175,7 +175,7 @@ static bool parse_key(struct sim_words *w, struct sim_action *a)
     bool is_list = key[length] == '*';
     if (is_list && (!sim_word_digits(key + length + 1, &keys, &rest) || *rest != '\0' ||
                     keys == 0 || keys > SL_KEYS_MAX))
-        return sim_refuse(w, "'%s', expected a number of keys behind '*', at most %u", key,
+        return sim_refuse(w, "'%s', expected a number of keys after '*', at most %u", key,
                           SL_KEYS_MAX);
     if (length == 0 || length + 8 > SL_KEY_BYTES_MAX) /* a number has 8 digits at most */
         return sim_refuse(w, "'%s', expected a key of at most %d bytes", key, SL_KEY_BYTES_MAX - 8);
@@ -328,7 +328,7 @@ static bool parse_failover_action(struct sim_words *w, struct sim_scenario *s, s
 static bool require_authority(struct sim_words *w, const struct sim_scenario *s)
 {
     return s->decides_policies ||
-           sim_refuse(w, "nobody decides this; expected a line 'authority' before");
+           sim_refuse(w, "this action needs an authority; expected a line 'authority' before");
 }
 
 static bool parse_decision(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
@@ -387,7 +387,8 @@ static bool parse_pick(struct sim_words *w, struct sim_scenario *s, struct sim_a
     if (strlen(name) >= SIM_NAME_BYTES)
         return sim_refuse(w, "'%s', expected a name of at most %d bytes", name, SIM_NAME_BYTES - 1);
     if (sim_word_is_nodes(name))
-        return sim_refuse(w, "a pick named '%s', which means nodes; expected another name", name);
+        return sim_refuse(w, "a pick named '%s', which is a node selector; expected another name",
+                          name);
     for (uint32_t i = 0; i < s->zone_count; i++) {
         if (strcmp(s->zones[i].name, name) == 0)
             return sim_refuse(w, "a pick named as zone '%s', expected another name", name);
@@ -397,7 +398,7 @@ static bool parse_pick(struct sim_words *w, struct sim_scenario *s, struct sim_a
             return sim_refuse(w, "a pick named '%s' a second time, expected another name", name);
     }
     if (s->name_count == SIM_NAMES_MAX)
-        return sim_refuse(w, "one pick more, expected at most %d", SIM_NAMES_MAX);
+        return sim_refuse(w, "too many picks, expected at most %d", SIM_NAMES_MAX);
     if (!sim_take_who(w, s, &a->who))
         return false;
     a->number = s->name_count;
@@ -454,7 +455,7 @@ static bool parse_ring(struct sim_words *w, struct sim_scenario *s, struct sim_a
 static bool require_sealed(struct sim_words *w, const struct sim_scenario *s, const char *what)
 {
     return s->is_sealed ||
-           sim_refuse(w, "%s, but frames are in the clear; expected a line 'sealed' before", what);
+           sim_refuse(w, "%s, but encryption is off; expected a line 'sealed' before", what);
 }
 
 static bool parse_rewind(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
@@ -597,13 +598,13 @@ static bool parse_schedule(struct sim_words *w, struct sim_action *a)
     if (!sim_take_duration(w, &a->until_ns))
         return false;
     return a->until_ns >= a->at_ns ||
-           sim_refuse(w, "until a time before the first, expected a later one");
+           sim_refuse(w, "'until' is before the start time, expected a later one");
 }
 
 static bool add_action(struct sim_words *w, struct sim_scenario *s, const struct sim_action *a)
 {
     if (s->action_count == SIM_ACTIONS_MAX)
-        return sim_refuse(w, "one action more, expected at most %d", SIM_ACTIONS_MAX);
+        return sim_refuse(w, "too many actions, expected at most %d", SIM_ACTIONS_MAX);
     s->actions[s->action_count++] = *a;
     return true;
 }
@@ -613,9 +614,9 @@ static bool add_path(struct sim_words *w, struct sim_scenario *s, const struct s
 {
     bool fixed = a->a.kind <= SIM_PICK_RANGES && a->b.kind <= SIM_PICK_RANGES;
     if (!fixed)
-        return sim_refuse(w, "nodes that are drawn, expected fixed ones, or 'at 0s' first");
+        return sim_refuse(w, "dynamically selected nodes, expected fixed ones, or 'at 0s' first");
     if (s->path_count == SIM_PATHS_MAX)
-        return sim_refuse(w, "one delay more, expected at most %d", SIM_PATHS_MAX);
+        return sim_refuse(w, "too many delays, expected at most %d", SIM_PATHS_MAX);
     s->paths[s->path_count++] = *a;
     return true;
 }

@@ -17,7 +17,7 @@ static bool parse_neighbors(struct sim_words *w, const struct sim_scenario *s,
         if (!sim_pick_has(&members, i))
             continue;
         if (config->name_count == SL_FASTPROBE_MAX)
-            return sim_refuse(w, "more neighbors, expected at most %d", SL_FASTPROBE_MAX);
+            return sim_refuse(w, "too many neighbors, expected at most %d", SL_FASTPROBE_MAX);
         snprintf(config->names[config->name_count++], sizeof(config->names[0]), "n%u", i + 1);
     }
     return true;
@@ -40,7 +40,8 @@ static bool parse_multiplier(struct sim_words *w, uint32_t max, uint32_t *multip
 bool sim_parse_fastprobe(struct sim_words *w, struct sim_scenario *s)
 {
     if (s->fastprobe_count == SIM_FASTPROBE_MAX)
-        return sim_refuse(w, "one 'fastprobe' more, expected at most %d", SIM_FASTPROBE_MAX);
+        return sim_refuse(w, "too many 'fastprobe' statements, expected at most %d",
+                          SIM_FASTPROBE_MAX);
     struct sim_fastprobe *fastprobe = &s->fastprobe[s->fastprobe_count++];
     fastprobe->line = w->line;
     return sim_take_range(w, s, &fastprobe->who) && parse_neighbors(w, s, &fastprobe->config) &&
@@ -80,7 +81,7 @@ static bool parse_bfd_timers(struct sim_words *w, struct sim_bfd *bfd)
 bool sim_parse_bfd(struct sim_words *w, struct sim_scenario *s)
 {
     if (s->bfd_count == SIM_BFD_MAX)
-        return sim_refuse(w, "one 'bfd' more, expected at most %d", SIM_BFD_MAX);
+        return sim_refuse(w, "too many 'bfd' statements, expected at most %d", SIM_BFD_MAX);
     struct sim_bfd *bfd = &s->bfd[s->bfd_count++];
     if (!sim_take_range(w, s, &bfd->who) || !sim_take_range(w, s, &bfd->whom))
         return false;
@@ -105,7 +106,7 @@ static uint32_t parse_node_list(struct sim_words *w, const struct sim_scenario *
     for (const struct sim_range *r = selector.ranges; r < selector.ranges + selector.count; r++) {
         for (uint32_t node = r->first; node <= r->last; node++) {
             if (count == max)
-                return sim_refuse(w, "more nodes, expected at most %u", max);
+                return sim_refuse(w, "too many nodes, expected at most %u", max);
             nodes[count++] = node;
         }
     }
@@ -133,7 +134,7 @@ bool sim_parse_voters(struct sim_words *w, struct sim_scenario *s)
 {
     struct sim_owners *o = &s->owners;
     if (o->list_count == SIM_LISTS_MAX)
-        return sim_refuse(w, "one list of witnesses more, expected at most %d", SIM_LISTS_MAX);
+        return sim_refuse(w, "too many voter lists, expected at most %d", SIM_LISTS_MAX);
     struct sl_owner_voters *list = &o->lists[o->list_count];
     uint32_t *nodes = o->witnesses[o->list_count];
     list->version = ++o->list_count;
@@ -157,7 +158,7 @@ static bool add_groups(struct sim_words *w, struct sim_owners *o, const char *na
         *rest != '\0' || count == 0)
         return sim_refuse(w, "'%s', expected a short name such as vip, or vip*90", name);
     if (count > SL_OWNER_GROUPS_MAX - o->group_count)
-        return sim_refuse(w, "more groups, expected at most %d", SL_OWNER_GROUPS_MAX);
+        return sim_refuse(w, "too many groups, expected at most %d", SL_OWNER_GROUPS_MAX);
     for (uint32_t i = 0; i < count; i++, o->group_count++) {
         struct sl_owner_group *added = &o->groups[o->group_count];
         *added = *group;

@@ -124,16 +124,17 @@ bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
     char errbuf[SL_OPTIONS_WHY];
     struct sl_options tried = s->options;
     const char *key = sim_take(w, "a key of starlingd's [protocol], and its value");
-    const char *value = sim_take(w, "the value behind its key");
+    const char *value = sim_take(w, "a value after the key");
     if (key == NULL || value == NULL)
         return false;
     int index = find_option(key);
     if (index < 0) {
         suggest_option(key, errbuf, sizeof(errbuf));
-        return sim_refuse(w,
-                          "no knob '%s', expected a key of starlingd's [protocol] or one from "
-                          "bench/sim/language/settings.c%s",
-                          key, errbuf);
+        return sim_refuse(
+            w,
+            "unknown setting '%s', expected a key of starlingd's [protocol] or one from "
+            "bench/sim/language/settings.c%s",
+            key, errbuf);
     }
     if (sl_option_parse(option_at((uint32_t)index), value, &tried, errbuf, sizeof(errbuf)) != 0)
         return sim_refuse(w, "%s is '%s', %s", key, value, errbuf);
@@ -141,7 +142,7 @@ bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
     if (!parse_for_clause(w, s, key, &selector))
         return false;
     if (s->setting_count == SIM_SETTINGS_MAX)
-        return sim_refuse(w, "one 'set' more, expected at most %d", SIM_SETTINGS_MAX);
+        return sim_refuse(w, "too many 'set' statements, expected at most %d", SIM_SETTINGS_MAX);
     struct sim_setting *setting = &s->settings[s->setting_count++];
     setting->option = (uint32_t)index;
     setting->line = w->line;

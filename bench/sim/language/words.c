@@ -184,7 +184,7 @@ static bool parse_percentage(const char *word, uint32_t *millionths)
 
 bool sim_take_share(struct sim_words *w, uint32_t *millionths)
 {
-    const char *expected = "a share such as 1% or 0.5%";
+    const char *expected = "a percentage such as 1% or 0.5%";
     const char *word = sim_take(w, expected);
     if (word == NULL)
         return false;
@@ -218,7 +218,7 @@ bool sim_take_zone(struct sim_words *w, const struct sim_scenario *s, uint32_t *
     if (word == NULL)
         return false;
     return find_zone(s, word, zone) ||
-           sim_refuse(w, "'%s' is no zone, expected one of the zones declared above", word);
+           sim_refuse(w, "'%s' is not a zone, expected one of the zones declared above", word);
 }
 
 static struct sim_pick zone_nodes(const struct sim_scenario *s, uint32_t zone)
@@ -298,7 +298,7 @@ static bool invert_ranges(struct sim_words *w, const struct sim_scenario *s,
     }
     *selector = all;
     return all.count > 0 || sim_refuse(w, "all but all nodes, of which there are none; expected "
-                                          "fewer nodes behind 'but'");
+                                          "fewer nodes after 'but'");
 }
 
 /* Return true if the word starts a fixed selector. *good reports whether that is valid. */

@@ -26,7 +26,7 @@ static void grow_pool(struct sim_packet_pool *pool)
     void **slabs = realloc(pool->slabs, (pool->slab_count + 1) * sizeof(*slabs));
     uint8_t *slab = aligned_alloc(64, PER_SLAB * each);
     if (slabs == NULL || slab == NULL)
-        errx(1, "out of memory for packets: fewer nodes or less delay would do");
+        errx(1, "out of memory for packets; use fewer nodes or a shorter delay");
     pool->slabs = slabs;
     pool->slabs[pool->slab_count++] = slab;
     for (uint32_t i = 0; i < PER_SLAB; i++) {
@@ -97,7 +97,7 @@ static struct sim_replay_slab *add_slab(struct sim_replay *r)
 {
     struct sim_replay_slab *slab = malloc(sizeof(*slab));
     if (slab == NULL)
-        errx(1, "out of memory for packets to replay: a smaller share would do");
+        errx(1, "out of memory for packets to replay; use a lower replay rate");
     slab->next = NULL;
     slab->read = slab->written = 0;
     if (r->last == NULL)

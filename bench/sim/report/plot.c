@@ -158,7 +158,7 @@ static bool plot_convergence(const struct sim_world *w, const char *dir, const c
     }
     if (count == 0)
         return false;
-    write_title(w, "Who knows, and how soon", title, sizeof(title));
+    write_title(w, "Convergence", title, sizeof(title));
     write_lines(lines, count, title, dir, svg);
     return true;
 }
@@ -216,11 +216,9 @@ static bool plot_detection(const struct sim_world *w, const char *dir, const cha
 
 static const char usage[] =
     "usage: starling-sim plot FILE... [--seed N] [--out DIR]\n"
-    "\n"
-    "  Plays each scenario once and draws NAME-convergence.svg and, if anybody crashed,\n"
-    "  NAME-detection.svg into DIR (the working folder). Needs gnuplot. Exits with 0 if all was "
-    "drawn, 1 if not,\n"
-    "  2 for a bad scenario or wrong usage; whether expectations held is for `run` to say.\n";
+    "\n  Runs each scenario and writes NAME-convergence.svg to DIR, and NAME-detection.svg if any\n"
+    "  node crashed. Requires gnuplot. Does not check expectations. Exits with 0 on success,\n"
+    "  1 if plotting failed, and 2 for an invalid scenario or command line.\n";
 
 #define DIR_BYTES 1024
 
@@ -299,7 +297,7 @@ static void make_svg_path(const struct request *r, const struct sim_world *w, co
     size_t length = strcspn(base, ".");
     int all = snprintf(svg, PATH_MAX, "%s/%.*s-%s.svg", r->out_dir, (int)length, base, what);
     if (all < 0 || all >= PATH_MAX)
-        errx(2, "--out: a path that is too long");
+        errx(2, "--out: path is too long");
 }
 
 /* Print the absolute path of the output file. */

@@ -95,7 +95,7 @@ void sim_swarm_play(const char *text, struct sim_verdict *verdict)
     struct sim_verdict *shared =
         mmap(NULL, sizeof(*shared), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (shared == MAP_FAILED)
-        err(1, "a page for the verdict");
+        err(1, "cannot map shared memory for the result");
     *shared = none;
     fflush(NULL);
     pid_t child = fork();
@@ -120,7 +120,8 @@ void sim_swarm_play(const char *text, struct sim_verdict *verdict)
     if (number == SIGPROF)
         snprintf(verdict->what, sizeof(verdict->what), "it ends within %d s of CPU time", HANGS_S);
     else if (number != 0)
-        snprintf(verdict->what, sizeof(verdict->what), "the program lives: %s", strsignal(number));
+        snprintf(verdict->what, sizeof(verdict->what), "the simulator does not crash: %s",
+                 strsignal(number));
     else
         snprintf(verdict->what, sizeof(verdict->what), "the program runs to its end");
 }
@@ -367,7 +368,7 @@ static void print_detection_times(struct sim_swarm *s, FILE *out)
     if (s->detected_count == 0)
         return;
     fprintf(out,
-            "  a crash is known to all: p50 %" PRIu64 " ms, p99 %" PRIu64 " ms, most %" PRIu64
+            "  a crash is known to all: p50 %" PRIu64 " ms, p99 %" PRIu64 " ms, max %" PRIu64
             " ms\n",
             sim_percentile(s->detected_ns, s->detected_count, 50) / 1000000,
             sim_percentile(s->detected_ns, s->detected_count, 99) / 1000000,
@@ -389,7 +390,7 @@ static void report_text(struct sim_swarm *s, FILE *out)
     uint64_t p50_ns = sim_percentile(s->settled_ns, s->settled_count, 50);
     uint64_t max_ns = sim_percentile(s->settled_ns, s->settled_count, 100);
     fprintf(out,
-            "  views equal after the last fault: p50 %" PRIu64 ".%" PRIu64 " s, most %" PRIu64
+            "  views equal after the last fault: p50 %" PRIu64 ".%" PRIu64 " s, max %" PRIu64
             ".%" PRIu64 " s\n",
             p50_ns / SL_SECOND_NS, p50_ns / 100000000 % 10, max_ns / SL_SECOND_NS,
             max_ns / 100000000 % 10);
@@ -442,19 +443,15 @@ static const char usage[] =
     "usage: starling-sim swarm --duration TIME | --seeds N [--seed N] [--liar KIND | "
     "--operations]\n"
     "                          [--out DIR] [--json]\n"
-    "\n"
-    "  Draws a scenario from each seed: a cluster, its faults, and an end at which everything "
-    "heals\n"
-    "  and all views must agree. Each that fails is written to DIR (here) as a scenario for "
-    "`run`,\n"
-    "  the first of its kind made small. Exits with 0 if all held, 1 if one did not, 2 for wrong\n"
-    "  usage. Ctrl-C ends it with what it has found.\n"
-    "\n"
-    "  With --liar, one of 20 members sends arbitrary packets. signed: members sign, with an\n"
+    "\n  Generates and runs a random scenario for each seed. After the faults end, all views must\n"
+    "  converge. Failing scenarios are saved in DIR, and the first of each kind is minimized.\n"
+    "  Exits with 0 if all passed, 1 if any failed, and 2 for a usage error. Ctrl-C stops the\n"
+    "  search and prints the results.\n"
+    "\n  With --liar, one of 20 members sends arbitrary packets. signed: members sign, with an\n"
     "  authority; key: they have only the cluster key; silent: the scenarios of signed without\n"
     "  the forgeries, to compare times.\n"
-    "\n"
-    "  Each seed has a second scenario of operations: restarts, stalls and operator mistakes in a\n"
+    "\n  Each seed has a second scenario of operations: restarts, stalls and operator mistakes in "
+    "a\n"
     "  small cluster, with a deadline for each recovery.\n";
 
 /* Time limit for minimizing one failure. */
@@ -531,7 +528,7 @@ static void make_case_path(const struct request *r, uint64_t seed, const char *s
     int length =
         snprintf(file, PATH_MAX, "%s/swarm-%" PRIu64 "%s.scenario", r->out_dir, seed, suffix);
     if (length < 0 || length >= PATH_MAX)
-        errx(2, "--out: a path that is too long");
+        errx(2, "--out: path is too long");
 }
 
 /* Prints one line per failure with the command that repeats it, and shrinks the first of each
@@ -563,7 +560,7 @@ static void append_time(uint64_t **times_ns, uint32_t *count, uint64_t time_ns)
         return;
     *times_ns = realloc(*times_ns, (*count + 1) * sizeof(**times_ns));
     if (*times_ns == NULL)
-        err(1, "the seeds' figures");
+        err(1, "cannot allocate memory for statistics");
     (*times_ns)[(*count)++] = time_ns;
 }
 
@@ -582,7 +579,8 @@ static struct sim_verdict run_draft(const struct sim_draft *draft)
     struct sim_verdict verdict;
     char text[SIM_DRAFT_TEXT_BYTES];
     if (!sim_draft_write(draft, text))
-        errx(1, "seed %" PRIu64 " makes no scenario: please report it", draft->seed);
+        errx(1, "seed %" PRIu64 " generates an invalid scenario; please report this bug",
+             draft->seed);
     sim_swarm_play(text, &verdict);
     return verdict;
 }

@@ -34,7 +34,7 @@ static struct sim_flaps *get_flap_state(struct sim_world *w, const struct sim_no
     if (own != NULL && *own == NULL)
         *own = calloc(count, sizeof(**own));
     if (own == NULL || *own == NULL)
-        errx(1, "out of memory for what is said of fast neighbors");
+        errx(1, "out of memory for fast neighbor flap history");
     struct sim_flaps *flaps = &(*own)[member->number];
     if (flaps->life != viewer->life)
         *flaps = (struct sim_flaps){.life = viewer->life};
