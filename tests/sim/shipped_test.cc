@@ -28,8 +28,8 @@ TEST(SimNewcomers, LearnOfACrashAsSoonAsOldMembers)
 
 // One seed of these takes more than 20 s, or 5 GB.
 const std::set<std::string> kSlow = {
-    "crash_wan",     "revoked_cut",  "rounds_push_10000", "rounds_push_pull_10000",
-    "sick_few_edge", "sick_few_lan", "state_cut",         "steady_10000"};
+    "crash_wan",     "revoked_partition", "rounds_push_10000", "rounds_push_pull_10000",
+    "sick_few_fast", "sick_few_lan",      "state_partition",   "steady_10000"};
 
 // The others in long/ are slow, too, or need all their seeds to reach a count.
 const char *const kQuickOfLong[] = {"long/split_busy", "long/state_100_a_second",

@@ -61,8 +61,8 @@ uint32_t sl_suspicion_confirmations(const struct sl_engine *e)
 /*
  * Average cluster-wide rate of fallback probes per suspect. The first few probes produce either a
  * refutation or a DEAD record, which cancels the rest. A higher rate adds load on the suspect; a
- * lower rate delays detection when the accusers have failed (by 11% in the three_liars scenario at
- * a rate of 8).
+ * lower rate delays detection when the accusers have failed (by 11% in the three_adversaries
+ * scenario at a rate of 8).
  */
 #define FALLBACK_PROBES_PER_SEC 20
 /*
