@@ -115,7 +115,7 @@ TEST(SimFaults, ANodeThatIsIsolatedAloneDiesAndComesBack)
                                       "expect views equal at 100% within 20s\n",
                1);
     EXPECT_TRUE(run.holds());
-    EXPECT_GE(run.metric(SIM_METRIC_cut_dead), 59u);
+    EXPECT_GE(run.metric(SIM_METRIC_partition_dead), 59u);
     EXPECT_EQ(run.world.watch.news[SIM_NEWS_UNREACHABLE].count, 0u) << "it is no zone";
 }
 

@@ -26,7 +26,7 @@ TEST(SimOwner, AllFaultsTogetherMakeNoSecondOwner)
     std::ifstream file(SL_SCENARIOS "/owner_chaos.scenario");
     std::string text((std::istreambuf_iterator<char>(file)), {});
     Played p(std::regex_replace(text, std::regex("\nrun \\w+"), "\nrun 30s"), 1);
-    EXPECT_GT(p.metric(SIM_METRIC_take_overs), 200u);
+    EXPECT_GT(p.metric(SIM_METRIC_failovers), 200u);
     EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
 }
 
@@ -37,7 +37,7 @@ TEST(SimOwner, ACandidateWithoutAnswersDoesNotTryEachGroupAgainAndAgain)
              "at 1s crash n4\nat 6s unfit n1-n2\nat 12400ms pause n3 for 3s\nat 12400ms fit n2\n",
              1);
     EXPECT_LT(p.metric(SIM_METRIC_bytes_to_down_1s), 10000u);
-    EXPECT_EQ(p.metric(SIM_METRIC_take_overs), 20u);
+    EXPECT_EQ(p.metric(SIM_METRIC_failovers), 20u);
 }
 
 // Its tries of the groups are many ASKs in a short time, which must not lengthen the next wait.
@@ -55,14 +55,14 @@ TEST(SimOwner, AGroupThatPrefersAnyOwnerIsTakenLongAfterTheLastAnswer)
     Played p(kNodes + "group vip n4-n5 any\nrun 14s\nat 5s unfit n4-n5\nat 6s crash n1-n3\n"
                       "at 12s fit n5\n",
              1);
-    EXPECT_EQ(p.metric(SIM_METRIC_take_overs), 1u);
+    EXPECT_EQ(p.metric(SIM_METRIC_failovers), 1u);
 }
 
 // The next ASK leaves after a quarter of the promise, so the latest one never has its answers.
 TEST(SimOwner, ACandidateFarFromTheVotersTakesGroups)
 {
     Played p(kNodes + "rtt 400ms\ngroup a*20 n4-n5\nrun 15s\nat 10s crash n4\n", 1);
-    EXPECT_EQ(p.metric(SIM_METRIC_take_overs), 20u);
+    EXPECT_EQ(p.metric(SIM_METRIC_failovers), 20u);
     EXPECT_EQ(p.metric(SIM_METRIC_groups_unserved), 0u);
     EXPECT_EQ(p.metric(SIM_METRIC_leases_expired), 0u);
 }
@@ -75,7 +75,7 @@ TEST(SimOwner, AStoppedClockMakesTwoOwnersForOneLeaseAtMost)
     EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
     Played paused(kNodes + "group vip n4-n5\nrun 10s\nat 6s pause owners for 2s\n", 1);
     EXPECT_EQ(paused.metric(SIM_METRIC_two_owners_max), 0u);
-    EXPECT_EQ(paused.metric(SIM_METRIC_take_overs), 1u);
+    EXPECT_EQ(paused.metric(SIM_METRIC_failovers), 1u);
 }
 
 TEST(SimOwner, NinetyGroupsCostLittleMoreThanOneAndOtherMembersNothing)
@@ -95,7 +95,7 @@ TEST(SimOwner, MoreHoldersThanAGrantNamesStillLetEachGroupFailOver)
     for (int i = 4; i < 24; i++)
         text += "group g" + std::to_string(i) + " n" + std::to_string(i) + ",n24\n";
     Played p(text, 1);
-    EXPECT_EQ(p.metric(SIM_METRIC_take_overs), 1u);
+    EXPECT_EQ(p.metric(SIM_METRIC_failovers), 1u);
     EXPECT_LE(p.metric(SIM_METRIC_owner_gap_max), 1050 * kMs);
     EXPECT_EQ(p.metric(SIM_METRIC_groups_unserved), 0u);
 }
@@ -105,7 +105,7 @@ TEST(SimOwner, AThirdVoteFarAwayIsEnough)
     Played p("nodes 3\nstart formed\nrtt n3 120ms\nvoters n1-n3\ngroup vip n1-n2\n"
              "run 12s\nat 6s crash n1\n",
              1);
-    EXPECT_EQ(p.metric(SIM_METRIC_take_overs), 1u);
+    EXPECT_EQ(p.metric(SIM_METRIC_failovers), 1u);
     EXPECT_LE(p.metric(SIM_METRIC_owner_gap_max), 1500 * kMs);
     EXPECT_EQ(p.metric(SIM_METRIC_leases_expired), 0u);
 }

@@ -79,7 +79,7 @@ TEST(SimPlanes, AnOwnerKeepsItsLeaseWhenEitherPlaneFails)
              "n4,n5\nrun 12s\n"
              "at 5s block a\nat 8s unblock a\nat 8s block b\n",
              1);
-    EXPECT_EQ(p.metric(SIM_METRIC_leases_expired) + p.metric(SIM_METRIC_take_overs), 0u);
+    EXPECT_EQ(p.metric(SIM_METRIC_leases_expired) + p.metric(SIM_METRIC_failovers), 0u);
     EXPECT_EQ(p.metric(SIM_METRIC_groups_at_best), 1u);
 }
 

@@ -12,7 +12,7 @@ const char *const kMissed = "nodes 80\nprofile lan\nstart formed\nrun 30s\nat 1s
 TEST(SimRepairs, SessionsOfAQuietClusterAreFollowedAndDoRepair)
 {
     Played run(kMissed, 1);
-    EXPECT_GT(run.metric(SIM_METRIC_repairs_judged), 0u);
+    EXPECT_GT(run.metric(SIM_METRIC_repairs_checked), 0u);
     EXPECT_GT(run.metric(SIM_METRIC_syncs_updates_received), 0u);
     EXPECT_EQ(run.metric(SIM_METRIC_views_wrong), 0u);
     EXPECT_EQ(sim_invariants_broken(&run.world.invariants), 0u);
@@ -44,7 +44,7 @@ TEST(SimRepairs, WhatACutKeepsChangingIsNotInVain)
     for (uint64_t seed : {2, 3}) {
         Played run("nodes 50\nprofile lan\nstart formed\nrun 120s\nat 5s cut n50 n2-n49\n", seed);
         EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u) << seed;
-        EXPECT_GT(run.metric(SIM_METRIC_repairs_judged), 0u);
+        EXPECT_GT(run.metric(SIM_METRIC_repairs_checked), 0u);
     }
 }
 

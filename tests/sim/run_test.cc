@@ -168,7 +168,7 @@ TEST(SimRun, UpdatesAreSeenToSpread)
     uint64_t measured;
     EXPECT_TRUE(sim_world_judge(&run.world, &run.scenario->expects[0], &measured));
     EXPECT_GT(measured, 0u);
-    EXPECT_LE(measured, run.metric(SIM_METRIC_spread_p99));
+    EXPECT_LE(measured, run.metric(SIM_METRIC_update_p99));
     EXPECT_TRUE(sim_world_judge(&run.world, &run.scenario->expects[1], &measured));
     EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[2], &measured));
     EXPECT_EQ(run.world.watch.news[SIM_NEWS_UPDATE].count, 6u);
@@ -222,7 +222,7 @@ TEST(SimRun, ADeathByACutStaysTheCutsHoweverLateItIsHeard)
                        "at 10021ms crash 2 nodes\nat 11565ms heal d a\nexpect false_dead == 0\n",
                1280);
     EXPECT_TRUE(run.holds());
-    EXPECT_GT(run.metric(SIM_METRIC_cut_dead), 0u);
+    EXPECT_GT(run.metric(SIM_METRIC_partition_dead), 0u);
 }
 
 TEST(SimRun, ADeathIsJudgedByThoseThatHeldItsMemberAlive)

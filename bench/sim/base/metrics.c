@@ -38,8 +38,8 @@ bool sim_metric_is_of_deaths(enum sim_metric metric)
     case SIM_METRIC_dead_seen:
     case SIM_METRIC_false_dead:
     case SIM_METRIC_false_declared:
-    case SIM_METRIC_cut_dead:
-    case SIM_METRIC_lied_dead:
+    case SIM_METRIC_partition_dead:
+    case SIM_METRIC_forged_dead:
         return true;
     default:
         return false;
@@ -68,7 +68,7 @@ bool sim_metric_is_live(enum sim_metric metric)
     case SIM_METRIC_neighbors_false_down:
     case SIM_METRIC_neighbors_degraded:
     case SIM_METRIC_sessions_false_down:
-    case SIM_METRIC_take_overs:
+    case SIM_METRIC_failovers:
     case SIM_METRIC_events_twice:
     case SIM_METRIC_bytes_per_node_1s:
     case SIM_METRIC_bytes_to_down_1s:

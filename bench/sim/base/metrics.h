@@ -19,8 +19,8 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(dead_seen, COUNT, "DEAD events on all nodes")                                            \
     X(false_dead, COUNT, "DEAD events for healthy, reachable members")                         \
     X(false_declared, COUNT, "false deaths that the viewer declared itself")                   \
-    X(cut_dead, COUNT, "DEAD events for running members, caused by a partition")               \
-    X(lied_dead, COUNT, "DEAD events for running members, caused by an adversary")             \
+    X(partition_dead, COUNT, "DEAD events for running members, caused by a partition")         \
+    X(forged_dead, COUNT, "DEAD events for running members, caused by an adversary")           \
     X(forgeries_sent, COUNT, "arbitrary packets sent by adversaries")                          \
     X(removed_seen, COUNT, "times that a viewer saw a member removed")                         \
     X(removed_living, COUNT, "removals of running members that were considered alive")         \
@@ -36,7 +36,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(syncs, COUNT, "anti-entropy sessions, including joins")                                  \
     X(syncs_failed, COUNT, "sessions that timed out or were incomplete")                       \
     X(syncs_updates_received, COUNT, "view changes learned through anti-entropy")              \
-    X(repairs_judged, COUNT, "anti-entropy sessions whose result was checked")                 \
+    X(repairs_checked, COUNT, "anti-entropy sessions whose result was checked")                \
     X(sync_bytes, BYTES, "anti-entropy bytes sent")                                            \
     X(refused, COUNT, "rumors and suspicions dropped because a table was full")                \
     X(seal_refused, COUNT, "packets that were unencrypted or failed authentication")           \
@@ -49,12 +49,12 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(detect_p99, NS, "crash to DEAD at 99% of the viewers")                                   \
     X(detect_max, NS, "crash to DEAD at 99% of the viewers")                                   \
     X(detect_first_p50, NS, "crash to DEAD at the first viewer")                               \
-    X(spread_p50, NS, "time for an update to reach 99% of the viewers")                        \
-    X(spread_p99, NS, "time for an update to reach 99% of the viewers")                        \
-    X(spread_max, NS, "time for an update to reach 99% of the viewers")                        \
-    X(spread_all_p50, NS, "time for an update to reach all viewers")                           \
-    X(spread_all_p99, NS, "time for an update to reach all viewers")                           \
-    X(spread_all_max, NS, "time for an update to reach all viewers")                           \
+    X(update_p50, NS, "time for an update to reach 99% of the viewers")                        \
+    X(update_p99, NS, "time for an update to reach 99% of the viewers")                        \
+    X(update_max, NS, "time for an update to reach 99% of the viewers")                        \
+    X(update_all_p50, NS, "time for an update to reach all viewers")                           \
+    X(update_all_p99, NS, "time for an update to reach all viewers")                           \
+    X(update_all_max, NS, "time for an update to reach all viewers")                           \
     X(join_p50, NS, "time from start to a completed join")                                     \
     X(join_max, NS, "time from start to a completed join")                                     \
     X(state_written, COUNT, "kv writes and deletions")                                         \
@@ -111,9 +111,9 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(session_down_max, NS, "a fault of path or node until a side is down")                    \
     X(session_up_p50, NS, "end of the fault until the side is up again")                       \
     X(session_up_max, NS, "end of the fault until the side is up again")                       \
-    X(take_overs, COUNT, "failovers to another candidate")                                     \
+    X(failovers, COUNT, "failovers to another candidate")                                      \
     X(leases_expired, COUNT, "times that an owner stopped because it could not renew")         \
-    X(lists_taken, COUNT, "voter list changes accepted")                                       \
+    X(voter_changes, COUNT, "voter list changes accepted")                                     \
     X(owner_gap_p50, NS, "time without an owner during a failover")                            \
     X(owner_gap_p99, NS, "time without an owner during a failover")                            \
     X(owner_gap_max, NS, "time without an owner during a failover")                            \
@@ -146,8 +146,8 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(dead_seen)             \
     X(false_dead)            \
     X(false_declared)        \
-    X(cut_dead)              \
-    X(lied_dead)             \
+    X(partition_dead)        \
+    X(forged_dead)           \
     X(forgeries_sent)        \
     X(removed_seen)          \
     X(removed_living)        \
@@ -165,7 +165,7 @@ enum sim_unit { SIM_UNIT_COUNT, SIM_UNIT_BYTES, SIM_UNIT_NS, SIM_UNIT_SHARE /* m
     X(neighbors_false_down)  \
     X(neighbors_degraded)    \
     X(sessions_false_down)   \
-    X(take_overs)            \
+    X(failovers)             \
     X(leases_expired)        \
     X(events_sent)           \
     X(events_missed)         \

@@ -140,7 +140,7 @@ void sim_world_finish(struct sim_world *w)
     set_metric(w, SIM_METRIC_event_age_p50, sim_event_percentile(w, 50));
     set_metric(w, SIM_METRIC_event_age_p99, sim_event_percentile(w, 99));
     set_metric(w, SIM_METRIC_events_missed, sim_events_missed(w));
-    set_metric(w, SIM_METRIC_repairs_judged, w->repairs.judged);
+    set_metric(w, SIM_METRIC_repairs_checked, w->repairs.judged);
     set_metric(w, SIM_METRIC_views_wrong, w->up_count - sim_views_right(w));
     set_metric(w, SIM_METRIC_misdirected, sim_nodes_misdirected(w));
     set_metric(w, SIM_METRIC_nodes_up, w->up_count);
@@ -149,15 +149,15 @@ void sim_world_finish(struct sim_world *w)
     set_metric(w, SIM_METRIC_detect_p99, incident_percentile(w, SIM_NEWS_CRASH, &all, 990000, 99));
     set_metric(w, SIM_METRIC_detect_max, incident_percentile(w, SIM_NEWS_CRASH, &all, 990000, 100));
     set_metric(w, SIM_METRIC_detect_first_p50, incident_percentile(w, SIM_NEWS_CRASH, &all, 1, 50));
-    set_metric(w, SIM_METRIC_spread_p50, incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 50));
-    set_metric(w, SIM_METRIC_spread_p99, incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 99));
-    set_metric(w, SIM_METRIC_spread_max,
+    set_metric(w, SIM_METRIC_update_p50, incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 50));
+    set_metric(w, SIM_METRIC_update_p99, incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 99));
+    set_metric(w, SIM_METRIC_update_max,
                incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 100));
-    set_metric(w, SIM_METRIC_spread_all_p50,
+    set_metric(w, SIM_METRIC_update_all_p50,
                incident_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 50));
-    set_metric(w, SIM_METRIC_spread_all_p99,
+    set_metric(w, SIM_METRIC_update_all_p99,
                incident_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 99));
-    set_metric(w, SIM_METRIC_spread_all_max,
+    set_metric(w, SIM_METRIC_update_all_max,
                incident_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 100));
     set_metric(w, SIM_METRIC_join_p50, join_percentile(w, &all, 50));
     set_metric(w, SIM_METRIC_join_max, join_percentile(w, &all, 100));

@@ -181,7 +181,7 @@ static void write_adversary_expectations(struct page *p, const struct sim_draft 
     }
     if (draft->adversary == SIM_ADVERSARY_KEY)
         return;
-    append_text(p, "expect false_dead == 0\nexpect lied_dead == 0\n");
+    append_text(p, "expect false_dead == 0\nexpect forged_dead == 0\n");
     if (!draft->settles)
         return;
     append_text(p, "expect facts equal at 100%% within %" PRIu64 "ms\n", wait_ms);

@@ -224,11 +224,11 @@ static void handle_member_dead(struct sim_world *w, const struct sim_node *viewe
     bool known = event->word <= member->cut_word;
     sim_tallies_death(w, viewer, member);
     if (event->accuser_id == sim_stranger_id(&w->directory) || w->nodes[accuser].has_lied) {
-        count_death(w, viewer, member, SIM_METRIC_lied_dead);
+        count_death(w, viewer, member, SIM_METRIC_forged_dead);
     } else if (known || are_partitioned(w, accuser, member->number) ||
                are_partitioned(w, viewer->number, member->number)) {
         member->cut_word = known ? member->cut_word : event->word;
-        count_death(w, viewer, member, SIM_METRIC_cut_dead);
+        count_death(w, viewer, member, SIM_METRIC_partition_dead);
     } else if (!is_exempt(member)) {
         count_death(w, viewer, member, SIM_METRIC_false_dead);
         bool own = event->accuser_id == w->directory.entries[viewer->number].id;
@@ -335,7 +335,7 @@ static void handle_member_change(struct sim_world *w, const struct sim_node *vie
         return;
     if (w->scenario->has_adversary && sl_word_status(event->word) == SL_LEFT &&
         sl_word_is_live(member->word) && event->word > member->word)
-        count_death(w, viewer, member, SIM_METRIC_lied_dead);
+        count_death(w, viewer, member, SIM_METRIC_forged_dead);
     check_out_of_service(w, viewer, member, event);
     /* A restart at a new address is one change, although `updated` follows `alive`. */
     if (event->type != SL_EVENT_MEMBER_UPDATED || event->word != event->previous_word)

@@ -110,7 +110,7 @@ void sim_fences_set(struct sim_node *node, uint32_t group, uint64_t until_ns)
         return;
     if (g->served_ns != 0) {
         sim_times_add(&w->fences.gaps, w->now_ns - g->served_ns);
-        sim_world_count(w, SIM_METRIC_take_overs, g->owner != self);
+        sim_world_count(w, SIM_METRIC_failovers, g->owner != self);
     }
     g->owner = self;
 }
@@ -289,7 +289,7 @@ static void submit_voter_list(struct sim_node *node, sl_command_run_fn run)
         l->reload_until_ns = 0;
     if (result == 0)
         l->list = l->reload_list;
-    sim_world_count(node->world, SIM_METRIC_lists_taken, result == 0);
+    sim_world_count(node->world, SIM_METRIC_voter_changes, result == 0);
 }
 
 static void start_reload(struct sim_node *node, uint32_t list)
