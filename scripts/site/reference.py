@@ -14,6 +14,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(os.environ["STARLING_BUILD"])
 START_TIMEOUT_S = 60
+TABLE_HEADERS = {"ALARMS": "ports/monitor/alarms.h", "EVENTS": "lib/api/event_types.h"}
 
 
 def run(program, *arguments):
@@ -107,18 +108,42 @@ def roff_to_markdown(line):
     return line
 
 
-def manual(section):
-    """Converts a section of starling-alarms(7). A unit test keeps its entries identical to the tables in the code."""
+def manual_entries(section):
+    """Yields (name, severity, text) for a section of starling-alarms(7), starting with its unnamed introduction."""
     page = (ROOT / "dataplane/monitor/starling-alarms.7").read_text(encoding="utf-8")
     body = dict(re.findall(r"^\.SH ([^\n]+)\n(.*?)(?=^\.SH|\Z)", page, re.M | re.S))[section]
     for index, entry in enumerate(body.split(".TP\n")):
         lines = [roff_to_markdown(line) for line in entry.splitlines()]
-        if index > 0:
-            name, _, severity = lines.pop(0).partition(" (")
-            yield f"### {name}"
-            if severity:
-                yield f"**Severity:** {severity.rstrip(')')}"
-        yield escape("\n".join(lines))
+        name, _, severity = (lines.pop(0) if index > 0 else "").partition(" (")
+        yield name, severity.rstrip(")"), "\n".join(lines)
+
+
+def format_entry(name, severity, *paragraphs):
+    if name:
+        yield f"### {name}"
+    if severity:
+        yield f"**Severity:** {severity}"
+    yield from map(escape, filter(None, paragraphs))
+
+
+def manual(section):
+    for entry in manual_entries(section):
+        yield from format_entry(*entry)
+
+
+def table(section):
+    """Lists the rows of SL_ALARMS or SL_EVENTS, each followed by its details from starling-alarms(7)."""
+    header = (ROOT / TABLE_HEADERS[section]).read_text(encoding="utf-8").replace("\\\n", "")
+    macro = re.sub(r'"\s+"', "", re.search(rf"#define SL_{section}\(X\).*", header)[0])
+    rows = re.findall(r'X\(\w+,\s+"([^"]+)",\s+(?:(\w+),\s+)?"([^"]+)"\)', macro)
+    introduction, *entries = manual_entries(section)
+    details = {name: text for names, _, text in entries for name in re.findall(r"[\w-]+", names)}
+    if mismatch := details.keys() ^ {row[0] for row in rows}:
+        raise ValueError(f"{', '.join(sorted(mismatch))}: must be in both SL_{section} and starling-alarms(7)")
+    yield from format_entry(*introduction)
+    for name, severity, summary in rows:
+        text = details[name].removeprefix(summary).strip()
+        yield from format_entry(f"`{name}`", severity.lower(), summary, text and f"__Details:__ {text}")
 
 
 def api():
@@ -127,5 +152,5 @@ def api():
 
 def generate(marker):
     name, *arguments = marker.split(" ", 1)
-    generators = {"options": options, "commands": commands, "metrics": metrics, "manual": manual, "api": api}
+    generators = {"options": options, "commands": commands, "metrics": metrics, "manual": manual, "table": table, "api": api}
     return "\n\n".join(generators[name](*arguments))
