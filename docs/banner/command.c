@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The command `starling banner`. */
+/* Implements `starling banner`. */
 #include <stdio.h>
 
 #include "ports/cli/cli.h"
@@ -14,7 +14,7 @@ static int run(struct sl_cli *cli, int argc, char **argv)
         return sl_cli_ask(cli, "set_banner", json_pack("{s:s}", "text", argv[optind]), NULL);
     const int code = sl_cli_ask(cli, "banner", NULL, &answer);
     if (code == SL_CLI_OK)
-        puts(sl_text_field(answer, "text").text); /* without another member's control characters */
+        puts(sl_text_field(answer, "text").text); /* sanitizes untrusted text */
     return code;
 }
 

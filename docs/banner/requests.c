@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The requests `banner` and `set_banner` of the control socket. */
+/* Handles the `banner` and `set_banner` requests on the control thread. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,11 +11,11 @@ static int set_banner(struct sl_call *call)
 {
     const char *text = sl_json_text(call->arguments, "text");
     if (strlen(text) > SL_BANNER_BYTES_MAX)
-        return sl_call_refuse(call, EINVAL, "a banner has at most %d bytes", SL_BANNER_BYTES_MAX);
+        return sl_call_refuse(call, EINVAL, "banner exceeds %d bytes", SL_BANNER_BYTES_MAX);
     return sl_call_submit(call, sl_banner_set, text, strlen(text));
 }
 
-static void answer_copy(void *context, uint64_t token, int status)
+static void reply_with_text(void *context, uint64_t token, int status)
 {
     struct sl_call *call = context;
     if (status == 0)
@@ -23,7 +23,7 @@ static void answer_copy(void *context, uint64_t token, int status)
     sl_call_done(call, token, status);
 }
 
-/* sl_call_submit() brings back only a status, so this command has a `done` of its own. */
+/* sl_call_submit() returns only a status, so a custom completion callback sends the text. */
 static int get_banner(struct sl_call *call)
 {
     call->memory = calloc(1, SL_BANNER_BYTES_MAX + 1);
@@ -32,7 +32,7 @@ static int get_banner(struct sl_call *call)
     const struct sl_command copy = {.run = sl_banner_copy,
                                     .arguments = &call->memory,
                                     .bytes = sizeof(call->memory),
-                                    .done = answer_copy,
+                                    .done = reply_with_text,
                                     .context = call};
     const int error = call->node->submit(call->node->context, &copy);
     return error != 0 ? error : SL_CALL_PENDING;

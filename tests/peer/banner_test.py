@@ -30,7 +30,7 @@ class Banner(unittest.TestCase):
 
         starling("n1", "banner", "closed today")
         wait_for("n2 has the banner", lambda: starling("n2", "banner") == "closed today\n")
-        self.assertRegex(starling("n2", "stats"), "banners taken")
+        self.assertRegex(starling("n2", "stats"), "banners received")
 
 
 if __name__ == "__main__":
