@@ -98,12 +98,12 @@ static const struct rule rules[SL_DROP_COUNT] = {
                                 "set security.signing = permissive on this node and restart it, "
                                 "then do the same on each of the others"},
     [SL_DROP_GRO_COALESCED] =
-        {SL_ALARM_GRO_ENABLED, false, "way",
+        {SL_ALARM_GRO_ENABLED, false, "path",
          "GRO on the path is coalescing UDP packets, and the node drops coalesced packets",
          "on the host whose NIC receives this node's packets, run `ethtool -K INTERFACE "
          "rx-udp-gro-forwarding off rx-gro-list off`"},
     /* A frame that this node sent before its restart may arrive late. */
-    [SL_DROP_DUPLICATE_NODE] = {SL_ALARM_ADDRESS_CONFLICT, true, "twin",
+    [SL_DROP_DUPLICATE_NODE] = {SL_ALARM_ADDRESS_CONFLICT, true, "duplicate-node",
                                 "another node is using both this node's name and its address",
                                 "if one host is a clone of the other, give it a unique IP address, "
                                 "MAC address, and node.name"},

@@ -41,8 +41,8 @@ end
 field("version", "uint8", "Version")
 field("type", "uint8", "Type", base.DEC, FRAMES)
 field("flags", "uint8", "Flags", base.HEX)
-field("suite", "uint8", "Suite", base.DEC, SUITES)
-field("sealed", "bool", "Encrypted", 8, nil, 0xff)
+field("cipher", "uint8", "Cipher", base.DEC, SUITES)
+field("encrypted", "bool", "Encrypted", 8, nil, 0xff)
 field("cluster", "uint32", "Cluster", base.HEX)
 field("sender", "uint64", "Sender", base.HEX)
 field("sender.name", "string", "Sender name")
@@ -58,10 +58,10 @@ field("joining", "bool", "Joining", 24, nil, 0x800000)
 field("view_hash", "uint64", "View hash", base.HEX)
 field("authority_revision", "uint64", "Authority revision")
 field("tag", "bytes", "Tag")
-field("encrypted", "bytes", "Ciphertext")
-field("answer_in", "framenum", "Response in", base.NONE, frametype.RESPONSE)
-field("answer_to", "framenum", "Response to", base.NONE, frametype.REQUEST)
-field("answer_time", "relative_time", "Response time")
+field("ciphertext", "bytes", "Ciphertext")
+field("response_in", "framenum", "Response in", base.NONE, frametype.RESPONSE)
+field("response_to", "framenum", "Response to", base.NONE, frametype.REQUEST)
+field("response_time", "relative_time", "Response time")
 -- bodies
 field("target", "uint64", "Target", base.HEX)
 field("prober", "uint64", "Prober", base.HEX)
@@ -71,7 +71,7 @@ field("first", "uint64", "First id", base.HEX)
 field("last", "uint64", "Last id", base.HEX)
 field("sync_salt", "uint64", "Salt", base.HEX)
 field("live", "uint32", "Live members or items")
-field("answer_max", "uint32", "Maximum response size")
+field("response_max", "uint32", "Maximum response size")
 field("store", "uint8", "Store type", base.DEC, STORES)
 field("reserved", "bytes", "Reserved")
 -- records
@@ -105,7 +105,7 @@ field("item.deleted", "bool", "Deleted")
 field("item.member", "uint64", "Member", base.HEX)
 field("item.hops", "uint8", "Hop count")
 field("item.form", "uint8", "Form", base.HEX)
-field("item.left", "uint32", "Remaining TTL (ms)")
+field("item.remaining_ttl", "uint32", "Remaining TTL (ms)")
 field("item.ttl", "uint32", "Original TTL (ms)")
 field("item.key", "string", "Key")
 field("item.value", "bytes", "Value")
@@ -122,29 +122,29 @@ field("message.flags", "uint16", "Message flags", base.HEX)
 field("message.topic_bytes", "uint8", "Topic length")
 field("message.topic", "string", "Topic")
 field("message.payload", "bytes", "Payload")
-field("fact.revision", "uint64", "Revision")
-field("fact.signer", "uint16", "Signer", base.HEX)
-field("fact.operation", "uint8", "Operation", base.DEC, OPERATIONS)
-field("fact.from", "uint32", "Valid from (s)")
-field("fact.until", "uint32", "Valid until (s)")
-field("parcel", "uint64", "Transitive record", base.HEX)
-field("parcel.word", "uint64", "Word", base.HEX)
+field("policy.revision", "uint64", "Revision")
+field("policy.signer", "uint16", "Signer", base.HEX)
+field("policy.operation", "uint8", "Operation", base.DEC, OPERATIONS)
+field("policy.from", "uint32", "Valid from (s)")
+field("policy.until", "uint32", "Valid until (s)")
+field("transitive", "uint64", "Transitive record", base.HEX)
+field("transitive.word", "uint64", "Word", base.HEX)
 field("summary.changes", "uint24", "Changes in the last second")
 field("summary.hash", "uint64", "Sum of hashes", base.HEX)
 field("have", "uint32", "Item (upper half)", base.HEX)
 field("have.time", "uint16", "Version timestamp (65 ms units)")
 field("lease.receiver", "uint64", "Receiver", base.HEX)
-field("lease.life", "uint64", "Candidate instance ID", base.HEX)
+field("lease.instance_id", "uint64", "Candidate instance ID", base.HEX)
 field("lease.number", "uint32", "ASK sequence number")
 field("lease.version", "uint16", "Voter list version")
-field("lease.promise", "uint16", "Lease duration (ms)")
-field("lease.witnesses", "uint64", "Voter list hash", base.HEX)
+field("lease.duration", "uint16", "Lease duration (ms)")
+field("lease.voters", "uint64", "Voter list hash", base.HEX)
 field("lease.groups", "bytes", "Group bitmap")
 field("lease.group", "uint32", "Group name hash", base.HEX)
 field("lease.address", "ipv4", "IPv4 address")
 field("lease.address6", "uint32", "IPv6 address hash", base.HEX)
 field("lease.holder", "uint64", "Holder", base.HEX)
-field("lease.left", "uint16", "Free in (ms)")
+field("lease.remaining", "uint16", "Free in (ms)")
 field("lease.step", "uint32", "Step", base.DEC, { "INVITE", "REQUEST", "YOURS", "FREE", "OFFER" })
 field("bucket", "uint32", "Bucket")
 field("bucket.depth", "uint8", "Depth")
@@ -160,11 +160,11 @@ field("bucket.word", "uint64", "Word", base.HEX)
 field("bucket.content", "uint16", "Content mark", base.HEX)
 field("samples.key", "uint32", "Key (upper half)", base.HEX)
 field("samples.extreme", "uint8", "Extreme samples")
-field("samples.asked", "uint8", "Requested for (s)")
+field("samples.requested", "uint8", "Requested for (s)")
 field("samples.name_bytes", "uint8", "Key length")
-field("samples.outline_bytes", "uint8", "Sketch length")
+field("samples.sketch_bytes", "uint8", "Sketch length")
 field("samples.name", "string", "Key")
-field("samples.outline", "bytes", "Sketch")
+field("samples.sketch", "bytes", "Sketch")
 field("sample", "uint32", "Member (upper half)", base.HEX)
 field("sample.age", "uint8", "Age (32 ms)")
 field("sample.value_bytes", "uint8", "Value length")
@@ -261,8 +261,8 @@ local function number(bytes)
     if bytes:len() == 0 then
         return Int64(0)
     end
-    local signature = bytes(0, 1):uint() >= 128 and "f" or "0"
-    return Int64.fromhex(signature:rep(16 - 2 * bytes:len()) .. bytes:bytes():tohex())
+    local sign = bytes(0, 1):uint() >= 128 and "f" or "0"
+    return Int64.fromhex(sign:rep(16 - 2 * bytes:len()) .. bytes:bytes():tohex())
 end
 
 function Reader:number(name, bytes)
@@ -364,10 +364,10 @@ end
 local function samples(r)
     r:add("samples.key", 4)
     r:add("samples.extreme", 1)
-    r:add("samples.asked", 1)
-    local name_bytes, sketch_bytes = r:uint("samples.name_bytes", 1), r:uint("samples.outline_bytes", 1)
+    r:add("samples.requested", 1)
+    local name_bytes, sketch_bytes = r:uint("samples.name_bytes", 1), r:uint("samples.sketch_bytes", 1)
     local _, name = r:add("samples.name", name_bytes)
-    r:add("samples.outline", sketch_bytes)
+    r:add("samples.sketch", sketch_bytes)
     while r:left() > 0 do
         r:add("sample", 4)
         r:add("sample.age", 1)
@@ -398,7 +398,7 @@ local function buckets(r)
 end
 
 local function lease_head(r)
-    r:add("lease.life", 8)
+    r:add("lease.instance_id", 8)
     r:add("lease.number", 4)
     r:add("lease.version", 2)
 end
@@ -414,8 +414,8 @@ end
 local function ask(r)
     r:id("lease.receiver")
     lease_head(r)
-    r:add("lease.promise", 2)
-    r:add("lease.witnesses", 8)
+    r:add("lease.duration", 2)
+    r:add("lease.voters", 8)
     r:add("lease.groups", 12)
     r:consume(4)
     group_ids(r)
@@ -426,7 +426,7 @@ local function grant(r)
     r:add("lease.groups", 12)
     while r:left() > 0 do
         r:id("lease.holder")
-        r:add("lease.left", 2)
+        r:add("lease.remaining", 2)
         r:add("lease.groups", 12)
     end
 end
@@ -455,7 +455,7 @@ local function item(r, version)
     local member = r:id("item.member")
     r:add("item.hops", 1)
     local form = r:uint("item.form", 1)
-    r:add("item.left", form % 128 >= 64 and 4 or 0)
+    r:add("item.remaining_ttl", form % 128 >= 64 and 4 or 0)
     local key_bytes = form % 64
     local tail_bytes = r.is_signed and 4 + SIGNATURE_BYTES or 0
     return member, key_bytes, r:left() - key_bytes - tail_bytes, form >= 128
@@ -473,7 +473,7 @@ local function microseconds(r, word)
 end
 
 local function revision(r, word)
-    r.tree:add(f["fact.revision"], word(0, 6), word:uint64():rshift(18))
+    r.tree:add(f["policy.revision"], word(0, 6), word:uint64():rshift(18))
 end
 
 local function state(r)
@@ -508,19 +508,19 @@ end
 local function policy(r)
     local _, key_bytes, value_bytes = item(r, revision)
     local _, key = r:add("item.key", key_bytes)
-    r:add("fact.signer", 2)
-    local operation = r:uint("fact.operation", 1)
+    r:add("policy.signer", 2)
+    local operation = r:uint("policy.operation", 1)
     r:add("reserved", 1)
-    r:add("fact.from", 4)
-    r:add("fact.until", 4)
+    r:add("policy.from", 4)
+    r:add("policy.until", 4)
     r:add("item.text", value_bytes - 12)
     item_end(r)
     return (OPERATIONS[operation] or "?") .. " " .. key:string(ENC_UTF_8)
 end
 
 local function transitive(r)
-    r:add("parcel", 8)
-    r:add("parcel.word", 8)
+    r:add("transitive", 8)
+    r:add("transitive.word", 8)
     r:add("record.contents", r:left())
 end
 
@@ -545,7 +545,7 @@ local RECORDS = {
     [140] = { "GRANT", grant },
     [141] = { "HANDOVER", handover },
     [142] = { "MESSAGE", message },
-    [192] = { "FACT", policy },
+    [192] = { "POLICY", policy },
     [224] = { "STATE", state },
     [225] = { "EVENT", event },
 }
@@ -610,12 +610,12 @@ local function match_response(tree, pinfo, type, probe)
     end
     local pair = matches[number]
     if pair and pair.response then
-        tree:add(f["answer_in"], pair.response):set_generated()
+        tree:add(f["response_in"], pair.response):set_generated()
     elseif pair then
         local elapsed = math.max(pinfo.rel_ts - pair.time, 0)
         local seconds = math.floor(elapsed)
-        tree:add(f["answer_to"], pair.number):set_generated()
-        tree:add(f["answer_time"], NSTime(seconds, math.floor((elapsed - seconds) * 1e9 + 0.5))):set_generated()
+        tree:add(f["response_to"], pair.number):set_generated()
+        tree:add(f["response_time"], NSTime(seconds, math.floor((elapsed - seconds) * 1e9 + 0.5))):set_generated()
     end
 end
 
@@ -624,8 +624,8 @@ local function header(r, type)
     r:add("version", 1)
     r:add("type", 1)
     r:add("flags", 1)
-    local suite, suite_bytes = r:add("suite", 1)
-    suite:add(f["sealed"], suite_bytes)
+    local suite, suite_bytes = r:add("cipher", 1)
+    suite:add(f["encrypted"], suite_bytes)
     r:add("cluster", 4)
     local sender, id = r:id("sender")
     if names[r.frame.cluster .. id:bytes():tohex()] then
@@ -672,7 +672,7 @@ local function body(r, type)
             r:add("store", 1)
             r:add("reserved", 1)
         end
-        r:add("answer_max", type >= 9 and 2 or 4)
+        r:add("response_max", type >= 9 and 2 or 4)
     end
 end
 
@@ -709,7 +709,7 @@ function starling.dissector(buffer, pinfo, root)
     local info = { FRAMES[type] .. " from " .. sender }
     match_response(tree, pinfo, type, buffer(36, 4):uint())
     if is_encrypted(buffer) then
-        r:add("encrypted", r:left())
+        r:add("ciphertext", r:left())
         pinfo.cols.info = info[1] .. ", encrypted"
         return buffer:len()
     end

@@ -159,8 +159,8 @@ lab_chain() {
     lab_quietly "${LAB}sw" nft "add chain bridge lab $1 { type filter hook forward priority 0; }"
 }
 
-# lab_cut [NODE...]: partitions these nodes from the rest. Without arguments, it heals the partition.
-lab_cut() {
+# lab_partition [NODE...]: partitions these nodes from the rest. Without arguments, it heals the partition.
+lab_partition() {
     local node ports=
     for node in "$@"; do
         lab_need_node "$node"

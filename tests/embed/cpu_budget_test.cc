@@ -349,7 +349,7 @@ TEST_F(RecordCost, Signed)
     });
     Measure("STATE", [&](uint32_t n) { return Item(SL_RECORD_STATE, IdOf("b"), n, tail.data()); });
     Measure("EVENT", [&](uint32_t n) { return Item(SL_RECORD_EVENT, IdOf("b"), n, tail.data()); });
-    Measure("FACT", [&](uint32_t n) {
+    Measure("POLICY", [&](uint32_t n) {
         return Item(SL_RECORD_POLICY, sl_authority_id(&engine->cluster), n, tail.data());
     });
     Measure("refutation", [&](uint32_t) {

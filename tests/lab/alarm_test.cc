@@ -79,11 +79,11 @@ TEST_F(Zones, ACutBetweenTwoIsShownAsThatKillsNobodyAndHeals)
 {
     Cluster cluster = two_zones();
     ASSERT_TRUE(formed(cluster));
-    net().bash("lab_cut {1.." + std::to_string(IN_A_ZONE) + "}");
+    net().bash("lab_partition {1.." + std::to_string(IN_A_ZONE) + "}");
     for (const auto &node : cluster)
         ASSERT_TRUE(await(node->name + " says that the other zone is unreachable",
                           [&] { return sees_only_the_other_zone_unreachable(*node); }));
-    net().bash("lab_cut");
+    net().bash("lab_partition");
     EXPECT_TRUE(formed(cluster));
     for (const auto &node : cluster)
         EXPECT_TRUE(node->reported("zone-unreachable",

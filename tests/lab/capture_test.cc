@@ -60,8 +60,8 @@ TEST_F(Capture, ShowsHowANodeJoins)
     capture->signal(SIGINT);
     ASSERT_EQ(capture->ends(), 0) << capture->err();
     EXPECT_GT(count("starling.type == 6 && starling.member.name == \"n2\""), 0) << "its request";
-    EXPECT_GT(count("starling.answer_to && frame.packet_flags_direction == 2"), 0) << "an answer";
-    EXPECT_EQ(count("starling.encrypted || starling.malformed || _ws.malformed || _ws.lua.error"),
+    EXPECT_GT(count("starling.response_to && frame.packet_flags_direction == 2"), 0) << "an answer";
+    EXPECT_EQ(count("starling.ciphertext || starling.malformed || _ws.malformed || _ws.lua.error"),
               0);
     EXPECT_EQ(count("udp.checksum.status == \"Bad\""), 0);
 }

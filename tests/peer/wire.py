@@ -29,7 +29,7 @@ class Type:
 class Record:
     """Types of records."""
     ALIVE, LEFT, SUSPECT, DEAD, REMOVED = range(1, 6)
-    PAD, SUMMARY, ASK, GRANT, HANDOVER, MESSAGE, FACT, STATE, EVENT = 128, 134, 139, 140, 141, 142, 192, 224, 225
+    PAD, SUMMARY, ASK, GRANT, HANDOVER, MESSAGE, POLICY, STATE, EVENT = 128, 134, 139, 140, 141, 142, 192, 224, 225
 
 
 class Domain:
@@ -97,7 +97,7 @@ class Cluster:
         return (self.hash(Domain.MANIFEST_ID, struct.pack(">QH", originator, index)) or 1) if index else originator
 
     def content_hash(self, data):
-        """Hashes an ALIVE, STATE, EVENT, or FACT record, signed or not."""
+        """Hashes an ALIVE, STATE, EVENT, or POLICY record, signed or not."""
         if data[0] == Record.ALIVE:
             v4_port, v6_port, *lengths = struct.unpack_from(">HHBBB", data, 20)
             end = 28 + (4 if v4_port else 0) + (16 if v6_port else 0) + sum(lengths)
@@ -356,7 +356,7 @@ def message_of(cluster, signed_part):
     text = bytearray(signed_part)
     if text[0] == Record.DEAD:
         text[0], text[19] = Record.SUSPECT, text[19] & ~3 | Status.SUSPECT
-    elif text[0] in (Record.FACT, Record.STATE, Record.EVENT):
+    elif text[0] in (Record.POLICY, Record.STATE, Record.EVENT):
         text[28] = 0
         if text[29] & 0x40:
             text[30:34] = bytes(4)
@@ -368,7 +368,7 @@ def sign(cluster, key, unsigned, certificate=b""):
     tail = b""
     if unsigned[0] == Record.ALIVE:
         tail = key.public + certificate
-    elif unsigned[0] in (Record.FACT, Record.STATE, Record.EVENT):
+    elif unsigned[0] in (Record.POLICY, Record.STATE, Record.EVENT):
         tail = unsigned[30:34] if unsigned[29] & 0x40 else bytes(4)
     signed_part = record(unsigned[0], unsigned[4:] + tail + bytes(SIGNATURE_BYTES), ED25519)[:-SIGNATURE_BYTES]
     return signed_part + key.private.sign(message_of(cluster, signed_part))
@@ -393,7 +393,7 @@ def certify(cluster, authority, public, name, zone, from_s, until_s, roles=0):
 
 def policy(cluster, authority, key, revision, operation, text=b"", from_s=0, until_s=0):
     value = struct.pack(">2sBxII", authority.public[:2], operation, from_s, until_s) + text
-    return sign(cluster, authority, item(cluster, Record.FACT, cluster.authority_id, key, revision << 16, value))
+    return sign(cluster, authority, item(cluster, Record.POLICY, cluster.authority_id, key, revision << 16, value))
 
 
 @dataclasses.dataclass

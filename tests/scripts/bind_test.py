@@ -90,26 +90,26 @@ class Bind(unittest.TestCase):
         return (driver.readlink().name if driver.is_symlink() else None), int(self.pages.read_text())
 
     def refused(self, words, **variables):
-        self.assertIn(words, self.run_script("lend", **variables))
+        self.assertIn(words, self.run_script("bind", **variables))
         self.assertEqual(self.state(), ("ice", 10))
-        self.assertEqual(self.run_script("take-back"), "")
+        self.assertEqual(self.run_script("unbind"), "")
         self.assertEqual(self.state(), ("ice", 10))
 
     def without_iommu(self):
         (self.device / "iommu_group").unlink()
 
     def test_bind_reserves_hugepages_and_restore_undoes_it(self):
-        self.assertEqual(self.run_script("lend", HUGE_MB="64"), "")
+        self.assertEqual(self.run_script("bind", HUGE_MB="64"), "")
         self.assertEqual(self.state(), ("vfio-pci", 42))
-        self.assertEqual(self.run_script("take-back"), "")
+        self.assertEqual(self.run_script("unbind"), "")
         self.assertEqual(self.state(), ("ice", 10))
         self.assertEqual((self.device / "driver_override").read_text(), "\n")
 
     def test_bind_cleans_up_after_previous_run(self):
         for huge_mb in ("64", "32"):
-            self.assertEqual(self.run_script("lend", HUGE_MB=huge_mb), "")
+            self.assertEqual(self.run_script("bind", HUGE_MB=huge_mb), "")
         self.assertEqual(self.state(), ("vfio-pci", 26))
-        self.assertEqual(self.run_script("take-back"), "")
+        self.assertEqual(self.run_script("unbind"), "")
         self.assertEqual(self.state(), ("ice", 10))
 
     def test_nic_in_use_is_not_unbound(self):
@@ -117,42 +117,42 @@ class Bind(unittest.TestCase):
             if not has_iommu:
                 self.without_iommu()
                 (self.device / "uio/uio3").mkdir(parents=True)
-            self.assertEqual(self.run_script("lend"), "")
+            self.assertEqual(self.run_script("bind"), "")
             lent = self.state()
             (self.root / "proc/7/fd/5").symlink_to(file)
-            for action in ("take-back", "lend"):
+            for action in ("unbind", "bind"):
                 self.assertIn("process 7 (starlingd) is using the NIC", self.run_script(action))
                 self.assertEqual(self.state(), lent)
             (self.root / "proc/7/fd/5").unlink()
             (self.root / "proc/7/fd/6").symlink_to("/dev/vfio/112")
-            self.assertEqual(self.run_script("take-back"), "")
+            self.assertEqual(self.run_script("unbind"), "")
             (self.root / "proc/7/fd/6").unlink()
             self.assertEqual(self.state(), ("ice", 10))
 
     def test_restore_tolerates_changed_hugepage_count(self):
-        self.assertEqual(self.run_script("lend"), "")
+        self.assertEqual(self.run_script("bind"), "")
         self.pages.write_text("3\n")
-        self.assertEqual(self.run_script("take-back"), "")
+        self.assertEqual(self.run_script("unbind"), "")
         self.assertEqual(self.state(), ("ice", 0))
 
     def test_lock_is_root_only_and_timeout_names_holder(self):
-        self.run_script("lend")
+        self.run_script("bind")
         lock = self.lent.parent / "lock"
         self.assertEqual(lock.stat().st_mode & 0o077, 0)
         self.commands["flock"] = '#!/bin/sh\n[ "$1" != -w ]\n'
-        self.assertRegex(self.run_script("take-back"), r"process \d+ \(starling-bind\) has held .*/lock for 60 s")
+        self.assertRegex(self.run_script("unbind"), r"process \d+ \(starling-bind\) has held .*/lock for 60 s")
 
     def test_unbound_nic_is_restored_to_default_driver(self):
         (self.device / "driver").unlink()
-        self.assertEqual(self.run_script("lend"), "")
-        self.assertEqual(self.run_script("take-back"), "")
+        self.assertEqual(self.run_script("bind"), "")
+        self.assertEqual(self.run_script("unbind"), "")
         self.assertEqual(self.state(), ("ice", 10))
 
     def test_nic_already_on_vfio_keeps_it(self):
         (self.device / "driver").unlink()
         link(self.device / "driver", self.sys / "bus/pci/drivers/vfio-pci")
-        self.assertEqual(self.run_script("lend"), "")
-        self.assertEqual(self.run_script("take-back"), "")
+        self.assertEqual(self.run_script("bind"), "")
+        self.assertEqual(self.run_script("unbind"), "")
         self.assertEqual(self.state(), ("vfio-pci", 10))
 
     def test_nic_with_default_route_is_refused(self):
@@ -194,7 +194,7 @@ class Bind(unittest.TestCase):
         self.commands["ss"] = CONNECTION.format("[fe80::5]%eth1:22")
         self.refused("the kernel has fe80::5 on eth1")
         self.commands["ss"] = CONNECTION.format("[fe80::6]%eth0:22")
-        self.assertEqual(self.run_script("lend"), "")
+        self.assertEqual(self.run_script("bind"), "")
 
     def test_bind_fails_if_host_routes_cannot_be_read(self):
         for command in ("ip", "ss"):
@@ -213,10 +213,10 @@ class Bind(unittest.TestCase):
 
     def test_no_iommu_falls_back_to_uio_with_warning(self):
         self.without_iommu()
-        self.assertEqual(self.run_script("lend", HUGE_MB="64"), "")
+        self.assertEqual(self.run_script("bind", HUGE_MB="64"), "")
         self.assertEqual(self.state(), ("uio_pci_generic", 42))
         self.assertIn("can access all host memory", self.output)
-        self.assertEqual(self.run_script("take-back"), "")
+        self.assertEqual(self.run_script("unbind"), "")
         self.assertEqual(self.state(), ("ice", 10))
 
     def test_blocking_devices_in_iommu_group_are_logged(self):
@@ -227,10 +227,10 @@ class Bind(unittest.TestCase):
             link(group / name, self.device.parent / name)
             if driver:
                 link(self.device.parent / name / "driver", self.sys / "bus/pci/drivers" / driver)
-        self.assertEqual(self.run_script("lend"), "")
+        self.assertEqual(self.run_script("bind"), "")
         self.assertEqual(self.output, "")
         link(self.device.parent / "0000:3b:00.2/driver", self.sys / "bus/pci/drivers/ice")
-        self.assertEqual(self.run_script("lend"), "")
+        self.assertEqual(self.run_script("bind"), "")
         self.assertIn("0000:3b:00.2 in the same IOMMU group is bound to ice", self.output)
         self.assertIn("starling-bind@0000:3b:00.2", self.output)
         self.assertNotIn("0000:3a:00.0", self.output)
@@ -240,7 +240,7 @@ class Bind(unittest.TestCase):
         unsafe = self.sys / "module/vfio/parameters/enable_unsafe_noiommu_mode"
         unsafe.parent.mkdir(parents=True)
         unsafe.write_text("Y\n")
-        self.assertEqual(self.run_script("lend"), "")
+        self.assertEqual(self.run_script("bind"), "")
         self.assertEqual(self.state()[0], "vfio-pci")
 
     def test_uio_is_not_tried_where_secure_boot_forbids_it(self):
@@ -250,7 +250,7 @@ class Bind(unittest.TestCase):
         lockdown.write_text("none [integrity] confidentiality\n")
         self.refused("Secure Boot")
         lockdown.write_text("[none] integrity confidentiality\n")
-        self.assertEqual(self.run_script("lend"), "")
+        self.assertEqual(self.run_script("bind"), "")
 
     def test_missing_driver_is_reported(self):
         (self.sys / "bus/pci/drivers/vfio-pci").rmdir()

@@ -62,7 +62,7 @@ class Dissector(unittest.TestCase):
         self.assertEqual(records, numbers_in("record_types.h", "#define SL_MEMBER_RECORDS"))
 
     def test_fields_have_the_values_that_were_sent(self):
-        fact = decode(GOLDEN[0], "starling.item.key", "starling.fact.operation", only="starling.fact.revision")
+        fact = decode(GOLDEN[0], "starling.item.key", "starling.policy.operation", only="starling.policy.revision")
         self.assertEqual(fact, [[["member/n5"], ["1"]]])
         event = decode(GOLDEN[0], "starling.event.name", only="starling.event.name")
         self.assertEqual(event, [[["deploy"]]])
@@ -72,15 +72,15 @@ class Dissector(unittest.TestCase):
         self.assertEqual(removed, [[["3"]]])
 
     def test_response_links_to_request_with_response_time(self):
-        answers = decode(GOLDEN[1], "starling.answer_to", "starling.answer_time", only="starling.type == 2")
+        answers = decode(GOLDEN[1], "starling.response_to", "starling.response_time", only="starling.type == 2")
         self.assertGreater(len(answers), 0)
         for (question,), (time,) in answers:
             self.assertEqual(decode(GOLDEN[1], "starling.type", only=f"frame.number == {question}"), [[["1"]]])
             self.assertTrue(0 <= float(time) < 1, time)
 
     def test_frames_are_opaque_unless_capture_decrypts_them(self):
-        sealed = decode(GOLDEN[1], "starling.record", only="starling.encrypted")
-        opened = decode(GOLDEN[1], "starling.record", only="starling.sealed == 1 && !starling.encrypted")
+        sealed = decode(GOLDEN[1], "starling.record", only="starling.ciphertext")
+        opened = decode(GOLDEN[1], "starling.record", only="starling.encrypted == 1 && !starling.ciphertext")
         self.assertTrue(sealed and all(records == [""] for (records,) in sealed))
         self.assertIn([["1"]], opened)
 

@@ -58,9 +58,9 @@ TEST_P(BfdNeighbor, OfTheConfigurationComesAndGoes)
                 "--port.address6=fd77::1/64", "--workers.count=1"});
     becomes(node, "up");
     EXPECT_EQ(bfdd.field("Status"), "up");
-    net().bash("lab_cut 1");
+    net().bash("lab_partition 1");
     becomes(node, "down");
-    net().bash("lab_cut");
+    net().bash("lab_partition");
     becomes(node, "up");
     EXPECT_EQ(peer(node).downs, 1);
     std::string events = node.ask({"events"})->out();
@@ -255,9 +255,9 @@ TEST_F(BfdRouter, EchoPacketsComeBackToBothSides)
 /* BGP alone would keep the route for three minutes. */
 TEST_F(BfdRouter, ACutTakesTheRouteOutOfTheKernel)
 {
-    net().bash("lab_cut 1");
+    net().bash("lab_partition 1");
     ASSERT_TRUE(await("no route", [&] { return !first->has_route() && !second->has_route(); }));
-    net().bash("lab_cut");
+    net().bash("lab_partition");
     becomes(*node, "up");
     has_routes();
 }

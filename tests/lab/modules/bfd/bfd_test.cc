@@ -119,12 +119,12 @@ TEST_P(FrrBfd, EachSideHearsThatTheOtherIsSwitchedOff)
 
 TEST_P(FrrBfd, ACutIsSeenOnBothSidesAndHeals)
 {
-    net().bash("lab_cut 1");
+    net().bash("lab_partition 1");
     becomes(*ours, DOWN);
     EXPECT_EQ(ours->status().diagnostic, SL_BFD_DIAGNOSTIC_EXPIRED);
     says("Status", "down");
     says("Diagnostics", "control detection time expired");
-    net().bash("lab_cut");
+    net().bash("lab_partition");
     becomes(*ours, UP);
     says("Status", "up");
 }

@@ -56,9 +56,9 @@ TEST_F(DataPlane, BfddSaysWhatWeSay)
     EXPECT_EQ(neighbor->up(), 2u);
     std::string all = bfdd->show("bfd peers");
     EXPECT_NE(all.find("Remote ID: 1\n"), std::string::npos) << all;
-    net().bash("lab_cut 1");
+    net().bash("lab_partition 1");
     says("down");
-    net().bash("lab_cut");
+    net().bash("lab_partition");
     says("up");
     bfdd->configure("peer 10.9.0.1 local-address 10.9.0.2", "shutdown");
     ASSERT_TRUE(await("only one is up", [&] { return neighbor->is(SL_BFD_DOWN, 1); }));
