@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * starling-scale simulates crashes in clusters that are too large for starling-sim, using the real
- * engine and fast path. The cluster is preformed, with the lan profile, one zone, no kv state and
+ * engine and fast path. The cluster is preloaded, with the lan profile, one zone, no kv state and
  * no encryption. The network has a 1 ms RTT and 1% loss. There are two modes:
  *
  * Whole: each member has an engine, and all share one memory region (pieces.h). Memory use grows

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Node memory. Each node has a private region and a region for its engine's arrays. In a preformed
+ * Node memory. Each node has a private region and a region for its engine's arrays. In a preloaded
  * cluster the arrays start out identical, so nodes map one copy-on-write image. Otherwise, 10,000
  * views of 10,000 members would need 3 GB.
  */
