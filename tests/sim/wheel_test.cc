@@ -98,4 +98,11 @@ TEST_F(Wheel, ManyAtOnceKeepTheirOrderAndCanBeSeenAhead)
     EXPECT_EQ(run(1010), expected);
 }
 
+TEST_F(Wheel, DistantTimerFiresOnRevolutionBoundary)
+{
+    sim_link timer = {};
+    sim_wheel_set(&wheel, &timer, 2 * SIM_WHEEL_SLOTS);
+    EXPECT_EQ(run(3 * SIM_WHEEL_SLOTS), (Happened{{2 * SIM_WHEEL_SLOTS, 0}}));
+}
+
 } // namespace

@@ -112,7 +112,7 @@ static void rescan_overflow_list(struct sim_wheel *wheel)
     wheel->far = (struct sim_chunks){NULL, NULL};
     while (old.first != NULL) {
         for (uint32_t i = 0; i < old.first->count; i++) {
-            if (old.first->due[i].link->tick > wheel->tick)
+            if (old.first->due[i].link->tick >= wheel->tick)
                 insert_timer(wheel, old.first->due[i].link);
         }
         free_first_chunk(wheel, &old);
