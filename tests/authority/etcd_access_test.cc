@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// An etcd that admits only known clients: by certificate, or by name and password.
+// etcd client authentication, by certificate or by user name and password.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -16,7 +16,7 @@ void write_file(const std::string &path, const std::string &text)
     std::ofstream(path) << text;
 }
 
-/* A certificate that signs itself, for servers and clients at 127.0.0.1. */
+/* Create a self-signed certificate for servers and clients at 127.0.0.1. */
 void make_certificate(const std::string &path)
 {
     lab::run({"openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
@@ -37,10 +37,10 @@ class EtcdAccess : public testing::Test
         strcpy(field, text.c_str());
     }
 
-    Folder files;
+    TempDirectory files;
 };
 
-TEST_F(EtcdAccess, ByCertificateOverHttp2)
+TEST_F(EtcdAccess, AuthenticatesWithCertificateOverHttp2)
 {
     std::string own = files.path + "/own", foreign = files.path + "/foreign";
     if (std::system("command -v openssl >/dev/null") != 0)
@@ -54,27 +54,27 @@ TEST_F(EtcdAccess, ByCertificateOverHttp2)
               "https");
     etcd.identity = {certificate.c_str(), certificate.c_str(), key.c_str()};
     etcd.start();
-    Authority owner(etcd.place());
-    set(owner.store.ca, certificate);
-    set(owner.store.certificate, certificate);
-    set(owner.store.key, key);
-    owner.revoke("n1");
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.is_complete(owner.revision(1)));
-    EXPECT_TRUE(reader.hears(owner.revoke("n2")));
+    Authority issuer(etcd.endpoints());
+    set(issuer.store.ca, certificate);
+    set(issuer.store.certificate, certificate);
+    set(issuer.store.key, key);
+    issuer.revoke("n1");
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_complete(issuer.revision(1)));
+    EXPECT_TRUE(reader.await_revision(issuer.revoke("n2")));
 
-    Authority stranger = owner;
+    Authority stranger = issuer;
     set(stranger.store.certificate, foreign + ".pem");
     set(stranger.store.key, foreign + ".key");
     Follower refused(stranger.store);
-    EXPECT_TRUE(refused.suffers(SL_AUTHORITY_UNREACHABLE, "alert")); /* a TLS alert */
+    EXPECT_TRUE(refused.await_alarm(SL_AUTHORITY_UNREACHABLE, "alert")); /* a TLS alert */
     set(stranger.store.ca, foreign + ".pem");
     Follower suspicious(stranger.store);
-    EXPECT_TRUE(suspicious.suffers(SL_AUTHORITY_UNREACHABLE, "certificate"));
+    EXPECT_TRUE(suspicious.await_alarm(SL_AUTHORITY_UNREACHABLE, "certificate"));
     EXPECT_TRUE(refused.policies.empty() && suspicious.policies.empty());
 }
 
-TEST_F(EtcdAccess, ByNameAndPassword)
+TEST_F(EtcdAccess, AuthenticatesWithUserAndPassword)
 {
     Etcd etcd;
     etcd.start();
@@ -82,25 +82,25 @@ TEST_F(EtcdAccess, ByNameAndPassword)
     ASSERT_NE(etcd.call("/v3/auth/role/add", R"({"name":"root"})"), "");
     ASSERT_NE(etcd.call("/v3/auth/user/grant", R"({"user":"root","role":"root"})"), "");
     ASSERT_NE(etcd.call("/v3/auth/enable", "{}"), "");
-    Authority owner(etcd.place());
-    struct sl_policy policy = owner.sign("member/n1", SL_POLICY_REVOKE, 1);
-    owner.writer.store = &owner.store;
-    EXPECT_NE(sl_writer_put(&owner.writer, &policy), 0);
-    EXPECT_NE(std::string(owner.writer.why).find("user name is empty"), std::string::npos)
-        << owner.writer.why;
-    Follower refused(owner.store);
-    EXPECT_TRUE(refused.suffers(SL_AUTHORITY_UNREACHABLE, "user name is empty"));
+    Authority issuer(etcd.endpoints());
+    struct sl_policy policy = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
+    issuer.writer.store = &issuer.store;
+    EXPECT_NE(sl_writer_put(&issuer.writer, &policy), 0);
+    EXPECT_NE(std::string(issuer.writer.why).find("user name is empty"), std::string::npos)
+        << issuer.writer.why;
+    Follower refused(issuer.store);
+    EXPECT_TRUE(refused.await_alarm(SL_AUTHORITY_UNREACHABLE, "user name is empty"));
 
     write_file(files.path + "/password", "pass word\n");
-    set(owner.store.user, "root");
-    set(owner.store.password_file, files.path + "/password");
-    owner.revoke("n1");
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.is_complete(owner.revision(1)));
-    EXPECT_TRUE(reader.hears(owner.revoke("n2")));
+    set(issuer.store.user, "root");
+    set(issuer.store.password_file, files.path + "/password");
+    issuer.revoke("n1");
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_complete(issuer.revision(1)));
+    EXPECT_TRUE(reader.await_revision(issuer.revoke("n2")));
     write_file(files.path + "/password", "wrong\n");
-    Follower mistaken(owner.store);
-    EXPECT_TRUE(mistaken.suffers(SL_AUTHORITY_UNREACHABLE, "authentication failed"));
+    Follower mistaken(issuer.store);
+    EXPECT_TRUE(mistaken.await_alarm(SL_AUTHORITY_UNREACHABLE, "authentication failed"));
 }
 } // namespace
 } // namespace authority

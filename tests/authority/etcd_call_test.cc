@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Errors as servers of different versions write them.
+// Error responses in the formats of different etcd versions.
 #include "ports/modules/authority/etcd_call.h"
 
 #include <arpa/inet.h>
@@ -27,7 +27,7 @@ class RefusingServer
         EXPECT_EQ(listen(listener, 1), 0);
         EXPECT_EQ(getsockname(listener, (sockaddr *)&at, &length), 0);
         url = "http://127.0.0.1:" + std::to_string(ntohs(at.sin_port));
-        thread = std::thread([this, text] { answer(text); });
+        thread = std::thread([this, text] { respond(text); });
     }
     ~RefusingServer()
     {
@@ -37,18 +37,17 @@ class RefusingServer
     std::string url;
 
   private:
-    void answer(const std::string &text) const
+    void respond(const std::string &text) const
     {
         int client = accept(listener, nullptr, nullptr);
-        std::string request,
-            answer = "HTTP/1.1 400 Bad Request\r\nContent-Length: " + std::to_string(text.size()) +
-                     "\r\n\r\n" + text;
+        std::string request, response = "HTTP/1.1 400 Bad Request\r\nContent-Length: " +
+                                        std::to_string(text.size()) + "\r\n\r\n" + text;
         char bytes[1024];
         ssize_t count;
         while (request.find("\r\n\r\n{}") == std::string::npos &&
                (count = read(client, bytes, sizeof(bytes))) > 0)
             request.append(bytes, (size_t)count);
-        EXPECT_EQ(write(client, answer.data(), answer.size()), (ssize_t)answer.size());
+        EXPECT_EQ(write(client, response.data(), response.size()), (ssize_t)response.size());
         close(client);
     }
 
@@ -60,14 +59,14 @@ class EtcdCallError : public testing::TestWithParam<const char *>
 {
 };
 
-TEST_P(EtcdCallError, IsWhatTheServerSays)
+TEST_P(EtcdCallError, ReportsServerErrorMessage)
 {
     struct sl_loop loop;
     struct sl_http *http;
     const struct sl_http_identity nobody = {};
-    std::string why;
+    std::string reason;
     struct sl_etcd_call call = {};
-    call.context = &why;
+    call.context = &reason;
     call.answer = [](void *, const json_t *) { return true; };
     call.end = [](void *context, const char *text) {
         *(std::string *)context = text == nullptr ? "nothing" : text;
@@ -79,9 +78,9 @@ TEST_P(EtcdCallError, IsWhatTheServerSays)
     ASSERT_EQ(
         sl_etcd_call_begin(&call, http, server.url.c_str(), "/v3/kv/put", nullptr, json_object()),
         0);
-    while (why.empty())
+    while (reason.empty())
         sl_loop_turn(&loop, 1000);
-    EXPECT_EQ(why, "etcdserver: request is too large");
+    EXPECT_EQ(reason, "etcdserver: request is too large");
     sl_http_close(http);
     sl_loop_close(&loop);
 }

@@ -23,55 +23,58 @@ class EtcdFaults : public testing::Test
         if (!has_etcd())
             GTEST_SKIP() << "etcd is not installed";
         etcd.start();
-        owner.revoke("n1");
+        issuer.revoke("n1");
         proxy = std::make_unique<FaultProxy>(etcd.server().client_port);
         Authority through(proxy->url());
         reader = std::make_unique<Follower>(through.store);
-        EXPECT_TRUE(reader->until("watches", [&] { return proxy->heard("\"created\":true"); }));
-        EXPECT_TRUE(reader->is_complete(owner.revision(1)));
+        EXPECT_TRUE(
+            reader->until("watches", [&] { return proxy->has_received("\"created\":true"); }));
+        EXPECT_TRUE(reader->await_complete(issuer.revision(1)));
     }
 
     Etcd etcd;
-    Authority owner{etcd.place()};
+    Authority issuer{etcd.endpoints()};
     std::unique_ptr<FaultProxy> proxy;
     std::unique_ptr<Follower> reader;
 };
 
-/* Otherwise each relay would read all facts whenever one is written. That happens only now and
- * then, when a heartbeat overtakes the watch. */
-TEST_F(EtcdFaults, NewPoliciesNeedNoLists)
+/*
+ * Relays must not list all records on every write. A list is only needed occasionally, when a
+ * heartbeat overtakes the watch.
+ */
+TEST_F(EtcdFaults, NewRecordsRarelyTriggerFullList)
 {
-    const int asked = proxy->times_asked("\"limit\"");
-    uint64_t last = owner.revision(1);
+    const int requests = proxy->count_requests("\"limit\"");
+    uint64_t last = issuer.revision(1);
     for (int i = 0; i < 20; i++) {
-        owner.writer.known = last + 1000; /* as if some time had gone by */
-        last = owner.revoke("n2");
-        EXPECT_TRUE(reader->hears(last));
+        issuer.writer.known = last + 1000; /* as if some time had gone by */
+        last = issuer.revoke("n2");
+        EXPECT_TRUE(reader->await_revision(last));
     }
-    EXPECT_LT(proxy->times_asked("\"limit\"") - asked, 5);
+    EXPECT_LT(proxy->count_requests("\"limit\"") - requests, 5);
 }
 
-TEST_F(EtcdFaults, ALostEventIsMissedAndRead)
+TEST_F(EtcdFaults, LostEventIsDetectedAndFetched)
 {
     proxy->set([](const std::string &line) {
         return has_events(line) ? std::vector<std::string>{} : std::vector<std::string>{line};
     });
-    owner.revoke("n2");
-    EXPECT_TRUE(reader->hears(owner.revision(2)));
-    EXPECT_TRUE(reader->is_complete(owner.revision(2)));
+    issuer.revoke("n2");
+    EXPECT_TRUE(reader->await_revision(issuer.revision(2)));
+    EXPECT_TRUE(reader->await_complete(issuer.revision(2)));
     EXPECT_TRUE(reader->alarms.empty());
 }
 
-TEST_F(EtcdFaults, ARepeatedEventIsOnePolicy)
+TEST_F(EtcdFaults, DuplicateEventIsDeliveredOnce)
 {
     proxy->set([](const std::string &line) { return std::vector<std::string>{line, line}; });
-    owner.revoke("n2");
-    owner.revoke("n3");
-    EXPECT_TRUE(reader->is_complete(owner.revision(3)));
+    issuer.revoke("n2");
+    issuer.revoke("n3");
+    EXPECT_TRUE(reader->await_complete(issuer.revision(3)));
     EXPECT_EQ(reader->policies.size(), 3u);
 }
 
-TEST_F(EtcdFaults, ALateEventTakesNothingBack)
+TEST_F(EtcdFaults, ReorderedEventDoesNotRollBack)
 {
     std::string held;
     proxy->set([&held](const std::string &line) {
@@ -83,31 +86,31 @@ TEST_F(EtcdFaults, ALateEventTakesNothingBack)
         held = line;
         return out;
     });
-    owner.revoke("n2");
-    owner.write("member/n2", SL_POLICY_ALLOW);
-    EXPECT_TRUE(reader->hears(owner.revision(3)));
-    EXPECT_TRUE(reader->is_complete(owner.revision(3)));
+    issuer.revoke("n2");
+    issuer.write("member/n2", SL_POLICY_ALLOW);
+    EXPECT_TRUE(reader->await_revision(issuer.revision(3)));
+    EXPECT_TRUE(reader->await_complete(issuer.revision(3)));
 }
 
-TEST_F(EtcdFaults, ASilentWatchIsMadeAnewAlsoAfterACompaction)
+TEST_F(EtcdFaults, SilentWatchIsRecreatedAfterCompaction)
 {
     proxy->set([](const std::string &) { return std::vector<std::string>{}; });
-    owner.revoke("n2");
-    EXPECT_TRUE(reader->hears(owner.revision(2))); /* by a list */
-    owner.revoke("n3");
+    issuer.revoke("n2");
+    EXPECT_TRUE(reader->await_revision(issuer.revision(2))); /* by a list */
+    issuer.revoke("n3");
     etcd.compact();
     EXPECT_TRUE(reader->until("watches from a revision that is gone",
-                              [&] { return proxy->heard("\"compact_revision\""); }));
+                              [&] { return proxy->has_received("\"compact_revision\""); }));
     proxy->set([](const std::string &line) { return std::vector<std::string>{line}; });
-    owner.revoke("n4");
-    EXPECT_TRUE(reader->hears(owner.revision(4)));
-    EXPECT_TRUE(reader->is_complete(owner.revision(4)));
+    issuer.revoke("n4");
+    EXPECT_TRUE(reader->await_revision(issuer.revision(4)));
+    EXPECT_TRUE(reader->await_complete(issuer.revision(4)));
 }
 
-/* A deletion makes the reader list all facts. */
-TEST_F(EtcdFaults, ASlowListIsWaitedForWithoutHaste)
+/* A deletion makes the reader list all policy records. */
+TEST_F(EtcdFaults, SlowListDoesNotCauseBusyLoop)
 {
-    int turns = 0;
+    int iterations = 0;
     proxy->hold_lists(true);
     etcd.remove("/starling/murmuration/facts/member/n1");
     EXPECT_TRUE(reader->until("lists", [&] { return proxy->has_held_list(); }));
@@ -115,34 +118,34 @@ TEST_F(EtcdFaults, ASlowListIsWaitedForWithoutHaste)
     etcd.remove("/starling/murmuration/facts/set/a");
     size_t heartbeats = reader->heartbeats.size();
     EXPECT_TRUE(reader->until("goes on", [&] {
-        turns++;
+        iterations++;
         return reader->heartbeats.size() > heartbeats + 1;
     }));
-    EXPECT_LT(turns, 1000);
+    EXPECT_LT(iterations, 1000);
     proxy->hold_lists(false);
-    EXPECT_TRUE(reader->recovers(SL_AUTHORITY_BAD_POLICY));
+    EXPECT_TRUE(reader->await_alarm_cleared(SL_AUTHORITY_BAD_POLICY));
 }
 
-TEST_F(EtcdFaults, ASlowListMayBeOlderThanWhatWasReadMeanwhile)
+TEST_F(EtcdFaults, StaleListDoesNotRestartWatch)
 {
     proxy->hold_lists(true);
     etcd.remove("/starling/murmuration/facts/member/n1");
     EXPECT_TRUE(reader->until("lists", [&] { return proxy->has_held_list(); }));
-    owner.revoke("n2");
-    EXPECT_TRUE(reader->is_complete(owner.revision(2)));
+    issuer.revoke("n2");
+    EXPECT_TRUE(reader->await_complete(issuer.revision(2)));
     proxy->hold_lists(false);
     size_t heartbeats = reader->heartbeats.size();
     EXPECT_TRUE(
         reader->until("goes on", [&] { return reader->heartbeats.size() > heartbeats + 3; }));
-    EXPECT_EQ(proxy->times_heard("\"created\":true"), 1);
+    EXPECT_EQ(proxy->count_received("\"created\":true"), 1);
 }
 
-TEST_F(EtcdFaults, ACutConnectionIsMadeAnew)
+TEST_F(EtcdFaults, ReconnectsAfterConnectionLoss)
 {
-    proxy->cut();
-    owner.revoke("n2");
-    EXPECT_TRUE(reader->hears(owner.revision(2)));
-    EXPECT_TRUE(reader->is_complete(owner.revision(2)));
+    proxy->disconnect_all();
+    issuer.revoke("n2");
+    EXPECT_TRUE(reader->await_revision(issuer.revision(2)));
+    EXPECT_TRUE(reader->await_complete(issuer.revision(2)));
     EXPECT_TRUE(reader->alarms.empty());
 }
 } // namespace

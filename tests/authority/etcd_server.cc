@@ -40,7 +40,7 @@ std::vector<int> free_ports(int count)
     return ports;
 }
 
-Folder::Folder()
+TempDirectory::TempDirectory()
 {
     char name[] = "/tmp/starling-authority-XXXXXX";
     if (mkdtemp(name) == nullptr)
@@ -48,7 +48,7 @@ Folder::Folder()
     path = name;
 }
 
-Folder::~Folder()
+TempDirectory::~TempDirectory()
 {
     std::filesystem::remove_all(path);
 }
@@ -96,8 +96,9 @@ Etcd::Etcd(int count, const Process::Command &flags, const std::string &scheme)
                    "=http://127.0.0.1:" + std::to_string(ports[2 * i + 1]);
     for (int i = 0; i < count; i++) {
         std::string name = "e" + std::to_string(i);
-        servers.push_back(std::make_unique<EtcdServer>(name, folder.path + "/" + name, ports[2 * i],
-                                                       ports[2 * i + 1], cluster, flags, scheme));
+        servers.push_back(std::make_unique<EtcdServer>(name, directory.path + "/" + name,
+                                                       ports[2 * i], ports[2 * i + 1], cluster,
+                                                       flags, scheme));
     }
 }
 
@@ -106,10 +107,10 @@ void Etcd::start()
     for (auto &one : servers)
         one->start();
     for (size_t i = 0; i < servers.size(); i++)
-        await_answer(i);
+        await_ready(i);
 }
 
-std::string Etcd::place() const
+std::string Etcd::endpoints() const
 {
     std::string all;
     for (const auto &one : servers)
@@ -117,11 +118,11 @@ std::string Etcd::place() const
     return all;
 }
 
-void Etcd::await_answer(size_t i)
+void Etcd::await_ready(size_t i)
 {
     auto end = std::chrono::steady_clock::now() + std::chrono::seconds(60);
     while (call("/v3/kv/range", R"({"key":"YQ=="})", i).empty()) {
-        if (!server(i).runs() || std::chrono::steady_clock::now() > end)
+        if (!server(i).is_running() || std::chrono::steady_clock::now() > end)
             give_up("etcd does not serve");
         poll(nullptr, 0, 20);
     }
@@ -129,7 +130,7 @@ void Etcd::await_answer(size_t i)
 
 namespace
 {
-struct Answer {
+struct Response {
     std::string text;
     bool has_ended = false, is_good = false;
 };
@@ -140,28 +141,28 @@ std::string Etcd::call(const std::string &method, const std::string &body, size_
     struct sl_loop loop;
     struct sl_http *http = nullptr;
     struct sl_etcd_call call = {};
-    Answer answer;
-    call.context = &answer;
+    Response response;
+    call.context = &response;
     call.answer = [](void *context, const json_t *json) {
         char *text = json_dumps(json, JSON_COMPACT);
-        static_cast<Answer *>(context)->text = text;
+        static_cast<Response *>(context)->text = text;
         free(text);
         return true;
     };
-    call.end = [](void *context, const char *why) {
-        static_cast<Answer *>(context)->has_ended = true;
-        static_cast<Answer *>(context)->is_good = why == nullptr;
+    call.end = [](void *context, const char *reason) {
+        static_cast<Response *>(context)->has_ended = true;
+        static_cast<Response *>(context)->is_good = reason == nullptr;
     };
     EXPECT_EQ(sl_loop_open(&loop), 0);
     EXPECT_EQ(sl_http_open(&http, &loop, &identity), 0);
     EXPECT_EQ(sl_etcd_call_begin(&call, http, server(i).url().c_str(), method.c_str(), nullptr,
                                  json_loads(body.c_str(), 0, nullptr)),
               0);
-    while (!answer.has_ended)
+    while (!response.has_ended)
         sl_loop_turn(&loop, -1);
     sl_http_close(http);
     sl_loop_close(&loop);
-    return answer.is_good ? answer.text : "";
+    return response.is_good ? response.text : "";
 }
 
 std::string base64(const std::string &bytes)
@@ -187,9 +188,9 @@ void Etcd::remove(const std::string &key)
 long long Etcd::revision()
 {
     std::string text = call("/v3/kv/range", R"({"key":"YQ=="})");
-    json_t *answer = json_loads(text.c_str(), 0, nullptr);
-    long long at = (long long)sl_etcd_number(json_object_get(answer, "header"), "revision");
-    json_decref(answer);
+    json_t *response = json_loads(text.c_str(), 0, nullptr);
+    long long at = (long long)sl_etcd_number(json_object_get(response, "header"), "revision");
+    json_decref(response);
     return at;
 }
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Real etcd servers on free loopback ports, in a folder that is removed with them. */
+/* Real etcd servers on free loopback ports, in a directory that is removed with them. */
 #include <gtest/gtest.h>
 #include <jansson.h>
 
@@ -16,20 +16,20 @@ namespace authority
 {
 using lab::Process;
 
-/* false: no etcd is installed, so that tests are skipped. */
+/* Return true if etcd is installed. Tests that need it are skipped otherwise. */
 bool has_etcd();
 
 /* Returns loopback ports that were free. */
 std::vector<int> free_ports(int count);
 
-/* A temporary folder, removed with its contents. */
-class Folder
+/* A temporary directory, removed with its contents. */
+class TempDirectory
 {
   public:
-    Folder();
-    ~Folder();
-    Folder(const Folder &) = delete;
-    Folder &operator=(const Folder &) = delete;
+    TempDirectory();
+    ~TempDirectory();
+    TempDirectory(const TempDirectory &) = delete;
+    TempDirectory &operator=(const TempDirectory &) = delete;
     std::string path;
 };
 
@@ -47,7 +47,7 @@ class EtcdServer
     {
         process->signal(number);
     }
-    bool runs()
+    bool is_running()
     {
         return process && process->running();
     }
@@ -72,18 +72,18 @@ class Etcd
     explicit Etcd(int count = 1, const Process::Command &flags = {},
                   const std::string &scheme = "http");
 
-    /* Starts all, and waits until they serve. */
+    /* Start all servers and wait until they are ready. */
     void start();
-    /* The addresses of all servers, as an operator writes them. */
-    std::string place() const;
+    /* Return the comma-separated URLs of all servers. */
+    std::string endpoints() const;
     EtcdServer &server(size_t i = 0)
     {
         return *servers.at(i);
     }
     /* Waits until this server answers a linearizable read. */
-    void await_answer(size_t i = 0);
+    void await_ready(size_t i = 0);
 
-    /* A call of the gateway: such as "/v3/kv/put". Empty: it failed. */
+    /* Call a JSON gateway method such as "/v3/kv/put". Returns an empty string on failure. */
     std::string call(const std::string &method, const std::string &body, size_t i = 0);
     void put(const std::string &key, const std::string &value);
     void remove(const std::string &key);
@@ -94,7 +94,7 @@ class Etcd
     struct sl_http_identity identity = {}; /* for calls */
 
   private:
-    Folder folder;
+    TempDirectory directory;
     std::vector<std::unique_ptr<EtcdServer>> servers;
 };
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Facts in a real etcd, from writer to reader.
+// Policy records in a real etcd, from writer to reader.
 #include <gtest/gtest.h>
 
 #include <cstring>
@@ -12,7 +12,7 @@ namespace authority
 {
 namespace
 {
-std::string text_of(const struct sl_policy &policy)
+std::string to_json_text(const struct sl_policy &policy)
 {
     json_t *json = sl_policy_to_json(&policy);
     char *dumped = json_dumps(json, JSON_COMPACT);
@@ -33,19 +33,19 @@ class EtcdStore : public testing::Test
     }
 
     Etcd etcd;
-    Authority owner{etcd.place()};
+    Authority issuer{etcd.endpoints()};
 };
 
-TEST_F(EtcdStore, BringsWhatWasThereAndWhatIsWrittenLater)
+TEST_F(EtcdStore, DeliversExistingAndNewRecords)
 {
-    owner.revoke("n1");
-    owner.write("set/limit", SL_POLICY_SET, "12");
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.hears(owner.revision(1)));
-    EXPECT_TRUE(reader.is_complete(owner.revision(2)));
-    owner.write("member/n1", SL_POLICY_ALLOW, "found again");
-    EXPECT_TRUE(reader.hears(owner.revision(3)));
-    EXPECT_TRUE(reader.is_complete(owner.revision(3)));
+    issuer.revoke("n1");
+    issuer.write("set/limit", SL_POLICY_SET, "12");
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_revision(issuer.revision(1)));
+    EXPECT_TRUE(reader.await_complete(issuer.revision(2)));
+    issuer.write("member/n1", SL_POLICY_ALLOW, "found again");
+    EXPECT_TRUE(reader.await_revision(issuer.revision(3)));
+    EXPECT_TRUE(reader.await_complete(issuer.revision(3)));
     ASSERT_EQ(reader.policies.size(), 3u);
     EXPECT_STREQ(reader.policies[2].key, "member/n1");
     EXPECT_EQ(reader.policies[2].operation, SL_POLICY_ALLOW);
@@ -54,65 +54,66 @@ TEST_F(EtcdStore, BringsWhatWasThereAndWhatIsWrittenLater)
     EXPECT_TRUE(reader.alarms.empty());
 }
 
-TEST_F(EtcdStore, ListsMorePoliciesThanOnePageHas)
+TEST_F(EtcdStore, ListsMultiplePages)
 {
     const uint64_t count = 300;
     for (uint64_t i = 1; i <= count; i++)
         etcd.put("/starling/murmuration/facts/set/" + std::to_string(i),
-                 text_of(owner.sign("set/" + std::to_string(i), SL_POLICY_SET, i)));
+                 to_json_text(issuer.sign("set/" + std::to_string(i), SL_POLICY_SET, i)));
     etcd.put("/starling/murmuration/revision", std::to_string(count));
     etcd.put("/starling/murmurations/facts/set/0", "another cluster's");
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.is_complete(count));
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_complete(count));
     EXPECT_EQ(reader.policies.size(), count);
     EXPECT_TRUE(reader.alarms.empty());
 }
 
 /* A page has 128 keys. */
-TEST_F(EtcdStore, AKeyThatIsTooLongHidesNoPoliciesBehindIt)
+TEST_F(EtcdStore, OverlongKeyDoesNotBreakPaging)
 {
     const std::string at = "/starling/murmuration/facts/set/";
     for (int i = 101; i <= 300; i++)
-        etcd.put(at + std::to_string(i), text_of(owner.sign("set/a", SL_POLICY_SET, (uint64_t)i)));
+        etcd.put(at + std::to_string(i),
+                 to_json_text(issuer.sign("set/a", SL_POLICY_SET, (uint64_t)i)));
     etcd.put(at + "227" + std::string(300, '\xff'), "no fact");
     etcd.put("/starling/murmuration/revision", "300");
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.is_complete(300));
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_complete(300));
     EXPECT_EQ(reader.policies.size(), 200u);
 }
 
-TEST_F(EtcdStore, APolicyThatTheAuthorityDidNotSignForThisClusterHasNoEffect)
+TEST_F(EtcdStore, IgnoresRecordWithInvalidSignature)
 {
     const std::string at = "/starling/murmuration/facts/member/n1";
-    Authority stranger(etcd.place(), 2);
-    struct sl_policy changed = owner.sign("member/n1", SL_POLICY_REVOKE, 1);
+    Authority stranger(etcd.endpoints(), 2);
+    struct sl_policy changed = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
     changed.revision = 7;
     const std::string bad[] = {
-        text_of(stranger.sign("member/n1", SL_POLICY_REVOKE, 1)),
-        text_of(owner.sign("member/n1", SL_POLICY_REVOKE, 1, "another")),
-        text_of(changed),
+        to_json_text(stranger.sign("member/n1", SL_POLICY_REVOKE, 1)),
+        to_json_text(issuer.sign("member/n1", SL_POLICY_REVOKE, 1, "another")),
+        to_json_text(changed),
         R"({"key":"member/n1","operation":"revoke","revision":1})",
         "no JSON",
     };
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.is_complete(0));
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_complete(0));
     for (const std::string &text : bad) {
         etcd.put(at, text);
-        EXPECT_TRUE(reader.suffers(SL_AUTHORITY_BAD_POLICY, at));
+        EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_BAD_POLICY, at));
         etcd.remove(at);
-        EXPECT_TRUE(reader.recovers(SL_AUTHORITY_BAD_POLICY));
+        EXPECT_TRUE(reader.await_alarm_cleared(SL_AUTHORITY_BAD_POLICY));
     }
     EXPECT_TRUE(reader.policies.empty());
-    EXPECT_TRUE(reader.hears(owner.revoke("n1")));
+    EXPECT_TRUE(reader.await_revision(issuer.revoke("n1")));
 }
 
-TEST_F(EtcdStore, ADeletedPolicyStaysInForce)
+TEST_F(EtcdStore, DeletedRecordStaysInEffect)
 {
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.hears(owner.revoke("n1")));
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_revision(issuer.revoke("n1")));
     etcd.remove("/starling/murmuration/facts/member/n1");
-    EXPECT_TRUE(reader.hears(owner.revoke("n2")));
-    EXPECT_TRUE(reader.is_complete(owner.revision(2)));
+    EXPECT_TRUE(reader.await_revision(issuer.revoke("n2")));
+    EXPECT_TRUE(reader.await_complete(issuer.revision(2)));
     EXPECT_EQ(reader.policies.size(), 2u);
 }
 } // namespace

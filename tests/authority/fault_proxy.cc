@@ -57,7 +57,7 @@ FaultProxy::~FaultProxy()
     hold_lists(false);
     shutdown(listener, SHUT_RDWR);
     acceptor.join();
-    cut();
+    disconnect_all();
     for (Connection &c : connections) {
         c.up.join();
         c.down.join();
@@ -78,7 +78,7 @@ void FaultProxy::set(Fault fresh)
     fault = std::move(fresh);
 }
 
-void FaultProxy::cut()
+void FaultProxy::disconnect_all()
 {
     std::lock_guard<std::mutex> lock(mutex);
     for (const Connection &c : connections) {
@@ -95,16 +95,16 @@ static int count(const std::string &whole, const std::string &part)
     return times;
 }
 
-int FaultProxy::times_heard(const std::string &text)
+int FaultProxy::count_received(const std::string &text)
 {
     std::lock_guard<std::mutex> lock(mutex);
-    return count(said, text);
+    return count(responses, text);
 }
 
-int FaultProxy::times_asked(const std::string &text)
+int FaultProxy::count_requests(const std::string &text)
 {
     std::lock_guard<std::mutex> lock(mutex);
-    return count(asked, text);
+    return count(requests, text);
 }
 
 void FaultProxy::hold_lists(bool is_on)
@@ -159,7 +159,7 @@ void FaultProxy::pump_up(Connection &c)
             std::lock_guard<std::mutex> lock(mutex);
             if (std::string(bytes, (size_t)n).compare(0, 5, "POST ") == 0) {
                 c.request.assign(bytes, (size_t)n);
-                asked += c.request;
+                requests += c.request;
                 c.has_body = false;
             }
         }
@@ -186,14 +186,17 @@ void FaultProxy::pump_down(Connection &c)
             continue;
         }
         c.left.append(bytes, (size_t)n);
-        if (!pass_lines(c))
+        if (!forward_lines(c))
             break;
     }
     shutdown(c.client, SHUT_RDWR);
 }
 
-/* First the heads, of which there may be two; then chunks, each with one line. */
-bool FaultProxy::pass_lines(Connection &c)
+/*
+ * Forward the HTTP headers (twice after a 100 Continue), then the chunks, each of which holds one
+ * line.
+ */
+bool FaultProxy::forward_lines(Connection &c)
 {
     size_t end;
     while (!c.has_body && (end = c.left.find("\r\n\r\n")) != std::string::npos) {
@@ -212,7 +215,7 @@ bool FaultProxy::pass_lines(Connection &c)
         std::vector<std::string> out = {line};
         if (size > 0) {
             std::lock_guard<std::mutex> lock(mutex);
-            said += line;
+            responses += line;
             out = fault(line);
         }
         for (const std::string &one : out) {

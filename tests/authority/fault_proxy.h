@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A proxy between a reader and an etcd. It disturbs the messages of watches and can hold lists
- * back. The rest passes unchanged. */
+/*
+ * A proxy between a reader and etcd that injects faults into watch messages and can delay list
+ * responses. Other traffic is forwarded unchanged.
+ */
 #include <condition_variable>
 #include <functional>
 #include <list>
@@ -26,17 +28,17 @@ class FaultProxy
 
     std::string url() const;
     void set(Fault fault);
-    /* Cuts all connections. */
-    void cut();
+    /* Shut down all connections. */
+    void disconnect_all();
     /* Whether the server has sent `text` on a watch. */
-    bool heard(const std::string &text)
+    bool has_received(const std::string &text)
     {
-        return times_heard(text) > 0;
+        return count_received(text) > 0;
     }
-    int times_heard(const std::string &text);
+    int count_received(const std::string &text);
     /* How often clients sent `text` in a request's head or body. */
-    int times_asked(const std::string &text);
-    /* Holds back answers with lists while `is_on`. */
+    int count_requests(const std::string &text);
+    /* Delay list responses while `is_on` is true. */
     void hold_lists(bool is_on);
     bool has_held_list();
 
@@ -52,7 +54,7 @@ class FaultProxy
     void accept_all();
     void pump_up(Connection &c);
     void pump_down(Connection &c);
-    bool pass_lines(Connection &c);
+    bool forward_lines(Connection &c);
     bool is_watch(const Connection &c);
     void hold(const Connection &c);
 
@@ -62,7 +64,7 @@ class FaultProxy
     std::mutex mutex; /* guards the fields below, and requests */
     std::list<Connection> connections;
     Fault fault;
-    std::string said, asked;
+    std::string responses, requests;
     bool holds = false, has_held = false;
     std::condition_variable changed;
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Facts in a file, and their JSON.
+// Policy records in a file, and their JSON.
 #include <gtest/gtest.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -19,75 +19,75 @@ namespace
 class PolicyFile : public testing::Test
 {
   protected:
-    Folder folder;
-    std::string path = folder.path + "/facts.json";
-    Authority owner{"file:" + path};
+    TempDirectory directory;
+    std::string path = directory.path + "/facts.json";
+    Authority issuer{"file:" + path};
 };
 
-TEST_F(PolicyFile, IsFollowedFromBeforeItIsThere)
+TEST_F(PolicyFile, IsReadOnceCreated)
 {
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_UNREACHABLE, "No such file"));
-    EXPECT_TRUE(reader.hears(owner.revoke("n1")));
-    EXPECT_TRUE(reader.recovers(SL_AUTHORITY_UNREACHABLE));
-    EXPECT_TRUE(reader.hears(owner.revoke("n2")));
-    EXPECT_TRUE(reader.is_complete(owner.revision(2)));
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_UNREACHABLE, "No such file"));
+    EXPECT_TRUE(reader.await_revision(issuer.revoke("n1")));
+    EXPECT_TRUE(reader.await_alarm_cleared(SL_AUTHORITY_UNREACHABLE));
+    EXPECT_TRUE(reader.await_revision(issuer.revoke("n2")));
+    EXPECT_TRUE(reader.await_complete(issuer.revision(2)));
     EXPECT_EQ(reader.policies.size(), 2u);
 }
 
-TEST_F(PolicyFile, TakesNothingBackWhenItIsBadOrGone)
+TEST_F(PolicyFile, CorruptOrMissingFileDoesNotRollBack)
 {
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.hears(owner.revoke("n1")));
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_revision(issuer.revoke("n1")));
     for (const char *text : {"", "[]", "{\"revision\":1", "{\"revision\":1}"}) {
         std::ofstream(path) << text;
-        EXPECT_TRUE(reader.suffers(SL_AUTHORITY_UNREACHABLE, "; move it away"));
+        EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_UNREACHABLE, "; move it away"));
     }
     std::filesystem::remove(path);
-    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_UNREACHABLE, "No such file"));
-    EXPECT_TRUE(reader.hears(owner.revoke("n2")));
-    EXPECT_TRUE(reader.recovers(SL_AUTHORITY_UNREACHABLE));
+    EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_UNREACHABLE, "No such file"));
+    EXPECT_TRUE(reader.await_revision(issuer.revoke("n2")));
+    EXPECT_TRUE(reader.await_alarm_cleared(SL_AUTHORITY_UNREACHABLE));
     EXPECT_EQ(reader.policies.size(), 2u);
 }
 
-TEST_F(PolicyFile, IsReadAsSoonAsItCanBe)
+TEST_F(PolicyFile, ReadIsRetriedAfterDescriptorExhaustion)
 {
     struct rlimit usual, tight;
-    owner.revoke("n1");
-    Follower reader(owner.store);
+    issuer.revoke("n1");
+    Follower reader(issuer.store);
     int next = dup(0);
     close(next);
     getrlimit(RLIMIT_NOFILE, &usual);
     tight = usual;
     tight.rlim_cur = (rlim_t)next;
     setrlimit(RLIMIT_NOFILE, &tight);
-    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_UNREACHABLE, "Too many open files"));
+    EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_UNREACHABLE, "Too many open files"));
     setrlimit(RLIMIT_NOFILE, &usual);
-    EXPECT_TRUE(reader.hears(owner.revision(1)));
-    EXPECT_TRUE(reader.recovers(SL_AUTHORITY_UNREACHABLE));
+    EXPECT_TRUE(reader.await_revision(issuer.revision(1)));
+    EXPECT_TRUE(reader.await_alarm_cleared(SL_AUTHORITY_UNREACHABLE));
 }
 
-TEST_F(PolicyFile, ReportsABadPolicyAndTakesTheOthers)
+TEST_F(PolicyFile, ReportsBadRecordAndAcceptsOthers)
 {
     Authority stranger("file:" + path, 2);
     stranger.revoke("n1");
-    owner.writer.is_right_key = true;
-    owner.revoke("n2");
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.hears(owner.revision(1)));
-    EXPECT_TRUE(reader.suffers(SL_AUTHORITY_BAD_POLICY, "record 1 of " + path));
-    owner.revoke("n1");
-    EXPECT_TRUE(reader.recovers(SL_AUTHORITY_BAD_POLICY));
+    issuer.writer.is_right_key = true;
+    issuer.revoke("n2");
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_revision(issuer.revision(1)));
+    EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_BAD_POLICY, "record 1 of " + path));
+    issuer.revoke("n1");
+    EXPECT_TRUE(reader.await_alarm_cleared(SL_AUTHORITY_BAD_POLICY));
     EXPECT_EQ(reader.policies.size(), 2u);
 }
 
-TEST(PolicyJson, KeepsTextAsTextAndAnythingElseToo)
+TEST(PolicyJson, TextAndBinaryValuesRoundTrip)
 {
-    Authority owner("");
+    Authority issuer("");
     for (const std::string &value : {std::string("grün"), std::string("\xff\x00\x01", 3),
                                      std::string("a\0b", 3), std::string()}) {
         char errbuf[SL_POLICY_WHY];
-        struct sl_policy policy = owner.sign("set/a", SL_POLICY_SET, SL_REVISION_MAX), back;
+        struct sl_policy policy = issuer.sign("set/a", SL_POLICY_SET, SL_REVISION_MAX), back;
         policy.until_s = UINT32_MAX;
         policy.value_bytes = (uint16_t)value.size();
         memcpy(policy.value, value.data(), value.size());
@@ -100,7 +100,7 @@ TEST(PolicyJson, KeepsTextAsTextAndAnythingElseToo)
     }
 }
 
-TEST(PolicyJson, RefusesWhatIsNoPolicy)
+TEST(PolicyJson, RejectsMalformedRecords)
 {
     const std::string signature = base64(std::string(SL_SIGNATURE_BYTES, 's'));
     const std::string good =

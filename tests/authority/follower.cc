@@ -6,13 +6,13 @@
 
 namespace authority
 {
-Authority::Authority(const std::string &place, uint8_t number)
+Authority::Authority(const std::string &url, uint8_t number)
 {
     uint8_t seed[SL_PRIVATE_KEY_BYTES] = {number};
     EXPECT_TRUE(sl_ed25519_start());
     sl_ed25519_key(&key, seed);
     memcpy(store.authority.first, sl_ed25519_public(&key), SL_PUBLIC_KEY_BYTES);
-    snprintf(store.place, sizeof(store.place), "%s", place.c_str());
+    snprintf(store.place, sizeof(store.place), "%s", url.c_str());
     snprintf(store.prefix, sizeof(store.prefix), "%s", SL_ETCD_PREFIX);
     snprintf(store.cluster, sizeof(store.cluster), "murmuration");
     writer.authority = &key;
@@ -20,8 +20,8 @@ Authority::Authority(const std::string &place, uint8_t number)
 
 namespace
 {
-struct sl_policy policy_of(const std::string &policy_key, uint8_t operation,
-                           const std::string &value)
+struct sl_policy make_policy(const std::string &policy_key, uint8_t operation,
+                             const std::string &value)
 {
     struct sl_policy policy = {};
     policy.operation = operation;
@@ -36,20 +36,20 @@ struct sl_policy policy_of(const std::string &policy_key, uint8_t operation,
 uint64_t Authority::write(const std::string &policy_key, uint8_t operation,
                           const std::string &value)
 {
-    struct sl_policy policy = policy_of(policy_key, operation, value);
+    struct sl_policy policy = make_policy(policy_key, operation, value);
     writer.store = &store;
     int error = -1;
     for (int i = 0; i < tries && error != 0; i++)
         error = sl_writer_put(&writer, &policy);
     EXPECT_EQ(error, 0) << writer.why;
-    given.push_back(error == 0 ? policy.revision : 0);
-    return given.back();
+    revisions.push_back(error == 0 ? policy.revision : 0);
+    return revisions.back();
 }
 
 struct sl_policy Authority::sign(const std::string &policy_key, uint8_t operation,
                                  uint64_t revision, const std::string &cluster) const
 {
-    struct sl_policy policy = policy_of(policy_key, operation, "");
+    struct sl_policy policy = make_policy(policy_key, operation, "");
     const struct sl_cluster of = sl_cluster_from_name(cluster.c_str());
     policy.revision = revision;
     EXPECT_TRUE(sl_policy_sign(&policy, &of, &key));
@@ -58,16 +58,16 @@ struct sl_policy Authority::sign(const std::string &policy_key, uint8_t operatio
 
 Follower::Follower(const struct sl_authority_store &store)
 {
-    struct sl_authority_news news = {};
-    news.context = this;
-    news.policy = [](void *context, const struct sl_policy *policy) {
+    struct sl_authority_news callbacks = {};
+    callbacks.context = this;
+    callbacks.policy = [](void *context, const struct sl_policy *policy) {
         static_cast<Follower *>(context)->policies.push_back(*policy);
     };
-    news.heartbeat = [](void *context, const struct sl_authority_heartbeat *heartbeat) {
+    callbacks.heartbeat = [](void *context, const struct sl_authority_heartbeat *heartbeat) {
         static_cast<Follower *>(context)->heartbeats.push_back(*heartbeat);
     };
-    news.alarm = [](void *context, enum sl_authority_alarm alarm, const char *text,
-                    const char *advice) {
+    callbacks.alarm = [](void *context, enum sl_authority_alarm alarm, const char *text,
+                         const char *advice) {
         Follower *f = static_cast<Follower *>(context);
         if (text == nullptr)
             f->alarms.erase(alarm);
@@ -75,7 +75,7 @@ Follower::Follower(const struct sl_authority_store &store)
             f->alarms[alarm] = std::string(text) + "; " + advice;
     };
     EXPECT_EQ(sl_loop_open(&loop), 0);
-    EXPECT_EQ(sl_authority_source_open(&source, &loop, &store, &news), 0);
+    EXPECT_EQ(sl_authority_source_open(&source, &loop, &store, &callbacks), 0);
 }
 
 Follower::~Follower()
@@ -85,10 +85,10 @@ Follower::~Follower()
 }
 
 testing::AssertionResult Follower::until(const std::string &what,
-                                         const std::function<bool()> &is_so)
+                                         const std::function<bool()> &condition)
 {
     auto end = std::chrono::steady_clock::now() + std::chrono::seconds(AWAIT_SECONDS);
-    while (!is_so()) {
+    while (!condition()) {
         if (std::chrono::steady_clock::now() > end) {
             auto failure = testing::AssertionFailure() << "still not so: " << what;
             for (const auto &alarm : alarms)
@@ -100,7 +100,7 @@ testing::AssertionResult Follower::until(const std::string &what,
     return testing::AssertionSuccess();
 }
 
-testing::AssertionResult Follower::hears(uint64_t revision)
+testing::AssertionResult Follower::await_revision(uint64_t revision)
 {
     return until("receives revision " + std::to_string(revision), [&] {
         return std::any_of(policies.begin(), policies.end(),
@@ -108,7 +108,7 @@ testing::AssertionResult Follower::hears(uint64_t revision)
     });
 }
 
-testing::AssertionResult Follower::is_complete(uint64_t revision)
+testing::AssertionResult Follower::await_complete(uint64_t revision)
 {
     return until("is complete up to revision " + std::to_string(revision), [&] {
         return !heartbeats.empty() && heartbeats.back().is_complete != 0 &&
@@ -116,7 +116,8 @@ testing::AssertionResult Follower::is_complete(uint64_t revision)
     });
 }
 
-testing::AssertionResult Follower::suffers(enum sl_authority_alarm alarm, const std::string &text)
+testing::AssertionResult Follower::await_alarm(enum sl_authority_alarm alarm,
+                                               const std::string &text)
 {
     return until("suffers: " + text, [&] {
         auto found = alarms.find(alarm);
@@ -124,7 +125,7 @@ testing::AssertionResult Follower::suffers(enum sl_authority_alarm alarm, const 
     });
 }
 
-testing::AssertionResult Follower::recovers(enum sl_authority_alarm alarm)
+testing::AssertionResult Follower::await_alarm_cleared(enum sl_authority_alarm alarm)
 {
     return until("recovers", [&] { return alarms.count(alarm) == 0; });
 }

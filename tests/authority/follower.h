@@ -19,30 +19,30 @@ namespace authority
 constexpr int AWAIT_SECONDS = 30;
 
 struct Authority {
-    explicit Authority(const std::string &place, uint8_t number = 1);
+    explicit Authority(const std::string &url, uint8_t number = 1);
 
-    /* Writes a fact, with the next revision; returns it. 0: it failed. */
+    /* Write a policy record and return its revision, or 0 on failure. */
     uint64_t write(const std::string &key, uint8_t operation, const std::string &value = "");
     uint64_t revoke(const std::string &name)
     {
         return write("member/" + name, SL_POLICY_REVOKE);
     }
-    /* The revision of the n-th fact that it wrote, from 1. */
+    /* Return the revision of the n-th record written, counting from 1. */
     uint64_t revision(size_t n) const
     {
-        return given.at(n - 1);
+        return revisions.at(n - 1);
     }
-    /* Signs a fact for `cluster`, but does not write it. */
+    /* Signs a policy record for `cluster`, but does not write it. */
     struct sl_policy sign(const std::string &key, uint8_t operation, uint64_t revision,
                           const std::string &cluster = "murmuration") const;
 
     struct sl_private_key key;
     struct sl_authority_store store = {};
     struct sl_writer writer = {};
-    int tries = 1; /* of each write */
+    int tries = 1; /* Attempts per write. */
 
   private:
-    std::vector<uint64_t> given;
+    std::vector<uint64_t> revisions;
 };
 
 class Follower
@@ -53,18 +53,18 @@ class Follower
     Follower(const Follower &) = delete;
     Follower &operator=(const Follower &) = delete;
 
-    /* Runs until `is_so` returns true. */
-    testing::AssertionResult until(const std::string &what, const std::function<bool()> &is_so);
-    testing::AssertionResult hears(uint64_t revision);
-    /* Pretends that other members have delivered the facts up to `revision`. */
-    void knows(uint64_t revision, uint32_t count = 0)
+    /* Run the event loop until `condition` returns true. */
+    testing::AssertionResult until(const std::string &what, const std::function<bool()> &condition);
+    testing::AssertionResult await_revision(uint64_t revision);
+    /* Pretends that other members have delivered the policy records up to `revision`. */
+    void set_known_revision(uint64_t revision, uint32_t count = 0)
     {
         sl_authority_source_know(source, revision, count);
     }
-    /* The last heartbeat says that all facts up to this revision are there. */
-    testing::AssertionResult is_complete(uint64_t revision);
-    testing::AssertionResult suffers(enum sl_authority_alarm alarm, const std::string &text);
-    testing::AssertionResult recovers(enum sl_authority_alarm alarm);
+    /* Wait for a heartbeat that reports all records up to `revision` as delivered. */
+    testing::AssertionResult await_complete(uint64_t revision);
+    testing::AssertionResult await_alarm(enum sl_authority_alarm alarm, const std::string &text);
+    testing::AssertionResult await_alarm_cleared(enum sl_authority_alarm alarm);
 
     std::vector<struct sl_policy> policies; /* in the order in which they came */
     std::vector<struct sl_authority_heartbeat> heartbeats;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A resolver of names that hangs must not hold up the thread that asked.
+// A hung DNS resolver must not block the requesting thread.
 #include "ports/modules/authority/http.h"
 
 #include <dlfcn.h>
@@ -18,7 +18,7 @@ const char *const HANGING = "hanging.invalid";
 /* Shared with the resolver's thread, which may outlive the test. */
 std::mutex mutex;
 std::condition_variable changed;
-bool is_asked, is_released, has_given_up;
+bool is_resolving, is_released, has_given_up;
 } // namespace
 
 /* Replaces the C library's function. Only a failing test waits until it times out. */
@@ -31,13 +31,13 @@ extern "C" int getaddrinfo(const char *name, const char *service, const struct a
     if (name == nullptr || strcmp(name, HANGING) != 0)
         return real(name, service, hints, out);
     std::unique_lock<std::mutex> lock(mutex);
-    is_asked = true;
+    is_resolving = true;
     changed.notify_all();
     has_given_up = !changed.wait_for(lock, std::chrono::seconds(10), [] { return is_released; });
     return EAI_AGAIN;
 }
 
-TEST(Http, ARequestIsCanceledWhileItsNameIsStillLookedUp)
+TEST(Http, CancelDoesNotWaitForDnsLookup)
 {
     struct sl_loop loop;
     struct sl_http *http;
@@ -54,7 +54,7 @@ TEST(Http, ARequestIsCanceledWhileItsNameIsStillLookedUp)
     sl_loop_turn(&loop, 1000);
     {
         std::unique_lock<std::mutex> lock(mutex);
-        changed.wait(lock, [] { return is_asked; });
+        changed.wait(lock, [] { return is_resolving; });
     }
     sl_http_cancel(&request);
     sl_http_close(http);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How facts get from a store to the engine.
+// How policy records get from a store to the engine.
 #include "dataplane/modules/authority/authority_mgr.h"
 
 #include <gtest/gtest.h>
@@ -24,7 +24,7 @@ class Mgr : public testing::Test
         node.context = this;
         node.submit = [](void *context, const struct sl_command *command) {
             Mgr *t = static_cast<Mgr *>(context);
-            if (t->commands.size() >= t->room)
+            if (t->commands.size() >= t->capacity)
                 return -EAGAIN;
             t->commands.push_back(*command);
             if (command->run == sl_policies_heartbeat)
@@ -54,11 +54,13 @@ class Mgr : public testing::Test
     }
     void open()
     {
-        sl_authority_mgr_open(&mgr, &loop, &node, &alarms, &owner.store);
+        sl_authority_mgr_open(&mgr, &loop, &node, &alarms, &issuer.store);
         sl_authority_mgr_poll(&mgr);
     }
-    /* Runs all commands that come until the store has proved itself. Returns how many facts the
-     * engine took. */
+    /*
+     * Complete commands with `result` up to the next heartbeat. Returns the number of records
+     * accepted.
+     */
     int run(int result = 0)
     {
         int policies = 0;
@@ -77,8 +79,8 @@ class Mgr : public testing::Test
         return policies;
     }
 
-    Folder folder;
-    Authority owner{"file:" + folder.path + "/facts.json"};
+    TempDirectory directory;
+    Authority issuer{"file:" + directory.path + "/facts.json"};
     struct sl_loop loop;
     struct sl_node_access node = {};
     struct sl_alarms alarms = {};
@@ -86,24 +88,24 @@ class Mgr : public testing::Test
     std::deque<struct sl_command> commands;
     std::vector<struct sl_policy> held; /* by the engine */
     struct sl_authority_heartbeat heartbeat = {};
-    size_t room = 64;
+    size_t capacity = 64;
     bool is_relay = false;
 };
 
-TEST_F(Mgr, HandsAllPoliciesOverBeforeItSaysThatTheyAreComplete)
+TEST_F(Mgr, SubmitsAllRecordsBeforeHeartbeat)
 {
     const int count = 50; /* more than may be in flight */
     for (int i = 0; i < count; i++)
-        owner.write("set/" + std::to_string(i), SL_POLICY_SET);
+        issuer.write("set/" + std::to_string(i), SL_POLICY_SET);
     open();
     EXPECT_EQ(run(), count);
-    EXPECT_EQ(heartbeat.revision, owner.revision(count));
+    EXPECT_EQ(heartbeat.revision, issuer.revision(count));
     EXPECT_TRUE(heartbeat.is_complete);
 }
 
-TEST_F(Mgr, APolicyThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
+TEST_F(Mgr, RejectedRecordRaisesAlarmButHeartbeatIsComplete)
 {
-    owner.revoke("n1");
+    issuer.revoke("n1");
     for (int error : {ENOSPC, EMSGSIZE}) {
         open();
         EXPECT_EQ(run(-error), 0);
@@ -113,10 +115,10 @@ TEST_F(Mgr, APolicyThatFindsNoRoomIsAnAlarmAndTheStoreAnswersAllTheSame)
     }
 }
 
-TEST_F(Mgr, ManyPoliciesThatFindNoRoomDoNotHoldUpTheHeartbeat)
+TEST_F(Mgr, ManyRejectedRecordsDoNotBlockHeartbeat)
 {
     for (int i = 0; i < 50; i++)
-        owner.write("set/" + std::to_string(i), SL_POLICY_SET);
+        issuer.write("set/" + std::to_string(i), SL_POLICY_SET);
     open();
     while (commands.empty())
         sl_loop_turn(&loop, 1000);
@@ -126,12 +128,12 @@ TEST_F(Mgr, ManyPoliciesThatFindNoRoomDoNotHoldUpTheHeartbeat)
         if (command.done != nullptr)
             command.done(command.context, command.token, -ENOSPC);
     }
-    EXPECT_EQ(heartbeat.revision, owner.revision(50));
+    EXPECT_EQ(heartbeat.revision, issuer.revision(50));
 }
 
-TEST_F(Mgr, APolicyThatFoundNoRoomIsBroughtAgainAndTheAlarmEnds)
+TEST_F(Mgr, RejectedRecordIsResubmittedAndAlarmClears)
 {
-    owner.revoke("n1");
+    issuer.revoke("n1");
     open();
     EXPECT_EQ(run(-ENOSPC), 0);
     sl_authority_mgr_poll(&mgr);
@@ -143,9 +145,9 @@ TEST_F(Mgr, APolicyThatFoundNoRoomIsBroughtAgainAndTheAlarmEnds)
     EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
-TEST_F(Mgr, APolicyThatMustWaitIsTriedAgain)
+TEST_F(Mgr, RetriesRecordAfterEagain)
 {
-    owner.revoke("n1");
+    issuer.revoke("n1");
     open();
     while (commands.empty())
         sl_loop_turn(&loop, 1000);
@@ -158,14 +160,15 @@ TEST_F(Mgr, APolicyThatMustWaitIsTriedAgain)
     EXPECT_TRUE(heartbeat.is_complete);
 }
 
-/* When a restarted node first reads the store, the facts from its file are still in flight. */
-TEST_F(Mgr, PoliciesThatWereSavedComeBackAtTheNextStart)
+/* When a restarted node first reads the store, the policy records from its file are still in
+ * flight. */
+TEST_F(Mgr, SavedRecordsAreRestoredOnRestart)
 {
-    const std::string path = folder.path + "/saved";
+    const std::string path = directory.path + "/saved";
     const int count = 40; /* more than may be in flight, and than a page holds */
     for (int i = 1; i <= count; i++)
-        held.push_back(owner.sign("member/n" + std::to_string(i), SL_POLICY_REVOKE, (uint64_t)i));
-    owner.store.place[0] = '\0';
+        held.push_back(issuer.sign("member/n" + std::to_string(i), SL_POLICY_REVOKE, (uint64_t)i));
+    issuer.store.place[0] = '\0';
     for (int start = 0; start < 3; start++) {
         struct sl_policy_saver saver = {};
         open();
@@ -193,20 +196,20 @@ TEST_F(Mgr, PoliciesThatWereSavedComeBackAtTheNextStart)
     }
 }
 
-TEST_F(Mgr, AFileThatCannotBeWrittenIsAnAlarm)
+TEST_F(Mgr, UnwritableFileRaisesAlarm)
 {
     struct sl_policy_saver saver = {};
     open();
-    sl_policy_saver_open(&saver, (folder.path + "/none/saved").c_str(), &mgr);
+    sl_policy_saver_open(&saver, (directory.path + "/none/saved").c_str(), &mgr);
     EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_SAVE_FAILED));
     sl_policy_saver_poll(&saver);
     sl_policy_saver_close(&saver);
 }
 
-/* The store of facts is full, and no grace period will change that. */
-TEST_F(Mgr, APolicyThatWaitsForEverDoesNotHoldUpTheHeartbeat)
+/* The store of policy records is full, and no grace period will change that. */
+TEST_F(Mgr, PersistentEagainDoesNotBlockHeartbeat)
 {
-    owner.revoke("n1");
+    issuer.revoke("n1");
     open();
     while (commands.empty())
         sl_loop_turn(&loop, 1000);
@@ -222,9 +225,9 @@ TEST_F(Mgr, APolicyThatWaitsForEverDoesNotHoldUpTheHeartbeat)
     EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
-TEST_F(Mgr, ReadsAnEtcdOnlyWhileItIsARelay)
+TEST_F(Mgr, ReadsEtcdOnlyWhileRelay)
 {
-    owner = Authority("http://127.0.0.1:1");
+    issuer = Authority("http://127.0.0.1:1");
     open();
     EXPECT_EQ(mgr.source, nullptr);
     is_relay = true;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A node's own copy of the facts that it knows.
+// A node's own copy of the policy records that it knows.
 #include "ports/modules/authority/policy_file.h"
 
 #include <fcntl.h>
@@ -23,7 +23,8 @@ class SavedPolicies : public testing::Test
     std::string line(const std::string &name, uint64_t revision,
                      const std::string &cluster = "murmuration")
     {
-        struct sl_policy policy = owner.sign("member/" + name, SL_POLICY_REVOKE, revision, cluster);
+        struct sl_policy policy =
+            issuer.sign("member/" + name, SL_POLICY_REVOKE, revision, cluster);
         json_t *json = sl_policy_to_json(&policy);
         char *text = json_dumps(json, JSON_COMPACT);
         std::string out = std::string(text) + "\n";
@@ -37,14 +38,14 @@ class SavedPolicies : public testing::Test
         all << std::ifstream(path).rdbuf();
         return all.str();
     }
-    /* The greatest revision of each key; `bad`: other lines. */
+    /* Return the highest revision of each key, and the number of invalid lines in `bad`. */
     std::map<std::string, uint64_t> read(int *bad = nullptr)
     {
         std::map<std::string, uint64_t> found;
         int fd = sl_saved_file_open(path.c_str());
         EXPECT_GE(fd, 0);
         int others = sl_saved_policies_read(
-            fd, &owner.store,
+            fd, &issuer.store,
             [](void *context, const struct sl_policy *policy) {
                 uint64_t &held = (*static_cast<decltype(found) *>(context))[policy->key];
                 held = std::max(held, policy->revision);
@@ -62,12 +63,12 @@ class SavedPolicies : public testing::Test
         close(fd);
     }
 
-    Folder folder;
-    std::string path = folder.path + "/saved";
-    Authority owner{"file:" + folder.path + "/facts.json"};
+    TempDirectory directory;
+    std::string path = directory.path + "/saved";
+    Authority issuer{"file:" + directory.path + "/facts.json"};
 };
 
-TEST_F(SavedPolicies, AreReplacedByShorterAndLongerTexts)
+TEST_F(SavedPolicies, WriteReplacesContentOfAnyLength)
 {
     for (const std::string &what : {line("n1", 1) + line("n2", 2), line("n1", 3),
                                     line("n1", 3) + line("n2", 4) + line("n3", 5), std::string()}) {
@@ -76,7 +77,7 @@ TEST_F(SavedPolicies, AreReplacedByShorterAndLongerTexts)
     }
 }
 
-TEST_F(SavedPolicies, OfAnotherClusterOrDamagedOnesHaveNoEffect)
+TEST_F(SavedPolicies, IgnoresForeignAndCorruptRecords)
 {
     std::string damaged = line("n2", 2);
     damaged[damaged.size() / 2] ^= 1;
@@ -86,9 +87,9 @@ TEST_F(SavedPolicies, OfAnotherClusterOrDamagedOnesHaveNoEffect)
     EXPECT_EQ(bad, 3);
 }
 
-// The machine may stop after any byte. The file is then as long as it has become, with zeros where
+// The host may stop after any byte. The file is then as long as it has become, with zeros where
 // nothing was written.
-TEST_F(SavedPolicies, AreAllThereWhereverWritingStops)
+TEST_F(SavedPolicies, InterruptedWriteLosesNoRecord)
 {
     const std::string before = line("n1", 1) + line("n2", 2) + line("n3", 3);
     for (const std::string &after : {line("n1", 9) + line("n2", 2) + line("n3", 3) + line("n4", 4),
@@ -110,17 +111,17 @@ TEST_F(SavedPolicies, AreAllThereWhereverWritingStops)
     }
 }
 
-TEST_F(SavedPolicies, BelongToOneProcess)
+TEST_F(SavedPolicies, FileIsLockedAndPrivate)
 {
     int first = sl_saved_file_open(path.c_str());
     ASSERT_GE(first, 0);
     EXPECT_EQ(sl_saved_file_open(path.c_str()), -EWOULDBLOCK);
     EXPECT_EQ(std::filesystem::status(path).permissions(), std::filesystem::perms(0600));
     close(first);
-    EXPECT_EQ(sl_saved_file_open((folder.path + "/none/saved").c_str()), -ENOENT);
+    EXPECT_EQ(sl_saved_file_open((directory.path + "/none/saved").c_str()), -ENOENT);
 }
 
-TEST_F(SavedPolicies, AreNotWrittenToADeletedFileOrThroughALinkOfAnotherUser)
+TEST_F(SavedPolicies, RejectsDeletedFileAndForeignSymlink)
 {
     const int fd = sl_saved_file_open(path.c_str());
     unlink(path.c_str());

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Writing facts to a file and to a real etcd.
+// Writing policy records to a file and to a real etcd.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -42,22 +42,22 @@ class Writer : public testing::TestWithParam<Kind>
             etcd.emplace();
             etcd->start();
         }
-        place = etcd ? etcd->place() : "file:" + folder.path + "/facts.json";
+        url = etcd ? etcd->endpoints() : "file:" + directory.path + "/facts.json";
     }
 
     void lose_all()
     {
         if (!etcd) {
-            std::filesystem::remove(place.substr(5));
+            std::filesystem::remove(url.substr(5));
             return;
         }
         for (const char *key : {"revision", "facts/member/n1", "facts/member/n2"})
             etcd->remove("/starling/murmuration/" + std::string(key));
     }
-    /* Puts a fact that another key signed into the store. */
+    /* Puts a policy record that another key signed into the store. */
     void forge(uint64_t revision)
     {
-        Authority stranger(place, 2);
+        Authority stranger(url, 2);
         struct sl_policy forged = stranger.sign("member/n1", SL_POLICY_ALLOW, revision);
         struct sl_writer writer = {};
         writer.store = &stranger.store;
@@ -65,111 +65,113 @@ class Writer : public testing::TestWithParam<Kind>
         EXPECT_EQ(sl_writer_put(&writer, &forged), 0) << writer.why;
     }
 
-    Folder folder;
+    TempDirectory directory;
     std::optional<Etcd> etcd;
-    std::string place;
+    std::string url;
 };
 
-TEST_P(Writer, GivesEachRevisionOnceWhoeverElseWrites)
+TEST_P(Writer, ConcurrentWritersGetUniqueRevisions)
 {
     const int writers = 4, policies = 10;
     const uint64_t begun_s = (uint64_t)time(nullptr);
-    std::vector<uint64_t> given(writers * policies);
+    std::vector<uint64_t> revisions(writers * policies);
     std::vector<std::thread> threads;
     for (int i = 0; i < writers; i++)
         threads.emplace_back([&, i] {
-            Authority owner(place);
-            owner.tries = writers * policies; // a writer that loses each race is asked to try again
+            Authority issuer(url);
+            issuer.tries =
+                writers * policies; // a writer that loses each race is asked to try again
             for (int k = 0; k < policies; k++)
-                given[i * policies + k] =
-                    owner.write("set/" + std::to_string(k), SL_POLICY_SET, std::to_string(i));
+                revisions[i * policies + k] =
+                    issuer.write("set/" + std::to_string(k), SL_POLICY_SET, std::to_string(i));
         });
     for (std::thread &thread : threads)
         thread.join();
-    std::sort(given.begin(), given.end());
-    EXPECT_EQ(std::adjacent_find(given.begin(), given.end()), given.end());
-    EXPECT_GE(given.front(), begun_s);
+    std::sort(revisions.begin(), revisions.end());
+    EXPECT_EQ(std::adjacent_find(revisions.begin(), revisions.end()), revisions.end());
+    EXPECT_GE(revisions.front(), begun_s);
 }
 
-TEST_P(Writer, GoesOnFromTheGreatestRevisionThatANodeKnows)
+TEST_P(Writer, ContinuesFromHighestKnownRevision)
 {
-    Authority owner(place);
-    const uint64_t ahead = owner.revoke("n1") + 1000;
-    owner.writer.known = ahead;
-    EXPECT_EQ(owner.revoke("n2"), ahead + 1);
-    owner.writer.known = 0;
-    EXPECT_EQ(owner.revoke("n3"), ahead + 2);
+    Authority issuer(url);
+    const uint64_t ahead = issuer.revoke("n1") + 1000;
+    issuer.writer.known = ahead;
+    EXPECT_EQ(issuer.revoke("n2"), ahead + 1);
+    issuer.writer.known = 0;
+    EXPECT_EQ(issuer.revoke("n3"), ahead + 2);
 }
 
-TEST_P(Writer, NumbersByTheTimeWhenTheStoreHasLostAll)
+TEST_P(Writer, UsesTimeAsRevisionAfterDataLoss)
 {
-    Authority owner(place);
-    owner.revoke("n1");
-    owner.revoke("n2");
-    EXPECT_FALSE(owner.writer.is_first);
+    Authority issuer(url);
+    issuer.revoke("n1");
+    issuer.revoke("n2");
+    EXPECT_FALSE(issuer.writer.is_first);
     lose_all();
     const uint64_t now_s = (uint64_t)time(nullptr);
-    EXPECT_GE(owner.revoke("n1"), now_s);
-    EXPECT_TRUE(owner.writer.is_first);
+    EXPECT_GE(issuer.revoke("n1"), now_s);
+    EXPECT_TRUE(issuer.writer.is_first);
 }
 
-TEST_P(Writer, SaysWhichPolicyItReplaced)
+TEST_P(Writer, ReportsReplacedOperation)
 {
-    Authority owner(place);
-    owner.revoke("n1");
-    EXPECT_EQ(owner.writer.replaced, SL_POLICY_OPERATIONS);
-    owner.write("member/n1", SL_POLICY_ALLOW);
-    EXPECT_EQ(owner.writer.replaced, SL_POLICY_REVOKE);
+    Authority issuer(url);
+    issuer.revoke("n1");
+    EXPECT_EQ(issuer.writer.replaced, SL_POLICY_OPERATIONS);
+    issuer.write("member/n1", SL_POLICY_ALLOW);
+    EXPECT_EQ(issuer.writer.replaced, SL_POLICY_REVOKE);
 }
 
-TEST_P(Writer, WritesNothingAmongThePoliciesOfAnotherAuthority)
+TEST_P(Writer, RejectsStoreOfAnotherAuthority)
 {
-    Authority owner(place), stranger(place, 2);
-    owner.revoke("n1");
+    Authority issuer(url), stranger(url, 2);
+    issuer.revoke("n1");
     for (const char *key : {"member/n1", "member/n2"})
         expect_refusal(stranger, key);
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.is_complete(owner.revision(1)));
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_complete(issuer.revision(1)));
     EXPECT_EQ(reader.policies.size(), 1u);
 }
 
-TEST_P(Writer, WritesASignedPolicyBackUnlessThereIsANewerOne)
+TEST_P(Writer, RestoresSignedRecordUnlessSuperseded)
 {
-    Authority owner(place);
-    struct sl_policy old = owner.sign("member/n1", SL_POLICY_ALLOW, 3);
-    struct sl_policy latest = owner.sign("member/n1", SL_POLICY_REVOKE, 5);
+    Authority issuer(url);
+    struct sl_policy old = issuer.sign("member/n1", SL_POLICY_ALLOW, 3);
+    struct sl_policy latest = issuer.sign("member/n1", SL_POLICY_REVOKE, 5);
     struct sl_writer writer = {};
-    writer.store = &owner.store;
+    writer.store = &issuer.store;
     EXPECT_EQ(sl_writer_put(&writer, &latest), 0);
     EXPECT_EQ(sl_writer_put(&writer, &old), 0);
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.is_complete(5));
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_complete(5));
     ASSERT_EQ(reader.policies.size(), 1u);
     EXPECT_EQ(reader.policies[0].operation, SL_POLICY_REVOKE);
 }
 
-TEST_P(Writer, WritesOverOneForgedPolicyAndDoesNotGoOnFromItsRevision)
+TEST_P(Writer, OverwritesForgedRecordAndIgnoresItsRevision)
 {
-    Authority owner(place);
-    owner.revoke("n2");
-    forge(owner.revision(1) + (1u << 19));
-    struct sl_policy good = owner.sign("member/n1", SL_POLICY_REVOKE, owner.revision(1) + 5);
+    Authority issuer(url);
+    issuer.revoke("n2");
+    forge(issuer.revision(1) + (1u << 19));
+    struct sl_policy good = issuer.sign("member/n1", SL_POLICY_REVOKE, issuer.revision(1) + 5);
     struct sl_writer writer = {};
-    writer.store = &owner.store;
+    writer.store = &issuer.store;
     EXPECT_EQ(sl_writer_put(&writer, &good), 0) << writer.why;
-    Follower reader(owner.store);
-    EXPECT_TRUE(reader.hears(good.revision));
+    Follower reader(issuer.store);
+    EXPECT_TRUE(reader.await_revision(good.revision));
 }
 
-TEST_P(Writer, RefusesToFollowACounterThatLeaps)
+TEST_P(Writer, RejectsImplausibleRevisionJump)
 {
-    Authority owner(place);
-    owner.revoke("n2");
+    Authority issuer(url);
+    issuer.revoke("n2");
     forge(SL_REVISION_MAX - 1);
-    struct sl_policy policy = owner.sign("member/n1", SL_POLICY_REVOKE, 1);
-    EXPECT_EQ(sl_writer_put(&owner.writer, &policy), -ERANGE);
-    EXPECT_NE(std::string(owner.writer.why).find("reports revision 17179869183"), std::string::npos)
-        << owner.writer.why;
+    struct sl_policy policy = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
+    EXPECT_EQ(sl_writer_put(&issuer.writer, &policy), -ERANGE);
+    EXPECT_NE(std::string(issuer.writer.why).find("reports revision 17179869183"),
+              std::string::npos)
+        << issuer.writer.why;
 }
 
 INSTANTIATE_TEST_SUITE_P(Stores, Writer, testing::Values(FILE_STORE, ETCD_STORE),
@@ -178,44 +180,44 @@ INSTANTIATE_TEST_SUITE_P(Stores, Writer, testing::Values(FILE_STORE, ETCD_STORE)
                          });
 
 /* In etcd each cluster has keys of its own. */
-TEST(WriterErrors, AFileOfAnotherClusterIsLeftAsItIs)
+TEST(WriterErrors, RejectsFileOfAnotherCluster)
 {
-    Folder folder;
-    Authority owner("file:" + folder.path + "/facts.json"), mistaken = owner;
-    owner.revoke("n1");
+    TempDirectory directory;
+    Authority issuer("file:" + directory.path + "/facts.json"), mistaken = issuer;
+    issuer.revoke("n1");
     strcpy(mistaken.store.cluster, "murmurations");
     expect_refusal(mistaken, "member/n1");
 }
 
-TEST(WriterErrors, WhatAKilledWriterLeftIsRemovedByTheNext)
+TEST(WriterErrors, RemovesStaleTemporaryFile)
 {
-    Folder folder;
-    Authority owner("file:" + folder.path + "/facts.json");
-    std::ofstream(folder.path + "/facts.json.new") << "{\"revision\"";
-    owner.revoke("n1");
-    std::filesystem::directory_iterator files(folder.path);
+    TempDirectory directory;
+    Authority issuer("file:" + directory.path + "/facts.json");
+    std::ofstream(directory.path + "/facts.json.new") << "{\"revision\"";
+    issuer.revoke("n1");
+    std::filesystem::directory_iterator files(directory.path);
     EXPECT_EQ(std::distance(begin(files), end(files)), 1);
 }
 
-/* A call of etcd lasts 3 s at most, unless the writer may wait for longer. */
-TEST(WriterErrors, AServerThatHangsIsWaitedForAsLongAsIsWished)
+/* An etcd call times out after 3 s unless the writer's timeout is longer. */
+TEST(WriterErrors, WaitsForHungServerUntilTimeout)
 {
     if (!has_etcd())
         GTEST_SKIP() << "etcd is not installed";
     Etcd etcd;
     etcd.start();
-    Authority owner(etcd.place());
+    Authority issuer(etcd.endpoints());
     etcd.server().signal(SIGSTOP);
-    owner.writer.timeout_ms = 60000;
+    issuer.writer.timeout_ms = 60000;
     std::thread waker([&] {
         std::this_thread::sleep_for(std::chrono::milliseconds(3500));
         etcd.server().signal(SIGCONT);
     });
-    EXPECT_NE(owner.revoke("n1"), 0u);
+    EXPECT_NE(issuer.revoke("n1"), 0u);
     waker.join();
 }
 
-TEST(Revision, IsTheTimeOrOneMoreThanTheLast)
+TEST(Revision, IsMaxOfTimeAndPreviousPlusOne)
 {
     const uint64_t now_s = 1800000000;
     EXPECT_EQ(sl_revision_next(0, now_s), now_s);
@@ -225,7 +227,7 @@ TEST(Revision, IsTheTimeOrOneMoreThanTheLast)
     EXPECT_EQ(sl_revision_next(now_s + 9, now_s), now_s + 10);
 }
 
-TEST(Revision, IsNotMadeFromAClockThatIsNotSet)
+TEST(Revision, RejectsImplausibleClock)
 {
     EXPECT_EQ(sl_revision_next(7, 1000), 0u);
     EXPECT_EQ(sl_revision_next(7, UINT32_MAX + 1ull), 0u);
@@ -233,37 +235,38 @@ TEST(Revision, IsNotMadeFromAClockThatIsNotSet)
 }
 
 /* The writer retries, because the answer to a successful write may be lost. */
-TEST(WriterErrors, AWriteThatTheServerRefusesIsTriedOnceMore)
+TEST(WriterErrors, RejectedWriteIsRetriedOnce)
 {
     if (!has_etcd())
         GTEST_SKIP() << "etcd is not installed";
     Etcd etcd(1, {"--max-request-bytes=400"});
     etcd.start();
     FaultProxy proxy(etcd.server().client_port);
-    Authority owner(proxy.url());
-    struct sl_policy policy = owner.sign("set/a", SL_POLICY_SET, 1);
+    Authority issuer(proxy.url());
+    struct sl_policy policy = issuer.sign("set/a", SL_POLICY_SET, 1);
     policy.value_bytes = 900;
-    owner.writer.store = &owner.store;
-    EXPECT_NE(sl_writer_put(&owner.writer, &policy), 0);
-    EXPECT_NE(std::string(owner.writer.why).find("too large"), std::string::npos)
-        << owner.writer.why;
-    EXPECT_EQ(proxy.times_asked("POST /v3/kv/txn "), 4); /* each reads before it writes */
+    issuer.writer.store = &issuer.store;
+    EXPECT_NE(sl_writer_put(&issuer.writer, &policy), 0);
+    EXPECT_NE(std::string(issuer.writer.why).find("too large"), std::string::npos)
+        << issuer.writer.why;
+    EXPECT_EQ(proxy.count_requests("POST /v3/kv/txn "), 4); /* each reads before it writes */
 }
 
-TEST(WriterErrors, SayWhereAndWhy)
+TEST(WriterErrors, MessageStatesCause)
 {
-    Folder folder;
-    std::string path = folder.path + "/facts.json";
+    TempDirectory directory;
+    std::string path = directory.path + "/facts.json";
     std::ofstream(path) << "{";
-    for (const auto &[place, why] : std::vector<std::pair<std::string, std::string>>{
+    for (const auto &[url, reason] : std::vector<std::pair<std::string, std::string>>{
              {"http://127.0.0.1:" + std::to_string(free_ports(1)[0]), "connect to server"},
              {"file:/nowhere/facts.json", "/nowhere: No such file"},
              {"file:" + path, "is damaged: it is not JSON"}}) {
-        Authority owner(place);
-        struct sl_policy policy = owner.sign("member/n1", SL_POLICY_REVOKE, 1);
-        owner.writer.store = &owner.store;
-        EXPECT_NE(sl_writer_put(&owner.writer, &policy), 0);
-        EXPECT_NE(std::string(owner.writer.why).find(why), std::string::npos) << owner.writer.why;
+        Authority issuer(url);
+        struct sl_policy policy = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
+        issuer.writer.store = &issuer.store;
+        EXPECT_NE(sl_writer_put(&issuer.writer, &policy), 0);
+        EXPECT_NE(std::string(issuer.writer.why).find(reason), std::string::npos)
+            << issuer.writer.why;
     }
 }
 } // namespace

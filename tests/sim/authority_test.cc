@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// An authority that revokes members, its store's faults, and facts that it did not sign.
+// An authority that revokes members, its store's faults, and policy records that it did not sign.
 #include "tests/sim/played.h"
 
 namespace
 {
 
-const char *const kThree =
+const char *const kThreeZones =
     "zone a 20\nzone b 20\nzone c 20\nrtt 20ms jitter 2ms\nauthority\nstart formed\nloss 1%\n";
 
-std::string refusal(const std::string &lines)
+std::string parse_error(const std::string &lines)
 {
     auto s = std::make_unique<sim_scenario>();
     char errbuf[SIM_ERRBUF_SIZE] = "";
@@ -16,96 +16,98 @@ std::string refusal(const std::string &lines)
     return errbuf;
 }
 
-TEST(Authority, DecidesOnlyWhereThereIsOne)
+TEST(Authority, ActionsRequireAuthorityLine)
 {
     for (const char *line : {"revoke n1", "allow n1", "outage n1 for 1s", "restore 1s"})
-        EXPECT_EQ(refusal(std::string("nodes 5\nstart formed\nat 1s ") + line),
+        EXPECT_EQ(parse_error(std::string("nodes 5\nstart formed\nat 1s ") + line),
                   "f:3: this action needs an authority; expected a line 'authority' before");
 }
 
-TEST(Authority, AllMembersRefuseARevokedOneWithinSeconds)
+TEST(Authority, RevocationReachesAllMembersWithinSeconds)
 {
-    Played played(std::string(kThree) + "run 20s\nat 3s revoke n5,n25\nat 6s revoke n45\n"
-                                        "expect revoked revoked at 100% within 3s\n"
-                                        "expect facts equal at 100% within 3s\n"
-                                        "expect false_dead == 0\n",
-                  1);
-    EXPECT_TRUE(played.holds());
-    EXPECT_EQ(played.metric(SIM_METRIC_policies_committed), 3u);
-    EXPECT_GE(played.metric(SIM_METRIC_policies_readers), 9u);
-    EXPECT_LE(played.metric(SIM_METRIC_policies_readers), 15u);
+    ScenarioRun run(std::string(kThreeZones) + "run 20s\nat 3s revoke n5,n25\nat 6s revoke n45\n"
+                                               "expect revoked revoked at 100% within 3s\n"
+                                               "expect facts equal at 100% within 3s\n"
+                                               "expect false_dead == 0\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
+    EXPECT_EQ(run.metric(SIM_METRIC_policies_committed), 3u);
+    EXPECT_GE(run.metric(SIM_METRIC_policies_readers), 9u);
+    EXPECT_LE(run.metric(SIM_METRIC_policies_readers), 15u);
 }
 
-TEST(Authority, AnAllowedMemberTakesPartAgain)
+TEST(Authority, AllowedMemberRejoins)
 {
-    Played played(std::string(kThree) + "run 40s\nat 3s revoke n5\nat 10s allow n5\n"
-                                        "at 25s update n5\n"
-                                        "expect spread n5 at 100% within 3s\n"
-                                        "expect facts equal at 100% within 1s\n"
-                                        "expect views equal at 100% within 5s\n",
-                  1);
-    EXPECT_TRUE(played.holds());
+    ScenarioRun run(std::string(kThreeZones) + "run 40s\nat 3s revoke n5\nat 10s allow n5\n"
+                                               "at 25s update n5\n"
+                                               "expect spread n5 at 100% within 3s\n"
+                                               "expect facts equal at 100% within 1s\n"
+                                               "expect views equal at 100% within 5s\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
 }
 
-TEST(Authority, DecidesAboutNodesThatAreDown)
+TEST(Authority, CanAllowMemberThatIsDown)
 {
-    Played played(std::string(kThree) + "run 30s\nat 3s revoke n5\nat 6s crash n5\n"
-                                        "at 7s allow n5\nat 10s restart n5\n"
-                                        "expect views equal at 100% within 10s\n",
-                  1);
-    EXPECT_TRUE(played.holds());
-    EXPECT_EQ(played.metric(SIM_METRIC_policies_committed), 2u);
+    ScenarioRun run(std::string(kThreeZones) + "run 30s\nat 3s revoke n5\nat 6s crash n5\n"
+                                               "at 7s allow n5\nat 10s restart n5\n"
+                                               "expect views equal at 100% within 10s\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
+    EXPECT_EQ(run.metric(SIM_METRIC_policies_committed), 2u);
 }
 
 // No node has read the permission when the store loses it.
-TEST(Authority, WhatTheStoreHasLostCanBeDecidedAgain)
+TEST(Authority, LostRecordCanBeRewritten)
 {
-    Played played(std::string(kThree) + "run 40s\nat 3s revoke n5\nat 6s outage all for 4s\n"
-                                        "at 7s allow n5\nat 9s restore 3s\nat 15s allow n5\n"
-                                        "at 25s update n5\n"
-                                        "expect views equal at 100% within 5s\n",
-                  1);
-    EXPECT_TRUE(played.holds());
-    EXPECT_EQ(played.metric(SIM_METRIC_policies_committed), 3u);
+    ScenarioRun run(std::string(kThreeZones) + "run 40s\nat 3s revoke n5\nat 6s outage all for 4s\n"
+                                               "at 7s allow n5\nat 9s restore 3s\nat 15s allow n5\n"
+                                               "at 25s update n5\n"
+                                               "expect views equal at 100% within 5s\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
+    EXPECT_EQ(run.metric(SIM_METRIC_policies_committed), 3u);
 }
 
 // A restored store gives revisions that nodes have seen already, unless the writer continues from a
 // higher one.
-TEST(Authority, ARestoredStoreTakesNothingBack)
+TEST(Authority, RestoredStoreDoesNotUndoRevocations)
 {
-    Played played(std::string(kThree) + "run 40s\nat 3s revoke n5,n6,n7\nat 10s restore 1m\n"
-                                        "at 20s revoke n8\nat 25s revoke n9\n"
-                                        "expect revoked revoked at 100% within 3s\n"
-                                        "expect facts equal at 100% within 3s\n"
-                                        "expect unrevoked == 0\n",
-                  1);
-    EXPECT_TRUE(played.holds());
+    ScenarioRun run(std::string(kThreeZones) + "run 40s\nat 3s revoke n5,n6,n7\nat 10s restore 1m\n"
+                                               "at 20s revoke n8\nat 25s revoke n9\n"
+                                               "expect revoked revoked at 100% within 3s\n"
+                                               "expect facts equal at 100% within 3s\n"
+                                               "expect unrevoked == 0\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
 }
 
-TEST(Authority, MembersOutOfItsReachSaySoAndGetAllAfterwards)
+TEST(Authority, PartitionedMembersReportStalePolicyAndCatchUp)
 {
-    Played played(std::string(kThree) + "run 110s\nat 5s cut c\nat 5s outage zone c for 80s\n"
-                                        "at 20s revoke n5,n45\nat 85s heal\n"
-                                        "expect policies_stale == 0 at 60s\n"
-                                        "expect policies_stale >= 20 at 75s\n"
-                                        "expect facts equal at 100% within 10s\n",
-                  1);
-    EXPECT_TRUE(played.holds());
+    ScenarioRun run(std::string(kThreeZones) +
+                        "run 110s\nat 5s cut c\nat 5s outage zone c for 80s\n"
+                        "at 20s revoke n5,n45\nat 85s heal\n"
+                        "expect policies_stale == 0 at 60s\n"
+                        "expect policies_stale >= 20 at 75s\n"
+                        "expect facts equal at 100% within 10s\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
 }
 
-// A node that took one would break an invariant. The lies keep all nodes repairing, and a node that
-// misses the revocation's rumor must get it all the same.
-TEST(Authority, WhatAdversariesInventIsNoPolicy)
+// Accepting a forged record would violate an invariant. The forgeries keep all nodes busy with
+// anti-entropy, but a node that misses the revocation's rumor must still receive it.
+TEST(Authority, ForgedPolicyRecordsAreRejected)
 {
-    Played played(std::string(kThree) + "run 20s\nat 3s lie n1-n5 about state every 10ms for 10s\n"
-                                        "at 4900ms cut n28\nat 5s revoke n30\nat 6s heal\n"
-                                        "expect revoked n30 at 100% within 3s\n"
-                                        "expect facts equal at 100% within 5s\n",
-                  1);
-    EXPECT_TRUE(played.holds());
+    ScenarioRun run(std::string(kThreeZones) +
+                        "run 20s\nat 3s lie n1-n5 about state every 10ms for 10s\n"
+                        "at 4900ms cut n28\nat 5s revoke n30\nat 6s heal\n"
+                        "expect revoked n30 at 100% within 3s\n"
+                        "expect facts equal at 100% within 5s\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
     uint64_t refused = 0;
     for (uint32_t i = 0; i < 60; i++)
-        refused += sl_engine_counters(played.world.nodes[i].engine)->drops[SL_DROP_CLAIM_UNSIGNED];
+        refused += sl_engine_counters(run.world.nodes[i].engine)->drops[SL_DROP_CLAIM_UNSIGNED];
     EXPECT_GT(refused, 100u);
 }
 

@@ -14,7 +14,7 @@ namespace
 class Curve : public ::testing::Test
 {
   protected:
-    void play(const std::string &text)
+    void run_scenario(const std::string &text)
     {
         char errbuf[SIM_ERRBUF_SIZE] = "";
         ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), errbuf, sizeof(errbuf)), 0)
@@ -49,9 +49,9 @@ class Curve : public ::testing::Test
     sim_curve curve = {};
 };
 
-TEST_F(Curve, RisesFromTheFirstViewerToAllOfThem)
+TEST_F(Curve, RisesMonotonicallyToAllObservers)
 {
-    play("nodes 100\nstart formed\nrun 15s\nat 1s crash n1-n3\n");
+    run_scenario("nodes 100\nstart formed\nrun 15s\nat 1s crash n1-n3\n");
     ASSERT_TRUE(make(SIM_CURVE_DEATHS));
     EXPECT_EQ(curve.events, 3u);
     EXPECT_EQ(curve.total, 3u * 97u);
@@ -64,9 +64,9 @@ TEST_F(Curve, RisesFromTheFirstViewerToAllOfThem)
     EXPECT_EQ(sim_curve_at(&curve, SIM_NEVER), SIM_MILLION);
 }
 
-TEST_F(Curve, WhoNeverLearnsIsMissingAtItsEnd)
+TEST_F(Curve, EndsBelowFullIfObserverNeverLearns)
 {
-    play("nodes 100\nstart formed\nrun 1500ms\nat 100ms crash n1\n");
+    run_scenario("nodes 100\nstart formed\nrun 1500ms\nat 100ms crash n1\n");
     if (make(SIM_CURVE_DEATHS)) {
         EXPECT_LT(curve.points[curve.count - 1].millionths, SIM_MILLION);
     }
@@ -75,18 +75,18 @@ TEST_F(Curve, WhoNeverLearnsIsMissingAtItsEnd)
     EXPECT_EQ(count, 0u);
 }
 
-TEST_F(Curve, HasAsManyPointsAsAScreenShowsAtMost)
+TEST_F(Curve, PointCountIsBounded)
 {
-    play("nodes 300\nstart formed\nrun 10s\nat 1s crash 10 nodes\n");
+    run_scenario("nodes 300\nstart formed\nrun 10s\nat 1s crash 10 nodes\n");
     ASSERT_TRUE(make(SIM_CURVE_DEATHS));
     EXPECT_GT(curve.total, 2000u);
     EXPECT_LE(curve.count, (uint32_t)SIM_CURVE_POINTS);
     EXPECT_EQ(curve.points[curve.count - 1].millionths, SIM_MILLION);
 }
 
-TEST_F(Curve, JoinsAndViewsHaveTheirs)
+TEST_F(Curve, IsAvailableForJoinsAndViews)
 {
-    play("nodes 40\nstart formed n1-n10\nrun 20s\nat 1s join n11-n40 over 1s\n");
+    run_scenario("nodes 40\nstart formed n1-n10\nrun 20s\nat 1s join n11-n40 over 1s\n");
     EXPECT_FALSE(make(SIM_CURVE_DEATHS));
     ASSERT_TRUE(make(SIM_CURVE_JOINS));
     EXPECT_EQ(curve.events, 30u);
@@ -94,9 +94,9 @@ TEST_F(Curve, JoinsAndViewsHaveTheirs)
     EXPECT_EQ(curve.points[curve.count - 1].millionths, SIM_MILLION);
 }
 
-TEST_F(Curve, IsTenLinesInATerminal)
+TEST_F(Curve, TextPlotIsAboutTenAsciiLines)
 {
-    play("nodes 200\nstart formed\nloss 1%\nrun 15s\nat 1s crash 5 nodes\n");
+    run_scenario("nodes 200\nstart formed\nloss 1%\nrun 15s\nat 1s crash 5 nodes\n");
     std::string all = text();
     EXPECT_EQ(all.find("viewers that know of a death, of 975, by the time since:\n"), 0u) << all;
     EXPECT_NE(all.find("100.0 % |##################################################\n"),
@@ -111,9 +111,9 @@ TEST_F(Curve, IsTenLinesInATerminal)
     EXPECT_LE(lines, 11u);
 }
 
-TEST_F(Curve, NothingHappenedNothingIsDrawn)
+TEST_F(Curve, IsEmptyWithoutEvents)
 {
-    play("nodes 10\nstart formed\nrun 1s\n");
+    run_scenario("nodes 10\nstart formed\nrun 1s\n");
     EXPECT_EQ(text(), "");
 }
 

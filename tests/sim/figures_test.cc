@@ -17,7 +17,7 @@ TEST(SimFigures, PercentilesAreNearestRank)
     EXPECT_EQ(sim_percentile(values.data(), 0, 50), SIM_NEVER);
 }
 
-class SimNews : public ::testing::Test
+class SimUpdate : public ::testing::Test
 {
   protected:
     void SetUp() override
@@ -26,11 +26,11 @@ class SimNews : public ::testing::Test
         death.at_ns = 100;
         death.node = 9;
         uint32_t number = sim_watch_news(&watch, SIM_NEWS_CRASH, &death);
-        news = &watch.news[SIM_NEWS_CRASH].all[number];
-        sim_watch_sight(news, 110, 0);
-        sim_watch_sight(news, 120, 1);
-        sim_watch_sight(news, 125, 1); // once more
-        sim_watch_sight(news, 130, 2);
+        update = &watch.news[SIM_NEWS_CRASH].all[number];
+        sim_watch_sight(update, 110, 0);
+        sim_watch_sight(update, 120, 1);
+        sim_watch_sight(update, 125, 1); // once more
+        sim_watch_sight(update, 130, 2);
     }
     void TearDown() override
     {
@@ -39,32 +39,32 @@ class SimNews : public ::testing::Test
     uint64_t latency(std::vector<uint8_t> counts, uint32_t total, uint32_t millionths)
     {
         std::vector<uint8_t> before = counts;
-        uint64_t found = sim_news_latency(news, counts.data(), total, millionths);
+        uint64_t found = sim_news_latency(update, counts.data(), total, millionths);
         EXPECT_EQ(counts, before);
         return found;
     }
     sim_watch watch = {};
-    sim_news *news = nullptr;
+    sim_news *update = nullptr;
 };
 
-TEST_F(SimNews, LatencyIsThatOfTheLastViewerNeeded)
+TEST_F(SimUpdate, LatencyIsThatOfLastRequiredObserver)
 {
     EXPECT_EQ(latency({1, 1, 1}, 3, 330000), 10u);
     EXPECT_EQ(latency({1, 1, 1}, 3, 660000), 20u);
     EXPECT_EQ(latency({1, 1, 1}, 3, 1000000), 30u);
 }
 
-TEST_F(SimNews, ViewersThatDoNotCountAreLeftOut)
+TEST_F(SimUpdate, LatencySkipsExcludedObservers)
 {
     EXPECT_EQ(latency({0, 1, 1}, 2, 500000), 20u);
 }
 
-TEST_F(SimNews, TooFewViewersMeansNever)
+TEST_F(SimUpdate, LatencyIsNeverWithTooFewObservers)
 {
     EXPECT_EQ(latency({1, 1, 1, 1}, 4, 1000000), SIM_NEVER);
 }
 
-TEST_F(SimNews, EqualityIsMeasuredFromTheLastAction)
+TEST_F(SimUpdate, EqualityIsMeasuredFromTheLastAction)
 {
     sim_watch_sample(&watch.views, 100, 10, 10);
     sim_watch_sample(&watch.views, 200, 8, 10);
@@ -74,9 +74,9 @@ TEST_F(SimNews, EqualityIsMeasuredFromTheLastAction)
     EXPECT_EQ(sim_watch_equal(&watch, &watch.views, 1000000), SIM_NEVER);
 }
 
-TEST_F(SimNews, AllEqualMeansThatTheyStaySo)
+TEST_F(SimUpdate, FullEqualityMustPersistToEnd)
 {
-    const uint32_t right[] = {10, 10, 9, 10, 10}; // right when all healed, wrong behind it
+    const uint32_t right[] = {10, 10, 9, 10, 10}; // Equal at the heal, then briefly unequal.
     for (uint32_t i = 0; i < 5; i++)
         sim_watch_sample(&watch.views, 100 * (i + 1), right[i], 10);
     watch.last_action_ns = 100;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Every checker reports a violation, and lets correct facts pass.
+// Each invariant checker detects violations and accepts valid input.
 #include "bench/sim/base/invariants.h"
 
 #include <gtest/gtest.h>
@@ -26,7 +26,7 @@ sim_change change(uint64_t previous, uint64_t word)
     return c;
 }
 
-TEST(SimInvariants, TruthPasses)
+TEST(SimInvariants, AcceptsValidInput)
 {
     sim_invariants v = {};
     sim_change died = change(kAlive, kDead), refuted = change(kDead, kRefuted);
@@ -44,14 +44,14 @@ TEST(SimInvariants, TruthPasses)
     EXPECT_EQ(sim_invariants_broken(&v), 0u);
 }
 
-TEST(SimInvariants, AnAccusationThatIsNotAnsweredIsCaught)
+TEST(SimInvariants, DetectsUnrefutedAccusation)
 {
     sim_invariants v = {};
     EXPECT_FALSE(sim_check_refuted(&v, 0, 0, kDead, kAlive));
     EXPECT_EQ(v.broken[SIM_RULE_REFUTES], 1u);
 }
 
-TEST(SimInvariants, AStepWithoutBoundIsCaught)
+TEST(SimInvariants, DetectsUnboundedStep)
 {
     sim_invariants v = {};
     EXPECT_FALSE(sim_check_work(&v, 0, 0, 1, 2049));
@@ -59,7 +59,7 @@ TEST(SimInvariants, AStepWithoutBoundIsCaught)
     EXPECT_EQ(v.broken[SIM_RULE_WORK], 2u);
 }
 
-TEST(SimInvariants, ARepairThatLastsOrIsInVainIsCaught)
+TEST(SimInvariants, DetectsOverlongOrIneffectiveRepair)
 {
     sim_invariants v = {};
     EXPECT_TRUE(sim_check_session(&v, 0, 0, 60 * kSecond, 60 * kSecond));
@@ -70,14 +70,14 @@ TEST(SimInvariants, ARepairThatLastsOrIsInVainIsCaught)
     EXPECT_EQ(v.broken[SIM_RULE_REPAIR_SHRINKS], 1u);
 }
 
-TEST(SimInvariants, AQueueBeyondItsRoomIsCaught)
+TEST(SimInvariants, DetectsQueueOverCapacity)
 {
     sim_invariants v = {};
     EXPECT_FALSE(sim_check_queue(&v, 0, 0, 129, 128));
     EXPECT_EQ(v.broken[SIM_RULE_QUEUES], 1u);
 }
 
-TEST(SimInvariants, AFallingWordIsCaught)
+TEST(SimInvariants, DetectsDecreasingStateWord)
 {
     sim_invariants v = {};
     sim_change c = change(kDead, kAlive);
@@ -87,7 +87,7 @@ TEST(SimInvariants, AFallingWordIsCaught)
                  "at 2000 ms: n1's word of n2 fell from 0000000064000002 to 0000000064000000");
 }
 
-TEST(SimInvariants, AnIncarnationThatItsMemberNeverHadIsCaught)
+TEST(SimInvariants, DetectsUnissuedIncarnation)
 {
     sim_invariants v = {};
     sim_change c = change(kAlive, sl_word(100, 2, SL_SUSPECT));
@@ -95,7 +95,7 @@ TEST(SimInvariants, AnIncarnationThatItsMemberNeverHadIsCaught)
     EXPECT_EQ(v.broken[SIM_RULE_INCARNATION], 1u);
 }
 
-TEST(SimInvariants, AMemberLongGoneThatLivesIsCaught)
+TEST(SimInvariants, DetectsResurrectedMember)
 {
     sim_invariants v = {};
     sim_change c = change(0, kAlive);
@@ -109,14 +109,14 @@ TEST(SimInvariants, AMemberLongGoneThatLivesIsCaught)
     EXPECT_TRUE(sim_check_believed(&v, &c));
 }
 
-TEST(SimInvariants, BytesBeyondTheCapAreCaught)
+TEST(SimInvariants, DetectsExceededBandwidthLimit)
 {
     sim_invariants v = {};
     EXPECT_FALSE(sim_check_bytes(&v, 0, 6, 62501, 50000));
     EXPECT_STREQ(v.first[SIM_RULE_BYTE_CAP], "at 0 ms: n7: 62501 bytes, cap 50000");
 }
 
-TEST(SimInvariants, BytesToWhoIsDownBeyondItsCapAreCaught)
+TEST(SimInvariants, DetectsExcessTrafficToDownNode)
 {
     sim_invariants v = {};
     EXPECT_TRUE(sim_check_bytes_down(&v, 0, 6, 50000, 50000));
@@ -124,7 +124,7 @@ TEST(SimInvariants, BytesToWhoIsDownBeyondItsCapAreCaught)
     EXPECT_STREQ(v.first[SIM_RULE_DOWN_CAP], "at 0 ms: n7 is down and got 50001 bytes, cap 50000");
 }
 
-TEST(SimInvariants, HashesThatLieAreCaught)
+TEST(SimInvariants, DetectsInconsistentDigests)
 {
     sim_invariants v = {};
     EXPECT_FALSE(sim_check_digest(&v, 0, 0, 1, 7, 7, false));
@@ -132,7 +132,7 @@ TEST(SimInvariants, HashesThatLieAreCaught)
     EXPECT_EQ(v.broken[SIM_RULE_DIGEST], 2u);
 }
 
-TEST(SimInvariants, TheFirstBreachIsKept)
+TEST(SimInvariants, KeepsFirstViolationMessage)
 {
     sim_invariants v = {};
     sim_check_bytes(&v, 0, 6, 2, 1);
@@ -141,7 +141,7 @@ TEST(SimInvariants, TheFirstBreachIsKept)
     EXPECT_EQ(sim_invariants_broken(&v), 2u);
 }
 
-TEST(SimInvariants, ASessionThatIsUpForTooLongOrDownTooSoonIsCaught)
+TEST(SimInvariants, DetectsBfdTimingViolations)
 {
     sim_invariants v = {};
     sim_lasting exactly = {kSecond, 0, 1, 150000000, 150000000};

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How long a life has been gone, without the time in which some node could not learn of it.
+// Time since a generation ended, excluding periods in which a node could not have learned of it.
 #include "bench/sim/base/lives.h"
 
 #include "tests/sim/played.h"
@@ -7,82 +7,82 @@
 namespace
 {
 
-struct Lives {
-    Lives()
+struct Generations {
+    Generations()
     {
-        EXPECT_TRUE(sim_lives_create(&lives, 4));
+        EXPECT_TRUE(sim_lives_create(&history, 4));
     }
-    ~Lives()
+    ~Generations()
     {
-        sim_lives_destroy(&lives);
+        sim_lives_destroy(&history);
     }
     void silence(sim_silence_kind kind, uint32_t a, uint32_t b, uint64_t from_ns, uint64_t until_ns)
     {
         const sim_silence s = {from_ns, until_ns, kind, a, b};
-        sim_silence_begin(&lives, &s);
+        sim_silence_begin(&history, &s);
     }
-    sim_lives lives;
+    sim_lives history;
 };
 
-TEST(SimLives, ALifeEndsWhenItStopsOrIsReplaced)
+TEST(SimGenerations, GenerationEndsOnStopOrReplacement)
 {
-    Lives l;
-    sim_lives_begin(&l.lives, 2, 100, 10);
-    sim_lives_begin(&l.lives, 2, 100, 20);
-    EXPECT_EQ(sim_lives_ended_ns(&l.lives, 2, 100), SIM_ENDLESS);
-    sim_lives_begin(&l.lives, 2, 101, 30);
-    EXPECT_EQ(sim_lives_ended_ns(&l.lives, 2, 100), 30u);
-    EXPECT_EQ(sim_lives_ended_ns(&l.lives, 2, 101), SIM_ENDLESS);
-    sim_lives_end(&l.lives, 2, 40);
-    sim_lives_end(&l.lives, 2, 50);
-    EXPECT_EQ(sim_lives_ended_ns(&l.lives, 2, 101), 40u);
-    EXPECT_EQ(sim_lives_ended_ns(&l.lives, 1, 101), 0u) << "it had none";
-    EXPECT_EQ(l.lives.ended, 2u);
+    Generations l;
+    sim_lives_begin(&l.history, 2, 100, 10);
+    sim_lives_begin(&l.history, 2, 100, 20);
+    EXPECT_EQ(sim_lives_ended_ns(&l.history, 2, 100), SIM_ENDLESS);
+    sim_lives_begin(&l.history, 2, 101, 30);
+    EXPECT_EQ(sim_lives_ended_ns(&l.history, 2, 100), 30u);
+    EXPECT_EQ(sim_lives_ended_ns(&l.history, 2, 101), SIM_ENDLESS);
+    sim_lives_end(&l.history, 2, 40);
+    sim_lives_end(&l.history, 2, 50);
+    EXPECT_EQ(sim_lives_ended_ns(&l.history, 2, 101), 40u);
+    EXPECT_EQ(sim_lives_ended_ns(&l.history, 1, 101), 0u) << "it had none";
+    EXPECT_EQ(l.history.ended, 2u);
 }
 
-TEST(SimLives, OfTwoLivesInOneSecondTheLaterCounts)
+TEST(SimGenerations, LaterRunWinsWhenGenerationIsReused)
 {
-    Lives l;
-    sim_lives_begin(&l.lives, 0, 100, 10);
-    sim_lives_end(&l.lives, 0, 20);
-    sim_lives_begin(&l.lives, 0, 100, 30);
-    EXPECT_EQ(sim_lives_ended_ns(&l.lives, 0, 100), SIM_ENDLESS);
-    EXPECT_TRUE(sim_lives_are_two(&l.lives, 0, 100));
-    sim_lives_begin(&l.lives, 0, 101, 40);
-    EXPECT_FALSE(sim_lives_are_two(&l.lives, 0, 101));
+    Generations l;
+    sim_lives_begin(&l.history, 0, 100, 10);
+    sim_lives_end(&l.history, 0, 20);
+    sim_lives_begin(&l.history, 0, 100, 30);
+    EXPECT_EQ(sim_lives_ended_ns(&l.history, 0, 100), SIM_ENDLESS);
+    EXPECT_TRUE(sim_lives_are_two(&l.history, 0, 100));
+    sim_lives_begin(&l.history, 0, 101, 40);
+    EXPECT_FALSE(sim_lives_are_two(&l.history, 0, 101));
 }
 
-TEST(SimLives, TimeInACutIsNotCounted)
+TEST(SimGenerations, PartitionedTimeIsNotCounted)
 {
-    Lives l;
+    Generations l;
     l.silence(SIM_SILENCE_CUT, 1, 0, 100, SIM_ENDLESS);
-    EXPECT_EQ(sim_lives_heard_ns(&l.lives, 0, 50, 400), 50u);
-    EXPECT_EQ(sim_lives_heard_ns(&l.lives, 2, 50, 400), 350u);
-    sim_silence_end(&l.lives, SIM_SILENCE_CUT, 1, 0, 300);
-    EXPECT_EQ(sim_lives_heard_ns(&l.lives, 1, 50, 400), 150u);
-    EXPECT_EQ(sim_lives_heard_ns(&l.lives, 1, 150, 250), 0u);
-    EXPECT_EQ(sim_lives_heard_ns(&l.lives, 1, 350, 400), 50u);
+    EXPECT_EQ(sim_lives_heard_ns(&l.history, 0, 50, 400), 50u);
+    EXPECT_EQ(sim_lives_heard_ns(&l.history, 2, 50, 400), 350u);
+    sim_silence_end(&l.history, SIM_SILENCE_CUT, 1, 0, 300);
+    EXPECT_EQ(sim_lives_heard_ns(&l.history, 1, 50, 400), 150u);
+    EXPECT_EQ(sim_lives_heard_ns(&l.history, 1, 150, 250), 0u);
+    EXPECT_EQ(sim_lives_heard_ns(&l.history, 1, 350, 400), 50u);
 }
 
-TEST(SimLives, OverlappingSilencesCountOnce)
+TEST(SimGenerations, OverlappingSilencesCountOnce)
 {
-    Lives l;
+    Generations l;
     l.silence(SIM_SILENCE_NODE, 3, 0, 200, 300);
     l.silence(SIM_SILENCE_EMPTY, 1, 1, 100, 250);
     l.silence(SIM_SILENCE_NODE, 2, 0, 120, 130);
-    EXPECT_EQ(sim_lives_heard_ns(&l.lives, 1, 0, 1000), 800u);
-    EXPECT_EQ(sim_lives_heard_ns(&l.lives, 0, 0, 1000), 890u);
+    EXPECT_EQ(sim_lives_heard_ns(&l.history, 1, 0, 1000), 800u);
+    EXPECT_EQ(sim_lives_heard_ns(&l.history, 0, 0, 1000), 890u);
 }
 
-// A run of two minutes; at its end n30 holds n7's first life as live.
-uint64_t broken_by(const std::string &timeline)
+// Run for two minutes, then make n30 report n7's first generation as alive.
+uint64_t count_resurrections(const std::string &timeline)
 {
-    Played run("zone a 20\nzone b 20\nprofile lan\nstart formed\nrun 120s\n" + timeline, 1);
+    ScenarioRun run("zone a 20\nzone b 20\nprofile lan\nstart formed\nrun 120s\n" + timeline, 1);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_RESURRECTION], 0u);
-    const sim_lives &lives = run.world.lives;
-    const sim_life *first = &lives.all[lives.latest[6]];
+    const sim_lives &history = run.world.lives;
+    const sim_life *first = &history.all[history.latest[6]];
     while (first->earlier != SIM_LIFE_NONE)
-        first = &lives.all[first->earlier];
+        first = &history.all[first->earlier];
     sl_event event = {};
     event.type = SL_EVENT_MEMBER_ALIVE;
     event.id = run.world.directory.entries[6].id;
@@ -91,28 +91,30 @@ uint64_t broken_by(const std::string &timeline)
     return run.world.invariants.broken[SIM_RULE_RESURRECTION];
 }
 
-TEST(SimLives, ALifeThatEndedLongAgoIsARevival)
+TEST(SimGenerations, LongEndedGenerationCountsAsResurrection)
 {
-    EXPECT_EQ(broken_by("at 10s crash n7\n"), 1u);
-    EXPECT_EQ(broken_by("at 10s leave n7\n"), 1u);
-    EXPECT_EQ(broken_by("at 10s crash n7\nat 20s restart n7\n"), 1u);
-    EXPECT_EQ(broken_by("at 10s crash n7\nat 20s cut a\nat 30s heal\n"), 1u);
-    EXPECT_EQ(broken_by("at 10s crash n7\nat 20s pause n30 for 300ms\n"), 1u);
+    EXPECT_EQ(count_resurrections("at 10s crash n7\n"), 1u);
+    EXPECT_EQ(count_resurrections("at 10s leave n7\n"), 1u);
+    EXPECT_EQ(count_resurrections("at 10s crash n7\nat 20s restart n7\n"), 1u);
+    EXPECT_EQ(count_resurrections("at 10s crash n7\nat 20s cut a\nat 30s heal\n"), 1u);
+    EXPECT_EQ(count_resurrections("at 10s crash n7\nat 20s pause n30 for 300ms\n"), 1u);
 }
 
-TEST(SimLives, ALifeWhoseEndCouldNotBeHeardOfIsNone)
+TEST(SimGenerations, NoResurrectionIfEndWasNotObservable)
 {
-    EXPECT_EQ(broken_by(""), 0u);
-    EXPECT_EQ(broken_by("at 100s crash n7\n"), 0u);
-    EXPECT_EQ(broken_by("at 9s cut a\nat 10s crash n7\nat 100s heal\n"), 0u);
-    EXPECT_EQ(broken_by("at 9s cut a\nat 10s crash n7\nat 20s restart n7\nat 100s heal\n"), 0u);
-    EXPECT_EQ(broken_by("at 10s crash n7\nat 80s crash n30\nat 81s restart n30\n"), 0u);
-    EXPECT_EQ(broken_by("at 9s pause n33 for 90s\nat 10s crash n7\n"), 0u);
-    EXPECT_EQ(broken_by("at 9s clog n30 for 100s\nat 10s crash n7\n"), 0u);
-    EXPECT_EQ(broken_by("at 10s crash zone a\n"), 0u);
-    EXPECT_EQ(broken_by("set zone_timeout 20s\nset dead_retention 30s\nset left_retention 30s\n"
-                        "at 10s crash n7\n"),
-              0u)
+    EXPECT_EQ(count_resurrections(""), 0u);
+    EXPECT_EQ(count_resurrections("at 100s crash n7\n"), 0u);
+    EXPECT_EQ(count_resurrections("at 9s cut a\nat 10s crash n7\nat 100s heal\n"), 0u);
+    EXPECT_EQ(
+        count_resurrections("at 9s cut a\nat 10s crash n7\nat 20s restart n7\nat 100s heal\n"), 0u);
+    EXPECT_EQ(count_resurrections("at 10s crash n7\nat 80s crash n30\nat 81s restart n30\n"), 0u);
+    EXPECT_EQ(count_resurrections("at 9s pause n33 for 90s\nat 10s crash n7\n"), 0u);
+    EXPECT_EQ(count_resurrections("at 9s clog n30 for 100s\nat 10s crash n7\n"), 0u);
+    EXPECT_EQ(count_resurrections("at 10s crash zone a\n"), 0u);
+    EXPECT_EQ(
+        count_resurrections("set zone_timeout 20s\nset dead_retention 30s\nset left_retention 30s\n"
+                            "at 10s crash n7\n"),
+        0u)
         << "its notice is forgotten";
 }
 

@@ -28,11 +28,11 @@ TEST(SimMemory, NodeWithTheTablesOfTheLargestScenarioStaysWithinItsBudget)
     if ((size_t)getpagesize() != kPageBytes)
         GTEST_SKIP() << "the budget assumes 4 KiB pages";
     // The settings of long/revoked_partition_10000, and enough keys to touch the whole hash table.
-    Played run("nodes 20\nprofile wan\nset max_members 10000\nset table_load_percent 85\n"
-               "set max_policy_records 64\nset max_rumors 512\nset max_suspicions 64\nset "
-               "kv_max_keys 16000\n"
-               "authority\nstart formed\nrun 20s\nat 1s set all record*30 30 times\n",
-               1);
+    ScenarioRun run("nodes 20\nprofile wan\nset max_members 10000\nset table_load_percent 85\n"
+                    "set max_policy_records 64\nset max_rumors 512\nset max_suspicions 64\nset "
+                    "kv_max_keys 16000\n"
+                    "authority\nstart formed\nrun 20s\nat 1s set all record*30 30 times\n",
+                    1);
     const sim_memory &m = run.world.memory;
     EXPECT_LE(resident_bytes(m.own, m.count * m.own_bytes) / m.count, 900 * kKiB);
     EXPECT_LE(m.own_bytes + m.array_bytes, 4800 * kKiB);

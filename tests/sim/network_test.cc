@@ -30,7 +30,7 @@ class Network : public ::testing::Test
     {
         sim_network_destroy(&network);
     }
-    // Between two zones of two nodes each, or some of them.
+    // Apply a fault between two zones. kAny selects all nodes.
     void act(sim_verb verb, uint32_t millionths, uint32_t a = kAny, uint32_t b = kAny,
              bool one_way = false, uint64_t duration_ns = 0, uint32_t number = 0)
     {
@@ -55,7 +55,7 @@ class Network : public ::testing::Test
             set[2 * number] = set[2 * number + 1] = 1;
         return set;
     }
-    // From some node of a zone to another's.
+    // Return the fate of a packet sent from zone `from` to zone `to`.
     sim_fate decide(uint32_t from, uint32_t to, uint32_t bytes = 100, uint64_t now_ns = 0,
                     uint32_t node = 0)
     {
@@ -67,12 +67,12 @@ class Network : public ::testing::Test
         sim_passage passage = {0, from_node, to_node, bytes, 0, 0};
         return sim_network_decide(&network, &passage).copies > 0;
     }
-    bool passes(uint32_t from, uint32_t to)
+    bool is_zone_reachable(uint32_t from, uint32_t to)
     {
         return decide(from, to).copies > 0;
     }
-    // Copies that arrive of 10,000 packets from a to b.
-    uint32_t arrived()
+    // Send 10,000 packets from zone a to zone b and count the copies delivered.
+    uint32_t count_delivered()
     {
         uint32_t sum = 0;
         for (int i = 0; i < 10000; i++)
@@ -82,59 +82,59 @@ class Network : public ::testing::Test
     sim_network network = {};
 };
 
-TEST_F(Network, DelaysAreHalfTheRoundTripAndUpToTheJitterMore)
+TEST_F(Network, DelayIsHalfRttPlusJitter)
 {
-    uint64_t least = UINT64_MAX, most = 0;
+    uint64_t min = UINT64_MAX, max = 0;
     for (int i = 0; i < 1000; i++) {
         uint64_t delay_ns = decide(1, 0).delay_ns[0];
-        least = std::min(least, delay_ns);
-        most = std::max(most, delay_ns);
+        min = std::min(min, delay_ns);
+        max = std::max(max, delay_ns);
     }
-    EXPECT_GE(least, 20000000u);
-    EXPECT_LT(least, 20100000u);
-    EXPECT_LE(most, 24000000u);
-    EXPECT_GT(most, 23900000u);
+    EXPECT_GE(min, 20000000u);
+    EXPECT_LT(min, 20100000u);
+    EXPECT_LE(max, 24000000u);
+    EXPECT_GT(max, 23900000u);
 }
 
-TEST_F(Network, LossTakesItsShare)
+TEST_F(Network, LossMatchesConfiguredRate)
 {
     act(SIM_LOSS, 200000);
-    EXPECT_NEAR(arrived(), 8000, 200);
+    EXPECT_NEAR(count_delivered(), 8000, 200);
     act(SIM_LOSS, SIM_MILLION);
-    EXPECT_EQ(arrived(), 0u);
+    EXPECT_EQ(count_delivered(), 0u);
 }
 
 TEST_F(Network, LossBetweenTwoZonesSparesTheOthers)
 {
     act(SIM_LOSS, SIM_MILLION, 0, 1);
-    EXPECT_FALSE(passes(0, 1));
-    EXPECT_FALSE(passes(1, 0));
-    EXPECT_TRUE(passes(0, 2));
-    EXPECT_TRUE(passes(0, 0));
+    EXPECT_FALSE(is_zone_reachable(0, 1));
+    EXPECT_FALSE(is_zone_reachable(1, 0));
+    EXPECT_TRUE(is_zone_reachable(0, 2));
+    EXPECT_TRUE(is_zone_reachable(0, 0));
 }
 
-TEST_F(Network, ACutZoneReachesOnlyItselfUntilItHeals)
+TEST_F(Network, PartitionIsolatesZoneUntilHealed)
 {
     act_between(SIM_CUT, 0, zone(1), {1, 1, 0, 0, 1, 1});
-    EXPECT_FALSE(passes(0, 1));
-    EXPECT_FALSE(passes(1, 2));
-    EXPECT_TRUE(passes(1, 1));
-    EXPECT_TRUE(passes(0, 2));
+    EXPECT_FALSE(is_zone_reachable(0, 1));
+    EXPECT_FALSE(is_zone_reachable(1, 2));
+    EXPECT_TRUE(is_zone_reachable(1, 1));
+    EXPECT_TRUE(is_zone_reachable(0, 2));
     act(SIM_HEAL, 0);
-    EXPECT_TRUE(passes(0, 1));
+    EXPECT_TRUE(is_zone_reachable(0, 1));
 }
 
-TEST_F(Network, AOneWayCutLetsTheOtherWayPass)
+TEST_F(Network, OneWayPartitionAllowsReverseDirection)
 {
     act(SIM_CUT, 0, 0, 1, true);
-    EXPECT_FALSE(passes(0, 1));
-    EXPECT_TRUE(passes(1, 0));
+    EXPECT_FALSE(is_zone_reachable(0, 1));
+    EXPECT_TRUE(is_zone_reachable(1, 0));
 }
 
-TEST_F(Network, DuplicatesAndReplaysAreFurtherCopies)
+TEST_F(Network, DuplicationAndReplayAddCopies)
 {
     act(SIM_DUPLICATE, 100000);
-    EXPECT_NEAR(arrived(), 11000, 200);
+    EXPECT_NEAR(count_delivered(), 11000, 200);
     act(SIM_DUPLICATE, 0);
     act(SIM_REPLAY, SIM_MILLION, kAny, kAny, false, 5000000000);
     sim_fate fate = decide(0, 1);
@@ -143,7 +143,7 @@ TEST_F(Network, DuplicatesAndReplaysAreFurtherCopies)
     EXPECT_GE(fate.again_ns, 5020000000u);
 }
 
-TEST_F(Network, BurstsTakeTheirShareAndLoseAllOfAPairForThatLong)
+TEST_F(Network, BurstLossIsCorrelatedPerNodePair)
 {
     act(SIM_BURST, 200000, kAny, kAny, false, 50000000);
     uint32_t lost = 0, changes = 0;
@@ -156,16 +156,16 @@ TEST_F(Network, BurstsTakeTheirShareAndLoseAllOfAPairForThatLong)
     }
     EXPECT_NEAR(lost, 20000, 2500);
     EXPECT_NEAR(changes, 2 * 2000 * 0.2 * 0.8, 120); // independent losses would change 32,000 times
-    uint32_t alike = 0;                              // of two pairs: each has its own
+    uint32_t alike = 0; // Different node pairs have independent bursts.
     for (uint32_t ms = 0; ms < 100000; ms++)
         alike += decide(0, 1, 100, ms * 1000000ull).copies ==
                  decide(0, 1, 100, ms * 1000000ull, 1).copies;
     EXPECT_NEAR(alike, 100000 * (0.2 * 0.2 + 0.8 * 0.8), 4000);
     act(SIM_BURST, 0, kAny, kAny, false, 50000000);
-    EXPECT_EQ(arrived(), 10000u);
+    EXPECT_EQ(count_delivered(), 10000u);
 }
 
-TEST_F(Network, AnMtuLosesLongerFramesAndNoOthers)
+TEST_F(Network, MtuDropsOnlyLargerFrames)
 {
     act(SIM_MTU, 0, 0, 1, false, 0, 600);
     EXPECT_EQ(decide(0, 1, 600).copies, 1u);
@@ -176,7 +176,7 @@ TEST_F(Network, AnMtuLosesLongerFramesAndNoOthers)
     EXPECT_EQ(decide(0, 1, 1200).copies, 1u);
 }
 
-TEST_F(Network, FaultsOfSomeNodesOfAZoneSpareItsOthers)
+TEST_F(Network, NodeFaultDoesNotAffectRestOfZone)
 {
     const std::vector<uint8_t> all(6, 1), n1 = {1, 0, 0, 0, 0, 0}, n3 = {0, 0, 1, 0, 0, 0};
     act_between(SIM_LOSS, SIM_MILLION, n1, all);
@@ -198,7 +198,7 @@ TEST_F(Network, FaultsOfSomeNodesOfAZoneSpareItsOthers)
     EXPECT_TRUE(arrives(2, 3));
 }
 
-TEST_F(Network, ADelayOfOneWayLeavesTheOtherAsItWas)
+TEST_F(Network, OneWayDelayDoesNotAffectReverseDirection)
 {
     act_between(SIM_DELAY, 0, {0, 0, 1, 0, 0, 0}, {1, 0, 0, 0, 0, 0}, true, 7000000);
     sim_passage there = {0, 2, 0, 100, 0, 0}, back = {0, 0, 2, 100, 0, 0};
@@ -206,7 +206,7 @@ TEST_F(Network, ADelayOfOneWayLeavesTheOtherAsItWas)
     EXPECT_GE(sim_network_decide(&network, &back).delay_ns[0], 20000000u);
 }
 
-TEST_F(Network, TheLastFaultOfAWayHolds)
+TEST_F(Network, LastFaultOnPathWins)
 {
     const std::vector<uint8_t> all(6, 1);
     act_between(SIM_LOSS, SIM_MILLION, {1, 0, 0, 0, 0, 0}, all);
@@ -217,10 +217,10 @@ TEST_F(Network, TheLastFaultOfAWayHolds)
 TEST_F(Network, ReorderedPacketsAreLate)
 {
     act(SIM_REORDER, SIM_MILLION, kAny, kAny, false, 1000000000);
-    uint64_t most = 0;
+    uint64_t max = 0;
     for (int i = 0; i < 1000; i++)
-        most = std::max(most, decide(0, 1).delay_ns[0]);
-    EXPECT_GT(most, 900000000u);
+        max = std::max(max, decide(0, 1).delay_ns[0]);
+    EXPECT_GT(max, 900000000u);
 }
 
 } // namespace

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A scenario's text, played to its end.
+// Parses a scenario and runs it to completion.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -8,10 +8,10 @@
 
 #include "bench/sim/report/report.h"
 
-class Played
+class ScenarioRun
 {
   public:
-    Played(const std::string &text, uint64_t seed) : scenario(std::make_unique<sim_scenario>())
+    ScenarioRun(const std::string &text, uint64_t seed) : scenario(std::make_unique<sim_scenario>())
     {
         char errbuf[SIM_ERRBUF_SIZE] = "";
         EXPECT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), errbuf, sizeof(errbuf)), 0)
@@ -20,11 +20,11 @@ class Played
         sim_world_run(&world, scenario->run_ns);
         sim_world_finish(&world);
     }
-    ~Played()
+    ~ScenarioRun()
     {
         sim_world_destroy(&world);
     }
-    bool holds()
+    bool meets_expectations()
     {
         sim_cost cost = {};
         return sim_report_text(&world, &cost, stdout);

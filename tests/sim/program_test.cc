@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// starling-sim as people run it.
+// The starling-sim command line.
 #include <gtest/gtest.h>
 #include <jansson.h>
 #include <signal.h>
@@ -75,7 +75,7 @@ TEST_F(Program, JsonHasEveryExpectationAndMetric)
     json_decref(all);
 }
 
-TEST_F(Program, JsonHasTheLatenciesThatAPercentileIsOf)
+TEST_F(Program, JsonListsLatenciesBehindPercentile)
 {
     write("nodes 20\nstart formed\nrun 8s\nat 1s crash n4-n6\nexpect dead n4-n6 at 99% p50 within "
           "5s\n");
@@ -94,7 +94,7 @@ TEST_F(Program, JsonHasTheLatenciesThatAPercentileIsOf)
     json_decref(all);
 }
 
-TEST_F(Program, AReportThatCannotBeWrittenIsExitCode1)
+TEST_F(Program, OutputErrorExitsWith1)
 {
     for (std::string what : {"run " + path, std::string("swarm --seeds 1"),
                              std::string("--version"), std::string("swarm --help")}) {
@@ -109,7 +109,7 @@ TEST_F(Program, AReportThatCannotBeWrittenIsExitCode1)
     }
 }
 
-TEST_F(Program, AFailedExpectationIsExitCode1)
+TEST_F(Program, FailedExpectationExitsWith1)
 {
     write("nodes 20\nstart formed\nrun 1s\nexpect nodes_up == 21\n");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run " + path), 1);
@@ -117,7 +117,7 @@ TEST_F(Program, AFailedExpectationIsExitCode1)
         << output;
 }
 
-TEST_F(Program, ABadScenarioOrUsageIsExitCode2)
+TEST_F(Program, InvalidScenarioExitsWith2)
 {
     write("nodes 20\nrun fast\n");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run " + path), 2);
@@ -132,7 +132,7 @@ TEST_F(Program, ABadScenarioOrUsageIsExitCode2)
     EXPECT_EQ(output, path + ": File too large; expected a scenario file\n");
 }
 
-TEST_F(Program, WrongUsageIsNamedInOneLine)
+TEST_F(Program, UsageErrorIsOneLine)
 {
     const std::pair<std::string, std::string> wrong[] = {
         {"walk", "walk"},
@@ -158,23 +158,23 @@ TEST_F(Program, WrongUsageIsNamedInOneLine)
     }
 }
 
-TEST_F(Program, EveryCommandTellsOfItselfWhenAsked)
+TEST_F(Program, EveryCommandPrintsHelp)
 {
     for (const char *command : {"", "run ", "plot ", "swarm "}) {
-        for (const char *asked : {"--help", "-h"}) {
-            EXPECT_EQ(run(SL_SIM_PROGRAM, std::string(command) + asked), 0) << output;
+        for (const char *flag : {"--help", "-h"}) {
+            EXPECT_EQ(run(SL_SIM_PROGRAM, std::string(command) + flag), 0) << output;
             EXPECT_EQ(output.find("usage: starling-sim"), 0u) << output;
         }
     }
 }
 
-TEST_F(Program, TheVersionIsToldWhenAsked)
+TEST_F(Program, PrintsVersion)
 {
     EXPECT_EQ(run(SL_SIM_PROGRAM, "--version"), 0);
     EXPECT_EQ(output.find("starling-sim "), 0u) << output;
 }
 
-TEST_F(Program, AScenarioInWhichNobodyRunsIsExitCode2)
+TEST_F(Program, ScenarioWithoutRunningNodesExitsWith2)
 {
     write("nodes 20\nrun 1s\nexpect false_dead == 0\n");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run " + path), 2);
@@ -182,7 +182,7 @@ TEST_F(Program, AScenarioInWhichNobodyRunsIsExitCode2)
               path + ": no node is ever started, expected 'start formed', or 'join' somewhere\n");
 }
 
-TEST_F(Program, AStartThatNeverJoinedIsNoTimeOfZero)
+TEST_F(Program, UnfinishedJoinIsReportedAsNever)
 {
     write("nodes 5\nstart formed n1-n4\nrun 2s\ncut n5\nat 1s join n5\n");
     EXPECT_EQ(run(SL_SIM_PROGRAM, "run " + path + " --json"), 0);
@@ -209,8 +209,8 @@ TEST_F(Program, TheLibraryCallsNoAllocator)
 #endif
 }
 
-// scripts/test --long plays seed by seed. The report of a run has all that judges several as one.
-TEST_F(Program, ScriptsJudgeSeveralSeedsAsOne)
+// scripts/test --long runs each seed separately, so the reports must contain enough to pool them.
+TEST_F(Program, ScriptPoolsResultsOfSeveralSeeds)
 {
     write("nodes 40\nprofile lan\nstart formed\nloss 5%\nrun 8s\nat 1s crash n5-n8\n"
           "expect dead crashed at 99% p50 within 5s\nexpect dead crashed at 100% within 1ms\n"
@@ -225,19 +225,19 @@ TEST_F(Program, ScriptsJudgeSeveralSeedsAsOne)
         run(SL_SIM_PROGRAM, "run " + path + " --json --seed " + std::to_string(seed) + " >" +
                                 files.substr(files.rfind(' ')));
     }
-    const char *judge =
+    const char *script =
         "import json, sys; sys.dont_write_bytecode = True; sys.path.insert(0, sys.argv[1]); "
         "from long_report import pool; "
         "runs = [json.load(open(name))['expectations'] for name in sys.argv[2:]]; "
         "print(''.join('ny'[pool(list(each))[1]] for each in zip(*runs)))";
-    EXPECT_EQ(run("python3", std::string("-c \"") + judge + "\" " + SL_SCENARIOS +
+    EXPECT_EQ(run("python3", std::string("-c \"") + script + "\" " + SL_SCENARIOS +
                                  "/../../../scripts/dev" + files),
               0);
     EXPECT_EQ(output, "ynynynnynyyyn\n");
     run("rm", files);
 }
 
-TEST_F(Program, ASwarmSaysWhatItHasDrawnAndFound)
+TEST_F(Program, SwarmPrintsJsonSummary)
 {
     run(SL_SIM_PROGRAM, "swarm --seeds 3 --seed 5 --json --out " + testing::TempDir());
     json_t *all = json_loads(output.substr(output.find("{\"")).c_str(), 0, nullptr);
@@ -249,7 +249,7 @@ TEST_F(Program, ASwarmSaysWhatItHasDrawnAndFound)
     json_decref(all);
 }
 
-TEST_F(Program, AnInterruptedSwarmEndsWithItsSummary)
+TEST_F(Program, InterruptedSwarmPrintsSummary)
 {
     int ends[2];
     ASSERT_EQ(pipe(ends), 0);
@@ -277,7 +277,7 @@ TEST_F(Program, AnInterruptedSwarmEndsWithItsSummary)
     EXPECT_NE(output.find("swarm: "), std::string::npos) << output;
 }
 
-TEST_F(Program, ACaptureHoldsWhatTheLastNodeReceivesAlsoIfItJoinsLater)
+TEST_F(Program, CaptureIncludesLateJoiningNode)
 {
     const std::string capture = path + ".pcap";
     write("nodes 5\nrun 2s\nat 1s join 5 nodes\n");
@@ -292,7 +292,7 @@ TEST_F(Program, ACaptureHoldsWhatTheLastNodeReceivesAlsoIfItJoinsLater)
     unlink(capture.c_str());
 }
 
-TEST_F(Program, APlotIsAnSvgNamedAfterItsScenario)
+TEST_F(Program, PlotWritesSvgNamedAfterScenario)
 {
     if (run("gnuplot", "--version") != 0)
         GTEST_SKIP() << "gnuplot is not installed";
@@ -308,13 +308,13 @@ TEST_F(Program, APlotIsAnSvgNamedAfterItsScenario)
     unlink((path.substr(0, path.find(".scenario")) + "-detection.svg").c_str());
 }
 
-TEST_F(Program, APlotWithoutGnuplotSaysWhatIsMissing)
+TEST_F(Program, PlotReportsMissingGnuplot)
 {
-    char folder[] = "/tmp/starling-test-XXXXXX";
-    ASSERT_NE(mkdtemp(folder), nullptr);
-    std::string environment = "PATH=/nonexistent TMPDIR=" + std::string(folder) + " ";
+    char directory[] = "/tmp/starling-test-XXXXXX";
+    ASSERT_NE(mkdtemp(directory), nullptr);
+    std::string environment = "PATH=/nonexistent TMPDIR=" + std::string(directory) + " ";
     EXPECT_EQ(run(environment + SL_SIM_PROGRAM, "plot " + path + " --out /tmp"), 1);
-    EXPECT_EQ(rmdir(folder), 0) << "and leaves nothing behind";
+    EXPECT_EQ(rmdir(directory), 0) << "and leaves nothing behind";
     EXPECT_NE(output.find("gnuplot is not installed; scripts/install-deps --pictures installs it"),
               std::string::npos)
         << output;

@@ -10,7 +10,7 @@ namespace
 const char *const kQuiet = "nodes 9\nprofile wan\nrtt 20ms\nstart formed\nrun 20s\n"
                            "at 1s set all load to uniform 1000\n";
 
-std::string refusal(const std::string &line)
+std::string parse_error(const std::string &line)
 {
     auto s = std::make_unique<sim_scenario>();
     char errbuf[SIM_ERRBUF_SIZE] = "";
@@ -18,57 +18,60 @@ std::string refusal(const std::string &line)
     return errbuf;
 }
 
-TEST(Readings, Refusals)
+TEST(Readings, RejectsInvalidScenarioLines)
 {
-    EXPECT_EQ(refusal("at 1s set n1 load to 5"), "f:7: '5', expected 'uniform' or 'skewed'");
-    EXPECT_EQ(refusal("at 1s ask n1"), "f:7: the line ends, expected a key");
-    EXPECT_EQ(refusal("at 1s read n1 load of zone west"),
+    EXPECT_EQ(parse_error("at 1s set n1 load to 5"), "f:7: '5', expected 'uniform' or 'skewed'");
+    EXPECT_EQ(parse_error("at 1s ask n1"), "f:7: the line ends, expected a key");
+    EXPECT_EQ(parse_error("at 1s read n1 load of zone west"),
               "f:7: 'west' is not a zone, expected one of the zones declared above");
-    EXPECT_EQ(refusal("expect sum_error_p99 <= 5"),
+    EXPECT_EQ(parse_error("expect sum_error_p99 <= 5"),
               "f:7: '5', expected a percentage such as 1% or 0.5%");
 }
 
-TEST(Readings, AChangeOfAllNodesKeysTakesNoFurtherRoom)
+TEST(Readings, OverwritingKeysNeedsNoExtraCapacity)
 {
-    Played run(std::string(kQuiet) + "at 2s set 20% load to skewed 1000\nat 3s ask n1 load\n", 1);
+    ScenarioRun run(std::string(kQuiet) + "at 2s set 20% load to skewed 1000\nat 3s ask n1 load\n",
+                    1);
     EXPECT_EQ(run.scenario->options.config.kv_max_keys, 9u + 1 + 9) << "a question, and the floors";
 }
 
-TEST(Readings, ASmallClustersAreExact)
+TEST(Readings, ExactInSmallCluster)
 {
-    Played run(std::string(kQuiet) + "at 2s ask n3 load\nat 10s every 1s until 12s read all load\n"
-                                     "expect sum_error_p99 == 0%\nexpect rank_error_p99 == 0%\n",
-               1);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run(std::string(kQuiet) +
+                        "at 2s ask n3 load\nat 10s every 1s until 12s read all load\n"
+                        "expect sum_error_p99 == 0%\nexpect rank_error_p99 == 0%\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.metric(SIM_METRIC_aggregates_read), 27u);
     EXPECT_GT(run.metric(SIM_METRIC_sample_bytes_mean), 0u);
 }
 
-TEST(Readings, WithoutAQuestionTheyAreWrongByAllOfIt)
+TEST(Readings, ErrorIsTotalWithoutQuery)
 {
-    Played run(std::string(kQuiet) + "at 10s read all load\nexpect sum_error_p50 <= 99%\n", 1);
-    EXPECT_FALSE(run.holds());
+    ScenarioRun run(std::string(kQuiet) + "at 10s read all load\nexpect sum_error_p50 <= 99%\n", 1);
+    EXPECT_FALSE(run.meets_expectations());
     EXPECT_EQ(run.metric(SIM_METRIC_count_error_p50), SIM_MILLION);
     EXPECT_EQ(run.metric(SIM_METRIC_sample_bytes_mean), 0u);
 }
 
 // Until others hold the crashed node dead, they still count its value.
-TEST(Readings, TheTruthIsOfNodesThatRun)
+TEST(Readings, GroundTruthExcludesCrashedNodes)
 {
     const std::string crash = std::string(kQuiet) + "at 2s ask n3 load\nat 8s crash n9\n";
-    Played soon(crash + "at 8100ms read all load\n", 1), late(crash + "at 19s read all load\n", 1);
+    ScenarioRun soon(crash + "at 8100ms read all load\n", 1),
+        late(crash + "at 19s read all load\n", 1);
     EXPECT_EQ(soon.metric(SIM_METRIC_count_error_p50), SIM_MILLION / 8);
     EXPECT_GT(soon.metric(SIM_METRIC_sum_error_p50), 0u);
     EXPECT_EQ(late.metric(SIM_METRIC_count_error_p99), 0u);
     EXPECT_EQ(late.metric(SIM_METRIC_sum_error_p99), 0u);
 }
 
-TEST(Readings, AZonesAreOfItsNodes)
+TEST(Readings, ZoneAggregateCoversOnlyItsNodes)
 {
-    Played run("zone a 5\nzone b 4\nprofile wan\nstart formed\nrun 10s\n"
-               "at 1s set zone a load to uniform 1000\nat 1s ask n1 load\n"
-               "at 9s read all load of zone a\n",
-               1);
+    ScenarioRun run("zone a 5\nzone b 4\nprofile wan\nstart formed\nrun 10s\n"
+                    "at 1s set zone a load to uniform 1000\nat 1s ask n1 load\n"
+                    "at 9s read all load of zone a\n",
+                    1);
     EXPECT_EQ(run.metric(SIM_METRIC_aggregates_read), 9u);
     EXPECT_EQ(run.metric(SIM_METRIC_sum_error_p99), 0u);
 }

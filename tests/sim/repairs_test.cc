@@ -9,9 +9,9 @@ namespace
 const char *const kMissed = "nodes 80\nprofile lan\nstart formed\nrun 30s\nat 1s loss 97%\n"
                             "at 2s update n1-n20\nat 3s loss 0%\n";
 
-TEST(SimRepairs, SessionsOfAQuietClusterAreFollowedAndDoRepair)
+TEST(SimRepairs, SessionsAreTrackedAndRepairViews)
 {
-    Played run(kMissed, 1);
+    ScenarioRun run(kMissed, 1);
     EXPECT_GT(run.metric(SIM_METRIC_repairs_checked), 0u);
     EXPECT_GT(run.metric(SIM_METRIC_syncs_updates_received), 0u);
     EXPECT_EQ(run.metric(SIM_METRIC_views_wrong), 0u);
@@ -19,11 +19,11 @@ TEST(SimRepairs, SessionsOfAQuietClusterAreFollowedAndDoRepair)
 }
 
 // Two views differ in a member that is in no record sent; the session is marked as ended at once.
-TEST(SimRepairs, ARepairInVainIsCaught)
+TEST(SimRepairs, DetectsIneffectiveRepair)
 {
-    Played run("zone a 40\nzone b 40\nprofile lan\nstart formed\nrun 20s\nat 1s cut a\n"
-               "at 2s update n1-n20\n",
-               1);
+    ScenarioRun run("zone a 40\nzone b 40\nprofile lan\nstart formed\nrun 20s\nat 1s cut a\n"
+                    "at 2s update n1-n20\n",
+                    1);
     sim_repairs &repairs = run.world.repairs;
     ASSERT_EQ(repairs.count, 0u);
     sim_repair &r = repairs.followed[repairs.count++];
@@ -39,33 +39,34 @@ TEST(SimRepairs, ARepairInVainIsCaught)
 }
 
 // Only n1 reaches n50, and it relays to each side what the other side claims.
-TEST(SimRepairs, WhatACutKeepsChangingIsNotInVain)
+TEST(SimRepairs, PartialPartitionIsNotViolation)
 {
     for (uint64_t seed : {2, 3}) {
-        Played run("nodes 50\nprofile lan\nstart formed\nrun 120s\nat 5s cut n50 n2-n49\n", seed);
+        ScenarioRun run("nodes 50\nprofile lan\nstart formed\nrun 120s\nat 5s cut n50 n2-n49\n",
+                        seed);
         EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u) << seed;
         EXPECT_GT(run.metric(SIM_METRIC_repairs_checked), 0u);
     }
 }
 
-// All hold n2 dead when it is revoked, and then refuse its claim that it lives.
-TEST(SimRepairs, WhatARevokedNodeClaimsIsNotInVain)
+// n2 is considered dead when it is revoked, so the others reject its refutation.
+TEST(SimRepairs, RejectedClaimOfRevokedNodeIsNotViolation)
 {
     for (uint64_t seed = 1; seed <= 6; seed++) {
-        Played run("nodes 4\nprofile fast\nauthority\nstart formed\nrun 22s\n"
-                   "at 1s clog 4 nodes for 9s\nat 5s revoke n2\n",
-                   seed);
+        ScenarioRun run("nodes 4\nprofile fast\nauthority\nstart formed\nrun 22s\n"
+                        "at 1s clog 4 nodes for 9s\nat 5s revoke n2\n",
+                        seed);
         EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u) << seed;
     }
 }
 
-TEST(SimRepairs, WhatHadNoRoomIsNotInVain)
+TEST(SimRepairs, FullTableOrSmallMtuIsNotViolation)
 {
     for (const char *narrow : {"", "at 3s mtu 600 n80 -> n1\n"}) {
-        Played run(std::string("zone a 40\nzone b 40\nprofile lan\nstart formed\nrun 20s\n"
-                               "at 1s cut a\nat 2s update n1-n20\n") +
-                       narrow,
-                   1);
+        ScenarioRun run(std::string("zone a 40\nzone b 40\nprofile lan\nstart formed\nrun 20s\n"
+                                    "at 1s cut a\nat 2s update n1-n20\n") +
+                            narrow,
+                        1);
         run.world.nodes[79].was_full = *narrow == '\0';
         sim_repair &r = run.world.repairs.followed[run.world.repairs.count++];
         r = {};
@@ -80,9 +81,9 @@ TEST(SimRepairs, WhatHadNoRoomIsNotInVain)
     }
 }
 
-TEST(SimRepairs, ASessionWithoutEndIsCaughtOnce)
+TEST(SimRepairs, EndlessSessionIsReportedOnce)
 {
-    Played run("nodes 20\nprofile lan\nstart formed\nrun 5s\n", 1);
+    ScenarioRun run("nodes 20\nprofile lan\nstart formed\nrun 5s\n", 1);
     sim_node &node = run.world.nodes[4];
     node.sync_number = 1;
     node.sync_began_ns = run.world.now_ns;

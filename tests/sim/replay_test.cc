@@ -9,7 +9,7 @@
 namespace
 {
 
-TEST(SimReplay, PacketsComeBackWholeAndInOrderWhenTheyAreDue)
+TEST(SimReplay, ReturnsPacketsIntactAndInOrderWhenDue)
 {
     sim_replay replay = {};
     std::vector<uint8_t> bytes(1232);

@@ -21,29 +21,29 @@ const char *const kFaults =
     "at 5s clog 3 nodes for 4s\nat 5s starve n9 to 1% for 3s\nat 5s ring n9 to 3 packets\n"
     "at 7s mtu 500 a b\nat 11s mtu 0 a b\nat 7s lie n10 for 2s\nat 8s update n11\n";
 
-TEST(SimRun, TheSameSeedIsTheSameRun)
+TEST(SimRun, SameSeedGivesSameTrace)
 {
     const std::string text = std::string(kFaults) + "run 25s\n";
-    Played first(text, 7), again(text, 7);
+    ScenarioRun first(text, 7), again(text, 7);
     EXPECT_EQ(first.world.trace, again.world.trace);
     for (int m = 0; m < SIM_METRIC_COUNT; m++)
         EXPECT_EQ(first.metric((sim_metric)m), again.metric((sim_metric)m))
             << sim_metric_name((sim_metric)m);
 }
 
-TEST(SimRun, AnotherSeedIsAnotherRun)
+TEST(SimRun, DifferentSeedGivesDifferentTrace)
 {
     const std::string text = std::string(kFaults) + "run 25s\n";
-    Played first(text, 7), other(text, 8);
+    ScenarioRun first(text, 7), other(text, 8);
     EXPECT_NE(first.world.trace, other.world.trace);
 }
 
-TEST(SimRun, SafetyHoldsUnderAllFaultsAndViewsAgreeBehindThem)
+TEST(SimRun, InvariantsHoldAndViewsConvergeAfterAllFaults)
 {
     for (uint64_t seed = 1; seed <= 5; seed++) {
-        Played run(std::string(kFaults) + "at 15s loss 0%\nat 15s pause n1 for 1ms\nrun 60s\n"
-                                          "expect views equal at 100% within 40s\n",
-                   seed);
+        ScenarioRun run(std::string(kFaults) + "at 15s loss 0%\nat 15s pause n1 for 1ms\nrun 60s\n"
+                                               "expect views equal at 100% within 40s\n",
+                        seed);
         uint64_t took_ns;
         EXPECT_TRUE(sim_world_judge(&run.world, &run.scenario->expects[0], &took_ns)) << seed;
         EXPECT_EQ(run.world.invariants.broken[SIM_RULE_MONOTONE], 0u);
@@ -53,14 +53,14 @@ TEST(SimRun, SafetyHoldsUnderAllFaultsAndViewsAgreeBehindThem)
     }
 }
 
-TEST(SimRun, CrashesLeavesAndRestartsMayTakeTurns)
+TEST(SimRun, CrashesLeavesAndRestartsCanBeStaggered)
 {
-    Played run("nodes 60\nstart formed\nrun 40s\nat 1s crash n11-n20 over 5s\n"
-               "at 1s leave n21-n30 over 5s\nat 20s restart crashed over 5s\n"
-               "at 20s restart leavers over 5s\nexpect nodes_up == 60\n"
-               "expect views equal at 100% within 12s\n",
-               1);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run("nodes 60\nstart formed\nrun 40s\nat 1s crash n11-n20 over 5s\n"
+                    "at 1s leave n21-n30 over 5s\nat 20s restart crashed over 5s\n"
+                    "at 20s restart leavers over 5s\nexpect nodes_up == 60\n"
+                    "expect views equal at 100% within 12s\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
     const sim_news_list &crashes = run.world.watch.news[SIM_NEWS_CRASH];
     ASSERT_EQ(crashes.count, 10u);
     for (uint32_t i = 0; i < 10; i++) {
@@ -71,20 +71,20 @@ TEST(SimRun, CrashesLeavesAndRestartsMayTakeTurns)
     EXPECT_NEAR(run.world.watch.starts[19].at_ns, 24.5e9, 1e6);
 }
 
-TEST(SimRun, NodesToBeStartedAtRandomAreDrawnOfThoseThatAreDown)
+TEST(SimRun, RandomRestartPicksStoppedNodes)
 {
-    Played run("nodes 20\nstart formed\nrun 10s\nat 1s crash n1-n10\nat 5s restart 4 nodes\n"
-               "expect nodes_up == 14\n",
-               1);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run("nodes 20\nstart formed\nrun 10s\nat 1s crash n1-n10\nat 5s restart 4 nodes\n"
+                    "expect nodes_up == 14\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
 }
 
 TEST(SimRun, LeaveAfterRestartIsNotHeldToTheDeadlineOfTheEarlierCrash)
 {
     // The invariant is sampled at 151 s, when n9 has stopped and its LEFT is still spreading.
-    Played run("nodes 30\nprofile wan\nrtt 100ms\nstart formed\nrun 153s\nat 120s crash n9\n"
-               "at 140s restart n9\nat 150800ms leave n9\n",
-               1);
+    ScenarioRun run("nodes 30\nprofile wan\nrtt 100ms\nstart formed\nrun 153s\nat 120s crash n9\n"
+                    "at 140s restart n9\nat 150800ms leave n9\n",
+                    1);
     EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
 }
 
@@ -92,75 +92,75 @@ TEST(SimRun, JoinThatIsCanceledByALeaveCountsWithTheTimeThatItLasted)
 {
     const std::string text = "nodes 5\nstart formed n1-n4\nloss 100%\nrun 6s\nat 1s join n5\n"
                              "expect joined n5 within 2s\n";
-    EXPECT_TRUE(Played(text + "at 2s leave n5\n", 1).holds());
-    EXPECT_FALSE(Played(text + "at 4s leave n5\n", 1).holds());
+    EXPECT_TRUE(ScenarioRun(text + "at 2s leave n5\n", 1).meets_expectations());
+    EXPECT_FALSE(ScenarioRun(text + "at 4s leave n5\n", 1).meets_expectations());
 }
 
 TEST(SimRun, JoinTimeExcludesTheTimeInWhichAllSeedsHaveLeft)
 {
-    Played run("nodes 6\nstart formed n1-n5\nrun 70s\nat 1s leave n1-n3\nat 5s join n6\n"
-               "at 45s join n1-n3\nexpect joined n6 within 20s\n",
-               1);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run("nodes 6\nstart formed n1-n5\nrun 70s\nat 1s leave n1-n3\nat 5s join n6\n"
+                    "at 45s join n1-n3\nexpect joined n6 within 20s\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
 }
 
-TEST(SimRun, CrashesAreSeenAndPausesAreNot)
+TEST(SimRun, DetectsCrashesAndToleratesPauses)
 {
-    Played run(
+    ScenarioRun run(
         "nodes 200\nstart formed\nloss 1%\nrun 15s\nat 2s crash 1%\nat 3s pause 5% for 400ms\n"
         "expect dead crashed at 99% within 5s\nexpect false_dead == 0\n"
         "expect views equal at 100% within 10s\n",
         1);
-    EXPECT_TRUE(run.holds());
+    EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.metric(SIM_METRIC_nodes_up), 198u);
     EXPECT_EQ(run.world.watch.news[SIM_NEWS_CRASH].count, 2u);
 }
 
-TEST(SimRun, AFormedClusterIsSettledFromTheStart)
+TEST(SimRun, FormedClusterStartsConverged)
 {
-    Played run("nodes 100\nstart formed\nrun 5s\nexpect views equal at 100% within 1ms\n"
-               "expect suspicions == 0\nexpect syncs == 0\nexpect sync_bytes == 0\n",
-               1);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run("nodes 100\nstart formed\nrun 5s\nexpect views equal at 100% within 1ms\n"
+                    "expect suspicions == 0\nexpect syncs == 0\nexpect sync_bytes == 0\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
 }
 
-TEST(SimRun, NodesJoinByTheirSeeds)
+TEST(SimRun, NodesJoinThroughSeeds)
 {
-    Played run("nodes 60\nstart formed n1-n3\nrun 20s\nat 1s join n4-n60 over 1s\n"
-               "expect joined n4-n60 within 5s\nexpect views equal at 100% within 10s\n"
-               "expect nodes_up == 60\n",
-               1);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run("nodes 60\nstart formed n1-n3\nrun 20s\nat 1s join n4-n60 over 1s\n"
+                    "expect joined n4-n60 within 5s\nexpect views equal at 100% within 10s\n"
+                    "expect nodes_up == 60\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
 }
 
-TEST(SimRun, WhatACrashedAddressGetsIsMetered)
+TEST(SimRun, TrafficToCrashedNodeIsMetered)
 {
-    Played quiet("nodes 50\nstart formed\nrun 4s\n", 1);
+    ScenarioRun quiet("nodes 50\nstart formed\nrun 4s\n", 1);
     EXPECT_EQ(quiet.metric(SIM_METRIC_bytes_to_down_1s), 0u);
-    Played run("nodes 50\nstart formed\nrun 4s\nat 1s crash n7\n", 1);
+    ScenarioRun run("nodes 50\nstart formed\nrun 4s\nat 1s crash n7\n", 1);
     EXPECT_GT(run.metric(SIM_METRIC_bytes_to_down_1s), 500u);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_DOWN_CAP], 0u);
 }
 
-TEST(SimRun, ACrashedAddressThatGetsMoreThanItsCapBreaksTheRule)
+TEST(SimRun, ExcessTrafficToCrashedNodeIsViolation)
 {
-    Played run("nodes 20\nprofile wan\nstart formed\nrun 4s\nat 1s crash n7\n", 1);
+    ScenarioRun run("nodes 20\nprofile wan\nstart formed\nrun 4s\nat 1s crash n7\n", 1);
     sim_node_meter_down(&run.world.nodes[6], 50001);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_DOWN_CAP], 1u);
 }
 
-TEST(SimRun, WhoLeavesIsNotDead)
+TEST(SimRun, LeavingNodeIsNotDeclaredDead)
 {
-    Played run(
+    ScenarioRun run(
         "nodes 50\nstart formed\nrun 10s\nat 1s leave n7\n"
         "expect dead_seen == 0\nexpect nodes_up == 49\nexpect views equal at 100% within 5s\n",
         1);
-    EXPECT_TRUE(run.holds());
+    EXPECT_TRUE(run.meets_expectations());
 }
 
-TEST(SimRun, UpdatesAreSeenToSpread)
+TEST(SimRun, MeasuresUpdateDissemination)
 {
-    Played run(
+    ScenarioRun run(
         "nodes 200\nrtt 1ms\nstart formed\nrun 8s\nat 1s every 500ms until 3s update 1 node\n"
         "at 5s update n7\nexpect spread updated at 99% p50 within 10 rounds\n"
         "expect spread n7 at 100% within 2s\nexpect spread n7 at 50% within 0 rounds\n",
@@ -175,13 +175,13 @@ TEST(SimRun, UpdatesAreSeenToSpread)
     EXPECT_EQ(run.metric(SIM_METRIC_refutations), 0u);
 }
 
-TEST(SimRun, RemovalsAreSeenToSpread)
+TEST(SimRun, MeasuresRemovalDissemination)
 {
-    Played run("nodes 60\nrtt 1ms\nprofile lan\nstart formed\nrun 40s\nat 1s crash n7,n8\n"
-               "at 20s remove n7 by n1\nat 20s remove n7-n8 by n2\nat 20s remove n9 by n1\n"
-               "expect removed removed at 100% within 3s\nexpect removed n8 at 50% within 0s\n"
-               "expect removed n9 at 50% within 20s\n",
-               1);
+    ScenarioRun run("nodes 60\nrtt 1ms\nprofile lan\nstart formed\nrun 40s\nat 1s crash n7,n8\n"
+                    "at 20s remove n7 by n1\nat 20s remove n7-n8 by n2\nat 20s remove n9 by n1\n"
+                    "expect removed removed at 100% within 3s\nexpect removed n8 at 50% within 0s\n"
+                    "expect removed n9 at 50% within 20s\n",
+                    1);
     uint64_t measured;
     EXPECT_TRUE(sim_world_judge(&run.world, &run.scenario->expects[0], &measured));
     EXPECT_GT(measured, 0u);
@@ -193,57 +193,59 @@ TEST(SimRun, RemovalsAreSeenToSpread)
     EXPECT_EQ(run.metric(SIM_METRIC_removed_living), 0u);
 }
 
-TEST(SimRun, AnUpdateThatNobodyCanHearIsNeverHeld)
+TEST(SimRun, UpdateOfIsolatedNodeNeverArrives)
 {
-    Played run("zone a 20\nzone b 1\nstart formed\nrun 3s\nat 1s cut b\nat 2s update n21\n"
-               "expect spread n21 at 5% within 3s\n",
-               1);
+    ScenarioRun run("zone a 20\nzone b 1\nstart formed\nrun 3s\nat 1s cut b\nat 2s update n21\n"
+                    "expect spread n21 at 5% within 3s\n",
+                    1);
     uint64_t measured;
     EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[0], &measured));
     EXPECT_EQ(measured, SIM_NEVER);
 }
 
 // A node that holds a member's later word counts as informed of its earlier ones.
-TEST(SimRun, WhoHoldsALaterUpdateHoldsTheEarlier)
+TEST(SimRun, LaterUpdateCountsForEarlierOnes)
 {
-    Played run("nodes 40\nstart formed\nrun 5s\nat 1s update n7\nat 1s update n7\n"
-               "at 1s update n7\nexpect spread n7 at 100% within 3s\n",
-               1);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run("nodes 40\nstart formed\nrun 5s\nat 1s update n7\nat 1s update n7\n"
+                    "at 1s update n7\nexpect spread n7 at 100% within 3s\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.world.watch.news[SIM_NEWS_UPDATE].count, 3u);
 }
 
-TEST(SimRun, ADeathByACutStaysTheCutsHoweverLateItIsHeard)
+TEST(SimRun, LateDeathIsStillAttributedToPartition)
 {
     std::string zones = "zone a 5\nzone b 1\nzone c 1\nzone d 1\nrtt 158us jitter 1us\n";
     for (const char *pair : {"a b", "a c", "a d", "b c", "b d", "c d"})
         zones += std::string("rtt ") + pair + " 1ms jitter 100us\n";
-    Played run(zones + "profile fast\nstart formed\nrun 14s\nat 3226ms cut d\n"
-                       "at 10021ms crash 2 nodes\nat 11565ms heal d a\nexpect false_dead == 0\n",
-               1280);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run(zones +
+                        "profile fast\nstart formed\nrun 14s\nat 3226ms cut d\n"
+                        "at 10021ms crash 2 nodes\nat 11565ms heal d a\nexpect false_dead == 0\n",
+                    1280);
+    EXPECT_TRUE(run.meets_expectations());
     EXPECT_GT(run.metric(SIM_METRIC_partition_dead), 0u);
 }
 
-TEST(SimRun, ADeathIsJudgedByThoseThatHeldItsMemberAlive)
+TEST(SimRun, DetectionCountsOnlyObserversThatSawMemberAlive)
 {
-    Played known("nodes 20\nprofile lan\nstart formed\nrun 20s\nat 1s cut n7\nat 12s crash n7\n"
-                 "expect dead n7 at 100% within 6s\n",
-                 1);
-    EXPECT_TRUE(known.holds()) << "all held it dead before";
+    ScenarioRun known(
+        "nodes 20\nprofile lan\nstart formed\nrun 20s\nat 1s cut n7\nat 12s crash n7\n"
+        "expect dead n7 at 100% within 6s\n",
+        1);
+    EXPECT_TRUE(known.meets_expectations()) << "all held it dead before";
     EXPECT_EQ(known.world.watch.news[SIM_NEWS_CRASH].all[0].blind_count, 19u);
-    Played fresh("nodes 20\nprofile lan\nstart formed n1-n19\nrun 20s\nat 7999ms join n20\n"
-                 "cut n20\nat 8s crash n7\nexpect dead n7 at 100% within 6s\n",
-                 1);
-    EXPECT_TRUE(fresh.holds()) << "n20 never knew it";
+    ScenarioRun fresh("nodes 20\nprofile lan\nstart formed n1-n19\nrun 20s\nat 7999ms join n20\n"
+                      "cut n20\nat 8s crash n7\nexpect dead n7 at 100% within 6s\n",
+                      1);
+    EXPECT_TRUE(fresh.meets_expectations()) << "n20 never knew it";
     EXPECT_EQ(fresh.world.watch.news[SIM_NEWS_CRASH].all[0].blind_count, 1u);
 }
 
-TEST(SimRun, AnExpectationThatFailsSaysSo)
+TEST(SimRun, FailedExpectationReportsMeasuredValue)
 {
-    Played run("nodes 20\nstart formed\nrun 5s\nat 1s crash n2\nexpect dead n2 at 99% within 1ms\n",
-               1);
-    EXPECT_FALSE(run.holds());
+    ScenarioRun run(
+        "nodes 20\nstart formed\nrun 5s\nat 1s crash n2\nexpect dead n2 at 99% within 1ms\n", 1);
+    EXPECT_FALSE(run.meets_expectations());
     uint64_t measured = 0;
     EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[0], &measured));
     EXPECT_GT(measured, 500000000u);
@@ -251,8 +253,8 @@ TEST(SimRun, AnExpectationThatFailsSaysSo)
 }
 
 // Empty frames of n2 reach n1 at the end of a quiet run.
-struct Flooded : Played {
-    Flooded() : Played("nodes 2\nstart formed\nrun 5s\n", 1)
+struct Flooded : ScenarioRun {
+    Flooded() : ScenarioRun("nodes 2\nstart formed\nrun 5s\n", 1)
     {
     }
     void receive(uint8_t version)
@@ -273,7 +275,7 @@ struct Flooded : Played {
     }
 };
 
-TEST(SimRun, TheByteCapCountsWhatANodeTakesAndNotWhatItRefuses)
+TEST(SimRun, BandwidthInvariantIgnoresRejectedFrames)
 {
     Flooded run;
     run.world.nodes[0].is_seed = false;
@@ -289,7 +291,7 @@ TEST(SimRun, TheByteCapCountsWhatANodeTakesAndNotWhatItRefuses)
     EXPECT_GT(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
 }
 
-TEST(SimRun, ANodeThatStaysALittleAboveItsCapBreaksTheRule)
+TEST(SimRun, SustainedSmallBandwidthExcessIsViolation)
 {
     Flooded run;
     run.world.nodes[0].is_seed = false;
@@ -303,7 +305,7 @@ TEST(SimRun, ANodeThatStaysALittleAboveItsCapBreaksTheRule)
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 1u);
 }
 
-TEST(SimRun, WhatAnEarlierLifeRefusedIsNotTakenFromTheNextOnesBytes)
+TEST(SimRun, RejectedBytesDoNotCarryOverRestart)
 {
     Flooded run;
     run.world.nodes[0].is_seed = false;
@@ -315,22 +317,22 @@ TEST(SimRun, WhatAnEarlierLifeRefusedIsNotTakenFromTheNextOnesBytes)
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u);
 }
 
-TEST(SimRun, AForgeryThatReturnsToItsSenderIsNotThatEnginesAccusation)
+TEST(SimRun, EchoedForgeryIsNotAttributedToEngine)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
-        Played run(
+        ScenarioRun run(
             "nodes 5\nstart formed\nat 1s maintain n3 for 25s\nat 4s lie n4 for 2s\nrun 7s\n",
             seed);
         EXPECT_EQ(run.world.invariants.broken[SIM_RULE_EXEMPT], 0u) << seed;
     }
 }
 
-TEST(SimRun, ABrokenInvariantFailsTheRun)
+TEST(SimRun, InvariantViolationFailsRun)
 {
-    Played run("nodes 20\nstart formed\nrun 1s\n", 1);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run("nodes 20\nstart formed\nrun 1s\n", 1);
+    EXPECT_TRUE(run.meets_expectations());
     sim_check_bytes(&run.world.invariants, 0, 0, 2, 1);
-    EXPECT_FALSE(run.holds());
+    EXPECT_FALSE(run.meets_expectations());
 }
 
 } // namespace

@@ -19,25 +19,25 @@ class Scenario : public ::testing::Test
   protected:
     int parse(const std::string &text)
     {
-        return sim_scenario_parse(s.get(), "f", text.c_str(), why, sizeof(why));
+        return sim_scenario_parse(s.get(), "f", text.c_str(), errbuf, sizeof(errbuf));
     }
     // The error message for a text.
-    std::string refusal(const std::string &text)
+    std::string parse_error(const std::string &text)
     {
-        why[0] = '\0';
+        errbuf[0] = '\0';
         EXPECT_EQ(parse(text), -EINVAL) << text;
-        return why;
+        return errbuf;
     }
     std::unique_ptr<sim_scenario> s = std::make_unique<sim_scenario>();
-    char why[SIM_ERRBUF_SIZE] = "";
+    char errbuf[SIM_ERRBUF_SIZE] = "";
 };
 
-TEST_F(Scenario, TopologyAndKnobs)
+TEST_F(Scenario, ParsesTopologyAndSettings)
 {
     ASSERT_EQ(parse("zone a 10\nzone b 5 # five\n\nprofile wan\nset probe_period 300ms\n"
                     "rtt a b 40ms jitter 4ms\nstart formed n1-n12\nseeds n2-n3\nrun 5m\nseed 9\n"),
               0)
-        << why;
+        << errbuf;
     EXPECT_EQ(s->node_count, 15u);
     EXPECT_EQ(s->zones[1].first, 10u);
     EXPECT_EQ(s->options.config.probe_period_ns, 300000000u);
@@ -55,26 +55,26 @@ TEST_F(Scenario, TopologyAndKnobs)
     EXPECT_EQ(s->seed, 9u);
 }
 
-TEST_F(Scenario, SuspicionTimesFollowWhatTheyAreDerivedFrom)
+TEST_F(Scenario, DerivesSuspicionTimeoutsUnlessSet)
 {
-    ASSERT_EQ(parse("nodes 3\nstart formed\nset max_pause 1s\nprofile wan\n"), 0) << why;
+    ASSERT_EQ(parse("nodes 3\nstart formed\nset max_pause 1s\nprofile wan\n"), 0) << errbuf;
     EXPECT_EQ(s->options.config.suspicion_min_ns, 1900000000u);
     ASSERT_EQ(parse("nodes 3\nstart formed\nset suspicion_min 5s\nset max_pause 1s\n"
                     "set suspicion_max 9s"),
               0)
-        << why;
+        << errbuf;
     EXPECT_EQ(s->options.config.suspicion_min_ns, 5000000000u) << "in any order";
     EXPECT_EQ(s->options.config.max_pause_ns, 1000000000u);
 }
 
-TEST_F(Scenario, Timeline)
+TEST_F(Scenario, ParsesTimeline)
 {
     ASSERT_EQ(parse("zone a 10\nzone b 5\nstart formed\nrun 5m\nloss 0.5%\nat 30s crash 1%\n"
                     "at 1s every 10s until 2m pause 3 nodes for 2s\nat 5s cut a -> b\n"
                     "at 6s heal\nat 7s replay 2% after 5m\nat 8s clock n3 back 1h\n"
                     "at 9s join zone b over 2s\nat 9s restart crashed\n"),
               0)
-        << why;
+        << errbuf;
     ASSERT_EQ(s->action_count, 9u);
     EXPECT_EQ(s->actions[0].verb, SIM_LOSS);
     EXPECT_EQ(s->actions[0].millionths, 5000u);
@@ -91,7 +91,7 @@ TEST_F(Scenario, Timeline)
     EXPECT_EQ(s->actions[7].who.ranges[0].first, 10u);
 }
 
-TEST_F(Scenario, FaultsOfTheNetworkNameAnyNodesOneWayToo)
+TEST_F(Scenario, ParsesNetworkFaultEndpointsAndDirection)
 {
     ASSERT_EQ(
         parse(
@@ -100,7 +100,7 @@ TEST_F(Scenario, FaultsOfTheNetworkNameAnyNodesOneWayToo)
             "burst 5% for 1s crashed\nat 3s rtt n1 b 40ms jitter 2ms\n"
             "at 4s delay n1 -> b 15ms\ndelay b -> a 9ms\n"),
         0)
-        << why;
+        << errbuf;
     ASSERT_EQ(s->action_count, 8u);
     EXPECT_EQ(s->actions[0].a.ranges[0].last, 2u);
     EXPECT_EQ(s->actions[0].b.kind, SIM_PICK_ALL);
@@ -121,48 +121,48 @@ TEST_F(Scenario, FaultsOfTheNetworkNameAnyNodesOneWayToo)
     EXPECT_TRUE(s->paths[1].one_way);
 }
 
-TEST_F(Scenario, NodesMayBeListed)
+TEST_F(Scenario, ParsesNodeLists)
 {
     ASSERT_EQ(parse("nodes 9\nseeds n1,n4\nstart formed n1-n3,n5\nat 1s crash n2,n7-n9\n"
                     "at 2s crash all\nexpect dead n2,n7 at 99% within 5s\n"),
               0)
-        << why;
+        << errbuf;
     EXPECT_TRUE(sim_pick_has(&s->formed, 4));
     EXPECT_FALSE(sim_pick_has(&s->formed, 3));
     EXPECT_EQ(s->seeds.count, 2u);
     EXPECT_EQ(s->actions[0].who.ranges[1].last, 8u);
     EXPECT_TRUE(sim_pick_is_all(&s->actions[1].who, 9));
-    EXPECT_NE(refusal("nodes 9\ncrash n1,").find("'n1,'"), std::string::npos);
-    EXPECT_EQ(refusal("nodes 9\ncrash n1-n5,n4"),
+    EXPECT_NE(parse_error("nodes 9\ncrash n1,").find("'n1,'"), std::string::npos);
+    EXPECT_EQ(parse_error("nodes 9\ncrash n1-n5,n4"),
               "f:2: a list with n4 twice, expected each node once");
-    EXPECT_NE(refusal("nodes 9\ncrash n1,n10").find("n10 does not exist"), std::string::npos);
+    EXPECT_NE(parse_error("nodes 9\ncrash n1,n10").find("n10 does not exist"), std::string::npos);
 }
 
-TEST_F(Scenario, AllButSomeNodesAreTheOthers)
+TEST_F(Scenario, AllButSelectsComplement)
 {
     ASSERT_EQ(parse("zone a 4\nzone b 5\nstart formed all but n1\ncrash all but n2,n4-n8\n"
                     "crash all but zone b\n"),
               0)
-        << why;
+        << errbuf;
     EXPECT_FALSE(sim_pick_has(&s->formed, 0));
     EXPECT_TRUE(sim_pick_has(&s->formed, 8));
     for (uint32_t node = 0; node < 9; node++) {
         EXPECT_EQ(sim_pick_has(&s->actions[0].who, node), node == 0 || node == 2 || node == 8);
         EXPECT_EQ(sim_pick_has(&s->actions[1].who, node), node < 4);
     }
-    EXPECT_EQ(refusal("nodes 9\ncrash all but n1-n9"),
+    EXPECT_EQ(parse_error("nodes 9\ncrash all but n1-n9"),
               "f:2: all but all nodes, of which there are none; expected fewer nodes after 'but'");
-    EXPECT_NE(refusal("nodes 9\ncrash all but 1%").find("'1%', expected"), std::string::npos);
+    EXPECT_NE(parse_error("nodes 9\ncrash all but 1%").find("'1%', expected"), std::string::npos);
 }
 
-TEST_F(Scenario, NodesThatWerePickedHaveAName)
+TEST_F(Scenario, ParsesNamedPicks)
 {
     ASSERT_EQ(parse("nodes 9\nstart formed\npick bad 3 nodes\nloss 80% bad -> all but bad\n"
                     "at 5s pick worse n1-n2\nat 5s crash worse\n"
                     "expect dead worse at 99% within 5s\n"
                     "expect false_dead of all but bad by worse == 0\n"),
               0)
-        << why;
+        << errbuf;
     EXPECT_EQ(s->actions[1].a.kind, SIM_PICK_NAMED);
     EXPECT_FALSE(s->actions[1].a.but);
     EXPECT_TRUE(s->actions[1].b.but);
@@ -170,26 +170,26 @@ TEST_F(Scenario, NodesThatWerePickedHaveAName)
     EXPECT_EQ(s->expects[1].kind, SIM_EXPECT_COUNT);
     EXPECT_TRUE(s->expects[1].who.but);
     EXPECT_EQ(s->expects[1].by.number, 1u);
-    EXPECT_NE(refusal("nodes 9\ncrash bad\npick bad n1").find("f:2: 'bad', expected nodes"),
+    EXPECT_NE(parse_error("nodes 9\ncrash bad\npick bad n1").find("f:2: 'bad', expected nodes"),
               std::string::npos);
-    EXPECT_EQ(refusal("nodes 9\nat 5s pick bad n1\nat 4s crash bad"),
+    EXPECT_EQ(parse_error("nodes 9\nat 5s pick bad n1\nat 4s crash bad"),
               "f:3: 'bad' is picked at 5000 ms, expected a time from then on");
-    EXPECT_EQ(refusal("nodes 9\npick n1 n2"),
+    EXPECT_EQ(parse_error("nodes 9\npick n1 n2"),
               "f:2: a pick named 'n1', which is a node selector; expected another name");
-    EXPECT_EQ(refusal("zone a 9\npick a n2"),
+    EXPECT_EQ(parse_error("zone a 9\npick a n2"),
               "f:2: a pick named as zone 'a', expected another name");
-    EXPECT_EQ(refusal("nodes 9\npick a n2\npick a n3"),
+    EXPECT_EQ(parse_error("nodes 9\npick a n2\npick a n3"),
               "f:3: a pick named 'a' a second time, expected another name");
 }
 
-TEST_F(Scenario, WhatIsExpectedOfMomentsMembersAndViewers)
+TEST_F(Scenario, ParsesExpectationTimeMemberAndObserverFilters)
 {
     ASSERT_EQ(parse("nodes 9\nstart formed\nexpect views equal at 99% at 20s\n"
                     "expect dead crashed at 99% after first p99 within 2s\n"
                     "expect flaps of n1-n3 by all but n1-n3 <= 2\n"
                     "expect revived n4 p50 within 3s\nexpect nodes_up == 9 at 5s\n"),
               0)
-        << why;
+        << errbuf;
     EXPECT_TRUE(s->expects[0].has_moment);
     EXPECT_EQ(s->expects[0].at_ns, 20000000000u);
     EXPECT_TRUE(s->expects[1].after_first);
@@ -197,16 +197,17 @@ TEST_F(Scenario, WhatIsExpectedOfMomentsMembersAndViewers)
     EXPECT_EQ(s->expects[3].percentile, 50u);
     EXPECT_EQ(s->expects[3].by.kind, SIM_PICK_ALL);
     EXPECT_EQ(s->expects[4].at_ns, 5000000000u);
-    EXPECT_EQ(refusal("nodes 9\nexpect probes of n1 == 0"),
+    EXPECT_EQ(parse_error("nodes 9\nexpect probes of n1 == 0"),
               "f:2: 'probes' of some members, expected a count of deaths, such as false_dead");
-    EXPECT_EQ(refusal("nodes 9\nexpect join_max <= 5s at 3s"),
+    EXPECT_EQ(parse_error("nodes 9\nexpect join_max <= 5s at 3s"),
               "f:2: 'join_max' at a moment, but it is known at the end only");
-    EXPECT_EQ(refusal("nodes 9\nexpect dead n1 at 99% after 5s"), "f:2: '5s', expected 'first'");
-    EXPECT_EQ(refusal("nodes 9\nstart formed\nrun 5s\nexpect nodes_up == 9 at 6s"),
+    EXPECT_EQ(parse_error("nodes 9\nexpect dead n1 at 99% after 5s"),
+              "f:2: '5s', expected 'first'");
+    EXPECT_EQ(parse_error("nodes 9\nstart formed\nrun 5s\nexpect nodes_up == 9 at 6s"),
               "f:4: a moment at 6000 ms, but the run ends at 5000 ms; expected a longer 'run'");
 }
 
-TEST_F(Scenario, Expectations)
+TEST_F(Scenario, ParsesExpectations)
 {
     ASSERT_EQ(
         parse("nodes 9\nstart formed\n  expect dead crashed at 99% p50 within 7500ms  # median\n"
@@ -216,7 +217,7 @@ TEST_F(Scenario, Expectations)
               "expect spread updated at 99% p90 within 6 rounds\n"
               "set gossip_interval 70ms\nexpect spread n2-n3 at 100% within 3s\n"),
         0)
-        << why;
+        << errbuf;
     ASSERT_EQ(s->expect_count, 8u);
     EXPECT_EQ(s->expects[6].within_ns, 420000000u);
     EXPECT_EQ(s->expects[6].percentile, 90u);
@@ -233,181 +234,184 @@ TEST_F(Scenario, Expectations)
     EXPECT_EQ(s->expects[5].compare, SIM_EQUAL);
 }
 
-TEST_F(Scenario, RefusalsSayWhereWhatAndWhatWasExpected)
+TEST_F(Scenario, ErrorsGiveLineTokenAndExpectedInput)
 {
-    EXPECT_EQ(refusal(""), "f: no nodes are declared, expected 'nodes' or 'zone' somewhere");
-    EXPECT_EQ(refusal("run 5s\ncrash n1"), "f:2: 'crash', expected 'nodes' or 'zone' first");
-    EXPECT_EQ(refusal("nodes many"), "f:1: 'many', expected a number of nodes");
-    EXPECT_EQ(refusal("nodes 20000"), "f:1: 20000 nodes, expected 1 to 16384 in all");
-    EXPECT_EQ(refusal("nodes 3\nrun 60"),
+    EXPECT_EQ(parse_error(""), "f: no nodes are declared, expected 'nodes' or 'zone' somewhere");
+    EXPECT_EQ(parse_error("run 5s\ncrash n1"), "f:2: 'crash', expected 'nodes' or 'zone' first");
+    EXPECT_EQ(parse_error("nodes many"), "f:1: 'many', expected a number of nodes");
+    EXPECT_EQ(parse_error("nodes 20000"), "f:1: 20000 nodes, expected 1 to 16384 in all");
+    EXPECT_EQ(parse_error("nodes 3\nrun 60"),
               "f:2: '60', expected a whole number and its unit (us, ms, s, m, h), such as 200ms");
-    EXPECT_EQ(refusal("nodes 3\nrun 6s 7s"), "f:2: '7s', expected the end of the line");
-    EXPECT_EQ(refusal("nodes 3\nprofile moon"),
+    EXPECT_EQ(parse_error("nodes 3\nrun 6s 7s"), "f:2: '7s', expected the end of the line");
+    EXPECT_EQ(parse_error("nodes 3\nprofile moon"),
               "f:2: 'moon', expected 'lan', 'wan', 'fast' or 'metered'");
     EXPECT_EQ(
-        refusal("nodes 3\nset probe_periot 1s"),
+        parse_error("nodes 3\nset probe_periot 1s"),
         "f:2: unknown setting 'probe_periot', expected a key of starlingd's [protocol] or one from "
         "bench/sim/language/settings.c; did you mean "
         "'probe_period'?");
-    EXPECT_EQ(refusal("nodes 3\nset probe_tries x"),
+    EXPECT_EQ(parse_error("nodes 3\nset probe_tries x"),
               "f:2: probe_tries is 'x', expected a non-negative integer");
-    EXPECT_EQ(refusal("nodes 3\nat 5s crash n4"), "f:2: n4 does not exist, expected n1 to n3");
-    EXPECT_EQ(refusal("nodes 3\nat 5s crash"),
+    EXPECT_EQ(parse_error("nodes 3\nat 5s crash n4"), "f:2: n4 does not exist, expected n1 to n3");
+    EXPECT_EQ(parse_error("nodes 3\nat 5s crash"),
               "f:2: the line ends, expected nodes: n7, n3-n10, "
               "n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, leavers, owners, all, all but n7, or a "
               "pick's name");
-    EXPECT_EQ(refusal("nodes 3\nat 5s crash 101%"),
+    EXPECT_EQ(parse_error("nodes 3\nat 5s crash 101%"),
               "f:2: '101%', expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, crashed, "
               "leavers, owners, all, all but n7, or a pick's name");
-    EXPECT_EQ(refusal("zone a 3\nmove n1 to a"), "f:2: 'a', expected 'zone'");
+    EXPECT_EQ(parse_error("zone a 3\nmove n1 to a"), "f:2: 'a', expected 'zone'");
     EXPECT_EQ(
-        refusal("nodes 3\nat 5s explode n1"),
+        parse_error("nodes 3\nat 5s explode n1"),
         "f:2: 'explode', expected at, crash, restart, pause, leave, remove, join, update, "
         "move, clock, drift, clog, starve, ring, lie, set, delete, event, ask, read, revoke, "
         "allow, outage, restore, forge, pick, cut, heal, loss, burst, mtu, rtt, delay, duplicate, "
         "reorder, replay, corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, "
         "unplug, plug, flows, edit, drain, maintain, misadvertise, expect or a topology line");
-    EXPECT_EQ(refusal("nodes 3\ncut mars"),
+    EXPECT_EQ(parse_error("nodes 3\ncut mars"),
               "f:2: 'mars', expected nodes: n7, n3-n10, n1,n5-n9, zone NAME, 1%, 5 nodes, "
               "crashed, leavers, owners, all, all but n7, or a pick's name");
-    EXPECT_EQ(refusal("nodes 3\ncut default"),
+    EXPECT_EQ(parse_error("nodes 3\ncut default"),
               "f:2: a cut between all nodes and all others, of which there are none; expected some "
               "of the nodes");
-    EXPECT_EQ(refusal("nodes 3\nrtt n1 -> n2 5ms"),
+    EXPECT_EQ(parse_error("nodes 3\nrtt n1 -> n2 5ms"),
               "f:2: a round trip has no direction, expected 'delay A -> B TIME', which is the time "
               "of that one way");
-    EXPECT_EQ(refusal("nodes 3\ndelay 1% 5ms"),
+    EXPECT_EQ(parse_error("nodes 3\ndelay 1% 5ms"),
               "f:2: dynamically selected nodes, expected fixed ones, or 'at 0s' first");
-    EXPECT_EQ(refusal("nodes 3\npause n1 5s"), "f:2: '5s', expected 'for'");
-    EXPECT_EQ(refusal("nodes 3\nexpect dead n1 within 5s"), "f:2: 'within', expected 'at'");
-    EXPECT_EQ(refusal("nodes 3\nburst 5%"), "f:2: the line ends, expected 'for'");
-    EXPECT_EQ(refusal("nodes 3\nburst 5% for 0s"), "f:2: bursts for 0, expected a longer duration");
-    EXPECT_EQ(refusal("nodes 3\nmtu wide"), "f:2: 'wide', expected a number of bytes");
-    EXPECT_EQ(refusal("nodes 3\nmtu 9000"), "f:2: 9000, expected at most 8952");
-    EXPECT_EQ(refusal("nodes 3\nclock n1 -1h"), "f:2: '-1h', expected 'forward' or 'back'");
-    EXPECT_EQ(refusal("nodes 3\ndrift n1 by 11% faster"),
+    EXPECT_EQ(parse_error("nodes 3\npause n1 5s"), "f:2: '5s', expected 'for'");
+    EXPECT_EQ(parse_error("nodes 3\nexpect dead n1 within 5s"), "f:2: 'within', expected 'at'");
+    EXPECT_EQ(parse_error("nodes 3\nburst 5%"), "f:2: the line ends, expected 'for'");
+    EXPECT_EQ(parse_error("nodes 3\nburst 5% for 0s"),
+              "f:2: bursts for 0, expected a longer duration");
+    EXPECT_EQ(parse_error("nodes 3\nmtu wide"), "f:2: 'wide', expected a number of bytes");
+    EXPECT_EQ(parse_error("nodes 3\nmtu 9000"), "f:2: 9000, expected at most 8952");
+    EXPECT_EQ(parse_error("nodes 3\nclock n1 -1h"), "f:2: '-1h', expected 'forward' or 'back'");
+    EXPECT_EQ(parse_error("nodes 3\ndrift n1 by 11% faster"),
               "f:2: a clock that drifts by more than 10%, expected less");
-    EXPECT_EQ(refusal("nodes 3\ndrift n1 by 1%"),
+    EXPECT_EQ(parse_error("nodes 3\ndrift n1 by 1%"),
               "f:2: the line ends, expected 'faster' or 'slower'");
-    EXPECT_EQ(refusal("nodes 3\nat 0 crash n1"), "f:2: '0', expected a whole number and its unit "
-                                                 "(us, ms, s, m, h), such as 200ms");
-    EXPECT_EQ(refusal("nodes 3\nclog n1"), "f:2: the line ends, expected 'for'");
-    EXPECT_EQ(refusal("nodes 3\nstarve n1 to 0% for 5s"),
+    EXPECT_EQ(parse_error("nodes 3\nat 0 crash n1"),
+              "f:2: '0', expected a whole number and its unit "
+              "(us, ms, s, m, h), such as 200ms");
+    EXPECT_EQ(parse_error("nodes 3\nclog n1"), "f:2: the line ends, expected 'for'");
+    EXPECT_EQ(parse_error("nodes 3\nstarve n1 to 0% for 5s"),
               "f:2: starved to 0%, expected a share above it");
-    EXPECT_EQ(refusal("nodes 3\nring n1 to 2000 packets"), "f:2: 2000, expected at most 1024");
-    EXPECT_EQ(refusal("nodes 3\nlie n1 loudly"), "f:2: 'loudly', expected 'for'");
-    EXPECT_EQ(refusal("nodes 3\nexpect unreachable zone mars at 99% within 5s"),
+    EXPECT_EQ(parse_error("nodes 3\nring n1 to 2000 packets"), "f:2: 2000, expected at most 1024");
+    EXPECT_EQ(parse_error("nodes 3\nlie n1 loudly"), "f:2: 'loudly', expected 'for'");
+    EXPECT_EQ(parse_error("nodes 3\nexpect unreachable zone mars at 99% within 5s"),
               "f:2: 'mars' is not a zone, expected one of the zones declared above");
-    EXPECT_EQ(refusal("nodes 3\nexpect spread n1 at 99% within six rounds"),
+    EXPECT_EQ(parse_error("nodes 3\nexpect spread n1 at 99% within six rounds"),
               "f:2: 'six', expected a number of rounds");
-    EXPECT_EQ(refusal("nodes 3\nexpect spread crashed at 99% within 5s"),
+    EXPECT_EQ(parse_error("nodes 3\nexpect spread crashed at 99% within 5s"),
               "f:2: 'crashed', expected n7, n3-n10, n1,n5-n9, zone NAME, all, all but n7 or a "
               "pick's name");
-    EXPECT_EQ(refusal("nodes 3\nexpect luck >= 3"),
+    EXPECT_EQ(parse_error("nodes 3\nexpect luck >= 3"),
               "f:2: 'luck', expected dead, removed, revoked, spread, unreachable, reachable, "
               "joined, revived, flaps, changes, views, state, states, facts or a metric (see "
               "bench/sim/README.md)");
-    EXPECT_EQ(refusal("nodes 3\nexpect false_dead = 0"),
+    EXPECT_EQ(parse_error("nodes 3\nexpect false_dead = 0"),
               "f:2: '=', expected '<=', '<', '==' or '>='");
-    EXPECT_EQ(refusal("nodes 3\nexpect bytes_per_node_1s <= 5s"),
+    EXPECT_EQ(parse_error("nodes 3\nexpect bytes_per_node_1s <= 5s"),
               "f:2: '5s', expected a size such as 50KB");
 }
 
-TEST_F(Scenario, AKnobOutOfBoundsIsRefusedInItsOwnLine)
+TEST_F(Scenario, OutOfRangeSettingIsReportedOnItsLine)
 {
-    EXPECT_EQ(refusal("nodes 3\nset max_udp_payload 100\nstart formed\n\n"),
+    EXPECT_EQ(parse_error("nodes 3\nset max_udp_payload 100\nstart formed\n\n"),
               "f:2: set max_udp_payload 100: max_udp_payload is 100, must be between 722 and 8952");
-    EXPECT_EQ(refusal("nodes 3\nstart formed\nset probe_tries 2\nset dead_retention 10000ms\n"
-                      "set spread 1s\n"),
+    EXPECT_EQ(parse_error("nodes 3\nstart formed\nset probe_tries 2\nset dead_retention 10000ms\n"
+                          "set spread 1s\n"),
               "f:4: set dead_retention 10000ms: dead_retention is 10s, must be between 307s and "
               "8760h: at least zone_timeout plus suspicion_max, so that dead and left members are "
               "retained through a partition");
-    EXPECT_EQ(refusal("nodes 3\nset gossip_fanout 99\nstart formed\nset probe_tries 2\n"),
+    EXPECT_EQ(parse_error("nodes 3\nset gossip_fanout 99\nstart formed\nset probe_tries 2\n"),
               "f:2: set gossip_fanout 99: gossip_fanout is 99, must be between 1 and 16");
-    EXPECT_EQ(refusal("nodes 3\nset fanout 5"),
+    EXPECT_EQ(parse_error("nodes 3\nset fanout 5"),
               "f:2: unknown setting 'fanout', expected a key of starlingd's [protocol] or one from "
               "bench/sim/language/settings.c; did you mean "
               "'gossip_fanout'?");
 }
 
-TEST_F(Scenario, SettingsOfSomeNodesAreCheckedToo)
+TEST_F(Scenario, ValidatesPerNodeSettings)
 {
     ASSERT_EQ(parse("nodes 9\nstart formed\nset probe_tries 2\nset probe_tries 5 for n1-n3\n"), 0)
-        << why;
-    EXPECT_EQ(refusal("nodes 9\nstart formed\nset max_pause 1s for n3\nset dead_retention 400s\n"
-                      "set gossip_fanout 99 for n4\n"),
-              "f:5: set gossip_fanout 99: gossip_fanout is 99, must be between 1 and 16");
-    EXPECT_EQ(refusal("nodes 9\nset bandwidth_limit 9KB for n1"),
+        << errbuf;
+    EXPECT_EQ(
+        parse_error("nodes 9\nstart formed\nset max_pause 1s for n3\nset dead_retention 400s\n"
+                    "set gossip_fanout 99 for n4\n"),
+        "f:5: set gossip_fanout 99: gossip_fanout is 99, must be between 1 and 16");
+    EXPECT_EQ(parse_error("nodes 9\nset bandwidth_limit 9KB for n1"),
               "f:2: bandwidth_limit for some nodes, expected it for all");
-    EXPECT_EQ(refusal("set probe_tries 2 for n1\nnodes 9"),
+    EXPECT_EQ(parse_error("set probe_tries 2 for n1\nnodes 9"),
               "f:1: 'for' before any node, expected 'nodes' or 'zone' first");
 }
 
-TEST_F(Scenario, ARecordMayBeForged)
+TEST_F(Scenario, ParsesForgeAction)
 {
     ASSERT_EQ(parse("nodes 9\nstart formed\nat 5s forge dead of n7,n9 up 3 from stranger to 50%\n"
                     "at 6s forge alive of n7 from n2\n"),
               0)
-        << why;
+        << errbuf;
     EXPECT_EQ(s->actions[0].status, SL_DEAD);
     EXPECT_EQ(s->actions[0].number, 3u);
     EXPECT_EQ(s->actions[0].from, SIM_FROM_STRANGER);
     EXPECT_EQ(s->actions[0].a.kind, SIM_PICK_SHARE);
     EXPECT_EQ(s->actions[1].from, 1u);
     EXPECT_EQ(s->actions[1].a.kind, SIM_PICK_ALL);
-    EXPECT_EQ(refusal("nodes 9\nforge gone of n7 from n2"),
+    EXPECT_EQ(parse_error("nodes 9\nforge gone of n7 from n2"),
               "f:2: 'gone', expected 'alive', 'suspect', 'dead' or 'left'");
-    EXPECT_EQ(refusal("nodes 9\nforge dead of n7"), "f:2: the line ends, expected 'from'");
-    EXPECT_EQ(refusal("nodes 9\nremove n7 by n2-n3"),
+    EXPECT_EQ(parse_error("nodes 9\nforge dead of n7"), "f:2: the line ends, expected 'from'");
+    EXPECT_EQ(parse_error("nodes 9\nremove n7 by n2-n3"),
               "f:2: several nodes, expected the node that issues the removal");
-    EXPECT_EQ(refusal("nodes 9\nremove n7"), "f:2: the line ends, expected 'by'");
-    EXPECT_EQ(refusal("nodes 9\nforge dead of n7 from n2-n3"),
+    EXPECT_EQ(parse_error("nodes 9\nremove n7"), "f:2: the line ends, expected 'by'");
+    EXPECT_EQ(parse_error("nodes 9\nforge dead of n7 from n2-n3"),
               "f:2: several nodes, expected one node or 'stranger'");
 }
 
-TEST_F(Scenario, RoomForMembersIsWhatIsSet)
+TEST_F(Scenario, ExplicitMaxMembersIsKept)
 {
-    ASSERT_EQ(parse("nodes 3\nstart formed\nset max_members 16384\n"), 0) << why;
+    ASSERT_EQ(parse("nodes 3\nstart formed\nset max_members 16384\n"), 0) << errbuf;
     EXPECT_EQ(s->options.config.max_members, 16384u);
 }
 
-TEST_F(Scenario, NoLineIsSwallowed)
+TEST_F(Scenario, RejectsDuplicateOrIneffectiveLines)
 {
-    EXPECT_EQ(refusal("nodes 3"),
+    EXPECT_EQ(parse_error("nodes 3"),
               "f: no node is ever started, expected 'start formed', or 'join' somewhere");
-    EXPECT_EQ(refusal("nodes 3\nstart empty\nrestart crashed\n"),
+    EXPECT_EQ(parse_error("nodes 3\nstart empty\nrestart crashed\n"),
               "f: no node is ever started, expected 'start formed', or 'join' somewhere");
-    EXPECT_EQ(refusal("nodes 5\nnodes 5"),
+    EXPECT_EQ(parse_error("nodes 5\nnodes 5"),
               "f:2: 'nodes' a second time (first in line 1), expected it once");
-    EXPECT_EQ(refusal("zone a 5\nzone a 5"),
+    EXPECT_EQ(parse_error("zone a 5\nzone a 5"),
               "f:2: zone 'a' a second time, expected each zone once");
-    EXPECT_EQ(refusal("nodes 5\nzone default 5"),
+    EXPECT_EQ(parse_error("nodes 5\nzone default 5"),
               "f:2: zone 'default' a second time, expected each zone once");
-    EXPECT_EQ(refusal("nodes 5\nrun 5s\n\nrun 6s"),
+    EXPECT_EQ(parse_error("nodes 5\nrun 5s\n\nrun 6s"),
               "f:4: 'run' a second time (first in line 2), expected it once");
-    EXPECT_EQ(refusal("nodes 5\nset probe_tries 2\nset probe_tries 3"),
+    EXPECT_EQ(parse_error("nodes 5\nset probe_tries 2\nset probe_tries 3"),
               "f:3: probe_tries a second time (first in line 2), expected it once");
-    EXPECT_EQ(refusal("nodes 5\nstart formed\nat 90s crash n1\nrun 60s"),
+    EXPECT_EQ(parse_error("nodes 5\nstart formed\nat 90s crash n1\nrun 60s"),
               "f:3: 'crash' at 90000 ms, but the run ends at 60000 ms; expected a longer 'run'");
-    EXPECT_EQ(refusal("nodes 5\nstart empty\nat 30s join n1-n5 over 31s"),
+    EXPECT_EQ(parse_error("nodes 5\nstart empty\nat 30s join n1-n5 over 31s"),
               "f:3: 'join' at 61000 ms, but the run ends at 60000 ms; expected a longer 'run'");
-    EXPECT_EQ(refusal("nodes 5\nat 9s every 1s until 5s crash n1"),
+    EXPECT_EQ(parse_error("nodes 5\nat 9s every 1s until 5s crash n1"),
               "f:2: 'until' is before the start time, expected a later one");
 }
 
-TEST_F(Scenario, AZonesNameMeansNothingElse)
+TEST_F(Scenario, RejectsReservedAndInvalidZoneNames)
 {
     for (const char *name : {"n7", "n1-n3", "all", "crashed", "5", "1%", "->"})
-        EXPECT_EQ(refusal(std::string("zone ") + name + " 5"),
+        EXPECT_EQ(parse_error(std::string("zone ") + name + " 5"),
                   std::string("f:1: a zone named '") + name +
                       "', which is a node selector; expected another name");
-    EXPECT_EQ(refusal("zone \xff 5"), "f:1: invalid zone name, expected UTF-8 "
-                                      "without control characters");
-    EXPECT_EQ(refusal("zone left 5\ncrash \x1b[31m").find('\x1b'), std::string::npos);
+    EXPECT_EQ(parse_error("zone \xff 5"), "f:1: invalid zone name, expected UTF-8 "
+                                          "without control characters");
+    EXPECT_EQ(parse_error("zone left 5\ncrash \x1b[31m").find('\x1b'), std::string::npos);
 }
 
 // Lines of random keywords and bytes: the parser accepts or refuses them, and never crashes.
-TEST_F(Scenario, AnyBytesAreRefusedOrRead)
+TEST_F(Scenario, RandomInputDoesNotCrash)
 {
     const char *const words[] = {
         "nodes",      "zone",  "at",       "5s",        "every",    "until",
@@ -430,44 +434,45 @@ TEST_F(Scenario, AnyBytesAreRefusedOrRead)
                         " ";
             text += "\n";
         }
-        why[0] = '\0';
+        errbuf[0] = '\0';
         if (parse(text) != 0) {
-            EXPECT_NE(why[0], '\0') << text;
+            EXPECT_NE(errbuf[0], '\0') << text;
         }
     }
 }
 
-TEST_F(Scenario, TwoNodesMayHaveOneName)
+TEST_F(Scenario, ParsesDuplicateNodeNames)
 {
     ASSERT_EQ(parse("nodes 9\nname n9 as n3\nname n1 as n4\nstart formed n2-n8\n"
                     "expect changes of n3 <= 2\n"),
               0)
-        << why;
+        << errbuf;
     ASSERT_EQ(s->shared_count, 2u);
     EXPECT_EQ(s->shared[0].node, 8u);
     EXPECT_EQ(s->shared[0].first, 2u);
     EXPECT_EQ(s->expects[0].kind, SIM_EXPECT_CHANGES);
-    EXPECT_EQ(refusal("nodes 9\nname n9 as n3\nstart formed"),
+    EXPECT_EQ(parse_error("nodes 9\nname n9 as n3\nstart formed"),
               "f:2: n9 and n3 run from the start, expected one to join later");
-    EXPECT_EQ(refusal("nodes 9\nname n9 as n9"), "f:2: n9 as itself, expected another node");
-    EXPECT_EQ(refusal("nodes 9\nname n9 as n3\nname n8 as n3"),
+    EXPECT_EQ(parse_error("nodes 9\nname n9 as n9"), "f:2: n9 as itself, expected another node");
+    EXPECT_EQ(parse_error("nodes 9\nname n9 as n3\nname n8 as n3"),
               "f:3: a node that shares a name already, expected two others");
-    EXPECT_EQ(refusal("nodes 9\nname n8-n9 as n3"),
+    EXPECT_EQ(parse_error("nodes 9\nname n8-n9 as n3"),
               "f:2: several nodes, expected the node to rename");
 }
 
-TEST_F(Scenario, AMissingFileIsNamed)
+TEST_F(Scenario, ErrorNamesMissingFile)
 {
-    EXPECT_EQ(sim_scenario_read(s.get(), "/nonexistent/x", why, sizeof(why)), -ENOENT);
-    EXPECT_STREQ(why, "/nonexistent/x: No such file or directory; expected a scenario file");
+    EXPECT_EQ(sim_scenario_read(s.get(), "/nonexistent/x", errbuf, sizeof(errbuf)), -ENOENT);
+    EXPECT_STREQ(errbuf, "/nonexistent/x: No such file or directory; expected a scenario file");
 }
 
-TEST_F(Scenario, EveryScenarioOfTheFolderIsWellFormed)
+TEST_F(Scenario, AllShippedScenariosParse)
 {
     for (const auto &file : std::filesystem::recursive_directory_iterator(SL_SCENARIOS)) {
         if (!file.is_regular_file())
             continue;
-        EXPECT_EQ(sim_scenario_read(s.get(), file.path().c_str(), why, sizeof(why)), 0) << why;
+        EXPECT_EQ(sim_scenario_read(s.get(), file.path().c_str(), errbuf, sizeof(errbuf)), 0)
+            << errbuf;
     }
 }
 

@@ -18,7 +18,7 @@ TEST(SimSecond, CountsNoMoreThanOneSecond)
     EXPECT_EQ(sim_second_add(&s, 2005 * kMs, 0), 0u);
 }
 
-TEST(SimSecond, ForgetsAllAfterALongSilence)
+TEST(SimSecond, ResetsAfterLongIdlePeriod)
 {
     sim_second s = {};
     sim_second_add(&s, 5 * kMs, 100);

@@ -7,17 +7,17 @@ namespace
 
 constexpr uint64_t kMs = 1000000;
 
-const std::string kSpoken = "nodes 8\nstart formed\nbfd n1 n2-n8 every 50ms x3\n";
+const std::string kBfd = "nodes 8\nstart formed\nbfd n1 n2-n8 every 50ms x3\n";
 const std::string kGossip =
     "nodes 8\nprofile fast\nset bandwidth_limit 20MB\nset join_bandwidth_limit 20MB\n"
     "start formed\nfastprobe n1-n4 n1-n4 every 10ms x3\n"
     "bfd n1 n2-n8 by gossip\n";
 
-TEST(SimSessions, ACrashIsKnownWithinTheDetectionTimeAndTheSessionIsUpAgainAfterTheRestart)
+TEST(SimSessions, GoesDownWithinDetectionTimeAndUpAfterRestart)
 {
-    Played p(kSpoken + "run 60s\nat 2s every 4s until 55s crash n2\nat 4s every 4s until 57s "
-                       "restart n2\n",
-             1);
+    ScenarioRun p(kBfd + "run 60s\nat 2s every 4s until 55s crash n2\nat 4s every 4s until 57s "
+                         "restart n2\n",
+                  1);
     EXPECT_GE(p.metric(SIM_METRIC_session_down_p50), 100 * kMs);
     EXPECT_LE(p.metric(SIM_METRIC_session_down_max), 151 * kMs);
     EXPECT_LE(p.metric(SIM_METRIC_session_up_max), 1000 * kMs);
@@ -26,32 +26,32 @@ TEST(SimSessions, ACrashIsKnownWithinTheDetectionTimeAndTheSessionIsUpAgainAfter
     EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
 }
 
-TEST(SimSessions, ACutOfOneDirectionBringsBothSidesDown)
+TEST(SimSessions, OneWayPartitionBringsBothSidesDown)
 {
-    for (const char *cut : {"cut n1 -> n2", "cut n2 -> n1", "cut n1 n2"}) {
-        Played p(kSpoken + "run 10s\nat 5s " + cut + "\n", 1);
-        EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 12u) << cut;
-        EXPECT_LE(p.metric(SIM_METRIC_session_down_max), 152 * kMs) << cut;
-        EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u) << cut;
+    for (const char *partition : {"cut n1 -> n2", "cut n2 -> n1", "cut n1 n2"}) {
+        ScenarioRun p(kBfd + "run 10s\nat 5s " + partition + "\n", 1);
+        EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 12u) << partition;
+        EXPECT_LE(p.metric(SIM_METRIC_session_down_max), 152 * kMs) << partition;
+        EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u) << partition;
     }
 }
 
-TEST(SimSessions, APauseOfTwoIntervalsIsBorneAndALongerOneIsNot)
+TEST(SimSessions, ToleratesPauseOfUpToTwoIntervals)
 {
-    Played within(kSpoken + "run 30s\nat 2s every 170ms until 28s pause n1,n3 for 100ms\n", 1);
+    ScenarioRun within(kBfd + "run 30s\nat 2s every 170ms until 28s pause n1,n3 for 100ms\n", 1);
     EXPECT_EQ(within.metric(SIM_METRIC_session_down_max), 0u);
     EXPECT_EQ(within.metric(SIM_METRIC_sessions_false_down), 0u);
     EXPECT_EQ(within.metric(SIM_METRIC_violations), 0u);
-    Played beyond(kSpoken + "run 30s\nat 2s every 5s until 25s pause n3 for 160ms\n", 1);
+    ScenarioRun beyond(kBfd + "run 30s\nat 2s every 5s until 25s pause n3 for 160ms\n", 1);
     EXPECT_GE(beyond.metric(SIM_METRIC_session_down_p50), 100 * kMs);
     EXPECT_EQ(beyond.metric(SIM_METRIC_sessions_false_down), 0u);
     EXPECT_EQ(beyond.metric(SIM_METRIC_sessions_up), 14u);
     EXPECT_EQ(beyond.metric(SIM_METRIC_violations), 0u);
 }
 
-TEST(SimSessions, ThreeLostPacketsInARowAreAFalseDownButNoBrokenRule)
+TEST(SimSessions, FalseDownFromLossIsNotViolation)
 {
-    Played p(kSpoken + "run 60s\nat 2s loss 20%\nat 50s loss 0%\n", 1);
+    ScenarioRun p(kBfd + "run 60s\nat 2s loss 20%\nat 50s loss 0%\n", 1);
     EXPECT_GT(p.metric(SIM_METRIC_sessions_false_down), 0u);
     EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 14u);
     EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
@@ -59,28 +59,28 @@ TEST(SimSessions, ThreeLostPacketsInARowAreAFalseDownButNoBrokenRule)
 
 const std::string kLongPath = "nodes 2\nstart formed\nbfd n1 n2 every 22ms x1\nrtt 112ms\n";
 
-TEST(SimSessions, APathLongerThanTheDetectionTimeBringsNoSideDown)
+TEST(SimSessions, RttAboveDetectionTimeCausesNoFalseDown)
 {
-    Played p(kLongPath + "run 60s\nat 10s every 5s until 50s cut n1 -> n2\n"
-                         "at 11s every 5s until 51s heal\n",
-             1);
+    ScenarioRun p(kLongPath + "run 60s\nat 10s every 5s until 50s cut n1 -> n2\n"
+                              "at 11s every 5s until 51s heal\n",
+                  1);
     EXPECT_EQ(p.metric(SIM_METRIC_sessions_false_down), 0u);
     EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 2u);
     EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
 }
 
-TEST(SimSessions, AnOvertakenPacketThatBringsASideDownIsNoBrokenRule)
+TEST(SimSessions, FalseDownFromReorderingIsNotViolation)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
-        Played p(kLongPath + "run 60s\nat 1s reorder 20% by 698ms\n", seed);
+        ScenarioRun p(kLongPath + "run 60s\nat 1s reorder 20% by 698ms\n", seed);
         EXPECT_GT(p.metric(SIM_METRIC_sessions_false_down), 0u);
         EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u) << seed;
     }
 }
 
-TEST(SimSessions, GossipKnowsOfACutPathAndFastNeighborsSooner)
+TEST(SimSessions, GossipDetectsPathFailureAndFastProbeIsFaster)
 {
-    Played p(kGossip + "run 10s\nat 5s cut n2 -> n1\nat 5s cut n8 -> n1\n", 1);
+    ScenarioRun p(kGossip + "run 10s\nat 5s cut n2 -> n1\nat 5s cut n8 -> n1\n", 1);
     EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 10u);
     EXPECT_LE(p.metric(SIM_METRIC_session_down_p50), 35 * kMs) << "n2's";
     EXPECT_LE(p.metric(SIM_METRIC_session_down_max), 2000 * kMs) << "n8's";
@@ -88,17 +88,18 @@ TEST(SimSessions, GossipKnowsOfACutPathAndFastNeighborsSooner)
     EXPECT_EQ(p.metric(SIM_METRIC_violations), 0u);
 }
 
-TEST(SimSessions, TwoNodesHaveOneSessionByTheFirstLineThatNamesBoth)
+TEST(SimSessions, FirstMatchingLineDefinesSession)
 {
-    Played p("nodes 4\nstart formed\nrun 2s\nbfd n1 n2 every 50ms x3\nbfd all all by gossip\n", 1);
+    ScenarioRun p("nodes 4\nstart formed\nrun 2s\nbfd n1 n2 every 50ms x3\nbfd all all by gossip\n",
+                  1);
     EXPECT_EQ(p.world.sessions.count, 12u);
     EXPECT_EQ(p.world.sessions.sides[0].asked->multiplier, 3u);
     EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 12u);
 }
 
-TEST(SimSessions, WrongLinesAreRefusedWithAReason)
+TEST(SimSessions, RejectsInvalidScenarioLines)
 {
-    auto refusal = [](const std::string &line) {
+    auto parse_error = [](const std::string &line) {
         char errbuf[SIM_ERRBUF_SIZE] = "";
         auto s = std::make_unique<sim_scenario>();
         EXPECT_NE(sim_scenario_parse(s.get(), "f", ("nodes 3\nstart formed\n" + line).c_str(),
@@ -107,12 +108,12 @@ TEST(SimSessions, WrongLinesAreRefusedWithAReason)
             << line;
         return std::string(errbuf);
     };
-    EXPECT_EQ(refusal("bfd n1 n1 by gossip\n"), "f:3: 0 pairs of nodes, expected 1 to 16384");
-    EXPECT_EQ(refusal("bfd n1 n2 every 10us x3\n"),
+    EXPECT_EQ(parse_error("bfd n1 n1 by gossip\n"), "f:3: 0 pairs of nodes, expected 1 to 16384");
+    EXPECT_EQ(parse_error("bfd n1 n2 every 10us x3\n"),
               "f:3: an interval of 10 us, expected 3ms to 60s");
-    EXPECT_EQ(refusal("bfd n1 n2 every 10ms x256\n"),
+    EXPECT_EQ(parse_error("bfd n1 n2 every 10ms x256\n"),
               "f:3: 'x256', expected x and a number of intervals, such as x3");
-    EXPECT_EQ(refusal("bfd n1 n2 by hand\n"), "f:3: 'hand', expected 'gossip'");
+    EXPECT_EQ(parse_error("bfd n1 n2 by hand\n"), "f:3: 'hand', expected 'gossip'");
 }
 
 } // namespace

@@ -14,16 +14,16 @@
 namespace
 {
 
-std::string text_of(const std::string &name)
+std::string read_scenario(const std::string &name)
 {
     std::ifstream in(SL_SCENARIOS "/" + name + ".scenario");
     return {std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
 }
 
 // Unlike SimShipped, this also runs without `--all`.
-TEST(SimNewcomers, LearnOfACrashAsSoonAsOldMembers)
+TEST(SimNewcomers, DetectCrashAsFastAsExistingMembers)
 {
-    EXPECT_TRUE(Played(text_of("newcomers"), 1).holds());
+    EXPECT_TRUE(ScenarioRun(read_scenario("newcomers"), 1).meets_expectations());
 }
 
 // One seed of these takes more than 20 s, or 5 GB.
@@ -35,7 +35,7 @@ const std::set<std::string> kSlow = {
 const char *const kQuickOfLong[] = {"long/split_busy", "long/state_100_a_second",
                                     "long/state_300_a_second"};
 
-std::vector<std::string> quick()
+std::vector<std::string> list_quick_scenarios()
 {
     std::vector<std::string> names(std::begin(kQuickOfLong), std::end(kQuickOfLong));
     for (const auto &file : std::filesystem::directory_iterator(SL_SCENARIOS)) {
@@ -50,13 +50,14 @@ class SimShipped : public testing::TestWithParam<std::string>
 {
 };
 
-TEST_P(SimShipped, Holds)
+TEST_P(SimShipped, MeetsExpectations)
 {
-    EXPECT_TRUE(Played(text_of(GetParam()), 1).holds());
+    EXPECT_TRUE(ScenarioRun(read_scenario(GetParam()), 1).meets_expectations());
 }
 
-INSTANTIATE_TEST_SUITE_P(Scenarios, SimShipped, testing::ValuesIn(quick()), [](const auto &name) {
-    return name.param.substr(name.param.find('/') + 1);
-});
+INSTANTIATE_TEST_SUITE_P(Scenarios, SimShipped, testing::ValuesIn(list_quick_scenarios()),
+                         [](const auto &name) {
+                             return name.param.substr(name.param.find('/') + 1);
+                         });
 
 } // namespace

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Soft state and users' events in scenarios: the language, the figures, the rules.
+// Key-value state and user events in scenarios: syntax, metrics, and invariants.
 #include <string>
 
 #include "lib/wire/state_record.h"
@@ -15,21 +15,21 @@ class StateLanguage : public ::testing::Test
   protected:
     int parse(const std::string &lines)
     {
-        return sim_scenario_parse(s.get(), "f", (kQuiet + lines).c_str(), why, sizeof(why));
+        return sim_scenario_parse(s.get(), "f", (kQuiet + lines).c_str(), errbuf, sizeof(errbuf));
     }
-    std::string refusal(const std::string &lines)
+    std::string parse_error(const std::string &lines)
     {
         EXPECT_NE(parse(lines), 0) << lines;
-        return why;
+        return errbuf;
     }
     std::unique_ptr<sim_scenario> s = std::make_unique<sim_scenario>();
-    char why[SIM_ERRBUF_SIZE] = "";
+    char errbuf[SIM_ERRBUF_SIZE] = "";
 };
 
-TEST_F(StateLanguage, KeysTakeTurnsAndExpire)
+TEST_F(StateLanguage, ParsesKeyRangeSizeTtlAndCount)
 {
     ASSERT_EQ(parse("at 1s every 1ms until 2s set n1 load*100 of 8 bytes for 3s 10 times"), 0)
-        << why;
+        << errbuf;
     const sim_action &a = s->actions[0];
     EXPECT_EQ(a.verb, SIM_SET);
     EXPECT_STREQ(a.text, "load");
@@ -39,87 +39,88 @@ TEST_F(StateLanguage, KeysTakeTurnsAndExpire)
     EXPECT_EQ(a.times, 10u);
 }
 
-TEST_F(StateLanguage, MemoryForStateIsTakenOnlyWhereItIsUsed)
+TEST_F(StateLanguage, AllocatesStateOnlyWhenUsed)
 {
-    ASSERT_EQ(parse(""), 0) << why;
+    ASSERT_EQ(parse(""), 0) << errbuf;
     EXPECT_EQ(s->options.config.kv_max_keys, 0u);
     EXPECT_EQ(s->options.config.max_events, 0u);
-    ASSERT_EQ(parse("at 1s set n1 load*100\nat 1s set 2 nodes record"), 0) << why;
+    ASSERT_EQ(parse("at 1s set n1 load*100\nat 1s set 2 nodes record"), 0) << errbuf;
     EXPECT_EQ(s->options.config.kv_max_keys, 100u + 5 + 5) << "and a floor for each owner";
     EXPECT_EQ(s->options.config.max_events, 0u);
-    ASSERT_EQ(parse("at 1s event n1 deploy"), 0) << why;
+    ASSERT_EQ(parse("at 1s event n1 deploy"), 0) << errbuf;
     EXPECT_GT(s->options.config.max_events, 0u);
 }
 
-TEST_F(StateLanguage, Refusals)
+TEST_F(StateLanguage, RejectsInvalidLines)
 {
-    EXPECT_EQ(refusal("at 1s set n1"),
+    EXPECT_EQ(parse_error("at 1s set n1"),
               "f:6: the line ends, expected a key, such as load, or load*100 for load0 to load99");
-    EXPECT_EQ(refusal("at 1s set n1 load*0"),
+    EXPECT_EQ(parse_error("at 1s set n1 load*0"),
               "f:6: 'load*0', expected a number of keys after '*', at most 8388608");
-    EXPECT_EQ(refusal("at 1s set n1 load of 2000 bytes"), "f:6: 2000, expected at most 1024");
-    EXPECT_EQ(refusal("expect states equal at 50% within 1s"),
+    EXPECT_EQ(parse_error("at 1s set n1 load of 2000 bytes"), "f:6: 2000, expected at most 1024");
+    EXPECT_EQ(parse_error("expect states equal at 50% within 1s"),
               "f:6: equal states at half of the nodes or fewer, expected more");
 }
 
-TEST(State, AWriteIsAsOldAsItsWayToMostNodes)
+TEST(State, WriteAgeReflectsPropagationDelay)
 {
-    Played run(std::string(kQuiet) + "at 1s set n1 load\nat 3s set n1 load\n"
-                                     "expect state written at 99% within 1s\n"
-                                     "expect state n1 at 20% within 1ms\n"
-                                     "expect states equal at 100% within 1s\n",
-               1);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run(std::string(kQuiet) + "at 1s set n1 load\nat 3s set n1 load\n"
+                                          "expect state written at 99% within 1s\n"
+                                          "expect state n1 at 20% within 1ms\n"
+                                          "expect states equal at 100% within 1s\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.metric(SIM_METRIC_state_written), 2u);
     EXPECT_GE(run.metric(SIM_METRIC_state_age_p50), 10000000u) << "10 ms is one way";
     EXPECT_EQ(run.metric(SIM_METRIC_state_lost), 0u);
     EXPECT_GT(run.metric(SIM_METRIC_state_sent), 0u);
 }
 
-TEST(State, AValueThatCannotArriveIsLostUnlessTheWayIsCut)
+TEST(State, UndeliveredValueCountsAsLostUnlessPartitioned)
 {
     const std::string late = "run 60s\nat 30s set n1 load\n", start = "nodes 5\nprofile wan\n"
                                                                       "rtt 20ms\nstart formed\n";
-    Played deaf(start + late + "mtu 100 all -> n5\nexpect state written at 99% within 20s\n", 1);
-    EXPECT_FALSE(deaf.holds());
+    ScenarioRun deaf(start + late + "mtu 100 all -> n5\nexpect state written at 99% within 20s\n",
+                     1);
+    EXPECT_FALSE(deaf.meets_expectations());
     EXPECT_EQ(deaf.metric(SIM_METRIC_state_lost), 1u);
     EXPECT_EQ(deaf.metric(SIM_METRIC_state_age_max), SIM_NEVER);
-    Played cut(start + late + "at 20s cut n5\n", 1);
-    EXPECT_EQ(cut.metric(SIM_METRIC_state_lost), 0u);
+    ScenarioRun partitioned(start + late + "at 20s cut n5\n", 1);
+    EXPECT_EQ(partitioned.metric(SIM_METRIC_state_lost), 0u);
 }
 
 TEST(State, ALaterVersionCountsForTheEarlierOnes)
 {
-    Played run(std::string(kQuiet) + "at 1s every 1ms until 1100ms set n1 load\n", 1);
+    ScenarioRun run(std::string(kQuiet) + "at 1s every 1ms until 1100ms set n1 load\n", 1);
     EXPECT_EQ(run.metric(SIM_METRIC_state_written), 101u);
     EXPECT_LT(run.metric(SIM_METRIC_state_age_max), 2000000000u);
 }
 
-TEST(State, DeletedKeysStayDeletedWhenTheOwnerRaisesItsManifest)
+TEST(State, DeletedKeysStayDeletedAfterNewManifest)
 {
-    Played run(std::string(kQuiet) + "at 1s set n1 load*40 40 times\n"
-                                     "at 3s delete n1 load*40 30 times\n"
-                                     "expect states equal at 100% within 5s\n",
-               1);
-    EXPECT_TRUE(run.holds());
+    ScenarioRun run(std::string(kQuiet) + "at 1s set n1 load*40 40 times\n"
+                                          "at 3s delete n1 load*40 30 times\n"
+                                          "expect states equal at 100% within 5s\n",
+                    1);
+    EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.metric(SIM_METRIC_violations), 0u);
     const sl_store *store = sl_engine_fast(run.world.nodes[4].engine)->stores[SL_STORE_SOFT];
     EXPECT_EQ(store->totals.live_count, 11u) << "ten keys and the floor";
 }
 
 // Until then a node that joins may well learn of a key that was deleted meanwhile.
-TEST(State, ByteCapsSayWhenAllThatWasWrittenAtOnceHasBeenPassedOn)
+TEST(State, DeliveryDeadlineFollowsBandwidthLimit)
 {
     const std::string nodes = "nodes 20\nprofile wan\nstart formed\nrun 5s\n";
-    Played few(nodes + "at 1s every 1s set n1 load\n", 1);
-    Played many(nodes + "at 1s set all load*40 of 32 bytes 40 times\n", 1);
+    ScenarioRun few(nodes + "at 1s every 1s set n1 load\n", 1);
+    ScenarioRun many(nodes + "at 1s set all load*40 of 32 bytes 40 times\n", 1);
     EXPECT_LT(few.world.items.carried_at_ns, 4100000000u);
     EXPECT_GT(many.world.items.carried_at_ns, 10000000000u);
 }
 
 TEST(State, EveryMemberReportsAnEventOnce)
 {
-    Played run(std::string(kQuiet) + "at 1s event all deploy\n", 1);
+    ScenarioRun run(std::string(kQuiet) + "at 1s event all deploy\n", 1);
     EXPECT_EQ(run.metric(SIM_METRIC_events_sent), 5u);
     EXPECT_EQ(run.metric(SIM_METRIC_events_missed), 0u);
     EXPECT_EQ(run.metric(SIM_METRIC_events_twice), 0u);
@@ -127,15 +128,15 @@ TEST(State, EveryMemberReportsAnEventOnce)
         EXPECT_EQ(run.world.items.all[i].reported[0], 31u) << "a bit for each node";
 }
 
-TEST(State, AnEventThatCannotArriveIsMissed)
+TEST(State, UndeliveredEventCountsAsMissed)
 {
-    Played run("nodes 5\nprofile wan\nrtt 20ms\nstart formed\nrun 40s\nmtu 100 all -> n5\n"
-               "at 10s event n1 deploy\n",
-               1);
+    ScenarioRun run("nodes 5\nprofile wan\nrtt 20ms\nstart formed\nrun 40s\nmtu 100 all -> n5\n"
+                    "at 10s event n1 deploy\n",
+                    1);
     EXPECT_EQ(run.metric(SIM_METRIC_events_missed), 1u);
 }
 
-// ---- rules: each is shown a violation ----
+// ---- invariant checkers ----
 
 sim_holding holding(uint64_t before, uint64_t version)
 {
@@ -148,7 +149,7 @@ sim_holding holding(uint64_t before, uint64_t version)
     return h;
 }
 
-TEST(StateRules, TruthPasses)
+TEST(StateRules, AcceptsValidInput)
 {
     sim_invariants v = {};
     sim_holding first = holding(0, 5), expired = holding(5, 5);
@@ -160,7 +161,7 @@ TEST(StateRules, TruthPasses)
     EXPECT_EQ(sim_invariants_broken(&v), 0u);
 }
 
-TEST(StateRules, AVersionThatFallsIsCaught)
+TEST(StateRules, DetectsDecreasingVersion)
 {
     sim_invariants v = {};
     sim_holding h = holding(5, 4);
@@ -168,7 +169,7 @@ TEST(StateRules, AVersionThatFallsIsCaught)
     EXPECT_EQ(v.broken[SIM_RULE_STATE_FALLS], 1u);
 }
 
-TEST(StateRules, AVersionThatNobodyWroteIsCaught)
+TEST(StateRules, DetectsUnwrittenVersion)
 {
     sim_invariants v = {};
     sim_holding h = holding(0, 4);
@@ -177,7 +178,7 @@ TEST(StateRules, AVersionThatNobodyWroteIsCaught)
     EXPECT_EQ(v.broken[SIM_RULE_STATE_WRITTEN], 1u);
 }
 
-TEST(StateRules, ADeletedKeyThatReturnsIsCaught)
+TEST(StateRules, DetectsResurrectedKey)
 {
     sim_invariants v = {};
     sim_holding late = holding(0, 4);
@@ -186,7 +187,7 @@ TEST(StateRules, ADeletedKeyThatReturnsIsCaught)
     EXPECT_EQ(v.broken[SIM_RULE_STATE_RETURNS], 1u);
 }
 
-TEST(StateRules, AnEventThatIsReportedTwiceIsCaught)
+TEST(StateRules, DetectsDuplicateEvent)
 {
     sim_invariants v = {};
     EXPECT_FALSE(sim_check_reported(&v, 0, 0, 1, true));

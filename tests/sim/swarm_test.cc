@@ -19,28 +19,28 @@ namespace
 
 constexpr uint64_t kNoLimitMs = 3600000;
 
-std::string text_of(const sim_draft &draft)
+std::string scenario_text(const sim_draft &draft)
 {
     char text[SIM_DRAFT_TEXT_BYTES] = "";
     EXPECT_TRUE(sim_draft_write(&draft, text)) << draft.seed << "\n" << text;
     return text;
 }
 
-std::string text_of(uint64_t seed)
+std::string scenario_text(uint64_t seed)
 {
     sim_draft draft;
     sim_draft_draw(&draft, seed);
-    return text_of(draft);
+    return scenario_text(draft);
 }
 
-std::string operations_text_of(uint64_t seed)
+std::string operations_scenario_text(uint64_t seed)
 {
     sim_draft draft;
     sim_draft_draw_operations(&draft, seed);
-    return text_of(draft);
+    return scenario_text(draft);
 }
 
-sim_verdict play(const std::string &text)
+sim_verdict run_scenario(const std::string &text)
 {
     sim_verdict verdict = {};
     sim_swarm_play(text.c_str(), &verdict);
@@ -56,7 +56,7 @@ void add(sim_draft *draft, uint64_t at_ms, const char *what)
 }
 
 // Pauses that the profile tolerates, among other faults.
-sim_draft pauses()
+sim_draft make_pause_draft()
 {
     sim_draft draft = {};
     draft.profile = "wan";
@@ -79,19 +79,19 @@ sim_draft pauses()
     return draft;
 }
 
-TEST(SimSwarm, TheSameSeedIsTheSameScenario)
+TEST(SimSwarm, SameSeedGivesSameScenario)
 {
-    EXPECT_EQ(text_of(11), text_of(11));
-    EXPECT_NE(text_of(11), text_of(12));
+    EXPECT_EQ(scenario_text(11), scenario_text(11));
+    EXPECT_NE(scenario_text(11), scenario_text(12));
 }
 
-TEST(SimSwarm, EverySeedIsAScenarioAndSomeSeedHasEachVerb)
+TEST(SimSwarm, GeneratedScenariosParseAndCoverAllVerbs)
 {
     auto scenario = std::make_unique<sim_scenario>();
     char errbuf[SIM_ERRBUF_SIZE] = "";
     uint64_t seen = 0;
     for (uint64_t seed = 1; seed <= 300; seed++) {
-        for (const std::string &text : {text_of(seed), operations_text_of(seed)}) {
+        for (const std::string &text : {scenario_text(seed), operations_scenario_text(seed)}) {
             ASSERT_EQ(sim_scenario_parse(scenario.get(), "s", text.c_str(), errbuf, sizeof(errbuf)),
                       0)
                 << errbuf;
@@ -99,7 +99,8 @@ TEST(SimSwarm, EverySeedIsAScenarioAndSomeSeedHasEachVerb)
                 seen |= 1ull << scenario->actions[i].verb;
         }
     }
-    // Differing files are safe only without cuts, so `edit` has the scenarios owner_files*.
+    // Differing configuration files are safe only without partitions, so the owner_files* scenarios
+    // cover `edit`.
     for (uint32_t verb = 0; sim_verb_name(verb) != nullptr; verb++)
         EXPECT_EQ(seen >> verb & 1, strcmp(sim_verb_name(verb), "edit") != 0)
             << sim_verb_name(verb);
@@ -112,10 +113,10 @@ class SimSwarmDrawn : public testing::TestWithParam<uint64_t>
 {
 };
 
-TEST_P(SimSwarmDrawn, KeepsAllVotes)
+TEST_P(SimSwarmDrawn, MeetsAllGuarantees)
 {
-    sim_verdict verdict = play(text_of(GetParam()));
-    EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text_of(GetParam());
+    sim_verdict verdict = run_scenario(scenario_text(GetParam()));
+    EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << scenario_text(GetParam());
     EXPECT_GT(verdict.events, 0u);
 }
 
@@ -125,8 +126,8 @@ INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmDrawn, testing::Range<uint64_t>(1, kDraw
 TEST(SimSwarm, ClustersRecoverFromOperationsInTime)
 {
     for (uint64_t seed = 1; seed <= kDrawn; seed++) {
-        const std::string text = operations_text_of(seed);
-        const sim_verdict verdict = play(text);
+        const std::string text = operations_scenario_text(seed);
+        const sim_verdict verdict = run_scenario(text);
         EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text;
     }
 }
@@ -134,16 +135,17 @@ TEST(SimSwarm, ClustersRecoverFromOperationsInTime)
 TEST(SimSwarm, VerySlowNetworkViolatesTheMergeInvariants)
 {
     const std::string text = "nodes 2\nrtt 30s\nstart formed n1\nrun 12s\nat 1s join n2\n";
-    EXPECT_STREQ(play(text + "merge within 8s\n").what, sim_rule_text(SIM_RULE_ONE_CLUSTER));
-    EXPECT_STREQ(play(text + "merge within 1m\n").what, sim_rule_text(SIM_RULE_BOOTSTRAP));
+    EXPECT_STREQ(run_scenario(text + "merge within 8s\n").what,
+                 sim_rule_text(SIM_RULE_ONE_CLUSTER));
+    EXPECT_STREQ(run_scenario(text + "merge within 1m\n").what, sim_rule_text(SIM_RULE_BOOTSTRAP));
 }
 
 TEST(SimSwarm, FastClockOrLongDelayViolatesTheTtlInvariants)
 {
     const std::string text = "nodes 3\nprivate records\nstart formed\nrun 60s\n";
-    EXPECT_STREQ(play(text + "drift n2 by 10% faster\nat 2s set n1 k for 50s\n").what,
+    EXPECT_STREQ(run_scenario(text + "drift n2 by 10% faster\nat 2s set n1 k for 50s\n").what,
                  sim_rule_text(SIM_RULE_EXPIRES_EARLY));
-    EXPECT_STREQ(play(text + "at 58s delay 1500ms\nat 58s set n1 k for 300ms\n").what,
+    EXPECT_STREQ(run_scenario(text + "at 58s delay 1500ms\nat 58s set n1 k for 300ms\n").what,
                  sim_rule_text(SIM_RULE_EXPIRED_RETURNS));
 }
 
@@ -151,12 +153,12 @@ class SimSwarmAdversary : public testing::TestWithParam<std::tuple<sim_draft_adv
 {
 };
 
-TEST_P(SimSwarmAdversary, BreaksNoVote)
+TEST_P(SimSwarmAdversary, ViolatesNoGuarantee)
 {
     sim_draft draft;
     sim_draft_draw_adversary(&draft, std::get<1>(GetParam()), std::get<0>(GetParam()));
-    sim_verdict verdict = play(text_of(draft) + "expect forgeries_sent >= 10\n");
-    EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << text_of(draft);
+    sim_verdict verdict = run_scenario(scenario_text(draft) + "expect forgeries_sent >= 10\n");
+    EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << scenario_text(draft);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SimSwarmAdversary,
@@ -166,42 +168,42 @@ INSTANTIATE_TEST_SUITE_P(MoreSeeds, SimSwarmAdversary,
                          testing::Combine(testing::Values(SIM_ADVERSARY_SIGNED, SIM_ADVERSARY_KEY),
                                           testing::Range<uint64_t>(4, SL_SEEDS > 1 ? 13 : 5)));
 
-// These liars hide a crash unless deaths go before refutations (23), witnesses outlast a forged
-// answer and a removal (103), a DEAD counts although its claim was missed (189), and nobody can
-// make a member look new (1527).
+// With these seeds, the adversary hides a crash unless deaths are sent before refutations (23),
+// evidence of a failure survives a forged reply and a removal (103), a DEAD counts even if its
+// claim was missed (189), and a member cannot be made to look new (1527).
 INSTANTIATE_TEST_SUITE_P(MoreSeedsThatFailed, SimSwarmAdversary,
                          testing::Combine(testing::Values(SIM_ADVERSARY_SIGNED),
                                           testing::Values<uint64_t>(23, 103, 189, 1527)));
 
-TEST(SimSwarm, WhatTheVotesAllowHolds)
+TEST(SimSwarm, ToleratedFaultsViolateNoGuarantee)
 {
-    sim_verdict verdict = play(text_of(pauses()));
+    sim_verdict verdict = run_scenario(scenario_text(make_pause_draft()));
     EXPECT_STREQ(verdict.what, "") << verdict.detail;
     EXPECT_NE(verdict.settled_ns, UINT64_MAX);
 }
 
-TEST(SimSwarm, AProtocolTooHastyForItsPausesFailsAndBecomesASmallCase)
+TEST(SimSwarm, ShrinksFailureToSmallScenario)
 {
-    sim_draft draft = pauses();
+    sim_draft draft = make_pause_draft();
     for (const char *knob :
          {"max_pause 10s", "suspicion_min 1ms", "suspicion_max 1ms", "max_udp_payload 1000"})
         snprintf(draft.knobs[draft.knob_count++], sizeof(draft.knobs[0]), "%s", knob);
     add(&draft, 10000, "pause 5% for 8000ms");
-    sim_verdict verdict = play(text_of(draft));
+    sim_verdict verdict = run_scenario(scenario_text(draft));
     ASSERT_STREQ(verdict.what, "false_dead == 0");
 
     sim_swarm_shrink(&draft, &verdict, kNoLimitMs);
-    std::string small = text_of(draft);
+    std::string small = scenario_text(draft);
     EXPECT_LE(sim_draft_nodes(&draft), 10u) << small;
     EXPECT_EQ(draft.event_count, 1u) << small;
     EXPECT_EQ(draft.joiners, 0u);
     EXPECT_LE(draft.knob_count, 3u) << small;
     EXPECT_FALSE(draft.settles);
     EXPECT_NE(small.find("pause"), std::string::npos) << small;
-    EXPECT_STREQ(play(small).what, "false_dead == 0");
+    EXPECT_STREQ(run_scenario(small).what, "false_dead == 0");
 }
 
-std::vector<std::string> found()
+std::vector<std::string> list_regression_scenarios()
 {
     std::vector<std::string> names;
     for (const auto &file : std::filesystem::directory_iterator(SL_SCENARIOS "/found"))
@@ -214,37 +216,37 @@ class SimSwarmFound : public testing::TestWithParam<std::string>
 {
 };
 
-TEST_P(SimSwarmFound, HoldsSince)
+TEST_P(SimSwarmFound, RegressionScenarioPasses)
 {
     std::ifstream in(SL_SCENARIOS "/found/" + GetParam() + ".scenario");
     std::string text((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
     text = std::regex_replace(text, std::regex("\nseed [0-9]+\n"), "\n");
     for (int seed = 1; seed <= SL_SEEDS; seed++) {
-        sim_verdict verdict = play(text + "seed " + std::to_string(seed) + "\n");
+        sim_verdict verdict = run_scenario(text + "seed " + std::to_string(seed) + "\n");
         EXPECT_STREQ(verdict.what, "") << "seed " << seed << ": " << verdict.detail;
     }
 }
 
-INSTANTIATE_TEST_SUITE_P(Scenarios, SimSwarmFound, testing::ValuesIn(found()),
+INSTANTIATE_TEST_SUITE_P(Scenarios, SimSwarmFound, testing::ValuesIn(list_regression_scenarios()),
                          [](const auto &name) { return name.param; });
 
 // The views agree before the partition. At the end they differ, because zone_timeout is short.
-TEST(SimSwarm, ViewsThatCannotStayEqualFail)
+TEST(SimSwarm, FailsIfViewsDivergeAtEnd)
 {
-    sim_draft draft = pauses();
+    sim_draft draft = make_pause_draft();
     snprintf(draft.knobs[0], sizeof(draft.knobs[0]), "zone_timeout 1s");
     draft.knob_count = 1;
     add(&draft, 19000, "cut z1");
-    std::string text = text_of(draft);
-    EXPECT_STREQ(play(text).what, "");
+    std::string text = scenario_text(draft);
+    EXPECT_STREQ(run_scenario(text).what, "");
     size_t heal = text.find("at 20000ms heal\n");
     ASSERT_NE(heal, std::string::npos);
-    EXPECT_STREQ(play(text.replace(heal, 16, "")).what, "views equal at 100%");
+    EXPECT_STREQ(run_scenario(text.replace(heal, 16, "")).what, "views equal at 100%");
 }
 
-TEST(SimSwarm, AProgramThatDoesNotLiveIsAVerdict)
+TEST(SimSwarm, AbnormalExitIsReportedAsFailure)
 {
-    EXPECT_STREQ(play("nodes 3\nexplode\n").what, "the program runs to its end");
+    EXPECT_STREQ(run_scenario("nodes 3\nexplode\n").what, "the program runs to its end");
 }
 
 } // namespace

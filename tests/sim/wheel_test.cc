@@ -35,7 +35,7 @@ class Wheel : public ::testing::Test
 
 using Happened = std::vector<std::pair<uint64_t, uint32_t>>;
 
-TEST_F(Wheel, KeepsTheOrderOfSettingWithinATick)
+TEST_F(Wheel, KeepsInsertionOrderWithinTick)
 {
     sim_link a = {}, b = {}, c = {};
     a.kind = 1, b.kind = 2, c.kind = 3;
@@ -45,14 +45,14 @@ TEST_F(Wheel, KeepsTheOrderOfSettingWithinATick)
     EXPECT_EQ(run(1010), (Happened{{1004, 1}, {1005, 2}, {1005, 3}}));
 }
 
-TEST_F(Wheel, WhatIsOverdueHappensAtTheNextTick)
+TEST_F(Wheel, OverdueTimerFiresOnNextTick)
 {
     sim_link a = {};
     sim_wheel_set(&wheel, &a, 3);
     EXPECT_EQ(run(1002), (Happened{{1001, 0}}));
 }
 
-TEST_F(Wheel, FarDeadlinesWaitTheirTurns)
+TEST_F(Wheel, DistantDeadlineSurvivesWraparound)
 {
     sim_link a = {}, b = {};
     a.kind = 1, b.kind = 2;
@@ -73,7 +73,7 @@ TEST_F(Wheel, SettingAgainMovesAndCancelingRemoves)
     EXPECT_EQ(run(1010), (Happened{{1007, 0}}));
 }
 
-TEST_F(Wheel, AMovedLinkHappensOnceEvenIfItComesBack)
+TEST_F(Wheel, TimerMovedBackFiresOnce)
 {
     sim_link a = {};
     sim_wheel_set(&wheel, &a, 1002);
@@ -82,7 +82,7 @@ TEST_F(Wheel, AMovedLinkHappensOnceEvenIfItComesBack)
     EXPECT_EQ(run(1010), (Happened{{1002, 0}}));
 }
 
-TEST_F(Wheel, ManyAtOnceKeepTheirOrderAndCanBeSeenAhead)
+TEST_F(Wheel, ManyTimersKeepOrderAndCanBePeeked)
 {
     std::vector<sim_link> links(100);
     Happened expected;

@@ -8,7 +8,7 @@
 namespace
 {
 
-TEST(Bytes, AShortCopyTakesExactlySoManyBytes)
+TEST(Bytes, ShortCopyWritesExactLength)
 {
     std::string from;
     for (char c = '!'; from.size() < 80; c++)

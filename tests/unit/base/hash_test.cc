@@ -42,12 +42,12 @@ TEST(Hash, AgreesWithTheOfficialVectorsAtEveryLength)
 TEST(Hash, DoesNotDependOnTheInputsAlignment)
 {
     struct sl_hash_key key = {1, 2};
-    char room[64];
+    char buffer[64];
     const char text[] = "a name of some length, unaligned";
     uint64_t expected = sl_hash(&key, text, sizeof(text));
     for (size_t shift = 0; shift < 8; shift++) {
-        memcpy(room + shift, text, sizeof(text));
-        EXPECT_EQ(sl_hash(&key, room + shift, sizeof(text)), expected);
+        memcpy(buffer + shift, text, sizeof(text));
+        EXPECT_EQ(sl_hash(&key, buffer + shift, sizeof(text)), expected);
     }
 }
 

@@ -25,7 +25,7 @@ struct Histogram : ArenaMemory {
 };
 } // namespace
 
-TEST(Histogram, SlotsAreThoseOfTheReference)
+TEST(Histogram, SlotsMatchHdrHistogram)
 {
     Histogram a(second);
     EXPECT_EQ(a.h->slots, 3072u);
@@ -88,13 +88,13 @@ TEST(Histogram, ConfigurationsOutOfRangeAreRefused)
     EXPECT_EQ(sl_histogram_config_check(&edge), 0);
 }
 
-TEST(Histogram, ATooSmallArenaGivesNone)
+TEST(Histogram, CreateFailsIfArenaIsTooSmall)
 {
     ArenaMemory memory(sl_histogram_bytes(&second) - 64);
     EXPECT_EQ(sl_histogram_create(memory.arena(), &second), nullptr);
 }
 
-TEST(Histogram, AnEmptyOneSaysZeroToEverything)
+TEST(Histogram, EmptyHistogramReportsZero)
 {
     Histogram a({1000, 1000000, 2});
     EXPECT_EQ(sl_histogram_total(a.h), 0u);
@@ -103,8 +103,8 @@ TEST(Histogram, AnEmptyOneSaysZeroToEverything)
         EXPECT_EQ(sl_histogram_percentile(a.h, p), 0u);
 }
 
-// Expected figures are HdrHistogram_c 0.11's and hdr-histogram-js 3.0.1's for the same input.
-TEST(Histogram, FiguresAreThoseOfTheReference)
+// Expected statistics are HdrHistogram_c 0.11's and hdr-histogram-js 3.0.1's for the same input.
+TEST(Histogram, StatisticsMatchHdrHistogram)
 {
     Histogram a(second);
     for (uint64_t i = 1; i <= 1000; i++)
@@ -133,7 +133,7 @@ TEST(Histogram, PercentilesRoundUpButNotPastAnExactRank)
     EXPECT_EQ(sl_histogram_percentile(a.h, NAN), 1u);
 }
 
-TEST(Histogram, APercentileOfAHugeTotalStillFindsASlot)
+TEST(Histogram, PercentileHandlesHugeTotal)
 {
     Histogram a(second);
     sl_histogram_add(&a.h->counts[7], INT64_MAX);
@@ -205,7 +205,7 @@ TEST(Histogram, AReaderMergesWhileTheWriterRecords)
     EXPECT_EQ(before, values);
 }
 
-TEST(Histogram, BucketsCountWhatIsNoLongerThanTheirBound)
+TEST(Histogram, BucketsCountValuesUpToBound)
 {
     Histogram a(second);
     const uint64_t bounds[] = {9, 10, 255, 1000000000};
@@ -216,7 +216,7 @@ TEST(Histogram, BucketsCountWhatIsNoLongerThanTheirBound)
     EXPECT_EQ(std::vector<uint64_t>(up_to, up_to + 4), (std::vector<uint64_t>{1, 3, 4, 4}));
 }
 
-TEST(Histogram, ASumIsOfTheMiddlesOfTheSlots)
+TEST(Histogram, SumUsesSlotMidpoints)
 {
     Histogram a(second);
     EXPECT_EQ(sl_histogram_sum(a.h), 0u);

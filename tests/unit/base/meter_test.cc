@@ -7,7 +7,7 @@
 #include <random>
 #include <utility>
 
-TEST(Meter, NeverReportsLessThanAnyTrueSecond)
+TEST(Meter, NeverUnderestimatesSlidingWindow)
 {
     sl_meter meter = {};
     std::deque<std::pair<uint64_t, uint64_t>> recent;
@@ -27,7 +27,7 @@ TEST(Meter, NeverReportsLessThanAnyTrueSecond)
     }
 }
 
-TEST(Meter, ForgetsWhatIsOlderThanASecondAndAPart)
+TEST(Meter, ExpiresSamplesOlderThanWindow)
 {
     sl_meter meter = {};
     sl_meter_add(&meter, 1000000000ull, 700);

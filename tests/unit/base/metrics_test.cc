@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The one list of metrics on its way out: all of a node's figures, each under a name of its own.
+// Metric export: each node statistic appears under a unique name.
 #include "lib/base/metrics.h"
 
 #include <gtest/gtest.h>
@@ -15,8 +15,8 @@
 namespace
 {
 
-// No two figures are equal, so that one shown for another is found.
-std::unique_ptr<struct sl_node_stats> numbered()
+// Give each statistic a distinct value so that mix-ups are detected.
+std::unique_ptr<struct sl_node_stats> make_distinct_stats()
 {
     auto stats = std::make_unique<struct sl_node_stats>();
     uint64_t *words = reinterpret_cast<uint64_t *>(stats.get());
@@ -26,7 +26,7 @@ std::unique_ptr<struct sl_node_stats> numbered()
     return stats;
 }
 
-template <class Fn> void show(const struct sl_node_stats &stats, Fn fn)
+template <class Fn> void for_each_metric(const struct sl_node_stats &stats, Fn fn)
 {
     sl_metrics_show(
         &stats,
@@ -36,19 +36,19 @@ template <class Fn> void show(const struct sl_node_stats &stats, Fn fn)
         &fn);
 }
 
-std::map<std::string, uint64_t> shown(const struct sl_node_stats &stats)
+std::map<std::string, uint64_t> collect_metrics(const struct sl_node_stats &stats)
 {
     std::map<std::string, uint64_t> all;
-    show(stats, [&](const struct sl_metric &metric) {
+    for_each_metric(stats, [&](const struct sl_metric &metric) {
         std::string name = std::string(metric.name) + " " + metric.item;
         EXPECT_TRUE(all.emplace(name, metric.value).second) << name << " is there twice";
     });
     return all;
 }
 
-TEST(Metrics, EveryFigureOfANodeIsShownOnce)
+TEST(Metrics, EveryStatisticIsExportedOnce)
 {
-    auto stats = numbered();
+    auto stats = make_distinct_stats();
     std::set<uint64_t> expected, values;
     auto expect = [&](const void *figures, size_t bytes) {
         const uint64_t *words = static_cast<const uint64_t *>(figures);
@@ -60,7 +60,7 @@ TEST(Metrics, EveryFigureOfANodeIsShownOnce)
     expect(&stats->counters, sizeof(stats->counters));
     expect(stats->times, sizeof(stats->times));
     expect(stats->workers, sizeof(stats->workers));
-    auto all = shown(*stats);
+    auto all = collect_metrics(*stats);
     for (const auto &[name, value] : all)
         values.insert(value);
     EXPECT_EQ(values, expected);
@@ -68,10 +68,10 @@ TEST(Metrics, EveryFigureOfANodeIsShownOnce)
     EXPECT_EQ(all.size(), (size_t)SL_METRICS_MAX);
 }
 
-TEST(Metrics, FiguresOfSeveralSayOfWhichTheyAre)
+TEST(Metrics, NamesAndLabelsMatchValues)
 {
-    auto stats = numbered();
-    auto all = shown(*stats);
+    auto stats = make_distinct_stats();
+    auto all = collect_metrics(*stats);
     EXPECT_EQ(all["probes.started "], stats->engine.probes);
     EXPECT_EQ(all["view.comparisons "], stats->counters.view_comparisons);
     EXPECT_EQ(all["convergence_lag_ns.p99.9 "], stats->times[SL_HISTOGRAM_CONVERGENCE].p999_ns);
@@ -83,10 +83,10 @@ TEST(Metrics, FiguresOfSeveralSayOfWhichTheyAre)
               stats->times[SL_HISTOGRAM_STATE_AGE].up_to[SL_BUCKETS - 1]);
 }
 
-// A client's texts have bounds, and it refuses names that it cannot show.
-TEST(Metrics, EveryFigurePassesTheControlSocketWhole)
+// The client has fixed-size string buffers and rejects names that it cannot display.
+TEST(Metrics, EveryMetricRoundTripsThroughJson)
 {
-    show(*numbered(), [](const struct sl_metric &metric) {
+    for_each_metric(*make_distinct_stats(), [](const struct sl_metric &metric) {
         struct sl_control_metric out;
         json_auto_t *json = sl_metric_json(&metric);
         EXPECT_EQ(sl_metric_read(json, &out), 0) << metric.name;

@@ -37,7 +37,7 @@ TEST(Timers, FireInTheOrderOfTheirDeadlines)
     EXPECT_EQ(sl_timers_next_ns(&timers), UINT64_MAX);
 }
 
-TEST(Timers, AnyOrderOfSetMoveCancelAndPopEqualsAModel)
+TEST(Timers, RandomOperationsMatchModel)
 {
     const size_t kTimers = 40;
     ArenaMemory memory(1 << 16);
@@ -84,7 +84,7 @@ TEST(Timers, AnyOrderOfSetMoveCancelAndPopEqualsAModel)
     }
 }
 
-TEST(Timers, NothingFiresBeforeItsTime)
+TEST(Timers, DoesNotFireBeforeDeadline)
 {
     ArenaMemory memory(1 << 12);
     sl_timers timers;

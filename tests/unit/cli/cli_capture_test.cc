@@ -87,7 +87,7 @@ class CliCapture : public Cli
     std::string file_;
 };
 
-TEST_F(CliCapture, WritesWhatTheNodeReceivesAndSendsUntilItIsInterrupted)
+TEST_F(CliCapture, WritesPacketsUntilInterrupted)
 {
     fake_.packets = {packet_with(vector_on_page("ping")), packet_with(vector_on_page("ack"))};
     serve();
@@ -100,7 +100,7 @@ TEST_F(CliCapture, WritesWhatTheNodeReceivesAndSendsUntilItIsInterrupted)
     EXPECT_EQ(made.st_mode & 0777, 0600u);
 }
 
-TEST_F(CliCapture, ATerminationIsAnEndLikeAnyOther)
+TEST_F(CliCapture, SigtermExitsCleanly)
 {
     fake_.packets = {packet_with(vector_on_page("ping"))};
     serve();
@@ -108,7 +108,7 @@ TEST_F(CliCapture, ATerminationIsAnEndLikeAnyOther)
     EXPECT_NE(err_.find(": 1 packets\n"), std::string::npos) << err_;
 }
 
-TEST_F(CliCapture, GivesThePacketsToAPipeAtOnce)
+TEST_F(CliCapture, FlushesPacketsToPipeImmediately)
 {
     fake_.packets = {packet_with(vector_on_page("ping"))};
     serve();
@@ -121,7 +121,7 @@ TEST_F(CliCapture, GivesThePacketsToAPipeAtOnce)
     EXPECT_EQ(packets_in(all + out_), fake_.packets);
 }
 
-TEST_F(CliCapture, EndsWhenItsTimeIsOver)
+TEST_F(CliCapture, StopsAfterDuration)
 {
     serve();
     EXPECT_EQ(run({"capture", "--for", "10ms"}), 0) << err_;
@@ -129,7 +129,7 @@ TEST_F(CliCapture, EndsWhenItsTimeIsOver)
     EXPECT_EQ(run({"capture", "--for", "0s"}), 2) << "which is no wish to capture for ever";
 }
 
-TEST_F(CliCapture, SaysHowManyPacketsCameTooFast)
+TEST_F(CliCapture, ReportsDroppedPackets)
 {
     fake_.packets = {packet_with(vector_on_page("ping")), packet_with(vector_on_page("ack"))};
     fake_.packets_lost = 3;
@@ -138,7 +138,7 @@ TEST_F(CliCapture, SaysHowManyPacketsCameTooFast)
     EXPECT_NE(err_.find("2 packets; 6 dropped by the capture\n"), std::string::npos) << err_;
 }
 
-TEST_F(CliCapture, AFullDiskEndsItAtOnce)
+TEST_F(CliCapture, FailsImmediatelyOnFullDisk)
 {
     fake_.packets = {packet_with(vector_on_page("ping"))};
     serve();
@@ -165,7 +165,7 @@ TEST_F(CliCapture, OpensSealedFramesWithTheKeyFile)
               Bytes(clear.begin() + 56, clear.end()));
 }
 
-TEST_F(CliCapture, SaysHowManyFramesItCannotOpen)
+TEST_F(CliCapture, ReportsUndecryptedPackets)
 {
     std::string key_file = dir_.file("keys");
     ASSERT_EQ(run({"keygen", key_file}), 0) << err_;
@@ -179,7 +179,7 @@ TEST_F(CliCapture, SaysHowManyFramesItCannotOpen)
         << err_;
 }
 
-TEST_F(CliCapture, ARefusalLeavesAnOlderFileAsItIs)
+TEST_F(CliCapture, RejectedCaptureKeepsExistingFile)
 {
     std::string older = dir_.write("older", "older");
     fake_.capture_status = -EBUSY;
@@ -190,7 +190,7 @@ TEST_F(CliCapture, ARefusalLeavesAnOlderFileAsItIs)
     EXPECT_EQ(read_file(older), "older");
 }
 
-TEST_F(CliCapture, WithoutTheKeyFileItDoesNotBegin)
+TEST_F(CliCapture, FailsIfKeyFileIsMissing)
 {
     serve();
     EXPECT_EQ(run({"capture", "--output", file_, "--decrypt=" + path_ + ".none"}), 1);

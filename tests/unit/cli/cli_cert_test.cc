@@ -10,7 +10,8 @@ using namespace cli_test;
 class CliCert : public Cli
 {
   protected:
-    // Runs the command with --json; the answer, or null.
+    // Run `starling cert` with --json. Returns the parsed output, or null if it is expected to
+    // fail.
     Json cert(std::vector<std::string> arguments, int code = 0)
     {
         arguments.insert(arguments.begin(), {"--json", "cert"});
@@ -19,7 +20,7 @@ class CliCert : public Cli
     }
 };
 
-TEST_F(CliCert, AnAuthoritySignsAMembersKey)
+TEST_F(CliCert, AuthoritySignsMemberKey)
 {
     std::string ca = dir_.file("ca"), key = dir_.file("key"), certificate = dir_.file("cert");
     dir_.file("ca.pub");

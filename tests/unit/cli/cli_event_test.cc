@@ -15,7 +15,7 @@ class CliEvent : public Cli
         Cli::SetUp();
         fake_.add_member("me", SL_ALIVE);
     }
-    void come(uint64_t lamport_time, const std::string &name, const std::string &payload)
+    void add_user_event(uint64_t lamport_time, const std::string &name, const std::string &payload)
     {
         struct sl_feed_event e = {};
         e.type = SL_EVENT_USER;
@@ -28,7 +28,7 @@ class CliEvent : public Cli
         fake_.add_event(e);
     }
     // The text of the lines after the sender.
-    std::string said()
+    std::string printed_events()
     {
         std::string all;
         for (size_t at = 0; (at = out_.find("  sender  ", at)) != std::string::npos; at += 10)
@@ -45,13 +45,13 @@ TEST_F(CliEvent, IsSentWithItsPayload)
     ASSERT_EQ(run({"send-event", "scale", "-2"}), 0) << err_;
     ASSERT_EQ(run({"send-event", "bare", "--json"}), 0) << err_;
     EXPECT_EQ(out_, "{\"schema\": 1, \"sent\": \"bare\"}\n");
-    std::string most(SL_USER_EVENT_BYTES_MAX, '\0');
-    ASSERT_EQ(run({"send-event", "most", "--file", dir_.write("payload", most)}), 0) << err_;
+    std::string max(SL_USER_EVENT_BYTES_MAX, '\0');
+    ASSERT_EQ(run({"send-event", "most", "--file", dir_.write("payload", max)}), 0) << err_;
     server_.reset();
-    EXPECT_EQ(fake_.sent, (std::vector<std::string>{"deployv1", "scale-2", "bare", "most" + most}));
+    EXPECT_EQ(fake_.sent, (std::vector<std::string>{"deployv1", "scale-2", "bare", "most" + max}));
 }
 
-TEST_F(CliEvent, AWrongOneIsNamedAndNotSent)
+TEST_F(CliEvent, RejectsInvalidArguments)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> wrong[] = {
@@ -71,16 +71,16 @@ TEST_F(CliEvent, AWrongOneIsNamedAndNotSent)
         {{"drain", "--for", "25h"},
          "invalid --for '25h': expected a positive duration of up to 24h"},
     };
-    for (const auto &[arguments, complaint] : wrong) {
+    for (const auto &[arguments, message] : wrong) {
         EXPECT_EQ(run(arguments), 2);
         expect_one_line_of_error();
-        EXPECT_NE(err_.find(complaint), std::string::npos) << err_;
+        EXPECT_NE(err_.find(message), std::string::npos) << err_;
     }
     server_.reset();
     EXPECT_TRUE(fake_.sent.empty());
 }
 
-TEST_F(CliEvent, ARefusalIsAboutEventsAndNotAboutKeys)
+TEST_F(CliEvent, ErrorsReferToEventsNotKeys)
 {
     const std::pair<int, std::string> refusals[] = {
         {-EDQUOT, "this node has reached its event quota"},
@@ -99,15 +99,15 @@ TEST_F(CliEvent, ARefusalIsAboutEventsAndNotAboutKeys)
     }
 }
 
-TEST_F(CliEvent, EventsOfUsersAreShownWithTimeAndPayload)
+TEST_F(CliEvent, PrintsUserEventsWithTimeAndPayload)
 {
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
-    come(7, "deploy", "two\nlines");
-    come(8, "bare", "");
-    come(9, "key", std::string("\0\xff", 2));
+    add_user_event(7, "deploy", "two\nlines");
+    add_user_event(8, "bare", "");
+    add_user_event(9, "key", std::string("\0\xff", 2));
     serve();
     ASSERT_EQ(run({"events", "--user"}), 0) << err_;
-    EXPECT_EQ(said(),
+    EXPECT_EQ(printed_events(),
               "deploy  time 7  two\\u000alines\nbare  time 8\nkey  time 9  (binary, 2 bytes)\n");
     EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 3) << out_;
     ASSERT_EQ(run({"events", "--user", "--json"}), 0) << err_;
@@ -119,23 +119,23 @@ TEST_F(CliEvent, EventsOfUsersAreShownWithTimeAndPayload)
     EXPECT_NE(out_.find("\"payload\":null,\"base64\":\"AP8=\""), std::string::npos) << out_;
 }
 
-TEST_F(CliEvent, EventsThatAreWaitedForAreInOrder)
+TEST_F(CliEvent, ReorderSortsByLamportTime)
 {
-    come(3, "c", "");
-    come(1, "a", "");
-    come(2, "b", "");
+    add_user_event(3, "c", "");
+    add_user_event(1, "a", "");
+    add_user_event(2, "b", "");
     serve();
     ASSERT_EQ(run({"events", "--reorder", "1ms"}), 0) << err_;
-    EXPECT_EQ(said(), "a  time 1\nb  time 2\nc  time 3\n");
+    EXPECT_EQ(printed_events(), "a  time 1\nb  time 2\nc  time 3\n");
 }
 
-TEST_F(CliEvent, OldEventsAreNotHeldBack)
+TEST_F(CliEvent, ReorderDoesNotDelayOldEvents)
 {
-    come(2, "b", "");
-    come(1, "a", "");
+    add_user_event(2, "b", "");
+    add_user_event(1, "a", "");
     serve();
     ASSERT_EQ(run({"events", "--reorder", "1h"}), 0) << err_;
-    EXPECT_EQ(said(), "a  time 1\nb  time 2\n");
+    EXPECT_EQ(printed_events(), "a  time 1\nb  time 2\n");
     start({"--socket", path_, "events", "--follow", "--reorder", "1h"});
     FILE *out = fdopen(dup(out_fd_), "r");
     char line[1024];
@@ -149,7 +149,7 @@ TEST_F(CliEvent, OldEventsAreNotHeldBack)
     EXPECT_EQ(finish(), 3);
 }
 
-TEST_F(CliEvent, HealthIsAnnouncedAndMaintenanceEnds)
+TEST_F(CliEvent, MaintenanceDrainAndResumeSetServiceState)
 {
     serve();
     ASSERT_EQ(run({"maintenance"}), 0) << err_;
@@ -168,7 +168,7 @@ TEST_F(CliEvent, HealthIsAnnouncedAndMaintenanceEnds)
     EXPECT_EQ(fake_.service.service, (uint32_t)SL_SERVICE_MAINTENANCE) << "it only asked";
 }
 
-TEST_F(CliEvent, HealthSaysToAProbeWhetherTheNodeTakesWork)
+TEST_F(CliEvent, HealthCheckSucceedsOnlyWhenServing)
 {
     fake_.phase = SL_PHASE_JOINING;
     serve();

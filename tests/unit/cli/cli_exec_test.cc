@@ -11,7 +11,7 @@ using namespace cli_test;
 class CliExec : public Cli
 {
   protected:
-    std::string program(const std::string &lines)
+    std::string write_hook(const std::string &lines)
     {
         const std::string path = dir_.file("hook");
         std::ofstream(path) << "#!/bin/sh\n" << lines << "\n";
@@ -28,13 +28,13 @@ class CliExec : public Cli
     }
 };
 
-TEST_F(CliExec, GetsEachEventInItsEnvironmentAndOnItsInput)
+TEST_F(CliExec, HookReceivesEventInEnvironmentAndStdin)
 {
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2; reboot");
     serve();
-    const std::string hook =
-        program("echo \"$STARLING_EVENT,$STARLING_NAME,$STARLING_STATUS,$STARLING_MISSED\"; cat");
+    const std::string hook = write_hook(
+        "echo \"$STARLING_EVENT,$STARLING_NAME,$STARLING_STATUS,$STARLING_MISSED\"; cat");
     ASSERT_EQ(run({"events", "--exec", hook}), 0) << err_;
     std::istringstream lines(out_);
     for (const char *expected : {"alive,n2,suspect,0", "dead,n2; reboot,suspect,0"}) {
@@ -48,7 +48,7 @@ TEST_F(CliExec, GetsEachEventInItsEnvironmentAndOnItsInput)
     EXPECT_EQ(err_, "");
 }
 
-TEST_F(CliExec, LearnsWhetherTrafficMayGoToTheMember)
+TEST_F(CliExec, UpVariableReflectsMemberStatus)
 {
     fake_.add_member("well", SL_ALIVE, 1);
     fake_.add_member("busy", SL_ALIVE, 2);
@@ -62,11 +62,11 @@ TEST_F(CliExec, LearnsWhetherTrafficMayGoToTheMember)
         fake_.add_event(event);
     }
     serve();
-    ASSERT_EQ(run({"events", "--exec", program("echo $STARLING_UP")}), 0) << err_;
+    ASSERT_EQ(run({"events", "--exec", write_hook("echo $STARLING_UP")}), 0) << err_;
     EXPECT_EQ(out_, "yes\nno\nno\nno\n");
 }
 
-TEST_F(CliExec, WhetherAMemberIsUpIsLeftOpenWhileTheNodeJoins)
+TEST_F(CliExec, UpVariableIsEmptyWhileJoining)
 {
     fake_.add_member("n1", SL_ALIVE, 1);
     fake_.add_member("n2", SL_ALIVE, 2);
@@ -77,21 +77,21 @@ TEST_F(CliExec, WhetherAMemberIsUpIsLeftOpenWhileTheNodeJoins)
     event.word = sl_word(1700000000, 0, SL_ALIVE);
     fake_.add_event(event);
     serve();
-    ASSERT_EQ(run({"events", "--exec", program("echo up=$STARLING_UP")}), 0) << err_;
+    ASSERT_EQ(run({"events", "--exec", write_hook("echo up=$STARLING_UP")}), 0) << err_;
     EXPECT_EQ(out_, "up=\n");
 }
 
-TEST_F(CliExec, OneThatFailsIsReportedAndTheNextEventComes)
+TEST_F(CliExec, HookFailureIsReportedAndProcessingContinues)
 {
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
     serve();
-    ASSERT_EQ(run({"events", "--exec", program("[ $STARLING_EVENT = dead ] && echo yes")}), 0);
+    ASSERT_EQ(run({"events", "--exec", write_hook("[ $STARLING_EVENT = dead ] && echo yes")}), 0);
     EXPECT_EQ(out_, "yes\n");
     EXPECT_NE(err_.find("failed with status 1 on event 'alive'"), std::string::npos) << err_;
 }
 
-TEST_F(CliExec, OneThatCannotBeStartedEndsTheCommand)
+TEST_F(CliExec, MissingHookFailsCommand)
 {
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
     serve();
@@ -103,7 +103,7 @@ TEST_F(CliExec, OneThatCannotBeStartedEndsTheCommand)
 TEST_F(CliExec, WaitsForANodeThatHasNotStarted)
 {
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
-    const std::string log = dir_.file("log"), hook = program("echo $STARLING_NAME >>" + log);
+    const std::string log = dir_.file("log"), hook = write_hook("echo $STARLING_NAME >>" + log);
     start({"--socket", path_, "events", "--follow", "--exec", hook}); // before there is a node
     serve();
     await_lines(log, "n2\n\n"); // and the event 'resync', which has no name
@@ -111,10 +111,10 @@ TEST_F(CliExec, WaitsForANodeThatHasNotStarted)
     EXPECT_EQ(finish(), -SIGTERM);
 }
 
-TEST_F(CliExec, AFollowerIsToldToCompareAfterItBeganOrJoinedOrMissedEvents)
+TEST_F(CliExec, ResyncFollowsStartJoinAndMissedEvents)
 {
     const std::string log = dir_.file("log");
-    const std::string hook = program("echo $STARLING_EVENT $STARLING_MISSED >>" + log);
+    const std::string hook = write_hook("echo $STARLING_EVENT $STARLING_MISSED >>" + log);
     fake_.add_member("n1", SL_ALIVE);
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
     serve();
@@ -144,16 +144,16 @@ TEST_F(CliExec, MembershipEventsRunBeforePendingMessages)
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
     serve();
     start({"--socket", path_, "events", "--follow", "--exec",
-           program("echo $STARLING_EVENT >>" + log)});
+           write_hook("echo $STARLING_EVENT >>" + log)});
     await_lines(log, expected);
     kill(pid_, SIGTERM);
     finish();
 }
 
-TEST_F(CliExec, AFollowerCanBeginWithNewEvents)
+TEST_F(CliExec, NewOptionSkipsPastEvents)
 {
     const std::string log = dir_.file("log");
-    const std::string hook = program("echo $STARLING_EVENT $STARLING_MISSED >>" + log);
+    const std::string hook = write_hook("echo $STARLING_EVENT $STARLING_MISSED >>" + log);
     fake_.add_member("n1", SL_ALIVE);
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
     serve();
@@ -165,33 +165,33 @@ TEST_F(CliExec, AFollowerCanBeginWithNewEvents)
     finish();
 }
 
-TEST_F(CliExec, TheProgramAsksTheSameNode)
+TEST_F(CliExec, HookInheritsSocketPath)
 {
     fake_.add_member("n1", SL_ALIVE);
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
     serve();
-    ASSERT_EQ(run({"events", "--exec", program("exec starling members")}), 0) << err_;
+    ASSERT_EQ(run({"events", "--exec", write_hook("exec starling members")}), 0) << err_;
     EXPECT_NE(out_.find("n1 *"), std::string::npos) << out_ << err_;
 }
 
-TEST_F(CliExec, ManyEventsAboutTrafficThatWaitAreOneRun)
+TEST_F(CliExec, PendingUpSetEventsAreCoalesced)
 {
     for (int i = 0; i < 100; i++) {
         fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
         fake_.add_event(SL_EVENT_UP_SET_CHANGED, "n1");
     }
     serve();
-    const std::string hook = program("echo $STARLING_EVENT $STARLING_MISSED");
+    const std::string hook = write_hook("echo $STARLING_EVENT $STARLING_MISSED");
     ASSERT_EQ(run({"events", "--up-set", "--exec", hook}), 0) << err_;
     EXPECT_EQ(out_, "up-set-changed 0\n");
     EXPECT_EQ(run({"events", "--up-set", "--members"}), 2);
 }
 
-TEST_F(CliExec, AProgramForTrafficThatFailsRunsAgainUntilItSucceeds)
+TEST_F(CliExec, FailedUpSetHookIsRetried)
 {
     const std::string log = dir_.file("log"); // the second and third run fail
     const std::string hook =
-        program("echo $STARLING_EVENT >>" + log + "; ! wc -l <" + log + " | grep -qx '[23]'");
+        write_hook("echo $STARLING_EVENT >>" + log + "; ! wc -l <" + log + " | grep -qx '[23]'");
     fake_.add_member("n1", SL_ALIVE);
     serve();
     start({"--socket", path_, "events", "--follow", "--up-set", "--exec", hook});
@@ -202,19 +202,19 @@ TEST_F(CliExec, AProgramForTrafficThatFailsRunsAgainUntilItSucceeds)
     finish();
 }
 
-TEST_F(CliExec, ManyEventsOfUsersDoNotDelayAProgramThatWantsNone)
+TEST_F(CliExec, MembersOptionSkipsUserEvents)
 {
     for (int i = 0; i < 100; i++)
         fake_.add_event(SL_EVENT_USER, "n3");
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "n2");
     serve();
-    const std::string hook = program("echo $STARLING_EVENT $STARLING_MISSED");
+    const std::string hook = write_hook("echo $STARLING_EVENT $STARLING_MISSED");
     ASSERT_EQ(run({"events", "--members", "--exec", hook}), 0) << err_;
     EXPECT_EQ(out_, "dead 0\n");
     EXPECT_EQ(run({"events", "--members", "--user"}), 2);
 }
 
-TEST_F(CliExec, EndsTheProgramAndWhatThatStartedWhenItIsEnded)
+TEST_F(CliExec, SignalTerminatesHookAndItsChildren)
 {
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
     serve();
@@ -222,10 +222,10 @@ TEST_F(CliExec, EndsTheProgramAndWhatThatStartedWhenItIsEnded)
     for (int signal : {SIGTERM, SIGINT, SIGHUP}) {
         unlink(log.c_str());
         start({"--socket", path_, "events", "--exec",
-               program("echo begun >>" + log + "; sleep 1000; echo over")});
+               write_hook("echo begun >>" + log + "; sleep 1000; echo over")});
         await_lines(log, "begun\n");
         kill(pid_, signal);
-        EXPECT_EQ(finish(), -signal); // which reads until nobody has its output any longer
+        EXPECT_EQ(finish(), -signal); // Blocks until every process has closed the pipe.
     }
 }
 } // namespace

@@ -25,7 +25,7 @@ class CliKeys : public Cli
         fake_.keys.keys[1] = {0x00a1, 0, 3, 0, "AES-256-GCM"};
         serve();
     }
-    // A new key file; returns the key's number.
+    // Create a key file and return the key ID.
     std::string generate(const std::string &path)
     {
         EXPECT_EQ(run({"keygen", path, "--json"}), 0) << err_;
@@ -46,7 +46,7 @@ TEST_F(CliKeys, SucceedsIfAllMembersHaveTheExpectedKeys)
         EXPECT_EQ(run({"keyring", "--expect", other}), 1) << other;
 }
 
-TEST_F(CliKeys, FailsAndNamesTheMembersThatLackAKeyOrDoNotAnswer)
+TEST_F(CliKeys, FailsAndListsOutOfSyncMembers)
 {
     fake_.keys.behind_count = 2;
     fake_.keys.behind[0] = {"east", SL_ALIVE, 1, {0x52e2}};
@@ -63,11 +63,11 @@ TEST_F(CliKeys, FailsAndNamesTheMembersThatLackAKeyOrDoNotAnswer)
               "00a1");
 }
 
-TEST_F(CliKeys, FailsWhileTheNodeCannotKnow)
+TEST_F(CliKeys, FailsIfClusterKeyStateIsUnknown)
 {
-    for (uint32_t obstacle : {SL_KEYS_FILE_DIFFERS, SL_KEYS_NOT_JOINED, SL_KEYS_STEP_SKIPPED}) {
-        fake_.keys.obstacle = obstacle;
-        EXPECT_EQ(run({"keyring"}), 1) << obstacle;
+    for (uint32_t blocker : {SL_KEYS_FILE_DIFFERS, SL_KEYS_NOT_JOINED, SL_KEYS_STEP_SKIPPED}) {
+        fake_.keys.obstacle = blocker;
+        EXPECT_EQ(run({"keyring"}), 1) << blocker;
     }
     fake_.keys = {};
     EXPECT_EQ(run({"keyring"}), 1);
@@ -100,7 +100,7 @@ TEST_F(CliKeys, ActionsEditAFileWithoutANode)
     EXPECT_NE(err_.find("chmod 600"), std::string::npos) << err_;
 }
 
-TEST_F(CliKeys, RefusesOtherWords)
+TEST_F(CliKeys, RejectsInvalidArguments)
 {
     for (const std::vector<std::string> &wrong :
          std::vector<std::vector<std::string>>{{"keyring", "rotate"},
@@ -113,7 +113,7 @@ TEST_F(CliKeys, RefusesOtherWords)
     }
 }
 
-TEST_F(CliKeys, InfoSaysHowFramesAreSealed)
+TEST_F(CliKeys, InfoShowsKeyAndCipher)
 {
     ASSERT_EQ(run({"info"}), 0) << err_;
     EXPECT_NE(out_.find("security     encrypted, key 52e2, AES-128-GCM by nettle\n"),

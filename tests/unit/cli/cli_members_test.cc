@@ -11,15 +11,15 @@ namespace
 
 using namespace cli_test;
 
-TEST_F(Cli, MembersAsJson)
+TEST_F(Cli, MembersPrintsJson)
 {
     fake_.add_member("zoe", SL_ALIVE, 0xff);
     fake_.add_member("amy", SL_SUSPECT);
     serve();
     ASSERT_EQ(run({"members", "--json"}), 0) << err_;
-    Json answer = parse(out_);
-    EXPECT_EQ(json_integer_value(json_object_get(answer.get(), "schema")), 1);
-    json_t *all = json_object_get(answer.get(), "members");
+    Json reply = parse(out_);
+    EXPECT_EQ(json_integer_value(json_object_get(reply.get(), "schema")), 1);
+    json_t *all = json_object_get(reply.get(), "members");
     ASSERT_EQ(json_array_size(all), 2u);
     json_t *amy = json_array_get(all, 0), *zoe = json_array_get(all, 1);
     EXPECT_EQ(text_of(amy, "name"), "amy");
@@ -36,7 +36,7 @@ TEST_F(Cli, MembersAsJson)
     EXPECT_TRUE(json_is_true(json_object_get(zoe, "self")));
 }
 
-TEST_F(Cli, MembersAsATableSortedByNameWithoutColors)
+TEST_F(Cli, MembersPrintsPlainTableSortedByName)
 {
     fake_.add_member("zoe", SL_ALIVE);
     fake_.add_member("amy", SL_DEAD);
@@ -47,7 +47,7 @@ TEST_F(Cli, MembersAsATableSortedByNameWithoutColors)
                     "zoe *  alive   1700000000.2  10.0.0.1:7947  east\n");
 }
 
-TEST_F(Cli, NamesOfMembersAreUnchangedOrLeftOut)
+TEST_F(Cli, MembersNamesOmitsUnprintableNames)
 {
     fake_.add_member("zoe", SL_ALIVE);
     fake_.add_member("a b", SL_DEAD);
@@ -57,7 +57,7 @@ TEST_F(Cli, NamesOfMembersAreUnchangedOrLeftOut)
     EXPECT_EQ(out_, "a b\nzoe\n");
 }
 
-TEST_F(Cli, RemovedMembersAreShownToThoseWhoAskForThem)
+TEST_F(Cli, MembersHidesRemovedUnlessRequested)
 {
     fake_.add_member("zoe", SL_ALIVE);
     fake_.add_member("amy", SL_LEFT);
@@ -85,7 +85,7 @@ TEST_F(Cli, RemovedMembersAreShownToThoseWhoAskForThem)
 }
 
 // Output for a terminal of 40 columns.
-std::string on_terminal(const std::string &path, bool no_color)
+std::string run_members_on_terminal(const std::string &path, bool no_color)
 {
     struct winsize size = {24, 40, 0, 0};
     int terminal = -1;
@@ -107,15 +107,16 @@ TEST_F(Cli, ATableFitsTheTerminalAndIsColored)
 {
     fake_.add_member("a-name-that-is-far-too-long-for-forty-columns", SL_DEAD);
     serve();
-    std::string plain = on_terminal(path_, true), colored = on_terminal(path_, false);
+    std::string plain = run_members_on_terminal(path_, true),
+                colored = run_members_on_terminal(path_, false);
     EXPECT_EQ(plain.find('\033'), std::string::npos);
-    const std::string cut = "\xe2\x80\xa6"; // three bytes in one column
-    EXPECT_NE(plain.find(cut), std::string::npos) << plain;
+    const std::string ellipsis = "\xe2\x80\xa6"; // three bytes in one column
+    EXPECT_NE(plain.find(ellipsis), std::string::npos) << plain;
     size_t longest = 0;
     std::istringstream lines(plain);
     for (std::string line; std::getline(lines, line);) {
-        for (size_t at; (at = line.find(cut)) != std::string::npos;)
-            line.replace(at, cut.size(), "~");
+        for (size_t at; (at = line.find(ellipsis)) != std::string::npos;)
+            line.replace(at, ellipsis.size(), "~");
         longest = std::max(longest, line.size() - 1); // the terminal's \r
     }
     EXPECT_EQ(longest, 40u) << plain;
@@ -132,8 +133,8 @@ TEST_F(Cli, MembersCanBeFiltered)
     serve();
     ASSERT_EQ(run({"members", "--json", "--status", "alive", "--name", "edge-*", "--zone", "east"}),
               0);
-    Json answer = parse(out_);
-    json_t *all = json_object_get(answer.get(), "members");
+    Json reply = parse(out_);
+    json_t *all = json_object_get(reply.get(), "members");
     ASSERT_EQ(json_array_size(all), 1u);
     EXPECT_EQ(text_of(json_array_get(all, 0), "name"), "edge-1");
     EXPECT_EQ(run({"members", "--status", "undead"}), 2);
@@ -149,26 +150,26 @@ TEST_F(Cli, MembersCanBeFilteredByTags)
     snprintf(fake_.members[1].tags, SL_TAGS_BYTES_MAX, "role=core\nrack=7\nspare=");
     snprintf(fake_.members[2].tags, SL_TAGS_BYTES_MAX, "xrole=edge\nrol=edge");
     serve();
-    const std::vector<std::pair<std::vector<std::string>, std::string>> asked = {
+    const std::vector<std::pair<std::vector<std::string>, std::string>> cases = {
         {{"--tag", "role"}, "a b "},     {{"--tag", "role=edge"}, "a "},
         {{"--tag", "role=*e*"}, "a b "}, {{"--tag", "role=*e*", "--tag", "rack=7"}, "b "},
         {{"--tag", "spare"}, "b "},      {{"--tag", "role=edg"}, ""},
     };
-    for (const auto &[options, expected] : asked) {
+    for (const auto &[options, expected] : cases) {
         std::vector<std::string> arguments = {"members", "--json"};
         arguments.insert(arguments.end(), options.begin(), options.end());
         ASSERT_EQ(run(arguments), 0) << err_;
-        Json answer = parse(out_);
+        Json reply = parse(out_);
         std::string names;
         size_t i;
         json_t *one;
-        json_array_foreach(json_object_get(answer.get(), "members"), i, one) names +=
+        json_array_foreach(json_object_get(reply.get(), "members"), i, one) names +=
             text_of(one, "name") + " ";
         EXPECT_EQ(names, expected) << options.back();
     }
 }
 
-TEST_F(Cli, MembersAreFoundByTagsThatTheirListHasNoRoomFor)
+TEST_F(Cli, MembersTagFilterMatchesTruncatedTags)
 {
     for (const char *name : {"a", "b", "c", "d"}) {
         fake_.add_member(name, SL_ALIVE, FakeSoft::owner_id(name));
@@ -203,11 +204,11 @@ TEST_F(Cli, MembersCanBeSorted)
                                                           {"address", "c b a "},
                                                           {"incarnation", "a c b "}}) {
         ASSERT_EQ(run({"members", "--json", "--sort", order}), 0) << err_;
-        Json answer = parse(out_);
+        Json reply = parse(out_);
         std::string names;
         size_t i;
         json_t *one;
-        json_array_foreach(json_object_get(answer.get(), "members"), i, one) names +=
+        json_array_foreach(json_object_get(reply.get(), "members"), i, one) names +=
             text_of(one, "name") + " ";
         EXPECT_EQ(names, expected) << order;
     }
@@ -215,7 +216,7 @@ TEST_F(Cli, MembersCanBeSorted)
     expect_one_line_of_error();
 }
 
-TEST_F(Cli, TagsAndAccusersAreColumnsWhereTheyAreWanted)
+TEST_F(Cli, MembersShowsTagAndAccuserColumns)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("victim", SL_SUSPECT);
@@ -231,7 +232,7 @@ TEST_F(Cli, TagsAndAccusersAreColumnsWhereTheyAreWanted)
                     "role=edge,rack=12,...\n");
 }
 
-TEST_F(Cli, MembersOfManyPagesComeWhole)
+TEST_F(Cli, MembersListsAllPages)
 {
     for (int i = 0; i < 1000; i++)
         fake_.add_member(("m" + std::to_string(i)).c_str(), SL_ALIVE);
@@ -240,7 +241,7 @@ TEST_F(Cli, MembersOfManyPagesComeWhole)
     EXPECT_EQ(json_array_size(json_object_get(parse(out_).get(), "members")), 1000u);
 }
 
-TEST_F(Cli, NoMemberIsAnEmptyArray)
+TEST_F(Cli, MembersPrintsEmptyJsonArray)
 {
     serve();
     ASSERT_EQ(run({"--json", "members"}), 0);
@@ -248,7 +249,7 @@ TEST_F(Cli, NoMemberIsAnEmptyArray)
     EXPECT_EQ(json_integer_value(json_object_get(parse(out_).get(), "sequence")), 41);
 }
 
-TEST_F(Cli, HostileNamesNeitherCommandTheTerminalNorBreakJson)
+TEST_F(Cli, HostileNamesAreEscapedInTableAndJson)
 {
     fake_.add_member("a\033[2Jb\xff\\", SL_ALIVE);
     serve();
@@ -256,13 +257,12 @@ TEST_F(Cli, HostileNamesNeitherCommandTheTerminalNorBreakJson)
     EXPECT_EQ(out_.find('\033'), std::string::npos);
     EXPECT_NE(out_.find("a\\u001b[2Jb\xef\xbf\xbd\\\\ *"), std::string::npos) << out_;
     ASSERT_EQ(run({"members", "--json"}), 0);
-    Json answer = parse(out_);
-    EXPECT_EQ(text_of(json_array_get(json_object_get(answer.get(), "members"), 0), "name"),
+    Json reply = parse(out_);
+    EXPECT_EQ(text_of(json_array_get(json_object_get(reply.get(), "members"), 0), "name"),
               "a\033[2Jb\xef\xbf\xbd\\");
 }
 
-// C1 controls, changes of direction, what has no width, beyond plane a.
-TEST_F(Cli, TheShortestCharactersOfEachLengthAreShownAsTheyAre)
+TEST_F(Cli, Utf8BoundaryCharactersAreNotEscaped)
 {
     // U+00A1, U+0800 and U+10000: the first visible characters of two, three and four bytes.
     for (const char *name : {"\xc2\xa1", "\xe0\xa0\x80", "\xf0\x90\x80\x80"})
@@ -275,6 +275,7 @@ TEST_F(Cli, TheShortestCharactersOfEachLengthAreShownAsTheyAre)
         EXPECT_NE(out_.find(name), std::string::npos) << out_;
 }
 
+/* Covers control, bidirectional, zero-width, and tag characters. */
 TEST_F(Cli, NoUnsafeCharacterReachesTheTerminalOrJsonUnescaped)
 {
     const std::vector<std::pair<std::string, std::string>> unsafe = {
@@ -309,7 +310,7 @@ TEST_F(Cli, WideCharactersTakeTwoColumns)
 {
     fake_.add_member("\xe6\x9d\xb1\xe4\xba\xac", SL_ALIVE); // two wide ones
     fake_.add_member("abcd", SL_ALIVE);
-    fake_.add_member("zu\xcc\x88rich", SL_ALIVE); // an accent of its own
+    fake_.add_member("zu\xcc\x88rich", SL_ALIVE); // A combining accent.
     serve();
     ASSERT_EQ(run({"members"}), 0);
     EXPECT_EQ(out_, "NAME    STATUS  INCARNATION   ADDRESS        ZONE\n"
@@ -318,7 +319,7 @@ TEST_F(Cli, WideCharactersTakeTwoColumns)
                     "\xe6\x9d\xb1\xe4\xba\xac *  alive   1700000000.2  10.0.0.1:7947  east\n");
 }
 
-TEST_F(Cli, OnlyMembersThatTrafficMayGoToAreUp)
+TEST_F(Cli, MembersUpListsOnlyAliveAndSuspect)
 {
     const std::vector<std::pair<const char *, uint8_t>> all = {{"well", SL_STATUS_ALIVE},
                                                                {"slow", SL_STATUS_SUSPECT},
@@ -345,7 +346,7 @@ TEST_F(Cli, OnlyMembersThatTrafficMayGoToAreUp)
         << out_;
 }
 
-TEST_F(Cli, MembersHaveAColumnOfVersionsIfTheseDiffer)
+TEST_F(Cli, MembersShowsVersionColumnIfVersionsDiffer)
 {
     for (const char *name : {"new", "old", "older"}) {
         fake_.add_member(name, SL_ALIVE);
@@ -359,7 +360,7 @@ TEST_F(Cli, MembersHaveAColumnOfVersionsIfTheseDiffer)
     EXPECT_EQ(out_.find("VERSION"), std::string::npos) << out_;
 }
 
-TEST_F(Cli, MembersThatAreUpAreNotListedByANodeThatStillJoins)
+TEST_F(Cli, MembersUpFailsWhileJoining)
 {
     fake_.add_member("well", SL_ALIVE);
     fake_.phase = SL_PHASE_JOINING;
@@ -387,15 +388,15 @@ TEST_F(Cli, FallbackListsUnhealthyMembersOnlyIfNoMatchIsUp)
     EXPECT_EQ(out_.find("web"), std::string::npos);
 }
 
-TEST_F(Cli, MembersOfAnUnreachableZoneAreShownAsThat)
+TEST_F(Cli, MembersReportsUnreachableStatus)
 {
     fake_.add_member("far", SL_ALIVE);
     fake_.members.back().status = SL_STATUS_UNREACHABLE;
     fake_.add_member("near", SL_ALIVE);
     serve();
     ASSERT_EQ(run({"members", "--json", "--status", "unreachable"}), 0) << err_;
-    Json answer = parse(out_);
-    json_t *members = json_object_get(answer.get(), "members");
+    Json reply = parse(out_);
+    json_t *members = json_object_get(reply.get(), "members");
     ASSERT_EQ(json_array_size(members), 1u);
     EXPECT_EQ(text_of(json_array_get(members, 0), "name"), "far");
     EXPECT_EQ(text_of(json_array_get(members, 0), "status"), "unreachable");

@@ -11,7 +11,7 @@ class CliReload : public Cli
 {
 };
 
-TEST_F(CliReload, ShowsWhatWasTakenOverAndWhatNeedsARestart)
+TEST_F(CliReload, ListsAppliedOptionsAndThoseNeedingRestart)
 {
     snprintf(fake_.reloaded.waiting, sizeof(fake_.reloaded.waiting), "node.name, port.mtu");
     serve();
@@ -26,7 +26,7 @@ TEST_F(CliReload, ShowsWhatWasTakenOverAndWhatNeedsARestart)
     EXPECT_STREQ(json_string_value(json_array_get(waiting, 1)), "port.mtu");
 }
 
-TEST_F(CliReload, AFileWithAMistakeIsAnErrorWithItsReason)
+TEST_F(CliReload, InvalidFileFailsWithReason)
 {
     snprintf(fake_.reloaded.error, sizeof(fake_.reloaded.error), "/conf:7: no such key");
     serve();
@@ -35,19 +35,19 @@ TEST_F(CliReload, AFileWithAMistakeIsAnErrorWithItsReason)
     EXPECT_NE(err_.find("/conf:7: no such key"), std::string::npos) << err_;
 }
 
-TEST_F(CliReload, AFileWithAMistakeIsNotLoggedAsDone)
+TEST_F(CliReload, InvalidFileIsLoggedAsFailure)
 {
     snprintf(fake_.reloaded.error, sizeof(fake_.reloaded.error), "/conf:7: no such key");
     serve();
     testing::internal::CaptureStderr();
     run({"reload"});
     server_.reset();
-    std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("control socket: reload by uid"), std::string::npos) << said;
-    EXPECT_NE(said.find(": /conf:7: no such key\n"), std::string::npos) << said;
+    std::string output = testing::internal::GetCapturedStderr();
+    EXPECT_NE(output.find("control socket: reload by uid"), std::string::npos) << output;
+    EXPECT_NE(output.find(": /conf:7: no such key\n"), std::string::npos) << output;
 }
 
-TEST_F(CliReload, ANodeThatIsReadingAlreadySaysSo)
+TEST_F(CliReload, FailsIfReloadIsInProgress)
 {
     fake_.reload_status = -EINPROGRESS;
     serve();

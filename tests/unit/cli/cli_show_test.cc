@@ -12,7 +12,7 @@ namespace
 
 using namespace cli_test;
 
-TEST_F(Cli, InfoAsJsonAndText)
+TEST_F(Cli, InfoPrintsJsonAndText)
 {
     fake_.add_member("me", SL_ALIVE);
     serve();
@@ -28,7 +28,7 @@ TEST_F(Cli, InfoAsJsonAndText)
     EXPECT_NE(out_.find("members      1 alive; limit 16384\n"), std::string::npos) << out_;
 }
 
-TEST_F(Cli, InfoSaysWhatIsWrongAndWhatToDo)
+TEST_F(Cli, InfoShowsAlarmsWithAdvice)
 {
     struct sl_alarm alarm = {1700000000000000000, "seed-unreachable", "a.example",
                              "a.example is \x1b[1mmute", "start it"};
@@ -86,7 +86,7 @@ TEST_F(Cli, StatsTextShowsOnlyDropsThatHappened)
     EXPECT_NE(out_.find("10.000 % of comparisons"), std::string::npos) << out_;
 }
 
-TEST_F(Cli, EventsAsLinesOfJson)
+TEST_F(Cli, EventsPrintsJsonLines)
 {
     fake_.add_event(SL_EVENT_MEMBER_SUSPECT, "x");
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
@@ -105,7 +105,7 @@ TEST_F(Cli, EventsAsLinesOfJson)
     EXPECT_TRUE(json_is_null(json_object_get(first.get(), "previous_status")));
 }
 
-TEST_F(Cli, AnAccuserWithTheShortestNameIsNamed)
+TEST_F(Cli, EventsShowsOneCharacterAccuserName)
 {
     fake_.accuser = "w";
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
@@ -116,7 +116,7 @@ TEST_F(Cli, AnAccuserWithTheShortestNameIsNamed)
     EXPECT_NE(out_.find("accused by w\n"), std::string::npos) << out_;
 }
 
-TEST_F(Cli, AJoinShowsItsAddressAsThatOfTheSeed)
+TEST_F(Cli, JoinEventShowsSeedAddress)
 {
     const uint8_t seed[4] = {192, 0, 2, 2};
     struct sl_feed_event joined = {};
@@ -128,7 +128,7 @@ TEST_F(Cli, AJoinShowsItsAddressAsThatOfTheSeed)
     EXPECT_NE(out_.find("  via seed 192.0.2.2:7947\n"), std::string::npos) << out_;
 }
 
-TEST_F(Cli, StatsShowTheIdOfAKeyAsTheKeyringDoes)
+TEST_F(Cli, StatsPrintsKeyIdInHex)
 {
     fake_.next_stats.keys.used = 0x0a87;
     serve();
@@ -136,7 +136,7 @@ TEST_F(Cli, StatsShowTheIdOfAKeyAsTheKeyringDoes)
     EXPECT_NE(out_.find(" 0a87 "), std::string::npos) << out_;
 }
 
-TEST_F(Cli, AnEventInWordsNamesTheAccuser)
+TEST_F(Cli, EventTextNamesAccuser)
 {
     fake_.add_event(SL_EVENT_MEMBER_SUSPECT, "x");
     serve();
@@ -157,7 +157,7 @@ TEST_F(Cli, AnEventAboutAZoneNamesTheZoneAndHasNoStatus)
     EXPECT_TRUE(json_is_null(json_object_get(event.get(), "status")));
 }
 
-TEST_F(Cli, AFollowerSeesEventsAsTheyComeAndTheDaemonsEnd)
+TEST_F(Cli, EventsFollowStreamsUntilDaemonExits)
 {
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "early");
     serve();
@@ -175,8 +175,8 @@ TEST_F(Cli, AFollowerSeesEventsAsTheyComeAndTheDaemonsEnd)
     EXPECT_NE(err_.find("the daemon closed the connection"), std::string::npos) << err_;
 }
 
-// With yanglint, the module itself decides.
-TEST_F(Cli, ShowYangIsAnInstanceOfItsModule)
+// Validate the output against the YANG module if yanglint is installed.
+TEST_F(Cli, YangExportConformsToModule)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("a \"b\"", SL_DEAD);

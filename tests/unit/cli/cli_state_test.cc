@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling kv get`, `set`, `del`, `state` and `watch`.
+// `starling kv get`, `set`, `del`, `list`, and `watch`.
 #include <pty.h>
 
 #include <sstream>
@@ -31,7 +31,7 @@ class CliState : public Cli
 
 const std::string kBinary("\0\xff\x1b", 3);
 
-TEST_F(CliState, GetPrintsAValueAsItIs)
+TEST_F(CliState, GetPrintsValueVerbatim)
 {
     fake_.soft.change(FakeSoft::item("me", "load", -42));
     fake_.soft.change(FakeSoft::item("other", "motd", "a\tb\\\nc"));
@@ -52,7 +52,7 @@ TEST_F(CliState, GetPrintsAValueAsItIs)
     EXPECT_EQ(err_, "");
 }
 
-TEST_F(CliState, AValueOfADeadOwnerIsMarked)
+TEST_F(CliState, GetWarnsIfOriginatorIsDead)
 {
     struct sl_soft_item orphan = FakeSoft::item("other", "load", 7);
     orphan.is_orphan = true;
@@ -79,7 +79,7 @@ TEST_F(CliState, SetReadsStandardInput)
     EXPECT_EQ(written(0), "from a pipe\n");
 }
 
-TEST_F(CliState, GetSaysWhatIsMissing)
+TEST_F(CliState, GetReportsUnknownKeyOrMember)
 {
     serve();
     EXPECT_EQ(run({"kv", "get", "load"}), 1);
@@ -94,7 +94,7 @@ TEST_F(CliState, GetSaysWhatIsMissing)
     EXPECT_NE(err_.find("': expected 1 to 63 bytes"), std::string::npos) << err_;
 }
 
-TEST_F(CliState, ATerminalGetsOnlyWhatItCanShow)
+TEST_F(CliState, GetRefusesUnsafeValueOnTerminal)
 {
     fake_.soft.change(FakeSoft::item("me", "hides",
                                      "a\xe2\x80\xae"
@@ -113,11 +113,12 @@ TEST_F(CliState, ATerminalGetsOnlyWhatItCanShow)
                   option, nullptr);
             _exit(99);
         }
-        std::string said = drain(terminal);
+        std::string output = drain(terminal);
         int status = 0;
         waitpid(child, &status, 0);
-        EXPECT_EQ(WEXITSTATUS(status), code) << said;
-        EXPECT_EQ(said.find("--file PATH, or use --json") != std::string::npos, code == 1) << said;
+        EXPECT_EQ(WEXITSTATUS(status), code) << output;
+        EXPECT_EQ(output.find("--file PATH, or use --json") != std::string::npos, code == 1)
+            << output;
     }
 }
 
@@ -189,7 +190,7 @@ TEST_F(CliStateStdin, ReportsFirstRefusedLine)
         << err_;
 }
 
-TEST_F(CliState, SetKeepsWholeNumbersAsNumbers)
+TEST_F(CliState, SetStoresIntegersAsNumbers)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> values[] = {
@@ -227,7 +228,7 @@ TEST_F(CliState, SetKeepsWholeNumbersAsNumbers)
     EXPECT_EQ(fake_.soft.deleted, (std::vector<std::string>{"load", "load"}));
 }
 
-TEST_F(CliState, AWrongSetIsNamedAndNotSent)
+TEST_F(CliState, SetRejectsInvalidArguments)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> wrong[] = {
@@ -245,18 +246,18 @@ TEST_F(CliState, AWrongSetIsNamedAndNotSent)
         {{"k", "v", "--ttl", "577h"},
          "invalid --ttl '577h': expected a positive duration of up to 576h"},
     };
-    for (const auto &[words, complaint] : wrong) {
+    for (const auto &[words, message] : wrong) {
         std::vector<std::string> arguments = {"kv", "set"};
         arguments.insert(arguments.end(), words.begin(), words.end());
         EXPECT_EQ(run(arguments), 2);
         expect_one_line_of_error();
-        EXPECT_NE(err_.find(complaint), std::string::npos) << err_;
+        EXPECT_NE(err_.find(message), std::string::npos) << err_;
     }
     server_.reset();
     EXPECT_TRUE(fake_.soft.writes.empty());
 }
 
-TEST_F(CliState, ARefusalOfAWriteSaysWhatToDo)
+TEST_F(CliState, WriteErrorsSuggestFix)
 {
     const std::pair<int, std::string> refusals[] = {
         {-ENOENT, "no such key; run `starling kv list`"},
@@ -277,7 +278,7 @@ TEST_F(CliState, ARefusalOfAWriteSaysWhatToDo)
     }
 }
 
-TEST_F(CliState, StateIsATableByOwnerAndKey)
+TEST_F(CliState, ListSortsByMemberAndKey)
 {
     struct sl_soft_item orphan = FakeSoft::item("other", "load", 7);
     orphan.is_orphan = true;
@@ -309,7 +310,7 @@ TEST_F(CliState, StateIsATableByOwnerAndKey)
     EXPECT_EQ(out_.find("TTL"), std::string::npos) << out_;
 }
 
-TEST_F(CliState, LongValuesAreCutInTheTableAlone)
+TEST_F(CliState, LongValuesAreTruncatedInTableButNotJson)
 {
     fake_.soft.change(FakeSoft::item("me", "long", std::string(SL_VALUE_BYTES_MAX, 'v')));
     serve();
@@ -319,12 +320,12 @@ TEST_F(CliState, LongValuesAreCutInTheTableAlone)
     EXPECT_NE(out_.find(std::string(SL_VALUE_BYTES_MAX, 'v')), std::string::npos);
 }
 
-TEST_F(CliState, KeysThatNodesWriteForEachOtherAreShownOnlyIfAskedFor)
+TEST_F(CliState, InternalKeysAreHiddenUnlessRequested)
 {
     fake_.soft.change(FakeSoft::item("me", "load", 1));
     fake_.soft.change(FakeSoft::item("me", "starling/service", "draining"));
     serve();
-    const std::pair<std::vector<std::string>, std::string> asked[] = {
+    const std::pair<std::vector<std::string>, std::string> cases[] = {
         {{}, "load"},
         {{"lo"}, "load"},
         {{"--prefix", "lo"}, "load"},
@@ -332,7 +333,7 @@ TEST_F(CliState, KeysThatNodesWriteForEachOtherAreShownOnlyIfAskedFor)
         {{"--all"}, "load starling/service"},
         {{"starling/"}, "starling/service"},
     };
-    for (const auto &[words, keys] : asked) {
+    for (const auto &[words, keys] : cases) {
         std::vector<std::string> arguments = {"kv", "list", "--json"};
         arguments.insert(arguments.end(), words.begin(), words.end());
         ASSERT_EQ(run(arguments), 0) << err_;
@@ -346,10 +347,10 @@ TEST_F(CliState, KeysThatNodesWriteForEachOtherAreShownOnlyIfAskedFor)
     }
     for (const char *option : {"--all", "starling/"}) {
         start({"--socket", path_, "kv", "watch", option});
-        std::string said;
-        for (char byte; said.find("starling/service  draining\n") == std::string::npos;
-             said += byte)
-            ASSERT_EQ(read(out_fd_, &byte, 1), 1) << said;
+        std::string output;
+        for (char byte; output.find("starling/service  draining\n") == std::string::npos;
+             output += byte)
+            ASSERT_EQ(read(out_fd_, &byte, 1), 1) << output;
         kill(pid_, SIGKILL);
         finish();
     }
@@ -359,7 +360,7 @@ TEST_F(CliState, KeysThatNodesWriteForEachOtherAreShownOnlyIfAskedFor)
     EXPECT_EQ(out_.find("starling/service"), std::string::npos) << out_;
 }
 
-TEST_F(CliState, StateOfManyKeysAsJsonIsWhole)
+TEST_F(CliState, JsonListContainsAllKeys)
 {
     for (int i = 0; i < 300; i++)
         fake_.soft.change(FakeSoft::item(i % 2 ? "me" : "other", std::to_string(i), i));
@@ -371,7 +372,7 @@ TEST_F(CliState, StateOfManyKeysAsJsonIsWhole)
     EXPECT_EQ(out_, "{\"schema\": 1, \"items\": []}\n");
 }
 
-TEST_F(CliState, WatchShowsChangesAsTheyComeAndTheDaemonsEnd)
+TEST_F(CliState, WatchStreamsUntilDaemonExits)
 {
     fake_.soft.change(FakeSoft::item("me", "load", 1));
     serve();
@@ -397,7 +398,7 @@ TEST_F(CliState, WatchShowsChangesAsTheyComeAndTheDaemonsEnd)
     EXPECT_EQ(fake_.soft.watches(), 0u);
 }
 
-TEST_F(CliState, WatchEndsWhenNobodyReadsItsOutput)
+TEST_F(CliState, WatchExitsWhenOutputPipeCloses)
 {
     fake_.soft.change(FakeSoft::item("me", "load", 1));
     serve();
@@ -411,7 +412,7 @@ TEST_F(CliState, WatchEndsWhenNobodyReadsItsOutput)
     close(err_fd_);
 }
 
-TEST_F(CliState, WatchAsJsonIsAnObjectALine)
+TEST_F(CliState, WatchPrintsJsonLines)
 {
     fake_.soft.change(FakeSoft::item("me", "load", 1));
     serve();

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The node's figures in `starling stats`.
+// The node's statistics in `starling stats`.
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -23,7 +23,7 @@ json_int_t number_at(const json_t *object, const std::string &path)
     return json_is_integer(value) ? json_integer_value(value) : -1;
 }
 
-TEST_F(Cli, StatsWriteThePacketsLatencyAsPercentilesOfHdrHistogram)
+TEST_F(Cli, StatsWritesLatencyInHdrHistogramFormat)
 {
     const std::string path = testing::TempDir() + std::to_string(getpid()) + ".hgrm";
     serve();
@@ -39,7 +39,7 @@ TEST_F(Cli, StatsWriteThePacketsLatencyAsPercentilesOfHdrHistogram)
                           "#[Buckets =           40, SubBuckets     =          256]\n");
 }
 
-TEST_F(Cli, StatsRefuseAHistogramFileOfUnknownKindOrPlace)
+TEST_F(Cli, StatsRejectsInvalidHistogramPath)
 {
     serve();
     EXPECT_EQ(run({"stats", "--hdr", "latency.txt"}), 2);
@@ -48,12 +48,12 @@ TEST_F(Cli, StatsRefuseAHistogramFileOfUnknownKindOrPlace)
     EXPECT_NE(err_.find("cannot write /nowhere/latency.hlog"), std::string::npos) << err_;
 }
 
-// Programs read these: a key may be added, but none may go or change its place.
-TEST_F(Cli, StatsKeepEveryKeyInItsPlace)
+// Scripts depend on these JSON keys. Keys may be added, but not removed or moved.
+TEST_F(Cli, StatsJsonKeysAreStable)
 {
     struct sl_engine_stats &e = fake_.next_stats.engine;
     struct sl_counters &c = fake_.next_stats.counters;
-    const std::vector<std::pair<uint64_t *, const char *>> places = {
+    const std::vector<std::pair<uint64_t *, const char *>> fields = {
         {&e.probes, "probes.started"},
         {&e.probes_failed, "probes.failed"},
         {&e.probes_indirect, "probes.indirect_successes"},
@@ -95,15 +95,15 @@ TEST_F(Cli, StatsKeepEveryKeyInItsPlace)
         {&c.unvalidated_bytes, "bandwidth.unvalidated_bytes"},
         {&c.served_bytes, "bandwidth.served_bytes"},
     };
-    for (size_t i = 0; i < places.size(); i++)
-        *places[i].first = 1001 + i;
+    for (size_t i = 0; i < fields.size(); i++)
+        *fields[i].first = 1001 + i;
     fake_.plain_stats = true;
     serve();
     ASSERT_EQ(run({"stats", "--json", "--interval", "1ms"}), 0) << err_;
     Json shown = parse(out_);
-    for (size_t i = 0; i < places.size(); i++)
-        EXPECT_EQ(number_at(shown.get(), places[i].second), (json_int_t)(1001 + i))
-            << places[i].second;
+    for (size_t i = 0; i < fields.size(); i++)
+        EXPECT_EQ(number_at(shown.get(), fields[i].second), (json_int_t)(1001 + i))
+            << fields[i].second;
 }
 
 TEST_F(Cli, StatsHaveAnObjectForEachClassDropAndWorker)
@@ -133,7 +133,7 @@ TEST_F(Cli, StatsHaveAnObjectForEachClassDropAndWorker)
         EXPECT_TRUE(json_is_number(json_object_get(worker, key))) << key;
 }
 
-TEST_F(Cli, StatsAsTextShowFiguresThatAreNotZeroWithTheirMeaning)
+TEST_F(Cli, StatsTextShowsNonzeroMetricsWithHelp)
 {
     serve();
     ASSERT_EQ(run({"stats", "--interval", "1ms"}), 0) << err_;
@@ -149,7 +149,7 @@ TEST_F(Cli, StatsAsTextShowFiguresThatAreNotZeroWithTheirMeaning)
 }
 
 // A daemon that sends arbitrary answers, all prepared in advance.
-class OtherDaemon : public Cli
+class ScriptedDaemon : public Cli
 {
   protected:
     void add_metric(const char *name, const char *label, const char *item, uint64_t value)
@@ -158,15 +158,15 @@ class OtherDaemon : public Cli
             json_pack("{s:s, s:s, s:s, s:I, s:s, s:b}", "name", name, "label", label, "item", item,
                       "value", (json_int_t)value, "help", "new here", "of_a_later_release", 1);
         char line[256];
-        answers_.append(line, json_dumpb(metric, line, sizeof(line), 0)) += '\n';
+        replies_.append(line, json_dumpb(metric, line, sizeof(line), 0)) += '\n';
     }
 
     void add_end(uint64_t time_ns)
     {
-        answers_ += R"({"ok": true, "time_ns": )" + std::to_string(time_ns) + "}\n";
+        replies_ += R"({"ok": true, "time_ns": )" + std::to_string(time_ns) + "}\n";
     }
 
-    int ask(std::vector<std::string> arguments)
+    int run_with_replies(std::vector<std::string> arguments)
     {
         struct sockaddr_un address = {};
         address.sun_family = AF_UNIX;
@@ -179,11 +179,11 @@ class OtherDaemon : public Cli
         arguments.insert(arguments.begin(), {"--socket", path_});
         start(arguments);
         int fd = accept4(listener, nullptr, nullptr, SOCK_CLOEXEC);
-        const std::string all = "{\"ok\": true}\n" + answers_;
+        const std::string all = "{\"ok\": true}\n" + replies_;
         for (size_t sent = 0; sent < all.size();) {
             ssize_t n = send(fd, all.data() + sent, all.size() - sent, MSG_NOSIGNAL);
             if (n <= 0)
-                break; // it has had enough
+                break; // The client has closed the connection.
             sent += (size_t)n;
         }
         int code = finish();
@@ -192,11 +192,11 @@ class OtherDaemon : public Cli
         return code;
     }
 
-    std::string answers_;
+    std::string replies_;
     std::vector<std::string> command_ = {"stats", "--interval", "1ms"};
 };
 
-TEST_F(OtherDaemon, StatsShowFiguresThatTheyDoNotKnow)
+TEST_F(ScriptedDaemon, StatsShowsUnknownMetrics)
 {
     for (uint64_t second = 1; second <= 2; second++) {
         add_metric("naps", "", "", 3 * second);
@@ -204,12 +204,12 @@ TEST_F(OtherDaemon, StatsShowFiguresThatTheyDoNotKnow)
         add_metric("cats.fed", "cat", "Tom", 7 * second);
         add_end(second * 1000000000);
     }
-    ASSERT_EQ(ask({}), 0) << err_;
+    ASSERT_EQ(run_with_replies({}), 0) << err_;
     EXPECT_NE(out_.find("    6         3.0  naps            new here\n"), std::string::npos)
         << out_;
     EXPECT_NE(out_.find("   10         5.0  workers.naps 0  new here\n"), std::string::npos)
         << out_;
-    ASSERT_EQ(ask({"--json"}), 0) << err_;
+    ASSERT_EQ(run_with_replies({"--json"}), 0) << err_;
     Json shown = parse(out_);
     EXPECT_EQ(number_at(shown.get(), "naps"), 6);
     json_t *worker = json_array_get(json_object_get(shown.get(), "workers"), 0);
@@ -220,7 +220,7 @@ TEST_F(OtherDaemon, StatsShowFiguresThatTheyDoNotKnow)
     EXPECT_EQ(json_real_value(json_object_get(tom, "fed_per_second")), 7);
 }
 
-TEST_F(OtherDaemon, AGroupThatChangesItsShapeIsStillJson)
+TEST_F(ScriptedDaemon, InconsistentMetricGroupYieldsValidJson)
 {
     for (uint64_t second = 1; second <= 2; second++) {
         add_metric("cats", "", "", 1);
@@ -230,41 +230,41 @@ TEST_F(OtherDaemon, AGroupThatChangesItsShapeIsStillJson)
         add_metric("cats.cat", "cat", "Tom", 5);
         add_end(second * 1000000000);
     }
-    ASSERT_EQ(ask({"--json"}), 0) << err_;
+    ASSERT_EQ(run_with_replies({"--json"}), 0) << err_;
     EXPECT_TRUE(json_is_array(json_object_get(parse(out_).get(), "cats"))) << out_;
 }
 
-TEST_F(OtherDaemon, AFigureWithoutAPrintableNameIsRefused)
+TEST_F(ScriptedDaemon, UnprintableMetricNameIsRejected)
 {
     add_metric("\x1b[31mred", "", "", 1);
     add_end(1);
-    EXPECT_EQ(ask({}), 3);
+    EXPECT_EQ(run_with_replies({}), 3);
     EXPECT_NE(err_.find("unexpected protocol"), std::string::npos) << err_;
     expect_one_line_of_error();
 }
 
-TEST_F(OtherDaemon, AnAnswerWithoutAnEndIsGivenUp)
+TEST_F(ScriptedDaemon, UnterminatedReplyIsRejected)
 {
     for (uint32_t i = 0; i <= SL_STATS_METRICS; i++)
         add_metric("again", "", "", i);
-    EXPECT_EQ(ask({}), 3);
+    EXPECT_EQ(run_with_replies({}), 3);
     EXPECT_NE(err_.find("unexpected protocol"), std::string::npos) << err_;
 }
 
-TEST_F(OtherDaemon, WhatALaterReleaseAddsIsPassedOn)
+TEST_F(ScriptedDaemon, UnknownFieldsArePreserved)
 {
     command_ = {};
-    answers_ = R"({"type": "moulted", "name": "n1", "feathers": 3, "sequence": 1})"
+    replies_ = R"({"type": "moulted", "name": "n1", "feathers": 3, "sequence": 1})"
                "\n{\"ok\": true}\n";
-    ASSERT_EQ(ask({"events"}), 0) << err_;
+    ASSERT_EQ(run_with_replies({"events"}), 0) << err_;
     EXPECT_NE(out_.find("moulted           n1\n"), std::string::npos) << out_;
     for (const char *command : {"events", "members", "kv list", "vip"}) {
-        ASSERT_EQ(ask({command, "--json"}), 0) << err_;
+        ASSERT_EQ(run_with_replies({command, "--json"}), 0) << err_;
         EXPECT_NE(out_.find("\"feathers\":"), std::string::npos) << out_;
     }
 }
 
-TEST_F(OtherDaemon, NoTextOfItsAnswersCommandsTheTerminal)
+TEST_F(ScriptedDaemon, ControlCharactersNeverReachTerminal)
 {
     std::string fields;
     for (const char *name : {"name", "type", "status", "state", "reason", "text", "key", "value",
@@ -273,11 +273,11 @@ TEST_F(OtherDaemon, NoTextOfItsAnswersCommandsTheTerminal)
         fields += '"' + std::string(name) + R"(": "\u001b[2J\u009b", )";
     command_ = {};
     for (const char *end : {"true", "false"}) {
-        answers_ = "{" + fields + "\"raw\": \"\xc2\x9b\"}\n{" + fields + "\"ok\": " + end + "}\n";
+        replies_ = "{" + fields + "\"raw\": \"\xc2\x9b\"}\n{" + fields + "\"ok\": " + end + "}\n";
         for (const char *command : {"members", "events", "kv list", "kv watch", "bfd", "neighbors",
                                     "vip", "authority", "keyring", "tags", "reload"}) {
             for (const char *form : {"--json", "--timeout=5s"}) {
-                EXPECT_GE(ask({command, form}), 0) << command;
+                EXPECT_GE(run_with_replies({command, form}), 0) << command;
                 EXPECT_NE(out_ + err_, "") << command;
                 EXPECT_EQ((out_ + err_).find_first_of("\x1b\x9b"), std::string::npos) << command;
             }
@@ -285,7 +285,7 @@ TEST_F(OtherDaemon, NoTextOfItsAnswersCommandsTheTerminal)
     }
 }
 
-TEST_F(Cli, StateIsSummedUpByInfoAndStats)
+TEST_F(Cli, InfoAndStatsSummarizeKvState)
 {
     fake_.add_member("me", SL_ALIVE);
     serve();
@@ -314,7 +314,7 @@ TEST_F(Cli, StateIsSummedUpByInfoAndStats)
     EXPECT_NE(out_.find("\nValue age on arrival: " + age + ".\n"), std::string::npos) << out_;
 }
 
-TEST_F(Cli, InfoAndStatsSayHowLongAChangeTakesAndWhy)
+TEST_F(Cli, InfoAndStatsShowPropagationDelay)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.next_stats.engine.state_propagation_ns = 9000000000;

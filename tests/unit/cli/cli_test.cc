@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Commands that a person gives the node by `starling`, and how the command line refuses.
+// `starling` commands that change the node, and the CLI's error handling.
 #include <algorithm>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -12,7 +12,7 @@ namespace
 
 using namespace cli_test;
 
-TEST_F(Cli, JoinTellsWhatBecameOfEachSeed)
+TEST_F(Cli, JoinReportsStateOfEachSeed)
 {
     fake_.add_seed("10.0.0.1", SL_NODE_SEED_ASKED, 1);
     fake_.add_seed("no.such", SL_NODE_SEED_LEFT_OUT, 0,
@@ -26,15 +26,15 @@ TEST_F(Cli, JoinTellsWhatBecameOfEachSeed)
                     "slow.example: still resolving; the node will contact it once it resolves\n"
                     "Run `starling members` to confirm that the node has joined.\n");
     ASSERT_EQ(run({"--timeout", "100ms", "--json", "join", "10.0.0.1", "no.such"}), 0) << err_;
-    Json answer = parse(out_);
-    json_t *seeds = json_object_get(answer.get(), "seeds");
+    Json reply = parse(out_);
+    json_t *seeds = json_object_get(reply.get(), "seeds");
     ASSERT_EQ(json_array_size(seeds), 2u);
     EXPECT_EQ(text_of(json_array_get(seeds, 1), "state"), "skipped");
     EXPECT_EQ(text_of(json_array_get(seeds, 1), "reason"),
               "cannot be resolved: no; this node keeps trying");
 }
 
-TEST_F(Cli, AJoinByNoSeedThatCanBeAskedIsAFailure)
+TEST_F(Cli, JoinFailsWithoutUsableSeed)
 {
     fake_.add_seed("no.such", SL_NODE_SEED_LEFT_OUT, 0,
                    "cannot be resolved: no; this node keeps trying");
@@ -45,7 +45,7 @@ TEST_F(Cli, AJoinByNoSeedThatCanBeAskedIsAFailure)
     EXPECT_NE(out_.find("no.such: skipped"), std::string::npos) << out_;
 }
 
-TEST_F(Cli, JoinHandsTheSeedsOver)
+TEST_F(Cli, JoinSendsSeedsToDaemon)
 {
     fake_.add_seed("10.0.0.1", SL_NODE_SEED_ASKED, 1);
     serve();
@@ -85,7 +85,7 @@ TEST_F(Cli, TagsAreShownLineByLine)
         "starling tags: output truncated; run `starling kv list --prefix tag/` to list all tags\n");
 }
 
-TEST_F(Cli, TagsSetHandsWordsOverAsLines)
+TEST_F(Cli, TagsReplaceSendsOneTagPerLine)
 {
     serve();
     ASSERT_EQ(run({"tags", "replace", "role=edge,rack=12", "note=x=y", "--json"}), 0) << err_;
@@ -101,7 +101,7 @@ TEST_F(Cli, TagsSetHandsWordsOverAsLines)
     EXPECT_EQ(fake_.tags, "");
 }
 
-TEST_F(Cli, WrongTagsAreNamedAndNotSent)
+TEST_F(Cli, TagsRejectsInvalidArguments)
 {
     serve();
     const std::vector<std::pair<std::vector<std::string>, std::string>> wrong = {
@@ -119,18 +119,18 @@ TEST_F(Cli, WrongTagsAreNamedAndNotSent)
          "the key of the tag '" + std::string(SL_TAG_KEY_BYTES_MAX + 1, 'k') +
              "=1' must be UTF-8 of at most 59 bytes"},
     };
-    for (const auto &[words, complaint] : wrong) {
+    for (const auto &[words, message] : wrong) {
         std::vector<std::string> arguments = {"tags"};
         arguments.insert(arguments.end(), words.begin(), words.end());
         EXPECT_EQ(run(arguments), 2);
         expect_one_line_of_error();
-        EXPECT_EQ(err_, "starling tags: " + complaint + "; see `starling tags --help`\n");
+        EXPECT_EQ(err_, "starling tags: " + message + "; see `starling tags --help`\n");
     }
     server_.reset();
     EXPECT_EQ(fake_.tags, "unset");
 }
 
-TEST_F(Cli, ARefusalOfTagsSaysWhatToDo)
+TEST_F(Cli, TagsErrorsSuggestFix)
 {
     serve();
     fake_.update_status = -EOPNOTSUPP;
@@ -141,7 +141,7 @@ TEST_F(Cli, ARefusalOfTagsSaysWhatToDo)
     EXPECT_NE(err_.find("still busy with earlier commands; try again"), std::string::npos) << err_;
 }
 
-TEST_F(Cli, RemoveTellsTheNodeEachName)
+TEST_F(Cli, RemoveSendsEachName)
 {
     serve();
     ASSERT_EQ(run({"remove", "rack 7",
@@ -161,7 +161,7 @@ TEST_F(Cli, RemoveTellsTheNodeEachName)
                                                        "-a"}));
 }
 
-TEST_F(Cli, ARefusalToRemoveSaysWhatToDoAndTheNextNameIsTried)
+TEST_F(Cli, RemoveReportsErrorAndContinues)
 {
     serve();
     const std::pair<int, std::string> refusals[] = {
@@ -187,7 +187,7 @@ TEST_F(Cli, ARefusalToRemoveSaysWhatToDoAndTheNextNameIsTried)
     EXPECT_EQ(run({"remove", ""}), 2);
 }
 
-TEST_F(Cli, TheNodesRefusalIsExitCodeOne)
+TEST_F(Cli, RejectedRequestExitsWith1)
 {
     fake_.leave_status = -EALREADY;
     fake_.join_status = -ESHUTDOWN;
@@ -201,7 +201,7 @@ TEST_F(Cli, TheNodesRefusalIsExitCodeOne)
     EXPECT_EQ(out_, "{\"schema\": 1, \"leaving\": true}\n");
 }
 
-TEST_F(Cli, TheDoctorNamesDeadMembersButNoSuspects)
+TEST_F(Cli, DoctorReportsDeadButNotSuspectMembers)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("gone", SL_DEAD);
@@ -215,7 +215,7 @@ TEST_F(Cli, TheDoctorNamesDeadMembersButNoSuspects)
     EXPECT_EQ(out_.find("slow does"), std::string::npos) << out_;
 }
 
-TEST_F(Cli, WithoutADaemonTheMessageSaysWhereAndWhatToDo)
+TEST_F(Cli, MissingDaemonErrorGivesPathAndFix)
 {
     EXPECT_EQ(run({"members"}), 3);
     EXPECT_EQ(err_,
@@ -224,7 +224,7 @@ TEST_F(Cli, WithoutADaemonTheMessageSaysWhereAndWhatToDo)
     expect_one_line_of_error();
 }
 
-TEST_F(Cli, APathThatIsNoSocketIsNamedForWhatItIs)
+TEST_F(Cli, NonSocketPathIsDiagnosed)
 {
     EXPECT_EQ(run({"--socket", "/tmp", "members"}), 3);
     EXPECT_EQ(err_, "starling members: cannot reach the daemon at /tmp: is a directory; pass the "
@@ -234,7 +234,7 @@ TEST_F(Cli, APathThatIsNoSocketIsNamedForWhatItIs)
                     "the path of the control socket to --socket\n");
 }
 
-TEST_F(Cli, AnotherProtocolIsExitCodeThree)
+TEST_F(Cli, UnexpectedProtocolExitsWith3)
 {
     struct sockaddr_un address = {};
     address.sun_family = AF_UNIX;
@@ -251,7 +251,7 @@ TEST_F(Cli, AnotherProtocolIsExitCodeThree)
     close(listener);
 }
 
-TEST_F(Cli, WrongUsageIsExitCodeTwoAndNamedInOneLine)
+TEST_F(Cli, UsageErrorIsOneLineAndExitsWith2)
 {
     for (const std::vector<std::string> &wrong : std::vector<std::vector<std::string>>{
              {"frobnicate"},
@@ -328,7 +328,7 @@ TEST_F(Cli, SocketOptionOverridesConfigWhichOverridesEnvironment)
     EXPECT_EQ(exit_code(path_, "members -c /nonexistent"), 2);
 }
 
-TEST_F(Cli, ErrorsAreJsonIfTheAnswerWouldBe)
+TEST_F(Cli, JsonOptionAppliesToErrors)
 {
     EXPECT_EQ(run({"members", "--json"}), 3);
     expect_one_line_of_error();
@@ -345,7 +345,7 @@ TEST_F(Cli, ErrorsAreJsonIfTheAnswerWouldBe)
               std::string::npos);
 }
 
-TEST_F(Cli, AnUnknownCommandIsSuggested)
+TEST_F(Cli, UnknownCommandSuggestsAlternative)
 {
     EXPECT_EQ(run({"mebmers"}), 2);
     EXPECT_NE(err_.find("unknown command 'mebmers' (did you mean 'members'?); "),
@@ -360,7 +360,7 @@ TEST_F(Cli, AnUnknownCommandIsSuggested)
     EXPECT_EQ(err_.find("did you mean"), std::string::npos) << err_;
 }
 
-TEST_F(Cli, ADaemonThatIsSilentIsGivenUp)
+TEST_F(Cli, UnresponsiveDaemonTimesOut)
 {
     struct sockaddr_un address = {};
     address.sun_family = AF_UNIX;
@@ -377,7 +377,7 @@ TEST_F(Cli, ADaemonThatIsSilentIsGivenUp)
     close(listener);
 }
 
-TEST_F(Cli, NoPermissionSaysWhomTheSocketBelongsTo)
+TEST_F(Cli, PermissionErrorNamesSocketOwnerAndGroup)
 {
     if (geteuid() != 0)
         GTEST_SKIP() << "only root can become another user";
@@ -388,24 +388,24 @@ TEST_F(Cli, NoPermissionSaysWhomTheSocketBelongsTo)
     std::string command;
     for (const std::string &word : as_nobody)
         command += word + " ";
-    auto say = [&] {
+    auto run_as_nobody = [&] {
         FILE *pipe =
             popen((command + SL_CLI_PROGRAM " --socket " + path_ + " info 2>&1").c_str(), "r");
-        std::string said = drain(dup(fileno(pipe)));
-        return std::make_pair(said, WEXITSTATUS(pclose(pipe)));
+        std::string output = drain(dup(fileno(pipe)));
+        return std::make_pair(output, WEXITSTATUS(pclose(pipe)));
     };
-    auto [said, code] = say();
-    EXPECT_EQ(code, 3) << said;
-    EXPECT_NE(said.find("permission denied; run as user root or as a member of group daemon"),
+    auto [output, code] = run_as_nobody();
+    EXPECT_EQ(code, 3) << output;
+    EXPECT_NE(output.find("permission denied; run as user root or as a member of group daemon"),
               std::string::npos)
-        << said;
+        << output;
     ASSERT_EQ(chmod(path_.c_str(), 0600), 0);
-    EXPECT_NE(say().first.find("grant access with control.group"), std::string::npos);
+    EXPECT_NE(run_as_nobody().first.find("grant access with control.group"), std::string::npos);
     ASSERT_EQ(chmod(dir_.path().c_str(), 0700), 0);
-    EXPECT_NE(say().first.find("permission denied on its directory"), std::string::npos);
+    EXPECT_NE(run_as_nobody().first.find("permission denied on its directory"), std::string::npos);
 }
 
-TEST_F(Cli, AFullDiskIsAnErrorBeforeADaemonIsNeededToo)
+TEST_F(Cli, HelpAndVersionFailOnFullDisk)
 {
     for (const char *command : {"--help", "--version", "help", "members --help"}) {
         std::string line = std::string(SL_CLI_PROGRAM) + " " + command + " >/dev/full 2>&1";
@@ -431,7 +431,7 @@ TEST_F(Cli, AFullDiskIsAnError)
     EXPECT_EQ(WEXITSTATUS(status), 1);
 }
 
-TEST_F(Cli, AFullDiskIsToldOnceAndEndsEndlessAnswers)
+TEST_F(Cli, FullDiskStopsStreamingWithOneError)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "n1");
@@ -441,10 +441,10 @@ TEST_F(Cli, AFullDiskIsToldOnceAndEndsEndlessAnswers)
          {"kv watch", "events --follow", "--json kv watch", "--json events --follow"}) {
         std::string line = "timeout 20 " SL_CLI_PROGRAM " --socket " + path_ + " " + command;
         FILE *err = popen((line + " 2>&1 >/dev/full").c_str(), "r");
-        std::string said = drain(dup(fileno(err)));
+        std::string output = drain(dup(fileno(err)));
         EXPECT_EQ(WEXITSTATUS(pclose(err)), 1) << command;
-        EXPECT_NE(said.find("No space left on device"), std::string::npos) << command << said;
-        EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
+        EXPECT_NE(output.find("No space left on device"), std::string::npos) << command << output;
+        EXPECT_EQ(std::count(output.begin(), output.end(), '\n'), 1) << output;
     }
 }
 

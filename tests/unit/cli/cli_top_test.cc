@@ -32,7 +32,7 @@ TEST_F(CliTop, NamesCannotControlTheTerminal)
     EXPECT_EQ(terminal.ends(), 0);
 }
 
-TEST_F(CliTop, SaysAtOnceWhatItLacks)
+TEST_F(CliTop, FailsWithoutDaemonOrUsableTerminal)
 {
     EXPECT_EQ(Terminal(command(), {{"TERM", "vt100"}}).ends(), 3) << "no daemon";
     fake_.add_member("self", SL_ALIVE);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A program at a terminal of 24 rows and many columns, so that no line is broken.
+// Runs a program on a 24-row pseudoterminal that is wide enough to avoid line wrapping.
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <pty.h>
@@ -15,7 +15,7 @@
 class Terminal
 {
   public:
-    /* environment: pairs of a name and a value, beside this program's own. */
+    /* `environment` holds name-value pairs to add to the inherited environment. */
     Terminal(const std::vector<std::string> &command,
              const std::vector<std::pair<std::string, std::string>> &environment)
     {
@@ -61,7 +61,7 @@ class Terminal
         return testing::AssertionSuccess();
     }
 
-    /* Reads to the end; the exit code, or -1. */
+    /* Read until EOF. Returns the exit code, or -1 if the program did not exit normally. */
     int ends()
     {
         int status = 0;

@@ -51,7 +51,7 @@ class Top : public testing::Test
         ASSERT_EQ(sl_top_roster_update(&node_->roster, &list, &node_->events, now_ns), 0);
     }
 
-    void happens(uint64_t id, uint8_t from, uint8_t to, uint64_t time_ns)
+    void add_status_event(uint64_t id, uint8_t from, uint8_t to, uint64_t time_ns)
     {
         sl_feed_event event = {};
         event.id = id;
@@ -80,9 +80,9 @@ class Top : public testing::Test
     std::unique_ptr<sl_top_node> node_{new sl_top_node()};
 };
 
-TEST_F(Top, AStatusIsAsOldAsItsEvent)
+TEST_F(Top, StatusAgeComesFromEvent)
 {
-    happens(2, SL_SUSPECT, SL_DEAD, 5000 * SECOND);
+    add_status_event(2, SL_SUSPECT, SL_DEAD, 5000 * SECOND);
     read({member(1, "n1", SL_ALIVE), member(2, "n2", SL_DEAD), member(3, "n3", SL_LEFT)},
          9000 * SECOND);
     EXPECT_EQ(since_s(0), 1001u) << "the start of a member that never changed";
@@ -90,10 +90,10 @@ TEST_F(Top, AStatusIsAsOldAsItsEvent)
     EXPECT_EQ(since_s(2), 0u) << "nobody remembers it";
 }
 
-TEST_F(Top, AStatusThatChangesWithoutEventIsAsOldAsTheReadThatShowedIt)
+TEST_F(Top, StatusAgeFallsBackToPollTime)
 {
-    happens(1, SL_SUSPECT, SL_DEAD, 5000 * SECOND);
-    happens(1, SL_DEAD, SL_ALIVE, 6000 * SECOND);
+    add_status_event(1, SL_SUSPECT, SL_DEAD, 5000 * SECOND);
+    add_status_event(1, SL_DEAD, SL_ALIVE, 6000 * SECOND);
     read({member(1, "n1", SL_ALIVE)}, 7000 * SECOND);
     EXPECT_EQ(since_s(0), 6000u);
     read({member(1, "n1", SL_DEAD)}, 8000 * SECOND);
@@ -112,7 +112,7 @@ TEST_F(Top, AListReplacesOnlyItsSlices)
     EXPECT_EQ(names(SL_TOP_NAME), "z");
 }
 
-TEST_F(Top, TheWantedRowsAreTheFirstOfAll)
+TEST_F(Top, PartialSortReturnsFirstRows)
 {
     std::vector<sl_member_info> members;
     for (uint64_t i = 1; i <= 500; i++)
@@ -126,7 +126,7 @@ TEST_F(Top, TheWantedRowsAreTheFirstOfAll)
     }
 }
 
-TEST_F(Top, WhoNeedsAttentionStandsFirst)
+TEST_F(Top, UnhealthyMembersSortFirst)
 {
     sl_member_info far = member(4, "far", SL_ALIVE);
     far.status = SL_STATUS_UNREACHABLE;
@@ -137,7 +137,7 @@ TEST_F(Top, WhoNeedsAttentionStandsFirst)
     EXPECT_EQ(names(SL_TOP_NAME), "dead far left new newest suspect");
 }
 
-TEST_F(Top, AFilterFindsNameZoneStatusAndTagsInAnyCase)
+TEST_F(Top, FilterMatchesNameZoneStatusAndTagsIgnoringCase)
 {
     sl_member_info tagged = member(3, "c", SL_ALIVE);
     snprintf(tagged.tags, sizeof(tagged.tags), "role=cache");
@@ -149,7 +149,7 @@ TEST_F(Top, AFilterFindsNameZoneStatusAndTagsInAnyCase)
     EXPECT_EQ(names(SL_TOP_NAME, "nothing"), "");
 }
 
-TEST_F(Top, EachColumnSortsByWhatItShows)
+TEST_F(Top, SortsByEachColumn)
 {
     sl_member_info a = member(1, "a", SL_ALIVE, "y"), b = member(2, "b", SL_ALIVE, "z"),
                    c = member(3, "c", SL_ALIVE, "x");
@@ -166,7 +166,7 @@ TEST_F(Top, EachColumnSortsByWhatItShows)
     EXPECT_EQ(names(SL_TOP_ADDRESS), "b c a");
 }
 
-TEST_F(Top, APendingMemberStandsBeforeThoseThatAreWell)
+TEST_F(Top, PendingSortsBeforeAlive)
 {
     sl_member_info pending = member(1, "pending", SL_ALIVE);
     pending.status = SL_STATUS_PENDING;
@@ -177,13 +177,13 @@ TEST_F(Top, APendingMemberStandsBeforeThoseThatAreWell)
 TEST_F(Top, OnlyTheLatestEventsAreKept)
 {
     for (uint64_t i = 1; i <= SL_TOP_EVENTS + 5; i++)
-        happens(i, SL_ALIVE, SL_DEAD, i);
+        add_status_event(i, SL_ALIVE, SL_DEAD, i);
     EXPECT_EQ(sl_top_events_back(&node_->events, 0)->id, SL_TOP_EVENTS + 5);
     EXPECT_EQ(sl_top_events_back(&node_->events, SL_TOP_EVENTS - 1)->id, 6u);
     EXPECT_EQ(sl_top_events_back(&node_->events, SL_TOP_EVENTS), nullptr);
 }
 
-class Figures : public Top
+class TopSummary : public Top
 {
   protected:
     static void add(sl_stats_read &read, const char *name, const char *item, uint64_t value)
@@ -195,7 +195,7 @@ class Figures : public Top
         m.value = value;
     }
 
-    /* The line with this label; "-": there is none. */
+    /* Return the line with this label, or "-" if there is none. */
     std::string line(const std::string &label) const
     {
         char text[SL_TOP_LINE_BYTES];
@@ -208,7 +208,7 @@ class Figures : public Top
     }
 };
 
-TEST_F(Figures, DropsAreSortedByTheirRates)
+TEST_F(TopSummary, DropsAreSortedByTheirRates)
 {
     node_->before.time_ns = SECOND;
     node_->after.time_ns = 3 * SECOND;
@@ -224,7 +224,7 @@ TEST_F(Figures, DropsAreSortedByTheirRates)
     EXPECT_EQ(line("drops"), "none");
 }
 
-TEST_F(Figures, TrafficIsTheSumOfAllClassesASecond)
+TEST_F(TopSummary, TrafficRateSumsAllClasses)
 {
     node_->before.time_ns = SECOND;
     node_->after.time_ns = 3 * SECOND;
@@ -239,7 +239,7 @@ TEST_F(Figures, TrafficIsTheSumOfAllClassesASecond)
     EXPECT_EQ(line("traffic"), "received 5000 packets/s, 1500.0 kB/s; sent 9975 packets/s, 0 B/s");
 }
 
-TEST_F(Figures, AWorkersLoadIsItsShareOfASecond)
+TEST_F(TopSummary, WorkerLoadIsBusyTimeFraction)
 {
     node_->before.time_ns = SECOND;
     node_->after.time_ns = 3 * SECOND;
@@ -250,7 +250,7 @@ TEST_F(Figures, AWorkersLoadIsItsShareOfASecond)
     EXPECT_EQ(line("workers"), "load 0: 25.0 %, 1: 100.0 %");
 }
 
-TEST_F(Figures, LatencyIsTheUsualOneAndThatOfNearlyAll)
+TEST_F(TopSummary, LatencyShowsMedianAndP99)
 {
     add(node_->after, "probe_rtt_ns.p50", "", 200000);
     add(node_->after, "probe_rtt_ns.p99", "", 3000000);
@@ -259,7 +259,7 @@ TEST_F(Figures, LatencyIsTheUsualOneAndThatOfNearlyAll)
     EXPECT_EQ(line("latency"), "RTT 200.00 us (p99 3.00 ms); convergence 40.00 ms (p99 2.00 s)");
 }
 
-TEST_F(Figures, MomentsOfTheLastDayAreTimesAndOthersAreDates)
+TEST_F(TopSummary, TimestampsOlderThanOneDayShowDate)
 {
     const uint64_t now_ns = 1800000000 * SECOND, day_ns = 86400 * SECOND;
     char text[16];
@@ -271,7 +271,7 @@ TEST_F(Figures, MomentsOfTheLastDayAreTimesAndOthersAreDates)
     EXPECT_STREQ(text, "-");
 }
 
-TEST_F(Figures, NeighborsThatAreNotUpStandFirst)
+TEST_F(TopSummary, DownNeighborsAreListedFirst)
 {
     EXPECT_EQ(line("fast"), "-");
     node_->neighbors = json_pack("[{s:s, s:s, s:i}, {s:s, s:s}]", "name", "n1", "state", "up",
@@ -279,7 +279,7 @@ TEST_F(Figures, NeighborsThatAreNotUpStandFirst)
     EXPECT_EQ(line("fast"), "n2 down, n1 up 0.12 ms");
 }
 
-TEST_F(Figures, ALineThatIsTooLongEnds)
+TEST_F(TopSummary, LongLineIsTruncated)
 {
     node_->neighbors = json_array();
     for (size_t i = 0; i < 200; i++)
@@ -288,7 +288,7 @@ TEST_F(Figures, ALineThatIsTooLongEnds)
     EXPECT_LT(line("fast").size(), (size_t)SL_TOP_LINE_BYTES);
 }
 
-class Keys : public testing::Test
+class TopKeyboard : public testing::Test
 {
   protected:
     void press(const std::string &keys)
@@ -300,7 +300,7 @@ class Keys : public testing::Test
     sl_top_view view_ = {};
 };
 
-TEST_F(Keys, AFilterIsTypedAndEscapeShowsAllMembersAgain)
+TEST_F(TopKeyboard, SlashEntersFilterAndEscapeClearsIt)
 {
     press("/quiet\r");
     EXPECT_STREQ(view_.filter, "quiet") << "q is a letter here";
@@ -313,7 +313,7 @@ TEST_F(Keys, AFilterIsTypedAndEscapeShowsAllMembersAgain)
     EXPECT_FALSE(sl_top_key(&view_, 'q'));
 }
 
-TEST_F(Keys, BackspaceTakesAWholeCharacter)
+TEST_F(TopKeyboard, BackspaceDeletesWholeUtf8Character)
 {
     press("/a\u00fc\u20ac\x7f");
     EXPECT_STREQ(view_.filter, "a\u00fc");
@@ -323,7 +323,7 @@ TEST_F(Keys, BackspaceTakesAWholeCharacter)
     EXPECT_EQ(strlen(view_.filter), sizeof(view_.filter) - 1);
 }
 
-TEST_F(Keys, TheChoiceStopsAtTheFirstMember)
+TEST_F(TopKeyboard, SelectionStopsAtFirstRow)
 {
     view_.page = 10;
     sl_top_key(&view_, KEY_NPAGE);
@@ -337,7 +337,7 @@ TEST_F(Keys, TheChoiceStopsAtTheFirstMember)
     EXPECT_EQ(view_.chosen, 0u);
 }
 
-TEST_F(Keys, LeftOfTheFirstColumnIsTheLast)
+TEST_F(TopKeyboard, SortColumnWrapsAround)
 {
     sl_top_key(&view_, KEY_LEFT);
     EXPECT_EQ(view_.order, SL_TOP_ADDRESS);
@@ -345,7 +345,7 @@ TEST_F(Keys, LeftOfTheFirstColumnIsTheLast)
     EXPECT_EQ(view_.order, SL_TOP_STATUS);
 }
 
-TEST_F(Keys, AnyKeyEndsTheHelp)
+TEST_F(TopKeyboard, AnyKeyClosesHelp)
 {
     press("?");
     EXPECT_TRUE(view_.shows_keys);

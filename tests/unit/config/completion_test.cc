@@ -64,7 +64,7 @@ TEST_P(Completion, CompletesSubcommandsAndTheirOptions)
     EXPECT_TRUE(terminal_->shows("--member"));
 }
 
-TEST_P(Completion, KnowsTheWordsThatAnOptionTakes)
+TEST_P(Completion, CompletesOptionValues)
 {
     terminal_->type("starling members --status susp\t");
     EXPECT_TRUE(terminal_->shows("--status suspect"));
@@ -74,7 +74,7 @@ TEST_P(Completion, KnowsTheWordsThatAnOptionTakes)
     EXPECT_TRUE(terminal_->shows("--zone east"));
 }
 
-TEST_P(Completion, KnowsTheDaemonsOptionsAndTheirWords)
+TEST_P(Completion, CompletesDaemonOptionsAndValues)
 {
     terminal_->type("starlingd --workers.id\t");
     EXPECT_TRUE(terminal_->shows("--workers.idle"));
@@ -82,7 +82,7 @@ TEST_P(Completion, KnowsTheDaemonsOptionsAndTheirWords)
     EXPECT_TRUE(terminal_->shows("busy"));
 }
 
-TEST_P(Completion, AsksTheDaemonWhomItCanRemove)
+TEST_P(Completion, CompletesRemovableMembersFromDaemon)
 {
     terminal_->type("starling --socket " + path_ + " remove d\t");
     EXPECT_TRUE(terminal_->shows("remove dead\\ one"));

@@ -18,16 +18,16 @@ class ConfigFile : public ::testing::Test
     {
         path_ = dir_.write("c", text);
         seen_.clear();
-        return sl_config_file_read(path_.c_str(), take, this, why_, sizeof(why_));
+        return sl_config_file_read(path_.c_str(), record_entry, this, errbuf_, sizeof(errbuf_));
     }
-    std::string why() const
+    std::string last_error() const
     {
-        std::string text = why_;
+        std::string text = errbuf_;
         return !path_.empty() && text.compare(0, path_.size(), path_) == 0
                    ? "FILE" + text.substr(path_.size())
                    : text;
     }
-    static int take(void *argument, const struct sl_config_entry *e, char *, size_t)
+    static int record_entry(void *argument, const struct sl_config_entry *e, char *, size_t)
     {
         auto *self = static_cast<ConfigFile *>(argument);
         self->seen_ +=
@@ -37,10 +37,10 @@ class ConfigFile : public ::testing::Test
 
     TempDir dir_;
     std::string path_, seen_;
-    char why_[512] = "";
+    char errbuf_[512] = "";
 };
 
-TEST_F(ConfigFile, SectionsKeysCommentsAndBlanks)
+TEST_F(ConfigFile, ParsesSectionsOptionsCommentsAndWhitespace)
 {
     EXPECT_EQ(
         read("# head\n\n[ node ]\n\tname = a b # who\r\nzone=x#y\n[port]\ndevice=a=b\nmtu =\n"), 0);
@@ -53,33 +53,33 @@ TEST_F(ConfigFile, TheLastLineNeedsNoNewline)
     EXPECT_EQ(seen_, "2 a.k=v|");
 }
 
-TEST_F(ConfigFile, BadSyntaxIsToldWithItsLine)
+TEST_F(ConfigFile, SyntaxErrorGivesLineNumber)
 {
     EXPECT_EQ(read("[a]\n\nnonsense\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE:3: expected 'key = value' or '[section]', found 'nonsense'");
+    EXPECT_EQ(last_error(), "FILE:3: expected 'key = value' or '[section]', found 'nonsense'");
     EXPECT_EQ(read("[a]\n= 5\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE:2: expected 'key = value' or '[section]', found '= 5'");
+    EXPECT_EQ(last_error(), "FILE:2: expected 'key = value' or '[section]', found '= 5'");
     EXPECT_EQ(read("[a\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE:1: missing ']' at the end of the section header");
+    EXPECT_EQ(last_error(), "FILE:1: missing ']' at the end of the section header");
     EXPECT_EQ(read("[]\n"), -EINVAL);
-    EXPECT_EQ(why(),
+    EXPECT_EQ(last_error(),
               "FILE:1: invalid section header: expected a name of 1 to 63 bytes, as in [port]");
     EXPECT_EQ(read("k = v\n"), -EINVAL);
-    EXPECT_EQ(why(),
+    EXPECT_EQ(last_error(),
               "FILE:1: option 'k' is outside any section; move it below a header such as [node]");
 }
 
-TEST_F(ConfigFile, WhatIsNoTextIsRefused)
+TEST_F(ConfigFile, RejectsBinaryDataAndOverlongLines)
 {
     EXPECT_EQ(read(std::string("[a]\nk = \0v\n", 10)), -EINVAL);
-    EXPECT_EQ(why(),
+    EXPECT_EQ(last_error(),
               "FILE:2: line exceeds 4096 bytes or contains binary data; check the file path");
     EXPECT_EQ(read("[a]\nk = " + std::string(5000, 'x') + "\n"), -EINVAL);
-    EXPECT_EQ(why(),
+    EXPECT_EQ(last_error(),
               "FILE:2: line exceeds 4096 bytes or contains binary data; check the file path");
 }
 
-TEST_F(ConfigFile, ReadingStopsWhereTheTakerSaysSo)
+TEST_F(ConfigFile, StopsWhenCallbackFails)
 {
     EXPECT_EQ(read("[a]\nk=1\nstop=2\nk=3\n"), -ECANCELED);
     EXPECT_EQ(seen_, "2 a.k=1|3 a.stop=2|");
@@ -87,11 +87,14 @@ TEST_F(ConfigFile, ReadingStopsWhereTheTakerSaysSo)
 
 TEST_F(ConfigFile, AMissingFileAndADirectoryAreErrors)
 {
-    EXPECT_EQ(sl_config_file_read("/nonexistent/x", take, this, why_, sizeof(why_)), -ENOENT);
-    EXPECT_EQ(why(), "/nonexistent/x: cannot open: No such file or directory; specify the file "
-                     "with --config, or create one with `starlingd --print-config`");
-    EXPECT_EQ(sl_config_file_read("/tmp", take, this, why_, sizeof(why_)), -EISDIR);
-    EXPECT_NE(why().find("is a directory; container runtimes create"), std::string::npos) << why();
+    EXPECT_EQ(sl_config_file_read("/nonexistent/x", record_entry, this, errbuf_, sizeof(errbuf_)),
+              -ENOENT);
+    EXPECT_EQ(last_error(),
+              "/nonexistent/x: cannot open: No such file or directory; specify the file "
+              "with --config, or create one with `starlingd --print-config`");
+    EXPECT_EQ(sl_config_file_read("/tmp", record_entry, this, errbuf_, sizeof(errbuf_)), -EISDIR);
+    EXPECT_NE(last_error().find("is a directory; container runtimes create"), std::string::npos)
+        << last_error();
 }
 
 } // namespace

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Which addresses of the seeds' names decide a node's own address, and which it tries.
+// Selection of the node's own address from the routes to its seeds.
 #include "dataplane/config/machine_address.h"
 
 #include <arpa/inet.h>
@@ -20,11 +20,11 @@ sl_endpoint at(uint8_t first, uint8_t last)
     return sl_endpoint_v4(ip, 7947);
 }
 
-class SeedPlaces : public ::testing::Test
+class SeedAddresses : public ::testing::Test
 {
   protected:
-    // Returns the IPv4 place of the configured name "seed" after a lookup of `name`.
-    sl_seed_place after(const char *name, const std::vector<sl_endpoint> &found)
+    // Return the IPv4 address recorded for the seed "seed" after `name` resolves to `found`.
+    sl_seed_place resolve_seed(const char *name, const std::vector<sl_endpoint> &found)
     {
         sl_seed_state state = {};
         options_->seed_count = 1;
@@ -40,29 +40,29 @@ class SeedPlaces : public ::testing::Test
     sl_address_search search_ = {};
 };
 
-TEST_F(SeedPlaces, DoNotDependOnTheOrderOfTheAnswer)
+TEST_F(SeedAddresses, DoNotDependOnDnsRecordOrder)
 {
-    EXPECT_EQ(after("seed", {at(10, 1), at(10, 2)}).at.ip[15], 1);
-    EXPECT_EQ(after("seed", {at(10, 2), at(10, 1)}).at.ip[15], 1);
+    EXPECT_EQ(resolve_seed("seed", {at(10, 1), at(10, 2)}).at.ip[15], 1);
+    EXPECT_EQ(resolve_seed("seed", {at(10, 2), at(10, 1)}).at.ip[15], 1);
     EXPECT_FALSE(search_.places[0][1].exists);
 }
 
-TEST_F(SeedPlaces, AreNoLoopbackAddresses)
+TEST_F(SeedAddresses, ExcludeLoopback)
 {
-    EXPECT_FALSE(after("seed", {at(127, 1)}).exists);
-    EXPECT_EQ(after("seed", {at(127, 1), at(192, 2)}).at.ip[15], 2);
+    EXPECT_FALSE(resolve_seed("seed", {at(127, 1)}).exists);
+    EXPECT_EQ(resolve_seed("seed", {at(127, 1), at(192, 2)}).at.ip[15], 2);
 }
 
-// `starling join` has all names looked up anew, and must not move the node.
-TEST_F(SeedPlaces, StayWhileTheNameIsNotResolvedOrOthersAre)
+// `starling join` resolves all names again, which must not change the node's address.
+TEST_F(SeedAddresses, SurviveFailedOrUnrelatedLookup)
 {
-    after("seed", {at(10, 1)});
-    EXPECT_EQ(after("seed", {}).at.ip[15], 1);
-    EXPECT_EQ(after("other", {at(10, 2)}).at.ip[15], 1);
+    resolve_seed("seed", {at(10, 1)});
+    EXPECT_EQ(resolve_seed("seed", {}).at.ip[15], 1);
+    EXPECT_EQ(resolve_seed("other", {at(10, 2)}).at.ip[15], 1);
 }
 
-// A network namespace with a private card, and a card with the default route.
-class AddressSearch : public SeedPlaces
+// A network namespace with one NIC on a private network and one with the default route.
+class AddressSearch : public SeedAddresses
 {
   protected:
     void SetUp() override
@@ -85,7 +85,7 @@ class AddressSearch : public SeedPlaces
     {
         ASSERT_EQ(system(("echo '" + lines + "' | ip -batch -").c_str()), 0);
     }
-    // The kernel notes a carrier in the background.
+    // The kernel updates the carrier state asynchronously.
     static void await_link()
     {
         ASSERT_EQ(system("until ip link show in | grep -q 'state UP'; do :; done"), 0);
@@ -96,8 +96,8 @@ class AddressSearch : public SeedPlaces
         for (const char *seed : list)
             strcpy(options_->seeds[options_->seed_count++], seed);
     }
-    // The node's addresses after a look at the machine, or after the end of a turn.
-    std::string look(decltype(sl_machine_address_take) *step = sl_machine_address_take)
+    // Run one selection step and return the node's addresses as text.
+    std::string select_address(decltype(sl_machine_address_take) *step = sl_machine_address_take)
     {
         char v4[INET_ADDRSTRLEN] = "", v6[INET6_ADDRSTRLEN] = "";
         step(options_.get(), &search_);
@@ -107,9 +107,9 @@ class AddressSearch : public SeedPlaces
             inet_ntop(AF_INET6, options_->v6.address, v6, sizeof(v6));
         return std::string(v4) + (*v4 && *v6 ? " " : "") + v6;
     }
-    std::string next()
+    std::string try_next()
     {
-        return look(sl_machine_address_try_next);
+        return select_address(sl_machine_address_try_next);
     }
 
     const int home_ = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);
@@ -120,121 +120,121 @@ TEST_F(AddressSearch, PrefersAdvertisedAddressOnlyIfLocal)
     const uint8_t remote[] = {203, 0, 113, 7}, local[] = {10, 77, 0, 3};
     seeds({"198.51.100.1"});
     options_->advertise_v4 = sl_endpoint_v4(remote, 0);
-    EXPECT_EQ(look(), "10.0.2.15");
+    EXPECT_EQ(select_address(), "10.0.2.15");
     options_->advertise_v4 = sl_endpoint_v4(local, 0);
-    EXPECT_EQ(look(), "10.77.0.3");
+    EXPECT_EQ(select_address(), "10.77.0.3");
 }
 
-TEST_F(AddressSearch, GivesNoDefaultRouteAsItsReasonIfThereIsNone)
+TEST_F(AddressSearch, ReasonOmitsNonexistentDefaultRoute)
 {
     ip("route del default");
     seeds({"seed"});
     for (const char *interface : {"", "in"}) {
         strcpy(options_->port.device, interface);
-        EXPECT_NE(look(), "");
+        EXPECT_NE(select_address(), "");
         EXPECT_EQ(strstr(options_->address_reason, "default route"), nullptr) << interface;
     }
 }
 
-TEST_F(AddressSearch, TakesNoFloatingAddress)
+TEST_F(AddressSearch, SkipsFloatingAddresses)
 {
     ip("address add 10.77.0.100/32 dev in\n address add 10.77.0.101/24 dev in\n"
        "address add 10.77.0.254/24 dev in\n address add 10.96.0.50/32 dev lo\n"
        "address add fd77::100/64 dev in nodad\n address add fd77::200/128 dev in nodad");
     for (const char *seed : {"10.77.0.100", "10.77.0.101", "10.77.0.254", "10.77.0.3"}) {
         seeds({seed});
-        EXPECT_EQ(look(), "10.77.0.3") << seed;
+        EXPECT_EQ(select_address(), "10.77.0.3") << seed;
     }
     for (const char *seed : {"[fd77::1]", "[fd77::100]", "[fd77::200]", "[fd77::3]"}) {
         seeds({seed});
-        EXPECT_EQ(look(), "fd77::3") << seed;
+        EXPECT_EQ(select_address(), "fd77::3") << seed;
     }
     seeds({"10.96.0.50"});
-    EXPECT_EQ(look(), "10.0.2.15");
+    EXPECT_EQ(select_address(), "10.0.2.15");
 }
 
-TEST_F(AddressSearch, TriesTheSourceOfEachSeedUntilAMemberAnswers)
+TEST_F(AddressSearch, TriesSourceAddressOfEachSeedUntilReply)
 {
     seeds({"10.66.0.8", "10.66.0.9", "10.77.0.1"});
-    EXPECT_EQ(look(), "10.0.2.15");
-    EXPECT_EQ(next(), "10.77.0.3");
+    EXPECT_EQ(select_address(), "10.0.2.15");
+    EXPECT_EQ(try_next(), "10.77.0.3");
     EXPECT_STREQ(options_->address_reason,
                  "it is the source address of the route to seed 10.77.0.1");
-    EXPECT_EQ(next(), "10.0.2.15");
+    EXPECT_EQ(try_next(), "10.0.2.15");
     search_.seen.answered = 1;
-    EXPECT_EQ(next(), "10.0.2.15");
+    EXPECT_EQ(try_next(), "10.0.2.15");
 }
 
-TEST_F(AddressSearch, HoldsAnAnsweredAddressWhileTheMachineHasItButNotTheNextOne)
+TEST_F(AddressSearch, KeepsConfirmedAddressButNotItsSubstitute)
 {
     seeds({"10.77.0.1"});
-    look();
+    select_address();
     search_.is_held[0] = true;
     ip("route delete 10.77.0.0/24");
-    EXPECT_EQ(look(), "10.77.0.3");
+    EXPECT_EQ(select_address(), "10.77.0.3");
     ip("address delete 10.77.0.3/24 dev in");
-    EXPECT_EQ(look(), "10.0.2.15");
+    EXPECT_EQ(select_address(), "10.0.2.15");
     ip("address add 10.77.0.4/24 dev in");
-    EXPECT_EQ(look(), "10.77.0.4");
+    EXPECT_EQ(select_address(), "10.77.0.4");
 }
 
-TEST_F(AddressSearch, ReturnsToAnAddressThatWasAwayOnceItsRouteIsBack)
+TEST_F(AddressSearch, ReturnsToLostAddressOnceRouteIsRestored)
 {
     seeds({"10.66.0.1"});
     ip("route add 10.66.0.0/24 via 10.77.0.254");
-    EXPECT_EQ(look(), "10.77.0.3");
+    EXPECT_EQ(select_address(), "10.77.0.3");
     search_.is_held[0] = true;
     ip("address delete 10.77.0.3/24 dev in");
-    EXPECT_EQ(look(), "10.0.2.15");
+    EXPECT_EQ(select_address(), "10.0.2.15");
     search_.is_held[0] = true;
     ip("address add 10.77.0.3/24 dev in");
-    EXPECT_EQ(look(), "10.0.2.15");
+    EXPECT_EQ(select_address(), "10.0.2.15");
     ip("route replace 10.66.0.0/24 via 10.77.0.254");
     await_link();
-    EXPECT_EQ(look(), "10.77.0.3");
+    EXPECT_EQ(select_address(), "10.77.0.3");
     search_.is_held[0] = true;
     ip("route delete 10.66.0.0/24");
-    EXPECT_EQ(look(), "10.77.0.3") << "the substitute was not lost";
+    EXPECT_EQ(select_address(), "10.77.0.3") << "the substitute was not lost";
 }
 
-TEST_F(AddressSearch, LeavesAnAnsweredAddressOnlyForTheFirstOneInASeedsNetwork)
+TEST_F(AddressSearch, ReplacesConfirmedAddressOnlyWithFirstInSeedSubnet)
 {
     seeds({"10.66.0.1", "[fd66::1]"});
     await_link();
     ip("route add default via fd77::254");
-    EXPECT_EQ(look(), "10.0.2.15 fd77::3");
+    EXPECT_EQ(select_address(), "10.0.2.15 fd77::3");
     search_.is_held[0] = search_.is_held[1] = true;
     ip("route add 10.66.0.0/16 via 10.77.0.254");
-    EXPECT_EQ(look(), "10.0.2.15 fd77::3");
+    EXPECT_EQ(select_address(), "10.0.2.15 fd77::3");
     ip("address add 10.66.0.3/24 dev in\n address add fd66::3/64 dev in nodad");
-    EXPECT_EQ(look(), "10.66.0.3 fd66::3");
+    EXPECT_EQ(select_address(), "10.66.0.3 fd66::3");
     search_.is_held[0] = true;
     ip("address add 10.66.0.4/25 dev in");
-    EXPECT_EQ(look(), "10.66.0.3 fd66::3");
+    EXPECT_EQ(select_address(), "10.66.0.3 fd66::3");
 }
 
-TEST_F(AddressSearch, LeavesAnAnsweredAddressThatIsDeprecated)
+TEST_F(AddressSearch, ReplacesDeprecatedAddress)
 {
     seeds({"[fd77::1]"});
-    look();
+    select_address();
     search_.is_held[1] = true;
     ip("address add fd77::4/64 dev in nodad\n address change fd77::3/64 dev in preferred_lft 0");
-    EXPECT_EQ(look(), "fd77::4");
+    EXPECT_EQ(select_address(), "fd77::4");
 }
 
-TEST_F(AddressSearch, GivesUpIpv4OnlyIfProbesOverItWereNeverAnswered)
+TEST_F(AddressSearch, DropsIpv4OnlyIfItsProbesGetNoReply)
 {
     seeds({"10.77.0.1", "[fd77::1]"});
-    EXPECT_EQ(look(), "10.77.0.3 fd77::3");
-    EXPECT_EQ(next(), "10.77.0.3 fd77::3") << "silent seeds say nothing about a family";
+    EXPECT_EQ(select_address(), "10.77.0.3 fd77::3");
+    EXPECT_EQ(try_next(), "10.77.0.3 fd77::3") << "silent seeds say nothing about a family";
     search_.seen = {100, 1, 1};
-    EXPECT_EQ(next(), "10.77.0.3 fd77::3");
+    EXPECT_EQ(try_next(), "10.77.0.3 fd77::3");
     search_.seen = {100, 0, 0};
-    EXPECT_EQ(next(), "fd77::3");
-    EXPECT_EQ(next(), "10.77.0.3 fd77::3") << "IPv6 was not answered either";
+    EXPECT_EQ(try_next(), "fd77::3");
+    EXPECT_EQ(try_next(), "10.77.0.3 fd77::3") << "IPv6 was not answered either";
     search_.seen = {100, 0, 1};
-    EXPECT_EQ(next(), "fd77::3");
-    EXPECT_EQ(next(), "fd77::3");
+    EXPECT_EQ(try_next(), "fd77::3");
+    EXPECT_EQ(try_next(), "fd77::3");
 }
 
 } // namespace

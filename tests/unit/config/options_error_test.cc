@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The messages about a wrong configuration.
+// Error messages for invalid configurations.
 #include "dataplane/modules/lease/groups.h"
 #include "tests/unit/config/options_fixture.h"
 
@@ -8,7 +8,7 @@ namespace
 
 using namespace options_test;
 
-TEST_F(Options, UnknownKeysSuggestTheNearest)
+TEST_F(Options, UnknownOptionSuggestsClosestMatch)
 {
     EXPECT_EQ(complaint("[protocol]\nmax_pase = 1s\n"),
               "FILE:9: unknown option 'max_pase' in [protocol]; did you mean 'max_pause'?");
@@ -36,7 +36,7 @@ TEST_F(Options, UnknownKeysSuggestTheNearest)
               "FILE:9: unknown option 'color' in [limits]: no such section" SL_OPTIONS_FIND_KEY);
 }
 
-TEST_F(Options, MoreTagsThanAClaimNamesAreRefused)
+TEST_F(Options, RejectsTooManyTags)
 {
     const std::string twelve = "[node]\ntags = a=1,b=1,c=1,d=1,e=1,f=1,g=1,h=1,i=1,j=1,k=1,l=1";
     EXPECT_EQ(complaint(twelve + ",m=1\n"),
@@ -44,33 +44,35 @@ TEST_F(Options, MoreTagsThanAClaimNamesAreRefused)
               "`starling kv set tag/KEY VALUE`");
 }
 
-TEST_F(Options, ADuplicateKeyNamesTheFirst)
+TEST_F(Options, DuplicateOptionErrorGivesFirstLine)
 {
     EXPECT_EQ(complaint("[node]\nname = m\n"),
               "FILE:9: duplicate option 'name' in [node]: line 4 already sets it; remove one");
 }
 
-TEST_F(Options, ASharedPortIsRefusedWhatOnlyAWholeOneHas)
+TEST_F(Options, SharedDeviceRejectsVlanAndFrrSocket)
 {
     const std::string shared =
         "[cluster]\nname = c\n[port]\ndevice = af_xdp:eth0,shared\naddress = 10.0.0.2/24\n";
     EXPECT_EQ(load(shared + "vlan = 5\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE:6: [port] vlan: a shared device does not support VLAN tags; specify the "
-                     "VLAN interface, such as eth0.5, in port.device");
+    EXPECT_EQ(last_error(),
+              "FILE:6: [port] vlan: a shared device does not support VLAN tags; specify the "
+              "VLAN interface, such as eth0.5, in port.device");
     EXPECT_EQ(load(shared + "[bfd]\nfrr_socket = /run/bfdd.sock\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE:7: [bfd] frr_socket: FRR's sessions use the kernel's address, whose "
-                     "packets a shared device does not receive; set port.device = af_packet:eth0");
+    EXPECT_EQ(last_error(),
+              "FILE:7: [bfd] frr_socket: FRR's sessions use the kernel's address, whose "
+              "packets a shared device does not receive; set port.device = af_packet:eth0");
 }
 
 const std::string kVoters = "[failover]\nvoters = a, b, c\n";
 
-TEST_F(Options, EachGroupHasItsOwnKeysAndDefaults)
+TEST_F(Options, EachVipGroupHasOwnOptionsAndDefaults)
 {
     const std::string groups =
         kLeast + kVoters +
         "[vip x]\ncandidates = b, a\n"
         "[vip y]\ncandidates = a:7\nrequire_quorum = no\naddress6 = fd77::9/64\n";
-    ASSERT_EQ(load(groups), 0) << why();
+    ASSERT_EQ(load(groups), 0) << last_error();
     const sl_ownership_config *c = o_->config.ownership;
     ASSERT_EQ(c->group_count, 2u);
     EXPECT_GT(c->groups[0].candidates[0].priority, c->groups[0].candidates[1].priority);
@@ -83,11 +85,11 @@ TEST_F(Options, EachGroupHasItsOwnKeysAndDefaults)
     EXPECT_EQ(o_->groups[1].track_fall, 3u);
     auto before = std::make_unique<sl_options>(*o_);
     EXPECT_TRUE(sl_groups_are_equal(before.get(), o_.get()));
-    ASSERT_EQ(load(groups + "preempt_delay = 1m\n"), 0) << why();
+    ASSERT_EQ(load(groups + "preempt_delay = 1m\n"), 0) << last_error();
     EXPECT_FALSE(sl_groups_are_equal(before.get(), o_.get()));
 }
 
-TEST_F(Options, AWrongGroupIsNamedWithItsLine)
+TEST_F(Options, VipGroupErrorGivesNameAndLine)
 {
     const std::string group = kVoters + "[vip x]\ncandidates = a\n";
     const std::pair<std::string, std::string> cases[] = {
@@ -117,26 +119,29 @@ TEST_F(Options, MoreThanNinetyGroupsAreRefused)
     std::string groups = kVoters;
     for (int i = 0; i < 90; i++)
         groups += "[vip g" + std::to_string(i) + "]\ncandidates = a\n";
-    EXPECT_EQ(load(kLeast + groups), 0) << why();
+    EXPECT_EQ(load(kLeast + groups), 0) << last_error();
     EXPECT_EQ(complaint(groups + "[vip more]\ncandidates = a\n"),
               "FILE:191: [vip more] a node can have at most 90 groups");
 }
 
-TEST_F(Options, MissingKeysSayWhatToAdd)
+TEST_F(Options, MissingOptionErrorSuggestsFix)
 {
     EXPECT_EQ(load("[node]\nname = n\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE: missing option 'name' in [cluster]; add 'name = example' or pass "
-                     "--cluster.name=example");
+    EXPECT_EQ(last_error(),
+              "FILE: missing option 'name' in [cluster]; add 'name = example' or pass "
+              "--cluster.name=example");
     EXPECT_EQ(load("[cluster]\nname = c\n[port]\ndevice = ring\n"), -EINVAL);
-    EXPECT_EQ(why(), "FILE: [port] address: a poll-mode device requires an address; set address or "
-                     "address6, such as 192.0.2.1/24");
+    EXPECT_EQ(last_error(),
+              "FILE: [port] address: a poll-mode device requires an address; set address or "
+              "address6, such as 192.0.2.1/24");
     EXPECT_EQ(load_flags({"starlingd", "--device=ring"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: missing --cluster.name=example; add the flag, create "
-                     "/etc/starling/starlingd.conf, or specify a file with --config (`starlingd "
-                     "--print-config` prints a template)");
+    EXPECT_EQ(last_error(),
+              "starlingd: missing --cluster.name=example; add the flag, create "
+              "/etc/starling/starlingd.conf, or specify a file with --config (`starlingd "
+              "--print-config` prints a template)");
 }
 
-TEST_F(Options, BadValuesSayWhatToWrite)
+TEST_F(Options, InvalidValueErrorGivesExpectedFormat)
 {
     const std::string duration =
         ": expected an integer with a unit (ns, us, ms, s, m, h), such as 200ms";
@@ -176,16 +181,16 @@ TEST_F(Options, BadValuesSayWhatToWrite)
               "FILE:9: [node] zone = " + std::string(60, 'z') + ": length must be 1 to 63 bytes");
 }
 
-TEST_F(Options, OneWorkerMoreThanThereMayBeIsRefused)
+TEST_F(Options, RejectsTooManyWorkers)
 {
-    std::string most = std::to_string(SL_WORKERS_MAX - 1);
-    ASSERT_EQ(load(std::string(kLeast) + "[workers]\ncount = " + most + "\n"), 0) << why_;
+    std::string max = std::to_string(SL_WORKERS_MAX - 1);
+    ASSERT_EQ(load(std::string(kLeast) + "[workers]\ncount = " + max + "\n"), 0) << errbuf_;
     EXPECT_EQ(o_->workers, SL_WORKERS_MAX - 1u);
     std::string more = std::to_string(SL_WORKERS_MAX);
-    EXPECT_NE(complaint("[workers]\ncount = " + more + "\n").find(most), std::string::npos);
+    EXPECT_NE(complaint("[workers]\ncount = " + more + "\n").find(max), std::string::npos);
 }
 
-TEST_F(Options, KeysThatDoNotFitTogetherAreFoundWithTheirLine)
+TEST_F(Options, ConflictingOptionsAreReportedWithLine)
 {
     EXPECT_EQ(complaint("[port]\ngateway = 10.0.1.1\n"),
               "FILE:9: [port] gateway: not in the same subnet as 'address'; correct one of them");
@@ -204,10 +209,10 @@ TEST_F(Options, KeysThatDoNotFitTogetherAreFoundWithTheirLine)
     EXPECT_EQ(complaint("[protocol]\nkv_max_keys = 100\nkv_max_member_keys = 101\n"),
               "FILE:10: [protocol] kv_max_member_keys = 101: exceeds kv_max_keys (100), the "
               "cluster-wide limit; lower this value or raise that limit");
-    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 100\n"), 0) << why_;
+    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 100\n"), 0) << errbuf_;
 }
 
-TEST_F(Options, ABfdPeerIsANeighbor)
+TEST_F(Options, RejectsInvalidBfdPeersAndIntervals)
 {
     const std::string refused = "FILE:9: [bfd] peers: entry 2 is not the address of a directly "
                                 "connected peer; use FRR's bfdd for multihop sessions";
@@ -220,11 +225,11 @@ TEST_F(Options, ABfdPeerIsANeighbor)
                   "FILE:9: [bfd] echo_interval: must be 0 or between 1ms and 60s");
 }
 
-TEST_F(Options, BadFlagsAreToldByName)
+TEST_F(Options, InvalidFlagErrorNamesFlag)
 {
     EXPECT_EQ(load(kLeast, {"--protocol.max_pase=1s"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: unknown flag --protocol.max_pase; did you mean "
-                     "--protocol.max_pause?");
+    EXPECT_EQ(last_error(), "starlingd: unknown flag --protocol.max_pase; did you mean "
+                            "--protocol.max_pause?");
     const std::pair<std::string, std::string> typos[] = {
         {"--cluster.names", "--cluster.name"}, {"--nod.name", "--node.name"},
         {"--node.mtu", "--port.mtu"},          {"--kv_max_keyz", "--protocol.kv_max_keys"},
@@ -232,23 +237,25 @@ TEST_F(Options, BadFlagsAreToldByName)
     };
     for (const auto &[wrong, right] : typos) {
         EXPECT_EQ(load(kLeast, {wrong + "=x"}), -EINVAL);
-        EXPECT_EQ(why(), "starlingd: unknown flag " + wrong + "; did you mean " + right + "?");
+        EXPECT_EQ(last_error(),
+                  "starlingd: unknown flag " + wrong + "; did you mean " + right + "?");
     }
     EXPECT_EQ(load(kLeast, {"--name=x"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: flag --name is ambiguous; use --cluster.name or --node.name");
+    EXPECT_EQ(last_error(),
+              "starlingd: flag --name is ambiguous; use --cluster.name or --node.name");
     EXPECT_EQ(load(kLeast, {"--frobnicate=x"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: unknown flag --frobnicate; see `starlingd --list-options`");
+    EXPECT_EQ(last_error(), "starlingd: unknown flag --frobnicate; see `starlingd --list-options`");
     EXPECT_EQ(load(kLeast, {"--port.mtu"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: --port.mtu requires a value");
+    EXPECT_EQ(last_error(), "starlingd: --port.mtu requires a value");
     EXPECT_EQ(load(kLeast, {"--port.mtu=1500", "--mtu=1500"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: --mtu is specified twice; remove one");
+    EXPECT_EQ(last_error(), "starlingd: --mtu is specified twice; remove one");
     EXPECT_EQ(load(kLeast, {"stray"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: unexpected argument 'stray'; see `starlingd --help`");
+    EXPECT_EQ(last_error(), "starlingd: unexpected argument 'stray'; see `starlingd --help`");
     EXPECT_EQ(load(kLeast, {"--port.mtu=a\nb"}), -EINVAL);
-    EXPECT_EQ(why(), "--port.mtu: [port] mtu = a?b: expected a non-negative integer");
+    EXPECT_EQ(last_error(), "--port.mtu: [port] mtu = a?b: expected a non-negative integer");
 }
 
-TEST_F(Options, ANodeWithoutKeysCannotStartDrained)
+TEST_F(Options, StartDrainedRequiresKvStore)
 {
     EXPECT_NE(complaint("[node]\nstart_drained = yes\n[protocol]\nkv_max_keys = 0\n")
                   .find("kv_max_keys above 0"),

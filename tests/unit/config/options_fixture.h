@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Loads configurations, as a file and as flags, and keeps the messages about wrong ones. */
+/* Fixture that loads a configuration from a file and flags, and captures the error message. */
 #include "dataplane/config/options.h"
 
 #include <gtest/gtest.h>
@@ -59,17 +59,17 @@ class Options : public ::testing::Test
         char *text = nullptr;
         size_t bytes = 0;
         FILE *out = open_memstream(&text, &bytes);
-        why_[0] = '\0';
-        int result =
-            sl_options_load(o_.get(), (int)flags.size(), argv.data(), out, why_, sizeof(why_));
+        errbuf_[0] = '\0';
+        int result = sl_options_load(o_.get(), (int)flags.size(), argv.data(), out, errbuf_,
+                                     sizeof(errbuf_));
         fclose(out);
-        answer_.assign(text, bytes);
+        output_.assign(text, bytes);
         free(text);
         return result;
     }
-    std::string why() const
+    std::string last_error() const
     {
-        std::string text = why_;
+        std::string text = errbuf_;
         for (size_t at; !path_.empty() && (at = text.find(path_)) != std::string::npos;)
             text.replace(at, path_.size(), "FILE");
         return text;
@@ -78,13 +78,13 @@ class Options : public ::testing::Test
     std::string complaint(const std::string &more)
     {
         EXPECT_LT(load(kLeast + more), 0) << more;
-        return why();
+        return last_error();
     }
 
     TempDir dir_;
     std::unique_ptr<struct sl_options> o_{new struct sl_options};
-    std::string path_, answer_;
-    char why_[SL_OPTIONS_WHY];
+    std::string path_, output_;
+    char errbuf_[SL_OPTIONS_WHY];
 };
 
 } // namespace options_test

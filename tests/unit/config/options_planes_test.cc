@@ -9,12 +9,12 @@ namespace
 {
 using SecondPort = Options;
 
-TEST_F(SecondPort, GivesTheNodeItsSecondAddress)
+TEST_F(SecondPort, SetsSecondPlaneAddress)
 {
     ASSERT_EQ(load(kLeast + std::string("[port.b]\ndevice = ring\naddress = 10.1.0.2/24\n"),
                    {"--udp_port=88"}),
               0)
-        << why_;
+        << errbuf_;
     const uint8_t ip[4] = {10, 1, 0, 2};
     sl_endpoint wanted = sl_endpoint_v4(ip, 88);
     wanted.plane = 1;
@@ -38,13 +38,13 @@ TEST_F(SecondPort, ErrorsNameItsOwnLine)
          ":11: [port.b] gateway: not in the same subnet"},
     };
     for (const auto &[text, words] : cases)
-        EXPECT_NE(complaint(text).find(words), std::string::npos) << why_;
+        EXPECT_NE(complaint(text).find(words), std::string::npos) << errbuf_;
 }
 
 TEST_F(SecondPort, ABfdPeerMayBeOnEitherLink)
 {
     const std::string both = "[port.b]\ndevice = ring\naddress = 10.1.0.2/24\n[bfd]\npeers = ";
-    EXPECT_EQ(load(kLeast + both + "10.0.0.9, 10.1.0.9\n"), 0) << why_;
+    EXPECT_EQ(load(kLeast + both + "10.0.0.9, 10.1.0.9\n"), 0) << errbuf_;
     EXPECT_NE(complaint(both + "10.2.0.9\n").find("entry 1 is not the address"), std::string::npos);
 }
 } // namespace

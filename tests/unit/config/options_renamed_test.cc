@@ -20,9 +20,9 @@ TEST_F(Options, EveryRenamedOptionInTheChangelogNamesAValidReplacement)
         EXPECT_NE(
             complaint(m.str(1) + "\n" + m.str(2) + " = 1\n").find("renamed to '" + m.str(3) + "'"),
             std::string::npos)
-            << why();
+            << last_error();
         load(m.str(1) + "\n" + m.str(3) + " = 1\n");
-        EXPECT_EQ(why().find("unknown"), std::string::npos) << why();
+        EXPECT_EQ(last_error().find("unknown"), std::string::npos) << last_error();
     }
     EXPECT_GE(count, 40);
 }
@@ -42,7 +42,8 @@ TEST_F(Options, RenamedSectionsAndValuesNameTheirReplacements)
         {"[authority]\non_revoked = stop", "'exit'"},
     };
     for (const auto &[text, replacement] : cases)
-        EXPECT_NE(complaint(text).find("renamed to " + replacement), std::string::npos) << why();
+        EXPECT_NE(complaint(text).find("renamed to " + replacement), std::string::npos)
+            << last_error();
 }
 
 TEST_F(Options, RenamedFlagsNameTheirReplacements)
@@ -55,7 +56,7 @@ TEST_F(Options, RenamedFlagsNameTheirReplacements)
     };
     for (const auto &[flag, replacement] : cases) {
         EXPECT_EQ(load(kLeast, {flag}), -EINVAL);
-        EXPECT_NE(why().find(replacement), std::string::npos) << why();
+        EXPECT_NE(last_error().find(replacement), std::string::npos) << last_error();
     }
 }
 
@@ -64,7 +65,7 @@ TEST_F(Options, RatesAndMemoryHaveUnits)
     ASSERT_EQ(
         load(kLeast, {"--bandwidth_limit=1MB/s", "--join_bandwidth_limit=2MiB/s", "--memory=8GiB"}),
         0)
-        << why();
+        << last_error();
     EXPECT_EQ(o_->config.bandwidth_limit, 1000000u);
     EXPECT_EQ(o_->config.join_bandwidth_limit, 2u << 20);
     EXPECT_EQ(o_->memory_mb, 8192u);
@@ -80,7 +81,7 @@ TEST_F(Options, AllBooleanSpellingsAgree)
         ASSERT_EQ(load(kLeast + group + "require_quorum = " + word,
                        {"--encryption", word, "--sandbox", word, "--hugepages", word}),
                   0)
-            << why();
+            << last_error();
         EXPECT_EQ(o_->leases[0].quorum != SL_QUORUM_OPTIONAL, expected) << word;
         EXPECT_EQ(o_->security != SL_SECURITY_OFF, expected) << word;
         EXPECT_EQ(o_->sandbox != 0, expected) << word;

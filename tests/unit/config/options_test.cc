@@ -13,9 +13,9 @@ namespace
 
 using namespace options_test;
 
-TEST_F(Options, TheLeastFileGetsTheDefaults)
+TEST_F(Options, MinimalFileGetsDefaults)
 {
-    ASSERT_EQ(load(kLeast), SL_OPTIONS_RUN) << why();
+    ASSERT_EQ(load(kLeast), SL_OPTIONS_RUN) << last_error();
     EXPECT_STREQ(o_->config.cluster_name, "c");
     EXPECT_STREQ(o_->config.name, "n");
     EXPECT_STREQ(o_->config.zone, "default");
@@ -33,7 +33,7 @@ TEST_F(Options, TheLeastFileGetsTheDefaults)
     EXPECT_STREQ(o_->control_socket, "/run/starling/starling.sock");
 }
 
-TEST_F(Options, AddressesThatOthersCannotReachAreRefused)
+TEST_F(Options, RejectsUnusableAddresses)
 {
     const std::pair<const char *, const char *> wrong[] = {
         {"--port.address=192.0.2.0/24", "network address"},
@@ -50,26 +50,27 @@ TEST_F(Options, AddressesThatOthersCannotReachAreRefused)
     };
     for (auto [flag, words] : wrong) {
         int result = load(kLeast, {flag});
-        EXPECT_EQ(result == SL_OPTIONS_RUN, *words == '\0') << flag << ": " << why();
-        EXPECT_NE(why().find(words), std::string::npos) << flag << ": " << why();
+        EXPECT_EQ(result == SL_OPTIONS_RUN, *words == '\0') << flag << ": " << last_error();
+        EXPECT_NE(last_error().find(words), std::string::npos) << flag << ": " << last_error();
     }
     EXPECT_LT(load(kLeast, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.2.4"}), 0);
-    EXPECT_NE(why().find("own address"), std::string::npos) << why();
+    EXPECT_NE(last_error().find("own address"), std::string::npos) << last_error();
     EXPECT_LT(load(kLeast, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.3.1"}), 0);
-    EXPECT_NE(why().find("not in the same subnet"), std::string::npos) << why();
+    EXPECT_NE(last_error().find("not in the same subnet"), std::string::npos) << last_error();
     EXPECT_EQ(load(kLeast, {"--port.address=192.0.2.4/32", "--port.gateway=192.0.2.254"}), 0)
-        << "a host route to its router: " << why();
+        << "a host route to its router: " << last_error();
 }
 
-TEST_F(Options, WhatIsAdvertisedIsClaimedAndWhatIsBoundIsKept)
+TEST_F(Options, AdvertisedAddressIsSeparateFromBoundAddress)
 {
-    ASSERT_EQ(load(kLeast, {"--port.advertise=203.0.113.7:17947"}), 0) << why();
+    ASSERT_EQ(load(kLeast, {"--port.advertise=203.0.113.7:17947"}), 0) << last_error();
     sl_endpoint bound = sl_endpoint_v4(o_->v4.address, 7947);
     const uint8_t outside[4] = {203, 0, 113, 7};
     sl_endpoint claimed = sl_endpoint_v4(outside, 17947);
     EXPECT_TRUE(sl_endpoint_equal(&o_->config.v4, &claimed));
     EXPECT_TRUE(sl_endpoint_equal(&o_->config.bound_v4, &bound));
-    ASSERT_EQ(load(kLeast, {"--port.udp_port=9000", "--port.advertise=203.0.113.7"}), 0) << why();
+    ASSERT_EQ(load(kLeast, {"--port.udp_port=9000", "--port.advertise=203.0.113.7"}), 0)
+        << last_error();
     EXPECT_EQ(o_->config.v4.port, 9000);
     EXPECT_EQ(o_->config.bound_v4.port, 9000);
     for (const char *wrong :
@@ -79,47 +80,48 @@ TEST_F(Options, WhatIsAdvertisedIsClaimedAndWhatIsBoundIsKept)
         EXPECT_LT(load(kLeast, {wrong}), 0) << wrong;
 }
 
-TEST_F(Options, NamesThatOtherNodesRefuseAreRefused)
+TEST_F(Options, RejectsNamesWithInvalidUtf8OrControls)
 {
     EXPECT_LT(load(kLeast, {"--node.name=K\xf6ln"}), 0);
-    EXPECT_NE(why().find("UTF-8"), std::string::npos) << why();
+    EXPECT_NE(last_error().find("UTF-8"), std::string::npos) << last_error();
     EXPECT_LT(load(kLeast, {"--node.zone=z\xfcrich"}), 0);
-    EXPECT_NE(why().find("[node] zone"), std::string::npos) << why();
+    EXPECT_NE(last_error().find("[node] zone"), std::string::npos) << last_error();
     EXPECT_LT(load(kLeast, {"--node.name=a\xc2\x9b"}), 0) << "a C1 control";
-    EXPECT_EQ(load(kLeast, {"--node.name=Köln"}), 0) << why();
+    EXPECT_EQ(load(kLeast, {"--node.name=Köln"}), 0) << last_error();
 }
 
-TEST_F(Options, NamesThatDifferInABlankAtAnEndAreRefused)
+TEST_F(Options, RejectsNamesWithSurroundingSpaces)
 {
     for (const char *wrong : {"--node.name=n3 ", "--node.name= n3",
                               "--node.name= ", "--node.zone=north ", "--cluster.name=lab "}) {
         EXPECT_LT(load(kLeast, {wrong}), 0) << wrong;
-        EXPECT_NE(why().find("leading or trailing space"), std::string::npos) << why();
+        EXPECT_NE(last_error().find("leading or trailing space"), std::string::npos)
+            << last_error();
     }
-    EXPECT_EQ(load(kLeast, {"--node.name=a b"}), 0) << why();
+    EXPECT_EQ(load(kLeast, {"--node.name=a b"}), 0) << last_error();
 }
 
-TEST_F(Options, QuotesAreTakenOffAndAByteOrderMarkIsSkipped)
+TEST_F(Options, StripsQuotesAndByteOrderMark)
 {
     ASSERT_EQ(load("\xef\xbb\xbf" + std::string(kLeast) + "[node]\nzone = \"north east\"\n"), 0)
-        << why();
+        << last_error();
     EXPECT_STREQ(o_->config.zone, "north east");
-    ASSERT_EQ(load(std::string(kLeast) + "[node]\nzone = 'north'\n"), 0) << why();
+    ASSERT_EQ(load(std::string(kLeast) + "[node]\nzone = 'north'\n"), 0) << last_error();
     EXPECT_STREQ(o_->config.zone, "north");
     EXPECT_NE(complaint("[node]\nzone = \"north\n").find("quote"), std::string::npos);
     EXPECT_NE(complaint("[node]\nzone = \"\n").find("quote"), std::string::npos);
 }
 
-TEST_F(Options, AProfileGivenLastStillComesFirst)
+TEST_F(Options, OptionsOverrideProfileRegardlessOfOrder)
 {
     ASSERT_EQ(
         load(std::string(kLeast) + "[protocol]\nmax_pause = 200ms\n[cluster]\nprofile = fast\n"), 0)
-        << why();
+        << last_error();
     EXPECT_EQ(o_->config.probe_period_ns, 20000000u);
     EXPECT_EQ(o_->config.max_pause_ns, 200000000u);
     EXPECT_EQ(o_->config.suspicion_min_ns, 260000000u); // derived from the new pause
     ASSERT_EQ(load(std::string(kLeast) + "[protocol]\nzone_timeout = 20s\nmax_pause = 200ms\n"), 0)
-        << why();
+        << last_error();
     EXPECT_EQ(o_->config.zone_timeout_ns, 20000000000u);
 }
 
@@ -128,7 +130,7 @@ TEST_F(Options, FlagsWinOverTheFileInEveryForm)
     ASSERT_EQ(load(std::string(kLeast) + "[protocol]\ngossip_fanout = 2\n[workers]\ncount = 1\n",
                    {"--protocol.gossip_fanout=5", "--workers.count", "2", "--max_pause=1s"}),
               0)
-        << why();
+        << last_error();
     EXPECT_EQ(o_->config.gossip_fanout, 5u);
     EXPECT_EQ(o_->workers, 2u);
     EXPECT_EQ(o_->config.max_pause_ns, 1000000000u);
@@ -139,19 +141,19 @@ TEST_F(Options, AllRequiredKeysMayBeFlags)
     ASSERT_EQ(load_flags({"starlingd", "--cluster.name=c", "--node.name=n", "--device=ring",
                           "--address6=2001:db8::2/64", "--gateway6=2001:db8::1"}),
               0)
-        << why();
+        << last_error();
     EXPECT_EQ(o_->config.v6.port, 7947);
     EXPECT_TRUE(o_->v6.has_gateway);
 }
 
-TEST_F(Options, ListsAndUnits)
+TEST_F(Options, ParsesListsAndUnits)
 {
     ASSERT_EQ(load(std::string(kLeast) +
                    "[join]\nseeds = 10.0.0.1, [2001:db8::1]:99,seed.example:7000\n"
                    "[workers]\ncount = 3\ncpus = 9, 2-4\n[protocol]\nbandwidth_limit = 200KB\n"
                    "max_udp_payload = 1KiB\ndead_retention = 10m\nmax_pause = 300000 us\n"),
               0)
-        << why();
+        << last_error();
     ASSERT_EQ(o_->seed_count, 3u);
     EXPECT_STREQ(o_->seeds[1], "[2001:db8::1]:99");
     ASSERT_EQ(o_->cpu_count, 4u);
@@ -163,23 +165,23 @@ TEST_F(Options, ListsAndUnits)
     EXPECT_EQ(o_->config.max_pause_ns, 300000000u);
 }
 
-TEST_F(Options, MembersThatLeftAreRememberedAsLongAsDeadOnes)
+TEST_F(Options, LeftRetentionFollowsDeadRetention)
 {
     ASSERT_EQ(load(kLeast + std::string("[protocol]\nzone_timeout = 2h\ndead_retention = 3h\n")), 0)
-        << why();
+        << last_error();
     EXPECT_EQ(o_->config.left_retention_ns, o_->config.dead_retention_ns);
 }
 
-// The times that follow from max_pause have no keys, so no error may name them.
-TEST_F(Options, APauseThatIsTooLongIsRefusedByItsOwnName)
+// The timeouts derived from max_pause are not options, so errors must not mention them.
+TEST_F(Options, ExcessiveMaxPauseErrorNamesMaxPause)
 {
     EXPECT_EQ(load(kLeast + std::string("[protocol]\nmax_pause = 6h\ndead_retention = 48h\n")), 0)
-        << why();
+        << last_error();
     EXPECT_EQ(complaint("[protocol]\nmax_pause = 20h\n"),
               "FILE:9: [protocol] max_pause: max_pause is 20h, must be between 0 and 6h");
 }
 
-TEST_F(Options, PrefixesHaveTheirAddresses)
+TEST_F(Options, PrefixListMatchesAddresses)
 {
     struct sl_prefixes all;
     auto has = [&](const std::string &address) {
@@ -188,10 +190,10 @@ TEST_F(Options, PrefixesHaveTheirAddresses)
             ADD_FAILURE() << address;
         return sl_prefixes_have(&all, ip);
     };
-    ASSERT_EQ(
-        sl_prefixes_parse("192.0.2.9, 198.51.100.130/25 2001:db8::/33", &all, why_, sizeof(why_)),
-        0)
-        << why_;
+    ASSERT_EQ(sl_prefixes_parse("192.0.2.9, 198.51.100.130/25 2001:db8::/33", &all, errbuf_,
+                                sizeof(errbuf_)),
+              0)
+        << errbuf_;
     EXPECT_TRUE(has("::ffff:192.0.2.9"));
     EXPECT_FALSE(has("::ffff:192.0.2.8"));
     EXPECT_TRUE(has("::ffff:198.51.100.128") && has("::ffff:198.51.100.255"));
@@ -200,9 +202,9 @@ TEST_F(Options, PrefixesHaveTheirAddresses)
     EXPECT_FALSE(has("2001:db8:8000::1"));
 }
 
-TEST_F(Options, TagsBecomeLines)
+TEST_F(Options, ParsesAndValidatesTags)
 {
-    ASSERT_EQ(load(std::string(kLeast) + "[node]\ntags = role=edge, rack=12\n"), 0) << why();
+    ASSERT_EQ(load(std::string(kLeast) + "[node]\ntags = role=edge, rack=12\n"), 0) << last_error();
     EXPECT_STREQ(o_->tags, "role=edge\nrack=12");
     EXPECT_EQ(complaint("[node]\ntags = a=1, b=2 a=3\n"),
               "FILE:9: [node] tags = a=1, b=2 a=3: duplicate tag 'a'");
@@ -211,20 +213,20 @@ TEST_F(Options, TagsBecomeLines)
               "by commas");
 }
 
-TEST_F(Options, TagsNeedSoftState)
+TEST_F(Options, TagsRequireKvStore)
 {
     EXPECT_EQ(complaint("[node]\ntags = role=edge\n[protocol]\nkv_max_keys = 0\n"),
               "FILE:9: [node] tags: tags require the key-value store; remove them or set "
               "protocol.kv_max_keys above 0");
-    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 0\n"), 0) << why();
+    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 0\n"), 0) << last_error();
 }
 
-TEST_F(Options, AnAuthoritysStoreNeedsItsKeyAndAPlaceThatCanBe)
+TEST_F(Options, AuthorityStoreRequiresKeyAndValidUrl)
 {
     const std::string key = "[security]\nauthority_key_file = /ca.pub\n[authority]\n";
     for (const char *good : {"file:/facts.json", "http://127.0.0.1:2379",
                              "https://a.example:2379,https://[2001:db8::1]:2379"})
-        EXPECT_EQ(load(kLeast + key + "store = " + good + "\n"), 0) << why();
+        EXPECT_EQ(load(kLeast + key + "store = " + good + "\n"), 0) << last_error();
     for (const char *bad :
          {"facts.json", "file:facts.json", "a.example:2379", "ftp://a:1", "https://", "https://a",
           "https://a:1/path", "https://user@a:1", "http://a:1,", "http://a:1,b:1"})
@@ -240,25 +242,25 @@ TEST_F(Options, AnAuthoritysStoreNeedsItsKeyAndAPlaceThatCanBe)
         std::string::npos);
 }
 
-TEST_F(Options, FastNeighborsComeByNameZoneAndTag)
+TEST_F(Options, FastProbeSelectsByNameZoneOrTag)
 {
     const std::string caps =
         "[protocol]\nbandwidth_limit = 50MB\njoin_bandwidth_limit = 50MB\n[fast_probe]\n";
-    ASSERT_EQ(load(kLeast), 0) << why();
+    ASSERT_EQ(load(kLeast), 0) << last_error();
     EXPECT_EQ(o_->config.fastprobe, nullptr);
-    ASSERT_EQ(load(kLeast + caps + "members = n2, n3\ninterval = 3300us\n"), 0) << why();
+    ASSERT_EQ(load(kLeast + caps + "members = n2, n3\ninterval = 3300us\n"), 0) << last_error();
     ASSERT_EQ(o_->config.fastprobe, &o_->fastprobe);
     EXPECT_EQ(o_->fastprobe.name_count, 2u);
     EXPECT_STREQ(o_->fastprobe.names[1], "n3");
     EXPECT_EQ(o_->fastprobe.interval_ns, 3300000u);
     EXPECT_EQ(o_->fastprobe.multiplier, 3u);
     for (const char *line : {"same_zone = yes\n", "tag = role=router\n"}) {
-        ASSERT_EQ(load(kLeast + caps + line), 0) << why();
+        ASSERT_EQ(load(kLeast + caps + line), 0) << last_error();
         EXPECT_EQ(o_->config.fastprobe, &o_->fastprobe);
     }
 }
 
-TEST_F(Options, FastNeighborsThatCannotBeAreRefusedWithAReason)
+TEST_F(Options, RejectsInvalidFastProbeSettings)
 {
     EXPECT_EQ(
         complaint("[fast_probe]\nmembers = n2\n"),
@@ -278,24 +280,25 @@ TEST_F(Options, AListOfNeighborsIsBounded)
                 caps = "[protocol]\nbandwidth_limit = 100MB\njoin_bandwidth_limit = 100MB\n";
     for (int i = 1; i < SL_FASTPROBE_MAX; i++)
         names += ",n";
-    EXPECT_EQ(load(kLeast + caps + "[fast_probe]\nmembers = " + names + "\n"), 0) << why();
+    EXPECT_EQ(load(kLeast + caps + "[fast_probe]\nmembers = " + names + "\n"), 0) << last_error();
     EXPECT_NE(complaint("[fast_probe]\nmembers = " + names + ",n\n").find("more than 256 members"),
               std::string::npos);
     std::string tag = "k=" + std::string(SL_FASTPROBE_TAG_BYTES_MAX - 2, 'v');
-    EXPECT_EQ(load(kLeast + caps + "[fast_probe]\ntag = " + tag + "\n"), 0) << why();
+    EXPECT_EQ(load(kLeast + caps + "[fast_probe]\ntag = " + tag + "\n"), 0) << last_error();
     EXPECT_NE(complaint("[fast_probe]\ntag = " + tag + "v\n").find("must be 0 to 127 bytes"),
               std::string::npos);
 }
 
-TEST_F(Options, NoNameMeansTheHostName)
+TEST_F(Options, NodeNameDefaultsToHostName)
 {
     char host[256];
     gethostname(host, sizeof(host));
-    ASSERT_EQ(load("[cluster]\nname=c\n[port]\ndevice=ring\naddress=10.0.0.2/24\n"), 0) << why();
+    ASSERT_EQ(load("[cluster]\nname=c\n[port]\ndevice=ring\naddress=10.0.0.2/24\n"), 0)
+        << last_error();
     EXPECT_STREQ(o_->config.name, host);
 }
 
-TEST_F(Options, WhereAKeyWasSetIsRemembered)
+TEST_F(Options, RecordsOriginOfEachOption)
 {
     char where[4200];
     ASSERT_EQ(load(kLeast, {"--port.mtu=1500"}), 0);
@@ -307,42 +310,43 @@ TEST_F(Options, WhereAKeyWasSetIsRemembered)
     EXPECT_EQ(where, path_);
 }
 
-TEST_F(Options, QuestionsAreAnsweredWithoutAConfiguration)
+TEST_F(Options, InformationalFlagsNeedNoConfiguration)
 {
     EXPECT_EQ(load_flags({"starlingd", "--version"}), SL_OPTIONS_ANSWERED);
-    EXPECT_EQ(answer_, std::string("starlingd ") + sl_build_version + "\n");
+    EXPECT_EQ(output_, std::string("starlingd ") + sl_build_version + "\n");
     EXPECT_EQ(load_flags({"starlingd", "--list-options"}), SL_OPTIONS_ANSWERED);
-    EXPECT_NE(answer_.find("--protocol.join_retry_max"), std::string::npos);
+    EXPECT_NE(output_.find("--protocol.join_retry_max"), std::string::npos);
     EXPECT_EQ(load_flags({"starlingd", "--print-config"}), SL_OPTIONS_ANSWERED);
-    EXPECT_EQ(answer_, printed(sl_options_print_example));
+    EXPECT_EQ(output_, printed(sl_options_print_example));
 }
 
 TEST_F(Options, HelpFitsOneScreenAndNoOutputExceeds100Columns)
 {
     for (const char *flag : {"--print-config", "--list-options", "--help"}) {
         ASSERT_EQ(load_flags({"starlingd", flag}), SL_OPTIONS_ANSWERED);
-        std::istringstream lines(answer_);
+        std::istringstream lines(output_);
         for (std::string line; std::getline(lines, line);)
             EXPECT_LE(line.size(), 100u) << line;
     }
-    EXPECT_LT(std::count(answer_.begin(), answer_.end(), '\n'), 24);
+    EXPECT_LT(std::count(output_.begin(), output_.end(), '\n'), 24);
 }
 
 TEST_F(Options, ShortConfigFlagTakesASeparateOrAttachedValue)
 {
     const std::string path = dir_.write("c", kLeast);
-    EXPECT_EQ(load_flags({"starlingd", "-c", path, "--check"}), SL_OPTIONS_CHECK) << why();
-    EXPECT_EQ(load_flags({"starlingd", "-c" + path, "--check"}), SL_OPTIONS_CHECK) << why();
+    EXPECT_EQ(load_flags({"starlingd", "-c", path, "--check"}), SL_OPTIONS_CHECK) << last_error();
+    EXPECT_EQ(load_flags({"starlingd", "-c" + path, "--check"}), SL_OPTIONS_CHECK) << last_error();
     EXPECT_EQ(load_flags({"starlingd", "-c"}), -EINVAL);
-    EXPECT_EQ(why(), "starlingd: -c requires a value");
+    EXPECT_EQ(last_error(), "starlingd: -c requires a value");
 }
 
 TEST_F(Options, SocketVariableOverridesOnlyTheDefault)
 {
     setenv("STARLING_SOCKET", "/run/env.sock", 1);
-    EXPECT_EQ(load(kLeast), 0) << why();
+    EXPECT_EQ(load(kLeast), 0) << last_error();
     EXPECT_STREQ(o_->control_socket, "/run/env.sock");
-    EXPECT_EQ(load(std::string(kLeast) + "[control]\nsocket = /run/file.sock\n"), 0) << why();
+    EXPECT_EQ(load(std::string(kLeast) + "[control]\nsocket = /run/file.sock\n"), 0)
+        << last_error();
     EXPECT_STREQ(o_->control_socket, "/run/file.sock");
     unsetenv("STARLING_SOCKET");
 }
@@ -350,7 +354,7 @@ TEST_F(Options, SocketVariableOverridesOnlyTheDefault)
 TEST_F(Options, TheExampleLoadsAndItsCommentedDefaultsAreTheDefaults)
 {
     std::string example = printed(sl_options_print_example), all;
-    ASSERT_EQ(load(example), 0) << why();
+    ASSERT_EQ(load(example), 0) << last_error();
     struct sl_options plain = *o_;
     std::istringstream lines(example);
     for (std::string line; std::getline(lines, line);) {
@@ -359,15 +363,15 @@ TEST_F(Options, TheExampleLoadsAndItsCommentedDefaultsAreTheDefaults)
                    line.find(' ', 2) == equals;
         all += (key ? line.substr(2) : line) + "\n";
     }
-    ASSERT_EQ(load(all), 0) << why();
+    ASSERT_EQ(load(all), 0) << last_error();
     EXPECT_EQ(memcmp(&plain.config, &o_->config, sizeof(plain.config)), 0);
     for (uint32_t i = 0; i < sl_option_count(); i++)
         EXPECT_NE(o_->origin[i], 0u) << sl_option_at(i)->key; // every key is in the example
 }
 
-TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
+TEST_F(Options, ComparisonDetectsOnlyChangedOption)
 {
-    ASSERT_EQ(load(kLeast), SL_OPTIONS_RUN) << why();
+    ASSERT_EQ(load(kLeast), SL_OPTIONS_RUN) << last_error();
     auto before = std::make_unique<sl_options>(*o_);
     const std::pair<std::string, std::string> changes[] = {
         {"node.name", "--node.name=n2"},
@@ -382,7 +386,7 @@ TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
         {"log.level", "--log.level=debug"},
     };
     for (const auto &[key, flag] : changes) {
-        ASSERT_EQ(load(kLeast, {flag}), SL_OPTIONS_RUN) << why();
+        ASSERT_EQ(load(kLeast, {flag}), SL_OPTIONS_RUN) << last_error();
         std::string differ;
         for (uint32_t i = 0; i < sl_option_count(); i++) {
             const sl_option *o = sl_option_at(i);
@@ -392,12 +396,12 @@ TEST_F(Options, AKeyIsEqualInBothOnlyIfItsWholeValueIs)
         EXPECT_EQ(differ, key);
     }
 }
-TEST_F(Options, TablesCapsAndMemoryFollowMaxMembersUnlessTheyAreSet)
+TEST_F(Options, DefaultLimitsScaleWithMaxMembers)
 {
     ASSERT_EQ(
         load("[cluster]\nname = a\n[protocol]\njoin_bandwidth_limit = 1MB\nmax_members = 163840\n"),
         0)
-        << why();
+        << last_error();
     EXPECT_EQ(o_->config.bandwidth_limit, 1000000u);
     EXPECT_EQ(o_->config.kv_max_keys, 2 * 163840u);
     EXPECT_EQ(o_->config.max_rumors, 40960u);

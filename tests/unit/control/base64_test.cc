@@ -41,7 +41,7 @@ TEST(Base64, WritesAndReadsTheRfcVectors)
     }
 }
 
-TEST(Base64, EveryByteComesBackAtEveryLength)
+TEST(Base64, RoundTripsAtEveryLength)
 {
     std::string bytes, back;
     for (int i = 0; i < 256; i++) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Clients' queries: figures, members, events.
+// Read-only requests: statistics, members, and events.
 #include "ports/control/call.h"
 #include "tests/unit/control/control_fixture.h"
 
@@ -8,13 +8,13 @@ namespace
 
 using namespace control_test;
 
-TEST_F(Control, StatsAreAStreamOfNamedFiguresThatEndsWithTheirTime)
+TEST_F(Control, StatsStreamEndsWithTimestamp)
 {
-    int fd = greeted();
-    ask(fd, "stats");
+    int fd = connect_with_hello();
+    send_request(fd, "stats");
     uint64_t stalls = 0, figures = 0;
-    Answer a = answer(fd);
-    for (; a.more; a = answer(fd), figures++) {
+    Reply a = read_reply(fd);
+    for (; a.more; a = read_reply(fd), figures++) {
         if (a.text("name") == "stalls")
             stalls = a.number("value");
     }
@@ -23,15 +23,15 @@ TEST_F(Control, StatsAreAStreamOfNamedFiguresThatEndsWithTheirTime)
     EXPECT_EQ(a.number("time_ns"), 1000000000u);
 }
 
-TEST_F(Control, MembersAreAStreamThatEndsWithTheLastEventThatTheyInclude)
+TEST_F(Control, MemberStreamEndsWithEventSequence)
 {
     fake_.add_member("a", SL_ALIVE);
     fake_.add_member("b", SL_DEAD);
     fake_.members[1].accuser_id = 0x1000;
     snprintf(fake_.members[1].accuser, sizeof(fake_.members[1].accuser), "a");
-    int fd = greeted();
-    ask(fd, "members");
-    Answer a = answer(fd), b = answer(fd), end = answer(fd);
+    int fd = connect_with_hello();
+    send_request(fd, "members");
+    Reply a = read_reply(fd), b = read_reply(fd), end = read_reply(fd);
     EXPECT_TRUE(a.more);
     EXPECT_EQ(a.text("name"), "a");
     EXPECT_EQ(a.text("incarnation"), "1700000000.2");
@@ -48,110 +48,110 @@ TEST_F(Control, ALongListHasEachMemberOnce)
 {
     for (int i = 0; i < 16 * SL_CALL_ITEMS; i++)
         fake_.add_member("member", SL_ALIVE);
-    int fd = greeted();
+    int fd = connect_with_hello();
     uint64_t next = 0x1000;
-    ask(fd, "members");
-    for (Answer a = answer(fd); a.more; a = answer(fd))
+    send_request(fd, "members");
+    for (Reply a = read_reply(fd); a.more; a = read_reply(fd))
         ASSERT_EQ(sl_json_id(a.json.get(), "id"), next++);
     EXPECT_EQ(next, 0x1000u + 16 * SL_CALL_ITEMS);
 }
 
-TEST_F(Control, AClientThatDoesNotReadIsOwedOnePageOfAnyTable)
+TEST_F(Control, StalledClientBuffersAtMostOnePage)
 {
     for (int i = 0; i < 2000; i++)
         fake_.add_member("member-with-a-name", SL_ALIVE);
     for (struct sl_member_info &m : fake_.members)
         memset(m.tags, 'x', SL_TAGS_BYTES_MAX);
-    int fd = greeted();
-    say(fd, request("members") + request("members"));
+    int fd = connect_with_hello();
+    send_raw(fd, request("members") + request("members"));
     for (int i = 0; i < 400; i++)
         run(0);
     EXPECT_LT(fake_.pages, 20u) << "what the kernel's buffer holds, and one";
     EXPECT_LE(fake_.largest_page.load(), (uint32_t)SL_CALL_ITEMS);
 }
 
-TEST_F(Control, EventsWithoutFollowingEndWithWhatIsRemembered)
+TEST_F(Control, EventsWithoutFollowEndAfterHistory)
 {
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "a");
     fake_.add_event(SL_EVENT_MEMBER_SUSPECT, "a");
-    int fd = greeted();
-    ask(fd, "events", R"("after": 1)");
-    Answer a = answer(fd);
+    int fd = connect_with_hello();
+    send_request(fd, "events", R"("after": 1)");
+    Reply a = read_reply(fd);
     EXPECT_EQ(a.number("sequence"), 2u);
     EXPECT_EQ(a.text("type"), "suspect");
     EXPECT_EQ(a.text("accuser"), "0000000000000077");
-    EXPECT_EQ(answer(fd).status, 0);
-    EXPECT_EQ(status_of(fd, "info"), 0);
+    EXPECT_EQ(read_reply(fd).status, 0);
+    EXPECT_EQ(request_status(fd, "info"), 0);
 }
 
-TEST_F(Control, MoreEventsThanTheSocketHoldsComeWholeAndTheNextAnswerToo)
+TEST_F(Control, EventStreamLargerThanSocketBufferIsComplete)
 {
     constexpr uint64_t EVENTS = 4000;
     for (uint64_t i = 0; i < EVENTS; i++)
         fake_.add_event(SL_EVENT_MEMBER_DEAD, "a-member-with-quite-a-long-name");
-    int fd = greeted();
-    ask(fd, "events");
+    int fd = connect_with_hello();
+    send_request(fd, "events");
     for (int i = 0; i < 100; i++)
         run(0);
     for (uint64_t i = 1; i <= EVENTS; i++)
-        ASSERT_EQ(answer(fd).number("sequence"), i);
-    EXPECT_EQ(answer(fd).status, 0);
-    ask(fd, "info");
-    EXPECT_EQ(answer(fd).status, 0);
+        ASSERT_EQ(read_reply(fd).number("sequence"), i);
+    EXPECT_EQ(read_reply(fd).status, 0);
+    send_request(fd, "info");
+    EXPECT_EQ(read_reply(fd).status, 0);
 }
 
 TEST_F(Control, AFollowerGetsEventsAsTheyHappen)
 {
-    int fd = greeted();
-    ask(fd, "events", FOLLOW);
+    int fd = connect_with_hello();
+    send_request(fd, "events", FOLLOW);
     for (uint64_t i = 1; i <= 3; i++) {
         run(1000);
         fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
-        EXPECT_EQ(answer(fd).number("sequence"), i);
+        EXPECT_EQ(read_reply(fd).number("sequence"), i);
     }
 }
 
 TEST_F(Control, AFollowerThatDoesNotReadIsDisconnectedOnceEventsAreLost)
 {
     fake_.event_room = 64;
-    int slow = greeted(), quick = greeted();
-    ask(slow, "events", FOLLOW);
-    ask(quick, "events", FOLLOW);
+    int slow = connect_with_hello(), quick = connect_with_hello();
+    send_request(slow, "events", FOLLOW);
+    send_request(quick, "events", FOLLOW);
     for (uint64_t read = 0; counts().ended_slow == 0;) {
         ASSERT_LT(read, 100000u);
         for (int i = 0; i < 32; i++) // fewer than the node remembers
             fake_.add_event(SL_EVENT_MEMBER_UPDATED, "x");
         for (int i = 0; i < 32; i++)
-            ASSERT_EQ(answer(quick).number("sequence"), ++read);
+            ASSERT_EQ(read_reply(quick).number("sequence"), ++read);
     }
     EXPECT_EQ(counts().ended_slow, 1u);
-    ask(greeted(), "info");
-    EXPECT_EQ(answer(fds_.back()).status, 0);
+    send_request(connect_with_hello(), "info");
+    EXPECT_EQ(read_reply(fds_.back()).status, 0);
 }
 
 TEST_F(Control, AFollowerStaysUntilItHasClosedBothDirections)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     const uint32_t sources = loop_.count;
-    ask(fd, "events", FOLLOW);
+    send_request(fd, "events", FOLLOW);
     shutdown(fd, SHUT_WR); // as socat does when its input ends
     run(1000);
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
-    EXPECT_EQ(answer(fd).number("sequence"), 1u);
+    EXPECT_EQ(read_reply(fd).number("sequence"), 1u);
     shutdown(fd, SHUT_RDWR);
     while (loop_.count == sources)
         run(10);
 }
 
-TEST_F(Control, ASearchThatFindsNobodyLetsOthersHaveTheirTurn)
+TEST_F(Control, LongMemberSearchYieldsToOtherClients)
 {
     for (int i = 0; i < 20 * SL_CALL_ITEMS; i++)
         fake_.add_member("member", SL_ALIVE);
-    int searches = greeted(), other = greeted();
-    ask(searches, "members", field("name", "nobody"));
-    EXPECT_EQ(status_of(other, "info"), 0);
+    int searches = connect_with_hello(), other = connect_with_hello();
+    send_request(searches, "members", field("name", "nobody"));
+    EXPECT_EQ(request_status(other, "info"), 0);
     EXPECT_EQ(fake_.pages, 1u);
-    EXPECT_EQ(answer(searches).status, 0);
+    EXPECT_EQ(read_reply(searches).status, 0);
 }
 
 TEST_F(Control, ShortFormsKeepEveryName)
@@ -160,16 +160,16 @@ TEST_F(Control, ShortFormsKeepEveryName)
     fake_.add_member("self", SL_ALIVE);
     for (const std::string &name : names)
         fake_.add_member(name.c_str(), SL_ALIVE);
-    int fd = greeted();
+    int fd = connect_with_hello();
     for (const char *form : {"name", "row"}) {
-        ask(fd, "members", field("form", form));
-        answer(fd);
+        send_request(fd, "members", field("form", form));
+        read_reply(fd);
         for (const std::string &name : names) {
-            const Answer item = answer(fd);
+            const Reply item = read_reply(fd);
             EXPECT_NE(item.text(form).find(name), std::string::npos) << form << name;
             EXPECT_EQ(item.text("status"), "");
         }
-        EXPECT_FALSE(answer(fd).more);
+        EXPECT_FALSE(read_reply(fd).more);
     }
 }
 
@@ -178,7 +178,7 @@ TEST_F(Control, TheDaemonFiltersMembers)
     fake_.add_member("edge-1", SL_ALIVE);
     fake_.add_member("edge-2", SL_DEAD);
     fake_.add_member("core-1", SL_ALIVE);
-    int fd = greeted();
+    int fd = connect_with_hello();
     const std::pair<std::string, std::string> filters[] = {
         {field("name", "edge-*"), "edge-1 edge-2 "},
         {field("status", "dead"), "edge-2 "},
@@ -189,14 +189,14 @@ TEST_F(Control, TheDaemonFiltersMembers)
     };
     for (const auto &[filter, expected] : filters) {
         std::string names;
-        ask(fd, "members", filter);
-        for (Answer a = answer(fd); a.more; a = answer(fd))
+        send_request(fd, "members", filter);
+        for (Reply a = read_reply(fd); a.more; a = read_reply(fd))
             names += a.text("name") + " ";
         EXPECT_EQ(names, expected) << filter;
     }
     for (const std::string &wrong :
          {field("status", "undead"), field("tags", "role"), field("name", std::string(999, '*'))})
-        EXPECT_EQ(status_of(fd, "members", wrong), EINVAL) << wrong;
+        EXPECT_EQ(request_status(fd, "members", wrong), EINVAL) << wrong;
 }
 
 } // namespace

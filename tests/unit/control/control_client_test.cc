@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a client makes of the lines of a daemon, which may be of another release, or hostile.
+// Client-side parsing of replies from a daemon that may be hostile or of another release.
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 
@@ -13,7 +13,7 @@
 namespace
 {
 
-// Returns what sl_control_receive() makes of these bytes, after which the daemon closes.
+// Return the result of sl_control_receive() when the daemon sends `bytes` and closes.
 int receive(const std::string &bytes, int *refusal = nullptr)
 {
     int ends[2];
@@ -26,7 +26,7 @@ int receive(const std::string &bytes, int *refusal = nullptr)
     client.fd = ends[0];
     client.in = (char *)malloc(SL_CONTROL_LINE_BYTES_MAX);
     json_auto_t *line = nullptr;
-    errno = EINTR; // as a call that a signal ended leaves it
+    errno = EINTR; // Stale errno from an interrupted call.
     const int status = sl_control_receive(&client, &line);
     if (refusal != nullptr)
         *refusal = client.refusal;
@@ -35,7 +35,7 @@ int receive(const std::string &bytes, int *refusal = nullptr)
     return status;
 }
 
-TEST(ControlClient, TakesOnlyWholeLinesThatAreObjects)
+TEST(ControlClient, AcceptsOnlyCompleteJsonObjectLines)
 {
     EXPECT_EQ(receive("{}\n"), 1);
     EXPECT_EQ(receive("{\"ok\": true}\n"), 0);
@@ -49,7 +49,7 @@ TEST(ControlClient, TakesOnlyWholeLinesThatAreObjects)
     EXPECT_EQ(receive(std::string(SL_CONTROL_LINE_BYTES_MAX - 2, ' ') + "{}\n"), -EPROTO);
 }
 
-TEST(ControlClient, AnUnknownErrorIsStillARefusal)
+TEST(ControlClient, UnknownErrorNameIsStillAnError)
 {
     int refusal;
     ASSERT_EQ(receive("{\"ok\": false, \"error\": \"ENOENT\"}\n", &refusal), 0);
@@ -58,7 +58,7 @@ TEST(ControlClient, AnUnknownErrorIsStillARefusal)
     EXPECT_NE(refusal, 0);
 }
 
-TEST(ControlReports, TextsEndAndCountsFitWhateverCame)
+TEST(ControlReports, TruncatesOversizedStringsAndArrays)
 {
     const std::string text(1000, 'x');
     json_t *alarms = json_array();
@@ -77,7 +77,7 @@ TEST(ControlReports, TextsEndAndCountsFitWhateverCame)
     EXPECT_EQ(strlen(info.alarms[SL_NODE_ALARMS_MAX - 1].advice), 239u);
 }
 
-TEST(ControlReports, AMembersAddressesInBothPlanesComeBack)
+TEST(ControlReports, MemberAddressesOfBothPlanesRoundTrip)
 {
     const uint8_t a[4] = {10, 0, 0, 1}, b[4] = {10, 1, 0, 1};
     struct sl_member_info sent = {}, read;
@@ -96,24 +96,24 @@ TEST(ControlReports, AMembersAddressesInBothPlanesComeBack)
     }
 }
 
-int check(const char *name, const char *label = "", const char *item = "")
+int parse_metric(const char *name, const char *label = "", const char *item = "")
 {
     struct sl_control_metric metric;
     json_auto_t *json = json_pack("{s:s, s:s, s:s}", "name", name, "label", label, "item", item);
     return sl_metric_read(json, &metric);
 }
 
-TEST(ControlReports, AFigureNeedsANameThatCanBeShown)
+TEST(ControlReports, RejectsMalformedMetricNames)
 {
-    EXPECT_EQ(check("new_here"), 0);
-    EXPECT_EQ(check("cats.fed", "cat", "Tom"), 0);
+    EXPECT_EQ(parse_metric("new_here"), 0);
+    EXPECT_EQ(parse_metric("cats.fed", "cat", "Tom"), 0);
     for (const char *name : {"", "a b", "a\n", "\x1b[1m", "caf\xc3\xa9", "\x7f"})
-        EXPECT_EQ(check(name), -EPROTO) << name;
-    EXPECT_EQ(check("cats", "cat", "Tom"), -EPROTO) << "of several, but in no group";
-    EXPECT_EQ(check("cats.fed", "cat", ""), -EPROTO);
-    EXPECT_EQ(check("cats.fed", "", "Tom"), -EPROTO);
-    EXPECT_EQ(check("cats.fed", "a cat", "Tom"), -EPROTO);
-    EXPECT_EQ(check("cats.fed", "cat", "T\tom"), -EPROTO);
+        EXPECT_EQ(parse_metric(name), -EPROTO) << name;
+    EXPECT_EQ(parse_metric("cats", "cat", "Tom"), -EPROTO) << "of several, but in no group";
+    EXPECT_EQ(parse_metric("cats.fed", "cat", ""), -EPROTO);
+    EXPECT_EQ(parse_metric("cats.fed", "", "Tom"), -EPROTO);
+    EXPECT_EQ(parse_metric("cats.fed", "a cat", "Tom"), -EPROTO);
+    EXPECT_EQ(parse_metric("cats.fed", "cat", "T\tom"), -EPROTO);
 }
 
 } // namespace

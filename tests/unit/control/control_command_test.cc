@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Commands of clients, on their way to the node and back.
+// Commands from control clients to the node, and their results.
 #include <cstddef>
 
 #include "ports/control/call.h"
@@ -10,28 +10,29 @@ namespace
 
 using namespace control_test;
 
-TEST_F(Control, TheNodesRefusalBecomesTheStatus)
+TEST_F(Control, NodeErrorIsReturnedToClient)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     fake_.members_status = -EIO;
-    EXPECT_EQ(status_of(fd, "members"), EIO);
+    EXPECT_EQ(request_status(fd, "members"), EIO);
     fake_.leave_status = -EALREADY;
     fake_.join_status = -ESHUTDOWN;
     fake_.info_status = -EIO;
-    EXPECT_EQ(status_of(fd, "join", R"("seeds": ["10.0.0.1"])"), ESHUTDOWN);
-    EXPECT_EQ(status_of(fd, "info"), EIO);
-    ask(fd, "leave");
-    Answer refused = answer(fd);
+    EXPECT_EQ(request_status(fd, "join", R"("seeds": ["10.0.0.1"])"), ESHUTDOWN);
+    EXPECT_EQ(request_status(fd, "info"), EIO);
+    send_request(fd, "leave");
+    Reply refused = read_reply(fd);
     EXPECT_EQ(refused.text("error"), "EALREADY");
     EXPECT_EQ(refused.text("text"), "the node is already leaving");
     EXPECT_EQ(json_object_size(refused.json.get()), 3u);
 }
 
-TEST_F(Control, EventsAndServicesAreCheckedBeforeTheNodeSeesThem)
+TEST_F(Control, ValidatesEventAndServiceRequests)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     const auto send_event = [&](const char *name, const std::string &payload) {
-        return status_of(fd, "send-event", field("name", name) + "," + field("payload", payload));
+        return request_status(fd, "send-event",
+                              field("name", name) + "," + field("payload", payload));
     };
     EXPECT_EQ(send_event("a", "bc"), 0);
     EXPECT_EQ(send_event("", "abc"), EILSEQ);
@@ -45,30 +46,30 @@ TEST_F(Control, EventsAndServicesAreCheckedBeforeTheNodeSeesThem)
         {"draining", -1, EINVAL},   {"napping", 0, EINVAL},
     };
     for (const auto &[service, for_ns, status] : services)
-        EXPECT_EQ(
-            status_of(fd, "set-service",
-                      field("service", service) + ", \"duration_ns\": " + std::to_string(for_ns)),
-            status);
+        EXPECT_EQ(request_status(fd, "set-service",
+                                 field("service", service) +
+                                     ", \"duration_ns\": " + std::to_string(for_ns)),
+                  status);
 }
 
-TEST_F(Control, ACommandHoldsUpItsClientAndNobodyElse)
+TEST_F(Control, PendingCommandBlocksOnlyItsClient)
 {
     fake_.holds_results = true;
-    int waits = greeted(), other = greeted();
+    int waits = connect_with_hello(), other = connect_with_hello();
     std::string both = request("leave") + request("info");
     ASSERT_EQ(send(waits, both.data(), both.size(), 0), (ssize_t)both.size());
     while (fake_.submitted == 0)
         run(1000);
     for (int i = 0; i < 3; i++) {
-        ask(other, "info");
-        EXPECT_EQ(answer(other).status, 0);
+        send_request(other, "info");
+        EXPECT_EQ(read_reply(other).status, 0);
     }
     char byte;
     EXPECT_EQ(recv(waits, &byte, 1, MSG_DONTWAIT), -1) << "its second request waits, too";
     fake_.holds_results = false;
     sl_wake_call(&loop_.wake);
-    EXPECT_EQ(answer(waits).text("cluster"), "");
-    EXPECT_EQ(answer(waits).text("cluster"), "test");
+    EXPECT_EQ(read_reply(waits).text("cluster"), "");
+    EXPECT_EQ(read_reply(waits).text("cluster"), "test");
 }
 
 const char kWrite[] = R"("key": "k", "value": 1)";
@@ -79,17 +80,17 @@ TEST_F(Control, WritesArePipelinedAndRepliesStayInOrder)
     const std::pair<std::string, int> barriers[] = {
         {request("set"), EILSEQ}, {"?\n", EBADMSG}, {request("info"), 0}};
     for (const auto &[barrier, status] : barriers) {
-        const int fd = greeted();
+        const int fd = connect_with_hello();
         fake_.holds_results = true;
         fake_.soft.writes.clear();
-        say(fd, set + set + barrier + set);
+        send_raw(fd, set + set + barrier + set);
         shutdown(fd, SHUT_WR);
-        greeted();
+        connect_with_hello();
         EXPECT_EQ(fake_.soft.writes.size(), 2u);
         fake_.holds_results = false;
         sl_wake_call(&loop_.wake);
         for (int expected : {0, 0, status, 0})
-            EXPECT_EQ(answer(fd).status, expected) << barrier;
+            EXPECT_EQ(read_reply(fd).status, expected) << barrier;
         EXPECT_TRUE(closed(fd));
     }
 }
@@ -100,28 +101,28 @@ TEST_F(Control, FullPipelineAdmitsOtherClientsAndIsReleasedOnDisconnect)
     for (int i = 0; i < 2 * SL_CALL_PIPELINE_MAX; i++)
         writes += request("set", kWrite);
     for (int round = 0; round < 2; round++) {
-        const int greedy = greeted(), other = greeted();
+        const int greedy = connect_with_hello(), other = connect_with_hello();
         fake_.holds_results = true;
         fake_.soft.writes.clear();
-        say(greedy, writes);
-        greeted();
-        say(other, writes);
-        greeted();
+        send_raw(greedy, writes);
+        connect_with_hello();
+        send_raw(other, writes);
+        connect_with_hello();
         EXPECT_EQ(fake_.soft.writes.size(), SL_CALL_PIPELINE_MAX + 2u);
         shutdown(greedy, SHUT_RDWR);
-        greeted();
+        connect_with_hello();
         fake_.holds_results = false;
         sl_wake_call(&loop_.wake);
         for (int i = 0; i < 2 * SL_CALL_PIPELINE_MAX; i++)
-            ASSERT_EQ(answer(other).status, 0);
+            ASSERT_EQ(read_reply(other).status, 0);
     }
 }
 
-TEST_F(Control, ACommandGoesOnAfterItsClientHasGone)
+TEST_F(Control, CommandCompletesAfterClientDisconnects)
 {
     fake_.holds_results = true;
-    int gone = greeted();
-    ask(gone, "replace-tags", field("tags_text", "a"));
+    int gone = connect_with_hello();
+    send_request(gone, "replace-tags", field("tags_text", "a"));
     while (fake_.submitted == 0)
         run(1000);
     uint32_t sources = loop_.count;
@@ -132,14 +133,14 @@ TEST_F(Control, ACommandGoesOnAfterItsClientHasGone)
     testing::internal::CaptureStderr();
     fake_.holds_results = false;
     sl_wake_call(&loop_.wake);
-    ask(greeted(), "info");
-    EXPECT_EQ(answer(fds_.back()).status, 0);
-    std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("control socket: replace-tags by uid"), std::string::npos) << said;
+    send_request(connect_with_hello(), "info");
+    EXPECT_EQ(read_reply(fds_.back()).status, 0);
+    std::string output = testing::internal::GetCapturedStderr();
+    EXPECT_NE(output.find("control socket: replace-tags by uid"), std::string::npos) << output;
     EXPECT_EQ(fake_.tags, "a");
 }
 
-TEST_F(Control, TheLogSaysOfAFullNodeNothingThatReadsLikeAFullDisk)
+TEST_F(Control, FullKvStoreIsNotLoggedAsFullDisk)
 {
     const std::pair<int, std::string> refusals[] = {
         {-ENOSPC, "this node's key-value table is full ([protocol] kv_max_keys"},
@@ -148,42 +149,42 @@ TEST_F(Control, TheLogSaysOfAFullNodeNothingThatReadsLikeAFullDisk)
     for (const auto &[status, text] : refusals) {
         fake_.soft.write_status = status;
         testing::internal::CaptureStderr();
-        int fd = greeted();
-        ask(fd, "set-service", field("service", "serving"));
-        EXPECT_EQ(answer(fd).status, -status);
-        std::string said = testing::internal::GetCapturedStderr();
-        EXPECT_NE(said.find("control socket: set-service by uid"), std::string::npos) << said;
-        EXPECT_NE(said.find(text), std::string::npos) << said;
+        int fd = connect_with_hello();
+        send_request(fd, "set-service", field("service", "serving"));
+        EXPECT_EQ(read_reply(fd).status, -status);
+        std::string output = testing::internal::GetCapturedStderr();
+        EXPECT_NE(output.find("control socket: set-service by uid"), std::string::npos) << output;
+        EXPECT_NE(output.find(text), std::string::npos) << output;
     }
 }
 
-TEST_F(Control, ACommandThatTheNodeHasNoPlaceForIsRefused)
+TEST_F(Control, FullCommandRingReturnsEagain)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     fake_.submit_status = -EAGAIN;
-    ask(fd, "leave");
-    EXPECT_EQ(answer(fd).status, EAGAIN);
+    send_request(fd, "leave");
+    EXPECT_EQ(read_reply(fd).status, EAGAIN);
     fake_.submit_status = 0;
-    ask(fd, "leave");
-    EXPECT_EQ(answer(fd).status, 0);
+    send_request(fd, "leave");
+    EXPECT_EQ(read_reply(fd).status, 0);
 }
 
-TEST_F(Control, AResultThatComesAsTheServerEndsIsStillSent)
+TEST_F(Control, PendingResultIsSentOnShutdown)
 {
     fake_.holds_results = true;
-    int fd = greeted();
-    ask(fd, "leave");
+    int fd = connect_with_hello();
+    send_request(fd, "leave");
     while (fake_.submitted == 0)
         run(1000);
     fake_.end(-ESHUTDOWN);
     sl_control_server_destroy(server_);
     server_ = nullptr;
-    EXPECT_EQ(answer(fd).status, ESHUTDOWN);
+    EXPECT_EQ(read_reply(fd).status, ESHUTDOWN);
     EXPECT_TRUE(closed(fd));
 }
 
-// Status of the answer to a client that may only read; 0 if the node has begun what it asks.
-// Without the server, because the test's own user may do everything.
+// Return the reply status for a read-only client, or 0 if the request is pending. This bypasses the
+// server, which would grant the test's user full access.
 int status_for_reader(const struct sl_node_access *node, const std::string &request)
 {
     int ends[2];
@@ -200,19 +201,19 @@ int status_for_reader(const struct sl_node_access *node, const std::string &requ
     sl_control_session_close(&session);
     const ssize_t got = recv(ends[1], line, sizeof(line) - 1, 0);
     close(ends[1]);
-    return got > 0 ? Answer(line).status : 0;
+    return got > 0 ? Reply(line).status : 0;
 }
 
-TEST_F(Control, AClientThatMayOnlyReadIsRefusedEveryChangeAndNamedInTheLog)
+TEST_F(Control, ReadOnlyClientChangesAreDeniedAndLogged)
 {
     testing::internal::CaptureStderr();
     for (const char *name : {"join", "leave", "replace-tags", "remove", "set", "del", "set-service",
                              "send-event", "capture", "reload", "move-vip", "send"})
         EXPECT_EQ(status_for_reader(fake_.node(), request(name)), EACCES) << name;
-    std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("leave by uid 12345, process 0: this user has read-only access"),
+    std::string output = testing::internal::GetCapturedStderr();
+    EXPECT_NE(output.find("leave by uid 12345, process 0: this user has read-only access"),
               std::string::npos)
-        << said;
+        << output;
     EXPECT_EQ(fake_.submitted, 0u);
     EXPECT_TRUE(fake_.seeds.empty());
     EXPECT_EQ(status_for_reader(fake_.node(), request("info")), 0);
@@ -222,55 +223,55 @@ TEST_F(Control, AClientThatMayOnlyReadIsRefusedEveryChangeAndNamedInTheLog)
     fake_.end(-ESHUTDOWN);
 }
 
-TEST_F(Control, SeedsAreAFewTextsThatAreNotEmpty)
+TEST_F(Control, JoinValidatesSeedList)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     std::string many = "[\"s\"";
     for (int i = 0; i < SL_SEEDS_MAX; i++)
         many += ", \"s\"";
     for (const std::string &seeds :
          std::vector<std::string>{"[]", "\"a\"", "[\"a\", \"\"]", "[\"a\", 1]", many + "]"})
-        EXPECT_EQ(status_of(fd, "join", "\"seeds\": " + seeds), EINVAL) << seeds;
+        EXPECT_EQ(request_status(fd, "join", "\"seeds\": " + seeds), EINVAL) << seeds;
     EXPECT_TRUE(fake_.seeds.empty());
-    EXPECT_EQ(status_of(fd, "join", R"("seeds": ["a", "b"])"), 0);
+    EXPECT_EQ(request_status(fd, "join", R"("seeds": ["a", "b"])"), 0);
     EXPECT_EQ(fake_.seeds, (std::vector<std::string>{"a", "b"}));
 }
 
-TEST_F(Control, TagsReachTheNodeWholeOrEmptyButNotWithAZero)
+TEST_F(Control, ReplaceTagsValidatesText)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     const std::string longest(SL_TAGS_BYTES_MAX, 'a');
-    EXPECT_EQ(status_of(fd, "replace-tags", field("tags_text", "a\\u0000b")), EBADMSG);
-    EXPECT_EQ(status_of(fd, "replace-tags", field("tags_text", longest + "a")), EINVAL);
-    EXPECT_EQ(status_of(fd, "replace-tags"), EBADMSG)
+    EXPECT_EQ(request_status(fd, "replace-tags", field("tags_text", "a\\u0000b")), EBADMSG);
+    EXPECT_EQ(request_status(fd, "replace-tags", field("tags_text", longest + "a")), EINVAL);
+    EXPECT_EQ(request_status(fd, "replace-tags"), EBADMSG)
         << "a forgotten field must not remove all tags";
     EXPECT_EQ(fake_.tags, "unset");
     for (const std::string &tags : {longest, std::string()}) {
-        EXPECT_EQ(status_of(fd, "replace-tags", field("tags_text", tags)), 0);
+        EXPECT_EQ(request_status(fd, "replace-tags", field("tags_text", tags)), 0);
         EXPECT_EQ(fake_.tags, tags);
     }
     fake_.update_status = -ENOBUFS;
-    EXPECT_EQ(status_of(fd, "replace-tags", field("tags_text", "")), ENOBUFS);
+    EXPECT_EQ(request_status(fd, "replace-tags", field("tags_text", "")), ENOBUFS);
 }
 
-TEST_F(Control, ARemovalReachesTheNodeByNameIfItCanBeAMembers)
+TEST_F(Control, RemoveValidatesMemberName)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     const std::string name = "k\xc3\xbc"
                              "che 7",
                       longest(SL_NAME_BYTES_MAX, 'a');
     for (const std::string &good : {name, longest}) {
-        ask(fd, "remove", field("name", good));
-        EXPECT_EQ(answer(fd).status, 0);
+        send_request(fd, "remove", field("name", good));
+        EXPECT_EQ(read_reply(fd).status, 0);
     }
     EXPECT_EQ(fake_.removed, (std::vector<std::string>{name, longest}));
     fake_.remove_status = -EBUSY;
-    ask(fd, "remove", field("name", "a"));
-    EXPECT_EQ(answer(fd).status, EBUSY);
+    send_request(fd, "remove", field("name", "a"));
+    EXPECT_EQ(read_reply(fd).status, EBUSY);
     for (const std::string &bad : {std::string("a\\nb"), std::string(), longest + "a"})
-        EXPECT_EQ(status_of(fd, "remove", field("name", bad)), EILSEQ);
+        EXPECT_EQ(request_status(fd, "remove", field("name", bad)), EILSEQ);
     for (const char *bad : {"a\\u0000b", "\xff"})
-        EXPECT_EQ(status_of(fd, "remove", field("name", bad)), EBADMSG);
+        EXPECT_EQ(request_status(fd, "remove", field("name", bad)), EBADMSG);
     EXPECT_EQ(fake_.removed.size(), 3u);
 }
 

@@ -18,15 +18,15 @@ namespace control_test
 
 constexpr char FOLLOW[] = R"("follow": true)";
 
-// A line of an answer.
-struct Answer {
-    bool closed = true; // the connection ended instead
-    bool more = false;  // it is an item
-    int status = -1;    // of a last line: 0 or an errno
+// One line of a reply.
+struct Reply {
+    bool closed = true; // The connection closed before a line arrived.
+    bool more = false;  // This is a list item, not the final line.
+    int status = -1;    // In the final line, 0 or an errno value.
     std::shared_ptr<json_t> json;
 
-    Answer() = default;
-    explicit Answer(const std::string &line)
+    Reply() = default;
+    explicit Reply(const std::string &line)
         : closed(false), json(json_loads(line.c_str(), 0, nullptr), json_decref)
     {
         EXPECT_TRUE(json_is_object(json.get())) << line;
@@ -51,7 +51,7 @@ struct Answer {
     }
 };
 
-// "name": "text", for a request's fields. The text needs no escapes.
+// Format a JSON string field. `text` is not escaped.
 inline std::string field(const std::string &name, const std::string &text)
 {
     return '"' + name + "\": \"" + text + '"';
@@ -70,14 +70,14 @@ class Control : public ::testing::Test
     }
     int create(struct sl_control_server **server)
     {
-        struct sl_control_place place = {path_.c_str(), "", 0660, ""};
-        return sl_control_server_create(server, &loop_, &place, patience_, fake_.node());
+        struct sl_control_place socket_config = {path_.c_str(), "", 0660, ""};
+        return sl_control_server_create(server, &loop_, &socket_config, timeouts_, fake_.node());
     }
     // Serves with these timeouts, for tests in which time runs out.
-    void serve_with(struct sl_control_patience patience)
+    void serve_with(struct sl_control_patience timeouts)
     {
         sl_control_server_destroy(server_);
-        patience_ = patience;
+        timeouts_ = timeouts;
         ASSERT_EQ(create(&server_), 0);
     }
     void TearDown() override
@@ -93,9 +93,9 @@ class Control : public ::testing::Test
         sl_loop_turn(&loop_, timeout_ms);
     }
     // Lets the server check its socket file, as it does once a second.
-    void look_at_file()
+    void check_socket_file()
     {
-        loop_.sources[1]->due_ns = 0; // the server's, behind the node's
+        loop_.sources[1]->due_ns = 0; // Source 0 is the node, source 1 the server.
         run(0);
     }
     int connect_client()
@@ -108,10 +108,10 @@ class Control : public ::testing::Test
         fds_.push_back(fd);
         return fd;
     }
-    int greeted()
+    int connect_with_hello()
     {
         int fd = connect_client();
-        EXPECT_EQ(status_of(fd, "hello"), 0);
+        EXPECT_EQ(request_status(fd, "hello"), 0);
         return fd;
     }
 
@@ -120,25 +120,25 @@ class Control : public ::testing::Test
         return '{' + field("request", name) + (fields.empty() ? "" : ", ") + fields + "}\n";
     }
 
-    static void say(int fd, const std::string &text)
+    static void send_raw(int fd, const std::string &text)
     {
         ASSERT_EQ(send(fd, text.data(), text.size(), MSG_NOSIGNAL), (ssize_t)text.size());
     }
 
-    static void ask(int fd, const std::string &name, const std::string &fields = "")
+    static void send_request(int fd, const std::string &name, const std::string &fields = "")
     {
-        say(fd, request(name, fields));
+        send_raw(fd, request(name, fields));
     }
 
-    // Returns the status of an answer without items.
-    int status_of(int fd, const std::string &name, const std::string &fields = "")
+    // Send a request that has a single-line reply, and return its status.
+    int request_status(int fd, const std::string &name, const std::string &fields = "")
     {
-        ask(fd, name, fields);
-        return answer(fd).status;
+        send_request(fd, name, fields);
+        return read_reply(fd).status;
     }
 
-    // Lets the server run until a line has come or it has closed.
-    Answer answer(int fd)
+    // Run the server until it sends a line or closes the connection.
+    Reply read_reply(int fd)
     {
         std::string line;
         while (line.empty() || line.back() != '\n') {
@@ -153,12 +153,12 @@ class Control : public ::testing::Test
             const char *end = (const char *)memchr(bytes, '\n', (size_t)n);
             line.append(bytes, (size_t)recv(fd, bytes, end != nullptr ? end + 1 - bytes : n, 0));
         }
-        return Answer(line);
+        return Reply(line);
     }
 
     bool closed(int fd)
     {
-        return answer(fd).closed;
+        return read_reply(fd).closed;
     }
 
     struct sl_control_server_counts counts() const
@@ -169,7 +169,7 @@ class Control : public ::testing::Test
     TempDir dir_;
     FakeNode fake_;
     std::string path_;
-    struct sl_control_patience patience_ = {60000, 60000};
+    struct sl_control_patience timeouts_ = {60000, 60000};
     struct sl_loop loop_ = {};
     struct sl_control_server *server_ = nullptr;
     std::vector<int> fds_;

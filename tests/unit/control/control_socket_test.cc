@@ -35,9 +35,9 @@ using namespace control_test;
 int create(struct sl_control_server **server, const std::string &path, const FakeNode &fake,
            const char *group = "", uint32_t mode = 0660)
 {
-    struct sl_control_place place = {path.c_str(), group, mode, ""};
+    struct sl_control_place socket_config = {path.c_str(), group, mode, ""};
     static struct sl_loop loop; // which nobody runs
-    return sl_control_server_create(server, &loop, &place, {60000, 60000}, fake.node());
+    return sl_control_server_create(server, &loop, &socket_config, {60000, 60000}, fake.node());
 }
 
 TEST_F(Control, TheSocketIsForOwnerAndGroupOnly)
@@ -52,47 +52,47 @@ TEST_F(Control, ALiveSocketIsNotTakenOver)
     struct sl_control_server *second = nullptr;
     testing::internal::CaptureStderr();
     EXPECT_EQ(create(&second), -EADDRINUSE);
-    std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("process " + std::to_string(getpid()) + " (control-tests) listens there"),
+    std::string output = testing::internal::GetCapturedStderr();
+    EXPECT_NE(output.find("process " + std::to_string(getpid()) + " (control-tests) listens there"),
               std::string::npos)
-        << said;
-    ask(greeted(), "info");
-    EXPECT_EQ(answer(fds_.back()).status, 0);
+        << output;
+    send_request(connect_with_hello(), "info");
+    EXPECT_EQ(read_reply(fds_.back()).status, 0);
 }
 
-TEST_F(Control, ASocketWhoseFileWasRemovedIsMadeAgainAndClientsStay)
+TEST_F(Control, DeletedSocketIsRecreatedWithoutDroppingClients)
 {
-    int before = greeted();
-    look_at_file();
+    int before = connect_with_hello();
+    check_socket_file();
     ASSERT_EQ(unlink(path_.c_str()), 0);
     testing::internal::CaptureStderr();
-    look_at_file();
-    look_at_file();
-    std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find(path_ + ": its file was removed and has been recreated\n"),
+    check_socket_file();
+    check_socket_file();
+    std::string output = testing::internal::GetCapturedStderr();
+    EXPECT_NE(output.find(path_ + ": its file was removed and has been recreated\n"),
               std::string::npos)
-        << said;
-    EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1);
-    for (int fd : {before, greeted()}) {
-        ask(fd, "info");
-        EXPECT_EQ(answer(fd).status, 0);
+        << output;
+    EXPECT_EQ(std::count(output.begin(), output.end(), '\n'), 1);
+    for (int fd : {before, connect_with_hello()}) {
+        send_request(fd, "info");
+        EXPECT_EQ(read_reply(fd).status, 0);
     }
 }
 
-TEST_F(Control, AFileInTheSocketsPlaceIsLeftAloneAndToldOnceInAWhile)
+TEST_F(Control, ForeignFileAtSocketPathIsKeptAndLoggedOnce)
 {
     ASSERT_EQ(unlink(path_.c_str()), 0);
     ASSERT_EQ(dir_.write("sock", "precious"), path_);
     testing::internal::CaptureStderr();
-    look_at_file();
-    look_at_file();
-    std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
-    EXPECT_NE(said.find("not a socket is there"), std::string::npos) << said;
+    check_socket_file();
+    check_socket_file();
+    std::string output = testing::internal::GetCapturedStderr();
+    EXPECT_EQ(std::count(output.begin(), output.end(), '\n'), 1) << output;
+    EXPECT_NE(output.find("not a socket is there"), std::string::npos) << output;
     EXPECT_EQ(access(path_.c_str(), F_OK), 0);
 }
 
-TEST_F(Control, ClosingRemovesTheFileButNotASuccessors)
+TEST_F(Control, CloseRemovesOnlyOwnSocketFile)
 {
     std::string moved = dir_.file("moved");
     ASSERT_EQ(rename(path_.c_str(), moved.c_str()), 0);
@@ -106,7 +106,7 @@ TEST_F(Control, ClosingRemovesTheFileButNotASuccessors)
     server_ = nullptr;
 }
 
-TEST(ControlSocket, GroupAndModeAreThoseAskedForWhateverTheUmask)
+TEST(ControlSocket, GroupAndModeIgnoreUmask)
 {
     TempDir dir;
     FakeNode fake;
@@ -128,7 +128,7 @@ TEST(ControlSocket, GroupAndModeAreThoseAskedForWhateverTheUmask)
     }
 }
 
-TEST_F(Control, AFileThatTakesTheNewSocketsPlaceKeepsItsMode)
+TEST_F(Control, FileSwappedInAfterBindKeepsItsMode)
 {
     const std::string path = dir_.file("second");
     using Put = int (*)(const char *, const char *);
@@ -149,7 +149,7 @@ TEST_F(Control, AFileThatTakesTheNewSocketsPlaceKeepsItsMode)
     }
 }
 
-TEST(ControlSocket, AHardLinkInTheLocksPlaceIsNotWritten)
+TEST(ControlSocket, HardLinkAtLockPathIsNotWritten)
 {
     TempDir dir;
     FakeNode fake;
@@ -172,15 +172,15 @@ TEST(ControlSocket, AnUnknownGroupIsRefusedAndLeavesNoFile)
     struct sl_control_server *server = nullptr;
     testing::internal::CaptureStderr();
     EXPECT_EQ(create(&server, path, fake, "no-such-group"), -EINVAL);
-    std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("no group 'no-such-group' on this host; create it (groupadd), or change "
-                        "[control] group"),
+    std::string output = testing::internal::GetCapturedStderr();
+    EXPECT_NE(output.find("no group 'no-such-group' on this host; create it (groupadd), or change "
+                          "[control] group"),
               std::string::npos)
-        << said;
+        << output;
     EXPECT_NE(access(path.c_str(), F_OK), 0);
 }
 
-TEST(ControlSocket, ADeadProcessesFileIsReplaced)
+TEST(ControlSocket, StaleSocketIsReplaced)
 {
     TempDir dir;
     FakeNode fake;
@@ -199,7 +199,7 @@ TEST(ControlSocket, ADeadProcessesFileIsReplaced)
     sl_control_server_destroy(server);
 }
 
-TEST(ControlSocket, AFileThatIsNoSocketIsLeftAlone)
+TEST(ControlSocket, NonSocketFileIsNotReplaced)
 {
     TempDir dir;
     FakeNode fake;
@@ -213,7 +213,7 @@ TEST(ControlSocket, AFileThatIsNoSocketIsLeftAlone)
     EXPECT_EQ(access(path.c_str(), F_OK), 0);
 }
 
-TEST(ControlSocket, ADirectoryMadeForItStaysForContainersThatMountIt)
+TEST(ControlSocket, CreatedDirectoryIsKeptOnClose)
 {
     TempDir dir;
     FakeNode fake;
@@ -247,7 +247,7 @@ int status_of_leave(const std::string &path, uid_t user, gid_t group,
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
-TEST(ControlSocket, OnlyRootTheOwnerAndAdminsChangeSomething)
+TEST(ControlSocket, OnlyRootOwnerAndAdminsMayWrite)
 {
     if (geteuid() != 0)
         GTEST_SKIP() << "only root can become other users";
@@ -265,7 +265,7 @@ TEST(ControlSocket, OnlyRootTheOwnerAndAdminsChangeSomething)
     EXPECT_EQ(status_of_leave(path, 4711, OTHERS, many), 0) << "by one of many groups";
 }
 
-TEST(ControlSocket, WithoutAGroupOfAdminsThoseOfTheSocketsAre)
+TEST(ControlSocket, AdminGroupDefaultsToSocketGroup)
 {
     if (geteuid() != 0)
         GTEST_SKIP() << "only root can become other users";
@@ -278,7 +278,7 @@ TEST(ControlSocket, WithoutAGroupOfAdminsThoseOfTheSocketsAre)
     EXPECT_EQ(status_of_leave(path, 4711, OTHERS, {}), EACCES);
 }
 
-TEST(ControlSocket, TheGroupOfStarlingWebReadsWhateverTheSocketsGroupIs)
+TEST(ControlSocket, StarlingReadGroupAlwaysHasReadAccess)
 {
     TempDir dir;
     const std::string path = dir.file("sock"),

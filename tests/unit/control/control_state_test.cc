@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Soft state by the control socket: read, written, watched.
+// Reading, writing, and watching key-value state through the control socket.
 #include <cstddef>
 
 #include "tests/unit/control/control_fixture.h"
@@ -9,9 +9,9 @@ namespace
 
 using namespace control_test;
 
-std::string key_of(const char *owner, const char *key, const char *name = "prefix")
+std::string key_fields(const char *originator, const char *key, const char *name = "prefix")
 {
-    return field("member", owner) + ", " + field(name, key);
+    return field("member", originator) + ", " + field(name, key);
 }
 
 class ControlState : public Control
@@ -23,21 +23,21 @@ class ControlState : public Control
         fake_.add_owner("me");
         fake_.add_owner("other", SL_DEAD);
     }
-    Answer get(int fd, const char *owner, const char *key)
+    Reply get(int fd, const char *originator, const char *key)
     {
-        ask(fd, "get", key_of(owner, key, "key"));
-        return answer(fd);
+        send_request(fd, "get", key_fields(originator, key, "key"));
+        return read_reply(fd);
     }
 
     int set(int fd, const std::string &key, const std::string &fields)
     {
-        return status_of(fd, "set", field("key", key) + ", " + fields);
+        return request_status(fd, "set", field("key", key) + ", " + fields);
     }
 
-    int watching(const std::string &fields)
+    int open_watch(const std::string &fields)
     {
-        int fd = greeted();
-        ask(fd, "watch", fields);
+        int fd = connect_with_hello();
+        send_request(fd, "watch", fields);
         return fd;
     }
 
@@ -47,24 +47,24 @@ class ControlState : public Control
             run(1000);
         run(0); // for the items that are present
     }
-    // "set load" and the like.
+    // Return the next change as text, such as "set load".
     std::string next_change(int fd)
     {
-        Answer a = answer(fd);
+        Reply a = read_reply(fd);
         EXPECT_TRUE(a.more);
         return a.text("change") + " " + a.text("key");
     }
 };
 
-TEST_F(ControlState, AKeyIsFoundByItsOwnersName)
+TEST_F(ControlState, GetFindsKeyByOriginatorName)
 {
     struct sl_soft_item orphan = FakeSoft::item("other", "load", 7);
     orphan.is_orphan = true;
     orphan.left_ns = 5;
     fake_.soft.change(orphan);
     fake_.soft.change(FakeSoft::item("me", "load", std::string("a\0b", 3)));
-    int fd = greeted();
-    Answer item = get(fd, "", "load");
+    int fd = connect_with_hello();
+    Reply item = get(fd, "", "load");
     EXPECT_EQ(item.text("member"), "me");
     EXPECT_EQ(item.text("base64"), "YQBi");
     EXPECT_EQ(item.number("version"), 1700000000123456u);
@@ -77,9 +77,9 @@ TEST_F(ControlState, AKeyIsFoundByItsOwnersName)
     EXPECT_TRUE(item.flag("orphan"));
 }
 
-TEST_F(ControlState, AQuestionThatNamesNoKeyIsRefused)
+TEST_F(ControlState, GetRejectsUnknownOrInvalidKey)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     const std::string endless(SL_KEY_BYTES_MAX + 1, 'x');
     EXPECT_EQ(get(fd, "", "load").status, ENOENT);
     EXPECT_EQ(get(fd, "stranger", "load").status, ENXIO);
@@ -87,35 +87,35 @@ TEST_F(ControlState, AQuestionThatNamesNoKeyIsRefused)
     EXPECT_EQ(get(fd, "", "a\\nb").status, EILSEQ);
     EXPECT_EQ(get(fd, "me", endless.c_str()).status, EILSEQ);
     EXPECT_EQ(get(fd, endless.c_str(), "load").status, ENXIO);
-    EXPECT_EQ(status_of(fd, "list", field("prefix", endless)), EILSEQ);
+    EXPECT_EQ(request_status(fd, "list", field("prefix", endless)), EILSEQ);
 }
 
-TEST_F(ControlState, PagesJoinToAllKeysThatAreWantedOnceEach)
+TEST_F(ControlState, ListReturnsEachMatchingKeyOnce)
 {
     for (int i = 0; i < 200; i++) {
         fake_.soft.change(FakeSoft::item("me", "load" + std::to_string(i), i));
         fake_.soft.change(FakeSoft::item("other", "load" + std::to_string(i), i));
         fake_.soft.change(FakeSoft::item("me", "depth" + std::to_string(i), i));
     }
-    int fd = greeted();
+    int fd = connect_with_hello();
     int64_t count = 0, sum = 0;
-    ask(fd, "list", key_of("me", "load"));
-    for (Answer a = answer(fd); a.more; a = answer(fd), count++)
+    send_request(fd, "list", key_fields("me", "load"));
+    for (Reply a = read_reply(fd); a.more; a = read_reply(fd), count++)
         sum += (int64_t)a.number("value");
     EXPECT_EQ(count, 200);
     EXPECT_EQ(sum, 199 * 200 / 2);
     fake_.soft.status = -EOPNOTSUPP;
-    ask(fd, "list");
-    EXPECT_EQ(answer(fd).status, EOPNOTSUPP);
+    send_request(fd, "list");
+    EXPECT_EQ(read_reply(fd).status, EOPNOTSUPP);
 }
 
-TEST_F(ControlState, AWriteReachesTheNodeWhole)
+TEST_F(ControlState, WriteReachesNodeIntact)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     const std::string longest(SL_KEY_BYTES_MAX, 'k'), zeros = std::string(1366, 'A') + "==";
     EXPECT_EQ(set(fd, longest, R"("ttl_ns": 9, )" + field("base64", zeros)), 0);
     EXPECT_EQ(set(fd, "n", R"("value": -5)"), 0);
-    EXPECT_EQ(status_of(fd, "del", field("key", "n")), 0);
+    EXPECT_EQ(request_status(fd, "del", field("key", "n")), 0);
     ASSERT_EQ(fake_.soft.writes.size(), 2u);
     EXPECT_EQ(fake_.soft.writes[0].ttl_ns, 9u);
     EXPECT_EQ(fake_.soft.writes[0].value_bytes, SL_VALUE_BYTES_MAX);
@@ -128,11 +128,11 @@ TEST_F(ControlState, AWriteReachesTheNodeWhole)
 
 TEST_F(ControlState, EveryFieldOfAWriteIsChecked)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     const std::string many(SL_VALUE_BYTES_MAX + 1, 'v');
     for (const std::string &key : {std::string(), std::string("\\n"), std::string(200, 'k')}) {
         EXPECT_EQ(set(fd, key, field("value", "v")), EILSEQ);
-        EXPECT_EQ(status_of(fd, "del", field("key", key)), EILSEQ);
+        EXPECT_EQ(request_status(fd, "del", field("key", key)), EILSEQ);
     }
     for (const std::string &wrong : std::vector<std::string>{
              R"("value": 0.5)", R"("value": "v", "base64": "YQBi")", R"("ttl_ns": -1)",
@@ -146,18 +146,18 @@ TEST_F(ControlState, EveryFieldOfAWriteIsChecked)
 
 TEST_F(ControlState, WritesAreNotLogged)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     testing::internal::CaptureStderr();
     EXPECT_EQ(set(fd, "k", field("value", "v")), 0);
-    EXPECT_EQ(status_of(fd, "del", field("key", "k")), 0);
+    EXPECT_EQ(request_status(fd, "del", field("key", "k")), 0);
     EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
 }
 
-TEST_F(ControlState, AWatchShowsWhatIsPresentAndThenEachChange)
+TEST_F(ControlState, WatchListsExistingKeysThenChanges)
 {
     fake_.soft.change(FakeSoft::item("me", "load", 1));
     fake_.soft.change(FakeSoft::item("me", "depth", 1));
-    int fd = watching(key_of("", "lo"));
+    int fd = open_watch(key_fields("", "lo"));
     EXPECT_EQ(next_change(fd), "present load");
     fake_.soft.change(FakeSoft::item("me", "depth", 2));
     fake_.soft.change(FakeSoft::item("other", "lost", 2));
@@ -166,17 +166,17 @@ TEST_F(ControlState, AWatchShowsWhatIsPresentAndThenEachChange)
     fake_.soft.change(FakeSoft::item("other", "lost", 2), SL_NODE_CHANGE_FORGOTTEN);
     EXPECT_EQ(next_change(fd), "expired load");
     EXPECT_EQ(next_change(fd), "reaped lost");
-    int of_other = watching(key_of("other", ""));
+    int of_other = open_watch(key_fields("other", ""));
     wait_for_watches(2);
     fake_.soft.change(FakeSoft::item("me", "load", 3));
     fake_.soft.change(FakeSoft::item("other", "load", 3), SL_NODE_CHANGE_DELETED);
     EXPECT_EQ(next_change(of_other), "deleted load");
 }
 
-TEST_F(ControlState, AWatchThatLostChangesBeginsAnew)
+TEST_F(ControlState, WatchRelistsAfterOverflow)
 {
     fake_.soft.watch_room = 4;
-    int fd = watching(key_of("", ""));
+    int fd = open_watch(key_fields("", ""));
     wait_for_watches(1);
     for (int i = 0; i < 10; i++)
         fake_.soft.change(FakeSoft::item("me", "load", i));
@@ -184,7 +184,7 @@ TEST_F(ControlState, AWatchThatLostChangesBeginsAnew)
         EXPECT_EQ(next_change(fd), "set load");
     fake_.soft.change(FakeSoft::item("me", "load", 10));
     EXPECT_EQ(next_change(fd), "lost ");
-    Answer a = answer(fd);
+    Reply a = read_reply(fd);
     EXPECT_EQ(a.text("change"), "present");
     EXPECT_EQ(a.number("value"), 10u);
     fake_.soft.change(FakeSoft::item("me", "load", 11));
@@ -192,12 +192,12 @@ TEST_F(ControlState, AWatchThatLostChangesBeginsAnew)
     EXPECT_EQ(fake_.soft.watches(), 1u);
 }
 
-TEST_F(ControlState, AWatchOfMoreThanTheSocketHoldsComesWhole)
+TEST_F(ControlState, WatchLargerThanSocketBufferIsComplete)
 {
     constexpr int KEYS = 2000;
     for (int i = 0; i < KEYS; i++)
         fake_.soft.change(FakeSoft::item("me", std::to_string(i), std::string(1024, 'v')));
-    int fd = watching(key_of("", ""));
+    int fd = open_watch(key_fields("", ""));
     for (int i = 0; i < 100; i++)
         run(0);
     for (int i = 0; i < KEYS; i++)
@@ -211,7 +211,7 @@ TEST_F(ControlState, WatchSkipsChangesOlderThanItsListing)
     constexpr int KEYS = 2000; // more than the socket holds, so the listing pauses
     for (int i = 0; i < KEYS; i++)
         fake_.soft.change(FakeSoft::item("me", std::to_string(i), std::string(1024, 'v')));
-    int fd = watching(key_of("", ""));
+    int fd = open_watch(key_fields("", ""));
     wait_for_watches(1);
     const auto change = [&](int64_t version, uint32_t type) {
         sl_soft_item item = FakeSoft::item("me", "load", version);
@@ -224,43 +224,43 @@ TEST_F(ControlState, WatchSkipsChangesOlderThanItsListing)
     change(3, SL_NODE_CHANGE_SET);
     for (int i = 0; i < KEYS; i++)
         ASSERT_EQ(next_change(fd).find("present "), 0u);
-    ASSERT_EQ(answer(fd).number("value"), 3u);
+    ASSERT_EQ(read_reply(fd).number("value"), 3u);
     change(3, SL_NODE_CHANGE_FORGOTTEN);
     change(1, SL_NODE_CHANGE_SET);
-    ASSERT_EQ(answer(fd).number("value"), 3u);
+    ASSERT_EQ(read_reply(fd).number("value"), 3u);
     EXPECT_EQ(next_change(fd), "reaped load");
-    EXPECT_EQ(answer(fd).number("value"), 1u);
+    EXPECT_EQ(read_reply(fd).number("value"), 1u);
 }
 
 TEST_F(ControlState, AWatchEndsWithItsConnection)
 {
-    int fd = watching(key_of("", ""));
+    int fd = open_watch(key_fields("", ""));
     wait_for_watches(1);
     shutdown(fd, SHUT_RDWR);
     while (fake_.soft.watches() > 0)
         run(1000);
 }
 
-TEST_F(ControlState, AWatchThatTheNodeRefusesLeavesTheClientFree)
+TEST_F(ControlState, ConnectionIsUsableAfterRejectedWatch)
 {
     fake_.soft.watches_most = 0;
-    int fd = watching(key_of("", ""));
-    EXPECT_EQ(answer(fd).status, EMFILE);
-    ask(fd, "watch", key_of("stranger", ""));
-    EXPECT_EQ(answer(fd).status, ENXIO);
-    ask(fd, "info");
-    EXPECT_EQ(answer(fd).status, 0);
+    int fd = open_watch(key_fields("", ""));
+    EXPECT_EQ(read_reply(fd).status, EMFILE);
+    send_request(fd, "watch", key_fields("stranger", ""));
+    EXPECT_EQ(read_reply(fd).status, ENXIO);
+    send_request(fd, "info");
+    EXPECT_EQ(read_reply(fd).status, 0);
     fake_.soft.watches_most = 1;
     fake_.soft.status = -EIO;
-    ask(fd, "watch", key_of("", ""));
-    EXPECT_EQ(answer(fd).status, EIO);
+    send_request(fd, "watch", key_fields("", ""));
+    EXPECT_EQ(read_reply(fd).status, EIO);
     EXPECT_EQ(fake_.soft.watches(), 0u);
-    ask(fd, "info");
-    EXPECT_EQ(answer(fd).status, 0);
+    send_request(fd, "info");
+    EXPECT_EQ(read_reply(fd).status, 0);
 }
 
-// A member's record costs a pass through all its keys.
-TEST_F(Control, AListOfKeysReadsNoMembersRecord)
+// Building a member's record scans all of its keys.
+TEST_F(Control, KeyListingDoesNotReadMemberRecords)
 {
     static struct sl_node_access node;
     node = *fake_.node();
@@ -268,12 +268,12 @@ TEST_F(Control, AListOfKeysReadsNoMembersRecord)
         ADD_FAILURE();
         return 0;
     };
-    const struct sl_control_place place = {path_.c_str(), "", 0660, ""};
+    const struct sl_control_place socket_config = {path_.c_str(), "", 0660, ""};
     sl_control_server_destroy(server_);
-    ASSERT_EQ(sl_control_server_create(&server_, &loop_, &place, patience_, &node), 0);
+    ASSERT_EQ(sl_control_server_create(&server_, &loop_, &socket_config, timeouts_, &node), 0);
     fake_.soft.change(FakeSoft::item("n2", "load", 1));
-    ask(greeted(), "list");
-    EXPECT_EQ(answer(fds_.back()).text("key"), "load");
+    send_request(connect_with_hello(), "list");
+    EXPECT_EQ(read_reply(fds_.back()).text("key"), "load");
 }
 
 } // namespace

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Clients of the control socket: their requests, and what becomes of silent ones.
+// Control socket request framing, timeouts, and connection limits.
 #include <netinet/in.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -13,11 +13,11 @@ namespace
 
 using namespace control_test;
 
-TEST_F(Control, HelloTellsVersionAndProcess)
+TEST_F(Control, HelloReturnsVersionAndPid)
 {
     int fd = connect_client();
-    ask(fd, "hello");
-    Answer a = answer(fd);
+    send_request(fd, "hello");
+    Reply a = read_reply(fd);
     EXPECT_EQ(a.status, 0);
     EXPECT_EQ(a.text("version"), sl_build_version);
     EXPECT_EQ(a.number("pid"), (uint64_t)getpid());
@@ -26,63 +26,63 @@ TEST_F(Control, HelloTellsVersionAndProcess)
 
 TEST_F(Control, ARequestNeedsNoHelloAndMayHaveUnknownFields)
 {
-    EXPECT_EQ(status_of(connect_client(), "info", R"("of_a_later_release": [1, {}])"), 0);
+    EXPECT_EQ(request_status(connect_client(), "info", R"("of_a_later_release": [1, {}])"), 0);
 }
 
-TEST_F(Control, UnknownAndMalformedRequestsAreRefusedAndTheConnectionGoesOn)
+TEST_F(Control, InvalidRequestFailsButKeepsConnection)
 {
-    int fd = greeted();
-    ask(fd, "fly");
-    Answer a = answer(fd);
+    int fd = connect_with_hello();
+    send_request(fd, "fly");
+    Reply a = read_reply(fd);
     EXPECT_EQ(a.status, EBADRQC);
     EXPECT_NE(a.text("text").find("has no request 'fly'"), std::string::npos);
     for (const char *line : {"\n", "info\n", "[]\n", "{}\n", "{\"request\": 1}\n", "\xff\n"}) {
-        say(fd, line);
-        EXPECT_EQ(answer(fd).status, EBADMSG) << line;
+        send_raw(fd, line);
+        EXPECT_EQ(read_reply(fd).status, EBADMSG) << line;
     }
-    EXPECT_EQ(status_of(fd, "events", field("follow", "yes")), EBADMSG);
-    EXPECT_EQ(status_of(fd, "info"), 0);
+    EXPECT_EQ(request_status(fd, "events", field("follow", "yes")), EBADMSG);
+    EXPECT_EQ(request_status(fd, "info"), 0);
     EXPECT_EQ(counts().ended_protocol, 0u);
 }
 
 TEST_F(Control, AnOversizedRequestEndsTheConnectionUnread)
 {
-    int fd = greeted();
-    say(fd, std::string(SL_CONTROL_REQUEST_BYTES_MAX, ' '));
-    EXPECT_EQ(answer(fd).status, EMSGSIZE);
+    int fd = connect_with_hello();
+    send_raw(fd, std::string(SL_CONTROL_REQUEST_BYTES_MAX, ' '));
+    EXPECT_EQ(read_reply(fd).status, EMSGSIZE);
     EXPECT_TRUE(closed(fd));
     EXPECT_EQ(counts().ended_protocol, 1u);
 }
 
-TEST_F(Control, TheLargestRequestIsTaken)
+TEST_F(Control, AcceptsMaximumSizeRequest)
 {
-    int fd = greeted();
-    say(fd,
-        std::string(SL_CONTROL_REQUEST_BYTES_MAX - request("info").size(), ' ') + request("info"));
-    EXPECT_EQ(answer(fd).status, 0);
+    int fd = connect_with_hello();
+    send_raw(fd, std::string(SL_CONTROL_REQUEST_BYTES_MAX - request("info").size(), ' ') +
+                     request("info"));
+    EXPECT_EQ(read_reply(fd).status, 0);
 }
 
-TEST_F(Control, BytesThatComeOneByOneMakeARequest)
+TEST_F(Control, ReassemblesRequestFromSingleBytes)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     std::string all = request("info");
     for (char byte : all) {
         ASSERT_EQ(send(fd, &byte, 1, 0), 1);
         run(1000);
     }
-    EXPECT_EQ(answer(fd).status, 0);
+    EXPECT_EQ(read_reply(fd).status, 0);
 }
 
-TEST_F(Control, PipelinedRequestsAreAnsweredInOrderAfterTheClientClosedItsHalf)
+TEST_F(Control, PipelinedRepliesStayInOrderAfterHalfClose)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     std::string all;
     for (uint32_t id = 1; id <= 200; id++)
         all += request(id % 2 ? "info" : "events");
     ASSERT_EQ(send(fd, all.data(), all.size(), 0), (ssize_t)all.size());
     shutdown(fd, SHUT_WR);
     for (uint32_t id = 1; id <= 200; id++) {
-        Answer a = answer(fd);
+        Reply a = read_reply(fd);
         ASSERT_EQ(a.status, 0);
         ASSERT_EQ(a.text("cluster"), id % 2 ? "test" : "");
     }
@@ -90,16 +90,16 @@ TEST_F(Control, PipelinedRequestsAreAnsweredInOrderAfterTheClientClosedItsHalf)
     EXPECT_EQ(counts().ended_protocol, 0u);
 }
 
-TEST_F(Control, ARequestIsolatedByTheEndIsForgotten)
+TEST_F(Control, TruncatedRequestIsDiscarded)
 {
-    int fd = greeted();
+    int fd = connect_with_hello();
     std::string all = request("leave");
     ASSERT_EQ(send(fd, all.data(), all.size() - 1, 0), (ssize_t)all.size() - 1);
     shutdown(fd, SHUT_WR);
     EXPECT_TRUE(closed(fd));
 }
 
-TEST_F(Control, AClientWithoutARequestIsDisconnectedInTime)
+TEST_F(Control, ClientWithoutRequestTimesOut)
 {
     serve_with({1, 60000});
     int silent = connect_client();
@@ -108,31 +108,31 @@ TEST_F(Control, AClientWithoutARequestIsDisconnectedInTime)
     EXPECT_EQ(counts().ended_protocol, 0u);
 }
 
-TEST_F(Control, AGreetedClientMayBeSilent)
+TEST_F(Control, IdleClientDoesNotTimeOutAfterHello)
 {
     serve_with({1, 1});
     int fd = connect_client();
-    ask(fd, "hello");
-    ASSERT_EQ(answer(fd).status, 0);
+    send_request(fd, "hello");
+    ASSERT_EQ(read_reply(fd).status, 0);
     EXPECT_TRUE(closed(connect_client())) << "time runs out for another one";
-    ask(fd, "info");
-    EXPECT_EQ(answer(fd).status, 0);
+    send_request(fd, "info");
+    EXPECT_EQ(read_reply(fd).status, 0);
     EXPECT_EQ(counts().ended_idle, 1u);
 }
 
-TEST_F(Control, AClientThatDoesNotReadItsAnswersIsDisconnectedInTime)
+TEST_F(Control, ClientThatStopsReadingTimesOut)
 {
     serve_with({60000, 1});
     for (int i = 0; i < 2000; i++)
         fake_.add_member("member-with-a-name", SL_ALIVE);
-    int fd = greeted();
-    ask(fd, "members");
+    int fd = connect_with_hello();
+    send_request(fd, "members");
     while (counts().ended_idle == 0)
         run(1000);
     EXPECT_EQ(counts().ended_idle, 1u);
 }
 
-class ControlPlaces : public Control
+class ControlLimits : public Control
 {
   protected:
     void SetUp() override
@@ -143,11 +143,11 @@ class ControlPlaces : public Control
         files.rlim_cur = std::max<rlim_t>(files.rlim_cur, 2048);
         if (geteuid() != 0 || setrlimit(RLIMIT_NOFILE, &files) != 0)
             GTEST_SKIP() << "it needs root, to become other users, and 2,048 descriptors";
-        const struct sl_control_place place = {path_.c_str(), "", 0666, "54321"};
+        const struct sl_control_place socket_config = {path_.c_str(), "", 0666, "54321"};
         sl_control_server_destroy(server_);
-        ASSERT_EQ(
-            sl_control_server_create(&server_, &loop_, &place, {3600000, 3600000}, fake_.node()),
-            0);
+        ASSERT_EQ(sl_control_server_create(&server_, &loop_, &socket_config, {3600000, 3600000},
+                                           fake_.node()),
+                  0);
         ASSERT_EQ(chmod(dir_.path().c_str(), 0755), 0);
     }
     int connect_as(uid_t user)
@@ -158,56 +158,56 @@ class ControlPlaces : public Control
         return fd;
     }
     // Returns the first of the clients. Each is idle after its hello, or follows events.
-    int crowd(uid_t user, int count, bool follows)
+    int connect_clients(uid_t user, int count, bool follows)
     {
         for (int i = 0; i < count; i++) {
-            EXPECT_EQ(status_of(connect_as(user), "hello"), 0);
+            EXPECT_EQ(request_status(connect_as(user), "hello"), 0);
             if (follows)
-                ask(fds_.back(), "events", FOLLOW);
+                send_request(fds_.back(), "events", FOLLOW);
         }
         return *(fds_.end() - count);
     }
 };
 
-TEST_F(ControlPlaces, TheLongestIdleClientGivesWay)
+TEST_F(ControlLimits, LongestIdleClientIsEvicted)
 {
-    const int following = crowd(0, 1, true), active = greeted();
-    const int oldest = crowd(0, SL_CONTROL_ADMINS_MAX - 2, false);
-    EXPECT_EQ(status_of(active, "hello"), 0);
-    crowd(4711, 1, false);
+    const int following = connect_clients(0, 1, true), active = connect_with_hello();
+    const int oldest = connect_clients(0, SL_CONTROL_ADMINS_MAX - 2, false);
+    EXPECT_EQ(request_status(active, "hello"), 0);
+    connect_clients(4711, 1, false);
     EXPECT_EQ(counts().ended_idle, 0u) << "a reader has a place of its own";
-    greeted();
-    EXPECT_EQ(status_of(active, "hello"), 0);
+    connect_with_hello();
+    EXPECT_EQ(request_status(active, "hello"), 0);
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
-    ASSERT_EQ(answer(following).number("sequence"), 1u);
+    ASSERT_EQ(read_reply(following).number("sequence"), 1u);
     EXPECT_TRUE(closed(oldest));
 }
 
-TEST_F(ControlPlaces, FollowersInAllPlacesStopNeitherRootNorTheHook)
+TEST_F(ControlLimits, FollowersCannotLockOutRootOrHook)
 {
     static int32_t pid;
     pid = getpid();
     sl_control_server_prefer(server_, &pid);
-    const int hook = crowd(0, 1, true);
+    const int hook = connect_clients(0, 1, true);
     pid = 0;
-    crowd(0, SL_CONTROL_ADMINS_MAX, true);
-    EXPECT_EQ(status_of(crowd(0, 2, false), "info"), 0);
+    connect_clients(0, SL_CONTROL_ADMINS_MAX, true);
+    EXPECT_EQ(request_status(connect_clients(0, 2, false), "info"), 0);
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "x");
-    EXPECT_EQ(answer(hook).number("sequence"), 1u);
+    EXPECT_EQ(read_reply(hook).number("sequence"), 1u);
 }
 
-TEST_F(ControlPlaces, AReaderHasAShareAndDisplacesNoAdmin)
+TEST_F(ControlLimits, ReaderHasQuotaAndEvictsNoAdmin)
 {
-    const int silent = connect_client(), other = crowd(4712, 1, false);
-    crowd(4711, SL_CONTROL_READERS_MAX, false);
-    crowd(4711, SL_CONTROL_READERS_EACH, true);
-    EXPECT_EQ(status_of(connect_as(4711), "hello"), EUSERS);
+    const int silent = connect_client(), other = connect_clients(4712, 1, false);
+    connect_clients(4711, SL_CONTROL_READERS_MAX, false);
+    connect_clients(4711, SL_CONTROL_READERS_EACH, true);
+    EXPECT_EQ(request_status(connect_as(4711), "hello"), EUSERS);
     EXPECT_EQ(counts().refused, 1u);
-    EXPECT_EQ(status_of(silent, "hello"), 0);
-    EXPECT_EQ(status_of(other, "hello"), 0);
+    EXPECT_EQ(request_status(silent, "hello"), 0);
+    EXPECT_EQ(request_status(other, "hello"), 0);
 }
 
-TEST_F(ControlPlaces, RootWaitsOneTurnBehindAQueueOfReaders)
+TEST_F(ControlLimits, AcceptsRootBehindQueuedReadersInOneIteration)
 {
     for (int i = 0; i < 15; i++)
         connect_as(4711);
@@ -216,12 +216,12 @@ TEST_F(ControlPlaces, RootWaitsOneTurnBehindAQueueOfReaders)
     EXPECT_EQ(counts().accepted, 16u);
 }
 
-TEST_F(ControlPlaces, ReadersLeaveHalfOfTheWatches)
+TEST_F(ControlLimits, ReadersGetAtMostHalfOfWatches)
 {
     fake_.soft.change(FakeSoft::item("n2", "load", 1));
     const auto watches = [&](uid_t user) {
-        ask(connect_as(user), "watch");
-        return answer(fds_.back()).more;
+        send_request(connect_as(user), "watch");
+        return read_reply(fds_.back()).more;
     };
     for (int i = 0; i < SL_WATCHES_MAX; i++)
         EXPECT_EQ(watches(4711), i < SL_WATCHES_MAX / 2);
@@ -232,7 +232,7 @@ TEST_F(ControlPlaces, ReadersLeaveHalfOfTheWatches)
     EXPECT_TRUE(watches(0));
 }
 
-TEST_F(ControlPlaces, CostlyReadersTakeTurnsOneByOne)
+TEST_F(ControlLimits, ExpensiveReadersAreServedRoundRobin)
 {
     static int runs;
     runs = 0;
@@ -242,24 +242,24 @@ TEST_F(ControlPlaces, CostlyReadersTakeTurnsOneByOne)
         runs++;
         return -ENOSYS;
     };
-    crowd(4711, 4, false);
+    connect_clients(4711, 4, false);
     for (int fd : fds_)
-        say(fd, request("keyring") + request("keyring") + request("keyring"));
+        send_raw(fd, request("keyring") + request("keyring") + request("keyring"));
     run(0);
     EXPECT_LE(runs, 1);
-    EXPECT_EQ(answer(fds_.back()).status, ENOSYS);
+    EXPECT_EQ(read_reply(fds_.back()).status, ENOSYS);
     EXPECT_LE(runs, 7) << "the last reader does not wait for all requests of the others";
 }
 
-TEST_F(ControlPlaces, AReadersRefusalsTakeALineASecond)
+TEST_F(ControlLimits, DeniedRequestsAreLoggedOncePerSecond)
 {
     const int fd = connect_as(4711);
     const uint64_t began_ns = sl_loop_now_ns();
     testing::internal::CaptureStderr();
     for (int i = 0; i < 200; i++)
-        EXPECT_EQ(status_of(fd, "leave"), EACCES);
-    const std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_LE((uint64_t)std::count(said.begin(), said.end(), '\n'),
+        EXPECT_EQ(request_status(fd, "leave"), EACCES);
+    const std::string output = testing::internal::GetCapturedStderr();
+    EXPECT_LE((uint64_t)std::count(output.begin(), output.end(), '\n'),
               2 + (sl_loop_now_ns() - began_ns) / 1000000000);
 }
 
@@ -280,15 +280,15 @@ int send_lingering(int fd, int flags)
     EXPECT_EQ(connect(slow, (sockaddr *)&at, at_bytes), 0);
     while (send(slow, bytes, sizeof(bytes), MSG_DONTWAIT) > 0)
         continue;
-    alignas(cmsghdr) char room[CMSG_SPACE(sizeof(int))] = {};
+    alignas(cmsghdr) char cmsg_buffer[CMSG_SPACE(sizeof(int))] = {};
     struct iovec part = {bytes, 1};
-    struct msghdr message = {nullptr, 0, &part, 1, room, sizeof(room), 0};
+    struct msghdr message = {nullptr, 0, &part, 1, cmsg_buffer, sizeof(cmsg_buffer), 0};
     cmsghdr *rights = CMSG_FIRSTHDR(&message);
     rights->cmsg_len = CMSG_LEN(sizeof(int));
     rights->cmsg_level = SOL_SOCKET;
     rights->cmsg_type = SCM_RIGHTS;
     memcpy(CMSG_DATA(rights), &slow, sizeof(int));
-    if (sendmsg(fd, &message, flags) < 0) { // a kernel may lack urgent bytes
+    if (sendmsg(fd, &message, flags) < 0) { // The kernel may not support MSG_OOB.
         EXPECT_EQ(sendmsg(fd, &message, 0), 1);
     }
     setsockopt(slow, SOL_SOCKET, SO_LINGER, &a_day, sizeof(a_day));
@@ -307,14 +307,15 @@ TEST_F(Control, OnlyAdministratorsReadMessagePayloads)
     fake_.add_event(message);
     ASSERT_EQ(chmod(dir_.path().c_str(), 0755), 0);
     sl_control_server_destroy(server_);
-    const struct sl_control_place place = {path_.c_str(), "", 0666, "54321"};
-    ASSERT_EQ(sl_control_server_create(&server_, &loop_, &place, patience_, fake_.node()), 0);
+    const struct sl_control_place socket_config = {path_.c_str(), "", 0666, "54321"};
+    ASSERT_EQ(sl_control_server_create(&server_, &loop_, &socket_config, timeouts_, fake_.node()),
+              0);
     for (uid_t user : {0u, 4711u}) {
         ASSERT_EQ(seteuid(user), 0);
         const int fd = connect_client();
         ASSERT_EQ(seteuid(0), 0);
-        ask(fd, "events");
-        const Answer event = answer(fd);
+        send_request(fd, "events");
+        const Reply event = read_reply(fd);
         EXPECT_EQ(event.text("type"), "message");
         EXPECT_EQ(event.text("payload"), user == 0 ? "secret" : "");
     }
@@ -325,7 +326,7 @@ TEST_F(Control, LaggingFollowerSkipsMessagesOnlyToReachMembershipEvent)
     constexpr unsigned kMessages = 2000; // several socket buffers
     fake_.event_room = kMessages + 1;
     const int fd = connect_client();
-    ask(fd, "events", FOLLOW);
+    send_request(fd, "events", FOLLOW);
     const auto count_messages_before = [&](sl_event_type type, bool is_lagging) {
         sl_feed_event event = {};
         event.type = SL_EVENT_MESSAGE;
@@ -338,8 +339,8 @@ TEST_F(Control, LaggingFollowerSkipsMessagesOnlyToReachMembershipEvent)
         event.type = type;
         fake_.add_event(event);
         unsigned count = 0;
-        Answer line;
-        while ((line = answer(fd)).text("type") == "message")
+        Reply line;
+        while ((line = read_reply(fd)).text("type") == "message")
             count++;
         EXPECT_EQ(line.text("type"), sl_event_name(type));
         return count;
@@ -354,23 +355,23 @@ TEST_F(Control, ManyLingeringDescriptorsDoNotBlockNewClients)
     const int pass_rights = 83, yes = 1; // as before Linux 6.16
     setsockopt(loop_.sources[1]->fd, SOL_SOCKET, pass_rights, &yes, sizeof(yes));
     for (int i = 0; i < 270; i++) {
-        const int fd = greeted();
+        const int fd = connect_with_hello();
         fds_.push_back(send_lingering(fd, 0));
         ASSERT_TRUE(closed(fd));
     }
 }
 
-TEST_F(Control, ADescriptorThatIsSlowToCloseEndsOnlyItsSendersConnection)
+TEST_F(Control, LingeringDescriptorClosesOnlySendersConnection)
 {
     const int pass_rights = 83, yes = 1; // as before Linux 6.16
     setsockopt(loop_.sources[1]->fd, SOL_SOCKET, pass_rights, &yes, sizeof(yes));
     for (int flags : {0, (int)MSG_OOB}) {
-        const int fd = greeted();
+        const int fd = connect_with_hello();
         fds_.push_back(send_lingering(fd, flags));
-        ask(fd, "hello");
+        send_request(fd, "hello");
         EXPECT_TRUE(closed(fd));
     }
-    greeted();
+    connect_with_hello();
 }
 
 } // namespace

@@ -18,12 +18,13 @@ class ServerThread
         : ServerThread({path.c_str(), "", 0660, ""}, node)
     {
     }
-    ServerThread(const struct sl_control_place &place, FakeNode &node)
+    ServerThread(const struct sl_control_place &socket_config, FakeNode &node)
     {
         if (sl_loop_open(&loop_) != 0)
             abort();
         node.attach(&loop_);
-        if (sl_control_server_create(&server_, &loop_, &place, {60000, 60000}, node.node()) != 0)
+        if (sl_control_server_create(&server_, &loop_, &socket_config, {60000, 60000},
+                                     node.node()) != 0)
             abort();
         thread_ = std::thread([this] {
             while (!stop_)

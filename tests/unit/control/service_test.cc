@@ -17,7 +17,7 @@ class Service : public CapturedLog
     TempDir dir_;
 };
 
-TEST_F(Service, HearsAStateAtASocketWithAFile)
+TEST_F(Service, NotifiesThroughPathSocket)
 {
     ServiceManager manager(dir_.file("notify"));
     sl_service_notify(SL_SERVICE_READY);
@@ -27,7 +27,7 @@ TEST_F(Service, HearsAStateAtASocketWithAFile)
     EXPECT_TRUE(lines().empty());
 }
 
-TEST_F(Service, HearsAtAnAbstractSocketWhenReloadingBegan)
+TEST_F(Service, NotifiesReloadTimeThroughAbstractSocket)
 {
     ServiceManager manager("@starling-test-" + std::to_string(getpid()));
     struct timespec now;
@@ -40,7 +40,7 @@ TEST_F(Service, HearsAtAnAbstractSocketWhenReloadingBegan)
     EXPECT_LE(began_us, (unsigned long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
 }
 
-TEST_F(Service, WithoutAManagerNothingIsSaid)
+TEST_F(Service, IsSilentWithoutManager)
 {
     sl_service_notify(SL_SERVICE_READY);
     setenv("NOTIFY_SOCKET", "", 1);
@@ -50,7 +50,7 @@ TEST_F(Service, WithoutAManagerNothingIsSaid)
     EXPECT_TRUE(lines().empty());
 }
 
-TEST_F(Service, AManagerThatIsGoneIsOneLineUntilItIsBack)
+TEST_F(Service, UnreachableManagerIsLoggedOncePerOutage)
 {
     for (int i = 0; i < 2; i++) {
         setenv("NOTIFY_SOCKET", dir_.file("gone").c_str(), 1);
@@ -63,7 +63,7 @@ TEST_F(Service, AManagerThatIsGoneIsOneLineUntilItIsBack)
     }
 }
 
-TEST_F(Service, SignsOfLifeAreWantedOnlyFromTheProcessThatTheManagerNames)
+TEST_F(Service, WatchdogAppliesOnlyToNamedPid)
 {
     setenv("WATCHDOG_USEC", "10000000", 1);
     EXPECT_EQ(sl_service_watchdog_ns(), 0u) << "there is no manager";

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Every suite by every library, against OpenSSL. */
+/* Check each cipher suite of each library against OpenSSL. */
 #include "lib/crypto/aead/aead.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@ namespace
 
 using Bytes = std::vector<uint8_t>;
 
-Bytes bytes_from(uint32_t seed, size_t count)
+Bytes pseudorandom_bytes(uint32_t seed, size_t count)
 {
     Bytes out(count);
     for (uint8_t &byte : out)
@@ -72,18 +72,18 @@ struct AeadTest : ::testing::TestWithParam<Library> {
     std::unique_ptr<uint8_t, decltype(&free)> memory{
         (uint8_t *)aligned_alloc(64, sl_aead_memory_bytes()), free};
     sl_aead aead{};
-    Bytes key, nonce = bytes_from(2, SL_AEAD_NONCE_BYTES);
+    Bytes key, nonce = pseudorandom_bytes(2, SL_AEAD_NONCE_BYTES);
 
     void SetUp() override
     {
         const Library &l = GetParam();
         aead = {l.library, l.suite, memory.get(), sl_aead_memory_bytes(), l.library->struct_bytes};
         ASSERT_TRUE(l.library->init(&aead));
-        key = bytes_from(1, sl_suite_key_bytes(l.suite));
+        key = pseudorandom_bytes(1, sl_suite_key_bytes(l.suite));
         sl_aead_key_set(&aead, (sl_aead_key *)prepared, key.data());
     }
 
-    sl_aead_text text_of(const Bytes &head, Bytes &text)
+    sl_aead_text make_aead_text(const Bytes &head, Bytes &text)
     {
         return {(const sl_aead_key *)prepared,
                 nonce.data(),
@@ -98,14 +98,14 @@ struct AeadTest : ::testing::TestWithParam<Library> {
     Bytes sealed(const Bytes &head, Bytes text)
     {
         text.resize(text.size() + SL_AEAD_TAG_BYTES);
-        sl_aead_text one = text_of(head, text);
+        sl_aead_text one = make_aead_text(head, text);
         sl_aead_seal_n(&aead, &one, 1);
         return text;
     }
 
     bool opens(const Bytes &head, Bytes &text)
     {
-        sl_aead_text one = text_of(head, text);
+        sl_aead_text one = make_aead_text(head, text);
         sl_aead_open_n(&aead, &one, 1);
         return one.is_good;
     }
@@ -114,7 +114,8 @@ struct AeadTest : ::testing::TestWithParam<Library> {
 TEST_P(AeadTest, SealsLikeOpenSslAndOpensAgain)
 {
     for (size_t bytes : {0u, 1u, 15u, 16u, 17u, 24u, 104u, 255u, 1160u, 8880u}) {
-        const Bytes head = bytes_from(3, 56), text = bytes_from((uint32_t)bytes, bytes);
+        const Bytes head = pseudorandom_bytes(3, 56),
+                    text = pseudorandom_bytes((uint32_t)bytes, bytes);
         Bytes made = sealed(head, text);
         ASSERT_EQ(made, oracle_seal(GetParam(), key, nonce, head, text)) << bytes;
         ASSERT_TRUE(opens(head, made)) << bytes;
@@ -125,7 +126,7 @@ TEST_P(AeadTest, SealsLikeOpenSslAndOpensAgain)
 
 TEST_P(AeadTest, RefusesAnyChangedByte)
 {
-    const Bytes head = bytes_from(3, 56), good = sealed(head, bytes_from(4, 40));
+    const Bytes head = pseudorandom_bytes(3, 56), good = sealed(head, pseudorandom_bytes(4, 40));
     for (size_t i = 0; i < head.size() + good.size(); i++) {
         Bytes h = head, text = good;
         (i < head.size() ? h[i] : text[i - head.size()]) ^= 0x10;
@@ -141,7 +142,7 @@ INSTANTIATE_TEST_SUITE_P(Libraries, AeadTest, ::testing::ValuesIn(libraries),
                                     std::to_string(info.param.suite);
                          });
 
-TEST(Aead, ChoosesALibraryThatKnowsTheAnswers)
+TEST(Aead, EverySuiteHasWorkingLibrary)
 {
     std::unique_ptr<uint8_t, decltype(&free)> memory(
         (uint8_t *)aligned_alloc(64, sl_aead_memory_bytes()), free);
@@ -152,7 +153,6 @@ TEST(Aead, ChoosesALibraryThatKnowsTheAnswers)
     }
 }
 
-/* Keys lie side by side, so what follows one is another's. */
 // A library that writes 128 bytes of its 1,024-byte struct, and reads at Offset for long texts.
 template <size_t Offset> uint32_t trimmed_size_if_library_reads()
 {
@@ -175,7 +175,8 @@ TEST(Aead, KeyIsTrimmedOnlyIfGuardPageStaysUntouched)
     EXPECT_EQ(trimmed_size_if_library_reads<128>(), 1024u);
 }
 
-TEST(Aead, AKeyNeedsNoByteBeyondItsMeasuredSize)
+/* Prepared keys are stored back to back, so an overrun would hit the next key. */
+TEST(Aead, KeyStaysWithinMeasuredSize)
 {
     std::unique_ptr<uint8_t, decltype(&free)> memory(
         (uint8_t *)aligned_alloc(64, sl_aead_memory_bytes()), free);
@@ -183,7 +184,8 @@ TEST(Aead, AKeyNeedsNoByteBeyondItsMeasuredSize)
         sl_aead aead;
         ASSERT_EQ(sl_aead_init(&aead, (sl_suite)suite, memory.get()), 0);
         alignas(64) uint8_t keys[2][SL_AEAD_PREPARED_BYTES_MAX];
-        const Bytes raw = bytes_from(7, SL_AEAD_KEY_BYTES_MAX), nonce = bytes_from(8, 12);
+        const Bytes raw = pseudorandom_bytes(7, SL_AEAD_KEY_BYTES_MAX),
+                    nonce = pseudorandom_bytes(8, 12);
         const Bytes after(sizeof(keys[0]) - aead.prepared_bytes, 0xa5);
         for (uint8_t *key : keys) {
             memset(key, 0xa5, sizeof(keys[0]));
@@ -192,7 +194,7 @@ TEST(Aead, AKeyNeedsNoByteBeyondItsMeasuredSize)
         }
         memset(keys[1] + aead.prepared_bytes, 0x3c, after.size());
         for (uint32_t bytes = 0; bytes < 9000; bytes += 37) {
-            Bytes text = bytes_from(bytes, bytes), tag(SL_AEAD_TAG_BYTES);
+            Bytes text = pseudorandom_bytes(bytes, bytes), tag(SL_AEAD_TAG_BYTES);
             sl_aead_text one = {(sl_aead_key *)keys[0],
                                 nonce.data(),
                                 raw.data(),
@@ -216,7 +218,7 @@ TEST(Aead, RefusesUnknownSuites)
     EXPECT_EQ(sl_aead_init(&aead, SL_SUITE_COUNT, nullptr), -EINVAL);
 }
 
-TEST(Derive, IsTheSecondStepOfHkdf)
+TEST(Derive, MatchesHkdfExpandVector)
 {
     /* RFC 5869, A.1: PRK, info, OKM */
     const uint8_t secret[SL_SECRET_BYTES] = {0x07, 0x77, 0x09, 0x36, 0x2c, 0x2e, 0x32, 0xdf,

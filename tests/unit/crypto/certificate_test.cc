@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// With an authority, certificates decide which key is whose.
+// With an authority, certificates bind signing keys to member names.
 #include "tests/unit/crypto/signed_fixture.h"
 
 namespace
@@ -35,7 +35,7 @@ class Certificates : public SignedCluster
         memcpy(c.authority.second, keys_of(kSecond).credentials.key, SL_PUBLIC_KEY_BYTES);
     }
 
-    // Does node 1 take number 5, started with these keys, for a member?
+    // Start node 5 with `keys` and return true if node 1 admits it.
     bool is_admitted(ClusterKeys &keys)
     {
         form(cluster, 3);
@@ -46,13 +46,13 @@ class Certificates : public SignedCluster
     }
 };
 
-TEST_F(Certificates, OfTheAuthoritysSecondKeyAdmitAMember)
+TEST_F(Certificates, SecondAuthorityKeyIsAccepted)
 {
     certify(keys_of(5), "n5", "", kSecond);
     EXPECT_TRUE(is_admitted(keys_of(5)));
 }
 
-TEST_F(Certificates, ThatNameTheOtherKeyAdmitNobody)
+TEST_F(Certificates, WrongSignerIdIsRejected)
 {
     certify(keys_of(5), "n5", "", kSecond);
     keys_of(5).credentials.certificate.signer_id =
@@ -60,14 +60,14 @@ TEST_F(Certificates, ThatNameTheOtherKeyAdmitNobody)
     EXPECT_FALSE(is_admitted(keys_of(5)));
 }
 
-TEST_F(Certificates, WithUnknownRoleAreRejected)
+TEST_F(Certificates, UnknownRoleIsRejected)
 {
     keys_of(5).credentials.certificate.roles = 0x0100;
     certify(keys_of(5), "n5", "", kAuthority);
     EXPECT_FALSE(is_admitted(keys_of(5)));
 }
 
-TEST(Certificate, OfAnUnknownAlgorithmIsNotRead)
+TEST(Certificate, UnknownAlgorithmIsRejected)
 {
     uint8_t bytes[SL_CERTIFICATE_BYTES];
     sl_certificate certificate = {};
@@ -82,7 +82,7 @@ TEST_F(Certificates, MembersFormACluster)
     form(cluster, 6);
 }
 
-TEST_F(Certificates, AMemberWithANewKeyIsStillItself)
+TEST_F(Certificates, MemberRejoinsWithNewKey)
 {
     form(cluster, 4);
     cluster.kill(4);
@@ -95,25 +95,25 @@ TEST_F(Certificates, AMemberWithANewKeyIsStillItself)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
 }
 
-TEST_F(Certificates, AMemberOfTheAuthorityIsAdmitted)
+TEST_F(Certificates, ValidCertificateIsAccepted)
 {
     certify(keys_of(5), "n5", "default", kAuthority);
     EXPECT_TRUE(is_admitted(keys_of(5)));
 }
 
-TEST_F(Certificates, OneOfAnotherAuthorityIsNot)
+TEST_F(Certificates, WrongAuthorityIsRejected)
 {
     certify(keys_of(5), "n5", "", 201);
     EXPECT_FALSE(is_admitted(keys_of(5)));
 }
 
-TEST_F(Certificates, OneForAnotherNameIsNot)
+TEST_F(Certificates, WrongNameIsRejected)
 {
     certify(keys_of(5), "n6", "", kAuthority);
     EXPECT_FALSE(is_admitted(keys_of(5)));
 }
 
-TEST_F(Certificates, OneForAnotherZoneIsNot)
+TEST_F(Certificates, WrongZoneIsRejected)
 {
     certify(keys_of(5), "n5", "east", kAuthority);
     EXPECT_FALSE(is_admitted(keys_of(5)));

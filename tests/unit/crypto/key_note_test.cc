@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Members say in their claims which keys they have.
+// Members advertise the fingerprints of their keys in their claims.
 #include "tests/unit/puppet.h"
 
 namespace
@@ -7,51 +7,51 @@ namespace
 const sl_key_note ONE = {1, {0x11110001}}, TWO = {2, {0x11110001, 0x22220002}};
 const sl_key_note FOUR = {4, {4, 3, 2, 1}};
 
-class KeyNote : public ::testing::Test
+class KeyInfo : public ::testing::Test
 {
   protected:
-    KeyNote()
+    KeyInfo()
     {
         cluster.configure = [](sl_config &c) { c.keys = ONE; };
     }
-    void give(int number, const sl_key_note &note)
+    void set_keys(int number, const sl_key_note &info)
     {
         ASSERT_EQ(
-            sl_engine_note_keys(cluster.node(number).engine, cluster.now(), &note, sizeof(note)),
+            sl_engine_note_keys(cluster.node(number).engine, cluster.now(), &info, sizeof(info)),
             0);
         cluster.node(number).step(nullptr);
     }
     // The fingerprints in the claim that node 1 holds of a member.
-    std::vector<uint32_t> seen(const std::string &name)
+    std::vector<uint32_t> claimed_fingerprints(const std::string &name)
     {
         const sl_view *view = sl_engine_view(cluster.node(1).engine);
         const uint32_t slot = sl_view_find(view, cluster.node(1).id_of(name), nullptr);
         const sl_identity identity = sl_cold_identity(sl_view_cold(view, slot));
-        const sl_key_note note = sl_identity_key_note(&identity);
-        return {note.fingerprints, note.fingerprints + note.count};
+        const sl_key_note info = sl_identity_key_note(&identity);
+        return {info.fingerprints, info.fingerprints + info.count};
     }
 
     Cluster cluster;
 };
 
-TEST_F(KeyNote, IsInAClaimOnlyWhileTheMemberHasSeveralKeys)
+TEST_F(KeyInfo, IsInAClaimOnlyWhileTheMemberHasSeveralKeys)
 {
     cluster.start(1, {});
     cluster.start(2, {1});
     cluster.run(5 * kS);
-    EXPECT_TRUE(seen("n2").empty());
-    give(2, TWO);
+    EXPECT_TRUE(claimed_fingerprints("n2").empty());
+    set_keys(2, TWO);
     const uint64_t word = cluster.node(2).word();
-    give(2, TWO);
+    set_keys(2, TWO);
     EXPECT_EQ(cluster.node(2).word(), word) << "equal keys are no news";
     cluster.run(kS);
-    EXPECT_EQ(seen("n2"), (std::vector<uint32_t>{0x11110001, 0x22220002}));
-    give(2, ONE);
+    EXPECT_EQ(claimed_fingerprints("n2"), (std::vector<uint32_t>{0x11110001, 0x22220002}));
+    set_keys(2, ONE);
     cluster.run(kS);
-    EXPECT_TRUE(seen("n2").empty());
+    EXPECT_TRUE(claimed_fingerprints("n2").empty());
 }
 
-TEST_F(KeyNote, FindsRoomForEveryMemberOfAFullTable)
+TEST_F(KeyInfo, FitsForEveryMemberOfFullTable)
 {
     constexpr int kMembers = 4000;
     cluster.configure = [](sl_config &c) {
@@ -61,7 +61,7 @@ TEST_F(KeyNote, FindsRoomForEveryMemberOfAFullTable)
     };
     ClusterNode &node = cluster.start(1, {});
     char fields[SL_FIELDS_BYTES_MAX];
-    for (const sl_key_note &note : {ONE, FOUR}) {
+    for (const sl_key_note &info : {ONE, FOUR}) {
         for (int i = 0; i < kMembers; i++) {
             Puppet member(cluster, 1000 + i, "member-of-" + std::to_string(100000 + i));
             sl_identity identity = {};
@@ -70,20 +70,20 @@ TEST_F(KeyNote, FindsRoomForEveryMemberOfAFullTable)
             identity.name = member.name.c_str();
             identity.name_bytes = (uint8_t)member.name.size();
             identity.fields = fields;
-            identity.fields_bytes = sl_fields_write_key_note(fields, &note);
+            identity.fields_bytes = sl_fields_write_key_note(fields, &info);
             claim.resize(sl_record_write_alive(claim.data(), (uint32_t)claim.size(),
                                                node.id_of(member.name),
-                                               member.word + 4 * note.count, &identity));
+                                               member.word + 4 * info.count, &identity));
             member.gossip(node, {claim});
             cluster.run(kS / 10000);
         }
         ASSERT_EQ(node.live_count(), kMembers + 1u);
     }
     EXPECT_EQ(sl_engine_counters(node.engine)->drops[SL_DROP_MEMBER_RECORDS_FULL], 0u);
-    EXPECT_EQ(seen("member-of-103999").size(), 4u);
+    EXPECT_EQ(claimed_fingerprints("member-of-103999").size(), 4u);
 }
 
-TEST_F(KeyNote, NewKeysMakeANodeThatNobodyAnswersTryAgainAtOnce)
+TEST_F(KeyInfo, KeyChangeTriggersImmediateReconnect)
 {
     bool is_key_right = false;
     cluster.reachable = [&](int, int) { return is_key_right; };
@@ -93,7 +93,7 @@ TEST_F(KeyNote, NewKeysMakeANodeThatNobodyAnswersTryAgainAtOnce)
         is_key_right = false;
         cluster.run(120 * kS);
         is_key_right = true;
-        give(2, round % 2 == 0 ? TWO : ONE);
+        set_keys(2, round % 2 == 0 ? TWO : ONE);
         EXPECT_TRUE(cluster.run_until(
             [&] { return cluster.node(1).live_count() == 2 && cluster.node(2).live_count() == 2; },
             2 * kS))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Nodes whose counters went back while they ran. */
+/* Key epochs of nodes whose counters roll back, as after a VM snapshot is restored. */
 #include <algorithm>
 #include <cstdlib>
 
@@ -15,24 +15,27 @@ using namespace seal_test;
 constexpr uint64_t ZERO_US = BORN * 1000000; /* the wall clock when the monotonic one was 0 */
 constexpr uint64_t SECOND_US = 1000000;
 
-uint64_t salt_of(const Bytes &frame)
+uint64_t frame_salt(const Bytes &frame)
 {
     return sl_be64_load(&frame[SL_HEADER_SALT_AT]);
 }
 
-uint64_t sign_of(const Bytes &frame)
+uint64_t frame_tag(const Bytes &frame)
 {
     return sl_be64_load(&frame[AT_TAG]);
 }
 
-/* Gives `a` the counter that `member` has received from it, as the answer to a replayed frame
- * does. */
-void tell(Node &a, Node &member, uint64_t heard)
+/*
+ * Tell `a` the newest counter that `member` has received from it, as the reply to a replayed frame
+ * does.
+ */
+void deliver_nack(Node &a, Node &member, uint64_t received)
 {
-    sl_key_epoch_note_heard(&a.shared, heard, sl_key_number(heard) + 1, sign_of(member.send()));
+    sl_key_epoch_note_heard(&a.shared, received, sl_key_number(received) + 1,
+                            frame_tag(member.send()));
 }
 
-TEST(Life, IsHeardAgainAfterAMembersAnswer)
+TEST(KeyEpoch, RolledBackSenderRecoversAfterNack)
 {
     Node before(10), restored(10), b(11);
     for (int i = 0; i < 2000; i++)
@@ -40,11 +43,11 @@ TEST(Life, IsHeardAgainAfterAMembersAnswer)
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(restored.send(), nullptr, &newest), SL_DROP_REPLAYED);
     ASSERT_EQ(newest, before.seal.counter);
-    tell(restored, b, newest);
+    deliver_nack(restored, b, newest);
     EXPECT_EQ(b.receive(restored.send()), SL_DROP_COUNT);
 }
 
-TEST(Life, BeginsWhenOthersAcceptItWhateverTheClockShows)
+TEST(KeyEpoch, FirstEpochIsAcceptedForAnyWallClock)
 {
     for (uint64_t wall_s : {(uint64_t)0, BORN, (uint64_t)3500000000, UINT64_MAX / 1000}) {
         Node a(10), b(11);
@@ -53,55 +56,55 @@ TEST(Life, BeginsWhenOthersAcceptItWhateverTheClockShows)
     }
 }
 
-/* Its first new life is over; the member has received frames of that life as well. */
-TEST(Life, IsHeardAgainAfterASecondReturnToTheSameSnapshot)
+/* The receiver has also seen the epoch that followed the first restore. */
+TEST(KeyEpoch, RecoversFromSecondRestoreOfSameSnapshot)
 {
     Node first(10), second(10), third(10), b(11);
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(first.send()), SL_DROP_COUNT);
     for (Node *restored : {&second, &third}) {
         ASSERT_EQ(b.receive(restored->send(), nullptr, &newest), SL_DROP_REPLAYED);
-        tell(*restored, b, newest);
+        deliver_nack(*restored, b, newest);
         ASSERT_EQ(b.receive(restored->send()), SL_DROP_COUNT);
     }
     EXPECT_NE(second.seal.boot_salt, third.seal.boot_salt);
 }
 
-TEST(Life, GoesOnIfAMemberHeardNoMoreThanWasSent)
+TEST(KeyEpoch, IsKeptIfNackShowsNoRollback)
 {
     Node a(10), b(11);
-    const uint64_t salt = salt_of(a.send());
-    tell(a, b, a.seal.counter);
-    EXPECT_EQ(salt_of(a.send()), salt);
-    tell(a, b, 1ull << 56 | (a.seal.counter + 1)); /* of a lane that it does not have */
-    EXPECT_EQ(salt_of(a.send()), salt);
+    const uint64_t salt = frame_salt(a.send());
+    deliver_nack(a, b, a.seal.counter);
+    EXPECT_EQ(frame_salt(a.send()), salt);
+    deliver_nack(a, b, 1ull << 56 | (a.seal.counter + 1)); /* A nonexistent lane. */
+    EXPECT_EQ(frame_salt(a.send()), salt);
 }
 
-/* An attacker who chose the salt could have two lives use one nonce under the key of a pair. */
-TEST(Life, HasASaltThatTheSenderOfTheSignCannotKnow)
+/* An attacker who could choose the salt could cause nonce reuse under a pairwise key. */
+TEST(KeyEpoch, NewSaltDependsOnNodeSecret)
 {
     Node a(10), guessed(10);
     a.shared.secret = {1, 2};
     for (Node *n : {&a, &guessed})
         sl_key_epoch_renew(&n->shared, BORN + 1, 7);
-    EXPECT_NE(salt_of(a.send()), salt_of(guessed.send()));
+    EXPECT_NE(frame_salt(a.send()), frame_salt(guessed.send()));
 }
 
-/* Two lives that count alike have one key if they have one salt. */
-TEST(Life, ChangesAllBitsOfTheSalt)
+/* Two epochs with equal counters and salts would use the same key. */
+TEST(KeyEpoch, RenewalCanChangeEverySaltBit)
 {
     Node a(10);
-    const uint64_t first = salt_of(a.send());
+    const uint64_t first = frame_salt(a.send());
     uint64_t changed = 0;
-    for (uint64_t sign = 0; sign < 64; sign++) {
-        sl_key_epoch_renew(&a.shared, 0, sign);
-        changed |= salt_of(a.send()) ^ first;
+    for (uint64_t entropy = 0; entropy < 64; entropy++) {
+        sl_key_epoch_renew(&a.shared, 0, entropy);
+        changed |= frame_salt(a.send()) ^ first;
     }
     EXPECT_EQ(changed, UINT64_MAX);
 }
 
-/* Each return lets lives use counters again, and two of many such lives have one salt. */
-TEST(Life, OfAMemberWithPairsReturnsFromTheFarFutureEverMoreRarely)
+/* Each return reuses counters, so frequent returns would risk a salt collision. */
+TEST(KeyEpoch, ReturnsFromFarFutureBackOffWithPairwiseKeys)
 {
     PairNode a(10);
     uint32_t returns = 0;
@@ -113,20 +116,20 @@ TEST(Life, OfAMemberWithPairsReturnsFromTheFarFutureEverMoreRarely)
     EXPECT_EQ(returns, 10u);
 }
 
-TEST(Life, GoesOnWhileTheWallClockIsTurnedSlowly)
+TEST(KeyEpoch, IsKeptWhileWallClockSlews)
 {
     Node a(10);
-    const uint64_t salt = salt_of(a.send());
+    const uint64_t salt = frame_salt(a.send());
     for (uint64_t i = 0; i < 100; i++)
         sl_key_epoch_note_wall(&a.shared, ZERO_US + i * 500);
-    EXPECT_EQ(salt_of(a.send()), salt);
+    EXPECT_EQ(frame_salt(a.send()), salt);
 }
 
-/* Also if only the clock was wrong: then nobody loses a frame. */
-TEST(Life, BeginsAnewWhenTheWallClockJumps)
+/* A jump may be a mere clock correction, so the renewal must not lose frames. */
+TEST(KeyEpoch, IsRenewedWhenWallClockJumps)
 {
     Node a(10), b(11);
-    std::vector<uint64_t> salts = {salt_of(a.send())};
+    std::vector<uint64_t> salts = {frame_salt(a.send())};
     uint64_t zero_us = ZERO_US;
     sl_key_epoch_note_wall(&a.shared, zero_us);
     for (uint64_t jump_us :
@@ -134,8 +137,8 @@ TEST(Life, BeginsAnewWhenTheWallClockJumps)
         sl_key_epoch_note_wall(&a.shared, zero_us += jump_us);
         const Bytes frame = a.send();
         EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
-        EXPECT_EQ(std::count(salts.begin(), salts.end(), salt_of(frame)), 0);
-        salts.push_back(salt_of(frame));
+        EXPECT_EQ(std::count(salts.begin(), salts.end(), frame_salt(frame)), 0);
+        salts.push_back(frame_salt(frame));
     }
     EXPECT_EQ(sl_key_number(a.seal.counter), BORN) << "the next start would be refused";
 }
@@ -146,8 +149,10 @@ uint64_t frames()
     return more != nullptr ? strtoull(more, nullptr, 10) : 100000;
 }
 
-/* Seals `count` frames, and adds a number for the key and nonce of each one to `used`: both follow
- * from the header behind the flags and before the tag. */
+/*
+ * Seal `count` frames. For each, append to `used` a hash of the header fields that determine its
+ * key and nonce.
+ */
 void seal_many(Node &a, uint64_t count, std::vector<uint64_t> &used)
 {
     const sl_hash_key key = {1, 2};
@@ -162,22 +167,22 @@ void seal_many(Node &a, uint64_t count, std::vector<uint64_t> &used)
 
 /* The node returns to one snapshot again and again. SL_FRAMES=10000000 compares ten million frames.
  */
-TEST(Life, UsesNoKeyAndNonceTwiceAfterASign)
+TEST(KeyEpoch, NoNonceReuseAfterDetectedRollback)
 {
-    constexpr uint64_t LIVES = 10;
+    constexpr uint64_t EPOCHS = 10;
     std::vector<uint64_t> used;
     used.reserve(frames());
     Node member(11);
-    uint64_t heard = 0;
-    for (uint64_t life = 0; life < LIVES; life++) {
+    uint64_t received = 0;
+    for (uint64_t epoch = 0; epoch < EPOCHS; epoch++) {
         Node a(10);
         sl_key_epoch_note_wall(&a.shared, ZERO_US);
-        if (life % 2 == 1)
-            sl_key_epoch_note_wall(&a.shared, ZERO_US + life * 600 * SECOND_US);
-        else if (life > 0)
-            tell(a, member, heard);
-        seal_many(a, frames() / LIVES, used);
-        heard = a.seal.counter;
+        if (epoch % 2 == 1)
+            sl_key_epoch_note_wall(&a.shared, ZERO_US + epoch * 600 * SECOND_US);
+        else if (epoch > 0)
+            deliver_nack(a, member, received);
+        seal_many(a, frames() / EPOCHS, used);
+        received = a.seal.counter;
     }
     std::sort(used.begin(), used.end());
     EXPECT_EQ(std::adjacent_find(used.begin(), used.end()), used.end());

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames that a node seals for one member alone: who can open, forge and repeat them. */
+/* Frames sealed with a pairwise key: confidentiality, forgery, and replay. */
 #include "lib/crypto/seal/envelope.h"
 #include <atomic>
 #include <thread>
@@ -26,7 +26,7 @@ struct PairTest : ::testing::Test {
         c.share(B, 3);
     }
 
-    static Bytes to(PairNode &from, uint64_t id)
+    static Bytes seal_for(PairNode &from, uint64_t id)
     {
         return from.send(Bytes(24, 0xab), id);
     }
@@ -51,7 +51,7 @@ struct PairTest : ::testing::Test {
 
 TEST_F(PairTest, OnlyTheOtherMemberOpensAFrame)
 {
-    const Bytes frame = to(a, B);
+    const Bytes frame = seal_for(a, B);
     Bytes opened;
     EXPECT_EQ(c.receive(frame), SL_DROP_AUTH_FAILED);
     EXPECT_EQ(Node(13).receive(frame), SL_DROP_PAIR_KEY_UNKNOWN) << "members that do not sign";
@@ -60,7 +60,7 @@ TEST_F(PairTest, OnlyTheOtherMemberOpensAFrame)
     EXPECT_EQ(b.receive(frame), SL_DROP_REPLAYED);
 }
 
-TEST_F(PairTest, FramesForAllStillGoToAll)
+TEST_F(PairTest, GroupKeyFramesOpenAtAllMembers)
 {
     const Bytes frame = a.send();
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
@@ -69,30 +69,30 @@ TEST_F(PairTest, FramesForAllStillGoToAll)
 
 /* Equal keys and nonces would encrypt equal texts alike. The nonce has only the lower half of the
  * boot salt. */
-TEST_F(PairTest, EachSenderAndLifeHasAKeyOfItsOwn)
+TEST_F(PairTest, KeyDiffersPerSenderAndEpoch)
 {
-    PairNode reborn(A, BORN, a.salt | 1ull << 63);
-    reborn.share(B, 1);
-    const Bytes first = to(a, B);
+    PairNode restarted(A, BORN, a.salt | 1ull << 63);
+    restarted.share(B, 1);
+    const Bytes first = seal_for(a, B);
     auto part = [](const Bytes &frame, size_t at, size_t bytes) {
         return Bytes(&frame[at], &frame[at] + bytes);
     };
-    for (const Bytes &other : {to(b, A), to(reborn, B)}) {
+    for (const Bytes &other : {seal_for(b, A), seal_for(restarted, B)}) {
         ASSERT_EQ(part(other, SL_NONCE_AT, 12), part(first, SL_NONCE_AT, 12));
         EXPECT_NE(part(other, SL_HEADER_BYTES, 24), part(first, SL_HEADER_BYTES, 24));
     }
     EXPECT_EQ(a.receive(first), SL_DROP_PAIR_KEY_UNKNOWN) << "its own frame";
 }
 
-TEST_F(PairTest, TheKeyChangesWithItsNumberAndLateFramesStillOpen)
+TEST_F(PairTest, LateFramesOpenAfterRekey)
 {
-    ASSERT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+    ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     a.seal.counter = ((BORN + 1) << SL_KEY_FRAMES_BITS) - 2;
-    const Bytes late = to(a, B), next = to(a, B);
+    const Bytes late = seal_for(a, B), next = seal_for(a, B);
     ASSERT_EQ(a.seal.key_number, BORN + 1);
     EXPECT_EQ(b.receive(next), SL_DROP_COUNT);
     EXPECT_EQ(b.receive(late), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
 }
 
 /* The host publishes rings while a lane seals. */
@@ -110,13 +110,13 @@ TEST_F(PairTest, EachFrameIsSealedWithOneRing)
     });
     uint32_t refused = 0;
     for (uint32_t i = 0; i < 5000; i++)
-        refused += b.receive(to(a, B)) != SL_DROP_COUNT;
+        refused += b.receive(seal_for(a, B)) != SL_DROP_COUNT;
     is_over = true;
     host.join();
     EXPECT_EQ(refused, 0u);
 }
 
-/* More receivers than a lane has room for: a key is replaced while others wait to be used. */
+/* With more receivers than cached keys, a key is evicted in the middle of the burst. */
 TEST_F(PairTest, EachFrameOfABurstOpensAtItsReceiver)
 {
     constexpr uint32_t COUNT = SL_SEAL_GROUP;
@@ -140,21 +140,21 @@ TEST_F(PairTest, EachFrameOfABurstOpensAtItsReceiver)
     }
 }
 
-TEST_F(PairTest, TheGroupKeyAloneForgesNothingAndMutesNobody)
+TEST_F(PairTest, GroupKeyCannotForgeOrBlockPairwiseFrames)
 {
     const uint64_t later = (BORN + 100) << SL_KEY_FRAMES_BITS;
-    ASSERT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+    ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     EXPECT_EQ(b.receive(forged(SL_LANE_PAIR, later)), SL_DROP_AUTH_FAILED);
     ASSERT_EQ(b.receive(forged(0, later)), SL_DROP_COUNT) << "a frame for all";
     EXPECT_EQ(b.receive(a.send()), SL_DROP_REPLAYED);
-    EXPECT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
 }
 
-TEST_F(PairTest, ALaneSaysWhoseSecretItLacks)
+TEST_F(PairTest, LaneRequestsMissingSecret)
 {
     PairNode d(13);
     d.share(A, 4);
-    const Bytes frame = to(d, A);
+    const Bytes frame = seal_for(d, A);
     EXPECT_EQ(a.receive(frame), SL_DROP_PAIR_KEY_UNKNOWN);
     EXPECT_EQ(sl_pairs_next_wanted(&a.all), 13u);
     EXPECT_EQ(sl_pairs_next_wanted(&a.all), 0u);
@@ -162,60 +162,60 @@ TEST_F(PairTest, ALaneSaysWhoseSecretItLacks)
     EXPECT_EQ(a.receive(frame), SL_DROP_COUNT);
 }
 
-TEST_F(PairTest, WithoutASecretAFrameGoesToAll)
+TEST_F(PairTest, FallsBackToGroupKeyWithoutSecret)
 {
     PairNode d(13);
-    const Bytes frame = to(d, A);
+    const Bytes frame = seal_for(d, A);
     EXPECT_EQ(frame[SL_HEADER_LANE_AT], 0);
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
     EXPECT_EQ(sl_pairs_next_wanted(&d.all), A);
 }
 
-TEST_F(PairTest, ALaterLifeNeedsNoNewSecretAndAnEarlierOneIsOver)
+TEST_F(PairTest, NewEpochReusesSecretAndInvalidatesOldEpoch)
 {
-    const Bytes early = to(a, B), unheard = to(a, B);
-    PairNode reborn(A, BORN + 10, 2);
-    reborn.share(B, 1);
+    const Bytes early = seal_for(a, B), undelivered = seal_for(a, B);
+    PairNode restarted(A, BORN + 10, 2);
+    restarted.share(B, 1);
     ASSERT_EQ(b.receive(early), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(to(reborn, B)), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(to(reborn, B)), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(seal_for(restarted, B)), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(seal_for(restarted, B)), SL_DROP_COUNT);
     PairNode other(B);
     other.share(A, 1);
-    ASSERT_EQ(other.receive(to(reborn, B)), SL_DROP_COUNT);
-    EXPECT_EQ(other.receive(unheard), SL_DROP_OLD_KEY_EPOCH);
+    ASSERT_EQ(other.receive(seal_for(restarted, B)), SL_DROP_COUNT);
+    EXPECT_EQ(other.receive(undelivered), SL_DROP_OLD_KEY_EPOCH);
 }
 
 TEST_F(PairTest, ANewGroupKeyChangesTheKeysOfPairs)
 {
     const struct sl_group_key key = group_key(2);
-    ASSERT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+    ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     for (PairNode *n : {&a, &b}) {
         ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
-        ASSERT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+        ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     }
     ASSERT_EQ(sl_key_ring_use(&a.ring, key.id), 0);
-    EXPECT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
-    EXPECT_EQ(a.receive(to(b, A)), SL_DROP_COUNT) << "still under the old one";
-    EXPECT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
+    EXPECT_EQ(a.receive(seal_for(b, A)), SL_DROP_COUNT) << "still under the old one";
+    EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     a.ring = {};
     const struct sl_group_key stolen = group_key(3);
     ASSERT_EQ(sl_key_ring_install(&a.ring, &stolen), 0);
     a.ring.number = 99;
-    EXPECT_EQ(b.receive(to(a, B)), SL_DROP_KEY_UNKNOWN) << "who lacks the group key is out";
+    EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_KEY_UNKNOWN) << "who lacks the group key is out";
 }
 
-TEST_F(PairTest, ANewNodeKeyTakesThePlaceOfTheOldOne)
+TEST_F(PairTest, NewNodeKeyReplacesOldSecret)
 {
-    ASSERT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+    ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     EXPECT_TRUE(sl_pairs_lack(&b.all, A, 2, false));
     b.share(A, 9, 2);
     EXPECT_FALSE(sl_pairs_lack(&b.all, A, 2, false));
-    EXPECT_EQ(b.receive(to(a, B)), SL_DROP_AUTH_FAILED);
+    EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_AUTH_FAILED);
     a.share(B, 9, 2);
-    EXPECT_EQ(b.receive(to(a, B)), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
 }
 
-TEST_F(PairTest, MoreMembersThanRoomTakeTurns)
+TEST_F(PairTest, FullTableEvictsSecretsForNewPeers)
 {
     PairNode full(1);
     for (uint64_t i = 0; i < 10 * Node::MEMBERS; i++) {
@@ -223,8 +223,8 @@ TEST_F(PairTest, MoreMembersThanRoomTakeTurns)
         PairNode peer(id);
         full.share(id, (uint8_t)i);
         peer.share(1, (uint8_t)i);
-        ASSERT_EQ(full.receive(to(peer, 1)), SL_DROP_COUNT) << i;
-        ASSERT_EQ(peer.receive(to(full, id)), SL_DROP_COUNT) << i;
+        ASSERT_EQ(full.receive(seal_for(peer, 1)), SL_DROP_COUNT) << i;
+        ASSERT_EQ(peer.receive(seal_for(full, id)), SL_DROP_COUNT) << i;
     }
 }
 

@@ -83,7 +83,7 @@ struct Node {
         return h;
     }
 
-    /* member_id: whom it is for; 0: all. */
+    /* Seal a frame for `member_id`, or with the group key if it is 0. */
     Bytes send(const Bytes &text = Bytes(24, 0xab), uint64_t member_id = 0)
     {
         Bytes frame(SL_HEADER_BYTES);
@@ -101,7 +101,7 @@ struct Node {
         std::vector<sl_sealed> sealed(frames.size());
         std::vector<sl_drop> refused;
         for (size_t i = 0; i < frames.size(); i++) {
-            /* the fields only: what is forbidden is refused before */
+            /* Parse without validation, which the fast path does before opening. */
             const uint8_t *at = frames[i].data();
             headers[i] = header_of(at);
             sealed[i].frame = frames[i].data();
@@ -142,7 +142,7 @@ struct Node {
     }
 };
 
-/* The secrets that a node shares with others, as if they had been made. */
+/* Pairwise secrets, installed directly instead of by key agreement. */
 struct Pairs {
     Memory memory{1u << 16};
     sl_pairs all{};
@@ -152,7 +152,7 @@ struct Pairs {
         EXPECT_TRUE(sl_pairs_create(&all, &memory.arena, self_id, Node::MEMBERS));
     }
 
-    /* Two nodes that are given one number have one secret. */
+    /* Install a secret for peer `id`. Equal numbers give equal secrets. */
     void share(uint64_t id, uint8_t number, uint64_t key_start = 1)
     {
         uint8_t secret[SL_SECRET_BYTES];

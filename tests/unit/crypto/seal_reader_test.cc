@@ -15,13 +15,13 @@ struct SealReader : ::testing::Test {
     void SetUp() override
     {
         sl_seal_reader_init(&reader, memory.bytes.get());
-        know(group_key(1));
+        install_key(group_key(1));
     }
     void TearDown() override
     {
         sl_seal_reader_close(&reader);
     }
-    void know(const sl_group_key &key)
+    void install_key(const sl_group_key &key)
     {
         EXPECT_EQ(sl_key_ring_install(&reader.ring, &key), 0);
     }
@@ -37,7 +37,7 @@ struct SealReader : ::testing::Test {
     }
 };
 
-TEST_F(SealReader, OpensAFrameAsOftenAsItComes)
+TEST_F(SealReader, OpensReplayedFrames)
 {
     const Bytes sealed = node.send(Bytes(24, 0xab));
     Bytes open_text(16, 0);
@@ -60,12 +60,12 @@ TEST_F(SealReader, OpensFramesOfAllSuites)
         ASSERT_EQ(sl_key_ring_install(&other.ring, &key), 0);
         Bytes frame = other.send();
         EXPECT_FALSE(open(frame)) << "no key";
-        know(key);
+        install_key(key);
         EXPECT_TRUE(open(frame)) << suite;
     }
 }
 
-TEST_F(SealReader, LeavesAFrameThatItCannotOpenAsItIs)
+TEST_F(SealReader, LeavesCorruptFrameUnchanged)
 {
     const Bytes sealed = node.send();
     for (size_t at : {60u, 80u}) { /* the tag, the text */
@@ -77,7 +77,7 @@ TEST_F(SealReader, LeavesAFrameThatItCannotOpenAsItIs)
     }
 }
 
-TEST_F(SealReader, WantsNoOtherPackets)
+TEST_F(SealReader, IgnoresShortAndPlaintextFrames)
 {
     Bytes frame = node.send();
     EXPECT_FALSE(sl_seal_reader_wants(frame.data(), SL_HEADER_BYTES - 1));

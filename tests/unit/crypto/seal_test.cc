@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Sealed frames between nodes: what opens, and what is refused and why. */
+/* Sealing and opening frames, replay protection, and key rotation. */
 #include <random>
 #include <set>
 
@@ -10,7 +10,7 @@ namespace
 
 using namespace seal_test;
 
-TEST(Seal, OpensToWhatWasSealed)
+TEST(Seal, RoundTripsPayload)
 {
     Node a(10), b(11);
     const Bytes text = {1, 2, 3, 4, 5};
@@ -21,7 +21,7 @@ TEST(Seal, OpensToWhatWasSealed)
     EXPECT_EQ(Bytes(opened.begin() + SL_HEADER_BYTES, opened.end()), text);
 }
 
-TEST(Seal, ServesEverySuite)
+TEST(Seal, SupportsEverySuite)
 {
     for (int suite = 1; suite < SL_SUITE_COUNT; suite++) {
         Node a(10), b(11);
@@ -59,7 +59,7 @@ TEST(Seal, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
 }
 
 /* The id has 16 bits, so a later key may have the id of one that was retired. */
-TEST(Seal, ForgetsAKeyWhoseIdAnotherKeyHasTaken)
+TEST(Seal, DropsCachedKeyWhenKeyIdIsReused)
 {
     Node thief(10), b(11);
     ASSERT_EQ(b.receive(thief.send()), SL_DROP_COUNT);
@@ -68,7 +68,7 @@ TEST(Seal, ForgetsAKeyWhoseIdAnotherKeyHasTaken)
     EXPECT_EQ(b.receive(thief.send()), SL_DROP_AUTH_FAILED);
 }
 
-TEST(Seal, RefusesAFrameOfWhichAnyBitWasChanged)
+TEST(Seal, RejectsAnyFlippedBit)
 {
     Node a(10), b(11);
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
@@ -81,13 +81,13 @@ TEST(Seal, RefusesAFrameOfWhichAnyBitWasChanged)
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
 }
 
-TEST(Seal, RefusesAFrameThatWasCutOrContinued)
+TEST(Seal, RejectsTruncatedOrExtendedFrame)
 {
     Node a(10), b(11);
     const Bytes frame = a.send();
-    Bytes cut(frame.begin(), frame.end() - 1), longer = frame;
+    Bytes truncated(frame.begin(), frame.end() - 1), longer = frame;
     longer.push_back(0);
-    EXPECT_EQ(b.receive(cut), SL_DROP_AUTH_FAILED);
+    EXPECT_EQ(b.receive(truncated), SL_DROP_AUTH_FAILED);
     EXPECT_EQ(b.receive(longer), SL_DROP_AUTH_FAILED);
 }
 
@@ -110,8 +110,8 @@ TEST(Seal, RefusesFramesOfAnotherGroup)
     EXPECT_EQ(b.receive(a.send()), SL_DROP_KEY_UNKNOWN);
 }
 
-/* They cost no decryption: one in 65,536 passes the check. */
-TEST(Seal, RefusesStrangersFramesWithoutDecryptingThem)
+/* Only one forged frame in 65,536 passes the header check and costs a decryption. */
+TEST(Seal, RejectsForgedFramesBeforeDecryption)
 {
     Node a(10), b(11);
     uint32_t decrypted = 0;
@@ -168,7 +168,7 @@ TEST(Seal, AcceptsLateFramesWithinTheWindow)
 }
 
 /* Compared with a window that forgets nothing. */
-TEST(Replay, AcceptsWhatIsNewAndNotTooOld)
+TEST(Replay, MatchesReferenceWindow)
 {
     std::mt19937_64 random(5);
     sl_replay replay;
@@ -192,7 +192,7 @@ TEST(Replay, AcceptsWhatIsNewAndNotTooOld)
     }
 }
 
-TEST(Replay, AJumpLeavesTheRingAloneAndTheWindowExact)
+TEST(Replay, LargeJumpKeepsWindowExactWithoutClearingRing)
 {
     const uint64_t first = 5000, jumped = first + SL_REPLAY_FRAMES;
     sl_replay replay{};
@@ -209,7 +209,7 @@ TEST(Replay, AJumpLeavesTheRingAloneAndTheWindowExact)
         ASSERT_FALSE(sl_replay_is_new(&replay, head, again)) << again;
 }
 
-TEST(Replay, TheLongestStepThatIsNoJumpRemembersTheFrameBefore)
+TEST(Replay, LargestStepWithinWindowKeepsPreviousCounter)
 {
     sl_replay replay{};
     sl_replay_head head{};
@@ -246,7 +246,7 @@ TEST(Seal, OpensFramesOfTwoSuitesThatArriveTogether)
     EXPECT_EQ(b.receive(then), std::vector<sl_drop>(6, SL_DROP_COUNT));
 }
 
-TEST(Seal, CountsLanesApart)
+TEST(Seal, TracksReplayPerLane)
 {
     Node a0(10, BORN, 1, 0), a1(10, BORN, 1, 1), b(11);
     const Bytes one = a0.send(), other = a1.send();
@@ -256,21 +256,21 @@ TEST(Seal, CountsLanesApart)
     EXPECT_EQ(b.receive(other), SL_DROP_REPLAYED);
 }
 
-TEST(Seal, KeepsNothingOfAnEarlierLifeUseful)
+TEST(Seal, RejectsFramesOfOldEpochs)
 {
     Node before(10), after(10, BORN + 60, 2), next(10, BORN + 70, 3), b(11);
-    const Bytes heard = before.send(), unheard = before.send();
-    ASSERT_EQ(b.receive(heard), SL_DROP_COUNT);
+    const Bytes delivered = before.send(), undelivered = before.send();
+    ASSERT_EQ(b.receive(delivered), SL_DROP_COUNT);
     ASSERT_EQ(b.receive(after.send()), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(heard), SL_DROP_REPLAYED);
+    EXPECT_EQ(b.receive(delivered), SL_DROP_REPLAYED);
     ASSERT_EQ(b.receive(next.send()), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(heard), SL_DROP_OLD_KEY_EPOCH);
-    EXPECT_EQ(b.receive(unheard), SL_DROP_OLD_KEY_EPOCH);
+    EXPECT_EQ(b.receive(delivered), SL_DROP_OLD_KEY_EPOCH);
+    EXPECT_EQ(b.receive(undelivered), SL_DROP_OLD_KEY_EPOCH);
 }
 
 /* Two nodes may share a name by mistake. Their engines resolve that, so each must receive the
  * other's frames. */
-TEST(Seal, HearsTwoNodesOfOneName)
+TEST(Seal, AcceptsTwoNodesWithSameName)
 {
     Node first(10), second(10, BORN + 60, 2), b(11);
     for (int i = 0; i < 3; i++) {
@@ -279,7 +279,7 @@ TEST(Seal, HearsTwoNodesOfOneName)
     }
 }
 
-TEST(Seal, SaysFromWhenASenderMustCountWhoseClockWentBack)
+TEST(Seal, ReportsNewestCounterAfterSenderClockRollback)
 {
     Node before(10), after(10, BORN - 1000000, 2), b(11);
     ASSERT_EQ(b.receive(before.send()), SL_DROP_COUNT);
@@ -311,7 +311,7 @@ TEST(Seal, ChangesKeysWithoutLosingAFrame)
     EXPECT_EQ(a.receive(older), SL_DROP_KEY_UNKNOWN);
 }
 
-void give(Node &node, const sl_group_key &key)
+void replace_key(Node &node, const sl_group_key &key)
 {
     sl_key_ring next{};
     ASSERT_EQ(sl_key_ring_install(&next, &key), 0);
@@ -319,34 +319,34 @@ void give(Node &node, const sl_group_key &key)
     node.ring = next;
 }
 
-TEST(Seal, AKeyWithTheIdOfAnEarlierOneTakesItsPlace)
+TEST(Seal, NewKeyWithSameIdReplacesOldKey)
 {
     Node a(10), b(11), thief(12);
     sl_group_key key = group_key(2);
     key.id = a.ring.keys[0].id;
-    memcpy(key.check, a.ring.keys[0].check, sizeof(key.check)); /* he may guess the check */
+    memcpy(key.check, a.ring.keys[0].check, sizeof(key.check)); /* The check is guessable. */
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
     ASSERT_EQ(b.receive(thief.send()), SL_DROP_COUNT);
-    give(a, key);
-    give(b, key);
+    replace_key(a, key);
+    replace_key(b, key);
     EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT);
     EXPECT_EQ(b.receive(thief.send()), SL_DROP_AUTH_FAILED);
 }
 
-TEST(Seal, AKeyThatComesBackOpensNoFrameTwiceAndRepeatsNoCounter)
+TEST(Seal, ReinstalledKeyAllowsNoReplay)
 {
     Node a(10), b(11);
     const Bytes first = a.send();
     ASSERT_EQ(b.receive(first), SL_DROP_COUNT);
     for (uint8_t secret : {2, 1}) {
-        give(a, group_key(secret));
-        give(b, group_key(secret));
+        replace_key(a, group_key(secret));
+        replace_key(b, group_key(secret));
         EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT);
     }
     EXPECT_EQ(b.receive(first), SL_DROP_REPLAYED);
 }
 
-TEST(Seal, TakesAnotherKeyBeforeOneHasSealedTooMuch)
+TEST(Seal, RekeysAtFrameLimit)
 {
     Node a(10), b(11);
     ASSERT_EQ(b.receive(a.send()), SL_DROP_COUNT);
@@ -382,7 +382,7 @@ TEST(Seal, SendersThatCollideAtOneNodeDoNotEvictAWindowAtAnother)
     EXPECT_EQ(target.receive(recorded), SL_DROP_REPLAYED);
 }
 
-TEST(Seal, FindsRoomForNewSendersByForgettingTheOldestLives)
+TEST(Seal, EvictsOldestEpochsForNewSenders)
 {
     Node b(11);
     for (uint64_t i = 0; i < 20 * Node::MEMBERS; i++) {
@@ -393,8 +393,10 @@ TEST(Seal, FindsRoomForNewSendersByForgettingTheOldestLives)
     }
 }
 
-/* Frames that an enemy on the way can make of a member's: a million each time, so that
- * --gtest_repeat=100 tries 100 million. */
+/*
+ * Frames that an on-path attacker can construct. Each run uses a new seed, so --gtest_repeat=100
+ * tries 100 million.
+ */
 TEST(Seal, AcceptsNoneOfAMillionHostileFrames)
 {
     static uint64_t seed = 1;
@@ -403,13 +405,13 @@ TEST(Seal, AcceptsNoneOfAMillionHostileFrames)
     const struct sl_group_key other = group_key(2);
     other_group.ring = {};
     ASSERT_EQ(sl_key_ring_install(&other_group.ring, &other), 0);
-    std::vector<Bytes> heard, fresh, foreign, old;
+    std::vector<Bytes> delivered, fresh, foreign, old;
     for (int i = 0; i < 64; i++) {
-        heard.push_back(a.send());
+        delivered.push_back(a.send());
         fresh.push_back(a.send());
         foreign.push_back(other_group.send());
         old.push_back(earlier.send());
-        ASSERT_EQ(b.receive(heard.back()), SL_DROP_COUNT);
+        ASSERT_EQ(b.receive(delivered.back()), SL_DROP_COUNT);
     }
     const uint32_t slots_used = b.seal.heard.slots_used;
     for (int burst = 0; burst < 1000000 / SL_SEAL_GROUP; burst++) {
@@ -418,7 +420,7 @@ TEST(Seal, AcceptsNoneOfAMillionHostileFrames)
             const uint64_t draw = random(), which = draw >> 2 & 63;
             switch (draw & 3) {
             case 0:
-                frames.push_back(heard[which]);
+                frames.push_back(delivered[which]);
                 break;
             case 1: /* with one changed bit that is not in the fields which admission refuses */
                 frames.push_back(fresh[which]);
@@ -459,7 +461,7 @@ TEST(KeyRing, InstallsUsesAndRetires)
     EXPECT_EQ(memcmp(&ring.keys[2], zeros, sizeof(zeros)), 0) << "a secret is left behind";
 }
 
-TEST(KeyRing, RefusesTooManyKeysAndTwoOfOneId)
+TEST(KeyRing, RejectsTooManyKeysAndDuplicateIds)
 {
     sl_key_ring ring{};
     struct sl_group_key key = group_key(1);
@@ -474,7 +476,7 @@ TEST(KeyRing, RefusesTooManyKeysAndTwoOfOneId)
     EXPECT_EQ(sl_key_ring_install(&ring, &key), -ENOSPC);
 }
 
-Bytes frame_of(uint32_t sender, uint64_t count)
+Bytes make_frame(uint32_t sender, uint64_t count)
 {
     static Node any(1);
     any.id = sl_hash(&any.shared.secret, &sender, sizeof(sender));
@@ -496,9 +498,9 @@ TEST(Seal, WithMoreSendersThanPreparedKeysNoFrameOpensTwice)
     for (const auto &[fresh, replayed] : new_and_replayed) {
         for (uint32_t i = 0; i < SENDERS; i++) {
             for (uint64_t count : fresh)
-                ASSERT_EQ(b.receive(frame_of(i, count)), SL_DROP_COUNT) << i;
+                ASSERT_EQ(b.receive(make_frame(i, count)), SL_DROP_COUNT) << i;
             for (uint64_t count : replayed)
-                ASSERT_EQ(b.receive(frame_of(i, count)), SL_DROP_REPLAYED) << i;
+                ASSERT_EQ(b.receive(make_frame(i, count)), SL_DROP_REPLAYED) << i;
         }
     }
     EXPECT_EQ(b.seal.heard.slots_used, (uint32_t)SL_PREPARED_KEYS_MAX);
@@ -509,11 +511,11 @@ TEST(Seal, DerivedKeysOutliveTheirSlotsButNotTheKeyRing)
     constexpr uint32_t SENDERS = SL_PREPARED_KEYS_MAX + 1000;
     Node b(11, BORN, 1, 0, nullptr, SENDERS);
     for (uint32_t i = 0; i < SENDERS; i++)
-        ASSERT_EQ(b.receive(frame_of(i, 1)), SL_DROP_COUNT);
+        ASSERT_EQ(b.receive(make_frame(i, 1)), SL_DROP_COUNT);
     b.ring.keys[0].secret[0] ^= 1; /* any further derivation yields a wrong key */
     const uint32_t next_slot = b.seal.heard.next_slot;
     for (uint32_t i = 0; i < SENDERS; i++) {
-        const Bytes frame = frame_of(i, 5000);
+        const Bytes frame = make_frame(i, 5000);
         Bytes forged = frame;
         forged.back() ^= 1;
         ASSERT_EQ(b.receive(forged), SL_DROP_AUTH_FAILED) << i;
@@ -521,11 +523,11 @@ TEST(Seal, DerivedKeysOutliveTheirSlotsButNotTheKeyRing)
         ASSERT_EQ(b.receive(frame), SL_DROP_REPLAYED) << i;
     }
     EXPECT_EQ(b.seal.heard.next_slot, next_slot) << "rare senders evict nobody";
-    EXPECT_EQ(b.receive(frame_of(0, 4999)), SL_DROP_COUNT);
-    EXPECT_EQ(b.receive(frame_of(0, 4999)), SL_DROP_REPLAYED);
-    EXPECT_EQ(b.receive(frame_of(1, 1 << SL_KEY_FRAMES_BITS)), SL_DROP_AUTH_FAILED);
+    EXPECT_EQ(b.receive(make_frame(0, 4999)), SL_DROP_COUNT);
+    EXPECT_EQ(b.receive(make_frame(0, 4999)), SL_DROP_REPLAYED);
+    EXPECT_EQ(b.receive(make_frame(1, 1 << SL_KEY_FRAMES_BITS)), SL_DROP_AUTH_FAILED);
     b.ring.number++;
-    EXPECT_EQ(b.receive(frame_of(2, 10000)), SL_DROP_AUTH_FAILED);
+    EXPECT_EQ(b.receive(make_frame(2, 10000)), SL_DROP_AUTH_FAILED);
 }
 
 } // namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A sealed frame made by the rules of lib/wire/WIRE.md with OpenSSL alone. */
+/* Compare sealed frames with an independent OpenSSL implementation of lib/wire/WIRE.md. */
 #include <openssl/core_names.h>
 #include <openssl/evp.h>
 #include <openssl/kdf.h>
@@ -62,7 +62,7 @@ Bytes pair_secret()
     return bytes;
 }
 
-Bytes key_of(const Bytes &frame, uint8_t lane, uint64_t counter)
+Bytes derive_frame_key(const Bytes &frame, uint8_t lane, uint64_t counter)
 {
     const Bytes group = secret();
     Bytes info = text("starling 1 frame");
@@ -75,8 +75,8 @@ Bytes key_of(const Bytes &frame, uint8_t lane, uint64_t counter)
     return derive(info, 16, pair_secret());
 }
 
-/* Seals a plain frame as the page says. */
-Bytes seal_by_the_page(Bytes frame, uint8_t lane, uint64_t counter)
+/* Seal a plaintext frame as specified in WIRE.md. */
+Bytes seal_per_spec(Bytes frame, uint8_t lane, uint64_t counter)
 {
     Bytes info = text("starling 1 group");
     info.push_back(1);
@@ -90,7 +90,7 @@ Bytes seal_by_the_page(Bytes frame, uint8_t lane, uint64_t counter)
     sl_be16_store(frame.data() + 34, (uint16_t)check);
     sl_be64_store(frame.data() + 24, lane_counter);
 
-    const Bytes key = key_of(frame, lane, counter);
+    const Bytes key = derive_frame_key(frame, lane, counter);
     int length = 0;
     std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)> c(EVP_CIPHER_CTX_new(),
                                                                       EVP_CIPHER_CTX_free);
@@ -114,14 +114,14 @@ struct SealedFrame : ::testing::Test {
         sl_pairs_put(&node.all, Vectors{}.merlin, 1, pair_secret().data());
     }
 
-    /* member_id: whom it is for; 0: all. */
+    /* Seal a frame for `member_id`, or with the group key if it is 0. */
     Bytes seal(Bytes frame, uint64_t member_id = 0)
     {
         sl_seal_close_for(&node.seal, frame.data(), (uint32_t)frame.size(), member_id);
         return frame;
     }
 
-    static void expect_on_page(const char *name, const Bytes &sealed)
+    static void expect_spec_vector(const char *name, const Bytes &sealed)
     {
         std::string hex;
         for (size_t i = 0; i < sealed.size(); i++) {
@@ -133,15 +133,15 @@ struct SealedFrame : ::testing::Test {
     }
 };
 
-TEST_F(SealedFrame, IsWhatThePageDescribes)
+TEST_F(SealedFrame, GroupFrameMatchesReference)
 {
     const Bytes plain = Vectors{}.ping();
     const uint64_t counter = START << 24;
-    EXPECT_EQ(seal(plain), seal_by_the_page(plain, 2, counter + 1));
-    EXPECT_EQ(seal(plain), seal_by_the_page(plain, 2, counter + 2));
+    EXPECT_EQ(seal(plain), seal_per_spec(plain, 2, counter + 1));
+    EXPECT_EQ(seal(plain), seal_per_spec(plain, 2, counter + 2));
 }
 
-TEST_F(SealedFrame, KeepsEachBitOfAQuestionsNumberWhereMembersDoNotSign)
+TEST_F(SealedFrame, ProbeNumberIsUnchangedWithoutSigning)
 {
     Bytes ping = Vectors{}.ping();
     ping[SL_HEADER_PROBE_AT] = 0xff;
@@ -149,21 +149,21 @@ TEST_F(SealedFrame, KeepsEachBitOfAQuestionsNumberWhereMembersDoNotSign)
     EXPECT_EQ(seal(ping, Vectors{}.merlin)[SL_HEADER_PROBE_AT], 0xff);
 }
 
-TEST_F(SealedFrame, ForOneMemberIsWhatThePageDescribes)
+TEST_F(SealedFrame, PairwiseFrameMatchesReference)
 {
     const Vectors v;
     const uint64_t counter = START << 24;
-    EXPECT_EQ(seal(v.ping(), v.merlin), seal_by_the_page(v.ping(), 0x82, counter + 1));
+    EXPECT_EQ(seal(v.ping(), v.merlin), seal_per_spec(v.ping(), 0x82, counter + 1));
 }
 
-TEST_F(SealedFrame, IsOnThePage)
+TEST_F(SealedFrame, GroupFrameMatchesSpecVector)
 {
-    expect_on_page("sealed", seal(Vectors{}.ping()));
+    expect_spec_vector("sealed", seal(Vectors{}.ping()));
 }
 
-TEST_F(SealedFrame, ForOneMemberIsOnThePage)
+TEST_F(SealedFrame, PairwiseFrameMatchesSpecVector)
 {
-    expect_on_page("pair", seal(Vectors{}.ping(), Vectors{}.merlin));
+    expect_spec_vector("pair", seal(Vectors{}.ping(), Vectors{}.merlin));
 }
 
 } // namespace

@@ -33,7 +33,7 @@ class SignCheck : public SignedCluster
         sl_sign_check_input(check_.get(), cluster.wall_s * 1000000, input_);
     }
 
-    Bytes left() const
+    Bytes remaining_records() const
     {
         return Bytes(input_->records, input_->records + input_->records_bytes);
     }
@@ -63,65 +63,65 @@ TEST_F(SignCheck, ASecondCopyIsNotVerifiedAgain)
 {
     check(SL_FRAME_GOSSIP, {good_, good_});
     check(SL_FRAME_GOSSIP, {good_});
-    EXPECT_EQ(left(), good_);
+    EXPECT_EQ(remaining_records(), good_);
     EXPECT_EQ(check_->verified_count, 1u);
 }
 
-TEST_F(SignCheck, ABadSignatureIsNeverRemembered)
+TEST_F(SignCheck, BadSignatureIsNotCached)
 {
     Bytes bad = good_;
     bad.back() ^= 1;
     for (int i = 0; i < 2; i++) {
         check(SL_FRAME_GOSSIP, {bad, good_});
-        EXPECT_EQ(left(), good_);
+        EXPECT_EQ(remaining_records(), good_);
         EXPECT_EQ(input_->refused_count, 1);
     }
     EXPECT_EQ(check_->verified_count, 3u);
 }
 
-TEST_F(SignCheck, OnlyClaimsAreLeftOfAFrameThatDidNotWait)
+TEST_F(SignCheck, AckKeepsOnlyClaimsWhileSyncKeepsAll)
 {
     check(SL_FRAME_ACK, {accusation_, good_});
-    EXPECT_EQ(left(), good_);
+    EXPECT_EQ(remaining_records(), good_);
     check(SL_FRAME_SYNC, {accusation_, good_});
-    EXPECT_EQ(left().size(), accusation_.size() + good_.size());
+    EXPECT_EQ(remaining_records().size(), accusation_.size() + good_.size());
     EXPECT_TRUE(input_->is_checked);
 }
 
-TEST_F(SignCheck, WhatIsIsolatedIsNotRead)
+TEST_F(SignCheck, TruncatedRecordIsDropped)
 {
-    Bytes cut = good_;
-    cut.resize(cut.size() - 1);
-    check(SL_FRAME_GOSSIP, {cut});
-    EXPECT_EQ(left(), Bytes());
+    Bytes truncated = good_;
+    truncated.resize(truncated.size() - 1);
+    check(SL_FRAME_GOSSIP, {truncated});
+    EXPECT_EQ(remaining_records(), Bytes());
 }
 
 // ---- accusations ----
 
-TEST_F(SignCheck, AnAccusationIsSignedByWhomItNames)
+TEST_F(SignCheck, AccusationMustBeSignedByAccuser)
 {
     const uint64_t word = sl_word(7, 3, SL_SUSPECT);
     const Bytes good = accusation(word, "n1", 1);
     check(SL_FRAME_GOSSIP, {good, accusation(word, "n1", 2), accusation(word, "n2", 1)});
-    EXPECT_EQ(left(), good);
+    EXPECT_EQ(remaining_records(), good);
     EXPECT_EQ(input_->refused_count, 2);
 }
 
-TEST_F(SignCheck, AnAccusationIsOfOneIncarnation)
+TEST_F(SignCheck, AccusationSignatureCoversIncarnation)
 {
     Bytes replayed = accusation(sl_word(7, 3, SL_SUSPECT), "n1", 1);
     sl_be64_store(&replayed[SL_RECORD_AT_WORD], sl_word(7, 4, SL_SUSPECT));
     check(SL_FRAME_GOSSIP, {replayed});
-    EXPECT_EQ(left(), Bytes());
+    EXPECT_EQ(remaining_records(), Bytes());
 }
 
-TEST_F(SignCheck, ASuspicionAndItsDeathAreOneAccusation)
+TEST_F(SignCheck, SuspectSignatureIsValidForDead)
 {
     Bytes death = accusation(sl_word(7, 3, SL_SUSPECT), "n1", 1);
     death[0] = SL_RECORD_DEAD;
     sl_be64_store(&death[SL_RECORD_AT_WORD], sl_word(7, 3, SL_DEAD));
     check(SL_FRAME_GOSSIP, {death});
-    EXPECT_EQ(left(), death);
+    EXPECT_EQ(remaining_records(), death);
 }
 
 } // namespace

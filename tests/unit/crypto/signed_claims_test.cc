@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Members that sign their claims: nobody else changes what the cluster holds of them.
+// With signing enabled, only a member itself can change its claim and its key-value state.
 #include "tests/unit/crypto/signed_fixture.h"
 
 extern "C" {
@@ -18,7 +18,7 @@ TEST_F(SignedClaims, MembersFormAClusterAndNoticeADeath)
     EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n4", SL_DEAD); }, 20 * kS));
 }
 
-TEST_F(SignedClaims, AMemberThatLeavesIsBelieved)
+TEST_F(SignedClaims, SignedLeaveIsAccepted)
 {
     form(cluster, 6);
     ASSERT_EQ(sl_engine_leave(cluster.node(4).engine, cluster.now()), 0);
@@ -26,7 +26,7 @@ TEST_F(SignedClaims, AMemberThatLeavesIsBelieved)
     EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n4", SL_LEFT); }, 2 * kS));
 }
 
-TEST_F(SignedClaims, WhoMissedALeaveLearnsItFromAnyOther)
+TEST_F(SignedClaims, MissedLeaveIsLearnedFromPeers)
 {
     form(cluster, 6);
     cluster.pause(2);
@@ -39,7 +39,7 @@ TEST_F(SignedClaims, WhoMissedALeaveLearnsItFromAnyOther)
     EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n4", SL_LEFT); }, 30 * kS));
 }
 
-TEST_F(SignedClaims, ARestartedMemberIsTakenForItself)
+TEST_F(SignedClaims, RestartedMemberIsAccepted)
 {
     form(cluster, 5);
     cluster.kill(4);
@@ -71,7 +71,7 @@ TEST_F(SignedClaims, AClaimWithAnotherKeyIsRefusedAndReportedOnce)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_KEY_REJECTED, "n2"), 1u);
 }
 
-TEST_F(SignedClaims, AClaimThatWasChangedOnTheWayIsRefused)
+TEST_F(SignedClaims, TamperedClaimIsRejected)
 {
     form(cluster, 3);
     Puppet adversary(cluster, 9, "n9");
@@ -99,7 +99,7 @@ TEST_F(SignedClaims, AnAccusationOfAnIncarnationThatNobodyClaimedIsIgnored)
     EXPECT_EQ(cluster.node(1).word_of("n2"), held);
 }
 
-TEST_F(SignedClaims, ADeathOfALaterLifeThanIsKnownIsCheckedAtOnce)
+TEST_F(SignedClaims, DeathOfUnknownIncarnationTriggersProbe)
 {
     form(cluster, 3);
     Puppet other(cluster, 9, "n9");
@@ -128,7 +128,7 @@ TEST_F(SignedClaims, AClaimOfAnotherClusterIsRefused)
     EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 1u);
 }
 
-TEST_F(SignedClaims, AFalseSignatureDoesNotKeepTheTrueOneOut)
+TEST_F(SignedClaims, ForgedAccusationDoesNotBlockValidOne)
 {
     form(cluster, 4);
     cluster.run(10 * kS); // so that all have answered, and count as accusers
@@ -156,7 +156,7 @@ TEST_F(SignedClaims, AFalseSignatureDoesNotKeepTheTrueOneOut)
 
 // ---- items ----
 
-TEST_F(SignedClaims, StateReachesAllAndIsDeletedByItsOwner)
+TEST_F(SignedClaims, WritesAndDeletesPropagate)
 {
     form(cluster, 5);
     EXPECT_EQ(set(3, "load", "17"), 0);
@@ -165,7 +165,7 @@ TEST_F(SignedClaims, StateReachesAllAndIsDeletedByItsOwner)
     EXPECT_TRUE(cluster.run_until([&] { return all_read(3, "load", "-"); }, 5 * kS));
 }
 
-TEST_F(SignedClaims, AValueExpiresAfterItsTime)
+TEST_F(SignedClaims, ValueExpiresAfterTtl)
 {
     form(cluster, 5);
     set(3, "session", "x", 4 * kS);
@@ -175,7 +175,7 @@ TEST_F(SignedClaims, AValueExpiresAfterItsTime)
     EXPECT_TRUE(all_read(3, "session", "-"));
 }
 
-TEST_F(SignedClaims, NobodyElseWritesOrDeletesAMembersState)
+TEST_F(SignedClaims, OnlyOriginatorCanWriteOrDelete)
 {
     form(cluster, 3);
     set(2, "load", "17");
@@ -204,7 +204,7 @@ TEST_F(SignedClaims, NobodyElseWritesOrDeletesAMembersState)
     EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 4u);
 }
 
-TEST(StateRecordBound, AAdversaryAtMostHalvesOrDoublesTheTimeThatIsLeft)
+TEST(StateRecordBound, ClampsForgedRemainingTtl)
 {
     constexpr uint64_t written_us = 1000000000;
     uint8_t tail[SL_STATE_TAIL_BYTES] = {}, record[SL_STATE_BYTES_MAX];
@@ -218,22 +218,22 @@ TEST(StateRecordBound, AAdversaryAtMostHalvesOrDoublesTheTimeThatIsLeft)
     r.text = "k";
     r.tail = tail;
     const struct {
-        uint32_t said_ms, age_ms, taken_ms;
+        uint32_t claimed_ms, age_ms, expected_ms;
         bool is_kept = true;
     } cases[] = {{8000, 2000, 8000}, {1, 2000, 4000}, {99999, 2000, 10000}, {0, 20000, 0},
                  {7000, 0, 7000},    {9, 70000, 9},   {9, 70001, 9, false}};
     for (const auto &c : cases) {
-        r.left_ms = c.said_ms;
+        r.left_ms = c.claimed_ms;
         uint32_t length = sl_state_record_write(record, sizeof(record), SL_RECORD_STATE, &r);
         sl_state_record read;
         ASSERT_TRUE(sl_state_record_read(record, length, &read));
         EXPECT_EQ(sl_state_record_bound(record, &read, written_us + c.age_ms * 1000), c.is_kept);
         ASSERT_TRUE(sl_state_record_read(record, length, &read));
-        EXPECT_EQ(read.left_ms, c.taken_ms) << c.said_ms << " " << c.age_ms;
+        EXPECT_EQ(read.left_ms, c.expected_ms) << c.claimed_ms << " " << c.age_ms;
     }
 }
 
-TEST(StateRecord, WithASignatureHasRoomForIt)
+TEST(StateRecord, SignedRecordRequiresCompleteSignature)
 {
     uint8_t tail[SL_STATE_TAIL_BYTES] = {}, record[SL_STATE_BYTES_MAX];
     sl_state_record r = {};

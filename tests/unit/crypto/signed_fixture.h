@@ -34,7 +34,7 @@ class SignedCluster : public SoftCluster
         return keys;
     }
 
-    // A claim in a name, signed with the key of a number.
+    // Build a claim for `name` with the address of node `at`, signed by node `signer`.
     Bytes claim(const std::string &name, uint64_t word, int at, int signer)
     {
         const sl_credentials &c = keys_of(signer).credentials;

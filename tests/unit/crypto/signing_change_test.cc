@@ -8,7 +8,7 @@
 namespace
 {
 
-enum Policy { OFF, CHANGE, ON };
+enum SigningMode { OFF, PERMISSIVE, ON };
 
 class ChangingCluster : public SignedCluster
 {
@@ -16,10 +16,10 @@ class ChangingCluster : public SignedCluster
     explicit ChangingCluster(uint64_t seed = 1) : SignedCluster(seed)
     {
         cluster.keys = [this](int number) {
-            return policy[number] == OFF ? nullptr : &keys_of(number);
+            return modes[number] == OFF ? nullptr : &keys_of(number);
         };
         cluster.configure = [this](sl_config &config) {
-            config.unsigned_for_ns = policy[atoi(config.name + 1)] == CHANGE ? change_ns : 0;
+            config.unsigned_for_ns = modes[atoi(config.name + 1)] == PERMISSIVE ? change_ns : 0;
         };
     }
 
@@ -36,7 +36,7 @@ class ChangingCluster : public SignedCluster
     }
     void crash(int number)
     {
-        note_deaths(cluster.node(number));
+        record_deaths(cluster.node(number));
         cluster.kill(number);
     }
     void stop(int number)
@@ -46,16 +46,15 @@ class ChangingCluster : public SignedCluster
         cluster.run(500 * kMs);
         crash(number);
     }
-    // Starts the node with the setting that an operator has made meanwhile.
-    void start(int number, Policy how)
+    void start(int number, SigningMode mode)
     {
         cluster.wall_s = cluster.now() / kS - 500;
-        policy[number] = how;
+        modes[number] = mode;
         cluster.start(number, {number == 1 ? 2 : 1});
         ASSERT_TRUE(await([&] { return cluster.converged(); }, 30 * kS)) << number;
     }
     // Deaths that any node has reported of a member.
-    size_t deaths_of(const std::string &name)
+    size_t count_deaths(const std::string &name)
     {
         size_t count = deaths_[name];
         for (auto &[number, node] : cluster.nodes)
@@ -80,11 +79,11 @@ class ChangingCluster : public SignedCluster
         return count;
     }
 
-    std::map<int, Policy> policy; // by number; OFF at first
+    std::map<int, SigningMode> modes; // by number; OFF at first
     uint64_t change_ns = 3600 * kS;
 
   private:
-    void note_deaths(const ClusterNode &node)
+    void record_deaths(const ClusterNode &node)
     {
         for (const SeenEvent &event : node.events)
             deaths_[event.name] += event.type == SL_EVENT_MEMBER_DEAD;
@@ -94,7 +93,7 @@ class ChangingCluster : public SignedCluster
 
 using SigningRules = ChangingCluster;
 
-TEST_F(SigningRules, WhoDoesNotSignTakesSignedClaims)
+TEST_F(SigningRules, UnsignedNodeAcceptsSignedClaims)
 {
     start(1, OFF);
     Puppet other(cluster, 9, "n9");
@@ -102,10 +101,10 @@ TEST_F(SigningRules, WhoDoesNotSignTakesSignedClaims)
     EXPECT_EQ(cluster.node(1).word_of("n9"), sl_word(1000, 0, SL_ALIVE));
 }
 
-TEST_F(SigningRules, ASignatureThatIsThereMustBeGoodWhileTheClusterChanges)
+TEST_F(SigningRules, PermissiveModeRejectsBadSignature)
 {
-    start(1, CHANGE);
-    start(2, CHANGE);
+    start(1, PERMISSIVE);
+    start(2, PERMISSIVE);
     Puppet other(cluster, 9, "n9");
     const uint64_t held = cluster.node(1).word_of("n2"), raised = sl_word_refute(held);
     Bytes forged = claim("n2", raised, 2, 2);
@@ -116,10 +115,10 @@ TEST_F(SigningRules, ASignatureThatIsThereMustBeGoodWhileTheClusterChanges)
     EXPECT_EQ(cluster.node(1).word_of("n2"), raised);
 }
 
-// Its signature cannot be checked, because the owner's claim came through members that do not sign.
-TEST_F(SigningRules, StateIsTakenAlsoIfItsOwnersKeyIsNotKnownYet)
+// The signature cannot be checked if the originator's claim came through members that do not sign.
+TEST_F(SigningRules, PermissiveModeAcceptsStateWithUnknownKey)
 {
-    start(1, CHANGE);
+    start(1, PERMISSIVE);
     Puppet other(cluster, 9, "n9");
     other.gossip(cluster.node(1), {other.alive("n9", other.word, 9)});
     const uint8_t tail[SL_STATE_TAIL_BYTES] = {};
@@ -137,11 +136,11 @@ TEST_F(SigningRules, StateIsTakenAlsoIfItsOwnersKeyIsNotKnownYet)
     EXPECT_EQ(owned(1)->store.totals.item_count, 1u);
 }
 
-TEST_F(SigningRules, UnsignedClaimsEndAfterTheTimeThatWasSet)
+TEST_F(SigningRules, PermissiveModeExpires)
 {
     change_ns = 20 * kS;
-    start(1, CHANGE);
-    start(2, CHANGE);
+    start(1, PERMISSIVE);
+    start(2, PERMISSIVE);
     cluster.run(change_ns);
     Puppet other(cluster, 9, "n9");
     const uint64_t held = cluster.node(1).word_of("n2");
@@ -150,15 +149,14 @@ TEST_F(SigningRules, UnsignedClaimsEndAfterTheTimeThatWasSet)
     EXPECT_EQ(drops(1, SL_DROP_CLAIM_UNSIGNED), 1u);
 }
 
-// Records that a member sent while others did not sign yet came through these without their
-// signatures.
-TEST_F(SigningRules, OnceAllMembersSignEachHasTheSignaturesOfAll)
+// Members that did not yet sign forwarded records without their signatures.
+TEST_F(SigningRules, AllRecordsAreSignedAfterRollout)
 {
     constexpr int MEMBERS = 6;
     form(cluster, MEMBERS);
     for (int number = 1; number <= MEMBERS; number++) {
         stop(number);
-        start(number, CHANGE);
+        start(number, PERMISSIVE);
         ASSERT_EQ(set(number, "key", "value"), 0);
     }
     EXPECT_TRUE(await(
@@ -205,14 +203,14 @@ class SigningChange : public ChangingCluster, public testing::WithParamInterface
             10 * kS))
             << "an event of " << number;
     }
-    // Each member's latest value, at each member.
+    // Wait until every member has every member's latest value.
     testing::AssertionResult all_read_all()
     {
         std::string missed;
         bool is_read = await(
             [&] {
-                for (auto &[owner, node] : cluster.nodes) {
-                    if (!all_read(owner, "life", lives_[owner])) {
+                for (auto &[originator, node] : cluster.nodes) {
+                    if (!all_read(originator, "life", values_[originator])) {
                         missed = node->config.name;
                         return false;
                     }
@@ -223,47 +221,47 @@ class SigningChange : public ChangingCluster, public testing::WithParamInterface
         return is_read ? testing::AssertionSuccess()
                        : testing::AssertionFailure() << "state of " << missed;
     }
-    void set_life(int number)
+    void write_new_value(int number)
     {
-        lives_[number] = std::to_string(cluster.now());
-        ASSERT_EQ(set(number, "life", lives_[number]), 0);
+        values_[number] = std::to_string(cluster.now());
+        ASSERT_EQ(set(number, "life", values_[number]), 0);
     }
-    // One after the other; a crash in the middle is found.
-    void change_all(Policy how)
+    // Do a rolling restart into `mode`, and check that a crash halfway through is detected.
+    void change_all(SigningMode mode)
     {
         for (int number = 1; number <= MEMBERS; number++) {
             stop(number);
             if (number == MEMBERS / 2) {
                 const int victim = MEMBERS - 1;
-                const Policy before = policy[victim];
+                const SigningMode before = modes[victim];
                 const std::string name = "n" + std::to_string(victim);
                 crash(victim);
                 EXPECT_TRUE(await([&] { return all_say(cluster, name, SL_DEAD); }, 10 * kS));
                 start(victim, before);
-                set_life(victim);
+                write_new_value(victim);
             }
-            start(number, how);
-            set_life(number);
+            start(number, mode);
+            write_new_value(number);
             send_event(number);
             ASSERT_TRUE(all_read_all()) << "after " << number;
         }
     }
 
   private:
-    std::map<int, std::string> lives_;
+    std::map<int, std::string> values_;
 };
 
-TEST_P(SigningChange, KeepsOneClusterWithItsStateAndFindsCrashes)
+TEST_P(SigningChange, RolloutPreservesStateAndFailureDetection)
 {
     form(cluster, MEMBERS);
     for (int number = 1; number <= MEMBERS; number++)
-        set_life(number);
-    for (Policy how : {CHANGE, ON}) {
-        change_all(how);
+        write_new_value(number);
+    for (SigningMode mode : {PERMISSIVE, ON}) {
+        change_all(mode);
         cluster.run(30 * kS); // until all have each other's signatures
     }
     for (int number = 1; number <= MEMBERS; number++)
-        EXPECT_TRUE(number == MEMBERS - 1 || deaths_of("n" + std::to_string(number)) == 0)
+        EXPECT_TRUE(number == MEMBERS - 1 || count_deaths("n" + std::to_string(number)) == 0)
             << number;
 }
 

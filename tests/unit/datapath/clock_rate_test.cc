@@ -9,21 +9,21 @@ namespace
 {
 constexpr uint64_t SECOND = 1000000000, TRUE_HZ = 2596100000, AHEAD = TRUE_HZ / 100;
 
-uint64_t rate_of(uint64_t hz)
+uint64_t hz_to_rate(uint64_t hz)
 {
     return (SECOND << 32) / hz;
 }
 
 /* A TSC and a kernel's clock that the test moves, and the clock that follows them. */
-struct Kept {
+struct SimulatedClock {
     sl_clock_pair truth = {77 * TRUE_HZ, 500 * SECOND};
     sl_clock_line line;
     sl_clock_rate discipline;
 
-    explicit Kept(uint64_t believed_hz)
-        : line{truth.tsc, truth.ns, 0, rate_of(believed_hz), rate_of(believed_hz)}
+    explicit SimulatedClock(uint64_t believed_hz)
+        : line{truth.tsc, truth.ns, 0, hz_to_rate(believed_hz), hz_to_rate(believed_hz)}
     {
-        sl_clock_rate_start(&discipline, &truth, rate_of(believed_hz));
+        sl_clock_rate_start(&discipline, &truth, hz_to_rate(believed_hz));
     }
 
     int64_t error() const
@@ -31,7 +31,7 @@ struct Kept {
         return (int64_t)(sl_clock_line_at(&line, truth.tsc) - truth.ns);
     }
 
-    void second(int64_t jitter_ns = 0)
+    void advance_second(int64_t jitter_ns = 0)
     {
         truth.tsc += TRUE_HZ;
         truth.ns += SECOND;
@@ -57,75 +57,75 @@ struct Kept {
 };
 } // namespace
 
-TEST(ClockRate, AFrequencyThatWasRoundedIsLearntAndItsErrorMadeGood)
+TEST(ClockRate, LearnsTrueFrequencyAndCorrectsOffset)
 {
-    Kept kept(2600000000);
+    SimulatedClock sim(2600000000);
     for (int i = 0; i < 100; i++)
-        kept.second();
-    EXPECT_LT(std::abs(kept.error()), 1000);
-    EXPECT_NEAR((double)kept.discipline.rate, (double)rate_of(TRUE_HZ),
-                (double)rate_of(TRUE_HZ) * 1e-7);
+        sim.advance_second();
+    EXPECT_LT(std::abs(sim.error()), 1000);
+    EXPECT_NEAR((double)sim.discipline.rate, (double)hz_to_rate(TRUE_HZ),
+                (double)hz_to_rate(TRUE_HZ) * 1e-7);
 }
 
-TEST(ClockRate, WhenOneClockJumpsTheOtherGoesOnAtItsRate)
+TEST(ClockRate, KernelClockJumpDoesNotChangeRate)
 {
     for (int64_t jump_ns : {(int64_t)(3600 * SECOND), (int64_t)(-20 * SECOND)}) {
-        Kept kept(TRUE_HZ);
+        SimulatedClock sim(TRUE_HZ);
         for (int i = 0; i < 20; i++)
-            kept.second();
-        kept.truth.ns += (uint64_t)jump_ns;
+            sim.advance_second();
+        sim.truth.ns += (uint64_t)jump_ns;
         for (int i = 0; i < 100; i++) {
-            kept.second();
-            EXPECT_NEAR((double)kept.line.rate_after, (double)rate_of(TRUE_HZ),
-                        (double)rate_of(TRUE_HZ) * 1e-7);
+            sim.advance_second();
+            EXPECT_NEAR((double)sim.line.rate_after, (double)hz_to_rate(TRUE_HZ),
+                        (double)hz_to_rate(TRUE_HZ) * 1e-7);
         }
-        EXPECT_LT(std::abs(kept.error() + jump_ns), 1000);
+        EXPECT_LT(std::abs(sim.error() + jump_ns), 1000);
     }
 }
 
-TEST(ClockRate, SleepOfTheHostWhileTheTscWentOnIsNoFrequency)
+TEST(ClockRate, HostSuspendDoesNotChangeRate)
 {
-    Kept kept(TRUE_HZ);
-    kept.truth.tsc += 600 * TRUE_HZ;
-    kept.second();
-    EXPECT_EQ(kept.line.rate_after, rate_of(TRUE_HZ));
+    SimulatedClock sim(TRUE_HZ);
+    sim.truth.tsc += 600 * TRUE_HZ;
+    sim.advance_second();
+    EXPECT_EQ(sim.line.rate_after, hz_to_rate(TRUE_HZ));
 }
 
 TEST(ClockRate, JitterOfTheReadingsHardlyMovesTheClock)
 {
-    Kept kept(TRUE_HZ);
+    SimulatedClock sim(TRUE_HZ);
     srand(1);
     for (int i = 0; i < 1000; i++) {
-        kept.second(rand() % 20001 - 10000);
-        ASSERT_LT(std::abs(kept.error()), 50000);
+        sim.advance_second(rand() % 20001 - 10000);
+        ASSERT_LT(std::abs(sim.error()), 50000);
     }
 }
 
-TEST(ClockRate, AnErrorIsMadeGoodByAtMost500PartsInAMillion)
+TEST(ClockRate, SlewIsLimitedTo500Ppm)
 {
-    Kept kept(TRUE_HZ);
-    kept.line.bend_ns += SECOND;
+    SimulatedClock sim(TRUE_HZ);
+    sim.line.bend_ns += SECOND;
     for (int i = 0; i < 3000; i++) {
-        kept.second();
-        uint64_t rate = rate_of(TRUE_HZ);
-        ASSERT_LE(std::llabs((int64_t)(kept.line.rate_after - rate)), (int64_t)(rate / 1999));
+        sim.advance_second();
+        uint64_t rate = hz_to_rate(TRUE_HZ);
+        ASSERT_LE(std::llabs((int64_t)(sim.line.rate_after - rate)), (int64_t)(rate / 1999));
     }
-    EXPECT_LT(std::abs(kept.error()), 1000);
+    EXPECT_LT(std::abs(sim.error()), 1000);
 }
 
-TEST(ClockRate, ATscThatWasSetBackBeginsAnewWhereTheClockWas)
+TEST(ClockRate, TscResetKeepsClockContinuous)
 {
     for (int64_t offset_ns : {(int64_t)0, (int64_t)(7 * SECOND)}) {
-        Kept kept(TRUE_HZ);
+        SimulatedClock sim(TRUE_HZ);
         for (int i = 0; i < 20; i++)
-            kept.second();
-        kept.discipline.offset_ns = offset_ns;
-        sl_clock_pair pair = {kept.truth.tsc, kept.truth.ns};
+            sim.advance_second();
+        sim.discipline.offset_ns = offset_ns;
+        sl_clock_pair pair = {sim.truth.tsc, sim.truth.ns};
         uint64_t clock_ns = 1;
-        EXPECT_FALSE(sl_clock_rate_began_anew(&kept.discipline, &pair, &clock_ns));
-        pair = {1000, kept.truth.ns + SECOND / 2};
-        ASSERT_TRUE(sl_clock_rate_began_anew(&kept.discipline, &pair, &clock_ns));
+        EXPECT_FALSE(sl_clock_rate_began_anew(&sim.discipline, &pair, &clock_ns));
+        pair = {1000, sim.truth.ns + SECOND / 2};
+        ASSERT_TRUE(sl_clock_rate_began_anew(&sim.discipline, &pair, &clock_ns));
         EXPECT_EQ(clock_ns, pair.ns - (uint64_t)offset_ns);
-        EXPECT_FALSE(sl_clock_rate_began_anew(&kept.discipline, &pair, &clock_ns));
+        EXPECT_FALSE(sl_clock_rate_began_anew(&sim.discipline, &pair, &clock_ns));
     }
 }

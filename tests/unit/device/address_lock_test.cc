@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// One process of a host serves an address on a kernel interface.
+// Only one process per host may serve an address on a kernel interface.
 #include "ports/device/address_lock.h"
 
 #include <errno.h>
@@ -20,7 +20,7 @@ class AddressLock : public CapturedLog
   protected:
     AddressLock()
     {
-        // The device exists on no test machine, and has the pid in its name because other tests may
+        // The device exists on no test host, and has the pid in its name because other tests may
         // run.
         device_ = "no" + std::to_string(getpid());
     }
@@ -30,8 +30,8 @@ class AddressLock : public CapturedLog
             sl_address_lock_release(lock);
     }
 
-    int take(struct sl_address_lock *lock, const std::string &kind, const uint8_t last = 2,
-             uint32_t vlan = 0, uint16_t udp_port = 7947)
+    int lock_address(struct sl_address_lock *lock, const std::string &kind, const uint8_t last = 2,
+                     uint32_t vlan = 0, uint16_t udp_port = 7947)
     {
         struct sl_port_spec spec;
         char errbuf[256];
@@ -42,8 +42,8 @@ class AddressLock : public CapturedLog
         return sl_address_lock_take(lock, &spec, vlan, &endpoint);
     }
 
-    int take_whole(struct sl_address_lock *lock, const std::string &kind,
-                   const std::string &device_end = "")
+    int lock_device(struct sl_address_lock *lock, const std::string &kind,
+                    const std::string &device_end = "")
     {
         struct sl_port_spec spec;
         char errbuf[256];
@@ -71,98 +71,98 @@ class AddressLock : public CapturedLog
     struct sl_address_lock first_ = {-1}, second_ = {-1}, whole_ = {-1};
 };
 
-TEST_F(AddressLock, OfTwoOnOneInterfaceTheSecondIsRefusedWhateverItsDriver)
+TEST_F(AddressLock, SecondLockOnAddressFailsForAnyDriver)
 {
-    ASSERT_EQ(take(&first_, "af_packet"), 0);
+    ASSERT_EQ(lock_address(&first_, "af_packet"), 0);
     for (const char *kind : {"af_packet", "af_xdp"})
-        EXPECT_EQ(take(&second_, kind), -EADDRINUSE);
-    auto said = lines();
-    ASSERT_EQ(said.size(), 2u);
-    EXPECT_EQ(said[0], "error starlingd: port af_packet:" + device_ +
-                           ": address conflict: " + sl_process_name(getpid()).text +
-                           " on this host already serves 10.77.0.2:7947; stop "
-                           "it, or change port.address");
+        EXPECT_EQ(lock_address(&second_, kind), -EADDRINUSE);
+    auto output = lines();
+    ASSERT_EQ(output.size(), 2u);
+    EXPECT_EQ(output[0], "error starlingd: port af_packet:" + device_ +
+                             ": address conflict: " + sl_process_name(getpid()).text +
+                             " on this host already serves 10.77.0.2:7947; stop "
+                             "it, or change port.address");
 }
 
-TEST_F(AddressLock, TheHolderHearsOnceOfTheProcessThatWasRefused)
+TEST_F(AddressLock, HolderIsNotifiedOnceOfConflict)
 {
-    ASSERT_EQ(take(&first_, "af_packet"), 0);
+    ASSERT_EQ(lock_address(&first_, "af_packet"), 0);
     EXPECT_EQ(sl_address_lock_refused(&first_), 0);
-    EXPECT_EQ(take(&second_, "af_packet"), -EADDRINUSE);
+    EXPECT_EQ(lock_address(&second_, "af_packet"), -EADDRINUSE);
     EXPECT_EQ(sl_address_lock_refused(&first_), getpid());
     EXPECT_EQ(sl_address_lock_refused(&first_), 0);
 }
 
-TEST_F(AddressLock, ItIsFreeWhenItsHolderHasReleasedIt)
+TEST_F(AddressLock, CanBeAcquiredAfterRelease)
 {
-    ASSERT_EQ(take(&first_, "af_packet"), 0);
+    ASSERT_EQ(lock_address(&first_, "af_packet"), 0);
     sl_address_lock_release(&first_);
-    EXPECT_EQ(take(&second_, "af_packet"), 0);
+    EXPECT_EQ(lock_address(&second_, "af_packet"), 0);
 }
 
 TEST_F(AddressLock, OtherAddressesPortsAndVlansOfAnInterfaceAreFree)
 {
-    ASSERT_EQ(take(&first_, "af_packet"), 0);
-    EXPECT_EQ(take(&second_, "af_packet", 3), 0);
+    ASSERT_EQ(lock_address(&first_, "af_packet"), 0);
+    EXPECT_EQ(lock_address(&second_, "af_packet", 3), 0);
     sl_address_lock_release(&second_);
-    EXPECT_EQ(take(&second_, "af_packet", 2, 7), 0);
+    EXPECT_EQ(lock_address(&second_, "af_packet", 2, 7), 0);
     sl_address_lock_release(&second_);
-    EXPECT_EQ(take(&second_, "af_packet", 2, 0, 7948), 0);
+    EXPECT_EQ(lock_address(&second_, "af_packet", 2, 0, 7948), 0);
 }
 
-TEST_F(AddressLock, AnInterfaceWhoseNameEndsOtherwiseIsAnother)
+TEST_F(AddressLock, SimilarInterfaceNamesDoNotConflict)
 {
-    ASSERT_EQ(take_whole(&first_, "af_xdp", "0"), 0);
-    EXPECT_EQ(take_whole(&second_, "af_xdp", "1"), 0);
+    ASSERT_EQ(lock_device(&first_, "af_xdp", "0"), 0);
+    EXPECT_EQ(lock_device(&second_, "af_xdp", "1"), 0);
 }
 
-TEST_F(AddressLock, AfXdpHasItsInterfaceAloneWhateverTheAddress)
+TEST_F(AddressLock, AfXdpLocksWholeInterface)
 {
-    ASSERT_EQ(take_whole(&first_, "af_xdp"), 0);
-    EXPECT_EQ(take_whole(&second_, "af_xdp"), -EADDRINUSE);
-    EXPECT_EQ(take_whole(&second_, "af_packet"), -EADDRINUSE);
-    auto said = lines();
-    ASSERT_EQ(said.size(), 2u);
-    EXPECT_EQ(said[0], "error starlingd: port af_xdp:" + device_ + ": " +
-                           sl_process_name(getpid()).text + " on this host uses interface " +
-                           device_ +
-                           ", which only one process can use with AF_XDP; stop "
-                           "it, or set another interface in port.device");
+    ASSERT_EQ(lock_device(&first_, "af_xdp"), 0);
+    EXPECT_EQ(lock_device(&second_, "af_xdp"), -EADDRINUSE);
+    EXPECT_EQ(lock_device(&second_, "af_packet"), -EADDRINUSE);
+    auto output = lines();
+    ASSERT_EQ(output.size(), 2u);
+    EXPECT_EQ(output[0], "error starlingd: port af_xdp:" + device_ + ": " +
+                             sl_process_name(getpid()).text + " on this host uses interface " +
+                             device_ +
+                             ", which only one process can use with AF_XDP; stop "
+                             "it, or set another interface in port.device");
     sl_address_lock_release(&first_);
-    EXPECT_EQ(take_whole(&second_, "af_xdp"), 0);
+    EXPECT_EQ(lock_device(&second_, "af_xdp"), 0);
 }
 
 TEST_F(AddressLock, AfXdpIsRefusedWhereAfPacketServesAnAddress)
 {
-    ASSERT_EQ(take_whole(&whole_, "af_packet"), 0);
-    ASSERT_EQ(take(&first_, "af_packet"), 0);
-    EXPECT_EQ(take_whole(&second_, "af_packet"), 0);
-    EXPECT_EQ(take_whole(&second_, "af_xdp"), -EADDRINUSE);
+    ASSERT_EQ(lock_device(&whole_, "af_packet"), 0);
+    ASSERT_EQ(lock_address(&first_, "af_packet"), 0);
+    EXPECT_EQ(lock_device(&second_, "af_packet"), 0);
+    EXPECT_EQ(lock_device(&second_, "af_xdp"), -EADDRINUSE);
     sl_address_lock_release(&first_);
-    EXPECT_EQ(take_whole(&second_, "af_xdp"), 0) << "a refusal keeps nothing";
+    EXPECT_EQ(lock_device(&second_, "af_xdp"), 0) << "a refusal keeps nothing";
 }
 
-// The kernel lets two processes open a card that uio_pci_generic passes on, and the second resets
-// it.
-TEST_F(AddressLock, APciCardHasOneProcessWhateverTheAddress)
+// The kernel lets two processes open a NIC that is bound to uio_pci_generic, and the second one
+// resets it.
+TEST_F(AddressLock, PciDeviceIsExclusive)
 {
-    char card[16];
-    snprintf(card, sizeof(card), "%04x:ff:1f.7", getpid() & 0xffff);
-    device_ = card;
-    ASSERT_EQ(take_whole(&first_, "pci"), 0);
-    EXPECT_EQ(take_whole(&second_, "pci"), -EADDRINUSE);
-    auto said = lines();
-    ASSERT_EQ(said.size(), 1u);
-    EXPECT_EQ(said[0], "error starlingd: port pci:" + device_ + ": " +
-                           sl_process_name(getpid()).text + " on this host uses " + device_ +
-                           ", which only one process can use; stop it, or set "
-                           "another NIC in port.device");
+    char nic[16];
+    snprintf(nic, sizeof(nic), "%04x:ff:1f.7", getpid() & 0xffff);
+    device_ = nic;
+    ASSERT_EQ(lock_device(&first_, "pci"), 0);
+    EXPECT_EQ(lock_device(&second_, "pci"), -EADDRINUSE);
+    auto output = lines();
+    ASSERT_EQ(output.size(), 1u);
+    EXPECT_EQ(output[0], "error starlingd: port pci:" + device_ + ": " +
+                             sl_process_name(getpid()).text + " on this host uses " + device_ +
+                             ", which only one process can use; stop it, or set "
+                             "another NIC in port.device");
     sl_address_lock_release(&first_);
-    EXPECT_EQ(take_whole(&second_, "pci"), 0);
+    EXPECT_EQ(lock_device(&second_, "pci"), 0);
 }
 
 // Any user can bind such a name.
-TEST_F(AddressLock, AProcessThatIsNoNodeKeepsNobodyFromTheStart)
+TEST_F(AddressLock, SquatterDoesNotBlockStartup)
 {
     const std::string address = device_ + ".0 10.77.0.2:7947";
     for (bool listens : {false, true}) {
@@ -173,8 +173,8 @@ TEST_F(AddressLock, AProcessThatIsNoNodeKeepsNobodyFromTheStart)
             int squatter = squat("starlingd " + name, listens);
             ASSERT_EQ(seteuid(getuid()), 0);
             for (const char *kind : {"af_packet", "af_xdp"}) {
-                EXPECT_EQ(take_whole(&whole_, kind), 0) << name;
-                EXPECT_EQ(take(&first_, kind), 0) << name;
+                EXPECT_EQ(lock_device(&whole_, kind), 0) << name;
+                EXPECT_EQ(lock_address(&first_, kind), 0) << name;
                 sl_address_lock_release(&whole_);
                 sl_address_lock_release(&first_);
             }
@@ -184,17 +184,17 @@ TEST_F(AddressLock, AProcessThatIsNoNodeKeepsNobodyFromTheStart)
     EXPECT_NE(lines().at(0).find("has bound this node's lock socket"), std::string::npos);
 }
 
-TEST_F(AddressLock, ADeviceThatOneProcessOpensNeedsNone)
+TEST_F(AddressLock, UdpDeviceNeedsNoLock)
 {
     first_.fd = 12345; // whatever was there
-    ASSERT_EQ(take(&first_, "udp"), 0);
+    ASSERT_EQ(lock_address(&first_, "udp"), 0);
     EXPECT_EQ(first_.fd, -1);
-    EXPECT_EQ(take(&second_, "udp"), 0);
+    EXPECT_EQ(lock_address(&second_, "udp"), 0);
     EXPECT_EQ(sl_address_lock_refused(&first_), 0);
 }
 
 // The loopback interface has an address wherever tests run; the lab has the rest.
-TEST(KernelAddress, TheNodesOwnIsToldFromOthers)
+TEST(KernelAddress, FindsOnlyAddressesAssignedToInterface)
 {
     const uint8_t there[4] = {127, 0, 0, 1}, elsewhere[4] = {127, 0, 0, 9};
     char found[SL_HOST_USE_SIZE];

@@ -13,26 +13,26 @@ class Spec : public testing::Test
   protected:
     bool parse(const std::string &text)
     {
-        why[0] = '\0';
-        int result = sl_port_spec_parse(text.c_str(), &spec, why, sizeof(why));
+        errbuf[0] = '\0';
+        int result = sl_port_spec_parse(text.c_str(), &spec, errbuf, sizeof(errbuf));
         EXPECT_TRUE(result == 0 || result == -EINVAL);
-        EXPECT_EQ(result == 0, why[0] == '\0') << "a refusal says why";
+        EXPECT_EQ(result == 0, errbuf[0] == '\0') << "a refusal says why";
         return result == 0;
     }
 
     std::string argument(const std::string &text, unsigned queues = 2)
     {
-        EXPECT_TRUE(parse(text)) << why;
+        EXPECT_TRUE(parse(text)) << errbuf;
         char out[256];
         EXPECT_EQ(sl_port_spec_eal_argument(&spec, queues, out, sizeof(out)), 0);
         return out;
     }
 
     sl_port_spec spec;
-    char why[512];
+    char errbuf[512];
 };
 
-TEST_F(Spec, EveryKindIsRead)
+TEST_F(Spec, ParsesEveryDeviceKind)
 {
     const struct {
         const char *text, *device;
@@ -49,7 +49,7 @@ TEST_F(Spec, EveryKindIsRead)
         {"ring", "", SL_PORT_RING},
     };
     for (const auto &c : cases) {
-        ASSERT_TRUE(parse(c.text)) << why;
+        ASSERT_TRUE(parse(c.text)) << errbuf;
         EXPECT_EQ(spec.kind, c.kind);
         EXPECT_STREQ(spec.device, c.device);
         EXPECT_STREQ(spec.options, "");
@@ -57,7 +57,7 @@ TEST_F(Spec, EveryKindIsRead)
     }
 }
 
-TEST_F(Spec, ARefusalNamesWhatWasProbablyMeant)
+TEST_F(Spec, ErrorSuggestsCorrection)
 {
     const struct {
         const char *text, *meant;
@@ -69,17 +69,17 @@ TEST_F(Spec, ARefusalNamesWhatWasProbablyMeant)
     };
     for (const auto &c : cases) {
         EXPECT_FALSE(parse(c.text));
-        EXPECT_NE(std::string(why).find(c.meant), std::string::npos) << why;
+        EXPECT_NE(std::string(errbuf).find(c.meant), std::string::npos) << errbuf;
     }
     EXPECT_FALSE(parse((std::string(33, 'x') + ":y").c_str()));
-    EXPECT_NE(std::string(why).find("unknown kind \"" + std::string(32, 'x') + "\""),
+    EXPECT_NE(std::string(errbuf).find("unknown kind \"" + std::string(32, 'x') + "\""),
               std::string::npos)
-        << why;
+        << errbuf;
     EXPECT_FALSE(parse("vhost:/run/x"));
-    EXPECT_EQ(std::string(why).find("did you mean"), std::string::npos) << why;
+    EXPECT_EQ(std::string(errbuf).find("did you mean"), std::string::npos) << errbuf;
 }
 
-TEST_F(Spec, OptionsAreKeptAsTheyStand)
+TEST_F(Spec, KeepsOptionsVerbatim)
 {
     ASSERT_TRUE(parse("memif:/run/x.sock,role=server,id=3"));
     EXPECT_STREQ(spec.device, "/run/x.sock");
@@ -98,7 +98,7 @@ TEST_F(Spec, AnAfXdpPortMayBeShared)
     EXPECT_FALSE(spec.is_shared);
 }
 
-TEST_F(Spec, WhatIsWrongIsRefused)
+TEST_F(Spec, RejectsMalformedInput)
 {
     for (const char *text : {"",
                              ":",
@@ -129,7 +129,7 @@ TEST_F(Spec, WhatIsWrongIsRefused)
         EXPECT_FALSE(parse(text)) << text;
 }
 
-TEST_F(Spec, TooLongIsRefusedNotCut)
+TEST_F(Spec, RejectsOverlongInput)
 {
     EXPECT_TRUE(parse("memif:/" + std::string(62, 'x')));
     EXPECT_FALSE(parse("memif:/" + std::string(63, 'x')));
@@ -138,14 +138,14 @@ TEST_F(Spec, TooLongIsRefusedNotCut)
     EXPECT_FALSE(parse(std::string(5000, 'x')));
 }
 
-TEST_F(Spec, ARefusalShowsTheRightForms)
+TEST_F(Spec, ErrorListsValidForms)
 {
     ASSERT_FALSE(parse("vhost:eth1"));
-    EXPECT_NE(std::string(why).find("eth1"), std::string::npos) << why;
-    EXPECT_NE(std::string(why).find("af_packet:eth1"), std::string::npos) << why;
+    EXPECT_NE(std::string(errbuf).find("eth1"), std::string::npos) << errbuf;
+    EXPECT_NE(std::string(errbuf).find("af_packet:eth1"), std::string::npos) << errbuf;
 }
 
-TEST_F(Spec, EalArguments)
+TEST_F(Spec, BuildsEalArguments)
 {
     EXPECT_EQ(argument("pci:3b:00.0,a=1"), "--allow=0000:3b:00.0,a=1");
     EXPECT_EQ(argument("af_packet:eth1"),
@@ -188,28 +188,28 @@ TEST_F(Spec, PacketsTooLongForAKindOfPortAreRefused)
 {
     ASSERT_TRUE(parse("af_xdp:lo"));
     spec.packet_bytes = 3301;
-    EXPECT_EQ(sl_port_spec_check(&spec, why, sizeof(why)), -EMSGSIZE);
-    EXPECT_NE(std::string(why).find("3300"), std::string::npos) << why;
+    EXPECT_EQ(sl_port_spec_check(&spec, errbuf, sizeof(errbuf)), -EMSGSIZE);
+    EXPECT_NE(std::string(errbuf).find("3300"), std::string::npos) << errbuf;
     spec.packet_bytes = 3300;
-    EXPECT_NE(sl_port_spec_check(&spec, why, sizeof(why)), -EMSGSIZE) << why;
+    EXPECT_NE(sl_port_spec_check(&spec, errbuf, sizeof(errbuf)), -EMSGSIZE) << errbuf;
     ASSERT_TRUE(parse("af_packet:lo,framesz=2048"));
     spec.packet_bytes = 8028;
-    EXPECT_EQ(sl_port_spec_check(&spec, why, sizeof(why)), -EMSGSIZE);
-    EXPECT_NE(std::string(why).find("8192"), std::string::npos) << why;
+    EXPECT_EQ(sl_port_spec_check(&spec, errbuf, sizeof(errbuf)), -EMSGSIZE);
+    EXPECT_NE(std::string(errbuf).find("8192"), std::string::npos) << errbuf;
 }
 
 TEST_F(Spec, AnInterfaceWithoutEthernetIsRefused)
 {
     for (const char *text : {"af_packet:lo", "af_xdp:lo"}) {
         ASSERT_TRUE(parse(text));
-        EXPECT_EQ(sl_port_spec_check(&spec, why, sizeof(why)), -EINVAL);
-        EXPECT_NE(std::string(why).find("interface lo is not an Ethernet interface"),
+        EXPECT_EQ(sl_port_spec_check(&spec, errbuf, sizeof(errbuf)), -EINVAL);
+        EXPECT_NE(std::string(errbuf).find("interface lo is not an Ethernet interface"),
                   std::string::npos)
-            << why;
+            << errbuf;
     }
 }
 
-TEST_F(Spec, PortsOfAKindInOneProcessAreToldApart)
+TEST_F(Spec, PortsOfSameKindGetDistinctNames)
 {
     ASSERT_TRUE(parse("memif:/run/x.sock"));
     spec.number = 1;
@@ -240,16 +240,16 @@ TEST_F(Spec, AnArgumentThatDoesNotFitIsAnError)
     EXPECT_EQ(sl_port_spec_eal_argument(&spec, 1, out.data(), whole.size()), -ENAMETOOLONG);
 }
 
-TEST_F(Spec, CheckNamesWhatIsMissing)
+TEST_F(Spec, CheckReportsMissingDevice)
 {
     ASSERT_TRUE(parse("af_packet:nosuch0"));
-    EXPECT_EQ(sl_port_spec_check(&spec, why, sizeof(why)), -ENODEV);
-    EXPECT_NE(std::string(why).find("nosuch0"), std::string::npos) << why;
+    EXPECT_EQ(sl_port_spec_check(&spec, errbuf, sizeof(errbuf)), -ENODEV);
+    EXPECT_NE(std::string(errbuf).find("nosuch0"), std::string::npos) << errbuf;
     ASSERT_TRUE(parse("pci:ffff:ff:1f.7"));
-    EXPECT_EQ(sl_port_spec_check(&spec, why, sizeof(why)), -ENODEV);
+    EXPECT_EQ(sl_port_spec_check(&spec, errbuf, sizeof(errbuf)), -ENODEV);
     ASSERT_TRUE(parse("memif:/no/such/folder/x.sock"));
-    EXPECT_EQ(sl_port_spec_check(&spec, why, sizeof(why)), -ENOENT);
+    EXPECT_EQ(sl_port_spec_check(&spec, errbuf, sizeof(errbuf)), -ENOENT);
     ASSERT_TRUE(parse("ring"));
-    EXPECT_EQ(sl_port_spec_check(&spec, why, sizeof(why)), 0);
+    EXPECT_EQ(sl_port_spec_check(&spec, errbuf, sizeof(errbuf)), 0);
 }
 } // namespace

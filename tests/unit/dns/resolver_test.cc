@@ -16,23 +16,23 @@
 namespace
 {
 
-// A name service that the test owns.
+// A fake DNS service controlled by the test.
 struct Names {
     std::mutex mutex;
     std::condition_variable changed;
     std::map<std::string, std::vector<uint8_t>> hosts; // last byte of 10.0.0.x
-    int asked = 0, left = 0;
-    int allowed = INT_MAX; // later lookups are stuck
-    std::string stuck;     // and so are those of this name
+    int started = 0, finished = 0;
+    int allowed = INT_MAX; // Lookups beyond this count block.
+    std::string stuck;     // Lookups of this name block.
 } names;
 
-int fake_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t room)
+int fake_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t capacity)
 {
     std::unique_lock<std::mutex> lock(names.mutex);
-    int mine = ++names.asked;
+    int mine = ++names.started;
     names.changed.notify_all();
     names.changed.wait(lock, [&] { return mine <= names.allowed && names.stuck != host; });
-    names.left++;
+    names.finished++;
     names.changed.notify_all();
     auto found = names.hosts.find(host);
     if (found == names.hosts.end())
@@ -40,7 +40,7 @@ int fake_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32
     uint32_t count = 0;
     for (uint8_t last : found->second) {
         const uint8_t address[4] = {10, 0, 0, last};
-        if (count < room)
+        if (count < capacity)
             out[count++] = sl_endpoint_v4(address, port);
     }
     return (int)count;
@@ -54,7 +54,7 @@ class Resolver : public ::testing::Test
         std::lock_guard<std::mutex> lock(names.mutex);
         names.hosts.clear();
         names.allowed = INT_MAX;
-        names.asked = names.left = 0;
+        names.started = names.finished = 0;
         ASSERT_EQ(sl_resolver_create(&r_, 7947, fake_lookup), 0);
     }
     // Lookups outlive their resolver, so the next test waits for their end.
@@ -65,26 +65,25 @@ class Resolver : public ::testing::Test
         names.allowed = INT_MAX;
         names.stuck.clear();
         names.changed.notify_all();
-        names.changed.wait(lock, [] { return names.left == names.asked; });
+        names.changed.wait(lock, [] { return names.finished == names.started; });
     }
     int set(std::vector<const char *> seeds)
     {
-        return sl_resolver_set(r_, seeds.data(), (uint32_t)seeds.size(), why_, sizeof(why_));
+        return sl_resolver_set(r_, seeds.data(), (uint32_t)seeds.size(), errbuf_, sizeof(errbuf_));
     }
     bool readable(int timeout_ms)
     {
         struct pollfd p = {sl_resolver_fd(r_), POLLIN, 0};
         return poll(&p, 1, timeout_ms) == 1;
     }
-    uint32_t take()
+    uint32_t await_result()
     {
         EXPECT_TRUE(readable(10000));
         return sl_resolver_take(r_, out_);
     }
-    // Takes until `count` endpoints are known.
-    void take_until(uint32_t count)
+    void await_endpoints(uint32_t count)
     {
-        while (take() != count)
+        while (await_result() != count)
             ;
     }
 
@@ -100,16 +99,16 @@ class Resolver : public ::testing::Test
                 looking_up |= state.looking_up;
             if (!looking_up)
                 return states;
-            take();
+            await_result();
         }
     }
 
     struct sl_resolver *r_ = nullptr;
     struct sl_endpoint out_[SL_SEEDS_MAX];
-    char why_[256];
+    char errbuf_[256];
 };
 
-TEST_F(Resolver, TellsHowItStandsWithEachSeed)
+TEST_F(Resolver, ReportsStateOfEachSeed)
 {
     names.hosts["two.example"] = {1, 2};
     names.allowed = 0;
@@ -141,26 +140,26 @@ TEST_F(Resolver, TellsHowItStandsWithEachSeed)
     EXPECT_FALSE(sl_resolver_lacks_names(r_));
 }
 
-TEST_F(Resolver, AddressesAreThereAtOnceAndEachOnce)
+TEST_F(Resolver, LiteralAddressesAreDeduplicatedWithoutLookup)
 {
     ASSERT_EQ(set({"10.0.0.1", "[2001:db8::1]:99", "10.0.0.1:7947"}), 0);
-    ASSERT_EQ(take(), 2u);
+    ASSERT_EQ(await_result(), 2u);
     EXPECT_EQ(out_[0].port, 7947);
     EXPECT_EQ(out_[1].port, 99);
     EXPECT_FALSE(readable(0));
-    EXPECT_EQ(names.asked, 0);
+    EXPECT_EQ(names.started, 0);
 }
 
 TEST_F(Resolver, ANameYieldsAllItsAddressesWithItsPort)
 {
     names.hosts["seed.example"] = {5, 6, 7};
     ASSERT_EQ(set({"seed.example:1234", "10.0.0.9"}), 0);
-    take_until(4);
+    await_endpoints(4);
     EXPECT_EQ(out_[2].port, 1234);
     EXPECT_EQ(out_[2].ip[15], 7);
 }
 
-TEST_F(Resolver, NameThatFailsKeepsWhatItHadAndItsStateSaysSo)
+TEST_F(Resolver, FailedRefreshKeepsAddressesAndReportsError)
 {
     names.hosts["a.example"] = {1};
     ASSERT_EQ(set({"a.example", "b.example"}), 0);
@@ -173,7 +172,7 @@ TEST_F(Resolver, NameThatFailsKeepsWhatItHadAndItsStateSaysSo)
     sl_resolver_refresh(r_);
     struct sl_seed_state states[SL_SEEDS_MAX];
     do {
-        take();
+        await_result();
         ASSERT_EQ(sl_resolver_states(r_, states), 2u);
     } while (states[0].error == 0 || states[1].error != 0);
     EXPECT_EQ(states[0].error, EAI_NONAME);
@@ -181,45 +180,45 @@ TEST_F(Resolver, NameThatFailsKeepsWhatItHadAndItsStateSaysSo)
     EXPECT_EQ(states[1].error, 0);
 }
 
-TEST_F(Resolver, ALookupForReplacedSeedsIsVoid)
+TEST_F(Resolver, DiscardsResultForReplacedSeeds)
 {
     names.allowed = 0;
     names.hosts["old.example"] = {1};
     names.hosts["new.example"] = {2};
     ASSERT_EQ(set({"old.example"}), 0);
     std::unique_lock<std::mutex> lock(names.mutex);
-    names.changed.wait(lock, [] { return names.asked == 1; });
+    names.changed.wait(lock, [] { return names.started == 1; });
     lock.unlock();
     ASSERT_EQ(set({"new.example"}), 0);
     lock.lock();
     names.allowed = 1;
     names.changed.notify_all();
-    names.changed.wait(lock, [] { return names.asked == 2; });
+    names.changed.wait(lock, [] { return names.started == 2; });
     lock.unlock();
-    EXPECT_EQ(take(), 0u); // the old name's answer is in, the new one's is not
+    EXPECT_EQ(await_result(), 0u); // the old name's answer is in, the new one's is not
     lock.lock();
     names.allowed = 2;
     names.changed.notify_all();
     lock.unlock();
-    take_until(1);
+    await_endpoints(1);
     EXPECT_EQ(out_[0].ip[15], 2);
 }
 
-TEST_F(Resolver, ANameThatIsNotAnsweredHoldsUpNoOther)
+TEST_F(Resolver, HungLookupDoesNotBlockOthers)
 {
     names.stuck = "silent.example";
     names.hosts["seed.example"] = {1};
     ASSERT_EQ(set({"silent.example", "seed.example"}), 0);
-    take_until(1);
+    await_endpoints(1);
     for (int i = 0; i < 2 * SL_SEEDS_MAX; i++)
         ASSERT_EQ(set({"silent.example"}), 0);
-    constexpr int most = SL_SEEDS_MAX + 1; // stuck ones have a bound, and one has ended
+    constexpr int max = SL_SEEDS_MAX + 1; // The limit on hung lookups, plus one that completed.
     std::unique_lock<std::mutex> lock(names.mutex);
-    names.changed.wait(lock, [] { return names.asked >= most; });
+    names.changed.wait(lock, [] { return names.started >= max; });
     names.stuck.clear();
     names.changed.notify_all();
-    names.changed.wait(lock, [] { return names.left >= most; });
-    EXPECT_EQ(names.asked, most);
+    names.changed.wait(lock, [] { return names.finished >= max; });
+    EXPECT_EQ(names.started, max);
 }
 
 TEST_F(Resolver, DestroyingDoesNotWaitForAStuckLookup)
@@ -227,22 +226,22 @@ TEST_F(Resolver, DestroyingDoesNotWaitForAStuckLookup)
     names.allowed = 0;
     ASSERT_EQ(set({"slow.example"}), 0);
     std::unique_lock<std::mutex> lock(names.mutex);
-    names.changed.wait(lock, [] { return names.asked == 1; });
+    names.changed.wait(lock, [] { return names.started == 1; });
     lock.unlock();
     sl_resolver_destroy(r_); // a wait would never end
     r_ = nullptr;
     lock.lock();
     names.allowed = INT_MAX;
     names.changed.notify_all();
-    names.changed.wait(lock, [] { return names.left == 1; });
+    names.changed.wait(lock, [] { return names.finished == 1; });
 }
 
 TEST_F(Resolver, ABadSeedChangesNothing)
 {
     ASSERT_EQ(set({"10.0.0.1"}), 0);
     EXPECT_EQ(set({"10.0.0.2", "bad name"}), -EINVAL);
-    EXPECT_NE(std::string(why_).find("'bad name'"), std::string::npos);
-    EXPECT_EQ(take(), 1u);
+    EXPECT_NE(std::string(errbuf_).find("'bad name'"), std::string::npos);
+    EXPECT_EQ(await_result(), 1u);
     EXPECT_EQ(out_[0].ip[15], 1);
 }
 
@@ -263,7 +262,7 @@ TEST(ResolverLookup, HostsFileNamesResolveThroughTheSystem)
     sl_resolver_destroy(r);
 }
 
-TEST(Seed, FormsOfAddressesAndNames)
+TEST(Seed, ParsesAddressesAndNames)
 {
     struct {
         const char *text, *host;
@@ -290,7 +289,7 @@ TEST(Seed, FormsOfAddressesAndNames)
     }
 }
 
-TEST(Seed, WhatIsNoSeedIsRefused)
+TEST(Seed, RejectsMalformedSeeds)
 {
     char errbuf[256];
     struct sl_seed seed;
@@ -303,7 +302,7 @@ TEST(Seed, WhatIsNoSeedIsRefused)
         EXPECT_EQ(sl_seed_parse(bad, 7947, &seed, errbuf, sizeof(errbuf)), -EINVAL) << bad;
 }
 
-TEST(Seed, APortWithoutBracketsIsNotTakenForAPartOfAnAddress)
+TEST(Seed, Ipv6WithPortRequiresBrackets)
 {
     char errbuf[256];
     struct sl_seed seed;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A made-up machine for `starling doctor`. */
+/* A fake /proc and /sys tree for `starling doctor`. */
 #include "dataplane/doctor/doctor.h"
 
 #include <filesystem>
@@ -24,7 +24,7 @@ class Doctor : public options_test::Options
     {
         fs::remove_all(root_);
     }
-    void machine_says(const std::string &path, const std::string &text)
+    void write_host_file(const std::string &path, const std::string &text)
     {
         fs::create_directories(fs::path(root_ + path).parent_path());
         std::ofstream(root_ + path) << text;
@@ -35,7 +35,7 @@ class Doctor : public options_test::Options
                        "device = " +
                        port + "\n" + more),
                   0)
-            << why();
+            << last_error();
         d_->options = *o_;
         d_->has = SL_HAS_OPTIONS | SL_HAS_ITS_NETWORK | node;
     }
@@ -57,14 +57,15 @@ class Doctor : public options_test::Options
         EXPECT_NE(findings(check).find(part), std::string::npos)
             << check << ": " << findings(check);
     }
-    // A thread as /proc has it.
+    // Create the /proc stat file of a thread.
     void thread(int process, int id, const std::string &name, char state, int cpu)
     {
         std::string text = std::to_string(id) + " (" + name + ") " + state;
         for (int field = 4; field < 39; field++)
             text += " 0";
-        machine_says("/proc/" + std::to_string(process) + "/task/" + std::to_string(id) + "/stat",
-                     text + " " + std::to_string(cpu) + " 0 0\n");
+        write_host_file("/proc/" + std::to_string(process) + "/task/" + std::to_string(id) +
+                            "/stat",
+                        text + " " + std::to_string(cpu) + " 0 0\n");
     }
 
     std::string root_;

@@ -8,20 +8,20 @@ namespace
 
 using namespace doctor_test;
 
-TEST_F(Doctor, ATableOfNeighborsThatWasFullIsAFinding)
+TEST_F(Doctor, ReportsArpTableOverflow)
 {
     const std::string start = "entries allocs\n00000400 1 2 3 4 5 6 7 8 9 a b 00000000\n"
                               "00000400 1 2 3 4 5 6 7 8 9 a b ";
     configure("udp", "", SL_HAS_NODE);
-    machine_says("/proc/net/stat/arp_cache", start + "00000000\n");
+    write_host_file("/proc/net/stat/arp_cache", start + "00000000\n");
     EXPECT_EQ(findings("arp-table"), "");
-    machine_says("/proc/net/stat/arp_cache", start + "0000000a\n");
+    write_host_file("/proc/net/stat/arp_cache", start + "0000000a\n");
     expect("arp-table", "raise net.ipv4.neigh.default.gc_thresh2");
     configure("af_packet:eth1", "", SL_HAS_NODE);
     EXPECT_EQ(findings("arp-table"), "") << "that port has its own table";
 }
 
-TEST_F(Doctor, ASeedWithoutAnAddressIsNamed)
+TEST_F(Doctor, ReportsUnresolvableSeed)
 {
     configure("ring", "[join]\nseeds = 10.0.0.9, nobody.invalid\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("seed-dns"),
@@ -29,7 +29,7 @@ TEST_F(Doctor, ASeedWithoutAnAddressIsNamed)
               "/etc/resolv.conf\n");
 }
 
-TEST_F(Doctor, WhatTheNodeReportsComesWorstFirst)
+TEST_F(Doctor, ReportsNodeProblemsBySeverity)
 {
     d_->has = SL_HAS_NODE | SL_HAS_OPTIONS;
     d_->info.alarm_count = 2;
@@ -51,7 +51,7 @@ TEST_F(Doctor, WhatTheNodeReportsComesWorstFirst)
     expect("rx-missed", "lost 101 packets");
 }
 
-TEST_F(Doctor, ANodeWithoutSeedsIsAFindingUntilOthersHaveJoinedIt)
+TEST_F(Doctor, ReportsMissingSeedsUntilAnotherMemberJoins)
 {
     configure("ring", "", SL_HAS_NODE);
     d_->info.members_by_status[0] = 1;
@@ -78,7 +78,7 @@ TEST_F(Doctor, TheLongestAlarmKeepsItsAdvice)
     expect("alarms", std::string("; ") + t->advice + "\n");
 }
 
-TEST_F(Doctor, FindingsWithoutRoomAreCounted)
+TEST_F(Doctor, CountsFindingsBeyondCapacity)
 {
     d_->has = SL_HAS_NODE;
     d_->neighbors.count = SL_FINDINGS_MAX + 1; /* beside the lack of a configuration */
@@ -89,7 +89,7 @@ TEST_F(Doctor, FindingsWithoutRoomAreCounted)
     EXPECT_EQ(f_->left_out, 2u);
 }
 
-TEST_F(Doctor, FastNeighborsWithABadPathAreNamed)
+TEST_F(Doctor, ReportsDegradedAndDownNeighbors)
 {
     d_->has = SL_HAS_NODE;
     d_->neighbors.count = 3;
@@ -111,7 +111,7 @@ class DoctorCommand : public cli_test::Cli
     }
 };
 
-TEST_F(DoctorCommand, AWrongConfigurationIsTheFirstFinding)
+TEST_F(DoctorCommand, InvalidConfigurationIsFirstFinding)
 {
     EXPECT_EQ(run({"doctor", "--config", configuration("[eal]\nmemory = no\n")}), 1);
     EXPECT_EQ(out_.find("error: configuration: "), 0u) << out_;
@@ -119,7 +119,7 @@ TEST_F(DoctorCommand, AWrongConfigurationIsTheFirstFinding)
     EXPECT_NE(out_.find("No node is running"), std::string::npos) << out_;
 }
 
-TEST_F(DoctorCommand, AsksTheNodeAndSaysWhatWasFoundAsJson)
+TEST_F(DoctorCommand, PrintsNodeFindingsAsJson)
 {
     fake_.alarms = {{0, "link-down", "", "the link is down", "see the cable"}};
     serve();
@@ -132,7 +132,7 @@ TEST_F(DoctorCommand, AsksTheNodeAndSaysWhatWasFoundAsJson)
     EXPECT_EQ(cli_test::text_of(first, "text"), "link-down: the link is down; see the cable");
 }
 
-TEST_F(DoctorCommand, NoticesAloneDoNotFail)
+TEST_F(DoctorCommand, NoticesDoNotFailCommand)
 {
     serve();
     const int code = run({"doctor", "-c", configuration("[join]\nseeds = 192.0.2.1\n")});
@@ -141,7 +141,7 @@ TEST_F(DoctorCommand, NoticesAloneDoNotFail)
     EXPECT_EQ(code, out_.find("notice: ") == 0 ? 0 : 1) << out_;
 }
 
-TEST_F(DoctorCommand, AsksTheNodeAtTheSocketOfTheConfiguration)
+TEST_F(DoctorCommand, UsesSocketFromConfiguration)
 {
     serve();
     start({"doctor", "--json", "--config", configuration("[control]\nsocket = " + path_ + "\n")});
@@ -149,7 +149,7 @@ TEST_F(DoctorCommand, AsksTheNodeAtTheSocketOfTheConfiguration)
     EXPECT_TRUE(json_is_true(json_object_get(cli_test::parse(out_).get(), "node"))) << err_;
 }
 
-TEST_F(DoctorCommand, MembersThatOnlyOthersReachAreNamed)
+TEST_F(DoctorCommand, ReportsIndirectlyReachableMembers)
 {
     for (const char *name : {"n1", "n2", "n3"})
         fake_.add_member(name, SL_ALIVE);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling doctor` on made-up machines.
+// `starling doctor` checks of the host, run against a fake /proc and /sys.
 #include <sys/socket.h>
 #include <sys/un.h>
 
@@ -34,23 +34,23 @@ TEST_F(Doctor, TwoMembersWithTwoPlanesNeedAGateway)
     EXPECT_EQ(findings("vip-gateway"), "");
 }
 
-TEST_F(Doctor, HugePagesThatAreTooFewComeWithTheNumberToReserve)
+TEST_F(Doctor, HugePageShortageSuggestsCount)
 {
-    machine_says("/proc/meminfo", kMemory);
+    write_host_file("/proc/meminfo", kMemory);
     configure("ring", "[eal]\nhugepages = yes\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("hugepages"),
               "error: eal.memory = 64MiB needs 32 huge pages of 2048 kB, and 10 are free; run "
               "`sysctl vm.nr_hugepages=42`\n");
-    machine_says("/proc/meminfo", "HugePages_Free: 32\nHugepagesize: 2048 kB\n");
+    write_host_file("/proc/meminfo", "HugePages_Free: 32\nHugepagesize: 2048 kB\n");
     EXPECT_EQ(findings("hugepages"), "");
-    machine_says("/proc/meminfo", kMemory);
-    machine_says("/sys/kernel/mm/hugepages/hugepages-1048576kB/free_hugepages", "1\n");
+    write_host_file("/proc/meminfo", kMemory);
+    write_host_file("/sys/kernel/mm/hugepages/hugepages-1048576kB/free_hugepages", "1\n");
     EXPECT_EQ(findings("hugepages"), "") << "one page of another size is enough";
 }
 
-TEST_F(Doctor, HugePagesAndCpusThatACgroupForbidsAreNamed)
+TEST_F(Doctor, ReportsCgroupHugePageAndCpuLimits)
 {
-    machine_says("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "32\n");
+    write_host_file("/sys/kernel/mm/hugepages/hugepages-2048kB/free_hugepages", "32\n");
     configure("ring", "[eal]\nhugepages = yes\nmemory = 64MiB\n[workers]\ncpus = 3\n",
               SL_HAS_NO_NODE);
     d_->gets_huge_pages = [](uint32_t) { return false; };
@@ -64,39 +64,39 @@ TEST_F(Doctor, HugePagesAndCpusThatACgroupForbidsAreNamed)
 
 TEST_F(Doctor, HugePagesMatterToAPciPortOnly)
 {
-    machine_says("/proc/meminfo", kMemory);
+    write_host_file("/proc/meminfo", kMemory);
     configure("pci:0000:3b:00.0", "[eal]\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     expect("hugepages", "notice: ");
     configure("af_packet:eth1", "[eal]\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("hugepages"), "");
 }
 
-TEST_F(Doctor, ANodeThatRunsHasItsHugePagesAlready)
+TEST_F(Doctor, ChecksHugePageUsageOfRunningNode)
 {
-    machine_says("/proc/meminfo", "Hugepagesize: 2048 kB\nHugePages_Free: 0\n");
+    write_host_file("/proc/meminfo", "Hugepagesize: 2048 kB\nHugePages_Free: 0\n");
     configure("pci:0000:3b:00.0", "", SL_HAS_NODE);
     d_->pid = 7;
-    machine_says("/proc/7/status", "Name:\tstarlingd\nHugetlbPages:\t  131072 kB\n");
+    write_host_file("/proc/7/status", "Name:\tstarlingd\nHugetlbPages:\t  131072 kB\n");
     EXPECT_EQ(findings("hugepages"), "");
-    machine_says("/proc/7/status", "Name:\tstarlingd\nHugetlbPages:\t       0 kB\n");
+    write_host_file("/proc/7/status", "Name:\tstarlingd\nHugetlbPages:\t       0 kB\n");
     expect("hugepages", "ordinary pages");
 }
 
-TEST_F(Doctor, MoreMemoryThanTheMachineHasIsAnError)
+TEST_F(Doctor, ReportsInsufficientMemory)
 {
-    machine_says("/proc/meminfo", "MemAvailable: 51200 kB\n");
+    write_host_file("/proc/meminfo", "MemAvailable: 51200 kB\n");
     configure("ring", "[eal]\nhugepages = no\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("memory"),
               "error: eal.memory is 64MiB, but this machine has only 50 MB available; lower it, or "
               "end other programs\n");
-    machine_says("/proc/meminfo", "MemAvailable: 65536 kB\n");
+    write_host_file("/proc/meminfo", "MemAvailable: 65536 kB\n");
     EXPECT_EQ(findings("memory"), "");
 }
 
-TEST_F(Doctor, APortNeedsMemoryThatItsUserMayLock)
+TEST_F(Doctor, ReportsLowMemlockLimit)
 {
-    machine_says("/proc/self/limits",
-                 "Max locked memory         8388608      8388608      bytes\n");
+    write_host_file("/proc/self/limits",
+                    "Max locked memory         8388608      8388608      bytes\n");
     configure("pci:0000:3b:00.0", "[eal]\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     expect("locked-memory", "may lock 8 MB of memory, and the port needs 64");
     d_->has |= SL_HAS_ITS_USER;
@@ -105,11 +105,11 @@ TEST_F(Doctor, APortNeedsMemoryThatItsUserMayLock)
     EXPECT_EQ(findings("locked-memory"), "") << "a node that runs has its memory";
 }
 
-TEST_F(Doctor, CpusOfTheNodeMustBeThereAndAlone)
+TEST_F(Doctor, ChecksCpuPresenceIsolationAndGovernor)
 {
-    machine_says("/sys/devices/system/cpu/online", "0-3\n");
-    machine_says("/sys/devices/system/cpu/isolated", "2\n");
-    machine_says("/sys/devices/system/cpu/cpu3/cpufreq/scaling_governor", "powersave\n");
+    write_host_file("/sys/devices/system/cpu/online", "0-3\n");
+    write_host_file("/sys/devices/system/cpu/isolated", "2\n");
+    write_host_file("/sys/devices/system/cpu/cpu3/cpufreq/scaling_governor", "powersave\n");
     configure("ring", "[workers]\ncount = 2\ncpus = 2,3,9\nidle = busy\n", SL_HAS_NO_NODE);
     expect("cpus", "error: workers.cpus names CPUs that are not there or switched off: 9; choose "
                    "from 0-3");
@@ -119,7 +119,7 @@ TEST_F(Doctor, CpusOfTheNodeMustBeThereAndAlone)
     EXPECT_EQ(findings("cpus") + findings("cpu-isolation") + findings("governor"), "");
 }
 
-TEST_F(Doctor, AnOldCipherLibraryIsNamedIfSeveralCoresSeal)
+TEST_F(Doctor, ReportsOldCipherLibraryWithWorkers)
 {
     configure("af_packet:eth1", "", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("cipher-library"), "");
@@ -131,12 +131,12 @@ TEST_F(Doctor, AnOldCipherLibraryIsNamedIfSeveralCoresSeal)
 #endif
 }
 
-TEST_F(Doctor, CpusFarFromThePortAreNamed)
+TEST_F(Doctor, ReportsCpusOnRemoteNumaNode)
 {
-    machine_says("/sys/devices/system/node/node1/cpulist", "4-7\n");
+    write_host_file("/sys/devices/system/node/node1/cpulist", "4-7\n");
     for (const char *file :
          {"/sys/bus/pci/devices/0000:3b:00.0/numa_node", "/sys/class/net/eth1/device/numa_node"})
-        machine_says(file, "1\n");
+        write_host_file(file, "1\n");
     for (const char *port : {"pci:0000:3b:00.0", "af_packet:eth1"}) {
         configure(port, "[workers]\ncount = 1\ncpus = 3,4\n", SL_HAS_NO_NODE);
         expect("numa", "notice: CPUs 3 are far from the port, which is on NUMA node 1");
@@ -145,7 +145,7 @@ TEST_F(Doctor, CpusFarFromThePortAreNamed)
     }
 }
 
-TEST_F(Doctor, ThreadsOnTheNodesCpusAreNamed)
+TEST_F(Doctor, ReportsThreadsCompetingForNodeCpus)
 {
     configure("ring", "[workers]\ncpus = 2\n", SL_HAS_NODE);
     d_->pid = 7;
@@ -174,35 +174,35 @@ TEST_F(Doctor, APciDeviceNeedsAnIommu)
     expect("iommu", "notice: port pci:0000:3b:00.0: no IOMMU keeps");
     fs::remove(root_ + device + "driver");
     fs::create_symlink("../../drivers/vfio-pci", root_ + device + "driver");
-    machine_says("/sys/module/vfio/parameters/enable_unsafe_noiommu_mode", "Y\n");
+    write_host_file("/sys/module/vfio/parameters/enable_unsafe_noiommu_mode", "Y\n");
     expect("iommu", "notice: ");
-    machine_says(device + "iommu_group/type", "DMA\n");
+    write_host_file(device + "iommu_group/type", "DMA\n");
     EXPECT_EQ(findings("iommu"), "");
 }
 
-TEST_F(Doctor, AnInterfaceMustBeUpAndHaveRoomForFrames)
+TEST_F(Doctor, ReportsLinkDownAndSmallMtu)
 {
-    const std::string folder = "/sys/class/net/eth1/";
-    machine_says(folder + "flags", "0x1002\n");
-    machine_says(folder + "operstate", "down\n");
-    machine_says(folder + "mtu", "1200\n");
+    const std::string directory = "/sys/class/net/eth1/";
+    write_host_file(directory + "flags", "0x1002\n");
+    write_host_file(directory + "operstate", "down\n");
+    write_host_file(directory + "mtu", "1200\n");
     configure("af_packet:eth1", "", SL_HAS_NO_NODE);
     expect("link-state", "error: interface eth1 is switched off; run `ip link set eth1 up`");
     expect("mtu",
            "error: interface eth1 has MTU 1200, and frames of max_udp_payload = 1232 need 1260");
-    machine_says(folder + "flags", "0x1003\n");
+    write_host_file(directory + "flags", "0x1003\n");
     expect("link-state", "error: interface eth1 has no link");
-    machine_says(folder + "operstate", "lowerlayerdown\n");
+    write_host_file(directory + "operstate", "lowerlayerdown\n");
     expect("link-state", "error: interface eth1 has no link");
-    machine_says(folder + "operstate", "up\n");
+    write_host_file(directory + "operstate", "up\n");
     configure("af_packet:eth1", "mtu = 1500\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("mtu"), "") << "the node sets it";
     configure("af_packet:eth1", "", SL_HAS_NO_NODE);
-    machine_says(folder + "mtu", "1260\n");
+    write_host_file(directory + "mtu", "1260\n");
     EXPECT_EQ(findings("link-state") + findings("mtu"), "");
 }
 
-TEST_F(Doctor, ThePortIsCheckedAsAtTheStart)
+TEST_F(Doctor, ValidatesPortUnlessNodeIsRunning)
 {
     configure("af_packet:no-such", "", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
     expect("port", "error: port af_packet:no-such: no interface no-such");
@@ -210,29 +210,29 @@ TEST_F(Doctor, ThePortIsCheckedAsAtTheStart)
     EXPECT_EQ(findings("port"), "");
 }
 
-TEST_F(Doctor, PacketsThatTheKernelDropsAreAFinding)
+TEST_F(Doctor, ReportsKernelDrops)
 {
     configure("af_packet:eth1", "", SL_HAS_NODE);
-    machine_says("/proc/net/softnet_stat", "000f4240 00000000 0 0\n000f4240 00000064 0 0\n");
+    write_host_file("/proc/net/softnet_stat", "000f4240 00000000 0 0\n000f4240 00000064 0 0\n");
     EXPECT_EQ(findings("kernel-drops"), "");
-    machine_says("/proc/net/softnet_stat", "000f4240 00000000 0 0\n000f4240 000000ff 0 0\n");
+    write_host_file("/proc/net/softnet_stat", "000f4240 00000000 0 0\n000f4240 000000ff 0 0\n");
     expect("kernel-drops", "dropped 255 of 2000255 packets");
 }
 
-TEST_F(Doctor, AClockThatNobodyKeepsRightIsAFinding)
+TEST_F(Doctor, ReportsSlowOrUnsynchronizedClock)
 {
     const char *path = "/sys/devices/system/clocksource/clocksource0/current_clocksource";
-    machine_says(path, "tsc\n");
+    write_host_file(path, "tsc\n");
     EXPECT_EQ(findings("clock-source") + findings("clock-sync"), "");
     for (const std::string source : {"hpet", "acpi_pm"}) {
-        machine_says(path, source + "\n");
+        write_host_file(path, source + "\n");
         expect("clock-source", "warning: the kernel takes its time from " + source);
     }
     d_->clock_is_alone = true;
     expect("clock-sync", "notice: ");
 }
 
-TEST_F(Doctor, KeysAreReadAsAtTheStart)
+TEST_F(Doctor, ValidatesKeyFile)
 {
     std::string keys = dir_.write("keys", "nonsense\n");
     chmod(keys.c_str(), 0644);
@@ -246,7 +246,7 @@ TEST_F(Doctor, KeysAreReadAsAtTheStart)
     EXPECT_EQ(findings("keys"), "");
 }
 
-TEST_F(Doctor, ASocketForAllIsAFinding)
+TEST_F(Doctor, ReportsWorldWritableSocket)
 {
     configure("ring", "[control]\nsocket = " + dir_.path() + "/s\nmode = 0666\n", SL_HAS_NO_NODE);
     expect("control-socket", "every user of this machine");
@@ -259,7 +259,7 @@ TEST_F(Doctor, ASocketForAllIsAFinding)
     expect("control-socket", "no socket");
 }
 
-TEST_F(Doctor, ASocketThatIsThereCountsWithTheModeThatItHas)
+TEST_F(Doctor, UsesActualModeOfExistingSocket)
 {
     const std::string path = dir_.file("s");
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -275,8 +275,8 @@ TEST_F(Doctor, ASocketThatIsThereCountsWithTheModeThatItHas)
     close(fd);
 }
 
-// The kernel has 127.0.0.1 everywhere, and the configuration's address nowhere.
-TEST_F(Doctor, OtherAddressesOfTheKernelsAreNoFinding)
+// The kernel always has 127.0.0.1, but never the configured address.
+TEST_F(Doctor, IgnoresUnrelatedKernelAddresses)
 {
     configure("af_packet:lo", "", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("address"), "");

@@ -21,7 +21,7 @@ struct Paragraph {
     std::string text;
 };
 
-class Guide : public ::testing::Test
+class AlarmsManPage : public ::testing::Test
 {
   protected:
     // Paragraphs of a section begin with: .TP, then .BR name " (level)" or .B name.
@@ -46,8 +46,8 @@ class Guide : public ::testing::Test
         }
         return all;
     }
-    // Takes the paragraph away, so that what is left in the end is about nothing.
-    static Paragraph take(std::map<std::string, Paragraph> &all, const std::string &name)
+    // Remove and return a paragraph. Any that remain at the end are obsolete.
+    static Paragraph pop_paragraph(std::map<std::string, Paragraph> &all, const std::string &name)
     {
         EXPECT_EQ(all.count(name), 1u) << "starling-alarms.7 has no paragraph about " << name;
         Paragraph one = all[name];
@@ -60,8 +60,9 @@ class Guide : public ::testing::Test
         for (const auto &one : all)
             ADD_FAILURE() << "starling-alarms.7 describes " << one.first << ", which is gone";
     }
-    // Takes the paragraphs of all codes of an enum, which its header names like SL_EXIT_DONE = 0.
-    static void take_exit_codes(const std::string &name, const char *header, const char *prefix)
+    // Check that the section lists exactly the exit codes that `header` defines, such as
+    // SL_EXIT_DONE = 0.
+    static void check_exit_codes(const std::string &name, const char *header, const char *prefix)
     {
         auto all = section(name);
         std::ifstream source(std::string(SL_SOURCE_ROOT) + header);
@@ -70,7 +71,7 @@ class Guide : public ::testing::Test
         std::smatch found;
         while (std::getline(source, line)) {
             if (std::regex_match(line, found, code))
-                take(all, found[1]);
+                pop_paragraph(all, found[1]);
         }
         expect_empty(all);
     }
@@ -84,33 +85,33 @@ class Guide : public ::testing::Test
     }
 };
 
-TEST_F(Guide, HasEachAlarmAndHowBadItIs)
+TEST_F(AlarmsManPage, DocumentsEveryAlarmAndSeverity)
 {
     auto all = section("ALARMS");
     for (int kind = 0; kind < SL_ALARM_KINDS; kind++) {
         const char *name = sl_alarm_name((enum sl_alarm_kind)kind);
-        EXPECT_EQ(take(all, name).level, sl_log_level_name(sl_alarm_level(name))) << name;
+        EXPECT_EQ(pop_paragraph(all, name).level, sl_log_level_name(sl_alarm_level(name))) << name;
     }
     expect_empty(all);
 }
 
-TEST_F(Guide, HasEachEvent)
+TEST_F(AlarmsManPage, DocumentsEveryEvent)
 {
     auto all = section("EVENTS");
     for (uint32_t type = 0; type < SL_EVENT_COUNT; type++)
-        EXPECT_TRUE(is_level(take(all, sl_event_name(type)).level)) << sl_event_name(type);
+        EXPECT_TRUE(is_level(pop_paragraph(all, sl_event_name(type)).level)) << sl_event_name(type);
     expect_empty(all);
 }
 
-TEST_F(Guide, HasEachCheckOfTheDoctor)
+TEST_F(AlarmsManPage, DocumentsEveryDoctorCheck)
 {
     auto all = section("CHECKS");
     for (uint32_t i = 0; i < sl_doctor_check_count; i++)
-        take(all, sl_doctor_checks[i].name);
+        pop_paragraph(all, sl_doctor_checks[i].name);
     expect_empty(all);
 }
 
-TEST_F(Guide, HasEachAlertOfPrometheus)
+TEST_F(AlarmsManPage, DocumentsEveryPrometheusAlert)
 {
     auto all = section("ALERTS");
     std::ifstream rules(SL_SOURCE_ROOT "/ports/web/prometheus/alerts.yml");
@@ -120,18 +121,18 @@ TEST_F(Guide, HasEachAlertOfPrometheus)
     while (std::getline(rules, line)) {
         if (!std::regex_match(line, found, alert))
             continue;
-        EXPECT_TRUE(is_level(take(all, found[1]).level)) << line;
+        EXPECT_TRUE(is_level(pop_paragraph(all, found[1]).level)) << line;
     }
     expect_empty(all);
 }
 
-TEST_F(Guide, HasEachExitCode)
+TEST_F(AlarmsManPage, DocumentsEveryExitCode)
 {
-    take_exit_codes("EXIT CODES OF STARLINGD", "/dataplane/daemon/daemon.h", "SL_EXIT_");
-    take_exit_codes("EXIT CODES OF STARLING", "/ports/cli/cli.h", "SL_CLI_");
+    check_exit_codes("EXIT CODES OF STARLINGD", "/dataplane/daemon/daemon.h", "SL_EXIT_");
+    check_exit_codes("EXIT CODES OF STARLING", "/ports/cli/cli.h", "SL_CLI_");
 }
 
-TEST_F(Guide, NamesNoKeyThatTheConfigurationLacks)
+TEST_F(AlarmsManPage, MentionsOnlyExistingOptions)
 {
     std::ifstream page(SL_SOURCE_ROOT "/dataplane/monitor/starling-alarms.7");
     const std::regex word("([a-z]+)\\.([a-z_]+)");

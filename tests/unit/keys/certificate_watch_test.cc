@@ -27,7 +27,7 @@ class CertificateWatch : public CapturedLog
     sl_alarms t_ = {};
 };
 
-TEST_F(CertificateWatch, WarnsAMonthBeforeTheEndAndAfterIt)
+TEST_F(CertificateWatch, WarnsFrom30DaysBeforeExpiry)
 {
     EXPECT_EQ(alarm_at(UNTIL_S - 30 * DAY_S), "");
     EXPECT_EQ(alarm_at(UNTIL_S - 30 * DAY_S + 1), "this node's certificate expires within 30 days");
@@ -36,7 +36,7 @@ TEST_F(CertificateWatch, WarnsAMonthBeforeTheEndAndAfterIt)
     EXPECT_EQ(alarm_at(UNTIL_S - 31 * DAY_S), "") << "the clock was wrong";
 }
 
-TEST_F(CertificateWatch, SaysNothingWithoutAnAuthority)
+TEST_F(CertificateWatch, RaisesNoAlarmWithoutAuthority)
 {
     own_.until_s = 0;
     EXPECT_EQ(alarm_at(UNTIL_S + 1), "");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Alarms with keys: frames that are refused because of their seal.
+// Alarms for frames that fail decryption or signature checks.
 
 #include "ports/monitor/drop_watch.h"
 #include "tests/unit/captured_log.h"
@@ -33,7 +33,7 @@ class KeyWatch : public CapturedLog
     struct sl_drop_watch d_ = {};
 };
 
-TEST_F(KeyWatch, FramesInTheClearAndUnderUnknownKeysAreAlarmsAtOnce)
+TEST_F(KeyWatch, PlaintextOrUnknownKeyRaisesAlarmImmediately)
 {
     drop(SL_DROP_UNENCRYPTED);
     EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_ENCRYPTION_MISMATCH));
@@ -41,7 +41,7 @@ TEST_F(KeyWatch, FramesInTheClearAndUnderUnknownKeysAreAlarmsAtOnce)
     EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_KEY_UNKNOWN));
 }
 
-TEST_F(KeyWatch, FramesUnderManyUnknownKeysNameOneKeyAndSender)
+TEST_F(KeyWatch, ManyUnknownKeysRaiseOneAlarm)
 {
     static uint16_t forged;
     sl_node_access node = {};
@@ -60,7 +60,7 @@ TEST_F(KeyWatch, FramesUnderManyUnknownKeysNameOneKeyAndSender)
                  "dropping packets encrypted with an unknown key (key 52e2, from 192.0.2.7:7947)");
 }
 
-TEST_F(KeyWatch, UnsignedClaimsAreAnAlarmOnlyOfANodeThatKnowsNobody)
+TEST_F(KeyWatch, UnsignedClaimsRaiseAlarmOnlyWithoutPeers)
 {
     drop(SL_DROP_CLAIM_UNSIGNED);
     EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_SIGNING_INCOMPLETE));
@@ -69,14 +69,14 @@ TEST_F(KeyWatch, UnsignedClaimsAreAnAlarmOnlyOfANodeThatKnowsNobody)
     EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_SIGNING_INCOMPLETE));
 }
 
-TEST_F(KeyWatch, ANodeInTheClearIsToldToSealItsFrames)
+TEST_F(KeyWatch, UnencryptedNodeIsAdvisedToEnableEncryption)
 {
     d_.is_clear = true;
     drop(SL_DROP_KEY_UNKNOWN);
     EXPECT_NE(advice().find("security.encryption = on"), std::string::npos) << advice();
 }
 
-TEST_F(KeyWatch, OneDamagedFrameIsNoAlarmButManyAre)
+TEST_F(KeyWatch, OnlyRepeatedAuthFailuresRaiseAlarm)
 {
     drop(SL_DROP_AUTH_FAILED);
     EXPECT_EQ(t_.count, 0u);

@@ -36,7 +36,7 @@ class SigningWatch : public CapturedLog
     sl_alarms t_ = {};
 };
 
-TEST_F(SigningWatch, NamesWhoDoesNotSignAndAdvisesTheNextStepOnceAllHaveForAWhile)
+TEST_F(SigningWatch, AdviceFollowsRolloutProgress)
 {
     EXPECT_EQ(advice_after(0, 2).find("set security.signing = permissive on n4 and others"), 0u);
     EXPECT_EQ(advice_after(1, 1).find("set security.signing = permissive on n4, and"), 0u);
@@ -46,7 +46,7 @@ TEST_F(SigningWatch, NamesWhoDoesNotSignAndAdvisesTheNextStepOnceAllHaveForAWhil
     EXPECT_NE(advice_after(20, 0).find("security.signing = on"), std::string::npos);
 }
 
-TEST_F(SigningWatch, EndsAfterTheTimeThatWasSetWhoeverDoesNotSign)
+TEST_F(SigningWatch, EndsAtDeadlineDespiteUnsignedMembers)
 {
     EXPECT_NE(advice_after(0, 1), "");
     EXPECT_TRUE(lasts_);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // The rules of starling-kube(8). Each test changes one thing about a power loss among three
-// machines.
+// hosts.
 #include "ports/kube/rules.h"
 
 #include <gtest/gtest.h>
@@ -93,7 +93,7 @@ TEST_F(KubeRules, ASuspicionIsNotEnough)
     expect_objection(SL_KUBE_NOT_DEAD);
 }
 
-TEST_F(KubeRules, AMachineThatAnswersIsProbedEachSecondUntilItFails)
+TEST_F(KubeRules, ReachableKubeletIsProbedEverySecondUntilItFails)
 {
     world_.probe = SL_KUBE_ANSWERED;
     expect_objection(SL_KUBE_KUBELET_REACHABLE);
@@ -103,7 +103,7 @@ TEST_F(KubeRules, AMachineThatAnswersIsProbedEachSecondUntilItFails)
     EXPECT_TRUE(is_recent());
 }
 
-TEST_F(KubeRules, AProbeThatCouldNotBeSentIsNoSilence)
+TEST_F(KubeRules, UnsentProbeDoesNotCountAsFailure)
 {
     run(3);
     world_.probe = SL_KUBE_NOT_PROBED;
@@ -114,14 +114,14 @@ TEST_F(KubeRules, AProbeThatCouldNotBeSentIsNoSilence)
     expect_objection(SL_KUBE_ERROR);
 }
 
-TEST_F(KubeRules, AThirdMachineMustAnswer)
+TEST_F(KubeRules, RequiresReplyFromThirdHost)
 {
     world_.control_answers = false;
     expect_objection(SL_KUBE_CONTROLLER_ISOLATED);
 }
 
-// When the copy's own network returns, some machines answer sooner than others.
-TEST_F(KubeRules, SilenceCountsOnlyWhileAThirdMachineAnswers)
+// When the controller's own network recovers, some hosts reply sooner than others.
+TEST_F(KubeRules, ProbeFailuresCountOnlyWhileThirdHostReplies)
 {
     world_.control_answers = false;
     run(3 * SECOND);
@@ -130,7 +130,7 @@ TEST_F(KubeRules, SilenceCountsOnlyWhileAThirdMachineAnswers)
     EXPECT_EQ(run(1), Outcomes{SL_KUBE_CONFIRMED});
 }
 
-TEST_F(KubeRules, AThirdOfTheMachinesMayFailButNoMore)
+TEST_F(KubeRules, MoreThanOneThirdDownIsMassFailure)
 {
     world_.recent = 2;
     world_.live = 4;
@@ -148,14 +148,14 @@ TEST_F(KubeRules, ASilentMemberCountsAsRecentForAMinute)
     EXPECT_FALSE(is_recent());
 }
 
-TEST_F(KubeRules, WritesStopWhenTheMemberLivesAgain)
+TEST_F(KubeRules, WritesStopWhenMemberRecovers)
 {
     confirm();
     world_.is_silent = world_.is_dead = false;
     expect_objection(SL_KUBE_RECOVERED);
 }
 
-TEST_F(KubeRules, WritesStopForThisDeathWhenTheMachineAnswers)
+TEST_F(KubeRules, WritesStopOnceKubeletReplies)
 {
     confirm();
     world_.probe = SL_KUBE_ANSWERED;
@@ -164,7 +164,7 @@ TEST_F(KubeRules, WritesStopForThisDeathWhenTheMachineAnswers)
     EXPECT_EQ(run(100 * SECOND), Outcomes{});
 }
 
-TEST_F(KubeRules, AMachineRestsBetweenTwoVerdicts)
+TEST_F(KubeRules, CooldownSeparatesConfirmations)
 {
     confirm();
     live_for_a_round();
@@ -228,19 +228,19 @@ int requests_at(sl_kube_limit *limit, uint64_t now_ns)
     return count;
 }
 
-TEST(KubeLimit, APauseLastsAsLongAsTheServerAsksWithinBounds)
+TEST(KubeLimit, PauseFollowsRetryAfterWithinBounds)
 {
-    for (const auto &[asked_s, pause_s] :
+    for (const auto &[retry_after_s, pause_s] :
          {std::pair<uint64_t, uint64_t>{0, 1}, {7, 7}, {UINT64_MAX, 300}}) {
         sl_kube_limit limit = {};
         EXPECT_EQ(requests_at(&limit, 0), 12);
-        sl_kube_limit_pause(&limit, asked_s, 0);
+        sl_kube_limit_pause(&limit, retry_after_s, 0);
         EXPECT_EQ(requests_at(&limit, pause_s * SL_SECOND_NS - 1), 0);
         EXPECT_EQ(requests_at(&limit, pause_s * SL_SECOND_NS), 12);
     }
 }
 
-TEST(KubeLimit, NoRequestBeginsOnOldEvidence)
+TEST(KubeLimit, RejectsRequestsAfterRoundEnds)
 {
     sl_kube_limit limit = {};
     EXPECT_TRUE(sl_kube_limit_take(&limit, SL_KUBE_ROUND_NS - 1));

@@ -23,7 +23,7 @@ class Alarms : public CapturedLog
     struct sl_alarms t_ = {};
 };
 
-TEST_F(Alarms, BeginAndEndAreALineEach)
+TEST_F(Alarms, RaiseAndClearEachLogOneLine)
 {
     at(S);
     raise("a", "is mute");
@@ -44,7 +44,7 @@ TEST_F(Alarms, BeginAndEndAreALineEach)
     EXPECT_TRUE(lines().empty());
 }
 
-TEST_F(Alarms, NewTextIsANewLineOfTheSameAlarm)
+TEST_F(Alarms, TextChangeIsLoggedAndKeepsStartTime)
 {
     at(S);
     raise("a", "is mute");
@@ -57,7 +57,7 @@ TEST_F(Alarms, NewTextIsANewLineOfTheSameAlarm)
     EXPECT_EQ(t_.list[0].shown.since_ns, TODAY + S);
 }
 
-TEST_F(Alarms, ManyAtOnceAreOneLineASecond)
+TEST_F(Alarms, LoggingIsLimitedToOneLinePerSecond)
 {
     at(S);
     for (char name = 'a'; name < 'k'; name++)
@@ -74,7 +74,7 @@ TEST_F(Alarms, ManyAtOnceAreOneLineASecond)
     EXPECT_EQ(lines().size(), 1u);
 }
 
-TEST_F(Alarms, LastLineIsTheTruthAlsoOfOneThatEndsWithinItsSecond)
+TEST_F(Alarms, RateLimitedLogEndsWithFinalState)
 {
     at(S);
     raise("a", "is mute");
@@ -88,7 +88,7 @@ TEST_F(Alarms, LastLineIsTheTruthAlsoOfOneThatEndsWithinItsSecond)
                   "notice starlingd: cleared (seed-unreachable): a is gone (and 1 more like it)"});
 }
 
-TEST_F(Alarms, OneThatIsNotRaisedAgainEndsByItself)
+TEST_F(Alarms, ExpiresUnlessRaisedAgain)
 {
     at(S);
     raise("a", "is late", 10 * S);
@@ -102,7 +102,7 @@ TEST_F(Alarms, OneThatIsNotRaisedAgainEndsByItself)
     EXPECT_STREQ(t_.list[0].shown.subject, "b");
 }
 
-TEST_F(Alarms, OneTooManyIsLoggedAndTheOthersStay)
+TEST_F(Alarms, OverflowIsLoggedWithoutEviction)
 {
     at(S);
     for (int i = 0; i <= SL_NODE_ALARMS_MAX; i++)
@@ -113,7 +113,7 @@ TEST_F(Alarms, OneTooManyIsLoggedAndTheOthersStay)
     EXPECT_NE(lines().back().find("s24 is mute"), std::string::npos);
 }
 
-TEST_F(Alarms, ANodeWithTwoPlanesHasALinkUntilBothAreDown)
+TEST_F(Alarms, NoLinkRequiresBothPlanesDown)
 {
     sl_alarms_raise(&t_, SL_ALARM_LINK_DOWN, "b", 0, "plug it", "no link");
     EXPECT_FALSE(sl_alarms_has_no_link(&t_));

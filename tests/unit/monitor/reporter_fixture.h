@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A reporter of a node that a test plays, and the lines that it logs.
+// Fixture that runs a reporter against a fake node and captures its log.
 #pragma once
 #include "ports/monitor/reporter.h"
 
@@ -34,7 +34,7 @@ class Reporter : public CapturedLog
         snprintf(e.detail, sizeof(e.detail), "%s", detail_.c_str());
         fake_.add_event(e);
     }
-    Lines turn(uint64_t ns)
+    Lines poll_at(uint64_t ns)
     {
         sl_reporter_poll(&r_, ns, TODAY + ns);
         return lines();

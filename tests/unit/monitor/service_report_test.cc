@@ -28,12 +28,12 @@ class ServiceReport : public CapturedLog
     {
         sl_service_report_open(&r_, fake_.node(), 100 * S);
     }
-    std::string turn(uint64_t ns)
+    std::string poll_at(uint64_t ns)
     {
         sl_service_report_poll(&r_, ns);
         return manager_.heard();
     }
-    // Both packet cores have polled since the last sign.
+    // Advance the poll counters of the two workers.
     void poll(uint64_t of_0 = 1, uint64_t of_1 = 1)
     {
         fake_.next_stats.workers[0].polls += of_0;
@@ -49,35 +49,35 @@ class ServiceReport : public CapturedLog
 TEST_F(ServiceReport, ANodeIsReadyWhenItHasJoined)
 {
     fake_.phase = SL_PHASE_JOINING;
-    EXPECT_EQ(turn(100 * S), "STATUS=cluster 'test': joining; members: 1 of 1 up, 0 dead");
-    EXPECT_EQ(turn(100 * S + 1), "");
+    EXPECT_EQ(poll_at(100 * S), "STATUS=cluster 'test': joining; members: 1 of 1 up, 0 dead");
+    EXPECT_EQ(poll_at(100 * S + 1), "");
     fake_.phase = SL_PHASE_MEMBER;
     fake_.add_member("other", SL_SUSPECT);
-    EXPECT_EQ(turn(100 * S + 2),
+    EXPECT_EQ(poll_at(100 * S + 2),
               "READY=1\nSTATUS=cluster 'test': member; members: 2 of 2 up, 0 dead");
-    EXPECT_EQ(turn(102 * S), "");
+    EXPECT_EQ(poll_at(102 * S), "");
 }
 
 TEST_F(ServiceReport, RevokedMembersAreNotCountedAsAlive)
 {
     fake_.add_member("revoked", SL_ALIVE);
     fake_.members.back().revoked = true;
-    EXPECT_NE(turn(100 * S).find("members: 1 of 1 up"), std::string::npos);
+    EXPECT_NE(poll_at(100 * S).find("members: 1 of 1 up"), std::string::npos);
 }
 
-TEST_F(ServiceReport, ANodeWhoseSeedsAreSilentIsReadyAfterSomeTime)
+TEST_F(ServiceReport, UnjoinedNodeIsReadyAfterTimeout)
 {
     fake_.phase = SL_PHASE_JOINING;
-    turn(100 * S);
-    EXPECT_EQ(turn(100 * S + SL_SERVICE_REPORT_PATIENCE_NS - 1), "");
-    EXPECT_EQ(turn(100 * S + SL_SERVICE_REPORT_PATIENCE_NS).substr(0, 31),
+    poll_at(100 * S);
+    EXPECT_EQ(poll_at(100 * S + SL_SERVICE_REPORT_PATIENCE_NS - 1), "");
+    EXPECT_EQ(poll_at(100 * S + SL_SERVICE_REPORT_PATIENCE_NS).substr(0, 31),
               "READY=1\nSTATUS=cluster 'test': ");
 }
 
 TEST_F(ServiceReport, ANodeThatLeavesIsNeverReady)
 {
     fake_.phase = SL_PHASE_LEAVING;
-    EXPECT_EQ(turn(100 * S + 2 * SL_SERVICE_REPORT_PATIENCE_NS).substr(0, 7), "STATUS=");
+    EXPECT_EQ(poll_at(100 * S + 2 * SL_SERVICE_REPORT_PATIENCE_NS).substr(0, 7), "STATUS=");
 }
 
 TEST_F(ServiceReport, TheStatusHasTheFirstAlarmAndNoLineBreak)
@@ -85,48 +85,48 @@ TEST_F(ServiceReport, TheStatusHasTheFirstAlarmAndNoLineBreak)
     struct sl_alarm alarm = {};
     snprintf(alarm.text, sizeof(alarm.text), "nobody in zone 'a\nb' answers");
     fake_.alarms = {alarm};
-    EXPECT_NE(turn(100 * S).find("0 dead; 1 alarm: nobody in zone 'a?b' answers"),
+    EXPECT_NE(poll_at(100 * S).find("0 dead; 1 alarm: nobody in zone 'a?b' answers"),
               std::string::npos);
     fake_.alarms = {alarm, alarm};
-    EXPECT_NE(turn(101 * S).find("; 2 alarms, the first: nobody"), std::string::npos);
+    EXPECT_NE(poll_at(101 * S).find("; 2 alarms, the first: nobody"), std::string::npos);
 }
 
-TEST_F(ServiceReport, TheManagerHearsNoSignOfLifeWhileOneCoreStandsStill)
+TEST_F(ServiceReport, StalledWorkerStopsWatchdogKeepalives)
 {
-    turn(100 * S);
+    poll_at(100 * S);
     poll();
-    EXPECT_EQ(turn(102 * S), "WATCHDOG=1") << "four in each interval";
-    EXPECT_EQ(turn(103 * S), "");
+    EXPECT_EQ(poll_at(102 * S), "WATCHDOG=1") << "four in each interval";
+    EXPECT_EQ(poll_at(103 * S), "");
     poll();
-    EXPECT_EQ(turn(104 * S), "WATCHDOG=1");
+    EXPECT_EQ(poll_at(104 * S), "WATCHDOG=1");
     for (uint64_t s = 106; s <= 110; s += 2) {
         poll(1, 0);
-        EXPECT_EQ(turn(s * S), "");
+        EXPECT_EQ(poll_at(s * S), "");
     }
-    std::vector<std::string> said = lines();
-    ASSERT_EQ(said.size(), 1u);
-    EXPECT_EQ(said[0].find("error starlingd: worker 1 has not run for 2000 ms"), 0u) << said[0];
+    std::vector<std::string> output = lines();
+    ASSERT_EQ(output.size(), 1u);
+    EXPECT_EQ(output[0].find("error starlingd: worker 1 has not run for 2000 ms"), 0u) << output[0];
     poll();
-    EXPECT_EQ(turn(112 * S), "WATCHDOG=1");
+    EXPECT_EQ(poll_at(112 * S), "WATCHDOG=1");
 }
 
-TEST_F(ServiceReport, AManagerThatWantsNoSignsGetsNone)
+TEST_F(ServiceReport, SendsNoKeepalivesWithoutWatchdog)
 {
     unsetenv("WATCHDOG_USEC");
     open();
-    turn(100 * S);
+    poll_at(100 * S);
     poll();
-    EXPECT_EQ(turn(110 * S), "");
+    EXPECT_EQ(poll_at(110 * S), "");
 }
 
-TEST_F(ServiceReport, WhatDoesNotFitTheManagersQueueIsSaidLater)
+TEST_F(ServiceReport, RetriesWhenManagerQueueIsFull)
 {
     // Returns the messages that come once the queue is read again.
     auto later = [&](uint64_t ns) {
-        std::string said;
-        while ((said = manager_.heard()) == "FILLER")
+        std::string output;
+        while ((output = manager_.heard()) == "FILLER")
             continue;
-        return said + turn(ns);
+        return output + poll_at(ns);
     };
     auto fill = [] {
         while (sl_service_notify("FILLER"))
@@ -140,18 +140,18 @@ TEST_F(ServiceReport, WhatDoesNotFitTheManagersQueueIsSaidLater)
     sl_service_report_reload(&r_, false);
     EXPECT_EQ(later(100 * S + 2).substr(0, 12), "RELOADING=1\n");
     EXPECT_EQ(manager_.heard(), "READY=1");
-    EXPECT_EQ(turn(100 * S + 3), "");
+    EXPECT_EQ(poll_at(100 * S + 3), "");
 }
 
-TEST_F(ServiceReport, ReloadingIsSaidOnlyOfANodeThatIsReady)
+TEST_F(ServiceReport, ReloadIsReportedOnlyAfterReady)
 {
     fake_.phase = SL_PHASE_JOINING;
-    turn(100 * S);
+    poll_at(100 * S);
     sl_service_report_reload(&r_, true);
     sl_service_report_reload(&r_, false);
     EXPECT_EQ(manager_.heard(), "");
     fake_.phase = SL_PHASE_MEMBER;
-    turn(101 * S);
+    poll_at(101 * S);
     sl_service_report_reload(&r_, true);
     EXPECT_EQ(manager_.heard().substr(0, 27), "RELOADING=1\nMONOTONIC_USEC=");
     sl_service_report_reload(&r_, false);

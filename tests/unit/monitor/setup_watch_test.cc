@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Members say in their claims how they are set up, and a node names those that differ.
+// Members advertise their settings in their claims, and a node reports those that differ from its
+// own.
 #include <gtest/gtest.h>
 
 #include <set>
@@ -13,7 +14,8 @@ namespace
 constexpr uint64_t kMs = 1000000, kS = 1000 * kMs;
 using Names = std::vector<std::string>;
 
-sl_setup_note note_of(const char *profile, uint64_t max_pause_ns = 0, uint32_t frame_bytes = 0)
+sl_setup_note make_setup_info(const char *profile, uint64_t max_pause_ns = 0,
+                              uint32_t frame_bytes = 0)
 {
     sl_config c;
     EXPECT_EQ(sl_profile_load(&c, profile), 0);
@@ -23,17 +25,17 @@ sl_setup_note note_of(const char *profile, uint64_t max_pause_ns = 0, uint32_t f
     return c.setup;
 }
 
-std::string field_of(const sl_setup_note &note)
+std::string encode_field(const sl_setup_note &info)
 {
     char field[SL_FIELDS_BYTES_MAX];
-    return {field, sl_fields_write_setup_note(field, &note)};
+    return {field, sl_fields_write_setup_note(field, &info)};
 }
 
-// Returns the member that a node of the profile lan names for each key. Members are a, b, and so
-// on.
-Names named(const std::vector<std::string> &fields_of_members)
+// Return, for each setting, the first member that differs from profile lan. Members are named a, b,
+// and so on.
+Names find_mismatches(const std::vector<std::string> &fields_of_members)
 {
-    const sl_setup_note own = note_of("lan");
+    const sl_setup_note own = make_setup_info("lan");
     sl_setup_watch watch = {};
     char name = 'a';
     for (const std::string &fields : fields_of_members) {
@@ -48,9 +50,9 @@ Names named(const std::vector<std::string> &fields_of_members)
     return {watch.names, watch.names + SL_SETUP_KEYS};
 }
 
-TEST(SetupNote, HasTheBytesThatTheWirePageDescribes)
+TEST(SetupInfo, EncodingMatchesSpec)
 {
-    const std::string field = field_of(note_of("wan"));
+    const std::string field = encode_field(make_setup_info("wan"));
     ASSERT_EQ(field.size(), 8u);
     EXPECT_EQ(field.substr(0, 2), "\6\6");
     EXPECT_EQ(std::to_string(field[2]) + "." + std::to_string(field[3]) + "." +
@@ -59,34 +61,38 @@ TEST(SetupNote, HasTheBytesThatTheWirePageDescribes)
     EXPECT_EQ(field.substr(5), std::string({2, char(1 + 2 * kS % 251), char(1 + 1232 % 251)}));
 }
 
-TEST(SetupNote, TellsUsualPausesAndFrameSizesApart)
+TEST(SetupInfo, DigestsOfCommonValuesAreDistinct)
 {
     std::set<uint8_t> pauses, frames;
     for (uint64_t ms : {20, 50, 100, 200, 250, 300, 500, 750, 1000, 1500, 2000, 3000, 5000, 10000})
-        EXPECT_TRUE(pauses.insert(note_of("lan", ms * kMs).digests[SL_SETUP_MAX_PAUSE]).second);
+        EXPECT_TRUE(
+            pauses.insert(make_setup_info("lan", ms * kMs).digests[SL_SETUP_MAX_PAUSE]).second);
     for (uint32_t bytes : {722, 900, 1000, 1024, 1200, 1232, 1280, 1400, 1452, 1472})
-        EXPECT_TRUE(frames.insert(note_of("lan", 0, bytes).digests[SL_SETUP_FRAME_BYTES]).second);
+        EXPECT_TRUE(
+            frames.insert(make_setup_info("lan", 0, bytes).digests[SL_SETUP_FRAME_BYTES]).second);
 }
 
-TEST(SetupNote, NamesTheFirstMemberThatDiffersInEachKey)
+TEST(SetupInfo, ReportsFirstMismatchPerSetting)
 {
-    const std::string both = field_of(note_of("lan", 2 * kS, 900));
-    EXPECT_EQ(named({field_of(note_of("lan")), both, both}), (Names{"", "b", "b"}));
+    const std::string both = encode_field(make_setup_info("lan", 2 * kS, 900));
+    EXPECT_EQ(find_mismatches({encode_field(make_setup_info("lan")), both, both}),
+              (Names{"", "b", "b"}));
 }
 
-TEST(SetupNote, OfAnotherProfileNamesNothingThatFollowsFromIt)
+TEST(SetupInfo, ProfileMismatchHidesDerivedSettings)
 {
-    EXPECT_EQ(named({field_of(note_of("wan"))}), (Names{"a", "", ""}));
+    EXPECT_EQ(find_mismatches({encode_field(make_setup_info("wan"))}), (Names{"a", "", ""}));
 }
 
-TEST(SetupNote, OfAnotherVersionOrLengthOrNoneIsNoDifference)
+TEST(SetupInfo, DifferentVersionOrLengthIsNotMismatch)
 {
-    sl_setup_note later = note_of("lan");
+    sl_setup_note later = make_setup_info("lan");
     later.version[0]++;
-    std::string shorter = field_of(later).substr(0, 6), longer = field_of(later) + "more";
+    std::string shorter = encode_field(later).substr(0, 6), longer = encode_field(later) + "more";
     shorter[1] = 4;
     longer[1] = 10;
-    EXPECT_EQ(named({field_of(later), shorter + "\x09\x01x", longer, ""}), (Names{"", "", ""}));
+    EXPECT_EQ(find_mismatches({encode_field(later), shorter + "\x09\x01x", longer, ""}),
+              (Names{"", "", ""}));
 }
 
 } // namespace

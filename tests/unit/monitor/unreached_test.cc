@@ -5,14 +5,14 @@
 namespace
 {
 
-// A node behind address translation: the addresses that it sees of itself.
+// A node whose inbound probes are blocked, as behind NAT.
 class UnreachedReporter : public Reporter
 {
   protected:
     UnreachedReporter()
     {
         fake_.add_member("me", SL_ALIVE);
-        turn(11 * S);
+        poll_at(11 * S);
         stats_.engine.unreachable = 1;
     }
     bool unreached()
@@ -22,22 +22,22 @@ class UnreachedReporter : public Reporter
     struct sl_node_stats &stats_ = fake_.next_stats;
 };
 
-TEST_F(UnreachedReporter, IsToldOnceWithItsAddressUntilAProbeArrives)
+TEST_F(UnreachedReporter, AlarmIsLoggedOnceAndClearsWhenProbeArrives)
 {
     event(SL_EVENT_SELF_SUSPECTED, "me");
     lines();
-    Lines said = turn(12 * S);
-    ASSERT_EQ(said.size(), 2u);
-    EXPECT_NE(said[1].find("inbound-blocked: members reply to this node, but their probes do not "
-                           "reach it at 10.0.0.1:7947"),
+    Lines output = poll_at(12 * S);
+    ASSERT_EQ(output.size(), 2u);
+    EXPECT_NE(output[1].find("inbound-blocked: members reply to this node, but their probes do not "
+                             "reach it at 10.0.0.1:7947"),
               std::string::npos)
-        << said[1];
-    EXPECT_NE(said[1].find("allow inbound UDP port 7947"), std::string::npos);
-    EXPECT_NE(said[1].find("port.advertise"), std::string::npos);
+        << output[1];
+    EXPECT_NE(output[1].find("allow inbound UDP port 7947"), std::string::npos);
+    EXPECT_NE(output[1].find("port.advertise"), std::string::npos);
     event(SL_EVENT_SELF_SUSPECTED, "me");
-    EXPECT_TRUE(turn(15 * S).empty());
+    EXPECT_TRUE(poll_at(15 * S).empty());
     stats_.engine.unreachable = 0;
-    EXPECT_EQ(turn(18 * S).size(), 1u);
+    EXPECT_EQ(poll_at(18 * S).size(), 1u);
     EXPECT_FALSE(unreached());
 }
 

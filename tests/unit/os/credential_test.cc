@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Files with keys and certificates, and what makes a node refuse its own.
+// Parsing and validation of key and certificate files.
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 
@@ -47,7 +47,7 @@ class Credentials : public ::testing::Test
     }
 
     // Saves the files and loads them as a node does. Returns the reason why it refuses, or "".
-    std::string refusal(uint64_t now_s = kNow)
+    std::string load_error(uint64_t now_s = kNow)
     {
         std::string key = dir_.file("key"), authority = dir_.file("ca"), cert = dir_.file("cert");
         for (const std::string &path : {key, authority, cert})
@@ -75,7 +75,7 @@ class Credentials : public ::testing::Test
     sl_node_credentials loaded_ = {};
 };
 
-TEST_F(Credentials, WhatIsPrintedIsReadAgain)
+TEST_F(Credentials, PrintAndParseRoundTrip)
 {
     for (const sl_credential *c : {&own_, &public_, &certificate_}) {
         sl_credential read;
@@ -88,7 +88,7 @@ TEST_F(Credentials, WhatIsPrintedIsReadAgain)
     }
 }
 
-TEST_F(Credentials, EachLineIsNeededAndOnlyOnce)
+TEST_F(Credentials, RejectsMissingOrDuplicateLines)
 {
     std::string text = print(certificate_);
     sl_credential read;
@@ -117,32 +117,32 @@ TEST_F(Credentials, ALaterVersionIsRefused)
     EXPECT_EQ(std::string(errbuf).find("00000"), std::string::npos) << "a key in a message";
 }
 
-TEST_F(Credentials, ANodeTakesItsOwn)
+TEST_F(Credentials, LoadsValidCredentials)
 {
-    EXPECT_EQ(refusal(), "");
+    EXPECT_EQ(load_error(), "");
     EXPECT_TRUE(loaded_.known.has_authority);
     EXPECT_EQ(memcmp(loaded_.known.authority.first, public_.key, SL_PUBLIC_KEY_BYTES), 0);
     EXPECT_EQ(memcmp(loaded_.known.key, certificate_.key, SL_PUBLIC_KEY_BYTES), 0);
 }
 
-TEST_F(Credentials, ANodeRefusesACertificateThatIsNotItsOwnOrNotValid)
+TEST_F(Credentials, RejectsMismatchedOrInvalidCertificate)
 {
-    EXPECT_NE(refusal(kNow + 11).find("expired"), std::string::npos);
-    EXPECT_NE(refusal(kNow - 11).find("not valid yet"), std::string::npos);
+    EXPECT_NE(load_error(kNow + 11).find("expired"), std::string::npos);
+    EXPECT_NE(load_error(kNow - 11).find("not valid yet"), std::string::npos);
     strcpy(config_.name, "merlin");
-    EXPECT_NE(refusal().find("for name 'kestrel of the north'"), std::string::npos);
+    EXPECT_NE(load_error().find("for name 'kestrel of the north'"), std::string::npos);
     strcpy(config_.name, certificate_.name);
     strcpy(config_.zone, "east");
-    EXPECT_NE(refusal().find("for zone 'default'"), std::string::npos);
+    EXPECT_NE(load_error().find("for zone 'default'"), std::string::npos);
     config_.zone[0] = '\0';
     certificate_.key[0] ^= 1;
     sign_again();
-    EXPECT_NE(refusal().find("does not match the key"), std::string::npos);
+    EXPECT_NE(load_error().find("does not match the key"), std::string::npos);
     certificate_.key[0] ^= 1;
-    EXPECT_NE(refusal().find("did not sign"), std::string::npos);
+    EXPECT_NE(load_error().find("did not sign"), std::string::npos);
 }
 
-TEST_F(Credentials, AKeyThatOthersMayReadIsRefused)
+TEST_F(Credentials, RejectsWorldReadableKey)
 {
     std::string path = dir_.file("open");
     sl_credential read;
@@ -161,7 +161,7 @@ TEST_F(Credentials, AKeyThatOthersMayReadIsRefused)
     EXPECT_NE(std::string(errbuf).find("chmod 600"), std::string::npos) << errbuf;
 }
 
-TEST_F(Credentials, OnlyANodesKeyMayBeRootsAndReadByTheNodesGroup)
+TEST_F(Credentials, OnlyRootOwnedNodeKeyMayBeGroupReadable)
 {
     const std::string path = dir_.file("secret");
     ASSERT_EQ(sl_credential_save(path.c_str(), &own_), 0);
@@ -181,7 +181,7 @@ TEST_F(Credentials, OnlyANodesKeyMayBeRootsAndReadByTheNodesGroup)
     EXPECT_EQ(load(0, getegid(), 0440, SL_CREDENTIAL_AUTHORITY_KEY), -EPERM);
 }
 
-TEST(Credential, OfAnAuthorityMayHaveTwoKeysWithDifferentIds)
+TEST(Credential, AuthorityFileAllowsTwoDistinctKeys)
 {
     auto text = [](char digit) {
         return "starling authority 1\nkey " + std::string(64, digit) + "\n";
@@ -204,7 +204,7 @@ TEST(Credential, OfAnAuthorityMayHaveTwoKeysWithDifferentIds)
     EXPECT_EQ(parse(text('1') + "starling authority 1\n"), -EBADMSG);
 }
 
-TEST_F(Credentials, AFolderInAFilesPlaceIsNamed)
+TEST_F(Credentials, ReportsDirectoryAtFilePath)
 {
     sl_credential read;
     char errbuf[SL_CREDENTIAL_WHY] = "";

@@ -20,11 +20,11 @@ class KeyFile : public ::testing::Test
     int parse(const std::string &text)
     {
         ring_ = {};
-        return sl_key_text_read(text.data(), text.size(), &ring_, why_, sizeof(why_));
+        return sl_key_text_read(text.data(), text.size(), &ring_, errbuf_, sizeof(errbuf_));
     }
     int load(const std::string &path)
     {
-        return sl_key_file_load(path.c_str(), &user_, &ring_, why_);
+        return sl_key_file_load(path.c_str(), &user_, &ring_, errbuf_);
     }
     static std::string line(char digit, const std::string &suite = "AES-128-GCM")
     {
@@ -34,25 +34,25 @@ class KeyFile : public ::testing::Test
     TempDir dir_;
     sl_key_user user_ = sl_key_user_of_process();
     sl_key_ring ring_{};
-    char why_[SL_KEY_FILE_WHY] = "";
+    char errbuf_[SL_KEY_FILE_WHY] = "";
 };
 
-TEST_F(KeyFile, HasAKeyInEachLineAndTheFirstIsInUse)
+TEST_F(KeyFile, ParsesOneKeyPerLineWithPrimaryFirst)
 {
     ASSERT_EQ(parse("# a comment\n\n" + line('1') + "  chacha20-poly1305\t" + std::string(64, 'A')),
               0)
-        << why_;
+        << errbuf_;
     EXPECT_EQ(ring_.count, 2u);
     EXPECT_EQ(ring_.keys[0].secret[31], 0x11);
     EXPECT_EQ(ring_.keys[1].secret[0], 0xaa);
     EXPECT_EQ(ring_.keys[1].suite, SL_SUITE_CHACHA20_POLY1305);
-    const sl_key_note note = sl_key_ring_note(&ring_);
-    EXPECT_EQ(note.count, 2u);
-    EXPECT_EQ(note.fingerprints[0], ring_.keys[0].fingerprint);
-    EXPECT_EQ(note.fingerprints[1], ring_.keys[1].fingerprint);
+    const sl_key_note info = sl_key_ring_note(&ring_);
+    EXPECT_EQ(info.count, 2u);
+    EXPECT_EQ(info.fingerprints[0], ring_.keys[0].fingerprint);
+    EXPECT_EQ(info.fingerprints[1], ring_.keys[1].fingerprint);
 }
 
-TEST_F(KeyFile, SaysWhichLineIsWrongWithoutItsSecret)
+TEST_F(KeyFile, ErrorGivesLineWithoutLeakingSecret)
 {
     const std::string wrong[] = {line('1', "AES-512-GCM"),
                                  "AES-128-GCM\n",
@@ -63,40 +63,41 @@ TEST_F(KeyFile, SaysWhichLineIsWrongWithoutItsSecret)
                                  std::string("AES\0", 4)};
     for (const std::string &text : wrong) {
         EXPECT_EQ(parse(line('2') + text), -EBADMSG) << text;
-        EXPECT_EQ(std::string(why_).rfind("line 2: ", 0), 0u) << why_;
-        EXPECT_EQ(std::string(why_).find("1111"), std::string::npos) << why_;
+        EXPECT_EQ(std::string(errbuf_).rfind("line 2: ", 0), 0u) << errbuf_;
+        EXPECT_EQ(std::string(errbuf_).find("1111"), std::string::npos) << errbuf_;
     }
     EXPECT_EQ(parse(line('2') + line('2')), -EBADMSG);
     EXPECT_EQ(parse(""), -EBADMSG);
     EXPECT_EQ(parse(line('1') + line('2') + line('3') + line('4') + line('5')), -EBADMSG);
 }
 
-TEST_F(KeyFile, ThatIsMissingIsToBeMade)
+TEST_F(KeyFile, MissingFileSuggestsKeygen)
 {
     EXPECT_EQ(load(dir_.file("keys")), -ENOENT);
-    EXPECT_NE(std::string(why_).find("starling keygen"), std::string::npos) << why_;
+    EXPECT_NE(std::string(errbuf_).find("starling keygen"), std::string::npos) << errbuf_;
 }
 
-TEST_F(KeyFile, IsRefusedIfOthersMayReadItOrItIsNone)
+TEST_F(KeyFile, RejectsWorldReadableOrOversizedFile)
 {
     std::string path = dir_.write("keys", line('1'));
     ASSERT_EQ(chmod(path.c_str(), 0604), 0);
     EXPECT_EQ(load(path), -EPERM);
-    EXPECT_NE(std::string(why_).find("chmod 600"), std::string::npos) << why_;
+    EXPECT_NE(std::string(errbuf_).find("chmod 600"), std::string::npos) << errbuf_;
     path = dir_.write("large", std::string(SL_KEY_FILE_BYTES + 1, '#'));
     ASSERT_EQ(chmod(path.c_str(), 0600), 0);
     EXPECT_EQ(load(path), -EINVAL);
 }
 
-// `starling keygen` writes over nothing, and a key of its own would keep a node out of its cluster.
-TEST_F(KeyFile, AFolderOrAnEmptyFileInItsPlaceIsNoReasonToMakeAKey)
+// `starling keygen` never overwrites a file, and a new key would lock the node out of its cluster.
+TEST_F(KeyFile, DirectoryOrEmptyFileGetsSpecificError)
 {
     EXPECT_EQ(load(dir_.path()), -EISDIR);
-    EXPECT_NE(std::string(why_).find("is a directory; container"), std::string::npos) << why_;
+    EXPECT_NE(std::string(errbuf_).find("is a directory; container"), std::string::npos) << errbuf_;
     std::string path = dir_.write("empty", "");
     ASSERT_EQ(chmod(path.c_str(), 0600), 0);
     EXPECT_EQ(load(path), -EBADMSG);
-    EXPECT_NE(std::string(why_).find("copy it from another member"), std::string::npos) << why_;
+    EXPECT_NE(std::string(errbuf_).find("copy it from another member"), std::string::npos)
+        << errbuf_;
 }
 
 TEST_F(KeyFile, IsCreatedOnceWithARandomKey)
@@ -107,11 +108,11 @@ TEST_F(KeyFile, IsCreatedOnceWithARandomKey)
     ASSERT_EQ(sl_key_file_create(b.c_str(), SL_SUITE_AES_256_GCM, &second), 0);
     EXPECT_NE(memcmp(first.secret, second.secret, sizeof(first.secret)), 0);
     EXPECT_EQ(sl_key_file_create(a.c_str(), SL_SUITE_AES_256_GCM, &second), -EEXIST);
-    ASSERT_EQ(load(a), 0) << why_;
+    ASSERT_EQ(load(a), 0) << errbuf_;
     EXPECT_EQ(memcmp(ring_.keys[0].secret, first.secret, sizeof(first.secret)), 0);
 }
 
-TEST_F(KeyFile, IsRootsOrTheUsersAndOnlyRootsMayBeReadByAGroupOfTheUser)
+TEST_F(KeyFile, ChecksOwnerGroupAndMode)
 {
     if (geteuid() != 0)
         GTEST_SKIP() << "only root can give files away";
@@ -133,7 +134,7 @@ TEST_F(KeyFile, IsRootsOrTheUsersAndOnlyRootsMayBeReadByAGroupOfTheUser)
     }
 }
 
-TEST_F(KeyFile, IsReplacedWholeWithItsOwnerAndModeButNotThroughALink)
+TEST_F(KeyFile, ReplaceKeepsOwnerAndModeAndRejectsSymlink)
 {
     const std::string path = dir_.write("keys", line('1')), link = dir_.file("link");
     struct stat before, after;
@@ -149,7 +150,7 @@ TEST_F(KeyFile, IsReplacedWholeWithItsOwnerAndModeButNotThroughALink)
     EXPECT_NE(after.st_ino, before.st_ino);
     EXPECT_EQ(std::tie(after.st_uid, after.st_gid, after.st_mode),
               std::tie(before.st_uid, before.st_gid, before.st_mode));
-    ASSERT_EQ(sl_key_file_load(path.c_str(), nullptr, &ring_, why_), 0) << why_;
+    ASSERT_EQ(sl_key_file_load(path.c_str(), nullptr, &ring_, errbuf_), 0) << errbuf_;
     EXPECT_TRUE(sl_key_ring_equal(&ring_, &saved));
     ASSERT_EQ(symlink(path.c_str(), link.c_str()), 0);
     EXPECT_EQ(sl_key_file_replace(link.c_str(), &saved), -ELOOP);
@@ -172,10 +173,10 @@ class KeyFollower : public KeyFile
     {
         ASSERT_EQ(chmod(dir_.write("keys", text).c_str(), 0600), 0);
     }
-    int look(uint64_t later_ms)
+    int poll_after(uint64_t later_ms)
     {
         now_ns_ += later_ms * 1000000;
-        return sl_key_follower_look(&follower_, now_ns_, &ring_, why_);
+        return sl_key_follower_look(&follower_, now_ns_, &ring_, errbuf_);
     }
 
     std::string path_ = dir_.file("keys");
@@ -186,27 +187,27 @@ class KeyFollower : public KeyFile
 TEST_F(KeyFollower, ReturnsAFileOnlyOnceItHasBeenUnchangedForHalfASecond)
 {
     write(line('2')); // the first half of a slow copy, and a valid file
-    EXPECT_EQ(look(0), -EINPROGRESS);
-    EXPECT_EQ(look(499), -EINPROGRESS);
+    EXPECT_EQ(poll_after(0), -EINPROGRESS);
+    EXPECT_EQ(poll_after(499), -EINPROGRESS);
     EXPECT_EQ(ring_.count, 0u);
     write(line('2') + line('1'));
-    EXPECT_EQ(look(1), -EINPROGRESS);
-    EXPECT_EQ(look(499), -EINPROGRESS);
-    ASSERT_EQ(look(1), 0) << why_;
+    EXPECT_EQ(poll_after(1), -EINPROGRESS);
+    EXPECT_EQ(poll_after(499), -EINPROGRESS);
+    ASSERT_EQ(poll_after(1), 0) << errbuf_;
     EXPECT_EQ(ring_.count, 2u);
     write(line('1') + line('2')); // size and time may be equal
-    EXPECT_EQ(look(1), -EINPROGRESS);
-    ASSERT_EQ(look(500), 0) << why_;
+    EXPECT_EQ(poll_after(1), -EINPROGRESS);
+    ASSERT_EQ(poll_after(500), 0) << errbuf_;
     EXPECT_EQ(ring_.keys[0].secret[0], 0x11);
 }
 
-TEST_F(KeyFollower, ReportsAMissingOrBadFileOnlyIfThatLasts)
+TEST_F(KeyFollower, ReportsOnlyPersistentErrors)
 {
-    EXPECT_EQ(look(0), -EINPROGRESS);
-    EXPECT_EQ(look(500), -ENOENT);
+    EXPECT_EQ(poll_after(0), -EINPROGRESS);
+    EXPECT_EQ(poll_after(500), -ENOENT);
     write(line('1') + "AES");
-    EXPECT_EQ(look(1), -EINPROGRESS);
-    EXPECT_EQ(look(500), -EBADMSG);
+    EXPECT_EQ(poll_after(1), -EINPROGRESS);
+    EXPECT_EQ(poll_after(500), -EBADMSG);
     EXPECT_EQ(ring_.count, 0u) << "no key of a bad file counts";
 }
 

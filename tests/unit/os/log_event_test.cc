@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Lines of log for programs: ids of events, fields, JSON and RFC 5424.
+// Structured logging: event IDs, fields, JSON, and RFC 5424.
 #include <jansson.h>
 
 #include <map>
@@ -15,8 +15,8 @@ namespace
 
 constexpr struct timespec WHEN = {1700000000, 7999999};
 
-std::string line_of(enum sl_log_form form, const struct sl_log_event &event, const char *text,
-                    bool is_for_journal = false)
+std::string format_line(enum sl_log_form form, const struct sl_log_event &event, const char *text,
+                        bool is_for_journal = false)
 {
     char out[SL_LOG_LINE_ROOM];
     const struct sl_log_entry entry = {
@@ -26,7 +26,7 @@ std::string line_of(enum sl_log_form form, const struct sl_log_event &event, con
     return out;
 }
 
-struct sl_log_event death()
+struct sl_log_event make_dead_event()
 {
     struct sl_log_event event = {SL_LOG_ID_MEMBER_DEAD, 0, ""};
     sl_log_field(&event, "member", "%s", "a\"b\\c]\n");
@@ -51,8 +51,8 @@ class LogEvent : public CapturedLog
     }
 };
 
-// Programs that read logs know events by these. A number stays with its name for good.
-TEST_F(LogEvent, EachHasANumberAndANameOfItsOwn)
+// Log consumers depend on these IDs, so they must never change.
+TEST_F(LogEvent, IdsAndNamesAreUniqueAndStable)
 {
     const std::pair<int, const char *> rows[] = {
 #define ROW(name, number, text) {number, text},
@@ -74,51 +74,52 @@ TEST_F(LogEvent, EachHasANumberAndANameOfItsOwn)
         EXPECT_EQ(sl_log_event_name((enum sl_log_id)number), name) << "a number has moved";
 }
 
-TEST_F(LogEvent, AsJsonIsOneObjectWithItsFields)
+TEST_F(LogEvent, JsonFormatIncludesFields)
 {
-    EXPECT_EQ(line_of(SL_LOG_JSON, death(), "say \"hi\"\n"),
+    EXPECT_EQ(format_line(SL_LOG_JSON, make_dead_event(), "say \"hi\"\n"),
               "{\"time\":\"2023-11-15T03:43:20.007+05:30\",\"level\":\"warning\",\"id\":103,"
               "\"event\":\"dead\",\"text\":\"say \\\"hi\\\"?\",\"member\":\"a\\\"b\\\\c]?\","
               "\"more\":3}\n");
 }
 
-TEST_F(LogEvent, AsSyslogHasItsFieldsAsStructuredData)
+TEST_F(LogEvent, SyslogFormatUsesStructuredData)
 {
-    EXPECT_EQ(line_of(SL_LOG_RFC5424, death(), "say \"hi\"\n"),
+    EXPECT_EQ(format_line(SL_LOG_RFC5424, make_dead_event(), "say \"hi\"\n"),
               "<28>1 2023-11-15T03:43:20.007+05:30 edge-7 starlingd 42 dead "
               "[starling@32473 id=\"103\" member=\"a\\\"b\\\\c\\]?\" more=\"3\"] say \"hi\"?\n");
 }
 
-TEST_F(LogEvent, AsTextHasNeitherIdNorFields)
+TEST_F(LogEvent, TextFormatOmitsIdAndFields)
 {
-    EXPECT_EQ(line_of(SL_LOG_TEXT, death(), "x"),
+    EXPECT_EQ(format_line(SL_LOG_TEXT, make_dead_event(), "x"),
               "2023-11-15T03:43:20.007+05:30 warning starlingd: x\n");
 }
 
-TEST_F(LogEvent, TheJournalGetsAPriorityBeforeEachForm)
+TEST_F(LogEvent, JournalPriorityPrefixesEveryFormat)
 {
-    EXPECT_EQ(line_of(SL_LOG_TEXT, death(), "x", true), "<4>starlingd: x\n");
-    EXPECT_EQ(line_of(SL_LOG_JSON, death(), "x", true).substr(0, 12), "<4>{\"time\":\"");
-    EXPECT_EQ(line_of(SL_LOG_RFC5424, death(), "x", true).substr(0, 9), "<4><28>1 ");
+    EXPECT_EQ(format_line(SL_LOG_TEXT, make_dead_event(), "x", true), "<4>starlingd: x\n");
+    EXPECT_EQ(format_line(SL_LOG_JSON, make_dead_event(), "x", true).substr(0, 12),
+              "<4>{\"time\":\"");
+    EXPECT_EQ(format_line(SL_LOG_RFC5424, make_dead_event(), "x", true).substr(0, 9), "<4><28>1 ");
 }
 
-TEST_F(LogEvent, TheLongestLineIsWhole)
+TEST_F(LogEvent, LongestLineIsWellFormed)
 {
     struct sl_log_event event = {SL_LOG_ID_OTHER, 0, ""};
     sl_log_field(&event, "long", "%s", std::string(SL_LOG_FIELDS_BYTES - 7, '"').c_str());
     sl_log_field(&event, "left_out", "x");
     std::string text(2 * SL_LOG_LINE_BYTES_MAX, '\\');
-    std::string line = line_of(SL_LOG_JSON, event, text.c_str());
+    std::string line = format_line(SL_LOG_JSON, event, text.c_str());
     std::unique_ptr<json_t, decltype(&json_decref)> json(json_loads(line.c_str(), 0, nullptr),
                                                          json_decref);
     ASSERT_NE(json, nullptr) << line;
     EXPECT_EQ(json_string_length(json_object_get(json.get(), "text")), SL_LOG_LINE_BYTES_MAX - 1u);
     EXPECT_EQ(json_string_length(json_object_get(json.get(), "long")), SL_LOG_FIELDS_BYTES - 7u);
     EXPECT_EQ(json_object_get(json.get(), "left_out"), nullptr);
-    EXPECT_EQ(line_of(SL_LOG_RFC5424, event, text.c_str()).back(), '\n');
+    EXPECT_EQ(format_line(SL_LOG_RFC5424, event, text.c_str()).back(), '\n');
 }
 
-TEST_F(LogEvent, LinesThatWereHeldBackAreAField)
+TEST_F(LogEvent, SuppressedLineCountIsAField)
 {
     struct sl_log_rate rate = {};
     struct sl_log_event event = {SL_LOG_ID_DROPS, 0, ""};
@@ -127,12 +128,12 @@ TEST_F(LogEvent, LinesThatWereHeldBackAreAField)
         sl_log_rate_line(&rate, 1 + i, SL_LOG_ERROR, &event, "x");
     sl_log_rate_finish(&rate);
     SL_LOG(SL_LOG_ERROR, "plain");
-    std::vector<std::string> said = lines();
-    ASSERT_EQ(said.size(), 3u);
-    EXPECT_NE(said[0].find("\"id\":8,\"event\":\"drops\",\"text\":\"x\"}"), std::string::npos)
-        << said[0];
-    EXPECT_NE(said[1].find("(and 2 more like it)\",\"more\":2}"), std::string::npos) << said[1];
-    EXPECT_NE(said[2].find("\"id\":1,\"event\":\"other\""), std::string::npos) << said[2];
+    std::vector<std::string> output = lines();
+    ASSERT_EQ(output.size(), 3u);
+    EXPECT_NE(output[0].find("\"id\":8,\"event\":\"drops\",\"text\":\"x\"}"), std::string::npos)
+        << output[0];
+    EXPECT_NE(output[1].find("(and 2 more like it)\",\"more\":2}"), std::string::npos) << output[1];
+    EXPECT_NE(output[2].find("\"id\":1,\"event\":\"other\""), std::string::npos) << output[2];
 }
 
 } // namespace

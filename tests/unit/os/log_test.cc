@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Lines of log: their form, and readers that do not read.
+// Log line formatting, rate limiting, and blocked readers.
 #include "ports/os/log.h"
 
 #include <fcntl.h>
@@ -47,7 +47,7 @@ TEST(Log, JournalGetsAPriorityAndNoTime)
     EXPECT_EQ(formatted(SL_LOG_DEBUG, nullptr, "x"), "<7>starlingd: x\n");
 }
 
-TEST(Log, NamesOfOthersCannotForgeLinesNorTurnTheTerminalAround)
+TEST(Log, ReplacesControlAndBidiCharacters)
 {
     EXPECT_EQ(formatted(SL_LOG_ERROR, nullptr, "a\nb\x1b[2J\x7f"), "<3>starlingd: a?b?[2J?\n");
     EXPECT_EQ(formatted(SL_LOG_ERROR, nullptr, "\xc2\x9b|\xe2\x80\xae|\xe2\x81\xa6|\xe2\x80\x8b"),
@@ -56,16 +56,16 @@ TEST(Log, NamesOfOthersCannotForgeLinesNorTurnTheTerminalAround)
               "<3>starlingd: \xc3\xa4 \xe2\x82\xac\n");
 }
 
-TEST(Log, BytesThatAreNoCharactersAreReplacedOneByOne)
+TEST(Log, ReplacesInvalidUtf8Bytes)
 {
-    // The first is a control sequence's beginning to terminals that do not know UTF-8.
+    // 0x9b starts a control sequence on terminals without UTF-8 support.
     EXPECT_EQ(formatted(SL_LOG_ERROR, nullptr, "\x9b[2J|\xe2\x82|\xc3"),
               "<3>starlingd: ?[2J|??|?\n");
     EXPECT_EQ(formatted(SL_LOG_ERROR, nullptr, "\xef\xbb\xbf|\xf3\xa0\x81\x81|\xd8\x9c"),
               "<3>starlingd: ?|?|?\n");
 }
 
-TEST(Log, LongLineIsCutBetweenCharacters)
+TEST(Log, TruncatesAtCharacterBoundary)
 {
     std::string text;
     for (int i = 0; i < 200; i++)
@@ -75,7 +75,7 @@ TEST(Log, LongLineIsCutBetweenCharacters)
     EXPECT_EQ(line.size(), 14u + 80 * 3 + 1);
 }
 
-TEST(Log, LongLineIsCutAndEndsWithItsNewline)
+TEST(Log, TruncatedLineEndsWithNewline)
 {
     std::string line = formatted(SL_LOG_ERROR, nullptr, std::string(1000, 'x').c_str());
     EXPECT_EQ(line.size(), 255u);
@@ -123,7 +123,7 @@ class LogPipe : public ::testing::Test
     uint64_t lost_;
 };
 
-TEST_F(LogPipe, ReaderThatIsGoneLosesLinesAndNothingElse)
+TEST_F(LogPipe, ClosedPipeCountsLostLines)
 {
     close(ends_[0]);
     ends_[0] = -1;
@@ -131,7 +131,7 @@ TEST_F(LogPipe, ReaderThatIsGoneLosesLinesAndNothingElse)
     EXPECT_EQ(lost(), 1u);
 }
 
-TEST_F(LogPipe, ReaderThatDoesNotReadHoldsNobodyUpAndIsToldWhatItMissed)
+TEST_F(LogPipe, FullPipeDoesNotBlockAndReportsLostLines)
 {
     for (int i = 0; i < 4000; i++)
         SL_LOG(SL_LOG_ERROR, "%060d", i);
@@ -148,7 +148,7 @@ TEST_F(LogPipe, ReaderThatDoesNotReadHoldsNobodyUpAndIsToldWhatItMissed)
     EXPECT_EQ(lost(), missed);
 }
 
-TEST_F(LogPipe, LineOfWhichAFullDiskTookAPartIsEndedBeforeTheNext)
+TEST_F(LogPipe, PartialLineIsTerminatedAfterDiskFull)
 {
     struct rlimit before, full;
     FILE *file = tmpfile();
@@ -175,7 +175,7 @@ TEST_F(LogPipe, LineOfWhichAFullDiskTookAPartIsEndedBeforeTheNext)
     signal(SIGXFSZ, SIG_DFL);
 }
 
-TEST_F(LogPipe, JournalIsKnownByTheFileThatItNames)
+TEST_F(LogPipe, DetectsJournalByDeviceAndInode)
 {
     struct stat file;
     ASSERT_EQ(fstat(STDERR_FILENO, &file), 0);
@@ -202,7 +202,7 @@ class LogRate : public CapturedLog
     struct sl_log_event event_ = {SL_LOG_ID_OTHER, 0, ""};
 };
 
-TEST_F(LogRate, FirstLineIsWrittenAtOnceAndTheLatestOfTheRestASecondLater)
+TEST_F(LogRate, WritesFirstLineImmediatelyAndSummaryAfterOneSecond)
 {
     for (int i = 0; i < 300; i++)
         sl_log_rate_line(&rate_, S + (uint64_t)i, SL_LOG_ERROR, &event_, "line %d", i);
@@ -216,7 +216,7 @@ TEST_F(LogRate, FirstLineIsWrittenAtOnceAndTheLatestOfTheRestASecondLater)
     EXPECT_TRUE(lines().empty());
 }
 
-TEST_F(LogRate, OneThatWaitedAloneIsWrittenAsItIs)
+TEST_F(LogRate, SingleDelayedLineHasNoSummary)
 {
     sl_log_rate_line(&rate_, S, SL_LOG_ERROR, &event_, "one");
     sl_log_rate_line(&rate_, S + 1, SL_LOG_ERROR, &event_, "two");
@@ -224,7 +224,7 @@ TEST_F(LogRate, OneThatWaitedAloneIsWrittenAsItIs)
     EXPECT_EQ(lines(), (std::vector<std::string>{"error starlingd: one", "error starlingd: two"}));
 }
 
-TEST_F(LogRate, LinesThatTheLevelHidesAreNotCounted)
+TEST_F(LogRate, FilteredLinesAreNotCounted)
 {
     for (int i = 0; i < 5; i++)
         sl_log_rate_line(&rate_, S, SL_LOG_INFO, &event_, "quiet");

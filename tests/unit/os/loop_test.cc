@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The order in which a loop handles descriptors, deadlines and news.
+// How the event loop dispatches descriptors, deadlines, and wakeups.
 #include "ports/os/loop.h"
 
 #include <gtest/gtest.h>
@@ -26,39 +26,40 @@ class Loop : public testing::Test
         sl_loop_close(&loop_);
     }
 
-    struct Part {
-        struct sl_source source; // first: a source is its part
+    struct TestSource {
+        struct sl_source source;
         int number;
         std::function<void(short)> act;
         Loop *test;
     };
 
-    Part *add(int number, int fd = -1, uint64_t due_ns = UINT64_MAX, bool wants_news = false)
+    TestSource *add(int number, int fd = -1, uint64_t due_ns = UINT64_MAX,
+                    bool wants_wakeups = false)
     {
-        parts_.emplace_back(new Part());
-        Part *part = parts_.back().get();
+        parts_.emplace_back(new TestSource());
+        TestSource *part = parts_.back().get();
         part->number = number;
         part->test = this;
         part->source.fd = fd;
         part->source.events = POLLIN;
         part->source.due_ns = due_ns;
-        part->source.wants_news = wants_news;
+        part->source.wants_news = wants_wakeups;
         part->source.context = part;
         part->source.run = [](struct sl_source *source, short ready) {
-            Part *p = static_cast<Part *>(source->context);
+            TestSource *p = static_cast<TestSource *>(source->context);
             p->test->ran_.push_back(p->number);
             if (p->act)
                 p->act(ready);
         };
         part->source.close = [](struct sl_source *source) {
-            Part *p = static_cast<Part *>(source->context);
+            TestSource *p = static_cast<TestSource *>(source->context);
             p->test->closed_.push_back(p->number);
         };
         EXPECT_EQ(sl_loop_add(&loop_, &part->source), 0);
         return part;
     }
 
-    std::vector<int> turn(int timeout_ms = 0)
+    std::vector<int> run_once(int timeout_ms = 0)
     {
         ran_.clear();
         sl_loop_turn(&loop_, timeout_ms);
@@ -67,27 +68,27 @@ class Loop : public testing::Test
 
     using Numbers = std::vector<int>;
     struct sl_loop loop_ = {};
-    std::vector<std::unique_ptr<Part>> parts_;
+    std::vector<std::unique_ptr<TestSource>> parts_;
     Numbers ran_, closed_;
 };
 
-TEST_F(Loop, ADescriptorRunsItsSourceWhenItIsReadyAndWithWhatPollSaid)
+TEST_F(Loop, ReadyDescriptorRunsSourceWithRevents)
 {
     int ends[2];
     ASSERT_EQ(pipe(ends), 0);
     short seen = 0;
     add(1, ends[0])->act = [&](short ready) { seen = ready; };
     add(2);
-    EXPECT_EQ(turn(), Numbers{});
+    EXPECT_EQ(run_once(), Numbers{});
     ASSERT_EQ(write(ends[1], "x", 1), 1);
-    EXPECT_EQ(turn(-1), Numbers{1});
+    EXPECT_EQ(run_once(-1), Numbers{1});
     EXPECT_EQ(seen, POLLIN);
     parts_[0]->source.events = 0;
-    EXPECT_EQ(turn(), Numbers{}) << "it waits for nothing";
+    EXPECT_EQ(run_once(), Numbers{}) << "it waits for nothing";
     char byte;
     ASSERT_EQ(read(ends[0], &byte, 1), 1);
     close(ends[1]);
-    EXPECT_EQ(turn(-1), Numbers{1}) << "but a hang-up is always reported";
+    EXPECT_EQ(run_once(-1), Numbers{1}) << "but a hang-up is always reported";
     EXPECT_EQ(seen, POLLHUP);
     close(ends[0]);
 }
@@ -100,14 +101,14 @@ TEST_F(Loop, ADeadlineEndsTheWaitAndRunsOnlyItsSource)
         parts_[0]->source.due_ns = UINT64_MAX;
     };
     add(2, -1, soon + 60000000000);
-    EXPECT_EQ(turn(-1), Numbers{1});
+    EXPECT_EQ(run_once(-1), Numbers{1});
     EXPECT_GE(sl_loop_now_ns(), soon);
-    EXPECT_EQ(turn(), Numbers{});
+    EXPECT_EQ(run_once(), Numbers{});
 }
 
-TEST_F(Loop, ASourceMayRemoveAnotherAndAddOneInItsTurn)
+TEST_F(Loop, CallbackMayAddAndRemoveSources)
 {
-    Part *second = nullptr;
+    TestSource *second = nullptr;
     add(1, -1, 0)->act = [&](short) {
         if (second != nullptr)
             sl_loop_remove(&loop_, &second->source);
@@ -117,24 +118,24 @@ TEST_F(Loop, ASourceMayRemoveAnotherAndAddOneInItsTurn)
     };
     second = add(2, -1, 0);
     add(3, -1, 0);
-    EXPECT_EQ(turn(), (Numbers{1, 3}));
-    EXPECT_EQ(turn(), (Numbers{1, 3, 4}));
+    EXPECT_EQ(run_once(), (Numbers{1, 3}));
+    EXPECT_EQ(run_once(), (Numbers{1, 3, 4}));
 }
 
-TEST_F(Loop, NewsOfAnotherThreadWakeThoseWhoWantThem)
+TEST_F(Loop, WakeupFromOtherThreadRunsSubscribers)
 {
     add(1, -1, UINT64_MAX, true);
     add(2);
     for (int i = 0; i < 20; i++) {
         std::thread other([&] { sl_wake_call(&loop_.wake); });
-        while (turn(-1).empty()) {
+        while (run_once(-1).empty()) {
         }
         EXPECT_EQ(ran_, Numbers{1});
         other.join();
     }
 }
 
-TEST_F(Loop, ManyCallsCostOneSystemCallAndNothingIsMissed)
+TEST_F(Loop, WakeupsAreCoalescedWithoutLoss)
 {
     int published = 0, seen = 0, calls = 0;
     struct {
@@ -153,31 +154,31 @@ TEST_F(Loop, ManyCallsCostOneSystemCallAndNothingIsMissed)
     add(1, -1, UINT64_MAX, true)->act = [&](short) { seen = published; };
     for (int i = 0; i < 100; i++, published++)
         sl_wake_call(&loop_.wake);
-    EXPECT_EQ(turn(-1), Numbers{1});
+    EXPECT_EQ(run_once(-1), Numbers{1});
     EXPECT_EQ(seen, 100);
     for (int i = 0; i < 100; i++, published++)
         sl_wake_call(&loop_.wake);
     EXPECT_EQ(calls, 1) << "the loop looks by itself for a while";
-    EXPECT_EQ(turn(-1), Numbers{1});
+    EXPECT_EQ(run_once(-1), Numbers{1});
     EXPECT_EQ(seen, 200);
-    EXPECT_EQ(turn(), Numbers{});
+    EXPECT_EQ(run_once(), Numbers{});
     sl_wake_call(&loop_.wake);
     EXPECT_EQ(calls, 2);
-    EXPECT_EQ(turn(-1), Numbers{1});
+    EXPECT_EQ(run_once(-1), Numbers{1});
 }
 
-TEST_F(Loop, OnePastTheLastPlaceIsRefusedAndAPlaceComesFreeInTheNextTurn)
+TEST_F(Loop, FullTableRejectsSourceUntilSlotIsFreed)
 {
     for (int i = 0; i < SL_LOOP_SOURCES_MAX; i++)
         add(i);
     struct sl_source more = {};
     EXPECT_EQ(sl_loop_add(&loop_, &more), -EMFILE);
     sl_loop_remove(&loop_, &parts_[7]->source);
-    turn();
+    run_once();
     add(1000);
 }
 
-TEST_F(Loop, ClosingEndsTheLastSourceFirst)
+TEST_F(Loop, ClosesSourcesInReverseOrder)
 {
     add(1);
     sl_loop_remove(&loop_, &add(2)->source);

@@ -26,14 +26,14 @@ class Netlink : public ::testing::Test
         close(ends_[0]);
         close(ends_[1]);
     }
-    const nlmsghdr *about(const sl_link_address &a)
+    const nlmsghdr *make_newaddr(const sl_link_address &a)
     {
         const ifaddrmsg fixed = {AF_INET, a.prefix_bits, IFA_F_SECONDARY, 0, a.link};
         nlmsghdr *m = sl_netlink_begin(&message_, RTM_NEWADDR, 0, &fixed, sizeof(fixed));
         mnl_attr_put(m, IFA_LOCAL, 4, a.ip + 12);
         return m;
     }
-    const nlmsghdr *end(uint16_t flags, int error = 0)
+    const nlmsghdr *make_done(uint16_t flags, int error = 0)
     {
         return sl_netlink_begin(&message_, NLMSG_DONE, flags, &error, sizeof(error));
     }
@@ -48,10 +48,10 @@ class Netlink : public ::testing::Test
 
 TEST_F(Netlink, AnInterruptedDumpIsRepeated)
 {
-    put(end(NLM_F_DUMP_INTR));
-    put(about(ADDRESS));
-    put(end(0));
-    put(end(0));
+    put(make_done(NLM_F_DUMP_INTR));
+    put(make_newaddr(ADDRESS));
+    put(make_done(0));
+    put(make_done(0));
     EXPECT_EQ(sl_address_find_foreign(ends_[0], ADDRESS.ip), 7);
     for (int family : {AF_INET, AF_INET, AF_INET6}) {
         ASSERT_GT(recv(ends_[1], &message_, sizeof(message_), 0), 0);
@@ -59,34 +59,34 @@ TEST_F(Netlink, AnInterruptedDumpIsRepeated)
     }
 }
 
-TEST_F(Netlink, AFailedDumpDoesNotShowThatAnAddressIsFree)
+TEST_F(Netlink, FailedDumpReturnsError)
 {
-    put(end(0, -ENOMEM));
+    put(make_done(0, -ENOMEM));
     EXPECT_EQ(sl_address_find_foreign(ends_[0], ADDRESS.ip), -ENOMEM);
 }
 
-TEST_F(Netlink, AnInterruptedDumpAmongNewsCountsAsALoss)
+TEST_F(Netlink, InterruptedDumpAmongNotificationsReturnsEnobufs)
 {
-    put(end(NLM_F_DUMP_INTR));
+    put(make_done(NLM_F_DUMP_INTR));
     EXPECT_EQ(sl_netlink_take_news(ends_[0], nullptr, nullptr), -ENOBUFS);
 }
 
-TEST_F(Netlink, EndlessNewsDoNotKeepTheThread)
+TEST_F(Netlink, NotificationFloodDoesNotBlockThread)
 {
     const auto repeat = [](void *fd, const nlmsghdr *m) { send(*(int *)fd, m, m->nlmsg_len, 0); };
-    put(about(ADDRESS));
+    put(make_newaddr(ADDRESS));
     EXPECT_EQ(sl_netlink_take_news(ends_[0], repeat, &ends_[1]), 0);
 }
 
-TEST_F(Netlink, OnlyNewsOfAGroupsOwnNetworkAreWorthADump)
+TEST_F(Netlink, OnlyChangesInSameSubnetAndLinkNeedDump)
 {
     sl_link_address near = ADDRESS, far = ADDRESS, elsewhere = ADDRESS;
     near.ip[15]++;
     far.ip[14]++;
     elsewhere.link++;
-    EXPECT_TRUE(sl_address_may_be_behind(about(near), &ADDRESS));
-    EXPECT_FALSE(sl_address_may_be_behind(about(far), &ADDRESS));
-    EXPECT_FALSE(sl_address_may_be_behind(about(elsewhere), &ADDRESS));
+    EXPECT_TRUE(sl_address_may_be_behind(make_newaddr(near), &ADDRESS));
+    EXPECT_FALSE(sl_address_may_be_behind(make_newaddr(far), &ADDRESS));
+    EXPECT_FALSE(sl_address_may_be_behind(make_newaddr(elsewhere), &ADDRESS));
 }
 
 } // namespace

@@ -17,7 +17,7 @@ TEST(WireNumber, IsNeverZeroAndItsLowBitsAreItsIndex)
     }
 }
 
-TEST(WireNumber, TellsNothingOfTheNext)
+TEST(WireNumber, HasNoConstantStride)
 {
     sl_random numbers = {{1, 0}, 0};
     std::set<uint32_t> steps;
@@ -37,7 +37,7 @@ TEST(Random, IsSipHashOfItsCounter)
     EXPECT_EQ(sl_random_next(&random), 0x93f5f5799a932462u);
 }
 
-TEST(Random, TwoCopiesPartWaysOnceTheyAreStirredByDifferentValues)
+TEST(Random, CopiesDivergeAfterDifferentReseeds)
 {
     sl_random one = {{1, 2}, 0}, copy = one;
     std::set<uint64_t> drawn;

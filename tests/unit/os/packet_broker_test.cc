@@ -27,8 +27,8 @@ Bytes packet(const std::string &name)
     return {std::istreambuf_iterator<char>(file), {}};
 }
 
-// The sum that RFC 768 has receivers check, of a datagram whose addresses are right before it.
-uint32_t sum_of(const Bytes &packet, size_t addresses_at, size_t udp_at)
+// Compute the RFC 768 checksum of a datagram whose IP addresses directly precede its UDP header.
+uint32_t udp_checksum(const Bytes &packet, size_t addresses_at, size_t udp_at)
 {
     uint32_t sum = 17 + (uint32_t)(packet.size() - udp_at);
     for (size_t at = addresses_at; at < packet.size(); at += 2)
@@ -38,46 +38,46 @@ uint32_t sum_of(const Bytes &packet, size_t addresses_at, size_t udp_at)
     return sum;
 }
 
-struct PacketBroker : ::testing::Test {
+struct PacketDecryptor : ::testing::Test {
     TempDir dir;
     std::string path = dir.write("keys", KEY);
-    sl_packet_broker broker{};
+    sl_packet_broker decryptor{};
     char errbuf[SL_KEY_FILE_WHY] = "";
 
-    void begin()
+    void init()
     {
         ASSERT_EQ(chmod(path.c_str(), 0600), 0);
-        ASSERT_EQ(sl_packet_broker_begin(&broker, path.c_str(), errbuf), 0) << errbuf;
+        ASSERT_EQ(sl_packet_broker_begin(&decryptor, path.c_str(), errbuf), 0) << errbuf;
     }
     bool open(Bytes &packet, uint64_t time_ns = 0)
     {
-        return sl_packet_open(&broker, packet.data(), (uint32_t)packet.size(), time_ns);
+        return sl_packet_open(&decryptor, packet.data(), (uint32_t)packet.size(), time_ns);
     }
 };
 
-TEST_F(PacketBroker, OpensFramesInBothFamiliesAndSetsTheirChecksum)
+TEST_F(PacketDecryptor, DecryptsIpv4AndIpv6AndFixesChecksum)
 {
-    begin();
+    init();
     const Bytes clear = vector_on_page("ping");
     Bytes v4 = packet("ipv4"), v6 = packet("ipv6-vlan");
     for (Bytes *one : {&v4, &v6}) {
         EXPECT_TRUE(open(*one));
         EXPECT_TRUE(std::equal(clear.begin() + 56, clear.end(), one->end() - 40));
     }
-    EXPECT_EQ(sum_of(v4, 26, 34), 0xffffu);
-    EXPECT_EQ(sum_of(v6, 26, 58), 0xffffu);
-    sl_packet_broker_end(&broker);
+    EXPECT_EQ(udp_checksum(v4, 26, 34), 0xffffu);
+    EXPECT_EQ(udp_checksum(v6, 26, 58), 0xffffu);
+    sl_packet_broker_end(&decryptor);
 }
 
-TEST_F(PacketBroker, ReadsTheFileAgainWhenTheKeysHaveChanged)
+TEST_F(PacketDecryptor, ReloadsChangedKeyFile)
 {
     std::ofstream(path) << "AES-128-GCM " << std::string(64, 'a') << "\n";
-    begin();
+    init();
     std::ofstream(path) << KEY;
     Bytes one = packet("ipv4");
     EXPECT_FALSE(open(one, 999999999)) << "at most once a second";
     EXPECT_EQ(one, packet("ipv4"));
     EXPECT_TRUE(open(one, 1000000000));
-    sl_packet_broker_end(&broker);
+    sl_packet_broker_end(&decryptor);
 }
 } // namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Files that are in the way of a new UNIX socket, and may be removed. */
+/* Removal of stale files at the path of a new UNIX socket. */
 #include "ports/os/socket_file.h"
 
 #include <gtest/gtest.h>
@@ -29,10 +29,10 @@ class SocketFile : public testing::Test
         return fd;
     }
 
-    /* Returns the function's result; `why_` has the reason. */
+    /* Returns the function's result; `errbuf_` has the reason. */
     int clear()
     {
-        return sl_socket_file_clear(path_.c_str(), why_);
+        return sl_socket_file_clear(path_.c_str(), errbuf_);
     }
 
     bool is_there() const
@@ -42,27 +42,27 @@ class SocketFile : public testing::Test
 
     TempDir dir_;
     const std::string path_ = dir_.file("it");
-    char why_[SL_SOCKET_FILE_WHY] = "";
+    char errbuf_[SL_SOCKET_FILE_WHY] = "";
 };
 
-TEST_F(SocketFile, ThatNobodyServesIsRemoved)
+TEST_F(SocketFile, RemovesStaleSocket)
 {
     EXPECT_EQ(clear(), 0) << "nothing is there";
     for (int type : {SOCK_STREAM, SOCK_SEQPACKET}) {
         close(serve(type, 1));
         ASSERT_TRUE(is_there());
-        EXPECT_EQ(clear(), 0) << why_;
+        EXPECT_EQ(clear(), 0) << errbuf_;
         EXPECT_FALSE(is_there());
     }
 }
 
-TEST_F(SocketFile, ThatAProcessServesStaysAlsoIfTheProcessIsBusy)
+TEST_F(SocketFile, KeepsListeningSocketWithFullBacklog)
 {
     for (int type : {SOCK_STREAM, SOCK_SEQPACKET}) {
         int server = serve(type, 0);
         for (int i = 0; i < 3; i++) {
             EXPECT_EQ(clear(), -EADDRINUSE);
-            EXPECT_NE(std::string(why_).find("listens there"), std::string::npos) << why_;
+            EXPECT_NE(std::string(errbuf_).find("listens there"), std::string::npos) << errbuf_;
             EXPECT_TRUE(is_there());
         }
         close(server);
@@ -70,11 +70,11 @@ TEST_F(SocketFile, ThatAProcessServesStaysAlsoIfTheProcessIsBusy)
     }
 }
 
-TEST_F(SocketFile, AnythingElseStays)
+TEST_F(SocketFile, KeepsRegularFileAndSymlink)
 {
     dir_.write("it", "precious");
     EXPECT_EQ(clear(), -EADDRINUSE);
-    EXPECT_STREQ(why_, "a file that is not a socket is there");
+    EXPECT_STREQ(errbuf_, "a file that is not a socket is there");
     std::filesystem::rename(path_, dir_.file("other"));
     std::filesystem::create_symlink("other", path_);
     EXPECT_EQ(clear(), -EADDRINUSE);

@@ -11,8 +11,8 @@ namespace
 {
 constexpr uint32_t HALF_A_PAGE_MB = 1;
 
-/* A process that kept them would take them from itself: the kernel gives back only whole pages. */
-TEST(HugePages, AreAllGivenBackAfterTheQuestionWhetherTheyAreFree)
+/* The kernel unmaps only whole huge pages, so a probe of a partial page could leak it. */
+TEST(HugePages, AvailabilityProbeReleasesAllPages)
 {
     if (!sl_huge_pages_are_free(HALF_A_PAGE_MB))
         GTEST_SKIP() << "needs a free huge page";

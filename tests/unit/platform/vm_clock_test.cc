@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The clock that a hypervisor shares with its virtual machines, played by a file. */
+/* The hypervisor's vmclock device, simulated by a file. */
 #include <gtest/gtest.h>
 #include <unistd.h>
 
@@ -24,7 +24,7 @@ void write_page(const std::string &path, uint32_t bytes, uint64_t disruption, ui
     std::ofstream(path, std::ios::binary).write(page, sizeof(page));
 }
 
-TEST(VmClock, ShowsThatTheMachineWasMovedOrPutBack)
+TEST(VmClock, GenerationChangesOnMigrationOrRestore)
 {
     TempDir dir;
     const std::string path = dir.file("vmclock0");
@@ -41,7 +41,7 @@ TEST(VmClock, ShowsThatTheMachineWasMovedOrPutBack)
     close(fd);
 }
 
-TEST(VmClock, IsNotThereOnOtherMachines)
+TEST(VmClock, MissingOrInvalidDeviceHasGenerationZero)
 {
     TempDir dir;
     const std::string path = dir.file("other");

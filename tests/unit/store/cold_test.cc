@@ -8,7 +8,7 @@ namespace
 
 using namespace view_test;
 
-TEST(Cold, RecordGivesBackEveryPartOfAnIdentity)
+TEST(Cold, IdentityRoundTrips)
 {
     const uint8_t six[16] = {0x20, 1, 0xd, 0xb8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 9};
     for (int families = 0; families < 4; families++) {
@@ -42,7 +42,7 @@ TEST(Cold, RecordGivesBackEveryPartOfAnIdentity)
     }
 }
 
-/* A record of any kind: it has any length, and stores that length. */
+/* A variable-length record that stores its own length. */
 struct Record {
     uint64_t id;
     uint32_t pool;
@@ -50,19 +50,19 @@ struct Record {
     char text[];
 };
 
-/* Gives and takes records at random, and then gives back all: the pool must be as at the start. */
-void churn_pool(uint32_t bytes_most, uint32_t room_bytes)
+/* Allocate and free records at random, then free them all. The pool must end up empty. */
+void churn_pool(uint32_t max_bytes, uint32_t pool_bytes)
 {
     sl_arena arena = sl_arena_dry();
     sl_cold_pool pool;
-    EXPECT_FALSE(sl_cold_pool_create(&pool, &arena, room_bytes, bytes_most));
+    EXPECT_FALSE(sl_cold_pool_create(&pool, &arena, pool_bytes, max_bytes));
     ArenaMemory memory(arena.used_bytes);
-    ASSERT_TRUE(sl_cold_pool_create(&pool, memory.arena(), room_bytes, bytes_most));
+    ASSERT_TRUE(sl_cold_pool_create(&pool, memory.arena(), pool_bytes, max_bytes));
 
     sl_prng prng = {11};
     std::map<uint32_t, uint32_t> held; /* record -> bytes */
     uint32_t refused = 0;
-    const auto give = [&](std::map<uint32_t, uint32_t>::iterator at) {
+    const auto free_record = [&](std::map<uint32_t, uint32_t>::iterator at) {
         const Record *record = static_cast<Record *>(sl_cold_at(&pool, at->first));
         ASSERT_EQ(record->bytes, at->second);
         ASSERT_EQ(std::string(record->text, record->bytes - sizeof(Record)),
@@ -72,7 +72,7 @@ void churn_pool(uint32_t bytes_most, uint32_t room_bytes)
     };
     for (uint64_t step = 1; step < 200000; step++) {
         if (sl_prng_below(&prng, 2) == 0 || held.empty()) {
-            uint32_t text_bytes = sl_prng_below(&prng, bytes_most - sizeof(Record) + 1);
+            uint32_t text_bytes = sl_prng_below(&prng, max_bytes - sizeof(Record) + 1);
             uint32_t bytes = static_cast<uint32_t>(sizeof(Record)) + text_bytes;
             uint32_t reference = sl_cold_pool_take(&pool, bytes);
             if (reference == 0) {
@@ -85,16 +85,16 @@ void churn_pool(uint32_t bytes_most, uint32_t room_bytes)
             ASSERT_TRUE(held.emplace(reference, bytes).second);
         } else {
             auto at = held.lower_bound(sl_prng_below(&prng, pool.unit_count));
-            give(at == held.end() ? held.begin() : at);
+            free_record(at == held.end() ? held.begin() : at);
         }
     }
     EXPECT_GT(refused, 0u);
     while (!held.empty())
-        give(held.begin());
+        free_record(held.begin());
     EXPECT_EQ(pool.unused_from, 1u);
 }
 
-TEST(Cold, PoolHandsOutNoUnitTwiceAndLosesNone)
+TEST(Cold, PoolHasNoOverlapsOrLeaks)
 {
     churn_pool(424, 60000);
     churn_pool(1160, 160000);

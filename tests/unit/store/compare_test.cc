@@ -22,13 +22,13 @@ class Compare : public testing::Test
     }
 
     Host host;
-    View view{config_of(&host, 16)};
+    View view{make_config(&host, 16)};
     sl_item member{};
     uint8_t out[256];
     sl_compare c{};
 };
 
-TEST_F(Compare, AMemberThatFindsNoRoomIsLeftOutAndNotCountedAsTold)
+TEST_F(Compare, RecordThatDoesNotFitIsNotCounted)
 {
     ASSERT_TRUE(sl_compare_write_record(&c, &member, sizeof(out)));
     EXPECT_EQ(c.written, 1u);
@@ -42,7 +42,7 @@ TEST_F(Compare, AMemberThatFindsNoRoomIsLeftOutAndNotCountedAsTold)
     EXPECT_EQ(c.written, 1u);
 }
 
-TEST_F(Compare, WhatAnEarlierFrameOfTheTurnHasToldIsPassedOver)
+TEST_F(Compare, SkipsRecordsSentInEarlierFrame)
 {
     c.skip = 1;
     EXPECT_TRUE(sl_compare_write_record(&c, &member, sizeof(out)));

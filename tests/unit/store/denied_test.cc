@@ -9,23 +9,23 @@ namespace
 
 using namespace fast_test;
 
-constexpr uint32_t ROOM_FOR = 64;
+constexpr uint32_t CAPACITY = 64;
 
 struct Denied : FastTest {
-    std::vector<uint64_t> room = std::vector<uint64_t>(1024);
+    std::vector<uint64_t> memory = std::vector<uint64_t>(1024);
     sl_denied denied{};
 
     void SetUp() override
     {
         FastTest::SetUp();
-        sl_arena arena{(uint8_t *)(((uintptr_t)room.data() + 63) & ~(uintptr_t)63),
-                       room.size() * 8 - 64, 0};
-        ASSERT_TRUE(sl_denied_create(&denied, &arena, ROOM_FOR));
+        sl_arena arena{(uint8_t *)(((uintptr_t)memory.data() + 63) & ~(uintptr_t)63),
+                       memory.size() * 8 - 64, 0};
+        ASSERT_TRUE(sl_denied_create(&denied, &arena, CAPACITY));
         fast.denied = &denied;
     }
 };
 
-TEST_F(Denied, OnlyDeniedMembersGetNoAnswer)
+TEST_F(Denied, DropsFramesOfDeniedMembersOnly)
 {
     EXPECT_EQ(run(ping(A)), SL_VERDICT_ANSWER);
     ASSERT_TRUE(sl_denied_set(&denied, A, true));
@@ -37,8 +37,8 @@ TEST_F(Denied, OnlyDeniedMembersGetNoAnswer)
     EXPECT_EQ(run(ping(A)), SL_VERDICT_ANSWER);
 }
 
-/* Ids that share bits and places of the list, added and removed in any order. */
-TEST_F(Denied, KnowsExactlyWhoIsDenied)
+/* Add and remove colliding IDs in random order. */
+TEST_F(Denied, MatchesReferenceSet)
 {
     std::set<uint64_t> expected;
     uint64_t random = 1;
@@ -47,10 +47,10 @@ TEST_F(Denied, KnowsExactlyWhoIsDenied)
         uint64_t id = 1 + (random >> 33) % 7 + ((random >> 40) % 16 << 32);
         bool is_denied = (random >> 50 & 1) != 0;
         ASSERT_EQ(sl_denied_set(&denied, id, is_denied),
-                  !is_denied || expected.count(id) != 0 || expected.size() < ROOM_FOR);
+                  !is_denied || expected.count(id) != 0 || expected.size() < CAPACITY);
         if (!is_denied)
             expected.erase(id);
-        else if (expected.size() < ROOM_FOR)
+        else if (expected.size() < CAPACITY)
             expected.insert(id);
         ASSERT_EQ(denied.count, expected.size());
         for (uint64_t high = 0; high < 16; high++)
@@ -60,25 +60,25 @@ TEST_F(Denied, KnowsExactlyWhoIsDenied)
     }
 }
 
-TEST_F(Denied, PlacesAreFreeAgainAfterManyChanges)
+TEST_F(Denied, ChurnLeaksNoSlots)
 {
-    for (uint64_t id = 1; id <= 100 * ROOM_FOR; id++) {
+    for (uint64_t id = 1; id <= 100 * CAPACITY; id++) {
         ASSERT_TRUE(sl_denied_set(&denied, id * 0x9e3779b97f4a7c15ull, true));
         ASSERT_TRUE(sl_denied_set(&denied, id * 0x9e3779b97f4a7c15ull, false));
     }
-    for (uint32_t place = 0; place <= denied.place_mask; place++)
-        EXPECT_EQ(denied.ids[place], 0u);
+    for (uint32_t slot = 0; slot <= denied.place_mask; slot++)
+        EXPECT_EQ(denied.ids[slot], 0u);
 }
 
-TEST_F(Denied, RefusesIdsPastItsRoom)
+TEST_F(Denied, RejectsIdsBeyondCapacity)
 {
-    for (uint64_t id = 1; id <= ROOM_FOR; id++)
+    for (uint64_t id = 1; id <= CAPACITY; id++)
         ASSERT_TRUE(sl_denied_set(&denied, id, true));
-    EXPECT_FALSE(sl_denied_set(&denied, ROOM_FOR + 1, true));
-    EXPECT_FALSE(sl_denied_has(&denied, ROOM_FOR + 1));
+    EXPECT_FALSE(sl_denied_set(&denied, CAPACITY + 1, true));
+    EXPECT_FALSE(sl_denied_has(&denied, CAPACITY + 1));
     EXPECT_TRUE(sl_denied_set(&denied, 1, true)) << "it is there already";
     ASSERT_TRUE(sl_denied_set(&denied, 1, false));
-    EXPECT_TRUE(sl_denied_set(&denied, ROOM_FOR + 1, true));
+    EXPECT_TRUE(sl_denied_set(&denied, CAPACITY + 1, true));
 }
 
 } // namespace

@@ -30,7 +30,7 @@ struct Tree {
     }
 };
 
-TEST(HashTree, TakesABucketPerSixtyFourMembers)
+TEST(HashTree, UsesOneBucketPer64Members)
 {
     EXPECT_EQ(Tree(2).tree.depth, (uint32_t)SL_HASH_TREE_DEPTH_MIN);
     EXPECT_EQ(Tree(16384).tree.depth, 8u);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A store of small items that recycles its cells, with a record whose bytes all follow from id and
-   version. */
+/*
+ * A store of small test items. Each record's bytes derive from its ID and version, so torn reads
+ * can be detected.
+ */
 #include <cerrno>
 #include <cstring>
 #include <memory>
@@ -10,13 +12,13 @@
 #include "lib/store/table/store.h"
 #include "tests/unit/arena_memory.h"
 
-namespace note_store
+namespace blob_store
 {
 
-/* A word is a version above two bits of status, of which each says gone. */
-constexpr uint32_t kStatusBits = 2, kNotesBytesMost = 160;
+/* A word is a version followed by two status bits. Either bit marks the item as deleted. */
+constexpr uint32_t kStatusBits = 2, kBlobBytesMax = 160;
 
-struct Note {
+struct Blob {
     uint64_t id;
     uint32_t pool;
     uint32_t bytes;
@@ -28,33 +30,33 @@ inline uint32_t bytes_for(uint64_t id, uint64_t version)
     return static_cast<uint32_t>(24 + (id + version) % 18 * 8);
 }
 
-inline size_t note_bytes(const void *cold)
+inline size_t blob_bytes(const void *cold)
 {
-    return static_cast<const Note *>(cold)->bytes;
+    return static_cast<const Blob *>(cold)->bytes;
 }
 
-constexpr sl_kind kNotes = {3, kStatusBits, 0, note_bytes, nullptr, nullptr};
+constexpr sl_kind kBlobs = {3, kStatusBits, 0, blob_bytes, nullptr, nullptr};
 
-inline bool is_torn(const Note *note, uint64_t id)
+inline bool is_torn(const Blob *blob, uint64_t id)
 {
-    bool torn = note->id != id || note->bytes != bytes_for(id, note->versions[0]);
-    for (uint32_t i = 1; !torn && i < (note->bytes - sizeof(Note)) / 8; i++)
-        torn = note->versions[i] != note->versions[0];
+    bool torn = blob->id != id || blob->bytes != bytes_for(id, blob->versions[0]);
+    for (uint32_t i = 1; !torn && i < (blob->bytes - sizeof(Blob)) / 8; i++)
+        torn = blob->versions[i] != blob->versions[0];
     return torn;
 }
 
-class Notes
+class Blobs
 {
   public:
-    Notes(uint32_t max_items, uint32_t load_percent, sl_retire_fn retire, void *host)
+    Blobs(uint32_t max_items, uint32_t load_percent, sl_retire_fn retire, void *host)
     {
         sl_store_config config{};
-        config.kind = &kNotes;
+        config.kind = &kBlobs;
         config.cluster = sl_cluster_from_name("notes");
         config.max_items = max_items;
         config.load_percent = load_percent;
-        config.cold_bytes_mean = kNotesBytesMost;
-        config.cold_bytes_most = kNotesBytesMost;
+        config.cold_bytes_mean = kBlobBytesMax;
+        config.cold_bytes_most = kBlobBytesMax;
         config.retire = retire;
         config.retire_host = host;
         sl_arena dry = sl_arena_dry();
@@ -65,12 +67,12 @@ class Notes
 
     int add(uint64_t id, uint64_t version)
     {
-        sl_store_place place;
-        int result = sl_store_reserve(&store, id, bytes_for(id, version), &place);
+        sl_store_place reservation;
+        int result = sl_store_reserve(&store, id, bytes_for(id, version), &reservation);
         if (result != 0)
             return result;
-        write(place.cold, id, version);
-        sl_store_add(&store, &place, id, version << kStatusBits);
+        write(reservation.cold, id, version);
+        sl_store_add(&store, &reservation, id, version << kStatusBits);
         return 0;
     }
 
@@ -90,15 +92,15 @@ class Notes
   private:
     void write(uint32_t reference, uint64_t id, uint64_t version)
     {
-        Note *note = static_cast<Note *>(sl_cold_at(&store.pool, reference));
-        note->id = id;
-        note->pool = 0;
-        note->bytes = bytes_for(id, version);
-        for (uint32_t i = 0; i < (note->bytes - sizeof(Note)) / 8; i++)
-            note->versions[i] = version;
+        Blob *blob = static_cast<Blob *>(sl_cold_at(&store.pool, reference));
+        blob->id = id;
+        blob->pool = 0;
+        blob->bytes = bytes_for(id, version);
+        for (uint32_t i = 0; i < (blob->bytes - sizeof(Blob)) / 8; i++)
+            blob->versions[i] = version;
     }
 
     std::unique_ptr<ArenaMemory> memory_;
 };
 
-} // namespace note_store
+} // namespace blob_store

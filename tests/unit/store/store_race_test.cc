@@ -12,12 +12,12 @@
 namespace
 {
 
-using note_store::Note;
+using blob_store::Blob;
 
 constexpr uint32_t kReaders = 2, kItems = 12000, kIds = 300, kChanges = 100000;
 
-/* All have their homes in a few lines, so that they often use each other's cells. */
-uint64_t id_of(uint32_t n)
+/* These IDs map to only a few cache lines, so items often reuse each other's cells. */
+uint64_t make_id(uint32_t n)
 {
     sl_prng prng = {n};
     return sl_prng_next(&prng) >> 6;
@@ -28,42 +28,42 @@ struct Findings {
 };
 
 struct Race {
-    note_store::Notes notes;
+    blob_store::Blobs blobs;
     std::vector<uint64_t> ids;
     std::atomic<bool> ended{false};
     std::atomic<uint32_t> ready{0};
     uint32_t changes = 0;
 
     Race(uint32_t load_percent, uint32_t shift)
-        : notes(kItems, load_percent, rcu_race::retire, nullptr)
+        : blobs(kItems, load_percent, rcu_race::retire, nullptr)
     {
         for (uint32_t n = 0; n < kIds; n++)
-            ids.push_back(id_of(n) >> shift);
+            ids.push_back(make_id(n) >> shift);
     }
 
-    /* A word's version leaves the remainder n, which identifies its item. */
+    /* The version modulo kIds equals n, which identifies the item. */
     void check(uint32_t n, uint64_t word, uint32_t slot, uint64_t *seen, Findings *found) const
     {
-        uint64_t version = word >> note_store::kStatusBits;
+        uint64_t version = word >> blob_store::kStatusBits;
         found->found++;
         found->foreign += version % kIds != n;
         found->backwards += version < *seen;
         *seen = version;
-        const Note *note = static_cast<const Note *>(sl_store_cold(&notes.store, slot));
-        found->torn += note != nullptr && note_store::is_torn(note, ids[n]);
+        const Blob *blob = static_cast<const Blob *>(sl_store_cold(&blobs.store, slot));
+        found->torn += blob != nullptr && blob_store::is_torn(blob, ids[n]);
     }
 
-    void look_through(uint64_t first_id, Findings *found) const
+    void scan_range(uint64_t first_id, Findings *found) const
     {
         sl_store_range range;
         sl_item item;
         uint64_t before = first_id;
-        sl_store_range_begin(&range, &notes.store, first_id + 1, UINT64_MAX);
+        sl_store_range_begin(&range, &blobs.store, first_id + 1, UINT64_MAX);
         for (uint32_t i = 0; i < 200 && sl_store_range_next(&range, &item); i++) {
             found->disordered += item.id <= before;
             before = item.id;
-            found->foreign += ids[(item.word >> note_store::kStatusBits) % kIds] != item.id;
-            found->torn += note_store::is_torn(static_cast<const Note *>(item.cold), item.id);
+            found->foreign += ids[(item.word >> blob_store::kStatusBits) % kIds] != item.id;
+            found->torn += blob_store::is_torn(static_cast<const Blob *>(item.cold), item.id);
         }
     }
 
@@ -77,27 +77,27 @@ struct Race {
             for (uint32_t i = 0; i < 32; i++) {
                 uint32_t n = sl_prng_below(&prng, kIds);
                 uint64_t word;
-                uint32_t slot = sl_store_find(&notes.store, ids[n], &word);
+                uint32_t slot = sl_store_find(&blobs.store, ids[n], &word);
                 if (slot != SL_SLOT_NONE)
                     check(n, word, slot, &seen[n], found);
             }
             if (round % 16 == 0)
-                look_through(ids[sl_prng_below(&prng, kIds)], found);
+                scan_range(ids[sl_prng_below(&prng, kIds)], found);
             rcu_race::quiescent_state();
         }
     }
 
-    /* Adds, raises or forgets a random item. false: memory waits for a grace period. */
+    /* Add, update, or remove a random item. Returns false if memory is awaiting a grace period. */
     bool change(sl_prng *prng)
     {
         uint32_t n = sl_prng_below(prng, kIds);
         uint64_t version = static_cast<uint64_t>(changes + 1) * kIds + n;
-        uint32_t slot = sl_store_find(&notes.store, ids[n], nullptr);
+        uint32_t slot = sl_store_find(&blobs.store, ids[n], nullptr);
         if (slot == SL_SLOT_NONE)
-            return notes.add(ids[n], version) == 0;
+            return blobs.add(ids[n], version) == 0;
         if (sl_prng_below(prng, 2) == 0)
-            return notes.raise(slot, ids[n], version);
-        sl_store_forget(&notes.store, slot);
+            return blobs.raise(slot, ids[n], version);
+        sl_store_forget(&blobs.store, slot);
         return true;
     }
 
@@ -109,7 +109,7 @@ struct Race {
             changes += changed;
             if (changed && tries % 8 != 0)
                 continue;
-            sl_store_maintain(&notes.store, 16);
+            sl_store_maintain(&blobs.store, 16);
             rcu_race::quiescent_state();
             if (!changed)
                 std::this_thread::yield();
@@ -133,7 +133,7 @@ void run(Race &race)
         reader.join();
     urcu_qsbr_thread_online();
 
-    EXPECT_GT(race.notes.store.table.turn, 2u);
+    EXPECT_GT(race.blobs.store.table.turn, 2u);
     for (const Findings &f : found) {
         EXPECT_GT(f.found, 0u);
         EXPECT_EQ(f.foreign, 0u);
@@ -143,17 +143,17 @@ void run(Race &race)
     }
 }
 
-TEST(StoreRace, ReadersOfRecycledCellsSeeNoWordNorRecordOfAnotherItem)
+TEST(StoreRace, RecycledCellsNeverExposeAnotherItem)
 {
     Race race(95, 0);
     run(race);
 }
 
-TEST(StoreRace, ReadersOfOverflowedItemsSeeNoWordNorRecordOfAnotherItem)
+TEST(StoreRace, OverflowEntriesNeverExposeAnotherItem)
 {
     Race race(10, 20);
     run(race);
-    EXPECT_NE(race.notes.store.table.overflow.root, 0u);
+    EXPECT_NE(race.blobs.store.table.overflow.root, 0u);
 }
 
 } // namespace

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A store and the comparison know no members: here they keep counters, a kind that only this file
-// knows.
+// The store and its comparison are generic. These tests use a private item kind, counters.
 extern "C" {
 #include "lib/store/diff/compare.h"
 #include "lib/store/table/ages.h"
@@ -33,11 +32,11 @@ size_t label_bytes(const void *cold)
 }
 
 uint32_t write_counter(const sl_store *, const sl_item *item, uint64_t, uint64_t, uint8_t *out,
-                       uint32_t room)
+                       uint32_t capacity)
 {
     const Label *label = static_cast<const Label *>(item->cold);
     uint32_t bytes = kHead + label->bytes;
-    if (bytes > room)
+    if (bytes > capacity)
         return 0;
     sl_be32_store(out, kRecord << 24 | bytes);
     sl_be64_store(out + 4, item->id);
@@ -47,7 +46,7 @@ uint32_t write_counter(const sl_store *, const sl_item *item, uint64_t, uint64_t
 }
 
 constexpr sl_kind kCounters = {1, 1, 0, label_bytes, write_counter, nullptr};
-constexpr uint64_t kTurnNs = 1000000000, kKeepNs[] = {0, 20 * kTurnNs};
+constexpr uint64_t kRoundNs = 1000000000, kKeepNs[] = {0, 20 * kRoundNs};
 
 class Counters
 {
@@ -70,7 +69,7 @@ class Counters
         EXPECT_TRUE(sl_ages_create(&ages, memory->arena(), max_items));
     }
 
-    /* The greater word wins. A gone counter that is not known here is no news. */
+    /* The higher word wins. The deletion of an unknown counter is ignored. */
     void merge(uint64_t id, uint64_t word, const std::string &label)
     {
         uint64_t held;
@@ -81,18 +80,18 @@ class Counters
             write(cold, id, label);
             sl_store_cold_put(&store, slot, cold);
             sl_store_raise(&store, slot, word);
-            sl_ages_note(&ages, slot, turns * kTurnNs);
+            sl_ages_note(&ages, slot, rounds * kRoundNs);
         } else if (slot == SL_SLOT_NONE && word % 2 == 0) {
-            sl_store_place place;
-            ASSERT_EQ(sl_store_reserve(&store, id, sizeof(Label) + label.size(), &place), 0);
-            write(place.cold, id, label);
-            sl_store_add(&store, &place, id, word);
-            sl_ages_note(&ages, place.slot, turns * kTurnNs);
+            sl_store_place reservation;
+            ASSERT_EQ(sl_store_reserve(&store, id, sizeof(Label) + label.size(), &reservation), 0);
+            write(reservation.cold, id, label);
+            sl_store_add(&store, &reservation, id, word);
+            sl_ages_note(&ages, reservation.slot, rounds * kRoundNs);
         }
     }
 
-    /* One turn of a comparison: the answer to these records. */
-    std::vector<uint8_t> turn(const std::vector<uint8_t> &records, uint64_t salt)
+    /* Run one step of a comparison and return the reply to `records`. */
+    std::vector<uint8_t> exchange(const std::vector<uint8_t> &records, uint64_t salt)
     {
         merge_all(records);
         std::vector<uint8_t> out(1200);
@@ -105,15 +104,15 @@ class Counters
         return out;
     }
 
-    /* What is long gone is forgotten, and the memory that readers may hold comes back later. */
+    /* Reap expired tombstones, and end a grace period every fourth call. */
     void maintenance()
     {
         uint32_t slots = 512, slot;
-        while ((slot = sl_ages_next_over(&ages, &store, kKeepNs, turns * kTurnNs, &slots)) !=
+        while ((slot = sl_ages_next_over(&ages, &store, kKeepNs, rounds * kRoundNs, &slots)) !=
                SL_SLOT_NONE)
             sl_store_forget(&store, slot);
         sl_store_maintain(&store, 8);
-        if (++turns % 4 == 0)
+        if (++rounds % 4 == 0)
             host.grace_period_ends();
     }
 
@@ -171,35 +170,35 @@ class Counters
         return c;
     }
 
-    uint64_t turns = 0;
+    uint64_t rounds = 0;
 };
 
-/* One side asks, and both answer until neither has a question. */
+/* Exchange records until neither side has more to send. */
 void repair(Counters *a, Counters *b, uint64_t salt)
 {
-    std::vector<uint8_t> records = a->turn({}, salt);
+    std::vector<uint8_t> records = a->exchange({}, salt);
     for (uint32_t i = 0; i < 12 && !records.empty(); i++) {
         std::swap(a, b);
-        records = a->turn(records, salt);
+        records = a->exchange(records, salt);
         a->maintenance();
     }
 }
 
-/* Counters begin, count and end, each time on one side only. */
+/* Create, increment, and delete counters, each on one side only. */
 void change(Counters *a, Counters *b, uint64_t round, sl_prng *prng)
 {
-    constexpr uint64_t kEach = 8, kAtOnce = 500, kSpread = 0x9e3779b97f4a7c15;
+    constexpr uint64_t kEach = 8, kAtOnce = 500, kIdMultiplier = 0x9e3779b97f4a7c15;
     for (uint64_t i = 0; i < kEach; i++) {
         uint64_t begun = round * kEach + sl_prng_below(prng, kAtOnce) + 1;
         uint64_t ended = round * kEach - i;
         Counters *one = sl_prng_below(prng, 2) ? a : b;
-        one->merge(begun * kSpread, 2 * round, std::to_string(begun * round));
-        if (sl_store_find(&one->store, ended * kSpread, nullptr) != SL_SLOT_NONE)
-            one->merge(ended * kSpread, 2 * round + 1, "");
+        one->merge(begun * kIdMultiplier, 2 * round, std::to_string(begun * round));
+        if (sl_store_find(&one->store, ended * kIdMultiplier, nullptr) != SL_SLOT_NONE)
+            one->merge(ended * kIdMultiplier, 2 * round + 1, "");
     }
 }
 
-TEST(Store, TwoStoresOfAKindOfTheirOwnAreRepairedWhileTheyChange)
+TEST(Store, CustomKindConvergesUnderConcurrentChanges)
 {
     Counters a(2048), b(2048);
     sl_prng prng = {17};
@@ -227,7 +226,7 @@ TEST(Store, TwoStoresOfAKindOfTheirOwnAreRepairedWhileTheyChange)
     RecordProperty("sessions", std::to_string(sessions));
 }
 
-TEST(Store, WhatAKindCallsGoneCountsIntoNoSum)
+TEST(Store, TombstonesAreExcludedFromHash)
 {
     Counters a(16);
     a.merge(7, 10, "seven");
@@ -236,7 +235,7 @@ TEST(Store, WhatAKindCallsGoneCountsIntoNoSum)
     a.merge(8, 5, "");
     EXPECT_EQ(a.store.totals.hash, sl_item_hash(&a.store.config.cluster, 7, 5));
     EXPECT_EQ(a.store.totals.live_count, 1u);
-    for (int turn = 0; turn <= 20; turn++)
+    for (int round = 0; round <= 20; round++)
         a.maintenance();
     EXPECT_EQ(a.store.totals.item_count, 2u) << "kept, so that no late rumor revives it";
     a.maintenance();
@@ -246,7 +245,7 @@ TEST(Store, WhatAKindCallsGoneCountsIntoNoSum)
     EXPECT_EQ(a.store.totals.hash, both);
 }
 
-TEST(Store, MarkedItemLeavesTheSumsAndComesBack)
+TEST(Store, MarkRemovesAndRestoresItemInHash)
 {
     Counters a(16);
     a.merge(7, 10, "seven");

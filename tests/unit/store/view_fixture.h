@@ -18,25 +18,25 @@ namespace view_test
 /* A host whose grace periods end when the test says so, or at once. */
 struct Host {
     bool at_once = false;
-    uint32_t asked = 0;
-    std::vector<sl_retire_ticket *> under_way;
+    uint32_t retire_calls = 0;
+    std::vector<sl_retire_ticket *> pending;
     std::map<uint64_t, const sl_cold *> shared;
 
     void grace_period_ends()
     {
-        for (sl_retire_ticket *ticket : under_way)
+        for (sl_retire_ticket *ticket : pending)
             sl_retire_done(ticket);
-        under_way.clear();
+        pending.clear();
     }
 };
 inline void retire(void *context, sl_retire_ticket *ticket)
 {
     Host *host = static_cast<Host *>(context);
-    host->asked++;
+    host->retire_calls++;
     if (host->at_once)
         sl_retire_done(ticket);
     else
-        host->under_way.push_back(ticket);
+        host->pending.push_back(ticket);
 }
 inline const sl_cold *shared_find(void *context, uint64_t id)
 {
@@ -58,7 +58,7 @@ struct Identity {
         c.zone_bytes = static_cast<uint8_t>(zone.size());
     }
 };
-inline sl_view_config config_of(Host *host, uint32_t max_members, uint32_t load_percent = 35)
+inline sl_view_config make_config(Host *host, uint32_t max_members, uint32_t load_percent = 35)
 {
     sl_view_config config{};
     config.cluster = sl_cluster_from_name("view-test");

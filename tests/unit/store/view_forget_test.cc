@@ -13,7 +13,7 @@ TEST(View, MemberCanBeReapedAndAddedRepeatedly)
 {
     Host host;
     host.at_once = true;
-    sl_view_config config = config_of(&host, 4, 95);
+    sl_view_config config = make_config(&host, 4, 95);
     View view(config);
     uint32_t slot;
     for (int i = 0; i < 1000; i++) {
@@ -31,26 +31,26 @@ TEST(View, MemberCanBeReapedAndAddedRepeatedly)
 TEST(View, SlotAndColdRecordReturnOnlyAfterTheGracePeriod)
 {
     Host host;
-    View view(config_of(&host, 2));
+    View view(make_config(&host, 2));
     uint32_t a, b, c;
     view.add(1ull << 60, alive(5), &a, "first");
     view.add(2ull << 60, alive(5), &b, "second");
     const sl_cold *held = sl_view_cold(view.v, a);
     sl_view_forget(view.v, a);
     EXPECT_EQ(view.add(3ull << 60, alive(5), &c), -ENOBUFS);
-    EXPECT_EQ(host.asked, 1u);
+    EXPECT_EQ(host.retire_calls, 1u);
     EXPECT_EQ(view.add(3ull << 60, alive(5), &c), -ENOBUFS);
     EXPECT_EQ(std::string(held->text, held->name_bytes), "first");
     host.grace_period_ends();
     EXPECT_EQ(view.add(3ull << 60, alive(5), &c), 0);
     EXPECT_EQ(c, a);
-    EXPECT_EQ(host.asked, 1u);
+    EXPECT_EQ(host.retire_calls, 1u);
 }
 
 TEST(View, OneGracePeriodServesAllThatWasRetiredBeforeIt)
 {
     Host host;
-    View view(config_of(&host, 1000));
+    View view(make_config(&host, 1000));
     std::vector<uint32_t> slots(1000);
     for (uint32_t i = 0; i < 1000; i++)
         ASSERT_EQ(view.add((i + 1ull) << 54, alive(5), &slots[i]), 0);
@@ -59,19 +59,19 @@ TEST(View, OneGracePeriodServesAllThatWasRetiredBeforeIt)
         if (i % 10 == 0)
             sl_view_maintain(view.v, 0);
     }
-    EXPECT_EQ(host.asked, 1u);
+    EXPECT_EQ(host.retire_calls, 1u);
     host.grace_period_ends();
     sl_view_maintain(view.v, 0);
-    EXPECT_EQ(host.asked, 2u);
+    EXPECT_EQ(host.retire_calls, 2u);
     host.grace_period_ends();
     for (uint32_t i = 0; i < 900; i++)
         ASSERT_EQ(view.add((i * 2 + 1ull) << 53, alive(5)), 0);
 }
 
-TEST(View, RecordsReturnAFewAtATimeButSlotsAtOnceBehindTheirGracePeriod)
+TEST(View, RetiredRecordsAreFreedInBatches)
 {
     Host host;
-    View view(config_of(&host, 1000));
+    View view(make_config(&host, 1000));
     std::vector<uint32_t> slots(100);
     for (uint32_t i = 0; i < 100; i++)
         ASSERT_EQ(view.add((i + 1ull) << 57, alive(5), &slots[i]), 0);
@@ -89,10 +89,10 @@ TEST(View, RecordsReturnAFewAtATimeButSlotsAtOnceBehindTheirGracePeriod)
     EXPECT_EQ(sl_view_store(view.v)->retired.returned_count, 100u);
 }
 
-TEST(View, DryPoolTakesFromWhatNobodyReadsAnyMore)
+TEST(View, ExhaustedPoolReclaimsRetiredRecords)
 {
     Host host;
-    sl_view_config config = config_of(&host, 200);
+    sl_view_config config = make_config(&host, 200);
     config.member_record_bytes = 32;
     View view(config);
     std::string zone(SL_ZONE_BYTES_MAX, 'z');
@@ -117,7 +117,7 @@ TEST(View, DryPoolTakesFromWhatNobodyReadsAnyMore)
 TEST(View, DescribeReplacesTheRecordOnlyIfItDiffers)
 {
     Host host;
-    View view(config_of(&host, 16));
+    View view(make_config(&host, 16));
     uint32_t slot;
     view.add(7, alive(5), &slot, "alpha");
     const sl_cold *before = sl_view_cold(view.v, slot);
@@ -132,10 +132,10 @@ TEST(View, DescribeReplacesTheRecordOnlyIfItDiffers)
     EXPECT_EQ(sl_view_cold(view.v, slot)->id, 7u);
 }
 
-TEST(View, NoColdRecordFreeIsRefusedAndTheOldOneStays)
+TEST(View, ExhaustedPoolKeepsOldRecord)
 {
     Host host;
-    sl_view_config config = config_of(&host, 200);
+    sl_view_config config = make_config(&host, 200);
     config.member_record_bytes = 32;
     View view(config);
     const std::string long_zone(SL_ZONE_BYTES_MAX, 'z');
@@ -160,11 +160,11 @@ TEST(View, NoColdRecordFreeIsRefusedAndTheOldOneStays)
     EXPECT_EQ(sl_view_add(view.v, 2, alive(5), &big.c, &refused), 0);
 }
 
-TEST(View, LongerZonesOfAllMembersFitThoughNoHoleOfTheirOldSizeDoes)
+TEST(View, GrowingRecordsDoNotFragmentPool)
 {
     Host host;
     host.at_once = true;
-    View view(config_of(&host, 2000));
+    View view(make_config(&host, 2000));
     std::vector<uint32_t> slots(2000);
     for (uint32_t i = 0; i < 2000; i++)
         ASSERT_EQ(view.add((i + 1ull) << 53, alive(5), &slots[i], "m" + std::to_string(i)), 0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A view under random changes, beside a model. */
+/* Random changes to a view, checked against a reference model. */
 #include <cerrno>
 
 #include "bench/prng.h"
@@ -164,16 +164,16 @@ TEST(View, RangesEqualTheModelAndTheirHashesAddUp)
 {
     for (uint32_t load : {35u, 61u, 88u, 95u}) {
         Host host;
-        Model model(config_of(&host, 500, load), load);
+        Model model(make_config(&host, 500, load), load);
         while (model.members.size() < 500)
             model.add(model.random_id(100000));
         for (int i = 0; i < 300; i++) {
-            uint64_t cut = sl_prng_next(&model.prng), last = cut | (UINT64_MAX >> 8);
-            ASSERT_NO_FATAL_FAILURE(model.check_range(cut, last));
+            uint64_t split = sl_prng_next(&model.prng), last = split | (UINT64_MAX >> 8);
+            ASSERT_NO_FATAL_FAILURE(model.check_range(split, last));
             ASSERT_NO_FATAL_FAILURE(model.check_range(model.random_member()->first, last));
             ASSERT_NO_FATAL_FAILURE(model.check_range(0, model.random_member()->first));
-            ASSERT_EQ(sl_store_range_hash(sl_view_store(model.view.v), 0, cut - 1) +
-                          sl_store_range_hash(sl_view_store(model.view.v), cut, UINT64_MAX),
+            ASSERT_EQ(sl_store_range_hash(sl_view_store(model.view.v), 0, split - 1) +
+                          sl_store_range_hash(sl_view_store(model.view.v), split, UINT64_MAX),
                       sl_view_summary(model.view.v)->view_hash);
         }
         ASSERT_NO_FATAL_FAILURE(model.check_range(9, 8));
@@ -188,7 +188,7 @@ TEST(View, RandomChurnEqualsTheModel)
     for (uint64_t seed = 1; seed <= 4; seed++) {
         Host host;
         host.at_once = seed % 2 == 0;
-        Model model(config_of(&host, 400, seed <= 2 ? 35 : 75), seed);
+        Model model(make_config(&host, 400, seed <= 2 ? 35 : 75), seed);
         for (uint32_t step = 0; step < 25000; step++) {
             uint32_t dice = sl_prng_below(&model.prng, 100);
             if (dice < 40 || model.members.size() < 10)
@@ -202,8 +202,8 @@ TEST(View, RandomChurnEqualsTheModel)
             else
                 model.forget();
             if (step % 4 == 0) {
-                uint32_t most = 1 + sl_prng_below(&model.prng, 12);
-                sl_view_maintain(model.view.v, most);
+                uint32_t max = 1 + sl_prng_below(&model.prng, 12);
+                sl_view_maintain(model.view.v, max);
             }
             if (step % 37 == 0)
                 host.grace_period_ends();

@@ -16,14 +16,14 @@ namespace
 {
 
 const uint32_t READERS = 3;
-const uint32_t KNOWN = 200;   /* never forgotten */
-const uint32_t PASSING = 400; /* come and go */
-const uint32_t REAPED = 2000; /* ends the race, after cells have been reused several times */
+const uint32_t KNOWN = 200;     /* never forgotten */
+const uint32_t TRANSIENT = 400; /* come and go */
+const uint32_t REAPED = 2000;   /* ends the race, after cells have been reused several times */
 const uint32_t STEPS_MAX = 20000000;
 
 using rcu_race::quiescent_state;
 
-uint64_t id_of(uint32_t n)
+uint64_t make_id(uint32_t n)
 {
     sl_prng prng = {n};
     return sl_prng_next(&prng) | 1;
@@ -55,7 +55,7 @@ bool is_torn(const sl_cold *cold, uint32_t n)
         torn |= held.name[i] != letter;
     for (uint32_t i = 0; i < held.zone_bytes; i++)
         torn |= held.zone[i] != letter;
-    return torn || cold->id != id_of(n);
+    return torn || cold->id != make_id(n);
 }
 
 struct Findings {
@@ -68,7 +68,7 @@ struct Race {
     std::atomic<bool> ended{false};
     std::atomic<uint32_t> ready{0};
     uint32_t forgotten = 0;
-    std::vector<uint32_t> slots = std::vector<uint32_t>(KNOWN + PASSING, SL_SLOT_NONE);
+    std::vector<uint32_t> slots = std::vector<uint32_t>(KNOWN + TRANSIENT, SL_SLOT_NONE);
 
     Race()
     {
@@ -88,13 +88,13 @@ struct Race {
         view = sl_view_create(&arena, &config);
     }
 
-    void look_up(uint32_t n, std::vector<uint64_t> *seen, Findings *found) const
+    void lookup(uint32_t n, std::vector<uint64_t> *seen, Findings *found) const
     {
         uint64_t word;
-        uint32_t slot = sl_view_find(view, id_of(n), &word);
+        uint32_t slot = sl_view_find(view, make_id(n), &word);
         found->lookups++;
         if (n < KNOWN) {
-            uint64_t again = sl_view_word(view, id_of(n));
+            uint64_t again = sl_view_word(view, make_id(n));
             found->missed += slot == SL_SLOT_NONE || again == 0;
             found->backwards += word < (*seen)[n] || again < word;
             (*seen)[n] = again;
@@ -104,7 +104,7 @@ struct Race {
         found->torn += cold != nullptr && is_torn(cold, n);
     }
 
-    void look_through(const std::vector<uint64_t> &seen, Findings *found) const
+    void scan_range(const std::vector<uint64_t> &seen, Findings *found) const
     {
         std::vector<bool> met(KNOWN, false);
         sl_view_range range;
@@ -115,7 +115,7 @@ struct Race {
             found->strangers += item.id <= before || item.cold->id != item.id;
             before = item.id;
             uint32_t n = item.cold->name_bytes - 1u; /* the remainder gives the candidates */
-            for (; n < KNOWN && id_of(n) != item.id; n += SL_NAME_BYTES_MAX)
+            for (; n < KNOWN && make_id(n) != item.id; n += SL_NAME_BYTES_MAX)
                 ;
             if (n < KNOWN) {
                 met[n] = true;
@@ -135,9 +135,9 @@ struct Race {
         std::vector<uint64_t> seen(KNOWN, 0);
         for (uint32_t round = 0; !ended.load(std::memory_order_relaxed); round++) {
             for (uint32_t i = 0; i < 32; i++)
-                look_up(sl_prng_below(&prng, KNOWN + PASSING), &seen, found);
+                lookup(sl_prng_below(&prng, KNOWN + TRANSIENT), &seen, found);
             if (round % 16 == 0)
-                look_through(seen, found);
+                scan_range(seen, found);
             quiescent_state();
         }
     }
@@ -147,10 +147,10 @@ struct Race {
     {
         sl_prng prng = {99};
         for (uint32_t step = 1; forgotten < REAPED && step < STEPS_MAX; step++) {
-            uint32_t n = sl_prng_below(&prng, KNOWN + PASSING);
+            uint32_t n = sl_prng_below(&prng, KNOWN + TRANSIENT);
             Pattern pattern(n, step);
             if (slots[n] == SL_SLOT_NONE) {
-                if (sl_view_add(view, id_of(n), sl_word(1 + step, 0, SL_ALIVE), &pattern.identity,
+                if (sl_view_add(view, make_id(n), sl_word(1 + step, 0, SL_ALIVE), &pattern.identity,
                                 &slots[n]) != 0)
                     refused(n);
             } else if (n >= KNOWN && sl_prng_below(&prng, 4) != 0) {
@@ -185,14 +185,14 @@ struct Race {
     {
         for (uint32_t n = 0; n < KNOWN; n++) {
             Pattern pattern(n, 0);
-            ASSERT_EQ(
-                sl_view_add(view, id_of(n), sl_word(1, 0, SL_ALIVE), &pattern.identity, &slots[n]),
-                0);
+            ASSERT_EQ(sl_view_add(view, make_id(n), sl_word(1, 0, SL_ALIVE), &pattern.identity,
+                                  &slots[n]),
+                      0);
         }
     }
 };
 
-TEST(ViewRace, ReadersMissNobodyAndSeeNoWordGoBackNorTornRecord)
+TEST(ViewRace, ReadersSeeNoMissingMemberStaleWordOrTornRecord)
 {
     Race race;
     rcu_race::Writer writer; /* ends before the view's memory does */

@@ -12,7 +12,7 @@ using namespace view_test;
 TEST(View, AddedMemberIsFoundByIdAndSlot)
 {
     Host host;
-    View view(config_of(&host, 16));
+    View view(make_config(&host, 16));
     uint32_t slot;
     ASSERT_EQ(view.add(77, alive(5), &slot, "alpha"), 0);
     EXPECT_EQ(sl_view_word(view.v, 77), alive(5));
@@ -25,12 +25,15 @@ TEST(View, AddedMemberIsFoundByIdAndSlot)
     EXPECT_EQ(view.name(slot), "alpha");
 }
 
-/* One more than whole cache lines have bits, so that a bit past them is another's. */
-TEST(View, WhatIsNotedOfTheLastMemberTouchesNoOther)
+/*
+ * 4,097 bits need one more cache line than 4,096, so an undersized bitmap would overrun its
+ * neighbor.
+ */
+TEST(View, FlagsOfLastSlotDoNotAffectOthers)
 {
     constexpr uint32_t kMembers = 4097;
     Host host;
-    View view(config_of(&host, kMembers));
+    View view(make_config(&host, kMembers));
     std::vector<uint32_t> slots(kMembers);
     for (uint32_t i = 0; i < kMembers; i++)
         ASSERT_EQ(
@@ -48,11 +51,11 @@ TEST(View, WhatIsNotedOfTheLastMemberTouchesNoOther)
     }
 }
 
-TEST(View, AnArenaThatIsALineShortGivesNone)
+TEST(View, CreateFailsIfArenaIsTooSmall)
 {
     Host host;
     for (bool shares : {false, true}) {
-        sl_view_config config = config_of(&host, 512);
+        sl_view_config config = make_config(&host, 512);
         config.shared_cold = shares ? shared_find : nullptr;
         View view(config);
         view.arena.used_bytes = 0;
@@ -61,10 +64,10 @@ TEST(View, AnArenaThatIsALineShortGivesNone)
     }
 }
 
-TEST(View, RoomIsAwaitedWhileReadersMayHoldWhatWasForgotten)
+TEST(View, ReportsPendingReclaimAfterReap)
 {
     Host host;
-    View view(config_of(&host, 16));
+    View view(make_config(&host, 16));
     uint32_t slot;
     view.add(1, alive(5), &slot);
     EXPECT_FALSE(sl_view_awaits_room(view.v));
@@ -75,7 +78,7 @@ TEST(View, RoomIsAwaitedWhileReadersMayHoldWhatWasForgotten)
 TEST(View, UnknownIdAndIdZeroHaveWordZeroAndNoSlot)
 {
     Host host;
-    View view(config_of(&host, 16));
+    View view(make_config(&host, 16));
     view.add(1, alive(5)); /* beside the cell that id 0 would have */
     uint64_t word = 1;
     EXPECT_EQ(sl_view_word(view.v, 0), 0u);
@@ -92,7 +95,7 @@ TEST(View, UnknownIdAndIdZeroHaveWordZeroAndNoSlot)
 TEST(View, SummaryCountsLiveMembersAndSumsTheirHashes)
 {
     Host host;
-    View view(config_of(&host, 16));
+    View view(make_config(&host, 16));
     const sl_cluster *cluster = &view.config.cluster;
     const struct sl_view_summary *s = sl_view_summary(view.v);
     uint32_t a, b;
@@ -126,7 +129,7 @@ TEST(View, SummaryCountsLiveMembersAndSumsTheirHashes)
 TEST(View, AddPastMaxMembersIsRefusedAndChangesNothing)
 {
     Host host;
-    View view(config_of(&host, 8));
+    View view(make_config(&host, 8));
     for (uint64_t i = 1; i <= 8; i++)
         ASSERT_EQ(view.add(i << 60, alive(5)), 0);
     uint64_t hash = sl_view_summary(view.v)->view_hash;
@@ -140,7 +143,7 @@ TEST(View, CollidingMembersOverflowAndAreListedInOrder)
 {
     for (uint64_t first : {uint64_t{1}, uint64_t{1} << 63, SL_ID_VACANT - 1000}) {
         Host host;
-        View view(config_of(&host, 1000));
+        View view(make_config(&host, 1000));
         for (uint64_t i = 0; i < 1000; i++) /* adjacent IDs share a home line */
             ASSERT_EQ(view.add(first + i * 7 % 1000, alive(5)), 0) << i;
 
@@ -161,7 +164,7 @@ TEST(View, CollidingMembersOverflowAndAreListedInOrder)
 TEST(View, ReapedCollidingMembersDoNotKeepAnotherMemberOut)
 {
     Host host;
-    View view(config_of(&host, 16384));
+    View view(make_config(&host, 16384));
     uint32_t slot;
     for (uint64_t id = 2; id < 402 && view.add(id, alive(5), &slot) == 0; id++)
         sl_view_forget(view.v, slot);
@@ -175,7 +178,7 @@ const double OVERFLOW_BYTES = 68;
 TEST(View, MillionMembersWithOwnColdRecordsUse88BytesEach)
 {
     Host host;
-    sl_view_config config = config_of(&host, 1000000, 75);
+    sl_view_config config = make_config(&host, 1000000, 75);
     config.member_record_bytes = 40; /* IPv4, a name of 12 bytes */
     View view(config);
     EXPECT_LE(view.bytes_per_member(), 88.0 + OVERFLOW_BYTES);
@@ -188,7 +191,7 @@ TEST(View, MillionMembersWithOwnColdRecordsUse88BytesEach)
 TEST(View, PackedViewWithSharedColdRecordsUses30BytesPerPeer)
 {
     Host host;
-    sl_view_config config = config_of(&host, 10000, 88);
+    sl_view_config config = make_config(&host, 10000, 88);
     config.shared_cold = shared_find;
     config.shared_cold_host = &host;
     View view(config);
@@ -221,10 +224,10 @@ TEST(View, PackedViewWithSharedColdRecordsUses30BytesPerPeer)
 
 /* Places phantom members in empty blocks, which a reader must skip: reading a large view with few
  * members takes time only for the members. */
-TEST(View, RangesDoNotLookWhereNobodyIs)
+TEST(View, RangeScanSkipsEmptyBlocks)
 {
     Host host;
-    View view(config_of(&host, 100000));
+    View view(make_config(&host, 100000));
     std::vector<uint32_t> slots(3);
     for (uint64_t i = 0; i < 3; i++)
         ASSERT_EQ(view.add((i + 1) << 62, alive(5), &slots[i]), 0);

@@ -10,7 +10,7 @@ using namespace view_test;
 
 constexpr uint64_t kId = 0x5000, kSelf = 7;
 
-Identity identity_of(uint32_t name_bytes, uint32_t zone_bytes, bool has_v4, bool has_v6)
+Identity make_identity(uint32_t name_bytes, uint32_t zone_bytes, bool has_v4, bool has_v6)
 {
     const uint8_t six[16] = {0x20, 1, 0xd, 0xb8, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12};
     std::string name, zone;
@@ -26,19 +26,19 @@ Identity identity_of(uint32_t name_bytes, uint32_t zone_bytes, bool has_v4, bool
     return identity;
 }
 
-/* The record that the view writes for this id, into exactly `room` bytes. */
-std::vector<uint8_t> written(const View &view, uint64_t id, uint32_t room, uint64_t *last_id)
+/* The record that the view writes for this id, into exactly `capacity` bytes. */
+std::vector<uint8_t> written(const View &view, uint64_t id, uint32_t capacity, uint64_t *last_id)
 {
-    std::vector<uint8_t> out(room);
+    std::vector<uint8_t> out(capacity);
     *last_id = id;
-    out.resize(sl_view_write_range(view.v, id, last_id, kSelf, out.data(), room));
+    out.resize(sl_view_write_range(view.v, id, last_id, kSelf, out.data(), capacity));
     return out;
 }
 
 void check_claim(const Identity &identity)
 {
     Host host;
-    View view(config_of(&host, 10));
+    View view(make_config(&host, 10));
     uint32_t slot, length = sl_record_alive_bytes(&identity.c);
     uint64_t last_id;
     ASSERT_EQ(sl_view_add(view.v, kId, alive(5), &identity.c, &slot), 0);
@@ -50,25 +50,25 @@ void check_claim(const Identity &identity)
     EXPECT_EQ(last_id, kId - 1) << "a member without room is not covered";
 }
 
-TEST(View, WritesEveryClaimAsItsMemberDoes)
+TEST(View, WritesClaimIdenticalToOriginal)
 {
     for (uint32_t families = 1; families < 4; families++) {
         for (uint32_t bytes = 1; bytes <= SL_NAME_BYTES_MAX; bytes++)
             ASSERT_NO_FATAL_FAILURE(
-                check_claim(identity_of(bytes, 0, (families & 1) != 0, (families & 2) != 0)));
-        ASSERT_NO_FATAL_FAILURE(check_claim(identity_of(SL_NAME_BYTES_MAX, SL_ZONE_BYTES_MAX,
-                                                        (families & 1) != 0, (families & 2) != 0)));
+                check_claim(make_identity(bytes, 0, (families & 1) != 0, (families & 2) != 0)));
+        ASSERT_NO_FATAL_FAILURE(check_claim(make_identity(
+            SL_NAME_BYTES_MAX, SL_ZONE_BYTES_MAX, (families & 1) != 0, (families & 2) != 0)));
     }
 }
 
 TEST(View, WritesClaimsFromColdRecordsThatViewsShare)
 {
     Host host;
-    sl_view_config config = config_of(&host, 10);
+    sl_view_config config = make_config(&host, 10);
     config.shared_cold = shared_find;
     config.shared_cold_host = &host;
     View view(config);
-    Identity identity = identity_of(5, 0, true, true);
+    Identity identity = make_identity(5, 0, true, true);
     std::vector<uint64_t> memory(sl_cold_bytes(&identity.c) / 8 + 1);
     sl_cold *cold = reinterpret_cast<sl_cold *>(memory.data());
     sl_cold_write(cold, kId, &identity.c);
@@ -81,10 +81,10 @@ TEST(View, WritesClaimsFromColdRecordsThatViewsShare)
     EXPECT_EQ(written(view, kId, length, &last_id), expected);
 }
 
-TEST(View, WritesWhatItKnowsOfGoneMembers)
+TEST(View, WritesDeadLeftAndRemovedRecords)
 {
     Host host;
-    View view(config_of(&host, 10));
+    View view(make_config(&host, 10));
     const uint64_t dead = sl_word(5, 0, SL_DEAD), left = sl_word(5, 0, SL_LEFT);
     uint32_t slot;
     uint64_t last_id = UINT64_MAX;

@@ -13,7 +13,7 @@
 namespace
 {
 
-TEST(HttpRequest, TakesTheHostOutOfAWholeAddress)
+TEST(HttpRequest, SplitsHostFromAbsoluteUrl)
 {
     char host[SL_HTTP_HOST_BYTES];
     EXPECT_STREQ(sl_http_target_split("http://n1:80/v1/info", host), "/v1/info");
@@ -24,7 +24,7 @@ TEST(HttpRequest, TakesTheHostOutOfAWholeAddress)
     EXPECT_STREQ(host, "");
 }
 
-TEST(HttpRequest, GivesNoOpenMetricsToWhoWantsItLessThanText)
+TEST(HttpRequest, OpenMetricsFollowsAcceptQualityValues)
 {
     const std::string om = "application/openmetrics-text";
     const std::pair<std::string, bool> cases[] = {
@@ -41,7 +41,7 @@ TEST(HttpRequest, GivesNoOpenMetricsToWhoWantsItLessThanText)
         EXPECT_EQ(sl_http_wants_openmetrics(accepted.c_str()), wants) << accepted;
 }
 
-TEST(HttpHost, KnowsAddressesLocalhostAndTheOperatorsNames)
+TEST(HttpHost, AcceptsIpLiteralsLocalhostAndConfiguredNames)
 {
     const char *const names[] = {"node.example", nullptr};
     for (const char *host : {"127.0.0.1", "127.0.0.1:7980", "[::1]", "[fd00::1]:80", "localhost",
@@ -52,17 +52,17 @@ TEST(HttpHost, KnowsAddressesLocalhostAndTheOperatorsNames)
         EXPECT_FALSE(sl_http_host_is_known(host, names)) << host;
 }
 
-TEST(HttpListen, RefusesWhatIsNoPlace)
+TEST(HttpListen, RejectsMalformedAddress)
 {
     char errbuf[SL_SOCKET_FILE_WHY];
     bool is_local;
-    for (const char *place : {"", "127.0.0.1", "127.0.0.1:", "127.0.0.1:65536", "127.0.0.1:+80",
-                              "127.0.0.1:80x", "::1:80", "[::1]", "[::1:80", "localhost:80"})
-        EXPECT_EQ(sl_http_listen(place, &is_local, errbuf), -EINVAL) << place;
+    for (const char *address : {"", "127.0.0.1", "127.0.0.1:", "127.0.0.1:65536", "127.0.0.1:+80",
+                                "127.0.0.1:80x", "::1:80", "[::1]", "[::1:80", "localhost:80"})
+        EXPECT_EQ(sl_http_listen(address, &is_local, errbuf), -EINVAL) << address;
 }
 
 // A manifest writes "[$(POD_IP)]:7980" without knowing the family.
-TEST(HttpListen, TakesAnIpv4AddressInBrackets)
+TEST(HttpListen, AcceptsBracketedIpv4Address)
 {
     char errbuf[SL_SOCKET_FILE_WHY];
     bool is_local;
@@ -71,7 +71,7 @@ TEST(HttpListen, TakesAnIpv4AddressInBrackets)
     close(fd);
 }
 
-TEST(HttpListen, TakesTheSocketOfAServerThatCrashedButNotOfOneThatRuns)
+TEST(HttpListen, ReplacesStaleSocketButNotActiveOne)
 {
     TempDir dir;
     const std::string path = dir.file("web");

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Names of the node's figures for Prometheus.
+// Prometheus names of the node's metrics.
 #include "ports/web/metric_name.h"
 
 #include <gtest/gtest.h>
@@ -16,7 +16,7 @@
 namespace
 {
 
-struct sl_control_metric figure(const char *name, const char *unit, const char *label = "")
+struct sl_control_metric make_metric(const char *name, const char *unit, const char *label = "")
 {
     struct sl_control_metric m = {};
     snprintf(m.name, sizeof(m.name), "%s", name);
@@ -27,7 +27,7 @@ struct sl_control_metric figure(const char *name, const char *unit, const char *
 
 std::string family(const char *name, const char *unit, const char *label = "")
 {
-    struct sl_control_metric m = figure(name, unit, label);
+    struct sl_control_metric m = make_metric(name, unit, label);
     return sl_metric_name(&m).family;
 }
 
@@ -38,11 +38,11 @@ TEST(MetricName, EndsWithTheBaseUnit)
     EXPECT_EQ(family("path.loss_permille", "permille"), "starling_path_loss_ratio");
     EXPECT_EQ(family("bandwidth.charged_bytes", "bytes"), "starling_bandwidth_charged_bytes");
     EXPECT_EQ(family("pmtu_bytes", "bytes"), "starling_pmtu_bytes");
-    struct sl_control_metric m = figure("path.rtt_ns", "ns");
+    struct sl_control_metric m = make_metric("path.rtt_ns", "ns");
     EXPECT_DOUBLE_EQ(sl_metric_name(&m).factor, 1e-9);
 }
 
-TEST(MetricName, SaysOfWhatItemsAre)
+TEST(MetricName, LabeledMetricsAreNamedAfterTheirGroup)
 {
     EXPECT_EQ(family("drops.count", "", "reason"), "starling_drops");
     EXPECT_EQ(family("classes.tx_bytes", "bytes", "class"), "starling_class_tx_bytes");
@@ -50,11 +50,11 @@ TEST(MetricName, SaysOfWhatItemsAre)
 }
 
 // A new row in the list of metrics needs no code for Prometheus, but a name that fits.
-TEST(MetricName, EveryFigureOfTheListHasAValidOneOfItsOwn)
+TEST(MetricName, AllNamesAreValidAndUnique)
 {
     auto stats = std::make_unique<struct sl_node_stats>();
     stats->worker_count = 1;
-    std::map<std::string, std::string> of; // family -> the figure's own name
+    std::map<std::string, std::string> of; // Maps each family to its metric name.
     sl_metrics_show(
         stats.get(),
         [](void *context, const struct sl_metric *metric) {

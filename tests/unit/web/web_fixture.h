@@ -34,17 +34,16 @@ class Client
     Client(const Client &) = delete;
     Client &operator=(const Client &) = delete;
 
-    // False: the server did not take it all.
+    // Returns false on a short write.
     bool send(const std::string &text)
     {
         return ::send(fd_, text.data(), text.size(), MSG_NOSIGNAL) == (ssize_t)text.size();
     }
-    void ask(const std::string &path, const std::string &fields = "")
+    void send_get(const std::string &path, const std::string &fields = "")
     {
         send("GET " + path + " HTTP/1.1\r\nHost: test\r\n" + fields + "\r\n");
     }
-    // All up to this text; what comes behind it is for the next call. Ends early with the
-    // connection.
+    // Read through `end`, or until the connection closes. Later bytes are kept for the next call.
     std::string read_to(const std::string &end)
     {
         char buffer[4096];
@@ -59,28 +58,28 @@ class Client
         rest_.erase(0, bytes);
         return out;
     }
-    // One answer: its status, and its body in `body`. 0: the connection has ended.
-    int answer()
+    // Read one response into `head` and `body`. Returns its status, or 0 if the connection closed.
+    int read_response()
     {
         head = read_to("\r\n\r\n");
         body.clear();
         size_t at = head.find("Content-Length: ");
         size_t bytes = at == std::string::npos ? 0 : std::stoul(head.substr(at + 16));
-        while (body.size() < bytes && is_more(bytes - body.size()))
+        while (body.size() < bytes && read_body(bytes - body.size()))
             continue;
         return head.size() > 12 ? std::stoi(head.substr(9, 3)) : 0;
     }
     int get(const std::string &path, const std::string &fields = "")
     {
-        ask(path, fields);
-        return answer();
+        send_get(path, fields);
+        return read_response();
     }
 
     bool is_open;
     std::string head, body;
 
   private:
-    bool is_more(size_t wanted)
+    bool read_body(size_t wanted)
     {
         char buffer[65536];
         if (rest_.empty()) {

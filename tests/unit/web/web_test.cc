@@ -10,7 +10,7 @@ namespace
 
 using namespace web_test;
 
-TEST_F(Web, AnswersWhatTheCommandPrints)
+TEST_F(Web, ResponseMatchesCliJson)
 {
     fake_.add_member("n1", SL_ALIVE);
     fake_.add_member("n2", SL_DEAD);
@@ -23,7 +23,7 @@ TEST_F(Web, AnswersWhatTheCommandPrints)
     }
 }
 
-TEST_F(Web, ListsTheSilentMembersAlone)
+TEST_F(Web, UnresponsiveListsOnlySuspectAndDead)
 {
     fake_.add_member("lives", SL_ALIVE);
     fake_.add_member("late", SL_SUSPECT);
@@ -32,8 +32,8 @@ TEST_F(Web, ListsTheSilentMembersAlone)
     serve();
     Client client(at_);
     ASSERT_EQ(client.get("/v1/members/unresponsive"), 200);
-    Json answer = parse(client.body);
-    json_t *members = json_object_get(answer.get(), "members");
+    Json reply = parse(client.body);
+    json_t *members = json_object_get(reply.get(), "members");
     ASSERT_EQ(json_array_size(members), 2u);
     EXPECT_EQ(text_of(json_array_get(members, 0), "name"), "crashed");
     EXPECT_EQ(text_of(json_array_get(members, 1), "name"), "late");
@@ -75,7 +75,7 @@ TEST_F(Web, AJoiningNodeIsNotReady)
     EXPECT_EQ(Client(at_).get("/v1/ready"), 503);
 }
 
-TEST_F(Web, SaysWhatTheNodeDoesNotHave)
+TEST_F(Web, UnconfiguredFeatureReturns404WithHint)
 {
     serve();
     Client client(at_);
@@ -85,7 +85,7 @@ TEST_F(Web, SaysWhatTheNodeDoesNotHave)
               std::string::npos);
 }
 
-TEST_F(Web, WithoutADaemonItSaysSoAndGoesOnOnceThereIsOne)
+TEST_F(Web, Returns503UntilDaemonStarts)
 {
     Client client(at_);
     for (const char *path : {"/metrics", "/v1/info", "/v1/events"}) {
@@ -95,38 +95,38 @@ TEST_F(Web, WithoutADaemonItSaysSoAndGoesOnOnceThereIsOne)
                   std::string::npos);
     }
     serve();
-    while (client.get("/v1/info") == 503) /* an answer is kept for a second */
+    while (client.get("/v1/info") == 503) /* Responses are cached for a second. */
         usleep(10000);
     EXPECT_NE(client.head.find("200 OK"), std::string::npos);
 }
 
-TEST_F(Web, ManyWhoAskAtOnceShareOneAnswer)
+TEST_F(Web, ConcurrentRequestsShareCachedResponse)
 {
     const int clients = 60;
     fake_.add_member("n1", SL_ALIVE);
     serve();
     std::list<Client> all;
     for (int i = 0; i < clients; i++)
-        all.emplace_back(at_).ask("/v1/members");
+        all.emplace_back(at_).send_get("/v1/members");
     for (Client &client : all)
-        EXPECT_EQ(client.answer(), 200);
+        EXPECT_EQ(client.read_response(), 200);
     EXPECT_LT(fake_.pages, clients / 4u);
 }
 
-TEST_F(Web, ARequestMayFollowAnotherAtOnce)
+TEST_F(Web, SupportsPipelining)
 {
     serve();
     Client client(at_);
-    client.ask("/v1/kv");
-    client.ask("/nothing");
-    client.ask("/", "Connection: close\r\n");
-    EXPECT_EQ(client.answer(), 200);
-    EXPECT_EQ(client.answer(), 404);
-    EXPECT_EQ(client.answer(), 200);
-    EXPECT_EQ(client.answer(), 0);
+    client.send_get("/v1/kv");
+    client.send_get("/nothing");
+    client.send_get("/", "Connection: close\r\n");
+    EXPECT_EQ(client.read_response(), 200);
+    EXPECT_EQ(client.read_response(), 404);
+    EXPECT_EQ(client.read_response(), 200);
+    EXPECT_EQ(client.read_response(), 0);
 }
 
-TEST_F(Web, AHeadAloneHasNoBody)
+TEST_F(Web, HeadResponseHasNoBody)
 {
     Client client(at_);
     client.send("HEAD / HTTP/1.1\r\nHost: test\r\n\r\n");
@@ -139,12 +139,12 @@ TEST_F(Web, AClientThatSpeaksTlsIsRefusedAtOnce)
 {
     Client client(at_);
     client.send(std::string("\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03\x00\x0a", 13));
-    const int status = client.answer();
+    const int status = client.read_response();
     EXPECT_TRUE(status == 400 || status == 0) << status;
-    EXPECT_EQ(client.answer(), 0);
+    EXPECT_EQ(client.read_response(), 0);
 }
 
-TEST_F(Web, RefusesWhatItCannotAnswerAndCloses)
+TEST_F(Web, RejectsInvalidRequestsAndCloses)
 {
     const std::string get = "GET / HTTP/1.1\r\n", host = "Host: test\r\n";
     const std::pair<std::string, int> cases[] = {
@@ -154,49 +154,49 @@ TEST_F(Web, RefusesWhatItCannotAnswerAndCloses)
         {get + host + "X: " + std::string(40000, 'a'), 431},
         {"GET ftp://other/ HTTP/1.1\r\n" + host + "\r\n", 400},
         {"GET http://" + std::string(300, 'a') + "/ HTTP/1.1\r\n" + host + "\r\n", 400},
-        // A proxy in front may read these otherwise, and let through what it should not.
+        // A reverse proxy might interpret these differently and let them bypass its rules.
         {get + "\r\n", 400},
         {get + host + host + "\r\n", 400},
     };
     for (const auto &[text, status] : cases) {
         Client client(at_);
         client.send(text);
-        EXPECT_EQ(client.answer(), status) << text.substr(0, 80);
+        EXPECT_EQ(client.read_response(), status) << text.substr(0, 80);
         client.read_to("no such text"); // returns only when the server closes
     }
 }
 
-TEST_F(Web, TakesAQueryAWholeAddressAndTheOlderProtocol)
+TEST_F(Web, AcceptsQueryAbsoluteUrlAndHttp10)
 {
     Client client(at_);
     EXPECT_EQ(client.get("/v1/openapi.json?x=1"), 200);
     EXPECT_EQ(client.get("http://n1:80/v1/openapi.json"), 200);
     client.send("GET /v1/openapi.json HTTP/1.0\r\n\r\n");
-    EXPECT_EQ(client.answer(), 200);
-    EXPECT_EQ(client.answer(), 0);
+    EXPECT_EQ(client.read_response(), 200);
+    EXPECT_EQ(client.read_response(), 0);
 }
 
-TEST_F(Web, CanOnlyBeRead)
+TEST_F(Web, RejectsPost)
 {
     Client client(at_);
     client.send("POST /v1/info HTTP/1.1\r\nHost: test\r\nContent-Length: 0\r\n\r\n");
-    EXPECT_EQ(client.answer(), 405);
+    EXPECT_EQ(client.read_response(), 405);
     EXPECT_NE(client.head.find("Allow: GET, HEAD"), std::string::npos);
-    EXPECT_EQ(client.answer(), 0);
+    EXPECT_EQ(client.read_response(), 0);
 }
 
-TEST_F(Web, AClientMaySendAllOfABodyThatIsRefused)
+TEST_F(Web, DrainsBodyOfRejectedRequest)
 {
     Client client(at_);
     EXPECT_TRUE(
         client.send("POST /v1/info HTTP/1.1\r\nHost: test\r\nContent-Length: 1000000\r\n\r\n" +
                     std::string(1000000, 'x')));
-    EXPECT_EQ(client.answer(), 405);
-    EXPECT_EQ(client.answer(), 0);
+    EXPECT_EQ(client.read_response(), 405);
+    EXPECT_EQ(client.read_response(), 0);
 }
 
-// Each keeps its place until others need it.
-TEST_F(Web, SlowClientsHoldUpNobody)
+// A slow client keeps its connection until another client needs the slot.
+TEST_F(Web, SlowClientsDoNotBlockOthers)
 {
     fake_.add_member("n1", SL_ALIVE);
     serve();
@@ -215,22 +215,22 @@ TEST_F(Web, FallingCursorsNeitherHideMembersNorDefeatTheCache)
     fake_.add_member("n1", SL_ALIVE);
     serve();
     std::list<Client> clients;
-    std::set<uint64_t> answers;
+    std::set<uint64_t> cursors;
     const time_t start_s = time(nullptr);
     for (int since = 39; since >= 0; since--)
-        clients.emplace_back(at_).ask("/v1/members/changes?since=" + std::to_string(since));
+        clients.emplace_back(at_).send_get("/v1/members/changes?since=" + std::to_string(since));
     uint64_t requested = 39;
     for (Client &client : clients) {
-        ASSERT_EQ(client.answer(), 200);
+        ASSERT_EQ(client.read_response(), 200);
         const uint64_t since =
             json_integer_value(json_object_get(parse(client.body).get(), "since"));
         EXPECT_LE(since, requested--);
-        answers.insert(since);
+        cursors.insert(since);
     }
-    EXPECT_LE((time_t)answers.size(), 4 * (time(nullptr) - start_s + 1));
+    EXPECT_LE((time_t)cursors.size(), 4 * (time(nullptr) - start_s + 1));
 }
 
-class Followed : public Web
+class WebEventStream : public Web
 {
   protected:
     void add(const char *name)
@@ -245,17 +245,17 @@ class Followed : public Web
     }
 };
 
-TEST_F(Followed, EventsComeAsTheyHappenAndGoOnAfterTheLastOne)
+TEST_F(WebEventStream, StreamsEventsAndResumesFromLastEventId)
 {
     add("n1");
     add("n2");
     serve();
     Client first(at_), second(at_);
-    first.ask("/v1/events");
+    first.send_get("/v1/events");
     EXPECT_NE(first.read_to("retry: 1000\n\n").find("text/event-stream"), std::string::npos);
     auto n1 = next(first), n2 = next(first);
     EXPECT_EQ(text_of(parse(n1.second).get(), "name"), "n1");
-    second.ask("/v1/events", "Last-Event-ID: " + n1.first + "\r\n");
+    second.send_get("/v1/events", "Last-Event-ID: " + n1.first + "\r\n");
     second.read_to("retry: 1000\n\n");
     EXPECT_EQ(next(second), n2);
     add("n3");
@@ -263,7 +263,7 @@ TEST_F(Followed, EventsComeAsTheyHappenAndGoOnAfterTheLastOne)
     EXPECT_EQ(text_of(parse(next(second).second).get(), "name"), "n3");
 }
 
-TEST_F(Followed, MessagePayloadsAreOmitted)
+TEST_F(WebEventStream, MessagePayloadsAreOmitted)
 {
     sl_feed_event message = {};
     message.type = SL_EVENT_MESSAGE;
@@ -272,42 +272,42 @@ TEST_F(Followed, MessagePayloadsAreOmitted)
     fake_.add_event(message);
     serve();
     Client client(at_);
-    client.ask("/v1/events");
+    client.send_get("/v1/events");
     client.read_to("retry: 1000\n\n");
     const std::string data = next(client).second;
     EXPECT_EQ(text_of(parse(data).get(), "type"), "message");
     EXPECT_EQ(data.find("secret"), std::string::npos);
 }
 
-TEST_F(Followed, AnIdOfAnotherProcessHidesNothing)
+TEST_F(WebEventStream, IgnoresEventIdOfAnotherProcess)
 {
     add("n1");
     serve();
     Client first(at_), second(at_);
-    first.ask("/v1/events");
+    first.send_get("/v1/events");
     first.read_to("retry: 1000\n\n");
     auto n1 = next(first);
-    second.ask("/v1/events", "Last-Event-ID: 1" + n1.first + "\r\n");
+    second.send_get("/v1/events", "Last-Event-ID: 1" + n1.first + "\r\n");
     second.read_to("retry: 1000\n\n");
     EXPECT_EQ(next(second), n1);
 }
 
-TEST_F(Followed, AProxyIsAskedNotToHoldEventsBack)
+TEST_F(WebEventStream, DisablesProxyBuffering)
 {
     serve();
     Client client(at_);
-    client.ask("/v1/events");
+    client.send_get("/v1/events");
     EXPECT_NE(client.read_to("\r\n\r\n").find("X-Accel-Buffering: no\r\n"), std::string::npos);
     EXPECT_EQ(Client(at_).get("/v1/info"), 200);
 }
 
-TEST_F(Followed, ThoseWhoNeverReadKeepNobodyOut)
+TEST_F(WebEventStream, StalledClientsDoNotLockOutNewOnes)
 {
     add("n1");
     serve();
     std::list<Client> deaf;
     for (int i = 0; i < 100; i++)
-        deaf.emplace_back(at_).ask("/v1/events");
+        deaf.emplace_back(at_).send_get("/v1/events");
     Client client(at_);
     ASSERT_EQ(client.get("/v1/events"), 200);
     client.read_to("retry: 1000\n\n");
@@ -317,7 +317,7 @@ TEST_F(Followed, ThoseWhoNeverReadKeepNobodyOut)
     EXPECT_EQ(Client(at_).get("/v1/info"), 200);
 }
 
-TEST_F(Followed, GreedyPeerDisplacesOnlyItself)
+TEST_F(WebEventStream, GreedyPeerDisplacesOnlyItself)
 {
     if (geteuid() != 0)
         GTEST_SKIP() << "only root can become other users";
@@ -340,7 +340,7 @@ TEST_F(Followed, GreedyPeerDisplacesOnlyItself)
     EXPECT_EQ(idle.get("/v1/info"), 200);
 }
 
-TEST_F(Followed, ThoseWhoHaveGoneTakeNobodysPlace)
+TEST_F(WebEventStream, ClosedClientsDoNotEvictActiveOne)
 {
     serve();
     Client client(at_);
@@ -354,7 +354,7 @@ TEST_F(Followed, ThoseWhoHaveGoneTakeNobodysPlace)
 
 // The idle client stays the oldest, and libmicrohttpd looks for ended connections from the oldest
 // on.
-TEST_F(Followed, ThoseWhoAreDisconnectedFreeTheirConnections)
+TEST_F(WebEventStream, EvictedClientsFreeTheirConnections)
 {
     serve();
     Client idle(at_);
@@ -367,12 +367,12 @@ TEST_F(Followed, ThoseWhoAreDisconnectedFreeTheirConnections)
     EXPECT_EQ(idle.get("/v1/info"), 200);
 }
 
-TEST_F(Followed, TheStreamEndsWithTheDaemon)
+TEST_F(WebEventStream, TheStreamEndsWithTheDaemon)
 {
     add("n1");
     serve();
     Client client(at_);
-    client.ask("/v1/events");
+    client.send_get("/v1/events");
     client.read_to("retry: 1000\n\n");
     next(client);
     server_.reset();
@@ -380,7 +380,7 @@ TEST_F(Followed, TheStreamEndsWithTheDaemon)
     EXPECT_EQ(Client(at_).get("/v1/events"), 503);
 }
 
-TEST_F(Web, MetricsAreInTheFormatThatIsAskedFor)
+TEST_F(Web, MetricsFormatFollowsAcceptHeader)
 {
     fake_.add_member("n1", SL_ALIVE);
     fake_.add_member("peer-17", SL_DEAD);
@@ -415,8 +415,8 @@ TEST_F(Web, MetricsAreInBaseUnits)
         EXPECT_NE(client.body.find(line), std::string::npos) << line;
 }
 
-// One bad line, and Prometheus takes none of them.
-TEST_F(Web, MetricsStayReadableWithAnyName)
+// One malformed line makes Prometheus reject the whole scrape.
+TEST_F(Web, MetricsEscapeLabelValues)
 {
     fake_.add_member("a\"b\\c\nd", SL_ALIVE);
     serve();
@@ -425,7 +425,7 @@ TEST_F(Web, MetricsStayReadableWithAnyName)
     EXPECT_NE(client.body.find(R"(name="a\"b\\c\nd")"), std::string::npos);
 }
 
-TEST_F(Web, MetricsHaveAlarmsByKindAlsoThoseThatAreNot)
+TEST_F(Web, MetricsIncludeInactiveAlarmKinds)
 {
     struct sl_alarm alarm = {};
     for (const char *kind :

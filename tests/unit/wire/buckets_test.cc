@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The record by which stores of soft state are compared.
+// The record by which stores of key-value state are compared.
 #include <gtest/gtest.h>
 
 #include <vector>
@@ -27,13 +27,13 @@ const std::vector<sl_bucket> all = {
 };
 constexpr int kRecords = 4;
 
-Bytes written(const std::vector<sl_bucket> &buckets, uint32_t room = 4096)
+Bytes written(const std::vector<sl_bucket> &buckets, uint32_t capacity = 4096)
 {
-    Bytes out(room);
+    Bytes out(capacity);
     sl_buckets_writer w = {};
     w.out = out.data();
     for (const sl_bucket &b : buckets) {
-        if (sl_buckets_add(&w, room, &b) == nullptr)
+        if (sl_buckets_add(&w, capacity, &b) == nullptr)
             break;
     }
     out.resize(w.length_bytes);
@@ -55,7 +55,7 @@ std::vector<sl_bucket> read(const Bytes &bytes, int *records = nullptr)
     return found;
 }
 
-TEST(Buckets, ReadsWhatItWrites)
+TEST(Buckets, RoundTrips)
 {
     int records = 0;
     std::vector<sl_bucket> got = read(written(all), &records);
@@ -69,23 +69,23 @@ TEST(Buckets, ReadsWhatItWrites)
     EXPECT_EQ(records, kRecords);
 }
 
-TEST(Buckets, WhatFindsNoRoomIsLeftOutWhole)
+TEST(Buckets, BucketThatDoesNotFitIsOmitted)
 {
     size_t whole = written(all).size();
-    for (uint32_t room = 0; room < whole; room++)
-        EXPECT_LT(read(written(all, room)).size(), all.size());
+    for (uint32_t capacity = 0; capacity < whole; capacity++)
+        EXPECT_LT(read(written(all, capacity)).size(), all.size());
 }
 
-TEST(Buckets, CutRecordsSayNothing)
+TEST(Buckets, TruncatedRecordIsIgnored)
 {
     for (const sl_bucket &b : all) {
         Bytes bytes = written({b});
-        for (size_t cut = 1; cut <= bytes.size(); cut++)
-            EXPECT_TRUE(read(Bytes(bytes.begin(), bytes.end() - (long)cut)).empty());
+        for (size_t missing = 1; missing <= bytes.size(); missing++)
+            EXPECT_TRUE(read(Bytes(bytes.begin(), bytes.end() - (long)missing)).empty());
     }
 }
 
-TEST(Buckets, ABucketThatBreaksARuleEndsItsRecord)
+TEST(Buckets, InvalidBucketEndsItsRecord)
 {
     struct {
         size_t at;

@@ -34,7 +34,7 @@ Bytes written(const sl_digest &d)
 }
 
 // How many records are read out of these bytes.
-int count_of(const Bytes &bytes, sl_digest *last = nullptr)
+int count_records(const Bytes &bytes, sl_digest *last = nullptr)
 {
     sl_digest d{};
     sl_record_cursor cursor = {bytes.data(), bytes.data() + bytes.size()};
@@ -56,11 +56,11 @@ const std::vector<sl_digest> all = {
     make(SL_RECORD_DIFFERS, 0, 8, 0, 256),
 };
 
-TEST(Digest, ReadsWhatItWrites)
+TEST(Digest, RoundTrips)
 {
     for (const sl_digest &d : all) {
         sl_digest got{};
-        ASSERT_EQ(count_of(written(d), &got), 1);
+        ASSERT_EQ(count_records(written(d), &got), 1);
         EXPECT_EQ(got.type, d.type);
         EXPECT_EQ(got.depth, d.depth);
         EXPECT_EQ(got.bits, d.bits);
@@ -70,7 +70,7 @@ TEST(Digest, ReadsWhatItWrites)
     }
 }
 
-TEST(Digest, PassesOverOtherRecords)
+TEST(Digest, SkipsOtherRecordTypes)
 {
     Bytes frame(20, 0xee);
     sl_record_write_pad(frame.data(), 20);
@@ -80,10 +80,10 @@ TEST(Digest, PassesOverOtherRecords)
         Bytes more = written(d);
         frame.insert(frame.end(), more.begin(), more.end());
     }
-    EXPECT_EQ(count_of(frame), 4);
+    EXPECT_EQ(count_records(frame), 4);
 }
 
-TEST(Digest, RecordThatBreaksARuleSaysNothing)
+TEST(Digest, InvalidRecordIsSkipped)
 {
     struct {
         int record, at;
@@ -96,35 +96,35 @@ TEST(Digest, RecordThatBreaksARuleSaysNothing)
     for (auto &b : bad) {
         Bytes bytes = written(all[(size_t)b.record]);
         bytes[(size_t)b.at] = b.value;
-        EXPECT_EQ(count_of(bytes), 0) << "record " << b.record << " byte " << b.at;
+        EXPECT_EQ(count_records(bytes), 0) << "record " << b.record << " byte " << b.at;
         Bytes good = written(all[1]);
         bytes.insert(bytes.end(), good.begin(), good.end());
-        EXPECT_EQ(count_of(bytes), 1) << "what follows it is read";
+        EXPECT_EQ(count_records(bytes), 1) << "what follows it is read";
     }
 }
 
-TEST(Digest, LengthsThatDoNotFitSayNothing)
+TEST(Digest, InvalidLengthIsRejected)
 {
     for (const sl_digest &d : all) {
         Bytes bytes = written(d);
-        for (uint32_t cut = 1; cut <= bytes.size(); cut++) {
-            Bytes shorter(bytes.begin(), bytes.end() - cut);
-            EXPECT_EQ(count_of(shorter), 0); // overruns
+        for (uint32_t missing = 1; missing <= bytes.size(); missing++) {
+            Bytes shorter(bytes.begin(), bytes.end() - missing);
+            EXPECT_EQ(count_records(shorter), 0); // overruns
             if (shorter.size() < 4)
                 continue;
             sl_be16_store(shorter.data() + 2, (uint16_t)shorter.size());
             bool hashes = d.type == SL_RECORD_ITEMS || d.type == SL_RECORD_WANT;
-            bool whole = hashes && cut % 4 == 0 && shorter.size() >= SL_DIGEST_HEAD_BYTES &&
+            bool whole = hashes && missing % 4 == 0 && shorter.size() >= SL_DIGEST_HEAD_BYTES &&
                          (shorter.size() - SL_DIGEST_HEAD_BYTES) / 4 >= d.live_count;
-            EXPECT_EQ(count_of(shorter), whole ? 1 : 0) << (int)d.type << " less " << cut;
+            EXPECT_EQ(count_records(shorter), whole ? 1 : 0) << (int)d.type << " less " << missing;
         }
     }
     Bytes longer(SL_DIGEST_HEAD_BYTES + 4 * (SL_DIGEST_HASHES_MAX + 1));
     sl_be32_store(longer.data(), (uint32_t)SL_RECORD_WANT << 24 | (uint32_t)longer.size());
-    EXPECT_EQ(count_of(longer), 0) << "more hashes than one answer looks through";
+    EXPECT_EQ(count_records(longer), 0) << "more hashes than one answer looks through";
 }
 
-TEST(Digest, CollisionInOneSessionIsNoneInTheNext)
+TEST(Digest, NewSaltResolvesHashCollision)
 {
     const uint64_t a = 0x123456789abcdef0ull, salt = 0x9e3779b97f4a7c15ull;
     const uint64_t b = a + 2; // hidden below the 32 bits where the salt is small

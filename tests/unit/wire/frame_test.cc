@@ -39,7 +39,7 @@ static Bytes with_word(const Bytes &frame, uint64_t word)
     return changed;
 }
 
-TEST(Frame, WritesTheFramesThatTheWirePageShows)
+TEST(Frame, EncodingMatchesSpecVectors)
 {
     Vectors v;
     EXPECT_EQ(v.ping(), vector_on_page("ping"));
@@ -48,10 +48,10 @@ TEST(Frame, WritesTheFramesThatTheWirePageShows)
     EXPECT_EQ(v.gossip(), vector_on_page("gossip"));
 }
 
-TEST(Frame, DerivesTheIdsAndHashesThatTheWirePageShows)
+TEST(Frame, IdsAndHashesMatchSpec)
 {
     Vectors v;
-    std::string page = wire_page();
+    std::string page = read_wire_spec();
     char row[128];
     auto shown = [&](const char *what, uint64_t value, int digits) {
         snprintf(row, sizeof(row), "| %s | `%0*" PRIx64 "` |", what, digits, value);
@@ -74,7 +74,7 @@ TEST(Frame, DerivesTheIdsAndHashesThatTheWirePageShows)
     EXPECT_NE(page.find(row), std::string::npos) << row;
 }
 
-TEST(Frame, HeaderFieldsComeBackAsTheyWentIn)
+TEST(Frame, HeaderRoundTrips)
 {
     Vectors v;
     struct sl_header in = v.header(SL_FRAME_GOSSIP);
@@ -101,7 +101,7 @@ TEST(Frame, HeaderFieldsComeBackAsTheyWentIn)
     EXPECT_EQ(out.authority_revision, in.authority_revision);
 }
 
-TEST(Frame, BodiesComeBackAsTheyWentIn)
+TEST(Frame, BodiesRoundTrip)
 {
     Vectors v;
     struct sl_probe_body probe;
@@ -145,7 +145,7 @@ TEST(Frame, EveryTruncationOfHeaderOrBodyIsShort)
     }
 }
 
-TEST(Frame, BodiesAreAsTheListOfTypesSays)
+TEST(Frame, BodySizesMatchTypeTable)
 {
     const uint32_t NONE = 0, PROBE = SL_PROBE_BODY_BYTES, SYNC = SL_SYNC_BODY_BYTES,
                    OLD_COUNTER = SL_OLD_COUNTER_BODY_BYTES;
@@ -188,7 +188,7 @@ TEST(Frame, RefusesForbiddenHeaderFields)
         EXPECT_EQ(verdict(with(ping, at, {1})), SL_WIRE_FIELD_BAD) << "tag at " << at;
 }
 
-TEST(Frame, RefusesProbesOfNobodyOrForNobody)
+TEST(Frame, RejectsZeroTargetOrProberId)
 {
     Bytes ping = Vectors().ping();
     for (uint8_t type : {SL_FRAME_PING, SL_FRAME_NACK, SL_FRAME_PING_REQ}) {
@@ -199,7 +199,7 @@ TEST(Frame, RefusesProbesOfNobodyOrForNobody)
     }
 }
 
-TEST(Frame, TargetWordMustBeOneThatItsMemberCouldAnswer)
+TEST(Frame, TargetWordMustBeRefutable)
 {
     Bytes ping = Vectors().ping();
     EXPECT_EQ(verdict(with_word(ping, 0)), SL_WIRE_OK) << "not known";
@@ -222,7 +222,7 @@ TEST(Frame, AckCarriesAClaim)
     EXPECT_EQ(verdict(with_word(ack, 0)), SL_WIRE_FIELD_BAD);
 }
 
-TEST(Frame, BodiesAboutOtherStateSayItsKind)
+TEST(Frame, StateRequestCarriesStoreKind)
 {
     Vectors v;
     Bytes frame = v.sync(SL_FRAME_STATE_REQUEST);

@@ -10,7 +10,7 @@ namespace
 
 using namespace record_test;
 
-TEST(Record, OneFamilyIsEnoughAndTheOtherTakesNoRoom)
+TEST(Record, AbsentAddressFamilyUsesNoBytes)
 {
     struct sl_identity both = Vectors().identity(), v4 = both, v6 = both;
     v4.v6 = {};
@@ -27,7 +27,7 @@ TEST(Record, OneFamilyIsEnoughAndTheOtherTakesNoRoom)
     EXPECT_TRUE(sl_endpoint_equal(&s.record.identity.v6, &both.v6));
 }
 
-TEST(Record, TheShortestClaimIsAPortAnAddressAndALetter)
+TEST(Record, MinimalClaimIs33Bytes)
 {
     struct sl_identity i = Vectors().identity();
     i.v6 = {};
@@ -54,8 +54,8 @@ TEST(Record, TheLongestClaimFillsItsStatedBound)
     EXPECT_EQ(decode(alive(i)), one);
 }
 
-/* Later versions say more of a member than this one knows. */
-TEST(Record, FieldsOfAClaimAreTakenIfEachEndsWhereTheNextBeginsWhateverIsInThem)
+/* Later versions may add fields to a claim. */
+TEST(Record, AcceptsUnknownClaimFieldsIfWellFormed)
 {
     struct sl_identity i = Vectors().identity();
     const struct {
@@ -72,7 +72,7 @@ TEST(Record, FieldsOfAClaimAreTakenIfEachEndsWhereTheNextBeginsWhateverIsInThem)
     }
 }
 
-TEST(Record, EveryWrongInnerLengthOfAClaimIsBad)
+TEST(Record, RejectsWrongInnerClaimLengths)
 {
     Bytes good = alive(Vectors().identity());
     for (size_t at : {24, 25, 26, 27})
@@ -84,7 +84,7 @@ TEST(Record, EveryWrongInnerLengthOfAClaimIsBad)
             }
 }
 
-TEST(Record, LengthsPastTheLimitsAreBadEvenIfTheyAddUpAndSoIsAReservedOne)
+TEST(Record, RejectsOutOfRangeAndReservedLengths)
 {
     struct Lengths {
         size_t name, zone, fields, reserved;
@@ -105,14 +105,14 @@ TEST(Record, LengthsPastTheLimitsAreBadEvenIfTheyAddUpAndSoIsAReservedOne)
     }
 }
 
-TEST(Record, NamesInAnyScriptAreGood)
+TEST(Record, AcceptsUnicodeNames)
 {
     for (const char *name : {"a", "kestrel-1.example", "Grünspecht", "燕", "\xf0\x9f\x90\xa6",
                              "\xc2\xa0", "\xed\x9f\xbf", "\xee\x80\x80", "\xf4\x8f\xbf\xbf"})
         EXPECT_EQ(decode(alive_named(name, name)), one) << name;
 }
 
-TEST(Record, AControlCharacterIsFoundWhereverItStandsInAName)
+TEST(Record, ValidationFindsControlCharacterAtAnyOffset)
 {
     const uint8_t address[4] = {10, 0, 0, 1};
     for (uint8_t length : {1, 7, 8, 9, 16, 24, 31, 63})
@@ -128,7 +128,7 @@ TEST(Record, AControlCharacterIsFoundWhereverItStandsInAName)
         }
 }
 
-TEST(Record, NamesAndZonesThatAreNotPrintableUtf8AreBad)
+TEST(Record, RejectsUnprintableOrInvalidUtf8)
 {
     const std::string broken[] = {
         std::string("a\0b", 3), // control characters
@@ -166,7 +166,7 @@ TEST(Record, NamesAndZonesThatAreNotPrintableUtf8AreBad)
     }
 }
 
-TEST(Record, AControlCharacterIsFoundAtEveryPlaceOfALongName)
+TEST(Record, DecoderFindsControlCharacterAtAnyOffset)
 {
     for (size_t length = 8; length <= 40; length++) {
         std::string name(length, '~');
@@ -180,7 +180,7 @@ TEST(Record, AControlCharacterIsFoundAtEveryPlaceOfALongName)
     }
 }
 
-TEST(Record, ACharacterMustNotRunPastItsText)
+TEST(Record, RejectsUtf8SequenceCrossingFieldEnd)
 {
     Bytes into_zone = alive_named("a\xc3\xa9", "b");
     into_zone[24] = 2;
@@ -210,7 +210,7 @@ TEST(Record, OnlyUnicastAddressesOfTheRightFamilyAreEndpoints)
     }
 }
 
-TEST(Record, AClaimWithoutAnAddressIsBadThoughItsLengthAddsUp)
+TEST(Record, RejectsClaimWithoutAddress)
 {
     Bytes record = alive(Vectors().identity());
     auto text = record.begin() + SL_RECORD_AT_VARIABLE;
@@ -219,7 +219,7 @@ TEST(Record, AClaimWithoutAnAddressIsBadThoughItsLengthAddsUp)
     EXPECT_EQ(decode(with_length(record, record.size())), bad);
 }
 
-TEST(Record, AnAddressInTheOtherFamilysFieldMakesAnIdentityInvalid)
+TEST(Record, RejectsAddressInWrongFamilyField)
 {
     const uint8_t four[4] = {10, 0, 0, 1},
                   six[16] = {0x20, 1, 0xd, 0xb8, 0, 0, 0, 0, 0, 0, 0, 0, 10, 0, 0, 1};
@@ -235,17 +235,17 @@ TEST(Record, AnAddressInTheOtherFamilysFieldMakesAnIdentityInvalid)
     EXPECT_FALSE(sl_identity_is_valid(&i));
 }
 
-// A claim and the cold record that another one like it left.
-struct Described {
+// A claim and the cold record for the same identity.
+struct StoredClaim {
     Bytes claim;
     std::vector<uint64_t> memory;
 
-    explicit Described(const struct sl_identity &identity)
+    explicit StoredClaim(const struct sl_identity &identity)
         : claim(alive(identity)), memory(sl_cold_bytes(&identity) / 8 + 1)
     {
         sl_cold_write(reinterpret_cast<sl_cold *>(memory.data()), 5, &identity);
     }
-    bool by(const Bytes &changed) const
+    bool matches(const Bytes &changed) const
     {
         struct sl_packed_identity held =
             sl_cold_packed(reinterpret_cast<const sl_cold *>(memory.data()));
@@ -257,7 +257,7 @@ struct Described {
     }
 };
 
-TEST(Record, AClaimDescribesItsMemberOnlyIfEveryByteOfItsIdentityAgrees)
+TEST(Record, ClaimMatchesColdRecordOnlyIfIdentical)
 {
     for (int families = 1; families < 4; families++) {
         struct sl_identity identity = Vectors().identity();
@@ -267,18 +267,18 @@ TEST(Record, AClaimDescribesItsMemberOnlyIfEveryByteOfItsIdentityAgrees)
             identity.v6 = {};
         identity.fields = "\x07\x01x";
         identity.fields_bytes = 3;
-        Described held(identity);
-        EXPECT_TRUE(held.by(held.claim));
+        StoredClaim held(identity);
+        EXPECT_TRUE(held.matches(held.claim));
         for (size_t at = SL_RECORD_PREFIX_BYTES; at < held.claim.size(); at++) {
             Bytes changed = held.claim;
             changed[at] ^= 1;
-            EXPECT_FALSE(held.by(changed)) << "byte " << at;
+            EXPECT_FALSE(held.matches(changed)) << "byte " << at;
         }
         Bytes longer = held.claim, shorter = held.claim;
         longer.push_back(0);
         shorter.pop_back();
-        EXPECT_FALSE(held.by(longer));
-        EXPECT_FALSE(held.by(shorter));
+        EXPECT_FALSE(held.matches(longer));
+        EXPECT_FALSE(held.matches(shorter));
     }
 }
 

@@ -29,32 +29,32 @@ struct Reader {
     }
 };
 
-// How many records a decoder takes before it stops, and why it stops.
+// The number of records decoded, and the error that stopped the decoder.
 struct Outcome {
-    int taken;
+    int decoded;
     enum sl_wire_error error;
     bool operator==(const Outcome &o) const
     {
-        return taken == o.taken && error == o.error;
+        return decoded == o.decoded && error == o.error;
     }
 };
 inline Outcome decode(const Bytes &bytes)
 {
     Reader reader(bytes);
-    int taken = 0;
+    int decoded = 0;
     while (reader.next())
-        taken++;
-    return {taken, reader.error};
+        decoded++;
+    return {decoded, reader.error};
 }
 inline Outcome decode_prefixes(const Bytes &bytes)
 {
     Reader reader(bytes);
-    int taken = 0;
+    int decoded = 0;
     uint8_t type;
     uint64_t id, word;
     while (sl_record_next_prefix(&reader.cursor, &type, &id, &word, &reader.error))
-        taken++;
-    return {taken, reader.error};
+        decoded++;
+    return {decoded, reader.error};
 }
 
 const Outcome none = {0, SL_WIRE_OK}, one = {1, SL_WIRE_OK}, bad = {0, SL_WIRE_RECORD_BAD};

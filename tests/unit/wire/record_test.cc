@@ -11,7 +11,7 @@ namespace
 
 using namespace record_test;
 
-TEST(Record, EveryTypeComesBackAsItWentIn)
+TEST(Record, EveryTypeRoundTrips)
 {
     Vectors v;
     Reader r(v.records());
@@ -57,7 +57,7 @@ TEST(Record, StringsAreReadInPlace)
     EXPECT_EQ(r.cursor.at, r.bytes.get() + r.record.length_bytes);
 }
 
-TEST(Record, EveryTruncationIsBadExceptBetweenRecords)
+TEST(Record, RejectsTruncationInsideRecord)
 {
     Bytes all = Vectors().records();
     std::vector<size_t> ends = {0};
@@ -65,21 +65,21 @@ TEST(Record, EveryTruncationIsBadExceptBetweenRecords)
         at += sl_be16_load(all.data() + at + 2);
     ASSERT_EQ(ends.size(), 7u);
     for (size_t length = 0; length <= all.size(); length++) {
-        Bytes cut(all.begin(), all.begin() + static_cast<long>(length));
+        Bytes truncated(all.begin(), all.begin() + static_cast<long>(length));
         bool between = std::find(ends.begin(), ends.end(), length) != ends.end();
         enum sl_wire_error expected = between ? SL_WIRE_OK : SL_WIRE_RECORD_BAD;
-        EXPECT_EQ(decode(cut).error, expected) << length;
-        EXPECT_EQ(decode_prefixes(cut), decode(cut)) << length;
+        EXPECT_EQ(decode(truncated).error, expected) << length;
+        EXPECT_EQ(decode_prefixes(truncated), decode(truncated)) << length;
     }
 }
 
-TEST(Record, EveryWrongLengthIsBad)
+TEST(Record, RejectsWrongLength)
 {
-    Bytes room(600, 0);
+    Bytes padding(600, 0);
     for (const Bytes &good : {alive(Vectors().identity()), accusation(), left(), removed()})
         for (size_t length = 0; length < 600; length++)
             if (length != good.size()) {
-                EXPECT_EQ(decode(with_length(good, length) + room), bad) << length;
+                EXPECT_EQ(decode(with_length(good, length) + padding), bad) << length;
             }
     for (const Bytes &good : {alive(Vectors().identity()), accusation(), left(), removed()})
         EXPECT_EQ(decode(with_length(good, 0xffff)), bad);
@@ -105,7 +105,7 @@ TEST(Record, WordMustFitItsTypeAndBeAcceptable)
     }
 }
 
-TEST(Record, WhatOthersMaySayAndItsMemberCannotRefuteIsBad)
+TEST(Record, RejectsIrrefutableWord)
 {
     for (Bytes record : {accusation(), left(), removed()}) {
         enum sl_status status = sl_word_status(sl_be64_load(record.data() + 12));
@@ -118,7 +118,7 @@ TEST(Record, WhatOthersMaySayAndItsMemberCannotRefuteIsBad)
     }
 }
 
-TEST(Record, IdsMustBeSetAndNobodyAccusesItself)
+TEST(Record, RejectsZeroIdAndSelfAccusation)
 {
     for (const Bytes &good : {alive(Vectors().identity()), accusation(), left(), removed()}) {
         Bytes record = good;
@@ -133,7 +133,7 @@ TEST(Record, IdsMustBeSetAndNobodyAccusesItself)
         }
 }
 
-TEST(Record, EveryFlagIsBadWithoutASignature)
+TEST(Record, RejectsFlagsOnUnsignedRecord)
 {
     for (const Bytes &good : {alive(Vectors().identity()), accusation(), left(), removed()})
         for (int bit = 0; bit < 8; bit++) {
@@ -144,7 +144,7 @@ TEST(Record, EveryFlagIsBadWithoutASignature)
         }
 }
 
-TEST(Record, AllButARemovalMayEndInASignature)
+TEST(Record, AllTypesButRemovedMayBeSigned)
 {
     for (const Bytes &good : {left(), accusation(), removed()}) {
         Bytes with_signature = good + Bytes(SL_SIGNATURE_BYTES, 0);
@@ -168,7 +168,7 @@ TEST(Record, ASignedAliveHasItsKeyAndMaybeACertificate)
     }
 }
 
-TEST(Record, UnknownTypesBelow128AreBadAndOthersAreSkipped)
+TEST(Record, UnknownTypesAreRejectedBelow128AndOtherwiseSkipped)
 {
     for (int type = 0; type < 256; type++) {
         if (type >= SL_RECORD_ALIVE && type <= SL_RECORD_REMOVED)
@@ -181,7 +181,7 @@ TEST(Record, UnknownTypesBelow128AreBadAndOthersAreSkipped)
     }
 }
 
-TEST(Record, SkippableRecordsMayBeBareButNotShorter)
+TEST(Record, SkippableRecordNeedsCompleteHeader)
 {
     EXPECT_EQ(decode({200, 0, 0, 4}), none);
     EXPECT_EQ(decode(Bytes{200, 0, 0, 4} + left()), one);
@@ -190,7 +190,7 @@ TEST(Record, SkippableRecordsMayBeBareButNotShorter)
     EXPECT_EQ(decode({200, 0, 0xff, 0xff}), bad);
 }
 
-TEST(Record, WhatPrecedesABadRecordStandsAndTheBadOneStaysBad)
+TEST(Record, DecoderStopsAtFirstInvalidRecord)
 {
     Reader r(left() + Bytes{99, 0, 0, 4});
     EXPECT_TRUE(r.next());
@@ -200,7 +200,7 @@ TEST(Record, WhatPrecedesABadRecordStandsAndTheBadOneStaysBad)
     }
 }
 
-TEST(Record, BytesThatAPrefixMovedOverHoldThatRecord)
+TEST(Record, PrefixDecoderConsumesWholeRecord)
 {
     Reader r(Bytes{200, 0, 0, 4} + alive_named("kestrel") + left());
     const uint8_t *before = r.cursor.at;
@@ -216,8 +216,8 @@ TEST(Record, BytesThatAPrefixMovedOverHoldThatRecord)
     EXPECT_EQ(copy.error, SL_WIRE_OK);
 }
 
-// The rules for a record's start as WIRE.md writes them down, one by one.
-bool start_is_good(const Bytes &record)
+// Reference implementation of the rules for a record prefix in WIRE.md.
+bool is_prefix_valid(const Bytes &record)
 {
     uint32_t length = sl_be16_load(&record[2]);
     uint64_t id = sl_be64_load(&record[4]), word = sl_be64_load(&record[12]);
@@ -247,12 +247,12 @@ bool start_is_good(const Bytes &record)
     }
 }
 
-TEST(Record, AStartIsGoodExactlyIfEveryRuleSaysSo)
+TEST(Record, PrefixValidationMatchesReference)
 {
-    const uint64_t least = 1ull << SL_REFUTATION_BITS;
-    const uint64_t most = SL_GENERATION_MAX << SL_REFUTATION_BITS | SL_REFUTATION_MAX;
-    const uint64_t incarnations[] = {0,        1,    least - 1, least,           least + 1,
-                                     most - 1, most, most + 1,  UINT64_MAX >> 2, 1ull << 61};
+    const uint64_t min = 1ull << SL_REFUTATION_BITS;
+    const uint64_t max = SL_GENERATION_MAX << SL_REFUTATION_BITS | SL_REFUTATION_MAX;
+    const uint64_t incarnations[] = {0,   1,       min - 1,         min,       min + 1, max - 1,
+                                     max, max + 1, UINT64_MAX >> 2, 1ull << 61};
     const uint16_t lengths[] = {0,  3,  4,  19,  20,  21,  27,  28,  29,  32,   33,
                                 34, 84, 92, 128, 129, 429, 430, 602, 603, 65535};
     std::mt19937_64 random(5);
@@ -275,14 +275,14 @@ TEST(Record, AStartIsGoodExactlyIfEveryRuleSaysSo)
         uint8_t type;
         uint64_t id, word;
         bool read = sl_record_next_prefix(&cursor, &type, &id, &word, &error);
-        ASSERT_EQ(read, start_is_good(record)) << i;
+        ASSERT_EQ(read, is_prefix_valid(record)) << i;
         ASSERT_EQ(error, read ? SL_WIRE_OK : SL_WIRE_RECORD_BAD);
         good += read;
     }
     EXPECT_GT(good, 1000u);
 }
 
-TEST(Record, PadFillsExactlyAndTellsNothing)
+TEST(Record, PaddingHasExactLengthAndIsSkipped)
 {
     for (uint32_t length : {4u, 5u, 100u, 65535u}) {
         Bytes out(length + 1, 0xee);
@@ -313,7 +313,7 @@ Bytes zone_report(uint64_t zone_id)
     return out;
 }
 
-TEST(Record, ZoneReportsStandBeforeAllOthersAndAreSkippedWithThem)
+TEST(Record, OnlyLeadingZoneReportsAreRead)
 {
     Bytes left(SL_RECORD_LEFT_BYTES);
     sl_record_write_left(left.data(), SL_RECORD_LEFT_BYTES, 5, sl_word(7, 0, SL_LEFT));
@@ -323,7 +323,7 @@ TEST(Record, ZoneReportsStandBeforeAllOthersAndAreSkippedWithThem)
     EXPECT_EQ(decode_prefixes(records), one);
 }
 
-TEST(Record, AMalformedZoneReportEndsThem)
+TEST(Record, MalformedZoneReportIsIgnored)
 {
     EXPECT_TRUE(zone_reports({}).empty());
     Bytes good = zone_report(9);
@@ -345,25 +345,27 @@ TEST(Record, WritersWriteAllOrNothing)
 {
     struct sl_identity i = Vectors().identity();
     uint32_t full = sl_record_alive_bytes(&i);
-    for (uint32_t room = 0; room <= full; room++) {
-        Bytes out(room, 0xee), untouched = out;
-        uint32_t written = sl_record_write_alive(out.data(), room, 5, sl_word(7, 0, SL_ALIVE), &i);
-        EXPECT_EQ(written, room == full ? full : 0);
+    for (uint32_t capacity = 0; capacity <= full; capacity++) {
+        Bytes out(capacity, 0xee), untouched = out;
+        uint32_t written =
+            sl_record_write_alive(out.data(), capacity, 5, sl_word(7, 0, SL_ALIVE), &i);
+        EXPECT_EQ(written, capacity == full ? full : 0);
         if (written == 0) {
             EXPECT_EQ(out, untouched);
         }
     }
-    for (uint32_t room = 0; room < SL_RECORD_ACCUSATION_BYTES; room++) {
-        Bytes out(room, 0xee), untouched = out;
-        EXPECT_EQ(sl_record_write_accusation(out.data(), room, 5, sl_word(7, 0, SL_DEAD), 6), 0u);
-        if (room < SL_RECORD_LEFT_BYTES) {
-            EXPECT_EQ(sl_record_write_left(out.data(), room, 5, sl_word(7, 0, SL_LEFT)), 0u);
+    for (uint32_t capacity = 0; capacity < SL_RECORD_ACCUSATION_BYTES; capacity++) {
+        Bytes out(capacity, 0xee), untouched = out;
+        EXPECT_EQ(sl_record_write_accusation(out.data(), capacity, 5, sl_word(7, 0, SL_DEAD), 6),
+                  0u);
+        if (capacity < SL_RECORD_LEFT_BYTES) {
+            EXPECT_EQ(sl_record_write_left(out.data(), capacity, 5, sl_word(7, 0, SL_LEFT)), 0u);
         }
         EXPECT_EQ(out, untouched);
     }
 }
 
-TEST(RecordDeathTest, WritersStopAtWhatNoReceiverWouldTake)
+TEST(RecordDeathTest, WritersAssertOnInvalidRecords)
 {
     uint8_t out[SL_RECORD_ALIVE_BYTES_MAX];
     struct sl_identity nowhere = Vectors().identity();

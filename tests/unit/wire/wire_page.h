@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The vectors that lib/wire/WIRE.md shows. */
+/* Reads the test vectors in lib/wire/WIRE.md. */
 #include <cstdint>
 #include <fstream>
 #include <sstream>
@@ -9,7 +9,7 @@
 
 #include "tests/unit/test_paths.h"
 
-inline std::string wire_page()
+inline std::string read_wire_spec()
 {
     std::ifstream file(SL_SOURCE_ROOT "/lib/wire/WIRE.md");
     std::stringstream text;
@@ -19,7 +19,7 @@ inline std::string wire_page()
 
 inline std::vector<uint8_t> vector_on_page(const std::string &name)
 {
-    std::string page = wire_page();
+    std::string page = read_wire_spec();
     size_t from = page.find("```" + name + "\n");
     if (from == std::string::npos)
         return {};

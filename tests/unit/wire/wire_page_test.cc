@@ -27,10 +27,10 @@ Bytes counting(uint8_t first)
     return bytes;
 }
 
-/* The bytes in a row of a table; its numbers follow one another. */
-Bytes row(const std::string &what)
+/* Return the concatenated hex bytes in the WIRE.md table row labeled `what`. */
+Bytes read_table_row(const std::string &what)
 {
-    const std::string page = wire_page(), head = "\n| " + what + " | ";
+    const std::string page = read_wire_spec(), head = "\n| " + what + " | ";
     const size_t from = page.find(head);
     std::string digits;
     Bytes bytes;
@@ -41,23 +41,23 @@ Bytes row(const std::string &what)
     return bytes;
 }
 
-Bytes bytes_of(uint64_t number, size_t count = 8)
+Bytes to_be_bytes(uint64_t number, size_t count = 8)
 {
     Bytes bytes(8);
     sl_be64_store(bytes.data(), number);
     return Bytes(bytes.end() - (long)count, bytes.end());
 }
 
-Bytes public_of(const sl_private_key &key)
+Bytes public_key_bytes(const sl_private_key &key)
 {
     return Bytes(sl_ed25519_public(&key), sl_ed25519_public(&key) + SL_PUBLIC_KEY_BYTES);
 }
 
-struct WirePage : ::testing::Test, Vectors {
+struct WireSpec : ::testing::Test, Vectors {
     sl_private_key kestrel_key, merlin_key, authority;
     Bytes out = Bytes(SL_STATE_BYTES_MAX);
 
-    WirePage()
+    WireSpec()
     {
         EXPECT_TRUE(sl_ed25519_start());
         sl_ed25519_key(&kestrel_key, counting(0x40).data());
@@ -109,7 +109,7 @@ struct WirePage : ::testing::Test, Vectors {
     }
 };
 
-TEST_F(WirePage, ShowsWhatIsDerivedFromAGroupKeyOfEachSuite)
+TEST_F(WireSpec, GroupKeyDerivationMatchesVectors)
 {
     /* A library whose prepared key is the raw one. */
     static const sl_aead_library raw = {
@@ -129,18 +129,18 @@ TEST_F(WirePage, ShowsWhatIsDerivedFromAGroupKeyOfEachSuite)
         sl_be64_store(&derived[0], key.check[0]);
         sl_be64_store(&derived[8], key.check[1]);
         sl_be32_store(&derived[16], key.fingerprint);
-        EXPECT_EQ(derived, row("c0, c1, fingerprint with suite " + number));
+        EXPECT_EQ(derived, read_table_row("c0, c1, fingerprint with suite " + number));
         sl_aead aeads[SL_SUITE_COUNT] = {};
         aeads[suite] = {&raw, (sl_suite)suite, nullptr, 0, 0};
         sl_envelope_key(aeads, &key, nullptr, ping().data(), START_S,
                         (sl_aead_key *)frame_key.data());
-        EXPECT_EQ(frame_key, row("frame key with suite " + number));
+        EXPECT_EQ(frame_key, read_table_row("frame key with suite " + number));
         EXPECT_EQ(sealed(suite, ping()),
                   vector_on_page(suite == 1 ? "sealed" : "sealed-" + number));
     }
 }
 
-TEST_F(WirePage, ShowsAnOldCounter)
+TEST_F(WireSpec, OldCounterFrameMatchesVector)
 {
     Bytes frame(sl_frame_records_at(SL_FRAME_OLD_COUNTER));
     const sl_header h = header(SL_FRAME_OLD_COUNTER);
@@ -150,13 +150,13 @@ TEST_F(WirePage, ShowsAnOldCounter)
     EXPECT_EQ(sealed(SL_SUITE_AES_128_GCM, frame), vector_on_page("old-counter"));
 }
 
-TEST_F(WirePage, ShowsTheSecretOfAPair)
+TEST_F(WireSpec, PairwiseSecretMatchesVector)
 {
-    EXPECT_EQ(public_of(kestrel_key), row("public key of kestrel"));
-    EXPECT_EQ(public_of(merlin_key), row("public key of merlin"));
-    Bytes secret(SL_SECRET_BYTES), tail = public_of(merlin_key);
+    EXPECT_EQ(public_key_bytes(kestrel_key), read_table_row("public key of kestrel"));
+    EXPECT_EQ(public_key_bytes(merlin_key), read_table_row("public key of merlin"));
+    Bytes secret(SL_SECRET_BYTES), tail = public_key_bytes(merlin_key);
     ASSERT_TRUE(sl_ed25519_agree(&kestrel_key, tail.data(), secret.data()));
-    EXPECT_EQ(secret, row("X of kestrel and merlin"));
+    EXPECT_EQ(secret, read_table_row("X of kestrel and merlin"));
 
     seal_test::Memory memory(1u << 18);
     sl_view_config config = {};
@@ -176,10 +176,10 @@ TEST_F(WirePage, ShowsTheSecretOfAPair)
         &pairs.all, view, sl_ed25519_agree, &kestrel_key, sl_ed25519_public(&kestrel_key), slot, 0};
     ASSERT_TRUE(sl_pairing_work(&pairing, true));
     ASSERT_TRUE(sl_pairs_read(&pairs.all, merlin, secret.data()));
-    EXPECT_EQ(secret, row("secret of kestrel and merlin"));
+    EXPECT_EQ(secret, read_table_row("secret of kestrel and merlin"));
 }
 
-TEST_F(WirePage, ShowsSignedClaimsWithACertificateAndAKeyNote)
+TEST_F(WireSpec, SignedClaimsMatchVectors)
 {
     sl_credential c = {};
     strcpy(c.cluster, "murmuration");
@@ -189,20 +189,20 @@ TEST_F(WirePage, ShowsSignedClaimsWithACertificateAndAKeyNote)
     c.certificate.from_s = START_S;
     c.certificate.until_s = START_S + 365 * 86400;
     sl_credential_sign(&c, &authority);
-    Bytes tail = public_of(kestrel_key);
+    Bytes tail = public_key_bytes(kestrel_key);
     tail.resize(SL_TAIL_BYTES_MAX);
     sl_certificate_write(&tail[SL_PUBLIC_KEY_BYTES], &c.certificate);
 
     char fields[SL_FIELDS_BYTES_MAX];
     const uint8_t ip[4] = {198, 51, 100, 1};
     const sl_endpoint second = sl_endpoint_v4(ip, 7947);
-    const struct sl_key_note note = {2, {group(1).fingerprint, group(2).fingerprint}};
+    const struct sl_key_note info = {2, {group(1).fingerprint, group(2).fingerprint}};
     sl_identity claim = identity();
     claim.v6 = {};
     claim.zone_bytes = 0;
     claim.fields = fields;
     claim.fields_bytes = sl_fields_write_second(fields, &second);
-    claim.fields_bytes += sl_fields_write_key_note(fields + claim.fields_bytes, &note);
+    claim.fields_bytes += sl_fields_write_key_note(fields + claim.fields_bytes, &info);
     for (auto [name, status] : {std::pair{"signed-alive", SL_ALIVE}, {"signed-left", SL_LEFT}}) {
         claim.signed_last = {sl_word_with_status(kestrel_word, status), tail.data(),
                              SL_TAIL_BYTES_MAX};
@@ -212,7 +212,7 @@ TEST_F(WirePage, ShowsSignedClaimsWithACertificateAndAKeyNote)
     }
 }
 
-TEST_F(WirePage, ShowsASignedAccusation)
+TEST_F(WireSpec, SignedAccusationMatchesVector)
 {
     const uint8_t blank[SL_SIGNATURE_BYTES] = {};
     const uint32_t length = sl_record_write_signed_accusation(
@@ -221,19 +221,20 @@ TEST_F(WirePage, ShowsASignedAccusation)
     EXPECT_EQ(signed_record(length), vector_on_page("signed-dead"));
 }
 
-TEST_F(WirePage, ShowsSignedStateAndWhatIsDerivedFromAnItem)
+TEST_F(WireSpec, SignedStateMatchesVectors)
 {
     const uint64_t id = sl_item_id(&cluster, kestrel, "load", 4);
-    EXPECT_EQ(bytes_of(id), row("id of the item"));
+    EXPECT_EQ(to_be_bytes(id), read_table_row("id of the item"));
     const Bytes shown = vector_on_page("signed-state");
     sl_state_record item;
     ASSERT_TRUE(sl_state_record_read(shown.data(), (uint32_t)shown.size(), &item));
     EXPECT_EQ(
-        bytes_of(sl_item_hash(&cluster, id, VERSION) + sl_state_content_hash(&cluster, &item)),
-        row("item hash of the item"));
-    EXPECT_EQ(bytes_of(sl_bucket_mark(id, 0x1122334455667788), 2), row("mark of the item"));
-    EXPECT_EQ(bytes_of(sl_cluster_hash(&cluster, SL_HASH_SAMPLE_KEY, "load", 4) >> 32, 4),
-              row("its key in SAMPLES"));
+        to_be_bytes(sl_item_hash(&cluster, id, VERSION) + sl_state_content_hash(&cluster, &item)),
+        read_table_row("item hash of the item"));
+    EXPECT_EQ(to_be_bytes(sl_bucket_mark(id, 0x1122334455667788), 2),
+              read_table_row("mark of the item"));
+    EXPECT_EQ(to_be_bytes(sl_cluster_hash(&cluster, SL_HASH_SAMPLE_KEY, "load", 4) >> 32, 4),
+              read_table_row("its key in SAMPLES"));
 
     Bytes number(8), key(12);
     number.resize(sl_number_write(number.data(), -300));
@@ -246,10 +247,10 @@ TEST_F(WirePage, ShowsSignedStateAndWhatIsDerivedFromAnItem)
               vector_on_page("signed-event"));
 }
 
-TEST_F(WirePage, ShowsAPolicy)
+TEST_F(WireSpec, PolicyRecordMatchesVector)
 {
-    EXPECT_EQ(bytes_of(sl_authority_id(&cluster)), row("id of the authority"));
-    EXPECT_EQ(public_of(authority), row("public key of the authority"));
+    EXPECT_EQ(to_be_bytes(sl_authority_id(&cluster)), read_table_row("id of the authority"));
+    EXPECT_EQ(public_key_bytes(authority), read_table_row("public key of the authority"));
     sl_policy policy = {};
     policy.revision = START_S;
     policy.operation = SL_POLICY_REVOKE;
@@ -261,7 +262,7 @@ TEST_F(WirePage, ShowsAPolicy)
     EXPECT_EQ(out, vector_on_page("fact"));
 }
 
-TEST_F(WirePage, ShowsTheRecordsOfALease)
+TEST_F(WireSpec, LeaseRecordsMatchVectors)
 {
     const auto written = [&](uint32_t length) { return Bytes(out.begin(), out.begin() + length); };
     sl_owner_group vip = {};

@@ -10,7 +10,7 @@ TEST_F(Options, InvalidCheckIsRejectedWithItsName)
 {
     EXPECT_EQ(load(kLeast + std::string("[check a]\ntcp = [::1]:80\n[check b]\ntcp = db:5432\n")),
               0)
-        << why();
+        << last_error();
     const std::pair<std::string, std::string> cases[] = {
         {"rise = 1", "FILE: [check x] set exactly one of"},
         {"command = true\ntcp = a:1", "FILE: [check x] set exactly one of"},
