@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The benchmark as its users run it, in trials too short for a figure: no hugepages, no devices. */
+/* Runs starling-bench without hugepages or devices. Trials are too short to measure speed. */
 #include <gtest/gtest.h>
 #include <sys/wait.h>
 

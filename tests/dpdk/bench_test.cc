@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Measurements, and options that are refused. */
+/* Smoke tests of starling-bench and its option validation. */
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 
@@ -19,7 +19,7 @@ class BenchCase : public testing::TestWithParam<const char *>
 {
 };
 
-TEST_P(BenchCase, IsHandledWithoutADrop)
+TEST_P(BenchCase, RunsWithoutDrops)
 {
     Outcome run = bench(std::string("packet --repetitions 1 --case ") + GetParam() + QUICK);
     EXPECT_EQ(run.code, 0) << run.output;
@@ -38,7 +38,7 @@ INSTANTIATE_TEST_SUITE_P(All, BenchCase,
                              return name;
                          });
 
-TEST(Bench, AReportThatCannotBeWrittenIsExitCode1)
+TEST(Bench, OutputErrorExitsWith1)
 {
     for (const char *what : {"--version", "packet --help",
                              "packet --repetitions 1 --case ping-ack --no-huge "
@@ -50,7 +50,7 @@ TEST(Bench, AReportThatCannotBeWrittenIsExitCode1)
 }
 
 /* If the table exceeds the caches, a burst's members are prefetched. */
-TEST(Bench, PingsToALargeTableAreAnswered)
+TEST(Bench, LargeTableRunsWithoutDrops)
 {
     Outcome run = bench("packet --repetitions 1 --no-huge --members 100000 --in-flight 64 "
                         "--trial-time 20ms --json");
@@ -58,7 +58,7 @@ TEST(Bench, PingsToALargeTableAreAnswered)
     EXPECT_TRUE(has(run, "\"drops\":0,")) << run.output;
 }
 
-TEST(Bench, PingsOverIPv6AndOfAnAskedSizeAreAnswered)
+TEST(Bench, Ipv6WithGivenFrameSizeRunsWithoutDrops)
 {
     for (const std::string bytes : {"512", "1518"}) {
         Outcome run = bench("packet --repetitions 1 --ipv6 --frame-bytes " + bytes + QUICK);
@@ -68,7 +68,7 @@ TEST(Bench, PingsOverIPv6AndOfAnAskedSizeAreAnswered)
     }
 }
 
-TEST(Bench, PingsFullOfRecordsTakeTheShortWay)
+TEST(Bench, FullPingsUsePredictedPath)
 {
     Outcome run = bench("packet --repetitions 1 --fill" + QUICK);
     EXPECT_EQ(run.code, 0) << run.output;
@@ -83,7 +83,7 @@ TEST(Bench, PairKeysAreRefusedForOtherCases)
     EXPECT_TRUE(has(run, "expected --case ping-ack")) << run.output;
 }
 
-TEST(Bench, FramesAreSealedUnlessClearOnesAreAskedFor)
+TEST(Bench, EncryptsUnlessSuiteIsNone)
 {
     for (const char *more : {"", " --pairs"}) {
         Outcome run = bench("packet --repetitions 1" + QUICK + more);
@@ -98,7 +98,7 @@ TEST(Bench, FramesAreSealedUnlessClearOnesAreAskedFor)
     }
 }
 
-TEST(Bench, SealedAndClearFramesTakeTurnsInOneRun)
+TEST(Bench, ComparesEncryptedAndPlaintextInOneRun)
 {
     Outcome run = bench("sealed --repetitions 1" + QUICK);
     EXPECT_EQ(number(run, "drops"), 0) << run.output;
@@ -108,7 +108,7 @@ TEST(Bench, SealedAndClearFramesTakeTurnsInOneRun)
     EXPECT_EQ(bench("sealed --suite none").code, 2);
 }
 
-TEST(Bench, ARunBecomesOnePictureWithItsManifestAndMachine)
+TEST(Bench, SvgIncludesBaselineAndHostDetails)
 {
     const std::string path = testing::TempDir() + std::to_string(getpid()) + ".svg";
     Outcome run = bench("packet --repetitions 1 --svg " + path + QUICK);
@@ -120,7 +120,7 @@ TEST(Bench, ARunBecomesOnePictureWithItsManifestAndMachine)
         EXPECT_NE(picture.find(text), std::string::npos) << text;
 }
 
-TEST(Bench, FilesThatCannotBeMadeAreRefusedBeforeTheRun)
+TEST(Bench, InvalidOutputFileFailsBeforeRun)
 {
     for (const char *options : {"--svg /nowhere/a.svg", "--hdr a.txt", "--hdr /nowhere/a.hlog"})
         EXPECT_EQ(bench(std::string("packet ") + options).code, 2) << options;
@@ -138,7 +138,7 @@ uint16_t plain_sum(const uint8_t *at, uint32_t bytes)
     return htons((uint16_t)sum);
 }
 
-TEST(Bench, VectorisedSumsAreThoseOfTheRfc)
+TEST(Bench, VectorizedChecksumMatchesRfc1071)
 {
     uint8_t bytes[2048];
     for (uint32_t i = 0; i < sizeof(bytes); i++)
@@ -154,7 +154,7 @@ TEST(Bench, VectorisedSumsAreThoseOfTheRfc)
     }
 }
 
-TEST(Bench, AWrongValueIsRefusedWithWhatWasExpected)
+TEST(Bench, InvalidValueErrorShowsRange)
 {
     Outcome run = bench("packet --members 5");
     EXPECT_EQ(run.code, 2);
@@ -162,7 +162,7 @@ TEST(Bench, AWrongValueIsRefusedWithWhatWasExpected)
     EXPECT_TRUE(has(run, "from 1000 to 1000000")) << run.output;
 }
 
-TEST(Bench, AFrameTooSmallForItsCaseIsRefusedWithTheLeastSize)
+TEST(Bench, UndersizedFrameErrorShowsMinimum)
 {
     Outcome run = bench("packet --frame-bytes 64");
     EXPECT_EQ(run.code, 2);
@@ -177,7 +177,7 @@ TEST(Bench, UnknownOptionIsRejectedWithPointerToHelp)
     EXPECT_TRUE(has(run, "see --help")) << run.output;
 }
 
-TEST(Bench, ComparesWithTheManifestAndAKernelSocketInOneRun)
+TEST(Bench, CompareIncludesBaselineAndKernelSocket)
 {
     Outcome run =
         bench("compare --no-huge --members 1000 --trial-time 20ms --repetitions 1 --json");
@@ -189,7 +189,7 @@ TEST(Bench, ComparesWithTheManifestAndAKernelSocketInOneRun)
     EXPECT_EQ(has(run, "\"memberlist\":"), SL_BENCH_HAS_MEMBERLIST == 1) << run.output;
 }
 
-TEST(Bench, HelpIsGivenBehindOtherOptionsToo)
+TEST(Bench, HelpWorksAfterOtherOptions)
 {
     Outcome run = bench("packet --members 1000 --help");
     EXPECT_EQ(run.code, 0);

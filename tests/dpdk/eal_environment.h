@@ -43,11 +43,12 @@ inline testing::Environment *const eal_environment =
 class MbufPool
 {
   public:
-    explicit MbufPool(unsigned count = 1023, unsigned room = RTE_MBUF_DEFAULT_BUF_SIZE)
+    explicit MbufPool(unsigned count = 1023, unsigned buffer_bytes = RTE_MBUF_DEFAULT_BUF_SIZE)
     {
         static unsigned number;
         std::string name = "pool" + std::to_string(number++);
-        pool_ = rte_pktmbuf_pool_create(name.c_str(), count, 0, 0, (uint16_t)room, SOCKET_ID_ANY);
+        pool_ = rte_pktmbuf_pool_create(name.c_str(), count, 0, 0, (uint16_t)buffer_bytes,
+                                        SOCKET_ID_ANY);
         if (!pool_)
             ADD_FAILURE() << "no memory for a pool";
     }

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Frames written byte by byte, and a checksum from the RFC's words: nothing here comes from DPDK or
-   from the code under test. */
+/* Reference Ethernet frame builders and checksums, independent of DPDK and the code under test. */
 #include <arpa/inet.h>
 
 #include <array>

@@ -7,7 +7,7 @@ test('dpdk-neighbor', executable('neighbor-tests', 'net/neighbor_test.cc', 'net/
     dependencies: [dep_ports, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 
-foreach name : ['ping', 'port', 'spread', 'udp_socket']
+foreach name : ['ping', 'port', 'rss', 'udp_socket']
   test('dpdk-' + name, executable(name + '-tests', 'device' / name + '_test.cc', dependencies: [dep_ports, gtest], kwargs: dpdk_test_program),
     protocol: 'gtest', suite: 'dpdk')
 endforeach
@@ -30,7 +30,7 @@ test('attach', executable('attach-tests', 'embed/attach_test.cc', 'embed/attach_
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk', timeout: 300)
 
 # This test provides a stub engine.
-test('alone-check', executable('alone-check-tests', 'datapath/isolation_check_test.cc', '../../dataplane/datapath/isolation_check.c',
+test('isolation-check', executable('isolation-check-tests', 'datapath/isolation_check_test.cc', '../../dataplane/datapath/isolation_check.c',
     dependencies: [dep_dpdk.partial_dependency(compile_args: true), gtest], include_directories: root_inc, kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 

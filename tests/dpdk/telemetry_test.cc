@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A large node over DPDK's telemetry socket.
+// Queries a fake node through DPDK's telemetry socket.
 #include "ports/telemetry/telemetry.h"
 
 #include <gtest/gtest.h>
@@ -49,17 +49,17 @@ class Telemetry : public testing::Test
 
     std::string receive() const
     {
-        static char answer[65536];
-        ssize_t bytes = recv(client_, answer, sizeof(answer), 0);
-        return std::string(answer, bytes > 0 ? (size_t)bytes : 0);
+        static char reply[65536];
+        ssize_t bytes = recv(client_, reply, sizeof(reply), 0);
+        return std::string(reply, bytes > 0 ? (size_t)bytes : 0);
     }
 
-    Json ask(const std::string &command) const
+    Json query(const std::string &command) const
     {
         EXPECT_EQ(send(client_, command.data(), command.size(), 0), (ssize_t)command.size());
-        std::string answer = receive();
-        Json whole(json_loads(answer.c_str(), 0, nullptr), json_decref);
-        EXPECT_NE(whole, nullptr) << answer;
+        std::string reply = receive();
+        Json whole(json_loads(reply.c_str(), 0, nullptr), json_decref);
+        EXPECT_NE(whole, nullptr) << reply;
         return Json(
             json_incref(json_object_get(whole.get(), command.substr(0, command.find(',')).c_str())),
             json_decref);
@@ -70,7 +70,7 @@ class Telemetry : public testing::Test
     int client_;
 };
 
-TEST_F(Telemetry, ShowsEachMemberOnceWithTheLongestNamesAndNothingWhenTheNodeHasEnded)
+TEST_F(Telemetry, PaginatesLongNamesAndReturnsNullAfterClose)
 {
     constexpr size_t MEMBERS = 100;
     for (size_t i = 0; i < MEMBERS; i++) {
@@ -78,16 +78,16 @@ TEST_F(Telemetry, ShowsEachMemberOnceWithTheLongestNamesAndNothingWhenTheNodeHas
         memset(fake_.members[i].name, '"', SL_NAME_BYTES_MAX);
         memset(fake_.members[i].zone, '\\', SL_ZONE_BYTES_MAX);
     }
-    std::atomic<bool> ends{false};
+    std::atomic<bool> stop{false};
     std::thread control([&] {
-        while (!ends)
+        while (!stop)
             sl_loop_turn(&loop_, 10);
         sl_loop_close(&loop_);
     });
     size_t seen = 0;
     json_int_t next = 0;
     do {
-        Json page = ask("/starling/members," + std::to_string(next));
+        Json page = query("/starling/members," + std::to_string(next));
         const json_t *names = json_object_get(page.get(), "name");
         ASSERT_GT(json_array_size(names), 0u);
         for (const char *column : {"status", "zone", "address"})
@@ -96,11 +96,11 @@ TEST_F(Telemetry, ShowsEachMemberOnceWithTheLongestNamesAndNothingWhenTheNodeHas
         next = json_integer_value(json_object_get(page.get(), "next"));
     } while (next != 0);
     EXPECT_EQ(seen, MEMBERS);
-    EXPECT_EQ(json_integer_value(json_object_get(ask("/starling/info").get(), "alive")),
+    EXPECT_EQ(json_integer_value(json_object_get(query("/starling/info").get(), "alive")),
               (json_int_t)MEMBERS);
-    ends = true;
+    stop = true;
     control.join();
-    EXPECT_TRUE(json_is_null(ask("/starling/info").get()));
+    EXPECT_TRUE(json_is_null(query("/starling/info").get()));
 }
 
 } // namespace

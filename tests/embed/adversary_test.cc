@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A member writes items past the checks of its own commands, so only its receivers keep limits. */
+/* A compromised member bypasses its local checks, so receivers must enforce the limits. */
 #include <gtest/gtest.h>
 
 #include "lib/embed/embedded.h"
@@ -9,7 +9,7 @@
 namespace
 {
 
-TEST(EmbeddedAdversary, AnEventWithTooLongAPayloadIsCountedAndNeitherStoredNorReported)
+TEST(EmbeddedAdversary, OversizedUserEventIsDroppedAndCounted)
 {
     for (size_t bytes : {512u, 513u, 560u, 1022u}) {
         Network network;
@@ -30,10 +30,10 @@ TEST(EmbeddedAdversary, AnEventWithTooLongAPayloadIsCountedAndNeitherStoredNorRe
         ASSERT_EQ(sl_own_set(adversary, events, &r), 0);
         network.Run(3000);
 
-        const unsigned taken = bytes <= SL_USER_EVENT_BYTES_MAX;
-        EXPECT_EQ(hosts[1]->Count(SL_EVENT_USER, "a"), taken) << bytes;
-        EXPECT_EQ(other->stores[SL_STORE_EVENTS]->totals.item_count, taken) << bytes;
-        EXPECT_EQ(other->counters.drops[SL_DROP_RECORD_MALFORMED] == 0, taken) << bytes;
+        const unsigned accepted = bytes <= SL_USER_EVENT_BYTES_MAX;
+        EXPECT_EQ(hosts[1]->Count(SL_EVENT_USER, "a"), accepted) << bytes;
+        EXPECT_EQ(other->stores[SL_STORE_EVENTS]->totals.item_count, accepted) << bytes;
+        EXPECT_EQ(other->counters.drops[SL_DROP_RECORD_MALFORMED] == 0, accepted) << bytes;
     }
 }
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Nodes that run by themselves, on loopback with ports that the kernel chooses. */
+/* The agent API, over loopback UDP sockets. */
 #include <dlfcn.h>
 #include <gtest/gtest.h>
 #include <malloc.h>
@@ -24,7 +24,7 @@
 namespace
 {
 
-constexpr int kPatienceMs = 30000;
+constexpr int kTimeoutMs = 30000;
 const std::string kOld = "AES-128-GCM " + std::string(64, '1') + "\n";
 const std::string kNew = "AES-128-GCM " + std::string(64, '2') + "\n";
 
@@ -48,11 +48,11 @@ struct Agent {
     {
         const char *seeds[] = {seed.empty() ? nullptr : seed.c_str(), nullptr};
         options.seeds = seeds;
-        return sl_agent_start(&options, &agent, why);
+        return sl_agent_start(&options, &agent, errbuf);
     }
     int Wait()
     {
-        return sl_agent_wait_joined(agent, kPatienceMs, why);
+        return sl_agent_wait_joined(agent, kTimeoutMs, errbuf);
     }
     sl_node *Node() const
     {
@@ -79,9 +79,9 @@ struct Agent {
         return pool;
     }
     /* Reads events up to one of this type that has the text in its name or payload. */
-    bool Sees(uint32_t type, const char *text = "")
+    bool WaitForEvent(uint32_t type, const char *text = "")
     {
-        for (auto e = Sized<sl_node_event>(); sl_agent_next_event(agent, kPatienceMs, &e) == 0;) {
+        for (auto e = Sized<sl_node_event>(); sl_agent_next_event(agent, kTimeoutMs, &e) == 0;) {
             if (e.type == type && (strstr(e.name, text) || strstr((char *)e.payload, text)))
                 return true;
         }
@@ -91,24 +91,24 @@ struct Agent {
     sl_node_options node = {};
     sl_agent_options options = {};
     sl_agent *agent = nullptr;
-    char why[SL_ERRBUF_SIZE] = "";
+    char errbuf[SL_ERRBUF_SIZE] = "";
 };
 
 TEST(Agent, JoinsByNameWithItsTagsAndLeaves)
 {
     Agent a("a"), b("b");
     b.options.tags = "role=cache";
-    ASSERT_EQ(a.Start(), 0) << a.why;
+    ASSERT_EQ(a.Start(), 0) << a.errbuf;
     sl_pool *pool = a.Pool("role=cache");
-    ASSERT_EQ(b.Start(a.At("localhost")), 0) << b.why;
-    ASSERT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
+    ASSERT_EQ(b.Start(a.At("localhost")), 0) << b.errbuf;
+    ASSERT_TRUE(b.WaitForEvent(SL_EVENT_SELF_JOINED));
     EXPECT_EQ(b.Wait(), 0);
-    ASSERT_TRUE(a.Sees(SL_EVENT_MEMBER_UP, "b"));
+    ASSERT_TRUE(a.WaitForEvent(SL_EVENT_MEMBER_UP, "b"));
     EXPECT_EQ(sl_pool_pick_id(pool, 1), b.Id());
     EXPECT_EQ(sl_pool_pick(pool, 1)->id, b.Id());
     EXPECT_EQ(sl_pool_find(pool, &MembersOf(pool).at(0).v4)->id, b.Id());
-    sl_agent_stop(b.agent, kPatienceMs);
-    ASSERT_TRUE(a.Sees(SL_EVENT_MEMBER_LEFT, "b"));
+    sl_agent_stop(b.agent, kTimeoutMs);
+    ASSERT_TRUE(a.WaitForEvent(SL_EVENT_MEMBER_LEFT, "b"));
     EXPECT_EQ(sl_pool_pick_id(pool, 1), 0u);
     EXPECT_EQ(sl_node_drain(b.Node(), 0, true), -ESHUTDOWN);
     EXPECT_EQ(sl_node_destroy(b.Node()), -EPERM);
@@ -122,23 +122,23 @@ TEST(Agent, FindsItsIpv6AddressByTheRouteToItsSeed)
     const int rc = a.Start();
     if (rc == -EADDRNOTAVAIL || rc == -EAFNOSUPPORT)
         GTEST_SKIP() << "loopback has no IPv6";
-    ASSERT_EQ(b.Start(a.At("[::1]")), 0) << b.why;
-    EXPECT_TRUE(a.Sees(SL_EVENT_MEMBER_UP, "b"));
+    ASSERT_EQ(b.Start(a.At("[::1]")), 0) << b.errbuf;
+    EXPECT_TRUE(a.WaitForEvent(SL_EVENT_MEMBER_UP, "b"));
 }
 
-TEST(Agent, ClaimsItsAdvertisedAddressAndKnowsItsLocalOneAmongTheSeeds)
+TEST(Agent, AdvertisesAddressAndRecognizesItselfAsSeed)
 {
     Agent a("a");
     const std::string local = "127.74.8.1:" + std::to_string(10000 + getpid() % 20000);
     a.options.listen = local.c_str();
     a.options.advertise = "127.74.8.2:1234";
-    ASSERT_EQ(a.Start(local), 0) << a.why;
-    EXPECT_TRUE(a.Sees(SL_EVENT_SELF_JOINED));
+    ASSERT_EQ(a.Start(local), 0) << a.errbuf;
+    EXPECT_TRUE(a.WaitForEvent(SL_EVENT_SELF_JOINED));
     EXPECT_EQ(a.Claimed().port, 1234);
     EXPECT_EQ(a.Claimed().ip[15], 2);
 }
 
-TEST(Agent, ASeedWaitsForTheNamesOfOtherSeedsBeforeItBeginsACluster)
+TEST(Agent, SeedWaitsForDnsBeforeBootstrapping)
 {
     Agent a("a");
     const std::string local = "127.74.8.3:" + std::to_string(10000 + getpid() % 20000);
@@ -146,8 +146,8 @@ TEST(Agent, ASeedWaitsForTheNamesOfOtherSeedsBeforeItBeginsACluster)
     a.options.listen = local.c_str();
     a.options.seeds = seeds;
     const auto began = std::chrono::steady_clock::now();
-    ASSERT_EQ(sl_agent_start(&a.options, &a.agent, a.why), 0) << a.why;
-    EXPECT_TRUE(a.Sees(SL_EVENT_SELF_JOINED));
+    ASSERT_EQ(sl_agent_start(&a.options, &a.agent, a.errbuf), 0) << a.errbuf;
+    EXPECT_TRUE(a.WaitForEvent(SL_EVENT_SELF_JOINED));
     EXPECT_GE(std::chrono::steady_clock::now() - began, std::chrono::seconds(1));
 }
 
@@ -157,8 +157,8 @@ TEST(Agent, SeedWithoutPortUsesListenPort)
     ASSERT_EQ(a.Start(), 0);
     const std::string listen = a.At("127.74.8.4");
     b.options.listen = listen.c_str();
-    ASSERT_EQ(b.Start("localhost"), 0) << b.why;
-    EXPECT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "a"));
+    ASSERT_EQ(b.Start("localhost"), 0) << b.errbuf;
+    EXPECT_TRUE(b.WaitForEvent(SL_EVENT_MEMBER_UP, "a"));
 }
 
 TEST(Agent, WildcardBindsAdvertisedAddressIfLocal)
@@ -166,9 +166,9 @@ TEST(Agent, WildcardBindsAdvertisedAddressIfLocal)
     Agent a("a"), b("b");
     a.options.listen = "0.0.0.0:0";
     a.options.advertise = "127.0.0.1";
-    ASSERT_EQ(a.Start(), 0) << a.why;
+    ASSERT_EQ(a.Start(), 0) << a.errbuf;
     ASSERT_EQ(b.Start(a.At()), 0);
-    EXPECT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "a"));
+    EXPECT_TRUE(b.WaitForEvent(SL_EVENT_MEMBER_UP, "a"));
 }
 
 TEST(Agent, JoinAfterStartMergesClusters)
@@ -179,17 +179,17 @@ TEST(Agent, JoinAfterStartMergesClusters)
     const std::string seed = a.At("localhost");
     const char *valid[] = {seed.c_str(), nullptr}, *invalid[] = {"10.0.0", nullptr};
     EXPECT_EQ(sl_agent_join(b.agent, nullptr, nullptr), -EINVAL);
-    EXPECT_EQ(sl_agent_join(b.agent, invalid, b.why), -EINVAL);
-    EXPECT_TRUE(strstr(b.why, "'10.0.0'")) << b.why;
+    EXPECT_EQ(sl_agent_join(b.agent, invalid, b.errbuf), -EINVAL);
+    EXPECT_TRUE(strstr(b.errbuf, "'10.0.0'")) << b.errbuf;
     EXPECT_EQ(sl_agent_check_seeds(nullptr, valid), -EBADF);
     EXPECT_EQ(sl_agent_check_seeds(b.agent, nullptr), -EINVAL);
     EXPECT_EQ(sl_agent_check_seeds(b.agent, valid), -EINPROGRESS);
-    ASSERT_EQ(sl_agent_join(b.agent, valid, b.why), 0);
-    EXPECT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "a"));
+    ASSERT_EQ(sl_agent_join(b.agent, valid, b.errbuf), 0);
+    EXPECT_TRUE(b.WaitForEvent(SL_EVENT_MEMBER_UP, "a"));
     EXPECT_EQ(sl_agent_check_seeds(b.agent, valid), 0);
-    EXPECT_TRUE(a.Sees(SL_EVENT_MEMBER_UP, "b"));
+    EXPECT_TRUE(a.WaitForEvent(SL_EVENT_MEMBER_UP, "b"));
     sl_agent_stop(b.agent, 0);
-    EXPECT_EQ(sl_agent_join(b.agent, valid, b.why), -ESHUTDOWN);
+    EXPECT_EQ(sl_agent_join(b.agent, valid, b.errbuf), -ESHUTDOWN);
 }
 
 /* Returns the DSCP of the first packet that an agent sends to its seed. */
@@ -210,7 +210,7 @@ int ReceiveDscp(const char *setting)
     a.node.settings = settings;
     EXPECT_TRUE(a.Start("127.0.0.1:" + std::to_string(ntohs(seed.sin_port))) == 0 &&
                 recvmsg(fd, &message, 0) == 0)
-        << a.why;
+        << a.errbuf;
     close(fd);
     return control[CMSG_LEN(0)] >> 2;
 }
@@ -222,7 +222,7 @@ TEST(Agent, MarksPacketsWithConfiguredDscp)
     EXPECT_EQ(ReceiveDscp("dscp=0"), 0);
 }
 
-TEST(Agent, SaysWhyItDoesNotStart)
+TEST(Agent, StartErrorNamesCause)
 {
     const std::pair<const char *, void (*)(Agent &)> cases[] = {
         {"keygen", [](Agent &a) { a.node.keys = nullptr; }},
@@ -246,27 +246,27 @@ TEST(Agent, SaysWhyItDoesNotStart)
         spoil(a);
         EXPECT_LT(a.Start(), 0) << text;
         EXPECT_EQ(a.agent, nullptr);
-        EXPECT_TRUE(strstr(a.why, text)) << a.why;
+        EXPECT_TRUE(strstr(a.errbuf, text)) << a.errbuf;
     }
 }
 
-TEST(Agent, SaysWhyItDoesNotJoinAndIsInNoPool)
+TEST(Agent, JoinFailureReportsCauseAndLeavesPoolsEmpty)
 {
-    Agent a("a"), twin("a"), wrong("b"), asked("c"), asker("d"), lost("e");
+    Agent a("a"), twin("a"), wrong("b"), contacted("c"), contacter("d"), lost("e");
     twin.options.listen = "127.0.0.2:0";
-    wrong.node.keys = asked.node.keys = kNew.c_str();
+    wrong.node.keys = contacted.node.keys = kNew.c_str();
     ASSERT_EQ(a.Start(), 0);
-    for (Agent *joiner : {&twin, &wrong, &asked})
+    for (Agent *joiner : {&twin, &wrong, &contacted})
         ASSERT_EQ(joiner->Start(a.At()), 0);
-    ASSERT_EQ(asker.Start(asked.At()), 0);
+    ASSERT_EQ(contacter.Start(contacted.At()), 0);
     ASSERT_EQ(lost.Start("no..name"), 0) << "the C library refuses it without asking DNS";
     EXPECT_EQ(wrong.Wait(), -EHOSTUNREACH);
-    EXPECT_TRUE(strstr(wrong.why, ("is not responding at " + a.At()).c_str())) << wrong.why;
-    EXPECT_TRUE(a.Sees(SL_EVENT_LOG, "encrypted with an unknown key"));
-    EXPECT_TRUE(asked.Sees(SL_EVENT_LOG, "not-joined: "));
-    EXPECT_EQ(asked.Wait(), -ENOKEY);
-    EXPECT_TRUE(lost.Sees(SL_EVENT_LOG, "cannot be resolved"));
-    EXPECT_EQ(twin.Wait(), -EEXIST) << twin.why;
+    EXPECT_TRUE(strstr(wrong.errbuf, ("is not responding at " + a.At()).c_str())) << wrong.errbuf;
+    EXPECT_TRUE(a.WaitForEvent(SL_EVENT_LOG, "encrypted with an unknown key"));
+    EXPECT_TRUE(contacted.WaitForEvent(SL_EVENT_LOG, "not-joined: "));
+    EXPECT_EQ(contacted.Wait(), -ENOKEY);
+    EXPECT_TRUE(lost.WaitForEvent(SL_EVENT_LOG, "cannot be resolved"));
+    EXPECT_EQ(twin.Wait(), -EEXIST) << twin.errbuf;
     for (Agent *each : {&a, &twin, &wrong, &lost}) {
         sl_pool *pool = each->Pool();
         EXPECT_EQ(sl_pool_pick_id(pool, 1), each == &a ? a.Id() : 0) << each->node.name;
@@ -293,20 +293,20 @@ TEST(Agent, PoolsAreEmptyAfterStopAndDestroyedWithAgent)
     EXPECT_EQ(sl_pool_destroy(last), -EBADF);
 }
 
-TEST(Agent, HasNotJoinedWhileItRefusesAllMembers)
+TEST(Agent, NotJoinedWhileAllPeersAreRejected)
 {
     Agent a("a"), b("b"), c("c");
     const Credentials of_b("b", 2, (uint32_t)time(nullptr)), of_c("c", 3, (uint32_t)time(nullptr));
-    of_b.Give(b.node);
-    of_c.Give(c.node);
+    of_b.ApplyTo(b.node);
+    of_c.ApplyTo(c.node);
     ASSERT_EQ(a.Start(), 0);
-    ASSERT_EQ(b.Start(a.At()), 0) << b.why;
+    ASSERT_EQ(b.Start(a.At()), 0) << b.errbuf;
     sl_pool *pool = b.Pool();
-    ASSERT_TRUE(b.Sees(SL_EVENT_LOG, "signing-incomplete: "));
+    ASSERT_TRUE(b.WaitForEvent(SL_EVENT_LOG, "signing-incomplete: "));
     EXPECT_EQ(b.Wait(), -EKEYREJECTED);
     EXPECT_EQ(sl_pool_pick_id(pool, 1), 0u);
     ASSERT_EQ(c.Start(b.At()), 0);
-    ASSERT_TRUE(b.Sees(SL_EVENT_MEMBER_UP, "c"));
+    ASSERT_TRUE(b.WaitForEvent(SL_EVENT_MEMBER_UP, "c"));
     EXPECT_EQ(b.Wait(), 0);
     EXPECT_NE(sl_pool_pick_id(pool, 1), 0u);
 }
@@ -316,12 +316,12 @@ TEST(Agent, UnsignedNodeJoinsOnlyIfSignersAcceptIt)
     for (const bool is_permissive : {false, true}) {
         Agent a("a"), b("b");
         const Credentials of_a("a", 1, (uint32_t)time(nullptr));
-        of_a.Give(a.node);
+        of_a.ApplyTo(a.node);
         a.node.unsigned_for_ns = is_permissive ? 600 * SL_SECOND_NS : 0;
-        ASSERT_EQ(a.Start(), 0) << a.why;
-        ASSERT_EQ(b.Start(a.At()), 0) << b.why;
-        ASSERT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
-        EXPECT_EQ(b.Wait(), is_permissive ? 0 : -EKEYREJECTED) << b.why;
+        ASSERT_EQ(a.Start(), 0) << a.errbuf;
+        ASSERT_EQ(b.Start(a.At()), 0) << b.errbuf;
+        ASSERT_TRUE(b.WaitForEvent(SL_EVENT_SELF_JOINED));
+        EXPECT_EQ(b.Wait(), is_permissive ? 0 : -EKEYREJECTED) << b.errbuf;
     }
 }
 
@@ -331,8 +331,8 @@ TEST(Agent, CallsDoNotWaitForSignatureVerification)
     static std::future<int> call;
     Agent a("a"), b("b");
     const Credentials of_a("a", 1, (uint32_t)time(nullptr)), of_b("b", 2, (uint32_t)time(nullptr));
-    of_a.Give(a.node);
-    of_b.Give(b.node);
+    of_a.ApplyTo(a.node);
+    of_b.ApplyTo(b.node);
     ASSERT_EQ(a.Start(), 0);
     node = a.Node();
     {
@@ -341,19 +341,19 @@ TEST(Agent, CallsDoNotWaitForSignatureVerification)
             if (!call.valid()) {
                 call = std::async(std::launch::async,
                                   [] { return sl_node_set(node, 0, "k", "v", 1, 0); });
-                EXPECT_EQ(call.wait_for(std::chrono::milliseconds(kPatienceMs)),
+                EXPECT_EQ(call.wait_for(std::chrono::milliseconds(kTimeoutMs)),
                           std::future_status::ready);
             }
             return true;
         };
     }
     ASSERT_EQ(b.Start(a.At()), 0);
-    ASSERT_TRUE(a.Sees(SL_EVENT_MEMBER_UP, "b"));
+    ASSERT_TRUE(a.WaitForEvent(SL_EVENT_MEMBER_UP, "b"));
     sl_agent_stop(a.agent, 0);
     EXPECT_EQ(call.get(), 0);
 }
 
-TEST(Agent, FollowsItsKeyFileFromAnyFolderAndSurvivesABadOne)
+TEST(Agent, ReloadsRelativeKeyFileAndSurvivesInvalidOne)
 {
     TempDir dir;
     Agent a("a"), b("b");
@@ -363,18 +363,18 @@ TEST(Agent, FollowsItsKeyFileFromAnyFolderAndSurvivesABadOne)
     a.options.key_file = "keys";
     const auto before = std::filesystem::current_path();
     std::filesystem::current_path(std::filesystem::path(path).parent_path());
-    EXPECT_EQ(a.Start(), 0) << a.why;
+    EXPECT_EQ(a.Start(), 0) << a.errbuf;
     std::filesystem::current_path(before);
     dir.write("keys", kOld);
-    ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "has changed"));
+    ASSERT_TRUE(a.WaitForEvent(SL_EVENT_LOG, "has changed"));
     dir.write("keys", "nonsense");
-    ASSERT_TRUE(a.Sees(SL_EVENT_LOG, "keeps its current keys"));
+    ASSERT_TRUE(a.WaitForEvent(SL_EVENT_LOG, "keeps its current keys"));
     EXPECT_NE(AlarmText(a.Node(), "key-file-invalid"), "");
     ASSERT_EQ(b.Start(a.At()), 0);
-    EXPECT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
+    EXPECT_TRUE(b.WaitForEvent(SL_EVENT_SELF_JOINED));
 }
 
-TEST(Agent, ItsDescriptorIsReadableWhileEventsWaitAndASlowReaderSeesAGap)
+TEST(Agent, FdSignalsEventsAndOverflowLeavesSequenceGap)
 {
     Agent a("a");
     auto e = Sized<sl_node_event>();
@@ -391,7 +391,7 @@ TEST(Agent, ItsDescriptorIsReadableWhileEventsWaitAndASlowReaderSeesAGap)
     EXPECT_GT(e.sequence, last + 1);
 }
 
-TEST(Agent, ACallbackGetsNoSignalsAndMayBlockCallAndDestroy)
+TEST(Agent, CallbackHasSignalsBlockedAndMayDestroyAgent)
 {
     static std::promise<void> may_go_on, has_ended;
     may_go_on = {};
@@ -405,18 +405,18 @@ TEST(Agent, ACallbackGetsNoSignalsAndMayBlockCallAndDestroy)
         EXPECT_TRUE(sigismember(&mask, SIGTERM));
         may_go_on.get_future().wait();
         EXPECT_EQ(sl_node_set(own->Node(), 0, "k", "v", 1, 0), 0);
-        sl_agent_stop(own->agent, kPatienceMs);
+        sl_agent_stop(own->agent, kTimeoutMs);
         sl_agent_destroy(std::exchange(own->agent, nullptr));
         has_ended.set_value();
     };
     ASSERT_EQ(a.Start(), 0);
     EXPECT_EQ(b.Start(a.At()), 0);
-    EXPECT_TRUE(b.Sees(SL_EVENT_SELF_JOINED));
+    EXPECT_TRUE(b.WaitForEvent(SL_EVENT_SELF_JOINED));
     may_go_on.set_value();
     has_ended.get_future().wait();
 }
 
-TEST(Agent, EightThreadsCallItWhileTwoStopIt)
+TEST(Agent, ConcurrentCallsAndStopsAreSafe)
 {
     Agent a("a"), b("b");
     a.node.watch = "";
@@ -444,14 +444,14 @@ TEST(Agent, EightThreadsCallItWhileTwoStopIt)
         });
     }
     for (int i = 0; i < 100; i++)
-        EXPECT_TRUE(b.Sees(SL_EVENT_MESSAGE, "job"));
-    threads.emplace_back([&] { sl_agent_stop(a.agent, kPatienceMs); });
-    sl_agent_stop(a.agent, kPatienceMs);
+        EXPECT_TRUE(b.WaitForEvent(SL_EVENT_MESSAGE, "job"));
+    threads.emplace_back([&] { sl_agent_stop(a.agent, kTimeoutMs); });
+    sl_agent_stop(a.agent, kTimeoutMs);
     for (std::thread &thread : threads)
         thread.join();
 }
 
-TEST(Agent, AChildThatCleansUpDoesNotEndItsParentsNode)
+TEST(Agent, DestroyInForkedChildDoesNotAffectParent)
 {
     Agent a("a");
     int status;
@@ -474,7 +474,7 @@ TEST(Agent, MembershipEventsOvertakePendingMessages)
     ASSERT_EQ(a.Start(), 0);
     ASSERT_EQ(a.Wait(), 0);
     ASSERT_EQ(sl_node_send(a.Node(), 0, a.Id(), "job", 3, 0), 0);
-    sl_agent_stop(a.agent, kPatienceMs);
+    sl_agent_stop(a.agent, kTimeoutMs);
     auto event = Sized<sl_node_event>();
     for (uint64_t sequence = 1; sl_agent_next_event(a.agent, 0, &event) == 0; sequence++)
         EXPECT_EQ(event.sequence, sequence);
@@ -553,8 +553,8 @@ TEST(Agent, ClusterKeyIsNotInDumpableMemory)
     a.node.keys = nullptr;
     a.options.key_file = path.c_str();
     b.node.keys = text.c_str();
-    ASSERT_EQ(b.Start(), 0) << b.why;
-    ASSERT_EQ(a.Start(b.At()), 0) << a.why;
+    ASSERT_EQ(b.Start(), 0) << b.errbuf;
+    ASSERT_EQ(a.Start(b.At()), 0) << a.errbuf;
     ASSERT_EQ(a.Wait(), 0);
     sl_agent_stop(a.agent, 0);
     sl_agent_stop(b.agent, 0);
@@ -571,43 +571,44 @@ TEST(Agent, NodeKeyIsNotInDumpableMemory)
     Agent a("a"), b("b");
     a.node.node_key = key.c_str();
     b.node.node_key = other_key.c_str();
-    ASSERT_EQ(b.Start(), 0) << b.why;
-    ASSERT_EQ(a.Start(b.At()), 0) << a.why;
+    ASSERT_EQ(b.Start(), 0) << b.errbuf;
+    ASSERT_EQ(a.Start(b.At()), 0) << a.errbuf;
     ASSERT_EQ(a.Wait(), 0);
     sl_agent_stop(a.agent, 0);
     sl_agent_stop(b.agent, 0);
     EXPECT_EQ(CountDumpableKeys(), 0);
 }
 
-long Entries(const char *folder)
+long CountEntries(const char *directory)
 {
-    return std::distance(std::filesystem::directory_iterator(folder), {});
+    return std::distance(std::filesystem::directory_iterator(directory), {});
 }
 
-/* STARTS=1000 makes it longer. */
-TEST(Agent, StartsAndStopsLeaveNothingBehind)
+/* Set STARTS to change the number of cycles. */
+TEST(Agent, RepeatedStartAndStopDoesNotLeak)
 {
     TempDir dir;
     const std::string path = dir.write("keys", kOld);
     chmod(path.c_str(), 0600);
-    auto live = [&](int times) {
+    auto start_and_stop = [&](int times) {
         while (times-- > 0) {
             Agent a("a");
             a.node.keys = nullptr;
             a.node.event = [](void *, const sl_node_event *) {};
             a.options.key_file = path.c_str();
-            ASSERT_EQ(a.Start("127.0.0.1:9"), 0) << a.why;
+            ASSERT_EQ(a.Start("127.0.0.1:9"), 0) << a.errbuf;
             ASSERT_NE(a.Pool(), nullptr);
         }
     };
     auto heap_bytes = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
-    live(10);
-    const long files = Entries("/proc/self/fd"), threads = Entries("/proc/self/task");
+    start_and_stop(10);
+    const long files = CountEntries("/proc/self/fd"), threads = CountEntries("/proc/self/task");
     const size_t before = heap_bytes();
-    live(getenv("STARTS") != nullptr ? atoi(getenv("STARTS")) : 30);
+    start_and_stop(getenv("STARTS") != nullptr ? atoi(getenv("STARTS")) : 30);
     EXPECT_LE(heap_bytes(), before + 16384) << "malloc() caches a little";
-    EXPECT_LE(Entries("/proc/self/fd"), files);
-    while (Entries("/proc/self/task") > threads) /* a joined thread is listed a moment longer */
+    EXPECT_LE(CountEntries("/proc/self/fd"), files);
+    while (CountEntries("/proc/self/task") >
+           threads) /* a joined thread is listed a moment longer */
         std::this_thread::yield();
 }
 

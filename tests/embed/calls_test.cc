@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* When an embedder may call which function. */
+/* API reentrancy, object lifetime, and NULL arguments. */
 #include <starling/pool.h>
 #include <starling/state.h>
 
@@ -9,8 +9,11 @@
 #include "tests/embed/pools.h"
 #include "tests/embed/wrong_calls.h"
 
-/* Programs do this after CONFLICT_YIELD. The events come from a frame, a timer and a change. */
-TEST(EmbeddedCalls, CanBeDestroyedByAnEvent)
+/*
+ * Applications do this after a name conflict. The three events originate from a received frame, a
+ * timer, and an API call.
+ */
+TEST(EmbeddedCalls, EventCallbackCanDestroyNode)
 {
     static uint32_t last;
     for (uint32_t type : {SL_EVENT_MEMBER_ALIVE, SL_EVENT_MEMBER_DEAD, SL_EVENT_USER}) {
@@ -36,7 +39,7 @@ TEST(EmbeddedCalls, CanBeDestroyedByAnEvent)
     }
 }
 
-TEST(EmbeddedCalls, RefusesToEndWhileReadersMayHoldItsMemory)
+TEST(EmbeddedCalls, DestroyFailsWhileRetiredMemoryIsHeld)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -44,11 +47,11 @@ TEST(EmbeddedCalls, RefusesToEndWhileReadersMayHoldItsMemory)
     a.Start();
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
-    network.Run(1000); /* it replaces what it has said of b */
+    network.Run(1000); /* Let the node retire some memory. */
     EXPECT_EQ(-EBUSY, sl_node_destroy(a.node));
 }
 
-TEST(EmbeddedCalls, RefusesToBeCalledWhileItSends)
+TEST(EmbeddedCalls, RejectsCallsFromSendCallback)
 {
     static unsigned calls;
     Network network;
@@ -67,7 +70,7 @@ TEST(EmbeddedCalls, RefusesToBeCalledWhileItSends)
     EXPECT_GT(calls, 0u);
 }
 
-TEST(EmbeddedCalls, WithNullAreRefused)
+TEST(EmbeddedCalls, RejectsNullArguments)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -82,7 +85,7 @@ TEST(EmbeddedCalls, WithNullAreRefused)
     EXPECT_EQ(0, sl_pool_destroy(pool));
 }
 
-TEST(EmbeddedCalls, AfterTheEndAreRefusedWhicheverEndsFirst)
+TEST(EmbeddedCalls, RejectsDestroyedNodeAndPool)
 {
     Network network;
     auto hosts = Cluster(network, 2);

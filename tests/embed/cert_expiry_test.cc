@@ -31,7 +31,7 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
     static void Certify(Member &member, uint32_t valid_s)
     {
         member.credentials = Credentials(member.name, (uint8_t)member.name[0], START_S, valid_s);
-        member.credentials.Give(member.options);
+        member.credentials.ApplyTo(member.options);
     }
 
     static int Renew(Member &member, uint32_t valid_s = YEAR_S / 2)
@@ -60,7 +60,7 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
         thief.options.ownership = nullptr;
         thief.options.unix_time_ns = start_s * 1000 * MS;
         thief.credentials = Credentials("c", 'x', START_S, 2);
-        thief.credentials.Give(thief.options);
+        thief.credentials.ApplyTo(thief.options);
         thief.Start({&a});
     }
 
@@ -70,20 +70,20 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
         e.options.max_members = 16384;
         Form();
         Member thief(network, 'x');
-        Cut(thief);
+        Isolate(thief);
         StartWithOldKeyOfC(thief, generation);
         uint8_t claim[SL_FRAME_BYTES];
         sl_engine *stolen = thief.node->engine;
         const uint32_t bytes =
             sl_claim_write(stolen, claim, sizeof(claim), stolen->self_slot, SL_RECORD_ALIVE, 0);
         thief.Kill();
-        Cut(e);
+        Isolate(e);
         Restart(e);
-        Give(e, thief, claim, bytes);
+        InjectRecord(e, thief, claim, bytes);
         Run(300);
         const uint64_t id = c.node->engine->self_id;
         ASSERT_TRUE(sl_engine_id_is_expired(e.node->engine, id));
-        network.cut.clear();
+        network.blocked_links.clear();
         EXPECT_TRUE(network.Until([&] { return e.Sees(c) && c.Sees(e); }, 5000));
         EXPECT_TRUE(network.Until([&] { return IsPaired(e, c) && IsPaired(c, e); }, 2000));
     }
@@ -96,7 +96,7 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
             engine, sl_view_find(engine->view, peer.node->engine->self_id, nullptr));
     }
 
-    /* The number of nodes that give the member traffic, itself included. */
+    /* Count the nodes that consider the member up, including itself. */
     unsigned UpAt(const Member &member) const
     {
         unsigned count = 0;
@@ -119,7 +119,7 @@ TEST_P(CertificateExpiry, ExcludesTheMemberEverywhereUntilItRenews)
     Certify(d, SHORT_S);
     Form();
     Until([&] { return UpAt(d) == 0 && e.Serves(); });
-    EXPECT_EQ(d.Why(), "cert-expired");
+    EXPECT_EQ(d.Reason(), "cert-expired");
     EXPECT_EQ(a.Count(SL_EVENT_MEMBER_DOWN, "d"), 1u);
     Restart(c);
     Until([&] { return c.Sees(e); });
@@ -166,7 +166,7 @@ TEST_P(CertificateExpiry, RenewalInTimeCausesNoInterruption)
     EXPECT_EQ(a.Count(SL_EVENT_MEMBER_DOWN, "d"), 0u);
 }
 
-TEST_P(CertificateExpiry, OfAllMembersKeepsThemUp)
+TEST_P(CertificateExpiry, AllStayUpIfAllExpire)
 {
     for (uint32_t i = 0; i < all.size(); i++)
         Certify(*all[i], SHORT_S + i / 2);
@@ -184,19 +184,19 @@ TEST_P(CertificateExpiry, OfAllMembersKeepsThemUp)
     Until([&] { return !IsMassExpiry(a) && !IsMassExpiry(e) && UpAt(d) == 5; });
 }
 
-TEST_P(CertificateExpiry, OfMostMembersKeepsThemUpAfterAPartition)
+TEST_P(CertificateExpiry, ExpiredMajorityStaysUpAfterPartition)
 {
     for (Member *member : {&c, &d, &e})
         Certify(*member, SHORT_S);
     Form();
     Until([&] { return IsMassExpiry(a); });
-    Cut(c);
+    Isolate(c);
     EXPECT_EQ(Until([&] { return !a.Sees(c); }) + Run(3000), 0u);
-    network.cut.clear();
+    network.blocked_links.clear();
     Until([&] { return UpAt(c) == 5 && UpAt(d) == 5; });
 }
 
-TEST_P(CertificateExpiry, OfTheStoreReaderKeepsPolicyFresh)
+TEST_P(CertificateExpiry, ExpiredStoreReaderKeepsPolicyFresh)
 {
     Certify(c, SHORT_S);
     Form();
@@ -221,7 +221,7 @@ TEST_P(CertificateExpiry, ClockAYearAheadKeepsMembersButReadmitsNone)
     }
 }
 
-TEST_P(CertificateExpiry, UnknownToTheOwnerNeverGivesTwoOwners)
+TEST_P(CertificateExpiry, ClockSkewNeverCausesTwoOwners)
 {
     Certify(d, 100);
     Form();
@@ -270,8 +270,9 @@ TEST_P(CertificateExpiry, KeepsAnOldKeyFromRaisingTheGenerationOfItsName)
     Run(100);
     uint8_t claim[SL_FRAME_BYTES];
     sl_engine *stolen = thief.node->engine;
-    Give(c, thief, claim,
-         sl_claim_write(stolen, claim, sizeof(claim), stolen->self_slot, SL_RECORD_ALIVE, 0));
+    InjectRecord(
+        c, thief, claim,
+        sl_claim_write(stolen, claim, sizeof(claim), stolen->self_slot, SL_RECORD_ALIVE, 0));
     Run(100);
     EXPECT_GT(c.node->engine->counters.drops[SL_DROP_CERT_EXPIRED], 0u);
     EXPECT_EQ(sl_word_generation(c.node->engine->self_word), START_S);
@@ -293,7 +294,7 @@ TEST_P(CertificateExpiry, MemberThatRestartsWithNewKeyIsReachableAtOnce)
     Form();
     Until([&] { return IsPaired(a, c); });
     c.credentials = Credentials("c", 'x', START_S);
-    c.credentials.Give(c.options);
+    c.credentials.ApplyTo(c.options);
     Restart(c);
     Until([&] { return c.Sees(a); });
     EXPECT_TRUE(network.Until([&] { return IsPaired(a, c) && IsPaired(c, a); }, 2000));
@@ -308,9 +309,9 @@ TEST_P(CertificateExpiry, RefusesAccusations)
         const uint64_t word = sl_word_with_status(target->self_word, SL_SUSPECT);
         uint8_t record[SL_FRAME_BYTES], signature[SL_SIGNATURE_BYTES];
         ASSERT_TRUE(sl_signing_accuse(c.node->engine, target->self_id, word, signature));
-        Give(a, c, record,
-             sl_record_write_signed_accusation(record, sizeof(record), target->self_id, word,
-                                               c.node->engine->self_id, signature));
+        InjectRecord(a, c, record,
+                     sl_record_write_signed_accusation(record, sizeof(record), target->self_id,
+                                                       word, c.node->engine->self_id, signature));
         Run(500);
     };
     accuse();

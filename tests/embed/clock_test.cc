@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The time that an embedder gives, and the date that the node makes of it. */
+/* How a node uses the monotonic time and Unix time that the application supplies. */
 #include <starling/state.h>
 
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 
 static const uint64_t MS = 1000000;
 
-TEST(EmbeddedClock, GivesEventsTheirDate)
+TEST(EmbeddedClock, EventsCarryUnixTime)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -20,8 +20,8 @@ TEST(EmbeddedClock, GivesEventsTheirDate)
     EXPECT_EQ(zero_ns + network.now_ns, a.events.back().time_ns);
 }
 
-/* This happens when both are CLOCK_REALTIME, and the date was read first. */
-TEST(EmbeddedClock, MayBeAheadOfTheDate)
+/* This happens if both come from CLOCK_REALTIME and the Unix time is read first. */
+TEST(EmbeddedClock, MonotonicTimeMayExceedUnixTime)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -37,7 +37,7 @@ TEST(EmbeddedClock, MayBeAheadOfTheDate)
     EXPECT_EQ(-ENOENT, sl_node_get_number(b.node, id, "load", &load));
 }
 
-TEST(EmbeddedClock, NeverGoesBackForTheNode)
+TEST(EmbeddedClock, IgnoresBackwardStep)
 {
     Network network;
     auto hosts = Cluster(network, 1);
@@ -52,7 +52,7 @@ TEST(EmbeddedClock, NeverGoesBackForTheNode)
     EXPECT_EQ(-ENOENT, sl_node_get_number(node, id, "load", &load)) << "its time is still over";
 }
 
-TEST(EmbeddedClock, LetsMembersPauseAsLongAsTheOptionsSay)
+TEST(EmbeddedClock, PauseBelowMaxPauseIsNotFatal)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
@@ -61,9 +61,9 @@ TEST(EmbeddedClock, LetsMembersPauseAsLongAsTheOptionsSay)
         host->Start({&a});
     }
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(c) && c.Sees(b); }));
-    network.cut = {{&a, &b}, {&b, &a}, {&c, &b}, {&b, &c}};
+    network.blocked_links = {{&a, &b}, {&b, &a}, {&c, &b}, {&b, &c}};
     network.Run(900);
-    network.cut.clear();
+    network.blocked_links.clear();
     network.Run(3000);
     EXPECT_EQ(1u, a.Count(SL_EVENT_MEMBER_SUSPECT, "b")) << "it was noticed";
     EXPECT_EQ(0u, a.Count(SL_EVENT_MEMBER_DEAD, "b") + c.Count(SL_EVENT_MEMBER_DEAD, "b"));

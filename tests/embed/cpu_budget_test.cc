@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Floods of expensive records, without a byte cap. Time is virtual, so work is counted, not timed.
+/*
+ * Floods of expensive records with no bandwidth limit. Time is virtual, so work is counted instead
+ * of timed.
  */
 #include <algorithm>
 #include <ctime>
@@ -20,11 +22,11 @@ class CpuBudget : public Owner
     static constexpr uint64_t LATER_S = 1800000100;
 
     /* Frames stay unencrypted, so that the test can spoof them as a key holder could. */
-    void FormWithoutByteCap(bool is_signed)
+    void FormUnlimited(bool is_signed)
     {
         for (Member *member : all) {
             if (is_signed)
-                member->credentials.Give(member->options);
+                member->credentials.ApplyTo(member->options);
         }
         Form();
         engine = a.node->engine;
@@ -83,7 +85,8 @@ class CpuBudget : public Owner
         return record;
     }
 
-    Bytes Item(uint8_t type, uint64_t owner_id, uint32_t n, const uint8_t *tail = nullptr) const
+    Bytes Item(uint8_t type, uint64_t originator_id, uint32_t n,
+               const uint8_t *tail = nullptr) const
     {
         const bool is_event = type == SL_RECORD_EVENT;
         const uint64_t version = sl_engine_wall_us(engine) + n;
@@ -96,13 +99,18 @@ class CpuBudget : public Owner
         } else if (type == SL_RECORD_POLICY) {
             memcpy(text + 1, engine->config.authority->first, SL_POLICY_SIGNER_BYTES);
         }
-        sl_state_record r = {0,        version << SL_ITEM_STATUS_BITS,
-                             owner_id, 60000,
-                             0,        (uint8_t)(is_event ? 12 : 1),
-                             2,        is_event,
-                             false,    (const char *)text,
+        sl_state_record r = {0,
+                             version << SL_ITEM_STATUS_BITS,
+                             originator_id,
+                             60000,
+                             0,
+                             (uint8_t)(is_event ? 12 : 1),
+                             2,
+                             is_event,
+                             false,
+                             (const char *)text,
                              tail};
-        r.id = sl_item_id(&engine->cluster, owner_id, r.text, r.key_bytes);
+        r.id = sl_item_id(&engine->cluster, originator_id, r.text, r.key_bytes);
         Bytes record(200);
         record.resize(sl_state_record_write(record.data(), 200, type, &r));
         return record;
@@ -113,11 +121,12 @@ class CpuBudget : public Owner
         return Forge(Record(SL_RECORD_LEFT, 20, {IdOf("b"), sl_word(LATER_S, 0, SL_LEFT)}));
     }
 
-    Bytes AskRecord(uint64_t life, uint32_t groups, bool overlap = false) const
+    Bytes AskRecord(uint64_t instance, uint32_t groups, bool overlap = false) const
     {
-        sl_ask ask = {IdOf("a"), life, 1, 1, 4000, engine->lease->voters_hash, {}, {groups, {}}};
+        sl_ask ask = {IdOf("a"), instance,    1, 1, 4000, engine->lease->voters_hash,
+                      {},        {groups, {}}};
         for (uint32_t i = 0; i < groups; i++)
-            ask.groups.all[i] = {(uint32_t)life * 100 + i, overlap ? 1000 : 1000 + i, 0};
+            ask.groups.all[i] = {(uint32_t)instance * 100 + i, overlap ? 1000 : 1000 + i, 0};
         Bytes record(SL_FRAME_BYTES);
         record.resize(sl_ask_write(record.data(), &ask));
         return record;
@@ -151,10 +160,10 @@ class CpuBudget : public Owner
 
 TEST_F(CpuBudget, ChangingAndSpoofedIdsShareOneAccountAndANodeStillJoins)
 {
-    FormWithoutByteCap(true);
-    joiner.credentials.Give(joiner.options);
+    FormUnlimited(true);
+    joiner.credentials.ApplyTo(joiner.options);
     for (Member *other : {&b, &c, &d, &e})
-        network.cut.insert({&joiner, other});
+        network.blocked_links.insert({&joiner, other});
     EXPECT_LE(VerifyPercent([&](uint32_t n) {
                   Inject(n % 2 ? n : IdOf(n % 4 ? "b" : "j"), Address(1), ForgedLeft());
                   if (n == 5000)
@@ -166,7 +175,7 @@ TEST_F(CpuBudget, ChangingAndSpoofedIdsShareOneAccountAndANodeStillJoins)
 
 TEST_F(CpuBudget, StateFloodLeavesBudgetForMembershipRecords)
 {
-    FormWithoutByteCap(true);
+    FormUnlimited(true);
     const Bytes tail = Forge(Bytes(4));
     const uint64_t &drops = engine->counters.drops[SL_DROP_CPU_BUDGET];
     for (uint32_t n = 0; n < 1000 && drops == 0; n++)
@@ -178,8 +187,8 @@ TEST_F(CpuBudget, StateFloodLeavesBudgetForMembershipRecords)
 
 TEST_F(CpuBudget, SpoofedAddressesShareOneBudgetAndANodeStillJoins)
 {
-    FormWithoutByteCap(true);
-    joiner.credentials.Give(joiner.options);
+    FormUnlimited(true);
+    joiner.credentials.ApplyTo(joiner.options);
     EXPECT_LE(VerifyPercent([&](uint32_t n) {
                   Inject(n, Address(n), ForgedLeft());
                   if (n == 2000)
@@ -191,13 +200,13 @@ TEST_F(CpuBudget, SpoofedAddressesShareOneBudgetAndANodeStillJoins)
 
 TEST_F(CpuBudget, OneMemberGetsAQuarterOfItsClass)
 {
-    FormWithoutByteCap(true);
+    FormUnlimited(true);
     EXPECT_LE(VerifyPercent([&](uint32_t) { Inject(IdOf("c"), c.endpoint, ForgedLeft()); }), 7u);
 }
 
 TEST_F(CpuBudget, LimitsSignedRefutations)
 {
-    FormWithoutByteCap(true);
+    FormUnlimited(true);
     for (uint32_t n = 1; n <= 1000; n++) {
         const uint64_t word = sl_word_with_status(engine->self_word, SL_SUSPECT);
         Inject(n, Address(1), Record(SL_RECORD_SUSPECT, 28, {IdOf("a"), word, n}));
@@ -207,7 +216,7 @@ TEST_F(CpuBudget, LimitsSignedRefutations)
 
 TEST_F(CpuBudget, LimitsComparisonsAndItemRequests)
 {
-    FormWithoutByteCap(false);
+    FormUnlimited(false);
     Bytes want = Record(SL_RECORD_WANT_ITEMS, SL_HAVES_HEAD + SL_HAVE_BYTES);
     want[4] = SL_STORE_SOFT;
     for (uint32_t n = 0; n < 5000; n++)
@@ -222,9 +231,10 @@ TEST_F(CpuBudget, LimitsComparisonsAndItemRequests)
 TEST_F(CpuBudget, AsksOfABystanderDoNotDisplaceRenewals)
 {
     all.push_back(&joiner);
-    FormWithoutByteCap(false);
+    FormUnlimited(false);
     Until([&] { return a.Sees(joiner); });
-    network.cut.insert({&d, &c}); /* the owner now needs every vote of the flooded witness */
+    network.blocked_links.insert(
+        {&d, &c}); /* The owner now needs every vote from the flooded voter. */
     const unsigned before = a.grants;
     for (uint32_t n = 0; n < 10000; n++) {
         Inject(IdOf("j"), joiner.endpoint, AskRecord(1 + n % 4, SL_OWNER_GROUPS_MAX));
@@ -237,7 +247,7 @@ TEST_F(CpuBudget, AsksOfABystanderDoNotDisplaceRenewals)
 
 TEST_F(CpuBudget, AskWithOverlappingGroupsIsRefused)
 {
-    FormWithoutByteCap(false);
+    FormUnlimited(false);
     const unsigned before = a.grants;
     Inject(IdOf("c"), c.endpoint, AskRecord(1, 2, true));
     EXPECT_EQ(a.grants, before);
@@ -273,11 +283,11 @@ class RecordCost : public CpuBudget
     void Measure(const std::string &name, const Generator &make, uint8_t type = SL_FRAME_GOSSIP)
     {
         std::vector<uint64_t> times_ns;
-        const size_t room = SL_FRAME_BYTES - sl_frame_records_at(type);
+        const size_t capacity = SL_FRAME_BYTES - sl_frame_records_at(type);
         const sl_counters before = engine->counters, lane_before = a.node->own->counters;
         while (times_ns.size() < 15) {
             Bytes records;
-            for (Bytes next; next = make(++serial), records.size() + next.size() <= room;)
+            for (Bytes next; next = make(++serial), records.size() + next.size() <= capacity;)
                 records.insert(records.end(), next.begin(), next.end());
             RefillBudgets();
             const uint64_t start_ns = ThreadNs();
@@ -316,7 +326,7 @@ class RecordCost : public CpuBudget
     void Populate()
     {
         a.options.max_members = 16384;
-        FormWithoutByteCap(false);
+        FormUnlimited(false);
         a.node->options.event = nullptr;
         for (serial = 1; serial <= MEMBERS; serial++) {
             Inject(MemberId(serial - 1), Address(serial), Alive(serial));
@@ -329,9 +339,9 @@ class RecordCost : public CpuBudget
     uint32_t serial = 0;
 };
 
-TEST_F(RecordCost, Signed)
+TEST_F(RecordCost, SignedRecords)
 {
-    FormWithoutByteCap(true);
+    FormUnlimited(true);
     const Bytes tail = Forge(Bytes(4));
     Measure("ALIVE", [&](uint32_t n) {
         const Member *member = all[n % all.size()];
@@ -358,7 +368,7 @@ TEST_F(RecordCost, Signed)
     });
 }
 
-TEST_F(RecordCost, Unsigned)
+TEST_F(RecordCost, UnsignedRecords)
 {
     Populate();
     Measure("ALIVE", [&](uint32_t n) { return Alive(n); });
@@ -446,15 +456,17 @@ TEST_F(RecordCost, Leases)
     }
     a.config.groups = groups.data();
     a.config.group_count = SL_OWNER_GROUPS_MAX;
-    FormWithoutByteCap(false);
-    for (uint32_t life = 1; life <= 10; life++) { /* fill the table with overlapping promises */
-        const Member *from = all[2 + life % 3];
-        Inject(IdOf(from->name), from->endpoint, AskRecord(life, SL_OWNER_GROUPS_MAX));
+    FormUnlimited(false);
+    for (uint32_t instance = 1; instance <= 10;
+         instance++) { /* Fill the table with overlapping votes. */
+        const Member *from = all[2 + instance % 3];
+        Inject(IdOf(from->name), from->endpoint, AskRecord(instance, SL_OWNER_GROUPS_MAX));
     }
     Measure("ASK, known", [&](uint32_t) { return AskRecord(2, SL_OWNER_GROUPS_MAX); });
     Measure("ASK, new", [&](uint32_t n) {
-        for (sl_asker &asker : engine->lease->promises.askers)
-            asker.until_ns = asker.id == IdOf("e") && asker.life >= 8 ? 0 : asker.until_ns;
+        for (sl_asker &requester : engine->lease->promises.askers)
+            requester.until_ns =
+                requester.id == IdOf("e") && requester.life >= 8 ? 0 : requester.until_ns;
         return AskRecord(100 + n, SL_OWNER_GROUPS_MAX);
     });
     Measure("GRANT", [&](uint32_t) { return Record(SL_RECORD_GRANT, SL_GRANT_BYTES); });

@@ -35,8 +35,8 @@ struct Credentials {
         texts[2] = Print(certificate);
     }
 
-    /* They must live as long as the options. */
-    void Give(sl_node_options &options) const
+    /* Point `options` at these credentials, which must outlive it. */
+    void ApplyTo(sl_node_options &options) const
     {
         options.node_key = texts[0].c_str();
         options.authority_key = texts[1].c_str();

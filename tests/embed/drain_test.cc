@@ -114,7 +114,7 @@ TEST_F(Drain, RollingRestartWithSigningKeepsTheGroupWhileOnePlaneIsDown)
     const char *drained[] = {"start_drained=yes", nullptr};
     for (Member *member : all) {
         member->options.keys = KEYS;
-        member->credentials.Give(member->options);
+        member->credentials.ApplyTo(member->options);
         member->options.second = member->endpoint;
         member->options.second.ip[12] = 198;
         member->options.second.plane = 1;
@@ -122,7 +122,7 @@ TEST_F(Drain, RollingRestartWithSigningKeepsTheGroupWhileOnePlaneIsDown)
     const uint64_t epoch_ns = a.options.unix_time_ns - network.now_ns;
     const sl_endpoint seeds[] = {a.endpoint, a.options.second};
     Form();
-    network.is_plane_cut[0] = true;
+    network.is_plane_down[0] = true;
     for (Member *member : {&d, &e, &d, &e}) {
         ASSERT_EQ(Complete(*member), 0);
         member->Kill();
@@ -223,7 +223,7 @@ TEST_F(Drain, AbandonedRequestLeavesTheNodeEligible)
     Form();
     ASSERT_EQ(Request(d), -EINPROGRESS);
     Run(4500);
-    EXPECT_EQ(d.Why(), "standby");
+    EXPECT_EQ(d.Reason(), "standby");
 }
 
 TEST_F(Drain, BlockerReleasesTheGroupDuringADrainAndLetsItComplete)
@@ -236,7 +236,7 @@ TEST_F(Drain, BlockerReleasesTheGroupDuringADrainAndLetsItComplete)
     EXPECT_EQ(Request(d), 0);
 }
 
-TEST_F(Drain, VoterThatIsNoCandidateDrainsImmediately)
+TEST_F(Drain, NonCandidateDrainsImmediately)
 {
     Form();
     EXPECT_EQ(Request(a), 0);

@@ -6,7 +6,7 @@
 #include "lib/api/event_types.h"
 #include "tests/embed/network.h"
 
-TEST(EmbeddedEvent, OfALaterVersionHasNoName)
+TEST(EmbeddedEvent, UnknownTypeIsNamedUnknown)
 {
     EXPECT_STREQ("alive", sl_event_name(SL_EVENT_MEMBER_ALIVE));
     EXPECT_STREQ("unknown", sl_event_name(SL_EVENT_COUNT));

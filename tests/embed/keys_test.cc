@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Keys that a cluster's members share. */
+/* Cluster key rotation and wiping. */
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -11,7 +11,7 @@
 #define OLD_KEY "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n"
 #define NEW_KEY "AES-256-GCM 202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f\n"
 
-TEST(EmbeddedKeys, AreChangedWithoutLosingAMember)
+TEST(EmbeddedKeys, RotationCausesNoSuspicion)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), old(network, "c", 3);
@@ -31,7 +31,7 @@ TEST(EmbeddedKeys, AreChangedWithoutLosingAMember)
     EXPECT_TRUE(network.Until([&] { return !a.Sees(old); })) << "it has the old key only";
 }
 
-TEST(EmbeddedKeys, StayIfTheNewOnesAreWrong)
+TEST(EmbeddedKeys, InvalidUpdateKeepsCurrentKeys)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), clear(network, "c", 3);
@@ -48,18 +48,18 @@ TEST(EmbeddedKeys, StayIfTheNewOnesAreWrong)
     EXPECT_TRUE(a.Sees(b) && b.Sees(a));
 }
 
-TEST(EmbeddedKeys, AreNotChangedAgainWhileReadersMayHoldThoseBefore)
+TEST(EmbeddedKeys, SecondUpdateWaitsForReaders)
 {
     Network network;
     Host a(network, "a", 1);
     a.options.keys = OLD_KEY;
     a.HoldMemory();
     a.Start();
-    a.LetGo();
+    a.ReleaseMemory();
     EXPECT_EQ(0, sl_node_set_keys(a.node, NEW_KEY, nullptr));
     EXPECT_EQ(-EAGAIN, sl_node_set_keys(a.node, OLD_KEY, nullptr));
     EXPECT_EQ(-EBUSY, sl_node_destroy(a.node));
-    a.LetGo();
+    a.ReleaseMemory();
     EXPECT_EQ(0, sl_node_set_keys(a.node, OLD_KEY, nullptr));
 }
 
@@ -82,7 +82,7 @@ static void Release(void *, void *memory)
     free(begin);
 }
 
-TEST(EmbeddedKeys, AreWipedBeforeTheirMemoryIsGivenBack)
+TEST(EmbeddedKeys, AreWipedBeforeFree)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);

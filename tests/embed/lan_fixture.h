@@ -34,7 +34,7 @@ class LanCluster : public testing::TestWithParam<bool>
             host.options.profile = "lan";
             host.options.keys = key.c_str();
             if (GetParam())
-                host.credentials.Give(host.options);
+                host.credentials.ApplyTo(host.options);
         }
         return host;
     }

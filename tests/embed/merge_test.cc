@@ -28,7 +28,7 @@ class Merge : public LanCluster
     {
         network.Until([&] { return At(number).Count(SL_EVENT_SELF_JOINED, At(number).name) > 0; },
                       40000);
-        for (const Seen &event : At(number).events) {
+        for (const RecordedEvent &event : At(number).events) {
             if (event.type == SL_EVENT_SELF_JOINED)
                 return event.detail;
         }
@@ -150,7 +150,7 @@ TEST_P(Merge, LateSeedThatOnlyOneMemberOfLargeClusterKnowsIsFound)
 {
     Form(8, {1});
     Start(9, {1, 10, 11, 12, 13});
-    /* Taking turns would now leave this node one turn in 50, as in a cluster of 2,000. */
+    /* If retries were shared among members, this node would get 1 in 50, as with 2,000 members. */
     At(9).node->engine->config.reconnect_interval_ns = kSecondNs / 50;
     for (int seed = 10; seed <= 13; seed++) {
         unsigned packets = 0;
@@ -168,7 +168,7 @@ TEST_P(Merge, LateSeedThatOnlyOneMemberOfLargeClusterKnowsIsFound)
     }
 }
 
-TEST_P(Merge, JoinerCutsItsBackoffShortWhenAMemberFindsIt)
+TEST_P(Merge, JoinerEndsBackoffWhenMemberContactsIt)
 {
     for (int wait_ms = 30000; wait_ms < 40000; wait_ms += 3000) {
         SCOPED_TRACE(wait_ms);

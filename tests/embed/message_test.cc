@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Messages to one member. */
+/* Unicast messages (sl_node_send()). */
 #include <gtest/gtest.h>
 #include <starling/state.h>
 
@@ -40,7 +40,7 @@ uint64_t Drops(const Host &host, sl_drop reason)
     return host.node->engine->counters.drops[reason] + host.node->own->counters.drops[reason];
 }
 
-TEST(Message, ReachesOnlyItsMember)
+TEST(Message, ReachesOnlyRecipient)
 {
     Network network;
     auto hosts = Cluster(network, 3);
@@ -59,7 +59,7 @@ TEST(Message, ReachesOnlyItsMember)
     EXPECT_EQ(Send(a, id, 1), -EHOSTUNREACH);
 }
 
-TEST(Message, ItsReceiverChecksLengthSenderAndReceiver)
+TEST(Message, ReceiverValidatesLengthSenderAndRecipient)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -123,28 +123,28 @@ TEST(Message, WithUnknownTopicOrCriticalFlagIsRefused)
     EXPECT_EQ(Drops(b, SL_DROP_RECORD_MALFORMED), 2u);
 }
 
-TEST(Message, GoesOnlyToAnAddressThatHasAnswered)
+TEST(Message, RequiresValidatedAddress)
 {
     Network network;
     auto hosts = Cluster(network, 2);
     Host &a = *hosts[0], c(network, "c", 3);
-    network.cut.insert({&c, &a});
+    network.blocked_links.insert({&c, &a});
     c.Start({hosts[1].get()});
     EXPECT_EQ(Send(c, IdOf(a), 1), -EAGAIN) << "a joiner does not know who is no member";
     network.Run(2000);
     EXPECT_EQ(Send(a, IdOf(c), 1), -EAGAIN);
-    network.cut.clear();
+    network.blocked_links.clear();
     EXPECT_TRUE(network.Until([&] { return Send(a, IdOf(c), 1) == 0; }));
 }
 
-TEST(Message, NeedsThePairsKeyWhereMembersSign)
+TEST(Message, RequiresPairKeyWithSigning)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
     const Credentials of_a("a", 1, 1800000000), of_b("b", 2, 1800000000);
     const std::string keys = "AES-128-GCM " + std::string(64, '1');
-    of_a.Give(a.options);
-    of_b.Give(b.options);
+    of_a.ApplyTo(a.options);
+    of_b.ApplyTo(b.options);
     a.options.keys = b.options.keys = keys.c_str();
     a.Start();
     b.Start({&a});
@@ -164,17 +164,17 @@ TEST(Message, NeedsThePairsKeyWhereMembersSign)
     ASSERT_EQ(Send(b, IdOf(a), 8), 0);
     network.Run(10);
     EXPECT_EQ(a.Count(SL_EVENT_MESSAGE, "b"), sent + 1);
-    for (const Seen &seen : a.events)
+    for (const RecordedEvent &seen : a.events)
         EXPECT_EQ(seen.is_sender_verified, seen.type == SL_EVENT_MESSAGE);
 }
 
-TEST(Message, AFloodByAllStaysInTheBudgetsAndAMemberStillJoins)
+TEST(Message, FloodIsRateLimitedAndDoesNotBlockJoin)
 {
     Network network;
     auto hosts = Cluster(network, 9);
     Host &a = *hosts[0], late(network, "late", 20);
     const uint64_t cap = a.node->engine->config.message_bandwidth_limit, seconds = 3;
-    uint64_t sent_bytes = 0, taken_bytes = 0;
+    uint64_t sent_bytes = 0, accepted_bytes = 0;
     network.Run(1000); /* a node refuses messages in its first second */
     for (uint64_t ms = 0; ms < 1000 * seconds; ms += 10, network.Run(10)) {
         for (size_t i = 1; i < hosts.size(); i++) {
@@ -185,14 +185,14 @@ TEST(Message, AFloodByAllStaysInTheBudgetsAndAMemberStillJoins)
             late.Start({&a});
     }
     for (const auto &host : hosts) {
-        taken_bytes += 592 * a.Count(SL_EVENT_MESSAGE, host->name);
+        accepted_bytes += 592 * a.Count(SL_EVENT_MESSAGE, host->name);
         EXPECT_EQ(host->Count(SL_EVENT_MEMBER_SUSPECT, "a"), 0u);
         EXPECT_TRUE(late.Sees(*host));
     }
     EXPECT_LE(sent_bytes, 8 * seconds * cap * 11 / 10);
     EXPECT_GT(sent_bytes, 7 * seconds * cap);
-    EXPECT_LE(taken_bytes, 5 * seconds * cap * 11 / 10);
-    EXPECT_GT(taken_bytes, 4 * seconds * cap);
+    EXPECT_LE(accepted_bytes, 5 * seconds * cap * 11 / 10);
+    EXPECT_GT(accepted_bytes, 4 * seconds * cap);
 }
 
 TEST(Message, DefaultRateIsLosslessAndIndependentOfGossipAndUptime)

@@ -63,7 +63,7 @@ void Host::HoldMemory()
     };
 }
 
-void Host::LetGo()
+void Host::ReleaseMemory()
 {
     for (struct sl_retire_ticket *ticket : held_)
         sl_retire_done(ticket);
@@ -72,7 +72,7 @@ void Host::LetGo()
 
 void Host::Kill()
 {
-    LetGo();
+    ReleaseMemory();
     if (node != nullptr)
         sl_node_destroy(node);
     node = nullptr;
@@ -81,11 +81,11 @@ void Host::Kill()
 void Host::Send(const void *frame, size_t bytes, const struct sl_endpoint *to)
 {
     const uint8_t *first = static_cast<const uint8_t *>(frame);
-    if (network_.frames_.size() > 100000) { /* else it would take all memory of the machine */
+    if (network_.frames_.size() > 100000) { /* Stop a runaway sender before memory runs out. */
         ADD_FAILURE() << name << " sends without end";
         std::abort();
     }
-    if (!network_.is_plane_cut[to->plane])
+    if (!network_.is_plane_down[to->plane])
         network_.frames_.push_back({network_.now_ns + MS,
                                     this,
                                     to->plane == 0 ? endpoint : options.second,
@@ -100,14 +100,14 @@ bool Host::Sees(const Host &other) const
 
 unsigned Host::Count(enum sl_event_type type, const std::string &member) const
 {
-    return (unsigned)std::count_if(events.begin(), events.end(), [&](const Seen &seen) {
+    return (unsigned)std::count_if(events.begin(), events.end(), [&](const RecordedEvent &seen) {
         return seen.type == type && seen.name == member;
     });
 }
 
-void Network::Turn()
+void Network::Step()
 {
-    uint8_t room[SL_FRAME_BYTES_MAX];
+    uint8_t buffer[SL_FRAME_BYTES_MAX];
     now_ns += MS;
     while (!frames_.empty() && frames_.front().at_ns <= now_ns) {
         const Frame frame = frames_.front();
@@ -117,11 +117,12 @@ void Network::Turn()
         for (Host *host : hosts_) {
             const sl_endpoint &at = frame.to.plane == 0 ? host->endpoint : host->options.second;
             if (host->node == nullptr || !sl_endpoint_equal(&at, &frame.to) ||
-                cut.count({frame.sender, host}) != 0 || deaf.count({host, frame.to.plane}) != 0)
+                blocked_links.count({frame.sender, host}) != 0 ||
+                rx_blocked.count({host, frame.to.plane}) != 0)
                 continue;
-            std::copy(frame.bytes.begin(), frame.bytes.end(), room);
-            sl_node_receive(host->node, now_ns - host->behind_ns, room, frame.bytes.size(),
-                            sizeof(room), &frame.from);
+            std::copy(frame.bytes.begin(), frame.bytes.end(), buffer);
+            sl_node_receive(host->node, now_ns - host->behind_ns, buffer, frame.bytes.size(),
+                            sizeof(buffer), &frame.from);
         }
     }
     for (Host *host : hosts_) {
@@ -134,14 +135,14 @@ void Network::Turn()
 void Network::Run(uint64_t ms)
 {
     while (ms-- > 0)
-        Turn();
+        Step();
 }
 
-bool Network::Until(const std::function<bool()> &is_so, uint64_t most_ms)
+bool Network::Until(const std::function<bool()> &condition, uint64_t timeout_ms)
 {
-    for (; most_ms > 0 && !is_so(); most_ms--)
-        Turn();
-    return most_ms > 0;
+    for (; timeout_ms > 0 && !condition(); timeout_ms--)
+        Step();
+    return timeout_ms > 0;
 }
 
 std::vector<std::unique_ptr<Host>> Cluster(Network &network, unsigned count)

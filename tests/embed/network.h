@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Nodes of an embedder that share a clock and a network in memory, with 1 ms between any two. */
+/* An in-memory network of embedded nodes, with a shared virtual clock and 1 ms latency. */
 #include <starling/members.h>
 #include <starling/node.h>
 
@@ -18,14 +18,14 @@
 
 class Network;
 
-struct Seen {
+struct RecordedEvent {
     enum sl_event_type type;
     std::string name, detail, payload;
     uint64_t time_ns;
     bool is_sender_verified;
 };
 
-/* One embedder: its services for its node, and the events that it received. */
+/* An application that embeds one node: supplies its callbacks and records its events. */
 class Host
 {
   public:
@@ -33,13 +33,13 @@ class Host
     virtual ~Host();
     Host(const Host &) = delete;
 
-    /* Creates the node, by `options`, which a test may change before. */
+    /* Create the node from `options` and join through `seeds`. */
     void Start(const std::vector<Host *> &seeds = {});
-    /* Ends the process like a crash: it sends nothing more. */
+    /* Simulate a crash: destroy the node without leaving. */
     void Kill();
-    /* Before Start(): readers hold what the node replaces until LetGo(). */
+    /* Simulate readers that hold retired memory until ReleaseMemory(). Call before Start(). */
     void HoldMemory();
-    void LetGo();
+    void ReleaseMemory();
     bool Sees(const Host &other) const;
     unsigned Count(enum sl_event_type type, const std::string &name) const;
 
@@ -47,8 +47,8 @@ class Host
     struct sl_endpoint endpoint;
     struct sl_node_options options;
     struct sl_node *node = nullptr;
-    std::vector<Seen> events;
-    uint64_t behind_ns = 0; /* by which its clock went back */
+    std::vector<RecordedEvent> events;
+    uint64_t behind_ns = 0; /* How far this host's clock lags the network's. */
 
   protected:
     virtual void Send(const void *frame, size_t bytes, const struct sl_endpoint *to);
@@ -56,22 +56,22 @@ class Host
   private:
     friend class Network;
     Network &network_;
-    sl_prng prng_; /* makes runs repeat */
+    sl_prng prng_; /* Makes runs reproducible. */
     std::vector<struct sl_retire_ticket *> held_;
 };
 
 class Network
 {
   public:
-    /* Lets time pass until `is_so` holds; false if it did not within `most_ms`. */
-    bool Until(const std::function<bool()> &is_so, uint64_t most_ms = 20000);
+    /* Advance time until `condition` holds. Returns false on timeout. */
+    bool Until(const std::function<bool()> &condition, uint64_t timeout_ms = 20000);
     void Run(uint64_t ms);
     uint64_t now_ns = 1000000000;
-    /* Ways, from one host to another, on which all frames are lost. */
-    std::set<std::pair<const Host *, const Host *>> cut;
-    bool is_plane_cut[SL_PLANES] = {};
+    /* (Sender, receiver) pairs whose frames are dropped. */
+    std::set<std::pair<const Host *, const Host *>> blocked_links;
+    bool is_plane_down[SL_PLANES] = {};
     /* Hosts that receive nothing in one plane, while their own frames get out. */
-    std::set<std::pair<const Host *, unsigned>> deaf;
+    std::set<std::pair<const Host *, unsigned>> rx_blocked;
     /* Sees every frame on arrival, and drops it by returning false. */
     std::function<bool(const sl_endpoint &to, const std::vector<uint8_t> &frame)> filter;
 
@@ -83,10 +83,10 @@ class Network
         struct sl_endpoint from, to;
         std::vector<uint8_t> bytes;
     };
-    void Turn();
+    void Step();
     std::deque<Frame> frames_;
     std::vector<Host *> hosts_;
 };
 
-/* Hosts named a, b, c..., that have all found each other. */
+/* Start hosts a, b, c, ... and wait until all see each other as up. */
 std::vector<std::unique_ptr<Host>> Cluster(Network &network, unsigned count);

@@ -28,7 +28,7 @@ class NodeAlarms : public testing::Test
     bool Logs(const Host &host, const std::string &prefix)
     {
         network.Run(100);
-        return std::any_of(host.events.begin(), host.events.end(), [&](const Seen &event) {
+        return std::any_of(host.events.begin(), host.events.end(), [&](const RecordedEvent &event) {
             return event.type == SL_EVENT_LOG && event.payload.rfind(prefix, 0) == 0;
         });
     }
@@ -69,7 +69,7 @@ TEST_F(NodeAlarms, JoiningIsListedAndLoggedUntilASeedReplies)
 TEST_F(NodeAlarms, ExpiringCertificateIsReportedUntilRenewed)
 {
     const Credentials expiring("a", 1, kNowS, 86400), renewed("a", 1, kNowS, 90 * 86400);
-    expiring.Give(a.options);
+    expiring.ApplyTo(a.options);
     a.Start();
     ASSERT_TRUE(Becomes(a, "cert-expiring", true));
     ASSERT_EQ(sl_node_set_certificate(a.node, renewed.texts[2].c_str(), nullptr), 0);
@@ -79,8 +79,8 @@ TEST_F(NodeAlarms, ExpiringCertificateIsReportedUntilRenewed)
 TEST_F(NodeAlarms, UnsignedNodeAmongSignersReportsItAndTakesNoTraffic)
 {
     const Credentials of_a("a", 1, kNowS), of_b("b", 2, kNowS);
-    of_a.Give(a.options);
-    of_b.Give(b.options);
+    of_a.ApplyTo(a.options);
+    of_b.ApplyTo(b.options);
     a.Start();
     b.Start({&a});
     c.Start({&a});
@@ -91,7 +91,7 @@ TEST_F(NodeAlarms, UnsignedNodeAmongSignersReportsItAndTakesNoTraffic)
 TEST_F(NodeAlarms, NodeWithoutRequiredCertificateReportsItAndTakesNoTraffic)
 {
     const Credentials of_a("a", 1, kNowS), of_b("b", 2, kNowS);
-    of_a.Give(a.options);
+    of_a.ApplyTo(a.options);
     b.options.node_key = of_b.texts[0].c_str();
     a.Start();
     b.Start({&a});
@@ -149,7 +149,7 @@ INSTANTIATE_TEST_SUITE_P(Downtime, ReplacedSigningKey, testing::Values(1000, 100
 TEST_F(NodeAlarms, BootstrappedNodeStaysUpIfOneJoinerRejectsIt)
 {
     const Credentials of_b("b", 2, kNowS);
-    of_b.Give(b.options);
+    of_b.ApplyTo(b.options);
     a.Start();
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(a) && a.Sees(b); }));
@@ -159,7 +159,7 @@ TEST_F(NodeAlarms, BootstrappedNodeStaysUpIfOneJoinerRejectsIt)
 TEST_F(NodeAlarms, UnsignedNodeStaysUpWhileSignersAcceptIt)
 {
     const Credentials of_a("a", 1, kNowS);
-    of_a.Give(a.options);
+    of_a.ApplyTo(a.options);
     a.options.unsigned_for_ns = 60000000000;
     a.Start();
     b.Start({&a});

@@ -11,7 +11,7 @@
 
 #include "tests/embed/network.h"
 
-TEST(EmbeddedNode, FindsTheOthersByOneSeed)
+TEST(EmbeddedNode, JoinsThroughOneSeed)
 {
     Network network;
     auto hosts = Cluster(network, 5);
@@ -20,7 +20,7 @@ TEST(EmbeddedNode, FindsTheOthersByOneSeed)
     EXPECT_EQ(1u, hosts[4]->Count(SL_EVENT_MEMBER_ALIVE, "b"));
 }
 
-TEST(EmbeddedNode, ReportsADeathOnceAndOnlyOfTheDead)
+TEST(EmbeddedNode, ReportsOnlyCrashedMemberDeadOnce)
 {
     Network network;
     auto hosts = Cluster(network, 5);
@@ -46,7 +46,7 @@ TEST(EmbeddedNode, LeavesWithoutASuspicion)
     EXPECT_EQ(0u, hosts[0]->Count(SL_EVENT_MEMBER_SUSPECT, "c"));
 }
 
-TEST(EmbeddedNode, ThatBeganWithoutSeedsWaitsForItsNameAndThenTakesIt)
+TEST(EmbeddedNode, DuplicateNameJoinsAfterHolderDies)
 {
     Network network;
     Host a(network, "a", 1), first(network, "b", 2), later(network, "b", 3);
@@ -71,13 +71,13 @@ TEST(EmbeddedNode, RefusesASeedWithoutAPort)
     EXPECT_EQ(0, sl_node_join(host.node, network.now_ns, seeds, 1));
 }
 
-TEST(EmbeddedNode, NothingCanBeDestroyedLikeWithFree)
+TEST(EmbeddedNode, DestroyAcceptsNull)
 {
     sl_node_destroy(nullptr);
     sl_pool_destroy(nullptr);
 }
 
-TEST(EmbeddedNode, TakesNoMoreSeedsThanThereMayBe)
+TEST(EmbeddedNode, JoinEnforcesSeedLimit)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -93,31 +93,31 @@ TEST(EmbeddedNode, TakesNoMoreSeedsThanThereMayBe)
     EXPECT_EQ(-ESHUTDOWN, sl_node_join(b.node, network.now_ns, seeds.data(), 1));
 }
 
-/* ---- memory and frames of the embedder's ---- */
+/* ---- application-supplied memory and frame buffers ---- */
 
 #define KEYS "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n"
 static const uint8_t KEY[] = {0,  1,  2,  3,  4,  5,  6,  7,  8,  9,  10, 11, 12, 13, 14, 15,
                               16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31};
 
-struct Mgr : Host {
+struct AllocatorHost : Host {
     using Host::Host;
-    ~Mgr() override
+    ~AllocatorHost() override
     {
         Kill();
     }
     std::map<void *, size_t> blocks;
     size_t allowed = SIZE_MAX;
 
-    void Own()
+    void InstallCallbacks()
     {
         options.allocate = [](void *context, size_t bytes) -> void * {
-            auto *mgr = static_cast<Mgr *>(static_cast<Host *>(context));
-            if (mgr->blocks.size() >= mgr->allowed)
+            auto *self = static_cast<AllocatorHost *>(static_cast<Host *>(context));
+            if (self->blocks.size() >= self->allowed)
                 return nullptr;
-            return mgr->blocks.insert({calloc(1, bytes), bytes}).first->first;
+            return self->blocks.insert({calloc(1, bytes), bytes}).first->first;
         };
         options.release = [](void *context, void *memory) {
-            auto &blocks = static_cast<Mgr *>(static_cast<Host *>(context))->blocks;
+            auto &blocks = static_cast<AllocatorHost *>(static_cast<Host *>(context))->blocks;
             ASSERT_EQ(1u, blocks.count(memory));
             EXPECT_EQ(nullptr, memmem(memory, blocks[memory], KEY, sizeof(KEY))) << "a secret";
             blocks.erase(memory);
@@ -126,11 +126,11 @@ struct Mgr : Host {
     }
 };
 
-TEST(EmbeddedNode, TakesItsMemoryFromTheEmbedderAndGivesAllBack)
+TEST(EmbeddedNode, UsesCustomAllocatorWithoutLeaks)
 {
     Network network;
-    Mgr host(network, "a", 1);
-    host.Own();
+    AllocatorHost host(network, "a", 1);
+    host.InstallCallbacks();
     host.options.keys = KEYS;
     host.Start();
     EXPECT_FALSE(host.blocks.empty());
@@ -139,11 +139,11 @@ TEST(EmbeddedNode, TakesItsMemoryFromTheEmbedderAndGivesAllBack)
     EXPECT_TRUE(host.blocks.empty());
 }
 
-TEST(EmbeddedNode, LeavesNothingBehindWhenMemoryEnds)
+TEST(EmbeddedNode, AllocationFailureDoesNotLeak)
 {
     Network network;
-    Mgr host(network, "a", 1);
-    host.Own();
+    AllocatorHost host(network, "a", 1);
+    host.InstallCallbacks();
     host.options.keys = KEYS;
     for (host.allowed = 0; host.allowed < 10; host.allowed++) {
         char errbuf[SL_ERRBUF_SIZE] = "";
@@ -158,57 +158,59 @@ TEST(EmbeddedNode, LeavesNothingBehindWhenMemoryEnds)
     EXPECT_LT(host.allowed, 10u);
 }
 
-/* Has two frames to lend, and none while they are away. */
-struct Lender : Host {
+/* A host that supplies frame buffers from a pool of two. */
+struct FramePoolHost : Host {
     using Host::Host;
-    ~Lender() override
+    ~FramePoolHost() override
     {
         Kill();
     }
     std::vector<std::vector<uint8_t>> frames{std::vector<uint8_t>(SL_FRAME_BYTES),
                                              std::vector<uint8_t>(SL_FRAME_BYTES)};
-    std::set<void *> away;
-    unsigned lent = 0, sent = 0;
+    std::set<void *> in_use;
+    unsigned allocated = 0, sent = 0;
 
-    void Own()
+    void InstallCallbacks()
     {
         options.alloc_frame = [](void *context) -> void * {
-            auto *lender = static_cast<Lender *>(static_cast<Host *>(context));
-            for (auto &frame : lender->frames) {
-                if (lender->away.insert(frame.data()).second) {
-                    lender->lent++;
+            auto *self = static_cast<FramePoolHost *>(static_cast<Host *>(context));
+            for (auto &frame : self->frames) {
+                if (self->in_use.insert(frame.data()).second) {
+                    self->allocated++;
                     return frame.data();
                 }
             }
             return nullptr;
         };
         options.free_frame = [](void *context, void *frame) {
-            EXPECT_EQ(1u, static_cast<Lender *>(static_cast<Host *>(context))->away.erase(frame));
+            EXPECT_EQ(
+                1u,
+                static_cast<FramePoolHost *>(static_cast<Host *>(context))->in_use.erase(frame));
         };
     }
     void Send(const void *frame, size_t bytes, const struct sl_endpoint *to) override
     {
-        sent += (unsigned)away.count(const_cast<void *>(frame));
+        sent += (unsigned)in_use.count(const_cast<void *>(frame));
         Host::Send(frame, bytes, to);
     }
 };
 
-TEST(EmbeddedNode, WritesFramesIntoMemoryThatTheEmbedderLends)
+TEST(EmbeddedNode, UsesCustomFrameBuffers)
 {
     Network network;
     auto others = Cluster(network, 3);
-    Lender host(network, "host", 9);
-    host.Own();
+    FramePoolHost host(network, "host", 9);
+    host.InstallCallbacks();
     host.Start({others[0].get()});
     ASSERT_TRUE(network.Until([&] { return others[0]->Sees(host) && others[2]->Sees(host); }));
     ASSERT_EQ(0, sl_node_set_number(host.node, network.now_ns, "load", 1, 0));
     network.Run(1000);
-    EXPECT_GT(host.lent, 0u);
-    EXPECT_GT(host.sent, host.lent) << "rumors go to several";
-    EXPECT_TRUE(host.away.empty());
+    EXPECT_GT(host.allocated, 0u);
+    EXPECT_GT(host.sent, host.allocated) << "rumors go to several";
+    EXPECT_TRUE(host.in_use.empty());
 }
 
-TEST(EmbeddedNode, TalksOnlyToThoseWithItsKeys)
+TEST(EmbeddedNode, EncryptedAndPlaintextNodesDoNotJoin)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), clear(network, "c", 3);
@@ -222,12 +224,12 @@ TEST(EmbeddedNode, TalksOnlyToThoseWithItsKeys)
     EXPECT_FALSE(clear.Sees(a));
 }
 
-TEST(EmbeddedNode, GoesOnWhenItIsLentAFrameAgain)
+TEST(EmbeddedNode, RecoversFromFrameAllocationFailure)
 {
     Network network;
     Host other(network, "b", 2);
-    Lender host(network, "a", 1);
-    host.Own();
+    FramePoolHost host(network, "a", 1);
+    host.InstallCallbacks();
     const std::vector<std::vector<uint8_t>> frames = std::move(host.frames);
     host.frames.clear();
     other.Start();
@@ -238,8 +240,8 @@ TEST(EmbeddedNode, GoesOnWhenItIsLentAFrameAgain)
     EXPECT_TRUE(network.Until([&] { return host.Sees(other) && other.Sees(host); }));
 }
 
-/* So no counter of an earlier life returns under the same key (lib/wire/WIRE.md). */
-TEST(EmbeddedNode, SealsWithCountersThatBeginAtItsStart)
+/* This prevents nonce reuse after a restart with the same key (lib/wire/WIRE.md). */
+TEST(EmbeddedNode, TxCounterStartsFromUnixTime)
 {
     static std::string sent;
     Network network;
@@ -255,7 +257,7 @@ TEST(EmbeddedNode, SealsWithCountersThatBeginAtItsStart)
 
 /* ---- events ---- */
 
-TEST(EmbeddedNode, KeepsEventsForAnEmbedderThatReadsThem)
+TEST(EmbeddedNode, QueuesEventsWithoutCallback)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -269,12 +271,12 @@ TEST(EmbeddedNode, KeepsEventsForAnEmbedderThatReadsThem)
     EXPECT_EQ((std::vector<std::string>{"up a", "joined a", "alive b", "up b"}), names);
 }
 
-TEST(EmbeddedNode, ReportsEveryDeathOfAMemberThatDiesAgainAndAgain)
+TEST(EmbeddedNode, ReportsEveryDeathOfFlappingMember)
 {
     Network network;
     auto hosts = Cluster(network, 3);
     Host &a = *hosts[0], &c = *hosts[2];
-    const auto lives = [&] {
+    const auto is_live = [&] {
         auto member = Sized<sl_member>();
         return sl_node_member(a.node, sl_node_member_id(a.node, "c"), &member) &&
                (member.status == SL_MEMBER_ALIVE || member.status == SL_MEMBER_SUSPECT);
@@ -282,17 +284,17 @@ TEST(EmbeddedNode, ReportsEveryDeathOfAMemberThatDiesAgainAndAgain)
     for (int death = 0; death < 4; death++) {
         const uint64_t before = sl_node_view_version(a.node);
         c.Kill();
-        ASSERT_TRUE(network.Until([&] { return !lives(); }));
+        ASSERT_TRUE(network.Until([&] { return !is_live(); }));
         EXPECT_NE(before, sl_node_view_version(a.node));
         c.Start({&a});
-        ASSERT_TRUE(network.Until(lives));
+        ASSERT_TRUE(network.Until(is_live));
         EXPECT_TRUE(network.Until([&] { return a.Sees(c); }));
     }
     EXPECT_EQ(4u, a.Count(SL_EVENT_MEMBER_DEAD, "c"));
 }
 
 /* The field is described in lib/wire/WIRE.md. Daemons compare it with their own settings. */
-TEST(EmbeddedNode, ClaimsItsSettingsInASetupNote)
+TEST(EmbeddedNode, ClaimIncludesSetupInfo)
 {
     struct Recorder : Host {
         using Host::Host;
@@ -317,8 +319,8 @@ TEST(EmbeddedNode, ClaimsItsSettingsInASetupNote)
     EXPECT_EQ(b.sent.substr(at + 6, 3), std::string({2, 1 + 6, 1 + 8}));
 }
 
-/* The embedder's function may call the node, which must not call it again meanwhile. */
-TEST(EmbeddedNode, CanBeCalledWhileItReports)
+/* The event callback may call the node, but must not be invoked recursively. */
+TEST(EmbeddedNode, EventCallbackIsNotReentered)
 {
     static int depth, deepest;
     static bool announced;
@@ -330,7 +332,7 @@ TEST(EmbeddedNode, CanBeCalledWhileItReports)
     a.options.event = [](void *context, const struct sl_node_event *event) {
         struct sl_node *node = static_cast<Host *>(context)->node;
         deepest = std::max(deepest, ++depth);
-        if (event->type == SL_EVENT_MEMBER_ALIVE) /* this is an event here, too */
+        if (event->type == SL_EVENT_MEMBER_ALIVE) /* Sending also generates a local event. */
             announced = sl_node_send_event(node, network->now_ns, "here", nullptr, 0) == 0;
         depth--;
     };

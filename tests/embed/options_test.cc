@@ -9,14 +9,14 @@
 /* One byte too long. */
 #define TOO_LONG "0123456789012345678901234567890123456789012345678901234567890123"
 
-struct Wrong {
-    const char *what, *why;
+struct InvalidOption {
+    const char *what, *message;
     void (*change)(struct sl_node_options *options);
 };
 
-TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
+TEST(EmbeddedOptions, ErrorNamesInvalidOption)
 {
-    const Wrong wrongs[] = {
+    const InvalidOption cases[] = {
         {"no size", "size_bytes", [](struct sl_node_options *o) { o->size_bytes = 0; }},
         {"neighbors' tag", "fast_probe_tag",
          [](struct sl_node_options *o) { o->fast_probe_tag = "hop"; }},
@@ -61,18 +61,18 @@ TEST(EmbeddedOptions, AreNamedWhenTheyAreWrong)
          [](struct sl_node_options *o) { o->max_udp_payload = 100; }},
     };
     Network network;
-    for (const Wrong &wrong : wrongs) {
+    for (const InvalidOption &wrong : cases) {
         Host host(network, "a", 1);
-        char why[SL_ERRBUF_SIZE] = "";
+        char errbuf[SL_ERRBUF_SIZE] = "";
         wrong.change(&host.options);
-        EXPECT_EQ(-EINVAL, sl_node_create(&host.options, 1, &host.node, why)) << wrong.what;
-        EXPECT_NE(nullptr, strstr(why, wrong.why)) << wrong.what << ": " << why;
+        EXPECT_EQ(-EINVAL, sl_node_create(&host.options, 1, &host.node, errbuf)) << wrong.what;
+        EXPECT_NE(nullptr, strstr(errbuf, wrong.message)) << wrong.what << ": " << errbuf;
         EXPECT_EQ(-EINVAL, sl_node_create(&host.options, 1, &host.node, nullptr)) << wrong.what;
         EXPECT_EQ(nullptr, host.node);
     }
 }
 
-TEST(EmbeddedOptions, MayHaveNamesAsLongAsTheHeaderSays)
+TEST(EmbeddedOptions, AcceptsMaximumLengthNames)
 {
     Network network;
     Host host(network, &TOO_LONG[1], 1);
@@ -84,7 +84,7 @@ TEST(EmbeddedOptions, MayHaveNamesAsLongAsTheHeaderSays)
     EXPECT_EQ(host.name, member.zone);
 }
 
-/* Keeps what it sends. */
+/* Records every frame that it sends. */
 struct Recorder : Host {
     using Host::Host;
     std::string sent;
@@ -95,8 +95,8 @@ struct Recorder : Host {
     }
 };
 
-/* The last frames that a node with these options sends to a member that has just died. */
-static std::string LastWords(void (*change)(struct sl_node_options *options))
+/* Returns everything that a node sends from its start until it detects its peer's crash. */
+static std::string RecordTraffic(void (*change)(struct sl_node_options *options))
 {
     Network network;
     Recorder a(network, "a", 1);
@@ -110,16 +110,16 @@ static std::string LastWords(void (*change)(struct sl_node_options *options))
     return a.sent;
 }
 
-TEST(EmbeddedOptions, LeftOutAreTheLanAndARandomNumber)
+TEST(EmbeddedOptions, DefaultsToLanProfileAndSystemRandom)
 {
-    const std::string lan = LastWords([](struct sl_node_options *o) { o->profile = "lan"; });
-    EXPECT_EQ(lan, LastWords([](struct sl_node_options *o) { o->profile = nullptr; }));
-    EXPECT_NE(lan, LastWords([](struct sl_node_options *o) { o->profile = "wan"; }));
+    const std::string lan = RecordTraffic([](struct sl_node_options *o) { o->profile = "lan"; });
+    EXPECT_EQ(lan, RecordTraffic([](struct sl_node_options *o) { o->profile = nullptr; }));
+    EXPECT_NE(lan, RecordTraffic([](struct sl_node_options *o) { o->profile = "wan"; }));
     auto draws = [](struct sl_node_options *o) { o->random = nullptr; };
-    EXPECT_NE(LastWords(draws), LastWords(draws));
+    EXPECT_NE(RecordTraffic(draws), RecordTraffic(draws));
 }
 
-TEST(EmbeddedOptions, WithoutADateHaveThatOfTheMachine)
+TEST(EmbeddedOptions, UnixTimeDefaultsToSystemClock)
 {
     Network network;
     Host dated(network, "a", 1), now(network, "b", 2);
@@ -134,7 +134,7 @@ TEST(EmbeddedOptions, WithoutADateHaveThatOfTheMachine)
     EXPECT_NEAR((double)before, (double)member.generation, 3600);
 }
 
-TEST(EmbeddedOptions, BoundTheNumberOfMembers)
+TEST(EmbeddedOptions, MaxMembersIsEnforced)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a load balancer's pool has while members or gossip fail. */
+/* A load balancer's pool during backend failures and gossip outages. */
 #include <starling/state.h>
 
 #include <gtest/gtest.h>
@@ -11,7 +11,7 @@
 
 namespace
 {
-class Outage : public testing::TestWithParam<bool> /* whether backends are fast neighbors */
+class Outage : public testing::TestWithParam<bool> /* true enables fast probes */
 {
   protected:
     ~Outage() override
@@ -19,7 +19,7 @@ class Outage : public testing::TestWithParam<bool> /* whether backends are fast 
         sl_pool_destroy(pool);
     }
 
-    void Begin(unsigned count, bool include_self = false)
+    void StartCluster(unsigned count, bool include_self = false)
     {
         balancer.options.fast_probe_tag = GetParam() ? "role=backend" : nullptr;
         balancer.Start();
@@ -34,23 +34,23 @@ class Outage : public testing::TestWithParam<bool> /* whether backends are fast 
         Run(1000);
     }
 
-    bool Until(const std::function<bool()> &is_so, uint64_t most_ms = 20000)
+    bool Until(const std::function<bool()> &condition, uint64_t timeout_ms = 20000)
     {
-        return network.Until([&] { return Refresh(pool), is_so(); }, most_ms);
+        return network.Until([&] { return Refresh(pool), condition(); }, timeout_ms);
     }
 
-    /* Returns the least number of members that the pool had. */
+    /* Advance time and return the smallest pool size seen. */
     unsigned Run(uint64_t ms)
     {
-        unsigned least = UINT32_MAX;
-        Until([&] { return least = std::min(least, CountOf(pool)), false; }, ms);
-        return least;
+        unsigned min_size = UINT32_MAX;
+        Until([&] { return min_size = std::min(min_size, CountOf(pool)), false; }, ms);
+        return min_size;
     }
 
-    void CutGossip()
+    void BlockGossip()
     {
         for (const auto &backend : backends)
-            network.cut.insert({{&balancer, backend.get()}, {backend.get(), &balancer}});
+            network.blocked_links.insert({{&balancer, backend.get()}, {backend.get(), &balancer}});
     }
 
     Network network;
@@ -61,103 +61,103 @@ class Outage : public testing::TestWithParam<bool> /* whether backends are fast 
 
 INSTANTIATE_TEST_SUITE_P(, Outage, testing::Bool());
 
-TEST_P(Outage, OfGossipAloneKeepsThePoolUntilAllAreBack)
+TEST_P(Outage, IsolationHoldsPoolUntilRecovery)
 {
-    Begin(6);
+    StartCluster(6);
     EXPECT_FALSE(sl_pool_is_held(pool));
-    CutGossip();
+    BlockGossip();
     EXPECT_GT(Run(500), 0u) << "fast neighbors go down before the node knows that it is cut off";
     EXPECT_EQ(6u, Run(60000));
     EXPECT_FALSE(balancer.Sees(*backends[0]));
     EXPECT_TRUE(sl_pool_is_held(pool));
-    network.cut.clear();
+    network.blocked_links.clear();
     EXPECT_EQ(6u, Run(6000));
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
-/* A firewall's rule for one direction does this, and so does a key that only this node has. */
-TEST_P(Outage, OfOnlyTheFramesThatTheNodeSendsKeepsThePool)
+/* Caused by a one-way firewall rule, or by encrypting with a key that peers lack. */
+TEST_P(Outage, OutboundLossHoldsPool)
 {
-    Begin(12);
+    StartCluster(12);
     for (const auto &backend : backends)
-        network.cut.insert({&balancer, backend.get()});
+        network.blocked_links.insert({&balancer, backend.get()});
     EXPECT_GE(Run(500), GetParam() ? 1u : 11u);
     EXPECT_EQ(12u, Run(15000));
     EXPECT_TRUE(sl_pool_is_held(pool));
-    network.cut.clear();
+    network.blocked_links.clear();
     EXPECT_EQ(12u, Run(8000));
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
-TEST_P(Outage, OfOnlyTheFramesThatTheNodeReceivesKeepsThePool)
+TEST_P(Outage, InboundLossHoldsPool)
 {
-    Begin(4);
+    StartCluster(4);
     for (const auto &backend : backends)
-        network.cut.insert({backend.get(), &balancer});
+        network.blocked_links.insert({backend.get(), &balancer});
     EXPECT_GT(Run(1000), 0u);
     EXPECT_EQ(4u, Run(15000));
-    network.cut.clear();
+    network.blocked_links.clear();
     EXPECT_EQ(4u, Run(8000));
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
-TEST_P(Outage, OfGossipKeepsAMemberThatCameDuringTheLastOutage)
+TEST_P(Outage, HeldPoolIncludesMemberAddedDuringEarlierOutage)
 {
-    Begin(2);
+    StartCluster(2);
     backends.clear();
     Run(10000);
     backends.push_back(std::make_unique<Host>(network, "new", 9));
     backends[0]->Start({&balancer});
     ASSERT_EQ(0, sl_node_set(backends[0]->node, 0, "tag/role", "backend", 7, 0));
     ASSERT_TRUE(Until([&] { return sl_pool_find(pool, &backends[0]->endpoint); }));
-    CutGossip();
+    BlockGossip();
     Run(10000);
     EXPECT_NE(nullptr, sl_pool_find(pool, &backends[0]->endpoint));
 }
 
-TEST_P(Outage, OfGossipKeepsTheOnlyOtherMember)
+TEST_P(Outage, IsolationKeepsSingleBackend)
 {
-    Begin(1);
-    CutGossip();
+    StartCluster(1);
+    BlockGossip();
     EXPECT_EQ(1u, Run(10000));
     EXPECT_TRUE(sl_pool_is_held(pool));
 }
 
-TEST_P(Outage, OfGossipBringsNoMemberBackThatDiedBefore)
+TEST_P(Outage, IsolationDoesNotRestoreDeadMember)
 {
-    Begin(3);
+    StartCluster(3);
     backends[0]->Kill();
     ASSERT_TRUE(Until([&] { return CountOf(pool) == 2; }));
     Run(1000);
-    CutGossip();
+    BlockGossip();
     Run(10000);
     EXPECT_EQ(2u, CountOf(pool));
     EXPECT_EQ(nullptr, sl_pool_find(pool, &backends[0]->endpoint));
 }
 
-TEST_P(Outage, OfGossipHidesADeathOnlyUntilSoonAfterItsEnd)
+TEST_P(Outage, DeathDuringIsolationIsAppliedAfterRecovery)
 {
-    Begin(3);
-    CutGossip();
+    StartCluster(3);
+    BlockGossip();
     Run(20000);
     backends[0]->Kill();
-    network.cut.clear();
+    network.blocked_links.clear();
     EXPECT_TRUE(Until([&] { return !sl_pool_is_held(pool); }, 7000));
     EXPECT_EQ(2u, CountOf(pool));
 }
 
-TEST_P(Outage, OfOneMemberTakesItOutAsSoonAsItIsNotUp)
+TEST_P(Outage, SingleFailureRemovesMemberImmediately)
 {
-    Begin(3);
+    StartCluster(3);
     backends[0]->Kill();
     ASSERT_TRUE(Until([&] { return !balancer.Sees(*backends[0]); }, GetParam() ? 40 : 500));
     EXPECT_EQ(2u, CountOf(pool));
     EXPECT_EQ(GetParam(), balancer.Count(SL_EVENT_NEIGHBOR_DOWN, "b0") == 1);
 }
 
-TEST_P(Outage, OfAllBackendsEmptiesThePoolIfAnotherMemberAnswers)
+TEST_P(Outage, PoolEmptiesIfNonBackendStillReplies)
 {
-    Begin(2);
+    StartCluster(2);
     Host other(network, "other", 101);
     other.Start({&balancer});
     Run(1000);
@@ -166,9 +166,9 @@ TEST_P(Outage, OfAllBackendsEmptiesThePoolIfAnotherMemberAnswers)
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
-TEST_P(Outage, OfAllMachinesEmptiesThePoolIfTheHostFindsThemDown)
+TEST_P(Outage, PoolEmptiesIfPeersAreConfirmedDown)
 {
-    Begin(2);
+    StartCluster(2);
     backends.clear();
     EXPECT_GT(Run(10000), 0u);
     sl_engine_note_others_down(balancer.node->engine, network.now_ns);
@@ -176,9 +176,9 @@ TEST_P(Outage, OfAllMachinesEmptiesThePoolIfTheHostFindsThemDown)
     EXPECT_EQ(0u, CountOf(pool));
 }
 
-TEST_P(Outage, OfAllOthersLeavesTheWorkToANodeThatIsInThePoolItself)
+TEST_P(Outage, IsolatedPoolMemberKeepsOnlyItself)
 {
-    Begin(2, true);
+    StartCluster(2, true);
     ASSERT_EQ(0, sl_node_set(balancer.node, network.now_ns, "tag/role", "backend", 7, 0));
     ASSERT_TRUE(Until([&] { return CountOf(pool) == 3; }));
     backends.clear();
@@ -188,7 +188,7 @@ TEST_P(Outage, OfAllOthersLeavesTheWorkToANodeThatIsInThePoolItself)
 
 TEST_P(Outage, DoesNotKeepTheLastMemberIfItLeaves)
 {
-    Begin(1);
+    StartCluster(1);
     ASSERT_EQ(0, sl_node_leave(backends[0]->node, network.now_ns));
     ASSERT_TRUE(Until([&] { return !balancer.Sees(*backends[0]); }));
     EXPECT_EQ(0u, CountOf(pool));
@@ -197,7 +197,7 @@ TEST_P(Outage, DoesNotKeepTheLastMemberIfItLeaves)
 TEST_P(Outage, DoesNotKeepTheLastMemberIfItDrains)
 {
     const struct sl_service_command drain = {0, SL_SERVICE_DRAINING, 0};
-    Begin(1);
+    StartCluster(1);
     sl_node_poll(backends[0]->node, network.now_ns);
     ASSERT_EQ(
         0, sl_service_announce(backends[0]->node->engine, network.now_ns, &drain, sizeof(drain)));
@@ -205,28 +205,28 @@ TEST_P(Outage, DoesNotKeepTheLastMemberIfItDrains)
     EXPECT_EQ(0u, CountOf(pool));
 }
 
-TEST_P(Outage, OfGossipThatWasShortHidesADeathOnlyBriefly)
+TEST_P(Outage, ShortIsolationHoldsPoolOnlyBriefly)
 {
-    Begin(3);
+    StartCluster(3);
     const uint64_t begun_ns = network.now_ns;
-    CutGossip();
+    BlockGossip();
     backends[0]->Kill();
     ASSERT_TRUE(Until([&] { return sl_pool_is_held(pool); }));
-    const uint64_t cut_ms = (network.now_ns - begun_ns) / 1000000;
-    network.cut.clear();
-    EXPECT_TRUE(Until([&] { return CountOf(pool) < 3; }, 2 * cut_ms + 2000));
+    const uint64_t outage_ms = (network.now_ns - begun_ns) / 1000000;
+    network.blocked_links.clear();
+    EXPECT_TRUE(Until([&] { return CountOf(pool) < 3; }, 2 * outage_ms + 2000));
 }
 
-TEST_P(Outage, AtARestartBeginsWithTheMembersOfTheLastRunAndJoinsThroughThem)
+TEST_P(Outage, RestoredPoolServesAndSuppliesJoinContacts)
 {
-    Begin(3);
+    StartCluster(3);
     std::vector<struct sl_pool_member> saved = MembersOf(pool);
     const auto count = (unsigned)saved.size();
     const uint64_t chosen = sl_pool_pick(pool, 7)->id;
     sl_pool_destroy(pool);
     balancer.Kill();
     backends[0]->Kill();
-    CutGossip();
+    BlockGossip();
     balancer.options.unix_time_ns += 100000000000;
     ASSERT_EQ(0, sl_node_create(&balancer.options, network.now_ns, &balancer.node, nullptr));
     ASSERT_EQ(0, CreatePool(balancer.node, &pool, "role=backend"));
@@ -241,14 +241,14 @@ TEST_P(Outage, AtARestartBeginsWithTheMembersOfTheLastRunAndJoinsThroughThem)
     EXPECT_EQ(-EALREADY, sl_pool_restore(pool, saved.data(), count));
     EXPECT_EQ(1u, balancer.Count(SL_EVENT_SELF_JOINED, balancer.name))
         << "it begins no second cluster";
-    network.cut.clear();
+    network.blocked_links.clear();
     EXPECT_EQ(2u, Run(15000));
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
-TEST_P(Outage, AtARestartKeepsTheMembersWhileTheNodeJoins)
+TEST_P(Outage, RestoredPoolIsKeptWhileJoining)
 {
-    Begin(3);
+    StartCluster(3);
     const std::vector<struct sl_pool_member> saved = MembersOf(pool);
     const auto count = (unsigned)saved.size();
     sl_pool_destroy(pool);
@@ -261,12 +261,12 @@ TEST_P(Outage, AtARestartKeepsTheMembersWhileTheNodeJoins)
     EXPECT_FALSE(sl_pool_is_held(pool));
 }
 
-TEST_P(Outage, OfTheNodeItselfSwitchesItOffAndKeepsThePool)
+TEST_P(Outage, FatalErrorStopsNodeAndHoldsPool)
 {
     static std::vector<std::string> reasons;
     reasons.clear();
-    balancer.options.failed = [](void *, const char *why) { reasons.push_back(why); };
-    Begin(2);
+    balancer.options.failed = [](void *, const char *reason) { reasons.push_back(reason); };
+    StartCluster(2);
     /* The engine asserts that its time never goes back. */
     sl_engine_note_stall(balancer.node->engine, UINT64_MAX / 2, SL_STALL_LATE_STEP, 0);
     EXPECT_EQ(UINT64_MAX, sl_node_poll(balancer.node, network.now_ns));
@@ -283,7 +283,7 @@ TEST_P(Outage, OfTheNodeItselfSwitchesItOffAndKeepsThePool)
     EXPECT_TRUE(sl_pool_is_held(pool)) << "a node that has ended knows nothing of them";
 }
 
-TEST(EmbeddedNeighbors, AreChosenByNameAndProbedAsOftenAsTheOptionsSay)
+TEST(EmbeddedNeighbors, FastProbesApplyOnlyToNamedMembers)
 {
     static const char *const names[] = {"b", nullptr};
     Network network;

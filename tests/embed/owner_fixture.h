@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The members a, b and c are the witnesses; d and e are the candidates of the group "vip", and d is
- * the better one. The promise is 300 ms. */
+/*
+ * VIP failover fixture. Members a, b, and c are voters. Members d (higher priority) and e are
+ * candidates for the group "vip". The lease duration is 300 ms.
+ */
 #include <gtest/gtest.h>
 #include <starling/owner.h>
 
@@ -29,7 +31,7 @@ inline sl_owner_voters List(uint32_t version, const std::string &letters)
     return list;
 }
 
-/* v4 and v6 are the last bytes of its addresses; 0: it has none. */
+/* `v4` and `v6` are the last bytes of the group's addresses, or 0 for no address. */
 inline sl_owner_group Group(const std::string &name, uint8_t v4 = 0, uint8_t v6 = 0)
 {
     sl_owner_group group = {
@@ -60,7 +62,7 @@ struct Member : Host {
         return network.now_ns < fence_ns;
     }
 
-    std::string Why() const
+    std::string Reason() const
     {
         auto report = Sized<sl_owner_report>();
         EXPECT_EQ(sl_owner_list(node, &report, 1), 1u);
@@ -70,7 +72,7 @@ struct Member : Host {
     std::string Last(sl_event_type type) const
     {
         std::string last;
-        for (const Seen &seen : events)
+        for (const RecordedEvent &seen : events)
             last = seen.type == type ? seen.name + " " + seen.detail + " " + seen.payload : last;
         return last;
     }
@@ -113,14 +115,14 @@ class Owner : public testing::Test
             member->Start(member == &a ? std::vector<Host *>{} : std::vector<Host *>{&a});
     }
 
-    /* Lets time pass until `is_so` holds, and returns the milliseconds without an owner. */
-    unsigned Until(const std::function<bool()> &is_so)
+    /* Advance time until `condition` holds. Returns the milliseconds without an owner. */
+    unsigned Until(const std::function<bool()> &condition)
     {
         unsigned gap_ms = 0;
         EXPECT_TRUE(network.Until([&] {
             EXPECT_FALSE(d.Serves() && e.Serves());
             gap_ms += !d.Serves() && !e.Serves();
-            return is_so();
+            return condition();
         }));
         return gap_ms;
     }
@@ -138,7 +140,7 @@ class Owner : public testing::Test
         Run(400);
     }
 
-    /* Change the witnesses as the daemon does: repeat the call while replies are missing. */
+    /* Change the voter list as the daemon does, retrying while replies are missing. */
     int Reload(Member &member, const sl_owner_voters &list)
     {
         int result = sl_owner_set_voters(member.node, network.now_ns, &list);
@@ -149,25 +151,25 @@ class Owner : public testing::Test
         return result;
     }
 
-    void Cut(Member &member)
+    void Isolate(Member &member)
     {
         for (Member *other : all)
-            network.cut.insert({{&member, other}, {other, &member}});
+            network.blocked_links.insert({{&member, other}, {other, &member}});
     }
 
-    /* Gives the witness a an ASK of a made-up life of `from`. Returns whether it promises. */
-    bool Ask(const Member &from, uint64_t life, uint32_t number, bool is_wanted,
-             const sl_owner_group &group = Group("other"), bool is_by_group = false)
+    /* Inject an ASK from `from` into voter a. Returns whether a grants its vote. */
+    bool InjectAsk(const Member &from, uint64_t instance, uint32_t number, bool is_wanted,
+                   const sl_owner_group &group = Group("other"), bool is_by_group = false)
     {
         sl_ask ask = {
-            sl_node_member_id(a.node, "a"), life, number, 1, 300, 0, {}, {1, {Id(group)}}};
+            sl_node_member_id(a.node, "a"), instance, number, 1, 300, 0, {}, {1, {Id(group)}}};
         uint8_t record[SL_FRAME_BYTES];
         for (const char *voter : {"a", "b", "c"})
             ask.voters_hash += sl_node_member_id(a.node, voter);
         if (is_wanted)
             sl_group_bits_add(&ask.wanted, 0);
         a.grant = {};
-        Give(a, from, record, sl_ask_write(record, &ask), is_by_group);
+        InjectRecord(a, from, record, sl_ask_write(record, &ask), is_by_group);
         return sl_group_bits_has(&a.grant.granted, 0);
     }
 
@@ -176,12 +178,12 @@ class Owner : public testing::Test
         return sl_group_id_of(&a.node->engine->cluster, &group);
     }
 
-    /* Gives the engine of `to` a record in the name of `from`. */
-    void Give(Member &to, const Member &from, const uint8_t *record, uint32_t bytes,
-              bool is_by_group = false)
+    /* Inject a record into the engine of `to` as if `from` had sent it. */
+    void InjectRecord(Member &to, const Member &from, const uint8_t *record, uint32_t bytes,
+                      bool is_by_group = false)
     {
-        std::vector<uint64_t> room(sl_input_bytes(SL_FRAME_BYTES) / 8 + 1);
-        sl_input *input = reinterpret_cast<sl_input *>(room.data());
+        std::vector<uint64_t> storage(sl_input_bytes(SL_FRAME_BYTES) / 8 + 1);
+        sl_input *input = reinterpret_cast<sl_input *>(storage.data());
         input->header.type = SL_FRAME_GOSSIP;
         input->header.sender_id = sl_node_member_id(to.node, from.name.c_str());
         input->from = from.endpoint;

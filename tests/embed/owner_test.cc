@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Groups and their owners. */
+/* VIP ownership: election, handover, and voter list changes. */
 #include "tests/embed/owner_fixture.h"
 
 namespace owner_test
 {
-TEST_F(Owner, TheBestCandidateServesOnceTheVotersHaveWaited)
+TEST_F(Owner, BestCandidateAcquiresAfterVoterStartupDelay)
 {
     Start();
     Run(3900);
-    EXPECT_EQ(d.Why(), "voters-not-ready");
+    EXPECT_EQ(d.Reason(), "voters-not-ready");
     EXPECT_LT(Until([&] { return d.Serves(); }), 120u);
     EXPECT_EQ(Run(2000), 0u);
     EXPECT_TRUE(sl_owner_may_serve(sl_owner_deadline(d.node, 0), network.now_ns));
@@ -19,11 +19,11 @@ TEST_F(Owner, TheBestCandidateServesOnceTheVotersHaveWaited)
     EXPECT_EQ(e.Last(SL_EVENT_VIP_MOVED), "d vip standby");
     EXPECT_EQ(a.Last(SL_EVENT_VIP_MOVED), "d vip standby");
     EXPECT_EQ(e.Count(SL_EVENT_VIP_MOVED, "d"), 1u);
-    EXPECT_EQ(a.Why() + " " + d.Why() + " " + e.Why(), "not-candidate majority standby");
+    EXPECT_EQ(a.Reason() + " " + d.Reason() + " " + e.Reason(), "not-candidate majority standby");
 }
 
-/* At the shortest promise, an owner sends 2^31 ASKs in less than two years. */
-TEST_F(Owner, KeepsItsGroupWhileTheNumbersOfItsAsksWrap)
+/* With the shortest lease, an owner sends 2^31 ASKs in less than two years. */
+TEST_F(Owner, KeepsLeaseAcrossAskNumberWrap)
 {
     Form();
     for (int i = 0; i < 9; i++) {
@@ -33,21 +33,21 @@ TEST_F(Owner, KeepsItsGroupWhileTheNumbersOfItsAsksWrap)
     }
 }
 
-TEST_F(Owner, AnOwnerThatIsIsolatedStopsBeforeTheNextBeginsAndDoesNotTakeTheGroupBack)
+TEST_F(Owner, IsolatedOwnerReleasesFirstAndDoesNotPreempt)
 {
     Form();
-    Cut(d);
+    Isolate(d);
     Until([&] { return e.Serves(); });
     Run(500);
     EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip expired");
-    EXPECT_EQ(d.Why(), "no-quorum");
-    network.cut.clear();
+    EXPECT_EQ(d.Reason(), "no-quorum");
+    network.blocked_links.clear();
     EXPECT_EQ(Run(3000), 0u);
     EXPECT_TRUE(e.Serves());
-    EXPECT_EQ(d.Why(), "standby");
+    EXPECT_EQ(d.Reason(), "standby");
 }
 
-TEST_F(Owner, OneVoterMayFailButNotTwo)
+TEST_F(Owner, ToleratesOneVoterFailureButNotTwo)
 {
     Form();
     b.Kill();
@@ -59,21 +59,21 @@ TEST_F(Owner, OneVoterMayFailButNotTwo)
     EXPECT_EQ(Run(1000), 1001u);
 }
 
-TEST_F(Owner, ABetterCandidateTakesTheGroupBackAfterItsTime)
+TEST_F(Owner, HigherPriorityPreemptsAfterDelay)
 {
     d.group.preempt_delay_ns = 1000 * MS;
     d.group.blockers = 1u << SL_OWNER_CHECK_FAILED;
     Start();
     Until([&] { return e.Serves(); });
     Run(2000);
-    EXPECT_EQ(d.Why(), "check-failed");
+    EXPECT_EQ(d.Reason(), "check-failed");
     ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_CHECK_FAILED, false), 0);
     Run(600);
     EXPECT_TRUE(e.Serves());
     EXPECT_LE(Until([&] { return d.Serves(); }), 3u);
 }
 
-TEST_F(Owner, ASleepingHostLosesItsLeaseThoughTheNodesClockStood)
+TEST_F(Owner, LeaseExpiresDuringHostSuspend)
 {
     Form();
     sl_node *asleep = std::exchange(d.node, nullptr);
@@ -86,7 +86,7 @@ TEST_F(Owner, ASleepingHostLosesItsLeaseThoughTheNodesClockStood)
     EXPECT_EQ(d.Last(SL_EVENT_VIP_RELEASED), "d vip expired");
 }
 
-TEST_F(Owner, AMoveTakesARoundTripAndAHalf)
+TEST_F(Owner, MoveTakesOneAndAHalfRoundTrips)
 {
     Form();
     ASSERT_EQ(sl_owner_hand_over(b.node, network.now_ns, 0, "e"), 0);
@@ -98,20 +98,20 @@ TEST_F(Owner, AMoveTakesARoundTripAndAHalf)
     EXPECT_EQ(sl_owner_hand_over(e.node, network.now_ns, 1, "d"), -EINVAL);
 }
 
-TEST_F(Owner, AMoveToACandidateThatCannotServeChangesNothing)
+TEST_F(Owner, MoveToIneligibleCandidateChangesNothing)
 {
     Form();
     ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_CARRIER, true), 0);
     ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_EQ(Run(500), 0u);
     ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_CARRIER, false), 0);
-    network.cut = {{&e, &a}, {&e, &b}};
+    network.blocked_links = {{&e, &a}, {&e, &b}};
     Run(500);
     ASSERT_EQ(sl_owner_hand_over(d.node, network.now_ns, 0, "e"), 0);
     EXPECT_EQ(Run(500), 0u) << "it has no majority";
 }
 
-TEST_F(Owner, AnBlockerMaintenanceAndALeaveEachHandTheGroupOverAtOnce)
+TEST_F(Owner, BlockerMaintenanceAndLeaveTriggerHandover)
 {
     Form();
     const uint32_t groups = SL_OWNER_ALL_GROUPS;
@@ -125,7 +125,7 @@ TEST_F(Owner, AnBlockerMaintenanceAndALeaveEachHandTheGroupOverAtOnce)
     sl_node_poll(e.node, network.now_ns);
     EXPECT_EQ(e.Last(SL_EVENT_VIP_RELEASED), "e vip not-serving");
     EXPECT_LE(Until([&] { return d.Serves(); }), 3u);
-    Until([&] { return e.Why() == "standby"; });
+    Until([&] { return e.Reason() == "standby"; });
 
     ASSERT_EQ(sl_node_leave(d.node, network.now_ns), 0);
     EXPECT_LE(Until([&] { return !d.Last(SL_EVENT_SELF_LEFT).empty(); }), 3u);
@@ -139,7 +139,7 @@ TEST_F(Owner, UnreachableOwnerHandsOverToReachableCandidate)
         return !sl_endpoint_equal(&to, &d.endpoint) || frame[SL_HEADER_TYPE_AT] != SL_FRAME_PING;
     };
     Until([&] { return e.Serves(); });
-    Until([&] { return d.Why() == "unreachable"; });
+    Until([&] { return d.Reason() == "unreachable"; });
 }
 
 TEST_F(Owner, CandidateWithKeyMismatchDoesNotServeUnopposed)
@@ -151,25 +151,25 @@ TEST_F(Owner, CandidateWithKeyMismatchDoesNotServeUnopposed)
     a.Start({&a, &d});
     d.Start({&a, &d});
     EXPECT_FALSE(network.Until([&] { return d.Serves(); }));
-    EXPECT_EQ(d.Why(), "key-mismatch");
+    EXPECT_EQ(d.Reason(), "key-mismatch");
 }
 
-TEST_F(Owner, ALeavingOwnerStaysToRepeatAHandoverThatWasLost)
+TEST_F(Owner, LeavingOwnerRetransmitsLostHandover)
 {
     Form();
     d.node->engine->config.gossip_interval_ns =
-        MS / 10; // its LEFT is spread before the repeats end
-    Cut(d);
+        MS / 10; // Finish gossiping LEFT before the retransmissions end.
+    Isolate(d);
     ASSERT_EQ(sl_node_leave(d.node, network.now_ns), 0);
     unsigned gap_ms = Until(
         [&] { return d.node->engine->lease->repeats == 1 || !d.Last(SL_EVENT_SELF_LEFT).empty(); });
-    network.cut.clear();
+    network.blocked_links.clear();
     gap_ms += Until([&] { return e.Serves(); });
     EXPECT_LT(gap_ms, 100u) << "the promises would end after 300 ms";
     Until([&] { return !d.Last(SL_EVENT_SELF_LEFT).empty(); });
 }
 
-TEST_F(Owner, TheListOfVotersChangesByOneNameAtATimeWithoutAGap)
+TEST_F(Owner, VotersChangeOneAtATimeWithoutOutage)
 {
     Form();
     EXPECT_EQ(Reload(d, List(1, "cba")), 0);
@@ -181,7 +181,7 @@ TEST_F(Owner, TheListOfVotersChangesByOneNameAtATimeWithoutAGap)
     for (Member *member : {&a, &b, &c})
         EXPECT_EQ(Reload(*member, List(2, "abce")), 0);
     EXPECT_EQ(Run(3000), 0u);
-    EXPECT_EQ(e.Why(), "standby") << "the witnesses wait for it";
+    EXPECT_EQ(e.Reason(), "standby") << "the witnesses wait for it";
     EXPECT_EQ(Reload(e, List(2, "abce")), 0);
     EXPECT_EQ(Reload(d, List(3, "abe")), -EAGAIN);
     EXPECT_EQ(Run(5000), 0u);
@@ -191,18 +191,18 @@ TEST_F(Owner, TheListOfVotersChangesByOneNameAtATimeWithoutAGap)
     EXPECT_EQ(Run(1000), 0u);
 }
 
-TEST_F(Owner, VotersRefuseAnotherListWithTheirVersion)
+TEST_F(Owner, VotersRejectDifferentListWithSameVersion)
 {
     d.config.voters = List(1, "abe");
     Start();
     Until([&] { return e.Serves(); });
-    EXPECT_EQ(d.Why(), "voter-mismatch");
+    EXPECT_EQ(d.Reason(), "voter-mismatch");
     Run(1000);
     const sl_owner_voters next = List(2, "abce");
     EXPECT_EQ(sl_owner_set_voters(d.node, network.now_ns, &next), -EAGAIN);
 }
 
-TEST_F(Owner, AnOwnerSaysThatAVoterWhichItNeedsHasAnotherList)
+TEST_F(Owner, ReportsMismatchOfRequiredVoter)
 {
     Form();
     b.Kill();
@@ -210,10 +210,10 @@ TEST_F(Owner, AnOwnerSaysThatAVoterWhichItNeedsHasAnotherList)
     a.config.voters = List(1, "ace");
     a.Start({&c});
     Run(1000);
-    EXPECT_EQ(d.Why(), "voter-mismatch");
+    EXPECT_EQ(d.Reason(), "voter-mismatch");
 }
 
-TEST_F(Owner, AVoterThatCameByACheckedStepCannotHoldACandidateBack)
+TEST_F(Owner, MismatchedVoterAddedByReloadDoesNotBlockCandidate)
 {
     d.config.voters.version = 5;
     Start();
@@ -229,7 +229,7 @@ TEST_F(Owner, AVoterThatCameByACheckedStepCannotHoldACandidateBack)
     EXPECT_TRUE(e.Serves());
 }
 
-TEST_F(Owner, AnOwnerGivesItsVotesBackThreeTimes)
+TEST_F(Owner, ReleaseIsSentThreeTimes)
 {
     Form();
     const uint64_t *asks = &sl_engine_stats(d.node->engine)->vip_vote_requests, before = *asks;
@@ -238,19 +238,19 @@ TEST_F(Owner, AnOwnerGivesItsVotesBackThreeTimes)
     EXPECT_EQ(*asks - before, 3u);
 }
 
-TEST_F(Owner, ACandidateThatGetsAnBlockerStopsRequestingTheGroup)
+TEST_F(Owner, BlockerCancelsHandoverRequest)
 {
     Form();
-    network.cut = {{&e, &d}};
+    network.blocked_links = {{&e, &d}};
     ASSERT_EQ(sl_owner_hand_over(e.node, network.now_ns, 0, "e"), 0);
     Run(2);
     ASSERT_EQ(sl_owner_set_blocker(e.node, network.now_ns, 0, SL_OWNER_NO_FENCE, true), 0);
-    network.cut.clear();
+    network.blocked_links.clear();
     EXPECT_EQ(Run(100), 0u);
 }
 
-/* The lists "abc" and "ace" have the majorities a, b and c, e, which share no witness. */
-TEST_F(Owner, ACandidateThatStartsWithOtherVotersDoesNotBecomeASecondOwner)
+/* The lists "abc" and "ace" have disjoint majorities: {a, b} and {c, e}. */
+TEST_F(Owner, MismatchedVoterListDoesNotCreateSecondOwner)
 {
     Form();
     for (uint32_t version : {1u, 2u}) {
@@ -260,13 +260,13 @@ TEST_F(Owner, ACandidateThatStartsWithOtherVotersDoesNotBecomeASecondOwner)
             member->Start({&a});
         }
         EXPECT_FALSE(network.Until([&] { return e.Serves() || !d.Serves(); }, 6000)) << version;
-        EXPECT_EQ(e.Why(), "voter-mismatch");
+        EXPECT_EQ(e.Reason(), "voter-mismatch");
     }
     d.Kill();
     Until([&] { return e.Serves(); });
 }
 
-TEST_F(Owner, AVoterThatGetsAWrongListLaterDoesNotHoldUpATakeOver)
+TEST_F(Owner, OneMisconfiguredVoterDoesNotDelayFailover)
 {
     Form();
     c.Kill();
@@ -277,19 +277,19 @@ TEST_F(Owner, AVoterThatGetsAWrongListLaterDoesNotHoldUpATakeOver)
     EXPECT_LT(Until([&] { return e.Serves(); }), 100u);
 }
 
-TEST_F(Owner, AfterASnapshotAVoterWaitsAndAnOwnerAsksAnew)
+TEST_F(Owner, SnapshotRestoreSuspendsVotingAndEndsLease)
 {
     Form();
     ASSERT_EQ(sl_owner_report_snapshot(a.node, network.now_ns), 0);
     Run(3999);
-    EXPECT_FALSE(Ask(d, 1, 1, true));
+    EXPECT_FALSE(InjectAsk(d, 1, 1, true));
     Run(1);
-    EXPECT_TRUE(Ask(d, 1, 2, true));
+    EXPECT_TRUE(InjectAsk(d, 1, 2, true));
     ASSERT_EQ(sl_owner_report_snapshot(d.node, network.now_ns), 0);
     EXPECT_GT(Until([&] { return d.Serves() || e.Serves(); }), 200u);
 }
 
-TEST_F(Owner, TwoNodesThatPreferAnyOwnerBothServeInACutAndTheWorseYieldsAfterIt)
+TEST_F(Owner, OptionalQuorumAllowsTwoOwnersOnlyDuringPartition)
 {
     for (Member *member : {&d, &e}) {
         member->config.voters = List(1, "de");
@@ -298,21 +298,21 @@ TEST_F(Owner, TwoNodesThatPreferAnyOwnerBothServeInACutAndTheWorseYieldsAfterIt)
     }
     Until([&] { return d.Serves(); });
     EXPECT_EQ(Run(1000), 0u);
-    Cut(d);
+    Isolate(d);
     EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 350));
     EXPECT_FALSE(network.Until([&] { return !d.Serves() || !e.Serves(); }, 2000));
-    EXPECT_EQ(e.Why(), "unopposed");
-    network.cut.clear();
+    EXPECT_EQ(e.Reason(), "unopposed");
+    network.blocked_links.clear();
     EXPECT_TRUE(network.Until([&] { return !e.Serves(); }, 100));
     EXPECT_EQ(Run(1000), 0u);
     d.Kill();
     EXPECT_LT(Until([&] { return e.Serves(); }), 100u);
     d.Start({&e});
     EXPECT_EQ(Run(6000), 0u);
-    EXPECT_EQ(e.Why(), "majority");
+    EXPECT_EQ(e.Reason(), "majority");
 }
 
-TEST_F(Owner, AWrongConfigurationIsRefusedWithASentence)
+TEST_F(Owner, InvalidConfigErrorNamesCause)
 {
     const sl_owner_group same_v4[] = {Group("x", 1), Group("y", 1)};
     const sl_owner_group same_v6[] = {Group("x", 1, 1), Group("y", 2, 1)};
@@ -343,34 +343,35 @@ TEST_F(Owner, AWrongConfigurationIsRefusedWithASentence)
     }
 }
 
-TEST_F(Owner, AGroupIsRenamedAndGetsOtherAddressesNodeByNode)
+TEST_F(Owner, RollingRenameAndReaddressKeepsOneOwner)
 {
     Form();
     Member *owner = &d, *standby = &e;
-    /* Each shares only one thing with the one before. */
+    /* Each group shares only its name or one address with the previous one. */
     for (const sl_owner_group &next : {Group("new", 1), Group("new", 2, 2), Group("last", 0, 2)}) {
         standby->Kill();
         standby->group = next;
         standby->Start({&a});
         EXPECT_EQ(Run(1500), 0u);
-        EXPECT_EQ(standby->Why(), "standby");
+        EXPECT_EQ(standby->Reason(), "standby");
         ASSERT_EQ(sl_owner_hand_over(owner->node, network.now_ns, 0, standby->name.c_str()), 0);
         EXPECT_LE(Until([&] { return standby->Serves(); }), 3u);
         std::swap(owner, standby);
     }
 }
 
-TEST_F(Owner, AnOwnerAsksAgainSoonIfTheVotersThatAnswerVoteTooLittle)
+TEST_F(Owner, RetriesEarlyWhenRepliesLackQuorum)
 {
     Form();
-    ASSERT_EQ(sl_owner_report_snapshot(c.node, network.now_ns), 0); /* answers without a promise */
+    /* Voter c now replies without granting votes. */
+    ASSERT_EQ(sl_owner_report_snapshot(c.node, network.now_ns), 0);
     const uint64_t before_ns = d.fence_ns;
     Until([&] { return d.fence_ns != before_ns; });
     /* The next three regular ASKs are all that the lease has time for. */
     const uint64_t *asks = &sl_engine_stats(d.node->engine)->vip_vote_requests, last = *asks + 3;
-    network.cut = {{&b, &d}};
+    network.blocked_links = {{&b, &d}};
     EXPECT_EQ(Until([&] { return *asks >= last; }) + Run(3), 0u);
-    network.cut.clear();
+    network.blocked_links.clear();
     EXPECT_EQ(Run(500), 0u);
 }
 } // namespace owner_test

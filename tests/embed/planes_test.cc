@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Nodes of an embedder in two networks. */
+/* Embedded nodes with two planes, placeholder addresses, and ECMP source ports. */
 #include <gtest/gtest.h>
 #include <starling/members.h>
 
@@ -9,7 +9,7 @@
 
 namespace
 {
-TEST(Planes, AMemberIsUpInThePlaneThatWorks)
+TEST(Planes, MemberStaysUpInWorkingPlane)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -23,7 +23,7 @@ TEST(Planes, AMemberIsUpInThePlaneThatWorks)
     network.Run(1000);
     const uint64_t id = sl_node_member_id(a.node, "b");
     EXPECT_TRUE(sl_node_is_up_in(a.node, id, 0) && sl_node_is_up_in(a.node, id, 1));
-    network.is_plane_cut[0] = true;
+    network.is_plane_down[0] = true;
     network.Run(1000);
     auto member = Sized<sl_member>();
     ASSERT_TRUE(sl_node_member(a.node, id, &member));
@@ -38,9 +38,9 @@ TEST(Planes, AMemberIsUpInThePlaneThatWorks)
 }
 
 /* The address that starlingd claims while its interface has none (lib/wire/WIRE.md). */
-sl_endpoint StandIn(const Host &asked, const Host &host)
+sl_endpoint Placeholder(const Host &viewer, const Host &host)
 {
-    const uint64_t id = sl_node_member_id(asked.node, host.name.c_str());
+    const uint64_t id = sl_node_member_id(viewer.node, host.name.c_str());
     const uint8_t ip[4] = {240, (uint8_t)(id >> 16), (uint8_t)(id >> 8), (uint8_t)id};
     return sl_endpoint_v4(ip, SL_UDP_PORT);
 }
@@ -61,10 +61,10 @@ void UseIpv6(Host &host)
 void StartWithout(unsigned plane, Host &host, const Host &seed, uint64_t now_ns)
 {
     if (plane == 0) {
-        host.options.v4 = StandIn(seed, host);
+        host.options.v4 = Placeholder(seed, host);
         host.options.v6 = host.endpoint = {};
     } else {
-        host.options.second = StandIn(seed, host);
+        host.options.second = Placeholder(seed, host);
     }
     char errbuf[SL_ERRBUF_SIZE] = "";
     ASSERT_EQ(sl_node_create(&host.options, now_ns, &host.node, errbuf), 0) << errbuf;
@@ -72,7 +72,7 @@ void StartWithout(unsigned plane, Host &host, const Host &seed, uint64_t now_ns)
     ASSERT_EQ(sl_node_join(host.node, now_ns, plane ? &seed.endpoint : &seed.options.second, 1), 0);
 }
 
-TEST(StandIns, ProgramsGetTheAddressOfTheOtherPlane)
+TEST(Placeholders, ApiReportsAddressOfOtherPlane)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -92,7 +92,7 @@ TEST(StandIns, ProgramsGetTheAddressOfTheOtherPlane)
     EXPECT_TRUE(!member.is_up_in[0] && member.is_up_in[1]);
 }
 
-TEST(StandIns, AnotherAddressThatBeginsWith240IsARealOne)
+TEST(Placeholders, OtherClassEAddressIsNotPlaceholder)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -109,7 +109,7 @@ TEST(StandIns, AnotherAddressThatBeginsWith240IsARealOne)
     EXPECT_TRUE(sl_endpoint_equal(&member.v4, &b.endpoint) && member.is_up_in[0]);
 }
 
-TEST(StandIns, WithIpv6TwoNodesThatLackDifferentPlanesDoNotSuspectEachOther)
+TEST(Placeholders, Ipv6NodesWithoutCommonPlaneAreNotSuspected)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
@@ -125,7 +125,7 @@ TEST(StandIns, WithIpv6TwoNodesThatLackDifferentPlanesDoNotSuspectEachOther)
     EXPECT_TRUE(network.Until([&] { return b.Count(SL_EVENT_MEMBER_DEAD, "c") > 0; }));
 }
 
-TEST(StandIns, OfTwoNodesWithOneNameTheLaterOneWaits)
+TEST(Placeholders, LaterDuplicateNameWaits)
 {
     Network network;
     Host a(network, "a", 1), first(network, "b", 2), later(network, "b", 3);
@@ -153,16 +153,16 @@ TEST(StandIns, OfTwoNodesWithOneNameTheLaterOneWaits)
         60000));
 }
 
-/* A stand-in is an IPv4 address, so the two share an address family only in their second plane. */
-TEST(StandIns, WithIpv6ANameIsNotTakenFromItsHolderIfOnlyOneOfTheTwoHasAStandIn)
+/* A placeholder is an IPv4 address, so the nodes share a family only in the second plane. */
+TEST(Placeholders, Ipv6NameConflictIsDetectedWithOnePlaceholder)
 {
     for (const bool is_of_later : {true, false}) {
         SCOPED_TRACE(is_of_later ? "the later node has it" : "the first node has it");
         Network network;
         Host a(network, "a", 1), first(network, "b", 2), later(network, "b", 3);
-        const auto start = [&](Host &host, bool has_stand_in) {
+        const auto start = [&](Host &host, bool has_placeholder) {
             UseIpv6(host);
-            if (has_stand_in)
+            if (has_placeholder)
                 StartWithout(0, host, a, network.now_ns);
             else
                 host.Start({&a});
@@ -182,7 +182,7 @@ TEST(StandIns, WithIpv6ANameIsNotTakenFromItsHolderIfOnlyOneOfTheTwoHasAStandIn)
     }
 }
 
-TEST(StandIns, OfTwoNodesWithOneNameThatStartTogetherOneWaits)
+TEST(Placeholders, OneOfTwoSimultaneousDuplicatesWaits)
 {
     Network network;
     Host a(network, "a", 1), one(network, "b", 2), other(network, "b", 3);
@@ -197,13 +197,13 @@ TEST(StandIns, OfTwoNodesWithOneNameThatStartTogetherOneWaits)
               1u);
 }
 
-/* A host that notes the spare port of each frame that it sends, and -1 for the usual port. */
-struct SpareHost : Host {
-    explicit SpareHost(Network &network) : Host(network, "a", 1)
+/* Records the ECMP port index of each frame sent, or -1 for the main port. */
+struct EcmpHost : Host {
+    explicit EcmpHost(Network &network) : Host(network, "a", 1)
     {
         options.send_ecmp = [](void *context, const void *, size_t, const sl_endpoint *,
-                               unsigned spare) {
-            static_cast<SpareHost *>(static_cast<Host *>(context))->ports.push_back((int)spare);
+                               unsigned port_index) {
+            static_cast<EcmpHost *>(static_cast<Host *>(context))->ports.push_back((int)port_index);
         };
     }
     void Send(const void *frame, size_t bytes, const sl_endpoint *to) override
@@ -211,17 +211,18 @@ struct SpareHost : Host {
         ports.push_back(-1);
         Host::Send(frame, bytes, to);
     }
-    bool HasUsed(const std::vector<int> &row) const
+    bool HasUsed(const std::vector<int> &sequence) const
     {
-        return std::search(ports.begin(), ports.end(), row.begin(), row.end()) != ports.end();
+        return std::search(ports.begin(), ports.end(), sequence.begin(), sequence.end()) !=
+               ports.end();
     }
     std::vector<int> ports;
 };
 
-TEST(SparePorts, SendCopiesOfTheLaterTriesOfAProbe)
+TEST(EcmpPorts, ProbeRetriesAreDuplicated)
 {
     Network network;
-    SpareHost a(network);
+    EcmpHost a(network);
     Host b(network, "b", 2);
     a.Start();
     b.Start({&a});
@@ -231,7 +232,7 @@ TEST(SparePorts, SendCopiesOfTheLaterTriesOfAProbe)
     EXPECT_TRUE(network.Until([&] { return a.HasUsed({-1, -1, 0, -1, 1}); }));
 }
 
-/* A host of whose frames only the copies arrive, once the usual link is broken. */
+/* Once is_broken is set, only the frames sent from ECMP ports arrive. */
 struct DetourHost : Host {
     explicit DetourHost(Network &network) : Host(network, "a", 1)
     {
@@ -248,7 +249,7 @@ struct DetourHost : Host {
     bool is_broken = false;
 };
 
-TEST(SparePorts, SendSealedCopiesThatTheMemberAnswers)
+TEST(EcmpPorts, EncryptedCopiesAreAcknowledged)
 {
     Network network;
     DetourHost a(network);
@@ -264,16 +265,16 @@ TEST(SparePorts, SendSealedCopiesThatTheMemberAnswers)
     EXPECT_EQ(a.Count(SL_EVENT_MEMBER_SUSPECT, "b"), 0u);
 }
 
-TEST(SparePorts, SendNothingToAnAddressThatHasNeverAnswered)
+TEST(EcmpPorts, UnvalidatedAddressGetsNoCopies)
 {
     Network network;
-    SpareHost a(network);
+    EcmpHost a(network);
     Host b(network, "b", 2);
     for (Host *host : {static_cast<Host *>(&a), &b}) {
         host->options.second = host->endpoint;
         host->options.second.ip[12] = 198;
     }
-    network.is_plane_cut[1] = true;
+    network.is_plane_down[1] = true;
     a.Start();
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b); }));
@@ -281,7 +282,7 @@ TEST(SparePorts, SendNothingToAnAddressThatHasNeverAnswered)
     EXPECT_FALSE(a.HasUsed({0}) || a.HasUsed({1}));
 }
 
-TEST(Planes, ANodeWithOneHasNoSecond)
+TEST(Planes, SinglePlaneNodeHasNoSecondPlane)
 {
     Network network;
     auto hosts = Cluster(network, 2);

@@ -98,7 +98,7 @@ static void Announce(Host &host, uint64_t now_ns, enum sl_service service)
     ASSERT_EQ(0, sl_service_announce(host.node->engine, now_ns, &command, sizeof(command)));
 }
 
-TEST(Pool, HasNoMemberThatDrainsNotEvenItsOwnNode)
+TEST(Pool, ExcludesDrainingMemberIncludingSelf)
 {
     Network network;
     auto hosts = Cluster(network, 3);
@@ -134,7 +134,7 @@ TEST(Pool, GivesEachMemberAnEqualShareOfTheKeys)
         EXPECT_NEAR(KEYS / 5, one.second, KEYS / 50);
 }
 
-TEST(Pool, MovesHardlyMoreKeysThanThoseOfTheMemberThatIsGone)
+TEST(Pool, MemberLossRemapsFewOtherKeys)
 {
     Network network;
     auto hosts = Cluster(network, 9);
@@ -155,8 +155,8 @@ TEST(Pool, MovesHardlyMoreKeysThanThoseOfTheMemberThatIsGone)
     EXPECT_LT(moved, KEYS / 20);
 }
 
-/* The two nodes see other members than themselves, so a third of the keys differ at least. */
-TEST(Pool, OfTheSameMembersChoosesTheSameAtAllNodes)
+/* The tag excludes both observers, so their pools have the same members. */
+TEST(Pool, SameMembersGiveSameMappingOnEveryNode)
 {
     Network network;
     auto hosts = Cluster(network, 5);
@@ -192,7 +192,7 @@ TEST(Pool, HasOnlyMembersWithItsTagAndZone)
     EXPECT_EQ(0u, longer.Count()) << "its beginning is not enough";
 }
 
-TEST(Pool, IsOnlyMadeForTagsAndZonesThatThereMayBe)
+TEST(Pool, RejectsInvalidOptions)
 {
     Network network;
     auto hosts = Cluster(network, 1);
@@ -214,7 +214,7 @@ TEST(Pool, IsOnlyMadeForTagsAndZonesThatThereMayBe)
     EXPECT_EQ(nullptr, pool) << "so that it can be destroyed";
 }
 
-TEST(Pool, ChangesWithATagThatComesLater)
+TEST(Pool, AddsMemberThatGainsTag)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -244,7 +244,7 @@ TEST(Pool, FindsAMemberByItsAddress)
     EXPECT_EQ(nullptr, sl_pool_find(pool.pool, &hosts[0]->endpoint));
 }
 
-TEST(Pool, FindsAMemberByItsOtherAddress)
+TEST(Pool, FindsMemberByIpv6Address)
 {
     const uint8_t ip[16] = {0x20, 1, 0xd, 0xb8, 2};
     Network network;
@@ -259,10 +259,11 @@ TEST(Pool, FindsAMemberByItsOtherAddress)
     EXPECT_EQ(sl_pool_find(pool.pool, &b.endpoint), sl_pool_find(pool.pool, &b.options.v6));
 }
 
-/* Packets of hosts that have no address yet come from there (RFC 4862, 5.4.2). */
-TEST(Pool, FindsNobodyAtTheUnspecifiedAddress)
+/* Hosts that have no address yet use it as their source (RFC 4862, 5.4.2). */
+TEST(Pool, UnspecifiedAddressMatchesNoMember)
 {
-    const uint8_t ip[4] = {192, 168, 45, 38}; /* the look-up begins at its place */
+    /* Hashes to the same slot as the unspecified address. */
+    const uint8_t ip[4] = {192, 168, 45, 38};
     const struct sl_endpoint unspecified = {};
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);
@@ -291,10 +292,10 @@ static void Fill(const Host &host, unsigned first, unsigned last)
         const uint64_t id = sl_node_member_id(host.node, name.c_str());
         ASSERT_EQ(0, sl_view_add(view, id, sl_word(1, 0, SL_ALIVE), &identity, &slot)) << i;
     }
-    host.node->peer_changes++; /* the generation rises */
+    host.node->peer_changes++; /* Bump the view version. */
 }
 
-TEST(Pool, TakesAllMembersAndGivesEachOneKeys)
+TEST(Pool, LargePoolAssignsKeysToEveryMember)
 {
     Network network;
     Host a(network, "a", 1);
@@ -386,7 +387,7 @@ TEST(Pool, MappingMatchesTestVectors)
     }
 }
 
-TEST(Pool, HasItsOwnNodeOnlyOnceThatHasJoinedAndWhileItDoesNotDrain)
+TEST(Pool, IncludesSelfOnlyWhileJoinedAndUndrained)
 {
     Network network;
     Host a(network, "a", 1), seed(network, "b", 2);
@@ -435,7 +436,7 @@ TEST(Pool, FallsBackToUndrainedMembersOnlyWhileAllChecksFail)
     EXPECT_TRUE(sizes_become(0, 0));
 }
 
-TEST(Pool, ChangesInStepsAndKeepsItsMembersUntilTheLast)
+TEST(Pool, IncrementalRefreshPublishesAtEnd)
 {
     Network network;
     Host a(network, "a", 1);
@@ -453,7 +454,7 @@ TEST(Pool, ChangesInStepsAndKeepsItsMembersUntilTheLast)
     EXPECT_NEAR(250, steps, 50);
 }
 
-TEST(Pool, LooksAtRestoredMembersInStepsToo)
+TEST(Pool, ScansRestoredMembersIncrementally)
 {
     Network network;
     Host a(network, "a", 1), seed(network, "b", 2);
@@ -464,7 +465,7 @@ TEST(Pool, LooksAtRestoredMembersInStepsToo)
     Pool pool(a);
     ASSERT_EQ(0, sl_pool_restore(pool.pool, saved.data(), (unsigned)saved.size()));
     ASSERT_EQ(1, Refresh(pool.pool));
-    a.node->peer_changes++; /* the generation rises */
+    a.node->peer_changes++; /* Bump the view version. */
     unsigned steps = 0;
     while (sl_pool_refresh(pool.pool) == -EINPROGRESS)
         steps++;
@@ -519,9 +520,9 @@ TEST(Pool, WaitsForReadersBeforeItChangesAgain)
     ASSERT_TRUE(network.Until([&] { return a.Sees(c); }));
     EXPECT_EQ(-EAGAIN, Refresh(pool.pool));
     EXPECT_EQ(1u, pool.Count());
-    a.LetGo();
+    a.ReleaseMemory();
     EXPECT_EQ(1, Refresh(pool.pool));
     EXPECT_EQ(2u, pool.Count());
     EXPECT_EQ(-EBUSY, sl_pool_destroy(pool.pool));
-    a.LetGo();
+    a.ReleaseMemory();
 }

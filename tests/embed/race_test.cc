@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Threads that ask while the node works: ThreadSanitizer looks for what they must not see. */
+/* Queries from a second thread while the node runs. Intended for ThreadSanitizer. */
 #include <starling/pool.h>
 #include <starling/state.h>
 
@@ -11,7 +11,7 @@
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"
 
-/* The simplest way to know that readers hold nothing: each counts its rounds. */
+/* Minimal quiescent-state reclamation, based on the reader's iteration count. */
 struct Readers {
     std::atomic<uint64_t> rounds{0};
     std::atomic<bool> must_end{false};
@@ -37,7 +37,7 @@ struct Readers {
     }
 };
 
-TEST(EmbeddedRace, OtherThreadsAskWhileMembersComeAndGo)
+TEST(EmbeddedRace, ConcurrentQueriesAreSafeDuringChurn)
 {
     static Readers *readers;
     Readers own;

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Candidates whose files differ, and routine work. Run() and Until() fail if two serve. */
+/*
+ * Competing candidates, some with mismatched configurations. Run() and Until() fail if both serve.
+ */
 #include "tests/embed/owner_fixture.h"
 
 using namespace owner_test;
@@ -7,20 +9,20 @@ using namespace owner_test;
 namespace
 {
 
-class Rivals : public Owner
+class Contenders : public Owner
 {
   protected:
-    void SetBlocker(Member &member, sl_owner_reason why, bool is_present)
+    void SetBlocker(Member &member, sl_owner_reason reason, bool is_present)
     {
-        ASSERT_EQ(sl_owner_set_blocker(member.node, network.now_ns, 0, why, is_present), 0);
+        ASSERT_EQ(sl_owner_set_blocker(member.node, network.now_ns, 0, reason, is_present), 0);
     }
-    void PreferAny()
+    void MakeQuorumOptional()
     {
         for (Member *member : all)
             member->group.quorum = SL_QUORUM_OPTIONAL;
     }
-    /* e's witnesses share no name with d's. */
-    void StartApart()
+    /* Start d and e with disjoint voter lists. */
+    void StartWithDisjointVoters()
     {
         all.insert(all.end(), {&f, &g});
         for (Member *member : {&e, &f, &g})
@@ -28,7 +30,7 @@ class Rivals : public Owner
         Start();
         Until([&] { return d.Serves() || e.Serves(); });
     }
-    void ExpectPausesToMoveNothing()
+    void ExpectOwnerSurvivesOutages()
     {
         Form();
         for (unsigned i = 0; i < 10; i++) {
@@ -37,9 +39,9 @@ class Rivals : public Owner
             Run(5000 + 17 * i);
             ASSERT_TRUE(owner.Serves());
             for (Member *member : all)
-                Cut(*member);
+                Isolate(*member);
             network.Run(700 + 13 * i);
-            network.cut.clear();
+            network.blocked_links.clear();
             network.Run(1000);
             EXPECT_TRUE(owner.Serves() && !other.Serves()) << i;
         }
@@ -48,30 +50,30 @@ class Rivals : public Owner
     Member f{network, 'f'}, g{network, 'g'};
 };
 
-TEST_F(Rivals, WithDisjointVotersOneServesAndTheOtherTakesOver)
+TEST_F(Contenders, DisjointVotersStillElectOneOwner)
 {
-    StartApart();
+    StartWithDisjointVoters();
     EXPECT_EQ(Run(3000), 0u);
     Member &owner = d.Serves() ? d : e, &other = d.Serves() ? e : d;
-    EXPECT_EQ(other.Why(), "standby");
+    EXPECT_EQ(other.Reason(), "standby");
     owner.Kill();
     Until([&] { return other.Serves(); });
 }
 
-TEST_F(Rivals, OfTwoThatServeAfterACutExactlyOneStops)
+TEST_F(Contenders, OneOfTwoOwnersYieldsAfterPartition)
 {
-    StartApart();
-    network.cut = {{&d, &e}, {&e, &d}};
+    StartWithDisjointVoters();
+    network.blocked_links = {{&d, &e}, {&e, &d}};
     ASSERT_TRUE(network.Until([&] { return d.Serves() && e.Serves(); }));
     network.Run(500);
-    network.cut.clear();
+    network.blocked_links.clear();
     network.Run(100);
     EXPECT_EQ(Run(2000), 0u);
 }
 
-TEST_F(Rivals, ThatPreferAnyOwnerDoNotBothServeWhenTheVotersAreGone)
+TEST_F(Contenders, OptionalQuorumKeepsOneOwnerWithoutVoters)
 {
-    PreferAny();
+    MakeQuorumOptional();
     Form();
     for (Member *voter : {&a, &b, &c})
         voter->Kill();
@@ -80,17 +82,17 @@ TEST_F(Rivals, ThatPreferAnyOwnerDoNotBothServeWhenTheVotersAreGone)
     EXPECT_TRUE(network.Until([&] { return e.Serves(); }, 400));
 }
 
-TEST_F(Rivals, AMemberThatTheFileDoesNotNameStopsNobody)
+TEST_F(Contenders, GrantFromUnconfiguredMemberIsIgnored)
 {
     Form();
     const sl_lease *lease = d.node->engine->lease;
     const sl_grant grant = {lease->life, lease->number, 1, 0, 0, {}, {}, 1, {UINT8_MAX}, {}, {}};
     uint8_t record[SL_GRANT_BYTES_MAX];
-    Give(d, f, record, sl_grant_write(record, &grant));
+    InjectRecord(d, f, record, sl_grant_write(record, &grant));
     EXPECT_EQ(Run(500), 0u);
 }
 
-TEST_F(Rivals, VotersMayGetTheNextListBeforeTheOwner)
+TEST_F(Contenders, VotersMayGetTheNextListBeforeTheOwner)
 {
     Form();
     for (Member *member : {&a, &b, &c, &e, &d}) {
@@ -99,7 +101,7 @@ TEST_F(Rivals, VotersMayGetTheNextListBeforeTheOwner)
     }
 }
 
-TEST_F(Rivals, RepliesFromBeforeAVoterChangeDoNotCount)
+TEST_F(Contenders, RepliesFromBeforeAVoterChangeDoNotCount)
 {
     Form();
     c.Kill();
@@ -109,7 +111,7 @@ TEST_F(Rivals, RepliesFromBeforeAVoterChangeDoNotCount)
     EXPECT_EQ(Run(1000), 0u);
 }
 
-TEST_F(Rivals, RepliesToAnEarlierVoterChangeDoNotCount)
+TEST_F(Contenders, RepliesToAnEarlierVoterChangeDoNotCount)
 {
     Form();
     const sl_owner_voters next = List(2, "abcf");
@@ -123,7 +125,7 @@ TEST_F(Rivals, RepliesToAnEarlierVoterChangeDoNotCount)
     EXPECT_EQ(Reload(e, next), -EHOSTUNREACH);
 }
 
-TEST_F(Rivals, ADeadVoterIsReplacedOnlyOnceTheNewOneVotes)
+TEST_F(Contenders, DeadVoterIsReplacedOnlyOnceNewOneVotes)
 {
     Form();
     c.Kill();
@@ -140,32 +142,32 @@ TEST_F(Rivals, ADeadVoterIsReplacedOnlyOnceTheNewOneVotes)
     EXPECT_EQ(Run(1000), 0u);
 }
 
-TEST_F(Rivals, AfterAPauseOfTheSwitchTheLastOwnerServesAgain)
+TEST_F(Contenders, LastOwnerResumesAfterNetworkOutage)
 {
-    ExpectPausesToMoveNothing();
+    ExpectOwnerSurvivesOutages();
 }
 
-TEST_F(Rivals, AfterAPauseOfTheSwitchTheLastOwnerStaysIfAnyIsPreferred)
+TEST_F(Contenders, LastOwnerStaysAfterOutageWithOptionalQuorum)
 {
-    PreferAny();
+    MakeQuorumOptional();
     for (Member *member : all)
         member->config.voters = List(1, "de");
-    ExpectPausesToMoveNothing();
+    ExpectOwnerSurvivesOutages();
 }
 
-TEST_F(Rivals, TakeBacksEndIfEachFileCallsItsOwnNodeTheBetter)
+TEST_F(Contenders, ConflictingPrioritiesDoNotPreemptForever)
 {
     d.group.preempt_delay_ns = e.group.preempt_delay_ns = 20 * MS;
     e.group.candidates[1].priority = 300;
     Start();
     Run(19000);
-    const unsigned taken = d.Count(SL_EVENT_VIP_ACQUIRED, "d");
-    EXPECT_GT(taken, 1u);
+    const unsigned acquisitions = d.Count(SL_EVENT_VIP_ACQUIRED, "d");
+    EXPECT_GT(acquisitions, 1u);
     EXPECT_EQ(Run(19000), 0u);
-    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), taken);
+    EXPECT_EQ(d.Count(SL_EVENT_VIP_ACQUIRED, "d"), acquisitions);
 }
 
-TEST_F(Rivals, ASilentGatewayMovesTheGroupOnlyToACandidateWhoseGatewayAnswers)
+TEST_F(Contenders, GatewayFailureMovesGroupOnlyToHealthyCandidate)
 {
     Form();
     SetBlocker(e, SL_OWNER_NO_GATEWAY, true);
@@ -178,7 +180,7 @@ TEST_F(Rivals, ASilentGatewayMovesTheGroupOnlyToACandidateWhoseGatewayAnswers)
     Until([&] { return d.Serves(); });
 }
 
-TEST_F(Rivals, OperatorMovesTheGroupBetweenImpairedCandidates)
+TEST_F(Contenders, OperatorMovesTheGroupBetweenImpairedCandidates)
 {
     Form();
     SetBlocker(e, SL_OWNER_NO_PLANE, true);
@@ -191,21 +193,21 @@ TEST_F(Rivals, OperatorMovesTheGroupBetweenImpairedCandidates)
     }
 }
 
-TEST_F(Rivals, TheOwnerKnowsWhetherAnotherCandidateCanServe)
+TEST_F(Contenders, OwnerReportsEligibleStandbys)
 {
     Form();
-    for (sl_owner_reason why : {SL_OWNER_CHECK_FAILED, SL_OWNER_NO_PLANE}) {
+    for (sl_owner_reason reason : {SL_OWNER_CHECK_FAILED, SL_OWNER_NO_PLANE}) {
         for (bool has_failed : {true, false}) {
             auto report = Sized<sl_owner_report>();
-            SetBlocker(e, why, has_failed);
+            SetBlocker(e, reason, has_failed);
             Run(100);
             sl_owner_list(d.node, &report, 1);
-            EXPECT_EQ(report.standbys, !has_failed || why == SL_OWNER_NO_PLANE);
+            EXPECT_EQ(report.standbys, !has_failed || reason == SL_OWNER_NO_PLANE);
         }
     }
 }
 
-TEST(RivalsRecords, AGrantWithMoreRolesThanGroupsOrBytesIsMalformed)
+TEST(GrantRecord, ExcessiveRoleCountIsMalformed)
 {
     sl_grant grant = {};
     uint8_t record[SL_GRANT_BYTES_MAX] = {};

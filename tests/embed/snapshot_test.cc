@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A virtual machine that is put back to a snapshot, with its memory and clock. */
+/* Restoring a VM snapshot, which rolls back a node's memory and clock. */
 #include <gtest/gtest.h>
 
 #include <cstdlib>
@@ -17,16 +17,18 @@ namespace
 
 using Bytes = std::vector<uint8_t>;
 
-class Machine : public Host
+class VirtualMachine : public Host
 {
   public:
-    Machine(Network &network, const std::string &host_name, uint8_t number)
+    VirtualMachine(Network &network, const std::string &host_name, uint8_t number)
         : Host(network, host_name, number), network_(network)
     {
         options.keys = KEYS;
         options.allocate = [](void *context, size_t bytes) {
             void *memory = calloc(1, bytes);
-            static_cast<Machine *>(static_cast<Host *>(context))->blocks_[memory].resize(bytes);
+            static_cast<VirtualMachine *>(static_cast<Host *>(context))
+                ->blocks_[memory]
+                .resize(bytes);
             return memory;
         };
         options.release = [](void *, void *memory) { free(memory); };
@@ -43,15 +45,14 @@ class Machine : public Host
         }
     }
 
-    void PutBack()
+    void Restore()
     {
         behind_ns = network_.now_ns - saved_ns_;
         for (auto &block : blocks_)
             memcpy(block.first, block.second.data(), block.second.size());
     }
 
-    /* Frames with the key and nonce of another one, both of which follow from the header's bytes 4
-     * to 31; by the boot salt, which is a part of them. */
+    /* Nonce reuse count per boot salt. Header bytes 4 to 31 determine the key and nonce. */
     std::map<uint64_t, unsigned> reused;
     uint64_t salt = 0; /* of the last frame */
 
@@ -77,7 +78,7 @@ class Machine : public Host
 struct Snapshot : ::testing::Test {
     Network network;
     Host a{network, "a", 1}, b{network, "b", 2};
-    Machine c{network, "c", 3};
+    VirtualMachine c{network, "c", 3};
 
     void SetUp() override
     {
@@ -97,11 +98,11 @@ struct Snapshot : ::testing::Test {
     }
 };
 
-TEST_F(Snapshot, NobodyMissesANodeThatWasPutBack)
+TEST_F(Snapshot, RestoredNodeIsNotSuspected)
 {
     for (int time = 0; time < 3; time++) {
         const uint64_t salt = c.salt;
-        c.PutBack();
+        c.Restore();
         ASSERT_TRUE(network.Until([&] { return c.salt != salt; }));
         network.Run(60000);
         EXPECT_EQ(0u, suspicions());
@@ -109,15 +110,15 @@ TEST_F(Snapshot, NobodyMissesANodeThatWasPutBack)
     }
 }
 
-TEST_F(Snapshot, ANodeThatLearnsTheTimeFirstUsesNoNonceTwice)
+TEST_F(Snapshot, SettingTimeAfterRestorePreventsNonceReuse)
 {
-    c.PutBack();
+    c.Restore();
     const uint64_t unix_time_ns = c.options.unix_time_ns + network.now_ns;
     ASSERT_EQ(0, sl_node_set_unix_time(c.node, network.now_ns - c.behind_ns, unix_time_ns));
     network.Run(60000);
     EXPECT_EQ(0u, suspicions());
-    for (const auto &life : c.reused)
-        EXPECT_EQ(0u, life.second);
+    for (const auto &epoch : c.reused)
+        EXPECT_EQ(0u, epoch.second);
 }
 
 } // namespace

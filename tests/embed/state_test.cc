@@ -7,15 +7,15 @@
 
 static const uint64_t DAY_NS = 86400 * 1000000000ull;
 
-static std::string Get(const Host &host, const Host &owner, const char *key)
+static std::string Get(const Host &host, const Host &originator, const char *key)
 {
     char value[SL_VALUE_BYTES_MAX];
-    int bytes = sl_node_get(host.node, sl_node_member_id(host.node, owner.name.c_str()), key, value,
-                            sizeof(value));
+    int bytes = sl_node_get(host.node, sl_node_member_id(host.node, originator.name.c_str()), key,
+                            value, sizeof(value));
     return bytes < 0 ? "none" : std::string(value, (size_t)bytes);
 }
 
-TEST(EmbeddedState, IsReadByAllMembers)
+TEST(EmbeddedState, ValuesPropagateToPeers)
 {
     Network network;
     auto hosts = Cluster(network, 3);
@@ -32,7 +32,7 @@ TEST(EmbeddedState, IsReadByAllMembers)
     EXPECT_EQ("none", Get(*hosts[2], *hosts[1], "path")) << "another member's";
 }
 
-TEST(EmbeddedState, EndsWithItsTimeOrByItsOwner)
+TEST(EmbeddedState, ValueIsRemovedByTtlOrUnset)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -47,7 +47,7 @@ TEST(EmbeddedState, EndsWithItsTimeOrByItsOwner)
     EXPECT_EQ(-ENOENT, sl_node_unset(hosts[0]->node, network.now_ns, "long"));
 }
 
-TEST(EmbeddedState, TellsTheWholeLengthOfAValueThatWasCut)
+TEST(EmbeddedState, TruncatedGetReturnsFullLength)
 {
     Network network;
     auto hosts = Cluster(network, 1);
@@ -60,7 +60,7 @@ TEST(EmbeddedState, TellsTheWholeLengthOfAValueThatWasCut)
         6, sl_node_get(hosts[0]->node, sl_node_member_id(hosts[0]->node, "a"), "key", nullptr, 0));
 }
 
-TEST(EmbeddedState, TakesTheLongestValuesAndEmptyOnes)
+TEST(EmbeddedState, AcceptsMaximumAndEmptyValues)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -97,7 +97,7 @@ TEST(EmbeddedState, RefusesMalformedKeys)
         << "the call itself finds that, before the engine is asked";
 }
 
-TEST(EmbeddedState, EventsOfAMemberReachEachOtherOnce)
+TEST(EmbeddedState, UserEventReachesEveryMemberOnce)
 {
     Network network;
     auto hosts = Cluster(network, 4);
@@ -105,7 +105,7 @@ TEST(EmbeddedState, EventsOfAMemberReachEachOtherOnce)
     network.Run(2000);
     for (const auto &host : hosts) {
         unsigned count = 0;
-        for (const Seen &seen : host->events)
+        for (const RecordedEvent &seen : host->events)
             count += seen.type == SL_EVENT_USER && seen.name == "b" && seen.detail == "deploy" &&
                      seen.payload == "v2";
         EXPECT_EQ(1u, count) << host->name;
@@ -113,7 +113,7 @@ TEST(EmbeddedState, EventsOfAMemberReachEachOtherOnce)
     EXPECT_EQ(-EINVAL, sl_node_send_event(hosts[1]->node, network.now_ns, "", "v2", 2));
 }
 
-TEST(EmbeddedState, EventsMayBeAsLongAsTheHeaderSays)
+TEST(EmbeddedState, UserEventSizeLimitsAreEnforced)
 {
     Network network;
     auto hosts = Cluster(network, 2);
@@ -131,7 +131,7 @@ TEST(EmbeddedState, EventsMayBeAsLongAsTheHeaderSays)
     EXPECT_EQ(0, sl_node_send_event(node, network.now_ns, "empty", nullptr, 0));
 }
 
-TEST(EmbeddedState, WatchedKeysAreEventsWhenTheyAreSetAndWhenTheyExpire)
+TEST(EmbeddedState, WatchReportsSetAndExpiry)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);

@@ -15,13 +15,13 @@ struct Certified : Host {
     Certified(Network &network, const std::string &host_name, uint8_t number)
         : Host(network, host_name, number), credentials(host_name, number, NOW_S)
     {
-        credentials.Give(options);
+        credentials.ApplyTo(options);
     }
 
     Credentials credentials;
 };
 
-TEST(EmbeddedTrust, MembersThatSignRefuseOneThatDoesNot)
+TEST(EmbeddedTrust, SigningMembersRejectUnsignedNode)
 {
     Network network;
     Certified a(network, "a", 1), b(network, "b", 2);
@@ -36,7 +36,7 @@ TEST(EmbeddedTrust, MembersThatSignRefuseOneThatDoesNot)
     EXPECT_TRUE(network.Until([&] { return !a.Sees(b); })) << "accusations are signed, too";
 }
 
-TEST(EmbeddedTrust, AMemberThatSignsTakesOneThatDoesNotWhileTheClusterChanges)
+TEST(EmbeddedTrust, PermissiveModeAcceptsUnsignedNode)
 {
     Network network;
     Certified a(network, "a", 1);
@@ -47,7 +47,7 @@ TEST(EmbeddedTrust, AMemberThatSignsTakesOneThatDoesNotWhileTheClusterChanges)
     EXPECT_TRUE(network.Until([&] { return a.Sees(other) && other.Sees(a); }));
 }
 
-TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhereAndNoPoolHoldsIt)
+TEST(EmbeddedTrust, RevocationPropagatesAndOverridesHeldPool)
 {
     Network network;
     Certified a(network, "a", 1), b(network, "b", 2), c(network, "c", 3);
@@ -83,13 +83,13 @@ TEST(EmbeddedTrust, ARevokedMemberIsDeniedEverywhereAndNoPoolHoldsIt)
     sl_pool_destroy(pool);
 }
 
-TEST(EmbeddedTrust, SaysWhichCredentialIsWrong)
+TEST(EmbeddedTrust, ErrorNamesInvalidCredential)
 {
-    struct Wrong {
-        const char *why;
+    struct InvalidCase {
+        const char *message;
         std::function<void(Certified &host)> change;
     };
-    const Wrong wrongs[] = {
+    const InvalidCase cases[] = {
         {"options.node_key: ", [](Certified &h) { h.options.node_key = "nonsense"; }},
         {"options.authority_key: found a credential of kind 'node key', expected 'authority'",
          [](Certified &h) { h.options.authority_key = h.options.node_key; }},
@@ -99,12 +99,12 @@ TEST(EmbeddedTrust, SaysWhichCredentialIsWrong)
          [](Certified &h) { h.options.name = "z"; }},
     };
     Network network;
-    for (const Wrong &wrong : wrongs) {
+    for (const InvalidCase &wrong : cases) {
         Certified host(network, "a", 1);
-        char why[SL_ERRBUF_SIZE] = "";
+        char errbuf[SL_ERRBUF_SIZE] = "";
         wrong.change(host);
-        EXPECT_EQ(-EINVAL, sl_node_create(&host.options, 1, &host.node, why));
-        EXPECT_NE(std::string::npos, std::string(why).find(wrong.why)) << why;
+        EXPECT_EQ(-EINVAL, sl_node_create(&host.options, 1, &host.node, errbuf));
+        EXPECT_NE(std::string::npos, std::string(errbuf).find(wrong.message)) << errbuf;
         EXPECT_EQ(-EINVAL, sl_node_create(&host.options, 1, &host.node, nullptr));
     }
 }

@@ -5,8 +5,8 @@
 
 #include "tests/embed/network.h"
 
-/* This happens on a machine that learns the time from the network. */
-TEST(EmbeddedClock, IsSetLater)
+/* Simulates a host that gets the time from NTP after the node has started. */
+TEST(EmbeddedClock, UnixTimeCanBeCorrectedAfterStart)
 {
     Network network;
     Host a(network, "a", 1), b(network, "b", 2);

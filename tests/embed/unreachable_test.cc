@@ -65,7 +65,7 @@ TEST_P(Unreachable, MemberBehindFirewallStaysDownUntilProbesArrive)
     }
 }
 
-TEST_P(Unreachable, MemberIsProbedOnlyInItsNormalTurn)
+TEST_P(Unreachable, MemberIsProbedAtNormalRate)
 {
     Form(20, {1});
     BlockInbound(6);
@@ -100,9 +100,9 @@ TEST_P(Unreachable, MemberStaysDownAcrossPartition)
     Form(2, {1});
     BlockInbound(2);
     network.Run(10000);
-    network.cut = {{&At(1), &At(2)}, {&At(2), &At(1)}};
+    network.blocked_links = {{&At(1), &At(2)}, {&At(2), &At(1)}};
     network.Run(10000);
-    network.cut.clear();
+    network.blocked_links.clear();
     EXPECT_FALSE(network.Until([&] { return At(1).Sees(At(2)); }));
 }
 
@@ -112,9 +112,9 @@ TEST_P(Unreachable, TimeInIsolationDoesNotCountAsMissingProbes)
     BlockInbound(6);
     network.Run(400); /* the last packets before the partition are ACKs */
     for (int number = 1; number <= 5; number++)
-        network.cut.insert({&At(number), &At(6)});
+        network.blocked_links.insert({&At(number), &At(6)});
     network.Run(8000);
-    network.cut.clear();
+    network.blocked_links.clear();
     network.Run(1500); /* and so are the first ones after it */
     network.filter = nullptr;
     EXPECT_TRUE(MergesWithin(10000));

@@ -1,47 +1,47 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a witness promises, and what lies about leases can do. */
+/* Voting rules, and the effect of forged lease records. */
 #include <algorithm>
 
 #include "tests/embed/owner_fixture.h"
 
 namespace owner_test
 {
-TEST_F(Owner, AVoterVotesAGroupToOneLifeAndIgnoresLateAsks)
+TEST_F(Owner, VoterGrantsToOneInstanceAndIgnoresStaleAsks)
 {
     Form();
-    EXPECT_TRUE(Ask(d, 1, 7, true));
-    EXPECT_FALSE(Ask(d, 2, 9, true)) << "another life may be another machine";
-    Ask(d, 1, 6, false);
-    EXPECT_FALSE(Ask(e, 1, 1, true));
+    EXPECT_TRUE(InjectAsk(d, 1, 7, true));
+    EXPECT_FALSE(InjectAsk(d, 2, 9, true)) << "another life may be another machine";
+    InjectAsk(d, 1, 6, false);
+    EXPECT_FALSE(InjectAsk(e, 1, 1, true));
     Run(299);
-    EXPECT_FALSE(Ask(e, 1, 2, true));
+    EXPECT_FALSE(InjectAsk(e, 1, 2, true));
     EXPECT_EQ(a.grant.holders[0].left_ms, 1);
     Run(1);
-    EXPECT_TRUE(Ask(e, 1, UINT32_MAX / 2, true));
-    Ask(e, 1, UINT32_MAX - 2, true);
-    Ask(e, 1, 1, false);
-    EXPECT_TRUE(Ask(d, 1, 8, true)) << "numbers wrap around";
+    EXPECT_TRUE(InjectAsk(e, 1, UINT32_MAX / 2, true));
+    InjectAsk(e, 1, UINT32_MAX - 2, true);
+    InjectAsk(e, 1, 1, false);
+    EXPECT_TRUE(InjectAsk(d, 1, 8, true)) << "numbers wrap around";
 }
 
-TEST_F(Owner, AVoterVotesItsOwnGroupsToCandidatesOnlyAndLimitsLives)
+TEST_F(Owner, VoterChecksCandidacyAndLimitsInstances)
 {
     d.options.ownership = e.options.ownership = nullptr;
     Start();
     Run(4100);
-    EXPECT_FALSE(Ask(b, 1, 1, true, a.group));
-    EXPECT_TRUE(Ask(d, 1, 1, true, a.group));
-    for (uint64_t life = 1; life <= 5; life++)
-        EXPECT_EQ(Ask(c, life, 1, true, Group(std::to_string(life))), life <= 4);
+    EXPECT_FALSE(InjectAsk(b, 1, 1, true, a.group));
+    EXPECT_TRUE(InjectAsk(d, 1, 1, true, a.group));
+    for (uint64_t instance = 1; instance <= 5; instance++)
+        EXPECT_EQ(InjectAsk(c, instance, 1, true, Group(std::to_string(instance))), instance <= 4);
     Run(300);
-    EXPECT_TRUE(Ask(c, 5, 1, true));
+    EXPECT_TRUE(InjectAsk(c, 5, 1, true));
 }
 
-TEST_F(Owner, AFullVoterAnswersNoFurtherCandidateUntilVotesEnd)
+TEST_F(Owner, FullVoterIgnoresNewRequestersUntilVotesExpire)
 {
     d.options.ownership = e.options.ownership = nullptr;
     a.config.group_count = 0;
     Start();
-    /* Returns how many made-up members get an answer, each with groups of its own. */
+    /* Returns how many fake members, each with distinct groups, get a reply. */
     auto fill = [&](uint32_t groups) {
         sl_ask ask = {0, 1, 1, 2, 300, 0, {}, {groups, {}}};
         sl_grant grant;
@@ -54,68 +54,68 @@ TEST_F(Owner, AFullVoterAnswersNoFurtherCandidateUntilVotesEnd)
         return id - 1;
     };
     Run(4100);
-    Ask(b, 1, 1, true); /* sets the witness's time, and takes one place */
+    InjectAsk(b, 1, 1, true); /* Updates the voter's clock and uses one slot. */
     EXPECT_EQ(fill(1), SL_OWNER_ASKERS_MAX - 1u);
     Run(400);
-    Ask(b, 1, 2, true);
+    InjectAsk(b, 1, 2, true);
     EXPECT_EQ(fill(90), (SL_OWNER_VOTES_MAX - 1u) / 90);
 }
 
-TEST_F(Owner, WhereMembersSignOnlyThePairsKeyCounts)
+TEST_F(Owner, SigningRequiresPairKeyForAsks)
 {
     for (Member *member : all) {
-        member->credentials.Give(member->options);
+        member->credentials.ApplyTo(member->options);
         member->options.keys = KEYS;
     }
     Form();
     const auto *stats = sl_engine_stats(a.node->engine);
     const uint64_t before = stats->vip_vote_replies;
-    Ask(d, 1, 1, true, Group("other"), true);
+    InjectAsk(d, 1, 1, true, Group("other"), true);
     EXPECT_EQ(stats->vip_vote_replies, before);
-    Ask(d, 1, 1, true, Group("other"), false);
+    InjectAsk(d, 1, 1, true, Group("other"), false);
     EXPECT_EQ(stats->vip_vote_replies, before + 1);
 }
 
-TEST_F(Owner, AVoterVotesEachNameAndEachAddressToOneAsker)
+TEST_F(Owner, VoterGrantsEachNameAndAddressOnce)
 {
     Form();
-    ASSERT_TRUE(Ask(b, 1, 1, true, Group("x", 5, 5)));
-    uint64_t life = 1;
+    ASSERT_TRUE(InjectAsk(b, 1, 1, true, Group("x", 5, 5)));
+    uint64_t instance = 1;
     for (const sl_owner_group &group : {Group("x"), Group("y", 5), Group("y", 0, 5)})
-        EXPECT_FALSE(Ask(c, life++, 1, true, group));
+        EXPECT_FALSE(InjectAsk(c, instance++, 1, true, group));
     EXPECT_EQ(a.grant.holders[0].id, sl_node_member_id(a.node, "b"));
-    EXPECT_TRUE(Ask(c, life, 1, true, Group("y", 6, 6)));
+    EXPECT_TRUE(InjectAsk(c, instance, 1, true, Group("y", 6, 6)));
 }
 
-TEST_F(Owner, AVoteThatHasEndedDoesNotComeBackWithItsAsker)
+TEST_F(Owner, ExpiredVoteCannotBeRenewedOverNewHolder)
 {
     Form();
-    ASSERT_TRUE(Ask(b, 1, 1, true, Group("x", 5)));
+    ASSERT_TRUE(InjectAsk(b, 1, 1, true, Group("x", 5)));
     Run(300);
-    ASSERT_TRUE(Ask(c, 1, 1, true, Group("y", 5)));
-    EXPECT_FALSE(Ask(b, 1, 2, true, Group("x", 5)));
-    EXPECT_TRUE(Ask(c, 1, 2, true, Group("y", 5)));
+    ASSERT_TRUE(InjectAsk(c, 1, 1, true, Group("y", 5)));
+    EXPECT_FALSE(InjectAsk(b, 1, 2, true, Group("x", 5)));
+    EXPECT_TRUE(InjectAsk(c, 1, 2, true, Group("y", 5)));
 }
 
-TEST_F(Owner, AMemberThatIsNoCandidateGetsNoAddressOfAGroupUnderAnotherName)
+TEST_F(Owner, NonCandidateCannotGetAddressUnderOtherName)
 {
     d.options.ownership = e.options.ownership = nullptr;
     Start();
     Run(4100);
-    EXPECT_FALSE(Ask(b, 1, 1, true, Group("x", 1)));
-    EXPECT_FALSE(Ask(b, 2, 1, true, Group("x", 0, 1)));
-    EXPECT_TRUE(Ask(d, 1, 1, true, Group("x", 1, 1)));
+    EXPECT_FALSE(InjectAsk(b, 1, 1, true, Group("x", 1)));
+    EXPECT_FALSE(InjectAsk(b, 2, 1, true, Group("x", 0, 1)));
+    EXPECT_TRUE(InjectAsk(d, 1, 1, true, Group("x", 1, 1)));
     auto report = Sized<sl_owner_report>();
     sl_owner_list(a.node, &report, 1);
     EXPECT_EQ(report.owner_id, sl_node_member_id(a.node, "d"));
 }
 
-TEST_F(Owner, AVoteFromBeforeAHandoverDoesNotCountWhenItComesLate)
+TEST_F(Owner, DelayedVoteFromBeforeReleaseIsIgnored)
 {
     Form();
     const sl_lease *lease = d.node->engine->lease;
     const uint32_t number = lease->number + 1;
-    network.cut = {{&a, &d}, {&b, &d}, {&c, &d}};
+    network.blocked_links = {{&a, &d}, {&b, &d}, {&c, &d}};
     Until([&] { return lease->number == number; });
     for (bool is_present : {true, false})
         ASSERT_EQ(sl_owner_set_blocker(d.node, network.now_ns, 0, SL_OWNER_NO_FENCE, is_present),
@@ -125,21 +125,21 @@ TEST_F(Owner, AVoteFromBeforeAHandoverDoesNotCountWhenItComesLate)
     uint8_t record[SL_FRAME_BYTES];
     sl_group_bits_add(&late.granted, 0);
     for (const Member *voter : {&a, &b})
-        Give(d, *voter, record, sl_grant_write(record, &late));
+        InjectRecord(d, *voter, record, sl_grant_write(record, &late));
     EXPECT_FALSE(d.Serves());
 }
 
-TEST_F(Owner, ACopyOfTheNewestAskIsAnsweredWithoutALongerVote)
+TEST_F(Owner, DuplicateAskDoesNotExtendVote)
 {
     Form();
-    ASSERT_TRUE(Ask(b, 1, 7, true));
+    ASSERT_TRUE(InjectAsk(b, 1, 7, true));
     Run(200);
-    EXPECT_TRUE(Ask(b, 1, 7, true));
+    EXPECT_TRUE(InjectAsk(b, 1, 7, true));
     Run(100);
-    EXPECT_TRUE(Ask(c, 1, 1, true));
+    EXPECT_TRUE(InjectAsk(c, 1, 1, true));
 }
 
-TEST_F(Owner, AnOwnerThatReceivesInOnlyOneOfTwoPlanesKeepsItsGroup)
+TEST_F(Owner, KeepsLeaseWithRxFailureInOnePlane)
 {
     for (Member *member : all) {
         member->options.second = member->endpoint;
@@ -148,14 +148,14 @@ TEST_F(Owner, AnOwnerThatReceivesInOnlyOneOfTwoPlanesKeepsItsGroup)
     }
     Form();
     for (unsigned plane : {0, 1}) {
-        network.deaf = {{&d, plane}};
+        network.rx_blocked = {{&d, plane}};
         EXPECT_EQ(Run(5000), 0u) << plane;
         EXPECT_EQ(d.Count(SL_EVENT_VIP_RELEASED, "d"), 0u) << plane;
     }
 }
 
-/* Each witness has a replay window of its own, so the frames for one are new to the others. */
-TEST_F(Owner, FramesThatWereRecordedOnTheWayToAnotherMemberChangeNothing)
+/* Each voter has its own replay window, which misses frames captured en route to another. */
+TEST_F(Owner, FramesReplayedToOtherMemberAreIgnored)
 {
     Form();
     ASSERT_EQ(sl_owner_hand_over(a.node, network.now_ns, 0, "e"), 0);
@@ -179,7 +179,7 @@ TEST_F(Owner, FramesThatWereRecordedOnTheWayToAnotherMemberChangeNothing)
     EXPECT_EQ(a.grants + c.grants, grants + 1);
 }
 
-TEST_F(Owner, AVoterIgnoresFlagsAndFurtherRecordsOfALaterVersion)
+TEST_F(Owner, VoterIgnoresUnknownFlagsAndTrailingRecords)
 {
     Form();
     std::vector<uint8_t> ask = d.lease_frames.end()[-2].bytes; /* the last one went to e */
@@ -191,23 +191,23 @@ TEST_F(Owner, AVoterIgnoresFlagsAndFurtherRecordsOfALaterVersion)
     EXPECT_TRUE(sl_group_bits_has(&c.grant.granted, 0));
 }
 
-/* e has never answered a, and b and c hold one of its two groups each. */
-class UnvalidatedAsker : public Owner
+/* Voter a has not validated e's address, and b and c each hold one of the groups that e wants. */
+class UnvalidatedRequester : public Owner
 {
   protected:
     void SetUp() override
     {
         d.options.ownership = e.options.ownership = nullptr;
-        network.cut = {{&e, &a}};
+        network.blocked_links = {{&e, &a}};
         a.Start();
         b.Start({&a});
         c.Start({&a});
         e.Start({&b});
         Run(4100);
-        ASSERT_TRUE(Ask(b, 1, 1, true, Group("x")) && Ask(c, 1, 1, true, Group("y")));
+        ASSERT_TRUE(InjectAsk(b, 1, 1, true, Group("x")) && InjectAsk(c, 1, 1, true, Group("y")));
     }
 
-    /* Returns the bytes of the answer. */
+    /* Returns the size of the reply in bytes, or 0 if there is none. */
     size_t AskForBoth(bool with_groups)
     {
         sl_ask ask = {sl_node_member_id(a.node, "a"), 1, ++number, 2, 300, 0, {}, {}};
@@ -215,14 +215,14 @@ class UnvalidatedAsker : public Owner
         if (with_groups)
             ask.groups = {2, {Id(Group("x")), Id(Group("y"))}};
         a.lease_frames.clear();
-        Give(a, e, record, sl_ask_write(record, &ask));
+        InjectRecord(a, e, record, sl_ask_write(record, &ask));
         return a.lease_frames.empty() ? 0 : a.lease_frames[0].bytes.size();
     }
 
     uint32_t number = 0;
 };
 
-TEST_F(UnvalidatedAsker, GetsNoMoreBytesThanItSentButLearnsThatTheGroupsAreTaken)
+TEST_F(UnvalidatedRequester, ReplyReportsHeldGroupsWithoutAmplification)
 {
     AskForBoth(true);
     EXPECT_EQ(AskForBoth(false), SL_HEADER_BYTES + SL_ASK_BYTES);
@@ -231,17 +231,17 @@ TEST_F(UnvalidatedAsker, GetsNoMoreBytesThanItSentButLearnsThatTheGroupsAreTaken
     EXPECT_EQ(a.grant.holders[0].groups.bytes[0], 0xc0);
 }
 
-TEST_F(UnvalidatedAsker, GetsAnEighthOfTheByteCapAtMostAndTakesNothingFromValidatedOnes)
+TEST_F(UnvalidatedRequester, RepliesAreLimitedToEighthOfBandwidth)
 {
     size_t bytes = 0;
     for (int i = 0; i < 20000; i++)
         bytes += AskForBoth(true);
     EXPECT_GT(bytes, 0u);
     EXPECT_LE(bytes, sl_budget_cap(a.node->engine) / 8);
-    EXPECT_TRUE(Ask(b, 1, 2, true, Group("x")));
+    EXPECT_TRUE(InjectAsk(b, 1, 2, true, Group("x")));
 }
 
-TEST_F(Owner, AVoterProbesAnUnvalidatedAskerAtOnce)
+TEST_F(Owner, VoterProbesUnvalidatedRequesterImmediately)
 {
     a.Start();
     Run(1000);
@@ -251,11 +251,11 @@ TEST_F(Owner, AVoterProbesAnUnvalidatedAskerAtOnce)
     const uint64_t id = sl_node_member_id(a.node, "d");
     Until([&] { return sl_view_find(voter->view, id, nullptr) != SL_SLOT_NONE; });
     const uint64_t probes = voter->stats.probes;
-    Ask(d, 1, 1, true);
+    InjectAsk(d, 1, 1, true);
     EXPECT_EQ(voter->stats.probes, probes + 1);
 }
 
-/* A member with the cluster's key lies. SECURITY.md says what it can do. */
+/* An adversary with the cluster key (see SECURITY.md). The parameter enables signing. */
 class OwnerAdversary : public Owner, public testing::WithParamInterface<bool>
 {
   protected:
@@ -263,7 +263,7 @@ class OwnerAdversary : public Owner, public testing::WithParamInterface<bool>
     {
         for (Member *member : all) {
             if (Signs())
-                member->credentials.Give(member->options);
+                member->credentials.ApplyTo(member->options);
             member->options.keys = KEYS;
         }
         Form();
@@ -274,25 +274,28 @@ class OwnerAdversary : public Owner, public testing::WithParamInterface<bool>
         return GetParam();
     }
 
-    /* The liar promises the group to e, in the name of `from`. It has read e's ASKs. */
+    /* Send e a vote from `from`, as an adversary that has read e's ASKs could. */
     void Vote(const Member &from, bool is_forged)
     {
         const sl_lease *lease = e.node->engine->lease;
         sl_grant grant = {lease->life, lease->number, 1, 0, 0, {}, {}, 0, {}, {}, {}};
         uint8_t record[SL_FRAME_BYTES];
         sl_group_bits_add(&grant.granted, 0);
-        Give(e, from, record, sl_grant_write(record, &grant), is_forged);
+        InjectRecord(e, from, record, sl_grant_write(record, &grant), is_forged);
     }
 
-    void Note(Member &to, const Member &from, sl_handover_step step, bool is_forged)
+    void InjectHandover(Member &to, const Member &from, sl_handover_step step, bool is_forged)
     {
         const sl_handover handover = {
             sl_node_member_id(to.node, to.name.c_str()), (uint8_t)step, {1, {Id(to.group)}}};
         uint8_t record[SL_FRAME_BYTES];
-        Give(to, from, record, sl_handover_write(record, &handover), is_forged);
+        InjectRecord(to, from, record, sl_handover_write(record, &handover), is_forged);
     }
 
-    /* Whether both candidates serve at once within 2 s, while `lie` runs every millisecond. */
+    /*
+     * Run `forgery` every millisecond for up to 2 s. Returns whether both candidates served at
+     * once.
+     */
     bool MakesTwoOwners(const std::function<void()> &forgery)
     {
         return network.Until([&] { return forgery(), d.Serves() && e.Serves(); }, 2000);
@@ -300,36 +303,36 @@ class OwnerAdversary : public Owner, public testing::WithParamInterface<bool>
 };
 INSTANTIATE_TEST_SUITE_P(Signs, OwnerAdversary, testing::Bool());
 
-TEST_P(OwnerAdversary, VotesInTheVotersNamesCountOnlyWhereMembersDoNotSign)
+TEST_P(OwnerAdversary, ForgedVotesCountOnlyWithoutSigning)
 {
-    network.cut = {{&a, &e}, {&b, &e}, {&c, &e}};
+    network.blocked_links = {{&a, &e}, {&b, &e}, {&c, &e}};
     EXPECT_EQ(MakesTwoOwners([&] { Vote(a, true), Vote(b, true); }), !Signs());
 }
 
-TEST_P(OwnerAdversary, ARequestInACandidatesNameCountsOnlyWhereMembersDoNotSign)
+TEST_P(OwnerAdversary, ForgedHandoverRequestCountsOnlyWithoutSigning)
 {
-    Note(d, e, SL_HANDOVER_REQUEST, true);
+    InjectHandover(d, e, SL_HANDOVER_REQUEST, true);
     EXPECT_EQ(d.Serves(), Signs());
 }
 
 TEST_P(OwnerAdversary, OnlyVotersVoteAndOnlyCandidatesRequest)
 {
-    network.cut = {{&a, &e}, {&b, &e}};
+    network.blocked_links = {{&a, &e}, {&b, &e}};
     EXPECT_FALSE(MakesTwoOwners([&] { Vote(d, false); }));
-    Note(d, a, SL_HANDOVER_REQUEST, false);
+    InjectHandover(d, a, SL_HANDOVER_REQUEST, false);
     EXPECT_TRUE(d.Serves());
 }
 
-TEST_P(OwnerAdversary, OneVoterMakesTwoOwnersOnlyWhileTheOthersDiffer)
+TEST_P(OwnerAdversary, MaliciousVoterCausesTwoOwnersOnlyIfOthersSplit)
 {
-    const auto forgery = [&] { Note(e, d, SL_HANDOVER_YOURS, false), Vote(c, false); };
-    network.cut = {{&c, &e}, {&e, &c}};
+    const auto forgery = [&] { InjectHandover(e, d, SL_HANDOVER_YOURS, false), Vote(c, false); };
+    network.blocked_links = {{&c, &e}, {&e, &c}};
     EXPECT_FALSE(MakesTwoOwners(forgery));
-    network.cut.insert({&d, &b});
+    network.blocked_links.insert({&d, &b});
     EXPECT_TRUE(MakesTwoOwners(forgery));
 }
 
-TEST(OwnerRecords, AnAskHasTheBytesThatTheFormatSays)
+TEST(OwnerRecords, AskMatchesWireFormat)
 {
     const std::vector<uint8_t> expected = {139, 0, 0, 64, 0, 0,    0, 0, 0, 0, 0, 9,  0, 0, 0, 0,
                                            0,   0, 0, 1,  0, 0,    0, 2, 0, 3, 1, 44, 0, 0, 0, 0,

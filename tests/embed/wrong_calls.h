@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Calls each function that takes a node or a pool, in ways that are wrong. */
+/* Calls the node and pool APIs with invalid arguments. */
 #include <starling/members.h>
 #include <starling/pool.h>
 #include <starling/state.h>
@@ -9,7 +9,7 @@
 
 #include "tests/embed/sized_struct.h"
 
-/* The node and the pool are NULL, or have ended. */
+/* Expect every call to fail on a node and pool that are NULL or destroyed. */
 inline void ExpectAllRefused(struct sl_node *node, struct sl_pool *pool)
 {
     const uint8_t ip[4] = {192, 0, 2, 9};
@@ -43,7 +43,7 @@ inline void ExpectAllRefused(struct sl_node *node, struct sl_pool *pool)
     EXPECT_EQ(node == nullptr ? 0 : -EBADF, sl_node_destroy(node));
 }
 
-/* The node and its pool are good, and the pool has a member with this id. All else is NULL. */
+/* Expect NULL arguments to be rejected. The node must be valid, and `id` the pool's only member. */
 inline void ExpectNullRefused(struct sl_node *node, struct sl_pool *pool, uint64_t id)
 {
     const struct sl_endpoint at = {};

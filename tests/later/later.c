@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A later version of the library: this one and three record types more, one for each thing that a
- * node may do with a type that it does not know. Replaces lib/gossip/engine/upcalls.c. */
+/*
+ * Simulates a future library version with three extra record types, which current nodes skip
+ * (HINT), forward (NOTE), or reject (ORDER). Replaces lib/gossip/engine/upcalls.c.
+ */
 #define sl_piggybacks piggybacks_of_this_version
 #include "lib/gossip/engine/upcalls.c"
 #undef sl_piggybacks
@@ -8,15 +10,17 @@
 #define HINT_TYPE  190 /* older nodes skip it */
 #define HINT_BYTES 12
 
-/* Every member spreads one note. Its word grows every two seconds, so that members that come later
- * learn of it too. */
-static void spread_note(struct sl_engine *e)
+/*
+ * Publish this member's NOTE record. Its version increases about every two seconds, so that late
+ * joiners receive it too.
+ */
+static void publish_note_record(struct sl_engine *e)
 {
-    uint8_t note[SL_RECORD_PREFIX_BYTES + 4] = {SL_RECORD_NOTE, 0, 0, sizeof(note)};
-    sl_be64_store(note + 4, e->self_id);
-    sl_be64_store(note + 12, e->now_ns >> 31);
-    memcpy(note + SL_RECORD_PREFIX_BYTES, "note", 4);
-    sl_transitives_put(e, note, sizeof(note));
+    uint8_t record[SL_RECORD_PREFIX_BYTES + 4] = {SL_RECORD_NOTE, 0, 0, sizeof(record)};
+    sl_be64_store(record + 4, e->self_id);
+    sl_be64_store(record + 12, e->now_ns >> 31);
+    memcpy(record + SL_RECORD_PREFIX_BYTES, "note", 4);
+    sl_transitives_put(e, record, sizeof(record));
 }
 
 static uint32_t write_hint(uint8_t *out)
@@ -35,19 +39,19 @@ static uint32_t write_order(const struct sl_engine *e, uint8_t *out)
     return SL_RECORD_ACCUSATION_BYTES;
 }
 
-/* Orders go into gossip alone, and not into all of it: older nodes lose these frames. */
-static uint32_t ride(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes)
+/* Only some GOSSIP frames get an ORDER record, because older nodes drop those frames. */
+static uint32_t append_records(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes)
 {
     if (e->phase != SL_PHASE_MEMBER)
         return length_bytes;
-    spread_note(e);
+    publish_note_record(e);
     length_bytes += write_hint(frame + length_bytes);
     if (frame[SL_HEADER_TYPE_AT] == SL_FRAME_GOSSIP && (e->now_ns >> 28 & 3) == 0)
         length_bytes += write_order(e, frame + length_bytes);
     return length_bytes;
 }
 
-static bool is_never_news(const struct sl_engine *e)
+static bool never_has_updates(const struct sl_engine *e)
 {
     (void)e;
     return false;
@@ -55,18 +59,18 @@ static bool is_never_news(const struct sl_engine *e)
 
 const struct sl_piggyback sl_piggybacks[] = {
     {sl_zone_reports_write, sl_zone_reports_are_news},
-    {ride, is_never_news},
+    {append_records, never_has_updates},
     {NULL, NULL},
 };
 
-/* An order has no effect: what matters is that this version takes its frame. */
-void later_take_order(struct sl_engine *e, const struct sl_member_source *source,
-                      const struct sl_record *r)
+/* ORDER has no effect. The test only needs this version to accept the frame. */
+void later_handle_order(struct sl_engine *e, const struct sl_member_source *source,
+                        const struct sl_record *r)
 {
     (void)e, (void)source, (void)r;
 }
 
-static bool is_able(const struct sl_engine *e, uint32_t slot)
+static bool has_capability(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_identity claim = sl_cold_identity(sl_view_cold(e->view, slot));
     const uint8_t *fields = (const uint8_t *)claim.fields;
@@ -77,12 +81,12 @@ static bool is_able(const struct sl_engine *e, uint32_t slot)
     return false;
 }
 
-/* Users see a note as an update of its member, if that member's claim has the ability. */
+/* Report a NOTE as a member update if its originator advertises the capability. */
 void later_read_note(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes)
 {
     uint32_t slot = sl_view_find(e->view, sl_be64_load(record + 4), NULL);
     if (length_bytes == SL_RECORD_PREFIX_BYTES + 4 && slot != SL_SLOT_NONE &&
-        slot != e->self_slot && is_able(e, slot)) {
+        slot != e->self_slot && has_capability(e, slot)) {
         uint64_t word = sl_view_slot_word(e->view, slot);
         sl_member_notify(e, SL_EVENT_MEMBER_UPDATED, slot, word, word, 0);
     }

@@ -31,7 +31,7 @@ class Versions : public ::testing::Test
         cluster.reachable = [](int from, int to) { return !is_later(from) || !is_later(to); };
     }
 
-    // How many of the later nodes' notes a node has read.
+    // Count the newer nodes whose NOTE record this node has received.
     size_t notes_read(const ClusterNode &node) const
     {
         size_t count = 0;
@@ -51,7 +51,7 @@ class Versions : public ::testing::Test
     Cluster cluster;
 };
 
-TEST_F(Versions, OlderNodesPassOnWhatTheyCannotRead)
+TEST_F(Versions, OlderNodesForwardUnknownTransitiveRecords)
 {
     form(cluster, kAll);
     auto all_read = [&] {
@@ -66,7 +66,7 @@ TEST_F(Versions, OlderNodesPassOnWhatTheyCannotRead)
         EXPECT_EQ(notes_read(cluster.node(number)), 0u);
 }
 
-TEST_F(Versions, TypesThatOlderNodesRefuseOrSkipHarmNobody)
+TEST_F(Versions, UnknownRecordTypesCauseNoFalseDeaths)
 {
     form(cluster, kAll);
     cluster.run(60 * kS);

@@ -6,93 +6,94 @@
 
 namespace
 {
-class DaemonAgain : public Daemon
+class DaemonRestart : public Daemon
 {
   protected:
-    /* Ends it by a signal, and starts it anew. */
+    /* Stop the daemon with `signal` and start it again. */
     void restart(int signal)
     {
         kill(child, signal);
-        ends();
-        said.clear();
+        wait_for_exit();
+        log_text.clear();
         start();
-        ASSERT_TRUE(says("is up")) << said;
+        ASSERT_TRUE(wait_for_log("is up")) << log_text;
     }
     std::string saved() const
     {
-        return folder + "/test.self.saved";
+        return directory + "/test.self.saved";
     }
 };
 
-TEST_F(DaemonAgain, WhatAnOperatorAnnouncedSurvivesACrashAndAnOrderlyEnd)
+TEST_F(DaemonRestart, DrainStateSurvivesCrashAndShutdown)
 {
     start();
-    ASSERT_TRUE(says("is up")) << said;
-    EXPECT_EQ(ask("drain"), "State: draining\n");
+    ASSERT_TRUE(wait_for_log("is up")) << log_text;
+    EXPECT_EQ(run_cli("drain"), "State: draining\n");
     for (int signal : {SIGKILL, SIGTERM}) {
         restart(signal);
-        EXPECT_NE(said.find("announces draining, as before its restart"), said.npos) << said;
-        EXPECT_EQ(ask("health"), "State: draining\n");
+        EXPECT_NE(log_text.find("announces draining, as before its restart"), log_text.npos)
+            << log_text;
+        EXPECT_EQ(run_cli("health"), "State: draining\n");
     }
-    EXPECT_EQ(ask("resume"), "State: serving\n");
+    EXPECT_EQ(run_cli("resume"), "State: serving\n");
     restart(SIGKILL);
-    EXPECT_EQ(ask("health"), "State: serving\n");
+    EXPECT_EQ(run_cli("health"), "State: serving\n");
 }
 
-TEST_F(DaemonAgain, MaintenanceIsOverWhenItsTimeIsThoughTheNodeWasDown)
+TEST_F(DaemonRestart, MaintenanceExpiresWhileNodeIsDown)
 {
     const long long now_s = time(nullptr);
     std::ofstream(saved()) << "service maintenance 600 " << now_s + 300 << "\n";
     start();
-    ASSERT_TRUE(says("is up")) << said;
-    EXPECT_EQ(ask("health"), "State: maintenance\n");
+    ASSERT_TRUE(wait_for_log("is up")) << log_text;
+    EXPECT_EQ(run_cli("health"), "State: maintenance\n");
     kill(child, SIGKILL);
-    ends();
-    said.clear();
+    wait_for_exit();
+    log_text.clear();
     std::ofstream(saved()) << "service maintenance 600 " << now_s - 1 << "\n";
     start();
-    ASSERT_TRUE(says("is up")) << said;
-    EXPECT_EQ(ask("health"), "State: serving\n");
+    ASSERT_TRUE(wait_for_log("is up")) << log_text;
+    EXPECT_EQ(run_cli("health"), "State: serving\n");
 }
 
-TEST_F(DaemonAgain, WhoCannotKeepItSaysSoToTheOperatorUntilItCan)
+TEST_F(DaemonRestart, UnwritableStateDirectoryRaisesAlarm)
 {
-    setenv("STATE_DIRECTORY", (folder + "/none").c_str(), 1);
+    setenv("STATE_DIRECTORY", (directory + "/none").c_str(), 1);
     start();
-    ASSERT_TRUE(says("is up")) << said;
-    EXPECT_EQ(ask("resume"), "State: serving\n");
-    const std::string answer = ask("drain");
-    EXPECT_NE(answer.find("will announce serving after a restart"), answer.npos) << answer;
-    EXPECT_NE(ask("info --json").find("drain-save-failed"), std::string::npos);
-    std::filesystem::create_directory(folder + "/none");
+    ASSERT_TRUE(wait_for_log("is up")) << log_text;
+    EXPECT_EQ(run_cli("resume"), "State: serving\n");
+    const std::string reply = run_cli("drain");
+    EXPECT_NE(reply.find("will announce serving after a restart"), reply.npos) << reply;
+    EXPECT_NE(run_cli("info --json").find("drain-save-failed"), std::string::npos);
+    std::filesystem::create_directory(directory + "/none");
     restart(SIGTERM);
-    EXPECT_EQ(ask("drain"), "State: draining\n");
-    EXPECT_EQ(ask("info --json").find("drain-save-failed"), std::string::npos);
+    EXPECT_EQ(run_cli("drain"), "State: draining\n");
+    EXPECT_EQ(run_cli("info --json").find("drain-save-failed"), std::string::npos);
     unsetenv("STATE_DIRECTORY");
 }
 
 /* The file cannot grow, as on a full disk. */
-TEST_F(DaemonAgain, AFullDiskKeepsTheOldAnnouncementAndGetsTheNewOneOnceItHasRoom)
+TEST_F(DaemonRestart, FullDiskKeepsOldStateAndRetriesSave)
 {
-    const rlimit full = {1, RLIM_INFINITY}, room = {RLIM_INFINITY, RLIM_INFINITY};
+    const rlimit full = {1, RLIM_INFINITY}, unlimited = {RLIM_INFINITY, RLIM_INFINITY};
     signal(SIGXFSZ, SIG_IGN); /* for the daemon, too */
     /* Setting the limits of another user's process would need CAP_SYS_RESOURCE. */
-    std::ofstream(folder + "/conf", std::ios::app) << "[security]\nuser = " << geteuid() << "\n";
+    std::ofstream(directory + "/conf", std::ios::app) << "[security]\nuser = " << geteuid() << "\n";
     start();
-    ASSERT_TRUE(says("is up")) << said;
-    EXPECT_EQ(ask("drain"), "State: draining\n");
+    ASSERT_TRUE(wait_for_log("is up")) << log_text;
+    EXPECT_EQ(run_cli("drain"), "State: draining\n");
     ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &full, nullptr), 0);
-    const std::string answer = ask("resume");
-    EXPECT_NE(answer.find("will announce draining after a restart"), answer.npos) << answer;
-    EXPECT_EQ(ask("health"), "State: serving\n");
+    const std::string reply = run_cli("resume");
+    EXPECT_NE(reply.find("will announce draining after a restart"), reply.npos) << reply;
+    EXPECT_EQ(run_cli("health"), "State: serving\n");
     restart(SIGKILL);
-    EXPECT_EQ(ask("health"), "State: draining\n");
+    EXPECT_EQ(run_cli("health"), "State: draining\n");
     ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &full, nullptr), 0);
-    (void)ask("resume");
-    ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &room, nullptr), 0);
-    while (ask("info --json").find("drain-save-failed") != std::string::npos)
+    (void)run_cli("resume");
+    ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &unlimited, nullptr), 0);
+    while (run_cli("info --json").find("drain-save-failed") != std::string::npos)
         poll(nullptr, 0, 100);
     restart(SIGKILL);
-    EXPECT_EQ(ask("health"), "State: serving\n");
+    EXPECT_EQ(run_cli("health"), "State: serving\n");
 }
 } // namespace

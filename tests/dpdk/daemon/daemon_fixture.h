@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The real program as a child process, on a ring port: no privileges, no devices, no hugepages. */
+/* Runs starlingd as a child on a ring port, which needs no privileges, NIC, or hugepages. */
 #include <gtest/gtest.h>
 #include <poll.h>
 #include <signal.h>
@@ -20,14 +20,14 @@ class Daemon : public testing::Test
     Daemon()
     {
         char name[] = "/tmp/starlingd-test.XXXXXX";
-        folder = mkdtemp(name);
-        std::ofstream(folder + "/keys") << "AES-128-GCM " << std::string(64, '7') << "\n";
-        chmod((folder + "/keys").c_str(), 0600);
-        std::ofstream(folder + "/conf")
+        directory = mkdtemp(name);
+        std::ofstream(directory + "/keys") << "AES-128-GCM " << std::string(64, '7') << "\n";
+        chmod((directory + "/keys").c_str(), 0600);
+        std::ofstream(directory + "/conf")
             << "[cluster]\nname = test\nprofile = fast\n[node]\nname = self\n"
             << "[port]\ndevice = ring\naddress = 10.9.0.1/24\n"
-            << "[security]\nkey_file = " << folder << "/keys\n"
-            << "[control]\nsocket = " << folder << "/socket\n"
+            << "[security]\nkey_file = " << directory << "/keys\n"
+            << "[control]\nsocket = " << directory << "/socket\n"
             << "[eal]\nhugepages = no\nmemory = 80MiB\n[protocol]\nmax_members = 256\n";
     }
 
@@ -38,14 +38,14 @@ class Daemon : public testing::Test
             waitpid(child, nullptr, 0);
         }
         close(out);
-        std::filesystem::remove_all(folder);
+        std::filesystem::remove_all(directory);
     }
 
     void start(const std::vector<std::string> &flags = {})
     {
         int pipe_fds[2];
         ASSERT_EQ(pipe(pipe_fds), 0);
-        std::vector<std::string> arguments = {SL_DAEMON_PROGRAM, "--config", folder + "/conf"};
+        std::vector<std::string> arguments = {SL_DAEMON_PROGRAM, "--config", directory + "/conf"};
         arguments.insert(arguments.end(), flags.begin(), flags.end());
         child = fork();
         if (child == 0) {
@@ -65,39 +65,39 @@ class Daemon : public testing::Test
     }
 
     /* Reads the daemon's output until `text` appears or the daemon ends. */
-    bool says(const std::string &text)
+    bool wait_for_log(const std::string &text)
     {
         char bytes[512];
-        while (said.find(text) == std::string::npos) {
+        while (log_text.find(text) == std::string::npos) {
             ssize_t n = read(out, bytes, sizeof(bytes));
             if (n <= 0)
                 return false;
-            said.append(bytes, (size_t)n);
+            log_text.append(bytes, (size_t)n);
         }
         return true;
     }
 
     /* Runs `starling` with these arguments; returns its output and errors. */
-    std::string ask(const std::string &arguments) const
+    std::string run_cli(const std::string &arguments) const
     {
         std::string command = std::filesystem::path(SL_DAEMON_PROGRAM).parent_path().string() +
-                              "/starling --socket " + folder + "/socket " + arguments + " 2>&1";
-        std::string answer;
+                              "/starling --socket " + directory + "/socket " + arguments + " 2>&1";
+        std::string reply;
         char bytes[512];
-        FILE *output = popen(command.c_str(), "r");
-        while (fgets(bytes, sizeof(bytes), output) != nullptr)
-            answer += bytes;
-        pclose(output);
-        return answer;
+        FILE *stream = popen(command.c_str(), "r");
+        while (fgets(bytes, sizeof(bytes), stream) != nullptr)
+            reply += bytes;
+        pclose(stream);
+        return reply;
     }
 
     bool exists(const std::string &name) const
     {
-        return std::filesystem::exists(folder + "/" + name);
+        return std::filesystem::exists(directory + "/" + name);
     }
 
-    /* Waits for its end; a daemon that hangs is killed and reported by SIGALRM's -1. */
-    int ends()
+    /* Returns the exit code, 256 + the signal number, or -1 after 60 seconds without output. */
+    int wait_for_exit()
     {
         pollfd end = {out, POLLIN, 0};
         char bytes[512];
@@ -107,7 +107,7 @@ class Daemon : public testing::Test
             ssize_t n = read(out, bytes, sizeof(bytes));
             if (n <= 0)
                 break;
-            said.append(bytes, (size_t)n);
+            log_text.append(bytes, (size_t)n);
         }
         int status = 0;
         waitpid(child, &status, 0);
@@ -127,20 +127,20 @@ class Daemon : public testing::Test
     /* Writes a program for hook.program. Its output is read together with the daemon's. */
     std::string hook(const std::string &lines) const
     {
-        std::ofstream(folder + "/hook") << "#!/bin/sh\n" << lines << "\n";
-        chmod((folder + "/hook").c_str(), 0755);
-        return folder + "/hook";
+        std::ofstream(directory + "/hook") << "#!/bin/sh\n" << lines << "\n";
+        chmod((directory + "/hook").c_str(), 0755);
+        return directory + "/hook";
     }
 
     /* Returns the number that follows `words` in the daemon's output. */
-    pid_t says_pid(const std::string &words)
+    pid_t wait_for_pid(const std::string &words)
     {
-        bool is_there = says(words) && says("\n");
-        size_t at = is_there ? said.rfind(words) : std::string::npos;
-        return at != std::string::npos ? (pid_t)atoi(said.c_str() + at + words.size()) : 0;
+        bool is_there = wait_for_log(words) && wait_for_log("\n");
+        size_t at = is_there ? log_text.rfind(words) : std::string::npos;
+        return at != std::string::npos ? (pid_t)atoi(log_text.c_str() + at + words.size()) : 0;
     }
 
-    std::string folder, said;
+    std::string directory, log_text;
     pid_t child = -1;
     int out = -1;
 };

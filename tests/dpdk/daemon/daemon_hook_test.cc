@@ -1,54 +1,54 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Hooks that a daemon's events start. */
+/* Event hooks run by a real daemon. */
 #include "tests/dpdk/daemon/daemon_fixture.h"
 
-TEST_F(Daemon, AHookThatCannotBeRunIsRefusedAtTheStart)
+TEST_F(Daemon, NonExecutableHookFailsStartup)
 {
     std::string program = hook("true");
     chmod(program.c_str(), 0644);
     start({"--hook.program", program});
-    EXPECT_EQ(ends(), 2);
-    EXPECT_NE(said.find("[hook] program: '" + program + "' is not an executable file"),
+    EXPECT_EQ(wait_for_exit(), 2);
+    EXPECT_NE(log_text.find("[hook] program: '" + program + "' is not an executable file"),
               std::string::npos)
-        << said;
+        << log_text;
 }
 
-/* Only a follower that waits for its program has noted whom to end with it. */
-TEST_F(Daemon, AHookGoesOnAfterItsFollowerWasKilled)
+/* The hook waits until the follower sleeps, by which time it has recorded the hook's PID. */
+TEST_F(Daemon, KilledHookFollowerIsRestarted)
 {
     start({"--hook.program", hook("until grep -q '^State:.S' /proc/$PPID/status; do :; done\n"
                                   "echo \"$STARLING_EVENT for $PPID\"; exec sleep 1000")});
-    pid_t follower = says_pid(" for ");
-    ASSERT_GT(follower, 1) << said;
-    said.clear();
+    pid_t follower = wait_for_pid(" for ");
+    ASSERT_GT(follower, 1) << log_text;
+    log_text.clear();
     kill(follower, SIGKILL);
-    pid_t next = says_pid(" for ");
-    ASSERT_GT(next, 1) << said;
+    pid_t next = wait_for_pid(" for ");
+    ASSERT_GT(next, 1) << log_text;
     EXPECT_NE(next, follower);
-    said.clear();
-    kill(next, SIGKILL); /* the next one comes after two seconds */
-    EXPECT_TRUE(says("events are not being delivered")) << said;
+    log_text.clear();
+    kill(next, SIGKILL); /* It is restarted after two seconds. */
+    EXPECT_TRUE(wait_for_log("events are not being delivered")) << log_text;
     kill(child, SIGTERM);
-    EXPECT_EQ(ends(), 0) << "programs that go on would keep the pipe open: " << said;
+    EXPECT_EQ(wait_for_exit(), 0) << "programs that go on would keep the pipe open: " << log_text;
 }
 
-TEST_F(Daemon, AHookGetsTheEventsThatItIsFor)
+TEST_F(Daemon, HookReceivesOnlySelectedEvents)
 {
     const std::string program = hook("echo \"got $STARLING_EVENT\"");
     start({"--hook.program", program, "--hook.events", "user"});
-    ASSERT_TRUE(says("bootstrapped cluster")) << said;
-    ask("send-event deploy");
-    ASSERT_TRUE(says("got user\n")) << said;
-    EXPECT_EQ(said.find("got "), said.find("got user")) << said;
+    ASSERT_TRUE(wait_for_log("bootstrapped cluster")) << log_text;
+    run_cli("send-event deploy");
+    ASSERT_TRUE(wait_for_log("got user\n")) << log_text;
+    EXPECT_EQ(log_text.find("got "), log_text.find("got user")) << log_text;
     kill(child, SIGTERM);
-    EXPECT_EQ(ends(), 0) << said;
+    EXPECT_EQ(wait_for_exit(), 0) << log_text;
 }
 
-TEST_F(Daemon, AHookOutlastsSighupAndIsAnAlarmWithoutItsMgr)
+TEST_F(Daemon, HookManagerSurvivesSighupAndItsDeathRaisesAlarm)
 {
     start({"--hook.program", hook("echo \"$STARLING_EVENT for $PPID\"")});
-    pid_t follower = says_pid(" for ");
-    ASSERT_GT(follower, 1) << said;
+    pid_t follower = wait_for_pid(" for ");
+    ASSERT_GT(follower, 1) << log_text;
     std::ifstream status("/proc/" + std::to_string(follower) + "/status");
     pid_t mgr = 0;
     for (std::string line; std::getline(status, line);)
@@ -56,29 +56,29 @@ TEST_F(Daemon, AHookOutlastsSighupAndIsAnAlarmWithoutItsMgr)
             mgr = (pid_t)std::stoi(line.substr(5));
     ASSERT_GT(mgr, 1);
     ASSERT_NE(mgr, child);
-    said.clear();
+    log_text.clear();
     kill(mgr, SIGHUP);
     kill(follower, SIGHUP);
-    ASSERT_GT(says_pid(" for "), 1) << said;
+    ASSERT_GT(wait_for_pid(" for "), 1) << log_text;
     kill(mgr, SIGKILL);
-    EXPECT_TRUE(says("events are no longer delivered")) << said;
+    EXPECT_TRUE(wait_for_log("events are no longer delivered")) << log_text;
     kill(child, SIGTERM);
-    EXPECT_EQ(ends(), 0) << "its follower ends with it: " << said;
+    EXPECT_EQ(wait_for_exit(), 0) << "its follower ends with it: " << log_text;
 }
 
-TEST_F(Daemon, AHookThatIsDeletedLaterIsAnAlarmUntilItIsThereAgain)
+TEST_F(Daemon, DeletedHookRaisesAlarmUntilRestored)
 {
     std::string program = hook("echo \"$STARLING_EVENT for $PPID\"");
     start({"--hook.program", program, "--hook.events", "all"});
-    pid_t follower = says_pid("resync for ");
-    ASSERT_GT(follower, 1) << said;
+    pid_t follower = wait_for_pid("resync for ");
+    ASSERT_GT(follower, 1) << log_text;
     std::filesystem::remove(program);
     kill(follower, SIGKILL);
-    EXPECT_TRUE(says("(hook.program) cannot be started: No such file")) << said;
+    EXPECT_TRUE(wait_for_log("(hook.program) cannot be started: No such file")) << log_text;
     hook("echo \"got $STARLING_EVENT\"");
-    ask("send-event deploy");
-    EXPECT_TRUE(says("got user")) << said;
-    EXPECT_TRUE(says("cleared (hook-failed)")) << said;
+    run_cli("send-event deploy");
+    EXPECT_TRUE(wait_for_log("got user")) << log_text;
+    EXPECT_TRUE(wait_for_log("cleared (hook-failed)")) << log_text;
     kill(child, SIGTERM);
-    EXPECT_EQ(ends(), 0) << said;
+    EXPECT_EQ(wait_for_exit(), 0) << log_text;
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Alarms of a daemon's own files and of its log, each ended as its advice says. tests/REMEDIES.md
- * lists them. */
+/* Following the advice of a file or log alarm must clear it. See tests/REMEDIES.md. */
 #include <fcntl.h>
 
 #include "tests/dpdk/daemon/daemon_fixture.h"
@@ -10,41 +9,42 @@ namespace
 class DaemonRemedy : public Daemon
 {
   protected:
-    /* Starts again, and returns the alarms once it is a member. */
+    /* Restart the daemon and return its alarms once it has formed a cluster. */
     std::string alarms_after_restart(const std::vector<std::string> &flags)
     {
         kill(child, SIGTERM);
-        EXPECT_EQ(ends(), 0) << said;
-        said.clear();
+        EXPECT_EQ(wait_for_exit(), 0) << log_text;
+        log_text.clear();
         start(flags);
-        EXPECT_TRUE(says("bootstrapped cluster")) << said;
-        std::string info = ask("info");
+        EXPECT_TRUE(wait_for_log("bootstrapped cluster")) << log_text;
+        std::string info = run_cli("info");
         size_t at = info.find("alarm ");
         return at != std::string::npos ? info.substr(at) : "";
     }
 };
 
-TEST_F(DaemonRemedy, PoliciesAreSavedOnceTheFileCanBeWritten)
+TEST_F(DaemonRemedy, WritableCacheFileClearsPolicyAlarm)
 {
-    ask("cert init-authority " + folder + "/ca.key");
-    const std::vector<std::string> authority = {"--security.authority_key_file",
-                                                folder + "/ca.key.pub", "--authority.cache_file"};
+    run_cli("cert init-authority " + directory + "/ca.key");
+    const std::vector<std::string> authority = {
+        "--security.authority_key_file", directory + "/ca.key.pub", "--authority.cache_file"};
     auto flags = authority;
-    flags.push_back(folder + "/no/where/facts");
+    flags.push_back(directory + "/no/where/facts");
     start(flags);
-    EXPECT_TRUE(says("policy-save-failed: ")) << said;
-    flags.back() = folder + "/facts";
+    EXPECT_TRUE(wait_for_log("policy-save-failed: ")) << log_text;
+    flags.back() = directory + "/facts";
     EXPECT_EQ(alarms_after_restart(flags), "");
 }
 
-TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
+TEST_F(DaemonRemedy, ReloadingRenewedCertificateClearsAlarm)
 {
-    const std::string authority = folder + "/ca.key", own = folder + "/node.key";
-    ask("cert init-authority " + authority);
-    std::string made = ask("cert keygen " + own), public_key = made.substr(made.find('\n') + 1, 64);
+    const std::string authority = directory + "/ca.key", own = directory + "/node.key";
+    run_cli("cert init-authority " + authority);
+    std::string made = run_cli("cert keygen " + own),
+                public_key = made.substr(made.find('\n') + 1, 64);
     auto sign = [&](const std::string &file, const std::string &days) {
-        return ask("cert sign " + folder + "/" + file + " --authority " + authority +
-                   " --cluster test --name self --days " + days + " --key " + public_key);
+        return run_cli("cert sign " + directory + "/" + file + " --authority " + authority +
+                       " --cluster test --name self --days " + days + " --key " + public_key);
     };
     std::vector<std::string> flags = {"--security.signing",
                                       "yes",
@@ -55,28 +55,29 @@ TEST_F(DaemonRemedy, ACertificateThatEndsSoonIsReplacedByANewOne)
                                       "--authority.cache_file",
                                       "",
                                       "--security.cert_file",
-                                      folder + "/node.cert"};
+                                      directory + "/node.cert"};
     sign("node.cert", "1");
     start(flags);
-    EXPECT_TRUE(says("cert-expiring: this node's certificate expires within 1 day")) << said;
+    EXPECT_TRUE(wait_for_log("cert-expiring: this node's certificate expires within 1 day"))
+        << log_text;
     EXPECT_NE(sign("node.cert", "365").find("choose another name"), std::string::npos);
     sign("new.cert", "365");
-    std::filesystem::rename(folder + "/new.cert", folder + "/node.cert");
-    EXPECT_NE(ask("reload").find("security.cert_file"), std::string::npos);
-    EXPECT_TRUE(says("cleared (cert-expiring)")) << said;
-    EXPECT_EQ(ask("reload").find("security.cert_file"), std::string::npos);
+    std::filesystem::rename(directory + "/new.cert", directory + "/node.cert");
+    EXPECT_NE(run_cli("reload").find("security.cert_file"), std::string::npos);
+    EXPECT_TRUE(wait_for_log("cleared (cert-expiring)")) << log_text;
+    EXPECT_EQ(run_cli("reload").find("security.cert_file"), std::string::npos);
 }
 
 /* A full pipe stands for a journal on a full disk. */
-TEST_F(DaemonRemedy, TheLogGoesOnAndSaysWhatIsMissingOnceItsReaderReads)
+TEST_F(DaemonRemedy, UnblockedLogReportsDroppedLinesAndClearsAlarm)
 {
     start();
-    ASSERT_TRUE(says("bootstrapped cluster")) << said;
+    ASSERT_TRUE(wait_for_log("bootstrapped cluster")) << log_text;
     ASSERT_GT(fcntl(out, F_SETPIPE_SZ, 4096), 0);
-    while (ask("info").find("alarm        logs-dropped") == std::string::npos)
-        ask("reload");
-    EXPECT_TRUE(says("log messages were dropped")) << said;
-    EXPECT_TRUE(says("cleared (logs-dropped)")) << said;
-    EXPECT_EQ(ask("info").find("logs-dropped"), std::string::npos);
+    while (run_cli("info").find("alarm        logs-dropped") == std::string::npos)
+        run_cli("reload");
+    EXPECT_TRUE(wait_for_log("log messages were dropped")) << log_text;
+    EXPECT_TRUE(wait_for_log("cleared (logs-dropped)")) << log_text;
+    EXPECT_EQ(run_cli("info").find("logs-dropped"), std::string::npos);
 }
 } // namespace

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A node's reports about its hook. daemon_hook_test.cc has hooks that run.
+// Hook alarms. See daemon_hook_test.cc for tests that run a hook.
 #include "dataplane/daemon/hook.h"
 
 #include <sys/wait.h>
@@ -8,7 +8,7 @@
 #include <cerrno>
 #include <memory>
 
-extern "C" { // glibc 2.36 leaves that out
+extern "C" { // Missing from the glibc 2.36 header.
 #include <sys/pidfd.h>
 }
 
@@ -41,7 +41,7 @@ class Hook : public CapturedLog
     std::unique_ptr<sl_alarms> alarms = std::make_unique<sl_alarms>();
 };
 
-TEST_F(Hook, IsAnAlarmWhileItsProgramGetsNoEvents)
+TEST_F(Hook, UndeliveredEventsRaiseAlarm)
 {
     EXPECT_EQ(alarm(), "");
     follower.is_gone = 1;
@@ -53,7 +53,7 @@ TEST_F(Hook, IsAnAlarmWhileItsProgramGetsNoEvents)
     EXPECT_EQ(alarm(), "");
 }
 
-TEST_F(Hook, IsAnAlarmWhileItsProgramKeepsFailing)
+TEST_F(Hook, RepeatedFailuresRaiseAlarm)
 {
     follower.failures = 1;
     EXPECT_EQ(alarm(), "");
@@ -63,9 +63,9 @@ TEST_F(Hook, IsAnAlarmWhileItsProgramKeepsFailing)
     EXPECT_EQ(alarm(), "");
 }
 
-TEST_F(Hook, WhoseMgrHasEndedGetsNoMore)
+TEST_F(Hook, ManagerExitRaisesAlarm)
 {
-    follower.error = ENOENT; // no longer of interest
+    follower.error = ENOENT; // The manager's exit takes precedence.
     pid_t child = fork();
     if (child == 0)
         _exit(0);
@@ -74,11 +74,11 @@ TEST_F(Hook, WhoseMgrHasEndedGetsNoMore)
     waitpid(child, nullptr, 0);
     EXPECT_EQ(alarm(), "events are no longer delivered to prog (hook.program)");
     close(hook.mgr);
-    hook.mgr = -1; // it could not be started
+    hook.mgr = -1; // The manager failed to start.
     EXPECT_EQ(alarm(), "events are no longer delivered to prog (hook.program)");
 }
 
-TEST_F(Hook, ThatNobodyWantsIsNoAlarm)
+TEST_F(Hook, NoAlarmWhenUnconfigured)
 {
     hook.program = "";
     follower.is_gone = 1;

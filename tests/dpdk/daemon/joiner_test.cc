@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Seeds as text on their way to the engine, and how often their names are looked up.
+// Seed resolution, retry timing, and delivery of the addresses to the engine.
 #include "ports/dns/joiner.h"
 
 #include <gtest/gtest.h>
@@ -28,9 +28,9 @@ class Joiner : public testing::Test
         node.context = this;
         node.submit = [](void *context, const struct sl_command *command) {
             Joiner *test = static_cast<Joiner *>(context);
-            if (test->refusal == 0)
+            if (test->submit_result == 0)
                 test->commands.push_back(command->bytes / sizeof(struct sl_endpoint));
-            return test->refusal;
+            return test->submit_result;
         };
         EXPECT_EQ(sl_loop_open(&loop), 0);
         EXPECT_EQ(sl_joiner_open(&joiner, &loop, &node,
@@ -77,11 +77,11 @@ class Joiner : public testing::Test
     sl_loop loop = {};
     sl_node_access node = {};
     sl_joiner joiner = {};
-    std::vector<size_t> commands; // seeds of each command
-    int refusal = 0;
+    std::vector<size_t> commands; // Seed count of each submitted command.
+    int submit_result = 0;
 };
 
-TEST_F(Joiner, WhatIsFoundReachesTheEngine)
+TEST_F(Joiner, SubmitsResolvedSeeds)
 {
     ASSERT_EQ(set("192.0.2.7"), 0);
     run_until_joined();
@@ -100,7 +100,7 @@ TEST_F(Joiner, AddedAndConfiguredSeedsDoNotReplaceEachOther)
     EXPECT_EQ(seeds(), (Texts{"192.0.2.1", "192.0.2.2", "192.0.2.8"}));
 }
 
-TEST_F(Joiner, TheOldestAddedSeedMakesRoom)
+TEST_F(Joiner, FullListEvictsOldestAddedSeed)
 {
     ASSERT_EQ(set("192.0.2.200"), 0);
     for (int i = 1; i <= SL_SEEDS_MAX; i++)
@@ -109,7 +109,7 @@ TEST_F(Joiner, TheOldestAddedSeedMakesRoom)
     EXPECT_EQ(seeds().back(), "192.0.2.200");
 }
 
-TEST_F(Joiner, AMistypedNameEndsWithTheNextAddition)
+TEST_F(Joiner, NextAddDropsUnresolvableAddedSeed)
 {
     sl_resolver_destroy(joiner.resolver);
     const auto none = [](const char *, uint16_t, sl_endpoint *, uint32_t) { return EAI_NONAME; };
@@ -123,26 +123,26 @@ TEST_F(Joiner, AMistypedNameEndsWithTheNextAddition)
     EXPECT_EQ(seeds(), (Texts{"192.0.2.1", "configured.invalid"}));
 }
 
-TEST_F(Joiner, WhatTheEngineHasNoPlaceForIsToldAgain)
+TEST_F(Joiner, RetriesWhenCommandRingIsFull)
 {
     ASSERT_EQ(set("192.0.2.7"), 0);
-    refusal = -EAGAIN;
+    submit_result = -EAGAIN;
     while (!joiner.refused)
         sl_loop_turn(&loop, -1);
-    refusal = 0;
+    submit_result = 0;
     run_until_joined();
     EXPECT_EQ(commands, std::vector<size_t>{1});
     EXPECT_FALSE(joiner.refused);
 }
 
-TEST_F(Joiner, NoSeedsAtAllAreToldAtOnceAndNeverLookedUp)
+TEST_F(Joiner, EmptySeedListIsSubmittedImmediately)
 {
     EXPECT_EQ(sl_joiner_renew(&joiner, nullptr, 0), 0);
     EXPECT_EQ(commands, std::vector<size_t>{0});
     EXPECT_EQ(joiner.source.due_ns, UINT64_MAX);
 }
 
-TEST_F(Joiner, ANameIsLookedUpAgainSoonAndThenLessOften)
+TEST_F(Joiner, FailedLookupBacksOffExponentially)
 {
     uint64_t before = sl_loop_now_ns();
     ASSERT_EQ(set("nobody.invalid"), 0);
@@ -158,7 +158,7 @@ TEST_F(Joiner, ANameIsLookedUpAgainSoonAndThenLessOften)
     EXPECT_TRUE(commands.empty()) << "no address: that would begin a new cluster";
 }
 
-TEST_F(Joiner, ANodeThatNobodyAnswersLooksForItsSeedsAtOnce)
+TEST_F(Joiner, IsolationTriggersEarlyLookup)
 {
     ASSERT_EQ(set("192.0.2.7"), 0);
     run_until_joined();
@@ -167,7 +167,7 @@ TEST_F(Joiner, ANodeThatNobodyAnswersLooksForItsSeedsAtOnce)
     EXPECT_LE(joiner.source.due_ns, sl_loop_now_ns() + config.join_retry_min_ns);
 }
 
-TEST_F(Joiner, WhatTheEngineHasIsNotToldAgain)
+TEST_F(Joiner, UnchangedSeedsAreNotResubmitted)
 {
     ASSERT_EQ(set("192.0.2.7"), 0);
     run_until_joined();
@@ -175,11 +175,11 @@ TEST_F(Joiner, WhatTheEngineHasIsNotToldAgain)
     for (size_t times : {1u, 2u}) {
         joiner.source.run(&joiner.source, POLLIN);
         EXPECT_EQ(commands.size(), times);
-        joiner.passed[0].port ^= 1; // it has moved
+        joiner.passed[0].port ^= 1; // Simulate an address change.
     }
 }
 
-TEST_F(Joiner, WhatWasFoundIsLookedUpAgainInAWhile)
+TEST_F(Joiner, ResolvedSeedsAreRefreshedPeriodically)
 {
     ASSERT_EQ(set("192.0.2.7"), 0);
     run_until_joined();

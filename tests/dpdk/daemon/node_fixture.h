@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A node with a large table, and the functions that ports call on it. */
+/* A node with a large member table, queried through struct sl_node_access. */
 #define SL_TEST_LCORES "(0-1)@0"
 #include "dataplane/daemon/node.h"
 #include "dataplane/keys/key_epoch_mgr.h"
@@ -40,7 +40,7 @@ class Node : public testing::Test
         context.options = &options;
         context.alarms = &alarms;
         context.keys = &mgr;
-        asked = sl_node_of(&context);
+        api = sl_node_of(&context);
     }
 
     ~Node() override
@@ -88,13 +88,13 @@ class Node : public testing::Test
         ASSERT_EQ(sl_engine_preload(node->runtime.loop.engine, &m, 1), 0);
     }
 
-    // Names of members that are shown as out of reach, and of those that others reach.
+    // Returns the names of unreachable members and of indirectly reachable members.
     std::pair<std::set<std::string>, std::set<std::string>> unreachable()
     {
         std::set<std::string> names, indirect;
         std::vector<sl_member_info> page(96);
         context.inspection.bridge_due_ns = 0;
-        int count = asked.members(asked.context, 0, page.data(), 96);
+        int count = api.members(api.context, 0, page.data(), 96);
         for (int i = 0; i < count; i++) {
             if (page[(size_t)i].status == SL_STATUS_UNREACHABLE)
                 names.insert(page[(size_t)i].name);
@@ -104,7 +104,7 @@ class Node : public testing::Test
         return {names, indirect};
     }
 
-    // A key file of its own, with one key; returns the key's id.
+    // Create and load a key file with one key. Returns the key ID.
     uint16_t seal(const std::string &file)
     {
         sl_group_key key;
@@ -119,8 +119,8 @@ class Node : public testing::Test
     std::unique_ptr<TestNode> node;
     sl_options options = {};
     sl_alarms alarms = {};
-    sl_key_mgr mgr = {}; // without a key, unless the test seals
+    sl_key_mgr mgr = {}; // Has no key until seal() is called.
     sl_node_context context = {};
-    sl_node_access asked = {};
+    sl_node_access api = {};
 };
 } // namespace node_test

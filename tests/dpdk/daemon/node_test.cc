@@ -1,21 +1,21 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a node reports to ports: itself, members and counters. */
+/* Node info, member lists, and statistics as reported through struct sl_node_access. */
 #include "dataplane/monitor/traffic_event.h"
 #include "tests/dpdk/daemon/node_fixture.h"
 
 namespace node_test
 {
-TEST_F(Node, InfoCountsMembersByStatusAndKnowsItself)
+TEST_F(Node, InfoReportsSelfAndCountsByStatus)
 {
     fill(MEMBERS - 1);
     auto *view = const_cast<sl_view *>(sl_engine_view(node->runtime.loop.engine));
-    for (uint64_t i : {3, 7, 11}) { // that left
+    for (uint64_t i : {3, 7, 11}) { // These members are LEFT.
         uint64_t word, id = 0x9e3779b97f4a7c15ull * (i + 1);
         uint32_t slot = sl_view_find(view, id, &word);
         sl_view_remove(view, slot, word);
     }
     sl_node_info info;
-    ASSERT_EQ(asked.info(asked.context, &info), 0);
+    ASSERT_EQ(api.info(api.context, &info), 0);
     EXPECT_STREQ(info.self.name, "n0");
     EXPECT_EQ(info.self.id, node->id());
     EXPECT_TRUE(info.self.self);
@@ -26,32 +26,32 @@ TEST_F(Node, InfoCountsMembersByStatusAndKnowsItself)
     EXPECT_EQ(info.members_by_status[SL_STATUS_REMOVED], 3u) << "removed";
 }
 
-TEST_F(Node, StatsHaveEveryNumberOfAWorkersLoad)
+TEST_F(Node, StatsIncludeAllWorkerLoadFields)
 {
     sl_worker_load &load = node->runtime.workers[0]->load;
     load = {.polls = 11, .empty_polls = 12, .busy_ns = 13, .asleep_ns = 14, .cpu = 15, .lcore = 16};
     auto stats = std::make_unique<sl_node_stats>();
-    ASSERT_EQ(asked.stats(asked.context, stats.get()), 0);
+    ASSERT_EQ(api.stats(api.context, stats.get()), 0);
     EXPECT_EQ(stats->worker_count, 1u);
-    const sl_worker_load &told = stats->workers[0];
-    EXPECT_EQ(told.polls, 11u);
-    EXPECT_EQ(told.empty_polls, 12u);
-    EXPECT_EQ(told.busy_ns, 13u);
-    EXPECT_EQ(told.asleep_ns, 14u);
-    EXPECT_EQ(told.cpu, 15u);
-    EXPECT_EQ(told.lcore, 16u);
+    const sl_worker_load &reported = stats->workers[0];
+    EXPECT_EQ(reported.polls, 11u);
+    EXPECT_EQ(reported.empty_polls, 12u);
+    EXPECT_EQ(reported.busy_ns, 13u);
+    EXPECT_EQ(reported.asleep_ns, 14u);
+    EXPECT_EQ(reported.cpu, 15u);
+    EXPECT_EQ(reported.lcore, 16u);
 }
 
-TEST_F(Node, StatsCountWhatTheNeighborTableGaveUp)
+TEST_F(Node, StatsIncludeUnresolvedNeighborDrops)
 {
     auto stats = std::make_unique<sl_node_stats>();
     node->runtime.workers[0]->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED] = 2;
     node->runtime.neighbors->unanswered = 5;
-    ASSERT_EQ(asked.stats(asked.context, stats.get()), 0);
+    ASSERT_EQ(api.stats(api.context, stats.get()), 0);
     EXPECT_EQ(stats->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED], 7u);
 }
 
-TEST_F(Node, PagesOfMembersHaveEachMemberOnce)
+TEST_F(Node, PaginationListsEachMemberOnce)
 {
     fill(MEMBERS - 1);
     std::vector<sl_member_info> page(96);
@@ -59,7 +59,7 @@ TEST_F(Node, PagesOfMembersHaveEachMemberOnce)
     uint64_t after = 0;
     uint32_t selves = 0, pages = 0;
     for (int count = 96; count == 96; pages++) {
-        count = asked.members(asked.context, after, page.data(), 96);
+        count = api.members(api.context, after, page.data(), 96);
         ASSERT_GE(count, 0);
         ASSERT_LE(count, 96);
         for (int i = 0; i < count; i++) {
@@ -72,10 +72,10 @@ TEST_F(Node, PagesOfMembersHaveEachMemberOnce)
     EXPECT_EQ(names.size(), (size_t)MEMBERS);
     EXPECT_EQ(selves, 1u);
     EXPECT_EQ(pages, MEMBERS / 96 + 1);
-    EXPECT_EQ(asked.members(asked.context, UINT64_MAX, page.data(), 96), 0);
+    EXPECT_EQ(api.members(api.context, UINT64_MAX, page.data(), 96), 0);
 }
 
-TEST_F(Node, MembersOfTheOtherFamilyAreOutOfReachAndSomebodyMayReachBoth)
+TEST_F(Node, OtherFamilyIsReachableOnlyViaDualStackPeer)
 {
     using Names = std::set<std::string>;
     add("a", true, false);
@@ -85,7 +85,7 @@ TEST_F(Node, MembersOfTheOtherFamilyAreOutOfReachAndSomebodyMayReachBoth)
     EXPECT_EQ(unreachable(), (std::pair<Names, Names>{{"b"}, {"b"}}));
 }
 
-// Events that report a change in the members that traffic may go to.
+// SL_EVENT_UP_SET_CHANGED, which reports a change in the members that can accept traffic.
 class Traffic : public Node
 {
   protected:
@@ -94,27 +94,27 @@ class Traffic : public Node
         unsigned found = 0;
         sl_feed_event event;
         sl_engine_loop_commands(&node->runtime.loop, sl_clock_now(&node->runtime.clock));
-        while (asked.event(asked.context, &cursor_, &event) > 0)
+        while (api.event(api.context, &cursor_, &event) > 0)
             found += event.type == SL_EVENT_UP_SET_CHANGED;
         return found;
     }
-    // Two turns of the control thread that wait for nothing; returns how many events they make.
-    unsigned turn()
+    // Poll twice, bypassing the rate limits. Returns the number of events generated.
+    unsigned poll_events()
     {
         for (int i = 0; i < 2; i++) {
             context.inspection.census.due_ns = context.inspection.traffic_due_ns = 0;
-            sl_traffic_event_poll(&context.inspection, asked.submit, asked.context);
+            sl_traffic_event_poll(&context.inspection, api.submit, api.context);
         }
         return events();
     }
     void leave(uint64_t number)
     {
-        const uint32_t slot = slot_of(number);
+        const uint32_t slot = find_slot(number);
         sl_view_remove(view(), slot, sl_word_with_status(sl_view_slot_word(view(), slot), SL_LEFT));
     }
     void raise(uint64_t number, sl_status status)
     {
-        const uint32_t slot = slot_of(number);
+        const uint32_t slot = find_slot(number);
         const uint64_t generation = sl_word_generation(sl_view_slot_word(view(), slot));
         sl_view_raise(view(), slot, sl_word(generation + 1, 0, status));
     }
@@ -122,10 +122,10 @@ class Traffic : public Node
     {
         char fields[SL_FIELDS_BYTES_MAX];
         const sl_endpoint second = sl_endpoint_v4(address.data(), 7947);
-        sl_identity identity = sl_cold_identity(sl_view_cold(view(), slot_of(number)));
+        sl_identity identity = sl_cold_identity(sl_view_cold(view(), find_slot(number)));
         identity.fields = fields;
         identity.fields_bytes = sl_fields_write_second(fields, &second);
-        ASSERT_EQ(sl_view_describe(view(), slot_of(number), &identity), 0);
+        ASSERT_EQ(sl_view_describe(view(), find_slot(number), &identity), 0);
     }
 
   private:
@@ -133,7 +133,7 @@ class Traffic : public Node
     {
         return const_cast<sl_view *>(sl_engine_view(node->runtime.loop.engine));
     }
-    uint32_t slot_of(uint64_t number)
+    uint32_t find_slot(uint64_t number)
     {
         return sl_view_find(view(), 0x9e3779b97f4a7c15ull * (number + 1), nullptr);
     }
@@ -141,40 +141,40 @@ class Traffic : public Node
     sl_event_cursor cursor_ = {};
 };
 
-TEST_F(Traffic, IsOneEventForAllThatChangedTogether)
+TEST_F(Traffic, SimultaneousChangesProduceOneEvent)
 {
     fill(1000);
-    EXPECT_EQ(turn(), 1u) << "for all that it found when it joined";
-    EXPECT_EQ(turn(), 0u);
+    EXPECT_EQ(poll_events(), 1u) << "for all that it found when it joined";
+    EXPECT_EQ(poll_events(), 0u);
     for (uint64_t i = 0; i < 1000; i += 4) // these are alive
         leave(i);
-    EXPECT_EQ(turn(), 1u);
-    EXPECT_EQ(turn(), 0u);
+    EXPECT_EQ(poll_events(), 1u);
+    EXPECT_EQ(poll_events(), 0u);
     leave(2); // was dead
-    EXPECT_EQ(turn(), 0u);
+    EXPECT_EQ(poll_events(), 0u);
 }
 
-TEST_F(Traffic, FollowsAChangeThatWasUndoneBeforeAnEventWasDue)
+TEST_F(Traffic, RevertedChangeStillProducesEvent)
 {
     fill(4);
-    ASSERT_EQ(turn(), 1u);
+    ASSERT_EQ(poll_events(), 1u);
     for (sl_status status : {SL_DEAD, SL_ALIVE}) { // a program may list the members in between
         raise(0, status);
         context.inspection.census.due_ns = 0;
         const sl_engine_reader reader = sl_inspection_reader(&context.inspection);
         sl_census_take(&context.inspection.census, &reader);
     }
-    EXPECT_EQ(turn(), 1u);
-    EXPECT_EQ(turn(), 0u);
+    EXPECT_EQ(poll_events(), 1u);
+    EXPECT_EQ(poll_events(), 0u);
 }
 
-TEST_F(Traffic, FollowsANewAddressInTheSecondPlane)
+TEST_F(Traffic, SecondPlaneAddressChangeProducesEvent)
 {
     fill(4);
-    ASSERT_EQ(turn(), 1u);
+    ASSERT_EQ(poll_events(), 1u);
     for (uint8_t last : {1, 2}) {
         set_second(0, {10, 3, 0, last});
-        EXPECT_EQ(turn(), 1u);
+        EXPECT_EQ(poll_events(), 1u);
     }
 }
 } // namespace node_test

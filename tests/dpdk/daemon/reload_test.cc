@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The settings of a changed file that a running node applies.
+// Configuration reload on a running node.
 #include "dataplane/daemon/reload.h"
 
 #include <functional>
@@ -14,8 +14,9 @@
 namespace
 {
 
-const char *const kLeast = "[cluster]\nname = c\n[port]\ndevice = ring\naddress = 10.0.0.2/24\n"
-                           "[node]\nname = n\n";
+const char *const kMinimalConfig =
+    "[cluster]\nname = c\n[port]\ndevice = ring\naddress = 10.0.0.2/24\n"
+    "[node]\nname = n\n";
 
 class Reload : public CapturedLog
 {
@@ -56,31 +57,31 @@ class Reload : public CapturedLog
         const auto *change = static_cast<const sl_tags_change *>(command.arguments);
         EXPECT_STREQ(change->before, options->tags);
         updates.emplace_back(change->after);
-        finish = [this, command] { command.done(command.context, command.token, answer); };
-        if (!holds)
+        finish = [this, command] { command.done(command.context, command.token, engine_result); };
+        if (!defer_completion)
             finish();
         return 0;
     }
 
     void write(const std::string &more)
     {
-        dir.write("c", kLeast + more);
+        dir.write("c", kMinimalConfig + more);
     }
 
-    // The lines of the last hang_up().
-    bool said(const std::string &words)
+    // Returns whether the last run_reload() logged `words`.
+    bool logged(const std::string &words)
     {
-        for (const std::string &line : told)
+        for (const std::string &line : log_lines)
             if (line.find(words) != std::string::npos)
                 return true;
         return false;
     }
 
-    void hang_up()
+    void run_reload()
     {
         lines();
         sl_reload(&reload);
-        told = lines();
+        log_lines = lines();
     }
 
     TempDir dir;
@@ -94,67 +95,67 @@ class Reload : public CapturedLog
     sl_node_access node = {};
     sl_service_report service = {};
     struct sl_reload reload = {};
-    std::vector<std::string> updates, told;
-    int answer = 0;
-    bool holds = false;
-    std::function<void()> finish; // gives the engine's answer
+    std::vector<std::string> updates, log_lines;
+    int engine_result = 0;
+    bool defer_completion = false;
+    std::function<void()> finish; // Completes the pending engine command.
 };
 
 TEST_F(Reload, BfdSessionsNeedARestartOnlyIfTheNodeStartedWithoutAny)
 {
     write("tags = role=cache\n[bfd]\npeers = 10.0.0.9\n");
-    hang_up();
-    EXPECT_TRUE(said("applied: nothing; needs a restart: bfd.peers"));
+    run_reload();
+    EXPECT_TRUE(logged("applied: nothing; needs a restart: bfd.peers"));
     sl_wake wake = {};
     options->bfd.peers.count = 1;
     ASSERT_EQ(sl_bfd_mgr_open(&bfd, options.get(), &wake), 0);
     options->bfd.peers.count = 0;
     sl_runtime runtime = {};
     bfd.runtime = &runtime;
-    hang_up();
-    EXPECT_TRUE(said("applied: bfd.peers; needs a restart: nothing"));
+    run_reload();
+    EXPECT_TRUE(logged("applied: bfd.peers; needs a restart: nothing"));
     EXPECT_EQ(options->bfd.peers.count, 1u);
     sl_bfd_mgr_close(&bfd);
     bfd = {};
 }
 
-TEST_F(Reload, TagsAreTakenOverOnceAndOnlyIfTheyDiffer)
+TEST_F(Reload, AppliesTagsOnlyWhenChanged)
 {
-    hang_up();
+    run_reload();
     EXPECT_TRUE(updates.empty());
     write("tags = role=cache,rack=7\n");
-    hang_up();
-    hang_up();
+    run_reload();
+    run_reload();
     EXPECT_EQ(updates, std::vector<std::string>{"role=cache\nrack=7"});
     EXPECT_STREQ(options->tags, "role=cache\nrack=7");
 }
 
-TEST_F(Reload, TagsThatTheNodeRefusesAreTriedAgainByTheNext)
+TEST_F(Reload, RejectedTagsAreRetriedOnNextReload)
 {
     write("tags = role=web\n");
-    answer = -EAGAIN;
-    hang_up();
+    engine_result = -EAGAIN;
+    run_reload();
     EXPECT_STREQ(options->tags, "role=cache");
-    EXPECT_TRUE(said("the tags are not applied"));
-    EXPECT_TRUE(said("applied: nothing"));
-    answer = 0;
-    hang_up();
-    EXPECT_TRUE(said("applied: node.tags;"));
+    EXPECT_TRUE(logged("the tags are not applied"));
+    EXPECT_TRUE(logged("applied: nothing"));
+    engine_result = 0;
+    run_reload();
+    EXPECT_TRUE(logged("applied: node.tags;"));
     EXPECT_EQ(updates, (std::vector<std::string>{"role=web", "role=web"}));
     EXPECT_STREQ(options->tags, "role=web");
 }
 
-TEST_F(Reload, ASignalWhileTheEngineHasNotAnsweredIsObeyedAfterwards)
+TEST_F(Reload, SignalDuringReloadIsDeferred)
 {
-    holds = true;
+    defer_completion = true;
     write("tags = role=web\n");
-    hang_up();
+    run_reload();
     write("tags = role=db\n");
-    hang_up();
-    hang_up();
-    EXPECT_TRUE(told.empty());
+    run_reload();
+    run_reload();
+    EXPECT_TRUE(log_lines.empty());
     EXPECT_EQ(updates, std::vector<std::string>{"role=web"});
-    holds = false;
+    defer_completion = false;
     std::function<void()> first = finish;
     first();
     EXPECT_EQ(updates, (std::vector<std::string>{"role=web", "role=db"}));
@@ -162,32 +163,32 @@ TEST_F(Reload, ASignalWhileTheEngineHasNotAnsweredIsObeyedAfterwards)
     EXPECT_STREQ(options->tags, "role=db");
 }
 
-TEST_F(Reload, AClientThatAsksGetsTheResultWhenTheEngineHasAnswered)
+TEST_F(Reload, ClientGetsResultAfterEngineCompletes)
 {
     std::vector<std::string> results;
-    const auto note = [](void *context, const struct sl_node_reloaded *r) {
+    const auto record_result = [](void *context, const struct sl_node_reloaded *r) {
         static_cast<std::vector<std::string> *>(context)->push_back(std::string(r->taken) + "/" +
                                                                     r->waiting + "/" + r->error);
     };
-    holds = true;
+    defer_completion = true;
     write("tags = role=web\n[protocol]\ngossip_fanout = 7\n");
-    EXPECT_EQ(sl_reload_for(&reload, note, &results), 0);
-    EXPECT_EQ(sl_reload_for(&reload, note, &results), -EINPROGRESS);
+    EXPECT_EQ(sl_reload_for(&reload, record_result, &results), 0);
+    EXPECT_EQ(sl_reload_for(&reload, record_result, &results), -EINPROGRESS);
     EXPECT_TRUE(results.empty());
     finish();
     EXPECT_EQ(results, std::vector<std::string>{"node.tags/protocol.gossip_fanout/"});
     write("color = red\n");
-    EXPECT_EQ(sl_reload_for(&reload, note, &results), 0);
+    EXPECT_EQ(sl_reload_for(&reload, record_result, &results), 0);
     ASSERT_EQ(results.size(), 2u);
     EXPECT_EQ(results[1].find("//" + path + ":"), 0u) << results[1];
-    hang_up();
+    run_reload();
     EXPECT_EQ(results.size(), 2u) << "a signal is nobody's";
 }
 
-TEST_F(Reload, SeedsAreTakenOver)
+TEST_F(Reload, AppliesSeeds)
 {
     write("tags = role=cache\n[join]\nseeds = 10.0.0.3\n");
-    hang_up();
+    run_reload();
     EXPECT_EQ(options->seed_count, 1u);
     sl_seed_state states[SL_SEEDS_MAX];
     ASSERT_EQ(sl_resolver_states(joiner.resolver, states), 1u);
@@ -195,30 +196,30 @@ TEST_F(Reload, SeedsAreTakenOver)
     EXPECT_TRUE(updates.empty());
 }
 
-TEST_F(Reload, ABrokenFileChangesNothing)
+TEST_F(Reload, InvalidFileChangesNothing)
 {
     write("tags = role=web\n[log]\nlevel = shrill\n");
-    hang_up();
+    run_reload();
     EXPECT_TRUE(updates.empty());
     EXPECT_STREQ(options->tags, "role=cache");
 }
 
-TEST_F(Reload, WhatNeedsARestartIsNotTakenOver)
+TEST_F(Reload, RestartOnlyOptionIsNotApplied)
 {
     write("tags = role=cache\n[protocol]\ngossip_fanout = 7\n");
     uint32_t before = options->config.gossip_fanout;
-    hang_up();
+    run_reload();
     EXPECT_EQ(options->config.gossip_fanout, before);
 }
 
-TEST_F(Reload, TheMachinesAddressNeedsNoRestartWhenItIsAnother)
+TEST_F(Reload, AutodetectedAddressChangeNeedsNoRestart)
 {
     dir.write("c",
               "[cluster]\nname = c\n[node]\nname = n\ntags = role=cache\n[port]\ndevice = udp\n");
-    options->finds_address = true; /* and has found 10.0.0.2 */
-    hang_up();
-    EXPECT_TRUE(said("needs a restart: port.device"));
-    EXPECT_FALSE(said("port.address"));
+    options->finds_address = true; /* Treat 10.0.0.2 as autodetected. */
+    run_reload();
+    EXPECT_TRUE(logged("needs a restart: port.device"));
+    EXPECT_FALSE(logged("port.address"));
 }
 
 } // namespace

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What a process may still do behind the daemon's own limits. Each test runs in a child, because
- * the limits cannot be lifted. */
+/* The seccomp filter and capability drop. Both are irreversible, so each test forks. */
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <linux/capability.h>
@@ -32,8 +31,8 @@ namespace
 {
 constexpr int NOT_LIMITED = 255;
 
-/* Returns the result of `attempt` in a child with these limits. */
-int limited(const std::function<int()> &attempt, enum sl_port_kind port = SL_PORT_AF_PACKET)
+/* Run `attempt` in a child under the seccomp filter and return its result. */
+int run_sandboxed(const std::function<int()> &attempt, enum sl_port_kind port = SL_PORT_AF_PACKET)
 {
     pid_t child = fork();
     if (child == 0) {
@@ -45,7 +44,7 @@ int limited(const std::function<int()> &attempt, enum sl_port_kind port = SL_POR
 }
 
 /* 0, or the error of a call that returned -1. */
-int error_of(long result)
+int to_errno(long result)
 {
     return result == -1 ? errno : 0;
 }
@@ -55,40 +54,40 @@ struct Case {
     std::function<int()> attempt;
 };
 
-TEST(SystemCalls, WaysToOtherProgramsProcessesAndFilesAreRefused)
+TEST(SystemCalls, FilterBlocksSandboxEscapes)
 {
     const Case refused[] = {
         {"execve",
          [] {
              char program[] = "/bin/true", *const words[] = {program, nullptr};
-             return error_of(execv(program, words));
+             return to_errno(execv(program, words));
          }},
-        {"ptrace", [] { return error_of(ptrace(PTRACE_ATTACH, getppid(), nullptr, nullptr)); }},
+        {"ptrace", [] { return to_errno(ptrace(PTRACE_ATTACH, getppid(), nullptr, nullptr)); }},
         {"process_vm_readv",
-         [] { return error_of(syscall(SYS_process_vm_readv, getppid(), 0, 0, 0, 0, 0)); }},
-        {"kill", [] { return error_of(kill(getppid(), 0)); }},
-        {"tgkill", [] { return error_of(syscall(SYS_tgkill, getppid(), getppid(), 0)); }},
-        {"mount", [] { return error_of(mount("none", "/tmp", "tmpfs", 0, nullptr)); }},
-        {"open_by_handle_at", [] { return error_of(syscall(SYS_open_by_handle_at, -1, 0, 0)); }},
-        {"a process", [] { return error_of(syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0)); }},
-        {"a namespace", [] { return error_of(unshare(CLONE_NEWUSER)); }},
-        {"writing a file", [] { return error_of(open("/dev/null", O_WRONLY)); }},
-        {"making a file", [] { return error_of(open("/tmp", O_RDONLY | O_CREAT, 0600)); }},
-        {"opening a file to all", [] { return error_of(chmod("/", 0666)); }},
-        {"another owner", [] { return error_of(lchown("/", 0, (gid_t)-1)); }},
-        {"removing a file", [] { return error_of(unlink("/nonexistent")); }},
-        {"signals by a descriptor", [] { return error_of(fcntl(-1, F_SETOWN, 1)); }},
-        {"choosing that signal", [] { return error_of(fcntl(-1, F_SETSIG, SIGKILL)); }},
-        {"signals by a socket", [] { return error_of(ioctl(-1, SIOCSPGRP, nullptr)); }},
-        {"signals by the terminal", [] { return error_of(fcntl(-1, F_SETFL, O_ASYNC)); }},
+         [] { return to_errno(syscall(SYS_process_vm_readv, getppid(), 0, 0, 0, 0, 0)); }},
+        {"kill", [] { return to_errno(kill(getppid(), 0)); }},
+        {"tgkill", [] { return to_errno(syscall(SYS_tgkill, getppid(), getppid(), 0)); }},
+        {"mount", [] { return to_errno(mount("none", "/tmp", "tmpfs", 0, nullptr)); }},
+        {"open_by_handle_at", [] { return to_errno(syscall(SYS_open_by_handle_at, -1, 0, 0)); }},
+        {"a process", [] { return to_errno(syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0)); }},
+        {"a namespace", [] { return to_errno(unshare(CLONE_NEWUSER)); }},
+        {"writing a file", [] { return to_errno(open("/dev/null", O_WRONLY)); }},
+        {"making a file", [] { return to_errno(open("/tmp", O_RDONLY | O_CREAT, 0600)); }},
+        {"opening a file to all", [] { return to_errno(chmod("/", 0666)); }},
+        {"another owner", [] { return to_errno(lchown("/", 0, (gid_t)-1)); }},
+        {"removing a file", [] { return to_errno(unlink("/nonexistent")); }},
+        {"signals by a descriptor", [] { return to_errno(fcntl(-1, F_SETOWN, 1)); }},
+        {"choosing that signal", [] { return to_errno(fcntl(-1, F_SETSIG, SIGKILL)); }},
+        {"signals by a socket", [] { return to_errno(ioctl(-1, SIOCSPGRP, nullptr)); }},
+        {"signals by the terminal", [] { return to_errno(fcntl(-1, F_SETFL, O_ASYNC)); }},
         {"limits of another process",
-         [] { return error_of(syscall(SYS_prlimit64, getppid(), RLIMIT_CPU, 1ul << 32, 0)); }},
-        {"a module", [] { return error_of(syscall(SYS_init_module, 0, 0, 0)); }},
-        {"keys of the kernel", [] { return error_of(syscall(SYS_keyctl, 0, 0, 0, 0, 0)); }},
-        {"a BPF program", [] { return error_of(syscall(SYS_bpf, 0, 0, 0)); }},
-        {"a rare kind of socket", [] { return error_of(socket(AF_ALG, SOCK_SEQPACKET, 0)); }},
-        {"typing into the terminal", [] { return error_of(ioctl(0, TIOCSTI, "x")); }},
-        {"a file in memory", [] { return error_of(memfd_create("x", 0)); }},
+         [] { return to_errno(syscall(SYS_prlimit64, getppid(), RLIMIT_CPU, 1ul << 32, 0)); }},
+        {"a module", [] { return to_errno(syscall(SYS_init_module, 0, 0, 0)); }},
+        {"keys of the kernel", [] { return to_errno(syscall(SYS_keyctl, 0, 0, 0, 0, 0)); }},
+        {"a BPF program", [] { return to_errno(syscall(SYS_bpf, 0, 0, 0)); }},
+        {"a rare kind of socket", [] { return to_errno(socket(AF_ALG, SOCK_SEQPACKET, 0)); }},
+        {"typing into the terminal", [] { return to_errno(ioctl(0, TIOCSTI, "x")); }},
+        {"a file in memory", [] { return to_errno(memfd_create("x", 0)); }},
         {"new code",
          [] {
              void *page = mmap(nullptr, 4096, PROT_READ | PROT_WRITE | PROT_EXEC,
@@ -99,14 +98,14 @@ TEST(SystemCalls, WaysToOtherProgramsProcessesAndFilesAreRefused)
          [] {
              void *page =
                  mmap(nullptr, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-             return error_of(mprotect(page, 4096, PROT_READ | PROT_EXEC));
+             return to_errno(mprotect(page, 4096, PROT_READ | PROT_EXEC));
          }},
     };
     for (const Case &one : refused)
-        EXPECT_EQ(limited(one.attempt), EPERM) << one.name;
+        EXPECT_EQ(run_sandboxed(one.attempt), EPERM) << one.name;
 }
 
-TEST(SystemCalls, ThreadsFilesThatAreReadAndNamesOfSeedsGoOn)
+TEST(SystemCalls, FilterAllowsThreadsReadsAndNameLookups)
 {
     const Case allowed[] = {
         {"a thread",
@@ -115,7 +114,7 @@ TEST(SystemCalls, ThreadsFilesThatAreReadAndNamesOfSeedsGoOn)
              std::thread([&] { result = 0; }).join();
              return result;
          }},
-        {"reading a file", [] { return error_of(open("/etc/passwd", O_RDONLY)); }},
+        {"reading a file", [] { return to_errno(open("/etc/passwd", O_RDONLY)); }},
         {"a name",
          [] {
              struct addrinfo *found = nullptr;
@@ -123,31 +122,31 @@ TEST(SystemCalls, ThreadsFilesThatAreReadAndNamesOfSeedsGoOn)
          }},
         {"a packet socket",
          [] {
-             int error = error_of(socket(AF_PACKET, SOCK_RAW, 0));
+             int error = to_errno(socket(AF_PACKET, SOCK_RAW, 0));
              return geteuid() == 0 ? error : 0;
          }},
     };
     for (const Case &one : allowed)
-        EXPECT_EQ(limited(one.attempt), 0) << one.name;
+        EXPECT_EQ(run_sandboxed(one.attempt), 0) << one.name;
     auto abort_it = [] {
         signal(SIGABRT, SIG_DFL);
         abort();
         return 0;
     };
-    EXPECT_EQ(limited(abort_it), 1000 + SIGABRT);
+    EXPECT_EQ(run_sandboxed(abort_it), 1000 + SIGABRT);
 }
 
-TEST(SystemCalls, ThoseOfOnePortAreNotThoseOfAnother)
+TEST(SystemCalls, FilterDependsOnPortKind)
 {
-    auto packets = [] { return error_of(socket(AF_PACKET, SOCK_RAW, 0)); };
-    auto memory = [] { return error_of(memfd_create("x", 0)); };
-    EXPECT_EQ(limited(packets, SL_PORT_RING), EPERM);
-    EXPECT_EQ(limited(memory, SL_PORT_AF_XDP), EPERM);
-    EXPECT_EQ(limited(memory, SL_PORT_MEMIF), 0);
+    auto packets = [] { return to_errno(socket(AF_PACKET, SOCK_RAW, 0)); };
+    auto memory = [] { return to_errno(memfd_create("x", 0)); };
+    EXPECT_EQ(run_sandboxed(packets, SL_PORT_RING), EPERM);
+    EXPECT_EQ(run_sandboxed(memory, SL_PORT_AF_XDP), EPERM);
+    EXPECT_EQ(run_sandboxed(memory, SL_PORT_MEMIF), 0);
 }
 
-/* A thread's line in its status, such as "CapEff". */
-std::string status_of(const std::string &thread, const std::string &key)
+/* Returns a field, such as "CapEff", from a thread's /proc status file. */
+std::string read_status_field(const std::string &thread, const std::string &key)
 {
     std::ifstream file("/proc/" + thread + "/status");
     std::string line;
@@ -158,7 +157,7 @@ std::string status_of(const std::string &thread, const std::string &key)
     return "";
 }
 
-TEST(Capabilities, AreGivenUpByThreadsThatWereThereBefore)
+TEST(Capabilities, DropAppliesToExistingThreads)
 {
     if (geteuid() != 0)
         GTEST_SKIP() << "only root has any";
@@ -177,8 +176,8 @@ TEST(Capabilities, AreGivenUpByThreadsThatWereThereBefore)
         int threads = 0;
         for (const auto &thread : std::filesystem::directory_iterator("/proc/self/task")) {
             std::string path = "self/task/" + thread.path().filename().string();
-            threads += status_of(path, "CapPrm") == "0000000000002000" &&
-                       status_of(path, "CapEff") == "0000000000002000";
+            threads += read_status_field(path, "CapPrm") == "0000000000002000" &&
+                       read_status_field(path, "CapEff") == "0000000000002000";
         }
         _exit(threads);
     }

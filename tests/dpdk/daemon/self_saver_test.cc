@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The members by which a node finds its cluster at the next start. */
+/* The saved peer list that a node uses to rejoin after a restart. */
 #include "dataplane/daemon/self_saver.h"
 
 #include <gtest/gtest.h>

@@ -15,20 +15,20 @@ class Capture : public Worker
   protected:
     Capture()
     {
-        begin();
+        start_capture();
     }
     ~Capture() override
     {
-        end();
+        stop_capture();
     }
-    void begin()
+    void start_capture()
     {
         EXPECT_EQ(sl_capture_create(&capture, ports.port[0].queues, ports.port[0].mtu,
                                     &node.runtime.clock, ZERO_NS, nullptr),
                   0);
         EXPECT_EQ(sl_capture_attach(capture, 0, &ports.port[0]), 0);
     }
-    void end()
+    void stop_capture()
     {
         if (capture != nullptr)
             sl_capture_close(capture);
@@ -51,60 +51,60 @@ class Capture : public Worker
 
 using Pair = std::pair<unsigned, unsigned>;
 
-TEST_F(Capture, HasAQuestionAndThenItsAnswerWhole)
+TEST_F(Capture, RecordsRequestThenCompleteReply)
 {
     send(ping());
     poll();
-    const sl_node_packet *question = sl_capture_next(capture);
-    ASSERT_NE(question, nullptr);
-    const uint64_t asked_ns = question->time_ns;
-    EXPECT_FALSE(question->is_sent);
-    EXPECT_GT(asked_ns, ZERO_NS);
-    EXPECT_EQ(question->data[42 + SL_HEADER_TYPE_AT], SL_FRAME_PING);
-    const sl_node_packet *answer = sl_capture_next(capture);
-    ASSERT_NE(answer, nullptr);
-    EXPECT_TRUE(answer->is_sent);
-    EXPECT_GE(answer->time_ns, asked_ns);
-    rte_mbuf *sent = take();
+    const sl_node_packet *request = sl_capture_next(capture);
+    ASSERT_NE(request, nullptr);
+    const uint64_t request_ns = request->time_ns;
+    EXPECT_FALSE(request->is_sent);
+    EXPECT_GT(request_ns, ZERO_NS);
+    EXPECT_EQ(request->data[42 + SL_HEADER_TYPE_AT], SL_FRAME_PING);
+    const sl_node_packet *reply = sl_capture_next(capture);
+    ASSERT_NE(reply, nullptr);
+    EXPECT_TRUE(reply->is_sent);
+    EXPECT_GE(reply->time_ns, request_ns);
+    rte_mbuf *sent = dequeue_tx();
     ASSERT_NE(sent, nullptr);
-    ASSERT_EQ(answer->bytes, sent->pkt_len);
-    EXPECT_EQ(answer->whole_bytes, sent->pkt_len);
-    EXPECT_EQ(memcmp(answer->data, rte_pktmbuf_mtod(sent, void *), answer->bytes), 0);
+    ASSERT_EQ(reply->bytes, sent->pkt_len);
+    EXPECT_EQ(reply->whole_bytes, sent->pkt_len);
+    EXPECT_EQ(memcmp(reply->data, rte_pktmbuf_mtod(sent, void *), reply->bytes), 0);
     rte_pktmbuf_free(sent);
     EXPECT_EQ(sl_capture_next(capture), nullptr);
 }
 
-TEST_F(Capture, HasAPacketOnceThatAFullQueueRefusesAtFirst)
+TEST_F(Capture, RetriedTransmitIsCapturedOnce)
 {
     unsigned sent = 0;
     while (!worker->transmitter.backed_up) {
         poll_pings();
         sent += SL_BURST;
     }
-    free_taken();
+    drain_tx();
     poll();
     EXPECT_FALSE(worker->transmitter.backed_up);
     EXPECT_EQ(count(), Pair(sent, sent));
-    free_taken();
+    drain_tx();
 }
 
-TEST_F(Capture, SaysHowManyPacketsFoundNoRoom)
+TEST_F(Capture, OverflowIsCountedAsLost)
 {
-    const unsigned most = SL_CAPTURE_PACKETS;
+    const unsigned capacity = SL_CAPTURE_PACKETS;
     unsigned all = 0;
-    for (; all < most + SL_BURST; all += 2 * SL_BURST) {
+    for (; all < capacity + SL_BURST; all += 2 * SL_BURST) {
         poll_pings();
-        free_taken();
+        drain_tx();
     }
     Pair found = count();
-    EXPECT_EQ(found.first + found.second, most);
+    EXPECT_EQ(found.first + found.second, capacity);
     poll_pings();
-    free_taken();
+    drain_tx();
     EXPECT_EQ(count(), Pair(SL_BURST, SL_BURST));
-    EXPECT_EQ(lost, all - most);
+    EXPECT_EQ(lost, all - capacity);
 }
 
-TEST_F(Capture, GoesOnAtAPortThatWasOpenedAnew)
+TEST_F(Capture, ResumesAfterPortIsReattached)
 {
     sl_capture_detach(capture, 0);
     poll_pings();
@@ -112,18 +112,18 @@ TEST_F(Capture, GoesOnAtAPortThatWasOpenedAnew)
     ASSERT_EQ(sl_capture_attach(capture, 0, &ports.port[0]), 0);
     poll_pings();
     EXPECT_EQ(count(), Pair(SL_BURST, SL_BURST));
-    free_taken();
+    drain_tx();
 }
 
-TEST_F(Capture, LeavesNothingBehindAtThePort)
+TEST_F(Capture, CloseRemovesEthdevCallbacks)
 {
-    end();
+    stop_capture();
     const uint16_t id = ports.port[0].ethdev_id;
     EXPECT_EQ(rte_eth_fp_ops[id].rxq.clbk[0], nullptr);
     EXPECT_EQ(rte_eth_fp_ops[id].txq.clbk[0], nullptr);
     poll_pings();
-    free_taken();
-    begin();
+    drain_tx();
+    start_capture();
     EXPECT_EQ(count(), Pair(0, 0));
 }
 } // namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The thread that checks signatures: its input and its results. */
+/* The signature verification thread. */
 #include "dataplane/datapath/checker.h"
 
 #include <urcu/urcu-qsbr.h>
@@ -13,9 +13,9 @@
 
 namespace
 {
-constexpr unsigned ROOM = 4;
+constexpr unsigned RING_SIZE = 4;
 
-/* Stands for a signature whose first byte is right. */
+/* Stub verifier: a signature is valid if its first byte is 1. */
 bool verify(const uint8_t *, const uint8_t *, size_t, const uint8_t *signature)
 {
     return signature[0] == 1;
@@ -26,19 +26,20 @@ class Checker : public testing::Test
   protected:
     Checker()
     {
-        sl_handoff_config config = {"checker", 1232, 1, ROOM, ROOM, ROOM, ROOM, 0};
+        sl_handoff_config config = {"checker", 1232,      1,         RING_SIZE,
+                                    RING_SIZE, RING_SIZE, RING_SIZE, 0};
         EXPECT_EQ(sl_handoff_create(&handoff, &config), 0);
-        sl_view_config of_view = {};
-        of_view.max_members = 16;
-        of_view.load_percent = 35;
-        of_view.member_record_bytes = 128;
-        of_view.retire = [](void *, sl_retire_ticket *ticket) { sl_retire_done(ticket); };
+        sl_view_config view_config = {};
+        view_config.max_members = 16;
+        view_config.load_percent = 35;
+        view_config.member_record_bytes = 128;
+        view_config.retire = [](void *, sl_retire_ticket *ticket) { sl_retire_done(ticket); };
         sl_arena dry = sl_arena_dry();
-        sl_view_create(&dry, &of_view);
+        sl_view_create(&dry, &view_config);
         memory = aligned_alloc(64, (dry.used_bytes + 127) & ~(size_t)63);
         memset(memory, 0, dry.used_bytes);
         sl_arena arena = {(uint8_t *)memory, dry.used_bytes + 64, 0};
-        checker.check.view = sl_view_create(&arena, &of_view);
+        checker.check.view = sl_view_create(&arena, &view_config);
         checker.check.credentials = &credentials;
         checker.check.verify = verify;
         checker.handoff = &handoff;
@@ -51,8 +52,8 @@ class Checker : public testing::Test
         free(memory);
     }
 
-    /* An input with one claim, signed well or badly. */
-    void give(uint32_t mark, uint8_t signature)
+    /* Queue an input with one claim, whose signature starts with the given byte. */
+    void enqueue(uint32_t mark, uint8_t signature)
     {
         alignas(8) uint8_t bytes[sizeof(sl_input) + 512] = {};
         auto *input = (sl_input *)(void *)bytes;
@@ -71,8 +72,8 @@ class Checker : public testing::Test
         sl_handoff_give_unchecked(&handoff, input, &counters);
     }
 
-    /* Waits for the next one that comes back. */
-    sl_input take()
+    /* Wait for the next checked input. */
+    sl_input dequeue()
     {
         sl_input *input;
         while (sl_handoff_take(&handoff, &input, 1) == 0)
@@ -89,12 +90,12 @@ class Checker : public testing::Test
     void *memory;
 };
 
-TEST_F(Checker, GoodClaimsComeBackAndBadOnesAreCounted)
+TEST_F(Checker, ReturnsValidClaimsAndCountsInvalidOnes)
 {
     ASSERT_EQ(sl_checker_start(&checker), 0);
-    give(1, 1);
-    give(2, 0);
-    sl_input good = take(), bad = take();
+    enqueue(1, 1);
+    enqueue(2, 0);
+    sl_input good = dequeue(), bad = dequeue();
     EXPECT_EQ(good.header.probe, 1u);
     EXPECT_TRUE(good.is_checked);
     EXPECT_NE(good.records_bytes, 0);
@@ -102,21 +103,21 @@ TEST_F(Checker, GoodClaimsComeBackAndBadOnesAreCounted)
     EXPECT_EQ(bad.refused_count, 1);
 }
 
-TEST_F(Checker, WhatFindsNoRoomIsCounted)
+TEST_F(Checker, QueueOverflowIsCounted)
 {
-    for (uint32_t i = 0; i < ROOM + 3; i++)
-        give(i, 1);
+    for (uint32_t i = 0; i < RING_SIZE + 3; i++)
+        enqueue(i, 1);
     EXPECT_EQ(counters.drops[SL_DROP_VERIFY_QUEUE_FULL], 3u);
     ASSERT_EQ(sl_checker_start(&checker), 0);
-    for (uint32_t i = 0; i < ROOM; i++)
-        EXPECT_EQ(take().header.probe, i);
+    for (uint32_t i = 0; i < RING_SIZE; i++)
+        EXPECT_EQ(dequeue().header.probe, i);
 }
 
-TEST_F(Checker, ItEndsWhileNobodyTakesWhatItChecked)
+TEST_F(Checker, StopsWithUnconsumedOutput)
 {
     ASSERT_EQ(sl_checker_start(&checker), 0);
-    for (uint32_t i = 0; i < 4 * ROOM; i++)
-        give(i, 1);
+    for (uint32_t i = 0; i < 4 * RING_SIZE; i++)
+        enqueue(i, 1);
     sl_checker_stop(&checker);
 }
 } // namespace

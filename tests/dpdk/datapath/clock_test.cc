@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The packet cores' clock: read by many threads while the control thread bends it. No EAL. */
+/* The TSC clock, which workers read while the control thread adjusts its rate. Needs no EAL. */
 #include "dataplane/datapath/clock.h"
 
 #include <gtest/gtest.h>
@@ -27,18 +27,18 @@ void make_due(sl_clock &c)
     c.discipline.last.ns -= 2 * SL_CLOCK_RATE_EVERY_NS;
 }
 
-TEST(Clock, TheRestAfterWorkIsShortEvenIfTheProcessStalledMeanwhile)
+TEST(Clock, PauseAfterWorkIsCappedAtOneSecond)
 {
     EXPECT_EQ(sl_clock_rest_ns(20000), 2000000u);
     EXPECT_EQ(sl_clock_rest_ns(5000000000), 1000000000u);
 }
 
-TEST(Clock, ReadersNeverSeeHalfALineNorTimeGoBack)
+TEST(Clock, ConcurrentReadsAreConsistentAndMonotonic)
 {
-    constexpr int READERS = 2, BENDS = 4000;
-    /* A mix of two lines would be wrong by about APART_NS. */
+    constexpr int READERS = 2, ADJUSTMENTS = 4000;
+    /* A torn read of the clock parameters would be off by about APART_NS. */
     constexpr int64_t APART_NS = 50000;
-    constexpr int64_t STRAY_NS = 1000000;
+    constexpr int64_t TOLERANCE_NS = 1000000;
     sl_clock clock = sl_clock_start();
     std::atomic<bool> done{false};
     std::atomic<int> wrong{0}, back{0};
@@ -52,28 +52,29 @@ TEST(Clock, ReadersNeverSeeHalfALineNorTimeGoBack)
                 int64_t after = monotonic_ns();
                 /* Two CPUs' TSCs may differ a little. */
                 back += now + 1000 < last;
-                wrong += (int64_t)now < before - STRAY_NS || (int64_t)now > after + STRAY_NS;
+                wrong +=
+                    (int64_t)now < before - TOLERANCE_NS || (int64_t)now > after + TOLERANCE_NS;
                 last = now > last ? now : last;
             }
         });
-    uint64_t turns = 0;
-    for (int i = 0; i < BENDS; i++) {
-        uint64_t turn = clock.turn;
+    uint64_t updates = 0;
+    for (int i = 0; i < ADJUSTMENTS; i++) {
+        uint64_t sequence = clock.turn;
         for (int64_t until = monotonic_ns() + APART_NS; monotonic_ns() < until;)
             continue;
         make_due(clock);
         sl_clock_keep(&clock);
-        turns += clock.turn != turn;
+        updates += clock.turn != sequence;
     }
     done = true;
     for (auto &reader : readers)
         reader.join();
-    EXPECT_GT(turns, 0u);
+    EXPECT_GT(updates, 0u);
     EXPECT_EQ(wrong, 0);
     EXPECT_EQ(back, 0);
 }
 
-TEST(Clock, ATscThatBeganAnewIsFollowedAtOnce)
+TEST(Clock, RecoversFromTscReset)
 {
     sl_clock clock = sl_clock_start();
     /* Moves the clock's state an hour of ticks ahead, as if the TSC had been set back. */

@@ -29,7 +29,7 @@ class Handoff : public testing::Test
         sl_handoff_destroy(&handoff);
     }
 
-    void give(bool urgent, uint32_t mark)
+    void enqueue(bool urgent, uint32_t mark)
     {
         spare->urgent = urgent;
         spare->is_checked = false;
@@ -38,7 +38,7 @@ class Handoff : public testing::Test
         ASSERT_NE(spare, nullptr);
     }
 
-    std::vector<uint32_t> take(unsigned count)
+    std::vector<uint32_t> dequeue(unsigned count)
     {
         std::vector<sl_input *> inputs(count);
         std::vector<uint32_t> marks;
@@ -56,59 +56,59 @@ class Handoff : public testing::Test
     sl_input *spare;
 };
 
-TEST_F(Handoff, InputsComeInTheirOrder)
+TEST_F(Handoff, PreservesInputOrder)
 {
     for (uint32_t i = 0; i < 5; i++)
-        give(false, i);
-    EXPECT_EQ(take(3), (std::vector<uint32_t>{0, 1, 2}));
-    EXPECT_EQ(take(3), (std::vector<uint32_t>{3, 4}));
-    EXPECT_TRUE(take(3).empty());
+        enqueue(false, i);
+    EXPECT_EQ(dequeue(3), (std::vector<uint32_t>{0, 1, 2}));
+    EXPECT_EQ(dequeue(3), (std::vector<uint32_t>{3, 4}));
+    EXPECT_TRUE(dequeue(3).empty());
 }
 
 TEST_F(Handoff, UrgentInputsComeFirst)
 {
-    give(false, 1);
-    give(true, 2);
-    give(false, 3);
-    give(true, 4);
-    EXPECT_EQ(take(8), (std::vector<uint32_t>{2, 4, 1, 3}));
+    enqueue(false, 1);
+    enqueue(true, 2);
+    enqueue(false, 3);
+    enqueue(true, 4);
+    EXPECT_EQ(dequeue(8), (std::vector<uint32_t>{2, 4, 1, 3}));
 }
 
-TEST_F(Handoff, AFullRingIsCountedAndTheSpareStays)
+TEST_F(Handoff, FullRingCountsDropAndKeepsSpareBuffer)
 {
     for (uint32_t i = 0; i < ORDINARY + 3; i++)
-        give(false, i);
+        enqueue(false, i);
     EXPECT_EQ(counters.drops[SL_DROP_ENGINE_RING_FULL], 3u);
-    EXPECT_EQ(take(64).size(), ORDINARY);
+    EXPECT_EQ(dequeue(64).size(), ORDINARY);
 }
 
-TEST_F(Handoff, AFloodOfRecordsLeavesRoomForAnAck)
+TEST_F(Handoff, RecordFloodDoesNotBlockUrgentInput)
 {
     for (uint32_t i = 0; i < 10 * ORDINARY; i++)
-        give(false, i);
+        enqueue(false, i);
     uint64_t lost = counters.drops[SL_DROP_ENGINE_RING_FULL];
-    give(true, 4711);
+    enqueue(true, 4711);
     EXPECT_EQ(counters.drops[SL_DROP_ENGINE_RING_FULL], lost);
-    EXPECT_EQ(take(1), std::vector<uint32_t>{4711});
+    EXPECT_EQ(dequeue(1), std::vector<uint32_t>{4711});
 }
 
-TEST_F(Handoff, AnEmptyPoolIsCountedAndTheSpareStays)
+TEST_F(Handoff, EmptyPoolCountsDropAndKeepsSpareBuffer)
 {
     std::vector<sl_input *> all;
     while (sl_input *input = sl_handoff_borrow(&handoff))
         all.push_back(input);
     sl_input *before = spare;
-    give(true, 1);
+    enqueue(true, 1);
     EXPECT_EQ(spare, before);
     EXPECT_EQ(counters.drops[SL_DROP_NO_HANDOFF_BUFFER], 1u);
-    EXPECT_TRUE(take(1).empty());
+    EXPECT_TRUE(dequeue(1).empty());
     for (sl_input *input : all)
         sl_handoff_return(&handoff, input);
-    give(true, 2);
-    EXPECT_EQ(take(1), std::vector<uint32_t>{2});
+    enqueue(true, 2);
+    EXPECT_EQ(dequeue(1), std::vector<uint32_t>{2});
 }
 
-TEST_F(Handoff, OneSenderTakesAQuarterOfTheCheckersTimeAtMost)
+TEST_F(Handoff, SenderIsLimitedToQuarterOfVerifyQueue)
 {
     auto check = [this](uint64_t sender_id) {
         spare->header.sender_id = sender_id;
@@ -125,13 +125,13 @@ TEST_F(Handoff, OneSenderTakesAQuarterOfTheCheckersTimeAtMost)
     checked->is_checked = true;
     ASSERT_TRUE(sl_handoff_give_checked(&handoff, checked));
     EXPECT_FALSE(check(1));
-    take(1);
+    dequeue(1);
     EXPECT_TRUE(check(1));
 }
 
-TEST_F(Handoff, PacketsPastTheRingAreFreedAndCounted)
+TEST_F(Handoff, OverflowPacketsAreFreedAndCounted)
 {
-    MbufPool pool; /* checks that none is lost */
+    MbufPool pool; /* Detects mbuf leaks. */
     for (unsigned i = 0; i < PACKETS + 2; i++)
         sl_handoff_give_packet(&handoff, pool.allocate(), &counters);
     EXPECT_EQ(counters.drops[SL_DROP_ENGINE_RING_FULL], 2u);
@@ -140,9 +140,9 @@ TEST_F(Handoff, PacketsPastTheRingAreFreedAndCounted)
     rte_pktmbuf_free_bulk(packets, PACKETS);
 }
 
-TEST_F(Handoff, BfdPacketsThatNameNoSessionLeaveRoomForOthers)
+TEST_F(Handoff, BfdWithoutDiscriminatorCannotFillRing)
 {
-    sl_net_bfd_rx greeting = {}, stranger = {}, known = {}, taken[BFD + 1];
+    sl_net_bfd_rx greeting = {}, stranger = {}, known = {}, dequeued[BFD + 1];
     stranger.path.remote[15] = 9;
     known.payload[11] = 5;
     for (unsigned i = 0; i < BFD; i++) {
@@ -154,13 +154,13 @@ TEST_F(Handoff, BfdPacketsThatNameNoSessionLeaveRoomForOthers)
     EXPECT_EQ(handoff.bfd_lost, 0u) << "which would excuse silence";
     for (unsigned i = 0; i < BFD / 2; i++)
         sl_handoff_give_bfd(&handoff, &known, &counters);
-    EXPECT_EQ(sl_handoff_take_bfd(&handoff, taken, BFD + 1), BFD);
+    EXPECT_EQ(sl_handoff_take_bfd(&handoff, dequeued, BFD + 1), BFD);
 }
 
-TEST_F(Handoff, AFloodOfBfdPacketsTakesNoRoomFromOthers)
+TEST_F(Handoff, BfdFloodDoesNotBlockOtherPackets)
 {
     MbufPool pool;
-    sl_net_bfd_rx packet = {}, taken[BFD + 1];
+    sl_net_bfd_rx packet = {}, dequeued[BFD + 1];
     packet.payload[11] = 5;
     for (packet.ttl = 0; packet.ttl < BFD + 3; packet.ttl++)
         sl_handoff_give_bfd(&handoff, &packet, &counters);
@@ -168,15 +168,15 @@ TEST_F(Handoff, AFloodOfBfdPacketsTakesNoRoomFromOthers)
     EXPECT_EQ(handoff.bfd_lost, 3u);
     sl_handoff_give_packet(&handoff, pool.allocate(), &counters);
     EXPECT_EQ(counters.drops[SL_DROP_ENGINE_RING_FULL], 0u) << "which would count as a stall";
-    ASSERT_EQ(sl_handoff_take_bfd(&handoff, taken, BFD + 1), BFD);
+    ASSERT_EQ(sl_handoff_take_bfd(&handoff, dequeued, BFD + 1), BFD);
     for (unsigned i = 0; i < BFD; i++)
-        EXPECT_EQ(taken[i].ttl, i);
+        EXPECT_EQ(dequeued[i].ttl, i);
     sl_handoff_give_bfd(&handoff, &packet, &counters);
     sl_handoff_drop_packets(&handoff);
-    EXPECT_EQ(sl_handoff_take_bfd(&handoff, taken, 1), 0u);
+    EXPECT_EQ(sl_handoff_take_bfd(&handoff, dequeued, 1), 0u);
 }
 
-TEST_F(Handoff, WhatIsLeftInTheRingsIsFreedWithThem)
+TEST_F(Handoff, DestroyFreesQueuedEntries)
 {
     MbufPool pool;
     sl_handoff other;

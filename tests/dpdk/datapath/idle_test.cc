@@ -25,7 +25,7 @@ class Idle : public testing::Test
         sl_idler_init(&idler, busy, doorbells, &load);
     }
 
-    /* Asks for a sleep of two seconds. Returns the time that it took. */
+    /* Request a two-second sleep and return its actual duration in nanoseconds. */
     uint64_t sleep_two_seconds()
     {
         sl_clock clock = sl_clock_start();
@@ -35,70 +35,70 @@ class Idle : public testing::Test
         return idler.slept_ns;
     }
 
-    uint64_t empty(uint64_t deadline = FAR)
+    uint64_t poll_empty(uint64_t deadline = FAR)
     {
         return sl_idler_after_poll(&idler, false, NOW, deadline);
     }
 
-    void tire()
+    void exhaust_spin_polls()
     {
         for (int i = 0; i < SL_IDLE_PAUSE_POLLS; i++)
-            ASSERT_EQ(empty(), 0u) << i;
+            ASSERT_EQ(poll_empty(), 0u) << i;
     }
 
     sl_worker_load load = {};
     sl_idler idler = {};
 };
 
-TEST_F(Idle, ABusyCoreNeverSleeps)
+TEST_F(Idle, BusyPollingNeverSleeps)
 {
     start(true);
     for (int i = 0; i < 100000; i++)
-        ASSERT_EQ(empty(), 0u);
+        ASSERT_EQ(poll_empty(), 0u);
 }
 
-TEST_F(Idle, SleepsOnlyAfterManyEmptyPollsThenLongerUpToTheMost)
+TEST_F(Idle, SleepBacksOffToMaximumAfterEmptyPolls)
 {
     start(false);
-    tire();
-    EXPECT_EQ(empty(), SL_IDLE_SLEEP_MIN_NS);
-    EXPECT_EQ(empty(), 2 * SL_IDLE_SLEEP_MIN_NS);
+    exhaust_spin_polls();
+    EXPECT_EQ(poll_empty(), SL_IDLE_SLEEP_MIN_NS);
+    EXPECT_EQ(poll_empty(), 2 * SL_IDLE_SLEEP_MIN_NS);
     for (int i = 0; i < 20; i++)
-        EXPECT_LE(empty(), (uint64_t)SL_IDLE_SLEEP_MAX_NS);
-    EXPECT_EQ(empty(), (uint64_t)SL_IDLE_SLEEP_MAX_NS);
+        EXPECT_LE(poll_empty(), (uint64_t)SL_IDLE_SLEEP_MAX_NS);
+    EXPECT_EQ(poll_empty(), (uint64_t)SL_IDLE_SLEEP_MAX_NS);
 }
 
-TEST_F(Idle, APacketWakesItForManyPolls)
+TEST_F(Idle, PacketResetsBackoff)
 {
     start(false);
-    tire();
-    EXPECT_GT(empty(), 0u);
+    exhaust_spin_polls();
+    EXPECT_GT(poll_empty(), 0u);
     EXPECT_EQ(sl_idler_after_poll(&idler, true, NOW, FAR), 0u);
-    tire();
-    EXPECT_EQ(empty(), SL_IDLE_SLEEP_MIN_NS);
+    exhaust_spin_polls();
+    EXPECT_EQ(poll_empty(), SL_IDLE_SLEEP_MIN_NS);
 }
 
 TEST_F(Idle, NeverSleepsPastTheDeadline)
 {
     start(false);
-    tire();
-    EXPECT_EQ(empty(NOW + 7), 7u);
-    EXPECT_EQ(empty(NOW), 0u);
-    EXPECT_EQ(empty(NOW - 1), 0u);
+    exhaust_spin_polls();
+    EXPECT_EQ(poll_empty(NOW + 7), 7u);
+    EXPECT_EQ(poll_empty(NOW), 0u);
+    EXPECT_EQ(poll_empty(NOW - 1), 0u);
 }
 
-TEST_F(Idle, WithADoorbellItWaitsLongAtOnceButNotPastTheDeadline)
+TEST_F(Idle, DoorbellAllowsLongerWaitUpToDeadline)
 {
     start(false, 1);
-    tire();
-    EXPECT_EQ(empty(), (uint64_t)SL_IDLE_WAIT_MIN_NS);
-    EXPECT_EQ(empty(), (uint64_t)SL_IDLE_WAIT_MIN_NS * 2);
-    EXPECT_EQ(empty(), (uint64_t)SL_IDLE_WAIT_MAX_NS);
-    EXPECT_EQ(empty(), (uint64_t)SL_IDLE_WAIT_MAX_NS);
-    EXPECT_EQ(empty(NOW + 7), 7u);
+    exhaust_spin_polls();
+    EXPECT_EQ(poll_empty(), (uint64_t)SL_IDLE_WAIT_MIN_NS);
+    EXPECT_EQ(poll_empty(), (uint64_t)SL_IDLE_WAIT_MIN_NS * 2);
+    EXPECT_EQ(poll_empty(), (uint64_t)SL_IDLE_WAIT_MAX_NS);
+    EXPECT_EQ(poll_empty(), (uint64_t)SL_IDLE_WAIT_MAX_NS);
+    EXPECT_EQ(poll_empty(NOW + 7), 7u);
 }
 
-TEST_F(Idle, AfterASilenceItHardlyPollsOnAndEachCommandEndsItsLongWait)
+TEST_F(Idle, LongIdleSkipsSpinningAndWakesOnCommand)
 {
     sl_idle_bell doorbell, bell;
     ASSERT_EQ(sl_idle_bell_open(&doorbell) | sl_idle_bell_open(&bell), 0);
@@ -109,8 +109,8 @@ TEST_F(Idle, AfterASilenceItHardlyPollsOnAndEachCommandEndsItsLongWait)
     sl_idler_sleep(&idler, &clock, 2 * SL_IDLE_SLEEP_MAX_NS);
     urcu_qsbr_unregister_thread();
     sl_idler_after_poll(&idler, true, NOW, FAR);
-    EXPECT_EQ(empty(), 0u);
-    EXPECT_EQ(empty(), (uint64_t)SL_IDLE_WAIT_LONG_NS);
+    EXPECT_EQ(poll_empty(), 0u);
+    EXPECT_EQ(poll_empty(), (uint64_t)SL_IDLE_WAIT_LONG_NS);
     for (int command = 0; command < 2; command++) {
         sl_wake_call(&bell.wake);
         EXPECT_LT(sleep_two_seconds(), 2000000000u);
@@ -119,7 +119,7 @@ TEST_F(Idle, AfterASilenceItHardlyPollsOnAndEachCommandEndsItsLongWait)
     close(bell.fd);
 }
 
-TEST_F(Idle, TheBellEndsTheWait)
+TEST_F(Idle, DoorbellEndsWait)
 {
     int bell = eventfd(1, EFD_CLOEXEC);
     start(false, bell);
@@ -128,7 +128,7 @@ TEST_F(Idle, TheBellEndsTheWait)
 }
 
 /* Behaves like the socket of an interface that went down. */
-TEST_F(Idle, ABrokenBellIsNoReasonToPollOn)
+TEST_F(Idle, BrokenDoorbellDoesNotCauseSpinning)
 {
     int ends[2];
     ASSERT_EQ(pipe(ends), 0);
@@ -140,7 +140,7 @@ TEST_F(Idle, ABrokenBellIsNoReasonToPollOn)
     close(ends[0]);
 }
 
-TEST_F(Idle, ASleeperHoldsUpNoGracePeriod)
+TEST_F(Idle, SleepDoesNotBlockGracePeriod)
 {
     start(false);
     sl_clock clock = sl_clock_start();
@@ -161,7 +161,7 @@ TEST_F(Idle, ASleeperHoldsUpNoGracePeriod)
     EXPECT_GE(load.asleep_ns, 1900000000u) << "EAL rounds the rate of the TSC";
 }
 
-TEST_F(Idle, LoadTellsBusyFromEmptyFromAsleep)
+TEST_F(Idle, LoadSeparatesBusyEmptyAndSleepTime)
 {
     start(false);
     sl_idler_account(&idler, true, 100);
@@ -174,12 +174,12 @@ TEST_F(Idle, LoadTellsBusyFromEmptyFromAsleep)
     EXPECT_EQ(load.asleep_ns, 30u);
 }
 
-TEST(Eal, TheNodeOfAnLcoreIsTheOneItRunsOn)
+TEST(Eal, LcoreSocketMatchesCurrentNumaNode)
 {
     EXPECT_EQ(sl_lcore_socket(rte_get_main_lcore()), (int)rte_socket_id());
 }
 
-TEST(Clock, KeepsUpWithTheSystemsClockAndNeverGoesBack)
+TEST(Clock, IsMonotonicAndDoesNotOverflowInAYear)
 {
     sl_clock clock = sl_clock_start();
     uint64_t last = 0;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The fast path for predicted packets and the path through all stages must give the same result, to
- * the bit. Packets are drawn, some are damaged, and each goes both ways. SL_PACKETS=100000000 draws
- * more of them. */
+/*
+ * Differential test: the predicted path and the full pipeline must produce identical results for
+ * random packets, including corrupted ones. Set SL_PACKETS to change the packet count.
+ */
 #include <rte_ip.h>
 #include <rte_udp.h>
 
@@ -119,7 +120,7 @@ class Predicted : public FastTest
         h.view_hash = sl_view_summary(view)->view_hash + (draw(10) == 0);
         h.counter = 1 + draw(1000);
         sl_header_write(frame.data(), &h);
-        if (draw(10) == 0) // no field may be 0 by chance, but some must not be
+        if (draw(10) == 0) // Random values are never 0, which is invalid in some fields.
             memset(frame.data() + 8 * draw(PROBE_BYTES / 8), 0, 8);
         for (uint64_t i = one_of<uint64_t>({0, 0, 1, 4, 16, draw(30)}); i > 0; i--) {
             Bytes record = draw_record();
@@ -132,12 +133,12 @@ class Predicted : public FastTest
     /* Wraps the frame in a packet from `peer`. */
     void wrap(const Bytes &frame, const sl_endpoint &peer, Packet *packet)
     {
-        sl_net there = net;
+        sl_net peer_net = net;
         bool is_v4 = sl_endpoint_is_v4(&peer);
-        there.mac = {{2, 0, 0, 0, 0, 1}};
-        there.udp_port = draw(50) == 0 ? 0 : PORT;
-        memcpy(there.v4.address, peer.ip + 12, 4);
-        memcpy(there.v6.address, peer.ip, 16);
+        peer_net.mac = {{2, 0, 0, 0, 0, 1}};
+        peer_net.udp_port = draw(50) == 0 ? 0 : PORT;
+        memcpy(peer_net.v4.address, peer.ip + 12, 4);
+        memcpy(peer_net.v6.address, peer.ip, 16);
         *packet = Packet();
         packet->m.data_off = HEADROOM;
         packet->m.data_len = (uint16_t)frame.size();
@@ -145,8 +146,8 @@ class Predicted : public FastTest
         std::copy(frame.begin(), frame.end(), rte_pktmbuf_mtod(&packet->m, uint8_t *));
         sl_endpoint to = is_v4 ? fast.self_v4 : fast.self_v6;
         to.port = (uint16_t)(PORT + draw(2));
-        sl_net_wrap(&there, &packet->m, &to, &net.mac, 0);
-        if (draw(50) == 0) // none was computed
+        sl_net_wrap(&peer_net, &packet->m, &to, &net.mac, 0);
+        if (draw(50) == 0) // No UDP checksum.
             memset(rte_pktmbuf_mtod(&packet->m, uint8_t *) + (net.vlan_id ? 18 : 14) +
                        (is_v4 ? 26 : 46),
                    0, 2);
@@ -156,11 +157,11 @@ class Predicted : public FastTest
         if (draw(50) == 0) // shorter than its headers say
             packet->m.data_len = (uint16_t)(packet->m.data_len - draw(30));
         packet->m.pkt_len = packet->m.data_len;
-        if (draw(20) == 0) // no room for rumors, or not for all
+        if (draw(20) == 0) // Too little tailroom for all rumors.
             packet->m.buf_len = (uint16_t)(packet->m.data_off + packet->m.data_len + draw(100));
     }
 
-    void mend_checksums(Packet *packet)
+    void fix_checksums(Packet *packet)
     {
         uint8_t *at = rte_pktmbuf_mtod(&packet->m, uint8_t *);
         uint32_t l3_at = net.vlan_id != 0 ? 18 : 14;
@@ -187,12 +188,12 @@ class Predicted : public FastTest
         uint8_t *at = rte_pktmbuf_mtod(&packet->m, uint8_t *);
         at[draw(packet->m.data_len)] ^= (uint8_t)(1u << draw(8));
         if (draw(4) != 0)
-            mend_checksums(packet);
+            fix_checksums(packet);
     }
 
     /* Runs the packet through all stages, with this lane. Returns whether the packet was answered
      * and nothing else is left to do. */
-    bool go_the_long_way(Packet *packet, sl_lane *own_lane)
+    bool run_full_pipeline(Packet *packet, sl_lane *own_lane)
     {
         sl_net_rx rx = {};
         if (sl_net_classify(&net, &packet->m, &rx) != SL_NET_GOSSIP)
@@ -213,17 +214,17 @@ class Predicted : public FastTest
         Packet predicted = packet, other = packet;
         rte_mbuf *m = &predicted.m;
         for (sl_meter *meter : {&lane.meter, &lane.piggybacked})
-            sl_meter_sum(meter, now); // begins the new part, which either way may do
+            sl_meter_sum(meter, now); // Advance the window now, since either path may do so.
         sl_lane lane_before = lane, other_lane = lane;
         sl_counters before = counters, other_counters = counters;
         other_lane.counters = &other_counters;
         sl_predicted_begin(&path, &fast, &lane, now);
-        bool taken = answer_if_predicted(&path, &net, m);
+        bool was_predicted = answer_if_predicted(&path, &net, m);
         sl_predicted_end(&path);
-        bool answered = go_the_long_way(&other, &other_lane);
+        bool replied = run_full_pipeline(&other, &other_lane);
         other_lane.counters = &counters;
-        if (taken) {
-            EXPECT_TRUE(answered);
+        if (was_predicted) {
+            EXPECT_TRUE(replied);
             EXPECT_EQ(predicted.bytes(), other.bytes());
             EXPECT_EQ(predicted.m.ol_flags, other.m.ol_flags);
             EXPECT_EQ(memcmp(&lane, &other_lane, sizeof(lane)), 0);
@@ -236,20 +237,19 @@ class Predicted : public FastTest
         }
         lane = other_lane;
         counters = other_counters;
-        return taken;
+        return was_predicted;
     }
 
-    /* A source that nobody may have. */
-    sl_endpoint draw_nobody(bool is_v4)
+    /* Returns an invalid source address. */
+    sl_endpoint draw_invalid_source(bool is_v4)
     {
         const uint8_t first = one_of<uint8_t>({0, 127, 224});
         const uint8_t four[4] = {first, 0, 0, 1}, group[16] = {0xff, 2}, self[16] = {0};
         return is_v4 ? sl_endpoint_v4(four, PORT) : sl_endpoint_v6(draw(2) ? group : self, PORT);
     }
 
-    /* Draws a cap that is sometimes so small that a frame and its answer just fit, or just do
-     * not. */
-    void draw_byte_cap()
+    /* Pick bandwidth limits, sometimes close to the size of one request and its reply. */
+    void draw_bandwidth_limit()
     {
         bool is_small = draw(20) == 0;
         now += is_small ? 2 * SECOND : 0;
@@ -257,7 +257,7 @@ class Predicted : public FastTest
         fast.piggyback_bytes_per_second = one_of({100000u, 200u});
     }
 
-    /* Blocks of any length, sometimes longer than what a path takes behind an ACK. */
+    /* Publish a rumor block, sometimes too large to piggyback on an ACK within the path MTU. */
     void publish_some()
     {
         std::vector<Bytes> rumors = {accuse(MANY + 7, word(7, SL_SUSPECT), B)};
@@ -278,21 +278,21 @@ class Predicted : public FastTest
         sl_lane other_lane = lane;
         sl_counters other_counters = counters;
         other_lane.counters = &other_counters;
-        unsigned answered = 0;
+        unsigned replied = 0;
         sl_predicted_begin(&path, &fast, &lane, now);
         for (size_t at = 0; at < burst.size(); at++) {
             if (!answer_if_predicted(&path, &net, &predicted[at].m))
                 continue;
-            answered++;
-            EXPECT_TRUE(go_the_long_way(&other[at], &other_lane));
+            replied++;
+            EXPECT_TRUE(run_full_pipeline(&other[at], &other_lane));
             EXPECT_EQ(predicted[at].bytes(), other[at].bytes());
         }
         other_lane.counters = &counters;
         sl_predicted_end(&path);
-        other_counters.pings_fastpath += answered;
+        other_counters.pings_fastpath += replied;
         EXPECT_EQ(memcmp(&lane, &other_lane, sizeof(lane)), 0);
         EXPECT_EQ(memcmp(&counters, &other_counters, sizeof(counters)), 0);
-        return answered;
+        return replied;
     }
 
     /* Returns how many were predicted. */
@@ -305,10 +305,10 @@ class Predicted : public FastTest
                 uint64_t sender = draw(30) == 0 ? SELF : one_of({A, B, SIX, STRANGER});
                 sl_endpoint at = sender == SIX ? v6(6) : v4(sender == A ? 1 : sender == B ? 2 : 77);
                 if (draw(50) == 0)
-                    at = draw_nobody(sender != SIX);
+                    at = draw_invalid_source(sender != SIX);
                 wrap(draw_ping(sender), at, &packet);
                 now += draw(2000000);
-                draw_byte_cap();
+                draw_bandwidth_limit();
                 sl_view_summary_mutable(view)->unsettled = (uint32_t)(draw(4) == 0);
                 if (draw(50) == 0)
                     publish_some();
@@ -356,7 +356,7 @@ uint64_t packets()
     return more != nullptr ? strtoull(more, nullptr, 10) : 100000;
 }
 
-TEST_F(Predicted, PacketsAreAnsweredAsByAllStages)
+TEST_F(Predicted, RepliesMatchFullPipeline)
 {
     uint64_t predicted = compare_many(packets());
     EXPECT_GT(predicted, packets() / 50);
@@ -381,22 +381,22 @@ class PredictedFar : public Predicted
     }
 };
 
-TEST_F(PredictedFar, PacketsAreAnsweredAsByAllStages)
+TEST_F(PredictedFar, RepliesMatchFullPipeline)
 {
     EXPECT_GT(compare_many(packets()), packets() / 50);
 }
 
-TEST_F(Predicted, BurstsAreAnsweredAsTheirPacketsOneByOne)
+TEST_F(Predicted, BurstsMatchPerPacketProcessing)
 {
     compare_bursts(packets() / 50);
 }
 
-TEST_F(PredictedFar, BurstsAreAnsweredAsTheirPacketsOneByOne)
+TEST_F(PredictedFar, BurstsMatchPerPacketProcessing)
 {
     compare_bursts(packets() / 50);
 }
 
-TEST_F(Predicted, TaggedPacketsAreAnsweredAsByAllStages)
+TEST_F(Predicted, VlanRepliesMatchFullPipeline)
 {
     prepare(7, 48);
     EXPECT_GT(compare_many(packets()), packets() / 50);

@@ -19,11 +19,11 @@
 namespace
 {
 /* Time after which the test stops waiting for an event; not a limit on speed. */
-constexpr auto PATIENCE = std::chrono::seconds(60);
+constexpr auto TIMEOUT = std::chrono::seconds(60);
 
 bool await(const std::function<bool()> &condition)
 {
-    auto end = std::chrono::steady_clock::now() + PATIENCE;
+    auto end = std::chrono::steady_clock::now() + TIMEOUT;
     while (!condition()) {
         if (std::chrono::steady_clock::now() > end)
             return false;
@@ -57,32 +57,33 @@ class Runtime : public testing::TestWithParam<unsigned>
         urcu_qsbr_unregister_thread();
     }
 
-    /* The engine's result. */
-    int ask(int i, sl_command_run_fn run, const void *arguments = nullptr, uint32_t bytes = 0)
+    /* Run a command on node i and return its result. */
+    int run_command(int i, sl_command_run_fn run, const void *arguments = nullptr,
+                    uint32_t bytes = 0)
     {
-        int answer = 1;
+        int rc = 1;
         sl_command_ring *ring = &node[i]->runtime.commands;
         sl_command command = {run,
                               arguments,
                               bytes,
                               [](void *context, uint64_t, int result) { *static_cast<int *>(context) = result; },
-                              &answer,
+                              &rc,
                               0};
         EXPECT_EQ(sl_command_submit(ring, &command), 0);
         EXPECT_TRUE(await([&] {
             sl_command_deliver(ring);
-            return answer != 1;
+            return rc != 1;
         }));
-        return answer;
+        return rc;
     }
 
-    int ask_join(int i, const sl_endpoint *seed = nullptr)
+    int run_join(int i, const sl_endpoint *seed = nullptr)
     {
         auto run = [](sl_engine *engine, uint64_t now_ns, const void *seeds, uint32_t bytes) {
             return sl_engine_join(engine, now_ns, static_cast<const sl_endpoint *>(seeds),
                                   bytes / (uint32_t)sizeof(sl_endpoint));
         };
-        return ask(i, run, seed, seed != nullptr ? sizeof(*seed) : 0);
+        return run_command(i, run, seed, seed != nullptr ? sizeof(*seed) : 0);
     }
 
     uint64_t word(int i, uint64_t id)
@@ -93,25 +94,25 @@ class Runtime : public testing::TestWithParam<unsigned>
         return held;
     }
 
-    std::string tags(int i, int whom)
+    std::string tags(int i, int peer)
     {
         char text[SL_TAGS_BYTES_MAX + 1];
         urcu_qsbr_thread_online();
-        (void)sl_tags_read(sl_engine_soft(node[i]->runtime.loop.engine), node[whom]->id(), 0, text);
+        (void)sl_tags_read(sl_engine_soft(node[i]->runtime.loop.engine), node[peer]->id(), 0, text);
         urcu_qsbr_thread_offline();
         return text;
     }
 
-    bool sees(int i, int whom, sl_status status)
+    bool sees(int i, int peer, sl_status status)
     {
-        uint64_t held = word(i, node[whom]->id());
+        uint64_t held = word(i, node[peer]->id());
         return held != 0 && sl_word_status(held) == status;
     }
 
     void join()
     {
-        ASSERT_EQ(ask_join(0), 0);
-        ASSERT_EQ(ask_join(1, &node[0]->config.v4), 0);
+        ASSERT_EQ(run_join(0), 0);
+        ASSERT_EQ(run_join(1, &node[0]->config.v4), 0);
         ASSERT_TRUE(await([&] { return sees(0, 1, SL_ALIVE) && sees(1, 0, SL_ALIVE); }));
     }
 
@@ -120,42 +121,42 @@ class Runtime : public testing::TestWithParam<unsigned>
     std::unique_ptr<TestNode> node[2];
 };
 
-TEST_P(Runtime, TwoNodesFindEachOtherAndProbe)
+TEST_P(Runtime, TwoNodesJoinAndProbe)
 {
     join();
     const sl_histogram *rtt = sl_engine_probe_rtt(node[0]->runtime.loop.engine);
     EXPECT_TRUE(await([&] { return sl_histogram_total(rtt) > 3; })) << "probes are answered";
 }
 
-TEST_P(Runtime, ANodeThatLeavesHasLeftAndIsNotDead)
+TEST_P(Runtime, LeavingNodeIsMarkedLeft)
 {
     join();
-    ASSERT_EQ(ask(1, sl_command_leave), 0);
+    ASSERT_EQ(run_command(1, sl_command_leave), 0);
     EXPECT_TRUE(await([&] { return sees(0, 1, SL_LEFT); }));
-    EXPECT_EQ(ask(1, sl_command_leave), -EALREADY);
+    EXPECT_EQ(run_command(1, sl_command_leave), -EALREADY);
 }
 
-TEST_P(Runtime, TagsOfOneNodeAreReadAtTheOther)
+TEST_P(Runtime, TagsPropagateToPeer)
 {
     join();
-    ASSERT_EQ(ask(1, sl_tags_replace, "role=edge", 9), 0);
+    ASSERT_EQ(run_command(1, sl_tags_replace, "role=edge", 9), 0);
     EXPECT_TRUE(await([&] { return tags(0, 1) == "role=edge"; }));
-    ASSERT_EQ(ask(1, sl_command_leave), 0);
-    EXPECT_EQ(ask(1, sl_tags_replace, "role=edge", 9), -ESHUTDOWN);
+    ASSERT_EQ(run_command(1, sl_command_leave), 0);
+    EXPECT_EQ(run_command(1, sl_tags_replace, "role=edge", 9), -ESHUTDOWN);
 }
 
-TEST_P(Runtime, ANodeThatStopsIsDeclaredDead)
+TEST_P(Runtime, StoppedNodeIsDeclaredDead)
 {
     join();
     sl_runtime_stop(&node[1]->runtime);
     EXPECT_TRUE(await([&] { return sees(0, 1, SL_DEAD); }));
 }
 
-TEST_P(Runtime, StopInTheMiddleOfJoiningReturnsAllPackets)
+TEST_P(Runtime, StopWhileJoiningLeaksNoMbufs)
 {
     sl_endpoint nobody = node[0]->config.v4;
     nobody.ip[15] = 77;
-    ASSERT_EQ(ask_join(0, &nobody), 0);
+    ASSERT_EQ(run_join(0, &nobody), 0);
     const sl_counters *counters = sl_engine_counters(node[0]->runtime.loop.engine);
     EXPECT_TRUE(await([&] {
         uint64_t sent = 0;
@@ -166,7 +167,7 @@ TEST_P(Runtime, StopInTheMiddleOfJoiningReturnsAllPackets)
     /* The fixture closes everything; then the pool checks that no mbuf is missing. */
 }
 
-TEST_P(Runtime, AWorkerBooksItsTime)
+TEST_P(Runtime, IdleWorkerRecordsSleepTime)
 {
     const sl_worker_load *load = &node[0]->runtime.workers[0]->load;
     EXPECT_TRUE(await([&] {
@@ -176,7 +177,7 @@ TEST_P(Runtime, AWorkerBooksItsTime)
 }
 
 /* Cores that never sleep are never offline, so grace periods end only by their quiescent states. */
-TEST(BusyRuntime, AGracePeriodEndsThoughNoWorkerEverSleeps)
+TEST(BusyRuntime, GracePeriodEndsWhileBusyPolling)
 {
     urcu_qsbr_register_thread();
     urcu_qsbr_thread_offline();
@@ -193,7 +194,7 @@ TEST(BusyRuntime, AGracePeriodEndsThoughNoWorkerEverSleeps)
             ended = true;
         });
         EXPECT_TRUE(await([&] { return ended.load(); }));
-        sl_runtime_stop(&node.runtime); /* which ends it in any case */
+        sl_runtime_stop(&node.runtime); /* Unblocks the waiter if the test failed. */
         waiter.join();
     }
     urcu_qsbr_unregister_thread();

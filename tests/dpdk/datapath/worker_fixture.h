@@ -72,10 +72,10 @@ class Worker : public testing::Test
     void send(rte_mbuf *m)
     {
         sl_net_wrap(&peer, m, &self, &node.net.mac, 0);
-        put(m);
+        inject(m);
     }
 
-    void put(rte_mbuf *m)
+    void inject(rte_mbuf *m)
     {
         ASSERT_EQ(rte_eth_tx_burst(ports.port[1].ethdev_id, 0, &m, 1), 1);
     }
@@ -88,7 +88,7 @@ class Worker : public testing::Test
         return n;
     }
 
-    void turn()
+    void step_engine()
     {
         sl_engine_loop_turn(&node.runtime.loop, now);
         sl_transmitter_flush(&worker->transmitter);
@@ -100,25 +100,25 @@ class Worker : public testing::Test
     {
         for (int i = 0; i < count; i++) {
             now += MS;
-            turn();
+            step_engine();
         }
     }
 
-    rte_mbuf *take()
+    rte_mbuf *dequeue_tx()
     {
         rte_mbuf *m = nullptr;
         return rte_eth_rx_burst(ports.port[1].ethdev_id, 0, &m, 1) == 1 ? m : nullptr;
     }
 
-    unsigned free_taken()
+    unsigned drain_tx()
     {
         unsigned count = 0;
-        for (rte_mbuf *m; (m = take()) != nullptr; count++)
+        for (rte_mbuf *m; (m = dequeue_tx()) != nullptr; count++)
             rte_pktmbuf_free(m);
         return count;
     }
 
-    /* A burst of them, answered. */
+    /* Send a full burst of PINGs and let the worker process it. */
     void poll_pings()
     {
         for (int i = 0; i < SL_BURST; i++)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Frames of a stranger: every type and length, and good frames with one bit changed. Each is
- * counted once, and no answer is longer than its request. */
+/*
+ * Frames from an unknown sender: every type and length, and valid frames with one bit flipped. Each
+ * must be counted once, and no reply may be larger than its request.
+ */
 #include "lib/wire/digest.h"
 #include "tests/dpdk/datapath/worker_fixture.h"
 #include "tests/dpdk/frames.h"
@@ -10,18 +12,17 @@ namespace
 using namespace worker_test;
 using frames::Bytes;
 
-class Stranger : public Worker
+class UnknownSender : public Worker
 {
   protected:
-    Stranger()
+    UnknownSender()
         : Worker({}, [](sl_config &c) { c.bandwidth_limit = c.join_bandwidth_limit = 1u << 30; })
     {
-        turn();
-        free_taken();
+        step_engine();
+        drain_tx();
     }
 
-    /* Received frames that were dropped. Left out are reasons that count single records, and frames
-       to send that have no next hop. */
+    /* Count dropped RX frames, excluding per-record and TX drop reasons. */
     uint64_t drops() const
     {
         uint64_t all = 0;
@@ -39,11 +40,11 @@ class Stranger : public Worker
         return all;
     }
 
-    /* UDP payload of all that was sent since, to anybody. */
-    uint32_t answered()
+    /* Drain the TX queue and return the UDP payload bytes sent to the peer. */
+    uint32_t drain_reply_bytes()
     {
         uint32_t bytes = 0;
-        for (rte_mbuf *m; (m = take()) != nullptr;) {
+        for (rte_mbuf *m; (m = dequeue_tx()) != nullptr;) {
             sl_net_rx rx = {};
             if (sl_net_classify(&peer, m, &rx) == SL_NET_GOSSIP)
                 bytes += rx.payload_bytes;
@@ -88,7 +89,7 @@ class Stranger : public Worker
     {
         size_t at = frame.size();
         frame.resize(bytes);
-        if (bytes >= at + 4) /* the least that a record takes */
+        if (bytes >= at + 4) /* Minimum record size. */
             sl_record_write_pad(frame.data() + at, (uint32_t)(bytes - at));
         return frame;
     }
@@ -166,23 +167,23 @@ class Stranger : public Worker
         return all;
     }
 
-    /* The whole way of one frame: `question` is its payload's length. */
-    void expect_counted_once(rte_mbuf *m, uint32_t question, const std::string &what)
+    /* Process one frame with a payload of `request_bytes`, and check counters and reply size. */
+    void expect_counted_once(rte_mbuf *m, uint32_t request_bytes, const std::string &what)
     {
         sl_counters before = worker->counters;
         uint64_t drops_before = drops(), admitted_before = admitted();
-        put(m);
+        inject(m);
         ASSERT_EQ(poll(), 1u);
-        turn();
-        uint64_t dropped = drops() - drops_before, taken = admitted() - admitted_before;
-        EXPECT_TRUE(dropped == 1 || (dropped == 0 && taken == 1))
-            << what << ": " << dropped << " drops, " << taken << " admitted"
+        step_engine();
+        uint64_t dropped = drops() - drops_before, accepted = admitted() - admitted_before;
+        EXPECT_TRUE(dropped == 1 || (dropped == 0 && accepted == 1))
+            << what << ": " << dropped << " drops, " << accepted << " admitted"
             << reasons_since(before);
-        EXPECT_LE(answered(), question) << what;
+        EXPECT_LE(drain_reply_bytes(), request_bytes) << what;
     }
 };
 
-TEST_F(Stranger, EveryTypeInEveryLengthIsCountedOnceAndAnsweredNoLonger)
+TEST_F(UnknownSender, EveryTypeAndLengthIsCountedOnceWithoutAmplification)
 {
     for (unsigned type = 0; type <= SL_FRAME_PULL + 1u; type++) {
         Bytes good = plain(type, node.id());
@@ -199,7 +200,7 @@ TEST_F(Stranger, EveryTypeInEveryLengthIsCountedOnceAndAnsweredNoLonger)
     EXPECT_EQ(rte_mempool_in_use_count(pool.get()), 0u);
 }
 
-TEST_F(Stranger, TypesThatNobodyKnowsAreCountedAsThat)
+TEST_F(UnknownSender, UnknownFrameTypesAreCounted)
 {
     for (unsigned type = SL_FRAME_TYPE_END; type < 256; type++)
         expect_counted_once(wrapped(padded(header(type), 200)), 200,
@@ -207,15 +208,15 @@ TEST_F(Stranger, TypesThatNobodyKnowsAreCountedAsThat)
     EXPECT_EQ(dropped(SL_DROP_WIRE_TYPE), 256u - SL_FRAME_TYPE_END);
 }
 
-TEST_F(Stranger, AGoodFrameWithABitTurnedIsCountedOnceAndAnsweredNoLonger)
+TEST_F(UnknownSender, BitFlipIsCountedOnceWithoutAmplification)
 {
     std::vector<Bytes> all = captured();
     for (size_t f = 0; f < all.size(); f++) {
         expect_counted_once(wrapped(all[f]), (uint32_t)all[f].size(), "frame " + std::to_string(f));
         for (size_t bit = 0; bit < 8 * all[f].size(); bit++) {
-            Bytes turned = all[f];
-            turned[bit / 8] ^= (uint8_t)(1 << bit % 8);
-            expect_counted_once(wrapped(turned), (uint32_t)turned.size(),
+            Bytes flipped = all[f];
+            flipped[bit / 8] ^= (uint8_t)(1 << bit % 8);
+            expect_counted_once(wrapped(flipped), (uint32_t)flipped.size(),
                                 "frame " + std::to_string(f) + ", bit " + std::to_string(bit));
             if (HasFailure())
                 return;
@@ -223,51 +224,52 @@ TEST_F(Stranger, AGoodFrameWithABitTurnedIsCountedOnceAndAnsweredNoLonger)
     }
 }
 
-TEST_F(Stranger, ABitTurnedOnTheWireIsNoticedOrChangesNothing)
+TEST_F(UnknownSender, PingCorruptedInTransitGetsNoReply)
 {
     Bytes ping = plain(SL_FRAME_PING, node.id());
-    uint64_t answers = worker->counters.pings_answered;
+    uint64_t ack_count = worker->counters.pings_answered;
     size_t bits = 8 * (14 + 20 + 8 + ping.size());
     for (size_t bit = 8 * 12; bit < bits;
-         bit++) { /* behind the MAC addresses, which nothing sums */
+         bit++) { /* Skip the MAC addresses, which no checksum covers. */
         rte_mbuf *m = wrapped(ping);
         rte_pktmbuf_mtod(m, uint8_t *)[bit / 8] ^= (uint8_t)(1 << bit % 8);
         expect_counted_once(m, (uint32_t)ping.size(), "bit " + std::to_string(bit));
     }
-    EXPECT_EQ(worker->counters.pings_answered, answers);
+    EXPECT_EQ(worker->counters.pings_answered, ack_count);
 }
-/* A second-hand address proves nothing: only an answer to this node's own request shows that a
- * member is there. */
-TEST_F(Stranger, ItsOwnClaimEarnsItNoLongerAnswers)
+/* Gossip does not validate an address; only a reply to this node's own request does. */
+TEST_F(UnknownSender, OwnClaimDoesNotEnableAmplification)
 {
     sl_cluster cluster = sl_cluster_from_name("test");
-    uint64_t asked = 0, got = 0;
-    auto ask = [&](Bytes frame, const std::string &name) {
+    uint64_t sent_bytes = 0, reply_bytes = 0;
+    auto send_request = [&](Bytes frame, const std::string &name) {
         sl_header h;
         ASSERT_EQ(sl_header_read(frame.data(), (uint32_t)frame.size(), &h), SL_WIRE_OK);
         h.sender_id = sl_member_id(&cluster, name.data(), name.size());
         h.unsettled = 1;
         sl_header_write(frame.data(), &h);
-        put(wrapped(frame));
+        inject(wrapped(frame));
         poll();
-        turn();
-        asked += frame.size();
-        got += answered();
-        EXPECT_LE(got, asked) << "type " << (int)h.type;
+        step_engine();
+        sent_bytes += frame.size();
+        reply_bytes += drain_reply_bytes();
+        EXPECT_LE(reply_bytes, sent_bytes) << "type " << (int)h.type;
     };
     for (uint8_t i = 3; i < 40; i++) {
         std::string name = "m" + std::to_string(i);
-        ask(frames::operator+(header(SL_FRAME_GOSSIP),
+        send_request(
+            frames::operator+(header(SL_FRAME_GOSSIP),
                               claim(sl_member_id(&cluster, name.data(), name.size()), name, i)),
             "s");
     }
-    ask(frames::operator+(header(SL_FRAME_GOSSIP), claim(sl_member_id(&cluster, "s", 1), "s", 2)),
+    send_request(
+        frames::operator+(header(SL_FRAME_GOSSIP), claim(sl_member_id(&cluster, "s", 1), "s", 2)),
         "s");
-    asked = got = 0;
+    sent_bytes = reply_bytes = 0;
     for (int i = 0; i < 20; i++) {
-        ask(plain(SL_FRAME_SYNC_REQUEST, 0), "s");
-        ask(plain(SL_FRAME_PING, node.id()), "s");
-        ask(plain(SL_FRAME_PULL, 0), "s");
+        send_request(plain(SL_FRAME_SYNC_REQUEST, 0), "s");
+        send_request(plain(SL_FRAME_PING, node.id()), "s");
+        send_request(plain(SL_FRAME_PULL, 0), "s");
     }
 }
 

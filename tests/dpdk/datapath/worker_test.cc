@@ -47,12 +47,12 @@ namespace
 {
 using namespace worker_test;
 
-TEST_F(Worker, APingIsAnsweredInTheMbufThatBroughtIt)
+TEST_F(Worker, AckReusesPingMbuf)
 {
     rte_mbuf *m = ping();
     send(m);
     EXPECT_EQ(poll(), 1u);
-    ASSERT_EQ(take(), m);
+    ASSERT_EQ(dequeue_tx(), m);
     sl_net_rx rx = {};
     ASSERT_EQ(sl_net_classify(&peer, m, &rx), SL_NET_GOSSIP) << sl_drop_name(rx.drop);
     sl_header header;
@@ -64,7 +64,7 @@ TEST_F(Worker, APingIsAnsweredInTheMbufThatBroughtIt)
     rte_pktmbuf_free(m);
 }
 
-TEST_F(Worker, ABurstIsAnsweredWholeAndInOrder)
+TEST_F(Worker, RepliesToWholeBurstInOrder)
 {
     std::vector<rte_mbuf *> sent;
     for (int i = 0; i < SL_BURST; i++) {
@@ -73,7 +73,7 @@ TEST_F(Worker, ABurstIsAnsweredWholeAndInOrder)
     }
     EXPECT_EQ(poll(), (unsigned)SL_BURST);
     for (rte_mbuf *m : sent) {
-        ASSERT_EQ(take(), m);
+        ASSERT_EQ(dequeue_tx(), m);
         rte_pktmbuf_free(m);
     }
 }
@@ -87,7 +87,7 @@ TEST_F(Worker, NothingIsAllocatedOnThePacketPath)
     identity.name_bytes = 1;
     identity.v4 = sl_endpoint_v4(peer.v4.address, 7947);
     uint64_t before = allocations;
-    void *volatile memory = malloc(1); /* volatile: the compiler may leave out a pair */
+    void *volatile memory = malloc(1); /* Prevent the compiler from eliding the allocation. */
     free(memory);
     ASSERT_GT(allocations, before) << "the hooks are in place";
     for (uint64_t round = 0; round < 8; round++) {
@@ -101,49 +101,49 @@ TEST_F(Worker, NothingIsAllocatedOnThePacketPath)
         }
         before = allocations;
         EXPECT_EQ(poll(), (unsigned)SL_BURST);
-        turn();
+        step_engine();
         EXPECT_EQ(allocations, before);
-        free_taken();
+        drain_tx();
     }
     EXPECT_GT(worker->counters.pings_answered, 0u);
     EXPECT_GT(worker->counters.records_new, 0u);
 }
 #endif
 
-TEST_F(Worker, WhatItDropsIsCountedAndFreed)
+TEST_F(Worker, DroppedPacketIsCountedAndFreed)
 {
     rte_mbuf *m = ping();
     rte_pktmbuf_mtod(m, uint8_t *)[0] = 9; /* another wire version */
     send(m);
     EXPECT_EQ(poll(), 1u);
-    EXPECT_EQ(take(), nullptr);
+    EXPECT_EQ(dequeue_tx(), nullptr);
     EXPECT_EQ(dropped(SL_DROP_WIRE_VERSION), 1u);
     EXPECT_EQ(rte_mempool_in_use_count(pool.get()), 0u);
 }
 
-/* The ring holds 256 and nobody takes from it; a burst waits behind. */
-constexpr unsigned TX_ROOM = 256, TX_HELD = TX_ROOM + SL_BURST;
+/* The undrained TX ring holds 256 packets, and the worker buffers one more burst. */
+constexpr unsigned TX_RING_SIZE = 256, TX_HELD = TX_RING_SIZE + SL_BURST;
 
-TEST_F(Worker, AFullTxQueueIsCountedAndNeverWaitedFor)
+TEST_F(Worker, FullTxQueueDropsWithoutBlocking)
 {
     for (int i = 0; i < 10; i++)
         poll_pings();
     EXPECT_EQ(dropped(SL_DROP_TX_FULL), 10u * SL_BURST - TX_HELD);
     EXPECT_EQ(rte_mempool_in_use_count(pool.get()), TX_HELD);
-    free_taken();
+    drain_tx();
 }
 
-TEST_F(Worker, WhatAFullTxQueueRefusedGoesOutOnceThereIsRoom)
+TEST_F(Worker, BufferedPacketsAreSentWhenTxQueueDrains)
 {
     for (unsigned i = 0; i < TX_HELD / SL_BURST; i++)
         poll_pings();
-    EXPECT_EQ(free_taken(), TX_ROOM);
+    EXPECT_EQ(drain_tx(), TX_RING_SIZE);
     poll();
-    EXPECT_EQ(free_taken(), (unsigned)SL_BURST);
+    EXPECT_EQ(drain_tx(), (unsigned)SL_BURST);
     EXPECT_EQ(dropped(SL_DROP_TX_FULL), 0u);
 }
 
-TEST_F(Worker, BehindAFullTxQueueTheEngineWritesNothing)
+TEST_F(Worker, EngineStopsSendingWhileTxQueueIsFull)
 {
     for (unsigned i = 0; i < TX_HELD / SL_BURST; i++)
         poll_pings();
@@ -151,17 +151,17 @@ TEST_F(Worker, BehindAFullTxQueueTheEngineWritesNothing)
     sl_endpoint seed = sl_endpoint_v4(peer.v4.address, 7947);
     ASSERT_EQ(sl_engine_join(node.runtime.loop.engine, now, &seed, 1), 0);
     for (int i = 0; i < 100; i++, now += 50 * MS)
-        turn();
+        step_engine();
     EXPECT_EQ(node.runtime.host.sent, sent);
     EXPECT_GT(dropped(SL_DROP_TX_FULL), 0u);
-    free_taken();
+    drain_tx();
     for (int i = 0; i < 100; i++, now += 50 * MS)
-        turn();
+        step_engine();
     EXPECT_GT(node.runtime.host.sent, sent);
-    free_taken();
+    drain_tx();
 }
 
-TEST_F(Worker, AnEmptyPoolIsCountedAndTheEngineGoesOn)
+TEST_F(Worker, EngineRecoversFromEmptyPool)
 {
     std::vector<rte_mbuf *> all;
     while (rte_mbuf *m = rte_pktmbuf_alloc(pool.get()))
@@ -169,18 +169,18 @@ TEST_F(Worker, AnEmptyPoolIsCountedAndTheEngineGoesOn)
     sl_endpoint seed = sl_endpoint_v4(peer.v4.address, 7947);
     ASSERT_EQ(sl_engine_join(node.runtime.loop.engine, now, &seed, 1), 0);
     for (int i = 0; i < 100; i++, now += 50 * MS)
-        turn();
+        step_engine();
     EXPECT_GT(dropped(SL_DROP_NO_MBUF), 0u);
     rte_pktmbuf_free_bulk(all.data(), (unsigned)all.size());
     for (int i = 0; i < 100; i++, now += 50 * MS)
-        turn();
-    rte_mbuf *m = take();
+        step_engine();
+    rte_mbuf *m = dequeue_tx();
     EXPECT_NE(m, nullptr) << "with buffers back it asks for its neighbor";
     rte_pktmbuf_free(m);
-    free_taken();
+    drain_tx();
 }
 
-TEST_F(Worker, AnEchoRequestIsAnsweredByWhoReceivesIt)
+TEST_F(Worker, RepliesToIcmpEcho)
 {
     rte_mbuf *m = rte_pktmbuf_alloc(pool.get());
     send(m); /* an empty datagram, made into an echo request below */
@@ -194,9 +194,9 @@ TEST_F(Worker, AnEchoRequestIsAnsweredByWhoReceivesIt)
     ip->next_proto_id = IPPROTO_ICMP;
     ip->hdr_checksum = 0;
     ip->hdr_checksum = rte_ipv4_cksum(ip);
-    put(m);
+    inject(m);
     EXPECT_EQ(poll(), 1u);
-    ASSERT_EQ(take(), m);
+    ASSERT_EQ(dequeue_tx(), m);
     EXPECT_EQ(icmp->icmp_type, ICMP_ECHOREPLY);
     rte_pktmbuf_free(m);
 }
@@ -217,13 +217,13 @@ TEST_F(Worker, RecordsReachTheEngineThroughTheRings)
     EXPECT_EQ(poll(), 1u);
     const sl_view *view = sl_engine_view(node.runtime.loop.engine);
     EXPECT_EQ(sl_view_word(view, id), 0u) << "a worker decides nothing";
-    turn();
+    step_engine();
     EXPECT_NE(sl_view_word(view, id), 0u);
     EXPECT_EQ(worker->counters.records_new, 1u);
-    free_taken();
+    drain_tx();
 }
 
-TEST_F(Worker, AFloodForTheEngineIsDroppedAtTheRingAndCounted)
+TEST_F(Worker, EngineRingOverflowIsCounted)
 {
     sl_probe_body body = {PEER, node.id(), sl_word(1000, 0, SL_ALIVE)};
     for (int i = 0; i < 2000; i++) {
@@ -233,31 +233,31 @@ TEST_F(Worker, AFloodForTheEngineIsDroppedAtTheRingAndCounted)
     EXPECT_GT(dropped(SL_DROP_ENGINE_RING_FULL), 0u);
     EXPECT_EQ(rte_mempool_in_use_count(pool.get()), 0u);
     for (int i = 0; i < 100; i++)
-        turn();
+        step_engine();
     uint64_t lost = dropped(SL_DROP_ENGINE_RING_FULL);
     send(frame(SL_FRAME_ACK, &body));
     poll();
     EXPECT_EQ(dropped(SL_DROP_ENGINE_RING_FULL), lost) << "the engine has drained the rings";
-    free_taken();
+    drain_tx();
 }
 
-TEST_F(Worker, AnswersLostOnTheWayToTheEngineMakeItDoubtItself)
+TEST_F(Worker, EngineRingDropCountsAsStall)
 {
     const struct sl_engine_stats *stats = sl_engine_stats(node.runtime.loop.engine);
-    turn();
+    step_engine();
     run_ms(10);
     uint64_t before = stats->stalls;
     sl_count(&worker->counters.drops[SL_DROP_ENGINE_RING_FULL], 1);
     run_ms(10);
     EXPECT_EQ(stats->stalls, before + 1);
     EXPECT_GT(stats->health, 0u);
-    free_taken();
+    drain_tx();
 }
 
-TEST_F(Worker, APortThatMissesMuchMakesTheEngineDoubtItselfAndOneThatMissesLittleDoesNot)
+TEST_F(Worker, OnlyHighRxMissRateCountsAsStall)
 {
     const struct sl_engine_stats *stats = sl_engine_stats(node.runtime.loop.engine);
-    turn();
+    step_engine();
     run_ms(10);
     uint64_t before = stats->stalls;
     poll_pings();
@@ -270,10 +270,10 @@ TEST_F(Worker, APortThatMissesMuchMakesTheEngineDoubtItselfAndOneThatMissesLittl
     EXPECT_EQ(stats->stalls, before + 1);
     run_ms(10);
     EXPECT_EQ(stats->stalls, before + 1) << "it misses no more";
-    free_taken();
+    drain_tx();
 }
 
-TEST_F(Worker, OneTurnRunsABoundedBatchOfCommands)
+TEST_F(Worker, CommandsPerIterationAreBounded)
 {
     sl_command_ring *ring = node.runtime.loop.commands;
     sl_command command = {};
@@ -282,15 +282,15 @@ TEST_F(Worker, OneTurnRunsABoundedBatchOfCommands)
     for (int i = 0; i <= SL_TURN_COMMANDS_MAX; i++)
         ASSERT_EQ(sl_command_submit(ring, &command), 0);
     now = sl_clock_now(node.runtime.loop.clock) + 60000 * MS; /* the time limit cannot expire */
-    turn();
+    step_engine();
     EXPECT_EQ(ring->finished - before, (uint64_t)SL_TURN_COMMANDS_MAX);
-    free_taken();
+    drain_tx();
 }
 
-TEST_F(Worker, ALinkThatGoesDownMakesTheEngineDoubtItselfUntilItIsUpAgain)
+TEST_F(Worker, LinkDownCountsAsStallUntilLinkUp)
 {
     const struct sl_engine_stats *stats = sl_engine_stats(node.runtime.loop.engine);
-    turn();
+    step_engine();
     run_ms(10);
     uint64_t before = stats->stalls;
     ASSERT_EQ(rte_eth_dev_set_link_down(ports.port[0].ethdev_id), 0);
@@ -299,6 +299,6 @@ TEST_F(Worker, ALinkThatGoesDownMakesTheEngineDoubtItselfUntilItIsUpAgain)
     ASSERT_EQ(rte_eth_dev_set_link_up(ports.port[0].ethdev_id), 0);
     run_ms(10);
     EXPECT_EQ(stats->stalls, before + 3);
-    free_taken();
+    drain_tx();
 }
 } // namespace

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Whole paths through a worker: from the wire through parser, fast path, hand-off and engine back
- * to the wire. */
+/* End-to-end packet paths: RX, parser, fast path, handoff, engine, and TX. */
 #include <algorithm>
 #include <deque>
 #include <map>
@@ -28,31 +27,31 @@ struct Host {
 struct Sent {
     sl_header header;
     sl_probe_body body;
-    bool to_its_host; /* address and MAC of the host that received it */
+    bool to_its_host; /* The destination IP and MAC match the expected host. */
 };
 
-class WorkerWay : public Worker
+class WorkerPipeline : public Worker
 {
   protected:
-    explicit WorkerWay(const std::function<void(sl_port &)> &port = {},
-                       const std::function<void(sl_config &)> &configure = {})
+    explicit WorkerPipeline(const std::function<void(sl_port &)> &port = {},
+                            const std::function<void(sl_config &)> &configure = {})
         : Worker(port, configure)
     {
-        asker = host(2, "asker");
+        prober = host(2, "asker");
         target = host(3, "target");
-        turn();
+        step_engine();
         drain();
     }
 
     Host host(uint8_t number, const std::string &name)
     {
-        Host h = {number, name, node.net, id_of(name)};
+        Host h = {number, name, node.net, member_id(name)};
         h.net.mac = {{2, 0, 0, 0, 0, number}};
         h.net.v4.address[3] = number;
         return h;
     }
 
-    static uint64_t id_of(const std::string &name)
+    static uint64_t member_id(const std::string &name)
     {
         sl_cluster cluster = sl_cluster_from_name("test");
         return sl_member_id(&cluster, name.data(), name.size());
@@ -77,7 +76,7 @@ class WorkerWay : public Worker
         return out;
     }
 
-    /* Pads a PING_REQ as an unvalidated asker must. */
+    /* Returns the padding that a PING_REQ from an unvalidated sender needs. */
     static std::vector<uint8_t> padding()
     {
         std::vector<uint8_t> out(SL_PING_REQ_PADDED_BYTES - SL_HEADER_BYTES - SL_PROBE_BODY_BYTES);
@@ -85,7 +84,7 @@ class WorkerWay : public Worker
         return out;
     }
 
-    /* A frame of that host's, over the wire. */
+    /* Send a frame from host `h` to the node. */
     void send_from(const Host &h, rte_mbuf *m, const std::vector<uint8_t> &records = {})
     {
         if (!records.empty())
@@ -96,7 +95,7 @@ class WorkerWay : public Worker
         header.sender_id = h.id;
         sl_header_write(at, &header);
         sl_net_wrap(&h.net, m, &self, &node.net.mac, 0);
-        put(m);
+        inject(m);
     }
 
     void introduce(const std::vector<Host> &hosts)
@@ -105,18 +104,18 @@ class WorkerWay : public Worker
             send_from(h, frame(SL_FRAME_GOSSIP), claim(h));
             poll();
         }
-        turn();
+        step_engine();
         drain();
     }
 
-    /* The member counts as one that has answered. Others get no relayed PINGs, and few tries. */
+    /* Mark the member's address as validated, which PING relaying requires. */
     void validate(const Host &h)
     {
         sl_view_validate(engine()->view, sl_view_find(engine()->view, h.id, nullptr));
     }
 
     /* The host answers the node's ARP request. */
-    void answer_arp(const Host &h)
+    void send_arp_reply(const Host &h)
     {
         using namespace frames;
         Bytes mac(h.net.mac.addr_bytes, h.net.mac.addr_bytes + 6);
@@ -125,20 +124,19 @@ class WorkerWay : public Worker
                            arp(2, mac, "10.0.0." + std::to_string(h.number), mine, "10.0.0.1"));
         rte_mbuf *m = rte_pktmbuf_alloc(pool.get());
         memcpy(rte_pktmbuf_append(m, (uint16_t)f.size()), f.data(), f.size());
-        put(m);
+        inject(m);
         poll();
-        turn();
+        step_engine();
     }
 
-    /* The frames that the node has sent since. ARP requests are left out; asked_for keeps their
-     * addresses. */
-    std::deque<rte_mbuf *> taken()
+    /* Drain the TX queue. ARP requests are recorded in arp_targets instead of being returned. */
+    std::deque<rte_mbuf *> collect_sent()
     {
         std::deque<rte_mbuf *> out;
-        for (rte_mbuf *m; (m = take()) != nullptr;) {
+        for (rte_mbuf *m; (m = dequeue_tx()) != nullptr;) {
             const uint8_t *at = rte_pktmbuf_mtod(m, uint8_t *);
             if (at[12] == 0x08 && at[13] == 0x06) {
-                asked_for.push_back(at[41]);
+                arp_targets.push_back(at[41]);
                 rte_pktmbuf_free(m);
             } else {
                 out.push_back(m);
@@ -149,16 +147,16 @@ class WorkerWay : public Worker
 
     void drain()
     {
-        for (rte_mbuf *m : taken())
+        for (rte_mbuf *m : collect_sent())
             rte_pktmbuf_free(m);
     }
 
-    /* The one frame of that type that the node has sent since, as that host receives it. */
+    /* Drain the TX queue and parse the single expected frame of this type. */
     Sent sent_to(const Host &h, sl_frame_type type)
     {
         Sent sent = {};
         unsigned count = 0;
-        for (rte_mbuf *m : taken()) {
+        for (rte_mbuf *m : collect_sent()) {
             sl_net_rx rx = {};
             sl_header header;
             const auto *ether = rte_pktmbuf_mtod(m, rte_ether_hdr *);
@@ -183,10 +181,10 @@ class WorkerWay : public Worker
         return sent;
     }
 
-    /* The host answers what it was asked since, and the others are silent. */
-    void answer_pings_to(const Host &h)
+    /* Drain the TX queue and acknowledge only the PINGs addressed to `h`. */
+    void ack_pings_to(const Host &h)
     {
-        for (rte_mbuf *m : taken()) {
+        for (rte_mbuf *m : collect_sent()) {
             sl_net_rx rx = {};
             sl_header header;
             sl_probe_body body;
@@ -203,14 +201,14 @@ class WorkerWay : public Worker
         }
     }
 
-    bool asked_for_mac_of(const Host &h)
+    bool sent_arp_for(const Host &h)
     {
-        return std::count(asked_for.begin(), asked_for.end(), h.number) > 0;
+        return std::count(arp_targets.begin(), arp_targets.end(), h.number) > 0;
     }
 
     sl_probe_body about_target()
     {
-        return {target.id, asker.id, sl_word(1000, 0, SL_ALIVE)};
+        return {target.id, prober.id, sl_word(1000, 0, SL_ALIVE)};
     }
 
     sl_engine *engine()
@@ -218,119 +216,119 @@ class WorkerWay : public Worker
         return node.runtime.loop.engine;
     }
 
-    std::vector<uint8_t> asked_for;
-    Host asker, target;
+    std::vector<uint8_t> arp_targets;
+    Host prober, target;
 };
 
-TEST_F(WorkerWay, APingIsAnsweredAndWhatItBringsReachesTheEngine)
+TEST_F(WorkerPipeline, PingIsAckedAndItsRecordsReachEngine)
 {
-    introduce({asker});
-    Host novel = host(4, "novel");
+    introduce({prober});
+    Host newcomer = host(4, "novel");
     uint64_t before = sl_engine_self_word(engine());
-    auto records = accusation(node.id(), sl_word_with_status(before, SL_SUSPECT), asker.id);
-    auto more = claim(novel);
+    auto records = accusation(node.id(), sl_word_with_status(before, SL_SUSPECT), prober.id);
+    auto more = claim(newcomer);
     records.insert(records.end(), more.begin(), more.end());
-    sl_probe_body body = {node.id(), asker.id, 0};
-    send_from(asker, frame(SL_FRAME_PING, &body), records);
+    sl_probe_body body = {node.id(), prober.id, 0};
+    send_from(prober, frame(SL_FRAME_PING, &body), records);
     EXPECT_EQ(poll(), 1u);
-    Sent ack = sent_to(asker, SL_FRAME_ACK);
+    Sent ack = sent_to(prober, SL_FRAME_ACK);
     EXPECT_TRUE(ack.to_its_host);
     EXPECT_EQ(ack.header.probe, 77u);
     EXPECT_EQ(sl_engine_self_word(engine()), before) << "a worker decides nothing";
-    turn();
+    step_engine();
     EXPECT_EQ(sl_engine_self_word(engine()),
               sl_word_refute(sl_word_with_status(before, SL_SUSPECT)));
-    EXPECT_NE(sl_view_word(sl_engine_view(engine()), novel.id), 0u);
+    EXPECT_NE(sl_view_word(sl_engine_view(engine()), newcomer.id), 0u);
     drain();
 }
 
-TEST_F(WorkerWay, InOneBurstABadFrameAndAnArpRequestDisturbNoPing)
+TEST_F(WorkerPipeline, BadFrameAndArpInBurstDoNotAffectPings)
 {
     using namespace frames;
-    Bytes mac(asker.net.mac.addr_bytes, asker.net.mac.addr_bytes + 6);
-    Bytes question =
+    Bytes mac(prober.net.mac.addr_bytes, prober.net.mac.addr_bytes + 6);
+    Bytes request =
         ethernet(Bytes(6, 0xff), mac, 0x0806, arp(1, mac, "10.0.0.2", Bytes(6, 0), "10.0.0.1"));
     rte_mbuf *bad = ping(), *arp_request = rte_pktmbuf_alloc(pool.get());
     rte_pktmbuf_mtod(bad, uint8_t *)[0] = 9; /* another wire version */
-    memcpy(rte_pktmbuf_append(arp_request, (uint16_t)question.size()), question.data(),
-           question.size());
+    memcpy(rte_pktmbuf_append(arp_request, (uint16_t)request.size()), request.data(),
+           request.size());
     send(ping());
     send(bad);
-    put(arp_request);
+    inject(arp_request);
     send(ping());
     EXPECT_EQ(poll(), 4u);
     EXPECT_EQ(dropped(SL_DROP_WIRE_VERSION), 1u);
     EXPECT_EQ(worker->counters.pings_answered, 2u);
-    EXPECT_EQ(free_taken(), 2u);
+    EXPECT_EQ(drain_tx(), 2u);
 
-    turn(); /* the engine's core answers ARP, as the worker has classified it */
-    rte_mbuf *answer = take();
-    ASSERT_EQ(answer, arp_request);
-    EXPECT_EQ(rte_pktmbuf_mtod(answer, uint8_t *)[21], 2) << "a reply";
-    rte_pktmbuf_free(answer);
+    step_engine(); /* the engine's core answers ARP, as the worker has classified it */
+    rte_mbuf *reply = dequeue_tx();
+    ASSERT_EQ(reply, arp_request);
+    EXPECT_EQ(rte_pktmbuf_mtod(reply, uint8_t *)[21], 2) << "a reply";
+    rte_pktmbuf_free(reply);
 }
 
-TEST_F(WorkerWay, APingReqIsRelayedToItsTargetOnceItsMacIsKnown)
+TEST_F(WorkerPipeline, PingReqIsRelayedAfterArpResolution)
 {
-    introduce({asker, target});
+    introduce({prober, target});
     validate(target);
     sl_probe_body body = about_target();
-    send_from(asker, frame(SL_FRAME_PING_REQ, &body), padding());
+    send_from(prober, frame(SL_FRAME_PING_REQ, &body), padding());
     EXPECT_EQ(poll(), 1u);
-    EXPECT_TRUE(taken().empty()) << "only the engine's core resolves";
-    EXPECT_FALSE(asked_for_mac_of(target));
-    turn();
+    EXPECT_TRUE(collect_sent().empty()) << "only the engine's core resolves";
+    EXPECT_FALSE(sent_arp_for(target));
+    step_engine();
     drain();
-    EXPECT_TRUE(asked_for_mac_of(target));
-    answer_arp(target);
+    EXPECT_TRUE(sent_arp_for(target));
+    send_arp_reply(target);
     Sent relayed = sent_to(target, SL_FRAME_PING);
     EXPECT_TRUE(relayed.to_its_host);
     EXPECT_EQ(relayed.header.sender_id, node.id());
     EXPECT_EQ(relayed.header.probe, 77u);
     EXPECT_EQ(relayed.body.target_id, target.id);
-    EXPECT_EQ(relayed.body.prober_id, asker.id);
+    EXPECT_EQ(relayed.body.prober_id, prober.id);
 }
 
-TEST_F(WorkerWay, WithTheMacKnownTheWorkerRelaysAPingReqItselfAndTheAckBack)
+TEST_F(WorkerPipeline, WorkerRelaysDirectlyWhenMacIsKnown)
 {
-    introduce({asker, target});
+    introduce({prober, target});
     validate(target);
     sl_probe_body body = about_target();
-    send_from(asker, frame(SL_FRAME_PING_REQ, &body), padding());
+    send_from(prober, frame(SL_FRAME_PING_REQ, &body), padding());
     poll();
-    turn();
-    answer_arp(target);
-    answer_arp(asker); /* the receipt waits for it */
+    step_engine();
+    send_arp_reply(target);
+    send_arp_reply(prober); /* The NACK is waiting for this MAC. */
     drain();
 
-    send_from(asker, frame(SL_FRAME_PING_REQ, &body), padding());
+    send_from(prober, frame(SL_FRAME_PING_REQ, &body), padding());
     EXPECT_EQ(poll(), 1u);
     Sent ping = sent_to(target, SL_FRAME_PING);
     EXPECT_TRUE(ping.to_its_host);
-    EXPECT_EQ(ping.body.prober_id, asker.id);
+    EXPECT_EQ(ping.body.prober_id, prober.id);
 
     send_from(target, frame(SL_FRAME_ACK, &body));
     EXPECT_EQ(poll(), 1u);
-    Sent ack = sent_to(asker, SL_FRAME_ACK);
+    Sent ack = sent_to(prober, SL_FRAME_ACK);
     EXPECT_TRUE(ack.to_its_host);
     EXPECT_EQ(ack.body.target_id, target.id);
     EXPECT_EQ(ack.header.probe, 77u);
     EXPECT_EQ(worker->counters.relays, 3u);
-    turn();
+    step_engine();
     drain();
 }
 
-TEST_F(WorkerWay, ARelayedPacketThatNobodyResolvesIsCountedAndFreed)
+TEST_F(WorkerPipeline, UnresolvedRelayIsCountedAndFreed)
 {
-    introduce({asker, target});
+    introduce({prober, target});
     validate(target);
     sl_probe_body body = about_target();
-    send_from(asker, frame(SL_FRAME_PING_REQ, &body), padding());
+    send_from(prober, frame(SL_FRAME_PING_REQ, &body), padding());
     poll();
     /* The engine's own frames to the same address wait in between. */
     bool all_freed = false;
     for (int i = 0; i < 200 && !all_freed; i++, now += 50 * MS) {
-        turn();
+        step_engine();
         drain();
         all_freed = sl_neighbors_unanswered(node.runtime.neighbors) >= 1 &&
                     rte_mempool_in_use_count(pool.get()) == 0;
@@ -338,67 +336,67 @@ TEST_F(WorkerWay, ARelayedPacketThatNobodyResolvesIsCountedAndFreed)
     EXPECT_TRUE(all_freed);
 }
 
-TEST_F(WorkerWay, ABackedUpQueueIsTriedAgainSoonHoweverFarTheNextDeadlineIs)
+TEST_F(WorkerPipeline, TxBacklogShortensDeadline)
 {
     while (!worker->transmitter.backed_up) {
         for (int i = 0; i < SL_BURST; i++)
             send(ping());
         poll();
     }
-    worker->loop = nullptr; /* of a worker without the engine nothing is ever due */
+    worker->loop = nullptr; /* A worker without the engine has no timers. */
     EXPECT_EQ(sl_worker_deadline(worker, now), now + SL_IDLE_SLEEP_MAX_NS);
-    free_taken();
+    drain_tx();
     poll();
     EXPECT_FALSE(worker->transmitter.backed_up);
     EXPECT_EQ(sl_worker_deadline(worker, now), UINT64_MAX);
     worker->loop = &node.runtime.loop;
-    free_taken();
+    drain_tx();
 }
 
-/* Strangers fill every burst, while one member answers and the other is silent. */
-TEST_F(WorkerWay, AFloodNeitherHidesACrashNorMakesOneUp)
+/* Foreign packets fill every burst while one member replies and the other is silent. */
+TEST_F(WorkerPipeline, FloodCausesNoMissedOrFalseFailure)
 {
-    introduce({asker, target});
+    introduce({prober, target});
     const sl_config &c = node.config;
     /* The target has never answered, so the tries of both probes are a second apart. The final one
      * has twice as many, because this node alone accuses. */
-    const uint64_t most_ns = 3 * c.probe_tries * 1000 * MS + c.suspicion_max_ns + c.max_pause_ns;
-    const uint64_t end_ns = now + most_ns;
+    const uint64_t timeout_ns = 3 * c.probe_tries * 1000 * MS + c.suspicion_max_ns + c.max_pause_ns;
+    const uint64_t end_ns = now + timeout_ns;
     const sl_view *view = sl_engine_view(engine());
     auto status_of = [&](const Host &h) {
         uint64_t word = 0;
         sl_view_find(view, h.id, &word);
         return sl_word_status(word);
     };
-    answer_arp(asker);
-    answer_arp(target);
+    send_arp_reply(prober);
+    send_arp_reply(target);
     while (now < end_ns && status_of(target) != SL_DEAD) {
         now += MS;
         for (int i = 0; i < SL_BURST; i++) {
             rte_mbuf *m = ping();
-            rte_pktmbuf_mtod(m, uint8_t *)[7] ^= 1; /* another cluster's */
+            rte_pktmbuf_mtod(m, uint8_t *)[7] ^= 1; /* Wrong cluster ID. */
             send(m);
         }
-        answer_pings_to(asker);
-        if (asked_for_mac_of(asker))
-            answer_arp(asker);
-        asked_for.clear();
+        ack_pings_to(prober);
+        if (sent_arp_for(prober))
+            send_arp_reply(prober);
+        arp_targets.clear();
         while (poll() > 0) {
         }
-        turn();
+        step_engine();
     }
     EXPECT_EQ(status_of(target), SL_DEAD);
-    EXPECT_EQ(status_of(asker), SL_ALIVE);
+    EXPECT_EQ(status_of(prober), SL_ALIVE);
     EXPECT_EQ(sl_engine_stats(engine())->suspicions_raised, 1u);
     EXPECT_GE(dropped(SL_DROP_CLUSTER_MISMATCH), 32u);
     EXPECT_EQ(dropped(SL_DROP_CLUSTER_MISMATCH) % SL_BURST, 0u) << "each is counted";
     drain();
 }
 
-TEST_F(WorkerWay, EventsBearTheDateOfTheirTurn)
+TEST_F(WorkerPipeline, EventTimestampIsRefreshedEachIteration)
 {
-    node.runtime.host.date_ns = 1; // of an earlier turn
-    turn();
+    node.runtime.host.date_ns = 1; // Stale value from an earlier iteration.
+    step_engine();
     sl_event event = {};
     event.type = SL_EVENT_LINK_UP;
     sl_engine_host_notify(&node.runtime.host, &event);
@@ -410,16 +408,16 @@ TEST_F(WorkerWay, EventsBearTheDateOfTheirTurn)
     EXPECT_GT(last.time_ns, 1600000000000000000u);
 }
 
-TEST_F(WorkerWay, ADeadlineThatANotedStallMovedIsObeyed)
+TEST_F(WorkerPipeline, StallUpdatesNextDeadline)
 {
     sl_engine_loop &loop = node.runtime.loop;
     now += loop.watch.every_ns;
-    turn();
+    step_engine();
     now += loop.watch.every_ns;
     uint64_t stalls = sl_engine_stats(engine())->stalls;
     sl_count(&worker->counters.drops[SL_DROP_ENGINE_RING_FULL], 1);
-    loop.step = {now + 3600000 * MS, false}; /* nothing is due but a look at itself */
-    turn();
+    loop.step = {now + 3600000 * MS, false}; /* Only the stall check is due. */
+    step_engine();
     ASSERT_GT(sl_engine_stats(engine())->stalls, stalls);
     EXPECT_EQ(loop.step.next_deadline_ns, sl_timers_next_ns(&engine()->timers));
     drain();

@@ -27,48 +27,48 @@ class Ping : public testing::TestWithParam<const char *>
     {
         sl_ping_close(&ping);
     }
-    bool answers(const sl_endpoint &at)
+    bool wait_for_reply(const sl_endpoint &at)
     {
         pollfd ready[2] = {{ping.v4_fd, POLLIN, 0}, {ping.v6_fd, POLLIN, 0}};
-        bool has_answered = sl_ping_has_answered(&ping, &at, 2);
-        while (!has_answered && poll(ready, 2, 10000) > 0)
-            has_answered = sl_ping_has_answered(&ping, &at, 2);
-        return has_answered;
+        bool has_replied = sl_ping_has_answered(&ping, &at, 2);
+        while (!has_replied && poll(ready, 2, 10000) > 0)
+            has_replied = sl_ping_has_answered(&ping, &at, 2);
+        return has_replied;
     }
     sl_ping ping = {};
 };
 
-TEST_P(Ping, AMachineThatWasAskedAnswers)
+TEST_P(Ping, DetectsEchoReply)
 {
-    const sl_endpoint here = endpoint(GetParam());
-    EXPECT_FALSE(sl_ping_has_answered(&ping, &here, 1)) << "nobody was asked";
-    sl_ping_ask(&ping, &here, 1);
-    EXPECT_TRUE(answers(here));
+    const sl_endpoint local = endpoint(GetParam());
+    EXPECT_FALSE(sl_ping_has_answered(&ping, &local, 1)) << "nobody was asked";
+    sl_ping_ask(&ping, &local, 1);
+    EXPECT_TRUE(wait_for_reply(local));
 }
 
-TEST_P(Ping, TheAnswerOfOneIsNoneOfAnother)
+TEST_P(Ping, IgnoresReplyFromOtherHost)
 {
-    const sl_endpoint here = endpoint(GetParam()), other = endpoint("192.0.2.7");
+    const sl_endpoint local = endpoint(GetParam()), other = endpoint("192.0.2.7");
     sl_ping_ask(&ping, &other, 1);
-    sl_ping_ask(&ping, &here, 1);
-    EXPECT_TRUE(answers(here));
+    sl_ping_ask(&ping, &local, 1);
+    EXPECT_TRUE(wait_for_reply(local));
     EXPECT_FALSE(sl_ping_has_answered(&ping, &other, 2));
 }
 
-TEST_P(Ping, AnAnswerToAnEarlierQuestionIsNoneToThisOne)
+TEST_P(Ping, IgnoresReplyToEarlierRequest)
 {
-    const sl_endpoint here = endpoint(GetParam());
+    const sl_endpoint local = endpoint(GetParam());
     pollfd ready[2] = {{ping.v4_fd, POLLIN, 0}, {ping.v6_fd, POLLIN, 0}};
-    sl_ping_ask(&ping, &here, 1);
+    sl_ping_ask(&ping, &local, 1);
     ASSERT_EQ(poll(ready, 2, 10000), 1) << "nobody reads the answer yet";
-    ping.v4_fd = ping.v6_fd = -1; /* the next question is lost */
-    sl_ping_ask(&ping, &here, 2);
+    ping.v4_fd = ping.v6_fd = -1; /* Drop the next request. */
+    sl_ping_ask(&ping, &local, 2);
     ping.v4_fd = ready[0].fd;
     ping.v6_fd = ready[1].fd;
-    EXPECT_FALSE(sl_ping_has_answered(&ping, &here, 3));
+    EXPECT_FALSE(sl_ping_has_answered(&ping, &local, 3));
 }
 
-/* Where only raw sockets are allowed. They get the answers to all programs of the machine. */
+/* The raw socket fallback, which also receives echo replies meant for other programs. */
 class PingRaw : public Ping
 {
   protected:
@@ -87,34 +87,34 @@ class PingRaw : public Ping
         if (raw.v4_fd < 0)
             GTEST_SKIP() << "raw sockets need CAP_NET_RAW";
     }
-    const sl_endpoint here = endpoint(GetParam());
+    const sl_endpoint local = endpoint(GetParam());
     sl_ping raw = {};
 };
 
-TEST_P(PingRaw, AnAnswerToAnotherProgramIsNone)
+TEST_P(PingRaw, IgnoresReplyToOtherProgram)
 {
     const sl_ping open = raw;
     raw.v4_fd = raw.v6_fd = -1;
-    sl_ping_ask(&raw, &here, 1); /* this question is lost */
+    sl_ping_ask(&raw, &local, 1); /* This request is dropped. */
     raw.v4_fd = open.v4_fd;
     raw.v6_fd = open.v6_fd;
-    sl_ping_ask(&ping, &here, 1);
-    EXPECT_TRUE(answers(here));
-    EXPECT_FALSE(sl_ping_has_answered(&raw, &here, 2));
+    sl_ping_ask(&ping, &local, 1);
+    EXPECT_TRUE(wait_for_reply(local));
+    EXPECT_FALSE(sl_ping_has_answered(&raw, &local, 2));
 }
 
-TEST_P(PingRaw, AnswersToOtherProgramsLeaveRoomForItsOwn)
+TEST_P(PingRaw, ForeignRepliesDoNotFillSocketBuffer)
 {
-    const int least = 1;
-    setsockopt(raw.v4_fd, SOL_SOCKET, SO_RCVBUF, &least, sizeof(least));
-    setsockopt(raw.v6_fd, SOL_SOCKET, SO_RCVBUF, &least, sizeof(least));
+    const int min_bytes = 1;
+    setsockopt(raw.v4_fd, SOL_SOCKET, SO_RCVBUF, &min_bytes, sizeof(min_bytes));
+    setsockopt(raw.v6_fd, SOL_SOCKET, SO_RCVBUF, &min_bytes, sizeof(min_bytes));
     for (int i = 0; i < 50; i++) {
-        sl_ping_ask(&ping, &here, 1);
-        ASSERT_TRUE(answers(here));
+        sl_ping_ask(&ping, &local, 1);
+        ASSERT_TRUE(wait_for_reply(local));
     }
     std::swap(ping, raw);
-    sl_ping_ask(&ping, &here, 1);
-    EXPECT_TRUE(answers(here));
+    sl_ping_ask(&ping, &local, 1);
+    EXPECT_TRUE(wait_for_reply(local));
 }
 
 INSTANTIATE_TEST_SUITE_P(Families, PingRaw, testing::Values("127.0.0.1", "::1"),
@@ -123,7 +123,7 @@ INSTANTIATE_TEST_SUITE_P(Families, PingRaw, testing::Values("127.0.0.1", "::1"),
 INSTANTIATE_TEST_SUITE_P(Families, Ping, testing::Values("127.0.0.1", "::1"),
                          [](const auto &info) { return info.index == 0 ? "V4" : "V6"; });
 
-TEST(PingNetwork, OnlyAddressesOfThisMachinesNetworksAreNear)
+TEST(PingNetwork, OnlyLocalSubnetsAreOnLink)
 {
     const struct {
         const char *address;

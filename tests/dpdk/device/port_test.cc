@@ -44,7 +44,7 @@ class Port : public testing::Test
     MbufPool pool;
 };
 
-TEST_F(Port, RingComesUpWithWhatItHas)
+TEST_F(Port, RingOpensWithExpectedProperties)
 {
     sl_port port;
     sl_port_config c = config("ring", 1);
@@ -60,7 +60,7 @@ TEST_F(Port, RingComesUpWithWhatItHas)
     sl_port_close(&port);
 }
 
-TEST_F(Port, ADeviceWithoutRulesIsNotSteeredAndSaysSoOnce)
+TEST_F(Port, MissingFlowSupportIsLoggedOnce)
 {
     sl_port port;
     sl_port_config c = config("ring", 2);
@@ -68,13 +68,13 @@ TEST_F(Port, ADeviceWithoutRulesIsNotSteeredAndSaysSoOnce)
     sl_log_set_level(SL_LOG_INFO);
     testing::internal::CaptureStderr();
     sl_steer_start(port.ethdev_id, "ring", 7947, 2);
-    std::string said = testing::internal::GetCapturedStderr();
+    std::string log_text = testing::internal::GetCapturedStderr();
     sl_log_set_level(SL_LOG_NOTICE);
-    EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
+    EXPECT_EQ(std::count(log_text.begin(), log_text.end(), '\n'), 1) << log_text;
     sl_port_close(&port);
 }
 
-TEST_F(Port, WhatAQueueOfARingSendsItReceives)
+TEST_F(Port, RingLoopsBackPerQueue)
 {
     sl_port port;
     sl_port_config c = config("ring", 3);
@@ -92,7 +92,7 @@ TEST_F(Port, WhatAQueueOfARingSendsItReceives)
     sl_port_close(&port);
 }
 
-TEST_F(Port, ARingHoldsWhatWasAskedFor)
+TEST_F(Port, RingCapacityMatchesRxDescriptors)
 {
     sl_port port;
     sl_port_config c = config("ring", 1);
@@ -103,10 +103,10 @@ TEST_F(Port, ARingHoldsWhatWasAskedFor)
         m.push_back(packet(1));
     EXPECT_EQ(rte_eth_tx_burst(port.ethdev_id, 0, m.data(), 101), 100);
     rte_pktmbuf_free(m[100]);
-    sl_port_close(&port); /* the hundred go back to the pool, which checks */
+    sl_port_close(&port); /* Must free the queued mbufs; ~MbufPool checks. */
 }
 
-TEST_F(Port, UpAndDownLeavesNothing)
+TEST_F(Port, RepeatedOpenAndCloseDoesNotLeak)
 {
     sl_port_config c = config("ring", 2);
     size_t before = 0;
@@ -123,7 +123,7 @@ TEST_F(Port, UpAndDownLeavesNothing)
     EXPECT_EQ(heap_bytes(), before);
 }
 
-TEST_F(Port, TwoRingsAreTwoPorts)
+TEST_F(Port, RingsHaveDistinctIdsAndMacs)
 {
     sl_port_config c = config("ring", 1);
     sl_port a, b;
@@ -135,38 +135,38 @@ TEST_F(Port, TwoRingsAreTwoPorts)
     sl_port_close(&b);
 }
 
-TEST_F(Port, TooManyQueuesForARingIsOneLineAndNothingLeft)
+TEST_F(Port, TooManyRingQueuesFailsCleanly)
 {
     sl_port port;
     sl_port_config c = config("ring", 17);
     testing::internal::CaptureStderr();
     EXPECT_EQ(sl_port_open(&port, &c), -EINVAL);
-    std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("starlingd: port ring:"), std::string::npos) << said;
+    std::string log_text = testing::internal::GetCapturedStderr();
+    EXPECT_NE(log_text.find("starlingd: port ring:"), std::string::npos) << log_text;
     EXPECT_EQ(rte_eth_dev_count_avail(), 0);
     c.queues = 1;
     ASSERT_EQ(sl_port_open(&port, &c), 0);
     sl_port_close(&port);
 }
 
-TEST_F(Port, ADeviceThatEalDidNotBringUpIsOneLine)
+TEST_F(Port, MissingDeviceLogsOneLine)
 {
     sl_port port;
     sl_port_config c = config("af_packet:eth9", 1);
     testing::internal::CaptureStderr();
     EXPECT_EQ(sl_port_open(&port, &c), -ENODEV);
-    std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("af_packet:eth9"), std::string::npos) << said;
-    EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
+    std::string log_text = testing::internal::GetCapturedStderr();
+    EXPECT_NE(log_text.find("af_packet:eth9"), std::string::npos) << log_text;
+    EXPECT_EQ(std::count(log_text.begin(), log_text.end(), '\n'), 1) << log_text;
 }
 
-TEST_F(Port, ACardWithoutADriverNamesThePackageOfDrivers)
+TEST_F(Port, MissingNicDriverErrorNamesPackage)
 {
     sl_port port;
     sl_port_config c = config("pci:0000:3b:00.0", 1);
     testing::internal::CaptureStderr();
     EXPECT_EQ(sl_port_open(&port, &c), -ENODEV);
-    std::string said = testing::internal::GetCapturedStderr();
-    EXPECT_NE(said.find("apt install librte-meta-net"), std::string::npos) << said;
+    std::string log_text = testing::internal::GetCapturedStderr();
+    EXPECT_NE(log_text.find("apt install librte-meta-net"), std::string::npos) << log_text;
 }
 } // namespace

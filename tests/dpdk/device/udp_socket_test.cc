@@ -14,7 +14,7 @@ namespace
 {
 constexpr uint16_t PORT = 27947; /* an unused port */
 
-/* Two nodes of this machine, at one port each. */
+/* Two loopback sockets on adjacent UDP ports. The parameter selects IPv6. */
 class UdpSocket : public testing::TestWithParam<bool>
 {
   protected:
@@ -47,7 +47,7 @@ class UdpSocket : public testing::TestWithParam<bool>
             sl_udp_socket_close(one);
     }
 
-    /* A packet from the first to the second, as workers write it. */
+    /* Build a packet from socket 0 to socket 1, with the headers that a worker adds. */
     rte_mbuf *packet(const std::vector<uint8_t> &payload)
     {
         rte_mbuf *m = pool.allocate(payload);
@@ -57,18 +57,18 @@ class UdpSocket : public testing::TestWithParam<bool>
         return m;
     }
 
-    static uint8_t *source_of(rte_mbuf *m)
+    static uint8_t *source_ip(rte_mbuf *m)
     {
         return rte_pktmbuf_mtod_offset(m, uint8_t *, sizeof(rte_ether_hdr) + (GetParam() ? 8 : 12));
     }
 
-    /* Waits for the bell, and takes what is there. */
-    std::vector<rte_mbuf *> receive(uint16_t room)
+    /* Wait until socket 1 is readable, then receive one burst. */
+    std::vector<rte_mbuf *> receive(uint16_t max_packets)
     {
-        std::vector<rte_mbuf *> packets(room);
+        std::vector<rte_mbuf *> packets(max_packets);
         pollfd bell = {sl_udp_socket_bell(socket[1]), POLLIN, 0};
         EXPECT_EQ(poll(&bell, 1, 10000), 1) << "no datagram has come";
-        packets.resize(sl_udp_socket_receive(socket[1], packets.data(), room));
+        packets.resize(sl_udp_socket_receive(socket[1], packets.data(), max_packets));
         return packets;
     }
 
@@ -77,7 +77,7 @@ class UdpSocket : public testing::TestWithParam<bool>
     sl_udp_socket *socket[2] = {};
 };
 
-TEST_P(UdpSocket, BringsAPacketAsALinkWould)
+TEST_P(UdpSocket, DeliversDatagramAsEthernetFrame)
 {
     const std::vector<uint8_t> frame(100, 7);
     rte_mbuf *m = packet(frame);
@@ -86,7 +86,7 @@ TEST_P(UdpSocket, BringsAPacketAsALinkWould)
     auto got = receive(32);
     ASSERT_EQ(got.size(), 1u);
     sl_net_rx rx;
-    uint8_t *source = source_of(got[0]);
+    uint8_t *source = source_ip(got[0]);
     const uint8_t own = *source;
     *source = GetParam() ? 0xfd : 10; /* from the wire, loopback addresses are refused */
     EXPECT_EQ(sl_net_classify(&net[1], got[0], &rx), SL_NET_GOSSIP);
@@ -95,20 +95,20 @@ TEST_P(UdpSocket, BringsAPacketAsALinkWould)
     EXPECT_EQ(rx.from.port, PORT);
     EXPECT_EQ(sl_udp_socket_counts(socket[1]).received, 1u);
 
-    /* The answer leaves from the same packet. */
+    /* The reply reuses the mbuf. */
     sl_net_reply(&net[1], got[0], &rx, 40);
     EXPECT_EQ(sl_udp_socket_send(socket[1], got.data(), 1), 1);
     rte_pktmbuf_free(got[0]);
     std::swap(socket[0], socket[1]);
-    auto answer = receive(32);
-    ASSERT_EQ(answer.size(), 1u);
-    *source_of(answer[0]) = GetParam() ? 0xfd : 10;
-    EXPECT_EQ(sl_net_classify(&net[0], answer[0], &rx), SL_NET_GOSSIP);
+    auto reply = receive(32);
+    ASSERT_EQ(reply.size(), 1u);
+    *source_ip(reply[0]) = GetParam() ? 0xfd : 10;
+    EXPECT_EQ(sl_net_classify(&net[0], reply[0], &rx), SL_NET_GOSSIP);
     EXPECT_EQ(rx.payload_bytes, 40);
-    rte_pktmbuf_free(answer[0]);
+    rte_pktmbuf_free(reply[0]);
 }
 
-TEST_P(UdpSocket, TakesNoMoreThanThereIsRoomFor)
+TEST_P(UdpSocket, ReceiveHonorsBurstSize)
 {
     rte_mbuf *sent[5];
     for (uint8_t i = 0; i < 5; i++)
@@ -116,8 +116,8 @@ TEST_P(UdpSocket, TakesNoMoreThanThereIsRoomFor)
     EXPECT_EQ(sl_udp_socket_send(socket[0], sent, 5), 5);
     rte_pktmbuf_free_bulk(sent, 5);
     size_t all = 0;
-    for (size_t room : {3, 3}) {
-        for (rte_mbuf *m : receive((uint16_t)room)) {
+    for (size_t max_packets : {3, 3}) {
+        for (rte_mbuf *m : receive((uint16_t)max_packets)) {
             EXPECT_EQ(*rte_pktmbuf_mtod_offset(m, uint8_t *, m->data_len - 1), all++);
             rte_pktmbuf_free(m);
         }
@@ -126,7 +126,7 @@ TEST_P(UdpSocket, TakesNoMoreThanThereIsRoomFor)
 }
 
 /* A firewall or a missing route must not hold up the packets behind. */
-TEST_P(UdpSocket, PassesOverWhatTheKernelRefuses)
+TEST_P(UdpSocket, SkipsPacketRejectedByKernel)
 {
     rte_mbuf *sent[2] = {packet({1}), packet({2})};
     uint16_t nowhere = 0; /* port 0 cannot be sent to */
@@ -140,8 +140,8 @@ TEST_P(UdpSocket, PassesOverWhatTheKernelRefuses)
     EXPECT_EQ(sl_udp_socket_counts(socket[0]).refused, 1u);
 }
 
-/* Its report stays in the socket, behind which other datagrams go out well. */
-TEST_P(UdpSocket, IsQuietAfterAMachineRefusedADatagram)
+/* The ICMP error stays in the socket's error queue even if later sends succeed. */
+TEST_P(UdpSocket, IcmpErrorDoesNotKeepSocketReadable)
 {
     rte_mbuf *sent[3] = {packet({1}), packet({2}), packet({3})};
     uint16_t closed = rte_cpu_to_be_16(PORT + 2);
@@ -168,7 +168,7 @@ unsigned send_to_silent_hosts(MbufPool &pool, unsigned count)
     sl_net net = {};
     sl_udp_config config = {};
     sl_udp_socket *socket = nullptr;
-    unsigned taken = 0;
+    unsigned accepted = 0;
     net.v4.set = config.v4.set = true;
     net.udp_ports = 1;
     config.pool = pool.get();
@@ -182,29 +182,29 @@ unsigned send_to_silent_hosts(MbufPool &pool, unsigned count)
         const sl_endpoint to = sl_endpoint_v4(silent, PORT);
         rte_mbuf *m = pool.allocate(std::vector<uint8_t>(1200, 7));
         sl_net_wrap(&net, m, &to, &net.mac, 0);
-        taken += sl_udp_socket_send(socket, &m, 1);
+        accepted += sl_udp_socket_send(socket, &m, 1);
         rte_pktmbuf_free(m);
     }
     sl_udp_socket_close(socket);
-    return taken;
+    return accepted;
 }
 
-/* Frames that wait for ARP count as the socket's. A full socket sends nothing to live members. */
-TEST(UdpSockets, AreNotFilledByFramesToHostsWithoutPower)
+/* Packets awaiting ARP are charged to the send buffer, and a full buffer blocks all sends. */
+TEST(UdpSockets, UnresolvedHostsDoNotFillSendBuffer)
 {
     MbufPool pool;
     bool has_network = false;
-    unsigned taken = 0;
+    unsigned accepted = 0;
     std::thread([&] {
         has_network = unshare(CLONE_NEWNET) == 0;
-        taken = has_network ? send_to_silent_hosts(pool, 150) : 0;
+        accepted = has_network ? send_to_silent_hosts(pool, 150) : 0;
     }).join();
     if (!has_network)
         GTEST_SKIP() << "needs the right to make a network namespace";
-    EXPECT_EQ(taken, 150u);
+    EXPECT_EQ(accepted, 150u);
 }
 
-TEST(UdpSockets, AreOneProcessesAlone)
+TEST(UdpSockets, SecondBindToSamePortFails)
 {
     MbufPool pool;
     sl_udp_config config = {};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Changes that a program makes to its node, and the results that it gets. */
+/* Calls that modify an attached node, from different threads and lifecycle phases. */
 #include <starling/state.h>
 
 #include <atomic>
@@ -32,8 +32,8 @@ class AttachChange : public Attach
                value == 42;
     }
 
-    /* Retries the change, however long worker 0 was without a CPU. */
-    static int patiently(const std::function<int()> &change)
+    /* Retry on timeout, because worker 0 may be descheduled for any length of time. */
+    static int retry_on_timeout(const std::function<int()> &change)
     {
         int rc;
         while ((rc = change()) == -ETIMEDOUT)
@@ -42,12 +42,12 @@ class AttachChange : public Attach
     }
 
     /* Runs in another thread, while this one is worker 0. */
-    int elsewhere(const std::function<int()> &change)
+    int run_on_other_thread(const std::function<int()> &change)
     {
         std::atomic<bool> is_done{false};
         int rc = 0;
         std::thread other([&] {
-            rc = patiently(change);
+            rc = retry_on_timeout(change);
             is_done = true;
         });
         EXPECT_TRUE(until([&] { return is_done.load(); }));
@@ -56,7 +56,7 @@ class AttachChange : public Attach
     }
 };
 
-TEST_F(AttachChange, ByTheFirstWorkerIsMadeAtOnce)
+TEST_F(AttachChange, AppliesImmediatelyOnWorker0)
 {
     start(0);
     EXPECT_EQ(set("load"), 0);
@@ -71,7 +71,7 @@ TEST_F(AttachChange, ByTheFirstWorkerIsMadeAtOnce)
     EXPECT_EQ(sl_node_leave(a(), 0), -EALREADY);
 }
 
-TEST_F(AttachChange, BeforeAWorkerBeginsIsMadeByTheCaller)
+TEST_F(AttachChange, RunsOnCallerBeforeWorkersStart)
 {
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
     EXPECT_EQ(set("load"), 0);
@@ -84,24 +84,24 @@ TEST_F(AttachChange, BeforeAWorkerBeginsIsMadeByTheCaller)
 }
 
 /* Packets that the node would send are dropped, and none leaks (~MbufPool). */
-TEST_F(AttachChange, AfterTheWorkersEndedIsMadeByTheCaller)
+TEST_F(AttachChange, RunsOnCallerAfterWorkersStop)
 {
-    meet();
+    form_cluster();
     sl_dpdk_end(dpdk[0], 0);
     EXPECT_EQ(sl_node_leave(a(), 0), 0);
     EXPECT_EQ(sl_node_leave(a(), 0), -EALREADY);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
 }
 
-TEST_F(AttachChange, ByAnotherThreadWaitsForItsResult)
+TEST_F(AttachChange, OtherThreadBlocksForResult)
 {
     start(0);
-    EXPECT_EQ(elsewhere([&] { return set("load"); }), 0);
+    EXPECT_EQ(run_on_other_thread([&] { return set("load"); }), 0);
     EXPECT_TRUE(has("load"));
-    EXPECT_EQ(elsewhere([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT);
+    EXPECT_EQ(run_on_other_thread([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT);
 }
 
-TEST_F(AttachChange, IsMadeForSeveralThreadsAtATime)
+TEST_F(AttachChange, ConcurrentChangesAllApply)
 {
     constexpr int THREADS = 4, KEYS = 50;
     start(0);
@@ -110,7 +110,7 @@ TEST_F(AttachChange, IsMadeForSeveralThreadsAtATime)
     for (int t = 0; t < THREADS; t++)
         threads.emplace_back([&, t] {
             for (int i = 0; i < KEYS; i++)
-                good += patiently([&] {
+                good += retry_on_timeout([&] {
                             return set((std::to_string(t) + "/" + std::to_string(i)).c_str());
                         }) == 0;
             ended++;
@@ -122,7 +122,7 @@ TEST_F(AttachChange, IsMadeForSeveralThreadsAtATime)
     EXPECT_TRUE(has("3/49"));
 }
 
-TEST_F(AttachChange, ThatTheFirstWorkerDoesNotAnswerMayBeMadeLater)
+TEST_F(AttachChange, TimedOutChangeMayApplyLater)
 {
     options[0].has_control_loop = true; /* a control thread would queue commands too */
     start(0);                           /* this thread does not poll meanwhile */
@@ -137,11 +137,12 @@ TEST_F(AttachChange, ThatTheFirstWorkerDoesNotAnswerMayBeMadeLater)
     EXPECT_EQ(refused, -EAGAIN);
     EXPECT_FALSE(has("load"));
     EXPECT_TRUE(until([&] { return has("load"); }));
-    EXPECT_EQ(elsewhere([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT) << "not the old 0";
+    EXPECT_EQ(run_on_other_thread([&] { return sl_node_unset(a(), 0, "none"); }), -ENOENT)
+        << "not the old 0";
 }
 
-/* That function runs while the node sends; a change is refused there. */
-TEST_F(AttachChange, IsNotForTheFunctionThatTransmits)
+/* The node is not reentrant, so it must be marked busy during the transmit callback. */
+TEST_F(AttachChange, TransmitCallbackRunsUnderReentrancyGuard)
 {
     static unsigned calls;
     calls = 0;
@@ -162,14 +163,14 @@ TEST_F(AttachChange, IsNotForTheFunctionThatTransmits)
     EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, burst.data(), 32), 0);
     EXPECT_GT(calls, 0u) << "a whole burst of answers leaves at once";
     rte_mbuf *m = pool.allocate(ping(0));
-    EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, &m, 1), 0); /* its answer leaves at the end */
+    EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, &m, 1), 0); /* The reply is flushed at teardown. */
 }
 
-TEST_F(AttachChange, ThatWaitsIsMadeWhenTheFirstWorkerEnds)
+TEST_F(AttachChange, PendingChangeAppliesWhenWorker0Stops)
 {
     start(0);
     std::atomic<int> rc{1};
-    std::thread other([&] { rc = patiently([&] { return set("load"); }); });
+    std::thread other([&] { rc = retry_on_timeout([&] { return set("load"); }); });
     const uint64_t *submitted = &dpdk[0]->runtime.commands.submitted;
     while (__atomic_load_n(submitted, __ATOMIC_ACQUIRE) == 0)
         std::this_thread::yield();

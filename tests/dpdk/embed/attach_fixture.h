@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Nodes inside a DPDK program: two of them on crossed ports, polled in turns by this thread. */
+/* Two nodes embedded in a DPDK application, on crossed ports. The test thread polls both. */
 #include <starling/dpdk.h>
 #include <starling/members.h>
 #include <urcu/urcu-qsbr.h>
@@ -17,7 +17,7 @@ namespace attach_test
 {
 using namespace frames;
 
-constexpr auto PATIENCE = std::chrono::seconds(60);
+constexpr auto TIMEOUT = std::chrono::seconds(60);
 
 /* An IP header from a node's peer to the node. */
 inline Ip from_peer(const std::string &to, unsigned proto = 17)
@@ -75,7 +75,7 @@ class Attach : public testing::Test
         ASSERT_EQ(sl_dpdk_begin(dpdk[i], 0), 0);
     }
 
-    /* A program receives from all queues, and keeps what is its own. */
+    /* Poll all RX queues and record the packets that the node passes back to the application. */
     void receive(int i, uint16_t worker)
     {
         for (uint16_t queue = 0; queue < ports.port[i].queues; queue++) {
@@ -83,17 +83,17 @@ class Attach : public testing::Test
             uint16_t n = rte_eth_rx_burst(options[i].port_id, queue, packets, 32);
             n = sl_dpdk_rx(dpdk[i], worker, packets, n);
             for (uint16_t p = 0; p < n; p++) {
-                left[i].push_back(mbuf_bytes(packets[p]));
+                app_packets[i].push_back(mbuf_bytes(packets[p]));
                 rte_pktmbuf_free(packets[p]);
             }
         }
     }
 
-    /* A turn of both programs. */
-    void turn()
+    /* Run one iteration of each application's main loop. */
+    void poll_nodes()
     {
         for (int i = 0; i < 2; i++) {
-            if (dpdk[i] == nullptr || rests[i])
+            if (dpdk[i] == nullptr || is_paused[i])
                 continue;
             receive(i, 0);
             sl_dpdk_poll(dpdk[i], 0);
@@ -101,28 +101,28 @@ class Attach : public testing::Test
         urcu_qsbr_quiescent_state();
     }
 
-    bool until(const std::function<bool()> &is_so)
+    bool until(const std::function<bool()> &condition)
     {
-        auto end = std::chrono::steady_clock::now() + PATIENCE;
-        while (!is_so()) {
+        auto end = std::chrono::steady_clock::now() + TIMEOUT;
+        while (!condition()) {
             if (std::chrono::steady_clock::now() > end)
                 return false;
-            turn();
+            poll_nodes();
         }
         return true;
     }
 
-    Bytes mac_of(int i) const
+    Bytes port_mac(int i) const
     {
         rte_ether_addr mac;
         rte_eth_macaddr_get(options[i].port_id, &mac);
         return Bytes(mac.addr_bytes, mac.addr_bytes + sizeof(mac.addr_bytes));
     }
 
-    /* An echo request of the peer. */
+    /* Build an ICMP echo request from the peer. */
     Bytes ping(int i) const
     {
-        return ethernet(mac_of(i), PEER_MAC, 0x0800,
+        return ethernet(port_mac(i), PEER_MAC, 0x0800,
                         packet(from_peer(MY_V4, 1), icmp_echo(8, {1})));
     }
 
@@ -132,7 +132,7 @@ class Attach : public testing::Test
         return sl_node_is_up(of, sl_node_member_id(of, name));
     }
 
-    void meet()
+    void form_cluster()
     {
         start(0);
         start(1);
@@ -145,14 +145,14 @@ class Attach : public testing::Test
         ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[1]), 0, &endpoint[0], 1), 0);
     }
 
-    MbufPool pool; /* the program's, without a private area */
+    MbufPool pool; /* The application's pool; its mbufs have no private area. */
     CrossedPorts ports;
     sl_endpoint endpoint[2];
     sl_node_options node[2] = {};
     sl_dpdk_options options[2] = {};
     sl_dpdk *dpdk[2] = {};
-    bool rests[2] = {}; /* dead, or run by other threads */
-    std::vector<Bytes> left[2];
+    bool is_paused[2] = {}; /* Set to simulate a crash, or if other threads poll the node. */
+    std::vector<Bytes> app_packets[2];
 
   private:
     std::string names_[2];

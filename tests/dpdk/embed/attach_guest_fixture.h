@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Two nodes in a program that notes why the first one fails. */
+/* Extends Attach to record the fatal errors that node 0 reports. */
 #include "dataplane/embed/state.h"
 #include "ports/os/clocks.h"
 #include "tests/dpdk/embed/attach_fixture.h"
@@ -15,13 +15,13 @@ class AttachGuest : public Attach
     AttachGuest() : Attach(2)
     {
         node[0].context = &reasons;
-        node[0].failed = [](void *context, const char *why) {
-            static_cast<std::vector<std::string> *>(context)->push_back(why);
+        node[0].failed = [](void *context, const char *reason) {
+            static_cast<std::vector<std::string> *>(context)->push_back(reason);
         };
     }
 
     /* The first node begins the cluster, so the second need not wait for others. */
-    void meet()
+    void form_cluster()
     {
         start(0);
         ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[0]), 0, nullptr, 0), 0);
@@ -41,7 +41,7 @@ class AttachGuest : public Attach
         return reasons.size() == 1 && reasons[0].find(words) != std::string::npos;
     }
 
-    /* A packet that is not the node's stays the program's. */
+    /* Expect every worker call to be a no-op that leaves the application's packets untouched. */
     void expect_nothing_done(sl_dpdk *one, uint16_t worker)
     {
         rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));
@@ -57,14 +57,14 @@ class AttachGuest : public Attach
         sl_dpdk_end(one, worker);
     }
 
-    void expect_all_refused(sl_dpdk *one, sl_pool *of_it)
+    void expect_all_refused(sl_dpdk *one, sl_pool *member_pool)
     {
         uint8_t mac[6];
         expect_nothing_done(one, 0);
         EXPECT_EQ(sl_dpdk_begin(one, 0), -EBADF);
         EXPECT_EQ(sl_dpdk_control(one, 0), -EBADF);
         EXPECT_FALSE(sl_dpdk_mac(one, &endpoint[1], mac));
-        ExpectAllRefused(sl_dpdk_node(one), of_it);
+        ExpectAllRefused(sl_dpdk_node(one), member_pool);
     }
 
     std::vector<std::string> reasons;

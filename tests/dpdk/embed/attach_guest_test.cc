@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A node is a guest in its program: it survives wrong calls, and never ends the program. */
+/* An embedded node must survive API misuse and never terminate or disturb the application. */
 #include <atomic>
 #include <csignal>
 #include <filesystem>
@@ -36,7 +36,7 @@ TEST_F(AttachGuest, RefusesNull)
     EXPECT_EQ(sl_dpdk_attach(&options[0], nullptr, nullptr), -EINVAL);
     expect_all_refused(nullptr, nullptr);
     EXPECT_EQ(sl_dpdk_detach(nullptr), 0);
-    meet();
+    form_cluster();
     sl_node *a = sl_dpdk_node(dpdk[0]);
     ASSERT_EQ(sl_pool_create(a, nullptr, &all), 0);
     ASSERT_EQ(Refresh(all), 1);
@@ -45,10 +45,10 @@ TEST_F(AttachGuest, RefusesNull)
     EXPECT_EQ(sl_pool_destroy(all), 0);
 }
 
-TEST_F(AttachGuest, RefusesCallsAfterItsEnd)
+TEST_F(AttachGuest, RejectsCallsAfterDetach)
 {
     sl_pool *all;
-    meet();
+    form_cluster();
     ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[0]), nullptr, &all), 0);
     ASSERT_EQ(Refresh(all), 1);
     EXPECT_EQ(sl_dpdk_detach(dpdk[0]), 0) << "it ends this thread's worker itself";
@@ -58,7 +58,7 @@ TEST_F(AttachGuest, RefusesCallsAfterItsEnd)
     EXPECT_EQ(sl_dpdk_detach(dpdk[0]), -EBADF);
 }
 
-TEST_F(AttachGuest, RefusesWorkersThatAreNotThisThread)
+TEST_F(AttachGuest, RejectsWorkerCallsFromWrongThread)
 {
     sl_pool *kept = nullptr;
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
@@ -85,7 +85,7 @@ TEST_F(AttachGuest, RefusesWorkersThatAreNotThisThread)
     EXPECT_TRUE(until([&] { return sees(0, "b"); }));
 }
 
-TEST_F(AttachGuest, RefusesCallsFromTheFunctionThatTransmits)
+TEST_F(AttachGuest, RejectsCallsFromTransmitCallback)
 {
     static unsigned calls;
     calls = 0;
@@ -103,8 +103,8 @@ TEST_F(AttachGuest, RefusesCallsFromTheFunctionThatTransmits)
     EXPECT_TRUE(until([] { return calls > 0; }));
 }
 
-/* The node has threads of its own, which must not read what EAL takes away. */
-TEST_F(AttachGuest, RefusesCallsAfterEalHasEnded)
+/* The node's background threads must not access memory that rte_eal_cleanup() frees. */
+TEST_F(AttachGuest, RejectsCallsAfterEalCleanup)
 {
     GTEST_FLAG_SET(death_test_style, "threadsafe"); /* with an EAL of its own */
     options[0].log = [](void *, int, const char *) {};
@@ -119,9 +119,9 @@ TEST_F(AttachGuest, RefusesCallsAfterEalHasEnded)
     EXPECT_EXIT(end(), testing::ExitedWithCode(0), "");
 }
 
-TEST_F(AttachGuest, IsSwitchedOffByAFailedAssertionAndCanBeAttachedAgain)
+TEST_F(AttachGuest, AssertionStopsNodeAndReattachWorks)
 {
-    meet();
+    form_cluster();
     break_engine();
     EXPECT_TRUE(until([&] { return !sees(1, "a"); }));
     EXPECT_TRUE(has_failed_because("assertion failed"));
@@ -133,7 +133,7 @@ TEST_F(AttachGuest, IsSwitchedOffByAFailedAssertionAndCanBeAttachedAgain)
     EXPECT_TRUE(until([&] { return sees(1, "a"); }));
 }
 
-TEST_F(AttachGuest, ThatIsOffHoldsUpNoGracePeriod)
+TEST_F(AttachGuest, FailedNodeDoesNotBlockGracePeriod)
 {
     std::atomic<bool> is_over{false};
     urcu_qsbr_unregister_thread(); /* the node does that itself */
@@ -149,7 +149,7 @@ TEST_F(AttachGuest, ThatIsOffHoldsUpNoGracePeriod)
     urcu_qsbr_register_thread();
 }
 
-TEST_F(AttachGuest, WatchesNoQueueIfTheProgramSendsForIt)
+TEST_F(AttachGuest, TransmitCallbackDisablesTxQueueGuard)
 {
     options[0].transmit = [](void *, uint16_t, rte_mbuf **packets, uint16_t count) {
         return rte_pktmbuf_free_bulk(packets, count), count;
@@ -160,7 +160,7 @@ TEST_F(AttachGuest, WatchesNoQueueIfTheProgramSendsForIt)
     EXPECT_TRUE(reasons.empty());
 }
 
-TEST_F(AttachGuest, SendsNothingOnceItIsOffNotEvenAtItsEnd)
+TEST_F(AttachGuest, FailedNodeDoesNotFlushOnWorkerEnd)
 {
     static unsigned calls;
     options[0].transmit = [](void *, uint16_t, rte_mbuf **, uint16_t) -> uint16_t {
@@ -176,7 +176,7 @@ TEST_F(AttachGuest, SendsNothingOnceItIsOffNotEvenAtItsEnd)
     EXPECT_EQ(calls, 0u);
 }
 
-TEST_F(AttachGuest, RefusesToBeDetachedByTheHookThatReportsItsFailure)
+TEST_F(AttachGuest, RejectsDetachFromFailureCallback)
 {
     static int result;
     result = 1;
@@ -188,8 +188,8 @@ TEST_F(AttachGuest, RefusesToBeDetachedByTheHookThatReportsItsFailure)
     EXPECT_EQ(result, -EDEADLK);
 }
 
-/* A program that reads its signals from a descriptor is ended by one that another thread takes. */
-TEST_F(AttachGuest, StartsNoThreadThatTakesTheSignalsOfTheProgram)
+/* An application that uses signalfd dies if any thread leaves the signal unblocked. */
+TEST_F(AttachGuest, LibraryThreadsBlockSignals)
 {
     const auto before = blocked_signals();
     options[0].log = [](void *, int, const char *) {};
@@ -204,7 +204,7 @@ TEST_F(AttachGuest, StartsNoThreadThatTakesTheSignalsOfTheProgram)
     EXPECT_EQ(after.at(std::to_string(gettid())), before.at(std::to_string(gettid())));
 }
 
-TEST_F(AttachGuest, LeavesTheQueueToAnyThreadBeforeItsWorkerBeginsAndAfterItEnds)
+TEST_F(AttachGuest, TxQueueIsUnguardedWhileWorkerIsStopped)
 {
     const auto send_elsewhere = [&] {
         rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));
@@ -219,7 +219,7 @@ TEST_F(AttachGuest, LeavesTheQueueToAnyThreadBeforeItsWorkerBeginsAndAfterItEnds
     EXPECT_TRUE(reasons.empty());
 }
 
-TEST_F(AttachGuest, SendsThroughItsFirstQueueAndLeavesTheOthersToOtherThreads)
+TEST_F(AttachGuest, UsesAndGuardsOnlyConfiguredTxQueue)
 {
     const auto send_elsewhere = [&](uint16_t queue) {
         rte_mbuf *m = pool.allocate(datagram(from_peer("10.0.0.9"), 1, 80, {2}));
@@ -227,14 +227,14 @@ TEST_F(AttachGuest, SendsThroughItsFirstQueueAndLeavesTheOthersToOtherThreads)
             EXPECT_EQ(rte_eth_tx_burst(options[0].port_id, queue, &m, 1), 1);
         }).join();
     };
-    char why[SL_ERRBUF_SIZE];
+    char errbuf[SL_ERRBUF_SIZE];
     options[0].first_queue = 2;
-    EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], why), -EINVAL);
-    EXPECT_NE(strstr(why, "first_queue"), nullptr);
+    EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -EINVAL);
+    EXPECT_NE(strstr(errbuf, "first_queue"), nullptr);
     options[0].first_queue = 1;
-    meet();
+    form_cluster();
     rte_mbuf *m = nullptr;
-    rests[1] = true;
+    is_paused[1] = true;
     EXPECT_TRUE(until([&] { return m || rte_eth_rx_burst(options[1].port_id, 1, &m, 1) == 1; }));
     rte_pktmbuf_free(m);
     send_elsewhere(0);
@@ -243,13 +243,13 @@ TEST_F(AttachGuest, SendsThroughItsFirstQueueAndLeavesTheOthersToOtherThreads)
     EXPECT_TRUE(has_failed_because("TX queue 1"));
 }
 
-TEST_F(AttachGuest, StaysAMemberIfItIsPolledOnlyAtItsDeadlinesAndForPackets)
+TEST_F(AttachGuest, StaysUpWhenPolledOnlyAtDeadlines)
 {
-    meet();
-    rests[0] = true;
+    form_cluster();
+    is_paused[0] = true;
     unsigned polls = 0, rounds = 0;
-    const uint64_t *answered = &dpdk[1]->runtime.workers[0]->counters.pings_answered;
-    const uint64_t before = *answered;
+    const uint64_t *ack_count = &dpdk[1]->runtime.workers[0]->counters.pings_answered;
+    const uint64_t before = *ack_count;
     EXPECT_TRUE(until([&] {
         receive(0, 0);
         rounds++;
@@ -257,12 +257,12 @@ TEST_F(AttachGuest, StaysAMemberIfItIsPolledOnlyAtItsDeadlinesAndForPackets)
             polls++;
             sl_dpdk_poll(dpdk[0], 0);
         }
-        return *answered > before + 5 && sees(1, "a");
+        return *ack_count > before + 5 && sees(1, "a");
     }));
     EXPECT_LT(polls, rounds / 2);
 }
 
-TEST_F(AttachGuest, ResolvesAnAddressThatOnlyTheProgramSendsTo)
+TEST_F(AttachGuest, ResolvesMacForApplication)
 {
     uint8_t mac[6];
     start(0);
@@ -270,7 +270,7 @@ TEST_F(AttachGuest, ResolvesAnAddressThatOnlyTheProgramSendsTo)
     EXPECT_TRUE(until([&] { return sl_dpdk_mac(dpdk[0], &endpoint[1], mac); }));
 }
 
-TEST_F(AttachGuest, SaysByTheSameCallWhetherARouterWithBfdIsUp)
+TEST_F(AttachGuest, IsUpReportsBfdPeerState)
 {
     const sl_dpdk_bfd_peer peers[2] = {{sizeof(peers[0]), "router", endpoint[1], {}},
                                        {sizeof(peers[0]), "router", endpoint[0], {}}};
@@ -290,12 +290,12 @@ TEST_F(AttachGuest, SaysByTheSameCallWhetherARouterWithBfdIsUp)
     ASSERT_TRUE(until([&] { return sees(0, "router"); }));
     EXPECT_FALSE(sees(0, "another"));
     const uint64_t before = sl_node_view_version(sl_dpdk_node(dpdk[0]));
-    rests[1] = true;
+    is_paused[1] = true;
     EXPECT_TRUE(until([&] { return !sees(0, "router"); }));
     EXPECT_GT(sl_node_view_version(sl_dpdk_node(dpdk[0])), before);
 }
 
-TEST_F(AttachGuest, RefusesBfdPeerThatItHasNoAddressFor)
+TEST_F(AttachGuest, RejectsBfdPeerWithoutMatchingLocalAddress)
 {
     const uint8_t ip6[16] = {0xfd, 1};
     sl_dpdk_bfd_peer peer = {sizeof(peer), "router", sl_endpoint_v6(ip6, 0), {}};
@@ -327,7 +327,7 @@ TEST_F(AttachGuest, FollowsTheSystemClockUnlessTheProgramSuppliesTheTime)
     EXPECT_FALSE(is_corrected(1));
 }
 
-TEST_F(AttachGuest, GivesTelemetryToOneNodeAtATime)
+TEST_F(AttachGuest, OnlyOneNodeCanUseTelemetry)
 {
     options[0].has_telemetry = options[1].has_telemetry = true;
     start(0);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The control socket of a node that lives in another program. */
+/* The control socket of an embedded node. */
 #include <dlfcn.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -35,7 +35,7 @@ class AttachOperator : public AttachGuest, public testing::WithParamInterface<bo
         options[0].has_control_loop = GetParam();
     }
 
-    /* Runs a client in another thread, while this one is the program. */
+    /* Run a control client in another thread while this thread polls the node. */
     void as_operator(const std::function<void()> &use)
     {
         std::atomic<bool> is_done{false};
@@ -49,17 +49,17 @@ class AttachOperator : public AttachGuest, public testing::WithParamInterface<bo
         other.join();
     }
 
-    /* Returns the errno of a refusal, or 0. `result` may be null. */
-    int ask(const char *request, json_t *arguments = nullptr, json_t **result = nullptr)
+    /* Returns 0 or the errno value from the error reply. `result` may be NULL. */
+    int send_request(const char *request, json_t *arguments = nullptr, json_t **result = nullptr)
     {
         EXPECT_EQ(sl_control_ask(&client, request, arguments, nullptr, result), 0);
         return client.refusal;
     }
 
-    int ask_info()
+    int query_info()
     {
         json_auto_t *result = nullptr;
-        const int refusal = ask("info", nullptr, &result);
+        const int refusal = send_request("info", nullptr, &result);
         sl_info_read(result, &info);
         return refusal;
     }
@@ -69,19 +69,19 @@ class AttachOperator : public AttachGuest, public testing::WithParamInterface<bo
     sl_node_info info;
 };
 
-INSTANTIATE_TEST_SUITE_P(InItsThreadOrTheProgram, AttachOperator, testing::Bool());
+INSTANTIATE_TEST_SUITE_P(ControlLoop, AttachOperator, testing::Bool());
 
-TEST_P(AttachOperator, SeesWhichMemberLacksAKeyThatTheProgramHasSet)
+TEST_P(AttachOperator, KeyringListsMemberWithoutNewKey)
 {
     const std::string one = "AES-128-GCM " + std::string(64, '1') + "\n";
     const std::string both = one + "AES-128-GCM " + std::string(64, '2');
     json_auto_t *keys = nullptr;
-    const auto await_having = [&](uint32_t count) {
+    const auto wait_for_key_holders = [&](uint32_t count) {
         as_operator([&] {
             const time_t end = time(nullptr) + 30;
             do {
                 json_decref(keys);
-            } while (ask("keyring", nullptr, &keys) == 0 &&
+            } while (send_request("keyring", nullptr, &keys) == 0 &&
                      sl_json_number(json_array_get(json_object_get(keys, "keys"), 1),
                                     "accepted_by") != count &&
                      time(nullptr) < end);
@@ -89,25 +89,25 @@ TEST_P(AttachOperator, SeesWhichMemberLacksAKeyThatTheProgramHasSet)
     };
     node[0].keys = both.c_str();
     node[1].keys = one.c_str();
-    meet();
-    await_having(1);
+    form_cluster();
+    wait_for_key_holders(1);
     ASSERT_EQ(sl_json_number(keys, "out_of_sync"), 1u);
     EXPECT_STREQ(
         sl_json_text(json_array_get(json_object_get(keys, "out_of_sync_members"), 0), "name"), "b");
     ASSERT_EQ(sl_node_set_keys(sl_dpdk_node(dpdk[1]), both.c_str(), nullptr), 0);
-    await_having(2);
+    wait_for_key_holders(2);
     EXPECT_EQ(sl_json_number(keys, "out_of_sync"), 0u);
 }
 
-TEST_P(AttachOperator, SeesMembersAndSetsTagsButCannotReload)
+TEST_P(AttachOperator, SupportsInfoAndTagsButNotDaemonRequests)
 {
-    meet();
+    form_cluster();
     as_operator([&] {
-        ASSERT_EQ(ask("replace-tags", json_pack("{s:s}", "tags_text", "role=edge\n")), 0);
-        ASSERT_EQ(ask_info(), 0);
+        ASSERT_EQ(send_request("replace-tags", json_pack("{s:s}", "tags_text", "role=edge\n")), 0);
+        ASSERT_EQ(query_info(), 0);
         for (const char *request :
              {"reload", "join", "seeds", "leave", "policy", "authority", "vip", "move-vip"})
-            EXPECT_EQ(ask(request), ENOSYS) << request;
+            EXPECT_EQ(send_request(request), ENOSYS) << request;
     });
     EXPECT_STREQ(info.self.name, "a");
     EXPECT_NE(strstr(info.self.tags, "role=edge"), nullptr);
@@ -117,20 +117,20 @@ TEST_P(AttachOperator, SeesMembersAndSetsTagsButCannotReload)
     EXPECT_NE(access(path.c_str(), F_OK), 0);
 }
 
-TEST_P(AttachOperator, GetsAnEventWhenOtherMembersMayGetTraffic)
+TEST_P(AttachOperator, UpSetChangeProducesEvent)
 {
-    meet();
+    form_cluster();
     sl_event_cursor cursor = {};
-    const auto has_come = [&](const char *text) {
+    const auto received_event = [&](const char *text) {
         sl_feed_event event;
         if (GetParam())
             sl_dpdk_control(dpdk[0], 0);
         return sl_feed_next(dpdk[0]->runtime.feed, &cursor, &event) &&
                event.type == SL_EVENT_UP_SET_CHANGED && strcmp(event.detail, text) == 0;
     };
-    ASSERT_TRUE(until([&] { return has_come("2 members are up"); }));
+    ASSERT_TRUE(until([&] { return received_event("2 members are up"); }));
     ASSERT_EQ(sl_node_leave(sl_dpdk_node(dpdk[1]), 0), 0);
-    EXPECT_TRUE(until([&] { return has_come("1 member is up"); }));
+    EXPECT_TRUE(until([&] { return received_event("1 member is up"); }));
 }
 
 TEST_P(AttachOperator, SettingsApplyAndAlarmsAreListed)
@@ -156,12 +156,12 @@ TEST_P(AttachOperator, SettingsApplyAndAlarmsAreListed)
     EXPECT_TRUE(until([&] { return sees(0, "b"); }));
 }
 
-TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)
+TEST_P(AttachOperator, FatalErrorIsReportedAsAlarm)
 {
     start(0);
     break_engine();
     as_operator([&] {
-        while (ask_info() == 0 && info.alarm_count == 0)
+        while (query_info() == 0 && info.alarm_count == 0)
             continue;
     });
     EXPECT_STREQ(info.alarms[0].kind, "node-failed");
@@ -171,7 +171,7 @@ TEST_P(AttachOperator, LearnsWhyTheNodeIsOff)
 TEST_P(AttachOperator, DeviceRemovalRaisesAlarmUntilTrafficResumes)
 {
     const auto has_alarm = [&] {
-        as_operator([&] { ask_info(); });
+        as_operator([&] { query_info(); });
         return std::any_of(info.alarms, info.alarms + info.alarm_count, [](const auto &alarm) {
             return strstr(alarm.text, "the device was removed") != nullptr;
         });
@@ -200,13 +200,13 @@ TEST_P(AttachOperator, LogCannotDetachTheNode)
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
     break_engine();
     EXPECT_EQ(sl_node_leave(sl_dpdk_node(dpdk[0]), 0), -ENOTRECOVERABLE);
-    rests[0] = true;
+    is_paused[0] = true;
     until([&] { return (GetParam() && sl_dpdk_control(dpdk[0], 0) != 0) || result != 1; });
     EXPECT_EQ(result, -EDEADLK);
 }
 
 /* The mask belongs to the process, whose other threads may create files at the same time. */
-TEST_P(AttachOperator, SocketHasItsModeWithoutAChangeOfTheUmask)
+TEST_P(AttachOperator, SetsSocketModeWithoutUmask)
 {
     struct stat file;
     const unsigned before = umask_calls;
@@ -219,7 +219,7 @@ TEST_P(AttachOperator, SocketHasItsModeWithoutAChangeOfTheUmask)
 TEST_P(AttachOperator, CapturesOnlyThePacketsOfTheNode)
 {
     const Bytes theirs = datagram(from_peer("10.0.0.9"), 1, 80, {2});
-    meet();
+    form_cluster();
     sl_capture *capture;
     const sl_node_access &access = dpdk[0]->control->node;
     ASSERT_EQ(access.capture(access.context, &capture), 0);
@@ -235,7 +235,7 @@ TEST_P(AttachOperator, CapturesOnlyThePacketsOfTheNode)
     access.capture_end(access.context, capture);
 }
 
-TEST_P(AttachOperator, SocketThatCannotBeMadeFailsTheAttachWithItsReason)
+TEST_P(AttachOperator, SocketInUseFailsAttach)
 {
     char errbuf[SL_ERRBUF_SIZE] = "";
     start(0);

@@ -52,7 +52,7 @@ class AttachPort : public Attach
 constexpr uint64_t SUMS_RX = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM | RTE_ETH_RX_OFFLOAD_UDP_CKSUM;
 constexpr uint64_t SUMS_TX = RTE_ETH_TX_OFFLOAD_IPV4_CKSUM | RTE_ETH_TX_OFFLOAD_UDP_CKSUM;
 
-TEST_F(AttachPort, HasTheNodesChecksumsIfItWasSetUpForThat)
+TEST_F(AttachPort, UsesEnabledChecksumOffloads)
 {
     queue.rx_offloads = SUMS_RX | RTE_ETH_RX_OFFLOAD_VLAN_STRIP;
     queue.tx_offloads = SUMS_TX;
@@ -60,7 +60,7 @@ TEST_F(AttachPort, HasTheNodesChecksumsIfItWasSetUpForThat)
     EXPECT_TRUE(port.rx_checksum && port.tx_checksum_ipv4 && port.tx_checksum_udp);
 }
 
-TEST_F(AttachPort, ThatChecksOnlyOneOfBothSumsChecksNone)
+TEST_F(AttachPort, IgnoresPartialRxChecksumOffload)
 {
     queue.rx_offloads = RTE_ETH_RX_OFFLOAD_IPV4_CKSUM;
     const sl_port &port = read();
@@ -68,7 +68,7 @@ TEST_F(AttachPort, ThatChecksOnlyOneOfBothSumsChecksNone)
 }
 
 /* The node cannot know what the program's transmit function does with offloads. */
-TEST_F(AttachPort, OfAProgramThatSendsItselfGetsWholePackets)
+TEST_F(AttachPort, TransmitCallbackDisablesTxOffloads)
 {
     queue.tx_offloads = SUMS_TX;
     options[0].workers = 2; /* and one queue */
@@ -80,7 +80,7 @@ TEST_F(AttachPort, OfAProgramThatSendsItselfGetsWholePackets)
     EXPECT_FALSE(port.tx_checksum_ipv4 || port.tx_checksum_udp);
 }
 
-TEST_F(Attach, RegistersTheThreadOfAProgramThatHasNoRcu)
+TEST_F(Attach, RegistersRcuThreadIfApplicationDoesNot)
 {
     options[0].has_rcu = false;
     urcu_qsbr_unregister_thread();
@@ -93,8 +93,8 @@ TEST_F(Attach, RegistersTheThreadOfAProgramThatHasNoRcu)
     urcu_qsbr_register_thread();
 }
 
-/* A program has one way to clean up, however far it came. */
-TEST_F(Attach, CanBeDetachedWhenItFailed)
+/* The application can use the same cleanup path whether or not attach succeeded. */
+TEST_F(Attach, DetachIsSafeAfterFailedAttach)
 {
     options[0].workers = 0;
     dpdk[0] = reinterpret_cast<sl_dpdk *>(this);
@@ -103,7 +103,7 @@ TEST_F(Attach, CanBeDetachedWhenItFailed)
     sl_dpdk_detach(dpdk[0]);
 }
 
-TEST_F(Attach, CanBeDetachedWhenEalHasEnded)
+TEST_F(Attach, DetachIsSafeAfterEalCleanup)
 {
     GTEST_FLAG_SET(death_test_style, "threadsafe"); /* with an EAL of its own */
     start(0);
@@ -111,36 +111,36 @@ TEST_F(Attach, CanBeDetachedWhenEalHasEnded)
                 "");
 }
 
-TEST_F(AttachPort, TakesFramesAsLongAsItsMtuAllows)
+TEST_F(AttachPort, AcceptsLargestPayloadForMtu)
 {
     node[0].max_udp_payload = 1472;
     start(0);
 }
 
-TEST_F(AttachPort, SaysThatMemoryIsMissingAndPrintsNothing)
+TEST_F(AttachPort, OutOfMemoryIsReportedOnlyInErrbuf)
 {
-    char why[SL_ERRBUF_SIZE] = "";
-    void *taken = rte_malloc(nullptr, 160 << 20, 0); /* of EAL's 256 MB */
-    ASSERT_NE(taken, nullptr);
+    char errbuf[SL_ERRBUF_SIZE] = "";
+    void *reserved = rte_malloc(nullptr, 160 << 20, 0); /* of EAL's 256 MB */
+    ASSERT_NE(reserved, nullptr);
     node[0].max_members = 1000000;
     testing::internal::CaptureStderr();
-    EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], why), -ENOMEM);
+    EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -ENOMEM);
     EXPECT_EQ(testing::internal::GetCapturedStderr(), "");
-    EXPECT_NE(std::string(why).find("max_members"), std::string::npos) << why;
-    rte_free(taken);
+    EXPECT_NE(std::string(errbuf).find("max_members"), std::string::npos) << errbuf;
+    rte_free(reserved);
 }
 
-TEST_F(AttachPort, SaysWhichOptionIsWrong)
+TEST_F(AttachPort, ErrorNamesInvalidOption)
 {
     const MbufPool other, small(64, RTE_PKTMBUF_HEADROOM + SL_FRAME_BYTES - 1);
-    struct Wrong {
-        const char *why;
+    struct InvalidCase {
+        const char *message;
         std::function<void()> change;
     };
     const sl_dpdk_options good = options[0];
     const sl_node_options good_node = node[0];
     const sl_endpoint v6 = frames::endpoint(MY_V6, SL_UDP_PORT);
-    const Wrong wrongs[] = {
+    const InvalidCase cases[] = {
         {"size_bytes", [&] { options[0].size_bytes++; }},
         {"size_bytes", [&] { options[0].size_bytes = offsetof(sl_dpdk_options, second); }},
         {"workers", [&] { options[0].workers = 0; }},
@@ -174,15 +174,15 @@ TEST_F(AttachPort, SaysWhichOptionIsWrong)
         {"port_id", [&] { options[0].port_id = 31; }},
         {"options.cluster", [&] { node[0].cluster = nullptr; }},
     };
-    for (const Wrong &wrong : wrongs) {
-        char why[SL_ERRBUF_SIZE] = "";
+    for (const InvalidCase &wrong : cases) {
+        char errbuf[SL_ERRBUF_SIZE] = "";
         options[0] = good;
         node[0] = good_node;
         queue.rx_offloads = queue.tx_offloads = 0;
         wrong.change();
-        EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], why), -EINVAL) << wrong.why;
-        EXPECT_NE(std::string(why).find(wrong.why), std::string::npos) << why;
-        EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), -EINVAL) << wrong.why;
+        EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -EINVAL) << wrong.message;
+        EXPECT_NE(std::string(errbuf).find(wrong.message), std::string::npos) << errbuf;
+        EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), -EINVAL) << wrong.message;
     }
 }
 } // namespace

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which packets of a program's bursts are the node's. */
+/* How sl_dpdk_rx() divides a burst between the node and the application. */
 #include "tests/dpdk/embed/attach_fixture.h"
 
 using namespace attach_test;
 
 namespace
 {
-TEST_F(Attach, LeavesTheProgramItsPacketsInTheirOrder)
+TEST_F(Attach, ReturnsApplicationPacketsInOrder)
 {
     node[0].v6 = frames::endpoint(MY_V6, SL_UDP_PORT);
     options[0].v6.prefix_bits = 64;
@@ -42,7 +42,7 @@ TEST_F(Attach, LeavesTheProgramItsPacketsInTheirOrder)
     }
 }
 
-TEST_F(Attach, TakesMoreThanABurstAtOnce)
+TEST_F(Attach, AcceptsOversizedBurst)
 {
     start(0);
     std::vector<rte_mbuf *> burst;
@@ -53,7 +53,7 @@ TEST_F(Attach, TakesMoreThanABurstAtOnce)
     EXPECT_TRUE(until([&] { return !sl_dpdk_poll(dpdk[0], 0); }));
 }
 
-TEST_F(Attach, WithAVlanTakesOnlyPacketsWithItsTag)
+TEST_F(Attach, ConsumesOnlyConfiguredVlan)
 {
     options[0].vlan_id = 4094;
     start(0);
@@ -67,7 +67,7 @@ TEST_F(Attach, WithAVlanTakesOnlyPacketsWithItsTag)
     rte_pktmbuf_free_bulk(burst, 2);
 }
 
-TEST_F(Attach, AnswersInItsVlanIfThePortTakesTagsOff)
+TEST_F(Attach, ReplyRestoresStrippedVlanTag)
 {
     options[0].vlan_id = 7;
     start(0);
@@ -77,18 +77,18 @@ TEST_F(Attach, AnswersInItsVlanIfThePortTakesTagsOff)
     EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, &m, 1), 0);
     sl_dpdk_poll(dpdk[0], 0);
     ASSERT_EQ(rte_eth_rx_burst(options[1].port_id, 0, &m, 1), 1);
-    const Bytes answer = mbuf_bytes(m);
+    const Bytes reply = mbuf_bytes(m);
     rte_pktmbuf_free(m);
-    EXPECT_EQ(answer.size(), ping(0).size() + 4);
-    EXPECT_EQ(Bytes(&answer[12], &answer[14]), u16(0x8100));
-    EXPECT_EQ(answer[15], 7);
+    EXPECT_EQ(reply.size(), ping(0).size() + 4);
+    EXPECT_EQ(Bytes(&reply[12], &reply[14]), u16(0x8100));
+    EXPECT_EQ(reply[15], 7);
 }
 
-/* Some drivers attach a packet's buffer, and want it back. */
-TEST_F(Attach, GivesBackAttachedBuffersOfPacketsThatItAnswers)
+/* Some drivers deliver packets in external buffers, whose free callback must run. */
+TEST_F(Attach, ReleasesExternalBufferAfterReply)
 {
     start(0);
-    const Bytes question = ping(0);
+    const Bytes request = ping(0);
     uint8_t buffer[2048];
     bool is_back = false;
     rte_mbuf_ext_shared_info shared = {};
@@ -97,16 +97,16 @@ TEST_F(Attach, GivesBackAttachedBuffersOfPacketsThatItAnswers)
     rte_mbuf_ext_refcnt_set(&shared, 1);
     rte_mbuf *m = pool.allocate();
     rte_pktmbuf_attach_extbuf(m, buffer, 0, sizeof(buffer), &shared);
-    memcpy(rte_pktmbuf_append(m, (uint16_t)question.size()), question.data(), question.size());
+    memcpy(rte_pktmbuf_append(m, (uint16_t)request.size()), request.data(), request.size());
     EXPECT_EQ(sl_dpdk_rx(dpdk[0], 0, &m, 1), 0);
     sl_dpdk_poll(dpdk[0], 0);
     ASSERT_EQ(rte_eth_rx_burst(options[1].port_id, 0, &m, 1), 1);
-    EXPECT_EQ(mbuf_bytes(m).size(), question.size());
+    EXPECT_EQ(mbuf_bytes(m).size(), request.size());
     rte_pktmbuf_free(m);
     EXPECT_TRUE(is_back);
 }
 
-TEST_F(Attach, SharesTheAddressOfAProgramThatHasAStack)
+TEST_F(Attach, SharedAddressConsumesOnlyGossip)
 {
     for (int i = 0; i < 2; i++) {
         options[i].v4.prefix_bits = 32; /* the program decides who is a neighbor */
@@ -117,8 +117,8 @@ TEST_F(Attach, SharesTheAddressOfAProgramThatHasAStack)
             return true;
         };
     }
-    meet();
-    EXPECT_TRUE(left[0].empty() && left[1].empty()) << "nobody asked for addresses";
+    form_cluster();
+    EXPECT_TRUE(app_packets[0].empty() && app_packets[1].empty()) << "nobody asked for addresses";
     const Bytes inner = udp(from_peer(MY_V4), 1, SL_UDP_PORT, {1});
     Ip fragment = from_peer(MY_V4);
     fragment.fragment = 0x2000;

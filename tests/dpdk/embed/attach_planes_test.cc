@@ -23,7 +23,7 @@ class AttachPlanes : public SecondPorts, public Attach
     {
         for (int i = 0; i < 2; i++) {
             node[i].second = frames::endpoint(i == 0 ? "10.1.0.1" : "10.1.0.2", SL_UDP_PORT);
-            node[i].max_pause_ns = 10000000000; /* this thread may stand still */
+            node[i].max_pause_ns = 10000000000; /* Tolerate test thread stalls. */
             second[i].size_bytes = sizeof(second[i]);
             second[i].route.prefix_bits = 24;
             second[i].packets = second_pool.get();
@@ -32,7 +32,7 @@ class AttachPlanes : public SecondPorts, public Attach
         }
     }
 
-    bool until_with_second(const std::function<bool()> &is_so)
+    bool until_with_second(const std::function<bool()> &condition)
     {
         return until([&] {
             for (int i = 0; i < 2; i++) {
@@ -40,7 +40,7 @@ class AttachPlanes : public SecondPorts, public Attach
                 const uint16_t count = rte_eth_rx_burst(second[i].port_id, 0, packets, 32);
                 rte_pktmbuf_free_bulk(packets, sl_dpdk_rx_second(dpdk[i], 0, packets, count));
             }
-            return is_so();
+            return condition();
         });
     }
 
@@ -50,15 +50,15 @@ class AttachPlanes : public SecondPorts, public Attach
         return sl_node_is_up_in(a, sl_node_member_id(a, "b"), plane);
     }
 
-    /* The first node gets what serves operators, without a thread. */
-    void meet_with_control()
+    /* Form the cluster with node 0's control plane enabled, but without a control thread. */
+    void form_with_control()
     {
         options[0].log = [](void *, int, const char *) {};
         options[0].has_control_loop = true;
-        meet();
+        form_cluster();
     }
 
-    /* Its links as `starling info` shows them. */
+    /* Returns node 0's link states as `starling info` shows them. */
     std::string links()
     {
         const sl_node_access &access = dpdk[0]->control->node;
@@ -71,12 +71,13 @@ class AttachPlanes : public SecondPorts, public Attach
     sl_dpdk_second_port second[2] = {};
 };
 
-/* The programs stop receiving from their second ports. The path is validated before that, because
- * the test of an unvalidated one takes seconds, and does not count if this thread is held up
- * meanwhile. */
-TEST_F(AttachPlanes, APortThatPassesNothingIsDownAndTheOtherWorksOn)
+/*
+ * Plane 1 fails when the test stops polling its ports. Validate the path first, because testing an
+ * unvalidated path takes seconds and a stall voids the test.
+ */
+TEST_F(AttachPlanes, SilentPortMarksOnlyItsPlaneDown)
 {
-    meet();
+    form_cluster();
     const uint64_t id = sl_node_member_id(sl_dpdk_node(dpdk[0]), "b");
     EXPECT_TRUE(until_with_second(
         [&] { return sl_engine_path(dpdk[0]->runtime.loop.engine, id, 1) == SL_PATH_UP; }));
@@ -90,7 +91,7 @@ TEST_F(AttachPlanes, APortThatPassesNothingIsDownAndTheOtherWorksOn)
 
 TEST_F(AttachPlanes, InfoShowsEachPortWithItsOwnLink)
 {
-    meet_with_control();
+    form_with_control();
     EXPECT_EQ(links(), "up up");
     EXPECT_EQ(strstr(info.second_port, "embedded:"), info.second_port);
     EXPECT_STRNE(info.second_port, info.port);
@@ -99,27 +100,27 @@ TEST_F(AttachPlanes, InfoShowsEachPortWithItsOwnLink)
     EXPECT_TRUE(until([&] { return links() == "up down"; }));
 }
 
-TEST_F(AttachPlanes, InfoShowsThatAnOnlyLinkIsDown)
+TEST_F(AttachPlanes, InfoShowsSingleLinkDown)
 {
     node[0].second = {};
     options[0].second = nullptr;
-    meet_with_control();
+    form_with_control();
     EXPECT_EQ(links(), "up ");
     ASSERT_EQ(rte_eth_dev_set_link_down(options[0].port_id), 0);
     EXPECT_TRUE(until([&] { return links() == "down "; }));
     EXPECT_EQ(rte_eth_dev_set_link_up(options[0].port_id), 0);
 }
 
-TEST_F(AttachPlanes, ALaterTryLeavesFromTheUsualPortAndThenFromASpareOne)
+TEST_F(AttachPlanes, ProbeRetryIsDuplicatedFromEcmpPort)
 {
     node[0].second = {};
     options[0].second = nullptr;
-    meet();
+    form_cluster();
     const sl_view *view = sl_engine_view(dpdk[0]->runtime.loop.engine);
     const uint32_t slot =
         sl_view_find(view, sl_node_member_id(sl_dpdk_node(dpdk[0]), "b"), nullptr);
     ASSERT_TRUE(until([&] { return sl_view_is_validated(view, slot); }));
-    rests[1] = true;
+    is_paused[1] = true;
     Bytes before, last;
     const auto port_of = [](const Bytes &p) { return p.size() > 42 ? p[34] << 8 | p[35] : 0; };
     ASSERT_TRUE(until([&] {
@@ -136,7 +137,7 @@ TEST_F(AttachPlanes, ALaterTryLeavesFromTheUsualPortAndThenFromASpareOne)
     EXPECT_EQ(try_of(before), try_of(last));
 }
 
-TEST_F(AttachPlanes, TheSecondAddressAndPortNeedEachOther)
+TEST_F(AttachPlanes, RejectsIncompleteSecondPortOptions)
 {
     char errbuf[SL_ERRBUF_SIZE] = "";
     second[0].route.prefix_bits = 0;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Threads that read what nodes replace, and programs that use liburcu themselves. */
+/* RCU readers, and applications that use liburcu themselves. */
 #include <starling/pool.h>
 #include <starling/state.h>
 
@@ -47,9 +47,9 @@ class SlowReader
     }};
 };
 
-TEST_F(Attach, ARefreshNeverWaitsForReaders)
+TEST_F(Attach, PoolRefreshNeverWaitsForReaders)
 {
-    meet();
+    form_cluster();
     sl_pool *pool_of_b;
     ASSERT_EQ(CreatePool(sl_dpdk_node(dpdk[1]), &pool_of_b, nullptr, true), 0);
     SlowReader reader;
@@ -64,10 +64,10 @@ TEST_F(Attach, ARefreshNeverWaitsForReaders)
     sl_pool_destroy(pool_of_b);
 }
 
-/* AddressSanitizer sees it if the callback comes after the pool's end. */
-TEST_F(Attach, APoolMayEndRightAfterARefresh)
+/* ASan reports an RCU callback that runs after the pool is freed. */
+TEST_F(Attach, PoolCanBeDestroyedRightAfterRefresh)
 {
-    meet();
+    form_cluster();
     for (int i = 0; i < 10; i++) {
         sl_pool *pool_of_b;
         ASSERT_EQ(sl_pool_create(sl_dpdk_node(dpdk[1]), nullptr, &pool_of_b), 0);
@@ -76,12 +76,12 @@ TEST_F(Attach, APoolMayEndRightAfterARefresh)
     }
 }
 
-TEST_F(Attach, SeveralNodesMayWorkInOneThread)
+TEST_F(Attach, TwoNodesCanShareOneThread)
 {
     urcu_qsbr_unregister_thread();
     options[0].has_rcu = options[1].has_rcu = false;
-    meet();
-    rests[1] = true;
+    form_cluster();
+    is_paused[1] = true;
     sl_dpdk_end(dpdk[1], 0);
     EXPECT_TRUE(until([&] { return !sees(0, "b"); })) << "the other goes on";
     sl_dpdk_end(dpdk[0], 0);
@@ -103,7 +103,7 @@ class AttachTwoWorkers : public Attach
     }
 };
 
-TEST_F(AttachTwoWorkers, ThatPauseHoldNobodyUp)
+TEST_F(AttachTwoWorkers, PausedWorkerDoesNotBlockGracePeriod)
 {
     urcu_qsbr_unregister_thread(); /* the node does that itself */
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
@@ -130,11 +130,11 @@ TEST_F(AttachTwoWorkers, ThatPauseHoldNobodyUp)
     urcu_qsbr_register_thread();
 }
 
-TEST_F(Attach, LeavesTheProgramItsCallRcuHelper)
+TEST_F(Attach, PreservesApplicationCallRcuData)
 {
     call_rcu_data *own = urcu_qsbr_create_call_rcu_data(0, -1);
     urcu_qsbr_set_thread_call_rcu_data(own);
-    meet();
+    form_cluster();
     EXPECT_EQ(urcu_qsbr_get_thread_call_rcu_data(), own);
     sl_dpdk_end(dpdk[1], 0);
     EXPECT_EQ(urcu_qsbr_get_thread_call_rcu_data(), own);

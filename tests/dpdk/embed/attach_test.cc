@@ -19,10 +19,10 @@ extern "C" int rte_eth_macaddr_get(uint16_t port_id, rte_ether_addr *mac)
 
 namespace
 {
-TEST_F(Attach, NodesOfTwoProgramsFindEachOther)
+TEST_F(Attach, TwoNodesJoinAndResolveMacs)
 {
-    meet();
-    for (const Bytes &packet : left[0])
+    form_cluster();
+    for (const Bytes &packet : app_packets[0])
         EXPECT_EQ(packet[13], 0x06) << "what is left is news of others' addresses (ARP)";
     auto member = Sized<sl_member>();
     ASSERT_TRUE(sl_node_member(sl_dpdk_node(dpdk[0]), sl_node_member_id(sl_dpdk_node(dpdk[0]), "b"),
@@ -34,19 +34,19 @@ TEST_F(Attach, NodesOfTwoProgramsFindEachOther)
     EXPECT_FALSE(sl_dpdk_mac(dpdk[0], &nobody, mac));
 }
 
-TEST_F(Attach, TheWayToOtherNetworksIsTheGateways)
+TEST_F(Attach, OffLinkAddressResolvesToGatewayMac)
 {
     memcpy(options[0].v4.gateway, address(PEER_V4).data(), 4);
-    meet();
+    form_cluster();
     const sl_endpoint far = frames::endpoint("192.0.2.1", 1);
     uint8_t mac[6];
     EXPECT_TRUE(until([&] { return sl_dpdk_mac(dpdk[0], &far, mac); }));
-    EXPECT_EQ(Bytes(mac, mac + 6), mac_of(1));
+    EXPECT_EQ(Bytes(mac, mac + 6), port_mac(1));
     EXPECT_FALSE(sl_dpdk_mac(dpdk[1], &far, mac)) << "this one has no gateway";
 }
 
-/* Its MAC's link-local address is the program's. */
-TEST_F(Attach, AsksForALinkLocalGatewayInItsOwnName)
+/* The link-local address derived from the MAC belongs to the application. */
+TEST_F(Attach, SolicitsLinkLocalGatewayFromNodeAddress)
 {
     const sl_endpoint far = frames::endpoint("2001:db8::1", SL_UDP_PORT);
     node[0].v6 = frames::endpoint(MY_V6, SL_UDP_PORT);
@@ -54,24 +54,24 @@ TEST_F(Attach, AsksForALinkLocalGatewayInItsOwnName)
     memcpy(options[0].v6.gateway, address(GATEWAY_V6).data(), 16);
     start(0);
     ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[0]), 0, &far, 1), 0);
-    Bytes question;
+    Bytes request;
     EXPECT_TRUE(until([&] {
         rte_mbuf *m;
         if (rte_eth_rx_burst(options[1].port_id, 0, &m, 1) == 0)
             return false;
-        question = mbuf_bytes(m);
+        request = mbuf_bytes(m);
         rte_pktmbuf_free(m);
-        return question.size() >= 78 && Bytes(&question[62], &question[78]) == address(GATEWAY_V6);
+        return request.size() >= 78 && Bytes(&request[62], &request[78]) == address(GATEWAY_V6);
     }));
-    EXPECT_EQ(Bytes(&question[22], &question[38]), address(MY_V6));
+    EXPECT_EQ(Bytes(&request[22], &request[38]), address(MY_V6));
 }
 
-TEST_F(Attach, KeysChangeAndCountersAreReadAsInOtherNodes)
+TEST_F(Attach, SupportsKeyRotationAndCounters)
 {
 #define OLD_KEY "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n"
 #define NEW_KEY "AES-256-GCM 202122232425262728292a2b2c2d2e2f303132333435363738393a3b3c3d3e3f\n"
     node[0].keys = node[1].keys = OLD_KEY;
-    meet();
+    form_cluster();
     auto counter = [&](const std::string &name) {
         sl_counter all[512] = {Sized<sl_counter>()};
         const unsigned count = sl_node_counters(sl_dpdk_node(dpdk[0]), all, 512);
@@ -87,13 +87,13 @@ TEST_F(Attach, KeysChangeAndCountersAreReadAsInOtherNodes)
                 [&] { return sl_node_set_keys(sl_dpdk_node(one), keys, nullptr) != -EAGAIN; }));
     }
     EXPECT_EQ(counter("keys.installed"), 1u);
-    const uint64_t answered = counter("records.pings_answered");
-    EXPECT_TRUE(until([&] { return counter("records.pings_answered") > answered + 3; }));
+    const uint64_t ack_count = counter("records.pings_answered");
+    EXPECT_TRUE(until([&] { return counter("records.pings_answered") > ack_count + 3; }));
 }
 
-TEST_F(Attach, StateAndPoolsWorkAsInOtherNodes)
+TEST_F(Attach, SupportsStatePoolsAndEvents)
 {
-    meet();
+    form_cluster();
     sl_node *a = sl_dpdk_node(dpdk[0]), *b = sl_dpdk_node(dpdk[1]);
     const uint64_t id = sl_node_member_id(b, "a");
     int64_t load = 0;
@@ -116,7 +116,7 @@ TEST_F(Attach, StateAndPoolsWorkAsInOtherNodes)
     EXPECT_TRUE(has_left);
 }
 
-TEST_F(Attach, WithKeysRefusesFramesInTheClear)
+TEST_F(Attach, EncryptedNodeDropsPlaintext)
 {
     node[0].keys = "AES-128-GCM 000102030405060708090a0b0c0d0e0f101112131415161718191a1b1c1d1e1f\n";
     start(0);
@@ -126,16 +126,16 @@ TEST_F(Attach, WithKeysRefusesFramesInTheClear)
     EXPECT_TRUE(until([&] { return *refused > 0; }));
 }
 
-TEST_F(Attach, MembersThatSignFindEachOther)
+TEST_F(Attach, SigningMembersJoin)
 {
     const auto now_s = (uint32_t)time(nullptr);
     const Credentials credentials[2] = {{"a", 1, now_s}, {"b", 2, now_s}};
     for (int i = 0; i < 2; i++)
-        credentials[i].Give(node[i]);
-    meet();
+        credentials[i].ApplyTo(node[i]);
+    form_cluster();
 }
 
-TEST_F(Attach, FunctionsThatAreNotForTheNodeSaySo)
+TEST_F(Attach, RejectsCallsForUnattachedNodes)
 {
     start(0);
     sl_node *node = sl_dpdk_node(dpdk[0]);
@@ -146,7 +146,7 @@ TEST_F(Attach, FunctionsThatAreNotForTheNodeSaySo)
     EXPECT_EQ(sl_node_destroy(node), -EPERM);
 }
 
-TEST_F(Attach, AsANodeOfTheGraphLibraryPassesOthersPacketsOn)
+TEST_F(Attach, GraphNodeForwardsApplicationPackets)
 {
     start(0);
     ASSERT_EQ(test_graph_open(dpdk[0]), 0);
@@ -155,9 +155,10 @@ TEST_F(Attach, AsANodeOfTheGraphLibraryPassesOthersPacketsOn)
     test_stream none_mine = {2, {pool.allocate(theirs), pool.allocate(theirs)}};
     test_stream some_mine = {3, {pool.allocate(mine), pool.allocate(theirs), pool.allocate(mine)}};
     test_stream all_mine = {1, {pool.allocate(mine)}};
-    for (const auto &[stream, left] : {std::pair(none_mine, 2), {some_mine, 1}, {all_mine, 0}}) {
+    for (const auto &[stream, forwarded] :
+         {std::pair(none_mine, 2), {some_mine, 1}, {all_mine, 0}}) {
         test_stream *out = test_graph_walk(&stream);
-        ASSERT_EQ(out->count, left);
+        ASSERT_EQ(out->count, forwarded);
         for (uint16_t i = 0; i < out->count; i++)
             EXPECT_EQ(mbuf_bytes(out->packets[i]), theirs);
         rte_pktmbuf_free_bulk(out->packets, out->count);
@@ -165,7 +166,7 @@ TEST_F(Attach, AsANodeOfTheGraphLibraryPassesOthersPacketsOn)
     test_graph_close();
 }
 
-TEST_F(Attach, SendsByTheFunctionOfTheProgram)
+TEST_F(Attach, SendsThroughTransmitCallback)
 {
     static unsigned sent;
     sent = 0;
@@ -175,7 +176,7 @@ TEST_F(Attach, SendsByTheFunctionOfTheProgram)
         return rte_eth_tx_burst(*static_cast<uint16_t *>(context), 0, packets, count);
     };
     options[0].context = &options[0].port_id;
-    meet();
+    form_cluster();
     EXPECT_GT(sent, 0u);
 }
 } // namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A node whose workers are threads of their own; this thread is the other program. */
+/* Embedded nodes with several workers. */
 #include <atomic>
 #include <thread>
 
@@ -17,7 +17,7 @@ class AttachWorkers : public Attach
     AttachWorkers() : Attach(2)
     {
         options[0].workers = 2;
-        rests[0] = true;
+        is_paused[0] = true;
     }
 
     ~AttachWorkers() override
@@ -47,7 +47,7 @@ class AttachWorkers : public Attach
             urcu_qsbr_unregister_thread();
     }
 
-    void joins_answers_and_sees_a_death()
+    void expect_join_and_failure_detection()
     {
         ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
         for (uint16_t worker = 0; worker < 2; worker++)
@@ -55,11 +55,11 @@ class AttachWorkers : public Attach
         start(1);
         join();
         ASSERT_TRUE(until([&] { return sees(0, "b") && sees(1, "a"); }));
-        const uint64_t *answered = &dpdk[0]->runtime.workers[1]->counters.pings_answered;
-        EXPECT_TRUE(until([&] { return __atomic_load_n(answered, __ATOMIC_RELAXED) > 10; }));
+        const uint64_t *ack_count = &dpdk[0]->runtime.workers[1]->counters.pings_answered;
+        EXPECT_TRUE(until([&] { return __atomic_load_n(ack_count, __ATOMIC_RELAXED) > 10; }));
         EXPECT_TRUE(sees(1, "a"));
         urcu_qsbr_synchronize_rcu(); /* ends because the workers report quiescent states */
-        rests[1] = true;
+        is_paused[1] = true;
         EXPECT_TRUE(until([&] { return !sees(0, "b"); }));
     }
 
@@ -67,15 +67,15 @@ class AttachWorkers : public Attach
     std::vector<std::thread> threads;
 };
 
-TEST_F(AttachWorkers, TheFirstNeedNotReceive)
+TEST_F(AttachWorkers, WorksWithoutRxOnWorker0)
 {
     options[0].has_rcu = false;
-    joins_answers_and_sees_a_death();
+    expect_join_and_failure_detection();
 }
 
-TEST_F(AttachWorkers, MayBeReadersAlready)
+TEST_F(AttachWorkers, WorksWithApplicationRcuThreads)
 {
-    joins_answers_and_sees_a_death();
+    expect_join_and_failure_detection();
 }
 
 class AttachTwoQueues : public Attach
@@ -87,7 +87,7 @@ class AttachTwoQueues : public Attach
     }
 };
 
-TEST_F(AttachTwoQueues, OneThatHasEndedIsNotTakenForOneThatStandsStill)
+TEST_F(AttachTwoQueues, StoppedWorkerIsNotTreatedAsStalled)
 {
     start(0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 1), 0);
@@ -98,7 +98,7 @@ TEST_F(AttachTwoQueues, OneThatHasEndedIsNotTakenForOneThatStandsStill)
     EXPECT_EQ(polls, 0u) << "as before it began";
 }
 
-TEST_F(AttachTwoQueues, TheFirstKeepsTheClock)
+TEST_F(AttachTwoQueues, OnlyWorker0DisciplinesClock)
 {
     start(0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 1), 0);
@@ -111,24 +111,24 @@ TEST_F(AttachTwoQueues, TheFirstKeepsTheClock)
     sl_dpdk_end(dpdk[0], 1);
 }
 
-TEST_F(AttachTwoQueues, MayEndInAnyOrderWithPacketsUnderWay)
+TEST_F(AttachTwoQueues, StopWithQueuedPacketsDoesNotLeak)
 {
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 1), 0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
-    const Bytes question = arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4);
-    rte_mbuf *m = pool.allocate(ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, question));
+    const Bytes request = arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4);
+    rte_mbuf *m = pool.allocate(ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, request));
     ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[0]), 0, &endpoint[1], 1), 0);
     sl_dpdk_poll(dpdk[0], 0); /* now a packet waits for the seed's MAC address */
     EXPECT_EQ(sl_dpdk_rx(dpdk[0], 1, &m, 1), 0);
     sl_dpdk_end(dpdk[0], 0);
     sl_dpdk_end(dpdk[0], 1);
     sl_dpdk_detach(dpdk[0]);
-    dpdk[0] = nullptr; /* the pool notices if a packet is missing */
+    dpdk[0] = nullptr; /* ~MbufPool detects leaks. */
 }
 
-/* Each sends from a UDP port of its own. */
-TEST_F(AttachTwoQueues, AsManyPortsAsWorkersAndTwoSpareOnesAreTheNodes)
+/* Each worker has its own UDP source port. */
+TEST_F(AttachTwoQueues, ConsumesWorkerAndEcmpUdpPorts)
 {
     options[0].resolve = [](void *, const uint8_t *, uint8_t *) { return false; };
     options[0].v4.prefix_bits = 0;
@@ -141,8 +141,8 @@ TEST_F(AttachTwoQueues, AsManyPortsAsWorkersAndTwoSpareOnesAreTheNodes)
     rte_pktmbuf_free(burst[0]);
 }
 
-/* DPDK's null device spreads as a NIC does. */
-TEST_F(AttachTwoQueues, AskSoThatAnswersComeToTheirQueues)
+/* The null PMD supports RSS configuration. */
+TEST_F(AttachTwoQueues, UsesRssAwareSourcePorts)
 {
     ASSERT_EQ(rte_eal_hotplug_add("vdev", "net_null0", ""), 0);
     ASSERT_EQ(rte_eth_dev_get_port_by_name("net_null0", &options[0].port_id), 0);
@@ -161,7 +161,7 @@ TEST_F(AttachTwoQueues, AskSoThatAnswersComeToTheirQueues)
     rte_eal_hotplug_remove("vdev", "net_null0");
 }
 
-TEST_F(AttachTwoQueues, SendByTheFunctionOfTheProgramWithTheirNumber)
+TEST_F(AttachTwoQueues, TransmitCallbackGetsWorkerIndex)
 {
     std::vector<uint16_t> workers;
     options[0].context = &workers;
@@ -179,26 +179,26 @@ TEST_F(AttachTwoQueues, SendByTheFunctionOfTheProgramWithTheirNumber)
     sl_dpdk_end(dpdk[0], 1);
 }
 
-TEST_F(Attach, AWorkerMayEndAndBeginAgain)
+TEST_F(Attach, WorkerCanRestart)
 {
-    meet();
+    form_cluster();
     sl_dpdk_end(dpdk[0], 0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
-    rests[1] = true;
+    is_paused[1] = true;
     EXPECT_TRUE(until([&] { return !sees(0, "b"); }));
 }
 
-TEST_F(Attach, AWorkerThatFindsNoBufferMayBeginLater)
+TEST_F(Attach, WorkerStartCanBeRetriedAfterEnobufs)
 {
     urcu_qsbr_unregister_thread();
     options[0].has_rcu = false;
     ASSERT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], nullptr), 0);
     rte_mempool *inputs = dpdk[0]->runtime.handoff.inputs;
-    std::vector<void *> taken;
+    std::vector<void *> allocated;
     for (void *input; rte_mempool_get(inputs, &input) == 0;)
-        taken.push_back(input);
+        allocated.push_back(input);
     EXPECT_EQ(sl_dpdk_begin(dpdk[0], 0), -ENOBUFS);
-    for (void *input : taken)
+    for (void *input : allocated)
         rte_mempool_put(inputs, input);
     EXPECT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
     sl_dpdk_end(dpdk[0], 0);

@@ -14,7 +14,7 @@
 #include "dataplane/datapath/packet_pool.h"
 #include "ports/device/port.h"
 
-/* The daemon's own pool; the last user checks that no mbuf is missing. */
+/* A packet pool like the daemon's. The destructor fails the test if an mbuf leaked. */
 class PacketPool
 {
   public:
@@ -52,11 +52,11 @@ class CrossedPorts
     {
         static unsigned number;
         std::string name = "crossed" + std::to_string(number++);
-        for (int way = 0; way < 2; way++)
+        for (int direction = 0; direction < 2; direction++)
             for (uint16_t q = 0; q < queues; q++)
-                rings_[way].push_back(rte_ring_create(
-                    (name + "_" + std::to_string(way) + "_" + std::to_string(q)).c_str(), ring_size,
-                    SOCKET_ID_ANY, RING_F_SP_ENQ | RING_F_SC_DEQ | RING_F_EXACT_SZ));
+                rings_[direction].push_back(rte_ring_create(
+                    (name + "_" + std::to_string(direction) + "_" + std::to_string(q)).c_str(),
+                    ring_size, SOCKET_ID_ANY, RING_F_SP_ENQ | RING_F_SC_DEQ | RING_F_EXACT_SZ));
         for (int side = 0; side < 2; side++)
             open(side, name + (side ? "b" : "a"), pool);
     }
@@ -70,8 +70,8 @@ class CrossedPorts
             rte_eth_dev_close(port[side].ethdev_id);
             rte_dev_remove(info.device);
         }
-        for (auto &way : rings_)
-            for (rte_ring *ring : way) {
+        for (auto &direction : rings_)
+            for (rte_ring *ring : direction) {
                 void *m;
                 while (rte_ring_dequeue(ring, &m) == 0)
                     rte_pktmbuf_free(static_cast<rte_mbuf *>(m));

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A program built on the graph library, in C as its headers want it: packets that a test hands in
- * -> "starling" -> the program's own node, which keeps them. */
+/* An rte_graph pipeline: source -> "starling" -> sink. The graph headers do not compile as C++. */
 #include "tests/dpdk/embed/graph.h"
 
 #define SL_GRAPH_NEXT "others"
@@ -8,17 +7,19 @@
 
 static struct test_stream in, out;
 
-static uint16_t give(struct rte_graph *graph, struct rte_node *node, void **packets, uint16_t none)
+static uint16_t source_process(struct rte_graph *graph, struct rte_node *node, void **packets,
+                               uint16_t unused)
 {
     const uint16_t count = in.count;
     (void)packets;
-    (void)none;
+    (void)unused;
     rte_node_enqueue(graph, node, 0, (void **)in.packets, count);
     in.count = 0;
     return count;
 }
 
-static uint16_t keep(struct rte_graph *graph, struct rte_node *node, void **packets, uint16_t count)
+static uint16_t sink_process(struct rte_graph *graph, struct rte_node *node, void **packets,
+                             uint16_t count)
 {
     (void)graph;
     (void)node;
@@ -29,12 +30,12 @@ static uint16_t keep(struct rte_graph *graph, struct rte_node *node, void **pack
 
 static struct rte_node_register source = {.name = "source",
                                           .flags = RTE_NODE_SOURCE_F,
-                                          .process = give,
+                                          .process = source_process,
                                           .nb_edges = 1,
                                           .next_nodes = {"starling"}};
 RTE_NODE_REGISTER(source)
 
-static struct rte_node_register others = {.name = "others", .process = keep};
+static struct rte_node_register others = {.name = "others", .process = sink_process};
 RTE_NODE_REGISTER(others)
 
 int test_graph_open(struct sl_dpdk *dpdk)

@@ -14,9 +14,9 @@ struct test_stream {
     struct rte_mbuf *packets[64];
 };
 
-/* 0 or -errno. */
+/* Create the graph. Returns 0 or a negative errno value. */
 int test_graph_open(struct sl_dpdk *dpdk);
-/* Returns the packets that the program's own node got. */
+/* Walk the graph once and return the packets that reached the application's sink node. */
 struct test_stream *test_graph_walk(const struct test_stream *packets);
 void test_graph_close(void);
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* This node's own addresses: probed before use, defended, and conflicts with other hosts (RFC 5227,
- * RFC 4862). */
+/* Address conflict detection and defense (RFC 5227, RFC 4862). */
 #include "ports/net/address_guard.h"
 
 #include <algorithm>
@@ -11,7 +10,7 @@ using namespace frames;
 
 namespace
 {
-const Bytes NOBODY = Bytes(6);
+const Bytes ZERO_MAC = Bytes(6);
 const Bytes LOWER_MAC = {0x00, 0, 0, 0, 0, 1};
 const std::string ZERO = "0.0.0.0";
 const std::string MY_GROUP_V6 = "ff02::1:ff00:1";
@@ -28,23 +27,23 @@ class AddressGuard : public Neighbor
     void restart()
     {
         sl_neighbors_destroy(table);
-        rivals.clear();
-        sl_neighbor_host host = {this, allocate, transmit, note_rival, nullptr};
+        conflicts.clear();
+        sl_neighbor_host host = {this, allocate, transmit, record_conflict, nullptr};
         table = sl_neighbors_create(&net, &host);
     }
 
-    /* Probes the address, and gets no answer. */
-    void hold()
+    /* Complete probing without a conflict. */
+    void acquire_address()
     {
         sl_neighbor_start(table, now);
         run(150 * MS);
         ASSERT_EQ(state(), SL_ADDRESS_HELD);
-        take_sent();
+        drain_sent();
     }
 
     static Bytes probe_v4(const Bytes &mac)
     {
-        return ethernet(EVERYBODY_MAC, mac, 0x0806, arp(1, mac, ZERO, NOBODY, MY_V4));
+        return ethernet(EVERYBODY_MAC, mac, 0x0806, arp(1, mac, ZERO, ZERO_MAC, MY_V4));
     }
 
     static Bytes probe_v6(const Bytes &mac)
@@ -54,17 +53,17 @@ class AddressGuard : public Neighbor
     }
 
     /* The answer of a host that already has the address. */
-    static Bytes answer_v4(const Bytes &mac)
+    static Bytes reply_v4(const Bytes &mac)
     {
         return ethernet(MY_MAC, mac, 0x0806, arp(2, mac, MY_V4, MY_MAC, ZERO));
     }
 
-    static Bytes claim_v4(const Bytes &mac)
+    static Bytes conflict_v4(const Bytes &mac)
     {
-        return ethernet(EVERYBODY_MAC, mac, 0x0806, arp(1, mac, MY_V4, NOBODY, PEER_V4));
+        return ethernet(EVERYBODY_MAC, mac, 0x0806, arp(1, mac, MY_V4, ZERO_MAC, PEER_V4));
     }
 
-    static Bytes claim_v6(const Bytes &mac)
+    static Bytes conflict_v6(const Bytes &mac)
     {
         Ip ip = nd_ip(MY_V6, "ff02::1");
         return ethernet({0x33, 0x33, 0, 0, 0, 1}, mac, 0x86dd,
@@ -73,12 +72,12 @@ class AddressGuard : public Neighbor
 
     size_t announcements()
     {
-        Frames all = take_sent();
-        return (size_t)std::count(all.begin(), all.end(), question_v4(MY_V4));
+        Frames all = drain_sent();
+        return (size_t)std::count(all.begin(), all.end(), arp_request(MY_V4));
     }
 };
 
-TEST_F(AddressGuard, AsksThreeTimesForBothAddressesAndThenAnnouncesThem)
+TEST_F(AddressGuard, ProbesBothFamiliesThenAnnounces)
 {
     sl_neighbor_start(table, now);
     EXPECT_EQ(state(), SL_ADDRESS_ASKING);
@@ -86,46 +85,46 @@ TEST_F(AddressGuard, AsksThreeTimesForBothAddressesAndThenAnnouncesThem)
     Frames expected;
     for (int i = 0; i < SL_ADDRESS_PROBES; i++)
         expected.insert(expected.end(), {probe_v4(MY_MAC), probe_v6(MY_MAC)});
-    EXPECT_EQ(take_sent(), expected);
+    EXPECT_EQ(drain_sent(), expected);
     run(1 * MS);
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
     EXPECT_EQ(announcements(), 1u);
     run(60 * S);
-    EXPECT_TRUE(take_sent().empty());
-    EXPECT_TRUE(rivals.empty());
+    EXPECT_TRUE(drain_sent().empty());
+    EXPECT_TRUE(conflicts.empty());
 }
 
-TEST_F(AddressGuard, GivesWayToOneThatHasTheAddress)
+TEST_F(AddressGuard, YieldsToExistingHolder)
 {
-    for (const Bytes &answer : {answer_v4(PEER_MAC), claim_v4(PEER_MAC), claim_v6(PEER_MAC)}) {
+    for (const Bytes &reply : {reply_v4(PEER_MAC), conflict_v4(PEER_MAC), conflict_v6(PEER_MAC)}) {
         restart();
         sl_neighbor_start(table, now);
         run(10 * MS);
-        receive(answer);
+        receive(reply);
         EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
-        ASSERT_EQ(rivals.size(), 1u);
-        EXPECT_EQ(memcmp(&rivals[0].mac, PEER_MAC.data(), 6), 0);
-        EXPECT_TRUE(rivals[0].mine);
-        take_sent();
+        ASSERT_EQ(conflicts.size(), 1u);
+        EXPECT_EQ(memcmp(&conflicts[0].mac, PEER_MAC.data(), 6), 0);
+        EXPECT_TRUE(conflicts[0].mine);
+        drain_sent();
         EXPECT_FALSE(send(PEER_V4));
         run(SL_ADDRESS_WAIT_NS - 1);
-        EXPECT_TRUE(take_sent().empty()) << "says nothing in that name";
+        EXPECT_TRUE(drain_sent().empty()) << "says nothing in that name";
     }
 }
 
-/* The other host ends, or a switch forgets the one for which it answers. */
-TEST_F(AddressGuard, AsksAgainUntilTheAddressIsFree)
+/* The other host may shut down, or a switch's proxy ARP entry may expire. */
+TEST_F(AddressGuard, RetriesUntilAddressIsFree)
 {
     sl_neighbor_start(table, now);
     for (int i = 0; i < 3; i++) {
         run(10 * MS);
-        receive(answer_v4(PEER_MAC));
+        receive(reply_v4(PEER_MAC));
         EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
         run(SL_ADDRESS_WAIT_NS);
         EXPECT_EQ(state(), SL_ADDRESS_ASKING);
     }
-    EXPECT_EQ(rivals.size(), 1u) << "reported once";
-    take_sent();
+    EXPECT_EQ(conflicts.size(), 1u) << "reported once";
+    drain_sent();
     run(150 * MS);
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
     EXPECT_EQ(announcements(), 1u);
@@ -133,23 +132,23 @@ TEST_F(AddressGuard, AsksAgainUntilTheAddressIsFree)
     EXPECT_FALSE(sl_neighbors_rival(table, &mac)) << "the conflict is over";
 }
 
-TEST_F(AddressGuard, ALateAnswerEndsANewcomerOnly)
+TEST_F(AddressGuard, YieldsToLateReplyWithinFiveSeconds)
 {
-    hold();
+    acquire_address();
     run(4 * S);
-    receive(answer_v4(PEER_MAC));
+    receive(reply_v4(PEER_MAC));
     EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
 }
 
-TEST_F(AddressGuard, AnAnswerAfterTheTimeOfANewcomerEndsNobody)
+TEST_F(AddressGuard, KeepsAddressAfterFiveSeconds)
 {
-    hold();
+    acquire_address();
     run(5 * S);
-    receive(answer_v4(PEER_MAC));
+    receive(reply_v4(PEER_MAC));
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
 }
 
-TEST_F(AddressGuard, OfTwoThatAskAtOnceTheLowerMacGoesOn)
+TEST_F(AddressGuard, LowerMacWinsSimultaneousProbes)
 {
     sl_neighbor_start(table, now);
     run(10 * MS);
@@ -161,18 +160,18 @@ TEST_F(AddressGuard, OfTwoThatAskAtOnceTheLowerMacGoesOn)
     EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
 }
 
-TEST_F(AddressGuard, AFalseClaimEndsNobodyIsToldOnceAndDefendedEveryTenSecondsAtMost)
+TEST_F(AddressGuard, ConflictIsReportedOnceAndDefenseIsRateLimited)
 {
-    hold();
+    acquire_address();
     size_t defenses = 0;
-    for (int i = 0; i < 3000; i++) { /* thirty seconds of it */
-        receive(i % 2 ? claim_v4(OTHER_MAC) : claim_v6(OTHER_MAC));
+    for (int i = 0; i < 3000; i++) { /* 30 seconds. */
+        receive(i % 2 ? conflict_v4(OTHER_MAC) : conflict_v6(OTHER_MAC));
         defenses += announcements();
         run(10 * MS);
     }
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
     EXPECT_EQ(defenses, 3u);
-    EXPECT_EQ(rivals.size(), 1u);
+    EXPECT_EQ(conflicts.size(), 1u);
     rte_ether_addr mac;
     ASSERT_TRUE(sl_neighbors_rival(table, &mac));
     EXPECT_EQ(memcmp(&mac, OTHER_MAC.data(), 6), 0);
@@ -180,85 +179,84 @@ TEST_F(AddressGuard, AFalseClaimEndsNobodyIsToldOnceAndDefendedEveryTenSecondsAt
     EXPECT_FALSE(sl_neighbors_rival(table, &mac)) << "it is gone";
 }
 
-TEST_F(AddressGuard, ManyClaimantsAreToldOneASecond)
+TEST_F(AddressGuard, ConflictReportsAreRateLimited)
 {
-    hold();
+    acquire_address();
     Bytes mac = OTHER_MAC;
     for (int i = 0; i < 200; i++) {
         mac[5] = (uint8_t)i;
-        receive(claim_v4(mac));
+        receive(conflict_v4(mac));
         run(10 * MS);
     }
-    EXPECT_LE(rivals.size(), 3u);
+    EXPECT_LE(conflicts.size(), 3u);
 }
 
-TEST_F(AddressGuard, OneThatAsksForAnAddressInUseIsAnsweredAndTold)
+TEST_F(AddressGuard, ProbeForHeldAddressGetsReplyAndIsReported)
 {
-    hold();
+    acquire_address();
     receive(probe_v4(PEER_MAC));
-    EXPECT_EQ(take_sent(),
+    EXPECT_EQ(drain_sent(),
               (Frames{ethernet(PEER_MAC, MY_MAC, 0x0806, arp(2, MY_MAC, MY_V4, PEER_MAC, ZERO))}));
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
-    EXPECT_EQ(rivals.size(), 1u);
+    EXPECT_EQ(conflicts.size(), 1u);
 }
 
-/* Switches track their hosts by such requests: to one host alone, or to all in another host's
- * name. */
 TEST_F(AddressGuard, ProbeForUnspecifiedAddressIsNoConflict)
 {
     sl_neighbor_start(table, now);
     run(10 * MS);
-    receive(ethernet(EVERYBODY_MAC, LOWER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, NOBODY, ZERO)));
+    receive(ethernet(EVERYBODY_MAC, LOWER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, ZERO_MAC, ZERO)));
     EXPECT_EQ(state(), SL_ADDRESS_ASKING);
 }
 
-TEST_F(AddressGuard, WhatOnlyLooksLikeAProbeEndsNobodyAndIsNoConflict)
+/* Switches track hosts with probes that are unicast or carry another host's MAC. */
+TEST_F(AddressGuard, SwitchTrackingProbeIsNotConflict)
 {
-    const Bytes to_one =
-        ethernet(MY_MAC, LOWER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, NOBODY, MY_V4));
-    const Bytes in_anothers_name =
-        ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, NOBODY, MY_V4));
+    const Bytes unicast =
+        ethernet(MY_MAC, LOWER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, ZERO_MAC, MY_V4));
+    const Bytes proxied =
+        ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, ZERO_MAC, MY_V4));
     Ip ip = nd_ip("::", MY_V6);
-    const Bytes to_one_v6 =
+    const Bytes unicast_v6 =
         ethernet(MY_MAC, LOWER_MAC, 0x86dd, ipv6(ip, nd(ip, 135, 0, MY_V6, 0, {})));
     sl_neighbor_start(table, now);
     run(10 * MS);
-    for (const Bytes &frame : {to_one, in_anothers_name, to_one_v6})
+    for (const Bytes &frame : {unicast, proxied, unicast_v6})
         receive(frame);
     EXPECT_EQ(state(), SL_ADDRESS_ASKING);
     run(140 * MS);
-    take_sent();
-    receive(to_one);
-    EXPECT_EQ(take_sent().size(), 1u) << "which asks for an answer all the same";
-    receive(in_anothers_name);
-    take_sent();
-    receive(to_one_v6);
-    EXPECT_TRUE(take_sent().empty()) << "RFC 4861, 7.1.1: passed over";
+    drain_sent();
+    receive(unicast);
+    EXPECT_EQ(drain_sent().size(), 1u) << "which asks for an answer all the same";
+    receive(proxied);
+    drain_sent();
+    receive(unicast_v6);
+    EXPECT_TRUE(drain_sent().empty()) << "RFC 4861, 7.1.1: passed over";
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
-    EXPECT_TRUE(rivals.empty());
+    EXPECT_TRUE(conflicts.empty());
 }
 
-TEST_F(AddressGuard, DoesNotAnswerForAnAddressThatIsNotItsOwnYet)
+TEST_F(AddressGuard, DoesNotReplyWhileProbing)
 {
     sl_neighbor_start(table, now);
     receive_arp(1, PEER_MAC, PEER_V4);
-    EXPECT_TRUE(take_sent().empty());
+    EXPECT_TRUE(drain_sent().empty());
 }
 
-TEST_F(AddressGuard, OwnFramesThatComeBackAreNobodyElses)
+TEST_F(AddressGuard, ReflectedFramesAreNotConflicts)
 {
-    hold();
-    receive(claim_v4(MY_MAC));
+    acquire_address();
+    receive(conflict_v4(MY_MAC));
     receive(probe_v4(MY_MAC));
-    EXPECT_TRUE(rivals.empty());
+    EXPECT_TRUE(conflicts.empty());
 }
 
 /* The kernel has the link-local address of the same interface, unless it is configured
  * otherwise. */
-TEST_F(AddressGuard, TheKernelIsNoClone)
+TEST_F(AddressGuard, KernelLinkLocalTrafficIsNotConflict)
 {
     Ip ip = nd_ip("::", MY_GROUP_V6);
-    const Bytes question =
+    const Bytes request =
         ethernet(MY_GROUP_MAC, MY_MAC, 0x86dd, ipv6(ip, nd(ip, 135, 0, MY_LINK_LOCAL, 0, {})));
     ip = nd_ip(MY_LINK_LOCAL, "ff02::1");
     const Bytes claim = ethernet({0x33, 0x33, 0, 0, 0, 1}, MY_MAC, 0x86dd,
@@ -268,44 +266,44 @@ TEST_F(AddressGuard, TheKernelIsNoClone)
     receive(claim);
     EXPECT_EQ(state(), SL_ADDRESS_ASKING);
     run(10 * S);
-    receive(question);
-    EXPECT_TRUE(rivals.empty());
+    receive(request);
+    EXPECT_TRUE(conflicts.empty());
 }
 
-/* A cloned machine: a switch delivers it no answer that is for its own MAC address. */
-TEST_F(AddressGuard, AClonesQuestionIsAnsweredToEverybodyAndTold)
+/* A switch does not deliver a unicast reply to a cloned host with the same MAC. */
+TEST_F(AddressGuard, ProbeFromClonedMacTriggersAnnouncement)
 {
-    for (const Bytes &question : {probe_v4(MY_MAC), probe_v6(MY_MAC)}) {
+    for (const Bytes &request : {probe_v4(MY_MAC), probe_v6(MY_MAC)}) {
         restart();
-        hold();
-        receive(question);
-        EXPECT_TRUE(rivals.empty()) << "it may be its own";
+        acquire_address();
+        receive(request);
+        EXPECT_TRUE(conflicts.empty()) << "it may be its own";
         run(1 * S);
         for (int i = 0; i < SL_ADDRESS_PROBES; i++)
-            receive(question);
+            receive(request);
         EXPECT_EQ(announcements(), 1u);
-        EXPECT_EQ(rivals.size(), 1u);
+        EXPECT_EQ(conflicts.size(), 1u);
         EXPECT_EQ(state(), SL_ADDRESS_HELD);
     }
 }
 
-TEST_F(AddressGuard, ACloneGivesWayToWhoAnnouncesTheAddressUnderItsOwnMac)
+TEST_F(AddressGuard, YieldsToAnnouncementFromClonedMac)
 {
-    for (const Bytes &claim : {claim_v4(MY_MAC), claim_v6(MY_MAC)}) {
+    for (const Bytes &claim : {conflict_v4(MY_MAC), conflict_v6(MY_MAC)}) {
         restart();
         sl_neighbor_start(table, now);
         run(10 * MS);
-        receive(answer_v4(MY_MAC));
+        receive(reply_v4(MY_MAC));
         EXPECT_EQ(state(), SL_ADDRESS_ASKING) << "a switch answers in its hosts' names";
         receive(claim);
         EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
-        EXPECT_EQ(rivals.size(), 1u);
+        EXPECT_EQ(conflicts.size(), 1u);
     }
 }
 
-TEST_F(AddressGuard, OnAPortThatWasOpenedAgainItIsAnnouncedAtOnce)
+TEST_F(AddressGuard, ReannouncesImmediatelyAfterPortReopen)
 {
-    hold();
+    acquire_address();
     sl_neighbor_start(table, now);
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
     EXPECT_EQ(announcements(), 1u);

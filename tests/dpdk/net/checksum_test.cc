@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The Internet checksum by wide words, against its definition.
+// Compares the optimized Internet checksum with a reference implementation.
 #include "ports/net/checksum.h"
 
 #include <gtest/gtest.h>
@@ -23,7 +23,7 @@ uint16_t sum_of_sixteen_bits(const Bytes &bytes)
     return rte_cpu_to_be_16((uint16_t)sum);
 }
 
-TEST(Sum, OfWideWordsIsThatOfSixteenBitsAtEveryLength)
+TEST(Sum, MatchesRfc1071AtEveryLength)
 {
     std::mt19937 random(1);
     for (int pattern = 0; pattern < 4; pattern++) {
@@ -39,7 +39,7 @@ TEST(Sum, OfWideWordsIsThatOfSixteenBitsAtEveryLength)
     }
 }
 
-TEST(Sum, IsOnesExactlyIfItFoldsToThem)
+TEST(Sum, IsOnesAgreesWithFold)
 {
     std::mt19937_64 random(1);
     EXPECT_TRUE(sl_sum_is_ones(UINT64_MAX));

@@ -10,7 +10,7 @@ using namespace net_test;
 class Echo : public Net
 {
   protected:
-    Bytes answer(const Bytes &frame)
+    Bytes echo_reply(const Bytes &frame)
     {
         rte_mbuf *m = pool.allocate(frame);
         EXPECT_EQ(sl_net_classify(&net, m, &rx), SL_NET_ECHO);
@@ -22,7 +22,7 @@ class Echo : public Net
     }
 };
 
-TEST_F(Echo, Ipv4ByteForByte)
+TEST_F(Echo, Ipv4ReplyMatchesReference)
 {
     Ip ip = v4(), back = v4();
     ip.proto = back.proto = 1;
@@ -31,13 +31,13 @@ TEST_F(Echo, Ipv4ByteForByte)
     std::swap(back.from, back.to);
     for (unsigned fill = 0; fill < 256; fill++) { /* every carry of the adjusted sum */
         Bytes data(57, (uint8_t)fill);
-        EXPECT_EQ(answer(ethernet(MY_MAC, PEER_MAC, 0x0800, ipv4(ip, icmp_echo(8, data))) +
-                         Bytes(3, 0xee)),
+        EXPECT_EQ(echo_reply(ethernet(MY_MAC, PEER_MAC, 0x0800, ipv4(ip, icmp_echo(8, data))) +
+                             Bytes(3, 0xee)),
                   ethernet(PEER_MAC, MY_MAC, 0x0800, ipv4(back, icmp_echo(0, data))));
     }
 }
 
-TEST_F(Echo, Ipv6ByteForByte)
+TEST_F(Echo, Ipv6ReplyMatchesReference)
 {
     Ip ip = icmp6(), back = icmp6();
     ip.hop_limit = 3;
@@ -45,13 +45,13 @@ TEST_F(Echo, Ipv6ByteForByte)
     for (unsigned fill = 0; fill < 256; fill++) {
         Bytes data(56, (uint8_t)fill);
         EXPECT_EQ(
-            answer(
+            echo_reply(
                 ethernet(MY_MAC, PEER_MAC, 0x86dd, ipv6(ip, summed(ip, icmp_echo(128, data), 2)))),
             ethernet(PEER_MAC, MY_MAC, 0x86dd, ipv6(back, summed(back, icmp_echo(129, data), 2))));
     }
 }
 
-TEST_F(Echo, OnlySoundRequestsAreAnswered)
+TEST_F(Echo, InvalidRequestsAreDropped)
 {
     Ip ip = v4();
     ip.proto = 1;

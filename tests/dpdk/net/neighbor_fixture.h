@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A neighbor table, the frames that it sends and the hosts that it reports, with a clock of the
- * test's own. */
+/* A neighbor table in virtual time. Records transmitted frames and reported address conflicts. */
 #include <gtest/gtest.h>
 
 #include "ports/net/neighbor.h"
@@ -19,7 +18,7 @@ class Neighbor : public testing::Test
   protected:
     Neighbor()
     {
-        sl_neighbor_host host = {this, allocate, transmit, note_rival, nullptr};
+        sl_neighbor_host host = {this, allocate, transmit, record_conflict, nullptr};
         table = sl_neighbors_create(&net, &host);
         now = 1000 * S;
     }
@@ -40,9 +39,9 @@ class Neighbor : public testing::Test
         rte_pktmbuf_free(m);
     }
 
-    static void note_rival(void *context, const sl_address_conflict *rival)
+    static void record_conflict(void *context, const sl_address_conflict *conflict)
     {
-        static_cast<Neighbor *>(context)->rivals.push_back(*rival);
+        static_cast<Neighbor *>(context)->conflicts.push_back(*conflict);
     }
 
     bool send(const std::string &to, const Bytes &payload = PAYLOAD)
@@ -82,13 +81,13 @@ class Neighbor : public testing::Test
         return ip;
     }
 
-    Bytes question_v4(const std::string &target, const Bytes &to_mac = EVERYBODY_MAC)
+    Bytes arp_request(const std::string &target, const Bytes &to_mac = EVERYBODY_MAC)
     {
         return ethernet(to_mac, MY_MAC, 0x0806, arp(1, MY_MAC, MY_V4, Bytes(6), target));
     }
 
-    static Bytes question_v6(const std::string &from, const std::string &to, const Bytes &to_mac,
-                             const std::string &target)
+    static Bytes nd_solicitation(const std::string &from, const std::string &to,
+                                 const Bytes &to_mac, const std::string &target)
     {
         Ip ip = nd_ip(from, to, 48 << 2);
         return ethernet(to_mac, MY_MAC, 0x86dd, ipv6(ip, nd(ip, 135, 0, target, 1, MY_MAC)));
@@ -130,7 +129,7 @@ class Neighbor : public testing::Test
         return sl_neighbor_find(table, hop(ip).data(), &got);
     }
 
-    std::vector<Bytes> take_sent()
+    std::vector<Bytes> drain_sent()
     {
         std::vector<Bytes> out;
         out.swap(sent);
@@ -140,7 +139,7 @@ class Neighbor : public testing::Test
     MbufPool pool{16383};
     sl_net net = node();
     std::vector<Bytes> sent;
-    std::vector<sl_address_conflict> rivals;
+    std::vector<sl_address_conflict> conflicts;
     sl_neighbors *table;
     uint64_t now;
 };

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The owner gives slots to ever new next hops while workers look up. Made for TSan; needs no EAL.
+/*
+ * One writer reassigns neighbor slots while readers look them up. Intended for TSan; needs no EAL.
  */
 #include <gtest/gtest.h>
 
@@ -14,18 +15,20 @@
 namespace
 {
 
-const uint32_t READERS = 3, HOPS = 16, LIVES = 200000;
+const uint32_t READERS = 3, HOPS = 16, ASSIGNMENTS = 200000;
 
-/* One life of a slot, written before its MAC, so a reader of the MAC sees this as well. Plain
- * memory, so that TSan reports a MAC that was not published. */
-struct Life {
+/*
+ * Written before the slot's MAC is published. It is deliberately not atomic, so that TSan detects a
+ * missing release/acquire pair.
+ */
+struct Assignment {
     uint32_t hop = 0;
 };
 
 struct Race {
     std::vector<sl_neighbor_slot> slots = std::vector<sl_neighbor_slot>(SL_NEIGHBOR_SLOTS);
     sl_neighbor_table table = {};
-    std::vector<Life> lives = std::vector<Life>(LIVES + 1);
+    std::vector<Assignment> assignments = std::vector<Assignment>(ASSIGNMENTS + 1);
     std::atomic<bool> ended{false};
     std::atomic<uint32_t> ready{0};
     std::atomic<uint64_t> found{0}, wrong{0};
@@ -36,7 +39,7 @@ struct Race {
         table.slot = slots.data();
     }
 
-    static void ip_of(uint32_t hop, uint8_t ip[16])
+    static void make_ip(uint32_t hop, uint8_t ip[16])
     {
         memset(ip, 0, 16);
         ip[0] = ip[15] = (uint8_t)(1 + hop);
@@ -48,13 +51,13 @@ struct Race {
         ready++;
         while (!ended.load(std::memory_order_relaxed)) {
             uint8_t ip[16];
-            uint32_t hop = sl_prng_below(&prng, HOPS), life = 0;
+            uint32_t hop = sl_prng_below(&prng, HOPS), serial = 0;
             rte_ether_addr mac = {};
-            ip_of(hop, ip);
+            make_ip(hop, ip);
             if (!sl_neighbor_table_find(&table, ip, &mac))
                 continue;
-            memcpy(&life, mac.addr_bytes, sizeof(life));
-            wrong += lives[life].hop != hop;
+            memcpy(&serial, mac.addr_bytes, sizeof(serial));
+            wrong += assignments[serial].hop != hop;
             found++;
         }
     }
@@ -63,26 +66,26 @@ struct Race {
     void write()
     {
         sl_prng prng = {99};
-        for (uint32_t life = 1; life <= LIVES; life++) {
+        for (uint32_t serial = 1; serial <= ASSIGNMENTS; serial++) {
             uint32_t hop = sl_prng_below(&prng, HOPS);
             uint8_t ip[16];
-            ip_of(hop, ip);
+            make_ip(hop, ip);
             uint32_t slot = sl_neighbor_table_lookup(&table, ip);
             if (slot == SL_NEIGHBOR_NONE) {
                 slot = sl_neighbor_table_bucket(&table, ip) + sl_prng_below(&prng, 2);
                 sl_neighbor_table_assign(&table, slot, ip);
             }
-            lives[life].hop = hop;
+            assignments[serial].hop = hop;
             rte_ether_addr mac = {};
-            memcpy(mac.addr_bytes, &life, sizeof(life));
+            memcpy(mac.addr_bytes, &serial, sizeof(serial));
             sl_neighbor_table_set_mac(&table, slot, &mac);
-            if (life % 64 == 0)
+            if (serial % 64 == 0)
                 std::this_thread::yield();
         }
     }
 };
 
-TEST(NeighborRace, AMacThatIsFoundIsThatOfTheNextHopAskedFor)
+TEST(NeighborRace, LookupNeverReturnsMacOfOtherHop)
 {
     Race race;
     std::vector<std::thread> readers;

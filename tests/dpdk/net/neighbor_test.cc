@@ -12,29 +12,29 @@ using namespace frames;
 
 namespace
 {
-TEST_F(Neighbor, AsksByArpHoldsThePacketAndReleasesIt)
+TEST_F(Neighbor, QueuesPacketUntilArpReply)
 {
     EXPECT_TRUE(send(PEER_V4));
-    EXPECT_EQ(take_sent(), Frames{question_v4(PEER_V4)});
+    EXPECT_EQ(drain_sent(), Frames{arp_request(PEER_V4)});
     EXPECT_FALSE(known(PEER_V4));
     receive_arp(2, PEER_MAC, PEER_V4);
-    EXPECT_EQ(take_sent(), Frames{datagram_to(PEER_V4, PEER_MAC)});
+    EXPECT_EQ(drain_sent(), Frames{datagram_to(PEER_V4, PEER_MAC)});
     EXPECT_TRUE(found(PEER_V4, PEER_MAC));
     EXPECT_TRUE(send(PEER_V4));
-    EXPECT_EQ(take_sent(), Frames{datagram_to(PEER_V4, PEER_MAC)});
+    EXPECT_EQ(drain_sent(), Frames{datagram_to(PEER_V4, PEER_MAC)});
 }
 
-TEST_F(Neighbor, AsksByNeighborDiscovery)
+TEST_F(Neighbor, ResolvesIpv6ByNeighborDiscovery)
 {
     EXPECT_TRUE(send(PEER_V6));
-    EXPECT_EQ(take_sent(),
-              Frames{question_v6(MY_V6, "ff02::1:ff00:2", {0x33, 0x33, 0xff, 0, 0, 2}, PEER_V6)});
+    EXPECT_EQ(drain_sent(), Frames{nd_solicitation(MY_V6, "ff02::1:ff00:2",
+                                                   {0x33, 0x33, 0xff, 0, 0, 2}, PEER_V6)});
     receive(advertisement(PEER_V6, 0x60, PEER_MAC));
-    EXPECT_EQ(take_sent(), Frames{datagram_to(PEER_V6, PEER_MAC)});
+    EXPECT_EQ(drain_sent(), Frames{datagram_to(PEER_V6, PEER_MAC)});
     EXPECT_TRUE(found(PEER_V6, PEER_MAC));
 }
 
-TEST(LinkLocal, IsTheMacWithItsUniversalBitTurnedOverAndFffeInTheMiddle)
+TEST(LinkLocal, UsesModifiedEui64)
 {
     const rte_ether_addr mac = {{0x34, 0x56, 0x78, 0x9a, 0xbc, 0xde}};
     uint8_t made[16];
@@ -42,22 +42,22 @@ TEST(LinkLocal, IsTheMacWithItsUniversalBitTurnedOverAndFffeInTheMiddle)
     EXPECT_EQ(Bytes(made, made + 16), address("fe80::3656:78ff:fe9a:bcde"));
 }
 
-TEST_F(Neighbor, AsksForLinkLocalAddressesFromTheLinkLocalOne)
+TEST_F(Neighbor, LinkLocalTargetUsesLinkLocalSource)
 {
     EXPECT_TRUE(send(PEER_LINK_LOCAL));
-    EXPECT_EQ(take_sent(), Frames{question_v6(MY_LINK_LOCAL, "ff02::1:ff00:2",
-                                              {0x33, 0x33, 0xff, 0, 0, 2}, PEER_LINK_LOCAL)});
+    EXPECT_EQ(drain_sent(), Frames{nd_solicitation(MY_LINK_LOCAL, "ff02::1:ff00:2",
+                                                   {0x33, 0x33, 0xff, 0, 0, 2}, PEER_LINK_LOCAL)});
 }
 
-TEST_F(Neighbor, TargetsBehindTheGatewayGoToItsMac)
+TEST_F(Neighbor, OffLinkTargetUsesGatewayMac)
 {
     EXPECT_TRUE(send("192.168.7.7"));
-    EXPECT_EQ(take_sent(), Frames{question_v4(GATEWAY_V4)});
+    EXPECT_EQ(drain_sent(), Frames{arp_request(GATEWAY_V4)});
     receive_arp(2, OTHER_MAC, GATEWAY_V4);
-    EXPECT_EQ(take_sent(), Frames{datagram_to("192.168.7.7", OTHER_MAC)});
+    EXPECT_EQ(drain_sent(), Frames{datagram_to("192.168.7.7", OTHER_MAC)});
 }
 
-TEST_F(Neighbor, SaysWhenANextHopLastAnswered)
+TEST_F(Neighbor, RecordsLastConfirmationTime)
 {
     EXPECT_TRUE(send(PEER_V4));
     EXPECT_EQ(sl_neighbor_confirmed_ns(table, hop(PEER_V4).data()), 0u);
@@ -69,7 +69,7 @@ TEST_F(Neighbor, SaysWhenANextHopLastAnswered)
     EXPECT_EQ(sl_neighbor_confirmed_ns(table, hop(PEER_V4).data()), then);
 }
 
-TEST_F(Neighbor, RemembersTheLatestHostsThatSpokeAndToWhichNothingIsSent)
+TEST_F(Neighbor, TracksMostRecentBystanders)
 {
     uint8_t hosts[SL_BYSTANDERS_MAX][16];
     EXPECT_TRUE(send(PEER_V4));
@@ -87,38 +87,38 @@ TEST_F(Neighbor, RemembersTheLatestHostsThatSpokeAndToWhichNothingIsSent)
         EXPECT_NE(memcmp(host, hop("10.0.0.9").data(), 16), 0);
 }
 
-TEST_F(Neighbor, WithoutAWayThePacketIsRefused)
+TEST_F(Neighbor, SendFailsWithoutRoute)
 {
     net.v4.has_gateway = false;
     EXPECT_FALSE(send("192.168.7.7"));
-    EXPECT_TRUE(take_sent().empty());
+    EXPECT_TRUE(drain_sent().empty());
 }
 
-TEST_F(Neighbor, HoldsAFewPacketsAndRefusesTheNext)
+TEST_F(Neighbor, PendingQueueIsBounded)
 {
     for (uint8_t i = 0; i < SL_NEIGHBOR_HOLD; i++)
         EXPECT_TRUE(send(PEER_V4, {i}));
     EXPECT_FALSE(send(PEER_V4, {99}));
-    EXPECT_EQ(take_sent(), Frames{question_v4(PEER_V4)}) << "one question for all";
+    EXPECT_EQ(drain_sent(), Frames{arp_request(PEER_V4)}) << "one question for all";
     receive_arp(2, PEER_MAC, PEER_V4);
     Frames expected;
     for (uint8_t i = 0; i < SL_NEIGHBOR_HOLD; i++)
         expected.push_back(datagram_to(PEER_V4, PEER_MAC, {i}));
-    EXPECT_EQ(take_sent(), expected);
+    EXPECT_EQ(drain_sent(), expected);
 }
 
-TEST_F(Neighbor, AsksAgainThenGivesUpAndCounts)
+TEST_F(Neighbor, RetriesThenDropsAndCounts)
 {
     EXPECT_TRUE(send(PEER_V4));
     run(5 * S);
-    EXPECT_EQ(take_sent(), Frames(4, question_v4(PEER_V4)));
+    EXPECT_EQ(drain_sent(), Frames(4, arp_request(PEER_V4)));
     EXPECT_EQ(sl_neighbors_unanswered(table), 1u);
     EXPECT_EQ(sl_neighbor_tick(table, now), UINT64_MAX) << "nothing left to do";
     EXPECT_TRUE(send(PEER_V4)) << "a later packet starts over";
-    EXPECT_EQ(take_sent(), Frames{question_v4(PEER_V4)});
+    EXPECT_EQ(drain_sent(), Frames{arp_request(PEER_V4)});
 }
 
-TEST_F(Neighbor, AnEmptyPoolOnlyDelaysTheQuestion)
+TEST_F(Neighbor, EmptyPoolOnlyDelaysRequest)
 {
     std::vector<rte_mbuf *> all;
     sl_endpoint e = endpoint(PEER_V4, PEER_PORT);
@@ -126,31 +126,31 @@ TEST_F(Neighbor, AnEmptyPoolOnlyDelaysTheQuestion)
     while (rte_mbuf *m = pool.allocate())
         all.push_back(m);
     EXPECT_TRUE(sl_neighbor_send(table, packet, &e, 0, now));
-    EXPECT_TRUE(take_sent().empty());
+    EXPECT_TRUE(drain_sent().empty());
     for (rte_mbuf *m : all)
         rte_pktmbuf_free(m);
     run(300 * MS);
-    EXPECT_EQ(take_sent(), Frames{question_v4(PEER_V4)});
+    EXPECT_EQ(drain_sent(), Frames{arp_request(PEER_V4)});
 }
 
-TEST_F(Neighbor, AnswersArpForMe)
+TEST_F(Neighbor, RepliesToArpWithoutCreatingEntry)
 {
     receive_arp(1, PEER_MAC, PEER_V4);
-    EXPECT_EQ(take_sent(),
+    EXPECT_EQ(drain_sent(),
               Frames{ethernet(PEER_MAC, MY_MAC, 0x0806, arp(2, MY_MAC, MY_V4, PEER_MAC, PEER_V4))});
     EXPECT_FALSE(known(PEER_V4)) << "a stranger's question takes no room";
 }
 
-TEST_F(Neighbor, AnswersArpWithMyTag)
+TEST_F(Neighbor, ArpCarriesVlanTag)
 {
     net.vlan_id = 5;
     receive(tagged(EVERYBODY_MAC, PEER_MAC, 5, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4)) +
             Bytes(14, 0));
-    EXPECT_EQ(take_sent(), Frames{tagged(PEER_MAC, MY_MAC, 5, 0x0806,
-                                         arp(2, MY_MAC, MY_V4, PEER_MAC, PEER_V4))});
+    EXPECT_EQ(drain_sent(), Frames{tagged(PEER_MAC, MY_MAC, 5, 0x0806,
+                                          arp(2, MY_MAC, MY_V4, PEER_MAC, PEER_V4))});
     EXPECT_TRUE(send(PEER_V4));
-    EXPECT_EQ(take_sent(), Frames{tagged(EVERYBODY_MAC, MY_MAC, 6 << 13 | 5, 0x0806,
-                                         arp(1, MY_MAC, MY_V4, Bytes(6), PEER_V4))});
+    EXPECT_EQ(drain_sent(), Frames{tagged(EVERYBODY_MAC, MY_MAC, 6 << 13 | 5, 0x0806,
+                                          arp(1, MY_MAC, MY_V4, Bytes(6), PEER_V4))});
 }
 
 Bytes solicitation(const std::string &from, const std::string &target, unsigned option)
@@ -164,25 +164,25 @@ Bytes solicitation(const std::string &from, const std::string &target, unsigned 
                     ipv6(ip, nd(ip, 135, 0, target, option, PEER_MAC)));
 }
 
-TEST_F(Neighbor, AnswersSolicitationsForBothOfMyAddresses)
+TEST_F(Neighbor, RepliesToGlobalAndLinkLocalSolicitations)
 {
     for (const std::string &mine : {MY_V6, MY_LINK_LOCAL}) {
         receive(solicitation(PEER_V6, mine, 1));
         Ip ip = nd_ip(mine, PEER_V6, 48 << 2);
-        EXPECT_EQ(take_sent(), Frames{ethernet(PEER_MAC, MY_MAC, 0x86dd,
-                                               ipv6(ip, nd(ip, 136, 0x60, mine, 2, MY_MAC)))});
+        EXPECT_EQ(drain_sent(), Frames{ethernet(PEER_MAC, MY_MAC, 0x86dd,
+                                                ipv6(ip, nd(ip, 136, 0x60, mine, 2, MY_MAC)))});
     }
 }
 
-TEST_F(Neighbor, TellsEverybodyWhenSomeoneWithoutAnAddressWantsMine)
+TEST_F(Neighbor, DadProbeGetsMulticastReply)
 {
     receive(solicitation("::", MY_V6, 0));
     Ip ip = nd_ip(MY_V6, "ff02::1", 48 << 2);
-    EXPECT_EQ(take_sent(), Frames{ethernet({0x33, 0x33, 0, 0, 0, 1}, MY_MAC, 0x86dd,
-                                           ipv6(ip, nd(ip, 136, 0x20, MY_V6, 2, MY_MAC)))});
+    EXPECT_EQ(drain_sent(), Frames{ethernet({0x33, 0x33, 0, 0, 0, 1}, MY_MAC, 0x86dd,
+                                            ipv6(ip, nd(ip, 136, 0x20, MY_V6, 2, MY_MAC)))});
 }
 
-TEST_F(Neighbor, LearnsFromAQuestionAboutWhomItAskedItself)
+TEST_F(Neighbor, IncomingRequestResolvesPendingEntry)
 {
     EXPECT_TRUE(send(PEER_V4));
     receive_arp(1, PEER_MAC, PEER_V4);
@@ -192,7 +192,7 @@ TEST_F(Neighbor, LearnsFromAQuestionAboutWhomItAskedItself)
     EXPECT_TRUE(found(PEER_V6, PEER_MAC));
 }
 
-TEST_F(Neighbor, FollowsAnAnnouncedMoveOnceTheOldPlaceIsSilent)
+TEST_F(Neighbor, AcceptsNewMacOnceOldOneIsSilent)
 {
     for (bool v6 : {false, true}) {
         const std::string peer = v6 ? PEER_V6 : PEER_V4;
@@ -204,68 +204,68 @@ TEST_F(Neighbor, FollowsAnAnnouncedMoveOnceTheOldPlaceIsSilent)
         };
         send(peer);
         claim(PEER_MAC);
-        take_sent();
+        drain_sent();
         claim(OTHER_MAC);
         ASSERT_EQ(sent.size(), 1u) << "the old place is asked";
         EXPECT_EQ(Bytes(sent[0].begin(), sent[0].begin() + 6), PEER_MAC);
         EXPECT_TRUE(found(peer, PEER_MAC));
-        run(100 * MS); // an edge cluster declares a member dead that is silent for longer
-        EXPECT_EQ(take_sent().size(), 3u) << "and again, then everybody";
+        run(100 * MS); // The fast profile tolerates no longer outage.
+        EXPECT_EQ(drain_sent().size(), 3u) << "and again, then everybody";
         claim(OTHER_MAC);
         EXPECT_TRUE(found(peer, OTHER_MAC));
         claim(OTHER_MAC);
         run(10 * S);
         EXPECT_TRUE(found(peer, OTHER_MAC)) << "it has answered for itself";
-        EXPECT_TRUE(rivals.empty()) << "a move is no conflict";
+        EXPECT_TRUE(conflicts.empty()) << "a move is no conflict";
     }
 }
 
-TEST_F(Neighbor, AClaimWithoutTheOverrideFlagAsksNobody)
+TEST_F(Neighbor, IgnoresAdvertisementWithoutOverrideFlag)
 {
     send(PEER_V6);
     receive(advertisement(PEER_V6, 0x40, PEER_MAC));
-    take_sent();
+    drain_sent();
     receive(advertisement(PEER_V6, 0x00, OTHER_MAC));
-    EXPECT_TRUE(take_sent().empty());
+    EXPECT_TRUE(drain_sent().empty());
     EXPECT_TRUE(found(PEER_V6, PEER_MAC));
 }
 
-TEST_F(Neighbor, FalseClaimsDoNotReplaceWhatAnswersAndAreToldOnce)
+TEST_F(Neighbor, SpoofedArpCannotReplaceResponsiveMac)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
-    take_sent();
-    size_t questions = 0;
+    drain_sent();
+    size_t requests = 0;
     for (int i = 0; i < 1000; i++) {
         receive_arp(1 + i % 2, OTHER_MAC, PEER_V4, PEER_V4);
         ASSERT_TRUE(found(PEER_V4, PEER_MAC));
-        if (!take_sent().empty()) {
-            questions++;
+        if (!drain_sent().empty()) {
+            requests++;
             receive_arp(2, PEER_MAC, PEER_V4);
         }
         run(5 * MS);
     }
-    EXPECT_LE(questions, 21u) << "four a second at most";
-    ASSERT_EQ(rivals.size(), 1u);
-    EXPECT_EQ(memcmp(&rivals[0].mac, OTHER_MAC.data(), 6), 0);
-    EXPECT_EQ(memcmp(rivals[0].ip, hop(PEER_V4).data(), 16), 0);
-    EXPECT_FALSE(rivals[0].mine);
+    EXPECT_LE(requests, 21u) << "four a second at most";
+    ASSERT_EQ(conflicts.size(), 1u);
+    EXPECT_EQ(memcmp(&conflicts[0].mac, OTHER_MAC.data(), 6), 0);
+    EXPECT_EQ(memcmp(conflicts[0].ip, hop(PEER_V4).data(), 16), 0);
+    EXPECT_FALSE(conflicts[0].mine);
 }
 
-TEST_F(Neighbor, AFalseClaimThatTookOverIsFoundOutWithinASecond)
+TEST_F(Neighbor, RecoversFromSpoofedMacWithinOneSecond)
 {
     send(PEER_V4);
     receive_arp(2, OTHER_MAC, PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
     ASSERT_TRUE(found(PEER_V4, OTHER_MAC)) << "it was the first";
-    take_sent();
+    drain_sent();
     run(500 * MS);
-    ASSERT_EQ(take_sent().back(), question_v4(PEER_V4)) << "it does not answer, all are asked";
+    ASSERT_EQ(drain_sent().back(), arp_request(PEER_V4)) << "it does not answer, all are asked";
     receive_arp(2, PEER_MAC, PEER_V4);
     EXPECT_TRUE(found(PEER_V4, PEER_MAC));
 }
 
-TEST_F(Neighbor, IgnoresGroupAddressesAndBrokenOptions)
+TEST_F(Neighbor, IgnoresMulticastMacAndMalformedOptions)
 {
     send(PEER_V6);
     Ip ip = nd_ip(PEER_V6, MY_V6);
@@ -278,63 +278,64 @@ TEST_F(Neighbor, IgnoresGroupAddressesAndBrokenOptions)
         receive(ethernet(MY_MAC, PEER_MAC, 0x86dd, ipv6(ip, summed(ip, body, 2))));
         EXPECT_FALSE(known(PEER_V6)) << units;
     }
-    Bytes cut = nd(ip, 136, 0x60, PEER_V6, 2, PEER_MAC) + Bytes{2, 1, 0};
-    receive(ethernet(MY_MAC, PEER_MAC, 0x86dd, ipv6(ip, summed(ip, cut, 2))));
+    Bytes truncated = nd(ip, 136, 0x60, PEER_V6, 2, PEER_MAC) + Bytes{2, 1, 0};
+    receive(ethernet(MY_MAC, PEER_MAC, 0x86dd, ipv6(ip, summed(ip, truncated, 2))));
     EXPECT_FALSE(known(PEER_V6));
 }
 
-TEST_F(Neighbor, RefreshesWhatIsInUseBeforeAskingEverybody)
+TEST_F(Neighbor, RefreshTriesUnicastBeforeBroadcast)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
     now += S;
     send(PEER_V4);
-    take_sent();
+    drain_sent();
     run(40 * S);
-    EXPECT_EQ(take_sent(), (Frames{question_v4(PEER_V4, PEER_MAC), question_v4(PEER_V4, PEER_MAC),
-                                   question_v4(PEER_V4), question_v4(PEER_V4)}));
+    EXPECT_EQ(drain_sent(), (Frames{arp_request(PEER_V4, PEER_MAC), arp_request(PEER_V4, PEER_MAC),
+                                    arp_request(PEER_V4), arp_request(PEER_V4)}));
     EXPECT_FALSE(known(PEER_V4)) << "no answer: gone";
 }
 
-TEST_F(Neighbor, AnAnswerToARefreshKeepsTheEntry)
+TEST_F(Neighbor, RefreshReplyKeepsEntry)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
     now += 31 * S;
-    take_sent();
+    drain_sent();
     EXPECT_TRUE(send(PEER_V4));
-    EXPECT_EQ(take_sent(), (Frames{datagram_to(PEER_V4, PEER_MAC), question_v4(PEER_V4, PEER_MAC)}))
+    EXPECT_EQ(drain_sent(),
+              (Frames{datagram_to(PEER_V4, PEER_MAC), arp_request(PEER_V4, PEER_MAC)}))
         << "sent at once, asked behind";
     receive_arp(2, PEER_MAC, PEER_V4);
     run(20 * S);
-    EXPECT_TRUE(take_sent().empty());
+    EXPECT_TRUE(drain_sent().empty());
     EXPECT_TRUE(found(PEER_V4, PEER_MAC));
 }
 
-TEST_F(Neighbor, AWorkersLookupCountsAsUse)
+TEST_F(Neighbor, WorkerLookupCountsAsUse)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
-    take_sent();
+    drain_sent();
     run(20 * S);
     EXPECT_TRUE(known(PEER_V4));
     run(19 * S);
-    Frames asked = take_sent();
-    ASSERT_FALSE(asked.empty());
-    EXPECT_EQ(asked[0], question_v4(PEER_V4, PEER_MAC));
+    Frames requests = drain_sent();
+    ASSERT_FALSE(requests.empty());
+    EXPECT_EQ(requests[0], arp_request(PEER_V4, PEER_MAC));
 }
 
-TEST_F(Neighbor, UnusedEntriesAreKeptWithoutAsking)
+TEST_F(Neighbor, UnusedEntriesAreNotRefreshed)
 {
     send(PEER_V4);
     receive_arp(2, PEER_MAC, PEER_V4);
-    take_sent();
+    drain_sent();
     run(300 * S);
-    EXPECT_TRUE(take_sent().empty());
+    EXPECT_TRUE(drain_sent().empty());
     EXPECT_TRUE(found(PEER_V4, PEER_MAC));
 }
 
-TEST_F(Neighbor, PastItsRoomTheLongestUnusedAreReplaced)
+TEST_F(Neighbor, FullTableEvictsLeastRecentlyUsed)
 {
     net.v4.prefix_bits = 8;
     auto ip = [](unsigned i) {
@@ -356,7 +357,7 @@ TEST_F(Neighbor, PastItsRoomTheLongestUnusedAreReplaced)
     EXPECT_GT(kept_new, SL_NEIGHBORS_MAX * 9 / 10);
 }
 
-TEST_F(Neighbor, HoldsAllNextHopsThatItVotes)
+TEST_F(Neighbor, EvictsFewEntriesAtNominalCapacity)
 {
     net.v4.prefix_bits = 8;
     for (unsigned i = 0; i < SL_NEIGHBORS_MAX; i++)
@@ -369,18 +370,18 @@ TEST_F(Neighbor, HoldsAllNextHopsThatItVotes)
 TEST_F(Neighbor, AnnouncesItsAddresses)
 {
     sl_neighbor_announce(table);
-    Frames expected = {question_v4(MY_V4)};
+    Frames expected = {arp_request(MY_V4)};
     for (const std::string &mine : {MY_V6, MY_LINK_LOCAL}) {
         Ip ip = nd_ip(mine, "ff02::1", 48 << 2);
         expected.push_back(ethernet({0x33, 0x33, 0, 0, 0, 1}, MY_MAC, 0x86dd,
                                     ipv6(ip, nd(ip, 136, 0x20, mine, 2, MY_MAC))));
     }
-    EXPECT_EQ(take_sent(), expected);
+    EXPECT_EQ(drain_sent(), expected);
 }
 
 /* The writer moves one slot between two addresses as fast as it can, so a reader that mixes one's
    address with the other's MAC fails at once. */
-TEST(NeighborTable, ReadersNeverSeeAnotherAddressesMac)
+TEST(NeighborTable, ReadersNeverSeeTornEntry)
 {
     std::vector<sl_neighbor_slot> slots(SL_NEIGHBOR_SLOTS);
     sl_neighbor_table table = {slots.data(), 1};
@@ -396,7 +397,7 @@ TEST(NeighborTable, ReadersNeverSeeAnotherAddressesMac)
     bool stop = false;
     uint64_t wrong = 0, hits = 0;
     std::thread reader([&] {
-        /* EAL pinned the parent to one CPU, where the two threads would only take turns. */
+        /* EAL pinned the parent to one CPU. Undo that so that the threads run in parallel. */
         cpu_set_t any;
         memset(&any, 0xff, sizeof(any));
         sched_setaffinity(0, sizeof(any), &any);

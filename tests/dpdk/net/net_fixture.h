@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A node's network side, and how it classifies a frame. */
+/* Fixture for sl_net_classify() tests. */
 #include "ports/net/net.h"
 #include "tests/dpdk/eal_environment.h"
 #include "tests/dpdk/frames.h"
@@ -31,7 +31,6 @@ inline Ip icmp6()
     return ip;
 }
 
-/* ARP and ND frames end up here too, so that every test sees kind and reason. */
 class Net : public testing::Test
 {
   protected:

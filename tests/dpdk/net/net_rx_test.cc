@@ -6,7 +6,7 @@ namespace
 
 using namespace net_test;
 
-TEST_F(Net, GossipOverIpv4)
+TEST_F(Net, AcceptsGossipOverIpv4)
 {
     EXPECT_EQ(classify(datagram(v4(), PEER_PORT, PORT, PAYLOAD)), SL_NET_GOSSIP);
     EXPECT_EQ(got, PAYLOAD);
@@ -16,7 +16,7 @@ TEST_F(Net, GossipOverIpv4)
     EXPECT_TRUE(sl_endpoint_equal(&rx.from, &from));
 }
 
-TEST_F(Net, GossipOverIpv6)
+TEST_F(Net, AcceptsGossipOverIpv6)
 {
     EXPECT_EQ(classify(datagram(v6(), PEER_PORT, PORT, PAYLOAD)), SL_NET_GOSSIP);
     EXPECT_EQ(got, PAYLOAD);
@@ -25,7 +25,7 @@ TEST_F(Net, GossipOverIpv6)
     EXPECT_TRUE(sl_endpoint_equal(&rx.from, &from));
 }
 
-TEST_F(Net, EmptyDatagramIsGossipOfNoBytes)
+TEST_F(Net, AcceptsEmptyDatagram)
 {
     EXPECT_EQ(classify(datagram(v4(), PEER_PORT, PORT, {})), SL_NET_GOSSIP);
     EXPECT_EQ(rx.payload_bytes, 0);
@@ -39,7 +39,7 @@ TEST_F(Net, EthernetPaddingIsNotPayload)
     EXPECT_EQ(got, Bytes{1});
 }
 
-TEST_F(Net, EveryLanesPortIsGossipAndNoOther)
+TEST_F(Net, AcceptsOnlyConfiguredUdpPorts)
 {
     EXPECT_EQ(classify(datagram(v4(), PEER_PORT, PORT + 1, PAYLOAD)), SL_NET_GOSSIP);
     expect_drop(datagram(v4(), PEER_PORT, PORT + 2, PAYLOAD), SL_DROP_NOT_GOSSIP);
@@ -54,7 +54,7 @@ Ip direct(Ip ip)
     return ip;
 }
 
-TEST_F(Net, BfdIsTakenOnlyIfItIsWanted)
+TEST_F(Net, AcceptsBfdOnlyIfEnabled)
 {
     for (unsigned port : {3784u, 4784u}) {
         for (const Ip &ip : {direct(v4()), direct(v6())}) {
@@ -67,7 +67,7 @@ TEST_F(Net, BfdIsTakenOnlyIfItIsWanted)
 }
 
 /* A sender behind a router cannot arrive with TTL 255 (RFC 5881, 5). */
-TEST_F(Net, ANeighborsBfdFromFurtherAwayEndsAtTheWorker)
+TEST_F(Net, SingleHopBfdRequiresTtl255)
 {
     net.takes_bfd = true;
     for (Ip ip : {v4(), v6()}) {
@@ -77,8 +77,8 @@ TEST_F(Net, ANeighborsBfdFromFurtherAwayEndsAtTheWorker)
     }
 }
 
-/* A neighbor may have forwarded them to their own sender; a copy has room for short ones alone. */
-TEST_F(Net, EchoPacketsOfBfdMayHavePassedOneRouter)
+/* An echo packet is looped back through one hop, and must fit in the handoff buffer. */
+TEST_F(Net, BfdEchoIsLimitedInHopsAndLength)
 {
     net.takes_bfd = true;
     for (Ip ip : {v4(), v6()}) {
@@ -91,7 +91,7 @@ TEST_F(Net, EchoPacketsOfBfdMayHavePassedOneRouter)
     }
 }
 
-TEST_F(Net, BfdMayComeToTheKernelsAddressBehindMyMac)
+TEST_F(Net, AcceptsBfdForOtherIpAtLocalMac)
 {
     Ip ip4 = direct(v4()), ip6 = direct(v6());
     ip4.to = "10.0.0.77";
@@ -106,8 +106,8 @@ TEST_F(Net, BfdMayComeToTheKernelsAddressBehindMyMac)
     }
 }
 
-/* Sealed frames prove more than a checksum, but BFD has no seal. */
-TEST_F(Net, BfdsChecksumIsVerifiedAlsoAmongSealedFrames)
+/* The AEAD tag makes the UDP checksum redundant for gossip, but BFD is not encrypted. */
+TEST_F(Net, VerifiesBfdChecksumWithEncryptionOn)
 {
     net.takes_bfd = net.is_sealed = true;
     for (const Ip &ip : {direct(v4()), direct(v6())}) {
@@ -132,9 +132,8 @@ TEST_F(Net, EveryTruncationIsDroppedForItsLayer)
         expect_drop(Bytes(tag.begin(), tag.begin() + (long)length), SL_DROP_L2_MALFORMED);
 }
 
-/* A kernel that forwards merges frames of one flow, and the driver's buffer takes their beginning.
- */
-TEST_F(Net, WhatExceedsTheMtuAndIsIsolatedWasMerged)
+/* GRO merges packets of one flow, and the driver truncates the result to its buffer size. */
+TEST_F(Net, TruncatedPacketAboveMtuCountsAsGro)
 {
     net.mtu = 1500;
     for (const Ip &ip : {v4(), v6()}) {
@@ -154,7 +153,7 @@ TEST_F(Net, UdpShorterThanItsHeaderIsMalformed)
     }
 }
 
-TEST_F(Net, UdpLengthMustBeTheIpPayloads)
+TEST_F(Net, UdpLengthMustMatchIpPayload)
 {
     for (int difference : {-1, 1}) {
         for (const Ip &ip : {v4(), v6()}) {
@@ -182,15 +181,15 @@ TEST_F(Net, IpLengthBelowItsHeaderIsMalformed)
     expect_drop(with_ip_byte(3, 19), SL_DROP_IP_MALFORMED);
 }
 
-TEST_F(Net, OptionsAreDropped)
+TEST_F(Net, Ipv4OptionsAreDropped)
 {
     expect_drop(with_ip_byte(0, 0x46), SL_DROP_IP_FRAGMENT);
 }
 
 TEST_F(Net, FragmentsAreDropped)
 {
-    expect_drop(with_ip_byte(6, 0x20), SL_DROP_IP_FRAGMENT); /* more to come */
-    expect_drop(with_ip_byte(7, 0x01), SL_DROP_IP_FRAGMENT); /* not the first */
+    expect_drop(with_ip_byte(6, 0x20), SL_DROP_IP_FRAGMENT); /* More Fragments flag. */
+    expect_drop(with_ip_byte(7, 0x01), SL_DROP_IP_FRAGMENT); /* Nonzero offset. */
     EXPECT_EQ(classify(with_ip_byte(6, 0x00)), SL_NET_GOSSIP) << "may be fragmented, but is whole";
 }
 
@@ -204,7 +203,7 @@ TEST_F(Net, Ipv6ExtensionHeadersAreDropped)
     }
 }
 
-TEST_F(Net, ForeignAddressesAreNotMine)
+TEST_F(Net, DropsForeignDestinationIp)
 {
     Ip ip = v4();
     ip.to = "10.0.0.3";
@@ -218,7 +217,7 @@ TEST_F(Net, ForeignAddressesAreNotMine)
     expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
 }
 
-TEST_F(Net, AnotherMacIsNotMine)
+TEST_F(Net, DropsForeignDestinationMac)
 {
     for (const Ip &ip : {v4(), v6()}) {
         Bytes body = packet(ip, udp(ip, PEER_PORT, PORT, PAYLOAD));
@@ -227,7 +226,7 @@ TEST_F(Net, AnotherMacIsNotMine)
     }
 }
 
-TEST_F(Net, AFamilyWithoutAnAddressIsNotMine)
+TEST_F(Net, DropsUnconfiguredFamily)
 {
     net.v4.set = false;
     expect_drop(datagram(v4(), PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
@@ -237,7 +236,7 @@ TEST_F(Net, AFamilyWithoutAnAddressIsNotMine)
     expect_drop(datagram(v6(), PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
 }
 
-TEST_F(Net, SourcesThatNobodyAnswersAreMalformed)
+TEST_F(Net, DropsMartianSources)
 {
     for (const char *from : {"0.0.0.0", "0.1.2.3", "127.0.0.1", "224.0.0.1", "255.255.255.255"}) {
         Ip ip = v4();
@@ -255,7 +254,7 @@ TEST_F(Net, SourcesThatNobodyAnswersAreMalformed)
                 SL_DROP_L2_MALFORMED);
 }
 
-TEST_F(Net, EveryFlippedBitOfPayloadAndHeadersIsSeen)
+TEST_F(Net, CorruptionFailsChecksum)
 {
     for (const Ip &ip : {v4(), v6()}) {
         Bytes whole = datagram(ip, PEER_PORT, PORT, PAYLOAD);
@@ -274,7 +273,7 @@ TEST_F(Net, EveryFlippedBitOfPayloadAndHeadersIsSeen)
     expect_drop(f, SL_DROP_CHECKSUM);
 }
 
-TEST_F(Net, UdpWithoutChecksumIsFineOverIpv4Only)
+TEST_F(Net, ZeroUdpChecksumIsValidOnlyForIpv4)
 {
     Bytes f = datagram(v4(), PEER_PORT, PORT, PAYLOAD);
     set16(f, 40, 0);
@@ -286,8 +285,8 @@ TEST_F(Net, UdpWithoutChecksumIsFineOverIpv4Only)
     expect_drop(f, SL_DROP_CHECKSUM, RTE_MBUF_F_RX_L4_CKSUM_GOOD);
 }
 
-/* Linux leaves the datagram's part of the sum to a device, and a veth is none. */
-TEST_F(Net, AChecksumThatLinuxLeftUnfinishedIsFine)
+/* With TX offload, Linux fills in only the pseudo-header sum, and veth never completes it. */
+TEST_F(Net, AcceptsPartialChecksumFromLinux)
 {
     net.takes_bfd = true;
     for (Ip ip : {v4(), v6()}) {
@@ -303,7 +302,7 @@ TEST_F(Net, AChecksumThatLinuxLeftUnfinishedIsFine)
     }
 }
 
-TEST_F(Net, ADevicesWordCountsOnlyIfThePortAskedForIt)
+TEST_F(Net, TrustsChecksumFlagsOnlyWithOffloadEnabled)
 {
     Bytes f = datagram(v4(), PEER_PORT, PORT, PAYLOAD);
     f.back() ^= 1;
@@ -311,10 +310,10 @@ TEST_F(Net, ADevicesWordCountsOnlyIfThePortAskedForIt)
     expect_drop(f, SL_DROP_CHECKSUM, good);
     net.rx_checksum = true;
     EXPECT_EQ(classify(f, good), SL_NET_GOSSIP);
-    expect_drop(f, SL_DROP_CHECKSUM, RTE_MBUF_F_RX_IP_CKSUM_GOOD); /* unknown: verified here */
+    expect_drop(f, SL_DROP_CHECKSUM, RTE_MBUF_F_RX_IP_CKSUM_GOOD); /* Falls back to software. */
 }
 
-TEST_F(Net, OnlyMyVlanIsMine)
+TEST_F(Net, AcceptsOnlyConfiguredVlan)
 {
     Ip ip = v4();
     Bytes body = packet(ip, udp(ip, PEER_PORT, PORT, PAYLOAD));
@@ -349,7 +348,7 @@ TEST_F(Net, ChainedMbufsAreDropped)
     rte_pktmbuf_free(m);
 }
 
-TEST_F(Net, ArpForMeAndAnnouncementsGoToTheOwner)
+TEST_F(Net, ClassifiesLocalAndGratuitousArp)
 {
     auto frame = [](const Bytes &body) { return ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, body); };
     EXPECT_EQ(classify(frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4))), SL_NET_NEIGHBOUR);
@@ -367,7 +366,7 @@ TEST_F(Net, ArpForMeAndAnnouncementsGoToTheOwner)
         expect_drop(Bytes(good.begin(), good.begin() + (long)length), SL_DROP_L2_MALFORMED);
 }
 
-TEST_F(Net, NeighborDiscoveryForMeGoesToTheOwner)
+TEST_F(Net, ClassifiesAndValidatesNeighborDiscovery)
 {
     Ip ip = icmp6();
     ip.hop_limit = 255;
@@ -397,7 +396,7 @@ TEST_F(Net, NeighborDiscoveryForMeGoesToTheOwner)
                 SL_DROP_IP_MALFORMED);
 }
 
-TEST_F(Net, OtherMulticastIsNotMine)
+TEST_F(Net, DropsUnrelatedMulticast)
 {
     Ip ip = v6();
     ip.to = "ff02::16";

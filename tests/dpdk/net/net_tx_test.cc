@@ -11,12 +11,12 @@ using namespace net_test;
 class Reply : public Net
 {
   protected:
-    Bytes reply(const Bytes &frame, const Bytes &answer)
+    Bytes reply(const Bytes &frame, const Bytes &response)
     {
         rte_mbuf *m = pool.allocate(frame);
         EXPECT_EQ(sl_net_classify(&net, m, &rx), SL_NET_GOSSIP);
-        std::copy(answer.begin(), answer.end(), rx.payload);
-        sl_net_reply(&net, m, &rx, (uint16_t)answer.size());
+        std::copy(response.begin(), response.end(), rx.payload);
+        sl_net_reply(&net, m, &rx, (uint16_t)response.size());
         EXPECT_EQ(m->pkt_len, m->data_len);
         ol_flags = m->ol_flags;
         tx_offload = m->tx_offload;
@@ -26,7 +26,7 @@ class Reply : public Net
     }
 
     /* The IP header that a node sends: CS6, hop limit 64, no fragments. */
-    static Ip answer_ip(const std::string &to)
+    static Ip reply_ip(const std::string &to)
     {
         Ip ip;
         ip.from = to.find(':') == std::string::npos ? MY_V4 : MY_V6;
@@ -37,57 +37,57 @@ class Reply : public Net
 
     static Bytes expected(const std::string &to, unsigned from_port, const Bytes &payload)
     {
-        Ip ip = answer_ip(to);
+        Ip ip = reply_ip(to);
         return packet(ip, udp(ip, from_port, PEER_PORT, payload));
     }
 
     uint64_t ol_flags = 0, tx_offload = 0;
 };
 
-TEST_F(Reply, Ipv4ByteForByteAtEveryLength)
+TEST_F(Reply, Ipv4MatchesReferenceAtEveryLength)
 {
     for (size_t length = 0; length < 70; length++) {
-        Bytes answer(length);
+        Bytes response(length);
         for (size_t i = 0; i < length; i++)
-            answer[i] = (uint8_t)(i * 37 + length);
-        EXPECT_EQ(reply(datagram(v4(), PEER_PORT, PORT + 1, PAYLOAD) + Bytes(7, 0xee), answer),
-                  ethernet(PEER_MAC, MY_MAC, 0x0800, expected(PEER_V4, PORT + 1, answer)));
+            response[i] = (uint8_t)(i * 37 + length);
+        EXPECT_EQ(reply(datagram(v4(), PEER_PORT, PORT + 1, PAYLOAD) + Bytes(7, 0xee), response),
+                  ethernet(PEER_MAC, MY_MAC, 0x0800, expected(PEER_V4, PORT + 1, response)));
     }
     EXPECT_EQ(ol_flags, 0u);
 }
 
-TEST_F(Reply, Ipv6ByteForByteAtEveryLength)
+TEST_F(Reply, Ipv6MatchesReferenceAtEveryLength)
 {
     for (size_t length = 0; length < 70; length++) {
-        Bytes answer(length, (uint8_t)(length * 11));
-        EXPECT_EQ(reply(datagram(v6(), PEER_PORT, PORT, PAYLOAD), answer),
-                  ethernet(PEER_MAC, MY_MAC, 0x86dd, expected(PEER_V6, PORT, answer)));
+        Bytes response(length, (uint8_t)(length * 11));
+        EXPECT_EQ(reply(datagram(v6(), PEER_PORT, PORT, PAYLOAD), response),
+                  ethernet(PEER_MAC, MY_MAC, 0x86dd, expected(PEER_V6, PORT, response)));
     }
 }
 
-TEST_F(Reply, ComesFromTheLinkLocalAddressThatWasAsked)
+TEST_F(Reply, LinkLocalRequestGetsLinkLocalSource)
 {
     Ip ip = v6();
     ip.from = PEER_LINK_LOCAL;
     ip.to = MY_LINK_LOCAL;
-    Ip back = answer_ip(PEER_LINK_LOCAL);
+    Ip back = reply_ip(PEER_LINK_LOCAL);
     back.from = MY_LINK_LOCAL;
     EXPECT_EQ(reply(datagram(ip, PEER_PORT, PORT, PAYLOAD), {9}),
               ethernet(PEER_MAC, MY_MAC, 0x86dd, ipv6(back, udp(back, PORT, PEER_PORT, {9}))));
 }
 
-TEST_F(Reply, AChecksumOfZeroIsSentAsAllOnes)
+TEST_F(Reply, ZeroChecksumIsSentAsAllOnes)
 {
     /* A payload whose checksum is zero. */
-    Ip ip = answer_ip(PEER_V4);
+    Ip ip = reply_ip(PEER_V4);
     Bytes body = u16(PORT) + u16(PEER_PORT) + u16(10) + u16(0) + u16(0);
-    Bytes answer = u16(checksum(pseudo(ip, body.size()) + body));
-    Bytes out = reply(datagram(v4(), PEER_PORT, PORT, PAYLOAD), answer);
+    Bytes response = u16(checksum(pseudo(ip, body.size()) + body));
+    Bytes out = reply(datagram(v4(), PEER_PORT, PORT, PAYLOAD), response);
     EXPECT_EQ(out[40], 0xff);
     EXPECT_EQ(out[41], 0xff);
 }
 
-TEST_F(Reply, KeepsTheTagWithMyPriority)
+TEST_F(Reply, KeepsVlanAndSetsPriority)
 {
     net.vlan_id = 5;
     Ip ip = v4();
@@ -97,7 +97,7 @@ TEST_F(Reply, KeepsTheTagWithMyPriority)
               tagged(PEER_MAC, MY_MAC, 6 << 13 | 5, 0x0800, expected(PEER_V4, PORT, {7})));
 }
 
-TEST_F(Reply, LeavesChecksumsToADeviceThatFillsThem)
+TEST_F(Reply, UsesTxChecksumOffload)
 {
     net.tx_checksum_ipv4 = net.tx_checksum_udp = true;
     Bytes out = reply(datagram(v4(), PEER_PORT, PORT, PAYLOAD), {7});
@@ -105,11 +105,11 @@ TEST_F(Reply, LeavesChecksumsToADeviceThatFillsThem)
     EXPECT_EQ(tx_offload, 14u | 20u << 7);
     EXPECT_EQ(out[24] << 8 | out[25], 0);
     /* The sum over the pseudo header, which the device completes. */
-    EXPECT_EQ(out[40] << 8 | out[41], (uint16_t)~checksum(pseudo(answer_ip(PEER_V4), 9)));
+    EXPECT_EQ(out[40] << 8 | out[41], (uint16_t)~checksum(pseudo(reply_ip(PEER_V4), 9)));
     out = reply(datagram(v6(), PEER_PORT, PORT, PAYLOAD), {7});
     EXPECT_EQ(ol_flags, RTE_MBUF_F_TX_IPV6 | RTE_MBUF_F_TX_UDP_CKSUM);
     EXPECT_EQ(tx_offload, 14u | 40u << 7);
-    EXPECT_EQ(out[60] << 8 | out[61], (uint16_t)~checksum(pseudo(answer_ip(PEER_V6), 9)));
+    EXPECT_EQ(out[60] << 8 | out[61], (uint16_t)~checksum(pseudo(reply_ip(PEER_V6), 9)));
 }
 
 class Wrap : public Reply
@@ -129,7 +129,7 @@ class Wrap : public Reply
     }
 };
 
-TEST_F(Wrap, ByteForByteOverBothFamilies)
+TEST_F(Wrap, MatchesReferenceForBothFamilies)
 {
     for (size_t length : {0u, 1u, 2u, 63u, 64u, 1231u, 1232u}) {
         Bytes payload(length, 0xa5);
@@ -140,7 +140,7 @@ TEST_F(Wrap, ByteForByteOverBothFamilies)
     }
 }
 
-TEST_F(Wrap, PutsMyTag)
+TEST_F(Wrap, AddsVlanTag)
 {
     net.vlan_id = 100;
     EXPECT_EQ(wrap(PAYLOAD, PEER_V4, 0),
@@ -149,7 +149,7 @@ TEST_F(Wrap, PutsMyTag)
               tagged(PEER_MAC, MY_MAC, 6 << 13 | 100, 0x86dd, expected(PEER_V6, PORT, PAYLOAD)));
 }
 
-TEST_F(Wrap, UnwrappedFramesCanBeSentOn)
+TEST_F(Wrap, UnwrappedFrameCanBeForwarded)
 {
     net.vlan_id = 5;
     Ip ip = v4();
@@ -164,7 +164,7 @@ TEST_F(Wrap, UnwrappedFramesCanBeSentOn)
     rte_ether_addr mac;
     memcpy(&mac, PEER_MAC.data(), 6);
     sl_net_wrap(&net, m, &to, &mac, 0); /* the longest headers fit where shorter ones were */
-    Ip out = answer_ip("fd00::77");
+    Ip out = reply_ip("fd00::77");
     EXPECT_EQ(
         mbuf_bytes(m),
         tagged(PEER_MAC, MY_MAC, 6 << 13 | 5, 0x86dd,

@@ -26,20 +26,20 @@ class NextHop : public testing::Test
     }
 };
 
-TEST_F(NextHop, OnTheLinkItIsTheTarget)
+TEST_F(NextHop, OnLinkTargetIsDirect)
 {
     EXPECT_EQ(to("10.0.0.77"), "10.0.0.77");
     EXPECT_EQ(to("fd00::77"), "fd00::77");
     EXPECT_EQ(to("fe80::77"), "fe80::77");
 }
 
-TEST_F(NextHop, OffTheLinkItIsTheGateway)
+TEST_F(NextHop, OffLinkTargetUsesGateway)
 {
     EXPECT_EQ(to("10.0.1.77"), GATEWAY_V4);
     EXPECT_EQ(to("fd00:0:0:1::77"), GATEWAY_V6);
 }
 
-TEST_F(NextHop, OffTheLinkWithoutAGatewayThereIsNone)
+TEST_F(NextHop, FailsWithoutGatewayOrAddress)
 {
     net.v4.has_gateway = net.v6.has_gateway = false;
     EXPECT_EQ(to("10.0.1.77"), "none");
@@ -49,7 +49,7 @@ TEST_F(NextHop, OffTheLinkWithoutAGatewayThereIsNone)
     EXPECT_EQ(to("fd00::77"), "none");
 }
 
-TEST_F(NextHop, EveryPrefixLength)
+TEST_F(NextHop, HonorsEveryPrefixLength)
 {
     net.v4.has_gateway = net.v6.has_gateway = false;
     for (unsigned bits = 0; bits <= 128; bits++) {

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* How the control thread handles BFD sessions: whose they are, and what judges them. The lab tests
- * this with real neighbors (tests/lab/modules/bfd/bfd_node_test.cc). */
+/*
+ * BFD session management on the control thread: session ownership and state providers. See
+ * tests/lab/modules/bfd for tests with real neighbors.
+ */
 #include "dataplane/modules/bfd/bfd_mgr.h"
 
 #include <net/if.h>
@@ -16,7 +18,9 @@
 
 namespace
 {
-/* The node is 10.0.0.1; 10.0.0.2 is judged by packets, 10.0.0.9 by gossip. */
+/*
+ * The node is 10.0.0.1. The state of 10.0.0.2 comes from BFD packets, that of 10.0.0.9 from gossip.
+ */
 class BfdMgr : public testing::Test
 {
   protected:
@@ -52,7 +56,7 @@ class BfdMgr : public testing::Test
     }
 
     /* A member at 10.0.0.HOST. */
-    void know(uint8_t host, sl_status status)
+    void add_member(uint8_t host, sl_status status)
     {
         const uint8_t address[4] = {10, 0, 0, host};
         std::string name = "m" + std::to_string(host);
@@ -66,7 +70,7 @@ class BfdMgr : public testing::Test
         m.identity = &identity;
         ASSERT_EQ(sl_engine_preload(node->runtime.loop.engine, &m, 1), 0);
     }
-    void becomes(uint8_t host, sl_status status)
+    void set_status(uint8_t host, sl_status status)
     {
         auto *view = const_cast<sl_view *>(sl_engine_view(node->runtime.loop.engine));
         uint32_t slot = sl_view_find(view, host, nullptr);
@@ -104,7 +108,7 @@ class BfdMgr : public testing::Test
     }
 
     /* Requests a session as bfdd does. */
-    int want(uint8_t host, uint32_t discriminator, uint32_t interface = 0)
+    int request_session(uint8_t host, uint32_t discriminator, uint32_t interface = 0)
     {
         const uint8_t address[4] = {10, 0, 0, host};
         sl_bfd_config config = {};
@@ -116,7 +120,7 @@ class BfdMgr : public testing::Test
         return mgr.judge.set(mgr.judge.context, &config);
     }
 
-    /* The control thread's loop is woken, so that bfdd learns of changes. */
+    /* Counts control loop wakeups, which deliver state changes to bfdd. */
     sl_wake wake = {1, [](void *count) { ++*static_cast<int *>(count); }, &woken};
     int woken = 0;
     PacketPool pool;
@@ -127,7 +131,7 @@ class BfdMgr : public testing::Test
     sl_event_cursor cursor = {};
 };
 
-TEST_F(BfdMgr, EachNeighborHasItsJudge)
+TEST_F(BfdMgr, SelectsProviderPerPeer)
 {
     EXPECT_FALSE(session(2).by_gossip);
     EXPECT_TRUE(session(9).by_gossip);
@@ -135,26 +139,26 @@ TEST_F(BfdMgr, EachNeighborHasItsJudge)
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdMgr, ByGossipANeighborIsUpWhileItIsALiveMember)
+TEST_F(BfdMgr, GossipSessionIsUpUntilMemberIsDead)
 {
-    know(9, SL_ALIVE);
+    add_member(9, SL_ALIVE);
     mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
-    becomes(9, SL_SUSPECT);
+    set_status(9, SL_SUSPECT);
     EXPECT_EQ(session(9).state, SL_BFD_UP) << "it may only be slow";
     woken = 0;
     sl_wake_arm(&wake);
-    becomes(9, SL_DEAD);
+    set_status(9, SL_DEAD);
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     EXPECT_EQ(session(9).diagnostic, SL_BFD_DIAGNOSTIC_EXPIRED);
     EXPECT_EQ(session(9).downs, 1u);
     EXPECT_EQ(woken, 1);
 }
 
-/* Its tag named the address for a while. */
-TEST_F(BfdMgr, AnAddressThatItsMemberGaveUpIsDown)
+/* The member used to list the address in its bfd tag. */
+TEST_F(BfdMgr, WithdrawnAddressGoesDownAfterDelay)
 {
-    know(3, SL_ALIVE);
+    add_member(3, SL_ALIVE);
     EXPECT_TRUE(session(9).has_no_member);
     sl_bfd_gossip &gossip = mgr.judges.gossip;
     sl_bfd_follow &follow = gossip.all[gossip.order[0]];
@@ -169,16 +173,16 @@ TEST_F(BfdMgr, AnAddressThatItsMemberGaveUpIsDown)
 }
 
 /* This node's tag names the other's address, perhaps by mistake. */
-TEST_F(BfdMgr, AMemberThatGossipsAtAnAddressGoesBeforeOneThatOnlyClaimsIt)
+TEST_F(BfdMgr, GossipAddressTakesPrecedenceOverTag)
 {
     sl_engine *engine = node->runtime.loop.engine;
     uint64_t now_ns = sl_clock_now(&node->runtime.clock);
     ASSERT_EQ(sl_tags_replace(engine, now_ns, "bfd=10.0.0.9", 12), 0);
-    know(9, SL_ALIVE);
+    add_member(9, SL_ALIVE);
     mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m9 9 ");
-    becomes(9, SL_DEAD);
+    set_status(9, SL_DEAD);
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
     mgr.judges.gossip.search_ns = 0;
@@ -191,32 +195,32 @@ TEST_F(BfdMgr, AMemberThatGossipsAtAnAddressGoesBeforeOneThatOnlyClaimsIt)
     EXPECT_EQ(event(), "bfd-up keeper 9 ");
 }
 
-TEST_F(BfdMgr, GossipBringsNoSessionUpBeforeTheNodeHasJoined)
+TEST_F(BfdMgr, GossipSessionStaysDownUntilJoined)
 {
     const uint64_t now_ns = sl_clock_now(&node->runtime.clock);
     ASSERT_EQ(sl_tags_replace(node->runtime.loop.engine, now_ns, "bfd=10.0.0.9", 12), 0);
     mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
-    know(10, SL_ALIVE); /* this also makes the node a member */
+    add_member(10, SL_ALIVE); /* this also makes the node a member */
     EXPECT_EQ(session(9).state, SL_BFD_UP);
 }
 
-TEST_F(BfdMgr, WhatGossipSaysIsAnEvent)
+TEST_F(BfdMgr, GossipStateChangeProducesEvent)
 {
-    know(9, SL_ALIVE);
+    add_member(9, SL_ALIVE);
     mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m9 9 ");
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "") << "it is no news";
-    becomes(9, SL_DEAD);
+    set_status(9, SL_DEAD);
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
 }
 
 TEST_F(BfdMgr, FailedHealthCheckIsNotAnAdministrativeShutdown)
 {
-    know(9, SL_ALIVE);
+    add_member(9, SL_ALIVE);
     mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m9 9 ");
@@ -226,10 +230,10 @@ TEST_F(BfdMgr, FailedHealthCheckIsNotAnAdministrativeShutdown)
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
 }
 
-TEST_F(BfdMgr, ASessionThatBfddNoLongerWantsGoesDownFirst)
+TEST_F(BfdMgr, RemovedSessionReportsAdminDown)
 {
-    know(10, SL_ALIVE);
-    ASSERT_EQ(want(10, 77), 0);
+    add_member(10, SL_ALIVE);
+    ASSERT_EQ(request_session(10, 77), 0);
     EXPECT_EQ(session(10).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m10 10 ");
     mgr.judge.remove(mgr.judge.context, 77);
@@ -237,12 +241,12 @@ TEST_F(BfdMgr, ASessionThatBfddNoLongerWantsGoesDownFirst)
     EXPECT_EQ(event(), "bfd-down m10 10 admin-down");
 }
 
-TEST_F(BfdMgr, AnotherConfigurationKeepsTheSessionsThatAreInBoth)
+TEST_F(BfdMgr, ReloadPreservesRetainedSessions)
 {
     sl_options_bfd fresh = {};
     uint64_t after = 0;
     uint32_t kept = session(9).discriminator;
-    ASSERT_EQ(want(3, 77), 0);
+    ASSERT_EQ(request_session(3, 77), 0);
     add(fresh.peers, "10.0.0.4 10.0.0.9");
     add(fresh.by_gossip, "10.0.0.3 10.0.0.4");
     fresh.interval_ns = 70000000;
@@ -264,14 +268,14 @@ TEST_F(BfdMgr, AnotherConfigurationKeepsTheSessionsThatAreInBoth)
     sl_node_bfd all[4];
     after = 0;
     EXPECT_EQ(sl_bfd_mgr_list(&mgr, &after, all, 4), 3u) << "10.0.0.2 is gone";
-    know(3, SL_ALIVE);
+    add_member(3, SL_ALIVE);
     mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(3).state, SL_BFD_UP);
 }
 
-TEST_F(BfdMgr, ADeadLinkTakesAllDown)
+TEST_F(BfdMgr, LinkDownBringsGossipSessionDown)
 {
-    know(9, SL_ALIVE);
+    add_member(9, SL_ALIVE);
     mgr.judges.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     node->runtime.port.trusts_kernel = true;
@@ -279,51 +283,51 @@ TEST_F(BfdMgr, ADeadLinkTakesAllDown)
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdMgr, RefusesWhatThePortCannotDo)
+TEST_F(BfdMgr, RejectsOtherInterfaceOrFamily)
 {
-    EXPECT_EQ(want(3, 77, if_nametoindex("lo")), 0);
-    EXPECT_EQ(want(4, 78, if_nametoindex("lo") + 1000), -ENODEV);
+    EXPECT_EQ(request_session(3, 77, if_nametoindex("lo")), 0);
+    EXPECT_EQ(request_session(4, 78, if_nametoindex("lo") + 1000), -ENODEV);
     options.v4.set = false;
-    EXPECT_EQ(want(4, 78), -EAFNOSUPPORT);
+    EXPECT_EQ(request_session(4, 78), -EAFNOSUPPORT);
 }
 
-/* bfdd hands it over again and again, and may then want it no more. */
-TEST_F(BfdMgr, RefusedSessionsAreAnAlarmAsLongAsBfddWantsThem)
+/* bfdd may request the same session repeatedly before withdrawing it. */
+TEST_F(BfdMgr, RejectedSessionRaisesAlarmUntilWithdrawn)
 {
     const uint32_t other = if_nametoindex("lo") + 1000;
     auto alarms = std::make_unique<sl_alarms>();
-    auto said = [&] {
+    auto alarm_text = [&] {
         sl_bfd_refusals_report(&mgr.refusals, &options, alarms.get());
         return std::string(alarms->count == 1 ? alarms->list[0].shown.text : "");
     };
-    EXPECT_EQ(said(), "");
+    EXPECT_EQ(alarm_text(), "");
     for (int i = 0; i < 2; i++) {
-        EXPECT_EQ(want(4, 78, other), -ENODEV);
-        EXPECT_EQ(want(5, 79, other), -ENODEV);
+        EXPECT_EQ(request_session(4, 78, other), -ENODEV);
+        EXPECT_EQ(request_session(5, 79, other), -ENODEV);
     }
-    EXPECT_NE(said().find("10.0.0.4:3784 (and 1 more)"), std::string::npos) << said();
+    EXPECT_NE(alarm_text().find("10.0.0.4:3784 (and 1 more)"), std::string::npos) << alarm_text();
     mgr.judge.remove(mgr.judge.context, 78);
-    EXPECT_NE(said().find("10.0.0.5:3784 has no BFD"), std::string::npos) << said();
-    EXPECT_EQ(want(5, 79), 0) << "it is on the port's interface now";
-    EXPECT_EQ(said(), "");
+    EXPECT_NE(alarm_text().find("10.0.0.5:3784 has no BFD"), std::string::npos) << alarm_text();
+    EXPECT_EQ(request_session(5, 79), 0) << "it is on the port's interface now";
+    EXPECT_EQ(alarm_text(), "");
 }
 
-TEST_F(BfdMgr, BfddCannotTakeASessionOfTheConfiguration)
+TEST_F(BfdMgr, BfddCannotModifyConfiguredSession)
 {
     uint32_t own = session(2).discriminator, changed;
-    EXPECT_EQ(want(3, own), -EEXIST);
+    EXPECT_EQ(request_session(3, own), -EEXIST);
     mgr.judge.remove(mgr.judge.context, own);
     EXPECT_EQ(session(2).discriminator, own);
     while (mgr.judge.next_changed(mgr.judge.context, &changed))
         EXPECT_NE(changed, own);
 }
 
-TEST_F(BfdMgr, BfddHearsAtOnceWhatGossipSays)
+TEST_F(BfdMgr, BfddGetsGossipStateImmediately)
 {
     struct sl_bfd_status status;
     uint32_t changed;
-    know(10, SL_ALIVE);
-    ASSERT_EQ(want(10, 77), 0);
+    add_member(10, SL_ALIVE);
+    ASSERT_EQ(request_session(10, 77), 0);
     ASSERT_TRUE(mgr.judge.next_changed(mgr.judge.context, &changed));
     EXPECT_EQ(changed, 77u);
     ASSERT_TRUE(mgr.judge.status(mgr.judge.context, 77, &status));

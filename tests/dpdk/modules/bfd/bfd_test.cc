@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Two nodes with a BFD session between them, over crossed ports. Both run only when the test says
- * so. */
+/* BFD sessions between two nodes on crossed ports. The test steps both in virtual time. */
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/datapath/worker.h"
@@ -32,7 +31,7 @@ class Side
     }
 
     /* Requests a session at 3 x 50 ms, with echo packets unless `echo_us` is 0. */
-    void want(uint32_t discriminator, uint8_t own, uint8_t other, uint32_t echo_us = 0)
+    void request_session(uint32_t discriminator, uint8_t own, uint8_t other, uint32_t echo_us = 0)
     {
         sl_bfd_config config = Mailbox::config(discriminator);
         const uint8_t local[4] = {10, 0, 0, own}, remote[4] = {10, 0, 0, other};
@@ -43,7 +42,7 @@ class Side
         EXPECT_EQ(sl_bfd_mailbox_set(mailbox.mailbox, &config), 0);
     }
 
-    void turn(uint64_t now)
+    void step(uint64_t now)
     {
         unsigned n = sl_receiver_poll(&worker->receiver, now);
         node.runtime.loop.rx_is_behind = n == SL_BURST;
@@ -85,17 +84,17 @@ class BfdSpeaker : public testing::Test
     {
         for (uint64_t i = 0; i < 2 * for_ms; i++) {
             now += MS / 2;
-            a.turn(now);
+            a.step(now);
             if (b_runs)
-                b.turn(now);
+                b.step(now);
             urcu_qsbr_quiescent_state();
         }
     }
 
-    void come_up()
+    void establish()
     {
-        a.want(7, 1, 2);
-        b.want(8, 2, 1);
+        a.request_session(7, 1, 2);
+        b.request_session(8, 2, 1);
         run(3000);
         ASSERT_EQ(a.report(7).status.state, SL_BFD_UP);
         ASSERT_EQ(b.report(8).status.state, SL_BFD_UP);
@@ -107,9 +106,9 @@ class BfdSpeaker : public testing::Test
     uint64_t now;
 };
 
-TEST_F(BfdSpeaker, TwoNodesAgreeAndOneNoticesTheOthersSilence)
+TEST_F(BfdSpeaker, SessionComesUpAndExpiresOnSilence)
 {
-    come_up();
+    establish();
     EXPECT_EQ(a.report(7).status.remote.discriminator, 8u);
     EXPECT_GT(a.report(7).status.received.packets, 20u);
     run(99, false);
@@ -121,10 +120,10 @@ TEST_F(BfdSpeaker, TwoNodesAgreeAndOneNoticesTheOthersSilence)
 }
 
 /* Each side returns the other's echo packets. */
-TEST_F(BfdSpeaker, EchoPacketsComeBackAndNoticeSilenceFirst)
+TEST_F(BfdSpeaker, EchoDetectsFailureBeforeControlPackets)
 {
-    a.want(7, 1, 2, 10000);
-    b.want(8, 2, 1, 10000);
+    a.request_session(7, 1, 2, 10000);
+    b.request_session(8, 2, 1, 10000);
     run(4000);
     for (const auto &report : {a.report(7), b.report(8)}) {
         EXPECT_EQ(report.status.state, SL_BFD_UP);
@@ -138,36 +137,36 @@ TEST_F(BfdSpeaker, EchoPacketsComeBackAndNoticeSilenceFirst)
 }
 
 /* bfdd hands over all sessions again when its configuration changes. */
-TEST_F(BfdSpeaker, ASessionThatIsWantedAgainInItsPlaceKeepsItsCounts)
+TEST_F(BfdSpeaker, RepeatedRequestKeepsCounters)
 {
-    come_up();
+    establish();
     run(160, false);
     run(3000);
-    a.want(7, 1, 2);
+    a.request_session(7, 1, 2);
     run(10);
     EXPECT_EQ(a.report(7).downs, 1u);
     EXPECT_EQ(a.report(7).ups, 2u);
 }
 
-TEST_F(BfdSpeaker, ASessionGoesOnUnderANewDiscriminator)
+TEST_F(BfdSpeaker, SessionSurvivesDiscriminatorChange)
 {
-    come_up();
-    a.want(9, 1, 2);
+    establish();
+    a.request_session(9, 1, 2);
     run(10);
     EXPECT_EQ(a.report(9).status.state, SL_BFD_UP);
     EXPECT_EQ(a.report(9).ups, 1u);
-    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7); /* as bfdd's old one, a minute later */
+    sl_bfd_mailbox_remove(a.mailbox.mailbox, 7); /* bfdd's old session is removed later. */
     run(1000);
     EXPECT_EQ(a.report(9).status.state, SL_BFD_UP);
     EXPECT_EQ(b.report(8).downs, 0u);
 }
 
 /* Several users may want one session, such as BGP and a static route. */
-TEST_F(BfdSpeaker, AllWhoWantASessionHearOfItsEnd)
+TEST_F(BfdSpeaker, AllClientsSeeSessionDown)
 {
-    come_up();
-    a.want(9, 1, 2);
-    a.want(10, 1, 2);
+    establish();
+    a.request_session(9, 1, 2);
+    a.request_session(10, 1, 2);
     run(10);
     run(160, false);
     for (uint32_t one : {7u, 9u, 10u}) {
@@ -176,10 +175,10 @@ TEST_F(BfdSpeaker, AllWhoWantASessionHearOfItsEnd)
     }
 }
 
-TEST_F(BfdSpeaker, ASessionGoesOnWhileAnybodyWantsIt)
+TEST_F(BfdSpeaker, SessionLastsUntilLastClientLeaves)
 {
-    come_up();
-    a.want(9, 1, 2);
+    establish();
+    a.request_session(9, 1, 2);
     run(10);
     sl_bfd_mailbox_remove(a.mailbox.mailbox, 9);
     run(1000);
@@ -190,65 +189,65 @@ TEST_F(BfdSpeaker, ASessionGoesOnWhileAnybodyWantsIt)
     EXPECT_EQ(b.report(8).status.state, SL_BFD_DOWN);
 }
 
-/* Free places are given out again in reverse, so each session finds the other one in its place. */
-TEST_F(BfdSpeaker, SessionsGoOnIfAConfigurationIsReadAgain)
+/* Free slots are reused in LIFO order, so the two sessions swap slots. */
+TEST_F(BfdSpeaker, SessionsSurviveReload)
 {
-    come_up();
-    a.want(9, 1, 3);
+    establish();
+    a.request_session(9, 1, 3);
     run(10);
     sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
     sl_bfd_mailbox_remove(a.mailbox.mailbox, 9);
-    a.want(17, 1, 2);
-    a.want(19, 1, 3);
+    a.request_session(17, 1, 2);
+    a.request_session(19, 1, 3);
     run(1000);
     EXPECT_EQ(a.report(17).status.state, SL_BFD_UP);
     EXPECT_EQ(b.report(8).downs, 0u);
 }
 
 /* bfdd does so when a peer gets another profile. */
-TEST_F(BfdSpeaker, ASessionThatIsWantedAgainAMomentLaterGoesOn)
+TEST_F(BfdSpeaker, SessionSurvivesBriefRemoval)
 {
-    come_up();
+    establish();
     sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
     run(UNWANTED_MS / 2);
-    a.want(9, 1, 2);
+    a.request_session(9, 1, 2);
     run(1000);
     EXPECT_EQ(a.report(9).status.state, SL_BFD_UP);
     EXPECT_EQ(b.report(8).downs, 0u);
 }
 
-/* The engine's core reads the new place before it learns that the old one is free. */
-TEST_F(BfdSpeaker, ASessionGoesOnInAnotherPlace)
+/* The engine reads the new slot before it sees that the old one was freed. */
+TEST_F(BfdSpeaker, SessionSurvivesSlotChange)
 {
-    come_up();
-    a.want(9, 1, 3);
+    establish();
+    a.request_session(9, 1, 3);
     run(10);
-    a.want(9, 1, 3); /* so its place is read first */
+    a.request_session(9, 1, 3); /* Makes the engine read this slot first. */
     sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
     sl_bfd_mailbox_remove(a.mailbox.mailbox, 9);
-    a.want(7, 1, 2);
+    a.request_session(7, 1, 2);
     run(1000);
     EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
     EXPECT_EQ(b.report(8).downs, 0u);
 }
 
-TEST_F(BfdSpeaker, SessionsThatNobodyWantsMakeRoomForOthers)
+TEST_F(BfdSpeaker, RemovedSessionsFreeCapacity)
 {
     for (uint8_t i = 0; i < SESSIONS; i++)
-        a.want(10u + i, 1, uint8_t(10 + i));
+        a.request_session(10u + i, 1, uint8_t(10 + i));
     run(10);
     for (uint32_t i = 0; i < SESSIONS; i++)
         sl_bfd_mailbox_remove(a.mailbox.mailbox, 10 + i);
     for (uint8_t i = 0; i < SESSIONS; i++)
-        a.want(20u + i, 1, uint8_t(20 + i));
+        a.request_session(20u + i, 1, uint8_t(20 + i));
     run(10);
     for (uint32_t i = 0; i < SESSIONS; i++)
         EXPECT_EQ(a.report(20 + i).status.discriminator, 20 + i);
 }
 
-TEST_F(BfdSpeaker, ASessionThatEndsSaysSo)
+TEST_F(BfdSpeaker, RemovalSendsAdminDown)
 {
-    come_up();
+    establish();
     sl_bfd_mailbox_remove(a.mailbox.mailbox, 7);
     EXPECT_LE(sl_bfd_speaker_deadline(&a.node.runtime.bfd), now + UNWANTED_MS * MS);
     run(UNWANTED_MS);
@@ -259,18 +258,18 @@ TEST_F(BfdSpeaker, ASessionThatEndsSaysSo)
 }
 
 /* The first packet only starts the resolution of the next hop's MAC address. */
-TEST_F(BfdSpeaker, ANextHopThatIsUnknownIsAskedFor)
+TEST_F(BfdSpeaker, UnknownNextHopTriggersResolution)
 {
-    a.want(7, 1, 3);
+    a.request_session(7, 1, 3);
     run(400);
     EXPECT_EQ(a.dropped(SL_DROP_NEIGHBOR_UNRESOLVED), 1u);
-    come_up();
+    establish();
 }
 
-/* A replaced network card causes this. Otherwise the old MAC would be used for half a minute. */
-TEST_F(BfdSpeaker, ANeighborWithANewMacIsFoundWhenItsSessionGoesDown)
+/* Simulates a NIC replacement. Without re-resolution, the old MAC would be used for 30 s. */
+TEST_F(BfdSpeaker, SessionDownRefreshesNeighborMac)
 {
-    come_up();
+    establish();
     b.node.runtime.net.mac.addr_bytes[5] ^= 0x40;
     run(4000);
     EXPECT_EQ(a.report(7).downs, 1u);
@@ -278,15 +277,15 @@ TEST_F(BfdSpeaker, ANeighborWithANewMacIsFoundWhenItsSessionGoesDown)
     EXPECT_EQ(b.report(8).status.state, SL_BFD_UP);
 }
 
-TEST_F(BfdSpeaker, TheCoreSleepsNoLongerThanASessionAllows)
+TEST_F(BfdSpeaker, SessionTimerBoundsWorkerDeadline)
 {
-    come_up();
+    establish();
     uint64_t deadline = sl_bfd_speaker_deadline(&a.node.runtime.bfd);
     EXPECT_LE(deadline, now + 45 * MS);
     EXPECT_LE(sl_worker_deadline(a.worker, now), deadline);
 }
 
-/* Another worker of the first node, as its engine's core sees it. */
+/* Simulates a second worker that feeds BFD packets to node a's engine. */
 class BfdSource : public BfdSpeaker
 {
   protected:
@@ -309,9 +308,9 @@ class BfdSource : public BfdSpeaker
     sl_worker_load load = {};
 };
 
-TEST_F(BfdSource, SilenceWhileAnotherWorkerStandsStillDoesNotCount)
+TEST_F(BfdSource, WorkerStallPostponesDetection)
 {
-    come_up();
+    establish();
     load.polls = 1;
     run(1000, false);
     EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
@@ -319,22 +318,22 @@ TEST_F(BfdSource, SilenceWhileAnotherWorkerStandsStillDoesNotCount)
     EXPECT_EQ(a.report(7).status.state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdSource, SilenceWhilePacketsAreLostOnTheWayDoesNotCount)
+TEST_F(BfdSource, HandoffLossPostponesDetection)
 {
-    come_up();
+    establish();
     poll_on(1000, true);
     EXPECT_EQ(a.report(7).status.state, SL_BFD_UP);
     poll_on(160, false);
     EXPECT_EQ(a.report(7).status.state, SL_BFD_DOWN);
 }
 
-/* More than the ring holds, between any two turns of the engine. */
-TEST_F(BfdSpeaker, AFloodHoldsBackNoVerdict)
+/* The flood overflows the ring in every engine iteration. */
+TEST_F(BfdSpeaker, FloodDoesNotDelayDetection)
 {
     sl_handoff *handoff = &a.node.runtime.handoff;
     sl_counters counters = {};
     sl_net_bfd_rx stranger = {}, greeting = {};
-    come_up();
+    establish();
     greeting.path.remote[15] = stranger.path.remote[15] = 99;
     sl_be32_store(&stranger.payload[8], 12345);
     const uint8_t neighbor[4] = {10, 0, 0, 2};
@@ -351,23 +350,23 @@ TEST_F(BfdSpeaker, AFloodHoldsBackNoVerdict)
     EXPECT_GT(counters.drops[SL_DROP_BFD_RING_FULL], 0u);
 }
 
-TEST_F(BfdSpeaker, PacketsFindRoomBehindAFullQueue)
+TEST_F(BfdSpeaker, PacketsAreBufferedWhenTxQueueIsFull)
 {
-    come_up();
+    establish();
     sl_transmitter *waiting = &a.worker->transmitter;
-    while (waiting->count < SL_BURST) /* nobody takes them */
+    while (waiting->count < SL_BURST) /* The peer does not drain the queue. */
         sl_transmitter_add(waiting, rte_pktmbuf_alloc(pool.get()));
     run(50, false);
     EXPECT_GT(waiting->count, SL_BURST);
 }
 
-TEST_F(BfdSpeaker, ADownComesInTimeAlsoIfPacketsAlwaysWait)
+TEST_F(BfdSpeaker, ConstantRxBacklogDelaysDetectionOnlyBriefly)
 {
-    come_up();
+    establish();
     sl_bfd_speaker *speaker = &a.node.runtime.bfd;
     const struct sl_bfd_status *status = sl_bfd_status(speaker->sessions, 7);
-    uint64_t heard = status->received.packets;
-    while (status->received.packets == heard)
+    uint64_t rx_count = status->received.packets;
+    while (status->received.packets == rx_count)
         run(1);
     uint64_t end = now + 150 * MS + 2 * SL_BFD_LATE_NS;
     for (; now < end; now += MS / 4)
@@ -375,10 +374,10 @@ TEST_F(BfdSpeaker, ADownComesInTimeAlsoIfPacketsAlwaysWait)
     EXPECT_EQ(status->state, SL_BFD_DOWN);
 }
 
-/* Packets that wait in a queue are not received yet, so the timeout is decided a little later. */
-TEST_F(BfdSpeaker, SilenceIsNotJudgedWhilePacketsWait)
+/* The RX backlog may contain the peer's packet, so timers are postponed briefly. */
+TEST_F(BfdSpeaker, RxBacklogPostponesTimers)
 {
-    come_up();
+    establish();
     sl_bfd_speaker *speaker = &a.node.runtime.bfd;
     uint64_t due = sl_bfd_speaker_deadline(speaker);
     EXPECT_FALSE(sl_bfd_speaker_turn(speaker, true, due));

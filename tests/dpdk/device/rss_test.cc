@@ -22,11 +22,11 @@ const uint8_t KEY[40] = {0x6d, 0x5a, 0x56, 0xda, 0x25, 0x5b, 0x0e, 0xc2, 0x41, 0
 const uint8_t LOCAL_V4[4] = {161, 142, 100, 80};
 const uint8_t LOCAL_V6[16] = {0xfd, 0x77, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1};
 
-/* DPDK's null device takes a key and a table as a NIC does. */
-class Spread : public testing::Test
+/* The null PMD accepts an RSS key and redirection table like a real NIC. */
+class Rss : public testing::Test
 {
   protected:
-    Spread()
+    Rss()
     {
         rte_eth_dev_info info;
         rte_eth_conf conf = {};
@@ -37,17 +37,17 @@ class Spread : public testing::Test
         conf.rx_adv_conf.rss_conf.rss_key = const_cast<uint8_t *>(KEY);
         conf.rx_adv_conf.rss_conf.rss_key_len = sizeof(KEY);
         EXPECT_EQ(rte_eth_dev_configure(ethdev, QUEUES, QUEUES, &conf), 0);
-        rte_eth_rss_conf rss = conf.rx_adv_conf.rss_conf;
-        EXPECT_EQ(rte_eth_dev_rss_hash_update(ethdev, &rss), 0);
+        rte_eth_rss_conf rss_conf = conf.rx_adv_conf.rss_conf;
+        EXPECT_EQ(rte_eth_dev_rss_hash_update(ethdev, &rss_conf), 0);
     }
 
-    ~Spread() override
+    ~Rss() override
     {
         rte_eal_hotplug_remove("vdev", "net_null0");
     }
 
     /* Entry i of the table is queue i % queues. */
-    void read(uint16_t queues)
+    void load_reta(uint16_t queues)
     {
         rte_eth_rss_reta_entry64 groups[TABLE / RTE_ETH_RETA_GROUP_SIZE] = {};
         for (auto &group : groups) {
@@ -56,12 +56,12 @@ class Spread : public testing::Test
                 group.reta[i] = (uint16_t)(i % queues);
         }
         ASSERT_EQ(rte_eth_dev_rss_reta_update(ethdev, groups, TABLE), 0);
-        sl_rss_read(&spread, ethdev, QUEUES, FIRST_PORT);
-        ASSERT_TRUE(spread.known);
+        sl_rss_read(&rss, ethdev, QUEUES, FIRST_PORT);
+        ASSERT_TRUE(rss.known);
     }
 
     /* The queue to which the device would deliver an answer. */
-    static uint16_t queue_of(const sl_endpoint &from, const uint8_t *local, uint16_t port)
+    static uint16_t rx_queue(const sl_endpoint &from, const uint8_t *local, uint16_t port)
     {
         uint32_t tuple[9], words = 0;
         bool v4 = sl_endpoint_is_v4(&from);
@@ -74,20 +74,20 @@ class Spread : public testing::Test
     }
 
     uint16_t ethdev = 0;
-    sl_rss spread = {};
+    sl_rss rss = {};
 };
 
-TEST_F(Spread, HashesAsTheSpecificationsExample)
+TEST_F(Rss, HashMatchesSpecificationExample)
 {
-    read(QUEUES);
+    load_reta(QUEUES);
     const uint8_t from[4] = {66, 9, 149, 187};
     sl_endpoint to = sl_endpoint_v4(from, 2794);
-    EXPECT_EQ(sl_rss_port(&spread, LOCAL_V4, &to, 0x51ccc178 % QUEUES), FIRST_PORT);
+    EXPECT_EQ(sl_rss_port(&rss, LOCAL_V4, &to, 0x51ccc178 % QUEUES), FIRST_PORT);
 }
 
-TEST_F(Spread, AnAnswerComesToTheQueueThatAsked)
+TEST_F(Rss, ReplyHashesToSendingQueue)
 {
-    read(QUEUES);
+    load_reta(QUEUES);
     for (uint8_t i = 0; i < 200; i++) {
         const uint8_t v4[4] = {10, 3, i, (uint8_t)(7 * i)};
         const uint8_t v6[16] = {0xfd, 0x77, i, 5, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, i, 2};
@@ -95,54 +95,54 @@ TEST_F(Spread, AnAnswerComesToTheQueueThatAsked)
         for (uint16_t queue = 0; queue < QUEUES; queue++) {
             for (const auto &peer : peers) {
                 const uint8_t *local = sl_endpoint_is_v4(&peer) ? LOCAL_V4 : LOCAL_V6;
-                uint16_t port = sl_rss_port(&spread, local, &peer, queue);
-                EXPECT_EQ(queue_of(peer, local, port), queue);
+                uint16_t port = sl_rss_port(&rss, local, &peer, queue);
+                EXPECT_EQ(rx_queue(peer, local, port), queue);
                 EXPECT_LT(port - FIRST_PORT, SL_RSS_PORTS_PER_QUEUE * QUEUES);
             }
         }
     }
 }
 
-TEST_F(Spread, WhatAWorkerSendsHasThatPort)
+TEST_F(Rss, WrapUsesSelectedSourcePort)
 {
-    read(QUEUES);
+    load_reta(QUEUES);
     MbufPool pool;
     sl_net net = {};
     memcpy(net.v4.address, LOCAL_V4, sizeof(LOCAL_V4));
     net.udp_port = FIRST_PORT;
-    net.spread = &spread;
+    net.spread = &rss;
     const uint8_t v4[4] = {10, 3, 2, 1};
     sl_endpoint to = sl_endpoint_v4(v4, 7947);
     for (uint8_t lane = 0; lane < QUEUES; lane++) {
         rte_mbuf *m = pool.allocate(std::vector<uint8_t>(60, 1));
         sl_net_wrap(&net, m, &to, &net.mac, lane);
         uint16_t port = sl_be16_load(rte_pktmbuf_mtod_offset(m, uint8_t *, 14 + 20));
-        EXPECT_EQ(queue_of(to, LOCAL_V4, port), lane);
+        EXPECT_EQ(rx_queue(to, LOCAL_V4, port), lane);
         rte_pktmbuf_free(m);
     }
 }
 
-TEST_F(Spread, AQueueThatNoHashLeadsToHasThePortOfItsLane)
+TEST_F(Rss, UnmappedQueueFallsBackToLanePort)
 {
-    read(1);
+    load_reta(1);
     sl_endpoint to = sl_endpoint_v4(LOCAL_V4, 7947);
-    EXPECT_EQ(sl_rss_port(&spread, LOCAL_V4, &to, 3), FIRST_PORT + 3);
+    EXPECT_EQ(sl_rss_port(&rss, LOCAL_V4, &to, 3), FIRST_PORT + 3);
 }
 
-TEST_F(Spread, PortsEndWhereTheirNumbersDo)
+TEST_F(Rss, PortRangeStopsAt65535)
 {
-    sl_rss_read(&spread, ethdev, QUEUES, 65530);
-    ASSERT_TRUE(spread.known);
-    EXPECT_EQ(spread.ports, 6);
+    sl_rss_read(&rss, ethdev, QUEUES, 65530);
+    ASSERT_TRUE(rss.known);
+    EXPECT_EQ(rss.ports, 6);
 }
 
-TEST_F(Spread, OneQueueLeavesNothingToChoose)
+TEST_F(Rss, DisabledWithOneQueue)
 {
-    sl_rss_read(&spread, ethdev, 1, FIRST_PORT);
-    EXPECT_FALSE(spread.known);
+    sl_rss_read(&rss, ethdev, 1, FIRST_PORT);
+    EXPECT_FALSE(rss.known);
 }
 
-TEST(SpreadOfAPort, ThatDoesNotTellIsUnknown)
+TEST(PortRss, UnknownIfDriverDoesNotReportIt)
 {
     MbufPool pool;
     sl_port port;
