@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any packets, at any times, to a table of two BFD sessions, of which one has a key. The input is a
- * sequence of: time in ms (2 bytes), TTL, length, `length` bytes. A low TTL means another kind. */
+/*
+ * Fuzzes a table of two BFD sessions, one of them authenticated. The input is a sequence of: delay
+ * in ms (2 bytes), TTL, length, and `length` bytes.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +15,7 @@
 #define SESSIONS   2
 #define HEAD_BYTES 4
 
-/* Instead of a TTL; below these a control packet is a neighbor's. */
+/* Low TTL values select the packet kind. 0 and 1 are control packets with a valid TTL. */
 enum { KIND_ECHO = 2, KIND_ECHO_BACK = 4, KIND_END = 6 };
 
 static uint8_t buffer_bytes[SL_BFD_PACKET_BYTES_MAX];
@@ -22,7 +24,7 @@ static uint8_t echo_bytes[SL_BFD_PACKET_BYTES_MAX]; /* the table's latest echo p
 static uint32_t echo_length_bytes;
 static struct sl_bfd_echo_head echo_head;
 
-static bool lend(void *context, struct sl_buffer *buffer)
+static bool alloc_buffer(void *context, struct sl_buffer *buffer)
 {
     (void)context;
     SL_ASSERT(!is_lent);
@@ -31,7 +33,7 @@ static bool lend(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-static void sent(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
+static void on_send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                  const struct sl_bfd_path *path, uint16_t source_port)
 {
     struct sl_bfd_packet packet;
@@ -42,7 +44,7 @@ static void sent(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
     is_lent = false;
 }
 
-static void sent_echo(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
+static void on_send_echo(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                       const uint8_t remote[16], const struct sl_bfd_echo_head *head)
 {
     (void)context;
@@ -54,14 +56,14 @@ static void sent_echo(void *context, struct sl_buffer *buffer, uint32_t length_b
     is_lent = false;
 }
 
-static void changed(void *context, const struct sl_bfd_status *status)
+static void on_change(void *context, const struct sl_bfd_status *status)
 {
     (void)context;
     SL_ASSERT(status->state <= SL_BFD_UP);
     SL_ASSERT(status->state < SL_BFD_INIT || status->remote.discriminator != 0);
 }
 
-static struct sl_bfd_config config_of(uint8_t number)
+static struct sl_bfd_config make_config(uint8_t number)
 {
     struct sl_bfd_config config = {
         .discriminator = number, .min_tx_us = 50000, .min_rx_us = 50000, .detect_multiplier = 3};
@@ -84,7 +86,7 @@ static void check_packet(const uint8_t *bytes, uint32_t length_bytes)
 }
 
 /* Delivers a neighbor's echo packet, or the table's own latest as a router returns it. */
-static void hear_echo(struct sl_bfd_sessions *table, uint8_t kind, const uint8_t *bytes,
+static void receive_echo(struct sl_bfd_sessions *table, uint8_t kind, const uint8_t *bytes,
                       uint32_t length_bytes, uint64_t now_ns)
 {
     const struct sl_bfd_path path = {.remote[15] = (uint8_t)(1 + kind % SESSIONS)};
@@ -101,7 +103,7 @@ static void hear_echo(struct sl_bfd_sessions *table, uint8_t kind, const uint8_t
     SL_ASSERT(sl_bfd_receive_echo(table, bytes, length_bytes, &head, now_ns) < SL_BFD_DROP_COUNT);
 }
 
-static void play(struct sl_bfd_sessions *table, const uint8_t *at, const uint8_t *end)
+static void replay_input(struct sl_bfd_sessions *table, const uint8_t *at, const uint8_t *end)
 {
     uint64_t now_ns = SL_SECOND_NS;
     while (end - at >= HEAD_BYTES) {
@@ -120,7 +122,7 @@ static void play(struct sl_bfd_sessions *table, const uint8_t *at, const uint8_t
         now_ns = until_ns;
         check_packet(at, length_bytes);
         if (ttl >= KIND_ECHO && ttl < KIND_END)
-            hear_echo(table, ttl, at, length_bytes, now_ns);
+            receive_echo(table, ttl, at, length_bytes, now_ns);
         else
             SL_ASSERT(sl_bfd_receive(table, at, length_bytes, &path, ttl, now_ns) <
                       SL_BFD_DROP_COUNT);
@@ -132,7 +134,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static uint8_t memory[16384] __attribute__((aligned(SL_CACHE_LINE)));
     static const struct sl_bfd_host host = {
-        .lend = lend, .send = sent, .send_echo = sent_echo, .changed = changed};
+        .lend = alloc_buffer, .send = on_send, .send_echo = on_send_echo, .changed = on_change};
     struct sl_arena arena = {.base = memory, .size_bytes = sizeof(memory)};
     memset(memory, 0, sizeof(memory));
     echo_length_bytes = 0;
@@ -140,10 +142,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         sl_bfd_sessions_create(&arena, SESSIONS, &host, (struct sl_hash_key){1, 0});
     SL_ASSERT(table != NULL);
     for (uint8_t i = 1; i <= SESSIONS; i++) {
-        struct sl_bfd_config config = config_of(i);
+        struct sl_bfd_config config = make_config(i);
         SL_ASSERT(sl_bfd_set(table, &config, SL_SECOND_NS) == 0);
     }
     if (size != 0)
-        play(table, data, data + size);
+        replay_input(table, data, data + size);
     return 0;
 }

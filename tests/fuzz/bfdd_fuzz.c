@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes from FRR's bfdd, in pieces whose length is the first byte. */
+/* Fuzzes the stream from FRR's bfdd. The first byte selects the chunk size. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,14 +37,14 @@ static bool next_changed(void *context, uint32_t *discriminator)
     return false;
 }
 
-/* The answers must be whole messages. */
-static void check_answers(int fd)
+/* The replies must be complete messages. */
+static void check_replies(int fd)
 {
-    static uint8_t answers[65536];
-    ssize_t got = recv(fd, answers, sizeof(answers), MSG_DONTWAIT);
+    static uint8_t replies[65536];
+    ssize_t got = recv(fd, replies, sizeof(replies), MSG_DONTWAIT);
     struct sl_bfdd_message message;
     for (size_t at = 0; got > 0 && at < (size_t)got;) {
-        int length = sl_bfdd_message_read(answers + at, (size_t)got - at, &message);
+        int length = sl_bfdd_message_read(replies + at, (size_t)got - at, &message);
         SL_ASSERT(length > 0 && length <= SL_BFDD_ANSWER_BYTES_MAX);
         at += (size_t)length;
     }
@@ -52,7 +52,7 @@ static void check_answers(int fd)
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static const struct sl_bfd_provider judge = {
+    static const struct sl_bfd_provider provider = {
         .set = set, .remove = end_session, .status = status, .next_changed = next_changed};
     static struct sl_bfd_wanted wanted;
     static struct sl_log_rate refusals;
@@ -63,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct sl_bfdd_link *link = calloc(1, sizeof(*link));
     SL_ASSERT(link != NULL && socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
     link->source.fd = ends[0];
-    link->judge = &judge;
+    link->judge = &provider;
     link->wanted = &wanted;
     link->refusals = &refusals;
     size_t piece = size > 0 ? data[0] + 1u : 0, at = 1;
@@ -72,7 +72,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         SL_ASSERT(send(ends[1], data + at, bytes, MSG_NOSIGNAL) == (ssize_t)bytes);
         error = sl_bfdd_link_serve(link);
         SL_ASSERT(error == 0 || error == -EPROTO);
-        check_answers(ends[1]);
+        check_replies(ends[1]);
         at += bytes;
     }
     close(ends[0]);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as a captured packet, which a user with the cluster's keys opens. */
+/* Fuzzes the decryption of captured packets. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
- * A whole cluster of libstarling's nodes, driven by the bytes. The first two bytes choose the
- * features: sealing, signatures, an authority, planes, fast neighbors. The others lose, delay,
- * repeat and misdeliver frames, restart and stall nodes, and call the library. If the mode has a
- * liar, members also change frames before they seal them, and operators make mistakes.
+ * Fuzzes a cluster of libstarling nodes. The first two bytes select the features (enum mode). The
+ * rest drop, delay, duplicate and misdeliver frames, restart and stall nodes, and call the library.
+ * In ADVERSARY mode, members also alter frames before sealing them, and operators make mistakes.
  *
- * No input may trip an assertion. Without a liar, a group never has two owners, and it has one
- * within a minute of the last fault.
+ * No input may trip an assertion. Without an adversary, a group that requires a quorum never has
+ * two owners, and every group has one within a minute of the last fault.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -45,7 +44,7 @@ enum mode {
     SIGNED = 1 << 1,
     PLANES = 1 << 2,
     ADVERSARY = 1 << 3,
-    EDGE = 1 << 4,
+    FAST_PROFILE = 1 << 4,
     NEIGHBORS = 1 << 5,
     AUTHORITY = 1 << 6,
     ZONES = 1 << 7,
@@ -76,13 +75,13 @@ static struct {
     struct host hosts[NODES];
     struct sl_private_key authority;
 
-    uint32_t cuts; /* a bit for each plane, sender and receiver */
+    uint32_t blocked_paths; /* a bit for each plane, sender and receiver */
     uint32_t loss_sixteenths, copy_sixteenths;
     uint64_t delay_ns;
     uint32_t queued, sent, opened;
     struct frame queue[QUEUE_FRAMES];
     struct frame on_wire[KEPT_FRAMES]; /* the latest frames, as a host without a key records them */
-    struct frame plain[KEPT_FRAMES];   /* frames as the liar knows them */
+    struct frame plain[KEPT_FRAMES];   /* plaintext known to the adversary */
 } run;
 
 static const char *const names[NODES] = {"a", "b", "c", "d"};
@@ -112,7 +111,7 @@ static const char *const key_files[] = {
     KEY("AES-256-GCM", "3") KEY("ChaCha20-Poly1305", "2"),
 };
 
-static uint64_t take(size_t bytes)
+static uint64_t consume(size_t bytes)
 {
     uint64_t value = 0;
     for (; bytes > 0 && run.at < run.end; bytes--)
@@ -120,7 +119,7 @@ static uint64_t take(size_t bytes)
     return value;
 }
 
-static uint32_t number_of(const struct host *h)
+static uint32_t host_index(const struct host *h)
 {
     return (uint32_t)(h - run.hosts);
 }
@@ -143,8 +142,8 @@ static struct sl_endpoint address_of(uint32_t number, uint32_t plane, bool is_v6
 
 /* ---- the network ---- */
 
-/* Each type of frame, and of first record, has places of its own, so that rare ones stay. */
-static void keep_plain(const struct frame *f)
+/* Slots are chosen by frame type and first record type, so that rare frames are not evicted. */
+static void save_plaintext(const struct frame *f)
 {
     const uint8_t type = f->bytes[SL_HEADER_TYPE_AT];
     const uint32_t first = sl_frame_records_at(type);
@@ -161,18 +160,18 @@ static void on_send(void *context, const void *bytes, size_t length_bytes,
                     const struct sl_endpoint *to)
 {
     struct frame f = {.length_bytes = (uint32_t)length_bytes,
-                      .from = number_of(context),
+                      .from = host_index(context),
                       .to = to->ip[15] - 1u,
                       .plane = to->plane,
                       .is_v6 = !sl_endpoint_is_v4(to)};
     SL_ASSERT(length_bytes <= sizeof(f.bytes));
     memcpy(f.bytes, bytes, length_bytes);
     if ((run.mode & SEALED) == 0)
-        keep_plain(&f);
+        save_plaintext(&f);
     if (f.to >= NODES)
         return;
     run.on_wire[run.sent++ % KEPT_FRAMES] = f;
-    if (run.cuts >> (f.plane * NODES * NODES + f.from * NODES + f.to) & 1)
+    if (run.blocked_paths >> (f.plane * NODES * NODES + f.from * NODES + f.to) & 1)
         return;
     for (int copies = 1 + happens(run.copy_sixteenths); copies > 0; copies--) {
         f.arrival_ns = run.now_ns + MS / 10 + run.delay_ns * sl_prng_below(&run.prng, 16) / 16;
@@ -196,30 +195,30 @@ static uint64_t sum_of(const uint64_t counts[SL_CLASS_COUNT])
     return sum;
 }
 
-/* A frame that is opened and not answered stays in its buffer as plain text, for the liar. */
+/* An accepted frame that gets no reply stays decrypted in its buffer. Save it for the adversary. */
 static void deliver(struct frame f)
 {
     struct sl_node *node = run.hosts[f.to].node;
     const struct sl_counters *counters = &node->own->counters;
     const uint64_t accepted = sum_of(counters->rx_frames), answered = sum_of(counters->tx_frames);
     const struct sl_endpoint from = address_of(f.from, f.plane, f.is_v6);
-    uint8_t *room = malloc(sizeof(f.bytes)); /* so that AddressSanitizer sees both of its ends */
-    SL_ASSERT(room != NULL);
-    memcpy(room, f.bytes, f.length_bytes);
-    sl_node_receive(node, run.now_ns, room, f.length_bytes, sizeof(f.bytes), &from);
-    memcpy(f.bytes, room, f.length_bytes);
-    free(room);
+    uint8_t *buffer = malloc(sizeof(f.bytes)); /* so that AddressSanitizer sees both of its ends */
+    SL_ASSERT(buffer != NULL);
+    memcpy(buffer, f.bytes, f.length_bytes);
+    sl_node_receive(node, run.now_ns, buffer, f.length_bytes, sizeof(f.bytes), &from);
+    memcpy(f.bytes, buffer, f.length_bytes);
+    free(buffer);
     if (sum_of(counters->rx_frames) > accepted && sum_of(counters->tx_frames) == answered)
-        keep_plain(&f);
+        save_plaintext(&f);
 }
 
-static uint64_t least(uint64_t a, uint64_t b)
+static uint64_t min_u64(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
 /* Delivers frames and polls nodes. Returns when the next of these is due. */
-static uint64_t take_turn(void)
+static uint64_t run_iteration(void)
 {
     uint64_t next_ns = UINT64_MAX;
     for (uint32_t i = 0; i < run.queued;) {
@@ -236,10 +235,10 @@ static uint64_t take_turn(void)
         const bool is_stalled = h->stalled_until_ns > run.now_ns;
         if (!is_stalled && sl_node_deadline(h->node) <= run.now_ns)
             sl_node_poll(h->node, run.now_ns);
-        next_ns = least(next_ns, is_stalled ? h->stalled_until_ns : sl_node_deadline(h->node));
+        next_ns = min_u64(next_ns, is_stalled ? h->stalled_until_ns : sl_node_deadline(h->node));
     }
     for (const struct frame *f = run.queue; f < run.queue + run.queued; f++)
-        next_ns = f->arrival_ns > run.now_ns ? least(next_ns, f->arrival_ns) : next_ns;
+        next_ns = f->arrival_ns > run.now_ns ? min_u64(next_ns, f->arrival_ns) : next_ns;
     return next_ns;
 }
 
@@ -247,16 +246,16 @@ static void run_for(uint64_t duration_ns)
 {
     const uint64_t end_ns = run.now_ns + duration_ns;
     while (run.now_ns < end_ns) {
-        const uint64_t next_ns = least(take_turn(), end_ns);
+        const uint64_t next_ns = min_u64(run_iteration(), end_ns);
         run.now_ns = next_ns > run.now_ns + MS / 4 ? next_ns : run.now_ns + MS / 4;
     }
 }
 
 /* ---- the nodes ---- */
 
-static void on_failure(void *context, const char *why)
+static void on_failure(void *context, const char *errbuf)
 {
-    fprintf(stderr, "node %s: %s\n", names[number_of(context)], why);
+    fprintf(stderr, "node %s: %s\n", names[host_index(context)], errbuf);
     abort();
 }
 
@@ -272,7 +271,7 @@ static uint64_t read_clock(void *context)
     return run.now_ns / 100 * ((const struct host *)context)->clock_percent;
 }
 
-static uint32_t owners_of(uint32_t group)
+static uint32_t count_owners(uint32_t group)
 {
     uint32_t count = 0;
     for (struct host *h = run.hosts; h < run.hosts + NODES; h++)
@@ -285,7 +284,7 @@ static void on_deadline(void *context, uint32_t group, uint64_t until_ns)
     (void)context;
     (void)until_ns;
     SL_ASSERT((run.mode & ADVERSARY) || groups[group].quorum == SL_QUORUM_OPTIONAL ||
-              owners_of(group) <= 1);
+              count_owners(group) <= 1);
 }
 
 struct credentials {
@@ -293,7 +292,7 @@ struct credentials {
     char certificate[SL_CREDENTIAL_BYTES];
 };
 
-static void give_credentials(struct sl_node_options *o, uint32_t number, struct credentials *texts)
+static void set_credentials(struct sl_node_options *o, uint32_t number, struct credentials *texts)
 {
     const struct sl_credential own = {.kind = SL_CREDENTIAL_NODE_KEY, .seed = {(uint8_t)number, 1}};
     struct sl_credential authority = {.kind = SL_CREDENTIAL_AUTHORITY};
@@ -317,9 +316,9 @@ static void give_credentials(struct sl_node_options *o, uint32_t number, struct 
     o->certificate = o->node_key != NULL && o->authority_key != NULL ? texts->certificate : NULL;
 }
 
-static struct sl_node_options options_of(struct host *h)
+static struct sl_node_options make_options(struct host *h)
 {
-    const uint32_t number = number_of(h);
+    const uint32_t number = host_index(h);
     const struct sl_endpoint none = {.port = 0};
     const bool is_mixed = (run.mode & IPV6) != 0;
     return (struct sl_node_options){
@@ -330,7 +329,7 @@ static struct sl_node_options options_of(struct host *h)
         .v4 = is_mixed && number == NODES - 1 ? none : address_of(number, 0, false),
         .v6 = is_mixed && number > 0 ? address_of(number, 0, true) : none,
         .second = run.mode & PLANES ? address_of(number, 1, false) : none,
-        .profile = run.mode & EDGE ? "fast" : "lan",
+        .profile = run.mode & FAST_PROFILE ? "fast" : "lan",
         .keys = run.mode & SEALED ? key_files[0] : NULL,
         .is_insecure = 1,
         .max_members = MEMBERS_MAX,
@@ -355,12 +354,12 @@ static void stop(struct host *h)
     h->watch.ring = NULL;
 }
 
-/* mistake: 0, or how the node differs from the others: its clock, its name, or its signing. */
+/* The bits of `mistake` misconfigure the node's clock, name or signing. */
 static void start(struct host *h, uint64_t mistake)
 {
-    struct sl_node_options o = options_of(h);
+    struct sl_node_options o = make_options(h);
     struct credentials texts;
-    char why[SL_ERRBUF_SIZE];
+    char errbuf[SL_ERRBUF_SIZE];
     const struct sl_endpoint seeds[] = {address_of(0, 0, false), address_of(1, 0, false),
                                         address_of(1, 0, true)};
     h->ownership = (struct sl_ownership_config){.size_bytes = sizeof(h->ownership),
@@ -374,25 +373,25 @@ static void start(struct host *h, uint64_t mistake)
     o.unix_time_ns -= mistake % 32 * 8000 * MS;
     o.name = mistake & 32 ? names[0] : o.name;
     if (run.mode & (SIGNED | AUTHORITY))
-        give_credentials(&o, number_of(h), &texts);
+        set_credentials(&o, host_index(h), &texts);
     o.unsigned_for_ns = mistake & 64 && o.node_key != NULL ? 5000 * MS : 0;
     if (mistake & 128 && o.unsigned_for_ns == 0)
         o.node_key = o.certificate = NULL;
     stop(h);
-    if (sl_node_create(&o, run.now_ns, &h->node, why) != 0)
-        on_failure(h, why);
+    if (sl_node_create(&o, run.now_ns, &h->node, errbuf) != 0)
+        on_failure(h, errbuf);
     const unsigned seed_count = h == run.hosts ? 0 : run.mode & IPV6 ? 3 : 2;
     SL_ASSERT(sl_node_join(h->node, run.now_ns, seeds, seed_count) == 0);
 }
 
-/* ---- the liar ---- */
+/* ---- the adversary ---- */
 
 static void append_record(struct frame *f, uint8_t *record, uint32_t bytes)
 {
     if (f->length_bytes + bytes > sizeof(f->bytes))
         return;
     while (bytes-- > 0)
-        f->bytes[f->length_bytes++] = (uint8_t)take(1);
+        f->bytes[f->length_bytes++] = (uint8_t)consume(1);
     sl_be16_store(record + 2, (uint16_t)(f->bytes + f->length_bytes - record));
 }
 
@@ -426,46 +425,46 @@ static void append_members(struct frame *f, uint32_t first, uint32_t count)
     }
 }
 
-static void edit(struct frame *f)
+static void mutate_frame(struct frame *f)
 {
-    const uint64_t how = take(1) % 10;
-    const uint32_t place = (uint32_t)take(2) % f->length_bytes, value = (uint32_t)take(1);
-    if (how == 0)
-        f->bytes[place] = (uint8_t)value;
-    else if (how == 1)
-        f->bytes[place] = (uint8_t)(f->bytes[place] + value % 5 - 2);
-    else if (how == 2)
-        f->bytes[place] ^= (uint8_t)(1u << value % 8);
-    else if (how == 3 && place + 8 <= f->length_bytes)
-        sl_be64_store(f->bytes + place, value < 200 ? id_of(value) : value < 230 ? ~0ull : take(8));
-    else if (how == 4)
-        f->length_bytes = place < SL_HEADER_BYTES ? SL_HEADER_BYTES : place;
-    else if (how == 5)
+    const uint64_t choice = consume(1) % 10;
+    const uint32_t offset = (uint32_t)consume(2) % f->length_bytes, value = (uint32_t)consume(1);
+    if (choice == 0)
+        f->bytes[offset] = (uint8_t)value;
+    else if (choice == 1)
+        f->bytes[offset] = (uint8_t)(f->bytes[offset] + value % 5 - 2);
+    else if (choice == 2)
+        f->bytes[offset] ^= (uint8_t)(1u << value % 8);
+    else if (choice == 3 && offset + 8 <= f->length_bytes)
+        sl_be64_store(f->bytes + offset, value < 200 ? id_of(value) : value < 230 ? ~0ull : consume(8));
+    else if (choice == 4)
+        f->length_bytes = offset < SL_HEADER_BYTES ? SL_HEADER_BYTES : offset;
+    else if (choice == 5)
         append_records_of(f, &run.plain[value % KEPT_FRAMES]);
-    else if (how == 6) /* a new record */
+    else if (choice == 6) /* a new record */
         append_record(f, f->bytes + f->length_bytes, 4 + value);
-    else if (how == 7) /* a gossip frame's first record grows */
+    else if (choice == 7) /* a gossip frame's first record grows */
         append_record(f, f->bytes + SL_HEADER_BYTES, 4 + value);
-    else if (how == 8)
-        append_members(f, place, value % 32);
-    else /* requests are overwritten by their answers, so the liar knows few of them */
+    else if (choice == 8)
+        append_members(f, offset, value % 32);
+    else /* replies overwrite requests, so few requests are saved */
         f->bytes[SL_HEADER_TYPE_AT] = (uint8_t)(1 + value % (SL_FRAME_TYPE_END - 1));
 }
 
-static void forgery(uint32_t to, uint64_t which)
+static void send_forgery(uint32_t to, uint64_t which)
 {
     struct frame f = run.plain[which % KEPT_FRAMES];
-    const uint64_t how = take(1);
+    const uint64_t choice = consume(1);
     if (f.length_bytes == 0 || f.from == to)
         return;
-    for (uint64_t edits = how % 8; edits > 0; edits--)
-        edit(&f);
+    for (uint64_t edits = choice % 8; edits > 0; edits--)
+        mutate_frame(&f);
     struct sl_node *adversary = run.hosts[f.from].node;
     f.to = to;
-    f.plane = run.mode & PLANES && how & 8;
+    f.plane = run.mode & PLANES && choice & 8;
     if (run.mode & SEALED)
         sl_seal_close_for(&adversary->sealing->seal, f.bytes, f.length_bytes,
-                          how & 48 ? id_of(to) : 0);
+                          choice & 48 ? id_of(to) : 0);
     deliver(f);
 }
 
@@ -473,35 +472,35 @@ static void forgery(uint32_t to, uint64_t which)
 
 static const char value[SL_VALUE_BYTES_MAX + 100] = "v";
 
-static const char *key_of(uint64_t how)
+static const char *key_of(uint64_t choice)
 {
     static const char *const keys[] = {"k0", "k1", "tag/k0", "tag/k1"};
-    return keys[how % SL_COUNT_OF(keys)];
+    return keys[choice % SL_COUNT_OF(keys)];
 }
 
-static void set_value(struct host *h, uint64_t how)
+static void set_value(struct host *h, uint64_t choice)
 {
-    const size_t bytes = how & 64 ? take(2) % sizeof(value) : 1;
-    sl_node_set(h->node, run.now_ns, key_of(how), value, bytes, how & 32 ? take(1) * 20 * MS : 0);
+    const size_t bytes = choice & 64 ? consume(2) % sizeof(value) : 1;
+    sl_node_set(h->node, run.now_ns, key_of(choice), value, bytes, choice & 32 ? consume(1) * 20 * MS : 0);
 }
 
-static void set_number(struct host *h, uint64_t how)
+static void set_number(struct host *h, uint64_t choice)
 {
-    if (how & 64)
-        sl_node_unset(h->node, run.now_ns, key_of(how));
+    if (choice & 64)
+        sl_node_unset(h->node, run.now_ns, key_of(choice));
     else
-        sl_node_set_number(h->node, run.now_ns, key_of(how), (int64_t)take(how / 4 % 9), 0);
+        sl_node_set_number(h->node, run.now_ns, key_of(choice), (int64_t)consume(choice / 4 % 9), 0);
 }
 
-static void change_many_keys(struct host *h, uint64_t how)
+static void change_many_keys(struct host *h, uint64_t choice)
 {
-    for (unsigned i = 0; i < how; i++) {
+    for (unsigned i = 0; i < choice; i++) {
         char key[16];
         snprintf(key, sizeof(key), "m%u", i);
-        if (how & 1)
+        if (choice & 1)
             sl_node_unset(h->node, run.now_ns, key);
         else
-            sl_node_set(h->node, run.now_ns, key, value, how, 0);
+            sl_node_set(h->node, run.now_ns, key, value, choice, 0);
     }
 }
 
@@ -513,10 +512,11 @@ static void ignore_change(struct sl_engine *e, struct sl_owned *o,
     (void)change;
 }
 
-/* A command by which a liar writes an event or a key, past the checks of the true commands. The
- * item may have any length and time to live that the wire allows. The liar does not read it itself.
+/*
+ * Engine command that writes an event or a key without validation, with any length and TTL that the
+ * wire format allows. The adversary's own change callback is bypassed.
  */
-static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key, uint32_t how)
+static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key, uint32_t choice)
 {
     struct sl_owned *o = sl_owned_of(e, key == NULL ? SL_STORE_EVENTS : SL_STORE_SOFT);
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX] = {[12] = 1, 'e'};
@@ -525,10 +525,10 @@ static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key
     e->now_ns = now_ns;
     struct sl_state_record r = {.word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS,
                                 .owner_id = e->self_id,
-                                .left_ms = how % 5 == 4 ? (uint32_t)take(4) : 300000,
+                                .left_ms = choice % 5 == 4 ? (uint32_t)consume(4) : 300000,
                                 .key_bytes = key == NULL ? 12 : (uint8_t)strlen(key),
-                                .value_bytes = (uint16_t)(how % 3 == 2 ? 11 : how * 4),
-                                .has_ttl = how % 7 != 6,
+                                .value_bytes = (uint16_t)(choice % 3 == 2 ? 11 : choice * 4),
+                                .has_ttl = choice % 7 != 6,
                                 .text = text};
     if (key == NULL)
         sl_be32_store((uint8_t *)text + 8, (uint32_t)sl_item_version(r.word));
@@ -542,69 +542,69 @@ static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key
     return 0;
 }
 
-static void announce(struct host *h, uint64_t how)
+static void announce(struct host *h, uint64_t choice)
 {
     static const char *const keys[] = {"starling/service", "starling/want/k0", "tag/k0", "\xff"};
-    sl_node_send_event(h->node, run.now_ns, "e", value, how * 3);
+    sl_node_send_event(h->node, run.now_ns, "e", value, choice * 3);
     struct sl_member to = {.size_bytes = sizeof(to)};
-    if (sl_node_members(h->node, how << 56, &to, 1) == 1)
-        sl_node_send(h->node, run.now_ns, to.id, value, how * 3, 0);
+    if (sl_node_members(h->node, choice << 56, &to, 1) == 1)
+        sl_node_send(h->node, run.now_ns, to.id, value, choice * 3, 0);
     if (run.mode & ADVERSARY) {
-        sl_node_run(h->node, run.now_ns, write_unchecked, NULL, (uint32_t)how);
-        sl_node_run(h->node, run.now_ns, write_unchecked, keys[how % SL_COUNT_OF(keys)],
-                    (uint32_t)how);
+        sl_node_run(h->node, run.now_ns, write_unchecked, NULL, (uint32_t)choice);
+        sl_node_run(h->node, run.now_ns, write_unchecked, keys[choice % SL_COUNT_OF(keys)],
+                    (uint32_t)choice);
     }
 }
 
-static void replace_tags(struct host *h, uint64_t how)
+static void replace_tags(struct host *h, uint64_t choice)
 {
     static const char tags[] = "k0=v\nrole=cache\nk1=\n";
-    sl_node_run(h->node, run.now_ns, sl_tags_replace, tags, (uint32_t)(how % sizeof(tags)));
+    sl_node_run(h->node, run.now_ns, sl_tags_replace, tags, (uint32_t)(choice % sizeof(tags)));
 }
 
-static void drain(struct host *h, uint64_t how)
+static void drain(struct host *h, uint64_t choice)
 {
-    const struct sl_service_command command = {.for_ns = (1 + how / 4) * 100 * MS,
-                                               .service = (uint32_t)how % 4};
+    const struct sl_service_command command = {.for_ns = (1 + choice / 4) * 100 * MS,
+                                               .service = (uint32_t)choice % 4};
     sl_node_run(h->node, run.now_ns, sl_service_announce, &command, sizeof(command));
 }
 
-static void aggregate(struct host *h, uint64_t how)
+static void aggregate(struct host *h, uint64_t choice)
 {
     struct sl_aggregate result;
-    const char *key = key_of(how);
-    sl_node_run(h->node, run.now_ns, how & 4 ? sl_aggregate_ask : sl_aggregate_ask_as_reader, key,
+    const char *key = key_of(choice);
+    sl_node_run(h->node, run.now_ns, choice & 4 ? sl_aggregate_ask : sl_aggregate_ask_as_reader, key,
                 (uint32_t)strlen(key));
-    sl_aggregate_read(h->node->engine, key, strlen(key), how & 8 ? "far" : NULL, &result);
+    sl_aggregate_read(h->node->engine, key, strlen(key), choice & 8 ? "far" : NULL, &result);
 }
 
-static void hand_over(struct host *h, uint64_t how)
+static void hand_over(struct host *h, uint64_t choice)
 {
-    sl_owner_hand_over(h->node, run.now_ns, (uint32_t)how % 4, names[how / 4 % NODES]);
+    sl_owner_hand_over(h->node, run.now_ns, (uint32_t)choice % 4, names[choice / 4 % NODES]);
 }
 
-static void set_blocker(struct host *h, uint64_t how)
+static void set_blocker(struct host *h, uint64_t choice)
 {
-    sl_owner_set_blocker(h->node, run.now_ns, (uint32_t)how % 4, SL_OWNER_NO_CARRIER, how & 4);
+    sl_owner_set_blocker(h->node, run.now_ns, (uint32_t)choice % 4, SL_OWNER_NO_CARRIER, choice & 4);
 }
 
-static int note_stall(struct sl_engine *engine, uint64_t now_ns, const void *argument,
+static int inject_stall(struct sl_engine *engine, uint64_t now_ns, const void *argument,
                       uint32_t bytes)
 {
-    const uint64_t how = *(const uint64_t *)argument;
+    const uint64_t choice = *(const uint64_t *)argument;
     (void)bytes;
-    sl_engine_note_stall(engine, now_ns, (enum sl_stall)(how / 4 % 4), how * MS);
+    sl_engine_note_stall(engine, now_ns, (enum sl_stall)(choice / 4 % 4), choice * MS);
     return 0;
 }
 
-static void note_alarm(struct host *h, uint64_t how)
+static void inject_fault(struct host *h, uint64_t choice)
 {
-    if (how % 4 == 0)
+    if (choice % 4 == 0)
         sl_owner_report_snapshot(h->node, run.now_ns);
-    else if (how % 4 == 1)
-        sl_node_set_link(h->node, run.now_ns, how / 4 % 2, how & 8);
+    else if (choice % 4 == 1)
+        sl_node_set_link(h->node, run.now_ns, choice / 4 % 2, choice & 8);
     else
-        sl_node_run(h->node, run.now_ns, note_stall, &how, sizeof(how));
+        sl_node_run(h->node, run.now_ns, inject_stall, &choice, sizeof(choice));
 }
 
 static int remove_named(struct sl_engine *engine, uint64_t now_ns, const void *name, uint32_t bytes)
@@ -612,37 +612,37 @@ static int remove_named(struct sl_engine *engine, uint64_t now_ns, const void *n
     return sl_engine_remove(engine, now_ns, name, bytes);
 }
 
-static void remove_member(struct host *h, uint64_t how)
+static void remove_member(struct host *h, uint64_t choice)
 {
-    sl_node_run(h->node, run.now_ns, remove_named, names[how % NODES], 1);
+    sl_node_run(h->node, run.now_ns, remove_named, names[choice % NODES], 1);
 }
 
-static void read_members(struct host *h, uint64_t how)
+static void read_members(struct host *h, uint64_t choice)
 {
     struct sl_member members[MEMBERS_MAX] = {{.size_bytes = sizeof(members[0])}};
     struct sl_owner_report reports[SL_COUNT_OF(groups)] = {{.size_bytes = sizeof(reports[0])}};
     struct sl_counter counters[16] = {{.size_bytes = sizeof(counters[0])}};
     struct sl_fastprobe_figures neighbors[SL_FASTPROBE_MAX];
     sl_node_members(h->node, 0, members, MEMBERS_MAX);
-    sl_node_member(h->node, id_of(how), members);
+    sl_node_member(h->node, id_of(choice), members);
     sl_node_counters(h->node, counters, SL_COUNT_OF(counters));
     sl_owner_list(h->node, reports, SL_COUNT_OF(reports));
     sl_fastprobe_list(h->node->engine, neighbors);
     sl_engine_contact(h->node->engine);
-    sl_engine_path(h->node->engine, id_of(how), how / 4 % 2);
+    sl_engine_path(h->node->engine, id_of(choice), choice / 4 % 2);
     struct sl_node_event event = {.size_bytes = sizeof(event)};
     while (sl_node_next_event(h->node, &event) == 0)
         continue;
 }
 
-static void read_state(struct host *h, uint64_t how)
+static void read_state(struct host *h, uint64_t choice)
 {
     char bytes[SL_TAGS_BYTES_MAX + 1];
     int64_t number;
     struct sl_node_change change;
-    sl_node_get(h->node, id_of(how / 4), key_of(how), bytes, sizeof(bytes));
-    sl_node_get_number(h->node, id_of(how / 4), key_of(how), &number);
-    sl_tags_read(sl_engine_soft(h->node->engine), id_of(how / 4), run.now_ns, bytes);
+    sl_node_get(h->node, id_of(choice / 4), key_of(choice), bytes, sizeof(bytes));
+    sl_node_get_number(h->node, id_of(choice / 4), key_of(choice), &number);
+    sl_tags_read(sl_engine_soft(h->node->engine), id_of(choice / 4), run.now_ns, bytes);
     if (h->watch.ring == NULL) {
         void *ring = calloc(1, sl_broadcast_bytes(SL_WATCH_BITS));
         h->watch = (struct sl_watch){.ring = sl_broadcast_init(ring, SL_WATCH_BITS, NULL)};
@@ -652,36 +652,36 @@ static void read_state(struct host *h, uint64_t how)
         continue;
 }
 
-static void use_pool(struct host *h, uint64_t how)
+static void use_pool(struct host *h, uint64_t choice)
 {
     struct sl_pool_member picked[NODES] = {{.size_bytes = sizeof(picked[0])}};
     const struct sl_pool_options options = {.size_bytes = sizeof(options),
-                                            .zone = how & 4 ? "far" : NULL,
-                                            .tag = how & 8 ? "k0=v" : NULL,
-                                            .include_self = how & 16};
-    const struct sl_endpoint address = address_of((uint32_t)how % NODES, 0, false);
+                                            .zone = choice & 4 ? "far" : NULL,
+                                            .tag = choice & 8 ? "k0=v" : NULL,
+                                            .include_self = choice & 16};
+    const struct sl_endpoint address = address_of((uint32_t)choice % NODES, 0, false);
     if (h->pool == NULL)
         SL_ASSERT(sl_pool_create(h->node, &options, &h->pool) == 0);
-    for (uint64_t steps = 2 * how; steps > 0 && sl_pool_refresh(h->pool) < 0; steps--)
+    for (uint64_t steps = 2 * choice; steps > 0 && sl_pool_refresh(h->pool) < 0; steps--)
         continue;
-    sl_pool_pick_many(h->pool, how, picked, NODES);
+    sl_pool_pick_many(h->pool, choice, picked, NODES);
     sl_pool_find(h->pool, &address);
 }
 
-/* Without a liar nobody is revoked, because a group could then lose all its candidates. */
-static void put_policy(struct host *h, uint64_t how)
+/* Revokes members only in ADVERSARY mode, because a group could lose all its candidates. */
+static void put_policy(struct host *h, uint64_t choice)
 {
     const struct sl_cluster *cluster = &h->node->cluster;
-    struct sl_policy policy = {.revision = 1 + take(1), .key_bytes = 5, .key = "set/k"};
+    struct sl_policy policy = {.revision = 1 + consume(1), .key_bytes = 5, .key = "set/k"};
     const struct sl_authority_heartbeat heartbeat = {policy.revision, true};
     struct sl_authority_status status;
     uint8_t record[SL_STATE_BYTES_MAX];
     uint64_t after = 0;
-    policy.operation = run.mode & ADVERSARY ? (uint8_t)(how % SL_POLICY_OPERATIONS) : SL_POLICY_SET;
-    policy.value_bytes = (uint16_t)how;
-    policy.until_s = how & 64 ? (uint32_t)(UNIX_S + run.now_ns / 1000 / MS + 2) : 0;
+    policy.operation = run.mode & ADVERSARY ? (uint8_t)(choice % SL_POLICY_OPERATIONS) : SL_POLICY_SET;
+    policy.value_bytes = (uint16_t)choice;
+    policy.until_s = choice & 64 ? (uint32_t)(UNIX_S + run.now_ns / 1000 / MS + 2) : 0;
     if (policy.operation != SL_POLICY_SET)
-        sl_policy_name_member(&policy, cluster, names[how / 4 % NODES], 1);
+        sl_policy_name_member(&policy, cluster, names[choice / 4 % NODES], 1);
     if (!sl_policy_sign(&policy, cluster, &run.authority))
         return;
     sl_node_run(h->node, run.now_ns, sl_policies_put, record,
@@ -691,62 +691,62 @@ static void put_policy(struct host *h, uint64_t how)
     sl_policies_list(h->node->engine, &after, &policy, 1);
 }
 
-/* What may rightly leave a group without an owner, or with two. */
-static void make_mistake(struct host *h, uint64_t how)
+/* Operator errors that can legitimately leave a group with no owner or with two. */
+static void make_mistake(struct host *h, uint64_t choice)
 {
     const struct sl_owner_voters next = {2, 4, {"a", "b", "c", "d"}};
     if ((run.mode & ADVERSARY) == 0)
         return;
-    if (how % 4 == 0)
-        sl_node_set_keys(h->node, key_files[how / 4 % SL_COUNT_OF(key_files)], NULL);
-    else if (how % 4 == 1)
-        sl_node_set_unix_time(h->node, run.now_ns, UNIX_S * 1000ull * MS + (take(4) << how / 8));
-    else if (how % 4 == 2)
+    if (choice % 4 == 0)
+        sl_node_set_keys(h->node, key_files[choice / 4 % SL_COUNT_OF(key_files)], NULL);
+    else if (choice % 4 == 1)
+        sl_node_set_unix_time(h->node, run.now_ns, UNIX_S * 1000ull * MS + (consume(4) << choice / 8));
+    else if (choice % 4 == 2)
         sl_owner_set_voters(h->node, run.now_ns, &next);
     else
         sl_node_leave(h->node, run.now_ns);
 }
 
-static void (*const calls[])(struct host *h, uint64_t how) = {
+static void (*const calls[])(struct host *h, uint64_t choice) = {
     set_value,  set_number, change_many_keys, announce,     replace_tags,  drain,
-    aggregate,  hand_over,  set_blocker,      note_alarm,   remove_member, read_members,
+    aggregate,  hand_over,  set_blocker,      inject_fault,   remove_member, read_members,
     read_state, use_pool,   put_policy,       make_mistake,
 };
 
 /* ---- a run ---- */
 
-static void act(void)
+static void run_action(void)
 {
-    const uint64_t what = take(1), how = take(1), action = what % 16;
+    const uint64_t what = consume(1), choice = consume(1), action = what % 16;
     const uint32_t number = what / 16 % NODES;
     struct host *h = &run.hosts[number];
     if (action <= 1) {
-        run_for(how * (action == 0 ? MS / 2 : 16 * MS));
+        run_for(choice * (action == 0 ? MS / 2 : 16 * MS));
     } else if (action == 2) {
-        run.cuts = (uint32_t)take(4);
+        run.blocked_paths = (uint32_t)consume(4);
     } else if (action == 3) {
-        run.loss_sixteenths = (uint32_t)how % 8;
-        run.copy_sixteenths = (uint32_t)how / 32;
-        run.delay_ns = take(1) * (how & 8 ? 4 * MS : MS / 8);
+        run.loss_sixteenths = (uint32_t)choice % 8;
+        run.copy_sixteenths = (uint32_t)choice / 32;
+        run.delay_ns = consume(1) * (choice & 8 ? 4 * MS : MS / 8);
     } else if (action == 4) {
-        h->stalled_until_ns = run.now_ns + how * (what & 128 ? 64 : 4) * MS;
+        h->stalled_until_ns = run.now_ns + choice * (what & 128 ? 64 : 4) * MS;
     } else if (action == 5) {
-        start(h, run.mode & ADVERSARY ? how : 0);
+        start(h, run.mode & ADVERSARY ? choice : 0);
     } else if (action == 6) { /* a host without the key repeats a frame, to any node */
-        struct frame f = run.on_wire[how % KEPT_FRAMES];
+        struct frame f = run.on_wire[choice % KEPT_FRAMES];
         f.to = number;
         if (f.length_bytes != 0 && f.from != number)
             deliver(f);
     } else if (action <= 11 || (run.mode & ADVERSARY) == 0) {
-        calls[take(1) % SL_COUNT_OF(calls)](h, how);
+        calls[consume(1) % SL_COUNT_OF(calls)](h, choice);
     } else {
-        forgery(number, how);
+        send_forgery(number, choice);
     }
 }
 
 static void heal(void)
 {
-    run.cuts = run.loss_sixteenths = run.copy_sixteenths = 0;
+    run.blocked_paths = run.loss_sixteenths = run.copy_sixteenths = 0;
     run.delay_ns = 0;
     for (struct host *h = run.hosts; h < run.hosts + NODES; h++) {
         sl_owner_set_blocker(h->node, run.now_ns, SL_OWNER_ALL_GROUPS, SL_OWNER_NO_CARRIER, false);
@@ -755,7 +755,7 @@ static void heal(void)
     }
     run_for(500 * MS);
     for (int waits = 0;
-         (run.mode & ADVERSARY) == 0 && owners_of(0) * owners_of(1) * owners_of(2) != 1; waits++) {
+         (run.mode & ADVERSARY) == 0 && count_owners(0) * count_owners(1) * count_owners(2) != 1; waits++) {
         SL_ASSERT(waits < 600);
         run_for(100 * MS);
     }
@@ -770,20 +770,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     memset(&run, 0, sizeof(run));
     run.at = data;
     run.end = data + size;
-    run.mode = (uint32_t)take(2);
+    run.mode = (uint32_t)consume(2);
     run.mode |= run.mode & SIGNED ? SEALED : 0;
-    run.prng.state = take(1);
+    run.prng.state = consume(1);
     run.now_ns = (wraps_ms[run.mode >> 14] - 7000) * MS;
     const uint64_t end_ns = run.now_ns + FAULTS_MS * MS, clocks = run.prng.state;
     SL_ASSERT(sl_ed25519_start());
     sl_ed25519_key(&run.authority, authority_seed);
     for (struct host *h = run.hosts; h < run.hosts + NODES; h++) {
-        h->clock_percent = clock_percents[clocks >> 2 * number_of(h) & 3];
+        h->clock_percent = clock_percents[clocks >> 2 * host_index(h) & 3];
         start(h, 0);
     }
-    run_for(4800 * MS); /* witnesses are silent at first */
+    run_for(4800 * MS); /* voters do not vote right after startup */
     while (run.at < run.end && run.now_ns < end_ns)
-        act();
+        run_action();
     heal();
     for (struct host *h = run.hosts; h < run.hosts + NODES; h++)
         stop(h);

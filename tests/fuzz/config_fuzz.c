@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as starlingd's configuration file, every value read and checked. */
+/* Fuzzes the parsing and validation of starlingd's configuration file. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes from a daemon, to a client that reads each line as every kind of report. */
+/* Fuzzes the control client, which parses each line as several kinds of report. */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -12,7 +12,7 @@
 
 #define BYTES_MAX 32768 /* less than a socket holds */
 
-#define ENDS(text) SL_ASSERT(strnlen(text, sizeof(text)) < sizeof(text))
+#define ASSERT_TERMINATED(text) SL_ASSERT(strnlen(text, sizeof(text)) < sizeof(text))
 
 static void check(const json_t *line)
 {
@@ -20,12 +20,12 @@ static void check(const json_t *line)
     struct sl_control_metric metric;
     char value[16];
     sl_info_read(line, &info);
-    ENDS(info.self.name);
-    ENDS(info.self.tags);
+    ASSERT_TERMINATED(info.self.name);
+    ASSERT_TERMINATED(info.self.tags);
     SL_ASSERT(info.self.status < SL_STATUS_COUNT && info.self.service < SL_SERVICE_COUNT);
     SL_ASSERT(info.alarm_count <= SL_NODE_ALARMS_MAX);
     SL_ASSERT(sl_metric_read(line, &metric) != 0 || metric.name[0] != '\0');
-    ENDS(metric.help);
+    ASSERT_TERMINATED(metric.help);
     SL_ASSERT(sl_json_bytes(line, "value", value, sizeof(value)) <= (ssize_t)sizeof(value));
 }
 

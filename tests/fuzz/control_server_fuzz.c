@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes from a client of the control socket. */
+/* Fuzzes the control server with arbitrary requests against a stub node. */
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,7 +24,7 @@
 
 static struct sl_loop loop;
 static struct sl_control_server *server;
-static struct sl_command waits; /* for its result */
+static struct sl_command pending; /* submitted, but not yet completed */
 static int lost;                /* times that a watch has missed changes */
 static char path[64];
 
@@ -89,7 +89,7 @@ static int event(void *context, struct sl_event_cursor *cursor, struct sl_feed_e
     return 1;
 }
 
-/* Reads every byte that it was promised. */
+/* Reads every seed in full, so that AddressSanitizer detects invalid strings. */
 static int join(void *context, const char *const *seeds, uint32_t count)
 {
     size_t bytes = 0;
@@ -143,7 +143,7 @@ static int aggregate(void *context, const char *key, const char *zone, struct sl
     return 0;
 }
 
-/* A watch is the number of changes that it has had: a few, of which one was lost. */
+/* The handle counts the changes delivered. The last change reports an overrun. */
 static int watch(void *context, const struct sl_soft_query *query, struct sl_node_watch **out)
 {
     (void)context;
@@ -172,7 +172,7 @@ static void unwatch(void *context, struct sl_node_watch *handle)
     free(handle);
 }
 
-/* A capture is the number of packets that it has had. */
+/* The handle counts the packets delivered. */
 static int capture(void *context, struct sl_capture **out)
 {
     (void)context;
@@ -238,7 +238,7 @@ static int neighbors(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX
     return 2;
 }
 
-/* Reads every byte of the arguments. The result comes in a later turn. */
+/* Reads every byte of the arguments. The command completes in a later loop iteration. */
 static int submit(void *context, const struct sl_command *command)
 {
     uint8_t copy[SL_COMMAND_BYTES_MAX];
@@ -246,9 +246,9 @@ static int submit(void *context, const struct sl_command *command)
     SL_ASSERT(command->bytes <= sizeof(copy));
     if (command->bytes != 0)
         memcpy(copy, command->arguments, command->bytes);
-    if (waits.done != NULL)
+    if (pending.done != NULL)
         return -EAGAIN;
-    waits = *command;
+    pending = *command;
     sl_wake_call(&loop.wake);
     return 0;
 }
@@ -263,10 +263,10 @@ static int announce(void *context, const struct sl_service_command *service,
 
 static void deliver(struct sl_source *source, short ready)
 {
-    struct sl_command command = waits;
+    struct sl_command command = pending;
     (void)source;
     (void)ready;
-    waits.done = NULL;
+    pending.done = NULL;
     if (command.done != NULL)
         command.done(command.context, command.token, 0);
 }
@@ -279,12 +279,12 @@ static int reload(void *context, sl_node_reloaded_fn done, void *done_context)
     return 0;
 }
 
-static void end(void)
+static void stop_server(void)
 {
     sl_loop_close(&loop);
 }
 
-static void begin(void)
+static void start_server(void)
 {
     static struct sl_node_access node = {.info = info,
                                          .stats = stats,
@@ -315,17 +315,17 @@ static void begin(void)
     SL_NODE_EXPOSE(&node, fastprobe, .neighbors = neighbors);
     snprintf(path, sizeof(path), "/tmp/starling-fuzz-%d.sock", (int)getpid());
     sl_log_set_level(SL_LOG_ERROR);
-    struct sl_control_place place = {.path = path, .group = "", .mode = 0600, .admin_group = ""};
+    struct sl_control_place options = {.path = path, .group = "", .mode = 0600, .admin_group = ""};
     SL_ASSERT(sl_loop_open(&loop) == 0 && sl_loop_add(&loop, &results) == 0);
-    SL_ASSERT(sl_control_server_create(&server, &loop, &place, SL_CONTROL_PATIENCE, &node) == 0);
-    atexit(end);
+    SL_ASSERT(sl_control_server_create(&server, &loop, &options, SL_CONTROL_PATIENCE, &node) == 0);
+    atexit(stop_server);
 }
 
 /* Sends as much as fits. A server that reads no more has closed, or waits for its answers to be
  * read. */
 static void serve(int fd, const uint8_t *data, size_t size)
 {
-    static uint8_t answers[65536];
+    static uint8_t replies[65536];
     for (int idle = 0; idle < 3; idle++) {
         ssize_t sent = size > 0 ? send(fd, data, size, MSG_DONTWAIT | MSG_NOSIGNAL) : 0;
         if (sent > 0) {
@@ -334,7 +334,7 @@ static void serve(int fd, const uint8_t *data, size_t size)
             idle = 0;
         }
         sl_loop_turn(&loop, 0);
-        if (recv(fd, answers, sizeof(answers), MSG_DONTWAIT) > 0)
+        if (recv(fd, replies, sizeof(replies), MSG_DONTWAIT) > 0)
             idle = 0;
     }
 }
@@ -343,14 +343,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     if (server == NULL)
-        begin();
+        start_server();
     lost = 0;
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     strcpy(address.sun_path, path);
     SL_ASSERT(fd >= 0 && connect(fd, (struct sockaddr *)&address, sizeof(address)) == 0);
     serve(fd, data, size);
     close(fd);
-    for (int i = 0; i < 2; i++) /* it learns of the end */
+    for (int i = 0; i < 2; i++) /* let the server see the disconnect */
         sl_loop_turn(&loop, 0);
     return 0;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Replays a target's committed corpus, and truncations of it, without libFuzzer. The folder is an
-// argument.
+// Replays a target's corpus, and truncations of it, without libFuzzer. The corpus directory is a
+// command-line argument.
 #include "tests/fuzz/fuzz.h"
 
 #include <filesystem>
@@ -17,7 +17,7 @@ namespace
 // Short inputs are truncated at every length, longer ones at about this number of lengths.
 const size_t kTruncations = 150;
 
-std::string folder()
+std::string corpus_dir()
 {
     const auto &arguments = testing::internal::GetArgvs();
     for (size_t i = 1; i < arguments.size(); i++) {
@@ -27,7 +27,7 @@ std::string folder()
     return "(give the folder)";
 }
 
-void play(const std::vector<char> &bytes, size_t length)
+void replay(const std::vector<char> &bytes, size_t length)
 {
     // The block has the exact size, so that AddressSanitizer sees every byte read past the end.
     std::unique_ptr<uint8_t[]> exact(new uint8_t[length]);
@@ -36,20 +36,20 @@ void play(const std::vector<char> &bytes, size_t length)
     LLVMFuzzerTestOneInput(exact.get(), length);
 }
 
-TEST(FuzzCorpus, EveryCaseAndItsTruncationsAreTakenOrRefused)
+TEST(FuzzCorpus, InputsAndTheirTruncationsDoNotCrash)
 {
     int replayed = 0;
-    for (const auto &entry : std::filesystem::directory_iterator(folder())) {
+    for (const auto &entry : std::filesystem::directory_iterator(corpus_dir())) {
         std::ifstream file(entry.path(), std::ios::binary);
         std::vector<char> bytes((std::istreambuf_iterator<char>(file)), {});
         // A shorter input is just a shorter run of a cluster, and each run is slow.
         const bool is_run = entry.path().parent_path().filename() == "cluster";
         for (size_t length = 0; !is_run && length < bytes.size();
              length += 1 + bytes.size() / kTruncations)
-            play(bytes, length);
-        play(bytes, bytes.size());
+            replay(bytes, length);
+        replay(bytes, bytes.size());
         replayed++;
     }
-    EXPECT_GE(replayed, 10) << "corpus missing: " << folder();
+    EXPECT_GE(replayed, 10) << "corpus missing: " << corpus_dir();
 }
 } // namespace

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as a file with a key or certificate. */
+/* Fuzzes the key and certificate parser, and checks that accepted input round-trips. */
 #include <string.h>
 
 #include "lib/base/assert.h"

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A small engine driven by the bytes: inputs that no worker has checked, commands, stalls and
- * time. */
+/* Fuzzes a small engine with unvalidated records, commands, stalls and clock advances. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,7 +15,7 @@
 
 #define MEMBERS_MAX 12
 #define TICKETS_MAX 64
-#define STEPS_MAX   1000 /* in a row that say "more" */
+#define STEPS_MAX   1000 /* consecutive steps that report more work */
 
 struct run {
     const uint8_t *at, *end;
@@ -28,7 +27,7 @@ struct run {
     uint32_t ticket_count;
 };
 
-static uint64_t take(struct run *r, size_t bytes)
+static uint64_t consume(struct run *r, size_t bytes)
 {
     uint64_t value = 0;
     for (; bytes > 0 && r->at < r->end; bytes--)
@@ -36,7 +35,7 @@ static uint64_t take(struct run *r, size_t bytes)
     return value;
 }
 
-static bool lend(void *context, struct sl_buffer *buffer)
+static bool alloc_buffer(void *context, struct sl_buffer *buffer)
 {
     struct run *r = context;
     *buffer = (struct sl_buffer){r->lent, sizeof(r->lent), NULL, 0};
@@ -44,7 +43,7 @@ static bool lend(void *context, struct sl_buffer *buffer)
 }
 
 /* Every frame that is sent must be one that any node would accept. */
-static void sent(void *context, struct sl_buffer *buffer, uint32_t length, enum sl_class traffic,
+static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, enum sl_class traffic,
                  const struct sl_endpoint *to, uint32_t count, uint64_t to_id)
 {
     struct run *r = context;
@@ -64,7 +63,7 @@ static void sent(void *context, struct sl_buffer *buffer, uint32_t length, enum 
     SL_ASSERT(error == SL_WIRE_OK);
 }
 
-static void event_came(void *context, const struct sl_event *event)
+static void on_event(void *context, const struct sl_event *event)
 {
     (void)context;
     SL_ASSERT(event->type < SL_EVENT_COUNT);
@@ -89,15 +88,15 @@ static struct sl_endpoint address_of(uint64_t number)
     return sl_endpoint_v4(v4, SL_UDP_PORT);
 }
 
-/* Few names, so that records are about the same members; or any bytes. */
-static uint64_t some_id(struct run *r)
+/* Usually picks one of a few members, so that records refer to the same IDs. */
+static uint64_t consume_id(struct run *r)
 {
     static const char *const names[] = {"merlin",  "kestrel", "hobby",
                                         "harrier", "goshawk", "saker"};
     struct sl_cluster cluster = sl_cluster_from_name("murmuration");
-    uint64_t number = take(r, 1);
+    uint64_t number = consume(r, 1);
     if (number >= 240)
-        return take(r, 8);
+        return consume(r, 8);
     const char *name = names[number % 6];
     return sl_member_id(&cluster, name, strlen(name));
 }
@@ -131,30 +130,30 @@ static bool is_admitted(const struct sl_input *input)
 }
 
 /* The input has the exact size, so that AddressSanitizer sees every byte read past its end. */
-static void hear(struct run *r)
+static void receive_input(struct run *r)
 {
     size_t bytes = sl_input_bytes(r->config.frame_bytes);
     struct sl_input *input = malloc(bytes);
     SL_ASSERT(input != NULL);
     memset(input, 0, bytes);
     input->header.type =
-        (uint8_t)(SL_FRAME_PING + take(r, 1) % (SL_FRAME_PULL - SL_FRAME_PING + 1));
-    input->header.probe = (uint32_t)take(r, 3);
-    input->header.sender_id = some_id(r);
-    input->header.view_hash = take(r, 2);
-    input->header.unsettled = (uint16_t)take(r, 1);
+        (uint8_t)(SL_FRAME_PING + consume(r, 1) % (SL_FRAME_PULL - SL_FRAME_PING + 1));
+    input->header.probe = (uint32_t)consume(r, 3);
+    input->header.sender_id = consume_id(r);
+    input->header.view_hash = consume(r, 2);
+    input->header.unsettled = (uint16_t)consume(r, 1);
     input->header.cluster_id = sl_cluster_from_name("murmuration").id;
-    input->from = address_of(take(r, 1));
+    input->from = address_of(consume(r, 1));
     input->received_ns = r->now_ns;
     if (input->header.type <= SL_FRAME_PING_REQ) {
-        input->body.probe = (struct sl_probe_body){some_id(r), some_id(r), take(r, 8)};
+        input->body.probe = (struct sl_probe_body){consume_id(r), consume_id(r), consume(r, 8)};
     } else {
-        input->body.sync.first_id = take(r, 8);
-        input->body.sync.last_id = take(r, 8);
-        input->body.sync.salt = take(r, 8);
-        input->body.sync.live_count = (uint32_t)take(r, 2);
+        input->body.sync.first_id = consume(r, 8);
+        input->body.sync.last_id = consume(r, 8);
+        input->body.sync.salt = consume(r, 8);
+        input->body.sync.live_count = (uint32_t)consume(r, 2);
     }
-    uint64_t wanted = take(r, 2);
+    uint64_t wanted = consume(r, 2);
     size_t left = (size_t)(r->end - r->at);
     size_t copied = wanted < left ? wanted : left;
     if (copied > r->config.frame_bytes)
@@ -163,7 +162,7 @@ static void hear(struct run *r)
         memcpy(input->records, r->at, copied);
     r->at += copied;
     input->records_bytes = (uint16_t)wanted;
-    input->record_count = (uint16_t)take(r, 1);
+    input->record_count = (uint16_t)consume(r, 1);
     input->has_transitives = true;
     if (is_admitted(input))
         step(r, input);
@@ -172,23 +171,23 @@ static void hear(struct run *r)
 
 static void command(struct run *r)
 {
-    struct sl_endpoint seed = address_of(take(r, 1));
+    struct sl_endpoint seed = address_of(consume(r, 1));
     const char tags[] = "role=fuzz\nrack=7";
-    switch (take(r, 1) % 6) {
+    switch (consume(r, 1) % 6) {
     case 0:
         (void)sl_engine_join(r->engine, r->now_ns, &seed, 1);
         break;
     case 1:
-        (void)sl_tags_replace(r->engine, r->now_ns, tags, (uint32_t)take(r, 1) % sizeof(tags));
+        (void)sl_tags_replace(r->engine, r->now_ns, tags, (uint32_t)consume(r, 1) % sizeof(tags));
         break;
     case 2:
         (void)sl_engine_leave(r->engine, r->now_ns);
         break;
     case 3:
-        sl_engine_note_stall(r->engine, r->now_ns, (enum sl_stall)(take(r, 1) % 4), take(r, 4));
+        sl_engine_note_stall(r->engine, r->now_ns, (enum sl_stall)(consume(r, 1) % 4), consume(r, 4));
         break;
     case 4:
-        sl_engine_note_traffic(r->engine, r->now_ns, take(r, 3), take(r, 3));
+        sl_engine_note_traffic(r->engine, r->now_ns, consume(r, 3), consume(r, 3));
         break;
     default:
         end_grace_periods(r);
@@ -199,7 +198,7 @@ static void command(struct run *r)
 
 static void configure(struct run *r)
 {
-    SL_ASSERT(sl_profile_load(&r->config, take(r, 1) % 2 ? "lan" : "fast") == 0);
+    SL_ASSERT(sl_profile_load(&r->config, consume(r, 1) % 2 ? "lan" : "fast") == 0);
     strcpy(r->config.cluster_name, "murmuration");
     strcpy(r->config.name, "merlin");
     strcpy(r->config.zone, "aerie");
@@ -211,7 +210,7 @@ static void configure(struct run *r)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct run r = {.at = data, .end = data + size, .now_ns = SL_SECOND_NS};
-    struct sl_host host = {&r, lend, sent, event_came, retire, NULL, NULL};
+    struct sl_host host = {&r, alloc_buffer, on_send, on_event, retire, NULL, NULL};
     configure(&r);
     struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(&r.config, NULL)};
     arena.base = aligned_alloc(SL_CACHE_LINE, arena.size_bytes);
@@ -221,16 +220,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                 1735689600, r.now_ns);
     SL_ASSERT(r.engine != NULL);
     while (r.at < r.end) {
-        switch (take(&r, 1) % 4) {
+        switch (consume(&r, 1) % 4) {
         case 0:
             command(&r);
             break;
         case 1:
-            r.now_ns += take(&r, 1) << take(&r, 1) % 28;
+            r.now_ns += consume(&r, 1) << consume(&r, 1) % 28;
             step(&r, NULL);
             break;
         default:
-            hear(&r);
+            receive_input(&r);
             break;
         }
         if (r.ticket_count >= TICKETS_MAX / 2)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as a frame that a small node receives, once from a member's address and once from a
- * stranger's. */
+/*
+ * Fuzzes the fast path. Each frame arrives once from a member's address and once from an unknown
+ * one.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +12,7 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/merlin.h"
 
-#define ROOM_BYTES 1500
+#define BUFFER_BYTES 1500
 
 static void check_sent(const struct merlin *node, const struct sl_frame_io *io)
 {
@@ -39,7 +41,7 @@ static void check_handed_over(const struct sl_input *input)
     SL_ASSERT(zone_reports <= SL_ZONE_REPORTS_MAX);
     while (sl_record_next(&cursor, &record, &error))
         count++;
-    /* sl_record_next() steps over those of members' state. */
+    /* sl_record_next() skips state records, so the count may be lower. */
     SL_ASSERT(error == SL_WIRE_OK && count <= input->record_count);
     SL_ASSERT(input->record_count <= SL_STEP_RECORDS_MAX &&
               input->records_bytes <= SL_MERLIN_FRAME_BYTES);
@@ -48,13 +50,13 @@ static void check_handed_over(const struct sl_input *input)
 static void run(struct merlin *node, uint8_t from, const uint8_t *data, uint32_t size)
 {
     /* The blocks have exact sizes, so that AddressSanitizer sees every byte past an end. */
-    uint32_t room = size > ROOM_BYTES ? size : ROOM_BYTES;
+    uint32_t capacity = size > BUFFER_BYTES ? size : BUFFER_BYTES;
     struct sl_input *input = malloc(sl_input_bytes(SL_MERLIN_FRAME_BYTES));
     struct sl_frame_io io;
     memset(&io, 0, sizeof(io));
-    io.bytes = malloc(room);
+    io.bytes = malloc(capacity);
     io.length_bytes = size;
-    io.room_bytes = room;
+    io.room_bytes = capacity;
     io.from = merlin_address_of(from);
     SL_ASSERT(io.bytes != NULL && input != NULL);
     memcpy(io.bytes, data, size);

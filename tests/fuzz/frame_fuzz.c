@@ -13,16 +13,16 @@
 #include "lib/wire/frame.h"
 #include "lib/wire/record.h"
 
-static uint32_t write_signed(uint8_t *out, uint32_t room, const struct sl_record *r)
+static uint32_t write_signed(uint8_t *out, uint32_t capacity, const struct sl_record *r)
 {
     struct sl_identity identity = r->identity;
     if (r->accuser_id != 0)
-        return sl_record_write_signed_accusation(out, room, r->id, r->word, r->accuser_id,
+        return sl_record_write_signed_accusation(out, capacity, r->id, r->word, r->accuser_id,
                                                  r->signature);
     if (r->type == SL_RECORD_LEFT) /* on the wire only the end of its tail */
         identity.signed_last = (struct sl_signed){
             r->word, r->signature - (SL_TAIL_BYTES - SL_SIGNATURE_BYTES), SL_TAIL_BYTES};
-    return sl_record_write_signed(out, room, r->id, &identity);
+    return sl_record_write_signed(out, capacity, r->id, &identity);
 }
 
 /* An ALIVE marked as left or dead. The mark is in the body, so the prefix does not show it. */
@@ -31,29 +31,29 @@ static bool is_leaver(const struct sl_record *r)
     return r->type == SL_RECORD_ALIVE && !sl_word_is_live(r->word);
 }
 
-static uint32_t record_write(uint8_t *out, uint32_t room, const struct sl_record *r)
+static uint32_t record_write(uint8_t *out, uint32_t capacity, const struct sl_record *r)
 {
     if (is_leaver(r))
-        return sl_record_write_leaver(out, room, r->id, r->word, &r->identity);
+        return sl_record_write_leaver(out, capacity, r->id, r->word, &r->identity);
     if (r->signature != NULL)
-        return write_signed(out, room, r);
+        return write_signed(out, capacity, r);
     if (r->type == SL_RECORD_ALIVE)
-        return sl_record_write_alive(out, room, r->id, r->word, &r->identity);
+        return sl_record_write_alive(out, capacity, r->id, r->word, &r->identity);
     if (r->type == SL_RECORD_LEFT)
-        return sl_record_write_left(out, room, r->id, r->word);
-    return sl_record_write_accusation(out, room, r->id, r->word, r->accuser_id);
+        return sl_record_write_left(out, capacity, r->id, r->word);
+    return sl_record_write_accusation(out, capacity, r->id, r->word, r->accuser_id);
 }
 
-/* The room is of the exact size, so that AddressSanitizer sees every byte written past the end. */
+/* The buffer has the exact size, so that AddressSanitizer detects any overrun. */
 static void check_record(const struct sl_record *record, const uint8_t *bytes)
 {
     uint32_t length = record->length_bytes;
-    uint8_t *room = malloc(length);
-    SL_ASSERT(room != NULL);
-    SL_ASSERT(record_write(room, length - 1, record) == 0);
-    SL_ASSERT(record_write(room, length, record) == length);
-    SL_ASSERT(memcmp(room, bytes, length) == 0);
-    free(room);
+    uint8_t *buffer = malloc(length);
+    SL_ASSERT(buffer != NULL);
+    SL_ASSERT(record_write(buffer, length - 1, record) == 0);
+    SL_ASSERT(record_write(buffer, length, record) == length);
+    SL_ASSERT(memcmp(buffer, bytes, length) == 0);
+    free(buffer);
 }
 
 static void check_digests(const uint8_t *from, const uint8_t *end)

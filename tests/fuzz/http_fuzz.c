@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as the parts of an HTTP request that libmicrohttpd leaves to us: each line, from its
- * first blank on, is a target, a host and a list of types. */
+/*
+ * Fuzzes the HTTP parsing that libmicrohttpd leaves to us. The text after the first space of each
+ * line is used as a request target, a Host header and an Accept header.
+ */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as a key file. */
+/* Fuzzes the key file parser. */
 #include <string.h>
 
 #include "lib/base/assert.h"

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A node that is candidate and witness, driven by the bytes: frames of leases from its peers, which
- * go through the fast path, commands, and time. */
+/*
+ * Fuzzes a node that is both candidate and voter with lease frames (through the fast path),
+ * commands and clock advances.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,7 +19,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #define MEMBERS           4
-#define STEPS_MAX         100 /* in a row that say "more" */
+#define STEPS_MAX         100 /* consecutive steps that report more work */
 #define LEASE_DURATION_NS 100000000ull
 #define GENERATION        1735689600
 
@@ -42,12 +44,12 @@ struct run {
     struct sl_cluster cluster;
     struct sl_counters counters;
     struct sl_lane lane;
-    struct sl_ask asked; /* the node's last ASK */
+    struct sl_ask last_ask; /* the node's last ASK */
     uint64_t now_ns;
     uint8_t lent[SL_FRAME_BYTES];
 };
 
-static uint64_t take(struct run *r, size_t bytes)
+static uint64_t consume(struct run *r, size_t bytes)
 {
     uint64_t value = 0;
     for (; bytes > 0 && r->at < r->end; bytes--)
@@ -68,14 +70,14 @@ static struct sl_endpoint address_of(uint64_t number)
 
 /* ---- the host ---- */
 
-static bool lend(void *context, struct sl_buffer *buffer)
+static bool alloc_buffer(void *context, struct sl_buffer *buffer)
 {
     struct run *r = context;
     *buffer = (struct sl_buffer){r->lent, sizeof(r->lent), NULL, 0};
     return true;
 }
 
-static void sent(void *context, struct sl_buffer *buffer, uint32_t length, enum sl_class traffic,
+static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, enum sl_class traffic,
                  const struct sl_endpoint *to, uint32_t count, uint64_t to_id)
 {
     struct run *r = context;
@@ -88,11 +90,11 @@ static void sent(void *context, struct sl_buffer *buffer, uint32_t length, enum 
     if (buffer->bytes[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP || !sl_lease_record_is(at, bytes))
         return;
     SL_ASSERT(count == 1 && to_id != 0);
-    SL_ASSERT(sl_ask_read(at, bytes, &r->asked) || sl_grant_read(at, bytes, &grant) ||
+    SL_ASSERT(sl_ask_read(at, bytes, &r->last_ask) || sl_grant_read(at, bytes, &grant) ||
               sl_handover_read(at, bytes, &handover));
 }
 
-static void event_came(void *context, const struct sl_event *event)
+static void on_event(void *context, const struct sl_event *event)
 {
     (void)context;
     SL_ASSERT(event->type < SL_EVENT_COUNT);
@@ -109,14 +111,14 @@ static uint64_t read_clock(void *context)
     return ((const struct run *)context)->now_ns;
 }
 
-/* Whatever the witnesses say, no deadline is further away than one lease. */
+/* No reply from the voters may extend the deadline beyond 80% of the lease duration. */
 static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
 {
     const uint64_t now_ns = read_clock(context);
     SL_ASSERT(group < 2 && until_ns <= now_ns + LEASE_DURATION_NS / 5 * 4);
 }
 
-/* ---- what the bytes do ---- */
+/* ---- input actions ---- */
 
 static void step(struct run *r, const struct sl_input *input)
 {
@@ -127,17 +129,19 @@ static void step(struct run *r, const struct sl_input *input)
     }
 }
 
-/* Puts in what a fuzzer cannot guess: the receiver, this life, a recent number, the list's hash, a
- * group's id. */
-static void fit(struct run *r, uint8_t *record, uint32_t bytes)
+/*
+ * Fills in the fields that a fuzzer cannot guess: the receiver, instance ID, request number, voter
+ * list hash and group ID.
+ */
+static void fix_up_record(struct run *r, uint8_t *record, uint32_t bytes)
 {
     if (record[0] == SL_RECORD_GRANT && bytes >= SL_GRANT_BYTES) {
-        sl_be64_store(record + 4, r->asked.life);
-        sl_be32_store(record + 12, r->asked.number - record[15]);
+        sl_be64_store(record + 4, r->last_ask.life);
+        sl_be32_store(record + 12, r->last_ask.number - record[15]);
         for (uint32_t at = SL_GRANT_BYTES; at + 8 <= bytes; at += SL_HOLDER_BYTES)
             sl_be64_store(record + at, id_of(r, names[record[at] % MEMBERS]));
     } else if (record[0] == SL_RECORD_ASK && bytes >= SL_ASK_BYTES) {
-        sl_be64_store(record + 28, r->asked.voters_hash);
+        sl_be64_store(record + 28, r->last_ask.voters_hash);
     }
     if (record[0] != SL_RECORD_GRANT && bytes >= 12)
         sl_be64_store(record + 4, id_of(r, names[0]));
@@ -153,7 +157,7 @@ static void fit(struct run *r, uint8_t *record, uint32_t bytes)
 /* The frame has the exact size, so that AddressSanitizer sees every byte read past its end. */
 static void receive(struct run *r, uint64_t how)
 {
-    const uint64_t sender = how % MEMBERS, wanted = 4 + take(r, 2) % 1000;
+    const uint64_t sender = how % MEMBERS, wanted = 4 + consume(r, 2) % 1000;
     const uint32_t length = SL_HEADER_BYTES + (uint32_t)wanted;
     uint8_t *frame = calloc(1, length), *record = frame + SL_HEADER_BYTES;
     struct sl_input *input = malloc(sl_input_bytes(SL_FRAME_BYTES));
@@ -164,10 +168,10 @@ static void receive(struct run *r, uint64_t how)
     SL_ASSERT(frame != NULL && input != NULL);
     sl_header_write(frame, &header);
     for (uint32_t i = 0; i < wanted; i++)
-        record[i] = (uint8_t)take(r, 1);
+        record[i] = (uint8_t)consume(r, 1);
     if (how / MEMBERS % 4 != 0) {
         sl_be16_store(record + 2, (uint16_t)wanted);
-        fit(r, record, (uint32_t)wanted);
+        fix_up_record(r, record, (uint32_t)wanted);
     }
     struct sl_frame_io io = {
         .bytes = frame, .length_bytes = length, .room_bytes = length, .from = address_of(sender)};
@@ -179,17 +183,17 @@ static void receive(struct run *r, uint64_t how)
 
 static void command(struct run *r, uint64_t which)
 {
-    const uint32_t number = (uint32_t)take(r, 1);
-    const struct sl_owner_blocker obstacle = {number % 4, number / 8, number / 4 % 2};
+    const uint32_t number = (uint32_t)consume(r, 1);
+    const struct sl_owner_blocker blocker = {number % 4, number / 8, number / 4 % 2};
     struct sl_owner_move move = {.group = number % 4};
-    struct sl_owner_voters list = {.version = r->asked.version + 1u};
+    struct sl_owner_voters list = {.version = r->last_ask.version + 1u};
     strcpy(move.to, names[number / 4 % MEMBERS]);
     for (uint32_t i = 0; i < MEMBERS; i++) {
         if (number >> i & 1)
             strcpy(list.names[list.count++], names[(i + number / 16) % MEMBERS]);
     }
     if (which < 64)
-        (void)sl_ownership_set_blocker(r->engine, r->now_ns, &obstacle, sizeof(obstacle));
+        (void)sl_ownership_set_blocker(r->engine, r->now_ns, &blocker, sizeof(blocker));
     else if (which < 128)
         (void)sl_ownership_move(r->engine, r->now_ns, &move, sizeof(move));
     else if (which < 240)
@@ -204,7 +208,7 @@ static void command(struct run *r, uint64_t which)
 static void *create(struct run *r, const struct sl_ownership_config *ownership)
 {
     const struct sl_host host = {
-        .context = r, .lend = lend, .send = sent, .event = event_came, .retire = retire};
+        .context = r, .lend = alloc_buffer, .send = on_send, .event = on_event, .retire = retire};
     struct sl_config config;
     SL_ASSERT(sl_profile_load(&config, "lan") == 0);
     strcpy(config.cluster_name, "murmuration");
@@ -249,11 +253,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     r.now_ns += SL_OWNER_LEASE_NS_MAX;
     step(&r, NULL);
     while (r.at < r.end) {
-        const uint64_t what = take(&r, 1) % 4, how = take(&r, 1);
+        const uint64_t what = consume(&r, 1) % 4, how = consume(&r, 1);
         if (what == 0) {
             command(&r, how);
         } else if (what == 1) {
-            r.now_ns += how << take(&r, 1) % 26;
+            r.now_ns += how << consume(&r, 1) % 26;
             step(&r, NULL);
         } else {
             receive(&r, how);

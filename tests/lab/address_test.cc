@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Addresses that two nodes claim, addresses that are not a node's own, and the choice of one. */
+/* Address conflicts, NAT, and automatic selection of the node's address. */
 #include <signal.h>
 
 #include "tests/lab/machine_fixture.h"
@@ -16,13 +16,13 @@ class Address : public LabTest
         build(3);
     }
 
-    static bool said(Node &node, const std::string &words)
+    static bool has_logged(Node &node, const std::string &words)
     {
         return node.process().err().find(words) != std::string::npos;
     }
 };
 
-TEST_F(Address, ANodeWhoseAddressIsInUseWaitsAndBothNameTheOther)
+TEST_F(Address, ConflictMakesLaterNodeWaitAndBothReportIt)
 {
     for (const Flags &flags : {Flags{}, Flags{"--port.address=", "--port.address6=fd77::2/64",
                                               "--join.seeds=fd77::1"}}) {
@@ -35,22 +35,22 @@ TEST_F(Address, ANodeWhoseAddressIsInUseWaitsAndBothNameTheOther)
             cluster.back()->start(own);
         }
         ASSERT_TRUE(formed(cluster));
-        Node thief(net(), 3);
-        thief.start(flags.empty() ? Flags{"--port.address=10.77.0.2/24"} : flags);
-        EXPECT_TRUE(await("n3 names n2", [&] { return said(thief, "02:53:4c:00:00:02"); }));
+        Node duplicate(net(), 3);
+        duplicate.start(flags.empty() ? Flags{"--port.address=10.77.0.2/24"} : flags);
+        EXPECT_TRUE(await("n3 names n2", [&] { return has_logged(duplicate, "02:53:4c:00:00:02"); }));
         EXPECT_TRUE(await("n2 reports it", [&] {
             return cluster[1]->reported("address-conflict", "02:53:4c:00:00:03");
         }));
-        EXPECT_TRUE(await("n2 logs it", [&] { return said(*cluster[1], "02:53:4c:00:00:03"); }));
+        EXPECT_TRUE(await("n2 logs it", [&] { return has_logged(*cluster[1], "02:53:4c:00:00:03"); }));
         EXPECT_TRUE(formed(cluster)) << "and nobody knows of the third";
         cluster[1]->process().signal(SIGTERM);
         EXPECT_TRUE(await("n3 has the address, and joins",
                           [&] { return cluster[0]->status_of("n3") == "alive"; }));
-        EXPECT_TRUE(said(thief, "cleared (address-conflict)"));
+        EXPECT_TRUE(has_logged(duplicate, "cleared (address-conflict)"));
     }
 }
 /* A daemon started by hand beside the running service: both get all frames, under one MAC. */
-TEST_F(Address, ASecondProcessForAnAddressOfTheSameHostEndsAndTheFirstTellsOfIt)
+TEST_F(Address, SecondDaemonOnSameHostAndAddressExits)
 {
     Cluster cluster = start_cluster(net(), 2);
     ASSERT_TRUE(formed(cluster));
@@ -59,10 +59,10 @@ TEST_F(Address, ASecondProcessForAnAddressOfTheSameHostEndsAndTheFirstTellsOfIt)
     twin.start({"--node.name=n2", "--port.address=10.77.0.2/24"},
                {"ip", "netns", "exec", net().name_of("2")});
     EXPECT_EQ(twin.process().ends(), 4);
-    EXPECT_TRUE(said(twin, "on this host already serves 10.77.0.2:7947")) << twin.process().err();
+    EXPECT_TRUE(has_logged(twin, "on this host already serves 10.77.0.2:7947")) << twin.process().err();
     twin.expect_nothing_left();
     EXPECT_TRUE(
-        await("n2 logs it", [&] { return said(*cluster[1], "tried to use this node's address"); }));
+        await("n2 logs it", [&] { return has_logged(*cluster[1], "tried to use this node's address"); }));
     EXPECT_NE(cluster[1]->ask({"events", "--json"})->out().find("address-conflict"),
               std::string::npos);
     EXPECT_TRUE(formed(cluster));
@@ -70,7 +70,7 @@ TEST_F(Address, ASecondProcessForAnAddressOfTheSameHostEndsAndTheFirstTellsOfIt)
 }
 
 /* A cloned machine, which no switch can distinguish from the first. */
-TEST_F(Address, OfTwoHostsWithOneMacAddressTheFirstGoesOnAndBothSayWhy)
+TEST_F(Address, DuplicateMacKeepsFirstNodeAndBothReportIt)
 {
     net().bash("ip -n ${LAB}3 link set eth0 address $(lab_mac 0 2)");
     Cluster cluster = start_cluster(net(), 2);
@@ -80,16 +80,16 @@ TEST_F(Address, OfTwoHostsWithOneMacAddressTheFirstGoesOnAndBothSayWhy)
     auto changes = cluster[0]->events_about("n2");
     Node clone(net(), 3);
     clone.start({"--node.name=n2", "--port.address=10.77.0.2/24"});
-    EXPECT_TRUE(await("the clone logs it", [&] { return said(clone, "a clone of the other"); }));
-    EXPECT_TRUE(await("n2 logs it", [&] { return said(*cluster[1], "a clone of the other"); }));
+    EXPECT_TRUE(await("the clone logs it", [&] { return has_logged(clone, "a clone of the other"); }));
+    EXPECT_TRUE(await("n2 logs it", [&] { return has_logged(*cluster[1], "a clone of the other"); }));
     auto told = cluster[1]->events_about("02:53:4c:00:00:02");
     EXPECT_EQ(told, std::vector<std::string>{"address-conflict"});
     EXPECT_TRUE(formed(cluster));
     EXPECT_EQ(cluster[0]->events_about("n2"), changes) << "nobody else learns of it";
 }
 
-/* A router that gives n2 another port outside, both ways. */
-TEST_F(Address, ANodeBehindATranslatingRouterIsReachedWhereItAdvertises)
+/* The bridge translates n2's UDP port in both directions, like a NAT router. */
+TEST_F(Address, NodeBehindNatIsReachedAtAdvertisedAddress)
 {
     net().bash("in=\"ip netns exec ${LAB}sw nft\"; $in add table bridge nat;"
                "$in add chain bridge nat turn '{ type filter hook forward priority 0; }';"
@@ -126,7 +126,7 @@ class OwnAddress : public Machine
     }
 };
 
-TEST_F(OwnAddress, IsNotAFloatingOneThatIsASeed)
+TEST_F(OwnAddress, IgnoresVipThatIsListedAsSeed)
 {
     Node first(net(), 1, "udp"), holder(net(), 2, "udp");
     address(2, "add 10.77.0.100/32");
@@ -137,8 +137,8 @@ TEST_F(OwnAddress, IsNotAFloatingOneThatIsASeed)
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 
-/* The node reports the MTU in the same look in which it would follow the route. */
-TEST_F(OwnAddress, StaysWhenTheKernelPrefersAnotherOne)
+/* The MTU warning proves that the node has rescanned its interfaces since the route changed. */
+TEST_F(OwnAddress, IsKeptWhenPreferredSourceChanges)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     first.start(seeds("10.77.0.1"));
@@ -152,7 +152,7 @@ TEST_F(OwnAddress, StaysWhenTheKernelPrefersAnotherOne)
     EXPECT_EQ(second.process().err().find("10.77.0.22"), std::string::npos);
 }
 
-TEST_F(OwnAddress, IsTheSourceTowardsASeedThatAnswers)
+TEST_F(OwnAddress, IsSourceOfRouteToResponsiveSeed)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     for (Node *node : {&first, &second}) {
@@ -163,7 +163,7 @@ TEST_F(OwnAddress, IsTheSourceTowardsASeedThatAnswers)
     EXPECT_TRUE(second.logs("10.77.0.2:7947 now, because members have replied to that address"));
 }
 
-TEST_F(OwnAddress, OfASeedWhoseNameIsALoopbackAddressIsFoundByTrying)
+TEST_F(OwnAddress, IsFoundByProbingIfSeedNameResolvesToLoopback)
 {
     Node seed(net(), 1, "udp"), second(net(), 2, "udp");
     add_way_out(1, "10.0.2.15/24", "10.0.2.2");
@@ -172,8 +172,8 @@ TEST_F(OwnAddress, OfASeedWhoseNameIsALoopbackAddressIsFoundByTrying)
     EXPECT_TRUE(is_at(second, "n1", "10.77.0.1"));
 }
 
-/* n1 answers both others over IPv6, which says nothing about their IPv4. */
-TEST_F(OwnAddress, IsOfIpv6AloneIfIpv4IsClosed)
+/* n1 replies over IPv6, so joining does not tell n2 and n3 that IPv4 is blocked. */
+TEST_F(OwnAddress, FallsBackToIpv6IfIpv4IsBlocked)
 {
     Cluster cluster;
     net().bash("ip netns exec \"${LAB}sw\" nft 'add table bridge f;"

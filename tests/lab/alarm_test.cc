@@ -26,7 +26,7 @@ class Alarm : public LabTest
     }
 };
 
-TEST_F(Alarm, PausesOfSeveralAtOnceKillNobody)
+TEST_F(Alarm, SimultaneousPausesCauseNoDeaths)
 {
     build(5);
     /* Half of the tolerated pause, because a loaded machine adds to it. */
@@ -41,20 +41,20 @@ TEST_F(Alarm, PausesOfSeveralAtOnceKillNobody)
     expect_no_deaths(cluster);
 }
 
-/* The zone rule asks for this many members on the other side. */
-constexpr int IN_A_ZONE = 8;
+/* Number of members needed for a zone to be declared unreachable. */
+constexpr int NODES_PER_ZONE = 8;
 
 class Zones : public Alarm
 {
   protected:
     /* Nodes 1 to 8 in the east, the others in the west. They start quickly and use little, because
      * there are more nodes than processors. */
-    Cluster two_zones()
+    Cluster start_two_zones()
     {
         Cluster cluster;
-        build(2 * IN_A_ZONE);
-        for (int number = 1; number <= 2 * IN_A_ZONE; number++) {
-            std::string zone = number <= IN_A_ZONE ? "east" : "west";
+        build(2 * NODES_PER_ZONE);
+        for (int number = 1; number <= 2 * NODES_PER_ZONE; number++) {
+            std::string zone = number <= NODES_PER_ZONE ? "east" : "west";
             cluster.push_back(std::make_unique<Node>(net(), number));
             cluster.back()->start({"--node.zone=" + zone, "--cluster.profile=lan",
                                    "--protocol.max_pause=1s", "--protocol.max_members=64",
@@ -65,21 +65,21 @@ class Zones : public Alarm
 
     static bool sees_only_the_other_zone_unreachable(const Node &node)
     {
-        bool east = std::stoi(node.name.substr(1)) <= IN_A_ZONE;
+        bool east = std::stoi(node.name.substr(1)) <= NODES_PER_ZONE;
         auto all = node.members();
-        return all.size() == 2 * IN_A_ZONE &&
+        return all.size() == 2 * NODES_PER_ZONE &&
                std::all_of(all.begin(), all.end(), [&](const auto &one) {
-                   bool near = (std::stoi(one.first.substr(1)) <= IN_A_ZONE) == east;
+                   bool near = (std::stoi(one.first.substr(1)) <= NODES_PER_ZONE) == east;
                    return one.second.status == (near ? "alive" : "unreachable");
                });
     }
 };
 
-TEST_F(Zones, ACutBetweenTwoIsShownAsThatKillsNobodyAndHeals)
+TEST_F(Zones, PartitionMarksZoneUnreachableWithoutDeaths)
 {
-    Cluster cluster = two_zones();
+    Cluster cluster = start_two_zones();
     ASSERT_TRUE(formed(cluster));
-    net().bash("lab_partition {1.." + std::to_string(IN_A_ZONE) + "}");
+    net().bash("lab_partition {1.." + std::to_string(NODES_PER_ZONE) + "}");
     for (const auto &node : cluster)
         ASSERT_TRUE(await(node->name + " says that the other zone is unreachable",
                           [&] { return sees_only_the_other_zone_unreachable(*node); }));
@@ -87,7 +87,7 @@ TEST_F(Zones, ACutBetweenTwoIsShownAsThatKillsNobodyAndHeals)
     EXPECT_TRUE(formed(cluster));
     for (const auto &node : cluster)
         EXPECT_TRUE(node->reported("zone-unreachable",
-                                   std::stoi(node->name.substr(1)) <= IN_A_ZONE ? "west" : "east"));
+                                   std::stoi(node->name.substr(1)) <= NODES_PER_ZONE ? "west" : "east"));
     expect_no_deaths(cluster);
 }
 } // namespace

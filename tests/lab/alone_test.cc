@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A node that no other member answers any more: is it cut off, or are the others down? */
+/* A node that gets no replies must decide whether it is isolated or all other members are down. */
 #include "tests/lab/fixture/node.h"
 
 namespace lab
@@ -9,10 +9,10 @@ namespace
 constexpr int NODES = 3;
 const Flags GATEWAY = {"--port.gateway=10.77.0.4"};
 
-class Alone : public LabTest
+class LoneNode : public LabTest
 {
   protected:
-    /* The fourth namespace is a host of the link, and no member. */
+    /* The fourth namespace is an on-link host that is not a member. */
     void prepare() override
     {
         build(NODES + 1);
@@ -33,7 +33,7 @@ class Alone : public LabTest
     }
 };
 
-TEST_F(Alone, IsNotIsolatedWhileItsGatewayAnswers)
+TEST_F(LoneNode, IsNotIsolatedWhileGatewayReplies)
 {
     Cluster cluster = start_cluster(net(), NODES, GATEWAY);
     ASSERT_TRUE(formed(cluster));
@@ -42,7 +42,7 @@ TEST_F(Alone, IsNotIsolatedWhileItsGatewayAnswers)
     EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
-TEST_F(Alone, IsNotIsolatedWhileAHostAnswersThatSpokeToIt)
+TEST_F(LoneNode, IsNotIsolatedWhileKnownOnLinkHostReplies)
 {
     Cluster cluster = start_cluster(net(), NODES);
     ASSERT_TRUE(formed(cluster));
@@ -52,8 +52,11 @@ TEST_F(Alone, IsNotIsolatedWhileAHostAnswersThatSpokeToIt)
     EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
-/* There the kernel answers for a machine whose node is gone, and nobody for one without power. */
-TEST_F(Alone, IsNotIsolatedOnTheMachinesAddressWhetherTheOthersCrashOrLoseTheirPower)
+/*
+ * With a udp device, the kernel still replies to ARP after a daemon crashes (n2), but not after a
+ * power failure (n3).
+ */
+TEST_F(LoneNode, IsNotIsolatedOnUdpDeviceAfterPeersCrashOrLosePower)
 {
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");
     net().bash("ip -n \"${LAB}1\" route add default via 10.77.0.4");
@@ -65,7 +68,7 @@ TEST_F(Alone, IsNotIsolatedOnTheMachinesAddressWhetherTheOthersCrashOrLoseTheirP
 }
 
 /* Many machines have their default route in another network than the one of their cluster. */
-TEST_F(Alone, IsIsolatedThoughAGatewayOfAnotherNetworkAnswers)
+TEST_F(LoneNode, IsIsolatedIfOnlyManagementGatewayReplies)
 {
     net().bash("lab_manage; ip -n \"${LAB}1\" route add default via 10.78.0.254");
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");
@@ -75,7 +78,7 @@ TEST_F(Alone, IsIsolatedThoughAGatewayOfAnotherNetworkAnswers)
     EXPECT_FALSE(cluster[0]->reported("dead", "n2"));
 }
 
-TEST_F(Alone, IsNotIsolatedWhileItsGatewayAnswersOverIpv6Alone)
+TEST_F(LoneNode, IsNotIsolatedWhileIpv6GatewayReplies)
 {
     net().bash(
         "for i in 1 2 3 4; do\n"
@@ -98,7 +101,7 @@ TEST_F(Alone, IsNotIsolatedWhileItsGatewayAnswersOverIpv6Alone)
     EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
-TEST_F(Alone, IsIsolatedIfTheOthersMachinesAnswerAndOnlyGossipIsLost)
+TEST_F(LoneNode, IsIsolatedIfOnlyGossipIsFiltered)
 {
     Cluster cluster = start_cluster(net(), NODES, GATEWAY);
     ASSERT_TRUE(formed(cluster));

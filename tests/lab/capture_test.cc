@@ -26,8 +26,7 @@ class Capture : public LabTest
         unlink(file.c_str());
     }
 
-    /* Starts a capture at this node. */
-    std::unique_ptr<Process> begin(const Node &node)
+    std::unique_ptr<Process> start_capture(const Node &node)
     {
         auto capture = node.begin({"capture", "--output", file, "--decrypt=" + node.keys});
         EXPECT_TRUE(await("the capture begins",
@@ -35,7 +34,10 @@ class Capture : public LabTest
         return capture;
     }
 
-    /* Packets in the file that match. Since Wireshark 4.4 root gets no scripts. */
+    /*
+     * Counts the packets that match a display filter. Runs as nobody, because Wireshark 4.4 and
+     * later do not load scripts for root.
+     */
     long count(const std::string &filter) const
     {
         std::string rows =
@@ -49,11 +51,11 @@ class Capture : public LabTest
     std::string file;
 };
 
-TEST_F(Capture, ShowsHowANodeJoins)
+TEST_F(Capture, ContainsDecryptedJoinExchange)
 {
     Cluster cluster = start_cluster(net(), 1);
     ASSERT_TRUE(formed(cluster));
-    auto capture = begin(*cluster[0]);
+    auto capture = start_capture(*cluster[0]);
     cluster.push_back(std::make_unique<Node>(net(), 2));
     cluster[1]->start();
     ASSERT_TRUE(formed(cluster));
@@ -66,13 +68,13 @@ TEST_F(Capture, ShowsHowANodeJoins)
     EXPECT_EQ(count("udp.checksum.status == \"Bad\""), 0);
 }
 
-TEST_F(Capture, GoesOnWhenTheInterfaceIsMadeAgain)
+TEST_F(Capture, ContinuesAfterInterfaceIsRecreated)
 {
     Cluster cluster = start_cluster(net(), 2);
     ASSERT_TRUE(formed(cluster));
     net().bash("lab_unplug 2");
     ASSERT_TRUE(await("n2 is cut off", [&] { return cluster[1]->info("link") == "gone"; }));
-    auto capture = begin(*cluster[1]);
+    auto capture = start_capture(*cluster[1]);
     net().bash("lab_plug 2 1500");
     ASSERT_TRUE(await("n2 has its port again", [&] { return cluster[1]->info("link") == "up"; }));
     ASSERT_TRUE(formed(cluster));
@@ -83,11 +85,11 @@ TEST_F(Capture, GoesOnWhenTheInterfaceIsMadeAgain)
     cluster[1]->expect_clean_end();
 }
 
-TEST_F(Capture, EndsWithItsNode)
+TEST_F(Capture, ExitsWithCompleteFileWhenNodeStops)
 {
     Cluster cluster = start_cluster(net(), 1);
     ASSERT_TRUE(formed(cluster));
-    auto capture = begin(*cluster[0]);
+    auto capture = start_capture(*cluster[0]);
     cluster[0]->process().signal(SIGTERM);
     cluster[0]->expect_clean_end();
     EXPECT_EQ(capture->ends(), 3) << capture->err();

@@ -25,7 +25,7 @@ class ControlSocket : public LabTest
     std::unique_ptr<Node> node;
 };
 
-TEST_F(ControlSocket, BelongsToTheGroupAndHasTheModeOfTheConfiguration)
+TEST_F(ControlSocket, HasConfiguredGroupAndMode)
 {
     node->start({"--control.group=daemon", "--control.mode=0640"});
     ASSERT_TRUE(await("an answer", [&] { return node->phase() != ""; }));
@@ -37,7 +37,7 @@ TEST_F(ControlSocket, BelongsToTheGroupAndHasTheModeOfTheConfiguration)
     node->expect_clean_end();
 }
 
-/* `starling COMMAND...` by a user who is nobody and in one group. */
+/* Runs `starling COMMAND...` as user nobody, with one supplementary group. */
 Process as_nobody(const Node &node, const std::string &group, const Process::Command &command)
 {
     Process::Command whole = {"setpriv", "--reuid=65534", "--regid=65534", "--groups=" + group};
@@ -46,9 +46,9 @@ Process as_nobody(const Node &node, const std::string &group, const Process::Com
     return Process(whole);
 }
 
-TEST_F(ControlSocket, AnotherUserReadsAndAnAdminAlsoChangesSomething)
+TEST_F(ControlSocket, IsReadOnlyForUsersOutsideAdminGroup)
 {
-    /* The build's own folder may be closed to others. */
+    /* Other users may not have access to the build directory. */
     std::filesystem::copy_file(SL_CLI_PROGRAM, folder() + "/starling");
     node->start({"--control.mode=0666", "--control.admin_group=4711"});
     ASSERT_TRUE(await("an answer", [&] { return node->phase() != ""; }));
@@ -68,7 +68,7 @@ TEST_F(ControlSocket, AnotherUserReadsAndAnAdminAlsoChangesSomething)
     std::filesystem::remove(folder() + "/starling");
 }
 
-TEST_F(ControlSocket, OfAStoppedDaemonIsGivenUp)
+TEST_F(ControlSocket, RequestsToSuspendedDaemonTimeOut)
 {
     node->start();
     ASSERT_TRUE(await("an answer", [&] { return node->phase() != ""; }));

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* SIGTERM ends a node in every phase of its life. */
+/* SIGTERM stops a node cleanly in every phase. */
 #include <signal.h>
 
 #include <fstream>
@@ -18,14 +18,17 @@ class Sigterm : public LabTest
         build(2);
     }
 
-    void ends(Node &node)
+    void terminate_cleanly(Node &node)
     {
         node.process().signal(SIGTERM);
         node.expect_clean_end();
     }
 
-    /* The signal must reach the daemon, not kill `ip netns exec`, or what fork() has made. */
-    static bool takes_signals(Node &node)
+    /*
+     * Returns true once starlingd is ready for SIGTERM. An earlier signal would kill the forked
+     * child or `ip netns exec` instead.
+     */
+    static bool has_blocked_sigterm(Node &node)
     {
         std::ifstream file("/proc/" + std::to_string(node.process().pid()) + "/status");
         std::string line;
@@ -42,32 +45,32 @@ class Sigterm : public LabTest
     }
 };
 
-TEST_F(Sigterm, AsItStarts)
+TEST_F(Sigterm, StopsNodeDuringStartup)
 {
     Node node(net(), 1);
     node.start();
-    ASSERT_TRUE(await("signals are taken", [&] { return takes_signals(node); }));
-    ends(node);
+    ASSERT_TRUE(await("signals are taken", [&] { return has_blocked_sigterm(node); }));
+    terminate_cleanly(node);
 }
 
-TEST_F(Sigterm, BeforeTheInterfaceHasALink)
+TEST_F(Sigterm, StopsNodeThatWaitsForLink)
 {
     net().bash("ip -n ${LAB}sw link set p2 down");
     Node node(net(), 2);
     node.start();
     ASSERT_TRUE(await("it is up", [&] { return is_up(node); }));
-    ends(node);
+    terminate_cleanly(node);
 }
 
-TEST_F(Sigterm, WhileItJoinsUnreachableSeeds)
+TEST_F(Sigterm, StopsNodeWithUnreachableSeeds)
 {
     Node node(net(), 2);
     node.start();
     ASSERT_TRUE(await("it joins", [&] { return node.phase() == "joining"; }));
-    ends(node);
+    terminate_cleanly(node);
 }
 
-TEST_F(Sigterm, WhileItResolvesASeedsName)
+TEST_F(Sigterm, StopsNodeDuringDnsLookup)
 {
     /* A name server that never answers: no host on the link has its MAC. */
     net().bash("ip -n ${LAB}2 link add dns0 type veth peer name dns1\n"
@@ -88,34 +91,34 @@ TEST_F(Sigterm, WhileItResolvesASeedsName)
         std::string text((std::istreambuf_iterator<char>(file)), {});
         return is_up(node) && text.find("350200C0:0035") != std::string::npos;
     }));
-    ends(node);
+    terminate_cleanly(node);
     std::remove((folder() + "/resolv.conf").c_str());
 }
 
-TEST_F(Sigterm, AsAMember)
+TEST_F(Sigterm, MakesMemberLeaveGracefully)
 {
     Cluster cluster = start_cluster(net(), 2);
     ASSERT_TRUE(formed(cluster));
-    ends(*cluster[1]);
+    terminate_cleanly(*cluster[1]);
     EXPECT_TRUE(await("n1 says left", [&] { return cluster[0]->status_of("n2") == "left"; }));
     EXPECT_FALSE(cluster[0]->reported("dead", "n2"));
-    ends(*cluster[0]);
+    terminate_cleanly(*cluster[0]);
 }
 
-TEST_F(Sigterm, TwiceInARow)
+TEST_F(Sigterm, StopsNodeCleanlyIfSentTwice)
 {
     Cluster cluster = start_cluster(net(), 2);
     ASSERT_TRUE(formed(cluster));
     cluster[1]->process().signal(SIGTERM);
-    ends(*cluster[1]);
+    terminate_cleanly(*cluster[1]);
 }
 
-TEST_F(Sigterm, ToAMemberWhoseLinkIsGone)
+TEST_F(Sigterm, StopsMemberWhoseLinkIsDown)
 {
     Cluster cluster = start_cluster(net(), 2);
     ASSERT_TRUE(formed(cluster));
     net().bash("ip -n ${LAB}sw link set p2 down");
-    ends(*cluster[1]);
+    terminate_cleanly(*cluster[1]);
 }
 } // namespace
 } // namespace lab

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Errors that keep a node from starting: one line that says what, where and what to do, and no
- * files left. */
+/*
+ * Startup errors. The daemon must print one line with the cause and the fix, and leave no files
+ * behind.
+ */
 #include <sys/stat.h>
 
 #include <algorithm>
@@ -37,20 +39,20 @@ class Error : public LabTest
 
     void expect_refusal(int code, const std::vector<std::string> &mentioned)
     {
-        auto files = listing();
+        auto files = list_files();
         if (!started)
             node->start({"--eal.hugepages=no"});
         EXPECT_EQ(node->process().ends(), code);
-        std::string said = node->process().err();
-        EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1) << said;
+        std::string output = node->process().err();
+        EXPECT_EQ(std::count(output.begin(), output.end(), '\n'), 1) << output;
         for (const std::string &word : mentioned)
-            EXPECT_NE(said.find(word), std::string::npos) << word << " is not in: " << said;
+            EXPECT_NE(output.find(word), std::string::npos) << word << " is not in: " << output;
         EXPECT_EQ(node->process().out(), "");
-        EXPECT_EQ(listing(), files);
+        EXPECT_EQ(list_files(), files);
         node->expect_nothing_left();
     }
 
-    static std::vector<std::string> listing()
+    static std::vector<std::string> list_files()
     {
         std::vector<std::string> names;
         for (const auto &entry : std::filesystem::directory_iterator(folder()))
@@ -64,7 +66,7 @@ class Error : public LabTest
 };
 
 /* DPDK fails with EAGAIN if it cannot see the kernel's modules, as in some containers. */
-TEST_F(Error, DpdkCannotSeeTheKernelsModules)
+TEST_F(Error, MissingSysfsFailsDpdkInit)
 {
     node->start(
         {}, {"unshare", "--mount", "sh", "-c", "mount -t tmpfs none /sys && exec \"$@\"", "sh"});
@@ -72,43 +74,43 @@ TEST_F(Error, DpdkCannotSeeTheKernelsModules)
     EXPECT_TRUE(node->logs("DPDK did not start"));
 }
 
-TEST_F(Error, AnUnknownKey)
+TEST_F(Error, UnknownOptionIsReportedWithLine)
 {
     std::string where = edit("mtu = 1500", "color = red");
     expect_refusal(2, {where, "color"});
 }
 
-TEST_F(Error, AValueThatIsNone)
+TEST_F(Error, InvalidValueIsReportedWithLine)
 {
     std::string where = edit("max_pause = 200ms", "max_pause = soon");
     expect_refusal(2, {where, "max_pause", "soon"});
 }
 
-TEST_F(Error, AnAddressThatIsMissing)
+TEST_F(Error, MissingAddressPreventsStartup)
 {
     edit("address = 10.77.0.1/24", "");
     expect_refusal(2, {node->config, "address"});
 }
 
-TEST_F(Error, AConfigurationFileThatIsMissing)
+TEST_F(Error, MissingConfigFilePreventsStartup)
 {
     std::filesystem::remove(node->config);
     expect_refusal(2, {node->config, "--config"});
 }
 
-TEST_F(Error, AnInterfaceThatIsMissing)
+TEST_F(Error, MissingInterfacePreventsStartup)
 {
     std::string where = edit("device = af_packet:eth0", "device = af_packet:eth9");
     expect_refusal(1, {where, "eth9", "ip link"});
 }
 
-TEST_F(Error, AnAddressThatTheKernelHasOnTheInterfaceToo)
+TEST_F(Error, Ipv4AddressSharedWithKernelIsRejected)
 {
     net().bash("ip -n ${LAB}1 address add 10.77.0.1/16 dev eth0");
     expect_refusal(1, {node->config, "the kernel has 10.77.0.1 on eth0", "port.device = udp"});
 }
 
-TEST_F(Error, AnIPv6AddressThatTheKernelHasOnTheInterfaceToo)
+TEST_F(Error, Ipv6AddressSharedWithKernelIsRejected)
 {
     net().bash("lab_quietly ${LAB}1 sysctl -w net.ipv6.conf.all.disable_ipv6=0 "
                "net.ipv6.conf.eth0.disable_ipv6=0\n"
@@ -117,7 +119,7 @@ TEST_F(Error, AnIPv6AddressThatTheKernelHasOnTheInterfaceToo)
     expect_refusal(1, {node->config, "the kernel has fd00:77::1 on eth0"});
 }
 
-TEST_F(Error, NoPermission)
+TEST_F(Error, UnprivilegedStartNamesMissingCapability)
 {
     chmod(node->config.c_str(), 0644);
     started = true;
@@ -126,7 +128,7 @@ TEST_F(Error, NoPermission)
     expect_refusal(1, {node->config, "permission denied", "CAP_NET_RAW"});
 }
 
-TEST_F(Error, AControlSocketInUse)
+TEST_F(Error, ControlSocketInUseIsReportedWithPid)
 {
     Node other(net(), 2);
     other.start({"--control.socket=" + node->socket});
@@ -137,13 +139,13 @@ TEST_F(Error, AControlSocketInUse)
     EXPECT_EQ(other.process().ends(), 0);
 }
 
-TEST_F(Error, AControlSocketWhoseFolderIsMissing)
+TEST_F(Error, MissingSocketDirectoryPreventsStartup)
 {
     edit("socket = " + node->socket, "socket = " + folder() + "/no/where/socket");
     expect_refusal(1, {"/no/where/socket", "[control] socket"});
 }
 
-TEST_F(Error, TooFewHugePages)
+TEST_F(Error, TooFewHugePagesPreventStartup)
 {
     edit("hugepages = no", "hugepages = yes");
     edit("memory = 72MiB", "memory = 1000000MiB");

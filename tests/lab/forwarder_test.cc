@@ -57,7 +57,7 @@ class Forwarder : public LabTest
     }
 };
 
-TEST_F(Forwarder, SendsNothingToADeadBackendAndAllToTheOthers)
+TEST_F(Forwarder, StopsSendingToDeadBackendUntilItReturns)
 {
     build(4);
     Cluster backends = start_cluster(net(), 2, BACKEND);

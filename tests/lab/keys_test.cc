@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Clusters that change their key, because an operator replaces their key files. */
+/* Key rotation by replacing key files in a running cluster. */
 #include <fcntl.h>
 #include <sched.h>
 #include <sys/socket.h>
@@ -29,7 +29,7 @@ namespace
 namespace fs = std::filesystem;
 
 /* Allows for the delays of a loaded machine. */
-const Flags PATIENT = {"--cluster.profile=lan", "--protocol.max_pause=500ms",
+const Flags RELAXED_TIMING = {"--cluster.profile=lan", "--protocol.max_pause=500ms",
                        "--protocol.join_retry_max=500ms"};
 
 struct Key {
@@ -62,7 +62,10 @@ void write_by_rename(const std::string &path, const std::string &text)
     fs::rename(path + ".new", path);
 }
 
-/* The kubelet writes a new folder, exchanges the link `..data` to it, and removes the old one. */
+/*
+ * Updates the file as the kubelet updates a Secret: writes a new directory, points the `..data`
+ * symlink at it, and removes the old one.
+ */
 void write_as_secret(const std::string &path, const std::string &text)
 {
     static int version;
@@ -117,15 +120,15 @@ class Socket
         const sockaddr_in6 address = sl_endpoint_to_socket(&to);
         (void)sendto(fd, frame, bytes, 0, (const sockaddr *)&address, sizeof(address));
     }
-    /* Returns the frame's bytes; 0: none came in time. */
+    /* Returns the length of the frame, or 0 on timeout. */
     size_t receive(void *frame, sl_endpoint *from, int wait_ms) const
     {
         pollfd ready = {fd, POLLIN, 0};
         sockaddr_in6 address;
-        socklen_t room = sizeof(address);
+        socklen_t address_bytes = sizeof(address);
         if (poll(&ready, 1, wait_ms) <= 0)
             return 0;
-        const ssize_t bytes = recvfrom(fd, frame, SL_FRAME_BYTES, 0, (sockaddr *)&address, &room);
+        const ssize_t bytes = recvfrom(fd, frame, SL_FRAME_BYTES, 0, (sockaddr *)&address, &address_bytes);
         *from = sl_endpoint_from_socket(&address);
         return bytes > 0 ? (size_t)bytes : 0;
     }
@@ -134,7 +137,7 @@ class Socket
     int fd = -1;
 };
 
-/* A program with libstarling, as a thread. */
+/* A libstarling node that runs in a thread of the test. */
 class Embedded
 {
   public:
@@ -199,7 +202,7 @@ class Embedded
     std::thread thread;
 };
 
-/* A host that is no member, and seals frames with a key. */
+/* A non-member that sends frames sealed with a given key. */
 class Outsider
 {
   public:
@@ -253,8 +256,8 @@ class Keys : public LabTest
         build(namespaces);
         for (int number = 1; number <= count; number++) {
             cluster.push_back(std::make_unique<Node>(net(), number, "udp"));
-            give(number, old_key.line);
-            Flags flags = PATIENT;
+            install_keys(number, old_key.line);
+            Flags flags = RELAXED_TIMING;
             if (signs) {
                 const std::string own = n(number).keys + ".own";
                 ASSERT_EQ(n(number).ask({"cert", "keygen", own})->ends(), 0);
@@ -270,11 +273,11 @@ class Keys : public LabTest
         return *cluster[(size_t)number - 1];
     }
     /* Replaces a node's key file, in one of three ways. */
-    void give(int number, const std::string &keys)
+    void install_keys(int number, const std::string &keys)
     {
-        static const decltype(&write_in_place) ways[] = {write_as_secret, write_in_place,
+        static const decltype(&write_in_place) writers[] = {write_as_secret, write_in_place,
                                                          write_by_rename};
-        ways[number % 3](n(number).keys, keys);
+        writers[number % 3](n(number).keys, keys);
     }
     static bool is_safe(const Node &node, const std::string &ids)
     {
@@ -284,16 +287,16 @@ class Keys : public LabTest
     {
         return await("all have the keys " + ids, [&] { return is_safe(node, ids); });
     }
-    /* Waits until `starling keyring` fails because of a member that is described so. */
+    /* Waits until `starling keyring` fails and prints a line that starts with `row`. */
     static testing::AssertionResult waits_for(const Node &node, const std::string &row)
     {
         return await("it waits for " + row, [&] {
-            auto asked = node.ask({"keyring"});
-            std::string text = asked->out();
+            auto reply = node.ask({"keyring"});
+            std::string text = reply->out();
             text.erase(std::unique(text.begin(), text.end(),
                                    [](char a, char b) { return a == ' ' && b == ' '; }),
                        text.end());
-            return asked->ends() == 1 && text.find("\n" + row) != std::string::npos;
+            return reply->ends() == 1 && text.find("\n" + row) != std::string::npos;
         });
     }
     static long long suspicions_of(const Node &node)
@@ -314,7 +317,7 @@ class Keys : public LabTest
     Cluster cluster;
 };
 
-TEST_F(Keys, TenMembersChangeToTheOperatorsKeyWhileAThiefOfTheOldOneAttacks)
+TEST_F(Keys, RotationLocksOutAttackerWithOldKey)
 {
     constexpr int DAEMONS = 8, MEMBERS = 10;
     ASSERT_NO_FATAL_FAILURE(start(DAEMONS, MEMBERS + 1));
@@ -324,14 +327,14 @@ TEST_F(Keys, TenMembersChangeToTheOperatorsKeyWhileAThiefOfTheOldOneAttacks)
         return (number <= DAEMONS ? "n" : "e") + std::to_string(number);
     };
 
-    /* He offers his own key to each member under the old one, and probes under both. */
+    /* The attacker offers its own key in frames sealed with the old key, and probes with both. */
     const Socket socket(net(), MEMBERS + 1);
     Outsider with_old(socket, old_key, "thief"), with_own(socket, thiefs_key, "helper");
-    const sl_group_key &his = thiefs_key.ring.keys[0];
-    std::vector<uint8_t> offer(1 + SL_SECRET_BYTES, his.suite);
-    std::copy_n(his.secret, SL_SECRET_BYTES, offer.begin() + 1);
+    const sl_group_key &attacker_key = thiefs_key.ring.keys[0];
+    std::vector<uint8_t> offer(1 + SL_SECRET_BYTES, attacker_key.suite);
+    std::copy_n(attacker_key.secret, SL_SECRET_BYTES, offer.begin() + 1);
     std::atomic<bool> is_over{false};
-    std::atomic<int> answers{0}, rounds{0};
+    std::atomic<int> replies{0}, rounds{0};
     std::thread thief([&] {
         char frame[SL_FRAME_BYTES];
         for (sl_endpoint from; !is_over; rounds++) {
@@ -344,16 +347,16 @@ TEST_F(Keys, TenMembersChangeToTheOperatorsKeyWhileAThiefOfTheOldOneAttacks)
                               std::vector<uint8_t>(500));
             }
             while (socket.receive(frame, &from, 20) > 0)
-                answers++;
+                replies++;
         }
     });
-    EXPECT_TRUE(await("the old key gets answers", [&] { return answers >= MEMBERS; }));
+    EXPECT_TRUE(await("the old key gets answers", [&] { return replies >= MEMBERS; }));
 
     for (const auto &[keys, ids] : steps) {
         if (HasFailure())
             break;
         for (int number = 1; number <= DAEMONS; number++)
-            give(number, keys);
+            install_keys(number, keys);
         nine.set_keys(keys);
         EXPECT_TRUE(waits_for(n(1), "e10 alive"));
         ten.set_keys(keys);
@@ -363,9 +366,9 @@ TEST_F(Keys, TenMembersChangeToTheOperatorsKeyWhileAThiefOfTheOldOneAttacks)
     const auto attack_for = [&](int more) {
         const int until = rounds + more;
         EXPECT_TRUE(await("he goes on", [&] { return rounds >= until; }));
-        return answers.load();
+        return replies.load();
     };
-    const int before = attack_for(2); /* answers that were under way */
+    const int before = attack_for(2); /* drain the replies in flight */
     EXPECT_EQ(attack_for(100), before) << "a host without the key gets no answer";
     is_over = true;
     thief.join();
@@ -380,14 +383,14 @@ TEST_F(Keys, TenMembersChangeToTheOperatorsKeyWhileAThiefOfTheOldOneAttacks)
     EXPECT_EQ(nine.suspicions + ten.suspicions, 0);
 }
 
-TEST_F(Keys, MembersThatSignChangeOneByOneAndLoseNoFrame)
+TEST_F(Keys, RotationWithSigningDropsNoFrames)
 {
     ASSERT_NO_FATAL_FAILURE(start(3, 3, true));
     for (const auto &[keys, ids] : steps) {
-        give(1, keys);
+        install_keys(1, keys);
         EXPECT_TRUE(waits_for(n(1), "n3 alive"));
-        give(2, keys);
-        give(3, keys);
+        install_keys(2, keys);
+        install_keys(3, keys);
         ASSERT_TRUE(gets_safe(n(1), ids));
     }
     for (const auto &node : cluster) {
@@ -408,23 +411,23 @@ TEST_F(Keys, AppearNeitherInJsonNorInTheLog)
     ASSERT_EQ(node_key.size(), 64u);
     std::string output;
     for (const char *command : {"info", "members", "keyring", "stats", "events", "reload"}) {
-        const auto asked = n(1).ask({"--json", command});
-        EXPECT_EQ(asked->ends(), 0) << command << ": " << asked->err();
-        EXPECT_NE(asked->out().find('{'), std::string::npos) << command;
-        output += asked->out() + asked->err();
+        const auto reply = n(1).ask({"--json", command});
+        EXPECT_EQ(reply->ends(), 0) << command << ": " << reply->err();
+        EXPECT_NE(reply->out().find('{'), std::string::npos) << command;
+        output += reply->out() + reply->err();
     }
     output += n(1).process().out() + n(1).process().err();
     for (const std::string &key : {node_key, old_key.line.substr(old_key.line.find(' ') + 1)})
         EXPECT_EQ(output.find(key.substr(0, 16)), std::string::npos);
 }
 
-TEST_F(Keys, AMemberThatMissedTheChangeIsNamedAndIsBackOnceItsFileIsRight)
+TEST_F(Keys, MemberThatMissedRotationRejoinsWithNewKeyFile)
 {
     ASSERT_NO_FATAL_FAILURE(start(3, 3));
     n(3).crash();
     for (const auto &[keys, ids] : steps) {
-        give(1, keys);
-        give(2, keys);
+        install_keys(1, keys);
+        install_keys(2, keys);
         EXPECT_TRUE(waits_for(n(1), "n3 dead unknown"));
         EXPECT_TRUE(await("both have " + ids, [&, ids = ids] {
             const std::string text = n(1).ask({"keyring", "--expect", ids})->out();
@@ -432,64 +435,64 @@ TEST_F(Keys, AMemberThatMissedTheChangeIsNamedAndIsBackOnceItsFileIsRight)
                    text.find("\nn2 ") == std::string::npos;
         }));
     }
-    n(3).start(PATIENT);
+    n(3).start(RELAXED_TIMING);
     EXPECT_TRUE(n(3).says({"info"}, "the same key file (key " + old_key.id + ")"));
     EXPECT_FALSE(is_safe(n(3), old_key.id)) << "it knows no member";
     EXPECT_TRUE(n(1).says({"info"}, "(key " + old_key.id + ", from 10.77.0.3:7947)"));
-    give(3, new_key.line);
+    install_keys(3, new_key.line);
     EXPECT_TRUE(formed(cluster));
     EXPECT_TRUE(gets_safe(n(1), new_key.id));
 }
 
-TEST_F(Keys, ANodeThatGetsAWrongKeySaysSoAndReturnsWithTheRightOne)
+TEST_F(Keys, WrongKeyIsolatesNodeUntilCorrected)
 {
     ASSERT_NO_FATAL_FAILURE(start(3, 3));
-    give(2, new_key.line);
+    install_keys(2, new_key.line);
     EXPECT_FALSE(is_safe(n(2), old_key.id)) << "its file has other keys";
     EXPECT_TRUE(n(2).logs("this node seals with " + new_key.id));
     EXPECT_FALSE(is_safe(n(2), new_key.id)) << "the others cannot read it";
     EXPECT_TRUE(n(2).says({"info"}, "still have key " + new_key.id));
     EXPECT_TRUE(waits_for(n(1), "n2 dead"));
-    give(2, old_key.line);
+    install_keys(2, old_key.line);
     EXPECT_TRUE(formed(cluster));
     EXPECT_TRUE(n(2).recovers("isolated"));
 }
 
-TEST_F(Keys, ABadOrMissingFileChangesNothingAndIsAnAlarmUntilItIsMended)
+TEST_F(Keys, InvalidOrMissingFileKeepsKeysAndRaisesAlarm)
 {
     ASSERT_NO_FATAL_FAILURE(start(2, 2));
-    give(2, new_key.line + "AES-128-GCM 12\n");
+    install_keys(2, new_key.line + "AES-128-GCM 12\n");
     EXPECT_TRUE(n(2).says({"info"}, "line 2: expected 64"));
     EXPECT_FALSE(is_safe(n(2), old_key.id));
     fs::remove(n(2).keys);
     EXPECT_TRUE(n(2).says({"info"}, "not found"));
-    give(2, old_key.line);
+    install_keys(2, old_key.line);
     EXPECT_TRUE(n(2).recovers("key-file-invalid"));
     EXPECT_TRUE(gets_safe(n(2), old_key.id));
     EXPECT_EQ(suspicions_of(n(1)), 0);
 }
 
-TEST_F(Keys, AMemberThatRestartsWithItsOldFileLacksTheNewKeyAgain)
+TEST_F(Keys, RestartWithOldFileIsReportedAsLackingNewKey)
 {
     ASSERT_NO_FATAL_FAILURE(start(2, 2));
     const auto &[keys, ids] = steps[0];
-    give(1, keys);
+    install_keys(1, keys);
     n(2).crash();
-    give(2, keys);
-    n(2).start(PATIENT);
+    install_keys(2, keys);
+    n(2).start(RELAXED_TIMING);
     EXPECT_TRUE(gets_safe(n(1), ids)) << "as with a systemd credential";
     n(2).crash();
     EXPECT_TRUE(waits_for(n(1), "n2 dead " + ids)) << "its last note does not count";
-    give(2, old_key.line);
-    n(2).start(PATIENT);
+    install_keys(2, old_key.line);
+    n(2).start(RELAXED_TIMING);
     EXPECT_TRUE(waits_for(n(1), "n2 alive " + old_key.id + " " + new_key.id));
 }
 
-TEST_F(Keys, ANodeInTheClearAndTheSealedOnesSayWhyTheyDoNotMeet)
+TEST_F(Keys, UnencryptedNodeRaisesEncryptionMismatch)
 {
     ASSERT_NO_FATAL_FAILURE(start(1, 2));
     Node clear(net(), 2);
-    Flags flags = PATIENT;
+    Flags flags = RELAXED_TIMING;
     flags.push_back("--security.encryption=off");
     clear.start(flags);
     EXPECT_TRUE(n(1).says({"info"}, "encryption-mismatch"));

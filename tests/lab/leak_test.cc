@@ -38,7 +38,7 @@ class Leak : public LabTest
     }
 };
 
-TEST_F(Leak, TwentyStartsAndStopsLeaveNothing)
+TEST_F(Leak, RepeatedStartAndStopLeaksNoResources)
 {
     build(1);
     Node node(net(), 1);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Nodes whose interface goes down, is deleted and made again, or changes. */
+/* Nodes whose interface goes down, is recreated, or is reconfigured. */
 #include <signal.h>
 
 #include <algorithm>
@@ -26,7 +26,7 @@ class Link : public LabTest
         net().bash("ip -n \"${LAB}2\" " + arguments);
     }
 
-    static testing::AssertionResult says(const Node &node, const std::string &link)
+    static testing::AssertionResult await_link(const Node &node, const std::string &link)
     {
         return await(node.name + " says that its link is " + link,
                      [&] { return node.info("link") == link; });
@@ -47,10 +47,10 @@ class Link : public LabTest
     void unplug_and_plug_again(const Cluster &cluster)
     {
         net().bash("lab_unplug 2");
-        EXPECT_TRUE(says(*cluster[1], "gone"));
+        EXPECT_TRUE(await_link(*cluster[1], "gone"));
         EXPECT_TRUE(only_the_others_accuse(cluster));
         net().bash("lab_plug 2 1500");
-        EXPECT_TRUE(says(*cluster[1], "up"));
+        EXPECT_TRUE(await_link(*cluster[1], "up"));
     }
 
     void expect_clean_ends(Cluster &cluster)
@@ -62,13 +62,13 @@ class Link : public LabTest
     }
 };
 
-TEST_F(Link, DownAndUpIsToldAndNobodyIsAccusedMeanwhile)
+TEST_F(Link, NodeWithLinkDownReportsItAndAccusesNobody)
 {
     Cluster cluster = start_cluster(net(), NODES);
     ASSERT_TRUE(formed(cluster));
     EXPECT_EQ(cluster[1]->info("link"), "up");
     ip("link set eth0 down");
-    EXPECT_TRUE(says(*cluster[1], "down"));
+    EXPECT_TRUE(await_link(*cluster[1], "down"));
     EXPECT_TRUE(only_the_others_accuse(cluster));
     EXPECT_TRUE(cluster[1]->reported("link-down", "n2"));
     ip("link set eth0 up");
@@ -79,14 +79,14 @@ TEST_F(Link, DownAndUpIsToldAndNobodyIsAccusedMeanwhile)
     EXPECT_NE(cluster[1]->process().err().find("cleared (link-down)"), std::string::npos);
 }
 
-TEST_F(Link, ANodeStartsWhileItIsDownSaysSoAndJoinsWhenItIsUp)
+TEST_F(Link, NodeStartedWithLinkDownJoinsAfterLinkUp)
 {
     for (const char *port : {"af_packet", "af_xdp"}) {
         Node first(net(), 1), late(net(), 2, port);
         ip("link set eth0 down");
         first.start();
         late.start();
-        EXPECT_TRUE(says(late, "down"));
+        EXPECT_TRUE(await_link(late, "down"));
         EXPECT_NE(late.process().err().find("the link is down"), std::string::npos);
         ip("link set eth0 up");
         EXPECT_TRUE(await("both are one cluster", [&] {
@@ -100,42 +100,42 @@ TEST_F(Link, ANodeStartsWhileItIsDownSaysSoAndJoinsWhenItIsUp)
     }
 }
 
-/* Before that, its requests would reach nobody. */
-TEST_F(Link, AnAddressInUseIsFoundOnceTheLinkIsUp)
+/* Conflict detection must wait for the link, or its ARP probes would be lost. */
+TEST_F(Link, AddressConflictIsDetectedAfterLinkUp)
 {
     Node first(net(), 1), late(net(), 2);
     ip("link set eth0 down");
     first.start();
     ASSERT_TRUE(await("n1 is up", [&] { return first.phase() != ""; }));
     late.start({"--port.address=10.77.0.1/24"});
-    ASSERT_TRUE(says(late, "down"));
+    ASSERT_TRUE(await_link(late, "down"));
     ip("link set eth0 up");
     EXPECT_TRUE(await("it names the conflict", [&] {
         return late.process().err().find("address conflict") != std::string::npos;
     }));
 }
 
-TEST_F(Link, TheNodesOwnAddressAtTheKernelIsAnAlarmWhileItIsThere)
+TEST_F(Link, NodeAddressAddedToKernelRaisesAlarm)
 {
     Node node(net(), 2);
-    auto said = [&](const std::string &what) {
+    auto await_log = [&](const std::string &what) {
         return await(what, [&] { return node.process().err().find(what) != std::string::npos; });
     };
     node.start();
     ASSERT_TRUE(await("n2 is up", [&] { return node.phase() != ""; }));
     ip("address add 10.99.0.1/24 dev eth0"); /* does no harm */
     ip("address add 10.77.0.2/24 dev eth0");
-    EXPECT_TRUE(said("the kernel also has this node's address 10.77.0.2 on eth0"));
+    EXPECT_TRUE(await_log("the kernel also has this node's address 10.77.0.2 on eth0"));
     EXPECT_EQ(node.process().err().find("10.99.0.1"), std::string::npos);
     ip("address flush dev eth0");
-    EXPECT_TRUE(said("cleared (kernel-address-conflict)"));
+    EXPECT_TRUE(await_log("cleared (kernel-address-conflict)"));
 }
 
-/* The node works on, and would find out only at its next start, perhaps months later. */
-TEST_F(Link, ARenamedInterfaceIsToldAndWatchedUnderItsNewName)
+/* Without a warning, the rename would go unnoticed until the next start fails. */
+TEST_F(Link, RenamedInterfaceIsLoggedAndStillMonitored)
 {
     Node node(net(), 2);
-    auto said = [&](const std::string &what) {
+    auto await_log = [&](const std::string &what) {
         return await(what, [&] { return node.process().err().find(what) != std::string::npos; });
     };
     auto rename = [&](const std::string &from, const std::string &to) {
@@ -146,42 +146,42 @@ TEST_F(Link, ARenamedInterfaceIsToldAndWatchedUnderItsNewName)
     node.start();
     ASSERT_TRUE(await("n2 is up", [&] { return node.phase() != ""; }));
     rename("eth0", "lan0");
-    EXPECT_TRUE(said("interface eth0 was renamed to lan0"));
+    EXPECT_TRUE(await_log("interface eth0 was renamed to lan0"));
     ip("address add 10.77.0.2/24 dev lan0");
-    EXPECT_TRUE(said("the kernel also has this node's address 10.77.0.2 on lan0"));
+    EXPECT_TRUE(await_log("the kernel also has this node's address 10.77.0.2 on lan0"));
     rename("lan0", "eth0");
-    EXPECT_TRUE(said("interface eth0 has its original name again"));
+    EXPECT_TRUE(await_log("interface eth0 has its original name again"));
 }
 
-TEST_F(Link, AnMtuThatIsLoweredUnderTheNodeIsToldWithItsRemedy)
+TEST_F(Link, LoweredMtuIsLoggedWithFix)
 {
     Node node(net(), 2);
-    auto said = [&](const std::string &what) {
+    auto await_log = [&](const std::string &what) {
         return await(what, [&] { return node.process().err().find(what) != std::string::npos; });
     };
     node.start();
     ASSERT_TRUE(await("n2 is up", [&] { return node.phase() != ""; }));
     ip("link set eth0 mtu 700");
-    EXPECT_TRUE(said("interface eth0 now has MTU 700"));
-    EXPECT_TRUE(said("run `ip link set eth0 mtu 1500`"));
+    EXPECT_TRUE(await_log("interface eth0 now has MTU 700"));
+    EXPECT_TRUE(await_log("run `ip link set eth0 mtu 1500`"));
     ip("link set eth0 mtu 1500");
-    EXPECT_TRUE(said("is large enough again"));
+    EXPECT_TRUE(await_log("is large enough again"));
 }
 
-TEST_F(Link, ACableThatIsPulledAtTheOtherEndIsToldToo)
+TEST_F(Link, CarrierLossIsReported)
 {
     Cluster cluster = start_cluster(net(), NODES);
     ASSERT_TRUE(formed(cluster));
     net().bash("ip -n \"${LAB}sw\" link set p2 down");
-    EXPECT_TRUE(says(*cluster[1], "down"));
+    EXPECT_TRUE(await_link(*cluster[1], "down"));
     net().bash("ip -n \"${LAB}sw\" link set p2 up");
-    EXPECT_TRUE(says(*cluster[1], "up"));
+    EXPECT_TRUE(await_link(*cluster[1], "up"));
     EXPECT_TRUE(formed(cluster));
 }
 
 /* The interface is deleted often enough that a driver which leaked packets each time would run out.
  */
-TEST_F(Link, AnInterfaceThatIsDeletedAndMadeAgainIsOpenedAgainOverAfPacket)
+TEST_F(Link, AfPacketReopensRecreatedInterface)
 {
     Cluster cluster = start_cluster(net(), NODES);
     ASSERT_TRUE(formed(cluster));
@@ -192,14 +192,14 @@ TEST_F(Link, AnInterfaceThatIsDeletedAndMadeAgainIsOpenedAgainOverAfPacket)
     expect_clean_ends(cluster);
 }
 
-TEST_F(Link, ANodeOnAfXdpEndsWhenItsInterfaceIsMadeAgainAndIsBackAfterAStart)
+TEST_F(Link, AfXdpExitsForRestartIfInterfaceIsRecreated)
 {
     for (const char *port : {"af_xdp:eth0", "af_xdp:eth0,shared"}) {
         const Flags flags = {std::string("--port.device=") + port};
         Cluster cluster = start_cluster(net(), NODES, flags);
         ASSERT_TRUE(formed(cluster));
         net().bash("lab_unplug 2");
-        EXPECT_TRUE(says(*cluster[1], "gone"));
+        EXPECT_TRUE(await_link(*cluster[1], "gone"));
         net().bash("lab_plug 2 1500");
         EXPECT_EQ(cluster[1]->process().ends(), 1);
         EXPECT_TRUE(cluster[1]->logs("only a start can open it"));
@@ -209,19 +209,19 @@ TEST_F(Link, ANodeOnAfXdpEndsWhenItsInterfaceIsMadeAgainAndIsBackAfterAStart)
     }
 }
 
-TEST_F(Link, ANodeOnAfXdpEndsWhenItsProgramIsRemoved)
+TEST_F(Link, AfXdpExitsIfXdpProgramIsRemoved)
 {
     for (const char *port : {"--port.device=af_xdp:eth0", "--port.device=af_xdp:eth0,shared"}) {
         Node node(net(), 2);
         node.start({port});
-        ASSERT_TRUE(says(node, "up"));
+        ASSERT_TRUE(await_link(node, "up"));
         ip("link set eth0 xdp off");
         EXPECT_EQ(node.process().ends(), 1);
         EXPECT_TRUE(node.logs("its XDP program was removed"));
     }
 }
 
-TEST_F(Link, QueuesThatAfXdpDoesNotReadAreNamedUntilTheCardHasFewer)
+TEST_F(Link, UnreadAfXdpQueuesRaiseAlarm)
 {
     net().bash("lab_unplug 2");
     ip("link add eth0 up numrxqueues 4 type veth peer name far numtxqueues 1");
@@ -236,13 +236,13 @@ TEST_F(Link, QueuesThatAfXdpDoesNotReadAreNamedUntilTheCardHasFewer)
     EXPECT_TRUE(node.recovers("xdp-bypassed"));
 }
 
-TEST_F(Link, AnInterfaceMadeAgainThatDoesNotServeIsTriedAgain)
+TEST_F(Link, FailedReopenIsRetried)
 {
     Cluster cluster =
         start_cluster(net(), NODES, {"--port.mtu=0", "--protocol.max_udp_payload=1400"});
     ASSERT_TRUE(formed(cluster));
     net().bash("lab_unplug 2");
-    EXPECT_TRUE(says(*cluster[1], "gone"));
+    EXPECT_TRUE(await_link(*cluster[1], "gone"));
     net().bash("lab_plug 2 1300");
     EXPECT_TRUE(await("n2 says why it is cut off", [&] {
         std::string log = cluster[1]->process().err();
@@ -251,12 +251,12 @@ TEST_F(Link, AnInterfaceMadeAgainThatDoesNotServeIsTriedAgain)
     }));
     EXPECT_EQ(cluster[1]->info("link"), "gone");
     ip("link set eth0 mtu 1500");
-    EXPECT_TRUE(says(*cluster[1], "up"));
+    EXPECT_TRUE(await_link(*cluster[1], "up"));
     EXPECT_TRUE(formed(cluster));
     expect_clean_ends(cluster);
 }
 
-TEST_F(Link, WorkersGoOnOnAnInterfaceMadeAgain)
+TEST_F(Link, WorkersResumeOnRecreatedInterface)
 {
     Cluster cluster = start_cluster(net(), NODES, {"--workers.count=1"});
     ASSERT_TRUE(formed(cluster));
@@ -265,7 +265,7 @@ TEST_F(Link, WorkersGoOnOnAnInterfaceMadeAgain)
     expect_clean_ends(cluster);
 }
 
-TEST_F(Link, AnInterfaceWhoseMacChangesIsHeardUnderTheNewOne)
+TEST_F(Link, NodeIsReachableAfterMacChange)
 {
     Cluster cluster = start_cluster(net(), NODES);
     ASSERT_TRUE(formed(cluster));
@@ -280,8 +280,11 @@ TEST_F(Link, AnInterfaceWhoseMacChangesIsHeardUnderTheNewOne)
     expect_clean_ends(cluster);
 }
 
-/* A host that forwards has the kernel merge frames of one flow; only the first would arrive. */
-TEST_F(Link, UdpFramesAreNotMergedWhileTheNodeRuns)
+/*
+ * With UDP GRO forwarding, the kernel coalesces the frames of a flow and only the first would be
+ * processed.
+ */
+TEST_F(Link, UdpGroIsKeptDisabled)
 {
     auto merges = [&](const std::string &state) {
         return net()
@@ -301,11 +304,12 @@ TEST_F(Link, UdpFramesAreNotMergedWhileTheNodeRuns)
     EXPECT_NE(node.process().err().find("merged UDP frames"), std::string::npos);
 }
 
-/* This happens beside VPP. The client needs its server's socket to start, but not to go on. */
-TEST_F(Link, EitherEndOfAMemifMayEndOrCrashAndStartAgain)
+/* This happens when VPP restarts. The client needs the server's socket only at startup. */
+TEST_F(Link, MemifReconnectsAfterEitherSideRestarts)
 {
     const std::string port = "--port.device=memif:" + folder() + "/memif.sock";
-    const Flags as_owner = {port, "--security.user=root"}; /* of the socket and its folder */
+    /* root owns the socket and its directory */
+    const Flags as_owner = {port, "--security.user=root"};
     Node server(net(), 1), client(net(), 2);
     auto serve = [&] {
         server.start({port + ",role=server", "--join.seeds=10.77.0.2"});
@@ -320,7 +324,7 @@ TEST_F(Link, EitherEndOfAMemifMayEndOrCrashAndStartAgain)
     client.start(as_owner);
     ASSERT_TRUE(meet());
     server.crash();
-    ASSERT_TRUE(says(client, "down"));
+    ASSERT_TRUE(await_link(client, "down"));
     ASSERT_TRUE(serve());
     ASSERT_TRUE(meet());
     server.process().signal(SIGTERM);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Machines whose nodes use the card and address that they have (port.device = udp). */
+/* Fixture for nodes that share the host's NIC and address (port.device = udp). */
 #include <unistd.h>
 
 #include "tests/lab/fixture/node.h"
@@ -17,9 +17,9 @@ class Machine : public LabTest
         build(NODES);
     }
 
-    void address(int machine, const std::string &what)
+    void address(int host, const std::string &what)
     {
-        net().bash("ip -n \"${LAB}" + std::to_string(machine) + "\" address " + what + " dev eth0");
+        net().bash("ip -n \"${LAB}" + std::to_string(host) + "\" address " + what + " dev eth0");
     }
 
     /* Returns a wrapper under which the name "seed" has that address. */
@@ -36,11 +36,11 @@ class Machine : public LabTest
         LabTest::TearDown();
     }
 
-    /* Adds a card with the default route and an address that only this machine can use. */
-    void add_way_out(int machine, const std::string &address, const std::string &router)
+    /* Adds an interface with the default route and an address that other hosts cannot reach. */
+    void add_way_out(int host, const std::string &address, const std::string &router)
     {
         net().bash(
-            "in=\"ip netns exec ${LAB}" + std::to_string(machine) + "\"\n" +
+            "in=\"ip netns exec ${LAB}" + std::to_string(host) + "\"\n" +
             "$in ip link add out type veth peer name host\n"
             "$in sysctl -qw net.ipv6.conf.out.disable_ipv6=0 net.ipv6.conf.out.accept_dad=0\n"
             "$in ip link set host up; $in ip link set out up\n"
@@ -51,11 +51,11 @@ class Machine : public LabTest
             router);
     }
 
-    static testing::AssertionResult is_at(const Node &seer, const std::string &name,
+    static testing::AssertionResult is_at(const Node &observer, const std::string &name,
                                           const std::string &address)
     {
-        return await(seer.name + " sees " + name + " at " + address, [&] {
-            auto all = seer.members();
+        return await(observer.name + " sees " + name + " at " + address, [&] {
+            auto all = observer.members();
             return all[name].status == "alive" && all[name].address == address + ":7947";
         });
     }

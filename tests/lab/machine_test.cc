@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Nodes on the card and address that a machine has (port.device = udp). */
+/* Nodes that share the host's NIC and address (port.device = udp). */
 #include <signal.h>
 
 #include "tests/lab/machine_fixture.h"
@@ -13,7 +13,7 @@ const Flags ANY_ADDRESS = {"--port.address="};
 const Process::Command NOBODY = {"setpriv",        "--reuid=65534",   "--regid=65534",
                                  "--clear-groups", "--inh-caps=-all", "--bounding-set=-all"};
 
-TEST_F(Machine, KeepsItsAddressAndItsNodesKnowOfACrash)
+TEST_F(Machine, UdpNodesShareHostAddressAndDetectCrash)
 {
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");
     ASSERT_TRUE(formed(cluster));
@@ -25,7 +25,7 @@ TEST_F(Machine, KeepsItsAddressAndItsNodesKnowOfACrash)
     EXPECT_TRUE(formed(cluster));
 }
 
-TEST_F(Machine, HasAllOfDpdksDriversAndItsNodesLoadOnlyThoseOfTheirPorts)
+TEST_F(Machine, NodeLoadsOnlyDriversForItsPorts)
 {
     Node plain(net(), 1, "udp"), polling(net(), 2);
     plain.start();
@@ -39,7 +39,7 @@ TEST_F(Machine, HasAllOfDpdksDriversAndItsNodesLoadOnlyThoseOfTheirPorts)
     EXPECT_EQ(drivers_of(polling), "librte_net_af_packet librte_net_ring\n");
 }
 
-TEST_F(Machine, RunsANodeOfAnOrdinaryUserWithoutAnyRight)
+TEST_F(Machine, UdpNodeRunsWithoutPrivileges)
 {
     Node first(net(), 1, "udp"), ordinary(net(), 2, "udp");
     first.start();
@@ -54,7 +54,7 @@ TEST_F(Machine, RunsANodeOfAnOrdinaryUserWithoutAnyRight)
     net().bash("rm -r \"$RUN/n2.nobody\" \"$RUN/n2.d\"");
 }
 
-TEST_F(Machine, GetsItsAddressLateAndAnotherOneAndItsNodeFollows)
+TEST_F(Machine, NodeWaitsForAddressAndFollowsChanges)
 {
     Node first(net(), 1, "udp"), late(net(), 2, "udp");
     address(2, "delete 10.77.0.2/24");
@@ -73,8 +73,8 @@ TEST_F(Machine, GetsItsAddressLateAndAnotherOneAndItsNodeFollows)
     EXPECT_TRUE(late.alive({"n1", "n2"}));
 }
 
-/* The sandbox must leave the right to open that again. */
-TEST_F(Machine, GetsAnotherAddressAndItsNodeKeepsAPortBelow1024)
+/* The sandboxed node must still be able to bind a privileged port. */
+TEST_F(Machine, PrivilegedPortIsReboundAfterAddressChange)
 {
     const Flags reserved = {"--port.address=", "--port.udp_port=1000"};
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
@@ -87,7 +87,7 @@ TEST_F(Machine, GetsAnotherAddressAndItsNodeKeepsAPortBelow1024)
                       [&] { return first.members()["n2"].address == "10.77.0.22:1000"; }));
 }
 
-TEST_F(Machine, GetsTheConfiguredAddressLateAndItsNodeWaits)
+TEST_F(Machine, NodeWaitsForConfiguredAddress)
 {
     Node first(net(), 1, "udp"), late(net(), 2, "udp");
     address(2, "delete 10.77.0.2/24");
@@ -105,7 +105,7 @@ TEST_F(Machine, GetsTheConfiguredAddressLateAndItsNodeWaits)
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 
-TEST_F(Machine, LacksTheInterfaceAndItsNodeNamesIt)
+TEST_F(Machine, MissingInterfaceIsLogged)
 {
     Node node(net(), 1, "udp");
     node.start({"--port.address=", "--port.device=upd"});
@@ -113,7 +113,7 @@ TEST_F(Machine, LacksTheInterfaceAndItsNodeNamesIt)
 }
 
 /* A socket that stays bound to the old interface receives nothing. */
-TEST_F(Machine, GetsItsInterfaceAnewAndItsNodeGoesOn)
+TEST_F(Machine, NodeRebindsToRecreatedInterface)
 {
     Node first(net(), 1, "udp"), bound(net(), 2, "udp");
     first.start(ANY_ADDRESS);
@@ -131,8 +131,8 @@ TEST_F(Machine, GetsItsInterfaceAnewAndItsNodeGoesOn)
     EXPECT_EQ(first.incarnation_of("n2").first, before.first) << "it started again";
 }
 
-/* The kernel is still checking whether another host has the address, or has found one. */
-TEST_F(Machine, MayNotUseAnIpv6AddressYetAndItsNodeTakesTheOther)
+/* Duplicate address detection is still running, so the address cannot be used. */
+TEST_F(Machine, TentativeIpv6AddressIsSkipped)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     net().bash("ip netns exec \"${LAB}2\" sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0 "
@@ -143,30 +143,30 @@ TEST_F(Machine, MayNotUseAnIpv6AddressYetAndItsNodeTakesTheOther)
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 
-/* Each has the other family's address, too, with a route that leads nowhere. */
-TEST_F(Machine, ReachesOthersByOneFamilyAloneAndItsNodeTakesThat)
+/* Both hosts also have an IPv4 address, with a gateway that does not exist. */
+TEST_F(Machine, NodeSelectsAddressFamilyThatReachesSeed)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
-    for (const char *machine : {"1", "2"}) {
-        const std::string name = std::string("\"${LAB}") + machine + "\"";
+    for (const char *host : {"1", "2"}) {
+        const std::string name = std::string("\"${LAB}") + host + "\"";
         net().bash("ip netns exec " + name + " sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0\n" +
                    "ip -n " + name + " address flush dev eth0\n" + "ip -n " + name +
-                   " address add 10.88." + machine + ".1/24 dev eth0\n" + "ip -n " + name +
-                   " route add default via 10.88." + machine + ".254\n" + "ip -n " + name +
-                   " address add fd77::" + machine + "/64 dev eth0 nodad");
+                   " address add 10.88." + host + ".1/24 dev eth0\n" + "ip -n " + name +
+                   " route add default via 10.88." + host + ".254\n" + "ip -n " + name +
+                   " address add fd77::" + host + "/64 dev eth0 nodad");
     }
     first.start({"--port.address=", "--join.seeds=[fd77::1]"});
     second.start({"--port.address=", "--join.seeds=[fd77::1]"});
     EXPECT_TRUE(is_at(first, "n2", "[fd77::2]"));
 }
 
-/* Virtual machines on a desktop all have this address on their first card. */
-TEST_F(Machine, HasItsDefaultRouteElsewhereAndItsNodeTakesTheWayToANamedSeed)
+/* Desktop hypervisors give 10.0.2.15 to the first NIC of every VM. */
+TEST_F(Machine, RouteToNamedSeedIsPreferredOverDefaultRoute)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     const Flags named = {"--port.address=", "--port.device=udp", "--join.seeds=seed"};
-    for (int machine : {1, 2})
-        add_way_out(machine, "10.0.2.15/24", "10.0.2.2");
+    for (int host : {1, 2})
+        add_way_out(host, "10.0.2.15/24", "10.0.2.2");
     const Process::Command wrapper = with_seed_at("10.77.0.1");
     first.start(named, wrapper);
     second.start(named, wrapper);
@@ -175,7 +175,7 @@ TEST_F(Machine, HasItsDefaultRouteElsewhereAndItsNodeTakesTheWayToANamedSeed)
 }
 
 /* Some clouds give each pod such an address, for connections to the internet. */
-TEST_F(Machine, HasADefaultRouteOfTheOtherFamilyAndItsNodeTakesThatOfANamedSeed)
+TEST_F(Machine, FamilyOfNamedSeedIsPreferredOverDefaultRoute)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     add_way_out(2, "fd00::ac:2/118 nodad", "fd00::ac:1");
@@ -185,7 +185,7 @@ TEST_F(Machine, HasADefaultRouteOfTheOtherFamilyAndItsNodeTakesThatOfANamedSeed)
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 
-TEST_F(Machine, LacksTheFamilyOfANamedSeedAndItsNodeKeepsItsAddress)
+TEST_F(Machine, SeedInUnavailableFamilyDoesNotChangeAddress)
 {
     Node node(net(), 1, "udp");
     node.start({"--port.address=", "--join.seeds=seed"}, with_seed_at("fd77::9"));
@@ -193,7 +193,7 @@ TEST_F(Machine, LacksTheFamilyOfANamedSeedAndItsNodeKeepsItsAddress)
     EXPECT_EQ(node.alarm("link-down"), "");
 }
 
-TEST_F(Machine, HasATemporaryIpv6AddressAndItsNodeTakesTheStableOne)
+TEST_F(Machine, StableIpv6AddressIsPreferredOverTemporary)
 {
     Node node(net(), 1, "udp");
     address(1, "flush");
@@ -223,7 +223,7 @@ TEST_F(Machine, BlockedInboundTrafficRaisesAlarmThatNamesThePort)
 }
 
 /* A bridge for containers has the same address on each machine. */
-TEST_F(Machine, LosesItsAddressAndItsNodeDoesNotTakeOneOfContainers)
+TEST_F(Machine, AddressLossDoesNotFallBackToContainerBridge)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     net().bash("ip -n \"${LAB}2\" link add docker0 type bridge\n"
@@ -239,7 +239,7 @@ TEST_F(Machine, LosesItsAddressAndItsNodeDoesNotTakeOneOfContainers)
     EXPECT_TRUE(second.suffers("link-down"));
 }
 
-TEST_F(Machine, HasOnlyAnAddressOfContainersAtFirstAndItsNodeWaits)
+TEST_F(Machine, NodeWaitsIfOnlyContainerBridgeHasAddress)
 {
     Node node(net(), 2, "udp");
     address(2, "flush");
@@ -249,8 +249,8 @@ TEST_F(Machine, HasOnlyAnAddressOfContainersAtFirstAndItsNodeWaits)
     EXPECT_TRUE(node.logs("does not have a routable address"));
 }
 
-/* On its link everybody still reaches it. */
-TEST_F(Machine, LosesItsDefaultRouteAndItsNodeStays)
+/* On-link members can still reach the node. */
+TEST_F(Machine, LossOfDefaultRouteDoesNotChangeAddress)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     net().bash("ip -n \"${LAB}1\" route add default via 10.77.0.3");
@@ -258,14 +258,14 @@ TEST_F(Machine, LosesItsDefaultRouteAndItsNodeStays)
     second.start(ANY_ADDRESS);
     ASSERT_TRUE(is_at(second, "n1", "10.77.0.1"));
     net().bash("ip -n \"${LAB}1\" route delete default");
-    address(1, "add 10.77.0.11/24"); /* it looks again */
+    address(1, "add 10.77.0.11/24"); /* triggers a rescan */
     second.crash();
     second.start(ANY_ADDRESS);
     EXPECT_TRUE(is_at(second, "n1", "10.77.0.1"));
     EXPECT_EQ(first.alarm("link-down"), "");
 }
 
-TEST_F(Machine, GetsATooSmallMtuAndItsNodeSaysSo)
+TEST_F(Machine, InsufficientMtuIsLogged)
 {
     Node node(net(), 1, "udp");
     node.start();
@@ -275,7 +275,7 @@ TEST_F(Machine, GetsATooSmallMtuAndItsNodeSaysSo)
     EXPECT_TRUE(node.logs("interface eth0 has MTU 1000"));
 }
 
-TEST_F(Machine, LosesItsCarrierAndItsNodeSaysSo)
+TEST_F(Machine, CarrierLossRaisesLinkDown)
 {
     Cluster cluster = start_cluster(net(), 2, {}, "udp");
     ASSERT_TRUE(formed(cluster));
@@ -285,7 +285,7 @@ TEST_F(Machine, LosesItsCarrierAndItsNodeSaysSo)
     EXPECT_TRUE(cluster[1]->recovers("link-down"));
 }
 
-TEST_F(Machine, HasAnotherWayToItsNodesAddress)
+TEST_F(Machine, CarrierLossWithAlternateRouteRaisesNoAlarm)
 {
     Cluster cluster = start_cluster(net(), 2, {"--port.device=udp"}, "udp");
     ASSERT_TRUE(formed(cluster));
@@ -304,7 +304,7 @@ TEST_F(Machine, HasAnotherWayToItsNodesAddress)
     EXPECT_EQ(cluster[1]->alarm("link-down"), "");
 }
 
-TEST_F(Machine, SendsNothingAndItsNodeSaysWhy)
+TEST_F(Machine, SendErrorsRaiseLinkDownWithCause)
 {
     Cluster cluster = start_cluster(net(), 2, {}, "udp");
     ASSERT_TRUE(formed(cluster));
@@ -318,8 +318,8 @@ TEST_F(Machine, SendsNothingAndItsNodeSaysWhy)
     EXPECT_TRUE(formed(cluster));
 }
 
-/* Such an nftables rule, a container policy or a full queue reports each loss to the sender. */
-TEST_F(Machine, DropsFramesToOneMemberAndTheOthersGetTheirs)
+/* An egress rule, a container policy or a full queue makes the send call fail for each drop. */
+TEST_F(Machine, SendErrorsToOneMemberDoNotBlockOthers)
 {
     Cluster cluster = start_cluster(net(), NODES, {}, "udp");
     ASSERT_TRUE(formed(cluster));

@@ -13,27 +13,27 @@ namespace lab
 namespace
 {
 /* Allows for the delays of a loaded machine; deaths still take less than two seconds. */
-const Flags PATIENT = {"--protocol.max_pause=500ms"};
+const Flags RELAXED_TIMING = {"--protocol.max_pause=500ms"};
 
 class Membership : public LabTest
 {
   protected:
-    Cluster five()
+    Cluster start_five_nodes()
     {
         build(5);
-        Cluster cluster = start_cluster(net(), 5, PATIENT);
+        Cluster cluster = start_cluster(net(), 5, RELAXED_TIMING);
         EXPECT_TRUE(formed(cluster));
         return cluster;
     }
 };
 
-size_t place_of(const std::vector<std::string> &types, const std::string &type)
+size_t find_index(const std::vector<std::string> &types, const std::string &type)
 {
     return (size_t)(std::find(types.begin(), types.end(), type) - types.begin());
 }
 
 /* Each is the other's only seed, so both wait for a member that has joined. */
-TEST_F(Membership, AJoiningNodeCallsNoOtherMemberUp)
+TEST_F(Membership, JoiningNodeReportsNoPeerAsUp)
 {
     build(2);
     Node first(net(), 1), second(net(), 2);
@@ -50,7 +50,7 @@ TEST_F(Membership, AJoiningNodeCallsNoOtherMemberUp)
 
 TEST_F(Membership, FiveNodesFormFromOneSeed)
 {
-    Cluster cluster = five();
+    Cluster cluster = start_five_nodes();
     for (const auto &node : cluster) {
         EXPECT_EQ(node->phase(), "member");
         for (const auto &[name, member] : node->members())
@@ -58,9 +58,9 @@ TEST_F(Membership, FiveNodesFormFromOneSeed)
     }
 }
 
-TEST_F(Membership, ACrashedNodeIsSuspectedThenDeadAndReturnsWithAHigherIncarnation)
+TEST_F(Membership, CrashedNodeIsDeclaredDeadAndRejoinsWithHigherIncarnation)
 {
-    Cluster cluster = five();
+    Cluster cluster = start_five_nodes();
     Node &victim = *cluster[3];
     Incarnation before = cluster[0]->incarnation_of(victim.name);
     unsigned suspecting = 0;
@@ -71,23 +71,23 @@ TEST_F(Membership, ACrashedNodeIsSuspectedThenDeadAndReturnsWithAHigherIncarnati
         EXPECT_TRUE(await(node->name + " says dead",
                           [&] { return node->status_of(victim.name) == "dead"; }));
         auto types = node->events_about(victim.name);
-        size_t suspect = place_of(types, "suspect"), dead = place_of(types, "dead");
+        size_t suspect = find_index(types, "suspect"), dead = find_index(types, "dead");
         suspecting += suspect < dead;
         EXPECT_LT(dead, types.size()) << node->name;
         EXPECT_TRUE(suspect < dead || suspect == types.size()) << node->name;
     }
     EXPECT_GE(suspecting, 1u) << "who saw it says so before it decides";
     victim.expect_nothing_left();
-    victim.start(PATIENT);
+    victim.start(RELAXED_TIMING);
     EXPECT_TRUE(formed(cluster));
     for (const auto &node : cluster)
         EXPECT_GT(node->incarnation_of(victim.name), before) << node->name;
 }
 
-TEST_F(Membership, ADeadNodeThatAnOperatorRemovesIsGoneForAllAndMayReturn)
+TEST_F(Membership, RemovedNodeDisappearsEverywhereAndCanRejoin)
 {
     build(3);
-    Cluster cluster = start_cluster(net(), 3, PATIENT);
+    Cluster cluster = start_cluster(net(), 3, RELAXED_TIMING);
     ASSERT_TRUE(formed(cluster));
     Node &victim = *cluster[2];
     auto early = cluster[1]->ask({"remove", victim.name});
@@ -102,19 +102,19 @@ TEST_F(Membership, ADeadNodeThatAnOperatorRemovesIsGoneForAllAndMayReturn)
     for (int i : {0, 1}) {
         EXPECT_TRUE(await(cluster[i]->name + " shows it no more",
                           [&] { return cluster[i]->members().count(victim.name) == 0; }));
-        auto asked = cluster[i]->ask({"members", "--status", "removed"});
-        EXPECT_EQ(asked->ends(), 0) << asked->err();
-        EXPECT_NE(asked->out().find(victim.name), std::string::npos) << asked->out();
-        EXPECT_NE(asked->out().find(cluster[1]->name), std::string::npos) << "who removed it";
+        auto reply = cluster[i]->ask({"members", "--status", "removed"});
+        EXPECT_EQ(reply->ends(), 0) << reply->err();
+        EXPECT_NE(reply->out().find(victim.name), std::string::npos) << reply->out();
+        EXPECT_NE(reply->out().find(cluster[1]->name), std::string::npos) << "who removed it";
     }
     victim.expect_nothing_left();
-    victim.start(PATIENT);
+    victim.start(RELAXED_TIMING);
     EXPECT_TRUE(formed(cluster));
 }
 
-TEST_F(Membership, ANodeThatLeavesHasLeftAndIsNeverDead)
+TEST_F(Membership, LeavingNodeIsNeverDeclaredDead)
 {
-    Cluster cluster = five();
+    Cluster cluster = start_five_nodes();
     Node &leaver = *cluster[4];
     auto leave = leaver.ask({"leave"});
     EXPECT_EQ(leave->ends(), 0) << leave->err();
@@ -130,9 +130,9 @@ TEST_F(Membership, ANodeThatLeavesHasLeftAndIsNeverDead)
 
 TEST_F(Membership, RestartWithoutSeedsRejoinsAfterStopButNotAfterLeave)
 {
-    Cluster cluster = five();
+    Cluster cluster = start_five_nodes();
     Node &node = *cluster[4];
-    Flags no_seeds = PATIENT;
+    Flags no_seeds = RELAXED_TIMING;
     no_seeds.push_back("--join.seeds=");
     ASSERT_TRUE(await("n5 has saved members", [&] {
         return !net().bash("grep -s '^member ' \"$RUN\"/*.n5.saved || :").empty();
@@ -153,9 +153,9 @@ TEST_F(Membership, RestartWithoutSeedsRejoinsAfterStopButNotAfterLeave)
 
 TEST_F(Membership, RestartWithoutSeedsStaysOutAfterLeaveThatNobodyReceived)
 {
-    Cluster cluster = five();
+    Cluster cluster = start_five_nodes();
     Node &node = *cluster[4];
-    Flags no_seeds = PATIENT;
+    Flags no_seeds = RELAXED_TIMING;
     no_seeds.push_back("--join.seeds=");
     net().bash("lab_isolate 5");
     node.ask({"leave"})->ends();
@@ -173,7 +173,7 @@ class Split : public Membership, public testing::WithParamInterface<std::set<int
 
 TEST_P(Split, EachSideDeclaresTheOtherDeadAndTheyRejoinUnaided)
 {
-    Cluster cluster = five();
+    Cluster cluster = start_five_nodes();
     for (int node : GetParam())
         net().bash("lab_isolate " + std::to_string(node));
     /* The isolated do not reach each other either. */
@@ -196,9 +196,9 @@ INSTANTIATE_TEST_SUITE_P(Of, Split, testing::Values(std::set<int>{3}, std::set<i
                                                                : std::string("TwoNodes");
                          });
 
-TEST_F(Membership, ShortPausesKillNobody)
+TEST_F(Membership, ShortPausesCauseNoDeaths)
 {
-    Cluster cluster = five();
+    Cluster cluster = start_five_nodes();
     for (const auto &node : cluster) {
         node->process().signal(SIGSTOP);
         poll(nullptr, 0, 150);
@@ -211,7 +211,7 @@ TEST_F(Membership, ShortPausesKillNobody)
                 << node->name << " of " << other->name;
 }
 
-TEST_F(Membership, APausedNodeThatIsSuspectedRefutesIt)
+TEST_F(Membership, PausedNodeRefutesSuspicion)
 {
     build(3);
     Cluster cluster = start_cluster(net(), 3, {"--protocol.max_pause=5s"});
@@ -228,10 +228,10 @@ TEST_F(Membership, APausedNodeThatIsSuspectedRefutesIt)
     EXPECT_FALSE(cluster[0]->reported("dead", paused.name));
 }
 
-TEST_F(Membership, TheLaterOfTwoNodesWithOneNameWaitsUntilTheFirstIsGone)
+TEST_F(Membership, NodeWithDuplicateNameWaitsUntilFirstStops)
 {
     build(3);
-    Cluster cluster = start_cluster(net(), 2, PATIENT);
+    Cluster cluster = start_cluster(net(), 2, RELAXED_TIMING);
     ASSERT_TRUE(formed(cluster));
     long long started = cluster[0]->incarnation_of("n1").first;
     Node later(net(), 3);
@@ -249,7 +249,7 @@ TEST_F(Membership, TheLaterOfTwoNodesWithOneNameWaitsUntilTheFirstIsGone)
 }
 
 /* Like containers whose name server lists only those that are ready. */
-TEST_F(Membership, NodesWhoseSeedsNameNamesOnlyThemselvesOrNobodyAliveFindEachOtherOnceItNamesAll)
+TEST_F(Membership, SeparateClustersMergeOnceDnsListsAllSeeds)
 {
     build(3);
     Cluster cluster;
@@ -275,7 +275,7 @@ TEST_F(Membership, NodesWhoseSeedsNameNamesOnlyThemselvesOrNobodyAliveFindEachOt
 }
 
 /* Like containers that are restarted elsewhere. */
-TEST_F(Membership, WhoLosesItsClusterSaysSoAndFindsItsSeedsUnderTheirNameAtNewAddresses)
+TEST_F(Membership, NodeThatLosesAllPeersResolvesSeedsAgain)
 {
     build(3);
     auto seeds_are_at = [](const std::string &address) {

@@ -26,7 +26,7 @@ class Operator : public LabTest
     }
 };
 
-TEST_F(Operator, AProgramOfTheirsFollowsMembers)
+TEST_F(Operator, HookKeepsNexthopGroupInSyncWithMembers)
 {
     const std::string example = std::string(SL_SOURCE_ROOT) + "/scripts/examples/next-hops";
     Cluster cluster;
@@ -60,7 +60,7 @@ TEST_F(Operator, AProgramOfTheirsFollowsMembers)
     EXPECT_TRUE(groups("1003 ")) << "routes need a group";
 }
 
-TEST_F(Operator, AProgramOfTheirsSeesNewMembersWithTheirTagsAndChangesOfTags)
+TEST_F(Operator, HookSeesNewMembersAndTagChanges)
 {
     const std::string hook = folder() + "/hook", list = folder() + "/list";
     std::ofstream(hook) << "#!/bin/sh\necho $(starling members --up --tag role=web --names) >>"
@@ -86,7 +86,7 @@ TEST_F(Operator, AProgramOfTheirsSeesNewMembersWithTheirTagsAndChangesOfTags)
 }
 
 /* The kernel deletes next hops, and routes over them, when their interface goes down. */
-TEST_F(Operator, AProgramOfTheirsRunsAgainWhenTheLinkIsBack)
+TEST_F(Operator, HookRunsAgainAfterLinkUp)
 {
     const std::string example = std::string(SL_SOURCE_ROOT) + "/scripts/examples/next-hops";
     Node node(net(), 1, "udp"), other(net(), 2, "udp");
@@ -106,7 +106,7 @@ TEST_F(Operator, AProgramOfTheirsRunsAgainWhenTheLinkIsBack)
     EXPECT_TRUE(has_route());
 }
 
-TEST_F(Operator, ASighupTakesOverWhatItCanAndNamesWhatItCannot)
+TEST_F(Operator, SighupAppliesOptionsAndListsThoseNeedingRestart)
 {
     Node node(net(), 1);
     node.start();
@@ -125,7 +125,7 @@ TEST_F(Operator, ASighupTakesOverWhatItCanAndNamesWhatItCannot)
     node.expect_clean_end();
 }
 
-TEST_F(Operator, AReaderOfTheLogThatGoesAwayEndsNobody)
+TEST_F(Operator, NodeSurvivesClosedLogPipe)
 {
     Node node(net(), 1);
     node.start({}, {"bash", "-c", "exec \"$@\" 2> >(exec head -n 1 >/dev/null)", "bash"});
@@ -138,21 +138,21 @@ TEST_F(Operator, AReaderOfTheLogThatGoesAwayEndsNobody)
     node.expect_clean_end();
 }
 
-TEST_F(Operator, ANodeThatCannotJoinSaysWhomItAskedAndWhyNot)
+TEST_F(Operator, FailedJoinReportsSeedAndCause)
 {
-    Node other(net(), 1), silent(net(), 2), alone(net(), 3);
+    Node other(net(), 1), silent(net(), 2), mismatched(net(), 3);
     other.start({"--cluster.name=other"});
     silent.start({"--join.seeds=10.77.0.9"});
-    alone.start({"--join.seeds=10.77.0.1"});
+    mismatched.start({"--join.seeds=10.77.0.1"});
     EXPECT_TRUE(silent.logs("'10.77.0.9'"));
     EXPECT_TRUE(silent.says({"info"}, "'10.77.0.9'"));
-    EXPECT_TRUE(alone.logs("'10.77.0.1' is not responding"));
-    EXPECT_TRUE(alone.says({"info"}, "'10.77.0.1' is not responding"));
+    EXPECT_TRUE(mismatched.logs("'10.77.0.1' is not responding"));
+    EXPECT_TRUE(mismatched.says({"info"}, "'10.77.0.1' is not responding"));
     EXPECT_TRUE(other.logs("cluster-mismatch: "));
     EXPECT_EQ(silent.phase(), "joining");
 }
 
-TEST_F(Operator, TheDoctorNamesMembersThatOnlyOthersReach)
+TEST_F(Operator, DoctorListsIndirectlyReachableMembers)
 {
     Cluster cluster = start_cluster(net(), 3, SLOW_TRIES);
     ASSERT_TRUE(formed(cluster));
@@ -166,7 +166,7 @@ TEST_F(Operator, TheDoctorNamesMembersThatOnlyOthersReach)
     EXPECT_EQ(cluster[0]->status_of("n3"), "alive");
 }
 
-TEST_F(Operator, ANodeJoinsOnceItsSeedsNameIsKnown)
+TEST_F(Operator, NodeJoinsOnceSeedNameResolves)
 {
     std::string hosts = folder() + "/hosts";
     std::ofstream{hosts};

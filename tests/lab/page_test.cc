@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The live page in a real browser, about real nodes. */
+/* The web dashboard in a real browser, connected to a real cluster. */
 #include <signal.h>
 
 #include "tests/lab/fixture/node.h"
@@ -55,7 +55,7 @@ class Page : public LabTest
         ASSERT_TRUE(browser->running());
     }
 
-    /* When the page showed this headline last, in ms since 1970; 0: it has not. */
+    /* Returns when the page last showed this headline, in Unix milliseconds, or 0 if never. */
     long long shown_ms(const std::string &headline) const
     {
         const std::string all = browser->out();
@@ -66,7 +66,7 @@ class Page : public LabTest
     std::optional<Process> web, browser;
 };
 
-TEST_F(Page, ShowsACrashAndTheReturn)
+TEST_F(Page, ShowsCrashAndRecovery)
 {
     build(3);
     Cluster cluster = start_cluster(net(), 3);
@@ -85,7 +85,7 @@ TEST_F(Page, ShowsACrashAndTheReturn)
     ASSERT_TRUE(await("the return on the page", [&] { return shown_ms(ALL_ALIVE) >= started_ms; }));
 }
 
-TEST_F(Page, NamesAMemberThatOnlyOthersReach)
+TEST_F(Page, ShowsIndirectlyReachableMember)
 {
     build(3);
     Cluster cluster = start_cluster(net(), 3, SLOW_TRIES);

@@ -56,16 +56,16 @@ class Planes : public LabTest
                     << node->name << " of " << other->name;
     }
 
-    /* The machine that runs the tests may hold a node up for long. */
-    const Flags patient = {"--protocol.max_pause=3s"};
+    /* Tolerates long scheduling delays on a loaded host. */
+    const Flags relaxed_timing = {"--protocol.max_pause=3s"};
     Cluster cluster;
 };
 
-TEST_F(Planes, ANodeThatIsIsolatedInOnePlaneStaysUpAndSaysSoUntilItIsRepaired)
+TEST_F(Planes, LossOfOnePlaneRaisesAlarmWithoutDeaths)
 {
-    add("udp", "af_packet").start(patient);
-    add("af_packet", "udp").start(patient);
-    add("af_packet", "af_packet").start(patient);
+    add("udp", "af_packet").start(relaxed_timing);
+    add("af_packet", "udp").start(relaxed_timing);
+    add("af_packet", "af_packet").start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
     EXPECT_TRUE(shows(*cluster[0], "10.79.0.2:7947 up"));
     net().bash("lab_plane a 2 disabled");
@@ -79,12 +79,12 @@ TEST_F(Planes, ANodeThatIsIsolatedInOnePlaneStaysUpAndSaysSoUntilItIsRepaired)
     expect_no_death();
 }
 
-TEST_F(Planes, ANodeJoinsWithoutItsFirstInterfaceAndOutlivesTheLossOfItsSecond)
+TEST_F(Planes, NodeWorksWithEitherInterfaceMissing)
 {
-    add("af_packet", "af_packet").start(patient);
+    add("af_packet", "af_packet").start(relaxed_timing);
     Node &n2 = add("af_packet", "af_packet");
     net().bash("lab_unplug 2");
-    n2.start(patient);
+    n2.start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
     EXPECT_EQ(n2.info("link"), "gone");
     net().bash("lab_plug 2 1500");
@@ -98,7 +98,7 @@ TEST_F(Planes, ANodeJoinsWithoutItsFirstInterfaceAndOutlivesTheLossOfItsSecond)
     expect_no_death();
 }
 
-TEST_F(Planes, AnInterfaceWithOnlyIpv6NeedsNoSeedThereAndBorrowsNoAddress)
+TEST_F(Planes, Ipv6OnlyPlaneUsesOwnAddressWithoutSeed)
 {
     Node &n1 = add("udp", "udp");
     net().bash("sed -i '/^address = 10.79/d' " + n1.config +
@@ -109,10 +109,10 @@ TEST_F(Planes, AnInterfaceWithOnlyIpv6NeedsNoSeedThereAndBorrowsNoAddress)
     EXPECT_TRUE(n1.logs("plane b is on udp:eth1, at [fd00:b::1]:7947"));
 }
 
-TEST_F(Planes, NoPathIsUpBetweenTwoNodesThatHaveLostDifferentPlanes)
+TEST_F(Planes, NodesThatLoseDifferentPlanesAreUnreachable)
 {
     for (int i = 0; i < 3; i++)
-        add("udp", "udp").start(patient);
+        add("udp", "udp").start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
     ASSERT_TRUE(shows(*cluster[0], "10.77.0.2:7947 up"));
     net().bash("lab_plane b 1 disabled; lab_plane a 2 disabled");
@@ -121,11 +121,11 @@ TEST_F(Planes, NoPathIsUpBetweenTwoNodesThatHaveLostDifferentPlanes)
     expect_no_death();
 }
 
-TEST_F(Planes, TheDoctorFindsARouteThatLeadsBothThroughOneInterface)
+TEST_F(Planes, DoctorDetectsBothPlanesRoutedOverOneInterface)
 {
     Node &n1 = add("udp", "udp");
-    add("udp", "udp").start(patient);
-    n1.start({patient[0], "--port.b.device=udp"});
+    add("udp", "udp").start(relaxed_timing);
+    n1.start({relaxed_timing[0], "--port.b.device=udp"});
     ASSERT_TRUE(formed(cluster));
     EXPECT_FALSE(doctor_says("in both planes"));
     net().bash("ip -n \"${LAB}1\" route add 10.79.0.2 via 10.77.0.2");
@@ -135,28 +135,28 @@ TEST_F(Planes, TheDoctorFindsARouteThatLeadsBothThroughOneInterface)
     EXPECT_FALSE(doctor_says("in both planes"));
 }
 
-TEST_F(Planes, TheDoctorFindsInterfacesOnOneSwitchThatAnswerArpForEachOther)
+TEST_F(Planes, DoctorDetectsArpFlux)
 {
     const std::string set = "ip netns exec \"${LAB}1\" sysctl -q ";
-    const std::string ask = "ip -n \"${LAB}2\" neighbor flush dev eth0"
+    const std::string trigger_arp = "ip -n \"${LAB}2\" neighbor flush dev eth0"
                             "; ip netns exec \"${LAB}2\" bash -c 'echo >/dev/udp/10.77.0.1/9'";
-    add("udp", "udp").start(patient);
+    add("udp", "udp").start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
     net().bash(set +
                "net/ipv4/conf/{all,eth0,eth1}/{rp_filter,arp_ignore}=0"
                "; ip -n \"${LAB}2\" address add 10.77.0.2/24 dev eth0; " +
-               ask);
+               trigger_arp);
     EXPECT_FALSE(doctor_says("arp_ignore"));
-    net().bash("ip -n \"${LAB}sw\" link set q1 master br0; " + ask);
+    net().bash("ip -n \"${LAB}sw\" link set q1 master br0; " + trigger_arp);
     EXPECT_TRUE(await("the doctor names eth1",
                       [&] { return doctor_says("sysctl net/ipv4/conf/eth1/arp_ignore=1"); }));
     net().bash(set + "net/ipv4/conf/eth{0,1}/arp_ignore=1");
     EXPECT_FALSE(doctor_says("arp_ignore"));
 }
 
-TEST_F(Planes, ANodeStartsWithoutTheAddressOfEitherAndTakesItLater)
+TEST_F(Planes, NodeStartsWithOneAddressAndAddsOtherLater)
 {
-    Flags flags = patient;
+    Flags flags = relaxed_timing;
     flags.insert(flags.end(), {"--port.address=", "--port.b.address="});
     Node &n1 = add("udp", "udp"), &n2 = add("udp", "udp"), &n3 = add("udp", "udp");
     net().bash("lab_unplug 2; ip -n \"${LAB}3\" address flush dev eth1");
@@ -173,15 +173,15 @@ TEST_F(Planes, ANodeStartsWithoutTheAddressOfEitherAndTakesItLater)
     expect_no_death();
 }
 
-TEST_F(Planes, AReservedAddressGetsNoFramesAndIsNotShownAsTheMembers)
+TEST_F(Planes, PlaceholderAddressGetsNoFramesAndIsNotPrimary)
 {
     Node &n1 = add("udp", "udp"), &n2 = add("udp", "udp");
     const std::string nft = "ip netns exec \"${LAB}1\" nft ";
     net().bash("ip -n \"${LAB}2\" address flush dev eth0; " + nft +
                "'add table ip f; add chain ip f out { type filter hook output priority 0; }; "
                "add rule ip f out ip daddr 240.0.0.0/8 counter'");
-    n1.start(patient);
-    n2.start({patient[0], "--port.address="});
+    n1.start(relaxed_timing);
+    n2.start({relaxed_timing[0], "--port.address="});
     ASSERT_TRUE(all_live(cluster));
     EXPECT_EQ(n1.members()["n2"].address, "10.79.0.2:7947");
     EXPECT_TRUE(n1.says({"events", "--json"}, "\"10.79.0.2:7947\""));
@@ -190,12 +190,12 @@ TEST_F(Planes, AReservedAddressGetsNoFramesAndIsNotShownAsTheMembers)
     EXPECT_NE(net().bash(nft + "list ruleset").find("packets 0 "), std::string::npos);
 }
 
-/* If neither of them tried again, no frame would ever arrive there. */
-TEST_F(Planes, OneInWhichAllMachinesHaveRefusedToSendComesBack)
+/* Nodes must retry after send errors, or the plane would stay silent forever. */
+TEST_F(Planes, PlaneRecoversAfterSendErrorsOnAllHosts)
 {
     const std::string nft = "for n in 1 2; do ip netns exec \"$LAB$n\" nft ";
-    add("udp", "udp").start(patient);
-    add("udp", "udp").start(patient);
+    add("udp", "udp").start(relaxed_timing);
+    add("udp", "udp").start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
     net().bash(nft + "'add table ip f; add chain ip f out { type filter hook output priority 0; }; "
                      "add rule ip f out oifname eth0 drop'; done");
@@ -207,10 +207,10 @@ TEST_F(Planes, OneInWhichAllMachinesHaveRefusedToSendComesBack)
     expect_no_death();
 }
 
-TEST_F(Planes, ANodeWhosePortsAreSwappedSaysSoUntilTheyAreExchanged)
+TEST_F(Planes, SwappedPortsRaiseAlarm)
 {
-    add("udp", "udp").start(patient);
-    add("udp", "udp").start(patient);
+    add("udp", "udp").start(relaxed_timing);
+    add("udp", "udp").start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
     Node &n3 = add("udp", "udp");
     n3.start({"--port.device=udp:eth1", "--port.address=", "--port.b.device=udp:eth0",
@@ -219,12 +219,12 @@ TEST_F(Planes, ANodeWhosePortsAreSwappedSaysSoUntilTheyAreExchanged)
     EXPECT_NE(n3.alarm("planes-swapped"), "");
     EXPECT_EQ(cluster[0]->alarm("planes-swapped"), "");
     n3.crash();
-    n3.start(patient);
+    n3.start(relaxed_timing);
     EXPECT_TRUE(formed(cluster));
     EXPECT_EQ(n3.alarm("planes-swapped"), "");
 }
 
-TEST_F(Planes, ASharedSubnetIsAWarningUntilTheKernelIsSetUpForIt)
+TEST_F(Planes, SharedSubnetWarnsUntilSysctlsAreSet)
 {
     Node &n1 = add("udp", "udp");
     const std::string sysctl = "ip netns exec \"${LAB}1\" sysctl -q net.ipv4.conf.all.";
@@ -244,10 +244,10 @@ TEST_F(Planes, ASharedSubnetIsAWarningUntilTheKernelIsSetUpForIt)
     EXPECT_EQ(finding(), "");
 }
 
-TEST_F(Planes, ACaptureHasBoth)
+TEST_F(Planes, CaptureIncludesBothPlanes)
 {
-    add("udp", "af_packet").start(patient);
-    add("udp", "udp").start(patient);
+    add("udp", "af_packet").start(relaxed_timing);
+    add("udp", "udp").start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
     const std::string file = folder() + "/planes.pcapng";
     auto capture = cluster[0]->begin({"capture", "--output", file});
@@ -261,7 +261,7 @@ TEST_F(Planes, ACaptureHasBoth)
     unlink(file.c_str());
 }
 
-TEST_F(Planes, TheGatewayOfTheSecondShowsThatAllOthersAreDown)
+TEST_F(Planes, GatewayInSecondPlaneRulesOutIsolation)
 {
     net().bash("ip -n \"${LAB}sw\" address add 10.79.0.254/24 dev br2");
     for (int i = 0; i < 3; i++)
@@ -276,12 +276,14 @@ TEST_F(Planes, TheGatewayOfTheSecondShowsThatAllOthersAreDown)
     EXPECT_FALSE(cluster[0]->reported("isolated", "n1"));
 }
 
-/* A broken one of several equal links takes the frames between the usual ports. The firewall of the
- * first node is like that of ufw and firewalld. */
-TEST_F(Planes, ProbesPassABrokenLinkByOtherPortsThroughAFirewall)
+/*
+ * The flow between the default ports hashes to a broken ECMP link. n1 has a stateful firewall like
+ * that of ufw or firewalld.
+ */
+TEST_F(Planes, EcmpPortsBypassBrokenLinkThroughFirewall)
 {
-    add("udp", "").start(patient);
-    add("af_packet", "").start(patient);
+    add("udp", "").start(relaxed_timing);
+    add("af_packet", "").start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
     const auto are_answered = [&](const Node &node) {
         const long long before = node.probes_answered();
@@ -298,10 +300,10 @@ TEST_F(Planes, ProbesPassABrokenLinkByOtherPortsThroughAFirewall)
     net().bash("ip netns exec \"${LAB}sw\" nft flush ruleset");
 }
 
-TEST_F(Planes, EachHasItsOwnBfdSessions)
+TEST_F(Planes, BfdSessionsArePerPlane)
 {
-    add("af_packet", "af_packet").start({patient[0], "--bfd.peers=10.77.0.2,10.79.0.2"});
-    add("af_packet", "af_packet").start({patient[0], "--bfd.peers=10.77.0.1,10.79.0.1"});
+    add("af_packet", "af_packet").start({relaxed_timing[0], "--bfd.peers=10.77.0.2,10.79.0.2"});
+    add("af_packet", "af_packet").start({relaxed_timing[0], "--bfd.peers=10.77.0.1,10.79.0.1"});
     EXPECT_TRUE(cluster[0]->logs("BFD: 10.77.0.2:3784 is up"));
     EXPECT_TRUE(cluster[0]->logs("BFD: 10.79.0.2:3784 is up"));
     net().bash("lab_plane b 2 disabled");

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Every kind of port, address and core that two nodes can form a cluster with. */
+/* Device types, address families and worker layouts. */
 #include <signal.h>
 #include <sys/syscall.h>
 
@@ -21,7 +21,7 @@ class Port : public LabTest
     }
 };
 
-TEST_F(Port, TwoNodesFormOverIpv6Alone)
+TEST_F(Port, ClusterFormsOverIpv6Only)
 {
     Cluster cluster;
     for (int number : {1, 2}) {
@@ -40,7 +40,7 @@ TEST_F(Port, TwoNodesFormOverAfXdp)
 }
 
 /* A veth refuses an XDP program if the MTU of its peer is too large. */
-TEST_F(Port, AnMtuTooLongForXdpIsNamedAndLoweredAtTheOtherEnd)
+TEST_F(Port, PeerMtuTooLargeForXdpIsReported)
 {
     net().bash("ip -n ${LAB}sw link set p1 mtu 9000");
     Node node(net(), 1, "af_xdp");
@@ -52,8 +52,10 @@ TEST_F(Port, AnMtuTooLongForXdpIsNamedAndLoweredAtTheOtherEnd)
     EXPECT_TRUE(await("n1 is up", [&] { return node.phase() != ""; }));
 }
 
-/* Containers with the host's network: the process has the same number in each. The two reach each
- * other only by way of the third node, because the switch returns no frame to its port. */
+/*
+ * Two containers on the host network, whose daemons have the same PID. They reach each other only
+ * through n3, because the switch does not hairpin.
+ */
 TEST_F(Port, TwoContainersOnOneInterfaceGetAllTheirFrames)
 {
     build(3);
@@ -69,8 +71,8 @@ TEST_F(Port, TwoContainersOnOneInterfaceGetAllTheirFrames)
     EXPECT_TRUE(all_live(cluster));
 }
 
-/* The system call in which the single core is; -1: none. */
-int call_of_core(Node &node)
+/* Returns the system call in which the worker is blocked, or -1 if it is running. */
+int worker_syscall(Node &node)
 {
     for (const auto &task : std::filesystem::directory_iterator(
              "/proc/" + std::to_string(node.process().pid()) + "/task")) {
@@ -84,11 +86,11 @@ int call_of_core(Node &node)
     return -1;
 }
 
-TEST_F(Port, AKilledNodeStartsAgainAndThenLeavesTheInterfacesAsTheyWere)
+TEST_F(Port, CleanExitAfterCrashRestoresInterfaces)
 {
     net().bash("ip -n ${LAB}1 link set eth0 promisc off");
-    const Process::Command look = {"ip", "-n", net().name_of("1"), "link", "show"};
-    const std::string before = run(look);
+    const Process::Command show_links = {"ip", "-n", net().name_of("1"), "link", "show"};
+    const std::string before = run(show_links);
     for (const char *port : {"af_packet", "af_xdp", "udp"}) {
         Node node(net(), 1, port);
         node.start();
@@ -98,24 +100,24 @@ TEST_F(Port, AKilledNodeStartsAgainAndThenLeavesTheInterfacesAsTheyWere)
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;
         node.process().signal(SIGTERM);
         node.expect_clean_end();
-        EXPECT_EQ(run(look), before) << port;
+        EXPECT_EQ(run(show_links), before) << port;
     }
 }
 
-TEST_F(Port, ACoreWithNothingToDoWaitsForItsPortToRing)
+TEST_F(Port, IdleWorkerBlocksInPpoll)
 {
     for (const char *port : {"af_packet", "af_xdp"}) {
         Node node(net(), 1, port);
         node.start();
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;
         EXPECT_TRUE(await(std::string("the core waits for ") + port,
-                          [&] { return call_of_core(node) == SYS_ppoll; }));
+                          [&] { return worker_syscall(node) == SYS_ppoll; }));
         node.process().signal(SIGTERM);
         node.expect_clean_end();
     }
 }
 
-TEST_F(Port, ANodeWithAWorkerOfItsOwnFormsWithOneWithout)
+TEST_F(Port, NodesWithAndWithoutDedicatedWorkerInteroperate)
 {
     Cluster cluster = start_cluster(net(), 1);
     cluster.push_back(std::make_unique<Node>(net(), 2));
@@ -127,7 +129,7 @@ TEST_F(Port, ANodeWithAWorkerOfItsOwnFormsWithOneWithout)
 }
 
 /* The bits are those of linux/capability.h. */
-TEST_F(Port, ANodeKeepsOnlyTheCapabilitiesThatItsPortStillNeeds)
+TEST_F(Port, UnneededCapabilitiesAreDropped)
 {
     for (auto [port, capabilities] :
          {std::pair{"af_packet", "0000000000007000"}, {"af_xdp", "0000000000001000"}}) {
@@ -138,7 +140,7 @@ TEST_F(Port, ANodeKeepsOnlyTheCapabilitiesThatItsPortStillNeeds)
                  "/proc/" + std::to_string(node.process().pid()) + "/task")) {
             std::ifstream file(thread.path() / "status");
             std::string status((std::istreambuf_iterator<char>(file)), {});
-            if (!status.empty()) { /* else it has ended since */
+            if (!status.empty()) { /* empty if the thread has exited */
                 EXPECT_NE(status.find(std::string("\nCapPrm:\t") + capabilities), std::string::npos)
                     << port << status;
             }
@@ -156,7 +158,7 @@ bool echoes(Lab &lab, const std::string &bytes)
                .ends() == 0;
 }
 
-TEST_F(Port, PacketsAsLongAsConfiguredArriveAndAreSent)
+TEST_F(Port, JumboPacketsAreReceivedAndSent)
 {
     for (auto [port, mtu] : {std::pair{"af_packet", 9000}, {"af_xdp", 3300}}) {
         std::string bytes = std::to_string(mtu), payload = std::to_string(mtu - 28);
@@ -184,8 +186,8 @@ void send_garbage(Lab &lab, int count)
              "; i++)); do echo x >/dev/udp/10.77.0.1/7947; done'");
 }
 
-/* The kernel sends no more than a few before it knows the node's MAC address. */
-testing::AssertionResult hears_garbage(Lab &lab, const Node &node)
+/* Completes ARP resolution, during which the kernel queues only a few packets. */
+testing::AssertionResult receives_garbage(Lab &lab, const Node &node)
 {
     return await("a datagram comes in", [&] {
         send_garbage(lab, 1);
@@ -193,14 +195,14 @@ testing::AssertionResult hears_garbage(Lab &lab, const Node &node)
     });
 }
 
-TEST_F(Port, EveryFrameThatAStandingNodeHasNoRoomForIsCounted)
+TEST_F(Port, RxOverflowDuringStallIsCounted)
 {
     net().bash("ip -n ${LAB}2 address add 10.77.0.2/24 dev eth0");
     for (const char *port : {"af_packet", "af_xdp"}) {
         Node node(net(), 1, port);
         node.start();
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;
-        ASSERT_TRUE(hears_garbage(net(), node)) << port;
+        ASSERT_TRUE(receives_garbage(net(), node)) << port;
         auto counted = [&] { return node.dropped("WIRE_TRUNCATED") + node.dropped("RX_MISSED"); };
         long long before = counted();
         node.process().signal(SIGSTOP);
@@ -222,13 +224,13 @@ TEST_F(Port, EveryFrameThatAStandingNodeHasNoRoomForIsCounted)
 }
 
 /* Another program wants the node's CPU. SIGSTOP simulates that it holds the CPU long enough. */
-TEST_F(Port, ANodeThatLosesFramesIsWellOnceWhoeverSharesItsCpuIsMoved)
+TEST_F(Port, DoctorNamesProcessCompetingForWorkerCpu)
 {
     Node node(net(), 1);
     node.start({"--workers.cpus=0"});
     ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; }));
     net().bash("ip -n ${LAB}2 address add 10.77.0.2/24 dev eth0");
-    ASSERT_TRUE(hears_garbage(net(), node));
+    ASSERT_TRUE(receives_garbage(net(), node));
     Process other({"nice", "-n", "19", "taskset", "-c", "0", "bash", "-c", "while :; do :; done"});
     node.process().signal(SIGSTOP);
     send_garbage(net(), MORE_THAN_ANY_RING_HOLDS);
@@ -242,7 +244,7 @@ TEST_F(Port, ANodeThatLosesFramesIsWellOnceWhoeverSharesItsCpuIsMoved)
     EXPECT_TRUE(node.recovers("overload"));
 }
 
-TEST_F(Port, PacketsTooLongForTheKindOfPortAreRefusedAtStart)
+TEST_F(Port, MtuAboveDeviceLimitIsRejected)
 {
     Node node(net(), 1, "af_xdp");
     node.start({"--port.mtu=9000", "--protocol.max_udp_payload=8952", "--eal.memory=128MiB"});
@@ -255,9 +257,11 @@ TEST_F(Port, TwoNodesFormWithoutHugePages)
     EXPECT_TRUE(formed(start_cluster(net(), 2, {"--eal.hugepages=no"})));
 }
 
-/* Another process may take the last huge pages between the node's check and DPDK's, which reads
- * their number from files. Here these show none, as the files beside them do. */
-TEST_F(Port, ANodeTakesOrdinaryPagesIfDpdkFindsNoHugeOnes)
+/*
+ * Another process may allocate the last huge pages between the node's check and DPDK's. Simulate
+ * that by making sysfs report no free pages.
+ */
+TEST_F(Port, FallsBackToNormalPagesIfHugePagesRunOut)
 {
     const Process::Command without = {
         "unshare",

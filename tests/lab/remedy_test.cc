@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Remedies that messages name, carried out where the alarm is real. REMEDIES.md lists them. */
+/* Each test causes a fault and applies the fix that the message suggests. See REMEDIES.md. */
 #include <filesystem>
 #include <fstream>
 
@@ -22,10 +22,10 @@ class Remedy : public LabTest
         build(3);
         first = std::make_unique<Node>(net(), 1);
         node = std::make_unique<Node>(net(), 2);
-        first->start({SOON});
+        first->start({FAST_RETRY});
     }
 
-    /* Ends them in their order, and starts each again at once. */
+    /* Performs a rolling restart. */
     void restart(const std::vector<Node *> &nodes, const Flags &flags)
     {
         for (Node *one : nodes) {
@@ -35,13 +35,13 @@ class Remedy : public LabTest
         }
     }
 
-    /* 900 bytes each, which fill a frame. */
-    void set_values(const Node &owner, int count)
+    /* Sets `count` keys. Each 900-byte value needs a frame of its own. */
+    void set_values(const Node &originator, int count)
     {
         const std::string file = folder() + "/value";
         std::ofstream(file) << std::string(900, 'v');
         for (int i = 0; i < count; i++)
-            EXPECT_EQ(owner.ask({"kv", "set", "k" + std::to_string(i), "--file", file})->ends(), 0);
+            EXPECT_EQ(originator.ask({"kv", "set", "k" + std::to_string(i), "--file", file})->ends(), 0);
         std::filesystem::remove(file);
     }
 
@@ -50,23 +50,22 @@ class Remedy : public LabTest
         return await("n1 sees " + name, [&] { return first->status_of(name) == "alive"; });
     }
 
-    /* A refused node asks again at the latest after this time; its alarm ends after six times
-     * this time. */
-    const std::string SOON = "--protocol.join_retry_max=500ms";
+    /* Shortens the join retry interval. Alarms about a rejected node clear after six intervals. */
+    const std::string FAST_RETRY = "--protocol.join_retry_max=500ms";
 
     /* Runs the command that the last message has between back quotes. */
-    void obey()
+    void run_suggested_command()
     {
-        std::string said = node->process().err();
-        size_t end = said.rfind('`'), begin = said.rfind('`', end - 1) + 1;
-        ASSERT_LT(begin, end) << said;
-        run(net().inside("2", {"bash", "-c", said.substr(begin, end - begin)}));
+        std::string output = node->process().err();
+        size_t end = output.rfind('`'), begin = output.rfind('`', end - 1) + 1;
+        ASSERT_LT(begin, end) << output;
+        run(net().inside("2", {"bash", "-c", output.substr(begin, end - begin)}));
     }
 
     std::unique_ptr<Node> first, node;
 };
 
-TEST_F(Remedy, ANodeJoinsOnceItsSeedRuns)
+TEST_F(Remedy, StartingSeedClearsNotJoined)
 {
     first->crash();
     node->start();
@@ -76,7 +75,7 @@ TEST_F(Remedy, ANodeJoinsOnceItsSeedRuns)
     EXPECT_TRUE(node->logs("cleared (not-joined)"));
 }
 
-TEST_F(Remedy, ASeedInAnotherNetworkIsReachedByAGateway)
+TEST_F(Remedy, SettingGatewayReachesSeedInOtherSubnet)
 {
     net().bash("for network in 77 78; do\n"
                "    ip -n ${LAB}sw address add 10.$network.0.254/24 dev br0\n"
@@ -91,7 +90,7 @@ TEST_F(Remedy, ASeedInAnotherNetworkIsReachedByAGateway)
     EXPECT_TRUE(joins());
 }
 
-TEST_F(Remedy, ANodeThatIsGivenTheMachinesAddressLivesThereByPortUdpOrTakesAnother)
+TEST_F(Remedy, UdpDeviceOrOtherAddressResolvesKernelConflict)
 {
     net().bash("ip -n ${LAB}2 address add 10.77.0.2/24 dev eth0");
     node->start();
@@ -106,7 +105,7 @@ TEST_F(Remedy, ANodeThatIsGivenTheMachinesAddressLivesThereByPortUdpOrTakesAnoth
 }
 
 /* One setting after the other is wrong, and the first node's alarm names it. */
-TEST_F(Remedy, ARefusedNodeIsNamedAndJoinsOnceItsNameModeAndKeyAreThoseOfTheOthers)
+TEST_F(Remedy, MatchingClusterNameEncryptionAndKeyAllowsJoin)
 {
     const std::string other_keys = folder() + "/other.keys";
     run({SL_CLI_PROGRAM, "keygen", other_keys});
@@ -128,7 +127,7 @@ TEST_F(Remedy, ARefusedNodeIsNamedAndJoinsOnceItsNameModeAndKeyAreThoseOfTheOthe
 }
 
 /* The program is found by the advised command, on the machine that the alarm names. */
-TEST_F(Remedy, WhoeverSendsForgedFramesIsFoundAndEnded)
+TEST_F(Remedy, StoppingForgerClearsAuthFailed)
 {
     net().bash("ip -n ${LAB}3 address add 10.77.0.3/24 dev eth0");
     ASSERT_TRUE(await("it is up", [&] { return first->phase() != ""; }));
@@ -164,7 +163,7 @@ TEST_F(Remedy, WhoeverSendsForgedFramesIsFoundAndEnded)
     EXPECT_TRUE(first->recovers("auth-failed"));
 }
 
-TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
+TEST_F(Remedy, DisablingGroOnPathStopsCoalescing)
 {
     /* Linux has these offloads by default; merged packets then stay merged until a program receives
      * them. */
@@ -179,8 +178,10 @@ TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
     node->start();
     EXPECT_TRUE(joins());
     set_values(*node, 40);
-    /* Only long datagrams that follow one another at once are known as merged. Whether the node
-     * sends such ones depends on the machine's load, so its machine sends some, too. */
+    /*
+     * Coalescing is detected only for large back-to-back datagrams. Whether the node sends any
+     * depends on load, so send some from its host as well.
+     */
     net().bash("ip -n ${LAB}2 address add 10.77.0.102/24 dev eth0");
     ASSERT_TRUE(await("n1 receives merged frames", [&] {
         run(net().inside("2", {"bash", "-c",
@@ -193,17 +194,17 @@ TEST_F(Remedy, AHostOnTheWayStopsMergingFrames)
     command.replace(command.find("CARD"), 4, "p2");
     net().bash("lab_quietly ${LAB}sw " + command);
     first->crash();
-    first->start({SOON, "--join.seeds=10.77.0.2"});
+    first->start({FAST_RETRY, "--join.seeds=10.77.0.2"});
     EXPECT_TRUE(first->says({"kv", "list"}, "k39"));
     EXPECT_EQ(first->dropped("GRO_COALESCED"), 0);
 }
 
-TEST_F(Remedy, NodesWhoseTableIsFullTakeAllMembersOnceItIsLarger)
+TEST_F(Remedy, RaisingMaxMembersClearsMemberLimit)
 {
     Node last(net(), 3);
     first->crash();
     for (Node *one : {first.get(), node.get()})
-        one->start({SOON, "--protocol.max_members=2"});
+        one->start({FAST_RETRY, "--protocol.max_members=2"});
     ASSERT_TRUE(joins());
     last.start();
     EXPECT_TRUE(first->suffers("member-limit"));
@@ -214,7 +215,7 @@ TEST_F(Remedy, NodesWhoseTableIsFullTakeAllMembersOnceItIsLarger)
     }
 }
 
-TEST_F(Remedy, NodesWhoseSettingsDifferNameMemberAndKeyUntilTheyAreEqual)
+TEST_F(Remedy, MatchingOptionsClearConfigMismatch)
 {
     const auto names = [](Node &at, const std::string &member, const std::string &key) {
         const std::string text = "member '" + member + "' and this node differ in " + key;
@@ -238,7 +239,7 @@ TEST_F(Remedy, NodesWhoseSettingsDifferNameMemberAndKeyUntilTheyAreEqual)
                     "\"" + std::string(sl_build_version, strcspn(sl_build_version, "~+")) + "\""));
 }
 
-TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)
+TEST_F(Remedy, LoweringMaxUdpPayloadClearsPmtuReduced)
 {
     net().bash("lab_chain long\n"
                "lab_quietly ${LAB}sw nft 'add rule bridge lab long ip length > 1000 drop'");
@@ -255,7 +256,7 @@ TEST_F(Remedy, WhereLongFramesVanishAllNodesSendShorterOnes)
     EXPECT_TRUE(first->recovers("pmtu-reduced"));
 }
 
-TEST_F(Remedy, AHigherByteCapLetsAllNewsPass)
+TEST_F(Remedy, RaisingBandwidthLimitStopsThrottling)
 {
     const auto capped = [](const std::string &cap) {
         return Flags{"--protocol.bandwidth_limit=" + cap, "--protocol.join_bandwidth_limit=" + cap};
@@ -300,7 +301,7 @@ TEST_F(Remedy, HigherMessageLimitStopsDrops)
     EXPECT_EQ(node->dropped("MESSAGE_RATE"), 0);
 }
 
-TEST_F(Remedy, TagsThatFindNoRoomAreNamedAndRoomIsMade)
+TEST_F(Remedy, RaisingKeyLimitClearsTagsMissing)
 {
     first->crash();
     first->start({"--node.tags=role=web,rack=7"});
@@ -316,26 +317,26 @@ TEST_F(Remedy, TagsThatFindNoRoomAreNamedAndRoomIsMade)
     EXPECT_EQ(node->alarm("tags-missing"), "");
 }
 
-TEST_F(Remedy, ANodeWithoutRoomForEventsOrKeysSaysSoUntilItsLimitsAreRaised)
+TEST_F(Remedy, RaisingEventAndKeyLimitsClearsStateFull)
 {
-    node->start({SOON, "--protocol.max_events=8"});
+    node->start({FAST_RETRY, "--protocol.max_events=8"});
     ASSERT_TRUE(joins());
     EXPECT_EQ(first->ask({"send-event", "deploy", std::string(500, 'p')})->ends(), 0);
     EXPECT_TRUE(node->suffers("state-full"));
-    restart({node.get()}, {SOON, "--protocol.kv_max_member_keys=2"});
+    restart({node.get()}, {FAST_RETRY, "--protocol.kv_max_member_keys=2"});
     ASSERT_TRUE(joins());
     EXPECT_EQ(first->ask({"send-event", "scale", std::string(500, 'p')})->ends(), 0);
     EXPECT_TRUE(node->says({"events", "--user"}, "scale"));
     EXPECT_EQ(node->alarm("state-full"), "");
     set_values(*first, 5);
     EXPECT_TRUE(node->suffers("state-full"));
-    restart({node.get()}, {SOON});
+    restart({node.get()}, {FAST_RETRY});
     for (const char *key : {"k0", "k1", "k2", "k3", "k4"})
         EXPECT_TRUE(node->says({"kv", "list"}, key));
     EXPECT_EQ(node->alarm("state-full"), "");
 }
 
-TEST_F(Remedy, MemoryThatMayNotBeLockedIsNamedAndALimitRaised)
+TEST_F(Remedy, RaisingMemlockLimitAllowsStartup)
 {
     auto start = [&](const std::string &limit) {
         node->start({}, {"bash", "-c",
@@ -350,7 +351,7 @@ TEST_F(Remedy, MemoryThatMayNotBeLockedIsNamedAndALimitRaised)
     EXPECT_TRUE(joins());
 }
 
-TEST_F(Remedy, TheXdpProgramOfAnotherProgramIsUnloadedOrAfPacketUsed)
+TEST_F(Remedy, UnloadingForeignXdpProgramOrUsingAfPacketAllowsStartup)
 {
     if (Process({"clang", "--version"}).ends() != 0)
         GTEST_SKIP() << "clang compiles the program";
@@ -368,7 +369,7 @@ TEST_F(Remedy, TheXdpProgramOfAnotherProgramIsUnloadedOrAfPacketUsed)
     node->crash();
     node->start({"--port.device=af_xdp:eth0"});
     EXPECT_EQ(node->process().ends(), 1) << "the other program is still there";
-    obey();
+    run_suggested_command();
     std::filesystem::remove(file + ".c");
     std::filesystem::remove(file + ".o");
     node->start({"--port.device=af_xdp:eth0"});
@@ -376,7 +377,7 @@ TEST_F(Remedy, TheXdpProgramOfAnotherProgramIsUnloadedOrAfPacketUsed)
     EXPECT_TRUE(node->logs("joined"));
 }
 
-TEST_F(Remedy, AMachineWithoutANameGetsOneAndThenJoins)
+TEST_F(Remedy, SettingHostnameAllowsJoin)
 {
     node->start({"--node.name="},
                 {"unshare", "--uts", "bash", "-c", "hostname localhost; exec \"$@\"", "bash"});

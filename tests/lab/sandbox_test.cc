@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* A node that root has started: what code inside it cannot do, and what its opener does for it. */
+/*
+ * The sandbox of a node started as root: what injected code cannot do, and what the broker does on
+ * the node's behalf.
+ */
 #include <linux/landlock.h>
 #include <pwd.h>
 #include <signal.h>
@@ -24,15 +27,15 @@ class Sandbox : public LabTest
             GTEST_SKIP() << "a build with a sanitizer has no sandbox";
         build(1);
         node.emplace(net(), 1, "udp");
-        std::filesystem::create_directory(roots);
-        chmod(roots.c_str(), 0700);
+        std::filesystem::create_directory(root_only_dir);
+        chmod(root_only_dir.c_str(), 0700);
         chmod(node->config.c_str(), 0600);
     }
 
     void TearDown() override
     {
         node.reset();
-        std::filesystem::remove_all(roots);
+        std::filesystem::remove_all(root_only_dir);
     }
 
     testing::AssertionResult starts(const Flags &flags = {}, const Process::Command &wrapper = {})
@@ -42,13 +45,13 @@ class Sandbox : public LabTest
     }
 
     /* The real, effective, saved and file system id. */
-    static std::string four(unsigned id)
+    static std::string format_ids(unsigned id)
     {
         const std::string one = std::to_string(id);
         return one + "\t" + one + "\t" + one + "\t" + one;
     }
 
-    static unsigned usual_user()
+    static unsigned default_uid()
     {
         const passwd *entry = getpwnam("starling");
         return entry != nullptr ? entry->pw_uid : 65534;
@@ -71,8 +74,8 @@ class Sandbox : public LabTest
 
     std::string reload()
     {
-        auto asked = node->ask({"reload"});
-        return asked->out() + asked->err();
+        auto reply = node->ask({"reload"});
+        return reply->out() + reply->err();
     }
 
     void expect_all_refused(const std::string &unless = "none")
@@ -85,29 +88,29 @@ class Sandbox : public LabTest
                 << line;
     }
 
-    const std::string roots = folder() + "/roots"; /* a folder that only root may enter */
+    const std::string root_only_dir = folder() + "/roots";
     std::optional<Node> node;
 };
 
-TEST_F(Sandbox, ANodeBecomesThePackagesUserOrNobodyOrTheConfiguredOne)
+TEST_F(Sandbox, NodeSwitchesToDefaultOrConfiguredUser)
 {
     ASSERT_TRUE(starts({}, {"setpriv", "--groups=0,4", "bash", "-c",
                             "exec {fd}<\"$0\"; exec /proc/self/fd/$fd \"$@\""}));
     EXPECT_EQ(status("Name"), "starlingd") << "however the program was named at its start";
-    EXPECT_EQ(status("Uid"), four(usual_user()));
+    EXPECT_EQ(status("Uid"), format_ids(default_uid()));
     EXPECT_EQ(status("Groups").find_first_of("0123456789"), std::string::npos);
     EXPECT_EQ(status_of(child("starling-broker"), "CapPrm"), "0000000000000003");
     node->crash();
     ASSERT_TRUE(starts({"--security.user=54321"}));
-    EXPECT_EQ(status("Uid"), four(54321));
-    EXPECT_EQ(status("Gid"), four(54321));
+    EXPECT_EQ(status("Uid"), format_ids(54321));
+    EXPECT_EQ(status("Gid"), format_ids(54321));
     node->crash();
     node->start({"--security.user=no-such-user"});
     EXPECT_EQ(node->process().ends(), 2);
     EXPECT_TRUE(node->logs("no user 'no-such-user'"));
 }
 
-TEST_F(Sandbox, ARootWhoCannotChangeTheUserIsWarnedUnlessOneIsConfigured)
+TEST_F(Sandbox, FailedUserSwitchIsFatalOnlyIfUserIsConfigured)
 {
     for (const Process::Command &container :
          {Process::Command{"setpriv", "--bounding-set=-all"}, {"unshare", "--map-root-user"}}) {
@@ -121,24 +124,24 @@ TEST_F(Sandbox, ARootWhoCannotChangeTheUserIsWarnedUnlessOneIsConfigured)
     }
 }
 
-TEST_F(Sandbox, CodeInsideReachesNoFileAndNoSocketOfRoots)
+TEST_F(Sandbox, InjectedCodeCannotAccessRootFilesOrSockets)
 {
     Inside inside;
     sockaddr_un address = {};
     address.sun_family = AF_UNIX;
-    strcpy(address.sun_path, (inside.place + "/manager").c_str());
+    strcpy(address.sun_path, (inside.directory + "/manager").c_str());
     const int manager = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     ASSERT_EQ(bind(manager, reinterpret_cast<sockaddr *>(&address), sizeof(address)), 0);
     ASSERT_EQ(listen(manager, 1), 0);
     chmod(address.sun_path, 0770);
-    run({"install", "-m", "660", "/dev/null", inside.place + "/secret"});
+    run({"install", "-m", "660", "/dev/null", inside.directory + "/secret"});
     ASSERT_TRUE(starts({}, inside.wrapper));
     inside.attack("files");
     expect_all_refused();
     close(manager);
 }
 
-TEST_F(Sandbox, CodeInsideReachesNoOtherProcessEvenOfItsOwnUser)
+TEST_F(Sandbox, InjectedCodeCannotAccessProcessesOfSameUser)
 {
     Inside inside;
     Process victim({"setpriv", "--reuid=54321", "--regid=54321", "--clear-groups", "sleep", "100"});
@@ -150,7 +153,7 @@ TEST_F(Sandbox, CodeInsideReachesNoOtherProcessEvenOfItsOwnUser)
     expect_all_refused(has_landlock ? "none" : "read its memory");
 }
 
-TEST_F(Sandbox, CodeInsideCannotHaveTheHookKillAProcess)
+TEST_F(Sandbox, InjectedCodeCannotKillThroughHookProcess)
 {
     Inside inside;
     Process victim({"setsid", "sleep", "100"});
@@ -166,48 +169,48 @@ TEST_F(Sandbox, CodeInsideCannotHaveTheHookKillAProcess)
     EXPECT_EQ(victim.ends(), 128 + SIGTERM);
 }
 
-TEST_F(Sandbox, AKeyFileThatOnlyRootMayReadIsFollowed)
+TEST_F(Sandbox, KeyFileInRootOnlyDirectoryIsReloaded)
 {
-    const std::string keys = roots + "/keys";
+    const std::string keys = root_only_dir + "/keys";
     run({"install", "-m", "640", "-g", "54321", node->keys, keys}); /* the node's own group */
     ASSERT_TRUE(starts({"--security.key_file=" + keys, "--security.user=54321"}));
-    run({SL_CLI_PROGRAM, "keygen", roots + "/next"});
-    std::filesystem::rename(roots + "/next", keys);
+    run({SL_CLI_PROGRAM, "keygen", root_only_dir + "/next"});
+    std::filesystem::rename(root_only_dir + "/next", keys);
     EXPECT_TRUE(node->logs("has changed: this node seals with"));
 }
 
-TEST_F(Sandbox, AKeyFileThatTheGroupOfNobodyMayReadIsRefused)
+TEST_F(Sandbox, KeyFileReadableByNogroupIsRejected)
 {
     ASSERT_EQ(chown(node->keys.c_str(), 0, 65534) | chmod(node->keys.c_str(), 0640), 0);
     node->start({"--security.user=65534"});
     EXPECT_TRUE(node->logs("others may read or write it"));
 }
 
-TEST_F(Sandbox, AReloadReadsFilesThatOnlyRootMayRead)
+TEST_F(Sandbox, ReloadReadsRootOnlyFiles)
 {
-    run({"install", "-m", "700", "/bin/true", roots + "/hook"});
-    configure("[hook]\nprogram = " + roots + "/hook\n[bfd]\npeers = 10.77.0.9\n");
+    run({"install", "-m", "700", "/bin/true", root_only_dir + "/hook"});
+    configure("[hook]\nprogram = " + root_only_dir + "/hook\n[bfd]\npeers = 10.77.0.9\n");
     ASSERT_TRUE(starts({"--port.device=af_packet:eth0", "--port.address=10.77.0.8/24"}));
-    std::ofstream(roots + "/password") << "secret\n";
-    configure("auth = sha1\npassword_file = " + roots + "/password\n");
+    std::ofstream(root_only_dir + "/password") << "secret\n";
+    configure("auth = sha1\npassword_file = " + root_only_dir + "/password\n");
     EXPECT_NE(reload().find("bfd.password_file"), std::string::npos);
     EXPECT_EQ(node->ask({"reload"})->ends(), 0);
 }
 
-TEST_F(Sandbox, TheBrokerPassesOnlyRegularFilesAndFollowsNoLinkOfTheNodesUser)
+TEST_F(Sandbox, BrokerRejectsDirectoriesAndUntrustedSymlinks)
 {
     ASSERT_TRUE(starts({"--security.user=54321"}));
-    std::filesystem::rename(node->config, roots + "/real");
-    std::filesystem::create_symlink(roots + "/real", node->config);
+    std::filesystem::rename(node->config, root_only_dir + "/real");
+    std::filesystem::create_symlink(root_only_dir + "/real", node->config);
     EXPECT_EQ(node->ask({"reload"})->ends(), 0) << reload();
     ASSERT_EQ(lchown(node->config.c_str(), 54321, 54321), 0);
     EXPECT_NE(reload().find("symbolic links"), std::string::npos) << reload();
     std::filesystem::remove(node->config);
-    std::filesystem::create_symlink(roots, node->config);
+    std::filesystem::create_symlink(root_only_dir, node->config);
     EXPECT_NE(reload().find("cannot open: Is a directory"), std::string::npos) << reload();
 }
 
-TEST_F(Sandbox, ANodeOutlastsAnBrokerThatHangsAndEndsAfterOneThatHasEnded)
+TEST_F(Sandbox, NodeSurvivesHungBrokerAndExitsIfItDies)
 {
     ASSERT_EQ(chown(node->keys.c_str(), 0, 54321) | chmod(node->keys.c_str(), 0640), 0);
     ASSERT_TRUE(starts({"--security.user=54321"}));
@@ -225,7 +228,7 @@ TEST_F(Sandbox, ANodeOutlastsAnBrokerThatHangsAndEndsAfterOneThatHasEnded)
     EXPECT_TRUE(node->logs("starling-broker has ended"));
 }
 
-TEST_F(Sandbox, AControlSocketThatIsMadeAgainGivesTheNodesUserNoRights)
+TEST_F(Sandbox, RecreatedControlSocketDoesNotMakeDaemonUserAdmin)
 {
     ASSERT_TRUE(starts({"--security.user=54321", "--control.mode=0666"}));
     std::filesystem::remove(node->socket);

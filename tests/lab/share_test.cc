@@ -8,7 +8,7 @@ namespace lab
 {
 namespace
 {
-const std::string WHOLE = "--port.device=af_xdp:eth0", SHARED = "--port.device=af_xdp:eth0,shared";
+const std::string EXCLUSIVE = "--port.device=af_xdp:eth0", SHARED = "--port.device=af_xdp:eth0,shared";
 
 class Share : public LabTest
 {
@@ -31,7 +31,7 @@ class Share : public LabTest
                 "--join.seeds=fd77::1"};
     }
 
-    testing::AssertionResult answers(const std::string &from, const std::string &address)
+    testing::AssertionResult replies_to_ping(const std::string &from, const std::string &address)
     {
         return await(address + " answers the kernel of " + from, [&] {
             return Process(net().inside(from, {"ping", "-c", "1", "-W", "1", address})).ends() == 0;
@@ -44,7 +44,7 @@ class Share : public LabTest
     }
 };
 
-TEST_F(Share, TheKernelKeepsItsAddressesAndTheNodesHaveTheirs)
+TEST_F(Share, KernelAndNodeAddressesAreBothReachable)
 {
     for (bool is_v6 : {false, true}) {
         Cluster cluster;
@@ -54,7 +54,7 @@ TEST_F(Share, TheKernelKeepsItsAddressesAndTheNodesHaveTheirs)
         }
         EXPECT_TRUE(formed(cluster));
         for (const char *address : {"10.77.0.102", "fd77::102", is_v6 ? "fd77::2" : "10.77.0.2"})
-            EXPECT_TRUE(answers("1", address));
+            EXPECT_TRUE(replies_to_ping("1", address));
         for (auto &node : cluster) {
             node->process().signal(SIGTERM);
             node->expect_clean_end();
@@ -62,7 +62,7 @@ TEST_F(Share, TheKernelKeepsItsAddressesAndTheNodesHaveTheirs)
     }
 }
 
-TEST_F(Share, AKilledNodeStartsAgainAndAnEndInOrderLeavesNoProgram)
+TEST_F(Share, CleanExitAfterCrashRemovesXdpProgram)
 {
     Node node(net(), 1);
     for (int i = 0; i < 2; i++) {
@@ -70,10 +70,10 @@ TEST_F(Share, AKilledNodeStartsAgainAndAnEndInOrderLeavesNoProgram)
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << node.process().err();
         node.crash();
         EXPECT_NE(interface_of("1").find("starling_share"), std::string::npos);
-        EXPECT_TRUE(answers("1", "10.77.0.102"));
+        EXPECT_TRUE(replies_to_ping("1", "10.77.0.102"));
     }
-    net().bash("ip -n ${LAB}1 address flush dev eth0"); /* else the first one would not start */
-    for (const std::string &spec : {WHOLE, SHARED}) {
+    net().bash("ip -n ${LAB}1 address flush dev eth0"); /* required for exclusive mode */
+    for (const std::string &spec : {EXCLUSIVE, SHARED}) {
         node.start({spec});
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << node.process().err();
         node.process().signal(SIGTERM);
@@ -82,21 +82,21 @@ TEST_F(Share, AKilledNodeStartsAgainAndAnEndInOrderLeavesNoProgram)
     }
 }
 
-TEST_F(Share, AnInterfaceByWhichTheMachineIsReachedIsNotTakenWhole)
+TEST_F(Share, ExclusiveModeRejectsInterfaceWithHostAddress)
 {
     Node node(net(), 1);
     for (const std::string address : {"10.77.0.101", "fd77::101"}) {
-        node.start({WHOLE});
+        node.start({EXCLUSIVE});
         EXPECT_EQ(node.process().ends(), 1);
         EXPECT_TRUE(node.logs("the kernel has " + address));
         EXPECT_TRUE(node.logs("write af_xdp:eth0,shared"));
         net().bash("ip -n ${LAB}1 address flush dev eth0 to " + address);
     }
-    node.start({WHOLE});
+    node.start({EXCLUSIVE});
     EXPECT_TRUE(node.logs("is up"));
 }
 
-TEST_F(Share, AHostThatHasTheNodesAddressIsHeardOf)
+TEST_F(Share, AddressConflictIsDetected)
 {
     for (const Flags &flags : {Flags{SHARED, "--port.address=10.77.0.1/24"}, over_ipv6(1)}) {
         Node first(net(), 1), second(net(), 2);

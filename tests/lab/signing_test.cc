@@ -18,20 +18,20 @@ class Signing : public LabTest
     void TearDown() override
     {
         for (int i = 1; i <= MEMBERS; i++) {
-            std::filesystem::remove(key_of("n" + std::to_string(i)));
-            std::filesystem::remove(key_of("n" + std::to_string(i)) + ".pub");
+            std::filesystem::remove(key_path("n" + std::to_string(i)));
+            std::filesystem::remove(key_path("n" + std::to_string(i)) + ".pub");
         }
     }
-    static std::string key_of(const std::string &name)
+    static std::string key_path(const std::string &name)
     {
         return folder() + "/" + name + ".node.key";
     }
-    static Flags with(const std::string &signing, const std::string &name)
+    static Flags signing_flags(const std::string &signing, const std::string &name)
     {
         Flags flags = {"--cluster.profile=lan", "--protocol.max_pause=500ms",
                        "--security.signing=" + signing};
         if (signing != "no")
-            flags.push_back("--security.node_key_file=" + key_of(name));
+            flags.push_back("--security.node_key_file=" + key_path(name));
         return flags;
     }
     static testing::AssertionResult all_see(const Cluster &cluster, const std::string &member,
@@ -47,12 +47,12 @@ class Signing : public LabTest
     {
         return await("all read " + value, [&] {
             return std::all_of(cluster.begin(), cluster.end(), [&](const auto &node) {
-                auto asked = node->ask({"kv", "get", value, "name"});
-                return asked->ends() == 0 && asked->out().find(value) != std::string::npos;
+                auto reply = node->ask({"kv", "get", value, "name"});
+                return reply->ends() == 0 && reply->out().find(value) != std::string::npos;
             });
         });
     }
-    /* A node's events do not cover its earlier lives. */
+    /* Call this before a restart, which clears the node's event history. */
     static void expect_no_death_seen(const Node &node, const std::string &except)
     {
         for (int i = 1; i <= MEMBERS; i++) {
@@ -63,7 +63,7 @@ class Signing : public LabTest
     }
     static void start(Node &node, const std::string &signing)
     {
-        node.start(with(signing, node.name));
+        node.start(signing_flags(signing, node.name));
         EXPECT_TRUE(await(node.name + " has its state", [&] {
             return node.ask({"kv", "set", "name", node.name})->ends() == 0;
         }));
@@ -77,13 +77,13 @@ class Signing : public LabTest
     }
 };
 
-TEST_F(Signing, AClusterChangesNodeByNodeAndFindsCrashesMeanwhile)
+TEST_F(Signing, RollingEnablementStillDetectsCrashes)
 {
     build(MEMBERS);
-    Cluster cluster = start_cluster(net(), MEMBERS, with("no", ""));
+    Cluster cluster = start_cluster(net(), MEMBERS, signing_flags("no", ""));
     ASSERT_TRUE(formed(cluster));
     for (const auto &node : cluster) {
-        ASSERT_EQ(node->ask({"cert", "keygen", key_of(node->name)})->ends(), 0);
+        ASSERT_EQ(node->ask({"cert", "keygen", key_path(node->name)})->ends(), 0);
         ASSERT_EQ(node->ask({"kv", "set", "name", node->name})->ends(), 0);
     }
     Node &victim = *cluster.back();
@@ -97,8 +97,8 @@ TEST_F(Signing, AClusterChangesNodeByNodeAndFindsCrashesMeanwhile)
             node->expect_clean_end();
             start(*node, signing);
             ASSERT_TRUE(formed(cluster)) << signing << " " << node->name;
-            for (const auto &owner : cluster)
-                EXPECT_TRUE(all_read(cluster, owner->name)) << signing << " " << node->name;
+            for (const auto &originator : cluster)
+                EXPECT_TRUE(all_read(cluster, originator->name)) << signing << " " << node->name;
         }
         before = signing;
         if (signing == "permissive") {
@@ -114,21 +114,21 @@ TEST_F(Signing, AClusterChangesNodeByNodeAndFindsCrashesMeanwhile)
     }
 }
 
-TEST_F(Signing, ANodeThatRefusesWhatOthersDoNotSignSaysSoAndJoinsOnceItTakesThat)
+TEST_F(Signing, StrictNodeInUnsignedClusterSuggestsPermissiveMode)
 {
     build(2);
-    Cluster cluster = start_cluster(net(), 1, with("no", ""));
+    Cluster cluster = start_cluster(net(), 1, signing_flags("no", ""));
     ASSERT_TRUE(formed(cluster));
-    ASSERT_EQ(cluster[0]->ask({"cert", "keygen", key_of("n2")})->ends(), 0);
+    ASSERT_EQ(cluster[0]->ask({"cert", "keygen", key_path("n2")})->ends(), 0);
     cluster.push_back(std::make_unique<Node>(net(), 2));
-    cluster[1]->start(with("yes", "n2"));
+    cluster[1]->start(signing_flags("yes", "n2"));
     EXPECT_TRUE(await("n2 says what to do", [&] {
         return cluster[1]->ask({"info"})->out().find("security.signing = permissive") !=
                std::string::npos;
     }));
     cluster[1]->process().signal(SIGTERM);
     cluster[1]->expect_clean_end();
-    cluster[1]->start(with("permissive", "n2"));
+    cluster[1]->start(signing_flags("permissive", "n2"));
     EXPECT_TRUE(formed(cluster));
 }
 } // namespace

@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One frame of a stranger, in a cluster without keys, neither locks a member out nor ends it. */
+/*
+ * In an unencrypted cluster, a forged frame from a non-member must not lock out or stop a member.
+ */
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -87,7 +89,7 @@ class Stranger : public LabTest
     sl_cluster cluster = sl_cluster_from_name("demo");
 };
 
-TEST_F(Stranger, TheGreatestWordThatIsAcceptedLocksNobodyOut)
+TEST_F(Stranger, ForgedLeaveWithHighestIncarnationIsRefuted)
 {
     Bytes frame_left = frame(SL_FRAME_GOSSIP, "stranger"), record(SL_RECORD_LEFT_BYTES);
     /* Others' records about a member are accepted up to two minutes below the greatest word. */
@@ -107,7 +109,7 @@ TEST_F(Stranger, TheGreatestWordThatIsAcceptedLocksNobodyOut)
     EXPECT_TRUE(formed(members)) << "and after a restart";
 }
 
-TEST_F(Stranger, WhoClaimsAMembersNameDoesNotEndIt)
+TEST_F(Stranger, ForgedNameClaimDoesNotStopMember)
 {
     sl_identity identity = {};
     const uint8_t here[4] = {10, 77, 0, 3};

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `starling top` in a terminal of tmux, about real nodes. */
+/* `starling top` in tmux, connected to a real cluster. */
 #include <signal.h>
 #include <unistd.h>
 
@@ -66,7 +66,7 @@ class Top : public LabTest
     bool is_open = false;
 };
 
-TEST_F(Top, ShowsACrashAndTheReturn)
+TEST_F(Top, ShowsCrashAndRecovery)
 {
     Cluster cluster = start_cluster(net(), 3);
     ASSERT_TRUE(formed(cluster));
@@ -83,7 +83,7 @@ TEST_F(Top, ShowsACrashAndTheReturn)
     EXPECT_TRUE(shows("ended with 0"));
 }
 
-TEST_F(Top, GoesOnWhenTheDaemonComesBack)
+TEST_F(Top, ReconnectsAfterDaemonRestart)
 {
     Node node(net(), 1);
     node.start();
@@ -96,7 +96,7 @@ TEST_F(Top, GoesOnWhenTheDaemonComesBack)
     EXPECT_TRUE(shows("No problems detected."));
 }
 
-TEST_F(Top, ShowsTheEventsOfADaemonThatCameBackWithTheSameProcessNumber)
+TEST_F(Top, ShowsEventsAfterRestartWithSamePid)
 {
     const Process::Command container = {"unshare", "--pid", "--kill-child"};
     Node node(net(), 1), before(net(), 2), after(net(), 3);
@@ -114,7 +114,7 @@ TEST_F(Top, ShowsTheEventsOfADaemonThatCameBackWithTheSameProcessNumber)
     node.crash();
 }
 
-TEST_F(Top, KeysWorkWhileTheDaemonStandsStill)
+TEST_F(Top, HandlesKeysWhileDaemonIsStalled)
 {
     Cluster cluster = start_cluster(net(), 3);
     ASSERT_TRUE(formed(cluster));
@@ -133,7 +133,7 @@ TEST_F(Top, KeysWorkWhileTheDaemonStandsStill)
     cluster[0]->process().signal(SIGCONT);
 }
 
-TEST_F(Top, NeedsNoColorsAndFitsEachSize)
+TEST_F(Top, HonorsNoColorAndResizes)
 {
     Cluster cluster = start_cluster(net(), 3);
     ASSERT_TRUE(formed(cluster));

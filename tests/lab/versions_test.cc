@@ -11,7 +11,7 @@ class Versions : public LabTest
 {
 };
 
-TEST_F(Versions, OlderDaemonsPassOnWhatTheyCannotReadAndLoseNothing)
+TEST_F(Versions, OlderDaemonsForwardUnknownTransitiveRecords)
 {
     build(4);
     /* The later ones reach each other only through the older ones. */

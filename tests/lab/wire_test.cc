@@ -41,7 +41,7 @@ class Wire : public LabTest
     }
 };
 
-TEST_F(Wire, NoFrameIsAboveTheMtuOrHasABadChecksum)
+TEST_F(Wire, PacketsFitMtuAndHaveValidChecksums)
 {
     build(4);
     std::string file = folder() + "/bridge.pcap";
@@ -72,7 +72,7 @@ TEST_F(Wire, NoFrameIsAboveTheMtuOrHasABadChecksum)
     std::remove(file.c_str());
 }
 
-TEST_F(Wire, ANodeAnswersTheKernelsPings)
+TEST_F(Wire, NodeRepliesToIcmpEcho)
 {
     build(2);
     Node node(net(), 1);
@@ -90,7 +90,7 @@ TEST_F(Wire, ANodeAnswersTheKernelsPings)
         }
 }
 
-TEST_F(Wire, ALostFirstArpRequestIsRepeated)
+TEST_F(Wire, LostArpRequestIsRetried)
 {
     Cluster cluster = first();
     net().bash("lab_isolate 2");
@@ -101,7 +101,7 @@ TEST_F(Wire, ALostFirstArpRequestIsRepeated)
     EXPECT_TRUE(formed(cluster));
 }
 
-TEST_F(Wire, ANodeThatStartsWithoutALinkJoinsOnceItHasOne)
+TEST_F(Wire, NodeStartedWithoutCarrierJoinsAfterLinkUp)
 {
     Cluster cluster = first();
     net().bash("ip -n ${LAB}sw link set p2 down");

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Clusters with an authority, which keeps its facts in a real etcd or in a file. */
+/* Clusters with an authority that stores its policy records in a real etcd or in a file. */
 #include <algorithm>
 #include <cstring>
 #include <filesystem>
@@ -13,7 +13,7 @@ namespace lab
 {
 namespace
 {
-const Flags PATIENT = {"--cluster.profile=lan", "--protocol.max_pause=500ms"};
+const Flags RELAXED_TIMING = {"--cluster.profile=lan", "--protocol.max_pause=500ms"};
 
 class Policies : public LabTest
 {
@@ -29,7 +29,7 @@ class Policies : public LabTest
     }
     Flags flags(const std::string &store) const
     {
-        Flags all = PATIENT;
+        Flags all = RELAXED_TIMING;
         all.push_back("--security.authority_key_file=" + key + ".pub");
         if (!store.empty())
             all.push_back("--authority.store=" + store);
@@ -74,7 +74,7 @@ class Policies : public LabTest
                       private_key = folder() + "/etcd.key", data = folder() + "/etcd";
 };
 
-TEST_F(Policies, InEtcdAreEnforcedByAllMembersUntilTheyAreTakenBack)
+TEST_F(Policies, RevocationInEtcdIsEnforcedUntilUndone)
 {
     if (!has_etcd())
         GTEST_SKIP() << "etcd or openssl is not installed";
@@ -91,7 +91,10 @@ TEST_F(Policies, InEtcdAreEnforcedByAllMembersUntilTheyAreTakenBack)
                 "--authority.client_key_file=" + private_key});
     Cluster cluster = start_cluster(net(), 5, all);
     EXPECT_TRUE(formed(cluster));
-    /* The network of etcd is there, and the node's socket everywhere. */
+    /*
+     * Run in the switch's namespace, which can reach etcd. The control socket works from any
+     * namespace.
+     */
     auto decide = [&](const std::string &what) {
         return run(net().inside("sw", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, what, "n5",
                                        "--authority", key, "--certificate", certificate, "--key",
@@ -109,7 +112,7 @@ TEST_F(Policies, InEtcdAreEnforcedByAllMembersUntilTheyAreTakenBack)
         }));
 }
 
-TEST_F(Policies, OfAStoreThatHasLostAllCountAllTheSame)
+TEST_F(Policies, RevocationsSurviveLossOfStoreData)
 {
     if (!has_etcd())
         GTEST_SKIP() << "etcd or openssl is not installed";
@@ -119,7 +122,7 @@ TEST_F(Policies, OfAStoreThatHasLostAllCountAllTheSame)
     auto etcd = start_etcd("sw", url, {});
     Cluster cluster = start_cluster(net(), 4, flags(url));
     EXPECT_TRUE(formed(cluster));
-    /* The writer goes through no node. */
+    /* Write directly to the store, without a node. */
     auto revokes = [&](const std::string &name) {
         Process writer(net().inside("sw", {SL_CLI_PROGRAM, "--socket", "/nowhere", "revoke", name,
                                            "--authority", key, "--store", url, "--cluster",
@@ -150,8 +153,8 @@ TEST_F(Policies, OfAStoreThatHasLostAllCountAllTheSame)
         await("n3 is not healthy", [&] { return cluster[2]->ask({"health"})->ends() == 1; }));
 }
 
-/* A running node may do less than one that starts, and a name needs a thread. */
-TEST_F(Policies, InAnEtcdWithANameAreFoundAndAgainOnceItIsBack)
+/* Name resolution needs a new thread, which the sandbox must still allow after startup. */
+TEST_F(Policies, NodeReconnectsToEtcdByHostName)
 {
     if (!has_etcd())
         GTEST_SKIP() << "etcd or openssl is not installed";
@@ -170,7 +173,7 @@ TEST_F(Policies, InAnEtcdWithANameAreFoundAndAgainOnceItIsBack)
     EXPECT_TRUE(node.recovers("store-unreachable"));
 }
 
-TEST_F(Policies, InAFileOfOneMemberReachAll)
+TEST_F(Policies, FileStoreOnOneMemberReachesAllMembers)
 {
     const std::string path = data + "/facts.json";
     run({"mkdir", "-m", "700", data}); /* which the node's user may not enter */
@@ -189,7 +192,7 @@ TEST_F(Policies, InAFileOfOneMemberReachAll)
 }
 
 /* The steps of docs/signing.md. n4 is revoked, and keeps its key and certificate. */
-TEST_F(Policies, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
+TEST_F(Policies, RevocationSurvivesAuthorityKeyRotation)
 {
     const std::string next = data + "/next.key", both = data + "/both.pub",
                       store = "file:" + data + "/facts.json";
@@ -205,7 +208,7 @@ TEST_F(Policies, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
         std::filesystem::remove(own + ".cert");
         run({SL_CLI_PROGRAM, "cert", "sign", own + ".cert", "--authority", signer, "--cluster",
              "demo", "--name", node.name, "--key", public_keys[node.name]});
-        Flags all = PATIENT;
+        Flags all = RELAXED_TIMING;
         if (node.name == "n1")
             all.push_back("--authority.store=" + store);
         all.insert(all.end(),
@@ -217,10 +220,10 @@ TEST_F(Policies, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
     for (int i = 1; i <= 4; i++) {
         cluster.push_back(std::make_unique<Node>(net(), i));
         const std::string name = cluster.back()->name;
-        const std::string said =
+        const std::string output =
             run({SL_CLI_PROGRAM, "cert", "keygen", data + "/" + name + ".key", "--json"});
         public_keys[name] =
-            said.substr(said.find('"', said.find(':', said.find("\"key\""))) + 1, 64);
+            output.substr(output.find('"', output.find(':', output.find("\"key\""))) + 1, 64);
         start(*cluster.back(), key + ".pub", key);
     }
     ASSERT_TRUE(formed(cluster));
@@ -252,7 +255,7 @@ TEST_F(Policies, AndCertificatesStayInForceWhileTheAuthoritysKeyIsChanged)
         << "the old key";
 }
 
-TEST_F(Policies, AreInForceWhileTheDiskHangsAndSavedAfterwards)
+TEST_F(Policies, AreAppliedWhileDiskHangsAndSavedLater)
 {
     if (SL_SANITIZED)
         GTEST_SKIP() << "a sanitizer must be the first library of its process";
@@ -275,7 +278,7 @@ TEST_F(Policies, AreInForceWhileTheDiskHangsAndSavedAfterwards)
     std::filesystem::remove(store.substr(5));
 }
 
-TEST_F(Policies, HoldAfterAllNodesHaveStartedAnewWithoutTheStore)
+TEST_F(Policies, SurviveClusterRestartWithoutStore)
 {
     const std::string path = folder() + "/facts.json";
     build(3);

@@ -20,7 +20,7 @@ class BfdNode : public RouterTest<Bfdd>
         long long downs, echo_us;
     };
 
-    /* The only session of a node; "" if there is none. */
+    /* Returns the node's only session. Its state is "" if there is none. */
     static Peer peer(const Node &node)
     {
         auto process = node.ask({"bfd", "peers", "--json"});
@@ -44,8 +44,8 @@ class BfdNeighbor : public BfdNode, public testing::WithParamInterface<const cha
 {
 };
 
-/* Two workers, so that packets may come to the one that has no sessions. */
-TEST_P(BfdNeighbor, OfTheConfigurationComesAndGoes)
+/* With a separate worker, packets may arrive on a thread that does not own the sessions. */
+TEST_P(BfdNeighbor, ConfiguredSessionFollowsConnectivity)
 {
     std::string network = GetParam(), own = network + "1", other = network + "2";
     bool is_v6 = network.find(':') != std::string::npos;
@@ -71,8 +71,8 @@ TEST_P(BfdNeighbor, OfTheConfigurationComesAndGoes)
 INSTANTIATE_TEST_SUITE_P(V4, BfdNeighbor, testing::Values("10.77.0."));
 INSTANTIATE_TEST_SUITE_P(V6, BfdNeighbor, testing::Values("fd77::"));
 
-/* Checksums left to a device, segmentation, IPv6 and a default route, as on any machine. */
-TEST_F(BfdNode, ARouterWhoseInterfaceIsAsLinuxMakesItIsANeighbor)
+/* The router uses checksum and segmentation offloads, IPv6 and a default route. */
+TEST_F(BfdNode, SessionComesUpWithDefaultLinuxOffloads)
 {
     net().bash("LAB_AS_LINUX=yes\n"
                "for n in 1 2; do lab_unplug $n; lab_plug $n 1500; done\n"
@@ -91,7 +91,7 @@ class BfdNodeByBird : public RouterTest<Bird>
 };
 
 /* FRR has no authentication. */
-TEST_F(BfdNodeByBird, NeighborsOfTheConfigurationAreAuthenticated)
+TEST_F(BfdNodeByBird, SessionComesUpWithSha1Authentication)
 {
     const std::string file = folder() + "/bfd.password";
     std::ofstream(file) << "starling\n";
@@ -115,8 +115,8 @@ TEST_F(BfdNodeByBird, NeighborsOfTheConfigurationAreAuthenticated)
     std::filesystem::remove(file);
 }
 
-/* Over IPv6, FRR addresses them to this node. */
-TEST_F(BfdNode, EchoPacketsOverIpv6ComeBackToBothSides)
+/* Over IPv6, FRR addresses its echo packets to the peer instead of to itself. */
+TEST_F(BfdNode, Ipv6EchoWorksInBothDirections)
 {
     net().bash("ip -n \"${LAB}2\" addr add fd77::2/64 nodad dev eth0;"
                "ip netns exec ${LAB}2 sysctl -qw net.ipv6.conf.all.forwarding=1");
@@ -135,9 +135,11 @@ TEST_F(BfdNode, EchoPacketsOverIpv6ComeBackToBothSides)
     EXPECT_EQ(peer(node).downs, 0);
 }
 
-/* bfdd does not say which VRF it means, and hands a session over even if there is no such VRF. Both
- * would be up by the packets of one neighbor. */
-TEST_F(BfdNode, ANeighborInAnotherVrfIsNotTakenForOneWithTheSameAddress)
+/*
+ * bfdd does not pass the VRF to its data plane, and hands over a session even if the VRF does not
+ * exist. One neighbor's packets must not bring up both sessions.
+ */
+TEST_F(BfdNode, DuplicateSessionInOtherVrfStaysDown)
 {
     net().bash("ip -n \"${LAB}2\" addr add 10.77.0.2/24 dev eth0");
     const std::string peer = "peer 10.9.0.2 multihop local-address 10.9.0.1";
@@ -160,7 +162,7 @@ TEST_F(BfdNode, ANeighborInAnotherVrfIsNotTakenForOneWithTheSameAddress)
     EXPECT_NE(all.find("Status: down"), std::string::npos) << all;
 }
 
-TEST_F(BfdNode, OnABridgeAboveThePortASessionNeedsThePortThatIsAdvised)
+TEST_F(BfdNode, SessionOnBridgeComesUpWithSuggestedDevice)
 {
     net().bash("ip -n ${LAB}1 address flush dev eth0\n"
                "ip -n ${LAB}1 link add lan0 type bridge stp_state 0 forward_delay 0\n"
@@ -179,7 +181,7 @@ TEST_F(BfdNode, OnABridgeAboveThePortASessionNeedsThePortThatIsAdvised)
     becomes(node, "up");
 }
 
-/* Router 1 has its sessions in starlingd; router 2 knows nothing of that. */
+/* Router 1 offloads its BFD sessions to starlingd. Router 2 is plain FRR. */
 class BfdRouter : public BfdNode
 {
   protected:
@@ -200,7 +202,7 @@ class BfdRouter : public BfdNode
     {
         node->start({"--bfd.frr_socket=" + first->data_plane()});
     }
-    /* Returns the time without a node, once both routers have their routes again. */
+    /* Restarts the node, waits for the routes, and returns how long the node was down. */
     std::chrono::nanoseconds restart(int signal)
     {
         const auto began = std::chrono::steady_clock::now();
@@ -227,8 +229,8 @@ class BfdRouter : public BfdNode
     std::unique_ptr<Node> node;
 };
 
-/* The first router's kernel returns nothing, so the node does. FRR sends its packets to itself. */
-TEST_F(BfdRouter, EchoPacketsComeBackToBothSides)
+/* Forwarding is off on router 1, so the node must loop back FRR's self-addressed echo packets. */
+TEST_F(BfdRouter, EchoWorksInBothDirections)
 {
     auto forward = [&](int router, bool does) {
         net().bash("ip netns exec ${LAB}" + std::to_string(router) +
@@ -253,7 +255,7 @@ TEST_F(BfdRouter, EchoPacketsComeBackToBothSides)
 }
 
 /* BGP alone would keep the route for three minutes. */
-TEST_F(BfdRouter, ACutTakesTheRouteOutOfTheKernel)
+TEST_F(BfdRouter, PartitionWithdrawsKernelRoute)
 {
     net().bash("lab_partition 1");
     ASSERT_TRUE(await("no route", [&] { return !first->has_route() && !second->has_route(); }));
@@ -263,7 +265,7 @@ TEST_F(BfdRouter, ACutTakesTheRouteOutOfTheKernel)
 }
 
 /* But bgpd withdraws the route for a moment, as it does without Starling. */
-TEST_F(BfdRouter, TheNeighborsBfdDoesNotNoticeARestartOfBfdd)
+TEST_F(BfdRouter, BfddRestartDoesNotFlapPeerSession)
 {
     first->restart_bfdd();
     ASSERT_TRUE(await("bfdd says so again", [&] {
@@ -274,7 +276,7 @@ TEST_F(BfdRouter, TheNeighborsBfdDoesNotNoticeARestartOfBfdd)
 }
 
 /* Neither router's bfdd reports to BGP that the other is down. */
-TEST_F(BfdRouter, ARestartOfTheNodeWithinTheDetectionTimeLosesNoRoute)
+TEST_F(BfdRouter, NodeRestartWithinDetectionTimeKeepsRoutes)
 {
     first->change_session("detect-multiplier 200");
     ASSERT_TRUE(await("the other router knows the new detection time", [&] {
@@ -293,7 +295,7 @@ TEST_F(BfdRouter, ARestartOfTheNodeWithinTheDetectionTimeLosesNoRoute)
     }
 }
 
-/* Neither sends BFD packets: each is up for the other while it is a live member. */
+/* No BFD packets are sent: a session is up while the peer is a live member. */
 class BfdByGossip : public BfdNode
 {
   protected:
@@ -318,7 +320,7 @@ class BfdByGossip : public BfdNode
     std::vector<std::unique_ptr<Node>> nodes;
 };
 
-TEST_F(BfdByGossip, ARouteIsThereWhileItsMemberLives)
+TEST_F(BfdByGossip, RouteFollowsMemberLiveness)
 {
     auto has_route = [&] { return routers[0]->has_route(); };
     becomes(*nodes[0], "up");

@@ -248,12 +248,12 @@ size_t BfdSpeaker::handed_over()
     return states.size();
 }
 
-/* The judge's functions run in the loop, so the mutex is held. */
+/* The provider callbacks run in the event loop, with the mutex held. */
 void BfdSpeaker::serve(const std::string &socket_path)
 {
     std::lock_guard<std::mutex> guard(mutex);
-    judge.context = this;
-    judge.set = [](void *context, const sl_bfd_config *config) {
+    provider.context = this;
+    provider.set = [](void *context, const sl_bfd_config *config) {
         auto *self = static_cast<BfdSpeaker *>(context);
         sl_bfd_config anywhere = *config; /* read() does not know where a packet came in */
         memset(anywhere.path.local, 0, sizeof(anywhere.path.local));
@@ -261,19 +261,19 @@ void BfdSpeaker::serve(const std::string &socket_path)
         self->states[config->discriminator]; /* down, if it is new */
         return sl_bfd_set(self->table, &anywhere, now());
     };
-    judge.remove = [](void *context, uint32_t discriminator) {
+    provider.remove = [](void *context, uint32_t discriminator) {
         auto *self = static_cast<BfdSpeaker *>(context);
         sl_bfd_remove(self->table, discriminator, now());
         self->states.erase(discriminator);
     };
-    judge.status = [](void *context, uint32_t discriminator, struct sl_bfd_status *out) {
+    provider.status = [](void *context, uint32_t discriminator, struct sl_bfd_status *out) {
         auto *self = static_cast<BfdSpeaker *>(context);
         const struct sl_bfd_status *found = sl_bfd_status(self->table, discriminator);
         if (found != nullptr)
             *out = *found;
         return found != nullptr;
     };
-    judge.next_changed = [](void *context, uint32_t *discriminator) {
+    provider.next_changed = [](void *context, uint32_t *discriminator) {
         auto *self = static_cast<BfdSpeaker *>(context);
         if (self->changed.empty())
             return false;
@@ -283,6 +283,6 @@ void BfdSpeaker::serve(const std::string &socket_path)
     };
     path = socket_path;
     sl_bfdd *bfdd = nullptr; /* the loop closes it */
-    require(sl_bfdd_open(&bfdd, &loop, path.c_str(), -1, &judge) == 0, "bfdd");
+    require(sl_bfdd_open(&bfdd, &loop, path.c_str(), -1, &provider) == 0, "bfdd");
 }
 } // namespace lab

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* lib/modules/bfd over the kernel's UDP sockets of a namespace, in a thread of the test. It is also
- * the judge of a bfdd whose data plane it is. */
+/*
+ * Runs lib/modules/bfd over kernel UDP sockets in a namespace, on its own thread. It can also act
+ * as the data plane of a bfdd.
+ */
 #include <deque>
 #include <map>
 #include <memory>
@@ -17,8 +19,10 @@
 
 namespace lab
 {
-/* A second of silence at 50 ms, because a loaded machine holds processes up. Right after its start
- * a session promises only a packet a second: then it is 20 s, less than AWAIT_SECONDS. */
+/*
+ * Gives a detection time of 1 s at 50 ms, which tolerates a loaded host. At a session's initial
+ * interval of 1 s it gives 20 s, which must stay below AWAIT_SECONDS.
+ */
 constexpr uint8_t BFD_MULTIPLIER = 20;
 
 class BfdSpeaker
@@ -42,13 +46,13 @@ class BfdSpeaker
     size_t up();
     size_t downs();
 
-    /* Serves a bfdd that listens there, and counts how many sessions it has handed over. */
+    /* serve() connects to bfdd's data plane socket. handed_over() counts the current sessions. */
     void serve(const std::string &path);
     size_t handed_over();
 
   private:
     struct Socket {
-        struct sl_source source; /* first */
+        struct sl_source source; /* must be first: cast to Socket */
         BfdSpeaker *speaker;
         bool is_v6;
     };
@@ -73,7 +77,7 @@ class BfdSpeaker
     std::deque<uint32_t> changed;
     std::map<uint32_t, uint8_t> states;
     size_t down_count = 0;
-    sl_bfd_provider judge = {};
+    sl_bfd_provider provider = {};
     std::string path;
     bool is_over = false;
     std::thread thread;

@@ -53,7 +53,7 @@ class FrrBfd : public BfdTest<Bfdd>
             peer() + "\n detect-multiplier 20\n transmit-interval 60\n receive-interval 70");
         ours = speaker(neighbor());
         becomes(*ours, UP);
-        says("Status", "up");
+        await_router("Status", "up");
     }
 
     std::string peer() const
@@ -61,7 +61,7 @@ class FrrBfd : public BfdTest<Bfdd>
         return "peer " + address(1) + " local-address " + address(2);
     }
 
-    void says(const std::string &field, const std::string &value)
+    void await_router(const std::string &field, const std::string &value)
     {
         ASSERT_TRUE(await("bfdd says " + field + ": " + value, [&] {
             return bfdd->field(field) == value;
@@ -72,7 +72,7 @@ class FrrBfd : public BfdTest<Bfdd>
     std::unique_ptr<BfdSpeaker> ours;
 };
 
-TEST_P(FrrBfd, ChangesOfIntervalsReachTheOtherSideWithoutAFlap)
+TEST_P(FrrBfd, IntervalChangesAreNegotiatedWithoutFlap)
 {
     auto intervals = [&](uint32_t tx_us, uint32_t rx_us) {
         return await("its intervals", [&] {
@@ -98,46 +98,46 @@ TEST_P(FrrBfd, ChangesOfIntervalsReachTheOtherSideWithoutAFlap)
     EXPECT_EQ(bfdd->field("Status"), "up");
 }
 
-TEST_P(FrrBfd, EachSideHearsThatTheOtherIsSwitchedOff)
+TEST_P(FrrBfd, AdminDownIsSignaledInBothDirections)
 {
     bfdd->configure(peer(), "shutdown");
     becomes(*ours, DOWN);
     EXPECT_EQ(ours->status().diagnostic, SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN);
     bfdd->configure(peer(), "no shutdown");
     becomes(*ours, UP);
-    says("Status", "up");
+    await_router("Status", "up");
     auto config = neighbor();
     config.is_admin_down = true;
     ours->set(config);
-    says("Status", "down");
-    says("Remote diagnostics", "administratively down");
+    await_router("Status", "down");
+    await_router("Remote diagnostics", "administratively down");
     config.is_admin_down = false;
     ours->set(config);
     becomes(*ours, UP);
-    says("Status", "up");
+    await_router("Status", "up");
 }
 
-TEST_P(FrrBfd, ACutIsSeenOnBothSidesAndHeals)
+TEST_P(FrrBfd, PartitionIsDetectedByBothSides)
 {
     net().bash("lab_partition 1");
     becomes(*ours, DOWN);
     EXPECT_EQ(ours->status().diagnostic, SL_BFD_DIAGNOSTIC_EXPIRED);
-    says("Status", "down");
-    says("Diagnostics", "control detection time expired");
+    await_router("Status", "down");
+    await_router("Diagnostics", "control detection time expired");
     net().bash("lab_partition");
     becomes(*ours, UP);
-    says("Status", "up");
+    await_router("Status", "up");
 }
 
-TEST_P(FrrBfd, EitherSideMayRestart)
+TEST_P(FrrBfd, SessionRecoversAfterEitherSideRestarts)
 {
     bfdd->restart();
     ASSERT_TRUE(await("a new session", [&] { return ours->downs() == 1 && ours->is(UP); }));
-    says("Status", "up");
+    await_router("Status", "up");
     ours.reset();
     ours = speaker(neighbor());
     becomes(*ours, UP);
-    says("Status", "up");
+    await_router("Status", "up");
 }
 
 INSTANTIATE_TEST_SUITE_P(V4, FrrBfd, testing::Values("10.9.0."));
@@ -154,7 +154,7 @@ class BirdBfd : public BfdTest<Bird>
                " dev \"eth0\" local " + address(2) + ";";
     }
 
-    static void says(const Bird &bird, const std::string &text)
+    static void await_router(const Bird &bird, const std::string &text)
     {
         ASSERT_TRUE(await("bird says " + text, [&] {
             return bird.show("bfd sessions").find(text) != std::string::npos;
@@ -162,18 +162,18 @@ class BirdBfd : public BfdTest<Bird>
     }
 };
 
-TEST_P(BirdBfd, ComesUpAgreesOnIntervalsAndEndsWithEitherSide)
+TEST_P(BirdBfd, SessionNegotiatesIntervalsAndRecoversFromRestarts)
 {
     Bird bird(net(), "2",
               configuration("min rx interval 60 ms; min tx interval 50 ms; multiplier 20;"));
     auto ours = speaker(neighbor());
     becomes(*ours, UP);
-    says(bird, "Up ");
-    says(bird, "1.200"); /* after which it expects no more of us */
+    await_router(bird, "Up ");
+    await_router(bird, "1.200"); /* BIRD's detection time: 20 x 60 ms */
     auto config = neighbor();
     config.min_tx_us = 100000;
     ours->set(config);
-    says(bird, "2.000");
+    await_router(bird, "2.000");
     bird.configure(configuration("min rx interval 90 ms; min tx interval 80 ms; multiplier 20;"));
     ASSERT_TRUE(await("its interval", [&] {
         return ours->status().remote.min_tx_us == 80000 && ours->status().remote.min_rx_us == 90000;
@@ -182,7 +182,7 @@ TEST_P(BirdBfd, ComesUpAgreesOnIntervalsAndEndsWithEitherSide)
 
     config.is_admin_down = true;
     ours->set(config);
-    says(bird, "Down ");
+    await_router(bird, "Down ");
     config.is_admin_down = false;
     ours->set(config);
     becomes(*ours, UP);
@@ -192,13 +192,13 @@ TEST_P(BirdBfd, ComesUpAgreesOnIntervalsAndEndsWithEitherSide)
     bird.restart();
     becomes(*ours, UP);
     ours.reset();
-    says(bird, "Down ");
+    await_router(bird, "Down ");
     ours = speaker(neighbor());
     becomes(*ours, UP);
-    says(bird, "Up ");
+    await_router(bird, "Up ");
 }
 
-TEST_P(BirdBfd, AgreesOnKeys)
+TEST_P(BirdBfd, Sha1AuthenticationInteroperates)
 {
     for (auto type : {SL_BFD_AUTH_SHA1, SL_BFD_AUTH_METICULOUS_SHA1}) {
         bool is_meticulous = type == SL_BFD_AUTH_METICULOUS_SHA1;
@@ -212,7 +212,7 @@ TEST_P(BirdBfd, AgreesOnKeys)
         std::copy_n("starling", 8, config.auth.key);
         auto ours = speaker(config);
         becomes(*ours, UP);
-        says(bird, "Up ");
+        await_router(bird, "Up ");
     }
 }
 

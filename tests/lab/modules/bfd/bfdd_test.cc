@@ -29,7 +29,7 @@ class DataPlane : public RouterTest<Bfdd>
     }
 
     /* Waits for this status in both address families. */
-    void says(const std::string &status)
+    void await_status(const std::string &status)
     {
         ASSERT_TRUE(await("bfdd says that both are " + status, [&] {
             std::string all = bfdd->show("bfd peers");
@@ -49,28 +49,28 @@ class DataPlane : public RouterTest<Bfdd>
     std::unique_ptr<Bfdd> bfdd; /* ends first */
 };
 
-TEST_F(DataPlane, BfddSaysWhatWeSay)
+TEST_F(DataPlane, BfddShowsOffloadedSessionState)
 {
     start();
-    says("up");
+    await_status("up");
     EXPECT_EQ(neighbor->up(), 2u);
     std::string all = bfdd->show("bfd peers");
     EXPECT_NE(all.find("Remote ID: 1\n"), std::string::npos) << all;
     net().bash("lab_partition 1");
-    says("down");
+    await_status("down");
     net().bash("lab_partition");
-    says("up");
+    await_status("up");
     bfdd->configure("peer 10.9.0.1 local-address 10.9.0.2", "shutdown");
     ASSERT_TRUE(await("only one is up", [&] { return neighbor->is(SL_BFD_DOWN, 1); }));
     EXPECT_TRUE(neighbor->is(SL_BFD_UP, 2));
     bfdd->configure("peer 10.9.0.1 local-address 10.9.0.2", "no shutdown");
-    says("up");
+    await_status("up");
 }
 
-TEST_F(DataPlane, SessionsChangeAndGoAtRunTime)
+TEST_F(DataPlane, SessionsCanBeChangedAndRemovedAtRunTime)
 {
     start();
-    says("up");
+    await_status("up");
     bfdd->configure("peer 10.9.0.1 local-address 10.9.0.2", "transmit-interval 170");
     ASSERT_TRUE(await("the neighbor knows the interval",
                       [&] { return neighbor->status(1).remote.min_tx_us == 170000; }));
@@ -81,30 +81,30 @@ TEST_F(DataPlane, SessionsChangeAndGoAtRunTime)
     EXPECT_TRUE(neighbor->is(SL_BFD_UP, 2));
 }
 
-TEST_F(DataPlane, CountersAreOurs)
+TEST_F(DataPlane, BfddShowsOffloadedCounters)
 {
     start();
-    says("up");
+    await_status("up");
     std::string all = bfdd->show("bfd peers counters");
     size_t at = all.find("Control packet input: ");
     ASSERT_NE(at, std::string::npos) << all;
     EXPECT_GT(atoi(all.c_str() + at + strlen("Control packet input: ")), 0) << all;
-    says("up");
+    await_status("up");
 }
 
-TEST_F(DataPlane, NeighborsDoNotNoticeARestartOfBfdd)
+TEST_F(DataPlane, BfddRestartDoesNotFlapSessions)
 {
     start();
-    says("up");
+    await_status("up");
     for (int i = 0; i < 3; i++) {
         bfdd->restart();
-        says("up");
+        await_status("up");
     }
     EXPECT_EQ(neighbor->downs(), 0u);
 }
 
 /* bfdd loses the messages that do not fit into its buffer. */
-TEST_F(DataPlane, EverySessionOfALongConfigurationIsHandedOver)
+TEST_F(DataPlane, AllSessionsOfLargeConfigAreOffloaded)
 {
     std::string peers = PEERS;
     for (int i = 1; i <= 198; i++)

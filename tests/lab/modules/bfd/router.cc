@@ -20,14 +20,14 @@ namespace fs = std::filesystem;
 constexpr char BFDD[] = "/usr/lib/frr/bfdd", BIRD[] = "/usr/sbin/bird";
 const std::string FRR = "/usr/lib/frr/";
 
-std::string make_folder(const Lab &lab, const std::string &node, const char *kind)
+std::string make_directory(const Lab &lab, const std::string &node, const char *kind)
 {
     std::string made = folder() + "/" + kind + "-" + lab.name_of(node);
     fs::create_directories(made);
     return made;
 }
 
-/* bfdd has no such socket since FRR 10, and refuses the option. Before, all would share one. */
+/* Gives each bfdd its own control socket. FRR 10 removed the socket and rejects the option. */
 Process::Command control_socket(const std::string &folder)
 {
     bool has_one = run({BFDD, "--help"}).find("--bfdctl") != std::string::npos;
@@ -54,7 +54,7 @@ bool Bfdd::is_installed()
 
 Bfdd::Bfdd(const Lab &lab, const std::string &node, const std::string &neighbors,
            bool has_data_plane)
-    : folder(make_folder(lab, node, "bfdd"))
+    : folder(make_directory(lab, node, "bfdd"))
 {
     const passwd *user = getpwnam("frr");
     if (chown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
@@ -110,7 +110,7 @@ std::string Bfdd::field(const std::string &name) const
 /* ---- a whole router ---- */
 
 Frr::Frr(const Lab &lab, int number, int neighbor, bool has_data_plane)
-    : lab(lab), node(std::to_string(number)), folder(make_folder(lab, node, "frr")),
+    : lab(lab), node(std::to_string(number)), folder(make_directory(lab, node, "frr")),
       route("10.20" + std::to_string(neighbor) + ".0.0/16")
 {
     const passwd *user = getpwnam("frr");
@@ -209,7 +209,7 @@ bool Bird::is_installed()
 }
 
 Bird::Bird(const Lab &lab, const std::string &node, const std::string &bfd)
-    : folder(make_folder(lab, node, "bird"))
+    : folder(make_directory(lab, node, "bird"))
 {
     write(bfd);
     command = lab.inside(node, {BIRD, "-f", "-c", folder + "/conf", "-s", folder + "/control", "-P",

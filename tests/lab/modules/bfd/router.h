@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Daemons of FRR and BIRD, each with files of its own. They are started directly, and end with
- * their objects. */
+/*
+ * Runs FRR and BIRD daemons, each in its own directory. A daemon is killed when its object is
+ * destroyed.
+ */
 #include <memory>
 #include <string>
 
@@ -13,8 +15,10 @@ namespace lab
 /* Gives each node 10.9.0.N and fd09::N: here the kernels have addresses, unlike in other labs. */
 void give_addresses(const Lab &lab);
 
-/* Two nodes whose kernels have addresses, if the package with such a daemon is installed. A fixture
- * on top of it goes on only if the test is not skipped. */
+/*
+ * Two hosts with kernel addresses. Skips the test if the daemon is not installed, so a derived
+ * SetUp() must check IsSkipped().
+ */
 template <typename Daemon> class RouterTest : public LabTest
 {
   protected:
@@ -77,7 +81,7 @@ class Frr
     }
     /* Whether the kernel has the neighbor's route. */
     bool has_route() const;
-    /* A counter of bfdd's session, such as "Session down events"; -1: there is none. */
+    /* Returns a session counter of bfdd, such as "Session down events", or -1 if it is missing. */
     int counted(const std::string &name) const;
     int downs() const
     {
@@ -95,7 +99,7 @@ class Frr
     std::unique_ptr<Process> zebra, bfdd, bgpd;
 };
 
-/* bird in a node's namespace, with BFD alone. */
+/* BIRD in a node's namespace, running only BFD. */
 class Bird
 {
   public:

@@ -6,7 +6,7 @@ namespace lab
 {
 namespace
 {
-const Flags WATCHFUL = {"--protocol.max_pause=500ms", "--fast_probe.members=n2",
+const Flags FAST_PROBE_N2 = {"--protocol.max_pause=500ms", "--fast_probe.members=n2",
                         "--protocol.bandwidth_limit=10MB", "--protocol.join_bandwidth_limit=10MB"};
 
 class Neighbors : public LabTest
@@ -18,10 +18,10 @@ class Neighbors : public LabTest
     }
 };
 
-TEST_F(Neighbors, ACrashIsReportedAndSoIsTheReturn)
+TEST_F(Neighbors, CrashAndRecoveryAreReported)
 {
     build(3);
-    Cluster cluster = start_cluster(net(), 3, WATCHFUL);
+    Cluster cluster = start_cluster(net(), 3, FAST_PROBE_N2);
     ASSERT_TRUE(formed(cluster));
     Node &viewer = *cluster[0], &victim = *cluster[1];
     EXPECT_TRUE(await("n2 is up", [&] { return is_shown(viewer, "up"); }));
@@ -29,7 +29,7 @@ TEST_F(Neighbors, ACrashIsReportedAndSoIsTheReturn)
     EXPECT_TRUE(await("n2 is down", [&] { return is_shown(viewer, "down"); }));
     EXPECT_TRUE(viewer.reported("neighbor-down", "n2"));
     EXPECT_TRUE(await("n2 is dead", [&] { return viewer.status_of("n2") == "dead"; }));
-    victim.start(WATCHFUL);
+    victim.start(FAST_PROBE_N2);
     EXPECT_TRUE(await("n2 is up again", [&] { return is_shown(viewer, "up"); }));
     EXPECT_EQ(victim.ask({"neighbors"})->out().find("n2"), std::string::npos)
         << "a node is no neighbor of itself";

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Addresses that move between real nodes. `scripts/demo-vip` measures how fast. */
+/* VIP failover between real nodes. `scripts/demo-vip` measures its speed. */
 #include <signal.h>
 #include <sys/stat.h>
 
@@ -26,8 +26,8 @@ class Owners : public LabTest
     void prepare() override
     {
         build(CLIENT);
-        for (int machine : {1, 2, CLIENT})
-            on(machine, "sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0");
+        for (int host : {1, 2, CLIENT})
+            on(host, "sysctl -qw net.ipv6.conf.eth0.disable_ipv6=0");
         on(CLIENT, "ip address add 10.77.0.4/24 dev eth0");
         on(CLIENT, "ip address add fd77::4/64 dev eth0 nodad");
     }
@@ -42,33 +42,33 @@ class Owners : public LabTest
         LabTest::TearDown();
     }
 
-    std::string on(int machine, const std::string &command)
+    std::string on(int host, const std::string &command)
     {
-        return net().bash("ip netns exec \"${LAB}" + std::to_string(machine) + "\" " + command);
+        return net().bash("ip netns exec \"${LAB}" + std::to_string(host) + "\" " + command);
     }
 
-    /* Each @ in `keys` becomes the beginning of a path of the node's own. */
-    void add_node(const std::string &port, std::string keys, const Flags &flags = {},
+    /* Each @ in `options` expands to a per-node path prefix. */
+    void add_node(const std::string &port, std::string options, const Flags &flags = {},
                   const Process::Command &wrapper = {})
     {
         cluster.push_back(
             std::make_unique<Node>(net(), (int)cluster.size() + 1, port, second_port));
-        for (size_t at; (at = keys.find('@')) != std::string::npos;)
-            keys.replace(at, 1, folder() + "/" + cluster.back()->name);
-        std::ofstream(cluster.back()->config, std::ios::app) << group << keys;
+        for (size_t at; (at = options.find('@')) != std::string::npos;)
+            options.replace(at, 1, folder() + "/" + cluster.back()->name);
+        std::ofstream(cluster.back()->config, std::ios::app) << group << options;
         cluster.back()->start(flags, wrapper);
     }
 
-    void start(const std::string &port, const std::string &keys)
+    void start(const std::string &port, const std::string &options)
     {
         for (int i = 0; i < 3; i++)
-            add_node(port, keys);
+            add_node(port, options);
         ASSERT_TRUE(cluster[2]->says({"--json", "vip"}, "\"owner\": \"n"));
         ASSERT_TRUE(moves_to(1));
     }
 
-    /* Returns the machine that answers the client's ping, by its neighbor table; 0: none does. */
-    int answerer(const std::string &address)
+    /* Pings from the client. Returns the number of the host that replies, or 0 if none does. */
+    int responding_host(const std::string &address)
     {
         const std::string entry =
             on(CLIENT, "sh -c 'ping -c 1 -W 0.2 " + address + " >/dev/null && ip neigh show " +
@@ -77,40 +77,43 @@ class Owners : public LabTest
         return at == std::string::npos ? 0 : entry[at + 16] - '0';
     }
 
-    testing::AssertionResult serves(int machine)
+    testing::AssertionResult serves(int host)
     {
-        return await("machine " + std::to_string(machine) + " answers for both addresses",
-                     [&] { return answerer(V4) == machine && answerer(V6) == machine; });
+        return await("machine " + std::to_string(host) + " answers for both addresses",
+                     [&] { return responding_host(V4) == host && responding_host(V6) == host; });
     }
 
-    testing::AssertionResult moves_to(int machine)
+    testing::AssertionResult moves_to(int host)
     {
-        const Process::Command move = {"vip", "move", "vip", "n" + std::to_string(machine)};
+        const Process::Command move = {"vip", "move", "vip", "n" + std::to_string(host)};
         auto moved = await("the group moves", [&] { return cluster[2]->ask(move)->ends() == 0; });
-        return moved ? serves(machine) : moved;
+        return moved ? serves(host) : moved;
     }
 
-    /* The client has another MAC address, as if it had been cut off during a move. */
-    testing::AssertionResult corrects_the_client(int machine)
+    /*
+     * Gives the client a stale ARP entry, as if it had missed a failover, and waits for the owner
+     * to correct it.
+     */
+    testing::AssertionResult corrects_the_client(int host)
     {
         on(CLIENT, "ip neigh replace " + V4 + " dev eth0 lladdr 02:53:4c:00:00:08 nud stale");
         return await("the owner announces the address again", [&] {
-            return on(CLIENT, "ip neigh show " + V4).find("00:0" + std::to_string(machine)) !=
+            return on(CLIENT, "ip neigh show " + V4).find("00:0" + std::to_string(host)) !=
                    std::string::npos;
         });
     }
 
-    bool has_address(int machine)
+    bool has_address(int host)
     {
-        return on(machine, "ip address").find("100/") != std::string::npos;
+        return on(host, "ip address").find("100/") != std::string::npos;
     }
 
-    std::string filters(int machine)
+    std::string filters(int host)
     {
-        return on(machine, "tc filter show dev eth0 ingress");
+        return on(host, "tc filter show dev eth0 ingress");
     }
 
-    testing::AssertionResult file_says(const std::string &number)
+    testing::AssertionResult await_state_file(const std::string &number)
     {
         return await("n1's file says " + number,
                      [&] { return net().bash("cat \"$RUN/n1.owner\" || :") == number + "\n"; });
@@ -126,9 +129,9 @@ class Owners : public LabTest
     std::string group = GROUP, second_port; /* for the next node */
 };
 
-TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
+TEST_F(Owners, FenceBlocksVipOfHungNode)
 {
-    /* Another program's filter, at the place that such programs take, accepts every frame. */
+    /* Another program's filter, at the usual priority and handle, accepts every packet. */
     on(1, "tc qdisc add dev eth0 clsact");
     on(1, "tc filter add dev eth0 ingress prio 1 handle 1 bpf da bytecode '1,6 0 0 0'");
     on(1, "tc filter add dev eth0 egress prio 1 handle 1 bpf da bytecode '1,6 0 0 0'");
@@ -142,8 +145,8 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
     EXPECT_TRUE(serves(2));
     net().bash("lab_isolate 2");
     on(CLIENT, "ip neigh flush all");
-    EXPECT_EQ(answerer(V4), 0);
-    EXPECT_EQ(answerer(V6), 0);
+    EXPECT_EQ(responding_host(V4), 0);
+    EXPECT_EQ(responding_host(V6), 0);
     EXPECT_EQ(on(CLIENT, "ip neigh | grep '[.:]100 ' || :").find("02:53:4c:00:00:01"),
               std::string::npos);
     on(1, "tc qdisc del dev eth0 clsact");
@@ -151,7 +154,7 @@ TEST_F(Owners, TheKernelSilencesTheAddressOfANodeThatHangs)
     kill(vip_proc, SIGKILL);
 }
 
-TEST_F(Owners, ANodeHandsOverForEachBlockerAndWhenItStops)
+TEST_F(Owners, OwnerHandsOverOnBlockerAndOnShutdown)
 {
     const mode_t mask = umask(077); /* as in the unit */
     start("udp", "interface = eth0\nstate_file = @.owner\n" + CHECK +
@@ -189,7 +192,7 @@ TEST_F(Owners, ANodeHandsOverForEachBlockerAndWhenItStops)
     EXPECT_EQ(cluster[1]->process().ends(), 1);
 }
 
-TEST_F(Owners, ACandidateSaysWhatKeepsItFromAGroupUntilThatIsRepaired)
+TEST_F(Owners, CandidateRaisesAlarmsUntilBlockersClear)
 {
     net().bash("mkdir \"$RUN/n1.state\"");
     add_node("udp", "interface = eth0\nstate_file = @.state/owner\n");
@@ -210,7 +213,7 @@ TEST_F(Owners, ACandidateSaysWhatKeepsItFromAGroupUntilThatIsRepaired)
     net().bash("rm -r \"$RUN/n1.state\"");
 }
 
-TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
+TEST_F(Owners, OwnerRestoresVipAfterInterfaceChanges)
 {
     on(1, "sysctl -qw net.ipv4.conf.{all,eth0}.promote_secondaries=0");
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
@@ -223,13 +226,13 @@ TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
     }));
     EXPECT_TRUE(serves(1));
 
-    /* A network manager that restarts puts the machine's own address behind the group's. */
+    /* A restarting network manager adds the host's address again, which makes the VIP primary. */
     on(1, "sh -c 'ip address del 10.77.0.1/24 dev eth0; ip address add 10.77.0.1/24 dev eth0'");
     EXPECT_TRUE(await("the machine's own address is the first again", [&] {
         return on(1, "ip -br address").find("10.77.0.1/24 10.77.0.100/24") != std::string::npos;
     }));
 
-    /* The client does not ask again by itself, and the first announcements are over. */
+    /* Keep the client from refreshing its ARP entry, and wait out the initial announcements. */
     on(CLIENT, "sysctl -qw net.ipv4.neigh.eth0.delay_first_probe_time=3600");
     ASSERT_TRUE(await("the owner has served for 6 s", [&] {
         return std::regex_search(cluster[0]->ask({"vip"})->out(),
@@ -243,7 +246,7 @@ TEST_F(Owners, AnOwnerFollowsChangesOfItsInterface)
     }));
 }
 
-TEST_F(Owners, ANodeThatHasAnotherNameForAnAddressStandsBy)
+TEST_F(Owners, SameVipUnderTwoGroupNamesHasOneOwner)
 {
     add_node("udp", "interface = eth0\n");
     group = "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n"
@@ -257,7 +260,7 @@ TEST_F(Owners, ANodeThatHasAnotherNameForAnAddressStandsBy)
     EXPECT_TRUE(node.says({"vip"}, "standby"));
     EXPECT_FALSE(has_address(2));
     EXPECT_EQ(node.ask({"vip", "move", "web", "n2"})->ends(), 0);
-    EXPECT_TRUE(await("machine 2 answers", [&] { return answerer(V4) == 2; }));
+    EXPECT_TRUE(await("machine 2 answers", [&] { return responding_host(V4) == 2; }));
 
     /* This test's namespace has no such fence. */
     const auto doctor = node.ask({"doctor"});
@@ -266,7 +269,7 @@ TEST_F(Owners, ANodeThatHasAnotherNameForAnAddressStandsBy)
         << doctor->out();
 }
 
-TEST_F(Owners, APolledPortAnswersForTheAddressesOfItsGroups)
+TEST_F(Owners, DpdkPortRepliesForItsVips)
 {
     ASSERT_NO_FATAL_FAILURE(start("af_packet", ""));
     EXPECT_TRUE(moves_to(2));
@@ -279,7 +282,7 @@ TEST_F(Owners, APolledPortAnswersForTheAddressesOfItsGroups)
     EXPECT_TRUE(corrects_the_client(1));
 }
 
-TEST_F(Owners, TheFenceSparesTheMachinesOwnAddressAndGoesWithItsGroup)
+TEST_F(Owners, FenceSparesHostAddressAndIsRemovedWithGroup)
 {
     on(1, "ip address add 10.77.0.100/16 dev eth0");
     add_node("udp", "interface = eth0\n");
@@ -319,12 +322,12 @@ TEST_F(Owners, TheFenceSparesTheMachinesOwnAddressAndGoesWithItsGroup)
 const std::string GROUP_WITHOUT_ADDRESS =
     "[failover]\nvoters = n1, n2, n3\nlease_duration = 1s\n[vip g]\ncandidates = n1\n";
 
-TEST_F(Owners, TheFileSurvivesASecondStartAndIsRepaired)
+TEST_F(Owners, StateFileSurvivesSecondDaemonAndIsRepaired)
 {
     group = GROUP_WITHOUT_ADDRESS;
     for (int i = 0; i < 3; i++)
         add_node("udp", "state_file = @.owner\n");
-    ASSERT_TRUE(file_says("1"));
+    ASSERT_TRUE(await_state_file("1"));
     EXPECT_EQ(status_of(vip_proc_of(*cluster[0]), "CapPrm"), "0000000000000002") << "DAC_OVERRIDE";
     const auto written = std::filesystem::last_write_time(folder() + "/n1.owner");
     Process second(net().inside("1", {SL_DAEMON_PROGRAM, "--config", cluster[0]->config}));
@@ -333,11 +336,11 @@ TEST_F(Owners, TheFileSurvivesASecondStartAndIsRepaired)
     EXPECT_TRUE(std::filesystem::last_write_time(folder() + "/n1.owner") == written);
     for (const char *damage : {"echo 0 >", "rm "}) {
         net().bash(damage + folder() + "/n1.owner");
-        EXPECT_TRUE(file_says("1")) << damage;
+        EXPECT_TRUE(await_state_file("1")) << damage;
     }
 }
 
-TEST_F(Owners, TheFileIsReachedByNoLinkThatAnotherUserControls)
+TEST_F(Owners, StateFileRejectsLinksControlledByOtherUsers)
 {
     group = GROUP_WITHOUT_ADDRESS;
     add_node("udp", "state_file = @.tree/service/vip/state\n" + CHECK + "true\n", {"--help"});
@@ -362,7 +365,7 @@ TEST_F(Owners, TheFileIsReachedByNoLinkThatAnotherUserControls)
     EXPECT_EQ(status_of(vip_proc_of(node), "CapPrm"), "0000000000000002");
 }
 
-TEST_F(Owners, AFenceIsRefusedInATimeNamespaceWithAnotherClock)
+TEST_F(Owners, FenceIsRefusedWithBoottimeOffset)
 {
     if (Process({"unshare", "--time", "true"}).ends() != 0)
         GTEST_SKIP() << "this kernel has no time namespaces";
@@ -373,7 +376,7 @@ TEST_F(Owners, AFenceIsRefusedInATimeNamespaceWithAnotherClock)
     EXPECT_TRUE(cluster[0]->logs("is up on"));
 }
 
-TEST_F(Owners, AFalseDeadlineOpensNeitherTheFenceNorTheFile)
+TEST_F(Owners, ForgedDeadlineDoesNotOpenFenceOrSetStateFile)
 {
     if (SL_SANITIZED)
         GTEST_SKIP() << "a sanitizer must be the first library that is loaded";
@@ -387,12 +390,12 @@ TEST_F(Owners, AFalseDeadlineOpensNeitherTheFenceNorTheFile)
     inside.attack("memory", INT64_MAX);
     EXPECT_EQ(cluster[0]->process().ends(), 0);
     on(1, "ip address replace 10.77.0.100/24 dev eth0"); /* without the lifetime */
-    EXPECT_EQ(answerer(V4), 0);
+    EXPECT_EQ(responding_host(V4), 0);
     kill(vip_proc, SIGCONT);
-    EXPECT_TRUE(file_says("0"));
+    EXPECT_TRUE(await_state_file("0"));
 }
 
-TEST_F(Owners, AGroupWithoutAnOwnerIsAnOutageAtEachNode)
+TEST_F(Owners, GroupWithoutOwnerRaisesAlarmOnAllNodes)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n" + CHECK + "test ! -e @.sick\n"));
     Process doctor(net().inside("1", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "doctor"}));
@@ -409,7 +412,7 @@ TEST_F(Owners, AGroupWithoutAnOwnerIsAnOutageAtEachNode)
         EXPECT_TRUE(node->recovers("no-owner"));
 }
 
-TEST_F(Owners, AnOwnerNamesAnotherHostThatHasItsAddress)
+TEST_F(Owners, DuplicateVipAlarmNamesOtherHost)
 {
     group = "[failover]\nvoters = n1\n[vip vip]\nrequire_quorum = no\ncandidates = n1\naddress = "
             "10.77.0.100/24\naddress6 = fd77::100/64\n";
@@ -424,11 +427,11 @@ TEST_F(Owners, AnOwnerNamesAnotherHostThatHasItsAddress)
     EXPECT_TRUE(cluster[0]->recovers("duplicate-vip"));
 }
 
-TEST_F(Owners, AnOwnerHandsOverWhenAnotherProgramLetsTheAddressGo)
+TEST_F(Owners, OwnerHandsOverIfUnmanagedVipIsRemoved)
 {
-    for (int machine : {1, 2}) {
-        on(machine, "ip address add 10.77.0.100/32 dev eth0");
-        on(machine, "ip address add fd77::100/64 dev eth0 nodad");
+    for (int host : {1, 2}) {
+        on(host, "ip address add 10.77.0.100/32 dev eth0");
+        on(host, "ip address add fd77::100/64 dev eth0 nodad");
     }
     for (int i = 0; i < 3; i++)
         add_node("udp", "interface = eth0\nmanage_address = no\n");
@@ -441,7 +444,7 @@ TEST_F(Owners, AnOwnerHandsOverWhenAnotherProgramLetsTheAddressGo)
     EXPECT_TRUE(cluster[0]->says({"vip"}, "standby"));
 }
 
-TEST_F(Owners, AnOwnerHandsOverWhenThePlaneOfItsAddressIsDown)
+TEST_F(Owners, OwnerHandsOverIfPlaneOfVipFails)
 {
     net().bash("lab_second_plane");
     second_port = "udp";
@@ -451,7 +454,7 @@ TEST_F(Owners, AnOwnerHandsOverWhenThePlaneOfItsAddressIsDown)
     EXPECT_TRUE(cluster[0]->says({"vip"}, "no-plane"));
 }
 
-TEST_F(Owners, AVoterIsReadyOnlyWhenItVotes)
+TEST_F(Owners, VoterIsNotReadyUntilItCanVote)
 {
     const std::string path = folder() + "/manager";
     const ServiceManager manager(path);
@@ -467,7 +470,7 @@ TEST_F(Owners, AVoterIsReadyOnlyWhenItVotes)
     EXPECT_GE(cluster[1]->uptime_ns(), 4000000000);
 }
 
-TEST_F(Owners, ACandidateIsReadyOnlyWhenItsCheckHasAResult)
+TEST_F(Owners, CandidateIsNotReadyUntilFirstCheckResult)
 {
     add_node("udp", "interface = eth0\n" + CHECK + "sleep 12; exit 1\ntimeout = 20s\n");
     EXPECT_TRUE(await("n1 is ready", [&] {
@@ -476,7 +479,7 @@ TEST_F(Owners, ACandidateIsReadyOnlyWhenItsCheckHasAResult)
     EXPECT_GE(cluster[0]->uptime_ns(), 6000000000);
 }
 
-TEST_F(Owners, TheLastCandidateThatCanServeDrainsOnlyByForce)
+TEST_F(Owners, DrainOfLastEligibleCandidateRequiresForce)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     ASSERT_TRUE(await("n1 drains", [&] { return cluster[0]->ask({"drain"})->ends() == 0; }));
@@ -497,7 +500,7 @@ TEST_F(Owners, DrainFailsIfTheStandbyDoesNotAddTheAddress)
     kill(vip_proc, SIGCONT);
 }
 
-TEST_F(Owners, ANodeThatStopsWaitsForItsHook)
+TEST_F(Owners, ShutdownWaitsForReleaseHook)
 {
     const std::string hook = folder() + "/hook";
     std::ofstream(hook) << "#!/bin/sh\n[ $STARLING_EVENT = vip-released ] || exit 0\n"
@@ -533,18 +536,18 @@ TEST_F(Owners, GroupFollowsEachListedCheckAndTheNodeWideChecks)
     EXPECT_TRUE(serves(1));
 }
 
-TEST_F(Owners, ASilentGatewayMovesAGroupOnlyToACandidateWhoseGatewayAnswers)
+TEST_F(Owners, TrackIpFailureMovesVipOnlyToHealthyCandidate)
 {
     for (const std::string gateway : {"10.77.0.51", "10.77.0.52", "10.77.0.53"})
         add_node("udp", "interface = eth0\ntrack_interval = 300ms\ntrack_ip = " + gateway + "\n");
-    ASSERT_TRUE(await("a candidate serves without a gateway", [&] { return answerer(V4) != 0; }));
+    ASSERT_TRUE(await("a candidate serves without a gateway", [&] { return responding_host(V4) != 0; }));
     const int standby = has_address(1) ? 2 : 1;
     EXPECT_TRUE(cluster[0]->suffers("not-eligible"));
     on(CLIENT, "ip address add 10.77.0.5" + std::to_string(standby) + "/24 dev eth0");
     EXPECT_TRUE(serves(standby));
 }
 
-TEST_F(Owners, NodesNameTheKeysInWhichTheyDiffer)
+TEST_F(Owners, MismatchAlarmListsDifferingOptions)
 {
     std::string many;
     for (int i = 0; i < 88; i++)
@@ -568,9 +571,9 @@ TEST_F(Owners, NodesNameTheKeysInWhichTheyDiffer)
     EXPECT_TRUE(cluster[0]->recovers("failover-mismatch"));
 }
 
-TEST_F(Owners, ANodeDoesNotTakeAGroupsAddressForItsOwn)
+TEST_F(Owners, VipIsNotSelectedAsNodeAddress)
 {
-    on(1, "ip address add fd77::100/64 dev eth0 nodad"); /* the machine's only one of IPv6 */
+    on(1, "ip address add fd77::100/64 dev eth0 nodad"); /* the host's only global IPv6 address */
     add_node("udp", "interface = eth0\nmanage_address = no\n",
              {"--port.address=", "--join.seeds="});
     ASSERT_TRUE(cluster[0]->says({"members"}, "10.77.0.1"));
