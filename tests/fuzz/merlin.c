@@ -65,7 +65,7 @@ static struct sl_view *create_view(const struct sl_cluster *cluster)
         identity.name_bytes = (uint8_t)strlen(members[i].name);
         uint64_t id = sl_member_id(cluster, members[i].name, identity.name_bytes);
         SL_ASSERT(sl_view_add(view, id, word_of(&members[i]), &identity, &slot) == 0);
-        if (members[i].status != SL_DEAD) /* one stays unvalidated, so that both ways are taken */
+        if (members[i].status != SL_DEAD) /* leave one unvalidated, to cover both paths */
             sl_view_validate(view, slot);
     }
     sl_view_summary_mutable(view)->self_word = word_of(&members[MERLIN]);
@@ -90,7 +90,7 @@ struct merlin *merlin_create(void)
     SL_ASSERT(node != NULL);
     fill_block(&node->block);
     node->fast.view = create_view(&cluster);
-    /* Any store does for soft state: it decides only which items are news. */
+    /* The member store can stand in for every kind: it only decides which items are new. */
     for (uint32_t kind = 0; kind < SL_STORE_KINDS; kind++)
         node->fast.stores[kind] = sl_view_store(node->fast.view);
     node->fast.own = sl_view_summary(node->fast.view);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* A small node for fuzz targets: merlin, the target of the corpus frames, which has rumors to
- * spread and knows a member of each status. */
+/*
+ * A minimal node for fast-path fuzz targets. It is named merlin, like the receiver of the corpus
+ * frames, has rumors to piggyback, and knows one member of each status.
+ */
 #include <stdint.h>
 
 #include "lib/api/fast.h"
@@ -28,7 +30,7 @@ struct merlin {
 
 struct merlin *merlin_create(void);
 
-/* Resets the node to its start, so that each input meets the same node. */
+/* Resets the lane and counters, so that inputs do not affect each other. */
 void merlin_reset(struct merlin *node);
 
 struct sl_endpoint merlin_address_of(uint8_t number);

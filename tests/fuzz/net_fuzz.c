@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as an Ethernet frame that arrives. The first byte selects a valid VLAN tag, checksums
- * verified by the device, and a corrected ICMP checksum, because a fuzzer would not get past these
- * checks. Nothing outside the frame may be read. */
+/*
+ * Fuzzes Ethernet frame parsing. The first byte enables a VLAN, checksum offload, ICMP checksum
+ * correction and BFD, so that inputs get past those checks. Nothing outside the frame may be read.
+ */
 #include <rte_icmp.h>
 #include <rte_ip.h>
 #include <stdlib.h>
@@ -18,9 +19,9 @@
 #include "tests/fuzz/fuzz.h"
 
 #define FRAME_BYTES_MAX 9000
-#define ANSWER_ROOM     128
+#define REPLY_TAILROOM     128
 
-enum { TAG_IS_OURS = 1, IS_VOUCHED_FOR = 2, ICMP_IS_SUMMED = 4, HAS_BFD = 8 };
+enum { HAS_VLAN = 1, HAS_RX_CHECKSUM = 2, FIX_ICMP_CHECKSUM = 4, HAS_BFD = 8 };
 
 static struct sl_net our_net(uint8_t flags)
 {
@@ -33,9 +34,9 @@ static struct sl_net our_net(uint8_t flags)
     net.v6.prefix_bits = 64;
     net.v4.set = net.v6.set = true;
     memcpy(net.link_local, (uint8_t[16]){0xfe, 0x80, [11] = 0xff, [12] = 0xfe, [15] = 1}, 16);
-    net.vlan_id = flags & TAG_IS_OURS ? 7 : 0;
+    net.vlan_id = flags & HAS_VLAN ? 7 : 0;
     net.takes_bfd = (flags & HAS_BFD) != 0;
-    net.rx_checksum = (flags & IS_VOUCHED_FOR) != 0;
+    net.rx_checksum = (flags & HAS_RX_CHECKSUM) != 0;
     net.hop_limit = 64;
     net.udp_port = 7947;
     net.udp_ports = 2;
@@ -57,9 +58,8 @@ static void check_bfd(const struct rte_mbuf *m, const struct sl_net_l3 *l3)
     SL_ASSERT(rx.payload_bytes <= sizeof(rx.payload) && rx.payload_bytes < m->data_len);
 }
 
-/* In place, as the node does it; an answer may be longer than the question by no more than its
- * room. */
-static void answer_neighbor(const struct sl_net *net, struct rte_mbuf *m,
+/* Builds the reply in place, as the node does. It may grow only into the tailroom. */
+static void reply_to_neighbor(const struct sl_net *net, struct rte_mbuf *m,
                             const struct sl_net_l3 *l3)
 {
     struct sl_neighbor_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(net, m, l3);
@@ -73,37 +73,37 @@ static void answer_neighbor(const struct sl_net *net, struct rte_mbuf *m,
 
 /* Memory that ends at a protected page, so that builds without a sanitizer detect reads past the
  * end as well. */
-static uint8_t *fenced(size_t bytes)
+static uint8_t *guarded_buffer(size_t bytes)
 {
-    static uint8_t *fence;
-    if (fence == NULL) {
+    static uint8_t *guard_page;
+    if (guard_page == NULL) {
         size_t page = (size_t)sysconf(_SC_PAGESIZE);
-        size_t room = (FRAME_BYTES_MAX + ANSWER_ROOM + page - 1) / page * page;
+        size_t capacity = (FRAME_BYTES_MAX + REPLY_TAILROOM + page - 1) / page * page;
         uint8_t *memory =
-            mmap(NULL, room + page, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+            mmap(NULL, capacity + page, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
         SL_ASSERT(memory != MAP_FAILED);
-        SL_ASSERT(mprotect(memory + room, page, PROT_NONE) == 0);
-        fence = memory + room;
+        SL_ASSERT(mprotect(memory + capacity, page, PROT_NONE) == 0);
+        guard_page = memory + capacity;
     }
-    return fence - (bytes + 1) / 2 * 2;
+    return guard_page - (bytes + 1) / 2 * 2;
 }
 
-static void sum_icmp6(struct rte_ipv6_hdr *ip, uint32_t room)
+static void fix_icmp6_checksum(struct rte_ipv6_hdr *ip, uint32_t capacity)
 {
     struct rte_icmp_hdr *icmp = (struct rte_icmp_hdr *)(ip + 1);
     uint32_t bytes = rte_be_to_cpu_16(ip->payload_len);
-    if (ip->proto != IPPROTO_ICMPV6 || bytes < sizeof(*icmp) || bytes > room)
+    if (ip->proto != IPPROTO_ICMPV6 || bytes < sizeof(*icmp) || bytes > capacity)
         return;
     icmp->icmp_cksum = 0;
     icmp->icmp_cksum = rte_ipv6_udptcp_cksum(ip, icmp);
 }
 
-static void sum_icmp4(struct rte_ipv4_hdr *ip, uint32_t room)
+static void fix_icmp4_checksum(struct rte_ipv4_hdr *ip, uint32_t capacity)
 {
     struct rte_icmp_hdr *icmp = (struct rte_icmp_hdr *)(ip + 1);
     uint32_t bytes = rte_be_to_cpu_16(ip->total_length) - (uint32_t)sizeof(*ip);
     if (ip->version_ihl != RTE_IPV4_VHL_DEF || ip->next_proto_id != IPPROTO_ICMP ||
-        bytes < sizeof(*icmp) || bytes > room)
+        bytes < sizeof(*icmp) || bytes > capacity)
         return;
     ip->hdr_checksum = 0;
     ip->hdr_checksum = rte_ipv4_cksum(ip);
@@ -111,32 +111,32 @@ static void sum_icmp4(struct rte_ipv4_hdr *ip, uint32_t room)
     icmp->icmp_cksum = (uint16_t)~rte_raw_cksum(icmp, bytes);
 }
 
-static void sum_icmp(uint8_t *frame, uint32_t bytes)
+static void fix_icmp_checksum(uint8_t *frame, uint32_t bytes)
 {
     const struct rte_ether_hdr *ether = (const struct rte_ether_hdr *)frame;
     uint32_t v4_at = sizeof(*ether) + sizeof(struct rte_ipv4_hdr);
     uint32_t v6_at = sizeof(*ether) + sizeof(struct rte_ipv6_hdr);
     void *ip = frame + sizeof(*ether);
     if (bytes >= v4_at && ether->ether_type == rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV4))
-        sum_icmp4(ip, bytes - v4_at);
+        fix_icmp4_checksum(ip, bytes - v4_at);
     if (bytes >= v6_at && ether->ether_type == rte_cpu_to_be_16(RTE_ETHER_TYPE_IPV6))
-        sum_icmp6(ip, bytes - v6_at);
+        fix_icmp6_checksum(ip, bytes - v6_at);
 }
 
-static struct rte_mbuf *receive(const uint8_t *data, uint16_t size, uint16_t room, uint8_t flags)
+static struct rte_mbuf *receive(const uint8_t *data, uint16_t size, uint16_t capacity, uint8_t flags)
 {
     struct rte_mbuf *m = calloc(1, sizeof(*m));
     SL_ASSERT(m != NULL);
-    m->buf_len = (uint16_t)(size + room);
-    m->buf_addr = fenced(m->buf_len);
+    m->buf_len = (uint16_t)(size + capacity);
+    m->buf_addr = guarded_buffer(m->buf_len);
     memcpy(m->buf_addr, data, size);
-    if (flags & ICMP_IS_SUMMED)
-        sum_icmp(m->buf_addr, size);
+    if (flags & FIX_ICMP_CHECKSUM)
+        fix_icmp_checksum(m->buf_addr, size);
     m->data_len = size;
     m->pkt_len = size;
     m->nb_segs = 1;
     m->refcnt = 1;
-    if (flags & IS_VOUCHED_FOR)
+    if (flags & HAS_RX_CHECKSUM)
         m->ol_flags = RTE_MBUF_F_RX_IP_CKSUM_GOOD | RTE_MBUF_F_RX_L4_CKSUM_GOOD;
     return m;
 }
@@ -149,7 +149,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint8_t flags = data[0];
     struct sl_net net = our_net(flags);
     uint16_t bytes = (uint16_t)(size - 1);
-    /* Read without a byte of room behind it, then answered. */
+    /* Parse without tailroom to detect overreads, then again with tailroom for the reply. */
     struct rte_mbuf *m = receive(data + 1, bytes, 0, flags);
     enum sl_net_kind kind = sl_net_classify(&net, m, &rx);
     SL_ASSERT(kind != SL_NET_DROP || rx.drop < SL_DROP_COUNT);
@@ -160,10 +160,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (kind == SL_NET_NEIGHBOUR)
         (void)(rx.l3.is_v6 ? sl_nd_read(m, &rx.l3) : sl_arp_read(&net, m, &rx.l3));
     free(m);
-    m = receive(data + 1, bytes, ANSWER_ROOM, flags);
+    m = receive(data + 1, bytes, REPLY_TAILROOM, flags);
     kind = sl_net_classify(&net, m, &rx);
     if (kind == SL_NET_NEIGHBOUR)
-        answer_neighbor(&net, m, &rx.l3);
+        reply_to_neighbor(&net, m, &rx.l3);
     if (kind == SL_NET_ECHO)
         sl_net_echo_reply(&net, m, &rx);
     if (kind == SL_NET_GOSSIP)

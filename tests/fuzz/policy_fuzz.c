@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as a hard fact; aborts if what was accepted is not written as the same again. */
+/* Fuzzes the policy record decoder, and checks that accepted input round-trips. */
 #include <string.h>
 
 #include "lib/base/assert.h"
@@ -7,7 +7,7 @@
 #include "tests/fuzz/fuzz.h"
 
 /* Offsets of the fields that the writer computes, and of those that nobody signs. */
-#define AT_OWNER 20
+#define AT_ORIGINATOR 20
 #define AT_HOPS  28
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -21,7 +21,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     SL_ASSERT((policy.operation == SL_POLICY_SET) == (sl_policy_member_id(&policy, &cluster) == 0));
     SL_ASSERT(sl_policy_write(again, sizeof(again), &cluster, &policy) == size);
     SL_ASSERT(memcmp(again + SL_RECORD_AT_WORD, data + SL_RECORD_AT_WORD,
-                     AT_OWNER - SL_RECORD_AT_WORD) == 0);
+                     AT_ORIGINATOR - SL_RECORD_AT_WORD) == 0);
     size_t text = size - AT_HOPS - 1 - SL_STATE_TAIL_BYTES;
     SL_ASSERT(memcmp(again + AT_HOPS + 1, data + AT_HOPS + 1, text) == 0);
     return 0;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any text as a fact of an authority's store; aborts if what was accepted is not written as the
- * same again. */
+/* Fuzzes the JSON form of policy records, and checks that accepted input round-trips. */
 #include <string.h>
 
 #include "lib/base/assert.h"

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as the payload of a packet. The fast path must do what all stages do, to the bit, or
- * leave everything as it was. */
+/*
+ * Differential fuzzer: the predicted path must either produce exactly the same result as the full
+ * pipeline, or leave the packet untouched.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -62,7 +64,7 @@ static void wrap(struct packet *packet, const struct sl_net *net, const uint8_t 
     sl_net_wrap(&theirs, m, &to, &net->mac, 0);
 }
 
-/* Meters begin their first part when they are first read, which either way may do. */
+/* The first read of a meter starts its interval. Do that now, so that both paths start alike. */
 static void reset(struct merlin *node)
 {
     merlin_reset(node);
@@ -70,7 +72,7 @@ static void reset(struct merlin *node)
     sl_meter_sum(&node->lane.piggybacked, 1);
 }
 
-static void go_the_predicted_way(struct merlin *node, const struct sl_net *net, struct outcome *out)
+static void run_predicted_path(struct merlin *node, const struct sl_net *net, struct outcome *out)
 {
     struct sl_predicted predicted = {.is_made = false};
     reset(node);
@@ -81,7 +83,7 @@ static void go_the_predicted_way(struct merlin *node, const struct sl_net *net, 
     out->counters = node->counters;
 }
 
-static void go_through_all_stages(struct merlin *node, const struct sl_net *net,
+static void run_full_pipeline(struct merlin *node, const struct sl_net *net,
                                   struct outcome *out)
 {
     struct sl_net_rx rx;
@@ -122,9 +124,9 @@ static void compare(struct merlin *node, const struct packet *packet)
     staged = predicted;
     predicted.packet.m.buf_addr = predicted.packet.memory;
     staged.packet.m.buf_addr = staged.packet.memory;
-    go_the_predicted_way(node, &net, &predicted);
+    run_predicted_path(node, &net, &predicted);
     if (predicted.is_answered) {
-        go_through_all_stages(node, &net, &staged);
+        run_full_pipeline(node, &net, &staged);
         check_same(&predicted, &staged);
     } else {
         SL_ASSERT(memcmp(predicted.packet.memory, packet->memory, PACKET_BYTES) == 0);
@@ -143,7 +145,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     wrap(&packet, &net, data, (uint16_t)size);
     compare(node, &packet);
-    node->fast.block = NULL; /* nothing to say */
+    node->fast.block = NULL; /* no rumors to piggyback */
     compare(node, &packet);
     node->fast.block = &node->block;
     return 0;

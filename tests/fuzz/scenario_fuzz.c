@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any text as a scenario of the simulator. */
+/* Fuzzes the simulator's scenario parser. */
 #include <stdlib.h>
 #include <string.h>
 

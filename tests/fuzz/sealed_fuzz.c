@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any bytes as a frame that a small node with keys receives. Unchanged, they come from a host
- * without the key and have no effect; sealed by a member, they count as that member's frame. */
+/*
+ * Fuzzes the fast path with encryption. Each input arrives three times: unsealed (must be dropped),
+ * sealed with the cluster key, and replayed (must be dropped).
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -10,7 +12,7 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/merlin.h"
 
-#define ROOM_BYTES 1500
+#define BUFFER_BYTES 1500
 #define MEMBERS    4
 
 struct side {
@@ -21,7 +23,7 @@ struct side {
 static struct sl_aead aeads[SL_SUITE_COUNT];
 static struct sl_key_ring ring;
 
-static void *take(size_t bytes)
+static void *alloc_zeroed(size_t bytes)
 {
     void *memory = aligned_alloc(SL_CACHE_LINE, bytes);
     SL_ASSERT(memory != NULL);
@@ -33,7 +35,7 @@ static void create_side(struct side *side)
     struct sl_arena arena = sl_arena_dry();
     side->node = (struct sl_seal_node){.aeads = aeads, .ring = &ring, .life = {.count_from = 1}};
     (void)sl_seal_create(&side->seal, &arena, &side->node, MEMBERS, 0);
-    arena = (struct sl_arena){take(arena.used_bytes), arena.used_bytes, 0};
+    arena = (struct sl_arena){alloc_zeroed(arena.used_bytes), arena.used_bytes, 0};
     SL_ASSERT(sl_seal_create(&side->seal, &arena, &side->node, MEMBERS, 0));
 }
 
@@ -41,7 +43,7 @@ static void create_ring(void)
 {
     const uint8_t secret[SL_SECRET_BYTES] = {1};
     const struct sl_group_key key = sl_group_key_make(SL_SUITE_AES_128_GCM, secret);
-    void *memory = take(sl_aead_memory_bytes());
+    void *memory = alloc_zeroed(sl_aead_memory_bytes());
     SL_ASSERT(sl_aead_init(&aeads[key.suite], SL_SUITE_AES_128_GCM, memory) == 0);
     SL_ASSERT(sl_key_ring_install(&ring, &key) == 0);
 }
@@ -49,9 +51,9 @@ static void create_ring(void)
 static enum sl_verdict run(struct merlin *node, struct side *side, const uint8_t *frame,
                            uint32_t size)
 {
-    uint32_t room = size > ROOM_BYTES ? size : ROOM_BYTES;
+    uint32_t capacity = size > BUFFER_BYTES ? size : BUFFER_BYTES;
     struct sl_input *input = malloc(sl_input_bytes(SL_MERLIN_FRAME_BYTES));
-    struct sl_frame_io io = {.bytes = malloc(room), .length_bytes = size, .room_bytes = room};
+    struct sl_frame_io io = {.bytes = malloc(capacity), .length_bytes = size, .room_bytes = capacity};
     SL_ASSERT(io.bytes != NULL && input != NULL);
     memcpy(io.bytes, frame, size);
     io.from = merlin_address_of(KESTREL);
@@ -79,7 +81,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     SL_ASSERT(run(node, &merlins, data, (uint32_t)size) == SL_VERDICT_DROP);
     memcpy(frame, data, size);
-    peers.seal.ring_number = 0; /* another sender: another key */
+    peers.seal.ring_number = 0; /* the sender may differ, so derive the key again */
     sl_seal_close_for(&peers.seal, frame, (uint32_t)size, 0);
     (void)run(node, &merlins, frame, (uint32_t)size);
     SL_ASSERT(run(node, &merlins, frame, (uint32_t)size) == SL_VERDICT_DROP); /* a replay */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any frame's records as an input whose claims are checked. */
+/* Fuzzes the signature check on a frame's records. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -24,7 +24,7 @@ static void retire(void *host, struct sl_retire_ticket *ticket)
     sl_retire_done(ticket);
 }
 
-/* Holds one member, whose key checks what it says later. */
+/* Creates a view with one member whose public key is known. */
 static struct sl_view *make_view(void)
 {
     static _Alignas(SL_CACHE_LINE) uint64_t memory[1 << 14];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Any text as a port's specification. */
+/* Fuzzes the parser of port.device. */
 #include <stdlib.h>
 #include <string.h>
 

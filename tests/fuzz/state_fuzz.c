@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Decodes any bytes as the records of members' state; aborts if what was accepted does not encode
- * to the same again. */
+/* Fuzzes the state record decoders, and checks that accepted input round-trips. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,18 +10,18 @@
 #include "lib/wire/state_record.h"
 #include "tests/fuzz/fuzz.h"
 
-static void check_notes(const uint8_t *from, const uint8_t *end)
+static void check_haves(const uint8_t *from, const uint8_t *end)
 {
     struct sl_record_cursor cursor = {from, end};
-    struct sl_haves notes, again;
-    uint8_t room[SL_HAVES_BYTES_MAX];
-    while (sl_haves_next(&cursor, &notes)) {
-        if (notes.count == 0) /* nobody writes such */
+    struct sl_haves haves, again;
+    uint8_t buffer[SL_HAVES_BYTES_MAX];
+    while (sl_haves_next(&cursor, &haves)) {
+        if (haves.count == 0) /* never encoded */
             continue;
-        uint32_t length = sl_haves_write(room, sizeof(room), &notes);
-        struct sl_record_cursor written = {room, room + length};
+        uint32_t length = sl_haves_write(buffer, sizeof(buffer), &haves);
+        struct sl_record_cursor written = {buffer, buffer + length};
         SL_ASSERT(length != 0 && cursor.at <= end && sl_haves_next(&written, &again));
-        SL_ASSERT(again.count == notes.count && again.kind == notes.kind);
+        SL_ASSERT(again.count == haves.count && again.kind == haves.kind);
     }
 }
 
@@ -35,12 +34,12 @@ static void check_state(const uint8_t *bytes, uint32_t length_bytes)
               (const char *)bytes + length_bytes);
     if (record.is_number)
         (void)sl_number_read((const uint8_t *)record.text + record.key_bytes, record.value_bytes);
-    uint8_t *room = malloc(length_bytes);
-    SL_ASSERT(room != NULL);
-    SL_ASSERT(sl_state_record_write(room, length_bytes - 1, bytes[0], &record) == 0);
-    SL_ASSERT(sl_state_record_write(room, length_bytes, bytes[0], &record) == length_bytes);
-    SL_ASSERT(memcmp(room + 4, bytes + 4, length_bytes - 4) == 0);
-    free(room);
+    uint8_t *buffer = malloc(length_bytes);
+    SL_ASSERT(buffer != NULL);
+    SL_ASSERT(sl_state_record_write(buffer, length_bytes - 1, bytes[0], &record) == 0);
+    SL_ASSERT(sl_state_record_write(buffer, length_bytes, bytes[0], &record) == length_bytes);
+    SL_ASSERT(memcmp(buffer + 4, bytes + 4, length_bytes - 4) == 0);
+    free(buffer);
 }
 
 static void check_samples(const uint8_t *bytes, uint32_t length_bytes)
@@ -48,7 +47,7 @@ static void check_samples(const uint8_t *bytes, uint32_t length_bytes)
     struct sl_samples_cursor cursor;
     struct sl_wire_sketch sketch;
     struct sl_wire_sample sample;
-    uint8_t room[SL_SAMPLE_BYTES_MAX], sketches[9 * SL_WIRE_SKETCH_PARTS],
+    uint8_t buffer[SL_SAMPLE_BYTES_MAX], sketches[9 * SL_WIRE_SKETCH_PARTS],
         head[SL_SAMPLES_HEAD_BYTES];
     if (sl_samples_bytes(bytes, bytes + length_bytes) == 0 ||
         !sl_samples_begin(&cursor, bytes, sl_samples_bytes(bytes, bytes + length_bytes)))
@@ -58,7 +57,7 @@ static void check_samples(const uint8_t *bytes, uint32_t length_bytes)
     sl_samples_write_head(head, sl_samples_bytes(bytes, bytes + length_bytes), &cursor.head);
     SL_ASSERT(memcmp(head + 4, bytes + 4, sizeof(head) - 4) == 0);
     while (sl_samples_next(&cursor, &sample))
-        SL_ASSERT(sl_sample_write(room, sizeof(room), &sample) != 0);
+        SL_ASSERT(sl_sample_write(buffer, sizeof(buffer), &sample) != 0);
     SL_ASSERT(cursor.at <= cursor.end && cursor.end <= bytes + length_bytes);
 }
 
@@ -77,7 +76,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     if (size < 4 || size > UINT16_MAX)
         return 0;
-    check_notes(data, data + size);
+    check_haves(data, data + size);
     check_summary(data, data + size);
     check_state(data, (uint32_t)size);
     check_samples(data, (uint32_t)size);
