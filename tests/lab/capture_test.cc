@@ -30,7 +30,7 @@ class Capture : public LabTest
     {
         auto capture = node.begin({"capture", "--output", file, "--decrypt=" + node.keys});
         EXPECT_TRUE(await("the capture begins",
-                          [&] { return capture->err().find("begins") != std::string::npos; }));
+                          [&] { return capture->err().find("capturing;") != std::string::npos; }));
         return capture;
     }
 

@@ -292,7 +292,7 @@ TEST_F(Membership, NodeThatLosesAllPeersResolvesSeedsAgain)
     seeds_are_at("10.77.0.3");
     ASSERT_TRUE(await("it says that it is alone", [&] {
         auto info = node.ask({"info"});
-        return info->ends() == 0 && info->out().find("alone since") != std::string::npos;
+        return info->ends() == 0 && info->out().find("isolated since") != std::string::npos;
     }));
     after.start({"--join.seeds=10.77.0.3"});
     EXPECT_TRUE(await("it finds n3", [&] { return node.status_of("n3") == "alive"; }));

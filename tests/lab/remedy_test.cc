@@ -191,7 +191,7 @@ TEST_F(Remedy, DisablingGroOnPathStopsCoalescing)
     std::string advice = first->alarm("gro-enabled");
     size_t begin = advice.find('`') + 1;
     std::string command = advice.substr(begin, advice.find('`', begin) - begin);
-    command.replace(command.find("CARD"), 4, "p2");
+    command.replace(command.find("INTERFACE"), strlen("INTERFACE"), "p2");
     net().bash("lab_quietly ${LAB}sw " + command);
     first->crash();
     first->start({FAST_RETRY, "--join.seeds=10.77.0.2"});

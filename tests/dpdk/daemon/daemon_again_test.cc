@@ -63,7 +63,7 @@ TEST_F(DaemonRestart, UnwritableStateDirectoryRaisesAlarm)
     ASSERT_TRUE(wait_for_log("is up")) << log_text;
     EXPECT_EQ(run_cli("resume"), "State: serving\n");
     const std::string reply = run_cli("drain");
-    EXPECT_NE(reply.find("will announce serving after a restart"), reply.npos) << reply;
+    EXPECT_NE(reply.find("will revert to serving after a restart"), reply.npos) << reply;
     EXPECT_NE(run_cli("info --json").find("drain-save-failed"), std::string::npos);
     std::filesystem::create_directory(directory + "/none");
     restart(SIGTERM);
@@ -84,7 +84,7 @@ TEST_F(DaemonRestart, FullDiskKeepsOldStateAndRetriesSave)
     EXPECT_EQ(run_cli("drain"), "State: draining\n");
     ASSERT_EQ(prlimit(child, RLIMIT_FSIZE, &full, nullptr), 0);
     const std::string reply = run_cli("resume");
-    EXPECT_NE(reply.find("will announce draining after a restart"), reply.npos) << reply;
+    EXPECT_NE(reply.find("will revert to draining after a restart"), reply.npos) << reply;
     EXPECT_EQ(run_cli("health"), "State: serving\n");
     restart(SIGKILL);
     EXPECT_EQ(run_cli("health"), "State: draining\n");

@@ -60,7 +60,7 @@ TEST_F(DaemonRemedy, ReloadingRenewedCertificateClearsAlarm)
     start(flags);
     EXPECT_TRUE(wait_for_log("cert-expiring: this node's certificate expires within 1 day"))
         << log_text;
-    EXPECT_NE(sign("node.cert", "365").find("choose another name"), std::string::npos);
+    EXPECT_NE(sign("node.cert", "365").find("choose another file name"), std::string::npos);
     sign("new.cert", "365");
     std::filesystem::rename(directory + "/new.cert", directory + "/node.cert");
     EXPECT_NE(run_cli("reload").find("security.cert_file"), std::string::npos);

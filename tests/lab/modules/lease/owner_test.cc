@@ -560,7 +560,7 @@ TEST_F(Owners, MismatchAlarmListsDifferingOptions)
     EXPECT_TRUE(cluster[0]->suffers("failover-mismatch"));
     EXPECT_TRUE(cluster[0]->says({"--json", "info"},
                                  "'n2' differs from this node in [vip a] candidates, "
-                                 "[vip a] require_quorum, [vip b] (missing there)\""));
+                                 "[vip a] require_quorum, [vip b] (missing on that member)\""));
     EXPECT_TRUE(
         cluster[0]->says({"--json", "info"}, "'n3' differs from this node in [failover] voters\""));
     cluster[1]->crash();
