@@ -77,7 +77,8 @@ TEST_F(DataPlane, SessionsCanBeChangedAndRemovedAtRunTime)
     EXPECT_EQ(neighbor->downs(), 0u);
     bfdd->configure("no peer 10.9.0.1 local-address 10.9.0.2", "end");
     ASSERT_TRUE(await("the session is gone", [&] { return ours->handed_over() == 1; }));
-    EXPECT_TRUE(neighbor->is(SL_BFD_DOWN, 1));
+    EXPECT_TRUE(await("the neighbor is down", [&] { return neighbor->is(SL_BFD_DOWN, 1); }));
+    EXPECT_EQ(neighbor->status(1).diagnostic, SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN) << "not a timeout";
     EXPECT_TRUE(neighbor->is(SL_BFD_UP, 2));
 }
 

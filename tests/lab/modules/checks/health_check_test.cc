@@ -109,11 +109,12 @@ TEST_F(HealthChecks, NodeWithStalePidFileIsNeverUpEvenAcrossRestart)
     run({"touch", "-d", "1 minute ago", file});
     start("[check web]\npid_file = " + file);
     ASSERT_TRUE(becomes("unhealthy"));
-    const long long generation = cluster[0]->incarnation_of("n2").first;
+    /* A restart within the same second keeps the generation, and refutes instead. */
+    const Incarnation before = cluster[0]->incarnation_of("n2");
     node().crash();
     node().start(SLOW_TRIES);
     EXPECT_TRUE(
-        await("n2 is back", [&] { return cluster[0]->incarnation_of("n2").first > generation; }));
+        await("n2 is back", [&] { return cluster[0]->incarnation_of("n2") > before; }));
     EXPECT_TRUE(shows("newer than the file"));
     EXPECT_FALSE(cluster[0]->reported("up", "n2"));
     run({"touch", file});
