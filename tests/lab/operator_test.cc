@@ -48,7 +48,7 @@ TEST_F(Operator, HookKeepsNexthopGroupInSyncWithMembers)
     EXPECT_TRUE(groups("1003 "));
     cluster[1]->start();
     EXPECT_TRUE(groups("1002/1003 "));
-    EXPECT_EQ(cluster[0]->info("alarms").find("hook-failed"), std::string::npos);
+    EXPECT_EQ(cluster[0]->alarm("hook-failed"), "");
     cluster[0]->crash();
     cluster[1]->crash();
     cluster[0]->start({"--hook.program=" + example}, {"env", "NEXT_HOPS_DEVICE=eth0"});

@@ -57,7 +57,7 @@ class Signing : public LabTest
     {
         for (int i = 1; i <= MEMBERS; i++) {
             std::string name = "n" + std::to_string(i);
-            EXPECT_TRUE(name == except || !node.reported("member-dead", name))
+            EXPECT_TRUE(name == except || !node.reported("dead", name))
                 << node.name << " took " << name << " for dead";
         }
     }
