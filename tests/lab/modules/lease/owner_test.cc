@@ -332,7 +332,7 @@ TEST_F(Owners, StateFileSurvivesSecondDaemonAndIsRepaired)
     const auto written = std::filesystem::last_write_time(folder() + "/n1.owner");
     Process second(net().inside("1", {SL_DAEMON_PROGRAM, "--config", cluster[0]->config}));
     EXPECT_EQ(second.ends(), 4);
-    EXPECT_NE(second.err().find("n1.owner already"), std::string::npos) << second.err();
+    EXPECT_NE(second.err().find("already writes " + folder() + "/n1.owner"), std::string::npos) << second.err();
     EXPECT_TRUE(std::filesystem::last_write_time(folder() + "/n1.owner") == written);
     for (const char *damage : {"echo 0 >", "rm "}) {
         net().bash(damage + folder() + "/n1.owner");
