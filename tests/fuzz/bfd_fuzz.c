@@ -34,7 +34,7 @@ static bool alloc_buffer(void *context, struct sl_buffer *buffer)
 }
 
 static void on_send(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
-                 const struct sl_bfd_path *path, uint16_t source_port)
+                    const struct sl_bfd_path *path, uint16_t source_port)
 {
     struct sl_bfd_packet packet;
     (void)context;
@@ -45,7 +45,7 @@ static void on_send(void *context, struct sl_buffer *buffer, uint32_t length_byt
 }
 
 static void on_send_echo(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
-                      const uint8_t remote[16], const struct sl_bfd_echo_head *head)
+                         const uint8_t remote[16], const struct sl_bfd_echo_head *head)
 {
     (void)context;
     SL_ASSERT(is_lent && buffer->bytes == buffer_bytes && length_bytes <= sizeof(buffer_bytes));
@@ -87,7 +87,7 @@ static void check_packet(const uint8_t *bytes, uint32_t length_bytes)
 
 /* Delivers a neighbor's echo packet, or the table's own latest as a router returns it. */
 static void receive_echo(struct sl_bfd_sessions *table, uint8_t kind, const uint8_t *bytes,
-                      uint32_t length_bytes, uint64_t now_ns)
+                         uint32_t length_bytes, uint64_t now_ns)
 {
     const struct sl_bfd_path path = {.remote[15] = (uint8_t)(1 + kind % SESSIONS)};
     const struct sl_endpoint at = sl_endpoint_v6(path.remote, SL_BFD_PORT_ECHO);

@@ -436,7 +436,9 @@ static void mutate_frame(struct frame *f)
     else if (choice == 2)
         f->bytes[offset] ^= (uint8_t)(1u << value % 8);
     else if (choice == 3 && offset + 8 <= f->length_bytes)
-        sl_be64_store(f->bytes + offset, value < 200 ? id_of(value) : value < 230 ? ~0ull : consume(8));
+        sl_be64_store(f->bytes + offset, value < 200   ? id_of(value)
+                                         : value < 230 ? ~0ull
+                                                       : consume(8));
     else if (choice == 4)
         f->length_bytes = offset < SL_HEADER_BYTES ? SL_HEADER_BYTES : offset;
     else if (choice == 5)
@@ -481,7 +483,8 @@ static const char *key_of(uint64_t choice)
 static void set_value(struct host *h, uint64_t choice)
 {
     const size_t bytes = choice & 64 ? consume(2) % sizeof(value) : 1;
-    sl_node_set(h->node, run.now_ns, key_of(choice), value, bytes, choice & 32 ? consume(1) * 20 * MS : 0);
+    sl_node_set(h->node, run.now_ns, key_of(choice), value, bytes,
+                choice & 32 ? consume(1) * 20 * MS : 0);
 }
 
 static void set_number(struct host *h, uint64_t choice)
@@ -489,7 +492,8 @@ static void set_number(struct host *h, uint64_t choice)
     if (choice & 64)
         sl_node_unset(h->node, run.now_ns, key_of(choice));
     else
-        sl_node_set_number(h->node, run.now_ns, key_of(choice), (int64_t)consume(choice / 4 % 9), 0);
+        sl_node_set_number(h->node, run.now_ns, key_of(choice), (int64_t)consume(choice / 4 % 9),
+                           0);
 }
 
 static void change_many_keys(struct host *h, uint64_t choice)
@@ -573,8 +577,8 @@ static void aggregate(struct host *h, uint64_t choice)
 {
     struct sl_aggregate result;
     const char *key = key_of(choice);
-    sl_node_run(h->node, run.now_ns, choice & 4 ? sl_aggregate_ask : sl_aggregate_ask_as_reader, key,
-                (uint32_t)strlen(key));
+    sl_node_run(h->node, run.now_ns, choice & 4 ? sl_aggregate_ask : sl_aggregate_ask_as_reader,
+                key, (uint32_t)strlen(key));
     sl_aggregate_read(h->node->engine, key, strlen(key), choice & 8 ? "far" : NULL, &result);
 }
 
@@ -585,11 +589,12 @@ static void hand_over(struct host *h, uint64_t choice)
 
 static void set_blocker(struct host *h, uint64_t choice)
 {
-    sl_owner_set_blocker(h->node, run.now_ns, (uint32_t)choice % 4, SL_OWNER_NO_CARRIER, choice & 4);
+    sl_owner_set_blocker(h->node, run.now_ns, (uint32_t)choice % 4, SL_OWNER_NO_CARRIER,
+                         choice & 4);
 }
 
 static int inject_stall(struct sl_engine *engine, uint64_t now_ns, const void *argument,
-                      uint32_t bytes)
+                        uint32_t bytes)
 {
     const uint64_t choice = *(const uint64_t *)argument;
     (void)bytes;
@@ -677,7 +682,8 @@ static void put_policy(struct host *h, uint64_t choice)
     struct sl_authority_status status;
     uint8_t record[SL_STATE_BYTES_MAX];
     uint64_t after = 0;
-    policy.operation = run.mode & ADVERSARY ? (uint8_t)(choice % SL_POLICY_OPERATIONS) : SL_POLICY_SET;
+    policy.operation =
+        run.mode & ADVERSARY ? (uint8_t)(choice % SL_POLICY_OPERATIONS) : SL_POLICY_SET;
     policy.value_bytes = (uint16_t)choice;
     policy.until_s = choice & 64 ? (uint32_t)(UNIX_S + run.now_ns / 1000 / MS + 2) : 0;
     if (policy.operation != SL_POLICY_SET)
@@ -700,7 +706,8 @@ static void make_mistake(struct host *h, uint64_t choice)
     if (choice % 4 == 0)
         sl_node_set_keys(h->node, key_files[choice / 4 % SL_COUNT_OF(key_files)], NULL);
     else if (choice % 4 == 1)
-        sl_node_set_unix_time(h->node, run.now_ns, UNIX_S * 1000ull * MS + (consume(4) << choice / 8));
+        sl_node_set_unix_time(h->node, run.now_ns,
+                              UNIX_S * 1000ull * MS + (consume(4) << choice / 8));
     else if (choice % 4 == 2)
         sl_owner_set_voters(h->node, run.now_ns, &next);
     else
@@ -709,7 +716,7 @@ static void make_mistake(struct host *h, uint64_t choice)
 
 static void (*const calls[])(struct host *h, uint64_t choice) = {
     set_value,  set_number, change_many_keys, announce,     replace_tags,  drain,
-    aggregate,  hand_over,  set_blocker,      inject_fault,   remove_member, read_members,
+    aggregate,  hand_over,  set_blocker,      inject_fault, remove_member, read_members,
     read_state, use_pool,   put_policy,       make_mistake,
 };
 
@@ -755,7 +762,8 @@ static void heal(void)
     }
     run_for(500 * MS);
     for (int waits = 0;
-         (run.mode & ADVERSARY) == 0 && count_owners(0) * count_owners(1) * count_owners(2) != 1; waits++) {
+         (run.mode & ADVERSARY) == 0 && count_owners(0) * count_owners(1) * count_owners(2) != 1;
+         waits++) {
         SL_ASSERT(waits < 600);
         run_for(100 * MS);
     }

@@ -25,7 +25,7 @@
 static struct sl_loop loop;
 static struct sl_control_server *server;
 static struct sl_command pending; /* submitted, but not yet completed */
-static int lost;                /* times that a watch has missed changes */
+static int lost;                  /* times that a watch has missed changes */
 static char path[64];
 
 static int info(void *context, struct sl_node_info *out)

@@ -44,7 +44,7 @@ static bool alloc_buffer(void *context, struct sl_buffer *buffer)
 
 /* Every frame that is sent must be one that any node would accept. */
 static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, enum sl_class traffic,
-                 const struct sl_endpoint *to, uint32_t count, uint64_t to_id)
+                    const struct sl_endpoint *to, uint32_t count, uint64_t to_id)
 {
     struct run *r = context;
     struct sl_header header;
@@ -184,7 +184,8 @@ static void command(struct run *r)
         (void)sl_engine_leave(r->engine, r->now_ns);
         break;
     case 3:
-        sl_engine_note_stall(r->engine, r->now_ns, (enum sl_stall)(consume(r, 1) % 4), consume(r, 4));
+        sl_engine_note_stall(r->engine, r->now_ns, (enum sl_stall)(consume(r, 1) % 4),
+                             consume(r, 4));
         break;
     case 4:
         sl_engine_note_traffic(r->engine, r->now_ns, consume(r, 3), consume(r, 3));

@@ -78,7 +78,7 @@ static bool alloc_buffer(void *context, struct sl_buffer *buffer)
 }
 
 static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, enum sl_class traffic,
-                 const struct sl_endpoint *to, uint32_t count, uint64_t to_id)
+                    const struct sl_endpoint *to, uint32_t count, uint64_t to_id)
 {
     struct run *r = context;
     const uint8_t *at = buffer->bytes + SL_HEADER_BYTES;

@@ -19,7 +19,7 @@
 #include "tests/fuzz/fuzz.h"
 
 #define FRAME_BYTES_MAX 9000
-#define REPLY_TAILROOM     128
+#define REPLY_TAILROOM  128
 
 enum { HAS_VLAN = 1, HAS_RX_CHECKSUM = 2, FIX_ICMP_CHECKSUM = 4, HAS_BFD = 8 };
 
@@ -60,7 +60,7 @@ static void check_bfd(const struct rte_mbuf *m, const struct sl_net_l3 *l3)
 
 /* Builds the reply in place, as the node does. It may grow only into the tailroom. */
 static void reply_to_neighbor(const struct sl_net *net, struct rte_mbuf *m,
-                            const struct sl_net_l3 *l3)
+                              const struct sl_net_l3 *l3)
 {
     struct sl_neighbor_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(net, m, l3);
     if (!claim.asks_me)
@@ -123,7 +123,8 @@ static void fix_icmp_checksum(uint8_t *frame, uint32_t bytes)
         fix_icmp6_checksum(ip, bytes - v6_at);
 }
 
-static struct rte_mbuf *receive(const uint8_t *data, uint16_t size, uint16_t capacity, uint8_t flags)
+static struct rte_mbuf *receive(const uint8_t *data, uint16_t size, uint16_t capacity,
+                                uint8_t flags)
 {
     struct rte_mbuf *m = calloc(1, sizeof(*m));
     SL_ASSERT(m != NULL);

@@ -8,7 +8,7 @@
 
 /* Offsets of the fields that the writer computes, and of those that nobody signs. */
 #define AT_ORIGINATOR 20
-#define AT_HOPS  28
+#define AT_HOPS       28
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {

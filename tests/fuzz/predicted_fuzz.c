@@ -83,8 +83,7 @@ static void run_predicted_path(struct merlin *node, const struct sl_net *net, st
     out->counters = node->counters;
 }
 
-static void run_full_pipeline(struct merlin *node, const struct sl_net *net,
-                                  struct outcome *out)
+static void run_full_pipeline(struct merlin *node, const struct sl_net *net, struct outcome *out)
 {
     struct sl_net_rx rx;
     struct sl_frame_io io;

@@ -13,7 +13,7 @@
 #include "tests/fuzz/merlin.h"
 
 #define BUFFER_BYTES 1500
-#define MEMBERS    4
+#define MEMBERS      4
 
 struct side {
     struct sl_seal_node node;
@@ -53,7 +53,8 @@ static enum sl_verdict run(struct merlin *node, struct side *side, const uint8_t
 {
     uint32_t capacity = size > BUFFER_BYTES ? size : BUFFER_BYTES;
     struct sl_input *input = malloc(sl_input_bytes(SL_MERLIN_FRAME_BYTES));
-    struct sl_frame_io io = {.bytes = malloc(capacity), .length_bytes = size, .room_bytes = capacity};
+    struct sl_frame_io io = {
+        .bytes = malloc(capacity), .length_bytes = size, .room_bytes = capacity};
     SL_ASSERT(io.bytes != NULL && input != NULL);
     memcpy(io.bytes, frame, size);
     io.from = merlin_address_of(KESTREL);

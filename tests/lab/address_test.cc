@@ -37,11 +37,13 @@ TEST_F(Address, ConflictMakesLaterNodeWaitAndBothReportIt)
         ASSERT_TRUE(formed(cluster));
         Node duplicate(net(), 3);
         duplicate.start(flags.empty() ? Flags{"--port.address=10.77.0.2/24"} : flags);
-        EXPECT_TRUE(await("n3 names n2", [&] { return has_logged(duplicate, "02:53:4c:00:00:02"); }));
+        EXPECT_TRUE(
+            await("n3 names n2", [&] { return has_logged(duplicate, "02:53:4c:00:00:02"); }));
         EXPECT_TRUE(await("n2 reports it", [&] {
             return cluster[1]->reported("address-conflict", "02:53:4c:00:00:03");
         }));
-        EXPECT_TRUE(await("n2 logs it", [&] { return has_logged(*cluster[1], "02:53:4c:00:00:03"); }));
+        EXPECT_TRUE(
+            await("n2 logs it", [&] { return has_logged(*cluster[1], "02:53:4c:00:00:03"); }));
         EXPECT_TRUE(formed(cluster)) << "and nobody knows of the third";
         cluster[1]->process().signal(SIGTERM);
         EXPECT_TRUE(await("n3 has the address, and joins",
@@ -58,12 +60,13 @@ TEST_F(Address, SecondDaemonOnSameHostAndAddressExits)
     Node twin(net(), 3);
     twin.start({"--node.name=n2", "--port.address=10.77.0.2/24"},
                {"ip", "netns", "exec", net().name_of("2")});
-    EXPECT_EQ(twin.process().ends(), 4);
-    EXPECT_TRUE(has_logged(twin, "on this host already serves 10.77.0.2:7947")) << twin.process().err();
+    EXPECT_EQ(twin.process().wait_exit(), 4);
+    EXPECT_TRUE(has_logged(twin, "on this host already serves 10.77.0.2:7947"))
+        << twin.process().err();
     twin.expect_nothing_left();
-    EXPECT_TRUE(
-        await("n2 logs it", [&] { return has_logged(*cluster[1], "tried to use this node's address"); }));
-    EXPECT_NE(cluster[1]->ask({"events", "--json"})->out().find("address-conflict"),
+    EXPECT_TRUE(await("n2 logs it",
+                      [&] { return has_logged(*cluster[1], "tried to use this node's address"); }));
+    EXPECT_NE(cluster[1]->run_cli({"events", "--json"})->out().find("address-conflict"),
               std::string::npos);
     EXPECT_TRUE(formed(cluster));
     EXPECT_EQ(cluster[0]->events_about("n2"), changes) << "nobody else learns of it";
@@ -80,8 +83,10 @@ TEST_F(Address, DuplicateMacKeepsFirstNodeAndBothReportIt)
     auto changes = cluster[0]->events_about("n2");
     Node clone(net(), 3);
     clone.start({"--node.name=n2", "--port.address=10.77.0.2/24"});
-    EXPECT_TRUE(await("the clone logs it", [&] { return has_logged(clone, "a clone of the other"); }));
-    EXPECT_TRUE(await("n2 logs it", [&] { return has_logged(*cluster[1], "a clone of the other"); }));
+    EXPECT_TRUE(
+        await("the clone logs it", [&] { return has_logged(clone, "a clone of the other"); }));
+    EXPECT_TRUE(
+        await("n2 logs it", [&] { return has_logged(*cluster[1], "a clone of the other"); }));
     auto told = cluster[1]->events_about("02:53:4c:00:00:02");
     EXPECT_EQ(told, std::vector<std::string>{"address-conflict"});
     EXPECT_TRUE(formed(cluster));
@@ -121,7 +126,8 @@ class OwnAddress : public Machine
     static testing::AssertionResult reaches_all(const Node &node)
     {
         return await(node.name + " has all up", [&] {
-            return node.ask({"members", "--up", "--names"})->out().size() == NODES * strlen("n1\n");
+            return node.run_cli({"members", "--up", "--names"})->out().size() ==
+                   NODES * strlen("n1\n");
         });
     }
 };

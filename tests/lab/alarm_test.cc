@@ -18,8 +18,8 @@ class Alarm : public LabTest
     static void expect_no_deaths(const Cluster &cluster)
     {
         for (const auto &node : cluster) {
-            auto events = node->ask({"events", "--json"});
-            EXPECT_EQ(events->ends(), 0) << events->err();
+            auto events = node->run_cli({"events", "--json"});
+            EXPECT_EQ(events->wait_exit(), 0) << events->err();
             EXPECT_EQ(events->out().find("\"dead\""), std::string::npos) << node->name << ":\n"
                                                                          << events->out();
         }
@@ -86,8 +86,9 @@ TEST_F(Zones, PartitionMarksZoneUnreachableWithoutDeaths)
     net().bash("lab_partition");
     EXPECT_TRUE(formed(cluster));
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->reported("zone-unreachable",
-                                   std::stoi(node->name.substr(1)) <= NODES_PER_ZONE ? "west" : "east"));
+        EXPECT_TRUE(
+            node->reported("zone-unreachable",
+                           std::stoi(node->name.substr(1)) <= NODES_PER_ZONE ? "west" : "east"));
     expect_no_deaths(cluster);
 }
 } // namespace

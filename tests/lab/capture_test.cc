@@ -19,7 +19,7 @@ class Capture : public LabTest
         build(2);
         if (net().bash("command -v tshark || true").empty())
             GTEST_SKIP() << "tshark is not installed";
-        file = folder() + "/capture.pcapng";
+        file = run_dir() + "/capture.pcapng";
     }
     void TearDown() override
     {
@@ -28,7 +28,7 @@ class Capture : public LabTest
 
     std::unique_ptr<Process> start_capture(const Node &node)
     {
-        auto capture = node.begin({"capture", "--output", file, "--decrypt=" + node.keys});
+        auto capture = node.spawn_cli({"capture", "--output", file, "--decrypt=" + node.keys});
         EXPECT_TRUE(await("the capture begins",
                           [&] { return capture->err().find("capturing;") != std::string::npos; }));
         return capture;
@@ -60,7 +60,7 @@ TEST_F(Capture, ContainsDecryptedJoinExchange)
     cluster[1]->start();
     ASSERT_TRUE(formed(cluster));
     capture->signal(SIGINT);
-    ASSERT_EQ(capture->ends(), 0) << capture->err();
+    ASSERT_EQ(capture->wait_exit(), 0) << capture->err();
     EXPECT_GT(count("starling.type == 6 && starling.member.name == \"n2\""), 0) << "its request";
     EXPECT_GT(count("starling.response_to && frame.packet_flags_direction == 2"), 0) << "an answer";
     EXPECT_EQ(count("starling.ciphertext || starling.malformed || _ws.malformed || _ws.lua.error"),
@@ -79,7 +79,7 @@ TEST_F(Capture, ContinuesAfterInterfaceIsRecreated)
     ASSERT_TRUE(await("n2 has its port again", [&] { return cluster[1]->info("link") == "up"; }));
     ASSERT_TRUE(formed(cluster));
     capture->signal(SIGINT);
-    EXPECT_EQ(capture->ends(), 0) << capture->err();
+    EXPECT_EQ(capture->wait_exit(), 0) << capture->err();
     EXPECT_GT(count("starling && frame.packet_flags_direction == 1"), 0) << "received";
     cluster[1]->process().signal(SIGTERM);
     cluster[1]->expect_clean_end();
@@ -92,7 +92,7 @@ TEST_F(Capture, ExitsWithCompleteFileWhenNodeStops)
     auto capture = start_capture(*cluster[0]);
     cluster[0]->process().signal(SIGTERM);
     cluster[0]->expect_clean_end();
-    EXPECT_EQ(capture->ends(), 3) << capture->err();
+    EXPECT_EQ(capture->wait_exit(), 3) << capture->err();
     EXPECT_EQ(count("_ws.malformed"), 0) << "the file is whole";
 }
 } // namespace

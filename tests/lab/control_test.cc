@@ -41,7 +41,7 @@ TEST_F(ControlSocket, HasConfiguredGroupAndMode)
 Process as_nobody(const Node &node, const std::string &group, const Process::Command &command)
 {
     Process::Command whole = {"setpriv", "--reuid=65534", "--regid=65534", "--groups=" + group};
-    whole.insert(whole.end(), {folder() + "/starling", "--socket", node.socket});
+    whole.insert(whole.end(), {run_dir() + "/starling", "--socket", node.socket});
     whole.insert(whole.end(), command.begin(), command.end());
     return Process(whole);
 }
@@ -49,23 +49,23 @@ Process as_nobody(const Node &node, const std::string &group, const Process::Com
 TEST_F(ControlSocket, IsReadOnlyForUsersOutsideAdminGroup)
 {
     /* Other users may not have access to the build directory. */
-    std::filesystem::copy_file(SL_CLI_PROGRAM, folder() + "/starling");
+    std::filesystem::copy_file(SL_CLI_PROGRAM, run_dir() + "/starling");
     node->start({"--control.mode=0666", "--control.admin_group=4711"});
     ASSERT_TRUE(await("an answer", [&] { return node->phase() != ""; }));
-    EXPECT_EQ(as_nobody(*node, "4712", {"members"}).ends(), 0);
+    EXPECT_EQ(as_nobody(*node, "4712", {"members"}).wait_exit(), 0);
     Process refused = as_nobody(*node, "4712", {"kv", "set", "load", "1"});
-    EXPECT_EQ(refused.ends(), 1);
+    EXPECT_EQ(refused.wait_exit(), 1);
     EXPECT_NE(refused.err().find("you have read-only access; run as root or as a member of"),
               std::string::npos)
         << refused.err();
     Process leaves = as_nobody(*node, "4712", {"leave"});
-    EXPECT_EQ(leaves.ends(), 1);
+    EXPECT_EQ(leaves.wait_exit(), 1);
     Process allowed = as_nobody(*node, "4711", {"kv", "set", "load", "1"});
-    EXPECT_EQ(allowed.ends(), 0) << allowed.err();
+    EXPECT_EQ(allowed.wait_exit(), 0) << allowed.err();
     EXPECT_NE(node->process().err().find("leave by uid 65534"), std::string::npos);
     node->process().signal(SIGTERM);
     node->expect_clean_end();
-    std::filesystem::remove(folder() + "/starling");
+    std::filesystem::remove(run_dir() + "/starling");
 }
 
 TEST_F(ControlSocket, RequestsToSuspendedDaemonTimeOut)
@@ -74,9 +74,9 @@ TEST_F(ControlSocket, RequestsToSuspendedDaemonTimeOut)
     ASSERT_TRUE(await("an answer", [&] { return node->phase() != ""; }));
     node->process().signal(SIGSTOP);
     for (const char *command : {"info", "members", "stats", "leave"}) {
-        auto asked = node->ask({command, "--timeout", "200ms"});
-        EXPECT_EQ(asked->ends(), 3) << command;
-        EXPECT_NE(asked->err().find("timed out; check whether"), std::string::npos) << asked->err();
+        auto reply = node->run_cli({command, "--timeout", "200ms"});
+        EXPECT_EQ(reply->wait_exit(), 3) << command;
+        EXPECT_NE(reply->err().find("timed out; check whether"), std::string::npos) << reply->err();
     }
     node->process().signal(SIGCONT);
     ASSERT_TRUE(await("an answer", [&] { return node->phase() != ""; }));

@@ -82,7 +82,7 @@ TEST_F(Sigterm, StopsNodeDuringDnsLookup)
     Node node(net(), 2);
     node.start({"--join.seeds=seed.example"},
                {"bash", "-c",
-                "mount --bind " + folder() + "/resolv.conf /etc/resolv.conf && exec \"$@\"",
+                "mount --bind " + run_dir() + "/resolv.conf /etc/resolv.conf && exec \"$@\"",
                 "bash"});
     /* 350200C0:0035 is 192.0.2.53, port 53. */
     std::string sockets = "/proc/" + std::to_string(node.process().pid()) + "/net/udp";
@@ -92,7 +92,7 @@ TEST_F(Sigterm, StopsNodeDuringDnsLookup)
         return is_up(node) && text.find("350200C0:0035") != std::string::npos;
     }));
     terminate_cleanly(node);
-    std::remove((folder() + "/resolv.conf").c_str());
+    std::remove((run_dir() + "/resolv.conf").c_str());
 }
 
 TEST_F(Sigterm, MakesMemberLeaveGracefully)

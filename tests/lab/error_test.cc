@@ -42,7 +42,7 @@ class Error : public LabTest
         auto files = list_files();
         if (!started)
             node->start({"--eal.hugepages=no"});
-        EXPECT_EQ(node->process().ends(), code);
+        EXPECT_EQ(node->process().wait_exit(), code);
         std::string output = node->process().err();
         EXPECT_EQ(std::count(output.begin(), output.end(), '\n'), 1) << output;
         for (const std::string &word : mentioned)
@@ -55,7 +55,7 @@ class Error : public LabTest
     static std::vector<std::string> list_files()
     {
         std::vector<std::string> names;
-        for (const auto &entry : std::filesystem::directory_iterator(folder()))
+        for (const auto &entry : std::filesystem::directory_iterator(run_dir()))
             names.push_back(entry.path().filename());
         std::sort(names.begin(), names.end());
         return names;
@@ -70,7 +70,7 @@ TEST_F(Error, MissingSysfsFailsDpdkInit)
 {
     node->start(
         {}, {"unshare", "--mount", "sh", "-c", "mount -t tmpfs none /sys && exec \"$@\"", "sh"});
-    EXPECT_EQ(node->process().ends(), 1);
+    EXPECT_EQ(node->process().wait_exit(), 1);
     EXPECT_TRUE(node->logs("DPDK did not start"));
 }
 
@@ -136,12 +136,12 @@ TEST_F(Error, ControlSocketInUseIsReportedWithPid)
     expect_refusal(1, {node->socket, std::to_string(other.process().pid()), "[control] socket"});
     EXPECT_NE(node->phase(), "") << "the first still answers";
     other.process().signal(SIGTERM);
-    EXPECT_EQ(other.process().ends(), 0);
+    EXPECT_EQ(other.process().wait_exit(), 0);
 }
 
 TEST_F(Error, MissingSocketDirectoryPreventsStartup)
 {
-    edit("socket = " + node->socket, "socket = " + folder() + "/no/where/socket");
+    edit("socket = " + node->socket, "socket = " + run_dir() + "/no/where/socket");
     expect_refusal(1, {"/no/where/socket", "[control] socket"});
 }
 

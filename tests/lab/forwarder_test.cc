@@ -38,7 +38,7 @@ class Forwarder : public LabTest
 
     static std::string file_of(int number)
     {
-        return folder() + "/backend" + std::to_string(number);
+        return run_dir() + "/backend" + std::to_string(number);
     }
 
     /* Packets that have come to a backend. */
@@ -81,7 +81,7 @@ TEST_F(Forwarder, StopsSendingToDeadBackendUntilItReturns)
     backends[1]->start(BACKEND);
     EXPECT_TRUE(gets_more(2)) << "it is back";
     forwarder->signal(SIGTERM);
-    EXPECT_EQ(forwarder->ends(), 0) << forwarder->err();
+    EXPECT_EQ(forwarder->wait_exit(), 0) << forwarder->err();
 }
 } // namespace
 } // namespace lab

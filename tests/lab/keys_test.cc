@@ -30,7 +30,7 @@ namespace fs = std::filesystem;
 
 /* Allows for the delays of a loaded machine. */
 const Flags RELAXED_TIMING = {"--cluster.profile=lan", "--protocol.max_pause=500ms",
-                       "--protocol.join_retry_max=500ms"};
+                              "--protocol.join_retry_max=500ms"};
 
 struct Key {
     std::string line, id; /* as in a key file, and as `starling keyring` shows it */
@@ -128,7 +128,8 @@ class Socket
         socklen_t address_bytes = sizeof(address);
         if (poll(&ready, 1, wait_ms) <= 0)
             return 0;
-        const ssize_t bytes = recvfrom(fd, frame, SL_FRAME_BYTES, 0, (sockaddr *)&address, &address_bytes);
+        const ssize_t bytes =
+            recvfrom(fd, frame, SL_FRAME_BYTES, 0, (sockaddr *)&address, &address_bytes);
         *from = sl_endpoint_from_socket(&address);
         return bytes > 0 ? (size_t)bytes : 0;
     }
@@ -260,7 +261,7 @@ class Keys : public LabTest
             Flags flags = RELAXED_TIMING;
             if (signs) {
                 const std::string own = n(number).keys + ".own";
-                ASSERT_EQ(n(number).ask({"cert", "keygen", own})->ends(), 0);
+                ASSERT_EQ(n(number).run_cli({"cert", "keygen", own})->wait_exit(), 0);
                 flags.insert(flags.end(),
                              {"--security.signing=on", "--security.node_key_file=" + own});
             }
@@ -276,12 +277,12 @@ class Keys : public LabTest
     void install_keys(int number, const std::string &keys)
     {
         static const decltype(&write_in_place) writers[] = {write_as_secret, write_in_place,
-                                                         write_by_rename};
+                                                            write_by_rename};
         writers[number % 3](n(number).keys, keys);
     }
     static bool is_safe(const Node &node, const std::string &ids)
     {
-        return node.ask({"keyring", "--expect", ids})->ends() == 0;
+        return node.run_cli({"keyring", "--expect", ids})->wait_exit() == 0;
     }
     static testing::AssertionResult gets_safe(const Node &node, const std::string &ids)
     {
@@ -291,17 +292,17 @@ class Keys : public LabTest
     static testing::AssertionResult waits_for(const Node &node, const std::string &row)
     {
         return await("it waits for " + row, [&] {
-            auto reply = node.ask({"keyring"});
+            auto reply = node.run_cli({"keyring"});
             std::string text = reply->out();
             text.erase(std::unique(text.begin(), text.end(),
                                    [](char a, char b) { return a == ' ' && b == ' '; }),
                        text.end());
-            return reply->ends() == 1 && text.find("\n" + row) != std::string::npos;
+            return reply->wait_exit() == 1 && text.find("\n" + row) != std::string::npos;
         });
     }
     static long long suspicions_of(const Node &node)
     {
-        const std::string text = node.ask({"stats", "--json", "--interval", "100ms"})->out();
+        const std::string text = node.run_cli({"stats", "--json", "--interval", "100ms"})->out();
         json_t *stats = json_loads(text.c_str(), 0, nullptr);
         json_t *raised = json_object_get(json_object_get(stats, "suspicions"), "raised");
         const long long count = raised != nullptr ? json_integer_value(raised) : -1;
@@ -322,7 +323,7 @@ TEST_F(Keys, RotationLocksOutAttackerWithOldKey)
     constexpr int DAEMONS = 8, MEMBERS = 10;
     ASSERT_NO_FATAL_FAILURE(start(DAEMONS, MEMBERS + 1));
     Embedded nine(net(), 9, old_key.line), ten(net(), 10, old_key.line);
-    ASSERT_TRUE(n(1).says({"keyring"}, "10 of 10"));
+    ASSERT_TRUE(n(1).await_output({"keyring"}, "10 of 10"));
     const auto name_of = [](int number) {
         return (number <= DAEMONS ? "n" : "e") + std::to_string(number);
     };
@@ -375,7 +376,7 @@ TEST_F(Keys, RotationLocksOutAttackerWithOldKey)
     for (const auto &node : cluster) {
         ASSERT_FALSE(HasFailure()) << "each further check would wait a minute";
         EXPECT_TRUE(gets_safe(*node, new_key.id)) << node->name;
-        EXPECT_TRUE(node->says({"keyring"}, "10 of 10"));
+        EXPECT_TRUE(node->await_output({"keyring"}, "10 of 10"));
         EXPECT_EQ(suspicions_of(*node), 0) << node->name;
         std::ifstream file(node->keys);
         EXPECT_EQ(std::string(std::istreambuf_iterator<char>(file), {}), new_key.line);
@@ -411,8 +412,8 @@ TEST_F(Keys, AppearNeitherInJsonNorInTheLog)
     ASSERT_EQ(node_key.size(), 64u);
     std::string output;
     for (const char *command : {"info", "members", "keyring", "stats", "events", "reload"}) {
-        const auto reply = n(1).ask({"--json", command});
-        EXPECT_EQ(reply->ends(), 0) << command << ": " << reply->err();
+        const auto reply = n(1).run_cli({"--json", command});
+        EXPECT_EQ(reply->wait_exit(), 0) << command << ": " << reply->err();
         EXPECT_NE(reply->out().find('{'), std::string::npos) << command;
         output += reply->out() + reply->err();
     }
@@ -430,15 +431,15 @@ TEST_F(Keys, MemberThatMissedRotationRejoinsWithNewKeyFile)
         install_keys(2, keys);
         EXPECT_TRUE(waits_for(n(1), "n3 dead unknown"));
         EXPECT_TRUE(await("both have " + ids, [&, ids = ids] {
-            const std::string text = n(1).ask({"keyring", "--expect", ids})->out();
+            const std::string text = n(1).run_cli({"keyring", "--expect", ids})->out();
             return text.find("some members") != std::string::npos &&
                    text.find("\nn2 ") == std::string::npos;
         }));
     }
     n(3).start(RELAXED_TIMING);
-    EXPECT_TRUE(n(3).says({"info"}, "the same key file (key " + old_key.id + ")"));
+    EXPECT_TRUE(n(3).await_output({"info"}, "the same key file (key " + old_key.id + ")"));
     EXPECT_FALSE(is_safe(n(3), old_key.id)) << "it knows no member";
-    EXPECT_TRUE(n(1).says({"info"}, "(key " + old_key.id + ", from 10.77.0.3:7947)"));
+    EXPECT_TRUE(n(1).await_output({"info"}, "(key " + old_key.id + ", from 10.77.0.3:7947)"));
     install_keys(3, new_key.line);
     EXPECT_TRUE(formed(cluster));
     EXPECT_TRUE(gets_safe(n(1), new_key.id));
@@ -451,23 +452,23 @@ TEST_F(Keys, WrongKeyIsolatesNodeUntilCorrected)
     EXPECT_FALSE(is_safe(n(2), old_key.id)) << "its file has other keys";
     EXPECT_TRUE(n(2).logs("this node seals with " + new_key.id));
     EXPECT_FALSE(is_safe(n(2), new_key.id)) << "the others cannot read it";
-    EXPECT_TRUE(n(2).says({"info"}, "still have key " + new_key.id));
+    EXPECT_TRUE(n(2).await_output({"info"}, "still have key " + new_key.id));
     EXPECT_TRUE(waits_for(n(1), "n2 dead"));
     install_keys(2, old_key.line);
     EXPECT_TRUE(formed(cluster));
-    EXPECT_TRUE(n(2).recovers("isolated"));
+    EXPECT_TRUE(n(2).await_alarm_cleared("isolated"));
 }
 
 TEST_F(Keys, InvalidOrMissingFileKeepsKeysAndRaisesAlarm)
 {
     ASSERT_NO_FATAL_FAILURE(start(2, 2));
     install_keys(2, new_key.line + "AES-128-GCM 12\n");
-    EXPECT_TRUE(n(2).says({"info"}, "line 2: expected 64"));
+    EXPECT_TRUE(n(2).await_output({"info"}, "line 2: expected 64"));
     EXPECT_FALSE(is_safe(n(2), old_key.id));
     fs::remove(n(2).keys);
-    EXPECT_TRUE(n(2).says({"info"}, "not found"));
+    EXPECT_TRUE(n(2).await_output({"info"}, "not found"));
     install_keys(2, old_key.line);
-    EXPECT_TRUE(n(2).recovers("key-file-invalid"));
+    EXPECT_TRUE(n(2).await_alarm_cleared("key-file-invalid"));
     EXPECT_TRUE(gets_safe(n(2), old_key.id));
     EXPECT_EQ(suspicions_of(n(1)), 0);
 }
@@ -495,9 +496,10 @@ TEST_F(Keys, UnencryptedNodeRaisesEncryptionMismatch)
     Flags flags = RELAXED_TIMING;
     flags.push_back("--security.encryption=off");
     clear.start(flags);
-    EXPECT_TRUE(n(1).says({"info"}, "encryption-mismatch"));
+    EXPECT_TRUE(n(1).await_output({"info"}, "encryption-mismatch"));
     EXPECT_EQ(clear.info("security"), "off");
-    EXPECT_NE(clear.ask({"keyring"})->out().find("security.encryption = off"), std::string::npos);
+    EXPECT_NE(clear.run_cli({"keyring"})->out().find("security.encryption = off"),
+              std::string::npos);
 }
 } // namespace
 } // namespace lab

@@ -44,7 +44,7 @@ TEST_F(Leak, RepeatedStartAndStopLeaksNoResources)
     Node node(net(), 1);
     auto before = namespaces_now();
     long pages = free_huge_pages();
-    std::filesystem::path files = folder() + "/run";
+    std::filesystem::path files = run_dir() + "/run";
     for (int i = 0; i < STARTS; i++) {
         node.start({"--control.socket=" + (files / "socket").string()});
         ASSERT_TRUE(await("it is up", [&] {
@@ -53,7 +53,7 @@ TEST_F(Leak, RepeatedStartAndStopLeaksNoResources)
         EXPECT_TRUE(std::filesystem::exists(files / "socket"));
         node.process().signal(SIGTERM);
         node.expect_clean_end();
-        EXPECT_EQ(rmdir(files.c_str()), 0) << "only the empty folder stays";
+        EXPECT_EQ(rmdir(files.c_str()), 0) << "only the empty directory stays";
     }
     EXPECT_EQ(namespaces_now(), before);
     /* Pages in use by other processes are freed after a while. */

@@ -201,7 +201,7 @@ TEST_F(Link, AfXdpExitsForRestartIfInterfaceIsRecreated)
         net().bash("lab_unplug 2");
         EXPECT_TRUE(await_link(*cluster[1], "gone"));
         net().bash("lab_plug 2 1500");
-        EXPECT_EQ(cluster[1]->process().ends(), 1);
+        EXPECT_EQ(cluster[1]->process().wait_exit(), 1);
         EXPECT_TRUE(cluster[1]->logs("only a start can open it"));
         cluster[1]->start(flags);
         ASSERT_TRUE(formed(cluster));
@@ -216,7 +216,7 @@ TEST_F(Link, AfXdpExitsIfXdpProgramIsRemoved)
         node.start({port});
         ASSERT_TRUE(await_link(node, "up"));
         ip("link set eth0 xdp off");
-        EXPECT_EQ(node.process().ends(), 1);
+        EXPECT_EQ(node.process().wait_exit(), 1);
         EXPECT_TRUE(node.logs("its XDP program was removed"));
     }
 }
@@ -228,12 +228,12 @@ TEST_F(Link, UnreadAfXdpQueuesRaiseAlarm)
     ip("link set far up");
     Node node(net(), 2, "af_xdp");
     Process doctor(net().inside("2", {SL_CLI_PROGRAM, "doctor", "--config", node.config}));
-    doctor.ends();
+    doctor.wait_exit();
     EXPECT_NE(doctor.out().find("would read only 1 of"), std::string::npos) << doctor.out();
     node.start();
-    ASSERT_TRUE(node.suffers("xdp-bypassed"));
+    ASSERT_TRUE(node.await_alarm("xdp-bypassed"));
     net().bash("ip netns exec ${LAB}2 ethtool -L eth0 rx 1");
-    EXPECT_TRUE(node.recovers("xdp-bypassed"));
+    EXPECT_TRUE(node.await_alarm_cleared("xdp-bypassed"));
 }
 
 TEST_F(Link, FailedReopenIsRetried)
@@ -307,7 +307,7 @@ TEST_F(Link, UdpGroIsKeptDisabled)
 /* This happens when VPP restarts. The client needs the server's socket only at startup. */
 TEST_F(Link, MemifReconnectsAfterEitherSideRestarts)
 {
-    const std::string port = "--port.device=memif:" + folder() + "/memif.sock";
+    const std::string port = "--port.device=memif:" + run_dir() + "/memif.sock";
     /* root owns the socket and its directory */
     const Flags as_owner = {port, "--security.user=root"};
     Node server(net(), 1), client(net(), 2);
@@ -337,7 +337,7 @@ TEST_F(Link, MemifReconnectsAfterEitherSideRestarts)
     if (!SL_SANITIZED) { /* the client is another user now */
         server.crash();
         ASSERT_TRUE(serve());
-        EXPECT_EQ(client.process().ends(), 1);
+        EXPECT_EQ(client.process().wait_exit(), 1);
         client.start({port});
         ASSERT_TRUE(meet());
     }

@@ -25,14 +25,14 @@ class Machine : public LabTest
     /* Returns a wrapper under which the name "seed" has that address. */
     Process::Command with_seed_at(const std::string &address)
     {
-        const std::string hosts = folder() + "/hosts";
+        const std::string hosts = run_dir() + "/hosts";
         net().bash("echo '" + address + " seed' >" + hosts);
         return {"sh", "-c", "mount --bind " + hosts + " /etc/hosts && exec \"$@\"", "sh"};
     }
 
     void TearDown() override
     {
-        unlink((folder() + "/hosts").c_str());
+        unlink((run_dir() + "/hosts").c_str());
         LabTest::TearDown();
     }
 

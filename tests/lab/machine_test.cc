@@ -45,12 +45,12 @@ TEST_F(Machine, UdpNodeRunsWithoutPrivileges)
     first.start();
     net().bash("install -o 65534 -m 600 \"$RUN/n2.keys\" \"$RUN/n2.nobody\"");
     net().bash("install -d -o 65534 \"$RUN/n2.d\"");
-    ordinary.start({"--security.key_file=" + folder() + "/n2.nobody",
-                    "--control.socket=" + folder() + "/n2.d/sock", "--authority.cache_file="},
+    ordinary.start({"--security.key_file=" + run_dir() + "/n2.nobody",
+                    "--control.socket=" + run_dir() + "/n2.d/sock", "--authority.cache_file="},
                    NOBODY);
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
     ordinary.process().signal(SIGTERM);
-    EXPECT_EQ(ordinary.process().ends(), 0);
+    EXPECT_EQ(ordinary.process().wait_exit(), 0);
     net().bash("rm -r \"$RUN/n2.nobody\" \"$RUN/n2.d\"");
 }
 
@@ -66,10 +66,10 @@ TEST_F(Machine, NodeWaitsForAddressAndFollowsChanges)
     address(2, "add 10.77.0.2/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
     address(2, "delete 10.77.0.2/24");
-    EXPECT_TRUE(late.suffers("link-down"));
+    EXPECT_TRUE(late.await_alarm("link-down"));
     address(2, "add 10.77.0.22/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.22"));
-    EXPECT_TRUE(late.recovers("link-down"));
+    EXPECT_TRUE(late.await_alarm_cleared("link-down"));
     EXPECT_TRUE(late.alive({"n1", "n2"}));
 }
 
@@ -93,13 +93,13 @@ TEST_F(Machine, NodeWaitsForConfiguredAddress)
     address(2, "delete 10.77.0.2/24");
     first.start();
     {
-        const ServiceManager manager(folder() + "/notify");
+        const ServiceManager manager(run_dir() + "/notify");
         late.start();
         EXPECT_TRUE(late.logs("the address configured in port.address"));
         EXPECT_TRUE(await("it asks for more time", [&] {
             return manager.heard().find("EXTEND_TIMEOUT_USEC=") != std::string::npos;
         }));
-        unlink((folder() + "/notify").c_str());
+        unlink((run_dir() + "/notify").c_str());
     }
     address(2, "add 10.77.0.2/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
@@ -124,7 +124,7 @@ TEST_F(Machine, NodeRebindsToRecreatedInterface)
                "ip -n \"${LAB}2\" link add eth0 type veth peer name p2 netns \"${LAB}sw\"\n"
                "ip -n \"${LAB}sw\" link set p2 master br0 up\n"
                "ip -n \"${LAB}2\" link set eth0 up");
-    EXPECT_TRUE(bound.suffers("link-down"));
+    EXPECT_TRUE(bound.await_alarm("link-down"));
     EXPECT_TRUE(await("n2 is dead", [&] { return first.status_of("n2") == "dead"; }));
     address(2, "add 10.77.0.2/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
@@ -215,10 +215,10 @@ TEST_F(Machine, BlockedInboundTrafficRaisesAlarmThatNamesThePort)
                      "udp dport > 1023 drop; }'");
     first.start();
     closed.start();
-    ASSERT_TRUE(closed.suffers("seed-unreachable"));
+    ASSERT_TRUE(closed.await_alarm("seed-unreachable"));
     EXPECT_NE(closed.alarm("seed-unreachable").find("UDP port 7947"), std::string::npos);
     net().bash(nft + "insert rule inet x i udp dport 7947 accept");
-    EXPECT_TRUE(closed.recovers("seed-unreachable"));
+    EXPECT_TRUE(closed.await_alarm_cleared("seed-unreachable"));
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 
@@ -236,7 +236,7 @@ TEST_F(Machine, AddressLossDoesNotFallBackToContainerBridge)
     second.start({"--port.address=", "--port.device=udp"});
     ASSERT_TRUE(is_at(first, "n2", "10.77.0.2"));
     address(2, "delete 10.77.0.2/24");
-    EXPECT_TRUE(second.suffers("link-down"));
+    EXPECT_TRUE(second.await_alarm("link-down"));
 }
 
 TEST_F(Machine, NodeWaitsIfOnlyContainerBridgeHasAddress)
@@ -280,9 +280,9 @@ TEST_F(Machine, CarrierLossRaisesLinkDown)
     Cluster cluster = start_cluster(net(), 2, {}, "udp");
     ASSERT_TRUE(formed(cluster));
     net().bash("ip -n \"${LAB}sw\" link set p2 down");
-    EXPECT_TRUE(cluster[1]->suffers("link-down"));
+    EXPECT_TRUE(cluster[1]->await_alarm("link-down"));
     net().bash("ip -n \"${LAB}sw\" link set p2 up");
-    EXPECT_TRUE(cluster[1]->recovers("link-down"));
+    EXPECT_TRUE(cluster[1]->await_alarm_cleared("link-down"));
 }
 
 TEST_F(Machine, CarrierLossWithAlternateRouteRaisesNoAlarm)
@@ -311,10 +311,10 @@ TEST_F(Machine, SendErrorsRaiseLinkDownWithCause)
     net().bash("ip netns exec \"${LAB}2\" nft -f - <<END\n"
                "table inet x { chain o { type filter hook output priority 0;\n"
                "udp sport 7947 drop; }; }\nEND");
-    EXPECT_TRUE(cluster[1]->suffers("link-down"));
+    EXPECT_TRUE(cluster[1]->await_alarm("link-down"));
     EXPECT_NE(cluster[1]->alarm("link-down").find("Operation not permitted"), std::string::npos);
     net().bash("ip netns exec \"${LAB}2\" nft flush ruleset");
-    EXPECT_TRUE(cluster[1]->recovers("link-down"));
+    EXPECT_TRUE(cluster[1]->await_alarm_cleared("link-down"));
     EXPECT_TRUE(formed(cluster));
 }
 

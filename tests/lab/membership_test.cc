@@ -40,8 +40,8 @@ TEST_F(Membership, JoiningNodeReportsNoPeerAsUp)
     first.start({"--join.seeds=10.77.0.2"});
     second.start({"--join.seeds=10.77.0.1"});
     ASSERT_TRUE(await("n2 knows n1", [&] { return second.status_of("n1") == "alive"; }));
-    const std::string members = second.ask({"members", "--json"})->out();
-    const std::string info = second.ask({"info", "--json"})->out();
+    const std::string members = second.run_cli({"members", "--json"})->out();
+    const std::string info = second.run_cli({"info", "--json"})->out();
     if (second.phase() != "joining")
         GTEST_SKIP() << "the nodes wait 5 s for each other, and this machine took longer to ask";
     EXPECT_NE(members.find("\"up\": false"), std::string::npos) << members;
@@ -90,20 +90,20 @@ TEST_F(Membership, RemovedNodeDisappearsEverywhereAndCanRejoin)
     Cluster cluster = start_cluster(net(), 3, RELAXED_TIMING);
     ASSERT_TRUE(formed(cluster));
     Node &victim = *cluster[2];
-    auto early = cluster[1]->ask({"remove", victim.name});
-    EXPECT_EQ(early->ends(), 1);
+    auto early = cluster[1]->run_cli({"remove", victim.name});
+    EXPECT_EQ(early->wait_exit(), 1);
     EXPECT_NE(early->err().find("is still alive"), std::string::npos);
     victim.crash();
     for (int i : {0, 1})
         ASSERT_TRUE(await(cluster[i]->name + " says dead",
                           [&] { return cluster[i]->status_of(victim.name) == "dead"; }));
-    auto removal = cluster[1]->ask({"remove", victim.name});
-    EXPECT_EQ(removal->ends(), 0) << removal->err();
+    auto removal = cluster[1]->run_cli({"remove", victim.name});
+    EXPECT_EQ(removal->wait_exit(), 0) << removal->err();
     for (int i : {0, 1}) {
         EXPECT_TRUE(await(cluster[i]->name + " shows it no more",
                           [&] { return cluster[i]->members().count(victim.name) == 0; }));
-        auto reply = cluster[i]->ask({"members", "--status", "removed"});
-        EXPECT_EQ(reply->ends(), 0) << reply->err();
+        auto reply = cluster[i]->run_cli({"members", "--status", "removed"});
+        EXPECT_EQ(reply->wait_exit(), 0) << reply->err();
         EXPECT_NE(reply->out().find(victim.name), std::string::npos) << reply->out();
         EXPECT_NE(reply->out().find(cluster[1]->name), std::string::npos) << "who removed it";
     }
@@ -116,8 +116,8 @@ TEST_F(Membership, LeavingNodeIsNeverDeclaredDead)
 {
     Cluster cluster = start_five_nodes();
     Node &leaver = *cluster[4];
-    auto leave = leaver.ask({"leave"});
-    EXPECT_EQ(leave->ends(), 0) << leave->err();
+    auto leave = leaver.run_cli({"leave"});
+    EXPECT_EQ(leave->wait_exit(), 0) << leave->err();
     leaver.expect_clean_end();
     for (const auto &node : cluster) {
         if (node.get() == &leaver)
@@ -142,7 +142,7 @@ TEST_F(Membership, RestartWithoutSeedsRejoinsAfterStopButNotAfterLeave)
     node.start(no_seeds);
     ASSERT_TRUE(formed(cluster));
 
-    EXPECT_EQ(node.ask({"leave"})->ends(), 0);
+    EXPECT_EQ(node.run_cli({"leave"})->wait_exit(), 0);
     node.expect_clean_end();
     for (size_t i = 0; i < 4; i++)
         ASSERT_TRUE(await("n5 has left", [&] { return cluster[i]->status_of("n5") == "left"; }));
@@ -158,7 +158,7 @@ TEST_F(Membership, RestartWithoutSeedsStaysOutAfterLeaveThatNobodyReceived)
     Flags no_seeds = RELAXED_TIMING;
     no_seeds.push_back("--join.seeds=");
     net().bash("lab_isolate 5");
-    node.ask({"leave"})->ends();
+    node.run_cli({"leave"})->wait_exit();
     node.expect_clean_end();
     net().bash("lab_heal 5");
     node.start(no_seeds);
@@ -253,7 +253,7 @@ TEST_F(Membership, SeparateClustersMergeOnceDnsListsAllSeeds)
 {
     build(3);
     Cluster cluster;
-    auto hosts_of = [](int number) { return folder() + "/hosts" + std::to_string(number); };
+    auto hosts_of = [](int number) { return run_dir() + "/hosts" + std::to_string(number); };
     for (int number : {1, 2, 3}) {
         std::string address = number == 3 ? "10.77.0.99" : "10.77.0." + std::to_string(number);
         std::ofstream(hosts_of(number)) << address << " seeds.lab\n";
@@ -279,24 +279,24 @@ TEST_F(Membership, NodeThatLosesAllPeersResolvesSeedsAgain)
 {
     build(3);
     auto seeds_are_at = [](const std::string &address) {
-        std::ofstream(folder() + "/hosts") << address << " seeds.lab\n"; /* rewritten in place */
+        std::ofstream(run_dir() + "/hosts") << address << " seeds.lab\n"; /* rewritten in place */
     };
     seeds_are_at("10.77.0.1");
     Node before(net(), 1), node(net(), 2), after(net(), 3);
     before.start();
     node.start(
         {"--join.seeds=seeds.lab"},
-        {"bash", "-c", "mount --bind " + folder() + "/hosts /etc/hosts && exec \"$@\"", "bash"});
+        {"bash", "-c", "mount --bind " + run_dir() + "/hosts /etc/hosts && exec \"$@\"", "bash"});
     ASSERT_TRUE(await("it joins", [&] { return node.phase() == "member"; }));
     before.crash();
     seeds_are_at("10.77.0.3");
     ASSERT_TRUE(await("it says that it is alone", [&] {
-        auto info = node.ask({"info"});
-        return info->ends() == 0 && info->out().find("isolated since") != std::string::npos;
+        auto info = node.run_cli({"info"});
+        return info->wait_exit() == 0 && info->out().find("isolated since") != std::string::npos;
     }));
     after.start({"--join.seeds=10.77.0.3"});
     EXPECT_TRUE(await("it finds n3", [&] { return node.status_of("n3") == "alive"; }));
-    std::remove((folder() + "/hosts").c_str());
+    std::remove((run_dir() + "/hosts").c_str());
 }
 } // namespace
 } // namespace lab

@@ -42,7 +42,7 @@ class Nic : public LabTest
             << options;
     }
 
-    const std::string scratch = folder() + "/nic";
+    const std::string scratch = run_dir() + "/nic";
 };
 
 /* In a fake /sys/bus, eth0 belongs to an mlx5 NIC. */
@@ -87,7 +87,7 @@ class HostGuard : public Nic
         for (const std::string &output : verdicts())
             ASSERT_PRED_FORMAT2(IsSubstring, "the kernel has " + use, output);
         node->start({"--port.device=af_xdp:eth0"});
-        EXPECT_EQ(node->process().ends(), 1);
+        EXPECT_EQ(node->process().wait_exit(), 1);
         EXPECT_PRED_FORMAT2(IsSubstring, use, node->process().err());
     }
 
@@ -160,7 +160,7 @@ TEST_F(HostGuard, SharedPortRefusesHostAddressOnBridge)
     shell("ip link add br0 up type bridge; ip link set eth0 master br0\n"
           "ip address add 10.77.0.1/24 dev br0");
     node->start({"--port.device=af_xdp:eth0,shared"});
-    EXPECT_EQ(node->process().ends(), 1);
+    EXPECT_EQ(node->process().wait_exit(), 1);
     EXPECT_PRED_FORMAT2(IsSubstring, "10.77.0.1 on br0", node->process().err());
 }
 
@@ -174,7 +174,7 @@ class EmulatedNic : public Nic
             GTEST_SKIP() << "the sanitizer runtime must be the first library";
         Nic::prepare();
         /* The sandboxed node must see the traits. */
-        run({"chmod", "a+x", folder(), scratch});
+        run({"chmod", "a+x", run_dir(), scratch});
     }
 
     void add_trait(const std::string &name)
@@ -200,7 +200,7 @@ TEST_F(EmulatedNic, ResetOfOnlyPortReleasesVipAndExitsForRestart)
     node.start({}, emulation);
     ASSERT_TRUE(await("it has the VIP", has_vip)) << node.process().err();
     add_trait("reset");
-    ASSERT_EQ(node.process().ends(), 1);
+    ASSERT_EQ(node.process().wait_exit(), 1);
     EXPECT_TRUE(node.logs("the device was reset"));
     EXPECT_FALSE(has_vip());
 }
@@ -217,7 +217,7 @@ TEST_F(EmulatedNic, RemovalKeepsNodeOnOtherPlaneUntilThatFails)
     EXPECT_PRED_FORMAT2(IsSubstring, "restart starlingd", node.alarm("link-down"));
     EXPECT_TRUE(answers_probes(node));
     shell("ip link set eth1 down");
-    EXPECT_EQ(node.process().ends(), 1);
+    EXPECT_EQ(node.process().wait_exit(), 1);
 }
 
 TEST_F(EmulatedNic, ResetMovesVipOfPortToOnlyPeer)
@@ -233,7 +233,7 @@ TEST_F(EmulatedNic, ResetMovesVipOfPortToOnlyPeer)
     peer.start({"--protocol.max_pause=3s"});
     ASSERT_TRUE(await("they meet", [&] { return peer.alive({"n1", "n2"}); }));
     add_trait("reset");
-    EXPECT_TRUE(node.says({"vip"}, "no-carrier"));
+    EXPECT_TRUE(node.await_output({"vip"}, "no-carrier"));
     EXPECT_TRUE(peer.logs("this node acquired group"));
 }
 
@@ -279,7 +279,7 @@ TEST_F(Nic, SmallerMtuLeavesInterfaceAndMacvlanUnchanged)
 
 TEST_F(Nic, ExitKeepsForeignXdpProgramAndMtu)
 {
-    if (Process({"clang", "--version"}).ends() != 0)
+    if (Process({"clang", "--version"}).wait_exit() != 0)
         GTEST_SKIP() << "clang compiles the program";
     const std::string program = scratch + "/filter.o";
     shell("echo '__attribute__((section(\"xdp\"))) int filter(void *c) { return 2; }' |\n"
@@ -310,7 +310,7 @@ TEST_F(EmulatedNic, AddressAndVipResolveWithoutAllMulticast)
             /* The first reply may be due to an unsolicited advertisement. */
             const std::string ping = "ip neigh flush dev eth0; ping -c 1 -W 1 " + address + "\n";
             ASSERT_TRUE(await(address + " resolves", [&] {
-                return Process(net().inside("2", {"sh", "-ec", ping + ping})).ends() == 0;
+                return Process(net().inside("2", {"sh", "-ec", ping + ping})).wait_exit() == 0;
             })) << node.process().err();
         }
         node.process().signal(SIGTERM);
@@ -347,16 +347,17 @@ TEST_F(Nic, MemifSecretAppearsInNoOutput)
     const std::string spec = "memif:" + scratch + "/m,secret=Sesame42,role=server";
     Node node(net(), 1);
     node.start({"--port.device=" + spec});
-    ASSERT_TRUE(node.suffers("link-down"));
+    ASSERT_TRUE(node.await_alarm("link-down"));
     EXPECT_PRED_FORMAT2(IsSubstring, "secret=*,role=server", node.info("port"));
-    EXPECT_PRED_FORMAT2(IsNotSubstring, "Sesame", node.ask({"info"})->out() + node.process().err());
+    EXPECT_PRED_FORMAT2(IsNotSubstring, "Sesame",
+                        node.run_cli({"info"})->out() + node.process().err());
     node.crash();
     for (const char *invalid :
          {"--port.device=memif:/m,secret=Sesame42,role", "--port.device=memfi:/m,secret=Sesame42",
           "--port.device=memif:secret=Sesame42", "--port.device=memif:m,secret = Sesame42",
           "--port.device=memif:m,secret=Sesame42", "memif:/m,secret=Sesame42"}) {
         node.start({invalid});
-        EXPECT_EQ(node.process().ends(), 2);
+        EXPECT_EQ(node.process().wait_exit(), 2);
         EXPECT_PRED_FORMAT2(IsNotSubstring, "Sesame", node.process().err());
     }
 }

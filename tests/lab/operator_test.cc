@@ -55,14 +55,14 @@ TEST_F(Operator, HookKeepsNexthopGroupInSyncWithMembers)
     EXPECT_TRUE(groups("1003 ")) << "a member died while nobody looked";
     cluster[2]->crash();
     EXPECT_TRUE(await("the death of the last member is known", [&] {
-        return cluster[0]->ask({"events"})->out().find("dead") != std::string::npos;
+        return cluster[0]->run_cli({"events"})->out().find("dead") != std::string::npos;
     }));
     EXPECT_TRUE(groups("1003 ")) << "routes need a group";
 }
 
 TEST_F(Operator, HookSeesNewMembersAndTagChanges)
 {
-    const std::string hook = folder() + "/hook", list = folder() + "/list";
+    const std::string hook = run_dir() + "/hook", list = run_dir() + "/list";
     std::ofstream(hook) << "#!/bin/sh\necho $(starling members --up --tag role=web --names) >>"
                         << list << "\n";
     std::filesystem::permissions(hook, std::filesystem::perms::owner_all);
@@ -78,7 +78,7 @@ TEST_F(Operator, HookSeesNewMembersAndTagChanges)
     other.start({"--node.tags=role=web"});
     EXPECT_TRUE(lists("n2"));
     ASSERT_TRUE(is_member(other));
-    ASSERT_EQ(other.ask({"tags", "replace", "role=cache"})->ends(), 0);
+    ASSERT_EQ(other.run_cli({"tags", "replace", "role=cache"})->wait_exit(), 0);
     EXPECT_TRUE(lists(""));
     node.crash();
     std::filesystem::remove(hook);
@@ -131,7 +131,7 @@ TEST_F(Operator, NodeSurvivesClosedLogPipe)
     node.start({}, {"bash", "-c", "exec \"$@\" 2> >(exec head -n 1 >/dev/null)", "bash"});
     ASSERT_TRUE(is_member(node));
     for (int i = 0; i < 20; i++)
-        EXPECT_EQ(node.ask({"join", "10.77.0." + std::to_string(100 + i)})->ends(), 0);
+        EXPECT_EQ(node.run_cli({"join", "10.77.0." + std::to_string(100 + i)})->wait_exit(), 0);
     node.process().signal(SIGHUP);
     EXPECT_EQ(node.phase(), "member");
     node.process().signal(SIGTERM);
@@ -145,9 +145,9 @@ TEST_F(Operator, FailedJoinReportsSeedAndCause)
     silent.start({"--join.seeds=10.77.0.9"});
     mismatched.start({"--join.seeds=10.77.0.1"});
     EXPECT_TRUE(silent.logs("'10.77.0.9'"));
-    EXPECT_TRUE(silent.says({"info"}, "'10.77.0.9'"));
+    EXPECT_TRUE(silent.await_output({"info"}, "'10.77.0.9'"));
     EXPECT_TRUE(mismatched.logs("'10.77.0.1' is not responding"));
-    EXPECT_TRUE(mismatched.says({"info"}, "'10.77.0.1' is not responding"));
+    EXPECT_TRUE(mismatched.await_output({"info"}, "'10.77.0.1' is not responding"));
     EXPECT_TRUE(other.logs("cluster-mismatch: "));
     EXPECT_EQ(silent.phase(), "joining");
 }
@@ -156,7 +156,7 @@ TEST_F(Operator, DoctorListsIndirectlyReachableMembers)
 {
     Cluster cluster = start_cluster(net(), 3, SLOW_TRIES);
     ASSERT_TRUE(formed(cluster));
-    auto doctor = [&] { return cluster[0]->ask({"doctor"})->out(); };
+    auto doctor = [&] { return cluster[0]->run_cli({"doctor"})->out(); };
     EXPECT_EQ(doctor().find("error: "), std::string::npos) << doctor();
     net().block("10.77.0.1", "10.77.0.2");
     EXPECT_TRUE(await("the doctor names n2", [&] {
@@ -168,7 +168,7 @@ TEST_F(Operator, DoctorListsIndirectlyReachableMembers)
 
 TEST_F(Operator, NodeJoinsOnceSeedNameResolves)
 {
-    std::string hosts = folder() + "/hosts";
+    std::string hosts = run_dir() + "/hosts";
     std::ofstream{hosts};
     Node seed(net(), 1), node(net(), 2);
     seed.start();

@@ -29,7 +29,7 @@ class Page : public LabTest
                                        << browser->out() << browser->err() << "starling-web:\n"
                                        << web->err();
             browser->signal(SIGTERM);
-            browser->ends();
+            browser->wait_exit();
             web.reset();
             EXPECT_TRUE(await("the browser's processes have ended", [&] {
                 return run({"ip", "netns", "pids", net().name_of("sw")}).empty();
@@ -45,12 +45,12 @@ class Page : public LabTest
         web.emplace(net().inside("sw", {SL_WEB_PROGRAM, "--socket", node.socket}));
         ASSERT_TRUE(await("starling-web listens", [&] {
             return Process(net().inside("sw", {"bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/7980"}))
-                       .ends() == 0;
+                       .wait_exit() == 0;
         }));
         browser.emplace(net().inside("sw", {"node", script, "http://127.0.0.1:7980/"}));
         ASSERT_TRUE(await("a page, or no browser",
                           [&] { return shown_ms(ALL_ALIVE) != 0 || !browser->running(); }));
-        if (browser->ends(0) == 77)
+        if (browser->wait_exit(0) == 77)
             GTEST_SKIP() << browser->out();
         ASSERT_TRUE(browser->running());
     }

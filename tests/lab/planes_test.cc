@@ -36,7 +36,7 @@ class Planes : public LabTest
 
     static testing::AssertionResult shows(const Node &node, const std::string &path)
     {
-        return node.says({"members", "--paths"}, path);
+        return node.await_output({"members", "--paths"}, path);
     }
 
     /* The doctor must run in the node's namespace to see its routes. */
@@ -44,7 +44,7 @@ class Planes : public LabTest
     {
         Process doctor(
             net().inside("1", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "doctor"}));
-        doctor.ends();
+        doctor.wait_exit();
         return doctor.out().find(words) != std::string::npos;
     }
 
@@ -69,12 +69,12 @@ TEST_F(Planes, LossOfOnePlaneRaisesAlarmWithoutDeaths)
     ASSERT_TRUE(formed(cluster));
     EXPECT_TRUE(shows(*cluster[0], "10.79.0.2:7947 up"));
     net().bash("lab_plane a 2 disabled");
-    EXPECT_TRUE(cluster[1]->suffers("plane-down"));
+    EXPECT_TRUE(cluster[1]->await_alarm("plane-down"));
     EXPECT_TRUE(shows(*cluster[0], "10.77.0.2:7947 down"));
     EXPECT_TRUE(cluster[0]->logs("member 'n2' is not responding in plane a"));
-    EXPECT_TRUE(cluster[0]->says({"events", "--json"}, "\"plane\":\"a\""));
+    EXPECT_TRUE(cluster[0]->await_output({"events", "--json"}, "\"plane\":\"a\""));
     net().bash("lab_plane a 2 forwarding");
-    EXPECT_TRUE(cluster[1]->recovers("plane-down"));
+    EXPECT_TRUE(cluster[1]->await_alarm_cleared("plane-down"));
     EXPECT_TRUE(shows(*cluster[0], "10.77.0.2:7947 up"));
     expect_no_death();
 }
@@ -117,7 +117,7 @@ TEST_F(Planes, NodesThatLoseDifferentPlanesAreUnreachable)
     ASSERT_TRUE(shows(*cluster[0], "10.77.0.2:7947 up"));
     net().bash("lab_plane b 1 disabled; lab_plane a 2 disabled");
     EXPECT_TRUE(shows(*cluster[0], "10.77.0.2:7947 down  10.79.0.2:7947 down"));
-    EXPECT_TRUE(cluster[0]->says({"members", "--status", "unreachable"}, "n2"));
+    EXPECT_TRUE(cluster[0]->await_output({"members", "--status", "unreachable"}, "n2"));
     expect_no_death();
 }
 
@@ -138,8 +138,9 @@ TEST_F(Planes, DoctorDetectsBothPlanesRoutedOverOneInterface)
 TEST_F(Planes, DoctorDetectsArpFlux)
 {
     const std::string set = "ip netns exec \"${LAB}1\" sysctl -q ";
-    const std::string trigger_arp = "ip -n \"${LAB}2\" neighbor flush dev eth0"
-                            "; ip netns exec \"${LAB}2\" bash -c 'echo >/dev/udp/10.77.0.1/9'";
+    const std::string trigger_arp =
+        "ip -n \"${LAB}2\" neighbor flush dev eth0"
+        "; ip netns exec \"${LAB}2\" bash -c 'echo >/dev/udp/10.77.0.1/9'";
     add("udp", "udp").start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
     net().bash(set +
@@ -163,13 +164,15 @@ TEST_F(Planes, NodeStartsWithOneAddressAndAddsOtherLater)
     for (auto &node : cluster)
         node->start(flags);
     ASSERT_TRUE(all_live(cluster));
-    EXPECT_NE(n3.alarm("link-down").find("does not yet have a routable address"), std::string::npos);
+    EXPECT_NE(n3.alarm("link-down").find("does not yet have a routable address"),
+              std::string::npos);
     net().bash("lab_plug 2 1500; ip -n \"${LAB}2\" address add 10.77.0.2/24 dev eth0;"
                "ip -n \"${LAB}3\" address add 10.79.0.3/24 dev eth1");
     EXPECT_TRUE(shows(n1, "10.77.0.2:7947 up"));
     EXPECT_TRUE(shows(n1, "10.79.0.3:7947 up"));
     for (Node *node : {&n2, &n3})
-        EXPECT_TRUE(node->recovers("link-down") && node->recovers("plane-down"));
+        EXPECT_TRUE(node->await_alarm_cleared("link-down") &&
+                    node->await_alarm_cleared("plane-down"));
     expect_no_death();
 }
 
@@ -184,9 +187,9 @@ TEST_F(Planes, PlaceholderAddressGetsNoFramesAndIsNotPrimary)
     n2.start({relaxed_timing[0], "--port.address="});
     ASSERT_TRUE(all_live(cluster));
     EXPECT_EQ(n1.members()["n2"].address, "10.79.0.2:7947");
-    EXPECT_TRUE(n1.says({"events", "--json"}, "\"10.79.0.2:7947\""));
+    EXPECT_TRUE(n1.await_output({"events", "--json"}, "\"10.79.0.2:7947\""));
     EXPECT_TRUE(shows(n1, "  240."));
-    EXPECT_TRUE(n1.suffers("plane-down"));
+    EXPECT_TRUE(n1.await_alarm("plane-down"));
     EXPECT_NE(net().bash(nft + "list ruleset").find("packets 0 "), std::string::npos);
 }
 
@@ -200,10 +203,11 @@ TEST_F(Planes, PlaneRecoversAfterSendErrorsOnAllHosts)
     net().bash(nft + "'add table ip f; add chain ip f out { type filter hook output priority 0; }; "
                      "add rule ip f out oifname eth0 drop'; done");
     for (const auto &node : cluster)
-        ASSERT_TRUE(node->suffers("link-down") && node->suffers("plane-down"));
+        ASSERT_TRUE(node->await_alarm("link-down") && node->await_alarm("plane-down"));
     net().bash(nft + "flush ruleset; done");
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->recovers("link-down") && node->recovers("plane-down"));
+        EXPECT_TRUE(node->await_alarm_cleared("link-down") &&
+                    node->await_alarm_cleared("plane-down"));
     expect_no_death();
 }
 
@@ -249,8 +253,8 @@ TEST_F(Planes, CaptureIncludesBothPlanes)
     add("udp", "af_packet").start(relaxed_timing);
     add("udp", "udp").start(relaxed_timing);
     ASSERT_TRUE(formed(cluster));
-    const std::string file = folder() + "/planes.pcapng";
-    auto capture = cluster[0]->begin({"capture", "--output", file});
+    const std::string file = run_dir() + "/planes.pcapng";
+    auto capture = cluster[0]->spawn_cli({"capture", "--output", file});
     for (const char *plane : {"4d", "4f"}) /* 10.77 and 10.79, from node 2 to node 1 */
         EXPECT_TRUE(await(std::string("a packet of network ") + plane, [&] {
             return !net()

@@ -45,7 +45,7 @@ TEST_F(Port, PeerMtuTooLargeForXdpIsReported)
     net().bash("ip -n ${LAB}sw link set p1 mtu 9000");
     Node node(net(), 1, "af_xdp");
     node.start();
-    EXPECT_EQ(node.process().ends(), 1);
+    EXPECT_EQ(node.process().wait_exit(), 1);
     EXPECT_NE(node.process().err().find("if the MTU is above 3300"), std::string::npos);
     net().bash("ip -n ${LAB}sw link set p1 mtu 1500");
     node.start();
@@ -155,7 +155,7 @@ bool echoes(Lab &lab, const std::string &bytes)
 {
     return Process(lab.inside("sw",
                               {"ping", "-c", "1", "-W", "1", "-M", "do", "-s", bytes, "10.77.0.1"}))
-               .ends() == 0;
+               .wait_exit() == 0;
 }
 
 TEST_F(Port, JumboPacketsAreReceivedAndSent)
@@ -235,20 +235,20 @@ TEST_F(Port, DoctorNamesProcessCompetingForWorkerCpu)
     node.process().signal(SIGSTOP);
     send_garbage(net(), MORE_THAN_ANY_RING_HOLDS);
     node.process().signal(SIGCONT);
-    EXPECT_TRUE(node.suffers("overload"));
+    EXPECT_TRUE(node.await_alarm("overload"));
     const std::string thread = "bash (" + std::to_string(other.pid()) + ") on CPU 0";
-    EXPECT_TRUE(node.says({"doctor"}, thread));
+    EXPECT_TRUE(node.await_output({"doctor"}, thread));
     run({"taskset", "-pc", "1", std::to_string(other.pid())});
-    EXPECT_EQ(node.ask({"doctor"})->out().find(thread), std::string::npos);
+    EXPECT_EQ(node.run_cli({"doctor"})->out().find(thread), std::string::npos);
     other.signal(SIGKILL);
-    EXPECT_TRUE(node.recovers("overload"));
+    EXPECT_TRUE(node.await_alarm_cleared("overload"));
 }
 
 TEST_F(Port, MtuAboveDeviceLimitIsRejected)
 {
     Node node(net(), 1, "af_xdp");
     node.start({"--port.mtu=9000", "--protocol.max_udp_payload=8952", "--eal.memory=128MiB"});
-    EXPECT_EQ(node.process().ends(), 1);
+    EXPECT_EQ(node.process().wait_exit(), 1);
     EXPECT_NE(node.process().err().find("supports packets of at most"), std::string::npos);
 }
 

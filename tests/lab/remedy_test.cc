@@ -38,10 +38,12 @@ class Remedy : public LabTest
     /* Sets `count` keys. Each 900-byte value needs a frame of its own. */
     void set_values(const Node &originator, int count)
     {
-        const std::string file = folder() + "/value";
+        const std::string file = run_dir() + "/value";
         std::ofstream(file) << std::string(900, 'v');
         for (int i = 0; i < count; i++)
-            EXPECT_EQ(originator.ask({"kv", "set", "k" + std::to_string(i), "--file", file})->ends(), 0);
+            EXPECT_EQ(originator.run_cli({"kv", "set", "k" + std::to_string(i), "--file", file})
+                          ->wait_exit(),
+                      0);
         std::filesystem::remove(file);
     }
 
@@ -94,7 +96,7 @@ TEST_F(Remedy, UdpDeviceOrOtherAddressResolvesKernelConflict)
 {
     net().bash("ip -n ${LAB}2 address add 10.77.0.2/24 dev eth0");
     node->start();
-    EXPECT_EQ(node->process().ends(), 1);
+    EXPECT_EQ(node->process().wait_exit(), 1);
     EXPECT_NE(node->process().err().find("port.device = udp"), std::string::npos);
     node->start({"--port.device=udp"});
     EXPECT_TRUE(joins());
@@ -107,7 +109,7 @@ TEST_F(Remedy, UdpDeviceOrOtherAddressResolvesKernelConflict)
 /* One setting after the other is wrong, and the first node's alarm names it. */
 TEST_F(Remedy, MatchingClusterNameEncryptionAndKeyAllowsJoin)
 {
-    const std::string other_keys = folder() + "/other.keys";
+    const std::string other_keys = run_dir() + "/other.keys";
     run({SL_CLI_PROGRAM, "keygen", other_keys});
     const std::vector<std::pair<std::string, std::string>> mistakes = {
         {"cluster-mismatch", "--cluster.name=other"},
@@ -115,14 +117,14 @@ TEST_F(Remedy, MatchingClusterNameEncryptionAndKeyAllowsJoin)
         {"key-unknown", "--security.key_file=" + other_keys}};
     for (const auto &[alarm, flag] : mistakes) {
         node->start({flag});
-        EXPECT_TRUE(first->suffers(alarm));
+        EXPECT_TRUE(first->await_alarm(alarm));
         EXPECT_NE(first->alarm(alarm).find("from 10.77.0.2:7947)"), std::string::npos);
         node->crash();
     }
     node->start();
     EXPECT_TRUE(joins());
     for (const auto &[alarm, flag] : mistakes)
-        EXPECT_TRUE(first->recovers(alarm));
+        EXPECT_TRUE(first->await_alarm_cleared(alarm));
     std::filesystem::remove(other_keys);
 }
 
@@ -153,14 +155,14 @@ TEST_F(Remedy, StoppingForgerClearsAuthFailed)
                            "    udp.sendto(bytes.fromhex(sys.argv[1]), ('10.77.0.1', 7947))\n"
                            "    time.sleep(0.1)\n",
                            hex}));
-    EXPECT_TRUE(first->suffers("auth-failed"));
+    EXPECT_TRUE(first->await_alarm("auth-failed"));
     EXPECT_NE(first->alarm("auth-failed").find("(from 10.77.0.3:"), std::string::npos);
     std::string programs = run(net().inside("3", {"ss", "-uapn"}));
     size_t pid = programs.find("pid=");
     ASSERT_NE(pid, std::string::npos) << programs;
     EXPECT_EQ(std::stoi(programs.substr(pid + 4)), forger.pid());
     forger.signal(SIGTERM);
-    EXPECT_TRUE(first->recovers("auth-failed"));
+    EXPECT_TRUE(first->await_alarm_cleared("auth-failed"));
 }
 
 TEST_F(Remedy, DisablingGroOnPathStopsCoalescing)
@@ -195,7 +197,7 @@ TEST_F(Remedy, DisablingGroOnPathStopsCoalescing)
     net().bash("lab_quietly ${LAB}sw " + command);
     first->crash();
     first->start({FAST_RETRY, "--join.seeds=10.77.0.2"});
-    EXPECT_TRUE(first->says({"kv", "list"}, "k39"));
+    EXPECT_TRUE(first->await_output({"kv", "list"}, "k39"));
     EXPECT_EQ(first->dropped("GRO_COALESCED"), 0);
 }
 
@@ -207,11 +209,11 @@ TEST_F(Remedy, RaisingMaxMembersClearsMemberLimit)
         one->start({FAST_RETRY, "--protocol.max_members=2"});
     ASSERT_TRUE(joins());
     last.start();
-    EXPECT_TRUE(first->suffers("member-limit"));
+    EXPECT_TRUE(first->await_alarm("member-limit"));
     restart({first.get(), node.get()}, {"--protocol.max_members=4"});
     for (Node *one : {first.get(), node.get(), &last}) {
         EXPECT_TRUE(await(one->name + " sees all", [&] { return one->alive({"n1", "n2", "n3"}); }));
-        EXPECT_TRUE(one->recovers("member-limit"));
+        EXPECT_TRUE(one->await_alarm_cleared("member-limit"));
     }
 }
 
@@ -233,10 +235,10 @@ TEST_F(Remedy, MatchingOptionsClearConfigMismatch)
     }
     restart({node.get()}, {});
     EXPECT_TRUE(joins());
-    EXPECT_TRUE(first->recovers("config-mismatch"));
-    EXPECT_TRUE(
-        first->says({"members", "--json", "--name", "n2"},
-                    "\"" + std::string(sl_build_version, strcspn(sl_build_version, "~+")) + "\""));
+    EXPECT_TRUE(first->await_alarm_cleared("config-mismatch"));
+    EXPECT_TRUE(first->await_output(
+        {"members", "--json", "--name", "n2"},
+        "\"" + std::string(sl_build_version, strcspn(sl_build_version, "~+")) + "\""));
 }
 
 TEST_F(Remedy, LoweringMaxUdpPayloadClearsPmtuReduced)
@@ -251,9 +253,9 @@ TEST_F(Remedy, LoweringMaxUdpPayloadClearsPmtuReduced)
     }));
     restart({first.get(), node.get()}, {"--protocol.max_udp_payload=900"});
     EXPECT_TRUE(joins());
-    EXPECT_EQ(node->ask({"kv", "set", "load", "750"})->ends(), 0);
-    EXPECT_TRUE(first->says({"kv", "get", "n2", "load"}, "750"));
-    EXPECT_TRUE(first->recovers("pmtu-reduced"));
+    EXPECT_EQ(node->run_cli({"kv", "set", "load", "750"})->wait_exit(), 0);
+    EXPECT_TRUE(first->await_output({"kv", "get", "n2", "load"}, "750"));
+    EXPECT_TRUE(first->await_alarm_cleared("pmtu-reduced"));
 }
 
 TEST_F(Remedy, RaisingBandwidthLimitStopsThrottling)
@@ -276,17 +278,17 @@ TEST_F(Remedy, RaisingBandwidthLimitStopsThrottling)
     restart({first.get(), node.get()}, capped("1MB"));
     EXPECT_TRUE(joins());
     set_values(*node, 30);
-    EXPECT_TRUE(first->says({"kv", "list"}, "k29"));
+    EXPECT_TRUE(first->await_output({"kv", "list"}, "k29"));
     EXPECT_EQ(node->dropped("BANDWIDTH_LIMIT"), 0);
-    EXPECT_TRUE(node->recovers("bandwidth-limited"));
-    EXPECT_TRUE(node->recovers("state-throttled"));
+    EXPECT_TRUE(node->await_alarm_cleared("bandwidth-limited"));
+    EXPECT_TRUE(node->await_alarm_cleared("state-throttled"));
 }
 
 TEST_F(Remedy, HigherMessageLimitStopsDrops)
 {
     const auto send_burst = [&](char fill) {
         for (int i = 0; i < 4; i++)
-            first->ask({"send", "n2", std::string(500, fill)})->ends();
+            first->run_cli({"send", "n2", std::string(500, fill)})->wait_exit();
     };
     node->start({"--protocol.message_bandwidth_limit=722"});
     ASSERT_TRUE(joins());
@@ -297,7 +299,7 @@ TEST_F(Remedy, HigherMessageLimitStopsDrops)
     restart({node.get()}, {"--protocol.message_bandwidth_limit=none"});
     ASSERT_TRUE(joins());
     send_burst('b');
-    EXPECT_TRUE(node->says({"events", "--user"}, "bbbb"));
+    EXPECT_TRUE(node->await_output({"events", "--user"}, "bbbb"));
     EXPECT_EQ(node->dropped("MESSAGE_RATE"), 0);
 }
 
@@ -306,7 +308,7 @@ TEST_F(Remedy, RaisingKeyLimitClearsTagsMissing)
     first->crash();
     first->start({"--node.tags=role=web,rack=7"});
     node->start({"--protocol.kv_max_member_keys=1"});
-    ASSERT_TRUE(node->suffers("tags-missing"));
+    ASSERT_TRUE(node->await_alarm("tags-missing"));
     EXPECT_NE(node->alarm("tags-missing").find("not arrived: n1;"), std::string::npos);
     EXPECT_TRUE(await("it is ready", [&] { return node->phase() == "member"; }));
     EXPECT_EQ(node->status_of("n1"), "pending");
@@ -321,18 +323,18 @@ TEST_F(Remedy, RaisingEventAndKeyLimitsClearsStateFull)
 {
     node->start({FAST_RETRY, "--protocol.max_events=8"});
     ASSERT_TRUE(joins());
-    EXPECT_EQ(first->ask({"send-event", "deploy", std::string(500, 'p')})->ends(), 0);
-    EXPECT_TRUE(node->suffers("state-full"));
+    EXPECT_EQ(first->run_cli({"send-event", "deploy", std::string(500, 'p')})->wait_exit(), 0);
+    EXPECT_TRUE(node->await_alarm("state-full"));
     restart({node.get()}, {FAST_RETRY, "--protocol.kv_max_member_keys=2"});
     ASSERT_TRUE(joins());
-    EXPECT_EQ(first->ask({"send-event", "scale", std::string(500, 'p')})->ends(), 0);
-    EXPECT_TRUE(node->says({"events", "--user"}, "scale"));
+    EXPECT_EQ(first->run_cli({"send-event", "scale", std::string(500, 'p')})->wait_exit(), 0);
+    EXPECT_TRUE(node->await_output({"events", "--user"}, "scale"));
     EXPECT_EQ(node->alarm("state-full"), "");
     set_values(*first, 5);
-    EXPECT_TRUE(node->suffers("state-full"));
+    EXPECT_TRUE(node->await_alarm("state-full"));
     restart({node.get()}, {FAST_RETRY});
     for (const char *key : {"k0", "k1", "k2", "k3", "k4"})
-        EXPECT_TRUE(node->says({"kv", "list"}, key));
+        EXPECT_TRUE(node->await_output({"kv", "list"}, key));
     EXPECT_EQ(node->alarm("state-full"), "");
 }
 
@@ -345,7 +347,7 @@ TEST_F(Remedy, RaisingMemlockLimitAllowsStartup)
                          "bash"});
     };
     start("64");
-    EXPECT_EQ(node->process().ends(), 1);
+    EXPECT_EQ(node->process().wait_exit(), 1);
     EXPECT_TRUE(node->logs("`ulimit -l unlimited`"));
     start("hard");
     EXPECT_TRUE(joins());
@@ -353,22 +355,22 @@ TEST_F(Remedy, RaisingMemlockLimitAllowsStartup)
 
 TEST_F(Remedy, UnloadingForeignXdpProgramOrUsingAfPacketAllowsStartup)
 {
-    if (Process({"clang", "--version"}).ends() != 0)
+    if (Process({"clang", "--version"}).wait_exit() != 0)
         GTEST_SKIP() << "clang compiles the program";
-    std::string file = folder() + "/pass";
+    std::string file = run_dir() + "/pass";
     std::ofstream(file + ".c") << "__attribute__((section(\"xdp\"), used)) int pass(void *c) "
                                   "{ return 2; }\n";
     run({"clang", "-O2", "-g", "-target", "bpf", "-c", file + ".c", "-o", file + ".o"});
     net().bash("ip -n ${LAB}2 link set dev eth0 xdp obj " + file + ".o sec xdp");
     for (const char *port : {"af_xdp:eth0,shared", "af_xdp:eth0"}) {
         node->start({std::string("--port.device=") + port});
-        EXPECT_EQ(node->process().ends(), 1);
+        EXPECT_EQ(node->process().wait_exit(), 1);
     }
     node->start();
     EXPECT_TRUE(joins()) << "over af_packet";
     node->crash();
     node->start({"--port.device=af_xdp:eth0"});
-    EXPECT_EQ(node->process().ends(), 1) << "the other program is still there";
+    EXPECT_EQ(node->process().wait_exit(), 1) << "the other program is still there";
     run_suggested_command();
     std::filesystem::remove(file + ".c");
     std::filesystem::remove(file + ".o");
@@ -384,7 +386,7 @@ TEST_F(Remedy, SettingHostnameAllowsJoin)
     EXPECT_TRUE(node->logs("only 'localhost'"));
     run({"nsenter", "--uts", "--target", std::to_string(node->process().pid()), "hostname", "box"});
     EXPECT_TRUE(joins("box"));
-    std::filesystem::remove(folder() + "/demo.box.saved");
+    std::filesystem::remove(run_dir() + "/demo.box.saved");
 }
 } // namespace
 } // namespace lab

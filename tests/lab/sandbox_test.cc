@@ -74,7 +74,7 @@ class Sandbox : public LabTest
 
     std::string reload()
     {
-        auto reply = node->ask({"reload"});
+        auto reply = node->run_cli({"reload"});
         return reply->out() + reply->err();
     }
 
@@ -88,7 +88,7 @@ class Sandbox : public LabTest
                 << line;
     }
 
-    const std::string root_only_dir = folder() + "/roots";
+    const std::string root_only_dir = run_dir() + "/roots";
     std::optional<Node> node;
 };
 
@@ -106,7 +106,7 @@ TEST_F(Sandbox, NodeSwitchesToDefaultOrConfiguredUser)
     EXPECT_EQ(status("Gid"), format_ids(54321));
     node->crash();
     node->start({"--security.user=no-such-user"});
-    EXPECT_EQ(node->process().ends(), 2);
+    EXPECT_EQ(node->process().wait_exit(), 2);
     EXPECT_TRUE(node->logs("no user 'no-such-user'"));
 }
 
@@ -120,7 +120,7 @@ TEST_F(Sandbox, FailedUserSwitchIsFatalOnlyIfUserIsConfigured)
         node->process().signal(SIGTERM);
         node->expect_clean_end();
         node->start({"--security.user=54321"}, container);
-        EXPECT_EQ(node->process().ends(), 1);
+        EXPECT_EQ(node->process().wait_exit(), 1);
     }
 }
 
@@ -159,14 +159,14 @@ TEST_F(Sandbox, InjectedCodeCannotKillThroughHookProcess)
     Process victim({"setsid", "sleep", "100"});
     ASSERT_TRUE(starts({"--hook.program=/bin/true"}, inside.wrapper));
     ASSERT_TRUE(await("the follower runs", [&] {
-        return Process({"pgrep", "-P", std::to_string(child("starling-hook"))}).ends() == 0;
+        return Process({"pgrep", "-P", std::to_string(child("starling-hook"))}).wait_exit() == 0;
     }));
     inside.attack("memory", (uint64_t)victim.pid() * 0x100000001);
-    EXPECT_EQ(node->process().ends(), 0);
+    EXPECT_EQ(node->process().wait_exit(), 0);
     EXPECT_TRUE(await("the hook has ended with the node",
                       [&] { return net().bash("ip netns pids \"${LAB}1\"").empty(); }));
     victim.signal(SIGTERM);
-    EXPECT_EQ(victim.ends(), 128 + SIGTERM);
+    EXPECT_EQ(victim.wait_exit(), 128 + SIGTERM);
 }
 
 TEST_F(Sandbox, KeyFileInRootOnlyDirectoryIsReloaded)
@@ -194,7 +194,7 @@ TEST_F(Sandbox, ReloadReadsRootOnlyFiles)
     std::ofstream(root_only_dir + "/password") << "secret\n";
     configure("auth = sha1\npassword_file = " + root_only_dir + "/password\n");
     EXPECT_NE(reload().find("bfd.password_file"), std::string::npos);
-    EXPECT_EQ(node->ask({"reload"})->ends(), 0);
+    EXPECT_EQ(node->run_cli({"reload"})->wait_exit(), 0);
 }
 
 TEST_F(Sandbox, BrokerRejectsDirectoriesAndUntrustedSymlinks)
@@ -202,7 +202,7 @@ TEST_F(Sandbox, BrokerRejectsDirectoriesAndUntrustedSymlinks)
     ASSERT_TRUE(starts({"--security.user=54321"}));
     std::filesystem::rename(node->config, root_only_dir + "/real");
     std::filesystem::create_symlink(root_only_dir + "/real", node->config);
-    EXPECT_EQ(node->ask({"reload"})->ends(), 0) << reload();
+    EXPECT_EQ(node->run_cli({"reload"})->wait_exit(), 0) << reload();
     ASSERT_EQ(lchown(node->config.c_str(), 54321, 54321), 0);
     EXPECT_NE(reload().find("symbolic links"), std::string::npos) << reload();
     std::filesystem::remove(node->config);
@@ -221,10 +221,11 @@ TEST_F(Sandbox, NodeSurvivesHungBrokerAndExitsIfItDies)
         await("the reload fails", [&] { return reload().find("timed out") != std::string::npos; }));
     EXPECT_NE(node->phase(), "");
     kill(broker, SIGCONT);
-    EXPECT_TRUE(await("a reload works", [&] { return node->ask({"reload"})->ends() == 0; }));
+    EXPECT_TRUE(
+        await("a reload works", [&] { return node->run_cli({"reload"})->wait_exit() == 0; }));
     kill(broker, SIGKILL);
     reload();
-    EXPECT_EQ(node->process().ends(), 1);
+    EXPECT_EQ(node->process().wait_exit(), 1);
     EXPECT_TRUE(node->logs("starling-broker has ended"));
 }
 
@@ -236,7 +237,7 @@ TEST_F(Sandbox, RecreatedControlSocketDoesNotMakeDaemonUserAdmin)
     Process other({"setpriv", "--reuid=54321", "--regid=54321", "--clear-groups",
                    "--inh-caps=+dac_read_search", "--ambient-caps=+dac_read_search", SL_CLI_PROGRAM,
                    "--socket", node->socket, "leave"});
-    EXPECT_NE(other.ends(), 0);
+    EXPECT_NE(other.wait_exit(), 0);
     EXPECT_NE(other.err().find("admin_group"), std::string::npos) << other.err();
 }
 } // namespace

@@ -8,7 +8,8 @@ namespace lab
 {
 namespace
 {
-const std::string EXCLUSIVE = "--port.device=af_xdp:eth0", SHARED = "--port.device=af_xdp:eth0,shared";
+const std::string EXCLUSIVE = "--port.device=af_xdp:eth0",
+                  SHARED = "--port.device=af_xdp:eth0,shared";
 
 class Share : public LabTest
 {
@@ -34,7 +35,8 @@ class Share : public LabTest
     testing::AssertionResult replies_to_ping(const std::string &from, const std::string &address)
     {
         return await(address + " answers the kernel of " + from, [&] {
-            return Process(net().inside(from, {"ping", "-c", "1", "-W", "1", address})).ends() == 0;
+            return Process(net().inside(from, {"ping", "-c", "1", "-W", "1", address}))
+                       .wait_exit() == 0;
         });
     }
 
@@ -87,7 +89,7 @@ TEST_F(Share, ExclusiveModeRejectsInterfaceWithHostAddress)
     Node node(net(), 1);
     for (const std::string address : {"10.77.0.101", "fd77::101"}) {
         node.start({EXCLUSIVE});
-        EXPECT_EQ(node.process().ends(), 1);
+        EXPECT_EQ(node.process().wait_exit(), 1);
         EXPECT_TRUE(node.logs("the kernel has " + address));
         EXPECT_TRUE(node.logs("write af_xdp:eth0,shared"));
         net().bash("ip -n ${LAB}1 address flush dev eth0 to " + address);

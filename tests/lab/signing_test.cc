@@ -24,7 +24,7 @@ class Signing : public LabTest
     }
     static std::string key_path(const std::string &name)
     {
-        return folder() + "/" + name + ".node.key";
+        return run_dir() + "/" + name + ".node.key";
     }
     static Flags signing_flags(const std::string &signing, const std::string &name)
     {
@@ -47,8 +47,8 @@ class Signing : public LabTest
     {
         return await("all read " + value, [&] {
             return std::all_of(cluster.begin(), cluster.end(), [&](const auto &node) {
-                auto reply = node->ask({"kv", "get", value, "name"});
-                return reply->ends() == 0 && reply->out().find(value) != std::string::npos;
+                auto reply = node->run_cli({"kv", "get", value, "name"});
+                return reply->wait_exit() == 0 && reply->out().find(value) != std::string::npos;
             });
         });
     }
@@ -65,7 +65,7 @@ class Signing : public LabTest
     {
         node.start(signing_flags(signing, node.name));
         EXPECT_TRUE(await(node.name + " has its state", [&] {
-            return node.ask({"kv", "set", "name", node.name})->ends() == 0;
+            return node.run_cli({"kv", "set", "name", node.name})->wait_exit() == 0;
         }));
     }
     static void crash_and_return(const Cluster &cluster, Node &victim, const std::string &signing)
@@ -83,8 +83,8 @@ TEST_F(Signing, RollingEnablementStillDetectsCrashes)
     Cluster cluster = start_cluster(net(), MEMBERS, signing_flags("no", ""));
     ASSERT_TRUE(formed(cluster));
     for (const auto &node : cluster) {
-        ASSERT_EQ(node->ask({"cert", "keygen", key_path(node->name)})->ends(), 0);
-        ASSERT_EQ(node->ask({"kv", "set", "name", node->name})->ends(), 0);
+        ASSERT_EQ(node->run_cli({"cert", "keygen", key_path(node->name)})->wait_exit(), 0);
+        ASSERT_EQ(node->run_cli({"kv", "set", "name", node->name})->wait_exit(), 0);
     }
     Node &victim = *cluster.back();
     std::string before = "no";
@@ -103,14 +103,14 @@ TEST_F(Signing, RollingEnablementStillDetectsCrashes)
         before = signing;
         if (signing == "permissive") {
             EXPECT_TRUE(await("n1 advises the next step", [&] {
-                return cluster[0]->ask({"info"})->out().find("security.signing = on") !=
+                return cluster[0]->run_cli({"info"})->out().find("security.signing = on") !=
                        std::string::npos;
             }));
         }
     }
     for (const auto &node : cluster) {
         expect_no_death_seen(*node, victim.name);
-        EXPECT_EQ(node->ask({"info"})->out().find("signing-incomplete"), std::string::npos);
+        EXPECT_EQ(node->run_cli({"info"})->out().find("signing-incomplete"), std::string::npos);
     }
 }
 
@@ -119,11 +119,11 @@ TEST_F(Signing, StrictNodeInUnsignedClusterSuggestsPermissiveMode)
     build(2);
     Cluster cluster = start_cluster(net(), 1, signing_flags("no", ""));
     ASSERT_TRUE(formed(cluster));
-    ASSERT_EQ(cluster[0]->ask({"cert", "keygen", key_path("n2")})->ends(), 0);
+    ASSERT_EQ(cluster[0]->run_cli({"cert", "keygen", key_path("n2")})->wait_exit(), 0);
     cluster.push_back(std::make_unique<Node>(net(), 2));
     cluster[1]->start(signing_flags("yes", "n2"));
     EXPECT_TRUE(await("n2 says what to do", [&] {
-        return cluster[1]->ask({"info"})->out().find("security.signing = permissive") !=
+        return cluster[1]->run_cli({"info"})->out().find("security.signing = permissive") !=
                std::string::npos;
     }));
     cluster[1]->process().signal(SIGTERM);

@@ -30,11 +30,11 @@ class State : public LabTest
     /* Returns a command's output, or its error if it fails. */
     static std::string cli_output(const Node &node, const Process::Command &command)
     {
-        auto reply = node.ask(command);
-        return reply->ends() == 0 ? reply->out() : reply->err();
+        auto reply = node.run_cli(command);
+        return reply->wait_exit() == 0 ? reply->out() : reply->err();
     }
     static testing::AssertionResult await_cli(const Node &node, const Process::Command &command,
-                                          const std::string &text)
+                                              const std::string &text)
     {
         return await(node.name + " says " + text,
                      [&] { return cli_output(node, command).find(text) != std::string::npos; });
@@ -46,7 +46,7 @@ TEST_F(State, ValueSurvivesOriginatorCrashUntilRestart)
     Cluster cluster = start_three_nodes();
     Node &originator = *cluster[1], &reader = *cluster[2];
     const Process::Command get = {"kv", "get", originator.name, "load", "--json"};
-    auto watch = reader.begin({"kv", "watch", "load"});
+    auto watch = reader.spawn_cli({"kv", "watch", "load"});
     const auto is_watched = [&](const std::string &text) {
         return await("watched: " + text,
                      [&] { return watch->out().find(text) != std::string::npos; });
@@ -64,7 +64,7 @@ TEST_F(State, ValueSurvivesOriginatorCrashUntilRestart)
     EXPECT_TRUE(await_cli(reader, get, "\"value\": 43,"));
     EXPECT_TRUE(is_watched("  n2  load  43\n"));
     watch->signal(SIGINT);
-    EXPECT_EQ(watch->ends(), 128 + SIGINT);
+    EXPECT_EQ(watch->wait_exit(), 128 + SIGINT);
 }
 
 TEST_F(State, VersionsFollowWallClock)
@@ -109,11 +109,11 @@ TEST_F(State, StartDrainedAppliesUntilFirstResume)
     }));
     node.crash();
     node.start(flags);
-    EXPECT_TRUE(node.says({"health"}, "State: draining"));
+    EXPECT_TRUE(node.await_output({"health"}, "State: draining"));
     cli_output(node, {"resume"});
     node.crash();
     node.start(flags);
-    EXPECT_TRUE(node.says({"health"}, "State: serving"));
+    EXPECT_TRUE(node.await_output({"health"}, "State: serving"));
 }
 
 /* Linux mounts a disk with errors read-only. */
@@ -121,7 +121,7 @@ TEST_F(State, DrainSurvivesRestartOnReadOnlyDisk)
 {
     build(1);
     Node node(net(), 1);
-    const std::string disk = folder() + "/disk";
+    const std::string disk = run_dir() + "/disk";
     run({"mkdir", disk});
     const Process::Command writable = {"env", "STATE_DIRECTORY=" + disk};
     const std::string mount = "mount --bind " + disk + " " + disk +
@@ -129,14 +129,14 @@ TEST_F(State, DrainSurvivesRestartOnReadOnlyDisk)
     const Process::Command read_only = {
         "env", "STATE_DIRECTORY=" + disk, "unshare", "-m", "sh", "-c", mount, "sh"};
     node.start(RELAXED_TIMING, writable);
-    EXPECT_TRUE(node.says({"drain"}, "State: draining"));
+    EXPECT_TRUE(node.await_output({"drain"}, "State: draining"));
     node.crash();
     node.start(RELAXED_TIMING, read_only);
-    EXPECT_TRUE(node.says({"health"}, "State: draining"));
+    EXPECT_TRUE(node.await_output({"health"}, "State: draining"));
     EXPECT_EQ(node.alarm("drain-save-failed"), "");
     cli_output(node, {"resume"});
     EXPECT_NE(node.alarm("drain-save-failed").find("Read-only file system"), std::string::npos);
-    EXPECT_TRUE(node.says({"health"}, "State: serving"));
+    EXPECT_TRUE(node.await_output({"health"}, "State: serving"));
     run({"rm", "-r", disk});
 }
 
@@ -148,8 +148,8 @@ TEST_F(State, HungDiskDoesNotBlockCliEventsOrWatchdog)
     Node node(net(), 1), other(net(), 2);
     const HungDisk disk;
     other.start(RELAXED_TIMING);
-    const ServiceManager manager(folder() + "/notify");
-    chmod((folder() + "/notify").c_str(), 0666); /* the node becomes another user */
+    const ServiceManager manager(run_dir() + "/notify");
+    chmod((run_dir() + "/notify").c_str(), 0666); /* the node becomes another user */
     setenv("WATCHDOG_USEC", "1000000", 1);
     node.start(RELAXED_TIMING, disk.wrapper());
     ASSERT_TRUE(await("they meet", [&] { return node.alive({"n1", "n2"}); }));
@@ -158,8 +158,8 @@ TEST_F(State, HungDiskDoesNotBlockCliEventsOrWatchdog)
     cli_output(node, {"drain"});
     EXPECT_NE(node.alarm("drain-save-failed").find("the disk is not responding"),
               std::string::npos);
-    ASSERT_TRUE(node.suffers("key-file-invalid"));
-    EXPECT_NE(node.ask({"keyring"})->out().find("its key file"), std::string::npos);
+    ASSERT_TRUE(node.await_alarm("key-file-invalid"));
+    EXPECT_NE(node.run_cli({"keyring"})->out().find("its key file"), std::string::npos);
     other.crash();
     EXPECT_TRUE(await("n1 reports it", [&] { return node.reported("dead", "n2"); }));
     while (!manager.heard().empty())
@@ -169,12 +169,12 @@ TEST_F(State, HungDiskDoesNotBlockCliEventsOrWatchdog)
     cli_output(node, {"maintenance"}); /* while the first write still waits */
 
     disk.hangs(false);
-    EXPECT_TRUE(node.recovers("drain-save-failed"));
-    EXPECT_TRUE(node.recovers("key-file-invalid"));
+    EXPECT_TRUE(node.await_alarm_cleared("drain-save-failed"));
+    EXPECT_TRUE(node.await_alarm_cleared("key-file-invalid"));
     node.crash();
     node.start(RELAXED_TIMING);
-    EXPECT_TRUE(node.says({"health"}, "State: maintenance"));
-    unlink((folder() + "/notify").c_str());
+    EXPECT_TRUE(node.await_output({"health"}, "State: maintenance"));
+    unlink((run_dir() + "/notify").c_str());
 }
 
 TEST_F(State, RuntimeTagsPropagateAndResetOnRestart)
@@ -207,7 +207,7 @@ TEST_F(State, RuntimeTagsSurviveReloadOfOtherTags)
     Node node(net(), 1);
     net().bash("printf '[node]\\ntags = role=db,version=1\\n' >>" + node.config);
     node.start(RELAXED_TIMING);
-    ASSERT_TRUE(node.says({"tags"}, "version=1"));
+    ASSERT_TRUE(node.await_output({"tags"}, "version=1"));
     cli_output(node, {"tags", "replace", "role=db", "version=1", "primary=yes"});
     net().bash("sed -i s/role=db,version=1/version=2/ " + node.config);
     cli_output(node, {"reload"});

@@ -15,7 +15,7 @@ class Top : public LabTest
   protected:
     void prepare() override
     {
-        if (Process({"tmux", "-V"}).ends() != 0)
+        if (Process({"tmux", "-V"}).wait_exit() != 0)
             GTEST_SKIP() << "there is no tmux; `scripts/install-deps --test` installs it";
         build(3);
     }
@@ -23,14 +23,14 @@ class Top : public LabTest
     void TearDown() override
     {
         if (is_open)
-            Process(tmux({"kill-server"})).ends();
-        unlink((folder() + "/top.tmux").c_str());
+            Process(tmux({"kill-server"})).wait_exit();
+        unlink((run_dir() + "/top.tmux").c_str());
         LabTest::TearDown();
     }
 
     Process::Command tmux(const Process::Command &command) const
     {
-        Process::Command whole = {"tmux", "-S", folder() + "/top.tmux", "-f", "/dev/null"};
+        Process::Command whole = {"tmux", "-S", run_dir() + "/top.tmux", "-f", "/dev/null"};
         whole.insert(whole.end(), command.begin(), command.end());
         return whole;
     }

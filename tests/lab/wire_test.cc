@@ -44,7 +44,7 @@ class Wire : public LabTest
 TEST_F(Wire, PacketsFitMtuAndHaveValidChecksums)
 {
     build(4);
-    std::string file = folder() + "/bridge.pcap";
+    std::string file = run_dir() + "/bridge.pcap";
     Process capture(net().inside(
         "sw", {"tcpdump", "-i", "br0", "-s", "0", "-B", "8192", "-U", "-Z", "root", "-w", file}));
     ASSERT_TRUE(await("tcpdump listens",
@@ -61,7 +61,7 @@ TEST_F(Wire, PacketsFitMtuAndHaveValidChecksums)
     EXPECT_TRUE(formed(cluster));
     cluster.clear();
     capture.signal(SIGINT);
-    EXPECT_EQ(capture.ends(), 0) << capture.err();
+    EXPECT_EQ(capture.wait_exit(), 0) << capture.err();
     EXPECT_GT(count(file, "udp.port == 7947 && udp.checksum.status == 1"), 20);
     EXPECT_GT(count(file, "ip.checksum.status == 1"), 20);
     EXPECT_EQ(count(file, "ip.checksum.status == 0 || udp.checksum.status == 0 || "
@@ -85,7 +85,7 @@ TEST_F(Wire, NodeRepliesToIcmpEcho)
         for (const char *bytes : {"56", "1400"}) {
             Process ping(net().inside(
                 "2", {"ping", "-n", "-c", "3", "-i", "0.02", "-W", "10", "-s", bytes, address}));
-            EXPECT_EQ(ping.ends(), 0) << ping.out() << ping.err();
+            EXPECT_EQ(ping.wait_exit(), 0) << ping.out() << ping.err();
             EXPECT_NE(ping.out().find("3 received"), std::string::npos) << ping.out();
         }
 }

@@ -70,8 +70,8 @@ class Policies : public LabTest
         return std::make_unique<Process>(net().inside(where, command));
     }
 
-    const std::string key = folder() + "/ca.key", certificate = folder() + "/etcd.pem",
-                      private_key = folder() + "/etcd.key", data = folder() + "/etcd";
+    const std::string key = run_dir() + "/ca.key", certificate = run_dir() + "/etcd.pem",
+                      private_key = run_dir() + "/etcd.key", data = run_dir() + "/etcd";
 };
 
 TEST_F(Policies, RevocationInEtcdIsEnforcedUntilUndone)
@@ -102,13 +102,13 @@ TEST_F(Policies, RevocationInEtcdIsEnforcedUntilUndone)
     };
     EXPECT_NE(decide("revoke").find(" of " + url), std::string::npos);
     EXPECT_TRUE(all_see(cluster, "n5", "revoked"));
-    EXPECT_TRUE(cluster[4]->says({"info"}, "has revoked this node"));
-    EXPECT_TRUE(cluster[3]->says({"authority"}, "fresh: "));
+    EXPECT_TRUE(cluster[4]->await_output({"info"}, "has revoked this node"));
+    EXPECT_TRUE(cluster[3]->await_output({"authority"}, "fresh: "));
     decide("unrevoke");
     EXPECT_TRUE(formed(cluster));
     for (const auto &node : cluster)
         EXPECT_TRUE(await(node->name + " has no alarm left", [&] {
-            return node->ask({"info"})->out().find("alarm") == std::string::npos;
+            return node->run_cli({"info"})->out().find("alarm") == std::string::npos;
         }));
 }
 
@@ -127,7 +127,7 @@ TEST_F(Policies, RevocationsSurviveLossOfStoreData)
         Process writer(net().inside("sw", {SL_CLI_PROGRAM, "--socket", "/nowhere", "revoke", name,
                                            "--authority", key, "--store", url, "--cluster",
                                            cluster[0]->info("cluster")}));
-        return writer.ends() == 0;
+        return writer.wait_exit() == 0;
     };
     EXPECT_TRUE(revokes("n4"));
     EXPECT_TRUE(all_see(cluster, "n4", "revoked"));
@@ -136,21 +136,22 @@ TEST_F(Policies, RevocationsSurviveLossOfStoreData)
     etcd = start_etcd("sw", url, {});
     EXPECT_TRUE(await("a relay misses the facts", [&] {
         return std::any_of(cluster.begin(), cluster.end(), [](const auto &node) {
-            return node->ask({"info"})->out().find("`starling policy restore`") !=
+            return node->run_cli({"info"})->out().find("`starling policy restore`") !=
                    std::string::npos;
         });
     }));
     EXPECT_TRUE(revokes("n3"));
-    EXPECT_TRUE(cluster[0]->says({"info"}, "2 revoked"));
+    EXPECT_TRUE(cluster[0]->await_output({"info"}, "2 revoked"));
     run(net().inside("sw", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "policy", "restore"}));
     cluster[2]->crash();
     cluster[2]->start(flags(url));
-    EXPECT_TRUE(cluster[2]->says({"info"}, "revoked      by the authority (since revision"));
-    EXPECT_TRUE(await("n3 does not blame its seeds", [&] {
-        return cluster[2]->ask({"info"})->out().find("firewall") == std::string::npos;
-    }));
     EXPECT_TRUE(
-        await("n3 is not healthy", [&] { return cluster[2]->ask({"health"})->ends() == 1; }));
+        cluster[2]->await_output({"info"}, "revoked      by the authority (since revision"));
+    EXPECT_TRUE(await("n3 does not blame its seeds", [&] {
+        return cluster[2]->run_cli({"info"})->out().find("firewall") == std::string::npos;
+    }));
+    EXPECT_TRUE(await("n3 is not healthy",
+                      [&] { return cluster[2]->run_cli({"health"})->wait_exit() == 1; }));
 }
 
 /* Name resolution needs a new thread, which the sandbox must still allow after startup. */
@@ -165,12 +166,12 @@ TEST_F(Policies, NodeReconnectsToEtcdByHostName)
     Flags all = flags("http://localhost:2379");
     all.insert(all.end(), {"--authority.degraded_after=1s", "--authority.stale_after=2s"});
     node.start(all);
-    EXPECT_TRUE(node.says({"authority"}, "fresh: "));
+    EXPECT_TRUE(node.await_output({"authority"}, "fresh: "));
     etcd.reset();
-    EXPECT_TRUE(node.suffers("policy-stale"));
+    EXPECT_TRUE(node.await_alarm("policy-stale"));
     etcd = start_etcd("1", "http://127.0.0.1:2379", {});
-    EXPECT_TRUE(node.recovers("policy-stale"));
-    EXPECT_TRUE(node.recovers("store-unreachable"));
+    EXPECT_TRUE(node.await_alarm_cleared("policy-stale"));
+    EXPECT_TRUE(node.await_alarm_cleared("store-unreachable"));
 }
 
 TEST_F(Policies, FileStoreOnOneMemberReachesAllMembers)
@@ -184,11 +185,11 @@ TEST_F(Policies, FileStoreOnOneMemberReachesAllMembers)
         cluster.back()->start(flags(i == 2 ? "file:" + path : ""));
     }
     EXPECT_TRUE(formed(cluster));
-    auto set = cluster[1]->ask(
+    auto set = cluster[1]->run_cli(
         {"policy", "set", "limit", "12", "--authority", key, "--store", "file:" + path});
-    EXPECT_EQ(set->ends(), 0) << set->err();
+    EXPECT_EQ(set->wait_exit(), 0) << set->err();
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->says({"policy"}, "set/limit"));
+        EXPECT_TRUE(node->await_output({"policy"}, "set/limit"));
 }
 
 /* The steps of docs/signing.md. n4 is revoked, and keeps its key and certificate. */
@@ -227,7 +228,9 @@ TEST_F(Policies, RevocationSurvivesAuthorityKeyRotation)
         start(*cluster.back(), key + ".pub", key);
     }
     ASSERT_TRUE(formed(cluster));
-    ASSERT_EQ(cluster[0]->ask({"revoke", "n4", "--authority", key, "--store", store})->ends(), 0);
+    ASSERT_EQ(
+        cluster[0]->run_cli({"revoke", "n4", "--authority", key, "--store", store})->wait_exit(),
+        0);
     ASSERT_TRUE(all_see(cluster, "n4", "revoked"));
     const std::unique_ptr<Node> revoked = std::move(cluster.back());
     cluster.pop_back();
@@ -240,18 +243,22 @@ TEST_F(Policies, RevocationSurvivesAuthorityKeyRotation)
                 await(node->name + " has joined", [&] { return node->phase() == "member"; }));
             for (const auto &other : cluster)
                 EXPECT_TRUE(all_see(cluster, other->name, "alive"));
-            EXPECT_TRUE(node->says({"authority"}, "1 members revoked"));
+            EXPECT_TRUE(node->await_output({"authority"}, "1 members revoked"));
             EXPECT_NE(node->status_of("n4"), "alive");
         }
     };
     restart_each(both, key);
-    auto sign = cluster[0]->ask({"policy", "sign", both, "--authority", next, "--store", store});
-    ASSERT_EQ(sign->ends(), 0) << sign->err();
+    auto sign =
+        cluster[0]->run_cli({"policy", "sign", both, "--authority", next, "--store", store});
+    ASSERT_EQ(sign->wait_exit(), 0) << sign->err();
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->says({"policy"}, "  " + sign->out().substr(strlen("The key "), 4)));
+        EXPECT_TRUE(
+            node->await_output({"policy"}, "  " + sign->out().substr(strlen("The key "), 4)));
     restart_each(both, next);
     restart_each(next + ".pub", next);
-    EXPECT_EQ(cluster[0]->ask({"unrevoke", "n4", "--authority", key, "--store", store})->ends(), 1)
+    EXPECT_EQ(
+        cluster[0]->run_cli({"unrevoke", "n4", "--authority", key, "--store", store})->wait_exit(),
+        1)
         << "the old key";
 }
 
@@ -259,7 +266,7 @@ TEST_F(Policies, AreAppliedWhileDiskHangsAndSavedLater)
 {
     if (SL_SANITIZED)
         GTEST_SKIP() << "a sanitizer must be the first library of its process";
-    const std::string store = "file:" + folder() + "/hung.json";
+    const std::string store = "file:" + run_dir() + "/hung.json";
     build(2);
     Node node(net(), 1), relay(net(), 2);
     const HungDisk disk;
@@ -267,11 +274,12 @@ TEST_F(Policies, AreAppliedWhileDiskHangsAndSavedLater)
     relay.start(flags(store));
     ASSERT_TRUE(await("they meet", [&] { return node.alive({"n1", "n2"}); }));
     disk.hangs(true);
-    EXPECT_EQ(relay.ask({"revoke", "n3", "--authority", key, "--store", store})->ends(), 0);
-    EXPECT_TRUE(node.says({"policy"}, "member/n3"));
-    EXPECT_TRUE(node.suffers("policy-save-failed"));
+    EXPECT_EQ(relay.run_cli({"revoke", "n3", "--authority", key, "--store", store})->wait_exit(),
+              0);
+    EXPECT_TRUE(node.await_output({"policy"}, "member/n3"));
+    EXPECT_TRUE(node.await_alarm("policy-save-failed"));
     disk.hangs(false);
-    EXPECT_TRUE(node.recovers("policy-save-failed"));
+    EXPECT_TRUE(node.await_alarm_cleared("policy-save-failed"));
     EXPECT_TRUE(await("it is saved", [&] {
         return net().bash("cat \"$RUN/n1.facts\"").find("member/n3") != std::string::npos;
     }));
@@ -280,7 +288,7 @@ TEST_F(Policies, AreAppliedWhileDiskHangsAndSavedLater)
 
 TEST_F(Policies, SurviveClusterRestartWithoutStore)
 {
-    const std::string path = folder() + "/facts.json";
+    const std::string path = run_dir() + "/facts.json";
     build(3);
     Cluster cluster;
     for (int i = 1; i <= 3; i++) {
@@ -292,14 +300,15 @@ TEST_F(Policies, SurviveClusterRestartWithoutStore)
     }
     EXPECT_TRUE(formed(cluster));
     EXPECT_TRUE(await("n3 is a member", [&] { return cluster[2]->phase() == "member"; }));
-    auto revoke = cluster[1]->ask({"revoke", "n3", "--authority", key, "--store", "file:" + path});
-    EXPECT_EQ(revoke->ends(), 0) << revoke->err();
+    auto revoke =
+        cluster[1]->run_cli({"revoke", "n3", "--authority", key, "--store", "file:" + path});
+    EXPECT_EQ(revoke->wait_exit(), 0) << revoke->err();
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->says({"policy"}, "member/n3"));
-    EXPECT_EQ(cluster[2]->process().ends(), 5) << cluster[2]->process().err();
-    EXPECT_EQ(cluster[1]->ask({"remove", "n3"})->ends(), 0);
+        EXPECT_TRUE(node->await_output({"policy"}, "member/n3"));
+    EXPECT_EQ(cluster[2]->process().wait_exit(), 5) << cluster[2]->process().err();
+    EXPECT_EQ(cluster[1]->run_cli({"remove", "n3"})->wait_exit(), 0);
     EXPECT_TRUE(await("n1 does not list n3", [&] {
-        return cluster[0]->ask({"members"})->out().find("n3") == std::string::npos;
+        return cluster[0]->run_cli({"members"})->out().find("n3") == std::string::npos;
     }));
     for (size_t i : {0, 1}) {
         cluster[i]->process().signal(SIGTERM);
@@ -310,9 +319,9 @@ TEST_F(Policies, SurviveClusterRestartWithoutStore)
         node->start(flags(""));
     EXPECT_TRUE(await("n1 and n2 have formed a cluster",
                       [&] { return cluster[0]->status_of("n2") == "alive"; }));
-    EXPECT_TRUE(cluster[2]->says({"info"}, "has revoked this node"));
+    EXPECT_TRUE(cluster[2]->await_output({"info"}, "has revoked this node"));
     for (const auto &node : cluster)
-        EXPECT_TRUE(node->says({"policy"}, "member/n3"));
+        EXPECT_TRUE(node->await_output({"policy"}, "member/n3"));
     EXPECT_TRUE(await("n1 refuses n3", [&] { return cluster[0]->dropped("DENIED") > 0; }));
     EXPECT_FALSE(cluster[0]->reported("alive", "n3"));
 }

@@ -23,7 +23,7 @@ class BfdNode : public RouterTest<Bfdd>
     /* Returns the node's only session. Its state is "" if there is none. */
     static Peer peer(const Node &node)
     {
-        auto process = node.ask({"bfd", "peers", "--json"});
+        auto process = node.run_cli({"bfd", "peers", "--json"});
         json_t *all = json_loads(process->out().c_str(), 0, nullptr);
         json_t *one = json_array_get(json_object_get(all, "peers"), 0);
         const char *state = json_string_value(json_object_get(one, "state"));
@@ -63,7 +63,7 @@ TEST_P(BfdNeighbor, ConfiguredSessionFollowsConnectivity)
     net().bash("lab_partition");
     becomes(node, "up");
     EXPECT_EQ(peer(node).downs, 1);
-    std::string events = node.ask({"events"})->out();
+    std::string events = node.run_cli({"events"})->out();
     EXPECT_NE(events.find("bfd-down"), std::string::npos) << events;
     EXPECT_NE(events.find("control-expiry"), std::string::npos) << events;
 }
@@ -93,7 +93,7 @@ class BfdNodeByBird : public RouterTest<Bird>
 /* FRR has no authentication. */
 TEST_F(BfdNodeByBird, SessionComesUpWithSha1Authentication)
 {
-    const std::string file = folder() + "/bfd.password";
+    const std::string file = run_dir() + "/bfd.password";
     std::ofstream(file) << "starling\n";
     net().bash("ip -n \"${LAB}2\" addr add 10.77.0.2/24 dev eth0");
     Bird bird(
@@ -109,8 +109,8 @@ TEST_F(BfdNodeByBird, SessionComesUpWithSha1Authentication)
         return bird.show("bfd sessions").find("Up ") != std::string::npos;
     })) << bird.show("bfd sessions");
     net().bash("sed -i s/bfd.password/no.password/ " + node.config);
-    auto reload = node.ask({"reload"});
-    EXPECT_NE(reload->ends(), 0);
+    auto reload = node.run_cli({"reload"});
+    EXPECT_NE(reload->wait_exit(), 0);
     EXPECT_NE(reload->err().find("password"), std::string::npos) << reload->err();
     std::filesystem::remove(file);
 }
@@ -207,7 +207,7 @@ class BfdRouter : public BfdNode
     {
         const auto began = std::chrono::steady_clock::now();
         node->process().signal(signal);
-        node->process().ends();
+        node->process().wait_exit();
         start();
         EXPECT_TRUE(node->logs("bfdd: connected"));
         const auto absence = std::chrono::steady_clock::now() - began;
@@ -249,7 +249,7 @@ TEST_F(BfdRouter, EchoWorksInBothDirections)
     EXPECT_EQ(second->downs(), 0);
     forward(2, false);
     EXPECT_TRUE(await("no more come back", [&] {
-        return node->ask({"events"})->out().find("echo-failed") != std::string::npos;
+        return node->run_cli({"events"})->out().find("echo-failed") != std::string::npos;
     }));
     becomes(*node, "up");
 }

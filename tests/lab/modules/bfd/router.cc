@@ -22,16 +22,16 @@ const std::string FRR = "/usr/lib/frr/";
 
 std::string make_directory(const Lab &lab, const std::string &node, const char *kind)
 {
-    std::string made = folder() + "/" + kind + "-" + lab.name_of(node);
+    std::string made = run_dir() + "/" + kind + "-" + lab.name_of(node);
     fs::create_directories(made);
     return made;
 }
 
 /* Gives each bfdd its own control socket. FRR 10 removed the socket and rejects the option. */
-Process::Command control_socket(const std::string &folder)
+Process::Command control_socket(const std::string &directory)
 {
     bool has_one = run({BFDD, "--help"}).find("--bfdctl") != std::string::npos;
-    return has_one ? Process::Command{"--bfdctl", folder + "/control"} : Process::Command{};
+    return has_one ? Process::Command{"--bfdctl", directory + "/control"} : Process::Command{};
 }
 
 } // namespace
@@ -54,15 +54,16 @@ bool Bfdd::is_installed()
 
 Bfdd::Bfdd(const Lab &lab, const std::string &node, const std::string &neighbors,
            bool has_data_plane)
-    : folder(make_directory(lab, node, "bfdd"))
+    : directory(make_directory(lab, node, "bfdd"))
 {
     const passwd *user = getpwnam("frr");
-    if (chown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
-        give_up("chown " + folder);
-    std::ofstream(folder + "/conf") << "bfd\n" << neighbors << "\n";
-    command = lab.inside(node, {BFDD, "-f", folder + "/conf", "-P", "0", "--vty_socket", folder,
-                                "-i", folder + "/pid", "-z", folder + "/zebra", "--log", "stdout"});
-    for (const std::string &option : control_socket(folder))
+    if (chown(directory.c_str(), user->pw_uid, user->pw_gid) != 0)
+        give_up("chown " + directory);
+    std::ofstream(directory + "/conf") << "bfd\n" << neighbors << "\n";
+    command =
+        lab.inside(node, {BFDD, "-f", directory + "/conf", "-P", "0", "--vty_socket", directory,
+                          "-i", directory + "/pid", "-z", directory + "/zebra", "--log", "stdout"});
+    for (const std::string &option : control_socket(directory))
         command.push_back(option);
     if (has_data_plane)
         command.insert(command.end(), {"--dplaneaddr", "unix:" + data_plane()});
@@ -72,7 +73,7 @@ Bfdd::Bfdd(const Lab &lab, const std::string &node, const std::string &neighbors
 Bfdd::~Bfdd()
 {
     stop();
-    fs::remove_all(folder);
+    fs::remove_all(directory);
 }
 
 void Bfdd::stop()
@@ -83,21 +84,21 @@ void Bfdd::stop()
 void Bfdd::restart()
 {
     process.reset();
-    fs::remove(folder + "/bfdd.vty");
+    fs::remove(directory + "/bfdd.vty");
     process = std::make_unique<Process>(command);
-    EXPECT_TRUE(await("bfdd answers", [&] { return fs::exists(folder + "/bfdd.vty"); }))
+    EXPECT_TRUE(await("bfdd answers", [&] { return fs::exists(directory + "/bfdd.vty"); }))
         << process->out() << process->err();
 }
 
 void Bfdd::configure(const std::string &neighbor, const std::string &change)
 {
-    run({"vtysh", "--vty_socket", folder, "-c", "configure", "-c", "bfd", "-c", neighbor, "-c",
+    run({"vtysh", "--vty_socket", directory, "-c", "configure", "-c", "bfd", "-c", neighbor, "-c",
          change});
 }
 
 std::string Bfdd::show(const std::string &what) const
 {
-    return run({"vtysh", "--vty_socket", folder, "-c", "show " + what});
+    return run({"vtysh", "--vty_socket", directory, "-c", "show " + what});
 }
 
 std::string Bfdd::field(const std::string &name) const
@@ -110,12 +111,12 @@ std::string Bfdd::field(const std::string &name) const
 /* ---- a whole router ---- */
 
 Frr::Frr(const Lab &lab, int number, int neighbor, bool has_data_plane)
-    : lab(lab), node(std::to_string(number)), folder(make_directory(lab, node, "frr")),
+    : lab(lab), node(std::to_string(number)), directory(make_directory(lab, node, "frr")),
       route("10.20" + std::to_string(neighbor) + ".0.0/16")
 {
     const passwd *user = getpwnam("frr");
-    if (chown(folder.c_str(), user->pw_uid, user->pw_gid) != 0)
-        give_up("chown " + folder);
+    if (chown(directory.c_str(), user->pw_uid, user->pw_gid) != 0)
+        give_up("chown " + directory);
     std::string other = std::to_string(neighbor), peer = " neighbor 10.9.0." + other;
     write("zebra", "");
     write("bfdd", "bfd\n profile quick\n  detect-multiplier 20\n  transmit-interval 50\n"
@@ -126,7 +127,7 @@ Frr::Frr(const Lab &lab, int number, int neighbor, bool has_data_plane)
                       " bfd profile quick\n" + peer +
                       " timers connect 1\n address-family ipv4 unicast\n  network 10.20" + node +
                       ".0.0/16\n exit-address-family\n");
-    bfdd_options = control_socket(folder);
+    bfdd_options = control_socket(directory);
     if (has_data_plane)
         bfdd_options.insert(bfdd_options.end(), {"--dplaneaddr", "unix:" + data_plane()});
     zebra = start("zebra", {});
@@ -139,29 +140,29 @@ Frr::~Frr()
     bgpd.reset();
     bfdd.reset();
     zebra.reset();
-    fs::remove_all(folder);
+    fs::remove_all(directory);
 }
 
 void Frr::write(const std::string &daemon, const std::string &configuration) const
 {
-    std::ofstream(folder + "/" + daemon + ".conf") << configuration << "\n";
+    std::ofstream(directory + "/" + daemon + ".conf") << configuration << "\n";
 }
 
 std::unique_ptr<Process> Frr::start(const std::string &daemon,
                                     const Process::Command &options) const
 {
-    std::string vty = folder + "/" + daemon + ".vty";
+    std::string vty = directory + "/" + daemon + ".vty";
     Process::Command command = {FRR + daemon,
                                 "-f",
-                                folder + "/" + daemon + ".conf",
+                                directory + "/" + daemon + ".conf",
                                 "-P",
                                 "0",
                                 "--vty_socket",
-                                folder,
+                                directory,
                                 "-i",
-                                folder + "/" + daemon + ".pid",
+                                directory + "/" + daemon + ".pid",
                                 "-z",
-                                folder + "/zebra",
+                                directory + "/zebra",
                                 "--log",
                                 "stdout"};
     command.insert(command.end(), options.begin(), options.end());
@@ -180,13 +181,13 @@ void Frr::restart_bfdd()
 
 void Frr::change_session(const std::string &change)
 {
-    run({"vtysh", "--vty_socket", folder, "-c", "configure", "-c", "bfd", "-c", "profile quick",
+    run({"vtysh", "--vty_socket", directory, "-c", "configure", "-c", "bfd", "-c", "profile quick",
          "-c", change});
 }
 
 std::string Frr::show(const std::string &what) const
 {
-    return run({"vtysh", "--vty_socket", folder, "-c", "show " + what});
+    return run({"vtysh", "--vty_socket", directory, "-c", "show " + what});
 }
 
 bool Frr::has_route() const
@@ -209,25 +210,25 @@ bool Bird::is_installed()
 }
 
 Bird::Bird(const Lab &lab, const std::string &node, const std::string &bfd)
-    : folder(make_directory(lab, node, "bird"))
+    : directory(make_directory(lab, node, "bird"))
 {
     write(bfd);
-    command = lab.inside(node, {BIRD, "-f", "-c", folder + "/conf", "-s", folder + "/control", "-P",
-                                folder + "/pid"});
+    command = lab.inside(node, {BIRD, "-f", "-c", directory + "/conf", "-s", directory + "/control",
+                                "-P", directory + "/pid"});
     restart();
 }
 
 Bird::~Bird()
 {
     stop();
-    fs::remove_all(folder);
+    fs::remove_all(directory);
 }
 
 void Bird::write(const std::string &bfd) const
 {
-    std::ofstream(folder + "/conf") << "router id 1.1.1.1;\nprotocol device {}\n"
-                                    << "protocol bfd {\n"
-                                    << bfd << "\n}\n";
+    std::ofstream(directory + "/conf") << "router id 1.1.1.1;\nprotocol device {}\n"
+                                       << "protocol bfd {\n"
+                                       << bfd << "\n}\n";
 }
 
 void Bird::stop()
@@ -238,20 +239,20 @@ void Bird::stop()
 void Bird::restart()
 {
     process.reset();
-    fs::remove(folder + "/control");
+    fs::remove(directory + "/control");
     process = std::make_unique<Process>(command);
-    EXPECT_TRUE(await("bird answers", [&] { return fs::exists(folder + "/control"); }))
+    EXPECT_TRUE(await("bird answers", [&] { return fs::exists(directory + "/control"); }))
         << process->err();
 }
 
 void Bird::configure(const std::string &bfd)
 {
     write(bfd);
-    run({"birdc", "-s", folder + "/control", "configure"});
+    run({"birdc", "-s", directory + "/control", "configure"});
 }
 
 std::string Bird::show(const std::string &what) const
 {
-    return run({"birdc", "-s", folder + "/control", "show " + what});
+    return run({"birdc", "-s", directory + "/control", "show " + what});
 }
 } // namespace lab

@@ -50,7 +50,7 @@ class Bfdd
     std::string field(const std::string &name) const;
     std::string data_plane() const
     {
-        return folder + "/data-plane";
+        return directory + "/data-plane";
     }
 
     static constexpr char PACKAGE[] = "frr";
@@ -58,7 +58,7 @@ class Bfdd
 
   private:
     Process::Command command;
-    std::string folder;
+    std::string directory;
     std::unique_ptr<Process> process;
 };
 
@@ -77,7 +77,7 @@ class Frr
     std::string show(const std::string &command) const;
     std::string data_plane() const
     {
-        return folder + "/data-plane";
+        return directory + "/data-plane";
     }
     /* Whether the kernel has the neighbor's route. */
     bool has_route() const;
@@ -94,7 +94,7 @@ class Frr
     void write(const std::string &daemon, const std::string &configuration) const;
 
     const Lab &lab;
-    const std::string node, folder, route;
+    const std::string node, directory, route;
     Process::Command bfdd_options;
     std::unique_ptr<Process> zebra, bfdd, bgpd;
 };
@@ -118,7 +118,7 @@ class Bird
     void write(const std::string &bfd) const;
 
     Process::Command command;
-    std::string folder;
+    std::string directory;
     std::unique_ptr<Process> process;
 };
 } // namespace lab

@@ -22,7 +22,7 @@ class HealthChecks : public LabTest
             cluster.push_back(std::make_unique<Node>(net(), number, "udp"));
         cluster[0]->start(SLOW_TRIES);
         base_config = run({"cat", node().config});
-        file = folder() + "/service";
+        file = run_dir() + "/service";
     }
     void TearDown() override
     {
@@ -45,7 +45,7 @@ class HealthChecks : public LabTest
     std::string reload(const std::string &checks)
     {
         std::ofstream(node().config) << base_config << checks;
-        const auto reply = node().ask({"reload"});
+        const auto reply = node().run_cli({"reload"});
         return reply->out() + reply->err();
     }
     testing::AssertionResult becomes(const std::string &status)
@@ -55,11 +55,11 @@ class HealthChecks : public LabTest
     }
     testing::AssertionResult shows(const std::string &output)
     {
-        return node().says({"info"}, output);
+        return node().await_output({"info"}, output);
     }
     bool has_metric(const std::string &name_and_value)
     {
-        return std::regex_search(node().ask({"--json", "stats"})->out(),
+        return std::regex_search(node().run_cli({"--json", "stats"})->out(),
                                  std::regex(name_and_value));
     }
     static pid_t child_of(pid_t parent)
@@ -83,7 +83,7 @@ TEST_F(HealthChecks, ProcessExitIsReportedWithoutPolling)
     service.signal(SIGKILL);
     EXPECT_TRUE(becomes("unhealthy"));
     EXPECT_TRUE(cluster[0]->reported("down", "n2"));
-    EXPECT_TRUE(cluster[0]->says({"members"}, "web"));
+    EXPECT_TRUE(cluster[0]->await_output({"members"}, "web"));
     EXPECT_TRUE(shows("No such process"));
     EXPECT_TRUE(has_metric("failing\": 1\\b"));
     EXPECT_TRUE(has_metric("\"failures\": 1\\b"));
@@ -96,10 +96,10 @@ TEST_F(HealthChecks, BfdSessionThatIsDownHasAlarmAndMetric)
     cluster[1] = std::make_unique<Node>(net(), 2, "af_packet");
     base_config = run({"cat", node().config});
     start("[bfd]\npeers = 10.77.0.9\n");
-    EXPECT_TRUE(node().suffers("bfd-session-down"));
+    EXPECT_TRUE(node().await_alarm("bfd-session-down"));
     EXPECT_TRUE(has_metric("sessions_down\": 1\\b"));
     reload("");
-    EXPECT_TRUE(node().recovers("bfd-session-down"));
+    EXPECT_TRUE(node().await_alarm_cleared("bfd-session-down"));
 }
 
 TEST_F(HealthChecks, NodeWithStalePidFileIsNeverUpEvenAcrossRestart)
@@ -113,8 +113,7 @@ TEST_F(HealthChecks, NodeWithStalePidFileIsNeverUpEvenAcrossRestart)
     const Incarnation before = cluster[0]->incarnation_of("n2");
     node().crash();
     node().start(SLOW_TRIES);
-    EXPECT_TRUE(
-        await("n2 is back", [&] { return cluster[0]->incarnation_of("n2") > before; }));
+    EXPECT_TRUE(await("n2 is back", [&] { return cluster[0]->incarnation_of("n2") > before; }));
     EXPECT_TRUE(shows("newer than the file"));
     EXPECT_FALSE(cluster[0]->reported("up", "n2"));
     run({"touch", file});
@@ -127,16 +126,16 @@ TEST_F(HealthChecks, TcpAndHttpFollowTheServerWithoutPrivileges)
     start("[check port]\ntcp = 127.0.0.1:80\n[check page]\ntimeout = 1h\nhttp = "
           "http://127.0.0.1/service");
     EXPECT_TRUE(shows("Connection refused"));
-    EXPECT_TRUE(cluster[0]->says({"members"}, "port,page"));
+    EXPECT_TRUE(cluster[0]->await_output({"members"}, "port,page"));
     Process server(net().inside(
-        "2", {"python3", "-m", "http.server", "-b", "127.0.0.1", "-d", folder(), "80"}));
+        "2", {"python3", "-m", "http.server", "-b", "127.0.0.1", "-d", run_dir(), "80"}));
     EXPECT_TRUE(shows("HTTP status 404"));
     std::ofstream(file) << "ok";
     EXPECT_TRUE(becomes("alive"));
     server.signal(SIGSTOP);
     const std::string runner = std::to_string(child_of(child_of(node().process().pid())));
     EXPECT_TRUE(await("the request runs as nobody", [&] {
-        return Process({"pgrep", "-P", runner, "-u", "65534"}).ends() == 0;
+        return Process({"pgrep", "-P", runner, "-u", "65534"}).wait_exit() == 0;
     }));
     EXPECT_EQ(
         run({"cat", "/proc/" + std::to_string(node().process().pid()) + "/maps"}).find("libcurl"),
@@ -160,7 +159,7 @@ TEST_F(HealthChecks, UnhealthyNodeCompletesItsStart)
     run({"chmod", "777", file});
     start("[check a]\ncommand = false\n");
     EXPECT_TRUE(await("n2 is ready", [&] { return manager.heard().find("READY=1") == 0; }));
-    EXPECT_EQ(node().ask({"health", "--check"})->ends(), 1);
+    EXPECT_EQ(node().run_cli({"health", "--check"})->wait_exit(), 1);
 }
 
 TEST_F(HealthChecks, HungOrDeadRunnerFailsTheChecks)
@@ -193,7 +192,7 @@ TEST_F(HealthChecks, ReloadAddsChangesAndRemovesChecks)
     EXPECT_TRUE(becomes("unhealthy"));
     reload("");
     EXPECT_TRUE(becomes("alive"));
-    EXPECT_TRUE(node().recovers("check-failed"));
+    EXPECT_TRUE(node().await_alarm_cleared("check-failed"));
 }
 } // namespace
 } // namespace lab

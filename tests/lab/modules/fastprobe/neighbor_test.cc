@@ -7,14 +7,15 @@ namespace lab
 namespace
 {
 const Flags FAST_PROBE_N2 = {"--protocol.max_pause=500ms", "--fast_probe.members=n2",
-                        "--protocol.bandwidth_limit=10MB", "--protocol.join_bandwidth_limit=10MB"};
+                             "--protocol.bandwidth_limit=10MB",
+                             "--protocol.join_bandwidth_limit=10MB"};
 
 class Neighbors : public LabTest
 {
   protected:
     static bool is_shown(const Node &node, const std::string &state)
     {
-        return node.ask({"neighbors"})->out().find("n2    " + state + " ") != std::string::npos;
+        return node.run_cli({"neighbors"})->out().find("n2    " + state + " ") != std::string::npos;
     }
 };
 
@@ -31,7 +32,7 @@ TEST_F(Neighbors, CrashAndRecoveryAreReported)
     EXPECT_TRUE(await("n2 is dead", [&] { return viewer.status_of("n2") == "dead"; }));
     victim.start(FAST_PROBE_N2);
     EXPECT_TRUE(await("n2 is up again", [&] { return is_shown(viewer, "up"); }));
-    EXPECT_EQ(victim.ask({"neighbors"})->out().find("n2"), std::string::npos)
+    EXPECT_EQ(victim.run_cli({"neighbors"})->out().find("n2"), std::string::npos)
         << "a node is no neighbor of itself";
 }
 } // namespace

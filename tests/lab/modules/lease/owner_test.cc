@@ -54,7 +54,7 @@ class Owners : public LabTest
         cluster.push_back(
             std::make_unique<Node>(net(), (int)cluster.size() + 1, port, second_port));
         for (size_t at; (at = options.find('@')) != std::string::npos;)
-            options.replace(at, 1, folder() + "/" + cluster.back()->name);
+            options.replace(at, 1, run_dir() + "/" + cluster.back()->name);
         std::ofstream(cluster.back()->config, std::ios::app) << group << options;
         cluster.back()->start(flags, wrapper);
     }
@@ -63,7 +63,7 @@ class Owners : public LabTest
     {
         for (int i = 0; i < 3; i++)
             add_node(port, options);
-        ASSERT_TRUE(cluster[2]->says({"--json", "vip"}, "\"owner\": \"n"));
+        ASSERT_TRUE(cluster[2]->await_output({"--json", "vip"}, "\"owner\": \"n"));
         ASSERT_TRUE(moves_to(1));
     }
 
@@ -86,7 +86,8 @@ class Owners : public LabTest
     testing::AssertionResult moves_to(int host)
     {
         const Process::Command move = {"vip", "move", "vip", "n" + std::to_string(host)};
-        auto moved = await("the group moves", [&] { return cluster[2]->ask(move)->ends() == 0; });
+        auto moved =
+            await("the group moves", [&] { return cluster[2]->run_cli(move)->wait_exit() == 0; });
         return moved ? serves(host) : moved;
     }
 
@@ -170,15 +171,15 @@ TEST_F(Owners, OwnerHandsOverOnBlockerAndOnShutdown)
     EXPECT_TRUE(serves(2));
     EXPECT_TRUE(
         await("the files say so", [&] { return net().bash("cat \"$RUN\"/n?.owner") == "0\n1\n"; }));
-    EXPECT_TRUE(cluster[0]->says({"vip"}, "check-failed"));
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "check-failed"));
     EXPECT_FALSE(has_address(1));
-    EXPECT_TRUE(cluster[0]->suffers("not-eligible"));
+    EXPECT_TRUE(cluster[0]->await_alarm("not-eligible"));
     net().bash("rm \"$RUN/n1.sick\"");
-    EXPECT_TRUE(cluster[0]->recovers("not-eligible"));
-    EXPECT_TRUE(cluster[0]->says({"vip"}, "standby"));
+    EXPECT_TRUE(cluster[0]->await_alarm_cleared("not-eligible"));
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "standby"));
 
     on(2, "tc qdisc del dev eth0 clsact");
-    EXPECT_TRUE(cluster[1]->says({"events"}, "vip  no-fence"));
+    EXPECT_TRUE(cluster[1]->await_output({"events"}, "vip  no-fence"));
     EXPECT_TRUE(moves_to(1));
     EXPECT_NE(filters(2).find("starling_fence"), std::string::npos);
 
@@ -189,7 +190,7 @@ TEST_F(Owners, OwnerHandsOverOnBlockerAndOnShutdown)
     EXPECT_EQ(filters(1), "");
 
     kill(vip_proc_of(*cluster[1]), SIGKILL);
-    EXPECT_EQ(cluster[1]->process().ends(), 1);
+    EXPECT_EQ(cluster[1]->process().wait_exit(), 1);
 }
 
 TEST_F(Owners, CandidateRaisesAlarmsUntilBlockersClear)
@@ -197,16 +198,16 @@ TEST_F(Owners, CandidateRaisesAlarmsUntilBlockersClear)
     net().bash("mkdir \"$RUN/n1.state\"");
     add_node("udp", "interface = eth0\nstate_file = @.state/owner\n");
     const Node &node = *cluster[0];
-    EXPECT_TRUE(node.suffers("voter-unreachable"));
-    EXPECT_TRUE(node.suffers("no-quorum"));
-    EXPECT_TRUE(node.suffers("unknown-member"));
+    EXPECT_TRUE(node.await_alarm("voter-unreachable"));
+    EXPECT_TRUE(node.await_alarm("no-quorum"));
+    EXPECT_TRUE(node.await_alarm("unknown-member"));
     net().bash("rm -r \"$RUN/n1.state\"");
     add_node("udp", "interface = eth0\n" + CHECK + "false\n");
     add_node("udp", "interface = eth0\n");
-    EXPECT_TRUE(node.suffers("fence-failed"));
+    EXPECT_TRUE(node.await_alarm("fence-failed"));
     net().bash("mkdir \"$RUN/n1.state\"");
     for (const char *alarm : {"fence-failed", "voter-unreachable", "no-quorum", "unknown-member"})
-        EXPECT_TRUE(node.recovers(alarm));
+        EXPECT_TRUE(node.await_alarm_cleared(alarm));
     EXPECT_TRUE(serves(1));
     cluster[0]->process().signal(SIGTERM);
     cluster[0]->expect_clean_end();
@@ -221,7 +222,7 @@ TEST_F(Owners, OwnerRestoresVipAfterInterfaceChanges)
     EXPECT_EQ(on(1, "sh -c 'ip -6 address flush dev eth0 scope global 2>&1; :'"), "");
     EXPECT_TRUE(cluster[0]->logs("its address was removed from eth0, and is put back"));
     EXPECT_TRUE(await("the event vip-acquired comes again", [&] {
-        return std::regex_search(cluster[0]->ask({"events"})->out(),
+        return std::regex_search(cluster[0]->run_cli({"events"})->out(),
                                  std::regex("vip-acquired((?!vip-released)[^])*vip-acquired"));
     }));
     EXPECT_TRUE(serves(1));
@@ -235,7 +236,7 @@ TEST_F(Owners, OwnerRestoresVipAfterInterfaceChanges)
     /* Keep the client from refreshing its ARP entry, and wait out the initial announcements. */
     on(CLIENT, "sysctl -qw net.ipv4.neigh.eth0.delay_first_probe_time=3600");
     ASSERT_TRUE(await("the owner has served for 6 s", [&] {
-        return std::regex_search(cluster[0]->ask({"vip"})->out(),
+        return std::regex_search(cluster[0]->run_cli({"vip"})->out(),
                                  std::regex(" n1 +([6-9]|[1-9][0-9])[.0-9]* s "));
     }));
     EXPECT_TRUE(corrects_the_client(1));
@@ -254,16 +255,16 @@ TEST_F(Owners, SameVipUnderTwoGroupNamesHasOneOwner)
     add_node("udp", "interface = eth0\n");
     add_node("udp", "interface = eth0\n");
     Node &node = *cluster[1];
-    ASSERT_TRUE(node.suffers("unknown-member"));
-    EXPECT_EQ(node.ask({"vip", "move", "web", "n1"})->ends(), 0);
+    ASSERT_TRUE(node.await_alarm("unknown-member"));
+    EXPECT_EQ(node.run_cli({"vip", "move", "web", "n1"})->wait_exit(), 0);
     ASSERT_TRUE(serves(1));
-    EXPECT_TRUE(node.says({"vip"}, "standby"));
+    EXPECT_TRUE(node.await_output({"vip"}, "standby"));
     EXPECT_FALSE(has_address(2));
-    EXPECT_EQ(node.ask({"vip", "move", "web", "n2"})->ends(), 0);
+    EXPECT_EQ(node.run_cli({"vip", "move", "web", "n2"})->wait_exit(), 0);
     EXPECT_TRUE(await("machine 2 answers", [&] { return responding_host(V4) == 2; }));
 
     /* This test's namespace has no such fence. */
-    const auto doctor = node.ask({"doctor"});
+    const auto doctor = node.run_cli({"doctor"});
     EXPECT_NE(doctor->out().find("fence, arp-table; the node is in another network"),
               std::string::npos)
         << doctor->out();
@@ -276,7 +277,7 @@ TEST_F(Owners, DpdkPortRepliesForItsVips)
     net().bash("lab_isolate 2");
     EXPECT_TRUE(serves(1));
     ASSERT_TRUE(await("the first announcements are over", [&] {
-        return std::regex_search(cluster[0]->ask({"vip"})->out(),
+        return std::regex_search(cluster[0]->run_cli({"vip"})->out(),
                                  std::regex(" n1 +([2-9]|[1-9][0-9])[.0-9]* s "));
     }));
     EXPECT_TRUE(corrects_the_client(1));
@@ -287,26 +288,26 @@ TEST_F(Owners, FenceSparesHostAddressAndIsRemovedWithGroup)
     on(1, "ip address add 10.77.0.100/16 dev eth0");
     add_node("udp", "interface = eth0\n");
     Node &node = *cluster[0];
-    EXPECT_EQ(node.process().ends(), 1);
+    EXPECT_EQ(node.process().wait_exit(), 1);
     EXPECT_NE(node.process().err().find("has the group's address already"), std::string::npos);
     EXPECT_EQ(filters(1), "");
 
     on(1, "ip address del 10.77.0.100/16 dev eth0");
     Process weak(net().inside("1", {"setpriv", "--bounding-set=-bpf,-sys_admin", SL_DAEMON_PROGRAM,
                                     "--config", node.config}));
-    EXPECT_EQ(weak.ends(), 1);
+    EXPECT_EQ(weak.wait_exit(), 1);
     EXPECT_NE(weak.err().find("CAP_BPF"), std::string::npos) << weak.err();
 
     node.start();
-    ASSERT_TRUE(node.says({"--json", "vip"}, "\"candidates\""));
-    EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "vip", "remove-fence"})).ends(), 1);
+    ASSERT_TRUE(node.await_output({"--json", "vip"}, "\"candidates\""));
+    EXPECT_EQ(Process(net().inside("1", {SL_CLI_PROGRAM, "vip", "remove-fence"})).wait_exit(), 1);
     node.crash();
     EXPECT_NE(filters(1).find("starling_fence"), std::string::npos);
     on(1, "env PATH=\"$(dirname " SL_CLI_PROGRAM "):$PATH\" sh " SL_SOURCE_ROOT
           "/scripts/debian/starling.prerm remove");
     EXPECT_EQ(filters(1), "") << "the package takes the fence along";
     node.start();
-    ASSERT_TRUE(node.says({"--json", "vip"}, "\"candidates\""));
+    ASSERT_TRUE(node.await_output({"--json", "vip"}, "\"candidates\""));
     node.crash();
     Node other(net(), 2, "udp");
     other.start({"--port.address=10.77.0.1/24"}, {"ip", "netns", "exec", net().name_of("1")});
@@ -329,13 +330,14 @@ TEST_F(Owners, StateFileSurvivesSecondDaemonAndIsRepaired)
         add_node("udp", "state_file = @.owner\n");
     ASSERT_TRUE(await_state_file("1"));
     EXPECT_EQ(status_of(vip_proc_of(*cluster[0]), "CapPrm"), "0000000000000002") << "DAC_OVERRIDE";
-    const auto written = std::filesystem::last_write_time(folder() + "/n1.owner");
+    const auto written = std::filesystem::last_write_time(run_dir() + "/n1.owner");
     Process second(net().inside("1", {SL_DAEMON_PROGRAM, "--config", cluster[0]->config}));
-    EXPECT_EQ(second.ends(), 4);
-    EXPECT_NE(second.err().find("already writes " + folder() + "/n1.owner"), std::string::npos) << second.err();
-    EXPECT_TRUE(std::filesystem::last_write_time(folder() + "/n1.owner") == written);
+    EXPECT_EQ(second.wait_exit(), 4);
+    EXPECT_NE(second.err().find("already writes " + run_dir() + "/n1.owner"), std::string::npos)
+        << second.err();
+    EXPECT_TRUE(std::filesystem::last_write_time(run_dir() + "/n1.owner") == written);
     for (const char *damage : {"echo 0 >", "rm "}) {
-        net().bash(damage + folder() + "/n1.owner");
+        net().bash(damage + run_dir() + "/n1.owner");
         EXPECT_TRUE(await_state_file("1")) << damage;
     }
 }
@@ -354,7 +356,7 @@ TEST_F(Owners, StateFileRejectsLinksControlledByOtherUsers)
         net().bash("rm -rf \"$RUN/n1.tree\"; mkdir -p \"$RUN\"/n1.tree/{roots,service}; " +
                    in_tree + "echo precious >roots/state; " + trap);
         node.start();
-        EXPECT_EQ(node.process().ends(), 1) << trap;
+        EXPECT_EQ(node.process().wait_exit(), 1) << trap;
         EXPECT_EQ(net().bash(in_tree + "cat roots/state"), "precious\n") << trap;
     }
     net().bash(in_tree + "rm -r service/vip; ln -s ../roots service/vip"); /* like /var/run */
@@ -367,10 +369,10 @@ TEST_F(Owners, StateFileRejectsLinksControlledByOtherUsers)
 
 TEST_F(Owners, FenceIsRefusedWithBoottimeOffset)
 {
-    if (Process({"unshare", "--time", "true"}).ends() != 0)
+    if (Process({"unshare", "--time", "true"}).wait_exit() != 0)
         GTEST_SKIP() << "this kernel has no time namespaces";
     add_node("udp", "interface = eth0\n", {}, {"unshare", "--time", "--boottime=2"});
-    EXPECT_EQ(cluster[0]->process().ends(), 1);
+    EXPECT_EQ(cluster[0]->process().wait_exit(), 1);
     EXPECT_TRUE(cluster[0]->logs("start the node in the host's time namespace"));
     cluster[0]->start({}, {"unshare", "--time", "--monotonic=2"});
     EXPECT_TRUE(cluster[0]->logs("is up on"));
@@ -388,7 +390,7 @@ TEST_F(Owners, ForgedDeadlineDoesNotOpenFenceOrSetStateFile)
     const pid_t vip_proc = vip_proc_of(*cluster[0]);
     kill(vip_proc, SIGSTOP);
     inside.attack("memory", INT64_MAX);
-    EXPECT_EQ(cluster[0]->process().ends(), 0);
+    EXPECT_EQ(cluster[0]->process().wait_exit(), 0);
     on(1, "ip address replace 10.77.0.100/24 dev eth0"); /* without the lifetime */
     EXPECT_EQ(responding_host(V4), 0);
     kill(vip_proc, SIGCONT);
@@ -399,17 +401,17 @@ TEST_F(Owners, GroupWithoutOwnerRaisesAlarmOnAllNodes)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n" + CHECK + "test ! -e @.sick\n"));
     Process doctor(net().inside("1", {SL_CLI_PROGRAM, "--socket", cluster[0]->socket, "doctor"}));
-    doctor.ends();
+    doctor.wait_exit();
     EXPECT_EQ(doctor.out().find("has the fence"), std::string::npos) << "that is no finding";
     net().bash("touch \"$RUN\"/n{1,2}.sick");
     for (auto &node : cluster)
-        EXPECT_TRUE(node->suffers("no-owner"));
-    const auto outage = cluster[2]->ask({"doctor"});
-    EXPECT_EQ(outage->ends(), 1);
+        EXPECT_TRUE(node->await_alarm("no-owner"));
+    const auto outage = cluster[2]->run_cli({"doctor"});
+    EXPECT_EQ(outage->wait_exit(), 1);
     EXPECT_NE(outage->out().find("group 'vip' has no owner"), std::string::npos);
     net().bash("rm \"$RUN/n2.sick\"");
     for (auto &node : cluster)
-        EXPECT_TRUE(node->recovers("no-owner"));
+        EXPECT_TRUE(node->await_alarm_cleared("no-owner"));
 }
 
 TEST_F(Owners, DuplicateVipAlarmNamesOtherHost)
@@ -418,13 +420,13 @@ TEST_F(Owners, DuplicateVipAlarmNamesOtherHost)
             "10.77.0.100/24\naddress6 = fd77::100/64\n";
     on(CLIENT, "ip address add 10.77.0.100/24 dev eth0");
     add_node("udp", "interface = eth0\n");
-    ASSERT_TRUE(cluster[0]->suffers("duplicate-vip"));
-    EXPECT_TRUE(cluster[0]->says({"info"}, "02:53:4c:00:00:04"));
+    ASSERT_TRUE(cluster[0]->await_alarm("duplicate-vip"));
+    EXPECT_TRUE(cluster[0]->await_output({"info"}, "02:53:4c:00:00:04"));
     on(CLIENT, "ip address del 10.77.0.100/24 dev eth0");
     on(2, "ip address add fd77::100/64 dev eth0 nodad");
-    EXPECT_TRUE(cluster[0]->says({"info"}, "02:53:4c:00:00:02"));
+    EXPECT_TRUE(cluster[0]->await_output({"info"}, "02:53:4c:00:00:02"));
     on(2, "ip address del fd77::100/64 dev eth0");
-    EXPECT_TRUE(cluster[0]->recovers("duplicate-vip"));
+    EXPECT_TRUE(cluster[0]->await_alarm_cleared("duplicate-vip"));
 }
 
 TEST_F(Owners, OwnerHandsOverIfUnmanagedVipIsRemoved)
@@ -436,12 +438,12 @@ TEST_F(Owners, OwnerHandsOverIfUnmanagedVipIsRemoved)
     for (int i = 0; i < 3; i++)
         add_node("udp", "interface = eth0\nmanage_address = no\n");
     ASSERT_TRUE(await("n1 has the group", [&] {
-        return cluster[0]->ask({"vip", "move", "vip", "n1"})->ends() == 0;
+        return cluster[0]->run_cli({"vip", "move", "vip", "n1"})->wait_exit() == 0;
     }));
     on(1, "ip address del 10.77.0.100/32 dev eth0");
-    EXPECT_TRUE(cluster[0]->says({"events"}, "vip  not-assigned"));
+    EXPECT_TRUE(cluster[0]->await_output({"events"}, "vip  not-assigned"));
     EXPECT_TRUE(serves(2));
-    EXPECT_TRUE(cluster[0]->says({"vip"}, "standby"));
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "standby"));
 }
 
 TEST_F(Owners, OwnerHandsOverIfPlaneOfVipFails)
@@ -451,12 +453,12 @@ TEST_F(Owners, OwnerHandsOverIfPlaneOfVipFails)
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     net().bash("lab_plane a 1 disabled");
     EXPECT_TRUE(serves(2));
-    EXPECT_TRUE(cluster[0]->says({"vip"}, "no-plane"));
+    EXPECT_TRUE(cluster[0]->await_output({"vip"}, "no-plane"));
 }
 
 TEST_F(Owners, VoterIsNotReadyUntilItCanVote)
 {
-    const std::string path = folder() + "/manager";
+    const std::string path = run_dir() + "/manager";
     const ServiceManager manager(path);
     chmod(path.c_str(), 0777);
     add_node("udp", "interface = eth0\n");
@@ -465,7 +467,7 @@ TEST_F(Owners, VoterIsNotReadyUntilItCanVote)
     unlink(path.c_str());
     add_node("udp", "interface = eth0\n");
     EXPECT_TRUE(await("n2 is ready", [&] {
-        return cluster[1]->ask({"health", "--check"})->ends() == 0;
+        return cluster[1]->run_cli({"health", "--check"})->wait_exit() == 0;
     }));
     EXPECT_GE(cluster[1]->uptime_ns(), 4000000000);
 }
@@ -474,7 +476,7 @@ TEST_F(Owners, CandidateIsNotReadyUntilFirstCheckResult)
 {
     add_node("udp", "interface = eth0\n" + CHECK + "sleep 12; exit 1\ntimeout = 20s\n");
     EXPECT_TRUE(await("n1 is ready", [&] {
-        return cluster[0]->ask({"health", "--check"})->ends() == 0;
+        return cluster[0]->run_cli({"health", "--check"})->wait_exit() == 0;
     }));
     EXPECT_GE(cluster[0]->uptime_ns(), 6000000000);
 }
@@ -482,12 +484,13 @@ TEST_F(Owners, CandidateIsNotReadyUntilFirstCheckResult)
 TEST_F(Owners, DrainOfLastEligibleCandidateRequiresForce)
 {
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
-    ASSERT_TRUE(await("n1 drains", [&] { return cluster[0]->ask({"drain"})->ends() == 0; }));
+    ASSERT_TRUE(
+        await("n1 drains", [&] { return cluster[0]->run_cli({"drain"})->wait_exit() == 0; }));
     for (const char *command : {"drain", "maintenance"})
-        EXPECT_NE(cluster[1]->ask({command})->err().find("group 'vip'"), std::string::npos);
+        EXPECT_NE(cluster[1]->run_cli({command})->err().find("group 'vip'"), std::string::npos);
     EXPECT_TRUE(await("n2 serves", [&] { return serves(2); }));
-    EXPECT_EQ(cluster[1]->ask({"drain", "--force"})->ends(), 0);
-    EXPECT_TRUE(cluster[1]->says({"vip"}, "not-serving"));
+    EXPECT_EQ(cluster[1]->run_cli({"drain", "--force"})->wait_exit(), 0);
+    EXPECT_TRUE(cluster[1]->await_output({"vip"}, "not-serving"));
 }
 
 TEST_F(Owners, DrainFailsIfTheStandbyDoesNotAddTheAddress)
@@ -495,21 +498,21 @@ TEST_F(Owners, DrainFailsIfTheStandbyDoesNotAddTheAddress)
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
     const pid_t vip_proc = vip_proc_of(*cluster[1]);
     kill(vip_proc, SIGSTOP);
-    EXPECT_NE(cluster[0]->ask({"drain"})->ends(), 0);
+    EXPECT_NE(cluster[0]->run_cli({"drain"})->wait_exit(), 0);
     EXPECT_TRUE(serves(1));
     kill(vip_proc, SIGCONT);
 }
 
 TEST_F(Owners, ShutdownWaitsForReleaseHook)
 {
-    const std::string hook = folder() + "/hook";
+    const std::string hook = run_dir() + "/hook";
     std::ofstream(hook) << "#!/bin/sh\n[ $STARLING_EVENT = vip-released ] || exit 0\n"
                            "until [ -e $0.go ]; do sleep 0.05; done; mv $0.go $0.done\n";
     chmod(hook.c_str(), 0755);
     group = "[failover]\nvoters = n1\nlease_duration = 4s\n[vip g]\nrequire_quorum = "
             "no\ncandidates = n1\n";
     add_node("udp", "", {"--hook.program=" + hook});
-    ASSERT_TRUE(cluster[0]->says({"vip"}, "active"));
+    ASSERT_TRUE(cluster[0]->await_output({"vip"}, "active"));
     cluster[0]->process().signal(SIGTERM);
     EXPECT_TRUE(
         await("n1 has left, and still runs", [&] { return cluster[0]->phase() == "left"; }));
@@ -528,11 +531,12 @@ TEST_F(Owners, GroupFollowsEachListedCheckAndTheNodeWideChecks)
                                          "[check c]\ncommand = ! grep node @.sick\n"));
     net().bash("echo group >\"$RUN/n1.sick\"");
     EXPECT_TRUE(serves(2));
-    EXPECT_TRUE(cluster[2]->says({"members", "--up", "--names"}, "n1"));
+    EXPECT_TRUE(cluster[2]->await_output({"members", "--up", "--names"}, "n1"));
     /* n1 needs the vote of an unhealthy node. */
     net().bash("cd \"$RUN\"; rm n1.sick; echo node | tee n2.sick n3.sick");
     EXPECT_TRUE(serves(1));
-    EXPECT_TRUE(cluster[0]->says({"members", "--status", "unhealthy", "--names"}, "n2\nn3"));
+    EXPECT_TRUE(
+        cluster[0]->await_output({"members", "--status", "unhealthy", "--names"}, "n2\nn3"));
     EXPECT_TRUE(serves(1));
 }
 
@@ -540,9 +544,10 @@ TEST_F(Owners, TrackIpFailureMovesVipOnlyToHealthyCandidate)
 {
     for (const std::string gateway : {"10.77.0.51", "10.77.0.52", "10.77.0.53"})
         add_node("udp", "interface = eth0\ntrack_interval = 300ms\ntrack_ip = " + gateway + "\n");
-    ASSERT_TRUE(await("a candidate serves without a gateway", [&] { return responding_host(V4) != 0; }));
+    ASSERT_TRUE(
+        await("a candidate serves without a gateway", [&] { return responding_host(V4) != 0; }));
     const int standby = has_address(1) ? 2 : 1;
-    EXPECT_TRUE(cluster[0]->suffers("not-eligible"));
+    EXPECT_TRUE(cluster[0]->await_alarm("not-eligible"));
     on(CLIENT, "ip address add 10.77.0.5" + std::to_string(standby) + "/24 dev eth0");
     EXPECT_TRUE(serves(standby));
 }
@@ -557,18 +562,18 @@ TEST_F(Owners, MismatchAlarmListsDifferingOptions)
     add_node("udp", "[vip a]\ncandidates = n2, n1\nrequire_quorum = no\n");
     group = "[failover]\nvoters = n3, n1\n";
     add_node("udp", "");
-    EXPECT_TRUE(cluster[0]->suffers("failover-mismatch"));
-    EXPECT_TRUE(cluster[0]->says({"--json", "info"},
-                                 "'n2' differs from this node in [vip a] candidates, "
-                                 "[vip a] require_quorum, [vip b] (missing on that member)\""));
-    EXPECT_TRUE(
-        cluster[0]->says({"--json", "info"}, "'n3' differs from this node in [failover] voters\""));
+    EXPECT_TRUE(cluster[0]->await_alarm("failover-mismatch"));
+    EXPECT_TRUE(cluster[0]->await_output(
+        {"--json", "info"}, "'n2' differs from this node in [vip a] candidates, "
+                            "[vip a] require_quorum, [vip b] (missing on that member)\""));
+    EXPECT_TRUE(cluster[0]->await_output({"--json", "info"},
+                                         "'n3' differs from this node in [failover] voters\""));
     cluster[1]->crash();
     cluster[2]->crash();
     net().bash("sed -i 's/n3, n1/&, n2/' " + cluster[2]->config);
     cluster[2]->start();
     ASSERT_TRUE(cluster[2]->logs("is up on"));
-    EXPECT_TRUE(cluster[0]->recovers("failover-mismatch"));
+    EXPECT_TRUE(cluster[0]->await_alarm_cleared("failover-mismatch"));
 }
 
 TEST_F(Owners, VipIsNotSelectedAsNodeAddress)
@@ -576,8 +581,8 @@ TEST_F(Owners, VipIsNotSelectedAsNodeAddress)
     on(1, "ip address add fd77::100/64 dev eth0 nodad"); /* the host's only global IPv6 address */
     add_node("udp", "interface = eth0\nmanage_address = no\n",
              {"--port.address=", "--join.seeds="});
-    ASSERT_TRUE(cluster[0]->says({"members"}, "10.77.0.1"));
-    EXPECT_EQ(cluster[0]->ask({"--json", "members"})->out().find(V6), std::string::npos);
+    ASSERT_TRUE(cluster[0]->await_output({"members"}, "10.77.0.1"));
+    EXPECT_EQ(cluster[0]->run_cli({"--json", "members"})->out().find(V6), std::string::npos);
 }
 } // namespace
 } // namespace lab
