@@ -15,7 +15,7 @@
 
 enum system { STARLING, BASELINE, STARLING_UDP, KERNEL, MEMBERLIST, SYSTEMS };
 
-static const char *const names[SYSTEMS] = {"starling", "floor", "starling_udp", "kernel_udp",
+static const char *const names[SYSTEMS] = {"starling", "baseline", "starling_udp", "kernel_udp",
                                            "memberlist"};
 static const char *const texts[SYSTEMS] = {
     "one worker over a ring", "a minimal responder over the same ring",
@@ -156,9 +156,9 @@ static void print_table(const struct comparison *c)
 {
     printf("PING answered%s, %u members, %u known records each; median [min .. max] of %u trials "
            "of %u ms\n\n  %-24s %11s  %26s  %8s\n",
-           !options.clear ? ", sealed with AES-128-GCM (except kernel_udp)" : "", options.members,
-           options.records, options.repetitions, options.trial_ms, "", "acks/s", "CPU ns per ack",
-           "ratio");
+           !options.clear ? ", encrypted with AES-128-GCM (except kernel_udp)" : "",
+           options.members, options.records, options.repetitions, options.trial_ms, "", "acks/s",
+           "CPU ns per ack", "ratio");
     for (int i = 0; i < SYSTEMS; i++) {
         const struct row *row = &c->rows[i];
         struct bench_spread cpu = bench_spread_of(row->cpu_ns, row->trials);

@@ -320,7 +320,7 @@ static int report_no_reply(const struct bench_generator *g)
 {
     char sealed[48] = "in the clear";
     if (g->config.key != NULL)
-        snprintf(sealed, sizeof(sealed), "sealed with key %04x", g->config.key->id);
+        snprintf(sealed, sizeof(sealed), "encrypted with key %04x", g->config.key->id);
     warnx(
         "%s answers no frame of cluster '%s' that is %s. It has stopped, or has another first key, "
         "cluster, UDP port or MAC address: see `starling info` there. Give a copy of its "

@@ -9,9 +9,9 @@ const char *const bench_case_names[] = {"ping-ack",    "stale-updates", "novel-u
 const char *const bench_suite_names[] = {"none", "AES-128-GCM", "AES-256-GCM", "ChaCha20-Poly1305",
                                          NULL};
 
-const char *const bench_suite_phrases[] = {"in the clear", "sealed with AES-128-GCM",
-                                           "sealed with AES-256-GCM",
-                                           "sealed with ChaCha20-Poly1305"};
+const char *const bench_suite_phrases[] = {"in the clear", "encrypted with AES-128-GCM",
+                                           "encrypted with AES-256-GCM",
+                                           "encrypted with ChaCha20-Poly1305"};
 
 const char *const bench_case_counts[] = {"PINGs answered",    "frames filtered", "frames merged",
                                          "requests answered", "frames filtered", "frames merged",
@@ -60,7 +60,7 @@ int bench_load_complete(struct bench_load *load, bool has_record_count)
         return -1;
     }
     if (load->pairs && (load->suite == 0 || load->what != BENCH_PING_ACK)) {
-        fprintf(stderr, "starling-bench: --pairs: expected --case ping-ack and sealed frames\n");
+        fprintf(stderr, "starling-bench: --pairs: expected --case ping-ack and encryption\n");
         return -1;
     }
     return 0;

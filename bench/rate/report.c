@@ -195,7 +195,7 @@ static void put_data(FILE *out, const json_t *search, const char *key, int side)
 
 static void put_script(FILE *out, const struct bench_report *r, int picture_fd)
 {
-    static const char *const names[] = {"Starling", "floor"};
+    static const char *const names[] = {"Starling", "baseline"};
     const json_t *const searches[] = {r->search, r->baseline_search};
     const int sides = r->baseline_search != NULL ? 2 : 1;
     fprintf(out,

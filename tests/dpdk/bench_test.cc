@@ -91,7 +91,7 @@ TEST(Bench, EncryptsUnlessSuiteIsNone)
         EXPECT_EQ(number(run, "drops"), 0) << run.output;
     }
     for (const char *more : {"", " --ipv6"}) {
-        Outcome run = bench("packet --repetitions 1 --suite none" + QUICK + more);
+        Outcome run = bench("packet --repetitions 1 --cipher none" + QUICK + more);
         EXPECT_TRUE(has(run, "\"suite\":\"none\"")) << run.output;
         EXPECT_GT(number(run, "ratio_to_floor"), 0) << run.output;
         EXPECT_EQ(number(run, "drops"), 0) << run.output;
@@ -100,12 +100,12 @@ TEST(Bench, EncryptsUnlessSuiteIsNone)
 
 TEST(Bench, ComparesEncryptedAndPlaintextInOneRun)
 {
-    Outcome run = bench("sealed --repetitions 1" + QUICK);
+    Outcome run = bench("encrypted --repetitions 1" + QUICK);
     EXPECT_EQ(number(run, "drops"), 0) << run.output;
     EXPECT_NEAR(number(run, "time_over_clear") * number(run, "mpps") / number(run, "clear_mpps"), 1,
                 0.001)
         << run.output;
-    EXPECT_EQ(bench("sealed --suite none").code, 2);
+    EXPECT_EQ(bench("encrypted --cipher none").code, 2);
 }
 
 TEST(Bench, SvgIncludesBaselineAndHostDetails)
@@ -115,8 +115,8 @@ TEST(Bench, SvgIncludesBaselineAndHostDetails)
     const std::string picture = contents(path);
     unlink(path.c_str());
     ASSERT_EQ(run.code, 0) << run.output;
-    for (const char *text : {"Starling: NDR", "floor: NDR", "offered, Mpps", "Starling at",
-                             "floor at", "99.99", "trials of 20 ms", " bytes", "CPUs", "</svg>"})
+    for (const char *text : {"Starling: NDR", "baseline: NDR", "offered, Mpps", "Starling at",
+                             "baseline at", "99.99", "trials of 20 ms", " bytes", "CPUs", "</svg>"})
         EXPECT_NE(picture.find(text), std::string::npos) << text;
 }
 
@@ -185,7 +185,7 @@ TEST(Bench, CompareIncludesBaselineAndKernelSocket)
     EXPECT_TRUE(has(run, "{\"system\":\"kernel_udp\",\"acks_per_s\":")) << run.output;
     EXPECT_TRUE(has(run, "\"sealed\":true")) << run.output;
     EXPECT_TRUE(has(run, "{\"system\":\"starling_udp\",")) << run.output;
-    EXPECT_TRUE(has(run, "\"ratios\":{\"floor\":")) << run.output;
+    EXPECT_TRUE(has(run, "\"ratios\":{\"baseline\":")) << run.output;
     EXPECT_EQ(has(run, "\"memberlist\":"), SL_BENCH_HAS_MEMBERLIST == 1) << run.output;
 }
 

@@ -78,7 +78,7 @@ class HostGuard : public Nic
                                 "cd $ROOT/sys/class/net; ln -s /sys/class/net/* .\n"
                                 "ln -sfn $ROOT/sys/bus/pci/devices/*/net/eth0 eth0\n"
                                 "ln -sf /sys/class/net/eth0/upper_* eth0/\n" SL_SOURCE_ROOT
-                                "/scripts/dist/starling-bind lend 0000:3b:00.0 2>&1 || true"));
+                                "/scripts/dist/starling-bind bind 0000:3b:00.0 2>&1 || true"));
         return outputs;
     }
 

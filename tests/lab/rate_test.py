@@ -237,7 +237,7 @@ class Rate(unittest.TestCase):
         self.start()
         run(BUILD / "starling", "keygen", self.path / "other")
         self.generate(*SLOW, "--keys", self.path / "other", status=1)
-        self.assertRegex(self.stderr, "answers no frame of cluster 'lab' that is sealed with key [0-9a-f]{4}")
+        self.assertRegex(self.stderr, "answers no frame of cluster 'lab' that is encrypted with key [0-9a-f]{4}")
 
     def test_active_cluster_gets_no_synthetic_members_and_keeps_its_addresses(self):
         self.start()
