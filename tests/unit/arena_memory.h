@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Memory for an arena, exactly as large as asked, so that a sanitizer sees a step past its end. */
+/* Backs an arena with an exact-size heap block, so that sanitizers detect overruns. */
 #include "lib/api/arena.h"
 
 #include <cstdlib>

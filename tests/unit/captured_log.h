@@ -15,7 +15,7 @@ class CapturedLog : public ::testing::Test
     CapturedLog()
     {
         testing::internal::CaptureStderr();
-        /* The next line would report those that an earlier test has made the log lose. */
+        /* Flush the count of log lines dropped in earlier tests, which the next line reports. */
         SL_LOG(SL_LOG_ERROR, "a test begins");
         lines();
     }
@@ -26,7 +26,7 @@ class CapturedLog : public ::testing::Test
         sl_log_set_level(SL_LOG_NOTICE);
     }
 
-    // The lines since the last call, without time stamps: "warning starlingd: ...".
+    // Returns the lines logged since the last call, without timestamps: "warning starlingd: ...".
     std::vector<std::string> lines()
     {
         std::istringstream in(testing::internal::GetCapturedStderr());

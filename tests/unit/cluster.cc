@@ -5,7 +5,7 @@
 
 #include <cstring>
 
-// A number's high bits choose the port.
+// Bits 16 and up of the node number are an offset to the UDP port.
 sl_endpoint Cluster::address_of(int number)
 {
     const uint8_t v4[4] = {10, 0, (uint8_t)(number >> 8), (uint8_t)number};
@@ -88,7 +88,7 @@ void Cluster::send(const sl_endpoint &from, const sl_endpoint &to, const uint8_t
     tap(packet);
     if (length > mtu(number_at(from), number_at(to)) || sl_prng_below(&prng_, 100) < loss_percent ||
         !reachable(number_at(from), number_at(to)) ||
-        !passes(number_at(from), number_at(to), to.plane))
+        !plane_reachable(number_at(from), number_at(to), to.plane))
         return;
     uint64_t at = now_ns_ + delay_ns / 2 + sl_prng_below(&prng_, (uint32_t)delay_ns + 1);
     wire_.emplace(at, std::move(packet));
@@ -171,7 +171,7 @@ void form(Cluster &cluster, int count)
 
 bool all_say(Cluster &cluster, const std::string &name, sl_status status)
 {
-    uint64_t id = 0; /* hashed once: this is asked after every event */
+    uint64_t id = 0; /* Hash the name only once, because this runs after every event. */
     for (auto &[number, n] : cluster.nodes) {
         id = id != 0 ? id : n->id_of(name);
         uint64_t word = sl_view_word(sl_engine_view(n->engine), id);
@@ -181,11 +181,11 @@ bool all_say(Cluster &cluster, const std::string &name, sl_status status)
     return true;
 }
 
-ClusterNode::ClusterNode(Cluster &owner, int number_, const sl_config &config_, uint64_t seed,
+ClusterNode::ClusterNode(Cluster &parent, int number_, const sl_config &config_, uint64_t seed,
                          uint64_t wall_s, const ClusterKeys *keys)
-    : cluster(owner), number(number_), config(config_), endpoint(config_.v4),
+    : cluster(parent), number(number_), config(config_), endpoint(config_.v4),
       buffer_(config_.frame_bytes), input_(sl_input_bytes(config_.frame_bytes)),
-      version_(owner.version(number_)), started_ns_(owner.now()), wall_s_(wall_s), keys_(keys)
+      version_(parent.version(number_)), started_ns_(parent.now()), wall_s_(wall_s), keys_(keys)
 {
     sl_host host = {this, lend, send, event, retire, check, sign};
     size_t bytes = sl_engine_arena_bytes(&config, nullptr);
@@ -265,7 +265,7 @@ void ClusterNode::receive(const ClusterPacket &packet)
         send_to(packet.from, io.bytes, io.length_bytes);
     if (verdict == SL_VERDICT_RELAY)
         send_to(io.to, io.bytes, io.length_bytes);
-    input->is_by_group = hears_by_group;
+    input->is_by_group = rx_group_key;
     if (io.to_engine)
         step(input);
 }
@@ -300,7 +300,7 @@ bool ClusterNode::lend(void *context, sl_buffer *buffer)
 {
     auto *self = (ClusterNode *)context;
     *buffer = {self->buffer_.data(), (uint32_t)self->buffer_.size(), nullptr, 0};
-    return self->lends;
+    return self->has_buffers;
 }
 
 void ClusterNode::send(void *context, sl_buffer *buffer, uint32_t length, sl_class,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A small cluster in one thread and virtual time: real engines and fast paths, a network of
-// function calls.
+// A single-threaded test cluster in virtual time, with real engines and fast paths on an in-memory
+// network.
 #include <gtest/gtest.h>
 
 #include <cstdint>
@@ -36,7 +36,7 @@ struct ClusterPacket {
 
 class ClusterNode;
 
-// The protocol code that a node runs: this version of the library, or another.
+// Protocol entry points of a node. Override them to run another version of the library.
 struct ClusterVersion {
     decltype(&sl_engine_create) create = sl_engine_create;
     decltype(&sl_engine_step) step = sl_engine_step;
@@ -55,16 +55,16 @@ class Cluster
     explicit Cluster(const char *profile = "lan", uint64_t seed = 1);
     ~Cluster();
 
-    // Adds and starts a node at address 10.0.0.(number). Seeds are numbers of nodes.
+    // Starts a node at address 10.0.0.<number>. Seeds are given as node numbers.
     ClusterNode &start(int number, const std::vector<int> &seeds, const char *name = nullptr);
-    // Ends a node as a crash would.
+    // Simulates a crash: the node stops without leaving.
     void kill(int number);
     void pause(int number);
     void resume(int number);
     void run(uint64_t duration_ns);
-    // Runs until the condition holds; false after the limit.
+    // Runs until the condition holds. Returns false on timeout.
     bool run_until(const std::function<bool()> &condition, uint64_t limit_ns);
-    // Every running node holds exactly the running nodes as ALIVE.
+    // Returns true if every node's view has exactly the running nodes, with their current words.
     bool converged() const;
     ClusterNode &node(int number);
     uint64_t now() const
@@ -72,20 +72,22 @@ class Cluster
         return now_ns_;
     }
 
-    uint64_t grace_ns = 5 * kMs; // length of a grace period
+    uint64_t grace_ns = 5 * kMs; // RCU grace period
     uint64_t delay_ns = kMs / 2;
     uint32_t loss_percent = 0;
-    // Longer frames are lost.
+    // Path MTU in bytes. Longer frames are dropped.
     std::function<uint32_t(int from, int to)> mtu = [](int, int) { return UINT32_MAX; };
-    uint64_t wall_s = 500; // puppets began later
-    // false: the packet is lost
+    uint64_t wall_s = 500; // wall clock for new nodes; below the puppets' default generation
+    // Return false to drop the packet.
     std::function<bool(int from, int to)> reachable = [](int, int) { return true; };
     // Like `reachable`, for one of two planes.
-    std::function<bool(int from, int to, int plane)> passes = [](int, int, int) { return true; };
+    std::function<bool(int from, int to, int plane)> plane_reachable = [](int, int, int) {
+        return true;
+    };
     std::function<void(sl_config &)> configure = [](sl_config &) {};
-    // NULL: the node signs nothing. They outlive the cluster.
+    // Returns a node's signing keys, which must outlive the cluster, or NULL to disable signing.
     std::function<const ClusterKeys *(int)> keys = [](int) { return nullptr; };
-    // Members that the node knew in its last life.
+    // Returns the peers that a node remembers from its previous run.
     std::function<std::vector<int>(int)> former = [](int) { return std::vector<int>(); };
     std::function<ClusterVersion(int)> version = [](int) { return ClusterVersion(); };
     std::map<int, std::unique_ptr<ClusterNode>> nodes;
@@ -94,9 +96,9 @@ class Cluster
               uint32_t length);
 
     static sl_endpoint address_of(int number);
-    // Sees all that is sent, lost or not.
+    // Called for every packet sent, including those that are then dropped.
     std::function<void(const ClusterPacket &)> tap = [](const ClusterPacket &) {};
-    // Receivers at numbers that no node has.
+    // Packet handlers of scripted peers (see puppet.h), by node number.
     std::map<int, std::function<void(const ClusterPacket &)>> puppets;
 
   private:
@@ -120,7 +122,7 @@ struct SeenEvent {
 // other.
 void form(Cluster &cluster, int count);
 
-// True if every other running node holds the member in this status.
+// Returns true if all other running nodes see the member with this status.
 bool all_say(Cluster &cluster, const std::string &name, sl_status status);
 
 class ClusterNode
@@ -132,14 +134,14 @@ class ClusterNode
 
     void step(const sl_input *input);
     void receive(const ClusterPacket &packet);
-    // The word held for a member by name; 0 if it is not known.
+    // Look up a member by name. The state word of an unknown member is 0.
     uint64_t id_of(const std::string &name) const;
     uint64_t word_of(const std::string &name) const;
     sl_status status_of(const std::string &name) const
     {
         return sl_word_status(word_of(name));
     }
-    // Removed by an operator.
+    // Returns true if an operator has removed the member.
     bool is_removed(const std::string &name) const;
     uint64_t word() const
     {
@@ -153,7 +155,7 @@ class ClusterNode
     {
         return *sl_engine_stats(engine);
     }
-    // The counters of its fast path.
+    // Returns the fast-path counters.
     const sl_counters &counters() const
     {
         return counters_;
@@ -167,8 +169,9 @@ class ClusterNode
     sl_engine *engine = nullptr;
     uint64_t deadline_ns = 0;
     bool paused = false;
-    bool lends = true;                  // false: no buffer is free
-    bool hears_by_group = false;        // frames that anybody with the group key could have sent
+    bool has_buffers = true; // clear to make TX buffer allocation fail
+    // Treat received frames as sealed with the group key, so the sender is not authenticated.
+    bool rx_group_key = false;
     std::vector<ClusterPacket> backlog; // arrived while paused
     std::vector<SeenEvent> events;
     uint64_t sent_bytes = 0;
@@ -186,13 +189,13 @@ class ClusterNode
     void check_next();
     void end_grace_periods();
 
-    std::deque<std::pair<uint64_t, sl_retire_ticket *>> retired_; // since when
+    std::deque<std::pair<uint64_t, sl_retire_ticket *>> retired_; // with the time of retirement
     void *memory_ = nullptr;
     std::vector<uint8_t> buffer_, input_;
     const ClusterVersion version_;
     const uint64_t started_ns_, wall_s_;
     const ClusterKeys *keys_;
-    std::unique_ptr<sl_sign_check> check_; // with keys, or an authority
+    std::unique_ptr<sl_sign_check> check_; // set only if the node has keys or an authority
     std::deque<std::vector<uint8_t>> unchecked_;
     sl_counters counters_ = {};
     sl_lane lane_ = {};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A struct sl_node_access without a node behind it.
+// A fake struct sl_node_access that serves canned data and records commands.
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
@@ -78,15 +78,16 @@ class FakeNode
                                                .token = 0};
             return self(c)->submit(command);
         };
-        node_.get = [](void *c, uint64_t owner, const char *key, struct sl_soft_item *out) {
+        node_.get = [](void *c, uint64_t originator, const char *key, struct sl_soft_item *out) {
             FakeNode *node = self(c);
-            const int error = node->soft.get(owner != 0 ? owner : node->members[0].id, key, out);
-            node->name_owners(out, error == 0);
+            const int error =
+                node->soft.get(originator != 0 ? originator : node->members[0].id, key, out);
+            node->fill_originator_names(out, error == 0);
             return error;
         };
         node_.state = [](void *c, const struct sl_soft_query *query, struct sl_soft_item *out,
                          uint32_t count) {
-            return self(c)->name_owners(out, self(c)->soft.list(*query, out, count));
+            return self(c)->fill_originator_names(out, self(c)->soft.list(*query, out, count));
         };
         const auto read_aggregate = [](void *c, const char *key, const char *zone,
                                        struct sl_aggregate *out) {
@@ -99,7 +100,7 @@ class FakeNode
             return self(c)->soft.watch(*query, out);
         };
         node_.watched = [](void *c, struct sl_node_watch *watch, struct sl_node_change *out) {
-            return self(c)->name_owners(&out->item, self(c)->soft.watched(watch, out));
+            return self(c)->fill_originator_names(&out->item, self(c)->soft.watched(watch, out));
         };
         node_.unwatch = [](void *c, struct sl_node_watch *w) { self(c)->soft.unwatch(w); };
         node_.keys = [](void *c, struct sl_node_keys *out) {
@@ -166,7 +167,7 @@ class FakeNode
         return &node_;
     }
 
-    // The engine's thread has ended: commands that wait have this result.
+    // Simulates engine shutdown by completing all pending commands with this status.
     void end(int status)
     {
         for (const std::function<void(int)> &result : results_)
@@ -189,11 +190,11 @@ class FakeNode
         members.push_back(m);
     }
 
-    void add_seed(const char *text, uint32_t state, uint32_t addresses, const char *why = "")
+    void add_seed(const char *text, uint32_t state, uint32_t addresses, const char *failure = "")
     {
         struct sl_node_seed seed = {};
         snprintf(seed.text, sizeof(seed.text), "%s", text);
-        snprintf(seed.why, sizeof(seed.why), "%s", why);
+        snprintf(seed.why, sizeof(seed.why), "%s", failure);
         seed.state = state;
         seed.addresses = addresses;
         seed_states.push_back(seed);
@@ -216,14 +217,14 @@ class FakeNode
         push(e);
     }
 
-    // Counts an event that no client gets.
+    // Skips a sequence number, so that clients see a lost event.
     void forget_event()
     {
         std::lock_guard<std::mutex> lock(mutex_);
         last_sequence_++;
     }
 
-    // Adds an event as it is, except its sequence.
+    // Adds a prepared event and assigns its sequence number.
     void add_event(struct sl_feed_event e)
     {
         std::lock_guard<std::mutex> lock(mutex_);
@@ -231,15 +232,15 @@ class FakeNode
         push(e);
     }
 
-    // A member whose id is that of its name, so that it can own soft state.
+    // Adds a member whose ID is derived from its name, so that it can originate kv items.
     void add_owner(const char *name, enum sl_status status = SL_ALIVE)
     {
         add_member(name, status, FakeSoft::owner_id(name));
     }
 
-    // Set these before a server runs; read the ones that it writes after it has ended.
+    // Set these fields before starting a server. Read the recorded ones only after it has stopped.
     FakeSoft soft;
-    std::string accuser = "witness"; // of events
+    std::string accuser = "witness"; // accuser named in events
     std::vector<struct sl_member_info> members;
     std::vector<struct sl_alarm> alarms;
     std::vector<std::string> seeds;
@@ -247,21 +248,21 @@ class FakeNode
     std::string tags = "unset";
     size_t event_room = 4096;
     struct sl_node_stats next_stats = {};
-    bool plain_stats = false; // next_stats as it is, without the changes of a read
+    bool plain_stats = false; // return next_stats without the synthetic values
     uint64_t stats_reads = 0;
     std::map<enum sl_drop, struct sl_endpoint> refused; // senders of refused frames
     uint16_t refused_key_id = 0;
     std::atomic<int> join_status{0}, leave_status{0}, info_status{0}, update_status{0};
     std::atomic<int> members_status{0}, remove_status{0};
     std::vector<std::string> removed; // names
-    std::vector<std::string> sent;    // events: names and payloads
+    std::vector<std::string> sent;    // user events, as name followed by payload
     struct sl_service_command service = {};
     struct sl_node_keys keys = {};
     std::vector<struct sl_policy> policies;
-    std::vector<struct sl_node_bfd> bfd; // none: the node has no BFD
+    std::vector<struct sl_node_bfd> bfd; // empty if BFD is disabled
     std::vector<struct sl_node_neighbor> neighbors;
-    std::vector<std::vector<uint8_t>> packets; // that a client captures
-    uint32_t packets_lost = 0;                 // before each of them
+    std::vector<std::vector<uint8_t>> packets; // returned to a capturing client
+    uint32_t packets_lost = 0;                 // loss count reported with each packet
     int capture_status = 0;
     struct sl_node_authority authority = {};
     int authority_status = 0;
@@ -270,23 +271,25 @@ class FakeNode
     int reload_status = 0;
     uint32_t phase = SL_PHASE_MEMBER;
     std::string reason;
-    struct sl_aggregate aggregate = {};   // of every key
-    std::vector<std::string> asked, read; // keys of aggregates; read: "key@zone"
+    struct sl_aggregate aggregate = {}; // returned for every key
+    // Aggregate keys that were requested, and those that were read (as "key@zone").
+    std::vector<std::string> asked, read;
     bool asked_as_reader = false;
-    std::atomic<int> submit_status{0}; // a refusal of all commands
+    std::atomic<int> submit_status{0}; // if nonzero, every command fails with this error
     std::atomic<bool> holds_results{false};
     std::atomic<uint32_t> submitted{0};
-    std::atomic<uint32_t> largest_page{0}, pages{0}; // asked for
+    // member page requests: maximum size and count
+    std::atomic<uint32_t> largest_page{0}, pages{0};
 
   private:
-    // Returns `count`.
-    int name_owners(struct sl_soft_item *items, int count)
+    // Fills in the originator name of each item. Returns `count`.
+    int fill_originator_names(struct sl_soft_item *items, int count)
     {
-        struct sl_member_info owner = {};
+        struct sl_member_info originator = {};
         for (int i = 0; i < count; i++) {
-            if (node_.members(this, items[i].owner_id - 1, &owner, 1) == 1 &&
-                owner.id == items[i].owner_id)
-                strcpy(items[i].owner_name, owner.name);
+            if (node_.members(this, items[i].owner_id - 1, &originator, 1) == 1 &&
+                originator.id == items[i].owner_id)
+                strcpy(items[i].owner_name, originator.name);
         }
         return count;
     }
@@ -369,9 +372,8 @@ class FakeNode
         return static_cast<FakeNode *>(context);
     }
 
-    // Completes a member as a node does: a revoked one has that status, and `up` follows from the
-    // status.
-    struct sl_member_info shown(struct sl_member_info m) const
+    // Derives `status` and `up` as a real node does.
+    struct sl_member_info with_derived_status(struct sl_member_info m) const
     {
         if (m.revoked)
             m.status = SL_STATUS_REVOKED;
@@ -381,7 +383,7 @@ class FakeNode
 
     void count(const struct sl_member_info &m, struct sl_node_info *info) const
     {
-        info->members_by_status[shown(m).status]++;
+        info->members_by_status[with_derived_status(m).status]++;
     }
 
     int info(struct sl_node_info *info)
@@ -408,7 +410,7 @@ class FakeNode
         return info_status;
     }
 
-    // Two reads are exactly one second and known differences apart.
+    // Each call advances the time by one second and the counters by fixed amounts.
     int stats(struct sl_node_stats *stats)
     {
         uint64_t n = ++stats_reads;
@@ -427,7 +429,8 @@ class FakeNode
         stats->engine.path_rtt_ns = 1500000;
         stats->engine.path_loss_permille = 20;
         stats->engine.false_positives = 2;
-        const uint64_t round_trips[] = {9, 1000, 2000, 3000, 4000, 5000, 9000}; // not its buckets
+        // differs from the histogram
+        const uint64_t round_trips[] = {9, 1000, 2000, 3000, 4000, 5000, 9000};
         memcpy(&stats->times[SL_HISTOGRAM_PROBE_RTT], round_trips, sizeof(round_trips));
         stats->worker_count = 1;
         stats->workers[0].polls = 1000 * n;
@@ -437,7 +440,7 @@ class FakeNode
         return 0;
     }
 
-    // Pages are in the order of ids, whatever the order of adding was.
+    // Returns a page of members sorted by ID, regardless of insertion order.
     int page(uint64_t after, struct sl_member_info *out, uint32_t count)
     {
         std::map<uint64_t, const struct sl_member_info *> by_id;
@@ -445,7 +448,7 @@ class FakeNode
             by_id[m.id] = &m;
         uint32_t copied = 0;
         for (auto at = by_id.upper_bound(after); at != by_id.end() && copied < count; at++)
-            out[copied++] = shown(*at->second);
+            out[copied++] = with_derived_status(*at->second);
         pages++;
         largest_page = std::max(largest_page.load(), count);
         return members_status != 0 ? members_status.load() : (int)copied;
@@ -474,9 +477,9 @@ class FakeNode
     struct sl_node_access node_ = {};
     std::mutex mutex_;
     std::deque<struct sl_feed_event> events_;
-    std::deque<std::function<void(int)>> results_; // of commands, not yet delivered
+    std::deque<std::function<void(int)>> results_; // pending command completions
     size_t packets_sent_ = 0;
-    std::vector<uint8_t> packet_; // the one that was sent last
+    std::vector<uint8_t> packet_; // storage for the last packet returned
     struct sl_source source_ = {};
     struct sl_wake *wake_ = nullptr;
     uint64_t last_sequence_ = 0;

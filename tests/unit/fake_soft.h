@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// The soft state of a fake node, and its watches.
+// Key-value state and watches of a FakeNode.
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -25,12 +25,12 @@ class FakeSoft
         return sl_member_id(&cluster, name.data(), name.size());
     }
 
-    static struct sl_soft_item item(const std::string &owner, const std::string &key,
+    static struct sl_soft_item item(const std::string &originator, const std::string &key,
                                     const std::string &value)
     {
         struct sl_soft_item item = {};
-        item.owner_id = owner_id(owner);
-        item.id = std::hash<std::string>()(owner + "/" + key) | 1;
+        item.owner_id = owner_id(originator);
+        item.id = std::hash<std::string>()(originator + "/" + key) | 1;
         item.version = 1700000000123456;
         item.key_bytes = (uint8_t)key.size();
         item.value_bytes = (uint16_t)value.size();
@@ -38,16 +38,16 @@ class FakeSoft
         memcpy(item.value, value.data(), value.size());
         return item;
     }
-    static struct sl_soft_item item(const std::string &owner, const std::string &key,
+    static struct sl_soft_item item(const std::string &originator, const std::string &key,
                                     int64_t number)
     {
-        struct sl_soft_item numbered = item(owner, key, "");
+        struct sl_soft_item numbered = item(originator, key, "");
         numbered.type = SL_VALUE_NUMBER;
         numbered.number = number;
         return numbered;
     }
 
-    // Sets the item; with another `type` of change, removes it.
+    // Stores the item, or removes it if `type` is not SL_NODE_CHANGE_SET, and notifies watches.
     void change(const struct sl_soft_item &item, uint32_t type = SL_NODE_CHANGE_SET)
     {
         std::lock_guard<std::mutex> lock(mutex_);
@@ -68,11 +68,11 @@ class FakeSoft
         sl_wake_call(wake);
     }
 
-    int get(uint64_t owner, const char *key, struct sl_soft_item *out)
+    int get(uint64_t originator, const char *key, struct sl_soft_item *out)
     {
         std::lock_guard<std::mutex> lock(mutex_);
         for (const auto &[id, item] : items_) {
-            if (item.owner_id == owner && strcmp(item.key, key) == 0) {
+            if (item.owner_id == originator && strcmp(item.key, key) == 0) {
                 *out = item;
                 return status;
             }
@@ -123,9 +123,9 @@ class FakeSoft
         return watches_.size();
     }
 
-    // Set these before a server runs; read the ones that it writes after it has ended.
-    int status = 0;       // of reads
-    int write_status = 0; // of the commands
+    // Set these fields before starting a server. Read the recorded ones only after it has stopped.
+    int status = 0;       // result of reads
+    int write_status = 0; // result of write commands
     size_t watch_room = 64, watches_most = 16;
     std::vector<struct sl_soft_write> writes;
     std::vector<std::string> deleted;

@@ -5,7 +5,7 @@
 
 // Fails the running test from any depth. Tests are compiled without exceptions, so libstdc++ throws
 // for them. googletest still destroys the fixture, but not the test's local variables.
-[[noreturn]] inline void give_up(const std::string &why)
+[[noreturn]] inline void give_up(const std::string &reason)
 {
-    std::__throw_runtime_error(why.c_str());
+    std::__throw_runtime_error(reason.c_str());
 }

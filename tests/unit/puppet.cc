@@ -5,10 +5,10 @@ Puppet::Puppet(Cluster &cluster, int number_, const std::string &name_)
     : name(name_), number(number_), endpoint(Cluster::address_of(number_)), cluster_(cluster),
       hash_(sl_cluster_from_name("test"))
 {
-    cluster.puppets[number] = [this](const ClusterPacket &packet) { take(packet); };
+    cluster.puppets[number] = [this](const ClusterPacket &packet) { handle_packet(packet); };
 }
 
-// Frames still on their way to it are lost.
+// Frames still in flight to the puppet are dropped.
 Puppet::~Puppet()
 {
     cluster_.puppets.erase(number);
@@ -50,7 +50,7 @@ std::vector<uint8_t> Puppet::accusation(const std::string &member, uint64_t its_
     return out;
 }
 
-std::vector<uint8_t> Puppet::begin(sl_frame_type type, uint32_t probe)
+std::vector<uint8_t> Puppet::make_frame(sl_frame_type type, uint32_t probe)
 {
     sl_header header = {};
     header.type = (uint8_t)type;
@@ -75,18 +75,18 @@ void Puppet::deliver(ClusterNode &to, std::vector<uint8_t> frame,
 
 void Puppet::gossip(ClusterNode &to, const std::vector<std::vector<uint8_t>> &records)
 {
-    deliver(to, begin(SL_FRAME_GOSSIP, 0), records);
+    deliver(to, make_frame(SL_FRAME_GOSSIP, 0), records);
 }
 
 void Puppet::sync(ClusterNode &to, uint32_t probe, const std::vector<std::vector<uint8_t>> &records)
 {
-    deliver(to, begin(SL_FRAME_SYNC, probe), records);
+    deliver(to, make_frame(SL_FRAME_SYNC, probe), records);
 }
 
 void Puppet::probe_frame(ClusterNode &to, sl_frame_type type, uint32_t probe,
                          const sl_probe_body &body)
 {
-    std::vector<uint8_t> frame = begin(type, probe);
+    std::vector<uint8_t> frame = make_frame(type, probe);
     sl_probe_body_write(frame.data(), &body);
     deliver(to, std::move(frame));
 }
@@ -96,7 +96,7 @@ void Puppet::introduce(ClusterNode &to)
     gossip(to, {alive(name, word, number)});
 }
 
-void Puppet::take(const ClusterPacket &packet)
+void Puppet::handle_packet(const ClusterPacket &packet)
 {
     sl_header header;
     if (sl_header_read(packet.bytes.data(), (uint32_t)packet.bytes.size(), &header) != SL_WIRE_OK)
@@ -106,13 +106,14 @@ void Puppet::take(const ClusterPacket &packet)
     if (header.type > SL_FRAME_PING_REQ)
         return;
     sl_probe_body_read(packet.bytes.data(), &body);
-    bool pinged = header.type == SL_FRAME_PING && answers && body.target_id == id_of(name);
-    bool asked = header.type == SL_FRAME_PING_REQ && nacks;
-    if (!pinged && !asked)
+    bool should_ack = header.type == SL_FRAME_PING && acks && body.target_id == id_of(name);
+    bool should_nack = header.type == SL_FRAME_PING_REQ && nacks;
+    if (!should_ack && !should_nack)
         return;
-    if (pinged)
+    if (should_ack)
         body.target_word = word;
-    std::vector<uint8_t> frame = begin(pinged ? SL_FRAME_ACK : SL_FRAME_NACK, header.probe);
+    std::vector<uint8_t> frame =
+        make_frame(should_ack ? SL_FRAME_ACK : SL_FRAME_NACK, header.probe);
     sl_probe_body_write(frame.data(), &body);
     cluster_.send(endpoint, packet.from, frame.data(), (uint32_t)frame.size());
 }

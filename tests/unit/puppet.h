@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A member without an engine: a test writes its frames byte for byte and sees what comes back.
+// A scripted member without an engine. Tests build its frames and inspect the replies.
 #include <string>
 #include <vector>
 
@@ -17,11 +17,11 @@ class Puppet
     Puppet &operator=(const Puppet &) = delete;
 
     uint64_t id_of(const std::string &name) const;
-    // ALIVE of any member, at the address of this number.
+    // Builds an ALIVE record for any member, with the address of node `number`.
     std::vector<uint8_t> alive(const std::string &name, uint64_t word, int number,
                                const std::string &zone = "") const;
     std::vector<uint8_t> left(const std::string &name, uint64_t word) const;
-    // SUSPECT, DEAD or REMOVED, by the word's status.
+    // Builds a SUSPECT, DEAD or REMOVED record, depending on the word's status.
     std::vector<uint8_t> accusation(const std::string &name, uint64_t word,
                                     const std::string &accuser) const;
 
@@ -31,22 +31,22 @@ class Puppet
     void sync(ClusterNode &to, uint32_t probe, const std::vector<std::vector<uint8_t>> &records);
     void probe_frame(ClusterNode &to, sl_frame_type type, uint32_t number,
                      const sl_probe_body &body);
-    // Makes itself known to the node.
+    // Sends the puppet's own ALIVE record to the node.
     void introduce(ClusterNode &to);
 
-    bool answers = false; // answers PINGs with ACKs
-    bool nacks = false;   // answers PING_REQs with NACKs
+    bool acks = false;  // reply to PING with ACK
+    bool nacks = false; // reply to PING_REQ with NACK
     uint64_t word = sl_word(1000, 0, SL_ALIVE);
-    std::vector<sl_header> received; // headers of what reached it
+    std::vector<sl_header> received; // headers of all received frames
     std::string name;
     int number;
     sl_endpoint endpoint;
 
   private:
-    std::vector<uint8_t> begin(sl_frame_type type, uint32_t probe);
+    std::vector<uint8_t> make_frame(sl_frame_type type, uint32_t probe);
     void deliver(ClusterNode &to, std::vector<uint8_t> frame,
                  const std::vector<std::vector<uint8_t>> &records = {});
-    void take(const ClusterPacket &packet);
+    void handle_packet(const ClusterPacket &packet);
 
     Cluster &cluster_;
     sl_cluster hash_;

@@ -3,8 +3,8 @@
 #include "lib/api/host.h"
 #include "lib/wire/frame.h"
 
-// The host of an engine whose frames and events nobody reads. Tests set the functions that they
-// need, and `context`.
+// Returns a host that discards all frames and events. Tests override the callbacks that they need,
+// and `context`.
 inline sl_host quiet_host()
 {
     sl_host host = {};

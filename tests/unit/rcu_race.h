@@ -23,8 +23,10 @@ extern "C" const char *__tsan_default_options()
 namespace rcu_race
 {
 
-/* liburcu's grace period orders readers before callbacks by means that TSan does not see: a
-   reader's report releases here what it has read, a callback acquires it. */
+/*
+ * TSan cannot see how liburcu orders readers before callbacks. Annotate it: readers release on this
+ * variable at each quiescent state, and callbacks acquire it.
+ */
 #if defined(__SANITIZE_THREAD__)
 inline char grace_period;
 inline void report_reads()
@@ -50,23 +52,23 @@ inline void quiescent_state()
     urcu_qsbr_quiescent_state();
 }
 
-inline std::atomic<uint32_t> under_way{0};
+inline std::atomic<uint32_t> pending_callbacks{0};
 
 static_assert(sizeof(struct rcu_head) <= sizeof(sl_retire_ticket::host_private), "the head fits");
 static_assert(offsetof(sl_retire_ticket, host_private) == 0, "the head is the ticket");
 
-inline void ended(struct rcu_head *head)
+inline void on_grace_period_end(struct rcu_head *head)
 {
     acquire_reads();
     sl_retire_done(reinterpret_cast<sl_retire_ticket *>(head));
-    under_way--;
+    pending_callbacks--;
 }
 
 /* The retire function of an engine's or a view's host. */
 inline void retire(void *, sl_retire_ticket *ticket)
 {
-    under_way++;
-    urcu_qsbr_call_rcu(reinterpret_cast<struct rcu_head *>(ticket), ended);
+    pending_callbacks++;
+    urcu_qsbr_call_rcu(reinterpret_cast<struct rcu_head *>(ticket), on_grace_period_end);
 }
 
 /* Registers the writer's thread, with a call_rcu helper of its own; the destructor waits for all
@@ -81,7 +83,7 @@ class Writer
     }
     ~Writer()
     {
-        while (under_way.load() != 0)
+        while (pending_callbacks.load() != 0)
             quiescent_state();
         urcu_qsbr_set_thread_call_rcu_data(nullptr);
         urcu_qsbr_call_rcu_data_free(helper_);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// Stands in for a service manager: receives what this process sends to it.
+// A fake service manager that receives this process's NOTIFY_SOCKET messages.
 #include <gtest/gtest.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -36,7 +36,7 @@ class ServiceManager
     ServiceManager(const ServiceManager &) = delete;
     ServiceManager &operator=(const ServiceManager &) = delete;
 
-    // One message; empty: there is none.
+    // Returns the next message, or an empty string if none is queued.
     std::string heard() const
     {
         char text[1024];

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// One engine among members that only answer PINGs. Tests see its frames, their receivers, and when
-// it is silent.
+// A single engine with preloaded members that do nothing but acknowledge PINGs. All frames that it
+// sends are recorded.
 #include <gtest/gtest.h>
 
 #include <deque>
@@ -17,7 +17,7 @@ extern "C" {
 #include "lib/wire/input.h"
 #include "tests/unit/arena_memory.h"
 
-namespace speaker
+namespace single_engine
 {
 
 constexpr uint64_t kMs = 1000000ull;
@@ -32,20 +32,20 @@ struct Sent {
     uint8_t type;
     uint32_t copies;
     Bytes bytes;
-    std::vector<sl_record> records; // identities point into nothing any more
+    std::vector<sl_record> records; // do not dereference their identity pointers
 };
 
-class Speaker : public ::testing::Test
+class SingleEngine : public ::testing::Test
 {
   protected:
-    Speaker() : memory_(4 << 20), input_(sl_input_bytes(SL_FRAME_BYTES_MAX))
+    SingleEngine() : memory_(4 << 20), input_(sl_input_bytes(SL_FRAME_BYTES_MAX))
     {
         EXPECT_EQ(sl_profile_load(&config, "wan"), 0);
         strcpy(config.cluster_name, "test");
         strcpy(config.name, "self");
         config.v4 = address(0);
         config.max_members = kMembers + 1;
-        config.kv_max_keys = config.max_events = 0; // members alone
+        config.kv_max_keys = config.max_events = 0; // membership only
         config.join_grace_ns = 0;
         hash_ = sl_cluster_from_name("test");
     }
@@ -113,7 +113,7 @@ class Speaker : public ::testing::Test
         return out;
     }
 
-    sl_input *blank(sl_frame_type type)
+    sl_input *make_input(sl_frame_type type)
     {
         auto *input = (sl_input *)input_.data();
         memset(input_.data(), 0, sizeof(*input));
@@ -132,10 +132,10 @@ class Speaker : public ::testing::Test
         return out;
     }
 
-    // Hands records over as a worker does.
-    void hear(const std::vector<Bytes> &records)
+    // Passes records to the engine, as a worker does.
+    void receive(const std::vector<Bytes> &records)
     {
-        sl_input *input = blank(SL_FRAME_GOSSIP);
+        sl_input *input = make_input(SL_FRAME_GOSSIP);
         for (const Bytes &record : records) {
             memcpy(input->records + input->records_bytes, record.data(), record.size());
             input->records_bytes = (uint16_t)(input->records_bytes + record.size());
@@ -144,15 +144,15 @@ class Speaker : public ::testing::Test
         step(input);
     }
     // Delivers new claims of members first..first + count - 1.
-    void hear_updates(uint32_t first, uint32_t count, uint64_t refutations = 1)
+    void receive_updates(uint32_t first, uint32_t count, uint64_t refutations = 1)
     {
         for (uint32_t i = first; i < first + count; i++)
-            hear({alive(i, kWord + (refutations << 2))});
+            receive({alive(i, kWord + (refutations << 2))});
     }
-    void hear_suspicions(uint32_t first, uint32_t count)
+    void receive_suspicions(uint32_t first, uint32_t count)
     {
         for (uint32_t i = first; i < first + count; i++)
-            hear({suspect(id_of(i), kWord)});
+            receive({suspect(id_of(i), kWord)});
     }
 
     void step(const sl_input *input)
@@ -163,7 +163,7 @@ class Speaker : public ::testing::Test
             result = sl_engine_step(e, now, nullptr);
         deadline_ = result.next_deadline_ns;
     }
-    bool answers = true; // members answer PINGs
+    bool acks = true; // members answer PINGs
 
     void run(uint64_t duration_ns)
     {
@@ -171,15 +171,15 @@ class Speaker : public ::testing::Test
         while (deadline_ <= end) {
             now = deadline_ > now ? deadline_ : now;
             step(nullptr);
-            while (answers && !probes_.empty())
-                answer();
+            while (acks && !probes_.empty())
+                ack_last_ping();
         }
         now = end;
     }
-    // The last PING is answered by its target.
-    void answer()
+    // Delivers an ACK for the most recent PING.
+    void ack_last_ping()
     {
-        sl_input *input = blank(SL_FRAME_ACK);
+        sl_input *input = make_input(SL_FRAME_ACK);
         const Bytes &ping = probes_.back().second;
         sl_header_read(ping.data(), (uint32_t)ping.size(), &input->header);
         sl_probe_body_read(ping.data(), &input->body.probe);
@@ -191,7 +191,7 @@ class Speaker : public ::testing::Test
         input->body.probe.target_word = 0;
         step(input);
     }
-    // The next GOSSIP or PULL that goes out.
+    // Runs until the next GOSSIP or PULL frame and returns it, or nullptr after 3 s.
     const Sent *next_round()
     {
         size_t from = sent.size();
@@ -204,7 +204,7 @@ class Speaker : public ::testing::Test
         }
         return nullptr;
     }
-    static bool names(const Sent &frame, uint64_t id, uint8_t type)
+    static bool has_record(const Sent &frame, uint64_t id, uint8_t type)
     {
         for (const sl_record &r : frame.records) {
             if (r.id == id && r.type == type)
@@ -212,11 +212,11 @@ class Speaker : public ::testing::Test
         }
         return false;
     }
-    // The most that frames which match sent in any second.
-    uint64_t most_in_a_second(const std::function<bool(const Sent &)> &matches) const
+    // Returns the maximum number of bytes sent in matching frames in any one-second window.
+    uint64_t peak_bytes_per_second(const std::function<bool(const Sent &)> &matches) const
     {
         std::deque<std::pair<uint64_t, uint64_t>> recent;
-        uint64_t sum = 0, most = 0;
+        uint64_t sum = 0, peak = 0;
         for (const Sent &s : sent) {
             if (!matches(s))
                 continue;
@@ -226,9 +226,9 @@ class Speaker : public ::testing::Test
             }
             recent.emplace_back(s.at_ns, s.bytes.size() * s.copies);
             sum += recent.back().second;
-            most = std::max(most, sum);
+            peak = std::max(peak, sum);
         }
-        return most;
+        return peak;
     }
     const sl_rumor_block *block() const
     {
@@ -238,20 +238,20 @@ class Speaker : public ::testing::Test
     sl_config config = {};
     sl_engine *e = nullptr;
     uint64_t now = 100 * kS;
-    uint64_t grace_ns = 5 * kMs; // length of a grace period
+    uint64_t grace_ns = 5 * kMs; // RCU grace period
     std::vector<Sent> sent;
 
   private:
     static bool lend(void *context, sl_buffer *buffer)
     {
-        auto *self = (Speaker *)context;
+        auto *self = (SingleEngine *)context;
         *buffer = {self->lent_, sizeof(self->lent_), nullptr, 0};
         return true;
     }
     static void send(void *context, sl_buffer *buffer, uint32_t length, sl_class,
                      const sl_endpoint *to, uint32_t count, uint64_t)
     {
-        auto *self = (Speaker *)context;
+        auto *self = (SingleEngine *)context;
         sl_header_stamp(buffer->bytes, 0, 1);
         Sent s = {self->now, buffer->bytes[1], count, {buffer->bytes, buffer->bytes + length}, {}};
         sl_record_cursor cursor = {s.bytes.data() + sl_frame_records_at(s.type),
@@ -277,7 +277,7 @@ class Speaker : public ::testing::Test
     }
     static void retire(void *context, sl_retire_ticket *ticket)
     {
-        auto *self = (Speaker *)context;
+        auto *self = (SingleEngine *)context;
         self->retired_.emplace_back(self->now, ticket);
     }
 
@@ -294,8 +294,8 @@ class Speaker : public ::testing::Test
     uint8_t lent_[SL_FRAME_BYTES_MAX];
     sl_cluster hash_;
     uint64_t deadline_ = 0;
-    std::deque<std::pair<uint64_t, sl_retire_ticket *>> retired_; // since when
+    std::deque<std::pair<uint64_t, sl_retire_ticket *>> retired_; // with the time of retirement
     std::vector<std::pair<sl_endpoint, Bytes>> probes_;
 };
 
-} // namespace speaker
+} // namespace single_engine

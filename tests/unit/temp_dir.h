@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-// A directory of its own under /tmp, removed with what the test made known in it.
+// A temporary directory. The destructor removes it and the files named with file() or write().
 class TempDir
 {
   public:

@@ -133,7 +133,7 @@ TEST_F(SigningRules, PermissiveModeAcceptsStateWithUnknownKey)
     record.resize(
         sl_state_record_write(record.data(), (uint32_t)record.size(), SL_RECORD_STATE, &r));
     other.gossip(cluster.node(1), {sign(record, 9)});
-    EXPECT_EQ(owned(1)->store.totals.item_count, 1u);
+    EXPECT_EQ(kv_items(1)->store.totals.item_count, 1u);
 }
 
 TEST_F(SigningRules, PermissiveModeExpires)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Answers to PINGs and PULLs, and the rumors that they carry. */
+/* Replies to PING and PULL, and the rumors piggybacked on them. */
 #include "lib/base/meter.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 
@@ -8,7 +8,7 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, PingIsAnsweredInPlace)
+TEST_F(FastTest, PingIsRewrittenToAckInPlace)
 {
     auto *own = sl_view_summary_mutable(view);
     own->authority_revision = 12;
@@ -41,7 +41,7 @@ TEST_F(FastTest, PingForAnotherTargetIsDropped)
     expect_drop(probe(SL_FRAME_PING, A, B, A), SL_DROP_TARGET_MISMATCH);
 }
 
-TEST_F(FastTest, PingThatAccusesReachesTheEngineAtOnce)
+TEST_F(FastTest, AccusingPingIsUrgentForEngine)
 {
     ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, A, word(5, SL_SUSPECT))), SL_VERDICT_ANSWER);
     EXPECT_TRUE(io.to_engine);
@@ -52,7 +52,7 @@ TEST_F(FastTest, PingThatAccusesReachesTheEngineAtOnce)
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, AValidatedPeerIsGivenEachBlockOnce)
+TEST_F(FastTest, ValidatedPeerReceivesEachRumorBlockOnce)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     run(ping());
@@ -65,9 +65,9 @@ TEST_F(FastTest, AValidatedPeerIsGivenEachBlockOnce)
     EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 1u);
 }
 
-// A path that loses long frames must not make this node seem dead; and its rumors may be of deaths
-// that it declared while it was isolated.
-TEST_F(FastTest, ASenderThatDoesNotHoldThisNodeAliveGetsAShortAnswerWithoutRumors)
+// A short ACK survives a path that drops large frames. Also, this node's rumors may include false
+// deaths that it declared while isolated.
+TEST_F(FastTest, AckToAccusingPingCarriesNoRumors)
 {
     publish({accuse(B, word(2, SL_DEAD), SELF)});
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT}) {
@@ -78,7 +78,7 @@ TEST_F(FastTest, ASenderThatDoesNotHoldThisNodeAliveGetsAShortAnswerWithoutRumor
     EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 1u) << "an earlier life's death is no matter";
 }
 
-TEST_F(FastTest, AHelperGetsAShortAnswerBecauseTheDirectOneMayHaveBeenTooLong)
+TEST_F(FastTest, AckToRelayedPingCarriesNoRumors)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, B)), SL_VERDICT_ANSWER);
@@ -87,22 +87,22 @@ TEST_F(FastTest, AHelperGetsAShortAnswerBecauseTheDirectOneMayHaveBeenTooLong)
     EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 1u) << "the helper's own questions bring them";
 }
 
-TEST_F(FastTest, AStrangerNeverGetsMoreThanItSent)
+TEST_F(FastTest, AckToUnvalidatedSenderIsNoLargerThanPing)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A), accuse(A, word(2, SL_SUSPECT), B)});
     from = v4(50);
-    run(ping()); /* a known id from an address that is not its own */
+    run(ping()); /* known ID, spoofed from another address */
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
     run(ping(STRANGER));
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
     run(ping(STRANGER) + pad(SL_RECORD_ACCUSATION_BYTES + 20));
     EXPECT_EQ(io.length_bytes, PROBE_BYTES + SL_RECORD_ACCUSATION_BYTES);
     from = v4(1);
-    run(ping()); /* and the forger did not use up the real peer's share */
+    run(ping()); /* The spoofed PINGs did not consume the real peer's rumor block. */
     EXPECT_EQ(io.length_bytes, PROBE_BYTES + 2 * SL_RECORD_ACCUSATION_BYTES);
 }
 
-TEST_F(FastTest, PiggybackHasAQuotaPerSecond)
+TEST_F(FastTest, PiggybackIsRateLimited)
 {
     fast.piggyback_bytes_per_second = 2 * SL_RECORD_LEFT_BYTES;
     uint32_t with_rumors = 0;
@@ -117,7 +117,7 @@ TEST_F(FastTest, PiggybackHasAQuotaPerSecond)
     EXPECT_GT(io.length_bytes, PROBE_BYTES);
 }
 
-TEST_F(FastTest, PiggybackIsWholeRecordsWithinTheFrameLimitAndTheBuffer)
+TEST_F(FastTest, PiggybackFitsWholeRecordsIntoPmtuAndBuffer)
 {
     std::vector<Bytes> all(30, accuse(B, word(2, SL_SUSPECT), A));
     publish(all);
@@ -138,7 +138,7 @@ TEST_F(FastTest, PiggybackIsWholeRecordsWithinTheFrameLimitAndTheBuffer)
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
 }
 
-TEST_F(FastTest, APullIsAnsweredWithWhatIsNewOncePerPeerAndBlock)
+TEST_F(FastTest, PullReturnsEachRumorBlockOncePerPeer)
 {
     EXPECT_EQ(run(pull()), SL_VERDICT_DONE) << "nothing is new";
     publish({accuse(B, word(2, SL_SUSPECT), A)});
@@ -152,7 +152,7 @@ TEST_F(FastTest, APullIsAnsweredWithWhatIsNewOncePerPeerAndBlock)
     EXPECT_EQ(io.length_bytes, PROBE_BYTES) << "and not again behind an ACK";
 }
 
-TEST_F(FastTest, APullBringsRecordsOfItsOwn)
+TEST_F(FastTest, RecordsInPullReachEngine)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     ASSERT_EQ(run(pull() + left(B, word(3, SL_LEFT))), SL_VERDICT_ANSWER);
@@ -160,7 +160,7 @@ TEST_F(FastTest, APullBringsRecordsOfItsOwn)
     EXPECT_EQ(engine_records()[0].type, SL_RECORD_LEFT);
 }
 
-TEST_F(FastTest, APullOfAStrangerIsAnsweredWithNoMoreThanItSent)
+TEST_F(FastTest, ReplyToUnvalidatedPullIsNoLargerThanRequest)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     EXPECT_EQ(run(pull(STRANGER)), SL_VERDICT_DONE);

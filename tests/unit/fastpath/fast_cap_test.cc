@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Answers near the byte cap. */
+/* Load shedding in the fast path near the bandwidth limit. */
 #include "lib/base/meter.h"
 #include "lib/fastpath/predicted_ping.h"
 #include "tests/unit/fastpath/fast_fixture.h"
@@ -9,24 +9,24 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, SyncRequestsAreRefusedPastHalfTheCapAndServedASecondLater)
+TEST_F(FastTest, SyncRequestsAreDroppedAboveHalfOfBandwidthLimit)
 {
     fast.bandwidth_limit = 20000;
-    uint32_t answered = 0, bytes = 0;
+    uint32_t served = 0, bytes = 0;
     for (int i = 0; i < 100; i++) {
         Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0) + pad(40);
         bool yes = run(request) == SL_VERDICT_ANSWER;
-        answered += yes;
+        served += yes;
         bytes += yes ? (uint32_t)request.size() + io.length_bytes : 0;
     }
-    EXPECT_GT(answered, 5u);
+    EXPECT_GT(served, 5u);
     EXPECT_LE(bytes, 10000u);
-    EXPECT_EQ(counters.drops[SL_DROP_BANDWIDTH_LIMIT], 100 - answered);
+    EXPECT_EQ(counters.drops[SL_DROP_BANDWIDTH_LIMIT], 100 - served);
     now += SECOND + SL_METER_PART_NS;
     EXPECT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)), SL_VERDICT_ANSWER);
 }
 
-TEST_F(FastTest, StrangersSyncRequestsAreRefusedBeforeThoseOfMembers)
+TEST_F(FastTest, UnvalidatedSyncRequestsAreDroppedFirst)
 {
     fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 5500);
@@ -36,7 +36,7 @@ TEST_F(FastTest, StrangersSyncRequestsAreRefusedBeforeThoseOfMembers)
     }
 }
 
-TEST_F(FastTest, SoftStateDoesNotKeepSyncRequestsFromBeingAnswered)
+TEST_F(FastTest, KvTrafficDoesNotStarveSyncRequests)
 {
     fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 13000);
@@ -49,7 +49,7 @@ TEST_F(FastTest, SoftStateDoesNotKeepSyncRequestsFromBeingAnswered)
     }
 }
 
-TEST_F(FastTest, WhoIsNearItsCapHelpsNobodyButAnswers)
+TEST_F(FastTest, NearBandwidthLimitDropsPingReqButAcksPing)
 {
     fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 11500);
@@ -60,16 +60,16 @@ TEST_F(FastTest, WhoIsNearItsCapHelpsNobodyButAnswers)
     EXPECT_EQ(run(probe(SL_FRAME_ACK, B, B, A)), SL_VERDICT_RELAY) << "it said that it would help";
 }
 
-/* One member must not use up what all share. */
-TEST_F(FastTest, AMemberThatSendsFarMoreThanItsShareIsRefusedUntilTheNextSecond)
+/* One member must not be able to exhaust the shared bandwidth limit. */
+TEST_F(FastTest, FloodingMemberIsTemporarilyRateLimited)
 {
     fast.bandwidth_limit = 20000;
-    uint32_t taken = 0;
+    uint32_t accepted = 0;
     for (int i = 0; i < 100; i++)
-        taken += run(gossip() + pad(500)) == SL_VERDICT_DONE;
-    EXPECT_EQ(counters.drops[SL_DROP_SENDER_RATE_LIMIT], 100 - taken);
-    EXPECT_GT(taken, 25u);
-    EXPECT_LT(taken, 40u);
+        accepted += run(gossip() + pad(500)) == SL_VERDICT_DONE;
+    EXPECT_EQ(counters.drops[SL_DROP_SENDER_RATE_LIMIT], 100 - accepted);
+    EXPECT_GT(accepted, 25u);
+    EXPECT_LT(accepted, 40u);
     EXPECT_EQ(run(ping()), SL_VERDICT_ANSWER) << "its probes are answered";
     from = v4(2);
     EXPECT_EQ(run(gossip(B) + pad(500)), SL_VERDICT_DONE);
@@ -78,8 +78,8 @@ TEST_F(FastTest, AMemberThatSendsFarMoreThanItsShareIsRefusedUntilTheNextSecond)
     EXPECT_EQ(run(gossip() + pad(500)), SL_VERDICT_DONE);
 }
 
-/* Whoever claims to be the member does not have its address. */
-TEST_F(FastTest, StrangersUseUpNoMembersShare)
+/* The frames carry A's ID but come from another address. */
+TEST_F(FastTest, SpoofedFramesDoNotConsumeMemberQuota)
 {
     fast.bandwidth_limit = 20000;
     from = v4(50);
@@ -90,21 +90,21 @@ TEST_F(FastTest, StrangersUseUpNoMembersShare)
     EXPECT_EQ(counters.drops[SL_DROP_SENDER_RATE_LIMIT], 0u);
 }
 
-TEST_F(FastTest, LanesShareTheCapEvenly)
+TEST_F(FastTest, LanesShareBandwidthLimitEvenly)
 {
-    uint32_t answered[2] = {};
+    uint32_t served[2] = {};
     for (uint8_t lanes : {1, 4}) {
         sl_lane_init(&lane, 3, lanes, &counters);
         fast.bandwidth_limit = 100000;
         for (int i = 0; i < 200; i++)
-            answered[lanes == 4] +=
+            served[lanes == 4] +=
                 run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)) == SL_VERDICT_ANSWER;
     }
-    EXPECT_GT(answered[1], 0u);
-    EXPECT_LE(4 * answered[1], answered[0]);
+    EXPECT_GT(served[1], 0u);
+    EXPECT_LE(4 * served[1], served[0]);
 }
 
-TEST_F(FastTest, PastHalfTheCapPingsAreAnsweredWithoutRumors)
+TEST_F(FastTest, AcksOmitRumorsAboveHalfOfBandwidthLimit)
 {
     fast.bandwidth_limit = 20000;
     for (int i = 0; sl_meter_sum(&lane.meter, now) < 11000; i++) {
@@ -116,9 +116,9 @@ TEST_F(FastTest, PastHalfTheCapPingsAreAnsweredWithoutRumors)
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
 }
 
-TEST_F(FastTest, EachMemberGetsTwoAnswersToThePingsThatWaitedDuringALongPause)
+TEST_F(FastTest, PingBacklogAfterPauseGetsTwoAcksPerMember)
 {
-    const auto answers = [&](uint64_t sender, uint32_t host) {
+    const auto replies = [&](uint64_t sender, uint32_t host) {
         uint32_t count = 0;
         from = v4(host);
         for (uint8_t i = 0; i < 6; i++) {
@@ -128,23 +128,23 @@ TEST_F(FastTest, EachMemberGetsTwoAnswersToThePingsThatWaitedDuringALongPause)
         }
         return count;
     };
-    EXPECT_EQ(answers(A, 1), 6u);
+    EXPECT_EQ(replies(A, 1), 6u);
     now += SECOND / 2;
-    EXPECT_EQ(answers(A, 1), 6u) << "the pause was short";
+    EXPECT_EQ(replies(A, 1), 6u) << "the pause was short";
     now += 2 * SECOND;
-    EXPECT_EQ(answers(A, 1), 2u);
-    EXPECT_EQ(answers(B, 2), 2u);
+    EXPECT_EQ(replies(A, 1), 2u);
+    EXPECT_EQ(replies(B, 2), 2u);
     EXPECT_EQ(counters.drops[SL_DROP_BANDWIDTH_LIMIT], 0u) << "that would be an alarm";
     EXPECT_EQ(counters.drops[SL_DROP_PING_REDUNDANT], 8u);
     now += SECOND / 50;
-    EXPECT_EQ(answers(A, 1), 6u) << "the queue is empty by now";
+    EXPECT_EQ(replies(A, 1), 6u) << "the queue is empty by now";
     for (int pause = 0; pause < 1000; pause++) {
         now += 2 * SECOND;
-        ASSERT_EQ(answers(A, 1), 2u) << "each pause counts anew";
+        ASSERT_EQ(replies(A, 1), 2u) << "each pause counts anew";
     }
 }
 
-TEST_F(FastTest, RelayedPingsAndThoseFromOtherAddressesTakeNoneOfAMembersTwoAnswers)
+TEST_F(FastTest, RelayedAndSpoofedPingsDoNotConsumeBacklogAcks)
 {
     run(ping());
     now += 2 * SECOND;
@@ -157,7 +157,7 @@ TEST_F(FastTest, RelayedPingsAndThoseFromOtherAddressesTakeNoneOfAMembersTwoAnsw
     EXPECT_EQ(run(ping(A)), SL_VERDICT_ANSWER);
 }
 
-TEST_F(FastTest, PingsThatWaitedDuringALongPauseAreLeftToTheStages)
+TEST_F(FastTest, PingBacklogAfterPauseBypassesPredictedPath)
 {
     sl_predicted predicted = {};
     const auto is_predicted_after = [&](uint64_t ns) {
@@ -169,7 +169,7 @@ TEST_F(FastTest, PingsThatWaitedDuringALongPauseAreLeftToTheStages)
     EXPECT_TRUE(is_predicted_after(SECOND / 50));
 }
 
-TEST_F(FastTest, UnderLoadAHelperInAnotherZoneIsAnsweredAfterTwoInOneZone)
+TEST_F(FastTest, HelperInAnotherZoneGetsExtraAckUnderLoad)
 {
     const Bytes relayed = probe(SL_FRAME_PING, B, SELF, A);
     fast.bandwidth_limit = 20000;
@@ -183,7 +183,7 @@ TEST_F(FastTest, UnderLoadAHelperInAnotherZoneIsAnsweredAfterTwoInOneZone)
     EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER) << "only its way back may work";
 }
 
-TEST_F(FastTest, WhoFindsAProbesEveryTryInItsQueueAnswersItThreeTimesFromAQuarterOfTheCapOn)
+TEST_F(FastTest, ProbeRetriesGetAtMostThreeAcksUnderLoad)
 {
     Bytes direct = probe(SL_FRAME_PING, A, SELF, A), relayed = probe(SL_FRAME_PING, B, SELF, A);
     fast.bandwidth_limit = 20000;
@@ -205,8 +205,8 @@ TEST_F(FastTest, WhoFindsAProbesEveryTryInItsQueueAnswersItThreeTimesFromAQuarte
     EXPECT_EQ(run(direct), SL_VERDICT_ANSWER) << "another probe";
 }
 
-/* Under loss two answers are too few, and the probe would fail. */
-TEST_F(FastTest, ALoadOfOtherFramesLeavesEachHelperItsAnswer)
+/* With packet loss, two ACKs per probe would be too few. */
+TEST_F(FastTest, NonAckLoadDoesNotSuppressAcksToHelpers)
 {
     fast.bandwidth_limit = 50000;
     sl_meter_add(&lane.meter, now, 20000);
@@ -215,22 +215,22 @@ TEST_F(FastTest, ALoadOfOtherFramesLeavesEachHelperItsAnswer)
         EXPECT_EQ(run(probe(SL_FRAME_PING, B, SELF, A)), SL_VERDICT_ANSWER) << i;
 }
 
-/* Others would take a silent node for dead. */
-TEST_F(FastTest, WhatComesInLeavesAcksTheirBytes)
+/* A node that stopped sending ACKs would be declared dead. */
+TEST_F(FastTest, InboundTrafficDoesNotConsumeAckReserve)
 {
     fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 40000);
-    Bytes question = ping();
-    uint32_t answered = 0;
+    Bytes request = ping();
+    uint32_t served = 0;
     for (uint8_t i = 0; i < 100; i++) {
-        question[SL_HEADER_PROBE_AT + 3] = i; /* the low byte of the probe number */
-        answered += run(question) == SL_VERDICT_ANSWER;
+        request[SL_HEADER_PROBE_AT + 3] = i; /* the low byte of the probe number */
+        served += run(request) == SL_VERDICT_ANSWER;
     }
-    EXPECT_GT(answered, 20000u / 8 / PROBE_BYTES);
-    EXPECT_LT(answered, 20000u / 4 / PROBE_BYTES);
+    EXPECT_GT(served, 20000u / 8 / PROBE_BYTES);
+    EXPECT_LT(served, 20000u / 4 / PROBE_BYTES);
 }
 
-TEST_F(FastTest, OnceAcksUsedUpTheirBytesEachMemberGetsOneInASecondAndWhoHoldsThisNodeDeadNone)
+TEST_F(FastTest, ExhaustedAckReserveAllowsOneAckPerMemberPerSecond)
 {
     Bytes of_a = ping(A), of_b = probe(SL_FRAME_PING, A, SELF, B);
     Bytes reconnect = probe(SL_FRAME_PING, B, SELF, B, word(9, SL_DEAD));

@@ -15,7 +15,7 @@
 namespace fast_test
 {
 
-/* No grace period ends while a test runs, so no record that a reader holds changes. */
+/* Never completes a grace period, so retired records stay valid for the whole test. */
 inline void retire_never(void *, sl_retire_ticket *)
 {
 }
@@ -25,9 +25,9 @@ struct FastTest : ::testing::Test {
     std::vector<uint8_t> memory = std::vector<uint8_t>(24u << 20);
     uint64_t unreachable_zones[8] = {};
     uint16_t pmtu_bytes[8] = {};
-    std::vector<uint16_t> zones; // of slots
+    std::vector<uint16_t> zones; // zone index of each member slot
     uint32_t max_members = 4096, load_percent = 35;
-    bool adds_validated = true; /* members that have answered this node */
+    bool adds_validated = true; /* Whether add() marks the member's address as validated. */
     sl_view *view = nullptr;
     sl_fast fast{};
     sl_counters counters{};
@@ -35,7 +35,7 @@ struct FastTest : ::testing::Test {
     sl_rumor_block block{};
     uint64_t now = 5 * SECOND;
 
-    /* exact heap blocks, so that ASan sees any byte outside them */
+    /* Exact-size heap blocks, so that ASan detects out-of-bounds access. */
     std::unique_ptr<uint8_t[]> buffer, input_bytes;
     sl_input *input = nullptr;
     sl_frame_io io{};
@@ -79,7 +79,7 @@ struct FastTest : ::testing::Test {
         sl_view_summary_mutable(view)->self_word = word(5, SL_ALIVE);
         add(A, word(1, SL_ALIVE), 1);
         add(B, word(2, SL_ALIVE), 2);
-        /* not settled, so that view hashes matter only if a test wants them to */
+        /* Mark the view as unsettled, which disables view hash comparison by default. */
         sl_view_summary_mutable(view)->unsettled = 1;
     }
 
@@ -156,15 +156,15 @@ struct FastTest : ::testing::Test {
         return f;
     }
 
-    sl_verdict run(const Bytes &frame, uint32_t room = ROOM)
+    sl_verdict run(const Bytes &frame, uint32_t capacity = BUFFER_BYTES)
     {
-        room = std::max(room, (uint32_t)frame.size());
-        buffer.reset(new uint8_t[room]);
+        capacity = std::max(capacity, (uint32_t)frame.size());
+        buffer.reset(new uint8_t[capacity]);
         std::copy(frame.begin(), frame.end(), buffer.get());
         io = sl_frame_io{};
         io.bytes = buffer.get();
         io.length_bytes = (uint32_t)frame.size();
-        io.room_bytes = room;
+        io.room_bytes = capacity;
         io.from = from;
         return sl_fast_frame(&fast, &lane, now, &io, input);
     }
@@ -212,17 +212,17 @@ struct FastTest : ::testing::Test {
         return all;
     }
 
-    /* One record in a GOSSIP frame: is it handed to the engine? */
-    bool is_novel(const Bytes &record)
+    /* Receives the record in a GOSSIP frame. Returns true if it is passed to the engine. */
+    bool is_new(const Bytes &record)
     {
-        auto passed_over = [this] {
+        auto skipped = [this] {
             return counters.records_stale + counters.drops[SL_DROP_MEMBER_UNKNOWN];
         };
-        uint64_t before = passed_over();
+        uint64_t before = skipped();
         EXPECT_EQ(run(gossip() + record), SL_VERDICT_DONE);
-        size_t novel = engine_records().size();
-        EXPECT_EQ(passed_over(), before + 1 - novel);
-        return novel == 1;
+        size_t new_count = engine_records().size();
+        EXPECT_EQ(skipped(), before + 1 - new_count);
+        return new_count == 1;
     }
 
     void publish(const std::vector<Bytes> &all)
@@ -237,7 +237,5 @@ struct FastTest : ::testing::Test {
         fast.block = &block;
     }
 };
-
-/* ---- admission ---- */
 
 } // namespace fast_test

@@ -24,7 +24,7 @@ inline Bytes operator+(Bytes a, const Bytes &b)
 
 constexpr uint64_t SECOND = 1000000000ull;
 constexpr uint32_t FRAME_LIMIT = 1232;
-constexpr uint32_t ROOM = 2048;
+constexpr uint32_t BUFFER_BYTES = 2048;
 constexpr uint32_t PROBE_BYTES = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
 constexpr uint32_t SYNC_BYTES = SL_HEADER_BYTES + SL_SYNC_BODY_BYTES;
 constexpr uint64_t SELF = 0x5e1f, A = 0xa000, B = 0xb000, STRANGER = 0x57a;

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which answers a worker seals with the key that it shares with one member, and which with the
- * group key. */
+/* When a worker seals its reply with the pairwise key, and when with the group key. */
 #include "tests/unit/crypto/seal_fixture.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 
@@ -29,18 +28,18 @@ struct PairFast : FastTest {
         return frame;
     }
 
-    static Bytes either_way(Bytes frame)
+    static Bytes with_either_flag(Bytes frame)
     {
         sl_probe_set_either(frame.data(), true);
         return frame;
     }
 
-    bool is_paired() const
+    bool is_pairwise() const
     {
         return (io.bytes[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0;
     }
 
-    /* The frame that the node has sent, as this member opens it. */
+    /* Returns the last transmitted frame, as decrypted by `node`. */
     Bytes opened_by(seal_test::Node &node) const
     {
         Bytes opened;
@@ -50,35 +49,37 @@ struct PairFast : FastTest {
     }
 };
 
-TEST_F(PairFast, APingByThePairsKeyGetsItsAckSo)
+TEST_F(PairFast, PairwisePingGetsPairwiseAck)
 {
     for (int i = 0; i < 3; i++) {
         ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
-        EXPECT_TRUE(is_paired());
+        EXPECT_TRUE(is_pairwise());
         EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
     }
 }
 
-TEST_F(PairFast, APingUnderTheGroupKeyGetsItsAckByThePairsKeyIfItAllowsThat)
+TEST_F(PairFast, PingWithEitherFlagGetsPairwiseAck)
 {
-    ASSERT_EQ(run(sealed(a, either_way(ping()), SELF)), SL_VERDICT_ANSWER);
-    EXPECT_TRUE(is_paired());
+    ASSERT_EQ(run(sealed(a, with_either_flag(ping()), SELF)), SL_VERDICT_ANSWER);
+    EXPECT_TRUE(is_pairwise());
     const Bytes ack = opened_by(a);
     EXPECT_NE(sl_be32_load(&ack[SL_HEADER_PROBE_AT]) & SL_PROBE_EITHER, 0u);
 }
 
-/* Somebody who has the group key asks in A's name for an answer to a question that A puts only by
- * the pair's key. */
-TEST_F(PairFast, NobodyCollectsAnswersInAnothersName)
+/*
+ * An attacker with the group key impersonates A to obtain a pairwise ACK, which it could replay to
+ * A later.
+ */
+TEST_F(PairFast, GroupKeyProbeCannotObtainPairwiseReply)
 {
     ASSERT_EQ(run(sealed(a, ping(), 0)), SL_VERDICT_ANSWER);
-    EXPECT_FALSE(is_paired());
+    EXPECT_FALSE(is_pairwise());
     ASSERT_EQ(run(sealed(a, probe(SL_FRAME_PING_REQ, A, B, A), 0)), SL_VERDICT_RELAY);
-    EXPECT_FALSE(is_paired());
+    EXPECT_FALSE(is_pairwise());
     EXPECT_NE(io.bytes[SL_HEADER_PROBE_AT] & SL_PROBE_EITHER >> 24, 0);
 }
 
-TEST_F(PairFast, NobodyUsesUpAnothersAnswersAfterAPause)
+TEST_F(PairFast, GroupKeyPingsDoNotConsumePairwiseBacklogAcks)
 {
     run(sealed(a, ping(), SELF));
     now += 2 * SECOND;
@@ -87,88 +88,90 @@ TEST_F(PairFast, NobodyUsesUpAnothersAnswersAfterAPause)
     EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
 }
 
-TEST_F(PairFast, AHelperAsksAndAnswersByTheKeysOfItsOwnPairs)
+TEST_F(PairFast, HelperRelaysWithItsOwnPairwiseKeys)
 {
     ASSERT_EQ(run(sealed(a, probe(SL_FRAME_PING_REQ, A, B, A), SELF)), SL_VERDICT_RELAY);
-    EXPECT_TRUE(is_paired());
+    EXPECT_TRUE(is_pairwise());
     EXPECT_EQ(opened_by(b)[SL_HEADER_TYPE_AT], SL_FRAME_PING);
     from = v4(2);
     ASSERT_EQ(run(sealed(b, probe(SL_FRAME_ACK, B, B, A), SELF)), SL_VERDICT_RELAY);
-    EXPECT_TRUE(is_paired());
+    EXPECT_TRUE(is_pairwise());
     EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
 
-TEST_F(PairFast, AHelperPassesAnAnswerOfUncertainProberOnAsOne)
+TEST_F(PairFast, HelperRelaysGroupKeyAckWithGroupKey)
 {
     from = v4(2);
     ASSERT_EQ(run(sealed(b, probe(SL_FRAME_ACK, B, B, A), 0)), SL_VERDICT_RELAY);
-    EXPECT_FALSE(is_paired());
+    EXPECT_FALSE(is_pairwise());
 }
 
-TEST_F(PairFast, ASyncIsCertainOnceItsAskerHasUsedThePairsKey)
+TEST_F(PairFast, SyncReplyIsPairwiseOnceRequesterUsedPairwiseKey)
 {
-    const Bytes question = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0);
-    ASSERT_EQ(run(sealed(a, question, SELF)), SL_VERDICT_ANSWER);
-    EXPECT_TRUE(is_paired());
+    const Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0);
+    ASSERT_EQ(run(sealed(a, request, SELF)), SL_VERDICT_ANSWER);
+    EXPECT_TRUE(is_pairwise());
     from = v4(2);
     ASSERT_EQ(run(sealed(b, sync(SL_FRAME_SYNC_REQUEST, B, 0, UINT64_MAX, 0), 0)),
               SL_VERDICT_ANSWER);
-    EXPECT_FALSE(is_paired());
+    EXPECT_FALSE(is_pairwise());
     from = v4(1);
-    ASSERT_EQ(run(sealed(a, question, 0)), SL_VERDICT_ANSWER);
-    EXPECT_TRUE(is_paired());
+    ASSERT_EQ(run(sealed(a, request, 0)), SL_VERDICT_ANSWER);
+    EXPECT_TRUE(is_pairwise());
 }
 
-/* A snapshot of A was taken before its last frames. */
-TEST_F(PairFast, SaysWhatItHeardToAMemberWhoseCounterWentBack)
+/* Simulates A being restored from a VM snapshot. */
+TEST_F(PairFast, CounterRollbackGetsOldCounterReply)
 {
     ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
     const uint64_t before = a.seal.counter;
     ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
-    const uint64_t heard = a.seal.counter;
+    const uint64_t last_counter = a.seal.counter;
     a.seal.counter = before;
     ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
-    EXPECT_TRUE(is_paired());
-    const Bytes answer = opened_by(a);
-    EXPECT_EQ(answer[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
-    EXPECT_EQ(sl_be64_load(&answer[AT_OLD_COUNTER]), heard) << "lane 0 and its counter";
+    EXPECT_TRUE(is_pairwise());
+    const Bytes reply = opened_by(a);
+    EXPECT_EQ(reply[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+    EXPECT_EQ(sl_be64_load(&reply[AT_OLD_COUNTER]), last_counter) << "lane 0 and its counter";
 }
 
-/* No probe of A would show that, because its probes have a lane of their own. */
-TEST_F(PairFast, AMemberWhoseGossipIsRefusedAsRepeatedGetsAnOldCounter)
+/* A's probes use a different lane, so they would not reveal the rollback. */
+TEST_F(PairFast, ReplayedGossipGetsOldCounterReply)
 {
-    const Bytes news = gossip() + accuse(B, word(2, SL_SUSPECT), A);
-    ASSERT_EQ(run(sealed(a, news, 0)), SL_VERDICT_DONE);
+    const Bytes update = gossip() + accuse(B, word(2, SL_SUSPECT), A);
+    ASSERT_EQ(run(sealed(a, update, 0)), SL_VERDICT_DONE);
     a.seal.counter--;
-    ASSERT_EQ(run(sealed(a, news, 0)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed(a, update, 0)), SL_VERDICT_ANSWER);
     EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
 }
 
-/* Somebody floods the node with PINGs for made-up probers and for A: by the group key in A's name,
- * or as the member B. */
-TEST_F(PairFast, AFloodOfPingsLeavesOtherMembersTheirAnswers)
+/*
+ * The flood names fake probers and A. It is either forged in A's name with the group key, or sent
+ * by member B.
+ */
+TEST_F(PairFast, PingFloodDoesNotStarveOtherMembers)
 {
     fast.bandwidth_limit = 20000;
     for (bool is_member : {false, true}) {
         now += 2 * SECOND;
-        sl_meter_advance(&lane.meter, now); /* the lane has not stood still meanwhile */
+        sl_meter_advance(&lane.meter, now); /* so that the gap does not count as a stall */
         from = v4(is_member ? 2 : 1);
         for (uint64_t i = 0; i < 200; i++) {
             const Bytes f = probe(SL_FRAME_PING, is_member ? B : A, SELF, i < 199 ? 1000 + i : A);
             run(is_member ? sealed(b, f, SELF) : sealed(a, f, 0));
         }
         from = v4(1);
-        Bytes question = ping();
+        Bytes request = ping();
         for (uint8_t i = 0; i < (is_member ? 5 : 20); i++) {
-            question[SL_HEADER_PROBE_AT + 3] =
+            request[SL_HEADER_PROBE_AT + 3] =
                 (uint8_t)(i + 100 * is_member); /* the low byte of the probe number */
-            ASSERT_EQ(run(sealed(a, question, SELF)), SL_VERDICT_ANSWER) << is_member << (int)i;
+            ASSERT_EQ(run(sealed(a, request, SELF)), SL_VERDICT_ANSWER) << is_member << (int)i;
         }
     }
 }
 
-/* Whoever has the group key can have A count from there. */
-TEST_F(PairFast, HearsAMemberThatCountsFromTheLatestTimeThatItWouldObey)
+/* Any holder of the group key can make A advance its counter this far. */
+TEST_F(PairFast, AcceptsCounterAdvancedToMaximumClockSkew)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000;
     fast.word_most = sl_word_most(now_s);
@@ -176,7 +179,7 @@ TEST_F(PairFast, HearsAMemberThatCountsFromTheLatestTimeThatItWouldObey)
     EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
 }
 
-TEST_F(PairFast, TheEngineLearnsWhichKeyOpenedAFrame)
+TEST_F(PairFast, EngineInputReportsKeyType)
 {
     const Bytes ack = probe(SL_FRAME_ACK, A, A, SELF);
     ASSERT_EQ(run(sealed(a, ack, SELF)), SL_VERDICT_DONE);
@@ -185,7 +188,7 @@ TEST_F(PairFast, TheEngineLearnsWhichKeyOpenedAFrame)
     EXPECT_TRUE(input->is_by_group);
 }
 
-TEST_F(PairFast, MembersThatDoNotSignKnowNoDifference)
+TEST_F(PairFast, NodeWithoutSigningUsesOnlyGroupKey)
 {
     seal_test::Node plain{SELF, GENERATION, 77, 3};
     lane.seal = &plain.seal;

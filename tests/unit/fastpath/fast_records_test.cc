@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Which records are news to the engine. */
+/* Which records the fast path filters out as stale, and which it passes to the engine. */
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -11,23 +11,23 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, KnownRecordsAreStaleAndGreaterOnesNovel)
+TEST_F(FastTest, OnlyRecordsWithGreaterWordAreNew)
 {
-    EXPECT_FALSE(is_novel(alive(A, word(1, SL_ALIVE), 1)));
-    EXPECT_FALSE(is_novel(alive(A, word(0, SL_ALIVE), 1)));
-    EXPECT_FALSE(is_novel(accuse(A, word(0, SL_DEAD), B)));
-    EXPECT_TRUE(is_novel(alive(A, word(2, SL_ALIVE), 1)));
+    EXPECT_FALSE(is_new(alive(A, word(1, SL_ALIVE), 1)));
+    EXPECT_FALSE(is_new(alive(A, word(0, SL_ALIVE), 1)));
+    EXPECT_FALSE(is_new(accuse(A, word(0, SL_DEAD), B)));
+    EXPECT_TRUE(is_new(alive(A, word(2, SL_ALIVE), 1)));
     EXPECT_FALSE(input->urgent);
-    EXPECT_TRUE(is_novel(accuse(A, word(1, SL_SUSPECT), B)));
-    EXPECT_TRUE(is_novel(accuse(A, word(1, SL_DEAD), B)));
-    EXPECT_TRUE(is_novel(left(A, word(1, SL_LEFT))));
+    EXPECT_TRUE(is_new(accuse(A, word(1, SL_SUSPECT), B)));
+    EXPECT_TRUE(is_new(accuse(A, word(1, SL_DEAD), B)));
+    EXPECT_TRUE(is_new(left(A, word(1, SL_LEFT))));
     raise(A, word(1, SL_DEAD));
-    EXPECT_FALSE(is_novel(accuse(A, word(1, SL_DEAD), B)));
-    EXPECT_FALSE(is_novel(accuse(A, word(1, SL_SUSPECT), B)));
+    EXPECT_FALSE(is_new(accuse(A, word(1, SL_DEAD), B)));
+    EXPECT_FALSE(is_new(accuse(A, word(1, SL_SUSPECT), B)));
 }
 
-// Behind a frame that ends without a record there may be nothing to read.
-TEST_F(FastTest, NothingIsReadBehindTheLastRecord)
+// A guard page follows the frame, so any overread crashes.
+TEST_F(FastTest, DoesNotReadPastLastRecord)
 {
     size_t page = (size_t)sysconf(_SC_PAGESIZE);
     auto *memory = (uint8_t *)mmap(nullptr, 2 * page, PROT_READ | PROT_WRITE,
@@ -46,42 +46,42 @@ TEST_F(FastTest, NothingIsReadBehindTheLastRecord)
     munmap(memory, 2 * page);
 }
 
-TEST_F(FastTest, ARemovalIsNewsOfAMemberThatLeftButNotOfARemovedOne)
+TEST_F(FastTest, RemovalIsNewUntilMemberIsRemoved)
 {
-    EXPECT_TRUE(is_novel(accuse(A, word(1, SL_LEFT), B)));
+    EXPECT_TRUE(is_new(accuse(A, word(1, SL_LEFT), B)));
     raise(A, word(1, SL_LEFT));
-    EXPECT_FALSE(is_novel(left(A, word(1, SL_LEFT))));
-    EXPECT_FALSE(is_novel(accuse(A, word(0, SL_LEFT), B)));
-    EXPECT_TRUE(is_novel(accuse(A, word(1, SL_LEFT), B)));
+    EXPECT_FALSE(is_new(left(A, word(1, SL_LEFT))));
+    EXPECT_FALSE(is_new(accuse(A, word(0, SL_LEFT), B)));
+    EXPECT_TRUE(is_new(accuse(A, word(1, SL_LEFT), B)));
     sl_view_remove(view, sl_view_find(view, A, NULL), word(1, SL_LEFT));
-    EXPECT_FALSE(is_novel(accuse(A, word(1, SL_LEFT), B)));
-    EXPECT_FALSE(is_novel(accuse(STRANGER, word(0, SL_LEFT), B)));
+    EXPECT_FALSE(is_new(accuse(A, word(1, SL_LEFT), B)));
+    EXPECT_FALSE(is_new(accuse(STRANGER, word(0, SL_LEFT), B)));
 }
 
 TEST_F(FastTest, OnlyAClaimIntroducesAMember)
 {
-    EXPECT_FALSE(is_novel(accuse(STRANGER, word(0, SL_SUSPECT), B)));
-    EXPECT_FALSE(is_novel(accuse(STRANGER, word(0, SL_DEAD), B)));
-    EXPECT_FALSE(is_novel(left(STRANGER, word(0, SL_LEFT))));
-    EXPECT_TRUE(is_novel(alive(STRANGER, word(0, SL_ALIVE), 60)));
+    EXPECT_FALSE(is_new(accuse(STRANGER, word(0, SL_SUSPECT), B)));
+    EXPECT_FALSE(is_new(accuse(STRANGER, word(0, SL_DEAD), B)));
+    EXPECT_FALSE(is_new(left(STRANGER, word(0, SL_LEFT))));
+    EXPECT_TRUE(is_new(alive(STRANGER, word(0, SL_ALIVE), 60)));
 }
 
 TEST_F(FastTest, EachAccuserConfirmsASuspicionOnce)
 {
     raise(A, word(1, SL_SUSPECT));
-    EXPECT_TRUE(is_novel(accuse(A, word(1, SL_SUSPECT), B)));
-    EXPECT_FALSE(is_novel(accuse(A, word(1, SL_SUSPECT), B)));
-    EXPECT_TRUE(is_novel(accuse(A, word(1, SL_SUSPECT), STRANGER)));
-    EXPECT_FALSE(is_novel(accuse(A, word(1, SL_SUSPECT), STRANGER)));
+    EXPECT_TRUE(is_new(accuse(A, word(1, SL_SUSPECT), B)));
+    EXPECT_FALSE(is_new(accuse(A, word(1, SL_SUSPECT), B)));
+    EXPECT_TRUE(is_new(accuse(A, word(1, SL_SUSPECT), STRANGER)));
+    EXPECT_FALSE(is_new(accuse(A, word(1, SL_SUSPECT), STRANGER)));
 }
 
-TEST_F(FastTest, AConfirmationInADroppedFrameIsNotRemembered)
+TEST_F(FastTest, ConfirmationInDroppedFrameIsNotRemembered)
 {
     raise(A, word(1, SL_SUSPECT));
     Bytes confirmation = accuse(A, word(1, SL_SUSPECT), B);
     expect_drop(gossip() + confirmation + Bytes{1, 0, 0, 9}, SL_DROP_RECORD_MALFORMED);
     expect_drop(probe(SL_FRAME_PING, A, B, A) + confirmation, SL_DROP_TARGET_MISMATCH);
-    EXPECT_TRUE(is_novel(confirmation));
+    EXPECT_TRUE(is_new(confirmation));
 }
 
 Bytes transitive(uint8_t bytes, uint64_t its_word)
@@ -94,19 +94,19 @@ Bytes transitive(uint8_t bytes, uint64_t its_word)
     return r;
 }
 
-TEST_F(FastTest, EachWordOfATransitiveIsHandedOverOnceWithTheRecordsAroundIt)
+TEST_F(FastTest, TransitiveRecordReachesEngineOncePerWord)
 {
-    Bytes first = transitive(40, 1), news = alive(A, word(2, SL_ALIVE), 1);
-    run(gossip() + first + news + transitive(60, 2));
+    Bytes first = transitive(40, 1), update = alive(A, word(2, SL_ALIVE), 1);
+    run(gossip() + first + update + transitive(60, 2));
     EXPECT_TRUE(io.to_engine && input->has_transitives);
     EXPECT_EQ(Bytes(input->records, input->records + input->records_bytes),
-              first + news + transitive(60, 2));
+              first + update + transitive(60, 2));
     EXPECT_EQ(input->record_count, 1);
     run(gossip() + first);
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, AStrangersTransitiveIsRefusedAndTheRestOfItsFrameTaken)
+TEST_F(FastTest, UnvalidatedTransitiveIsDroppedButOtherRecordsAreKept)
 {
     from = v4(200);
     run(gossip() + transitive(40, 1) + alive(A, word(2, SL_ALIVE), 1));
@@ -115,27 +115,27 @@ TEST_F(FastTest, AStrangersTransitiveIsRefusedAndTheRestOfItsFrameTaken)
     EXPECT_EQ(counters.drops[SL_DROP_TRANSITIVE_REJECTED], 1u);
 }
 
-TEST_F(FastTest, AccusationsOfMyselfAreNovelAndUrgent)
+TEST_F(FastTest, AccusationOfSelfIsNewAndUrgent)
 {
-    EXPECT_FALSE(is_novel(accuse(SELF, word(4, SL_DEAD), A)));
-    EXPECT_TRUE(is_novel(accuse(SELF, word(5, SL_SUSPECT), A)));
+    EXPECT_FALSE(is_new(accuse(SELF, word(4, SL_DEAD), A)));
+    EXPECT_TRUE(is_new(accuse(SELF, word(5, SL_SUSPECT), A)));
     EXPECT_TRUE(input->urgent);
-    EXPECT_TRUE(is_novel(accuse(SELF, word(6, SL_DEAD), A)));
+    EXPECT_TRUE(is_new(accuse(SELF, word(6, SL_DEAD), A)));
     EXPECT_TRUE(input->urgent);
 }
 
-TEST_F(FastTest, MyClaimWithAnotherAddressIsAConflict)
+TEST_F(FastTest, OwnClaimWithDifferentAddressIsConflict)
 {
-    EXPECT_FALSE(is_novel(alive(SELF, word(5, SL_ALIVE), 99)));
-    EXPECT_FALSE(is_novel(alive(SELF, word(4, SL_ALIVE), 99)));
-    EXPECT_TRUE(is_novel(alive(SELF, word(5, SL_ALIVE), 98)));
+    EXPECT_FALSE(is_new(alive(SELF, word(5, SL_ALIVE), 99)));
+    EXPECT_FALSE(is_new(alive(SELF, word(4, SL_ALIVE), 99)));
+    EXPECT_TRUE(is_new(alive(SELF, word(5, SL_ALIVE), 98)));
     EXPECT_TRUE(input->urgent);
-    EXPECT_TRUE(is_novel(alive(SELF, word(1, SL_ALIVE), 98)));
-    EXPECT_TRUE(is_novel(alive(SELF, word(5, SL_ALIVE), Identity("x", v4(99, 8000), {}))));
-    EXPECT_TRUE(is_novel(alive(SELF, word(5, SL_ALIVE), Identity("x", v4(99), v6(1)))));
+    EXPECT_TRUE(is_new(alive(SELF, word(1, SL_ALIVE), 98)));
+    EXPECT_TRUE(is_new(alive(SELF, word(5, SL_ALIVE), Identity("x", v4(99, 8000), {}))));
+    EXPECT_TRUE(is_new(alive(SELF, word(5, SL_ALIVE), Identity("x", v4(99), v6(1)))));
 }
 
-TEST_F(FastTest, NovelRecordsAreCopiedBeforeTheAnswerOverwritesThem)
+TEST_F(FastTest, NewRecordsAreCopiedBeforeReplyOverwritesThem)
 {
     std::vector<Bytes> rumors(5, accuse(B, word(2, SL_SUSPECT), A));
     publish(rumors);
@@ -151,7 +151,7 @@ TEST_F(FastTest, NovelRecordsAreCopiedBeforeTheAnswerOverwritesThem)
     EXPECT_EQ(counters.records_stale, 1u);
 }
 
-TEST_F(FastTest, RecordsPastOneHandOffAreCounted)
+TEST_F(FastTest, RecordsBeyondStepLimitAreCountedAsDrops)
 {
     Bytes f = gossip();
     for (uint32_t i = 0; i < SL_STEP_RECORDS_MAX + 3; i++)
@@ -164,7 +164,7 @@ TEST_F(FastTest, RecordsPastOneHandOffAreCounted)
     EXPECT_EQ(counters.drops[SL_DROP_TOO_MANY_RECORDS], 3u);
 }
 
-TEST_F(FastTest, AFrameLongerThanTheLimitDoesNotOverrunTheHandOff)
+TEST_F(FastTest, OversizedFrameDoesNotOverflowEngineInput)
 {
     Identity long_one("long", 60);
     std::string zone(SL_ZONE_BYTES_MAX, 'z');
@@ -178,13 +178,13 @@ TEST_F(FastTest, AFrameLongerThanTheLimitDoesNotOverrunTheHandOff)
     EXPECT_EQ(counters.drops[SL_DROP_TOO_MANY_RECORDS], 20 - FRAME_LIMIT / claim.size());
 }
 
-TEST_F(FastTest, SamplesLongerThanTheHandOffAreNotTaken)
+TEST_F(FastTest, SamplesLargerThanEngineInputAreIgnored)
 {
     fast.stores[SL_STORE_SOFT] = sl_view_store(view);
     Bytes unread_summary(SL_SUMMARY_BYTES, 0xff);
     sl_be32_store(unread_summary.data(), SL_RECORD_SUMMARY << 24 | SL_SUMMARY_BYTES);
     const Bytes head = gossip() + unread_summary;
-    for (uint32_t bytes : {FRAME_LIMIT, FRAME_LIMIT + 1, ROOM - (uint32_t)head.size()}) {
+    for (uint32_t bytes : {FRAME_LIMIT, FRAME_LIMIT + 1, BUFFER_BYTES - (uint32_t)head.size()}) {
         Bytes samples(bytes);
         sl_be32_store(samples.data(), SL_RECORD_SAMPLES << 24 | bytes);
         now += SECOND;
@@ -193,7 +193,7 @@ TEST_F(FastTest, SamplesLongerThanTheHandOffAreNotTaken)
     }
 }
 
-TEST_F(FastTest, OneMalformedRecordDropsTheFrameBeforeAnyEffect)
+TEST_F(FastTest, MalformedRecordDropsFrameWithoutSideEffects)
 {
     Bytes bad_name = alive(STRANGER, word(0, SL_ALIVE), 60);
     bad_name.back() = '\n';
@@ -207,7 +207,7 @@ TEST_F(FastTest, OneMalformedRecordDropsTheFrameBeforeAnyEffect)
     EXPECT_EQ(lane.counter, 0u);
 }
 
-TEST_F(FastTest, AZoneReportReachesTheEngineBeforeTheNewsOfItsFrame)
+TEST_F(FastTest, ZoneReportsPrecedeUpdatesInEngineInput)
 {
     EXPECT_EQ(run(gossip() + zone_report(7) + zone_report(8) + accuse(B, word(2, SL_SUSPECT), A)),
               SL_VERDICT_DONE);
@@ -222,7 +222,7 @@ TEST_F(FastTest, AZoneReportReachesTheEngineBeforeTheNewsOfItsFrame)
     EXPECT_EQ(engine_records().size(), 1u);
 }
 
-TEST_F(FastTest, APingWithAZoneReportIsAnsweredAndHandedOver)
+TEST_F(FastTest, PingWithZoneReportIsAckedAndReachesEngine)
 {
     EXPECT_EQ(run(ping() + zone_report(7)), SL_VERDICT_ANSWER);
     EXPECT_TRUE(io.to_engine);
@@ -230,7 +230,7 @@ TEST_F(FastTest, APingWithAZoneReportIsAnsweredAndHandedOver)
     EXPECT_EQ(input->record_count, 0u);
 }
 
-TEST_F(FastTest, ReportsOfZonesThatAreKnownUnreachableCostTheEngineNothing)
+TEST_F(FastTest, ReportOfKnownUnreachableZoneIsFiltered)
 {
     fast.unreachable_zones[3] = 7;
     EXPECT_EQ(run(gossip() + zone_report(7)), SL_VERDICT_DONE);
@@ -240,7 +240,7 @@ TEST_F(FastTest, ReportsOfZonesThatAreKnownUnreachableCostTheEngineNothing)
     EXPECT_EQ(input->records_bytes, SL_RECORD_ZONE_REPORT_BYTES);
 }
 
-TEST_F(FastTest, OfManyZoneReportsOnlySomeAreHandedOver)
+TEST_F(FastTest, ZoneReportsPerFrameAreLimited)
 {
     Bytes frame = gossip();
     for (uint64_t zone = 1; zone <= 2 * SL_ZONE_REPORTS_MAX; zone++)
@@ -249,7 +249,8 @@ TEST_F(FastTest, OfManyZoneReportsOnlySomeAreHandedOver)
     EXPECT_EQ(input->records_bytes, SL_ZONE_REPORTS_MAX * SL_RECORD_ZONE_REPORT_BYTES);
 }
 
-// The table's cells exceed the caches, and many members lie outside their home line.
+// A member table that exceeds the CPU caches, with many entries displaced from their home cache
+// line.
 struct FarTable : FastTest {
     FarTable()
     {
@@ -271,7 +272,7 @@ struct FarTable : FastTest {
     }
 };
 
-TEST_F(FarTable, EveryRecordOfAFrameIsFilteredAsWhereTablesAreSmall)
+TEST_F(FarTable, FiltersEveryStaleRecord)
 {
     for (uint32_t first = 10; first + 35 < max_members - 10; first += 35) {
         Bytes frame = gossip();
@@ -283,17 +284,17 @@ TEST_F(FarTable, EveryRecordOfAFrameIsFilteredAsWhereTablesAreSmall)
     }
 }
 
-TEST_F(FarTable, MyClaimWithAnotherAddressIsAConflictThoughMyHomeLineIsFull)
+TEST_F(FarTable, DetectsOwnAddressConflictOutsideHomeCacheLine)
 {
     uint32_t mine = 10;
     for (uint64_t held; sl_view_word_or_prefetch(view, id(mine), &held);)
         mine++;
     fast.self_id = id(mine);
-    EXPECT_FALSE(is_novel(alive(id(mine), word(1, SL_ALIVE), 99)));
-    EXPECT_TRUE(is_novel(alive(id(mine), word(1, SL_ALIVE), 98)));
+    EXPECT_FALSE(is_new(alive(id(mine), word(1, SL_ALIVE), 99)));
+    EXPECT_TRUE(is_new(alive(id(mine), word(1, SL_ALIVE), 98)));
 }
 
-TEST_F(FarTable, AFrameWithABadRecordBehindOthersTellsNothing)
+TEST_F(FarTable, TrailingMalformedRecordDropsFrame)
 {
     Bytes bad = accuse(id(50), word(3, SL_DEAD), B);
     memset(bad.data() + 20, 0, 8); // no accuser

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Probes relayed by this node, and answers to its own. */
+/* Relaying of indirect probes, and replies to this node's own probes. */
 #include "tests/unit/fastpath/fast_fixture.h"
 
 namespace
@@ -7,7 +7,7 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, PingReqIsRelayedAsPingAndToldToTheEngine)
+TEST_F(FastTest, PingReqIsRelayedAsPingAndReachesEngine)
 {
     ASSERT_EQ(run(probe(SL_FRAME_PING_REQ, A, B, A, word(2, SL_SUSPECT)) +
                   accuse(B, word(0, SL_SUSPECT), A)),
@@ -27,7 +27,7 @@ TEST_F(FastTest, PingReqIsRelayedAsPingAndToldToTheEngine)
     EXPECT_EQ(counters.relays, 1u);
 }
 
-TEST_F(FastTest, PingReqForAnUnvalidatedMemberIsLeftToTheEngine)
+TEST_F(FastTest, PingReqForUnvalidatedTargetIsDeferredToEngine)
 {
     adds_validated = false;
     add(0xc000, word(0, SL_ALIVE), 4);
@@ -36,13 +36,13 @@ TEST_F(FastTest, PingReqForAnUnvalidatedMemberIsLeftToTheEngine)
     EXPECT_EQ(counters.relays, 0u);
 }
 
-TEST_F(FastTest, PingReqForMyselfIsAnswered)
+TEST_F(FastTest, PingReqForSelfIsAcked)
 {
     EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, SELF, A)), SL_VERDICT_ANSWER);
     EXPECT_EQ(out_header().type, SL_FRAME_ACK);
 }
 
-TEST_F(FastTest, PingReqIsRelayedToTheDeadButNotToTheGoneOrUnknown)
+TEST_F(FastTest, PingReqIsRelayedToDeadButNotLeftOrUnknownTarget)
 {
     raise(B, word(2, SL_DEAD));
     EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, B, A)), SL_VERDICT_RELAY);
@@ -51,7 +51,7 @@ TEST_F(FastTest, PingReqIsRelayedToTheDeadButNotToTheGoneOrUnknown)
     expect_drop(probe(SL_FRAME_PING_REQ, A, STRANGER, A), SL_DROP_TARGET_UNKNOWN);
 }
 
-TEST_F(FastTest, PingReqIsRelayedOnlyForItsValidatedSender)
+TEST_F(FastTest, PingReqRequiresValidatedSender)
 {
     expect_drop(probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER), SL_DROP_SENDER_UNVALIDATED);
     expect_drop(probe(SL_FRAME_PING_REQ, A, B, STRANGER), SL_DROP_WIRE_FIELD);
@@ -59,7 +59,7 @@ TEST_F(FastTest, PingReqIsRelayedOnlyForItsValidatedSender)
     expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_SENDER_UNVALIDATED);
 }
 
-TEST_F(FastTest, RelayWithoutACommonFamilyIsDropped)
+TEST_F(FastTest, RelayWithoutCommonAddressFamilyIsDropped)
 {
     Identity six("six", sl_endpoint{}, v6(4));
     add(0xc000, word(0, SL_ALIVE), six);
@@ -69,7 +69,7 @@ TEST_F(FastTest, RelayWithoutACommonFamilyIsDropped)
     EXPECT_TRUE(sl_endpoint_equal(&io.to, &six.it.v6));
 }
 
-TEST_F(FastTest, AckForMeReachesTheEngineAtOnce)
+TEST_F(FastTest, AckForSelfIsUrgentForEngine)
 {
     EXPECT_EQ(run(probe(SL_FRAME_ACK, A, A, SELF, word(1, SL_ALIVE))), SL_VERDICT_DONE);
     EXPECT_TRUE(io.to_engine && input->urgent);
@@ -78,7 +78,7 @@ TEST_F(FastTest, AckForMeReachesTheEngineAtOnce)
     EXPECT_EQ(input->received_ns, now);
 }
 
-TEST_F(FastTest, AckForAnotherIsRelayedToItsProber)
+TEST_F(FastTest, AckForOtherProberIsRelayed)
 {
     ASSERT_EQ(run(probe(SL_FRAME_ACK, A, A, B, word(1, SL_ALIVE))), SL_VERDICT_RELAY);
     sl_endpoint to = v4(2);
@@ -98,7 +98,7 @@ TEST_F(FastTest, AckIsRelayedOnceAndOnlyFromKnownMembers)
     expect_drop(probe(SL_FRAME_ACK, A, A, STRANGER), SL_DROP_TARGET_UNKNOWN);
 }
 
-TEST_F(FastTest, NackIsForItsProberOnly)
+TEST_F(FastTest, NackForOtherProberIsDropped)
 {
     EXPECT_EQ(run(probe(SL_FRAME_NACK, A, B, SELF)), SL_VERDICT_DONE);
     EXPECT_TRUE(io.to_engine && input->urgent);

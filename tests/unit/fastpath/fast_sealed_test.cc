@@ -31,15 +31,18 @@ struct SealedFast : FastTest {
         return Bytes(io.bytes, io.bytes + io.length_bytes);
     }
 
-    /* The answer as A opens it. */
-    Bytes answer_to_peer()
+    /* Returns the last reply, as decrypted by A. */
+    Bytes open_reply()
     {
         Bytes opened;
         EXPECT_EQ(peer.receive(sent(), &opened), SL_DROP_COUNT);
         return opened;
     }
 
-    /* A has accepted a counter of this node with this key number, and this many frames under it. */
+    /*
+     * Builds an OLD_COUNTER frame in which A reports the key number and frame count that it last
+     * accepted from `member_id`.
+     */
     Bytes old_counter(uint64_t number, uint64_t frames = 0, uint64_t member_id = SELF)
     {
         Bytes frame(sl_frame_records_at(SL_FRAME_OLD_COUNTER));
@@ -51,27 +54,27 @@ struct SealedFast : FastTest {
         return frame;
     }
 
-    uint64_t salt_of_answer() const
+    uint64_t reply_salt() const
     {
         return sl_be64_load(io.bytes + SL_HEADER_SALT_AT);
     }
 };
 
-TEST_F(SealedFast, AnswersASealedPingByASealedAck)
+TEST_F(SealedFast, SealedPingGetsSealedAck)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    const Bytes ack = answer_to_peer();
+    const Bytes ack = open_reply();
     EXPECT_EQ(ack[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
     EXPECT_EQ(sl_be64_load(&ack[SL_HEADER_BYTES]), SELF);
 }
 
-TEST_F(SealedFast, RefusesFramesInTheClearWithoutAnAnswer)
+TEST_F(SealedFast, DropsPlaintextFrame)
 {
     EXPECT_EQ(run(ping()), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_UNENCRYPTED], 1u);
 }
 
-TEST_F(SealedFast, AnswersNoFrameThatDoesNotOpen)
+TEST_F(SealedFast, DropsFrameThatFailsToDecrypt)
 {
     seal_test::Node stranger{A, GENERATION, 2, 0};
     stranger.ring.keys[0] = seal_test::group_key(2);
@@ -87,7 +90,7 @@ TEST_F(SealedFast, AnswersNoFrameThatDoesNotOpen)
     EXPECT_EQ(lane.refused[SL_DROP_KEY_UNKNOWN].key_id, stranger.ring.keys[0].id);
 }
 
-TEST_F(SealedFast, AStrangersFramesDoNotUseUpTheAnswersToOldCounters)
+TEST_F(SealedFast, UnknownKeyFramesDoNotConsumeOldCounterQuota)
 {
     seal_test::Node stranger{B, GENERATION, 2, 0};
     stranger.ring.keys[0] = seal_test::group_key(2);
@@ -101,37 +104,37 @@ TEST_F(SealedFast, AStrangersFramesDoNotUseUpTheAnswersToOldCounters)
     EXPECT_EQ(run(old), SL_VERDICT_ANSWER);
 }
 
-/* A snapshot of A was taken before its last frames. */
-TEST_F(SealedFast, SaysWhatItHeardToAPeerWhoseCounterWentBack)
+/* Simulates A being restored from a VM snapshot. */
+TEST_F(SealedFast, CounterRollbackGetsOldCounterReply)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     const uint64_t before = peer.seal.counter;
     for (int i = 0; i < 3; i++)
         ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    const uint64_t heard = peer.seal.counter;
+    const uint64_t last_counter = peer.seal.counter;
     peer.seal.counter = before;
     const Bytes refused = sealed_by(peer, ping());
     ASSERT_EQ(run(refused), SL_VERDICT_ANSWER);
     EXPECT_LE(io.length_bytes, refused.size());
     EXPECT_EQ(counters.drops[SL_DROP_REPLAYED], 1u);
-    const Bytes answer = answer_to_peer();
-    EXPECT_EQ(answer[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
-    EXPECT_EQ(sl_be64_load(&answer[AT_OLD_COUNTER]), heard);
+    const Bytes reply = open_reply();
+    EXPECT_EQ(reply[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+    EXPECT_EQ(sl_be64_load(&reply[AT_OLD_COUNTER]), last_counter);
 }
 
-/* Whoever recorded a frame can repeat it, with any address as the sender's. */
-TEST_F(SealedFast, AnswersFewReplays)
+/* An attacker can replay a captured frame with a spoofed source address. */
+TEST_F(SealedFast, RepliesToReplaysAreRateLimited)
 {
     const Bytes frame = sealed_by(peer, ping());
     ASSERT_EQ(run(frame), SL_VERDICT_ANSWER);
-    uint32_t answers = 0;
+    uint32_t replies = 0;
     for (uint32_t i = 0; i < 10000; i++, now += SECOND / 10000)
-        answers += run(frame) == SL_VERDICT_ANSWER;
-    EXPECT_LE(answers, 100u);
+        replies += run(frame) == SL_VERDICT_ANSWER;
+    EXPECT_LE(replies, 100u);
     EXPECT_EQ(counters.drops[SL_DROP_REPLAYED], 10000u);
 }
 
-TEST_F(SealedFast, AnswersToReplaysStayInsideASmallByteCap)
+TEST_F(SealedFast, RepliesToReplaysRespectBandwidthLimit)
 {
     const Bytes frame = sealed_by(peer, ping());
     ASSERT_EQ(run(frame), SL_VERDICT_ANSWER);
@@ -143,49 +146,49 @@ TEST_F(SealedFast, AnswersToReplaysStayInsideASmallByteCap)
     EXPECT_LE(bytes, fast.bandwidth_limit / 8);
 }
 
-TEST_F(SealedFast, ANodeWithoutKeysRefusesSealedFrames)
+TEST_F(SealedFast, NodeWithoutKeysDropsSealedFrame)
 {
     lane.seal = nullptr;
     EXPECT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_KEY_UNKNOWN], 1u);
 }
 
-TEST_F(SealedFast, SaysFromWhenToCountToAPeerWhoseClockWentBack)
+TEST_F(SealedFast, OldCounterReplyLetsPeerRecoverFromClockRollback)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    seal_test::Node back(A, GENERATION - 500, 2);
-    auto ping_of_back = [&] {
+    seal_test::Node rolled_back(A, GENERATION - 500, 2);
+    auto rolled_back_ping = [&] {
         Bytes frame = ping();
-        sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
-        return sealed_by(back, frame);
+        sl_be64_store(&frame[SL_HEADER_SALT_AT], rolled_back.salt);
+        return sealed_by(rolled_back, frame);
     };
-    const Bytes refused = ping_of_back();
+    const Bytes refused = rolled_back_ping();
     ASSERT_EQ(run(refused), SL_VERDICT_ANSWER);
     EXPECT_LE(io.length_bytes, refused.size());
     EXPECT_EQ(counters.drops[SL_DROP_OLD_KEY_EPOCH], 1u);
     EXPECT_FALSE(io.to_engine);
 
-    /* At the peer the answer has the same effect as in this node. */
-    Bytes answer;
-    ASSERT_EQ(back.receive(sent(), &answer), SL_DROP_COUNT);
+    /* Apply the reply at the peer, as its fast path would. */
+    Bytes reply;
+    ASSERT_EQ(rolled_back.receive(sent(), &reply), SL_DROP_COUNT);
     sl_old_counter_body body;
-    sl_old_counter_body_read(answer.data(), &body);
-    EXPECT_EQ(answer[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+    sl_old_counter_body_read(reply.data(), &body);
+    EXPECT_EQ(reply[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
     EXPECT_EQ(body.member_id, A);
-    back.shared.life.count_from = sl_key_number(body.lane_counter) + 1;
-    EXPECT_EQ(run(ping_of_back()), SL_VERDICT_ANSWER);
-    EXPECT_EQ(answer_to_peer()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
+    rolled_back.shared.life.count_from = sl_key_number(body.lane_counter) + 1;
+    EXPECT_EQ(run(rolled_back_ping()), SL_VERDICT_ANSWER);
+    EXPECT_EQ(open_reply()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
 
-/* Whoever recorded such a frame can repeat it, with any address as the sender's. */
-TEST_F(SealedFast, SaysSoToFewOldLivesAtOnce)
+/* An attacker can replay such a frame with a spoofed source address. */
+TEST_F(SealedFast, RepliesToOldKeyEpochAreRateLimited)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    seal_test::Node back(A, GENERATION - 500, 2);
+    seal_test::Node rolled_back(A, GENERATION - 500, 2);
     for (uint8_t type : {SL_FRAME_PING, SL_FRAME_ACK}) {
         Bytes frame = probe(type, A, SELF, A, sl_word(GENERATION, 0, SL_ALIVE));
-        sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
-        frame = sealed_by(back, frame);
+        sl_be64_store(&frame[SL_HEADER_SALT_AT], rolled_back.salt);
+        frame = sealed_by(rolled_back, frame);
         now += 1000000000;
         EXPECT_EQ(run(frame), SL_VERDICT_ANSWER);
         EXPECT_LE(io.length_bytes, frame.size());
@@ -206,17 +209,17 @@ TEST_F(SealedFast, ReplayedFrameDoesNotSuppressOldCounterReplies)
         run(recorded);
     }
     ASSERT_EQ(run(reused), SL_VERDICT_ANSWER);
-    EXPECT_EQ(answer_to_peer()[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
+    EXPECT_EQ(open_reply()[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
 }
 
-/* To open a frame takes longer than to refuse it. */
-TEST_F(SealedFast, OpensFewFramesOfOldLivesAtOnce)
+/* Decrypting a frame costs more than dropping it. */
+TEST_F(SealedFast, DecryptionOfOldKeyEpochIsRateLimited)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    seal_test::Node back(A, GENERATION - 500, 2);
+    seal_test::Node rolled_back(A, GENERATION - 500, 2);
     Bytes frame = gossip();
-    sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
-    frame = sealed_by(back, frame);
+    sl_be64_store(&frame[SL_HEADER_SALT_AT], rolled_back.salt);
+    frame = sealed_by(rolled_back, frame);
     now += SECOND;
     for (uint32_t i = 0; i < 100; i++)
         EXPECT_EQ(run(frame), SL_VERDICT_DROP);
@@ -230,7 +233,7 @@ TEST_F(SealedFast, OpensFewFramesOfOldLivesAtOnce)
     EXPECT_EQ(counters.drops[SL_DROP_AUTH_FAILED], 1u);
 }
 
-TEST_F(SealedFast, RefusesWhatAMemberSendsBeyondItsShareWithoutOpeningIt)
+TEST_F(SealedFast, RateLimitedSenderIsDroppedBeforeDecryption)
 {
     fast.bandwidth_limit = 20000;
     for (int i = 0; i < 100; i++)
@@ -243,22 +246,22 @@ TEST_F(SealedFast, RefusesWhatAMemberSendsBeyondItsShareWithoutOpeningIt)
     EXPECT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER) << "its probes are answered";
 }
 
-/* The answer would be longer than the request. */
-TEST_F(SealedFast, SaysNothingToAnOldLifesGossip)
+/* The reply would be larger than the request, allowing amplification. */
+TEST_F(SealedFast, ShortGossipFromOldKeyEpochGetsNoReply)
 {
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    seal_test::Node back(A, GENERATION - 500, 2);
+    seal_test::Node rolled_back(A, GENERATION - 500, 2);
     Bytes frame = gossip();
-    sl_be64_store(&frame[SL_HEADER_SALT_AT], back.salt);
-    EXPECT_EQ(run(sealed_by(back, frame)), SL_VERDICT_DROP);
+    sl_be64_store(&frame[SL_HEADER_SALT_AT], rolled_back.salt);
+    EXPECT_EQ(run(sealed_by(rolled_back, frame)), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_OLD_KEY_EPOCH], 1u);
 }
 
-TEST_F(SealedFast, CountsOnBehindTheCounterThatAMemberHasAccepted)
+TEST_F(SealedFast, OldCounterAdvancesOwnCounter)
 {
     fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    const uint64_t first_salt = salt_of_answer();
+    const uint64_t first_salt = reply_salt();
     EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499))), SL_VERDICT_DROP);
     EXPECT_EQ(self.shared.life.count_from, GENERATION + 500);
     run(sealed_by(peer, old_counter(GENERATION + 99)));
@@ -270,12 +273,15 @@ TEST_F(SealedFast, CountsOnBehindTheCounterThatAMemberHasAccepted)
     }
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     EXPECT_EQ(sl_key_number(self.seal.counter), GENERATION + 500);
-    EXPECT_NE(salt_of_answer(), first_salt);
-    EXPECT_EQ(answer_to_peer()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
+    EXPECT_NE(reply_salt(), first_salt);
+    EXPECT_EQ(open_reply()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
 
-/* Somebody who has the cluster's key brought it there, and claimed a later life in its name. */
-TEST_F(SealedFast, ComesBackFromTheFarFutureWhenOthersHeardALaterLife)
+/*
+ * An attacker with the group key pushes this node's counter into the far future, and then forges an
+ * even later key epoch in its name.
+ */
+TEST_F(SealedFast, CounterResetsToCurrentTimeIfItCannotAdvance)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000, latest = now_s + SL_GENERATION_AHEAD_S;
     fast.word_most = sl_word_most(now_s);
@@ -288,20 +294,20 @@ TEST_F(SealedFast, ComesBackFromTheFarFutureWhenOthersHeardALaterLife)
     EXPECT_EQ(sl_key_number(self.seal.counter), now_s);
 }
 
-/* Others send an OLD_COUNTER, too, when somebody replays this node's frames to them. */
-TEST_F(SealedFast, GoesOnAsBeforeIfOthersHeardNoMoreThanItHasSent)
+/* Peers also send OLD_COUNTER when an attacker replays this node's frames to them. */
+TEST_F(SealedFast, IgnoresOldCounterNotAheadOfOwnCounter)
 {
     for (int i = 0; i < 3; i++)
         ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    const uint64_t salt = salt_of_answer();
+    const uint64_t salt = reply_salt();
     fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION, 3))), SL_VERDICT_DROP);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
-    EXPECT_EQ(salt_of_answer(), salt);
+    EXPECT_EQ(reply_salt(), salt);
     EXPECT_EQ(self.shared.life.count_from, GENERATION);
 }
 
-TEST_F(SealedFast, KnowsItsOwnFramesInEachLife)
+TEST_F(SealedFast, RecognizesOwnFramesAcrossKeyEpochs)
 {
     auto own = [&] {
         Bytes frame = ping();
@@ -316,8 +322,8 @@ TEST_F(SealedFast, KnowsItsOwnFramesInEachLife)
     EXPECT_EQ(counters.drops[SL_DROP_FROM_SELF], 2u);
 }
 
-/* A frame for all can be delivered to any member. */
-TEST_F(SealedFast, IgnoresAnOldCounterOfAnotherMember)
+/* A frame sealed with the group key can be redirected to any member. */
+TEST_F(SealedFast, IgnoresOldCounterForAnotherMember)
 {
     fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499, 0, B))), SL_VERDICT_DROP);
@@ -325,15 +331,15 @@ TEST_F(SealedFast, IgnoresAnOldCounterOfAnotherMember)
     EXPECT_EQ(self.shared.life.count_from, GENERATION);
 }
 
-TEST_F(SealedFast, ANodeWithoutKeysRefusesAnOldCounter)
+TEST_F(SealedFast, NodeWithoutKeysDropsOldCounter)
 {
     lane.seal = nullptr;
     EXPECT_EQ(run(old_counter(GENERATION)), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_WIRE_FIELD], 1u);
 }
 
-/* The summary is read once the frame is open. */
-TEST_F(SealedFast, HidesTheSummaryOfTheViewAndHandsItToTheEngine)
+/* The summary is encrypted, so it must be parsed after the frame is opened. */
+TEST_F(SealedFast, ViewSummaryIsEncryptedAndReachesEngine)
 {
     Bytes plain = probe(SL_FRAME_NACK, A, B, SELF, 0);
     sl_header h = header(SL_FRAME_NACK, A);
@@ -351,7 +357,7 @@ TEST_F(SealedFast, HidesTheSummaryOfTheViewAndHandsItToTheEngine)
     EXPECT_EQ(input->header.authority_revision, h.authority_revision);
 }
 
-TEST_F(SealedFast, AnswersABurstInWhichSomeFramesAreRefused)
+TEST_F(SealedFast, DroppedFramesDoNotAffectRestOfBurst)
 {
     std::vector<Bytes> bytes = {sealed_by(peer, ping()), ping(), sealed_by(peer, ping())};
     bytes.push_back(bytes[0]);
@@ -361,8 +367,8 @@ TEST_F(SealedFast, AnswersABurstInWhichSomeFramesAreRefused)
     std::vector<sl_frame> frames(bytes.size());
     for (size_t i = 0; i < bytes.size(); i++) {
         ios[i].length_bytes = (uint32_t)bytes[i].size();
-        ios[i].room_bytes = ROOM;
-        bytes[i].resize(ROOM);
+        ios[i].room_bytes = BUFFER_BYTES;
+        bytes[i].resize(BUFFER_BYTES);
         ios[i].bytes = bytes[i].data();
         ios[i].from = from;
         frames[i].io = &ios[i];

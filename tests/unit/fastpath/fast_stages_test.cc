@@ -20,8 +20,8 @@ struct Burst : FastTest {
         frames.assign(received.size(), sl_frame{});
         for (size_t i = 0; i < received.size(); i++) {
             ios[i].length_bytes = (uint32_t)received[i].size();
-            ios[i].room_bytes = ROOM;
-            bytes[i].resize(ROOM);
+            ios[i].room_bytes = BUFFER_BYTES;
+            bytes[i].resize(BUFFER_BYTES);
             ios[i].bytes = bytes[i].data();
             ios[i].from = from;
             frames[i].io = &ios[i];
@@ -44,7 +44,7 @@ struct Burst : FastTest {
         return h;
     }
 
-    Bytes changed(size_t at, uint8_t value) const
+    Bytes ping_with_byte(size_t at, uint8_t value) const
     {
         Bytes f = ping();
         f[at] = value;
@@ -52,12 +52,12 @@ struct Burst : FastTest {
     }
 };
 
-TEST_F(Burst, ARefusedFrameDisturbsNoOther)
+TEST_F(Burst, DroppedFrameDoesNotAffectOthers)
 {
-    const Bytes version = changed(0, 9), flagged = changed(2, 1),
-                cluster = changed(7, (uint8_t)~ping()[7]), cut(3),
+    const Bytes version = ping_with_byte(0, 9), flagged = ping_with_byte(2, 1),
+                cluster = ping_with_byte(7, (uint8_t)~ping()[7]), truncated(3),
                 no_target = probe(SL_FRAME_PING, A, 0, A);
-    admit({ping(), version, ping(), flagged, cluster, cut, no_target, ping()});
+    admit({ping(), version, ping(), flagged, cluster, truncated, no_target, ping()});
     act();
     const std::vector<sl_verdict> expected = {
         SL_VERDICT_ANSWER, SL_VERDICT_DROP, SL_VERDICT_ANSWER, SL_VERDICT_DROP,
@@ -73,9 +73,10 @@ TEST_F(Burst, ARefusedFrameDisturbsNoOther)
     EXPECT_EQ(counters.charged_bytes, 3 * 2 * PROBE_BYTES) << "garbage is charged to nobody";
 }
 
-TEST_F(Burst, WhatLeavesHasTheLanesNextNumbersWithoutAGap)
+TEST_F(Burst, TransmittedFramesHaveConsecutiveCounters)
 {
-    admit({ping(), gossip(), changed(0, 9), ping(), probe(SL_FRAME_PING_REQ, A, B, A), ping()});
+    admit({ping(), gossip(), ping_with_byte(0, 9), ping(), probe(SL_FRAME_PING_REQ, A, B, A),
+           ping()});
     act();
     EXPECT_EQ(frames[4].verdict, SL_VERDICT_RELAY);
     uint64_t counter = 0;
@@ -86,12 +87,12 @@ TEST_F(Burst, WhatLeavesHasTheLanesNextNumbersWithoutAGap)
     EXPECT_EQ(lane.counter, counter);
 }
 
-/* The view does not know this sender, so any further look-up on the way would find a stranger. */
-TEST_F(Burst, WhatWasFoundOfTheSenderHoldsForTheWholeWay)
+/* The sender is not in the view, so a second lookup would classify it as unvalidated. */
+TEST_F(Burst, SenderLookupIsReusedByLaterStages)
 {
-    const Bytes ask = probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER),
+    const Bytes request = probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER),
                 ack = probe(SL_FRAME_ACK, STRANGER, STRANGER, B);
-    admit({ask, ack, ask, ack});
+    admit({request, ack, request, ack});
     for (size_t i : {0, 1})
         frames[i].sender = {SL_STANDING_VALIDATED, 7, word(1, SL_ALIVE)};
     act();
@@ -102,7 +103,7 @@ TEST_F(Burst, WhatWasFoundOfTheSenderHoldsForTheWholeWay)
     EXPECT_EQ(counters.drops[SL_DROP_SENDER_UNVALIDATED], 2u);
 }
 
-TEST_F(Burst, ASenderIsLookedUpOnlyForFramesThatNeedIt)
+TEST_F(Burst, SenderIsLookedUpOnlyWhenNeeded)
 {
     admit({ping(), probe(SL_FRAME_PING_REQ, A, B, A)});
     act();

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Strangers: senders that have not answered this node from their present address. */
+/* Limits on unvalidated senders, which have not yet replied from their current address. */
 #include "lib/base/meter.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 
@@ -8,15 +8,15 @@ namespace
 
 using namespace fast_test;
 
-constexpr uint32_t CAP = 50000; // as in the profile wan
+constexpr uint32_t BANDWIDTH_LIMIT = 50000; // bytes per second, as in the wan profile
 
-class Strangers : public FastTest
+class UnvalidatedSenders : public FastTest
 {
   protected:
     void SetUp() override
     {
         FastTest::SetUp();
-        fast.bandwidth_limit = CAP;
+        fast.bandwidth_limit = BANDWIDTH_LIMIT;
     }
 
     uint64_t charged()
@@ -24,7 +24,7 @@ class Strangers : public FastTest
         return sl_meter_sum(&lane.meter, now);
     }
 
-    /* PINGs of senders that nobody knows. Returns the bytes of their ACKs. */
+    /* Receives PINGs from unknown senders. Returns the total size of the ACKs. */
     uint32_t ping_flood(uint32_t count)
     {
         uint32_t bytes = 0;
@@ -35,8 +35,8 @@ class Strangers : public FastTest
         return bytes;
     }
 
-    /* A member that is only known second-hand, at the address of the frames. */
-    void hear_of(uint64_t id, uint32_t host)
+    /* Adds a member with an unvalidated address and makes it the source of later frames. */
+    void add_unvalidated(uint64_t id, uint32_t host)
     {
         adds_validated = false;
         add(id, word(1, SL_ALIVE), host);
@@ -44,7 +44,7 @@ class Strangers : public FastTest
     }
 };
 
-TEST_F(Strangers, WhatIsRefusedCostsNobodyAnything)
+TEST_F(UnvalidatedSenders, DroppedFramesAreNotCharged)
 {
     Bytes other = ping();
     other[4] ^= 1;
@@ -58,12 +58,12 @@ TEST_F(Strangers, WhatIsRefusedCostsNobodyAnything)
     EXPECT_EQ(counters.charged_bytes + counters.unvalidated_bytes, 0u);
 }
 
-TEST_F(Strangers, AFloodOfTheirPingsUsesUpAQuarterOfTheCapAndMutesNoMember)
+TEST_F(UnvalidatedSenders, PingFloodIsLimitedAndDoesNotStarveMembers)
 {
-    uint32_t answered_bytes = ping_flood(12500);
-    EXPECT_LE(charged(), CAP / 4 + 2 * PROBE_BYTES);
-    EXPECT_GT(counters.unvalidated_bytes, 90u * CAP / 4);
-    EXPECT_LE(answered_bytes, CAP / 4);
+    uint32_t ack_bytes = ping_flood(12500);
+    EXPECT_LE(charged(), BANDWIDTH_LIMIT / 4 + 2 * PROBE_BYTES);
+    EXPECT_GT(counters.unvalidated_bytes, 90u * BANDWIDTH_LIMIT / 4);
+    EXPECT_LE(ack_bytes, BANDWIDTH_LIMIT / 4);
     EXPECT_GT(counters.drops[SL_DROP_UNVALIDATED_LIMIT], 10000u);
     EXPECT_EQ(counters.drops[SL_DROP_UNVALIDATED_LIMIT] + counters.pings_answered, 12500u);
     for (int i = 0; i < 20; i++) {
@@ -73,7 +73,7 @@ TEST_F(Strangers, AFloodOfTheirPingsUsesUpAQuarterOfTheCapAndMutesNoMember)
     }
 }
 
-TEST_F(Strangers, AFloodOfPingsLeavesRoomForJoiners)
+TEST_F(UnvalidatedSenders, PingFloodDoesNotBlockJoiners)
 {
     ping_flood(12500);
     from = v4(201);
@@ -81,67 +81,67 @@ TEST_F(Strangers, AFloodOfPingsLeavesRoomForJoiners)
               SL_VERDICT_ANSWER);
 }
 
-TEST_F(Strangers, TheirQuestionsAreAnsweredWithinAShareOfTheCapThatCountsFromTheFirst)
+TEST_F(UnvalidatedSenders, SyncRepliesAreLimitedToShareOfBandwidth)
 {
     uint32_t bytes = 0;
     from = v4(200);
     for (int i = 0; i < 500; i++) {
-        Bytes question = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0) + pad(472);
-        /* An answer may become as long as its question. */
-        bytes += run(question) == SL_VERDICT_ANSWER ? (uint32_t)question.size() : 0;
+        Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0) + pad(472);
+        /* A reply can be as large as its request. */
+        bytes += run(request) == SL_VERDICT_ANSWER ? (uint32_t)request.size() : 0;
     }
-    EXPECT_GT(bytes, CAP / 8);
-    EXPECT_LE(bytes, CAP * 3 / 16);
+    EXPECT_GT(bytes, BANDWIDTH_LIMIT / 8);
+    EXPECT_LE(bytes, BANDWIDTH_LIMIT * 3 / 16);
 }
 
-TEST_F(Strangers, WhatTheyAreServedBeyondTheCalmIsCountedForTheEngine)
+TEST_F(UnvalidatedSenders, UnchargedSyncTrafficCountsAsServed)
 {
-    Bytes question = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0) + pad(472);
+    Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0) + pad(472);
     from = v4(200);
-    ASSERT_EQ(run(question), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(request), SL_VERDICT_ANSWER);
     EXPECT_EQ(counters.served_bytes, 0u) << "it is charged";
     ping_flood(12500);
     from = v4(200);
     uint64_t before = counters.served_bytes;
-    ASSERT_EQ(run(question), SL_VERDICT_ANSWER);
-    EXPECT_EQ(counters.served_bytes - before, question.size() + io.length_bytes);
-    EXPECT_LE(counters.served_bytes, CAP * 10 / 16);
+    ASSERT_EQ(run(request), SL_VERDICT_ANSWER);
+    EXPECT_EQ(counters.served_bytes - before, request.size() + io.length_bytes);
+    EXPECT_LE(counters.served_bytes, BANDWIDTH_LIMIT * 10 / 16);
 }
 
 // Hundreds of joiners gossip to the few members that have answered them.
-TEST_F(Strangers, GossipOfUnvalidatedMembersIsCountedForTheEngine)
+TEST_F(UnvalidatedSenders, GossipFromUnvalidatedMemberCountsAsServed)
 {
     ping_flood(12500);
     const uint64_t before = counters.served_bytes;
     from = v4(200);
     run(gossip(STRANGER));
     EXPECT_EQ(counters.served_bytes, before) << "no member has sent it";
-    hear_of(STRANGER, 200);
+    add_unvalidated(STRANGER, 200);
     ASSERT_EQ(run(gossip(STRANGER)), SL_VERDICT_DONE);
     EXPECT_EQ(counters.served_bytes - before, gossip(STRANGER).size());
     run(probe(SL_FRAME_NACK, STRANGER, A, SELF));
     EXPECT_EQ(counters.served_bytes - before, gossip(STRANGER).size()) << "only gossip counts";
 }
 
-TEST_F(Strangers, TheEngineIsToldWhatWasNotCharged)
+TEST_F(UnvalidatedSenders, EngineInputReportsUnchargedBytes)
 {
-    Bytes answer = sync(SL_FRAME_SYNC, STRANGER, 0, UINT64_MAX, 7);
+    Bytes reply = sync(SL_FRAME_SYNC, STRANGER, 0, UINT64_MAX, 7);
     from = v4(200);
-    ASSERT_EQ(run(answer), SL_VERDICT_DONE);
+    ASSERT_EQ(run(reply), SL_VERDICT_DONE);
     EXPECT_EQ(input->uncharged_bytes, 0u);
     ping_flood(12500);
     from = v4(200);
-    ASSERT_EQ(run(answer), SL_VERDICT_DONE);
-    EXPECT_EQ(input->uncharged_bytes, answer.size());
+    ASSERT_EQ(run(reply), SL_VERDICT_DONE);
+    EXPECT_EQ(input->uncharged_bytes, reply.size());
     from = v4(1);
     ASSERT_EQ(run(sync(SL_FRAME_SYNC, A, 0, UINT64_MAX, 7)), SL_VERDICT_DONE);
     EXPECT_EQ(input->uncharged_bytes, 0u) << "a member's";
 }
 
-TEST_F(Strangers, MembersQuestionsWaitWhenMuchWasServedToStrangersButNoFloodRefusesThemAll)
+TEST_F(UnvalidatedSenders, FloodSlowsButDoesNotStopMemberSyncs)
 {
     Bytes of_member = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0);
-    auto answered = [&](bool flooded) {
+    auto served = [&](bool flooded) {
         sl_lane_init(&lane, 0, 1, &counters);
         if (flooded)
             ping_flood(12500);
@@ -150,28 +150,28 @@ TEST_F(Strangers, MembersQuestionsWaitWhenMuchWasServedToStrangersButNoFloodRefu
             count++;
         return count;
     };
-    uint32_t calm = answered(false), flooded = answered(true);
+    uint32_t calm = served(false), flooded = served(true);
     EXPECT_LT(flooded, calm / 3) << "more than what the flood was charged";
     EXPECT_GT(flooded, calm / 16);
 }
 
-TEST_F(Strangers, ProvisionalReportsValidateNoAddress)
+TEST_F(UnvalidatedSenders, GossipDoesNotValidateAddress)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A), accuse(A, word(2, SL_SUSPECT), B)});
-    hear_of(STRANGER, 50);
+    add_unvalidated(STRANGER, 50);
     run(ping(STRANGER));
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
     EXPECT_EQ(run(pull(STRANGER)), SL_VERDICT_DONE);
-    Bytes question = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0);
-    if (run(question) == SL_VERDICT_ANSWER) {
-        EXPECT_LE(io.length_bytes, question.size());
+    Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0);
+    if (run(request) == SL_VERDICT_ANSWER) {
+        EXPECT_LE(io.length_bytes, request.size());
     }
 }
 
-TEST_F(Strangers, AMemberThatHasAnsweredGetsMoreThanItSends)
+TEST_F(UnvalidatedSenders, ValidatedAddressIsExemptFromAmplificationLimit)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
-    hear_of(STRANGER, 50);
+    add_unvalidated(STRANGER, 50);
     sl_view_validate(view, sl_view_find(view, STRANGER, nullptr));
     run(ping(STRANGER));
     EXPECT_GT(io.length_bytes, PROBE_BYTES);
@@ -181,9 +181,9 @@ TEST_F(Strangers, AMemberThatHasAnsweredGetsMoreThanItSends)
     EXPECT_EQ(io.length_bytes, PROBE_BYTES) << "from another address";
 }
 
-TEST_F(Strangers, AHelperIsAskedWithAsMuchAsItWillSendBack)
+TEST_F(UnvalidatedSenders, PingReqMustBePadded)
 {
-    hear_of(STRANGER, 50);
+    add_unvalidated(STRANGER, 50);
     expect_drop(probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER), SL_DROP_SENDER_UNVALIDATED);
     Bytes padded = probe(SL_FRAME_PING_REQ, STRANGER, B, STRANGER) +
                    pad(SL_PING_REQ_PADDED_BYTES - PROBE_BYTES);
@@ -193,7 +193,7 @@ TEST_F(Strangers, AHelperIsAskedWithAsMuchAsItWillSendBack)
     expect_drop(padded, SL_DROP_SENDER_UNVALIDATED);
 }
 
-TEST_F(Strangers, RecordsOfMembersThatAreNotKnownAndGossipWithoutNewsAreCounted)
+TEST_F(UnvalidatedSenders, UnknownMembersAndStaleGossipAreCounted)
 {
     EXPECT_EQ(run(gossip() + accuse(0xdddd, word(2, SL_SUSPECT), A)), SL_VERDICT_DONE);
     EXPECT_EQ(counters.drops[SL_DROP_MEMBER_UNKNOWN], 1u);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Answers to sync requests. */
+/* Replies to anti-entropy (sync) requests. */
 #include <map>
 #include <random>
 
@@ -52,7 +52,7 @@ TEST_F(FastTest, SyncRequestIsAnsweredFromTheView)
     EXPECT_EQ(counters.syncs_answered, 1u);
 }
 
-TEST_F(FastTest, AnswerIsNoLongerThanTheAskerWants)
+TEST_F(FastTest, SyncReplyRespectsRequestedSize)
 {
     for (uint64_t i = 0; i < 40; i++)
         add(0xd000 + i, word(0, SL_ALIVE), 4);
@@ -68,18 +68,18 @@ TEST_F(FastTest, AnswerIsNoLongerThanTheAskerWants)
     }
 }
 
-TEST_F(FastTest, AnswerIsNoLongerThanTheRoomOfItsBuffer)
+TEST_F(FastTest, SyncReplyFitsBuffer)
 {
     for (uint64_t i = 0; i < 40; i++)
         add(0xd000 + i, word(0, SL_ALIVE), 4);
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0);
-    const uint32_t room = SYNC_BYTES + 200;
-    ASSERT_EQ(run(request, room), SL_VERDICT_ANSWER);
-    EXPECT_LE(io.length_bytes, room);
-    EXPECT_GT(io.length_bytes, room / 2);
+    const uint32_t capacity = SYNC_BYTES + 200;
+    ASSERT_EQ(run(request, capacity), SL_VERDICT_ANSWER);
+    EXPECT_LE(io.length_bytes, capacity);
+    EXPECT_GT(io.length_bytes, capacity / 2);
 }
 
-TEST_F(FastTest, PrefetchReadsNoByteBehindAFrameThatIsCutShort)
+TEST_F(FastTest, PrefetchDoesNotReadPastTruncatedFrame)
 {
     Bytes whole = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0) + alive(B, word(2, SL_ALIVE), 2);
     for (size_t length = 0; length <= whole.size(); length++) {
@@ -90,7 +90,7 @@ TEST_F(FastTest, PrefetchReadsNoByteBehindAFrameThatIsCutShort)
     EXPECT_EQ(run(whole), SL_VERDICT_ANSWER);
 }
 
-TEST_F(FastTest, ComparisonThatFindsNothingIsAnsweredWithAnEmptyFrame)
+TEST_F(FastTest, SyncWithoutDifferencesGetsEmptyReply)
 {
     ASSERT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 1, 0xaaaa, 77)), SL_VERDICT_ANSWER);
     EXPECT_EQ(io.length_bytes, SYNC_BYTES);
@@ -98,7 +98,7 @@ TEST_F(FastTest, ComparisonThatFindsNothingIsAnsweredWithAnEmptyFrame)
     EXPECT_EQ(out_sync().last_id, 0xaaaau);
 }
 
-TEST_F(FastTest, ComparisonIsAnsweredFromTheRequestInPlace)
+TEST_F(FastTest, ItemListGetsMissingRecordsAndWantList)
 {
     const uint64_t salt = 77;
     Bytes items(SL_DIGEST_HEAD_BYTES + 8);
@@ -120,8 +120,8 @@ TEST_F(FastTest, ComparisonIsAnsweredFromTheRequestInPlace)
     EXPECT_EQ(sl_digest_at(&want, 0), 0xdeadbeefu);
 }
 
-// A peer that is asked for records sends them at once, and such frames cannot be refused.
-TEST_F(FastTest, AStrangerIsChargedForTheRecordsThatItIsAskedForBeforeTheyCome)
+// The peer sends the wanted records immediately, and this node cannot throttle them.
+TEST_F(FastTest, UnvalidatedSenderIsChargedUpFrontForWantedRecords)
 {
     constexpr uint32_t kListed = 100;
     Bytes items(SL_DIGEST_HEAD_BYTES + 4 * kListed);
@@ -135,7 +135,7 @@ TEST_F(FastTest, AStrangerIsChargedForTheRecordsThatItIsAskedForBeforeTheyCome)
     EXPECT_GE(sl_meter_sum(&lane.unvalidated_syncs, now), io.length_bytes + 2 * 4 * kListed / 2);
 }
 
-TEST_F(FastTest, ComparisonOfAnAnswerGoesToTheEngineBehindNovelRecords)
+TEST_F(FastTest, DigestsFollowNewRecordsInEngineInput)
 {
     Bytes want(SL_DIGEST_HEAD_BYTES + 4);
     sl_digest head{};
@@ -149,7 +149,7 @@ TEST_F(FastTest, ComparisonOfAnAnswerGoesToTheEngineBehindNovelRecords)
     EXPECT_EQ(memcmp(input->records + claim.size(), want.data(), want.size()), 0);
 }
 
-TEST_F(FastTest, DigestsPastTheFrameLimitAreLeftOut)
+TEST_F(FastTest, DigestsBeyondFrameLimitAreOmitted)
 {
     Bytes digests(SL_DIGEST_HEAD_BYTES + 4 * 128, 0xee);
     sl_digest head{};
@@ -162,14 +162,14 @@ TEST_F(FastTest, DigestsPastTheFrameLimitAreLeftOut)
         f = f + digests;
     ASSERT_EQ(run(f), SL_VERDICT_DONE);
     EXPECT_EQ(input->records_bytes, FRAME_LIMIT / digests.size() * digests.size());
-    /* Records before them use the same room. */
+    /* New records count against the same limit. */
     Bytes claim = alive(STRANGER, word(0, SL_ALIVE), 60);
     ASSERT_EQ(run(f + claim), SL_VERDICT_DONE);
     EXPECT_EQ(input->record_count, 1u);
     EXPECT_LE(input->records_bytes, FRAME_LIMIT);
 }
 
-TEST_F(FastTest, SyncAnswersToStrangersAreNoLongerThanTheRequest)
+TEST_F(FastTest, SyncReplyToUnvalidatedSenderIsNoLargerThanRequest)
 {
     from = v4(50);
     expect_drop(sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 0),
@@ -198,7 +198,7 @@ TEST_F(FastTest, PullingRangeByRangeYieldsEveryMemberOnce)
         {SELF, word(5, SL_ALIVE)}, {A, word(1, SL_ALIVE)}, {B, word(2, SL_ALIVE)}};
     uint64_t last = 0;
     for (uint32_t i = 0; i < 3000; i++) {
-        /* dense runs too, so that cells of one home stand in a row */
+        /* Include runs of consecutive IDs, which collide in the table. */
         uint64_t id = i % 20 != 0 ? last + 1 : random() | 1;
         last = id;
         uint64_t w = word(i, (sl_status)(random() % 4));
@@ -231,7 +231,7 @@ TEST_F(FastTest, PullingRangeByRangeYieldsEveryMemberOnce)
 }
 
 // The view stands in for another kind of store.
-TEST_F(FastTest, OtherStateIsComparedWithValidatedMembersOnly)
+TEST_F(FastTest, StateRequestRequiresValidatedMember)
 {
     fast.stores[SL_STORE_SOFT] = sl_view_store(view);
     auto request = [&](uint64_t sender, uint8_t kind) {

@@ -8,7 +8,7 @@ namespace
 
 using namespace fast_test;
 
-TEST_F(FastTest, EveryReasonToRefuseAHeaderHasItsCounter)
+TEST_F(FastTest, EachHeaderErrorHasItsOwnDropCounter)
 {
     Bytes f = ping();
     expect_drop(Bytes(f.begin(), f.end() - 1), SL_DROP_WIRE_TRUNCATED);
@@ -24,7 +24,7 @@ TEST_F(FastTest, EveryReasonToRefuseAHeaderHasItsCounter)
     expect_drop(probe(SL_FRAME_PING, 0, SELF, A), SL_DROP_WIRE_FIELD);
 }
 
-TEST_F(FastTest, AnotherClustersFrameIsDropped)
+TEST_F(FastTest, FrameFromAnotherClusterIsDropped)
 {
     Bytes f(SL_HEADER_BYTES);
     sl_header h = header(SL_FRAME_GOSSIP, A);
@@ -49,9 +49,9 @@ TEST_F(FastTest, FramesAndBytesAreCountedByClassInBothDirections)
     EXPECT_EQ(counters.tx_bytes[SL_CLASS_BULK], io.length_bytes);
 }
 
-/* ---- oneself ---- */
+/* ---- frames with this node's ID ---- */
 
-TEST_F(FastTest, OwnFrameThatCameBackIsDropped)
+TEST_F(FastTest, LoopedBackFrameIsDropped)
 {
     fast.boot_salt = header(SL_FRAME_PING, SELF).boot_salt;
     from = fast.self_v4;
@@ -59,18 +59,18 @@ TEST_F(FastTest, OwnFrameThatCameBackIsDropped)
     fast.self_v6 = from = v6(9);
     expect_drop(gossip(SELF), SL_DROP_FROM_SELF);
     from = v4(5);
-    expect_drop(ping(SELF), SL_DROP_FROM_SELF); // sent back to it
+    expect_drop(ping(SELF), SL_DROP_FROM_SELF); // reflected by another host
 }
 
-// A cloned machine: only its boot salt differs. Its records must not reach the engine.
-TEST_F(FastTest, AFrameFromOnesOwnAddressByAnotherStartIsATwins)
+// A cloned host differs only in its boot salt. Its records must not reach the engine.
+TEST_F(FastTest, OwnAddressWithDifferentBootSaltIsDuplicateNode)
 {
     from = fast.self_v4;
     expect_drop(gossip(SELF) + accuse(A, word(1, SL_DEAD), B), SL_DROP_DUPLICATE_NODE);
     EXPECT_FALSE(io.to_engine);
 }
 
-TEST_F(FastTest, ANodeOfThisNameBehindAnotherPortIsAnswered)
+TEST_F(FastTest, PingWithOwnIdFromAnotherPortIsAcked)
 {
     from = fast.self_v4;
     from.port++;
@@ -92,7 +92,7 @@ TEST_F(FastTest, OwnIdFromAForeignAddressIsAConflict)
     EXPECT_TRUE(io.to_engine && input->urgent);
 }
 
-TEST_F(FastTest, ConflictProbeIsAnsweredAndToldToTheEngine)
+TEST_F(FastTest, ConflictProbeIsAckedAndReachesEngine)
 {
     from = v4(50);
     EXPECT_EQ(run(ping(SELF)), SL_VERDICT_ANSWER);
@@ -104,7 +104,7 @@ TEST_F(FastTest, ConflictProbeIsAnsweredAndToldToTheEngine)
 
 /* ---- settled views ---- */
 
-TEST_F(FastTest, DifferingSettledViewsAreToldTenTimesASecondAtMost)
+TEST_F(FastTest, ViewMismatchReachesEngineAtMostTenTimesPerSecond)
 {
     auto *own = sl_view_summary_mutable(view);
     own->unsettled = 0;
@@ -139,7 +139,7 @@ TEST_F(FastTest, DifferingSettledViewsAreToldTenTimesASecondAtMost)
 
 /* ---- hostile frames ---- */
 
-TEST_F(FastTest, NoTruncationIsReadPastItsEndOrAnsweredWithMore)
+TEST_F(FastTest, TruncatedFramesCauseNoOverreadOrAmplification)
 {
     publish(std::vector<Bytes>(20, accuse(B, word(2, SL_SUSPECT), A)));
     Bytes tail = alive(STRANGER, word(0, SL_ALIVE), 60) + accuse(A, word(1, SL_SUSPECT), B) +
@@ -163,7 +163,7 @@ TEST_F(FastTest, NoTruncationIsReadPastItsEndOrAnsweredWithMore)
     }
 }
 
-TEST_F(FastTest, RandomDamageNeverBreaksTheRules)
+TEST_F(FastTest, CorruptedFramesCauseNoAmplificationOrInvalidInput)
 {
     std::mt19937 random(3);
     publish(std::vector<Bytes>(20, accuse(B, word(2, SL_SUSPECT), A)));

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// What a holder of the cluster's key can have a node's engine send, to itself or to a third party.
+// Reflection and amplification attacks on the engine by a holder of the group key.
 #include "bench/prng.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/wire/have_record.h"
@@ -12,7 +12,7 @@ class Reflection : public ::testing::Test
 {
   protected:
     // Counts the frames of one type that go to the attacker's address.
-    void Watch(sl_frame_type type)
+    void CountFramesToAttacker(sl_frame_type type)
     {
         cluster.tap = [this, type](const ClusterPacket &p) {
             if (p.bytes[SL_HEADER_TYPE_AT] != type || !sl_ip_equal(&p.to, &attacker.endpoint))
@@ -27,30 +27,30 @@ class Reflection : public ::testing::Test
     size_t frames = 0, bytes = 0;
 };
 
-TEST_F(Reflection, OneFrameThatNamesManyItemsGetsNoMoreBytesOfQuestionsThanItHad)
+TEST_F(Reflection, RequestsTriggeredByHaveRecordsDoNotAmplify)
 {
     ClusterNode &node = cluster.start(1, {});
     std::vector<std::vector<uint8_t>> records;
     size_t sent_bytes = SL_HEADER_BYTES;
     for (uint32_t i = 1; i <= 20; i++) {
-        const sl_haves notes = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {{i * 0x01010101u, 1}}};
+        const sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {{i * 0x01010101u, 1}}};
         records.emplace_back(SL_HAVES_HEAD + SL_HAVE_BYTES);
-        sent_bytes += sl_haves_write(records.back().data(), SL_HAVES_HEAD + SL_HAVE_BYTES, &notes);
+        sent_bytes += sl_haves_write(records.back().data(), SL_HAVES_HEAD + SL_HAVE_BYTES, &haves);
     }
     attacker.introduce(node);
-    Watch(SL_FRAME_GOSSIP);
+    CountFramesToAttacker(SL_FRAME_GOSSIP);
     attacker.gossip(node, records);
     EXPECT_GT(bytes, 0u);
     EXPECT_LE(bytes, sent_bytes);
 }
 
-TEST_F(Reflection, AFloodOfAccusationsIsAnsweredWithinTheByteCap)
+TEST_F(Reflection, RepliesToAccusationFloodRespectBandwidthLimit)
 {
     ClusterNode &node = cluster.start(1, {});
     attacker.introduce(node);
     sl_view_validate(node.engine->view,
                      sl_view_find(node.engine->view, node.id_of("attacker"), nullptr));
-    Watch(SL_FRAME_GOSSIP);
+    CountFramesToAttacker(SL_FRAME_GOSSIP);
     for (uint32_t i = 1; i <= 50000; i++) {
         const uint64_t accused = sl_word_with_status(node.word(), SL_SUSPECT);
         attacker.probe_frame(node, SL_FRAME_PING, i,
@@ -60,11 +60,11 @@ TEST_F(Reflection, AFloodOfAccusationsIsAnsweredWithinTheByteCap)
     EXPECT_LE(bytes, sl_budget_cap(node.engine));
 }
 
-TEST_F(Reflection, RecordedClaimsFromOneAddressCauseOneQuestionASecond)
+TEST_F(Reflection, ReplayedClaimsTriggerOneSyncRequestPerSecond)
 {
     ClusterNode &node = cluster.start(1, {});
     attacker.word = sl_word(10, 0, SL_ALIVE);
-    Watch(SL_FRAME_SYNC_REQUEST);
+    CountFramesToAttacker(SL_FRAME_SYNC_REQUEST);
     for (int i = 0; i < 150; i++) {
         attacker.introduce(node);
         cluster.run(10 * kMs);
@@ -72,30 +72,30 @@ TEST_F(Reflection, RecordedClaimsFromOneAddressCauseOneQuestionASecond)
     EXPECT_EQ(frames, 2u);
 }
 
-TEST_F(Reflection, TheTurnsOfAComparisonDoNotFollowAForgedSourceAddress)
+TEST_F(Reflection, SyncSessionIgnoresSpoofedSourceAddress)
 {
     form(cluster, 2);
     ClusterNode &node = cluster.node(1);
     cluster.run(5 * kS);
     cluster.reachable = [](int from, int) { return from != 2; };
     attacker.introduce(cluster.node(2));
-    size_t turns = 0;
-    std::vector<ClusterPacket> answers;
+    size_t requests = 0;
+    std::vector<ClusterPacket> replies;
     cluster.tap = [&](const ClusterPacket &p) {
         if (p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC)
-            answers.push_back(p);
-        turns += p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST && !answers.empty();
+            replies.push_back(p);
+        requests += p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST && !replies.empty();
         EXPECT_NE(p.to.ip[15], 99);
     };
     Puppet known_here(cluster, 51, "known here");
     known_here.introduce(node);
     sl_sync_start(node.engine, &cluster.node(2).endpoint, SL_SLOT_NONE, false);
     node.step(nullptr);
-    ASSERT_TRUE(cluster.run_until([&] { return !answers.empty(); }, kS));
-    ClusterPacket forged = answers[0];
+    ASSERT_TRUE(cluster.run_until([&] { return !replies.empty(); }, kS));
+    ClusterPacket forged = replies[0];
     forged.from = Cluster::address_of(99);
     node.receive(forged);
-    EXPECT_GT(turns, 0u);
+    EXPECT_GT(requests, 0u);
 }
 
 // Returns the state of splitmix64 that gave this output.
@@ -106,7 +106,7 @@ uint64_t Invert(uint64_t z)
     return z ^ z >> 30 ^ z >> 60;
 }
 
-TEST_F(Reflection, TheSaltOfAComparisonDoesNotGiveAwayTheNextOne)
+TEST_F(Reflection, SyncSaltIsNotPredictableFromPreviousSalt)
 {
     sl_prng known = {12345};
     const uint64_t output = sl_prng_next(&known);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Where members sign, an accusation alone kills nobody.
+// With signing enabled, a single accusation is not enough to declare a member dead.
 #include <set>
 
 #include "tests/unit/speaker.h"
@@ -7,14 +7,14 @@
 namespace
 {
 
-using namespace speaker;
+using namespace single_engine;
 
-class Accusers : public Speaker
+class Accusers : public SingleEngine
 {
   protected:
-    static constexpr uint32_t kNew = 4; // members that come later
+    static constexpr uint32_t kNew = 4; // number of members that tests add later
 
-    // Members with even numbers are in the one zone, others and this node in the other.
+    // Even-numbered members are in zone "east". The others and this node are in "west".
     void SetUp() override
     {
         config.credentials = &credentials_;
@@ -36,10 +36,10 @@ class Accusers : public Speaker
         return i % 2 == 0 ? "east" : "west";
     }
 
-    // A record whose signature was good.
-    void hear_checked(const Bytes &record)
+    // Delivers a record as if its signature had been verified.
+    void receive_verified(const Bytes &record)
     {
-        sl_input *input = blank(SL_FRAME_GOSSIP);
+        sl_input *input = make_input(SL_FRAME_GOSSIP);
         memcpy(input->records, record.data(), record.size());
         input->records_bytes = (uint16_t)record.size();
         input->record_count = 1;
@@ -58,7 +58,8 @@ class Accusers : public Speaker
         return out;
     }
 
-    // DEAD of a member by another, one of the last. Number 0 is the one that sends all frames.
+    // Builds a DEAD record for member i, issued by member kMembers - accuser. Accuser 0 is the
+    // sender of all frames.
     Bytes dead_by(uint32_t i, uint32_t accuser) const
     {
         return dead_by_id(i, id_of(kMembers - accuser));
@@ -81,137 +82,137 @@ class Accusers : public Speaker
     const sl_credentials credentials_ = {};
 };
 
-TEST_F(Accusers, ThreeAdversariesDoNotKillAMemberThatAnswers)
+TEST_F(Accusers, ThreeAdversariesCannotKillResponsiveMember)
 {
     for (int round = 0; round < 100; round++) {
         for (uint32_t adversary = 0; adversary < 3; adversary++)
-            hear_checked(dead_by(5, adversary));
+            receive_verified(dead_by(5, adversary));
         run(500 * kMs);
         ASSERT_NE(status_of(5), SL_DEAD) << round;
     }
 }
 
-// The liar knows that the member is pausing, because it probes it all the time.
-TEST_F(Accusers, AAdversaryDoesNotKillAMemberThatPausesForNoLongerThanAllowed)
+// The adversary can time its accusation by probing the member continuously.
+TEST_F(Accusers, AdversaryCannotKillMemberWithinMaxPause)
 {
-    answers = false;
-    hear_checked(dead_by_id(5, id_of(0)));
+    acks = false;
+    receive_verified(dead_by_id(5, id_of(0)));
     run(config.max_pause_ns);
-    answers = true;
+    acks = true;
     EXPECT_EQ(status_of(5), SL_SUSPECT);
     run(2 * config.suspicion_max_ns);
     EXPECT_NE(status_of(5), SL_DEAD);
 }
 
-TEST_F(Accusers, FourAccusersAreBelieved)
+TEST_F(Accusers, FourAccusersConfirmDeath)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
-        hear_checked(dead_by(5, accuser));
+        receive_verified(dead_by(5, accuser));
     run(config.spread_ns + kS);
     EXPECT_EQ(status_of(5), SL_DEAD);
 }
 
-TEST_F(Accusers, AreOfTwoZonesIfThereAreTwo)
+TEST_F(Accusers, MustSpanTwoZones)
 {
     for (uint32_t accuser = 2; accuser <= 2 * SL_ACCUSERS_MAX; accuser += 2)
-        hear_checked(dead_by(5, accuser));
+        receive_verified(dead_by(5, accuser));
     run(config.spread_ns + kS);
     EXPECT_EQ(status_of(5), SL_SUSPECT);
-    hear_checked(dead_by(5, 1));
+    receive_verified(dead_by(5, 1));
     run(config.spread_ns + kS);
     EXPECT_EQ(status_of(5), SL_DEAD);
 }
 
-TEST_F(Accusers, AreNotInvented)
+TEST_F(Accusers, UnknownAccusersDoNotCount)
 {
     for (uint32_t i = 1; i <= kNew; i++)
-        hear_checked(dead_by_id(5, id_of(kMembers + i)));
-    hear_checked(dead_by(5, 1));
-    hear_checked(dead_by(5, 2));
+        receive_verified(dead_by_id(5, id_of(kMembers + i)));
+    receive_verified(dead_by(5, 1));
+    receive_verified(dead_by(5, 2));
     run(config.spread_ns + kS);
     EXPECT_EQ(status_of(5), SL_SUSPECT);
 }
 
-TEST_F(Accusers, HaveBeenMembersForAWhileIfNobodyCertifiesThem)
+TEST_F(Accusers, UncertifiedNewMembersDoNotCountYet)
 {
     for (uint32_t i = 1; i <= kNew; i++)
-        hear_checked(signed_alive(kMembers + i, kWord));
+        receive_verified(signed_alive(kMembers + i, kWord));
     for (sl_status expected : {SL_SUSPECT, SL_DEAD}) {
         for (uint32_t i = 1; i <= kNew; i++)
-            hear_checked(dead_by_id(5, id_of(kMembers + i)));
-        hear_checked(dead_by(5, 1));
-        hear_checked(dead_by(5, 2));
+            receive_verified(dead_by_id(5, id_of(kMembers + i)));
+        receive_verified(dead_by(5, 1));
+        receive_verified(dead_by(5, 2));
         run(config.spread_ns + kS);
         EXPECT_EQ(status_of(5), expected);
         run(5 * config.suspicion_max_ns);
     }
 }
 
-TEST_F(Accusers, AreAsManyWhileTheMembersZoneIsSilent)
+TEST_F(Accusers, SilentZoneDoesNotLowerThreshold)
 {
     sl_zone_mark_silent(e, sl_zones_of(&e->zones, sl_view_find(e->view, id_of(6), nullptr)));
     for (uint32_t accuser = 1; accuser <= 4; accuser++) {
         ASSERT_NE(status_of(6), SL_DEAD) << accuser;
-        hear_checked(dead_by(6, accuser));
+        receive_verified(dead_by(6, accuser));
         run(config.spread_ns + 10 * kMs);
     }
     EXPECT_EQ(status_of(6), SL_DEAD);
 }
 
-TEST_F(Accusers, ASignatureIsWantedOfEach)
+TEST_F(Accusers, UnsignedAccusationsDoNotCount)
 {
-    answers = false;
+    acks = false;
     for (uint32_t accuser = 1; accuser <= 2 * SL_ACCUSERS_MAX; accuser++) {
         Bytes record(SL_RECORD_ACCUSATION_BYTES);
         for (sl_status status : {SL_SUSPECT, SL_DEAD}) {
             sl_record_write_accusation(record.data(), (uint32_t)record.size(), id_of(5),
                                        sl_word_with_status(kWord, status),
                                        id_of(kMembers - accuser));
-            hear({record});
+            receive({record});
         }
     }
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
-TEST_F(Accusers, WhatWasNotCheckedYetDoesNotCount)
+TEST_F(Accusers, UnverifiedAccusationsDoNotCount)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
-        hear({dead_by(5, accuser)});
+        receive({dead_by(5, accuser)});
     run(config.spread_ns + kS);
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
-TEST_F(Accusers, AreNotHeardOnceTheMemberHasRefuted)
+TEST_F(Accusers, RefutedAccusationsDoNotCount)
 {
-    hear_checked(signed_alive(5, sl_word_refute(kWord)));
+    receive_verified(signed_alive(5, sl_word_refute(kWord)));
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
-        hear_checked(dead_by(5, accuser));
+        receive_verified(dead_by(5, accuser));
     run(config.spread_ns + kS);
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
-TEST_F(Accusers, ARemovalIsNone)
+TEST_F(Accusers, RemovalsDoNotCount)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++) {
         Bytes removal(SL_RECORD_ACCUSATION_BYTES);
         sl_record_write_accusation(removal.data(), (uint32_t)removal.size(), id_of(5),
                                    sl_word_with_status(kWord, SL_LEFT), id_of(kMembers - accuser));
-        hear({removal});
+        receive({removal});
     }
-    hear_checked(dead_by(5, 5));
+    receive_verified(dead_by(5, 5));
     run(config.spread_ns + 10 * kMs);
     EXPECT_EQ(status_of(5), SL_SUSPECT);
 }
 
-TEST_F(Accusers, RumorsOfADeathNameThem)
+TEST_F(Accusers, DeathRumorsCarrySignedAccusations)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
-        hear_checked(dead_by(5, accuser));
+        receive_verified(dead_by(5, accuser));
     run(config.spread_ns + 5 * kS);
     ASSERT_EQ(status_of(5), SL_DEAD);
     std::set<uint64_t> named;
     for (const Sent &frame : sent) {
-        if (!names(frame, id_of(5), SL_RECORD_DEAD))
+        if (!has_record(frame, id_of(5), SL_RECORD_DEAD))
             continue;
         for (const sl_record &r : frame.records) {
             if (r.id == id_of(5) && r.signature != nullptr)

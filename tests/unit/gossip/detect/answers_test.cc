@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Members that share keys in pairs: what an answer under the group key counts for, since anyone
-// with that key could send it in any member's name.
+// With pairwise keys, when a reply sealed with the group key is accepted. Any holder of that key
+// can forge such a reply.
 #include "lib/crypto/sign/pairing.h"
 #include "tests/unit/crypto/signed_fixture.h"
 
@@ -11,11 +11,12 @@ extern "C" {
 namespace
 {
 
-class Answers : public SignedCluster
+class ReplyAuth : public SignedCluster
 {
   protected:
-    // Whether n1 counts an ACK of this member as an answer. `lane` and `probe` go into its header.
-    bool count(const std::string &name, bool is_by_group, uint8_t lane = 0, uint32_t probe = 0)
+    // Returns true if n1 accepts an ACK from this member. `lane` and `probe` are header fields.
+    bool accepts_ack(const std::string &name, bool is_by_group, uint8_t lane = 0,
+                     uint32_t probe = 0)
     {
         sl_input input = {};
         input.header.type = SL_FRAME_ACK;
@@ -37,61 +38,61 @@ class Answers : public SignedCluster
     }
 };
 
-TEST_F(Answers, UnderTheGroupKeyKeepAMemberFromBeingAccusedForAMinuteOnly)
+TEST_F(ReplyAuth, GroupKeyAcksPreventSuspicionForOneMinute)
 {
     form(cluster, 5);
     const uint64_t began = cluster.node(1).stats().suspicions_raised;
-    cluster.node(1).hears_by_group = true;
+    cluster.node(1).rx_group_key = true;
     cluster.run(50 * kS);
     EXPECT_EQ(cluster.node(1).stats().suspicions_raised, began);
     cluster.run(30 * kS);
     EXPECT_GT(cluster.node(1).stats().suspicions_raised, began);
 }
 
-TEST_F(Answers, UnderTheGroupKeyCountNoMoreAfterOneByThePairsKey)
+TEST_F(ReplyAuth, GroupKeyAckIsRejectedAfterPairwiseAck)
 {
     form(cluster, 3);
     EXPECT_EQ(sl_answers_way(engine(), slot_of("n2")), SL_PROBE_EITHER);
-    EXPECT_TRUE(count("n2", true));
-    EXPECT_TRUE(count("n2", false, SL_LANE_PAIR));
+    EXPECT_TRUE(accepts_ack("n2", true));
+    EXPECT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR));
     EXPECT_EQ(sl_answers_way(engine(), slot_of("n2")), 0u);
-    EXPECT_FALSE(count("n2", true));
-    EXPECT_TRUE(count("n3", true)) << "another member";
+    EXPECT_FALSE(accepts_ack("n2", true));
+    EXPECT_TRUE(accepts_ack("n3", true)) << "another member";
     EXPECT_EQ(drops(1, SL_DROP_PAIR_KEY_REQUIRED), 1u);
 }
 
-TEST_F(Answers, ByThePairsKeyThatOthersMayHaveCollectedCountForAMinuteOnly)
+TEST_F(ReplyAuth, AckWithEitherFlagIsAcceptedForOneMinute)
 {
     form(cluster, 3);
-    EXPECT_TRUE(count("n2", false, SL_LANE_PAIR, SL_PROBE_EITHER));
+    EXPECT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR, SL_PROBE_EITHER));
     cluster.run(61 * kS);
-    EXPECT_FALSE(count("n2", false, SL_LANE_PAIR, SL_PROBE_EITHER));
-    EXPECT_TRUE(count("n2", false, SL_LANE_PAIR));
+    EXPECT_FALSE(accepts_ack("n2", false, SL_LANE_PAIR, SL_PROBE_EITHER));
+    EXPECT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR));
 }
 
 // A node that has just joined may miss the rumor of a death, and learn of it only by syncs.
-TEST_F(Answers, UnderTheGroupKeyDoNotCountForAnEarlierMemberThatIsSaidToBeDead)
+TEST_F(ReplyAuth, GroupKeyAckIsRejectedForOlderMemberReportedDead)
 {
     cluster.start(2, {2});
     cluster.start(1, {2});
     cluster.run(2 * kS);
     cluster.start(3, {2});
     cluster.run(2 * kS);
-    ASSERT_TRUE(count("n2", true));
+    ASSERT_TRUE(accepts_ack("n2", true));
     Puppet other(cluster, 9, "n9");
     for (const char *name : {"n2", "n3"}) {
         const uint64_t dead = sl_word_with_status(cluster.node(1).word_of(name), SL_DEAD);
         other.gossip(cluster.node(1), {other.accusation(name, dead, "n9")});
     }
-    EXPECT_FALSE(count("n2", true));
+    EXPECT_FALSE(accepts_ack("n2", true));
     EXPECT_EQ(sl_answers_way(engine(), slot_of("n2")), 0u);
-    EXPECT_TRUE(count("n3", true)) << "it may still be joining";
+    EXPECT_TRUE(accepts_ack("n3", true)) << "it may still be joining";
     cluster.run(2 * kS);
-    EXPECT_TRUE(count("n2", true)) << "it has refuted";
+    EXPECT_TRUE(accepts_ack("n2", true)) << "it has refuted";
 }
 
-// Such as a seed, or a member that was forgotten while a question was open.
-TEST_F(Answers, OfANodeOutsideTheViewCountUnderTheGroupKey)
+// For example a seed, or a member that was reaped while a request was outstanding.
+TEST_F(ReplyAuth, GroupKeyAckIsAcceptedFromUnknownNode)
 {
     form(cluster, 3);
     sl_input input = {};
@@ -99,46 +100,46 @@ TEST_F(Answers, OfANodeOutsideTheViewCountUnderTheGroupKey)
     input.header.sender_id = id_of("stranger");
     input.header.lane = SL_LANE_PAIR;
     EXPECT_EQ(sl_answers_way(engine(), SL_SLOT_NONE), 0u);
-    EXPECT_TRUE(count("stranger", true));
+    EXPECT_TRUE(accepts_ack("stranger", true));
     EXPECT_TRUE(sl_answers_count(engine(), slot_of("n2"), &input));
     input.header.sender_id = id_of("n2");
     EXPECT_TRUE(sl_answers_count(engine(), SL_SLOT_NONE, &input));
 }
 
-TEST_F(Answers, AMemberThatStartedAnewHasAnotherMinute)
+TEST_F(ReplyAuth, RestartRenewsGracePeriod)
 {
     form(cluster, 3);
-    ASSERT_TRUE(count("n2", false, SL_LANE_PAIR));
+    ASSERT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR));
     cluster.run(61 * kS);
-    EXPECT_FALSE(count("n2", true));
+    EXPECT_FALSE(accepts_ack("n2", true));
     cluster.kill(2);
     cluster.wall_s += 70;
     cluster.start(2, {1});
     ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
-    EXPECT_TRUE(count("n2", true));
+    EXPECT_TRUE(accepts_ack("n2", true));
 }
 
-TEST_F(Answers, APingUnderTheGroupKeyRaisesNoDoubt)
+TEST_F(ReplyAuth, AccusationInGroupKeyPingIsIgnored)
 {
     form(cluster, 3);
     Puppet adversary(cluster, 9, "n9");
     const uint64_t word = cluster.node(1).word();
     const sl_probe_body body = {id_of("n1"), id_of("n2"), sl_word_with_status(word, SL_DEAD)};
-    cluster.node(1).hears_by_group = true;
+    cluster.node(1).rx_group_key = true;
     adversary.probe_frame(cluster.node(1), SL_FRAME_PING, 7, body);
     EXPECT_EQ(cluster.node(1).word(), word);
-    cluster.node(1).hears_by_group = false;
+    cluster.node(1).rx_group_key = false;
     adversary.probe_frame(cluster.node(1), SL_FRAME_PING, 7, body);
     EXPECT_GT(cluster.node(1).word(), word);
 }
 
-// The secrets of a node, made from the claims that it holds.
-struct Maker {
+// Derives a node's pairwise secrets from the claims in its view.
+struct PairSecrets {
     std::vector<uint8_t> memory = std::vector<uint8_t>(1u << 20);
     sl_pairs pairs{};
     sl_pairing pairing{};
 
-    Maker(ClusterNode &node, const ClusterKeys &keys)
+    PairSecrets(ClusterNode &node, const ClusterKeys &keys)
     {
         const uintptr_t at = ((uintptr_t)memory.data() + 63) & ~(uintptr_t)63;
         sl_arena arena = {(uint8_t *)at, memory.size() - 64, 0};
@@ -155,13 +156,13 @@ struct Maker {
     }
 };
 
-TEST_F(Answers, EachTwoMembersMakeASecretOfTheirOwn)
+TEST_F(ReplyAuth, EachPairDerivesDistinctSharedSecret)
 {
     form(cluster, 3);
-    Maker one(cluster.node(1), keys_of(1)), two(cluster.node(2), keys_of(2)),
+    PairSecrets one(cluster.node(1), keys_of(1)), two(cluster.node(2), keys_of(2)),
         three(cluster.node(3), keys_of(3));
     EXPECT_TRUE(one.secret(id_of("n2")).empty());
-    for (Maker *m : {&one, &two, &three}) {
+    for (PairSecrets *m : {&one, &two, &three}) {
         for (uint32_t i = 0; i < engine()->config.max_members; i++)
             sl_pairing_work(&m->pairing, true);
     }
@@ -173,10 +174,10 @@ TEST_F(Answers, EachTwoMembersMakeASecretOfTheirOwn)
     EXPECT_TRUE(one.secret(id_of("n1")).empty()) << "none with itself";
 }
 
-TEST_F(Answers, ASecretThatALaneWaitsForIsMadeFirstAndOnce)
+TEST_F(ReplyAuth, RequestedSecretIsDerivedFirstAndOnce)
 {
     form(cluster, 3);
-    Maker one(cluster.node(1), keys_of(1));
+    PairSecrets one(cluster.node(1), keys_of(1));
     EXPECT_TRUE(one.secret(id_of("invented")).empty());
     EXPECT_FALSE(sl_pairing_work(&one.pairing, false)) << "an id without a claim";
     EXPECT_TRUE(one.secret(id_of("n3")).empty());

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Where members sign: what a liar brings about by lying to a node about that node itself.
+// With signing enabled, the effect of forged records that a node receives about itself.
 #include "tests/unit/crypto/signed_fixture.h"
 
 namespace
 {
 
-class FalseWords : public SignedCluster
+class FalseAccusation : public SignedCluster
 {
   protected:
     void SetUp() override
@@ -13,7 +13,7 @@ class FalseWords : public SignedCluster
         form(cluster, 5);
     }
 
-    // n5 was taken over, and accuses n2 with its signature.
+    // Sends n2 a suspicion of itself, signed by the compromised member n5.
     void suspect_n2(uint64_t generation, uint32_t refutations)
     {
         const uint8_t none[SL_SIGNATURE_BYTES] = {};
@@ -38,7 +38,7 @@ class FalseWords : public SignedCluster
     Puppet adversary{cluster, 19, "n19"};
 };
 
-TEST_F(FalseWords, OfADeathHideNoCrashHoweverOftenTheyCome)
+TEST_F(FalseAccusation, RepeatedFalseDeathsDoNotHideRealCrash)
 {
     cluster.kill(5);
     for (int i = 0; i < 20 && cluster.node(1).status_of("n5") != SL_DEAD; i++) {
@@ -52,7 +52,7 @@ TEST_F(FalseWords, OfADeathHideNoCrashHoweverOftenTheyCome)
     EXPECT_EQ(cluster.node(1).status_of("n5"), SL_DEAD);
 }
 
-TEST_F(FalseWords, OfASuspicionSlowNoProbesDown)
+TEST_F(FalseAccusation, FalseSuspicionsDoNotDegradeLocalHealth)
 {
     for (int i = 0; i < 100; i++) {
         const uint64_t suspected = sl_word_with_status(cluster.node(2).word(), SL_SUSPECT);
@@ -62,7 +62,7 @@ TEST_F(FalseWords, OfASuspicionSlowNoProbesDown)
     }
 }
 
-TEST_F(FalseWords, OfLaterLivesAreAnsweredOnceInTenMinutesAlsoIfSigned)
+TEST_F(FalseAccusation, RefutationOfLaterGenerationIsRateLimited)
 {
     const uint64_t first = generation();
     for (int i = 0; i < 5; i++)
@@ -71,7 +71,7 @@ TEST_F(FalseWords, OfLaterLivesAreAnsweredOnceInTenMinutesAlsoIfSigned)
     EXPECT_TRUE(is_up("n2"));
 }
 
-TEST_F(FalseWords, OfTheLastRefutationsLeaveRoomForTrueAnswers)
+TEST_F(FalseAccusation, CannotExhaustRefutationCounter)
 {
     const uint64_t first = generation();
     for (int i = 0; i < 5; i++) {
@@ -84,7 +84,7 @@ TEST_F(FalseWords, OfTheLastRefutationsLeaveRoomForTrueAnswers)
     EXPECT_EQ(cluster.node(2).word(), sl_word_refute(before));
 }
 
-TEST_F(FalseWords, AroundARestartLeaveTheMemberUp)
+TEST_F(FalseAccusation, MemberStaysUpWhenAccusedAroundRestart)
 {
     suspect_n2(generation() + 2, 0);
     cluster.kill(2);
@@ -97,30 +97,30 @@ TEST_F(FalseWords, AroundARestartLeaveTheMemberUp)
     EXPECT_TRUE(is_up("n2"));
 }
 
-TEST_F(FalseWords, OfItsEarlierAddressTakeNoMembersName)
+TEST_F(FalseAccusation, ReplayedOldAddressDoesNotEvictMember)
 {
     cluster.run(31 * kS);
     Puppet impostor(cluster, 9, "n2");
     impostor.word = sl_word(1, 0, SL_ALIVE);
-    impostor.answers = true;
+    impostor.acks = true;
     adversary.gossip(cluster.node(2), {claim("n2", sl_word(generation() - 1, 0, SL_ALIVE), 9, 2)});
     cluster.run(10 * kS);
     ASSERT_FALSE(impostor.received.empty());
     EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);
 }
 
-// The later one was copied with its key, and the two have run apart.
-TEST_F(FalseWords, AreNotThoseOfATrueHolderOfTheName)
+// The second node is a clone with the same key, started on the other side of a partition.
+TEST_F(FalseAccusation, RealDuplicateNameIsStillDetected)
 {
-    bool is_cut = true;
+    bool partitioned = true;
     cluster.keys = [this](int number) { return &keys_of(number == 9 ? 2 : number); };
-    cluster.reachable = [&](int a, int b) { return !is_cut || (a >= 8) == (b >= 8); };
+    cluster.reachable = [&](int a, int b) { return !partitioned || (a >= 8) == (b >= 8); };
     cluster.wall_s += 20;
     cluster.start(8, {1, 9});
     cluster.start(9, {8}, "n2");
     cluster.run(40 * kS);
     ASSERT_EQ(cluster.node(9).stats().phase, (uint64_t)SL_PHASE_MEMBER);
-    is_cut = false;
+    partitioned = false;
     EXPECT_TRUE(cluster.run_until(
         [&] { return cluster.node(9).count_events(SL_EVENT_NAME_IN_USE) == 1; }, 90 * kS));
     EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Nodes that only received a suspicion send the suspect a final probe, and take turns.
+// Nodes that learned of a suspicion through gossip stagger their final probes.
 #include <algorithm>
 
 #include "tests/unit/speaker.h"
@@ -7,13 +7,13 @@
 namespace
 {
 
-using namespace speaker;
+using namespace single_engine;
 
-class FinalProbeTurns : public Speaker
+class FinalProbeJitter : public SingleEngine
 {
   protected:
-    // The time at which this viewer starts its final probe of a member that another node accuses.
-    uint64_t asks_at(uint64_t viewer_id)
+    // Returns the delay before this viewer's final probe of a member that another node accuses.
+    uint64_t probe_delay_ns(uint64_t viewer_id)
     {
         e->self_id = viewer_id;
         uint32_t slot = sl_view_find(sl_engine_view(e), id_of(7), nullptr);
@@ -27,21 +27,21 @@ class FinalProbeTurns : public Speaker
     }
 };
 
-TEST_F(FinalProbeTurns, AThousandViewersAskASuspectOneAfterAnother)
+TEST_F(FinalProbeJitter, StaggersProbesFromThousandNodes)
 {
     create();
     preload(1000);
-    std::vector<uint64_t> turns;
+    std::vector<uint64_t> delays;
     for (uint32_t viewer = 10; viewer < 1000; viewer++)
-        turns.push_back(asks_at(id_of(viewer)));
-    std::sort(turns.begin(), turns.end());
-    uint64_t most_in_a_second = 0;
-    for (size_t i = 0; i < turns.size(); i++) {
-        auto after = std::upper_bound(turns.begin(), turns.end(), turns[i] + kS);
-        most_in_a_second = std::max(most_in_a_second, (uint64_t)(after - turns.begin()) - i);
+        delays.push_back(probe_delay_ns(id_of(viewer)));
+    std::sort(delays.begin(), delays.end());
+    uint64_t max_per_second = 0;
+    for (size_t i = 0; i < delays.size(); i++) {
+        auto after = std::upper_bound(delays.begin(), delays.end(), delays[i] + kS);
+        max_per_second = std::max(max_per_second, (uint64_t)(after - delays.begin()) - i);
     }
-    EXPECT_LE(most_in_a_second, 40u) << "20 on average";
-    EXPECT_LE(turns.front(), 2 * config.suspicion_max_ns + config.spread_ns + kS)
+    EXPECT_LE(max_per_second, 40u) << "20 on average";
+    EXPECT_LE(delays.front(), 2 * config.suspicion_max_ns + config.spread_ns + kS)
         << "among many nodes, one begins soon";
 }
 

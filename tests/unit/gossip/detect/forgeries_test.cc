@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A member that was taken over signs what it likes. Its records must not harm other members.
+// A compromised member can sign arbitrary records. They must not harm other members.
 #include "tests/unit/crypto/signed_fixture.h"
 
 extern "C" {
@@ -9,7 +9,7 @@ extern "C" {
 namespace
 {
 
-// n3 is the liar.
+// n3 is the adversary.
 class Forgeries : public SignedCluster
 {
   protected:
@@ -35,12 +35,12 @@ class Forgeries : public SignedCluster
         return r;
     }
 
-    uint64_t item_id(const std::string &owner, const std::string &key)
+    uint64_t item_id(const std::string &originator, const std::string &key)
     {
-        return sl_item_id(&hash_, id_of(owner), key.data(), key.size());
+        return sl_item_id(&hash_, id_of(originator), key.data(), key.size());
     }
 
-    // Gives the record to one node, as after the check of its signature. The node takes no step.
+    // Merges the record at one node as if it had been verified, without stepping the engine.
     void merge(int to, sl_state_record r, uint8_t type = SL_RECORD_STATE)
     {
         const uint8_t tail[SL_STATE_TAIL_BYTES] = {};
@@ -69,7 +69,7 @@ class Forgeries : public SignedCluster
     }
 };
 
-TEST_F(Forgeries, ADeletionCannotTakeTheIdOfAnotherMembersKey)
+TEST_F(Forgeries, DeletionCannotHijackAnotherMembersKeyId)
 {
     deliver(item(item_id("n1", "load"), SL_ITEM_DELETED));
     deliver(item(item_id("n1", "load"), SL_ITEM_DELETED, "load"));
@@ -77,36 +77,36 @@ TEST_F(Forgeries, ADeletionCannotTakeTheIdOfAnotherMembersKey)
     EXPECT_TRUE(cluster.run_until([&] { return get(2, 1, "load") == "7"; }, 5 * kS));
 }
 
-TEST_F(Forgeries, ADeletionCannotTakeTheIdOfAnotherMembersManifest)
+TEST_F(Forgeries, DeletionCannotHijackAnotherMembersManifestId)
 {
     deliver(item(id_of("n1"), SL_ITEM_DELETED));
     ASSERT_EQ(set(1, "load", "7"), 0);
     EXPECT_TRUE(cluster.run_until([&] { return get(2, 1, "load") == "7"; }, 5 * kS));
 }
 
-// Honest members cause this, too, if a floor overtakes a value.
-TEST_F(Forgeries, ADeletedKeyDoesNotReturnBetweenAManifestAndItsSweep)
+// This also happens with honest members if a manifest overtakes a value.
+TEST_F(Forgeries, DeletedKeyIsNotResurrectedBeforeManifestSweep)
 {
     const sl_state_record deletion = item(item_id("n3", "load"), SL_ITEM_DELETED, "load");
-    sl_state_record value = item(deletion.id, 0, "load"), floor = item(id_of("n3"), 0);
+    sl_state_record value = item(deletion.id, 0, "load"), manifest = item(id_of("n3"), 0);
     value.word += 1ull << SL_ITEM_STATUS_BITS;
-    floor.text = "\0\0\0";
-    floor.value_bytes = SL_MANIFEST_HEAD_BYTES;
-    floor.word += 2ull << SL_ITEM_STATUS_BITS;
+    manifest.text = "\0\0\0";
+    manifest.value_bytes = SL_MANIFEST_HEAD_BYTES;
+    manifest.word += 2ull << SL_ITEM_STATUS_BITS;
     deliver(deletion);
-    merge(1, floor);
+    merge(1, manifest);
     merge(1, value);
-    EXPECT_EQ(sl_table_word(&owned(1)->store.table, deletion.id), deletion.word);
+    EXPECT_EQ(sl_table_word(&kv_items(1)->store.table, deletion.id), deletion.word);
 }
 
-TEST_F(Forgeries, ADeletionWithItsKeyCountsBeforeTheItemHasCome)
+TEST_F(Forgeries, DeletionWithKeyIsStoredBeforeItemArrives)
 {
     deliver(item(item_id("n3", "load"), SL_ITEM_DELETED, "load"));
-    EXPECT_EQ(owned(1)->store.totals.item_count, 1u);
-    EXPECT_EQ(owned(1)->store.totals.live_count, 0u);
+    EXPECT_EQ(kv_items(1)->store.totals.item_count, 1u);
+    EXPECT_EQ(kv_items(1)->store.totals.live_count, 0u);
 }
 
-TEST_F(Forgeries, NothingStaysAmongEventsForLongerThanAnEvent)
+TEST_F(Forgeries, EventWithMissingOrExcessiveTtlIsRejected)
 {
     sl_state_record event = item(item_id("n3", "twelve bytes"), 0, "twelve bytes");
     event.text = "twelve bytes\1e";
@@ -123,18 +123,18 @@ TEST_F(Forgeries, NothingStaysAmongEventsForLongerThanAnEvent)
     EXPECT_EQ(events.totals.item_count, 1u);
 }
 
-TEST_F(Forgeries, AnItemExpiresInTimeThoughItsSlotWasDueLater)
+TEST_F(Forgeries, ShortenedTtlExpiresOnTime)
 {
     ASSERT_EQ(set(1, "other", "x", 3600 * kS), 0);
     ASSERT_EQ(set(1, "lease", "x", 3600 * kS), 0);
     ASSERT_EQ(set(1, "third", "x", 3600 * kS), 0);
     ASSERT_EQ(set(1, "lease", "x", kS), 0);
     cluster.run(3 * kS);
-    EXPECT_EQ(owned(1)->store.totals.live_count, 2u);
-    EXPECT_EQ(owned(1)->expiring_count, 2u);
+    EXPECT_EQ(kv_items(1)->store.totals.live_count, 2u);
+    EXPECT_EQ(kv_items(1)->expiring_count, 2u);
 }
 
-TEST_F(Forgeries, AccusationsNeitherSlowANodeDownNorMakeItStartOver)
+TEST_F(Forgeries, AccusationsDoNotDegradeHealthOrCauseStall)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t stalls = cluster.node(1).stats().stalls, word = cluster.node(1).word();
@@ -146,7 +146,7 @@ TEST_F(Forgeries, AccusationsNeitherSlowANodeDownNorMakeItStartOver)
     EXPECT_EQ(cluster.node(1).stats().stalls, stalls);
 }
 
-TEST_F(Forgeries, SignedAccusationsDoNotMakeANodeBeginOneLifeAfterAnother)
+TEST_F(Forgeries, SignedAccusationsCannotForceRepeatedNewGenerations)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t first = sl_word_generation(cluster.node(1).word());
@@ -157,7 +157,7 @@ TEST_F(Forgeries, SignedAccusationsDoNotMakeANodeBeginOneLifeAfterAnother)
     EXPECT_EQ(sl_word_generation(cluster.node(1).word()), first + 11);
 }
 
-TEST_F(Forgeries, ANodeThatHasRunForLongRisesAboveNoWordThatItHasNotClaimed)
+TEST_F(Forgeries, WordNeverClaimedIsNotRefutedAfterJoinGrace)
 {
     Puppet carrier(cluster, 9, "n9");
     engine(1)->config.join_grace_ns = 0;
@@ -170,7 +170,7 @@ TEST_F(Forgeries, ANodeThatHasRunForLongRisesAboveNoWordThatItHasNotClaimed)
     EXPECT_EQ(cluster.node(1).word(), sl_word_refute(word));
 }
 
-TEST_F(Forgeries, ARemovalDoesNotTakeThePlaceOfADeathThatIsBeingSpread)
+TEST_F(Forgeries, RemovalDoesNotReplaceDeathStillBeingGossiped)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t removed = sl_word_with_status(cluster.node(2).word(), SL_LEFT);
@@ -189,7 +189,7 @@ TEST_F(Forgeries, ARemovalDoesNotTakeThePlaceOfADeathThatIsBeingSpread)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_LEFT);
 }
 
-TEST_F(Forgeries, ADeathThatOnlyThisNodeSawRefutedMakesItProbeOnce)
+TEST_F(Forgeries, AlreadyRefutedDeathTriggersOneProbe)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t dead = sl_word_with_status(cluster.node(2).word(), SL_DEAD);
@@ -204,7 +204,7 @@ TEST_F(Forgeries, ADeathThatOnlyThisNodeSawRefutedMakesItProbeOnce)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
 }
 
-TEST_F(Forgeries, ADeathTooFarAheadToCountMakesANodeProbe)
+TEST_F(Forgeries, FarFutureDeathOnlyTriggersProbe)
 {
     Puppet carrier(cluster, 9, "n9");
     const uint64_t ahead = sl_word_with_status(sl_self_word_answered(engine(1)), SL_DEAD);
@@ -215,7 +215,7 @@ TEST_F(Forgeries, ADeathTooFarAheadToCountMakesANodeProbe)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
 }
 
-TEST_F(Forgeries, AnAnswerByThePairsKeyCountsThoughAForgedOneCameFirst)
+TEST_F(Forgeries, PairwiseAckCountsAfterForgedAck)
 {
     const uint32_t slot = sl_view_find(sl_engine_view(engine(1)), id_of("n2"), nullptr);
     sl_input late = {};

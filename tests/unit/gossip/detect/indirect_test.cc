@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Members that live, but whose answers reach this node only through helpers.
+// Live members that this node can reach only through helpers.
 #include "tests/unit/gossip/detect/probe_fixture.h"
 
 namespace
 {
-bool NeedsDetour(Cluster &cluster, int from, const std::string &to)
+bool IsIndirect(Cluster &cluster, int from, const std::string &to)
 {
     ClusterNode &node = cluster.node(from);
     return sl_indirect_is_needed(node.engine, node.id_of(to));
 }
 } // namespace
 
-TEST(Detours, AMemberWhosePathIsCutOneWayIsKnownHereAndAccusedNowhere)
+TEST(IndirectPaths, OneWayFailureIsDetectedWithoutSuspicion)
 {
     Cluster cluster("fast");
     form(cluster, 5);
     cluster.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
-    EXPECT_TRUE(cluster.run_until([&] { return NeedsDetour(cluster, 1, "n2"); }, 2 * kS));
-    EXPECT_TRUE(cluster.run_until([&] { return NeedsDetour(cluster, 2, "n1"); }, 2 * kS))
+    EXPECT_TRUE(cluster.run_until([&] { return IsIndirect(cluster, 1, "n2"); }, 2 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return IsIndirect(cluster, 2, "n1"); }, 2 * kS))
         << "n1 receives its PINGs, but no answer comes back by itself";
     cluster.run(5 * kS);
-    EXPECT_TRUE(NeedsDetour(cluster, 1, "n2"));
-    EXPECT_FALSE(NeedsDetour(cluster, 1, "n3"));
-    EXPECT_FALSE(NeedsDetour(cluster, 3, "n2"));
+    EXPECT_TRUE(IsIndirect(cluster, 1, "n2"));
+    EXPECT_FALSE(IsIndirect(cluster, 1, "n3"));
+    EXPECT_FALSE(IsIndirect(cluster, 3, "n2"));
     EXPECT_EQ(cluster.node(1).stats().indirect_members, 1u);
     const sl_engine *engine = cluster.node(1).engine;
     EXPECT_FALSE(sl_engine_member_is_up(engine, cluster.node(1).id_of("n2"))) << "for traffic";
@@ -31,76 +31,76 @@ TEST(Detours, AMemberWhosePathIsCutOneWayIsKnownHereAndAccusedNowhere)
 
     cluster.reachable = [](int, int) { return true; };
     EXPECT_TRUE(cluster.run_until(
-        [&] { return !NeedsDetour(cluster, 1, "n2") && !NeedsDetour(cluster, 2, "n1"); }, 2 * kS));
+        [&] { return !IsIndirect(cluster, 1, "n2") && !IsIndirect(cluster, 2, "n1"); }, 2 * kS));
     EXPECT_EQ(cluster.node(1).stats().indirect_members, 0u);
 }
 
-class DetourProbes : public ProbeFixture
+class IndirectProbes : public ProbeFixture
 {
   protected:
-    // A probe of m that is answered through a helper alone.
+    // Runs a probe of m that succeeds only through a helper.
     void ProbeByHelper()
     {
         m.received.clear();
         helpers[0].received.clear();
         Probe();
-        ASSERT_TRUE(cluster.run_until([&] { return Asked(helpers[0]) == 1; }, 2 * kS));
-        helpers[0].probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
+        ASSERT_TRUE(cluster.run_until([&] { return PingReqCount(helpers[0]) == 1; }, 2 * kS));
+        helpers[0].probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
     }
 
     void ProbeDirectly()
     {
         cluster.run(kS);
-        m.answers = true;
+        m.acks = true;
         Probe();
         cluster.run(100 * kMs);
-        m.answers = false;
+        m.acks = false;
     }
 };
 
-TEST_F(DetourProbes, OneProbeThatAHelperSavedMayBeChance)
+TEST_F(IndirectProbes, TwoIndirectSuccessesMarkMemberIndirect)
 {
     Start();
-    m.answers = true; // else its address would get little
+    m.acks = true; // an address that never replies is rate-limited
     Probe();
     cluster.run(kS);
-    m.answers = false;
+    m.acks = false;
     ProbeByHelper();
-    EXPECT_FALSE(NeedsDetour(cluster, 1, "m"));
+    EXPECT_FALSE(IsIndirect(cluster, 1, "m"));
     ProbeByHelper();
-    EXPECT_TRUE(NeedsDetour(cluster, 1, "m"));
+    EXPECT_TRUE(IsIndirect(cluster, 1, "m"));
     EXPECT_EQ(node().stats().indirect_members, 1u);
-    m.answers = true;
+    m.acks = true;
     Probe();
-    EXPECT_TRUE(cluster.run_until([&] { return !NeedsDetour(cluster, 1, "m"); }, kS));
+    EXPECT_TRUE(cluster.run_until([&] { return !IsIndirect(cluster, 1, "m"); }, kS));
 }
 
-TEST_F(DetourProbes, UnvalidatedMemberIsProbedAgainOnceItsBucketHasRefilled)
+TEST_F(IndirectProbes, UnvalidatedMemberIsProbedAgainOnceItsBucketHasRefilled)
 {
     StartUnvalidated();
     ProbeByHelper();
     m.received.clear();
     for (int second = 0; second <= 4; second++) { // retries back off: 0, 1, 2 and 4 s
-        EXPECT_EQ(NumberOfPing(), 0u);
+        EXPECT_EQ(FirstPingNumber(), 0u);
         node().step(nullptr);
         sl_indirect_turn(&engine());
         node().step(nullptr);
         cluster.run(kS);
     }
-    EXPECT_NE(NumberOfPing(), 0u);
+    EXPECT_NE(FirstPingNumber(), 0u);
 }
 
-TEST_F(DetourProbes, OneProbeIsNoDetourHoweverManyTriesItHad)
+TEST_F(IndirectProbes, OneProbeWithManyTriesDoesNotMarkMember)
 {
     Start();
     ProbeDirectly();
     sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 5, 0);
     ProbeByHelper();
     EXPECT_GT(m.received.size(), 3u);
-    EXPECT_FALSE(NeedsDetour(cluster, 1, "m"));
+    EXPECT_FALSE(IsIndirect(cluster, 1, "m"));
 }
 
-TEST_F(DetourProbes, AMemberBehindADetourIsProbedOutOfTurnOnceASecond)
+TEST_F(IndirectProbes, RetestsAreRateLimited)
 {
     Start();
     ProbeDirectly();
@@ -109,15 +109,15 @@ TEST_F(DetourProbes, AMemberBehindADetourIsProbedOutOfTurnOnceASecond)
     helpers[0].received.clear();
     sl_indirect_turn(&engine());
     node().step(nullptr); // the cluster learns the probe's deadline
-    ASSERT_TRUE(cluster.run_until([&] { return Asked(helpers[0]) == 1; }, kS));
-    helpers[0].probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
-    ASSERT_TRUE(NeedsDetour(cluster, 1, "m"));
+    ASSERT_TRUE(cluster.run_until([&] { return PingReqCount(helpers[0]) == 1; }, kS));
+    helpers[0].probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
+    ASSERT_TRUE(IsIndirect(cluster, 1, "m"));
     const uint64_t probes = node().stats().probes;
     sl_indirect_turn(&engine());
     EXPECT_EQ(node().stats().probes, probes);
 }
 
-TEST_F(DetourProbes, AKnownDetourIsProbedAgainWithOnePingAndNoHelper)
+TEST_F(IndirectProbes, RetestUsesOnePingAndNoHelpers)
 {
     Start();
     ProbeDirectly();
@@ -129,12 +129,12 @@ TEST_F(DetourProbes, AKnownDetourIsProbedAgainWithOnePingAndNoHelper)
     node().step(nullptr);
     cluster.run(2 * kS);
     EXPECT_EQ(m.received.size(), 1u);
-    EXPECT_EQ(Asked(helpers[0]), 0u);
+    EXPECT_EQ(PingReqCount(helpers[0]), 0u);
     EXPECT_FALSE(Suspected());
-    EXPECT_TRUE(NeedsDetour(cluster, 1, "m"));
+    EXPECT_TRUE(IsIndirect(cluster, 1, "m"));
 }
 
-TEST_F(DetourProbes, LostTriesCountAsLossOnceTheMemberHasAnsweredDirectly)
+TEST_F(IndirectProbes, LostTriesCountAsLossAfterDirectAck)
 {
     Start();
     ProbeDirectly();
@@ -144,7 +144,7 @@ TEST_F(DetourProbes, LostTriesCountAsLossOnceTheMemberHasAnsweredDirectly)
     EXPECT_EQ(node().stats().path_loss_permille, 90u) << "each of three tries weighs 1/32";
 }
 
-TEST_F(DetourProbes, TheTriesOnAPathThatWasCutDoNotCountAsLoss)
+TEST_F(IndirectProbes, TriesOnBrokenPathDoNotCountAsLoss)
 {
     Start();
     ProbeDirectly();
@@ -154,31 +154,32 @@ TEST_F(DetourProbes, TheTriesOnAPathThatWasCutDoNotCountAsLoss)
     EXPECT_EQ(sl_probe_round_trip(&engine(), SlotOf("m"))->lost, 0u);
 }
 
-TEST(Detours, AMemberThatDiedLeavesNoDetour)
+TEST(IndirectPaths, EntryIsRemovedWhenMemberDies)
 {
-    Cluster edge("fast");
-    form(edge, 5);
-    edge.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
-    ASSERT_TRUE(edge.run_until([&] { return NeedsDetour(edge, 1, "n2"); }, 2 * kS));
-    edge.kill(2);
-    EXPECT_TRUE(edge.run_until([&] { return edge.node(1).stats().indirect_members == 0; }, 5 * kS));
-    EXPECT_FALSE(NeedsDetour(edge, 1, "n2"));
+    Cluster cluster("fast");
+    form(cluster, 5);
+    cluster.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
+    ASSERT_TRUE(cluster.run_until([&] { return IsIndirect(cluster, 1, "n2"); }, 2 * kS));
+    cluster.kill(2);
+    EXPECT_TRUE(
+        cluster.run_until([&] { return cluster.node(1).stats().indirect_members == 0; }, 5 * kS));
+    EXPECT_FALSE(IsIndirect(cluster, 1, "n2"));
 }
 
-// A turn of probes takes 80 s here, so a lasting detour is tested every 5 s.
-TEST(Detours, AreTestedLessOftenTheLongerTheyLast)
+// A full probe cycle takes 80 s in this cluster, so the retest interval grows to 5 s.
+TEST(IndirectPaths, RetestIntervalBacksOff)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) { c.probe_period_ns = 2 * kS; };
     form(cluster, 41);
     cluster.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
-    const sl_indirect &detour = cluster.node(1).engine->detect->detours[0];
+    const sl_indirect &entry = cluster.node(1).engine->detect->detours[0];
     const auto next_wait_ns = [&] {
-        const uint64_t before_ns = detour.due_ns;
-        EXPECT_TRUE(cluster.run_until([&] { return detour.due_ns != before_ns; }, 20 * kS));
-        return detour.due_ns - cluster.now();
+        const uint64_t before_ns = entry.due_ns;
+        EXPECT_TRUE(cluster.run_until([&] { return entry.due_ns != before_ns; }, 20 * kS));
+        return entry.due_ns - cluster.now();
     };
-    ASSERT_TRUE(cluster.run_until([&] { return detour.id != 0; }, 200 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return entry.id != 0; }, 200 * kS));
     EXPECT_LT(next_wait_ns(), 4 * kS);
     cluster.run(30 * kS);
     EXPECT_NEAR((double)next_wait_ns(), 5e9, 1e8);

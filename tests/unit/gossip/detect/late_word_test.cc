@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Accusations of incarnations near the greatest that is accepted, again and again.
+// Repeated accusations whose incarnation is close to the highest that is accepted.
 #include "tests/unit/crypto/signed_fixture.h"
 
 namespace
 {
 
-class LateWord : public SignedCluster, public ::testing::WithParamInterface<bool>
+class FutureWord : public SignedCluster, public ::testing::WithParamInterface<bool>
 {
   protected:
-    LateWord()
+    FutureWord()
     {
         if (!GetParam())
             cluster.keys = [](int) { return nullptr; };
@@ -16,32 +16,32 @@ class LateWord : public SignedCluster, public ::testing::WithParamInterface<bool
         form(cluster, 5);
     }
 
-    // Sends accusations for ten seconds, each with that second's greatest word. Calls `look` in
-    // between.
-    void accuse(const std::vector<int> &hearers, sl_status status,
-                const std::function<void()> &look)
+    // Sends accusations for ten seconds, each near the highest word accepted at that time. Calls
+    // `check` after each round.
+    void accuse(const std::vector<int> &receivers, sl_status status,
+                const std::function<void()> &check)
     {
         Puppet adversary(cluster, 9, "liar");
         const uint64_t start_ns = cluster.now();
         for (int i = 0; i < 100; i++) {
-            uint64_t passed_s = (cluster.now() - start_ns) / kS;
-            uint64_t word = sl_word_with_status(sl_word_most(cluster.wall_s + passed_s), status);
-            for (int hearer : hearers)
-                adversary.gossip(cluster.node(hearer),
+            uint64_t elapsed_s = (cluster.now() - start_ns) / kS;
+            uint64_t word = sl_word_with_status(sl_word_most(cluster.wall_s + elapsed_s), status);
+            for (int receiver : receivers)
+                adversary.gossip(cluster.node(receiver),
                                  {adversary.accusation("n2", word - 4, "n5")});
             cluster.run(100 * kMs);
-            look();
+            check();
         }
     }
 };
 
-TEST_P(LateWord, NeverMakesOthersHoldTheMemberForDead)
+TEST_P(FutureWord, AccusationDoesNotKillMember)
 {
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT})
         accuse({1, 3, 4}, status, [&] { ASSERT_TRUE(all_say(cluster, "n2", SL_ALIVE)) << status; });
 }
 
-TEST_P(LateWord, DoesNotKeepTheMemberFromRefutingAnother)
+TEST_P(FutureWord, MemberWordStaysAcceptableToPeers)
 {
     accuse({2}, SL_DEAD, [&] {
         ASSERT_EQ(cluster.node(1).word_of("n2"), cluster.node(2).word())
@@ -49,11 +49,11 @@ TEST_P(LateWord, DoesNotKeepTheMemberFromRefutingAnother)
     });
 }
 
-// It has risen to the greatest word itself, because somebody claimed that in its name.
-TEST_P(LateWord, KeepsNobodyFromRefutingAccusationsOfItsOwnLife)
+// A forged claim has already pushed the member's own word close to the maximum.
+TEST_P(FutureWord, MemberNearMaximumCanStillRefute)
 {
     if (GetParam())
-        return; // nobody else can claim it there
+        return; // signing prevents forged claims
     Puppet adversary(cluster, 9, "liar");
     const uint64_t claimed = sl_word_most(cluster.wall_s - 10) & ~3ull;
     adversary.gossip(cluster.node(2), {adversary.alive("n2", claimed, 2)});
@@ -64,8 +64,8 @@ TEST_P(LateWord, KeepsNobodyFromRefutingAccusationsOfItsOwnLife)
     EXPECT_GT(cluster.node(2).word(), risen);
 }
 
-// Where nobody signs, anybody can claim such a word in the member's name.
-TEST_P(LateWord, IsBelievedInAPingOnlyWhereNobodySigns)
+// Without signing, anyone could have claimed such a word in the member's name.
+TEST_P(FutureWord, WordInPingIsRefutedOnlyWithoutSigning)
 {
     Puppet adversary(cluster, 9, "liar");
     const uint64_t before = cluster.node(2).word();
@@ -81,15 +81,15 @@ TEST_P(LateWord, IsBelievedInAPingOnlyWhereNobodySigns)
     EXPECT_GT(cluster.node(2).word(), before) << "an earlier life may have claimed it";
 }
 
-// Somebody claimed the latest word in the member's name, and the member rose above it.
-TEST_P(LateWord, KeepsTheNextLifeOutForLessThanFiveSeconds)
+// The member has refuted a forged claim that was close to the maximum word.
+TEST_P(FutureWord, DelaysRejoinByLessThanFiveSeconds)
 {
     if (GetParam())
-        return; // nobody else can claim it there
+        return; // signing prevents forged claims
     for (bool leaves : {true, false}) {
         Puppet adversary(cluster, 9, "liar");
-        for (int hearer : {1, 2, 3, 4})
-            adversary.gossip(cluster.node(hearer),
+        for (int receiver : {1, 2, 3, 4})
+            adversary.gossip(cluster.node(receiver),
                              {adversary.alive("n2", sl_word_most(cluster.wall_s - 2) & ~3ull, 2)});
         const uint64_t start_ns = cluster.now();
         cluster.run(1 * kS);
@@ -106,26 +106,26 @@ TEST_P(LateWord, KeepsTheNextLifeOutForLessThanFiveSeconds)
     }
 }
 
-// Each new life is an event at every member.
-TEST_P(LateWord, ThatNobodySignedBeginsFewNewLivesWhereMembersSign)
+// Each new generation raises an event on every member.
+TEST_P(FutureWord, UnsignedAccusationsForceAtMostOneNewGeneration)
 {
     if (!GetParam())
-        return; // whoever has the cluster's key can claim new lives anyway
+        return; // without signing, any holder of the group key can forge a generation
     Puppet adversary(cluster, 9, "liar");
-    const uint64_t born = sl_word_generation(cluster.node(2).word());
+    const uint64_t first_generation = sl_word_generation(cluster.node(2).word());
     for (uint32_t i = 0; i < 10; i++) {
-        const uint64_t life = sl_word_generation(cluster.node(2).word());
-        const uint64_t dead = sl_word(life, SL_REFUTATION_MAX, SL_DEAD);
+        const uint64_t generation = sl_word_generation(cluster.node(2).word());
+        const uint64_t dead = sl_word(generation, SL_REFUTATION_MAX, SL_DEAD);
         adversary.probe_frame(cluster.node(2), SL_FRAME_PING, i + 1,
                               {id_of("n2"), id_of("liar"), dead});
         cluster.run(100 * kMs);
         adversary.gossip(cluster.node(2), {adversary.accusation("n2", dead, "n5")});
         cluster.run(kS);
     }
-    EXPECT_LE(sl_word_generation(cluster.node(2).word()), born + 1);
+    EXPECT_LE(sl_word_generation(cluster.node(2).word()), first_generation + 1);
 }
 
-INSTANTIATE_TEST_SUITE_P(Both, LateWord, ::testing::Bool(), [](const auto &info) {
+INSTANTIATE_TEST_SUITE_P(Both, FutureWord, ::testing::Bool(), [](const auto &info) {
     return std::string(info.param ? "Signed" : "Unsigned");
 });
 

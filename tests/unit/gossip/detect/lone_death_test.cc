@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A death that only its accuser reports is a suspicion first, for a bounded time.
+// A death reported only by its accuser is treated as a suspicion for a bounded time.
 #include <algorithm>
 #include <random>
 
@@ -8,12 +8,12 @@
 namespace
 {
 
-class LoneDeath : public ProbeFixture
+class UnconfirmedDeath : public ProbeFixture
 {
   protected:
     void SetUp() override
     {
-        m.answers = true;
+        m.acks = true;
         Start();
     }
 
@@ -33,7 +33,7 @@ class LoneDeath : public ProbeFixture
     }
 };
 
-TEST_F(LoneDeath, IsASuspicionFirstAndARefutationEndsIt)
+TEST_F(UnconfirmedDeath, StartsAsRefutableSuspicion)
 {
     Accuse(helpers[0], SL_DEAD);
     EXPECT_TRUE(Suspected());
@@ -44,7 +44,7 @@ TEST_F(LoneDeath, IsASuspicionFirstAndARefutationEndsIt)
     EXPECT_EQ(Deaths(), 0u);
 }
 
-TEST_F(LoneDeath, ThatWasRefutedLeavesNothingBehind)
+TEST_F(UnconfirmedDeath, RefutedDeathDoesNotAffectLaterSuspicion)
 {
     Accuse(helpers[0], SL_DEAD);
     m.gossip(node(), {m.alive("m", Word(SL_ALIVE, 1), 50)});
@@ -53,7 +53,7 @@ TEST_F(LoneDeath, ThatWasRefutedLeavesNothingBehind)
     EXPECT_TRUE(Suspected());
 }
 
-TEST_F(LoneDeath, IsAcceptedByItselfAfterTheSuspicionTime)
+TEST_F(UnconfirmedDeath, IsAppliedAfterMinimumSuspicionTimeout)
 {
     Accuse(helpers[0], SL_DEAD);
     cluster.run(node().config.suspicion_min_ns - kMs);
@@ -63,23 +63,23 @@ TEST_F(LoneDeath, IsAcceptedByItselfAfterTheSuspicionTime)
     EXPECT_EQ(node().stats().deaths_declared, 0u);
 }
 
-TEST_F(LoneDeath, IsToldToTheMemberAtOnce)
+TEST_F(UnconfirmedDeath, AccusedMemberIsPingedImmediately)
 {
     Accuse(helpers[0], SL_DEAD);
     node().step(nullptr);
     cluster.run(kMs);
-    ASSERT_NE(NumberOfPing(), 0u);
+    ASSERT_NE(FirstPingNumber(), 0u);
     auto pings = [&] {
         return std::count_if(m.received.begin(), m.received.end(),
                              [](const sl_header &h) { return h.type == SL_FRAME_PING; });
     };
-    auto asked = pings();
+    auto pings_before = pings();
     Accuse(helpers[0], SL_DEAD);
     cluster.run(kMs);
-    EXPECT_EQ(pings(), asked) << "and not again for a word that was received before";
+    EXPECT_EQ(pings(), pings_before) << "and not again for a word that was received before";
 }
 
-TEST_F(LoneDeath, ASecondAccuserShortensTheWaitToTheSpreadTime)
+TEST_F(UnconfirmedDeath, SecondAccuserShortensDelayToDisseminationTime)
 {
     Accuse(helpers[0], SL_DEAD);
     Accuse(helpers[1], SL_SUSPECT);
@@ -89,7 +89,7 @@ TEST_F(LoneDeath, ASecondAccuserShortensTheWaitToTheSpreadTime)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(LoneDeath, OfAMemberLongSuspectedHereCountsAtOnce)
+TEST_F(UnconfirmedDeath, IsAppliedImmediatelyAfterLongSuspicion)
 {
     Accuse(helpers[0], SL_SUSPECT);
     cluster.run(node().config.suspicion_min_ns);
@@ -98,7 +98,7 @@ TEST_F(LoneDeath, OfAMemberLongSuspectedHereCountsAtOnce)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(LoneDeath, OfAMemberJustSuspectedByTheSameAccuserWaits)
+TEST_F(UnconfirmedDeath, IsDelayedAfterRecentSuspicionBySameAccuser)
 {
     Accuse(helpers[0], SL_SUSPECT);
     cluster.run(node().config.spread_ns);
@@ -108,7 +108,7 @@ TEST_F(LoneDeath, OfAMemberJustSuspectedByTheSameAccuserWaits)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(LoneDeath, ThatSomebodyElsePassesOnWaitsForTheSpreadTimeOnly)
+TEST_F(UnconfirmedDeath, ForwardedDeathWaitsOnlyForDisseminationTime)
 {
     helpers[1].gossip(node(), {m.accusation("m", Word(SL_DEAD), "h1")});
     cluster.run(node().config.spread_ns - kMs);
@@ -117,7 +117,7 @@ TEST_F(LoneDeath, ThatSomebodyElsePassesOnWaitsForTheSpreadTimeOnly)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(LoneDeath, ThatSomebodyElsePassesOnOfAMemberSuspectedHereCountsAtOnce)
+TEST_F(UnconfirmedDeath, ForwardedDeathOfSuspectIsAppliedImmediately)
 {
     Accuse(helpers[0], SL_SUSPECT);
     cluster.run(node().config.spread_ns);
@@ -126,7 +126,7 @@ TEST_F(LoneDeath, ThatSomebodyElsePassesOnOfAMemberSuspectedHereCountsAtOnce)
 }
 
 // A node that sends but does not receive accuses all others.
-TEST_F(LoneDeath, OnTheWordOfAnAccuserThatIsGoneIsNoneWhileTheMemberAnswers)
+TEST_F(UnconfirmedDeath, DepartedAccuserCannotKillResponsiveMember)
 {
     Accuse(helpers[0], SL_DEAD);
     helpers[1].gossip(node(), {m.accusation("m", Word(SL_DEAD), "h1")});
@@ -139,8 +139,8 @@ TEST_F(LoneDeath, OnTheWordOfAnAccuserThatIsGoneIsNoneWhileTheMemberAnswers)
     EXPECT_GT(node().stats().probes, 1u);
 }
 
-// The accuser is back because it receives again; when it accused, it could not.
-TEST_F(LoneDeath, OnTheWordOfAnAccuserThatWasGoneDoesNotCountWhenItIsBack)
+// The accuser may have been unable to receive when it made the accusation.
+TEST_F(UnconfirmedDeath, AccusationMadeWhileDepartedStaysInvalidAfterRejoin)
 {
     helpers[1].gossip(node(), {m.left("h1", Word(SL_LEFT))});
     Accuse(helpers[0], SL_DEAD);
@@ -151,7 +151,7 @@ TEST_F(LoneDeath, OnTheWordOfAnAccuserThatWasGoneDoesNotCountWhenItIsBack)
     EXPECT_EQ(Deaths(), 0u);
 }
 
-TEST_F(LoneDeath, WhoseAccuserIsGoneForAWhileDoesNotCountWhenItIsBack)
+TEST_F(UnconfirmedDeath, AccusationIsInvalidatedWhenAccuserLeavesAndRejoins)
 {
     Accuse(helpers[0], SL_DEAD);
     helpers[1].gossip(node(), {m.left("h1", Word(SL_LEFT))});
@@ -162,12 +162,12 @@ TEST_F(LoneDeath, WhoseAccuserIsGoneForAWhileDoesNotCountWhenItIsBack)
     EXPECT_EQ(node().status_of("m"), SL_DEAD) << "now it knows better";
 }
 
-TEST_F(LoneDeath, OnTheWordOfAnAccuserThatIsGoneCountsOnceNobodyAnswers)
+TEST_F(UnconfirmedDeath, UnresponsiveMemberDiesEvenIfAccuserLeft)
 {
     Accuse(helpers[0], SL_DEAD);
     helpers[1].gossip(node(), {m.left("h1", Word(SL_LEFT))});
-    m.answers = false;
-    helpers[1].nacks = helpers[2].nacks = true; // so that the silence is m's alone
+    m.acks = false;
+    helpers[1].nacks = helpers[2].nacks = true; // so that only m is unresponsive
     cluster.run(node().config.suspicion_max_ns / 2);
     EXPECT_TRUE(Suspected());
     cluster.run(2 * node().config.suspicion_max_ns);
@@ -175,12 +175,12 @@ TEST_F(LoneDeath, OnTheWordOfAnAccuserThatIsGoneCountsOnceNobodyAnswers)
     EXPECT_EQ(node().stats().deaths_declared, 1u);
 }
 
-TEST_F(LoneDeath, WhoseAccuserGoesWhileItWaitsIsAskedAboutOnce)
+TEST_F(UnconfirmedDeath, DepartureOfAccuserTriggersOneFinalProbe)
 {
     engine().config.suspicion_max_ns = 2 * engine().config.suspicion_min_ns;
     Accuse(helpers[0], SL_DEAD);
     helpers[1].gossip(node(), {m.left("h1", Word(SL_LEFT))});
-    m.answers = false;
+    m.acks = false;
     engine().config.spread_ns = 0;
     engine().config.probe_helper_wait_ns = 100 * kS; // a final probe longer than any suspicion
     cluster.run(2 * engine().config.suspicion_max_ns);
@@ -188,7 +188,7 @@ TEST_F(LoneDeath, WhoseAccuserGoesWhileItWaitsIsAskedAboutOnce)
     EXPECT_EQ(node().stats().probes, 2u);
 }
 
-TEST_F(LoneDeath, OfALaterLifeOfTheDeadMakesNobodyASuspect)
+TEST_F(UnconfirmedDeath, LaterGenerationOfDeadMemberIsAppliedImmediately)
 {
     Accuse(helpers[0], SL_DEAD);
     cluster.run(node().config.suspicion_min_ns);
@@ -197,7 +197,7 @@ TEST_F(LoneDeath, OfALaterLifeOfTheDeadMakesNobodyASuspect)
     EXPECT_EQ(node().word_of("m"), sl_word(2000, 0, SL_DEAD));
 }
 
-TEST_F(LoneDeath, IsPostponeByAnOwnStall)
+TEST_F(UnconfirmedDeath, IsPostponedByLocalStall)
 {
     Accuse(helpers[0], SL_DEAD);
     cluster.run(100 * kMs);
@@ -209,7 +209,7 @@ TEST_F(LoneDeath, IsPostponeByAnOwnStall)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(LoneDeath, OfALaterLifeReplacesTheWaitingOne)
+TEST_F(UnconfirmedDeath, LaterGenerationReplacesPendingDeath)
 {
     Accuse(helpers[0], SL_DEAD);
     uint64_t later = sl_word(2000, 0, SL_DEAD);
@@ -221,8 +221,8 @@ TEST_F(LoneDeath, OfALaterLifeReplacesTheWaitingOne)
     EXPECT_EQ(node().word_of("m"), later);
 }
 
-// Without room for waiting words, a word is merged at once: none is lost.
-TEST(LoneDeathWithoutRoom, CountsAtOnce)
+// If the table of pending deaths is full, the death is applied immediately instead of lost.
+TEST(UnconfirmedDeathTableFull, IsAppliedImmediately)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) {
@@ -241,16 +241,15 @@ TEST(LoneDeathWithoutRoom, CountsAtOnce)
     EXPECT_EQ(node.status_of("m4"), SL_DEAD);
 }
 
-// Words that arrive first-hand, in any order and repeatedly: after the waiting time, views are
-// equal.
-TEST(LoneDeathMerge, AnyOrderGivesTheSameViewInTheEnd)
+// Nodes that receive the same accusations in different orders agree once the delay has elapsed.
+TEST(UnconfirmedDeathMerge, ConvergesInAnyOrder)
 {
     std::mt19937_64 random(5);
     for (int trial = 0; trial < 100; trial++) {
         Cluster cluster("lan", (uint64_t)trial);
         cluster.configure = [](sl_config &c) { c.probe_period_ns = 3600 * kS; };
         Puppet m(cluster, 50, "m"), accusers[] = {{cluster, 51, "a"}, {cluster, 52, "b"}};
-        m.answers = true;
+        m.acks = true;
         std::vector<std::pair<Puppet *, uint64_t>> history;
         for (int i = 0; i < 6; i++)
             history.push_back(

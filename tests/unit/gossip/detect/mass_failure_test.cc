@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// When many members have died at once: which are probed, which get the news, and what is accepted.
+// Probe selection, gossip and sync when many members fail at once.
 #include "lib/gossip/engine/engine_state.h"
 #include "tests/unit/speaker.h"
 
@@ -9,9 +9,9 @@
 namespace
 {
 
-using namespace speaker;
+using namespace single_engine;
 
-class MassFailure : public Speaker
+class MassFailure : public SingleEngine
 {
   protected:
     void SetUp() override
@@ -20,8 +20,8 @@ class MassFailure : public Speaker
         start();
     }
 
-    // Pretends that this share of the probes got no answer, in eighths.
-    void silence(uint32_t eighths)
+    // Sets the fraction of unanswered probes, in eighths.
+    void set_failure_rate(uint32_t eighths)
     {
         for (int i = 0; i < 100; i++)
             sl_health_note_probe(&e->health, i % 8 >= (int)eighths);
@@ -50,21 +50,21 @@ class MassFailure : public Speaker
     }
 
     // Percentage of suspects among the members probed in these periods.
-    double asked_suspects(uint32_t periods)
+    double probed_suspect_percent(uint32_t periods)
     {
-        uint32_t asked = 0, suspects = 0;
+        uint32_t probed = 0, suspects = 0;
         for (uint32_t i = 0; i < periods; i++) {
             sl_probe_period_fire(e);
             for (sl_probe &p : e->detect->probes) {
                 if (p.purpose == SL_PROBE_FREE)
                     continue;
-                asked++;
+                probed++;
                 suspects += p.word != kWord;
                 sl_probe_release(e, &p);
             }
         }
-        EXPECT_GT(asked, periods / 2);
-        return 100.0 * suspects / asked;
+        EXPECT_GT(probed, periods / 2);
+        return 100.0 * suspects / probed;
     }
 
     void kill(uint32_t count)
@@ -74,9 +74,9 @@ class MassFailure : public Speaker
         }
     }
 
-    void declared_dead_by_session(uint32_t i)
+    void receive_death_by_sync(uint32_t i)
     {
-        sl_input *input = blank(SL_FRAME_SYNC);
+        sl_input *input = make_input(SL_FRAME_SYNC);
         Bytes record = dead(i);
         memcpy(input->records, record.data(), record.size());
         input->records_bytes = (uint16_t)record.size();
@@ -85,31 +85,32 @@ class MassFailure : public Speaker
     }
 };
 
-TEST_F(MassFailure, ThoseWhomNobodyAccusesYetAreAskedFirst)
+TEST_F(MassFailure, ProbesPreferUnaccusedMembers)
 {
     suspect_all(kMembers / 2, 1);
-    EXPECT_NEAR(asked_suspects(400), 50, 10);
-    silence(4);
-    EXPECT_NEAR(asked_suspects(400), 20, 8) << "one accuser is enough in three turns of four";
+    EXPECT_NEAR(probed_suspect_percent(400), 50, 10);
+    set_failure_rate(4);
+    EXPECT_NEAR(probed_suspect_percent(400), 20, 8)
+        << "one accuser is enough in three turns of four";
 }
 
-TEST_F(MassFailure, WhomTwoAccuseIsAskedByNobodyElse)
+TEST_F(MassFailure, MemberWithTwoAccusersIsNotProbed)
 {
     suspect_all(kMembers / 2, 2);
-    silence(4);
-    EXPECT_EQ(asked_suspects(400), 0);
+    set_failure_rate(4);
+    EXPECT_EQ(probed_suspect_percent(400), 0);
 }
 
-TEST_F(MassFailure, TurnsThatAreLeftToAccusersCountAsSilent)
+TEST_F(MassFailure, SkippedProbesCountAsUnanswered)
 {
     suspect_all(kMembers, 2);
-    silence(4);
+    set_failure_rate(4);
     for (int i = 0; i < 10; i++)
         sl_probe_period_fire(e);
     EXPECT_TRUE(sl_health_is_mass_failure(&e->health));
 }
 
-TEST_F(MassFailure, RumorsGoToThoseWhoMayHearThem)
+TEST_F(MassFailure, GossipAvoidsSuspects)
 {
     suspect_all(kMembers / 2, 1);
     for (bool many : {false, true}) {
@@ -121,89 +122,89 @@ TEST_F(MassFailure, RumorsGoToThoseWhoMayHearThem)
                 suspects += sl_view_slot_word(sl_engine_view(e), slot) != kWord;
         }
         EXPECT_NEAR(suspects / 30.0, many ? 6 : 50, many ? 3 : 6) << "percent";
-        silence(4);
+        set_failure_rate(4);
     }
 }
 
-TEST_F(MassFailure, OneThatAnsweredLatelyIsTurnedToAsOftenAsTheOthersAreSilent)
+TEST_F(MassFailure, RecentResponderIsChosenInProportionToFailureRate)
 {
     sl_endpoint there = address(7);
     sl_responders_note(&e->responders, id_of(7), &there);
-    silence(6);
-    uint32_t told = 0, helps = 0, helps_itself = 0;
+    set_failure_rate(6);
+    uint32_t gossiped = 0, helps = 0, helps_itself = 0;
     for (int i = 0; i < 1000; i++) {
         uint32_t slots[3];
         auto is_among = [&](uint32_t count) {
             return std::count(slots, slots + count, slot_of(7)) > 0;
         };
-        told += is_among(sl_choice_gossip(e, slots, 3));
+        gossiped += is_among(sl_choice_gossip(e, slots, 3));
         helps += is_among(sl_choice_helpers(e, slot_of(8), slots, 3));
         helps_itself += is_among(sl_choice_helpers(e, slot_of(7), slots, 3));
     }
     double silent = 1000.0 * e->health.silence / 65536;
-    EXPECT_NEAR(told, silent, 50);
+    EXPECT_NEAR(gossiped, silent, 50);
     EXPECT_NEAR(helps, silent, 50);
     EXPECT_EQ(helps_itself, 0u);
 }
 
-TEST_F(MassFailure, WordOfASuspicionGoesBeforeWordOfDeaths)
+TEST_F(MassFailure, SuspicionsAreGossipedBeforeDeaths)
 {
-    hear({dead(1900)});
+    receive({dead(1900)});
     run(config.spread_ns + 10 * kMs);
-    silence(4);
-    hear_suspicions(1, 200);
+    set_failure_rate(4);
+    receive_suspicions(1, 200);
     sent.clear();
     const Sent *round = next_round();
     ASSERT_NE(round, nullptr);
-    EXPECT_FALSE(names(*round, id_of(1900), SL_RECORD_DEAD));
+    EXPECT_FALSE(has_record(*round, id_of(1900), SL_RECORD_DEAD));
     EXPECT_GT(round->records.size(), 10u) << "suspicions";
 }
 
-TEST_F(MassFailure, ASuspicionIsPushedForOneRound)
+TEST_F(MassFailure, SuspicionIsPushedForOneRound)
 {
-    silence(4);
-    hear_suspicions(7, 1);
+    set_failure_rate(4);
+    receive_suspicions(7, 1);
     run(kS);
     EXPECT_GE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout);
     EXPECT_LE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout + 1u);
 }
 
-TEST_F(MassFailure, WhatASessionTellsIsASuspicionThatBecomesTheDeath)
+TEST_F(MassFailure, DeathFromSyncIsAppliedAfterBriefSuspicion)
 {
     kill(kMembers / 8 + 1);
-    silence(4);
-    declared_dead_by_session(7);
+    set_failure_rate(4);
+    receive_death_by_sync(7);
     EXPECT_EQ(status_of(7), SL_SUSPECT);
     run(config.spread_ns + 10 * kMs);
     EXPECT_EQ(status_of(7), SL_DEAD);
 }
 
-// A liar can cause many suspicions, which are refuted, but hardly a death.
-TEST_F(MassFailure, WhatASessionTellsIsOnlyAskedAboutWhereFewAreDead)
+// An adversary can easily cause many suspicions, but not many deaths.
+TEST_F(MassFailure, DeathFromSyncIsNotTrustedWhenFewAreDead)
 {
     kill(kMembers / 16);
     suspect_all(kMembers / 2, 1);
-    silence(4);
-    declared_dead_by_session(kMembers / 2 + 7);
+    set_failure_rate(4);
+    receive_death_by_sync(kMembers / 2 + 7);
     EXPECT_EQ(status_of(kMembers / 2 + 7), SL_ALIVE);
 }
 
-TEST_F(MassFailure, WhatASessionTellsOtherwiseIsOnlyAskedAbout)
+TEST_F(MassFailure, DeathFromSyncIsNotTrustedInHealthyCluster)
 {
-    declared_dead_by_session(7);
+    receive_death_by_sync(7);
     EXPECT_EQ(status_of(7), SL_ALIVE);
 }
 
 // The session's records may come from a node that did not receive the refutation.
-TEST_F(MassFailure, WhatASessionTellsOfAMemberLongSuspectedHereIsDecidedByOneLook)
+TEST_F(MassFailure, DeathFromSyncOfLongTimeSuspectStartsFinalProbe)
 {
     suspect_all(7, 1);
     uint64_t began_ns = now;
-    declared_dead_by_session(7);
+    receive_death_by_sync(7);
     ASSERT_EQ(status_of(7), SL_SUSPECT) << "it may be about to refute";
     run(2 * config.suspicion_max_ns - (now - began_ns) + kMs);
     ASSERT_EQ(status_of(7), SL_SUSPECT);
-    declared_dead_by_session(7);
+    receive_death_by_sync(7);
     EXPECT_EQ(status_of(7), SL_SUSPECT);
     EXPECT_TRUE(sl_probe_is_under_way(e, slot_of(7), SL_PROBE_FINAL));
 }

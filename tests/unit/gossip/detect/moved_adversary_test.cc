@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A member knows the numbers of the questions that it has received. It must not use them to
-// validate an address of somebody else, which it claims afterwards.
+// A member knows the probe numbers that it has received. It must not be able to use them to
+// validate a victim's address that it claims later.
 #include <gtest/gtest.h>
 
 #include <utility>
@@ -16,8 +16,8 @@ constexpr int kAdversary = 3, kVictim = 99;
 class MovedAdversary : public testing::Test
 {
   protected:
-    // Keeps the liar's next frame of this type from its receiver, which must be n1 for an ACK.
-    void HoldBack(uint8_t type)
+    // Intercepts the adversary's next frame of this type. An ACK must be addressed to n1.
+    void Intercept(uint8_t type)
     {
         cluster.tap = [this, type](const ClusterPacket &p) {
             if (held.bytes.empty() && p.from.ip[15] == kAdversary &&
@@ -32,21 +32,22 @@ class MovedAdversary : public testing::Test
 
     bool IsValidated()
     {
-        ClusterNode &asker = cluster.node(held.to.ip[15]);
-        const sl_view *view = sl_engine_view(asker.engine);
-        return sl_view_is_validated(view, sl_view_find(view, asker.id_of("n3"), nullptr));
+        ClusterNode &requester = cluster.node(held.to.ip[15]);
+        const sl_view *view = sl_engine_view(requester.engine);
+        return sl_view_is_validated(view, sl_view_find(view, requester.id_of("n3"), nullptr));
     }
 
-    void ClaimAndAnswerAsTheVictim()
+    void ReplyFromVictimAddress()
     {
-        sl_engine_place place = {};
-        place.v4 = Cluster::address_of(kVictim);
+        sl_engine_place addresses = {};
+        addresses.v4 = Cluster::address_of(kVictim);
         ClusterNode &adversary = cluster.node(kAdversary);
-        ASSERT_EQ(sl_engine_move(adversary.engine, cluster.now(), &place, sizeof(place)), 0);
+        ASSERT_EQ(sl_engine_move(adversary.engine, cluster.now(), &addresses, sizeof(addresses)),
+                  0);
         adversary.step(nullptr);
         ASSERT_TRUE(cluster.run_until([&] { return !IsValidated(); }, kS));
         cluster.run(15 * kMs);
-        cluster.send(place.v4, held.to, held.bytes.data(), (uint32_t)held.bytes.size());
+        cluster.send(addresses.v4, held.to, held.bytes.data(), (uint32_t)held.bytes.size());
         cluster.run(2 * kMs);
     }
 
@@ -55,17 +56,17 @@ class MovedAdversary : public testing::Test
     bool is_held_now = false;
 };
 
-TEST_F(MovedAdversary, ValidatesNoNewAddressByItsNackAsAHelper)
+TEST_F(MovedAdversary, DelayedNackDoesNotValidateNewAddress)
 {
     form(cluster, 5);
     cluster.run(10 * kS);
     cluster.kill(5);
-    HoldBack(SL_FRAME_NACK);
-    ClaimAndAnswerAsTheVictim();
+    Intercept(SL_FRAME_NACK);
+    ReplyFromVictimAddress();
     EXPECT_FALSE(IsValidated());
 }
 
-TEST_F(MovedAdversary, ValidatesNoNewAddressByAnEarlierPingToAFastNeighbor)
+TEST_F(MovedAdversary, DelayedFastProbeAckDoesNotValidateNewAddress)
 {
     sl_fastprobe_config fastprobe = {};
     fastprobe.interval_ns = 10 * kMs;
@@ -77,8 +78,8 @@ TEST_F(MovedAdversary, ValidatesNoNewAddressByAnEarlierPingToAFastNeighbor)
     };
     form(cluster, 4);
     cluster.run(10 * kS);
-    HoldBack(SL_FRAME_ACK);
-    ClaimAndAnswerAsTheVictim();
+    Intercept(SL_FRAME_ACK);
+    ReplyFromVictimAddress();
     EXPECT_FALSE(IsValidated());
 }
 } // namespace

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Two nodes of one name that start so close together that no member knows one when the other asks.
+// Two nodes with the same name that join before any member knows about either.
 #include "tests/unit/crypto/signed_fixture.h"
 
 namespace
 {
 
 constexpr int kFirst = 7, kSecond = 8;
-constexpr int kNextPort = 1 << 16; // added to a number: the same address behind another port
+constexpr int kNextPort = 1 << 16; // add to a node number for the same IP and the next UDP port
 
-// How many of the two have given the name up.
+// Returns how many of the two nodes have yielded the name.
 size_t yielded(Cluster &cluster, int a, int b)
 {
     return cluster.node(a).count_events(SL_EVENT_NAME_IN_USE) +
            cluster.node(b).count_events(SL_EVENT_NAME_IN_USE);
 }
 
-// Each has a seed of its own, and the members are far away.
+// Starts two nodes named "x", each with a different seed.
 void start_both(Cluster &cluster, int a, int b, uint64_t apart_ns)
 {
     cluster.wall_s += 100;
@@ -24,8 +24,8 @@ void start_both(Cluster &cluster, int a, int b, uint64_t apart_ns)
     cluster.start(b, {2}, "x");
 }
 
-// The host ends a node that yields. Then all hold the other one.
-void expect_one_goes_on(Cluster &cluster, int stays, int yields)
+// Stops the node that yields, and checks that the cluster converges on the other one.
+void expect_single_winner(Cluster &cluster, int stays, int yields)
 {
     ASSERT_TRUE(cluster.run_until([&] { return yielded(cluster, stays, yields) == 1; }, 15 * kS));
     EXPECT_EQ(cluster.node(yields).count_events(SL_EVENT_NAME_IN_USE), 1u);
@@ -40,7 +40,7 @@ void expect_one_goes_on(Cluster &cluster, int stays, int yields)
     EXPECT_TRUE(sl_endpoint_equal(&held, &cluster.node(stays).config.v4));
 }
 
-TEST(NamesakeRace, OfTwoThatStartAtOnceTheLowerAddressGoesOn)
+TEST(NameConflictRace, LowerAddressWinsSimultaneousStart)
 {
     for (int members : {2, 3, 12}) {
         for (uint64_t seed = 1; seed <= 10; seed++) {
@@ -52,12 +52,12 @@ TEST(NamesakeRace, OfTwoThatStartAtOnceTheLowerAddressGoesOn)
             cluster.run(5 * kS);
             start_both(cluster, seed % 2 ? kFirst : kSecond, seed % 2 ? kSecond : kFirst,
                        seed * 3 * kMs);
-            expect_one_goes_on(cluster, kFirst, kSecond);
+            expect_single_winner(cluster, kFirst, kSecond);
         }
     }
 }
 
-TEST(NamesakeRace, OneAddressBehindTwoPortsIsTwoNodes)
+TEST(NameConflictRace, SameIpWithDifferentPortConflicts)
 {
     for (int later_s : {0, 2}) {
         SCOPED_TRACE(std::to_string(later_s) + " s later");
@@ -69,16 +69,16 @@ TEST(NamesakeRace, OneAddressBehindTwoPortsIsTwoNodes)
         cluster.run(later_s * kS);
         cluster.wall_s += later_s;
         cluster.start(kFirst + kNextPort, {2}, "x");
-        expect_one_goes_on(cluster, kFirst, kFirst + kNextPort);
+        expect_single_winner(cluster, kFirst, kFirst + kNextPort);
     }
 }
 
-class SignedNamesakeRace : public SignedCluster
+class SignedNameConflictRace : public SignedCluster
 {
 };
 
-// Each member keeps to the key that it saw first.
-TEST_F(SignedNamesakeRace, MembersWhoseKeysOthersPinComeDownToOne)
+// Each member pins the key that it saw first.
+TEST_F(SignedNameConflictRace, ExactlyOneNodeYieldsWithPinnedKeys)
 {
     cluster.delay_ns = 40 * kMs;
     form(cluster, 4);
@@ -88,7 +88,7 @@ TEST_F(SignedNamesakeRace, MembersWhoseKeysOthersPinComeDownToOne)
     EXPECT_EQ(yielded(cluster, kFirst, kSecond), 1u);
 }
 
-TEST(NamesakeRace, ARestartInTheSameSecondIsNoConflict)
+TEST(NameConflictRace, RestartInSameSecondIsNotConflict)
 {
     Cluster cluster;
     cluster.delay_ns = 40 * kMs;
@@ -103,9 +103,9 @@ TEST(NamesakeRace, ARestartInTheSameSecondIsNoConflict)
     }
 }
 
-// Neither can ask the other when it started, so both go on. But users are notified, and the two do
-// not outbid each other without end.
-TEST(NamesakeRace, TwoWithoutAPathBetweenThemAreReported)
+// Neither node can query the other's start time, so both keep running. They must report the
+// conflict and must not refute each other forever.
+TEST(NameConflictRace, MutuallyUnreachableNodesReportConflict)
 {
     Cluster cluster;
     cluster.delay_ns = 40 * kMs;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Two nodes of one name: which of them goes on, and what a stranger cannot bring about.
+// Resolution of conflicts between two nodes with the same name, including forged conflicts.
 #include "tests/unit/puppet.h"
 
 namespace
@@ -21,12 +21,12 @@ class Impostor
             node, {puppet_.alive(puppet_.name, sl_word(generation, 0, SL_ALIVE), puppet_.number)});
     }
 
-    void answer(bool yes)
+    void set_responsive(bool yes)
     {
-        puppet_.answers = yes;
+        puppet_.acks = yes;
     }
 
-    size_t times_asked() const
+    size_t probes_received() const
     {
         return puppet_.received.size();
     }
@@ -35,34 +35,35 @@ class Impostor
     Puppet puppet_;
 };
 
-TEST(Namesake, ANameIsNotGivenUpForOneAnswer)
+TEST(NameConflict, SingleReplyDoesNotMakeNodeYield)
 {
     Cluster cluster;
     form(cluster, 3);
     Impostor impostor(cluster, 9, "n2");
-    impostor.answer(true);
+    impostor.set_responsive(true);
     impostor.claim(cluster.node(2));
     cluster.run(1 * kS);
-    impostor.answer(false);
+    impostor.set_responsive(false);
     cluster.run(30 * kS);
     EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_NAME_IN_USE), 0u);
     EXPECT_EQ(cluster.node(2).stats().phase, (uint64_t)SL_PHASE_MEMBER);
 }
 
-TEST(Namesake, ANameIsGivenUpForAHolderThatAnswersFiveTimes)
+TEST(NameConflict, NodeYieldsAfterFiveReplies)
 {
     Cluster cluster;
     form(cluster, 3);
     Impostor impostor(cluster, 9, "n2");
-    impostor.answer(true);
+    impostor.set_responsive(true);
     impostor.claim(cluster.node(2));
     EXPECT_TRUE(cluster.run_until(
         [&] { return cluster.node(2).count_events(SL_EVENT_NAME_IN_USE) == 1; }, 10 * kS));
-    EXPECT_EQ(impostor.times_asked(), 5u);
+    EXPECT_EQ(impostor.probes_received(), 5u);
 }
 
-// A holder that did not answer is overtaken without being asked again: it alone, and for a while.
-TEST(Namesake, OnesSilenceSpeaksForNoOtherHolderAndNotForEver)
+// Further claims from an unresponsive address are refuted without a probe, but only for that
+// address and for a limited time.
+TEST(NameConflict, FailedCheckIsCachedPerAddressAndExpires)
 {
     for (bool elsewhere : {true, false}) {
         Cluster cluster;
@@ -79,12 +80,12 @@ TEST(Namesake, OnesSilenceSpeaksForNoOtherHolderAndNotForEver)
         Impostor other(cluster, elsewhere ? 8 : 9, "n2");
         other.claim(node);
         cluster.run(100 * kMs);
-        EXPECT_EQ(other.times_asked(), 1u) << (elsewhere ? "elsewhere" : "later");
+        EXPECT_EQ(other.probes_received(), 1u) << (elsewhere ? "elsewhere" : "later");
     }
 }
 
-// The reason why it does not join is known with the first answer, seconds before it yields.
-TEST(Namesake, AJoinerHearsAtOnceThatItsNameIsTaken)
+// The first reply reveals the conflict, seconds before the joiner yields.
+TEST(NameConflict, JoinerReportsConflictImmediately)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -96,16 +97,16 @@ TEST(Namesake, AJoinerHearsAtOnceThatItsNameIsTaken)
     EXPECT_EQ(cluster.node(9).count_events(SL_EVENT_NAME_CONFLICT), 1u);
 }
 
-// The old holder is isolated until all hold it dead. When it returns, its replacement runs
-// elsewhere.
-TEST(Namesake, WhoWasDeadForAllYieldsToItsReplacement)
+// The original node is isolated until it is declared dead. By the time it returns, a replacement
+// runs at another address.
+TEST(NameConflict, NodeDeclaredDeadYieldsToReplacement)
 {
     for (bool paused : {false, true}) {
         SCOPED_TRACE(paused ? "stood still" : "was cut off");
         Cluster cluster;
         form(cluster, 4);
-        bool cut = !paused;
-        cluster.reachable = [&](int a, int b) { return !cut || (a == 2) == (b == 2); };
+        bool partitioned = !paused;
+        cluster.reachable = [&](int a, int b) { return !partitioned || (a == 2) == (b == 2); };
         if (paused)
             cluster.pause(2);
         ASSERT_TRUE(cluster.run_until(
@@ -119,7 +120,7 @@ TEST(Namesake, WhoWasDeadForAllYieldsToItsReplacement)
         cluster.wall_s += 20;
         cluster.start(9, {1}, "n2");
         cluster.run(10 * kS);
-        cut = false;
+        partitioned = false;
         if (paused)
             cluster.resume(2);
         EXPECT_TRUE(cluster.run_until(
@@ -133,7 +134,7 @@ TEST(Namesake, WhoWasDeadForAllYieldsToItsReplacement)
 
 // A cloned appliance: name and address are the same, and each refutes the other's word with a
 // greater one.
-TEST(Namesake, ATwinAtTheSameAddressIsNotOvertakenWithoutEnd)
+TEST(NameConflict, CloneAtSameAddressIsNotRefutedForever)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -159,7 +160,7 @@ TEST(Namesake, ATwinAtTheSameAddressIsNotOvertakenWithoutEnd)
     EXPECT_EQ(node.stats().phase, (uint64_t)SL_PHASE_MEMBER);
 }
 
-TEST(Namesake, EarlierLivesAreOvertakenAgainWhenTheLastWasLongAgo)
+TEST(NameConflict, InfrequentClaimsAtOwnAddressAreAlwaysRefuted)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -178,7 +179,7 @@ TEST(Namesake, EarlierLivesAreOvertakenAgainWhenTheLastWasLongAgo)
 }
 
 // A replacement starts while the old holder still serves.
-TEST(Namesake, AJoinerWaitsSilentlyAndTakesTheNameOnceItsHolderIsGone)
+TEST(NameConflict, JoinerWaitsUntilNameIsFree)
 {
     for (bool crashes : {false, true}) {
         SCOPED_TRACE(crashes ? "it crashes" : "it leaves");
@@ -201,8 +202,8 @@ TEST(Namesake, AJoinerWaitsSilentlyAndTakesTheNameOnceItsHolderIsGone)
     }
 }
 
-// Somebody claims the name of a member for some seconds, and says that it had it first.
-TEST(Namesake, AMemberThatGaveItsNameUpTakesItBackFromOneThatFallsSilent)
+// An impostor claims a member's name, with an earlier start time, and later stops responding.
+TEST(NameConflict, MemberReclaimsNameFromUnresponsiveImpostor)
 {
     for (int member : {1, 2}) { // the first has no seeds
         SCOPED_TRACE(member);
@@ -210,28 +211,28 @@ TEST(Namesake, AMemberThatGaveItsNameUpTakesItBackFromOneThatFallsSilent)
         form(cluster, 3);
         ClusterNode &node = cluster.node(member);
         Impostor impostor(cluster, 9, "n" + std::to_string(member));
-        impostor.answer(true);
+        impostor.set_responsive(true);
         impostor.claim(node);
         ASSERT_TRUE(cluster.run_until([&] { return node.count_events(SL_EVENT_NAME_IN_USE) == 1; },
                                       10 * kS));
         EXPECT_EQ(node.stats().phase, (uint64_t)SL_PHASE_JOINING);
         cluster.run(20 * kS);
         EXPECT_EQ(node.stats().phase, (uint64_t)SL_PHASE_JOINING) << "it still answers";
-        impostor.answer(false);
+        impostor.set_responsive(false);
         EXPECT_TRUE(cluster.run_until(
             [&] { return node.stats().phase == (uint64_t)SL_PHASE_MEMBER; }, 15 * kS));
         EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 15 * kS));
     }
 }
 
-TEST(Namesake, AClaimToItsIdByAnotherNameIsRefused)
+TEST(NameConflict, ClaimWithOwnIdButDifferentNameIsRejected)
 {
     Cluster cluster;
     form(cluster, 2);
     ClusterNode &node = cluster.node(2);
     Puppet stranger(cluster, 9, "stranger");
     std::vector<uint8_t> claim = stranger.alive("n2", sl_word(3000000, 0, SL_ALIVE), 9);
-    claim.back() = 'x'; // of the name
+    claim.back() = 'x'; // last character of the name
     uint64_t word = node.word();
     stranger.gossip(node, {claim});
     cluster.run(5 * kS);
@@ -239,9 +240,9 @@ TEST(Namesake, AClaimToItsIdByAnotherNameIsRefused)
     EXPECT_EQ(sl_engine_counters(node.engine)->drops[SL_DROP_WIRE_FIELD], 1u);
 }
 
-// Both lives have one generation, because it counts seconds. The view hashes of all are equal, so
-// nothing but the new life itself can make its identity known.
-TEST(Namesake, ALifeThatBeginsInTheSecondOfTheLastIsKnownByItsNewIdentity)
+// Generations count seconds, so both runs have the same one. All view hashes match, so only the
+// restarted node can announce its new identity.
+TEST(NameConflict, RestartInSameSecondPropagatesNewIdentity)
 {
     for (bool moves : {false, true}) {
         SCOPED_TRACE(moves ? "other address" : "other zone");

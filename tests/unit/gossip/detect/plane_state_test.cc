@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-// Which findings about single paths take a whole plane down, and up again.
+// How the results of individual path tests mark a whole plane as down or up.
 #include "lib/gossip/detect/detect_state.h"
 #include "tests/unit/gossip/detect/planes_fixture.h"
 
@@ -7,35 +7,35 @@ using namespace planes_test;
 
 namespace
 {
-// The findings are those of node 1 in plane b. No time passes between them.
+// Injects path test results for plane b at node 1, without advancing time.
 class PlaneState : public Planes
 {
   protected:
-    void Miss(std::initializer_list<int> numbers)
+    void RecordTimeouts(std::initializer_list<int> numbers)
     {
         for (int number : numbers)
             sl_planes_missed(engine(), Slot(number), 1);
     }
-    void Hear(std::initializer_list<int> numbers)
+    void RecordReplies(std::initializer_list<int> numbers)
     {
         for (int number : numbers)
             sl_planes_heard(engine(), Slot(number), 1);
     }
-    // These members do not answer node 1 from now on.
-    void Cut(int first, int last)
+    // Drops plane b traffic from these members to node 1.
+    void DropRepliesFrom(int first, int last)
     {
-        cluster.passes = [=](int from, int to, int plane) {
+        cluster.plane_reachable = [=](int from, int to, int plane) {
             return plane == 0 || to != 1 || from < first || from > last;
         };
     }
-    // Members can bring that about, because they can have themselves probed.
-    void TestAtOnce(std::initializer_list<int> numbers)
+    // Starts simultaneous path tests, which members can provoke by getting themselves probed.
+    void StartPathTests(std::initializer_list<int> numbers)
     {
         for (int number : numbers)
             sl_path_tests_begin(engine(), Slot(number), 1, SL_TEST_DOUBT);
         cluster.node(1).step(nullptr);
     }
-    uint64_t Silent()
+    uint64_t FailedPaths()
     {
         return cluster.node(1).stats().paths_b_down;
     }
@@ -45,60 +45,62 @@ class PlaneState : public Planes
     }
 };
 
-TEST_F(PlaneState, FourSilentPathsInARowTakeItDownUntilTwoOfTheseAnswer)
+TEST_F(PlaneState, GoesDownAfterFourFailedPathsAndUpAfterTwoRecover)
 {
     Form(11);
-    Miss({2, 3, 4});
+    RecordTimeouts({2, 3, 4});
     EXPECT_FALSE(IsDown());
-    Miss({5});
-    Hear({6, 7, 8, 2});
+    RecordTimeouts({5});
+    RecordReplies({6, 7, 8, 2});
     EXPECT_TRUE(IsDown());
-    Hear({3});
+    RecordReplies({3});
     EXPECT_FALSE(IsDown());
 }
 
-TEST_F(PlaneState, IsDownWhileMoreThanHalfOfItsPathsAreSilent)
+TEST_F(PlaneState, IsDownWhileMajorityOfPathsFail)
 {
     Form(7);
     for (int silent : {2, 3, 4}) {
-        Miss({silent});
-        Hear({7, 7});
-        Miss({silent, silent, silent, silent});
+        RecordTimeouts({silent});
+        RecordReplies({7, 7});
+        RecordTimeouts({silent, silent, silent, silent});
     }
     EXPECT_EQ(Events(SL_EVENT_PATH_DOWN), 3u);
     EXPECT_FALSE(IsDown());
-    Miss({5, 6});
-    Hear({5});
+    RecordTimeouts({5, 6});
+    RecordReplies({5});
     EXPECT_TRUE(IsDown());
-    Hear({6});
+    RecordReplies({6});
     EXPECT_FALSE(IsDown());
 }
 
-TEST_F(PlaneState, APathIsReportedOnlyAfterAnotherMemberHasAnsweredInItsPlane)
+TEST_F(PlaneState, PathDownIsReportedOnlyIfPlaneWorksForOthers)
 {
     Form(4);
-    Miss({2, 2, 2, 2, 2, 2});
+    RecordTimeouts({2, 2, 2, 2, 2, 2});
     EXPECT_EQ(Events(SL_EVENT_PATH_DOWN), 0u);
-    Hear({3});
-    Miss({2});
+    RecordReplies({3});
+    RecordTimeouts({2});
     EXPECT_EQ(Events(SL_EVENT_PATH_DOWN), 1u);
 }
 
-TEST_F(PlaneState, ProbesBeginInAPlaneThatHasMissedAnAnswerUntilOneComes)
+TEST_F(PlaneState, ProbesStartOnSuspectPlaneUntilReply)
 {
     Form(3);
     sl_planes *planes = engine()->planes;
     planes->turn = 1;
     planes->all[1].is_doubted = true;
     EXPECT_EQ(sl_planes_turn(planes), 1u);
-    Hear({2});
+    RecordReplies({2});
     EXPECT_EQ(sl_planes_turn(planes), 0u);
 }
 
-TEST_F(PlaneState, ASilentPathIsForgottenWithItsMemberOrItsAddress)
+TEST_F(PlaneState, FailedPathIsRemovedWithMemberOrAddress)
 {
     Form(6);
-    cluster.passes = [](int from, int to, int plane) { return plane == 0 || (from < 5 && to < 5); };
+    cluster.plane_reachable = [](int from, int to, int plane) {
+        return plane == 0 || (from < 5 && to < 5);
+    };
     cluster.run(15 * kS);
     EXPECT_EQ(cluster.node(1).stats().paths_b_down, 2u);
     cluster.kill(5);
@@ -110,20 +112,22 @@ TEST_F(PlaneState, ASilentPathIsForgottenWithItsMemberOrItsAddress)
     EXPECT_EQ(cluster.node(1).stats().paths_b_down, 0u);
 }
 
-TEST_F(PlaneState, OneAnswerBringsTheTestsOfTheOtherSilentPathsAtOnce)
+TEST_F(PlaneState, OneRecoveredPathTriggersRetestOfOthers)
 {
     Form(8);
-    Miss({2, 3, 4, 5, 6, 7, 8});
+    RecordTimeouts({2, 3, 4, 5, 6, 7, 8});
     const uint64_t &silent = cluster.node(1).stats().paths_b_down;
     ASSERT_TRUE(cluster.run_until([&] { return silent < 7; }, 2 * kS));
     cluster.run(50 * kMs);
     EXPECT_EQ(silent, 0u);
 }
 
-TEST_F(PlaneState, AnAnswerFromAnotherAddressEndsNoTest)
+TEST_F(PlaneState, AckFromWrongAddressDoesNotCompleteTest)
 {
     Form(4);
-    cluster.passes = [](int from, int to, int plane) { return plane == 0 || from != 2 || to != 1; };
+    cluster.plane_reachable = [](int from, int to, int plane) {
+        return plane == 0 || from != 2 || to != 1;
+    };
     cluster.run(5 * kS);
     cluster.tap = [&](const ClusterPacket &p) {
         if (p.from.ip[15] == 2 && p.to.plane == 1 && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_ACK)
@@ -134,20 +138,20 @@ TEST_F(PlaneState, AnAnswerFromAnotherAddressEndsNoTest)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PATH_UP), 0u);
 }
 
-TEST_F(PlaneState, ThreeMembersCannotTakeItDownByFallingSilentTwice)
+TEST_F(PlaneState, RepeatedFailureOfOnePathCountsOnce)
 {
     Form(11);
-    Miss({2});
-    Hear({2});
-    Miss({2, 3, 4});
+    RecordTimeouts({2});
+    RecordReplies({2});
+    RecordTimeouts({2, 3, 4});
     EXPECT_FALSE(IsDown());
 }
 
-TEST_F(PlaneState, FourSilentMembersKeepTheOtherPathsDownForAFewRoundTripsOnly)
+TEST_F(PlaneState, WorkingPathsRecoverQuicklyFromFalsePlaneDown)
 {
     Form(16);
-    Cut(2, 5);
-    TestAtOnce({2, 3, 4, 5});
+    DropRepliesFrom(2, 5);
+    StartPathTests({2, 3, 4, 5});
     ASSERT_TRUE(cluster.run_until([&] { return IsDown(); }, kS));
     EXPECT_EQ(Path(1, 6, 1), SL_PATH_DOWN);
     cluster.run(20 * kMs);
@@ -159,61 +163,61 @@ TEST_F(PlaneState, FourSilentMembersKeepTheOtherPathsDownForAFewRoundTripsOnly)
     EXPECT_FALSE(IsDown());
 }
 
-TEST_F(PlaneState, APathThatAnswersIsUpAlthoughMostAreSilent)
+TEST_F(PlaneState, WorkingPathStaysUpInDownPlane)
 {
     Form(4);
-    Cut(2, 3);
+    DropRepliesFrom(2, 3);
     cluster.run(20 * kS);
     EXPECT_TRUE(IsDown());
     EXPECT_EQ(Path(1, 4, 1), SL_PATH_UP);
-    Cut(2, 4);
+    DropRepliesFrom(2, 4);
     cluster.run(3 * kS);
     EXPECT_EQ(Path(1, 4, 1), SL_PATH_DOWN);
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PLANE_DOWN), 1u);
 }
 
-TEST_F(PlaneState, OnceMembersHaveAnsweredThereEightSilentPathsInARowTakeAllPathsDownAgain)
+TEST_F(PlaneState, EightConsecutiveFailuresMarkAllPathsDownAgain)
 {
     Form(15);
-    Cut(2, 5);
-    Miss({2, 3, 4, 5});
+    DropRepliesFrom(2, 5);
+    RecordTimeouts({2, 3, 4, 5});
     ASSERT_TRUE(cluster.run_until([&] { return Path(1, 15, 1) == SL_PATH_UP; }, 5 * kS));
-    Hear({15});
-    Miss({6, 7, 8, 9, 10, 11, 12});
+    RecordReplies({15});
+    RecordTimeouts({6, 7, 8, 9, 10, 11, 12});
     EXPECT_EQ(Path(1, 15, 1), SL_PATH_UP);
-    Miss({13});
+    RecordTimeouts({13});
     EXPECT_EQ(Path(1, 15, 1), SL_PATH_DOWN);
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PLANE_DOWN), 1u);
 }
 
-TEST_F(PlaneState, AFewMembersThatAnswerInADownPlaneBringNoOtherPathUpAndNoFailCount)
+TEST_F(PlaneState, FewRepliesInDownPlaneDoNotAffectOtherPaths)
 {
     Form(12);
-    Cut(2, 10);
-    Miss({2, 3, 4, 5});
+    DropRepliesFrom(2, 10);
+    RecordTimeouts({2, 3, 4, 5});
     EXPECT_FALSE(cluster.run_until([&] { return Path(1, 6, 1) != SL_PATH_DOWN; }, 150 * kS));
-    EXPECT_EQ(Silent(), 4u);
+    EXPECT_EQ(FailedPaths(), 4u);
 }
 
-TEST_F(PlaneState, ATestDuringWhichThisNodeStalledIsNoPathFailure)
+TEST_F(PlaneState, TestDuringLocalStallIsNotPathFailure)
 {
     Form(8);
-    Cut(2, 2);
-    TestAtOnce({2});
+    DropRepliesFrom(2, 2);
+    StartPathTests({2});
     cluster.run(10 * kMs);
     sl_engine_note_stall(engine(), cluster.now(), SL_STALL_RX_OVERFLOW, 0);
     cluster.run(200 * kMs);
-    EXPECT_EQ(Silent(), 0u);
-    TestAtOnce({2});
+    EXPECT_EQ(FailedPaths(), 0u);
+    StartPathTests({2});
     cluster.run(210 * kMs);
-    EXPECT_EQ(Silent(), 1u);
+    EXPECT_EQ(FailedPaths(), 1u);
 }
 
-TEST_F(PlaneState, TheFirstSilentPathHasFourMoreMembersProbedAtOnce)
+TEST_F(PlaneState, FirstFailedPathTriggersFourMoreProbes)
 {
     Form(6);
-    Cut(2, 6);
-    ASSERT_TRUE(cluster.run_until([&] { return Silent() > 0; }, 2 * kS));
+    DropRepliesFrom(2, 6);
+    ASSERT_TRUE(cluster.run_until([&] { return FailedPaths() > 0; }, 2 * kS));
     for (int other = 2; other <= 6; other++)
         EXPECT_TRUE(sl_paths_fail_count(&engine()->planes->paths, Slot(other), 1) != 0 ||
                     sl_probe_is_under_way(engine(), Slot(other), SL_PROBE_ROUND));

@@ -61,7 +61,7 @@ class Planes : public testing::Test
 
     Cluster cluster;
     int adversary = 0;
-    sl_endpoint claimed = second_of(kVictim); // by the liar
+    sl_endpoint claimed = second_of(kVictim); // second address claimed by the adversary
     std::function<bool(int)> has_two_planes = [](int) { return true; };
 };
 } // namespace planes_test

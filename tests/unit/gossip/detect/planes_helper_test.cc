@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-// A helper with two planes: when its engine repeats in plane b the PING that a worker relayed in a.
+// When a dual-plane helper's engine repeats on plane b a PING that a worker relayed on plane a.
 #include "lib/gossip/detect/detect_state.h"
 #include "tests/unit/gossip/detect/planes_fixture.h"
 
@@ -15,7 +15,7 @@ class PlanesHelper : public Planes
         Form(4);
     }
 
-    // n2 asks n1 by plane a to probe n3. Returns the number of PINGs that n1's engine sends.
+    // Delivers a PING_REQ for n3 from n2 on plane a. Returns how many PINGs n1's engine sends.
     uint64_t PingsForRequest(const sl_endpoint &from = Cluster::address_of(2))
     {
         sl_input input = {};
@@ -28,36 +28,36 @@ class PlanesHelper : public Planes
     }
 };
 
-TEST_F(PlanesHelper, SendsASecondPingOnlyForAnAskerAtItsValidatedAddress)
+TEST_F(PlanesHelper, SecondPingRequiresValidatedRequester)
 {
     EXPECT_EQ(PingsForRequest(), 1u);
     EXPECT_EQ(PingsForRequest(Cluster::address_of(kVictim)), 0u);
 }
 
-TEST_F(PlanesHelper, SendsNoPingToAnAddressThatTheTargetOnlyClaims)
+TEST_F(PlanesHelper, SendsNoPingToUnvalidatedTargetAddress)
 {
     ClusterNode &n3 = cluster.node(3);
-    sl_engine_place place = {};
-    place.v4 = n3.config.v4;
-    place.second = second_of(kVictim);
-    ASSERT_EQ(sl_engine_move(n3.engine, cluster.now(), &place, sizeof(place)), 0);
+    sl_engine_place addresses = {};
+    addresses.v4 = n3.config.v4;
+    addresses.second = second_of(kVictim);
+    ASSERT_EQ(sl_engine_move(n3.engine, cluster.now(), &addresses, sizeof(addresses)), 0);
     ASSERT_TRUE(cluster.run_until([&] { return Path(1, 3, 1) == SL_PATH_UNKNOWN; }, 5 * kS));
     EXPECT_EQ(PingsForRequest(), 0u);
 }
 
 TEST_F(PlanesHelper, SendsNoPingOnAPathThatIsDown)
 {
-    cluster.passes = [](int, int to, int plane) { return plane == 0 || to != 3; };
+    cluster.plane_reachable = [](int, int to, int plane) { return plane == 0 || to != 3; };
     ASSERT_TRUE(cluster.run_until([&] { return Path(1, 3, 1) == SL_PATH_DOWN; }, 30 * kS));
     EXPECT_EQ(PingsForRequest(), 0u);
 }
 
-TEST_F(PlanesHelper, TestsASilentPathAtOnceIfARequestArrivesByIt)
+TEST_F(PlanesHelper, IncomingFrameOnFailedPathTriggersRetest)
 {
-    cluster.passes = [](int, int to, int plane) { return plane == 1 || to != 2; };
+    cluster.plane_reachable = [](int, int to, int plane) { return plane == 1 || to != 2; };
     ASSERT_TRUE(cluster.run_until([&] { return Path(1, 2, 0) == SL_PATH_DOWN; }, 30 * kS));
     cluster.run(30 * kS);
-    cluster.passes = [](int, int, int) { return true; };
+    cluster.plane_reachable = [](int, int, int) { return true; };
     sl_input input = {};
     input.from = Cluster::address_of(2);
     input.header.sender_id = Id(2);
@@ -67,7 +67,7 @@ TEST_F(PlanesHelper, TestsASilentPathAtOnceIfARequestArrivesByIt)
     EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
 }
 
-TEST_F(PlanesHelper, SendsNoSecondPingAtItsByteCap)
+TEST_F(PlanesHelper, SendsNoSecondPingAtBandwidthLimit)
 {
     const uint64_t cap = sl_budget_cap(engine());
     uint64_t requests = 0;

@@ -9,7 +9,7 @@ using namespace planes_test;
 
 namespace
 {
-TEST(SecondField, IsReadAsWrittenAndOnlyIfItIsOneHostsAddress)
+TEST(SecondField, RoundTripsAndRejectsInvalidAddresses)
 {
     char fields[SL_FIELDS_BYTES_MAX] = {SL_FIELD_NOT_SERVING, 0};
     const uint8_t ip6[16] = {0xfd, 1}, group[4] = {224, 0, 0, 1};
@@ -25,11 +25,13 @@ TEST(SecondField, IsReadAsWrittenAndOnlyIfItIsOneHostsAddress)
     EXPECT_EQ(sl_fields_second(odd, sizeof(odd)).port, 0);
 }
 
-TEST_F(Planes, APathThatFailsForOnePairIsOneEventAtEachOfTheTwo)
+TEST_F(Planes, PathFailureRaisesOneEventAtEachEnd)
 {
     Form(6);
     EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
-    cluster.passes = [](int from, int to, int plane) { return plane == 1 || from + to != 3; };
+    cluster.plane_reachable = [](int from, int to, int plane) {
+        return plane == 1 || from + to != 3;
+    };
     cluster.run(30 * kS);
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PATH_DOWN, "n2"), 1u);
     EXPECT_EQ(Events(SL_EVENT_PATH_DOWN), 2u);
@@ -38,16 +40,16 @@ TEST_F(Planes, APathThatFailsForOnePairIsOneEventAtEachOfTheTwo)
     EXPECT_EQ(Path(1, 2, 1), SL_PATH_UP);
     EXPECT_EQ(Path(1, 3, 0), SL_PATH_UP);
     EXPECT_EQ(sl_engine_address(cluster.node(1).engine, Id(2)).plane, 1);
-    cluster.passes = [](int, int, int) { return true; };
+    cluster.plane_reachable = [](int, int, int) { return true; };
     cluster.run(2 * kS);
     EXPECT_EQ(Events(SL_EVENT_PATH_UP), 2u);
     EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
 }
 
-TEST_F(Planes, ASilentPlaneGetsOnePingASecondAndNothingElse)
+TEST_F(Planes, DownPlaneGetsOnlyOnePingPerSecond)
 {
     Form(8);
-    cluster.passes = [](int, int, int plane) { return plane == 0; };
+    cluster.plane_reachable = [](int, int, int plane) { return plane == 0; };
     cluster.run(5 * kS);
     EXPECT_EQ(Events(SL_EVENT_PLANE_DOWN), 8u);
     int frames = 0;
@@ -58,10 +60,10 @@ TEST_F(Planes, ASilentPlaneGetsOnePingASecondAndNothingElse)
 }
 
 // All nodes together probe a member five times a second.
-TEST_F(Planes, ACutCableIsTestedThreeTimesAsOftenAsItsMemberIsProbed)
+TEST_F(Planes, FailedLinkIsTestedAtThreeTimesProbeRate)
 {
     Form(20);
-    cluster.passes = [](int from, int to, int plane) {
+    cluster.plane_reachable = [](int from, int to, int plane) {
         return plane == 0 || (from != 2 && to != 2);
     };
     ASSERT_TRUE(cluster.run_until([&] { return Events(SL_EVENT_PATH_DOWN) == 19; }, 60 * kS));
@@ -74,7 +76,7 @@ TEST_F(Planes, ACutCableIsTestedThreeTimesAsOftenAsItsMemberIsProbed)
 class PlanesProbe : public Planes
 {
   protected:
-    // Node 1 probes node 2, which does not answer. Returns its PINGs within this time.
+    // Makes node 1 probe an unreachable node 2. Returns the number of PINGs sent in `duration_ns`.
     int Pings(sl_probe_purpose purpose, uint64_t duration_ns)
     {
         int pings = 0;
@@ -96,34 +98,36 @@ class PlanesProbe : public Planes
     }
 };
 
-TEST_F(PlanesProbe, GoesByOnePlaneFirstAndThenByBoth)
+TEST_F(PlanesProbe, UsesOnePlaneFirstThenBoth)
 {
     Form(4);
     EXPECT_EQ(Pings(SL_PROBE_ROUND, 110 * kMs), 1 + 2);
 }
 
-TEST_F(PlanesProbe, MovesTheMembersFramesToThePlaneThatWorks)
+TEST_F(PlanesProbe, MovesTrafficToWorkingPlane)
 {
     Form(8);
-    for (int cut : {0, 1}) {
-        const int member = 2 + cut;
-        cluster.passes = [=](int, int to, int plane) { return plane != cut || to != member; };
-        sl_planes_prefer(engine()->planes, Slot(member), cut);
+    for (int failed_plane : {0, 1}) {
+        const int member = 2 + failed_plane;
+        cluster.plane_reachable = [=](int, int to, int plane) {
+            return plane != failed_plane || to != member;
+        };
+        sl_planes_prefer(engine()->planes, Slot(member), failed_plane);
         (void)sl_probe_start(engine(), Slot(member), SL_PROBE_ROUND,
                              sl_view_slot_word(engine()->view, Slot(member)));
         cluster.node(1).step(nullptr);
         cluster.run(105 * kMs);
-        EXPECT_EQ(sl_engine_address(engine(), Id(member)).plane, cut ^ 1);
+        EXPECT_EQ(sl_engine_address(engine(), Id(member)).plane, failed_plane ^ 1);
     }
 }
 
-TEST_F(PlanesProbe, OfAnAccusedMemberGoesByBothAtOnce)
+TEST_F(PlanesProbe, FinalProbeUsesBothPlanesImmediately)
 {
     Form(4);
     EXPECT_EQ(Pings(SL_PROBE_FINAL, kMs), 2);
 }
 
-TEST_F(PlanesProbe, OfOneTryGoesByBothAtOnce)
+TEST_F(PlanesProbe, SingleTryUsesBothPlanesImmediately)
 {
     cluster.configure = [both = cluster.configure](sl_config &c) {
         both(c);
@@ -133,40 +137,41 @@ TEST_F(PlanesProbe, OfOneTryGoesByBothAtOnce)
     EXPECT_EQ(Pings(SL_PROBE_ROUND, kMs), 2);
 }
 
-TEST_F(PlanesProbe, OfACrashedMemberLastsNoLongerThanItsTries)
+TEST_F(PlanesProbe, CrashedMemberIsSuspectedWithinProbeWindow)
 {
     Form(2);
     Pings(SL_PROBE_ROUND, sl_probe_window_ns(engine(), Slot(2), SL_PROBE_ROUND) + kMs);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_SUSPECT);
 }
 
-TEST_F(PlanesProbe, DoesNotWaitForAnUnvalidatedPathWhileOthersAnswerInItsOwnPlane)
+TEST_F(PlanesProbe, DoesNotWaitForUnvalidatedPathIfOwnPlaneWorks)
 {
     Form(6);
-    sl_engine_place place = {};
-    place.v4 = cluster.node(2).config.v4;
-    place.second = second_of(kVictim);
-    ASSERT_EQ(sl_engine_move(cluster.node(2).engine, cluster.now(), &place, sizeof(place)), 0);
+    sl_engine_place addresses = {};
+    addresses.v4 = cluster.node(2).config.v4;
+    addresses.second = second_of(kVictim);
+    ASSERT_EQ(sl_engine_move(cluster.node(2).engine, cluster.now(), &addresses, sizeof(addresses)),
+              0);
     cluster.node(2).step(nullptr);
     ASSERT_TRUE(cluster.run_until([&] { return Path(1, 2, 1) == SL_PATH_UNKNOWN; }, kS));
     Pings(SL_PROBE_ROUND, 900 * kMs);
     EXPECT_GT(cluster.node(1).stats().suspicions_raised, 0u);
 }
 
-// The first PING by plane b is lost, and an address that has not answered gets one a second.
+// The first PING on plane b is lost, and an unvalidated address gets only one per second.
 TEST_F(PlanesProbe, WaitsForTheUnvalidatedPlaneIfTheValidatedOneFails)
 {
-    cluster.passes = [](int, int, int plane) { return plane == 0; };
+    cluster.plane_reachable = [](int, int, int plane) { return plane == 0; };
     form(cluster, 2);
     ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).stats().path_tests > 0; }, 2 * kS));
     cluster.run(5 * kMs);
-    cluster.passes = [](int, int, int plane) { return plane == 1; };
+    cluster.plane_reachable = [](int, int, int plane) { return plane == 1; };
     cluster.run(10 * kS);
     EXPECT_EQ(Events(SL_EVENT_MEMBER_SUSPECT), 0u);
     EXPECT_EQ(Path(1, 2, 1), SL_PATH_UP);
 }
 
-TEST_F(Planes, ALostLinkMovesAllFramesAtOnceAndItsReturnNeedsAnAnswer)
+TEST_F(Planes, LinkDownMovesTrafficAndRecoveryRequiresReply)
 {
     Form(4);
     ClusterNode &n1 = cluster.node(1);
@@ -187,7 +192,7 @@ TEST_F(Planes, MembersWithoutACommonPlaneAreReachedThroughHelpers)
     Form(6);
     EXPECT_EQ(Path(1, 2, 1), SL_PATH_NONE);
     EXPECT_EQ(Path(2, 1, 0), SL_PATH_NONE);
-    cluster.passes = [](int from, int to, int plane) {
+    cluster.plane_reachable = [](int from, int to, int plane) {
         return plane == 1 || (from != 1 && to != 1);
     };
     cluster.run(30 * kS);
@@ -198,11 +203,11 @@ TEST_F(Planes, MembersWithoutACommonPlaneAreReachedThroughHelpers)
 }
 
 // The helpers have not yet found out which plane each of the two lacks.
-TEST_F(Planes, MembersThatHaveJustLostDifferentPlanesDoNotSuspectEachOther)
+TEST_F(Planes, LossOfDifferentPlanesCausesNoSuspicion)
 {
     Form(24);
     cluster.run(20 * kS);
-    cluster.passes = [](int from, int to, int plane) {
+    cluster.plane_reachable = [](int from, int to, int plane) {
         return from != 1 + plane && to != 1 + plane;
     };
     cluster.run(2 * kS);
@@ -216,21 +221,21 @@ TEST_F(Planes, MembersThatHaveJustLostDifferentPlanesDoNotSuspectEachOther)
     EXPECT_EQ(Events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(Planes, ANewAddressInOnePlaneLeavesTheProofInTheOther)
+TEST_F(Planes, AddressChangeKeepsOtherPlaneValidated)
 {
     Form(3);
     ClusterNode &n2 = cluster.node(2);
-    sl_engine_place place = {};
-    place.v4 = n2.config.v4;
-    EXPECT_EQ(sl_engine_move(n2.engine, cluster.now(), &place, sizeof(place)), -EINVAL);
-    place.second = second_of(kVictim);
-    ASSERT_EQ(sl_engine_move(n2.engine, cluster.now(), &place, sizeof(place)), 0);
+    sl_engine_place addresses = {};
+    addresses.v4 = n2.config.v4;
+    EXPECT_EQ(sl_engine_move(n2.engine, cluster.now(), &addresses, sizeof(addresses)), -EINVAL);
+    addresses.second = second_of(kVictim);
+    ASSERT_EQ(sl_engine_move(n2.engine, cluster.now(), &addresses, sizeof(addresses)), 0);
     ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 5 * kS));
     EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
     EXPECT_EQ(Path(1, 2, 1), SL_PATH_UNKNOWN);
 }
 
-// The liar answers each PING of plane a in the name of its second address, too, and sooner.
+// The adversary precedes each reply on plane a with a copy spoofed from its claimed second address.
 TEST_F(Planes, UnvalidatedSecondAddressGetsOnlyRateLimitedPings)
 {
     adversary = 3;
@@ -248,23 +253,24 @@ TEST_F(Planes, UnvalidatedSecondAddressGetsOnlyRateLimitedPings)
         full_ns[from] = std::max(full_ns[from], cluster.now()) + kS;
         EXPECT_LE(full_ns[from] - cluster.now(), 3 * kS);
     };
-    // Only what the liar forges leaves from the victim's address; others would answer the rest.
-    cluster.passes = [](int, int, int plane) { return plane == 0; };
+    // Keep the adversary's engine off plane b, so that only spoofed frames come from the victim's
+    // address. Peers would reply to any others.
+    cluster.plane_reachable = [](int, int, int plane) { return plane == 0; };
     Form(5);
     sl_engine_note_link(cluster.node(adversary).engine, cluster.now(), 1, false);
-    cluster.passes = [](int, int, int) { return true; };
+    cluster.plane_reachable = [](int, int, int) { return true; };
     cluster.run(30 * kS);
-    cluster.kill(5); // so that the liar is asked as a helper
+    cluster.kill(5); // so that the adversary is used as a helper
     cluster.run(30 * kS);
     EXPECT_EQ(full_ns.size(), 4u);
     for (int viewer : {1, 2, 4})
         EXPECT_EQ(Path(viewer, adversary, 1), SL_PATH_DOWN);
 }
 
-TEST_F(Planes, ASecondNodeOfOneNameIsFoundByThePlaneThatWorks)
+TEST_F(Planes, NameConflictIsDetectedOverWorkingPlane)
 {
     Form(3);
-    cluster.passes = [](int, int, int plane) { return plane == 1; };
+    cluster.plane_reachable = [](int, int, int plane) { return plane == 1; };
     cluster.run(5 * kS);
     cluster.wall_s += 100;
     ClusterNode &later = cluster.start(7, {1}, "n2");

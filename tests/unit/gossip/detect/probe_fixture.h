@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// One engine that probes only when the test starts a probe, a member "m" and three more, all played
-// by puppets.
+// One engine with periodic probing disabled. Puppets play the target "m" and three helpers.
 #include "tests/unit/puppet.h"
 
 extern "C" {
@@ -26,9 +25,9 @@ class ProbeFixture : public ::testing::Test
     void Start()
     {
         cluster.start(1, {1});
-        Meet(m);
+        AddValidated(m);
         for (Puppet &h : helpers)
-            Meet(h);
+            AddValidated(h);
     }
 
     // Starts with an m that has never answered, so that PINGs to it are rate-limited.
@@ -37,11 +36,11 @@ class ProbeFixture : public ::testing::Test
         cluster.start(1, {1});
         m.introduce(node());
         for (Puppet &h : helpers)
-            Meet(h);
+            AddValidated(h);
     }
 
-    // The puppet becomes a member that has answered before.
-    void Meet(Puppet &p)
+    // Adds the puppet as a member with a validated address.
+    void AddValidated(Puppet &p)
     {
         p.introduce(node());
         sl_view_validate(engine().view, SlotOf(p.name));
@@ -65,7 +64,7 @@ class ProbeFixture : public ::testing::Test
 
     void Probe(const std::string &name = "m")
     {
-        node().step(nullptr); // the engine's time is now
+        node().step(nullptr); // update the engine's clock
         uint32_t slot = SlotOf(name);
         ASSERT_TRUE(sl_probe_start(&engine(), slot, SL_PROBE_ROUND,
                                    sl_view_slot_word(engine().view, slot)));
@@ -77,8 +76,8 @@ class ProbeFixture : public ::testing::Test
         return sl_probe_window_ns(&engine(), SlotOf("m"), SL_PROBE_ROUND);
     }
 
-    // Number of the first PING that m got.
-    uint32_t NumberOfPing()
+    // Returns the probe number of the first PING that m received, or 0 if there was none.
+    uint32_t FirstPingNumber()
     {
         for (const sl_header &h : m.received) {
             if (h.type == SL_FRAME_PING)
@@ -87,7 +86,7 @@ class ProbeFixture : public ::testing::Test
         return 0;
     }
 
-    static size_t Asked(const Puppet &p)
+    static size_t PingReqCount(const Puppet &p)
     {
         size_t count = 0;
         for (const sl_header &h : p.received)

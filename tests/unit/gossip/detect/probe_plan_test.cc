@@ -27,7 +27,7 @@ class ProbePlan : public ::testing::Test
     bool hasty = false;
 };
 
-TEST_F(ProbePlan, KnowingNothingItIsAsConfigured)
+TEST_F(ProbePlan, UsesConfiguredValuesWithoutMeasurements)
 {
     struct sl_probe_plan plan = Plan();
     EXPECT_EQ(plan.tries, c.probe_tries);
@@ -37,7 +37,7 @@ TEST_F(ProbePlan, KnowingNothingItIsAsConfigured)
                                                   c.probe_helper_rounds * c.probe_helper_wait_ns);
 }
 
-TEST_F(ProbePlan, MemberThatPausesAsLongAsIsToleratedAnswersBeforeItIsAccused)
+TEST_F(ProbePlan, WindowCoversMaxPause)
 {
     for (const char *profile : {"lan", "wan", "fast"}) {
         ASSERT_EQ(sl_profile_load(&c, profile), 0);
@@ -47,7 +47,7 @@ TEST_F(ProbePlan, MemberThatPausesAsLongAsIsToleratedAnswersBeforeItIsAccused)
     }
 }
 
-TEST_F(ProbePlan, SlowPathIsWaitedForUpToTheCeiling)
+TEST_F(ProbePlan, SlowPathExtendsTimeoutsUpToLimit)
 {
     sl_round_trip_note(&path, 300 * kMs);
     EXPECT_EQ(Plan().last_wait_ns, 900 * kMs);
@@ -59,7 +59,7 @@ TEST_F(ProbePlan, SlowPathIsWaitedForUpToTheCeiling)
               SL_WAIT_STRETCH_MAX * c.probe_helper_wait_ns);
 }
 
-TEST_F(ProbePlan, FastPathDoesNotShortenWhatIsConfigured)
+TEST_F(ProbePlan, LowRttDoesNotShortenTimeouts)
 {
     for (int i = 0; i < 20; i++)
         sl_round_trip_note(&path, kMs);
@@ -68,7 +68,7 @@ TEST_F(ProbePlan, FastPathDoesNotShortenWhatIsConfigured)
     EXPECT_EQ(sl_probe_plan_helper_wait(&c, &plan, kMs, kMs), c.probe_helper_wait_ns);
 }
 
-TEST_F(ProbePlan, FurtherTriesFitIntoTheSameTime)
+TEST_F(ProbePlan, ExtraTriesFitInSameWindow)
 {
     sl_round_trip_note_tries(&path, 1000, 0);
     struct sl_probe_plan plan = Plan();
@@ -78,7 +78,7 @@ TEST_F(ProbePlan, FurtherTriesFitIntoTheSameTime)
     EXPECT_GT(direct_ns, c.probe_tries * c.probe_try_interval_ns - kMs);
 }
 
-TEST_F(ProbePlan, SickNodeWaitsLongerWithinTheCeiling)
+TEST_F(ProbePlan, PoorLocalHealthExtendsTimeoutsUpToLimit)
 {
     health.score = health.contradicted = 2;
     EXPECT_EQ(Plan().helper_wait_ns, 3 * c.probe_helper_wait_ns);
@@ -86,14 +86,14 @@ TEST_F(ProbePlan, SickNodeWaitsLongerWithinTheCeiling)
     EXPECT_EQ(Plan().helper_wait_ns, SL_WAIT_STRETCH_MAX * c.probe_helper_wait_ns);
 }
 
-TEST_F(ProbePlan, WithoutHelpersThereIsNoWaitForThem)
+TEST_F(ProbePlan, WindowExcludesHelperWaitWithoutHelpers)
 {
     c.probe_helpers = 0;
     struct sl_probe_plan plan = Plan();
     EXPECT_EQ(sl_probe_plan_window_ns(&plan), c.probe_tries * c.probe_try_interval_ns);
 }
 
-TEST_F(ProbePlan, FinalProbeTakesHalfTheTimeWhereThePathAllows)
+TEST_F(ProbePlan, FinalProbeHalvesWindowIfRttAllows)
 {
     struct sl_probe_plan plan = Plan();
     hasty = true;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Which answers to a probe count, and when; after the cases of al8n/memberlist's endpoint tests.
+// Which replies complete a probe. Modeled on the endpoint tests of al8n/memberlist.
 #include "tests/unit/gossip/detect/probe_fixture.h"
 
 using Al8nProbe = ProbeFixture;
@@ -12,7 +12,7 @@ TEST_F(Al8nProbe, ForgedAckFromAWrongSourceIsRejected)
     Probe();
     cluster.run(50 * kMs);
     uint64_t drops = engine().counters.drops[SL_DROP_SENDER_UNVALIDATED];
-    forger.probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
+    forger.probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
     EXPECT_EQ(engine().counters.drops[SL_DROP_SENDER_UNVALIDATED], drops + 1);
     EXPECT_TRUE(cluster.run_until([&] { return Suspected(); }, 2 * kS));
 }
@@ -24,16 +24,18 @@ TEST_F(Al8nProbe, RelayedAckOnlyFromAChosenHelper)
     for (Puppet &h : helpers)
         h.nacks = true;
     Probe();
-    auto any = [&] { return Asked(helpers[0]) + Asked(helpers[1]) + Asked(helpers[2]) == 1; };
+    auto any = [&] {
+        return PingReqCount(helpers[0]) + PingReqCount(helpers[1]) + PingReqCount(helpers[2]) == 1;
+    };
     ASSERT_TRUE(cluster.run_until(any, 2 * kS));
     for (Puppet &h : helpers) {
-        if (Asked(h) == 0)
-            h.probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
+        if (PingReqCount(h) == 0)
+            h.probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
     }
     EXPECT_NE(engine().detect->probes_used, 0u) << "still asking";
     for (Puppet &h : helpers) {
-        if (Asked(h) == 1)
-            h.probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
+        if (PingReqCount(h) == 1)
+            h.probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
     }
     EXPECT_EQ(engine().detect->probes_used, 0u);
     EXPECT_EQ(node().stats().probes_indirect, 1u);
@@ -44,9 +46,9 @@ TEST_F(Al8nProbe, NackFloodFromOnePeerDoesNotSuppressTheHealthPenalty)
     Start();
     helpers[0].nacks = true;
     Probe();
-    ASSERT_TRUE(cluster.run_until([&] { return Asked(helpers[0]) == 1; }, 2 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return PingReqCount(helpers[0]) == 1; }, 2 * kS));
     for (int i = 0; i < 10; i++)
-        helpers[0].probe_frame(node(), SL_FRAME_NACK, NumberOfPing(), Body());
+        helpers[0].probe_frame(node(), SL_FRAME_NACK, FirstPingNumber(), Body());
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 2 * kS));
     EXPECT_EQ(engine().health.score, 2u);
 }
@@ -56,20 +58,22 @@ TEST_F(Al8nProbe, UnsolicitedOrLateNackIsIgnored)
     helper_count = 1;
     Start();
     Probe();
-    auto any = [&] { return Asked(helpers[0]) + Asked(helpers[1]) + Asked(helpers[2]) == 1; };
+    auto any = [&] {
+        return PingReqCount(helpers[0]) + PingReqCount(helpers[1]) + PingReqCount(helpers[2]) == 1;
+    };
     ASSERT_TRUE(cluster.run_until(any, 2 * kS));
     for (Puppet &h : helpers) {
-        if (Asked(h) == 0)
-            h.probe_frame(node(), SL_FRAME_NACK, NumberOfPing(), Body());
+        if (PingReqCount(h) == 0)
+            h.probe_frame(node(), SL_FRAME_NACK, FirstPingNumber(), Body());
     }
     cluster.run_until([&] { return engine().detect->probes_used == 0; }, 2 * kS);
     EXPECT_EQ(engine().health.score, 1u) << "the helper sent nothing";
     for (Puppet &h : helpers)
-        h.probe_frame(node(), SL_FRAME_NACK, NumberOfPing(), Body());
+        h.probe_frame(node(), SL_FRAME_NACK, FirstPingNumber(), Body());
     EXPECT_EQ(engine().health.score, 1u);
 }
 
-TEST_F(Al8nProbe, AMemberIsProbedOnceAtATimeForEachPurpose)
+TEST_F(Al8nProbe, AllowsOneProbePerMemberAndPurpose)
 {
     Start();
     Probe();
@@ -80,12 +84,12 @@ TEST_F(Al8nProbe, AMemberIsProbedOnceAtATimeForEachPurpose)
     EXPECT_FALSE(sl_probe_start(&engine(), slot, SL_PROBE_FINAL, word));
 }
 
-TEST_F(Al8nProbe, AnAnswerOfADifferentViewIsNoAgreement)
+TEST_F(Al8nProbe, AckWithDifferentViewHashIsNotConvergence)
 {
     Start();
     ASSERT_TRUE(engine().member->settle.awaiting_agreement) << "members were met";
     uint64_t agreed = sl_histogram_total(sl_engine_convergence(&engine()));
-    m.answers = true;
+    m.acks = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return engine().detect->probes_used == 0; }, 2 * kS));
     EXPECT_TRUE(engine().member->settle.awaiting_agreement);
@@ -108,9 +112,9 @@ TEST_F(Al8nProbe, HelpersAreDistinctByAddressAndNeverAnAliasOfTargetOrSelf)
     Probe();
     cluster.run(Window());
     EXPECT_EQ(to_itself, 0u);
-    EXPECT_EQ(Asked(m), 0u);
+    EXPECT_EQ(PingReqCount(m), 0u);
     for (Puppet &h : helpers)
-        EXPECT_EQ(Asked(h), 1u) << h.name;
+        EXPECT_EQ(PingReqCount(h), 1u) << h.name;
     EXPECT_EQ(engine().counters.drops[SL_DROP_FROM_SELF], 0u);
 }
 
@@ -120,7 +124,7 @@ TEST_F(Al8nProbe, LateTickDoesNotExtendTheProbeWindow)
     helpers[0].nacks = true;
     uint64_t from = cluster.now(), window = Window();
     Probe();
-    const uint64_t tick = 40 * kMs; // below what counts as an own stall
+    const uint64_t tick = 40 * kMs; // below the stall threshold
     while (!Suspected() && cluster.now() < from + 10 * kS) {
         cluster.pause(1);
         cluster.run(tick);
@@ -135,8 +139,8 @@ TEST_F(Al8nProbe, LateDirectAckInsideTheCumulativeWindowCounts)
     Start();
     Probe();
     cluster.run(Window() - 20 * kMs);
-    EXPECT_EQ(Asked(helpers[0]), 1u);
-    m.probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
+    EXPECT_EQ(PingReqCount(helpers[0]), 1u);
+    m.probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
     cluster.run(5 * kS);
     EXPECT_FALSE(Suspected());
     EXPECT_EQ(node().stats().probes_failed, 0u);
@@ -168,8 +172,8 @@ TEST_F(Al8nProbe, ExpiredProbeDoesNotSuspectATargetThatWasReaddressed)
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-// Another view holds a later life of m. This node learns of it during the probe, with the new
-// address.
+// A peer knows a later incarnation of m. This node learns of it, and of the new address, during the
+// probe.
 TEST_F(Al8nProbe, ExpiredCheckDoesNotSuspectATargetThatMovedMeanwhile)
 {
     Start();
@@ -219,7 +223,7 @@ TEST(Al8nSuspicion, SubMillisecondProbeIntervalDoesNotGiveZeroSuspicionTime)
 
 using Probes = ProbeFixture;
 
-TEST_F(Probes, AMemberForgottenMeanwhileIsNotLookedAtWhenItsProbeFails)
+TEST_F(Probes, FailedProbeIgnoresReapedMember)
 {
     Start();
     helpers[0].nacks = true;
@@ -236,7 +240,7 @@ TEST_F(Probes, AMemberForgottenMeanwhileIsNotLookedAtWhenItsProbeFails)
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(Probes, LossAloneAsksForMoreTriesAndHelpers)
+TEST_F(Probes, PacketLossIncreasesTriesAndHelpers)
 {
     helper_count = 1;
     Start();
@@ -248,25 +252,25 @@ TEST_F(Probes, LossAloneAsksForMoreTriesAndHelpers)
         pings += h.type == SL_FRAME_PING;
     EXPECT_GT(pings, node().config.probe_tries);
     for (Puppet &h : helpers)
-        EXPECT_EQ(Asked(h), 1u);
+        EXPECT_EQ(PingReqCount(h), 1u);
 }
 
-// All nodes probe a member that receives but whose answers are lost: more probes would only
+// If a member's replies are lost on the return path, extra probes from every node would only
 // overload it.
-TEST_F(Probes, WayBackThatOnlyHelpersKnowAsksForNoMoreTriesOrHelpers)
+TEST_F(Probes, BrokenReturnPathDoesNotIncreaseTriesOrHelpers)
 {
     Start();
-    m.answers = true;
+    m.acks = true;
     Probe();
     cluster.run(100 * kMs);
     ASSERT_EQ(engine().detect->probes_used, 0u);
-    m.answers = false;
+    m.acks = false;
     for (uint64_t saved = 1; saved <= 20; saved++) {
         m.received.clear();
         helpers[0].received.clear();
         Probe();
-        ASSERT_TRUE(cluster.run_until([&] { return Asked(helpers[0]) == 1; }, 2 * kS));
-        helpers[0].probe_frame(node(), SL_FRAME_ACK, NumberOfPing(), Body());
+        ASSERT_TRUE(cluster.run_until([&] { return PingReqCount(helpers[0]) == 1; }, 2 * kS));
+        helpers[0].probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
         ASSERT_EQ(node().stats().probes_indirect, saved);
     }
     EXPECT_EQ(m.received.size(), node().config.probe_tries);
@@ -276,7 +280,7 @@ TEST_F(Probes, WayBackThatOnlyHelpersKnowAsksForNoMoreTriesOrHelpers)
     EXPECT_EQ(plan.helpers, node().config.probe_helpers);
 }
 
-TEST_F(Probes, PathSlowerThanTheProfileAssumesBringsNoSuspicion)
+TEST_F(Probes, HighLatencyPathCausesNoSuspicion)
 {
     Cluster slow("wan");
     slow.delay_ns = 300 * kMs; // a satellite: a round trip of 600 ms, with as much jitter
@@ -291,7 +295,7 @@ TEST_F(Probes, PathSlowerThanTheProfileAssumesBringsNoSuspicion)
     }
 }
 
-TEST_F(Probes, FiveMillisecondsBringNoSuspicionInTheEdgeProfile)
+TEST_F(Probes, FiveMillisecondRttCausesNoSuspicionInFastProfile)
 {
     Cluster slow("fast");
     slow.delay_ns = 5 * kMs / 2; // a round trip of 5 ms
@@ -303,7 +307,7 @@ TEST_F(Probes, FiveMillisecondsBringNoSuspicionInTheEdgeProfile)
         EXPECT_EQ(n->stats().suspicions_raised, 0u) << number;
 }
 
-TEST_F(Probes, NodesReconnectToTheDeadButNotToThoseThatLeft)
+TEST_F(Probes, ReconnectsToDeadButNotLeftMembers)
 {
     auto quiet = cluster.configure;
     cluster.configure = [=](sl_config &c) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A node that could not receive accuses nobody for that silence.
+// A node that is stalled or isolated must not blame other members for missing replies.
 #include <algorithm>
 
 #include "tests/unit/gossip/detect/probe_fixture.h"
@@ -15,7 +15,7 @@ class Stall : public ProbeFixture
     }
 
     // Delivers an accusation of the node itself.
-    void HearOwn(sl_status status)
+    void AccuseLocalNode(sl_status status)
     {
         uint64_t word = sl_word_with_status(node().word(), status);
         helpers[0].gossip(node(), {m.accusation("n1", word, "h1")});
@@ -23,24 +23,24 @@ class Stall : public ProbeFixture
     }
 };
 
-TEST_F(Stall, OverflowMakesProbesAskAgainAndHealthFall)
+TEST_F(Stall, RxOverflowRestartsProbesAndDegradesHealth)
 {
     Start();
     helpers[0].nacks = true;
     Probe();
     cluster.run(150 * kMs);
-    uint32_t number = NumberOfPing();
+    uint32_t number = FirstPingNumber();
     m.received.clear();
     sl_engine_note_stall(&engine(), cluster.now(), SL_STALL_RX_OVERFLOW, 100 * kMs);
     EXPECT_EQ(node().stats().stalls, 1u);
     EXPECT_EQ(engine().health.score, 1u);
     node().step(nullptr);
     cluster.run(250 * kMs);
-    EXPECT_NE(NumberOfPing(), 0u);
-    EXPECT_NE(NumberOfPing(), number);
+    EXPECT_NE(FirstPingNumber(), 0u);
+    EXPECT_NE(FirstPingNumber(), number);
 }
 
-TEST_F(Stall, NodeThatOverflowsAllTheTimeAccusesNobodyForABoundedTime)
+TEST_F(Stall, ContinuousOverflowDefersSuspicionForBoundedTime)
 {
     Start();
     for (Puppet &h : helpers)
@@ -53,12 +53,12 @@ TEST_F(Stall, NodeThatOverflowsAllTheTimeAccusesNobodyForABoundedTime)
         sl_engine_note_stall(&engine(), cluster.now(), SL_STALL_RX_OVERFLOW, 50 * kMs);
         node().step(nullptr);
     }
-    uint64_t patience = 8 * node().config.suspicion_max_ns;
-    EXPECT_GE(cluster.now() - from, patience);
-    EXPECT_LE(cluster.now() - from, patience + 5 * kS);
+    uint64_t max_delay_ns = 8 * node().config.suspicion_max_ns;
+    EXPECT_GE(cluster.now() - from, max_delay_ns);
+    EXPECT_LE(cluster.now() - from, max_delay_ns + 5 * kS);
 }
 
-TEST_F(Stall, MissedPollsPutTheVerdictOff)
+TEST_F(Stall, MissedPollsExtendProbeWindow)
 {
     Start();
     helpers[0].nacks = true;
@@ -71,11 +71,11 @@ TEST_F(Stall, MissedPollsPutTheVerdictOff)
     EXPECT_EQ(cluster.now() - from, window + 100 * kMs);
 }
 
-TEST_F(Stall, OwnAccusationsGetTheTimeAddedAndTheFinalProbeStartsOver)
+TEST_F(Stall, RestartsFinalProbeOfOwnSuspicion)
 {
     Start();
     for (Puppet &h : helpers)
-        h.nacks = h.answers = true;
+        h.nacks = h.acks = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
     auto final_is_on = [&] {
@@ -93,7 +93,7 @@ TEST_F(Stall, OwnAccusationsGetTheTimeAddedAndTheFinalProbeStartsOver)
 }
 
 // Other nodes' evidence does not depend on whether this node could receive.
-TEST_F(Stall, OthersAccusationsArePostponeByNothing)
+TEST_F(Stall, DoesNotPostponeSuspicionsFromOthers)
 {
     Start();
     m.gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
@@ -108,82 +108,82 @@ TEST_F(Stall, OthersAccusationsArePostponeByNothing)
     EXPECT_EQ(s.started_ns, started_ns);
 }
 
-TEST_F(Stall, ANodeThatWasDeadForOthersAsksAnew)
+TEST_F(Stall, BeingDeclaredDeadRestartsProbes)
 {
     Start();
     helpers[0].nacks = true;
     Probe();
     cluster.run(150 * kMs);
-    uint32_t probe = NumberOfPing() / SL_TRIES_MAX;
+    uint32_t probe = FirstPingNumber() / SL_TRIES_MAX;
     m.received.clear();
-    HearOwn(SL_SUSPECT);
+    AccuseLocalNode(SL_SUSPECT);
     EXPECT_EQ(node().stats().stalls, 0u) << "that is no news of having been away";
-    HearOwn(SL_DEAD);
+    AccuseLocalNode(SL_DEAD);
     EXPECT_EQ(node().stats().stalls, 1u);
     cluster.run(250 * kMs);
-    EXPECT_NE(NumberOfPing(), 0u);
-    EXPECT_NE(NumberOfPing() / SL_TRIES_MAX, probe);
+    EXPECT_NE(FirstPingNumber(), 0u);
+    EXPECT_NE(FirstPingNumber() / SL_TRIES_MAX, probe);
 }
 
-TEST_F(Stall, ANodeThatWasDeadForOthersWaitsAnewWithWhatItHeardOfDeaths)
+TEST_F(Stall, BeingDeclaredDeadRestartsPendingDeaths)
 {
     Start();
-    m.answers = true;
+    m.acks = true;
     helpers[1].gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_DEAD), "h1")});
     cluster.run(node().config.spread_ns - kMs);
     ASSERT_TRUE(Suspected());
-    HearOwn(SL_DEAD);
+    AccuseLocalNode(SL_DEAD);
     cluster.run(node().config.suspicion_min_ns - kMs);
     EXPECT_TRUE(Suspected());
     cluster.run(2 * kMs);
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(Stall, ANodeThatWasDeadForOthersTellsNoDeathsThatItFound)
+TEST_F(Stall, BeingDeclaredDeadStopsOwnDeathRumors)
 {
     Start();
     for (Puppet &h : helpers)
-        h.nacks = h.answers = true;
+        h.nacks = h.acks = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return node().status_of("m") == SL_DEAD; }, 10 * kS));
     std::vector<uint8_t> death = m.accusation("m", sl_word_with_status(m.word, SL_DEAD), "n1");
-    size_t told = 0;
+    size_t death_rumors = 0;
     cluster.tap = [&](const ClusterPacket &p) {
-        told += std::search(p.bytes.begin(), p.bytes.end(), death.begin(), death.end()) !=
-                p.bytes.end();
+        death_rumors += std::search(p.bytes.begin(), p.bytes.end(), death.begin(), death.end()) !=
+                        p.bytes.end();
     };
     uint64_t rounds = node().stats().gossip_rounds + 1;
     ASSERT_TRUE(cluster.run_until([&] { return node().stats().gossip_rounds > rounds; }, kS));
-    told = 0;
+    death_rumors = 0;
     Ping(helpers[1]);
-    ASSERT_EQ(told, 1u);
-    HearOwn(SL_DEAD);
+    ASSERT_EQ(death_rumors, 1u);
+    AccuseLocalNode(SL_DEAD);
     Ping(helpers[2]);
     cluster.run(kS);
-    EXPECT_EQ(told, 1u);
+    EXPECT_EQ(death_rumors, 1u);
 }
 
-TEST_F(Stall, FinalProbeDuringWhichNobodyWasHeardIsNoVerdict)
+TEST_F(Stall, FinalProbeWithoutAnyTrafficIsInconclusive)
 {
     Start();
     for (Puppet &h : helpers)
-        h.nacks = h.answers = true;
+        h.nacks = h.acks = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
     cluster.run(100 * kMs);
     // A frame has arrived since the suspicion began.
     helpers[0].gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
     for (Puppet &h : helpers)
-        h.nacks = h.answers = false;
+        h.nacks = h.acks = false;
     cluster.run(4 * node().config.suspicion_max_ns);
     EXPECT_TRUE(Suspected());
     EXPECT_EQ(node().stats().deaths_declared, 0u);
 }
 
-TEST_F(Stall, OwnPauseIsNotTakenForASlowPath)
+TEST_F(Stall, LocalPauseIsExcludedFromRtt)
 {
     Start();
-    m.answers = true;
+    m.acks = true;
     Probe();
     cluster.pause(1);
     cluster.run(300 * kMs);
@@ -195,45 +195,46 @@ TEST_F(Stall, OwnPauseIsNotTakenForASlowPath)
     EXPECT_NE(node().stats().path_rtt_ns, 0u);
 }
 
-TEST(Isolated, NodeWhoseLinkIsDownAccusesNobodyHoweverLong)
+TEST(Isolated, NodeWithLinkDownNeverAccuses)
 {
     Cluster cluster("lan");
     form(cluster, 6);
     cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
-    ClusterNode &alone = cluster.node(1);
+    ClusterNode &isolated = cluster.node(1);
     for (int i = 0; i < 1200; i++) {
         cluster.run(100 * kMs);
-        sl_engine_note_stall(alone.engine, cluster.now(), SL_STALL_LINK_DOWN, 100 * kMs);
-        alone.step(nullptr);
+        sl_engine_note_stall(isolated.engine, cluster.now(), SL_STALL_LINK_DOWN, 100 * kMs);
+        isolated.step(nullptr);
     }
-    EXPECT_EQ(alone.count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
-    EXPECT_EQ(alone.count_events(SL_EVENT_MEMBER_DEAD), 0u);
-    EXPECT_EQ(alone.stats().health, 0u + SL_HEALTH_MAX);
+    EXPECT_EQ(isolated.count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
+    EXPECT_EQ(isolated.count_events(SL_EVENT_MEMBER_DEAD), 0u);
+    EXPECT_EQ(isolated.stats().health, 0u + SL_HEALTH_MAX);
     cluster.reachable = [](int, int) { return true; };
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
 }
 
-TEST(Isolated, NodeThatHearsNobodyAtAllSaysSoAsSoonAsOthersFindADeath)
+TEST(Isolated, IsReportedWithinFailureDetectionTime)
 {
     for (int size : {2, 5, 40}) {
         Cluster cluster("lan");
         form(cluster, size);
         cluster.run(10 * kS);
-        ClusterNode &alone = cluster.node(1);
-        EXPECT_EQ(alone.count_events(SL_EVENT_ISOLATED), 0u) << "before, " << size;
+        ClusterNode &isolated = cluster.node(1);
+        EXPECT_EQ(isolated.count_events(SL_EVENT_ISOLATED), 0u) << "before, " << size;
         cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
-        EXPECT_TRUE(cluster.run_until([&] { return alone.stats().isolated == 1; }, 3 * kS)) << size;
-        EXPECT_EQ(alone.live_count(), (size_t)size) << "no member's word has changed";
+        EXPECT_TRUE(cluster.run_until([&] { return isolated.stats().isolated == 1; }, 3 * kS))
+            << size;
+        EXPECT_EQ(isolated.live_count(), (size_t)size) << "no member's word has changed";
         cluster.run(5 * kS);
-        EXPECT_EQ(alone.count_events(SL_EVENT_ISOLATED), 1u);
-        EXPECT_EQ(alone.count_events(SL_EVENT_RECONNECTED), 0u);
+        EXPECT_EQ(isolated.count_events(SL_EVENT_ISOLATED), 1u);
+        EXPECT_EQ(isolated.count_events(SL_EVENT_RECONNECTED), 0u);
         cluster.reachable = [](int, int) { return true; };
-        EXPECT_TRUE(cluster.run_until([&] { return alone.stats().isolated == 0; }, 30 * kS));
-        EXPECT_EQ(alone.count_events(SL_EVENT_RECONNECTED), 1u);
+        EXPECT_TRUE(cluster.run_until([&] { return isolated.stats().isolated == 0; }, 30 * kS));
+        EXPECT_EQ(isolated.count_events(SL_EVENT_RECONNECTED), 1u);
     }
 }
 
-TEST(Isolated, NodeWhoseClusterMostlyDiesIsNotIsolated)
+TEST(Isolated, MassFailureIsNotIsolation)
 {
     Cluster cluster("lan");
     form(cluster, 20);
@@ -244,77 +245,77 @@ TEST(Isolated, NodeWhoseClusterMostlyDiesIsNotIsolated)
         EXPECT_EQ(cluster.node(i).count_events(SL_EVENT_ISOLATED), 0u) << i;
 }
 
-// Acts as a host that finds that only members' machines are silent.
-static void run_with_host(Cluster &cluster, ClusterNode &alone, uint64_t duration_ns)
+// Runs the cluster and, like the host, tells the engine that its link works and its peers are down.
+static void run_with_host(Cluster &cluster, ClusterNode &isolated, uint64_t duration_ns)
 {
     for (uint64_t end_ns = cluster.now() + duration_ns; cluster.now() < end_ns;) {
         cluster.run(100 * kMs);
-        if (sl_engine_hears_nobody(alone.engine))
-            sl_engine_note_others_down(alone.engine, cluster.now());
+        if (sl_engine_hears_nobody(isolated.engine))
+            sl_engine_note_others_down(isolated.engine, cluster.now());
     }
 }
 
-TEST(Isolated, NodeWhoseLinkWorksFindsAllOthersDeadAsSoonAsOneDeath)
+TEST(Isolated, NodeWithWorkingLinkDeclaresAllPeersDeadPromptly)
 {
     for (int size : {3, 5}) {
         Cluster cluster("lan");
         form(cluster, size);
         cluster.run(10 * kS);
-        ClusterNode &alone = cluster.node(1);
-        EXPECT_FALSE(sl_engine_hears_nobody(alone.engine));
+        ClusterNode &isolated = cluster.node(1);
+        EXPECT_FALSE(sl_engine_hears_nobody(isolated.engine));
         for (int i = 2; i <= size; i++)
             cluster.kill(i);
-        run_with_host(cluster, alone, 3 * kS);
-        EXPECT_EQ(alone.live_count(), 1u) << size;
-        EXPECT_EQ(alone.count_events(SL_EVENT_ISOLATED), 0u) << size;
+        run_with_host(cluster, isolated, 3 * kS);
+        EXPECT_EQ(isolated.live_count(), 1u) << size;
+        EXPECT_EQ(isolated.count_events(SL_EVENT_ISOLATED), 0u) << size;
     }
 }
 
-TEST(Isolated, ThatTheOthersAreDownHoldsUntilOneIsHeardOrForALongestSuspicion)
+TEST(Isolated, PeersDownHintEndsOnReplyOrTimeout)
 {
     Cluster cluster("lan");
     form(cluster, 6);
-    ClusterNode &alone = cluster.node(1);
-    sl_engine_note_others_down(alone.engine, cluster.now());
-    EXPECT_TRUE(sl_stall_are_others_down(alone.engine));
+    ClusterNode &isolated = cluster.node(1);
+    sl_engine_note_others_down(isolated.engine, cluster.now());
+    EXPECT_TRUE(sl_stall_are_others_down(isolated.engine));
     cluster.run(500 * kMs);
-    EXPECT_FALSE(sl_stall_are_others_down(alone.engine)) << "one answered";
+    EXPECT_FALSE(sl_stall_are_others_down(isolated.engine)) << "one answered";
     cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
     cluster.run(500 * kMs);
-    sl_engine_note_others_down(alone.engine, cluster.now());
-    cluster.run(alone.config.suspicion_max_ns / 2);
-    EXPECT_TRUE(sl_stall_are_others_down(alone.engine));
-    cluster.run(alone.config.suspicion_max_ns);
-    EXPECT_FALSE(sl_stall_are_others_down(alone.engine)) << "the host said nothing more";
+    sl_engine_note_others_down(isolated.engine, cluster.now());
+    cluster.run(isolated.config.suspicion_max_ns / 2);
+    EXPECT_TRUE(sl_stall_are_others_down(isolated.engine));
+    cluster.run(isolated.config.suspicion_max_ns);
+    EXPECT_FALSE(sl_stall_are_others_down(isolated.engine)) << "the host said nothing more";
 }
 
-TEST(Isolated, NodeThatHearsNobodyAtAllHoldsItsVerdictBack)
+TEST(Isolated, IsolatedNodeDefersDeaths)
 {
     Cluster cluster("lan");
     form(cluster, 6);
     cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
-    ClusterNode &alone = cluster.node(1);
-    cluster.run(7 * alone.config.suspicion_max_ns);
-    EXPECT_EQ(alone.stats().deaths_declared, 0u);
+    ClusterNode &isolated = cluster.node(1);
+    cluster.run(7 * isolated.config.suspicion_max_ns);
+    EXPECT_EQ(isolated.stats().deaths_declared, 0u);
     EXPECT_EQ(cluster.node(2).status_of("n1"), SL_DEAD) << "the others have each other";
     cluster.reachable = [](int, int) { return true; };
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
-    EXPECT_EQ(alone.count_events(SL_EVENT_MEMBER_DEAD), 0u);
+    EXPECT_EQ(isolated.count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST(Isolated, LinkThatIsBackWithinNineLongestSuspicionsKillsNobody)
+TEST(Isolated, OutageOfNineSuspicionTimeoutsDeclaresNoDeaths)
 {
     Cluster cluster("lan");
     form(cluster, 30);
     cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
-    ClusterNode &alone = cluster.node(1);
-    cluster.run(9 * alone.config.suspicion_max_ns + alone.config.suspicion_min_ns / 2);
+    ClusterNode &isolated = cluster.node(1);
+    cluster.run(9 * isolated.config.suspicion_max_ns + isolated.config.suspicion_min_ns / 2);
     cluster.reachable = [](int, int) { return true; };
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
-    EXPECT_EQ(alone.count_events(SL_EVENT_MEMBER_DEAD), 0u);
+    EXPECT_EQ(isolated.count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST(Isolated, LastSurvivorNoticesThatItIsAloneInABoundedTime)
+TEST(Isolated, LastSurvivorDeclaresDeathsInBoundedTime)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -322,15 +323,15 @@ TEST(Isolated, LastSurvivorNoticesThatItIsAloneInABoundedTime)
         cluster.kill(i);
     ClusterNode &last = cluster.node(1);
     const sl_config &c = last.config;
-    uint64_t patience = 8 * c.suspicion_max_ns;
+    uint64_t max_delay_ns = 8 * c.suspicion_max_ns;
     uint64_t window = 4 * (c.probe_try_interval_ns + c.probe_helper_wait_ns) +
                       c.probe_tries * c.probe_try_interval_ns;
-    uint64_t bound = patience + 2 * 5 * 8 * c.probe_period_ns + window + c.suspicion_max_ns;
+    uint64_t bound = max_delay_ns + 2 * 5 * 8 * c.probe_period_ns + window + c.suspicion_max_ns;
     EXPECT_TRUE(cluster.run_until([&] { return last.live_count() == 1; }, bound));
     EXPECT_EQ(last.stats().deaths_declared, 5u);
 }
 
-TEST(Isolated, OfTwoTheSurvivorDoesNotWait)
+TEST(Isolated, SurvivorOfTwoNodeClusterDoesNotWait)
 {
     Cluster cluster("lan");
     form(cluster, 2);
@@ -340,7 +341,7 @@ TEST(Isolated, OfTwoTheSurvivorDoesNotWait)
     EXPECT_LE(cluster.now() - from, 3 * kS);
 }
 
-TEST(Isolated, DeathOfAMemberThatWasAwayForLongIsNotFalse)
+TEST(Isolated, DeathAfterLongOutageIsNotFalsePositive)
 {
     for (auto [away_ns, is_false] : {std::pair{5 * kS, true}, {60 * kS, false}}) {
         Cluster cluster("lan");

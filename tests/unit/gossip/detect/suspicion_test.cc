@@ -25,12 +25,12 @@ TEST(SuspicionTimeout, FollowsMemberlistsTimerTable)
         EXPECT_NEAR((double)sl_suspicion_timeout(min, max, c, 3) / kMs, total_ms[c], 2.0) << c;
 }
 
-TEST(SuspicionTimeout, WithNobodyToConfirmItIsTheMinimum)
+TEST(SuspicionTimeout, IsMinimumWithoutPossibleConfirmers)
 {
     EXPECT_EQ(sl_suspicion_timeout(500 * kMs, 2000 * kMs, 0, 0), 500 * kMs);
 }
 
-// A member that an engine suspects while puppets agree; times are memberlist's own.
+// An engine suspects a member and puppets confirm it. The timeouts are those of memberlist.
 class Dogpile : public ProbeFixture
 {
   protected:
@@ -47,11 +47,11 @@ class Dogpile : public ProbeFixture
             c.suspicion_confirmations = k;
         };
         cluster.start(1, {1});
-        Meet(m);
+        AddValidated(m);
         for (int i = 0; i < n - 2; i++) {
             others.push_back(std::make_unique<Puppet>(cluster, 70 + i, "o" + std::to_string(i)));
-            others.back()->answers = others.back()->nacks = true;
-            Meet(*others.back());
+            others.back()->acks = others.back()->nacks = true;
+            AddValidated(*others.back());
         }
         Probe();
         EXPECT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
@@ -71,18 +71,18 @@ class Dogpile : public ProbeFixture
     std::vector<std::unique_ptr<Puppet>> others;
 };
 
-TEST_F(Dogpile, EventsOfASuspicionAndADeathNameTheAccuser)
+TEST_F(Dogpile, SuspectAndDeadEventsNameAccuser)
 {
     Run(4, 0);
-    size_t told = 0;
+    size_t event_count = 0;
     for (const SeenEvent &e : node().events) {
         bool accuses = e.type == SL_EVENT_MEMBER_SUSPECT || e.type == SL_EVENT_MEMBER_DEAD;
         if (!accuses || e.name != "m")
             continue;
         EXPECT_EQ(e.accuser, "n1");
-        told++;
+        event_count++;
     }
-    EXPECT_EQ(told, 2u);
+    EXPECT_EQ(event_count, 2u);
 }
 
 // The parameter is the number of nodes that accuse the member before this node's own probe fails.
@@ -90,12 +90,12 @@ class Accusers : public ProbeFixture, public ::testing::WithParamInterface<int>
 {
 };
 
-TEST_F(Dogpile, WhereManyAreSuspectedAccusersAreNotReliedOn)
+TEST_F(Dogpile, AccusationIsNotSuppressedWhenManyAreSuspected)
 {
     Start();
     engine().config.suspicion_confirmations = 3;
     for (Puppet &h : helpers)
-        h.nacks = h.answers = true;
+        h.nacks = h.acks = true;
     uint64_t word = sl_word_with_status(m.word, SL_SUSPECT);
     for (int i = 0; i < 4; i++)
         helpers[0].gossip(node(), {m.accusation("m", word, "far" + std::to_string(i))});
@@ -105,12 +105,12 @@ TEST_F(Dogpile, WhereManyAreSuspectedAccusersAreNotReliedOn)
     EXPECT_EQ(sl_engine_stats(&engine())->suspicions_raised, 1u);
 }
 
-TEST_P(Accusers, AreEnoughOnceThereIsOneMoreThanShortensASuspicion)
+TEST_P(Accusers, AccusationIsSuppressedOnceFullyConfirmed)
 {
     Start();
     engine().config.suspicion_confirmations = 3;
     for (Puppet &h : helpers)
-        h.nacks = h.answers = true;
+        h.nacks = h.acks = true;
     uint64_t word = sl_word_with_status(m.word, SL_SUSPECT);
     for (int i = 0; i < GetParam(); i++)
         helpers[0].gossip(node(), {m.accusation("m", word, "far" + std::to_string(i))});
@@ -133,7 +133,7 @@ class DogpileTable : public Dogpile, public ::testing::WithParamInterface<Dogpil
 };
 
 // memberlist: TestMemberList_ProbeNode_Suspect_Dogpile, within its 25 ms
-TEST_P(DogpileTable, FollowsMemberlists)
+TEST_P(DogpileTable, MatchesMemberlistTimeouts)
 {
     uint64_t took = Run(GetParam().n, GetParam().confirmations);
     EXPECT_NEAR((double)took / kMs, (double)GetParam().expected_ms, 25.0);
@@ -147,7 +147,7 @@ INSTANTIATE_TEST_SUITE_P(Memberlist, DogpileTable,
                                            DogpileCase{6, 4, 500}));
 
 // memberlist: TestSuspicion_Timer_ZeroK
-TEST_F(Dogpile, WithNoConfirmationsWantedTheMinimumHoldsAtOnce)
+TEST_F(Dogpile, ZeroRequiredConfirmationsUsesMinimumTimeout)
 {
     k = 0;
     EXPECT_NEAR((double)Run(6, 0) / kMs, 500.0, 25.0);
@@ -158,7 +158,7 @@ TEST_F(Dogpile, ConfirmationPastTheDeadlineFiresAtOnce)
 {
     Start();
     for (Puppet &h : helpers)
-        h.nacks = h.answers = true;
+        h.nacks = h.acks = true;
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
     const sl_config &c = node().config;
@@ -174,7 +174,7 @@ class FinalProbe : public ProbeFixture
 {
 };
 
-TEST_F(FinalProbe, IsWaitedForAndNotAskedForAgainWhileItIsUnderWay)
+TEST_F(FinalProbe, IsNotRestartedWhileInProgress)
 {
     Start();
     helpers[0].nacks = true;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A probe that has few tries or helpers goes on until its failure is evidence enough for a death.
+// A probe with few tries or helpers is extended until its failure justifies declaring a death.
 #include <algorithm>
 
 #include "tests/unit/gossip/detect/probe_fixture.h"
@@ -7,7 +7,7 @@
 namespace
 {
 
-// Unless a test says so, the helpers send no receipts, as if they did not know m.
+// By default the helpers send no NACKs, as if they did not know m.
 class WeakProbe : public ProbeFixture
 {
   protected:
@@ -22,7 +22,7 @@ class WeakProbe : public ProbeFixture
         node().step(nullptr);
         for (int i = 0; i < 400 && Suspected(); i++) {
             node().step(nullptr);
-            sl_stall_heard(&engine()); // so the node is not cut off
+            sl_stall_heard(&engine()); // keep the node from considering itself isolated
             cluster.run(50 * kMs);
         }
         EXPECT_EQ(node().status_of("m"), SL_DEAD);
@@ -38,13 +38,13 @@ class WeakProbe : public ProbeFixture
     bool has_second_accuser = false;
 };
 
-TEST_F(WeakProbe, ALoneAccuserSendsSixPingsToAMemberThatNoHelperKnows)
+TEST_F(WeakProbe, SoleAccuserWithoutHelpersSendsSixPings)
 {
     StartUnvalidated();
     EXPECT_EQ(PingsUntilDead(), 6u);
 }
 
-TEST_F(WeakProbe, ThePingsOfHelpersCount)
+TEST_F(WeakProbe, HelperPingsCountAsEvidence)
 {
     StartUnvalidated();
     for (Puppet &h : helpers)
@@ -52,41 +52,41 @@ TEST_F(WeakProbe, ThePingsOfHelpersCount)
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, ThreePingsSufficeIfAnotherNodeAccusesTheMemberToo)
+TEST_F(WeakProbe, ThreePingsSufficeWithSecondAccuser)
 {
     StartUnvalidated();
     has_second_accuser = true;
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, ThreePingsSufficeIfAnotherViewHoldsTheMemberDead)
+TEST_F(WeakProbe, ThreePingsSufficeIfPeerReportsDeath)
 {
     StartUnvalidated();
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 3u);
 }
 
-TEST_F(WeakProbe, ALossyPathNeedsUpToTwiceAsManyPings)
+TEST_F(WeakProbe, LossyPathDoublesPings)
 {
     StartUnvalidated();
     sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
 }
 
-TEST_F(WeakProbe, ALoneAccuserOnALossyPathSendsTwelvePings)
+TEST_F(WeakProbe, SoleAccuserOnLossyPathSendsTwelvePings)
 {
     StartUnvalidated();
     sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(), 12u);
 }
 
-TEST_F(WeakProbe, NeverHasMoreTriesThanItsNumberCanCount)
+TEST_F(WeakProbe, TriesNeverExceedMaximum)
 {
     StartUnvalidated();
     engine().config.probe_tries = SL_TRIES_MAX / 2 + 1;
     EXPECT_EQ(PingsUntilDead(), (size_t)SL_TRIES_MAX);
 }
 
-TEST_F(WeakProbe, ASuspicionNeedsOnlyThreePingsEvenOnALossyPath)
+TEST_F(WeakProbe, SuspicionNeedsOnlyThreePingsOnLossyPath)
 {
     StartUnvalidated();
     sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
@@ -99,7 +99,7 @@ TEST_F(WeakProbe, ASuspicionNeedsOnlyThreePingsEvenOnALossyPath)
     EXPECT_EQ(Pings(), 3u);
 }
 
-TEST_F(WeakProbe, OneThatAccusesNobodyHasOnePing)
+TEST_F(WeakProbe, ReconnectProbeSendsOnePing)
 {
     StartUnvalidated();
     ASSERT_TRUE(sl_probe_start(&engine(), SlotOf("m"), SL_PROBE_RECONNECT, m.word));
@@ -108,7 +108,7 @@ TEST_F(WeakProbe, OneThatAccusesNobodyHasOnePing)
     EXPECT_EQ(Pings(), 1u);
 }
 
-TEST_F(WeakProbe, ASuspicionIsLoneUntilAnotherViewHoldsTheMemberGone)
+TEST_F(WeakProbe, SuspicionIsUnconfirmedUntilPeerReportsMemberGone)
 {
     StartUnvalidated();
     const uint32_t slot = SlotOf("m");
@@ -128,31 +128,31 @@ TEST_F(WeakProbe, ThreePingsSufficeWhileFewProbesAreFree)
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, ALoneAccuserSendsSixPingsWhileAQuarterOfTheProbesIsFree)
+TEST_F(WeakProbe, SoleAccuserSendsSixPingsWhileQuarterOfProbesAreFree)
 {
     StartUnvalidated();
     engine().detect->probes_used = UINT64_MAX << 17;
     EXPECT_EQ(PingsUntilDead(), 6u);
 }
 
-TEST_F(WeakProbe, AMemberThatHasAnsweredGetsOnlyTheUsualTries)
+TEST_F(WeakProbe, ValidatedMemberGetsNoExtraTries)
 {
     Start();
     EXPECT_EQ(PingsUntilDead(), 3u);
 }
 
-TEST_F(WeakProbe, AJoiningNodeMakesUpForHelpersEvenIfTheMemberHasAnswered)
+TEST_F(WeakProbe, JoiningNodeSendsExtraPingsToValidatedMember)
 {
     cluster.start(1, {99});
-    Meet(m);
-    Meet(helpers[0]);
+    AddValidated(m);
+    AddValidated(helpers[0]);
     ASSERT_EQ(engine().phase, SL_PHASE_JOINING);
     EXPECT_EQ(PingsUntilDead(), 6u);
 }
 
-using AnsweredFinalProbe = ProbeFixture;
+using AckedFinalProbe = ProbeFixture;
 
-TEST_F(AnsweredFinalProbe, DoesNotMakeTheProberAnAccuser)
+TEST_F(AckedFinalProbe, DoesNotMakeTheProberAnAccuser)
 {
     Start();
     helpers[0].gossip(node(),

@@ -33,20 +33,20 @@ class ZoneRule : public ::testing::Test
         const int number = c.v4.ip[15];
         c.zone[0] = named ? zone_at(number) : '\0';
         c.zone[1] = '\0';
-        c.zone_timeout_ns = patience_ns;
+        c.zone_timeout_ns = zone_timeout_ns;
         c.max_members += 8 * unused_zones;
-        if (number == helpless)
+        if (number == without_helpers)
             c.probe_helpers = 0;
         if (number == passive)
             c.probe_period_ns = 3600 * kS;
-        c.dead_retention_ns = 10 * patience_ns;
+        c.dead_retention_ns = 10 * zone_timeout_ns;
         c.suspicion_min_ns = 800 * kMs;
         c.suspicion_max_ns = 1600 * kMs;
     }
 
-    uint32_t unused_zones = 0; // these take the low indexes
+    uint32_t unused_zones = 0; // dummy zones that occupy the low indexes
 
-    // Numbers of one zone.
+    // Returns the node numbers in a zone.
     static std::vector<int> zone(char name, int size)
     {
         std::vector<int> all;
@@ -68,13 +68,13 @@ class ZoneRule : public ::testing::Test
             }
         }
         ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 60 * kS));
-        cluster.run(5 * kS); // longer than a difference of views is remembered
+        cluster.run(5 * kS); // let recorded view mismatches expire
         for (auto &[number, node] : cluster.nodes)
             node->events.clear();
     }
 
-    // Isolates these zones: no frame passes between them and the others.
-    void cut(const std::string &zones)
+    // Partitions these zones from the others.
+    void partition(const std::string &zones)
     {
         cluster.reachable = [zones](int from, int to) {
             return inside(zones, from) == inside(zones, to);
@@ -114,7 +114,7 @@ class ZoneRule : public ::testing::Test
         return count;
     }
 
-    bool all_hold(const std::string &viewers, const std::string &name, sl_status status)
+    bool all_see_status(const std::string &viewers, const std::string &name, sl_status status)
     {
         for (auto &[number, node] : cluster.nodes) {
             if (inside(viewers, number) && node->status_of(name) != status)
@@ -141,10 +141,10 @@ class ZoneRule : public ::testing::Test
     }
 
     Cluster cluster;
-    int helpless = 0; // the number of a node that asks no helpers
-    int passive = 0;  // the number of a node that probes only on request
+    int without_helpers = 0; // the number of a node that asks no helpers
+    int passive = 0;         // the number of a node that probes only on request
     bool named = true;
-    uint64_t patience_ns = 300 * kS;
+    uint64_t zone_timeout_ns = 300 * kS;
 };
 
 } // namespace zone_test

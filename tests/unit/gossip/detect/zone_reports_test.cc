@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The zone rule where zones or nodes do not agree on who is cut off.
+// Zone failure detection when nodes disagree about which zone is unreachable.
 #include "lib/gossip/engine/engine_state.h"
 #include "tests/unit/gossip/detect/zone_fixture.h"
 
@@ -8,7 +8,7 @@ namespace
 
 using namespace zone_test;
 
-TEST_F(ZoneRule, ACutThatAThirdZoneDualStackPeersIsNone)
+TEST_F(ZoneRule, PartitionBridgedByThirdZoneIsNotReported)
 {
     form(10, 10, 10);
     cluster.reachable = [](int from, int to) {
@@ -20,10 +20,10 @@ TEST_F(ZoneRule, ACutThatAThirdZoneDualStackPeersIsNone)
     EXPECT_EQ(events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(ZoneRule, ADualStackPeerThatComesLaterEndsIt)
+TEST_F(ZoneRule, ZoneBecomesReachableThroughThirdZone)
 {
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     cluster.run(20 * kS);
     ASSERT_TRUE(all_find("b", 'a', true));
     cluster.reachable = [](int from, int to) {
@@ -34,7 +34,7 @@ TEST_F(ZoneRule, ADualStackPeerThatComesLaterEndsIt)
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(ZoneRule, AZoneThatHearsButIsNotHeardKillsNobodyAndIsNotKilled)
+TEST_F(ZoneRule, OneWayPartitionCausesNoDeaths)
 {
     form(10, 10, 10);
     cluster.reachable = [](int from, int to) { return inside("a", to) || !inside("a", from); };
@@ -46,7 +46,7 @@ TEST_F(ZoneRule, AZoneThatHearsButIsNotHeardKillsNobodyAndIsNotKilled)
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(ZoneRule, OfTwoZonesOneThatIsNotHeardKillsNobodyEither)
+TEST_F(ZoneRule, OneWayPartitionOfTwoZonesCausesNoDeaths)
 {
     form(10, 10, 0);
     for (const char *silent : {"a", "b"}) {
@@ -60,10 +60,10 @@ TEST_F(ZoneRule, OfTwoZonesOneThatIsNotHeardKillsNobodyEither)
     }
 }
 
-TEST_F(ZoneRule, OneNodeThatIsIsolatedDeclaresNoZoneUnreachable)
+TEST_F(ZoneRule, SingleIsolatedNodeDeclaresNoZoneUnreachable)
 {
-    helpless = 101;
-    patience_ns = 20 * kS;
+    without_helpers = 101;
+    zone_timeout_ns = 20 * kS;
     form(10, 10, 10);
     cluster.reachable = [](int from, int to) {
         return (from != 101 || inside("b", to)) && (to != 101 || inside("b", from));
@@ -75,27 +75,27 @@ TEST_F(ZoneRule, OneNodeThatIsIsolatedDeclaresNoZoneUnreachable)
     EXPECT_EQ(cluster.node(101).count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(ZoneRule, ADeathThatTheZoneItselfSawCountsAtOnce)
+TEST_F(ZoneRule, DeathReportedFromInsideZoneIsAppliedImmediately)
 {
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     cluster.run(15 * kS);
     ASSERT_TRUE(finds_unreachable(101, 'a'));
-    // One frame of zone a gets through to a member beyond the cut.
+    // One frame from zone a crosses the partition.
     Puppet sender(cluster, 99, "n2");
     uint64_t word = sl_word_with_status(cluster.node(3).word(), SL_DEAD);
     sender.gossip(cluster.node(101), {sender.accusation("n3", word, "n2")});
     EXPECT_EQ(cluster.node(101).status_of("n3"), SL_DEAD);
 }
 
-TEST_F(ZoneRule, AReportMakesANodeLookForItself)
+TEST_F(ZoneRule, ReportTriggersLocalCheck)
 {
     passive = 101; // probes only on request
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     Puppet sender(cluster, 99, "n102");
     uint64_t before = cluster.node(101).stats().probes;
-    // Each node waits for its turn: here up to a third of a second.
+    // The check is jittered, by up to a third of a second in this cluster.
     for (int i = 0; i < 40 && cluster.node(101).stats().probes == before; i++) {
         sender.gossip(cluster.node(101), {zone_report_of("a")});
         cluster.run(10 * kMs);
@@ -107,17 +107,17 @@ TEST_F(ZoneRule, AReportMakesANodeLookForItself)
     EXPECT_EQ(cluster.node(101).stats().zone_suspicions, 1u);
 }
 
-// A report names nobody but the frame's sender, and any holder of the group key can choose that.
-TEST_F(ZoneRule, AReportUnderTheGroupKeyDoesNotCountWherePairsHaveKeys)
+// A report is attributed to the frame's sender, which any holder of the group key can forge.
+TEST_F(ZoneRule, GroupKeyReportIsIgnoredWithPairwiseKeys)
 {
     passive = 101;
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     Puppet sender(cluster, 99, "n102");
     for (int i = 0; i < 40; i++) {
-        cluster.node(101).hears_by_group = true;
+        cluster.node(101).rx_group_key = true;
         sender.gossip(cluster.node(101), {zone_report_of("a")});
-        cluster.node(101).hears_by_group = false;
+        cluster.node(101).rx_group_key = false;
         cluster.run(10 * kMs);
     }
     sl_engine *e = cluster.node(101).engine;
@@ -127,10 +127,10 @@ TEST_F(ZoneRule, AReportUnderTheGroupKeyDoesNotCountWherePairsHaveKeys)
 }
 
 // All nodes get the same report at the same time.
-TEST_F(ZoneRule, AReportIsLookedIntoByNodesInTurns)
+TEST_F(ZoneRule, ChecksTriggeredByReportAreJittered)
 {
     form(20, 20, 10);
-    cut("c");
+    partition("c");
     Puppet sender(cluster, 99, "n102");
     for (int number : zone('a', 20)) {
         uint64_t before = cluster.node(number).stats().probes;
@@ -139,7 +139,7 @@ TEST_F(ZoneRule, AReportIsLookedIntoByNodesInTurns)
     }
 }
 
-TEST_F(ZoneRule, ReportsOfTheOwnZoneByStrangersOrByTheZoneItselfDoNotCount)
+TEST_F(ZoneRule, ReportsWithInvalidZoneOrSenderAreIgnored)
 {
     passive = 101;
     form(10, 10, 10);
@@ -151,7 +151,7 @@ TEST_F(ZoneRule, ReportsOfTheOwnZoneByStrangersOrByTheZoneItselfDoNotCount)
     EXPECT_EQ(cluster.node(101).stats().probes, before);
 }
 
-TEST_F(ZoneRule, ReportsGrowOld)
+TEST_F(ZoneRule, ReportsExpire)
 {
     passive = 101;
     form(10, 10, 10);
@@ -160,7 +160,7 @@ TEST_F(ZoneRule, ReportsGrowOld)
         for (const char *name : {"n102", "n201"})
             Puppet(cluster, 99, name).gossip(cluster.node(101), {zone_report_of("a")});
         cluster.run(age_ns);
-        cluster.node(101).step(nullptr); // the engine's time is now
+        cluster.node(101).step(nullptr); // update the engine's clock
         uint32_t slot = sl_view_find(e->view, cluster.node(101).id_of("n1"), nullptr);
         uint32_t zone = sl_zones_of(&e->zones, slot);
         EXPECT_EQ(e->detect->zone_watches[zone].state, SL_ZONE_OPEN);
@@ -173,7 +173,7 @@ TEST_F(ZoneRule, ReportsGrowOld)
     EXPECT_TRUE(finds_unreachable_with_reports_of_age(2 * kS));
 }
 
-TEST_F(ZoneRule, ReportsAloneConvinceNobodyWhoGetsAnswers)
+TEST_F(ZoneRule, ReportsDoNotOverrideSuccessfulProbes)
 {
     form(10, 10, 10);
     for (int i = 0; i < 50; i++) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The zone rule: cuts, heals, and zones that really die.
+// Zone failure detection: partitions, recovery, and real zone outages.
 #include "lib/gossip/engine/engine_state.h"
 #include "tests/unit/gossip/detect/zone_fixture.h"
 
@@ -8,10 +8,10 @@ namespace
 
 using namespace zone_test;
 
-TEST_F(ZoneRule, ACutIsOnePolicyToBothSidesAndNobodyDies)
+TEST_F(ZoneRule, PartitionMarksZonesUnreachableWithoutDeaths)
 {
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     ASSERT_TRUE(cluster.run_until(
         [this] {
             return all_find("bc", 'a', true) && all_find("a", 'b', true) &&
@@ -27,7 +27,7 @@ TEST_F(ZoneRule, ACutIsOnePolicyToBothSidesAndNobodyDies)
     EXPECT_TRUE(all_find("bc", 'c', false));
 }
 
-TEST_F(ZoneRule, WhoCannotBeAskedIsNotCountedAsAsked)
+TEST_F(ZoneRule, ProbeThatCannotStartIsNotCounted)
 {
     form(8, 8, 0);
     sl_engine *e = cluster.node(1).engine;
@@ -39,10 +39,10 @@ TEST_F(ZoneRule, WhoCannotBeAskedIsNotCountedAsAsked)
     EXPECT_FALSE(sl_zone_probe(e, zone, slot)) << "it is being probed";
 }
 
-TEST_F(ZoneRule, TheFirstAnswersAfterAHealEndIt)
+TEST_F(ZoneRule, ZoneIsReachableSoonAfterHeal)
 {
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     cluster.run(30 * kS);
     ASSERT_TRUE(all_find("bc", 'a', true));
     size_t suspected = events(SL_EVENT_MEMBER_SUSPECT);
@@ -64,7 +64,7 @@ TEST_F(ZoneRule, TheFirstAnswersAfterAHealEndIt)
 TEST_F(ZoneRule, EventsNameTheZone)
 {
     form(10, 10, 10);
-    cut("b");
+    partition("b");
     cluster.run(10 * kS);
     sl_cluster hash = sl_cluster_from_name("test");
     size_t seen = 0;
@@ -79,24 +79,28 @@ TEST_F(ZoneRule, EventsNameTheZone)
     EXPECT_EQ(seen, 1u);
 }
 
-TEST_F(ZoneRule, EachSideGoesOnFindingItsOwnDead)
+TEST_F(ZoneRule, EachSideOfPartitionDetectsLocalDeaths)
 {
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     cluster.run(10 * kS);
     cluster.kill(5);
     cluster.kill(105);
     ASSERT_TRUE(cluster.run_until(
-        [this] { return all_hold("a", "n5", SL_DEAD) && all_hold("bc", "n105", SL_DEAD); },
+        [this] {
+            return all_see_status("a", "n5", SL_DEAD) && all_see_status("bc", "n105", SL_DEAD);
+        },
         10 * kS));
-    EXPECT_TRUE(all_hold("bc", "n5", SL_ALIVE));
+    EXPECT_TRUE(all_see_status("bc", "n5", SL_ALIVE));
     heal();
     ASSERT_TRUE(cluster.run_until(
-        [this] { return all_hold("abc", "n5", SL_DEAD) && all_hold("abc", "n105", SL_DEAD); },
+        [this] {
+            return all_see_status("abc", "n5", SL_DEAD) && all_see_status("abc", "n105", SL_DEAD);
+        },
         20 * kS));
 }
 
-TEST_F(ZoneRule, ACrashInAZoneThatAnswersIsNotDelayed)
+TEST_F(ZoneRule, CrashInReachableZoneIsDetectedWithoutDelay)
 {
     uint64_t took_ns[2];
     for (bool with_names : {true, false}) {
@@ -105,14 +109,15 @@ TEST_F(ZoneRule, ACrashInAZoneThatAnswersIsNotDelayed)
         form(10, 10, 10);
         uint64_t began_ns = cluster.now();
         cluster.kill(5);
-        ASSERT_TRUE(cluster.run_until([this] { return all_hold("bc", "n5", SL_DEAD); }, 30 * kS));
+        ASSERT_TRUE(
+            cluster.run_until([this] { return all_see_status("bc", "n5", SL_DEAD); }, 30 * kS));
         took_ns[with_names] = cluster.now() - began_ns;
         EXPECT_EQ(events(SL_EVENT_ZONE_UNREACHABLE), 0u);
     }
     EXPECT_LE(took_ns[true], took_ns[false] + kS);
 }
 
-TEST_F(ZoneRule, AZoneThatAnsweredIsNotCheckedAgainAtOnce)
+TEST_F(ZoneRule, ChecksOfReachableZoneAreRateLimited)
 {
     form(10, 10, 10);
     sl_engine *e = cluster.node(1).engine;
@@ -127,11 +132,11 @@ TEST_F(ZoneRule, AZoneThatAnsweredIsNotCheckedAgainAtOnce)
     EXPECT_EQ(check(), 3u);
     cluster.run(pause_ns / 2);
     EXPECT_EQ(check(), 0u);
-    cluster.run(pause_ns); // more than is left, because an idle node's clock stands between steps
+    cluster.run(pause_ns); // overshoot: an idle engine's clock advances only when it steps
     EXPECT_EQ(check(), 3u);
 }
 
-TEST_F(ZoneRule, AProbeThatAccusesNobodyCausesNoCheck)
+TEST_F(ZoneRule, FailedReconnectProbeTriggersNoCheck)
 {
     passive = 1;
     form(10, 10, 0);
@@ -147,7 +152,7 @@ TEST_F(ZoneRule, AProbeThatAccusesNobodyCausesNoCheck)
     EXPECT_EQ(watch->checked_ns, 0u);
 }
 
-TEST_F(ZoneRule, ChecksDoNotKeepToTheSameMembers)
+TEST_F(ZoneRule, ChecksRotateThroughMembers)
 {
     passive = 1;
     form(10, 10, 0);
@@ -171,7 +176,7 @@ TEST_F(ZoneRule, ChecksDoNotKeepToTheSameMembers)
 }
 
 // They are the most likely to be alive if most of the zone has died.
-TEST_F(ZoneRule, ACheckAsksTwoOfTheThreeMembersThatAnsweredLast)
+TEST_F(ZoneRule, CheckProbesTwoOfLastThreeResponders)
 {
     passive = 1;
     form(10, 10, 0);
@@ -185,15 +190,15 @@ TEST_F(ZoneRule, ACheckAsksTwoOfTheThreeMembersThatAnsweredLast)
         for (int number : {101, 102, 103})
             sl_zones_answered(&e->zones, slot_of(number));
         sl_zone_check(e, zone, SL_SLOT_NONE);
-        int asked = 0;
+        int probed = 0;
         for (int number : {101, 102, 103})
-            asked += sl_probe_is_under_way(e, slot_of(number), SL_PROBE_CANARY);
-        EXPECT_GE(asked, 2) << i;
+            probed += sl_probe_is_under_way(e, slot_of(number), SL_PROBE_CANARY);
+        EXPECT_GE(probed, 2) << i;
         cluster.run(2 * sl_zone_pause_ns(e, zone, 3 * sl_probe_pings(e, zone)));
     }
 }
 
-TEST_F(ZoneRule, AZoneOfFewerThanEightIsJudgedMemberByMember)
+TEST_F(ZoneRule, DoesNotApplyToZoneBelowEightMembers)
 {
     form(7, 10, 10);
     for (int number : zone('a', 7))
@@ -202,34 +207,36 @@ TEST_F(ZoneRule, AZoneOfFewerThanEightIsJudgedMemberByMember)
         [this] {
             bool all = true;
             for (int number : zone('a', 7))
-                all &= all_hold("bc", "n" + std::to_string(number), SL_DEAD);
+                all &= all_see_status("bc", "n" + std::to_string(number), SL_DEAD);
             return all;
         },
         30 * kS));
     EXPECT_EQ(events(SL_EVENT_ZONE_UNREACHABLE), 0u);
 }
 
-TEST_F(ZoneRule, MembersWithoutANamedZoneAreJudgedOneByOne)
+TEST_F(ZoneRule, DoesNotApplyToUnnamedZone)
 {
     named = false;
     form(10, 10, 10);
     for (int number : zone('a', 10))
         cluster.kill(number);
     ASSERT_TRUE(cluster.run_until(
-        [this] { return all_hold("bc", "n1", SL_DEAD) && all_hold("bc", "n10", SL_DEAD); },
+        [this] {
+            return all_see_status("bc", "n1", SL_DEAD) && all_see_status("bc", "n10", SL_DEAD);
+        },
         30 * kS));
     EXPECT_EQ(cluster.node(101).stats().zone_suspicions, 0u);
 }
 
-TEST_F(ZoneRule, AZoneThatReallyDiedIsDeadAfterThePatienceAndNotBefore)
+TEST_F(ZoneRule, FailedZoneIsDeclaredDeadOnlyAfterTimeout)
 {
-    patience_ns = 20 * kS;
+    zone_timeout_ns = 20 * kS;
     form(10, 10, 10);
     uint64_t began_ns = cluster.now();
     for (int number : zone('a', 10))
         cluster.kill(number);
     ASSERT_TRUE(cluster.run_until([this] { return all_find("bc", 'a', true); }, 10 * kS));
-    cluster.run(began_ns + patience_ns - cluster.now());
+    cluster.run(began_ns + zone_timeout_ns - cluster.now());
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 0u);
     uint64_t sent = 0;
     for (auto &[number, node] : cluster.nodes)
@@ -245,63 +252,64 @@ TEST_F(ZoneRule, AZoneThatReallyDiedIsDeadAfterThePatienceAndNotBefore)
     EXPECT_TRUE(all_find("bc", 'a', false));
 }
 
-TEST_F(ZoneRule, WhoJoinedMeanwhileFollowsTheOthersConclusion)
+TEST_F(ZoneRule, LateJoinerAdoptsDeathOfZone)
 {
-    patience_ns = 30 * kS;
+    zone_timeout_ns = 30 * kS;
     form(10, 10, 10);
     for (int number : zone('a', 10))
         cluster.kill(number);
     cluster.run(15 * kS);
-    cluster.start(111, {101}); // its own patience would end 15 s after the others'
+    cluster.start(111, {101}); // its own zone timeout would expire 15 s after the others'
     cluster.run(10 * kS);
     EXPECT_EQ(cluster.node(111).live_count(), 31u);
     cluster.run(15 * kS);
     EXPECT_TRUE(cluster.converged());
 }
 
-TEST_F(ZoneRule, WhoComesBackAfterThePatienceIsTakenBack)
+TEST_F(ZoneRule, ZoneRejoinsAfterTimeout)
 {
-    patience_ns = 15 * kS;
+    zone_timeout_ns = 15 * kS;
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     cluster.run(40 * kS);
-    ASSERT_TRUE(all_hold("bc", "n1", SL_DEAD));
-    ASSERT_TRUE(all_hold("a", "n101", SL_DEAD));
+    ASSERT_TRUE(all_see_status("bc", "n1", SL_DEAD));
+    ASSERT_TRUE(all_see_status("a", "n101", SL_DEAD));
     heal();
     ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 120 * kS));
 }
 
-TEST_F(ZoneRule, ASuspicionFromBeforeTheCutWaits)
+TEST_F(ZoneRule, PartitionSuspendsEarlierSuspicion)
 {
     form(10, 10, 10);
     // A member of zone a is suspected while its zone still answers; then the whole zone is
     // isolated.
     cluster.pause(5);
-    ASSERT_TRUE(cluster.run_until([this] { return all_hold("bc", "n5", SL_SUSPECT); }, 10 * kS));
-    cut("a");
+    ASSERT_TRUE(
+        cluster.run_until([this] { return all_see_status("bc", "n5", SL_SUSPECT); }, 10 * kS));
+    partition("a");
     cluster.resume(5);
     cluster.run(60 * kS);
-    EXPECT_TRUE(all_hold("bc", "n5", SL_SUSPECT));
+    EXPECT_TRUE(all_see_status("bc", "n5", SL_SUSPECT));
     heal();
     ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 20 * kS));
     EXPECT_EQ(events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST_F(ZoneRule, ACheckIsPacedByTheTriesThatItReallyTakes)
+TEST_F(ZoneRule, CheckPacingAccountsForExtraTries)
 {
     form(10, 10, 10);
     sl_engine *e = cluster.node(1).engine;
     uint32_t zone_b = sl_zones_of(
         &e->zones, sl_view_find(e->view, Puppet(cluster, 99, "x").id_of("n101"), nullptr));
     EXPECT_EQ(sl_probe_pings(e, zone_b), e->config.probe_tries + SL_CANARY_HELPERS);
-    sl_round_trip_note_tries(&e->detect->round_trips[zone_b], 40, 0); // loss asks for more of them
+    sl_round_trip_note_tries(&e->detect->round_trips[zone_b], 40, 0); // loss increases the tries
     EXPECT_GT(sl_probe_pings(e, zone_b), e->config.probe_tries + SL_CANARY_HELPERS);
 }
 
-TEST_F(ZoneRule, SuspicionsBeginAnewAfterAHeal)
+TEST_F(ZoneRule, SuspicionsRestartAfterHeal)
 {
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     cluster.run(15 * kS);
     Puppet sender(cluster, 99, "n2");
     uint64_t word = sl_word_with_status(cluster.node(3).word(), SL_SUSPECT);
@@ -322,24 +330,26 @@ TEST_F(ZoneRule, SuspicionsBeginAnewAfterAHeal)
     EXPECT_GE(suspected_since(first, "n3"), healed_ns);
 }
 
-TEST_F(ZoneRule, WhoDiedBesideTheCutIsFoundDeadAfterTheHeal)
+TEST_F(ZoneRule, DeathsDuringPartitionAreDetectedAfterHeal)
 {
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     cluster.run(10 * kS);
     for (int number : zone('a', 9))
         cluster.kill(number);
     cluster.run(5 * kS);
     heal();
     ASSERT_TRUE(cluster.run_until(
-        [this] { return all_hold("bc", "n1", SL_DEAD) && all_hold("bc", "n9", SL_DEAD); },
+        [this] {
+            return all_see_status("bc", "n1", SL_DEAD) && all_see_status("bc", "n9", SL_DEAD);
+        },
         30 * kS));
-    EXPECT_TRUE(all_hold("bc", "n10", SL_ALIVE));
+    EXPECT_TRUE(all_see_status("bc", "n10", SL_ALIVE));
 }
 
-TEST_F(ZoneRule, ALoneSurvivorWaitsForNobody)
+TEST_F(ZoneRule, SoleSurvivorNeedsNoReports)
 {
-    patience_ns = 20 * kS;
+    zone_timeout_ns = 20 * kS;
     form(10, 1, 0);
     for (int number : zone('a', 10))
         cluster.kill(number);
@@ -347,11 +357,11 @@ TEST_F(ZoneRule, ALoneSurvivorWaitsForNobody)
     ASSERT_TRUE(cluster.run_until([this] { return cluster.node(101).live_count() == 1; }, 40 * kS));
 }
 
-TEST_F(ZoneRule, ANodeThatStalledDoesNotCountThatTimeAsPatience)
+TEST_F(ZoneRule, LocalStallDoesNotCountTowardTimeout)
 {
-    patience_ns = 30 * kS;
+    zone_timeout_ns = 30 * kS;
     form(10, 10, 10);
-    cut("a");
+    partition("a");
     cluster.run(5 * kS);
     ASSERT_TRUE(finds_unreachable(101, 'a'));
     cluster.pause(101);
@@ -364,17 +374,17 @@ TEST_F(ZoneRule, ANodeThatStalledDoesNotCountThatTimeAsPatience)
     EXPECT_EQ(cluster.node(101).count_events(SL_EVENT_MEMBER_DEAD, "n1"), 0u);
 }
 
-TEST_F(ZoneRule, HoldsForAZoneBehindAThousandOthers)
+TEST_F(ZoneRule, WorksWithMoreThanThousandZones)
 {
     unused_zones = 1100;
     form(8, 8, 8);
     const sl_engine *e = cluster.node(1).engine;
     ASSERT_EQ(e->zones.count, 1104u);
-    cut("c");
+    partition("c");
     EXPECT_TRUE(
         cluster.run_until([&] { return sl_engine_zone_is_unreachable(e, "c", 1); }, 10 * kS));
     EXPECT_FALSE(sl_engine_zone_is_unreachable(e, "b", 1));
-    cluster.run(2 * patience_ns);
+    cluster.run(2 * zone_timeout_ns);
     EXPECT_EQ(cluster.node(1).status_of("n201"), SL_DEAD);
     EXPECT_EQ(cluster.node(1).status_of("n101"), SL_ALIVE);
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Behavior that al8n/memberlist promises by its endpoint tests and its simulation, asked of this
-// engine. Its invariants run in the simulator (bench/sim/base/invariants.h); tests/CASES.md has the
-// whole list.
+// Behavior covered by the endpoint tests and simulation of al8n/memberlist, applied to this engine.
+// Its invariants are checked in the simulator (bench/sim/base/invariants.h). See tests/CASES.md for
+// the full list.
 #include "tests/unit/puppet.h"
 
 namespace
 {
 
-TEST(Al8nEndpoint, OneWayCutIsRoutedAroundByIndirectProbes)
+TEST(Al8nEndpoint, IndirectProbesBypassOneWayFailure)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -61,7 +61,7 @@ TEST(Al8nEndpoint, RemoteLeftBlocksItsReclaimAtTheSameIncarnation)
     EXPECT_EQ(cluster.node(1).status_of("m"), SL_LEFT);
 }
 
-TEST(Al8nEndpoint, RestartRefusesAnIncarnationThatNobodyCouldRefute)
+TEST(Al8nEndpoint, RejectsIrrefutableIncarnation)
 {
     Cluster cluster("lan");
     cluster.start(1, {1});
@@ -102,8 +102,8 @@ TEST(Al8nInvariants, RunningNodeNeverHoldsItselfDeadOrLeft)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
 }
 
-// No suite had these: a stall of 1, 5 and 50 probe periods accuses nobody by itself.
-TEST(Al8nEndpoint, LateTickOfAnyLengthAccusesNobody)
+// Not from an upstream suite: stalls of 1, 5 and 50 probe periods.
+TEST(Al8nEndpoint, LocalStallCausesNoAccusation)
 {
     for (uint64_t periods : {1, 5, 50}) {
         Cluster cluster("lan");

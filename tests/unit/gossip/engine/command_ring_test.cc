@@ -12,7 +12,7 @@
 namespace
 {
 
-// Returns the number among the arguments.
+// A command that returns its int argument.
 int echo(struct sl_engine *, uint64_t, const void *arguments, uint32_t bytes)
 {
     int number;
@@ -26,15 +26,15 @@ class CommandRing : public testing::Test
   protected:
     int submit(int number)
     {
-        struct sl_command command = {echo, &number, sizeof(number), note, this, ++token_};
+        struct sl_command command = {echo, &number, sizeof(number), on_result, this, ++token_};
         return sl_command_submit(ring_.get(), &command);
     }
 
-    static void note(void *context, uint64_t token, int result)
+    static void on_result(void *context, uint64_t token, int result)
     {
         CommandRing *test = static_cast<CommandRing *>(context);
         test->results_.emplace_back(token, result);
-        if (test->again_-- > 0) {
+        if (test->resubmit_count_-- > 0) {
             EXPECT_EQ(test->submit(result), 0) << "its place is free by now";
         }
     }
@@ -48,10 +48,10 @@ class CommandRing : public testing::Test
     std::unique_ptr<struct sl_command_ring> ring_{new struct sl_command_ring()};
     Results results_;
     uint64_t token_ = 0;
-    int again_ = 0;
+    int resubmit_count_ = 0;
 };
 
-TEST_F(CommandRing, ResultsComeBackInOrderAndOnlyWhenAskedFor)
+TEST_F(CommandRing, ResultsAreDeliveredInOrderOnRequest)
 {
     EXPECT_FALSE(run());
     EXPECT_EQ(submit(-7), 0);
@@ -68,7 +68,7 @@ TEST_F(CommandRing, ResultsComeBackInOrderAndOnlyWhenAskedFor)
     EXPECT_EQ(results_, (Results{{1, -7}, {2, 0}}));
 }
 
-TEST_F(CommandRing, AFullRingRefusesUntilAResultIsDelivered)
+TEST_F(CommandRing, FullRingRejectsUntilResultIsDelivered)
 {
     for (int round = 0; round < 3; round++) {
         for (int i = 0; i < SL_COMMANDS_MAX; i++)
@@ -80,7 +80,7 @@ TEST_F(CommandRing, AFullRingRefusesUntilAResultIsDelivered)
         EXPECT_EQ(submit(0), 0);
         while (run()) {
         }
-        again_ = 1;
+        resubmit_count_ = 1;
         sl_command_deliver(ring_.get());
         EXPECT_TRUE(run());
         sl_command_deliver(ring_.get());
@@ -89,7 +89,7 @@ TEST_F(CommandRing, AFullRingRefusesUntilAResultIsDelivered)
         EXPECT_NE(result.second, 1000) << "a refused one never runs";
 }
 
-TEST_F(CommandRing, WhatTheEngineDidNotRunEndsAsShutDown)
+TEST_F(CommandRing, PendingCommandsFailWithEshutdown)
 {
     submit(5);
     submit(6);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One engine learns, forgets and publishes while workers answer from the published data. Made for
- * TSan. */
+/*
+ * TSan test: the engine adds, reaps and publishes members while workers reply from the published
+ * data.
+ */
 #include <gtest/gtest.h>
 
 #include <cstring>
@@ -47,7 +49,7 @@ sl_endpoint address_of(uint32_t n)
 }
 
 /* The claim of a member whose zone changes with its incarnation. */
-uint32_t write_claim(uint8_t *out, uint32_t room, uint32_t n, uint32_t refutations)
+uint32_t write_claim(uint8_t *out, uint32_t capacity, uint32_t n, uint32_t refutations)
 {
     std::string name = name_of(n), zone(1 + (n + refutations) % 40, (char)('a' + refutations % 26));
     sl_identity identity = {};
@@ -56,7 +58,7 @@ uint32_t write_claim(uint8_t *out, uint32_t room, uint32_t n, uint32_t refutatio
     identity.name_bytes = (uint8_t)name.size();
     identity.zone = zone.data();
     identity.zone_bytes = (uint8_t)zone.size();
-    return sl_record_write_alive(out, room, id_of(n), sl_word(1000, refutations, SL_ALIVE),
+    return sl_record_write_alive(out, capacity, id_of(n), sl_word(1000, refutations, SL_ALIVE),
                                  &identity);
 }
 
@@ -70,7 +72,7 @@ class EngineRace : public ::testing::Test
         strcpy(config.name, "m0");
         config.v4 = address_of(0);
         config.max_members = 2 * MEMBERS;
-        config.dead_retention_ns = config.left_retention_ns = 10 * MS; /* they come and go */
+        config.dead_retention_ns = config.left_retention_ns = 10 * MS; /* force member churn */
         config.bandwidth_limit = config.join_bandwidth_limit = config.seed_bandwidth_limit = 1u
                                                                                              << 30;
         config.transmit_multiplier = 4;
@@ -81,8 +83,8 @@ class EngineRace : public ::testing::Test
         EXPECT_NE(engine, nullptr);
     }
 
-    /* An input as from a worker's ring: news of one member, or its leave. */
-    void hear(uint32_t n, uint32_t refutations, bool gone)
+    /* Feeds the engine an ALIVE record for one member, or a LEFT record if `gone`. */
+    void receive_update(uint32_t n, uint32_t refutations, bool gone)
     {
         std::vector<uint64_t> bytes(sl_input_bytes(SL_FRAME_BYTES) / 8 + 1);
         auto *input = reinterpret_cast<sl_input *>(bytes.data());
@@ -99,8 +101,8 @@ class EngineRace : public ::testing::Test
             input = nullptr;
     }
 
-    /* A worker: PINGs, questions for the view and relays, one after another, from all members. */
-    void work(uint32_t number)
+    /* Worker thread: cycles through PING, SYNC_REQUEST, PING_REQ and PULL from all members. */
+    void run_worker(uint32_t number)
     {
         rcu_race::Reader reader;
         sl_counters counters = {};
@@ -114,7 +116,7 @@ class EngineRace : public ::testing::Test
             io.bytes = frame;
             io.room_bytes = sizeof(frame);
             io.from = address_of(1 + i % MEMBERS);
-            io.length_bytes = write_question(frame, i);
+            io.length_bytes = write_request(frame, i);
             sl_verdict verdict =
                 sl_fast_frame(sl_engine_fast(engine), lane.get(), 1000000 * MS + i * MS / 50, &io,
                               reinterpret_cast<sl_input *>(input.data()));
@@ -124,7 +126,7 @@ class EngineRace : public ::testing::Test
         }
     }
 
-    static uint32_t write_question(uint8_t *frame, uint32_t i)
+    static uint32_t write_request(uint8_t *frame, uint32_t i)
     {
         static const sl_frame_type types[] = {SL_FRAME_PING, SL_FRAME_PING, SL_FRAME_SYNC_REQUEST,
                                               SL_FRAME_PING_REQ, SL_FRAME_PULL};
@@ -156,25 +158,25 @@ class EngineRace : public ::testing::Test
     std::atomic<uint64_t> piggybacked{0};
 };
 
-TEST_F(EngineRace, WorkersAnswerFromWhatTheEngineIsPublishing)
+TEST_F(EngineRace, WorkersReplyWhileEnginePublishes)
 {
     rcu_race::Writer writer;
     ASSERT_EQ(sl_engine_join(engine, now, nullptr, 0), 0);
     for (uint32_t n = 1; n <= MEMBERS; n++)
-        hear(n, 0, false);
+        receive_update(n, 0, false);
     std::vector<std::thread> workers;
     for (uint32_t w = 0; w < WORKERS; w++)
-        workers.emplace_back(&EngineRace::work, this, w);
+        workers.emplace_back(&EngineRace::run_worker, this, w);
     while (ready.load() < WORKERS)
         rcu_race::quiescent_state();
     sl_prng prng = {7};
     std::vector<uint32_t> refutations(MEMBERS + 1, 0);
-    /* Runs until answers carried blocks as well, which on few cores depends on the scheduler. */
+    /* Continue until replies have carried rumor blocks, which depends on scheduling. */
     for (uint32_t round = 0; round < ROUNDS || (piggybacked.load() < 100 && round < 100 * ROUNDS);
          round++) {
         uint32_t n = 1 + sl_prng_below(&prng, MEMBERS);
         bool gone = sl_prng_below(&prng, 8) == 0;
-        hear(n, gone ? refutations[n] : ++refutations[n], gone);
+        receive_update(n, gone ? refutations[n] : ++refutations[n], gone);
         now += MS;
         while (sl_engine_step(engine, now, nullptr).more)
             ;

@@ -15,7 +15,7 @@ TEST(Engine, TwoNodesMeetThroughOneSeed)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_ALIVE, "n2"), 1u);
 }
 
-TEST(Engine, TheEventOfJoiningHasTheOwnWordAndNoEarlierOne)
+TEST(Engine, SelfJoinedEventHasOwnWordAndNoPreviousWord)
 {
     Cluster cluster;
     form(cluster, 2);
@@ -28,7 +28,7 @@ TEST(Engine, TheEventOfJoiningHasTheOwnWordAndNoEarlierOne)
     }
 }
 
-TEST(Engine, FirstNodeWhoseOnlySeedIsItselfIsAMemberAtOnce)
+TEST(Engine, SelfSeededNodeJoinsImmediately)
 {
     Cluster cluster;
     cluster.start(1, {1});
@@ -87,7 +87,7 @@ TEST(Engine, DeadIsNotDeclaredBeforeTheSuspicionMinimum)
     }
 }
 
-TEST(Engine, PauseWithinTheToleratedLengthKillsNobody)
+TEST(Engine, PauseWithinMaxPauseCausesNoDeath)
 {
     Cluster cluster("lan");
     form(cluster, 10);
@@ -142,7 +142,7 @@ TEST(Engine, RestartWithAClockThatWentBackwardsStillComesBack)
     EXPECT_GT(sl_word_generation(cluster.node(3).word()), sl_word_generation(before));
 }
 
-TEST(Engine, RestartUnnoticedByTheOthersIsTakenAsANewLife)
+TEST(Engine, UndetectedRestartConverges)
 {
     Cluster cluster("lan");
     form(cluster, 5);
@@ -151,7 +151,7 @@ TEST(Engine, RestartUnnoticedByTheOthersIsTakenAsANewLife)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
 }
 
-TEST(Engine, AnAnnouncedIncarnationReachesEverybodyAsAnUpdate)
+TEST(Engine, AnnouncedIncarnationReachesAllMembers)
 {
     Cluster cluster;
     form(cluster, 5);
@@ -167,7 +167,7 @@ TEST(Engine, AnAnnouncedIncarnationReachesEverybodyAsAnUpdate)
     }
 }
 
-TEST(Engine, AnIncarnationAnnouncedBeforeJoiningIsWhatTheMemberJoinsWith)
+TEST(Engine, JoinUsesPreviouslyAnnouncedIncarnation)
 {
     Cluster cluster;
     cluster.start(2, {1});
@@ -217,7 +217,7 @@ TEST(Engine, LastNodeLeavesWithoutWaiting)
     EXPECT_EQ(cluster.node(1).stats().leave_notified_members, 0u);
 }
 
-TEST(Engine, LeaveCountsTheMembersThatWereTold)
+TEST(Engine, LeaveCountsNotifiedMembers)
 {
     for (const char *profile : {"lan", "wan", "fast"}) {
         Cluster cluster(profile);
@@ -231,7 +231,7 @@ TEST(Engine, LeaveCountsTheMembersThatWereTold)
     }
 }
 
-TEST(Engine, LeaveOfANodeThatNobodyHearsToldNobody)
+TEST(Engine, LeaveOfIsolatedNodeNotifiesNoMembers)
 {
     for (const char *profile : {"lan", "wan", "fast"}) {
         Cluster cluster(profile);
@@ -249,7 +249,7 @@ TEST(Engine, LeaveOfANodeThatNobodyHearsToldNobody)
     }
 }
 
-TEST(Engine, SplitHealsWithoutHelp)
+TEST(Engine, PartitionHealsAutomatically)
 {
     Cluster cluster("fast");
     form(cluster, 6);
@@ -276,7 +276,7 @@ TEST(Engine, TwoClustersThatNeverMetMergeThroughASharedSeed)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
 }
 
-TEST(Engine, LinkCutBetweenTwoNodesIsBridgedByHelpers)
+TEST(Engine, HelpersBypassFailedLink)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -289,7 +289,7 @@ TEST(Engine, LinkCutBetweenTwoNodesIsBridgedByHelpers)
 }
 
 // The clocks show 2099, and a time before 1970 that has wrapped around.
-TEST(Engine, NodeWhoseClockIsFarAheadIsTakenByTheOthersAndComesBackWithARightOne)
+TEST(Engine, NodeWithFutureClockJoinsAndRejoinsAfterCorrection)
 {
     for (uint64_t wrong_s : {(uint64_t)4095889900, UINT64_MAX - 1000}) {
         SCOPED_TRACE(wrong_s);
@@ -308,7 +308,7 @@ TEST(Engine, NodeWhoseClockIsFarAheadIsTakenByTheOthersAndComesBackWithARightOne
     }
 }
 
-TEST(Engine, LaterStarterOfATakenNameYields)
+TEST(Engine, LaterNodeWithDuplicateNameYields)
 {
     Cluster cluster("lan");
     form(cluster, 4);
@@ -322,8 +322,8 @@ TEST(Engine, LaterStarterOfATakenNameYields)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-// Only the holder itself knows that the name is taken, and the clocks may be wrong.
-TEST(Engine, LaterStarterOfTheNameOfItsOnlySeedYieldsWhateverTheClocksSay)
+// Only the seed itself knows that the name is in use, and the clocks may be wrong.
+TEST(Engine, JoinerWithNameOfItsSeedYieldsDespiteClockSkew)
 {
     for (int members : {1, 3}) {
         for (int ahead_s : {-50, 0, 50}) {
@@ -343,7 +343,7 @@ TEST(Engine, LaterStarterOfTheNameOfItsOnlySeedYieldsWhateverTheClocksSay)
     }
 }
 
-TEST(Engine, NameThatMovedToANewAddressIsTakenOver)
+TEST(Engine, RestartAtNewAddressKeepsName)
 {
     Cluster cluster("lan");
     form(cluster, 4);
@@ -355,7 +355,7 @@ TEST(Engine, NameThatMovedToANewAddressIsTakenOver)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST(Engine, TwoHoldersOfANameFromTwoSidesOfASplitComeDownToTheFirst)
+TEST(Engine, OlderNodeKeepsDuplicateNameAfterPartitionHeals)
 {
     Cluster cluster("fast");
     cluster.reachable = [](int a, int b) { return (a <= 2) == (b <= 2); };
@@ -373,7 +373,7 @@ TEST(Engine, TwoHoldersOfANameFromTwoSidesOfASplitComeDownToTheFirst)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
 }
 
-TEST(Engine, DeadMembersAreForgottenAfterTheRetention)
+TEST(Engine, DeadMembersAreReapedAfterRetention)
 {
     Cluster cluster("fast");
     cluster.configure = [](sl_config &c) {
@@ -405,19 +405,19 @@ TEST(Engine, MembersPastTheCapacityAreRefusedAndCounted)
 }
 
 /* This includes 68 bytes for the overflow area, which is touched only if IDs collide. */
-TEST(Engine, AMillionMembersWithShortNamesReserve176BytesEach)
+TEST(Engine, MillionMembersWithShortNamesReserve176BytesEach)
 {
     sl_config config;
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
     config.max_members = 1000000;
-    config.member_record_bytes = 40;            /* they do not touch the rest of the default room */
-    config.kv_max_keys = config.max_events = 0; /* state has room of its own */
+    config.member_record_bytes = 40; /* short names leave the rest of the default untouched */
+    config.kv_max_keys = config.max_events = 0; /* kv state and events are sized separately */
     double bytes = (double)sl_engine_arena_bytes(&config, nullptr) / config.max_members;
     EXPECT_LE(bytes, 176.0);
     RecordProperty("bytes_per_member", std::to_string(bytes));
 }
 
-TEST(Engine, RoomForManyMembersChangesNothingOfWhatFewDo)
+TEST(Engine, SmallClusterWorksWithLargeMaxMembers)
 {
     Cluster cluster("fast");
     cluster.configure = [](sl_config &c) { c.max_members = SL_MEMBERS_MANY + 1; };
@@ -430,14 +430,14 @@ TEST(Engine, RoomForManyMembersChangesNothingOfWhatFewDo)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
 }
 
-TEST(Engine, QuietClusterSaysLittle)
+TEST(Engine, IdleNodeSendsAtMostOneKilobytePerSecond)
 {
     Cluster cluster("wan");
     form(cluster, 20);
     cluster.run(60 * kS);
     uint64_t before = cluster.node(7).sent_bytes;
     cluster.run(60 * kS);
-    EXPECT_LE((cluster.node(7).sent_bytes - before) / 60, 1000u); // of tx + rx 2 KB/s
+    EXPECT_LE((cluster.node(7).sent_bytes - before) / 60, 1000u); // half of 2 KB/s for TX + RX
 }
 
 TEST(Engine, SameSeedReplaysTheSameRun)
@@ -462,16 +462,16 @@ TEST(Engine, SameSeedReplaysTheSameRun)
     EXPECT_NE(trace(42), trace(43));
 }
 
-TEST(Engine, WithRoomForManyMembersAllFitWithLongNamesRacksAndNotes)
+TEST(Engine, LargeTableFitsLongNamesZonesAndFields)
 {
     Cluster cluster("lan");
     cluster.configure = [](sl_config &c) { c.max_members = SL_MEMBERS_MANY + 1; };
     cluster.start(1, {});
     sl_engine *e = cluster.node(1).engine;
-    const char notes[40] = {99, 38};
+    const char fields[40] = {99, 38};
     for (uint32_t i = 0, slot; i < SL_MEMBERS_MANY; i++) {
         char name[64], zone[64];
-        sl_identity identity = {e->config.v4, {}, name, zone, notes, 0, 0, sizeof(notes), {}};
+        sl_identity identity = {e->config.v4, {}, name, zone, fields, 0, 0, sizeof(fields), {}};
         identity.name_bytes = (uint8_t)sprintf(name, "ip-10-0-%07u.ec2.internal", i);
         identity.zone_bytes = (uint8_t)sprintf(zone, "us-east-1a-rack-%u", i % 2048);
         ASSERT_EQ(sl_view_add(e->view, sl_member_id(&e->cluster, name, identity.name_bytes),
@@ -482,7 +482,7 @@ TEST(Engine, WithRoomForManyMembersAllFitWithLongNamesRacksAndNotes)
     }
 }
 
-TEST(Engine, TheGreatestMaxMembersLeadsToTablesThatCanBeMade)
+TEST(Engine, ArenaSizeIsValidAtMemberLimit)
 {
     sl_config config;
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);
@@ -491,7 +491,7 @@ TEST(Engine, TheGreatestMaxMembersLeadsToTablesThatCanBeMade)
     EXPECT_GT(sl_engine_arena_bytes(&config, nullptr), 128ull * SL_MEMBERS_MAX);
 }
 
-TEST(Engine, TheGreatestMaxKeysLeadsToTablesThatCanBeMade)
+TEST(Engine, ArenaSizeIsValidAtKeyLimit)
 {
     sl_config config;
     ASSERT_EQ(sl_profile_load(&config, "lan"), 0);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Behavior that foca promises by its tests (src/member.rs, src/lib.rs), and chitchat's liveness,
-// asked of this engine. tests/CASES.md has the whole list.
+// Behavior covered by foca's tests (src/member.rs, src/lib.rs) and chitchat's liveness tests,
+// applied to this engine. See tests/CASES.md for the full list.
 #include "tests/unit/puppet.h"
 
 namespace
@@ -31,15 +31,15 @@ class FocaMember : public ::testing::Test
         return cluster.node(1);
     }
 
-    // The word held after an update; foca's table says whether the update wins.
-    uint64_t After(uint64_t word)
+    // Gossips an update about m and returns the node's resulting word for m.
+    uint64_t ApplyUpdate(uint64_t word)
     {
         if (sl_word_status(word) == SL_ALIVE)
             other.gossip(node(), {m.alive("m", word, 50)});
         else
             other.gossip(node(), {m.accusation("m", word, "third")});
         if (sl_word_status(word) == SL_DEAD)
-            cluster.run(node().config.spread_ns + kMs); // a suspicion first
+            cluster.run(node().config.spread_ns + kMs); // a death starts as a suspicion
         return node().word_of("m");
     }
 
@@ -47,32 +47,32 @@ class FocaMember : public ::testing::Test
     Puppet m, other;
 };
 
-TEST_F(FocaMember, AliveGivesWayToANewerAliveAnEqualSuspectAndADeath)
+TEST_F(FocaMember, AliveIsOverriddenByNewerAliveOrEqualSuspectOrDead)
 {
-    EXPECT_EQ(After(At(4, SL_SUSPECT)), Held(SL_ALIVE));
-    EXPECT_EQ(After(At(5, SL_ALIVE)), Held(SL_ALIVE));
-    EXPECT_EQ(After(At(5, SL_SUSPECT)), Held(SL_SUSPECT));
-    EXPECT_EQ(After(At(6, SL_ALIVE)), At(6, SL_ALIVE));
-    EXPECT_EQ(After(At(6, SL_DEAD)), At(6, SL_DEAD));
+    EXPECT_EQ(ApplyUpdate(At(4, SL_SUSPECT)), Held(SL_ALIVE));
+    EXPECT_EQ(ApplyUpdate(At(5, SL_ALIVE)), Held(SL_ALIVE));
+    EXPECT_EQ(ApplyUpdate(At(5, SL_SUSPECT)), Held(SL_SUSPECT));
+    EXPECT_EQ(ApplyUpdate(At(6, SL_ALIVE)), At(6, SL_ALIVE));
+    EXPECT_EQ(ApplyUpdate(At(6, SL_DEAD)), At(6, SL_DEAD));
 }
 
-TEST_F(FocaMember, SuspectGivesWayOnlyToANewerAliveOrSuspectOrADeath)
+TEST_F(FocaMember, SuspectIsOverriddenByNewerIncarnationNotEqualAlive)
 {
-    ASSERT_EQ(After(At(5, SL_SUSPECT)), Held(SL_SUSPECT));
-    EXPECT_EQ(After(At(5, SL_ALIVE)), Held(SL_SUSPECT));
-    EXPECT_EQ(After(At(6, SL_SUSPECT)), At(6, SL_SUSPECT));
-    EXPECT_EQ(After(At(7, SL_ALIVE)), At(7, SL_ALIVE));
+    ASSERT_EQ(ApplyUpdate(At(5, SL_SUSPECT)), Held(SL_SUSPECT));
+    EXPECT_EQ(ApplyUpdate(At(5, SL_ALIVE)), Held(SL_SUSPECT));
+    EXPECT_EQ(ApplyUpdate(At(6, SL_SUSPECT)), At(6, SL_SUSPECT));
+    EXPECT_EQ(ApplyUpdate(At(7, SL_ALIVE)), At(7, SL_ALIVE));
 }
 
 // Unlike foca, where Down is for good, a member that was wrongly declared dead comes back by itself
 // with a higher incarnation; an equal or lower one never brings it back.
-TEST_F(FocaMember, DownGivesWayToAHigherIncarnationOnly)
+TEST_F(FocaMember, DeadIsOverriddenOnlyByHigherIncarnation)
 {
-    ASSERT_EQ(After(At(5, SL_DEAD)), Held(SL_DEAD));
-    EXPECT_EQ(After(At(5, SL_ALIVE)), Held(SL_DEAD));
-    EXPECT_EQ(After(At(5, SL_SUSPECT)), Held(SL_DEAD));
-    EXPECT_EQ(After(At(4, SL_ALIVE)), Held(SL_DEAD));
-    EXPECT_EQ(After(At(6, SL_ALIVE)), At(6, SL_ALIVE));
+    ASSERT_EQ(ApplyUpdate(At(5, SL_DEAD)), Held(SL_DEAD));
+    EXPECT_EQ(ApplyUpdate(At(5, SL_ALIVE)), Held(SL_DEAD));
+    EXPECT_EQ(ApplyUpdate(At(5, SL_SUSPECT)), Held(SL_DEAD));
+    EXPECT_EQ(ApplyUpdate(At(4, SL_ALIVE)), Held(SL_DEAD));
+    EXPECT_EQ(ApplyUpdate(At(6, SL_ALIVE)), At(6, SL_ALIVE));
 }
 
 TEST_F(FocaMember, AckWithAWrongNumberIsIgnored)
@@ -84,7 +84,7 @@ TEST_F(FocaMember, AckWithAWrongNumberIsIgnored)
     EXPECT_TRUE(cluster.run_until([&] { return node().status_of("m") == SL_SUSPECT; }, 5 * kS));
 }
 
-TEST_F(FocaMember, StaleSuspicionOfOneselfRaisesNothing)
+TEST_F(FocaMember, StaleSuspicionOfSelfIsIgnored)
 {
     other.gossip(node(),
                  {m.accusation("n1", sl_word_with_status(node().word(), SL_SUSPECT), "other")});
@@ -96,18 +96,18 @@ TEST_F(FocaMember, StaleSuspicionOfOneselfRaisesNothing)
 
 TEST_F(FocaMember, MessageFromAwareSuspectRefutes)
 {
-    ASSERT_EQ(After(At(5, SL_SUSPECT)), Held(SL_SUSPECT));
-    m.answers = true;
+    ASSERT_EQ(ApplyUpdate(At(5, SL_SUSPECT)), Held(SL_SUSPECT));
+    m.acks = true;
     // The probe contains the word that the node holds for it; it answers with a claim of its own.
-    auto told = [&] { return m.received.size() > 1; };
-    ASSERT_TRUE(cluster.run_until(told, 5 * kS));
+    auto probed = [&] { return m.received.size() > 1; };
+    ASSERT_TRUE(cluster.run_until(probed, 5 * kS));
     m.word = At(6, SL_ALIVE);
     m.introduce(node());
     EXPECT_EQ(node().word_of("m"), At(6, SL_ALIVE));
 }
 
 // foca's TurnUndead: the probes that wait in its queue carry the suspicion.
-TEST(Foca, MemberDeclaredDeadWhileItPausedIsBackAsSoonAsItResumes)
+TEST(Foca, MemberDeclaredDeadDuringPauseRecoversOnResume)
 {
     Cluster cluster("lan");
     form(cluster, 6);
@@ -120,14 +120,14 @@ TEST(Foca, MemberDeclaredDeadWhileItPausedIsBackAsSoonAsItResumes)
         cluster.run_until([&] { return cluster.converged(); }, c.spread_ns + c.probe_period_ns));
 }
 
-TEST_F(FocaMember, LeftClusterSaysNothingMore)
+TEST_F(FocaMember, NodeSendsNothingAfterLeaving)
 {
-    m.answers = true;
+    m.acks = true;
     sl_engine_leave(node().engine, cluster.now());
     node().step(nullptr);
     ASSERT_TRUE(
         cluster.run_until([&] { return node().count_events(SL_EVENT_SELF_LEFT) == 1; }, 5 * kS));
-    cluster.run(100 * kMs); // what is on the wire
+    cluster.run(100 * kMs); // drain packets in flight
     uint64_t before = node().sent_bytes;
     cluster.run(20 * kS);
     EXPECT_EQ(node().sent_bytes, before);
@@ -135,9 +135,10 @@ TEST_F(FocaMember, LeftClusterSaysNothingMore)
     EXPECT_EQ(node().word_of("m"), Held(SL_ALIVE)) << "inert";
 }
 
-// chitchat's perf_test.rs: detection within 10 s at 10..100 nodes, under loss within 15 s, and no
-// false death in 30 s. It loses half of the packets; lan's suspicion times promise less than half.
-TEST(ChitchatLiveness, DeathIsSeenWithinItsBoundsWhateverTheLoss)
+// From chitchat's perf_test.rs: detection within 10 s at 10..100 nodes (15 s under loss), and no
+// false death in 30 s. chitchat drops 50% of packets, which is more than the lan profile is
+// designed for.
+TEST(ChitchatLiveness, DeathIsDetectedInTimeUnderLoss)
 {
     for (uint32_t seed = 1; seed <= 12; seed++) {
         uint32_t loss = seed % 4 * 10;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Inputs that no worker of ours would hand over, and more due at once than one step does.
+// Engine inputs that a correct worker never produces, and more work than fits in one step.
 #include <memory>
 
 #include "lib/wire/record_prefix.h"
@@ -10,7 +10,7 @@ namespace
 
 using HostileInput = ProbeFixture;
 
-// Exactly as large as an input may be, so that a sanitizer sees a byte read past it.
+// An exact-size input buffer, so that sanitizers detect overreads.
 struct Input {
     std::unique_ptr<uint8_t[]> memory;
     sl_input *it;
@@ -29,7 +29,7 @@ struct Input {
     }
 };
 
-TEST_F(HostileInput, LengthsPastTheFrameLimitAreRefusedAndCounted)
+TEST_F(HostileInput, OversizedInputIsRejectedAndCounted)
 {
     Start();
     Input input(0xffff); // complete and well-formed: only the length is wrong
@@ -59,7 +59,7 @@ TEST_F(HostileInput, LengthsPastTheFrameLimitAreRefusedAndCounted)
     }
 }
 
-TEST_F(HostileInput, TypesWithoutMeaningAndRecordsCutShortDoNothing)
+TEST_F(HostileInput, UnknownTypesAndTruncatedRecordsAreIgnored)
 {
     Start();
     uint32_t members = node().live_count();
@@ -80,7 +80,7 @@ TEST_F(HostileInput, TypesWithoutMeaningAndRecordsCutShortDoNothing)
     EXPECT_EQ(node().live_count(), members);
 }
 
-TEST_F(HostileInput, ADamagedClaimOfAKnownMemberNeitherRenamesNorGarblesIt)
+TEST_F(HostileInput, CorruptedClaimDoesNotCorruptKnownMember)
 {
     Start();
     uint32_t slot = SlotOf("m");
@@ -103,7 +103,7 @@ TEST_F(HostileInput, ADamagedClaimOfAKnownMemberNeitherRenamesNorGarblesIt)
     EXPECT_GT(drops, before) << "most damage is seen";
 }
 
-TEST_F(HostileInput, ABadRecordEndsAnInputAndThoseBeforeItCount)
+TEST_F(HostileInput, ProcessingStopsAtFirstMalformedRecord)
 {
     Start();
     uint32_t slot = SlotOf("m");
@@ -124,10 +124,10 @@ TEST_F(HostileInput, ABadRecordEndsAnInputAndThoseBeforeItCount)
     EXPECT_EQ(drops, before + 1);
 }
 
-TEST_F(HostileInput, AWordAheadOfItsTimeIsRefusedAndTheRecordBehindItCounts)
+TEST_F(HostileInput, FutureWordIsRejectedButNextRecordIsApplied)
 {
     Start();
-    node().step(nullptr); // the engine's time is now
+    node().step(nullptr); // update the engine's clock
     uint32_t slot = SlotOf("m");
     uint64_t word = sl_word_refute(sl_view_slot_word(engine().view, slot));
     uint64_t ahead = sl_word_with_status(sl_self_word_most(&engine()), SL_ALIVE) + 4;
@@ -143,7 +143,7 @@ TEST_F(HostileInput, AWordAheadOfItsTimeIsRefusedAndTheRecordBehindItCounts)
     EXPECT_EQ(drops, before + 1);
 }
 
-TEST_F(HostileInput, AStepMergesABoundedNumberOfRecordsWhateverTheirCountSays)
+TEST_F(HostileInput, RecordsPerStepAreBoundedDespiteWrongCount)
 {
     cluster.configure = [](sl_config &c) { c.frame_bytes = SL_FRAME_BYTES_MAX; };
     Start();
@@ -160,7 +160,7 @@ TEST_F(HostileInput, AStepMergesABoundedNumberOfRecordsWhateverTheirCountSays)
     EXPECT_EQ(drops, before + 1);
 }
 
-TEST_F(HostileInput, AStepFiresABoundedNumberOfTimersAndSaysThatMoreAreDue)
+TEST_F(HostileInput, TimersPerStepAreBounded)
 {
     Start();
     const uint32_t kDue = 200;
@@ -173,8 +173,7 @@ TEST_F(HostileInput, AStepFiresABoundedNumberOfTimersAndSaysThatMoreAreDue)
             count += engine().timers.heap[i].deadline_ns <= at_ns;
         return count;
     };
-    // These suspicions are of no member: a step only checks their timers and sets them again for
-    // later.
+    // These suspicions belong to no member, so a step only re-arms their timers.
     uint32_t left = due();
     ASSERT_GE(left, kDue);
     for (uint32_t steps = 0; left > 0; steps++) {

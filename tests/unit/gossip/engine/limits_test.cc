@@ -22,20 +22,20 @@ namespace
 {
 
 struct Outcome {
-    uint64_t taken;
-    bool told; // that something was refused, or waits for the next step
+    uint64_t accepted;
+    bool rejected; // the excess was reported as rejected or deferred
 };
 
 struct Bound {
     const char *name;
     uint64_t bound;
     Outcome (*offer)(uint64_t count);
-    bool least = false; // less is refused, not more
+    bool is_minimum = false; // the bound is a minimum
 };
 
-// ---- lengths and knobs
+// ---- lengths and options
 
-Outcome offer_text(uint64_t bytes, uint8_t sl_identity::*length, uint64_t most)
+Outcome offer_text(uint64_t bytes, uint8_t sl_identity::*length, uint64_t limit)
 {
     std::string text(bytes, 'x');
     sl_identity identity = {};
@@ -44,10 +44,10 @@ Outcome offer_text(uint64_t bytes, uint8_t sl_identity::*length, uint64_t most)
     identity.name_bytes = 1;
     identity.*length = (uint8_t)bytes;
     bool fits = sl_identity_fits(&identity);
-    return {fits ? bytes : most, !fits};
+    return {fits ? bytes : limit, !fits};
 }
 
-// Offers a text of tags with `bytes` bytes.
+// Sets a tag whose text form is `bytes` long.
 Outcome offer_tags(uint64_t bytes)
 {
     Cluster cluster;
@@ -63,7 +63,7 @@ Outcome offer_tags(uint64_t bytes)
     return {fits ? strlen(text) : SL_TAGS_BYTES_MAX, !fits};
 }
 
-Outcome offer_knob(uint64_t value, uint32_t sl_config::*knob, uint64_t bound)
+Outcome offer_option(uint64_t value, uint32_t sl_config::*option, uint64_t bound)
 {
     sl_config c;
     char errbuf[256] = "";
@@ -71,14 +71,14 @@ Outcome offer_knob(uint64_t value, uint32_t sl_config::*knob, uint64_t bound)
     strcpy(c.cluster_name, "test");
     strcpy(c.name, "n1");
     c.v4 = Cluster::address_of(1);
-    c.kv_max_bytes = UINT32_MAX; // for as many keys as there may be
-    c.*knob = (uint32_t)value;
+    c.kv_max_bytes = UINT32_MAX; // enough for the maximum number of keys
+    c.*option = (uint32_t)value;
     bool good = sl_config_check(&c, errbuf, sizeof(errbuf)) == 0;
     EXPECT_EQ(good, *errbuf == '\0') << errbuf;
     return {good ? value : bound, !good};
 }
 
-// ---- what a node keeps
+// ---- table capacities
 
 // One engine and members that it knows.
 struct Node : Cluster {
@@ -201,7 +201,7 @@ Outcome offer_transitive_bytes(uint64_t bytes)
     return {refused ? SL_TRANSITIVE_BYTES_MAX : bytes, refused};
 }
 
-// ---- soft state and user events
+// ---- key-value state and user events
 
 Outcome offer_write(uint64_t key_bytes, uint64_t value_bytes, uint64_t ttl_ns, uint64_t offered,
                     uint64_t bound)
@@ -260,7 +260,7 @@ Outcome offer_watches(uint64_t count)
     return {opened, opened < count};
 }
 
-// ---- what one frame or one step does
+// ---- per-frame and per-step limits
 
 struct Fast : fast_test::FastTest {
     Fast()
@@ -282,8 +282,8 @@ Outcome offer_zone_reports(uint64_t count)
     for (uint64_t i = 0; i < count; i++)
         frame = fast_test::operator+(frame, fast_test::zone_report(1000 + i));
     EXPECT_EQ(f.run(frame), SL_VERDICT_DONE);
-    uint64_t taken = f.input->records_bytes / SL_RECORD_ZONE_REPORT_BYTES;
-    return {taken, taken < count};
+    uint64_t accepted = f.input->records_bytes / SL_RECORD_ZONE_REPORT_BYTES;
+    return {accepted, accepted < count};
 }
 
 Outcome offer_records(uint64_t count)
@@ -321,24 +321,26 @@ const Bound bounds[] = {
      [](uint64_t n) { return offer_text(n, &sl_identity::zone_bytes, SL_ZONE_BYTES_MAX); }},
     {"SL_TAGS_BYTES_MAX", SL_TAGS_BYTES_MAX, offer_tags},
     {"SL_FRAME_BYTES_MIN", SL_FRAME_BYTES_MIN,
-     [](uint64_t n) { return offer_knob(n, &sl_config::frame_bytes, SL_FRAME_BYTES_MIN); }, true},
+     [](uint64_t n) { return offer_option(n, &sl_config::frame_bytes, SL_FRAME_BYTES_MIN); }, true},
     {"SL_FRAME_BYTES_MAX", SL_FRAME_BYTES_MAX,
-     [](uint64_t n) { return offer_knob(n, &sl_config::frame_bytes, SL_FRAME_BYTES_MAX); }},
+     [](uint64_t n) { return offer_option(n, &sl_config::frame_bytes, SL_FRAME_BYTES_MAX); }},
     {"SL_MEMBERS_MAX", SL_MEMBERS_MAX,
-     [](uint64_t n) { return offer_knob(n, &sl_config::max_members, SL_MEMBERS_MAX); }},
+     [](uint64_t n) { return offer_option(n, &sl_config::max_members, SL_MEMBERS_MAX); }},
     {"SL_FANOUT_MAX", SL_FANOUT_MAX,
-     [](uint64_t n) { return offer_knob(n, &sl_config::gossip_fanout, SL_FANOUT_MAX); }},
+     [](uint64_t n) { return offer_option(n, &sl_config::gossip_fanout, SL_FANOUT_MAX); }},
     {"SL_HELPERS_MAX", SL_HELPERS_MAX,
-     [](uint64_t n) { return offer_knob(n, &sl_config::probe_helpers, SL_HELPERS_MAX); }},
+     [](uint64_t n) { return offer_option(n, &sl_config::probe_helpers, SL_HELPERS_MAX); }},
     {"SL_TRIES_MAX", SL_TRIES_MAX,
-     [](uint64_t n) { return offer_knob(n, &sl_config::probe_tries, SL_TRIES_MAX); }},
+     [](uint64_t n) { return offer_option(n, &sl_config::probe_tries, SL_TRIES_MAX); }},
     {"SL_LOAD_PERCENT_MIN", SL_LOAD_PERCENT_MIN,
-     [](uint64_t n) { return offer_knob(n, &sl_config::table_load_percent, SL_LOAD_PERCENT_MIN); },
+     [](uint64_t n) {
+         return offer_option(n, &sl_config::table_load_percent, SL_LOAD_PERCENT_MIN);
+     },
      true},
     {"SL_KEYS_MAX", SL_KEYS_MAX,
-     [](uint64_t n) { return offer_knob(n, &sl_config::kv_max_keys, SL_KEYS_MAX); }},
+     [](uint64_t n) { return offer_option(n, &sl_config::kv_max_keys, SL_KEYS_MAX); }},
     {"SL_POLICIES_MAX", SL_POLICIES_MAX,
-     [](uint64_t n) { return offer_knob(n, &sl_config::max_policy_records, SL_POLICIES_MAX); }},
+     [](uint64_t n) { return offer_option(n, &sl_config::max_policy_records, SL_POLICIES_MAX); }},
     {"SL_KEY_BYTES_MAX", SL_KEY_BYTES_MAX,
      [](uint64_t n) { return offer_write(n, 1, 0, n, SL_KEY_BYTES_MAX); }},
     {"SL_VALUE_BYTES_MAX", SL_VALUE_BYTES_MAX,
@@ -364,21 +366,21 @@ class Limits : public ::testing::TestWithParam<Bound>
 {
 };
 
-TEST_P(Limits, AsMuchAsTheBoundIsTaken)
+TEST_P(Limits, ValueAtLimitIsAccepted)
 {
     const Bound &b = GetParam();
     Outcome at = b.offer(b.bound);
-    EXPECT_EQ(at.taken, b.bound);
-    EXPECT_FALSE(at.told);
+    EXPECT_EQ(at.accepted, b.bound);
+    EXPECT_FALSE(at.rejected);
 }
 
-TEST_P(Limits, WhatIsPastItIsRefusedAndToldAndNothingGrows)
+TEST_P(Limits, ValueBeyondLimitIsRejectedAndReported)
 {
     const Bound &b = GetParam();
     for (uint64_t past : {1u, 3u}) {
-        Outcome over = b.offer(b.least ? b.bound - past : b.bound + past);
-        EXPECT_EQ(over.taken, b.bound) << past;
-        EXPECT_TRUE(over.told) << past;
+        Outcome over = b.offer(b.is_minimum ? b.bound - past : b.bound + past);
+        EXPECT_EQ(over.accepted, b.bound) << past;
+        EXPECT_TRUE(over.rejected) << past;
     }
 }
 
@@ -392,25 +394,25 @@ const std::set<std::string> elsewhere = {
     "SL_FRAME_BYTES",
     "SL_MEMBERS_DEFAULT",
     "SL_MEMBERS_MANY",
-    "SL_STEP_RETURNS_MAX", // Maintenance.AStepGivesBackABoundedPartOfWhatALongGracePeriodHeldBack
-    "SL_CELL_PROBE_MAX",   // View.CollidingMembersOverflowAndAreListedInOrder
-    "SL_WORKERS_MAX",      // Options.OneWorkerMoreThanThereMayBeIsRefused
-    "SL_OWNER_ASKERS_MAX", // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
-    "SL_OWNER_VOTES_MAX",  // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
-    "SL_FASTPROBE_MAX",    // Options.AListOfNeighborsIsBounded
+    "SL_STEP_RETURNS_MAX",        // Maintenance.StepFreesBoundedNumberOfRetiredRecords
+    "SL_CELL_PROBE_MAX",          // View.CollidingMembersOverflowAndAreListedInOrder
+    "SL_WORKERS_MAX",             // Options.OneWorkerMoreThanThereMayBeIsRefused
+    "SL_OWNER_ASKERS_MAX",        // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_OWNER_VOTES_MAX",         // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_FASTPROBE_MAX",           // Options.AListOfNeighborsIsBounded
     "SL_FASTPROBE_TAG_BYTES_MAX", // Options.AListOfNeighborsIsBounded
-    "SL_UNVALIDATED_SHARE",       // Admission.AStrangerFillsAShareOfTheTableAtMost
-    "SL_PROVISIONAL_SHARE",       // Admission.AMemberThatAnsweredMayTellOfMoreButNotOfAll
-    "SL_NEWCOMERS_FEW",           // Admission.ASecondBringsAQuarterOfTheTableAtMost
-    "SL_NEWCOMERS_SHARE",         // Admission.ASecondBringsAQuarterOfTheTableAtMost
-    "SL_PROVISIONAL_FEW",         // Admission.OfASmallTableSecondHandMembersMayFillAFewPlaces
-    "SL_TRANSITIVE_SHARE",        // Parcels.TheyTakeABoundedPartOfTheByteCap
-    "SL_RUMOR_BLOCK_BYTES",       // Speaker.ABlockHoldsWhatFitsOfManyRumors
-    "SL_USER_EVENT_KEPT_NS", // UserEvents.AMemberThatWasOutOfReachForAlmostAsLongAsTheyAreKeptGetsThem
-    "SL_AGGREGATES_MAX",     // Aggregate.TheNumberOfKeysIsBounded
-    "SL_AGGREGATE_KEY_BYTES_MAX", // Aggregate.TheNumberOfKeysIsBounded
-    "SL_AGGREGATE_ASKED_NS",      // Aggregate.NobodySendsSamplesUnlessAMemberAsks
-    "SL_SAMPLES_MAX",             // Samples.TheOldestGivesWayToAYoungerOne
+    "SL_UNVALIDATED_SHARE",       // Admission.UnvalidatedSenderFillsLimitedShareOfTable
+    "SL_PROVISIONAL_SHARE",       // Admission.ValidatedSenderHasLargerButLimitedShare
+    "SL_NEWCOMERS_FEW",           // Admission.AdmitsAtMostQuarterOfTablePerSecond
+    "SL_NEWCOMERS_SHARE",         // Admission.AdmitsAtMostQuarterOfTablePerSecond
+    "SL_PROVISIONAL_FEW",         // Admission.SmallTableAllowsMinimumOfProvisionalMembers
+    "SL_TRANSITIVE_SHARE",        // Transitives.UseBoundedShareOfBandwidth
+    "SL_RUMOR_BLOCK_BYTES",       // SingleEngine.RumorBlockIsFilledToSizeLimit
+    "SL_USER_EVENT_KEPT_NS",      // UserEvents.AreDeliveredAfterPartitionShorterThanRetention
+    "SL_AGGREGATES_MAX",          // Aggregate.NumberOfKeysIsBounded
+    "SL_AGGREGATE_KEY_BYTES_MAX", // Aggregate.NumberOfKeysIsBounded
+    "SL_AGGREGATE_ASKED_NS",      // Aggregate.SamplesAreSentOnlyWhileRequested
+    "SL_SAMPLES_MAX",             // Samples.FullSetEvictsOldest
 };
 
 TEST(LimitsPage, EveryBoundHasATest)

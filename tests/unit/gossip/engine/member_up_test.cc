@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Which members traffic may go to.
+// When a member is "up", that is, eligible to receive application traffic.
 #include "lib/api/service.h"
 #include "tests/unit/crypto/signed_fixture.h"
 #include "tests/unit/puppet.h"
@@ -7,7 +7,7 @@
 namespace
 {
 
-// A claim of a member with an address in each of the two families, or in one.
+// Builds a claim with an IPv4 address, an IPv6 address, or both.
 std::vector<uint8_t> claim(const Puppet &of, bool has_v4, bool has_v6)
 {
     const uint8_t ip[16] = {0x20, 0x01, 0x0d, 0xb8, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 9};
@@ -22,7 +22,7 @@ std::vector<uint8_t> claim(const Puppet &of, bool has_v4, bool has_v6)
     return out;
 }
 
-TEST(MemberUp, AMemberWithoutAnAddressOfThisNodesFamilyIsNot)
+TEST(MemberUp, MemberWithoutCommonAddressFamilyIsDown)
 {
     Cluster cluster;
     form(cluster, 2);
@@ -46,7 +46,7 @@ void announce(Cluster &cluster, int number, sl_service service, uint64_t for_ns)
                                      sizeof(command)));
 }
 
-// The answer of n1 and n3 about n3: a member gives the same answer about itself as others do.
+// Checks n3 as seen by its peers and by itself, which must agree.
 class MemberUpByService : public testing::Test
 {
   protected:
@@ -65,7 +65,7 @@ class MemberUpByService : public testing::Test
 class MemberUpByChecks : public MemberUpByService
 {
   protected:
-    void fail(const std::string &names)
+    void set_failed_checks(const std::string &names)
     {
         ASSERT_EQ(0, sl_service_set_failed_checks(cluster.node(3).engine, cluster.now(),
                                                   names.data(), (uint32_t)names.size()));
@@ -86,21 +86,21 @@ class MemberUpByChecks : public MemberUpByService
 
 TEST_F(MemberUpByChecks, MembersAndJoinersSeeWhichChecksFail)
 {
-    fail("web,db");
+    set_failed_checks("web,db");
     cluster.run(2 * kS);
     cluster.start(4, {1});
     EXPECT_FALSE(cluster.run_until([&] { return n3_is_up(1) || n3_is_up(4); }, 5 * kS));
     EXPECT_EQ(seen_by(1), "unhealthy:web,db");
     EXPECT_EQ(seen_by(4), "unhealthy:web,db");
-    fail("");
+    set_failed_checks("");
     EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(4); }, 2 * kS));
 }
 
-TEST_F(MemberUpByChecks, ClaimAloneDistinguishesFailureFromDrain)
+TEST_F(MemberUpByChecks, ClaimDistinguishesFailureFromDrainWithoutKv)
 {
     cluster.configure = [](sl_config &config) { config.kv_max_keys = 0; };
     cluster.start(4, {1});
-    fail("web");
+    set_failed_checks("web");
     cluster.run(5 * kS);
     EXPECT_EQ(seen_by(4), "unhealthy:");
     announce(cluster, 3, SL_SERVICE_DRAINING, 0);
@@ -111,12 +111,12 @@ TEST_F(MemberUpByChecks, ClaimAloneDistinguishesFailureFromDrain)
 TEST_F(MemberUpByChecks, ChecksAndDrainDoNotCancelEachOther)
 {
     announce(cluster, 3, SL_SERVICE_DRAINING, 0);
-    fail("web");
+    set_failed_checks("web");
     cluster.run(2 * kS);
     EXPECT_EQ(seen_by(1), "draining:web");
-    fail("");
+    set_failed_checks("");
     EXPECT_FALSE(comes_up_within(2 * kS));
-    fail("web");
+    set_failed_checks("web");
     announce(cluster, 3, SL_SERVICE_SERVING, 0);
     EXPECT_FALSE(comes_up_within(2 * kS));
     EXPECT_EQ(seen_by(1), "unhealthy:web");
@@ -126,7 +126,7 @@ TEST_F(MemberUpByChecks, MaintenanceKeepsItsDeadlineAndExpiresToUnhealthy)
 {
     announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
     cluster.run(15 * kS);
-    fail("web");
+    set_failed_checks("web");
     EXPECT_FALSE(comes_up_within(2 * kS));
     EXPECT_EQ(seen_by(1), "maintenance:web");
     EXPECT_FALSE(comes_up_within(10 * kS));
@@ -135,7 +135,7 @@ TEST_F(MemberUpByChecks, MaintenanceKeepsItsDeadlineAndExpiresToUnhealthy)
 
 TEST_F(MemberUpByChecks, UnhealthyMemberThatCrashesIsDeclaredDead)
 {
-    fail("web");
+    set_failed_checks("web");
     cluster.run(2 * kS);
     EXPECT_TRUE(sl_engine_member_is_unhealthy(cluster.node(1).engine, cluster.node(1).id_of("n3")));
     cluster.kill(3);
@@ -144,7 +144,7 @@ TEST_F(MemberUpByChecks, UnhealthyMemberThatCrashesIsDeclaredDead)
         sl_engine_member_is_unhealthy(cluster.node(1).engine, cluster.node(1).id_of("n3")));
 }
 
-TEST_F(MemberUpByService, AMemberThatDrainsIsNotUntilItServesAgain)
+TEST_F(MemberUpByService, DrainingMemberIsDownUntilItResumes)
 {
     ASSERT_TRUE(n3_is_up(1));
     announce(cluster, 3, SL_SERVICE_DRAINING, 0);
@@ -154,7 +154,7 @@ TEST_F(MemberUpByService, AMemberThatDrainsIsNotUntilItServesAgain)
     EXPECT_TRUE(cluster.run_until([&] { return n3_is_up(1) && n3_is_up(3); }, 2 * kS));
 }
 
-TEST_F(MemberUpByService, AMemberInMaintenanceIsNotUntilItsTimeIsOver)
+TEST_F(MemberUpByService, MemberIsDownUntilMaintenanceExpires)
 {
     announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
     EXPECT_TRUE(cluster.run_until([&] { return !n3_is_up(1) && !n3_is_up(3); }, 2 * kS));
@@ -164,7 +164,7 @@ TEST_F(MemberUpByService, AMemberInMaintenanceIsNotUntilItsTimeIsOver)
 }
 
 /* A node that drained announces that again at its next start, as starlingd does. */
-TEST_F(MemberUpByService, AMemberThatStillDrainsAfterARestartIsNotForAMoment)
+TEST_F(MemberUpByService, DrainingMemberStaysDownAcrossRestart)
 {
     for (bool is_crash : {true, false}) {
         announce(cluster, 3, SL_SERVICE_DRAINING, 0);
@@ -183,8 +183,8 @@ TEST_F(MemberUpByService, AMemberThatStillDrainsAfterARestartIsNotForAMoment)
     }
 }
 
-/* The others have no key of its last life: they have forgotten it, or have restarted themselves. */
-TEST_F(MemberUpByService, AMemberThatStartsDrainingIsNotUntilItServes)
+/* Peers have no keys from its previous run, as if they had reaped it or restarted. */
+TEST_F(MemberUpByService, MemberThatStartsDrainedIsDownUntilItResumes)
 {
     auto is_up = [&](int at) {
         return sl_engine_member_is_up(cluster.node(at).engine, cluster.node(at).id_of("n4"));
@@ -197,7 +197,7 @@ TEST_F(MemberUpByService, AMemberThatStartsDrainingIsNotUntilItServes)
     EXPECT_TRUE(cluster.run_until([&] { return is_up(1) && is_up(2) && is_up(3); }, 2 * kS));
 }
 
-TEST_F(MemberUpByService, AMemberThatStartedInMaintenanceIsAtNodesThatJoinAfterItsEnd)
+TEST_F(MemberUpByService, JoinerSeesMemberUpAfterInitialMaintenanceExpired)
 {
     cluster.start(4, {1});
     announce(cluster, 4, SL_SERVICE_MAINTENANCE, 2 * kS);
@@ -207,7 +207,7 @@ TEST_F(MemberUpByService, AMemberThatStartedInMaintenanceIsAtNodesThatJoinAfterI
     EXPECT_TRUE(sl_engine_member_is_up(late.engine, late.id_of("n4")));
 }
 
-TEST_F(MemberUpByService, AMemberThatDrainsIsNotAtANodeThatIsStillJoining)
+TEST_F(MemberUpByService, JoinerNeverSeesDrainingMemberUp)
 {
     announce(cluster, 3, SL_SERVICE_DRAINING, 0);
     cluster.run(2 * kS);
@@ -225,7 +225,7 @@ TEST_F(MemberUpByService, AMemberThatDrainsIsNotAtANodeThatIsStillJoining)
     EXPECT_GT(sl_engine_generation(node.engine), generation);
 }
 
-TEST_F(MemberUpByService, AMemberThatIsSilentWhenItsMaintenanceEndsIsNot)
+TEST_F(MemberUpByService, CrashedMemberStaysDownAfterMaintenanceExpires)
 {
     announce(cluster, 3, SL_SERVICE_MAINTENANCE, 20 * kS);
     ASSERT_TRUE(cluster.run_until([&] { return !n3_is_up(1) && !n3_is_up(2); }, 2 * kS));
@@ -235,7 +235,7 @@ TEST_F(MemberUpByService, AMemberThatIsSilentWhenItsMaintenanceEndsIsNot)
 
 using MemberUpSigned = SignedCluster;
 
-TEST_F(MemberUpSigned, AMemberThatStartsDrainingIsNotUntilItServes)
+TEST_F(MemberUpSigned, MemberThatStartsDrainedIsDownUntilItResumes)
 {
     form(cluster, 2);
     auto is_up = [&] { return sl_engine_member_is_up(cluster.node(2).engine, id_of("n3")); };
@@ -247,13 +247,13 @@ TEST_F(MemberUpSigned, AMemberThatStartsDrainingIsNotUntilItServes)
     EXPECT_TRUE(cluster.run_until(is_up, 2 * kS));
 }
 
-TEST(MemberUp, AMemberThatDiesAgainAndAgainIsAfterEachReturn)
+TEST(MemberUp, FlappingMemberIsUpAfterEachRestart)
 {
     Cluster cluster;
     form(cluster, 3);
     const sl_engine *n1 = cluster.node(1).engine;
     const uint64_t id = cluster.node(1).id_of("n3");
-    for (int life = 0; life < 3; life++) {
+    for (int restart = 0; restart < 3; restart++) {
         cluster.kill(3);
         ASSERT_TRUE(
             cluster.run_until([&] { return cluster.node(1).status_of("n3") == SL_DEAD; }, 20 * kS));
@@ -266,7 +266,7 @@ TEST(MemberUp, AMemberThatDiesAgainAndAgainIsAfterEachReturn)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 3u);
 }
 
-TEST(MemberUp, AllAreSoonAfterEachOfThreeCutsBetweenTwoHalves)
+TEST(MemberUp, AllMembersAreUpAfterEachPartitionHeals)
 {
     Cluster cluster;
     form(cluster, 6);
@@ -279,27 +279,27 @@ TEST(MemberUp, AllAreSoonAfterEachOfThreeCutsBetweenTwoHalves)
         }
         return count;
     };
-    for (size_t cut = 1; cut <= 3; cut++) {
+    for (size_t round = 1; round <= 3; round++) {
         cluster.reachable = [](int from, int to) { return (from <= 3) == (to <= 3); };
         ASSERT_TRUE(cluster.run_until([&] { return pairs_up() == 2 * 3 * 3; }, 30 * kS));
         ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 3; }, 30 * kS));
         cluster.reachable = [](int, int) { return true; };
-        EXPECT_TRUE(cluster.run_until([&] { return pairs_up() == 6 * 6; }, 5 * kS)) << cut;
-        EXPECT_GE(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 3 * cut);
+        EXPECT_TRUE(cluster.run_until([&] { return pairs_up() == 6 * 6; }, 5 * kS)) << round;
+        EXPECT_GE(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 3 * round);
     }
 }
 
-/* A switch that starts again and again. */
-TEST(MemberUp, MembersAreAfterThisNodeWasIsolatedAgainAndAgain)
+/* Simulates a switch that keeps rebooting. */
+TEST(MemberUp, MembersAreUpAfterRepeatedIsolation)
 {
     Cluster cluster;
     form(cluster, 4);
-    bool is_cut = false;
-    cluster.reachable = [&](int from, int to) { return !is_cut || (from == 1) == (to == 1); };
-    for (int cut = 0; cut < 4; cut++) {
-        is_cut = true;
+    bool partitioned = false;
+    cluster.reachable = [&](int from, int to) { return !partitioned || (from == 1) == (to == 1); };
+    for (int round = 0; round < 4; round++) {
+        partitioned = true;
         ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 1; }, 60 * kS));
-        is_cut = false;
+        partitioned = false;
         ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 60 * kS));
     }
     for (const char *name : {"n2", "n3", "n4"})

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Behavior that HashiCorp memberlist promises by its suite (state_test.go and others), asked of
-// this engine. tests/CASES.md has the whole list.
+// Behavior covered by the tests of HashiCorp memberlist (state_test.go and others), applied to this
+// engine. See tests/CASES.md for the full list.
 #include "tests/unit/puppet.h"
 
 namespace
@@ -36,7 +36,7 @@ class MemberlistState : public ::testing::Test
 
 TEST_F(MemberlistState, ProbedNodeThatAnswersStaysAlive)
 {
-    m.answers = other.answers = true;
+    m.acks = other.acks = true;
     m.introduce(node());
     cluster.run(5 * kS);
     EXPECT_EQ(node().word_of("m"), m.word);
@@ -45,16 +45,16 @@ TEST_F(MemberlistState, ProbedNodeThatAnswersStaysAlive)
     EXPECT_GT(sl_histogram_percentile(sl_engine_probe_rtt(node().engine), 50), 0u);
 }
 
-TEST_F(MemberlistState, ProbeNodeSuspectAsksHelpersFirst)
+TEST_F(MemberlistState, ProbeNodeSuspectSendsPingReqFirst)
 {
-    other.answers = true;
+    other.acks = true;
     other.introduce(node());
     m.introduce(node());
     ASSERT_TRUE(cluster.run_until([&] { return Events(SL_EVENT_MEMBER_SUSPECT) == 1; }, 5 * kS));
-    bool asked = false;
+    bool got_ping_req = false;
     for (const sl_header &header : other.received)
-        asked |= header.type == SL_FRAME_PING_REQ;
-    EXPECT_TRUE(asked);
+        got_ping_req |= header.type == SL_FRAME_PING_REQ;
+    EXPECT_TRUE(got_ping_req);
 }
 
 TEST_F(MemberlistState, AliveNodeNewIsOneEvent)
@@ -67,7 +67,7 @@ TEST_F(MemberlistState, AliveNodeNewIsOneEvent)
 
 TEST_F(MemberlistState, AliveNodeIdempotentKeepsTheTimeOfChange)
 {
-    m.answers = true;
+    m.acks = true;
     m.introduce(node());
     for (int i = 0; i < 10; i++) {
         cluster.run(100 * kMs);
@@ -83,7 +83,7 @@ TEST_F(MemberlistState, AliveNodeSuspectNodeCancelsTheTimer)
     m.introduce(node());
     other.gossip(node(), {m.accusation("m", Word(0, SL_SUSPECT), "other")});
     ASSERT_EQ(node().status_of("m"), SL_SUSPECT);
-    m.answers = true;
+    m.acks = true;
     m.word = Word(1, SL_ALIVE);
     m.introduce(node());
     EXPECT_EQ(node().status_of("m"), SL_ALIVE);
@@ -99,7 +99,7 @@ TEST_F(MemberlistState, AliveNodeChangeMetaIsAnUpdate)
     EXPECT_EQ(Events(SL_EVENT_MEMBER_ALIVE), 1u);
 }
 
-TEST_F(MemberlistState, AliveNodeRefuteKeepsTheAccusationOfAnOldIncarnationOut)
+TEST_F(MemberlistState, AliveNodeIgnoresSuspicionOfOldIncarnation)
 {
     m.word = Word(5, SL_ALIVE);
     m.introduce(node());
@@ -110,7 +110,7 @@ TEST_F(MemberlistState, AliveNodeRefuteKeepsTheAccusationOfAnOldIncarnationOut)
 TEST_F(MemberlistState, AliveNodeConflictKeepsTheAddress)
 {
     m.introduce(node());
-    // An equal incarnation from another address is no news.
+    // A claim with the same incarnation is stale, even with a different address.
     other.gossip(node(), {m.alive("m", m.word, 52)});
     const sl_view *view = sl_engine_view(node().engine);
     uint32_t slot = sl_view_find(view, m.id_of("m"), nullptr);
@@ -149,7 +149,7 @@ TEST_F(MemberlistState, DeadNodeNoNodeIsIgnored)
     EXPECT_EQ(node().word_of("m"), 0u);
 }
 
-TEST_F(MemberlistState, DeadNodeIsOneEventHoweverOftenItIsTold)
+TEST_F(MemberlistState, DeadNodeRepeatedDeathIsOneEvent)
 {
     m.introduce(node());
     for (int i = 0; i < 3; i++)
@@ -176,7 +176,7 @@ TEST_F(MemberlistState, DeadNodeAliveReplayStaysDead)
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
-TEST_F(MemberlistState, DeadNodeRefuteOfOneselfNeverBelieved)
+TEST_F(MemberlistState, DeadNodeOwnDeathIsRefuted)
 {
     other.gossip(node(),
                  {m.accusation("n1", sl_word_with_status(node().word(), SL_DEAD), "third")});
@@ -184,7 +184,7 @@ TEST_F(MemberlistState, DeadNodeRefuteOfOneselfNeverBelieved)
     EXPECT_EQ(node().word_of("n1"), node().word());
 }
 
-TEST_F(MemberlistState, DeadNodeLeftThenANewLifeAtAnotherAddressIsTaken)
+TEST_F(MemberlistState, DeadNodeLeftThenRejoinsAtNewAddress)
 {
     m.introduce(node());
     m.gossip(node(), {m.left("m", Word(0, SL_LEFT))});
@@ -197,7 +197,7 @@ TEST_F(MemberlistState, DeadNodeLeftThenANewLifeAtAnotherAddressIsTaken)
     EXPECT_EQ(sl_cold_endpoint(sl_view_cold(view, slot), true, false).ip[15], 52);
 }
 
-TEST_F(MemberlistState, ResetNodesForgetsTheDeadOnlyAfterTheirTime)
+TEST_F(MemberlistState, ResetNodesReapsDeadOnlyAfterRetention)
 {
     cluster.configure = [](sl_config &c) {
         c.dead_retention_ns = 20 * kS;
@@ -214,8 +214,8 @@ TEST_F(MemberlistState, ResetNodesForgetsTheDeadOnlyAfterTheirTime)
     EXPECT_EQ(short_memory.word_of("m"), 0u);
 }
 
-// No suite had this one; memberlist 0.2.2 ends up alive.
-TEST_F(MemberlistState, StaleAliveBehindANewerDeathDoesNotResurrect)
+// Not from an upstream suite. memberlist 0.2.2 resurrects the member.
+TEST_F(MemberlistState, StaleAliveAfterNewerDeathDoesNotResurrect)
 {
     m.word = Word(1, SL_ALIVE);
     m.introduce(node());
@@ -226,7 +226,7 @@ TEST_F(MemberlistState, StaleAliveBehindANewerDeathDoesNotResurrect)
     EXPECT_EQ(node().word_of("m"), Word(10, SL_DEAD));
 }
 
-TEST(MemberlistMembers, JoinToADeadAddressKeepsTryingAndLosesNothing)
+TEST(MemberlistMembers, JoinToUnreachableSeedKeepsRetrying)
 {
     Cluster cluster;
     cluster.start(1, {99});
@@ -248,7 +248,7 @@ TEST(MemberlistMembers, LeaveIsSeenAsLeftNotAsDead)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 
-TEST(MemberlistMembers, JoinerThatIsShutDownStopsCountingAfterTheSuspicion)
+TEST(MemberlistMembers, CrashedJoinerIsDeclaredDead)
 {
     Cluster cluster("fast");
     form(cluster, 2);
@@ -256,7 +256,7 @@ TEST(MemberlistMembers, JoinerThatIsShutDownStopsCountingAfterTheSuspicion)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 1; }, 5 * kS));
 }
 
-TEST(MemberlistMembers, DifferentLabelsNeverMeet)
+TEST(MemberlistMembers, DifferentClusterNamesDoNotMerge)
 {
     Cluster cluster("fast");
     cluster.start(1, {1});
@@ -275,7 +275,7 @@ TEST(MemberlistInteg, SixteenNodesConverge)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 2 * kS));
 }
 
-TEST(SerfIntents, LeavesOutOfOrderDieDown)
+TEST(SerfIntents, OutOfOrderLeavesAreNotRebroadcastForever)
 {
     // serf's avoidInfiniteLeaveRebroadcast: two leaves, the older received last.
     Cluster cluster("lan");

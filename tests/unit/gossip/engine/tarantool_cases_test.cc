@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Behavior that Tarantool's SWIM promises by its suite (test/unit/swim.c), asked of this engine.
-// tests/CASES.md has the whole list.
+// Behavior covered by Tarantool's SWIM tests (test/unit/swim.c), applied to this engine. See
+// tests/CASES.md for the full list.
 #include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
 #include "lib/gossip/items/owned_state.h"
@@ -25,17 +25,17 @@ TEST(TarantoolSwim, SequenceOfLinksBecomesAFullMesh)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
 }
 
-TEST(TarantoolSwim, BasicFailureDetectionTakesItsTimeAndIsUndoneByAnAnswer)
+TEST(TarantoolSwim, BasicFailureDetectionHonorsTimeoutsAndRecovers)
 {
     Cluster cluster("lan");
     form(cluster, 3);
-    uint64_t life = sl_word_generation(cluster.node(2).word());
-    uint64_t cut = cluster.now();
+    uint64_t generation = sl_word_generation(cluster.node(2).word());
+    uint64_t partitioned_ns = cluster.now();
     cluster.reachable = [](int from, int to) { return from != 2 && to != 2; };
     ASSERT_TRUE(
         cluster.run_until([&] { return cluster.node(1).status_of("n2") == SL_SUSPECT; }, 5 * kS));
     const sl_config &c = cluster.node(1).config;
-    EXPECT_GE(cluster.now() - cut, c.probe_tries * c.probe_try_interval_ns);
+    EXPECT_GE(cluster.now() - partitioned_ns, c.probe_tries * c.probe_try_interval_ns);
     uint64_t suspected = cluster.now();
     ASSERT_TRUE(
         cluster.run_until([&] { return cluster.node(1).status_of("n2") == SL_DEAD; }, 10 * kS));
@@ -44,10 +44,10 @@ TEST(TarantoolSwim, BasicFailureDetectionTakesItsTimeAndIsUndoneByAnAnswer)
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_DEAD) << "kept, not dropped";
     cluster.reachable = [](int, int) { return true; };
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 30 * kS));
-    EXPECT_EQ(sl_word_generation(cluster.node(2).word()), life) << "without a restart";
+    EXPECT_EQ(sl_word_generation(cluster.node(2).word()), generation) << "without a restart";
 }
 
-TEST(TarantoolSwim, BasicGossipTellsOfASuspicionToWhomCannotSee)
+TEST(TarantoolSwim, BasicGossipDisseminatesSuspicion)
 {
     Cluster cluster("lan");
     form(cluster, 3);
@@ -91,12 +91,12 @@ TEST(TarantoolSwim, RefuteByRestartIsANewGeneration)
 {
     Cluster cluster("lan");
     form(cluster, 2);
-    uint64_t life = sl_word_generation(cluster.node(2).word());
+    uint64_t generation = sl_word_generation(cluster.node(2).word());
     cluster.kill(2);
     cluster.wall_s += 5;
     cluster.start(2, {1});
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
-    EXPECT_GT(sl_word_generation(cluster.node(1).word_of("n2")), life);
+    EXPECT_GT(sl_word_generation(cluster.node(1).word_of("n2")), generation);
 }
 
 TEST(TarantoolSwim, UndeadIsKeptListedAsDead)
@@ -111,7 +111,7 @@ TEST(TarantoolSwim, UndeadIsKeptListedAsDead)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD, "n2"), 1u);
 }
 
-TEST(TarantoolSwim, QuitIsLeftEverywhereAndItsRestartIsWelcome)
+TEST(TarantoolSwim, QuitIsSeenAsLeftAndRestartRejoins)
 {
     Cluster cluster("lan");
     form(cluster, 3);
@@ -181,7 +181,7 @@ bool all_hold(Cluster &cluster, const Puppet &hash, const std::string &name,
     return true;
 }
 
-TEST(TarantoolSwim, PayloadIsReplacedByItsNextVersionThoughItsRumorIsLost)
+TEST(TarantoolSwim, PayloadUpdateSurvivesLostRumor)
 {
     Cluster cluster("lan");
     Puppet hash(cluster, 50, "p");
@@ -200,7 +200,7 @@ TEST(TarantoolSwim, PayloadIsReplacedByItsNextVersionThoughItsRumorIsLost)
     EXPECT_TRUE(cluster.run_until([&] { return all_hold(cluster, hash, "n1", "v=2"); }, 20 * kS));
 }
 
-TEST(TarantoolSwim, PayloadOfTheNextLifeWins)
+TEST(TarantoolSwim, PayloadOfNewerGenerationWins)
 {
     Cluster cluster("lan");
     Puppet hash(cluster, 50, "p");
@@ -218,18 +218,18 @@ TEST(TarantoolSwim, SlowNetQueuesNothing)
 {
     Cluster cluster("lan");
     form(cluster, 2);
-    cluster.node(1).lends = false;
+    cluster.node(1).has_buffers = false;
     uint64_t before = cluster.node(1).sent_bytes;
     cluster.run(400 * kMs);
     EXPECT_EQ(cluster.node(1).sent_bytes, before);
-    cluster.node(1).lends = true;
+    cluster.node(1).has_buffers = true;
     cluster.run(1 * kMs);
     // The node does not catch up on missed sends: it sends a frame or two, not a period's worth.
     EXPECT_LE(cluster.node(1).sent_bytes - before, 3u * cluster.node(1).config.frame_bytes);
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 5 * kS));
 }
 
-TEST(TarantoolSwim, MemberByIdFindsSelfAndKnowsNoStranger)
+TEST(TarantoolSwim, MemberByIdFindsSelfButNotUnknownMember)
 {
     Cluster cluster;
     form(cluster, 2);

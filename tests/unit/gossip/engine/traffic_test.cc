@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The members that may get traffic: at a node that joins, after a member's return, and by events.
+// Traffic eligibility (member up and down) on joining nodes and after partitions.
 #include "lib/api/command.h"
 #include "lib/api/tags.h"
 #include "lib/api/user_event.h"
@@ -9,7 +9,7 @@
 namespace
 {
 
-// The parameter says whether members sign.
+// The parameter enables signing.
 class Traffic : public SignedCluster, public testing::WithParamInterface<bool>
 {
   protected:
@@ -18,7 +18,7 @@ class Traffic : public SignedCluster, public testing::WithParamInterface<bool>
         if (!GetParam())
             cluster.keys = [](int) { return nullptr; };
     }
-    // Whatever a test did, each node's events give its list.
+    // After every test, each node's UP and DOWN events must add up to its current state.
     void TearDown() override
     {
         for (auto &[number, node] : cluster.nodes) {
@@ -57,7 +57,7 @@ class Traffic : public SignedCluster, public testing::WithParamInterface<bool>
         return sl_engine_member_is_up(cluster.node(viewer).engine,
                                       id_of("n" + std::to_string(member)));
     }
-    // The member's role at node 1, at the first moment at which it is up again.
+    // Heals the partition and returns the role tag that node 1 sees as soon as the member is up.
     std::string role_at_return(int member)
     {
         EXPECT_FALSE(is_up(1, member));
@@ -66,7 +66,7 @@ class Traffic : public SignedCluster, public testing::WithParamInterface<bool>
         const std::string role = get(1, member, "tag/role");
         return role.substr(0, role.find(" (orphan)"));
     }
-    uint64_t bytes_a_second_to(int number)
+    uint64_t bytes_per_second_to(int number)
     {
         uint64_t bytes = 0;
         cluster.tap = [&](const ClusterPacket &p) {
@@ -78,7 +78,7 @@ class Traffic : public SignedCluster, public testing::WithParamInterface<bool>
     }
 };
 
-TEST_P(Traffic, AJoinerAmongManyKeysNeitherUsesNorAccusesMembersThatDoNotServe)
+TEST_P(Traffic, JoinerWithManyKeysHonorsDrainAndMaintenance)
 {
     form(cluster, 4);
     for (int i = 0; i < 1200; i++)
@@ -96,7 +96,7 @@ TEST_P(Traffic, AJoinerAmongManyKeysNeitherUsesNorAccusesMembersThatDoNotServe)
     }
 }
 
-TEST_P(Traffic, ANodeWithoutKeysFollowsTheClaim)
+TEST_P(Traffic, NodeWithoutKvLearnsMaintenanceFromClaim)
 {
     form(cluster, 3);
     announce(3, SL_SERVICE_MAINTENANCE, 3600 * kS);
@@ -110,7 +110,7 @@ TEST_P(Traffic, ANodeWithoutKeysFollowsTheClaim)
     EXPECT_EQ(joiner.count_events(SL_EVENT_MEMBER_SUSPECT, "n3"), 0u);
 }
 
-TEST_P(Traffic, AMemberWithTagsIsUpOnceAndDownOnce)
+TEST_P(Traffic, TagChangeCausesNoExtraUpOrDownEvent)
 {
     form(cluster, 3);
     cluster.start(4, {1});
@@ -124,7 +124,7 @@ TEST_P(Traffic, AMemberWithTagsIsUpOnceAndDownOnce)
     EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_MEMBER_DOWN, "n4"), 1u);
 }
 
-TEST_P(Traffic, AMemberThatOnlyHelpersReachIsDownByAnEvent)
+TEST_P(Traffic, IndirectlyReachableMemberRaisesDownEvent)
 {
     form(cluster, 4);
     cluster.run(3 * kS);
@@ -133,25 +133,25 @@ TEST_P(Traffic, AMemberThatOnlyHelpersReachIsDownByAnEvent)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DOWN, "n2"), 1u);
 }
 
-TEST_P(Traffic, ADeadMemberReturnsWithItsPresentTags)
+TEST_P(Traffic, DeadMemberReturnsWithCurrentTags)
 {
     form(cluster, 5);
     for (auto [tags, role] : {std::pair{"role=replica", "replica"}, {"app=db", "-"}, {"", "-"}}) {
         tag(5, "role=primary");
         cluster.run(10 * kS);
-        cut(5, 5);
+        partition(5, 5);
         tag(5, tags);
         cluster.run(10 * kS);
         EXPECT_EQ(role_at_return(5), role);
     }
 }
 
-TEST_P(Traffic, ADeletedTagDoesNotWaitBehindTheKeysOfACut)
+TEST_P(Traffic, TagDeletionIsNotDelayedByKeyBacklog)
 {
     form(cluster, 4);
     tag(4, "role=primary");
     cluster.run(5 * kS);
-    cut(4, 4);
+    partition(4, 4);
     tag(4, "");
     cluster.run(10 * kS);
     for (int i = 0; i < 2000; i++)
@@ -159,7 +159,7 @@ TEST_P(Traffic, ADeletedTagDoesNotWaitBehindTheKeysOfACut)
     EXPECT_EQ(role_at_return(4), "-");
 }
 
-TEST_P(Traffic, ARefutedSuspicionTakesNoTrafficFromAMemberWhoseTagChanges)
+TEST_P(Traffic, RefutedSuspicionDuringTagChangeKeepsMemberUp)
 {
     form(cluster, 3);
     sl_engine *viewer = cluster.node(1).engine;
@@ -174,23 +174,23 @@ TEST_P(Traffic, ARefutedSuspicionTakesNoTrafficFromAMemberWhoseTagChanges)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DOWN, "n3"), 0u);
 }
 
-TEST_P(Traffic, AMemberOfAnUnreachableZoneReturnsWithItsPresentTags)
+TEST_P(Traffic, MemberOfUnreachableZoneReturnsWithCurrentTags)
 {
     cluster.configure = [](sl_config &c) { strcpy(c.zone, c.v4.ip[15] <= 8 ? "a" : "b"); };
     form(cluster, 16);
     tag(16, "role=primary");
     cluster.run(10 * kS);
-    cut(1, 8);
+    partition(1, 8);
     tag(16, "role=replica");
     cluster.run(20 * kS);
     ASSERT_EQ(cluster.node(1).status_of("n16"), SL_ALIVE);
     EXPECT_EQ(role_at_return(16), "replica");
 }
 
-TEST_P(Traffic, AnEventOfAMemberThatCameAndLeftDuringACutArrives)
+TEST_P(Traffic, EventFromMemberThatLeftDuringPartitionIsDelivered)
 {
     form(cluster, 3);
-    cut(3, 3);
+    partition(3, 3);
     cluster.start(4, {1});
     cluster.run(5 * kS);
     send_events(4, 1);
@@ -204,8 +204,8 @@ TEST_P(Traffic, AnEventOfAMemberThatCameAndLeftDuringACutArrives)
     EXPECT_EQ(cluster.node(3).status_of("n4"), SL_LEFT);
 }
 
-// A node learns of no dead member, so it refuses that member's events.
-TEST_P(Traffic, ARepairThatLearnsNothingSlowsDown)
+// The sender of the events dies before node 4 joins.
+TEST_P(Traffic, EventsOfDeadSenderCauseBoundedRepairTraffic)
 {
     form(cluster, 3);
     send_events(3, 100);
@@ -213,7 +213,7 @@ TEST_P(Traffic, ARepairThatLearnsNothingSlowsDown)
     cluster.run(10 * kS);
     cluster.start(4, {1});
     cluster.run(30 * kS);
-    EXPECT_LT(bytes_a_second_to(4), 20000u);
+    EXPECT_LT(bytes_per_second_to(4), 20000u);
 }
 
 INSTANTIATE_TEST_SUITE_P(Signed, Traffic, testing::Bool());

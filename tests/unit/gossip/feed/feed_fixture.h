@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A feed of events in memory exactly as large as it needs.
+// Event feeds and broadcast rings in exact-size heap blocks.
 #include <cstdlib>
 #include <memory>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The engine's thread beside those that follow its events and give it commands, for TSan.
+// TSan tests: the engine thread runs concurrently with event readers and a command submitter.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -15,8 +15,8 @@ namespace
 
 constexpr unsigned READERS = 3;
 
-// The writer adds while every reader still has something to see, and waits for none of them.
-TEST(FeedRace, ReadersBesideTheWriterSeeWholeEventsOrKnowWhatTheyLost)
+// The writer never waits. It keeps adding events until all readers have finished.
+TEST(FeedRace, ReadersSeeNoTornEventsAndCountLosses)
 {
     FeedMemory memory(9); // a few events, so that the writer overtakes readers all the time
     std::atomic<unsigned> done{0};

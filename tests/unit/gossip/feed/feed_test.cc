@@ -26,7 +26,7 @@ std::string message(size_t i)
     return std::string(1 + i * 37 % SL_BROADCAST_MESSAGE_BYTES_MAX, (char)('a' + i % 26));
 }
 
-TEST(Broadcast, EverySubscriberGetsEveryMessageWholeWhateverItsLength)
+TEST(Broadcast, EverySubscriberGetsEveryMessageIntact)
 {
     RingMemory memory(8);
     std::vector<struct sl_event_cursor> cursors(100);
@@ -41,7 +41,7 @@ TEST(Broadcast, EverySubscriberGetsEveryMessageWholeWhateverItsLength)
     }
 }
 
-TEST(Broadcast, ASlowReaderGoesOnWithTheOldestAndKnowsHowManyItLost)
+TEST(Broadcast, SlowReaderResumesAtOldestAndCountsLosses)
 {
     RingMemory memory(8);
     struct sl_event_cursor cursor = {};
@@ -58,7 +58,7 @@ TEST(Broadcast, ASlowReaderGoesOnWithTheOldestAndKnowsHowManyItLost)
     EXPECT_EQ(cursor.sequence, 101u);
 }
 
-TEST(Broadcast, ACursorWithASequenceBeginsBehindIt)
+TEST(Broadcast, CursorResumesAfterItsSequence)
 {
     RingMemory memory(8);
     for (const char *text : {"1", "2", "3"})
@@ -72,7 +72,7 @@ TEST(Broadcast, ACursorWithASequenceBeginsBehindIt)
     EXPECT_EQ(read(memory.ring, &cursor), "");
 }
 
-TEST(Broadcast, ItsSequenceIsThatOfTheNewestMessage)
+TEST(Broadcast, SequenceTracksNewestMessage)
 {
     RingMemory memory(8);
     EXPECT_EQ(sl_broadcast_sequence(memory.ring), 0u);
@@ -82,7 +82,7 @@ TEST(Broadcast, ItsSequenceIsThatOfTheNewestMessage)
     }
 }
 
-TEST(Broadcast, ReadersThatSleepAreWokenOnce)
+TEST(Broadcast, SleepingReadersAreWokenOnce)
 {
     int calls = 0;
     struct sl_wake wake = {1, [](void *context) { ++*static_cast<int *>(context); }, &calls};
@@ -134,7 +134,7 @@ class Feed : public testing::Test
     FeedMemory memory_;
 };
 
-TEST_F(Feed, AnEventComesOutAsItWentIn)
+TEST_F(Feed, EventRoundTrips)
 {
     const std::string longest(SL_NAME_BYTES_MAX, 'n');
     const uint8_t address[4] = {10, 0, 0, 9};
@@ -163,7 +163,7 @@ TEST_F(Feed, AnEventComesOutAsItWentIn)
     EXPECT_STREQ(all[0].accuser, "accuser");
 }
 
-TEST_F(Feed, AnEventAboutAZoneHasTheZonesName)
+TEST_F(Feed, ZoneEventCarriesZoneName)
 {
     Cold member("n1", "east");
     sl_event event = {};
@@ -209,7 +209,7 @@ TEST_F(Feed, MessageFloodOverwritesNoOtherEvent)
     }
 }
 
-TEST_F(Feed, TheLastFourThousandEventsAreRememberedHoweverLongTheirNames)
+TEST_F(Feed, Retains4096EventsWithLongestNames)
 {
     Cold member(std::string(SL_NAME_BYTES_MAX, 'n')), accuser(std::string(SL_NAME_BYTES_MAX, 'w'));
     sl_event event = {};

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The table maintenance of one engine step is bounded, however much is due: counted, not timed.
+// Table housekeeping per engine step is bounded regardless of the backlog. The tests count
+// operations instead of measuring time.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -57,8 +58,8 @@ class Maintenance : public ::testing::Test
         return done;
     }
 
-    // Steps while more is due at once. Returns how many steps that took.
-    uint32_t step_on()
+    // Steps the engine until no more work is due. Returns the number of steps.
+    uint32_t step_until_idle()
     {
         uint32_t steps = 1;
         while (step().more) {
@@ -69,7 +70,7 @@ class Maintenance : public ::testing::Test
     }
 
     // Delivers the member's own claim.
-    void hear(uint32_t number, uint64_t word, bool moves = false)
+    void receive_claim(uint32_t number, uint64_t word, bool moves = false)
     {
         std::vector<uint64_t> memory(sl_input_bytes(SL_FRAME_BYTES) / 8 + 1);
         sl_input *input = reinterpret_cast<sl_input *>(memory.data());
@@ -86,7 +87,7 @@ class Maintenance : public ::testing::Test
         step(input);
     }
 
-    void grace_period_ends()
+    void end_grace_period()
     {
         for (sl_retire_ticket *ticket : tickets_)
             sl_retire_done(ticket);
@@ -145,37 +146,37 @@ class Maintenance : public ::testing::Test
     std::string name_, zone_;
 };
 
-TEST_F(Maintenance, AStepGivesBackABoundedPartOfWhatALongGracePeriodHeldBack)
+TEST_F(Maintenance, StepFreesBoundedNumberOfRetiredRecords)
 {
     create(kMembers);
     for (uint32_t i = 0; i < kMembers; i++)
-        hear(i, sl_word(1000, 1, SL_ALIVE), true);
+        receive_claim(i, sl_word(1000, 1, SL_ALIVE), true);
     EXPECT_EQ(sl_view_store(e->view)->retired.returned_count, 0u);
-    grace_period_ends(); // of the first update's record
-    step_on();
-    grace_period_ends(); // of all the others'
-    EXPECT_GE(step_on(), (kMembers - 1) / SL_STEP_RETURNS_MAX);
+    end_grace_period(); // covers the first retired record
+    step_until_idle();
+    end_grace_period(); // covers the remaining records
+    EXPECT_GE(step_until_idle(), (kMembers - 1) / SL_STEP_RETURNS_MAX);
     EXPECT_EQ(sl_view_store(e->view)->retired.returned_count, kMembers);
 }
 
-TEST_F(Maintenance, AStepForgetsABoundedNumber)
+TEST_F(Maintenance, StepReapsBoundedNumberOfMembers)
 {
     create(kMembers);
     for (uint32_t i = 0; i < kMembers; i++)
-        hear(i, sl_word(1000, 0, SL_LEFT));
+        receive_claim(i, sl_word(1000, 0, SL_LEFT));
     now_ns += 20 * kS;
-    uint32_t forgotten = 0;
-    for (int i = 0; i < 1000 && forgotten < kMembers; i++, now_ns += 100 * kMs) {
+    uint32_t reaped = 0;
+    for (int i = 0; i < 1000 && reaped < kMembers; i++, now_ns += 100 * kMs) {
         step();
         EXPECT_LE(events[SL_EVENT_MEMBER_REAPED], (uint32_t)SL_STEP_RECORDS_MAX);
-        forgotten += events[SL_EVENT_MEMBER_REAPED];
-        step_on();
-        grace_period_ends();
+        reaped += events[SL_EVENT_MEMBER_REAPED];
+        step_until_idle();
+        end_grace_period();
     }
-    EXPECT_EQ(forgotten, kMembers);
+    EXPECT_EQ(reaped, kMembers);
 }
 
-TEST_F(Maintenance, AStepDeclaresABoundedNumberDeadHoweverManyZonesAreLost)
+TEST_F(Maintenance, StepDeclaresBoundedNumberOfZoneMembersDead)
 {
     create(kMembers);
     uint32_t live = e->peers.count;
@@ -183,15 +184,15 @@ TEST_F(Maintenance, AStepDeclaresABoundedNumberDeadHoweverManyZonesAreLost)
         sl_zone_mark_silent(e, zone);
     for (uint32_t zone = 1; zone < e->zones.count; zone++)
         e->detect->zone_watches[zone].state = SL_ZONE_UNREACHABLE;
-    uint32_t dead = 0, most = 0;
+    uint32_t dead = 0, max_per_step = 0;
     uint64_t end_ns = now_ns + 5 * kS;
     for (sl_step done = step(); now_ns < end_ns && dead < live; done = step()) {
         now_ns = done.more ? now_ns : done.next_deadline_ns;
         dead += events[SL_EVENT_MEMBER_DEAD];
-        most = std::max(most, events[SL_EVENT_MEMBER_DEAD]);
+        max_per_step = std::max(max_per_step, events[SL_EVENT_MEMBER_DEAD]);
     }
-    EXPECT_LE(most, 32u);
-    EXPECT_GE(dead, live - 32); // in time
+    EXPECT_LE(max_per_step, 32u);
+    EXPECT_GE(dead, live - 32);
 }
 
 } // namespace

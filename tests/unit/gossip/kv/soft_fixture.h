@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A small cluster whose members set and read soft state.
+// A small cluster with helpers to write and read key-value state.
 #include "lib/api/soft_state.h"
 #include "lib/gossip/items/owned_state.h"
 #include "tests/unit/cluster.h"
@@ -39,11 +39,11 @@ class SoftCluster : public ::testing::Test
         cluster.node(number).step(nullptr);
         return error;
     }
-    // The value that a node reads; "-" if there is none.
-    std::string get(int reader, int owner, const std::string &key)
+    // Returns the value as seen by node `reader`, or "-" if the key is absent.
+    std::string get(int reader, int originator, const std::string &key)
     {
         sl_soft_item item;
-        if (!sl_soft_get(sl_engine_soft(cluster.node(reader).engine), id_of(owner), key.data(),
+        if (!sl_soft_get(sl_engine_soft(cluster.node(reader).engine), id_of(originator), key.data(),
                          key.size(), cluster.now(), &item))
             return "-";
         std::string value((const char *)item.value, item.value_bytes);
@@ -53,28 +53,28 @@ class SoftCluster : public ::testing::Test
     {
         return sl_engine_self_id(cluster.node(number).engine);
     }
-    bool all_read(int owner, const std::string &key, const std::string &value)
+    bool all_read(int originator, const std::string &key, const std::string &value)
     {
         for (auto &[number, node] : cluster.nodes) {
-            if (get(number, owner, key) != value)
+            if (get(number, originator, key) != value)
                 return false;
         }
         return true;
     }
-    struct sl_owned *owned(int number)
+    struct sl_owned *kv_items(int number)
     {
         return sl_owned_of(cluster.node(number).engine, SL_STORE_SOFT);
     }
     bool stores_are_equal()
     {
-        uint64_t hash = owned(1)->store.totals.hash;
+        uint64_t hash = kv_items(1)->store.totals.hash;
         for (auto &[number, node] : cluster.nodes) {
-            if (owned(number)->store.totals.hash != hash)
+            if (kv_items(number)->store.totals.hash != hash)
                 return false;
         }
         return true;
     }
-    void cut(int first, int last)
+    void partition(int first, int last)
     {
         cluster.reachable = [=](int a, int b) {
             return (a >= first && a <= last) == (b >= first && b <= last);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Floors end the keys that are gone, and touch no other.
+// A manifest purges deleted keys and leaves live keys untouched.
 #include "lib/api/soft_state.h"
 #include "lib/gossip/feed/watch.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
@@ -35,12 +35,12 @@ class Manifests : public SoftCluster
     uint64_t word_at(int reader, const std::string &name)
     {
         const sl_soft *soft = sl_engine_soft(cluster.node(reader).engine);
-        return sl_table_word(&owned(reader)->store.table,
+        return sl_table_word(&kv_items(reader)->store.table,
                              sl_soft_id(soft, id_of(1), name.data(), name.size()));
     }
     uint32_t items(int number)
     {
-        return owned(number)->store.totals.item_count;
+        return kv_items(number)->store.totals.item_count;
     }
     bool settle()
     {
@@ -66,12 +66,12 @@ TEST_F(Manifests, UntouchedKeysKeepTheirVersionsAndAreNeverAbsent)
     EXPECT_EQ(items(2), 300u + 8) << "the routes, and a floor of eight parts";
 }
 
-TEST_F(Manifests, ANodeThatMissedTheDeletionsForgetsExactlyTheDeletedKeys)
+TEST_F(Manifests, NodeThatMissedDeletionsPurgesOnlyDeletedKeys)
 {
     set_many("route", 200);
     set_many("session", 250);
     ASSERT_TRUE(settle());
-    cut(3, 3);
+    partition(3, 3);
     delete_many("session", 250);
     ASSERT_TRUE(cluster.run_until([&] { return items(2) == 200 + 8; }, 60 * kS));
     heal();
@@ -81,7 +81,7 @@ TEST_F(Manifests, ANodeThatMissedTheDeletionsForgetsExactlyTheDeletedKeys)
     EXPECT_EQ(count_held(2, "session", 250), 0);
 }
 
-TEST_F(Manifests, ASmallerManifestEndsThePartsOfALargerOne)
+TEST_F(Manifests, SmallerManifestPurgesPartsOfLargerOne)
 {
     set_many("route", 200);
     set_many("session", 250);
@@ -92,7 +92,7 @@ TEST_F(Manifests, ASmallerManifestEndsThePartsOfALargerOne)
     EXPECT_TRUE(cluster.run_until([&] { return items(2) == 1 && items(1) == 1; }, 60 * kS));
 }
 
-TEST_F(Manifests, ItsPartsTakeNoneOfTheKeysThatAMemberMayHave)
+TEST_F(Manifests, PartsDoNotCountAgainstKeyQuota)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_member_keys = 100; };
     for (int i = 1; i <= 3; i++)
@@ -112,7 +112,7 @@ TEST_F(Manifests, ItsPartsTakeNoneOfTheKeysThatAMemberMayHave)
     EXPECT_EQ(count_held(2, "more", 50), 50);
 }
 
-TEST_F(Manifests, AKeyForWhichItsPartHasNoRoomStays)
+TEST_F(Manifests, KeyThatOverflowsItsPartSurvives)
 {
     std::vector<std::string> crowded;
     const sl_soft *soft = sl_engine_soft(cluster.node(1).engine);
@@ -131,7 +131,7 @@ TEST_F(Manifests, AKeyForWhichItsPartHasNoRoomStays)
         EXPECT_TRUE(all_read(1, name, "v")) << name;
 }
 
-TEST_F(Manifests, PartsOfAnOwnerWithoutKeysGetNoRoomInAFullStore)
+TEST_F(Manifests, FullStoreLimitsPartsOfOriginatorWithoutKeys)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 400; };
     for (int i = 1; i <= 3; i++)
@@ -156,7 +156,7 @@ TEST_F(Manifests, PartsOfAnOwnerWithoutKeysGetNoRoomInAFullStore)
     EXPECT_EQ(items(2), 400u + 1);
 }
 
-TEST_F(Manifests, AWatcherGetsNoChangeOfAKeyThatIsOnlyWrittenAgain)
+TEST_F(Manifests, RewritingSameValueDoesNotNotifyWatcher)
 {
     std::vector<uint64_t> ring(sl_broadcast_bytes(SL_WATCH_BITS) / 8 + 1);
     sl_watch watch = {};
@@ -179,7 +179,7 @@ TEST_F(Manifests, AWatcherGetsNoChangeOfAKeyThatIsOnlyWrittenAgain)
     sl_watch_close(sl_engine_watches(cluster.node(2).engine), &watch);
 }
 
-TEST(ManifestPart, IsRefusedUnlessItHasWholeMarksAndAnIndexWithinItsBits)
+TEST(ManifestPart, RejectsInvalidLengthOrIndex)
 {
     const auto is_read = [](const std::string &value) {
         sl_state_record r = {}, read;

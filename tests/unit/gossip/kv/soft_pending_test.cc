@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A member is up only with its tags, and a node is ready only with those of all members.
+// A member is not up until its tags have arrived, and a joining node waits for the tags of all
+// members.
 #include "lib/api/service.h"
 #include "lib/api/tags.h"
 #include "lib/gossip/member/member_state.h"
@@ -16,7 +17,7 @@ class Pending : public SoftCluster
     {
         return cluster.node(number).engine;
     }
-    // The tags are there before the first frame has been answered, as in the daemon.
+    // Starts a node and sets its tags before it receives any reply, as the daemon does.
     void start(int number, const std::string &tags)
     {
         cluster.start(number, {1});
@@ -37,22 +38,22 @@ class Pending : public SoftCluster
     {
         return cluster.node(number).stats().phase == SL_PHASE_MEMBER;
     }
-    // The member's claim names a tag that it never sends.
-    void name_a_missing_tag(int number)
+    // Makes the member's claim list a tag that it never sends.
+    void claim_missing_tag(int number)
     {
-        const sl_tag_note note = {1, 0, 1, {0x12345678}};
-        ASSERT_TRUE(sl_self_claim_tags(engine(number), &note));
+        const sl_tag_note info = {1, 0, 1, {0x12345678}};
+        ASSERT_TRUE(sl_self_claim_tags(engine(number), &info));
         cluster.node(number).step(nullptr);
     }
-    void fill_with_keys(int owner, int count)
+    void fill_with_keys(int originator, int count)
     {
         for (int i = 0; i < count; i++)
-            ASSERT_EQ(set(owner, "key" + std::to_string(i), std::string(200, 'v')), 0);
+            ASSERT_EQ(set(originator, "key" + std::to_string(i), std::string(200, 'v')), 0);
         ASSERT_TRUE(cluster.run_until([&] { return stores_are_equal(); }, 120 * kS));
     }
 };
 
-TEST_F(Pending, ANewMemberIsUpOnlyWithAllItsTags)
+TEST_F(Pending, NewMemberIsUpOnlyAfterAllTagsArrive)
 {
     start(4, "role=web\nrack=7");
     ASSERT_TRUE(cluster.run_until([&] { return is_up(2, 4); }, 2 * kS));
@@ -60,7 +61,7 @@ TEST_F(Pending, ANewMemberIsUpOnlyWithAllItsTags)
     EXPECT_EQ(get(2, 4, "tag/rack"), "7");
 }
 
-TEST_F(Pending, AMemberIsUpAsSoonAsItsTagHasArrived)
+TEST_F(Pending, EndsAsSoonAsTagArrives)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
@@ -70,21 +71,21 @@ TEST_F(Pending, AMemberIsUpAsSoonAsItsTagHasArrived)
     EXPECT_FALSE(sl_engine_is_pending(engine(5), slot));
 }
 
-TEST_F(Pending, AMemberThatHasDeletedItsMissingTagIsUp)
+TEST_F(Pending, DeletedTagCountsAsReceived)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
-    sl_tag_note note = engine(4)->member->tags;
-    note.digest = 0;
+    sl_tag_note info = engine(4)->member->tags;
+    info.digest = 0;
     ASSERT_EQ(sl_tags_replace(engine(4), cluster.now(), "", 0), 0);
     cluster.run(3 * kS);
-    ASSERT_TRUE(sl_self_claim_tags(engine(4), &note));
+    ASSERT_TRUE(sl_self_claim_tags(engine(4), &info));
     start(5, "");
     ASSERT_TRUE(cluster.run_until([&] { return is_ready(5); }, SL_TAGS_PATIENCE_NS - kS));
     EXPECT_TRUE(is_up(5, 4));
 }
 
-TEST_F(Pending, TheTagsOfAnEarlierLifeDoNotCount)
+TEST_F(Pending, TagsOfEarlierGenerationDoNotCount)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
@@ -102,7 +103,7 @@ TEST_F(Pending, TheTagsOfAnEarlierLifeDoNotCount)
     EXPECT_EQ(get(2, 4, "tag/role"), "cache");
 }
 
-TEST_F(Pending, AJoinerIsReadyWithAllTagsLongBeforeItHasAllOtherKeys)
+TEST_F(Pending, JoinerFetchesTagsBeforeOtherKeys)
 {
     for (int i = 4; i <= 8; i++)
         start(i, "role=web");
@@ -111,12 +112,12 @@ TEST_F(Pending, AJoinerIsReadyWithAllTagsLongBeforeItHasAllOtherKeys)
     ASSERT_TRUE(cluster.run_until([&] { return is_ready(9); }, 3 * kS));
     for (int i = 4; i <= 8; i++)
         EXPECT_TRUE(get(9, i, "tag/role") == "web" && is_up(9, i)) << i;
-    EXPECT_LT(owned(9)->store.totals.item_count, 3000u);
+    EXPECT_LT(kv_items(9)->store.totals.item_count, 3000u);
 }
 
-TEST_F(Pending, AMemberWhoseTagNeverComesKeepsAJoinerWaitingOnlyOnce)
+TEST_F(Pending, MissingTagDelaysJoinerUntilTimeout)
 {
-    name_a_missing_tag(3);
+    claim_missing_tag(3);
     cluster.run(2 * kS);
     EXPECT_TRUE(is_up(2, 3)) << "it was up before it named the tag";
     start(4, "");
@@ -129,22 +130,22 @@ TEST_F(Pending, AMemberWhoseTagNeverComesKeepsAJoinerWaitingOnlyOnce)
     EXPECT_TRUE(is_up(4, 2));
 }
 
-TEST_F(Pending, AMemberThatWasOverdueBeforeTheJoinDoesNotHoldItUp)
+TEST_F(Pending, AlreadyOverdueMemberDoesNotDelayJoin)
 {
-    name_a_missing_tag(3);
+    claim_missing_tag(3);
     cluster.run(2 * kS);
     start(4, "");
     ASSERT_TRUE(cluster.run_until([&] { return is_ready(4); }, 10 * kS));
     ASSERT_TRUE(is_overdue(4, 3));
     sl_engine_set_phase(engine(4),
-                        SL_PHASE_STANDALONE); // as if its seeds had had no address so far
+                        SL_PHASE_STANDALONE); // as if its seeds had not resolved yet
     const sl_endpoint seed = Cluster::address_of(1);
     ASSERT_EQ(sl_engine_join(engine(4), cluster.now(), &seed, 1), 0);
     cluster.node(4).step(nullptr);
     EXPECT_TRUE(cluster.run_until([&] { return is_ready(4); }, 5 * kS));
 }
 
-TEST_F(Pending, ATagTooLongForAShortPathKeepsNobodyWaiting)
+TEST_F(Pending, TagLargerThanPmtuDoesNotBlockMember)
 {
     ASSERT_EQ(set(1, "tag/long", std::string(900, 'x')), 0);
     cluster.run(3 * kS);
@@ -153,7 +154,7 @@ TEST_F(Pending, ATagTooLongForAShortPathKeepsNobodyWaiting)
     EXPECT_TRUE(cluster.run_until([&] { return is_up(4, 1); }, 4 * kS));
 }
 
-TEST_F(Pending, TagsThatReplaceAFullNoteAreNamed)
+TEST_F(Pending, ClaimListsAllTagsAfterFullReplacement)
 {
     std::string before, after;
     for (int i = 0; i < SL_TAGS_NAMED_MAX; i++) {
@@ -171,7 +172,7 @@ TEST_F(Pending, TagsThatReplaceAFullNoteAreNamed)
     EXPECT_EQ(sl_identity_tag_note(&claimed).count, (uint32_t)SL_TAGS_NAMED_MAX);
 }
 
-TEST_F(Pending, ADeletedTagIsNotWaitedForAfterAManifestHasEndedIt)
+TEST_F(Pending, TagPurgedByManifestIsNotAwaited)
 {
     start(4, "role=web\nrack=7");
     cluster.run(2 * kS);
@@ -181,12 +182,12 @@ TEST_F(Pending, ADeletedTagIsNotWaitedForAfterAManifestHasEndedIt)
         ASSERT_EQ(del(4, "key" + std::to_string(i)), 0);
     }
     cluster.run(5 * kS);
-    ASSERT_EQ(owned(1)->store.totals.item_count, 2u) << "a tag and the floor";
+    ASSERT_EQ(kv_items(1)->store.totals.item_count, 2u) << "a tag and the floor";
     start(5, "");
     EXPECT_TRUE(cluster.run_until([&] { return is_up(5, 4); }, 2 * kS));
 }
 
-TEST_F(Pending, AFullStoreHasRoomForTheTagsOfANewMember)
+TEST_F(Pending, FullStoreAcceptsTagsOfNewMember)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_keys = c.kv_max_member_keys = 100; };
     for (int i = 1; i <= 3; i++)
@@ -198,7 +199,7 @@ TEST_F(Pending, AFullStoreHasRoomForTheTagsOfANewMember)
     EXPECT_TRUE(cluster.run_until([&] { return is_up(2, 4); }, 3 * kS));
 }
 
-TEST_F(Pending, OnlyARealChangeOfAnUpMembersTagCounts)
+TEST_F(Pending, OnlyChangedTagValueCountsAsChange)
 {
     start(4, "role=web");
     cluster.run(2 * kS);
@@ -213,13 +214,13 @@ TEST_F(Pending, OnlyARealChangeOfAnUpMembersTagCounts)
     EXPECT_EQ(cluster.node(4).word(), sl_word_refute(word)) << "one new claim";
 }
 
-TEST_F(Pending, TheWaitForOneMembersTagsLeavesTheOtherSlicesUnchanged)
+TEST_F(Pending, PendingMemberDoesNotInvalidateAllSlices)
 {
     static sl_slices slices;
     cluster.run(3 * kS);
     sl_engine_keep_slices(engine(2), &slices);
     start(4, "");
-    name_a_missing_tag(4);
+    claim_missing_tag(4);
     ASSERT_TRUE(cluster.run_until([&] { return engine(2)->pending.awaited == 1; }, 3 * kS));
     EXPECT_EQ(slices.all, 0u);
 }

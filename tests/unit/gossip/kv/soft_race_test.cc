@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* One engine sets, deletes and expires soft state while other threads read it. Made for TSan. */
+/* TSan test: the engine sets, deletes and expires keys while other threads read them. */
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -29,10 +29,10 @@ size_t length_of(uint32_t key, uint8_t c)
     return 1 + (key * 31 + c * 7u) % 200;
 }
 
-class SoftRace : public ::testing::Test
+class KvRace : public ::testing::Test
 {
   public:
-    SoftRace()
+    KvRace()
     {
         const uint8_t v4[4] = {10, 0, 0, 1};
         EXPECT_EQ(sl_profile_load(&config, "lan"), 0);
@@ -66,7 +66,7 @@ class SoftRace : public ::testing::Test
         written += error == 0;
     }
 
-    static bool is_whole(const sl_soft_item &item, uint32_t key)
+    static bool is_intact(const sl_soft_item &item, uint32_t key)
     {
         for (uint32_t i = 1; i < item.value_bytes; i++) {
             if (item.value[i] != item.value[0])
@@ -88,14 +88,14 @@ class SoftRace : public ::testing::Test
             sl_soft_item &item = items[0];
             if (sl_soft_get(soft, sl_engine_self_id(engine), name.data(), name.size(), 0, &item)) {
                 found++;
-                torn += !is_whole(item, key) || name != item.key;
-                fallen += item.version < versions[key];
+                torn += !is_intact(item, key) || name != item.key;
+                regressions += item.version < versions[key];
                 versions[key] = item.version;
             }
             sl_soft_query all = {};
             uint32_t count = i % 64 == 0 ? sl_soft_list(soft, &all, 0, items.get(), KEYS) : 0;
             for (uint32_t k = 0; k < count; k++)
-                torn += !is_whole(items[k], (uint32_t)atoi(items[k].key + 3));
+                torn += !is_intact(items[k], (uint32_t)atoi(items[k].key + 3));
             rcu_race::quiescent_state();
         }
     }
@@ -107,16 +107,16 @@ class SoftRace : public ::testing::Test
     uint32_t written = 0;
     std::atomic<bool> ended{false};
     std::atomic<uint32_t> ready{0};
-    std::atomic<uint64_t> found{0}, torn{0}, fallen{0};
+    std::atomic<uint64_t> found{0}, torn{0}, regressions{0};
 };
 
-TEST_F(SoftRace, ReadersSeeWholeValuesAndNoVersionFalls)
+TEST_F(KvRace, ReadersSeeIntactValuesAndMonotonicVersions)
 {
     rcu_race::Writer writer;
     ASSERT_EQ(sl_engine_join(engine, now, nullptr, 0), 0);
     std::vector<std::thread> readers;
     for (uint32_t r = 0; r < READERS; r++)
-        readers.emplace_back(&SoftRace::read, this);
+        readers.emplace_back(&KvRace::read, this);
     while (ready.load() < READERS)
         rcu_race::quiescent_state();
     for (uint32_t round = 0; round < ROUNDS || (found.load() < 1000 && round < 100 * ROUNDS);
@@ -137,7 +137,7 @@ TEST_F(SoftRace, ReadersSeeWholeValuesAndNoVersionFalls)
     EXPECT_GT(written, ROUNDS / 2);
     EXPECT_GT(found.load(), 0u);
     EXPECT_EQ(torn.load(), 0u);
-    EXPECT_EQ(fallen.load(), 0u);
+    EXPECT_EQ(regressions.load(), 0u);
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A cluster with soft state in which a test writes items silently, and names them to single nodes.
+// A kv cluster in which tests can write items without gossiping them, and advertise them to
+// individual nodes with HAVE records.
 #include <algorithm>
 #include <set>
 
@@ -8,11 +9,11 @@
 #include "lib/store/view/view_private.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
-class SoftRate : public SoftCluster
+class KvRate : public SoftCluster
 {
   protected:
-    // The member with the next id, in a cluster whose members all live.
-    int next_of(int number)
+    // Returns the node's successor in member ID order. All members must be alive.
+    int successor(int number)
     {
         int next = 0;
         for (auto &[other, node] : cluster.nodes) {
@@ -38,30 +39,30 @@ class SoftRate : public SoftCluster
         return std::search(packet.bytes.begin(), packet.bytes.end(), text.begin(), text.end()) !=
                packet.bytes.end();
     }
-    sl_haves note_of(int owner, const std::string &key)
+    sl_haves make_have(int originator, const std::string &key)
     {
-        sl_engine *e = cluster.node(owner).engine;
+        sl_engine *e = cluster.node(originator).engine;
         const uint64_t id = sl_item_id(&e->cluster, e->self_id, key.data(), key.size());
-        sl_haves notes = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {}};
-        notes.all[0] = sl_have_of(id, sl_table_word(&owned(owner)->store.table, id));
-        return notes;
+        sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {}};
+        haves.all[0] = sl_have_of(id, sl_table_word(&kv_items(originator)->store.table, id));
+        return haves;
     }
-    // Writes a value that no rumor spreads.
-    void set_silently(int owner, const std::string &key, const std::string &value)
+    // Writes a value without gossiping it.
+    void set_silently(int originator, const std::string &key, const std::string &value)
     {
         const sl_soft_write w = write(key, value);
-        ASSERT_EQ(sl_soft_set(cluster.node(owner).engine, cluster.now(), &w, sizeof(w)), 0);
-        sl_rumors_remove_class(&owned(owner)->rumors, SL_CLASS_BULK);
+        ASSERT_EQ(sl_soft_set(cluster.node(originator).engine, cluster.now(), &w, sizeof(w)), 0);
+        sl_rumors_remove_class(&kv_items(originator)->rumors, SL_CLASS_BULK);
     }
-    // Node `from` names items that do not exist to node `to`.
-    void name_invented(int from, int to, uint32_t first)
+    // Sends node `to` a HAVE from node `from` that lists nonexistent items.
+    void advertise_fake_items(int from, int to, uint32_t first)
     {
-        sl_haves notes = {SL_RECORD_HAVE, SL_STORE_SOFT, SL_HAVES_MAX, {}};
+        sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, SL_HAVES_MAX, {}};
         for (uint32_t i = 0; i < SL_HAVES_MAX; i++)
-            notes.all[i] = {first + i, 1};
-        name(from, to, notes);
+            haves.all[i] = {first + i, 1};
+        advertise(from, to, haves);
     }
-    void name(int from, int to, sl_haves notes)
+    void advertise(int from, int to, sl_haves haves)
     {
         sl_engine *e = cluster.node(to).engine;
         cluster.node(to).step(nullptr); // brings its clock up to date
@@ -69,14 +70,14 @@ class SoftRate : public SoftCluster
         input.header.sender_id = id_of(from);
         input.from = cluster.node(from).endpoint;
         input.unanswered_bytes = SL_FRAME_BYTES;
-        sl_wants_ask(e, owned(to), sl_view_find(e->view, id_of(from), nullptr), &input, &notes);
+        sl_wants_ask(e, kv_items(to), sl_view_find(e->view, id_of(from), nullptr), &input, &haves);
         cluster.node(to).step(nullptr);
     }
-    // Gives the cluster a store that the cap needs some seconds for.
-    void fill(int owner)
+    // Writes enough data that transferring it takes seconds at the bandwidth limit.
+    void fill(int originator)
     {
         for (int i = 0; i < 100; i++)
-            ASSERT_EQ(set(owner, "long" + std::to_string(i), std::string(1000, 'x')), 0);
+            ASSERT_EQ(set(originator, "long" + std::to_string(i), std::string(1000, 'x')), 0);
         ASSERT_TRUE(cluster.run_until([&] { return stores_are_equal(); }, 60 * kS));
         cluster.run(20 * kS);
     }

@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The parts by which much soft state reaches all members with few copies.
+// Pacing and dissemination of key-value updates at high write rates.
 #include "tests/unit/gossip/kv/soft_rate_fixture.h"
 
 namespace
 {
-TEST_F(SoftRate, EveryChangeGoesToTheNextMember)
+TEST_F(KvRate, EveryUpdateIsSentToSuccessor)
 {
     form_validated(12);
-    for (int owner = 1; owner <= 12; owner++) {
-        const std::string value = "value of " + std::to_string(100 + owner);
+    for (int originator = 1; originator <= 12; originator++) {
+        const std::string value = "value of " + std::to_string(100 + originator);
         bool is_sent = false;
         cluster.tap = [&](const ClusterPacket &p) {
-            is_sent |= is_between(p, owner, next_of(owner)) && has_text(p, value) &&
+            is_sent |= is_between(p, originator, successor(originator)) && has_text(p, value) &&
                        begins_with(p, SL_RECORD_SUMMARY);
         };
-        set(owner, "load", value);
+        set(originator, "load", value);
         cluster.run(200 * kMs);
-        EXPECT_TRUE(is_sent) << owner;
+        EXPECT_TRUE(is_sent) << originator;
     }
 }
 
-TEST_F(SoftRate, InASmallClusterAChangeLeavesInOneRoundThatTheBudgetCounts)
+TEST_F(KvRate, SmallClusterSendsUpdateInOneMeteredRound)
 {
     form_validated(12);
     uint32_t frames = 0, bytes = 0;
@@ -30,30 +30,30 @@ TEST_F(SoftRate, InASmallClusterAChangeLeavesInOneRoundThatTheBudgetCounts)
     };
     set(1, "load", "17");
     sl_engine *e = cluster.node(1).engine;
-    EXPECT_EQ(sl_news_first_peers(e, owned(1)), 0u);
+    EXPECT_EQ(sl_news_first_peers(e, kv_items(1)), 0u);
     EXPECT_EQ(frames, e->config.gossip_fanout);
     EXPECT_EQ(sl_meter_sum(&e->soft_meter, e->now_ns), bytes);
 }
 
-// A member that holds the version before might not see from a note that it lacks this one.
-TEST_F(SoftRate, AnOwnChangeThatFoundNoRoomIsStillSentWhole)
+// A member that has the previous version might not detect the change from a HAVE.
+TEST_F(KvRate, DeferredLocalUpdateIsStillSentInFull)
 {
     form_validated(2);
     set_silently(1, "load", "17");
     sl_engine *e = cluster.node(1).engine;
-    sl_owned *o = owned(1);
-    const sl_owned_place place = {e->self_slot, o->owners[e->self_slot].first - 1, 0};
-    sl_news_pass_on(e, o, &place, 1, true);
-    sl_news_add_own(e, o, &place);
+    sl_owned *o = kv_items(1);
+    const sl_owned_place position = {e->self_slot, o->owners[e->self_slot].first - 1, 0};
+    sl_news_pass_on(e, o, &position, 1, true);
+    sl_news_add_own(e, o, &position);
     sl_news_release(e, o);
     sl_news_name_rest(o);
-    EXPECT_EQ(o->rumors.all[sl_slot_map_find(&o->rumors.map, place.slot)].sends, 0);
+    EXPECT_EQ(o->rumors.all[sl_slot_map_find(&o->rumors.map, position.slot)].sends, 0);
 }
 
-TEST_F(SoftRate, AnUnvalidatedNextMemberGetsAPingAndNoRound)
+TEST_F(KvRate, UnvalidatedSuccessorGetsPingInsteadOfUpdates)
 {
     form_validated(12);
-    const int next = next_of(1);
+    const int next = successor(1);
     sl_engine *e = cluster.node(1).engine;
     const uint32_t slot = sl_view_find(e->view, id_of(next), nullptr);
     e->view->validated[slot / 64] &= ~(1ull << slot % 64);
@@ -72,20 +72,21 @@ TEST_F(SoftRate, AnUnvalidatedNextMemberGetsAPingAndNoRound)
     EXPECT_GT(rounds, 0) << "its answer has validated it";
 }
 
-TEST_F(SoftRate, ALastChangeThatOneSurvivorGotReachesAllOfThem)
+TEST_F(KvRate, LastUpdateOfCrashedMemberReachesAllSurvivors)
 {
     form_validated(8);
     set_silently(1, "load", "17");
     uint8_t record[SL_FRAME_BYTES];
-    const uint32_t slot = owned(1)->owners[cluster.node(1).engine->self_slot].first - 1;
+    const uint32_t slot = kv_items(1)->owners[cluster.node(1).engine->self_slot].first - 1;
     const uint32_t bytes =
-        sl_owned_write_slot(cluster.node(1).engine, owned(1), slot, record, sizeof(record));
+        sl_owned_write_slot(cluster.node(1).engine, kv_items(1), slot, record, sizeof(record));
     const uint64_t owner_id = id_of(1);
     cluster.kill(1);
     ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n1", SL_SUSPECT); }, 10 * kS));
     sl_owned_merge(cluster.node(2).engine, record, bytes, {false, false});
-    sl_rumors_remove_class(&owned(2)->rumors, SL_CLASS_STATE);
-    sl_timer_set(&cluster.node(2).engine->timers, &owned(2)->round_timer, cluster.now() + 5 * kS);
+    sl_rumors_remove_class(&kv_items(2)->rumors, SL_CLASS_STATE);
+    sl_timer_set(&cluster.node(2).engine->timers, &kv_items(2)->round_timer,
+                 cluster.now() + 5 * kS);
     cluster.run(15 * kS);
     for (auto &[number, node] : cluster.nodes) {
         sl_soft_item item;
@@ -95,17 +96,17 @@ TEST_F(SoftRate, ALastChangeThatOneSurvivorGotReachesAllOfThem)
     }
 }
 
-TEST_F(SoftRate, AMemberThatLeavesSendsItsChangesWithoutAGap)
+TEST_F(KvRate, LeavingMemberFlushesThrottledUpdates)
 {
     form_validated(3);
     fill(2);
     set(1, "load", "1");
     cluster.run(kS);
-    owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
-    owned(1)->pace.turn_bytes = cluster.node(1).config.bandwidth_limit;
+    kv_items(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
+    kv_items(1)->pace.turn_bytes = cluster.node(1).config.bandwidth_limit;
     set(1, "load", "2");
     cluster.run(200 * kMs);
-    sl_rumors *rumors = &owned(1)->rumors;
+    sl_rumors *rumors = &kv_items(1)->rumors;
     ASSERT_NE(rumors->lists[SL_CLASS_BULK][SL_SENDS_HELD].head, SL_ENTRY_NONE);
     bool is_sent = false;
     cluster.tap = [&](const ClusterPacket &p) {
@@ -117,12 +118,12 @@ TEST_F(SoftRate, AMemberThatLeavesSendsItsChangesWithoutAGap)
     EXPECT_TRUE(is_sent);
 }
 
-TEST_F(SoftRate, AnOwnerThatWritesLittleDoesNotWaitForTheBacklogOfOthers)
+TEST_F(KvRate, LightWriterIsNotThrottledByBacklog)
 {
     form_validated(3);
     fill(2);
     for (const char *value : {"1", "2", "3"}) {
-        owned(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
+        kv_items(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
         set(1, "load", value);
         cluster.run(300 * kMs);
         EXPECT_TRUE(all_read(1, "load", value));
@@ -130,39 +131,40 @@ TEST_F(SoftRate, AnOwnerThatWritesLittleDoesNotWaitForTheBacklogOfOthers)
     EXPECT_GT(cluster.node(1).stats().state_throttle_delay_ns, kS);
 }
 
-TEST_F(SoftRate, NoGapIsMuchLongerThanTheWholeStoreTakes)
+TEST_F(KvRate, ThrottleDelayIsBoundedByStoreTransferTime)
 {
     form_validated(3);
     fill(2);
     sl_engine *e = cluster.node(1).engine;
-    owned(1)->pace.backlog_bytes = 100 * e->config.bandwidth_limit;
+    kv_items(1)->pace.backlog_bytes = 100 * e->config.bandwidth_limit;
     set(1, "load", "1");
     cluster.run(100 * kMs);
-    const double takes_ns = 1.25 * 100 * 1350 * 1e9 / sl_budget_soft_carried(e);
-    EXPECT_NEAR((double)cluster.node(1).stats().state_throttle_delay_ns, takes_ns, takes_ns / 8);
+    const double transfer_ns = 1.25 * 100 * 1350 * 1e9 / sl_budget_soft_carried(e);
+    EXPECT_NEAR((double)cluster.node(1).stats().state_throttle_delay_ns, transfer_ns,
+                transfer_ns / 8);
     cluster.run(3 * kS);
     EXPECT_EQ(cluster.node(1).stats().state_throttle_delay_ns, 0u);
 }
 
-TEST_F(SoftRate, TheEstimateCountsHalfOfTheGap)
+TEST_F(KvRate, PropagationEstimateIncludesHalfOfThrottleDelay)
 {
     form_validated(3);
     fill(2);
     auto estimate_beside = [&](uint64_t delay_us) {
-        owned(1)->delays = {};
-        sl_delays_note(&owned(1)->delays, cluster.now(), delay_us);
-        owned(1)->pace.backlog_bytes = 100 * cluster.node(1).config.bandwidth_limit;
+        kv_items(1)->delays = {};
+        sl_delays_note(&kv_items(1)->delays, cluster.now(), delay_us);
+        kv_items(1)->pace.backlog_bytes = 100 * cluster.node(1).config.bandwidth_limit;
         set(1, "load", "1");
         cluster.run(100 * kMs);
         return cluster.node(1).stats().state_propagation_ns;
     };
     const uint64_t of_quick_ns = estimate_beside(1000);
-    EXPECT_EQ(of_quick_ns, owned(1)->pace.gap_ns / 2 + 2 * cluster.node(1).config.spread_ns);
+    EXPECT_EQ(of_quick_ns, kv_items(1)->pace.gap_ns / 2 + 2 * cluster.node(1).config.spread_ns);
     const uint64_t of_slow_ns = estimate_beside(30000000);
-    EXPECT_EQ(of_slow_ns, sl_delays_p99_ns(&owned(1)->delays) - owned(1)->pace.gap_ns / 2);
+    EXPECT_EQ(of_slow_ns, sl_delays_p99_ns(&kv_items(1)->delays) - kv_items(1)->pace.gap_ns / 2);
 }
 
-TEST_F(SoftRate, TheLongestGapHasRoomForAnItemOfEachMember)
+TEST_F(KvRate, MaximumThrottleDelayAssumesOneItemPerMember)
 {
     form_validated(12);
     sl_engine *e = cluster.node(1).engine;
@@ -177,7 +179,7 @@ TEST_F(SoftRate, TheLongestGapHasRoomForAnItemOfEachMember)
     EXPECT_LT(gap_with(12), gap_with(13));
 }
 
-TEST_F(SoftRate, AYoungNodeExpectsTheCapToCarryAsMuchAsTheOthersDo)
+TEST_F(KvRate, JoinBandwidthDoesNotInflateCapacityEstimate)
 {
     form_validated(3);
     sl_engine *e = cluster.node(1).engine;
@@ -187,38 +189,38 @@ TEST_F(SoftRate, AYoungNodeExpectsTheCapToCarryAsMuchAsTheOthersDo)
     EXPECT_NEAR(sl_budget_soft_carried(e), while_young, while_young / 20);
 }
 
-TEST_F(SoftRate, AFloodOfOthersChangesDisplacesNoOwnOneThatWaits)
+TEST_F(KvRate, RemoteUpdatesDoNotEvictThrottledLocalUpdate)
 {
     form_validated(2);
-    sl_rumors *rumors = &owned(1)->rumors;
-    const uint32_t room = rumors->map.capacity, own = 3 * room;
+    sl_rumors *rumors = &kv_items(1)->rumors;
+    const uint32_t capacity = rumors->map.capacity, own = 3 * capacity;
     auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
         return sl_rumors_add(rumors, item, SL_RECORD_STATE, traffic, 0, sends);
     };
-    for (uint32_t item = 0; item < room; item++)
+    for (uint32_t item = 0; item < capacity; item++)
         ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_WHOLE));
     EXPECT_TRUE(add(own, SL_CLASS_BULK, SL_SENDS_HELD));
-    EXPECT_TRUE(add(room, SL_CLASS_BULK, 0));
-    EXPECT_TRUE(add(room + 1, SL_CLASS_STATE, 0));
+    EXPECT_TRUE(add(capacity, SL_CLASS_BULK, 0));
+    EXPECT_TRUE(add(capacity + 1, SL_CLASS_STATE, 0));
     EXPECT_NE(sl_slot_map_find(&rumors->map, own), SL_ENTRY_NONE);
 }
 
-TEST_F(SoftRate, OwnChangesThatFillTheRumorsKeepNoNewsFromBeingPassedOn)
+TEST_F(KvRate, ThrottledLocalUpdatesDoNotBlockForwarding)
 {
     form_validated(2);
-    sl_rumors *rumors = &owned(1)->rumors;
-    const uint32_t room = rumors->map.capacity;
+    sl_rumors *rumors = &kv_items(1)->rumors;
+    const uint32_t capacity = rumors->map.capacity;
     auto add = [&](uint32_t item, sl_class traffic, uint32_t sends) {
         return sl_rumors_add(rumors, item, SL_RECORD_STATE, traffic, 0, sends);
     };
-    for (uint32_t item = 0; item < room; item++)
+    for (uint32_t item = 0; item < capacity; item++)
         ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_HELD));
-    EXPECT_TRUE(add(room, SL_CLASS_BULK, 0));
-    EXPECT_TRUE(add(room + 1, SL_CLASS_BULK, 0));
-    EXPECT_FALSE(add(room + 2, SL_CLASS_BULK, SL_SENDS_HELD));
+    EXPECT_TRUE(add(capacity, SL_CLASS_BULK, 0));
+    EXPECT_TRUE(add(capacity + 1, SL_CLASS_BULK, 0));
+    EXPECT_FALSE(add(capacity + 2, SL_CLASS_BULK, SL_SENDS_HELD));
 }
 
-TEST(Delays, TheEstimateLeavesOutTheSlowestHundredthAndFollowsTheLatest)
+TEST(Delays, EstimatesP99OfRecentSamples)
 {
     sl_delays delays = {};
     EXPECT_EQ(sl_delays_p99_ns(&delays), 0u);
@@ -230,7 +232,7 @@ TEST(Delays, TheEstimateLeavesOutTheSlowestHundredthAndFollowsTheLatest)
     EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 100e6, 10e6);
 }
 
-TEST_F(SoftRate, BacklogWithoutLimitDrainsInBoundedStepsWithinOneInterval)
+TEST_F(KvRate, BacklogWithoutLimitDrainsInBoundedStepsWithinOneInterval)
 {
     cluster.configure = [](sl_config &c) {
         c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;
@@ -249,7 +251,7 @@ TEST_F(SoftRate, BacklogWithoutLimitDrainsInBoundedStepsWithinOneInterval)
         EXPECT_LE(frames, 5) << time_ns;
 }
 
-TEST_F(SoftRate, LargeItemsAreFetchedInOneRoundTripUnderHighLimit)
+TEST_F(KvRate, LargeItemsAreFetchedInOneRoundTripUnderHighLimit)
 {
     cluster.configure = [](sl_config &c) { c.bandwidth_limit = SL_BANDWIDTH_UNLIMITED; };
     form_validated(2);
@@ -258,9 +260,9 @@ TEST_F(SoftRate, LargeItemsAreFetchedInOneRoundTripUnderHighLimit)
     while (haves.count < SL_HAVES_MAX) {
         const std::string key = "key" + std::to_string(haves.count);
         set_silently(1, key, std::string(1000, 'v'));
-        haves.all[haves.count++] = note_of(1, key).all[0];
+        haves.all[haves.count++] = make_have(1, key).all[0];
     }
-    name(1, 2, haves);
+    advertise(1, 2, haves);
     cluster.run(3 * cluster.delay_ns);
     EXPECT_TRUE(stores_are_equal());
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Reading soft state by owner, and what a node refuses of it.
+// Reading key-value state by originator, and accounting of rejected items.
 #include <set>
 
 #include "tests/unit/gossip/kv/soft_fixture.h"
@@ -7,10 +7,10 @@
 namespace
 {
 
-class SoftRead : public SoftCluster
+class KvRead : public SoftCluster
 {
   protected:
-    // The keys of all pages.
+    // Returns the keys that match the query, fetched `page` at a time.
     std::multiset<std::string> list(int reader, sl_soft_query query, uint32_t page)
     {
         std::multiset<std::string> keys;
@@ -27,17 +27,17 @@ class SoftRead : public SoftCluster
         } while (count == page);
         return keys;
     }
-    sl_soft_query of(int owner, const std::string &prefix = "")
+    sl_soft_query make_query(int originator, const std::string &prefix = "")
     {
         sl_soft_query query = {};
-        query.owner_id = id_of(owner);
+        query.owner_id = id_of(originator);
         query.prefix_bytes = (uint8_t)prefix.size();
         memcpy(query.prefix, prefix.data(), prefix.size());
         return query;
     }
 };
 
-TEST_F(SoftRead, AnOwnersListHasEachOfItsKeysOnceWhateverThePage)
+TEST_F(KvRead, ListReturnsEachKeyOnceForAnyPageSize)
 {
     form(cluster, 3);
     std::multiset<std::string> expected;
@@ -49,13 +49,13 @@ TEST_F(SoftRead, AnOwnersListHasEachOfItsKeysOnceWhateverThePage)
     }
     ASSERT_TRUE(cluster.run_until([&] { return stores_are_equal(); }, 20 * kS));
     for (uint32_t page : {1u, 7u, 40u, 64u}) {
-        EXPECT_EQ(list(1, of(2), page), expected) << "page of " << page;
-        EXPECT_EQ(list(1, of(2, "a/"), page).size(), 10u);
+        EXPECT_EQ(list(1, make_query(2), page), expected) << "page of " << page;
+        EXPECT_EQ(list(1, make_query(2, "a/"), page).size(), 10u);
     }
-    EXPECT_TRUE(list(1, of(1), 7).empty());
+    EXPECT_TRUE(list(1, make_query(1), 7).empty());
 }
 
-TEST_F(SoftRead, AnOwnersListLeavesOutWhatIsDeletedOrExpired)
+TEST_F(KvRead, ListOmitsDeletedAndExpiredKeys)
 {
     form(cluster, 2);
     for (int i = 0; i < 10; i++)
@@ -63,10 +63,11 @@ TEST_F(SoftRead, AnOwnersListLeavesOutWhatIsDeletedOrExpired)
     del(2, "5");
     ASSERT_TRUE(cluster.run_until([&] { return get(1, 2, "9") == "x"; }, 5 * kS));
     cluster.run(2 * kS);
-    EXPECT_EQ(list(1, of(2), 3), (std::multiset<std::string>{"3", "4", "6", "7", "8", "9"}));
+    EXPECT_EQ(list(1, make_query(2), 3),
+              (std::multiset<std::string>{"3", "4", "6", "7", "8", "9"}));
 }
 
-TEST_F(SoftRead, AKeyIsReadByItsId)
+TEST_F(KvRead, GetsKeyById)
 {
     form(cluster, 2);
     set(2, "load", "17");
@@ -80,8 +81,8 @@ TEST_F(SoftRead, AKeyIsReadByItsId)
         sl_soft_get_by_id(soft, sl_soft_id(soft, id_of(1), "load", 4), cluster.now(), &item));
 }
 
-// Nodes may be configured differently: what one allows its own keys, another refuses.
-TEST_F(SoftRead, WhatAnOwnerHasTooMuchOfIsCountedAsItsOwn)
+// Node 1 has a lower per-member quota than the originator.
+TEST_F(KvRead, RejectedItemsAreCountedPerOriginator)
 {
     int started = 0;
     cluster.configure = [&](sl_config &c) { c.kv_max_member_keys = ++started == 1 ? 4 : 100; };

@@ -1,17 +1,16 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Soft state after losses, cuts and new lives: all that was missed comes, nothing that is gone
-// does.
+// Anti-entropy for key-value state: missed updates arrive, and deleted keys stay deleted.
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
 namespace
 {
 
-using SoftRepair = SoftCluster;
+using KvRepair = SoftCluster;
 
-TEST_F(SoftRepair, AMemberThatMissedValuesGetsThem)
+TEST_F(KvRepair, MissedValuesAreRepaired)
 {
     form(cluster, 8);
-    cut(8, 8);
+    partition(8, 8);
     for (int i = 0; i < 100; i++)
         set(3, "key" + std::to_string(i), "x");
     cluster.run(500 * kMs);
@@ -20,7 +19,7 @@ TEST_F(SoftRepair, AMemberThatMissedValuesGetsThem)
                                   20 * kS));
 }
 
-TEST_F(SoftRepair, AJoinerGetsAll)
+TEST_F(KvRepair, JoinerReceivesAllKeys)
 {
     form(cluster, 5);
     for (int i = 0; i < 300; i++)
@@ -31,8 +30,8 @@ TEST_F(SoftRepair, AJoinerGetsAll)
         [&] { return get(6, 1 + 299 % 5, "key299") == "value" && stores_are_equal(); }, 20 * kS));
 }
 
-/* Unsolicited frames get no answer, so only PINGs show that long frames vanish. */
-TEST_F(SoftRepair, AllValuesArriveWhereOnlyShortFramesPass)
+/* Unsolicited frames get no reply, so only PINGs can reveal the PMTU black hole. */
+TEST_F(KvRepair, AllValuesArriveDespitePmtuBlackHole)
 {
     cluster.mtu = [](int, int) { return 1472u; };
     cluster.configure = [](sl_config &c) { c.frame_bytes = 8952; };
@@ -42,12 +41,12 @@ TEST_F(SoftRepair, AllValuesArriveWhereOnlyShortFramesPass)
     EXPECT_TRUE(cluster.run_until([&] { return stores_are_equal(); }, 60 * kS));
 }
 
-TEST_F(SoftRepair, AfterALongCutAllIsRepairedForLittleMoreThanItsBytes)
+TEST_F(KvRepair, RepairAfterPartitionHasBoundedOverhead)
 {
-    const int kKeys = 60; // of each member
+    const int kKeys = 60; // per member
     cluster.configure = [](sl_config &c) { c.seed_bandwidth_limit = c.bandwidth_limit; };
     form(cluster, 12);
-    cut(7, 12);
+    partition(7, 12);
     for (int i = 0; i < kKeys; i++) {
         for (int n = 1; n <= 12; n++)
             set(n, "key" + std::to_string(i), std::string(32, 'x'));
@@ -62,28 +61,28 @@ TEST_F(SoftRepair, AfterALongCutAllIsRepairedForLittleMoreThanItsBytes)
     heal();
     EXPECT_TRUE(
         cluster.run_until([&] { return cluster.converged() && stores_are_equal(); }, 60 * kS));
-    const uint64_t missed = 12 * 6 * kKeys * 70; // by all members, in records
+    const uint64_t missed = 12 * 6 * kKeys * 70; // record bytes missed by all members
     EXPECT_LT(repaired, 5 * missed / 2);
 }
 
-TEST_F(SoftRepair, AKeyDeletedDuringALongCutStaysGone)
+TEST_F(KvRepair, KeyDeletedDuringPartitionStaysDeleted)
 {
     form(cluster, 8);
     set(3, "kept", "1");
     set(3, "gone", "1");
     cluster.run(2 * kS);
     EXPECT_TRUE(all_read(3, "gone", "1"));
-    cut(7, 8);
+    partition(7, 8);
     cluster.run(5 * kS);
     del(3, "gone");
-    /* Enough further keys that the owner forgets what it deleted. */
+    /* Churn enough keys that the originator purges its tombstones. */
     for (int i = 0; i < 200; i++) {
         set(3, "session" + std::to_string(i), "x");
         cluster.run(10 * kMs);
         del(3, "session" + std::to_string(i));
     }
     cluster.run(20 * kS);
-    EXPECT_LT(owned(3)->store.totals.item_count, 100u) << "deleted keys take room for ever";
+    EXPECT_LT(kv_items(3)->store.totals.item_count, 100u) << "deleted keys take room for ever";
     EXPECT_EQ(get(7, 3, "gone"), "1 (orphan)");
     heal();
     bool returned = false;

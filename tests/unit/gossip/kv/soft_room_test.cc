@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How room in stores and in frames is shared when there is too little for all.
+// How store capacity and frame space are shared when they run out.
 #include <cerrno>
 
 #include "lib/api/service.h"
@@ -8,7 +8,7 @@
 namespace
 {
 
-class SoftRoom : public SoftCluster
+class KvCapacity : public SoftCluster
 {
   protected:
     void start(int members, uint32_t kv_max_keys, uint32_t kv_max_member_keys)
@@ -19,20 +19,20 @@ class SoftRoom : public SoftCluster
         };
         form(cluster, members);
     }
-    // Returns how many were taken.
+    // Tries to set `keys` keys. Returns the number accepted.
     int fill(int number, int keys)
     {
-        int taken = 0;
+        int accepted = 0;
         for (int i = 0; i < keys; i++)
-            taken += set(number, "key" + std::to_string(i), "x") == 0;
-        return taken;
+            accepted += set(number, "key" + std::to_string(i), "x") == 0;
+        return accepted;
     }
-    // Whether `reader` has `keys` of the owner's keys.
-    bool has(int reader, int owner, int keys)
+    // Returns true if `reader` has at least `keys` of the originator's keys.
+    bool has(int reader, int originator, int keys)
     {
         int found = 0;
         for (int i = 0; i < 200; i++)
-            found += get(reader, owner, "key" + std::to_string(i)) == "x";
+            found += get(reader, originator, "key" + std::to_string(i)) == "x";
         return found >= keys;
     }
     int announce(int number, sl_service service)
@@ -44,7 +44,7 @@ class SoftRoom : public SoftCluster
     }
 };
 
-TEST_F(SoftRoom, DeadMembersStateMakesRoomForLivingOnes)
+TEST_F(KvCapacity, DeadMembersKeysAreEvictedWhenFull)
 {
     start(4, 200, 100);
     EXPECT_EQ(fill(3, 99), 99);
@@ -59,7 +59,7 @@ TEST_F(SoftRoom, DeadMembersStateMakesRoomForLivingOnes)
 }
 
 // Its state may still be being evicted when the member returns.
-TEST_F(SoftRoom, AMemberThatReturnsWhileItsStateMakesRoomIsCountedRight)
+TEST_F(KvCapacity, AccountingSurvivesUpdatesDuringEviction)
 {
     start(4, 200, 100);
     EXPECT_EQ(fill(3, 99), 99);
@@ -67,24 +67,24 @@ TEST_F(SoftRoom, AMemberThatReturnsWhileItsStateMakesRoomIsCountedRight)
     ASSERT_TRUE(cluster.run_until([&] { return has(1, 3, 99) && has(1, 4, 99); }, 60 * kS));
     cluster.pause(3);
     ASSERT_TRUE(cluster.run_until([&] { return get(1, 3, "key5") == "x (orphan)"; }, 60 * kS));
-    sl_engine *owner = cluster.node(3).engine, *reader = cluster.node(1).engine;
+    sl_engine *originator = cluster.node(3).engine, *reader = cluster.node(1).engine;
     for (int i = 0; i < 99; i++) {
         uint8_t record[SL_FRAME_BYTES];
         sl_soft_write w = write("key" + std::to_string(i), "");
-        ASSERT_EQ(sl_soft_delete(owner, cluster.now(), &w, sizeof(w)), 0);
-        uint64_t id = sl_item_id(&owner->cluster, owner->self_id, w.bytes, w.key_bytes);
-        uint32_t slot = sl_store_find(&owned(3)->store, id, nullptr);
-        uint32_t bytes = sl_owned_write_slot(owner, owned(3), slot, record, sizeof(record));
+        ASSERT_EQ(sl_soft_delete(originator, cluster.now(), &w, sizeof(w)), 0);
+        uint64_t id = sl_item_id(&originator->cluster, originator->self_id, w.bytes, w.key_bytes);
+        uint32_t slot = sl_store_find(&kv_items(3)->store, id, nullptr);
+        uint32_t bytes = sl_owned_write_slot(originator, kv_items(3), slot, record, sizeof(record));
         if (i == 0)
-            fill(1, 20); // needs room
+            fill(1, 20); // triggers eviction
         sl_owned_merge(reader, record, bytes, {false, true});
     }
-    const sl_owner &counted = owned(1)->owners[sl_view_find(reader->view, id_of(3), nullptr)];
+    const sl_owner &counted = kv_items(1)->owners[sl_view_find(reader->view, id_of(3), nullptr)];
     EXPECT_LE(counted.live_count, 99u);
     EXPECT_LE(counted.bytes, 99u * 6);
 }
 
-TEST_F(SoftRoom, LivingMembersStateMakesNoRoomForOthers)
+TEST_F(KvCapacity, LiveMembersKeysAreNotEvicted)
 {
     start(3, 100, 60);
     EXPECT_EQ(fill(2, 55), 55);
@@ -95,18 +95,18 @@ TEST_F(SoftRoom, LivingMembersStateMakesNoRoomForOthers)
     EXPECT_TRUE(has(1, 2, 55));
 }
 
-// Made-up members could fill it.
-TEST_F(SoftRoom, AFullStoreHasRoomForTheFirstKeysOfAMember)
+// Otherwise fake members could fill the store and lock out real ones.
+TEST_F(KvCapacity, FullStoreAcceptsFirstKeysOfMember)
 {
     start(4, 100, 60);
     fill(2, 60);
     fill(3, 60);
-    auto is_full = [&](int number) { return owned(number)->store.totals.item_count >= 100; };
+    auto is_full = [&](int number) { return kv_items(number)->store.totals.item_count >= 100; };
     ASSERT_TRUE(cluster.run_until([&] { return is_full(1) && is_full(4); }, 60 * kS));
-    int taken = 0;
+    int accepted = 0;
     for (int i = 0; i < 10; i++)
-        taken += set(1, "first" + std::to_string(i), "x") == 0;
-    EXPECT_EQ(taken, SL_OWNED_LITTLE_ITEMS);
+        accepted += set(1, "first" + std::to_string(i), "x") == 0;
+    EXPECT_EQ(accepted, SL_OWNED_LITTLE_ITEMS);
     EXPECT_EQ(set(4, "long", std::string(900, 'x')), 0);
     EXPECT_EQ(set(4, "second", std::string(900, 'x')), 0);
     EXPECT_EQ(set(4, "third", std::string(900, 'x')), -ENOSPC);
@@ -114,11 +114,11 @@ TEST_F(SoftRoom, AFullStoreHasRoomForTheFirstKeysOfAMember)
         [&] { return get(4, 1, "first3") == "x" && get(1, 4, "long").size() == 900; }, 20 * kS));
 }
 
-TEST_F(SoftRoom, ADeletedKeyMakesRoomForAnotherAtOnce)
+TEST_F(KvCapacity, DeletionFreesQuotaImmediately)
 {
     start(2, 1000, 100);
-    int taken = fill(1, 200);
-    EXPECT_GE(taken, 99);
+    int accepted = fill(1, 200);
+    EXPECT_GE(accepted, 99);
     EXPECT_EQ(set(1, "another", "x"), -EDQUOT);
     for (int i = 0; i < 60; i++) {
         ASSERT_EQ(del(1, "key" + std::to_string(i)), 0);
@@ -128,7 +128,7 @@ TEST_F(SoftRoom, ADeletedKeyMakesRoomForAnotherAtOnce)
         [&] { return get(2, 1, "another59") == "x" && get(2, 1, "key59") == "-"; }, 20 * kS));
 }
 
-TEST_F(SoftRoom, FullStoresDoNotKeepAMemberFromMaintenance)
+TEST_F(KvCapacity, FullStoreDoesNotBlockDrainOrMaintenance)
 {
     start(3, 100, 60);
     fill(1, 60);
@@ -150,7 +150,7 @@ TEST_F(SoftRoom, FullStoresDoNotKeepAMemberFromMaintenance)
     EXPECT_TRUE(cluster.run_until(all_know, 20 * kS));
 }
 
-TEST_F(SoftRoom, DeletedKeysAreForgottenOnceThereAreMoreOfThemThanOfOthers)
+TEST_F(KvCapacity, TombstonesArePurgedWhenTheyOutnumberLiveKeys)
 {
     start(2, 1000, 100);
     fill(1, 90);
@@ -158,13 +158,14 @@ TEST_F(SoftRoom, DeletedKeysAreForgottenOnceThereAreMoreOfThemThanOfOthers)
     for (int i = 0; i < 50; i++)
         del(1, "key" + std::to_string(i));
     auto holds_few = [&] {
-        return owned(1)->store.totals.item_count < 60 && owned(2)->store.totals.item_count < 60;
+        return kv_items(1)->store.totals.item_count < 60 &&
+               kv_items(2)->store.totals.item_count < 60;
     };
     EXPECT_TRUE(cluster.run_until(holds_few, 20 * kS));
     EXPECT_EQ(get(2, 1, "key50"), "x");
 }
 
-TEST_F(SoftRoom, AManifestIsRaisedWhileTheKeysBelowTheLastOneAreForgotten)
+TEST_F(KvCapacity, ManifestCanBeRenewedDuringSweep)
 {
     start(2, 1000, 100);
     sl_engine *engine = cluster.node(1).engine;
@@ -172,22 +173,23 @@ TEST_F(SoftRoom, AManifestIsRaisedWhileTheKeysBelowTheLastOneAreForgotten)
         set(1, key, "x");
         del(1, key);
         uint32_t items = 100;
-        sl_manifest_renew(engine, owned(1));
-        ASSERT_FALSE(sl_manifest_sweep(engine, owned(1), &items));
-        sl_manifest_renew(engine, owned(1));
+        sl_manifest_renew(engine, kv_items(1));
+        ASSERT_FALSE(sl_manifest_sweep(engine, kv_items(1), &items));
+        sl_manifest_renew(engine, kv_items(1));
         cluster.run(5 * kS);
-        EXPECT_EQ(owned(1)->store.totals.item_count, 1u) << "only the floor";
+        EXPECT_EQ(kv_items(1)->store.totals.item_count, 1u) << "only the floor";
     }
 }
 
-TEST_F(SoftRoom, WhatAMemberSetInEarlierLivesLeavesRoomForWhatItSetsNow)
+TEST_F(KvCapacity, KeysOfEarlierGenerationsDoNotConsumeQuota)
 {
     start(3, 1000, 40);
-    for (int life = 0; life < 4; life++) {
+    for (int generation = 0; generation < 4; generation++) {
         for (int i = 0; i < 35; i++)
-            EXPECT_EQ(set(3, std::to_string(life) + "/" + std::to_string(i), "x"), 0);
-        std::string last = std::to_string(life) + "/34";
-        ASSERT_TRUE(cluster.run_until([&] { return get(1, 3, last) == "x"; }, 30 * kS)) << life;
+            EXPECT_EQ(set(3, std::to_string(generation) + "/" + std::to_string(i), "x"), 0);
+        std::string last = std::to_string(generation) + "/34";
+        ASSERT_TRUE(cluster.run_until([&] { return get(1, 3, last) == "x"; }, 30 * kS))
+            << generation;
         cluster.run(5 * kS);
         cluster.kill(3);
         cluster.start(3, {1});
@@ -196,11 +198,11 @@ TEST_F(SoftRoom, WhatAMemberSetInEarlierLivesLeavesRoomForWhatItSetsNow)
 }
 
 // Shorter values that are newer would fill each frame.
-TEST_F(SoftRoom, ALongValueIsNotHeldBackByManyShortOnes)
+TEST_F(KvCapacity, LargeValueIsNotStarvedBySmallOnes)
 {
     cluster.configure = [](sl_config &c) { c.max_rumors = 4096; };
     form(cluster, 5);
-    for (int i = 0; i <= 540; i++) { /* 200 a second, more than the byte cap lets through */
+    for (int i = 0; i <= 540; i++) { /* 200 per second, above the bandwidth limit */
         set(2, "busy" + std::to_string(i % 1000), std::string(100, 'x'));
         cluster.run(5 * kMs);
         if (i == 400)

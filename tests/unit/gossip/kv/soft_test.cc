@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Soft state in small clusters: what a member sets, all read, and nothing that is gone returns.
+// Basic replication of key-value state in small clusters.
 #include <cerrno>
 
 #include "lib/api/service.h"
@@ -8,9 +8,9 @@
 namespace
 {
 
-using Soft = SoftCluster;
+using Kv = SoftCluster;
 
-TEST_F(Soft, AValueReachesAllMembers)
+TEST_F(Kv, ValueReachesAllMembers)
 {
     form(cluster, 10);
     EXPECT_EQ(set(3, "load", "17"), 0);
@@ -18,7 +18,7 @@ TEST_F(Soft, AValueReachesAllMembers)
     EXPECT_TRUE(cluster.run_until([&] { return all_read(3, "load", "17"); }, 2 * kS));
 }
 
-TEST_F(Soft, TheLatestValueWins)
+TEST_F(Kv, LatestValueWins)
 {
     form(cluster, 10);
     for (int i = 0; i < 50; i++) {
@@ -28,7 +28,7 @@ TEST_F(Soft, TheLatestValueWins)
     EXPECT_TRUE(cluster.run_until([&] { return all_read(3, "load", "49"); }, 2 * kS));
 }
 
-TEST_F(Soft, ADeletedKeyIsGoneEverywhere)
+TEST_F(Kv, DeletedKeyIsGoneEverywhere)
 {
     form(cluster, 10);
     set(3, "load", "17");
@@ -38,7 +38,7 @@ TEST_F(Soft, ADeletedKeyIsGoneEverywhere)
     EXPECT_TRUE(cluster.run_until([&] { return all_read(3, "load", "-"); }, 2 * kS));
 }
 
-TEST_F(Soft, AValueExpiresEverywhereAfterItsTime)
+TEST_F(Kv, ValueExpiresEverywhereAfterTtl)
 {
     form(cluster, 5);
     set(3, "session", "x", 3 * kS);
@@ -48,7 +48,7 @@ TEST_F(Soft, AValueExpiresEverywhereAfterItsTime)
     EXPECT_TRUE(all_read(3, "session", "-"));
 }
 
-TEST_F(Soft, ADeadMembersStateIsReadAsAnOrphansUntilItComesBack)
+TEST_F(Kv, DeadMembersKeysAreOrphanedUntilItReturns)
 {
     form(cluster, 5);
     set(3, "load", "17");
@@ -59,7 +59,7 @@ TEST_F(Soft, ADeadMembersStateIsReadAsAnOrphansUntilItComesBack)
     EXPECT_TRUE(cluster.run_until([&] { return get(1, 3, "load") == "17"; }, 20 * kS));
 }
 
-TEST_F(Soft, ARestartedMembersEarlierStateDisappears)
+TEST_F(Kv, RestartDiscardsEarlierKeys)
 {
     form(cluster, 5);
     set(3, "load", "17");
@@ -74,8 +74,8 @@ TEST_F(Soft, ARestartedMembersEarlierStateDisappears)
         [&] { return all_read(3, "load", "1") && all_read(3, "zone", "-"); }, 60 * kS));
 }
 
-// Machines without a clock of their own start in 1970, and get the time by network, or never.
-TEST_F(Soft, AMemberWhoseClockStartsIn1970IsHeardAndHearsOthers)
+// A host without an RTC boots in 1970 and may never synchronize its clock.
+TEST_F(Kv, ReplicatesWithMemberWhoseClockIsIn1970)
 {
     cluster.wall_s = SL_GENERATION_EPOCH_S + 1000000;
     form(cluster, 5);
@@ -91,11 +91,11 @@ TEST_F(Soft, AMemberWhoseClockStartsIn1970IsHeardAndHearsOthers)
         [&] { return all_read(3, "load", "2") && all_read(2, "load", "17"); }, 60 * kS));
 }
 
-TEST_F(Soft, AFloodOfOneMembersChangesDelaysNoOthersValue)
+TEST_F(Kv, FloodingMemberDoesNotDelayOthers)
 {
     cluster.configure = [](sl_config &c) { c.max_rumors = 4096; };
     form(cluster, 10);
-    for (int i = 0; i < 400; i++) { /* far more than the byte cap lets through */
+    for (int i = 0; i < 400; i++) { /* far above the bandwidth limit */
         for (int k = 0; k < 10; k++)
             set(3, "flood" + std::to_string(i * 10 + k), std::string(100, 'x'));
         cluster.run(5 * kMs);
@@ -106,7 +106,7 @@ TEST_F(Soft, AFloodOfOneMembersChangesDelaysNoOthersValue)
     EXPECT_FALSE(all_read(3, "flood3999", std::string(100, 'x')));
 }
 
-TEST_F(Soft, VersionsAreOfTheWallClockThatTheHostSets)
+TEST_F(Kv, VersionsFollowHostWallClock)
 {
     form(cluster, 2);
     const uint64_t zero_us = 1700000000123456;
@@ -119,7 +119,7 @@ TEST_F(Soft, VersionsAreOfTheWallClockThatTheHostSets)
     EXPECT_EQ(item.version, zero_us + cluster.now() / 1000);
 }
 
-TEST_F(Soft, AMemberInMaintenanceIsNotAccusedUntilItEnds)
+TEST_F(Kv, MemberInMaintenanceIsNotAccusedUntilItEnds)
 {
     form(cluster, 5);
     sl_service_command command = {30 * kS, SL_SERVICE_MAINTENANCE, 0};
@@ -134,8 +134,8 @@ TEST_F(Soft, AMemberInMaintenanceIsNotAccusedUntilItEnds)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 4; }, 30 * kS));
 }
 
-// Most members have what a repair brings, but not if it was written just now.
-TEST_F(Soft, WhatARepairBringsIsSpreadWholeOnlyIfItIsFresh)
+// Most members already have an item that arrives by repair, unless it was just written.
+TEST_F(Kv, RepairedItemIsGossipedInFullOnlyIfRecent)
 {
     form(cluster, 2);
     cluster.reachable = [](int, int) { return false; };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Tags of members, which are soft state. */
+/* Member tags, which are stored as key-value state. */
 #include "lib/api/tags.h"
 
 #include <algorithm>
@@ -21,17 +21,17 @@ class Tags : public SoftCluster
         cluster.node(number).step(nullptr);
         return error;
     }
-    // With " (cut)" if there are more.
-    std::string read(int reader, int owner)
+    // Returns the tags as text, followed by " (cut)" if truncated.
+    std::string read(int reader, int originator)
     {
         char text[SL_TAGS_BYTES_MAX + 1];
-        bool is_whole = sl_tags_read(sl_engine_soft(cluster.node(reader).engine), id_of(owner),
+        bool is_whole = sl_tags_read(sl_engine_soft(cluster.node(reader).engine), id_of(originator),
                                      cluster.now(), text);
         return text + std::string(is_whole ? "" : " (cut)");
     }
 };
 
-TEST_F(Tags, ReachAllMembersAsKeysOfSoftStateInTheOrderOfTheirKeys)
+TEST_F(Tags, ReplicateAsKvKeysAndReadSorted)
 {
     form(cluster, 3);
     ASSERT_EQ(replace(1, "role=cache\nnote=x=y\nempty=\n"), 0);
@@ -45,7 +45,7 @@ TEST_F(Tags, ReachAllMembersAsKeysOfSoftStateInTheOrderOfTheirKeys)
 TEST_F(Tags, ReadingThemSkipsNewerKeysEvenAfterTheNewestTagIsPurged)
 {
     const sl_engine *engine = cluster.start(1, {}).engine;
-    const sl_owner &self = owned(1)->owners[engine->self_slot];
+    const sl_owner &self = kv_items(1)->owners[engine->self_slot];
     const auto count_visits = [&] {
         int visits = 0;
         sl_soft_for_each(
@@ -69,7 +69,7 @@ TEST_F(Tags, ReadingThemSkipsNewerKeysEvenAfterTheNewestTagIsPurged)
     EXPECT_EQ(read(1, 1), "a=1");
 }
 
-TEST_F(Tags, ChangeWithTheConfigurationOnlyWhereThatHasChanged)
+TEST_F(Tags, ReconfigureAppliesOnlyChangedTags)
 {
     const sl_tags_change change = {"role=db\nrack=7\nold=1\nzone=a\nversion=1",
                                    "role=db\nrack=7\nzone=a\nversion=2\nnew=1"};
@@ -80,7 +80,7 @@ TEST_F(Tags, ChangeWithTheConfigurationOnlyWhereThatHasChanged)
     EXPECT_EQ(read(1, 1), "new=1\nprimary=yes\nrole=spare\nversion=2\nzone=a");
 }
 
-TEST_F(Tags, AreReplacedByOthersWhileEqualOnesAndOtherKeysStayAsTheyAre)
+TEST_F(Tags, ReplaceLeavesUnchangedTagsAndOtherKeys)
 {
     cluster.start(1, {});
     set(1, "load", "7");
@@ -90,17 +90,17 @@ TEST_F(Tags, AreReplacedByOthersWhileEqualOnesAndOtherKeysStayAsTheyAre)
     EXPECT_EQ(read(1, 1), "rack=7\nrole=cache");
     EXPECT_EQ(get(1, 1, "load"), "7");
     EXPECT_EQ(get(1, 1, "tag/by"), "-");
-    uint64_t hash = owned(1)->store.totals.hash, version = owned(1)->version;
+    uint64_t hash = kv_items(1)->store.totals.hash, version = kv_items(1)->version;
     ASSERT_EQ(replace(1, "rack=7\nrole=cache"), 0);
-    EXPECT_EQ(owned(1)->version, version) << "the same tags are not written again";
+    EXPECT_EQ(kv_items(1)->version, version) << "the same tags are not written again";
     ASSERT_EQ(replace(1, "rack=8\nrole=cache"), 0);
-    EXPECT_NE(owned(1)->store.totals.hash, hash);
+    EXPECT_NE(kv_items(1)->store.totals.hash, hash);
     EXPECT_EQ(read(1, 1), "rack=8\nrole=cache");
     ASSERT_EQ(replace(1, ""), 0);
     EXPECT_EQ(read(1, 1), "");
 }
 
-TEST_F(Tags, StayAfterATimeToLiveOfTheSameValueIsReplaced)
+TEST_F(Tags, ReplaceWithSameValueClearsTtl)
 {
     cluster.start(1, {});
     set(1, "tag/role", "cache", 1 * kS);
@@ -109,7 +109,7 @@ TEST_F(Tags, StayAfterATimeToLiveOfTheSameValueIsReplaced)
     EXPECT_EQ(read(1, 1), "role=cache");
 }
 
-TEST_F(Tags, ThatAreMalformedChangeNothing)
+TEST_F(Tags, MalformedInputChangesNothing)
 {
     cluster.start(1, {});
     ASSERT_EQ(replace(1, "role=cache"), 0);
@@ -122,7 +122,7 @@ TEST_F(Tags, ThatAreMalformedChangeNothing)
     EXPECT_EQ(replace(1, longest + "=1"), 0);
 }
 
-TEST_F(Tags, ThatFindNoRoomChangeNothing)
+TEST_F(Tags, ExceedingQuotaChangesNothing)
 {
     cluster.configure = [](sl_config &c) {
         c.kv_max_member_keys = 3;
@@ -139,7 +139,7 @@ TEST_F(Tags, ThatFindNoRoomChangeNothing)
     EXPECT_EQ(read(1, 1), "a=2\nc=1");
 }
 
-TEST_F(Tags, AreRefusedByANodeWithoutSoftStateAndByOneThatLeaves)
+TEST_F(Tags, ReplaceFailsWithoutKvOrWhileLeaving)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_keys = 0; };
     cluster.start(1, {});
@@ -149,7 +149,7 @@ TEST_F(Tags, AreRefusedByANodeWithoutSoftStateAndByOneThatLeaves)
     EXPECT_EQ(replace(1, "a=1"), -ESHUTDOWN);
 }
 
-TEST_F(Tags, ThatDoNotFitTheTextAreLeftOutWhichTheReaderLearns)
+TEST_F(Tags, ReadReportsTruncation)
 {
     cluster.start(1, {});
     set(1, "tag/a", std::string(100, 'a'));
@@ -163,7 +163,7 @@ TEST_F(Tags, ThatDoNotFitTheTextAreLeftOutWhichTheReaderLearns)
     EXPECT_EQ(read(1, 1), "a=" + std::string(100, 'a') + "\nb=1 (cut)");
 }
 
-TEST_F(Tags, OfAnyNumberAreReadInTheOrderOfTheirKeys)
+TEST_F(Tags, ManyTagsAreSortedByKey)
 {
     cluster.start(1, {});
     std::string text;
@@ -173,7 +173,7 @@ TEST_F(Tags, OfAnyNumberAreReadInTheOrderOfTheirKeys)
     EXPECT_EQ(read(1, 1), text);
 }
 
-TEST_F(Tags, WithNumbersAndLineBreaksAreStillOneLineEach)
+TEST_F(Tags, NumbersAndNewlinesRenderAsOneLine)
 {
     cluster.start(1, {});
     struct sl_soft_write number = write("tag/rack", "");
@@ -185,7 +185,7 @@ TEST_F(Tags, WithNumbersAndLineBreaksAreStillOneLineEach)
     EXPECT_EQ(read(1, 1), "note=a?role=b?c\nrack=-7");
 }
 
-TEST_F(Tags, AreCutAtTheSamePlaceInWhateverOrderTheyWereSet)
+TEST_F(Tags, TruncationIsIndependentOfWriteOrder)
 {
     form(cluster, 6);
     std::string order = "abc";

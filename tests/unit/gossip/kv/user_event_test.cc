@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Events of users: each once at every member, also after a cut.
+// User events are delivered exactly once to every member, including after a partition.
 #include <cerrno>
 
 #include "lib/api/user_event.h"
@@ -27,16 +27,16 @@ class UserEvents : public ::testing::Test
         return error;
     }
 
-    // The least and most that any node has reported.
+    // Returns the minimum and maximum number of events reported by any node.
     std::pair<size_t, size_t> reported()
     {
-        size_t least = SIZE_MAX, most = 0;
+        size_t min_count = SIZE_MAX, max_count = 0;
         for (auto &[number, node] : cluster.nodes) {
             size_t count = node->count_events(SL_EVENT_USER);
-            least = std::min(least, count);
-            most = std::max(most, count);
+            min_count = std::min(min_count, count);
+            max_count = std::max(max_count, count);
         }
-        return {least, most};
+        return {min_count, max_count};
     }
     bool all_have(size_t count)
     {
@@ -44,7 +44,7 @@ class UserEvents : public ::testing::Test
     }
 };
 
-TEST_F(UserEvents, EachMemberReportsOneOnce)
+TEST_F(UserEvents, EachMemberReportsEventOnce)
 {
     form(cluster, 10);
     EXPECT_EQ(send(3, "deploy", "v7"), 0);
@@ -53,7 +53,7 @@ TEST_F(UserEvents, EachMemberReportsOneOnce)
     EXPECT_TRUE(all_have(1));
 }
 
-TEST_F(UserEvents, ANodeThatLeavesSendsItsEventsFirst)
+TEST_F(UserEvents, LeaveFlushesPendingEvents)
 {
     form(cluster, 4);
     cluster.run(2 * kS);
@@ -68,7 +68,7 @@ TEST_F(UserEvents, ANodeThatLeavesSendsItsEventsFirst)
     EXPECT_TRUE(cluster.run_until([&] { return all_have(100); }, 10 * kS)) << reported().first;
 }
 
-TEST_F(UserEvents, ANodeThatLeavesWithMoreThanItCanSendSaysSo)
+TEST_F(UserEvents, LeaveReportsIncompleteFlush)
 {
     form(cluster, 4);
     cluster.run(2 * kS);
@@ -81,20 +81,21 @@ TEST_F(UserEvents, ANodeThatLeavesWithMoreThanItCanSendSaysSo)
     EXPECT_EQ(cluster.node(4).stats().leave_incomplete, 1u);
 }
 
-TEST_F(UserEvents, OneThatIsSentLaterHasALaterLamportTime)
+TEST_F(UserEvents, LaterEventHasHigherLamportTime)
 {
     form(cluster, 3);
     for (int i = 0; i < 5; i++)
         send(3, "deploy");
     ASSERT_TRUE(cluster.run_until([&] { return all_have(5); }, 2 * kS));
-    uint64_t heard = sl_owned_of(cluster.node(1).engine, SL_STORE_EVENTS)->lamport_time;
-    EXPECT_GE(heard, 5u);
+    uint64_t lamport_before = sl_owned_of(cluster.node(1).engine, SL_STORE_EVENTS)->lamport_time;
+    EXPECT_GE(lamport_before, 5u);
     send(1, "deploy");
     ASSERT_TRUE(cluster.run_until([&] { return all_have(6); }, 2 * kS));
-    EXPECT_EQ(sl_owned_of(cluster.node(2).engine, SL_STORE_EVENTS)->lamport_time, heard + 1);
+    EXPECT_EQ(sl_owned_of(cluster.node(2).engine, SL_STORE_EVENTS)->lamport_time,
+              lamport_before + 1);
 }
 
-TEST_F(UserEvents, WhoeverClaimsTheGreatestTimeLeavesRoomForLaterOnes)
+TEST_F(UserEvents, ForgedLamportTimeCannotExhaustClock)
 {
     form(cluster, 3);
     const auto time_of = [&](int number) -> uint64_t & {
@@ -117,7 +118,7 @@ TEST_F(UserEvents, WhoeverClaimsTheGreatestTimeLeavesRoomForLaterOnes)
     EXPECT_GE(reported().first, count);
 }
 
-TEST_F(UserEvents, AMemberCanStillSendOnceOthersHaveUsedUpTheRoom)
+TEST_F(UserEvents, MemberCanSendAfterOthersFillStore)
 {
     cluster.configure = [](sl_config &c) { c.max_events = 64; };
     form(cluster, 6);
@@ -132,7 +133,7 @@ TEST_F(UserEvents, AMemberCanStillSendOnceOthersHaveUsedUpTheRoom)
         [&] { return cluster.node(2).count_events(SL_EVENT_USER) == before + 1; }, 5 * kS));
 }
 
-TEST_F(UserEvents, AllThatSixMembersAcceptAtOnceAreReportedEverywhere)
+TEST_F(UserEvents, AllAcceptedConcurrentEventsAreDelivered)
 {
     cluster.configure = [](sl_config &c) { c.max_events = 512; };
     form(cluster, 6);
@@ -145,7 +146,7 @@ TEST_F(UserEvents, AllThatSixMembersAcceptAtOnceAreReportedEverywhere)
 }
 
 // The figures of docs/state-and-events.md.
-TEST_F(UserEvents, ASenderStopsAtTheDocumentedLimits)
+TEST_F(UserEvents, SenderStopsAtTheDocumentedLimits)
 {
     form(cluster, 6);
     const auto accepted = [&](int sender, size_t payload_bytes, int refusal) {
@@ -169,7 +170,7 @@ TEST_F(UserEvents, ASenderStopsAtTheDocumentedLimits)
     EXPECT_EQ(accepted(5, 0, -ENOSPC), size_t{SL_OWNED_LITTLE_ITEMS});
 }
 
-TEST_F(UserEvents, TwoOfOneNameAreTwo)
+TEST_F(UserEvents, EventsWithSameNameAreNotCoalesced)
 {
     form(cluster, 5);
     send(3, "deploy");
@@ -178,7 +179,7 @@ TEST_F(UserEvents, TwoOfOneNameAreTwo)
     EXPECT_TRUE(cluster.run_until([&] { return all_have(3); }, 2 * kS));
 }
 
-TEST_F(UserEvents, AMemberThatWasOutOfReachForAlmostAsLongAsTheyAreKeptGetsThem)
+TEST_F(UserEvents, AreDeliveredAfterPartitionShorterThanRetention)
 {
     form(cluster, 5);
     cluster.reachable = [](int a, int b) { return (a == 5) == (b == 5); };
@@ -189,7 +190,7 @@ TEST_F(UserEvents, AMemberThatWasOutOfReachForAlmostAsLongAsTheyAreKeptGetsThem)
     EXPECT_TRUE(cluster.run_until([&] { return all_have(1); }, 30 * kS));
 }
 
-TEST_F(UserEvents, ASenderThatStartsAnewTakesNothingBackAndRepeatsNothing)
+TEST_F(UserEvents, SenderRestartCausesNoLossOrDuplicates)
 {
     form(cluster, 5);
     send(3, "deploy");
@@ -210,7 +211,7 @@ TEST_F(UserEvents, ASenderThatStartsAnewTakesNothingBackAndRepeatsNothing)
         EXPECT_EQ(cluster.node(i).count_events(SL_EVENT_USER), 3u) << i;
 }
 
-TEST_F(UserEvents, OldOnesAreForgottenAndNeverReportedAgain)
+TEST_F(UserEvents, ExpiredEventsArePurgedAndNotRedelivered)
 {
     form(cluster, 5);
     for (int i = 0; i < 40; i++)
@@ -221,8 +222,8 @@ TEST_F(UserEvents, OldOnesAreForgottenAndNeverReportedAgain)
         EXPECT_EQ(node->engine->stores[SL_STORE_EVENTS]->totals.item_count, 0u);
 }
 
-// Members that did not restart lately compare no clocks, nor do others.
-TEST_F(UserEvents, AMemberWhoseClockIsAnHourOffSendsAndReportsThemAsAll)
+// Delivery must not depend on synchronized wall clocks.
+TEST_F(UserEvents, AreDeliveredDespiteOneHourClockSkew)
 {
     cluster.wall_s = 10000;
     form(cluster, 3);
@@ -236,7 +237,7 @@ TEST_F(UserEvents, AMemberWhoseClockIsAnHourOffSendsAndReportsThemAsAll)
     EXPECT_TRUE(cluster.run_until([&] { return all_have(3); }, 5 * kS));
 }
 
-TEST_F(UserEvents, AMemberThatStartsReportsNoneFromBefore)
+TEST_F(UserEvents, RestartedMemberSkipsEarlierEvents)
 {
     form(cluster, 5);
     send(3, "deploy");
@@ -250,12 +251,12 @@ TEST_F(UserEvents, AMemberThatStartsReportsNoneFromBefore)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_USER), 2u);
 }
 
-// Receivers report no event that seems to be of another time.
-TEST_F(UserEvents, AWorkersAnswerDoesNotSayThatOneLivesForLongerThanItsOwnerSaid)
+// Receivers do not report an event with an implausible TTL.
+TEST_F(UserEvents, ServedTtlNeverExceedsRetention)
 {
     form(cluster, 3);
     send(1, "first");
-    cluster.run(10 * kMs); // less than until the next round
+    cluster.run(10 * kMs); // shorter than the gossip interval
     send(1, "second");
     const sl_store *store = &sl_owned_of(cluster.node(1).engine, SL_STORE_EVENTS)->store;
     sl_store_range range;
@@ -273,7 +274,7 @@ TEST_F(UserEvents, AWorkersAnswerDoesNotSayThatOneLivesForLongerThanItsOwnerSaid
 }
 
 // Events that waited in its queues carry the lifetime that they had when they were sent.
-TEST_F(UserEvents, AMemberThatStalledForLongBringsNoneBack)
+TEST_F(UserEvents, LongStallDoesNotResurrectExpiredEvents)
 {
     form(cluster, 5);
     cluster.pause(5);

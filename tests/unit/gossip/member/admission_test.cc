@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Invented members keep no real one out: members known only second-hand fill at most a part of the
-// table, and those that never answer give way.
+// Fake members must not lock out real ones. Provisional members can fill only part of the table,
+// and unresponsive ones are evicted.
 #include <deque>
 
 #include "tests/unit/gossip/sync/sync_pair.h"
@@ -36,14 +36,14 @@ class Admission : public ::testing::Test
         return "made-up-" + std::to_string(i);
     }
 
-    void report(Puppet &sender, int first, int count, const std::string &zone = "")
+    void gossip_fake_members(Puppet &sender, int first, int count, const std::string &zone = "")
     {
         for (int i = first; i < first + count; i++)
             sender.gossip(*node, {sender.alive(name_of(i), sender.word, 1000 + i, zone)});
     }
 
-    // The member claims itself until the node knows it.
-    bool comes_in(Puppet &joiner, uint64_t within_ns)
+    // Repeats the joiner's claim until the node admits it. Returns false on timeout.
+    bool join_until_admitted(Puppet &joiner, uint64_t within_ns)
     {
         return cluster.run_until(
             [&] {
@@ -65,10 +65,10 @@ class Admission : public ::testing::Test
     Puppet joiner{cluster, 8, "joiner"};
 };
 
-TEST_F(Admission, AStrangerFillsAShareOfTheTableAtMost)
+TEST_F(Admission, UnvalidatedSenderFillsLimitedShareOfTable)
 {
     start();
-    report(stranger, 0, 200);
+    gossip_fake_members(stranger, 0, 200);
     EXPECT_EQ(node->live_count(), 1 + kShare);
     EXPECT_EQ(refused(), 200 - kShare);
     EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_LIMIT), 0u);
@@ -76,22 +76,22 @@ TEST_F(Admission, AStrangerFillsAShareOfTheTableAtMost)
     EXPECT_NE(node->word_of("joiner"), 0u);
 }
 
-TEST_F(Admission, ASecondBringsAQuarterOfTheTableAtMost)
+TEST_F(Admission, AdmitsAtMostQuarterOfTablePerSecond)
 {
     max_members = 8192;
     start();
-    report(stranger, 0, 3000);
+    gossip_fake_members(stranger, 0, 3000);
     EXPECT_EQ(node->live_count(), 1 + max_members / SL_NEWCOMERS_SHARE);
     EXPECT_EQ(sl_engine_counters(node->engine)->drops[SL_DROP_JOIN_RATE_LIMIT],
               3000 - max_members / SL_NEWCOMERS_SHARE);
     joiner.introduce(*node);
     EXPECT_NE(node->word_of("joiner"), 0u);
     cluster.run(2 * kS);
-    report(stranger, 3000, 500);
+    gossip_fake_members(stranger, 3000, 500);
     EXPECT_GT(node->live_count(), 2 + max_members / SL_NEWCOMERS_SHARE);
 }
 
-TEST_F(Admission, AnAnswerThatNobodyAskedForIsProvisional)
+TEST_F(Admission, MembersFromUnsolicitedSyncAreProvisional)
 {
     start();
     for (int i = 0; i < 200; i++)
@@ -99,29 +99,29 @@ TEST_F(Admission, AnAnswerThatNobodyAskedForIsProvisional)
     EXPECT_EQ(node->live_count(), 1 + kShare);
 }
 
-TEST_F(Admission, OfASmallTableProvisionalMembersMayFillAFewPlaces)
+TEST_F(Admission, SmallTableAllowsMinimumOfProvisionalMembers)
 {
     max_members = SL_PROVISIONAL_FEW + 4;
     start();
-    report(stranger, 0, 200);
+    gossip_fake_members(stranger, 0, 200);
     EXPECT_EQ(node->live_count(), 1u + SL_PROVISIONAL_FEW);
 }
 
-TEST_F(Admission, AStrangerFillsAShareOfTheColdRecordsAtMost)
+TEST_F(Admission, UnvalidatedSenderFillsLimitedShareOfColdRecords)
 {
-    member_record_bytes = 64 - 18; // room for a tag note comes on top
+    member_record_bytes = 64 - 18; // space for the tag info field is added to this
     start();
     std::string zone(SL_ZONE_BYTES_MAX, 'x');
-    report(stranger, 0, 80, zone);
+    gossip_fake_members(stranger, 0, 80, zone);
     EXPECT_LE(node->live_count() - 1, kShare * 32 / (24 + SL_ZONE_BYTES_MAX));
     EXPECT_GT(refused(), 50u);
     joiner.introduce(*node);
     EXPECT_NE(node->word_of("joiner"), 0u);
 }
 
-TEST_F(Admission, AMemberThatAnsweredMayTellOfMoreButNotOfAll)
+TEST_F(Admission, ValidatedSenderHasLargerButLimitedShare)
 {
-    stranger.answers = true;
+    stranger.acks = true;
     start();
     stranger.introduce(*node);
     ASSERT_TRUE(cluster.run_until(
@@ -130,44 +130,44 @@ TEST_F(Admission, AMemberThatAnsweredMayTellOfMoreButNotOfAll)
             return sl_view_is_validated(view, sl_view_find(view, node->id_of("stranger"), nullptr));
         },
         2 * kS));
-    report(stranger, 0, 200);
+    gossip_fake_members(stranger, 0, 200);
     EXPECT_EQ(node->live_count(), 2 + kMemberShare);
     EXPECT_EQ(refused(), 200 - kMemberShare);
     joiner.introduce(*node);
     EXPECT_NE(node->word_of("joiner"), 0u);
 }
 
-TEST_F(Admission, WhoAnsweredIsNotProvisionalAnyMore)
+TEST_F(Admission, ReplyEndsProvisionalStatus)
 {
     start();
-    std::deque<Puppet> there;
+    std::deque<Puppet> responsive;
     for (uint32_t i = 0; i < kShare; i++) {
-        there.emplace_back(cluster, 1000 + (int)i, name_of((int)i)).answers = true;
-        report(stranger, (int)i, 1);
+        responsive.emplace_back(cluster, 1000 + (int)i, name_of((int)i)).acks = true;
+        gossip_fake_members(stranger, (int)i, 1);
     }
-    report(stranger, 200, 1);
+    gossip_fake_members(stranger, 200, 1);
     EXPECT_EQ(node->word_of(name_of(200)), 0u);
     ASSERT_TRUE(cluster.run_until(
         [&] {
-            report(stranger, 200, 1);
+            gossip_fake_members(stranger, 200, 1);
             return node->word_of(name_of(200)) != 0;
         },
         20 * kS));
 }
 
-// This node has forgotten which frames it had before it was started anew, and who has gone since.
-TEST_F(Admission, ARecordedFrameBringsNoGoneMemberBack)
+// After a restart, a node has no replay state and does not know which members have left.
+TEST_F(Admission, ReplayedFrameDoesNotResurrectMember)
 {
     start();
     stranger.word = joiner.word = sl_word(10, 0, SL_ALIVE);
     joiner.introduce(*node);
-    report(stranger, 0, 10);
+    gossip_fake_members(stranger, 0, 10);
     EXPECT_EQ(node->live_count(), 1u);
     cluster.run(5 * kS);
     EXPECT_EQ(node->live_count(), 1u);
 }
 
-TEST_F(Admission, AnOlderMemberComesInOnceItHasAnswered)
+TEST_F(Admission, OlderMemberIsAdmittedAfterItReplies)
 {
     start();
     cluster.start(2, {1});
@@ -178,67 +178,67 @@ TEST_F(Admission, AnOlderMemberComesInOnceItHasAnswered)
     EXPECT_TRUE(cluster.run_until([&] { return again.live_count() == 2; }, 10 * kS));
 }
 
-TEST_F(Admission, AnotherZoneIsCountedAnew)
+TEST_F(Admission, ZoneChangeUpdatesRecordAccounting)
 {
     member_record_bytes = 64;
     start();
     std::string zone(SL_ZONE_BYTES_MAX, 'x');
-    report(stranger, 0, 3, zone);
+    gossip_fake_members(stranger, 0, 3, zone);
     uint32_t before = node->live_count();
     for (int i = 0; i < 3; i++)
         stranger.gossip(*node, {stranger.alive(name_of(i), stranger.word + 4, 1000 + i)});
-    report(stranger, 100, 3, zone);
+    gossip_fake_members(stranger, 100, 3, zone);
     EXPECT_GT(node->live_count(), before);
 }
 
-TEST_F(Admission, InAFullTableProvisionalMembersGiveWayToWhoComesItself)
+TEST_F(Admission, FullTableEvictsProvisionalMemberForDirectJoiner)
 {
     start();
-    report(stranger, 0, (int)kShare);
+    gossip_fake_members(stranger, 0, (int)kShare);
     for (uint32_t i = kShare; i < kMembers - 1; i++)
         Puppet(cluster, 1000 + (int)i, name_of((int)i)).introduce(*node);
     ASSERT_EQ(node->live_count(), kMembers);
-    ASSERT_TRUE(comes_in(joiner, kS));
+    ASSERT_TRUE(join_until_admitted(joiner, kS));
     EXPECT_EQ(node->live_count(), kMembers);
     for (uint32_t i = kShare; i < kMembers - 1; i++)
         EXPECT_NE(node->word_of(name_of((int)i)), 0u);
 }
 
-TEST_F(Admission, InAFullTableWhoStaysSilentIsAskedAndGivesWay)
+TEST_F(Admission, FullTableEvictsUnresponsiveMember)
 {
     start();
-    std::deque<Puppet> there;
+    std::deque<Puppet> responsive;
     for (int i = 0; i < (int)kMembers / 2; i++) {
-        there.emplace_back(cluster, 1000 + i, name_of(i)).answers = true;
-        there.back().introduce(*node);
+        responsive.emplace_back(cluster, 1000 + i, name_of(i)).acks = true;
+        responsive.back().introduce(*node);
     }
     for (int i = (int)kMembers / 2; i < (int)kMembers - 1; i++)
         Puppet(cluster, 1000 + i, name_of(i)).introduce(*node);
     ASSERT_EQ(node->live_count(), kMembers);
-    ASSERT_TRUE(comes_in(joiner, 5 * kS));
+    ASSERT_TRUE(join_until_admitted(joiner, 5 * kS));
     for (int i = 0; i < (int)kMembers / 2; i++)
         EXPECT_NE(node->word_of(name_of(i)), 0u) << "it is there";
 }
 
-TEST_F(Admission, InATableFullOfMembersThatAnswerNobodyGivesWay)
+TEST_F(Admission, FullTableKeepsResponsiveMembers)
 {
     start();
-    std::deque<Puppet> there;
+    std::deque<Puppet> responsive;
     for (int i = 0; i < (int)kMembers - 1; i++) {
-        there.emplace_back(cluster, 1000 + i, name_of(i)).answers = true;
-        there.back().introduce(*node);
+        responsive.emplace_back(cluster, 1000 + i, name_of(i)).acks = true;
+        responsive.back().introduce(*node);
     }
-    EXPECT_FALSE(comes_in(joiner, 20 * kS));
+    EXPECT_FALSE(join_until_admitted(joiner, 20 * kS));
     EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_REAPED), 0u);
     EXPECT_GE(node->count_events(SL_EVENT_MEMBER_LIMIT), 1u);
 }
 
-TEST(AdmissionBySync, WhatWasAskedForMayFillTheTable)
+TEST(AdmissionBySync, SolicitedSyncMayFillTable)
 {
-    constexpr int kAll = 900; // and the two that talk
+    constexpr int kAll = 900; // in addition to the two real nodes
     Pair pair(kAll + 2);
     for (int i = 0; i < kAll; i++)
-        pair.know(2, i);
+        pair.preload(2, i);
     sl_engine *e = pair.cluster.node(1).engine;
     sl_sync_start(e, &pair.cluster.node(2).endpoint, SL_SLOT_NONE, false);
     ASSERT_TRUE(pair.cluster.run_until(
@@ -246,7 +246,7 @@ TEST(AdmissionBySync, WhatWasAskedForMayFillTheTable)
     EXPECT_EQ(sl_engine_counters(e)->drops[SL_DROP_PROVISIONAL_LIMIT], 0u);
 }
 
-TEST(AdmissionOfMany, AmongThousandsOfMadeUpMembersAJoinerIsKnownToAllInSeconds)
+TEST(AdmissionOfMany, JoinSucceedsDespiteThousandsOfFakeMembers)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) { c.max_members = 16384; };

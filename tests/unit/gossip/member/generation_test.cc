@@ -13,16 +13,16 @@ namespace
 class Generation : public PoliciesCluster
 {
   protected:
-    // Looks at n1 after each step: how often did other members come to be up, and did the count
-    // always rise with that?
-    unsigned Changes(uint64_t duration_ns)
+    // Runs the cluster and returns how often n1's set of up members changed. Checks that the
+    // generation count increased with every change.
+    unsigned RunAndCountChanges(uint64_t duration_ns)
     {
         unsigned changes = 0;
-        std::set<std::string> before = Up();
+        std::set<std::string> before = UpMembers();
         uint64_t count = sl_engine_generation(cluster.node(1).engine);
         cluster.run_until(
             [&] {
-                const std::set<std::string> now = Up();
+                const std::set<std::string> now = UpMembers();
                 const uint64_t counted = sl_engine_generation(cluster.node(1).engine);
                 EXPECT_GE(counted, count);
                 EXPECT_TRUE(now == before || counted > count) << "at " << cluster.now();
@@ -35,7 +35,7 @@ class Generation : public PoliciesCluster
         return changes;
     }
 
-    std::set<std::string> Up()
+    std::set<std::string> UpMembers()
     {
         std::set<std::string> up;
         for (const char *name : {"n2", "n3", "n4", "n5"}) {
@@ -46,7 +46,7 @@ class Generation : public PoliciesCluster
     }
 };
 
-TEST_F(Generation, StaysWhileNothingChanges)
+TEST_F(Generation, IsStableWithoutChanges)
 {
     form(cluster, 5);
     cluster.run(5 * kS);
@@ -59,25 +59,25 @@ TEST_F(Generation, RisesWhenAMemberDiesAndComesBack)
 {
     form(cluster, 5);
     cluster.kill(5);
-    EXPECT_EQ(1u, Changes(20 * kS));
+    EXPECT_EQ(1u, RunAndCountChanges(20 * kS));
     cluster.wall_s += 100;
     cluster.start(5, {1});
-    EXPECT_EQ(1u, Changes(5 * kS));
+    EXPECT_EQ(1u, RunAndCountChanges(5 * kS));
 }
 
-// One of them takes the place of the other, so that as many as before are out of reach.
+// One member replaces the other, so the number of unreachable members stays the same.
 TEST_F(Generation, RisesWhenAnotherMemberIsReachedOnlyThroughHelpers)
 {
-    int cut = 2;
+    int blocked = 2;
     form(cluster, 5);
-    cluster.reachable = [&](int from, int to) { return from != cut || to != 1; };
-    EXPECT_EQ(1u, Changes(20 * kS));
-    cut = 3;
-    EXPECT_GE(Changes(20 * kS), 1u);
-    EXPECT_EQ((std::set<std::string>{"n2", "n4", "n5"}), Up());
+    cluster.reachable = [&](int from, int to) { return from != blocked || to != 1; };
+    EXPECT_EQ(1u, RunAndCountChanges(20 * kS));
+    blocked = 3;
+    EXPECT_GE(RunAndCountChanges(20 * kS), 1u);
+    EXPECT_EQ((std::set<std::string>{"n2", "n4", "n5"}), UpMembers());
 }
 
-TEST_F(Generation, RisesWhenAFastNeighborFallsSilent)
+TEST_F(Generation, RisesWhenFastProbeNeighborFails)
 {
     struct sl_fastprobe_config fastprobe = {};
     fastprobe.interval_ns = 10 * kMs;
@@ -90,45 +90,45 @@ TEST_F(Generation, RisesWhenAFastNeighborFallsSilent)
     form(cluster, 5);
     cluster.run(1 * kS);
     cluster.reachable = [](int from, int to) { return from != 2 || to != 1; };
-    EXPECT_EQ(1u, Changes(500 * kMs));
+    EXPECT_EQ(1u, RunAndCountChanges(500 * kMs));
     cluster.reachable = [](int, int) { return true; };
-    EXPECT_EQ(1u, Changes(5 * kS));
+    EXPECT_EQ(1u, RunAndCountChanges(5 * kS));
 }
 
 TEST_F(Generation, RisesWhenAMemberIsRevokedAndAllowed)
 {
     form(cluster, 5);
     ASSERT_EQ(0, put(2, policy(SL_POLICY_REVOKE, "member/n4", 1)));
-    EXPECT_EQ(1u, Changes(5 * kS));
+    EXPECT_EQ(1u, RunAndCountChanges(5 * kS));
     ASSERT_EQ(0, put(2, policy(SL_POLICY_ALLOW, "member/n4", 2)));
-    EXPECT_GE(Changes(5 * kS), 1u) << "n4 drains until it knows that it is allowed";
-    EXPECT_EQ(4u, Up().size());
+    EXPECT_GE(RunAndCountChanges(5 * kS), 1u) << "n4 drains until it knows that it is allowed";
+    EXPECT_EQ(4u, UpMembers().size());
 }
 
-TEST_F(Generation, RisesWhenAMaintenanceBeginsAndWhenItsTimeIsOver)
+TEST_F(Generation, RisesWhenMaintenanceStartsAndExpires)
 {
     form(cluster, 5);
     const sl_service_command command = {20 * kS, SL_SERVICE_MAINTENANCE, 0};
     ASSERT_EQ(
         0, sl_service_announce(cluster.node(3).engine, cluster.now(), &command, sizeof(command)));
-    EXPECT_EQ(1u, Changes(10 * kS));
-    EXPECT_EQ(1u, Changes(20 * kS));
+    EXPECT_EQ(1u, RunAndCountChanges(10 * kS));
+    EXPECT_EQ(1u, RunAndCountChanges(20 * kS));
 }
 
 TEST_F(Generation, RisesWithEveryDeathAndEveryReturn)
 {
-    cluster.configure = [](sl_config &) {}; // without an authority, whose facts would grow old
+    cluster.configure = [](sl_config &) {}; // no authority, whose policy records would go stale
     form(cluster, 5);
-    for (int life = 0; life < 3; life++) {
+    for (int restart = 0; restart < 3; restart++) {
         cluster.kill(5);
-        EXPECT_EQ(1u, Changes(20 * kS));
+        EXPECT_EQ(1u, RunAndCountChanges(20 * kS));
         cluster.wall_s += 100;
         cluster.start(5, {1});
-        EXPECT_EQ(1u, Changes(5 * kS));
+        EXPECT_EQ(1u, RunAndCountChanges(5 * kS));
     }
 }
 
-TEST_F(Generation, RisesWhenAZoneIsOutOfReach)
+TEST_F(Generation, RisesWhenZoneBecomesUnreachable)
 {
     cluster.configure = [](sl_config &c) {
         strcpy(c.zone, c.v4.ip[15] <= 3 ? "near" : "far");
@@ -136,9 +136,9 @@ TEST_F(Generation, RisesWhenAZoneIsOutOfReach)
     };
     form(cluster, 3 + 2 * SL_ZONE_RULE_MEMBERS_MIN);
     cluster.reachable = [](int from, int to) { return (from <= 3) == (to <= 3); };
-    EXPECT_EQ(1u, Changes(30 * kS)) << "n4 and n5 go at once";
+    EXPECT_EQ(1u, RunAndCountChanges(30 * kS)) << "n4 and n5 go at once";
     cluster.reachable = [](int, int) { return true; };
-    EXPECT_EQ(1u, Changes(30 * kS));
+    EXPECT_EQ(1u, RunAndCountChanges(30 * kS));
 }
 
 } // namespace

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The greatest value wins in many fields. Each has a bound that moves with time, so that a liar who
-// claims the greatest one leaves room for honest members.
+// In many fields the highest value wins. Each has an upper bound that advances with time, so an
+// adversary cannot block honest updates by sending the maximum.
 #include "tests/unit/crypto/seal_fixture.h"
 #include "tests/unit/fastpath/fast_fixture.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
@@ -23,8 +23,8 @@ struct Receiver {
         adversary.introduce(cluster.node(1));
     }
 
-    struct sl_owned *take(sl_store_kind kind, uint64_t version, const std::string &key,
-                          const std::string &value)
+    struct sl_owned *receive_item(sl_store_kind kind, uint64_t version, const std::string &key,
+                                  const std::string &value)
     {
         const std::string text = key + value;
         sl_state_record r = {};
@@ -44,7 +44,7 @@ struct Receiver {
     }
 };
 
-bool takes_start(uint64_t at_s, uint64_t now_s)
+bool accepts_generation(uint64_t at_s, uint64_t now_s)
 {
     Receiver r(now_s);
     const uint64_t word = sl_word(at_s, 0, SL_ALIVE);
@@ -53,18 +53,18 @@ bool takes_start(uint64_t at_s, uint64_t now_s)
            word;
 }
 
-bool takes_version(uint64_t at_s, uint64_t now_s)
+bool accepts_version(uint64_t at_s, uint64_t now_s)
 {
     Receiver r(now_s);
-    return r.take(SL_STORE_SOFT, at_s * 1000000, "key", "")->store.totals.live_count == 1;
+    return r.receive_item(SL_STORE_SOFT, at_s * 1000000, "key", "")->store.totals.live_count == 1;
 }
 
-bool takes_lamport_time(uint64_t at_s, uint64_t now_s)
+bool accepts_lamport_time(uint64_t at_s, uint64_t now_s)
 {
     Receiver r(now_s);
     std::string key(12, '\0');
     sl_be64_store((uint8_t *)key.data(), at_s << 20);
-    return r.take(SL_STORE_EVENTS, now_s * 1000000, key, "\1x")->lamport_time != 0;
+    return r.receive_item(SL_STORE_EVENTS, now_s * 1000000, key, "\1x")->lamport_time != 0;
 }
 
 struct Worker : fast_test::FastTest {
@@ -72,7 +72,7 @@ struct Worker : fast_test::FastTest {
     {
     }
 
-    bool answers(uint64_t at_s, uint64_t now_s, uint64_t to_id)
+    bool acks_ping(uint64_t at_s, uint64_t now_s, uint64_t to_id)
     {
         using namespace fast_test;
         seal_test::PairNode self{SELF, now_s, 77, 3}, sender{A, at_s};
@@ -87,43 +87,43 @@ struct Worker : fast_test::FastTest {
     }
 };
 
-bool takes_counter(uint64_t at_s, uint64_t now_s)
+bool accepts_counter(uint64_t at_s, uint64_t now_s)
 {
-    return Worker().answers(at_s, now_s, 0);
+    return Worker().acks_ping(at_s, now_s, 0);
 }
 
-bool takes_counter_of_pair(uint64_t at_s, uint64_t now_s)
+bool accepts_pairwise_counter(uint64_t at_s, uint64_t now_s)
 {
-    return Worker().answers(at_s, now_s, fast_test::SELF);
+    return Worker().acks_ping(at_s, now_s, fast_test::SELF);
 }
 
-// `takes` says whether a node accepts, at now_s, the number that belongs to the time at_s.
+// `accepts` returns true if a node whose clock shows now_s accepts the value for time at_s.
 struct Number {
     const char *name;
-    bool (*takes)(uint64_t at_s, uint64_t now_s);
+    bool (*accepts)(uint64_t at_s, uint64_t now_s);
 };
 
-class GreatestNumber : public testing::TestWithParam<Number>
+class MonotonicField : public testing::TestWithParam<Number>
 {
 };
 
-TEST_P(GreatestNumber, HasABoundThatMovesWithTime)
+TEST_P(MonotonicField, UpperBoundAdvancesWithTime)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 100000000,
                    bound_s = now_s + SL_GENERATION_AHEAD_S;
-    const auto takes = GetParam().takes;
-    EXPECT_TRUE(takes(bound_s - 1, now_s));
-    EXPECT_FALSE(takes(bound_s + 2, now_s));
-    EXPECT_FALSE(takes(UINT32_MAX - 1, now_s));
-    EXPECT_TRUE(takes(bound_s + 2, now_s + 3)) << "there is no room above the bound";
+    const auto accepts = GetParam().accepts;
+    EXPECT_TRUE(accepts(bound_s - 1, now_s));
+    EXPECT_FALSE(accepts(bound_s + 2, now_s));
+    EXPECT_FALSE(accepts(UINT32_MAX - 1, now_s));
+    EXPECT_TRUE(accepts(bound_s + 2, now_s + 3)) << "there is no room above the bound";
 }
 
-INSTANTIATE_TEST_SUITE_P(All, GreatestNumber,
-                         testing::Values(Number{"start", takes_start},
-                                         Number{"version", takes_version},
-                                         Number{"lamport_time", takes_lamport_time},
-                                         Number{"counter", takes_counter},
-                                         Number{"counter_of_pair", takes_counter_of_pair}),
+INSTANTIATE_TEST_SUITE_P(All, MonotonicField,
+                         testing::Values(Number{"start", accepts_generation},
+                                         Number{"version", accepts_version},
+                                         Number{"lamport_time", accepts_lamport_time},
+                                         Number{"counter", accepts_counter},
+                                         Number{"counter_of_pair", accepts_pairwise_counter}),
                          [](const auto &number) { return number.param.name; });
 
 } // namespace

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The merge as a property: whatever the order, the repetition and the batching of records, views
-// end up equal.
+// Merge properties: views converge regardless of the order, duplication and batching of records.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -99,7 +98,7 @@ void feed(ClusterNode &node, const std::vector<Update> &history, std::mt19937_64
     }
 }
 
-TEST(Merge, AnyOrderAndRepetitionOfTheSameRecordsGivesTheSameView)
+TEST(Merge, IsCommutativeAndIdempotent)
 {
     std::mt19937_64 random(11);
     for (int trial = 0; trial < 200; trial++) {
@@ -121,8 +120,7 @@ TEST(Merge, AnyOrderAndRepetitionOfTheSameRecordsGivesTheSameView)
                 mine.push_back(history[random() % history.size()]);
             std::shuffle(mine.begin(), mine.end(), random);
             feed(node, mine, random);
-            // Wait for pending deaths, and for removals, which wait until a node that receives
-            // nothing accuses.
+            // Wait for pending deaths and removals, which an isolated node delays.
             cluster.run(15 * node.config.suspicion_max_ns);
             for (int member = 0; member < kMembers; member++) {
                 words[side].push_back(node.word_of(name_of(member)));
@@ -133,7 +131,7 @@ TEST(Merge, AnyOrderAndRepetitionOfTheSameRecordsGivesTheSameView)
     }
 }
 
-TEST(Merge, NobodyIsAddedByARumorOfItsDeath)
+TEST(Merge, AccusationOrLeaveDoesNotAddMember)
 {
     Cluster cluster;
     std::mt19937_64 random(1);
@@ -172,7 +170,7 @@ TEST(Merge, StaleAliveDoesNotResurrect)
     EXPECT_EQ(node.status_of("m0"), SL_DEAD);
 }
 
-TEST(Merge, ClaimUnderANameThatIsNotItsIdsIsRefused)
+TEST(Merge, ClaimWithMismatchedNameAndIdIsRejected)
 {
     Cluster cluster;
     std::mt19937_64 random(1);
@@ -185,12 +183,13 @@ TEST(Merge, ClaimUnderANameThatIsNotItsIdsIsRefused)
     EXPECT_EQ(node.live_count(), 1u);
 }
 
-// Accusations are taken up to two minutes before the greatest word, and answered up to one.
+// One minute in state word units. Accusations are accepted up to two minutes below the maximum
+// word, and refuted up to one minute below it.
 constexpr uint64_t kMinute = 60ull << (SL_REFUTATION_BITS + 2);
 
 // One forged record must not lock a member out: it can refute every word that others accept with
 // one that they accept.
-TEST(Merge, NoWordLocksItsMemberOut)
+TEST(Merge, EveryAcceptedWordIsRefutable)
 {
     const uint64_t beyond = sl_word(SL_GENERATION_MAX, SL_REFUTATION_MAX - 1, SL_ALIVE);
     const std::pair<sl_record_type, sl_status> types[] = {{SL_RECORD_ALIVE, SL_ALIVE},
@@ -225,16 +224,16 @@ TEST(Merge, NoWordLocksItsMemberOut)
         }
 }
 
-TEST(Merge, AnAccusationIsAnsweredIfOthersAcceptTheAnswerAtOnce)
+TEST(Merge, RefutesOnlyIfPeersWouldAcceptRefutation)
 {
     Cluster cluster;
     ClusterNode &node = cluster.start(1, {});
     Puppet stranger(cluster, 9, "stranger");
-    uint64_t most = sl_word_most(cluster.wall_s) - kMinute;
-    stranger.gossip(node, {stranger.left("n1", most + 4)});
-    EXPECT_LT(node.word(), most);
-    stranger.gossip(node, {stranger.left("n1", most)});
-    EXPECT_GT(node.word(), most);
+    uint64_t max_word = sl_word_most(cluster.wall_s) - kMinute;
+    stranger.gossip(node, {stranger.left("n1", max_word + 4)});
+    EXPECT_LT(node.word(), max_word);
+    stranger.gossip(node, {stranger.left("n1", max_word)});
+    EXPECT_GT(node.word(), max_word);
 }
 
 TEST(Merge, AccusationAtTheHighestGenerationIsStillRefuted)
@@ -256,8 +255,8 @@ TEST(Merge, AccusationAtTheHighestGenerationIsStillRefuted)
     }
 }
 
-// Nothing else would end these suspicions before the member's turn to be probed.
-TEST(Merge, SuspectsThatFoundNoRoomAreProbedOutOfTurn)
+// Otherwise these suspicions would last until the regular probe cycle reaches each member.
+TEST(Merge, SuspectsThatOverflowTableGetExtraProbes)
 {
     constexpr int kNodes = 30, kSuspects = 9;
     Cluster cluster;
@@ -282,7 +281,8 @@ TEST(Merge, SuspectsThatFoundNoRoomAreProbedOutOfTurn)
         return e->stats.probes - before;
     };
     EXPECT_EQ(probes_in_a_period(), 1u) << "all nodes would probe at once";
-    e->detect->search_ns = cluster.now(); // by then most would have had their turn
+    // skip the delay, during which regular probes would clear most
+    e->detect->search_ns = cluster.now();
     EXPECT_EQ(probes_in_a_period(), 2u);
     cluster.run((kSuspects + e->config.max_members / 1024) * e->config.probe_period_ns);
     EXPECT_EQ(e->detect->unsearched_slots, 0u) << "the search ends";
@@ -290,9 +290,8 @@ TEST(Merge, SuspectsThatFoundNoRoomAreProbedOutOfTurn)
         EXPECT_EQ(sl_word_status(sl_view_slot_word(e->view, slot)), SL_ALIVE);
 }
 
-// The suspects answer but never refute, so the table stays full, and m8 stays without a place in
-// it.
-TEST(Merge, ATableOfSuspicionsThatKeepsOverflowingIsSearchedNowAndThen)
+// The suspects reply but never refute, so the table stays full and m8 never gets an entry.
+TEST(Merge, ScanForOverflowedSuspectsIsRateLimited)
 {
     constexpr int kPuppets = 10, kSeconds = 120;
     Cluster cluster;
@@ -301,7 +300,7 @@ TEST(Merge, ATableOfSuspicionsThatKeepsOverflowingIsSearchedNowAndThen)
     std::deque<Puppet> all;
     for (int i = 0; i < kPuppets; i++) {
         all.emplace_back(cluster, 50 + i, "m" + std::to_string(i)).introduce(node);
-        all.back().answers = true;
+        all.back().acks = true;
     }
     cluster.run(10 * kS);
     const auto suspect = [&](int i) {
@@ -319,13 +318,13 @@ TEST(Merge, ATableOfSuspicionsThatKeepsOverflowingIsSearchedNowAndThen)
         return std::count_if(all[i].received.begin(), all[i].received.end(),
                              [](const sl_header &h) { return h.type == SL_FRAME_PING; });
     };
-    const int64_t out_of_turn = pings(8) - pings(9);
-    EXPECT_GE(out_of_turn, 5);
-    EXPECT_LE(out_of_turn, int64_t(kSeconds * kS / node.config.suspicion_max_ns))
+    const int64_t extra_pings = pings(8) - pings(9);
+    EXPECT_GE(extra_pings, 5);
+    EXPECT_LE(extra_pings, int64_t(kSeconds * kS / node.config.suspicion_max_ns))
         << "all nodes would probe a new suspect at once";
 }
 
-TEST(Merge, NewAccusationOfALeftMemberWithNoRoomForSuspicionsIsHarmless)
+TEST(Merge, AccusationOfLeftMemberWithFullSuspicionTableIsHarmless)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &config) { config.max_suspicions = 4; };
@@ -350,7 +349,7 @@ TEST(Merge, NewAccusationOfALeftMemberWithNoRoomForSuspicionsIsHarmless)
               sl_word_incarnation(sl_word(1009, 1, SL_DEAD)));
 }
 
-TEST(Merge, ForgeryModeLengthsFromAnotherCoreAreRefused)
+TEST(Merge, OversizedInputFromWorkerIsRejected)
 {
     Cluster cluster;
     ClusterNode &node = cluster.start(1, {});

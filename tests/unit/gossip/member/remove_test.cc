@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// An operator's removal of a dead or left member: its effect where the member is gone, where it
-// lives, and on nodes that only receive the record.
+// Operator removal of a member: its effect on dead and live members, and on nodes that receive the
+// record.
 #include <cerrno>
 
 #include "lib/api/service.h"
@@ -25,7 +25,7 @@ bool all_have_it_removed(Cluster &cluster, const std::string &name)
     return all;
 }
 
-TEST(Remove, OfADeadMemberIsHeardByAllAndSaysWho)
+TEST(Remove, ReachesAllNodesAndNamesIssuer)
 {
     Cluster cluster;
     form(cluster, 4);
@@ -50,8 +50,8 @@ TEST(Remove, OfADeadMemberIsHeardByAllAndSaysWho)
     }
 }
 
-/* No node declares it dead, so it would hold up each change of keys for up to a day. */
-TEST(Remove, OfAMemberInMaintenanceHoldsUnlessItStillRuns)
+/* Such a member is never declared dead, so it could block key rotation for up to a day. */
+TEST(Remove, MemberInMaintenanceIsRemovedOnlyIfStopped)
 {
     const sl_service_command maintenance = {3600 * kS, SL_SERVICE_MAINTENANCE, 0};
     Cluster cluster;
@@ -67,7 +67,7 @@ TEST(Remove, OfAMemberInMaintenanceHoldsUnlessItStillRuns)
     EXPECT_TRUE(cluster.run_until([&] { return all_have_it_removed(cluster, "n4"); }, 2 * kS));
 }
 
-TEST(Remove, SaysWhyItCannot)
+TEST(Remove, ReturnsSpecificErrors)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -86,7 +86,7 @@ TEST(Remove, SaysWhyItCannot)
     EXPECT_EQ(node.status_of("n2"), SL_DEAD);
 }
 
-TEST(Remove, OfAMemberThatLeftRanksAboveItsLeaving)
+TEST(Remove, OverridesLeftStatus)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -103,7 +103,7 @@ TEST(Remove, OfAMemberThatLeftRanksAboveItsLeaving)
     EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_MEMBER_REMOVED, "n3"), 1u);
 }
 
-TEST(Remove, ByTwoAtOnceAndAgainIsOneRemoval)
+TEST(Remove, IsIdempotent)
 {
     Cluster cluster;
     form(cluster, 5);
@@ -119,7 +119,7 @@ TEST(Remove, ByTwoAtOnceAndAgainIsOneRemoval)
     }
 }
 
-TEST(Remove, NobodyReconnectsToARemovedMemberAndItIsForgottenAsOneThatLeft)
+TEST(Remove, StopsReconnectsAndReapsAfterLeftRetention)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) {
@@ -144,7 +144,7 @@ TEST(Remove, NobodyReconnectsToARemovedMemberAndItIsForgottenAsOneThatLeft)
     EXPECT_EQ(sl_view_summary(sl_engine_view(cluster.node(1).engine))->removed_count, 0u);
 }
 
-TEST(Remove, AMemberThatStartsAgainJoinsAsBefore)
+TEST(Remove, RemovedMemberCanRejoin)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -165,12 +165,12 @@ TEST(Remove, AMemberThatStartsAgainJoinsAsBefore)
 
 // One side of a partition holds a member of the other side as dead, and an operator there removes
 // it.
-TEST(Remove, OfALivingMemberThatIsDeadBehindACutDropsItNowhereElse)
+TEST(Remove, RemovalAcrossPartitionDoesNotDropLiveMember)
 {
     Cluster cluster;
     form(cluster, 6);
-    bool cut = true;
-    cluster.reachable = [&](int from, int to) { return !cut || (from <= 3) == (to <= 3); };
+    bool partitioned = true;
+    cluster.reachable = [&](int from, int to) { return !partitioned || (from <= 3) == (to <= 3); };
     auto a_has_b_dead = [&] {
         bool dead = true;
         for (int a : {1, 2, 3})
@@ -183,7 +183,7 @@ TEST(Remove, OfALivingMemberThatIsDeadBehindACutDropsItNowhereElse)
     ASSERT_EQ(remove(cluster.node(2), "n6"), 0);
     cluster.run(5 * kS);
     ASSERT_TRUE(cluster.node(3).is_removed("n5"));
-    cut = false;
+    partitioned = false;
     ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 60 * kS));
     for (int b : {4, 5, 6})
         for (const char *victim : {"n5", "n6"})
@@ -192,12 +192,12 @@ TEST(Remove, OfALivingMemberThatIsDeadBehindACutDropsItNowhereElse)
                 EXPECT_EQ(cluster.node(b).count_events(type, victim), 0u) << b << victim << type;
 }
 
-class RemoveHeard : public ProbeFixture
+class ReceivedRemoval : public ProbeFixture
 {
   protected:
     void SetUp() override
     {
-        m.answers = true;
+        m.acks = true;
         Start();
     }
 
@@ -206,90 +206,89 @@ class RemoveHeard : public ProbeFixture
         return m.accusation("m", sl_word(1000, refutations, SL_LEFT), "h1");
     }
 
-    void Say(Puppet &sender, const std::vector<uint8_t> &record)
+    void Gossip(Puppet &sender, const std::vector<uint8_t> &record)
     {
         sender.gossip(node(), {record});
     }
 };
 
-TEST_F(RemoveHeard, OfALivingMemberIsASuspicionThatItLearnsOfAtOnce)
+TEST_F(ReceivedRemoval, LiveMemberIsSuspectedAndPingedImmediately)
 {
-    Say(helpers[0], Removal());
+    Gossip(helpers[0], Removal());
     EXPECT_TRUE(Suspected());
     node().step(nullptr);
     cluster.run(kMs);
-    ASSERT_NE(NumberOfPing(), 0u);
-    Say(m, m.alive("m", sl_word(1000, 1, SL_ALIVE), 50));
+    ASSERT_NE(FirstPingNumber(), 0u);
+    Gossip(m, m.alive("m", sl_word(1000, 1, SL_ALIVE), 50));
     cluster.run(60 * kS);
     EXPECT_EQ(node().status_of("m"), SL_ALIVE);
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_REMOVED), 0u);
 }
 
-// No probe fails, so no node may hold the member as gone, whatever operators do.
-TEST_F(RemoveHeard, OfAMemberThatAnswersNeverDropsIt)
+// No probe fails, so the member must stay live no matter how many operators remove it.
+TEST_F(ReceivedRemoval, ResponsiveMemberIsNeverRemoved)
 {
     for (Puppet &h : helpers)
-        Say(h, m.accusation("m", sl_word(1000, 0, SL_LEFT), h.name));
+        Gossip(h, m.accusation("m", sl_word(1000, 0, SL_LEFT), h.name));
     cluster.run(120 * kS);
     EXPECT_TRUE(Suspected());
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_DEAD), 0u);
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_REMOVED), 0u);
 }
 
-TEST_F(RemoveHeard, OfALiveMemberThatIsSilentIsTakenWhenItIsFoundGone)
+TEST_F(ReceivedRemoval, UnresponsiveMemberIsRemoved)
 {
-    m.answers = false;
-    Say(helpers[0], Removal());
+    m.acks = false;
+    Gossip(helpers[0], Removal());
     EXPECT_TRUE(cluster.run_until([&] { return node().is_removed("m"); }, 60 * kS));
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_REMOVED, "m"), 1u);
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_DEAD, "m"), 0u);
 }
 
-TEST_F(RemoveHeard, IsWhatADeathThatIsHeardMeanwhileBecomes)
+TEST_F(ReceivedRemoval, DeathCompletesPendingRemoval)
 {
-    Say(helpers[0], Removal());
-    Say(helpers[1], m.accusation("m", sl_word(1000, 0, SL_DEAD), "h2"));
+    Gossip(helpers[0], Removal());
+    Gossip(helpers[1], m.accusation("m", sl_word(1000, 0, SL_DEAD), "h2"));
     cluster.run(node().config.suspicion_min_ns + kMs);
     EXPECT_TRUE(node().is_removed("m"));
 }
 
-TEST_F(RemoveHeard, IsWhatALeavingThatIsHeardMeanwhileBecomes)
+TEST_F(ReceivedRemoval, LeaveCompletesPendingRemoval)
 {
-    Say(helpers[0], Removal());
-    Say(m, m.left("m", sl_word(1000, 0, SL_LEFT)));
+    Gossip(helpers[0], Removal());
+    Gossip(m, m.left("m", sl_word(1000, 0, SL_LEFT)));
     EXPECT_TRUE(node().is_removed("m"));
 }
 
-TEST_F(RemoveHeard, AnEarlierIncarnationsDoesNotOutliveItsRefutation)
+TEST_F(ReceivedRemoval, RefutationCancelsPendingRemoval)
 {
-    Say(helpers[0], Removal());
-    Say(m, m.alive("m", sl_word(1000, 1, SL_ALIVE), 50));
-    Say(m, m.left("m", sl_word(1000, 1, SL_LEFT)));
+    Gossip(helpers[0], Removal());
+    Gossip(m, m.alive("m", sl_word(1000, 1, SL_ALIVE), 50));
+    Gossip(m, m.left("m", sl_word(1000, 1, SL_LEFT)));
     EXPECT_EQ(node().status_of("m"), SL_LEFT);
     EXPECT_FALSE(node().is_removed("m"));
 }
 
-TEST_F(RemoveHeard, OfADeadMemberIsTakenAtOnceAndOfALeftOneToo)
+TEST_F(ReceivedRemoval, DeadOrLeftMemberIsRemovedImmediately)
 {
     for (sl_status status : {SL_DEAD, SL_LEFT}) {
         uint32_t refutations = status == SL_DEAD ? 2 : 3;
         uint64_t word = sl_word(1000, refutations, status);
-        Say(helpers[0], m.alive("m", sl_word(1000, refutations, SL_ALIVE), 50));
+        Gossip(helpers[0], m.alive("m", sl_word(1000, refutations, SL_ALIVE), 50));
         if (status == SL_LEFT) {
-            Say(m, m.left("m", word));
+            Gossip(m, m.left("m", word));
         } else {
-            Say(helpers[0], m.accusation("m", word, "h1"));
+            Gossip(helpers[0], m.accusation("m", word, "h1"));
             cluster.run(node().config.suspicion_min_ns + kMs);
         }
         ASSERT_EQ(node().status_of("m"), status);
-        Say(helpers[0], Removal(refutations));
+        Gossip(helpers[0], Removal(refutations));
         EXPECT_TRUE(node().is_removed("m"));
     }
 }
 
-// A session's records are second-hand: the node probes the member and suspects it only if it is
-// silent.
-TEST_F(RemoveHeard, BySyncOfAMemberThatAnswersIsNoSuspicion)
+// A removal learned by sync only triggers a probe. The member is suspected if that fails.
+TEST_F(ReceivedRemoval, RemovalFromSyncDoesNotSuspectResponsiveMember)
 {
     auto sync = [&] {
         std::vector<uint8_t> memory(sl_input_bytes(SL_FRAME_BYTES)), record = Removal();
@@ -305,21 +304,21 @@ TEST_F(RemoveHeard, BySyncOfAMemberThatAnswersIsNoSuspicion)
     sync();
     cluster.run(5 * kS);
     EXPECT_EQ(node().status_of("m"), SL_ALIVE);
-    m.answers = false;
+    m.acks = false;
     sync();
     EXPECT_TRUE(cluster.run_until([&] { return node().is_removed("m"); }, 60 * kS));
     EXPECT_EQ(node().count_events(SL_EVENT_MEMBER_DEAD, "m"), 0u);
 }
 
-// A node accepts a LEFT from any sender, so a live member must be able to refute a liar's.
-TEST(ForgeryModeLeft, IsRefutedByItsMemberWhateverItsIncarnation)
+// A LEFT record is accepted from any sender, so a live member must be able to refute a forged one.
+TEST(ForgedLeave, IsRefutedAtAnyIncarnation)
 {
     for (bool greatest : {false, true}) {
         Cluster cluster;
         form(cluster, 4);
         Puppet adversary(cluster, 60, "liar");
-        uint64_t most = sl_word_most(cluster.wall_s) - sl_word(120, 0, SL_ALIVE);
-        uint64_t word = greatest ? most : cluster.node(4).word();
+        uint64_t max_word = sl_word_most(cluster.wall_s) - sl_word(120, 0, SL_ALIVE);
+        uint64_t word = greatest ? max_word : cluster.node(4).word();
         word = sl_word_with_status(word, SL_LEFT);
         for (int number : {1, 2, 3})
             adversary.gossip(cluster.node(number), {adversary.left("n4", word)});
@@ -329,7 +328,7 @@ TEST(ForgeryModeLeft, IsRefutedByItsMemberWhateverItsIncarnation)
     }
 }
 
-TEST(ForgeryModeLeft, WithoutRoomForARefutationIsRefused)
+TEST(ForgedLeave, IrrefutableWordIsRejected)
 {
     EXPECT_FALSE(sl_word_is_acceptable(sl_word(SL_GENERATION_MAX, SL_REFUTATION_MAX, SL_LEFT)));
 }

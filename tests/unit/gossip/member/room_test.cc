@@ -5,10 +5,10 @@
 namespace
 {
 
-class Room : public ::testing::Test
+class Eviction : public ::testing::Test
 {
   protected:
-    Room()
+    Eviction()
     {
         cluster.configure = [](sl_config &c) { c.max_members = 8; };
         node = &cluster.start(1, {});
@@ -19,7 +19,7 @@ class Room : public ::testing::Test
         return "m" + std::to_string(i);
     }
 
-    // The member claims itself, once.
+    // Sends the member's own claim once.
     void claim(int i)
     {
         if (i == 1)
@@ -28,7 +28,7 @@ class Room : public ::testing::Test
             Puppet(cluster, 100 + i, name_of(i)).introduce(*node);
     }
 
-    void end(int i, sl_status status)
+    void gossip_departure(int i, sl_status status)
     {
         uint64_t word = sl_word_with_status(puppet.word, status);
         puppet.gossip(*node, {status == SL_LEFT ? puppet.left(name_of(i), word)
@@ -42,18 +42,18 @@ class Room : public ::testing::Test
             claim(i);
     }
 
-    bool holds(int i)
+    bool is_known(int i)
     {
         return node->word_of(name_of(i)) != 0;
     }
 
-    // Claims until it is known.
-    bool comes_in(int i)
+    // Repeats the claim until the member is admitted. Returns false on timeout.
+    bool join_until_admitted(int i)
     {
         return cluster.run_until(
             [&] {
                 claim(i);
-                return holds(i);
+                return is_known(i);
             },
             60 * kS);
     }
@@ -64,55 +64,55 @@ class Room : public ::testing::Test
     Puppet listener{cluster, 101, name_of(1)}; // if it answers, it receives the node's rumors
 };
 
-TEST_F(Room, TheOldestThatLeftGivesWayFirst)
+TEST_F(Eviction, OldestLeftMemberIsEvictedFirst)
 {
-    listener.answers = listener.nacks = true;
+    listener.acks = listener.nacks = true;
     fill();
-    end(3, SL_LEFT);
+    gossip_departure(3, SL_LEFT);
     cluster.run(2 * kS);
-    end(5, SL_LEFT);
+    gossip_departure(5, SL_LEFT);
     cluster.run(kS / 2);
-    ASSERT_TRUE(comes_in(8));
-    EXPECT_FALSE(holds(3));
-    EXPECT_TRUE(holds(5));
+    ASSERT_TRUE(join_until_admitted(8));
+    EXPECT_FALSE(is_known(3));
+    EXPECT_TRUE(is_known(5));
 }
 
-TEST_F(Room, OneThatGivesWayIsEnough)
+TEST_F(Eviction, EvictsOneMemberPerJoiner)
 {
-    listener.answers = listener.nacks = true;
+    listener.acks = listener.nacks = true;
     for (int i = 1; i <= 6; i++)
         claim(i);
     puppet.gossip(*node, {puppet.alive(name_of(7), puppet.word, 107)});
-    ASSERT_TRUE(holds(7));
-    ASSERT_TRUE(comes_in(8));
-    EXPECT_FALSE(holds(7)) << "known by second-hand reports alone";
-    end(3, SL_LEFT);
-    cluster.run(kS); // for its rumor
-    ASSERT_TRUE(comes_in(9));
-    EXPECT_FALSE(holds(3));
+    ASSERT_TRUE(is_known(7));
+    ASSERT_TRUE(join_until_admitted(8));
+    EXPECT_FALSE(is_known(7)) << "known by second-hand reports alone";
+    gossip_departure(3, SL_LEFT);
+    cluster.run(kS); // let the rumor finish
+    ASSERT_TRUE(join_until_admitted(9));
+    EXPECT_FALSE(is_known(3));
     EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_DEAD), 0u) << "there was no other";
 }
 
-TEST_F(Room, WhereNobodyLeftTheDeadGiveWay)
+TEST_F(Eviction, DeadMemberIsEvictedIfNoneLeft)
 {
-    puppet.answers = puppet.nacks = true; // one member answers and receives the others' deaths
+    puppet.acks = puppet.nacks = true; // one member answers and receives the others' deaths
     puppet.introduce(*node);
     for (int i = 1; i <= 6; i++)
         claim(i);
     ASSERT_TRUE(cluster.run_until([&] { return node->live_count() == 2; }, 300 * kS));
-    ASSERT_TRUE(comes_in(8));
+    ASSERT_TRUE(join_until_admitted(8));
     EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_REAPED), 1u);
     EXPECT_NE(node->word_of("puppet"), 0u);
 }
 
-TEST_F(Room, TheLivingDoNotAndItIsTold)
+TEST_F(Eviction, LiveMembersAreKeptAndLimitIsReported)
 {
     fill();
     claim(8);
-    EXPECT_FALSE(holds(8));
+    EXPECT_FALSE(is_known(8));
     EXPECT_EQ(node->count_events(SL_EVENT_MEMBER_LIMIT), 1u);
     for (int i = 1; i <= 7; i++)
-        EXPECT_TRUE(holds(i));
+        EXPECT_TRUE(is_known(i));
 }
 
 } // namespace

@@ -19,7 +19,7 @@ class Validation : public ::testing::Test
         return slot != SL_SLOT_NONE && sl_view_is_validated(view, slot);
     }
 
-    uint64_t unasked() const
+    uint64_t unsolicited_drops() const
     {
         return sl_engine_counters(node.engine)->drops[SL_DROP_UNSOLICITED];
     }
@@ -29,7 +29,7 @@ class Validation : public ::testing::Test
     Puppet puppet;
 };
 
-TEST_F(Validation, ProvisionalReportsAreNone)
+TEST_F(Validation, GossipDoesNotValidateAddress)
 {
     puppet.introduce(node);
     cluster.run(2 * kS);
@@ -37,9 +37,9 @@ TEST_F(Validation, ProvisionalReportsAreNone)
     EXPECT_FALSE(is_validated());
 }
 
-TEST_F(Validation, AnAnsweredProbeIsOneUntilTheAddressMoves)
+TEST_F(Validation, AckValidatesAddressUntilItChanges)
 {
-    puppet.answers = true;
+    puppet.acks = true;
     puppet.introduce(node);
     ASSERT_TRUE(cluster.run_until([&] { return is_validated(); }, 2 * kS));
     puppet.gossip(node, {puppet.alive("puppet", puppet.word + 4, 9, "north")});
@@ -48,26 +48,25 @@ TEST_F(Validation, AnAnsweredProbeIsOneUntilTheAddressMoves)
     EXPECT_FALSE(is_validated());
 }
 
-TEST_F(Validation, AnAnswerThatNobodyAskedForIsNone)
+TEST_F(Validation, UnsolicitedReplyDoesNotValidateAddress)
 {
     puppet.introduce(node);
     for (uint32_t i = 0; i < 100; i++)
         puppet.probe_frame(node, SL_FRAME_ACK, i,
                            {puppet.id_of("puppet"), node.id_of("n1"), puppet.word});
     EXPECT_FALSE(is_validated());
-    EXPECT_EQ(unasked(), 100u);
+    EXPECT_EQ(unsolicited_drops(), 100u);
     puppet.probe_frame(node, SL_FRAME_NACK, 1, {puppet.id_of("puppet"), node.id_of("n1"), 0});
-    EXPECT_EQ(unasked(), 101u);
+    EXPECT_EQ(unsolicited_drops(), 101u);
 }
 
-// Frames whose answer would be more than an ACK: a PING that accuses the node, and one from a dead
-// member.
-TEST_F(Validation, AnAddressThatIsNotValidatedIsSentNoMoreThanItSends)
+// A PING that accuses the node, or comes from a dead member, normally triggers more than an ACK.
+TEST_F(Validation, NoAmplificationToUnvalidatedAddress)
 {
     puppet.introduce(node);
     puppet.gossip(node,
                   {puppet.accusation("puppet", sl_word_with_status(puppet.word, SL_DEAD), "x")});
-    cluster.run(100 * kS); // it is dead for good
+    cluster.run(100 * kS); // let the death take effect
     puppet.received.clear();
     uint64_t before = node.sent_bytes;
     puppet.probe_frame(

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The frames that a node sends unrequested stay within its share of the byte cap.
+// Frames that the engine originates stay within their share of the bandwidth limit.
 #include <algorithm>
 
 #include "tests/unit/speaker.h"
@@ -7,40 +7,42 @@
 namespace
 {
 
-using namespace speaker;
+using namespace single_engine;
 
-TEST_F(Speaker, RumorsTakeAQuarterOfTheCapHoweverManyThereAre)
+TEST_F(SingleEngine, RumorsUseAtMostQuarterOfBandwidth)
 {
     start();
     for (uint32_t second = 0; second < 5; second++) {
-        hear_updates(1, 1000, second + 1);
+        receive_updates(1, 1000, second + 1);
         run(kS);
     }
-    uint64_t said = most_in_a_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; });
-    EXPECT_LE(said, config.bandwidth_limit / 4);
-    EXPECT_GT(said, config.bandwidth_limit / 5) << "and use it";
-    uint64_t all = most_in_a_second([](const Sent &s) { return s.type <= SL_FRAME_GOSSIP; });
+    uint64_t gossip_bytes =
+        peak_bytes_per_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; });
+    EXPECT_LE(gossip_bytes, config.bandwidth_limit / 4);
+    EXPECT_GT(gossip_bytes, config.bandwidth_limit / 5) << "and use it";
+    uint64_t all = peak_bytes_per_second([](const Sent &s) { return s.type <= SL_FRAME_GOSSIP; });
     EXPECT_LE(all, config.bandwidth_limit / 4 + 100 * 96)
         << "PINGs carry rumors out of the same budget";
 }
 
-TEST_F(Speaker, WithoutACapNoTrafficHoldsRumorsBack)
+TEST_F(SingleEngine, UnlimitedBandwidthNeverThrottlesRumors)
 {
     config.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;
     start();
     const uint64_t line_rate_bytes = 100000000000;
     sl_engine_note_traffic(e, now, line_rate_bytes, 0);
-    hear_updates(1, 500);
+    receive_updates(1, 500);
     run(900 * kMs);
-    EXPECT_GT(most_in_a_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; }), 10000u);
+    EXPECT_GT(peak_bytes_per_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; }),
+              10000u);
     EXPECT_GT(sl_engine_fast(e)->bandwidth_limit / 4, line_rate_bytes)
         << "workers keep to the fast path";
 }
 
-TEST_F(Speaker, AStormIsToldInEveryRound)
+TEST_F(SingleEngine, RumorStormIsPacedAcrossRounds)
 {
     start();
-    hear_updates(1, 1500);
+    receive_updates(1, 1500);
     run(kS);
     sent.clear();
     run(kS);
@@ -53,11 +55,11 @@ TEST_F(Speaker, AStormIsToldInEveryRound)
     EXPECT_GE(copies, 2 * rounds);
 }
 
-TEST_F(Speaker, WhoIsSentHalfItsCapTellsNoRumors)
+TEST_F(SingleEngine, RumorsPauseAtHalfOfBandwidthLimit)
 {
     start();
     sl_engine_note_traffic(e, now, config.bandwidth_limit / 2, 0);
-    hear_updates(1, 500);
+    receive_updates(1, 500);
     run(900 * kMs);
     size_t probes = 0;
     for (const Sent &s : sent) {
@@ -68,27 +70,27 @@ TEST_F(Speaker, WhoIsSentHalfItsCapTellsNoRumors)
     EXPECT_GT(sl_engine_counters(e)->drops[SL_DROP_BANDWIDTH_LIMIT], 0u);
     sent.clear();
     run(kS);
-    size_t told = 0;
+    size_t sent_count = 0;
     for (const Sent &s : sent)
-        told += s.records.size();
-    EXPECT_GT(told, 0u) << "they wait, and are not lost";
+        sent_count += s.records.size();
+    EXPECT_GT(sent_count, 0u) << "they wait, and are not lost";
 }
 
-TEST_F(Speaker, ARefutationIsSentWhateverComesIn)
+TEST_F(SingleEngine, RefutationIsSentDespiteInboundFlood)
 {
     start();
     sl_engine_note_traffic(e, now, 2 * config.bandwidth_limit, 0);
-    hear({suspect(sl_engine_self_id(e), e->self_word)});
+    receive({suspect(sl_engine_self_id(e), e->self_word)});
     run(900 * kMs);
-    size_t told = 0;
+    size_t sent_count = 0;
     for (const Sent &s : sent)
-        told += s.type == SL_FRAME_GOSSIP && !s.records.empty();
-    EXPECT_GT(told, 0u);
-    EXPECT_LE(most_in_a_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; }),
+        sent_count += s.type == SL_FRAME_GOSSIP && !s.records.empty();
+    EXPECT_GT(sent_count, 0u);
+    EXPECT_LE(peak_bytes_per_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; }),
               config.bandwidth_limit / 8);
 }
 
-TEST_F(Speaker, WhatStrangersAreServedDelaysRepairButNoFloodOfThemStopsIt)
+TEST_F(SingleEngine, UnvalidatedTrafficSlowsButDoesNotStopRepair)
 {
     start();
     const uint32_t cap = config.bandwidth_limit;
@@ -98,69 +100,69 @@ TEST_F(Speaker, WhatStrangersAreServedDelaysRepairButNoFloodOfThemStopsIt)
     sl_engine_note_traffic(e, now, 0, 10 * cap);
     EXPECT_FALSE(sl_engine_has_room(e, cap / 2 - cap / 16));
     EXPECT_TRUE(sl_engine_has_room(e, cap / 4));
-    hear_updates(1, 10);
+    receive_updates(1, 10);
     run(900 * kMs);
     EXPECT_GT(sl_engine_stats(e)->rumors_sent, 0u);
 }
 
-TEST_F(Speaker, AnswersThatWereAskedForCountAlsoFromStrangers)
+TEST_F(SingleEngine, SolicitedRepliesFromUnvalidatedPeersAreCharged)
 {
     start();
-    sl_input answer = {};
-    answer.uncharged_bytes = config.bandwidth_limit / 4;
+    sl_input reply = {};
+    reply.uncharged_bytes = config.bandwidth_limit / 4;
     EXPECT_TRUE(sl_engine_has_room(e, config.bandwidth_limit / 3));
-    sl_budget_answered(e, &answer);
+    sl_budget_answered(e, &reply);
     EXPECT_FALSE(sl_engine_has_room(e, config.bandwidth_limit / 3));
 }
 
-TEST_F(Speaker, RumorsThatWereNotSentAreNotCharged)
+TEST_F(SingleEngine, ThrottledRumorsStayQueued)
 {
     start();
     sl_engine_note_traffic(e, now, config.bandwidth_limit, 0);
-    hear_updates(1, 10);
+    receive_updates(1, 10);
     run(900 * kMs);
     EXPECT_EQ(sl_engine_stats(e)->rumors_sent, 0u);
     EXPECT_EQ(sl_engine_stats(e)->rumors_queued, 10u);
 }
 
-TEST_F(Speaker, ManyLastQuestionsTakeAQuarterOfTheCapAndAreAllAsked)
+TEST_F(SingleEngine, FinalProbesArePacedToQuarterOfBandwidth)
 {
     config.bandwidth_limit = 20000;
-    answers = false;
+    acks = false;
     start();
-    constexpr uint32_t kAsked = 40;
-    for (uint32_t i = 1; i <= kAsked; i++) {
+    constexpr uint32_t kProbes = 40;
+    for (uint32_t i = 1; i <= kProbes; i++) {
         uint32_t slot = sl_view_find(sl_engine_view(e), id_of(i), nullptr);
         ASSERT_TRUE(sl_probe_start(e, slot, SL_PROBE_FINAL, kWord));
     }
     run(6 * kS);
     auto is_ping = [](const Sent &s) { return s.type == SL_FRAME_PING; };
-    EXPECT_LE(most_in_a_second(is_ping), config.bandwidth_limit / 4);
+    EXPECT_LE(peak_bytes_per_second(is_ping), config.bandwidth_limit / 4);
     EXPECT_GE((size_t)std::count_if(sent.begin(), sent.end(), is_ping),
-              kAsked * config.probe_tries);
+              kProbes * config.probe_tries);
 }
 
-// All members that a node probed while it was cut off may answer at once, with long frames.
-TEST_F(Speaker, NearTheCapAnEighthOfItIsLeftForQuestions)
+// All members probed during isolation may reply at once, with large frames.
+TEST_F(SingleEngine, EighthOfBandwidthIsReservedForPings)
 {
     start();
     run(2 * kS);
-    auto asked_until = [&](uint64_t bytes) {
+    auto can_ping_at = [&](uint64_t bytes) {
         sl_meter_add(&e->ping_meter, now,
                      bytes - SL_SMALL_FRAME_BYTES - sl_meter_sum(&e->ping_meter, now));
         return sl_budget_ping(e);
     };
     const uint64_t eighth = config.bandwidth_limit / 8;
-    EXPECT_TRUE(asked_until(eighth + 1)) << "in quiet times";
+    EXPECT_TRUE(can_ping_at(eighth + 1)) << "in quiet times";
     sl_engine_note_traffic(e, now, config.bandwidth_limit * 3 / 4, 0);
     EXPECT_FALSE(sl_budget_ping(e));
     run(1100 * kMs);
     sl_engine_note_traffic(e, now, config.bandwidth_limit * 3 / 4, 0);
-    EXPECT_TRUE(asked_until(eighth));
-    EXPECT_FALSE(asked_until(eighth + 1));
+    EXPECT_TRUE(can_ping_at(eighth));
+    EXPECT_FALSE(can_ping_at(eighth + 1));
 }
 
-TEST_F(Speaker, RepairMayUseHalfOfTheCapAndNoMore)
+TEST_F(SingleEngine, RepairUsesAtMostHalfOfBandwidth)
 {
     start();
     run(2 * kS);
@@ -172,7 +174,7 @@ TEST_F(Speaker, RepairMayUseHalfOfTheCapAndNoMore)
     EXPECT_FALSE(sl_engine_has_room(e, 1));
 }
 
-TEST_F(Speaker, MuchSoftStateBorrowsUntilManyMembersChangeAndLeavesOthersTheirRoom)
+TEST_F(SingleEngine, KvBorrowsBandwidthUntilMembershipChurns)
 {
     start();
     run(2 * kS);
@@ -185,11 +187,11 @@ TEST_F(Speaker, MuchSoftStateBorrowsUntilManyMembersChangeAndLeavesOthersTheirRo
     EXPECT_GT(sl_budget_soft_first(e), 0u);
     EXPECT_GT(sl_budget_policy(e), 0u);
     EXPECT_GT(sl_budget_rumors(e, false), 0u);
-    hear_updates(1, 40);
+    receive_updates(1, 40);
     EXPECT_EQ(sl_budget_soft_first(e), 0u);
 }
 
-TEST_F(Speaker, RepairsOfStateBorrowBesideMuchSoftState)
+TEST_F(SingleEngine, StateRepairBorrowsBandwidthUnderKvLoad)
 {
     start();
     run(2 * kS);
@@ -200,7 +202,7 @@ TEST_F(Speaker, RepairsOfStateBorrowBesideMuchSoftState)
     EXPECT_TRUE(sl_budget_state(e, config.bandwidth_limit / 32, false));
 }
 
-TEST_F(Speaker, WorkersLearnHowMuchOfTheCapMuchSoftStateTakes)
+TEST_F(SingleEngine, KvBandwidthShareIsPublishedToWorkers)
 {
     config.join_bandwidth_limit = config.seed_bandwidth_limit = config.bandwidth_limit;
     start();
@@ -216,7 +218,7 @@ TEST_F(Speaker, WorkersLearnHowMuchOfTheCapMuchSoftStateTakes)
     EXPECT_EQ(e->fast.soft_sixteenths, 0u);
 }
 
-TEST_F(Speaker, HelpersShrinkToOneNearTheCap)
+TEST_F(SingleEngine, HelperCountDropsToOneNearBandwidthLimit)
 {
     start();
     EXPECT_EQ(sl_budget_helpers(e, 5), 5u);
@@ -226,7 +228,7 @@ TEST_F(Speaker, HelpersShrinkToOneNearTheCap)
     EXPECT_EQ(sl_budget_helpers(e, 5), 1u);
 }
 
-TEST_F(Speaker, WorkersHearOfTheCapInForce)
+TEST_F(SingleEngine, EffectiveBandwidthLimitIsPublishedToWorkers)
 {
     config.join_grace_ns = 10 * kS;
     start();
@@ -241,7 +243,7 @@ TEST_F(Speaker, WorkersHearOfTheCapInForce)
     EXPECT_EQ(sl_engine_fast(e)->bandwidth_limit, config.bandwidth_limit);
 }
 
-TEST_F(Speaker, WhoStillLooksForItsClusterKeepsTheCapOfAJoiner)
+TEST_F(SingleEngine, JoinBandwidthLimitAppliesUntilJoined)
 {
     config.join_grace_ns = 10 * kS;
     create();

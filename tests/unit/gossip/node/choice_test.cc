@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How an engine chooses peers by zone, tested on the parts of an engine that the choice reads.
+// Zone-aware peer selection, tested on a partially initialized engine.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -14,10 +14,10 @@ extern "C" {
 namespace
 {
 
-class Choice : public ::testing::Test
+class PeerSelect : public ::testing::Test
 {
   protected:
-    Choice() : memory(1 << 20)
+    PeerSelect() : memory(1 << 20)
     {
         sl_peers_create(&e->peers, memory.arena(), kSlots);
         sl_zones_create(&e->zones, memory.arena(), kSlots);
@@ -26,7 +26,7 @@ class Choice : public ::testing::Test
     }
 
     // Slots [from, from + count) are live members of this zone; slot 0 is this node.
-    void zone(uint64_t id, uint32_t from, uint32_t count)
+    void add_zone(uint64_t id, uint32_t from, uint32_t count)
     {
         uint32_t index = sl_zones_enter(&e->zones, id);
         for (uint32_t slot = from; slot < from + count; slot++) {
@@ -46,7 +46,7 @@ class Choice : public ::testing::Test
         return e->zones.all[sl_zones_of(&e->zones, slot)].id;
     }
 
-    // How often each zone was picked, of 100 picks.
+    // Returns the percentage of gossip targets selected from each zone.
     std::map<uint64_t, double> gossip()
     {
         std::map<uint64_t, double> share;
@@ -68,9 +68,9 @@ class Choice : public ::testing::Test
     std::unique_ptr<sl_engine> e = std::make_unique<sl_engine>();
 };
 
-TEST_F(Choice, WithoutNamedZonesAllPeersArePickedAlike)
+TEST_F(PeerSelect, IsUniformWithoutZones)
 {
-    zone(0, 0, 100);
+    add_zone(0, 0, 100);
     sl_random same = e->random;
     uint32_t slots[3], others[3];
     for (int i = 0; i < 100; i++) {
@@ -80,11 +80,11 @@ TEST_F(Choice, WithoutNamedZonesAllPeersArePickedAlike)
     }
 }
 
-TEST_F(Choice, GossipStaysInTheOwnZoneByItsShareAndGoesAnywhereElse)
+TEST_F(PeerSelect, GossipPrefersLocalZoneByConfiguredShare)
 {
-    zone(1, 0, 200);
-    zone(2, 200, 200);
-    zone(3, 400, 200);
+    add_zone(1, 0, 200);
+    add_zone(2, 200, 200);
+    add_zone(3, 400, 200);
     auto share = gossip();
     EXPECT_NEAR(share[1], 67, 3);
     EXPECT_NEAR(share[2], 17, 2);
@@ -93,46 +93,46 @@ TEST_F(Choice, GossipStaysInTheOwnZoneByItsShareAndGoesAnywhereElse)
     EXPECT_NEAR(gossip()[1], 33, 3);
 }
 
-TEST_F(Choice, GossipIsNotBlindToAZoneOfTwo)
+TEST_F(PeerSelect, GossipReachesTinyRemoteZone)
 {
-    zone(1, 0, 600);
-    zone(2, 600, 2);
+    add_zone(1, 0, 600);
+    add_zone(2, 600, 2);
     auto share = gossip();
     EXPECT_GT(share[2], 0.08);
     EXPECT_LT(share[2], 0.3);
 }
 
-TEST_F(Choice, ATinyOwnZoneGetsItsShareAsWell)
+TEST_F(PeerSelect, TinyLocalZoneGetsConfiguredShare)
 {
-    zone(1, 0, 4);
-    zone(2, 4, 1500);
+    add_zone(1, 0, 4);
+    add_zone(2, 4, 1500);
     EXPECT_NEAR(gossip()[1], 50, 5);
 }
 
-TEST_F(Choice, GossipTurnsToASilentZoneRarelyButNotNever)
+TEST_F(PeerSelect, GossipRarelyTargetsUnresponsiveZone)
 {
-    zone(1, 0, 200);
-    zone(2, 200, 200);
-    zone(3, 400, 200);
+    add_zone(1, 0, 200);
+    add_zone(2, 200, 200);
+    add_zone(3, 400, 200);
     silence(3);
     auto share = gossip();
     EXPECT_GT(share[3], 0.5);
     EXPECT_LT(share[3], 5);
 }
 
-TEST_F(Choice, WhoseZonesAreAllSilentStillFindsItsOwn)
+TEST_F(PeerSelect, GossipFindsLocalZoneIfOthersAreUnresponsive)
 {
-    zone(1, 0, 5);
-    zone(2, 5, 1500);
+    add_zone(1, 0, 5);
+    add_zone(2, 5, 1500);
     silence(2);
     EXPECT_GT(gossip()[1], 80);
 }
 
-TEST_F(Choice, HelpersAreOfTheTargetsZoneOfAThirdAndOfTheOwn)
+TEST_F(PeerSelect, HelpersSpanTargetThirdAndLocalZones)
 {
-    zone(1, 0, 200);
-    zone(2, 200, 200);
-    zone(3, 400, 200);
+    add_zone(1, 0, 200);
+    add_zone(2, 200, 200);
+    add_zone(3, 400, 200);
     for (int i = 0; i < 1000; i++) {
         uint32_t slots[5];
         std::map<uint64_t, int> count;
@@ -147,10 +147,10 @@ TEST_F(Choice, HelpersAreOfTheTargetsZoneOfAThirdAndOfTheOwn)
     }
 }
 
-TEST_F(Choice, HelpersForATargetOfTheOwnZoneAreNeverOneself)
+TEST_F(PeerSelect, HelpersExcludeSelfAndTarget)
 {
-    zone(1, 0, 3);
-    zone(2, 3, 500);
+    add_zone(1, 0, 3);
+    add_zone(2, 3, 500);
     for (int i = 0; i < 1000; i++) {
         uint32_t slots[5];
         uint32_t count = sl_choice_helpers(e.get(), 1, slots, 5);
@@ -162,11 +162,11 @@ TEST_F(Choice, HelpersForATargetOfTheOwnZoneAreNeverOneself)
     }
 }
 
-TEST_F(Choice, OutsidersAreNotOfTheTargetsZone)
+TEST_F(PeerSelect, OutsidersExcludeTargetZone)
 {
-    zone(1, 0, 200);
-    zone(2, 200, 200);
-    zone(3, 400, 200);
+    add_zone(1, 0, 200);
+    add_zone(2, 200, 200);
+    add_zone(3, 400, 200);
     for (int i = 0; i < 1000; i++) {
         uint32_t slots[2];
         ASSERT_EQ(sl_choice_outsiders(e.get(), 250, slots, 2), 2u);
@@ -175,10 +175,10 @@ TEST_F(Choice, OutsidersAreNotOfTheTargetsZone)
     }
 }
 
-TEST_F(Choice, AMemberOfASmallZoneIsFoundAmongManyOthers)
+TEST_F(PeerSelect, FindsMemberOfSmallZone)
 {
-    zone(1, 0, 1500);
-    zone(2, 1500, 8);
+    add_zone(1, 0, 1500);
+    add_zone(2, 1500, 8);
     std::map<uint32_t, int> found;
     for (int i = 0; i < 1000; i++)
         found[sl_choice_member(e.get(), sl_zones_find(&e->zones, 2), 1500)]++;
@@ -187,21 +187,21 @@ TEST_F(Choice, AMemberOfASmallZoneIsFoundAmongManyOthers)
     EXPECT_EQ(found.count(1500), 0u);
 }
 
-// Everybody in two zones that are cut from each other turns to the third one.
-TEST_F(Choice, TheOnlyMemberOfAThirdZoneIsAskedForHelpAFewTimesItsShareAtMost)
+// If two zones are partitioned from each other, all their members want helpers in the third.
+TEST_F(PeerSelect, SoleMemberOfThirdZoneIsNotOverusedAsHelper)
 {
-    zone(1, 0, 130);
-    zone(2, 130, 30);
-    zone(3, 160, 1);
+    add_zone(1, 0, 130);
+    add_zone(2, 130, 30);
+    add_zone(3, 160, 1);
     const int probes = 5000;
-    int asked = 0;
+    int selected = 0;
     for (int i = 0; i < probes; i++) {
         uint32_t slots[5];
         uint32_t count = sl_choice_helpers(e.get(), 140, slots, 5);
-        asked += std::count(slots, slots + count, 160u);
+        selected += std::count(slots, slots + count, 160u);
     }
-    EXPECT_GT(asked, probes / 160);
-    EXPECT_LT(asked, probes * 5 * 4 / 160);
+    EXPECT_GT(selected, probes / 160);
+    EXPECT_LT(selected, probes * 5 * 4 / 160);
 }
 
 } // namespace

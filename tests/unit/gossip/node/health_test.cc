@@ -28,7 +28,7 @@ TEST(Health, ScalesTimesLikeMemberlistsAwarenessOnceOthersContradict)
 }
 
 // Lifeguard's score alone cannot distinguish a fault of this node from the death of most others.
-TEST(Health, SilenceAloneStretchesNothing)
+TEST(Health, UncontradictedScoreDoesNotScaleTimeouts)
 {
     sl_health health = {};
     sl_health_add(&health, SL_HEALTH_MAX);
@@ -39,7 +39,7 @@ TEST(Health, SilenceAloneStretchesNothing)
     EXPECT_EQ(sl_health_scale(&health, kS), kS);
 }
 
-TEST(Health, MassFailureIsAQuarterOfSilenceThatNobodyContradicts)
+TEST(Health, MassFailureRequiresQuarterOfProbesFailingUncontradicted)
 {
     sl_health health = {};
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
@@ -57,7 +57,7 @@ TEST(Health, MassFailureIsAQuarterOfSilenceThatNobodyContradicts)
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
 }
 
-TEST(Health, ThatManyDiedIsRememberedForSomeTwentyAnswers)
+TEST(Health, MassFailureIsRememberedForAboutTwentyAcks)
 {
     sl_health health = {};
     sl_health_note_probe(&health, false);
@@ -90,7 +90,7 @@ TEST(Health, FewSurvivorsProbeMore)
     EXPECT_EQ(sl_health_probes_per_period(&health), 1u);
 }
 
-TEST(Health, FailureCountsMissedNacksOrOneIfNobodyCouldBeAsked)
+TEST(Health, PenaltyIsMissedNacksOrOneWithoutHelpers)
 {
     EXPECT_EQ(sl_health_of_failure(0, 0), 1);
     EXPECT_EQ(sl_health_of_failure(3, 3), 0);
@@ -100,7 +100,7 @@ TEST(Health, FailureCountsMissedNacksOrOneIfNobodyCouldBeAsked)
 using HealthOfProbe = ProbeFixture;
 
 // memberlist: TestMemberList_ProbeNode_Awareness_Degraded
-TEST_F(HealthOfProbe, AwarenessDegradedStaysAndProbesTakeTwiceAsLong)
+TEST_F(HealthOfProbe, AwarenessDegradedExtendsProbeTimeouts)
 {
     Start();
     for (Puppet &h : helpers)
@@ -117,10 +117,10 @@ TEST_F(HealthOfProbe, AwarenessDegradedStaysAndProbesTakeTwiceAsLong)
 }
 
 // memberlist: TestMemberList_ProbeNode_Awareness_Improved
-TEST_F(HealthOfProbe, AwarenessImprovedByAnAnswer)
+TEST_F(HealthOfProbe, AwarenessImprovedByAck)
 {
     Start();
-    m.answers = true;
+    m.acks = true;
     engine().health.score = 1;
     Probe();
     cluster.run(100 * kMs);
@@ -140,7 +140,7 @@ TEST_F(HealthOfProbe, AwarenessMissedNackRaisesTheScore)
 }
 
 // memberlist: TestMemberList_ProbeNode_Awareness_OldProtocol
-TEST_F(HealthOfProbe, FailureWithNobodyToAskRaisesTheScoreByOne)
+TEST_F(HealthOfProbe, FailureWithoutHelpersRaisesScoreByOne)
 {
     helper_count = 0;
     Start();
@@ -159,7 +159,7 @@ TEST_F(HealthOfProbe, OwnRefutationRaisesTheScore)
     EXPECT_EQ(engine().health.score, 1u);
 }
 
-TEST_F(HealthOfProbe, ARefutationOfOnesOwnAccusationContradicts)
+TEST_F(HealthOfProbe, RefutedOwnAccusationCountsAsContradiction)
 {
     Start();
     Probe();
@@ -169,7 +169,7 @@ TEST_F(HealthOfProbe, ARefutationOfOnesOwnAccusationContradicts)
     EXPECT_EQ(engine().health.contradicted, 1u);
 }
 
-TEST_F(HealthOfProbe, ARefutationOfAnothersAccusationDoesNot)
+TEST_F(HealthOfProbe, RefutedRemoteAccusationIsNotContradiction)
 {
     Start();
     helpers[0].gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h2")});
@@ -178,7 +178,7 @@ TEST_F(HealthOfProbe, ARefutationOfAnothersAccusationDoesNot)
     EXPECT_EQ(engine().health.contradicted, 0u);
 }
 
-TEST_F(HealthOfProbe, SickNodeProbesMoreSlowly)
+TEST_F(HealthOfProbe, UnhealthyNodeProbesLessOften)
 {
     Cluster pair("lan");
     pair.start(1, {1});

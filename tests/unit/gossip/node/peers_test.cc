@@ -22,11 +22,11 @@ class Peers : public ::testing::Test
     sl_random prng = {{7, 0}, 0};
 };
 
-TEST_F(Peers, EachIsProbedOncePerPass)
+TEST_F(Peers, EachIsProbedOncePerCycle)
 {
     for (uint32_t slot = 0; slot < 50; slot++)
         sl_peers_add(&peers, slot, &prng);
-    for (int pass = 0; pass < 3; pass++) {
+    for (int cycle = 0; cycle < 3; cycle++) {
         std::set<uint32_t> seen;
         for (int i = 0; i < 50; i++)
             seen.insert(sl_peers_next(&peers, &prng));
@@ -34,7 +34,7 @@ TEST_F(Peers, EachIsProbedOncePerPass)
     }
 }
 
-TEST_F(Peers, RemovalInAPassSkipsAndRepeatsNobody)
+TEST_F(Peers, RemovalMidCycleCausesNoSkipOrRepeat)
 {
     for (uint32_t slot = 0; slot < 60; slot++)
         sl_peers_add(&peers, slot, &prng);
@@ -55,17 +55,17 @@ TEST_F(Peers, RemovalInAPassSkipsAndRepeatsNobody)
     }
 }
 
-// All nodes pass over the members at about the same pace. If a member that returns counted as not
-// yet probed, all would probe it at the end of their pass.
-TEST_F(Peers, WhoComesBackIsProbedNoMoreOftenThanOthersAndAtNoSpecialTime)
+// All nodes cycle through the members at about the same rate. If a returning member counted as not
+// yet probed, they would all probe it at the end of the cycle.
+TEST_F(Peers, ReturningMemberIsProbedWithoutBias)
 {
     const uint32_t members = 100, returning = 17;
-    const int passes = 2000;
+    const int cycles = 2000;
     for (uint32_t slot = 0; slot < members; slot++)
         sl_peers_add(&peers, slot, &prng);
     int probed = 0, probed_late = 0;
-    for (uint32_t turn = 0; turn < passes * members; turn++) {
-        if (turn % 10 == 0) {
+    for (uint32_t i = 0; i < cycles * members; i++) {
+        if (i % 10 == 0) {
             sl_peers_remove(&peers, returning);
             sl_peers_add(&peers, returning, &prng);
         }
@@ -75,11 +75,11 @@ TEST_F(Peers, WhoComesBackIsProbedNoMoreOftenThanOthersAndAtNoSpecialTime)
         probed++;
         probed_late += is_late;
     }
-    EXPECT_NEAR(probed, passes, passes / 10);
-    EXPECT_NEAR(probed_late, passes / 10, passes / 20);
+    EXPECT_NEAR(probed, cycles, cycles / 10);
+    EXPECT_NEAR(probed_late, cycles / 10, cycles / 20);
 }
 
-TEST_F(Peers, NobodyToProbeIsSaid)
+TEST_F(Peers, EmptySetReturnsNoSlot)
 {
     EXPECT_EQ(sl_peers_next(&peers, &prng), SL_SLOT_NONE);
     sl_peers_add(&peers, 3, &prng);
@@ -97,7 +97,7 @@ static double chi_squared(const std::map<uint32_t, int> &counts, double expected
     return sum;
 }
 
-TEST_F(Peers, RandomPicksAreDistinctUnbiasedAndSpareTheExcepted)
+TEST_F(Peers, RandomPicksAreDistinctUnbiasedAndHonorExclusion)
 {
     for (uint32_t members : {5u, 7u, 60u}) {
         while (peers.count < members)
@@ -117,7 +117,7 @@ TEST_F(Peers, RandomPicksAreDistinctUnbiasedAndSpareTheExcepted)
     }
 }
 
-TEST_F(Peers, FewerThanAskedForAreAllGiven)
+TEST_F(Peers, PickReturnsAllIfFewerThanRequested)
 {
     sl_peers_add(&peers, 4, &prng);
     sl_peers_add(&peers, 9, &prng);

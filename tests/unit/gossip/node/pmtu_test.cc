@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Paths that drop long frames: detected, reported, and given short frames, for each zone
-// separately.
+// PMTU black holes are detected, reported and worked around separately for each zone.
 #include <algorithm>
 
 #include "tests/unit/gossip/detect/probe_fixture.h"
@@ -8,7 +7,7 @@
 namespace
 {
 
-constexpr uint32_t LEAST = SL_FRAME_BYTES_MIN, MOST = SL_FRAME_BYTES;
+constexpr uint32_t MIN_BYTES = SL_FRAME_BYTES_MIN, MAX_BYTES = SL_FRAME_BYTES;
 
 class Pmtu : public ProbeFixture
 {
@@ -22,13 +21,13 @@ class Pmtu : public ProbeFixture
     {
         return sl_pmtu_bytes(&engine(), zone);
     }
-    void Swallow(int times, uint32_t zone = 0)
+    void LoseLargeFrames(int times, uint32_t zone = 0)
     {
         for (int i = 0; i < times; i++)
             sl_pmtu_long_lost(&engine(), zone);
         // Confirm the black hole, if this has caused a fallback.
         for (int i = 0; i < 16; i++)
-            sl_pmtu_confirm(&engine(), zone, MOST);
+            sl_pmtu_confirm(&engine(), zone, MAX_BYTES);
     }
     // Tests the next length on a path of `mtu` bytes, and returns that length.
     uint32_t Search(uint32_t mtu)
@@ -45,68 +44,68 @@ class Pmtu : public ProbeFixture
 
 TEST_F(Pmtu, ConfirmedBlackHoleLimitsFramesAndIsReportedOnce)
 {
-    Swallow(3);
-    EXPECT_EQ(Bytes(), MOST);
-    Swallow(1);
-    EXPECT_EQ(Bytes(), LEAST);
-    EXPECT_EQ(engine().fast.pmtu_bytes[0], LEAST);
-    EXPECT_EQ(engine().fast.pmtu_bytes_least, LEAST);
-    Swallow(10);
+    LoseLargeFrames(3);
+    EXPECT_EQ(Bytes(), MAX_BYTES);
+    LoseLargeFrames(1);
+    EXPECT_EQ(Bytes(), MIN_BYTES);
+    EXPECT_EQ(engine().fast.pmtu_bytes[0], MIN_BYTES);
+    EXPECT_EQ(engine().fast.pmtu_bytes_least, MIN_BYTES);
+    LoseLargeFrames(10);
     EXPECT_EQ(node().count_events(SL_EVENT_PMTU_REDUCED), 1u);
     EXPECT_EQ(node().stats().pmtu_black_holes, 1u);
 }
 
-TEST_F(Pmtu, OneThatPassesBeginsTheCountAnew)
+TEST_F(Pmtu, DeliveredLargeFrameResetsLossCount)
 {
-    Swallow(3);
-    sl_pmtu_passed(&engine(), 0, MOST);
-    Swallow(3);
-    EXPECT_EQ(Bytes(), MOST);
+    LoseLargeFrames(3);
+    sl_pmtu_passed(&engine(), 0, MAX_BYTES);
+    LoseLargeFrames(3);
+    EXPECT_EQ(Bytes(), MAX_BYTES);
 }
 
-TEST_F(Pmtu, AShorterOneThatPassesSaysNothingOfLongOnes)
+TEST_F(Pmtu, DeliveredSmallFrameDoesNotResetLossCount)
 {
-    Swallow(3);
-    sl_pmtu_passed(&engine(), 0, MOST / 2);
-    Swallow(1);
-    EXPECT_EQ(Bytes(), LEAST);
+    LoseLargeFrames(3);
+    sl_pmtu_passed(&engine(), 0, MAX_BYTES / 2);
+    LoseLargeFrames(1);
+    EXPECT_EQ(Bytes(), MIN_BYTES);
 }
 
-TEST_F(Pmtu, ADoubtIsSettledByThePingThatFollows)
+TEST_F(Pmtu, SuspectedBlackHoleIsTestedByNextPing)
 {
     sl_pmtu_doubt(&engine(), 0);
-    EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), MOST);
-    m.answers = true;
+    EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), MAX_BYTES);
+    m.acks = true;
     Probe();
     cluster.run(10 * kMs);
     sl_pmtu_doubt(&engine(), 0);
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "one a while";
-    EXPECT_EQ(Bytes(), MOST);
+    EXPECT_EQ(Bytes(), MAX_BYTES);
 }
 
-TEST_F(Pmtu, EachZoneHasALimitOfItsOwn)
+TEST_F(Pmtu, IsTrackedPerZone)
 {
-    Swallow(3, 1);
-    Swallow(4, 2);
-    sl_pmtu_passed(&engine(), 2, MOST);
-    EXPECT_EQ(Bytes(0), MOST);
-    EXPECT_EQ(Bytes(1), MOST);
-    EXPECT_EQ(Bytes(2), LEAST);
-    EXPECT_EQ(engine().fast.pmtu_bytes[1], MOST);
-    EXPECT_EQ(engine().fast.pmtu_bytes[2], LEAST);
-    EXPECT_EQ(sl_pmtu_least_bytes(&engine()), LEAST);
-    EXPECT_EQ(node().stats().pmtu_bytes, LEAST);
-    sl_pmtu_tested(&engine(), 2, MOST, true);
-    EXPECT_EQ(sl_pmtu_least_bytes(&engine()), MOST);
+    LoseLargeFrames(3, 1);
+    LoseLargeFrames(4, 2);
+    sl_pmtu_passed(&engine(), 2, MAX_BYTES);
+    EXPECT_EQ(Bytes(0), MAX_BYTES);
+    EXPECT_EQ(Bytes(1), MAX_BYTES);
+    EXPECT_EQ(Bytes(2), MIN_BYTES);
+    EXPECT_EQ(engine().fast.pmtu_bytes[1], MAX_BYTES);
+    EXPECT_EQ(engine().fast.pmtu_bytes[2], MIN_BYTES);
+    EXPECT_EQ(sl_pmtu_least_bytes(&engine()), MIN_BYTES);
+    EXPECT_EQ(node().stats().pmtu_bytes, MIN_BYTES);
+    sl_pmtu_tested(&engine(), 2, MAX_BYTES, true);
+    EXPECT_EQ(sl_pmtu_least_bytes(&engine()), MAX_BYTES);
     EXPECT_EQ(node().count_events(SL_EVENT_PMTU_RESTORED), 1u);
 }
 
-TEST_F(Pmtu, WhatPassesIsFoundByHalves)
+TEST_F(Pmtu, BinarySearchFindsLimit)
 {
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "nothing to find out";
-    Swallow(4);
+    LoseLargeFrames(4);
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "not at once";
-    EXPECT_EQ(Search(1000), (LEAST + MOST) / 2);
+    EXPECT_EQ(Search(1000), (MIN_BYTES + MAX_BYTES) / 2);
     uint32_t next = sl_pmtu_test_bytes(&engine(), 0);
     EXPECT_GT(next, 1000u) << "at once, because that one passed";
     sl_pmtu_tested(&engine(), 0, next, false);
@@ -118,21 +117,21 @@ TEST_F(Pmtu, WhatPassesIsFoundByHalves)
     EXPECT_EQ(node().count_events(SL_EVENT_PMTU_RESTORED), 0u);
 }
 
-TEST_F(Pmtu, TheSearchBeginsAnewAndFindsThatAllPassAgain)
+TEST_F(Pmtu, RepeatedSearchDetectsRecovery)
 {
-    Swallow(4);
+    LoseLargeFrames(4);
     for (int i = 0; i < 4; i++)
         Search(1000);
-    for (int i = 0; i < 10 && Bytes() != MOST; i++)
+    for (int i = 0; i < 10 && Bytes() != MAX_BYTES; i++)
         Search(UINT32_MAX);
-    EXPECT_EQ(Bytes(), MOST);
+    EXPECT_EQ(Bytes(), MAX_BYTES);
     EXPECT_EQ(node().count_events(SL_EVENT_PMTU_RESTORED), 1u);
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u);
 }
 
-TEST_F(Pmtu, APathThatStaysShortIsSearchedSeldomer)
+TEST_F(Pmtu, SearchBacksOffOnStablePath)
 {
-    Swallow(4);
+    LoseLargeFrames(4);
     int tests = 0;
     for (int s = 0; s < 3600; s += 5) {
         cluster.run(5 * kS);
@@ -144,14 +143,14 @@ TEST_F(Pmtu, APathThatStaysShortIsSearchedSeldomer)
     EXPECT_LT(tests, 70) << "an hour";
 }
 
-TEST_F(Pmtu, APaddedPingFindsThatLongFramesPassAgain)
+TEST_F(Pmtu, AckedPaddedPingRaisesLimit)
 {
-    Swallow(4);
+    LoseLargeFrames(4);
     cluster.run(12 * kS);
-    m.answers = true;
+    m.acks = true;
     Probe();
     cluster.run(10 * kMs);
-    EXPECT_EQ(Bytes(), (LEAST + MOST) / 2);
+    EXPECT_EQ(Bytes(), (MIN_BYTES + MAX_BYTES) / 2);
 }
 
 // Makes claims as long as they can be.
@@ -161,7 +160,7 @@ void long_zone(sl_config &c, const char *zone)
     memcpy(c.zone, zone, strlen(zone));
 }
 
-TEST(PathCluster, NodesOfLongClaimsJoinWhereLongFramesVanish)
+TEST(PathCluster, NodesWithLargeClaimsJoinThroughBlackHole)
 {
     Cluster cluster;
     cluster.mtu = [](int, int) { return 1000u; };
@@ -174,7 +173,7 @@ TEST(PathCluster, NodesOfLongClaimsJoinWhereLongFramesVanish)
 }
 
 // Node 5 still sends, so the others see its view hash and ask it for repairs.
-TEST(PathCluster, AMemberThatReceivesNothingShortensNoPath)
+TEST(PathCluster, MemberThatReceivesNothingIsNotBlackHole)
 {
     Cluster cluster;
     for (int i = 1; i <= 7; i++)
@@ -216,7 +215,7 @@ uint8_t type_of(const ClusterPacket &packet)
 }
 
 // Nodes 1 to 10 in the east, 11 to 20 in the west, and between the two a path of 900 bytes.
-TEST(PathCluster, OnlyTheZoneBehindAShortPathGetsShortFrames)
+TEST(PathCluster, OnlyZoneBehindBlackHoleGetsSmallFrames)
 {
     constexpr uint32_t MTU = 900;
     Cluster cluster;
@@ -224,7 +223,7 @@ TEST(PathCluster, OnlyTheZoneBehindAShortPathGetsShortFrames)
         c.kv_max_keys = c.max_events = 0;
         long_zone(c, c.v4.ip[15] <= 10 ? "east" : "west");
     };
-    uint32_t near = 0, far = 0, swallowed = 0;
+    uint32_t near = 0, far = 0, oversized = 0;
     cluster.mtu = [](int a, int b) { return (a <= 10) == (b <= 10) ? UINT32_MAX : MTU; };
     for (int i = 1; i <= 20; i++)
         cluster.start(i, {1, 11});
@@ -245,24 +244,24 @@ TEST(PathCluster, OnlyTheZoneBehindAShortPathGetsShortFrames)
         uint32_t bytes = (uint32_t)p.bytes.size();
         (same ? near : far) = std::max(same ? near : far, bytes);
         // A PING may be a test of the path.
-        bool limited = cluster.node(p.from.ip[15]).stats().pmtu_bytes < MOST;
-        swallowed += !same && bytes > MTU && limited && type_of(p) != SL_FRAME_PING;
+        bool limited = cluster.node(p.from.ip[15]).stats().pmtu_bytes < MAX_BYTES;
+        oversized += !same && bytes > MTU && limited && type_of(p) != SL_FRAME_PING;
     };
     changes(20);
     EXPECT_GT(near, MTU) << "long frames within a zone";
-    EXPECT_GT(far, LEAST) << "what passes is used";
-    EXPECT_EQ(swallowed, 0u) << "from nodes that know";
-    size_t told = 0, mistaken = 0;
+    EXPECT_GT(far, MIN_BYTES) << "what passes is used";
+    EXPECT_EQ(oversized, 0u) << "from nodes that know";
+    size_t reported = 0, mistaken = 0;
     for (auto &[number, node] : cluster.nodes) {
         for (const SeenEvent &e : node->events) {
             if (e.type != SL_EVENT_PMTU_REDUCED)
                 continue;
             bool is_other = e.zone.substr(0, 4) == (number <= 10 ? "west" : "east");
-            (is_other ? told : mistaken)++;
+            (is_other ? reported : mistaken)++;
         }
     }
-    EXPECT_GE(told, 10u) << "of 20 nodes";
-    // Four refusals in a row by a busy member look like a short path.
+    EXPECT_GE(reported, 10u) << "of 20 nodes";
+    // Four consecutive requests dropped by a busy member look like a black hole.
     EXPECT_LE(mistaken, 1u);
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The reasons for which a configuration is refused.
+// Configuration validation and its error messages.
 #include "lib/api/profile.h"
 
 #include <gtest/gtest.h>
@@ -11,11 +11,11 @@ namespace
 {
 
 struct Retention {
-    const char *knob;
+    const char *option;
     uint64_t sl_config::*value_ns;
 };
 
-sl_config valid(const char *profile)
+sl_config valid_config(const char *profile)
 {
     sl_config c;
     EXPECT_EQ(sl_profile_load(&c, profile), 0);
@@ -26,7 +26,7 @@ sl_config valid(const char *profile)
     return c;
 }
 
-std::string complaint(const sl_config &c)
+std::string validation_error(const sl_config &c)
 {
     char errbuf[512] = "";
     bool is_good = sl_config_check(&c, errbuf, sizeof(errbuf)) == 0;
@@ -38,14 +38,14 @@ class ConfigRetention : public ::testing::TestWithParam<Retention>
 {
 };
 
-TEST_P(ConfigRetention, OutlivesTheLongestCutOrIsRefusedWithTheReason)
+TEST_P(ConfigRetention, MustCoverZoneTimeoutPlusSuspicion)
 {
-    sl_config c = valid("lan");
+    sl_config c = valid_config("lan");
     c.*GetParam().value_ns = c.zone_timeout_ns + c.suspicion_max_ns;
-    EXPECT_EQ(complaint(c), "");
+    EXPECT_EQ(validation_error(c), "");
     (c.*GetParam().value_ns)--;
-    std::string errbuf = complaint(c);
-    EXPECT_EQ(errbuf.find(GetParam().knob), 0u) << errbuf;
+    std::string errbuf = validation_error(c);
+    EXPECT_EQ(errbuf.find(GetParam().option), 0u) << errbuf;
     EXPECT_NE(errbuf.find("zone_timeout plus suspicion_max"), std::string::npos) << errbuf;
 }
 
@@ -53,34 +53,34 @@ INSTANTIATE_TEST_SUITE_P(
     Of, ConfigRetention,
     ::testing::Values(Retention{"dead_retention", &sl_config::dead_retention_ns},
                       Retention{"left_retention", &sl_config::left_retention_ns}),
-    [](const auto &info) { return std::string(info.param.knob); });
+    [](const auto &info) { return std::string(info.param.option); });
 
-TEST(ConfigState, EachKeyNeedsRoomForAValue)
+TEST(ConfigState, ByteLimitsMustCoverKeyLimits)
 {
-    sl_config c = valid("lan");
+    sl_config c = valid_config("lan");
     c.kv_max_keys = 65537;
-    EXPECT_EQ(complaint(c),
+    EXPECT_EQ(validation_error(c),
               "kv_max_bytes is 4194304, must be between 4194368 and 4294967295: at least 64 bytes "
               "for each of kv_max_keys; raise it, or lower kv_max_keys");
     c.kv_max_bytes = 4194368;
-    EXPECT_EQ(complaint(c), "");
+    EXPECT_EQ(validation_error(c), "");
     c.kv_max_member_keys = 32769;
-    EXPECT_EQ(complaint(c),
+    EXPECT_EQ(validation_error(c),
               "kv_max_member_bytes is 2097152, must be between 2097216 and 4294967295: at least 64 "
               "bytes for each of kv_max_member_keys; raise it, or lower kv_max_member_keys");
 }
 
-TEST(ConfigState, WithoutKeysItNeedsNoRoom)
+TEST(ConfigState, DisabledKvAllowsZeroByteLimits)
 {
-    sl_config c = valid("lan");
+    sl_config c = valid_config("lan");
     c.kv_max_keys = c.kv_max_bytes = c.kv_max_member_bytes = 0;
-    EXPECT_EQ(complaint(c), "");
+    EXPECT_EQ(validation_error(c), "");
 }
 
-TEST(ConfigProfiles, AreValidAsTheyAre)
+TEST(ConfigProfiles, DefaultsAreValid)
 {
     for (const char *profile : {"lan", "wan", "fast"})
-        EXPECT_EQ(complaint(valid(profile)), "") << profile;
+        EXPECT_EQ(validation_error(valid_config(profile)), "") << profile;
 }
 
 } // namespace

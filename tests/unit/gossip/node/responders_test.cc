@@ -8,7 +8,7 @@
 namespace
 {
 
-sl_endpoint at(uint8_t i)
+sl_endpoint make_endpoint(uint8_t i)
 {
     const uint8_t ip[4] = {10, 0, 0, i};
     return sl_endpoint_v4(ip, 7947);
@@ -17,9 +17,9 @@ sl_endpoint at(uint8_t i)
 class Responders : public ::testing::Test
 {
   protected:
-    void note(uint64_t id, uint8_t where)
+    void record(uint64_t id, uint8_t host)
     {
-        sl_endpoint endpoint = at(where);
+        sl_endpoint endpoint = make_endpoint(host);
         sl_responders_note(&all, id, &endpoint);
     }
 
@@ -38,26 +38,26 @@ class Responders : public ::testing::Test
     sl_random prng = {{1, 0}, 0};
 };
 
-TEST_F(Responders, AtFirstThereAreNone)
+TEST_F(Responders, StartsEmpty)
 {
     EXPECT_TRUE(known().empty());
 }
 
-TEST_F(Responders, EachIsKeptOnceAtItsLastAddress)
+TEST_F(Responders, KeepsOneEntryPerMemberWithLatestAddress)
 {
-    note(7, 1);
-    note(8, 2);
-    note(7, 3);
+    record(7, 1);
+    record(8, 2);
+    record(7, 3);
     EXPECT_EQ(known(), (std::set<uint64_t>{7, 8}));
     EXPECT_EQ(all.count, 2u);
-    sl_endpoint moved = at(3);
+    sl_endpoint moved = make_endpoint(3);
     EXPECT_TRUE(sl_endpoint_equal(&all.all[0].endpoint, &moved));
 }
 
-TEST_F(Responders, TheOldestGivesWay)
+TEST_F(Responders, EvictsOldestWhenFull)
 {
     for (uint64_t id = 1; id <= SL_RESPONDERS_MAX + 1; id++)
-        note(id, (uint8_t)id);
+        record(id, (uint8_t)id);
     std::set<uint64_t> ids = known();
     EXPECT_EQ(ids.size(), (size_t)SL_RESPONDERS_MAX);
     EXPECT_EQ(ids.count(1), 0u);

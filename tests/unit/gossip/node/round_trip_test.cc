@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// RFC 6298, section 2, in integers; and what a path's loss asks for.
+// RTT estimation (RFC 6298, section 2), and the tries and helpers derived from packet loss.
 #include <gtest/gtest.h>
 
 extern "C" {
@@ -8,7 +8,7 @@ extern "C" {
 
 constexpr uint64_t kMs = 1000000;
 
-TEST(RoundTrip, FirstSampleGivesThreeTimesItself)
+TEST(RoundTrip, FirstTimeoutIsThreeTimesSample)
 {
     sl_round_trip path = {};
     EXPECT_EQ(sl_round_trip_timeout_ns(&path), 0u);
@@ -23,7 +23,7 @@ TEST(RoundTrip, LaterSamplesWeighAnEighthAndAQuarter)
     sl_round_trip path = {};
     sl_round_trip_note(&path, 100 * kMs);
     sl_round_trip_note(&path, 180 * kMs);
-    EXPECT_EQ(path.deviation_ns, 50 * kMs * 3 / 4 + 80 * kMs / 4); // by the old smoothed value
+    EXPECT_EQ(path.deviation_ns, 50 * kMs * 3 / 4 + 80 * kMs / 4); // uses the previous SRTT
     EXPECT_EQ(path.smoothed_ns, 110 * kMs);
 }
 
@@ -36,7 +36,7 @@ TEST(RoundTrip, SteadyPathHasATimeoutJustAboveItsRoundTrip)
     EXPECT_LT(sl_round_trip_timeout_ns(&path), 46 * kMs);
 }
 
-TEST(RoundTrip, OneAnswerOfAMemberThatStalledStretchesLittle)
+TEST(RoundTrip, SingleOutlierHasLimitedEffect)
 {
     sl_round_trip path = {};
     for (int i = 0; i < 100; i++)
@@ -45,7 +45,7 @@ TEST(RoundTrip, OneAnswerOfAMemberThatStalledStretchesLittle)
     EXPECT_LT(sl_round_trip_timeout_ns(&path), 120 * kMs);
 }
 
-TEST(RoundTrip, PathThatBecameSlowIsLearnedInAFewAnswers)
+TEST(RoundTrip, AdaptsToHigherRttWithinFewSamples)
 {
     sl_round_trip path = {};
     for (int i = 0; i < 100; i++)
@@ -55,7 +55,7 @@ TEST(RoundTrip, PathThatBecameSlowIsLearnedInAFewAnswers)
     EXPECT_GT(sl_round_trip_timeout_ns(&path), 600 * kMs);
 }
 
-TEST(RoundTrip, ZeroNanosecondsAreASampleToo)
+TEST(RoundTrip, ZeroIsValidSample)
 {
     sl_round_trip path = {};
     for (int i = 0; i < 100; i++)
@@ -72,7 +72,7 @@ static sl_round_trip lossy(uint32_t every)
     return path;
 }
 
-TEST(RoundTrip, AtOnePercentLossNoFurtherTriesOrHelpersAreAsked)
+TEST(RoundTrip, OnePercentLossAddsNoTriesOrHelpers)
 {
     sl_round_trip path = lossy(50); /* 1 % loss each way is 2 % of round trips */
     EXPECT_EQ(sl_round_trip_tries(&path, 3, 16), 3u);
@@ -97,7 +97,7 @@ TEST(RoundTrip, TriesAndHelpersRiseWithTheLossUpToTheirBounds)
     EXPECT_EQ(sl_round_trip_helpers(&dead, 3, 16), 16u);
 }
 
-TEST(RoundTrip, ALuckyRunOfAnswersDoesNotWeakenTheProbesOfALossyPath)
+TEST(RoundTrip, ShortLosslessRunKeepsExtraTries)
 {
     sl_round_trip path = lossy(9);
     sl_round_trip_note_tries(&path, 0, 40);
@@ -105,7 +105,7 @@ TEST(RoundTrip, ALuckyRunOfAnswersDoesNotWeakenTheProbesOfALossyPath)
     EXPECT_EQ(sl_round_trip_helpers(&path, 3, 16), 4u);
 }
 
-TEST(RoundTrip, LossIsForgottenOnceAnswersComeAgain)
+TEST(RoundTrip, LossEstimateDecays)
 {
     sl_round_trip path = lossy(2);
     sl_round_trip_note_tries(&path, 0, 200);

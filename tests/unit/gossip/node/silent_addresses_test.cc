@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The traffic to an address that has never answered is limited, because it may be anybody's.
+// Traffic to an address that has never replied is rate-limited, because it may belong to a third
+// party.
 #include "lib/gossip/node/silent_addresses.h"
 
 #include <gtest/gtest.h>
@@ -12,20 +13,21 @@ namespace
 
 constexpr int kVictim = 50;
 
-sl_endpoint at(uint32_t host, uint16_t port = 7947)
+sl_endpoint make_endpoint(uint32_t host, uint16_t port = 7947)
 {
     const uint8_t ip[4] = {198, 18, (uint8_t)(host >> 8), (uint8_t)host};
     return sl_endpoint_v4(ip, port);
 }
 
-// Seconds at which an address gets a probe, if twice a second some member there is due.
+// Attempts a probe every 500 ms to an address claimed by `members` members. Returns the times, in
+// seconds, of those allowed.
 std::vector<uint64_t> probed_s(uint64_t members)
 {
     sl_silent_addresses all = {};
-    const sl_endpoint one = at(1);
+    const sl_endpoint one = make_endpoint(1);
     std::vector<uint64_t> seconds;
     for (uint64_t ms = 0; ms < 40000; ms += 500) {
-        const sl_endpoint to = at(1, (uint16_t)(1 + ms));
+        const sl_endpoint to = make_endpoint(1, (uint16_t)(1 + ms));
         if (!sl_silent_addresses_probe(&all, &to, 1 + ms % members, ms * kMs, SL_URGENCY_NONE))
             continue;
         EXPECT_TRUE(sl_silent_addresses_ping(&all, &to, ms * kMs, true));
@@ -37,16 +39,16 @@ std::vector<uint64_t> probed_s(uint64_t members)
     return seconds;
 }
 
-TEST(SilentAddresses, GetAProbeASecondOrFewerIfManyMembersClaimThem)
+TEST(AddrLimiter, ProbesBackOffIfManyMembersShareAddress)
 {
     EXPECT_EQ(probed_s(1).size(), 40u);
     EXPECT_EQ(probed_s(7), (std::vector<uint64_t>{0, 4, 20, 36}));
 }
 
-TEST(SilentAddresses, AllowBurstOfThreeProbePingsThenOnePerSecond)
+TEST(AddrLimiter, AllowsBurstOfThreeProbePingsThenOnePerSecond)
 {
     sl_silent_addresses all = {};
-    const sl_endpoint one = at(1);
+    const sl_endpoint one = make_endpoint(1);
     std::vector<uint64_t> sent_ms;
     for (uint64_t ms = 0; ms < 2500; ms += 100) {
         if (sl_silent_addresses_ping(&all, &one, ms * kMs, true))
@@ -57,14 +59,14 @@ TEST(SilentAddresses, AllowBurstOfThreeProbePingsThenOnePerSecond)
     EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 5 * kS, false));
 }
 
-TEST(SilentAddresses, GetNoMoreBecauseOfOtherAddressesInTheirPlace)
+TEST(AddrLimiter, HashCollisionsDoNotResetLimit)
 {
     sl_silent_addresses all = {};
-    const sl_endpoint one = at(0);
+    const sl_endpoint one = make_endpoint(0);
     for (int i = 0; i < 2; i++)
         EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 0, true));
     for (uint32_t host = 1; host < 20 * SL_SILENT_ADDRESSES; host++) {
-        const sl_endpoint other = at(host);
+        const sl_endpoint other = make_endpoint(host);
         sl_silent_addresses_probe(&all, &other, host, kMs, SL_URGENCY_FINAL);
         sl_silent_addresses_ping(&all, &other, kMs, true);
         sl_silent_addresses_heard(&all, &other);
@@ -72,10 +74,10 @@ TEST(SilentAddresses, GetNoMoreBecauseOfOtherAddressesInTheirPlace)
     EXPECT_FALSE(sl_silent_addresses_ping(&all, &one, 2 * kMs, true));
 }
 
-TEST(SilentAddresses, AreAskedOnceForTheirView)
+TEST(AddrLimiter, AllowsOneSyncPerAddress)
 {
     sl_silent_addresses all = {};
-    const sl_endpoint one = at(1), other = at(2);
+    const sl_endpoint one = make_endpoint(1), other = make_endpoint(2);
     EXPECT_TRUE(sl_silent_addresses_sync(&all, &one));
     EXPECT_FALSE(sl_silent_addresses_sync(&all, &one));
     EXPECT_TRUE(sl_silent_addresses_sync(&all, &other));
@@ -98,8 +100,8 @@ void expect_bare_pings(Cluster &cluster, int *count)
     };
 }
 
-// Whoever makes up members there sends a few hundred bytes, once.
-TEST(SilentAddresses, GetLittleThoughManyMadeUpMembersClaimThem)
+// The attacker pays for the fake claims only once, so probing them must not amplify.
+TEST(AddrLimiter, ManyFakeMembersCannotFloodVictim)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -114,11 +116,11 @@ TEST(SilentAddresses, GetLittleThoughManyMadeUpMembersClaimThem)
     EXPECT_LT(count, 3 * (3 + 12));
 }
 
-// Else a sync would not make two views equal.
-TEST(SilentAddresses, ThatManyMembersClaimDoNotDelayAVerdict)
+// Otherwise anti-entropy could not make two views converge.
+TEST(AddrLimiter, UrgentProbesBypassBackoff)
 {
     sl_silent_addresses all = {};
-    const sl_endpoint one = at(1);
+    const sl_endpoint one = make_endpoint(1);
     EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 1, 0, SL_URGENCY_NONE));
     EXPECT_FALSE(sl_silent_addresses_probe(&all, &one, 2, kS, SL_URGENCY_NONE));
     EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 2, kS, SL_URGENCY_SAID_DEAD));
@@ -127,8 +129,9 @@ TEST(SilentAddresses, ThatManyMembersClaimDoNotDelayAVerdict)
     EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 3, 2 * kS, SL_URGENCY_FINAL));
 }
 
-// The member is everybody's fast neighbor and refutes all the time, and a liar asks for help.
-TEST(SilentAddresses, ShareOneRateLimitForAllKindsOfPing)
+// The member is a fast-probe neighbor of every node and keeps refuting, while an adversary sends
+// PING_REQs for it.
+TEST(AddrLimiter, AllPingTypesShareOneLimit)
 {
     sl_fastprobe_config fastprobe = {};
     fastprobe.interval_ns = 50 * kMs;
@@ -141,7 +144,7 @@ TEST(SilentAddresses, ShareOneRateLimitForAllKindsOfPing)
     };
     form(cluster, 5);
     Puppet adversary(cluster, 9, "liar");
-    adversary.answers = adversary.nacks = true;
+    adversary.acks = adversary.nacks = true;
     adversary.introduce(cluster.node(1));
     int count = 0;
     expect_bare_pings(cluster, &count);
@@ -156,8 +159,8 @@ TEST(SilentAddresses, ShareOneRateLimitForAllKindsOfPing)
     EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "m", SL_DEAD); }, 10 * kS));
 }
 
-// Counts the events of this type at all nodes, if n6 can never reach n2 to n4.
-size_t events_with_a_cut(uint32_t helpers, sl_event_type type)
+// Returns the total number of events of this type when n6 cannot reach n2, n3 or n4.
+size_t count_events_with_partition(uint32_t helpers, sl_event_type type)
 {
     Cluster cluster;
     cluster.configure = [=](sl_config &c) { c.probe_helpers = helpers; };
@@ -174,21 +177,21 @@ size_t events_with_a_cut(uint32_t helpers, sl_event_type type)
     return count;
 }
 
-// That is why helpers are asked about such addresses, too.
-TEST(SilentAddresses, OfAMemberBehindACutNeedHelpers)
+// This is why unvalidated addresses are also probed indirectly.
+TEST(AddrLimiter, HelpersPreventSuspicionOfPartitionedMember)
 {
-    EXPECT_EQ(events_with_a_cut(4, SL_EVENT_MEMBER_SUSPECT), 0u);
-    EXPECT_GT(events_with_a_cut(0, SL_EVENT_MEMBER_SUSPECT), 10u);
+    EXPECT_EQ(count_events_with_partition(4, SL_EVENT_MEMBER_SUSPECT), 0u);
+    EXPECT_GT(count_events_with_partition(0, SL_EVENT_MEMBER_SUSPECT), 10u);
 }
 
-TEST(SilentAddresses, AreNotAccusedForTwoLostPings)
+TEST(AddrLimiter, TwoLostPingsCauseNoSuspicion)
 {
     Cluster cluster;
     form(cluster, 1);
     Puppet member(cluster, kVictim, "m");
     member.introduce(cluster.node(1));
     ASSERT_TRUE(cluster.run_until([&] { return member.received.size() == 2; }, 5 * kS));
-    member.answers = true;
+    member.acks = true;
     cluster.run(5 * kS);
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
@@ -214,7 +217,7 @@ void claim_only_v6(Puppet &member, ClusterNode &to)
     member.gossip(to, {claim});
 }
 
-TEST(DualStackPeers, WithoutOneAMemberOfTheOtherFamilyIsFoundDead)
+TEST(DualStackPeers, OtherFamilyMemberIsDeclaredDeadWithoutHelper)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) { c.max_members = 3000; };
@@ -224,7 +227,7 @@ TEST(DualStackPeers, WithoutOneAMemberOfTheOtherFamilyIsFoundDead)
     EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "six", SL_DEAD); }, 5 * kS));
 }
 
-TEST(DualStackPeers, OneKeepsAMemberOfTheOtherFamilyAliveUntilItEnds)
+TEST(DualStackPeers, OtherFamilyMemberIsMonitoredThroughHelper)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) {
@@ -235,18 +238,18 @@ TEST(DualStackPeers, OneKeepsAMemberOfTheOtherFamilyAliveUntilItEnds)
     form(cluster, 4);
     Puppet six(cluster, 9, "six");
     six.endpoint = v6_of(9);
-    six.answers = true;
+    six.acks = true;
     claim_only_v6(six, cluster.node(2));
     cluster.run(10 * kS);
     EXPECT_TRUE(all_say(cluster, "six", SL_ALIVE));
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
 
-    // n1 asks the bridge before it accepts a suspicion that nobody else pursues.
+    // n1 probes through the dual-stack peer before it acts on an unconfirmed suspicion.
     six.gossip(cluster.node(1), {six.accusation("six", sl_word(1000, 0, SL_SUSPECT), "n3")});
     cluster.run(10 * kS);
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 0u);
 
-    six.answers = false;
+    six.acks = false;
     EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "six", SL_DEAD); }, 10 * kS));
 }
 

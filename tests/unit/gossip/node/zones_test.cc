@@ -43,7 +43,7 @@ TEST_F(Zones, DefaultIsNoZone)
     EXPECT_EQ(LiveIn(SL_ZONE_NONE), 0u);
 }
 
-TEST_F(Zones, OneNameIsOneZone)
+TEST_F(Zones, SameIdMapsToSameZone)
 {
     uint32_t east = sl_zones_enter(&zones, 111);
     uint32_t west = sl_zones_enter(&zones, 222);
@@ -51,7 +51,7 @@ TEST_F(Zones, OneNameIsOneZone)
     EXPECT_EQ(sl_zones_enter(&zones, 111), east);
 }
 
-TEST_F(Zones, MembersAreCountedWhereTheyAreNow)
+TEST_F(Zones, LiveCountsFollowMoves)
 {
     uint32_t east = sl_zones_enter(&zones, 111);
     uint32_t west = sl_zones_enter(&zones, 222);
@@ -79,7 +79,7 @@ TEST_F(Zones, CanariesAreLiveMembersOfTheZone)
     EXPECT_TRUE(Canaries(east).empty());
 }
 
-TEST_F(Zones, ThePlacesOfDeadCanariesGoToWhoAnswers)
+TEST_F(Zones, RespondersReplaceDeadCanaries)
 {
     uint32_t east = sl_zones_enter(&zones, 111);
     for (uint32_t slot = 0; slot < 20; slot++)
@@ -92,7 +92,7 @@ TEST_F(Zones, ThePlacesOfDeadCanariesGoToWhoAnswers)
     EXPECT_EQ(Canaries(east), (std::set<uint32_t>{11, 12}));
 }
 
-TEST_F(Zones, WhoAnsweredLastIsTheLatestCanary)
+TEST_F(Zones, LastResponderIsNewestCanary)
 {
     uint32_t east = sl_zones_enter(&zones, 111);
     for (uint32_t slot = 0; slot < 20; slot++)
@@ -106,7 +106,7 @@ TEST_F(Zones, WhoAnsweredLastIsTheLatestCanary)
     EXPECT_EQ(Canaries(east).count(3), 0u);
 }
 
-TEST_F(Zones, WhoIsNotLiveBecomesNoCanary)
+TEST_F(Zones, NonLiveMemberDoesNotBecomeCanary)
 {
     uint32_t east = sl_zones_enter(&zones, 111);
     sl_zones_put(&zones, 1, east);
@@ -114,7 +114,7 @@ TEST_F(Zones, WhoIsNotLiveBecomesNoCanary)
     EXPECT_EQ(Canaries(east), (std::set<uint32_t>{1}));
 }
 
-TEST_F(Zones, FindingEntersNothing)
+TEST_F(Zones, FindDoesNotInsert)
 {
     EXPECT_EQ(sl_zones_find(&zones, 111), SL_ZONE_NONE);
     EXPECT_EQ(zones.count, 1u);
@@ -122,7 +122,7 @@ TEST_F(Zones, FindingEntersNothing)
     EXPECT_EQ(sl_zones_find(&zones, 111), east);
 }
 
-TEST_F(Zones, PastTheBoundAZoneIsNotToldApartUntilAnotherIsEmpty)
+TEST_F(Zones, FullTableRejectsNewZoneUntilOneIsEmpty)
 {
     for (uint64_t id = 1; id < zones.capacity; id++)
         sl_zones_put(&zones, (uint32_t)id, sl_zones_enter(&zones, id));

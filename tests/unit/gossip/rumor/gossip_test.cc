@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How long a rumor is pushed and then pull-only, and the modes of rounds.
+// Rumor lifetime (pushed, then pull-only) and the push and pull gossip modes.
 #include <algorithm>
 
 #include "tests/unit/speaker.h"
@@ -9,19 +9,19 @@
 namespace
 {
 
-using namespace speaker;
+using namespace single_engine;
 
-TEST_F(Speaker, ASuspicionIsPushedForOneRound)
+TEST_F(SingleEngine, SuspicionIsPushedForOneRound)
 {
     start();
-    hear({suspect(id_of(7), kWord)});
+    receive({suspect(id_of(7), kWord)});
     run(kS);
     EXPECT_GE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout);
     EXPECT_LE(sl_engine_stats(e)->rumors_sent, config.gossip_fanout + 1u);
 }
 
 /* The claim is from a later version, and has more fields. */
-TEST_F(Speaker, AClaimIsPassedOnWithFieldsThatThisNodeDoesNotKnow)
+TEST_F(SingleEngine, ForwardedClaimKeepsUnknownFields)
 {
     start();
     const std::string name = name_of(1), fields = {99, 3, 'a', '\0', 'z'};
@@ -31,19 +31,19 @@ TEST_F(Speaker, AClaimIsPassedOnWithFieldsThatThisNodeDoesNotKnow)
     Bytes claim(SL_RECORD_ALIVE_BYTES_MAX);
     claim.resize(sl_record_write_alive(claim.data(), (uint32_t)claim.size(), id_of(1), kWord + 4,
                                        &identity));
-    hear({claim});
+    receive({claim});
     run(kS);
-    size_t passed_on = 0;
+    size_t forwarded = 0;
     for (const Sent &s : sent)
-        passed_on += std::search(s.bytes.begin(), s.bytes.end(), claim.begin(), claim.end()) !=
+        forwarded += std::search(s.bytes.begin(), s.bytes.end(), claim.begin(), claim.end()) !=
                      s.bytes.end();
-    EXPECT_GT(passed_on, 0u);
+    EXPECT_GT(forwarded, 0u);
 }
 
-TEST_F(Speaker, ARumorIsPushedItsLimitOfSendsAndIsThenPullOnlyUntilRepairTakesOver)
+TEST_F(SingleEngine, RumorIsPushedThenPullOnlyThenExpires)
 {
     start();
-    hear_updates(1, 1);
+    receive_updates(1, 1);
     run(2 * kS);
     EXPECT_EQ(sl_engine_stats(e)->rumors_queued, 0u);
     EXPECT_GE(sl_engine_stats(e)->rumors_sent, 2u * 4);
@@ -54,29 +54,29 @@ TEST_F(Speaker, ARumorIsPushedItsLimitOfSendsAndIsThenPullOnlyUntilRepairTakesOv
     EXPECT_EQ(block(), nullptr);
 }
 
-TEST_F(Speaker, InASmallClusterARumorIsPushedForTwoRounds)
+TEST_F(SingleEngine, SmallClusterPushesRumorForTwoRounds)
 {
     start();
     for (uint32_t i = 4; i <= kMembers; i++)
         sl_engine_member_gone(e, sl_view_find(sl_engine_view(e), id_of(i), nullptr));
-    hear_updates(1, 1);
+    receive_updates(1, 1);
     run(2 * kS);
     EXPECT_GE(sl_engine_stats(e)->rumors_sent, 2u * config.gossip_fanout);
 }
 
-TEST_F(Speaker, PushModeNeverPulls)
+TEST_F(SingleEngine, PushModeNeverPulls)
 {
     config.gossip_mode = SL_GOSSIP_PUSH;
     start();
     run(3 * kS);
-    hear_updates(1, 1);
+    receive_updates(1, 1);
     run(3 * kS);
     for (const Sent &s : sent)
         EXPECT_NE(s.type, SL_FRAME_PULL);
     EXPECT_GE(sl_engine_stats(e)->rumors_sent, 8u);
 }
 
-TEST_F(Speaker, PushPullModePushesWhileThereAreRumorsAndElsePullsFromOnePeer)
+TEST_F(SingleEngine, PushPullModePullsFromOnePeerWhenIdle)
 {
     config.gossip_mode = SL_GOSSIP_PUSH_PULL;
     start();
@@ -84,7 +84,7 @@ TEST_F(Speaker, PushPullModePushesWhileThereAreRumorsAndElsePullsFromOnePeer)
     ASSERT_NE(idle, nullptr);
     EXPECT_EQ(idle->type, SL_FRAME_PULL);
     EXPECT_EQ(idle->copies, 1u);
-    hear_updates(1, 1);
+    receive_updates(1, 1);
     const Sent *busy = next_round();
     ASSERT_NE(busy, nullptr);
     EXPECT_EQ(busy->type, SL_FRAME_GOSSIP);
@@ -92,11 +92,11 @@ TEST_F(Speaker, PushPullModePushesWhileThereAreRumorsAndElsePullsFromOnePeer)
     EXPECT_EQ(busy->records.size(), 1u);
 }
 
-TEST_F(Speaker, PullModeNeverPushesAndPullsInEveryInterval)
+TEST_F(SingleEngine, PullModeNeverPushesAndPullsInEveryInterval)
 {
     config.gossip_mode = SL_GOSSIP_PULL;
     start();
-    hear_updates(1, 1);
+    receive_updates(1, 1);
     run(2 * kS);
     size_t rounds = 0;
     for (const Sent &s : sent) {
@@ -108,29 +108,29 @@ TEST_F(Speaker, PullModeNeverPushesAndPullsInEveryInterval)
     EXPECT_EQ(block()->record_count, 1u);
 }
 
-TEST_F(Speaker, WhoLeavesPushesEvenWherePullingIsTheMode)
+TEST_F(SingleEngine, LeaveIsPushedInPullMode)
 {
     config.gossip_mode = SL_GOSSIP_PULL;
     start();
     ASSERT_EQ(sl_engine_leave(e, now), 0);
     run(kS);
-    size_t told = 0;
+    size_t notified = 0;
     for (const Sent &s : sent)
-        told += names(s, sl_engine_self_id(e), SL_RECORD_LEFT) ? s.copies : 0;
-    EXPECT_GE(told, 2u * config.gossip_fanout);
+        notified += has_record(s, sl_engine_self_id(e), SL_RECORD_LEFT) ? s.copies : 0;
+    EXPECT_GE(notified, 2u * config.gossip_fanout);
 }
 
-TEST_F(Speaker, AChangeIsUnsettledForTheSpreadTime)
+TEST_F(SingleEngine, ChangeIsUnsettledForDisseminationTime)
 {
     start();
     const uint32_t *unsettled = &sl_view_summary(sl_engine_view(e))->unsettled;
-    hear_updates(9, 1);
+    receive_updates(9, 1);
     EXPECT_EQ(*unsettled, 1u);
     run(config.spread_ns * 5 / 4);
     EXPECT_EQ(*unsettled, 0u) << "though nothing else changed";
-    hear_updates(1, 3);
+    receive_updates(1, 3);
     run(config.spread_ns / 2);
-    hear_updates(4, 2);
+    receive_updates(4, 2);
     EXPECT_EQ(*unsettled, 5u);
     run(config.spread_ns * 3 / 4);
     EXPECT_EQ(*unsettled, 2u);
@@ -138,24 +138,24 @@ TEST_F(Speaker, AChangeIsUnsettledForTheSpreadTime)
     EXPECT_EQ(*unsettled, 0u);
 }
 
-TEST_F(Speaker, OnlyWhoWasSentTheLeaveCountsAsTold)
+TEST_F(SingleEngine, LeaveCountsOnlyRecipientsAsNotified)
 {
     start();
     ASSERT_EQ(sl_engine_announce(e, now), 0);
     run(kS);
-    hear_updates(1, 50);
+    receive_updates(1, 50);
     sent.clear();
     ASSERT_EQ(sl_engine_leave(e, now), 0);
     run(3 * kS);
     ASSERT_EQ(e->phase, SL_PHASE_LEFT);
-    uint64_t told = 0;
+    uint64_t notified = 0;
     for (const Sent &s : sent)
-        told += names(s, sl_engine_self_id(e), SL_RECORD_LEFT) ? s.copies : 0;
-    EXPECT_EQ(sl_engine_stats(e)->leave_notified_members, told);
+        notified += has_record(s, sl_engine_self_id(e), SL_RECORD_LEFT) ? s.copies : 0;
+    EXPECT_EQ(sl_engine_stats(e)->leave_notified_members, notified);
 }
 
 // A worker may be copying out of any block that was published since its last quiescent state.
-TEST_F(Speaker, ABlockThatAReaderMayHoldStaysAsItWasAndIsUsedAgainAfterwards)
+TEST_F(SingleEngine, RumorBlockIsReusedOnlyAfterGracePeriod)
 {
     grace_ns = 3600 * kS;
     start();
@@ -165,7 +165,7 @@ TEST_F(Speaker, ABlockThatAReaderMayHoldStaysAsItWasAndIsUsedAgainAfterwards)
         return Bytes(at, at + sizeof(*b));
     };
     for (uint32_t i = 1; i <= 3 * SL_BLOCKS; i++) {
-        hear_updates(i, 1);
+        receive_updates(i, 1);
         run(2 * config.gossip_interval_ns);
         if (block() != nullptr)
             held.emplace(block(), bytes_of(block()));
@@ -176,16 +176,16 @@ TEST_F(Speaker, ABlockThatAReaderMayHoldStaysAsItWasAndIsUsedAgainAfterwards)
     uint64_t last = block()->number;
     grace_ns = 0;
     for (uint32_t i = 20; i <= 22; i++) {
-        hear_updates(i, 1);
+        receive_updates(i, 1);
         run(2 * config.gossip_interval_ns);
     }
     EXPECT_GE(block()->number, last + 3);
 }
 
-TEST_F(Speaker, ABlockHoldsWhatFitsOfManyRumors)
+TEST_F(SingleEngine, RumorBlockIsFilledToSizeLimit)
 {
     start();
-    hear_updates(1, kMembers);
+    receive_updates(1, kMembers);
     run(2 * config.gossip_interval_ns);
     ASSERT_NE(block(), nullptr);
     uint32_t bytes = (uint32_t)alive(1, kWord).size();
@@ -194,11 +194,11 @@ TEST_F(Speaker, ABlockHoldsWhatFitsOfManyRumors)
     EXPECT_GT(sl_engine_stats(e)->rumors_queued, block()->record_count);
 }
 
-TEST_F(Speaker, ARoundHasSeveralFramesWhileRumorsWaitAndTheCapAllows)
+TEST_F(SingleEngine, RoundSendsMultipleFramesIfBandwidthAllows)
 {
     config.bandwidth_limit = config.join_bandwidth_limit = 2000000;
     start();
-    hear_updates(1, 300);
+    receive_updates(1, 300);
     run(2 * config.gossip_interval_ns);
     EXPECT_GE(sl_engine_stats(e)->rumors_sent, 300 * config.gossip_fanout);
 }

@@ -49,7 +49,7 @@ class Rumors : public ::testing::Test
     sl_rumors rumors;
 };
 
-TEST_F(Rumors, LeastSentGoesFirstThenLatest)
+TEST_F(Rumors, OrdersByFewestSendsThenNewest)
 {
     add(1);
     add(2);
@@ -60,7 +60,7 @@ TEST_F(Rumors, LeastSentGoesFirstThenLatest)
     EXPECT_EQ(walk(), (std::vector<uint32_t>{4, 3, 2, 1}));
 }
 
-TEST_F(Rumors, NewerOneAboutTheSameMemberReplacesAndStartsAfresh)
+TEST_F(Rumors, NewRumorReplacesOldOneForSameMember)
 {
     add(1);
     add(2);
@@ -71,7 +71,7 @@ TEST_F(Rumors, NewerOneAboutTheSameMemberReplacesAndStartsAfresh)
     EXPECT_EQ(sl_rumors_count(&rumors), 2u);
 }
 
-TEST_F(Rumors, AtItsLimitOfSendsItBecomesPullOnly)
+TEST_F(Rumors, BecomesPullOnlyAtSendLimit)
 {
     add(1);
     add(2);
@@ -115,7 +115,7 @@ TEST_F(Rumors, PullOnlyRumorsExpire)
     EXPECT_GT(rumors.version, version);
 }
 
-TEST_F(Rumors, NewsOfAMemberWhoseRumorWasPullOnlyIsPushedAgain)
+TEST_F(Rumors, UpdateMakesPullOnlyRumorPushedAgain)
 {
     add(1);
     charge(1, 4, 4);
@@ -125,7 +125,7 @@ TEST_F(Rumors, NewsOfAMemberWhoseRumorWasPullOnlyIsPushedAgain)
     EXPECT_EQ(sl_rumors_count(&rumors), 1u);
 }
 
-TEST_F(Rumors, FullQueueRefusesNewMembersButTakesNewsOfItsOwn)
+TEST_F(Rumors, FullQueueAcceptsOnlyUpdatesOfQueuedMembers)
 {
     for (uint32_t slot = 0; slot < 8; slot++)
         EXPECT_TRUE(add(slot));
@@ -135,7 +135,7 @@ TEST_F(Rumors, FullQueueRefusesNewMembersButTakesNewsOfItsOwn)
     EXPECT_TRUE(add(99));
 }
 
-TEST_F(Rumors, AFullQueueGivesUpAPullOnlyRumorThenTheMostSentOfALesserClass)
+TEST_F(Rumors, FullQueueEvictsPullOnlyThenMostSentOfLowerPriority)
 {
     for (uint32_t slot = 0; slot < 8; slot++)
         add(slot);
@@ -150,7 +150,7 @@ TEST_F(Rumors, AFullQueueGivesUpAPullOnlyRumorThenTheMostSentOfALesserClass)
     EXPECT_EQ(walk(), (std::vector<uint32_t>{99, 7, 5, 3, 1, 0, 4}));
 }
 
-TEST_F(Rumors, OfStateAFullQueueGivesUpOneThatWasSentMoreOften)
+TEST_F(Rumors, FullStateQueueEvictsAlreadySentRumor)
 {
     for (uint32_t slot = 0; slot < 8; slot++)
         add(slot, SL_CLASS_STATE);

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Records of types that this version does not know, and that it must pass on.
+// Transitive records: types that this version does not know but must forward.
 #include "tests/unit/cluster.h"
 #include "tests/unit/speaker.h"
 
 namespace
 {
 
-using speaker::Bytes;
-using speaker::kWord;
-using speaker::Sent;
+using single_engine::Bytes;
+using single_engine::kWord;
+using single_engine::Sent;
 
-constexpr uint8_t kHard = 200, kSoft = 230;
+constexpr uint8_t kHighPriority = 200, kLowPriority = 230;
 
 Bytes transitive(uint8_t type, uint64_t id, uint64_t word, uint8_t contents_bytes = 80)
 {
     Bytes out(20u + contents_bytes, 0x5a);
     out[0] = type;
-    out[1] = SL_RECORD_SIGNED; // flags do not matter to a node that passes it on
+    out[1] = SL_RECORD_SIGNED; // a forwarding node ignores the flags
     sl_be16_store(&out[2], (uint16_t)out.size());
     sl_be64_store(&out[4], id);
     sl_be64_store(&out[12], word);
@@ -33,21 +33,21 @@ std::vector<Bytes> transitives_of(const Bytes &frame)
     return found;
 }
 
-class Transitives : public speaker::Speaker
+class Transitives : public single_engine::SingleEngine
 {
   protected:
-    void hear_transitive(const Bytes &record)
+    void receive_transitive(const Bytes &record)
     {
-        sl_input *input = blank(SL_FRAME_GOSSIP);
+        sl_input *input = make_input(SL_FRAME_GOSSIP);
         memcpy(input->records, record.data(), record.size());
         input->records_bytes = (uint16_t)record.size();
         input->has_transitives = true;
         step(input);
     }
-    void hear_flood(uint8_t type, uint32_t count, uint64_t word = 1)
+    void receive_flood(uint8_t type, uint32_t count, uint64_t word = 1)
     {
         for (uint32_t i = 1; i <= count; i++)
-            hear_transitive(transitive(type, i, word));
+            receive_transitive(transitive(type, i, word));
     }
     uint64_t refused() const
     {
@@ -55,11 +55,11 @@ class Transitives : public speaker::Speaker
     }
 };
 
-TEST_F(Transitives, OneIsPassedOnByteForByteAndInAnswers)
+TEST_F(Transitives, AreForwardedUnchangedAndPiggybacked)
 {
     start();
-    Bytes record = transitive(kHard, 7, 1);
-    hear_transitive(record);
+    Bytes record = transitive(kHighPriority, 7, 1);
+    receive_transitive(record);
     const Sent *round = next_round();
     ASSERT_NE(round, nullptr);
     EXPECT_EQ(transitives_of(round->bytes), std::vector<Bytes>{record});
@@ -67,113 +67,113 @@ TEST_F(Transitives, OneIsPassedOnByteForByteAndInAnswers)
     EXPECT_EQ(Bytes(block()->records, block()->records + block()->bytes), record);
 }
 
-TEST_F(Transitives, OnlyAGreaterWordIsNews)
+TEST_F(Transitives, OnlyGreaterWordIsForwarded)
 {
     start();
-    hear_transitive(transitive(kHard, 7, 5));
-    run(3 * speaker::kS);
+    receive_transitive(transitive(kHighPriority, 7, 5));
+    run(3 * single_engine::kS);
     sent.clear();
-    hear_transitive(transitive(kHard, 7, 5));
-    hear_transitive(transitive(kHard, 7, 4));
-    run(3 * speaker::kS);
+    receive_transitive(transitive(kHighPriority, 7, 5));
+    receive_transitive(transitive(kHighPriority, 7, 4));
+    run(3 * single_engine::kS);
     for (const Sent &s : sent)
         EXPECT_TRUE(transitives_of(s.bytes).empty());
-    Bytes later = transitive(kHard, 7, 6), other = transitive(kSoft, 7, 1);
-    hear_transitive(later);
-    hear_transitive(other); // equal id, but another type
+    Bytes later = transitive(kHighPriority, 7, 6), other = transitive(kLowPriority, 7, 1);
+    receive_transitive(later);
+    receive_transitive(other); // equal id, but another type
     const Sent *round = next_round();
     ASSERT_NE(round, nullptr);
     EXPECT_EQ(transitives_of(round->bytes), (std::vector<Bytes>{later, other}));
 }
 
-TEST_F(Transitives, AFloodOfThemDelaysNoNewsOfMembers)
+TEST_F(Transitives, FloodDoesNotDelayMembershipUpdates)
 {
     start();
-    hear_flood(kHard, SL_TRANSITIVES_MAX);
-    run(500 * speaker::kMs);
-    hear({alive(1900, kWord + 4)});
+    receive_flood(kHighPriority, SL_TRANSITIVES_MAX);
+    run(500 * single_engine::kMs);
+    receive({alive(1900, kWord + 4)});
     const Sent *round = next_round();
     ASSERT_NE(round, nullptr);
-    EXPECT_TRUE(names(*round, id_of(1900), SL_RECORD_ALIVE));
+    EXPECT_TRUE(has_record(*round, id_of(1900), SL_RECORD_ALIVE));
 }
 
-TEST_F(Transitives, AFloodOfSoftOnesDelaysNoHardOne)
+TEST_F(Transitives, LowPriorityFloodDoesNotDelayHighPriority)
 {
     start();
-    hear_flood(kSoft, SL_TRANSITIVES_MAX - 1);
-    run(500 * speaker::kMs);
-    Bytes urgent = transitive(kHard, 9999, 1);
-    hear_transitive(urgent);
-    run(speaker::kS); // until their budget allows the next one
+    receive_flood(kLowPriority, SL_TRANSITIVES_MAX - 1);
+    run(500 * single_engine::kMs);
+    Bytes urgent = transitive(kHighPriority, 9999, 1);
+    receive_transitive(urgent);
+    run(single_engine::kS); // until their budget allows the next one
     const Bytes *first = nullptr;
     std::vector<Bytes> found;
     for (const Sent &s : sent) {
         found = transitives_of(s.bytes);
-        if (s.at_ns > now - speaker::kS && !found.empty() && first == nullptr)
+        if (s.at_ns > now - single_engine::kS && !found.empty() && first == nullptr)
             first = &s.bytes;
     }
     ASSERT_NE(first, nullptr);
     EXPECT_EQ(transitives_of(*first)[0], urgent);
 }
 
-TEST_F(Transitives, AFloodOfMembersNewsLeavesThemTheirShare)
+TEST_F(Transitives, AreNotStarvedByMembershipFlood)
 {
     start();
-    hear_updates(1, 1500);
-    hear_transitive(transitive(kHard, 7, 1));
+    receive_updates(1, 1500);
+    receive_transitive(transitive(kHighPriority, 7, 1));
     const Sent *round = next_round();
     ASSERT_NE(round, nullptr);
     EXPECT_EQ(transitives_of(round->bytes).size(), 1u);
 }
 
-TEST_F(Transitives, TheyTakeABoundedPartOfTheByteCap)
+TEST_F(Transitives, UseBoundedShareOfBandwidth)
 {
     start();
     for (uint64_t word = 1; word <= 20; word++) {
-        hear_flood(kHard, 400, word);
-        run(250 * speaker::kMs);
+        receive_flood(kHighPriority, 400, word);
+        run(250 * single_engine::kMs);
     }
-    uint64_t most =
-        most_in_a_second([](const Sent &s) { return !transitives_of(s.bytes).empty(); });
+    uint64_t peak_bytes =
+        peak_bytes_per_second([](const Sent &s) { return !transitives_of(s.bytes).empty(); });
     uint64_t share = config.bandwidth_limit / 4 / SL_TRANSITIVE_SHARE;
-    EXPECT_GT(most, share / 2);
-    EXPECT_LT(most, 2 * share) << "headers and PINGs around them included";
+    EXPECT_GT(peak_bytes, share / 2);
+    EXPECT_LT(peak_bytes, 2 * share) << "headers and PINGs around them included";
 }
 
-TEST_F(Transitives, PastTheBoundNewOnesAreRefusedUntilOldOnesAreForgotten)
+TEST_F(Transitives, FullTableRejectsNewRecordsUntilOldOnesExpire)
 {
     start();
-    hear_flood(kHard, SL_TRANSITIVES_MAX);
+    receive_flood(kHighPriority, SL_TRANSITIVES_MAX);
     EXPECT_EQ(refused(), 0u);
-    hear_transitive(transitive(kHard, 9999, 1));
+    receive_transitive(transitive(kHighPriority, 9999, 1));
     EXPECT_EQ(refused(), 1u);
-    hear_transitive(transitive(kHard, 1, 2)); // a known one may still change
+    receive_transitive(transitive(kHighPriority, 1, 2)); // a known one may still change
     EXPECT_EQ(refused(), 1u);
-    run(60 * speaker::kS);
-    hear_transitive(transitive(kHard, 9999, 1));
+    run(60 * single_engine::kS);
+    receive_transitive(transitive(kHighPriority, 9999, 1));
     EXPECT_EQ(refused(), 1u);
 }
 
-TEST_F(Transitives, AFullQueueOfRumorsKeepsThoseOfMembers)
+TEST_F(Transitives, DoNotEvictMembershipRumors)
 {
     config.max_rumors = 256;
     start();
-    hear_updates(1, 256);
-    run(speaker::kS);
+    receive_updates(1, 256);
+    run(single_engine::kS);
     sent.clear();
-    hear_flood(kHard, 400);
-    run(speaker::kS);
+    receive_flood(kHighPriority, 400);
+    run(single_engine::kS);
     EXPECT_GT(sl_engine_counters(e)->drops[SL_DROP_RUMOR_QUEUE_FULL], 0u);
     for (const Sent &s : sent)
         EXPECT_TRUE(transitives_of(s.bytes).empty());
 }
 
-TEST(TransitivesOfACluster, OneReachesAllAndIsThenForgottenByAll)
+TEST(TransitivesInCluster, RecordReachesAllNodesAndThenExpires)
 {
     Cluster cluster;
     cluster.loss_percent = 10;
     form(cluster, 20);
-    Bytes record = transitive(kSoft, 7, 1);
+    Bytes record = transitive(kLowPriority, 7, 1);
     size_t carried = 0;
     cluster.tap = [&](const ClusterPacket &packet) {
         carried += !transitives_of(packet.bytes).empty();

@@ -31,7 +31,7 @@ class ContentConflict : public SoftCluster, public testing::WithParamInterface<b
         sl_engine *e = cluster.node(kVictim).engine;
         uint64_t word;
         const struct sl_owned_cold *cold = sl_owned_read(
-            owned(kOriginator), sl_item_id(&e->cluster, id_of(kOriginator), "k", 1), &word);
+            kv_items(kOriginator), sl_item_id(&e->cluster, id_of(kOriginator), "k", 1), &word);
         sl_state_record r = sl_owned_record(cold, word, cluster.now());
         const uint64_t real_hash = sl_state_content_hash(&e->cluster, &r);
         std::string text;
@@ -40,9 +40,10 @@ class ContentConflict : public SoftCluster, public testing::WithParamInterface<b
             text = "k" + std::to_string(attempt++);
             r.text = text.data();
         } while ((sl_state_content_hash(&e->cluster, &r) > real_hash) != GetParam());
-        sl_owned *o = owned(kVictim);
-        sl_owned_place place = sl_owned_find(o, r.id, sl_owned_owner(o, r.owner_id), SL_SLOT_NONE);
-        EXPECT_EQ(sl_owned_put(e, o, &place, &r), SL_OWNED_TAKEN);
+        sl_owned *o = kv_items(kVictim);
+        sl_owned_place position =
+            sl_owned_find(o, r.id, sl_owned_owner(o, r.owner_id), SL_SLOT_NONE);
+        EXPECT_EQ(sl_owned_put(e, o, &position, &r), SL_OWNED_TAKEN);
         return text.substr(1);
     }
 
@@ -139,7 +140,7 @@ TEST_P(ContentConflict, ValuesForgedAfterOriginatorDiesConverge)
     cluster.run(30 * kS);
     for (int number : {1, kVictim}) {
         uint64_t word;
-        const struct sl_owned_cold *cold = sl_owned_read(owned(number), id, &word);
+        const struct sl_owned_cold *cold = sl_owned_read(kv_items(number), id, &word);
         sl_state_record r = sl_owned_record(cold, word, cluster.now());
         r.word += 1u << SL_ITEM_STATUS_BITS;
         r.text = (number == kVictim) == GetParam() ? "kfake" : "kevil";

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Repair goes on, whatever one member answers and whichever ids it chooses.
+// Anti-entropy makes progress despite a peer that sends false replies or chooses colliding IDs.
 #include "lib/gossip/sync/sync_state.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
 namespace
 {
 
-class ForgeryModePeer : public SoftCluster
+class HostilePeer : public SoftCluster
 {
   protected:
-    // Node 1 begins a session with an address that edits each request's body into its answer.
+    // Starts a session from node 1 to a peer that echoes each request body, modified by `edit`.
     void sync_with_adversary(std::function<void(sl_sync_body &)> edit)
     {
         const sl_endpoint adversary = Cluster::address_of(9);
@@ -39,20 +39,20 @@ class ForgeryModePeer : public SoftCluster
     }
 };
 
-TEST_F(ForgeryModePeer, AFalseLiveCountCostsNoMoreThanAFullStore)
+TEST_F(HostilePeer, FalseLiveCountDoesNotProlongSession)
 {
     sync_with_adversary([](sl_sync_body &body) { body.live_count = UINT32_MAX; });
     EXPECT_TRUE(ends_within(5 * kS));
 }
 
-TEST_F(ForgeryModePeer, ASessionEndsThoughEachAnswerCoversOneId)
+TEST_F(HostilePeer, SessionEndsEvenIfEachReplyCoversOneId)
 {
     sync_with_adversary([](sl_sync_body &body) { body.last_id = body.first_id; });
     EXPECT_FALSE(ends_within(10 * kS));
     EXPECT_TRUE(ends_within(15 * kS));
 }
 
-TEST_F(ForgeryModePeer, KeysWithIdsAroundAnotherMembersKeyKeepNothingOut)
+TEST_F(HostilePeer, ClusteredIdsDoNotBlockAnotherMembersKey)
 {
     cluster.configure = [](sl_config &c) { c.kv_max_keys = 4096; };
     form(cluster, 3);
@@ -71,7 +71,7 @@ TEST_F(ForgeryModePeer, KeysWithIdsAroundAnotherMembersKeyKeepNothingOut)
 
     cluster.start(4, {1});
     EXPECT_TRUE(cluster.run_until([&] { return stores_are_equal(); }, 60 * kS)) << "a join";
-    cut(4, 4);
+    partition(4, 4);
     ASSERT_EQ(set(2, "role", "store"), 0);
     cluster.run(30 * kS);
     heal();

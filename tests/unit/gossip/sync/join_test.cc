@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Which seeds a joiner asks: thousands may start at once, and all know the same few.
+// Joining and seed selection. Thousands of nodes may start at once with the same few seeds.
 #include <set>
 
 #include "lib/api/service.h"
@@ -16,10 +16,10 @@ extern "C" {
 namespace
 {
 
-TEST(Join, SeedsAreAskedOneAfterAnotherBeforeSeveralAtOnce)
+TEST(Join, SeedsAreTriedSequentiallyThenInParallel)
 {
     Cluster cluster;
-    std::vector<std::set<int>> tries; // seeds asked at the same moment
+    std::vector<std::set<int>> tries; // seeds contacted in each attempt
     uint64_t last_ns = UINT64_MAX;
     cluster.tap = [&](const ClusterPacket &p) {
         if (p.bytes[SL_HEADER_TYPE_AT] != SL_FRAME_SYNC_REQUEST)
@@ -29,7 +29,7 @@ TEST(Join, SeedsAreAskedOneAfterAnotherBeforeSeveralAtOnce)
         last_ns = cluster.now();
         tries.back().insert(p.to.ip[15]);
     };
-    cluster.start(9, {1, 2, 3}); // nobody is there
+    cluster.start(9, {1, 2, 3}); // none of the seeds is running
     cluster.run(5 * kS);
     ASSERT_GE(tries.size(), 4u);
     std::set<int> first_three;
@@ -41,8 +41,8 @@ TEST(Join, SeedsAreAskedOneAfterAnotherBeforeSeveralAtOnce)
     EXPECT_EQ(tries[3].size(), 3u);
 }
 
-/* A rack without power, or names that nobody has removed from the list. */
-TEST(Join, AJoinerIsInWithinThreeSecondsThoughMostSeedsAreDead)
+/* For example, a rack without power or a stale seed list. */
+TEST(Join, CompletesWithinThreeSecondsWithMostSeedsDead)
 {
     std::vector<int> seeds;
     for (int seed = 1; seed <= 32; seed++)
@@ -56,8 +56,8 @@ TEST(Join, AJoinerIsInWithinThreeSecondsThoughMostSeedsAreDead)
     }
 }
 
-/* Lets a lone node learn that members have joined and left. */
-void let_members_pass(Cluster &cluster, int count)
+/* Adds `count` members with status LEFT to node 1's view. */
+void add_left_members(Cluster &cluster, int count)
 {
     ClusterNode &node = cluster.node(1);
     for (int i = 0; i < count; i++) {
@@ -74,28 +74,28 @@ void let_members_pass(Cluster &cluster, int count)
     }
 }
 
-TEST(Join, ASeedThatRemembersThousandsOfGoneMembersCanBeJoined)
+TEST(Join, SucceedsThroughSeedWithThousandsOfLeftMembers)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) { c.max_members = 16384; };
     cluster.start(1, {});
-    let_members_pass(cluster, 10000);
+    add_left_members(cluster, 10000);
     sl_engine *joiner = cluster.start(2, {1}).engine;
     EXPECT_TRUE(cluster.run_until([&] { return joiner->phase == SL_PHASE_MEMBER; }, 3 * kS));
     EXPECT_EQ(cluster.node(2).live_count(), 2u);
 }
 
-TEST(Join, ALoneSeedWhoseTableIsFullOfGoneMembersMakesRoom)
+TEST(Join, SeedWithFullTableEvictsLeftMember)
 {
     Cluster cluster;
     cluster.configure = [](sl_config &c) { c.max_members = 32; };
     cluster.start(1, {});
-    let_members_pass(cluster, 31);
+    add_left_members(cluster, 31);
     cluster.start(2, {1});
     EXPECT_TRUE(cluster.run_until([&] { return cluster.node(1).live_count() == 2; }, 3 * kS));
 }
 
-TEST(Join, WhoseSeedDiesAmidTheSessionAsksAnotherSoon)
+TEST(Join, SwitchesSeedIfItFailsMidSession)
 {
     for (uint64_t seed = 1; seed <= 5; seed++) {
         Cluster cluster("lan", seed);
@@ -111,7 +111,7 @@ TEST(Join, WhoseSeedDiesAmidTheSessionAsksAnotherSoon)
     }
 }
 
-TEST(Join, TheWaitForSeedsDoesNotGrowDuringASession)
+TEST(Join, RetryBackoffDoesNotGrowDuringSession)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -124,12 +124,14 @@ TEST(Join, TheWaitForSeedsDoesNotGrowDuringASession)
     EXPECT_EQ(joiner->sync->join.wait_ns, wait_ns);
 }
 
-/* A restarted node becomes a member only once it knows the cluster. Otherwise programs that follow
- * members would take the traffic away from all that it does not know yet. */
-class JoinAgain : public ::testing::Test
+/*
+ * A restarted node must not report that it has joined until it knows the cluster. Otherwise
+ * applications would withdraw traffic from the members that it has not learned yet.
+ */
+class Rejoin : public ::testing::Test
 {
   protected:
-    JoinAgain()
+    Rejoin()
     {
         form(cluster, 6);
         cluster.former = [](int number) {
@@ -140,7 +142,7 @@ class JoinAgain : public ::testing::Test
             return others;
         };
     }
-    // The number of live members that a node knows when it joins; 0: it does not join.
+    // Returns how many live members the node knows when it joins, or 0 on timeout.
     uint32_t known_at_join(int number, uint64_t limit_ns = 3 * kS)
     {
         ClusterNode &node = cluster.node(number);
@@ -150,7 +152,7 @@ class JoinAgain : public ::testing::Test
     Cluster cluster;
 };
 
-TEST_F(JoinAgain, ANodeWithoutSeedsFindsTheClusterOfItsLastLife)
+TEST_F(Rejoin, NodeWithoutSeedsUsesSavedPeers)
 {
     cluster.kill(1);
     cluster.run(5 * kS);
@@ -159,8 +161,8 @@ TEST_F(JoinAgain, ANodeWithoutSeedsFindsTheClusterOfItsLastLife)
     EXPECT_EQ(known_at_join(1), 6u);
 }
 
-/* A new disk, or a program with libstarling, has no addresses of the last life. */
-TEST_F(JoinAgain, ANodeWhoseSeedsAreDeadJoinsByTheMembersThatContactIt)
+/* A node with a new disk, or one embedded with libstarling, has no saved peer addresses. */
+TEST_F(Rejoin, NodeWithDeadSeedsJoinsThroughIncomingReconnect)
 {
     cluster.former = [](int) { return std::vector<int>(); };
     cluster.kill(1);
@@ -171,8 +173,8 @@ TEST_F(JoinAgain, ANodeWhoseSeedsAreDeadJoinsByTheMembersThatContactIt)
     EXPECT_EQ(known_at_join(6, 30 * kS), 5u) << cluster.node(6).live_count();
 }
 
-/* Else programs that follow members would send such a member traffic for a moment. */
-TEST_F(JoinAgain, ANodeThatJoinsKnowsWhoDrains)
+/* Otherwise applications would briefly send traffic to a draining member. */
+TEST_F(Rejoin, KnowsDrainingMembersOnJoin)
 {
     const sl_service_command draining = {0, SL_SERVICE_DRAINING, 0};
     ASSERT_EQ(
@@ -190,47 +192,47 @@ TEST_F(JoinAgain, ANodeThatJoinsKnowsWhoDrains)
     }
 }
 
-TEST_F(JoinAgain, ANewNodeWhoseOnlySeedJoinsItselfWaitsForThatSeedsView)
+TEST_F(Rejoin, WaitsForSeedThatIsStillJoining)
 {
     cluster.kill(1);
     cluster.kill(6);
     cluster.run(5 * kS);
     cluster.wall_s += 10;
-    bool is_cut = true; // the seed finds its cluster later than the new node finds the seed
+    bool partitioned = true; // the seed finds its cluster later than the new node finds the seed
     cluster.reachable = [&](int from, int to) {
-        return !is_cut || (from % 5 == 1) == (to % 5 == 1);
+        return !partitioned || (from % 5 == 1) == (to % 5 == 1);
     };
     cluster.start(1, {});
     cluster.former = [](int) { return std::vector<int>(); };
     cluster.start(6, {1});
     EXPECT_EQ(known_at_join(6, 800 * kMs), 0u);
-    is_cut = false;
+    partitioned = false;
     EXPECT_EQ(known_at_join(6), 6u);
 }
 
-TEST_F(JoinAgain, ANodeWhoseClusterIsGoneKnowsThatAfterThirtySeconds)
+TEST_F(Rejoin, GivesUpOnSavedPeersAfterThirtySeconds)
 {
     for (int number = 1; number <= 6; number++)
         cluster.kill(number);
-    cluster.run(kS); // the last packets
+    cluster.run(kS); // drain packets in flight
     cluster.wall_s += 10;
     cluster.start(1, {});
     EXPECT_EQ(known_at_join(1, 29900 * kMs), 0u);
     EXPECT_EQ(known_at_join(1, 200 * kMs), 1u);
 }
 
-TEST_F(JoinAgain, ANodeWhoseClusterIsGoneAsksLessAndLessOften)
+TEST_F(Rejoin, RetriesBackOffIfClusterIsGone)
 {
     for (int number = 1; number <= 6; number++)
         cluster.kill(number);
-    cluster.run(kS); // the last packets
+    cluster.run(kS); // drain packets in flight
     const sl_engine *joiner = cluster.start(1, {2}).engine;
     cluster.run(5 * kS);
     EXPECT_GT(joiner->sync->join.wait_ns, 4 * joiner->config.join_retry_min_ns);
 }
 
-/* After a power cut. If one of them stays away, the others look for it for some seconds. */
-TEST_F(JoinAgain, AWholeClusterThatStartsAtOnceIsInWithinASecondAndWithoutOneAfterFive)
+/* Simulates a power outage. If one node stays down, the others wait a few seconds for it. */
+TEST_F(Rejoin, FullRestartIsFastAndToleratesMissingNode)
 {
     for (int count : {6, 5}) {
         for (int number = 1; number <= 6; number++)
@@ -244,7 +246,7 @@ TEST_F(JoinAgain, AWholeClusterThatStartsAtOnceIsInWithinASecondAndWithoutOneAft
     }
 }
 
-TEST(JoinFirst, ANodeWithoutSeedsIsAMemberAtOnceAndASeedWithinASecond)
+TEST(Bootstrap, SeedlessNodeJoinsImmediatelyAndSeedAfterOneSecond)
 {
     Cluster cluster;
     EXPECT_EQ(cluster.start(1, {}).engine->phase, SL_PHASE_MEMBER);
@@ -253,7 +255,7 @@ TEST(JoinFirst, ANodeWithoutSeedsIsAMemberAtOnceAndASeedWithinASecond)
     EXPECT_TRUE(other.run_until([&] { return first->phase == SL_PHASE_MEMBER; }, 1100 * kMs));
 }
 
-TEST(JoinFirst, NodesThatStartTogetherWithTheSameSeedsAreInWithinTwoSeconds)
+TEST(Bootstrap, SimultaneousStartConvergesWithinTwoSeconds)
 {
     for (uint64_t seed = 1; seed <= 10; seed++) {
         Cluster cluster("lan", seed);
@@ -261,10 +263,10 @@ TEST(JoinFirst, NodesThatStartTogetherWithTheSameSeedsAreInWithinTwoSeconds)
             cluster.start(number, {1, 2, 3});
         EXPECT_TRUE(cluster.run_until(
             [&] {
-                bool are_in = true;
+                bool all_joined = true;
                 for (auto &[number, node] : cluster.nodes)
-                    are_in &= node->engine->phase == SL_PHASE_MEMBER;
-                return are_in;
+                    all_joined &= node->engine->phase == SL_PHASE_MEMBER;
+                return all_joined;
             },
             2 * kS))
             << seed;
@@ -272,8 +274,8 @@ TEST(JoinFirst, NodesThatStartTogetherWithTheSameSeedsAreInWithinTwoSeconds)
     }
 }
 
-/* Most of those whom a joiner meets then are joiners. */
-TEST(JoinFirst, ManyWhoJoinAtOnceDoNotWaitForEachOther)
+/* Most peers that a joiner contacts are then still joining themselves. */
+TEST(Bootstrap, ConcurrentJoinersDoNotWaitForEachOther)
 {
     Cluster cluster;
     form(cluster, 3);
@@ -281,26 +283,26 @@ TEST(JoinFirst, ManyWhoJoinAtOnceDoNotWaitForEachOther)
         cluster.start(number, {1, 2, 3});
     EXPECT_TRUE(cluster.run_until(
         [&] {
-            bool are_in = true;
+            bool all_joined = true;
             for (auto &[number, node] : cluster.nodes)
-                are_in &= node->engine->phase == SL_PHASE_MEMBER;
-            return are_in;
+                all_joined &= node->engine->phase == SL_PHASE_MEMBER;
+            return all_joined;
         },
         3 * kS));
 }
 
-class JoinPick : public speaker::Speaker
+class JoinPick : public single_engine::SingleEngine
 {
   protected:
-    void know(uint32_t count, bool joining)
+    void start_with_members(uint32_t count, bool joining)
     {
         create();
         preload(count);
         sl_sync_row(e, SL_STORE_MEMBERS)->joining = joining;
     }
 
-    // How many of a hundred picks are one of the two seeds.
-    uint32_t seeds_picked(uint32_t silences = 0)
+    // Returns how many of 100 selected sync peers are seeds.
+    uint32_t seeds_picked(uint32_t timeouts = 0)
     {
         const sl_endpoint seeds[] = {address(1), address(2)};
         const uint64_t ids[] = {id_of(1), id_of(2)};
@@ -310,35 +312,35 @@ class JoinPick : public speaker::Speaker
             uint32_t zone;
             sl_endpoint to;
             EXPECT_TRUE(
-                sl_sync_pick_peer(e, sl_sync_row(e, SL_STORE_MEMBERS), silences, &to, &zone));
+                sl_sync_pick_peer(e, sl_sync_row(e, SL_STORE_MEMBERS), timeouts, &to, &zone));
             picked += sl_endpoint_equal(&to, &seeds[0]) || sl_endpoint_equal(&to, &seeds[1]);
         }
         return picked;
     }
 };
 
-TEST_F(JoinPick, AJoinerThatKnowsAFewMembersPullsFromSeeds)
+TEST_F(JoinPick, JoinerWithFewMembersPullsFromSeeds)
 {
-    know(4, true);
+    start_with_members(4, true);
     EXPECT_EQ(seeds_picked(), 100u);
 }
 
-TEST_F(JoinPick, AJoinerWhoseSeedStaysSilentTurnsToOthers)
+TEST_F(JoinPick, JoinerAvoidsSeedsAfterTwoTimeouts)
 {
-    know(4, true);
+    start_with_members(4, true);
     EXPECT_EQ(seeds_picked(1), 100u);
     EXPECT_EQ(seeds_picked(2), 0u);
 }
 
-TEST_F(JoinPick, AJoinerThatKnowsManyMembersSparesTheSeeds)
+TEST_F(JoinPick, JoinerWithManyMembersAvoidsSeeds)
 {
-    know(100, true);
+    start_with_members(100, true);
     EXPECT_EQ(seeds_picked(), 0u);
 }
 
-TEST_F(JoinPick, RepairSparesTheSeedsOfASmallClusterToo)
+TEST_F(JoinPick, RepairAvoidsSeedsInSmallCluster)
 {
-    know(4, false);
+    start_with_members(4, false);
     EXPECT_EQ(seeds_picked(), 0u);
 }
 

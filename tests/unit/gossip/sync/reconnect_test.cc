@@ -13,7 +13,7 @@ namespace
 
 const int kLost = 5;
 
-// Twenty nodes that try to reconnect much more often than all of them together may.
+// Twenty nodes whose reconnect interval would exceed the cluster-wide rate limit.
 class Reconnect : public ::testing::Test
 {
   protected:
@@ -31,7 +31,7 @@ class Reconnect : public ::testing::Test
         };
     }
 
-    void lose()
+    void pause_until_dead()
     {
         cluster.pause(kLost);
         ASSERT_TRUE(cluster.run_until([this] { return all_say(cluster, "n5", SL_DEAD); }, 20 * kS));
@@ -40,14 +40,14 @@ class Reconnect : public ::testing::Test
         requests = 0;
     }
 
-    size_t most_in_a_second() const
+    size_t peak_pings_per_second() const
     {
-        size_t most = 0;
+        size_t peak = 0;
         for (size_t i = 0; i < pings_ns.size(); i++) {
             auto end = std::upper_bound(pings_ns.begin(), pings_ns.end(), pings_ns[i] + kS);
-            most = std::max(most, (size_t)(end - pings_ns.begin()) - i);
+            peak = std::max(peak, (size_t)(end - pings_ns.begin()) - i);
         }
-        return most;
+        return peak;
     }
 
     Cluster cluster;
@@ -56,40 +56,40 @@ class Reconnect : public ::testing::Test
     size_t requests = 0;
 };
 
-TEST_F(Reconnect, AllNodesTogetherTryADeadMemberEightTimesASecond)
+TEST_F(Reconnect, ClusterPingsDeadMemberEightTimesPerSecond)
 {
-    lose();
+    pause_until_dead();
     cluster.run(60 * kS);
     EXPECT_GT(pings_ns.size(), 60u * 6);
     EXPECT_LT(pings_ns.size(), 60u * 10);
 }
 
-TEST_F(Reconnect, NodesThatLearnOfADeathAtTheSameTimeTakeTurns)
+TEST_F(Reconnect, AttemptsAreStaggeredAcrossNodes)
 {
-    lose();
+    pause_until_dead();
     cluster.run(60 * kS);
-    EXPECT_LE(most_in_a_second(), 32u) << "with the last probes that are under way";
+    EXPECT_LE(peak_pings_per_second(), 32u) << "with the last probes that are under way";
 }
 
-TEST_F(Reconnect, AReconnectIsOnePingWithoutHelpers)
+TEST_F(Reconnect, UsesNoHelpers)
 {
-    lose();
+    pause_until_dead();
     cluster.run(2 * kS); // until the last probes of others are over
     requests = 0;
     cluster.run(20 * kS);
     EXPECT_EQ(requests, 0u);
 }
 
-TEST_F(Reconnect, WhoIsBackIsFoundAtOnce)
+TEST_F(Reconnect, RecoveredMemberIsFoundQuickly)
 {
-    lose();
+    pause_until_dead();
     cluster.run(10 * kS);
     cluster.resume(kLost);
     EXPECT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 2 * kS));
 }
 
 // The cursor finds the one dead member among many free slots within an interval.
-TEST(ReconnectAlone, AFewNodesReconnectWithinAnInterval)
+TEST(ReconnectSmallCluster, PingsDeadMemberWithinOneInterval)
 {
     Cluster cluster("lan");
     form(cluster, 3);
@@ -100,33 +100,33 @@ TEST(ReconnectAlone, AFewNodesReconnectWithinAnInterval)
     EXPECT_TRUE(cluster.run_until([&] { return tried; }, 6 * kS));
 }
 
-// One node is cut off while a member's end becomes known to the others. They spread it only while
-// it is news, and have no reason to spread it again when the node is back.
-class EndWhileAway : public ::testing::Test
+// One node is partitioned while a member leaves or is removed. The rumor has expired by the time
+// the partition heals.
+class MissedDeparture : public ::testing::Test
 {
   protected:
-    EndWhileAway() : cluster("lan")
+    MissedDeparture() : cluster("lan")
     {
         form(cluster, 6);
         cluster.reachable = [this](int from, int to) {
-            return !is_cut || (from == kAway) == (to == kAway);
+            return !partitioned || (from == kAway) == (to == kAway);
         };
-        is_cut = true;
+        partitioned = true;
     }
-    // Runs until no rumor is left, and the node that is away holds all others dead.
+    // Runs until all rumors have expired, then heals the partition.
     void settle()
     {
         cluster.run(60 * kS);
         EXPECT_EQ(cluster.node(kAway).status_of("n5"), SL_DEAD);
-        is_cut = false;
+        partitioned = false;
     }
 
     static constexpr int kAway = 3;
     Cluster cluster;
-    bool is_cut = false;
+    bool partitioned = false;
 };
 
-TEST_F(EndWhileAway, ARemovalIsLearnedFromAnyMemberThatIsAskedAboutTheDead)
+TEST_F(MissedDeparture, RemovalIsLearnedAfterHeal)
 {
     cluster.kill(5);
     cluster.run(20 * kS);
@@ -137,7 +137,7 @@ TEST_F(EndWhileAway, ARemovalIsLearnedFromAnyMemberThatIsAskedAboutTheDead)
         cluster.run_until([this] { return cluster.node(kAway).is_removed("n5"); }, 30 * kS));
 }
 
-TEST_F(EndWhileAway, ALeaveIsLearnedInTheSameWay)
+TEST_F(MissedDeparture, LeaveIsLearnedAfterHeal)
 {
     ASSERT_EQ(sl_engine_leave(cluster.node(5).engine, cluster.now()), 0);
     cluster.node(5).step(nullptr);
@@ -149,26 +149,26 @@ TEST_F(EndWhileAway, ALeaveIsLearnedInTheSameWay)
     EXPECT_FALSE(cluster.node(kAway).is_removed("n5"));
 }
 
-TEST_F(EndWhileAway, WhoLivesIsNeverAskedAbout)
+TEST_F(MissedDeparture, LiveMembersAreNotQueried)
 {
     settle();
     ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 60 * kS));
     cluster.run(5 * kS);
-    size_t questions = 0;
-    /* Each node asks for its own id now and then, because another one may have its name. */
+    size_t queries = 0;
+    /* Ignore requests for the sender's own ID, which are periodic name conflict checks. */
     cluster.tap = [&](const ClusterPacket &p) {
-        questions +=
+        queries +=
             p.bytes[1] == SL_FRAME_SYNC_REQUEST &&
             memcmp(&p.bytes[SL_HEADER_SENDER_AT], &p.bytes[SL_HEADER_BYTES], sizeof(uint64_t)) != 0;
     };
     cluster.run(60 * kS);
-    EXPECT_EQ(questions, 0u);
+    EXPECT_EQ(queries, 0u);
 }
 
 TEST(NewSeed, IsContactedAtOnceByMemberOfLargeCluster)
 {
     Cluster cluster("lan");
-    // With this interval, a node tries its seeds in only one turn of 25.
+    // With this interval, a node tries its seeds in only one of 25 rounds.
     cluster.configure = [](sl_config &c) { c.reconnect_interval_ns = 100 * kMs; };
     form(cluster, 21);
     for (int member = 2; member <= 5; member++) {

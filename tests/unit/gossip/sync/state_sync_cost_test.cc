@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The cost of making two stores equal: bytes in proportion to what differs.
+// The cost of synchronizing two stores is proportional to their difference.
 #include "tests/unit/gossip/sync/state_sync_fixture.h"
 
 namespace
@@ -10,7 +10,7 @@ class StateSyncCost : public StateSync
   protected:
     uint64_t records = 0;
 
-    void begin(uint32_t max_items)
+    void start_pair(uint32_t max_items)
     {
         cluster.configure = [](sl_config &c) {
             c.bandwidth_limit = c.join_bandwidth_limit = c.seed_bandwidth_limit = 1u << 30;
@@ -26,7 +26,7 @@ class StateSyncCost : public StateSync
                 records += p.bytes[at] == kType;
         };
     }
-    // Items from..to of both nodes; of every second one, node 1 has the newer word, else node 2.
+    // Writes items [from, to) on both nodes, alternating which node gets the newer word.
     void change(uint64_t from, uint64_t to, uint64_t newer, uint64_t older)
     {
         for (uint64_t i = from; i < to; i++) {
@@ -50,7 +50,7 @@ class StateSyncCost : public StateSync
 
 TEST_F(StateSyncCost, TenDifferencesInAHundredThousandItemsCostFourKilobytesAndThreeRoundTrips)
 {
-    begin(110000);
+    start_pair(110000);
     for (uint64_t i = 0; i < 100000; i++) {
         if (i >= 5)
             add(1, i);
@@ -59,33 +59,33 @@ TEST_F(StateSyncCost, TenDifferencesInAHundredThousandItemsCostFourKilobytesAndT
     }
     sync();
     EXPECT_LE(requests, 3u);
-    ASSERT_TRUE(cluster.run_until([&] { return !row(1)->active; }, 5 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return !sync_run(1)->active; }, 5 * kS));
     EXPECT_LE(bytes, 4096u) << "with the session that finds nothing more";
 }
 
 struct Difference {
     uint32_t count, items;
-    uint32_t bytes_each; // beyond the records
+    uint32_t bytes_each; // allowed overhead per difference
 };
 
 class StateSyncCosts : public StateSyncCost, public testing::WithParamInterface<Difference>
 {
 };
 
-// About 1,300 bytes are for the first look at both stores.
-constexpr uint64_t kFirstLook = 1300;
+// Approximate cost of the initial digest exchange, in bytes.
+constexpr uint64_t kInitialExchangeBytes = 1300;
 
-TEST_P(StateSyncCosts, OneSessionFindsAllForABoundedNumberOfBytesEach)
+TEST_P(StateSyncCosts, OverheadPerDifferenceIsBounded)
 {
     const Difference d = GetParam();
-    begin(d.items + d.items / 10);
+    start_pair(d.items + d.items / 10);
     change(0, d.count, 4 * 1000, 0);
     change(d.count, d.items, 4 * 1000, 4 * 1000);
     sync();
     // Marks have 16 bits, so among thousands of differences one may hide until the next salt.
-    EXPECT_LE(row(1)->sessions, d.count < 1000 ? 1u : 2u);
+    EXPECT_LE(sync_run(1)->sessions, d.count < 1000 ? 1u : 2u);
     EXPECT_LE(records, d.count + d.count / 50);
-    EXPECT_LE(bytes, kFirstLook + (uint64_t)d.count * (kRecordBytes + d.bytes_each));
+    EXPECT_LE(bytes, kInitialExchangeBytes + (uint64_t)d.count * (kRecordBytes + d.bytes_each));
 }
 
 INSTANTIATE_TEST_SUITE_P(Of, StateSyncCosts,
@@ -100,7 +100,7 @@ INSTANTIATE_TEST_SUITE_P(Of, StateSyncCosts,
 
 TEST_F(StateSyncCost, OnlyTheNewerRecordOfAChangedItemIsSent)
 {
-    begin(4400);
+    start_pair(4400);
     change(0, 200, 4 * 2000, 4 * 1000);
     change(200, 4000, 4 * 1000, 4 * 1000);
     sync();
@@ -108,10 +108,10 @@ TEST_F(StateSyncCost, OnlyTheNewerRecordOfAChangedItemIsSent)
     EXPECT_LE(records, 200u + 200 / 50) << "others are in the same parts by chance";
 }
 
-TEST_F(StateSyncCost, WhatIsGoneHereIsGoneThereAfterwards)
+TEST_F(StateSyncCost, DeletionsPropagate)
 {
     const uint64_t gone = 4 * 2000 + kItems.gone_bits;
-    begin(4400);
+    start_pair(4400);
     change(0, 20, gone, 4 * 1000);
     change(20, 4000, 4 * 1000, 4 * 1000);
     sync();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// Nodes that compare other state than members. The items are this file's own kind: an id and a
-// word.
+// Nodes that synchronize a store other than the member table. The items are a test-only kind with
+// just an ID and a word.
 #include "tests/unit/arena_memory.h"
 #include "tests/unit/cluster.h"
 
@@ -11,12 +11,12 @@ extern "C" {
 }
 
 constexpr uint8_t kType = 224;
-constexpr uint32_t kRecordBytes = 64; // as a key and a value of 32 bytes take
+constexpr uint32_t kRecordBytes = 64; // about the size of a key with a 32-byte value
 
 inline uint32_t write_item(const sl_store *, const struct sl_item *item, uint64_t, uint64_t,
-                           uint8_t *out, uint32_t room)
+                           uint8_t *out, uint32_t capacity)
 {
-    if (room < kRecordBytes)
+    if (capacity < kRecordBytes)
         return 0;
     memset(out, 0, kRecordBytes);
     sl_be32_store(out, (uint32_t)kType << 24 | kRecordBytes);
@@ -49,25 +49,25 @@ class Items
         EXPECT_TRUE(sl_store_create(&store, memory->arena(), &config));
     }
 
-    // true: this was news.
+    // Returns true if the store changed.
     bool merge(uint64_t id, uint64_t word)
     {
         uint64_t held;
-        sl_store_place place;
+        sl_store_place reservation;
         uint32_t slot = sl_store_find(&store, id, &held);
         if (slot != SL_SLOT_NONE && word <= held)
             return false;
         if (slot != SL_SLOT_NONE)
             sl_store_raise(&store, slot, word);
-        else if (sl_store_reserve(&store, id, 0, &place) == 0)
-            sl_store_add(&store, &place, id, word);
+        else if (sl_store_reserve(&store, id, 0, &reservation) == 0)
+            sl_store_add(&store, &reservation, id, word);
         else
             return refused++, false;
         return true;
     }
 
     sl_store store{};
-    uint32_t refused = 0; // ever, because the store was full
+    uint32_t refused = 0; // items rejected because the store was full
 
   private:
     std::unique_ptr<ArenaMemory> memory;
@@ -75,7 +75,7 @@ class Items
 
 inline std::map<const sl_engine *, Items *> held_by;
 
-// Merges the items of a frame, as the module of their kind would, and then takes the engine's step.
+// Merges the items in a frame, as the module for their kind would, then steps the engine.
 inline sl_step merge_and_step(sl_engine *e, uint64_t now_ns, const sl_input *input)
 {
     if (input != nullptr && input->has_transitives) {
@@ -103,7 +103,7 @@ class StateSync : public testing::Test
             held_by[e] = items.back().get();
             e->stores[SL_STORE_SOFT] = e->fast.stores[SL_STORE_SOFT] = &items.back()->store;
         }
-        cluster.run(5 * kS); // all are validated to each other
+        cluster.run(5 * kS); // let all nodes validate each other
         cluster.tap = [this](const ClusterPacket &p) {
             if (!sl_frame_is_state(p.bytes[SL_HEADER_TYPE_AT]))
                 return;
@@ -135,7 +135,7 @@ class StateSync : public testing::Test
     }
 
     // Node `at` receives another's hash as often as gossip would bring it.
-    void hear(int at, int from, uint64_t duration_ns, uint32_t unsettled = 0)
+    void receive_hash(int at, int from, uint64_t duration_ns, uint32_t unsettled = 0)
     {
         for (uint64_t i = 0; i < duration_ns / (100 * kMs); i++) {
             sl_sync_note_state(engine(at), SL_STORE_SOFT, sl_engine_self_id(engine(from)),
@@ -145,7 +145,7 @@ class StateSync : public testing::Test
         }
     }
 
-    sl_sync *row(int number)
+    sl_sync *sync_run(int number)
     {
         return sl_sync_row(engine(number), SL_STORE_SOFT);
     }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// When nodes compare other state than members, with whom, and what they wait for.
+// When anti-entropy sessions for non-member stores start, and what delays them.
 #include "tests/unit/gossip/sync/state_sync_fixture.h"
 
 namespace
 {
 
-TEST_F(StateSync, AnEmptyStoreGetsEverythingAfterAJoin)
+TEST_F(StateSync, EmptyStoreGetsEverythingAfterAJoin)
 {
     start(3, 4000);
     for (uint64_t i = 0; i < 3000; i++) {
@@ -17,55 +17,55 @@ TEST_F(StateSync, AnEmptyStoreGetsEverythingAfterAJoin)
     EXPECT_TRUE(cluster.run_until([&] { return hash(1) == hash(2); }, 60 * kS));
 }
 
-TEST_F(StateSync, AMismatchIsRepairedAtOnceIfNoChangeIsUnderWay)
+TEST_F(StateSync, SettledMismatchIsRepairedImmediately)
 {
     start(2, 4000);
     add(2, 7);
-    hear(1, 2, 100 * kMs); // once
+    receive_hash(1, 2, 100 * kMs); // once
     cluster.run(100 * kMs);
     EXPECT_EQ(hash(1), hash(2));
 }
 
-TEST_F(StateSync, YoungChangesAreLeftToRumorsForLonger)
+TEST_F(StateSync, UnsettledMismatchWaitsForGossip)
 {
     start(2, 4000);
     add(2, 7);
-    const uint64_t patience_ns = engine(1)->config.spread_ns;
-    hear(1, 2, patience_ns * 3 / 2, 1);
+    const uint64_t delay_ns = engine(1)->config.spread_ns;
+    receive_hash(1, 2, delay_ns * 3 / 2, 1);
     EXPECT_EQ(frames, 0u);
-    hear(1, 2, 2 * patience_ns, 1);
+    receive_hash(1, 2, 2 * delay_ns, 1);
     EXPECT_EQ(hash(1), hash(2));
 }
 
-TEST_F(StateSync, AFullStoreAsksLessAndLessOften)
+TEST_F(StateSync, FullStoreBacksOff)
 {
     start(2, 100);
     for (uint64_t i = 0; i < 100; i++) {
         add(1, i);
         add(2, i + 100);
     }
-    const uint64_t patience_ns = engine(1)->config.spread_ns;
-    hear(1, 2, 12 * patience_ns);
-    EXPECT_EQ(row(1)->mismatch.futile, 3u) << "after waits of 1, 2 and 4 patiences";
+    const uint64_t delay_ns = engine(1)->config.spread_ns;
+    receive_hash(1, 2, 12 * delay_ns);
+    EXPECT_EQ(sync_run(1)->mismatch.futile, 3u) << "after waits of 1, 2 and 4 patiences";
     cluster.run(5 * engine(1)->config.repair_delay_ns);
     uint64_t before = frames;
-    hear(1, 2, 3 * patience_ns);
+    receive_hash(1, 2, 3 * delay_ns);
     EXPECT_GT(frames, before) << "a new difference has nothing to do with the old one";
 }
 
-TEST_F(StateSync, ARowGoesOnUntilASessionFindsLittle)
+TEST_F(StateSync, RunContinuesUntilSessionFindsFewDifferences)
 {
     start(4, 4000);
     for (uint64_t i = 0; i < 30; i++)
         add(2 + (int)(i % 3), i);
     sl_sync_state_start(engine(1), SL_STORE_SOFT);
     cluster.node(1).step(nullptr);
-    ASSERT_TRUE(cluster.run_until([&] { return !row(1)->active; }, 20 * kS));
-    EXPECT_GT(row(1)->sessions, 1u);
+    ASSERT_TRUE(cluster.run_until([&] { return !sync_run(1)->active; }, 20 * kS));
+    EXPECT_GT(sync_run(1)->sessions, 1u);
     EXPECT_GE(items[0]->store.totals.live_count, 10u);
 }
 
-TEST_F(StateSync, SessionsAboutMembersGoFirst)
+TEST_F(StateSync, MemberSyncHasPriority)
 {
     start(2, 4000);
     add(2, 7);
@@ -79,7 +79,7 @@ TEST_F(StateSync, SessionsAboutMembersGoFirst)
     EXPECT_EQ(hash(1), hash(2));
 }
 
-TEST_F(StateSync, NothingIsAskedAboveHalfOfTheByteCap)
+TEST_F(StateSync, WaitsAboveHalfOfBandwidthLimit)
 {
     start(2, 4000);
     add(2, 7);
@@ -93,7 +93,7 @@ TEST_F(StateSync, NothingIsAskedAboveHalfOfTheByteCap)
     EXPECT_EQ(hash(1), hash(2)) << "later";
 }
 
-TEST_F(StateSync, AMemberThatIsNotValidatedIsProbedAndThenAnswered)
+TEST_F(StateSync, UnvalidatedRequesterIsServedAfterValidation)
 {
     start(2, 4000);
     add(2, 7);

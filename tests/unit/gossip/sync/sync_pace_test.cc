@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Sessions pace themselves: thousands may begin at once, and nobody can refuse to receive.
+// Sync sessions pace themselves, because thousands may start at once and a receiver cannot throttle
+// them.
 #include "tests/unit/gossip/sync/sync_pair.h"
 
 extern "C" {
@@ -10,7 +11,7 @@ extern "C" {
 namespace
 {
 
-uint32_t busy(const sl_engine *e)
+uint32_t active_pulls(const sl_engine *e)
 {
     uint32_t count = 0;
     for (const sl_pull &pull : *(sl_pull(*)[SL_PULLS_MIN])sl_sync_row(e, SL_STORE_MEMBERS)->pulls)
@@ -21,75 +22,75 @@ uint32_t busy(const sl_engine *e)
 // Node 1 knows none of node 2's members and pulls all of them.
 struct Walk : Pair {
     const sl_engine *e = cluster.node(1).engine;
-    std::vector<uint32_t> asked_bytes; // frame lengths of node 1's requests
+    std::vector<uint32_t> request_bytes; // frame lengths of node 1's requests
 
     explicit Walk(int members)
     {
         for (int i = 0; i < members; i++)
-            know(2, i);
+            preload(2, i);
         cluster.tap = [this](const ClusterPacket &p) {
             if (p.bytes[1] == SL_FRAME_SYNC_REQUEST && p.from.ip[15] == 1)
-                asked_bytes.push_back((uint32_t)p.bytes.size());
+                request_bytes.push_back((uint32_t)p.bytes.size());
         };
     }
 
-    void begin(bool joining)
+    void start_sync(bool joining)
     {
         sl_sync_start(cluster.node(1).engine, &cluster.node(2).endpoint, SL_SLOT_NONE, joining);
         cluster.node(1).step(nullptr);
     }
 };
 
-TEST(SyncPace, BeginsWithOneConversationAndAddsOneForEachAnswer)
+TEST(SyncPace, WindowStartsAtOneAndGrowsPerReply)
 {
     Walk walk(4000);
-    walk.begin(true);
-    EXPECT_EQ(busy(walk.e), 1u);
-    uint32_t answers = 0, most = 0;
+    walk.start_sync(true);
+    EXPECT_EQ(active_pulls(walk.e), 1u);
+    uint32_t replies = 0, max_active = 0;
     walk.cluster.tap = [&](const ClusterPacket &p) {
-        answers += p.bytes[1] == SL_FRAME_SYNC && p.from.ip[15] == 2;
-        EXPECT_LE(busy(walk.e), 1 + answers);
-        most = std::max(most, busy(walk.e));
+        replies += p.bytes[1] == SL_FRAME_SYNC && p.from.ip[15] == 2;
+        EXPECT_LE(active_pulls(walk.e), 1 + replies);
+        max_active = std::max(max_active, active_pulls(walk.e));
     };
     walk.cluster.run(1 * kS);
-    EXPECT_EQ(most, (uint32_t)SL_PULLS_MIN);
+    EXPECT_EQ(max_active, (uint32_t)SL_PULLS_MIN);
 }
 
-TEST(SyncPace, AnswersThatWorkersDidNotChargeCountTowardsTheAskersCap)
+TEST(SyncPace, UnchargedRepliesCountAgainstRequesterBandwidth)
 {
     Walk walk(4000);
-    walk.begin(true);
+    walk.start_sync(true);
     sl_engine *e = walk.cluster.node(1).engine;
     ASSERT_TRUE(sl_engine_has_room(e, 1));
-    sl_input answer = {};
-    answer.uncharged_bytes = sl_budget_cap(e);
-    answer.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number + SL_PULLS_MIN;
-    sl_sync_answer(e, &answer);
+    sl_input reply = {};
+    reply.uncharged_bytes = sl_budget_cap(e);
+    reply.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number + SL_PULLS_MIN;
+    sl_sync_answer(e, &reply);
     EXPECT_TRUE(sl_engine_has_room(e, 1)) << "nobody asked for it";
-    answer.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number;
-    sl_sync_answer(e, &answer);
+    reply.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number;
+    sl_sync_answer(e, &reply);
     EXPECT_FALSE(sl_engine_has_room(e, 1));
 }
 
-TEST(SyncPace, SilenceIsAskedLessAndLessOften)
+TEST(SyncPace, RequestsBackOffWithoutReplies)
 {
     Walk walk(4000);
-    walk.begin(true);
+    walk.start_sync(true);
     ASSERT_TRUE(walk.cluster.run_until(
         [&] { return sl_sync_row(walk.e, SL_STORE_MEMBERS)->window == SL_PULLS_MIN; }, 1 * kS));
     walk.cluster.reachable = [](int, int) { return false; };
-    walk.asked_bytes.clear();
+    walk.request_bytes.clear();
     walk.cluster.run(1 * kS);
     EXPECT_EQ(sl_sync_row(walk.e, SL_STORE_MEMBERS)->window, 1u);
-    size_t first = walk.asked_bytes.size();
+    size_t first = walk.request_bytes.size();
     walk.cluster.run(3 * kS);
-    EXPECT_LE(walk.asked_bytes.size() - first, first * 3 / 2) << "in three times the time";
+    EXPECT_LE(walk.request_bytes.size() - first, first * 3 / 2) << "in three times the time";
 }
 
-TEST(SyncPace, TheLastRangeOfAWalkIsAskedForSoonAgain)
+TEST(SyncPace, LastRangeOfWalkIsRetriedQuickly)
 {
     Walk walk(4000);
-    walk.begin(true);
+    walk.start_sync(true);
     sl_engine *e = walk.cluster.node(1).engine;
     ASSERT_TRUE(walk.cluster.run_until(
         [&] { return sl_sync_row(e, SL_STORE_MEMBERS)->window == SL_PULLS_MIN; }, 1 * kS));
@@ -115,19 +116,19 @@ TEST(SyncPace, TheLastRangeOfAWalkIsAskedForSoonAgain)
     EXPECT_GE(waits, 4u);
 }
 
-TEST(SyncPace, AWalkGoesOnWithTheIdBehindWhatWasCovered)
+TEST(SyncPace, WalkCoversIdSpaceContiguously)
 {
     Walk walk(4000);
-    std::map<uint64_t, uint64_t> covered; // each answer's first id, and its last
+    std::map<uint64_t, uint64_t> covered; // ID range of each reply: first to last
     walk.cluster.tap = [&](const ClusterPacket &p) {
         sl_sync_body body;
         if (p.bytes[1] != SL_FRAME_SYNC || p.from.ip[15] != 2)
             return;
         sl_sync_body_read(p.bytes.data(), &body);
-        if (body.last_id - body.first_id != UINT64_MAX) // all ids are compared, not walked through
+        if (body.last_id - body.first_id != UINT64_MAX) // a full range is a comparison
             covered[body.first_id] = body.last_id;
     };
-    walk.begin(false);
+    walk.start_sync(false);
     ASSERT_TRUE(walk.cluster.run_until(
         [&] { return !sl_sync_row(walk.e, SL_STORE_MEMBERS)->active; }, 20 * kS));
     ASSERT_GT(covered.size(), 100u);
@@ -139,14 +140,14 @@ TEST(SyncPace, AWalkGoesOnWithTheIdBehindWhatWasCovered)
     EXPECT_EQ(next_id, 0u) << "up to the last id of all";
 }
 
-TEST(SyncPace, LongAnswersShowThatThePathIsWhole)
+TEST(SyncPace, LargeRepliesResetPmtuLossCount)
 {
     Walk walk(4000);
     sl_engine *e = walk.cluster.node(1).engine;
     uint32_t zone = sl_pmtu_zone(e, SL_SLOT_NONE);
-    for (int i = 0; i < 6; i++) { // more than limit a path, if they come in a row
+    for (int i = 0; i < 6; i++) { // enough losses to reduce the PMTU if consecutive
         if (i == 3) {
-            walk.begin(false);
+            walk.start_sync(false);
             ASSERT_TRUE(walk.cluster.run_until(
                 [&] { return !sl_sync_row(e, SL_STORE_MEMBERS)->active; }, 20 * kS));
         }
@@ -155,27 +156,27 @@ TEST(SyncPace, LongAnswersShowThatThePathIsWhole)
     EXPECT_EQ(sl_pmtu_bytes(e, zone), e->config.frame_bytes);
 }
 
-TEST(SyncPace, QuestionsIntoSilenceAreNoLongerThanAnyClaimNeeds)
+TEST(SyncPace, UnansweredRequestsShrinkToMinimumFrame)
 {
     Walk walk(100);
     walk.cluster.reachable = [](int, int) { return false; };
-    walk.begin(false);
+    walk.start_sync(false);
     walk.cluster.run(5 * kS);
-    ASSERT_GT(walk.asked_bytes.size(), 2u);
-    EXPECT_EQ(walk.asked_bytes.back(), (uint32_t)SL_FRAME_BYTES_MIN);
+    ASSERT_GT(walk.request_bytes.size(), 2u);
+    EXPECT_EQ(walk.request_bytes.back(), (uint32_t)SL_FRAME_BYTES_MIN);
 }
 
-TEST(SyncPace, JoinerPadsItsQuestionsBecauseThoseItAsksHaveNotValidatedIt)
+TEST(SyncPace, JoinerPadsRequests)
 {
     Walk walk(4000);
-    walk.begin(true);
+    walk.start_sync(true);
     walk.cluster.run(1 * kS);
-    ASSERT_GT(walk.asked_bytes.size(), 100u);
-    for (uint32_t bytes : walk.asked_bytes)
+    ASSERT_GT(walk.request_bytes.size(), 100u);
+    for (uint32_t bytes : walk.request_bytes)
         EXPECT_GE(bytes, (uint32_t)SL_FRAME_BYTES_MIN);
 }
 
-TEST(SyncPace, WhoStaysSilentIsNotAskedForEver)
+TEST(SyncPace, UnresponsivePeerIsReplaced)
 {
     Cluster cluster("lan");
     form(cluster, 5);
@@ -189,12 +190,12 @@ TEST(SyncPace, WhoStaysSilentIsNotAskedForEver)
     EXPECT_TRUE(cluster.run_until([&] { return others > 0; }, 10 * kS));
 }
 
-TEST(SyncPace, DeathsToldByTheHundredAreCheckedAsRoomAllows)
+TEST(SyncPace, ProbesOfReportedDeathsRespectBandwidthLimit)
 {
     Pair pair;
     for (int i = 0; i < 500; i++) {
-        pair.know(1, i);
-        pair.know(2, i, sl_word(1000000, 0, SL_DEAD));
+        pair.preload(1, i);
+        pair.preload(2, i, sl_word(1000000, 0, SL_DEAD));
     }
     sl_engine *e = pair.cluster.node(1).engine;
     e->config.bandwidth_limit = e->config.join_bandwidth_limit = 50000;
@@ -207,9 +208,9 @@ TEST(SyncPace, DeathsToldByTheHundredAreCheckedAsRoomAllows)
     EXPECT_LE(checks, 25000u / SL_RUMOR_BLOCK_BYTES) << "each answer may carry a block of rumors";
 }
 
-constexpr uint64_t kRepairPatience = 4 * kS;
+constexpr uint64_t kRepairDelay = 4 * kS;
 
-/// From the first frame with another view hash until a session begins.
+// Returns the time from the first mismatching view hash until a session starts.
 uint64_t repair_delay_ns(uint16_t unsettled)
 {
     Pair pair;
@@ -218,7 +219,7 @@ uint64_t repair_delay_ns(uint16_t unsettled)
     EXPECT_TRUE(pair.cluster.run_until([&] { return e->phase == SL_PHASE_MEMBER; }, 20 * kS));
     pair.cluster.run(20 * kS); // nothing is unsettled any more
     EXPECT_EQ(sl_view_summary(e->view)->unsettled, 0u);
-    e->config.repair_delay_ns = kRepairPatience;
+    e->config.repair_delay_ns = kRepairDelay;
     sl_input input = {};
     input.header.type = SL_FRAME_GOSSIP;
     input.header.sender_id = n.id_of("n2");
@@ -233,24 +234,24 @@ uint64_t repair_delay_ns(uint16_t unsettled)
     return pair.cluster.now() - began_ns;
 }
 
-void expect_about(uint64_t delay_ns, uint64_t patience_ns)
+void expect_about(uint64_t delay_ns, uint64_t expected_ns)
 {
-    EXPECT_GE(delay_ns, patience_ns * 7 / 8);
-    EXPECT_LE(delay_ns, patience_ns * 9 / 8 + 200 * kMs);
+    EXPECT_GE(delay_ns, expected_ns * 7 / 8);
+    EXPECT_LE(delay_ns, expected_ns * 9 / 8 + 200 * kMs);
 }
 
 // Rumors that are still spreading will settle most differences.
 TEST(SyncPace, RepairWaitsTwiceAsLongUnderChurn)
 {
-    expect_about(repair_delay_ns(0), kRepairPatience);
-    expect_about(repair_delay_ns(1), 2 * kRepairPatience);
+    expect_about(repair_delay_ns(0), kRepairDelay);
+    expect_about(repair_delay_ns(1), 2 * kRepairDelay);
 }
 
-TEST(SyncPace, AnAnswerOfAnEarlierSessionAnswersNothing)
+TEST(SyncPace, ReplyFromEarlierSessionIsIgnored)
 {
     Walk walk(100);
     walk.cluster.reachable = [](int, int) { return false; };
-    walk.begin(false);
+    walk.start_sync(false);
     const sl_pull &pull = sl_sync_row(walk.e, SL_STORE_MEMBERS)->pulls[0];
     ASSERT_NE(pull.kind, SL_PULL_FREE);
     sl_input late = {};

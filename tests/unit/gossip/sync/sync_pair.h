@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// Two members of a large cluster, whose other members are only known by name, make their views
-// equal. Every sync frame between them is counted.
+// Two real nodes that synchronize views filled with preloaded members. All sync frames between them
+// are counted.
 #include "tests/unit/cluster.h"
 
 #include "lib/gossip/engine/preload.h"
@@ -22,7 +22,7 @@ struct Pair {
             c.frame_bytes = frame_bytes;
             c.max_rumors = 4096;
             c.bandwidth_limit = c.join_bandwidth_limit = 100000000;
-            c.repair_delay_ns = 3600 * kS; // only sessions that a test begins
+            c.repair_delay_ns = 3600 * kS; // disable automatic repair
             c.probe_period_ns = 3600 * kS;
         };
         cluster.start(1, {});
@@ -53,7 +53,7 @@ struct Pair {
     }
 
     // Adds member number i with node 2's address, so that all sessions of node 1 are with node 2.
-    void know(int at, int i, uint64_t word = sl_word(1000000, 0, SL_ALIVE))
+    void preload(int at, int i, uint64_t word = sl_word(1000000, 0, SL_ALIVE))
     {
         std::string name = "member-" + std::to_string(i);
         sl_identity identity{};
@@ -65,11 +65,11 @@ struct Pair {
         record_bytes = sl_record_alive_bytes(&identity);
     }
 
-    void know_both(int from, int count)
+    void preload_both(int from, int count)
     {
         for (int i = from; i < from + count; i++) {
-            know(1, i);
-            know(2, i);
+            preload(1, i);
+            preload(2, i);
         }
     }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The cost of making two views equal, and that they then are.
+// Correctness and cost of anti-entropy between two member views.
 #include "tests/unit/gossip/sync/sync_pair.h"
 #include "tests/unit/puppet.h"
 
@@ -10,9 +10,9 @@ TEST(Sync, TenDifferencesAmongTenThousandCostFourKilobytesAndThreeRoundTrips)
 {
     for (int here : {0, 5, 10}) {
         Pair pair;
-        pair.know_both(0, 9990);
+        pair.preload_both(0, 9990);
         for (int i = 0; i < 10; i++)
-            pair.know(i < here ? 1 : 2, 10000 + i);
+            pair.preload(i < here ? 1 : 2, 10000 + i);
         ASSERT_TRUE(pair.sync());
         EXPECT_LE(pair.bytes, 4000u);
         EXPECT_LE(pair.requests, 3u);
@@ -20,34 +20,34 @@ TEST(Sync, TenDifferencesAmongTenThousandCostFourKilobytesAndThreeRoundTrips)
     }
 }
 
-TEST(Sync, CostsWhatDiffers)
+TEST(Sync, CostIsProportionalToDifference)
 {
     for (int d : {1, 10, 100, 1000}) {
         Pair pair;
-        pair.know_both(0, 10000 - d);
+        pair.preload_both(0, 10000 - d);
         for (int i = 0; i < d; i++)
-            pair.know(1 + i % 2, 10000 + i);
+            pair.preload(1 + i % 2, 10000 + i);
         ASSERT_TRUE(pair.sync()) << d;
         RecordProperty("bytes_" + std::to_string(d), std::to_string(pair.bytes));
-        // The opening, then for each the record, its way down, and its share of headers.
+        // The initial exchange, plus a record, digests and header overhead per difference.
         EXPECT_LE(pair.bytes, 1600 + (uint64_t)d * (pair.record_bytes + 180)) << d;
     }
 }
 
-TEST(Sync, ViewThatLacksAlmostAllCostsAboutTheRecords)
+TEST(Sync, EmptyViewSyncsWithLittleOverhead)
 {
     Pair pair;
     for (int i = 0; i < 10000; i++)
-        pair.know(2, i);
+        pair.preload(2, i);
     ASSERT_TRUE(pair.sync());
     EXPECT_LE(pair.bytes, 10000 * pair.record_bytes * 3 / 2);
 }
 
-TEST(Sync, HalfOfEachSideMissingCostsAboutTheRecords)
+TEST(Sync, DisjointViewsSyncWithLittleOverhead)
 {
     Pair pair;
     for (int i = 0; i < 4000; i++)
-        pair.know(1 + i % 2, i);
+        pair.preload(1 + i % 2, i);
     ASSERT_TRUE(pair.sync());
     EXPECT_LE(pair.bytes, 4000 * pair.record_bytes * 2);
 }
@@ -55,86 +55,86 @@ TEST(Sync, HalfOfEachSideMissingCostsAboutTheRecords)
 TEST(Sync, EqualViewsCostOneRoundTrip)
 {
     Pair pair;
-    pair.know_both(0, 2000);
+    pair.preload_both(0, 2000);
     ASSERT_TRUE(pair.sync());
     pair.cluster.run(1 * kS);
     EXPECT_LE(pair.frames, 2u);
 }
 
-TEST(Sync, SmallViewsAreToldWhole)
+TEST(Sync, SmallViewsSyncWithinOneKilobyte)
 {
     Pair pair(64);
-    pair.know_both(0, 10);
+    pair.preload_both(0, 10);
     for (int i = 10; i < 14; i++)
-        pair.know(1 + i % 2, i);
+        pair.preload(1 + i % 2, i);
     ASSERT_TRUE(pair.sync());
     EXPECT_LE(pair.bytes, 1000u);
 }
 
-TEST(Sync, LeaveThatOneSideMissedIsToldWhoeverAsks)
+TEST(Sync, LeavePropagatesInBothDirections)
 {
     for (int knows : {1, 2}) {
         Pair pair;
-        pair.know_both(0, 1000);
-        pair.know(knows, 5000, sl_word(1000000, 0, SL_LEFT));
-        pair.know(3 - knows, 5000);
+        pair.preload_both(0, 1000);
+        pair.preload(knows, 5000, sl_word(1000000, 0, SL_LEFT));
+        pair.preload(3 - knows, 5000);
         EXPECT_TRUE(pair.sync()) << knows;
     }
 }
 
 // The side that missed the death also missed a refutation before it, so hashes alone do not show
 // that both mean the same member.
-TEST(Sync, LeaveInALaterLifeIsToldWhoeverAsks)
+TEST(Sync, LeaveOfLaterGenerationPropagatesInBothDirections)
 {
     for (int knows : {1, 2}) {
         Pair pair;
-        pair.know_both(0, 1000);
-        pair.know(knows, 5000, sl_word(2000000, 0, SL_LEFT));
-        pair.know(3 - knows, 5000, sl_word(1000000, 0, SL_ALIVE));
+        pair.preload_both(0, 1000);
+        pair.preload(knows, 5000, sl_word(2000000, 0, SL_LEFT));
+        pair.preload(3 - knows, 5000, sl_word(1000000, 0, SL_ALIVE));
         EXPECT_TRUE(pair.sync()) << knows;
     }
 }
 
-TEST(Sync, NewerIncarnationIsToldWhoeverAsks)
+TEST(Sync, NewerIncarnationPropagatesInBothDirections)
 {
     for (int knows : {1, 2}) {
         Pair pair;
-        pair.know_both(0, 1000);
-        pair.know(knows, 5000, sl_word(1000000, 3, SL_ALIVE));
-        pair.know(3 - knows, 5000, sl_word(1000000, 0, SL_ALIVE));
+        pair.preload_both(0, 1000);
+        pair.preload(knows, 5000, sl_word(1000000, 3, SL_ALIVE));
+        pair.preload(3 - knows, 5000, sl_word(1000000, 0, SL_ALIVE));
         EXPECT_TRUE(pair.sync()) << knows;
     }
 }
 
-TEST(Sync, ASuspectIsPassedOnOnlyByANodeThatItHasAnswered)
+TEST(Sync, SuspectIsSharedOnlyIfValidated)
 {
     for (int knows : {1, 2}) {
-        for (bool has_answered : {false, true}) {
+        for (bool is_validated : {false, true}) {
             Pair pair;
-            pair.know_both(0, 1000);
+            pair.preload_both(0, 1000);
             ClusterNode &holder = pair.cluster.node(knows);
             Puppet m(pair.cluster, 50, "m");
             m.introduce(holder);
             m.gossip(holder, {m.accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "x")});
             ASSERT_EQ(holder.status_of("m"), SL_SUSPECT);
-            if (has_answered)
+            if (is_validated)
                 sl_view_validate(holder.engine->view,
                                  sl_view_find(holder.engine->view, m.id_of("m"), nullptr));
             sl_sync_start(pair.cluster.node(1).engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE,
                           false);
             pair.cluster.node(1).step(nullptr);
             pair.cluster.run(kS);
-            EXPECT_EQ(pair.cluster.node(3 - knows).word_of("m") != 0, has_answered) << knows;
+            EXPECT_EQ(pair.cluster.node(3 - knows).word_of("m") != 0, is_validated) << knows;
         }
     }
 }
 
-TEST(Sync, ASuspectThatIsNotPassedOnHoldsUpNoOtherMember)
+TEST(Sync, WithheldSuspectDoesNotBlockOtherMembers)
 {
     for (int knows : {1, 2}) {
         Pair pair;
         for (int i = 0; i < 40; i++)
-            pair.know(knows, i);
+            pair.preload(knows, i);
         ClusterNode &holder = pair.cluster.node(knows);
         Puppet m(pair.cluster, 50, "m");
         m.introduce(holder);
@@ -148,7 +148,7 @@ TEST(Sync, ASuspectThatIsNotPassedOnHoldsUpNoOtherMember)
     }
 }
 
-TEST(Sync, OnlyASuspectIsWithheldForNotHavingAnswered)
+TEST(Sync, UnvalidatedMemberIsWithheldOnlyWhileSuspect)
 {
     Pair pair;
     Puppet m(pair.cluster, 50, "m");
@@ -164,8 +164,8 @@ TEST(Sync, OnlyASuspectIsWithheldForNotHavingAnswered)
     }
 }
 
-// A liar can give one node thousands of made-up suspects.
-TEST(Sync, SuspectsArePassedOnIfTheyAreTooManyForOneNodeToProbe)
+// An adversary can give one node thousands of fake suspects.
+TEST(Sync, SuspectsAreSharedIfTooManyToProbe)
 {
     for (int count : {256, 257}) {
         Pair pair;
@@ -174,7 +174,7 @@ TEST(Sync, SuspectsArePassedOnIfTheyAreTooManyForOneNodeToProbe)
         adversary.introduce(holder);
         const uint64_t suspect = sl_word_with_status(adversary.word, SL_SUSPECT);
         for (int i = 1; i < count; i++) {
-            pair.know(1, i, adversary.word);
+            pair.preload(1, i, adversary.word);
             adversary.gossip(holder,
                              {adversary.accusation("member-" + std::to_string(i), suspect, "x")});
         }
@@ -188,16 +188,16 @@ TEST(Sync, SuspectsArePassedOnIfTheyAreTooManyForOneNodeToProbe)
     }
 }
 
-// Another view's dead members are second-hand news: the node probes the member first.
-TEST(Sync, DeathThatOneSideMissedMakesItAskTheMember)
+// A death learned by sync is not trusted until this node has probed the member.
+TEST(Sync, MissedDeathTriggersProbe)
 {
     for (int knows : {1, 2}) {
         Pair pair;
-        pair.know_both(0, 1000);
-        pair.know(knows, 5000, sl_word(1000000, 0, SL_DEAD));
-        pair.know(3 - knows, 5000);
+        pair.preload_both(0, 1000);
+        pair.preload(knows, 5000, sl_word(1000000, 0, SL_DEAD));
+        pair.preload(3 - knows, 5000);
         ClusterNode &other = pair.cluster.node(3 - knows);
-        other.engine->config.repair_delay_ns = 2; // nobody has agreed with it for long
+        other.engine->config.repair_delay_ns = 2; // as if no peer had matched its view recently
         uint64_t before = other.stats().probes;
         sl_sync_start(pair.cluster.node(1).engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE,
                       false);
@@ -207,9 +207,9 @@ TEST(Sync, DeathThatOneSideMissedMakesItAskTheMember)
     }
 }
 
-// After a healed partition thousands get the same death at once, so only few may probe. But if this
-// node alone missed the death, or the sender alone holds it, this node must probe.
-TEST(Sync, DeathThatManyMissedAndManyHoldIsLookedIntoByFew)
+// After a partition heals, thousands of nodes learn of the same death at once, so only a few may
+// probe. If only this node missed the death, or only the sender has it, this node must probe.
+TEST(Sync, WidelyMissedDeathIsProbedByFewNodes)
 {
     for (int others : {0, 1, 2, 3}) {
         bool one_agrees = (others & 1) != 0, one_differs = (others & 2) != 0;
@@ -217,10 +217,10 @@ TEST(Sync, DeathThatManyMissedAndManyHoldIsLookedIntoByFew)
         ClusterNode &n = pair.cluster.node(1);
         n.engine->config.repair_delay_ns = 4 * kS;
         pair.cluster.run(60 * kS);
-        pair.know_both(0, 1000);
+        pair.preload_both(0, 1000);
         for (int i = 2000; i < 2050; i++) {
-            pair.know(1, i);
-            pair.know(2, i, sl_word(1000000, 0, SL_DEAD));
+            pair.preload(1, i);
+            pair.preload(2, i, sl_word(1000000, 0, SL_DEAD));
         }
         n.engine->member->settle.agreed_ns = one_agrees ? pair.cluster.now() : 0;
         n.engine->member->settle.differed_ns = one_differs ? pair.cluster.now() : 0;
@@ -228,27 +228,27 @@ TEST(Sync, DeathThatManyMissedAndManyHoldIsLookedIntoByFew)
         sl_sync_start(n.engine, &pair.cluster.node(2).endpoint, SL_SLOT_NONE, false);
         n.step(nullptr);
         pair.cluster.run(kS);
-        uint64_t looks = n.stats().probes - before;
+        uint64_t probes = n.stats().probes - before;
         if (one_agrees && one_differs)
-            EXPECT_LE(looks, 5u);
+            EXPECT_LE(probes, 5u);
         else
-            EXPECT_GE(looks, 50u) << others;
+            EXPECT_GE(probes, 50u) << others;
     }
 }
 
-TEST(Sync, EveryFrameLimitWillDo)
+TEST(Sync, WorksAtMinimumAndMaximumFrameSize)
 {
     for (uint32_t frame_bytes : {(uint32_t)SL_FRAME_BYTES_MIN, (uint32_t)SL_FRAME_BYTES_MAX}) {
         Pair pair(2048, frame_bytes);
-        pair.know_both(0, 1000);
+        pair.preload_both(0, 1000);
         for (int i = 1000; i < 1100; i++)
-            pair.know(1 + i % 2, i);
+            pair.preload(1 + i % 2, i);
         EXPECT_TRUE(pair.sync()) << frame_bytes;
     }
 }
 
 // A node does not reconnect to a seed that it knows as a member.
-TEST(Sync, SeedsAreKnownByTheirClaims)
+TEST(Sync, SeedIdsAreLearnedFromClaims)
 {
     Cluster cluster("lan");
     form(cluster, 8);
@@ -260,7 +260,7 @@ TEST(Sync, SeedsAreKnownByTheirClaims)
 
 // A joiner becomes a member once others agree with its view, so not before it has all their
 // members.
-TEST(Sync, JoinerHasTheWholeViewWhenItSaysSo)
+TEST(Sync, JoinCompletesOnlyWithFullView)
 {
     Cluster cluster("lan", 3);
     cluster.loss_percent = 5;

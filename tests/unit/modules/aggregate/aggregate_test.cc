@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Aggregates of soft state in small clusters, where they are exact.
+// Aggregates of key-value state in small clusters, where they are exact.
 #include "lib/modules/aggregate/aggregate.h"
 
 #include <algorithm>
@@ -29,7 +29,7 @@ class Aggregate : public ::testing::Test
         n.step(nullptr);
     }
 
-    int ask(int number, const std::string &key = "load", bool may_change = true)
+    int request(int number, const std::string &key = "load", bool may_change = true)
     {
         ClusterNode &n = cluster.node(number);
         int error = (may_change ? sl_aggregate_ask : sl_aggregate_ask_as_reader)(
@@ -56,14 +56,14 @@ class Aggregate : public ::testing::Test
         return true;
     }
 
-    // Calls `saw` for each frame with samples.
-    void watch_samples(const std::function<void()> &saw)
+    // Calls `callback` for each frame with samples.
+    void watch_samples(const std::function<void()> &callback)
     {
-        cluster.tap = [saw](const ClusterPacket &p) {
-            const size_t at = SL_HEADER_BYTES + 16; // behind the summary
+        cluster.tap = [callback](const ClusterPacket &p) {
+            const size_t at = SL_HEADER_BYTES + 16; // after the summary record
             if (p.bytes.size() > at && p.bytes[SL_HEADER_BYTES] == SL_RECORD_SUMMARY &&
                 p.bytes[at] == SL_RECORD_SAMPLES)
-                saw();
+                callback();
         };
     }
 };
@@ -74,37 +74,37 @@ TEST_F(Aggregate, AllMembersReadTheExactSumDespiteLoss)
     form(cluster, 12);
     for (int i = 1; i <= 10; i++) // two members do not have the key
         set(i, i * 1000);
-    EXPECT_EQ(ask(3), 0);
+    EXPECT_EQ(request(3), 0);
     EXPECT_TRUE(cluster.run_until([&] { return all_read(10, 55000); }, 10 * kS));
     EXPECT_EQ(read(7).percentiles[0], 1000);
     EXPECT_EQ(read(7).percentiles[100], 10000);
     EXPECT_EQ(read(7).member_count, 12u);
 }
 
-TEST_F(Aggregate, AChangedValueReplacesTheOldOne)
+TEST_F(Aggregate, ChangedValueReplacesTheOldOne)
 {
     form(cluster, 8);
     for (int i = 1; i <= 8; i++)
         set(i, 10);
-    ask(1);
+    request(1);
     EXPECT_TRUE(cluster.run_until([&] { return all_read(8, 80); }, 5 * kS));
     set(5, -10);
     EXPECT_TRUE(cluster.run_until([&] { return all_read(8, 60); }, 5 * kS));
 }
 
-TEST_F(Aggregate, ADeadMembersValueLeavesWithIt)
+TEST_F(Aggregate, DeadMembersValueIsExcluded)
 {
     form(cluster, 8);
     for (int i = 1; i <= 8; i++)
         set(i, i);
-    ask(1);
+    request(1);
     EXPECT_TRUE(cluster.run_until([&] { return all_read(8, 36); }, 5 * kS));
     cluster.kill(8);
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
     EXPECT_TRUE(cluster.run_until([&] { return all_read(7, 28); }, kS));
 }
 
-TEST_F(Aggregate, AZoneHasItsOwn)
+TEST_F(Aggregate, CanBeFilteredByZone)
 {
     cluster.configure = [](sl_config &c) {
         strcpy(c.zone, atoi(c.name + 1) % 2 == 0 ? "even" : "odd");
@@ -114,13 +114,13 @@ TEST_F(Aggregate, AZoneHasItsOwn)
     ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 20 * kS));
     for (int i = 1; i <= 8; i++)
         set(i, i);
-    ask(1);
+    request(1);
     EXPECT_TRUE(cluster.run_until([&] { return all_read(4, 20, "even"); }, 5 * kS));
     EXPECT_TRUE(cluster.run_until([&] { return all_read(4, 16, "odd"); }, 5 * kS));
     EXPECT_EQ(read(1, "elsewhere").count, 0);
 }
 
-TEST_F(Aggregate, NobodySendsSamplesUnlessAMemberAsks)
+TEST_F(Aggregate, SamplesAreSentOnlyWhileRequested)
 {
     int seen = 0;
     form(cluster, 5);
@@ -128,7 +128,7 @@ TEST_F(Aggregate, NobodySendsSamplesUnlessAMemberAsks)
     set(2, 5);
     cluster.run(5 * kS);
     EXPECT_EQ(seen, 0);
-    ask(1);
+    request(1);
     cluster.run(5 * kS);
     EXPECT_GT(seen, 0);
     cluster.run(SL_AGGREGATE_ASKED_NS);
@@ -138,8 +138,8 @@ TEST_F(Aggregate, NobodySendsSamplesUnlessAMemberAsks)
     EXPECT_EQ(read(1).sample_count, 0u);
 }
 
-// The latest of users' values go first.
-TEST_F(Aggregate, AQuestionReachesAllWhileUsersWriteMoreThanTheBudgetCarries)
+// User values are sent newest first, so they could starve the request.
+TEST_F(Aggregate, RequestPropagatesUnderWriteOverload)
 {
     form(cluster, 16);
     std::string long_value(900, 'x');
@@ -158,7 +158,7 @@ TEST_F(Aggregate, AQuestionReachesAllWhileUsersWriteMoreThanTheBudgetCarries)
     };
     for (int i = 0; i < 50; i++)
         overload();
-    ask(1);
+    request(1);
     for (int i = 0; i < 100; i++)
         overload();
     for (auto &[number, node] : cluster.nodes)
@@ -166,7 +166,7 @@ TEST_F(Aggregate, AQuestionReachesAllWhileUsersWriteMoreThanTheBudgetCarries)
 }
 
 // Under a storm of updates the item that announces the request may come late.
-TEST_F(Aggregate, SamplesTellAMemberThatAnotherAsks)
+TEST_F(Aggregate, SamplesPropagateRequest)
 {
     form(cluster, 5);
     const std::string item = "starling/want/";
@@ -178,16 +178,16 @@ TEST_F(Aggregate, SamplesTellAMemberThatAnotherAsks)
     cluster.reachable = [&](int, int to) { return to != 5 || !has_item; };
     for (int i = 1; i <= 5; i++)
         set(i, i);
-    ask(1);
+    request(1);
     EXPECT_TRUE(cluster.run_until([&] { return all_read(5, 15); }, 10 * kS));
 }
 
-TEST_F(Aggregate, SamplesWaitWhileOtherTrafficNeedsTheByteCap)
+TEST_F(Aggregate, SamplesYieldBandwidthToOtherTraffic)
 {
     int busy = 0, others = 0;
     form(cluster, 5);
     set(1, 5);
-    ask(1);
+    request(1);
     cluster.run(kS);
     sl_engine_note_traffic(cluster.node(5).engine, cluster.now(), 600000, 0);
     cluster.run(50 * kMs);
@@ -205,33 +205,33 @@ TEST_F(Aggregate, SamplesWaitWhileOtherTrafficNeedsTheByteCap)
     EXPECT_GT(others, 0);
 }
 
-TEST_F(Aggregate, TheNumberOfKeysIsBounded)
+TEST_F(Aggregate, NumberOfKeysIsBounded)
 {
     form(cluster, 2);
-    EXPECT_EQ(ask(1, std::string(SL_AGGREGATE_KEY_BYTES_MAX + 1, 'k')), -EINVAL);
-    EXPECT_EQ(ask(1, std::string(SL_AGGREGATE_KEY_BYTES_MAX, 'k')), 0);
+    EXPECT_EQ(request(1, std::string(SL_AGGREGATE_KEY_BYTES_MAX + 1, 'k')), -EINVAL);
+    EXPECT_EQ(request(1, std::string(SL_AGGREGATE_KEY_BYTES_MAX, 'k')), 0);
     for (int i = 1; i < SL_AGGREGATES_MAX; i++)
-        EXPECT_EQ(ask(1, "key" + std::to_string(i)), 0);
-    EXPECT_EQ(ask(1, "another"), -EBUSY);
-    EXPECT_EQ(ask(1, "key1"), 0);
-    EXPECT_EQ(ask(1, ""), -EINVAL);
+        EXPECT_EQ(request(1, "key" + std::to_string(i)), 0);
+    EXPECT_EQ(request(1, "another"), -EBUSY);
+    EXPECT_EQ(request(1, "key1"), 0);
+    EXPECT_EQ(request(1, ""), -EINVAL);
 }
 
-TEST_F(Aggregate, WhoMayOnlyReadLeavesOneKeyToOthers)
+TEST_F(Aggregate, ReadOnlyClientsCannotUseLastKeySlot)
 {
     form(cluster, 3);
     for (int i = 1; i < SL_AGGREGATES_MAX; i++)
-        EXPECT_EQ(ask(1, "key" + std::to_string(i), false), 0);
-    EXPECT_EQ(ask(1, "another", false), -EBUSY);
-    EXPECT_EQ(ask(1, "key1", false), 0);
+        EXPECT_EQ(request(1, "key" + std::to_string(i), false), 0);
+    EXPECT_EQ(request(1, "another", false), -EBUSY);
+    EXPECT_EQ(request(1, "key1", false), 0);
     set(2, 1000);
     cluster.run(1 * kS);
-    EXPECT_EQ(ask(3), 0);
+    EXPECT_EQ(request(3), 0);
     EXPECT_TRUE(cluster.run_until([&] { return all_read(1, 1000); }, 10 * kS));
-    EXPECT_EQ(ask(1, "load", false), 0) << "it is asked for already";
+    EXPECT_EQ(request(1, "load", false), 0) << "it is asked for already";
 }
 
-TEST_F(Aggregate, AReaderRewritesItsKeyOnlyAfterHalfOfItsTime)
+TEST_F(Aggregate, ReadOnlyRequestIsRenewedAfterHalfOfTtl)
 {
     form(cluster, 2);
     const auto version_after = [&](uint64_t wait_ns) {
@@ -239,7 +239,7 @@ TEST_F(Aggregate, AReaderRewritesItsKeyOnlyAfterHalfOfItsTime)
         const sl_engine *engine = cluster.node(1).engine;
         sl_soft_item item = {};
         cluster.run(wait_ns);
-        EXPECT_EQ(ask(1, "load", false), 0);
+        EXPECT_EQ(request(1, "load", false), 0);
         EXPECT_TRUE(sl_soft_get(sl_engine_soft(engine), sl_engine_self_id(engine), key.data(),
                                 key.size(), cluster.now(), &item));
         return item.version;

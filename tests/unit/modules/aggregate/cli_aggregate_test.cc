@@ -24,7 +24,7 @@ class CliAggregate : public Cli
     }
 };
 
-TEST_F(CliAggregate, OfAllMembersIsShownWithoutErrors)
+TEST_F(CliAggregate, ExactResultHasNoErrorMargins)
 {
     serve();
     ASSERT_EQ(run({"kv", "aggregate", "load", "--wait", "60s"}), 0) << err_;
@@ -48,7 +48,7 @@ TEST_F(CliAggregate, OfAllMembersIsShownWithoutErrors)
     EXPECT_EQ(fake_.read, (std::vector<std::string>{"load@", "load@west"}));
 }
 
-TEST_F(CliAggregate, OfSomeMembersIsShownWithItsErrorsAfterTheWait)
+TEST_F(CliAggregate, SampledResultShowsErrorMarginsAfterWait)
 {
     fake_.aggregate.member_count = 5000;
     fake_.aggregate.sum_error = 7.25;
@@ -59,7 +59,7 @@ TEST_F(CliAggregate, OfSomeMembersIsShownWithItsErrorsAfterTheWait)
     EXPECT_EQ(fake_.read.size(), 4u) << "more samples may come in this time";
 }
 
-TEST_F(CliAggregate, WithoutSamplesIsAnError)
+TEST_F(CliAggregate, FailsWithoutSamples)
 {
     fake_.aggregate = {};
     serve();
@@ -69,7 +69,7 @@ TEST_F(CliAggregate, WithoutSamplesIsAnError)
     EXPECT_NE(err_.find("does the zone have live members?"), std::string::npos) << err_;
 }
 
-TEST_F(CliAggregate, OfNoMemberSaysWhetherTheKeyIsNoNumberOrATypo)
+TEST_F(CliAggregate, DistinguishesNonIntegerFromMissingKey)
 {
     fake_.aggregate.count = 0;
     fake_.soft.change(FakeSoft::item("me", "load", "0.75"));
@@ -95,7 +95,7 @@ TEST_F(CliAggregate, OfNoMemberSaysWhetherTheKeyIsNoNumberOrATypo)
     EXPECT_EQ(out_, "5 live members, 5 sampled\n  count    0\n");
 }
 
-TEST_F(CliAggregate, AWrongRequestIsNamedAndNotSent)
+TEST_F(CliAggregate, InvalidArgumentsAreRejectedLocally)
 {
     serve();
     const std::pair<std::vector<std::string>, std::string> wrong[] = {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Estimates say how wrong they may be.
+// Error bounds of aggregate estimates.
 #include "lib/modules/aggregate/estimate.h"
 
 #include <gtest/gtest.h>
@@ -28,7 +28,7 @@ sl_aggregate estimate(uint32_t samples, uint32_t members)
     return out;
 }
 
-TEST(Estimate, FromSamplesOfAllMembersIsExact)
+TEST(Estimate, FullSampleIsExact)
 {
     sl_aggregate all = estimate(3, 3);
     EXPECT_EQ(all.count, 3);
@@ -38,7 +38,7 @@ TEST(Estimate, FromSamplesOfAllMembersIsExact)
 }
 
 // The members without a sample may have no such key.
-TEST(Estimate, FromEqualSamplesOfSomeMembersIsNotCertain)
+TEST(Estimate, PartialSampleOfEqualValuesHasNonzeroError)
 {
     sl_aggregate one = estimate(1, 3), many = estimate(100, 1000);
     EXPECT_EQ(one.count_error, 2);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The samples that are kept of a key, and the estimates from them.
+// The per-key sample set, the estimates derived from it, and its wire record.
 #include "lib/modules/aggregate/samples.h"
 
 #include <gtest/gtest.h>
@@ -54,7 +54,7 @@ class Samples : public ::testing::Test
     }
 };
 
-TEST_F(Samples, OfEachMemberTheLatestIsKeptInAnyOrder)
+TEST_F(Samples, KeepsNewestSamplePerMember)
 {
     put(sample(7, 10, 2000));
     put(sample(7, 20, 3000));
@@ -63,7 +63,7 @@ TEST_F(Samples, OfEachMemberTheLatestIsKeptInAnyOrder)
     EXPECT_EQ(samples->all[0].value, 20);
 }
 
-TEST_F(Samples, TheOldestGivesWayToAYoungerOne)
+TEST_F(Samples, FullSetEvictsOldest)
 {
     for (uint32_t i = 0; i < SL_SAMPLES_MAX; i++)
         put(sample(i, i, 1000 + i));
@@ -74,7 +74,7 @@ TEST_F(Samples, TheOldestGivesWayToAYoungerOne)
     EXPECT_EQ(samples->all[0].slot, 5000u);
 }
 
-TEST_F(Samples, WhatAMemberSaysOfItselfCountsMoreThanWhatAnotherSaysOfIt)
+TEST_F(Samples, DirectSampleOverridesRelayedSample)
 {
     sl_sample forgery = sample(7, 1000000, 3000);
     forgery.by_slot = 8;
@@ -88,7 +88,7 @@ TEST_F(Samples, WhatAMemberSaysOfItselfCountsMoreThanWhatAnotherSaysOfIt)
     EXPECT_EQ(samples->all[0].value, 20);
 }
 
-TEST_F(Samples, OneMemberBringsFewSamplesOfOthers)
+TEST_F(Samples, RelayedSamplesPerSenderAreLimited)
 {
     samples->zone_members[0] = 100;
     for (uint32_t i = 0; i < 100; i++) {
@@ -107,17 +107,17 @@ TEST_F(Samples, OneMemberBringsFewSamplesOfOthers)
     EXPECT_EQ(estimate().percentiles[50], 5);
 }
 
-TEST_F(Samples, OnlyWhatMembersSaidOfThemselvesIsPassedOn)
+TEST_F(Samples, OnlyDirectSamplesAreForwarded)
 {
-    sl_sample heard = sample(7, 10, 2000), youngest[2];
-    heard.by_slot = 8;
-    put(heard);
+    sl_sample relayed = sample(7, 10, 2000), youngest[2];
+    relayed.by_slot = 8;
+    put(relayed);
     put(sample(8, 20, 1000));
     ASSERT_EQ(sl_samples_youngest(samples.get(), youngest, 2), 1u);
     EXPECT_EQ(youngest[0].slot, 8u);
 }
 
-TEST_F(Samples, TheYoungestAreFoundInOrderAlsoWhenTheClockWrapsAround)
+TEST_F(Samples, NewestAreSortedAcrossClockWraparound)
 {
     for (uint32_t i = 0; i < 100; i++)
         put(sample(i, i, (i * 37 % 100) - 50));
@@ -127,7 +127,7 @@ TEST_F(Samples, TheYoungestAreFoundInOrderAlsoWhenTheClockWrapsAround)
         EXPECT_EQ(youngest[i].born_ms, 49 - i);
 }
 
-TEST_F(Samples, ExtremesLastAsLongAsTheirMembersRenewThem)
+TEST_F(Samples, ExtremesExpireUnlessRenewed)
 {
     put_extreme(sample(1, 100, 1000));
     put_extreme(sample(2, 90, 3000));
@@ -138,7 +138,7 @@ TEST_F(Samples, ExtremesLastAsLongAsTheirMembersRenewThem)
     EXPECT_EQ(samples->greatest.all[0].value, 90);
 }
 
-TEST_F(Samples, AMemberWhoseValueIsNoLongerExtremeIsReplaced)
+TEST_F(Samples, MemberWhoseValueIsNoLongerExtremeIsReplaced)
 {
     put_extreme(sample(1, 100, 1000));
     put_extreme(sample(2, 90, 1000));
@@ -155,7 +155,7 @@ TEST_F(Samples, EstimatesAreExactIfAllMembersAreKnown)
     none.has_value = false;
     put(none);
     samples->zone_members[0] = 101;
-    samples->sketch.weight = 1; // of others, who know less
+    samples->sketch.weight = 1; // a less accurate sketch from peers
     sl_aggregate a = estimate();
     EXPECT_EQ(a.count, 100);
     EXPECT_EQ(a.sum, 5050);
@@ -166,8 +166,8 @@ TEST_F(Samples, EstimatesAreExactIfAllMembersAreKnown)
     EXPECT_EQ(a.percentiles[0], 1);
 }
 
-// Just after the greatest has expired, a node may know of a small one only.
-TEST_F(Samples, ExtremesAreNeverInsideOfTheSamples)
+// Right after the maximum expires, the only known extreme may be a small value.
+TEST_F(Samples, MinAndMaxEncloseAllSamples)
 {
     for (uint32_t i = 1; i <= 100; i++)
         put(sample(i, i, 1000));
@@ -181,7 +181,7 @@ TEST_F(Samples, ExtremesAreNeverInsideOfTheSamples)
     EXPECT_EQ(estimate().percentiles[100], 500);
 }
 
-TEST_F(Samples, ErrorsAreAsLargeAsTheyAreSaidToBe)
+TEST_F(Samples, ErrorBoundsMatchObservedError)
 {
     sl_prng prng = {5};
     int outside = 0;
@@ -197,7 +197,7 @@ TEST_F(Samples, ErrorsAreAsLargeAsTheyAreSaidToBe)
     EXPECT_LT(outside, 12); // 4 are expected
 }
 
-TEST_F(Samples, AZoneWithMoreSamplesThanItsShareDoesNotCountForMore)
+TEST_F(Samples, OversampledZoneIsNotOverweighted)
 {
     samples->zone_count = 2;
     samples->zone_members[0] = 1000;
@@ -223,18 +223,18 @@ struct Record {
     }
     void add(const sl_wire_sketch &sketch)
     {
-        head.sketch_bytes = (uint8_t)sl_sketch_write(bytes + length, room(), &sketch);
+        head.sketch_bytes = (uint8_t)sl_sketch_write(bytes + length, free_bytes(), &sketch);
         length += head.sketch_bytes;
     }
     void add(const sl_wire_sample &s)
     {
-        length += sl_sample_write(bytes + length, room(), &s);
+        length += sl_sample_write(bytes + length, free_bytes(), &s);
     }
-    uint32_t room() const
+    uint32_t free_bytes() const
     {
         return (uint32_t)sizeof(bytes) - length;
     }
-    bool begin(sl_samples_cursor &cursor)
+    bool open_cursor(sl_samples_cursor &cursor)
     {
         sl_samples_write_head(bytes, length, &head);
         EXPECT_EQ(sl_samples_bytes(bytes, bytes + length), length);
@@ -243,7 +243,7 @@ struct Record {
     }
 };
 
-TEST(SampleRecord, GivesBackWhatWasWritten)
+TEST(SampleRecord, RoundTrips)
 {
     const int64_t values[] = {0, -1, 200, -70000, INT64_MIN, INT64_MAX};
     const sl_wire_sketch sketch = {{1, -1, 0, 1000, INT64_MAX, INT64_MIN, 5}};
@@ -259,7 +259,7 @@ TEST(SampleRecord, GivesBackWhatWasWritten)
     sl_samples_cursor cursor;
     sl_wire_sample s;
     sl_wire_sketch read;
-    ASSERT_TRUE(record.begin(cursor));
+    ASSERT_TRUE(record.open_cursor(cursor));
     EXPECT_EQ(cursor.head.key_hash, 77u);
     EXPECT_EQ(cursor.head.extreme_count, 2u);
     EXPECT_EQ(cursor.head.left_s, 58u);
@@ -276,28 +276,28 @@ TEST(SampleRecord, GivesBackWhatWasWritten)
     EXPECT_FALSE(sl_samples_next(&cursor, &s));
 }
 
-TEST(SampleRecord, AIsolatedSampleIsNotRead)
+TEST(SampleRecord, TruncatedSampleIsRejected)
 {
     Record record;
     record.add(sl_wire_sample{1, 0, 1000, true});
     record.length--;
     sl_samples_cursor cursor;
     sl_wire_sample out;
-    ASSERT_TRUE(record.begin(cursor));
+    ASSERT_TRUE(record.open_cursor(cursor));
     EXPECT_FALSE(sl_samples_next(&cursor, &out));
 }
 
-TEST(SampleRecord, LengthsBeyondItsEndAreRefused)
+TEST(SampleRecord, InvalidLengthsAreRejected)
 {
     Record record;
     sl_samples_cursor cursor;
     record.add("load");
     record.head.key_bytes = 5;
-    EXPECT_FALSE(record.begin(cursor));
+    EXPECT_FALSE(record.open_cursor(cursor));
     record.head.key_bytes = 1;
-    record.head.sketch_bytes = 3; // "oad" is no outline
+    record.head.sketch_bytes = 3; // "oad" is not a valid sketch
     sl_wire_sketch out;
-    ASSERT_TRUE(record.begin(cursor));
+    ASSERT_TRUE(record.open_cursor(cursor));
     EXPECT_FALSE(sl_samples_read_sketch(&cursor, &out));
 }
 

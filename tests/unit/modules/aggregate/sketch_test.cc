@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Outlines: nodes' joint estimate of a key.
+// Sketches: compact estimates of a key's distribution that nodes refine through gossip.
 #include "lib/modules/aggregate/sketch.h"
 
 #include <gtest/gtest.h>
@@ -33,7 +33,7 @@ sl_aggregate own_estimate(sl_prng *prng, uint32_t samples)
     return out;
 }
 
-double spread(const std::vector<double> &errors)
+double rms(const std::vector<double> &errors)
 {
     double sum = 0;
     for (double e : errors)
@@ -41,7 +41,7 @@ double spread(const std::vector<double> &errors)
     return std::sqrt(sum / (double)errors.size());
 }
 
-TEST(Sketch, NodesThatHearEachOtherKnowMoreThanTheirOwnSamplesSay)
+TEST(Sketch, GossipReducesEstimationError)
 {
     const uint32_t nodes = 200;
     sl_prng prng = {7};
@@ -52,9 +52,9 @@ TEST(Sketch, NodesThatHearEachOtherKnowMoreThanTheirOwnSamplesSay)
     for (int round = 0; round < 30; round++) {
         const std::vector<sl_sketch> before = sketches;
         for (uint32_t i = 0; i < nodes; i++) {
-            const sl_sketch &heard = before[sl_prng_below(&prng, nodes)];
-            if (heard.weight != 0)
-                sl_sketch_add(&sketches[i], &heard);
+            const sl_sketch &received = before[sl_prng_below(&prng, nodes)];
+            if (received.weight != 0)
+                sl_sketch_add(&sketches[i], &received);
             sl_sketch_correct(&sketches[i], &own[i]);
         }
     }
@@ -66,11 +66,11 @@ TEST(Sketch, NodesThatHearEachOtherKnowMoreThanTheirOwnSamplesSay)
         mean_after.push_back(own[i].mean - 499.5);
         median_after.push_back((double)own[i].percentiles[50] - 499.5);
     }
-    EXPECT_LT(spread(mean_after), spread(mean_before) / 3);
-    EXPECT_LT(spread(median_after), spread(median_before) / 3);
+    EXPECT_LT(rms(mean_after), rms(mean_before) / 3);
+    EXPECT_LT(rms(median_after), rms(median_before) / 3);
 }
 
-TEST(Sketch, AAdversaryMovesItNoFurtherThanTheOwnSamplesAllow)
+TEST(Sketch, ForgeryIsClampedToLocalErrorBounds)
 {
     sl_prng prng = {7};
     const sl_aggregate own = own_estimate(&prng, 300);
@@ -88,15 +88,15 @@ TEST(Sketch, AAdversaryMovesItNoFurtherThanTheOwnSamplesAllow)
     EXPECT_TRUE(std::is_sorted(std::begin(out.percentiles), std::end(out.percentiles)));
 }
 
-TEST(Sketch, FewSamplesMakeNone)
+TEST(Sketch, TooFewSamplesCreateNoSketch)
 {
     sl_prng prng = {7};
-    sl_sketch sketch = {}, heard = {};
+    sl_sketch sketch = {}, received = {};
     const sl_aggregate few = own_estimate(&prng, 20), many = own_estimate(&prng, 500);
     sl_sketch_correct(&sketch, &few);
     EXPECT_EQ(sketch.weight, 0);
-    sl_sketch_correct(&heard, &many);
-    sl_sketch_add(&sketch, &heard);
+    sl_sketch_correct(&received, &many);
+    sl_sketch_add(&sketch, &received);
     sl_sketch_correct(&sketch, &few);
     EXPECT_NEAR(sketch.parts[SL_SKETCH_MEAN], many.mean, many.mean_error)
         << "but others' count at once";

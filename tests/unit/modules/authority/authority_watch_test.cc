@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A node's reports when its facts are stale, or when it is revoked itself.
+// Alarms for stale policy records and for revocation of the local node.
 #include "ports/monitor/monitor.h"
 
 #include <cerrno>
@@ -19,52 +19,53 @@ class AuthorityWatch : public CapturedLog
     {
         node_.add_member("me", SL_ALIVE);
     }
-    bool has(enum sl_alarm_kind kind)
+    bool poll_alarm(enum sl_alarm_kind kind)
     {
         now_ns_ += S;
-        sl_alarms_turn(&t_, now_ns_, now_ns_);
+        sl_alarms_turn(&alarms_, now_ns_, now_ns_);
         sl_monitor monitor = {};
         monitor.reporter = &reporter_;
         reporter_.node = node_.node();
         sl_authority_watch_poll(&monitor);
-        return sl_alarms_has(&t_, kind);
+        return sl_alarms_has(&alarms_, kind);
     }
 
     uint64_t now_ns_ = S;
     FakeNode node_;
     sl_reporter reporter_ = {};
-    sl_alarms &t_ = reporter_.alarms;
+    sl_alarms &alarms_ = reporter_.alarms;
 };
 
-TEST_F(AuthorityWatch, StalePoliciesAreAnAlarmUntilSomebodyReachesTheStore)
+TEST_F(AuthorityWatch, StalePolicyRaisesAlarmUntilFresh)
 {
     struct sl_authority_status &status = node_.authority.status;
-    EXPECT_FALSE(has(SL_ALARM_POLICY_STALE));
+    EXPECT_FALSE(poll_alarm(SL_ALARM_POLICY_STALE));
     status.freshness = SL_STALE;
     status.heartbeat_age_ns = UINT64_MAX;
-    EXPECT_FALSE(has(SL_ALARM_POLICY_STALE)) << "it has just started";
+    EXPECT_FALSE(poll_alarm(SL_ALARM_POLICY_STALE)) << "it has just started";
     status.heartbeat_age_ns = 61 * S;
-    EXPECT_TRUE(has(SL_ALARM_POLICY_STALE));
+    EXPECT_TRUE(poll_alarm(SL_ALARM_POLICY_STALE));
     status.is_closed = true;
-    EXPECT_TRUE(has(SL_ALARM_POLICY_STALE));
-    EXPECT_NE(std::string(t_.list[0].shown.text).find("has stopped serving"), std::string::npos);
+    EXPECT_TRUE(poll_alarm(SL_ALARM_POLICY_STALE));
+    EXPECT_NE(std::string(alarms_.list[0].shown.text).find("has stopped serving"),
+              std::string::npos);
     status = {};
-    EXPECT_FALSE(has(SL_ALARM_POLICY_STALE));
+    EXPECT_FALSE(poll_alarm(SL_ALARM_POLICY_STALE));
 }
 
-TEST_F(AuthorityWatch, ARevokedNodeKnowsIt)
+TEST_F(AuthorityWatch, RevokedNodeRaisesAlarm)
 {
     node_.members[0].revoked = true;
-    EXPECT_TRUE(has(SL_ALARM_REVOKED));
+    EXPECT_TRUE(poll_alarm(SL_ALARM_REVOKED));
     node_.members[0].revoked = false;
-    EXPECT_FALSE(has(SL_ALARM_REVOKED));
+    EXPECT_FALSE(poll_alarm(SL_ALARM_REVOKED));
 }
 
-TEST_F(AuthorityWatch, ANodeWithoutAnAuthorityHasNoSuchAlarms)
+TEST_F(AuthorityWatch, NoAlarmWithoutAuthority)
 {
     node_.authority.status.freshness = SL_STALE;
     node_.authority_status = -EOPNOTSUPP;
-    EXPECT_FALSE(has(SL_ALARM_POLICY_STALE));
+    EXPECT_FALSE(poll_alarm(SL_ALARM_POLICY_STALE));
 }
 
 } // namespace

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// `starling revoke`, `allow`, `facts` and `authority`: writing to an authority's store, and reading
-// the node's facts.
+// `starling revoke`, `unrevoke`, `policy` and `authority`: writing to the authority's store and
+// reading the node's policy records.
 #include <cerrno>
 #include <fstream>
 #include <iterator>
@@ -45,15 +45,15 @@ class CliPolicies : public Cli
         snprintf(field, N, "%s", text.c_str());
     }
     // Runs a command with the authority's key, and by default with the node's store.
-    int decide(std::vector<std::string> arguments)
+    int run_as_authority(std::vector<std::string> arguments)
     {
         if (node().store.place[0] != '\0')
             arguments.insert(arguments.begin() + 1, {"--store", node().store.place});
         arguments.insert(arguments.end(), {"--authority", key_});
         return run(arguments);
     }
-    // Revisions are made from the time.
-    static std::string number(json_int_t revision)
+    // New revisions are timestamps, so they are printed as "NOW".
+    static std::string format_revision(json_int_t revision)
     {
         return revision > 1700000000 ? "NOW" : std::to_string(revision);
     }
@@ -61,7 +61,7 @@ class CliPolicies : public Cli
     {
         return std::regex_replace(out_, std::regex("revision [0-9]{10}"), "revision NOW");
     }
-    // The store's facts, the latest last: "KEY OPERATION REVISION".
+    // Returns the store's records, oldest first, as "KEY OPERATION REVISION".
     std::vector<std::string> stored()
     {
         std::ifstream file(store_.substr(5));
@@ -72,11 +72,11 @@ class CliPolicies : public Cli
         json_array_foreach(json_object_get(whole.get(), "facts"), i, policy)
         {
             all.push_back(text_of(policy, "key") + " " + text_of(policy, "operation") + " " +
-                          number(json_integer_value(json_object_get(policy, "revision"))));
+                          format_revision(json_integer_value(json_object_get(policy, "revision"))));
         }
         return all;
     }
-    void hold(const char *key, uint8_t operation, uint64_t revision, const char *value)
+    void add_policy(const char *key, uint8_t operation, uint64_t revision, const char *value)
     {
         struct sl_policy policy = {};
         set(policy.key, key);
@@ -91,89 +91,91 @@ class CliPolicies : public Cli
     std::string key_, store_;
 };
 
-TEST_F(CliPolicies, APolicyThatFitsNoFrameIsNotSigned)
+TEST_F(CliPolicies, OversizedRecordIsRejected)
 {
     node().status.bytes_max = 500;
     serve();
-    EXPECT_NE(decide({"policy", "set", "limit", std::string(400, '1')}), 0);
+    EXPECT_NE(run_as_authority({"policy", "set", "limit", std::string(400, '1')}), 0);
     EXPECT_NE(err_.find("does not fit in one packet"), std::string::npos) << err_;
     EXPECT_FALSE(std::ifstream(store_.substr(5)).good());
-    EXPECT_EQ(decide({"policy", "set", "limit", std::string(300, '1')}), 0) << err_;
+    EXPECT_EQ(run_as_authority({"policy", "set", "limit", std::string(300, '1')}), 0) << err_;
 }
 
-TEST_F(CliPolicies, ADecisionGoesToTheNodesStore)
+TEST_F(CliPolicies, RecordsAreWrittenToStore)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("east", SL_ALIVE);
     serve();
-    ASSERT_EQ(decide({"revoke", "east", "--reason", "stolen", "--until", "2h"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"revoke", "east", "--reason", "stolen", "--until", "2h"}), 0)
+        << err_;
     EXPECT_EQ(
         out_without_time(),
         "Member 'east' is revoked (revision NOW of " + store_ +
             ").\n"
             "This is the first policy record for cluster 'test' in this store. If you expected "
             "others, check --store, --cluster, and --prefix, or run `starling policy restore`.\n");
-    ASSERT_EQ(decide({"policy", "set", "limit", "12"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "set", "limit", "12"}), 0) << err_;
     EXPECT_EQ(out_without_time(), "'limit' is set (revision NOW of " + store_ + ").\n");
-    ASSERT_EQ(decide({"unrevoke", "east", "--json"}), 0) << err_;
-    Json answer = parse(out_);
-    EXPECT_EQ(text_of(json_object_get(answer.get(), "record"), "key"), "member/east");
+    ASSERT_EQ(run_as_authority({"unrevoke", "east", "--json"}), 0) << err_;
+    Json reply = parse(out_);
+    EXPECT_EQ(text_of(json_object_get(reply.get(), "record"), "key"), "member/east");
     EXPECT_EQ(stored(), (std::vector<std::string>{"set/limit set NOW", "member/east allow NOW"}));
 }
 
-TEST_F(CliPolicies, ADecisionNeedsNoNodeIfItIsGivenAll)
+TEST_F(CliPolicies, WorksWithoutNodeGivenStoreAndCluster)
 {
-    ASSERT_EQ(decide({"revoke", "east", "--store", store_, "--cluster", "test"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"revoke", "east", "--store", store_, "--cluster", "test"}), 0)
+        << err_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke NOW"}));
-    EXPECT_EQ(decide({"revoke", "east", "--store", store_}), 3);
+    EXPECT_EQ(run_as_authority({"revoke", "east", "--store", store_}), 3);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("pass --store, --cluster and, for https, --ca"), std::string::npos) << err_;
 }
 
-TEST_F(CliPolicies, ANameThatNoMemberHasIsRevokedAndSaidToBeUnknown)
+TEST_F(CliPolicies, RevokingUnknownMemberWarns)
 {
     for (const char *name : {"me", "east", "west"})
         fake_.add_member(name, SL_ALIVE);
     serve();
-    ASSERT_EQ(decide({"revoke", "East"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"revoke", "East"}), 0) << err_;
     EXPECT_NE(out_.find("\n"
                         "Warning: no known member has this name; did you mean 'east'?\n"),
               std::string::npos)
         << out_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/East revoke NOW"}));
-    ASSERT_EQ(decide({"revoke", "a-router", "--json"}), 0) << err_;
-    Json answer = parse(out_);
-    EXPECT_TRUE(json_is_false(json_object_get(answer.get(), "is_member")));
-    EXPECT_TRUE(json_is_null(json_object_get(answer.get(), "closest_member")));
-    ASSERT_EQ(decide({"revoke", "west"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"revoke", "a-router", "--json"}), 0) << err_;
+    Json reply = parse(out_);
+    EXPECT_TRUE(json_is_false(json_object_get(reply.get(), "is_member")));
+    EXPECT_TRUE(json_is_null(json_object_get(reply.get(), "closest_member")));
+    ASSERT_EQ(run_as_authority({"revoke", "west"}), 0) << err_;
     EXPECT_EQ(std::count(out_.begin(), out_.end(), '\n'), 1) << out_;
-    ASSERT_EQ(decide({"unrevoke", "east"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"unrevoke", "east"}), 0) << err_;
     EXPECT_NE(out_.find("\nIt was not revoked in this store.\n"), std::string::npos) << out_;
 }
 
-TEST_F(CliPolicies, ABlankAtTheEndOfANameIsATypingErrorUnlessAMemberHasIt)
+TEST_F(CliPolicies, TrailingSpaceIsRejectedUnlessMemberExists)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("east ", SL_ALIVE);
     serve();
-    EXPECT_EQ(decide({"revoke", "me "}), 2);
+    EXPECT_EQ(run_as_authority({"revoke", "me "}), 2);
     EXPECT_NE(err_.find("has a leading or trailing space"), std::string::npos) << err_;
-    EXPECT_EQ(decide({"revoke", "east "}), 0) << err_;
+    EXPECT_EQ(run_as_authority({"revoke", "east "}), 0) << err_;
 }
 
-TEST_F(CliPolicies, TheOnlyReaderOfAFileCannotBeRevokedThere)
+TEST_F(CliPolicies, NodeCannotBeRevokedInItsOwnFileStore)
 {
     const std::string other = "file:" + dir_.file("other.json");
     fake_.add_member("me", SL_ALIVE);
     serve();
-    EXPECT_EQ(decide({"revoke", "me"}), 1);
+    EXPECT_EQ(run_as_authority({"revoke", "me"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("use another --store"), std::string::npos) << err_;
-    EXPECT_EQ(decide({"unrevoke", "me"}), 0) << err_;
-    EXPECT_EQ(decide({"revoke", "me", "--store", other}), 0) << err_;
+    EXPECT_EQ(run_as_authority({"unrevoke", "me"}), 0) << err_;
+    EXPECT_EQ(run_as_authority({"revoke", "me", "--store", other}), 0) << err_;
 }
 
-TEST_F(CliPolicies, ANodeChoosesNoFileToWriteOrToSendAndNoReceiverOfAPassword)
+TEST_F(CliPolicies, NodeCannotChooseFilesOrPasswordRecipient)
 {
     serve();
     EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
@@ -189,7 +191,7 @@ TEST_F(CliPolicies, ANodeChoosesNoFileToWriteOrToSendAndNoReceiverOfAPassword)
     EXPECT_NE(err_.find("http://127.0.0.1:1: Could"), std::string::npos) << err_;
 }
 
-TEST_F(CliPolicies, FilesThatAStoreNeedsAreMissedBeforeItIsAsked)
+TEST_F(CliPolicies, MissingCredentialFileIsReportedBeforeConnecting)
 {
     const std::string missing = dir_.path() + "/missing", url = "https://127.0.0.1:1";
     for (const char *option : {"--ca", "--password-file"}) {
@@ -197,7 +199,7 @@ TEST_F(CliPolicies, FilesThatAStoreNeedsAreMissedBeforeItIsAsked)
                                           "--cluster", "test", option,    missing};
         if (strcmp(option, "--ca") != 0)
             words.insert(words.end(), {"--user", "root"});
-        EXPECT_EQ(decide(words), 1);
+        EXPECT_EQ(run_as_authority(words), 1);
         expect_one_line_of_error();
         EXPECT_NE(err_.find(missing + ": No such file or directory; check " + option),
                   std::string::npos)
@@ -205,37 +207,38 @@ TEST_F(CliPolicies, FilesThatAStoreNeedsAreMissedBeforeItIsAsked)
     }
 }
 
-TEST_F(CliPolicies, ANodeThatAnswersForAnotherAuthorityIsNotNeeded)
+TEST_F(CliPolicies, ExplicitOptionsWorkIfNodeHasNoAuthority)
 {
     fake_.authority_status = -EOPNOTSUPP;
     serve();
-    EXPECT_EQ(decide({"revoke", "east", "--store", store_, "--cluster", "test"}), 0) << err_;
-    EXPECT_EQ(decide({"revoke", "east"}), 1);
+    EXPECT_EQ(run_as_authority({"revoke", "east", "--store", store_, "--cluster", "test"}), 0)
+        << err_;
+    EXPECT_EQ(run_as_authority({"revoke", "east"}), 1);
     EXPECT_NE(err_.find("security.authority_key_file"), std::string::npos) << err_;
 }
 
-TEST_F(CliPolicies, AnotherAuthoritysKeyIsRefused)
+TEST_F(CliPolicies, WrongAuthorityKeyIsRejected)
 {
     node().store.authority.first[0] ^= 1;
     serve();
-    EXPECT_EQ(decide({"revoke", "east"}), 1);
+    EXPECT_EQ(run_as_authority({"revoke", "east"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("security.authority_key_file"), std::string::npos) << err_;
 }
 
-TEST_F(CliPolicies, AStoreThatCannotBeReachedIsNamed)
+TEST_F(CliPolicies, UnreachableStoreIsNamedInError)
 {
     serve();
-    EXPECT_EQ(decide({"revoke", "east", "--store", "http://127.0.0.1:1"}), 1);
+    EXPECT_EQ(run_as_authority({"revoke", "east", "--store", "http://127.0.0.1:1"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("http://127.0.0.1:1: Could"), std::string::npos) << err_;
     node().store.place[0] = '\0';
-    EXPECT_EQ(decide({"revoke", "east"}), 1);
+    EXPECT_EQ(run_as_authority({"revoke", "east"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("--store"), std::string::npos) << err_;
 }
 
-TEST_F(CliPolicies, WrongWordsAreWrongUsage)
+TEST_F(CliPolicies, InvalidArgumentsAreUsageErrors)
 {
     serve();
     for (const std::vector<std::string> &wrong : std::vector<std::vector<std::string>>{
@@ -256,7 +259,8 @@ TEST_F(CliPolicies, WrongWordsAreWrongUsage)
              {"policy", "set", std::string(60, 'k'), "1"},
              {"authority", "state"}}) {
         std::vector<std::string> words = wrong;
-        EXPECT_EQ(wrong[0] == "authority" ? run(words) : decide(words), 2) << wrong.back();
+        EXPECT_EQ(wrong[0] == "authority" ? run(words) : run_as_authority(words), 2)
+            << wrong.back();
         expect_one_line_of_error();
     }
     EXPECT_EQ(run({"revoke", "east", "--authority", "nowhere"}), 1);
@@ -265,11 +269,11 @@ TEST_F(CliPolicies, WrongWordsAreWrongUsage)
     EXPECT_NE(err_.find("--authority"), std::string::npos) << err_;
 }
 
-TEST_F(CliPolicies, TheNodesPoliciesAreListed)
+TEST_F(CliPolicies, ListsNodeRecords)
 {
     for (int i = 0; i < 100; i++)
-        hold(("set/" + std::to_string(100 + i)).c_str(), SL_POLICY_SET, 20 + i, "x");
-    hold("member/east", SL_POLICY_REVOKE, 6, "stolen");
+        add_policy(("set/" + std::to_string(100 + i)).c_str(), SL_POLICY_SET, 20 + i, "x");
+    add_policy("member/east", SL_POLICY_REVOKE, 6, "stolen");
     serve();
     ASSERT_EQ(run({"policy"}), 0) << err_;
     EXPECT_EQ(out_.find("KEY          ACTION  REVISION  SIGNER  UNTIL  VALUE\n"
@@ -281,13 +285,13 @@ TEST_F(CliPolicies, TheNodesPoliciesAreListed)
     EXPECT_EQ(json_array_size(json_object_get(parse(out_).get(), "records")), 101u);
 }
 
-TEST_F(CliPolicies, AValueIsTakenAwayByAPolicyThatIsOver)
+TEST_F(CliPolicies, UnsetWritesExpiredRecord)
 {
     serve();
-    ASSERT_EQ(decide({"policy", "set", "limit", "12"}), 0) << err_;
-    ASSERT_EQ(decide({"policy", "unset", "limit"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "set", "limit", "12"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "unset", "limit"}), 0) << err_;
     EXPECT_EQ(out_without_time(), "'limit' is unset (revision NOW of " + store_ + ").\n");
-    ASSERT_EQ(decide({"policy", "unset", "limits"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"policy", "unset", "limits"}), 0) << err_;
     EXPECT_NE(out_.find("It had no value in this store"), std::string::npos) << out_;
     std::ifstream file(store_.substr(5));
     Json whole = parse({std::istreambuf_iterator<char>(file), {}});
@@ -295,11 +299,11 @@ TEST_F(CliPolicies, AValueIsTakenAwayByAPolicyThatIsOver)
     EXPECT_EQ(json_integer_value(json_object_get(policy, "until")), 1);
 }
 
-TEST_F(CliPolicies, PoliciesThatAreOverAreMarked)
+TEST_F(CliPolicies, ExpiredRecordsAreMarked)
 {
-    hold("member/east", SL_POLICY_REVOKE, 6, "stolen");
-    hold("member/west", SL_POLICY_REVOKE, 7, "stolen");
-    hold("set/limit", SL_POLICY_SET, 8, "");
+    add_policy("member/east", SL_POLICY_REVOKE, 6, "stolen");
+    add_policy("member/west", SL_POLICY_REVOKE, 7, "stolen");
+    add_policy("set/limit", SL_POLICY_SET, 8, "");
     fake_.policies[0].until_s = 1700000000;
     fake_.policies[1].until_s = UINT32_MAX;
     fake_.policies[2].until_s = 1;
@@ -309,22 +313,22 @@ TEST_F(CliPolicies, PoliciesThatAreOverAreMarked)
     EXPECT_NE(out_.find(", expired  stolen\nmember/west"), std::string::npos) << out_;
     EXPECT_EQ(out_.find("expired"), out_.rfind("expired")) << out_;
     ASSERT_EQ(run({"policy", "--json"}), 0) << err_;
-    Json answer = parse(out_);
-    json_t *policies = json_object_get(answer.get(), "records");
+    Json reply = parse(out_);
+    json_t *policies = json_object_get(reply.get(), "records");
     EXPECT_TRUE(json_is_true(json_object_get(json_array_get(policies, 0), "is_expired")));
     EXPECT_TRUE(json_is_false(json_object_get(json_array_get(policies, 1), "is_expired")));
 }
 
-TEST_F(CliPolicies, TheNodesPoliciesAreWrittenBackToAStoreThatLostThem)
+TEST_F(CliPolicies, RestoreWritesNodeRecordsToStore)
 {
-    hold("member/east", SL_POLICY_REVOKE, 6, "stolen");
-    hold("set/limit", SL_POLICY_SET, 5, "12");
+    add_policy("member/east", SL_POLICY_REVOKE, 6, "stolen");
+    add_policy("set/limit", SL_POLICY_SET, 5, "12");
     serve();
     ASSERT_EQ(run({"policy", "restore", "--store", store_}), 0) << err_;
     EXPECT_EQ(stored(), (std::vector<std::string>{"member/east revoke 6", "set/limit set 5"}));
 }
 
-/* The node holds what the old key has signed, and accepts the new key. */
+/* Key rotation: the node has records signed with the old key, and also accepts the new key. */
 class CliNewKey : public CliPolicies
 {
   protected:
@@ -344,7 +348,7 @@ class CliNewKey : public CliPolicies
                   0);
         node().store.authority = sl_credential_authority(&both);
     }
-    void hold_signed(const char *key, uint8_t operation, const std::string &key_file)
+    void add_signed_policy(const char *key, uint8_t operation, const std::string &key_file)
     {
         const sl_cluster cluster = sl_cluster_from_name("test");
         sl_credential seed;
@@ -354,7 +358,7 @@ class CliNewKey : public CliPolicies
                                      sizeof(errbuf)),
                   0);
         sl_ed25519_key(&signer, seed.seed);
-        hold(key, operation, 6, "");
+        add_policy(key, operation, 6, "");
         ASSERT_TRUE(sl_policy_sign(&fake_.policies.back(), &cluster, &signer));
     }
     int sign()
@@ -365,12 +369,12 @@ class CliNewKey : public CliPolicies
     std::string next_, both_;
 };
 
-TEST_F(CliNewKey, SignsTheNodesPoliciesAgainButTakesNoLaterDecisionBack)
+TEST_F(CliNewKey, ResigningKeepsNewerStoreRecords)
 {
-    hold_signed("member/east", SL_POLICY_ALLOW, key_);
-    hold_signed("member/west", SL_POLICY_REVOKE, key_);
+    add_signed_policy("member/east", SL_POLICY_ALLOW, key_);
+    add_signed_policy("member/west", SL_POLICY_REVOKE, key_);
     serve();
-    ASSERT_EQ(decide({"revoke", "east"}), 0) << err_;
+    ASSERT_EQ(run_as_authority({"revoke", "east"}), 0) << err_;
     ASSERT_EQ(sign(), 0) << err_;
     EXPECT_EQ(stored(),
               (std::vector<std::string>{"member/east revoke NOW", "member/west revoke NOW"}));
@@ -383,10 +387,10 @@ TEST_F(CliNewKey, SignsTheNodesPoliciesAgainButTakesNoLaterDecisionBack)
             sl_signer_id(node().store.authority.second));
 }
 
-TEST_F(CliNewKey, SignsNothingIfTheNodeHasMadeAPolicyUp)
+TEST_F(CliNewKey, ForgedRecordAbortsResigning)
 {
-    hold_signed("member/east", SL_POLICY_REVOKE, key_);
-    hold_signed("member/west", SL_POLICY_REVOKE, key_);
+    add_signed_policy("member/east", SL_POLICY_REVOKE, key_);
+    add_signed_policy("member/west", SL_POLICY_REVOKE, key_);
     fake_.policies.back().operation = SL_POLICY_ALLOW;
     serve();
     EXPECT_EQ(sign(), 1);
@@ -394,7 +398,7 @@ TEST_F(CliNewKey, SignsNothingIfTheNodeHasMadeAPolicyUp)
     EXPECT_FALSE(std::ifstream(store_.substr(5)).is_open());
 }
 
-TEST_F(CliPolicies, StatusSaysHowOldThePoliciesMayBe)
+TEST_F(CliPolicies, StatusShowsFreshness)
 {
     node().status.heartbeat_age_ns = 1500000000;
     node().status.policies = 4;
@@ -414,7 +418,7 @@ TEST_F(CliPolicies, StatusSaysHowOldThePoliciesMayBe)
     EXPECT_TRUE(json_is_true(json_object_get(status.get(), "is_reading")));
 }
 
-TEST_F(CliPolicies, ANodeWithoutAnAuthoritySaysSo)
+TEST_F(CliPolicies, FailsIfNodeHasNoAuthority)
 {
     fake_.authority_status = -EOPNOTSUPP;
     serve();
@@ -425,7 +429,7 @@ TEST_F(CliPolicies, ANodeWithoutAnAuthoritySaysSo)
     }
 }
 
-TEST_F(CliPolicies, ARevokedMemberIsShownAsSuch)
+TEST_F(CliPolicies, MembersCanBeFilteredByRevokedStatus)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("east", SL_ALIVE);
@@ -451,9 +455,9 @@ TEST_F(CliPolicies, RevokedMembersAreNotCountedAsAlive)
     EXPECT_TRUE(json_is_null(json_object_get(info.get(), "revocation")));
 }
 
-TEST_F(CliPolicies, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
+TEST_F(CliPolicies, RevokedNodeShowsReasonAndFailsHealthCheck)
 {
-    const std::string errbuf =
+    const std::string reason =
         "by the authority (since revision 1798000007: stolen), so all members "
         "ignore this node; run `starling unrevoke 'me'` to reinstate it\n";
     fake_.add_member("me", SL_ALIVE);
@@ -462,7 +466,7 @@ TEST_F(CliPolicies, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
     fake_.reason = "stolen";
     serve();
     ASSERT_EQ(run({"info"}), 0) << err_;
-    EXPECT_EQ(out_.find("revoked      " + errbuf), 0u) << out_;
+    EXPECT_EQ(out_.find("revoked      " + reason), 0u) << out_;
     EXPECT_EQ(out_.find("serving"), std::string::npos) << out_;
     ASSERT_EQ(run({"info", "--json"}), 0) << err_;
     Json info = parse(out_);
@@ -471,7 +475,7 @@ TEST_F(CliPolicies, ANodeThatIsRevokedSaysSoFirstAndIsNotHealthy)
          std::vector<std::vector<std::string>>{{"health"}, {"resume"}}) {
         EXPECT_EQ(run(words), 1);
         expect_one_line_of_error();
-        EXPECT_NE(err_.find("this node is revoked " + errbuf), std::string::npos) << err_;
+        EXPECT_NE(err_.find("this node is revoked " + reason), std::string::npos) << err_;
     }
 }
 

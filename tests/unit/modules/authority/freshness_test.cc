@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// How old a member's facts may be, which nodes read the authority's store, and what follows if
-// nobody can.
+// Freshness of policy records, selection of the relays that read the authority's store, and
+// behavior when no node can reach it.
 #include "lib/api/service.h"
 #include "lib/modules/authority/heartbeats.h"
 #include "tests/unit/modules/authority/policies_fixture.h"
@@ -18,12 +18,12 @@ class Freshness : public PoliciesCluster
             c.on_stale = on_stale;
         };
     }
-    // These read the store every second.
-    void run_with(const std::vector<int> &readers, int seconds, uint64_t revision = 0)
+    // Runs the cluster while `readers` report a successful store read every second.
+    void run_with_readers(const std::vector<int> &readers, int seconds, uint64_t revision = 0)
     {
         for (int i = 0; i < seconds; i++) {
             for (int n : readers)
-                beat(n, revision);
+                report_heartbeat(n, revision);
             cluster.run(kS);
         }
     }
@@ -48,7 +48,7 @@ TEST_F(Freshness, FollowsTheLastHeartbeatOfAnyMember)
 {
     form(cluster, 10);
     EXPECT_TRUE(all_are(SL_STALE)) << "nobody has ever reached the store";
-    run_with({3}, 20, 5);
+    run_with_readers({3}, 20, 5);
     EXPECT_TRUE(all_are(SL_FRESH));
     EXPECT_EQ(status(8).store_revision, 5u);
     cluster.run(8 * kS);
@@ -56,27 +56,27 @@ TEST_F(Freshness, FollowsTheLastHeartbeatOfAnyMember)
     cluster.run(60 * kS);
     EXPECT_TRUE(all_are(SL_STALE));
     EXPECT_EQ(cluster.node(8).count_events(SL_EVENT_POLICY_STALE), 1u);
-    run_with({3}, 3);
+    run_with_readers({3}, 3);
     EXPECT_TRUE(all_are(SL_FRESH));
     EXPECT_EQ(cluster.node(8).count_events(SL_EVENT_POLICY_FRESH), 1u);
 }
 
-// The store has answered, but this node lacks some of its facts.
-TEST_F(Freshness, AStoreThatWasReadInPartProvesNothing)
+// The store responded, but this node is missing some of its records.
+TEST_F(Freshness, PartialReadDoesNotRefresh)
 {
     form(cluster, 1);
     const sl_authority_heartbeat partial = {5, false};
     EXPECT_EQ(
         sl_policies_heartbeat(cluster.node(1).engine, cluster.now(), &partial, sizeof(partial)), 0);
     EXPECT_TRUE(all_are(SL_STALE));
-    run_with({1}, 1, 5);
+    run_with_readers({1}, 1, 5);
     EXPECT_TRUE(all_are(SL_FRESH));
 }
 
-TEST_F(Freshness, AnOldHeartbeatMakesNobodyFresh)
+TEST_F(Freshness, OldHeartbeatDoesNotRefreshJoiner)
 {
     form(cluster, 3);
-    run_with({1}, 5);
+    run_with_readers({1}, 5);
     cluster.run(30 * kS);
     cluster.start(4, {2});
     cluster.run(10 * kS);
@@ -84,15 +84,15 @@ TEST_F(Freshness, AnOldHeartbeatMakesNobodyFresh)
     EXPECT_GE(status(4).heartbeat_age_ns, 39 * kS);
 }
 
-TEST_F(Freshness, AStaleMemberSaysSoUntilItIsFresh)
+TEST_F(Freshness, IsPublishedAsReservedKey)
 {
     form(cluster, 4);
-    run_with({1}, 5);
-    cut(4, 4);
-    run_with({1}, 70);
+    run_with_readers({1}, 5);
+    partition(4, 4);
+    run_with_readers({1}, 70);
     EXPECT_EQ(get(4, 4, "starling/freshness"), "stale");
     heal();
-    run_with({1}, 10);
+    run_with_readers({1}, 10);
     EXPECT_TRUE(all_read(4, "starling/freshness", "fresh"));
     EXPECT_EQ(set(4, "starling/freshness", "stale"), -EPERM);
 }
@@ -100,20 +100,20 @@ TEST_F(Freshness, AStaleMemberSaysSoUntilItIsFresh)
 TEST_F(Freshness, ThreeMembersReadTheStore)
 {
     form(cluster, 12);
-    run_with({1}, 20); // the first turns are over
+    run_with_readers({1}, 20); // let relay selection settle
     EXPECT_EQ(relays(), SL_RELAYS_PER_ZONE);
     for (int n = 2; n <= 12; n++) {
         if (sl_policies_is_relay(cluster.node(n).engine))
             cluster.kill(n);
     }
-    run_with({1}, 20);
+    run_with_readers({1}, 20);
     EXPECT_EQ(relays(), SL_RELAYS_PER_ZONE);
 }
 
-TEST_F(Freshness, OthersReadTheStoreInPlaceOfRevokedMembers)
+TEST_F(Freshness, RevokedRelaysAreReplaced)
 {
     form(cluster, 12);
-    run_with({1}, 20);
+    run_with_readers({1}, 20);
     uint64_t revision = 0;
     for (int n = 2; n <= 12; n++) {
         const std::string name = "member/n" + std::to_string(n);
@@ -122,28 +122,28 @@ TEST_F(Freshness, OthersReadTheStoreInPlaceOfRevokedMembers)
         }
     }
     ASSERT_GT(revision, 0u);
-    run_with({1}, 20);
+    run_with_readers({1}, 20);
     int readers = 0;
     for (auto &[number, node] : cluster.nodes)
         readers += sl_policies_is_relay(node->engine) && !denies(1, "n" + std::to_string(number));
     EXPECT_EQ(readers, SL_RELAYS_PER_ZONE);
 }
 
-// It knows nobody yet. After a power cut, thousands would read the store at once.
-TEST_F(Freshness, ANodeThatJoinsReadsTheStoreOnlyIfThatTakesLong)
+// A joiner knows no peers yet. After a power outage, thousands would read the store at once.
+TEST_F(Freshness, JoinerReadsStoreOnlyIfJoinIsSlow)
 {
-    cluster.start(1, {2}); // which does not answer
+    cluster.start(1, {2}); // the seed is not running
     cluster.run(9 * kS);
     EXPECT_EQ(relays(), 0);
     cluster.run(25 * kS);
     EXPECT_EQ(relays(), 1);
 }
 
-TEST_F(Freshness, OthersTakeTurnsWhenTheRelaysCannotReadIt)
+TEST_F(Freshness, RelaysRotateWhileStoreIsUnreachable)
 {
     form(cluster, 12);
     std::set<int> seen;
-    size_t most = 0;
+    size_t max_relays = 0;
     for (int i = 0; i < 300; i++) {
         std::set<int> now;
         cluster.run(kS);
@@ -152,64 +152,64 @@ TEST_F(Freshness, OthersTakeTurnsWhenTheRelaysCannotReadIt)
                 now.insert(number);
         }
         seen.insert(now.begin(), now.end());
-        most = std::max(most, now.size());
+        max_relays = std::max(max_relays, now.size());
     }
     EXPECT_GT(seen.size(), SL_RELAYS_PER_ZONE + 4u);
-    EXPECT_LE(most, SL_RELAYS_PER_ZONE + 5u);
+    EXPECT_LE(max_relays, SL_RELAYS_PER_ZONE + 5u);
 }
 
-TEST_F(Freshness, OnlyRelaysTellTheOthersOfTheStore)
+TEST_F(Freshness, OnlyRelaysPublishHeartbeats)
 {
     form(cluster, 12);
-    run_with({1}, 5);
+    run_with_readers({1}, 5);
     std::vector<int> all;
     for (int n = 1; n <= 12; n++)
         all.push_back(n);
-    run_with(all, 100); // an authority that is a file on each machine
-    int told = 0;
+    run_with_readers(all, 100); // as if each host had a file store
+    int publishers = 0;
     for (int n : all)
-        told += get(1, n, "starling/heartbeat") != "-";
-    EXPECT_GE(told, 1);
-    EXPECT_LE(told, SL_RELAYS_PER_ZONE);
+        publishers += get(1, n, "starling/heartbeat") != "-";
+    EXPECT_GE(publishers, 1);
+    EXPECT_LE(publishers, SL_RELAYS_PER_ZONE);
 }
 
-TEST_F(Freshness, AMemberServesOnForALimitedTime)
+TEST_F(Freshness, GraceModeDrainsAfterGracePeriod)
 {
     configure(SL_STALE_GRACE);
     form(cluster, 3);
-    run_with({1}, 5);
+    run_with_readers({1}, 5);
     cluster.run(250 * kS);
     EXPECT_FALSE(status(2).is_closed);
     cluster.run(60 * kS);
     EXPECT_TRUE(status(2).is_closed);
     EXPECT_EQ(sl_service_of(cluster.node(3).engine, id_of(2)), SL_SERVICE_DRAINING);
-    run_with({1}, 5);
+    run_with_readers({1}, 5);
     EXPECT_FALSE(status(2).is_closed);
     EXPECT_EQ(sl_service_of(cluster.node(3).engine, id_of(2)), SL_SERVICE_SERVING);
 }
 
-TEST_F(Freshness, AMemberThatAnOperatorDrainedStaysSo)
+TEST_F(Freshness, RecoveryDoesNotUndoOperatorDrain)
 {
     configure(SL_STALE_GRACE);
     form(cluster, 2);
-    run_with({1}, 5);
+    run_with_readers({1}, 5);
     const sl_service_command command = {0, SL_SERVICE_DRAINING, 0};
     sl_engine *e = cluster.node(2).engine;
     EXPECT_EQ(sl_service_announce(e, cluster.now(), &command, sizeof(command)), 0);
     cluster.run(310 * kS);
     EXPECT_TRUE(status(2).is_closed);
-    run_with({1}, 5);
+    run_with_readers({1}, 5);
     EXPECT_FALSE(status(2).is_closed);
     EXPECT_EQ(sl_service_of(e, id_of(2)), SL_SERVICE_DRAINING);
 }
 
-TEST_F(Freshness, AMemberWithoutRoomSaysLaterThatItIsClosed)
+TEST_F(Freshness, DrainIsRetriedIfStoreIsFull)
 {
     configure(SL_STALE_GRACE);
     form(cluster, 2);
-    run_with({1}, 5);
+    run_with_readers({1}, 5);
     cluster.run(290 * kS);
-    cluster.grace_ns = 1000 * kS; // a reader stands still
+    cluster.grace_ns = 1000 * kS; // a stalled RCU reader blocks reclamation
     for (size_t bytes : {1000, 100, 10}) {
         while (set(2, "log", std::string(bytes, 'x')) == 0) {
         }
@@ -222,12 +222,12 @@ TEST_F(Freshness, AMemberWithoutRoomSaysLaterThatItIsClosed)
     EXPECT_EQ(sl_service_of(cluster.node(1).engine, id_of(2)), SL_SERVICE_DRAINING);
 }
 
-TEST_F(Freshness, AClosedMemberStopsAtOnceAndAnOpenOneNever)
+TEST_F(Freshness, DrainModeStopsWhenStaleAndServeModeNever)
 {
     configure(SL_STALE_DRAIN);
     form(cluster, 2);
     EXPECT_TRUE(status(2).is_closed) << "before the first heartbeat";
-    run_with({1}, 5);
+    run_with_readers({1}, 5);
     EXPECT_FALSE(status(2).is_closed);
     cluster.run(62 * kS);
     EXPECT_TRUE(status(2).is_closed);
@@ -239,10 +239,10 @@ TEST_F(Freshness, AClosedMemberStopsAtOnceAndAnOpenOneNever)
 }
 
 // A member's heartbeats from before its revocation stay known for a while.
-TEST_F(Freshness, ARevokedMembersHeartbeatCountsForNothing)
+TEST_F(Freshness, HeartbeatOfRevokedMemberIsIgnored)
 {
     form(cluster, 4);
-    run_with({2}, 5);
+    run_with_readers({2}, 5);
     ASSERT_EQ(put(1, policy(SL_POLICY_REVOKE, "member/n3", 7)), 0);
     ASSERT_TRUE(cluster.run_until([&] { return all_deny("n3"); }, 2 * kS));
     cluster.run(10 * kS);
@@ -263,19 +263,19 @@ TEST_F(Freshness, ARevokedMembersHeartbeatCountsForNothing)
     record.resize(
         sl_state_record_write(record.data(), (uint32_t)record.size(), SL_RECORD_STATE, &r));
     sl_owned_merge(cluster.node(1).engine, record.data(), (uint32_t)record.size(), {false, false});
-    EXPECT_NE(get(1, 3, key), "-"); // others still pass it on
+    EXPECT_NE(get(1, 3, key), "-"); // peers still forward it
     EXPECT_EQ(status(1).freshness, SL_DEGRADED);
 }
 
-TEST_F(Freshness, ARevisionThatNobodyHasDoesNotSpread)
+TEST_F(Freshness, ForgedRevisionDoesNotPropagate)
 {
     form(cluster, 3);
-    sl_view_summary_mutable(cluster.node(1).engine->view)->authority_revision = 1000; // it lies
+    sl_view_summary_mutable(cluster.node(1).engine->view)->authority_revision = 1000; // forged
     cluster.run(5 * kS);
     EXPECT_EQ(status(2).heard_revision, 1000u);
     EXPECT_EQ(status(2).revision, 0u);
     cluster.kill(1);
-    run_with({2}, 10, 3);
+    run_with_readers({2}, 10, 3);
     EXPECT_EQ(status(3).heard_revision, 3u);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A small cluster whose members know an authority, and do not sign.
+// A small cluster with an authority key but without member signing.
 #include <cerrno>
 #include <string>
 #include <vector>
@@ -45,7 +45,7 @@ class PoliciesCluster : public SoftCluster
         memcpy(f.value, value.data(), value.size());
         return f;
     }
-    // Signed with a key in this cluster's name, or another's.
+    // Returns the encoded record, signed with `key` for the named cluster.
     static Bytes record_of(sl_policy f, const sl_private_key &key,
                            const char *cluster_name = "test")
     {
@@ -56,7 +56,7 @@ class PoliciesCluster : public SoftCluster
         return out;
     }
 
-    // The host of this node has read the fact in the authority's store.
+    // Gives the node a record, as if its host had read it from the authority's store.
     int put(int number, const sl_policy &f)
     {
         return put(number, record_of(f, authority));
@@ -69,7 +69,7 @@ class PoliciesCluster : public SoftCluster
         n.step(nullptr);
         return error;
     }
-    int beat(int number, uint64_t revision = 0)
+    int report_heartbeat(int number, uint64_t revision = 0)
     {
         const sl_authority_heartbeat heartbeat = {revision, true};
         ClusterNode &n = cluster.node(number);
@@ -84,7 +84,7 @@ class PoliciesCluster : public SoftCluster
         EXPECT_TRUE(sl_policies_status(cluster.node(number).engine, cluster.now(), &s));
         return s;
     }
-    // The value that a node reads; "-" if there is none.
+    // Returns the value as seen by the node, or "-" if the key is absent.
     std::string value_of(int number, const std::string &key)
     {
         sl_policy f;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Hard facts reach all members, by rumors and by comparison, and only those of their authority.
+// Policy records reach all members by gossip and anti-entropy, but only if the authority signed
+// them.
 #include "lib/store/diff/lacking.h"
 #include "tests/unit/modules/authority/policies_fixture.h"
 
@@ -9,8 +10,8 @@ namespace
 class Policies : public PoliciesCluster
 {
   protected:
-    // A member sends these records to another, as a liar could.
-    void say(int from, int to, const std::vector<Bytes> &records)
+    // Sends arbitrary records from one member to another, as an adversary could.
+    void send_gossip(int from, int to, const std::vector<Bytes> &records)
     {
         Bytes frame(SL_HEADER_BYTES);
         sl_header header = {};
@@ -31,7 +32,7 @@ class Policies : public PoliciesCluster
     }
 };
 
-TEST_F(Policies, OneThatAHostReadsReachesAllMembers)
+TEST_F(Policies, RecordReachesAllMembers)
 {
     form(cluster, 10);
     EXPECT_EQ(put(3, policy(SL_POLICY_SET, "set/limit", 7, "40")), 0);
@@ -40,7 +41,7 @@ TEST_F(Policies, OneThatAHostReadsReachesAllMembers)
     EXPECT_EQ(value_of(9, "set/other"), "-");
 }
 
-TEST_F(Policies, TheGreaterRevisionHoldsInAnyOrder)
+TEST_F(Policies, HigherRevisionWinsInAnyOrder)
 {
     form(cluster, 5);
     EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/limit", 9, "new")), 0);
@@ -52,10 +53,10 @@ TEST_F(Policies, TheGreaterRevisionHoldsInAnyOrder)
         EXPECT_EQ(value_of(n, "set/limit"), "new");
 }
 
-TEST_F(Policies, AMemberThatWasOutOfReachGetsThemAfterwards)
+TEST_F(Policies, PartitionedMemberCatchesUp)
 {
     form(cluster, 6);
-    cut(5, 6);
+    partition(5, 6);
     for (int i = 1; i <= 40; i++)
         EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/" + std::to_string(i), (uint64_t)i)), 0);
     cluster.run(20 * kS);
@@ -65,7 +66,7 @@ TEST_F(Policies, AMemberThatWasOutOfReachGetsThemAfterwards)
         [&] { return status(5).policies == 40 && status(6).policies == 40; }, 10 * kS));
 }
 
-TEST_F(Policies, AJoinerGetsThem)
+TEST_F(Policies, JoinerReceivesRecords)
 {
     form(cluster, 3);
     EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/limit", 7, "40")), 0);
@@ -91,7 +92,7 @@ TEST_F(Policies, AreListedPageByPage)
     EXPECT_EQ(keys.size(), 7u);
 }
 
-TEST_F(Policies, OfOthersAreRefusedWhoeverBringsThem)
+TEST_F(Policies, InvalidSignaturesAreRejected)
 {
     form(cluster, 2);
     const sl_policy f = policy(SL_POLICY_REVOKE, "member/n1", 7);
@@ -104,31 +105,31 @@ TEST_F(Policies, OfOthersAreRefusedWhoeverBringsThem)
                                     changed, unsigned_one, claimed};
     for (size_t i = 0; i < bad.size(); i++) {
         uint64_t before = drops(2, SL_DROP_CLAIM_UNSIGNED);
-        say(1, 2, {bad[i]});
+        send_gossip(1, 2, {bad[i]});
         cluster.run(kS);
         EXPECT_EQ(status(2).policies, 0u) << i;
         EXPECT_EQ(drops(2, SL_DROP_CLAIM_UNSIGNED), before + 1) << i;
     }
-    say(1, 2, {record_of(f, authority)}); // a member may pass on what the authority signed
+    send_gossip(1, 2, {record_of(f, authority)}); // any member may forward a valid record
     cluster.run(kS);
     EXPECT_EQ(status(2).policies, 1u);
 }
 
-TEST_F(Policies, UnderTheAuthoritysSecondKeyReplaceThoseUnderItsFirst)
+TEST_F(Policies, SecondAuthorityKeyCanReplaceRecords)
 {
     const sl_private_key second = key_of(201);
     memcpy(public_keys.second, sl_ed25519_public(&second), SL_PUBLIC_KEY_BYTES);
     form(cluster, 2);
-    say(1, 2, {record_of(policy(SL_POLICY_REVOKE, "member/n9", 7), authority)});
+    send_gossip(1, 2, {record_of(policy(SL_POLICY_REVOKE, "member/n9", 7), authority)});
     cluster.run(kS);
     EXPECT_TRUE(denies(2, "n9"));
-    say(1, 2, {record_of(policy(SL_POLICY_ALLOW, "member/n9", 8), second)});
+    send_gossip(1, 2, {record_of(policy(SL_POLICY_ALLOW, "member/n9", 8), second)});
     cluster.run(kS);
     EXPECT_FALSE(denies(2, "n9"));
     EXPECT_EQ(status(2).policies, 1u);
 }
 
-TEST_F(Policies, RevocationsFindRoomWhenOthersHaveTakenAll)
+TEST_F(Policies, RevocationsHaveReservedCapacity)
 {
     cluster.configure = [this](sl_config &c) {
         c.authority = &public_keys;
@@ -144,8 +145,8 @@ TEST_F(Policies, RevocationsFindRoomWhenOthersHaveTakenAll)
     EXPECT_EQ(status(1).revoked, 2u);
 }
 
-// Not by a comparison, which finds differences of stores only after a while.
-TEST_F(Policies, LongOnesSpreadLikeOthers)
+// They must not depend on anti-entropy, which is slower.
+TEST_F(Policies, LargeRecordsAreGossiped)
 {
     form(cluster, 10);
     const std::string longest(SL_POLICY_VALUE_BYTES_MAX - 64, 'v');
@@ -154,11 +155,11 @@ TEST_F(Policies, LongOnesSpreadLikeOthers)
     EXPECT_TRUE(cluster.run_until([&] { return all_hold(7); }, kS));
     for (auto &[number, node] : cluster.nodes)
         learned += node->engine->learned[SL_STORE_POLICIES];
-    EXPECT_LE(learned, 1u); // rounds may leave one out
+    EXPECT_LE(learned, 1u); // gossip may miss one node
 }
 
-// Most members do not have it yet, so it is sent whole, and not only named.
-TEST_F(Policies, OneThatAComparisonBringsIsNews)
+// Most members do not have it yet, so it is sent in full and not as a HAVE.
+TEST_F(Policies, RecordLearnedBySyncIsGossipedInFull)
 {
     form(cluster, 1);
     const Bytes record = record_of(policy(SL_POLICY_REVOKE, "member/n2", 7), authority);
@@ -171,7 +172,7 @@ TEST_F(Policies, OneThatAComparisonBringsIsNews)
     EXPECT_EQ(rumors->all[entry].sends, 0u);
 }
 
-TEST_F(Policies, AStrangerCannotMakeARevisionUp)
+TEST_F(Policies, RevisionFromUnknownSenderIsIgnored)
 {
     form(cluster, 1);
     sl_input input = {};
@@ -181,22 +182,22 @@ TEST_F(Policies, AStrangerCannotMakeARevisionUp)
     EXPECT_EQ(status(1).heard_revision, 0u);
 }
 
-// Each would take a revocation back.
-TEST_F(Policies, AreNeitherDeletedNorOverNorUnderAManifest)
+// Each of these would undo a revocation.
+TEST_F(Policies, DeletionManifestAndTtlAreRejected)
 {
     form(cluster, 2);
     sl_cluster c = sl_cluster_from_name("test");
-    uint64_t owner = sl_authority_id(&c);
+    uint64_t originator = sl_authority_id(&c);
     const uint8_t tail[SL_STATE_TAIL_BYTES] = {};
-    sl_state_record deleted = {}, floor = {}, expiring = {};
-    deleted.id = sl_item_id(&c, owner, "member/n1", 9);
+    sl_state_record deleted = {}, manifest = {}, expiring = {};
+    deleted.id = sl_item_id(&c, originator, "member/n1", 9);
     deleted.word = sl_policy_word(9) | SL_ITEM_DELETED;
-    deleted.owner_id = owner;
+    deleted.owner_id = originator;
     deleted.text = "";
     deleted.tail = tail;
-    floor = expiring = deleted;
-    floor.id = owner;
-    floor.word = expiring.word = sl_policy_word(9);
+    manifest = expiring = deleted;
+    manifest.id = originator;
+    manifest.word = expiring.word = sl_policy_word(9);
     char text[] = "member/n1??";
     sl_be16_store((uint8_t *)text + 9, sl_signer_id(public_keys.first));
     expiring.text = text;
@@ -205,7 +206,7 @@ TEST_F(Policies, AreNeitherDeletedNorOverNorUnderAManifest)
     expiring.has_ttl = true;
     expiring.left_ms = 1000;
     EXPECT_EQ(put(2, policy(SL_POLICY_REVOKE, "member/n1", 7)), 0);
-    for (const sl_state_record &r : {deleted, floor, expiring}) {
+    for (const sl_state_record &r : {deleted, manifest, expiring}) {
         Bytes bytes(SL_STATE_BYTES_MAX);
         sl_message message;
         bytes.resize(
@@ -214,15 +215,15 @@ TEST_F(Policies, AreNeitherDeletedNorOverNorUnderAManifest)
         sl_ed25519_sign(&authority, message.text, message.bytes,
                         &bytes[bytes.size() - SL_SIGNATURE_BYTES]);
         EXPECT_EQ(put(2, bytes), -EINVAL);
-        say(1, 2, {bytes});
+        send_gossip(1, 2, {bytes});
         cluster.run(5 * kS);
         EXPECT_EQ(status(2).revision, 7u);
         EXPECT_TRUE(denies(2, "n1"));
     }
 }
 
-// A note has the last 16 bits of a revision, which counts seconds.
-TEST_F(Policies, OneThatIsOnlyNamedIsWantedHoweverLongAfterTheOther)
+// A HAVE carries the low 16 bits of the revision, which counts seconds.
+TEST_F(Policies, HaveDetectsAnyLaterRevision)
 {
     form(cluster, 1);
     const uint64_t held = 1800000000;
@@ -233,14 +234,14 @@ TEST_F(Policies, OneThatIsOnlyNamedIsWantedHoweverLongAfterTheOther)
     sl_store_range_begin(&range, &store, 1, UINT64_MAX);
     ASSERT_TRUE(sl_store_range_next(&range, &item));
     for (uint64_t later : {0, 1, 20000, 40000, 65535}) {
-        sl_haves notes = {SL_RECORD_HAVE, SL_STORE_POLICIES, 1, {}};
-        notes.all[0] = sl_have_of(item.id, sl_policy_word(held + later));
-        sl_lacking_filter(&store, &notes);
-        EXPECT_EQ(notes.count, later > 0) << later;
+        sl_haves haves = {SL_RECORD_HAVE, SL_STORE_POLICIES, 1, {}};
+        haves.all[0] = sl_have_of(item.id, sl_policy_word(held + later));
+        sl_lacking_filter(&store, &haves);
+        EXPECT_EQ(haves.count, later > 0) << later;
     }
 }
 
-TEST_F(Policies, TheGreatestRevisionStaysWhenAnOldPolicyComesLate)
+TEST_F(Policies, LateOldRecordDoesNotLowerRevision)
 {
     form(cluster, 1);
     EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/a", 9)), 0);
@@ -249,7 +250,7 @@ TEST_F(Policies, TheGreatestRevisionStaysWhenAnOldPolicyComesLate)
     EXPECT_EQ(status(1).policies, 2u);
 }
 
-TEST_F(Policies, AHostIsToldWhyOneIsRefused)
+TEST_F(Policies, PutReturnsSpecificErrors)
 {
     cluster.configure = [this](sl_config &c) {
         c.authority = c.name[1] == '2' ? nullptr : &public_keys;

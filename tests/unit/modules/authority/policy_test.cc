@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A hard fact as a record, and who can have signed it.
+// Encoding and signature verification of a policy record.
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -46,14 +46,14 @@ class Policy : public testing::Test
         policy_.value_bytes = (uint16_t)value.size();
         memcpy(policy_.value, value.data(), value.size());
     }
-    Bytes write(uint32_t room_bytes = SL_STATE_BYTES_MAX) const
+    Bytes write(uint32_t capacity = SL_STATE_BYTES_MAX) const
     {
-        Bytes out(room_bytes);
-        out.resize(sl_policy_write(out.data(), room_bytes, &cluster_, &policy_));
+        Bytes out(capacity);
+        out.resize(sl_policy_write(out.data(), capacity, &cluster_, &policy_));
         return out;
     }
-    bool is_good(const sl_policy &policy, const sl_cluster &cluster,
-                 const sl_private_key &key) const
+    bool verifies(const sl_policy &policy, const sl_cluster &cluster,
+                  const sl_private_key &key) const
     {
         sl_authority_keys keys = {};
         memcpy(keys.first, sl_ed25519_public(&key), sizeof(keys.first));
@@ -65,7 +65,7 @@ class Policy : public testing::Test
     sl_policy policy_ = {};
 };
 
-TEST_F(Policy, IsReadAsItWasWritten)
+TEST_F(Policy, RoundTrips)
 {
     ASSERT_TRUE(sl_policy_sign(&policy_, &cluster_, &authority_));
     Bytes record = write();
@@ -77,10 +77,10 @@ TEST_F(Policy, IsReadAsItWasWritten)
     EXPECT_EQ(read.until_s, 200u);
     EXPECT_STREQ(read.key, "member/n2");
     EXPECT_EQ(std::string((char *)read.value, read.value_bytes), "stolen");
-    EXPECT_TRUE(is_good(read, cluster_, authority_));
+    EXPECT_TRUE(verifies(read, cluster_, authority_));
 }
 
-TEST_F(Policy, TheLongestFits)
+TEST_F(Policy, MaximumSizeRecordFits)
 {
     set_key("set/" + std::string(SL_KEY_BYTES_MAX - 4, 'k'));
     set_value(std::string(SL_POLICY_VALUE_BYTES_MAX, 'v'));
@@ -92,13 +92,13 @@ TEST_F(Policy, TheLongestFits)
     EXPECT_TRUE(sl_policy_read(record.data(), bytes, &policy_));
 }
 
-TEST_F(Policy, MalformedOnesAreNeitherWrittenNorSigned)
+TEST_F(Policy, MalformedPolicyIsNeitherWrittenNorSigned)
 {
     const std::vector<std::function<void(sl_policy *)>> faults = {
         [](sl_policy *f) { f->revision = 0; },
         [](sl_policy *f) { f->revision = SL_REVISION_MAX + 1; },
         [](sl_policy *f) { f->operation = SL_POLICY_OPERATIONS; },
-        [](sl_policy *f) { f->operation = SL_POLICY_SET; }, // of a member's key
+        [](sl_policy *f) { f->operation = SL_POLICY_SET; }, // invalid for a member key
         [](sl_policy *f) { f->key_bytes = 7; },             // a member without a name
         [](sl_policy *f) { f->key_bytes = 0; },
         [](sl_policy *f) { f->key[8] = '\n'; },
@@ -139,16 +139,16 @@ TEST_F(Policy, MalformedRecordsAreNotRead)
     EXPECT_TRUE(sl_policy_read(good.data(), (uint32_t)good.size(), &read));
 }
 
-TEST_F(Policy, OnlyItsOwnAuthorityAndClusterMakeItGood)
+TEST_F(Policy, VerifiesOnlyWithMatchingAuthorityAndCluster)
 {
-    EXPECT_FALSE(is_good(policy_, cluster_, authority_)) << "nobody signed it";
+    EXPECT_FALSE(verifies(policy_, cluster_, authority_)) << "nobody signed it";
     ASSERT_TRUE(sl_policy_sign(&policy_, &cluster_, &authority_));
-    EXPECT_TRUE(is_good(policy_, cluster_, authority_));
-    EXPECT_FALSE(is_good(policy_, cluster_, key_of(2)));
-    EXPECT_FALSE(is_good(policy_, sl_cluster_from_name("other"), authority_));
+    EXPECT_TRUE(verifies(policy_, cluster_, authority_));
+    EXPECT_FALSE(verifies(policy_, cluster_, key_of(2)));
+    EXPECT_FALSE(verifies(policy_, sl_cluster_from_name("other"), authority_));
 }
 
-TEST_F(Policy, ASignatureIsOfEveryField)
+TEST_F(Policy, SignatureCoversEveryField)
 {
     const std::vector<std::function<void(sl_policy *)>> changes = {
         [](sl_policy *f) { f->revision++; },
@@ -163,11 +163,11 @@ TEST_F(Policy, ASignatureIsOfEveryField)
     for (size_t i = 0; i < changes.size(); i++) {
         sl_policy changed = policy_;
         changes[i](&changed);
-        EXPECT_FALSE(is_good(changed, cluster_, authority_)) << i;
+        EXPECT_FALSE(verifies(changed, cluster_, authority_)) << i;
     }
 }
 
-TEST_F(Policy, NamesAMemberByAnyNameThatMembersCanHave)
+TEST_F(Policy, SupportsAllMemberNameLengths)
 {
     for (size_t bytes : {1, 56, 57, SL_NAME_BYTES_MAX}) {
         std::string name(bytes, 'n');
@@ -183,7 +183,7 @@ TEST_F(Policy, NamesAMemberByAnyNameThatMembersCanHave)
                                        SL_NAME_BYTES_MAX + 1));
 }
 
-TEST_F(Policy, AnIdIsWrittenInOneWayOnly)
+TEST_F(Policy, IdKeyMustBeCanonical)
 {
     for (const char *key : {"id/0123456789abcde", "id/0123456789abcdef0", "id/0123456789ABCDEF",
                             "id/0123456789abcde:", "id/0000000000000000"}) {

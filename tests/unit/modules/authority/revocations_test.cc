@@ -26,7 +26,7 @@ class Revocations : public PoliciesCluster
     }
 };
 
-TEST_F(Revocations, AllMembersRefuseTheMemberAndItIsTold)
+TEST_F(Revocations, ReachAllMembersIncludingRevokedOne)
 {
     form(cluster, 10);
     EXPECT_EQ(revoke(1, "n4", 7), 0);
@@ -36,32 +36,33 @@ TEST_F(Revocations, AllMembersRefuseTheMemberAndItIsTold)
     EXPECT_EQ(events(4, SL_EVENT_REVOKED), 1u);
 }
 
-TEST_F(Revocations, NobodySendsToTheMemberAndItRequestsOnlyPoliciesAndReadmission)
+TEST_F(Revocations, RevokedMemberIsIgnoredAndRequestsOnlyReadmission)
 {
     form(cluster, 10);
     EXPECT_EQ(revoke(1, "n4", 7), 0);
     ASSERT_TRUE(cluster.run_until([&] { return all_deny("n4"); }, 2 * kS));
     cluster.run(kS); // frames in flight
-    int sent = 0, asked = 0, others = 0;
-    const sl_endpoint its = Cluster::address_of(4);
+    int sent = 0, requests = 0, others = 0;
+    const sl_endpoint revoked_address = Cluster::address_of(4);
     cluster.tap = [&](const ClusterPacket &p) {
         sl_sync_body body;
-        sent += sl_endpoint_equal(&p.to, &its);
-        if (!sl_endpoint_equal(&p.from, &its) || p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING)
+        sent += sl_endpoint_equal(&p.to, &revoked_address);
+        if (!sl_endpoint_equal(&p.from, &revoked_address) ||
+            p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING)
             return;
         bool is_request = p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_STATE_REQUEST;
         sl_sync_body_read(p.bytes.data(), &body);
         bool is_for_one_id =
             p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST && body.first_id == body.last_id;
-        (is_for_one_id || (is_request && body.kind == SL_STORE_POLICIES) ? asked : others)++;
+        (is_for_one_id || (is_request && body.kind == SL_STORE_POLICIES) ? requests : others)++;
     };
     cluster.run(60 * kS);
     EXPECT_EQ(sent, 0);
     EXPECT_EQ(others, 0);
-    EXPECT_LT(asked, 300);
+    EXPECT_LT(requests, 300);
 }
 
-TEST_F(Revocations, NobodyIsHeldDeadBecauseOfOne)
+TEST_F(Revocations, CauseNoDeaths)
 {
     form(cluster, 10);
     EXPECT_EQ(revoke(1, "n4", 7), 0);
@@ -73,12 +74,12 @@ TEST_F(Revocations, NobodyIsHeldDeadBecauseOfOne)
     }
 }
 
-TEST_F(Revocations, AGreaterRevisionAllowsTheMemberAgain)
+TEST_F(Revocations, HigherRevisionReinstatesMember)
 {
     form(cluster, 10);
     EXPECT_EQ(revoke(1, "n4", 7), 0);
     cluster.run(30 * kS);
-    EXPECT_EQ(allow(2, "n4", 6), 0); // older: it comes too late
+    EXPECT_EQ(allow(2, "n4", 6), 0); // an older revision has no effect
     cluster.run(5 * kS);
     EXPECT_TRUE(all_deny("n4"));
     EXPECT_EQ(allow(2, "n4", 8), 0);
@@ -88,7 +89,7 @@ TEST_F(Revocations, AGreaterRevisionAllowsTheMemberAgain)
     EXPECT_TRUE(cluster.run_until([&] { return all_read(4, "load", "5"); }, 5 * kS));
 }
 
-TEST_F(Revocations, HoldFromTheirBeginToTheirEnd)
+TEST_F(Revocations, ApplyOnlyWithinValidityPeriod)
 {
     form(cluster, 3);
     sl_policy f = policy(SL_POLICY_REVOKE, "member/n2", 7);
@@ -105,8 +106,8 @@ TEST_F(Revocations, HoldFromTheirBeginToTheirEnd)
     EXPECT_TRUE(all_deny("n2", false));
 }
 
-// Each change costs time, and members wait for answers meanwhile.
-TEST_F(Revocations, ThatEndTogetherAreLiftedAFewAtATime)
+// Each change takes engine time, which delays replies to other members.
+TEST_F(Revocations, SimultaneousExpiriesAreProcessedInBatches)
 {
     form(cluster, 1);
     sl_engine *e = cluster.node(1).engine;
@@ -129,7 +130,7 @@ TEST_F(Revocations, ThatEndTogetherAreLiftedAFewAtATime)
 }
 
 // The clock may be set far ahead by mistake, and then back.
-TEST_F(Revocations, HoldAgainWhenTheClockGoesBack)
+TEST_F(Revocations, ApplyAgainAfterClockRollback)
 {
     form(cluster, 1);
     sl_engine *e = cluster.node(1).engine;
@@ -144,12 +145,12 @@ TEST_F(Revocations, HoldAgainWhenTheClockGoesBack)
     EXPECT_TRUE(denies(1, "n2"));
 }
 
-TEST_F(Revocations, AMemberThatMissedThatItIsAllowedLearnsIt)
+TEST_F(Revocations, PartitionedMemberLearnsOfReinstatement)
 {
     form(cluster, 6);
     EXPECT_EQ(revoke(1, "n4", 7), 0);
     cluster.run(10 * kS);
-    cut(4, 4);
+    partition(4, 4);
     EXPECT_EQ(allow(1, "n4", 8), 0);
     cluster.run(60 * kS); // the others hold it dead
     heal();
@@ -157,7 +158,7 @@ TEST_F(Revocations, AMemberThatMissedThatItIsAllowedLearnsIt)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 60 * kS));
 }
 
-TEST_F(Revocations, TheMemberDrainsUntilItIsAllowed)
+TEST_F(Revocations, RevokedMemberDrainsUntilReinstated)
 {
     form(cluster, 3);
     auto service = [&] { return sl_service_of(cluster.node(2).engine, id_of(2)); };
@@ -167,8 +168,8 @@ TEST_F(Revocations, TheMemberDrainsUntilItIsAllowed)
     EXPECT_TRUE(cluster.run_until([&] { return service() == SL_SERVICE_SERVING; }, 20 * kS));
 }
 
-// It knows by its file that it is revoked.
-TEST_F(Revocations, AMemberThatStartsAnewLearnsThatItIsAllowed)
+// The restarted member loads its revocation from its saved records.
+TEST_F(Revocations, RestartedMemberLearnsOfReinstatement)
 {
     form(cluster, 6);
     EXPECT_EQ(revoke(1, "n4", 7), 0);
@@ -183,7 +184,7 @@ TEST_F(Revocations, AMemberThatStartsAnewLearnsThatItIsAllowed)
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 60 * kS));
 }
 
-TEST_F(Revocations, AreKnownBeforeTheMemberIs)
+TEST_F(Revocations, BlockMemberThatHasNotJoinedYet)
 {
     form(cluster, 3);
     EXPECT_EQ(revoke(1, "n9", 7), 0);
@@ -195,7 +196,7 @@ TEST_F(Revocations, AreKnownBeforeTheMemberIs)
 }
 
 // No node can know whether it still runs, so an operator may remove it.
-TEST_F(Revocations, ARevokedMemberCanBeRemovedAndAllowedAgain)
+TEST_F(Revocations, RevokedMemberCanBeRemovedAndAllowedAgain)
 {
     form(cluster, 10);
     ClusterNode &node = cluster.node(1);
@@ -215,7 +216,7 @@ TEST_F(Revocations, ARevokedMemberCanBeRemovedAndAllowedAgain)
 }
 
 // Either may have been written by hand.
-TEST_F(Revocations, ByNameAndByIdAreBothInForce)
+TEST_F(Revocations, ByNameAndByIdApplyIndependently)
 {
     form(cluster, 3);
     char key[32];
@@ -230,7 +231,7 @@ TEST_F(Revocations, ByNameAndByIdAreBothInForce)
     EXPECT_EQ(status(1).revoked, 0u);
 }
 
-TEST_F(Revocations, WhatALaterVersionSaysTakesNoneBack)
+TEST_F(Revocations, UnreadableNewerRecordDoesNotLiftRevocation)
 {
     form(cluster, 1);
     EXPECT_EQ(revoke(1, "n2", 7), 0);
@@ -244,8 +245,8 @@ TEST_F(Revocations, WhatALaterVersionSaysTakesNoneBack)
     EXPECT_TRUE(denies(1, "n2"));
 }
 
-// A list of denied ids has no place for it.
-TEST_F(Revocations, OfAnIdThatNoMemberHasIsMalformed)
+// The deny list cannot represent this ID.
+TEST_F(Revocations, ReservedIdIsRejected)
 {
     form(cluster, 1);
     sl_cluster c = sl_cluster_from_name("test");

@@ -4,7 +4,7 @@
 
 namespace
 {
-constexpr uint32_t OTHERS_US = 20000; // least interval that the neighbor allows
+constexpr uint32_t PEER_ECHO_RX_US = 20000; // the peer's Required Min Echo RX Interval
 
 class BfdEchoes : public BfdSession
 {
@@ -17,43 +17,43 @@ class BfdEchoes : public BfdSession
         return made;
     }
 
-    // From one host to another one: 10.0.0.N.
+    // Returns the headers of an echo packet from 10.0.0.<from> to 10.0.0.<to>.
     static sl_bfd_echo_head head(uint8_t from, uint8_t to, uint8_t ttl = SL_BFD_TTL_DIRECT)
     {
         return {sl_endpoint_v6(bfd_path(from, to).local, 50000),
                 sl_endpoint_v6(bfd_path(from, to).remote, SL_BFD_PORT_ECHO), ttl, 0};
     }
 
-    // A session that allows an echo packet each 10 ms, but sends none.
-    void allow()
+    // Brings up a session that reflects an echo packet every 10 ms but sends none.
+    void start_reflector()
     {
-        come_up(config(0, 10000));
+        bring_up(config(0, 10000));
     }
 
-    // One that sends them each 10 ms if the neighbor allows it.
-    void send(uint32_t others_us = OTHERS_US)
+    // Brings up a session that sends an echo packet every 10 ms, if the peer allows it.
+    void start_sender(uint32_t peer_rx_us = PEER_ECHO_RX_US)
     {
-        other.required_min_echo_rx_us = others_us;
-        come_up(config(10000, 0));
+        peer.required_min_echo_rx_us = peer_rx_us;
+        bring_up(config(10000, 0));
     }
 
-    sl_bfd_drop give_back(const BfdEcho &echo, uint8_t ttl = SL_BFD_TTL_DIRECT - 1)
+    sl_bfd_drop loop_back(const BfdEcho &echo, uint8_t ttl = SL_BFD_TTL_DIRECT - 1)
     {
         sl_bfd_echo_head back = echo.head;
         back.ttl = ttl;
         return receive_echo(echo.bytes, back);
     }
 
-    // Both sides go on; the neighbor's router returns echo packets, or does not.
-    void live(uint64_t for_ms, bool is_forwarding = true)
+    // Runs with a live peer, which loops echo packets back if `is_forwarding`.
+    void run_with_peer(uint64_t for_ms, bool is_forwarding = true)
     {
         for (uint64_t i = 1; i <= for_ms; i++) {
             size_t before = echoes.size();
             run(BFD_MS);
             for (size_t j = before; is_forwarding && j < echoes.size(); j++)
-                EXPECT_EQ(give_back(echoes[j]), SL_BFD_TAKEN);
+                EXPECT_EQ(loop_back(echoes[j]), SL_BFD_TAKEN);
             if (i % 40 == 0)
-                hear(SL_BFD_UP);
+                receive_state(SL_BFD_UP);
         }
     }
 
@@ -62,9 +62,9 @@ class BfdEchoes : public BfdSession
 
 // ---- the neighbor's echo packets
 
-TEST_F(BfdEchoes, ANeighborsComeBackToItAsFromARouter)
+TEST_F(BfdEchoes, PeerEchoIsLoopedBackWithDecrementedTtl)
 {
-    allow();
+    start_reflector();
     EXPECT_EQ(sent.back().packet.required_min_echo_rx_us, 10000u);
     EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2)), SL_BFD_TAKEN);
     ASSERT_EQ(echoes.size(), 1u);
@@ -77,20 +77,20 @@ TEST_F(BfdEchoes, ANeighborsComeBackToItAsFromARouter)
 }
 
 // FRR addresses its echo packets like this over IPv6.
-TEST_F(BfdEchoes, ThoseAddressedToThisHostAreAnswered)
+TEST_F(BfdEchoes, EchoAddressedToThisHostIsReflected)
 {
-    allow();
+    start_reflector();
     EXPECT_EQ(receive_echo(PAYLOAD, head(2, 1)), SL_BFD_TAKEN);
     ASSERT_EQ(echoes.size(), 1u);
-    auto asked = head(2, 1);
-    EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.from, &asked.to));
-    EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.to, &asked.from));
+    auto request = head(2, 1);
+    EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.from, &request.to));
+    EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.to, &request.from));
     EXPECT_EQ(echoes[0].head.ttl, 254);
 }
 
-TEST_F(BfdEchoes, NobodyElseGetsOneBack)
+TEST_F(BfdEchoes, InvalidEchoIsNotReflected)
 {
-    allow();
+    start_reflector();
     EXPECT_EQ(receive_echo(PAYLOAD, head(3, 3)), SL_BFD_DROP_NO_SESSION);
     EXPECT_EQ(receive_echo(PAYLOAD, head(2, 3)), SL_BFD_DROP_NO_SESSION) << "for a third one";
     EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2, 254)), SL_BFD_DROP_TTL) << "from further away";
@@ -106,41 +106,41 @@ TEST_F(BfdEchoes, NobodyElseGetsOneBack)
     EXPECT_TRUE(echoes.empty());
 }
 
-TEST_F(BfdEchoes, ThereAreNoneOverSeveralHops) // RFC 5883, 3
+TEST_F(BfdEchoes, AreDisabledForMultihop) // RFC 5883, 3
 {
     auto multihop = config(10000, 10000);
     multihop.path.is_multihop = from_neighbor.is_multihop = true;
-    other.required_min_echo_rx_us = OTHERS_US;
-    come_up(multihop);
-    keep(BFD_SECOND);
+    peer.required_min_echo_rx_us = PEER_ECHO_RX_US;
+    bring_up(multihop);
+    keep_alive(BFD_SECOND);
     EXPECT_EQ(sent.back().packet.required_min_echo_rx_us, 0u);
     EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2)), SL_BFD_DROP_NO_SESSION);
     EXPECT_TRUE(echoes.empty());
 }
 
-TEST_F(BfdEchoes, ANeighborGetsNoMoreBackThanItMaySend)
+TEST_F(BfdEchoes, ReflectionIsRateLimited)
 {
-    allow();
-    size_t taken = 0, dropped = 0;
+    start_reflector();
+    size_t accepted = 0, dropped = 0;
     for (int i = 0; i < 5000; i++) {
         if (i % 5 == 0)
             run(BFD_MS);
         sl_bfd_drop drop = receive_echo(PAYLOAD, head(2, 2));
-        taken += drop == SL_BFD_TAKEN;
+        accepted += drop == SL_BFD_TAKEN;
         dropped += drop == SL_BFD_DROP_ECHO_FAST;
     }
-    EXPECT_EQ(taken + dropped, 5000u);
-    EXPECT_EQ(taken, echoes.size());
-    EXPECT_NEAR(static_cast<double>(taken), 1000 / 7.5, 10)
+    EXPECT_EQ(accepted + dropped, 5000u);
+    EXPECT_EQ(accepted, echoes.size());
+    EXPECT_NEAR(static_cast<double>(accepted), 1000 / 7.5, 10)
         << "a quarter faster is allowed (6.8.9)";
 }
 
 // ---- this side's echo packets
 
-TEST_F(BfdEchoes, AreAddressedToTheirSenderAndNoFasterThanTheNeighborAllows) // 6.8.9
+TEST_F(BfdEchoes, AreSelfAddressedAndRespectPeerInterval) // 6.8.9
 {
-    send();
-    live(1000);
+    start_sender();
+    run_with_peer(1000);
     ASSERT_GT(echoes.size(), 40u);
     EXPECT_LT(echoes.size(), 1000 / 15 + 2u);
     for (const BfdEcho &echo : echoes) {
@@ -150,22 +150,22 @@ TEST_F(BfdEchoes, AreAddressedToTheirSenderAndNoFasterThanTheNeighborAllows) // 
         EXPECT_EQ(echo.head.to.port, 3785);
         EXPECT_EQ(echo.head.ttl, 255);
     }
-    EXPECT_EQ(status().echo_us, OTHERS_US);
+    EXPECT_EQ(status().echo_us, PEER_ECHO_RX_US);
     EXPECT_EQ(status().echo_sent.packets, echoes.size());
     EXPECT_EQ(status().echo_received.packets, echoes.size());
     EXPECT_EQ(status().echo_sent.bytes, 16 * echoes.size());
     EXPECT_EQ(status().echo_received.bytes, 16 * echoes.size());
 }
 
-TEST_F(BfdEchoes, AreNotSentIfASideWantsNoneOrTheNeighborCannotForwardThem)
+TEST_F(BfdEchoes, AreNotSentIfDisabledOrLinkLocal)
 {
-    other.required_min_echo_rx_us = OTHERS_US;
-    allow();
-    live(2000);
+    peer.required_min_echo_rx_us = PEER_ECHO_RX_US;
+    start_reflector();
+    run_with_peer(2000);
     EXPECT_TRUE(echoes.empty()) << "not wanted here";
     sl_bfd_remove(table, 1, now_ns);
-    send(0);
-    live(2000);
+    start_sender(0);
+    run_with_peer(2000);
     EXPECT_TRUE(echoes.empty()) << "not allowed there";
     sl_bfd_remove(table, 1, now_ns);
     auto link_local = config(10000, 0);
@@ -173,22 +173,22 @@ TEST_F(BfdEchoes, AreNotSentIfASideWantsNoneOrTheNeighborCannotForwardThem)
     link_local.path.local[0] = 0xfe;
     link_local.path.local[1] = 0x80;
     memcpy(from_neighbor.local, link_local.path.local, 16);
-    other.required_min_echo_rx_us = OTHERS_US;
-    come_up(link_local);
-    live(2000);
+    peer.required_min_echo_rx_us = PEER_ECHO_RX_US;
+    bring_up(link_local);
+    run_with_peer(2000);
     EXPECT_EQ(status().state, SL_BFD_UP);
     EXPECT_TRUE(echoes.empty());
 }
 
-TEST_F(BfdEchoes, TooManyThatAreMissingEndTheSession) // 6.8.5
+TEST_F(BfdEchoes, TimeoutBringsSessionDown) // 6.8.5
 {
-    send();
-    live(500);
+    start_sender();
+    run_with_peer(500);
     EXPECT_EQ(sent.back().packet.required_min_rx_us, 1000000u) << "control packets slow down";
     EXPECT_EQ(sent.back().packet.desired_min_tx_us, 50000u) << "but not those that it needs";
-    live(41, false);
+    run_with_peer(41, false);
     EXPECT_EQ(status().state, SL_BFD_UP);
-    live(20, false);
+    run_with_peer(20, false);
     EXPECT_EQ(status().state, SL_BFD_DOWN);
     EXPECT_EQ(status().diagnostic, SL_BFD_DIAGNOSTIC_ECHO_FAILED);
     EXPECT_EQ(status().echo_us, 0u);
@@ -200,78 +200,78 @@ TEST_F(BfdEchoes, TooManyThatAreMissingEndTheSession) // 6.8.5
     EXPECT_EQ(echoes.size(), before) << "none while it is not up";
 }
 
-// FRR allows them always, but a kernel that does not forward returns none.
-TEST_F(BfdEchoes, DecideNothingBeforeOneHasComeBack)
+// FRR always advertises echo support, even if its kernel does not forward the packets.
+TEST_F(BfdEchoes, DetectionStartsOnlyAfterFirstReturnedEcho)
 {
-    send();
-    live(10000, false);
+    start_sender();
+    run_with_peer(10000, false);
     EXPECT_EQ(status().state, SL_BFD_UP);
     EXPECT_EQ(status().echo_us, 0u);
     EXPECT_LT(echoes.size(), 16u) << "about one a second asks for it";
     EXPECT_EQ(sent.back().packet.required_min_rx_us, 50000u);
-    live(2000);
-    EXPECT_EQ(status().echo_us, OTHERS_US);
+    run_with_peer(2000);
+    EXPECT_EQ(status().echo_us, PEER_ECHO_RX_US);
 }
 
-TEST_F(BfdEchoes, EndWhenTheNeighborWantsNoMore)
+TEST_F(BfdEchoes, StopWhenPeerDisablesEcho)
 {
-    send();
-    live(500);
-    other.required_min_echo_rx_us = 0;
-    hear(SL_BFD_UP);
+    start_sender();
+    run_with_peer(500);
+    peer.required_min_echo_rx_us = 0;
+    receive_state(SL_BFD_UP);
     size_t before = echoes.size();
-    live(1000);
+    run_with_peer(1000);
     EXPECT_EQ(echoes.size(), before);
     EXPECT_EQ(status().state, SL_BFD_UP);
     EXPECT_EQ(sent.back().packet.required_min_rx_us, 50000u);
 }
 
-TEST_F(BfdEchoes, NobodyCanMakeOneOrUseItTwice)
+TEST_F(BfdEchoes, ForgedOrReplayedEchoIsDropped)
 {
-    send();
-    live(500);
+    start_sender();
+    run_with_peer(500);
     run(20 * BFD_MS);
     BfdEcho latest = echoes.back(), forged = latest;
-    forged.bytes[7] ^= 3; // another number
-    EXPECT_EQ(give_back(forged), SL_BFD_DROP_NO_SESSION);
-    EXPECT_EQ(give_back(latest, 253), SL_BFD_DROP_TTL);
-    EXPECT_EQ(give_back(latest, 255), SL_BFD_TAKEN) << "by something that is no router";
-    EXPECT_EQ(give_back(latest), SL_BFD_DROP_ECHO_OLD);
-    EXPECT_EQ(give_back(echoes[0]), SL_BFD_DROP_ECHO_OLD);
+    forged.bytes[7] ^= 3; // change the sequence number
+    EXPECT_EQ(loop_back(forged), SL_BFD_DROP_NO_SESSION);
+    EXPECT_EQ(loop_back(latest, 253), SL_BFD_DROP_TTL);
+    EXPECT_EQ(loop_back(latest, 255), SL_BFD_TAKEN) << "by something that is no router";
+    EXPECT_EQ(loop_back(latest), SL_BFD_DROP_ECHO_OLD);
+    EXPECT_EQ(loop_back(echoes[0]), SL_BFD_DROP_ECHO_OLD);
 }
 
-TEST_F(BfdEchoes, APauseOfThisNodeIsNoSilence)
+TEST_F(BfdEchoes, LocalStallDoesNotCauseTimeout)
 {
-    send();
-    live(500);
-    now_ns += BFD_SECOND; // nobody ran
+    start_sender();
+    run_with_peer(500);
+    now_ns += BFD_SECOND; // local stall
     sl_bfd_fire(table, now_ns);
-    live(100);
+    run_with_peer(100);
     EXPECT_EQ(status().state, SL_BFD_UP);
     has_buffers = false;
-    live(1000);
+    run_with_peer(1000);
     EXPECT_EQ(status().state, SL_BFD_UP) << "it sent none";
     has_buffers = true;
-    live(100);
-    live(62, false);
+    run_with_peer(100);
+    run_with_peer(62, false);
     EXPECT_EQ(status().state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdEchoes, PassTheFilterOnlyWithASession)
+TEST_F(BfdEchoes, FilterAcceptsOnlyKnownSessions)
 {
-    send();
-    live(100);
-    auto look = [&](uint8_t from, uint8_t to, const std::vector<uint8_t> &bytes) {
+    start_sender();
+    run_with_peer(100);
+    auto classify = [&](uint8_t from, uint8_t to, const std::vector<uint8_t> &bytes) {
         return sl_bfd_filter_look_echo(sl_bfd_filter(table), bfd_path(from, to).local,
                                        bfd_path(from, to).remote, bytes.data());
     };
-    EXPECT_EQ(look(1, 1, echoes[0].bytes), SL_BFD_SENDER_KNOWS);
-    EXPECT_EQ(look(2, 2, PAYLOAD), SL_BFD_SENDER_GREETS);
-    EXPECT_EQ(look(2, 1, PAYLOAD), SL_BFD_SENDER_GREETS);
-    EXPECT_EQ(look(9, 2, PAYLOAD), SL_BFD_SENDER_GREETS) << "from another address of its own";
+    EXPECT_EQ(classify(1, 1, echoes[0].bytes), SL_BFD_SENDER_KNOWS);
+    EXPECT_EQ(classify(2, 2, PAYLOAD), SL_BFD_SENDER_GREETS);
+    EXPECT_EQ(classify(2, 1, PAYLOAD), SL_BFD_SENDER_GREETS);
+    EXPECT_EQ(classify(9, 2, PAYLOAD), SL_BFD_SENDER_GREETS) << "from another address of its own";
     int passed = 0;
     for (uint8_t host = 3; host < 253; host++)
-        passed += look(host, host, PAYLOAD) != SL_BFD_SENDER_UNKNOWN;
+        passed += classify(host, host, PAYLOAD) != SL_BFD_SENDER_UNKNOWN;
     EXPECT_LT(passed, 250 / 8);
 }
 } // namespace

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A table of BFD sessions with a clock of its own, and the packets that it sends.
+// A BFD session table in virtual time that records the packets it sends.
 #include <gtest/gtest.h>
 
 #include <cstring>
@@ -28,7 +28,7 @@ struct BfdEcho {
     sl_bfd_echo_head head;
 };
 
-// The path from host `from` to host `to`, as both see it: 10.0.0.N.
+// Returns the path with local address 10.0.0.<from> and remote address 10.0.0.<to>.
 inline sl_bfd_path bfd_path(uint8_t from, uint8_t to)
 {
     sl_bfd_path path = {};
@@ -57,7 +57,7 @@ class BfdHost
   public:
     explicit BfdHost(uint32_t capacity = 4, uint64_t seed = 1) : memory(bytes_for(capacity))
     {
-        sl_bfd_host host = {this, lend, send, send_echo, changed, turned};
+        sl_bfd_host host = {this, lend, send, send_echo, changed, on_transition};
         table = sl_bfd_sessions_create(memory.arena(), capacity, &host, {seed, 0});
         EXPECT_NE(table, nullptr);
     }
@@ -67,7 +67,7 @@ class BfdHost
         return sl_bfd_set(table, &config, now_ns);
     }
 
-    // Lets time pass, with every deadline kept.
+    // Advances time, firing each timer at its deadline.
     void run(uint64_t for_ns)
     {
         uint64_t end_ns = now_ns + for_ns;
@@ -104,7 +104,7 @@ class BfdHost
     std::vector<BfdSent> sent;
     std::vector<BfdEcho> echoes;
     std::vector<struct sl_bfd_status> changes;
-    std::vector<struct sl_bfd_turn> turns;
+    std::vector<struct sl_bfd_turn> transitions;
     std::function<void(const BfdSent &)> on_send = [](const BfdSent &) {};
     std::function<void(const BfdEcho &)> on_echo = [](const BfdEcho &) {};
     bool has_buffers = true;
@@ -145,62 +145,63 @@ class BfdHost
     {
         static_cast<BfdHost *>(context)->changes.push_back(*status);
     }
-    static void turned(void *context, const struct sl_bfd_turn *turn)
+    static void on_transition(void *context, const struct sl_bfd_turn *transition)
     {
-        static_cast<BfdHost *>(context)->turns.push_back(*turn);
+        static_cast<BfdHost *>(context)->transitions.push_back(*transition);
     }
 
     ArenaMemory memory;
     uint8_t buffer[SL_BFD_PACKET_BYTES_MAX];
 };
 
-// One session, number 1 on host 1; the test speaks for its neighbor, host 2, whose number is 99.
+// One session with discriminator 1 on host 1. The test plays the peer: host 2, with discriminator
+// 99.
 class BfdSession : public testing::Test, public BfdHost
 {
   protected:
     BfdSession()
     {
-        other.my_discriminator = 99;
-        other.desired_min_tx_us = other.required_min_rx_us = 50000;
-        other.state = SL_BFD_DOWN;
-        other.detect_multiplier = 3;
+        peer.my_discriminator = 99;
+        peer.desired_min_tx_us = peer.required_min_rx_us = 50000;
+        peer.state = SL_BFD_DOWN;
+        peer.detect_multiplier = 3;
     }
 
-    sl_bfd_drop hear(uint8_t state)
+    sl_bfd_drop receive_state(uint8_t state)
     {
         std::vector<uint8_t> bytes(SL_BFD_PACKET_BYTES);
-        other.state = state;
-        sl_bfd_packet_write(bytes.data(), &other);
+        peer.state = state;
+        sl_bfd_packet_write(bytes.data(), &peer);
         return receive(bytes, from_neighbor, ttl);
     }
 
-    // The other side keeps sending its present state for `for_ns`.
-    void keep(uint64_t for_ns, uint64_t every_ns = 40 * BFD_MS)
+    // Runs for `for_ns` while the peer keeps sending its current state.
+    void keep_alive(uint64_t for_ns, uint64_t every_ns = 40 * BFD_MS)
     {
         for (uint64_t end_ns = now_ns + for_ns; now_ns < end_ns;) {
             run(std::min(every_ns, end_ns - now_ns));
-            hear(other.state);
+            receive_state(peer.state);
         }
     }
 
-    void come_up(const sl_bfd_config &config = bfd_config(1, 2, 1))
+    void bring_up(const sl_bfd_config &config = bfd_config(1, 2, 1))
     {
         ASSERT_EQ(set(config), 0);
-        other.your_discriminator = 1;
-        hear(SL_BFD_INIT);
+        peer.your_discriminator = 1;
+        receive_state(SL_BFD_INIT);
         ASSERT_EQ(status().state, SL_BFD_UP);
     }
 
-    // A packet with the Final bit, and one without it behind.
-    void answer_poll()
+    // Receives a packet with the Final bit, followed by one without it.
+    void complete_poll()
     {
-        other.final = true;
-        hear(other.state);
-        other.final = false;
-        hear(other.state);
+        peer.final = true;
+        receive_state(peer.state);
+        peer.final = false;
+        receive_state(peer.state);
     }
 
-    sl_bfd_packet other = {};
+    sl_bfd_packet peer = {};
     sl_bfd_path from_neighbor = bfd_path(1, 2);
     uint8_t ttl = SL_BFD_TTL_DIRECT;
 };

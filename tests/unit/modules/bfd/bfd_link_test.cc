@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Two BFD tables over a simulated link that loses, delays and is cut, with many seeds.
+// Randomized tests of two BFD hosts over a simulated link with loss, delay and outages.
 #include <algorithm>
 #include <map>
 #include <random>
@@ -12,10 +12,10 @@ constexpr uint64_t DELAY_MIN = 1 * BFD_MS, DELAY_MAX = 5 * BFD_MS;
 
 struct Side {
     BfdHost host;
-    uint64_t silent_ns = 0;       // when its Detection Time ends, by the last packet that arrived
-    uint64_t arrives_ns = 0;      // of the last packet on its way: they keep their order
-    uint64_t stands_until_ns = 0; // what arrives waits
-    bool is_cut = false;          // nothing that it sends arrives
+    uint64_t expires_ns = 0;       // when its Detection Time expires
+    uint64_t arrives_ns = 0;       // arrival of the last packet in flight; prevents reordering
+    uint64_t stalled_until_ns = 0; // incoming packets are queued until then
+    bool is_tx_down = false;       // nothing that it sends arrives
     bool is_up() const
     {
         return host.status().state == SL_BFD_UP;
@@ -35,12 +35,16 @@ class Link
             auto config = bfd_config(uint8_t(i + 1), uint8_t(2 - i), 1);
             config.echo_tx_us = config.min_echo_rx_us = echo_us;
             sides[i].host.set(config);
-            sides[i].host.on_send = [this, i](const BfdSent &sent) { carry(i, {1 - i, sent, {}}); };
-            sides[i].host.on_echo = [this, i](const BfdEcho &echo) { carry(i, {1 - i, {}, echo}); };
+            sides[i].host.on_send = [this, i](const BfdSent &sent) {
+                transmit(i, {1 - i, sent, {}});
+            };
+            sides[i].host.on_echo = [this, i](const BfdEcho &echo) {
+                transmit(i, {1 - i, {}, echo});
+            };
         }
     }
 
-    // Every event in order; `check` runs after each.
+    // Processes all events in order, calling `check` after each.
     template <typename Check> void run(uint64_t for_ns, Check check)
     {
         uint64_t end_ns = now_ns + for_ns;
@@ -48,14 +52,14 @@ class Link
             uint64_t next_ns = waiting.empty() ? UINT64_MAX : waiting.begin()->first;
             for (const auto &side : sides)
                 next_ns = std::min(
-                    next_ns, std::max(sl_bfd_deadline_ns(side.host.table), side.stands_until_ns));
+                    next_ns, std::max(sl_bfd_deadline_ns(side.host.table), side.stalled_until_ns));
             if (next_ns > end_ns)
                 break;
             now_ns = std::max(now_ns, next_ns);
             deliver();
             for (auto &side : sides) {
                 side.host.now_ns = now_ns;
-                if (side.stands_until_ns <= now_ns)
+                if (side.stalled_until_ns <= now_ns)
                     sl_bfd_fire(side.host.table, now_ns);
             }
             check();
@@ -68,10 +72,10 @@ class Link
         run(for_ns, [] {});
     }
 
-    void stand_still(int side, uint64_t for_ns)
+    void stall(int side, uint64_t for_ns)
     {
-        sides[side].stands_until_ns = now_ns + for_ns;
-        std::multimap<uint64_t, Packet> later; // its queue is read at the end
+        sides[side].stalled_until_ns = now_ns + for_ns;
+        std::multimap<uint64_t, Packet> later; // delay its packets until the stall ends
         for (auto &[at_ns, packet] : waiting)
             later.emplace(packet.to == side ? std::max(at_ns, now_ns + for_ns) : at_ns, packet);
         waiting.swap(later);
@@ -95,16 +99,16 @@ class Link
     struct Packet {
         int to;
         BfdSent sent;
-        BfdEcho echo; // instead, if it has bytes
+        BfdEcho echo; // if not empty, used instead of `sent`
     };
 
-    void carry(int from, const Packet &packet)
+    void transmit(int from, const Packet &packet)
     {
-        if (sides[from].is_cut || random() % 100 < loss_percent)
+        if (sides[from].is_tx_down || random() % 100 < loss_percent)
             return;
         Side &to = sides[1 - from];
         uint64_t at_ns = now_ns + DELAY_MIN + random() % (DELAY_MAX - DELAY_MIN);
-        to.arrives_ns = std::max({at_ns, to.stands_until_ns, to.arrives_ns});
+        to.arrives_ns = std::max({at_ns, to.stalled_until_ns, to.arrives_ns});
         waiting.emplace(to.arrives_ns, packet);
     }
 
@@ -119,7 +123,7 @@ class Link
                 side.host.receive_echo(packet.echo.bytes, packet.echo.head);
                 continue;
             }
-            side.silent_ns =
+            side.expires_ns =
                 now_ns + 3 * std::max(50000u, packet.sent.packet.desired_min_tx_us) * 1000ull;
             side.host.receive(packet.sent.bytes,
                               bfd_path(uint8_t(packet.to + 1), uint8_t(2 - packet.to)));
@@ -141,29 +145,29 @@ TEST(BfdLink, BothSidesComeUpWithinASecondAndStayUp)
     }
 }
 
-TEST(BfdLink, NobodyIsUpAfterADetectionTimeOfSilence)
+TEST(BfdLink, SessionIsNeverUpPastDetectionTime)
 {
     for (uint64_t seed = 1; seed <= 300; seed++) {
         Link link(seed);
         link.loss_percent = seed % 40;
         auto check = [&] {
             for (const auto &side : link.sides)
-                ASSERT_FALSE(side.is_up() && link.now_ns > side.silent_ns) << seed;
+                ASSERT_FALSE(side.is_up() && link.now_ns > side.expires_ns) << seed;
         };
-        for (int cut = 0; cut < 10; cut++) {
+        for (int outage = 0; outage < 10; outage++) {
             link.run(link.random() % (2 * BFD_SECOND), check);
             unsigned which = 1 + link.random() % 3; // one direction, the other, or both
-            link.sides[0].is_cut = (which & 1) != 0;
-            link.sides[1].is_cut = (which & 2) != 0;
-            link.run(DELAY_MAX, check); // what was on its way
+            link.sides[0].is_tx_down = (which & 1) != 0;
+            link.sides[1].is_tx_down = (which & 2) != 0;
+            link.run(DELAY_MAX, check); // drain packets in flight
             // The side that receives nothing goes down; the other side then receives that state, or
             // times out.
             for (int side = 0; side < 2; side++) {
-                uint64_t end_ns = std::max(link.sides[0].silent_ns, link.sides[1].silent_ns);
+                uint64_t end_ns = std::max(link.sides[0].expires_ns, link.sides[1].expires_ns);
                 link.run(end_ns > link.now_ns ? end_ns - link.now_ns : 0, check);
                 ASSERT_FALSE(link.sides[0].is_up() && link.sides[1].is_up()) << seed;
             }
-            link.sides[0].is_cut = link.sides[1].is_cut = false;
+            link.sides[0].is_tx_down = link.sides[1].is_tx_down = false;
         }
         link.loss_percent = 0;
         link.run(3 * BFD_SECOND, check);
@@ -171,7 +175,7 @@ TEST(BfdLink, NobodyIsUpAfterADetectionTimeOfSilence)
     }
 }
 
-TEST(BfdLink, APauseOfUpToTwoIntervalsBringsNobodyDown)
+TEST(BfdLink, StallOfTwoIntervalsCausesNoFlap)
 {
     // A packet may have been sent 0.9 intervals before the pause, and delays differ.
     const uint64_t kLongest = 150 * BFD_MS - 45 * BFD_MS - (DELAY_MAX - DELAY_MIN) - 1;
@@ -179,7 +183,7 @@ TEST(BfdLink, APauseOfUpToTwoIntervalsBringsNobodyDown)
         Link link(seed);
         link.run(2 * BFD_SECOND);
         for (int pause = 0; pause < 30; pause++) {
-            link.stand_still(int(link.random() % 2), kLongest - link.random() % (20 * BFD_MS));
+            link.stall(int(link.random() % 2), kLongest - link.random() % (20 * BFD_MS));
             link.run(link.random() % BFD_SECOND + 2 * kLongest);
         }
         EXPECT_EQ(link.times_down(), 0u) << seed;
@@ -206,7 +210,7 @@ TEST(BfdLink, IntervalsChangeWithoutAFlapUnderLoss)
 }
 
 // Each side returns the other's echo packets, so both need both directions.
-TEST(BfdLink, EchoPacketsNoticeEveryCutSoonerThanControlPackets)
+TEST(BfdLink, EchoDetectsFailureFasterThanControlPackets)
 {
     for (uint64_t seed = 1; seed <= 200; seed++) {
         Link link(seed, 20000);
@@ -214,23 +218,23 @@ TEST(BfdLink, EchoPacketsNoticeEveryCutSoonerThanControlPackets)
         ASSERT_EQ(link.times_down(), 0u) << seed;
         for (const auto &side : link.sides)
             ASSERT_EQ(side.host.status().echo_us, 20000u) << seed;
-        link.sides[seed % 2].is_cut = true;
+        link.sides[seed % 2].is_tx_down = true;
         link.run(60 * BFD_MS + 2 * DELAY_MAX);
         EXPECT_FALSE(link.sides[0].is_up() || link.sides[1].is_up()) << seed;
-        link.sides[seed % 2].is_cut = false;
+        link.sides[seed % 2].is_tx_down = false;
         link.run(3 * BFD_SECOND);
         EXPECT_TRUE(link.sides[0].is_up() && link.sides[1].is_up()) << seed;
     }
 }
 
-TEST(BfdLink, APauseOfUpToTwoEchoIntervalsBringsNobodyDown)
+TEST(BfdLink, StallOfTwoEchoIntervalsCausesNoFlap)
 {
     const uint64_t kLongest = 60 * BFD_MS - 18 * BFD_MS - 2 * (DELAY_MAX - DELAY_MIN) - 1;
     for (uint64_t seed = 1; seed <= 200; seed++) {
         Link link(seed, 20000);
         link.run(4 * BFD_SECOND);
         for (int pause = 0; pause < 30; pause++) {
-            link.stand_still(int(link.random() % 2), kLongest - link.random() % (10 * BFD_MS));
+            link.stall(int(link.random() % 2), kLongest - link.random() % (10 * BFD_MS));
             link.run(link.random() % BFD_SECOND + 3 * kLongest);
         }
         EXPECT_EQ(link.times_down(), 0u) << seed;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #pragma once
-// A board of BFD sessions and its memory.
+// A BFD session mailbox and its memory.
 #include <gtest/gtest.h>
 
 #include <map>

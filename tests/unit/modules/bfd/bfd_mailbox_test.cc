@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The messages between two threads about BFD sessions, here in turns; bfd_race_test.cc runs both at
-// once.
+// Single-threaded tests of the mailbox between the two BFD threads. See bfd_race_test.cc for
+// concurrency.
 #include <cerrno>
 
 #include "tests/unit/modules/bfd/bfd_mailbox.h"
@@ -15,51 +15,51 @@ class BfdMailbox : public testing::Test, public Mailbox
     {
     }
 
-    uint32_t next_wish()
+    uint32_t next_request()
     {
-        sl_bfd_config wish = {};
-        return sl_bfd_mailbox_next_wish(mailbox, &wish) ? wish.discriminator : NONE;
+        sl_bfd_config request = {};
+        return sl_bfd_mailbox_next_wish(mailbox, &request) ? request.discriminator : NONE;
     }
     uint32_t next_changed()
     {
         uint32_t discriminator;
         return sl_bfd_mailbox_next_changed(mailbox, &discriminator) ? discriminator : NONE;
     }
-    void write(uint32_t discriminator, uint8_t state, uint64_t now_ns, bool is_news = true)
+    void write(uint32_t discriminator, uint8_t state, uint64_t now_ns, bool is_change = true)
     {
         struct sl_bfd_status status = {};
         status.discriminator = discriminator;
-        status.place = places.at(discriminator);
+        status.place = slots.at(discriminator);
         status.state = state;
-        sl_bfd_mailbox_write(mailbox, &status, now_ns, is_news);
+        sl_bfd_mailbox_write(mailbox, &status, now_ns, is_change);
     }
-    // Takes a wish, and remembers its place.
-    void fulfil()
+    // Dequeues a session request and remembers its slot.
+    void accept_request()
     {
-        sl_bfd_config wish = {};
-        ASSERT_TRUE(sl_bfd_mailbox_next_wish(mailbox, &wish));
-        places[wish.discriminator] = wish.place;
+        sl_bfd_config request = {};
+        ASSERT_TRUE(sl_bfd_mailbox_next_wish(mailbox, &request));
+        slots[request.discriminator] = request.place;
     }
 
     static constexpr uint32_t NONE = UINT32_MAX;
-    std::map<uint32_t, uint32_t> places;
+    std::map<uint32_t, uint32_t> slots;
 };
 
-TEST_F(BfdMailbox, AWishIsTakenOnceAndTheLatestCounts)
+TEST_F(BfdMailbox, LatestRequestIsDequeuedOnce)
 {
     ASSERT_EQ(set(7, 100), 0);
     ASSERT_EQ(set(7, 200), 0);
-    sl_bfd_config wish = {};
-    ASSERT_TRUE(sl_bfd_mailbox_next_wish(mailbox, &wish));
-    EXPECT_EQ(wish.discriminator, 7u);
-    EXPECT_EQ(wish.min_tx_us, 200u);
-    EXPECT_EQ(next_wish(), NONE);
+    sl_bfd_config request = {};
+    ASSERT_TRUE(sl_bfd_mailbox_next_wish(mailbox, &request));
+    EXPECT_EQ(request.discriminator, 7u);
+    EXPECT_EQ(request.min_tx_us, 200u);
+    EXPECT_EQ(next_request(), NONE);
     sl_bfd_mailbox_remove(mailbox, 7);
-    EXPECT_EQ(next_wish(), 0u);
-    EXPECT_EQ(next_wish(), NONE);
+    EXPECT_EQ(next_request(), 0u);
+    EXPECT_EQ(next_request(), NONE);
 }
 
-TEST_F(BfdMailbox, ThereAreNoMoreSessionsThanPlaces)
+TEST_F(BfdMailbox, RejectsSessionsBeyondCapacity)
 {
     EXPECT_EQ(set(1), 0);
     EXPECT_EQ(set(2), 0);
@@ -69,12 +69,12 @@ TEST_F(BfdMailbox, ThereAreNoMoreSessionsThanPlaces)
     EXPECT_EQ(set(3), 0);
 }
 
-TEST_F(BfdMailbox, AReportIsReadOnlyUnderItsOwnSession)
+TEST_F(BfdMailbox, ReusedSlotDoesNotExposeOldReport)
 {
     struct sl_bfd_report report;
     set(7);
     EXPECT_FALSE(sl_bfd_mailbox_read(mailbox, 7, &report)) << "nobody has taken it yet";
-    fulfil();
+    accept_request();
     write(7, SL_BFD_DOWN, 5);
     EXPECT_EQ(next_changed(), 7u);
     EXPECT_EQ(next_changed(), NONE);
@@ -82,31 +82,31 @@ TEST_F(BfdMailbox, AReportIsReadOnlyUnderItsOwnSession)
     EXPECT_EQ(report.since_ns, 5u);
     sl_bfd_mailbox_remove(mailbox, 7);
     EXPECT_FALSE(sl_bfd_mailbox_read(mailbox, 7, &report));
-    set(8); // at the same place
+    set(8); // reuses the slot
     EXPECT_FALSE(sl_bfd_mailbox_read(mailbox, 8, &report));
 }
 
-TEST_F(BfdMailbox, CountersAreNoNews)
+TEST_F(BfdMailbox, CounterUpdateIsNotReportedAsChange)
 {
     set(7);
-    fulfil();
+    accept_request();
     write(7, SL_BFD_DOWN, 5, false);
     EXPECT_EQ(next_changed(), NONE);
 }
 
-TEST_F(BfdMailbox, UpsAndDownsAreCountedAlsoUnderANewDiscriminator)
+TEST_F(BfdMailbox, TransitionCountsSurviveDiscriminatorChange)
 {
     struct sl_bfd_report report;
     set(7);
-    fulfil();
+    accept_request();
     write(7, SL_BFD_DOWN, 1);
     write(7, SL_BFD_UP, 2);
     write(7, SL_BFD_UP, 3);
     write(7, SL_BFD_DOWN, 4);
     write(7, SL_BFD_UP, 5);
     set(8);
-    fulfil();
-    sl_bfd_mailbox_copy(mailbox, places[7], places[8]);
+    accept_request();
+    sl_bfd_mailbox_copy(mailbox, slots[7], slots[8]);
     write(8, SL_BFD_UP, 9);
     ASSERT_TRUE(sl_bfd_mailbox_read(mailbox, 8, &report));
     EXPECT_EQ(report.ups, 2u);
@@ -114,10 +114,10 @@ TEST_F(BfdMailbox, UpsAndDownsAreCountedAlsoUnderANewDiscriminator)
     EXPECT_EQ(report.since_ns, 5u);
 }
 
-TEST_F(BfdMailbox, ASessionThatEndedIsNoNews)
+TEST_F(BfdMailbox, RemovedSessionIsNotReportedAsChanged)
 {
     set(7);
-    fulfil();
+    accept_request();
     write(7, SL_BFD_UP, 1);
     sl_bfd_mailbox_remove(mailbox, 7);
     EXPECT_EQ(next_changed(), NONE);

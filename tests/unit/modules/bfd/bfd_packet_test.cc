@@ -23,7 +23,7 @@ sl_bfd_packet some_packet()
     return p;
 }
 
-std::vector<uint8_t> written(const sl_bfd_packet &p)
+std::vector<uint8_t> encode(const sl_bfd_packet &p)
 {
     std::vector<uint8_t> bytes(SL_BFD_PACKET_BYTES + p.auth_bytes);
     sl_bfd_packet_write(bytes.data(), &p);
@@ -37,15 +37,15 @@ sl_bfd_drop read(const std::vector<uint8_t> &bytes)
 }
 } // namespace
 
-TEST(BfdPacket, LooksAsInTheRfc)
+TEST(BfdPacket, EncodingMatchesRfc)
 {
     const std::vector<uint8_t> expected = {0x23, 0xe8, 3,    24,   1, 2, 3,    4,    5, 6, 7, 8,
                                            0,    4,    0x93, 0xe0, 0, 3, 0x0d, 0x40, 0, 0, 0, 0};
-    EXPECT_EQ(written(some_packet()), expected);
+    EXPECT_EQ(encode(some_packet()), expected);
     EXPECT_EQ(read(expected), SL_BFD_TAKEN);
 }
 
-TEST(BfdPacket, IsReadAsItWasWritten)
+TEST(BfdPacket, RoundTrips)
 {
     auto p = some_packet();
     p.required_min_echo_rx_us = 50000;
@@ -53,7 +53,7 @@ TEST(BfdPacket, IsReadAsItWasWritten)
         sl_bfd_packet q;
         p.final = p.demand = flag;
         p.poll = p.control_plane_independent = !flag;
-        auto bytes = written(p);
+        auto bytes = encode(p);
         ASSERT_EQ(sl_bfd_packet_read(bytes.data(), SL_BFD_PACKET_BYTES, &q), SL_BFD_TAKEN);
         EXPECT_TRUE(q.final == flag && q.demand == flag);
         EXPECT_TRUE(q.poll == !flag && q.control_plane_independent == !flag);
@@ -63,18 +63,18 @@ TEST(BfdPacket, IsReadAsItWasWritten)
     }
 }
 
-TEST(BfdPacket, OfAnotherVersionIsDropped)
+TEST(BfdPacket, WrongVersionIsDropped)
 {
-    auto bytes = written(some_packet());
+    auto bytes = encode(some_packet());
     bytes[0] = 0 << 5;
     EXPECT_EQ(read(bytes), SL_BFD_DROP_VERSION);
     bytes[0] = 2 << 5;
     EXPECT_EQ(read(bytes), SL_BFD_DROP_VERSION);
 }
 
-TEST(BfdPacket, WhoseLengthIsWrongIsDropped)
+TEST(BfdPacket, WrongLengthIsDropped)
 {
-    auto bytes = written(some_packet());
+    auto bytes = encode(some_packet());
     for (uint8_t length : {0, 23, 25, 26, 255}) {
         bytes[3] = length;
         bytes.resize(300);
@@ -88,11 +88,11 @@ TEST(BfdPacket, WhoseLengthIsWrongIsDropped)
     EXPECT_EQ(read(bytes), SL_BFD_DROP_LENGTH);
 }
 
-TEST(BfdPacket, WhoseAuthenticationSectionDoesNotFitIsDropped)
+TEST(BfdPacket, WrongAuthSectionLengthIsDropped)
 {
     auto p = some_packet();
     p.auth_bytes = SL_BFD_AUTH_BYTES_MAX;
-    auto bytes = written(p);
+    auto bytes = encode(p);
     bytes[25] = SL_BFD_AUTH_BYTES_MAX;
     EXPECT_EQ(read(bytes), SL_BFD_TAKEN);
     bytes[25]--;
@@ -102,28 +102,28 @@ TEST(BfdPacket, WhoseAuthenticationSectionDoesNotFitIsDropped)
     EXPECT_EQ(read(bytes), SL_BFD_DROP_LENGTH);
 }
 
-TEST(BfdPacket, WithAForbiddenFieldIsDropped)
+TEST(BfdPacket, InvalidFieldIsDropped)
 {
     auto change = [](auto how) {
         auto p = some_packet();
         how(p);
-        return read(written(p));
+        return read(encode(p));
     };
     EXPECT_EQ(change([](auto &p) { p.detect_multiplier = 0; }), SL_BFD_DROP_FIELD);
     EXPECT_EQ(change([](auto &p) { p.my_discriminator = 0; }), SL_BFD_DROP_FIELD);
     EXPECT_EQ(change([](auto &p) { p.final = true; }), SL_BFD_DROP_FIELD) << "with Poll (6.5)";
-    auto bytes = written(some_packet());
+    auto bytes = encode(some_packet());
     bytes[1] |= 1; // multipoint
     EXPECT_EQ(read(bytes), SL_BFD_DROP_FIELD);
 }
 
-TEST(BfdPacket, OfAHighStateMustNameItsReceiver)
+TEST(BfdPacket, InitAndUpRequireYourDiscriminator)
 {
     auto p = some_packet();
     p.your_discriminator = 0;
     for (int state = SL_BFD_ADMIN_DOWN; state <= SL_BFD_UP; state++) {
         p.state = static_cast<uint8_t>(state);
-        EXPECT_EQ(read(written(p)), state <= SL_BFD_DOWN ? SL_BFD_TAKEN : SL_BFD_DROP_FIELD);
+        EXPECT_EQ(read(encode(p)), state <= SL_BFD_DOWN ? SL_BFD_TAKEN : SL_BFD_DROP_FIELD);
     }
 }
 
@@ -145,11 +145,11 @@ struct Signer {
     {
         auto p = some_packet();
         p.auth_bytes = SL_BFD_AUTH_BYTES_MAX;
-        auto bytes = written(p);
+        auto bytes = encode(p);
         sl_bfd_auth_sign(&auth, &window, bytes.data());
         return bytes;
     }
-    bool takes(const std::vector<uint8_t> &bytes)
+    bool verify(const std::vector<uint8_t> &bytes)
     {
         sl_bfd_packet p;
         EXPECT_EQ(sl_bfd_packet_read(bytes.data(), static_cast<uint32_t>(bytes.size()), &p),
@@ -169,46 +169,46 @@ TEST(BfdAuth, EveryByteOfAPacketIsProtected)
         if (i == 25) // the section's length is checked before
             continue;
         bad[i] ^= 1;
-        EXPECT_FALSE(b.takes(bad)) << i;
+        EXPECT_FALSE(b.verify(bad)) << i;
     }
-    EXPECT_TRUE(b.takes(good));
+    EXPECT_TRUE(b.verify(good));
 }
 
-TEST(BfdAuth, MeticulousPacketsAreTakenOnce)
+TEST(BfdAuth, MeticulousModeRejectsReplay)
 {
     Signer a(SL_BFD_AUTH_METICULOUS_SHA1), b(SL_BFD_AUTH_METICULOUS_SHA1);
     auto packet = a.sign();
-    EXPECT_TRUE(b.takes(packet));
-    EXPECT_FALSE(b.takes(packet));
-    EXPECT_TRUE(b.takes(a.sign()));
+    EXPECT_TRUE(b.verify(packet));
+    EXPECT_FALSE(b.verify(packet));
+    EXPECT_TRUE(b.verify(a.sign()));
 
     Signer c(SL_BFD_AUTH_SHA1), d(SL_BFD_AUTH_SHA1);
     packet = c.sign();
-    EXPECT_TRUE(d.takes(packet));
-    EXPECT_TRUE(d.takes(packet)) << "the plain type allows it";
+    EXPECT_TRUE(d.verify(packet));
+    EXPECT_TRUE(d.verify(packet)) << "the plain type allows it";
 }
 
-TEST(BfdAuth, NumbersMaySkipThreeMultipliersAndWrapAround)
+TEST(BfdAuth, SequenceWindowIsThreeTimesMultiplierAndWraps)
 {
     Signer a(SL_BFD_AUTH_METICULOUS_SHA1), b(SL_BFD_AUTH_METICULOUS_SHA1);
     a.window.sent = UINT32_MAX - 5;
-    EXPECT_TRUE(b.takes(a.sign()));
+    EXPECT_TRUE(b.verify(a.sign()));
     a.window.sent += 8;
-    EXPECT_TRUE(b.takes(a.sign())) << "9 ahead";
+    EXPECT_TRUE(b.verify(a.sign())) << "9 ahead";
     a.window.sent += 9;
-    EXPECT_FALSE(b.takes(a.sign())) << "10 ahead";
+    EXPECT_FALSE(b.verify(a.sign())) << "10 ahead";
     a.window.sent -= 11;
-    EXPECT_FALSE(b.takes(a.sign())) << "an old one";
+    EXPECT_FALSE(b.verify(a.sign())) << "an old one";
 }
 
-TEST(BfdAuth, AnotherKeyTypeOrKeyNumberIsRefused)
+TEST(BfdAuth, WrongTypeKeyIdOrKeyIsRejected)
 {
     Signer a(SL_BFD_AUTH_SHA1), b(SL_BFD_AUTH_SHA1);
     b.auth.key_id = 6;
-    EXPECT_FALSE(b.takes(a.sign()));
+    EXPECT_FALSE(b.verify(a.sign()));
     b = Signer(SL_BFD_AUTH_METICULOUS_SHA1);
-    EXPECT_FALSE(b.takes(a.sign()));
+    EXPECT_FALSE(b.verify(a.sign()));
     b = Signer(SL_BFD_AUTH_SHA1);
     b.auth.key[19] = 1;
-    EXPECT_FALSE(b.takes(a.sign()));
+    EXPECT_FALSE(b.verify(a.sign()));
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// A thread that wants BFD sessions beside the one that has them, for TSan.
+// TSan test: one thread requests BFD sessions through the mailbox while another runs them.
 #include <atomic>
 #include <thread>
 
@@ -8,39 +8,39 @@
 namespace
 {
 
-constexpr uint32_t PLACES = 8, ROUNDS = 100000;
+constexpr uint32_t SLOTS = 8, ROUNDS = 100000;
 
-// Reports each session's configuration in its status: `sent` has the interval twice.
-void have_sessions(sl_bfd_mailbox *mailbox, const std::atomic<bool> &is_over)
+// Session thread. Copies the two equal intervals into the `sent` counters to expose torn reads.
+void run_sessions(sl_bfd_mailbox *mailbox, const std::atomic<bool> &should_stop)
 {
-    uint32_t held[PLACES] = {};
-    while (!is_over) {
-        sl_bfd_config wish;
-        if (!sl_bfd_mailbox_next_wish(mailbox, &wish))
+    uint32_t held[SLOTS] = {};
+    while (!should_stop) {
+        sl_bfd_config request;
+        if (!sl_bfd_mailbox_next_wish(mailbox, &request))
             continue;
-        if (wish.discriminator != held[wish.place])
-            sl_bfd_mailbox_clear(mailbox, wish.place);
-        held[wish.place] = wish.discriminator;
+        if (request.discriminator != held[request.place])
+            sl_bfd_mailbox_clear(mailbox, request.place);
+        held[request.place] = request.discriminator;
         struct sl_bfd_status status = {};
-        status.discriminator = wish.discriminator;
-        status.place = wish.place;
-        status.sent.packets = wish.min_tx_us;
-        status.sent.bytes = wish.min_rx_us;
-        if (wish.discriminator != 0)
+        status.discriminator = request.discriminator;
+        status.place = request.place;
+        status.sent.packets = request.min_tx_us;
+        status.sent.bytes = request.min_rx_us;
+        if (request.discriminator != 0)
             sl_bfd_mailbox_write(mailbox, &status, 1, true);
     }
 }
 
-TEST(BfdRace, WhatIsReadIsWholeAndTheLastWishIsFulfilled)
+TEST(BfdRace, ReportsAreNotTornAndLastRequestIsApplied)
 {
-    Mailbox b(PLACES);
-    std::atomic<bool> is_over{false};
-    std::thread other([&] { have_sessions(b.mailbox, is_over); });
+    Mailbox b(SLOTS);
+    std::atomic<bool> should_stop{false};
+    std::thread other([&] { run_sessions(b.mailbox, should_stop); });
     uint64_t torn = 0;
     struct sl_bfd_report report;
     uint32_t changed;
     for (uint32_t i = 1; i <= ROUNDS; i++) {
-        uint32_t discriminator = 1 + i % PLACES;
+        uint32_t discriminator = 1 + i % SLOTS;
         if (i % 97 == 0)
             sl_bfd_mailbox_remove(b.mailbox, discriminator);
         EXPECT_EQ(b.set(discriminator, i), 0);
@@ -49,12 +49,12 @@ TEST(BfdRace, WhatIsReadIsWholeAndTheLastWishIsFulfilled)
                 torn += report.status.sent.packets != report.status.sent.bytes;
         }
     }
-    for (uint32_t i = ROUNDS - PLACES + 1; i <= ROUNDS; i++) {
-        while (!sl_bfd_mailbox_read(b.mailbox, 1 + i % PLACES, &report) ||
+    for (uint32_t i = ROUNDS - SLOTS + 1; i <= ROUNDS; i++) {
+        while (!sl_bfd_mailbox_read(b.mailbox, 1 + i % SLOTS, &report) ||
                report.status.sent.packets != i)
             std::this_thread::yield();
     }
-    is_over = true;
+    should_stop = true;
     other.join();
     EXPECT_EQ(torn, 0u);
 }

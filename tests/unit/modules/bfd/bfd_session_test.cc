@@ -6,58 +6,59 @@
 #include "tests/unit/modules/bfd/bfd_fixture.h"
 
 // 6.2, and 6.8.6 for the state AdminDown.
-TEST_F(BfdSession, MovesThroughTheStatesAsInTheRfc)
+TEST_F(BfdSession, StateTransitionsMatchRfc)
 {
     const uint8_t A = SL_BFD_ADMIN_DOWN, D = SL_BFD_DOWN, I = SL_BFD_INIT, U = SL_BFD_UP;
-    // by the received state
+    // Rows are the local state (Down, Init, Up); columns are the received state.
     const uint8_t expected[][4] = {{D, I, U, D}, {D, I, U, U}, {D, D, U, U}};
     for (uint8_t own : {D, I, U}) {
-        for (uint8_t heard : {A, D, I, U}) {
+        for (uint8_t received : {A, D, I, U}) {
             BfdHost::set(bfd_config(1, 2, 1));
             run(BFD_SECOND); // it has sent a packet
-            other.your_discriminator = 1;
+            peer.your_discriminator = 1;
             if (own != D)
-                hear(own == I ? D : I);
+                receive_state(own == I ? D : I);
             ASSERT_EQ(status().state, own);
-            hear(heard);
-            EXPECT_EQ(status().state, expected[own - 1][heard]) << int(own) << " " << int(heard);
+            receive_state(received);
+            EXPECT_EQ(status().state, expected[own - 1][received])
+                << int(own) << " " << int(received);
             sl_bfd_remove(table, 1, now_ns);
         }
     }
 }
 
-TEST_F(BfdSession, SaysAtOnceThatItsStateIsAnotherOne) // 6.8.7
+TEST_F(BfdSession, StateChangeIsSentImmediately) // 6.8.7
 {
     set(bfd_config(1, 2, 1));
-    hear(SL_BFD_DOWN);
+    receive_state(SL_BFD_DOWN);
     ASSERT_EQ(sent.size(), 1u);
     EXPECT_EQ(sent[0].packet.state, SL_BFD_INIT);
     EXPECT_EQ(sent[0].packet.your_discriminator, 99u);
-    other.your_discriminator = 1;
-    hear(SL_BFD_UP);
+    peer.your_discriminator = 1;
+    receive_state(SL_BFD_UP);
     ASSERT_EQ(sent.size(), 2u);
     EXPECT_EQ(sent[1].packet.state, SL_BFD_UP);
     ASSERT_EQ(changes.size(), 2u);
     EXPECT_EQ(changes[1].state, SL_BFD_UP);
 }
 
-TEST_F(BfdSession, TellsTheHostWhatIsNewOfTheOtherSide)
+TEST_F(BfdSession, RemoteParameterChangeIsReportedToHost)
 {
-    come_up();
+    bring_up();
     size_t before = changes.size();
-    hear(SL_BFD_UP);
+    receive_state(SL_BFD_UP);
     EXPECT_EQ(changes.size(), before) << "nothing new";
-    other.desired_min_tx_us = 60000;
-    hear(SL_BFD_UP);
+    peer.desired_min_tx_us = 60000;
+    receive_state(SL_BFD_UP);
     ASSERT_EQ(changes.size(), before + 1);
     EXPECT_EQ(changes.back().remote.min_tx_us, 60000u);
 }
 
 TEST_F(BfdSession, GoesDownAfterTheDetectionTimeAndNoEarlier) // 6.8.4
 {
-    other.desired_min_tx_us = 70000; // more than what this side requires
-    other.detect_multiplier = 5;
-    come_up();
+    peer.desired_min_tx_us = 70000; // more than what this side requires
+    peer.detect_multiplier = 5;
+    bring_up();
     run(5 * 70 * BFD_MS - 1);
     EXPECT_EQ(status().state, SL_BFD_UP);
     run(1);
@@ -69,11 +70,11 @@ TEST_F(BfdSession, GoesDownAfterTheDetectionTimeAndNoEarlier) // 6.8.4
     EXPECT_EQ(changes.back().state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdSession, ForgetsASilentNeighborInEveryState) // 6.8.1, 6.8.18
+TEST_F(BfdSession, TimeoutClearsRemoteStateWhileDown) // 6.8.1, 6.8.18
 {
     set(bfd_config(1, 2, 1));
-    other.required_min_rx_us = 5000000;
-    hear(SL_BFD_ADMIN_DOWN);
+    peer.required_min_rx_us = 5000000;
+    receive_state(SL_BFD_ADMIN_DOWN);
     EXPECT_EQ(status().remote.discriminator, 99u);
     size_t before = sent.size();
     run(150 * BFD_MS);
@@ -83,19 +84,19 @@ TEST_F(BfdSession, ForgetsASilentNeighborInEveryState) // 6.8.1, 6.8.18
     EXPECT_GT(sent.size(), before) << "at its own rate again";
 }
 
-TEST_F(BfdSession, ARestartedNeighborIsNoticedAtOnce)
+TEST_F(BfdSession, PeerRestartIsDetectedImmediately)
 {
-    come_up();
-    other.my_discriminator = 100;
-    other.your_discriminator = 0; // it knows nobody yet
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_TAKEN);
+    bring_up();
+    peer.my_discriminator = 100;
+    peer.your_discriminator = 0; // not yet learned after the restart
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_TAKEN);
     EXPECT_EQ(status().state, SL_BFD_DOWN);
     EXPECT_EQ(status().diagnostic, SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN);
 }
 
-TEST_F(BfdSession, SwitchedOffSaysSoForAsLongAsItIs) // 6.8.16
+TEST_F(BfdSession, AdminDownIsAdvertisedUntilReenabled) // 6.8.16
 {
-    come_up();
+    bring_up();
     auto config = bfd_config(1, 2, 1);
     config.is_admin_down = true;
     set(config);
@@ -104,34 +105,34 @@ TEST_F(BfdSession, SwitchedOffSaysSoForAsLongAsItIs) // 6.8.16
     size_t before = sent.size();
     run(10 * BFD_SECOND);
     EXPECT_GE(sent.size(), before + 9);
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_ADMIN_DOWN);
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_DROP_ADMIN_DOWN);
     EXPECT_EQ(status().state, SL_BFD_ADMIN_DOWN);
     run(BFD_SECOND);
     EXPECT_EQ(status().remote.discriminator, 0u) << "forgotten in this state too";
     config.is_admin_down = false;
     set(config);
-    hear(SL_BFD_DOWN);
+    receive_state(SL_BFD_DOWN);
     EXPECT_EQ(status().state, SL_BFD_INIT);
 }
 
-TEST_F(BfdSession, RemovedTellsTheOtherSideFirst)
+TEST_F(BfdSession, RemovalSendsAdminDown)
 {
-    come_up();
+    bring_up();
     sl_bfd_remove(table, 1, now_ns);
     EXPECT_EQ(sent.back().packet.state, SL_BFD_ADMIN_DOWN);
     EXPECT_EQ(sl_bfd_status(table, 1), nullptr);
     EXPECT_EQ(sl_bfd_deadline_ns(table), UINT64_MAX);
-    EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_DROP_NO_SESSION);
+    EXPECT_EQ(receive_state(SL_BFD_UP), SL_BFD_DROP_NO_SESSION);
 }
 
-TEST_F(BfdSession, APassiveOneIsSilentUntilItHearsSomething) // 6.1, 6.8.7
+TEST_F(BfdSession, PassiveSessionWaitsForPeer) // 6.1, 6.8.7
 {
     auto config = bfd_config(1, 2, 1);
     config.is_passive = true;
     set(config);
     run(10 * BFD_SECOND);
     EXPECT_TRUE(sent.empty());
-    hear(SL_BFD_DOWN);
+    receive_state(SL_BFD_DOWN);
     EXPECT_EQ(sent.size(), 1u);
     run(BFD_SECOND);
     EXPECT_EQ(status().remote.discriminator, 0u);
@@ -140,95 +141,96 @@ TEST_F(BfdSession, APassiveOneIsSilentUntilItHearsSomething) // 6.1, 6.8.7
     EXPECT_EQ(sent.size(), before) << "silent again";
 }
 
-TEST_F(BfdSession, OnlyPacketsWithTheRightTtlAndPortCount) // RFC 5881, 5; RFC 5883
+TEST_F(BfdSession, WrongTtlOrPortIsDropped) // RFC 5881, 5; RFC 5883
 {
     set(bfd_config(1, 2, 1));
     ttl = 254;
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_TTL);
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_DROP_TTL);
     ttl = 255;
     from_neighbor.is_multihop = true;
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
-    other.your_discriminator = 1;
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
+    peer.your_discriminator = 1;
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
     auto config = bfd_config(1, 2, 2);
     config.path.is_multihop = true;
     config.min_ttl = 250;
     set(config);
     ttl = 250;
-    other.your_discriminator = 0;
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_TAKEN);
+    peer.your_discriminator = 0;
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_TAKEN);
     EXPECT_EQ(status(1).state, SL_BFD_DOWN);
     EXPECT_EQ(status(2).state, SL_BFD_INIT);
 }
 
-TEST_F(BfdSession, AFirstPacketFindsItsSessionByAddressAndInterface) // 6.8.6
+TEST_F(BfdSession, InitialPacketIsMatchedByAddressAndInterface) // 6.8.6
 {
     for (uint8_t i = 2; i <= 4; i++)
         set(bfd_config(1, i, i));
     EXPECT_EQ(set(bfd_config(1, 5, 5)), 0);
     EXPECT_EQ(set(bfd_config(1, 6, 6)), -ENOSPC);
     from_neighbor = bfd_path(1, 3);
-    hear(SL_BFD_DOWN);
+    receive_state(SL_BFD_DOWN);
     EXPECT_EQ(status(3).state, SL_BFD_INIT);
     EXPECT_EQ(status(2).state, SL_BFD_DOWN);
     from_neighbor.interface = 8;
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
     from_neighbor = bfd_path(9, 3);
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
     auto config = bfd_config(1, 4, 4);
     memset(config.path.local, 0, sizeof(config.path.local));
     config.path.interface = 0;
     set(config); // another path: this is a new session
     from_neighbor = bfd_path(9, 4);
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_TAKEN) << "any address and interface of this host";
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_TAKEN) << "any address and interface of this host";
 }
 
 // A router also sees packets for others, whose discriminators may be the same.
-TEST_F(BfdSession, PacketsToAnotherAddressAreNotItsOwn)
+TEST_F(BfdSession, PacketToAnotherAddressIsDropped)
 {
-    come_up();
+    bring_up();
     from_neighbor.local[15] = 7;
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_DROP_NO_SESSION);
     EXPECT_EQ(status().state, SL_BFD_UP);
 }
 
 TEST_F(BfdSession, KeepsItsStateUnderANewDiscriminator) // 6.3
 {
-    come_up();
+    bring_up();
     set(bfd_config(1, 2, 1000));
     EXPECT_EQ(sl_bfd_status(table, 1), nullptr);
     EXPECT_EQ(status(1000).state, SL_BFD_UP);
     EXPECT_EQ(sent.back().packet.my_discriminator, 1000u);
-    EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_DROP_NO_SESSION) << "the neighbor does not know it yet";
-    other.your_discriminator = 1000;
-    EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_TAKEN);
+    EXPECT_EQ(receive_state(SL_BFD_UP), SL_BFD_DROP_NO_SESSION)
+        << "the neighbor does not know it yet";
+    peer.your_discriminator = 1000;
+    EXPECT_EQ(receive_state(SL_BFD_UP), SL_BFD_TAKEN);
 }
 
-// The other side still holds the session up, under the discriminator that bfdd hands over again.
-TEST_F(BfdSession, GoesOnAfterARestartThatTheNeighborHasNotNoticed)
+// The peer is still Up, and bfdd configures the same discriminator again.
+TEST_F(BfdSession, ResumesAfterRestartUnnoticedByPeer)
 {
     ASSERT_EQ(set(bfd_config(1, 2, 1)), 0);
     run(90 * BFD_MS);
     ASSERT_TRUE(sent.empty()) << "it listens first";
-    other.your_discriminator = 1;
-    hear(SL_BFD_UP);
+    peer.your_discriminator = 1;
+    receive_state(SL_BFD_UP);
     EXPECT_EQ(status().state, SL_BFD_UP);
     ASSERT_EQ(sent.size(), 1u);
     EXPECT_EQ(sent[0].packet.state, SL_BFD_UP);
     EXPECT_EQ(sent[0].packet.desired_min_tx_us, 50000u);
 }
 
-TEST_F(BfdSession, ThatHasSpokenGoesOnOnlyByAHandshake)
+TEST_F(BfdSession, RequiresHandshakeAfterSendingDown)
 {
     ASSERT_EQ(set(bfd_config(1, 2, 1)), 0);
     run(BFD_SECOND);
     ASSERT_FALSE(sent.empty());
-    other.your_discriminator = 1;
-    hear(SL_BFD_UP);
+    peer.your_discriminator = 1;
+    receive_state(SL_BFD_UP);
     EXPECT_EQ(status().state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdSession, RefusesValuesThatCannotWork)
+TEST_F(BfdSession, RejectsInvalidConfig)
 {
     for (int field = 0; field < 4; field++) {
         auto config = bfd_config(1, 2, 1);
@@ -240,16 +242,16 @@ TEST_F(BfdSession, RefusesValuesThatCannotWork)
     }
 }
 
-TEST_F(BfdSession, TakesOnlyPacketsWithItsKey) // 6.8.6
+TEST_F(BfdSession, EnforcesAuthentication) // 6.8.6
 {
     auto config = bfd_config(1, 2, 1);
     set(config);
     config.auth.type = SL_BFD_AUTH_SHA1;
     config.auth.key[0] = 'k';
-    other.auth_bytes = SL_BFD_AUTH_BYTES_MAX;
+    peer.auth_bytes = SL_BFD_AUTH_BYTES_MAX;
     std::vector<uint8_t> bytes(SL_BFD_PACKET_BYTES_MAX);
     sl_bfd_auth_window window = {};
-    sl_bfd_packet_write(bytes.data(), &other);
+    sl_bfd_packet_write(bytes.data(), &peer);
     sl_bfd_auth_sign(&config.auth, &window, bytes.data());
     EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_DROP_AUTH) << "it has no key";
     set(config);
@@ -258,48 +260,48 @@ TEST_F(BfdSession, TakesOnlyPacketsWithItsKey) // 6.8.6
     EXPECT_EQ(sent.back().bytes.size(), 52u);
     EXPECT_TRUE(
         sl_bfd_auth_check(&config.auth, &any, sent.back().bytes.data(), &sent.back().packet));
-    window.sent += 1000; // a restart begins anywhere
+    window.sent += 1000; // a restarted peer picks a random sequence number
     sl_bfd_auth_sign(&config.auth, &window, bytes.data());
     EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_DROP_AUTH);
     run(299 * BFD_MS);
     EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_DROP_AUTH);
     run(1 * BFD_MS); // twice the Detection Time
     EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_TAKEN);
-    other.auth_bytes = 0;
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_AUTH);
+    peer.auth_bytes = 0;
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_DROP_AUTH);
 }
 
-TEST_F(BfdSession, NobodyWhoIsBlindEndsASessionOverSeveralHops)
+TEST_F(BfdSession, BlindSpoofingCannotResetMultihopSession)
 {
     auto config = bfd_config(1, 2, 1);
     config.path.is_multihop = from_neighbor.is_multihop = true;
-    come_up(config);
-    other.your_discriminator = 0;
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_DROP_AUTH);
+    bring_up(config);
+    peer.your_discriminator = 0;
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_DROP_AUTH);
     EXPECT_EQ(status().state, SL_BFD_UP);
     run(150 * BFD_MS);
     EXPECT_EQ(status().state, SL_BFD_DOWN);
-    EXPECT_EQ(hear(SL_BFD_DOWN), SL_BFD_TAKEN) << "the neighbor has restarted";
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_TAKEN) << "the neighbor has restarted";
     EXPECT_EQ(status().state, SL_BFD_INIT);
 }
 
-TEST_F(BfdSession, AnyLocalAddressMeansTheSessionThatThereIs)
+TEST_F(BfdSession, WildcardLocalAddressMatchesExistingSession)
 {
     auto any = bfd_config(1, 2, 5);
     memset(any.path.local, 0, sizeof(any.path.local));
-    come_up();
+    bring_up();
     ASSERT_EQ(set(any), 0);
     EXPECT_EQ(sl_bfd_status(table, 1), nullptr);
     EXPECT_EQ(status(5).state, SL_BFD_UP);
-    other.your_discriminator = 5;
+    peer.your_discriminator = 5;
     from_neighbor = bfd_path(9, 2);
-    EXPECT_EQ(hear(SL_BFD_UP), SL_BFD_DROP_NO_SESSION) << "it keeps its address";
+    EXPECT_EQ(receive_state(SL_BFD_UP), SL_BFD_DROP_NO_SESSION) << "it keeps its address";
     ASSERT_EQ(set(bfd_config(1, 2, 1)), 0);
     EXPECT_EQ(status(1).state, SL_BFD_UP);
 }
 
-// OSPF names no address of its own, and the neighbor knows only one.
-TEST_F(BfdSession, WithoutALocalAddressItSpeaksFromTheOneThatTheNeighborSendsTo)
+// OSPF supplies no local address, and the peer accepts only one.
+TEST_F(BfdSession, WildcardLocalAddressIsLearnedFromPeer)
 {
     auto any = bfd_config(1, 2, 1);
     memset(any.path.local, 0, sizeof(any.path.local));
@@ -307,23 +309,23 @@ TEST_F(BfdSession, WithoutALocalAddressItSpeaksFromTheOneThatTheNeighborSendsTo)
     run(BFD_SECOND);
     ASSERT_FALSE(sent.empty());
     EXPECT_EQ(sent.back().path.local[15], 0) << "it knows none yet";
-    hear(SL_BFD_DOWN);
+    receive_state(SL_BFD_DOWN);
     EXPECT_EQ(sent.back().path.local[15], 1);
-    other.your_discriminator = 1;
+    peer.your_discriminator = 1;
     from_neighbor = bfd_path(9, 2); // the host has another address now
-    hear(SL_BFD_INIT);
+    receive_state(SL_BFD_INIT);
     EXPECT_EQ(sent.back().path.local[15], 9);
 }
 
-TEST_F(BfdSession, SurvivesALackOfBuffers)
+TEST_F(BfdSession, SurvivesBufferExhaustion)
 {
     has_buffers = false;
-    come_up();
-    keep(BFD_SECOND);
+    bring_up();
+    keep_alive(BFD_SECOND);
     EXPECT_TRUE(sent.empty());
     EXPECT_EQ(status().sent.packets, 0u);
     has_buffers = true;
-    keep(BFD_SECOND);
+    keep_alive(BFD_SECOND);
     EXPECT_GT(sent.size(), 10u);
     EXPECT_EQ(status().sent.packets, sent.size());
     EXPECT_EQ(status().sent.bytes, 24 * sent.size());
@@ -331,53 +333,54 @@ TEST_F(BfdSession, SurvivesALackOfBuffers)
     EXPECT_EQ(status().received.bytes, 51u * 24);
 }
 
-TEST_F(BfdSession, ComingUpAndGoingDownIsSaidOnceWithHowLongTheOtherLasted)
+TEST_F(BfdSession, TransitionsAreReportedOnceWithDuration)
 {
     ASSERT_EQ(set(bfd_config(1, 2, 1)), 0);
-    other.your_discriminator = 1;
+    peer.your_discriminator = 1;
     run(BFD_SECOND);
-    hear(SL_BFD_DOWN);
-    EXPECT_TRUE(turns.empty()) << "INIT is not up yet";
-    hear(SL_BFD_INIT);
-    keep(2 * BFD_SECOND);
-    ASSERT_EQ(turns.size(), 1u);
-    EXPECT_TRUE(turns[0].is_up);
-    EXPECT_EQ(turns[0].lasted_ns, BFD_SECOND);
-    EXPECT_EQ(turns[0].remote.ip[15], 2);
-    EXPECT_EQ(turns[0].remote.port, 3784);
-    hear(SL_BFD_ADMIN_DOWN);
-    ASSERT_EQ(turns.size(), 2u);
-    EXPECT_FALSE(turns[1].is_up);
-    EXPECT_TRUE(turns[1].is_off_there);
-    EXPECT_EQ(turns[1].diagnostic, SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN);
-    EXPECT_EQ(turns[1].lasted_ns, 2 * BFD_SECOND);
+    receive_state(SL_BFD_DOWN);
+    EXPECT_TRUE(transitions.empty()) << "INIT is not up yet";
+    receive_state(SL_BFD_INIT);
+    keep_alive(2 * BFD_SECOND);
+    ASSERT_EQ(transitions.size(), 1u);
+    EXPECT_TRUE(transitions[0].is_up);
+    EXPECT_EQ(transitions[0].lasted_ns, BFD_SECOND);
+    EXPECT_EQ(transitions[0].remote.ip[15], 2);
+    EXPECT_EQ(transitions[0].remote.port, 3784);
+    receive_state(SL_BFD_ADMIN_DOWN);
+    ASSERT_EQ(transitions.size(), 2u);
+    EXPECT_FALSE(transitions[1].is_up);
+    EXPECT_TRUE(transitions[1].is_off_there);
+    EXPECT_EQ(transitions[1].diagnostic, SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN);
+    EXPECT_EQ(transitions[1].lasted_ns, 2 * BFD_SECOND);
 }
 
-TEST_F(BfdSession, ItsPacketsPassTheFilterWhileItIsThere)
+TEST_F(BfdSession, FilterTracksSessionLifetime)
 {
-    const uint8_t greeting[SL_BFD_PACKET_BYTES] = {};
-    uint8_t named[SL_BFD_PACKET_BYTES] = {};
-    auto look = [&](uint8_t host, const uint8_t *bytes) {
+    const uint8_t initial[SL_BFD_PACKET_BYTES] = {};
+    uint8_t with_discriminator[SL_BFD_PACKET_BYTES] = {};
+    auto classify = [&](uint8_t host, const uint8_t *bytes) {
         return sl_bfd_filter_look(sl_bfd_filter(table), bfd_path(1, host).remote, bytes);
     };
     ASSERT_EQ(set(bfd_config(1, 2, 1)), 0);
-    named[11] = 1;
-    EXPECT_EQ(look(2, greeting), SL_BFD_SENDER_GREETS);
-    EXPECT_EQ(look(2, named), SL_BFD_SENDER_KNOWS);
+    with_discriminator[11] = 1;
+    EXPECT_EQ(classify(2, initial), SL_BFD_SENDER_GREETS);
+    EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_KNOWS);
     ASSERT_EQ(set(bfd_config(1, 2, 7)), 0);
-    EXPECT_EQ(look(2, named), SL_BFD_SENDER_UNKNOWN) << "it has another number now";
-    named[11] = 7;
-    EXPECT_EQ(look(2, named), SL_BFD_SENDER_KNOWS);
+    EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_UNKNOWN)
+        << "it has another number now";
+    with_discriminator[11] = 7;
+    EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_KNOWS);
     int passed = 0;
     for (uint8_t host = 3; host < 253; host++)
-        passed += look(host, greeting) != SL_BFD_SENDER_UNKNOWN;
+        passed += classify(host, initial) != SL_BFD_SENDER_UNKNOWN;
     EXPECT_LT(passed, 250 / 8);
     sl_bfd_remove(table, 7, now_ns);
-    EXPECT_EQ(look(2, greeting), SL_BFD_SENDER_UNKNOWN);
-    EXPECT_EQ(look(2, named), SL_BFD_SENDER_UNKNOWN);
+    EXPECT_EQ(classify(2, initial), SL_BFD_SENDER_UNKNOWN);
+    EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_UNKNOWN);
 }
 
-TEST(BfdFilter, FewStrangersPassHoweverManySessionsThereAre)
+TEST(BfdFilter, FalsePositiveRateStaysLowWithManySessions)
 {
     const uint32_t kSessions = 10000;
     struct sl_bfd_filter filter = {};
@@ -392,18 +395,18 @@ TEST(BfdFilter, FewStrangersPassHoweverManySessionsThereAre)
     }
     uint32_t passed = 0;
     for (uint32_t i = kSessions + 1; i <= 2 * kSessions; i++) {
-        uint8_t named[SL_BFD_PACKET_BYTES] = {};
-        sl_be32_store(&named[8], i);
-        passed += sl_bfd_filter_look(&filter, remote, named) != SL_BFD_SENDER_UNKNOWN;
+        uint8_t with_discriminator[SL_BFD_PACKET_BYTES] = {};
+        sl_be32_store(&with_discriminator[8], i);
+        passed += sl_bfd_filter_look(&filter, remote, with_discriminator) != SL_BFD_SENDER_UNKNOWN;
     }
     EXPECT_LT(passed, kSessions / 10);
 }
 
-TEST_F(BfdSession, OneThatEndsWhileItIsUpGoesDownFirst)
+TEST_F(BfdSession, RemovingUpSessionReportsDown)
 {
-    come_up();
+    bring_up();
     sl_bfd_remove(table, 1, now_ns);
-    ASSERT_EQ(turns.size(), 2u);
-    EXPECT_FALSE(turns[1].is_up);
-    EXPECT_EQ(turns[1].diagnostic, SL_BFD_DIAGNOSTIC_ADMIN_DOWN);
+    ASSERT_EQ(transitions.size(), 2u);
+    EXPECT_FALSE(transitions[1].is_up);
+    EXPECT_EQ(transitions[1].diagnostic, SL_BFD_DIAGNOSTIC_ADMIN_DOWN);
 }

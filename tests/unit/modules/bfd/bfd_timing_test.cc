@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// When a BFD session sends, and how both sides agree on it. Numbers are sections of RFC 5880.
+// BFD transmit timing and interval negotiation. Numbers in comments are sections of RFC 5880.
 #include <algorithm>
 #include <set>
 
@@ -7,7 +7,7 @@
 
 namespace
 {
-// Between packets from the given one on.
+// Returns the intervals between packets, starting at index `from`.
 std::vector<uint64_t> gaps(const std::vector<BfdSent> &sent, size_t from)
 {
     std::vector<uint64_t> out;
@@ -36,10 +36,10 @@ TEST_F(BfdSession, SendsOnceASecondUntilItIsUp) // 6.8.3
     EXPECT_LT(sent[0].at_ns, 5 * BFD_SECOND + 350 * BFD_MS);
 }
 
-TEST_F(BfdSession, EveryIntervalHasAJitterOfItsOwn) // 6.8.7
+TEST_F(BfdSession, EachIntervalIsJittered) // 6.8.7
 {
-    come_up();
-    keep(10 * BFD_SECOND);
+    bring_up();
+    keep_alive(10 * BFD_SECOND);
     expect_interval(sent, 1, 50 * BFD_MS);
     auto all = gaps(sent, 1);
     EXPECT_GT(std::set<uint64_t>(all.begin(), all.end()).size(), 50u);
@@ -47,147 +47,147 @@ TEST_F(BfdSession, EveryIntervalHasAJitterOfItsOwn) // 6.8.7
     EXPECT_GT(*std::max_element(all.begin(), all.end()), 44 * BFD_MS);
 }
 
-TEST_F(BfdSession, SendsNoFasterThanTheOtherSideReceives) // 6.8.7
+TEST_F(BfdSession, RespectsPeerRequiredMinRx) // 6.8.7
 {
-    other.required_min_rx_us = 200000;
-    come_up();
-    keep(5 * BFD_SECOND);
+    peer.required_min_rx_us = 200000;
+    bring_up();
+    keep_alive(5 * BFD_SECOND);
     expect_interval(sent, 1, 200 * BFD_MS);
     size_t before = sent.size();
-    other.required_min_rx_us = 100000;
-    hear(SL_BFD_UP);
+    peer.required_min_rx_us = 100000;
+    receive_state(SL_BFD_UP);
     run(90 * BFD_MS);
     EXPECT_GT(sent.size(), before) << "a shorter interval holds at once (6.8.3)";
     before = sent.size();
-    keep(5 * BFD_SECOND);
+    keep_alive(5 * BFD_SECOND);
     expect_interval(sent, before, 100 * BFD_MS);
 }
 
-TEST_F(BfdSession, SendsNothingPeriodicallyIfTheOtherSideWantsNothing) // 6.8.7
+TEST_F(BfdSession, ZeroRequiredMinRxStopsPeriodicPackets) // 6.8.7
 {
-    other.required_min_rx_us = 0;
-    come_up();
+    peer.required_min_rx_us = 0;
+    bring_up();
     size_t before = sent.size();
-    keep(5 * BFD_SECOND);
+    keep_alive(5 * BFD_SECOND);
     EXPECT_EQ(sent.size(), before);
-    other.poll = true;
-    hear(SL_BFD_UP);
+    peer.poll = true;
+    receive_state(SL_BFD_UP);
     ASSERT_EQ(sent.size(), before + 1);
     EXPECT_TRUE(sent.back().packet.final);
 }
 
-TEST_F(BfdSession, AnswersAPollAtOnceAndKeepsItsOwnRhythm) // 6.5, 6.8.7
+TEST_F(BfdSession, PollGetsImmediateFinalWithoutRescheduling) // 6.5, 6.8.7
 {
-    come_up();
-    answer_poll();
+    bring_up();
+    complete_poll();
     uint64_t due_ns = sl_bfd_deadline_ns(table);
-    other.poll = true;
-    hear(SL_BFD_UP);
+    peer.poll = true;
+    receive_state(SL_BFD_UP);
     EXPECT_TRUE(sent.back().packet.final);
     EXPECT_FALSE(sent.back().packet.poll);
     EXPECT_EQ(sl_bfd_deadline_ns(table), due_ns);
 }
 
-TEST_F(BfdSession, PollsUntilTheOtherSideKnowsItsIntervals) // 6.5, 6.8.3
+TEST_F(BfdSession, PollsUntilFinal) // 6.5, 6.8.3
 {
-    come_up();
+    bring_up();
     size_t before = sent.size();
     EXPECT_TRUE(sent.back().packet.poll) << "from slow to fast";
-    keep(BFD_SECOND);
+    keep_alive(BFD_SECOND);
     expect_interval(sent, before, 50 * BFD_MS);
     EXPECT_TRUE(std::all_of(sent.begin() + long(before), sent.end(),
                             [](const BfdSent &s) { return s.packet.poll; }));
-    answer_poll();
+    complete_poll();
     before = sent.size();
-    keep(BFD_SECOND);
+    keep_alive(BFD_SECOND);
     EXPECT_TRUE(std::none_of(sent.begin() + long(before), sent.end(),
                              [](const BfdSent &s) { return s.packet.poll; }));
 }
 
-TEST_F(BfdSession, ALongerIntervalWaitsForTheFinal) // 6.8.3
+TEST_F(BfdSession, LongerIntervalWaitsForTheFinal) // 6.8.3
 {
-    come_up();
-    answer_poll();
+    bring_up();
+    complete_poll();
     auto config = bfd_config(1, 2, 1);
     config.min_tx_us = 400000;
     set(config);
     size_t before = sent.size();
-    keep(BFD_SECOND);
+    keep_alive(BFD_SECOND);
     EXPECT_EQ(sent.back().packet.desired_min_tx_us, 400000u);
     EXPECT_TRUE(sent.back().packet.poll);
     expect_interval(sent, before, 50 * BFD_MS);
-    answer_poll();
+    complete_poll();
     before = sent.size();
-    keep(5 * BFD_SECOND);
+    keep_alive(5 * BFD_SECOND);
     expect_interval(sent, before, 400 * BFD_MS);
 }
 
-TEST_F(BfdSession, AShorterDetectionTimeWaitsForTheFinal) // 6.8.3
+TEST_F(BfdSession, ShorterDetectionTimeWaitsForTheFinal) // 6.8.3
 {
     auto config = bfd_config(1, 2, 1);
     config.min_rx_us = 300000;
-    come_up(config);
-    answer_poll();
+    bring_up(config);
+    complete_poll();
     config.min_rx_us = 50000;
     set(config);
     run(899 * BFD_MS);
     EXPECT_EQ(status().state, SL_BFD_UP);
-    answer_poll();
+    complete_poll();
     run(149 * BFD_MS);
     EXPECT_EQ(status().state, SL_BFD_UP);
     run(BFD_MS);
     EXPECT_EQ(status().state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdSession, AChangeDuringAPollNeedsAnotherOne) // 6.8.3
+TEST_F(BfdSession, ChangeDuringPollStartsAnotherPoll) // 6.8.3
 {
-    come_up();
-    answer_poll();
+    bring_up();
+    complete_poll();
     auto config = bfd_config(1, 2, 1);
     config.min_tx_us = 100000;
     set(config);
     config.min_tx_us = 400000;
     set(config);
-    other.final = true;
-    hear(SL_BFD_UP); // it may answer the first
+    peer.final = true;
+    receive_state(SL_BFD_UP); // this Final may belong to the first Poll
     size_t before = sent.size();
     run(100 * BFD_MS);
     ASSERT_GT(sent.size(), before) << "still at the old interval";
     EXPECT_FALSE(sent.back().packet.poll) << "until a packet without Final came";
-    other.final = false;
-    hear(SL_BFD_UP);
+    peer.final = false;
+    receive_state(SL_BFD_UP);
     run(50 * BFD_MS);
     EXPECT_TRUE(sent.back().packet.poll);
-    answer_poll();
+    complete_poll();
     before = sent.size();
-    keep(5 * BFD_SECOND);
+    keep_alive(5 * BFD_SECOND);
     expect_interval(sent, before, 400 * BFD_MS);
 }
 
-TEST_F(BfdSession, AChangeRightAfterAPollWaitsForAPacketWithoutFinal) // 6.8.3
+TEST_F(BfdSession, ChangeRightAfterAPollWaitsForAPacketWithoutFinal) // 6.8.3
 {
-    come_up();
-    other.final = true;
-    hear(SL_BFD_UP);
+    bring_up();
+    peer.final = true;
+    receive_state(SL_BFD_UP);
     auto config = bfd_config(1, 2, 1);
     config.min_rx_us = 60000;
     set(config);
     run(50 * BFD_MS);
     EXPECT_FALSE(sent.back().packet.poll);
-    other.final = false;
-    hear(SL_BFD_UP);
+    peer.final = false;
+    receive_state(SL_BFD_UP);
     run(50 * BFD_MS);
     EXPECT_TRUE(sent.back().packet.poll);
 }
 
-TEST_F(BfdSession, IsSilentIfTheOtherSideAsksOnDemand) // 6.6, 6.8.7
+TEST_F(BfdSession, RemoteDemandModeStopsPeriodicPackets) // 6.6, 6.8.7
 {
-    come_up();
-    answer_poll();
-    other.demand = true;
-    hear(SL_BFD_UP);
+    bring_up();
+    complete_poll();
+    peer.demand = true;
+    receive_state(SL_BFD_UP);
     size_t before = sent.size();
-    keep(5 * BFD_SECOND);
+    keep_alive(5 * BFD_SECOND);
     EXPECT_EQ(sent.size(), before);
     auto config = bfd_config(1, 2, 1);
     config.min_rx_us = 60000;
@@ -196,19 +196,19 @@ TEST_F(BfdSession, IsSilentIfTheOtherSideAsksOnDemand) // 6.6, 6.8.7
     ASSERT_GT(sent.size(), before) << "but polls";
     EXPECT_TRUE(sent.back().packet.poll);
     EXPECT_FALSE(sent.back().packet.demand);
-    answer_poll();
+    complete_poll();
     before = sent.size();
-    keep(BFD_SECOND);
+    keep_alive(BFD_SECOND);
     EXPECT_EQ(sent.size(), before);
-    other.demand = false;
-    hear(SL_BFD_UP);
+    peer.demand = false;
+    receive_state(SL_BFD_UP);
     run(50 * BFD_MS);
     EXPECT_GT(sent.size(), before) << "6.8.14";
 }
 
-TEST_F(BfdSession, TellsItsNewDiscriminatorAtOnce)
+TEST_F(BfdSession, NewDiscriminatorIsSentImmediately)
 {
-    come_up();
+    bring_up();
     sl_bfd_renumber(table, 1, 5, 3, now_ns);
     EXPECT_EQ(sent.back().packet.my_discriminator, 5u);
     EXPECT_EQ(status(5).state, SL_BFD_UP);
@@ -216,12 +216,12 @@ TEST_F(BfdSession, TellsItsNewDiscriminatorAtOnce)
     EXPECT_EQ(sl_bfd_status(table, 1), nullptr);
 }
 
-TEST_F(BfdSession, APacketThatFoundNoBufferFollowsAtOnce)
+TEST_F(BfdSession, SendIsRetriedSoonAfterBufferExhaustion)
 {
-    come_up();
+    bring_up();
     size_t before = sent.size();
     has_buffers = false;
-    hear(SL_BFD_DOWN);
+    receive_state(SL_BFD_DOWN);
     EXPECT_EQ(status().state, SL_BFD_DOWN);
     has_buffers = true;
     run(SL_BFD_RETRY_NS);
@@ -229,11 +229,11 @@ TEST_F(BfdSession, APacketThatFoundNoBufferFollowsAtOnce)
     EXPECT_EQ(sent.back().packet.state, SL_BFD_DOWN);
 }
 
-TEST_F(BfdSession, AnOwnPauseIsNotTheSilenceOfOthers)
+TEST_F(BfdSession, LocalStallExtendsDetectionTime)
 {
-    come_up();
+    bring_up();
     run(40 * BFD_MS);
-    now_ns += 10 * BFD_SECOND; // the host stands still, and its queue overflows
+    now_ns += 10 * BFD_SECOND; // the host stalls and its RX queue overflows
     sl_bfd_fire(table, now_ns);
     EXPECT_EQ(status().state, SL_BFD_UP);
     run(60 * BFD_MS); // the pause counts from the next timer, up to an interval after it began
@@ -242,9 +242,9 @@ TEST_F(BfdSession, AnOwnPauseIsNotTheSilenceOfOthers)
     EXPECT_EQ(status().state, SL_BFD_DOWN) << "what is left of the Detection Time has passed";
 }
 
-TEST_F(BfdSession, TimeThatThisNodeLostElsewhereIsNoSilence)
+TEST_F(BfdSession, ReportedStallExtendsDetectionTime)
 {
-    come_up();
+    bring_up();
     run(100 * BFD_MS);
     sl_bfd_excuse(table, 70 * BFD_MS);
     run(120 * BFD_MS - 1);
@@ -254,9 +254,9 @@ TEST_F(BfdSession, TimeThatThisNodeLostElsewhereIsNoSilence)
 }
 
 // Otherwise they would add up, and a silent neighbor would be found late.
-TEST_F(BfdSession, CallsThatComeALittleLateAreNoPause)
+TEST_F(BfdSession, SlightlyLateTimersAreNotStall)
 {
-    come_up();
+    bring_up();
     uint64_t silent_ns = now_ns + 150 * BFD_MS;
     while (now_ns < silent_ns) {
         now_ns = sl_bfd_deadline_ns(table) + SL_BFD_LATE_NS / 2;
@@ -266,11 +266,11 @@ TEST_F(BfdSession, CallsThatComeALittleLateAreNoPause)
     EXPECT_LE(now_ns, silent_ns + SL_BFD_LATE_NS / 2);
 }
 
-TEST_F(BfdSession, AnOwnPauseCountsOnceOnly)
+TEST_F(BfdSession, LocalStallIsCreditedOnce)
 {
-    come_up();
+    bring_up();
     now_ns += 10 * BFD_SECOND;
-    hear(SL_BFD_UP); // it had waited in a queue
+    receive_state(SL_BFD_UP); // it had waited in a queue
     run(150 * BFD_MS - 1);
     EXPECT_EQ(status().state, SL_BFD_UP);
     run(1);

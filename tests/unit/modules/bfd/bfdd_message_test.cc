@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// Messages between FRR's bfdd and its data plane, and the sessions that it wants.
+// Messages of FRR's BFD data plane protocol, and the registry of sessions that bfdd has requested.
 #include <gtest/gtest.h>
 
 #include <cerrno>
@@ -8,7 +8,7 @@
 #include "ports/modules/bfd/wanted.h"
 #include "tests/unit/modules/bfd/bfdd_messages.h"
 
-TEST(BfddMessage, SaysWhichSessionBfddWants)
+TEST(BfddMessage, ParsesSessionConfig)
 {
     for (uint8_t version : {1, 2}) {
         auto bytes =
@@ -29,7 +29,7 @@ TEST(BfddMessage, SaysWhichSessionBfddWants)
     }
 }
 
-TEST(BfddMessage, HasFlagsAndAddressesOfBothFamilies)
+TEST(BfddMessage, ParsesFlagsAndBothAddressFamilies)
 {
     auto body = session(9);
     sl_be32_store(body.data(), 0x01 | 0x04 | 0x10 | 0x20 | 0x40);
@@ -50,7 +50,7 @@ TEST(BfddMessage, HasFlagsAndAddressesOfBothFamilies)
 }
 
 // bfdd always sends the interval; the flag decides whether echo is on.
-TEST(BfddMessage, AsksForEchoPackets)
+TEST(BfddMessage, EchoFlagEnablesEchoInterval)
 {
     auto body = session(9);
     sl_be32_store(&body[48], 20000);
@@ -67,7 +67,7 @@ TEST(BfddMessage, AsksForEchoPackets)
     }
 }
 
-TEST(BfddMessage, TellsCountersAsBfddReadsThem)
+TEST(BfddMessage, EncodesCounters)
 {
     struct sl_bfd_status status = {};
     status.received = {2, 1};
@@ -81,7 +81,7 @@ TEST(BfddMessage, TellsCountersAsBfddReadsThem)
         EXPECT_EQ(sl_be64_load(&out[16 + 8 * i]), i + 1) << "bytes before packets";
 }
 
-TEST(BfddMessage, OfAnotherKindOrLengthIsRefused)
+TEST(BfddMessage, RejectsInvalidVersionLengthOrMode)
 {
     struct sl_bfdd_message m;
     sl_bfd_config config;
@@ -108,7 +108,7 @@ TEST(BfddMessage, OfAnotherKindOrLengthIsRefused)
     EXPECT_EQ(sl_bfdd_session_read(&m, &config), -ENOTSUP);
 }
 
-TEST(BfddMessage, TellsAStateAsBfddReadsIt)
+TEST(BfddMessage, EncodesState)
 {
     struct sl_bfd_status status = {};
     status.discriminator = 0x01020304;
@@ -122,8 +122,8 @@ TEST(BfddMessage, TellsAStateAsBfddReadsIt)
     EXPECT_EQ(Bytes(out, out + length), expected);
 }
 
-// BGP resets a neighbor that is down, and not one that is switched off.
-TEST(BfddMessage, SaysThatTheOtherSideIsSwitchedOff)
+// BGP resets a neighbor that is Down, but not one that is AdminDown.
+TEST(BfddMessage, RemoteAdminDownIsReportedAsAdminDown)
 {
     uint8_t out[SL_BFDD_ANSWER_BYTES_MAX];
     struct sl_bfd_status status = {};
@@ -137,69 +137,69 @@ TEST(BfddMessage, SaysThatTheOtherSideIsSwitchedOff)
 
 namespace
 {
-class BfddWanted : public testing::Test
+class BfddRegistry : public testing::Test
 {
   protected:
-    BfddWanted()
+    BfddRegistry()
     {
-        EXPECT_EQ(sl_bfd_wanted_open(wanted.get()), 0);
+        EXPECT_EQ(sl_bfd_wanted_open(registry.get()), 0);
     }
-    ~BfddWanted() override
+    ~BfddRegistry() override
     {
-        sl_bfd_wanted_close(wanted.get());
+        sl_bfd_wanted_close(registry.get());
     }
 
-    // With neighbor number `neighbor`.
+    // Registers a session whose remote address is derived from `neighbor`.
     int add(uint32_t discriminator, uint32_t neighbor, const void *link)
     {
         sl_bfd_config config = {};
         config.discriminator = discriminator;
         memcpy(config.path.remote, &neighbor, sizeof(neighbor));
-        return sl_bfd_wanted_add(wanted.get(), &config, link, &replaced);
+        return sl_bfd_wanted_add(registry.get(), &config, link, &replaced);
     }
 
-    std::unique_ptr<struct sl_bfd_wanted> wanted = std::make_unique<struct sl_bfd_wanted>();
+    std::unique_ptr<struct sl_bfd_wanted> registry = std::make_unique<struct sl_bfd_wanted>();
     uint32_t replaced = 0;
     int a = 0, b = 0; // links
 };
 } // namespace
 
-TEST_F(BfddWanted, SessionsOutliveTheirLinkForAWhile)
+TEST_F(BfddRegistry, SessionsAreRetainedAfterDisconnect)
 {
     for (uint32_t i = 1; i <= 3; i++)
         EXPECT_EQ(add(i, i, &a), 0);
-    sl_bfd_wanted_unlink(wanted.get(), &a, 1000);
-    EXPECT_EQ(wanted->unlinked, 3u);
+    sl_bfd_wanted_unlink(registry.get(), &a, 1000);
+    EXPECT_EQ(registry->unlinked, 3u);
     EXPECT_EQ(add(2, 2, &b), 0);
-    sl_bfd_wanted_remove(wanted.get(), 3);
-    EXPECT_EQ(wanted->unlinked, 1u);
-    EXPECT_EQ(sl_bfd_wanted_take_old(wanted.get(), 999 + SL_BFD_WANTED_KEPT_NS), 0u);
-    wanted->awaited_ns = 1001; // bfdd has just been started
-    EXPECT_EQ(sl_bfd_wanted_take_old(wanted.get(), 1000 + SL_BFD_WANTED_KEPT_NS), 0u);
-    EXPECT_EQ(sl_bfd_wanted_take_old(wanted.get(), 1001 + SL_BFD_WANTED_KEPT_NS), 1u);
-    EXPECT_EQ(sl_bfd_wanted_take_old(wanted.get(), UINT64_MAX), 0u);
+    sl_bfd_wanted_remove(registry.get(), 3);
+    EXPECT_EQ(registry->unlinked, 1u);
+    EXPECT_EQ(sl_bfd_wanted_take_old(registry.get(), 999 + SL_BFD_WANTED_KEPT_NS), 0u);
+    registry->awaited_ns = 1001; // bfdd has just been started
+    EXPECT_EQ(sl_bfd_wanted_take_old(registry.get(), 1000 + SL_BFD_WANTED_KEPT_NS), 0u);
+    EXPECT_EQ(sl_bfd_wanted_take_old(registry.get(), 1001 + SL_BFD_WANTED_KEPT_NS), 1u);
+    EXPECT_EQ(sl_bfd_wanted_take_old(registry.get(), UINT64_MAX), 0u);
 }
 
-TEST_F(BfddWanted, ARestartedBfddGetsAllPlacesOfTheOneBefore)
+TEST_F(BfddRegistry, RestartedBfddReusesRetainedSlots)
 {
     for (uint32_t i = 1; i <= SL_BFD_WANTED_MAX; i++)
         ASSERT_EQ(add(i, i, &a), 0);
     EXPECT_EQ(add(77777, 77777, &a), -ENOSPC);
-    sl_bfd_wanted_unlink(wanted.get(), &a, 1000);
+    sl_bfd_wanted_unlink(registry.get(), &a, 1000);
     EXPECT_EQ(add(20007, 7, &b), 0);
     EXPECT_EQ(replaced, 7u) << "the same neighbor";
     EXPECT_EQ(add(77777, 77777, &b), 0);
     EXPECT_NE(replaced, 0u) << "any that waits";
-    EXPECT_EQ(wanted->unlinked, SL_BFD_WANTED_MAX - 2u);
+    EXPECT_EQ(registry->unlinked, SL_BFD_WANTED_MAX - 2u);
 }
 
 // In another VRF the same addresses are another neighbor, and bfdd does not say which is meant.
-TEST_F(BfddWanted, OneNeighborIsWantedOnce)
+TEST_F(BfddRegistry, DuplicatePeerIsRejected)
 {
     ASSERT_EQ(add(1, 5, &a), 0);
     EXPECT_EQ(add(2, 5, &b), -EADDRINUSE);
     EXPECT_EQ(replaced, 0u);
     EXPECT_EQ(add(1, 5, &a), 0) << "a change";
-    sl_bfd_wanted_remove(wanted.get(), 1);
+    sl_bfd_wanted_remove(registry.get(), 1);
     EXPECT_EQ(add(2, 5, &b), 0);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-// The connection with FRR's bfdd, which comes and goes.
+// Connections to FRR's bfdd, including disconnects and restarts.
 #include "ports/modules/bfd/bfdd.h"
 
 #include <gtest/gtest.h>
@@ -20,28 +20,28 @@
 
 namespace
 {
-struct Judge {
+struct FakeProvider {
     std::map<uint32_t, sl_bfd_config> sessions;
     std::deque<uint32_t> changed;
-    std::map<uint32_t, uint8_t> states; // 0: AdminDown
-    int refuses = 0, asked = 0;
-    sl_bfd_provider judge = {this, set, remove, status, next_changed};
+    std::map<uint32_t, uint8_t> states; // defaults to AdminDown (0)
+    int set_error = 0, set_calls = 0;
+    sl_bfd_provider provider = {this, set, remove, status, next_changed};
 
     static int set(void *context, const sl_bfd_config *config)
     {
-        auto *self = static_cast<Judge *>(context);
-        self->asked++;
-        if (self->refuses == 0)
+        auto *self = static_cast<FakeProvider *>(context);
+        self->set_calls++;
+        if (self->set_error == 0)
             self->sessions[config->discriminator] = *config;
-        return self->refuses;
+        return self->set_error;
     }
     static void remove(void *context, uint32_t discriminator)
     {
-        static_cast<Judge *>(context)->sessions.erase(discriminator);
+        static_cast<FakeProvider *>(context)->sessions.erase(discriminator);
     }
     static bool status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
     {
-        auto *self = static_cast<Judge *>(context);
+        auto *self = static_cast<FakeProvider *>(context);
         *out = {};
         out->discriminator = discriminator;
         out->state = self->states[discriminator];
@@ -50,7 +50,7 @@ struct Judge {
     }
     static bool next_changed(void *context, uint32_t *discriminator)
     {
-        auto *self = static_cast<Judge *>(context);
+        auto *self = static_cast<FakeProvider *>(context);
         if (self->changed.empty())
             return false;
         *discriminator = self->changed.front();
@@ -59,19 +59,20 @@ struct Judge {
     }
 };
 
-// The test is bfdd.
+// The fixture plays the role of bfdd.
 class Bfdd : public CapturedLog
 {
   protected:
     Bfdd()
     {
         path = "/tmp/starling-bfdd-" + std::to_string(getpid()) + ".sock";
-        listen_again();
+        start_listening();
         EXPECT_EQ(sl_loop_open(&loop), 0);
         sl_broker_add(sl_bfdd_dial_and_hold, path.c_str(), nullptr);
         EXPECT_EQ(sl_broker_start(getuid()), 0);
-        EXPECT_EQ(
-            sl_bfdd_open(&bfdd, &loop, path.c_str(), sl_bfdd_dial(path.c_str()), &judge.judge), 0);
+        EXPECT_EQ(sl_bfdd_open(&bfdd, &loop, path.c_str(), sl_bfdd_dial(path.c_str()),
+                               &provider.provider),
+                  0);
     }
     ~Bfdd() override
     {
@@ -82,7 +83,7 @@ class Bfdd : public CapturedLog
         stop_listening();
     }
 
-    void listen_again()
+    void start_listening()
     {
         sockaddr_un address = {};
         address.sun_family = AF_UNIX;
@@ -98,7 +99,7 @@ class Bfdd : public CapturedLog
     }
 
     // Runs the loop until the node has connected.
-    int link()
+    int accept_link()
     {
         int fd;
         while ((fd = accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)) < 0)
@@ -107,20 +108,20 @@ class Bfdd : public CapturedLog
         return fd;
     }
 
-    // Whether the node has not connected yet.
-    bool bfdd_waits() const
+    // Returns true if no connection from the node is pending.
+    bool is_backlog_empty() const
     {
-        pollfd dialled = {listener, POLLIN, 0};
-        return poll(&dialled, 1, 0) == 0;
+        pollfd pending = {listener, POLLIN, 0};
+        return poll(&pending, 1, 0) == 0;
     }
 
-    void say(int fd, const Bytes &bytes)
+    void send_message(int fd, const Bytes &bytes)
     {
         ASSERT_EQ(send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL), ssize_t(bytes.size()));
     }
 
-    // The next message to bfdd.
-    Bytes hear(int fd)
+    // Returns the next message sent to bfdd, or an empty one if the connection was closed.
+    Bytes receive_message(int fd)
     {
         Bytes out(8);
         size_t at = 0;
@@ -136,17 +137,18 @@ class Bfdd : public CapturedLog
         return out;
     }
 
-    // Three messages at once, of which the last one has counters: else bfdd's buffer fills.
-    Bytes hear_answer(int fd)
+    // Returns a counters reply. The node precedes it with two echo replies, without which bfdd's
+    // buffer fills up.
+    Bytes receive_counters(int fd)
     {
         for (int i = 0; i < 2; i++)
-            EXPECT_EQ(sl_be16_load(&hear(fd)[2]), SL_BFDD_ECHO_REPLY);
-        return hear(fd);
+            EXPECT_EQ(sl_be16_load(&receive_message(fd)[2]), SL_BFDD_ECHO_REPLY);
+        return receive_message(fd);
     }
 
     void set(int fd, uint32_t discriminator, uint8_t neighbor = 1)
     {
-        say(fd, message(1, SL_BFDD_SESSION_SET, 0, session(discriminator, neighbor)));
+        send_message(fd, message(1, SL_BFDD_SESSION_SET, 0, session(discriminator, neighbor)));
     }
 
     const std::string &log()
@@ -159,127 +161,127 @@ class Bfdd : public CapturedLog
     std::string path;
     int listener = -1;
     std::vector<int> links;
-    Judge judge;
+    FakeProvider provider;
     struct sl_loop loop = {};
     struct sl_bfdd *bfdd = nullptr;
     std::string logged;
 };
 } // namespace
 
-TEST_F(Bfdd, HearsAtOnceHowItsSessionIs)
+TEST_F(Bfdd, ReportsSessionStateImmediately)
 {
-    judge.states[5] = SL_BFD_UP;
-    int fd = link();
+    provider.states[5] = SL_BFD_UP;
+    int fd = accept_link();
     set(fd, 5);
-    Bytes told = hear(fd);
-    ASSERT_EQ(told.size(), 36u);
-    EXPECT_EQ(told[0], 1) << "in bfdd's own version";
-    EXPECT_EQ(told[11], 5);
-    EXPECT_EQ(told[32], SL_BFD_UP);
-    judge.states[5] = SL_BFD_DOWN;
-    judge.changed = {5, 6};
+    Bytes reply = receive_message(fd);
+    ASSERT_EQ(reply.size(), 36u);
+    EXPECT_EQ(reply[0], 1) << "in bfdd's own version";
+    EXPECT_EQ(reply[11], 5);
+    EXPECT_EQ(reply[32], SL_BFD_UP);
+    provider.states[5] = SL_BFD_DOWN;
+    provider.changed = {5, 6};
     sl_wake_call(&loop.wake);
-    EXPECT_EQ(hear(fd)[32], SL_BFD_DOWN);
-    say(fd, message(1, SL_BFDD_SESSION_REMOVE, 0, session(5)));
-    while (!judge.sessions.empty())
+    EXPECT_EQ(receive_message(fd)[32], SL_BFD_DOWN);
+    send_message(fd, message(1, SL_BFDD_SESSION_REMOVE, 0, session(5)));
+    while (!provider.sessions.empty())
         sl_loop_turn(&loop, 100);
 }
 
-TEST_F(Bfdd, GetsAnAnswerToEachQuestion) // it waits for that, and does nothing else
+TEST_F(Bfdd, RepliesToEveryRequest) // bfdd blocks until it has the reply
 {
-    int fd = link();
+    int fd = accept_link();
     set(fd, 5);
-    hear(fd);
+    receive_message(fd);
     for (uint8_t known : {5, 6}) {
-        say(fd, message(1, SL_BFDD_COUNTERS_REQUEST, 300, {0, 0, 0, known}));
-        Bytes told = hear_answer(fd);
-        ASSERT_EQ(told.size(), 80u);
-        EXPECT_EQ(sl_be16_load(&told[4]), 300);
-        EXPECT_EQ(told[11], known);
-        EXPECT_EQ(sl_be64_load(&told[24]), known == 5 ? 77u : 0u);
+        send_message(fd, message(1, SL_BFDD_COUNTERS_REQUEST, 300, {0, 0, 0, known}));
+        Bytes reply = receive_counters(fd);
+        ASSERT_EQ(reply.size(), 80u);
+        EXPECT_EQ(sl_be16_load(&reply[4]), 300);
+        EXPECT_EQ(reply[11], known);
+        EXPECT_EQ(sl_be64_load(&reply[24]), known == 5 ? 77u : 0u);
     }
-    say(fd, message(1, SL_BFDD_ECHO_REQUEST, 301, Bytes(16, 9)));
-    Bytes told = hear(fd);
-    ASSERT_EQ(told.size(), 24u);
-    EXPECT_EQ(sl_be16_load(&told[2]), SL_BFDD_ECHO_REPLY);
-    EXPECT_EQ(sl_be64_load(&told[16]), 0x0909090909090909u);
+    send_message(fd, message(1, SL_BFDD_ECHO_REQUEST, 301, Bytes(16, 9)));
+    Bytes reply = receive_message(fd);
+    ASSERT_EQ(reply.size(), 24u);
+    EXPECT_EQ(sl_be16_load(&reply[2]), SL_BFDD_ECHO_REPLY);
+    EXPECT_EQ(sl_be64_load(&reply[16]), 0x0909090909090909u);
 }
 
-TEST_F(Bfdd, GetsAllAnswersToMoreQuestionsThanTheLinkHasRoomFor)
+TEST_F(Bfdd, RepliesToBurstLargerThanSendBuffer)
 {
-    const int kQuestions = 680;
-    int fd = link();
+    const int kRequests = 680;
+    int fd = accept_link();
     Bytes all;
-    for (int i = 0; i < kQuestions; i++) {
+    for (int i = 0; i < kRequests; i++) {
         Bytes one = message(1, SL_BFDD_COUNTERS_REQUEST, uint16_t(i), {0, 0, 0, 5});
         all.insert(all.end(), one.begin(), one.end());
     }
-    say(fd, all);
-    for (int i = 0; i < kQuestions; i++)
-        ASSERT_EQ(sl_be16_load(&hear_answer(fd)[4]), i);
+    send_message(fd, all);
+    for (int i = 0; i < kRequests; i++)
+        ASSERT_EQ(sl_be16_load(&receive_counters(fd)[4]), i);
 }
 
-TEST_F(Bfdd, KeepsASessionThatCannotBeChanged)
+TEST_F(Bfdd, FailedUpdateKeepsSession)
 {
-    int fd = link();
-    judge.states[5] = SL_BFD_UP;
+    int fd = accept_link();
+    provider.states[5] = SL_BFD_UP;
     set(fd, 5);
-    hear(fd);
-    judge.refuses = -ENOSPC;
+    receive_message(fd);
+    provider.set_error = -ENOSPC;
     set(fd, 5, 2);
-    EXPECT_EQ(hear(fd)[32], SL_BFD_UP);
-    EXPECT_EQ(judge.sessions.size(), 1u);
+    EXPECT_EQ(receive_message(fd)[32], SL_BFD_UP);
+    EXPECT_EQ(provider.sessions.size(), 1u);
 }
 
-TEST_F(Bfdd, MaySpeakInPieces)
+TEST_F(Bfdd, ReassemblesFragmentedMessages)
 {
-    int fd = link();
-    Bytes all = message(1, 99, 0, Bytes(500)); // of a later version
+    int fd = accept_link();
+    Bytes all = message(1, 99, 0, Bytes(500)); // an unknown message type
     for (uint8_t i = 1; i <= 3; i++) {
         Bytes one = message(1, SL_BFDD_SESSION_SET, 0, session(i, i));
         all.insert(all.end(), one.begin(), one.end());
     }
     for (uint8_t byte : all) {
-        say(fd, {byte});
+        send_message(fd, {byte});
         sl_loop_turn(&loop, 0);
     }
-    EXPECT_EQ(judge.sessions.size(), 3u);
+    EXPECT_EQ(provider.sessions.size(), 3u);
 }
 
-TEST_F(Bfdd, IsLeftIfItMakesNoSenseAndFoundAgain)
+TEST_F(Bfdd, ReconnectsAfterProtocolError)
 {
-    int fd = link();
+    int fd = accept_link();
     set(fd, 5);
-    hear(fd);
-    say(fd, Bytes(100, 0xff));
-    EXPECT_EQ(hear(fd), Bytes());
+    receive_message(fd);
+    send_message(fd, Bytes(100, 0xff));
+    EXPECT_EQ(receive_message(fd), Bytes());
     EXPECT_NE(log().find("protocol error"), std::string::npos);
-    EXPECT_EQ(judge.sessions.count(5), 1u);
-    fd = link();
-    judge.states[5] = SL_BFD_UP;
+    EXPECT_EQ(provider.sessions.count(5), 1u);
+    fd = accept_link();
+    provider.states[5] = SL_BFD_UP;
     set(fd, 5);
-    EXPECT_EQ(hear(fd)[32], SL_BFD_UP);
+    EXPECT_EQ(receive_message(fd)[32], SL_BFD_UP);
 }
 
 // bfdd moves its sessions from a link that ends to another one, and does not notify BGP.
-TEST_F(Bfdd, HasALinkLeftWhenTheNodeHasEnded)
+TEST_F(Bfdd, SpareConnectionOutlivesNode)
 {
-    int first = link();
+    int first = accept_link();
     set(first, 5);
-    hear(first);
-    int newest = link();
+    receive_message(first);
+    int newest = accept_link();
     sl_loop_close(&loop);
     sl_broker_stop();
     EXPECT_EQ(sl_loop_open(&loop), 0);
-    EXPECT_EQ(hear(first), Bytes());
+    EXPECT_EQ(receive_message(first), Bytes());
     set(newest, 5);
-    EXPECT_EQ(hear(newest), Bytes()) << "its own software needs the sessions now";
+    EXPECT_EQ(receive_message(newest), Bytes()) << "its own software needs the sessions now";
 }
 
 // A bfdd that refuses data planes does this.
-TEST_F(Bfdd, ThatEndsEachLinkIsDialledOnceASecond)
+TEST_F(Bfdd, ReconnectsAtMostOncePerSecond)
 {
-    link();
+    accept_link();
     uint64_t earliest_ns = 0;
     for (int i = 0; i < 2; i++) {
         close(links.back());
@@ -288,185 +290,185 @@ TEST_F(Bfdd, ThatEndsEachLinkIsDialledOnceASecond)
         do {
             before_ns = sl_loop_now_ns();
             sl_loop_turn(&loop, 100);
-        } while (bfdd_waits());
-        link();
+        } while (is_backlog_empty());
+        accept_link();
         EXPECT_GE(sl_loop_now_ns(), earliest_ns) << i;
         earliest_ns = before_ns + SL_BFDD_RETRY_NS;
     }
 }
 
-TEST_F(Bfdd, MayRestartWhileSessionsGoOn)
+TEST_F(Bfdd, SessionsSurviveBfddRestart)
 {
-    int fd = link();
+    int fd = accept_link();
     set(fd, 5);
-    hear(fd);
+    receive_message(fd);
     stop_listening();
     close(links.back());
     links.pop_back();
     while (log().find("start it with --dplaneaddr unix:" + path) == std::string::npos)
         sl_loop_turn(&loop, 100);
-    judge.changed = {5};
-    judge.states[5] = SL_BFD_UP;
-    listen_again();
-    fd = link();
+    provider.changed = {5};
+    provider.states[5] = SL_BFD_UP;
+    start_listening();
+    fd = accept_link();
     set(fd, 5);
-    EXPECT_EQ(hear(fd)[32], SL_BFD_UP);
-    EXPECT_EQ(judge.sessions.size(), 1u);
+    EXPECT_EQ(receive_message(fd)[32], SL_BFD_UP);
+    EXPECT_EQ(provider.sessions.size(), 1u);
 }
 
-TEST_F(Bfdd, HasMoreLinksIfOneIsTooShortForItsSessions)
+TEST_F(Bfdd, OpensMoreConnectionsForMoreSessions)
 {
-    int fd = link();
+    int fd = accept_link();
     set(fd, 1, 1);
-    hear(fd);
-    int second = link();
+    receive_message(fd);
+    int second = accept_link();
     set(second, 2, 2);
-    hear(second);
-    link(); // brings none
-    judge.changed = {1, 2};
+    receive_message(second);
+    accept_link(); // carries no sessions
+    provider.changed = {1, 2};
     sl_wake_call(&loop.wake);
-    EXPECT_EQ(hear(fd)[11], 1);
-    EXPECT_EQ(hear(fd)[11], 2) << "any link will do";
-    EXPECT_EQ(judge.sessions.size(), 2u);
+    EXPECT_EQ(receive_message(fd)[11], 1);
+    EXPECT_EQ(receive_message(fd)[11], 2) << "any link will do";
+    EXPECT_EQ(provider.sessions.size(), 2u);
 }
 
-TEST_F(Bfdd, HandsOverThousandsOfSessionsAFewOnEachLink)
+TEST_F(Bfdd, AcceptsThousandsOfSessionsAcrossConnections)
 {
     const uint32_t kSessions = 4000;
     for (uint32_t next = 1; next <= kSessions;) {
-        int fd = link();
+        int fd = accept_link();
         for (uint32_t i = 0; i < SL_BFDD_LINK_FILL && next <= kSessions; i++) {
             Bytes body = session(next);
             sl_be32_store(&body[20], next++); // each has a neighbor of its own
-            say(fd, message(1, SL_BFDD_SESSION_SET, 0, body));
+            send_message(fd, message(1, SL_BFDD_SESSION_SET, 0, body));
         }
         sl_loop_turn(&loop, 100);
     }
-    while (judge.sessions.size() < kSessions)
+    while (provider.sessions.size() < kSessions)
         sl_loop_turn(&loop, 100);
 }
 
-// A session of the link before makes the node look again each second.
-TEST_F(Bfdd, ThatHandsOverNothingIsSaidOnce)
+// A session retained from the previous connection makes the node check every second.
+TEST_F(Bfdd, MissingSessionsAreLoggedOnce)
 {
-    const std::string said = "received no sessions";
-    int fd = link();
+    const std::string warning = "received no sessions";
+    int fd = accept_link();
     set(fd, 5);
-    hear(fd);
+    receive_message(fd);
     stop_listening();
     close(links.back());
     links.pop_back();
     while (log().find("cannot connect") == std::string::npos)
         sl_loop_turn(&loop, 100);
-    listen_again();
-    link();
-    while (log().find(said) == std::string::npos)
+    start_listening();
+    accept_link();
+    while (log().find(warning) == std::string::npos)
         sl_loop_turn(&loop, 100);
     for (uint64_t end_ns = sl_loop_now_ns() + 2 * SL_BFDD_RETRY_NS; sl_loop_now_ns() < end_ns;)
         sl_loop_turn(&loop, 100);
-    EXPECT_EQ(log().find(said), log().rfind(said));
+    EXPECT_EQ(log().find(warning), log().rfind(warning));
 }
 
 // Otherwise bfdd's own software would take over, and report the sessions as down to the neighbors.
-TEST_F(Bfdd, HandsSessionsOverAgainOnTheSpareLinkWhenTheirsEnds)
+TEST_F(Bfdd, SessionsMoveToSpareConnection)
 {
-    int first = link();
-    judge.states[1] = SL_BFD_UP;
+    int first = accept_link();
+    provider.states[1] = SL_BFD_UP;
     set(first, 1, 1);
-    hear(first);
-    int spare = link();
+    receive_message(first);
+    int spare = accept_link();
     close(first);
     links.erase(links.begin());
     set(spare, 1, 1);
-    EXPECT_EQ(hear(spare)[11], 1);
-    link(); // is the next spare
+    EXPECT_EQ(receive_message(spare)[11], 1);
+    accept_link(); // is the next spare
 }
 
 // BGP still holds it up, as it was before the restart.
-TEST_F(Bfdd, HearsOnlyAfterAWhileThatASessionDidNotComeUpAgain)
+TEST_F(Bfdd, InitialDownReportIsDelayed)
 {
-    int fd = link();
-    judge.states[5] = SL_BFD_DOWN;
+    int fd = accept_link();
+    provider.states[5] = SL_BFD_DOWN;
     set(fd, 5);
-    judge.changed = {5};
+    provider.changed = {5};
     uint64_t begun_ns = sl_loop_now_ns();
     sl_wake_call(&loop.wake);
-    EXPECT_EQ(hear(fd)[32], SL_BFD_DOWN);
+    EXPECT_EQ(receive_message(fd)[32], SL_BFD_DOWN);
     EXPECT_GE(sl_loop_now_ns() - begun_ns, SL_BFD_DOWN_HELD_NS - 1000000000);
 }
 
-TEST_F(Bfdd, HearsOfAllOtherSessionsAgainWhenALinkEnds) // what was on its way may be lost
+TEST_F(Bfdd, ResendsStatesAfterDisconnect) // queued updates may be lost
 {
-    int first = link();
-    judge.states = {{1, SL_BFD_UP}, {2, SL_BFD_UP}};
+    int first = accept_link();
+    provider.states = {{1, SL_BFD_UP}, {2, SL_BFD_UP}};
     set(first, 1, 1);
-    hear(first);
-    int second = link();
+    receive_message(first);
+    int second = accept_link();
     set(second, 2, 2);
-    hear(second);
-    judge.states[2] = SL_BFD_DOWN;
-    judge.changed = {2};
+    receive_message(second);
+    provider.states[2] = SL_BFD_DOWN;
+    provider.changed = {2};
     sl_wake_call(&loop.wake);
     sl_loop_turn(&loop, 100);
     close(first);
     links.erase(links.begin());
-    Bytes told = hear(second);
-    EXPECT_EQ(told[11], 2);
-    EXPECT_EQ(told[32], SL_BFD_DOWN);
+    Bytes reply = receive_message(second);
+    EXPECT_EQ(reply[11], 2);
+    EXPECT_EQ(reply[32], SL_BFD_DOWN);
 }
 
-// bfdd loses messages when many sessions change, and then takes some for down.
-TEST_F(Bfdd, HearsAllStatesAgainNowAndThen)
+// bfdd drops messages when many sessions change, and then considers some of them down.
+TEST_F(Bfdd, ResendsStatesPeriodically)
 {
-    int fd = link();
-    judge.states = {{5, SL_BFD_UP}, {6, SL_BFD_UP}};
+    int fd = accept_link();
+    provider.states = {{5, SL_BFD_UP}, {6, SL_BFD_UP}};
     set(fd, 5, 1);
     set(fd, 6, 2);
     for (int round = 0; round < 2; round++) {
-        EXPECT_EQ(hear(fd)[11], 5);
-        EXPECT_EQ(hear(fd)[11], 6);
+        EXPECT_EQ(receive_message(fd)[11], 5);
+        EXPECT_EQ(receive_message(fd)[11], 6);
     }
 }
 
-TEST_F(Bfdd, WantsAnOldSessionUnderANewNumberAfterARestart)
+TEST_F(Bfdd, RestartReplacesSessionWithNewDiscriminator)
 {
-    int fd = link();
+    int fd = accept_link();
     set(fd, 5);
-    hear(fd);
+    receive_message(fd);
     close(fd);
     links.pop_back();
-    fd = link();
-    judge.states[9] = SL_BFD_UP;
+    fd = accept_link();
+    provider.states[9] = SL_BFD_UP;
     set(fd, 9);
-    EXPECT_EQ(hear(fd)[11], 9);
-    EXPECT_EQ(judge.sessions.count(5), 0u) << "it is the same one";
+    EXPECT_EQ(receive_message(fd)[11], 9);
+    EXPECT_EQ(provider.sessions.count(5), 0u) << "it is the same one";
 }
 
-TEST_F(Bfdd, ThatDoesNotReadLosesNoState)
+TEST_F(Bfdd, BackpressureLosesNoUpdates)
 {
     const int kChanges = 60000; // more than the socket and the link hold
-    int fd = link();
+    int fd = accept_link();
     set(fd, 5);
-    hear(fd);
-    judge.changed.assign(kChanges, 5);
+    receive_message(fd);
+    provider.changed.assign(kChanges, 5);
     sl_wake_call(&loop.wake);
     for (int i = 0; i < 100; i++)
         sl_loop_turn(&loop, 0);
-    EXPECT_GT(judge.changed.size(), 0u);
+    EXPECT_GT(provider.changed.size(), 0u);
     for (int i = 0; i < kChanges; i++)
-        ASSERT_EQ(hear(fd).size(), 36u) << i;
-    EXPECT_TRUE(judge.changed.empty());
+        ASSERT_EQ(receive_message(fd).size(), 36u) << i;
+    EXPECT_TRUE(provider.changed.empty());
 }
 
-// It is an alarm, which is in the log as well.
-TEST_F(Bfdd, WhatTheJudgeItselfSaysOfASessionIsNotSaidTwice)
+// These errors raise an alarm, which is already logged.
+TEST_F(Bfdd, ErrorsReportedByProviderAreNotLoggedTwice)
 {
-    int fd = link();
+    int fd = accept_link();
     uint8_t neighbor = 1;
-    for (int refuses : {-ENODEV, -EAFNOSUPPORT, -EINVAL}) {
-        judge.refuses = refuses;
+    for (int set_error : {-ENODEV, -EAFNOSUPPORT, -EINVAL}) {
+        provider.set_error = set_error;
         set(fd, neighbor, neighbor);
-        while (judge.asked < neighbor)
+        while (provider.set_calls < neighbor)
             sl_loop_turn(&loop, 100);
         neighbor++;
     }
@@ -476,10 +478,10 @@ TEST_F(Bfdd, WhatTheJudgeItselfSaysOfASessionIsNotSaidTwice)
     EXPECT_EQ(log().find("with 10.9.0.2"), std::string::npos) << log();
 }
 
-TEST_F(Bfdd, IsToldInTheLogOfASessionThatCannotBe)
+TEST_F(Bfdd, RejectedSessionIsLogged)
 {
-    judge.refuses = -EINVAL;
-    int fd = link();
+    provider.set_error = -EINVAL;
+    int fd = accept_link();
     set(fd, 5);
     while (log().find("rejected the session with 10.9.0.1") == std::string::npos)
         sl_loop_turn(&loop, 100);

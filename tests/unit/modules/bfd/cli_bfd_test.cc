@@ -27,7 +27,7 @@ class CliBfd : public Cli
     }
 };
 
-TEST_F(CliBfd, PeersAreATable)
+TEST_F(CliBfd, PrintsPeerTable)
 {
     fake_.bfd = {session(9), session(10)};
     fake_.bfd[1].state = 1;
@@ -44,7 +44,7 @@ TEST_F(CliBfd, PeersAreATable)
               "bfdd\n");
 }
 
-TEST_F(CliBfd, EchoPacketsThatDecideAreShownWithTheirTime)
+TEST_F(CliBfd, ShowsEchoDetectionTime)
 {
     fake_.bfd = {session(9)};
     fake_.bfd[0].echo_us = 20000;
@@ -54,13 +54,13 @@ TEST_F(CliBfd, EchoPacketsThatDecideAreShownWithTheirTime)
               std::string::npos)
         << out_;
     ASSERT_EQ(run({"bfd", "--json"}), 0) << err_;
-    Json answer = parse(out_);
-    const json_t *peer = json_array_get(json_object_get(answer.get(), "peers"), 0);
+    Json reply = parse(out_);
+    const json_t *peer = json_array_get(json_object_get(reply.get(), "peers"), 0);
     EXPECT_EQ(json_integer_value(json_object_get(peer, "echo_us")), 20000);
     EXPECT_EQ(json_integer_value(json_object_get(peer, "detection_us")), 60000);
 }
 
-TEST_F(CliBfd, ThatNoMemberHasANeighborsAddressIsSaid)
+TEST_F(CliBfd, ReportsPeerAddressWithoutMember)
 {
     fake_.bfd = {session(9)};
     fake_.bfd[0].state = 1;
@@ -70,14 +70,14 @@ TEST_F(CliBfd, ThatNoMemberHasANeighborsAddressIsSaid)
     EXPECT_NE(out_.find("down   2.00 s  no member has this address"), std::string::npos) << out_;
 }
 
-TEST_F(CliBfd, AllPagesAreOneList)
+TEST_F(CliBfd, MergesAllPages)
 {
     for (int i = 0; i < 200; i++)
         fake_.bfd.push_back(session((uint8_t)i));
     serve();
     ASSERT_EQ(run({"bfd", "--json"}), 0) << err_;
-    Json answer = parse(out_);
-    const json_t *peers = json_object_get(answer.get(), "peers");
+    Json reply = parse(out_);
+    const json_t *peers = json_object_get(reply.get(), "peers");
     ASSERT_EQ(json_array_size(peers), 200u);
     EXPECT_EQ(text_of(json_array_get(peers, 199), "peer"), "192.0.2.199:3784");
     EXPECT_EQ(text_of(json_array_get(peers, 0), "state"), "up");
@@ -85,7 +85,7 @@ TEST_F(CliBfd, AllPagesAreOneList)
               300000);
 }
 
-TEST_F(CliBfd, EventsSayWhoWhyAndHowLongItWasOtherwise)
+TEST_F(CliBfd, EventsShowPeerCauseAndDuration)
 {
     struct sl_feed_event event = {};
     event.type = SL_EVENT_BFD_DOWN;
@@ -114,7 +114,7 @@ TEST_F(CliBfd, EventsSayWhoWhyAndHowLongItWasOtherwise)
     EXPECT_EQ(json_integer_value(json_object_get(line.get(), "duration_ns")), 90000000000);
 }
 
-TEST_F(CliBfd, ANodeWithoutBfdSaysHowToHaveIt)
+TEST_F(CliBfd, ExplainsHowToEnableBfd)
 {
     serve();
     EXPECT_EQ(run({"bfd"}), 1);

@@ -20,7 +20,7 @@ class CliNeighbors : public Cli
     }
 };
 
-TEST_F(CliNeighbors, AreShownByName)
+TEST_F(CliNeighbors, ListsNeighborsSortedByName)
 {
     Add("n3", SL_FASTPROBE_DOWN, 0);
     Add("n2", SL_FASTPROBE_DEGRADED, 123456);
@@ -41,14 +41,14 @@ TEST_F(CliNeighbors, AreShownByName)
     EXPECT_TRUE(json_is_null(json_object_get(n3, "rtt_ns")));
 }
 
-TEST_F(CliNeighbors, ANodeWithoutAnySaysHowToHaveSome)
+TEST_F(CliNeighbors, ExplainsHowToEnableFastProbe)
 {
     serve();
     EXPECT_EQ(run({"neighbors"}), 1);
     EXPECT_NE(err_.find("[fast_probe]"), std::string::npos) << err_;
 }
 
-TEST_F(CliNeighbors, TheEventOfABadPathSaysWhatIsWrong)
+TEST_F(CliNeighbors, DegradedEventIncludesCause)
 {
     struct sl_feed_event event = {};
     event.type = SL_EVENT_NEIGHBOR_DEGRADED;

@@ -12,7 +12,7 @@ extern "C" {
 namespace
 {
 
-// n1 probes its fast neighbors every 10 ms; three answers may be missing.
+// n1 probes its fast-probe neighbors every 10 ms, with a detection multiplier of 3.
 class Fastprobe : public ::testing::Test
 {
   protected:
@@ -28,12 +28,12 @@ class Fastprobe : public ::testing::Test
         };
     }
 
-    void Name(const std::string &name)
+    void AddNeighbor(const std::string &name)
     {
         strcpy(fastprobe_.names[fastprobe_.name_count++], name.c_str());
     }
 
-    // n1 to n4 are members, and all neighbors are up.
+    // Starts n1 to n4 and gives the neighbors time to come up.
     void Form()
     {
         form(cluster, 4);
@@ -50,16 +50,16 @@ class Fastprobe : public ::testing::Test
         return cluster.node(1).count_events(type, name);
     }
 
-    // Time until n1 says this of a member.
-    uint64_t Until(const std::string &name, enum sl_fastprobe_state state,
-                   uint64_t limit_ns = 10 * kS)
+    // Runs until n1 sees the member in this state. Returns the elapsed time.
+    uint64_t RunUntilState(const std::string &name, enum sl_fastprobe_state state,
+                           uint64_t limit_ns = 10 * kS)
     {
         uint64_t from = cluster.now();
         EXPECT_TRUE(cluster.run_until([&] { return State(name) == state; }, limit_ns)) << name;
         return cluster.now() - from;
     }
 
-    // How many PINGs went to neighbors at which moments.
+    // Runs the cluster and returns the number of fast-probe PINGs sent at each point in time.
     std::map<uint64_t, uint64_t> Pings(uint64_t duration_ns)
     {
         std::map<uint64_t, uint64_t> at;
@@ -82,8 +82,8 @@ class Fastprobe : public ::testing::Test
 
 TEST_F(Fastprobe, OnlyTheNamedMembersAreNeighbors)
 {
-    Name("n2");
-    Name("n9");
+    AddNeighbor("n2");
+    AddNeighbor("n9");
     Form();
     EXPECT_EQ(State("n2"), SL_FASTPROBE_UP);
     EXPECT_EQ(State("n3"), SL_FASTPROBE_NONE);
@@ -91,9 +91,9 @@ TEST_F(Fastprobe, OnlyTheNamedMembersAreNeighbors)
     EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 1u);
 }
 
-TEST_F(Fastprobe, PingsAreIrregularAndAtMostAnIntervalApart)
+TEST_F(Fastprobe, PingsAreJitteredWithinInterval)
 {
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     std::set<uint64_t> gaps;
     uint64_t last = 0;
@@ -108,40 +108,40 @@ TEST_F(Fastprobe, PingsAreIrregularAndAtMostAnIntervalApart)
     EXPECT_LE(*gaps.rbegin(), 10 * kMs);
 }
 
-TEST_F(Fastprobe, SomeNeighborsArePingedTogetherAndNotAlwaysTheSame)
+TEST_F(Fastprobe, PingsToDifferentNeighborsCoincideOnlySometimes)
 {
-    Name("n2");
-    Name("n3");
+    AddNeighbor("n2");
+    AddNeighbor("n3");
     Form();
-    size_t alone = 0, together = 0;
+    size_t separate = 0, together = 0;
     for (auto &[at_ns, count] : Pings(10 * kS))
-        (count == 1 ? alone : together)++;
+        (count == 1 ? separate : together)++;
     EXPECT_GT(together, 20u);
-    EXPECT_GT(alone, 20 * together / 2);
+    EXPECT_GT(separate, 20 * together / 2);
 }
 
-TEST_F(Fastprobe, ACrashIsKnownAfterThreeIntervals)
+TEST_F(Fastprobe, CrashIsDetectedAfterThreeIntervals)
 {
-    Name("n2");
-    Name("n3");
+    AddNeighbor("n2");
+    AddNeighbor("n3");
     Form();
     for (int round = 0; round < 20; round++) {
         cluster.run((uint64_t)round * kMs / 2);
         cluster.kill(2);
-        uint64_t took_ns = Until("n2", SL_FASTPROBE_DOWN);
+        uint64_t took_ns = RunUntilState("n2", SL_FASTPROBE_DOWN);
         EXPECT_GE(took_ns, 20 * kMs);
         EXPECT_LE(took_ns, 35 * kMs);
         EXPECT_EQ(State("n3"), SL_FASTPROBE_UP);
         cluster.wall_s += 100;
         cluster.start(2, {1});
-        Until("n2", SL_FASTPROBE_UP, 30 * kS);
+        RunUntilState("n2", SL_FASTPROBE_UP, 30 * kS);
         cluster.run(1 * kS);
     }
 }
 
-TEST_F(Fastprobe, ANeighborThatHasNeverAnsweredIsDownAndAccusedByNobody)
+TEST_F(Fastprobe, NeighborThatNeverRepliedIsDownButNotSuspected)
 {
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     cluster.kill(1);
     cluster.reachable = [](int from, int to) { return from != 2 || to != 1; };
@@ -153,16 +153,16 @@ TEST_F(Fastprobe, ANeighborThatHasNeverAnsweredIsDownAndAccusedByNobody)
     EXPECT_EQ(State("n2"), SL_FASTPROBE_DOWN);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
     cluster.reachable = [](int, int) { return true; };
-    EXPECT_LE(Until("n2", SL_FASTPROBE_UP), 1200 * kMs) << "it gets a PING a second";
+    EXPECT_LE(RunUntilState("n2", SL_FASTPROBE_UP), 1200 * kMs) << "it gets a PING a second";
 }
 
-// A routing daemon must learn of a cut path, though others still reach the member.
-TEST_F(Fastprobe, AMemberIsUpWhileItLivesAndIfItIsANeighborWhileItAnswers)
+// A routing daemon must learn of a failed path even if others still reach the member.
+TEST_F(Fastprobe, PathFailureMarksOnlyNeighborsDown)
 {
     auto is_up = [this](const std::string &name) {
         return sl_engine_member_is_up(cluster.node(1).engine, cluster.node(1).id_of(name));
     };
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     EXPECT_TRUE(is_up("n2") && is_up("n3"));
     EXPECT_FALSE(is_up("n9")) << "not known";
@@ -176,20 +176,20 @@ TEST_F(Fastprobe, AMemberIsUpWhileItLivesAndIfItIsANeighborWhileItAnswers)
     EXPECT_EQ(cluster.node(1).status_of("n3"), SL_DEAD);
 }
 
-TEST_F(Fastprobe, ANeighborIsUpAgainWhenTheWayToItIsLongerThanItsIntervals)
+TEST_F(Fastprobe, RecoversAsDegradedWhenRttExceedsDetectionTime)
 {
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     cluster.delay_ns = 25 * kMs;
-    Until("n2", SL_FASTPROBE_DOWN);
+    RunUntilState("n2", SL_FASTPROBE_DOWN);
     cluster.run(10 * kS);
     EXPECT_EQ(State("n2"), SL_FASTPROBE_DEGRADED) << "slower than usual";
 }
 
-TEST_F(Fastprobe, ANodeWhoseOwnPathWasCutForAMomentAccusesNobody)
+TEST_F(Fastprobe, BriefLocalOutageCausesNoSuspicion)
 {
     for (const char *name : {"n2", "n3", "n4"})
-        Name(name);
+        AddNeighbor(name);
     Form();
     for (int i = 0; i < 50; i++) {
         cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
@@ -201,22 +201,22 @@ TEST_F(Fastprobe, ANodeWhoseOwnPathWasCutForAMomentAccusesNobody)
     EXPECT_EQ(Events(SL_EVENT_MEMBER_SUSPECT), 0u);
 }
 
-TEST_F(Fastprobe, TheSuspicionOfACrashedNeighborBeginsAtOnce)
+TEST_F(Fastprobe, CrashedNeighborIsSuspectedImmediately)
 {
-    Name("n2");
-    Name("n3");
+    AddNeighbor("n2");
+    AddNeighbor("n3");
     Form();
     cluster.kill(2);
-    Until("n2", SL_FASTPROBE_DOWN);
+    RunUntilState("n2", SL_FASTPROBE_DOWN);
     cluster.run(1 * kMs);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_SUSPECT);
     EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n2", SL_DEAD); }, 5 * kS));
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN, "n2"), 1u);
 }
 
-TEST_F(Fastprobe, APauseOfTwoIntervalsBringsNobodyDown)
+TEST_F(Fastprobe, PauseOfTwoIntervalsCausesNoFlap)
 {
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     cluster.run(10 * kS);
     for (int i = 0; i < 100; i++) {
@@ -229,10 +229,10 @@ TEST_F(Fastprobe, APauseOfTwoIntervalsBringsNobodyDown)
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DEGRADED), 0u);
 }
 
-TEST_F(Fastprobe, ANeighborThatPausesForLessThanMaxPauseIsNotDeclaredDead)
+TEST_F(Fastprobe, NeighborThatPausesForLessThanMaxPauseIsNotDeclaredDead)
 {
-    Name("n2");
-    Name("n3");
+    AddNeighbor("n2");
+    AddNeighbor("n3");
     Form();
     for (int i = 0; i < 10; i++) {
         cluster.pause(2);
@@ -246,10 +246,10 @@ TEST_F(Fastprobe, ANeighborThatPausesForLessThanMaxPauseIsNotDeclaredDead)
         EXPECT_EQ(n->count_events(SL_EVENT_MEMBER_DEAD), 0u) << number;
 }
 
-TEST_F(Fastprobe, ANodeThatStalledBlamesNobody)
+TEST_F(Fastprobe, LocalStallCausesNoFlap)
 {
-    Name("n2");
-    Name("n3");
+    AddNeighbor("n2");
+    AddNeighbor("n3");
     Form();
     for (uint64_t pause_ms : {5, 15, 30, 60, 300, 1000}) {
         for (int i = 0; i < 10; i++) {
@@ -262,9 +262,9 @@ TEST_F(Fastprobe, ANodeThatStalledBlamesNobody)
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
 }
 
-TEST_F(Fastprobe, WhileThisNodeLosesFramesSilenceCountsAnewButNotForEver)
+TEST_F(Fastprobe, RxOverflowDefersDetectionForBoundedTime)
 {
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     cluster.reachable = [](int from, int to) { return from != 2 || to != 1; };
     auto lose = [&] {
@@ -280,9 +280,9 @@ TEST_F(Fastprobe, WhileThisNodeLosesFramesSilenceCountsAnewButNotForEver)
     EXPECT_EQ(State("n2"), SL_FASTPROBE_DOWN);
 }
 
-TEST_F(Fastprobe, ASingleAnswerBringsNobodyUp)
+TEST_F(Fastprobe, SingleAckDoesNotBringNeighborUp)
 {
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     for (int i = 0; i < 20; i++) {
         cluster.reachable = [](int from, int to) { return from + to != 3; };
@@ -294,29 +294,29 @@ TEST_F(Fastprobe, ASingleAnswerBringsNobodyUp)
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_UP), 1u) << "at the start";
 }
 
-TEST_F(Fastprobe, AFlappingNeighborIsUpLaterEachTime)
+TEST_F(Fastprobe, FlappingNeighborIsDamped)
 {
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     uint64_t last_ns = 0;
     for (int i = 0; i < 6; i++) {
         cluster.pause(2);
-        Until("n2", SL_FASTPROBE_DOWN);
+        RunUntilState("n2", SL_FASTPROBE_DOWN);
         cluster.resume(2);
-        uint64_t took_ns = Until("n2", SL_FASTPROBE_UP);
+        uint64_t took_ns = RunUntilState("n2", SL_FASTPROBE_UP);
         EXPECT_GT(took_ns, i == 0 ? 0 : last_ns * 3 / 2);
         last_ns = took_ns;
     }
     cluster.run(600 * kS);
     cluster.pause(2);
-    Until("n2", SL_FASTPROBE_DOWN);
+    RunUntilState("n2", SL_FASTPROBE_DOWN);
     cluster.resume(2);
-    EXPECT_LT(Until("n2", SL_FASTPROBE_UP), 100 * kMs);
+    EXPECT_LT(RunUntilState("n2", SL_FASTPROBE_UP), 100 * kMs);
 }
 
-TEST_F(Fastprobe, LossesByChanceBringNobodyDownButAreReported)
+TEST_F(Fastprobe, RandomLossIsReportedAsDegradedNotDown)
 {
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     cluster.loss_percent = 2;
     cluster.run(120 * kS);
@@ -325,20 +325,20 @@ TEST_F(Fastprobe, LossesByChanceBringNobodyDownButAreReported)
     EXPECT_EQ(State("n2"), SL_FASTPROBE_DEGRADED);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_ALIVE);
     cluster.loss_percent = 0;
-    EXPECT_LE(Until("n2", SL_FASTPROBE_UP, 60 * kS), 40 * kS);
+    EXPECT_LE(RunUntilState("n2", SL_FASTPROBE_UP, 60 * kS), 40 * kS);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_OK), 1u);
 }
 
-TEST_F(Fastprobe, APathThatBecomesSlowIsReportedWithinASecond)
+TEST_F(Fastprobe, PathThatBecomesSlowIsReportedWithinASecond)
 {
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     cluster.run(10 * kS);
     cluster.delay_ns = 4 * kMs;
-    EXPECT_LE(Until("n2", SL_FASTPROBE_DEGRADED), 1 * kS);
+    EXPECT_LE(RunUntilState("n2", SL_FASTPROBE_DEGRADED), 1 * kS);
 }
 
-TEST_F(Fastprobe, AZoneAndATagMakeNeighbors)
+TEST_F(Fastprobe, SelectsNeighborsByZoneAndTag)
 {
     fastprobe_.same_zone = 1;
     strcpy(fastprobe_.tag, "role=router");
@@ -349,14 +349,14 @@ TEST_F(Fastprobe, AZoneAndATagMakeNeighbors)
     const char tags[] = "a=b\nrole=router";
     ASSERT_EQ(sl_tags_replace(cluster.node(4).engine, cluster.now(), tags, sizeof(tags) - 1), 0);
     cluster.node(4).step(nullptr);
-    Until("n4", SL_FASTPROBE_UP);
+    RunUntilState("n4", SL_FASTPROBE_UP);
     ASSERT_EQ(sl_tags_replace(cluster.node(4).engine, cluster.now(), tags, 3), 0);
     cluster.node(4).step(nullptr);
-    Until("n4", SL_FASTPROBE_NONE);
+    RunUntilState("n4", SL_FASTPROBE_NONE);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
 }
 
-TEST_F(Fastprobe, ATagThatExpiresMakesNoNeighborAnyMore)
+TEST_F(Fastprobe, ExpiredTagRemovesNeighbor)
 {
     strcpy(fastprobe_.tag, "role=router");
     Form();
@@ -368,23 +368,23 @@ TEST_F(Fastprobe, ATagThatExpiresMakesNoNeighborAnyMore)
     memcpy(w.bytes, text.data(), text.size());
     ASSERT_EQ(sl_soft_set(cluster.node(2).engine, cluster.now(), &w, sizeof(w)), 0);
     cluster.node(2).step(nullptr);
-    Until("n2", SL_FASTPROBE_UP);
-    Until("n2", SL_FASTPROBE_NONE);
+    RunUntilState("n2", SL_FASTPROBE_UP);
+    RunUntilState("n2", SL_FASTPROBE_NONE);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 0u);
 }
 
-TEST_F(Fastprobe, AMemberThatLeavesIsNoNeighborAnyMore)
+TEST_F(Fastprobe, LeaveRemovesNeighbor)
 {
-    Name("n2");
+    AddNeighbor("n2");
     Form();
     ASSERT_EQ(sl_engine_leave(cluster.node(2).engine, cluster.now()), 0);
     cluster.node(2).step(nullptr);
-    Until("n2", SL_FASTPROBE_NONE);
+    RunUntilState("n2", SL_FASTPROBE_NONE);
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN), 1u);
     EXPECT_EQ(cluster.node(1).stats().fastprobe_down, 0u);
 }
 
-TEST_F(Fastprobe, NeighborsBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
+TEST_F(Fastprobe, NeighborsBeyondBandwidthLimitWaitForFreeSlot)
 {
     fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
@@ -403,8 +403,8 @@ TEST_F(Fastprobe, NeighborsBeyondTheByteCapAreLeftOutAndTakeTheirTurnLater)
     EXPECT_EQ(cluster.node(1).stats().fastprobe_skipped, 0u);
 }
 
-// Its replacement may be there before it is forgotten.
-TEST_F(Fastprobe, ADeadNeighborLeavesItsPlaceToALiveMember)
+// Its replacement may join before it is reaped.
+TEST_F(Fastprobe, DeadNeighborFreesSlotForLiveMember)
 {
     fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
@@ -424,8 +424,8 @@ TEST_F(Fastprobe, ADeadNeighborLeavesItsPlaceToALiveMember)
     EXPECT_EQ(cluster.node(1).stats().fastprobe_skipped, 0u);
 }
 
-// The search has passed those who wait when the second place is freed.
-TEST_F(Fastprobe, PlacesThatAreFreedDuringASearchAreGivenOut)
+// The slot is freed a second time after the scan has passed the waiting members.
+TEST_F(Fastprobe, SlotFreedDuringScanIsReassigned)
 {
     fastprobe_.same_zone = 1;
     cluster.configure = [this](sl_config &c) {
@@ -453,7 +453,7 @@ TEST_F(Fastprobe, PlacesThatAreFreedDuringASearchAreGivenOut)
     EXPECT_EQ(cluster.node(1).stats().fastprobe_skipped, 0u);
 }
 
-TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
+TEST_F(Fastprobe, InsufficientBandwidthLimitIsRejected)
 {
     sl_config config;
     char errbuf[256];
@@ -462,8 +462,8 @@ TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     strcpy(config.name, "n1");
     config.v4 = Cluster::address_of(1);
     config.fastprobe = &fastprobe_;
-    Name("n2");
-    Name("n3");
+    AddNeighbor("n2");
+    AddNeighbor("n3");
     EXPECT_NE(sl_config_check(&config, errbuf, sizeof(errbuf)), 0);
     EXPECT_STREQ(
         errbuf, "bandwidth_limit is 100000, must be at least 351085: probing 2 neighbors every "
@@ -472,7 +472,7 @@ TEST_F(Fastprobe, AByteCapThatIsTooLowIsRefusedWithTheNumbers)
     EXPECT_EQ(sl_config_check(&config, errbuf, sizeof(errbuf)), 0) << errbuf;
     fastprobe_.lanes = 2;
     EXPECT_EQ(sl_config_check(&config, errbuf, sizeof(errbuf)), 0) << errbuf;
-    fastprobe_.lanes = 4; // each has a quarter of the cap, and one may get all PINGs
+    fastprobe_.lanes = 4; // each gets a quarter of the limit, and one may get all PINGs
     EXPECT_NE(sl_config_check(&config, errbuf, sizeof(errbuf)), 0);
     EXPECT_STREQ(errbuf,
                  "bandwidth_limit is 351085, must be at least 702171: probing 2 neighbors every "

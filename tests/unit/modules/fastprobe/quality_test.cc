@@ -10,15 +10,15 @@ namespace
 
 constexpr uint64_t kMs = 1000000;
 
-// One PING every 10 ms. Those in `lost` get no answer.
+// Feeds the path quality estimator one PING every 10 ms.
 class Quality : public ::testing::Test
 {
   protected:
-    void Ping(bool answered, uint64_t took_ns = 100000)
+    void Ping(bool acked, uint64_t took_ns = 100000)
     {
         now_ns += 10 * kMs;
         sl_quality_sent(&q);
-        if (answered)
+        if (acked)
             losses += sl_quality_answered(&q, q.sent - 1, took_ns, now_ns);
         sl_quality_look(&q, now_ns);
     }
@@ -58,7 +58,7 @@ TEST_F(Quality, LossesFarApartAreNotReported)
     EXPECT_FALSE(q.is_lossy);
 }
 
-TEST_F(Quality, ARunOfLossesIsAPause)
+TEST_F(Quality, ConsecutiveLossesCountAsPause)
 {
     for (int i = 0; i < 20; i++) {
         Pings(5);
@@ -69,7 +69,7 @@ TEST_F(Quality, ARunOfLossesIsAPause)
     EXPECT_EQ(q.lost, 0u);
 }
 
-TEST_F(Quality, ALossyPathIsGoodAfterHalfAMinuteWithoutLosses)
+TEST_F(Quality, LossyStateClearsAfterThirtySeconds)
 {
     Pings(2);
     Ping(false);
@@ -83,7 +83,7 @@ TEST_F(Quality, ALossyPathIsGoodAfterHalfAMinuteWithoutLosses)
     EXPECT_FALSE(q.is_lossy);
 }
 
-TEST_F(Quality, LateAnswersAreNoLosses)
+TEST_F(Quality, LateAcksAreNotLosses)
 {
     for (int round = 0; round < 10; round++) {
         uint64_t first = q.sent;
@@ -94,7 +94,7 @@ TEST_F(Quality, LateAnswersAreNoLosses)
     }
 }
 
-TEST_F(Quality, TheShareOfLossesIsMeasured)
+TEST_F(Quality, MeasuresLossRate)
 {
     for (int i = 0; i < 100; i++) {
         Ping(false);
@@ -103,7 +103,7 @@ TEST_F(Quality, TheShareOfLossesIsMeasured)
     EXPECT_NEAR((double)q.lost / (1 << 24), 0.01, 0.003);
 }
 
-TEST_F(Quality, ARoundTripThatDoublesMakesAPathSlowWithinAThirdOfASecond)
+TEST_F(Quality, DoubledRttMarksPathSlow)
 {
     Pings(100, 300000);
     EXPECT_FALSE(q.is_slow);
@@ -115,7 +115,7 @@ TEST_F(Quality, ARoundTripThatDoublesMakesAPathSlowWithinAThirdOfASecond)
     EXPECT_FALSE(q.is_slow);
 }
 
-TEST_F(Quality, AFewSlowAnswersAreNoSlowPath)
+TEST_F(Quality, OccasionalSlowAckDoesNotMarkPathSlow)
 {
     for (int i = 0; i < 50; i++) {
         Pings(3);
@@ -124,7 +124,7 @@ TEST_F(Quality, AFewSlowAnswersAreNoSlowPath)
     EXPECT_FALSE(q.is_slow);
 }
 
-TEST_F(Quality, WhatIsSkippedIsNotJudged)
+TEST_F(Quality, SkippedPingsAreNotLosses)
 {
     Pings(5);
     Ping(false);
