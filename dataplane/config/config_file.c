@@ -14,9 +14,9 @@ struct reader {
     const char *path;
     unsigned line;
     char section[64];
-    char *why;
-    size_t why_bytes;
-    sl_config_entry_fn take;
+    char *errbuf;
+    size_t errbuf_size;
+    sl_config_entry_fn handler;
     void *argument;
 };
 
@@ -30,7 +30,7 @@ static char *trim(char *text)
     return text;
 }
 
-static void cut_comment(char *text)
+static void strip_comment(char *text)
 {
     for (char *at = text; *at != '\0'; at++) {
         if (*at == '#' && (at == text || isspace((unsigned char)at[-1]))) {
@@ -40,7 +40,7 @@ static void cut_comment(char *text)
     }
 }
 
-/* Takes off quotes round a value, as other programs' files have them. NULL: one is not closed. */
+/* Strip optional quotes around a value. Return NULL if the closing quote is missing. */
 static char *unquote(char *value)
 {
     size_t length = strlen(value);
@@ -57,14 +57,14 @@ static int read_section(struct reader *r, char *text)
 {
     size_t length = strlen(text);
     if (text[length - 1] != ']') {
-        snprintf(r->why, r->why_bytes, "%s:%u: missing ']' at the end of the section header",
+        snprintf(r->errbuf, r->errbuf_size, "%s:%u: missing ']' at the end of the section header",
                  r->path, r->line);
         return -EINVAL;
     }
     text[length - 1] = '\0';
     const char *name = trim(text + 1);
     if (*name == '\0' || strlen(name) >= sizeof(r->section)) {
-        snprintf(r->why, r->why_bytes,
+        snprintf(r->errbuf, r->errbuf_size,
                  "%s:%u: invalid section header: expected a name of 1 to %zu bytes, as in [port]",
                  r->path, r->line, sizeof(r->section) - 1);
         return -EINVAL;
@@ -75,7 +75,7 @@ static int read_section(struct reader *r, char *text)
 
 static int read_line(struct reader *r, char *text)
 {
-    cut_comment(text);
+    strip_comment(text);
     text = trim(text);
     if (*text == '\0')
         return 0;
@@ -83,7 +83,7 @@ static int read_line(struct reader *r, char *text)
         return read_section(r, text);
     char *equals = strchr(text, '=');
     if (equals == NULL || equals == text) {
-        snprintf(r->why, r->why_bytes,
+        snprintf(r->errbuf, r->errbuf_size,
                  "%s:%u: expected 'key = value' or '[section]', found '%.60s'", r->path, r->line,
                  text);
         return -EINVAL;
@@ -94,23 +94,25 @@ static int read_line(struct reader *r, char *text)
                                     .value = unquote(trim(equals + 1)),
                                     .line = r->line};
     if (entry.value == NULL) {
-        snprintf(r->why, r->why_bytes,
+        snprintf(r->errbuf, r->errbuf_size,
                  "%s:%u: the value of '%.60s' has an unterminated quote; close it or remove it",
                  r->path, r->line, entry.key);
         return -EINVAL;
     }
     if (r->section[0] == '\0') {
         snprintf(
-            r->why, r->why_bytes,
+            r->errbuf, r->errbuf_size,
             "%s:%u: option '%.60s' is outside any section; move it below a header such as [node]",
             r->path, r->line, entry.key);
         return -EINVAL;
     }
-    return r->take(r->argument, &entry, r->why, r->why_bytes);
+    return r->handler(r->argument, &entry, r->errbuf, r->errbuf_size);
 }
 
-/* Editors of other systems begin a file of UTF-8 with a byte order mark. */
-static size_t mark_bytes(const char *text)
+/*
+ * Return the length of the UTF-8 byte order mark that some editors prepend, or 0 if there is none.
+ */
+static size_t bom_length(const char *text)
 {
     static const char mark[] = "\xef\xbb\xbf";
     return strncmp(text, mark, strlen(mark)) == 0 ? strlen(mark) : 0;
@@ -119,35 +121,38 @@ static size_t mark_bytes(const char *text)
 static int read_lines(struct reader *r, FILE *file)
 {
     char *text = NULL;
-    size_t room = 0;
+    size_t capacity = 0;
     ssize_t length;
     int error = 0;
-    while (error == 0 && (length = getline(&text, &room, file)) >= 0) {
+    while (error == 0 && (length = getline(&text, &capacity, file)) >= 0) {
         r->line++;
         if (length > SL_CONFIG_LINE_BYTES_MAX || strlen(text) != (size_t)length) {
-            snprintf(r->why, r->why_bytes,
+            snprintf(r->errbuf, r->errbuf_size,
                      "%s:%u: line exceeds %d bytes or contains binary data; check the file path",
                      r->path, r->line, SL_CONFIG_LINE_BYTES_MAX);
             error = -EINVAL;
         } else {
-            error = read_line(r, text + (r->line == 1 ? mark_bytes(text) : 0));
+            error = read_line(r, text + (r->line == 1 ? bom_length(text) : 0));
         }
     }
     if (error == 0 && ferror(file)) {
         error = -errno;
-        snprintf(r->why, r->why_bytes, "%s: cannot read: %s", r->path,
+        snprintf(r->errbuf, r->errbuf_size, "%s: cannot read: %s", r->path,
                  error == -EISDIR ? SL_IS_A_FOLDER : strerror(-error));
     }
     free(text);
     return error;
 }
 
-int sl_config_file_read(const char *path, sl_config_entry_fn take, void *argument, char *why,
-                        size_t why_bytes)
+int sl_config_file_read(const char *path, sl_config_entry_fn handler, void *argument, char *errbuf,
+                        size_t errbuf_size)
 {
-    struct reader r = {
-        .path = path, .why = why, .why_bytes = why_bytes, .take = take, .argument = argument};
-    /* A plain open() waits for the writer of a pipe. */
+    struct reader r = {.path = path,
+                       .errbuf = errbuf,
+                       .errbuf_size = errbuf_size,
+                       .handler = handler,
+                       .argument = argument};
+    /* Use a blocking open, so that the file can be a pipe whose writer has not started yet. */
     FILE *file = fopen(path, "re");
     const int fd = file != NULL ? 0 : errno == EACCES ? sl_broker_read(path) : -errno;
     if (fd > 0)
@@ -155,7 +160,7 @@ int sl_config_file_read(const char *path, sl_config_entry_fn take, void *argumen
     if (file == NULL) {
         int error = fd < 0 ? fd : -ENOMEM;
         snprintf(
-            why, why_bytes, "%s: cannot open: %s; %s", path, strerror(-error),
+            errbuf, errbuf_size, "%s: cannot open: %s; %s", path, strerror(-error),
             error == -EACCES
                 ? "run as root, or make the file readable by this user"
                 : "specify the file with --config, or create one with `starlingd --print-config`");

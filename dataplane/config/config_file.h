@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The syntax of a configuration file: [section], key = value, and comments from '#' (at the start
- * of a line or after a blank) to the end of the line. option_table.h says what sections and keys
- * mean. Control thread, before the node starts.
+ * INI-style configuration file parser. A '#' starts a comment at the beginning of a line or after
+ * whitespace. option_table.h defines the sections and options. Runs on the control thread.
  */
 #include <stddef.h>
 #include <sys/cdefs.h>
@@ -15,16 +14,18 @@ __BEGIN_DECLS
 /* One assignment; its strings are valid during the call only. */
 struct sl_config_entry {
     const char *section, *key, *value;
-    unsigned line; /* from 1 */
+    unsigned line; /* 1-based */
 };
 
-/* Takes an entry; anything but 0 stops the reading. Writes its own `errbuf`. */
+/* Callback for each entry. To stop parsing, write a message to `errbuf` and return nonzero. */
 typedef int (*sl_config_entry_fn)(void *argument, const struct sl_config_entry *entry, char *errbuf,
-                                  size_t why_bytes);
+                                  size_t errbuf_size);
 
-/* Hands every assignment of the file to `take`, in order. Returns 0, what `take` returned, or
-   -errno and one sentence in `errbuf` that begins with the file and, for bad syntax, the line. */
-int sl_config_file_read(const char *path, sl_config_entry_fn take, void *argument, char *errbuf,
-                        size_t why_bytes);
+/*
+ * Call `handler` for each assignment in the file, in order. Return 0, the handler's nonzero result,
+ * or -errno. The message in `errbuf` starts with the path and, for a syntax error, the line number.
+ */
+int sl_config_file_read(const char *path, sl_config_entry_fn handler, void *argument, char *errbuf,
+                        size_t errbuf_size);
 
 __END_DECLS

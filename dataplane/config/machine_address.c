@@ -11,8 +11,8 @@
 
 #include "ports/os/own_address.h"
 
-#define OWN_ADDRESSES_MAX 8 /* addresses of the machine that a seed tries */
-#define SILENT_PROBES     3 /* probes without an answer show that IPv4 does not work */
+#define OWN_ADDRESSES_MAX 8 /* maximum number of local addresses that a seed node tries */
+#define SILENT_PROBES     3 /* unanswered probes after which IPv4 is considered broken */
 
 void sl_machine_address_note_seeds(struct sl_address_search *s, const struct sl_options *o,
                                    const struct sl_seed_state *states, uint32_t count)
@@ -41,87 +41,97 @@ static struct sl_address_query build_query(const struct sl_options *o,
     };
 }
 
-/* The kernel lends an interface without an address that of another one. With two planes, that is
- * the other plane's. */
-static bool is_borrowed(const struct sl_options *o, bool is_v6, const struct sl_own_address *found)
+/*
+ * If an interface has no address, the kernel selects a source address from another interface. With
+ * two planes, that address belongs to the other plane.
+ */
+static bool is_from_other_interface(const struct sl_options *o, bool is_v6,
+                                    const struct sl_own_address *found)
 {
     char name[IFNAMSIZ];
     return sl_options_has_planes(o) && found->set &&
            !sl_own_address_interface(o->port.device, is_v6, found->ip, name);
 }
 
-static struct sl_address_choice find(const struct sl_options *o, const struct sl_address_search *s,
-                                     bool is_v6, bool *has_seed)
+static struct sl_address_choice select_address(const struct sl_options *o,
+                                               const struct sl_address_search *s, bool is_v6,
+                                               bool *has_seed)
 {
     const struct sl_address_query query = build_query(o, s);
     struct sl_address_choice c = sl_address_select(&query, is_v6, has_seed);
-    if (is_borrowed(o, is_v6, &c.own))
+    if (is_from_other_interface(o, is_v6, &c.own))
         c.own = (struct sl_own_address){.set = false};
     return c;
 }
 
-static enum sl_own_state state_of(const struct sl_options *o, bool is_v6)
+static enum sl_own_state get_address_state(const struct sl_options *o, bool is_v6)
 {
     const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
     return sl_own_address_state(o->port.device, is_v6, f->address);
 }
 
-/* A guessed address is accepted only while no route has shown a better one. Later a guess would
- * mislead: a machine that lost its address still has the address of a container bridge. */
-static void judge_guess(const struct sl_options *o, bool is_v6, struct sl_own_address *found,
-                        const struct sl_own_address *other, bool has_seed)
+/*
+ * Accept a guessed address only if no route lookup has ever produced one. Otherwise, a host that
+ * loses its address could switch to an unrelated one, such as that of a container bridge.
+ */
+static void validate_guess(const struct sl_options *o, bool is_v6, struct sl_own_address *found,
+                           const struct sl_own_address *other, bool has_seed)
 {
-    const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
+    const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
     if (!found->is_guess)
         return;
-    /* Only the route is gone. */
-    if (o->had_route && now->set && state_of(o, is_v6) != SL_OWN_MISSING)
-        memcpy(found->ip, now->address, sizeof(found->ip));
+    /* Keep the current address if only its route has disappeared. */
+    if (o->had_route && current->set && get_address_state(o, is_v6) != SL_OWN_MISSING)
+        memcpy(found->ip, current->address, sizeof(found->ip));
     else if (other->set && !other->is_guess)
         *found = sl_own_address_beside(other, is_v6);
     else if (o->had_route || has_seed)
         found->set = false;
 }
 
-static bool is_same(const struct sl_options_family *f, const struct sl_own_address *found)
+static bool is_same_address(const struct sl_options_family *f, const struct sl_own_address *found)
 {
     return f->set == found->set &&
            (!f->set || memcmp(f->address, found->ip, sizeof(found->ip)) == 0);
 }
 
-static void take(struct sl_options_family *f, const struct sl_own_address *found)
+static void set_address(struct sl_options_family *f, const struct sl_own_address *found)
 {
     f->set = found->set;
     memcpy(f->address, found->ip, sizeof(f->address));
 }
 
-/* Behind a router that translates addresses, others reach the node elsewhere. */
-static void claim(const struct sl_endpoint *own, const struct sl_endpoint *advertised,
-                  struct sl_endpoint *claimed, struct sl_endpoint *bound)
+/* Set the advertised and bound endpoints, which differ if the node is behind NAT. */
+static void set_endpoints(const struct sl_endpoint *own, const struct sl_endpoint *advertised,
+                          struct sl_endpoint *claimed, struct sl_endpoint *bound)
 {
-    static const uint8_t nobody[16];
+    static const uint8_t unspecified[16];
     bool is_translated =
-        sl_endpoint_is_set(own) && memcmp(advertised->ip, nobody, sizeof(nobody)) != 0;
+        sl_endpoint_is_set(own) && memcmp(advertised->ip, unspecified, sizeof(unspecified)) != 0;
     *claimed = is_translated ? *advertised : *own;
     *bound = is_translated ? *own : (struct sl_endpoint){.port = 0};
     if (is_translated && claimed->port == 0)
         claimed->port = own->port;
 }
 
-/* Each address that is configured must be there, or its socket would not open. */
-static bool lacks_configured(const struct sl_options *o)
+/* Every configured address must exist on the host, or binding its socket would fail. */
+static bool is_configured_address_missing(const struct sl_options *o)
 {
-    return (o->v4.set && state_of(o, false) == SL_OWN_MISSING) ||
-           (o->v6.set && state_of(o, true) == SL_OWN_MISSING);
+    return (o->v4.set && get_address_state(o, false) == SL_OWN_MISSING) ||
+           (o->v6.set && get_address_state(o, true) == SL_OWN_MISSING);
 }
 
-/* Packets for a configured address may arrive on any interface, unless the port names one, or is
- * one of two. */
+/*
+ * Packets for a configured address can arrive on any interface, unless the port is bound to one or
+ * the node has two planes.
+ */
 bool sl_machine_address_has_link(const struct sl_options *o)
 {
-    bool has_ways = !o->finds_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
-    return !o->lacks_address && (has_ways || (o->v4.set && state_of(o, false) == SL_OWN_USABLE) ||
-                                 (o->v6.set && state_of(o, true) == SL_OWN_USABLE));
+    bool any_interface =
+        !o->finds_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
+    return !o->lacks_address &&
+           (any_interface || (o->v4.set && get_address_state(o, false) == SL_OWN_USABLE) ||
+            (o->v6.set && get_address_state(o, true) == SL_OWN_USABLE));
 }
 
 /* Reads the name and MTU of the interface that has the address `ip`. */
@@ -170,20 +180,22 @@ void sl_machine_address_say_lack(const struct sl_options *o, char *out, size_t b
         snprintf(out, bytes, "the address configured in %s.address (see `ip address`)", section);
 }
 
-/* A group's address comes and goes with its lease, so the node must not live on it. The kernel
- * offers it if the machine has no other address of that family or network. */
-static void avoid_groups(const struct sl_options *o, bool is_v6, struct sl_own_address *found)
+/*
+ * Never use a VIP as the node's address, because it moves with the lease. The kernel selects a VIP
+ * as the source if the host has no other address in that family or subnet.
+ */
+static void exclude_vips(const struct sl_options *o, bool is_v6, struct sl_own_address *found)
 {
-    const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
+    const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
     for (uint32_t i = 0; i < o->ownership.group_count && found->set; i++) {
-        if (!is_same(is_v6 ? &o->groups[i].v6 : &o->groups[i].v4, found))
+        if (!is_same_address(is_v6 ? &o->groups[i].v6 : &o->groups[i].v4, found))
             continue;
-        found->set = now->set && state_of(o, is_v6) != SL_OWN_MISSING;
-        memcpy(found->ip, now->address, sizeof(found->ip));
+        found->set = current->set && get_address_state(o, is_v6) != SL_OWN_MISSING;
+        memcpy(found->ip, current->address, sizeof(found->ip));
     }
 }
 
-static struct sl_prefix network_of(bool is_v6, const uint8_t *ip)
+static struct sl_prefix find_subnet(bool is_v6, const uint8_t *ip)
 {
     struct sl_address_list list = sl_own_address_list(is_v6);
     struct sl_prefix network = {.bits = 128};
@@ -196,87 +208,90 @@ static struct sl_prefix network_of(bool is_v6, const uint8_t *ip)
     return network;
 }
 
-/* Whether a seed is in the network of this machine's address `ip`. */
-static bool is_beside_seed(const struct sl_options *o, const struct sl_address_search *s,
-                           bool is_v6, const uint8_t *ip)
+/* Return true if a seed is in the same subnet as the local address `ip`. */
+static bool is_in_seed_subnet(const struct sl_options *o, const struct sl_address_search *s,
+                              bool is_v6, const uint8_t *ip)
 {
-    const struct sl_prefix network = network_of(is_v6, ip);
+    const struct sl_prefix network = find_subnet(is_v6, ip);
     const struct sl_address_query query = build_query(o, s);
-    bool is_beside = false, has_seed = false;
-    for (uint32_t i = 0; i < o->seed_count && !is_beside; i++) {
-        const struct sl_seed_place place = sl_address_locate_seed(&query, i, is_v6, &has_seed);
-        is_beside = place.exists && place.at.port != 0 && sl_prefix_has(&network, place.at.ip);
+    bool in_subnet = false, has_seed = false;
+    for (uint32_t i = 0; i < o->seed_count && !in_subnet; i++) {
+        const struct sl_seed_place seed = sl_address_locate_seed(&query, i, is_v6, &has_seed);
+        in_subnet = seed.exists && seed.at.port != 0 && sl_prefix_has(&network, seed.at.ip);
     }
-    return is_beside;
+    return in_subnet;
 }
 
-/* Members may answer at a substitute too, such as a management card's address. The node leaves it
- * for the address that it has lost, or for one in its seeds' network that comes late. */
-static bool is_better(const struct sl_options *o, const struct sl_address_search *s, bool is_v6,
-                      const struct sl_own_address *found)
+/*
+ * A fallback address, such as that of a management NIC, may work well enough to be confirmed.
+ * Abandon it if the previously lost address returns, or if an address in a seed's subnet appears.
+ */
+static bool is_better_address(const struct sl_options *o, const struct sl_address_search *s,
+                              bool is_v6, const struct sl_own_address *found)
 {
-    const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
-    if (!found->set || is_same(now, found) ||
+    const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
+    if (!found->set || is_same_address(current, found) ||
         sl_own_address_state(o->port.device, is_v6, found->ip) != SL_OWN_USABLE)
         return false;
-    return is_same(&s->lost[is_v6], found) ||
-           (!is_beside_seed(o, s, is_v6, now->address) && is_beside_seed(o, s, is_v6, found->ip));
+    return is_same_address(&s->lost[is_v6], found) ||
+           (!is_in_seed_subnet(o, s, is_v6, current->address) &&
+            is_in_seed_subnet(o, s, is_v6, found->ip));
 }
 
-/* An address at which members have answered stays while the machine has it, and no better one. */
-static void hold(const struct sl_options *o, const struct sl_address_search *s, bool is_v6,
-                 struct sl_address_choice *c)
+/* Keep an address to which members have replied, unless it is gone or a better one exists. */
+static void prefer_confirmed_address(const struct sl_options *o, const struct sl_address_search *s,
+                                     bool is_v6, struct sl_address_choice *c)
 {
-    const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
-    if (!s->is_held[is_v6] || !now->set || state_of(o, is_v6) == SL_OWN_MISSING ||
-        (is_v6 && c->own.set && sl_own_address_is_deprecated(now->address)) ||
-        is_better(o, s, is_v6, &c->own))
+    const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
+    if (!s->is_held[is_v6] || !current->set || get_address_state(o, is_v6) == SL_OWN_MISSING ||
+        (is_v6 && c->own.set && sl_own_address_is_deprecated(current->address)) ||
+        is_better_address(o, s, is_v6, &c->own))
         return;
     *c = (struct sl_address_choice){{.set = true}, "members have replied to that address", ""};
-    memcpy(c->own.ip, now->address, sizeof(c->own.ip));
+    memcpy(c->own.ip, current->address, sizeof(c->own.ip));
 }
 
-/* Finds the addresses of both families. Returns whether there is one. */
-static bool find_both(struct sl_options *o, const struct sl_address_search *s,
-                      struct sl_address_choice *v4, struct sl_address_choice *v6)
+/* Select an address in each family. Return true if at least one was found. */
+static bool select_both_families(struct sl_options *o, const struct sl_address_search *s,
+                                 struct sl_address_choice *v4, struct sl_address_choice *v6)
 {
     bool has_seed = false;
-    *v4 = find(o, s, false, &has_seed);
-    *v6 = find(o, s, true, &has_seed);
+    *v4 = select_address(o, s, false, &has_seed);
+    *v6 = select_address(o, s, true, &has_seed);
     const struct sl_own_address found4 = v4->own;
     o->had_route |= (found4.set && !found4.is_guess) || (v6->own.set && !v6->own.is_guess);
-    judge_guess(o, false, &v4->own, &v6->own, has_seed);
-    judge_guess(o, true, &v6->own, &found4, has_seed);
-    avoid_groups(o, false, &v4->own);
-    avoid_groups(o, true, &v6->own);
+    validate_guess(o, false, &v4->own, &v6->own, has_seed);
+    validate_guess(o, true, &v6->own, &found4, has_seed);
+    exclude_vips(o, false, &v4->own);
+    exclude_vips(o, true, &v6->own);
     return v4->own.set || v6->own.set;
 }
 
-/* With two planes, all seeds may be in the other one. They then say nothing about this one. */
+/* Select an address without regard to the seeds, which may all be on the other plane. */
 static void find_without_seeds(const struct sl_options *o, struct sl_own_address *v4,
                                struct sl_own_address *v6)
 {
-    const struct sl_endpoint nobody = {.port = 0};
+    const struct sl_endpoint unspecified = {.port = 0};
     for (int is_v6 = 0; is_v6 < 2 && !v4->set; is_v6++) {
         struct sl_own_address *found = is_v6 ? v6 : v4;
-        *found = sl_own_address_find(o->port.device, is_v6, &nobody);
-        found->set &= !is_borrowed(o, is_v6, found);
-        avoid_groups(o, is_v6, found);
+        *found = sl_own_address_find(o->port.device, is_v6, &unspecified);
+        found->set &= !is_from_other_interface(o, is_v6, found);
+        exclude_vips(o, is_v6, found);
     }
 }
 
-static void choose(struct sl_options *o, const struct sl_address_search *s,
-                   struct sl_address_choice *v4, struct sl_address_choice *v6)
+static void choose_addresses(struct sl_options *o, const struct sl_address_search *s,
+                             struct sl_address_choice *v4, struct sl_address_choice *v6)
 {
-    /* A name server's answer must not take a working node's last address away. */
-    if (!find_both(o, s, v4, v6))
-        find_both(o, NULL, v4, v6);
+    /* Retry without DNS results, so that a DNS change cannot leave the node with no address. */
+    if (!select_both_families(o, s, v4, v6))
+        select_both_families(o, NULL, v4, v6);
     if (!v4->own.set && !v6->own.set && sl_options_has_planes(o))
         find_without_seeds(o, &v4->own, &v6->own);
     if (s == NULL)
         return;
-    hold(o, s, false, v4);
-    hold(o, s, true, v6);
+    prefer_confirmed_address(o, s, false, v4);
+    prefer_confirmed_address(o, s, true, v6);
     if (s->shuns_v4 && v6->own.set) {
         v4->own.set = false;
         *v6 = (struct sl_address_choice){v6->own, "members do not reply over IPv4", ""};
@@ -286,37 +301,39 @@ static void choose(struct sl_options *o, const struct sl_address_search *s,
 bool sl_machine_address_take(struct sl_options *o, struct sl_address_search *s)
 {
     if (!o->finds_address) {
-        o->lacks_address = lacks_configured(o);
+        o->lacks_address = is_configured_address_missing(o);
         return false;
     }
     struct sl_address_choice v4, v6;
     struct sl_endpoint own4 = {.port = 0}, own6 = own4;
-    choose(o, s, &v4, &v6);
+    choose_addresses(o, s, &v4, &v6);
     const struct sl_address_choice *first = v4.own.set ? &v4 : &v6;
     snprintf(o->address_reason, sizeof(o->address_reason), "%s%.100s", first->reason, first->seed);
     o->lacks_address = !first->own.set;
-    if (o->lacks_address || (is_same(&o->v4, &v4.own) && is_same(&o->v6, &v6.own)))
+    if (o->lacks_address || (is_same_address(&o->v4, &v4.own) && is_same_address(&o->v6, &v6.own)))
         return false;
     for (int is_v6 = 0; is_v6 < 2 && s != NULL; is_v6++) {
-        const struct sl_options_family *now = is_v6 ? &o->v6 : &o->v4;
-        if (s->is_held[is_v6] && now->set && state_of(o, is_v6) == SL_OWN_MISSING)
-            s->lost[is_v6] = *now;
-        s->is_held[is_v6] &= is_same(now, is_v6 ? &v6.own : &v4.own);
+        const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
+        if (s->is_held[is_v6] && current->set && get_address_state(o, is_v6) == SL_OWN_MISSING)
+            s->lost[is_v6] = *current;
+        s->is_held[is_v6] &= is_same_address(current, is_v6 ? &v6.own : &v4.own);
     }
-    take(&o->v4, &v4.own);
-    take(&o->v6, &v6.own);
+    set_address(&o->v4, &v4.own);
+    set_address(&o->v6, &v6.own);
     if (v4.own.set)
         own4 = sl_endpoint_v4(v4.own.ip, (uint16_t)o->udp_port);
     if (v6.own.set)
         own6 = sl_endpoint_v6(v6.own.ip, (uint16_t)o->udp_port);
-    claim(&own4, &o->advertise_v4, &o->config.v4, &o->config.bound_v4);
-    claim(&own6, &o->advertise_v6, &o->config.v6, &o->config.bound_v6);
+    set_endpoints(&own4, &o->advertise_v4, &o->config.v4, &o->config.bound_v4);
+    set_endpoints(&own6, &o->advertise_v6, &o->config.v6, &o->config.bound_v6);
     return true;
 }
 
-/* A node with both families asks its seeds in both, but probes members over IPv4 if they have it.
- * So it gives up IPv4 only after such probes have failed. With two planes, an answer says nothing
- * about the other port. */
+/*
+ * A dual-stack node contacts its seeds over both families but prefers IPv4 for probes, so it
+ * abandons IPv4 only after those probes fail. Skip the search with two planes, where a reply may
+ * have used the other plane.
+ */
 bool sl_machine_address_try_next(struct sl_options *o, struct sl_address_search *s)
 {
     if (!o->finds_address || sl_options_has_planes(o))
@@ -326,10 +343,10 @@ bool sl_machine_address_try_next(struct sl_options *o, struct sl_address_search 
         s->shuns_v4 = true;
         return sl_machine_address_take(o, s);
     }
-    const uint32_t turns = o->seed_count + (s->is_named ? OWN_ADDRESSES_MAX : 0);
-    for (uint32_t i = 0; i < turns && s->seen.answered == 0; i++) {
+    const uint32_t max_attempts = o->seed_count + (s->is_named ? OWN_ADDRESSES_MAX : 0);
+    for (uint32_t i = 0; i < max_attempts && s->seen.answered == 0; i++) {
         s->shuns_v4 = false;
-        s->turn = (s->turn + 1) % turns;
+        s->turn = (s->turn + 1) % max_attempts;
         if (sl_machine_address_take(o, s))
             return true;
     }

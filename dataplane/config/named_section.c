@@ -26,7 +26,8 @@ void sl_section_set_defaults(const struct sl_named_section *s, struct sl_options
     }
 }
 
-static int refuse_key(const struct sl_named_section *s, const char *key, char *errbuf, size_t size)
+static int reject_unknown_option(const struct sl_named_section *s, const char *key, char *errbuf,
+                                 size_t size)
 {
     uint32_t best = sl_typo_tolerance(key) + 1;
     const char *near = NULL;
@@ -61,7 +62,7 @@ int sl_section_parse(const struct sl_named_section *s, struct sl_options *o, uin
             return 0;
         return sl_option_refuse(errbuf, size, "%s = %.60s: %s", row.key, entry->value, reason);
     }
-    return refuse_key(s, entry->key, errbuf, size);
+    return reject_unknown_option(s, entry->key, errbuf, size);
 }
 
 void sl_section_print(const struct sl_named_section *s, FILE *out)

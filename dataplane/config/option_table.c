@@ -234,19 +234,19 @@ static bool is_section(const char *section)
     return known;
 }
 
-/* [port2], [plane.b] and the like. */
-static bool means_second_port(const char *section)
+/* Match likely misspellings of [port.b], such as [port2] and [plane.b]. */
+static bool resembles_port_b(const char *section)
 {
     const size_t length = strlen(section);
     return strncmp(section, "plane", 5) == 0 ||
            (strncmp(section, "port", 4) == 0 && strchr("2bB", section[length - 1]) != NULL);
 }
 
-static const char *nearest_section(const char *section)
+static const char *find_similar_section(const char *section)
 {
     if (sl_renamed_section(section) != NULL)
         return sl_renamed_section(section);
-    if (means_second_port(section))
+    if (resembles_port_b(section))
         return "port.b";
     uint32_t best = sl_typo_tolerance(section) + 1;
     const char *found = NULL;
@@ -260,8 +260,11 @@ static const char *nearest_section(const char *section)
     return found;
 }
 
-/* Finds a key that contains `key`, as gossip_fanout contains "fanout". section: NULL means any. */
-static const struct sl_option *longer_key(const char *section, const char *key)
+/*
+ * Find an option whose name contains `key`, such as gossip_fanout for "fanout". A NULL `section`
+ * matches any section.
+ */
+static const struct sl_option *find_option_by_substring(const char *section, const char *key)
 {
     for (uint32_t i = 0; i < sl_option_count() && strlen(key) >= 4; i++) {
         const struct sl_option *o = sl_option_at(i);
@@ -271,29 +274,31 @@ static const struct sl_option *longer_key(const char *section, const char *key)
     return NULL;
 }
 
-/* Finds the most similar key. A key of another section counts only if its name is equal and
- * `section` has no such key. section: NULL means any. */
-static const struct sl_option *nearest_key(const char *section, const char *key)
+/*
+ * Find the option with the most similar name. An option in another section must match exactly. A
+ * NULL `section` matches any section.
+ */
+static const struct sl_option *find_similar_option(const char *section, const char *key)
 {
     uint32_t best = 2 * sl_typo_tolerance(key) + 2;
     const struct sl_option *found = NULL;
     for (uint32_t i = 0; i < sl_option_count(); i++) {
         const struct sl_option *o = sl_option_at(i);
         uint32_t d = sl_typo_distance(key, o->key);
-        bool here = section == NULL || strcmp(o->section, section) == 0;
-        uint32_t cost = 2 * d + !here;
-        if (cost < best && (here || d == 0)) {
+        bool in_section = section == NULL || strcmp(o->section, section) == 0;
+        uint32_t cost = 2 * d + !in_section;
+        if (cost < best && (in_section || d == 0)) {
             best = cost;
             found = o;
         }
     }
-    return found != NULL ? found : longer_key(section, key);
+    return found != NULL ? found : find_option_by_substring(section, key);
 }
 
 static void suggest_section(const char *section, const char *key, char *out, size_t out_bytes)
 {
-    const char *near = nearest_section(section);
-    const struct sl_option *option = nearest_key(NULL, key);
+    const char *near = find_similar_section(section);
+    const struct sl_option *option = find_similar_option(NULL, key);
     if (near != NULL)
         snprintf(out, out_bytes, "; did you mean [%s]?", near);
     else if (option != NULL)
@@ -305,7 +310,7 @@ static void suggest_section(const char *section, const char *key, char *out, siz
 
 void sl_option_suggest(const char *section, const char *key, char *out, size_t out_bytes)
 {
-    const struct sl_option *option = nearest_key(section, key);
+    const struct sl_option *option = find_similar_option(section, key);
     const struct sl_rename *renamed = sl_renamed_option(section, key);
     if (sl_renamed_section(section) != NULL)
         snprintf(out, out_bytes, "; the section was renamed to [%s]", sl_renamed_section(section));
@@ -324,8 +329,8 @@ void sl_option_suggest(const char *section, const char *key, char *out, size_t o
 void sl_option_suggest_flag(const char *section, const char *key, char *out, size_t out_bytes)
 {
     if (section != NULL && !is_section(section))
-        section = nearest_section(section);
-    const struct sl_option *option = nearest_key(section, key);
+        section = find_similar_section(section);
+    const struct sl_option *option = find_similar_option(section, key);
     const struct sl_rename *renamed = sl_renamed_option(section, key);
     if (renamed != NULL && is_section(renamed->scope))
         snprintf(out, out_bytes, "; it was renamed to --%s.%s", renamed->scope, renamed->new_name);

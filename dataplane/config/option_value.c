@@ -25,8 +25,8 @@ static bool is_unicast(int family, const uint8_t *address)
     return memcmp(address, zero, 15) != 0 && address[0] != 0xff;
 }
 
-/* The reason why others cannot reach an IPv6 address, or take it for IPv4; NULL: there is none. */
-static const char *wrong_v6(const uint8_t *address)
+/* Return the reason that an IPv6 address is unsuitable for a node, or NULL if it is valid. */
+static const char *invalid_v6_reason(const uint8_t *address)
 {
     static const uint8_t mapped[12] = {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
     if (memcmp(address, mapped, sizeof(mapped)) == 0)
@@ -39,7 +39,7 @@ static const char *wrong_v6(const uint8_t *address)
 
 /* The first and the last address of an IPv4 network belong to no host (RFC 919), except in networks
  * of one or two addresses (RFC 3021). */
-static const char *wrong_v4(const uint8_t *address, uint64_t bits)
+static const char *invalid_v4_reason(const uint8_t *address, uint64_t bits)
 {
     uint32_t host, mask = bits < 31 ? UINT32_MAX >> bits : 0;
     memcpy(&host, address, sizeof(host));
@@ -51,11 +51,11 @@ static const char *wrong_v4(const uint8_t *address, uint64_t bits)
     return NULL;
 }
 
-static int parse_prefix(int family, const char *text, struct sl_options_family *field, char *why,
-                        size_t why_bytes)
+static int parse_prefix(int family, const char *text, struct sl_options_family *field, char *errbuf,
+                        size_t errbuf_size)
 {
-    const char *shape = family == AF_INET ? "192.0.2.1/24" : "2001:db8::1/64";
-    uint64_t most = family == AF_INET ? 32 : 128, bits;
+    const char *example = family == AF_INET ? "192.0.2.1/24" : "2001:db8::1/64";
+    uint64_t max = family == AF_INET ? 32 : 128, bits;
     char address[INET6_ADDRSTRLEN];
     const char *slash = strchr(text, '/');
 
@@ -64,53 +64,54 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
         return 0;
     }
     if (slash == NULL || (size_t)(slash - text) >= sizeof(address))
-        return sl_option_refuse(why, why_bytes, "expected an address and prefix length, such as %s",
-                                shape);
+        return sl_option_refuse(errbuf, errbuf_size,
+                                "expected an address and prefix length, such as %s", example);
     memcpy(address, text, (size_t)(slash - text));
     address[slash - text] = '\0';
     slash++;
     if (inet_pton(family, address, field->address) != 1 || !sl_digits_parse(&slash, &bits) ||
-        *slash != '\0' || bits < 1 || bits > most ||
+        *slash != '\0' || bits < 1 || bits > max ||
         !(is_unicast(family, field->address) ||
           (family == AF_INET && field->address[0] == IN_LOOPBACKNET)))
-        return sl_option_refuse(why, why_bytes,
-                                "expected a unicast address and prefix length, such as %s", shape);
-    const char *wrong =
-        family == AF_INET ? wrong_v4(field->address, bits) : wrong_v6(field->address);
-    if (wrong != NULL)
-        return sl_option_refuse(why, why_bytes, "this is %s", wrong);
+        return sl_option_refuse(errbuf, errbuf_size,
+                                "expected a unicast address and prefix length, such as %s",
+                                example);
+    const char *reason = family == AF_INET ? invalid_v4_reason(field->address, bits)
+                                           : invalid_v6_reason(field->address);
+    if (reason != NULL)
+        return sl_option_refuse(errbuf, errbuf_size, "this is %s", reason);
     field->prefix_bits = (uint8_t)bits;
     field->set = true;
     return 0;
 }
 
-static int parse_gateway(int family, const char *text, struct sl_options_family *field, char *why,
-                         size_t why_bytes)
+static int parse_gateway(int family, const char *text, struct sl_options_family *field,
+                         char *errbuf, size_t errbuf_size)
 {
     field->has_gateway = *text != '\0';
     if (!field->has_gateway)
         return 0;
     if (inet_pton(family, text, field->gateway) != 1 || !is_unicast(family, field->gateway))
-        return sl_option_refuse(why, why_bytes, "expected a unicast address, such as %s",
+        return sl_option_refuse(errbuf, errbuf_size, "expected a unicast address, such as %s",
                                 family == AF_INET ? "192.0.2.254" : "2001:db8::ff");
     return 0;
 }
 
-/* Port 0: none was written, so the port's own. */
-static int parse_advertise(int family, const char *text, struct sl_endpoint *field, char *why,
-                           size_t why_bytes)
+/* If the text has no UDP port, store 0, which later defaults to the local UDP port. */
+static int parse_advertise(int family, const char *text, struct sl_endpoint *field, char *errbuf,
+                           size_t errbuf_size)
 {
     struct sl_seed seed;
     memset(field, 0, sizeof(*field));
     if (*text == '\0')
         return 0;
-    int error = sl_seed_parse(text, 0, &seed, why, why_bytes);
-    bool good = error == 0 && seed.numeric &&
-                sl_endpoint_is_v4(&seed.endpoint) == (family == AF_INET) &&
-                is_unicast(family, seed.endpoint.ip + (family == AF_INET ? 12 : 0)) &&
-                (family == AF_INET || wrong_v6(seed.endpoint.ip) == NULL);
-    if (!good)
-        return sl_option_refuse(why, why_bytes,
+    int error = sl_seed_parse(text, 0, &seed, errbuf, errbuf_size);
+    bool valid = error == 0 && seed.numeric &&
+                 sl_endpoint_is_v4(&seed.endpoint) == (family == AF_INET) &&
+                 is_unicast(family, seed.endpoint.ip + (family == AF_INET ? 12 : 0)) &&
+                 (family == AF_INET || invalid_v6_reason(seed.endpoint.ip) == NULL);
+    if (!valid)
+        return sl_option_refuse(errbuf, errbuf_size,
                                 "expected a routable address with an optional UDP port, such as %s",
                                 family == AF_INET ? "203.0.113.7:7947" : "[2001:db8::7]:7947");
     *field = seed.endpoint;
@@ -127,23 +128,27 @@ const char *sl_option_next_word(const char **text, size_t *length)
     return *length > 0 ? word : NULL;
 }
 
-static int parse_tags(const char *text, char *field, char *why, size_t why_bytes)
+static int parse_tags(const char *text, char *field, char *errbuf, size_t errbuf_size)
 {
     field[0] = '\0';
-    return sl_tags_add(field, text, why, why_bytes);
+    return sl_tags_add(field, text, errbuf, errbuf_size);
 }
 
-static int parse_seeds(const char *text, struct sl_options *options, char *why, size_t why_bytes)
+static int parse_seeds(const char *text, struct sl_options *options, char *errbuf,
+                       size_t errbuf_size)
 {
     const char *word;
     size_t length;
     options->seed_count = 0;
     while ((word = sl_option_next_word(&text, &length)) != NULL) {
         char copy[SL_SEED_BYTES_MAX + 2];
-        /* One byte too many is kept, so that a word too long is refused and not cut. */
+        /*
+         * The buffer has one spare byte, so that an overlong seed is rejected rather than
+         * truncated.
+         */
         snprintf(copy, sizeof(copy), "%.*s", (int)length, word);
         int error = sl_seed_append(options->seeds, &options->seed_count, copy,
-                                   (uint16_t)options->udp_port, why, why_bytes);
+                                   (uint16_t)options->udp_port, errbuf, errbuf_size);
         if (error)
             return error;
     }
@@ -151,26 +156,26 @@ static int parse_seeds(const char *text, struct sl_options *options, char *why, 
 }
 
 int sl_option_take_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length,
-                        char *why, size_t why_bytes)
+                        char *errbuf, size_t errbuf_size)
 {
     if (!sl_name_is_valid(word, length))
-        return sl_option_refuse(why, why_bytes, "'%.*s' is not a valid member name",
+        return sl_option_refuse(errbuf, errbuf_size, "'%.*s' is not a valid member name",
                                 length < 64 ? (int)length : 64, word);
     memcpy(name, word, length);
     return 0;
 }
 
 int sl_option_parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1], uint32_t *count,
-                          uint32_t most, char *why, size_t why_bytes)
+                          uint32_t max, char *errbuf, size_t errbuf_size)
 {
     const char *word;
     size_t length;
     int error = 0;
     *count = 0;
     while (error == 0 && (word = sl_option_next_word(&text, &length)) != NULL) {
-        if (*count == most)
-            return sl_option_refuse(why, why_bytes, "cannot list more than %u members", most);
-        error = sl_option_take_name(names[(*count)++], word, length, why, why_bytes);
+        if (*count == max)
+            return sl_option_refuse(errbuf, errbuf_size, "cannot list more than %u members", max);
+        error = sl_option_take_name(names[(*count)++], word, length, errbuf, errbuf_size);
     }
     return error;
 }
@@ -189,23 +194,25 @@ static int add_cpus(struct sl_options *options, uint64_t first, uint64_t last)
     return 0;
 }
 
-static int parse_cpus(const char *text, struct sl_options *options, char *why, size_t why_bytes)
+static int parse_cpus(const char *text, struct sl_options *options, char *errbuf,
+                      size_t errbuf_size)
 {
     const char *word;
     size_t length;
     options->cpu_count = 0;
     while ((word = sl_option_next_word(&text, &length)) != NULL) {
         uint64_t first, last;
-        bool good = sl_digits_parse(&word, &first);
+        bool valid = sl_digits_parse(&word, &first);
         last = first;
-        if (good && *word == '-') {
+        if (valid && *word == '-') {
             word++;
-            good = sl_digits_parse(&word, &last);
+            valid = sl_digits_parse(&word, &last);
         }
-        if (!good || word != text || last < first || last > 1023 ||
+        if (!valid || word != text || last < first || last > 1023 ||
             add_cpus(options, first, last) != 0)
             return sl_option_refuse(
-                why, why_bytes, "expected up to %d distinct CPU numbers below 1024, such as 2,4-7",
+                errbuf, errbuf_size,
+                "expected up to %d distinct CPU numbers below 1024, such as 2,4-7",
                 SL_WORKERS_MAX + 1);
     }
     return 0;
@@ -213,21 +220,21 @@ static int parse_cpus(const char *text, struct sl_options *options, char *why, s
 
 /* ---- all types ---- */
 
-int sl_option_refuse(char *why, size_t why_bytes, const char *format, ...)
+int sl_option_refuse(char *errbuf, size_t errbuf_size, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(why, why_bytes, format, arguments);
+    vsnprintf(errbuf, errbuf_size, format, arguments);
     va_end(arguments);
     return -EINVAL;
 }
 
-static int parse_mode(const char *text, uint32_t *field, char *why, size_t why_bytes)
+static int parse_mode(const char *text, uint32_t *field, char *errbuf, size_t errbuf_size)
 {
     char *end;
     unsigned long mode = strtoul(text, &end, 8);
     if (!isdigit((unsigned char)*text) || *end != '\0' || mode > 0777 || (mode & 0600) != 0600)
-        return sl_option_refuse(why, why_bytes,
+        return sl_option_refuse(errbuf, errbuf_size,
                                 "expected an octal mode with read and write permission for the "
                                 "owner, such as 0660 or 0600");
     *field = (uint32_t)mode;
@@ -248,17 +255,18 @@ static int parse_memory(const struct sl_option *o, const char *text, uint32_t *f
     return 0;
 }
 
-/* Copies a string that terminals and JSON can show as it stands. */
-static int parse_string(const struct sl_option *o, const char *text, char *field, char *why,
-                        size_t why_bytes)
+/* Copy a string, rejecting control characters so that it is safe to print. */
+static int parse_string(const struct sl_option *o, const char *text, char *field, char *errbuf,
+                        size_t errbuf_size)
 {
     size_t length = strlen(text);
     if (length < o->least || length > o->most)
-        return sl_option_refuse(why, why_bytes, "length must be %" PRIu64 " to %" PRIu64 " bytes",
-                                o->least, o->most);
+        return sl_option_refuse(errbuf, errbuf_size,
+                                "length must be %" PRIu64 " to %" PRIu64 " bytes", o->least,
+                                o->most);
     for (size_t i = 0; i < length; i++) {
         if (iscntrl((unsigned char)text[i]))
-            return sl_option_refuse(why, why_bytes, "must not contain control characters");
+            return sl_option_refuse(errbuf, errbuf_size, "must not contain control characters");
     }
     memcpy(field, text, length + 1);
     return 0;
@@ -276,35 +284,35 @@ static int parse_word(const struct sl_option *o, const char *text, char *field, 
 }
 
 int sl_option_parse(const struct sl_option *o, const char *text, struct sl_options *options,
-                    char *why, size_t why_bytes)
+                    char *errbuf, size_t errbuf_size)
 {
     void *field = (char *)options + o->offset;
     const char *renamed = sl_renamed_value(o->key, text);
     if (renamed != NULL)
-        return sl_option_refuse(why, why_bytes, "this value was renamed to '%s'", renamed);
+        return sl_option_refuse(errbuf, errbuf_size, "this value was renamed to '%s'", renamed);
     switch (o->type) {
     case SL_OPTION_STRING:
-        return parse_string(o, text, field, why, why_bytes);
+        return parse_string(o, text, field, errbuf, errbuf_size);
     case SL_OPTION_TAGS:
-        return parse_tags(text, field, why, why_bytes);
+        return parse_tags(text, field, errbuf, errbuf_size);
     case SL_OPTION_WORD:
-        return parse_word(o, text, field, why, why_bytes);
+        return parse_word(o, text, field, errbuf, errbuf_size);
     case SL_OPTION_PORT:
         return text[0] == '\0' && o->fallback[0] == '\0'
                    ? 0
-                   : sl_port_spec_parse(text, field, why, why_bytes);
+                   : sl_port_spec_parse(text, field, errbuf, errbuf_size);
     case SL_OPTION_PREFIX4:
-        return parse_prefix(AF_INET, text, field, why, why_bytes);
+        return parse_prefix(AF_INET, text, field, errbuf, errbuf_size);
     case SL_OPTION_PREFIX6:
-        return parse_prefix(AF_INET6, text, field, why, why_bytes);
+        return parse_prefix(AF_INET6, text, field, errbuf, errbuf_size);
     case SL_OPTION_GATEWAY4:
-        return parse_gateway(AF_INET, text, field, why, why_bytes);
+        return parse_gateway(AF_INET, text, field, errbuf, errbuf_size);
     case SL_OPTION_GATEWAY6:
-        return parse_gateway(AF_INET6, text, field, why, why_bytes);
+        return parse_gateway(AF_INET6, text, field, errbuf, errbuf_size);
     case SL_OPTION_ADVERTISE4:
-        return parse_advertise(AF_INET, text, field, why, why_bytes);
+        return parse_advertise(AF_INET, text, field, errbuf, errbuf_size);
     case SL_OPTION_ADVERTISE6:
-        return parse_advertise(AF_INET6, text, field, why, why_bytes);
+        return parse_advertise(AF_INET6, text, field, errbuf, errbuf_size);
     case SL_OPTION_NUMBER:
     case SL_OPTION_SIZE:
     case SL_OPTION_RATE:
@@ -313,17 +321,17 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
     case SL_OPTION_DURATION:
         return sl_value_parse(
             (struct sl_value_syntax){(enum sl_syntax_type)o->type, o->least, o->most, o->choices},
-            text, field, why, why_bytes);
+            text, field, errbuf, errbuf_size);
     case SL_OPTION_SEEDS:
-        return parse_seeds(text, options, why, why_bytes);
+        return parse_seeds(text, options, errbuf, errbuf_size);
     case SL_OPTION_CPUS:
-        return parse_cpus(text, options, why, why_bytes);
+        return parse_cpus(text, options, errbuf, errbuf_size);
     case SL_OPTION_MEMORY:
-        return parse_memory(o, text, field, why, why_bytes);
+        return parse_memory(o, text, field, errbuf, errbuf_size);
     case SL_OPTION_MODE:
-        return parse_mode(text, field, why, why_bytes);
+        return parse_mode(text, field, errbuf, errbuf_size);
     case SL_OPTION_LIST:
-        return o->list->parse(text, field, why, why_bytes);
+        return o->list->parse(text, field, errbuf, errbuf_size);
     }
     return -EINVAL;
 }
@@ -365,7 +373,7 @@ static bool families_are_equal(const struct sl_options_family *a, const struct s
                         memcmp(a->address, b->address, sizeof(a->address)) == 0));
 }
 
-/* The text alone would hide a changed secret. */
+/* Compare the options too, because secrets are redacted in `text`. */
 static bool specs_are_equal(const struct sl_port_spec *a, const struct sl_port_spec *b)
 {
     return strcmp(a->text, b->text) == 0 && strcmp(a->options, b->options) == 0;

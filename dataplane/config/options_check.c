@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Checks how the keys fit together, which no single key can say. */
+/* Validation of constraints that involve several options. */
 #include "dataplane/config/options_check.h"
 
 #include <errno.h>
@@ -41,20 +41,20 @@ void sl_options_where(const struct sl_options *options, const char *section, con
 int sl_check_refuse(const struct sl_option_check *c, const char *section, const char *key,
                     const char *format, ...)
 {
-    char where[PATH_MAX + 16], sentence[256];
+    char where[PATH_MAX + 16], message[256];
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(sentence, sizeof(sentence), format, arguments);
+    vsnprintf(message, sizeof(message), format, arguments);
     va_end(arguments);
     sl_options_where(c->options, section, key, where, sizeof(where));
     snprintf(c->why, c->why_bytes, "%s: [%s] %s: %s", where,
-             sl_options_section(c->options, section), key, sentence);
+             sl_options_section(c->options, section), key, message);
     return -EINVAL;
 }
 
 /* ---- ports ---- */
 
-static bool on_link(const struct sl_options_family *f)
+static bool is_gateway_on_link(const struct sl_options_family *f)
 {
     uint32_t bytes = f->prefix_bits / 8u, bits = f->prefix_bits % 8u;
     if (memcmp(f->address, f->gateway, bytes) != 0)
@@ -65,10 +65,10 @@ static bool on_link(const struct sl_options_family *f)
 static int check_family(const struct sl_option_check *c, const struct sl_options_family *f,
                         const char *address, const char *gateway)
 {
-    bool alone = f->prefix_bits == (f == &c->options->v4 ? 32 : 128);
+    bool is_host_prefix = f->prefix_bits == (f == &c->options->v4 ? 32 : 128);
     if (f == &c->options->v4 && f->set && f->address[0] == IN_LOOPBACKNET)
         return sl_check_refuse(c, "port", address, "a loopback address requires device = udp");
-    if (f->set && alone && !f->has_gateway)
+    if (f->set && is_host_prefix && !f->has_gateway)
         return sl_check_refuse(
             c, "port", address,
             "a host prefix has no on-link neighbors; use the subnet's prefix length, or set %s",
@@ -81,18 +81,19 @@ static int check_family(const struct sl_option_check *c, const struct sl_options
     if (memcmp(f->address, f->gateway, sizeof(f->address)) == 0)
         return sl_check_refuse(c, "port", gateway,
                                "this is the node's own %s; use the router's address", address);
-    if (!alone && !on_link(f))
+    if (!is_host_prefix && !is_gateway_on_link(f))
         return sl_check_refuse(c, "port", gateway,
                                "not in the same subnet as '%s'; correct one of them", address);
     return 0;
 }
 
-/* Sets the endpoint that the node claims: the port's, or the one by which others reach it. */
-static int claim(const struct sl_option_check *c, bool set, const struct sl_endpoint *advertised,
-                 const char *key, struct sl_endpoint *claimed, struct sl_endpoint *bound)
+/* Apply the `advertise` option, if set, and save the local endpoint in `bound`. */
+static int apply_advertise(const struct sl_option_check *c, bool set,
+                           const struct sl_endpoint *advertised, const char *key,
+                           struct sl_endpoint *claimed, struct sl_endpoint *bound)
 {
-    static const uint8_t nobody[16];
-    if (memcmp(advertised->ip, nobody, sizeof(nobody)) == 0)
+    static const uint8_t unspecified[16];
+    if (memcmp(advertised->ip, unspecified, sizeof(unspecified)) == 0)
         return 0;
     if (!set)
         return sl_check_refuse(
@@ -104,8 +105,8 @@ static int claim(const struct sl_option_check *c, bool set, const struct sl_endp
     return 0;
 }
 
-/* The kernel does the routing, so prefix lengths and gateways mean nothing there. */
-static int check_machine(const struct sl_option_check *c)
+/* Validate a kernel UDP port. The kernel handles routing and VLAN tagging. */
+static int check_kernel_port(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
     if (o->v4.has_gateway || o->v6.has_gateway)
@@ -125,7 +126,7 @@ static int check_machine(const struct sl_option_check *c)
 static int check_addresses(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
-    int error = o->port.kind == SL_PORT_UDP ? check_machine(c) : 0;
+    int error = o->port.kind == SL_PORT_UDP ? check_kernel_port(c) : 0;
     if (error != 0 || o->finds_address)
         return error;
     if (!o->v4.set && !o->v6.set)
@@ -141,11 +142,11 @@ static int check_addresses(const struct sl_option_check *c)
     if (o->v6.set)
         o->config.v6 = sl_endpoint_v6(o->v6.address, (uint16_t)o->udp_port);
     if (error == 0)
-        error =
-            claim(c, o->v4.set, &o->advertise_v4, "advertise", &o->config.v4, &o->config.bound_v4);
+        error = apply_advertise(c, o->v4.set, &o->advertise_v4, "advertise", &o->config.v4,
+                                &o->config.bound_v4);
     if (error == 0)
-        error =
-            claim(c, o->v6.set, &o->advertise_v6, "advertise6", &o->config.v6, &o->config.bound_v6);
+        error = apply_advertise(c, o->v6.set, &o->advertise_v6, "advertise6", &o->config.v6,
+                                &o->config.bound_v6);
     return error;
 }
 
@@ -178,14 +179,14 @@ static int check_port(const struct sl_option_check *c)
     return 0;
 }
 
-static struct sl_endpoint stand_in(const struct sl_options *o)
+static struct sl_endpoint placeholder_endpoint(const struct sl_options *o)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(o->config.cluster_name);
     const uint64_t id = sl_member_id(&cluster, o->config.name, strlen(o->config.name));
     return sl_stand_in(id, (uint16_t)o->udp_port);
 }
 
-static int check_one(const struct sl_option_check *c)
+static int check_plane(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
     if (sl_options_has_planes(o) && o->port.kind == SL_PORT_UDP && o->port.device[0] == '\0' &&
@@ -195,13 +196,13 @@ static int check_one(const struct sl_option_check *c)
             "with two planes, 'udp' is ambiguous; use udp:INTERFACE or set an address");
     const int error = check_addresses(c);
     if (o->lacks_address && o->finds_address)
-        o->config.v4 = stand_in(o);
+        o->config.v4 = placeholder_endpoint(o);
     return error ? error : check_port(c);
 }
 
 /* ---- plane b ---- */
 
-static void copy_second(const struct sl_options *o, struct sl_options *out)
+static void copy_plane_b_options(const struct sl_options *o, struct sl_options *out)
 {
     const struct sl_options_second *b = &o->second;
     const struct sl_endpoint none = {.port = 0};
@@ -232,19 +233,19 @@ void sl_options_claim(const struct sl_options *port, struct sl_config *config)
 
 void sl_options_of_second(const struct sl_options *options, struct sl_options *second)
 {
-    char why[SL_OPTIONS_WHY];
-    const struct sl_option_check c = {second, why, sizeof(why)};
-    copy_second(options, second);
-    (void)check_one(&c); /* it has passed before */
+    char errbuf[SL_OPTIONS_WHY];
+    const struct sl_option_check c = {second, errbuf, sizeof(errbuf)};
+    copy_plane_b_options(options, second);
+    (void)check_plane(&c); /* already validated; called to derive the endpoints */
     sl_options_claim(second, &second->config);
 }
 
-static bool is_same_family(const struct sl_options_family *a, const struct sl_options_family *b)
+static bool is_same_address(const struct sl_options_family *a, const struct sl_options_family *b)
 {
     return a->set && b->set && memcmp(a->address, b->address, sizeof(a->address)) == 0;
 }
 
-static int check_apart(const struct sl_option_check *c, const struct sl_options *first)
+static int check_planes_distinct(const struct sl_option_check *c, const struct sl_options *first)
 {
     const struct sl_options *o = c->options;
     const bool are_polled = o->port.kind != SL_PORT_UDP && first->port.kind != SL_PORT_UDP;
@@ -252,13 +253,13 @@ static int check_apart(const struct sl_option_check *c, const struct sl_options 
         return sl_check_refuse(c, "port", "device",
                                "[port] already uses %s; specify a different device",
                                o->port.device);
-    if (is_same_family(&o->v4, &first->v4) || is_same_family(&o->v6, &first->v6))
+    if (is_same_address(&o->v4, &first->v4) || is_same_address(&o->v6, &first->v6))
         return sl_check_refuse(c, "port", o->v4.set ? "address" : "address6",
                                "[port] already uses this address; each plane needs its own");
     return 0;
 }
 
-static int check_second(const struct sl_option_check *first)
+static int check_plane_b(const struct sl_option_check *first)
 {
     const struct sl_option_check c = {malloc(sizeof(struct sl_options)), first->why,
                                       first->why_bytes};
@@ -267,25 +268,25 @@ static int check_second(const struct sl_option_check *first)
                               "out of memory while loading the configuration");
         return -ENOMEM;
     }
-    copy_second(first->options, c.options);
-    int error = check_one(&c);
+    copy_plane_b_options(first->options, c.options);
+    int error = check_plane(&c);
     if (error == 0)
-        error = check_apart(&c, first->options);
+        error = check_planes_distinct(&c, first->options);
     sl_options_claim(c.options, &first->options->config);
     free(c.options);
     return error;
 }
 
-/* Checks both ports, and sets the endpoints that the node claims. 0 or -errno. */
-static int port_check(const struct sl_option_check *c)
+/* Validate both ports and set the advertised endpoints. Return 0 or -errno. */
+static int check_all_planes(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
-    const int error = check_one(c);
+    const int error = check_plane(c);
     if (error == 0 && !sl_options_has_planes(o) && (o->second.v4.set || o->second.v6.set))
         return sl_check_refuse(
             c, "port.b", o->second.v4.set ? "address" : "address6",
             "a second plane requires a device; set device in [port.b], such as udp");
-    return error == 0 && sl_options_has_planes(o) ? check_second(c) : error;
+    return error == 0 && sl_options_has_planes(o) ? check_plane_b(c) : error;
 }
 
 /* ---- hosts on a link ---- */
@@ -298,37 +299,36 @@ static bool is_on_link(const struct sl_options_family *v4, const struct sl_optio
     bool is_v4 = sl_endpoint_is_v4(&at);
     struct sl_options_family f = is_v4 ? *v4 : *v6;
     memcpy(f.gateway, is_v4 ? at.ip + sizeof(SL_V4_PREFIX) : at.ip, is_v4 ? 4 : 16);
-    return f.set && (sl_ip_is_link_local(at.ip) || on_link(&f)) &&
+    return f.set && (sl_ip_is_link_local(at.ip) || is_gateway_on_link(&f)) &&
            memcmp(f.address, f.gateway, sizeof(f.address)) != 0;
 }
 
-static bool is_on_first(const struct sl_options *o, const uint8_t ip[16])
+static bool is_on_plane_a(const struct sl_options *o, const uint8_t ip[16])
 {
     return o->port.kind != SL_PORT_UDP && is_on_link(&o->v4, &o->v6, ip);
 }
 
 bool sl_options_is_on_second(const struct sl_options *o, const uint8_t ip[16])
 {
-    return sl_options_has_planes(o) && o->second.port.kind != SL_PORT_UDP && !is_on_first(o, ip) &&
-           is_on_link(&o->second.v4, &o->second.v6, ip);
+    return sl_options_has_planes(o) && o->second.port.kind != SL_PORT_UDP &&
+           !is_on_plane_a(o, ip) && is_on_link(&o->second.v4, &o->second.v6, ip);
 }
 
 bool sl_options_is_on_polled_link(const struct sl_options *o, const uint8_t ip[16])
 {
-    return is_on_first(o, ip) || sl_options_is_on_second(o, ip);
+    return is_on_plane_a(o, ip) || sl_options_is_on_second(o, ip);
 }
 
 /* ---- other sections ---- */
 
-/* Whether this is a placeholder host name. A machine may get its real name after its services have
- * started. */
-static bool is_nobodys_name(const char *host)
+/* During boot, a host may receive its real name after services have started. */
+static bool is_placeholder_hostname(const char *host)
 {
     return strcmp(host, "localhost") == 0 || strncmp(host, "localhost.", 10) == 0 ||
            strcmp(host, "(none)") == 0;
 }
 
-static int fill_name(const struct sl_option_check *c)
+static int set_default_name(const struct sl_option_check *c)
 {
     struct sl_config *config = &c->options->config;
     if (config->name[0] != '\0')
@@ -341,13 +341,13 @@ static int fill_name(const struct sl_option_check *c)
             "the hostname is unavailable or too long; set a name of 1 to %d bytes",
             SL_NAME_BYTES_MAX);
     memcpy(config->name, host, strlen(host) + 1);
-    c->options->lacks_name = is_nobodys_name(host);
+    c->options->lacks_name = is_placeholder_hostname(host);
     return 0;
 }
 
-/* Refuses blanks at the start or end, because names that differ only in them look equal. */
-static int check_blanks(const struct sl_option_check *c, const char *section, const char *key,
-                        const char *text)
+/* Reject leading and trailing spaces, which make different names look identical. */
+static int check_whitespace(const struct sl_option_check *c, const char *section, const char *key,
+                            const char *text)
 {
     size_t bytes = strlen(text);
     if (bytes == 0 || (text[0] != ' ' && text[bytes - 1] != ' '))
@@ -372,26 +372,26 @@ static int check_identity(const struct sl_option_check *c)
     identity.zone_bytes = (uint8_t)strlen(config->zone);
     if (!sl_identity_is_valid(&identity))
         return sl_check_refuse(c, "node", "zone", "must be valid UTF-8 without control characters");
-    int error = check_blanks(c, "node", "name", config->name);
+    int error = check_whitespace(c, "node", "name", config->name);
     if (error == 0)
-        error = check_blanks(c, "node", "zone", config->zone);
-    return error ? error : check_blanks(c, "cluster", "name", config->cluster_name);
+        error = check_whitespace(c, "node", "zone", config->zone);
+    return error ? error : check_whitespace(c, "cluster", "name", config->cluster_name);
 }
 
 /* sl_config_check() names the key in its first word. */
 static int check_protocol(const struct sl_option_check *c)
 {
-    char sentence[256];
-    if (sl_config_check(&c->options->config, sentence, sizeof(sentence)) == 0)
+    char message[256];
+    if (sl_config_check(&c->options->config, message, sizeof(message)) == 0)
         return 0;
     for (uint32_t i = 0; i < sl_option_count(); i++) {
         const struct sl_option *o = sl_option_at(i);
         size_t length = strlen(o->key);
-        if (strncmp(sentence, o->key, length) == 0 &&
-            (sentence[length] == ' ' || strncmp(sentence + length, "_ns ", 4) == 0))
-            return sl_check_refuse(c, o->section, o->key, "%s", sentence);
+        if (strncmp(message, o->key, length) == 0 &&
+            (message[length] == ' ' || strncmp(message + length, "_ns ", 4) == 0))
+            return sl_check_refuse(c, o->section, o->key, "%s", message);
     }
-    return sl_check_refuse(c, "protocol", "max_members", "%s", sentence);
+    return sl_check_refuse(c, "protocol", "max_members", "%s", message);
 }
 
 static int check_tags(const struct sl_option_check *c)
@@ -416,28 +416,30 @@ static int check_tags(const struct sl_option_check *c)
         "tags require the key-value store; remove them or set protocol.kv_max_keys above 0");
 }
 
-/* At a reload the node is another user than the one who runs the program, and may not even see it.
+/*
+ * Tolerate EACCES: on reload, the daemon runs as a different user than the hook and may not have
+ * access to the path.
  */
-static bool is_program(const char *path)
+static bool is_executable(const char *path)
 {
     struct stat file;
     return stat(path, &file) == 0 ? S_ISREG(file.st_mode) && (file.st_mode & 0111) != 0
                                   : errno == EACCES;
 }
 
-/* A name without a slash is looked up as execvp() does it. */
+/* Search PATH for a name without a slash, as execvp() does. */
 static int check_hook(const struct sl_option_check *c)
 {
-    const char *program = c->options->hook_program, *folders = getenv("PATH");
+    const char *program = c->options->hook_program, *dirs = getenv("PATH");
     char path[PATH_MAX];
     bool is_name = strchr(program, '/') == NULL, is_found = program[0] == '\0';
     if (!is_name)
-        is_found = is_program(program);
-    while (is_name && !is_found && folders != NULL) {
-        int bytes = (int)strcspn(folders, ":");
-        snprintf(path, sizeof(path), "%.*s/%s", bytes, folders, program);
-        is_found = is_program(path);
-        folders = folders[bytes] != '\0' ? folders + bytes + 1 : NULL;
+        is_found = is_executable(program);
+    while (is_name && !is_found && dirs != NULL) {
+        int bytes = (int)strcspn(dirs, ":");
+        snprintf(path, sizeof(path), "%.*s/%s", bytes, dirs, program);
+        is_found = is_executable(path);
+        dirs = dirs[bytes] != '\0' ? dirs + bytes + 1 : NULL;
     }
     if (is_found)
         return 0;
@@ -447,12 +449,12 @@ static int check_hook(const struct sl_option_check *c)
                            program);
 }
 
-int sl_options_check(struct sl_options *options, char *why, size_t why_bytes)
+int sl_options_check(struct sl_options *options, char *errbuf, size_t errbuf_size)
 {
-    struct sl_option_check c = {.options = options, .why = why, .why_bytes = why_bytes};
-    int error = fill_name(&c);
+    struct sl_option_check c = {.options = options, .why = errbuf, .why_bytes = errbuf_size};
+    int error = set_default_name(&c);
     if (error == 0)
-        error = port_check(&c);
+        error = check_all_planes(&c);
     if (error == 0)
         error = check_identity(&c);
     if (error == 0)

@@ -5,43 +5,49 @@
 
 __BEGIN_DECLS
 
-/* Copies checked options that have two planes, with [port.b] in the place of [port], so that all
- * that works on a port works on either. config.v4 and config.v6 of the copy are plane b's,
- * and config.second is what the node claims there. */
+/*
+ * Copy validated dual-plane options, substituting [port.b] for [port] so that the same code can
+ * handle either port. In the copy, config.v4 and config.v6 are plane B's addresses, and
+ * config.second is the endpoint advertised on that plane.
+ */
 void sl_options_of_second(const struct sl_options *options, struct sl_options *second);
 
-/* Sets what `config` claims in the plane of `port`, which may be a copy for the second one. */
+/* If `port` describes plane B, copy its advertised and bound endpoints to `config`. */
 void sl_options_claim(const struct sl_options *port, struct sl_config *config);
 
-/* Is this address on the link of [port.b], and not on that of [port]? */
+/* Return true if `ip` is on-link for a poll-mode [port.b] but not for [port]. */
 bool sl_options_is_on_second(const struct sl_options *options, const uint8_t ip[16]);
 
-/* The last step of sl_options_load(): fills in what follows from several keys (host name,
-   endpoints), and checks the whole. Returns 0, or -EINVAL and one line in `why`. */
-int sl_options_check(struct sl_options *options, char *why, size_t why_bytes);
+/*
+ * Fill in derived settings (node name, endpoints) and cross-check all options. This is the last
+ * step of sl_options_load(). Return 0, or -errno with a message in `errbuf`.
+ */
+int sl_options_check(struct sl_options *options, char *errbuf, size_t errbuf_size);
 
-/* The name of `section` in the file: "port" is "port.b" in the options of plane b. */
+/* Return the section name to show in messages: "port" becomes "port.b" for plane B. */
 const char *sl_options_section(const struct sl_options *options, const char *section);
 
-/* "FILE:LINE" or "--section.key": where a key got its value; for a default, the file or, without
- * one, "--section.key". */
+/*
+ * Format the source of an option's value as "FILE:LINE" or "--section.key". For a default value,
+ * use the file name alone if there is a file.
+ */
 void sl_options_where(const struct sl_options *options, const char *section, const char *key,
                       char *out, size_t out_bytes);
 
 /* ---- helpers of modules (config_module.h) ---- */
 
-/* Options that are being checked, and where the reason of a refusal goes. */
+/* Validation context: the options and a buffer for the error message. */
 struct sl_option_check {
     struct sl_options *options;
     char *why;
     size_t why_bytes;
 };
 
-/* Writes "WHERE: [section] key: sentence", and returns -EINVAL. */
+/* Format the error "SOURCE: [section] key: message" and return -EINVAL. */
 int sl_check_refuse(const struct sl_option_check *check, const char *section, const char *key,
                     const char *format, ...) __attribute__((format(printf, 4, 5)));
 
-/* Is this one host on the link of a port that the node polls? */
+/* Return true if `ip` is an on-link neighbor of a poll-mode port. */
 bool sl_options_is_on_polled_link(const struct sl_options *options, const uint8_t ip[16]);
 
 __END_DECLS

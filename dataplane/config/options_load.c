@@ -22,7 +22,7 @@
 
 /* ---- the example and the help ---- */
 
-static bool is_knob(const struct sl_option *o)
+static bool has_profile_default(const struct sl_option *o)
 {
     return o->fallback == NULL && o->example == NULL;
 }
@@ -30,7 +30,7 @@ static bool is_knob(const struct sl_option *o)
 static void format_default(const struct sl_option *o, const char *profile, char *out,
                            size_t out_bytes)
 {
-    if (!is_knob(o)) {
+    if (!has_profile_default(o)) {
         snprintf(out, out_bytes, "%s", o->example != NULL ? o->example : o->fallback);
         return;
     }
@@ -88,7 +88,7 @@ void sl_option_print_help(const struct sl_option *o, FILE *out)
         fprintf(out, "Up to %" PRIu64 " bytes.", o->most);
         break;
     case SL_OPTION_NUMBER:
-        if (is_knob(o))
+        if (has_profile_default(o))
             fprintf(out, "A number.");
         else
             fprintf(out, "A number from %" PRIu64 " to %" PRIu64 ".", o->least, o->most);
@@ -98,12 +98,11 @@ void sl_option_print_help(const struct sl_option *o, FILE *out)
     }
 }
 
-/* The example shows the value of the profile lan, and those of the other profiles where they
- * differ. */
+/* Print the defaults of the other profiles where they differ from those of lan. */
 static void print_profiles(const struct sl_option *o, FILE *out)
 {
     char lan[64], wan[64], fast[64], metered[64];
-    if (!is_knob(o))
+    if (!has_profile_default(o))
         return;
     format_default(o, "lan", lan, sizeof(lan));
     format_default(o, "wan", wan, sizeof(wan));
@@ -115,7 +114,7 @@ static void print_profiles(const struct sl_option *o, FILE *out)
         fprintf(out, " Default for metered: %s.", metered);
 }
 
-static void print_key(const struct sl_option *o, FILE *out)
+static void print_option(const struct sl_option *o, FILE *out)
 {
     char value[256];
     format_default(o, "lan", value, sizeof(value));
@@ -144,7 +143,7 @@ void sl_options_print_example(FILE *out)
         if (strcmp(section, o->section) != 0)
             fprintf(out, "\n[%s]\n", o->section);
         section = o->section;
-        print_key(o, out);
+        print_option(o, out);
     }
     SL_MODULES_WITH (sl_config_modules, print_section, m)
         m->print_section(out);
@@ -191,48 +190,51 @@ static void print_help(FILE *out)
 
 /* ---- loading ---- */
 
-/* The values as text, before any is parsed: the profile must come first, even if it is given
- * last. */
+/*
+ * Values are collected as text before they are parsed, because the profile must be applied first
+ * wherever it appears.
+ */
 struct loader {
     struct sl_options *options;
     char *text[SL_OPTIONS_KEYS];
-    uint32_t line[SL_OPTIONS_KEYS]; /* in the file; 0 = not there */
+    uint32_t line[SL_OPTIONS_KEYS]; /* line number in the file, or 0 if absent */
     const char *config;
-    bool only_checks;
-    char *why;
-    size_t why_bytes;
+    bool check_only;
+    char *errbuf;
+    size_t errbuf_size;
 };
 
-static int __attribute__((format(printf, 2, 3))) refuse(struct loader *l, const char *format, ...)
+static int __attribute__((format(printf, 2, 3)))
+load_error(struct loader *l, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(l->why, l->why_bytes, format, arguments);
+    vsnprintf(l->errbuf, l->errbuf_size, format, arguments);
     va_end(arguments);
     return -EINVAL;
 }
 
-static int refuse_argument(struct loader *l, const char *argument)
+static int reject_argument(struct loader *l, const char *argument)
 {
     char shown[64];
     snprintf(shown, sizeof(shown), "%s", argument);
     sl_port_spec_redact(shown);
-    return refuse(l, "starlingd: unexpected argument '%.60s'; see `starlingd --help`", shown);
+    return load_error(l, "starlingd: unexpected argument '%.60s'; see `starlingd --help`", shown);
 }
 
-static int keep(struct loader *l, int row, const char *value, uint32_t origin)
+static int store_value(struct loader *l, int row, const char *value, uint32_t origin)
 {
     l->text[row] = strdup(value);
     if (l->text[row] == NULL) {
-        refuse(l, "starlingd: out of memory while loading the configuration");
+        load_error(l, "starlingd: out of memory while loading the configuration");
         return -ENOMEM;
     }
     l->options->origin[row] = origin;
     return 0;
 }
 
-static int take_entry(void *argument, const struct sl_config_entry *entry, char *why,
-                      size_t why_bytes)
+static int handle_entry(void *argument, const struct sl_config_entry *entry, char *errbuf,
+                        size_t errbuf_size)
 {
     struct loader *l = argument;
     SL_MODULES_WITH (sl_config_modules, has_section, m) {
@@ -241,18 +243,18 @@ static int take_entry(void *argument, const struct sl_config_entry *entry, char 
             continue;
         if (m->take_entry(l->options, entry, reason, sizeof(reason)) == 0)
             return 0;
-        return refuse(l, "%s:%u: [%s] %s", l->config, entry->line, entry->section, reason);
+        return load_error(l, "%s:%u: [%s] %s", l->config, entry->line, entry->section, reason);
     }
     int row = sl_option_find(entry->section, entry->key);
     if (row < 0) {
         char hint[192];
         sl_option_suggest(entry->section, entry->key, hint, sizeof(hint));
-        snprintf(why, why_bytes, "%s:%u: unknown option '%.60s' in [%s]%s", l->config, entry->line,
-                 entry->key, entry->section, hint);
+        snprintf(errbuf, errbuf_size, "%s:%u: unknown option '%.60s' in [%s]%s", l->config,
+                 entry->line, entry->key, entry->section, hint);
         return -EINVAL;
     }
     if (l->line[row] != 0) {
-        snprintf(why, why_bytes,
+        snprintf(errbuf, errbuf_size,
                  "%s:%u: duplicate option '%s' in [%s]: line %u already sets it; remove one",
                  l->config, entry->line, entry->key, entry->section, l->line[row]);
         return -EINVAL;
@@ -260,10 +262,10 @@ static int take_entry(void *argument, const struct sl_config_entry *entry, char 
     l->line[row] = entry->line;
     if (l->options->origin[row] == SL_ORIGIN_FLAG)
         return 0;
-    return keep(l, row, entry->value, entry->line);
+    return store_value(l, row, entry->value, entry->line);
 }
 
-/* "section.key", or a key that only one section has; [port.b] does not count. */
+/* Look up "section.key", or a bare key that is unique outside [port.b]. */
 static int find_flag(struct loader *l, const char *name)
 {
     char section[64], hint[128];
@@ -274,24 +276,24 @@ static int find_flag(struct loader *l, const char *name)
         snprintf(section, sizeof(section), "%.*s", (int)(dot - name), name);
         found = sl_option_find(section, dot + 1);
         sl_option_suggest_flag(section, dot + 1, hint, sizeof(hint));
-        return found >= 0 ? found : refuse(l, "starlingd: unknown flag --%.60s%s", name, hint);
+        return found >= 0 ? found : load_error(l, "starlingd: unknown flag --%.60s%s", name, hint);
     }
     for (uint32_t i = 0; i < sl_option_count(); i++) {
         if (strcmp(sl_option_at(i)->key, name) != 0 ||
             strcmp(sl_option_at(i)->section, "port.b") == 0)
             continue;
         if (found >= 0)
-            return refuse(l, "starlingd: flag --%s is ambiguous; use --%s.%s or --%s.%s", name,
-                          sl_option_at((uint32_t)found)->section, name, sl_option_at(i)->section,
-                          name);
+            return load_error(l, "starlingd: flag --%s is ambiguous; use --%s.%s or --%s.%s", name,
+                              sl_option_at((uint32_t)found)->section, name,
+                              sl_option_at(i)->section, name);
         found = (int)i;
     }
     sl_option_suggest_flag(NULL, name, hint, sizeof(hint));
-    return found >= 0 ? found : refuse(l, "starlingd: unknown flag --%.60s%s", name, hint);
+    return found >= 0 ? found : load_error(l, "starlingd: unknown flag --%.60s%s", name, hint);
 }
 
-/* Takes --name=value or --name value; returns how many arguments that were. */
-static int take_flag(struct loader *l, char *const argv[])
+/* Parse --name=value or --name value. Return the number of arguments consumed, or -errno. */
+static int parse_flag(struct loader *l, char *const argv[])
 {
     char name[128];
     size_t length = strcspn(argv[0] + 2, "=");
@@ -303,14 +305,14 @@ static int take_flag(struct loader *l, char *const argv[])
     if (row < 0)
         return row;
     if (value == NULL)
-        return refuse(l, "starlingd: --%s requires a value", name);
+        return load_error(l, "starlingd: --%s requires a value", name);
     if (strcmp(name, "config") == 0) {
         l->config = value;
         return used;
     }
     if (l->options->origin[row] == SL_ORIGIN_FLAG)
-        return refuse(l, "starlingd: --%s is specified twice; remove one", name);
-    int error = keep(l, row, value, SL_ORIGIN_FLAG);
+        return load_error(l, "starlingd: --%s is specified twice; remove one", name);
+    int error = store_value(l, row, value, SL_ORIGIN_FLAG);
     return error ? error : used;
 }
 
@@ -319,8 +321,8 @@ static void print_version(FILE *out)
     fprintf(out, "starlingd %s\n", sl_build_version);
 }
 
-/* Prints nothing before all flags have been accepted. */
-static int take_flags(struct loader *l, int argc, char *const argv[], FILE *out)
+/* Output such as --help is printed only if all flags are valid. */
+static int parse_flags(struct loader *l, int argc, char *const argv[], FILE *out)
 {
     void (*print)(FILE *) = NULL;
     for (int i = 1, used; i < argc; i += used) {
@@ -335,14 +337,14 @@ static int take_flags(struct loader *l, int argc, char *const argv[], FILE *out)
         else if (strcmp(flag, "--version") == 0 || strcmp(flag, "-V") == 0)
             print = print_version;
         else if (strcmp(flag, "--check") == 0)
-            l->only_checks = true;
+            l->check_only = true;
         else if (strcmp(flag, "-c") == 0 && i + 1 == argc)
-            return refuse(l, "starlingd: -c requires a value");
+            return load_error(l, "starlingd: -c requires a value");
         else if (strncmp(flag, "-c", 2) == 0)
             l->config = flag[2] != '\0' ? flag + 2 : argv[i + used++];
         else if (strncmp(flag, "--", 2) != 0 || flag[2] == '\0')
-            return refuse_argument(l, flag);
-        else if ((used = take_flag(l, argv + i)) < 0)
+            return reject_argument(l, flag);
+        else if ((used = parse_flag(l, argv + i)) < 0)
             return used;
     }
     if (print == NULL)
@@ -359,19 +361,19 @@ static int read_file(struct loader *l)
     if (l->config == NULL)
         l->config = SL_OPTIONS_FILE;
     if (strlen(l->config) >= sizeof(l->options->file))
-        return refuse(l, "starlingd: the configuration file path is too long");
+        return load_error(l, "starlingd: the configuration file path is too long");
     memcpy(l->options->file, l->config, strlen(l->config) + 1);
-    return sl_config_file_read(l->config, take_entry, l, l->why, l->why_bytes);
+    return sl_config_file_read(l->config, handle_entry, l, l->errbuf, l->errbuf_size);
 }
 
-static int refuse_value(struct loader *l, const struct sl_option *o, const char *text,
+static int reject_value(struct loader *l, const struct sl_option *o, const char *text,
                         const char *reason)
 {
     char where[PATH_MAX + 16], shown[64];
     sl_options_where(l->options, o->section, o->key, where, sizeof(where));
     snprintf(shown, sizeof(shown), "%s", text);
     sl_port_spec_redact(shown);
-    return refuse(l, "%s: [%s] %s = %.60s: %s", where, o->section, o->key, shown, reason);
+    return load_error(l, "%s: [%s] %s = %.60s: %s", where, o->section, o->key, shown, reason);
 }
 
 static const char *default_text(const struct sl_option *o)
@@ -380,25 +382,25 @@ static const char *default_text(const struct sl_option *o)
     return is_socket ? sl_control_default_socket() : o->fallback;
 }
 
-static int understand(struct loader *l, uint32_t row)
+static int parse_option(struct loader *l, uint32_t row)
 {
     const struct sl_option *o = sl_option_at(row);
     const char *text = l->text[row] != NULL ? l->text[row] : default_text(o);
     char reason[256];
 
     if (text == NULL && o->example != NULL && l->config == NULL)
-        return refuse(
+        return load_error(
             l,
             "starlingd: missing --%s.%s=%s; add the flag, create " SL_OPTIONS_FILE
             ", or specify a file with --config (`starlingd --print-config` prints a template)",
             o->section, o->key, o->example);
     if (text == NULL && o->example != NULL)
-        return refuse(l, "%s: missing option '%s' in [%s]; add '%s = %s' or pass --%s.%s=%s",
-                      l->config, o->key, o->section, o->key, o->example, o->section, o->key,
-                      o->example);
+        return load_error(l, "%s: missing option '%s' in [%s]; add '%s = %s' or pass --%s.%s=%s",
+                          l->config, o->key, o->section, o->key, o->example, o->section, o->key,
+                          o->example);
     if (text == NULL || sl_option_parse(o, text, l->options, reason, sizeof(reason)) == 0)
         return 0;
-    return refuse_value(l, o, text, reason);
+    return reject_value(l, o, text, reason);
 }
 
 static int apply_protocol_options(struct loader *l)
@@ -412,23 +414,23 @@ static int apply_protocol_options(struct loader *l)
         0)
         return 0;
     const int row = sl_option_find("protocol", sl_protocol_option_name(failed));
-    return refuse_value(l, sl_option_at((uint32_t)row), values[failed], reason);
+    return reject_value(l, sl_option_at((uint32_t)row), values[failed], reason);
 }
 
-/* A megabyte has room for the tables and the state of this many members that sign. */
+/* Number of members, with signing enabled, whose tables and state fit in 1 MiB. */
 #define MEMBERS_PER_MB 700
 
-static int understand_all(struct loader *l)
+static int parse_all_options(struct loader *l)
 {
     struct sl_config *config = &l->options->config;
-    int error = understand(l, (uint32_t)sl_option_find("cluster", "profile"));
+    int error = parse_option(l, (uint32_t)sl_option_find("cluster", "profile"));
     if (error == 0)
         error = sl_profile_load(config, l->options->profile);
     if (error == 0)
         error = apply_protocol_options(l);
     for (uint32_t row = 0; error == 0 && row < sl_option_count(); row++) {
         if (strcmp(sl_option_at(row)->section, "protocol") != 0)
-            error = understand(l, row);
+            error = parse_option(l, row);
     }
     if (l->text[sl_option_find("eal", "memory")] == NULL &&
         config->max_members > SL_MEMBERS_DEFAULT)
@@ -436,25 +438,25 @@ static int understand_all(struct loader *l)
     return error;
 }
 
-int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out, char *why,
-                    size_t why_bytes)
+int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out,
+                    char *errbuf, size_t errbuf_size)
 {
-    struct loader l = {.options = options, .why = why, .why_bytes = why_bytes};
+    struct loader l = {.options = options, .errbuf = errbuf, .errbuf_size = errbuf_size};
     memset(options, 0, sizeof(*options));
-    int result = take_flags(&l, argc, argv, out);
+    int result = parse_flags(&l, argc, argv, out);
     if (result == SL_OPTIONS_RUN)
         result = read_file(&l);
     if (result == SL_OPTIONS_RUN)
-        result = understand_all(&l);
+        result = parse_all_options(&l);
     if (result == SL_OPTIONS_RUN)
-        result = sl_options_check(options, why, why_bytes);
+        result = sl_options_check(options, errbuf, errbuf_size);
     for (uint32_t row = 0; row < sl_option_count(); row++)
         free(l.text[row]);
-    if (result < 0) { /* one line, whatever bytes were quoted */
-        for (char *at = why; *at != '\0'; at++) {
+    if (result < 0) { /* quoted input must not break the message across lines */
+        for (char *at = errbuf; *at != '\0'; at++) {
             if (iscntrl((unsigned char)*at))
                 *at = '?';
         }
     }
-    return result == SL_OPTIONS_RUN && l.only_checks ? SL_OPTIONS_CHECK : result;
+    return result == SL_OPTIONS_RUN && l.check_only ? SL_OPTIONS_CHECK : result;
 }

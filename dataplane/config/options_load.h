@@ -7,21 +7,23 @@ __BEGIN_DECLS
 
 enum sl_options_answer {
     SL_OPTIONS_RUN = 0,
-    SL_OPTIONS_ANSWERED = 1, /* --help, --version or --print-config: written to `out` */
-    SL_OPTIONS_CHECK = 2,    /* --check: the options are loaded, but no node is to run */
+    SL_OPTIONS_ANSWERED = 1, /* output such as --help or --version was written to `out` */
+    SL_OPTIONS_CHECK = 2,    /* --check: validate the options without starting a node */
 };
 
-/* Reads flags and file. Returns an sl_options_answer, or -errno and one line in `errbuf`
-   (SL_OPTIONS_WHY bytes are enough) that says where, what and what to do. */
+/*
+ * Parse the flags and the configuration file. Return an sl_options_answer, or -errno with a
+ * one-line message in `errbuf`, for which SL_OPTIONS_WHY bytes suffice.
+ */
 int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out,
-                    char *errbuf, size_t why_bytes);
+                    char *errbuf, size_t errbuf_size);
 
-/* The example file: every key with its meaning, unit and default. */
+/* Print an example file with the description and default of every option. */
 void sl_options_print_example(FILE *out);
 
 struct sl_option;
 
-/* Writes a key's help and the form of its value, as comments of the example file. */
+/* Print an option's description and syntax as comments for the example file. */
 void sl_option_print_help(const struct sl_option *option, FILE *out);
 
 __END_DECLS

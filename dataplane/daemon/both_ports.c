@@ -12,7 +12,7 @@
 
 void sl_both_ports_take_options(struct sl_daemon *d)
 {
-    static struct sl_options second; /* larger than a stack should hold */
+    static struct sl_options second; /* too large for the stack */
     d->planes[0] = d->options;
     d->plane_count = 1;
     if (!sl_options_has_planes(d->options))
@@ -63,8 +63,8 @@ int sl_both_ports_open(struct sl_daemon *d)
     return rc;
 }
 
-/* The kernel resolves each address itself. */
-static bool resolve_nothing(void *context, const uint8_t next_hop[16], uint8_t mac[6])
+/* The kernel does neighbor resolution for UDP sockets, so any MAC address will do. */
+static bool resolve_dummy_mac(void *context, const uint8_t next_hop[16], uint8_t mac[6])
 {
     (void)context;
     (void)next_hop;
@@ -81,7 +81,7 @@ struct sl_runtime_port sl_both_ports_get(struct sl_daemon *d, uint32_t plane)
         .net = &s->net,
         .port = &s->port,
         .packets = s->packets[0],
-        .resolve = s->options->port.kind == SL_PORT_UDP ? resolve_nothing : NULL,
+        .resolve = s->options->port.kind == SL_PORT_UDP ? resolve_dummy_mac : NULL,
         .ping = s->options->port.kind == SL_PORT_UDP ? &d->pings[plane] : NULL,
     };
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Everything that the opener (ports/os/broker.h) does for starlingd. Control thread. */
+/* The privileged operations that the broker (ports/os/broker.h) performs for starlingd. */
 #include "dataplane/daemon/daemon_private.h"
 
-/* Starts the opener. 0, or -errno after logging one line. */
+/* Register the jobs and fork the broker. Return 0, or log the error and return -errno. */
 int sl_broker_jobs_start(struct sl_daemon *d);

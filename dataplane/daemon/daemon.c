@@ -30,8 +30,8 @@ uint64_t sl_daemon_realtime_ns(void)
     return (uint64_t)t.tv_sec * SL_SECOND_NS + (uint64_t)t.tv_nsec;
 }
 
-/* 0, or -errno after logging one line. */
-static int daemon_credentials(struct sl_daemon *d)
+/* Load the signing key and certificate. Return 0, or log the error and return -errno. */
+static int load_credentials(struct sl_daemon *d)
 {
     struct sl_options *o = d->options;
     const struct sl_credential_names paths = {o->node_key, o->authority, o->certificate};
@@ -54,7 +54,7 @@ static int daemon_credentials(struct sl_daemon *d)
     return error;
 }
 
-static int daemon_runtime(struct sl_daemon *d)
+static int open_runtime(struct sl_daemon *d)
 {
     const struct sl_runtime_port first = sl_both_ports_get(d, 0);
     struct sl_runtime_config config = {
@@ -96,7 +96,7 @@ int sl_daemon_join(struct sl_daemon *d)
     return sl_joiner_renew(&d->joiner, NULL, 0);
 }
 
-static void finish_tags(void *context, uint64_t token, int result)
+static void on_tags_applied(void *context, uint64_t token, int result)
 {
     (void)context;
     (void)token;
@@ -107,19 +107,19 @@ static void finish_tags(void *context, uint64_t token, int result)
                strerror(-result));
 }
 
-static int daemon_tags(const struct sl_daemon *d)
+static int submit_initial_tags(const struct sl_daemon *d)
 {
     struct sl_tags_change change = {.before = ""};
     memcpy(change.after, d->options->tags, sizeof(change.after));
     const struct sl_command command = {.run = sl_tags_reconfigure,
                                        .arguments = &change,
                                        .bytes = sizeof(change),
-                                       .done = finish_tags};
+                                       .done = on_tags_applied};
     return change.after[0] == '\0' ? 0 : d->node.submit(d->node.context, &command);
 }
 
 /* Starts everything that needs the runtime. */
-static int daemon_serve(struct sl_daemon *d)
+static int start_services(struct sl_daemon *d)
 {
     d->context = (struct sl_node_context){.runtime = &d->runtime,
                                           .options = d->options,
@@ -134,13 +134,14 @@ static int daemon_serve(struct sl_daemon *d)
                      sl_daemon_realtime_ns());
     sl_service_report_open(&d->service, &d->node, d->context.started_ns);
     int rc = sl_sources_open(d);
-    while (waitpid(-1, NULL, WNOHANG) > 0) /* children from before a second exec (both_ports.c) */
+    while (waitpid(-1, NULL, WNOHANG) > 0) /* reap children forked before a re-exec */
         continue;
-    /* The sandbox comes before the workers, so that no frame is read with root's rights. */
+    /* Enter the sandbox before starting the workers, so that no packet is parsed as root. */
     if (rc == 0)
         rc = sl_sandbox_enter(&d->sandbox, d->options, &d->runtime.reclaim);
-    if (rc == 0) /* first, because members of the last life ask for this node's claim at once */
-        rc = daemon_tags(d);
+    /* Set the tags first: after a restart, members request this node's claim immediately. */
+    if (rc == 0)
+        rc = submit_initial_tags(d);
     if (rc == 0)
         rc = sl_runtime_launch(&d->runtime);
     for (uint32_t i = 0; rc == 0 && i < d->plane_count; i++)
@@ -175,7 +176,7 @@ void sl_daemon_leave(struct sl_daemon *d)
     d->node.submit(d->node.context, &leave);
 }
 
-/* Only a new start brings another process, and puts in order what the old one has left. */
+/* Only a restart can fork a new privileged child and clean up after the old one. */
 void sl_daemon_lose_child(struct sl_daemon *d, const char *name)
 {
     if (d->leave_until_ns != 0)
@@ -190,17 +191,17 @@ void sl_daemon_look_at_end(struct sl_daemon *d)
 {
     if (sl_broker_has_ended())
         sl_daemon_lose_child(d, "broker");
-    bool late = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
+    bool timed_out = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
     handle_explicit_leave(d);
     d->has_ended |=
         d->signals_seen > 1 ||
-        ((has_left || late) && !sl_hook_delays_end(&d->hook, &d->node, sl_loop_now_ns()));
-    if (d->has_ended && late && !has_left)
+        ((has_left || timed_out) && !sl_hook_delays_end(&d->hook, &d->node, sl_loop_now_ns()));
+    if (d->has_ended && timed_out && !has_left)
         SL_LOG(SL_LOG_WARNING, "leave timed out: the others will declare this node dead");
 }
 
-static void announce_memory(const struct sl_daemon *d)
+static void log_memory_usage(const struct sl_daemon *d)
 {
     const uint32_t max_members = d->options->config.max_members;
     const size_t accuser_bytes = max_members * sizeof(uint64_t);
@@ -212,7 +213,7 @@ static void announce_memory(const struct sl_daemon *d)
            (bytes >> 20) + 1, max_members);
 }
 
-static void daemon_loop(struct sl_daemon *d)
+static void run_main_loop(struct sl_daemon *d)
 {
     struct sl_log_event event = {.id = SL_LOG_ID_STARTED};
     sl_log_field(&event, "member", "%s", d->options->config.name);
@@ -226,21 +227,21 @@ static void daemon_loop(struct sl_daemon *d)
                d->planes[1]->lacks_address ? "no address yet"
                                            : sl_endpoint_text(&d->options->config.second).text);
     sl_key_mgr_announce(&d->keys);
-    announce_memory(d);
+    log_memory_usage(d);
     while (!d->has_ended)
         sl_loop_turn(&d->loop, -1);
     sl_service_notify(SL_SERVICE_STOPPING);
     sl_reporter_finish(&d->reporter, sl_loop_now_ns(), sl_daemon_realtime_ns());
 }
 
-/* Clients whose commands were not run get an answer before the loop closes. */
-static void daemon_on_platform(struct sl_daemon *d)
+/* On shutdown, fail pending commands before closing the loop, so that their clients get a reply. */
+static void open_runtime_and_run(struct sl_daemon *d)
 {
-    if (daemon_runtime(d) != 0)
+    if (open_runtime(d) != 0)
         return;
-    if (daemon_serve(d) == 0) {
+    if (start_services(d) == 0) {
         d->status = SL_EXIT_DONE;
-        daemon_loop(d);
+        run_main_loop(d);
     }
     sl_runtime_stop(&d->runtime);
     sl_command_ring_end(&d->runtime.commands);
@@ -248,7 +249,7 @@ static void daemon_on_platform(struct sl_daemon *d)
     sl_runtime_close(&d->runtime);
 }
 
-static void daemon_with_address(struct sl_daemon *d)
+static void open_ports_and_run(struct sl_daemon *d)
 {
     int rc = 0;
     SL_MODULES_WITH (sl_daemon_modules, open, m)
@@ -259,16 +260,16 @@ static void daemon_with_address(struct sl_daemon *d)
     urcu_qsbr_thread_offline();
     for (uint32_t i = 0; i < d->plane_count; i++)
         sl_ping_open(&d->pings[i]);
-    daemon_on_platform(d);
+    open_runtime_and_run(d);
     for (uint32_t i = 0; i < d->plane_count; i++)
         sl_ping_close(&d->pings[i]);
     urcu_qsbr_unregister_thread();
     sl_platform_close(d->platforms, d->plane_count);
 }
 
-static void daemon_with_keys(struct sl_daemon *d)
+static void load_keys_and_run(struct sl_daemon *d)
 {
-    if (daemon_credentials(d) != 0)
+    if (load_credentials(d) != 0)
         return;
     int rc = sl_loop_open(&d->loop);
     if (rc != 0) {
@@ -280,7 +281,7 @@ static void daemon_with_keys(struct sl_daemon *d)
         return;
     rc = sl_both_ports_lock_addresses(d);
     if (rc == 0) {
-        daemon_with_address(d);
+        open_ports_and_run(d);
         sl_both_ports_unlock_addresses(d);
     } else if (rc == -EADDRINUSE) {
         d->status = SL_EXIT_IN_USE;
@@ -289,7 +290,7 @@ static void daemon_with_keys(struct sl_daemon *d)
     sl_secret_memory_free(&d->credentials_memory);
 }
 
-static void take_options(struct sl_daemon *d, struct sl_options *options)
+static void set_options(struct sl_daemon *d, struct sl_options *options)
 {
     d->options = options;
     sl_both_ports_take_options(d);
@@ -302,7 +303,7 @@ static void take_options(struct sl_daemon *d, struct sl_options *options)
 static int check_keys(struct sl_daemon *d)
 {
     char path[PATH_MAX];
-    int rc = daemon_credentials(d);
+    int rc = load_credentials(d);
     if (rc == 0 && sl_key_mgr_find_file(d->options->key_file, path))
         rc = sl_key_mgr_open(&d->keys, d->options, d->sandbox.group,
                              sl_daemon_realtime_ns() / SL_SECOND_NS);
@@ -318,7 +319,7 @@ static int check_keys(struct sl_daemon *d)
 enum sl_exit sl_daemon_check(struct sl_options *options)
 {
     static struct sl_daemon d;
-    take_options(&d, options);
+    set_options(&d, options);
     int rc = sl_sandbox_prepare(&d.sandbox, options);
     if (rc == 0)
         rc = sl_control_place_check(&d.control);
@@ -337,9 +338,9 @@ enum sl_exit sl_daemon_check(struct sl_options *options)
 
 enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, char *const argv[])
 {
-    static struct sl_daemon d; /* larger than a stack should hold */
+    static struct sl_daemon d; /* too large for the stack */
     d.status = SL_EXIT_FAILED;
-    take_options(&d, options);
+    set_options(&d, options);
     d.reload = (struct sl_reload){.argc = argc,
                                   .argv = argv,
                                   .options = options,
@@ -357,7 +358,7 @@ enum sl_exit sl_daemon_run(struct sl_options *options, int signals, int argc, ch
     SL_MODULES_WITH (sl_daemon_modules, prepare, m)
         rc = rc != 0 ? rc : m->prepare(&d);
     if (rc == 0)
-        daemon_with_keys(&d);
+        load_keys_and_run(&d);
     else if (rc == -EADDRINUSE)
         d.status = SL_EXIT_IN_USE;
     SL_MODULES_WITH (sl_daemon_modules, close, m)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What the control thread's sources share. */
+/* Daemon state shared by the control thread's tasks. */
 #include "dataplane/daemon/daemon.h"
 #include "dataplane/daemon/hook.h"
 #include "dataplane/daemon/module.h"
@@ -26,11 +26,11 @@ struct sl_daemon {
     struct sl_loop loop;
     enum sl_exit status;
     bool has_ended;
-    bool has_seeds; /* the engine joins, because the node's address is its own */
+    bool has_seeds; /* the seeds have been passed to the engine */
     int signals;
     unsigned signals_seen;   /* SIGTERM and SIGINT */
-    uint64_t wall_zero_us;   /* wall clock at the engine's time 0, as the engine has it */
-    uint64_t leave_until_ns; /* 0: not leaving by signal */
+    uint64_t wall_zero_us;   /* wall-clock offset last sent to the engine */
+    uint64_t leave_until_ns; /* leave deadline, or 0 until sl_daemon_leave() is called */
     struct sl_reload reload;
     struct sl_key_mgr keys;
     struct sl_key_epoch_mgr life;
@@ -59,17 +59,20 @@ struct sl_daemon {
 /* Returns nanoseconds since 1970; 0 if the clock shows an earlier time. */
 uint64_t sl_daemon_realtime_ns(void);
 
-/* Joins once the node has its address. 0, or -errno after logging one line. */
+/*
+ * Start joining if the node has an address and has not started yet. Return 0, or log the error and
+ * return -errno.
+ */
 int sl_daemon_join(struct sl_daemon *d);
 
-/* Leaves the cluster; the loop ends when others know, or after SL_DAEMON_LEAVE_MS. */
+/* Start a graceful leave. The loop exits once it is gossiped, or after SL_DAEMON_LEAVE_MS. */
 void sl_daemon_leave(struct sl_daemon *d);
 
-/* Leaves and ends with an error, because the process starling-NAME has ended. */
+/* Leave and exit with an error, because the child process starling-NAME has died. */
 void sl_daemon_lose_child(struct sl_daemon *d, const char *name);
 
-/* Checks whether the node has ended, by itself or on request. */
+/* Set should_exit if the leave has completed or timed out, or a second signal has arrived. */
 void sl_daemon_look_at_end(struct sl_daemon *d);
 
-/* Adds all sources to the loop. 0, or -errno after logging one line. */
+/* Add all tasks to the event loop. Return 0, or log the error and return -errno. */
 int sl_sources_open(struct sl_daemon *d);

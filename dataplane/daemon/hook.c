@@ -17,15 +17,15 @@
 #include <time.h>
 #include <unistd.h>
 
-#define WAIT_S_MAX        60
-/* The program runs again after a failure; this many in a row take about a second. */
-#define FAILURES_REPORTED 4
-/* Time for the run that is under way, and for one more. */
-#define END_NS            20000000000ull
+#define WAIT_S_MAX          60
+/* Consecutive hook failures that raise an alarm. This many retries take about a second. */
+#define FAILURES_REPORTED   4
+/* Shutdown timeout: long enough for the current hook run and one more. */
+#define SHUTDOWN_TIMEOUT_NS 20000000000ull
 
 static const char COMMAND[] = "starling";
 
-/* Finds `starling`: beside this program, or else in the search path. */
+/* Use the `starling` binary in this executable's directory, or fall back to PATH. */
 static void find_command(char path[PATH_MAX])
 {
     char own[PATH_MAX] = "";
@@ -35,14 +35,14 @@ static void find_command(char path[PATH_MAX])
         strcpy(path, COMMAND);
 }
 
-static const char *filter_of(enum sl_hook_events events)
+static const char *event_filter_flag(enum sl_hook_events events)
 {
     static const char *const filters[] = {"--members", "--user", NULL, "--up-set"};
     return filters[events];
 }
 
-/* 0: no signal. */
-static void block_only(int signal_number)
+/* Unblock all signals except `signal_number`, which may be 0. */
+static void block_only_signal(int signal_number)
 {
     sigset_t blocked;
     sigemptyset(&blocked);
@@ -51,31 +51,32 @@ static void block_only(int signal_number)
     sigprocmask(SIG_SETMASK, &blocked, NULL);
 }
 
-/* Has the kernel send SIGTERM when the node's end of the pipe closes. PR_SET_PDEATHSIG would not
- * do, because the sandboxed node may not signal this process. SIGHUP stays blocked, because a
- * reload may send it to all processes of the node. */
-static bool end_with_node(int pipe_end)
+/*
+ * Request SIGTERM when the daemon's end of the pipe closes. PR_SET_PDEATHSIG does not work, because
+ * the sandboxed daemon lacks permission to signal this process. SIGHUP stays blocked, because a
+ * reload may send it to all of the service's processes.
+ */
+static bool exit_with_daemon(int pipe_end)
 {
     struct pollfd closed = {.fd = pipe_end};
-    block_only(SIGHUP);
+    block_only_signal(SIGHUP);
     return fcntl(pipe_end, F_SETOWN, getpid()) == 0 && fcntl(pipe_end, F_SETSIG, SIGTERM) == 0 &&
            fcntl(pipe_end, F_SETFL, O_ASYNC) == 0 && poll(&closed, 1, 0) == 0;
 }
 
-static void become_follower(const struct sl_hook *hook, const char *control_socket, pid_t mgr)
+static void exec_follower(const struct sl_hook *hook, const char *control_socket, pid_t mgr)
 {
     char path[PATH_MAX];
     find_command(path);
-    block_only(0);
+    block_only_signal(0);
     if (prctl(PR_SET_PDEATHSIG, SIGTERM) == 0 && getppid() == mgr)
         execlp(path, COMMAND, "--socket", control_socket, "events", "--follow", "--exec",
-               hook->program, filter_of(hook->events), (char *)NULL);
+               hook->program, event_filter_flag(hook->events), (char *)NULL);
     _exit(127);
 }
 
-/* Kills the program of a follower that has ended, so that it does not run beside the next
- * follower's program. */
-static void end_program(struct sl_follower *follower)
+/* Kill any hook left behind by the follower, so that it cannot overlap with the next run. */
+static void kill_hook_program(struct sl_follower *follower)
 {
     pid_t group = __atomic_exchange_n(&follower->group, 0, __ATOMIC_RELAXED);
     if (group > 0)
@@ -83,17 +84,17 @@ static void end_program(struct sl_follower *follower)
     __atomic_store_n(&follower->is_gone, 1, __ATOMIC_RELAXED);
 }
 
-/* Starts a follower, and another one whenever it ends: after a second at first, then after longer
- * and longer pauses. */
-static void keep_follower(const struct sl_hook *hook, const char *control_socket, int shared,
-                          int node)
+/* Run the follower, restarting it with exponential backoff whenever it exits. */
+static void supervise_follower(const struct sl_hook *hook, const char *control_socket, int shared,
+                               int node)
 {
     pid_t mgr = getpid(), follower;
     char text[12];
     struct sl_follower *state =
         mmap(NULL, sizeof(*state), PROT_READ | PROT_WRITE, MAP_SHARED, shared, 0);
     snprintf(text, sizeof(text), "%d", shared);
-    if (state == MAP_FAILED || setenv(SL_FOLLOWER_VARIABLE, text, 1) != 0 || !end_with_node(node))
+    if (state == MAP_FAILED || setenv(SL_FOLLOWER_VARIABLE, text, 1) != 0 ||
+        !exit_with_daemon(node))
         _exit(127);
     prctl(PR_SET_NAME, "starling-hook");
     for (unsigned wait_s = 1;; wait_s = 2 * wait_s < WAIT_S_MAX ? 2 * wait_s : WAIT_S_MAX) {
@@ -101,20 +102,22 @@ static void keep_follower(const struct sl_hook *hook, const char *control_socket
         follower = fork();
         if (follower == 0) {
             __atomic_store_n(&state->pid, getpid(), __ATOMIC_RELAXED);
-            become_follower(hook, control_socket, mgr);
+            exec_follower(hook, control_socket, mgr);
         }
         while (follower > 0 && waitpid(follower, NULL, 0) < 0 && errno == EINTR)
             continue;
-        end_program(state);
+        kill_hook_program(state);
         if (time(NULL) - began_s > WAIT_S_MAX)
             wait_s = 1;
         sleep(wait_s);
     }
 }
 
-/* Maps the followers' memory by a descriptor that is only for reading, so that the node can never
- * make it writable: the keeper kills the process group that is noted there. */
-static bool share(struct sl_hook *hook, int shared)
+/*
+ * Map the follower's state through a read-only descriptor, so that the daemon can never make it
+ * writable. The privileged manager kills the process group recorded there.
+ */
+static bool map_follower_state(struct sl_hook *hook, int shared)
 {
     char path[32];
     snprintf(path, sizeof(path), "/proc/self/fd/%d", shared);
@@ -129,22 +132,22 @@ static bool share(struct sl_hook *hook, int shared)
 void sl_hook_start(struct sl_hook *hook, const char *program, enum sl_hook_events events,
                    const char *control_socket)
 {
-    int life[2]; /* the node keeps the end for writing open until it ends */
+    int exit_pipe[2]; /* the daemon holds the write end open until it exits */
     *hook = (struct sl_hook){.program = program, .events = events, .mgr = -1};
-    if (program[0] == '\0' || pipe2(life, O_CLOEXEC) != 0)
+    if (program[0] == '\0' || pipe2(exit_pipe, O_CLOEXEC) != 0)
         return;
     const int shared = memfd_create("follower", 0);
-    const pid_t mgr = share(hook, shared) ? fork() : -1;
+    const pid_t mgr = map_follower_state(hook, shared) ? fork() : -1;
     if (mgr == 0) {
-        close(life[1]);
-        keep_follower(hook, control_socket, shared, life[0]);
+        close(exit_pipe[1]);
+        supervise_follower(hook, control_socket, shared, exit_pipe[0]);
     }
     hook->mgr = mgr < 0 ? -1 : pidfd_open(mgr, 0);
-    close(life[0]);
+    close(exit_pipe[0]);
     close(shared);
 }
 
-static bool has_mgr(const struct sl_hook *hook)
+static bool is_mgr_running(const struct sl_hook *hook)
 {
     struct pollfd ended = {.fd = hook->mgr, .events = POLLIN};
     return hook->mgr >= 0 && poll(&ended, 1, 0) == 0;
@@ -153,7 +156,7 @@ static bool has_mgr(const struct sl_hook *hook)
 bool sl_hook_delays_end(struct sl_hook *hook, const struct sl_node_access *node, uint64_t now_ns)
 {
     struct sl_feed_event event;
-    if (!has_mgr(hook) || (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))
+    if (!is_mgr_running(hook) || (hook->events != SL_HOOK_MEMBERS && hook->events != SL_HOOK_ALL))
         return false;
     while (node->event(node->context, &hook->cursor, &event) == 1) {
         if (event.type == SL_EVENT_VIP_RELEASED)
@@ -162,7 +165,7 @@ bool sl_hook_delays_end(struct sl_hook *hook, const struct sl_node_access *node,
     if (__atomic_load_n(&hook->follower->last, __ATOMIC_RELAXED) >= hook->last_given)
         return false;
     if (hook->give_up_ns == 0)
-        hook->give_up_ns = now_ns + END_NS;
+        hook->give_up_ns = now_ns + SHUTDOWN_TIMEOUT_NS;
     if (now_ns >= hook->give_up_ns)
         SL_LOG(SL_LOG_WARNING,
                "the program %s (hook.program) has not finished vip-released; see whether what it "
@@ -175,9 +178,9 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms)
 {
     if (hook->program[0] == '\0')
         return;
-    bool is_over = !has_mgr(hook);
-    int error = is_over ? 0 : __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
-    if (is_over)
+    bool mgr_exited = !is_mgr_running(hook);
+    int error = mgr_exited ? 0 : __atomic_load_n(&hook->follower->error, __ATOMIC_RELAXED);
+    if (mgr_exited)
         sl_alarms_raise(alarms, SL_ALARM_HOOK_FAILED, "", 0, "restart the node",
                         "events are no longer delivered to %s (hook.program)", hook->program);
     else if (error != 0)

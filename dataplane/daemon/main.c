@@ -15,32 +15,35 @@
 #include "ports/os/plain_text.h"
 #include "ports/os/process.h"
 
-#define LOOK_EVERY_MS 250
-#define MORE_TIME     "EXTEND_TIMEOUT_USEC=90000000"
+#define POLL_INTERVAL_MS 250
+#define EXTEND_TIMEOUT   "EXTEND_TIMEOUT_USEC=90000000"
 
-/* Says what the machine lacks, once, and waits a moment for it. false: a signal ends the node. */
-static bool await_machine(const struct sl_options *options, bool lacks_address, int signals)
+/*
+ * Log the missing hostname or address once, then sleep briefly. Return false if a shutdown signal
+ * arrives.
+ */
+static bool wait_for_host(const struct sl_options *options, bool lacks_address, int signals)
 {
-    static bool is_name_said, is_address_said;
-    char lack[128];
+    static bool name_logged, address_logged;
+    char missing[128];
     struct pollfd wanted = {.fd = signals, .events = POLLIN};
-    if (options->lacks_name && !is_name_said)
+    if (options->lacks_name && !name_logged)
         SL_LOG(SL_LOG_ERROR,
                "this machine has no host name of its own yet, only '%s': the node waits until it "
                "has one; set the host name (hostnamectl), or node.name",
                options->config.name);
-    if (lacks_address && !is_address_said) {
-        sl_machine_address_say_lack(options, lack, sizeof(lack));
+    if (lacks_address && !address_logged) {
+        sl_machine_address_say_lack(options, missing, sizeof(missing));
         SL_LOG(SL_LOG_WARNING,
                "port %s: this machine does not have %s yet: the node waits until it does",
-               options->port.text, lack);
+               options->port.text, missing);
     }
-    /* systemd would end a node that is not ready after 90 s. */
-    sl_service_notify(lacks_address ? "STATUS=waits for an address\n" MORE_TIME
-                                    : "STATUS=waits for a host name\n" MORE_TIME);
-    is_name_said |= options->lacks_name;
-    is_address_said |= lacks_address;
-    return poll(&wanted, 1, LOOK_EVERY_MS) == 0 || sl_signals_take(signals).ends == 0;
+    /* Extend the start timeout, or systemd would kill the node after 90 s. */
+    sl_service_notify(lacks_address ? "STATUS=waits for an address\n" EXTEND_TIMEOUT
+                                    : "STATUS=waits for a host name\n" EXTEND_TIMEOUT);
+    name_logged |= options->lacks_name;
+    address_logged |= lacks_address;
+    return poll(&wanted, 1, POLL_INTERVAL_MS) == 0 || sl_signals_take(signals).ends == 0;
 }
 
 /* A node with two planes needs an address in only one of them. */
@@ -53,28 +56,31 @@ static bool lacks_addresses(const struct sl_options *first)
     return second.lacks_address;
 }
 
-/* Loads the configuration, again and again until the machine has a name and an address. Returns the
- * result of sl_options_load(), or SL_OPTIONS_ANSWERED if a signal ends the node meanwhile. */
-static int load(struct sl_options *options, int signals, int argc, char *argv[], char *errbuf)
+/*
+ * Load the configuration, retrying until the host has a name and an address. Return the result of
+ * sl_options_load(), or SL_OPTIONS_ANSWERED on a shutdown signal.
+ */
+static int load_options(struct sl_options *options, int signals, int argc, char *argv[],
+                        char *errbuf)
 {
     for (;;) {
-        int answer = sl_options_load(options, argc, argv, stdout, errbuf, SL_OPTIONS_WHY);
-        if (answer != SL_OPTIONS_RUN)
-            return answer;
+        int result = sl_options_load(options, argc, argv, stdout, errbuf, SL_OPTIONS_WHY);
+        if (result != SL_OPTIONS_RUN)
+            return result;
         sl_log_set_level((enum sl_log_level)options->log_level);
         sl_log_set_form((enum sl_log_form)options->log_form);
         const bool lacks_address = lacks_addresses(options);
         if (!options->lacks_name && !lacks_address)
-            return answer;
-        if (!await_machine(options, lacks_address, signals))
+            return result;
+        if (!wait_for_host(options, lacks_address, signals))
             return SL_OPTIONS_ANSWERED;
     }
 }
 
-/* A missing address is no error, because a node waits for it. */
-static enum sl_exit check(struct sl_options *options)
+/* A missing address is not an error, because the node would wait for it. */
+static enum sl_exit check_config(struct sl_options *options)
 {
-    char lack[128];
+    char missing[128];
     const enum sl_exit status = sl_daemon_check(options);
     if (status == SL_EXIT_OPTIONS)
         return status;
@@ -82,8 +88,8 @@ static enum sl_exit check(struct sl_options *options)
            options->file[0] != '\0' ? options->file : "starlingd",
            status == SL_EXIT_DONE ? "" : ", but the node would not start on this machine");
     if (lacks_addresses(options)) {
-        sl_machine_address_say_lack(options, lack, sizeof(lack));
-        printf("The node would wait until this machine has %s.\n", lack);
+        sl_machine_address_say_lack(options, missing, sizeof(missing));
+        printf("The node would wait until this machine has %s.\n", missing);
     }
     return status;
 }
@@ -92,7 +98,7 @@ int main(int argc, char *argv[])
 {
     static struct sl_options options;
     char errbuf[SL_OPTIONS_WHY];
-    prctl(PR_SET_NAME, "starlingd"); /* the kernel says "exe" after a start by /proc/self/exe */
+    prctl(PR_SET_NAME, "starlingd"); /* the name would be "exe" after a re-exec */
     sl_standard_files_fill();
     sl_log_find_journal();
     int signals = sl_signals_open();
@@ -100,19 +106,19 @@ int main(int argc, char *argv[])
         SL_LOG(SL_LOG_ERROR, "signals: %s", strerror(-signals));
         return SL_EXIT_FAILED;
     }
-    int answer = load(&options, signals, argc, argv, errbuf);
-    if (answer < 0) {
+    int result = load_options(&options, signals, argc, argv, errbuf);
+    if (result < 0) {
         sl_character_clean(errbuf, sizeof(errbuf), errbuf);
         fprintf(stderr, "%s\n", errbuf);
         return SL_EXIT_OPTIONS;
     }
-    if (answer == SL_OPTIONS_ANSWERED && (fflush(stdout) != 0 || ferror(stdout))) {
+    if (result == SL_OPTIONS_ANSWERED && (fflush(stdout) != 0 || ferror(stdout))) {
         SL_LOG(SL_LOG_ERROR, "cannot write the answer: %s; is the disk full?", strerror(errno));
         return SL_EXIT_FAILED;
     }
-    if (answer == SL_OPTIONS_ANSWERED)
+    if (result == SL_OPTIONS_ANSWERED)
         return SL_EXIT_DONE;
-    if (answer == SL_OPTIONS_CHECK)
-        return (int)check(&options);
+    if (result == SL_OPTIONS_CHECK)
+        return (int)check_config(&options);
     return (int)sl_daemon_run(&options, signals, argc, argv);
 }

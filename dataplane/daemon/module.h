@@ -1,15 +1,19 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* How a module plugs into starlingd (docs/architecture.md). The daemon calls every module, also one
- * that the configuration does not use, in the order of SL_DAEMON_MODULES. Control thread. */
+/*
+ * Interface between starlingd and its modules (see docs/architecture.md). The control thread calls
+ * every module, configured or not, in the order of SL_DAEMON_MODULES.
+ */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 __BEGIN_DECLS
 
-/* The one list: X(name). The module defines `sl_NAME_daemon_module`. The check runner
- * forks before `lease` maps the fence's deadlines, so that no check can write to them. */
+/*
+ * X-macro list of modules. Each defines `sl_NAME_daemon_module`. The check runner must fork before
+ * `lease` maps the fence deadlines, so that health checks cannot write to them.
+ */
 #define SL_DAEMON_MODULES(X) X(bfd) X(authority) X(checks) X(lease)
 
 struct sl_daemon;
@@ -20,47 +24,55 @@ struct sl_option;
 struct sl_reload;
 struct sl_runtime_config;
 
-/* Something that the control thread's loop does. Any function may be NULL. */
+/* A task in the control thread's event loop. Any callback may be NULL. */
 struct sl_task {
-    /* Runs before the sandbox closes and workers start, and may add sources to the loop. 0, or
-     * -errno after logging one line. */
+    /*
+     * Called before the sandbox is entered and the workers start. May add sources to the loop.
+     * Return 0, or log the error and return -errno.
+     */
     int (*open)(struct sl_daemon *d);
     int (*fd)(const struct sl_daemon *d); /* readable when there is something to do */
-    uint32_t every_ms;                    /* longest time between two runs; 0: no timer */
+    uint32_t every_ms;                    /* period, or 0 for no timer */
     bool wants_news;                      /* runs when the engine's thread wakes the loop */
     void (*run)(struct sl_daemon *d);
     void (*close)(struct sl_daemon *d); /* after the workers have stopped; needs `run` */
 };
 
-/* Any function may be NULL. Those with a number as result return 0, or -errno after logging one
- * line. They are called in this order. */
+/*
+ * Module callbacks, in calling order. Any may be NULL. Those that return int return 0, or log the
+ * error and return -errno.
+ */
 struct sl_daemon_module {
-    /* The only call of `starlingd --check`, and not made by a start. Reads the files and users that
-     * the options name. It changes nothing on the machine, where a node may be running. */
+    /*
+     * Validate the files and users named in the options. Called only for `starlingd --check`. Must
+     * have no side effects, because a node may be running.
+     */
     int (*check)(struct sl_daemon *d);
-    /* Names the files and sockets of root's that it opens later (ports/os/broker.h). */
+    /* Register privileged files and sockets with the broker (ports/os/broker.h). */
     void (*add_jobs)(const struct sl_daemon *d);
-    /* The process has no threads and no secrets yet, so this may fork. -EADDRINUSE: another node
-     * has what it needs. */
+    /*
+     * Called before any threads or secrets exist, so it may fork. Return -EADDRINUSE if another
+     * node holds a required resource.
+     */
     int (*prepare)(struct sl_daemon *d);
-    /* The node has its keys and its address; EAL has not started. */
+    /* Called after the keys are loaded and the address is locked, but before EAL initialization. */
     int (*open)(struct sl_daemon *d);
     void (*configure)(struct sl_runtime_config *config);
-    /* Adds the functions by which ports read the module, with SL_NODE_EXPOSE(). */
+    /* Register the module's accessors with SL_NODE_EXPOSE(). */
     void (*expose)(struct sl_node_access *access);
     const struct sl_task *tasks;
     size_t task_count;
 
-    /* Adds to the answer of `starling info`. */
+    /* Add to the output of `starling info`. */
     void (*describe)(const struct sl_node_context *node, struct sl_node_info *info);
-    /* Can it take over another value of this key while the node runs? */
+    /* Return true if the option can be changed without a restart. */
     bool (*can_reload)(const struct sl_reload *reload, const struct sl_option *option);
-    /* Takes over reload->fresh. It must call sl_reload_continue() once, now or later. */
+    /* Apply reload->fresh, then call sl_reload_continue() exactly once, possibly asynchronously. */
     void (*reload)(struct sl_reload *reload);
 
-    /* The node begins to leave. */
+    /* Called when the node starts to leave. */
     void (*leave)(void);
-    /* The last call, also if an earlier one has failed or was never made. */
+    /* Always called last, even if an earlier callback failed or was skipped. */
     void (*close)(void);
 };
 
@@ -68,7 +80,7 @@ struct sl_daemon_module {
     extern const struct sl_daemon_module sl_##name##_daemon_module;
 SL_DAEMON_MODULES(SL_DAEMON_MODULE_DECLARE)
 
-/* Ends with NULL. */
+/* NULL-terminated. */
 extern const struct sl_daemon_module *const sl_daemon_modules[];
 
 __END_DECLS

@@ -90,7 +90,7 @@ static int node_seeds(void *context, struct sl_node_seed *out)
     return (int)count;
 }
 
-/* A node that is among its own seeds begins a cluster if no other seed answers. */
+/* Return true if any seed is not this node. */
 static bool has_other_seed(const struct sl_node_context *n)
 {
     struct sl_seed_state states[SL_SEEDS_MAX];

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Implements what ports may ask of a node (lib/api/node_access.h). Control thread, registered with
- * RCU and online only during a call. */
+/*
+ * The daemon's implementation of lib/api/node_access.h. Runs on the control thread, which is
+ * RCU-online only during a call.
+ */
 #include "dataplane/config/options.h"
 #include "dataplane/daemon/reload.h"
 #include "dataplane/daemon/self_saver.h"
@@ -29,7 +31,7 @@ struct sl_node_context {
 
 struct sl_node_access sl_node_of(struct sl_node_context *context);
 
-/* Own phase as last published by the engine. */
+/* Return this node's phase, as last published by the engine. */
 enum sl_phase sl_node_phase(const struct sl_runtime *runtime);
 
 __END_DECLS

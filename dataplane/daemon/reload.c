@@ -14,7 +14,7 @@
 #include "ports/os/credential_file.h"
 #include "ports/os/log_event.h"
 
-static bool can_change(const struct sl_reload *r, const struct sl_option *o)
+static bool is_reloadable(const struct sl_reload *r, const struct sl_option *o)
 {
     SL_MODULES_WITH (sl_daemon_modules, can_reload, m) {
         if (m->can_reload(r, o))
@@ -32,34 +32,33 @@ void sl_reload_name_key(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section
              key);
 }
 
-/* Whether the key is an address that nobody has configured. The node then follows the machine's
- * address by itself. */
-static bool is_found(const struct sl_reload *r, const struct sl_option *o)
+/* An automatically selected address tracks the host, so a change needs no restart. */
+static bool is_auto_address(const struct sl_reload *r, const struct sl_option *o)
 {
     return (o->type == SL_OPTION_PREFIX4 || o->type == SL_OPTION_PREFIX6) &&
            strcmp(o->section, "port") == 0 && r->options->finds_address && r->fresh->finds_address;
 }
 
-/* Whether nobody has set the key, and its default may follow another one, such as max_members. */
-static bool is_derived(const struct sl_reload *r, uint32_t row)
+/* Return true if the option is unset and its default may depend on another, such as max_members. */
+static bool is_derived_default(const struct sl_reload *r, uint32_t row)
 {
     const char *section = sl_option_at(row)->section;
     return r->options->origin[row] == 0 && r->fresh->origin[row] == 0 &&
            (strcmp(section, "protocol") == 0 || strcmp(section, "eal") == 0);
 }
 
-/* Lists the keys that have changed and that a running node cannot take over. */
-static void find_waiting(const struct sl_reload *r, char waiting[SL_NODE_KEYS_TEXT_BYTES])
+/* List the changed options that take effect only after a restart. */
+static void list_restart_options(const struct sl_reload *r, char waiting[SL_NODE_KEYS_TEXT_BYTES])
 {
     for (uint32_t i = 0; i < sl_option_count(); i++) {
         const struct sl_option *o = sl_option_at(i);
-        if (!can_change(r, o) && !is_found(r, o) && !is_derived(r, i) &&
+        if (!is_reloadable(r, o) && !is_auto_address(r, o) && !is_derived_default(r, i) &&
             !sl_option_is_equal(o, r->options, r->fresh))
             sl_reload_name_key(waiting, o->section, o->key);
     }
 }
 
-static void take_level(struct sl_reload *r, const struct sl_options *fresh)
+static void apply_log_level(struct sl_reload *r, const struct sl_options *fresh)
 {
     if (r->options->log_level == fresh->log_level)
         return;
@@ -68,7 +67,7 @@ static void take_level(struct sl_reload *r, const struct sl_options *fresh)
     sl_reload_name_key(r->result.taken, "log", "level");
 }
 
-static void take_seeds(struct sl_reload *r, const struct sl_options *fresh)
+static void apply_seeds(struct sl_reload *r, const struct sl_options *fresh)
 {
     struct sl_options *o = r->options;
     if (o->seed_count == fresh->seed_count && memcmp(o->seeds, fresh->seeds, sizeof(o->seeds)) == 0)
@@ -92,12 +91,12 @@ static void end_reload(struct sl_reload *r)
         sl_reload(r);
 }
 
-static void take_over(struct sl_reload *r)
+static void apply_remaining_options(struct sl_reload *r)
 {
     const struct sl_node_reloaded *result = &r->result;
     static const struct sl_log_event event = {.id = SL_LOG_ID_RELOAD};
-    take_seeds(r, r->fresh);
-    take_level(r, r->fresh);
+    apply_seeds(r, r->fresh);
+    apply_log_level(r, r->fresh);
     sl_log_event_line(SL_LOG_NOTICE, &event,
                       "reload: read %s again; applied: %s; needs a restart: %s",
                       r->options->file[0] != '\0' ? r->options->file : r->options->certificate,
@@ -112,14 +111,14 @@ void sl_reload_continue(struct sl_reload *r)
     while ((m = sl_daemon_modules[r->next_module]) != NULL && m->reload == NULL)
         r->next_module++;
     if (m == NULL) {
-        take_over(r);
+        apply_remaining_options(r);
         return;
     }
     r->next_module++;
     m->reload(r);
 }
 
-static void finish_tags(void *context, uint64_t token, int result)
+static void on_tags_applied(void *context, uint64_t token, int result)
 {
     struct sl_reload *r = context;
     (void)token;
@@ -134,7 +133,7 @@ static void finish_tags(void *context, uint64_t token, int result)
     sl_reload_continue(r);
 }
 
-static void take_tags(struct sl_reload *r)
+static void apply_tags(struct sl_reload *r)
 {
     struct sl_tags_change change;
     if (strcmp(r->options->tags, r->fresh->tags) == 0) {
@@ -146,11 +145,11 @@ static void take_tags(struct sl_reload *r)
     struct sl_command command = {.run = sl_tags_reconfigure,
                                  .arguments = &change,
                                  .bytes = sizeof(change),
-                                 .done = finish_tags,
+                                 .done = on_tags_applied,
                                  .context = r};
     int rc = r->node->submit(r->node->context, &command);
     if (rc != 0)
-        finish_tags(r, 0, rc);
+        on_tags_applied(r, 0, rc);
 }
 
 static bool has_certificate(const struct sl_options *o)
@@ -158,7 +157,7 @@ static bool has_certificate(const struct sl_options *o)
     return o->config.credentials != NULL && o->config.credentials->has_authority;
 }
 
-static void finish_certificate(void *context, uint64_t token, int result)
+static void on_certificate_applied(void *context, uint64_t token, int result)
 {
     struct sl_reload *r = context;
     (void)token;
@@ -170,32 +169,32 @@ static void finish_certificate(void *context, uint64_t token, int result)
                      r->options->certificate, sl_certificate_strerror(result));
         SL_LOG(SL_LOG_WARNING, "reload: keeping the current certificate: %s", r->result.error);
     }
-    take_tags(r);
+    apply_tags(r);
 }
 
-/* The opener's paths are fixed at the start, so only the file's contents can change. */
+/* The broker's paths are fixed at startup, so only the file's contents can change. */
 static void reload_certificate(struct sl_reload *r)
 {
     struct sl_certificate certificate;
     if (!has_certificate(r->options)) {
-        take_tags(r);
+        apply_tags(r);
         return;
     }
     const struct sl_command command = {.run = sl_engine_set_certificate,
                                        .arguments = &certificate,
                                        .bytes = sizeof(certificate),
-                                       .done = finish_certificate,
+                                       .done = on_certificate_applied,
                                        .context = r};
     int rc = sl_certificate_reload(r->options->certificate, &r->options->config, &certificate,
                                    r->result.error, sizeof(r->result.error));
     if (rc == 0)
         rc = r->node->submit(r->node->context, &command);
     if (rc != 0)
-        finish_certificate(r, 0, rc);
+        on_certificate_applied(r, 0, rc);
 }
 
 /* Returns an sl_options_answer or -errno, with the reason in `errbuf`. */
-static int read_again(struct sl_reload *r, char errbuf[SL_OPTIONS_WHY])
+static int load_new_options(struct sl_reload *r, char errbuf[SL_OPTIONS_WHY])
 {
     if (r->options->file[0] == '\0' && !has_certificate(r->options)) {
         snprintf(errbuf, SL_OPTIONS_WHY,
@@ -219,10 +218,10 @@ void sl_reload(struct sl_reload *r)
     r->result = (struct sl_node_reloaded){.taken = ""};
     sl_service_report_reload(r->service, true);
     _Static_assert(sizeof(r->result.error) >= SL_OPTIONS_WHY, "room for the longest sentence");
-    if (read_again(r, r->result.error) == SL_OPTIONS_RUN) {
+    if (load_new_options(r, r->result.error) == SL_OPTIONS_RUN) {
         r->result.error[0] = '\0';
         r->next_module = 0;
-        find_waiting(r, r->result.waiting);
+        list_restart_options(r, r->result.waiting);
         reload_certificate(r);
         return;
     }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Reads the configuration again and takes over what a running node can change: the log's level, the
- * seeds, the tags, the certificate, and keys of modules. Notifies the service manager of the
- * reload's start and end. Control thread. */
+/*
+ * Configuration reload. Applies the log level, seeds, tags, certificate, and reloadable module
+ * options, and notifies the service manager. Runs on the control thread.
+ */
 #include "dataplane/config/options.h"
 #include "dataplane/monitor/service_report.h"
 #include "lib/api/node_access.h"
@@ -11,29 +12,33 @@
 __BEGIN_DECLS
 
 struct sl_reload {
-    int argc; /* the program's arguments: flags win over the file again */
+    int argc; /* original command line, whose flags still override the file */
     char *const *argv;
-    struct sl_options *options; /* those that the node runs with */
+    struct sl_options *options; /* options in effect */
     struct sl_joiner *joiner;
     const struct sl_node_access *node;
     struct sl_service_report *service;
-    struct sl_options *fresh; /* the new options, until the engine has their tags; or NULL */
-    uint32_t next_module;     /* the next one that is to take them over */
+    struct sl_options *fresh; /* new options, or NULL if no reload is in progress */
+    uint32_t next_module;     /* index of the next module to apply them */
     bool again;               /* another reload was requested meanwhile */
     struct sl_node_reloaded result;
-    sl_node_reloaded_fn done; /* receives the result; or NULL */
+    sl_node_reloaded_fn done; /* optional completion callback */
     void *done_context;
 };
 
-/* Logs, maybe later, what was applied and what needs a restart. A file that is broken changes
- * nothing. */
+/*
+ * Start a reload, which may complete asynchronously. It logs which options were applied and which
+ * need a restart. An invalid file changes nothing.
+ */
 void sl_reload(struct sl_reload *reload);
 
-/* Calls sl_reload() and passes the result to `done`, maybe at once. 0; -EINPROGRESS: the previous
- * reload is still running. */
+/*
+ * Like sl_reload(), but pass the result to `done`, possibly before returning. Return 0, or
+ * -EINPROGRESS if a reload is already running.
+ */
 int sl_reload_for(struct sl_reload *reload, sl_node_reloaded_fn done, void *done_context);
 
-/* A module adds a key to reload->result.taken or .waiting. */
+/* Append "section.key" to one of the option lists in reload->result. */
 void sl_reload_name_key(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, const char *key);
 /* A module calls this when it has applied its keys. */
 void sl_reload_continue(struct sl_reload *reload);

@@ -20,13 +20,13 @@
 #include "ports/os/plain_text.h"
 #include "ports/os/saved_file.h"
 
-/* ---- the file's text ---- */
+/* ---- File format ---- */
 
 #define LINE_BYTES 128
 #define ALL_LEFT   "members none"
 #define SELF_LEFT  "left"
 
-static void read_service(struct sl_self_kept *kept, const char *line)
+static void read_service(struct sl_self_kept *stored, const char *line)
 {
     char name[16];
     uint64_t for_s = 0, until_s = 0;
@@ -35,82 +35,87 @@ static void read_service(struct sl_self_kept *kept, const char *line)
         bool needs_end = s == SL_SERVICE_MAINTENANCE;
         if (strcmp(name, sl_service_name((enum sl_service)s)) != 0 || (needs_end && for_s == 0))
             continue;
-        kept->service = s;
-        kept->for_s = for_s;
-        kept->until_s = until_s;
+        stored->service = s;
+        stored->for_s = for_s;
+        stored->until_s = until_s;
     }
 }
 
-static void read_member(struct sl_self_kept *kept, const char *line)
+static void read_member(struct sl_self_kept *stored, const char *line)
 {
-    char text[LINE_BYTES], why[256];
+    char text[LINE_BYTES], errbuf[256];
     struct sl_seed seed;
     if (sscanf(line, "member %127s", text) != 1 ||
-        sl_seed_parse(text, 0, &seed, why, sizeof(why)) != 0 || !seed.numeric)
+        sl_seed_parse(text, 0, &seed, errbuf, sizeof(errbuf)) != 0 || !seed.numeric)
         return;
-    if (kept->member_count == SL_FORMER_MAX) {
-        memmove(kept->members, kept->members + 1, (SL_FORMER_MAX - 1) * sizeof(kept->members[0]));
-        kept->member_count--;
+    if (stored->member_count == SL_FORMER_MAX) {
+        memmove(stored->members, stored->members + 1,
+                (SL_FORMER_MAX - 1) * sizeof(stored->members[0]));
+        stored->member_count--;
     }
-    kept->members[kept->member_count++] = seed.endpoint;
+    stored->members[stored->member_count++] = seed.endpoint;
 }
 
-/* Reads a text, and skips lines that it does not know. The last of several services counts, and an
- * unterminated line is ignored, because a crash may have left parts of an older text. A text
- * without a service yields `first`. */
-static struct sl_self_kept self_text_read(const char *text, size_t bytes, enum sl_service first)
+/*
+ * Parse the file, skipping unknown lines. A crash may leave parts of older contents, so the last
+ * service line wins and an unterminated line is ignored. `first` is the default service state.
+ */
+static struct sl_self_kept parse_state(const char *text, size_t bytes, enum sl_service first)
 {
-    struct sl_self_kept kept = {.service = first};
+    struct sl_self_kept stored = {.service = first};
     const char *end;
     for (const char *at = text; (end = memchr(at, '\n', bytes - (size_t)(at - text))) != NULL;
          at = end + 1) {
         char line[LINE_BYTES];
         if (snprintf(line, sizeof(line), "%.*s", (int)(end - at), at) >= (int)sizeof(line))
             continue;
-        read_service(&kept, line);
-        read_member(&kept, line);
-        kept.had_peers |= kept.member_count > 0 || strcmp(line, ALL_LEFT) == 0;
-        kept.has_left |= strcmp(line, SELF_LEFT) == 0;
+        read_service(&stored, line);
+        read_member(&stored, line);
+        stored.had_peers |= stored.member_count > 0 || strcmp(line, ALL_LEFT) == 0;
+        stored.has_left |= strcmp(line, SELF_LEFT) == 0;
     }
-    return kept;
+    return stored;
 }
 
 /* Returns the length. */
-static size_t self_text_write(const struct sl_self_kept *kept, char out[SL_SELF_TEXT_BYTES])
+static size_t format_state(const struct sl_self_kept *stored, char out[SL_SELF_TEXT_BYTES])
 {
     int used = snprintf(out, SL_SELF_TEXT_BYTES, "service %s",
-                        sl_service_name((enum sl_service)kept->service));
-    if (kept->for_s != 0)
+                        sl_service_name((enum sl_service)stored->service));
+    if (stored->for_s != 0)
         used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, " %" PRIu64 " %" PRIu64,
-                         kept->for_s, kept->until_s);
+                         stored->for_s, stored->until_s);
     out[used++] = '\n';
-    for (uint32_t i = 0; i < kept->member_count; i++)
+    for (uint32_t i = 0; i < stored->member_count; i++)
         used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, "member %s\n",
-                         sl_endpoint_text(&kept->members[i]).text);
-    if (kept->had_peers && kept->member_count == 0)
+                         sl_endpoint_text(&stored->members[i]).text);
+    if (stored->had_peers && stored->member_count == 0)
         used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, ALL_LEFT "\n");
-    if (kept->has_left && !kept->had_peers)
+    if (stored->has_left && !stored->had_peers)
         used += snprintf(out + used, SL_SELF_TEXT_BYTES - (size_t)used, SELF_LEFT "\n");
     return (size_t)used;
 }
 
-/* What is to be announced at this time. The time left is never longer than the announced one,
- * whatever the clock shows. */
-static struct sl_service_command self_text_service(const struct sl_self_kept *kept, uint64_t now_s)
+/*
+ * Return the service state in effect at `now_s`. Cap the remaining time at the announced duration,
+ * in case the clock was set back.
+ */
+static struct sl_service_command effective_service(const struct sl_self_kept *stored,
+                                                   uint64_t now_s)
 {
-    uint64_t left_s = kept->until_s > now_s ? kept->until_s - now_s : 0;
-    if (left_s > kept->for_s)
-        left_s = kept->for_s;
+    uint64_t left_s = stored->until_s > now_s ? stored->until_s - now_s : 0;
+    if (left_s > stored->for_s)
+        left_s = stored->for_s;
     if (left_s > SL_MAINTENANCE_NS_MAX / SL_SECOND_NS)
         left_s = SL_MAINTENANCE_NS_MAX / SL_SECOND_NS;
-    if (kept->for_s != 0 && left_s == 0)
+    if (stored->for_s != 0 && left_s == 0)
         return (struct sl_service_command){.service = SL_SERVICE_SERVING};
-    return (struct sl_service_command){.service = kept->service, .for_ns = left_s * SL_SECOND_NS};
+    return (struct sl_service_command){.service = stored->service, .for_ns = left_s * SL_SECOND_NS};
 }
 
 /* ---- the file's path ---- */
 
-/* Names may have slashes. */
+/* Append `name` and a dot, replacing slashes with underscores. */
 static void append_name(char *path, size_t path_bytes, const char *name)
 {
     size_t at = strlen(path);
@@ -119,8 +124,8 @@ static void append_name(char *path, size_t path_bytes, const char *name)
         *slash = '_';
 }
 
-/* Several nodes of one machine may share a folder, so the file is named after cluster and node. */
-static void find_path(struct sl_self_saver *s, const struct sl_options *o)
+/* Include the cluster and node names, because several nodes may share the directory. */
+static void build_path(struct sl_self_saver *s, const struct sl_options *o)
 {
     char keys[sizeof(o->key_file)];
     const char *state = getenv("STATE_DIRECTORY");
@@ -137,19 +142,18 @@ static void find_path(struct sl_self_saver *s, const struct sl_options *o)
 
 /* ---- saving and reading ---- */
 
-#define REST_NS \
-    (10 * SL_SECOND_NS) /* between two writes of members' addresses, and after an error */
+#define WRITE_BACKOFF_NS (10 * SL_SECOND_NS) /* write backoff */
 
 static uint64_t now_s(void)
 {
     return sl_time_ns(CLOCK_REALTIME) / SL_SECOND_NS;
 }
 
-/* Raises an alarm if a restart would change the present announcement. */
-static void look_at_error(const struct sl_self_saver *s)
+/* Raise an alarm if a restart would lose the current service state. */
+static void update_save_alarm(const struct sl_self_saver *s)
 {
-    const struct sl_service_command now = self_text_service(&s->kept, now_s());
-    const struct sl_service_command next = self_text_service(&s->saved, now_s());
+    const struct sl_service_command now = effective_service(&s->kept, now_s());
+    const struct sl_service_command next = effective_service(&s->saved, now_s());
     if (now.service == next.service && now.for_ns == next.for_ns)
         sl_alarms_clear(s->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "");
     else
@@ -163,16 +167,16 @@ static void look_at_error(const struct sl_self_saver *s)
                         sl_saved_file_reason(s->error));
 }
 
-/* The disk thread's job. */
+/* Runs on the disk thread. */
 static int write_file(void *saver)
 {
     const struct sl_self_saver *s = saver;
     char text[SL_SELF_TEXT_BYTES];
-    size_t bytes = self_text_write(&s->writing, text);
+    size_t bytes = format_state(&s->writing, text);
     return s->fd < 0 ? s->fd : sl_saved_file_write(s->fd, text, bytes);
 }
 
-static void save(struct sl_self_saver *s)
+static void start_save(struct sl_self_saver *s)
 {
     s->is_behind = s->disk.began_ns != 0;
     if (s->is_behind)
@@ -189,7 +193,7 @@ static void read_file(struct sl_self_saver *s, enum sl_service first)
     if (s->fd < 0 && access(s->path, F_OK) == 0)
         SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling drain`", s->path,
                sl_saved_file_reason(s->fd));
-    s->kept = s->saved = self_text_read(text, bytes > 0 ? (size_t)bytes : 0, first);
+    s->kept = s->saved = parse_state(text, bytes > 0 ? (size_t)bytes : 0, first);
 }
 
 /* ---- service ---- */
@@ -203,7 +207,7 @@ struct sl_announcement {
     struct sl_announcement *next;
 };
 
-static void answer(struct sl_announcement *list, int result)
+static void complete_announcements(struct sl_announcement *list, int result)
 {
     for (struct sl_announcement *a; (a = list) != NULL; free(a)) {
         list = a->next;
@@ -211,14 +215,14 @@ static void answer(struct sl_announcement *list, int result)
     }
 }
 
-static void announced(void *context, uint64_t token, int result)
+static void on_announced(void *context, uint64_t token, int result)
 {
     struct sl_announcement *a = context;
     struct sl_self_saver *s = a->saver;
     const uint64_t for_s = (a->service.for_ns + 999999999u) / SL_SECOND_NS;
     (void)token;
     if (result != 0) {
-        answer(a, result);
+        complete_announcements(a, result);
         return;
     }
     s->kept.service = a->service.service;
@@ -226,7 +230,7 @@ static void announced(void *context, uint64_t token, int result)
     s->kept.until_s = for_s != 0 ? now_s() + for_s : 0;
     a->next = s->waiting;
     s->waiting = a;
-    save(s);
+    start_save(s);
 }
 
 void sl_self_saver_finish(struct sl_self_saver *s)
@@ -237,15 +241,15 @@ void sl_self_saver_finish(struct sl_self_saver *s)
     if (s->error == 0)
         s->saved = s->writing;
     if (s->error != 0 || s->kept.member_count == SL_FORMER_MAX)
-        s->due_ns = sl_loop_now_ns() + REST_NS;
+        s->due_ns = sl_loop_now_ns() + WRITE_BACKOFF_NS;
     if (has_ended && s->is_behind) {
-        save(s);
+        start_save(s);
         return;
     }
-    look_at_error(s);
+    update_save_alarm(s);
     struct sl_announcement *waiting = s->waiting;
     s->waiting = NULL;
-    answer(waiting, 0);
+    complete_announcements(waiting, 0);
 }
 
 int sl_self_saver_announce(struct sl_self_saver *s, const struct sl_service_command *service,
@@ -258,7 +262,7 @@ int sl_self_saver_announce(struct sl_self_saver *s, const struct sl_service_comm
     const struct sl_command command = {.run = sl_service_announce,
                                        .arguments = service,
                                        .bytes = sizeof(*service),
-                                       .done = announced,
+                                       .done = on_announced,
                                        .context = a};
     int error = s->node->submit(s->node->context, &command);
     if (error != 0)
@@ -266,9 +270,9 @@ int sl_self_saver_announce(struct sl_self_saver *s, const struct sl_service_comm
     return error;
 }
 
-static int announce_again(const struct sl_self_saver *s)
+static int restore_service(const struct sl_self_saver *s)
 {
-    const struct sl_service_command service = self_text_service(&s->kept, now_s());
+    const struct sl_service_command service = effective_service(&s->kept, now_s());
     const struct sl_command command = {
         .run = sl_service_announce, .arguments = &service, .bytes = sizeof(service)};
     if (service.service == SL_SERVICE_SERVING)
@@ -287,9 +291,9 @@ static bool is_usable(const struct sl_member_info *m)
     return !m->self && !m->revoked && sl_word_is_live(m->word);
 }
 
-/* Where this node can reach the member; not set: it has no such address. */
-static struct sl_endpoint endpoint_of(const struct sl_self_saver *s, const struct sl_member_info *m,
-                                      uint32_t plane)
+/* Return the member's endpoint on `plane`, or an unset endpoint if this node cannot use any. */
+static struct sl_endpoint member_endpoint(const struct sl_self_saver *s,
+                                          const struct sl_member_info *m, uint32_t plane)
 {
     struct sl_endpoint endpoint = {.port = 0};
     if (plane != 0)
@@ -304,7 +308,7 @@ static struct sl_endpoint endpoint_of(const struct sl_self_saver *s, const struc
 /* Return the saved member at this index, or NULL if it is not in the view. */
 static const struct sl_member_info *find_saved(const struct sl_self_saver *s, uint32_t i)
 {
-    static struct sl_member_info m; /* larger than a stack should hold */
+    static struct sl_member_info m; /* too large for the stack */
     if (s->member_ids[i] == 0 ||
         s->node->members(s->node->context, s->member_ids[i] - 1, &m, 1) != 1)
         return NULL;
@@ -316,7 +320,7 @@ static bool is_live(const struct sl_self_saver *s, uint32_t i)
     const struct sl_member_info *m = find_saved(s, i);
     if (m == NULL || !is_usable(m))
         return false;
-    const struct sl_endpoint endpoint = endpoint_of(s, m, s->kept.members[i].plane);
+    const struct sl_endpoint endpoint = member_endpoint(s, m, s->kept.members[i].plane);
     return sl_endpoint_equal(&endpoint, &s->kept.members[i]);
 }
 
@@ -336,7 +340,7 @@ static bool remove_departed(struct sl_self_saver *s)
     return s->kept.member_count != count;
 }
 
-static bool is_kept(const struct sl_self_saver *s, uint64_t id, uint32_t plane)
+static bool is_member_saved(const struct sl_self_saver *s, uint64_t id, uint32_t plane)
 {
     bool found = false;
     for (uint32_t i = 0; i < s->kept.member_count; i++)
@@ -344,22 +348,27 @@ static bool is_kept(const struct sl_self_saver *s, uint64_t id, uint32_t plane)
     return found;
 }
 
-/* Finds the place for an address: its own, a free place, or that of a member that is not live. */
-static uint32_t find_place(const struct sl_self_saver *s, const struct sl_endpoint *endpoint)
+/*
+ * Return the slot that holds the address, a free slot, or the slot of a member that is not live.
+ * Return SL_FORMER_MAX if there is none.
+ */
+static uint32_t find_slot(const struct sl_self_saver *s, const struct sl_endpoint *endpoint)
 {
-    uint32_t place = s->kept.member_count;
+    uint32_t slot = s->kept.member_count;
     for (uint32_t i = 0; i < s->kept.member_count; i++) {
         if (sl_ip_and_port_equal(&s->kept.members[i], endpoint))
             return i;
-        if (place == SL_FORMER_MAX && !is_live(s, i))
-            place = i;
+        if (slot == SL_FORMER_MAX && !is_live(s, i))
+            slot = i;
     }
-    return place;
+    return slot;
 }
 
-/* Saved addresses stay until there are better ones, because a node that is cut off knows no live
- * member. Each node starts at its own id, so that not all nodes save the same members. */
-static bool renew_members(struct sl_self_saver *s)
+/*
+ * Keep saved addresses until live members can replace them, because an isolated node sees no live
+ * members. Start at this node's ID, so that different nodes save different members.
+ */
+static bool refresh_members(struct sl_self_saver *s)
 {
     static struct sl_member_info page[2 * SL_FORMER_MAX]; /* too large for the stack */
     static struct sl_node_info info;
@@ -371,26 +380,27 @@ static bool renew_members(struct sl_self_saver *s)
     count += s->node->members(s->node->context, 0, page + count, SL_FORMER_MAX);
     for (int i = 0; i < count * SL_PLANES; i++) {
         const struct sl_member_info *m = &page[i / SL_PLANES];
-        const struct sl_endpoint endpoint = endpoint_of(s, m, (uint32_t)i % SL_PLANES);
-        if (!is_usable(m) || !sl_endpoint_is_set(&endpoint) || is_kept(s, m->id, endpoint.plane))
+        const struct sl_endpoint endpoint = member_endpoint(s, m, (uint32_t)i % SL_PLANES);
+        if (!is_usable(m) || !sl_endpoint_is_set(&endpoint) ||
+            is_member_saved(s, m->id, endpoint.plane))
             continue;
-        uint32_t place = find_place(s, &endpoint);
-        if (place == SL_FORMER_MAX)
+        uint32_t slot = find_slot(s, &endpoint);
+        if (slot == SL_FORMER_MAX)
             break;
-        has_changed |= place == s->kept.member_count ||
-                       !sl_ip_and_port_equal(&s->kept.members[place], &endpoint);
-        s->kept.member_count += place == s->kept.member_count;
-        s->kept.members[place] = endpoint;
+        has_changed |= slot == s->kept.member_count ||
+                       !sl_ip_and_port_equal(&s->kept.members[slot], &endpoint);
+        s->kept.member_count += slot == s->kept.member_count;
+        s->kept.members[slot] = endpoint;
         s->kept.had_peers = true;
-        s->member_ids[place] = m->id;
+        s->member_ids[slot] = m->id;
     }
     return has_changed;
 }
 
 void sl_self_saver_poll(struct sl_self_saver *s)
 {
-    if (!s->has_forgotten && sl_loop_now_ns() >= s->due_ns && (renew_members(s) || s->error != 0))
-        save(s);
+    if (!s->has_forgotten && sl_loop_now_ns() >= s->due_ns && (refresh_members(s) || s->error != 0))
+        start_save(s);
 }
 
 void sl_self_saver_forget_members(struct sl_self_saver *s)
@@ -401,12 +411,12 @@ void sl_self_saver_forget_members(struct sl_self_saver *s)
     s->kept.had_peers = false;
     s->kept.has_left = true;
     s->kept.member_count = 0;
-    save(s);
+    start_save(s);
 }
 
-/* ---- start and end ---- */
+/* ---- Lifecycle ---- */
 
-static int recall_members(const struct sl_self_saver *s)
+static int restore_members(const struct sl_self_saver *s)
 {
     const struct sl_command command = {.run = sl_engine_recall,
                                        .arguments = s->kept.members,
@@ -424,12 +434,12 @@ int sl_self_saver_open(struct sl_self_saver *s, const struct sl_options *options
 {
     *s = (struct sl_self_saver){
         .node = node, .alarms = alarms, .disk = {.job = write_file, .context = s, .wake = wake}};
-    find_path(s, options);
+    build_path(s, options);
     s->fd = sl_saved_file_open(s->path);
     read_file(s, options->start_drained ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING);
-    int error = recall_members(s);
+    int error = restore_members(s);
     if (error == 0)
-        error = announce_again(s);
+        error = restore_service(s);
     return error != 0 ? error : sl_disk_thread_open(&s->disk);
 }
 
@@ -439,7 +449,7 @@ void sl_self_saver_close(struct sl_self_saver *s)
     s->writing = s->kept;
     if (s->is_behind)
         (void)write_file(s);
-    answer(s->waiting, 0);
+    complete_announcements(s->waiting, 0);
     if (s->fd >= 0)
         close(s->fd);
 }

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Keeps on disk what this node needs to know of itself at its next start, and gives
- * it back to the engine before the node joins. The file is in the service's state directory, which
- * systemd names in STATE_DIRECTORY, or else beside the key file. Control thread; the file is
- * written in a thread of its own.
+ * Persists this node's service state and some member addresses, and restores them before the node
+ * joins. The file is in systemd's STATE_DIRECTORY if set, or next to the key file. Runs on the
+ * control thread; a background thread does the writes.
  */
 #include <stdbool.h>
 #include <stddef.h>
@@ -22,18 +21,18 @@
 __BEGIN_DECLS
 
 /*
- * What a node keeps for its next start, as text: what an operator announced by `starling health`,
- * and addresses of members, by which the node finds its cluster again.
+ * Persistent state: the service state set by the operator, and member addresses for rejoining the
+ * cluster. The file contains these kinds of lines:
  *
- *     service maintenance 600 1797570824    for 600 seconds, until then (seconds since 1970)
- *     member 192.0.2.1:7947
- *     members none                          in place of the members, if all of them have left
- *     left                                  likewise, after `starling leave`
+ *   service maintenance 600 1797570824    duration in seconds, and end as Unix time
+ *   member 192.0.2.1:7947
+ *   members none                          all saved members have left
+ *   left                                  this node left with `starling leave`
  */
 struct sl_self_kept {
     uint32_t service; /* enum sl_service */
-    uint64_t for_s;   /* the announced time; 0: without an end */
-    uint64_t until_s; /* its end, in seconds since 1970 */
+    uint64_t for_s;   /* announced duration, or 0 if indefinite */
+    uint64_t until_s; /* end of that duration, as Unix time */
     bool had_peers, has_left;
     uint32_t member_count;
     struct sl_endpoint members[SL_FORMER_MAX];
@@ -47,41 +46,46 @@ struct sl_self_saver {
     char path[PATH_MAX];
     int fd;                             /* or -errno */
     int error;                          /* error of the last write */
-    struct sl_self_kept kept, saved;    /* what is to be in the file, and what is in it */
-    bool has_forgotten;                 /* no members are saved any more */
+    struct sl_self_kept kept, saved;    /* in-memory state; state on disk */
+    bool has_forgotten;                 /* members are no longer saved */
     bool has_v4, has_v6;                /* this node's addresses */
-    uint64_t member_ids[SL_FORMER_MAX]; /* 0: known from the last life only */
+    uint64_t member_ids[SL_FORMER_MAX]; /* 0 for an address restored from the file */
     uint64_t due_ns;                    /* before this time, only announcements are saved */
     struct sl_disk_thread disk;
-    struct sl_self_kept writing;     /* what `disk` writes */
-    bool is_behind;                  /* `kept` has changed since that write began */
+    struct sl_self_kept writing;     /* snapshot that the disk thread is writing */
+    bool is_behind;                  /* `current` has changed since that write began */
     struct sl_announcement *waiting; /* announcements whose callers wait for the file */
 };
 
-/* Reads the file, and has the engine announce what is still in force. All arguments must outlive
- * the saver. wake: called when sl_self_saver_finish() has work. 0 or -errno. */
+/*
+ * Read the file and restore its unexpired state to the engine. All arguments must outlive the
+ * saver. `wake` is signaled when sl_self_saver_finish() has work. Return 0 or -errno.
+ */
 int sl_self_saver_open(struct sl_self_saver *saver, const struct sl_options *options,
                        const struct sl_node_access *node, struct sl_alarms *alarms,
                        struct sl_wake *wake);
 
-/* Announces a service, keeps it for the next start, and then calls `done` with a result of
- * sl_service_announce(). If it cannot be kept, or the disk is late, that is an alarm. 0; -EAGAIN:
- * too many commands wait; -ENOMEM. */
+/*
+ * Announce and persist a service state, then call `done` with the result of sl_service_announce().
+ * A failed or slow write raises an alarm. Return 0, -EAGAIN if the command ring is full, or
+ * -ENOMEM.
+ */
 int sl_self_saver_announce(struct sl_self_saver *saver, const struct sl_service_command *command,
                            sl_command_done_fn done, void *context);
 
-/* Call it once a second. It saves members' addresses if better ones are known, and what could not
- * be saved before. */
+/* Refresh the saved member addresses and retry failed writes. Call once per second. */
 void sl_self_saver_poll(struct sl_self_saver *saver);
 
 /** Erase the saved members and save no others, so that the next start joins only through seeds. */
 void sl_self_saver_forget_members(struct sl_self_saver *saver);
 
-/* Takes the result of a write, and answers those who wait for it. Call it after each wake, and
- * several times a second. */
+/*
+ * Collect the result of a write and complete the announcements waiting for it. Call after each
+ * wakeup, and several times per second.
+ */
 void sl_self_saver_finish(struct sl_self_saver *saver);
 
-/* Waits until all is written. */
+/* Flush pending writes and close the file. */
 void sl_self_saver_close(struct sl_self_saver *saver);
 
 __END_DECLS

@@ -10,7 +10,7 @@
 int sl_signals_open(void)
 {
     sigset_t set;
-    /* When the reader of stderr goes away, lines are lost, but the process lives on. */
+    /* Keep running if the reader of stderr exits. */
     signal(SIGPIPE, SIG_IGN);
     sigemptyset(&set);
     sigaddset(&set, SIGTERM);
@@ -26,12 +26,12 @@ int sl_signals_open(void)
 struct sl_signals sl_signals_take(int fd)
 {
     struct signalfd_siginfo info;
-    struct sl_signals taken = {0};
+    struct sl_signals received = {0};
     while (read(fd, &info, sizeof(info)) == (ssize_t)sizeof(info)) {
         if (info.ssi_signo == SIGHUP)
-            taken.reloads++;
+            received.reloads++;
         else
-            taken.ends++;
+            received.ends++;
     }
-    return taken;
+    return received;
 }

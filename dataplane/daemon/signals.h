@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* SIGTERM, SIGINT and SIGHUP as something to read: blocked in every thread, so that nothing is
- * interrupted half-way. SIGPIPE is ignored. */
+/*
+ * Synchronous signal handling. SIGTERM, SIGINT, and SIGHUP are blocked in every thread and read
+ * from a signalfd. SIGPIPE is ignored.
+ */
 
-/* Call it before any thread is made. Returns a descriptor that is readable while a signal waits;
- * -errno. */
+/* Block the signals and return a signalfd, or -errno. Call before creating any thread. */
 int sl_signals_open(void);
 
 struct sl_signals {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The sources that the control thread serves, one row each. */
+/* Task tables of the control thread's event loop. */
 #include <errno.h>
 
 #include "dataplane/daemon/daemon_private.h"
@@ -17,33 +17,35 @@ static void deliver_results(struct sl_daemon *d)
     sl_command_deliver(&d->runtime.commands);
 }
 
-static void keep_clock(struct sl_daemon *d)
+static void adjust_clock(struct sl_daemon *d)
 {
     sl_clock_keep(&d->runtime.clock);
 }
 
-static int open_life(struct sl_daemon *d)
+static int open_key_epoch_mgr(struct sl_daemon *d)
 {
     sl_key_epoch_mgr_open(&d->life, SL_VM_CLOCK_PATH);
     return 0;
 }
 
-static void close_life(struct sl_daemon *d)
+static void close_key_epoch_mgr(struct sl_daemon *d)
 {
     sl_key_epoch_mgr_close(&d->life);
 }
 
-/* Both clocks run at one rate, but somebody may set the wall clock. Differences below this limit
- * come from reading one clock after the other. */
-#define WALL_DIFFERS_US 1000
+/*
+ * Minimum change in the wall-clock offset that is sent to the engine. Smaller changes are noise
+ * from reading the two clocks at different times.
+ */
+#define WALL_STEP_MIN_US 1000
 
-static void keep_wall(struct sl_daemon *d)
+static void sync_wall_clock(struct sl_daemon *d)
 {
     struct sl_seal_node *sealing = sl_key_mgr_node(&d->keys);
     uint64_t zero_us = sl_daemon_realtime_ns() / 1000 - sl_clock_now(&d->runtime.clock) / 1000;
     const struct sl_command command = {
         .run = sl_engine_set_wall, .arguments = &zero_us, .bytes = sizeof(zero_us)};
-    if (zero_us - d->wall_zero_us + WALL_DIFFERS_US > 2 * WALL_DIFFERS_US &&
+    if (zero_us - d->wall_zero_us + WALL_STEP_MIN_US > 2 * WALL_STEP_MIN_US &&
         sl_command_submit(&d->runtime.commands, &command) == 0)
         d->wall_zero_us = zero_us;
     if (sealing != NULL)
@@ -60,13 +62,13 @@ static void count_members(struct sl_daemon *d)
     sl_traffic_event_poll(&d->context.inspection, d->node.submit, d->node.context);
 }
 
-static void take_signals(struct sl_daemon *d)
+static void handle_signals(struct sl_daemon *d)
 {
-    struct sl_signals taken = sl_signals_take(d->signals);
-    d->signals_seen += taken.ends;
-    if (taken.reloads > 0)
+    struct sl_signals received = sl_signals_take(d->signals);
+    d->signals_seen += received.ends;
+    if (received.reloads > 0)
         sl_reload(&d->reload);
-    if (taken.ends > 0)
+    if (received.ends > 0)
         sl_daemon_leave(d);
 }
 
@@ -91,7 +93,7 @@ static int second_port_fd(const struct sl_daemon *d)
     return d->plane_count > 1 ? sl_port_mgr_fd(&d->keepers[1]) : -1;
 }
 
-static void keep_ports(struct sl_daemon *d)
+static void poll_ports(struct sl_daemon *d)
 {
     int rc = 0;
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
@@ -112,7 +114,7 @@ static void close_ports(struct sl_daemon *d)
         sl_port_mgr_close(&d->keepers[i]);
 }
 
-static void keep_addresses(struct sl_daemon *d)
+static void poll_addresses(struct sl_daemon *d)
 {
     for (uint32_t i = 0; i < d->plane_count; i++)
         sl_address_mgr_poll(&d->addresses[i], &d->reporter.alarms, &d->node, &d->runtime.host);
@@ -128,35 +130,35 @@ static void close_keys(struct sl_daemon *d)
     sl_disk_thread_close(&d->keys.disk);
 }
 
-static void keep_keys(struct sl_daemon *d)
+static void poll_keys(struct sl_daemon *d)
 {
     sl_key_mgr_poll(&d->keys, &d->runtime, &d->reporter.alarms);
 }
 
-static int open_self(struct sl_daemon *d)
+static int open_self_saver(struct sl_daemon *d)
 {
     return sl_self_saver_open(&d->self_saver, d->options, &d->node, &d->reporter.alarms,
                               &d->loop.wake);
 }
 
-static void finish_self(struct sl_daemon *d)
+static void finish_state_write(struct sl_daemon *d)
 {
     sl_self_saver_finish(&d->self_saver);
 }
 
-static void save_self(struct sl_daemon *d)
+static void poll_self_saver(struct sl_daemon *d)
 {
     sl_self_saver_poll(&d->self_saver);
 }
 
-static void close_self(struct sl_daemon *d)
+static void close_self_saver(struct sl_daemon *d)
 {
     sl_self_saver_close(&d->self_saver);
 }
 
-static void look_at_hook(struct sl_daemon *d)
+static void poll_hook(struct sl_daemon *d)
 {
-    if (d->leave_until_ns == 0) /* a signal may end the hook together with the node */
+    if (d->leave_until_ns == 0) /* a shutdown signal may also have killed the hook */
         sl_hook_poll(&d->hook, &d->reporter.alarms);
 }
 
@@ -170,12 +172,12 @@ static int open_monitor(struct sl_daemon *d)
     return 0;
 }
 
-static void report(struct sl_daemon *d)
+static void poll_monitor(struct sl_daemon *d)
 {
     sl_monitor_poll(&d->monitor, sl_loop_now_ns(), sl_daemon_realtime_ns());
 }
 
-static void inform_service_manager(struct sl_daemon *d)
+static void notify_service_manager(struct sl_daemon *d)
 {
     sl_service_report_poll(&d->service, sl_loop_now_ns());
 }
@@ -201,34 +203,39 @@ static int open_telemetry(struct sl_daemon *d)
     return d->options->telemetry != 0 ? sl_telemetry_open(&d->loop, &d->node) : 0;
 }
 
-/* Tasks run in this order, and close in reverse. Those of modules run between the two tables, so
- * that their alarms are logged in the same turn. */
+/*
+ * Tasks run in this order and close in reverse. Module tasks run between the two tables, so that
+ * their alarms are logged in the same iteration.
+ */
 static const struct sl_task first_tasks[] = {
     {.wants_news = true, .run = deliver_results},
-    {.every_ms = SL_DAEMON_TICK_MS, .run = keep_clock},
-    {.open = open_life, .every_ms = 1000, .run = keep_wall, .close = close_life},
+    {.every_ms = SL_DAEMON_TICK_MS, .run = adjust_clock},
+    {.open = open_key_epoch_mgr,
+     .every_ms = 1000,
+     .run = sync_wall_clock,
+     .close = close_key_epoch_mgr},
     {.open = open_ports,
      .fd = port_fd,
      .every_ms = SL_DAEMON_TICK_MS,
-     .run = keep_ports,
+     .run = poll_ports,
      .close = close_ports},
-    {.fd = second_port_fd, .run = keep_ports},
-    {.fd = signals_fd, .run = take_signals},
-    {.every_ms = 1000, .run = keep_addresses},
-    {.open = open_keys, .every_ms = SL_KEY_FILE_LOOK_MS, .run = keep_keys, .close = close_keys},
+    {.fd = second_port_fd, .run = poll_ports},
+    {.fd = signals_fd, .run = handle_signals},
+    {.every_ms = 1000, .run = poll_addresses},
+    {.open = open_keys, .every_ms = SL_KEY_FILE_LOOK_MS, .run = poll_keys, .close = close_keys},
 };
 
 static const struct sl_task last_tasks[] = {
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = count_members},
-    {.every_ms = 1000, .run = look_at_hook},
-    {.open = open_monitor, .every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = report},
-    {.every_ms = SL_DAEMON_TICK_MS, .run = inform_service_manager},
+    {.every_ms = 1000, .run = poll_hook},
+    {.open = open_monitor, .every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = poll_monitor},
+    {.every_ms = SL_DAEMON_TICK_MS, .run = notify_service_manager},
     {.open = open_joiner},
     {.open = open_control},
     {.open = open_telemetry},
     /* Last, because a node that cannot start must leave no file. */
-    {.open = open_self, .every_ms = 1000, .run = save_self, .close = close_self},
-    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = finish_self},
+    {.open = open_self_saver, .every_ms = 1000, .run = poll_self_saver, .close = close_self_saver},
+    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = finish_state_write},
     {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = sl_daemon_look_at_end},
 };
 
@@ -238,8 +245,11 @@ static struct sl_source sources[TASKS_MAX];
 static const struct sl_task *task_of_source[TASKS_MAX];
 static size_t source_count;
 
-/* Short ticks follow up on news. A node whose worker sleeps long does without them while it has
- * none, unless the service manager's watchdog needs them. */
+/*
+ * After QUIET_AFTER_NS without a wakeup from the engine, stretch short task periods to
+ * QUIET_TICK_NS. This applies only if the worker can block and the systemd watchdog interval allows
+ * it.
+ */
 #define QUIET_AFTER_NS (2 * SL_SECOND_NS)
 #define QUIET_TICK_NS  (SL_KEY_FILE_LOOK_MS * 1000000ull)
 
@@ -257,7 +267,7 @@ static void run_task(struct sl_source *source, short ready)
     (void)ready;
     if (every_ns != 0 && every_ns < QUIET_TICK_NS && is_quiet(d, now_ns))
         every_ns = QUIET_TICK_NS;
-    if (every_ns != 0) /* counted from the start, so that one wake-up serves several tasks */
+    if (every_ns != 0) /* align the timers, so that one wakeup serves several tasks */
         source->due_ns = now_ns + every_ns - (now_ns - d->context.started_ns) % every_ns;
     task->run(d);
 }

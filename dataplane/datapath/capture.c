@@ -9,17 +9,17 @@
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
 
-/* What an Ethernet header with a VLAN adds to the MTU. */
+/* Size of an Ethernet header with a VLAN tag. */
 #define LINK_BYTES 18u
 
 /* One worker's ring. */
 struct lane {
     struct sl_capture *capture;
     uint8_t *packets; /* struct sl_node_packet, packet_bytes apart */
-    uint32_t lost;    /* since the last packet that found room; the worker's alone */
+    uint32_t lost;    /* drops since the last captured packet; private to the worker */
     uint8_t worker;
     const struct rte_eth_rxtx_callback *receiving[SL_PLANES],
-        *sending[SL_PLANES];           /* NULL: detached */
+        *sending[SL_PLANES];           /* NULL if detached */
     uint64_t head __rte_cache_aligned; /* packets written; writer: the worker */
     uint64_t tail __rte_cache_aligned; /* packets read; writer: the reader */
 } __rte_cache_aligned;
@@ -28,24 +28,25 @@ struct sl_capture {
     const struct sl_clock *clock;
     struct sl_wake *wake;
     uint64_t zero_ns;
-    uint64_t offered; /* flag of a packet that was copied and may be offered to the queue again */
-    uint32_t packet_bytes; /* size of a place in a ring */
+    uint64_t offered;      /* mbuf dynflag that prevents capturing a TX retry twice */
+    uint32_t packet_bytes; /* size of a ring slot */
     uint16_t ethdev_ids[SL_PLANES], lane_count;
-    struct lane *reading; /* the lane whose oldest packet the reader has; NULL: none */
+    struct lane *reading; /* lane of the packet that the reader holds, or NULL */
     struct lane lanes[];
 };
 
 static struct sl_node_packet *packet_at(const struct lane *lane, uint64_t number)
 {
-    uint64_t place = number % SL_CAPTURE_PACKETS;
-    return (struct sl_node_packet *)(void *)(lane->packets + place * lane->capture->packet_bytes);
+    uint64_t slot = number % SL_CAPTURE_PACKETS;
+    return (struct sl_node_packet *)(void *)(lane->packets + slot * lane->capture->packet_bytes);
 }
 
 /* ---- workers ---- */
 
-static void copy(struct lane *lane, const struct rte_mbuf *m, uint64_t time_ns, bool is_sent)
+static void capture_packet(struct lane *lane, const struct rte_mbuf *m, uint64_t time_ns,
+                           bool is_sent)
 {
-    const uint32_t room = lane->capture->packet_bytes - (uint32_t)sizeof(struct sl_node_packet);
+    const uint32_t snap_len = lane->capture->packet_bytes - (uint32_t)sizeof(struct sl_node_packet);
     if (lane->head - __atomic_load_n(&lane->tail, __ATOMIC_ACQUIRE) == SL_CAPTURE_PACKETS) {
         lane->lost++;
         return;
@@ -54,48 +55,48 @@ static void copy(struct lane *lane, const struct rte_mbuf *m, uint64_t time_ns, 
     *packet = (struct sl_node_packet){.time_ns = time_ns,
                                       .lost = lane->lost,
                                       .whole_bytes = (uint16_t)m->pkt_len,
-                                      .bytes = (uint16_t)RTE_MIN(m->pkt_len, room),
+                                      .bytes = (uint16_t)RTE_MIN(m->pkt_len, snap_len),
                                       .worker = lane->worker,
                                       .is_sent = is_sent};
     const void *from = rte_pktmbuf_read(m, 0, packet->bytes, packet->data);
-    if (from != packet->data) /* else it was in several pieces, and is copied */
+    if (from != packet->data) /* rte_pktmbuf_read() copies only segmented packets */
         memcpy(packet->data, from, packet->bytes);
     lane->lost = 0;
     __atomic_store_n(&lane->head, lane->head + 1, __ATOMIC_RELEASE);
 }
 
-static uint64_t time_of(const struct sl_capture *capture)
+static uint64_t capture_timestamp_ns(const struct sl_capture *capture)
 {
     return capture->zero_ns + sl_clock_now(capture->clock);
 }
 
-static uint16_t on_received(uint16_t port, uint16_t queue, struct rte_mbuf **packets,
-                            uint16_t count, uint16_t most, void *context)
+static uint16_t rx_callback(uint16_t port, uint16_t queue, struct rte_mbuf **packets,
+                            uint16_t count, uint16_t max, void *context)
 {
     struct lane *lane = context;
     const struct sl_capture *capture = lane->capture;
-    uint64_t time_ns = count > 0 ? time_of(capture) : 0;
-    (void)port, (void)queue, (void)most;
+    uint64_t time_ns = count > 0 ? capture_timestamp_ns(capture) : 0;
+    (void)port, (void)queue, (void)max;
     for (uint16_t i = 0; i < count; i++) {
         packets[i]->ol_flags &= ~capture->offered; /* a ring port passes on the sender's mbuf */
-        copy(lane, packets[i], time_ns, false);
+        capture_packet(lane, packets[i], time_ns, false);
     }
     if (count > 0)
         sl_wake_call(capture->wake);
     return count;
 }
 
-/* Packets that a full queue refuses are offered again. */
-static uint16_t on_sending(uint16_t port, uint16_t queue, struct rte_mbuf **packets, uint16_t count,
-                           void *context)
+/* Packets rejected by a full TX queue are retried, so flag those already captured. */
+static uint16_t tx_callback(uint16_t port, uint16_t queue, struct rte_mbuf **packets,
+                            uint16_t count, void *context)
 {
     struct lane *lane = context;
     const struct sl_capture *capture = lane->capture;
-    uint64_t time_ns = time_of(capture);
+    uint64_t time_ns = capture_timestamp_ns(capture);
     (void)port, (void)queue;
     for (uint16_t i = 0; i < count; i++) {
         if ((packets[i]->ol_flags & capture->offered) == 0)
-            copy(lane, packets[i], time_ns, true);
+            capture_packet(lane, packets[i], time_ns, true);
         packets[i]->ol_flags |= capture->offered;
     }
     sl_wake_call(capture->wake);
@@ -106,9 +107,9 @@ void sl_capture_copy(struct sl_capture *capture, uint16_t worker, struct rte_mbu
                      uint16_t count, bool is_sent)
 {
     if (is_sent)
-        (void)on_sending(0, worker, packets, count, &capture->lanes[worker]);
+        (void)tx_callback(0, worker, packets, count, &capture->lanes[worker]);
     else
-        (void)on_received(0, worker, packets, count, count, &capture->lanes[worker]);
+        (void)rx_callback(0, worker, packets, count, count, &capture->lanes[worker]);
 }
 
 /* ---- the reader ---- */
@@ -137,8 +138,8 @@ int sl_capture_attach(struct sl_capture *capture, uint32_t plane, const struct s
     capture->ethdev_ids[plane] = port->ethdev_id;
     for (uint16_t i = 0; i < capture->lane_count; i++) {
         struct lane *lane = &capture->lanes[i];
-        lane->receiving[plane] = rte_eth_add_rx_callback(port->ethdev_id, i, on_received, lane);
-        lane->sending[plane] = rte_eth_add_tx_callback(port->ethdev_id, i, on_sending, lane);
+        lane->receiving[plane] = rte_eth_add_rx_callback(port->ethdev_id, i, rx_callback, lane);
+        lane->sending[plane] = rte_eth_add_tx_callback(port->ethdev_id, i, tx_callback, lane);
         if (lane->receiving[plane] == NULL || lane->sending[plane] == NULL) {
             sl_capture_detach(capture, plane);
             return -ENOMEM;
@@ -165,7 +166,7 @@ void sl_capture_detach(struct sl_capture *capture, uint32_t plane)
     }
 }
 
-static bool make_rings(struct sl_capture *capture)
+static bool alloc_rings(struct sl_capture *capture)
 {
     for (uint16_t i = 0; i < capture->lane_count; i++) {
         struct lane *lane = &capture->lanes[i];
@@ -196,7 +197,7 @@ int sl_capture_create(struct sl_capture **out, uint16_t workers, uint16_t mtu,
     capture->packet_bytes =
         (uint32_t)RTE_ALIGN_CEIL(sizeof(struct sl_node_packet) + data_bytes, RTE_CACHE_LINE_SIZE);
     capture->lane_count = workers;
-    int error = make_rings(capture) ? 0 : -ENOMEM;
+    int error = alloc_rings(capture) ? 0 : -ENOMEM;
     if (error != 0)
         sl_capture_close(capture);
     else

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Copies of all packets that a node's ports receive and send, for one reader. DPDK calls the
- * functions that copy, from inside its bursts: while nobody captures, workers do not even run a
- * branch of ours. Each worker has a ring of its own. When it is full, packets are lost to the
- * reader alone.
+ * Packet capture for a single reader. It uses ethdev RX and TX callbacks, so it adds no work to the
+ * fast path while inactive. Each worker copies packets to its own ring. A full ring drops only the
+ * copy.
  *
- * The control thread calls the functions below; it is registered with RCU and offline.
+ * Unless noted otherwise, call these functions on the control thread while it is RCU-offline.
  */
 #include "dataplane/datapath/clock.h"
 #include "lib/api/node_access.h"
@@ -19,22 +18,30 @@ __BEGIN_DECLS
 
 struct sl_capture; /* opaque */
 
-/* Creates a capture that has no port yet. mtu: the greatest of its ports. zero_ns: CLOCK_REALTIME
- * when the clock was 0. wake: called after each burst. 0 or -errno. */
+/*
+ * Create a capture with no port attached. `mtu` is the largest port MTU, and `zero_ns` is
+ * CLOCK_REALTIME at time 0 of `clock`. `wake` is signaled after each burst. Return 0 or -errno.
+ */
 int sl_capture_create(struct sl_capture **out, uint16_t workers, uint16_t mtu,
                       const struct sl_clock *clock, uint64_t zero_ns, struct sl_wake *wake);
 
-/* Copies packets of a port that is not attached, because it has other packets, too. A worker calls
- * it, in its own thread and RCU-online. */
+/*
+ * Capture packets explicitly, for a shared port that also carries other traffic. Call on the
+ * worker's thread while it is RCU-online.
+ */
 void sl_capture_copy(struct sl_capture *capture, uint16_t worker, struct rte_mbuf **packets,
                      uint16_t count, bool is_sent);
 
-/* Returns the next packet, which is valid until the next call; NULL: there is none yet. Packets of
- * one worker come in order, those of several workers nearly in order. */
+/*
+ * Return the next packet, valid until the next call, or NULL if none is queued. Order is exact
+ * within a worker and approximate across workers.
+ */
 const struct sl_node_packet *sl_capture_next(struct sl_capture *capture);
 
-/* Copies all packets of a plane's port, which has a queue for each worker, from now on. 0 or
- * -errno. Detach before the port is closed. */
+/*
+ * Start capturing on a port, which must have one queue pair per worker. Return 0 or -errno. Detach
+ * before closing the port.
+ */
 int sl_capture_attach(struct sl_capture *capture, uint32_t plane, const struct sl_port *port);
 void sl_capture_detach(struct sl_capture *capture, uint32_t plane);
 

@@ -20,9 +20,11 @@ static void sleep_offline(void)
     urcu_qsbr_thread_online();
 }
 
-/* Waits while the ring to the engine is full. The queue before this thread then fills up, and the
- * engine's core counts the inputs that it has to drop. */
-static void give_back(struct sl_checker *c, struct sl_input *input)
+/*
+ * Block while the ring to the engine is full. The backpressure fills this thread's input queue,
+ * where the engine core counts the drops.
+ */
+static void return_to_engine(struct sl_checker *c, struct sl_input *input)
 {
     while (!sl_handoff_give_checked(c->handoff, input)) {
         if (must_stop(c)) {
@@ -33,7 +35,7 @@ static void give_back(struct sl_checker *c, struct sl_input *input)
     }
 }
 
-static int check_all(void *argument)
+static int checker_loop(void *argument)
 {
     struct sl_checker *c = argument;
     while (!must_stop(c)) {
@@ -46,16 +48,16 @@ static int check_all(void *argument)
             continue;
         sl_sign_check_input(&c->check, sl_time_ns(CLOCK_REALTIME) / 1000, input);
         urcu_qsbr_quiescent_state();
-        give_back(c, input);
+        return_to_engine(c, input);
     }
     return 0;
 }
 
-static void *run(void *argument)
+static void *checker_thread_main(void *argument)
 {
     struct sl_checker *c = argument;
     urcu_qsbr_register_thread();
-    (void)(c->guard != NULL ? sl_guard_run(c->guard, check_all, c) : check_all(c));
+    (void)(c->guard != NULL ? sl_guard_run(c->guard, checker_loop, c) : checker_loop(c));
     urcu_qsbr_unregister_thread();
     return NULL;
 }
@@ -63,7 +65,7 @@ static void *run(void *argument)
 int sl_checker_start(struct sl_checker *c)
 {
     c->stop = false;
-    int error = pthread_create(&c->thread, NULL, run, c);
+    int error = pthread_create(&c->thread, NULL, checker_thread_main, c);
     c->runs = error == 0;
     return -error;
 }

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A thread for work that takes too long for a packet core: it checks the signatures of claims
- * (lib/crypto/sign/check.h) and derives the secrets that pairs of members share
- * (lib/crypto/sign/pairing.h). Its inputs come from the engine's core and return there through the
- * usual rings. When its queue is full, further inputs are dropped and counted, and repair fetches
- * their claims again.
+ * Background thread for public-key operations that are too slow for a packet core: verifying claim
+ * signatures (lib/crypto/sign/check.h) and deriving pairwise secrets (lib/crypto/sign/pairing.h).
+ * Inputs come from the engine core and return to it through the handoff rings. If the queue is
+ * full, inputs are dropped and counted; anti-entropy recovers them later.
  */
 #include <pthread.h>
 #include <stdbool.h>
@@ -17,21 +16,21 @@
 
 __BEGIN_DECLS
 
-#define SL_CHECKER_SLEEP_NS 1000000 /* between two polls while the queue is empty */
+#define SL_CHECKER_SLEEP_NS 1000000 /* polling interval while idle */
 
 struct sl_checker {
     struct sl_sign_check check;
     struct sl_pairing pairing;
     struct sl_handoff *handoff;
-    struct sl_guard *guard; /* NULL: a failed assertion ends the process */
+    struct sl_guard *guard; /* if NULL, a failed assertion aborts the process */
     pthread_t thread;
-    bool runs; /* control thread */
+    bool runs; /* accessed only by the control thread */
     bool stop; /* written by the control thread */
 };
 
-/* Control thread. `check` is complete. 0, or -errno: there is no thread. */
+/* Start the thread. Call on the control thread after initializing `check`. Return 0 or -errno. */
 int sl_checker_start(struct sl_checker *checker);
-/* Waits until the thread has ended. Queued inputs stay in the hand-off. */
+/* Stop and join the thread. Queued inputs remain in the handoff rings. */
 void sl_checker_stop(struct sl_checker *checker);
 
 __END_DECLS

@@ -8,28 +8,32 @@
 
 #define SAMPLES 5
 
-/* A bend lies this far in the future, so that every thread has the new line before it applies and
- * time never goes back. */
-#define AHEAD_NS 10000000ull
+/*
+ * Delay before a rate change takes effect. Every thread must see the change before then, or time
+ * could go backward.
+ */
+#define RATE_CHANGE_DELAY_NS 10000000ull
 
-/* A pair whose two readings lie further apart is too inexact to use. */
-#define APART_MAX_NS 20000ull
+/* Discard a sample as imprecise if reading both clocks took longer than this. */
+#define SAMPLE_MAX_NS 20000ull
 
-/* Takes the best of a few samples, because the kernel may take the CPU between two readings.
- * Returns the TSC ticks between the two. */
+/*
+ * Read both clocks several times and keep the fastest sample, in case the thread is preempted.
+ * Return its duration in TSC ticks.
+ */
 static uint64_t clock_sample(struct sl_clock_pair *best)
 {
-    uint64_t apart = UINT64_MAX;
+    uint64_t duration = UINT64_MAX;
     for (int i = 0; i < SAMPLES; i++) {
         uint64_t before = rte_rdtsc_precise(), now_ns = sl_time_ns(CLOCK_MONOTONIC);
         uint64_t after = rte_rdtsc_precise();
-        if (after - before >= apart)
+        if (after - before >= duration)
             continue;
-        apart = after - before;
-        best->tsc = before + apart / 2;
+        duration = after - before;
+        best->tsc = before + duration / 2;
         best->ns = now_ns;
     }
-    return apart;
+    return duration;
 }
 
 struct sl_clock sl_clock_start(void)
@@ -41,7 +45,7 @@ struct sl_clock sl_clock_start(void)
     nanosleep(&wait, NULL);
     clock_sample(&to);
     uint64_t rate = sl_clock_rate_between(&from, &to);
-    if (rate == 0) /* the host slept or moved just now */
+    if (rate == 0) /* the host was suspended or migrated during calibration */
         rate = (SL_SECOND_NS << 32) / rte_get_tsc_hz();
     sl_clock_rate_start(&c.discipline, &to, rate);
     c.lines[0] = (struct sl_clock_line){
@@ -49,7 +53,7 @@ struct sl_clock sl_clock_start(void)
     return c;
 }
 
-static uint64_t clock_ticks(uint64_t ns, uint64_t rate)
+static uint64_t ns_to_ticks(uint64_t ns, uint64_t rate)
 {
     return (uint64_t)(((sl_clock_wide)ns << 32) / (sl_clock_wide)rate);
 }
@@ -57,7 +61,10 @@ static uint64_t clock_ticks(uint64_t ns, uint64_t rate)
 static void clock_publish(struct sl_clock *c, const struct sl_clock_line *line)
 {
     struct sl_clock_line *to = &c->lines[(c->turn + 1) & 1];
-    /* Release stores: readers must see the last turn before its old line changes. */
+    /*
+     * Use release stores, so that readers see the previous sequence update before this buffer
+     * changes.
+     */
     __atomic_store_n(&to->bend_tsc, line->bend_tsc, __ATOMIC_RELEASE);
     __atomic_store_n(&to->bend_ns, line->bend_ns, __ATOMIC_RELEASE);
     __atomic_store_n(&to->bend_fraction, line->bend_fraction, __ATOMIC_RELEASE);
@@ -71,23 +78,23 @@ void sl_clock_keep(struct sl_clock *c)
     const struct sl_clock_line *line = &c->lines[c->turn & 1];
     struct sl_clock_rate *d = &c->discipline;
     struct sl_clock_pair pair;
-    if (rte_rdtsc() - d->last.tsc < clock_ticks(SL_CLOCK_RATE_EVERY_NS, d->rate))
+    if (rte_rdtsc() - d->last.tsc < ns_to_ticks(SL_CLOCK_RATE_EVERY_NS, d->rate))
         return;
-    if (clock_sample(&pair) > clock_ticks(APART_MAX_NS, d->rate))
+    if (clock_sample(&pair) > ns_to_ticks(SAMPLE_MAX_NS, d->rate))
         return;
-    uint64_t anew_ns;
-    if (sl_clock_rate_began_anew(d, &pair, &anew_ns)) {
-        struct sl_clock_line anew = {.bend_tsc = pair.tsc,
-                                     .bend_ns = anew_ns,
-                                     .rate_before = d->rate,
-                                     .rate_after = d->rate};
-        clock_publish(c, &anew);
+    uint64_t reset_ns;
+    if (sl_clock_rate_began_anew(d, &pair, &reset_ns)) {
+        struct sl_clock_line reset = {.bend_tsc = pair.tsc,
+                                      .bend_ns = reset_ns,
+                                      .rate_before = d->rate,
+                                      .rate_after = d->rate};
+        clock_publish(c, &reset);
         return;
     }
     uint64_t rate = sl_clock_rate_next(d, &pair, sl_clock_line_at(line, pair.tsc));
-    uint64_t bend_tsc = pair.tsc + clock_ticks(AHEAD_NS, d->rate);
+    uint64_t bend_tsc = pair.tsc + ns_to_ticks(RATE_CHANGE_DELAY_NS, d->rate);
     struct sl_clock_line next = sl_clock_line_bend(line, bend_tsc, rate);
-    /* Otherwise this thread was delayed, and the next turn bends the line. */
+    /* If this thread was delayed past bend_tsc, leave the change to the next adjustment. */
     if (rte_rdtsc() < bend_tsc)
         clock_publish(c, &next);
 }

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/clock_rate.h"
 
-/* A measured rate that is off by more than this share is ignored: one of the clocks jumped, or
- * stood still while the host slept. */
-#define JUMP_SHARE 200
+/*
+ * Ignore a measured rate that is off by more than 1/JUMP_DIVISOR: one of the clocks jumped or was
+ * suspended.
+ */
+#define JUMP_DIVISOR 200
 
 #define SMOOTHING    8
 #define CATCH_UP_NS  8000000000ll
@@ -48,18 +50,18 @@ bool sl_clock_rate_began_anew(struct sl_clock_rate *r, const struct sl_clock_pai
 uint64_t sl_clock_rate_next(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
                             uint64_t clock_ns)
 {
-    uint64_t seen = sl_clock_rate_between(&r->last, pair);
-    uint64_t apart = seen > r->rate ? seen - r->rate : r->rate - seen;
+    uint64_t measured = sl_clock_rate_between(&r->last, pair);
+    uint64_t deviation = measured > r->rate ? measured - r->rate : r->rate - measured;
     int64_t error_ns = (int64_t)(pair->ns - clock_ns);
     r->last = *pair;
-    if (apart > r->rate / JUMP_SHARE) {
-        r->offset_ns = error_ns; /* intervals matter, the origin does not */
+    if (deviation > r->rate / JUMP_DIVISOR) {
+        r->offset_ns = error_ns; /* accept the jump, since only intervals matter */
         return r->rate;
     }
-    if (seen > r->rate)
-        r->rate += apart / SMOOTHING;
+    if (measured > r->rate)
+        r->rate += deviation / SMOOTHING;
     else
-        r->rate -= apart / SMOOTHING;
+        r->rate -= deviation / SMOOTHING;
     error_ns -= r->offset_ns;
     if (error_ns > CATCH_UP_MAX)
         error_ns = CATCH_UP_MAX;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Keeps the TSC's clock close to the kernel's: a continuous line from TSC to nanoseconds, and the
- * control loop that sets its next slope. Pure.
+ * Clock discipline: a continuous piecewise linear mapping from TSC to nanoseconds, and the control
+ * loop that slews it toward the kernel's clock. Performs no I/O.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,11 +11,14 @@ __BEGIN_DECLS
 
 #define SL_CLOCK_RATE_EVERY_NS (1000ull * 1000 * 1000)
 
-/* Two pieces that meet at one point. Rates are nanoseconds per TSC tick in 32.32 fixed point. */
+/*
+ * Two line segments that meet at the bend point. Rates are nanoseconds per TSC tick in 32.32 fixed
+ * point.
+ */
 struct sl_clock_line {
     uint64_t bend_tsc;
     uint64_t bend_ns;
-    /* Fraction of a nanosecond, 32 bits; without it every bend would lose some time. */
+    /* 32-bit fraction of a nanosecond, which keeps rounding errors from accumulating. */
     uint64_t bend_fraction;
     uint64_t rate_before;
     uint64_t rate_after;
@@ -23,7 +26,7 @@ struct sl_clock_line {
 
 __extension__ typedef __int128 sl_clock_wide;
 
-/* Nanoseconds with 32 fraction bits. */
+/* Return the time at `tsc` in nanoseconds, with 32 fractional bits. */
 static inline sl_clock_wide sl_clock_line_fine(const struct sl_clock_line *line, uint64_t tsc)
 {
     int64_t ticks = (int64_t)(tsc - line->bend_tsc);
@@ -51,21 +54,25 @@ struct sl_clock_pair {
 struct sl_clock_rate {
     struct sl_clock_pair last;
     uint64_t rate;     /* the TSC's measured rate, smoothed */
-    int64_t offset_ns; /* difference that jumps of one clock left between the two */
+    int64_t offset_ns; /* offset caused by clock jumps, which is not corrected */
 };
 
-/* 0 if the pairs cannot be used. */
+/* Return the TSC rate between two samples, or 0 if either clock did not advance. */
 uint64_t sl_clock_rate_between(const struct sl_clock_pair *from, const struct sl_clock_pair *to);
 
 void sl_clock_rate_start(struct sl_clock_rate *r, const struct sl_clock_pair *pair, uint64_t rate);
 
-/* True if the TSC was set back, because the host slept or the guest moved; *clock_ns is then the
- * time that the clock should show at the pair. */
+/*
+ * Return true if the TSC went backward, as after a suspend or VM migration, and set *clock_ns to
+ * the time at which the clock should resume.
+ */
 bool sl_clock_rate_began_anew(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
                               uint64_t *clock_ns);
 
-/* The clock's next rate, if it shows clock_ns at the pair's TSC: the smoothed rate, up to 500 ppm
- * faster or slower until the clock is right. */
+/*
+ * Return the next rate for a clock that read `clock_ns` at the sample. This is the smoothed rate,
+ * slewed by up to 500 ppm to remove the error.
+ */
 uint64_t sl_clock_rate_next(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
                             uint64_t clock_ns);
 

@@ -21,19 +21,21 @@ static struct rte_mbuf *port_allocate(void *context)
     return m;
 }
 
-static void drop_for_plane(struct sl_engine_host *h, struct rte_mbuf *m)
+static void drop_plane_down(struct sl_engine_host *h, struct rte_mbuf *m)
 {
     sl_count(&h->counters->drops[SL_DROP_PLANE_DOWN], 1);
     rte_pktmbuf_free(m);
 }
 
-/* One of two queues that takes nothing is a silent plane. As TX_FULL it would count as a stall of
- * the whole node. */
+/*
+ * With two planes, count a blocked queue as a plane failure. A TX_FULL drop would be treated as a
+ * stall of the whole node.
+ */
 static void port_transmit(void *context, struct rte_mbuf *m)
 {
     struct sl_engine_port *p = context;
     if (p->host->port_count > 1 && p->transmitter->count >= SL_BURST) {
-        drop_for_plane(p->host, m);
+        drop_plane_down(p->host, m);
         return;
     }
     p->host->sent++;
@@ -51,16 +53,18 @@ struct rte_mbuf *sl_engine_port_own(struct sl_engine_port *p, struct rte_mbuf *m
     return copy;
 }
 
-/* A frame's plane is not known yet, so any port that sends gives the buffer. */
-static bool host_lend(void *context, struct sl_buffer *buffer)
+/* The frame's plane is not known yet, so allocate from any port that can transmit. */
+static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
 {
     struct sl_engine_host *h = context;
     struct sl_engine_port *p = h->ports;
     while (p < h->ports + h->port_count && (p->transmitter->backed_up || sl_port_is_lost(p->port)))
         p++;
     if (p == h->ports + h->port_count) {
-        /* A frame that is not written is charged to no budget and uses up no rumor's
-         * transmissions. */
+        /*
+         * Fail before the frame is built, so that it uses no bandwidth budget or rumor
+         * retransmissions.
+         */
         sl_count(&h->counters->drops[SL_DROP_TX_FULL], 1);
         return false;
     }
@@ -74,8 +78,8 @@ static bool host_lend(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-/* The `lane` of sl_net_wrap(). Other flows than the usual one take turns among the spare ports. */
-static uint8_t source_of(const struct sl_engine_port *p, uint32_t flow)
+/* Return the source port index for sl_net_wrap(). Nonzero flows rotate through the ECMP ports. */
+static uint8_t source_port_index(const struct sl_engine_port *p, uint32_t flow)
 {
     const struct sl_lane *lane = p->host->lane;
     return flow == 0 ? lane->id : (uint8_t)(lane->lane_count + (flow - 1) % p->net->ecmp_ports);
@@ -85,12 +89,12 @@ void sl_engine_host_send(struct sl_engine_host *h, struct rte_mbuf *m, const str
                          uint32_t flow)
 {
     if (to->plane >= h->port_count || h->ports[to->plane].is_down) {
-        drop_for_plane(h, m);
+        drop_plane_down(h, m);
         return;
     }
     struct sl_engine_port *p = &h->ports[to->plane];
     m = sl_engine_port_own(p, m);
-    if (m != NULL && !sl_neighbor_send(p->neighbors, m, to, source_of(p, flow), h->now_ns))
+    if (m != NULL && !sl_neighbor_send(p->neighbors, m, to, source_port_index(p, flow), h->now_ns))
         sl_count(&h->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
 }
 
@@ -107,10 +111,10 @@ static void host_send_copies(struct sl_engine_host *h, struct rte_mbuf *m,
     sl_engine_host_send(h, m, &to[0], 0);
 }
 
-/* Returns a copy of a frame that should leave from a spare port, too; else NULL. */
-static struct rte_mbuf *copy_for_spare(struct sl_engine_host *h, const struct sl_buffer *buffer,
-                                       uint32_t length_bytes, const struct sl_endpoint *to,
-                                       uint64_t to_id)
+/* Return a copy of the frame if it should also be sent from an ECMP port, or NULL otherwise. */
+static struct rte_mbuf *copy_for_ecmp(struct sl_engine_host *h, const struct sl_buffer *buffer,
+                                      uint32_t length_bytes, const struct sl_endpoint *to,
+                                      uint64_t to_id)
 {
     if (to->plane >= h->port_count || h->ports[to->plane].net->ecmp_ports == 0 ||
         !sl_spare_is_wanted(h->view, buffer, length_bytes, to, to_id))
@@ -129,13 +133,15 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     struct rte_mbuf *m = buffer->host;
     (void)traffic; /* one queue: frames leave in the order in which the engine sends them */
     SL_ASSERT(to_count > 0 && length_bytes <= buffer->room_bytes);
-    /* The frame would go to the default gateway, or the kernel would refuse it, which looks like a
-     * fault of this machine. */
+    /*
+     * Do not send to a placeholder address. The frame would go to the default gateway, or the
+     * kernel would reject it, which looks like a local fault.
+     */
     if (to_count == 1 && sl_is_stand_in(to, to_id)) {
-        drop_for_plane(h, m);
+        drop_plane_down(h, m);
         return;
     }
-    struct rte_mbuf *copy = copy_for_spare(h, buffer, length_bytes, to, to_id);
+    struct rte_mbuf *copy = copy_for_ecmp(h, buffer, length_bytes, to, to_id);
     sl_lane_seal(h->lane, buffer->bytes, length_bytes, to_id);
     m->data_len = (uint16_t)length_bytes;
     m->pkt_len = length_bytes;
@@ -147,8 +153,8 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     sl_engine_host_send(h, copy, to, buffer->flow);
 }
 
-/* Reads the clock once for all events of a moment: one frame may bring a hundred. */
-static uint64_t host_date(struct sl_engine_host *h)
+/* Cache the wall-clock time, because a single frame can generate a hundred events. */
+static uint64_t cached_realtime_ns(struct sl_engine_host *h)
 {
     if (h->date_ns == 0)
         h->date_ns = sl_time_ns(CLOCK_REALTIME);
@@ -157,7 +163,7 @@ static uint64_t host_date(struct sl_engine_host *h)
 
 void sl_engine_host_notify(struct sl_engine_host *h, const struct sl_event *event)
 {
-    sl_feed_add(h->feed, event, host_date(h));
+    sl_feed_add(h->feed, event, cached_realtime_ns(h));
 }
 
 static void host_event(void *context, const struct sl_event *event)
@@ -166,24 +172,26 @@ static void host_event(void *context, const struct sl_event *event)
 }
 
 void sl_engine_host_notify_rival(struct sl_engine_host *h, const struct sl_endpoint *address,
-                                 const char *rival)
+                                 const char *contender)
 {
-    struct sl_event event = {
-        .type = SL_EVENT_ADDRESS_CONFLICT, .id = h->self_id, .endpoint = *address, .text = rival};
+    struct sl_event event = {.type = SL_EVENT_ADDRESS_CONFLICT,
+                             .id = h->self_id,
+                             .endpoint = *address,
+                             .text = contender};
     sl_engine_host_notify(h, &event);
 }
 
-/* The MAC address is the event's name, because nothing else is known of the other host. */
-static void port_rival(void *context, const struct sl_address_conflict *rival)
+/* Identify the conflicting host by its MAC address, which is all that is known about it. */
+static void on_address_conflict(void *context, const struct sl_address_conflict *conflict)
 {
     const struct sl_engine_port *p = context;
     struct sl_engine_host *h = p->host;
     char mac[SL_MAC_TEXT_BYTES];
     struct sl_event event = {
-        .type = SL_EVENT_ADDRESS_CONFLICT, .id = rival->mine ? h->self_id : 0, .text = mac};
-    memcpy(event.endpoint.ip, rival->ip, sizeof(event.endpoint.ip));
+        .type = SL_EVENT_ADDRESS_CONFLICT, .id = conflict->mine ? h->self_id : 0, .text = mac};
+    memcpy(event.endpoint.ip, conflict->ip, sizeof(event.endpoint.ip));
     event.endpoint.port = p->net->udp_port;
-    sl_mac_text(mac, &rival->mac);
+    sl_mac_text(mac, &conflict->mac);
     sl_engine_host_notify(h, &event);
 }
 
@@ -193,7 +201,7 @@ static void host_retire(void *context, struct sl_retire_ticket *ticket)
     sl_reclaim_retire(h->reclaim, ticket);
 }
 
-static void host_check(void *context, const struct sl_input *input)
+static void host_queue_verification(void *context, const struct sl_input *input)
 {
     struct sl_engine_host *h = context;
     sl_handoff_give_unchecked(h->handoff, input, h->counters);
@@ -210,11 +218,11 @@ struct sl_host sl_engine_host(struct sl_engine_host *host)
 {
     return (struct sl_host){
         .context = host,
-        .lend = host_lend,
+        .lend = host_alloc_frame,
         .send = host_send,
         .event = host_event,
         .retire = host_retire,
-        .check = host_check,
+        .check = host_queue_verification,
         .sign = host_sign,
     };
 }
@@ -231,7 +239,7 @@ struct sl_neighbor_host sl_engine_port_neighbors(struct sl_engine_port *port)
         .context = port,
         .allocate = port_allocate,
         .transmit = port_transmit,
-        .rival = port_rival,
+        .rival = on_address_conflict,
         .resolve = port->resolve != NULL ? port_resolve : NULL,
     };
 }

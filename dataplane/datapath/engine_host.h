@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The engine's host (lib/api/host.h) in the daemon: frames go into mbufs, events into the
- * feed, retired memory to call_rcu. Owner: the engine's core. */
+/*
+ * DPDK implementation of the engine's host interface (lib/api/host.h). It sends frames in mbufs,
+ * adds events to the feed, and frees retired memory with call_rcu. Runs on the engine core.
+ */
 #include <rte_mempool.h>
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,8 +22,10 @@
 
 __BEGIN_DECLS
 
-/* What the engine's core sends through in one plane. Each plane may have a pool of its own, which
- * nobody uses while the port is lost. */
+/*
+ * The engine core's TX state for one plane. The plane's mbuf pool must not be used while its port
+ * is lost.
+ */
 struct sl_engine_port {
     struct sl_engine_host *host;
     struct sl_port *port;
@@ -29,15 +33,15 @@ struct sl_engine_port {
     struct rte_mempool *pool;
     struct sl_neighbors *neighbors;
     struct sl_transmitter *transmitter;
-    /* See struct sl_neighbor_host. NULL: the node resolves next hops itself. */
+    /* External next-hop resolver (see struct sl_neighbor_host), or NULL to use ARP and ND. */
     bool (*resolve)(void *context, const uint8_t next_hop[16], uint8_t mac[6]);
     void *resolve_context;
-    bool is_down; /* one of two planes, of which the engine knows that it has no link */
+    bool is_down; /* reported to the engine as down; used only with two planes */
 };
 
 struct sl_engine_host {
     uint64_t now_ns;  /* time of the running step */
-    uint64_t date_ns; /* now_ns by CLOCK_REALTIME; 0: no event has needed it yet */
+    uint64_t date_ns; /* cached CLOCK_REALTIME for events, or 0 if not read yet */
     uint64_t sent;    /* packets sent so far */
     struct sl_engine_port ports[SL_PLANES];
     uint32_t port_count;
@@ -49,7 +53,7 @@ struct sl_engine_host {
     uint32_t frame_bytes;
     struct sl_handoff *handoff;
     struct sl_reclaim *reclaim;
-    const struct sl_private_key *node_key; /* NULL: this node signs nothing */
+    const struct sl_private_key *node_key; /* NULL if signing is off */
 };
 
 struct sl_host sl_engine_host(struct sl_engine_host *host);
@@ -57,20 +61,26 @@ struct sl_host sl_engine_host(struct sl_engine_host *host);
 /* Adds an event to the feed, as the engine does. */
 void sl_engine_host_notify(struct sl_engine_host *host, const struct sl_event *event);
 
-/* Adds an address conflict event for another process of this host that wanted this node's address.
- * `rival` names the process, because it has no MAC address of its own. */
+/*
+ * Report that another local process tried to use this node's address. `contender` describes that
+ * process.
+ */
 void sl_engine_host_notify_rival(struct sl_engine_host *host, const struct sl_endpoint *address,
-                                 const char *rival);
+                                 const char *contender);
 
 /* Returns the send functions for the neighbor table; they use the same pool and queue. */
 struct sl_neighbor_host sl_engine_port_neighbors(struct sl_engine_port *port);
 
-/* Returns the packet, or a copy of it if it is not of the port's pool. Takes the packet, which has
- * one segment. NULL: the port is lost or its pool empty, which is counted. */
+/*
+ * Return `m` if the port can send it, or else free it and return a copy from the port's pool. `m`
+ * must have one segment. If the port is lost or its pool is empty, count a drop and return NULL.
+ */
 struct rte_mbuf *sl_engine_port_own(struct sl_engine_port *port, struct rte_mbuf *m);
 
-/* Sends a bare payload in the plane of `to`, and takes it. flow: see struct sl_buffer; 0 if
- * the plane has no spare ports. */
+/*
+ * Add headers to the UDP payload in `m` and send it on the plane of `to`, consuming `m`. `flow`
+ * selects the source port (see struct sl_buffer) and must be 0 if the plane has no ECMP ports.
+ */
 void sl_engine_host_send(struct sl_engine_host *host, struct rte_mbuf *m,
                          const struct sl_endpoint *to, uint32_t flow);
 

@@ -7,12 +7,14 @@
  * the time until they learn it again. */
 #define MLD_INTERVAL_NS 10000000000ull
 
-/* The byte cap covers a whole second: adding up the workers' counters more often would only move
- * their cache lines. */
+/*
+ * Interval for summing the workers' byte counters. The bandwidth limit applies per second, so a
+ * shorter interval would only bounce cache lines.
+ */
 #define TRAFFIC_EVERY_NS 1000000
 
-/* Two CPUs' TSCs may differ a little; the engine's time never goes back. */
-static uint64_t loop_time(struct sl_engine_loop *l, uint64_t now_ns)
+/* Keep the engine's time monotonic, even if the TSCs of two CPUs differ slightly. */
+static uint64_t advance_time(struct sl_engine_loop *l, uint64_t now_ns)
 {
     if (now_ns > l->host->now_ns)
         l->host->now_ns = now_ns;
@@ -20,15 +22,14 @@ static uint64_t loop_time(struct sl_engine_loop *l, uint64_t now_ns)
     return l->host->now_ns;
 }
 
-/* Only the kernel is asked: asking a driver costs system calls, and its answer may always be
- * "down". */
+/* Trust only the kernel's link state, because some drivers always report the link as down. */
 static bool waits_for_link(const struct sl_port *port)
 {
     return sl_port_is_lost(port) || (port->trusts_kernel && sl_port_link(port) != SL_LINK_UP);
 }
 
-/* Waits until a link is up, because a probe for duplicate addresses reaches nobody before. */
-static void loop_check_links(struct sl_engine_loop *l)
+/* Start duplicate address detection on each link once it is up; earlier probes would be lost. */
+static void announce_addresses(struct sl_engine_loop *l)
 {
     for (uint32_t plane = 0; plane < l->host->port_count; plane++) {
         const struct sl_engine_port *p = &l->host->ports[plane];
@@ -41,8 +42,11 @@ static void loop_check_links(struct sl_engine_loop *l)
     }
 }
 
-/* Returns the next deadline. The network stack that owns a shared address reports it itself. */
-static uint64_t report_groups(struct sl_engine_loop *l, uint32_t plane)
+/*
+ * Send periodic MLD reports and return the next deadline. A shared address is reported by the
+ * network stack that owns it.
+ */
+static uint64_t send_mld_reports(struct sl_engine_loop *l, uint32_t plane)
 {
     struct sl_engine_port *p = &l->host->ports[plane];
     const struct sl_net *net = p->net;
@@ -58,14 +62,14 @@ static uint64_t report_groups(struct sl_engine_loop *l, uint32_t plane)
     return l->mld_due_ns[plane];
 }
 
-static void loop_neighbors(struct sl_engine_loop *l)
+static void run_neighbor_timers(struct sl_engine_loop *l)
 {
     l->neighbor_due_ns = UINT64_MAX;
     for (uint32_t plane = 0; plane < l->host->port_count; plane++) {
         const struct sl_engine_port *p = &l->host->ports[plane];
         if (sl_port_is_lost(p->port))
             continue;
-        l->neighbor_due_ns = RTE_MIN(l->neighbor_due_ns, report_groups(l, plane));
+        l->neighbor_due_ns = RTE_MIN(l->neighbor_due_ns, send_mld_reports(l, plane));
         const uint64_t due_ns = sl_neighbor_tick(p->neighbors, l->host->now_ns);
         l->neighbor_due_ns = RTE_MIN(l->neighbor_due_ns, due_ns);
     }
@@ -73,26 +77,26 @@ static void loop_neighbors(struct sl_engine_loop *l)
 
 void sl_engine_loop_start(struct sl_engine_loop *l, uint64_t now_ns)
 {
-    loop_time(l, now_ns);
+    advance_time(l, now_ns);
     l->step.more = true;
     l->unannounced = (1u << l->host->port_count) - 1;
-    loop_check_links(l);
+    announce_addresses(l);
 }
 
-static bool loop_command(struct sl_engine_loop *l)
+static bool run_next_command(struct sl_engine_loop *l)
 {
-    bool found = sl_command_run_next(l->commands, l->engine, l->host->now_ns);
-    l->step.more |= found; /* the command may have moved the deadline */
-    return found;
+    bool did_work = sl_command_run_next(l->commands, l->engine, l->host->now_ns);
+    l->step.more |= did_work; /* the command may have moved the deadline */
+    return did_work;
 }
 
-static bool loop_command_batch(struct sl_engine_loop *l)
+static bool run_command_batch(struct sl_engine_loop *l)
 {
-    if (!loop_command(l))
+    if (!run_next_command(l))
         return false;
     const uint64_t end_ns = l->host->now_ns + SL_TURN_COMMANDS_NS;
     for (unsigned done = 1; done < SL_TURN_COMMANDS_MAX; done++) {
-        if (sl_clock_now(l->clock) >= end_ns || !loop_command(l))
+        if (sl_clock_now(l->clock) >= end_ns || !run_next_command(l))
             break;
     }
     return true;
@@ -100,39 +104,39 @@ static bool loop_command_batch(struct sl_engine_loop *l)
 
 void sl_engine_loop_commands(struct sl_engine_loop *l, uint64_t now_ns)
 {
-    loop_time(l, now_ns);
-    while (loop_command(l))
+    advance_time(l, now_ns);
+    while (run_next_command(l))
         continue;
 }
 
 int sl_engine_loop_run(struct sl_engine_loop *l, sl_command_run_fn run, const void *arguments,
                        uint32_t bytes)
 {
-    loop_time(l, sl_clock_now(l->clock));
+    advance_time(l, sl_clock_now(l->clock));
     l->step.more = true;
     return run(l->engine, l->host->now_ns, arguments, bytes);
 }
 
-static void loop_packet(struct sl_engine_loop *l, struct rte_mbuf *m)
+static void handle_packet(struct sl_engine_loop *l, struct rte_mbuf *m)
 {
-    struct sl_packet_note note = *sl_packet_note(m);
-    if (note.reason == SL_PACKET_NEIGHBOR)
-        sl_neighbor_input(l->host->ports[note.plane].neighbors, m, &note.l3, l->host->now_ns);
+    struct sl_packet_note meta = *sl_packet_note(m);
+    if (meta.reason == SL_PACKET_NEIGHBOR)
+        sl_neighbor_input(l->host->ports[meta.plane].neighbors, m, &meta.l3, l->host->now_ns);
     else
-        sl_engine_host_send(l->host, m, &note.to, 0);
+        sl_engine_host_send(l->host, m, &meta.to, 0);
 }
 
-static bool loop_packets(struct sl_engine_loop *l)
+static bool process_packets(struct sl_engine_loop *l)
 {
     struct rte_mbuf *packets[SL_BURST];
     unsigned n = sl_handoff_take_packets(l->handoff, packets, SL_BURST);
     for (unsigned i = 0; i < n; i++)
-        loop_packet(l, packets[i]);
+        handle_packet(l, packets[i]);
     return n > 0;
 }
 
 /* Sessions time out only after all queued packets have been processed. */
-static bool loop_bfd(struct sl_engine_loop *l)
+static bool process_bfd(struct sl_engine_loop *l)
 {
     struct sl_net_bfd_rx packets[SL_BURST];
     unsigned done = 0, n;
@@ -146,9 +150,11 @@ static bool loop_bfd(struct sl_engine_loop *l)
     return sl_bfd_speaker_turn(l->bfd, is_behind, l->host->now_ns) || done > 0;
 }
 
-/* Wakes the control thread for each new generation, because some changes of who may get traffic
- * cause no event. */
-static void loop_step(struct sl_engine_loop *l, const struct sl_input *input)
+/*
+ * Wake the control thread whenever the view's generation changes, because some changes to the set
+ * of up members raise no event.
+ */
+static void step_engine(struct sl_engine_loop *l, const struct sl_input *input)
 {
     l->step = sl_engine_step(l->engine, l->host->now_ns, input);
     const uint64_t generation = sl_engine_generation(l->engine);
@@ -157,24 +163,24 @@ static void loop_step(struct sl_engine_loop *l, const struct sl_input *input)
     l->generation = generation;
 }
 
-static bool loop_inputs(struct sl_engine_loop *l)
+static bool process_inputs(struct sl_engine_loop *l)
 {
     struct sl_input *inputs[SL_TURN_INPUTS_ONCE];
     unsigned done = 0, n;
     do {
         n = sl_handoff_take(l->handoff, inputs, SL_TURN_INPUTS_ONCE);
         for (unsigned i = 0; i < n; i++)
-            loop_step(l, inputs[i]);
+            step_engine(l, inputs[i]);
         if (n > 0) {
             sl_handoff_done(l->handoff, inputs, n);
-            loop_time(l, sl_clock_now(l->clock));
+            advance_time(l, sl_clock_now(l->clock));
         }
         done += n;
     } while (n == SL_TURN_INPUTS_ONCE && done < SL_TURN_INPUTS_MAX);
     return done > 0;
 }
 
-static void loop_traffic(struct sl_engine_loop *l)
+static void account_traffic(struct sl_engine_loop *l)
 {
     uint64_t charged_bytes = 0, served_bytes = 0;
     l->traffic_due_ns = l->host->now_ns + TRAFFIC_EVERY_NS;
@@ -192,27 +198,27 @@ static void loop_traffic(struct sl_engine_loop *l)
 bool sl_engine_loop_turn(struct sl_engine_loop *l, uint64_t now_ns)
 {
     uint64_t sent_before = l->host->sent;
-    loop_time(l, now_ns);
-    bool found = loop_command_batch(l);
-    found |= loop_packets(l);
+    advance_time(l, now_ns);
+    bool did_work = run_command_batch(l);
+    did_work |= process_packets(l);
     if (l->bfd != NULL)
-        found |= loop_bfd(l);
-    found |= loop_inputs(l);
+        did_work |= process_bfd(l);
+    did_work |= process_inputs(l);
     if (l->host->now_ns >= l->traffic_due_ns)
-        loop_traffic(l);
+        account_traffic(l);
     if (l->unannounced != 0)
-        loop_check_links(l);
+        announce_addresses(l);
     if (sl_self_watch_look(&l->watch, l->host->now_ns))
         l->step.more = true; /* its deadline may have moved */
     for (uint32_t plane = 0; plane < l->host->port_count; plane++)
         l->step.more |= sl_isolation_check_look(&l->alone_checks[plane], l->host->now_ns);
     if (l->step.more || l->host->now_ns >= l->step.next_deadline_ns)
-        loop_step(l, NULL);
+        step_engine(l, NULL);
     bool sent = l->host->sent != sent_before;
-    /* A packet that was sent or handed over may have begun to resolve a next hop. */
-    if (sent || found || l->host->now_ns >= l->neighbor_due_ns)
-        loop_neighbors(l);
-    return found || sent;
+    /* Any activity may have started a neighbor resolution, which needs a timer. */
+    if (sent || did_work || l->host->now_ns >= l->neighbor_due_ns)
+        run_neighbor_timers(l);
+    return did_work || sent;
 }
 
 uint64_t sl_engine_loop_deadline(const struct sl_engine_loop *l)

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The engine's share of its core's poll loop: commands, handed-over packets and inputs, timers. A
- * turn is bounded, so that a flood never holds up the core's own RX queue. */
+/*
+ * The engine's part of worker 0's poll loop: commands, packets and inputs from the workers, and
+ * timers. The work per iteration is bounded, so that a flood cannot starve the core's RX queue.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -17,11 +19,11 @@
 
 __BEGIN_DECLS
 
-#define SL_TURN_INPUTS_MAX  32  /* inputs stepped per turn; a step takes up to 50 us */
-#define SL_TURN_INPUTS_ONCE 8   /* inputs per dequeue; urgent ones come first in each */
-#define SL_TURN_BFD_MAX     256 /* BFD packets per turn: some 30 us */
+#define SL_TURN_INPUTS_MAX  32  /* inputs per iteration; each takes up to 50 us */
+#define SL_TURN_INPUTS_ONCE 8   /* inputs per dequeue, urgent ones first */
+#define SL_TURN_BFD_MAX     256 /* BFD packets per iteration, about 30 us */
 
-/* Commands in one turn share its system calls. The time limit cuts a batch of slow ones short. */
+/* Commands are batched to amortize system calls. The time limit bounds a batch of slow ones. */
 #define SL_TURN_COMMANDS_MAX 32
 #define SL_TURN_COMMANDS_NS  50000
 
@@ -31,36 +33,37 @@ struct sl_engine_loop {
     struct sl_engine_host *host;
     struct sl_handoff *handoff;
     struct sl_command_ring *commands;
-    struct sl_bfd_speaker *bfd; /* NULL: this node speaks no BFD */
-    bool rx_is_behind;          /* this core's RX queue may have more packets than were taken */
-    const struct sl_counters *workers[SL_WORKERS_MAX]; /* their received bytes are summed */
+    struct sl_bfd_speaker *bfd; /* NULL if BFD is disabled */
+    bool rx_is_behind;          /* the last RX burst was full, so more packets may be queued */
+    const struct sl_counters *workers[SL_WORKERS_MAX]; /* for bandwidth accounting */
     unsigned worker_count;
     uint64_t charged_bytes; /* sum over all workers, as last reported to the engine */
     uint64_t served_bytes;
-    uint64_t traffic_due_ns; /* when to add up again */
+    uint64_t traffic_due_ns; /* next time to sum the workers' byte counters */
     uint64_t neighbor_due_ns;
     uint64_t mld_due_ns[SL_PLANES];
-    uint32_t
-        unannounced; /* a bit for each plane on whose link our addresses are not announced yet */
+    uint32_t unannounced; /* bitmask of planes with addresses not yet announced */
     struct sl_self_watch watch;
     struct sl_isolation_check alone_checks[SL_PLANES];
     struct sl_step step; /* result of the last step */
     uint64_t generation; /* sl_engine_generation() after the last step */
 };
 
-/* Before the first turn: begins to make our own address known to the link, as soon as it is up. */
+/* Call before the first iteration. The node announces its addresses as each link comes up. */
 void sl_engine_loop_start(struct sl_engine_loop *loop, uint64_t now_ns);
 
-/* Returns whether it found anything to do. */
+/* Run one iteration. Return true if it did any work. */
 bool sl_engine_loop_turn(struct sl_engine_loop *loop, uint64_t now_ns);
 
-/* Parts of a turn, for the thread that owns the engine: the first runs all queued commands, the
- * second runs the given command. */
+/*
+ * Run all queued commands, or one given command. Only the thread that owns the engine may call
+ * these.
+ */
 void sl_engine_loop_commands(struct sl_engine_loop *loop, uint64_t now_ns);
 int sl_engine_loop_run(struct sl_engine_loop *loop, sl_command_run_fn run, const void *arguments,
                        uint32_t bytes);
 
-/* When the next turn is due, even without input. */
+/* Return the time by which the loop must run again, even if no input arrives. */
 uint64_t sl_engine_loop_deadline(const struct sl_engine_loop *loop);
 
 __END_DECLS

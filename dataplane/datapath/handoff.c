@@ -8,9 +8,8 @@
 
 #define INPUT_CACHE 32
 
-/* Creates a ring of `size` elements that have `bytes` bytes each. */
-static struct rte_ring *handoff_ring_of(const char *prefix, const char *what, unsigned bytes,
-                                        unsigned size)
+static struct rte_ring *create_elem_ring(const char *prefix, const char *what, unsigned bytes,
+                                         unsigned size)
 {
     char name[RTE_RING_NAMESIZE];
     snprintf(name, sizeof(name), "%s-%s", prefix, what);
@@ -19,16 +18,16 @@ static struct rte_ring *handoff_ring_of(const char *prefix, const char *what, un
                                 RING_F_MP_RTS_ENQ | RING_F_SC_DEQ | RING_F_EXACT_SZ);
 }
 
-static struct rte_ring *handoff_ring(const char *prefix, const char *what, unsigned size)
+static struct rte_ring *create_pointer_ring(const char *prefix, const char *what, unsigned size)
 {
-    return handoff_ring_of(prefix, what, sizeof(void *), size);
+    return create_elem_ring(prefix, what, sizeof(void *), size);
 }
 
-static struct rte_mempool *handoff_pool(const struct sl_handoff_config *config)
+static struct rte_mempool *create_input_pool(const struct sl_handoff_config *config)
 {
     char name[RTE_MEMPOOL_NAMESIZE];
     snprintf(name, sizeof(name), "%s-inputs", config->name);
-    /* Caches may strand one and a half times their size on every core. */
+    /* Each per-lcore mempool cache can hold up to 1.5 times its nominal size. */
     unsigned count = config->urgent_inputs + config->ordinary_inputs + config->unchecked_inputs +
                      (config->workers + 1) * (INPUT_CACHE + INPUT_CACHE / 2 + SL_PLANES);
     struct rte_mempool *pool =
@@ -48,15 +47,15 @@ int sl_handoff_create(struct sl_handoff *h, const struct sl_handoff_config *conf
 {
     memset(h, 0, sizeof(*h));
     h->unchecked_share = (config->unchecked_inputs + 3) / 4;
-    h->inputs = handoff_pool(config);
-    h->urgent = handoff_ring(config->name, "urgent", config->urgent_inputs);
-    h->ordinary = handoff_ring(config->name, "ordinary", config->ordinary_inputs);
-    h->packets = handoff_ring(config->name, "packets", config->packets);
+    h->inputs = create_input_pool(config);
+    h->urgent = create_pointer_ring(config->name, "urgent", config->urgent_inputs);
+    h->ordinary = create_pointer_ring(config->name, "ordinary", config->ordinary_inputs);
+    h->packets = create_pointer_ring(config->name, "packets", config->packets);
     if (config->unchecked_inputs > 0)
-        h->unchecked = handoff_ring(config->name, "unchecked", config->unchecked_inputs);
+        h->unchecked = create_pointer_ring(config->name, "unchecked", config->unchecked_inputs);
     if (config->bfd_packets > 0)
-        h->bfd =
-            handoff_ring_of(config->name, "bfd", sizeof(struct sl_net_bfd_rx), config->bfd_packets);
+        h->bfd = create_elem_ring(config->name, "bfd", sizeof(struct sl_net_bfd_rx),
+                                  config->bfd_packets);
     if (h->inputs != NULL && h->urgent != NULL && h->ordinary != NULL && h->packets != NULL &&
         (h->unchecked != NULL || config->unchecked_inputs == 0) &&
         (h->bfd != NULL || config->bfd_packets == 0))
@@ -128,7 +127,8 @@ void sl_handoff_give_packet(struct sl_handoff *h, struct rte_mbuf *m, struct sl_
     rte_pktmbuf_free(m);
 }
 
-static enum sl_bfd_sender look(const struct sl_bfd_filter *filter, const struct sl_net_bfd_rx *rx)
+static enum sl_bfd_sender classify_bfd_sender(const struct sl_bfd_filter *filter,
+                                              const struct sl_net_bfd_rx *rx)
 {
     return rx->echo_port == 0
                ? sl_bfd_filter_look(filter, rx->path.remote, rx->payload)
@@ -138,14 +138,14 @@ static enum sl_bfd_sender look(const struct sl_bfd_filter *filter, const struct 
 void sl_handoff_give_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
                          struct sl_counters *counters)
 {
-    enum sl_bfd_sender sender = look(h->bfd_filter, rx);
+    enum sl_bfd_sender sender = classify_bfd_sender(h->bfd_filter, rx);
     if (sender == SL_BFD_SENDER_UNKNOWN) {
         sl_count(&counters->drops[SL_DROP_BFD_NO_SESSION], 1);
         return;
     }
-    bool has_room =
+    bool is_admitted =
         sender == SL_BFD_SENDER_KNOWS || rte_ring_count(h->bfd) < rte_ring_get_capacity(h->bfd) / 2;
-    if (has_room && rte_ring_enqueue_elem(h->bfd, (void *)(uintptr_t)rx, sizeof(*rx)) == 0)
+    if (is_admitted && rte_ring_enqueue_elem(h->bfd, (void *)(uintptr_t)rx, sizeof(*rx)) == 0)
         return;
     sl_count(&counters->drops[SL_DROP_BFD_RING_FULL], 1);
     if (sender == SL_BFD_SENDER_KNOWS)
@@ -160,7 +160,7 @@ unsigned sl_handoff_take(struct sl_handoff *h, struct sl_input **inputs, unsigne
     return n;
 }
 
-static uint32_t *unchecked_of(struct sl_handoff *h, const struct sl_input *input)
+static uint32_t *sender_bucket(struct sl_handoff *h, const struct sl_input *input)
 {
     return &h->unchecked_of[input->header.sender_id % SL_UNCHECKED_PARTS];
 }
@@ -168,7 +168,7 @@ static uint32_t *unchecked_of(struct sl_handoff *h, const struct sl_input *input
 void sl_handoff_done(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
 {
     for (unsigned i = 0; h->unchecked != NULL && i < count; i++)
-        *unchecked_of(h, inputs[i]) -= inputs[i]->is_checked;
+        *sender_bucket(h, inputs[i]) -= inputs[i]->is_checked;
     rte_mempool_put_bulk(h->inputs, (void *const *)inputs, count);
 }
 
@@ -185,15 +185,15 @@ unsigned sl_handoff_take_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets
 void sl_handoff_give_unchecked(struct sl_handoff *h, const struct sl_input *input,
                                struct sl_counters *counters)
 {
-    uint32_t *own = unchecked_of(h, input);
-    struct sl_input *copy = *own < h->unchecked_share ? sl_handoff_borrow(h) : NULL;
+    uint32_t *bucket = sender_bucket(h, input);
+    struct sl_input *copy = *bucket < h->unchecked_share ? sl_handoff_borrow(h) : NULL;
     if (copy == NULL) {
         sl_count(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
         return;
     }
     memcpy(copy, input, sizeof(*input) + input->records_bytes);
     if (rte_ring_enqueue(h->unchecked, copy) == 0) {
-        (*own)++;
+        (*bucket)++;
         return;
     }
     sl_count(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);

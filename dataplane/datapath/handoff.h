@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * From the workers to the engine's core: copied-out records (struct sl_input) in two rings, so that
- * a flood of records cannot drop an ACK, whole packets (neighbor discovery, relays whose next hop
- * is not resolved) in a third, and BFD packets as copies in a fourth, because strangers may send
- * many. Any number of producers, one consumer.
+ * Multi-producer, single-consumer rings from the workers to the engine core:
+ *
+ * - `urgent` and `ordinary` carry copied records (struct sl_input). They are separate so that a
+ *   flood of gossip cannot displace an ACK.
+ * - `packets` carries mbufs for ARP, ND, and relays that a worker cannot send itself.
+ * - `bfd` carries copies of BFD packets, which unauthenticated hosts can send in bulk.
  */
 #include <rte_mbuf.h>
 #include <rte_mempool.h>
@@ -19,21 +21,25 @@
 
 __BEGIN_DECLS
 
-#define SL_UNCHECKED_PARTS 64 /* senders are divided into parts by their id */
+#define SL_UNCHECKED_PARTS 64 /* sender ID buckets for fair use of the checker */
 
 struct sl_handoff {
     struct rte_mempool *inputs; /* enough for both rings, and a spare per worker and port */
     struct rte_ring *urgent;
     struct rte_ring *ordinary;
     struct rte_ring *packets;
-    struct rte_ring *bfd; /* each a struct sl_net_bfd_rx; NULL: this node takes none */
+    struct rte_ring *bfd;                   /* struct sl_net_bfd_rx elements, or NULL without BFD */
     const struct sl_bfd_filter *bfd_filter; /* constant while workers run */
-    struct rte_ring *unchecked; /* inputs for the checker (checker.h); NULL: no checker */
-    /* Packets of sessions that found no room; all workers write it. What is written lies apart from
-     * the pointers above, which all workers read. */
+    struct rte_ring *unchecked; /* inputs awaiting verification, or NULL without a checker */
+    /*
+     * Packets of known BFD sessions dropped because the ring was full. All workers write this, so
+     * it does not share a cache line with the read-only pointers above.
+     */
     uint64_t bfd_lost __attribute__((aligned(SL_CACHE_LINE)));
-    /* Engine's core: how many inputs of each part of the senders the checker has, and the limit for
-     * a part. The limit keeps a member with bad signatures from crowding out the others. */
+    /*
+     * Number of inputs at the checker per sender bucket, and the limit per bucket, which keeps one
+     * sender from crowding out the rest. Private to the engine core.
+     */
     uint32_t unchecked_of[SL_UNCHECKED_PARTS], unchecked_share;
 };
 
@@ -42,11 +48,11 @@ struct sl_handoff_config {
     uint32_t frame_bytes;
     unsigned workers;
     unsigned urgent_inputs, ordinary_inputs, packets; /* ring sizes, powers of two */
-    unsigned unchecked_inputs;                        /* ring size; 0: there is no checker */
-    unsigned bfd_packets;                             /* ring size; 0: there is no BFD */
+    unsigned unchecked_inputs;                        /* ring size, or 0 without a checker */
+    unsigned bfd_packets;                             /* ring size, or 0 without BFD */
 };
 
-/* 0 or -errno (nothing is left). Control thread. */
+/* Create the pool and rings on the control thread. Return 0, or -ENOMEM with nothing allocated. */
 int sl_handoff_create(struct sl_handoff *h, const struct sl_handoff_config *config);
 
 /* Frees the queued packets. Call it on the engine's core, or while that core is stopped. */
@@ -55,37 +61,48 @@ void sl_handoff_drop_packets(struct sl_handoff *h);
 /* Frees what is still in the rings, then the rings. All workers must have returned their spares. */
 void sl_handoff_destroy(struct sl_handoff *h);
 
-/* A worker's spare input; NULL if none is free. */
+/* Allocate or free an input buffer. Allocation returns NULL if the pool is empty. */
 struct sl_input *sl_handoff_borrow(struct sl_handoff *h);
 void sl_handoff_return(struct sl_handoff *h, struct sl_input *input);
 
-/* Hands over a filled input and returns the next spare. If the pool or the ring has no room the
-   input's contents are dropped and counted, and the same buffer is the spare again. */
+/*
+ * Enqueue a filled input and return the buffer to fill next. If the pool is empty or the ring is
+ * full, count a drop and return `filled` for reuse.
+ */
 struct sl_input *sl_handoff_give(struct sl_handoff *h, struct sl_input *filled,
                                  struct sl_counters *counters);
 
-/* Hands over an mbuf (see struct sl_packet_note); frees and counts it if the ring is full. */
+/*
+ * Enqueue an mbuf with its struct sl_packet_note set. If the ring is full, free it and count a
+ * drop.
+ */
 void sl_handoff_give_packet(struct sl_handoff *h, struct rte_mbuf *m, struct sl_counters *counters);
 
-/* Hands over a copy of a packet that may belong to a session; other packets are counted as drops.
- * Packets that name no session may fill only half of the ring, because anybody can send them. */
+/*
+ * Enqueue a copy of a BFD packet, or count a drop if it cannot belong to any session. Packets
+ * without a valid discriminator are easy to forge, so they may fill only half of the ring.
+ */
 void sl_handoff_give_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
                          struct sl_counters *counters);
 
-/* Engine's core: takes up to `count` inputs, urgent ones first. sl_handoff_done() returns them. */
+/*
+ * Dequeue up to `count` inputs on the engine core, urgent ones first. Release them with
+ * sl_handoff_done().
+ */
 unsigned sl_handoff_take(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
 void sl_handoff_done(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
 unsigned sl_handoff_take_packets(struct sl_handoff *h, struct rte_mbuf **packets, unsigned count);
 unsigned sl_handoff_take_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets, unsigned count);
 
-/* Engine's core: a copy of an input, for the checker. If there is no room it is dropped and
- * counted. */
+/* Queue a copy of an input for the checker, or count a drop if it is full. Engine core only. */
 void sl_handoff_give_unchecked(struct sl_handoff *h, const struct sl_input *input,
                                struct sl_counters *counters);
-/* Checker: returns the next input; NULL: there is none. */
+/* Dequeue the next input on the checker thread. Return NULL if there is none. */
 struct sl_input *sl_handoff_take_unchecked(struct sl_handoff *h);
-/* Checker: returns an input to the engine's core. false: the ring is full, and the checker keeps
- * the input. */
+/*
+ * Pass a checked input back to the engine core. If the ring is full, return false and leave the
+ * input with the caller.
+ */
 bool sl_handoff_give_checked(struct sl_handoff *h, struct sl_input *input);
 
 __END_DECLS

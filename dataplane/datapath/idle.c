@@ -16,7 +16,7 @@
  * the shortest sleep. */
 #define TIMER_SLACK_NS 5000ul
 
-static void ring(void *bell)
+static void signal_eventfd(void *bell)
 {
     eventfd_write(((struct sl_idle_bell *)bell)->fd, 1);
 }
@@ -26,7 +26,8 @@ int sl_idle_bell_open(struct sl_idle_bell *bell)
     const int fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
     if (fd < 0)
         return -errno;
-    *bell = (struct sl_idle_bell){.wake = {.armed = 1, .wake = ring, .context = bell}, .fd = fd};
+    *bell = (struct sl_idle_bell){.wake = {.armed = 1, .wake = signal_eventfd, .context = bell},
+                                  .fd = fd};
     return 0;
 }
 
@@ -108,7 +109,10 @@ void sl_idler_sleep(struct sl_idler *idler, const struct sl_clock *clock, uint64
         nanosleep(&t, NULL);
     urcu_qsbr_thread_online();
     idler->slept_ns += sl_clock_now(clock) - from_ns;
-    /* Polling on pays only while frames follow each other closely. Each one then adds a poll. */
+    /*
+     * Spinning pays off only when packets are closely spaced. Stop after a long sleep; each
+     * productive poll then earns back one spin.
+     */
     if (idler->doorbell_fds[0] != 0 && idler->slept_ns > SL_IDLE_SLEEP_MAX_NS)
         idler->pause_polls = 0;
 }

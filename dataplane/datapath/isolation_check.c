@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "dataplane/datapath/isolation_check.h"
 
-/* The members and the gateway are asked again after WAITS_A_ROUND times `wait_ns`. */
-#define WAITS_A_ROUND 3
+/* Interval between rounds of probes, as a multiple of the reply timeout. */
+#define TIMEOUTS_PER_ROUND 3
 
 /* Returns whether all live members were considered. */
 static bool choose_members(struct sl_isolation_check *c)
@@ -10,7 +10,7 @@ static bool choose_members(struct sl_isolation_check *c)
     struct sl_endpoint picked[SL_ALONE_MEMBERS_MAX];
     uint32_t count = sl_engine_pick_members(c->engine, c->plane, picked, SL_ALONE_MEMBERS_MAX);
     c->member_count = 0;
-    /* Plane b shows nothing about a member that is not in it. */
+    /* The check is inconclusive on plane B if any member has no address there. */
     for (uint32_t i = 0; i < count; i++) {
         if (c->plane != 0 && !sl_endpoint_is_set(&picked[i]))
             return false;
@@ -42,7 +42,7 @@ static void choose_hosts(struct sl_isolation_check *c, bool are_members_known)
     }
 }
 
-static void begin(struct sl_isolation_check *c, uint64_t now_ns)
+static void start_round(struct sl_isolation_check *c, uint64_t now_ns)
 {
     c->asked_ns = now_ns;
     choose_hosts(c, choose_members(c));
@@ -53,8 +53,8 @@ static void begin(struct sl_isolation_check *c, uint64_t now_ns)
         c->way->ask(c, &c->members[i], now_ns);
 }
 
-static bool has_any_answered(struct sl_isolation_check *c, const struct sl_endpoint *all,
-                             uint32_t count)
+static bool has_any_replied(struct sl_isolation_check *c, const struct sl_endpoint *all,
+                            uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
         if (c->way->has_answered(c, &all[i]))
@@ -70,15 +70,15 @@ bool sl_isolation_check_look(struct sl_isolation_check *c, uint64_t now_ns)
         c->asked_ns = 0;
         return false;
     }
-    if (c->asked_ns == 0 || now_ns - c->asked_ns >= WAITS_A_ROUND * c->wait_ns) {
-        begin(c, now_ns);
+    if (c->asked_ns == 0 || now_ns - c->asked_ns >= TIMEOUTS_PER_ROUND * c->wait_ns) {
+        start_round(c, now_ns);
         return false;
     }
     if (c->is_judged || now_ns - c->asked_ns < c->wait_ns)
         return false;
     c->is_judged = true;
-    if (!has_any_answered(c, c->hosts, c->host_count) ||
-        has_any_answered(c, c->members, c->member_count))
+    if (!has_any_replied(c, c->hosts, c->host_count) ||
+        has_any_replied(c, c->members, c->member_count))
         return false;
     sl_engine_note_others_down(c->engine, now_ns);
     return true;

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * When no member answers this node any more, either it is cut off, or all the others are down. To
- * find out which, this check queries some silent members and some hosts on the link that are not
- * members, above all the gateway. If a host answers and no member does, the others are down. Owner:
- * the engine's core.
+ * Isolation check. When no member responds, either this node is isolated or all others are down. To
+ * tell which, probe some on-link members and some non-member hosts, such as the gateway. If a host
+ * replies and no member does, the others are down. Runs on the engine core.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,48 +15,53 @@
 
 __BEGIN_DECLS
 
-#define SL_ALONE_MEMBERS_MAX 8 /* asked at a time */
+#define SL_ALONE_MEMBERS_MAX 8 /* members probed per round */
 #define SL_ALONE_HOSTS_MAX   (2 + SL_BYSTANDERS_MAX)
 
 struct sl_isolation_check;
 
-/* How hosts of the link are asked. */
+/* Method for probing on-link hosts. */
 struct sl_alone_way {
-    /* Finds hosts that are probably not members, and returns their number. are_members_known: the
-     * check covers all members, so no other host can be a member. */
+    /*
+     * Find hosts that are probably not members, and return their number. If `are_members_known`,
+     * the check has considered all members, so any other host qualifies.
+     */
     uint32_t (*find_hosts)(struct sl_isolation_check *check, bool are_members_known,
                            struct sl_endpoint out[SL_ALONE_HOSTS_MAX]);
-    /* Whether the host is on this link. Only such hosts can be asked. */
-    bool (*is_near)(const struct sl_isolation_check *check, const struct sl_endpoint *who);
-    void (*ask)(struct sl_isolation_check *check, const struct sl_endpoint *who, uint64_t now_ns);
-    /* Whether the host has answered since it was asked. A machine that reports that the node's
-     * process is gone counts as silent. */
-    bool (*has_answered)(struct sl_isolation_check *check, const struct sl_endpoint *who);
+    /* Return true if the target is on-link and can therefore be probed. */
+    bool (*is_near)(const struct sl_isolation_check *check, const struct sl_endpoint *target);
+    void (*ask)(struct sl_isolation_check *check, const struct sl_endpoint *target,
+                uint64_t now_ns);
+    /*
+     * Return true if the target replied in this round. A host that reports the gossip port as
+     * unreachable counts as not replying.
+     */
+    bool (*has_answered)(struct sl_isolation_check *check, const struct sl_endpoint *target);
 };
 
 struct sl_isolation_check {
-    struct sl_engine *engine; /* NULL: nobody is asked */
-    uint32_t plane;           /* each has a check of its own */
+    struct sl_engine *engine; /* NULL disables the check */
+    uint32_t plane;           /* each plane is checked separately */
     const struct sl_alone_way *way;
     struct sl_neighbors *neighbors; /* used by sl_alone_by_neighbors */
     const struct sl_net *net;       /* used by sl_alone_by_neighbors */
     struct sl_ping *ping;           /* used by sl_alone_by_ping */
-    const struct sl_port *port;     /* nobody is asked while it is lost */
-    uint64_t wait_ns;               /* time to wait for answers */
+    const struct sl_port *port;     /* no probes are sent while it is lost */
+    uint64_t wait_ns;               /* reply timeout */
     /* Internal. */
-    uint64_t asked_ns; /* 0: nobody was asked */
-    bool is_judged;    /* the answers of this round were evaluated */
+    uint64_t asked_ns; /* start of the current round, or 0 if idle */
+    bool is_judged;    /* this round's replies have been evaluated */
     uint32_t member_count, host_count;
     struct sl_endpoint members[SL_ALONE_MEMBERS_MAX];
     struct sl_endpoint hosts[SL_ALONE_HOSTS_MAX]; /* hosts that are not members */
 };
 
-/* Asks by ARP and neighbor discovery, for a node with an address of its own. */
+/* Probe with ARP and ND, for a node with a dedicated address. */
 extern const struct sl_alone_way sl_alone_by_neighbors;
-/* Asks by ICMP, for a node that uses the machine's address. */
+/* Probe with ICMP echo, for a node that uses the host's address. */
 extern const struct sl_alone_way sl_alone_by_ping;
 
-/* To be called every few milliseconds. True: the engine got a report and must be stepped. */
+/* Call every few milliseconds. Return true if the engine was notified and must be stepped. */
 bool sl_isolation_check_look(struct sl_isolation_check *check, uint64_t now_ns);
 
 __END_DECLS

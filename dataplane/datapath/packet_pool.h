@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The packet pool, and the note in the private area of an mbuf that waits for the engine's core. */
+/* Mbuf pools, and the metadata stored in the private area of mbufs passed to the engine core. */
 #include <rte_mbuf.h>
 #include <stdbool.h>
 
@@ -20,10 +20,10 @@ enum sl_packet_reason {
 /* Written by the worker that hands an mbuf to the engine's core, read there. */
 struct sl_packet_note {
     enum sl_packet_reason reason;
-    uint16_t plane; /* in which the frame has come */
+    uint16_t plane; /* ingress plane */
     union {
         struct sl_net_l3 l3;   /* the frame's network layer, as the worker classified it */
-        struct sl_endpoint to; /* where the payload goes */
+        struct sl_endpoint to; /* relay destination */
     };
 };
 
@@ -51,13 +51,18 @@ static inline void sl_packet_note_relay(struct rte_mbuf *m, const struct sl_endp
 /* Returns the bytes that one packet takes in a pool, with all overhead. */
 unsigned sl_packet_bytes(unsigned payload_bytes_max);
 
-/* A pool whose threads may share CPUs: a preempted thread must not stop the others. socket: the
- * preferred NUMA node, or SOCKET_ID_ANY. NULL: rte_errno says why. */
+/*
+ * Create an mbuf pool that tolerates thread preemption. `socket` is the preferred NUMA node or
+ * SOCKET_ID_ANY. On failure, return NULL and set rte_errno.
+ */
 struct rte_mempool *sl_packet_pool_create(const char *name, unsigned packets,
                                           unsigned payload_bytes_max, int socket);
 
-/* Creates a pool for sockets, in half of the memory. Its packets may cross pages, because no card
- * reads them, and it has no caches, because system calls take far longer than its ring. */
+/*
+ * Create a pool for socket-based ports, using about half the memory. Mbufs may cross page
+ * boundaries, because there is no DMA. Per-lcore caches are omitted, because system calls dominate
+ * the cost.
+ */
 struct rte_mempool *sl_packet_pool_create_dense(const char *name, unsigned packets,
                                                 unsigned payload_bytes_max);
 

@@ -26,13 +26,13 @@ void sl_receiver_stop(struct sl_receiver *r)
     r->spare = NULL;
 }
 
-static void receiver_free(struct sl_receiver *r, struct rte_mbuf *m)
+static void defer_free(struct sl_receiver *r, struct rte_mbuf *m)
 {
     r->freed[r->freed_count++] = m;
 }
 
 /* The gossip frames of a burst. */
-struct group {
+struct frame_batch {
     uint32_t count;
     struct rte_mbuf *packets[SL_BURST];
     struct sl_net_rx rx[SL_BURST];
@@ -40,20 +40,23 @@ struct group {
     struct sl_frame frames[SL_BURST];
 };
 
-static void receiver_relay(struct sl_receiver *r, struct rte_mbuf *m, const struct sl_net_rx *rx,
-                           const struct sl_frame_io *io)
+static void relay_frame(struct sl_receiver *r, struct rte_mbuf *m, const struct sl_net_rx *rx,
+                        const struct sl_frame_io *io)
 {
     uint8_t next_hop[16];
     struct rte_ether_addr mac;
-    const bool stays = io->to.plane == r->net->plane;
-    if (stays && !sl_net_next_hop(r->net, &io->to, next_hop)) {
+    const bool same_plane = io->to.plane == r->net->plane;
+    if (same_plane && !sl_net_next_hop(r->net, &io->to, next_hop)) {
         sl_count(&r->counters->drops[SL_DROP_RELAY_UNREACHABLE], 1);
-        receiver_free(r, m);
+        defer_free(r, m);
         return;
     }
     sl_net_unwrap(m, rx, (uint16_t)io->length_bytes);
-    if (!stays || !sl_neighbor_find(r->neighbors, next_hop, &mac)) {
-        /* Only the engine's core resolves and holds packets, and moves them to the other plane. */
+    if (!same_plane || !sl_neighbor_find(r->neighbors, next_hop, &mac)) {
+        /*
+         * Only the engine core can queue packets for neighbor resolution or move them between
+         * planes.
+         */
         sl_packet_note_relay(m, &io->to);
         sl_handoff_give_packet(r->handoff, m, r->counters);
         return;
@@ -63,8 +66,8 @@ static void receiver_relay(struct sl_receiver *r, struct rte_mbuf *m, const stru
 }
 
 /* Handles a packet that is not a gossip frame. */
-static void receiver_other(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
-                           const struct sl_net_rx *rx)
+static void handle_non_gossip(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
+                              const struct sl_net_rx *rx)
 {
     if (kind == SL_NET_NEIGHBOUR) {
         sl_packet_note_frame(m, SL_PACKET_NEIGHBOR, &rx->l3, r->net->plane);
@@ -74,19 +77,19 @@ static void receiver_other(struct sl_receiver *r, struct rte_mbuf *m, enum sl_ne
         sl_net_bfd_read(m, &rx->l3, &bfd);
         bfd.path.interface = sl_net_bfd_interface(r->net->plane);
         sl_handoff_give_bfd(r->handoff, &bfd, r->counters);
-        receiver_free(r, m);
+        defer_free(r, m);
     } else if (kind == SL_NET_ECHO) {
         sl_net_echo_reply(r->net, m, rx);
         sl_transmitter_add(r->transmitter, m);
     } else {
         sl_count(&r->counters->drops[rx->drop], 1);
-        receiver_free(r, m);
+        defer_free(r, m);
     }
 }
 
-/* Answers a packet for the address of a group that this node owns. */
-static bool receiver_serve(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
-                           const struct sl_net_rx *rx)
+/* Reply to a packet addressed to a VIP that this node owns. */
+static bool reply_for_vip(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
+                          const struct sl_net_rx *rx)
 {
     if (r->net->served == NULL || kind != SL_NET_DROP || rx->drop != SL_DROP_IP_NOT_LOCAL ||
         !sl_served_answer(r->net->served, r->net, m, &rx->l3))
@@ -95,8 +98,8 @@ static bool receiver_serve(struct sl_receiver *r, struct rte_mbuf *m, enum sl_ne
     return true;
 }
 
-static void receiver_parse(struct sl_receiver *r, struct group *g, struct rte_mbuf **packets,
-                           unsigned n)
+static void parse_burst(struct sl_receiver *r, struct frame_batch *g, struct rte_mbuf **packets,
+                        unsigned n)
 {
     uint32_t count = 0;
     for (unsigned i = 0; i < n && i < SL_RECEIVER_AHEAD; i++)
@@ -108,8 +111,8 @@ static void receiver_parse(struct sl_receiver *r, struct group *g, struct rte_mb
             sl_receiver_prefetch(packets[i + SL_RECEIVER_AHEAD]);
         enum sl_net_kind kind = sl_net_classify(r->net, m, rx);
         if (unlikely(kind != SL_NET_GOSSIP)) {
-            if (!receiver_serve(r, m, kind, rx))
-                receiver_other(r, m, kind, rx);
+            if (!reply_for_vip(r, m, kind, rx))
+                handle_non_gossip(r, m, kind, rx);
             continue;
         }
         sl_receiver_frame(&g->io[count], m, rx);
@@ -120,15 +123,17 @@ static void receiver_parse(struct sl_receiver *r, struct group *g, struct rte_mb
     g->count = count;
 }
 
-static void receiver_act(struct sl_receiver *r, struct group *g, uint64_t now_ns)
+static void process_frames(struct sl_receiver *r, struct frame_batch *g, uint64_t now_ns)
 {
     const uint32_t count = g->count;
     const bool is_sealed = r->lane->seal != NULL;
-    /* Senders' keys push even a small table out of the caches. A core waits for only a few loads
-     * at once, so they are begun a few frames ahead, and not all at first. */
-    const uint32_t far = sl_view_is_far(r->fast->view) || is_sealed ? count : 0;
+    /*
+     * With encryption, the sender keys evict even a small member table from the cache. Prefetch
+     * only a few frames ahead, because a core supports few outstanding loads.
+     */
+    const uint32_t prefetch_count = sl_view_is_far(r->fast->view) || is_sealed ? count : 0;
     for (uint32_t i = 0, next = 0; i < count; i++) {
-        for (; next < far && next <= i + SL_RECEIVER_AHEAD; next++)
+        for (; next < prefetch_count && next <= i + SL_RECEIVER_AHEAD; next++)
             sl_fast_prefetch(r->fast, g->io[next].bytes, g->io[next].length_bytes);
         if (g->frames[i].verdict == SL_VERDICT_DONE &&
             sl_predicted_act(&r->predicted, &g->frames[i]))
@@ -139,7 +144,7 @@ static void receiver_act(struct sl_receiver *r, struct group *g, uint64_t now_ns
     }
 }
 
-static void receiver_send(struct sl_receiver *r, struct group *g)
+static void apply_verdicts(struct sl_receiver *r, struct frame_batch *g)
 {
     const uint32_t count = g->count;
     for (uint32_t i = 0; i < count; i++) {
@@ -147,32 +152,34 @@ static void receiver_send(struct sl_receiver *r, struct group *g)
         enum sl_verdict verdict = g->frames[i].verdict;
         if (verdict == SL_VERDICT_ANSWER) {
             sl_net_reply(r->net, m, &g->rx[i], (uint16_t)g->io[i].length_bytes);
-            /* OLD_COUNTER only says that the frame was refused. */
+            /* OLD_COUNTER is a rejection, so leave it out of the latency histogram. */
             r->answered += g->io[i].bytes[SL_HEADER_TYPE_AT] != SL_FRAME_OLD_COUNTER;
             sl_transmitter_add(r->transmitter, m);
         } else if (verdict == SL_VERDICT_RELAY) {
-            receiver_relay(r, m, &g->rx[i], &g->io[i]);
+            relay_frame(r, m, &g->rx[i], &g->io[i]);
         } else {
-            receiver_free(r, m);
+            defer_free(r, m);
         }
     }
 }
 
-static void receiver_group(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
-                           uint64_t now_ns)
+static void process_burst(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
+                          uint64_t now_ns)
 {
-    struct group g;
-    receiver_parse(r, &g, packets, n);
+    struct frame_batch g;
+    parse_burst(r, &g, packets, n);
     sl_fast_admit(r->fast, r->lane, g.frames, g.count);
     sl_fast_open(r->fast, r->lane, now_ns, g.frames, g.count);
-    receiver_act(r, &g, now_ns);
+    process_frames(r, &g, now_ns);
     sl_fast_seal(r->lane, g.frames, g.count);
-    receiver_send(r, &g);
+    apply_verdicts(r, &g);
 }
 
-/* Another host has this node's address, so packets to it are dropped. Only ARP and neighbor
- * discovery go on, because they show when the address is free. */
-static void receiver_wait(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n)
+/*
+ * While another host has this node's address, drop everything except ARP and ND, which reveal when
+ * the conflict ends.
+ */
+static void process_during_conflict(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n)
 {
     for (unsigned i = 0; i < n; i++) {
         struct sl_net_rx rx;
@@ -181,17 +188,17 @@ static void receiver_wait(struct sl_receiver *r, struct rte_mbuf **packets, unsi
             kind = SL_NET_DROP;
             rx.drop = SL_DROP_IP_NOT_LOCAL;
         }
-        receiver_other(r, packets[i], kind, &rx);
+        handle_non_gossip(r, packets[i], kind, &rx);
     }
 }
 
 void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n, uint64_t now_ns)
 {
     if (unlikely(sl_neighbors_address(r->neighbors) == SL_ADDRESS_TAKEN)) {
-        receiver_wait(r, packets, n);
+        process_during_conflict(r, packets, n);
     } else if (n > 0) {
         sl_predicted_begin(&r->predicted, r->fast, r->lane, now_ns);
-        receiver_group(r, packets, n, now_ns);
+        process_burst(r, packets, n, now_ns);
         sl_predicted_end(&r->predicted);
     }
     if (r->freed_count > 0) {

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* One RX queue, run to completion: parse, fast path, answer or relay from the same mbuf, hand the
- * rest over. Owner: one thread, inside a read-side critical section. */
+/*
+ * Run-to-completion processing of one RX queue: parse each packet, run the fast path, reply or
+ * relay in the same mbuf, and pass the rest to the engine. Used by one thread, inside an RCU
+ * read-side critical section.
+ */
 #include <rte_mbuf.h>
 #include <rte_prefetch.h>
 #include <stdbool.h>
@@ -32,11 +35,11 @@ struct sl_receiver {
     uint16_t queue;
     struct sl_predicted predicted;
     uint32_t answered;    /* frames answered since the worker last recorded their latency */
-    uint16_t freed_count; /* finished packets of this burst */
+    uint16_t freed_count; /* mbufs to free at the end of this burst */
     struct rte_mbuf *freed[SL_BURST];
 };
 
-/* A parsed gossip frame, as the fast path takes it. */
+/* Fill in the fast path's descriptor for a parsed gossip frame. */
 static inline void sl_receiver_frame(struct sl_frame_io *io, const struct rte_mbuf *m,
                                      const struct sl_net_rx *rx)
 {
@@ -62,12 +65,14 @@ static inline void sl_receiver_prefetch(const struct rte_mbuf *m)
 /* Number of frames that are prefetched ahead of the frame being parsed. */
 #define SL_RECEIVER_AHEAD 4
 
-/* Takes the spare input. 0, or -ENOBUFS: the pool was sized wrong. */
+/* Allocate the spare input. Return 0, or -ENOBUFS if the pool is too small. */
 int sl_receiver_start(struct sl_receiver *r);
 void sl_receiver_stop(struct sl_receiver *r);
 
-/* Receives and handles one burst; answers are left with the transmitter. Returns the number of
- * packets. */
+/*
+ * Receive and process one burst, leaving replies buffered in the transmitter. Return the number of
+ * packets.
+ */
 unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns);
 
 /* Handles up to SL_BURST packets that the caller has received. */

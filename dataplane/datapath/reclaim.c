@@ -38,8 +38,8 @@ void sl_reclaim_retire(struct sl_reclaim *r, struct sl_retire_ticket *ticket)
 void sl_reclaim_call(struct sl_reclaim *r, struct rcu_head *head,
                      void (*done)(struct rcu_head *head))
 {
-    struct call_rcu_data *helper_of_program = urcu_qsbr_get_thread_call_rcu_data();
+    struct call_rcu_data *saved = urcu_qsbr_get_thread_call_rcu_data();
     urcu_qsbr_set_thread_call_rcu_data(r->helper);
     urcu_qsbr_call_rcu(head, done);
-    urcu_qsbr_set_thread_call_rcu_data(helper_of_program);
+    urcu_qsbr_set_thread_call_rcu_data(saved);
 }

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Grace periods for what readers may still see: one liburcu call_rcu helper thread, made at start
- * on the control thread's CPUs (the default one would inherit the CPU of whichever packet core
- * first retired something).
+ * Deferred reclamation through a dedicated liburcu call_rcu thread, created on the control thread's
+ * CPUs. The default thread would inherit the affinity of the first packet core to retire memory.
  */
 #include <stdbool.h>
 
@@ -17,15 +16,20 @@ struct sl_reclaim {
     void *helper; /* struct call_rcu_data */
 };
 
-/* Control thread, before workers start. With `polls` the helper looks for work every 10 ms, so that
- * a packet core makes no system call to wake it; otherwise it sleeps. Returns 0 or -ENOMEM. */
+/*
+ * Start the thread. Call on the control thread before the workers start. If `polls` is set, the
+ * thread polls every 10 ms, so that packet cores need no system call to wake it. Return 0 or
+ * -ENOMEM.
+ */
 int sl_reclaim_start(struct sl_reclaim *r, bool polls);
 
-/* Control thread, after the workers ended: waits for every retired ticket, ends the helper. */
+/* Wait for all pending callbacks and stop the thread. Call after the workers have stopped. */
 void sl_reclaim_stop(struct sl_reclaim *r);
 
-/* Any thread may call it; it does not block. A program that uses liburcu itself keeps its own
- * call_rcu helper. */
+/*
+ * Complete `ticket` after a grace period. Thread-safe and nonblocking. The application's own
+ * call_rcu thread is unaffected.
+ */
 void sl_reclaim_retire(struct sl_reclaim *r, struct sl_retire_ticket *ticket);
 
 /* Makes the helper thread run `done` after a grace period, to free memory that has no ticket. Any

@@ -15,19 +15,19 @@
 #include "lib/base/assert.h"
 #include "ports/os/log.h"
 
-/* ---- ports, one for each plane; control thread ---- */
+/* ---- Ports ---- */
 
-static struct sl_net *net_of(struct sl_runtime *r, uint32_t plane)
+static struct sl_net *plane_net(struct sl_runtime *r, uint32_t plane)
 {
     return plane == 0 ? &r->net : &r->second_net;
 }
 
-static int open_one(struct sl_runtime *r, const struct sl_runtime_config *c,
+static int add_port(struct sl_runtime *r, const struct sl_runtime_config *c,
                     const struct sl_runtime_port *given)
 {
     const uint32_t plane = r->host.port_count++;
     struct sl_engine_port *p = &r->host.ports[plane];
-    struct sl_net *net = net_of(r, plane);
+    struct sl_net *net = plane_net(r, plane);
     *net = *given->net;
     net->plane = (uint16_t)plane;
     net->is_sealed = c->sealing != NULL;
@@ -47,56 +47,57 @@ static int open_one(struct sl_runtime *r, const struct sl_runtime_config *c,
     return p->neighbors != NULL ? 0 : -ENOMEM;
 }
 
-/* Takes the ports of the configuration, and creates their tables of neighbors. 0 or -ENOMEM. */
+/* Add the configured ports and create their neighbor tables. Return 0 or -ENOMEM. */
 static int ports_open(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     const struct sl_runtime_port first = {
         c->net, c->port, c->packets, c->resolve, c->resolve_context, c->ping};
     SL_ASSERT(sl_endpoint_is_set(&c->config->second) == (c->second.net != NULL));
-    const int rc = open_one(r, c, &first);
+    const int rc = add_port(r, c, &first);
     r->neighbors = r->host.ports[0].neighbors;
-    return rc == 0 && c->second.net != NULL ? open_one(r, c, &c->second) : rc;
+    return rc == 0 && c->second.net != NULL ? add_port(r, c, &c->second) : rc;
 }
 
-/* Several workers cannot use doorbells: only frames ring them, not what workers hand to each other.
- * Nor can one worker, if an open port has none. */
-static void give_doorbells(struct sl_runtime *r, struct sl_worker *w)
+/*
+ * Use doorbells only if there is a single worker and every open port has one. Handoffs between
+ * workers do not trigger a doorbell.
+ */
+static void assign_doorbells(struct sl_runtime *r, struct sl_worker *w)
 {
     uint32_t count = 0;
-    bool are_enough = r->worker_count == 1;
+    bool usable = r->worker_count == 1;
     w->doorbell_fds[0] = w->doorbell_fds[1] = 0;
     for (uint32_t plane = 0; plane < r->host.port_count; plane++) {
         const struct sl_port *port = r->host.ports[plane].port;
         w->is_lost[plane] = port->is_lost;
         if (port->is_lost)
             continue;
-        are_enough &= port->doorbell_fd != 0;
+        usable &= port->doorbell_fd != 0;
         w->doorbell_fds[count++] = port->doorbell_fd;
     }
-    if (!are_enough)
+    if (!usable)
         w->doorbell_fds[0] = 0;
 }
 
-/* Sets what a worker knows of the device. */
-static void give_device(struct sl_runtime *r, unsigned index, uint32_t plane)
+static void bind_worker_to_port(struct sl_runtime *r, unsigned index, uint32_t plane)
 {
     struct sl_worker *w = r->workers[index];
     const struct sl_port *port = r->host.ports[plane].port;
     sl_transmitter_init(sl_worker_transmitter(w, plane), port->ethdev_id, (uint16_t)index,
                         port->tx_checksum_ipv4 || port->tx_checksum_udp, &w->counters);
     sl_worker_receiver(w, plane)->ethdev_id = port->ethdev_id;
-    give_doorbells(r, w);
+    assign_doorbells(r, w);
 }
 
 /* Sets up the receivers and transmitters of a worker. */
-static void ports_give(struct sl_runtime *r, unsigned index)
+static void init_worker_queues(struct sl_runtime *r, unsigned index)
 {
     struct sl_worker *w = r->workers[index];
     w->has_planes = r->host.port_count > 1;
     for (uint32_t plane = 0; plane < r->host.port_count; plane++) {
         *sl_worker_receiver(w, plane) = (struct sl_receiver){
             .fast = sl_engine_fast(r->loop.engine),
-            .net = net_of(r, plane),
+            .net = plane_net(r, plane),
             .neighbors = r->host.ports[plane].neighbors,
             .handoff = &r->handoff,
             .transmitter = sl_worker_transmitter(w, plane),
@@ -104,7 +105,7 @@ static void ports_give(struct sl_runtime *r, unsigned index)
             .counters = &w->counters,
             .queue = (uint16_t)index,
         };
-        give_device(r, index, plane);
+        bind_worker_to_port(r, index, plane);
     }
 }
 
@@ -123,13 +124,13 @@ void sl_runtime_lose_port(struct sl_runtime *r, uint32_t plane)
     port->missed_earlier = sl_port_counts(port).missed;
     port->is_lost = true;
     for (unsigned i = 0; i < r->worker_count; i++)
-        give_doorbells(r, r->workers[i]);
+        assign_doorbells(r, r->workers[i]);
 }
 
 void sl_runtime_use_port(struct sl_runtime *r, uint32_t plane, const struct sl_port *port,
                          const struct sl_net *net)
 {
-    struct sl_net *own = net_of(r, plane);
+    struct sl_net *own = plane_net(r, plane);
     const struct sl_net before = *own;
     SL_ASSERT(r->launched == 0 && port->queues == r->worker_count);
     *r->host.ports[plane].port = *port;
@@ -139,7 +140,7 @@ void sl_runtime_use_port(struct sl_runtime *r, uint32_t plane, const struct sl_p
     own->is_sealed = before.is_sealed;
     own->takes_bfd = before.takes_bfd;
     for (unsigned i = 0; i < r->worker_count; i++)
-        give_device(r, i, plane);
+        bind_worker_to_port(r, i, plane);
 }
 
 static void ports_close(struct sl_runtime *r)
@@ -150,11 +151,13 @@ static void ports_close(struct sl_runtime *r)
     }
 }
 
-/* ---- pairs ---- */
+/* ---- Pairwise secrets ---- */
 
-/* Makes room for the secrets that the node shares with each other member, if members sign and their
- * frames are sealed. After the engine, before the workers' keys. 0 or -ENOMEM. */
-static int runtime_pairs(struct sl_runtime *r, const struct sl_runtime_config *c)
+/*
+ * Allocate the table of pairwise secrets if both signing and encryption are on. Call after creating
+ * the engine and before the lanes' cipher state. Return 0 or -ENOMEM.
+ */
+static int create_pairwise_secrets(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     struct sl_pairs *pairs, dry;
     struct sl_arena arena = sl_arena_dry();
@@ -189,11 +192,11 @@ int sl_lcore_socket(unsigned lcore)
     for (unsigned cpu = 0; cpu < RTE_MAX_LCORE; cpu++) {
         if (!CPU_ISSET(cpu, &cpus))
             continue;
-        /* EAL keeps the node of CPU n under number n, not that of lcore n. */
-        int here = (int)rte_lcore_to_socket_id(cpu);
-        if (socket != SOCKET_ID_ANY && socket != here)
+        /* The EAL indexes socket IDs by CPU number, even when lcores are remapped. */
+        int cpu_socket = (int)rte_lcore_to_socket_id(cpu);
+        if (socket != SOCKET_ID_ANY && socket != cpu_socket)
             return SOCKET_ID_ANY;
-        socket = here;
+        socket = cpu_socket;
     }
     return socket;
 }
@@ -205,18 +208,16 @@ int sl_lcore_socket(unsigned lcore)
 #define URGENT_INPUTS    256
 #define ORDINARY_INPUTS  1024
 #define PACKETS          256
-/* Room for what ten thousand sessions of 50 ms send while the engine's core stands still for 20
- * ms. */
+/* Holds the packets of 10,000 sessions at 50 ms intervals during a 20 ms engine stall. */
 #define BFD_PACKETS      4095
-/* Room for the claims of some ten thousand members, which take the checker about a second. */
+/* Holds the claims of about 10,000 members, which take about a second to verify. */
 #define UNCHECKED_INPUTS 2048
 
-#define OTHER_MB 13 /* rings, caches, ethdev, events, malloc's own */
+#define OTHER_MB 13 /* rings, caches, ethdev, events, and allocator overhead */
 
-/* 1 ns to 1 s, to 1 %: 24 KB a worker. */
+/* Covers 1 ns to 1 s with 1% precision, in 24 KB per worker. */
 static const struct sl_histogram_config latency = {1, SL_SECOND_NS, 2};
 
-/* Members sign, or an authority does. */
 static bool needs_checker(const struct sl_config *config)
 {
     return config->credentials != NULL || config->authority != NULL;
@@ -238,8 +239,8 @@ uint32_t sl_runtime_memory_mb(const struct sl_config *config, unsigned workers, 
     return OTHER_MB + (uint32_t)(bytes >> 20);
 }
 
-/* Memory on the worker's NUMA node, or elsewhere if that is full. */
-static void *take(const struct sl_runtime_config *c, unsigned worker, size_t bytes)
+/* Allocate zeroed memory, preferably on the worker's NUMA node. */
+static void *alloc_for_worker(const struct sl_runtime_config *c, unsigned worker, size_t bytes)
 {
     int socket =
         sl_lcore_socket(c->first_lcore == LCORE_ID_ANY ? c->first_lcore : c->first_lcore + worker);
@@ -249,12 +250,16 @@ static void *take(const struct sl_runtime_config *c, unsigned worker, size_t byt
     return memory;
 }
 
-/* Without huge pages DPDK's memory is a file, in which even a page that is only read takes room.
- * Most of the engine's tables are never written. Another program's node keeps to DPDK's memory. */
-static void *take_tables(struct sl_runtime *r, const struct sl_runtime_config *c, size_t bytes)
+/*
+ * Without hugepages, DPDK memory is file-backed, so even reading a page allocates it. Most of the
+ * engine's tables are never written, so use anonymous memory instead. An embedded node always uses
+ * DPDK memory.
+ */
+static void *alloc_engine_arena(struct sl_runtime *r, const struct sl_runtime_config *c,
+                                size_t bytes)
 {
     if (rte_eal_has_hugepages() || c->first_lcore == LCORE_ID_ANY)
-        return take(c, 0, bytes);
+        return alloc_for_worker(c, 0, bytes);
     void *at = mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     if (at == MAP_FAILED)
         return NULL;
@@ -263,7 +268,7 @@ static void *take_tables(struct sl_runtime *r, const struct sl_runtime_config *c
     return at;
 }
 
-static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *c)
+static int create_engine(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     struct sl_worker *first = r->workers[0];
     struct sl_host host = sl_engine_host(&r->host);
@@ -276,7 +281,7 @@ static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *
     r->host.node_key = c->node_key;
     r->host.frame_bytes = c->config->frame_bytes;
     r->host.now_ns = sl_clock_now(&r->clock);
-    r->arena = take_tables(r, c, arena.size_bytes);
+    r->arena = alloc_engine_arena(r, c, arena.size_bytes);
     if (r->arena == NULL)
         return -ENOMEM;
     arena.base = r->arena;
@@ -289,7 +294,7 @@ static int runtime_engine(struct sl_runtime *r, const struct sl_runtime_config *
     return 0;
 }
 
-static void runtime_isolation_check(struct sl_runtime *r, uint32_t plane, struct sl_ping *ping)
+static void init_isolation_check(struct sl_runtime *r, uint32_t plane, struct sl_ping *ping)
 {
     const struct sl_engine_port *p = &r->host.ports[plane];
     /* If another program resolves MAC addresses, this node cannot query hosts by ARP or neighbor
@@ -307,7 +312,7 @@ static void runtime_isolation_check(struct sl_runtime *r, uint32_t plane, struct
         .wait_ns = 2 * r->loop.watch.every_ns};
 }
 
-static void runtime_watch(struct sl_runtime *r, const struct sl_runtime_config *c)
+static void init_self_watch(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     struct sl_self_watch *w = &r->loop.watch;
     w->engine = r->loop.engine;
@@ -319,10 +324,10 @@ static void runtime_watch(struct sl_runtime *r, const struct sl_runtime_config *
         w->loads[i] = &r->workers[i]->load;
     }
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
-        runtime_isolation_check(r, plane, plane == 0 ? c->ping : c->second.ping);
+        init_isolation_check(r, plane, plane == 0 ? c->ping : c->second.ping);
 }
 
-static void runtime_checker(struct sl_runtime *r, const struct sl_runtime_config *c)
+static void init_checker(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     struct sl_sign_check *check = &r->checker.check;
     check->cluster = sl_cluster_from_name(c->config->cluster_name);
@@ -335,7 +340,7 @@ static void runtime_checker(struct sl_runtime *r, const struct sl_runtime_config
     check->secret = sl_random_key(&r->random);
 }
 
-static int runtime_bfd(struct sl_runtime *r, const struct sl_runtime_config *c)
+static int create_bfd_speaker(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     if (c->bfd == NULL)
         return 0;
@@ -344,14 +349,14 @@ static int runtime_bfd(struct sl_runtime *r, const struct sl_runtime_config *c)
                                    sl_random_key(&r->random));
     if (rc == 0)
         r->handoff.bfd_filter = sl_bfd_filter(r->bfd.sessions);
-    /* A single worker does not hand over more than it takes in the same turn. */
+    /* A single worker drains its BFD packets in the same iteration, so it needs no tracking. */
     for (unsigned i = 0; r->worker_count > 1 && i < r->worker_count; i++)
         r->bfd.sources[r->bfd.source_count++] =
             (struct sl_bfd_source){.load = &r->workers[i]->load};
     return rc;
 }
 
-static void runtime_loop(struct sl_runtime *r)
+static void init_engine_loop(struct sl_runtime *r)
 {
     r->loop.clock = &r->clock;
     r->loop.host = &r->host;
@@ -365,9 +370,9 @@ static void runtime_loop(struct sl_runtime *r)
     r->workers[0]->loop = &r->loop;
 }
 
-/* What the lane seals and opens frames with. The memory is apart from the others', because it
- * contains keys. */
-static int runtime_seal(struct sl_runtime *r, unsigned index, const struct sl_runtime_config *c)
+/* Create the lane's cipher state. It contains keys, so it is allocated from secret memory. */
+static int create_lane_cipher(struct sl_runtime *r, unsigned index,
+                              const struct sl_runtime_config *c)
 {
     struct sl_seal dry;
     struct sl_arena arena = sl_arena_dry();
@@ -383,18 +388,20 @@ static int runtime_seal(struct sl_runtime *r, unsigned index, const struct sl_ru
     return 0;
 }
 
-static void runtime_worker(struct sl_runtime *r, unsigned index, const struct sl_runtime_config *c)
+static void init_worker(struct sl_runtime *r, unsigned index, const struct sl_runtime_config *c)
 {
     struct sl_worker *w = r->workers[index];
     w->clock = &r->clock;
     w->busy = c->busy;
     sl_lane_init(&w->lane, (uint8_t)index, (uint8_t)c->workers, &w->counters);
-    ports_give(r, index);
+    init_worker_queues(r, index);
 }
 
-/* Further workers, the checker, BFD, leases and a second link give work without ringing a bell, and
- * a quick profile has to look at its link more often. */
-static int runtime_bell(struct sl_runtime *r, const struct sl_runtime_config *c)
+/*
+ * Worker 0 must keep polling if work can arrive without a wakeup (from other workers, the checker,
+ * BFD, leases, or a second link), or if the profile needs frequent link checks.
+ */
+static int init_engine_wakeup(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
     if (c->first_lcore == LCORE_ID_ANY)
         return 0;
@@ -409,7 +416,10 @@ static int runtime_bell(struct sl_runtime *r, const struct sl_runtime_config *c)
 
 static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c)
 {
-    /* The only worker of one port takes in each turn as many inputs as it can receive. */
+    /*
+     * A single worker on a single port drains its inputs in every iteration, so small rings
+     * suffice.
+     */
     const bool has_backlog = c->first_lcore == LCORE_ID_ANY || c->workers > 1 ||
                              c->second.net != NULL || needs_checker(c->config);
     _Static_assert(SL_TURN_INPUTS_MAX >= SL_BURST, "a turn takes the inputs of a burst");
@@ -423,7 +433,7 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
         .unchecked_inputs = unchecked_inputs(c->config),
         .bfd_packets = c->bfd != NULL ? BFD_PACKETS : 0,
     };
-    void *feed = take(c, 0, sl_feed_bytes(SL_FEED_BITS, SL_FEED_MESSAGE_BITS));
+    void *feed = alloc_for_worker(c, 0, sl_feed_bytes(SL_FEED_BITS, SL_FEED_MESSAGE_BITS));
     if (feed == NULL)
         return -ENOMEM;
     r->feed = sl_feed_init(feed, SL_FEED_BITS, SL_FEED_MESSAGE_BITS, c->wake);
@@ -431,34 +441,34 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
     r->random.key = c->secret;
     for (unsigned i = 0; i < c->workers; i++) {
         const size_t bytes = sl_histogram_bytes(&latency);
-        r->workers[i] = take(c, i, sizeof(*r->workers[i]) + bytes);
+        r->workers[i] = alloc_for_worker(c, i, sizeof(*r->workers[i]) + bytes);
         if (r->workers[i] == NULL)
             return -ENOMEM;
-        struct sl_arena behind = {(uint8_t *)(r->workers[i] + 1), bytes, 0};
-        r->workers[i]->latency_ns = sl_histogram_create(&behind, &latency);
+        struct sl_arena arena = {(uint8_t *)(r->workers[i] + 1), bytes, 0};
+        r->workers[i]->latency_ns = sl_histogram_create(&arena, &latency);
     }
     int rc = sl_handoff_create(&r->handoff, &handoff);
     if (rc == 0)
         rc = sl_reclaim_start(&r->reclaim, c->busy);
     if (rc == 0)
-        rc = runtime_engine(r, c);
+        rc = create_engine(r, c);
     if (rc == 0)
         rc = ports_open(r, c);
     if (rc == 0)
-        runtime_checker(r, c);
+        init_checker(r, c);
     if (rc == 0)
-        rc = runtime_pairs(r, c);
+        rc = create_pairwise_secrets(r, c);
     if (rc == 0)
-        rc = runtime_bfd(r, c);
+        rc = create_bfd_speaker(r, c);
     if (rc != 0)
         return rc;
-    runtime_loop(r);
-    runtime_watch(r, c);
-    rc = runtime_bell(r, c);
+    init_engine_loop(r);
+    init_self_watch(r, c);
+    rc = init_engine_wakeup(r, c);
     for (unsigned i = 0; i < c->workers && rc == 0; i++) {
-        runtime_worker(r, i, c);
+        init_worker(r, i, c);
         if (c->sealing != NULL)
-            rc = runtime_seal(r, i, c);
+            rc = create_lane_cipher(r, i, c);
     }
     return rc;
 }

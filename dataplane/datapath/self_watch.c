@@ -4,23 +4,25 @@
 #include "lib/api/planes.h"
 #include "ports/net/address_guard.h"
 
-#define LOOK_NS_MIN 10000000ull
+#define CHECK_INTERVAL_MIN_NS 10000000ull
 
 /* Alarms and statistics use the samples too, so they must be fresh even with a slow profile. */
 #define SAMPLE_NS_MAX 100000000ull
 
-/* The port counts as deaf if it missed more than one in DEAF_SHARE frames between two checks.
- * Smaller losses are harmless, because a verdict needs several lost answers over several checks.
- * And a node that blames itself for every loss never detects a death. */
-#define DEAF_SHARE 8
+/*
+ * Report an RX overflow if the port missed more than 1/OVERFLOW_DIVISOR of its packets since the
+ * last check. Smaller losses are harmless, because declaring a member dead takes several lost
+ * replies. A node that blamed itself for every loss would never detect a failure.
+ */
+#define OVERFLOW_DIVISOR 8
 
 uint64_t sl_self_watch_interval_ns(const struct sl_config *config)
 {
-    /* A fast neighbor times out after a few times LOOK_NS_MIN. */
+    /* A fast neighbor times out after a few times CHECK_INTERVAL_MIN_NS. */
     if (config->fastprobe != NULL)
-        return LOOK_NS_MIN;
-    return config->probe_try_interval_ns > LOOK_NS_MIN ? config->probe_try_interval_ns
-                                                       : LOOK_NS_MIN;
+        return CHECK_INTERVAL_MIN_NS;
+    return config->probe_try_interval_ns > CHECK_INTERVAL_MIN_NS ? config->probe_try_interval_ns
+                                                                 : CHECK_INTERVAL_MIN_NS;
 }
 
 int sl_self_watch_start_sampler(const struct sl_self_watch *w, uint32_t plane,
@@ -28,23 +30,23 @@ int sl_self_watch_start_sampler(const struct sl_self_watch *w, uint32_t plane,
 {
     const uint64_t interval_ns = RTE_MIN(w->every_ns, SAMPLE_NS_MAX);
     return sl_port_sampler_start(sampler, w->host->ports[plane].port,
-                                 w->host->port_count > 1 ? LOOK_NS_MIN : interval_ns, interval_ns);
+                                 w->host->port_count > 1 ? CHECK_INTERVAL_MIN_NS : interval_ns,
+                                 interval_ns);
 }
 
-static bool watch_port(struct sl_self_watch *w, uint32_t plane)
+static bool check_rx_overflow(struct sl_self_watch *w, uint32_t plane)
 {
     struct sl_port_counts then = w->port_counts[plane],
                           now = sl_port_counts(w->host->ports[plane].port);
     w->port_counts[plane] = now;
-    /* A port that was opened anew begins at 0. */
+    /* The counters restart at 0 when a port is reopened. */
     uint64_t received = now.received > then.received ? now.received - then.received : 0;
     uint64_t missed = now.missed > then.missed ? now.missed - then.missed : 0;
-    return missed > (received + missed) / DEAF_SHARE;
+    return missed > (received + missed) / OVERFLOW_DIVISOR;
 }
 
-/* Frames lost inside this node: answers that did not reach the engine, or probes that never left.
- * */
-static bool watch_lost(struct sl_self_watch *w)
+/* Return true if a full ring, full TX queue, or empty pool dropped frames since the last check. */
+static bool check_internal_drops(struct sl_self_watch *w)
 {
     static const enum sl_drop reasons[] = {SL_DROP_ENGINE_RING_FULL, SL_DROP_NO_HANDOFF_BUFFER,
                                            SL_DROP_NO_MBUF, SL_DROP_TX_FULL};
@@ -57,20 +59,22 @@ static bool watch_lost(struct sl_self_watch *w)
     return grew;
 }
 
-/* A worker that has not polled since the last look did not get its CPU, because sleeps are shorter
- * than that. Worker 0 is the engine's core and needs no check. */
-static bool watch_polls(struct sl_self_watch *w)
+/*
+ * Idle sleeps are shorter than the check interval, so a worker that has not polled since the last
+ * check is stalled. Worker 0 runs this code and is skipped.
+ */
+static bool check_worker_stalls(struct sl_self_watch *w)
 {
-    bool stood = false;
+    bool stalled = false;
     for (unsigned i = 1; i < w->worker_count; i++) {
         uint64_t polls = __atomic_load_n(&w->loads[i]->polls, __ATOMIC_RELAXED);
-        stood |= polls == w->polls[i] && polls != 0; /* 0: not launched yet */
+        stalled |= polls == w->polls[i] && polls != 0; /* 0 until launched */
         w->polls[i] = polls;
     }
-    return stood;
+    return stalled;
 }
 
-static void watch_notify_link(struct sl_self_watch *w, bool up)
+static void notify_link_change(struct sl_self_watch *w, bool up)
 {
     struct sl_event event = {.type = up ? SL_EVENT_LINK_UP : SL_EVENT_LINK_DOWN,
                              .id = sl_engine_self_id(w->engine)};
@@ -81,7 +85,7 @@ static void watch_notify_link(struct sl_self_watch *w, bool up)
     }
 }
 
-/* A driver's "down" counts only if it has said "up" before. */
+/* Trust a driver's link-down status only if it has reported the link as up before. */
 static bool has_lost_link(struct sl_self_watch *w, uint32_t plane, bool is_up)
 {
     const struct sl_port *port = w->host->ports[plane].port;
@@ -90,7 +94,7 @@ static bool has_lost_link(struct sl_self_watch *w, uint32_t plane, bool is_up)
 }
 
 /* Returns whether all links are down. */
-static bool watch_links(struct sl_self_watch *w)
+static bool check_links(struct sl_self_watch *w)
 {
     bool is_any_up = false, are_all_lost = true;
     for (uint32_t plane = 0; plane < w->host->port_count; plane++) {
@@ -98,14 +102,16 @@ static bool watch_links(struct sl_self_watch *w)
         is_any_up |= is_up;
         are_all_lost &= has_lost_link(w, plane, is_up);
     }
-    watch_notify_link(w, is_any_up);
+    notify_link_change(w, is_any_up);
     return are_all_lost;
 }
 
-/* Two planes are looked at more often, because traffic can move to the other one at once. A plane
- * in which another host has this node's address is of no use either. One whose frames the kernel
- * refuses must go on sending, because only a sent frame ends that. true: one has changed. */
-static bool watch_planes(struct sl_self_watch *w, uint64_t now_ns)
+/*
+ * Report each plane's state to the engine, and return true if one changed. This runs more often
+ * than the other checks, because traffic can fail over at once. An address conflict counts as down.
+ * Kernel send errors do not, because only a successful send clears them.
+ */
+static bool update_plane_states(struct sl_self_watch *w, uint64_t now_ns)
 {
     bool has_changed = false;
     w->links_ns = now_ns;
@@ -122,26 +128,29 @@ static bool watch_planes(struct sl_self_watch *w, uint64_t now_ns)
     return has_changed;
 }
 
-static bool look(struct sl_self_watch *w, uint64_t now_ns)
+static bool check_local_faults(struct sl_self_watch *w, uint64_t now_ns)
 {
     bool first = w->looked_ns == 0;
     uint64_t lasted_ns = now_ns - w->looked_ns;
-    bool deaf = false, lost = watch_lost(w), stood = watch_polls(w), down = watch_links(w);
+    bool overflowed = false, lost = check_internal_drops(w), stalled = check_worker_stalls(w),
+         down = check_links(w);
     for (uint32_t plane = 0; plane < w->host->port_count; plane++)
-        deaf |= watch_port(w, plane);
+        overflowed |= check_rx_overflow(w, plane);
     w->looked_ns = now_ns;
-    if (first || !(deaf || lost || stood || down))
+    if (first || !(overflowed || lost || stalled || down))
         return false;
-    enum sl_stall evidence = down           ? SL_STALL_LINK_DOWN
-                             : deaf || lost ? SL_STALL_RX_OVERFLOW
-                                            : SL_STALL_MISSED_POLLS;
+    enum sl_stall evidence = down                 ? SL_STALL_LINK_DOWN
+                             : overflowed || lost ? SL_STALL_RX_OVERFLOW
+                                                  : SL_STALL_MISSED_POLLS;
     sl_engine_note_stall(w->engine, now_ns, evidence, lasted_ns);
     return true;
 }
 
 bool sl_self_watch_look(struct sl_self_watch *w, uint64_t now_ns)
 {
-    const bool has_moved =
-        w->host->port_count > 1 && now_ns - w->links_ns >= LOOK_NS_MIN && watch_planes(w, now_ns);
-    return (now_ns - w->looked_ns >= w->every_ns && look(w, now_ns)) || has_moved;
+    const bool planes_changed = w->host->port_count > 1 &&
+                                now_ns - w->links_ns >= CHECK_INTERVAL_MIN_NS &&
+                                update_plane_states(w, now_ns);
+    return (now_ns - w->looked_ns >= w->every_ns && check_local_faults(w, now_ns)) ||
+           planes_changed;
 }

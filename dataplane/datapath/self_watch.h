@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Reports this node's own faults to its engine: frames lost in its queues, another packet core
- * that stood still, a link that is down (also an event; with two planes, when both are). Owner: the
- * engine's core; when its own steps come late, the engine notices by itself.
+ * Local fault detection. Reports dropped packets, stalled workers, and link loss to the engine, so
+ * that it does not blame other members for them. Also raises link events; with two planes, the link
+ * is down only if both are. Runs on the engine core. The engine detects its own stalls.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -21,21 +21,22 @@ struct sl_self_watch {
     const struct sl_counters *counters[SL_WORKERS_MAX];
     const struct sl_worker_load *loads[SL_WORKERS_MAX];
     unsigned worker_count;
-    uint64_t every_ns; /* between two looks */
+    uint64_t every_ns; /* check interval */
     /* Internal. */
-    uint64_t looked_ns; /* 0 = not yet */
-    uint64_t lost;      /* frames, as of the last look */
-    uint64_t links_ns;  /* when the links of two planes were last looked at */
+    uint64_t looked_ns; /* time of the last check, or 0 before the first */
+    uint64_t lost;      /* internal drops as of the last check */
+    uint64_t links_ns;  /* time of the last per-plane link check */
     struct sl_port_counts port_counts[SL_PLANES];
     uint64_t polls[SL_WORKERS_MAX];
     bool link_was_up[SL_PLANES];
     bool notified_down; /* the last event about the link reported it as down */
-    uint32_t link_ups;  /* how often the link came back; others load it relaxed */
+    uint32_t link_ups;  /* link recoveries; read by other threads with relaxed atomics */
 };
 
-/* Returns the time between two checks. It is the retry interval of probes, so that the evidence is
- * as fresh as the silence that it explains, but at least 10 ms, because querying the device costs
- * system calls. */
+/*
+ * Return the check interval. It matches the probe retry interval, so that a fault is known by the
+ * time a probe fails, but is at least 10 ms. With fast probing it is always 10 ms.
+ */
 uint64_t sl_self_watch_interval_ns(const struct sl_config *config);
 
 /**
@@ -47,7 +48,7 @@ uint64_t sl_self_watch_interval_ns(const struct sl_config *config);
 int sl_self_watch_start_sampler(const struct sl_self_watch *watch, uint32_t plane,
                                 struct sl_port_sampler *sampler);
 
-/* Looks if that is due. True: the engine got a report and must be stepped. */
+/* Run the checks if they are due. Return true if the engine was notified and must be stepped. */
 bool sl_self_watch_look(struct sl_self_watch *watch, uint64_t now_ns);
 
 __END_DECLS

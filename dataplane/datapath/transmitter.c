@@ -26,7 +26,7 @@ static void transmitter_drop(struct sl_transmitter *t, uint16_t from)
     t->count = from;
 }
 
-/* A packet that the driver refuses would block those behind it, so all of them are dropped. */
+/* If the driver rejects a packet, drop it and all that follow it. */
 static void transmitter_prepare(struct sl_transmitter *t)
 {
     if (t->prepare)

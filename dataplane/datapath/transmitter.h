@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* One TX queue and the packets gathered for it. Owner: one thread. */
+/* TX buffering for one queue. Used by a single thread. */
 #include <rte_branch_prediction.h>
 #include <rte_mbuf.h>
 #include <stdbool.h>
@@ -12,7 +12,7 @@
 __BEGIN_DECLS
 
 #define SL_TX_ROOM  (2 * SL_BURST) /* the second half is for urgent packets */
-#define SL_TX_TRIES 4 /* bursts offered to a full queue; the rest waits for the next flush */
+#define SL_TX_TRIES 4              /* TX attempts per flush while the queue is full */
 
 struct sl_transmitter {
     struct sl_counters *counters;
@@ -21,8 +21,8 @@ struct sl_transmitter {
     void *context;
     uint16_t ethdev_id;
     uint16_t queue;
-    bool prepare;   /* the port fills in checksums, so drivers must prepare the packets first */
-    bool backed_up; /* the last flush left packets: nobody should write new ones */
+    bool prepare;   /* checksum offload requires rte_eth_tx_prepare() */
+    bool backed_up; /* the last flush left packets unsent, so producers should pause */
     uint16_t count;
     struct rte_mbuf *packets[SL_TX_ROOM];
 };
@@ -30,17 +30,16 @@ struct sl_transmitter {
 void sl_transmitter_init(struct sl_transmitter *t, uint16_t ethdev_id, uint16_t queue, bool prepare,
                          struct sl_counters *counters);
 
-/* Offers all gathered packets to the queue. Those that a full queue refuses wait for the next
- * flush. */
+/* Transmit the buffered packets. Any that do not fit in the queue wait for the next flush. */
 void sl_transmitter_flush(struct sl_transmitter *t);
 
-/* The last flush: what the queue refuses is freed and counted (TX_FULL). */
+/* Flush one last time, and drop any unsent packets as TX_FULL. */
 void sl_transmitter_stop(struct sl_transmitter *t);
 
 /* Frees the packet and counts it as TX_FULL. */
 void sl_transmitter_refuse(struct sl_transmitter *t, struct rte_mbuf *m);
 
-/* Takes the mbuf; drops it if a whole burst already waits behind a full queue. */
+/* Buffer an mbuf for transmission, or drop it if a full burst is already waiting. */
 static inline void sl_transmitter_add(struct sl_transmitter *t, struct rte_mbuf *m)
 {
     if (unlikely(t->count >= SL_BURST)) {
@@ -52,13 +51,15 @@ static inline void sl_transmitter_add(struct sl_transmitter *t, struct rte_mbuf 
         sl_transmitter_flush(t);
 }
 
-/* Whether there is room for an urgent packet, which must get out even under overload. */
+/*
+ * Return true if the buffer has space for an urgent packet, which must be sent even under overload.
+ */
 static inline bool sl_transmitter_has_urgent_room(const struct sl_transmitter *t)
 {
     return t->count < SL_TX_ROOM;
 }
 
-/* Takes the mbuf, for which there is room. */
+/* Buffer an urgent mbuf. The caller must have checked for space. */
 static inline void sl_transmitter_add_urgent(struct sl_transmitter *t, struct rte_mbuf *m)
 {
     t->packets[t->count++] = m;

@@ -14,27 +14,27 @@ void sl_worker_flush(struct sl_worker *w)
     if (w->received == 0)
         return;
     const uint64_t now_ns = RTE_MAX(sl_clock_now(w->clock), w->received_ns);
-    const uint32_t answered = w->receiver.answered + w->second_receiver.answered;
-    if (answered > 0)
-        sl_histogram_record_n(w->latency_ns, now_ns - w->received_ns, answered);
+    const uint32_t replied = w->receiver.answered + w->second_receiver.answered;
+    if (replied > 0)
+        sl_histogram_record_n(w->latency_ns, now_ns - w->received_ns, replied);
     w->received = w->receiver.answered = w->second_receiver.answered = 0;
 }
 
 bool sl_worker_turn(struct sl_worker *w, unsigned received, uint64_t now_ns)
 {
-    sl_worker_flush(w); /* answers do not wait for the engine */
+    sl_worker_flush(w); /* send replies before running the engine */
     if (w->loop == NULL)
         return received > 0;
     w->loop->rx_is_behind = received == SL_BURST;
-    const bool found = sl_engine_loop_turn(w->loop, now_ns);
+    const bool did_work = sl_engine_loop_turn(w->loop, now_ns);
     sl_worker_flush(w);
-    return found || received > 0;
+    return did_work || received > 0;
 }
 
 uint64_t sl_worker_deadline(const struct sl_worker *w, uint64_t now_ns)
 {
     uint64_t deadline_ns = w->loop != NULL ? sl_engine_loop_deadline(w->loop) : UINT64_MAX;
-    /* No event says when a queue has room again. */
+    /* Poll a backed-up TX queue, because nothing signals when it drains. */
     if (w->transmitter.backed_up || w->second_transmitter.backed_up)
         return RTE_MIN(deadline_ns, now_ns + SL_IDLE_SLEEP_MAX_NS);
     return deadline_ns;
@@ -47,14 +47,14 @@ static void worker_run(struct sl_worker *w)
     idler.bell = w->bell;
     uint64_t now_ns = sl_clock_now(w->clock);
     while (!__atomic_load_n(&w->stop, __ATOMIC_ACQUIRE)) {
-        bool found = sl_worker_turn(w, sl_worker_poll(w, now_ns), now_ns);
+        bool did_work = sl_worker_turn(w, sl_worker_poll(w, now_ns), now_ns);
         urcu_qsbr_quiescent_state();
         uint64_t sleep_ns =
-            sl_idler_after_poll(&idler, found, now_ns, sl_worker_deadline(w, now_ns));
+            sl_idler_after_poll(&idler, did_work, now_ns, sl_worker_deadline(w, now_ns));
         if (sleep_ns > 0)
             sl_idler_sleep(&idler, w->clock, sleep_ns);
         uint64_t next_ns = sl_clock_now(w->clock);
-        sl_idler_account(&idler, found, next_ns - now_ns);
+        sl_idler_account(&idler, did_work, next_ns - now_ns);
         now_ns = next_ns;
     }
 }
@@ -87,7 +87,7 @@ int sl_worker_main(void *argument)
     urcu_qsbr_register_thread();
     int rc = sl_worker_begin(w);
     if (rc == 0) {
-        /* Frames may wait already, and their answers must say whether this node starts draining. */
+        /* Run the startup commands first, so that even the first reply reflects the drain state. */
         if (w->loop != NULL)
             sl_engine_loop_commands(w->loop, sl_clock_now(w->clock));
         worker_run(w);

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * A packet core: one lcore, one queue pair of each port, one lane, run to completion. Worker 0 also
- * runs the engine (`loop` set); with no further workers that is the one-core mode. sl_worker_main()
- * is the only place where the daemon's packet threads register with RCU.
+ * A run-to-completion packet core, with one lcore, one lane, and one queue pair per port. Worker 0
+ * also runs the engine. The daemon's packet threads register with RCU only in sl_worker_main().
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -18,25 +17,23 @@
 __BEGIN_DECLS
 
 struct sl_worker {
-    /* Read by other threads, relaxed; written by the worker. */
+    /* Written by the worker; read by other threads with relaxed atomics. */
     struct sl_counters counters __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_worker_load load;
-    struct sl_histogram
-        *latency_ns; /* of each answered frame: from receive burst to transmit burst */
+    struct sl_histogram *latency_ns; /* RX-to-TX time of each reply */
     /* Written by the control thread. */
     bool stop __attribute__((aligned(SL_CACHE_LINE)));
-    /* Set before launch; then the worker's own. */
+    /* Set before launch, then private to the worker. */
     const struct sl_clock *clock __attribute__((aligned(SL_CACHE_LINE)));
     struct sl_engine_loop *loop; /* NULL except in the worker that runs the engine */
     bool busy;                   /* idle policy: never sleeps */
     unsigned received;           /* packets since the last flush */
-    uint64_t received_ns;        /* when the first of them came */
-    bool is_inside; /* in a program that runs its own loop: in the library, not in the program's
-                       code */
+    uint64_t received_ns;        /* arrival time of the first of them */
+    bool is_inside;              /* an embedded worker is in a library call; detects reentry */
     struct sl_idle_bell *bell;   /* as in struct sl_idler */
     int doorbell_fds[SL_PLANES]; /* descriptors to wait on when idle (struct sl_idler) */
     bool has_planes;             /* the node has a second port */
-    bool is_lost[SL_PLANES];     /* one of the two ports is closed, and not to be polled */
+    bool is_lost[SL_PLANES];     /* the port is closed and must not be polled */
     struct sl_receiver receiver;
     struct sl_transmitter transmitter;
     struct sl_lane lane;
@@ -54,7 +51,7 @@ static inline struct sl_transmitter *sl_worker_transmitter(struct sl_worker *w, 
     return plane == 0 ? &w->transmitter : &w->second_transmitter;
 }
 
-/* Notes packets that a receiver has taken, for their latency. */
+/* Record the arrival of packets for the latency histogram. */
 static inline void sl_worker_note(struct sl_worker *w, unsigned count, uint64_t now_ns)
 {
     if (w->received == 0)
@@ -74,24 +71,28 @@ static inline unsigned sl_worker_poll(struct sl_worker *w, uint64_t now_ns)
     return RTE_MAX(first, second);
 }
 
-/* Transmits what was gathered, and records the latency of the frames answered. */
+/* Transmit the buffered packets and record the latency of the replies. */
 void sl_worker_flush(struct sl_worker *w);
 
-/* The lcore's function (rte_eal_remote_launch): runs until sl_worker_stop(). 0 or -errno. */
+/* Entry point for rte_eal_remote_launch(). Runs until sl_worker_stop(). Returns 0 or -errno. */
 int sl_worker_main(void *worker);
 
-/* The parts of sl_worker_main(), for a program that runs its own loop. The thread is registered
- * with RCU and reports its quiescent states itself. */
+/*
+ * The steps of sl_worker_main(), for an application with its own loop. The thread must be
+ * registered with RCU and report its own quiescent states.
+ */
 int sl_worker_begin(struct sl_worker *worker);
-/* Transmits, and runs the engine's turn, after a poll that brought `received` packets. Returns
- * whether there was anything to do. */
+/*
+ * Flush TX and, on worker 0, run the engine loop. `received` is the size of the preceding RX burst.
+ * Return true if there was any work.
+ */
 bool sl_worker_turn(struct sl_worker *worker, unsigned received, uint64_t now_ns);
 void sl_worker_end(struct sl_worker *worker);
 
-/* The latest time for the next poll; UINT64_MAX: only when something comes. Worker's own thread. */
+/* Return the deadline for the next poll, or UINT64_MAX if there is none. Worker thread only. */
 uint64_t sl_worker_deadline(const struct sl_worker *worker, uint64_t now_ns);
 
-/* Control thread: asks the worker to end. */
+/* Request the worker to exit. Called on the control thread. */
 void sl_worker_stop(struct sl_worker *worker);
 
 __END_DECLS

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Checks of the machine: memory, clock, CPUs, and the files that the configuration names. */
+/* Host checks: memory, clock, CPUs, and the files named in the configuration. */
 #include <dirent.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -17,18 +17,18 @@
 #include "ports/os/credential_file.h"
 #include "ports/os/key_file.h"
 
-/* Memory and clock. */
+/* ---- Memory and clock ---- */
 
-static uint64_t meminfo(const struct sl_doctor *d, const char *field)
+static uint64_t read_meminfo(const struct sl_doctor *d, const char *field)
 {
     uint64_t number = sl_kernel_file_number(d->root, "/proc/meminfo", field);
     return number == UINT64_MAX ? 0 : number;
 }
 
-/* What a node needs if it uses ordinary pages. */
+/* Check that eal.memory fits in RAM, in case the node runs without hugepages. */
 void sl_check_memory(const struct sl_doctor *d, struct sl_findings *f)
 {
-    uint64_t available_mb = meminfo(d, "MemAvailable:") / 1024;
+    uint64_t available_mb = read_meminfo(d, "MemAvailable:") / 1024;
     if (d->options.huge != SL_HUGE_YES && available_mb != 0 && d->options.memory_mb > available_mb)
         sl_finding_add(f, SL_LOG_ERROR,
                        "eal.memory is %uMiB, but this machine has only %" PRIu64
@@ -36,25 +36,25 @@ void sl_check_memory(const struct sl_doctor *d, struct sl_findings *f)
                        d->options.memory_mb, available_mb);
 }
 
-static enum sl_log_level level_without_huge_pages(const struct sl_doctor *d)
+static enum sl_log_level missing_hugepages_severity(const struct sl_doctor *d)
 {
     return d->options.huge == SL_HUGE_YES ? SL_LOG_ERROR : SL_LOG_NOTICE;
 }
 
-/* A node that runs has its pages; they no longer count as free. */
+/* A running node's hugepages are no longer free, so check its usage instead. */
 static void check_used_pages(const struct sl_doctor *d, struct sl_findings *f)
 {
     char path[64];
     snprintf(path, sizeof(path), "/proc/%u/status", d->pid);
     if (sl_kernel_file_number(d->root, path, "HugetlbPages:") == 0)
         sl_finding_add(
-            f, level_without_huge_pages(d),
+            f, missing_hugepages_severity(d),
             "the node's packets are in ordinary pages, which is slower; reserve %u MB of "
             "huge pages (sysctl vm.nr_hugepages) and start the node again",
             d->options.memory_mb);
 }
 
-static uint64_t pages(const struct sl_doctor *d, uint64_t size_kb, const char *which)
+static uint64_t read_hugepage_count(const struct sl_doctor *d, uint64_t size_kb, const char *which)
 {
     char path[128];
     snprintf(path, sizeof(path), "/sys/kernel/mm/hugepages/hugepages-%" PRIu64 "kB/%s", size_kb,
@@ -63,14 +63,15 @@ static uint64_t pages(const struct sl_doctor *d, uint64_t size_kb, const char *w
     return number == UINT64_MAX ? 0 : number;
 }
 
-/* Whether huge pages of one size are enough. */
+/* Return true if the free hugepages of any one size cover eal.memory. */
 static bool has_free_pages(const struct sl_doctor *d)
 {
     uint64_t sizes_kb[SL_HUGE_PAGE_SIZES_MAX];
     uint32_t i = sl_huge_page_sizes(d->root, sizes_kb);
     while (i > 0) {
         uint64_t size_kb = sizes_kb[--i];
-        uint64_t free = pages(d, size_kb, "free_hugepages") - pages(d, size_kb, "resv_hugepages");
+        uint64_t free = read_hugepage_count(d, size_kb, "free_hugepages") -
+                        read_hugepage_count(d, size_kb, "resv_hugepages");
         if (free * size_kb >= d->options.memory_mb * 1024ull)
             return true;
     }
@@ -81,7 +82,7 @@ static void check_allowed_pages(const struct sl_doctor *d, struct sl_findings *f
 {
     if (d->gets_huge_pages != NULL && !d->gets_huge_pages(d->options.memory_mb))
         sl_finding_add(
-            f, level_without_huge_pages(d),
+            f, missing_hugepages_severity(d),
             "%u MB of huge pages are free, but a node that is started from here does not get them; "
             "raise the cgroup's limit (hugetlb.2MB.max; in a pod, hugepages-2Mi)",
             d->options.memory_mb);
@@ -89,18 +90,19 @@ static void check_allowed_pages(const struct sl_doctor *d, struct sl_findings *f
 
 static void check_free_pages(const struct sl_doctor *d, struct sl_findings *f)
 {
-    uint64_t page_kb = meminfo(d, "Hugepagesize:"), free = meminfo(d, "HugePages_Free:");
-    uint64_t reserved = meminfo(d, "HugePages_Rsvd:"), total = meminfo(d, "HugePages_Total:");
+    uint64_t page_kb = read_meminfo(d, "Hugepagesize:"), free = read_meminfo(d, "HugePages_Free:");
+    uint64_t reserved = read_meminfo(d, "HugePages_Rsvd:"),
+             total = read_meminfo(d, "HugePages_Total:");
     uint64_t needed = page_kb == 0 ? 0 : (d->options.memory_mb * 1024ull + page_kb - 1) / page_kb;
     free -= reserved < free ? reserved : free;
     if (has_free_pages(d))
         check_allowed_pages(d, f);
     else if (page_kb == 0)
         sl_finding_add(
-            f, level_without_huge_pages(d),
+            f, missing_hugepages_severity(d),
             "this kernel has no huge pages; set eal.hugepages = no, or boot another kernel");
     else if (free < needed)
-        sl_finding_add(f, level_without_huge_pages(d),
+        sl_finding_add(f, missing_hugepages_severity(d),
                        "eal.memory = %uMiB needs %" PRIu64 " huge pages of %" PRIu64
                        " kB, and %" PRIu64 " are free; run `sysctl vm.nr_hugepages=%" PRIu64 "`",
                        d->options.memory_mb, needed, page_kb, free, total + needed - free);
@@ -118,7 +120,7 @@ void sl_check_huge_pages(const struct sl_doctor *d, struct sl_findings *f)
         check_free_pages(d, f);
 }
 
-/* Devices reach only locked memory. Root needs no limit; systemd's unit sets its own. */
+/* DMA requires locked memory. Root is exempt from the limit, and the systemd unit raises it. */
 void sl_check_locked_memory(const struct sl_doctor *d, struct sl_findings *f)
 {
     uint64_t limit = sl_kernel_file_number(d->root, "/proc/self/limits", "Max locked memory");
@@ -139,8 +141,10 @@ void sl_check_clock(const struct sl_doctor *d, struct sl_findings *f)
                        "nodes do not fit together; run chrony or systemd-timesyncd");
 }
 
-/* The node takes its time from the processor's counter (TSC), as the kernel does if it trusts
- * it. */
+/*
+ * The node's clock is based on the TSC. The kernel falls back to these sources if the TSC is
+ * unstable.
+ */
 void sl_check_clock_source(const struct sl_doctor *d, struct sl_findings *f)
 {
     const char *path = "/sys/devices/system/clocksource/clocksource0/current_clocksource";
@@ -153,11 +157,11 @@ void sl_check_clock_source(const struct sl_doctor *d, struct sl_findings *f)
                        source);
 }
 
-/* ---- the CPUs of workers.cpus; without that key the kernel chooses: no check ---- */
+/* ---- CPUs (checked only if workers.cpus is set) ---- */
 
 #define CPUS_TEXT_BYTES 256
 
-/* Reads a list such as "0-3,8". false: there is no such file. */
+/* Read a CPU list such as "0-3,8". Return false if the file cannot be read. */
 static bool read_cpus(const struct sl_doctor *d, const char *path, cpu_set_t *out)
 {
     char text[1024];
@@ -178,9 +182,9 @@ static bool read_cpus(const struct sl_doctor *d, const char *path, cpu_set_t *ou
     return true;
 }
 
-/* The node's CPUs that `set` lacks, as "2,3"; returns how many. */
-static uint32_t list_missing(const struct sl_doctor *d, const cpu_set_t *set,
-                             char out[CPUS_TEXT_BYTES])
+/* List the node's CPUs that are not in `set`, as in "2,3", and return their number. */
+static uint32_t list_missing_cpus(const struct sl_doctor *d, const cpu_set_t *set,
+                                  char out[CPUS_TEXT_BYTES])
 {
     uint32_t count = 0;
     size_t at = 0;
@@ -201,7 +205,7 @@ void sl_check_cpus(const struct sl_doctor *d, struct sl_findings *f)
     char missing[CPUS_TEXT_BYTES], online[CPUS_TEXT_BYTES];
     const char *path = "/sys/devices/system/cpu/online";
     cpu_set_t set;
-    if (read_cpus(d, path, &set) && list_missing(d, &set, missing) > 0) {
+    if (read_cpus(d, path, &set) && list_missing_cpus(d, &set, missing) > 0) {
         sl_kernel_file_read(d->root, path, online, sizeof(online));
         sl_finding_add(f, SL_LOG_ERROR,
                        "workers.cpus names CPUs that are not there or switched off: %s; choose "
@@ -210,7 +214,7 @@ void sl_check_cpus(const struct sl_doctor *d, struct sl_findings *f)
     } else if ((d->has & SL_HAS_NO_NODE) && d->options.cpu_count > 0 &&
                d->find_usable_cpus != NULL) {
         d->find_usable_cpus(&set);
-        if (list_missing(d, &set, missing) > 0)
+        if (list_missing_cpus(d, &set, missing) > 0)
             sl_finding_add(
                 f, SL_LOG_WARNING,
                 "a node that is started from here may not use CPUs %s of workers.cpus; add them to "
@@ -225,7 +229,7 @@ void sl_check_isolation(const struct sl_doctor *d, struct sl_findings *f)
     char missing[CPUS_TEXT_BYTES];
     cpu_set_t set;
     if (d->options.idle == SL_IDLE_BUSY && read_cpus(d, "/sys/devices/system/cpu/isolated", &set) &&
-        list_missing(d, &set, missing) > 0)
+        list_missing_cpus(d, &set, missing) > 0)
         sl_finding_add(f, SL_LOG_NOTICE,
                        "the kernel may run other programs on the node's CPUs %s; boot it with "
                        "isolcpus=%s nohz_full=%s",
@@ -261,7 +265,7 @@ static bool read_thread(const struct sl_doctor *d, unsigned long pid, unsigned l
     return at != NULL;
 }
 
-static bool is_the_nodes(const struct sl_doctor *d, unsigned cpu)
+static bool is_worker_cpu(const struct sl_doctor *d, unsigned cpu)
 {
     for (uint32_t i = 0; i < d->options.cpu_count; i++) {
         if (d->options.cpus[i] == cpu)
@@ -270,30 +274,30 @@ static bool is_the_nodes(const struct sl_doctor *d, unsigned cpu)
     return false;
 }
 
-/* The next folder that is named by a number; 0: there is none. */
-static unsigned long next_number(DIR *folder)
+/* Return the next numeric directory entry, or 0 at the end. */
+static unsigned long next_numeric_entry(DIR *dir)
 {
     const struct dirent *entry;
     unsigned long number = 0;
-    while (folder != NULL && number == 0 && (entry = readdir(folder)) != NULL)
+    while (dir != NULL && number == 0 && (entry = readdir(dir)) != NULL)
         number = strtoul(entry->d_name, NULL, 10);
     return number;
 }
 
-struct company {
+struct contenders {
     uint32_t count;
     size_t bytes;
-    char names[256]; /* as many as there is room for */
+    char names[256]; /* as many as fit */
 };
 
-static void note_process(const struct sl_doctor *d, unsigned long pid, struct company *c)
+static void scan_process_threads(const struct sl_doctor *d, unsigned long pid, struct contenders *c)
 {
     char path[PATH_MAX], one[96];
     struct thread t;
     snprintf(path, sizeof(path), "%s/proc/%lu/task", d->root, pid);
     DIR *threads = opendir(path);
-    for (unsigned long id; (id = next_number(threads)) != 0;) {
-        if (!read_thread(d, pid, id, &t) || t.state != 'R' || !is_the_nodes(d, t.cpu))
+    for (unsigned long id; (id = next_numeric_entry(threads)) != 0;) {
+        if (!read_thread(d, pid, id, &t) || t.state != 'R' || !is_worker_cpu(d, t.cpu))
             continue;
         size_t bytes = (size_t)snprintf(one, sizeof(one), "%s%s (%lu) on CPU %u",
                                         c->count > 0 ? ", " : "", t.name, id, t.cpu);
@@ -311,12 +315,12 @@ static void note_process(const struct sl_doctor *d, unsigned long pid, struct co
 void sl_check_company(const struct sl_doctor *d, struct sl_findings *f)
 {
     char path[PATH_MAX];
-    struct company c = {.count = 0};
+    struct contenders c = {.count = 0};
     snprintf(path, sizeof(path), "%s/proc", d->root);
     DIR *processes = d->options.cpu_count > 0 ? opendir(path) : NULL;
-    for (unsigned long pid; (pid = next_number(processes)) != 0;) {
+    for (unsigned long pid; (pid = next_numeric_entry(processes)) != 0;) {
         if (pid != d->pid && pid != (unsigned long)getpid())
-            note_process(d, pid, &c);
+            scan_process_threads(d, pid, &c);
     }
     if (processes != NULL)
         closedir(processes);
@@ -368,14 +372,14 @@ void sl_check_numa(const struct sl_doctor *d, struct sl_findings *f)
         !sl_kernel_file_read(d->root, path, number, sizeof(number)) || number[0] == '-')
         return;
     snprintf(path, sizeof(path), "/sys/devices/system/node/node%s/cpulist", number);
-    if (read_cpus(d, path, &set) && list_missing(d, &set, missing) > 0)
+    if (read_cpus(d, path, &set) && list_missing_cpus(d, &set, missing) > 0)
         sl_finding_add(f, SL_LOG_NOTICE,
                        "CPUs %s are far from the port, which is on NUMA node %s; choose CPUs of "
                        "that node for workers.cpus (`lscpu`)",
                        missing, number);
 }
 
-/* ---- files, read as the node reads them ---- */
+/* ---- Configuration and key files ---- */
 
 void sl_check_configuration(const struct sl_doctor *d, struct sl_findings *f)
 {
@@ -396,7 +400,7 @@ void sl_check_key_file(const struct sl_doctor *d, struct sl_findings *f)
     const struct sl_key_user user = sl_key_user_of_process();
     struct sl_key_ring ring = {0};
     char errbuf[SL_KEY_FILE_WHY];
-    const bool is_credential = strchr(d->options.key_file, '/') == NULL; /* only systemd has it */
+    const bool is_credential = strchr(d->options.key_file, '/') == NULL; /* a systemd credential */
     if (d->options.security == SL_SECURITY_OFF)
         sl_finding_add(
             f, SL_LOG_NOTICE,
@@ -425,16 +429,16 @@ void sl_check_control_socket(const struct sl_doctor *d, struct sl_findings *f)
 {
     const char *path = d->options.control_socket;
     struct stat file;
-    bool is_there = stat(path, &file) == 0;
-    if (is_there && !S_ISSOCK(file.st_mode)) {
+    bool exists = stat(path, &file) == 0;
+    if (exists && !S_ISSOCK(file.st_mode)) {
         sl_finding_add(f, SL_LOG_ERROR,
                        "control.socket %s: there is a file that is no socket; move it away, or "
                        "choose another path",
                        path);
         return;
     }
-    uint32_t mode = is_there ? file.st_mode & 0777 : d->options.control_mode;
-    if ((mode & 2) != 0) /* connecting needs the right to write */
+    uint32_t mode = exists ? file.st_mode & 0777 : d->options.control_mode;
+    if ((mode & 2) != 0) /* connecting requires write permission */
         sl_finding_add(f, SL_LOG_NOTICE,
                        "control socket %s: every user of this machine may read the node's state "
                        "(mode %04o); set control.mode = 0660 and control.group",

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* What the running node knows, and whether one that starts will find others. */
+/* Checks of the seeds and of the state reported by a running node. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -9,10 +9,10 @@
 #include "ports/dns/resolver.h"
 #include "ports/monitor/alarms.h"
 
-/* A loss of more than one in MANY packets is a finding. */
-#define MANY 10000
+/* Report packet loss above 1/LOSS_DIVISOR. */
+#define LOSS_DIVISOR 10000
 
-/* A node that runs reports its seeds itself. */
+/* Used only if no node is running; a running node raises its own seed alarms. */
 void sl_check_seeds(const struct sl_doctor *d, struct sl_findings *f)
 {
     for (uint32_t i = 0; i < d->options.seed_count; i++) {
@@ -35,7 +35,7 @@ void sl_check_alarms(const struct sl_doctor *d, struct sl_findings *f)
     }
 }
 
-/* A node without seeds begins a cluster, which is right only for the first one. */
+/* A node without seeds forms a new cluster, which is correct only for the first node. */
 void sl_check_founder(const struct sl_doctor *d, struct sl_findings *f)
 {
     const uint32_t *members = d->info.members_by_status;
@@ -47,7 +47,7 @@ void sl_check_founder(const struct sl_doctor *d, struct sl_findings *f)
                        "its address");
 }
 
-/* Leaves out what other checks say: the node's own alarms, and members that it does not reach. */
+/* Skip local alarms and unreachable members, which other checks report. */
 void sl_check_members(const struct sl_doctor *d, struct sl_findings *f)
 {
     const json_t *problems = json_object_get(d->verdict, "problems");
@@ -94,7 +94,7 @@ void sl_check_neighbors(const struct sl_doctor *d, struct sl_findings *f)
 
 void sl_check_missed(const struct sl_doctor *d, struct sl_findings *f)
 {
-    if (d->missed > d->received / MANY)
+    if (d->missed > d->received / LOSS_DIVISOR)
         sl_finding_add(f, SL_LOG_WARNING,
                        "the port has lost %" PRIu64 " packets since the node's start, and %" PRIu64
                        " frames came in; give the node more workers, or CPUs of its own "

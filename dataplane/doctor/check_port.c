@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The port's device, and what the kernel does on the same interface. */
+/* Checks of the port's device and of the kernel's configuration of the same interface. */
 #include <inttypes.h>
 #include <libmnl/libmnl.h>
 #include <limits.h>
@@ -18,14 +18,14 @@
 #include "ports/device/interface.h"
 #include "ports/os/netlink.h"
 
-/* A loss of more than one in MANY packets is a finding. */
-#define MANY 10000
+/* Report packet loss above 1/LOSS_DIVISOR. */
+#define LOSS_DIVISOR 10000
 
 void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
 {
-    char why[SL_OPTIONS_WHY];
-    if (sl_port_spec_check(&d->options.port, why, sizeof(why)) != 0)
-        sl_finding_add(f, SL_LOG_ERROR, "%s", why);
+    char errbuf[SL_OPTIONS_WHY];
+    if (sl_port_spec_check(&d->options.port, errbuf, sizeof(errbuf)) != 0)
+        sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
     if (d->options.port.kind == SL_PORT_AF_XDP &&
         sl_interface_has_unread_queues(d->options.port.device, d->options.workers + 1))
         sl_finding_add(f, SL_LOG_ERROR,
@@ -39,10 +39,10 @@ void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
                        d->options.port.text, d->options.vlan, d->options.port.device);
     if (!d->options.lacks_address)
         return;
-    sl_machine_address_say_lack(&d->options, why, sizeof(why));
+    sl_machine_address_say_lack(&d->options, errbuf, sizeof(errbuf));
     sl_finding_add(
         f, SL_LOG_ERROR, "port %s: this machine does not have %s; the %s would wait for it",
-        d->options.port.text, why, sl_options_has_planes(&d->options) ? "plane" : "node");
+        d->options.port.text, errbuf, sl_options_has_planes(&d->options) ? "plane" : "node");
 }
 
 /* vfio-pci needs an IOMMU, or its unsafe no-IOMMU mode; uio_pci_generic never uses an IOMMU. */
@@ -74,8 +74,12 @@ void sl_check_iommu(const struct sl_doctor *d, struct sl_findings *f)
                        d->options.port.text, device);
 }
 
-/* false: the port has no interface of the kernel's, or this machine has none of that name. */
-static bool read_interface(const struct sl_doctor *d, const char *file, char *out, size_t out_bytes)
+/*
+ * Read a sysfs attribute of the port's kernel interface. Return false if there is no such
+ * interface.
+ */
+static bool read_interface_attr(const struct sl_doctor *d, const char *file, char *out,
+                                size_t out_bytes)
 {
     char path[160];
     snprintf(path, sizeof(path), "/sys/class/net/%s/%s", d->options.port.device, file);
@@ -86,8 +90,8 @@ void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
 {
     const char *device = d->options.port.device;
     char state[32], flags[32];
-    if (!read_interface(d, "flags", flags, sizeof(flags)) ||
-        !read_interface(d, "operstate", state, sizeof(state)))
+    if (!read_interface_attr(d, "flags", flags, sizeof(flags)) ||
+        !read_interface_attr(d, "operstate", state, sizeof(state)))
         return;
     if ((strtoul(flags, NULL, 16) & 1) == 0) /* IFF_UP */
         sl_finding_add(f, SL_LOG_ERROR, "interface %s is switched off; run `ip link set %s up`",
@@ -103,10 +107,10 @@ void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
 void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_options *o = &d->options;
-    char text[32], why[SL_OPTIONS_WHY];
-    if (o->port.kind == SL_PORT_UDP && !sl_machine_address_fits_frames(o, why, sizeof(why)))
-        sl_finding_add(f, SL_LOG_WARNING, "%s", why);
-    if (o->mtu != 0 || !read_interface(d, "mtu", text, sizeof(text)))
+    char text[32], errbuf[SL_OPTIONS_WHY];
+    if (o->port.kind == SL_PORT_UDP && !sl_machine_address_fits_frames(o, errbuf, sizeof(errbuf)))
+        sl_finding_add(f, SL_LOG_WARNING, "%s", errbuf);
+    if (o->mtu != 0 || !read_interface_attr(d, "mtu", text, sizeof(text)))
         return;
     unsigned long mtu = strtoul(text, NULL, 10);
     if (mtu < o->port.packet_bytes)
@@ -168,30 +172,30 @@ void sl_check_arp_table(const struct sl_doctor *d, struct sl_findings *f)
 void sl_check_kernel_drops(const struct sl_doctor *d, struct sl_findings *f)
 {
     static char text[65536];
-    uint64_t taken = 0, dropped = 0;
+    uint64_t processed = 0, dropped = 0;
     if (!sl_doctor_shares_interface(d) ||
         !sl_kernel_file_read(d->root, "/proc/net/softnet_stat", text, sizeof(text)))
         return;
     for (const char *line = text; line != NULL && *line != '\0';) {
         unsigned long one, other;
         if (sscanf(line, "%lx %lx", &one, &other) == 2) {
-            taken += one;
+            processed += one;
             dropped += other;
         }
         line = strchr(line, '\n');
         line = line != NULL ? line + 1 : NULL;
     }
-    if (dropped > taken / MANY)
+    if (dropped > processed / LOSS_DIVISOR)
         sl_finding_add(f, SL_LOG_WARNING,
                        "the kernel has dropped %" PRIu64 " of %" PRIu64
                        " packets before any program saw them; raise net.core.netdev_max_backlog "
                        "(sysctl), or give the node a card of its own (pci:)",
-                       dropped, taken + dropped);
+                       dropped, processed + dropped);
 }
 
-/* ---- routes: whether the kernel keeps two planes with `udp` ports apart ---- */
+/* ---- Route separation between two kernel UDP planes ---- */
 
-static void take_interface(void *context, const struct nlmsghdr *message)
+static void parse_route_oif(void *context, const struct nlmsghdr *message)
 {
     const struct rtmsg *route = mnl_nlmsg_get_payload(message);
     if (message->nlmsg_type == RTM_NEWROUTE && route->rtm_type == RTN_UNICAST)
@@ -199,8 +203,8 @@ static void take_interface(void *context, const struct nlmsghdr *message)
                        sizeof(uint32_t));
 }
 
-/* The index of the interface by which the frames of `port` leave; 0: there is no route. */
-static uint32_t way_out(const struct sl_options *port, const struct sl_endpoint *to)
+/* Return the index of the egress interface from `port` to `to`, or 0 if there is no route. */
+static uint32_t egress_ifindex(const struct sl_options *port, const struct sl_endpoint *to)
 {
     const bool is_v4 = sl_endpoint_is_v4(to);
     const struct sl_options_family *own = is_v4 ? &port->v4 : &port->v6;
@@ -217,13 +221,16 @@ static uint32_t way_out(const struct sl_options *port, const struct sl_endpoint 
     struct nlmsghdr *m = sl_netlink_begin(&request, RTM_GETROUTE, 0, &route, sizeof(route));
     mnl_attr_put(m, RTA_DST, bytes, to->ip + sizeof(to->ip) - bytes);
     mnl_attr_put(m, RTA_SRC, bytes, own->address);
-    return sl_netlink_ask_once(&request, take_interface, &index) == 0 ? index : 0;
+    return sl_netlink_ask_once(&request, parse_route_oif, &index) == 0 ? index : 0;
 }
 
-/* Both paths of such a member are up, and fail together. */
+/*
+ * Detect members that both planes reach through one interface. Such paths look healthy but fail
+ * together.
+ */
 void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
 {
-    static struct sl_options second; /* larger than a stack should hold */
+    static struct sl_options second; /* too large for the stack */
     const struct sl_options *first = &d->options;
     if (!sl_options_has_planes(first))
         return;
@@ -232,9 +239,9 @@ void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
         return;
     for (const struct sl_doctor_member *m = d->sample; m < d->sample + d->sample_count; m++) {
         const bool is_v4 = first->v4.set && sl_endpoint_is_set(&m->v4);
-        const uint32_t index = way_out(first, is_v4 ? &m->v4 : &m->v6);
+        const uint32_t index = egress_ifindex(first, is_v4 ? &m->v4 : &m->v6);
         char name[IF_NAMESIZE];
-        if (index != way_out(&second, &m->second) || if_indextoname(index, name) == NULL)
+        if (index != egress_ifindex(&second, &m->second) || if_indextoname(index, name) == NULL)
             continue;
         sl_finding_add(f, SL_LOG_WARNING,
                        "frames to member '%s' leave by %s in both planes, so one cable takes both "
@@ -248,16 +255,16 @@ void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
 
 void sl_check_shared_subnet(const struct sl_doctor *d, struct sl_findings *f)
 {
-    char why[SL_OPTIONS_WHY];
-    if (sl_shared_subnet_breaks(d->root, &d->options.config, why, sizeof(why)))
-        sl_finding_add(f, SL_LOG_WARNING, "%s", why);
+    char errbuf[SL_OPTIONS_WHY];
+    if (sl_shared_subnet_breaks(d->root, &d->options.config, errbuf, sizeof(errbuf)))
+        sl_finding_add(f, SL_LOG_WARNING, "%s", errbuf);
 }
 
 struct neighbor {
     char ip[16], mac[18], interface[IF_NAMESIZE];
 };
 
-/* Reads the line after the one that `*at` is in. An entry without an answer has no interface. */
+/* Parse the next line of /proc/net/arp. An incomplete entry gets an empty interface name. */
 static bool next_neighbor(const char **at, struct neighbor *n)
 {
     unsigned flags;
@@ -277,37 +284,40 @@ static bool ignores_arp(const struct sl_doctor *d, const char *interface)
     return sl_kernel_file_read(d->root, path, text, sizeof(text)) && strcmp(text, "0") != 0;
 }
 
-/* Finds another interface that has the same neighbor, and answers for all addresses. */
-static bool find_twin(const struct sl_doctor *d, const char *table, const struct neighbor *n,
-                      struct neighbor *twin)
+/* Find the same neighbor on another interface that replies to ARP for any local address. */
+static bool find_duplicate_neighbor(const struct sl_doctor *d, const char *table,
+                                    const struct neighbor *n, struct neighbor *duplicate)
 {
-    while (next_neighbor(&table, twin)) {
-        if (strcmp(twin->ip, n->ip) == 0 && strcmp(twin->mac, n->mac) == 0 &&
-            twin->interface[0] != '\0' && strcmp(twin->interface, n->interface) != 0 &&
-            !ignores_arp(d, twin->interface))
+    while (next_neighbor(&table, duplicate)) {
+        if (strcmp(duplicate->ip, n->ip) == 0 && strcmp(duplicate->mac, n->mac) == 0 &&
+            duplicate->interface[0] != '\0' && strcmp(duplicate->interface, n->interface) != 0 &&
+            !ignores_arp(d, duplicate->interface))
             return true;
     }
     return false;
 }
 
-/* The kernel notes a neighbor on each interface by which it has answered that neighbor. A port
- * that names its interface does not get the frames that arrive on another one. */
+/*
+ * Detect ARP flux. The kernel records a neighbor on every interface from which it replied to that
+ * neighbor. A port bound to one interface misses packets that arrive on another.
+ */
 void sl_check_arp_answers(const struct sl_doctor *d, struct sl_findings *f)
 {
     static char table[65536];
     const struct sl_options *o = &d->options;
-    struct neighbor n, twin;
+    struct neighbor n, duplicate;
     if (!sl_options_has_planes(o) || o->port.kind != SL_PORT_UDP || o->port.device[0] == '\0' ||
         !o->v4.set || ignores_arp(d, "all") ||
         !sl_kernel_file_read(d->root, "/proc/net/arp", table, sizeof(table)))
         return;
     for (const char *at = table; next_neighbor(&at, &n);) {
-        if (strcmp(n.interface, o->port.device) != 0 || !find_twin(d, table, &n, &twin))
+        if (strcmp(n.interface, o->port.device) != 0 ||
+            !find_duplicate_neighbor(d, table, &n, &duplicate))
             continue;
         sl_finding_add(f, SL_LOG_WARNING,
                        "%s is on the same switch as %s and answers ARP for its address, so frames "
                        "to this node are lost at times; run `sysctl net/ipv4/conf/%s/arp_ignore=1`",
-                       twin.interface, n.interface, twin.interface);
+                       duplicate.interface, n.interface, duplicate.interface);
         return;
     }
 }

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The checks, by what they look at. Each adds its findings, or none. */
+/* The individual checks of `starling doctor`. Each adds zero or more findings. */
 #include "dataplane/doctor/doctor.h"
 
-/* Adds a finding of the check that runs now. */
+/* Add a finding for the current check. */
 void sl_finding_add(struct sl_findings *findings, enum sl_log_level level, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Whether the port's driver stands on an interface that the kernel has, too. */
+/* Return true if the port runs on top of a kernel interface (AF_PACKET or AF_XDP). */
 bool sl_doctor_shares_interface(const struct sl_doctor *doctor);
 
 typedef void sl_doctor_check_fn(const struct sl_doctor *doctor, struct sl_findings *findings);

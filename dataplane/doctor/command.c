@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* `starling doctor`: collects what the checks look at, and prints what they found. */
+/* `starling doctor`: collects the inputs for the checks and prints the findings. */
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -27,9 +27,11 @@ struct arguments {
     char text[65536];
 };
 
-/* Takes the arguments of the running node, so that its flags count, too. Changes to its working
- * directory, because paths in them may be relative. */
-static void take_its_arguments(const struct sl_doctor *d, struct arguments *a)
+/*
+ * Read the running node's command line, so that its flags apply. Change to its working directory,
+ * because paths may be relative.
+ */
+static void read_node_cmdline(const struct sl_doctor *d, struct arguments *a)
 {
     char path[64];
     snprintf(path, sizeof(path), "/proc/%u/cmdline", d->pid);
@@ -44,7 +46,7 @@ static void take_its_arguments(const struct sl_doctor *d, struct arguments *a)
     (void)!chdir(path);
 }
 
-/* file: NULL means the running node's configuration, or else the default file. */
+/* If `file` is NULL, load the running node's configuration, or else the default file. */
 static void load_options(struct sl_doctor *d, const char *file)
 {
     static struct arguments a;
@@ -52,13 +54,13 @@ static void load_options(struct sl_doctor *d, const char *file)
     if (file != NULL)
         a = (struct arguments){3, {(char *)"starlingd", (char *)"--config", (char *)file}, ""};
     else if ((d->has & SL_HAS_NODE) != 0)
-        take_its_arguments(d, &a);
+        read_node_cmdline(d, &a);
     if (sl_options_load(&d->options, a.count, a.value, stderr, d->refusal, sizeof(d->refusal)) ==
         SL_OPTIONS_RUN)
         d->has |= SL_HAS_OPTIONS;
 }
 
-static uint64_t sum_frames(const struct sl_stats_read *stats)
+static uint64_t sum_rx_packets(const struct sl_stats_read *stats)
 {
     uint64_t sum = 0;
     for (uint32_t i = 0; i < stats->count; i++) {
@@ -69,7 +71,7 @@ static uint64_t sum_frames(const struct sl_stats_read *stats)
 }
 
 /* Lists the members that are reached only indirectly, until the buffer is full. */
-static int ask_for_indirect(struct sl_doctor *d, struct sl_cli *cli)
+static int fetch_indirect_members(struct sl_doctor *d, struct sl_cli *cli)
 {
     struct sl_member_list members = {.count = 0};
     size_t at = 0;
@@ -88,8 +90,8 @@ static int ask_for_indirect(struct sl_doctor *d, struct sl_cli *cli)
     return code;
 }
 
-/* Takes members from the whole list, because neighbors in it may be in one rack. */
-static int ask_for_sample(struct sl_doctor *d, struct sl_cli *cli)
+/* Sample evenly across the list, because adjacent members may be in the same rack. */
+static int fetch_member_sample(struct sl_doctor *d, struct sl_cli *cli)
 {
     struct sl_member_list members = {.count = 0};
     int code = sl_member_list_fetch(cli, NULL, &members);
@@ -98,26 +100,26 @@ static int ask_for_sample(struct sl_doctor *d, struct sl_cli *cli)
         if (m->self || !sl_word_is_live(m->word) || !sl_endpoint_is_set(&m->second) ||
             i * SL_SAMPLE_MAX < d->sample_count * members.count)
             continue;
-        struct sl_doctor_member *taken = &d->sample[d->sample_count++];
-        *taken = (struct sl_doctor_member){.v4 = m->v4, .v6 = m->v6, .second = m->second};
-        snprintf(taken->name, sizeof(taken->name), "%s", m->name);
+        struct sl_doctor_member *sampled = &d->sample[d->sample_count++];
+        *sampled = (struct sl_doctor_member){.v4 = m->v4, .v6 = m->v6, .second = m->second};
+        snprintf(sampled->name, sizeof(sampled->name), "%s", m->name);
     }
     free(members.all);
     return code;
 }
 
-static int ask_for_figures(struct sl_doctor *d, struct sl_cli *cli)
+static int fetch_stats(struct sl_doctor *d, struct sl_cli *cli)
 {
     static struct sl_stats_read stats;
     int code = sl_stats_fetch(cli, &stats);
     d->indirect = sl_stats_value(&stats, "path.indirect_members", "");
     d->missed = sl_stats_value(&stats, "drops.count", "RX_MISSED");
-    d->received = sum_frames(&stats);
+    d->received = sum_rx_packets(&stats);
     return code;
 }
 
-/* A node without fast neighbors refuses to list them, which is no error. */
-static int ask_for_neighbors(struct sl_doctor *d, struct sl_cli *cli)
+/* The request fails if fast probing is disabled, which is not an error. */
+static int fetch_neighbors(struct sl_doctor *d, struct sl_cli *cli)
 {
     json_auto_t *list = NULL;
     const int code = sl_cli_try(cli, "neighbors", NULL, &list);
@@ -137,9 +139,11 @@ static int ask_for_neighbors(struct sl_doctor *d, struct sl_cli *cli)
     return code;
 }
 
-/* Returns SL_CLI_OK also if no node runs. Other errors are printed, and the checks go on without
- * the node's answers. */
-static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
+/*
+ * Return SL_CLI_OK even if no node is running. Other errors are printed, and the checks proceed
+ * without the node's state.
+ */
+static int query_node(struct sl_doctor *d, struct sl_cli *cli)
 {
     int error = sl_control_client_open(&cli->client, cli->socket, cli->timeout_ms);
     if (error == -ENOENT || error == -ECONNREFUSED) {
@@ -150,15 +154,15 @@ static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
         return sl_cli_fail_connection(cli, error);
     int code = sl_cli_ask_info(cli, &d->info);
     if (code == SL_CLI_OK)
-        code = ask_for_figures(d, cli);
+        code = fetch_stats(d, cli);
     if (code == SL_CLI_OK)
         code = sl_cli_ask(cli, "problems", NULL, &d->verdict);
     if (code == SL_CLI_OK && d->indirect > 0)
-        code = ask_for_indirect(d, cli);
+        code = fetch_indirect_members(d, cli);
     if (code == SL_CLI_OK && d->info.second_port[0] != '\0')
-        code = ask_for_sample(d, cli);
+        code = fetch_member_sample(d, cli);
     if (code == SL_CLI_OK)
-        code = ask_for_neighbors(d, cli);
+        code = fetch_neighbors(d, cli);
     d->pid = cli->client.pid;
     sl_control_client_close(&cli->client);
     if (code != SL_CLI_OK)
@@ -168,16 +172,17 @@ static int ask_node(struct sl_doctor *d, struct sl_cli *cli)
     return SL_CLI_OK;
 }
 
-/* The control socket belongs to the user who started the node. systemd starts one as root if its
- * unit names no other user. */
-static bool has_its_user(const struct sl_doctor *d, const char *socket)
+/* The control socket is owned by the user who started the node. Assume root if none is running. */
+static bool is_node_user(const struct sl_doctor *d, const char *socket)
 {
     struct stat file;
     return (d->pid != 0 && stat(socket, &file) == 0 ? file.st_uid : 0) == geteuid();
 }
 
-/* Each network namespace has its own files in /proc/PID/net, and any user may look at them. */
-static bool has_its_network(const struct sl_doctor *d)
+/*
+ * Compare inodes in /proc/PID/net, which differ per network namespace and are visible to any user.
+ */
+static bool is_in_node_netns(const struct sl_doctor *d)
 {
     char path[64];
     struct stat own, its;
@@ -186,18 +191,18 @@ static bool has_its_network(const struct sl_doctor *d)
            own.st_ino == its.st_ino;
 }
 
-static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
+static int collect_inputs(struct sl_doctor *d, struct sl_cli *cli, const char *file)
 {
     struct timex clock = {.modes = 0};
     d->root = "";
     if (file != NULL)
         load_options(d, file);
-    int code = ask_node(d, cli);
+    int code = query_node(d, cli);
     if (file == NULL && !d->is_embedded)
         load_options(d, NULL);
-    if (has_its_user(d, cli->socket))
+    if (is_node_user(d, cli->socket))
         d->has |= SL_HAS_ITS_USER;
-    if (has_its_network(d))
+    if (is_in_node_netns(d))
         d->has |= SL_HAS_ITS_NETWORK;
     d->find_usable_cpus = sl_cpus_usable;
     d->gets_huge_pages = sl_huge_pages_are_free;
@@ -205,9 +210,11 @@ static int collect(struct sl_doctor *d, struct sl_cli *cli, const char *file)
     return code;
 }
 
-/* Whether a check did not run although it matters. Checks for a stopped node do not matter while a
- * node runs, and vice versa. */
-static bool is_left_out(const struct sl_doctor *d, const struct sl_doctor_check *check)
+/*
+ * Return true if a relevant check was skipped. Checks for a stopped node are irrelevant while one
+ * is running, and vice versa.
+ */
+static bool is_skipped(const struct sl_doctor *d, const struct sl_doctor_check *check)
 {
     uint32_t lacking = check->needs & ~d->has;
     return (lacking & (SL_HAS_OPTIONS | SL_HAS_ITS_USER | SL_HAS_ITS_NETWORK)) != 0 ||
@@ -217,7 +224,7 @@ static bool is_left_out(const struct sl_doctor *d, const struct sl_doctor_check 
 static int print_json(const struct sl_cli *cli, const struct sl_doctor *d,
                       const struct sl_findings *f)
 {
-    json_t *findings = json_array(), *left_out = json_array();
+    json_t *findings = json_array(), *skipped = json_array();
     for (uint32_t i = 0; i < f->count; i++) {
         const struct sl_finding *one = &f->list[i];
         json_array_append_new(findings,
@@ -225,16 +232,16 @@ static int print_json(const struct sl_cli *cli, const struct sl_doctor *d,
                                         "check", one->check, "text", sl_text_json(one->text)));
     }
     for (uint32_t i = 0; i < sl_doctor_check_count; i++) {
-        if (is_left_out(d, &sl_doctor_checks[i]))
-            json_array_append_new(left_out, json_string(sl_doctor_checks[i].name));
+        if (is_skipped(d, &sl_doctor_checks[i]))
+            json_array_append_new(skipped, json_string(sl_doctor_checks[i].name));
     }
     return sl_cli_print_json(cli,
                              json_pack("{s:b, s:o, s:o}", "node", (d->has & SL_HAS_NODE) != 0,
-                                       "findings", findings, "skipped", left_out),
+                                       "findings", findings, "skipped", skipped),
                              JSON_INDENT(2));
 }
 
-static void print_left_out(const struct sl_doctor *d)
+static void print_skipped(const struct sl_doctor *d)
 {
     uint32_t count = 0;
     if ((d->has & SL_HAS_OPTIONS) == 0) {
@@ -244,7 +251,7 @@ static void print_left_out(const struct sl_doctor *d)
         return;
     }
     for (uint32_t i = 0; i < sl_doctor_check_count; i++) {
-        if (is_left_out(d, &sl_doctor_checks[i]))
+        if (is_skipped(d, &sl_doctor_checks[i]))
             printf("%s%s", count++ == 0 ? "Skipped: " : ", ", sl_doctor_checks[i].name);
     }
     if (count > 0 && (d->has & SL_HAS_ITS_NETWORK) == 0)
@@ -267,7 +274,7 @@ static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,
     if ((d->has & SL_HAS_NO_NODE) != 0)
         printf("No node is running at %s; only the host and configuration were checked.\n",
                cli->socket);
-    print_left_out(d);
+    print_skipped(d);
     if (f->count == 0)
         puts("No findings.");
     else
@@ -287,12 +294,12 @@ static void load_config(struct sl_cli *cli)
 
 void (*const sl_cli_config_loader)(struct sl_cli *cli) = load_config;
 
-static int run(struct sl_cli *cli, int argc, char **argv)
+static int run_doctor(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_doctor doctor;
     static struct sl_findings findings;
     sl_cli_no_arguments(cli, argc, argv);
-    int code = collect(&doctor, cli, cli->config);
+    int code = collect_inputs(&doctor, cli, cli->config);
     sl_doctor_examine(&doctor, &findings);
     if (cli->json)
         print_json(cli, &doctor, &findings);
@@ -311,5 +318,5 @@ const struct sl_cli_command sl_cli_doctor = {
             "or, if there is none, " SL_OPTIONS_FILE ".\n",
     .examples = "  starling doctor\n"
                 "  starling doctor -c starlingd.conf\n",
-    .run = run,
+    .run = run_doctor,
 };

@@ -70,8 +70,8 @@ bool sl_doctor_shares_interface(const struct sl_doctor *d)
     return d->options.port.kind == SL_PORT_AF_PACKET || d->options.port.kind == SL_PORT_AF_XDP;
 }
 
-/* Findings of one level stay in the order of the table. */
-static void sort(struct sl_findings *f)
+/* The sort is stable, so findings of equal severity stay in table order. */
+static void sort_by_severity(struct sl_findings *f)
 {
     for (uint32_t i = 1; i < f->count; i++) {
         struct sl_finding one = f->list[i];
@@ -82,11 +82,11 @@ static void sort(struct sl_findings *f)
     }
 }
 
-/* The texts of the checks name the keys of [port]. */
-static void run_for_second(const struct sl_doctor_check *check, const struct sl_doctor *d,
-                           struct sl_findings *f)
+/* The messages refer to [port] options, so prefix them with the actual section. */
+static void run_for_plane_b(const struct sl_doctor_check *check, const struct sl_doctor *d,
+                            struct sl_findings *f)
 {
-    static struct sl_doctor second; /* larger than a stack should hold */
+    static struct sl_doctor second; /* too large for the stack */
     const uint32_t before = f->count;
     second = *d;
     sl_options_of_second(&d->options, &second.options);
@@ -106,11 +106,11 @@ void sl_doctor_examine(const struct sl_doctor *d, struct sl_findings *f)
             continue;
         check->run(d, f);
         if ((check->needs & SL_HAS_PORT) != 0 && sl_options_has_planes(&d->options))
-            run_for_second(check, d, f);
+            run_for_plane_b(check, d, f);
         for (uint32_t n = before; n < f->count; n++)
             snprintf(f->list[n].check, sizeof(f->list[n].check), "%s", check->name);
     }
-    sort(f);
+    sort_by_severity(f);
 }
 
 bool sl_findings_need_action(const struct sl_findings *f)

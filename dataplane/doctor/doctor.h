@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * `starling doctor`: looks at the machine, the configuration and the running node for what keeps a
- * node from working well. It changes nothing. One thread; no DPDK.
+ * `starling doctor`: read-only diagnostics of the host, the configuration, and the running node.
+ * Single-threaded; does not initialize DPDK.
  *
- * Each check is a row of doctor.c. Its name is in starling-alarms(7), which says more.
+ * The checks are listed in doctor.c and documented in starling-alarms(7).
  */
 #include <sched.h>
 #include <stdbool.h>
@@ -17,17 +17,17 @@
 
 __BEGIN_DECLS
 
-#define SL_FINDINGS_MAX 64 /* further ones are left out, and counted */
+#define SL_FINDINGS_MAX 64 /* further findings are only counted */
 #define SL_SAMPLE_MAX   64 /* members whose routes are checked */
 
-/* What a check can need. */
+/* Prerequisites of a check. */
 enum sl_doctor_has {
     SL_HAS_OPTIONS = 1 << 0,     /* the configuration could be read */
-    SL_HAS_NODE = 1 << 1,        /* a node runs and has answered */
-    SL_HAS_NO_NODE = 1 << 2,     /* no node runs, so its resources must be free */
-    SL_HAS_ITS_USER = 1 << 3,    /* this process has the rights of the node's user */
+    SL_HAS_NODE = 1 << 1,        /* a node is running and has responded */
+    SL_HAS_NO_NODE = 1 << 2,     /* no node is running, so its resources should be free */
+    SL_HAS_ITS_USER = 1 << 3,    /* this process runs as the user who started the node */
     SL_HAS_ITS_NETWORK = 1 << 4, /* the node is not known to be in another network namespace */
-    SL_HAS_PORT = 1 << 5,        /* the check is about a port, and runs for each of two */
+    SL_HAS_PORT = 1 << 5,        /* the check runs once per plane */
 };
 
 struct sl_doctor_member {
@@ -36,32 +36,37 @@ struct sl_doctor_member {
 };
 
 struct sl_doctor {
-    const char *root; /* a folder with proc/ and sys/ in it; "" is this machine's */
+    const char *root; /* prefix for /proc and /sys; empty for the real ones */
     uint32_t has;     /* bits of enum sl_doctor_has */
     struct sl_options options;
-    char refusal[SL_OPTIONS_WHY]; /* without SL_HAS_OPTIONS: why they cannot be read */
+    char refusal[SL_OPTIONS_WHY]; /* load error, if SL_HAS_OPTIONS is not set */
     uint32_t pid;                 /* the node's process */
-    struct sl_node_info info;     /* its answer, sanitized */
+    struct sl_node_info info;     /* the node's sanitized `info` response */
     uint64_t indirect;            /* live members reached only through others */
-    char indirect_names[256];     /* some of them, with their addresses; empty: not known */
+    char indirect_names[256];     /* names and addresses of as many of them as fit */
     uint32_t sample_count;
     struct sl_doctor_member sample[SL_SAMPLE_MAX]; /* other live members with two planes */
     struct {
         uint32_t count;
         struct sl_node_neighbor all[SL_FASTPROBE_MAX];
     } neighbors;
-    struct json_t *verdict;    /* its answer to `problems` */
-    uint64_t received, missed; /* frames since its start, and packets that its port lost */
+    struct json_t *verdict;    /* the node's `problems` response */
+    uint64_t received, missed; /* packets received and missed since the node started */
     bool is_embedded;    /* the node runs inside another program, so it has no configuration file */
-    bool clock_is_alone; /* nothing synchronises the kernel's clock */
-    /* These ask the kernel what it allows this process, as a start does. NULL: not known. */
+    bool clock_is_alone; /* the kernel reports STA_UNSYNC */
+    /*
+     * Optional callbacks that test this process's resource limits, as the daemon does at startup.
+     */
     void (*find_usable_cpus)(cpu_set_t *usable);
     bool (*gets_huge_pages)(uint32_t memory_mb);
 };
 
 struct sl_finding {
-    enum sl_log_level level; /* ERROR: a node cannot work; WARNING: it may fail; NOTICE: it could be
-                                faster or safer */
+    /*
+     * ERROR if the node cannot run, WARNING if it may fail, or NOTICE if it could be faster or
+     * safer.
+     */
+    enum sl_log_level level;
     char check[24];
     char text[600]; /* what is wrong, where, and what to do */
 };
@@ -80,7 +85,10 @@ struct sl_doctor_check {
 extern const struct sl_doctor_check sl_doctor_checks[];
 extern const uint32_t sl_doctor_check_count;
 
-/* Runs the checks that have what they need. The worst findings come first. findings: zero. */
+/*
+ * Run every check whose prerequisites are met, and sort the findings by severity. `findings` must
+ * be zeroed.
+ */
 void sl_doctor_examine(const struct sl_doctor *doctor, struct sl_findings *findings);
 
 /* Returns whether the sorted findings may include an error or a warning. Notices are advisory. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Makes and ends a node on a port that belongs to another program. */
+/* sl_dpdk_attach() and sl_dpdk_detach(): a node on ports that the application owns. */
 #include "dataplane/embed/attach.h"
 
 #include <errno.h>
@@ -23,7 +23,7 @@
 #include "ports/device/port_fault.h"
 #include "ports/os/signal_mask.h"
 
-/* ---- the port, as the program has set it up ---- */
+/* ---- Port discovery ---- */
 
 /* An offload that the driver does not report counts as absent: the node then computes checksums
  * itself. */
@@ -34,7 +34,7 @@ static void read_offloads(struct sl_port *port, bool sends, uint16_t tx_queue)
     struct rte_eth_txq_info tx;
     if (rte_eth_rx_queue_info_get(port->ethdev_id, 0, &rx) == 0)
         port->rx_checksum = (rx.conf.offloads & checksums) == checksums;
-    /* Packets that the program sends itself are whole. */
+    /* Packets passed to the application's transmit callback have software checksums. */
     if (!sends || rte_eth_tx_queue_info_get(port->ethdev_id, tx_queue, &tx) != 0)
         return;
     port->tx_checksum_ipv4 = (tx.conf.offloads & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) != 0;
@@ -52,33 +52,37 @@ static bool mixes_pools(const struct sl_dpdk_options *o, uint16_t worker)
            rx.mp != o->packets;
 }
 
-static int check_port(const struct sl_dpdk_options *o, uint16_t tx_queues, char *why)
+static int check_port(const struct sl_dpdk_options *o, uint16_t tx_queues, char *errbuf)
 {
     if (o->transmit != NULL)
         return 0;
     if (o->first_queue + o->workers > tx_queues)
         return sl_node_refuse(
-            why,
+            errbuf,
             "options.workers: the port needs a TX queue for each, from options.first_queue on");
     for (uint16_t worker = 0; worker < o->workers; worker++) {
         if (mixes_pools(o, worker))
-            return sl_node_refuse(why, "options.packets is not the RX queues' pool, but the port "
-                                       "has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE");
+            return sl_node_refuse(errbuf,
+                                  "options.packets is not the RX queues' pool, but the port "
+                                  "has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE");
     }
     return 0;
 }
 
-/* 0; -EINVAL, and a sentence in `why`: a node with these options cannot work there. */
+/*
+ * Query the ethdev. Return 0, or -EINVAL with a message in `errbuf` if it does not match the
+ * options.
+ */
 static int dpdk_port_read(struct sl_port *port, const struct sl_dpdk_options *o, uint16_t udp_port,
-                          char *why)
+                          char *errbuf)
 {
     struct rte_eth_dev_info info;
     *port = (struct sl_port){.is_open = true, .ethdev_id = o->port_id, .queues = o->workers};
     if (!rte_eth_dev_is_valid_port(o->port_id) || rte_eth_dev_info_get(o->port_id, &info) != 0 ||
         rte_eth_macaddr_get(o->port_id, &port->mac) != 0 ||
         rte_eth_dev_get_mtu(o->port_id, &port->mtu) != 0)
-        return sl_node_refuse(why, "options.port_id: there is no such port");
-    const int rc = check_port(o, info.nb_tx_queues, why);
+        return sl_node_refuse(errbuf, "options.port_id: there is no such port");
+    const int rc = check_port(o, info.nb_tx_queues, errbuf);
     if (rc != 0)
         return rc;
     snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
@@ -90,9 +94,9 @@ static int dpdk_port_read(struct sl_port *port, const struct sl_dpdk_options *o,
 
 /* ---- the node's addresses ---- */
 
-/* The node's place in the network of one of the program's ports. */
-struct place {
-    struct sl_dpdk_options options; /* with this port in the fields of the first */
+/* The port and network settings of one plane. */
+struct plane_setup {
+    struct sl_dpdk_options options; /* with this plane's values in the top-level fields */
     struct sl_port port;
     struct sl_net net;
 };
@@ -101,8 +105,8 @@ struct place {
 #define IPV6_HEADERS_BYTES 48
 #define VLAN_ID_MAX        4094
 
-static struct sl_net_family family(const struct sl_endpoint *address,
-                                   const struct sl_dpdk_route *route)
+static struct sl_net_family make_net_family(const struct sl_endpoint *address,
+                                            const struct sl_dpdk_route *route)
 {
     static const uint8_t none[16];
     const bool is_v4 = sl_endpoint_is_v4(address);
@@ -114,15 +118,15 @@ static struct sl_net_family family(const struct sl_endpoint *address,
     return f;
 }
 
-static int place(struct sl_net *net, const struct sl_port *port, const struct sl_dpdk_options *o,
-                 const struct sl_config *config, char *why)
+static int init_net(struct sl_net *net, const struct sl_port *port, const struct sl_dpdk_options *o,
+                    const struct sl_config *config, char *errbuf)
 {
     const bool has_v6 = sl_endpoint_is_set(&config->v6);
     const uint32_t headers = has_v6 ? IPV6_HEADERS_BYTES : IPV4_HEADERS_BYTES;
     *net = (struct sl_net){
         .mac = port->mac,
-        .v4 = family(&config->v4, &o->v4),
-        .v6 = family(&config->v6, &o->v6),
+        .v4 = make_net_family(&config->v4, &o->v4),
+        .v6 = make_net_family(&config->v6, &o->v6),
         .vlan_id = o->vlan_id,
         .hop_limit = 64,
         .udp_port = has_v6 ? config->v6.port : config->v4.port,
@@ -134,17 +138,17 @@ static int place(struct sl_net *net, const struct sl_port *port, const struct sl
         .tx_checksum_ipv4 = port->tx_checksum_ipv4,
         .tx_checksum_udp = port->tx_checksum_udp,
     };
-    if (o->resolve != NULL) /* the program knows the routes to all addresses */
+    if (o->resolve != NULL) /* the application does the routing */
         net->v4.prefix_bits = net->v6.prefix_bits = 0;
-    /* The link-local address of this MAC is the program's. */
+    /* The link-local address derived from this MAC belongs to the application. */
     memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
     if (config->frame_bytes + headers > port->mtu)
-        return sl_node_refuse(why,
+        return sl_node_refuse(errbuf,
                               "options.node->max_udp_payload is more than the port's MTU allows");
     return 0;
 }
 
-/* With `resolve`, the program knows the routes. */
+/* No prefix length is needed if the application resolves next hops. */
 static bool has_prefix(const struct sl_dpdk_options *o, const struct sl_endpoint *address,
                        const struct sl_dpdk_route *route, unsigned bits_max)
 {
@@ -152,49 +156,50 @@ static bool has_prefix(const struct sl_dpdk_options *o, const struct sl_endpoint
            (route->prefix_bits >= 1 && route->prefix_bits <= bits_max);
 }
 
-static int check_place(const struct sl_dpdk_options *o, const struct sl_config *config, char *why)
+static int check_plane_options(const struct sl_dpdk_options *o, const struct sl_config *config,
+                               char *errbuf)
 {
     if (rte_pktmbuf_data_room_size(o->packets) < RTE_PKTMBUF_HEADROOM + config->frame_bytes)
-        return sl_node_refuse(why, "options.packets: its packets have no room for a frame");
+        return sl_node_refuse(errbuf, "options.packets: its packets have no room for a frame");
     if (!has_prefix(o, &config->v4, &o->v4, 32))
-        return sl_node_refuse(why, "options.v4.prefix_bits is not within 1 and 32");
+        return sl_node_refuse(errbuf, "options.v4.prefix_bits is not within 1 and 32");
     if (!has_prefix(o, &config->v6, &o->v6, 128))
-        return sl_node_refuse(why, "options.v6.prefix_bits is not within 1 and 128");
+        return sl_node_refuse(errbuf, "options.v6.prefix_bits is not within 1 and 128");
     if (o->vlan_id > VLAN_ID_MAX)
-        return sl_node_refuse(why, "options.vlan_id is more than 4094");
+        return sl_node_refuse(errbuf, "options.vlan_id is more than 4094");
     if (sl_endpoint_is_set(&config->v4) && sl_endpoint_is_set(&config->v6) &&
         config->v4.port != config->v6.port)
-        return sl_node_refuse(why, "options.node->v4 and v6 have different ports");
+        return sl_node_refuse(errbuf, "options.node->v4 and v6 have different ports");
     return 0;
 }
 
-/* Checks the options that do not depend on the node's. 0, or -EINVAL and a sentence in `why`. */
-static int check_own_options(const struct sl_dpdk_options *o, char *why)
+/* Validate the DPDK-specific options. Return 0, or -EINVAL with a message in `errbuf`. */
+static int check_dpdk_options(const struct sl_dpdk_options *o, char *errbuf)
 {
     if (rte_eth_dev_count_total() == 0)
-        return sl_node_refuse(why,
+        return sl_node_refuse(errbuf,
                               "options.port_id: there is no port; start EAL and the port first");
     if (o->node == NULL)
-        return sl_node_refuse(why, "options.node is NULL: the node needs a name and an address");
+        return sl_node_refuse(errbuf, "options.node is NULL: the node needs a name and an address");
     if (o->workers == 0 || o->workers > SL_DPDK_WORKERS_MAX)
-        return sl_node_refuse(why, "options.workers is not within 1 and 32");
+        return sl_node_refuse(errbuf, "options.workers is not within 1 and 32");
     if (o->packets == NULL)
-        return sl_node_refuse(why, "options.packets is NULL: the node needs packets to send");
+        return sl_node_refuse(errbuf, "options.packets is NULL: the node needs packets to send");
     return 0;
 }
 
-static int read_one(struct place *p, const struct sl_config *config, char *why)
+static int setup_plane(struct plane_setup *p, const struct sl_config *config, char *errbuf)
 {
     const uint16_t udp_port = sl_endpoint_is_set(&config->v6) ? config->v6.port : config->v4.port;
-    int rc = check_place(&p->options, config, why);
+    int rc = check_plane_options(&p->options, config, errbuf);
     if (rc == 0)
-        rc = dpdk_port_read(&p->port, &p->options, udp_port, why);
-    return rc != 0 ? rc : place(&p->net, &p->port, &p->options, config, why);
+        rc = dpdk_port_read(&p->port, &p->options, udp_port, errbuf);
+    return rc != 0 ? rc : init_net(&p->net, &p->port, &p->options, config, errbuf);
 }
 
-/* Reads the second port like a first one, whose only address is the node's second. */
-static int read_second(struct place *p, const struct sl_dpdk_options *o,
-                       const struct sl_config *config, char *why)
+/* Set up plane B by substituting its options and address for those of plane A. */
+static int setup_plane_b(struct plane_setup *p, const struct sl_dpdk_options *o,
+                         const struct sl_config *config, char *errbuf)
 {
     const struct sl_dpdk_second_port *second = o->second;
     struct sl_config own = {.frame_bytes = config->frame_bytes};
@@ -208,31 +213,32 @@ static int read_second(struct place *p, const struct sl_dpdk_options *o,
     p->options.transmit = second->transmit;
     p->options.resolve = second->resolve;
     p->options.context = second->context;
-    const int rc = check_own_options(&p->options, why);
-    return rc != 0 ? rc : read_one(p, &own, why);
+    const int rc = check_dpdk_options(&p->options, errbuf);
+    return rc != 0 ? rc : setup_plane(p, &own, errbuf);
 }
 
-/* Fills a place for each plane of the node. Returns like check_own_options(). */
-static int dpdk_places_read(struct place places[SL_PLANES], const struct sl_dpdk_options *o,
-                            const struct sl_config *config, char *why)
+/* Set up every plane. Return 0, or -EINVAL with a message in `errbuf`. */
+static int setup_planes(struct plane_setup planes[SL_PLANES], const struct sl_dpdk_options *o,
+                        const struct sl_config *config, char *errbuf)
 {
-    char of_second[SL_ERRBUF_SIZE];
-    places[0].options = *o;
+    char reason[SL_ERRBUF_SIZE];
+    planes[0].options = *o;
     if (sl_endpoint_is_set(&config->second) != (o->second != NULL))
-        return sl_node_refuse(why, "options.second and options.node->second need each other");
-    int rc = read_one(&places[0], config, why);
+        return sl_node_refuse(errbuf, "options.second and options.node->second need each other");
+    int rc = setup_plane(&planes[0], config, errbuf);
     if (rc != 0 || o->second == NULL)
         return rc;
-    rc = read_second(&places[1], o, config, of_second);
-    if (rc != 0 && why != NULL)
-        snprintf(why, SL_ERRBUF_SIZE, "for options.second: %.230s", of_second);
+    rc = setup_plane_b(&planes[1], o, config, reason);
+    if (rc != 0 && errbuf != NULL)
+        snprintf(errbuf, SL_ERRBUF_SIZE, "for options.second: %.230s", reason);
     return rc;
 }
 
-/* ---- sending into the program's queues ---- */
+/* ---- Transmission on the application's queues ---- */
 
-/* A node that is off leaves the queue alone. */
-static uint16_t transmit(void *context, uint16_t queue, struct rte_mbuf **packets, uint16_t count)
+/* TX function of the workers. A disabled node does not touch the queue. */
+static uint16_t transmit_burst(void *context, uint16_t queue, struct rte_mbuf **packets,
+                               uint16_t count)
 {
     const struct sl_dpdk_outlet *out = context;
     struct sl_dpdk *d = out->dpdk;
@@ -244,7 +250,10 @@ static uint16_t transmit(void *context, uint16_t queue, struct rte_mbuf **packet
         rte_pktmbuf_free_bulk(packets, count);
         return count;
     }
-    /* A thread that runs commands in place of worker 0 is no reader that a capture waits for. */
+    /*
+     * Skip the capture on a thread that runs commands in worker 0's absence, because it is not an
+     * RCU reader.
+     */
     if (capture != NULL && __atomic_load_n(&d->seats[worker].thread, __ATOMIC_RELAXED) != 0)
         sl_capture_copy(capture, worker, packets, count, true);
     if (out->transmit != NULL)
@@ -252,43 +261,45 @@ static uint16_t transmit(void *context, uint16_t queue, struct rte_mbuf **packet
     return rte_eth_tx_burst(out->port->ethdev_id, queue, packets, count);
 }
 
-static __attribute__((noinline)) void refuse(const struct sl_dpdk_seat *seat, uint16_t port,
-                                             uint16_t queue)
+static __attribute__((noinline)) void report_queue_conflict(const struct sl_dpdk_seat *slot,
+                                                            uint16_t port, uint16_t queue)
 {
-    struct sl_dpdk *d = seat->dpdk;
-    char why[SL_ERRBUF_SIZE];
-    snprintf(why, sizeof(why),
+    struct sl_dpdk *d = slot->dpdk;
+    char errbuf[SL_ERRBUF_SIZE];
+    snprintf(errbuf, sizeof(errbuf),
              "another thread sends through TX queue %u of port %u, which belongs to worker %d; set "
              "options.first_queue to a queue that only the worker's thread uses",
-             queue, port, (int)(seat - d->seats));
-    sl_guard_switch_off(&d->node.guard, why);
+             queue, port, (int)(slot - d->seats));
+    sl_guard_switch_off(&d->node.guard, errbuf);
 }
 
-/* Runs in each thread that sends through the queue. */
-static uint16_t watch(uint16_t port, uint16_t queue, struct rte_mbuf **packets, uint16_t count,
-                      void *context)
+/* TX callback that disables the node if a thread other than the worker uses the queue. */
+static uint16_t check_tx_thread(uint16_t port, uint16_t queue, struct rte_mbuf **packets,
+                                uint16_t count, void *context)
 {
-    const struct sl_dpdk_seat *seat = context;
-    const uintptr_t owner = __atomic_load_n(&seat->thread, __ATOMIC_RELAXED);
+    const struct sl_dpdk_seat *slot = context;
+    const uintptr_t owner = __atomic_load_n(&slot->thread, __ATOMIC_RELAXED);
     (void)packets;
     if (unlikely(owner != sl_dpdk_thread()) && owner != 0 && count > 0 &&
-        !sl_guard_is_off(&seat->dpdk->node.guard))
-        refuse(seat, port, queue);
+        !sl_guard_is_off(&slot->dpdk->node.guard))
+        report_queue_conflict(slot, port, queue);
     return count;
 }
 
-static bool is_for_many_threads(uint16_t port)
+static bool has_lockfree_tx(uint16_t port)
 {
     struct rte_eth_dev_info info;
     return rte_eth_dev_info_get(port, &info) == 0 &&
            (info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_MT_LOCKFREE) != 0;
 }
 
-/* Has the workers send as the options say, and watches their TX queues for other threads. A DPDK
- * that was built without callbacks leaves the queues unwatched. */
-static void tx_queues_take(struct sl_dpdk *d, uint32_t plane, const struct sl_dpdk_options *o)
+/*
+ * Connect the workers to their TX queues, and install callbacks that detect use by other threads.
+ * If DPDK was built without callbacks, there is no such detection.
+ */
+static void attach_tx_queues(struct sl_dpdk *d, uint32_t plane, const struct sl_dpdk_options *o)
 {
-    const bool is_watched = o->transmit == NULL && !is_for_many_threads(o->port_id);
+    const bool is_watched = o->transmit == NULL && !has_lockfree_tx(o->port_id);
     struct sl_dpdk_outlet *out = &d->outlets[plane];
     *out = (struct sl_dpdk_outlet){
         .dpdk = d,
@@ -299,19 +310,22 @@ static void tx_queues_take(struct sl_dpdk *d, uint32_t plane, const struct sl_dp
     };
     for (uint16_t i = 0; i < o->workers; i++) {
         struct sl_transmitter *t = sl_worker_transmitter(d->runtime.workers[i], plane);
-        struct sl_dpdk_seat *seat = &d->seats[i];
+        struct sl_dpdk_seat *slot = &d->seats[i];
         t->queue = (uint16_t)(out->first_queue + i);
-        t->transmit = transmit;
+        t->transmit = transmit_burst;
         t->context = out;
-        seat->dpdk = d;
+        slot->dpdk = d;
         if (is_watched)
-            seat->queue_watches[plane] = rte_eth_add_tx_callback(o->port_id, t->queue, watch, seat);
+            slot->queue_watches[plane] =
+                rte_eth_add_tx_callback(o->port_id, t->queue, check_tx_thread, slot);
     }
 }
 
-/* Ends the watch. Does nothing the second time. The 64 bytes of each callback are never freed,
- * because a thread of the program may be in it. */
-static void tx_queues_leave(struct sl_dpdk *d, uint32_t plane)
+/*
+ * Remove the TX callbacks. Idempotent. Each callback's 64 bytes are deliberately leaked, because an
+ * application thread may still be executing it.
+ */
+static void detach_tx_queues(struct sl_dpdk *d, uint32_t plane)
 {
     const struct sl_dpdk_outlet *out = &d->outlets[plane];
     for (uint16_t i = 0; i < SL_DPDK_WORKERS_MAX; i++) {
@@ -358,8 +372,8 @@ static bool has_worker_except(const struct sl_dpdk *d, uintptr_t thread)
     return false;
 }
 
-/* Afterwards neither the program's calls nor the node's threads use EAL's memory. */
-static void stop(struct sl_dpdk *d)
+/* Disable the node and stop its threads, so that nothing accesses EAL memory afterward. */
+static void stop_node(struct sl_dpdk *d)
 {
     const bool was_online = sl_dpdk_go_offline();
     __atomic_store_n(&d->node.guard.is_off, true, __ATOMIC_RELAXED);
@@ -369,14 +383,16 @@ static void stop(struct sl_dpdk *d)
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
         sl_port_sampler_stop(&d->samplers[plane]);
     sl_checker_stop(&d->runtime.checker);
-    if (!has_worker_except(d, sl_dpdk_thread())) /* such a worker may never report again */
+    if (!has_worker_except(d, sl_dpdk_thread())) /* it might never become quiescent */
         urcu_qsbr_barrier();
     sl_dpdk_go_back(was_online);
 }
 
-/* A port that is being closed has no queues any more, so its callbacks stay. They do nothing.
- * Returns whether it was the node's last port. */
-static bool lose_port(struct sl_dpdk *d, uint16_t ethdev_id)
+/*
+ * Mark a closing port as lost, and return true if it was the node's last. Its queues are gone, so
+ * the TX callbacks cannot be removed.
+ */
+static bool mark_port_lost(struct sl_dpdk *d, uint16_t ethdev_id)
 {
     uint32_t left = 0;
     for (uint32_t plane = 0; plane < d->runtime.host.port_count; plane++) {
@@ -392,25 +408,30 @@ static bool lose_port(struct sl_dpdk *d, uint16_t ethdev_id)
     return left == 0;
 }
 
-static int note_port_end(uint16_t port, enum rte_eth_event_type type, void *context, void *result)
+static int on_port_destroyed(uint16_t port, enum rte_eth_event_type type, void *context,
+                             void *result)
 {
     struct sl_dpdk *d = context;
     (void)type;
     (void)result;
-    if (sl_node_engine(&d->node) == NULL || !lose_port(d, port))
+    if (sl_node_engine(&d->node) == NULL || !mark_port_lost(d, port))
         return 0;
     if (has_worker_except(d, 0))
         sl_guard_switch_off(&d->node.guard, "its port was closed; call sl_dpdk_detach() first");
-    stop(d);
+    stop_node(d);
     return 0;
 }
 
-/* Stops the node when its port is closed, which rte_eal_cleanup() does, too. 0 or -errno. A
- * callback for one port cannot be removed after that port has ended, but one for all ports can. */
-static int dpdk_watch_port(struct sl_dpdk *d)
+/*
+ * Arrange to stop the node when its ports are closed, including by rte_eal_cleanup(). Register for
+ * RTE_ETH_ALL, because a per-port callback cannot be unregistered once the port is gone. Return 0
+ * or -errno.
+ */
+static int register_port_events(struct sl_dpdk *d)
 {
     d->watches_port = true;
-    int rc = rte_eth_dev_callback_register(RTE_ETH_ALL, RTE_ETH_EVENT_DESTROY, note_port_end, d);
+    int rc =
+        rte_eth_dev_callback_register(RTE_ETH_ALL, RTE_ETH_EVENT_DESTROY, on_port_destroyed, d);
     for (uint32_t plane = 0; plane < d->runtime.host.port_count && rc == 0; plane++)
         rc = sl_port_fault_subscribe(d->runtime.host.ports[plane].port);
     return rc;
@@ -420,9 +441,10 @@ static int close_runtime(void *argument)
 {
     struct sl_dpdk *d = argument;
     if (d->watches_port)
-        (void)rte_eth_dev_callback_unregister(RTE_ETH_ALL, RTE_ETH_EVENT_DESTROY, note_port_end, d);
+        (void)rte_eth_dev_callback_unregister(RTE_ETH_ALL, RTE_ETH_EVENT_DESTROY, on_port_destroyed,
+                                              d);
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
-        tx_queues_leave(d, plane);
+        detach_tx_queues(d, plane);
     for (uint32_t plane = 0; plane < d->runtime.host.port_count; plane++)
         sl_port_fault_unsubscribe(d->runtime.host.ports[plane].port);
     if (d->runtime.worker_count > 0)
@@ -443,7 +465,7 @@ int sl_dpdk_detach(struct sl_dpdk *d)
         sl_dpdk_end(d, i);
     if (has_worker_except(d, 0))
         return -EDEADLK;
-    stop(d);
+    stop_node(d);
     struct sl_guard guard = {false, d->node.guard.failed, d};
     const bool was_online = sl_dpdk_go_offline();
     if (!sl_dpdk_has_lost_memory(d))
@@ -461,14 +483,14 @@ int sl_dpdk_detach(struct sl_dpdk *d)
 /* ---- building the node ---- */
 
 /* Frees the old tables of member pools after a grace period. */
-static void retire(void *context, struct sl_retire_ticket *ticket)
+static void retire_memory(void *context, struct sl_retire_ticket *ticket)
 {
     struct sl_dpdk *d = context;
     sl_reclaim_retire(&d->runtime.reclaim, ticket);
 }
 
-static int run(struct sl_node *node, sl_command_run_fn command, const void *arguments,
-               uint32_t bytes)
+static int run_command(struct sl_node *node, sl_command_run_fn command, const void *arguments,
+                       uint32_t bytes)
 {
     struct sl_dpdk *d = (struct sl_dpdk *)(void *)node;
     return sl_changes_run(&d->changes, command, arguments, bytes);
@@ -493,30 +515,30 @@ static bool is_peer_up(const struct sl_node *node, uint64_t id)
     return sl_bfd_peers_is_up(&d->peers, id);
 }
 
-/* Operators can read the reason later. */
-static void note_failure(void *context, const char *why)
+/* Save the reason for the control socket, then notify the application. */
+static void on_node_failure(void *context, const char *errbuf)
 {
     struct sl_dpdk *d = context;
     const struct sl_dpdk *outer = sl_dpdk_in_hook;
-    snprintf(d->why_off, sizeof(d->why_off), "%s", why);
+    snprintf(d->why_off, sizeof(d->why_off), "%s", errbuf);
     __atomic_store_n(&d->has_why_off, true, __ATOMIC_RELEASE);
     sl_dpdk_in_hook = d;
-    sl_guard_switch_off(&d->program_guard, why);
+    sl_guard_switch_off(&d->program_guard, errbuf);
     sl_dpdk_in_hook = outer;
 }
 
-static void describe(struct sl_dpdk *d, const struct sl_node_options *o)
+static void init_node_handle(struct sl_dpdk *d, const struct sl_node_options *o)
 {
     struct sl_node *node = &d->node;
     node->options =
-        (struct sl_node_options){.v4 = o->v4, .v6 = o->v6, .retire = retire, .context = d};
+        (struct sl_node_options){.v4 = o->v4, .v6 = o->v6, .retire = retire_memory, .context = d};
     node->engine = d->runtime.loop.engine;
     node->feed = d->runtime.feed;
     node->read_clock = read_clock;
     node->add_counters = add_counters;
     node->sealing = d->sealing;
     node->copy_alarms = sl_dpdk_control_copy_alarms;
-    node->run = run;
+    node->run = run_command;
     node->settle = urcu_qsbr_barrier;
     node->is_peer_up = d->peers.count > 0 ? is_peer_up : NULL;
     /* The engine was created with whole seconds only. */
@@ -528,13 +550,13 @@ static void describe(struct sl_dpdk *d, const struct sl_node_options *o)
     d->runtime.checker.guard = &node->guard;
 }
 
-static int fail(int error, char *why, const char *sentence)
+static int set_error(int error, char *errbuf, const char *message)
 {
-    (void)sl_node_refuse(why, sentence);
+    (void)sl_node_refuse(errbuf, message);
     return error;
 }
 
-static void take_ports(struct sl_dpdk *d, const struct place *places)
+static void attach_ports(struct sl_dpdk *d, const struct plane_setup *planes)
 {
     struct sl_runtime *r = &d->runtime;
     if (r->port.spread.known)
@@ -542,25 +564,25 @@ static void take_ports(struct sl_dpdk *d, const struct place *places)
     if (r->second_port.spread.known)
         r->second_net.spread = &r->second_port.spread;
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
-        tx_queues_take(d, plane, &places[plane].options);
+        attach_tx_queues(d, plane, &planes[plane].options);
 }
 
 static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
                         const struct sl_node_options *node, const struct sl_config *config,
-                        char *why)
+                        char *errbuf)
 {
-    struct place places[SL_PLANES], *b = &places[1];
+    struct plane_setup planes[SL_PLANES], *b = &planes[1];
     char name[16];
-    int rc = dpdk_places_read(places, o, config, why);
+    int rc = setup_planes(planes, o, config, errbuf);
     if (rc != 0)
         return rc;
-    places[0].net.dscp = b->net.dscp = (uint8_t)d->node.settings.dscp;
+    planes[0].net.dscp = b->net.dscp = (uint8_t)d->node.settings.dscp;
     snprintf(name, sizeof(name), "sl%p", (void *)d);
     struct sl_runtime_config runtime = {
         .name = name,
         .config = config,
-        .net = &places[0].net,
-        .port = &places[0].port,
+        .net = &planes[0].net,
+        .port = &planes[0].port,
         .packets = o->packets,
         .workers = o->workers,
         .first_lcore = LCORE_ID_ANY,
@@ -583,46 +605,46 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
                                                   .resolve_context = b->options.context};
     rc = sl_runtime_open(&d->runtime, &runtime);
     if (rc != 0)
-        return fail(rc, why,
-                    "there is no memory for the node: give EAL more (-m), or lower "
-                    "options.node->max_members");
-    take_ports(d, places);
+        return set_error(rc, errbuf,
+                         "there is no memory for the node: give EAL more (-m), or lower "
+                         "options.node->max_members");
+    attach_ports(d, planes);
     return 0;
 }
 
 struct attachment {
     struct sl_dpdk *dpdk;
-    struct sl_dpdk_options options; /* with all fields of this version */
+    struct sl_dpdk_options options; /* extended to this library version's size */
     struct sl_dpdk_second_port second;
     struct sl_node_options node;
-    char *why;
+    char *errbuf;
 };
 
-static int make_parts(struct sl_dpdk *d, const struct attachment *a)
+static int create_components(struct sl_dpdk *d, const struct attachment *a)
 {
     d->node.cluster = sl_cluster_from_name(d->config.cluster_name);
-    int rc = sl_node_sealing_create(&a->node, &d->config, &d->sealing, a->why);
+    int rc = sl_node_sealing_create(&a->node, &d->config, &d->sealing, a->errbuf);
     if (rc == 0)
-        rc = sl_node_trust_create(&a->node, &d->config, &d->trust, a->why);
+        rc = sl_node_trust_create(&a->node, &d->config, &d->trust, a->errbuf);
     if (rc == 0)
         rc = sl_bfd_peers_create(&d->peers, &a->options, &d->node.cluster,
-                                 sl_node_draw_secret(&a->node), a->why);
+                                 sl_node_draw_secret(&a->node), a->errbuf);
     if (rc == 0)
-        rc = sl_dpdk_control_create(&d->control, &a->options, a->why);
-    return rc == -ENOMEM ? fail(rc, a->why, "there is no memory for the node") : rc;
+        rc = sl_dpdk_control_create(&d->control, &a->options, a->errbuf);
+    return rc == -ENOMEM ? set_error(rc, a->errbuf, "there is no memory for the node") : rc;
 }
 
-static int build(void *argument)
+static int build_node(void *argument)
 {
     const struct attachment *a = argument;
     struct sl_dpdk *d = a->dpdk;
-    int rc = make_parts(d, a);
+    int rc = create_components(d, a);
     if (rc == 0)
-        rc = open_runtime(d, &a->options, &a->node, &d->config, a->why);
+        rc = open_runtime(d, &a->options, &a->node, &d->config, a->errbuf);
     if (rc != 0)
         return rc;
-    describe(d, &a->node);
-    rc = dpdk_watch_port(d);
+    init_node_handle(d, &a->node);
+    rc = register_port_events(d);
     for (uint32_t plane = 0; plane < d->runtime.host.port_count && rc == 0; plane++) {
         sl_port_sampler_pause(&d->samplers[plane]); /* until worker 0 begins */
         rc = sl_self_watch_start_sampler(&d->runtime.loop.watch, plane, &d->samplers[plane]);
@@ -630,65 +652,66 @@ static int build(void *argument)
     if (rc == 0)
         rc = sl_runtime_start_checker(&d->runtime);
     if (rc != 0)
-        return fail(rc, a->why, "there is no memory or no thread left for the node");
-    return sl_dpdk_control_start(d, &a->options, a->node.profile, a->why);
+        return set_error(rc, a->errbuf, "there is no memory or no thread left for the node");
+    return sl_dpdk_control_start(d, &a->options, a->node.profile, a->errbuf);
 }
 
 static int build_without_signals(struct attachment *a)
 {
     const sigset_t before = sl_block_signals();
-    const int rc = sl_guard_run(&a->dpdk->node.guard, build, a);
+    const int rc = sl_guard_run(&a->dpdk->node.guard, build_node, a);
     pthread_sigmask(SIG_SETMASK, &before, NULL);
     return rc;
 }
 
-static int configure(struct sl_dpdk *d, struct attachment *a)
+static int configure_node(struct sl_dpdk *d, struct attachment *a)
 {
     d->node.fastprobe.lanes = a->options.workers;
     int rc = sl_node_configure(a->options.node, &a->node, &d->config, &d->node.fastprobe,
-                               &d->node.ownership, &d->node.settings, a->why);
+                               &d->node.ownership, &d->node.settings, a->errbuf);
     a->node.allocate = NULL;
     a->node.release = NULL;
     d->has_rcu = a->options.has_rcu;
     d->program_guard = (struct sl_guard){false, a->node.failed, a->node.context};
-    d->node.guard = (struct sl_guard){false, note_failure, d};
+    d->node.guard = (struct sl_guard){false, on_node_failure, d};
     return rc;
 }
 
 static int copy_options(struct attachment *a, const struct sl_dpdk_options *options)
 {
     if (!SL_SIZED_LOAD(&a->options, options, 0, second))
-        return sl_node_refuse(a->why, SL_SIZE_ERROR("options.", "sl_dpdk_options"));
+        return sl_node_refuse(a->errbuf, SL_SIZE_ERROR("options.", "sl_dpdk_options"));
     if (options->second != NULL) {
         if (!SL_SIZED_LOAD(&a->second, options->second, 0, first_queue))
-            return sl_node_refuse(a->why, SL_SIZE_ERROR("options.second->", "sl_dpdk_second_port"));
+            return sl_node_refuse(a->errbuf,
+                                  SL_SIZE_ERROR("options.second->", "sl_dpdk_second_port"));
         a->options.second = &a->second;
     }
-    return check_own_options(&a->options, a->why);
+    return check_dpdk_options(&a->options, a->errbuf);
 }
 
 int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
-                   char why[SL_ERRBUF_SIZE])
+                   char errbuf[SL_ERRBUF_SIZE])
 {
-    struct attachment a = {.why = why};
+    struct attachment a = {.errbuf = errbuf};
     if (out != NULL)
         *out = NULL;
     if (options == NULL || out == NULL)
-        return sl_node_refuse(why, "the options are NULL, or the place for the node is");
+        return sl_node_refuse(errbuf, "the options are NULL, or the place for the node is");
     int rc = copy_options(&a, options);
     if (rc != 0)
         return rc;
     a.dpdk = sl_handle_create(sizeof(*a.dpdk));
     if (a.dpdk == NULL)
-        return fail(-ENOMEM, why, "there is no memory for the node");
+        return set_error(-ENOMEM, errbuf, "there is no memory for the node");
     a.dpdk->exists = true;
-    rc = configure(a.dpdk, &a);
+    rc = configure_node(a.dpdk, &a);
     if (rc == 0)
         rc = build_without_signals(&a);
     if (rc == 0 && a.dpdk->node.settings.start_drained)
-        rc = run(&a.dpdk->node, sl_node_start_drained, NULL, 0);
+        rc = run_command(&a.dpdk->node, sl_node_start_drained, NULL, 0);
     if (rc == -ENOTRECOVERABLE)
-        (void)sl_node_refuse(why, a.dpdk->why_off);
+        (void)sl_node_refuse(errbuf, a.dpdk->why_off);
     if (rc != 0)
         (void)sl_dpdk_detach(a.dpdk);
     else

@@ -1,21 +1,27 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The end of a node on another program's port, in whatever order the program cleans up. */
+/*
+ * Teardown helpers for an embedded node, which must tolerate any cleanup order in the application.
+ */
 #include "dataplane/datapath/runtime.h"
 #include "lib/starling/dpdk.h"
 #include "ports/device/port.h"
 
 __BEGIN_DECLS
 
-/* The node whose `failed` or `log` this thread is in; NULL: none. The callers of these hooks still
- * need the node, and may hold its locks, so it cannot be detached from there. */
+/*
+ * The node whose `failed` or `log` callback this thread is running, or NULL. It cannot be detached
+ * from the callback, because the caller still uses it and may hold its locks.
+ */
 extern __thread const struct sl_dpdk *sl_dpdk_in_hook;
 
-/* rte_eal_cleanup() takes all of EAL's memory away, also the node's. */
+/* Return true if rte_eal_cleanup() has already unmapped the node's memory. */
 bool sl_dpdk_has_lost_memory(const struct sl_dpdk *dpdk);
 
-/* A thread that waits for others must be no reader meanwhile. The first function returns whether it
- * was one, for the second. */
+/*
+ * Go RCU-offline before waiting for other threads. Pass the result to sl_dpdk_go_back() to restore
+ * the previous state.
+ */
 bool sl_dpdk_go_offline(void);
 void sl_dpdk_go_back(bool was_online);
 

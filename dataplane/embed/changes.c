@@ -6,8 +6,8 @@
 
 #include "lib/api/macros.h"
 
-#define WAIT_NS       SL_SECOND_NS /* longest wait for worker 0 */
-#define LOOK_EVERY_NS 20000        /* between two checks for the result */
+#define WAIT_NS          SL_SECOND_NS /* longest wait for worker 0 */
+#define POLL_INTERVAL_NS 20000        /* polling interval for the result */
 
 static uintptr_t this_thread(void)
 {
@@ -15,7 +15,7 @@ static uintptr_t this_thread(void)
     return (uintptr_t)&mark;
 }
 
-/* The lock refuses its owner, who may come back through the program's `resolve`. */
+/* Use an error-checking mutex to detect reentry from the application's `resolve` callback. */
 void sl_changes_init(struct sl_changes *c, struct sl_worker *first, struct sl_guard *guard)
 {
     *c = (struct sl_changes){
@@ -43,7 +43,7 @@ struct sl_change {
     int result;
 };
 
-static void note_result(void *context, uint64_t number, int result)
+static void record_result(void *context, uint64_t number, int result)
 {
     struct sl_changes *c = context;
     struct sl_change *change;
@@ -56,8 +56,11 @@ static void note_result(void *context, uint64_t number, int result)
     }
 }
 
-/* Nobody sends now: frames that the commands have written count as lost in the network. */
-static int run_in_place_of_worker(void *argument)
+/*
+ * This thread does not own a TX queue, so discard any frames that the commands generate. The
+ * protocol treats them as lost.
+ */
+static int run_without_worker(void *argument)
 {
     struct sl_engine_loop *l = argument;
     sl_engine_loop_commands(l, sl_clock_now(l->clock));
@@ -73,31 +76,31 @@ static void collect_results(struct sl_changes *c)
 {
     struct sl_engine_loop *loop = c->first->loop;
     if (__atomic_load_n(&c->thread, __ATOMIC_ACQUIRE) == 0)
-        (void)sl_guard_run(c->guard, run_in_place_of_worker, loop);
+        (void)sl_guard_run(c->guard, run_without_worker, loop);
     sl_command_deliver(loop->commands);
 }
 
-/* The lock is free while it sleeps. */
+/* Call with the lock held. It is released while sleeping. */
 static void await_result(struct sl_changes *c, const struct sl_change *change)
 {
-    const struct timespec moment = {0, LOOK_EVERY_NS};
+    const struct timespec interval = {0, POLL_INTERVAL_NS};
     const struct sl_clock *clock = c->first->loop->clock;
     const uint64_t until_ns = sl_clock_now(clock) + WAIT_NS;
     collect_results(c);
     while (!change->is_done && !sl_guard_is_off(c->guard) && sl_clock_now(clock) < until_ns) {
         pthread_mutex_unlock(&c->lock);
-        nanosleep(&moment, NULL);
+        nanosleep(&interval, NULL);
         pthread_mutex_lock(&c->lock);
         collect_results(c);
     }
 }
 
-static int ask(struct sl_changes *c, struct sl_command *command)
+static int submit_and_wait(struct sl_changes *c, struct sl_command *command)
 {
     struct sl_change change = {.result = -ETIMEDOUT};
     if (pthread_mutex_lock(&c->lock) != 0)
         return -EDEADLK;
-    collect_results(c); /* also those of commands that timed out: this makes room */
+    collect_results(c); /* free the ring slots of commands that timed out */
     change.number = command->token = ++c->asked;
     int rc = sl_command_submit(c->first->loop->commands, command);
     if (rc == 0) {
@@ -112,7 +115,7 @@ static int ask(struct sl_changes *c, struct sl_command *command)
 
 /* ---- any thread ---- */
 
-static int run_as_first(void *argument)
+static int run_on_worker0(void *argument)
 {
     const struct sl_command *command = argument;
     const struct sl_changes *c = command->context;
@@ -123,15 +126,15 @@ int sl_changes_run(struct sl_changes *c, sl_command_run_fn run, const void *argu
                    uint32_t bytes)
 {
     struct sl_command command = {
-        .run = run, .arguments = arguments, .bytes = bytes, .done = note_result, .context = c};
+        .run = run, .arguments = arguments, .bytes = bytes, .done = record_result, .context = c};
     if (sl_guard_is_off(c->guard))
         return -ENOTRECOVERABLE;
     if (__atomic_load_n(&c->thread, __ATOMIC_RELAXED) != this_thread())
-        return ask(c, &command);
+        return submit_and_wait(c, &command);
     if (c->first->is_inside) /* `transmit` and `resolve` must not change the node */
         return -EDEADLK;
     c->first->is_inside = true;
-    const int rc = sl_guard_run(c->guard, run_as_first, &command);
+    const int rc = sl_guard_run(c->guard, run_on_worker0, &command);
     c->first->is_inside = false;
     return rc;
 }
@@ -141,7 +144,7 @@ int sl_changes_post(struct sl_changes *c, const struct sl_command *command)
     struct sl_command_ring *commands = c->first->loop->commands;
     if (pthread_mutex_lock(&c->lock) != 0)
         return -EDEADLK;
-    sl_command_deliver(commands); /* this makes room */
+    sl_command_deliver(commands); /* free the ring slots of completed commands */
     const int rc = sl_command_submit(commands, command);
     pthread_mutex_unlock(&c->lock);
     return rc;

@@ -24,12 +24,15 @@
 /* For this long after a device fault, the RX counter may still grow from earlier frames. */
 #define FAULT_SETTLE_NS SL_SECOND_NS
 
-/* Smaller changes of the offset between two clocks come from reading one after the other. */
+/*
+ * Smaller changes in the wall-clock offset are noise from reading the two clocks at different
+ * times.
+ */
 #define WALL_TOLERANCE_US 1000
 
 /* ---- log and alarms ---- */
 
-static void take_line(void *context, enum sl_log_level level, const char *text)
+static void forward_log_line(void *context, enum sl_log_level level, const char *text)
 {
     const struct sl_dpdk_control *c = context;
     const struct sl_dpdk *outer = sl_dpdk_in_hook;
@@ -41,15 +44,15 @@ static void take_line(void *context, enum sl_log_level level, const char *text)
     sl_dpdk_in_hook = outer;
 }
 
-static void note_failure(void *context, const char *why)
+static void on_control_failure(void *context, const char *errbuf)
 {
     const struct sl_dpdk_control *c = context;
-    sl_guard_switch_off(&c->dpdk->node.guard, why);
+    sl_guard_switch_off(&c->dpdk->node.guard, errbuf);
 }
 
 /* The port belongs to the application, so the library only reports a fault. DPDK has no event for
  * the application's recovery; received traffic proves it. */
-static void watch_device(struct sl_dpdk_control *c, uint32_t plane, uint64_t now_ns)
+static void poll_device_faults(struct sl_dpdk_control *c, uint32_t plane, uint64_t now_ns)
 {
     const struct sl_engine_host *host = &c->dpdk->runtime.host;
     const char *subject = host->port_count > 1 ? sl_plane_name(plane) : "";
@@ -72,7 +75,7 @@ static void watch_device(struct sl_dpdk_control *c, uint32_t plane, uint64_t now
     c->devices[plane].received = received;
 }
 
-static int post(void *changes, const struct sl_command *command)
+static int post_command(void *changes, const struct sl_command *command)
 {
     return sl_changes_post(changes, command);
 }
@@ -92,7 +95,7 @@ static void follow_wall_clock(struct sl_dpdk_control *c)
         sl_key_epoch_note_wall(&d->sealing->node, zero_us);
 }
 
-static void tick(struct sl_source *source, short ready)
+static void on_tick(struct sl_source *source, short ready)
 {
     struct sl_dpdk_control *c = source->context;
     const uint64_t now_ns = sl_loop_now_ns();
@@ -104,11 +107,11 @@ static void tick(struct sl_source *source, short ready)
     sl_monitor_report_pools(&c->reporter.alarms,
                             __atomic_load_n(&c->dpdk->node.outgrown_pools, __ATOMIC_RELAXED));
     for (uint32_t plane = 0; plane < c->dpdk->runtime.host.port_count; plane++)
-        watch_device(c, plane, now_ns);
+        poll_device_faults(c, plane, now_ns);
     if (__atomic_load_n(&c->dpdk->has_why_off, __ATOMIC_ACQUIRE))
         sl_monitor_report_failure(&c->reporter.alarms, c->dpdk->why_off);
     else
-        sl_traffic_event_poll(&c->inspection, post, &c->dpdk->changes);
+        sl_traffic_event_poll(&c->inspection, post_command, &c->dpdk->changes);
     pthread_mutex_lock(&c->published.lock);
     c->published.count = sl_alarms_copy(&c->reporter.alarms, c->published.alarms);
     pthread_mutex_unlock(&c->published.lock);
@@ -124,9 +127,9 @@ int sl_dpdk_control_copy_alarms(struct sl_node *node, struct sl_alarm *out)
     return (int)count;
 }
 
-/* ---- the serving thread ---- */
+/* ---- Control thread ---- */
 
-static int turn(void *argument)
+static int run_loop_once(void *argument)
 {
     struct sl_dpdk_control *c = argument;
     sl_loop_turn(&c->loop, (int)c->wait_ms);
@@ -146,14 +149,14 @@ int sl_dpdk_control_turn(struct sl_dpdk_control *c, unsigned wait_ms)
         return -EBUSY;
     const struct sl_log_sink *before = sl_log_divert(&c->sink);
     c->wait_ms = wait_ms < TICK_MS ? wait_ms : TICK_MS;
-    const int rc = must_stop(c) ? -EBADF : sl_guard_run(&c->guard, turn, c);
+    const int rc = must_stop(c) ? -EBADF : sl_guard_run(&c->guard, run_loop_once, c);
     urcu_qsbr_thread_offline(); /* a failed assertion may have left it online */
     (void)sl_log_divert(before);
     pthread_mutex_unlock(&c->lock);
     return rc;
 }
 
-static sl_thread_result serve(void *argument)
+static sl_thread_result control_thread_main(void *argument)
 {
     urcu_qsbr_register_thread();
     urcu_qsbr_thread_offline();
@@ -163,48 +166,50 @@ static sl_thread_result serve(void *argument)
     return 0;
 }
 
-/* ---- beginning and end ---- */
+/* ---- Lifecycle ---- */
 
-static bool take_text(char *out, size_t out_bytes, const char *text)
+static bool copy_string(char *out, size_t out_bytes, const char *text)
 {
     return text == NULL || (size_t)snprintf(out, out_bytes, "%s", text) < out_bytes;
 }
 
-int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_options *o, char *why)
+int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_options *o,
+                           char *errbuf)
 {
     struct sl_dpdk_control *c = *out = calloc(1, sizeof(*c));
     if (c == NULL)
         return -ENOMEM;
     pthread_mutex_init(&c->lock, NULL);
     pthread_mutex_init(&c->published.lock, NULL);
-    c->sink = (struct sl_log_sink){take_line, c};
-    c->guard = (struct sl_guard){false, note_failure, c};
+    c->sink = (struct sl_log_sink){forward_log_line, c};
+    c->guard = (struct sl_guard){false, on_control_failure, c};
     c->log = o->log;
     c->has_thread = !o->has_control_loop;
     c->follows_wall_clock = o->node->unix_time_ns == 0;
     const int rc = sl_loop_open(&c->loop);
     if (rc != 0) {
-        (void)sl_node_refuse(why, "there is no descriptor left; raise the limit of open files");
+        (void)sl_node_refuse(errbuf, "there is no descriptor left; raise the limit of open files");
         return rc;
     }
-    if (!take_text(c->path, sizeof(c->path), o->control_socket) ||
-        !take_text(c->group, sizeof(c->group), o->control_group))
-        return sl_node_refuse(why, "options.control_socket or control_group is too long");
+    if (!copy_string(c->path, sizeof(c->path), o->control_socket) ||
+        !copy_string(c->group, sizeof(c->group), o->control_group))
+        return sl_node_refuse(errbuf, "options.control_socket or control_group is too long");
     return 0;
 }
 
 static int open_sources(struct sl_dpdk_control *c, const struct sl_dpdk_options *o)
 {
-    const struct sl_control_place place = {c->path, c->group, 0660, ""};
+    const struct sl_control_place socket_config = {c->path, c->group, 0660, ""};
     struct sl_control_server *server = NULL;
-    c->tick = (struct sl_source){.fd = -1, .wants_news = true, .run = tick, .context = c};
+    c->tick = (struct sl_source){.fd = -1, .wants_news = true, .run = on_tick, .context = c};
     int rc = sl_loop_add(&c->loop, &c->tick);
     if (rc == 0 && o->control_socket != NULL)
-        rc = sl_control_server_create(&server, &c->loop, &place, SL_CONTROL_PATIENCE, &c->node);
+        rc = sl_control_server_create(&server, &c->loop, &socket_config, SL_CONTROL_PATIENCE,
+                                      &c->node);
     return rc == 0 && o->has_telemetry ? sl_telemetry_open(&c->loop, &c->node) : rc;
 }
 
-static void name_port(char *out, size_t out_bytes, uint16_t port_id)
+static void format_port_name(char *out, size_t out_bytes, uint16_t port_id)
 {
     char device[RTE_ETH_NAME_MAX_LEN] = "";
     (void)rte_eth_dev_get_name_by_port(port_id, device);
@@ -212,7 +217,7 @@ static void name_port(char *out, size_t out_bytes, uint16_t port_id)
 }
 
 int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, const char *profile,
-                          char *why)
+                          char *errbuf)
 {
     struct sl_dpdk_control *c = d->control;
     char unread[SL_ERRBUF_SIZE];
@@ -229,22 +234,22 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
         .census = &c->inspection.census,
         .seeds.network.config = &d->config,
     };
-    (void)take_text(c->profile, sizeof(c->profile), profile != NULL ? profile : "lan");
-    name_port(c->port, sizeof(c->port), o->port_id);
+    (void)copy_string(c->profile, sizeof(c->profile), profile != NULL ? profile : "lan");
+    format_port_name(c->port, sizeof(c->port), o->port_id);
     if (o->second != NULL)
-        name_port(c->second_port, sizeof(c->second_port), o->second->port_id);
+        format_port_name(c->second_port, sizeof(c->second_port), o->second->port_id);
     sl_reporter_open(&c->reporter, &c->node, &d->config, c->inspection.started_ns,
                      sl_time_ns(CLOCK_REALTIME));
     const struct sl_log_sink *before = sl_log_divert(&c->sink);
-    c->why = why != NULL ? why : unread;
+    c->why = errbuf != NULL ? errbuf : unread;
     const int rc = open_sources(c, o);
     c->why = NULL;
     (void)sl_log_divert(before);
     if (rc != 0 || !c->has_thread)
         return rc;
-    c->runs = sl_control_thread_create(&c->thread, "starling", serve, c) == 0;
+    c->runs = sl_control_thread_create(&c->thread, "starling", control_thread_main, c) == 0;
     if (!c->runs)
-        (void)sl_node_refuse(why, "the thread for operators does not start");
+        (void)sl_node_refuse(errbuf, "the thread for operators does not start");
     return c->runs ? 0 : -EAGAIN;
 }
 
@@ -255,11 +260,13 @@ static int close_sources(void *argument)
     return 0;
 }
 
-/* The loop's descriptor may be closed only after worker 0 has stopped waking the loop. The node is
- * off by now, so worker 0 begins no further turn. */
+/*
+ * The loop's descriptor can be closed only once worker 0 no longer signals it. The node is already
+ * disabled, so worker 0 starts no further iteration.
+ */
 void sl_dpdk_control_stop(struct sl_dpdk_control *c)
 {
-    struct sl_guard guard = {false, note_failure, c};
+    struct sl_guard guard = {false, on_control_failure, c};
     if (__atomic_exchange_n(&c->must_stop, true, __ATOMIC_RELAXED))
         return;
     sl_wake_call(&c->loop.wake);

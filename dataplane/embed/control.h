@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Shows operators a node inside another program: control socket, telemetry, log and alarms. One
- * thread at a time serves them, the library's own or one of the program's. */
+/*
+ * Management plane of an embedded node: control socket, telemetry, log, and alarms. Runs on the
+ * library's own thread, or on one application thread at a time.
+ */
 #include <pthread.h>
 
 #include "dataplane/monitor/inspection.h"
@@ -30,33 +32,38 @@ struct sl_dpdk_control {
         uint64_t fault_ns; /* time of a reset or removal that is not over yet, or 0 */
         uint64_t received; /* the port's RX counter at the previous tick */
     } devices[SL_PLANES];
-    struct sl_guard guard; /* apart from the node's, so that operators can see a node that is off */
+    struct sl_guard guard; /* separate, so that a disabled node can still be inspected */
     struct sl_log_sink sink;
-    void (*log)(void *context, int level, const char *line); /* the program's; may be NULL */
-    char *why;            /* gets the errors while the node is attached; NULL: nobody does */
-    pthread_mutex_t lock; /* held by the thread that serves */
+    void (*log)(void *context, int level, const char *line); /* optional */
+    char *why;            /* receives log messages during sl_dpdk_attach(); otherwise NULL */
+    pthread_mutex_t lock; /* held while running the event loop */
     pthread_t thread;
     bool has_thread, runs;
     bool follows_wall_clock;
     uint64_t wall_zero_us; /* as last posted to the engine */
-    bool must_stop;        /* any thread stores it, the serving thread loads it */
+    bool must_stop;        /* set atomically by any thread */
     unsigned wait_ms;
     char path[256], group[64], profile[8], port[64], second_port[64];
 };
 
-/* 0; -EINVAL and others, and a sentence in
- * `why`; -ENOMEM. */
+/* Return 0 or -errno. Except for -ENOMEM, `errbuf` receives a message. */
 int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_options *options,
-                           char *why);
+                           char *errbuf);
 
-/* Opens what the options ask for, once the node exists. 0; -errno, and a sentence in `why`. */
+/*
+ * Start the configured services once the node exists. Return 0, or -errno with a message in
+ * `errbuf`.
+ */
 int sl_dpdk_control_start(struct sl_dpdk *dpdk, const struct sl_dpdk_options *options,
-                          const char *profile, char *why);
+                          const char *profile, char *errbuf);
 
-/* The thread is registered with RCU, and offline. Errors are those of sl_dpdk_control(). */
+/*
+ * Run one iteration of the event loop. The thread must be registered with RCU and offline. Return
+ * like sl_dpdk_control().
+ */
 int sl_dpdk_control_turn(struct sl_dpdk_control *control, unsigned wait_ms);
 
-/* Closes everything, and ends the thread. The caller is no reader. Does nothing the second time. */
+/* Stop the thread and close all services. Idempotent. The caller must be RCU-offline. */
 void sl_dpdk_control_stop(struct sl_dpdk_control *control);
 
 /** Copy up to SL_NODE_ALARMS_MAX alarms of a DPDK node. Return their number. */
@@ -65,7 +72,7 @@ int sl_dpdk_control_copy_alarms(struct sl_node *node, struct sl_alarm *out);
 /* NULL is ignored. */
 void sl_dpdk_control_destroy(struct sl_dpdk_control *control);
 
-/* The functions by which ports query the node. */
+/* Return the accessors through which the control socket and telemetry query the node. */
 struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *control);
 
 __END_DECLS

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Implements what ports may ask of a node inside another program (lib/api/node_access.h). Seeds,
- * keys and the node's end are the program's business, so operators cannot change them. */
+/*
+ * Implementation of lib/api/node_access.h for an embedded node. The application controls the seeds,
+ * keys, and shutdown, so operators cannot change them.
+ */
 #include <errno.h>
 #include <stdio.h>
 #include <urcu/urcu-qsbr.h>
@@ -18,8 +20,7 @@ static struct sl_key_stats key_stats(const struct sl_dpdk *d)
     return keys;
 }
 
-/* The port is not asked, because the program may be closing it. The engine's core stores what it
- * saw last. */
+/* Use the link state cached by the engine core, because the application may be closing the port. */
 static const char *link_name(const struct sl_runtime *r, uint32_t plane)
 {
     const bool *is_down =
@@ -27,7 +28,7 @@ static const char *link_name(const struct sl_runtime *r, uint32_t plane)
     return __atomic_load_n(is_down, __ATOMIC_RELAXED) ? "down" : "up";
 }
 
-static int info(void *context, struct sl_node_info *out)
+static int get_info(void *context, struct sl_node_info *out)
 {
     struct sl_dpdk_control *c = context;
     const struct sl_dpdk *d = c->dpdk;
@@ -49,7 +50,7 @@ static int info(void *context, struct sl_node_info *out)
     return 0;
 }
 
-static int stats(void *context, struct sl_node_stats *out)
+static int get_stats(void *context, struct sl_node_stats *out)
 {
     const struct sl_dpdk_control *c = context;
     sl_inspection_stats(&c->inspection, out);
@@ -57,7 +58,7 @@ static int stats(void *context, struct sl_node_stats *out)
     return 0;
 }
 
-static int keys(void *context, struct sl_node_keys *out)
+static int get_keys(void *context, struct sl_node_keys *out)
 {
     const struct sl_dpdk_control *c = context;
     sl_inspection_keys(&c->inspection, c->dpdk->sealing != NULL ? &c->dpdk->sealing->node : NULL,
@@ -66,7 +67,7 @@ static int keys(void *context, struct sl_node_keys *out)
 }
 
 /* Waits for the result, because the program's threads collect results from the same ring. */
-static int submit(void *context, const struct sl_command *command)
+static int submit_command(void *context, const struct sl_command *command)
 {
     const struct sl_dpdk_control *c = context;
     const int rc =
@@ -76,12 +77,12 @@ static int submit(void *context, const struct sl_command *command)
     return 0;
 }
 
-static int announce(void *context, const struct sl_service_command *service,
-                    sl_command_done_fn done, void *done_context)
+static int announce_service(void *context, const struct sl_service_command *service,
+                            sl_command_done_fn done, void *done_context)
 {
     const struct sl_command command = {sl_service_announce, service, sizeof(*service), done,
                                        done_context,        0};
-    return submit(context, &command);
+    return submit_command(context, &command);
 }
 
 static int bfd(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
@@ -105,11 +106,11 @@ static int bfd(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t
 struct sl_node_access sl_dpdk_control_access(struct sl_dpdk_control *c)
 {
     struct sl_node_access access = sl_inspection_access(&c->inspection);
-    access.info = info;
-    access.stats = stats;
-    access.submit = submit;
-    access.announce = announce;
-    access.keys = keys;
+    access.info = get_info;
+    access.stats = get_stats;
+    access.submit = submit_command;
+    access.announce = announce_service;
+    access.keys = get_keys;
     SL_NODE_EXPOSE(&access, bfd, .sessions = bfd);
     return access;
 }

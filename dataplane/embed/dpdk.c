@@ -11,7 +11,7 @@
 #include "ports/net/mine.h"
 #include "ports/net/next_hop.h"
 
-/* Least time between two addresses that the node resolves for the program. */
+/* Minimum interval between neighbor resolutions requested by the application. */
 #define RESOLVE_EVERY_NS 100000
 
 struct sl_node *sl_dpdk_node(struct sl_dpdk *d)
@@ -19,21 +19,20 @@ struct sl_node *sl_dpdk_node(struct sl_dpdk *d)
     return d != NULL ? &d->node : NULL;
 }
 
-/* ---- readers ---- */
+/* ---- RCU registration ---- */
 
-/* Number of nodes that this thread works for, not counting nodes that leave liburcu to the
- * program. */
-static __thread unsigned nodes_of_thread;
+/* Reference count of this thread's RCU registration. Nodes with `has_rcu` are not counted. */
+static __thread unsigned rcu_refcount;
 
-static void begin_reading(const struct sl_dpdk *d)
+static void register_rcu_reader(const struct sl_dpdk *d)
 {
-    if (!d->has_rcu && nodes_of_thread++ == 0)
+    if (!d->has_rcu && rcu_refcount++ == 0)
         urcu_qsbr_register_thread();
 }
 
-static void end_reading(const struct sl_dpdk *d)
+static void unregister_rcu_reader(const struct sl_dpdk *d)
 {
-    if (!d->has_rcu && --nodes_of_thread == 0)
+    if (!d->has_rcu && --rcu_refcount == 0)
         urcu_qsbr_unregister_thread();
 }
 
@@ -43,15 +42,15 @@ int sl_dpdk_control(struct sl_dpdk *d, unsigned wait_ms)
         return -EBADF;
     if (d->control->has_thread)
         return -EINVAL;
-    begin_reading(d);
+    register_rcu_reader(d);
     const bool was_online = sl_dpdk_go_offline();
     const int rc = sl_dpdk_control_turn(d->control, wait_ms);
     sl_dpdk_go_back(was_online);
-    end_reading(d);
+    unregister_rcu_reader(d);
     return rc;
 }
 
-/* ---- a worker's beginning and end ---- */
+/* ---- Worker lifecycle ---- */
 
 static bool is_worker(const struct sl_dpdk *d, uint16_t worker)
 {
@@ -59,8 +58,11 @@ static bool is_worker(const struct sl_dpdk *d, uint16_t worker)
            __atomic_load_n(&d->seats[worker].thread, __ATOMIC_RELAXED) == sl_dpdk_thread();
 }
 
-/* NULL: the caller is not this worker, the node is off, or the node has called the caller. */
-static struct sl_worker *worker_of(const struct sl_dpdk *d, uint16_t worker)
+/*
+ * Return the worker, or NULL if this is not its thread, the node is disabled, or the call is
+ * reentrant.
+ */
+static struct sl_worker *get_calling_worker(const struct sl_dpdk *d, uint16_t worker)
 {
     if (!is_worker(d, worker) || sl_guard_is_off(&d->node.guard))
         return NULL;
@@ -68,16 +70,16 @@ static struct sl_worker *worker_of(const struct sl_dpdk *d, uint16_t worker)
     return w->is_inside ? NULL : w;
 }
 
-static int begin(void *worker)
+static int init_worker(void *worker)
 {
     return sl_worker_begin(worker);
 }
 
-static void leave_seat(struct sl_dpdk *d, uint16_t worker)
+static void release_worker_slot(struct sl_dpdk *d, uint16_t worker)
 {
     if (worker == 0)
         sl_changes_end(&d->changes);
-    end_reading(d);
+    unregister_rcu_reader(d);
     /* The application may stop its ports next, and ethdev gives no notice before it does. */
     for (uint32_t plane = 0; plane < SL_PLANES && worker == 0; plane++)
         sl_port_sampler_pause(&d->samplers[plane]);
@@ -94,46 +96,46 @@ int sl_dpdk_begin(struct sl_dpdk *d, uint16_t worker)
     if (!__atomic_compare_exchange_n(&d->seats[worker].thread, &other, sl_dpdk_thread(), false,
                                      __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
         return other == sl_dpdk_thread() ? -EALREADY : -EBUSY;
-    begin_reading(d);
+    register_rcu_reader(d);
     if (worker == 0)
         sl_changes_begin(&d->changes);
     for (uint32_t plane = 0; plane < SL_PLANES && worker == 0; plane++)
         sl_port_sampler_resume(&d->samplers[plane]);
-    const int rc = sl_guard_run(&d->node.guard, begin, d->runtime.workers[worker]);
+    const int rc = sl_guard_run(&d->node.guard, init_worker, d->runtime.workers[worker]);
     if (rc != 0)
-        leave_seat(d, worker);
+        release_worker_slot(d, worker);
     return rc;
 }
 
-/* Resets the poll count, so that the engine does not take this worker for a stalled one. */
-static void forget_polls(struct sl_worker *w)
+/* Reset the poll count, so that the engine does not consider this worker stalled. */
+static void reset_poll_count(struct sl_worker *w)
 {
     __atomic_store_n(&w->load.polls, 0, __ATOMIC_RELAXED);
 }
 
 void sl_dpdk_pause(struct sl_dpdk *d, uint16_t worker)
 {
-    struct sl_worker *w = worker_of(d, worker);
+    struct sl_worker *w = get_calling_worker(d, worker);
     if (w != NULL)
-        forget_polls(w);
+        reset_poll_count(w);
     if (is_worker(d, worker) && !d->has_rcu)
         urcu_qsbr_thread_offline();
 }
 
 void sl_dpdk_resume(struct sl_dpdk *d)
 {
-    if (d != NULL && !d->has_rcu && nodes_of_thread > 0)
+    if (d != NULL && !d->has_rcu && rcu_refcount > 0)
         urcu_qsbr_thread_online();
 }
 
-static int end(void *worker)
+static int fini_worker(void *worker)
 {
     sl_worker_end(worker);
-    forget_polls(worker);
+    reset_poll_count(worker);
     return 0;
 }
 
-/* A node that is off still gives its packets back, so this has a guard of its own. */
+/* Use a separate guard, because even a disabled node must free its mbufs. */
 void sl_dpdk_end(struct sl_dpdk *d, uint16_t worker)
 {
     if (!is_worker(d, worker))
@@ -144,17 +146,17 @@ void sl_dpdk_end(struct sl_dpdk *d, uint16_t worker)
         if (w->is_inside)
             return;
         w->is_inside = true;
-        (void)sl_guard_run(&guard, end, w);
+        (void)sl_guard_run(&guard, fini_worker, w);
         w->is_inside = false;
     }
-    leave_seat(d, worker);
+    release_worker_slot(d, worker);
 }
 
 /* ---- packets ---- */
 
 /* Reinserts VLAN tags that the port has stripped. If that fails for a packet, it does not match the
  * node's VLAN. */
-static void put_tags_back(struct rte_mbuf **packets, unsigned count)
+static void reinsert_vlan_tags(struct rte_mbuf **packets, unsigned count)
 {
     for (unsigned i = 0; i < count; i++) {
         if ((packets[i]->ol_flags & RTE_MBUF_F_RX_VLAN_STRIPPED) != 0)
@@ -169,7 +171,7 @@ struct burst {
     unsigned count;
 };
 
-static int receive(void *argument)
+static int receive_burst(void *argument)
 {
     const struct burst *b = argument;
     const uint64_t now_ns = sl_clock_now(b->worker->clock);
@@ -178,10 +180,11 @@ static int receive(void *argument)
     return 0;
 }
 
-static __attribute__((noinline)) void take(struct sl_dpdk *d, const struct sl_net *net,
-                                           uint16_t worker, struct rte_mbuf **mine, unsigned count)
+static __attribute__((noinline)) void consume_packets(struct sl_dpdk *d, const struct sl_net *net,
+                                                      uint16_t worker, struct rte_mbuf **mine,
+                                                      unsigned count)
 {
-    struct sl_worker *w = worker_of(d, worker);
+    struct sl_worker *w = get_calling_worker(d, worker);
     if (w == NULL) {
         rte_pktmbuf_free_bulk(mine, count);
         return;
@@ -189,18 +192,21 @@ static __attribute__((noinline)) void take(struct sl_dpdk *d, const struct sl_ne
     struct burst burst = {w, sl_worker_receiver(w, net->plane), mine, count};
     struct sl_capture *capture = __atomic_load_n(&d->runtime.capture, __ATOMIC_ACQUIRE);
     if (net->vlan_id != 0)
-        put_tags_back(mine, count);
+        reinsert_vlan_tags(mine, count);
     if (capture != NULL)
         sl_capture_copy(capture, worker, mine, (uint16_t)count, false);
     w->is_inside = true;
-    (void)sl_guard_run(&d->node.guard, receive, &burst);
+    (void)sl_guard_run(&d->node.guard, receive_burst, &burst);
     w->is_inside = false;
 }
 
-/* The packets before `first` are the program's. */
-static __attribute__((noinline)) uint16_t sort_out(struct sl_dpdk *d, const struct sl_net *net,
-                                                   uint16_t worker, struct rte_mbuf **packets,
-                                                   uint16_t first, uint16_t count)
+/*
+ * Process the node's packets from index `first` on, and compact the array. Return the number left
+ * for the application.
+ */
+static __attribute__((noinline)) uint16_t
+extract_node_packets(struct sl_dpdk *d, const struct sl_net *net, uint16_t worker,
+                     struct rte_mbuf **packets, uint16_t first, uint16_t count)
 {
     struct rte_mbuf *mine[SL_BURST];
     unsigned found = 0;
@@ -213,22 +219,22 @@ static __attribute__((noinline)) uint16_t sort_out(struct sl_dpdk *d, const stru
         }
         mine[found++] = m;
         if (found == SL_BURST) {
-            take(d, net, worker, mine, found);
+            consume_packets(d, net, worker, mine, found);
             found = 0;
         }
     }
     if (found > 0)
-        take(d, net, worker, mine, found);
+        consume_packets(d, net, worker, mine, found);
     return left;
 }
 
-/* Most bursts have only IPv4 packets for other addresses, and stay as they are. */
-static inline uint16_t sift(struct sl_dpdk *d, const struct sl_net *net, uint16_t worker,
-                            struct rte_mbuf **packets, uint16_t count)
+/* Fast path: most bursts contain only IPv4 packets for other addresses and are left untouched. */
+static inline uint16_t filter_burst(struct sl_dpdk *d, const struct sl_net *net, uint16_t worker,
+                                    struct rte_mbuf **packets, uint16_t count)
 {
     for (size_t i = 0; i < count; i++) {
         if (unlikely(!sl_net_is_others_ipv4(net, packets[i])))
-            return sort_out(d, net, worker, packets, (uint16_t)i, count);
+            return extract_node_packets(d, net, worker, packets, (uint16_t)i, count);
     }
     return count;
 }
@@ -237,7 +243,7 @@ uint16_t sl_dpdk_rx(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf **packet
 {
     if (unlikely(d == NULL || packets == NULL))
         return packets != NULL ? count : 0;
-    return sift(d, &d->runtime.net, worker, packets, count);
+    return filter_burst(d, &d->runtime.net, worker, packets, count);
 }
 
 uint16_t sl_dpdk_rx_second(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf **packets,
@@ -245,13 +251,13 @@ uint16_t sl_dpdk_rx_second(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf *
 {
     if (unlikely(d == NULL || packets == NULL || d->runtime.host.port_count < SL_PLANES))
         return packets != NULL ? count : 0;
-    return sift(d, &d->runtime.second_net, worker, packets, count);
+    return filter_burst(d, &d->runtime.second_net, worker, packets, count);
 }
 
 /* ---- MAC addresses ---- */
 
-/* One address waits at a time. A caller whose address found no room asks again anyway. */
-static void want_mac(struct sl_wanted_mac *wanted, uint32_t plane, const uint8_t next_hop[16])
+/* Only one request can be pending. Others are dropped, because their callers will retry. */
+static void request_mac(struct sl_wanted_mac *wanted, uint32_t plane, const uint8_t next_hop[16])
 {
     uint32_t state = SL_WANTED_NONE;
     if (__atomic_load_n(&wanted->state, __ATOMIC_RELAXED) != state ||
@@ -263,7 +269,7 @@ static void want_mac(struct sl_wanted_mac *wanted, uint32_t plane, const uint8_t
     __atomic_store_n(&wanted->state, SL_WANTED_READY, __ATOMIC_RELEASE);
 }
 
-static void resolve_wanted(struct sl_dpdk *d, uint64_t now_ns)
+static void resolve_requested_mac(struct sl_dpdk *d, uint64_t now_ns)
 {
     struct sl_wanted_mac *wanted = &d->wanted;
     if (__atomic_load_n(&wanted->state, __ATOMIC_ACQUIRE) != SL_WANTED_READY ||
@@ -291,25 +297,25 @@ bool sl_dpdk_mac(const struct sl_dpdk *d, const struct sl_endpoint *to, uint8_t 
         return true;
     }
     if (!p->net->shares_address)
-        want_mac((struct sl_wanted_mac *)(uintptr_t)&d->wanted, to->plane, next_hop);
+        request_mac((struct sl_wanted_mac *)(uintptr_t)&d->wanted, to->plane, next_hop);
     return false;
 }
 
-/* ---- turns ---- */
+/* ---- Polling ---- */
 
-static int turn(void *argument)
+static int poll_worker(void *argument)
 {
-    const struct sl_dpdk_seat *seat = argument;
-    struct sl_dpdk *d = seat->dpdk;
-    struct sl_worker *w = d->runtime.workers[seat - d->seats];
+    const struct sl_dpdk_seat *slot = argument;
+    struct sl_dpdk *d = slot->dpdk;
+    struct sl_worker *w = d->runtime.workers[slot - d->seats];
     const unsigned received = w->received;
     sl_count(&w->load.polls, 1);
-    if (seat != d->seats)
+    if (slot != d->seats)
         return sl_worker_turn(w, received, sl_clock_now(w->clock));
     sl_clock_keep(&d->runtime.clock);
     const uint64_t now_ns = sl_clock_now(w->clock);
     const bool found = sl_worker_turn(w, received, now_ns);
-    resolve_wanted(d, now_ns);
+    resolve_requested_mac(d, now_ns);
     if (d->peers.count > 0 && sl_bfd_peers_look(&d->peers))
         __atomic_store_n(&d->node.peer_changes, d->node.peer_changes + 1, __ATOMIC_RELEASE);
     return found;
@@ -317,11 +323,11 @@ static int turn(void *argument)
 
 bool sl_dpdk_poll(struct sl_dpdk *d, uint16_t worker)
 {
-    struct sl_worker *w = worker_of(d, worker);
+    struct sl_worker *w = get_calling_worker(d, worker);
     bool found = false;
     if (likely(w != NULL)) {
         w->is_inside = true;
-        found = sl_guard_run(&d->node.guard, turn, &d->seats[worker]) > 0;
+        found = sl_guard_run(&d->node.guard, poll_worker, &d->seats[worker]) > 0;
         w->is_inside = false;
     } else if (!is_worker(d, worker) || !sl_guard_is_off(&d->node.guard)) {
         return false;
@@ -331,10 +337,10 @@ bool sl_dpdk_poll(struct sl_dpdk *d, uint16_t worker)
     return found;
 }
 
-/* Nothing wakes worker 0 for what other threads hand over, so it looks by itself. */
+/* Other threads cannot wake worker 0 when they queue work for it, so bound its sleep. */
 uint64_t sl_dpdk_deadline(const struct sl_dpdk *d, uint16_t worker)
 {
-    const struct sl_worker *w = worker_of(d, worker);
+    const struct sl_worker *w = get_calling_worker(d, worker);
     if (w == NULL)
         return UINT64_MAX;
     const uint64_t now_ns = sl_clock_now(w->clock);
@@ -343,6 +349,6 @@ uint64_t sl_dpdk_deadline(const struct sl_dpdk *d, uint16_t worker)
         return now_ns;
     const uint64_t deadline_ns = sl_worker_deadline(w, now_ns);
     const bool gets_frames = d->runtime.worker_count > 1 || d->trust != NULL;
-    const uint64_t look_ns = now_ns + (gets_frames ? SL_IDLE_SLEEP_MAX_NS : SL_IDLE_WAIT_MAX_NS);
-    return worker == 0 ? RTE_MIN(deadline_ns, look_ns) : deadline_ns;
+    const uint64_t poll_ns = now_ns + (gets_frames ? SL_IDLE_SLEEP_MAX_NS : SL_IDLE_WAIT_MAX_NS);
+    return worker == 0 ? RTE_MIN(deadline_ns, poll_ns) : deadline_ns;
 }

@@ -1,23 +1,23 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Looks for signs that this machine was put back to a snapshot, moved or cloned, and says in the
- * log when the node seals under new keys for that reason (lib/crypto/seal/key_epoch.h). Control
- * thread.
+/*
+ * Detects that the VM was restored from a snapshot, migrated, or cloned, and starts a new key epoch
+ * (lib/crypto/seal/key_epoch.h). Logs every epoch change. Runs on the control thread.
  */
 #include "lib/crypto/seal/seal.h"
 
 __BEGIN_DECLS
 
 struct sl_key_epoch_mgr {
-    int vm_clock;        /* platform/machine.h; or -errno */
+    int vm_clock;        /* descriptor from sl_vm_clock_open(), or -errno */
     uint64_t generation; /* the virtual machine's generation at the last check */
     uint32_t salt;       /* the boot salt at the last poll */
 };
 
-/* vm_clock: SL_VM_CLOCK_PATH, or a test's file. */
+/* `vm_clock` is SL_VM_CLOCK_PATH, except in tests. */
 void sl_key_epoch_mgr_open(struct sl_key_epoch_mgr *mgr, const char *vm_clock);
 
-/* Call it once a second. zero_us: see sl_key_epoch_note_wall(). */
+/* Call once per second. `zero_us` is the wall-clock time at the engine's time 0. */
 void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *mgr, struct sl_seal_node *node,
                            uint64_t zero_us);
 

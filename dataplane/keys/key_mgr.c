@@ -15,7 +15,7 @@
 #include "ports/os/log.h"
 #include "ports/os/loop.h"
 
-#define HANGS "key file: its file system or the process starling-broker is not responding"
+#define HANG_MESSAGE "key file: its file system or the process starling-broker is not responding"
 
 static int create_store(struct sl_key_mgr *k, uint64_t wall_s)
 {
@@ -32,30 +32,29 @@ static int create_store(struct sl_key_mgr *k, uint64_t wall_s)
     return -ENOMEM;
 }
 
-static int check_suites(const struct sl_key_mgr *k, const struct sl_key_ring *ring, char *why)
+static int check_suites(const struct sl_key_mgr *k, const struct sl_key_ring *ring, char *errbuf)
 {
     const char *suite = sl_key_store_missing_suite(k->store, ring);
     if (suite == NULL)
         return 0;
     return sl_refuse(
-        ENOPKG, why, SL_KEY_FILE_WHY,
+        ENOPKG, errbuf, SL_KEY_FILE_WHY,
         "key file %s: no library can do %s on this machine; make a key of another suite", k->path,
         suite);
 }
 
-/* A name without a slash is that of a credential, which systemd gives to its service alone
- * (systemd.exec(5), LoadCredential=). */
+/* A name without a slash refers to a systemd credential; see LoadCredential= in systemd.exec(5). */
 bool sl_key_mgr_find_file(const char *name, char path[PATH_MAX])
 {
-    const char *folder = getenv("CREDENTIALS_DIRECTORY");
+    const char *dir = getenv("CREDENTIALS_DIRECTORY");
     const bool is_credential = strchr(name, '/') == NULL;
-    if (is_credential && folder == NULL)
+    if (is_credential && dir == NULL)
         return false;
-    snprintf(path, PATH_MAX, "%s%s%s", is_credential ? folder : "", is_credential ? "/" : "", name);
+    snprintf(path, PATH_MAX, "%s%s%s", is_credential ? dir : "", is_credential ? "/" : "", name);
     return true;
 }
 
-static int refuse_credential(const char *name)
+static int log_missing_credential(const char *name)
 {
     SL_LOG(SL_LOG_ERROR,
            "security.key_file = %s is a systemd credential, but systemd gave this process none; "
@@ -69,20 +68,20 @@ static int open_file(void *path)
     return sl_broker_read(path);
 }
 
-static int load(struct sl_key_mgr *k, struct sl_config *config, gid_t group)
+static int load_initial_keys(struct sl_key_mgr *k, struct sl_config *config, gid_t group)
 {
-    char why[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_WHY];
     struct sl_key_ring *ring = sl_key_store_clear_spare(k->store);
     k->file = (struct sl_key_follower){
         .open = open_file, .context = k->path, .path = k->path, .user = sl_key_user_of_process()};
-    /* Other users of the system are in the group of nobody. */
+    /* Do not trust the group of `nobody`, which other system users share. */
     if (group != SL_NOBODY && k->file.user.group_count < SL_KEY_USER_GROUPS_MAX)
         k->file.user.groups[k->file.user.group_count++] = group;
-    int rc = sl_key_follower_read(&k->file, ring, why);
+    int rc = sl_key_follower_read(&k->file, ring, errbuf);
     if (rc == 0)
-        rc = check_suites(k, ring, why);
+        rc = check_suites(k, ring, errbuf);
     if (rc != 0) {
-        SL_LOG(SL_LOG_ERROR, "%s", why);
+        SL_LOG(SL_LOG_ERROR, "%s", errbuf);
         return rc;
     }
     sl_key_store_activate(k->store, 0);
@@ -96,12 +95,13 @@ int sl_key_mgr_open(struct sl_key_mgr *k, struct sl_options *options, gid_t grou
     memset(k, 0, sizeof(*k));
     if (options->security == SL_SECURITY_OFF)
         return 0;
-    int rc =
-        sl_key_mgr_find_file(options->key_file, k->path) ? 0 : refuse_credential(options->key_file);
+    int rc = sl_key_mgr_find_file(options->key_file, k->path)
+                 ? 0
+                 : log_missing_credential(options->key_file);
     if (rc == 0)
         rc = create_store(k, wall_s);
     if (rc == 0)
-        rc = load(k, &options->config, group);
+        rc = load_initial_keys(k, &options->config, group);
     if (rc != 0)
         sl_key_mgr_close(k);
     return rc;
@@ -149,9 +149,9 @@ struct sl_key_stats sl_key_mgr_stats(const struct sl_key_mgr *k)
     return sl_key_store_stats(k->store);
 }
 
-/* ---- changes of the file ---- */
+/* ---- Key file changes ---- */
 
-static void publish(struct sl_key_mgr *k, const struct sl_key_ring *found, uint64_t now_ns)
+static void publish_ring(struct sl_key_mgr *k, const struct sl_key_ring *found, uint64_t now_ns)
 {
     char ids[5 * SL_RING_KEYS_MAX + 1] = "";
     struct sl_key_ring *next = memcpy(sl_key_store_clear_spare(k->store), found, sizeof(*found));
@@ -165,7 +165,7 @@ static void publish(struct sl_key_mgr *k, const struct sl_key_ring *found, uint6
            k->path, next->keys[0].id, ids);
 }
 
-static void finish_note(void *context, uint64_t token, int result)
+static void on_keys_advertised(void *context, uint64_t token, int result)
 {
     struct sl_key_mgr *k = context;
     (void)token;
@@ -173,19 +173,19 @@ static void finish_note(void *context, uint64_t token, int result)
 }
 
 /* After a failure the next poll tries again. */
-static void note_keys(struct sl_key_mgr *k, struct sl_runtime *runtime)
+static void advertise_keys(struct sl_key_mgr *k, struct sl_runtime *runtime)
 {
-    const struct sl_key_note note = sl_key_ring_note(k->store->node.ring);
+    const struct sl_key_note info = sl_key_ring_note(k->store->node.ring);
     const struct sl_command command = {.run = sl_engine_note_keys,
-                                       .arguments = &note,
-                                       .bytes = sizeof(note),
-                                       .done = finish_note,
+                                       .arguments = &info,
+                                       .bytes = sizeof(info),
+                                       .done = on_keys_advertised,
                                        .context = k};
     k->is_noted = sl_command_submit(&runtime->commands, &command) == 0;
 }
 
-/* The disk thread's job. */
-static int look_at_file(void *mgr)
+/* Runs on the disk thread. */
+static int poll_key_file(void *mgr)
 {
     struct sl_key_mgr *k = mgr;
     const int rc = sl_key_follower_look(&k->file, sl_loop_now_ns(), &k->store->file_ring, k->why);
@@ -194,7 +194,7 @@ static int look_at_file(void *mgr)
 
 int sl_key_mgr_follow(struct sl_key_mgr *k)
 {
-    k->disk = (struct sl_disk_thread){.job = look_at_file, .context = k};
+    k->disk = (struct sl_disk_thread){.job = poll_key_file, .context = k};
     return sl_disk_thread_open(&k->disk);
 }
 
@@ -205,23 +205,23 @@ void sl_key_mgr_poll(struct sl_key_mgr *k, struct sl_runtime *runtime, struct sl
         return;
     k->hangs = sl_disk_thread_take(&k->disk, &rc) && k->disk.began_ns != 0;
     if (rc == 0 && !sl_key_ring_equal(&k->store->file_ring, k->store->node.ring))
-        publish(k, &k->store->file_ring, sl_clock_now(&runtime->clock));
+        publish_ring(k, &k->store->file_ring, sl_clock_now(&runtime->clock));
     if (rc == 0)
         sl_monitor_report_key_file(alarms, NULL);
     else if (rc != -EINPROGRESS)
-        sl_monitor_report_key_file(alarms, k->hangs ? HANGS : k->why);
+        sl_monitor_report_key_file(alarms, k->hangs ? HANG_MESSAGE : k->why);
     if (k->disk.began_ns == 0)
         sl_disk_thread_begin(&k->disk);
     if (!k->is_noted)
-        note_keys(k, runtime);
+        advertise_keys(k, runtime);
 }
 
 bool sl_key_mgr_has_file(struct sl_key_mgr *k)
 {
-    char why[SL_KEY_FILE_WHY];
-    struct sl_key_ring *there = sl_key_store_clear_spare(k->store);
-    const bool is_equal = !k->hangs && sl_key_follower_read(&k->file, there, why) == 0 &&
-                          sl_key_ring_equal(there, k->store->node.ring);
-    explicit_bzero(there, sizeof(*there));
+    char errbuf[SL_KEY_FILE_WHY];
+    struct sl_key_ring *on_disk = sl_key_store_clear_spare(k->store);
+    const bool is_equal = !k->hangs && sl_key_follower_read(&k->file, on_disk, errbuf) == 0 &&
+                          sl_key_ring_equal(on_disk, k->store->node.ring);
+    explicit_bzero(on_disk, sizeof(*on_disk));
     return is_equal;
 }

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The node's key ring. It follows the key file, and publishes each change to the workers and, as a
- * key note, to the members. Control thread, registered with RCU and offline.
+ * Key ring manager. Watches the key file, publishes each new ring to the workers with RCU, and
+ * advertises the key fingerprints in this node's claim. Runs on the control thread, registered with
+ * RCU and offline.
  */
 #include <limits.h>
 #include <stdint.h>
@@ -18,45 +19,56 @@
 __BEGIN_DECLS
 
 struct sl_key_mgr {
-    char path[PATH_MAX]; /* empty: frames are in the clear */
+    char path[PATH_MAX]; /* empty if encryption is off */
     struct sl_key_follower file;
-    bool is_noted; /* the engine has the note of the ring in force, or is about to get it */
+    bool is_noted;              /* the current fingerprints have been submitted to the engine */
     struct sl_key_store *store; /* NULL without encryption */
-    struct sl_disk_thread disk; /* reads the file into the store, with the reason in `why` */
+    struct sl_disk_thread disk; /* reads the key file and reports errors in `errbuf` */
     char why[SL_KEY_FILE_WHY];
-    bool hangs; /* that read is late */
+    bool hangs; /* that read is overdue */
 };
 
-/* Writes the path that security.key_file = `name` stands for. false: systemd has given no such
- * credential. */
+/*
+ * Resolve security.key_file to a path. Return false if it names a systemd credential but this
+ * process has no credentials directory.
+ */
 bool sl_key_mgr_find_file(const char *name, char path[PATH_MAX]);
 
-/* Loads the keys that the options name, and sets options->config.keys. group: the node's own once
- * it is up. wall_s: seconds since 1970. 0, or -errno after logging one line. */
+/*
+ * Load the key file and set options->config.keys. `group` is the daemon's group after it drops
+ * privileges, and `wall_s` is the Unix time. Return 0, or log the error and return -errno.
+ */
 int sl_key_mgr_open(struct sl_key_mgr *mgr, struct sl_options *options, gid_t group,
                     uint64_t wall_s);
 void sl_key_mgr_close(struct sl_key_mgr *mgr);
 
-/* Logs how frames are sealed, or that they are not. */
+/* Log the active key and cipher, or warn that encryption is off. */
 void sl_key_mgr_announce(const struct sl_key_mgr *mgr);
 
-/* What the lanes seal with; NULL: nothing. */
+/* Return the encryption state shared by the lanes, or NULL if encryption is off. */
 struct sl_seal_node *sl_key_mgr_node(struct sl_key_mgr *mgr);
 
-/* One line for people, such as "encrypted, key 52e2, AES-128-GCM by intel-ipsec-mb". */
+/* Format a one-line summary of the active key and cipher for `starling info`. */
 void sl_key_mgr_describe(const struct sl_key_mgr *mgr, char *out, size_t out_bytes);
 
 struct sl_key_stats sl_key_mgr_stats(const struct sl_key_mgr *mgr);
 
-/* Opens keeper->disk, which the caller must close. 0, or -errno after logging one line. */
+/*
+ * Start the mgr->disk thread, which the caller must close. Return 0, or log the error and return
+ * -errno.
+ */
 int sl_key_mgr_follow(struct sl_key_mgr *mgr);
 
-/* Call it every SL_KEY_FILE_LOOK_MS. It puts the keys that the last look has found in force, wipes
- * the old ones, and begins the next look. A bad file is an alarm, and changes nothing. */
+/*
+ * Activate the keys from the last read, wipe the old ones, and start the next read. An invalid file
+ * raises an alarm and changes nothing. Call every SL_KEY_FILE_LOOK_MS.
+ */
 void sl_key_mgr_poll(struct sl_key_mgr *mgr, struct sl_runtime *runtime, struct sl_alarms *alarms);
 
-/* Reads the file now, unless its disk is known to hang. Returns whether it is good, and has the
- * keys that are in force. */
+/*
+ * Read the key file synchronously and return true if it matches the active ring. Return false
+ * without reading if the disk is known to hang.
+ */
 bool sl_key_mgr_has_file(struct sl_key_mgr *mgr);
 
 __END_DECLS

@@ -17,7 +17,7 @@
 #include "ports/control/times.h"
 #include "ports/os/clocks.h"
 
-#define BRIDGE_EVERY_NS SL_SECOND_NS
+#define DUAL_STACK_CACHE_NS SL_SECOND_NS
 
 static void copy_text(char *out, size_t out_bytes, const char *text, size_t bytes)
 {
@@ -27,32 +27,31 @@ static void copy_text(char *out, size_t out_bytes, const char *text, size_t byte
     out[bytes] = '\0';
 }
 
-static bool has_both(const struct sl_identity *identity)
+static bool is_dual_stack(const struct sl_identity *identity)
 {
     return sl_endpoint_is_set(&identity->v4) && sl_endpoint_is_set(&identity->v6);
 }
 
-/* Whether a live member has addresses of both families. Searches at most once a second, because it
- * may have to read all of a large table. */
-static bool has_bridge(struct sl_inspection *n)
+/* Cache the result for a second, because the search may scan the whole member table. */
+static bool has_dual_stack_member(struct sl_inspection *n)
 {
     struct sl_view_range range;
     struct sl_view_item item;
     uint64_t now_ns = sl_clock_now(&n->runtime->clock);
     if (now_ns < n->bridge_due_ns)
         return n->has_bridge;
-    n->bridge_due_ns = now_ns + BRIDGE_EVERY_NS;
+    n->bridge_due_ns = now_ns + DUAL_STACK_CACHE_NS;
     n->has_bridge = false;
     sl_view_range_begin(&range, sl_engine_view(n->runtime->loop.engine), 0, UINT64_MAX);
     while (!n->has_bridge && sl_view_range_next(&range, &item)) {
         struct sl_identity identity = sl_cold_identity(item.cold);
-        n->has_bridge = sl_word_is_live(item.word) && has_both(&identity);
+        n->has_bridge = sl_word_is_live(item.word) && is_dual_stack(&identity);
     }
     return n->has_bridge;
 }
 
-/* A live member that has no address family in common with this node. */
-static bool is_of_other_family(const struct sl_inspection *n, const struct sl_member_info *m)
+/* Return true for a live member that has no address family in common with this node. */
+static bool lacks_common_family(const struct sl_inspection *n, const struct sl_member_info *m)
 {
     const struct sl_config *c = n->config;
     bool shares = (sl_endpoint_is_set(&c->v4) && sl_endpoint_is_set(&m->v4)) ||
@@ -61,15 +60,18 @@ static bool is_of_other_family(const struct sl_inspection *n, const struct sl_me
     return !m->self && !shares && sl_word_is_live(m->word);
 }
 
-static void version_fill(struct sl_member_info *m, const struct sl_identity *identity)
+static void fill_version(struct sl_member_info *m, const struct sl_identity *identity)
 {
-    const struct sl_setup_note note = sl_identity_setup_note(identity);
-    const uint8_t *v = note.version;
+    const struct sl_setup_note setup = sl_identity_setup_note(identity);
+    const uint8_t *v = setup.version;
     if ((v[0] | v[1] | v[2]) != 0)
         snprintf(m->version, sizeof(m->version), "%u.%u.%u", v[0], v[1], v[2]);
 }
 
-/* Reads each event once, however many members are listed. false: no memory. */
+/*
+ * Index new events by member, so that listing members reads each event only once. Return false if
+ * out of memory.
+ */
 static bool index_accusations(struct sl_inspection *n)
 {
     const struct sl_view *view = sl_engine_view(n->runtime->loop.engine);
@@ -89,8 +91,8 @@ static bool index_accusations(struct sl_inspection *n)
     return true;
 }
 
-/* Takes the accuser from the event that set the member's word, if the feed still has that. */
-static void accuser_fill(struct sl_inspection *n, struct sl_member_info *m, uint32_t slot)
+/* Get the accuser from the event that set the member's state word, if it is still in the feed. */
+static void fill_accuser(struct sl_inspection *n, struct sl_member_info *m, uint32_t slot)
 {
     const bool is_accused = sl_word_status(m->word) == SL_SUSPECT || m->status == SL_STATUS_DEAD ||
                             m->status == SL_STATUS_REMOVED;
@@ -106,13 +108,13 @@ static void accuser_fill(struct sl_inspection *n, struct sl_member_info *m, uint
 }
 
 /* The thread must be RCU-online. */
-static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
-                        const struct sl_view_item *item)
+static void fill_member_info(struct sl_inspection *n, struct sl_member_info *m,
+                             const struct sl_view_item *item)
 {
     const struct sl_engine *engine = n->runtime->loop.engine;
     struct sl_identity identity = sl_cold_identity(item->cold);
     sl_census_describe(engine, item, m);
-    version_fill(m, &identity);
+    fill_version(m, &identity);
     m->tags_truncated =
         !sl_tags_read(sl_engine_soft(engine), m->id, sl_clock_now(&n->runtime->clock), m->tags);
     if (identity.zone_bytes > 0)
@@ -120,15 +122,16 @@ static void member_fill(struct sl_inspection *n, struct sl_member_info *m,
     else
         copy_text(m->zone, sizeof(m->zone), "default", 7);
     /* A member of the other family can be probed only through a member that has both families. */
-    m->indirect = (is_of_other_family(n, m) && has_bridge(n)) ||
+    m->indirect = (lacks_common_family(n, m) && has_dual_stack_member(n)) ||
                   (sl_word_is_live(m->word) && sl_indirect_is_needed(engine, m->id));
     m->service = (uint8_t)sl_service_of(engine, m->id);
     sl_service_get_failed_checks(engine, m->id, sl_clock_now(&n->runtime->clock), m->failed_checks);
     m->refused = sl_engine_refused(engine, m->id);
-    accuser_fill(n, m, item->slot);
+    fill_accuser(n, m, item->slot);
 }
 
-static bool may_skip(const struct sl_inspection *n, const struct sl_member_query *q, uint32_t slice)
+static bool can_skip_slice(const struct sl_inspection *n, const struct sl_member_query *q,
+                           uint32_t slice)
 {
     if (q->slices != NULL && !q->slices[slice])
         return true;
@@ -136,8 +139,8 @@ static bool may_skip(const struct sl_inspection *n, const struct sl_member_query
            !sl_slice_has_changed(&n->runtime->slices, slice, n->census.generation);
 }
 
-static int node_search(void *context, const struct sl_member_query *q, struct sl_member_info *out,
-                       uint32_t count)
+static int search_members(void *context, const struct sl_member_query *q,
+                          struct sl_member_info *out, uint32_t count)
 {
     struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
@@ -153,26 +156,26 @@ static int node_search(void *context, const struct sl_member_query *q, struct sl
     urcu_qsbr_thread_online();
     for (uint64_t end_id; after_id < last_id && found < count; after_id = end_id) {
         end_id = RTE_MIN(last_id, (after_id + 1) | (SL_SLICE_IDS - 1));
-        if (may_skip(n, q, (uint32_t)(end_id / SL_SLICE_IDS)))
+        if (can_skip_slice(n, q, (uint32_t)(end_id / SL_SLICE_IDS)))
             continue;
         sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, end_id);
         while (found < count && sl_view_range_next(&range, &item)) {
             if (!q->only_unwell ||
                 sl_census_is_unwell(engine, item.id, sl_census_status(engine, &item)))
-                member_fill(n, &out[found++], &item);
+                fill_member_info(n, &out[found++], &item);
         }
     }
     urcu_qsbr_thread_offline();
     return (int)found;
 }
 
-static int node_members(void *context, uint64_t after_id, struct sl_member_info *out,
+static int list_members(void *context, uint64_t after_id, struct sl_member_info *out,
                         uint32_t count)
 {
-    return node_search(context, &(struct sl_member_query){.after_id = after_id}, out, count);
+    return search_members(context, &(struct sl_member_query){.after_id = after_id}, out, count);
 }
 
-static uint64_t node_changes(void *context, uint64_t since, bool slices[SL_SLICES])
+static uint64_t get_changed_slices(void *context, uint64_t since, bool slices[SL_SLICES])
 {
     const struct sl_runtime *r = ((struct sl_inspection *)context)->runtime;
     const uint64_t generation = sl_engine_generation(r->loop.engine);
@@ -181,7 +184,7 @@ static uint64_t node_changes(void *context, uint64_t since, bool slices[SL_SLICE
     return generation;
 }
 
-static void self_fill(struct sl_inspection *n, struct sl_member_info *self)
+static void fill_self_info(struct sl_inspection *n, struct sl_member_info *self)
 {
     const struct sl_engine *engine = n->runtime->loop.engine;
     struct sl_view_item item = {.id = sl_engine_self_id(engine)};
@@ -190,7 +193,7 @@ static void self_fill(struct sl_inspection *n, struct sl_member_info *self)
     if (item.slot != SL_SLOT_NONE)
         item.cold = sl_view_cold(sl_engine_view(engine), item.slot);
     if (item.cold != NULL)
-        member_fill(n, self, &item);
+        fill_member_info(n, self, &item);
     urcu_qsbr_thread_offline();
 }
 
@@ -220,7 +223,7 @@ void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
     const struct sl_view_summary *summary = sl_view_summary(sl_engine_view(engine));
     const struct sl_engine_reader reader = sl_inspection_reader(n);
     memset(info, 0, sizeof(*info));
-    self_fill(n, &info->self);
+    fill_self_info(n, &info->self);
     sl_census_take(&n->census, &reader);
     memcpy(info->members_by_status, n->census.by_status, sizeof(info->members_by_status));
     copy_text(info->cluster, sizeof(info->cluster), n->config->cluster_name,
@@ -272,8 +275,8 @@ void sl_inspection_stats(const struct sl_inspection *n, struct sl_node_stats *st
             sl_neighbors_unanswered(r->host.ports[i].neighbors);
 }
 
-static int node_refused(void *context, enum sl_drop reason, struct sl_endpoint *from,
-                        uint16_t *key_id)
+static int get_drop_source(void *context, enum sl_drop reason, struct sl_endpoint *from,
+                           uint16_t *key_id)
 {
     const struct sl_inspection *n = context;
     int found = 0;
@@ -282,7 +285,7 @@ static int node_refused(void *context, enum sl_drop reason, struct sl_endpoint *
     return found;
 }
 
-static int node_event(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out)
+static int next_event(void *context, struct sl_event_cursor *cursor, struct sl_feed_event *out)
 {
     struct sl_inspection *n = context;
     const char *self_name = n->config->name;
@@ -298,11 +301,11 @@ struct sl_node_access sl_inspection_access(struct sl_inspection *inspection)
     struct sl_node_access access = {
         .context = inspection,
         .histogram = node_histogram,
-        .refused = node_refused,
-        .members = node_members,
-        .search = node_search,
-        .changes = node_changes,
-        .event = node_event,
+        .refused = get_drop_source,
+        .members = list_members,
+        .search = search_members,
+        .changes = get_changed_slices,
+        .event = next_event,
     };
     sl_inspection_add_state(&access);
     sl_inspection_add_capture(&access);

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Gives ports access to the node's packets. */
+/* Control-plane accessors for packet capture. */
 #include <errno.h>
 
 #include "dataplane/datapath/capture.h"
 #include "dataplane/monitor/inspection_private.h"
 #include "ports/os/clocks.h"
 
-static int inspection_capture(void *context, struct sl_capture **out)
+static int start_capture(void *context, struct sl_capture **out)
 {
     const struct sl_inspection *n = context;
     struct sl_runtime *r = n->runtime;
@@ -28,13 +28,13 @@ static int inspection_capture(void *context, struct sl_capture **out)
     return error;
 }
 
-static const struct sl_node_packet *inspection_captured(void *context, struct sl_capture *capture)
+static const struct sl_node_packet *next_captured_packet(void *context, struct sl_capture *capture)
 {
     (void)context;
     return sl_capture_next(capture);
 }
 
-static void inspection_capture_end(void *context, struct sl_capture *capture)
+static void stop_capture(void *context, struct sl_capture *capture)
 {
     const struct sl_inspection *n = context;
     __atomic_store_n(&n->runtime->capture, NULL, __ATOMIC_RELEASE);
@@ -43,7 +43,7 @@ static void inspection_capture_end(void *context, struct sl_capture *capture)
 
 void sl_inspection_add_capture(struct sl_node_access *access)
 {
-    access->capture = inspection_capture;
-    access->captured = inspection_captured;
-    access->capture_end = inspection_capture_end;
+    access->capture = start_capture;
+    access->captured = next_captured_packet;
+    access->capture_end = stop_capture;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Compares this node's keys with the key notes of all members (lib/api/key_note.h). */
+/* Compares this node's key ring with the key fingerprints that the members advertise. */
 #include <stdio.h>
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
@@ -9,10 +9,10 @@
 
 _Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "room for a whole ring");
 
-/* Members read in one RCU critical section; between two sections, memory can be freed. */
-#define MEMBERS_AT_ONCE 512
+/* Members per RCU read-side critical section, which bounds the delay to reclamation. */
+#define MEMBER_BATCH 512
 
-/* Within this time, a node that no member can read any more suspects one of them. */
+/* Time within which a node whose packets no member can decrypt starts to suspect them. */
 #define ISOLATED_NS (10 * SL_SECOND_NS)
 
 struct survey {
@@ -21,43 +21,48 @@ struct survey {
     struct sl_node_keys *out;
 };
 
-/* A member without a note has one key. If it answers, that is the key that this node seals with. */
-static struct sl_key_note note_of(const struct survey *s, const struct sl_view_item *member)
+/*
+ * A member that advertises no fingerprints has a single key. If it is alive, that must be this
+ * node's primary key.
+ */
+static struct sl_key_note member_key_info(const struct survey *s, const struct sl_view_item *member)
 {
     const struct sl_identity identity = sl_cold_identity(member->cold);
-    struct sl_key_note note = sl_identity_key_note(&identity);
-    if (note.count == 0 && sl_word_status(member->word) == SL_ALIVE)
-        note = (struct sl_key_note){.count = 1, .fingerprints = {s->own.fingerprints[0]}};
-    return note;
+    struct sl_key_note info = sl_identity_key_note(&identity);
+    if (info.count == 0 && sl_word_status(member->word) == SL_ALIVE)
+        info = (struct sl_key_note){.count = 1, .fingerprints = {s->own.fingerprints[0]}};
+    return info;
 }
 
-static bool has_key(const struct sl_key_note *note, uint32_t fingerprint)
+static bool has_key(const struct sl_key_note *info, uint32_t fingerprint)
 {
-    for (uint32_t i = 0; i < note->count; i++) {
-        if (note->fingerprints[i] == fingerprint)
+    for (uint32_t i = 0; i < info->count; i++) {
+        if (info->fingerprints[i] == fingerprint)
             return true;
     }
     return false;
 }
 
-/* Counts a member for each key that it has. Returns whether it has just this node's keys, and
- * seals with the same one. */
-static bool count_keys(const struct survey *s, const struct sl_key_note *note)
+/*
+ * Add a member to the count of each key that it has. Return true if it has the same keys and the
+ * same primary key as this node.
+ */
+static bool count_keys(const struct survey *s, const struct sl_key_note *info)
 {
     uint32_t shared = 0;
     for (uint32_t i = 0; i < s->own.count; i++) {
-        if (!has_key(note, s->own.fingerprints[i]))
+        if (!has_key(info, s->own.fingerprints[i]))
             continue;
         shared++;
         s->out->keys[i].accepting_count++;
-        s->out->keys[i].sealing_count += note->fingerprints[0] == s->own.fingerprints[i];
+        s->out->keys[i].sealing_count += info->fingerprints[0] == s->own.fingerprints[i];
     }
-    return shared == s->own.count && shared == note->count &&
-           note->fingerprints[0] == s->own.fingerprints[0];
+    return shared == s->own.count && shared == info->count &&
+           info->fingerprints[0] == s->own.fingerprints[0];
 }
 
-static void add_behind(struct sl_node_keys *out, const struct sl_view_item *member,
-                       enum sl_member_status status, const struct sl_key_note *note)
+static void add_out_of_sync_member(struct sl_node_keys *out, const struct sl_view_item *member,
+                                   enum sl_member_status status, const struct sl_key_note *info)
 {
     const struct sl_identity identity = sl_cold_identity(member->cold);
     if (out->behind_count++ >= SL_NODE_KEYS_BEHIND_MAX)
@@ -65,13 +70,15 @@ static void add_behind(struct sl_node_keys *out, const struct sl_view_item *memb
     struct sl_node_key_behind *behind = &out->behind[out->behind_count - 1];
     snprintf(behind->name, sizeof(behind->name), "%.*s", identity.name_bytes, identity.name);
     behind->status = (uint8_t)status;
-    behind->count = (uint8_t)note->count;
-    for (uint32_t i = 0; i < note->count; i++)
-        behind->ids[i] = sl_key_id(note->fingerprints[i]);
+    behind->count = (uint8_t)info->count;
+    for (uint32_t i = 0; i < info->count; i++)
+        behind->ids[i] = sl_key_id(info->fingerprints[i]);
 }
 
-/* A member that does not answer is behind whatever its last note says: it may have restarted with
- * another file. */
+/*
+ * Treat an unresponsive member as out of sync regardless of its fingerprints, because it may have
+ * restarted with a different key file.
+ */
 static void add_member(const struct survey *s, const struct sl_view_item *member)
 {
     const enum sl_member_status status = sl_census_status(s->engine, member);
@@ -81,36 +88,36 @@ static void add_member(const struct survey *s, const struct sl_view_item *member
         s->out->left_count++;
         return;
     }
-    const struct sl_key_note note = note_of(s, member);
+    const struct sl_key_note info = member_key_info(s, member);
     s->out->member_count++;
-    if (!count_keys(s, &note) || sl_word_status(member->word) != SL_ALIVE ||
+    if (!count_keys(s, &info) || sl_word_status(member->word) != SL_ALIVE ||
         status == SL_STATUS_MAINTENANCE)
-        add_behind(s->out, member, status, &note);
+        add_out_of_sync_member(s->out, member, status, &info);
 }
 
-/* Adds the members behind *after_id. Returns whether there may be more. */
-static bool add_some(const struct survey *s, uint64_t *after_id)
+/* Survey a batch of members with IDs above *after_id. Return true if there may be more. */
+static bool survey_batch(const struct survey *s, uint64_t *after_id)
 {
     struct sl_view_range range;
     struct sl_view_item member;
     uint32_t count = 0;
     urcu_qsbr_thread_online();
     sl_view_range_begin(&range, sl_engine_view(s->engine), *after_id + 1, UINT64_MAX);
-    for (; count < MEMBERS_AT_ONCE && sl_view_range_next(&range, &member); count++) {
+    for (; count < MEMBER_BATCH && sl_view_range_next(&range, &member); count++) {
         *after_id = member.id;
         add_member(s, &member);
     }
     urcu_qsbr_thread_offline();
-    return count == MEMBERS_AT_ONCE && *after_id != UINT64_MAX;
+    return count == MEMBER_BATCH && *after_id != UINT64_MAX;
 }
 
-/* Describes the ring. Returns its note. */
-static struct sl_key_note add_own(const struct sl_seal_node *sealing, uint64_t now_ns,
-                                  struct sl_node_keys *out)
+/* Add the local key ring to `out`, and return its fingerprints. */
+static struct sl_key_note describe_local_ring(const struct sl_seal_node *sealing, uint64_t now_ns,
+                                              struct sl_node_keys *out)
 {
     urcu_qsbr_thread_online();
     const struct sl_key_ring *ring = __atomic_load_n(&sealing->ring, __ATOMIC_ACQUIRE);
-    const struct sl_key_note note = sl_key_ring_note(ring);
+    const struct sl_key_note info = sl_key_ring_note(ring);
     out->count = ring->count;
     for (uint32_t i = 0; i < ring->count; i++) {
         out->keys[i].id = ring->keys[i].id;
@@ -120,7 +127,7 @@ static struct sl_key_note add_own(const struct sl_seal_node *sealing, uint64_t n
     if (ring->skipped_ns != 0 && now_ns < ring->skipped_ns + ISOLATED_NS)
         out->obstacle = SL_KEYS_STEP_SKIPPED;
     urcu_qsbr_thread_offline();
-    return note;
+    return info;
 }
 
 void sl_inspection_keys(const struct sl_inspection *n, const struct sl_seal_node *sealing,
@@ -131,10 +138,10 @@ void sl_inspection_keys(const struct sl_inspection *n, const struct sl_seal_node
     memset(out, 0, sizeof(*out));
     if (sealing == NULL)
         return;
-    survey.own = add_own(sealing, sl_clock_now(&n->runtime->clock), out);
+    survey.own = describe_local_ring(sealing, sl_clock_now(&n->runtime->clock), out);
     if (__atomic_load_n(&sl_engine_stats(survey.engine)->phase, __ATOMIC_RELAXED) !=
         SL_PHASE_MEMBER)
         out->obstacle = SL_KEYS_NOT_JOINED;
-    while (add_some(&survey, &after_id))
+    while (survey_batch(&survey, &after_id))
         continue;
 }

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The parts of sl_inspection_access(). Each lies in inspection_PART.c, here or in a module. */
+/*
+ * Helpers of sl_inspection_access(). Each is defined in inspection_PART.c, in this directory or a
+ * module's.
+ */
 #include "dataplane/monitor/inspection.h"
 
 void sl_inspection_add_state(struct sl_node_access *access);

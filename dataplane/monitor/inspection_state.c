@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Gives ports access to soft state and its changes. */
+/* Control-plane accessors for reading and watching key-value state. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,40 +9,40 @@
 #include "lib/gossip/feed/watch.h"
 
 /* The thread must be RCU-online. */
-static void name_owner(const struct sl_inspection *n, struct sl_soft_item *item)
+static void fill_originator_name(const struct sl_inspection *n, struct sl_soft_item *item)
 {
     const struct sl_view *view = sl_engine_view(n->runtime->loop.engine);
     struct sl_view_range range;
-    struct sl_view_item owner;
+    struct sl_view_item originator;
     memset(item->owner_name, 0, sizeof(item->owner_name));
     sl_view_range_begin(&range, view, item->owner_id, item->owner_id);
-    if (sl_view_range_next(&range, &owner)) {
-        const struct sl_identity identity = sl_cold_identity(owner.cold);
+    if (sl_view_range_next(&range, &originator)) {
+        const struct sl_identity identity = sl_cold_identity(originator.cold);
         memcpy(item->owner_name, identity.name, identity.name_bytes);
     }
 }
 
-static int inspection_get(void *context, uint64_t owner_id, const char *key,
-                          struct sl_soft_item *out)
+static int get_item(void *context, uint64_t originator_id, const char *key,
+                    struct sl_soft_item *out)
 {
     struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
     const struct sl_soft *soft = sl_engine_soft(engine);
     if (soft == NULL)
         return -EOPNOTSUPP;
-    if (owner_id == 0)
-        owner_id = sl_engine_self_id(engine);
+    if (originator_id == 0)
+        originator_id = sl_engine_self_id(engine);
     urcu_qsbr_thread_online();
     bool is_found =
-        sl_soft_get(soft, owner_id, key, strlen(key), sl_clock_now(&n->runtime->clock), out);
+        sl_soft_get(soft, originator_id, key, strlen(key), sl_clock_now(&n->runtime->clock), out);
     if (is_found)
-        name_owner(n, out);
+        fill_originator_name(n, out);
     urcu_qsbr_thread_offline();
     return is_found ? 0 : -ENOENT;
 }
 
-static int inspection_state(void *context, const struct sl_soft_query *query,
-                            struct sl_soft_item *out, uint32_t count)
+static int list_items(void *context, const struct sl_soft_query *query, struct sl_soft_item *out,
+                      uint32_t count)
 {
     struct sl_inspection *n = context;
     const struct sl_soft *soft = sl_engine_soft(n->runtime->loop.engine);
@@ -51,7 +51,7 @@ static int inspection_state(void *context, const struct sl_soft_query *query,
     urcu_qsbr_thread_online();
     uint32_t found = sl_soft_list(soft, query, sl_clock_now(&n->runtime->clock), out, count);
     for (uint32_t i = 0; i < found; i++)
-        name_owner(n, &out[i]);
+        fill_originator_name(n, &out[i]);
     urcu_qsbr_thread_offline();
     return (int)found;
 }
@@ -61,8 +61,7 @@ struct sl_node_watch {
     uint64_t ring[]; /* sl_broadcast_bytes() */
 };
 
-static int inspection_watch(void *context, const struct sl_soft_query *query,
-                            struct sl_node_watch **out)
+static int open_watch(void *context, const struct sl_soft_query *query, struct sl_node_watch **out)
 {
     struct sl_inspection *n = context;
     struct sl_engine *engine = n->runtime->loop.engine;
@@ -81,18 +80,17 @@ static int inspection_watch(void *context, const struct sl_soft_query *query,
     return 0;
 }
 
-static int inspection_watched(void *context, struct sl_node_watch *watch,
-                              struct sl_node_change *out)
+static int next_change(void *context, struct sl_node_watch *watch, struct sl_node_change *out)
 {
     if (!sl_watch_next(&watch->watch, out))
         return 0;
     urcu_qsbr_thread_online();
-    name_owner(context, &out->item);
+    fill_originator_name(context, &out->item);
     urcu_qsbr_thread_offline();
     return 1;
 }
 
-static void inspection_unwatch(void *context, struct sl_node_watch *watch)
+static void close_watch(void *context, struct sl_node_watch *watch)
 {
     struct sl_inspection *n = context;
     sl_watch_close(sl_engine_watches(n->runtime->loop.engine), &watch->watch);
@@ -102,9 +100,9 @@ static void inspection_unwatch(void *context, struct sl_node_watch *watch)
 
 void sl_inspection_add_state(struct sl_node_access *access)
 {
-    access->get = inspection_get;
-    access->state = inspection_state;
-    access->watch = inspection_watch;
-    access->watched = inspection_watched;
-    access->unwatch = inspection_unwatch;
+    access->get = get_item;
+    access->state = list_items;
+    access->watch = open_watch;
+    access->watched = next_change;
+    access->unwatch = close_watch;
 }

@@ -2,8 +2,10 @@
 #include "dataplane/monitor/seed_routes.h"
 #include "dataplane/config/options_check.h"
 
-/* On the port's link, or behind a gateway. With port udp the kernel knows the way. */
-static bool has_way(const struct sl_options *o, const struct sl_endpoint *to)
+/*
+ * Return true if `to` is on-link or there is a gateway. Assume that a kernel UDP port has a route.
+ */
+static bool has_plane_a_route(const struct sl_options *o, const struct sl_endpoint *to)
 {
     bool is_v4 = sl_endpoint_is_v4(to);
     const struct sl_options_family *f = is_v4 ? &o->v4 : &o->v6;
@@ -16,7 +18,7 @@ static bool has_way(const struct sl_options *o, const struct sl_endpoint *to)
            sl_prefix_has(&link, to->ip);
 }
 
-static bool has_second_way(const struct sl_options *o, const struct sl_endpoint *to)
+static bool has_plane_b_route(const struct sl_options *o, const struct sl_endpoint *to)
 {
     const bool is_v4 = sl_endpoint_is_v4(to);
     if (!sl_endpoint_is_set(&o->config.second) || sl_endpoint_is_v4(&o->config.second) != is_v4)
@@ -27,7 +29,7 @@ static bool has_second_way(const struct sl_options *o, const struct sl_endpoint 
 
 static bool has_route(const void *options, const struct sl_endpoint *to)
 {
-    return has_way(options, to) || has_second_way(options, to);
+    return has_plane_a_route(options, to) || has_plane_b_route(options, to);
 }
 
 struct sl_seed_network sl_seed_network_of(const struct sl_options *options)

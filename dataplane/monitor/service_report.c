@@ -12,8 +12,10 @@
 
 #define STATUS_EVERY_NS SL_SECOND_NS
 
-/* Keep-alives per watchdog interval: with several, a late or lost one does not end the node. */
-#define SIGNS_PER_INTERVAL 4
+/*
+ * Send several keepalives per watchdog interval, so that a late one does not get the node killed.
+ */
+#define KEEPALIVES_PER_INTERVAL 4
 
 void sl_service_report_open(struct sl_service_report *r, const struct sl_node_access *node,
                             uint64_t now_ns)
@@ -21,7 +23,8 @@ void sl_service_report_open(struct sl_service_report *r, const struct sl_node_ac
     *r = (struct sl_service_report){.node = node,
                                     .began_ns = now_ns,
                                     .is_managed = sl_service_is_managed(),
-                                    .sign_every_ns = sl_service_watchdog_ns() / SIGNS_PER_INTERVAL};
+                                    .sign_every_ns =
+                                        sl_service_watchdog_ns() / KEEPALIVES_PER_INTERVAL};
     r->sign_due_ns = now_ns + r->sign_every_ns;
 }
 
@@ -43,10 +46,10 @@ static void write_status(char *out, size_t out_bytes, const struct sl_node_info 
                  info->alarm_count > 1 ? "s, the first" : "", info->alarms[0].text);
 }
 
-/* READY and the status of that moment are one message, because the manager shows both. */
+/* Send READY and STATUS in one message, so that the manager shows a consistent state. */
 static void report_status(struct sl_service_report *r, uint64_t now_ns)
 {
-    static struct sl_node_info info; /* larger than a stack should hold */
+    static struct sl_node_info info; /* too large for the stack */
     char status[sizeof(r->status)], message[sizeof(status) + 32];
     memset(&info, 0, sizeof(info));
     if (r->node->info(r->node->context, &info) != 0)
@@ -74,22 +77,22 @@ static void report_reload(struct sl_service_report *r)
         r->owes_ready = !sl_service_notify(SL_SERVICE_READY);
 }
 
-/* A core polls at least every few milliseconds, also when it has nothing to do. */
-static bool do_cores_run(struct sl_service_report *r)
+/* Even an idle worker polls periodically, so an unchanged poll count indicates a stall. */
+static bool are_workers_running(struct sl_service_report *r)
 {
     static const struct sl_log_event event = {.id = SL_LOG_ID_CORE_STALLED};
-    static struct sl_node_stats stats; /* larger than a stack should hold */
+    static struct sl_node_stats stats; /* too large for the stack */
     memset(&stats, 0, sizeof(stats));
     bool run = r->node->stats(r->node->context, &stats) == 0;
     for (uint32_t i = 0; run && i < stats.worker_count; i++) {
-        bool stands = stats.workers[i].polls == r->polls[i];
-        if (stands && !r->has_stood)
+        bool stalled = stats.workers[i].polls == r->polls[i];
+        if (stalled && !r->has_stood)
             sl_log_event_line(
                 SL_LOG_ERROR, &event,
                 "worker %u has not run for %u ms: if this lasts, the service manager starts the "
                 "node anew; see the load of its CPU (workers.cpus)",
                 i, (unsigned)(r->sign_every_ns / 1000000u));
-        run = !stands;
+        run = !stalled;
     }
     for (uint32_t i = 0; i < stats.worker_count; i++)
         r->polls[i] = stats.workers[i].polls;
@@ -108,7 +111,7 @@ void sl_service_report_poll(struct sl_service_report *r, uint64_t now_ns)
     if (r->sign_every_ns == 0 || now_ns < r->sign_due_ns)
         return;
     r->sign_due_ns = now_ns + r->sign_every_ns;
-    r->has_stood = !do_cores_run(r);
+    r->has_stood = !are_workers_running(r);
     if (!r->has_stood)
         sl_service_notify(SL_SERVICE_ALIVE);
 }

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Reports to the service manager (ports/control/service_manager.h) whether this node has joined,
- * its status, and that its packet cores run. If a core stalls, the keep-alives stop, and the
- * manager restarts the node. Control thread.
+ * Sends readiness, status, and watchdog notifications to the service manager
+ * (ports/control/service_manager.h). If a packet core stalls, the keepalives stop and the manager
+ * restarts the node. Runs on the control thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -12,8 +12,10 @@
 
 __BEGIN_DECLS
 
-/* After this time, a node whose seeds are silent is ready as well: it runs and goes on asking them,
- * and the manager would only end it. */
+/*
+ * Report readiness after this time even if the node has not joined. It keeps retrying its seeds, so
+ * being killed by the service manager would not help.
+ */
 #define SL_SERVICE_REPORT_PATIENCE_NS 30000000000ull
 
 struct sl_service_report {
@@ -24,20 +26,20 @@ struct sl_service_report {
     bool is_ready; /* the manager was notified */
     bool is_reloading;
     bool owes_reloading, owes_ready; /* messages still to be sent, in this order */
-    uint64_t sign_every_ns;          /* 0: the manager wants no signs of life */
+    uint64_t sign_every_ns;          /* 0 if the watchdog is disabled */
     uint64_t sign_due_ns;
-    uint64_t polls[SL_WORKERS_MAX]; /* each packet core's polls at the last sign of life */
-    bool has_stood;                 /* a core has stalled since the last sign */
+    uint64_t polls[SL_WORKERS_MAX]; /* each worker's poll count at the last check */
+    bool has_stood;                 /* a worker was stalled at the last check */
     char status[512];               /* as last sent */
 };
 
 void sl_service_report_open(struct sl_service_report *report, const struct sl_node_access *node,
                             uint64_t now_ns);
 
-/* Sends what is due. Call it often. */
+/* Send any notifications that are due. Call on every tick. */
 void sl_service_report_poll(struct sl_service_report *report, uint64_t now_ns);
 
-/* Call it before and after the configuration is read again. */
+/* Report the start or end of a configuration reload. */
 void sl_service_report_reload(struct sl_service_report *report, bool begins);
 
 __END_DECLS

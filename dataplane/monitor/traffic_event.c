@@ -12,7 +12,8 @@ struct notice {
     uint32_t reserved;
 };
 
-static int notify(struct sl_engine *engine, uint64_t now_ns, const void *arguments, uint32_t bytes)
+static int emit_up_set_event(struct sl_engine *engine, uint64_t now_ns, const void *arguments,
+                             uint32_t bytes)
 {
     const struct notice *notice = arguments;
     char text[SL_NAME_BYTES_MAX];
@@ -37,14 +38,14 @@ void sl_traffic_event_poll(struct sl_inspection *n, sl_traffic_submit_fn submit,
     const uint64_t now_ns = sl_clock_now(&runtime->clock);
     const uint32_t link_ups = __atomic_load_n(&runtime->loop.watch.link_ups, __ATOMIC_RELAXED);
     sl_census_take(c, &reader);
-    /* While a node joins it finds one member after the other. */
+    /* Suppress the event during a join, when the set grows continuously. */
     if (c->phase != SL_PHASE_MEMBER)
         return;
     const struct notice notice = {&runtime->host, sl_engine_self_id(engine),
                                   c->by_status[SL_STATUS_ALIVE] + c->by_status[SL_STATUS_SUSPECT],
                                   0};
     const struct sl_command command = {
-        .run = notify, .arguments = &notice, .bytes = sizeof(notice)};
+        .run = emit_up_set_event, .arguments = &notice, .bytes = sizeof(notice)};
     if ((!c->has_changed && link_ups == n->link_ups) || now_ns < n->traffic_due_ns ||
         submit(context, &command) != 0)
         return;

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Adds the event "up-set-changed" whenever the set of members that
- * may get traffic changes, or their tags do. Changes of many members at once make one event. A
- * change that is undone at once makes one, too, because a program may have listed the members in
- * between. An event also follows when this node's link is back, because the kernel forgets next
- * hops and routes over a link that is down. Control thread.
+ * Raises the up-set-changed event when the set of up members or their tags change. Simultaneous
+ * changes are coalesced. A change that is immediately reverted still raises the event, because a
+ * client may have listed the members in between. So does the recovery of this node's link, because
+ * the kernel deletes next hops and routes when a link goes down. Runs on the control thread.
  */
 #include "dataplane/monitor/inspection.h"
 

@@ -5,7 +5,7 @@
 
 #include "ports/os/plain_text.h"
 
-#define REFUSED_NS 60000000000ull /* how long an alarm shows that another process was refused */
+#define ALARM_TTL_NS 60000000000ull /* lifetime of the conflict alarm */
 
 int sl_address_mgr_open(struct sl_address_mgr *k, const struct sl_options *o)
 {
@@ -28,44 +28,46 @@ int sl_address_mgr_open(struct sl_address_mgr *k, const struct sl_options *o)
 struct refusal {
     struct sl_engine_host *host;
     struct sl_endpoint address;
-    char rival[32];
+    char contender[32];
 };
 
-static int report_rival(struct sl_engine *engine, uint64_t now_ns, const void *arguments,
-                        uint32_t bytes)
+static int emit_conflict_event(struct sl_engine *engine, uint64_t now_ns, const void *arguments,
+                               uint32_t bytes)
 {
     const struct refusal *r = arguments;
     (void)engine;
     (void)now_ns;
     (void)bytes;
-    sl_engine_host_notify_rival(r->host, &r->address, r->rival);
+    sl_engine_host_notify_rival(r->host, &r->address, r->contender);
     return 0;
 }
 
 void sl_address_mgr_poll(struct sl_address_mgr *k, struct sl_alarms *alarms,
                          const struct sl_node_access *node, struct sl_engine_host *host)
 {
-    (void)sl_address_lock_refused(&k->whole); /* makes room in its queue */
+    (void)sl_address_lock_refused(&k->whole); /* drain the lock socket's queue */
     for (int i = 0; i < 2; i++) {
         pid_t refused = sl_address_lock_refused(&k->locks[i]);
         if (refused == 0)
             continue;
-        /* A service manager restarts the refused process again and again: that counts as one
-         * alarm. */
+        /*
+         * A service manager may restart the other process repeatedly; report that as a single
+         * alarm.
+         */
         bool is_known = sl_alarms_has(alarms, SL_ALARM_ADDRESS_CONFLICT);
         if (!is_known || k->refused == 0)
             k->refused = refused;
         struct refusal refusal = {.host = host, .address = k->addresses[i]};
         struct sl_command command = {
-            .run = report_rival, .arguments = &refusal, .bytes = sizeof(refusal)};
-        snprintf(refusal.rival, sizeof(refusal.rival), "process %d", (int)k->refused);
+            .run = emit_conflict_event, .arguments = &refusal, .bytes = sizeof(refusal)};
+        snprintf(refusal.contender, sizeof(refusal.contender), "process %d", (int)k->refused);
         if (!is_known)
             node->submit(node->context, &command);
-        sl_alarms_raise(alarms, SL_ALARM_ADDRESS_CONFLICT, "local", REFUSED_NS,
+        sl_alarms_raise(alarms, SL_ALARM_ADDRESS_CONFLICT, "local", ALARM_TTL_NS,
                         "no action is needed if it was started by mistake",
                         "%s on this host tried to use this node's address %s or its whole "
                         "interface, and was refused",
-                        refusal.rival, sl_endpoint_text(&k->addresses[i]).text);
+                        refusal.contender, sl_endpoint_text(&k->addresses[i]).text);
     }
 }
 

@@ -30,7 +30,8 @@ struct arguments {
     char text[ARGUMENTS_MAX][ARGUMENT_BYTES];
 };
 
-__attribute__((format(printf, 2, 3))) static void add(struct arguments *a, const char *format, ...)
+__attribute__((format(printf, 2, 3))) static void add_argument(struct arguments *a,
+                                                               const char *format, ...)
 {
     va_list list;
     va_start(list, format);
@@ -40,7 +41,7 @@ __attribute__((format(printf, 2, 3))) static void add(struct arguments *a, const
     a->count++;
 }
 
-/* Writes the CPUs that `set` holds and `except` does not, as "0,1,4". */
+/* Format the CPUs that are in `set` but not in `except`, as in "0,1,4". */
 static void list_cpus(const cpu_set_t *set, const cpu_set_t *except, char *out, size_t out_bytes)
 {
     size_t at = 0;
@@ -51,18 +52,18 @@ static void list_cpus(const cpu_set_t *set, const cpu_set_t *except, char *out, 
     }
 }
 
-/* Writes EAL's --lcores value. Returns 0, or -errno (-ENAMETOOLONG; sched_getaffinity's). */
-static int eal_lcores(const struct sl_eal_config *config, char *out, size_t out_bytes)
+/* Format the value of --lcores. Return 0 or -errno. */
+static int format_lcores(const struct sl_eal_config *config, char *out, size_t out_bytes)
 {
-    cpu_set_t allowed, taken;
+    cpu_set_t allowed, pinned;
     char all[ARGUMENT_BYTES / 2], spare[ARGUMENT_BYTES / 2];
-    CPU_ZERO(&taken);
+    CPU_ZERO(&pinned);
     if (sched_getaffinity(0, sizeof(allowed), &allowed) != 0)
         return -errno;
-    list_cpus(&allowed, &taken, all, sizeof(all));
+    list_cpus(&allowed, &pinned, all, sizeof(all));
     for (uint32_t i = 0; i < config->cpu_count; i++)
-        CPU_SET(config->cpus[i], &taken);
-    list_cpus(&allowed, &taken, spare, sizeof(spare));
+        CPU_SET(config->cpus[i], &pinned);
+    list_cpus(&allowed, &pinned, spare, sizeof(spare));
     size_t at = (size_t)snprintf(out, out_bytes, "0@(%s)", spare[0] != '\0' ? spare : all);
     for (unsigned w = 0; w < config->workers && at < out_bytes; w++) {
         if (config->cpu_count == 0)
@@ -74,7 +75,7 @@ static int eal_lcores(const struct sl_eal_config *config, char *out, size_t out_
     return at < out_bytes ? 0 : -ENAMETOOLONG;
 }
 
-/* Checked here, because EAL would only print its usage. */
+/* Check in advance, because the EAL would only print its usage text. */
 int sl_eal_check_cpus(const uint16_t *cpus, uint32_t cpu_count)
 {
     cpu_set_t allowed, none;
@@ -95,10 +96,9 @@ int sl_eal_check_cpus(const uint16_t *cpus, uint32_t cpu_count)
     return 0;
 }
 
-/* Checked here, because EAL touches all of the memory before it can report anything. */
+/* Check in advance, because the EAL touches all of its memory before it can report an error. */
 static int check_memory(const struct sl_eal_config *config)
 {
-    /* What the kernel can give without killing a process. */
     uint64_t available = sl_kernel_file_number("", "/proc/meminfo", "MemAvailable:") / 1024;
     if (config->memory_mb <= available)
         return 0;
@@ -108,16 +108,16 @@ static int check_memory(const struct sl_eal_config *config)
     return -ENOMEM;
 }
 
-/* Set in the environment if DPDK found fewer huge pages than this process had seen. */
-#define HUGE_WERE_TAKEN "STARLINGD_HUGE_PAGES_WERE_TAKEN"
+/* Environment variable that makes the re-executed process run without hugepages. */
+#define HUGEPAGES_FAILED_ENV "STARLINGD_HUGE_PAGES_WERE_TAKEN"
 
-/* 1 with huge pages, 0 without, or -errno after logging. */
-static int choose_pages(const struct sl_eal_config *config)
+/* Return 1 to use hugepages or 0 for normal pages, or log the error and return -errno. */
+static int choose_page_type(const struct sl_eal_config *config)
 {
     if (config->huge == SL_HUGE_NO)
         return check_memory(config);
-    bool were_taken = config->huge == SL_HUGE_AUTO && getenv(HUGE_WERE_TAKEN) != NULL;
-    if (!were_taken && sl_huge_pages_are_free(config->memory_mb))
+    bool failed_before = config->huge == SL_HUGE_AUTO && getenv(HUGEPAGES_FAILED_ENV) != NULL;
+    if (!failed_before && sl_huge_pages_are_free(config->memory_mb))
         return 1;
     if (config->huge == SL_HUGE_AUTO && check_memory(config) != 0)
         return -ENOMEM;
@@ -133,7 +133,7 @@ static int choose_pages(const struct sl_eal_config *config)
     return -ENOMEM;
 }
 
-static int add_ports(struct arguments *a, const struct sl_eal_config *config)
+static int add_port_arguments(struct arguments *a, const struct sl_eal_config *config)
 {
     char value[ARGUMENT_BYTES - 16];
     bool has_pci = false;
@@ -145,56 +145,58 @@ static int add_ports(struct arguments *a, const struct sl_eal_config *config)
         if (rc != 0)
             return rc;
         if (value[0] != '\0')
-            add(a, "%s", value);
+            add_argument(a, "%s", value);
     }
     if (!has_pci)
-        add(a, "--no-pci");
+        add_argument(a, "--no-pci");
     return 0;
 }
 
-static int build(struct arguments *a, const struct sl_eal_config *config, bool huge)
+static int build_arguments(struct arguments *a, const struct sl_eal_config *config, bool huge)
 {
     char value[ARGUMENT_BYTES - 16];
     a->count = 0;
-    add(a, "starlingd");
-    int rc = eal_lcores(config, value, sizeof(value));
+    add_argument(a, "starlingd");
+    int rc = format_lcores(config, value, sizeof(value));
     if (rc != 0)
         return rc;
-    add(a, "--lcores=%s", value);
-    add(a, "--main-lcore=0");
-    add(a, "-m");
-    add(a, "%u", config->memory_mb - (huge ? 0 : config->unused_mb));
-    if (config->telemetry) { /* a fixed path, at which DPDK replaces a dead socket */
-        add(a, "--file-prefix=starling");
+    add_argument(a, "--lcores=%s", value);
+    add_argument(a, "--main-lcore=0");
+    add_argument(a, "-m");
+    add_argument(a, "%u", config->memory_mb - (huge ? 0 : config->unused_mb));
+    if (config->telemetry) { /* a fixed prefix lets DPDK replace a stale socket */
+        add_argument(a, "--file-prefix=starling");
     } else {
-        add(a, "--file-prefix=starling-%d", (int)getpid());
-        add(a, "--no-telemetry");
+        add_argument(a, "--file-prefix=starling-%d", (int)getpid());
+        add_argument(a, "--no-telemetry");
     }
-    add(a, "--log-level=error");
+    add_argument(a, "--log-level=error");
     if (huge) {
-        add(a, "--in-memory");
+        add_argument(a, "--in-memory");
     } else {
-        add(a, "--no-huge");
-        add(a, "--no-shconf");
+        add_argument(a, "--no-huge");
+        add_argument(a, "--no-shconf");
     }
-    rc = add_ports(a, config);
+    rc = add_port_arguments(a, config);
     a->value[a->count] = NULL;
     return rc;
 }
 
-static int prepare(struct arguments *a, const struct sl_eal_config *config, bool *huge)
+static int prepare_arguments(struct arguments *a, const struct sl_eal_config *config, bool *huge)
 {
     int rc = sl_eal_check_cpus(config->cpus, config->cpu_count);
     if (rc != 0)
         return rc;
-    rc = choose_pages(config);
+    rc = choose_page_type(config);
     *huge = rc == 1;
-    return rc < 0 ? rc : build(a, config, *huge);
+    return rc < 0 ? rc : build_arguments(a, config, *huge);
 }
 
-/* Logs every line from EAL and the drivers, because any of them may name the cause. A driver may
- * fail without EAL failing: then the port will not be found, and these lines say why. */
-static void log_outcome(int rc, char *lines)
+/*
+ * Log all output from the EAL and drivers, even on success. A driver can fail without failing the
+ * EAL, and its output then explains why the port is missing.
+ */
+static void log_eal_output(int rc, char *lines)
 {
     char *rest = NULL;
     sl_port_spec_redact(lines);
@@ -208,8 +210,10 @@ static void log_outcome(int rc, char *lines)
         SL_LOG(SL_LOG_WARNING, "DPDK: %s", line);
 }
 
-/* EAL makes this directory even in the modes used here, which put nothing in it. It is removed at
- * once, so that a later SIGKILL leaves nothing behind. */
+/*
+ * The EAL creates this directory even if it stays empty. Remove it now, so that a SIGKILL leaves
+ * nothing behind.
+ */
 static void remove_runtime_directory(void)
 {
     const char *path = rte_eal_get_runtime_dir();
@@ -217,8 +221,11 @@ static void remove_runtime_directory(void)
         rmdir(path);
 }
 
-/* stderr is silent meanwhile, because EAL writes fatal errors there again, past its log. */
-static int initialise(struct arguments *a, FILE *log)
+/*
+ * Redirect stderr to /dev/null during initialization, because the EAL duplicates fatal errors
+ * there.
+ */
+static int run_eal_init(struct arguments *a, FILE *log)
 {
     int quiet = open("/dev/null", O_WRONLY | O_CLOEXEC);
     int standard_error = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
@@ -246,18 +253,18 @@ int sl_eal_start(const struct sl_eal_config *config)
     /* libxdp would pin its dispatcher in /sys/fs/bpf, where a sandboxed node cannot remove it. */
     setenv("LIBXDP_SKIP_DISPATCHER", "1", 0);
     bool huge = false;
-    int rc = prepare(a, config, &huge);
+    int rc = prepare_arguments(a, config, &huge);
     if (rc == 0) {
         sl_driver_filter_set(config->specs);
-        rc = initialise(a, capture);
+        rc = run_eal_init(a, capture);
         sl_driver_filter_set(NULL);
         fflush(capture);
         remove_runtime_directory();
         if (rc != 0 && huge && config->huge == SL_HUGE_AUTO) {
-            rc = setenv(HUGE_WERE_TAKEN, "1", 1) == 0 ? -EAGAIN : -ENOMEM;
+            rc = setenv(HUGEPAGES_FAILED_ENV, "1", 1) == 0 ? -EAGAIN : -ENOMEM;
         } else {
-            log_outcome(rc, lines);
-            rc = rc == -EAGAIN ? -EIO : rc; /* or the node would start again without end */
+            log_eal_output(rc, lines);
+            rc = rc == -EAGAIN ? -EIO : rc; /* avoid a re-exec loop */
         }
     }
     fclose(capture);

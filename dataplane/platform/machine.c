@@ -81,18 +81,18 @@ uint32_t sl_huge_page_sizes(const char *root, uint64_t sizes_kb[SL_HUGE_PAGE_SIZ
     char path[PATH_MAX];
     uint32_t count = 0;
     snprintf(path, sizeof(path), "%s/sys/kernel/mm/hugepages", root);
-    DIR *folder = opendir(path);
-    if (folder == NULL)
+    DIR *dir = opendir(path);
+    if (dir == NULL)
         return 0;
-    for (struct dirent *e = readdir(folder); e != NULL && count < SL_HUGE_PAGE_SIZES_MAX;
-         e = readdir(folder))
+    for (struct dirent *e = readdir(dir); e != NULL && count < SL_HUGE_PAGE_SIZES_MAX;
+         e = readdir(dir))
         count += sscanf(e->d_name, "hugepages-%" SCNu64 "kB", &sizes_kb[count]) == 1;
-    closedir(folder);
+    closedir(dir);
     return count;
 }
 
-/* Whole pages, because munmap() refuses a part of one: then the pages would stay taken. */
-static bool are_free(uint64_t bytes, uint64_t page_bytes)
+/* Round up to whole pages, or munmap() would fail and leak them. */
+static bool can_map_hugepages(uint64_t bytes, uint64_t page_bytes)
 {
     size_t whole = (bytes + page_bytes - 1) / page_bytes * page_bytes;
     int size = __builtin_ctzll(page_bytes) << MAP_HUGE_SHIFT;
@@ -100,7 +100,7 @@ static bool are_free(uint64_t bytes, uint64_t page_bytes)
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_HUGETLB | size, -1, 0);
     if (pages == MAP_FAILED)
         return false;
-    /* A cgroup refuses a page only when it is touched. EINVAL: the kernel is older than 5.14. */
+    /* A cgroup limit applies only when a page is touched. Kernels before 5.14 return EINVAL. */
     const bool are_allowed = madvise(pages, whole, MADV_POPULATE_WRITE) == 0 || errno == EINVAL;
     return munmap(pages, whole) == 0 && are_allowed;
 }
@@ -110,7 +110,7 @@ bool sl_huge_pages_are_free(uint32_t memory_mb)
     uint64_t sizes_kb[SL_HUGE_PAGE_SIZES_MAX];
     uint32_t count = sl_huge_page_sizes("", sizes_kb);
     for (uint32_t i = 0; i < count; i++) {
-        if (are_free((uint64_t)memory_mb << 20, sizes_kb[i] << 10))
+        if (can_map_hugepages((uint64_t)memory_mb << 20, sizes_kb[i] << 10))
             return true;
     }
     return false;
@@ -118,72 +118,75 @@ bool sl_huge_pages_are_free(uint32_t memory_mb)
 
 /* ---- shared subnets ---- */
 
-struct place {
-    char interface[IFNAMSIZ]; /* empty: the kernel does not have the address */
+struct if_address {
+    char interface[IFNAMSIZ]; /* empty if the kernel does not have the address */
     in_addr_t address, mask;
 };
 
-static struct place find(const struct sl_endpoint *claimed, const struct sl_endpoint *bound)
+static struct if_address find_interface_address(const struct sl_endpoint *claimed,
+                                                const struct sl_endpoint *bound)
 {
     const struct sl_endpoint *own = sl_endpoint_is_set(bound) ? bound : claimed;
-    struct place place = {.interface = ""};
+    struct if_address if_address = {.interface = ""};
     if (!sl_endpoint_is_v4(own))
-        return place;
+        return if_address;
     struct sl_address_list list = sl_own_address_list(false);
-    memcpy(&place.address, own->ip + sizeof(SL_V4_PREFIX), sizeof(place.address));
+    memcpy(&if_address.address, own->ip + sizeof(SL_V4_PREFIX), sizeof(if_address.address));
     for (uint32_t i = 0; i < list.count; i++) {
-        if (memcmp(list.all[i].address.ip, &place.address, sizeof(place.address)) != 0)
+        if (memcmp(list.all[i].address.ip, &if_address.address, sizeof(if_address.address)) != 0)
             continue;
-        place.mask = htonl((uint32_t)(UINT64_MAX << (32 - list.all[i].about.ifa_prefixlen)));
-        if_indextoname(list.all[i].about.ifa_index, place.interface);
+        if_address.mask = htonl((uint32_t)(UINT64_MAX << (32 - list.all[i].about.ifa_prefixlen)));
+        if_indextoname(list.all[i].about.ifa_index, if_address.interface);
     }
     free(list.all);
-    return place;
+    return if_address;
 }
 
-/* The kernel takes the greater of the interface's value and that of "all". */
-static long setting(const char *root, const struct place *place, const char *name)
+/* The kernel uses the maximum of the interface's value and that of "all". */
+static long read_ipv4_sysctl(const char *root, const struct if_address *if_address,
+                             const char *name)
 {
-    const char *const scopes[] = {"all", place->interface};
-    long most = 0;
+    const char *const scopes[] = {"all", if_address->interface};
+    long max = 0;
     for (int i = 0; i < 2; i++) {
         char path[96], text[16];
         snprintf(path, sizeof(path), "/proc/sys/net/ipv4/conf/%s/%s", scopes[i], name);
-        if (sl_kernel_file_read(root, path, text, sizeof(text)) && strtol(text, NULL, 10) > most)
-            most = strtol(text, NULL, 10);
+        if (sl_kernel_file_read(root, path, text, sizeof(text)) && strtol(text, NULL, 10) > max)
+            max = strtol(text, NULL, 10);
     }
-    return most;
+    return max;
 }
 
 bool sl_shared_subnet_breaks(const char *root, const struct sl_config *c, char *errbuf,
-                             size_t why_bytes)
+                             size_t errbuf_size)
 {
-    const struct place a = find(&c->v4, &c->bound_v4), b = find(&c->second, &c->bound_second);
+    const struct if_address a = find_interface_address(&c->v4, &c->bound_v4),
+                            b = find_interface_address(&c->second, &c->bound_second);
     if (a.interface[0] == '\0' || b.interface[0] == '\0' || strcmp(a.interface, b.interface) == 0 ||
         ((a.address ^ b.address) & a.mask & b.mask) != 0)
         return false;
-    const bool filters = setting(root, &a, "rp_filter") == 1 || setting(root, &b, "rp_filter") == 1;
-    const bool answers =
-        setting(root, &a, "arp_ignore") == 0 || setting(root, &b, "arp_ignore") == 0;
-    snprintf(errbuf, why_bytes,
+    const bool filters = read_ipv4_sysctl(root, &a, "rp_filter") == 1 ||
+                         read_ipv4_sysctl(root, &b, "rp_filter") == 1;
+    const bool arp_flux = read_ipv4_sysctl(root, &a, "arp_ignore") == 0 ||
+                          read_ipv4_sysctl(root, &b, "arp_ignore") == 0;
+    snprintf(errbuf, errbuf_size,
              "%s and %s are in one subnet, so the kernel may lose the frames of one plane; give "
              "each plane a subnet of its own, or run `sysctl%s%s`",
              a.interface, b.interface, filters ? " net.ipv4.conf.all.rp_filter=2" : "",
-             answers ? " net.ipv4.conf.all.arp_ignore=1" : "");
-    return filters || answers;
+             arp_flux ? " net.ipv4.conf.all.arp_ignore=1" : "");
+    return filters || arp_flux;
 }
 
-/* ---- a hypervisor's clock ---- */
+/* ---- VM clock ---- */
 
-/* The parts of the device's page that matter here (linux/vmclock-abi.h, which many systems lack),
- * little endian. */
+/* The relevant fields of the little-endian vmclock page. Many systems lack linux/vmclock-abi.h. */
 struct page {
     uint32_t magic, bytes;
     uint8_t constant[8];
-    uint64_t disruption; /* changes when the machine is moved or put back */
+    uint64_t disruption; /* changes on migration or restore */
     uint64_t flags;
     uint8_t time[72];
-    uint64_t generation; /* changes when it is put back; later hypervisors only */
+    uint64_t generation; /* changes on restore; newer hypervisors only */
 };
 _Static_assert(offsetof(struct page, generation) == 104, "as the kernel has it");
 
@@ -201,7 +204,7 @@ uint64_t sl_vm_clock_generation(int fd)
     if (fd < 0 || pread(fd, &page, sizeof(page), 0) != (ssize_t)sizeof(page) ||
         le32toh(page.magic) != MAGIC)
         return 0;
-    if (le32toh(page.bytes) < sizeof(page)) /* what follows is not the device's */
+    if (le32toh(page.bytes) < sizeof(page)) /* the device has no generation field */
         page.generation = 0;
     return sl_mix(page.disruption, page.generation) | 1;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* What the kernel says about this machine, for control code. `root` is a folder with proc/ and sys/
- * in it; "" is this machine's. */
+/*
+ * Host information from the kernel, for control-path code. `root` is a prefix for /proc and /sys,
+ * or "" for the real ones.
+ */
 #include <sched.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -11,51 +13,58 @@
 
 __BEGIN_DECLS
 
-/* ---- files of /proc and /sys ---- */
+/* ---- procfs and sysfs ---- */
 
-/* Copies the beginning of a file, without the newline at its end. false: it cannot be read. */
+/* Read as much of a file as fits, without the trailing newline. Return false on error. */
 bool sl_kernel_file_read(const char *root, const char *path, char *out, size_t out_bytes);
 
-/* The number behind the first `field` (such as "MemAvailable:") in a file of lines; UINT64_MAX:
- * there is none. */
+/*
+ * Return the number on the first line that starts with `field`, such as "MemAvailable:", or
+ * UINT64_MAX if there is none.
+ */
 uint64_t sl_kernel_file_number(const char *root, const char *path, const char *field);
 
 /* ---- CPUs ---- */
 
-/* Finds the CPUs to which the kernel lets this thread move. They include isolated ones, which the
- * affinity that a process inherits leaves out. */
+/*
+ * Get all CPUs on which this thread is allowed to run. Unlike the inherited affinity mask, the
+ * result includes isolated CPUs.
+ */
 void sl_cpus_usable(cpu_set_t *usable);
 
-/* ---- huge pages of every size ---- */
+/* ---- Hugepages ---- */
 
 #define SL_HUGE_PAGE_SIZES_MAX 8 /* arm64 has 4 */
 
-/* Writes the sizes in kB. root: as above. Returns how many there are. */
+/* Store the supported hugepage sizes, in kB, and return their number. */
 uint32_t sl_huge_page_sizes(const char *root, uint64_t sizes_kb[SL_HUGE_PAGE_SIZES_MAX]);
 
-/* Whether this process may have that much memory in huge pages of one size. Takes them for a
- * moment, because only the kernel knows what is free, reserved and allowed. */
+/*
+ * Return true if this process can allocate `memory_mb` in hugepages of a single size. A trial
+ * allocation accounts for reservations and cgroup limits.
+ */
 bool sl_huge_pages_are_free(uint32_t memory_mb);
 
 /* ---- shared subnets ---- */
 
-/* Returns whether a setting of the kernel breaks one of two planes whose interfaces are in one IPv4
- * subnet, and then writes a sentence about it to `errbuf`. Only addresses that the kernel has
- * count, so polled ports never have such a setting. */
+/*
+ * Return true, with a message in `errbuf`, if both planes are in one IPv4 subnet and rp_filter or
+ * arp_ignore would break one of them. Applies only to kernel addresses, not to poll-mode ports.
+ */
 bool sl_shared_subnet_breaks(const char *root, const struct sl_config *config, char *errbuf,
-                             size_t why_bytes);
+                             size_t errbuf_size);
 
-/* ---- a hypervisor's clock ---- */
+/* ---- VM clock ---- */
 
-/* Whether the host has put this virtual machine back to a snapshot, or moved it. Linux shows that
- * in /dev/vmclock0 (since 6.13), if the hypervisor has the device. Control thread. */
+/*
+ * Device that reveals snapshot restores and migrations. Requires Linux 6.13 and hypervisor support.
+ */
 #define SL_VM_CLOCK_PATH "/dev/vmclock0"
 
-/* A descriptor, or -errno: this machine has no such device, or does not let the node read it. */
+/* Return a descriptor, or -errno if the device is missing or unreadable. */
 int sl_vm_clock_open(const char *path);
 
-/* Returns a number that changes each time the machine is restored or moved; 0: it cannot be
- * read. */
+/* Return a value that changes whenever the VM is restored or migrated, or 0 on error. */
 uint64_t sl_vm_clock_generation(int fd);
 
 __END_DECLS

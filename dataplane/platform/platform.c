@@ -24,7 +24,7 @@
 #include "ports/os/log.h"
 #include "ports/os/socket_file.h"
 
-/* ---- checks before EAL starts, because its own messages do not help an operator ---- */
+/* ---- Checks before EAL initialization, whose own errors are unhelpful ---- */
 
 static int platform_check_host(const struct sl_options *o)
 {
@@ -54,10 +54,10 @@ static int platform_check_address(const struct sl_options *o)
     return -EADDRINUSE;
 }
 
-/* DPDK's driver refuses a path at which there is a file. */
+/* The memif PMD fails if the socket path already exists. */
 static int platform_check_memif(const struct sl_options *o)
 {
-    char why[SL_SOCKET_FILE_WHY];
+    char errbuf[SL_SOCKET_FILE_WHY];
     if (sl_memif_is_server(&o->port) && sl_memif_is_abstract(&o->port)) {
         SL_LOG(SL_LOG_ERROR,
                "port %s: any local user could connect to an abstract socket; use "
@@ -65,15 +65,15 @@ static int platform_check_memif(const struct sl_options *o)
                o->port.text);
         return -EINVAL;
     }
-    if (!sl_memif_is_server(&o->port) || sl_socket_file_clear(o->port.device, why) == 0)
+    if (!sl_memif_is_server(&o->port) || sl_socket_file_clear(o->port.device, errbuf) == 0)
         return 0;
     SL_LOG(SL_LOG_ERROR, "port %s: %s: %s; clear the path, or name another socket on both ends",
-           o->port.text, o->port.device, why);
+           o->port.text, o->port.device, errbuf);
     return -EADDRINUSE;
 }
 
-/* DPDK's driver refuses an interface on which a killed node has left its program. */
-static int platform_clear_interface(const struct sl_options *o)
+/* The AF_XDP PMD fails if a killed node has left its XDP program attached. */
+static int remove_stale_xdp_program(const struct sl_options *o)
 {
     int rc = sl_xdp_program_remove_left(o->port.device);
     if (rc != 0)
@@ -87,22 +87,24 @@ static int platform_clear_interface(const struct sl_options *o)
 
 static int platform_check_device(const struct sl_options *o)
 {
-    char why[SL_OPTIONS_WHY], where[SL_OPTIONS_WHY];
-    const int rc = sl_port_spec_check(&o->port, why, sizeof(why));
+    char errbuf[SL_OPTIONS_WHY], where[SL_OPTIONS_WHY];
+    const int rc = sl_port_spec_check(&o->port, errbuf, sizeof(errbuf));
     const bool is_missing = rc == -ENODEV || (rc == 0 && o->lacks_address);
     if (rc == 0 && !is_missing)
         return 0;
     if (rc == 0)
-        snprintf(why, sizeof(why), "port %s: this machine does not have its address", o->port.text);
+        snprintf(errbuf, sizeof(errbuf), "port %s: this machine does not have its address",
+                 o->port.text);
     sl_options_where(o, "port", "device", where, sizeof(where));
-    SL_LOG(SL_LOG_ERROR, "%s: %s", where, why);
+    SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
     return is_missing && sl_options_has_planes(o) ? -EAGAIN : rc;
 }
 
-/* Checks the port of these options, and removes what a killed node has left on it. 0; -EAGAIN: the
- * device or its address is missing, but the node has another plane; else -errno. Logs one line
- * unless it returns 0. */
-static int platform_check(const struct sl_options *o)
+/*
+ * Check the port and clean up after a killed node. Return 0, or log the error and return -errno.
+ * -EAGAIN means that the device or address is missing but the node has another plane.
+ */
+static int check_and_prepare_port(const struct sl_options *o)
 {
     int rc = platform_check_device(o);
     if (rc == 0)
@@ -110,22 +112,24 @@ static int platform_check(const struct sl_options *o)
     if (rc == 0)
         rc = platform_check_memif(o);
     if (rc == 0 && o->port.kind == SL_PORT_AF_XDP)
-        rc = platform_clear_interface(o);
+        rc = remove_stale_xdp_program(o);
     return rc;
 }
 
 /* ---- opening and closing ---- */
 
-/* This is the default, and so the node whose memory counts most. */
-static bool is_one_socket(const struct sl_platform *s)
+/* A single worker on one kernel UDP port is the default setup, so its memory use is minimized. */
+static bool is_single_udp_worker(const struct sl_platform *s)
 {
     return s->options->port.kind == SL_PORT_UDP && s->workers == 1 && s->options->plane == 0 &&
            !sl_options_has_planes(s->options);
 }
 
-/* Per queue: both descriptor rings, bursts under way, one and a half caches, and the
- * packets that wait for the engine or for a neighbor. The kernel's sockets have buffers of their
- * own. */
+/*
+ * Each queue needs mbufs for both descriptor rings, bursts in flight, 1.5 mempool caches, and
+ * packets waiting for the engine or neighbor resolution. Kernel sockets have their own buffers and
+ * need fewer.
+ */
 static unsigned packets_per_queue(const struct sl_options *o)
 {
     if (o->port.kind != SL_PORT_PCI)
@@ -137,12 +141,12 @@ static unsigned packets_per_queue(const struct sl_options *o)
 static int platform_check_memory(struct sl_platform *all, uint32_t count)
 {
     const struct sl_options *o = all->options;
-    unsigned packets = 0, room = 0;
+    unsigned packets = 0, buffer_bytes = 0;
     for (const struct sl_platform *s = all; s < all + count; s++) {
         packets += s->workers * packets_per_queue(s->options);
-        room = RTE_MAX(room, sl_port_spec_room(&s->options->port));
+        buffer_bytes = RTE_MAX(buffer_bytes, sl_port_spec_room(&s->options->port));
     }
-    all->needed_mb = sl_runtime_memory_mb(&o->config, all->workers, packets, room);
+    all->needed_mb = sl_runtime_memory_mb(&o->config, all->workers, packets, buffer_bytes);
     if (all->needed_mb <= o->memory_mb)
         return 0;
     char where[SL_OPTIONS_WHY];
@@ -155,8 +159,8 @@ static int platform_check_memory(struct sl_platform *all, uint32_t count)
     return -ENOMEM;
 }
 
-/* One of two ports may be missing: it is lost from the start. */
-static int platform_eal(struct sl_platform *all, uint32_t count)
+/* With two planes, a missing port starts out as lost instead of failing startup. */
+static int start_eal(struct sl_platform *all, uint32_t count)
 {
     const struct sl_options *o = all->options;
     struct sl_eal_config eal = {
@@ -167,12 +171,15 @@ static int platform_eal(struct sl_platform *all, uint32_t count)
         .cpu_count = o->cpu_count,
         .telemetry = o->telemetry != 0,
     };
-    /* DPDK lists each small page, used or not. Only a dense pool takes what was estimated. */
-    if (is_one_socket(all))
+    /*
+     * DPDK keeps metadata for every page, even unused ones, so request only what is needed. The
+     * estimate is accurate only for a dense pool.
+     */
+    if (is_single_udp_worker(all))
         eal.unused_mb = o->memory_mb - all->needed_mb +
                         (uint32_t)(sl_engine_arena_bytes(&o->config, NULL) >> 20);
     for (uint32_t i = 0; i < count; i++) {
-        const int rc = platform_check(all[i].options);
+        const int rc = check_and_prepare_port(all[i].options);
         if (rc != 0 && rc != -EAGAIN)
             return rc;
         eal.specs[i] = &all[i].options->port;
@@ -181,7 +188,7 @@ static int platform_eal(struct sl_platform *all, uint32_t count)
     return eal.is_missing[0] && eal.is_missing[1] ? -ENODEV : sl_eal_start(&eal);
 }
 
-static bool is_first_with(const struct sl_platform *s, unsigned worker)
+static bool is_first_user_of_pool(const struct sl_platform *s, unsigned worker)
 {
     for (unsigned i = 0; i < worker; i++)
         if (s->packets[i] == s->packets[worker])
@@ -192,38 +199,40 @@ static bool is_first_with(const struct sl_platform *s, unsigned worker)
 static void platform_free_pools(struct sl_platform *s)
 {
     for (unsigned i = s->workers; i-- > 0;)
-        if (is_first_with(s, i))
+        if (is_first_user_of_pool(s, i))
             rte_mempool_free(s->packets[i]);
 }
 
 /* Creates one pool for all workers on a NUMA node, because one worker may free what another
  * received. */
-static int platform_pool(struct sl_platform *s, const struct sl_options *o, const int *sockets,
-                         unsigned worker)
+static int create_numa_pool(struct sl_platform *s, const struct sl_options *o, const int *sockets,
+                            unsigned worker)
 {
     char name[RTE_MEMPOOL_NAMESIZE];
     unsigned sharing = 0;
     for (unsigned i = s->workers; i-- > worker;)
         sharing += sockets[i] == sockets[worker];
     snprintf(name, sizeof(name), "packets%u", o->plane * SL_WORKERS_MAX + worker);
-    const unsigned packets = sharing * packets_per_queue(o), room = sl_port_spec_room(&o->port);
-    struct rte_mempool *pool = is_one_socket(s)
-                                   ? sl_packet_pool_create_dense(name, packets, room)
-                                   : sl_packet_pool_create(name, packets, room, sockets[worker]);
+    const unsigned packets = sharing * packets_per_queue(o),
+                   buffer_bytes = sl_port_spec_room(&o->port);
+    struct rte_mempool *pool =
+        is_single_udp_worker(s)
+            ? sl_packet_pool_create_dense(name, packets, buffer_bytes)
+            : sl_packet_pool_create(name, packets, buffer_bytes, sockets[worker]);
     for (unsigned i = worker; i < s->workers; i++)
         if (sockets[i] == sockets[worker])
             s->packets[i] = pool;
     return pool != NULL ? 0 : -ENOMEM;
 }
 
-static int platform_pools(struct sl_platform *s, const struct sl_options *o)
+static int create_pools(struct sl_platform *s, const struct sl_options *o)
 {
     int sockets[SL_WORKERS_MAX], rc = 0;
     for (unsigned i = 0; i < s->workers; i++)
         sockets[i] = sl_lcore_socket(sl_eal_lcore(i));
     for (unsigned i = 0; i < s->workers && rc == 0; i++)
         if (s->packets[i] == NULL)
-            rc = platform_pool(s, o, sockets, i);
+            rc = create_numa_pool(s, o, sockets, i);
     if (rc != 0) {
         SL_LOG(SL_LOG_ERROR, "packet pool: %s; raise eal.memory", rte_strerror(rte_errno));
         platform_free_pools(s);
@@ -259,7 +268,7 @@ static struct sl_port_config platform_port_config(const struct sl_platform *s,
     return config;
 }
 
-static struct sl_net_family family(const struct sl_options_family *from)
+static struct sl_net_family make_net_family(const struct sl_options_family *from)
 {
     struct sl_net_family to = {
         .prefix_bits = from->prefix_bits, .set = from->set, .has_gateway = from->has_gateway};
@@ -268,12 +277,12 @@ static struct sl_net_family family(const struct sl_options_family *from)
     return to;
 }
 
-static void platform_net(struct sl_platform *s, const struct sl_options *o)
+static void init_net(struct sl_platform *s, const struct sl_options *o)
 {
     s->net = (struct sl_net){
         .mac = s->port.mac,
-        .v4 = family(&o->v4),
-        .v6 = family(&o->v6),
+        .v4 = make_net_family(&o->v4),
+        .v6 = make_net_family(&o->v6),
         .vlan_id = (uint16_t)o->vlan,
         .dscp = (uint8_t)o->dscp,
         .hop_limit = 64,
@@ -310,8 +319,7 @@ static int platform_check_mtu(const struct sl_platform *s, const struct sl_optio
     return -EMSGSIZE;
 }
 
-/* Afterwards all packets are in the pools again, except with AF_XDP, which is never opened again.
- */
+/* Closing returns all mbufs to their pools, unless the port has `keeps_mbufs` set. */
 static void platform_close_port(struct sl_platform *s)
 {
     /* The sandboxed driver cannot remove the file, and crashes if a client connects after the
@@ -343,15 +351,15 @@ int sl_platform_reopen(struct sl_platform *s, uint64_t missed)
     if (rc != 0)
         return rc;
     s->port.missed_earlier = missed;
-    platform_net(s, o);
+    init_net(s, o);
     return 0;
 }
 
-/* After an error nothing is left. */
-static int platform_port(struct sl_platform *s)
+/* Create the pools and open the port. On failure, release both. */
+static int open_port(struct sl_platform *s)
 {
     const struct sl_options *o = s->options;
-    int rc = platform_pools(s, o);
+    int rc = create_pools(s, o);
     if (rc != 0)
         return rc;
     const struct sl_port_config config = platform_port_config(s, o);
@@ -365,7 +373,7 @@ static int platform_port(struct sl_platform *s)
     if (rc != 0)
         platform_release(s);
     else
-        platform_net(s, o);
+        init_net(s, o);
     return rc;
 }
 
@@ -397,9 +405,9 @@ int sl_platform_open(struct sl_platform *all, struct sl_options *const *options,
 {
     int rc = sl_platform_plan(all, options, count);
     if (rc == 0)
-        rc = platform_eal(all, count);
+        rc = start_eal(all, count);
     for (uint32_t i = 0; i < count && rc == 0; i++) {
-        rc = platform_port(&all[i]);
+        rc = open_port(&all[i]);
         if (rc != 0)
             sl_platform_close(all, i);
     }
@@ -413,7 +421,7 @@ void sl_platform_close(struct sl_platform *all, uint32_t count)
         had_memif |= all[i].options->port.kind == SL_PORT_MEMIF;
         platform_release(&all[i]);
     }
-    /* After a memif, EAL would unmap a handle that its interrupt thread reads. */
+    /* With memif, rte_eal_cleanup() would unmap a handle that the interrupt thread still reads. */
     if (!had_memif && !sl_port_any_left_open())
         sl_eal_stop();
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* EAL, the packet pools and the open port, made from the operator's options. Control thread. */
+/* Sets up the EAL, mbuf pools, and ports from the options. Runs on the control thread. */
 #include <rte_mempool.h>
 
 #include "dataplane/config/options.h"
@@ -9,32 +9,37 @@
 
 __BEGIN_DECLS
 
-/* One plane's part. */
+/* Resources of one plane. */
 struct sl_platform {
     const struct sl_options *options;
-    struct rte_mempool *packets[SL_WORKERS_MAX]; /* each worker's, on its NUMA node */
+    struct rte_mempool *packets[SL_WORKERS_MAX]; /* each worker's pool, on its NUMA node */
     struct sl_port port;
     struct sl_net net;
-    unsigned workers;   /* threads, lanes and queue pairs: one with the engine, and the others */
-    uint32_t needed_mb; /* only of the first plane: what the whole node may take of eal.memory */
+    unsigned workers;   /* number of packet cores, including the engine core */
+    uint32_t needed_mb; /* estimated DPDK memory for the whole node; set in plane A only */
 };
 
-/* 0, or -errno after logging one line; then nothing is left. Both arrays have an entry for each of
- * `count` planes. Of two ports one may be lost. */
+/*
+ * Initialize the EAL and open the ports of `count` planes. With two planes, one device may be
+ * missing. On failure, log the error, release everything, and return -errno.
+ */
 int sl_platform_open(struct sl_platform *all, struct sl_options *const *options, uint32_t count);
 
-/* The checks of sl_platform_open() that change nothing, for use in its place. The first fills `all`
- * and checks that eal.memory is enough; the second then checks devices and CPUs. 0, or -errno
- * after logging. */
+/*
+ * The side-effect-free checks of sl_platform_open(). The first fills in `all` and checks
+ * eal.memory; the second then checks devices and CPUs. Return 0, or log the error and return
+ * -errno.
+ */
 int sl_platform_plan(struct sl_platform *all, struct sl_options *const *options, uint32_t count);
 int sl_platform_check_machine(const struct sl_platform *all, uint32_t count);
 
-/* Closes the port and opens it on the interface that has its name now. Workers must not use it, nor
-   hold its packets. missed: frames that the old port lost. 0, or -errno after logging one line;
-   then the port is closed. */
+/*
+ * Close the port and reopen it by name. Workers must not be using it or holding its mbufs. `missed`
+ * carries over the old port's RX miss count. Return 0, or log the error and return -errno.
+ */
 int sl_platform_reopen(struct sl_platform *s, uint64_t missed);
 
-/* The runtime must be closed: a packet that did not come back is a leak, and an assertion fails. */
+/* Close the runtime first. An assertion fails if any mbuf has leaked. */
 void sl_platform_close(struct sl_platform *all, uint32_t count);
 
 __END_DECLS

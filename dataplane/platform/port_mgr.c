@@ -25,14 +25,14 @@
 #include "ports/os/loop.h"
 #include "ports/os/plain_text.h"
 
-/* ---- the alarm `link-down`: why a port reaches nobody, and what to do ---- */
+/* ---- The link-down alarm ---- */
 
 struct cause {
     char what[128];
     const char *advice;
 };
 
-static struct cause of_machine(const struct sl_options *o, const struct sl_port *port)
+static struct cause find_udp_down_cause(const struct sl_options *o, const struct sl_port *port)
 {
     struct cause cause = {"the link is down", "check `ip link`, the cable, and the switch"};
     int refusal = sl_port_refusal(port);
@@ -48,10 +48,10 @@ static struct cause of_machine(const struct sl_options *o, const struct sl_port 
     return cause;
 }
 
-static struct cause find_cause(const struct sl_options *o, const struct sl_port *port)
+static struct cause find_down_cause(const struct sl_options *o, const struct sl_port *port)
 {
     if (o->port.kind == SL_PORT_UDP)
-        return of_machine(o, port);
+        return find_udp_down_cause(o, port);
     if (o->port.kind == SL_PORT_MEMIF)
         return (struct cause){"the link is down",
                               "start the program at the other end of its socket"};
@@ -60,22 +60,22 @@ static struct cause find_cause(const struct sl_options *o, const struct sl_port 
                                                   : "check `ip link`, the cable, and the switch"};
 }
 
-/* The subject of a port's alarms: its plane, if there are two. */
+/* Return the alarm subject: the plane name, or "" with a single plane. */
 static const char *link_subject(const struct sl_options *o)
 {
     return sl_options_has_planes(o) ? sl_plane_name(o->plane) : "";
 }
 
-/* What it means for the node if this port does not work. */
+/* Describe the impact of this port's failure, for the alarm text. */
 static const char *link_consequence(const struct sl_options *o)
 {
     return sl_options_has_planes(o) ? "this node depends on its other plane"
                                     : "this node is isolated";
 }
 
-/* Call it when the link's state has changed to `link`. */
-static void link_report(struct sl_alarms *alarms, const struct sl_options *options,
-                        const struct sl_port *port, enum sl_link link)
+/* Raise or clear the link-down alarm after a link state change. */
+static void update_link_alarm(struct sl_alarms *alarms, const struct sl_options *options,
+                              const struct sl_port *port, enum sl_link link)
 {
     const char *spec = options->port.text;
     if (link == SL_LINK_UP) {
@@ -83,11 +83,11 @@ static void link_report(struct sl_alarms *alarms, const struct sl_options *optio
         return;
     }
     if (link == SL_LINK_GONE && port->is_lost && options->lacks_address) {
-        char lack[128];
-        sl_machine_address_say_lack(options, lack, sizeof(lack));
+        char missing[128];
+        sl_machine_address_say_lack(options, missing, sizeof(missing));
         sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0,
                         "the node opens the port as soon as that becomes available",
-                        "port %s: this host does not yet have %s; %s", spec, lack,
+                        "port %s: this host does not yet have %s; %s", spec, missing,
                         link_consequence(options));
         return;
     }
@@ -99,37 +99,43 @@ static void link_report(struct sl_alarms *alarms, const struct sl_options *optio
                         link_consequence(options));
         return;
     }
-    const struct cause cause = find_cause(options, port);
+    const struct cause cause = find_down_cause(options, port);
     sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0, cause.advice,
                     "port %s: %s; %s%s", spec, cause.what, link_consequence(options),
                     sl_options_has_planes(options) ? "" : " and has suspended failure detection");
 }
 
-/* ---- when and how a port is opened anew ---- */
+/* ---- Reopening the port ---- */
 
 #define REOPEN_NS_MIN SL_SECOND_NS
 #define REOPEN_NS_MAX 30000000000ull
 
-/* The time that a memif has for its handshake. */
+/* Time allowed for the memif handshake. */
 #define HANDSHAKE_NS SL_SECOND_NS
-/* Time between two tries to reach a memif's server. A server that hangs stops this thread for half
- * of that time. */
+/*
+ * Interval between attempts to connect to a memif server. A hung server blocks this thread for half
+ * of it.
+ */
 #define REDIAL_NS    200000000ull
 
-/* The machine's address is also polled, because the kernel does not report when it chooses another
- * source address. Looks are frequent after a change and without an address, because DHCP clients
- * and tunnels set their routes after the address. */
+/*
+ * Polling intervals for the host's address; the kernel does not report changes in source address
+ * selection. Poll more often after a change or without an address, because DHCP clients and tunnels
+ * add routes after the address.
+ */
 #define ADDRESS_NS_MIN     25000000ull
 #define ADDRESS_NS_LACKING 250000000ull
 #define ADDRESS_NS_MAX     5000000000ull
-#define REST_FACTOR        20 /* looks take at most one part in 20 of the time */
+#define HOLDOFF_FACTOR     20 /* limits address checks to 1/20 of a CPU */
 
-/* The first node of a cluster may try addresses for days, which must not fill the log. */
+/* Address attempts logged at notice level. The first node of a cluster may keep trying for days. */
 #define TRIES_SHOWN 8
 
-/* A client of memif connects only when its port opens, so the port must open again once the server
- * is back. A server accepts its clients by itself. */
-static bool mgr_can_redial(struct sl_port_mgr *k)
+/*
+ * A memif client connects only when its port is opened, so reopen it once the server is back. A
+ * server accepts new clients without that.
+ */
+static bool should_reconnect_memif(struct sl_port_mgr *k)
 {
     const struct sl_port_spec *spec = &k->options->port;
     uint64_t now_ns = sl_loop_now_ns();
@@ -142,9 +148,9 @@ static bool mgr_can_redial(struct sl_port_mgr *k)
     return is_served;
 }
 
-static void mgr_note_seeds(struct sl_port_mgr *k, const struct sl_joiner *joiner)
+static void update_seed_addresses(struct sl_port_mgr *k, const struct sl_joiner *joiner)
 {
-    static struct sl_seed_state states[SL_SEEDS_MAX]; /* larger than a stack should hold */
+    static struct sl_seed_state states[SL_SEEDS_MAX]; /* too large for the stack */
     if (!k->options->finds_address || k->seed_results == joiner->results)
         return;
     k->seed_results = joiner->results;
@@ -153,25 +159,27 @@ static void mgr_note_seeds(struct sl_port_mgr *k, const struct sl_joiner *joiner
     k->address_ns = 0;
 }
 
-/* The engine notices that long frames are lost, but not where. */
-static void mgr_report_mtu(struct sl_port_mgr *k)
+/* The engine can detect the loss of large frames, but not that the local MTU is the cause. */
+static void report_small_mtu(struct sl_port_mgr *k)
 {
-    char why[SL_OPTIONS_WHY];
-    bool is_short = !sl_machine_address_fits_frames(k->options, why, sizeof(why));
+    char errbuf[SL_OPTIONS_WHY];
+    bool is_short = !sl_machine_address_fits_frames(k->options, errbuf, sizeof(errbuf));
     if (is_short && !k->reported_short)
-        SL_LOG(SL_LOG_WARNING, "port %s: %s", k->options->port.text, why);
+        SL_LOG(SL_LOG_WARNING, "port %s: %s", k->options->port.text, errbuf);
     k->reported_short = is_short;
 }
 
-/* A turn lasts long enough for a try to reconnect. Its length is random, because nodes that take
- * turns in step might never meet. */
-static void mgr_begin_turn(struct sl_port_mgr *k)
+/*
+ * Give each address enough time for a reconnect attempt. Add jitter, because nodes that cycle
+ * through addresses in lockstep might never meet.
+ */
+static void start_address_attempt(struct sl_port_mgr *k)
 {
-    const uint64_t least_ns = k->config->reconnect_interval_ns;
-    k->turn_ns = sl_loop_now_ns() + least_ns + rte_rand_max(least_ns);
+    const uint64_t min_ns = k->config->reconnect_interval_ns;
+    k->turn_ns = sl_loop_now_ns() + min_ns + rte_rand_max(min_ns);
 }
 
-static void mgr_say_address(const struct sl_port_mgr *k, const char *more)
+static void log_address(const struct sl_port_mgr *k, const char *more)
 {
     const struct sl_options *o = k->options;
     const struct sl_config *c = &o->config;
@@ -184,19 +192,21 @@ static void mgr_say_address(const struct sl_port_mgr *k, const char *more)
            o->finds_address ? o->address_reason : "it is configured", more);
 }
 
-static void reopen_start(struct sl_port_mgr *k)
+static void init_reopen_state(struct sl_port_mgr *k)
 {
     k->redial_ns = sl_loop_now_ns() + HANDSHAKE_NS;
     k->address_wait_ns = ADDRESS_NS_MIN;
     k->interface = if_nametoindex(k->options->port.device);
-    mgr_begin_turn(k);
+    start_address_attempt(k);
     if (k->options->finds_address && !k->options->lacks_address)
-        mgr_say_address(k, "");
+        log_address(k, "");
 }
 
-/* Holds the addresses at which members answer, and tries others until they do. Returns whether the
- * node's address has changed. */
-static bool mgr_search(struct sl_port_mgr *k)
+/*
+ * Keep an address once members reply to it, and try others until then. Return true if the address
+ * changed.
+ */
+static bool select_address(struct sl_port_mgr *k)
 {
     struct sl_address_search *s = &k->search;
     const struct sl_probe_counts counts = sl_engine_probe_counts(k->runtime->loop.engine);
@@ -207,19 +217,21 @@ static bool mgr_search(struct sl_port_mgr *k)
         return true;
     if (k->tries > 0 && counts.answered > 0) {
         k->tries = 0;
-        mgr_say_address(k, "");
+        log_address(k, "");
     }
     if (sl_loop_now_ns() < k->turn_ns)
         return false;
-    mgr_begin_turn(k);
+    start_address_attempt(k);
     const bool has_moved = sl_machine_address_try_next(k->options, s);
     k->tries += has_moved;
     return has_moved;
 }
 
-/* A node on the machine's own address goes where that goes (DHCP, a moved virtual machine), unless
- * one is configured. */
-static bool mgr_has_moved(struct sl_port_mgr *k)
+/*
+ * Track changes to the host's address, such as from DHCP or a VM migration. Return true if the UDP
+ * sockets must be reopened.
+ */
+static bool poll_host_address(struct sl_port_mgr *k)
 {
     struct sl_options *o = k->options;
     uint64_t now_ns = sl_loop_now_ns();
@@ -228,47 +240,50 @@ static bool mgr_has_moved(struct sl_port_mgr *k)
         (!is_lost && !k->watch.addresses_changed && now_ns < RTE_MIN(k->address_ns, k->turn_ns)))
         return false;
     const uint64_t cpu_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID);
-    bool has_moved = mgr_search(k) || if_nametoindex(o->port.device) != k->interface;
+    bool has_moved = select_address(k) || if_nametoindex(o->port.device) != k->interface;
     k->address_wait_ns = k->watch.addresses_changed
                              ? ADDRESS_NS_MIN
                              : RTE_MIN(2 * k->address_wait_ns,
                                        o->lacks_address ? ADDRESS_NS_LACKING : ADDRESS_NS_MAX);
     k->address_ns = now_ns + k->address_wait_ns;
-    mgr_report_mtu(k);
+    report_small_mtu(k);
     k->watch.addresses_changed = false;
     __atomic_store_n(&k->own->port->kernel_link,
                      sl_machine_address_has_link(o) ? SL_LINK_UP : SL_LINK_DOWN, __ATOMIC_RELAXED);
-    /* A look reads all of the machine's addresses several times, and there may be thousands. */
-    const uint64_t took_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID) - cpu_ns;
-    k->rest_ns = now_ns + RTE_MIN(REST_FACTOR * took_ns, ADDRESS_NS_MAX);
+    /*
+     * Rate-limit by CPU time: a check lists the host's addresses several times, and there may be
+     * thousands.
+     */
+    const uint64_t elapsed_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID) - cpu_ns;
+    k->rest_ns = now_ns + RTE_MIN(HOLDOFF_FACTOR * elapsed_ns, ADDRESS_NS_MAX);
     return (has_moved || is_lost) && !o->lacks_address;
 }
 
-static bool mgr_lacks_program(const struct sl_port_mgr *k)
+static bool is_xdp_program_missing(const struct sl_port_mgr *k)
 {
     return k->options->port.kind == SL_PORT_AF_XDP && k->watch.own_program != 0 &&
            k->watch.program == 0;
 }
 
-/* An interface must be there and up first. */
-static bool mgr_can_reopen(struct sl_port_mgr *k)
+/* Return true if the port needs to be reopened and its device is ready. */
+static bool should_reopen(struct sl_port_mgr *k)
 {
-    char why[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_WHY];
     if (sl_loop_now_ns() < k->reopen_ns)
         return false;
-    if (mgr_can_redial(k) || mgr_has_moved(k))
+    if (should_reconnect_memif(k) || poll_host_address(k))
         return true;
     const enum sl_port_kind kind = k->options->port.kind;
     if (kind == SL_PORT_AF_XDP)
-        return k->watch.replaced || mgr_lacks_program(k);
+        return k->watch.replaced || is_xdp_program_missing(k);
     const bool is_awaited = k->own->port->is_lost && kind != SL_PORT_UDP && kind != SL_PORT_MEMIF;
     if (!is_awaited && !k->watch.replaced)
         return false;
-    return sl_port_spec_check(&k->options->port, why, sizeof(why)) == 0;
+    return sl_port_spec_check(&k->options->port, errbuf, sizeof(errbuf)) == 0;
 }
 
-/* The interface may have been deleted again meanwhile, or is not yet as the node needs it. */
-static void mgr_try_later(struct sl_port_mgr *k, int error)
+/* Retry with exponential backoff. The interface may have been deleted again or may not be ready. */
+static void schedule_reopen(struct sl_port_mgr *k, int error)
 {
     k->reported_link = SL_LINK_GONE;
     k->reopen_wait_ns =
@@ -280,25 +295,26 @@ static void mgr_try_later(struct sl_port_mgr *k, int error)
                     link_consequence(k->options));
 }
 
-/* A command of the engine: takes the addresses of one plane from its options. */
-static int move(struct sl_engine *engine, uint64_t now_ns, const void *mgr, uint32_t bytes)
+/* Engine command that applies one plane's new addresses. */
+static int apply_addresses(struct sl_engine *engine, uint64_t now_ns, const void *mgr,
+                           uint32_t bytes)
 {
     const struct sl_port_mgr *k = mgr;
     struct sl_config *c = k->config;
     (void)bytes;
     sl_options_claim(k->options, c);
-    const struct sl_engine_place place = {c->v4,       c->v6,     c->bound_v4,
-                                          c->bound_v6, c->second, c->bound_second};
-    return sl_engine_move(engine, now_ns, &place, sizeof(place));
+    const struct sl_engine_place addresses = {c->v4,       c->v6,     c->bound_v4,
+                                              c->bound_v6, c->second, c->bound_second};
+    return sl_engine_move(engine, now_ns, &addresses, sizeof(addresses));
 }
 
-/* Moves the node to the machine's new address, while the workers are stopped. */
-static void mgr_move(struct sl_port_mgr *k, struct sl_joiner *joiner)
+/* Advertise the host's new address. The workers must be stopped. */
+static void advertise_new_address(struct sl_port_mgr *k, struct sl_joiner *joiner)
 {
-    int error = sl_engine_loop_run(&k->runtime->loop, move, k, sizeof(*k));
-    mgr_say_address(k, error == 0 ? "" : ", but cannot announce it yet");
+    int error = sl_engine_loop_run(&k->runtime->loop, apply_addresses, k, sizeof(*k));
+    log_address(k, error == 0 ? "" : ", but cannot announce it yet");
     k->search.at_move = sl_engine_probe_counts(k->runtime->loop.engine);
-    mgr_begin_turn(k);
+    start_address_attempt(k);
     sl_joiner_note_move(joiner);
 }
 
@@ -314,9 +330,11 @@ static int start_watching(struct sl_port_mgr *k)
     return rc;
 }
 
-/* Takes the port from the workers. Closing and opening may take longer than a member may pause, so
- * the workers go on meanwhile if there is another plane. */
-static int mgr_take_away(struct sl_port_mgr *k)
+/*
+ * Detach the port from the workers. Reopening can take longer than members tolerate a pause, so
+ * restart the workers if there is another plane.
+ */
+static int detach_port(struct sl_port_mgr *k)
 {
     if (k->own->port->is_lost)
         return 0;
@@ -329,7 +347,7 @@ static int mgr_take_away(struct sl_port_mgr *k)
     return sl_options_has_planes(k->options) ? sl_runtime_launch(k->runtime) : 0;
 }
 
-static int mgr_give_back(struct sl_port_mgr *k, struct sl_joiner *joiner)
+static int reattach_port(struct sl_port_mgr *k, struct sl_joiner *joiner)
 {
     const struct sl_port_spec *spec = &k->options->port;
     k->reopen_wait_ns = 0;
@@ -345,7 +363,7 @@ static int mgr_give_back(struct sl_port_mgr *k, struct sl_joiner *joiner)
     if (rc != 0)
         return rc;
     if (spec->kind == SL_PORT_UDP)
-        mgr_move(k, joiner);
+        advertise_new_address(k, joiner);
     else if (spec->kind == SL_PORT_MEMIF)
         SL_LOG(SL_LOG_NOTICE, "port %s: opened again, because there is a server at its socket",
                spec->text);
@@ -355,40 +373,42 @@ static int mgr_give_back(struct sl_port_mgr *k, struct sl_joiner *joiner)
     return sl_runtime_launch(k->runtime);
 }
 
-/* Whether opening the port needs rights that a running node does not keep: CAP_SYS_ADMIN, or root's
- * files. */
-static bool needs_start(const struct sl_port_spec *spec)
+/*
+ * Return true if opening the port needs privileges that the sandbox drops: CAP_SYS_ADMIN or access
+ * to root's files.
+ */
+static bool needs_restart(const struct sl_port_spec *spec)
 {
     return spec->kind == SL_PORT_AF_XDP || spec->kind == SL_PORT_PCI ||
            (spec->kind == SL_PORT_MEMIF && !sl_memif_may_connect(spec));
 }
 
-static int port_mgr_reopen(struct sl_port_mgr *k, struct sl_joiner *joiner)
+static int reopen_if_needed(struct sl_port_mgr *k, struct sl_joiner *joiner)
 {
-    mgr_note_seeds(k, joiner);
-    if (!mgr_can_reopen(k))
+    update_seed_addresses(k, joiner);
+    if (!should_reopen(k))
         return 0;
-    const char *why =
-        mgr_lacks_program(k) ? "its XDP program was removed" : "its device or its server is new";
+    const char *reason = is_xdp_program_missing(k) ? "its XDP program was removed"
+                                                   : "its device or its server is new";
     if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->own->port->is_lost) {
-        why = "its server has refused this node";
+        reason = "its server has refused this node";
         sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
-                        SL_MEMIF_REFUSED, "port %s: %s", k->options->port.text, why);
+                        SL_MEMIF_REFUSED, "port %s: %s", k->options->port.text, reason);
     }
-    if (needs_start(&k->options->port)) {
+    if (needs_restart(&k->options->port)) {
         SL_LOG(SL_LOG_ERROR,
                "port %s: %s, and only a start can open it: this node ends; start it again, as "
                "systemd does",
-               k->options->port.text, why);
+               k->options->port.text, reason);
         return -ENODEV;
     }
-    int rc = mgr_take_away(k);
+    int rc = detach_port(k);
     if (rc != 0)
         return rc;
     rc = sl_platform_reopen(k->platform, k->own->port->missed_earlier);
     if (rc == 0)
-        return mgr_give_back(k, joiner);
-    mgr_try_later(k, rc);
+        return reattach_port(k, joiner);
+    schedule_reopen(k, rc);
     return 0;
 }
 
@@ -398,7 +418,7 @@ static enum sl_port_fault detect_fault(struct sl_port_mgr *k)
 {
     const struct sl_port_spec *spec = &k->options->port;
     char path[128];
-    /* uio reports a removal to nobody. */
+    /* UIO has no removal event, so check sysfs. */
     if (spec->kind == SL_PORT_PCI && !k->own->port->is_lost) {
         snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/driver", spec->device);
         if (access(path, F_OK) != 0 && errno == ENOENT)
@@ -436,16 +456,16 @@ static int handle_fault(struct sl_port_mgr *k)
                     "check `dmesg`, and restart starlingd when the device is available",
                     "port %s: %s; %s", spec->text, sl_port_fault_text(k->fault),
                     link_consequence(k->options));
-    const int rc = mgr_take_away(k);
+    const int rc = detach_port(k);
     sl_port_release(&k->platform->port, spec);
     return rc;
 }
 
 /* ---- watching the link and the interface ---- */
 
-#define SETTLE_LOOK_NS   5000000l
-#define SETTLE_LOOKS_MAX 200
-#define XDP_LOOK_NS      2000000000ull /* rtnetlink does not report a change of queues */
+#define DAD_POLL_NS   5000000l
+#define DAD_POLLS_MAX 200
+#define XDP_POLL_NS   2000000000ull /* rtnetlink does not report a change of queues */
 
 int sl_port_mgr_open(struct sl_port_mgr *k, struct sl_options *options, struct sl_config *config,
                      struct sl_platform *platform, struct sl_runtime *runtime,
@@ -458,10 +478,10 @@ int sl_port_mgr_open(struct sl_port_mgr *k, struct sl_options *options, struct s
                               .own = &runtime->host.ports[options->plane],
                               .alarms = alarms,
                               .reported_link = SL_LINK_UP};
-    reopen_start(k);
+    init_reopen_state(k);
     if (k->own->port->is_lost) {
         k->reported_link = SL_LINK_GONE;
-        link_report(alarms, options, k->own->port, SL_LINK_GONE);
+        update_link_alarm(alarms, options, k->own->port, SL_LINK_GONE);
     }
     int rc = sl_link_watch_open(&k->watch, &options->port);
     return rc != 0 ? rc : start_watching(k);
@@ -469,8 +489,8 @@ int sl_port_mgr_open(struct sl_port_mgr *k, struct sl_options *options, struct s
 
 void sl_port_mgr_settle(const struct sl_port_mgr *k)
 {
-    const struct timespec pause = {0, SETTLE_LOOK_NS};
-    for (unsigned i = 0; i < SETTLE_LOOKS_MAX; i++) {
+    const struct timespec pause = {0, DAD_POLL_NS};
+    for (unsigned i = 0; i < DAD_POLLS_MAX; i++) {
         nanosleep(&pause, NULL);
         if (sl_neighbors_address(k->own->neighbors) != SL_ADDRESS_ASKING)
             return;
@@ -482,25 +502,25 @@ bool sl_port_mgr_has_address(const struct sl_port_mgr *k)
     return sl_neighbors_address(k->own->neighbors) == SL_ADDRESS_HELD;
 }
 
-static void mgr_report_rival(struct sl_port_mgr *k)
+static void report_address_conflict(struct sl_port_mgr *k)
 {
     struct rte_ether_addr mac;
-    uint64_t rival = 0;
+    uint64_t conflict = 0;
     char text[SL_MAC_TEXT_BYTES];
     if (sl_neighbors_rival(k->own->neighbors, &mac))
-        rival = sl_mac_pack(&mac);
-    /* The node probes its address now and then; until that succeeds, it waits. */
+        conflict = sl_mac_pack(&mac);
+    /* During a conflict, the node waits and periodically probes its address again. */
     bool waits = !sl_port_mgr_has_address(k);
-    if (rival == k->reported_rival && waits == k->reported_taken)
+    if (conflict == k->reported_rival && waits == k->reported_taken)
         return;
-    k->reported_rival = rival;
+    k->reported_rival = conflict;
     k->reported_taken = waits;
     sl_mac_text(text, &mac);
     bool is_clone = rte_is_same_ether_addr(&mac, &k->platform->net.mac);
     const char *advice = is_clone ? "if one host is a clone of the other, give it a unique IP "
                                     "address, MAC address, and node.name"
                                   : "assign a different address to one of the hosts (port.address)";
-    if (rival == 0)
+    if (conflict == 0)
         sl_alarms_clear(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_subject(k->options));
     else
         sl_alarms_raise(k->alarms, SL_ALARM_ADDRESS_CONFLICT, link_subject(k->options), 0, advice,
@@ -521,7 +541,7 @@ static bool has_kernel_addresses(const struct sl_port_mgr *k)
     return kind == SL_PORT_AF_PACKET || kind == SL_PORT_AF_XDP;
 }
 
-static void mgr_report_addresses(struct sl_port_mgr *k)
+static void report_kernel_address_conflict(struct sl_port_mgr *k)
 {
     const struct sl_options *o = k->options;
     char address[SL_HOST_USE_SIZE];
@@ -539,9 +559,11 @@ static void mgr_report_addresses(struct sl_port_mgr *k)
         sl_alarms_clear(k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_subject(k->options));
 }
 
-/* Frames that the kernel merged cannot be told apart any more. DPDK's other drivers get them before
- * they are merged. */
-static void mgr_stop_merging(struct sl_port_mgr *k)
+/*
+ * Disable UDP GRO, because coalesced packets cannot be split again. Only AF_PACKET is affected; the
+ * other PMDs receive packets before GRO.
+ */
+static void disable_gro(struct sl_port_mgr *k)
 {
     const struct sl_port_spec *spec = &k->options->port;
     char advice[sizeof(((struct sl_alarm *)0)->advice)];
@@ -566,13 +588,13 @@ static void mgr_stop_merging(struct sl_port_mgr *k)
         sl_alarms_clear(k->alarms, SL_ALARM_GRO_ENABLED, link_subject(k->options));
 }
 
-/* A node whose program was replaced does not end, because it could not start again. */
-static void mgr_report_xdp(struct sl_port_mgr *k)
+/* Do not exit if another XDP program replaced ours, because the restart would fail. */
+static void report_xdp_bypass(struct sl_port_mgr *k)
 {
     const struct sl_options *o = k->options;
     if (o->port.kind != SL_PORT_AF_XDP || k->own->port->is_lost || sl_loop_now_ns() < k->xdp_ns)
         return;
-    k->xdp_ns = sl_loop_now_ns() + XDP_LOOK_NS;
+    k->xdp_ns = sl_loop_now_ns() + XDP_POLL_NS;
     if (k->watch.program != 0 && k->watch.program != k->watch.own_program)
         sl_alarms_raise(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0,
                         "configure the program that attached it (see `ip link`) to skip this "
@@ -587,14 +609,14 @@ static void mgr_report_xdp(struct sl_port_mgr *k)
         sl_alarms_clear(k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o));
 }
 
-static void mgr_report_link(struct sl_port_mgr *k)
+static void report_link_state(struct sl_port_mgr *k)
 {
     enum sl_link link = sl_port_link(k->own->port);
     k->was_up |= link == SL_LINK_UP;
     if (link == k->reported_link || k->own->port->is_lost)
         return;
     k->reported_link = link;
-    link_report(k->alarms, k->options, k->own->port, link);
+    update_link_alarm(k->alarms, k->options, k->own->port, link);
 }
 
 int sl_port_mgr_poll(struct sl_port_mgr *k, struct sl_joiner *joiner)
@@ -604,12 +626,12 @@ int sl_port_mgr_poll(struct sl_port_mgr *k, struct sl_joiner *joiner)
         k->fault = detect_fault(k);
     if (k->fault != SL_PORT_FAULT_NONE)
         return handle_fault(k);
-    mgr_report_link(k);
-    mgr_report_rival(k);
-    mgr_report_addresses(k);
-    mgr_stop_merging(k);
-    mgr_report_xdp(k);
-    return port_mgr_reopen(k, joiner);
+    report_link_state(k);
+    report_address_conflict(k);
+    report_kernel_address_conflict(k);
+    disable_gro(k);
+    report_xdp_bypass(k);
+    return reopen_if_needed(k, joiner);
 }
 
 void sl_port_mgr_close(struct sl_port_mgr *k)

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Keeps a running node's port: reports when its link goes down and comes back, and when another
- * host claims its address; opens it anew when the kernel's interface was deleted and made again, or
- * when the server at the other end of a memif is back. A node that lacks the rights for that ends
- * instead. Control thread.
+ * Port manager. Reports link changes and address conflicts, and reopens the port when its interface
+ * is recreated, the host's address changes, or a memif server returns. If reopening needs
+ * privileges that the sandbox has dropped, the node exits instead. Runs on the control thread.
  */
 #include "dataplane/config/machine_address.h"
 #include "dataplane/config/options.h"
@@ -18,54 +17,57 @@
 __BEGIN_DECLS
 
 struct sl_port_mgr {
-    struct sl_options *options; /* of its plane */
-    struct sl_config *config;   /* the node's, with the addresses of both planes */
-    struct sl_engine_port *own; /* the runtime's parts for its plane */
+    struct sl_options *options; /* this plane's options */
+    struct sl_config *config;   /* node configuration, covering both planes */
+    struct sl_engine_port *own; /* this plane's state in the runtime */
     struct sl_platform *platform;
     struct sl_runtime *runtime;
     struct sl_alarms *alarms;
     struct sl_link_watch watch;
     struct sl_port_sampler sampler;
-    uint64_t address_ns;      /* udp: when to look next whether the machine has another address */
-    uint64_t address_wait_ns; /* between the last look and the next */
-    uint64_t rest_ns;         /* no look before this time, whatever has changed */
+    uint64_t address_ns;      /* udp: time of the next host address check */
+    uint64_t address_wait_ns; /* current interval between those checks */
+    uint64_t rest_ns;         /* rate limit: no check before this time, even after a change */
     struct sl_address_search search;
-    uint64_t turn_ns;         /* when the search's turn ends */
-    uint32_t tries;           /* addresses that the node has left because no member answered */
-    uint64_t seed_results;    /* the joiner's count when the search noted the seeds */
-    unsigned interface;       /* udp:IF: its index; sockets do not follow a recreated interface */
+    uint64_t turn_ns;         /* when to try the next candidate address */
+    uint32_t tries;           /* addresses abandoned because no member replied */
+    uint64_t seed_results;    /* joiner->results when the seeds were last recorded */
+    unsigned interface;       /* udp:IF: ifindex, used to detect a recreated interface */
     enum sl_port_fault fault; /* only a restart clears it */
     enum sl_link reported_link;
     uint64_t reopen_ns;      /* earliest retry after a failed attempt */
-    uint64_t reopen_wait_ns; /* between that attempt and the next; 0: none has failed */
-    uint64_t redial_ns;      /* memif: when to look next for the server */
-    uint64_t xdp_ns;         /* af_xdp: when to look next at the queues */
-    uint64_t reported_rival; /* MAC */
+    uint64_t reopen_wait_ns; /* current retry backoff, or 0 if no attempt has failed */
+    uint64_t redial_ns;      /* memif: time of the next connection attempt */
+    uint64_t xdp_ns;         /* af_xdp: time of the next program and queue check */
+    uint64_t reported_rival; /* MAC address of the conflicting host, or 0 */
     bool is_exiting;         /* the fault has been reported as fatal */
     bool was_up;             /* the link has been up since the port was opened */
     bool reported_short;     /* udp: the interface's MTU is too small */
-    bool reported_taken;     /* that host has the address, and this node waits */
+    bool reported_taken;     /* the node was reported as waiting for its address */
 };
 
-/* Before the workers start. 0, or -errno after logging one line. */
+/* Call before the workers start. Return 0, or log the error and return -errno. */
 int sl_port_mgr_open(struct sl_port_mgr *mgr, struct sl_options *options, struct sl_config *config,
                      struct sl_platform *platform, struct sl_runtime *runtime,
                      struct sl_alarms *alarms);
 
-/* After the workers started: waits at most a second until they know whether our address is free. */
+/* Wait up to one second for duplicate address detection to finish. The workers must be running. */
 void sl_port_mgr_settle(const struct sl_port_mgr *mgr);
 
-/* Is this node's address its own? If another host uses it, the node waits until it is free. */
+/* Return true if the node's address has passed duplicate address detection. */
 bool sl_port_mgr_has_address(const struct sl_port_mgr *mgr);
 
-/* Readable when sl_port_mgr_poll() has something to do; -1: look now and then. */
+/* Return a descriptor that is readable when sl_port_mgr_poll() has work, or -1 if there is none. */
 int sl_port_mgr_fd(const struct sl_port_mgr *mgr);
 
-/* While the port cannot be opened again, the workers stand still unless there is another plane, and
- * further attempts follow. 0, or -errno after logging one line: the workers cannot go on. joiner:
- * knows the seeds' addresses, by which a node on the machine's address chooses its own.
- * -ENETRESET: the device has failed and no other plane works. The workers still run, so that the
- * caller can shut down in order. */
+/*
+ * Update the alarms and reopen the port if necessary. A failed reopen is retried; until then the
+ * workers stay stopped, unless there is another plane. `joiner` supplies the seed addresses for
+ * source address selection.
+ *
+ * Return 0, or log a fatal error and return -errno. -ENETRESET means that the device has failed and
+ * no other plane is up; the workers are still running, so the caller can shut down gracefully.
+ */
 int sl_port_mgr_poll(struct sl_port_mgr *mgr, struct sl_joiner *joiner);
 
 void sl_port_mgr_close(struct sl_port_mgr *mgr);

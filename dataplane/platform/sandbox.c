@@ -37,18 +37,18 @@
 
 /* ---- capabilities ---- */
 
-#define LOOK_NS   1000000l
-#define LOOKS_MAX 2000
+#define POLL_NS   1000000l
+#define POLLS_MAX 2000
 
 /* Set by the control thread before it sends signals. */
 static uint64_t kept;
-static int domain; /* stays open; -1: the kernel has no Landlock */
+static int domain; /* Landlock ruleset, never closed, or -1 if unsupported */
 static int signal_number;
-/* Threads whose handler has run, and the last error of one. */
+/* Number of threads that have run the handler, and the last error. */
 static uint32_t done;
 static int failure;
 
-static int keep_here(void)
+static int restrict_this_thread(void)
 {
     const int rc = sl_privilege_keep(kept);
     if (domain >= 0)
@@ -56,17 +56,19 @@ static int keep_here(void)
     return rc;
 }
 
-/* No thread in a Landlock domain can inspect a process outside it, as through /proc/PID/mem, even
- * if both have one user. A domain must also forbid something, which here is to run programs. */
-static int create_domain(void)
+/*
+ * A thread in a Landlock domain cannot inspect processes outside it, such as through /proc/PID/mem,
+ * even with the same UID. A ruleset must restrict something, so deny execution.
+ */
+static int create_landlock_ruleset(void)
 {
     const struct landlock_ruleset_attr rules = {.handled_access_fs = LANDLOCK_ACCESS_FS_EXECUTE};
     return (int)syscall(SYS_landlock_create_ruleset, &rules, sizeof(rules), 0);
 }
 
-static void take_signal(int number)
+static void handle_restrict_signal(int number)
 {
-    int before = errno, rc = keep_here();
+    int before = errno, rc = restrict_this_thread();
     (void)number;
     if (rc != 0)
         __atomic_store_n(&failure, rc, __ATOMIC_RELAXED);
@@ -75,7 +77,7 @@ static void take_signal(int number)
 }
 
 /* Finds an unused real-time signal. It searches downwards, because drivers search upwards. */
-static int free_signal(void)
+static int find_free_signal(void)
 {
     struct sigaction used;
     for (int number = SIGRTMAX; number >= SIGRTMIN; number--) {
@@ -87,7 +89,7 @@ static int free_signal(void)
 
 /* Since liburcu 0.14 its helper thread blocks all signals. This callback runs on that thread and
  * unblocks ours. */
-static void admit_signal(struct rcu_head *head)
+static void unblock_signal(struct rcu_head *head)
 {
     sigset_t ours;
     (void)head;
@@ -97,7 +99,7 @@ static void admit_signal(struct rcu_head *head)
 }
 
 /* Sends the signal to all other threads. Returns how many there are, or -errno. */
-static int signal_others(void)
+static int signal_other_threads(void)
 {
     const struct dirent *entry;
     int count = 0;
@@ -105,40 +107,40 @@ static int signal_others(void)
     if (threads == NULL)
         return -errno;
     while ((entry = readdir(threads)) != NULL) {
-        pid_t thread = atoi(entry->d_name); /* 0: "." and ".." */
+        pid_t thread = atoi(entry->d_name); /* 0 for "." and ".." */
         if (thread > 0 && thread != gettid())
-            count += tgkill(getpid(), thread, signal_number) == 0; /* else it has ended */
+            count += tgkill(getpid(), thread, signal_number) == 0; /* fails if it has exited */
     }
     closedir(threads);
     return count;
 }
 
 /*
- * The kernel keeps capabilities for each thread, and a thread can only change its own. Those that
- * DPDK and liburcu have started therefore get a signal whose handler does it, as the C library does
- * for setuid(). libcap and libcap-ng would change the calling thread alone, too.
+ * Capabilities are per thread, and a thread can change only its own, even with libcap. Signal the
+ * threads of DPDK and liburcu so that each drops them in a handler, as the C library does for
+ * setuid().
  */
 int sl_capabilities_keep(uint64_t keep, struct sl_reclaim *reclaim)
 {
     static struct rcu_head admission;
-    const struct timespec pause = {0, LOOK_NS};
-    struct sigaction action = {.sa_handler = take_signal, .sa_flags = SA_RESTART};
+    const struct timespec pause = {0, POLL_NS};
+    struct sigaction action = {.sa_handler = handle_restrict_signal, .sa_flags = SA_RESTART};
     kept = keep;
-    domain = create_domain();
+    domain = create_landlock_ruleset();
     done = 0;
     failure = 0;
-    int rc = keep_here();
-    signal_number = rc == 0 ? free_signal() : rc;
+    int rc = restrict_this_thread();
+    signal_number = rc == 0 ? find_free_signal() : rc;
     if (signal_number < 0)
         return signal_number;
-    /* The handler stays, because the signal would end the process if a thread took it later. */
+    /* Leave the handler installed, because a late signal would otherwise kill the process. */
     if (sigaction(signal_number, &action, NULL) != 0)
         return -errno;
     urcu_qsbr_thread_online();
-    sl_reclaim_call(reclaim, &admission, admit_signal);
+    sl_reclaim_call(reclaim, &admission, unblock_signal);
     urcu_qsbr_thread_offline();
-    int others = signal_others();
-    for (int i = 0; i < LOOKS_MAX && (int)__atomic_load_n(&done, __ATOMIC_ACQUIRE) < others; i++)
+    int others = signal_other_threads();
+    for (int i = 0; i < POLLS_MAX && (int)__atomic_load_n(&done, __ATOMIC_ACQUIRE) < others; i++)
         nanosleep(&pause, NULL);
     if (others < 0 || (int)__atomic_load_n(&done, __ATOMIC_ACQUIRE) < others)
         return others < 0 ? others : -ETIMEDOUT;
@@ -151,25 +153,29 @@ int sl_capabilities_keep(uint64_t keep, struct sl_reclaim *reclaim)
 #define ALWAYS     0, 0, 0
 #define PORT(kind) (1u << SL_PORT_##kind)
 
-#define NUMBER  0xffffffffu /* the kernel reads only these bits of an int */
-#define WRITING (O_ACCMODE | O_CREAT | O_TRUNC)
-#define SPACES \
+#define INT_MASK    0xffffffffu /* the kernel reads only these bits of an int */
+#define WRITE_FLAGS (O_ACCMODE | O_CREAT | O_TRUNC)
+#define NAMESPACES \
     (CLONE_NEWNS | CLONE_NEWUSER | CLONE_NEWNET | CLONE_NEWPID | CLONE_NEWIPC | CLONE_NEWUTS)
-/* Types of requests to ioctl(). */
-#define OF_TYPE 0xff00u
-#define OF_VFIO 0x3b00u
-#define OF_RDMA 0x1b00u
+/* Mask and values of the type field in an ioctl() request. */
+#define IOCTL_TYPE_MASK 0xff00u
+#define IOCTL_VFIO      0x3b00u
+#define IOCTL_RDMA      0x1b00u
 
-/* The ports with which `calls` are allowed. With a mask, only if the argument has `value` under it;
- * further rows of the same call allow other values. */
+/*
+ * The seccomp allowlist. A row allows `calls` for the port kinds in `ports`. If `mask` is nonzero,
+ * the masked argument must equal `value`. Rows for the same call are alternatives.
+ */
 static const struct row {
     unsigned ports;
     const char *calls;
     unsigned argument;
     uint64_t mask, value;
 } rows[] = {
-    /* Frames of kernel interfaces, sleeping cores, clients, name servers, the log. The kernel does
-     * not run the filter for calls without a mask, so those of the packet path have none. */
+    /*
+     * I/O for packets, clients, DNS, and the log. The kernel skips the filter for unconditionally
+     * allowed calls, so the packet path has no argument checks.
+     */
     {ANY,
      "read readv pread64 write writev pwrite64 sendto sendmsg sendmmsg recvfrom recvmsg recvmmsg",
      ALWAYS},
@@ -181,16 +187,18 @@ static const struct row {
      "bind connect listen accept accept4 shutdown getsockopt setsockopt getsockname "
      "getpeername",
      ALWAYS},
-    {ANY, "socket", 0, NUMBER, AF_UNIX},
-    {ANY, "socket", 0, NUMBER, AF_INET},
-    {ANY, "socket", 0, NUMBER, AF_INET6},
-    {ANY, "socket", 0, NUMBER, AF_NETLINK},           /* news of links and addresses */
-    {ANY, "socketpair", 0, NUMBER, AF_UNIX},          /* libcurl's threads */
-    {ANY, "inotify_init1 inotify_add_watch", ALWAYS}, /* the folder of the authority's file */
+    {ANY, "socket", 0, INT_MASK, AF_UNIX},
+    {ANY, "socket", 0, INT_MASK, AF_INET},
+    {ANY, "socket", 0, INT_MASK, AF_INET6},
+    {ANY, "socket", 0, INT_MASK, AF_NETLINK},         /* link and address notifications */
+    {ANY, "socketpair", 0, INT_MASK, AF_UNIX},        /* libcurl's threads */
+    {ANY, "inotify_init1 inotify_add_watch", ALWAYS}, /* watches the policy file's directory */
 
-    /* Time, threads and memory, for the C library, liburcu and DPDK. Names of seeds get threads of
-     * their own, but there are no new processes. Modules of the resolver are loaded late, but no
-     * memory is both written and executed. */
+    /*
+     * Time, threads, and memory for libc, liburcu, and DPDK. New threads are allowed for DNS
+     * lookups, but new processes are not. NSS modules can be loaded, but no mapping may be both
+     * writable and executable.
+     */
     {ANY, "clock_gettime clock_getres gettimeofday time nanosleep clock_nanosleep getrandom",
      ALWAYS},
     {ANY,
@@ -199,49 +207,50 @@ static const struct row {
      ALWAYS},
     {ANY, "rt_sigaction rt_sigprocmask rt_sigreturn sigaltstack", ALWAYS},
     {ANY, "timer_create timer_settime timer_delete", ALWAYS}, /* interrupts a slow close() */
-    {ANY, "clone", 0, CLONE_THREAD | SPACES, CLONE_THREAD},
-    {ANY, "prctl", 0, NUMBER, PR_SET_NAME},
-    {ANY, "prctl", 0, NUMBER, PR_SET_TIMERSLACK},
+    {ANY, "clone", 0, CLONE_THREAD | NAMESPACES, CLONE_THREAD},
+    {ANY, "prctl", 0, INT_MASK, PR_SET_NAME},
+    {ANY, "prctl", 0, INT_MASK, PR_SET_TIMERSLACK},
     {ANY, "brk munmap mremap madvise mlock munlock get_mempolicy set_mempolicy mbind", ALWAYS},
     {ANY, "mmap", 2, PROT_EXEC, 0},
     {ANY, "mmap", 2, PROT_WRITE, 0},
     {ANY, "mprotect", 2, PROT_EXEC, 0},
 
-    /* Files are read: the configuration, those of the resolver, an interface's figures. None is
-     * made, removed, or opened to be written. */
-    {ANY, "open", 1, WRITING, O_RDONLY},
-    {ANY, "openat", 2, WRITING, O_RDONLY},
+    /* Read-only file access, for the configuration, the resolver, and interface statistics. */
+    {ANY, "open", 1, WRITE_FLAGS, O_RDONLY},
+    {ANY, "openat", 2, WRITE_FLAGS, O_RDONLY},
     {ANY,
      "close dup dup2 dup3 pipe pipe2 flock lseek stat lstat fstat newfstatat statx statfs "
      "fstatfs access faccessat faccessat2 readlink readlinkat getdents64 getcwd",
      ALWAYS},
-    {ANY, "fsync ftruncate", ALWAYS}, /* saved files, which are open */
+    {ANY, "fsync ftruncate", ALWAYS}, /* state files opened at startup */
     /* F_DUPFD to F_SETLKW, but not F_SETOWN and F_SETSIG, which send signals. */
-    {ANY, "fcntl", 1, NUMBER & ~7u, 0},
-    {ANY, "fcntl", 1, NUMBER, F_DUPFD_CLOEXEC},
+    {ANY, "fcntl", 1, INT_MASK & ~7u, 0},
+    {ANY, "fcntl", 1, INT_MASK, F_DUPFD_CLOEXEC},
 
-    /* The process's identity, and facts about the system. */
+    /* Process identity and system information. */
     {ANY, "getpid gettid getppid getuid geteuid getgid getegid getresuid getresgid uname sysinfo",
      ALWAYS},
     {ANY, "prlimit64", 2, UINT64_MAX, 0}, /* reads limits */
 
-    /* The port: its state, and all that opens it again on an interface that was made anew. The
-     * requests about interfaces are 0x8910 to 0x897f; lower ones send signals. */
+    /*
+     * Querying and reopening the port. Interface ioctls range from 0x8910 to 0x897f; lower ones can
+     * be used to send signals.
+     */
     {ANY, "ioctl", 1, 0xfff0, 0x8910},
     {ANY, "ioctl", 1, 0xffe0, 0x8920},
     {ANY, "ioctl", 1, 0xffc0, 0x8940},
-    {ANY, "ioctl", 1, NUMBER, FIONREAD}, /* used by the resolver */
-    {PORT(AF_PACKET), "socket", 0, NUMBER, AF_PACKET},
+    {ANY, "ioctl", 1, INT_MASK, FIONREAD}, /* used by the resolver */
+    {PORT(AF_PACKET), "socket", 0, INT_MASK, AF_PACKET},
     {PORT(MEMIF), "memfd_create", ALWAYS}, /* memory that both ends share */
-    {PORT(MEMIF), "fcntl", 1, NUMBER, F_ADD_SEALS},
-    {PORT(PCI), "ioctl", 1, OF_TYPE, OF_VFIO},
-    {PORT(PCI), "ioctl", 1, OF_TYPE, OF_RDMA},
+    {PORT(MEMIF), "fcntl", 1, INT_MASK, F_ADD_SEALS},
+    {PORT(PCI), "ioctl", 1, IOCTL_TYPE_MASK, IOCTL_VFIO},
+    {PORT(PCI), "ioctl", 1, IOCTL_TYPE_MASK, IOCTL_RDMA},
 };
 
 #define ROWS SL_COUNT_OF(rows)
 
-static int allow(scmp_filter_ctx filter, const char *name, unsigned argument, uint64_t mask,
-                 uint64_t value)
+static int allow_syscall(scmp_filter_ctx filter, const char *name, unsigned argument, uint64_t mask,
+                         uint64_t value)
 {
     int call = seccomp_syscall_resolve_name(name);
     SL_ASSERT(call != __NR_SCMP_ERROR);
@@ -256,11 +265,11 @@ static int allow_row(scmp_filter_ctx filter, const struct row *row)
     SL_ASSERT(snprintf(names, sizeof(names), "%s", row->calls) < (int)sizeof(names));
     for (char *name = strtok_r(names, " ", &rest); name != NULL && rc == 0;
          name = strtok_r(NULL, " ", &rest))
-        rc = allow(filter, name, row->argument, row->mask, row->value);
+        rc = allow_syscall(filter, name, row->argument, row->mask, row->value);
     return rc;
 }
 
-static int allow_all(scmp_filter_ctx filter, unsigned ports)
+static int add_allowlist(scmp_filter_ctx filter, unsigned ports)
 {
     int rc = 0;
     for (size_t i = 0; i < ROWS && rc == 0; i++) {
@@ -269,12 +278,12 @@ static int allow_all(scmp_filter_ctx filter, unsigned ports)
     }
     /* Allows the call that abort() makes. */
     if (rc == 0)
-        rc = allow(filter, "tgkill", 0, NUMBER, (uint64_t)getpid());
+        rc = allow_syscall(filter, "tgkill", 0, INT_MASK, (uint64_t)getpid());
     return rc;
 }
 
-/* Puts a filter on all threads and frees it. */
-static int load(scmp_filter_ctx filter, int rc)
+/* Load the filter into all threads if `rc` is 0, and release it in any case. */
+static int load_filter(scmp_filter_ctx filter, int rc)
 {
     if (rc == 0)
         rc = seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1);
@@ -291,7 +300,7 @@ static int load(scmp_filter_ctx filter, int rc)
 /* Exceptions to the table, in a filter of their own, which logs nothing. A filter cannot inspect
  * the flags of clone3(); if that call fails with ENOSYS, the C library falls back to clone().
  * O_ASYNC on a terminal sends signals to its foreground processes. */
-static int refuse_exceptions(void)
+static int load_deny_filter(void)
 {
     scmp_filter_ctx filter = seccomp_init(SCMP_ACT_ALLOW);
     if (filter == NULL)
@@ -299,14 +308,14 @@ static int refuse_exceptions(void)
     int rc = seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(clone3), 0);
     if (rc == 0)
         rc = seccomp_rule_add(filter, SCMP_ACT_ERRNO(EPERM), SCMP_SYS(fcntl), 2,
-                              SCMP_A1(SCMP_CMP_MASKED_EQ, NUMBER, F_SETFL),
+                              SCMP_A1(SCMP_CMP_MASKED_EQ, INT_MASK, F_SETFL),
                               SCMP_A2(SCMP_CMP_MASKED_EQ, O_ASYNC, O_ASYNC));
-    return load(filter, rc);
+    return load_filter(filter, rc);
 }
 
 int sl_system_calls_limit(unsigned ports)
 {
-    int rc = refuse_exceptions();
+    int rc = load_deny_filter();
     scmp_filter_ctx filter = rc == 0 ? seccomp_init(SCMP_ACT_ERRNO(EPERM)) : NULL;
     if (filter == NULL)
         return rc != 0 ? rc : -ENOMEM;
@@ -314,15 +323,15 @@ int sl_system_calls_limit(unsigned ports)
     if (rc == 0)
         rc = seccomp_rule_add(filter, SCMP_ACT_ALLOW, SCMP_SYS(clone3), 0);
     if (rc == 0)
-        rc = allow_all(filter, ports);
-    return load(filter, rc);
+        rc = add_allowlist(filter, ports);
+    return load_filter(filter, rc);
 }
 
-/* ---- the user, and all steps in order ---- */
+/* ---- Entering the sandbox ---- */
 
 #define PACKAGE_USER "starling"
 
-/* A number without an entry in the user database stands for the group, too. */
+/* A numeric UID with no passwd entry is also used as the GID. */
 static bool find_user(struct sl_sandbox *s, const char *name)
 {
     char *end;
@@ -342,7 +351,7 @@ int sl_sandbox_prepare(struct sl_sandbox *s, const struct sl_options *o)
     *s = (struct sl_sandbox){geteuid(), getegid()};
     if (!o->sandbox || SL_SANITIZED)
         return 0;
-    prctl(PR_SET_KEEPCAPS, 1); /* for the change of user; threads inherit it */
+    prctl(PR_SET_KEEPCAPS, 1); /* keep capabilities across setresuid(); threads inherit this */
     if (o->user[0] == '\0' && s->user == 0 && !find_user(s, PACKAGE_USER))
         *s = (struct sl_sandbox){SL_NOBODY, SL_NOBODY};
     if (o->user[0] == '\0' || find_user(s, o->user))
@@ -355,47 +364,50 @@ int sl_sandbox_prepare(struct sl_sandbox *s, const struct sl_options *o)
     return -EINVAL;
 }
 
-/* The C library changes all threads. The kernel then forgets that the process is to end with its
- * parent. */
+/*
+ * The C library applies the change to all threads. The kernel clears PR_SET_PDEATHSIG, so restore
+ * it.
+ */
 static int become_user(const struct sl_sandbox *s)
 {
-    int with_parent = 0;
+    int death_signal = 0;
     if (s->user == geteuid())
         return 0;
-    prctl(PR_GET_PDEATHSIG, &with_parent);
+    prctl(PR_GET_PDEATHSIG, &death_signal);
     const bool has_changed = setgroups(0, NULL) == 0 &&
                              setresgid(s->group, s->group, s->group) == 0 &&
                              setresuid(s->user, s->user, s->user) == 0;
     const int rc = has_changed ? 0 : -errno;
-    prctl(PR_SET_PDEATHSIG, with_parent);
+    prctl(PR_SET_PDEATHSIG, death_signal);
     return rc;
 }
 
-static uint64_t needed_by_port(const struct sl_port_spec *spec, uint32_t mtu, uint32_t udp_port)
+static uint64_t port_capabilities(const struct sl_port_spec *spec, uint32_t mtu, uint32_t udp_port)
 {
     char interface[IF_NAMESIZE];
     switch (spec->kind) {
     case SL_PORT_PCI: /* the MTU of a bifurcated driver's interface is restored at exit */
         return mtu != 0 && sl_interface_of_pci(spec, 0, interface) ? SL_CAN(NET_ADMIN) : 0;
-    case SL_PORT_UDP: /* its sockets are opened again when the machine's address changes */
+    case SL_PORT_UDP: /* sockets are rebound when the host's address changes */
         return udp_port < IPPORT_RESERVED ? SL_CAN(NET_BIND_SERVICE) : 0;
-    case SL_PORT_AF_PACKET: /* it is opened again when its interface was deleted and made again */
+    case SL_PORT_AF_PACKET: /* the port is reopened if its interface is recreated */
         return SL_CAN(NET_RAW) | SL_CAN(NET_ADMIN) | SL_CAN(IPC_LOCK);
-    case SL_PORT_AF_XDP: /* its program is taken off the interface at the end */
+    case SL_PORT_AF_XDP: /* the XDP program is detached at exit */
         return SL_CAN(NET_ADMIN);
     default:
         return 0;
     }
 }
 
-static uint64_t needed(const struct sl_options *o)
+static uint64_t required_capabilities(const struct sl_options *o)
 {
-    return needed_by_port(&o->port, o->mtu, o->udp_port) |
-           (sl_options_has_planes(o) ? needed_by_port(&o->second.port, o->second.mtu, o->udp_port)
-                                     : 0);
+    return port_capabilities(&o->port, o->mtu, o->udp_port) |
+           (sl_options_has_planes(o)
+                ? port_capabilities(&o->second.port, o->second.mtu, o->udp_port)
+                : 0);
 }
 
-static void report(const char *what, int rc)
+static void warn_on_failure(const char *what, int rc)
 {
     if (rc != 0)
         SL_LOG(SL_LOG_WARNING,
@@ -404,9 +416,8 @@ static void report(const char *what, int rc)
                what, strerror(-rc));
 }
 
-/* What is in memory, such as keys, is neither written to a core dump nor shown to other processes
- * of the same user. */
-static int hide_memory(void)
+/* Keep secrets out of core dumps and away from other processes of the same user. */
+static int disable_dumps(void)
 {
     const struct rlimit none = {0, 0};
     return setrlimit(RLIMIT_CORE, &none) == 0 && prctl(PR_SET_DUMPABLE, 0) == 0 ? 0 : -errno;
@@ -426,16 +437,16 @@ int sl_sandbox_enter(const struct sl_sandbox *s, const struct sl_options *o,
         return 0;
     }
     const int rc = become_user(s);
-    const bool must_end = rc != 0 && o->user[0] != '\0';
+    const bool is_fatal = rc != 0 && o->user[0] != '\0';
     if (rc != 0)
-        SL_LOG(must_end ? SL_LOG_ERROR : SL_LOG_WARNING,
+        SL_LOG(is_fatal ? SL_LOG_ERROR : SL_LOG_WARNING,
                "sandbox: cannot become user %u: %s; the node %s; start it as that user, or with "
                "CAP_SETUID and CAP_SETGID",
-               s->user, strerror(-rc), must_end ? "ends" : "stays root");
-    if (must_end)
+               s->user, strerror(-rc), is_fatal ? "ends" : "stays root");
+    if (is_fatal)
         return rc;
-    report("capabilities", sl_capabilities_keep(needed(o), reclaim));
-    report("core dumps", hide_memory());
-    report("system calls", sl_system_calls_limit(ports));
+    warn_on_failure("capabilities", sl_capabilities_keep(required_capabilities(o), reclaim));
+    warn_on_failure("core dumps", disable_dumps());
+    warn_on_failure("system calls", sl_system_calls_limit(ports));
     return 0;
 }

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Limits what somebody could do who takes over a running node through a packet or a client. Control
- * thread. */
+/*
+ * Privilege dropping, Landlock, and seccomp, which limit the damage if a running node is
+ * compromised. Runs on the control thread.
+ */
 #include <stdint.h>
 #include <sys/types.h>
 
@@ -11,34 +13,39 @@
 
 __BEGIN_DECLS
 
-#define SL_NOBODY 65534 /* user and group; an image may have no name for them */
+#define SL_NOBODY 65534 /* UID and GID; a container image may have no names for them */
 
 struct sl_sandbox {
-    uid_t user; /* whom the node becomes */
+    uid_t user; /* user to switch to */
     gid_t group;
 };
 
-/* Chooses the user. Call it before the process has threads. 0, or -errno after logging one line. */
+/* Look up the user. Call before any threads exist. Return 0, or log the error and return -errno. */
 int sl_sandbox_prepare(struct sl_sandbox *sandbox, const struct sl_options *options);
 
-/* Gives up for good, in all threads, what a node needs only to start. Threads that are made later
- * are limited as well. What this kernel or container does not allow is logged, and the node runs
- * on. 0, or -errno after logging one line: the node cannot become the configured user. */
+/*
+ * Permanently drop startup privileges in all current and future threads. If the kernel or container
+ * does not support a step, log a warning and continue. Return -errno only if the switch to an
+ * explicitly configured user fails.
+ */
 int sl_sandbox_enter(const struct sl_sandbox *sandbox, const struct sl_options *options,
                      struct sl_reclaim *reclaim);
 
-/* ---- two steps of sl_sandbox_enter(), which tests take singly ---- */
+/* ---- Steps of sl_sandbox_enter(), exposed for tests ---- */
 
-/* Gives up all capabilities except those in `keep` (bit n: capability n), for good and in all
- * threads, also in the helper of `reclaim`. Where the kernel has Landlock, the threads also lose
- * all access to other processes. The caller is registered with liburcu, and offline. No other
- * thread may start one meanwhile. 0 or -errno; -ETIMEDOUT: a thread blocks signals, and has kept
- * its own. */
+/*
+ * Permanently drop all capabilities except the bitmask `keep` in every thread, including that of
+ * `reclaim`. With Landlock, also revoke access to other processes. The caller must be registered
+ * with RCU and offline, and no threads may be created concurrently. Return 0 or -errno; -ETIMEDOUT
+ * means that a thread blocks signals and has kept its capabilities.
+ */
 int sl_capabilities_keep(uint64_t keep, struct sl_reclaim *reclaim);
 
-/* Limits all threads for good to the system calls that a running node makes. Any other call fails
- * with EPERM, and the kernel logs it (audit type 1326, with the call's number). ports: a bit for
- * the enum sl_port_kind of each port. 0 or -errno. */
+/*
+ * Install the seccomp allowlist in all threads. Other system calls fail with EPERM and are logged
+ * by the kernel (audit type 1326). `ports` is a bitmask of the sl_port_kind values in use. Return 0
+ * or -errno.
+ */
 int sl_system_calls_limit(unsigned ports);
 
 __END_DECLS

@@ -8,12 +8,12 @@
 #include "ports/cli/commands.h"
 #include "ports/cli/member.h"
 
-static void begin(const char *function)
+static void print_case_start(const char *function)
 {
     printf("%s() {\n    case $1 in\n", function);
 }
 
-static void end(void)
+static void print_case_end(void)
 {
     puts("    esac\n}");
 }
@@ -55,27 +55,27 @@ static void print_commands(void)
 
 static void print_client(void)
 {
-    begin("__starling_options");
+    print_case_start("__starling_options");
     print_options(NULL);
     for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
         print_options(sl_cli_command_at(i));
-    end();
+    print_case_end();
     print_commands();
-    begin("__starling_words");
+    print_case_start("__starling_words");
     for (size_t i = 0; sl_cli_command_at(i) != NULL; i++)
         print_words(sl_cli_command_at(i));
-    end();
-    begin("__starling_values");
+    print_case_end();
+    print_case_start("__starling_values");
     print_values("--status", sl_member_status_word);
     print_values("--sort", sl_member_order_word);
-    end();
-    begin("__starling_statuses");
+    print_case_end();
+    print_case_start("__starling_statuses");
     for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {
         if (sl_cli_command_at(i)->members != NULL)
             printf("    '%s') echo '%s' ;;\n", sl_cli_command_at(i)->name,
                    sl_cli_command_at(i)->members);
     }
-    end();
+    print_case_end();
 }
 
 static void print_choices(const struct sl_option *option)
@@ -95,10 +95,10 @@ static void print_daemon(void)
     for (uint32_t i = 0; i < sl_option_count(); i++)
         printf("--%s.%s= ", sl_option_at(i)->section, sl_option_at(i)->key);
     puts("'\n}");
-    begin("__starlingd_choices");
+    print_case_start("__starlingd_choices");
     for (uint32_t i = 0; i < sl_option_count(); i++)
         print_choices(sl_option_at(i));
-    end();
+    print_case_end();
 }
 
 int main(void)

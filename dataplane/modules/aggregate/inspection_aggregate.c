@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Gives ports access to the statistics of a key. */
+/* Control-plane accessor for the cluster-wide aggregate of a key. */
 #include <errno.h>
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
@@ -7,8 +7,8 @@
 #include "dataplane/monitor/inspection_private.h"
 #include "lib/modules/aggregate/aggregate.h"
 
-static int inspection_aggregate(void *context, const char *key, const char *zone,
-                                struct sl_aggregate *out)
+static int read_aggregate(void *context, const char *key, const char *zone,
+                          struct sl_aggregate *out)
 {
     struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
@@ -23,5 +23,5 @@ static int inspection_aggregate(void *context, const char *key, const char *zone
 
 void sl_inspection_add_aggregate(struct sl_node_access *access)
 {
-    SL_NODE_EXPOSE(access, aggregate, .read = inspection_aggregate);
+    SL_NODE_EXPOSE(access, aggregate, .read = read_aggregate);
 }

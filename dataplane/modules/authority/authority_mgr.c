@@ -14,58 +14,62 @@
 #include "ports/os/log.h"
 #include "ports/os/saved_file.h"
 
-/* Leaves room in the command ring for other submitters. */
-#define UNDER_WAY_MAX 16
+/* Maximum outstanding commands, which leaves space in the ring for other submitters. */
+#define IN_FLIGHT_MAX 16
 
-/* A fact is retried for this many turns. A grace period ends much sooner, so after that the table
- * is really full. */
-#define PATIENCE_TURNS 10
+/*
+ * Number of polls (seconds) for which a record is retried after -EAGAIN. An RCU grace period is
+ * much shorter, so by then the table is really full.
+ */
+#define RETRY_POLLS_MAX 10
 
-/* Time until refused facts are read again. They may fit then, because newer facts can be shorter or
- * replace old ones. */
-#define AGAIN_NS 60000000000ull
+/*
+ * Delay before rereading the store after a rejection. The records may fit by then, if some were
+ * shortened or replaced.
+ */
+#define REREAD_DELAY_NS 60000000000ull
 
 struct sl_waiting_policy {
     struct sl_waiting_policy *next;
-    uint32_t turn; /* when the fact arrived */
+    uint32_t turn; /* poll count when the record was queued */
     uint32_t bytes;
     uint8_t record[];
 };
 
-/* ---- to the engine ---- */
+/* ---- Submission to the engine ---- */
 
-static void append(struct sl_authority_mgr *k, struct sl_waiting_policy *policy)
+static void append_policy(struct sl_authority_mgr *k, struct sl_waiting_policy *policy)
 {
     policy->next = NULL;
     *k->end = policy;
     k->end = &policy->next;
 }
 
-static void refuse(struct sl_authority_mgr *k, int error)
+static void report_rejection(struct sl_authority_mgr *k, int error)
 {
-    const char *why = strerror(error), *advice = "check the node's memory limits";
+    const char *reason = strerror(error), *advice = "check the node's memory limits";
     if (error == ENOSPC) {
-        why = "the record limit was reached";
+        reason = "the record limit was reached";
         advice = "raise protocol.max_policy_records on every node";
     } else if (error == EMSGSIZE) {
-        why = "a record does not fit in one packet";
+        reason = "a record does not fit in one packet";
         advice = "raise protocol.max_udp_payload on every node, or shorten the record";
     }
     k->is_refused = true;
     sl_alarms_raise(k->alarms, SL_ALARM_POLICY_REJECTED, "", 0, advice,
-                    "this node is missing policy records: %s", why);
+                    "this node is missing policy records: %s", reason);
 }
 
-static void pump(struct sl_authority_mgr *k);
+static void submit_queued(struct sl_authority_mgr *k);
 
-/* A fact that finds room only after a grace period is retried in the next turn. */
-static void finish(void *context, uint64_t token, int result)
+/* -EAGAIN means that space may free up after an RCU grace period, so requeue the record. */
+static void on_policy_applied(void *context, uint64_t token, int result)
 {
     struct sl_authority_mgr *k = context;
     struct sl_waiting_policy *policy = (struct sl_waiting_policy *)(uintptr_t)token;
     k->under_way--;
-    if (result == -EAGAIN && k->turn - policy->turn < PATIENCE_TURNS) {
-        append(k, policy);
+    if (result == -EAGAIN && k->turn - policy->turn < RETRY_POLLS_MAX) {
+        append_policy(k, policy);
         return;
     }
     free(policy);
@@ -74,8 +78,8 @@ static void finish(void *context, uint64_t token, int result)
     if (result == -ESHUTDOWN)
         return;
     if (result != 0)
-        refuse(k, -result);
-    pump(k);
+        report_rejection(k, -result);
+    submit_queued(k);
 }
 
 static bool submit_first(struct sl_authority_mgr *k)
@@ -84,7 +88,7 @@ static bool submit_first(struct sl_authority_mgr *k)
     const struct sl_command command = {.run = sl_policies_put,
                                        .arguments = policy->record,
                                        .bytes = policy->bytes,
-                                       .done = finish,
+                                       .done = on_policy_applied,
                                        .context = k,
                                        .token = (uintptr_t)policy};
     if (k->node->submit(k->node->context, &command) != 0)
@@ -96,12 +100,14 @@ static bool submit_first(struct sl_authority_mgr *k)
     return true;
 }
 
-/* Submits the queued facts, then the heartbeat which says that all are in. The heartbeat is
- * submitted even if a fact was refused: otherwise a single fact too many would in time stop the
- * whole cluster. */
-static void pump(struct sl_authority_mgr *k)
+/*
+ * Submit the queued records, then the heartbeat that marks them as current. Submit the heartbeat
+ * even after a rejection, or one excess record would eventually make the whole cluster's policy
+ * stale.
+ */
+static void submit_queued(struct sl_authority_mgr *k)
 {
-    while (k->first != NULL && k->under_way < UNDER_WAY_MAX && submit_first(k))
+    while (k->first != NULL && k->under_way < IN_FLIGHT_MAX && submit_first(k))
         continue;
     if (k->first != NULL || k->under_way > 0 || !k->has_heartbeat)
         return;
@@ -112,36 +118,36 @@ static void pump(struct sl_authority_mgr *k)
         sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
 }
 
-/* ---- from the store ---- */
+/* ---- Store callbacks ---- */
 
-/* Hands a fact of another source to the engine; its signature is good. */
-static void authority_mgr_take(struct sl_authority_mgr *k, const struct sl_policy *policy)
+/* Queue a record for the engine. Its signature has already been verified. */
+static void enqueue_policy(struct sl_authority_mgr *k, const struct sl_policy *policy)
 {
     uint8_t record[SL_STATE_BYTES_MAX];
     uint32_t bytes = sl_policy_write(record, sizeof(record), &k->cluster, policy);
     struct sl_waiting_policy *waiting = bytes > 0 ? malloc(sizeof(*waiting) + bytes) : NULL;
     if (waiting == NULL) {
-        refuse(k, bytes > 0 ? ENOMEM : EINVAL);
+        report_rejection(k, bytes > 0 ? ENOMEM : EINVAL);
         return;
     }
     waiting->bytes = bytes;
     waiting->turn = k->turn;
     memcpy(waiting->record, record, bytes);
-    append(k, waiting);
-    pump(k);
+    append_policy(k, waiting);
+    submit_queued(k);
 }
 
-static void take_policy(void *context, const struct sl_policy *policy)
+static void on_store_policy(void *context, const struct sl_policy *policy)
 {
-    authority_mgr_take(context, policy);
+    enqueue_policy(context, policy);
 }
 
-static void take_heartbeat(void *context, const struct sl_authority_heartbeat *heartbeat)
+static void on_store_heartbeat(void *context, const struct sl_authority_heartbeat *heartbeat)
 {
     struct sl_authority_mgr *k = context;
     k->heartbeat = *heartbeat;
     k->has_heartbeat = true;
-    pump(k);
+    submit_queued(k);
 }
 
 static const enum sl_alarm_kind kinds[SL_AUTHORITY_ALARMS] = {
@@ -151,8 +157,8 @@ static const enum sl_alarm_kind kinds[SL_AUTHORITY_ALARMS] = {
     [SL_AUTHORITY_APART] = SL_ALARM_STORE_MISMATCH,
 };
 
-static void take_alarm(void *context, enum sl_authority_alarm alarm, const char *text,
-                       const char *advice)
+static void on_store_alarm(void *context, enum sl_authority_alarm alarm, const char *text,
+                           const char *advice)
 {
     struct sl_authority_mgr *k = context;
     if (text != NULL)
@@ -161,15 +167,17 @@ static void take_alarm(void *context, enum sl_authority_alarm alarm, const char 
         sl_alarms_clear(k->alarms, kinds[alarm], NULL);
 }
 
-/* ---- turns ---- */
+/* ---- Polling ---- */
 
-static void begin(struct sl_authority_mgr *k)
+static void open_source(struct sl_authority_mgr *k)
 {
-    const struct sl_authority_news news = {
-        .context = k, .policy = take_policy, .heartbeat = take_heartbeat, .alarm = take_alarm};
+    const struct sl_authority_news callbacks = {.context = k,
+                                                .policy = on_store_policy,
+                                                .heartbeat = on_store_heartbeat,
+                                                .alarm = on_store_alarm};
     k->is_refused = k->has_heartbeat = false;
-    k->again_ns = sl_loop_now_ns() + AGAIN_NS;
-    int error = sl_authority_source_open(&k->source, k->loop, k->store, &news);
+    k->again_ns = sl_loop_now_ns() + REREAD_DELAY_NS;
+    int error = sl_authority_source_open(&k->source, k->loop, k->store, &callbacks);
     if (error != 0)
         sl_alarms_raise(k->alarms, SL_ALARM_STORE_UNREACHABLE, "", 0,
                         error == -ELIBACC ? "install libcurl4"
@@ -179,7 +187,7 @@ static void begin(struct sl_authority_mgr *k)
         SL_LOG(SL_LOG_INFO, "reads the authority's facts from %s", k->store->place);
 }
 
-static void end(struct sl_authority_mgr *k)
+static void close_source(struct sl_authority_mgr *k)
 {
     sl_authority_source_close(k->source);
     k->source = NULL;
@@ -206,14 +214,14 @@ void sl_authority_mgr_poll(struct sl_authority_mgr *k)
     bool should_read = now.status.is_relay || sl_store_path(k->store->place) != NULL;
     bool is_due = k->is_refused && sl_loop_now_ns() >= k->again_ns;
     if (k->source != NULL && (!should_read || is_due))
-        end(k);
+        close_source(k);
     if (should_read && k->source == NULL)
-        begin(k);
+        open_source(k);
     else if (!should_read)
         sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
     if (k->source != NULL)
         sl_authority_source_know(k->source, now.status.revision, now.status.policies);
-    pump(k);
+    submit_queued(k);
 }
 
 void sl_authority_mgr_close(struct sl_authority_mgr *k)
@@ -227,20 +235,18 @@ void sl_authority_mgr_close(struct sl_authority_mgr *k)
     }
 }
 
-/* ---- saving facts ---- */
+/* ---- Policy cache ---- */
 
 #define PAGE_POLICIES 16
-#define REST          10 /* the pause after a save is REST times as long as making its text took */
+#define PAUSE_FACTOR  10 /* pause between saves, as a multiple of the serialization time */
 #define RETRY_NS      SL_SECOND_NS
 
-/* ---- start ---- */
-
-static void take(void *context, const struct sl_policy *policy)
+static void on_cached_policy(void *context, const struct sl_policy *policy)
 {
-    authority_mgr_take(context, policy);
+    enqueue_policy(context, policy);
 }
 
-static void look_at_error(const struct sl_policy_saver *s, int error)
+static void update_save_alarm(const struct sl_policy_saver *s, int error)
 {
     struct sl_alarms *alarms = s->mgr->alarms;
     if (error == 0)
@@ -252,7 +258,7 @@ static void look_at_error(const struct sl_policy_saver *s, int error)
                         s->path, sl_saved_file_reason(error));
 }
 
-/* The disk thread's job. */
+/* Runs on the disk thread. */
 static int write_file(void *saver)
 {
     const struct sl_policy_saver *s = saver;
@@ -264,20 +270,17 @@ int sl_policy_saver_open(struct sl_policy_saver *s, const char *path, struct sl_
     if (path[0] == '\0')
         return 0;
     *s = (struct sl_policy_saver){.mgr = mgr, .path = path, .fd = sl_saved_file_open(path)};
-    int bad = s->fd < 0 ? 0 : sl_saved_policies_read(s->fd, mgr->store, take, mgr);
+    int bad = s->fd < 0 ? 0 : sl_saved_policies_read(s->fd, mgr->store, on_cached_policy, mgr);
     if (bad > 0)
         SL_LOG(SL_LOG_WARNING,
                "%s: %d lines have no effect, because this cluster's authority signed no such facts",
                path, bad);
-    look_at_error(s, s->fd < 0 ? s->fd : bad < 0 ? bad : 0);
+    update_save_alarm(s, s->fd < 0 ? s->fd : bad < 0 ? bad : 0);
     s->disk = (struct sl_disk_thread){.job = write_file, .context = s, .wake = &mgr->loop->wake};
     return s->fd < 0 ? 0 : sl_disk_thread_open(&s->disk);
 }
 
-/* ---- saving ---- */
-
-/* 0 or -errno. */
-static int write_lines(const struct sl_node_access *node, FILE *out)
+static int write_policy_lines(const struct sl_node_access *node, FILE *out)
 {
     struct sl_policy page[PAGE_POLICIES];
     uint64_t after = 0;
@@ -297,9 +300,11 @@ static int write_lines(const struct sl_node_access *node, FILE *out)
     return count < 0 ? count : 0;
 }
 
-/* Makes the file's text if the facts have changed, and returns whether there is one. The keeper
- * must be idle: facts that are still queued for the engine would be lost from the file. */
-static bool make_text(struct sl_policy_saver *s)
+/*
+ * Serialize the records if they have changed, and return true if there is text to write. Wait until
+ * the manager is idle, or records still queued for the engine would be missing from the file.
+ */
+static bool serialize_if_changed(struct sl_policy_saver *s)
 {
     struct sl_node_authority now;
     if (!sl_authority_mgr_is_idle(s->mgr) ||
@@ -310,20 +315,20 @@ static bool make_text(struct sl_policy_saver *s)
     s->text = NULL;
     s->text_digest = now.status.digest;
     FILE *out = open_memstream(&s->text, &s->text_bytes);
-    int error = out == NULL ? -ENOMEM : write_lines(s->mgr->node, out);
+    int error = out == NULL ? -ENOMEM : write_policy_lines(s->mgr->node, out);
     if (out != NULL && fclose(out) != 0)
         error = -ENOMEM;
     if (error != 0)
-        look_at_error(s, error);
+        update_save_alarm(s, error);
     return error == 0;
 }
 
-static void take_result(struct sl_policy_saver *s)
+static void collect_write_result(struct sl_policy_saver *s)
 {
     int error;
     if (!sl_disk_thread_take(&s->disk, &error))
         return;
-    look_at_error(s, error);
+    update_save_alarm(s, error);
     if (error == 0)
         s->digest = s->text_digest;
     else
@@ -334,11 +339,11 @@ void sl_policy_saver_poll(struct sl_policy_saver *s)
 {
     if (s->mgr == NULL || s->fd < 0)
         return;
-    take_result(s);
+    collect_write_result(s);
     const uint64_t begun_ns = sl_loop_now_ns();
-    if (s->disk.began_ns != 0 || begun_ns < s->due_ns || !make_text(s))
+    if (s->disk.began_ns != 0 || begun_ns < s->due_ns || !serialize_if_changed(s))
         return;
-    s->due_ns = sl_loop_now_ns() + REST * (sl_loop_now_ns() - begun_ns);
+    s->due_ns = sl_loop_now_ns() + PAUSE_FACTOR * (sl_loop_now_ns() - begun_ns);
     sl_disk_thread_begin(&s->disk);
 }
 
@@ -347,9 +352,9 @@ void sl_policy_saver_close(struct sl_policy_saver *s)
     if (s->mgr == NULL || s->fd < 0)
         return;
     sl_disk_thread_close(&s->disk);
-    take_result(s);
-    if (make_text(s))
-        look_at_error(s, write_file(s));
+    collect_write_result(s);
+    if (serialize_if_changed(s))
+        update_save_alarm(s, write_file(s));
     free(s->text);
     close(s->fd);
 }

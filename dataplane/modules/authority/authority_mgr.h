@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Reads the authority's store while this node should, and hands what it brings to the engine. Few
- * members read a store that all can reach; a file is this machine's own, so it is always read.
- * Control thread.
+ * Reads policy records from the authority's store and passes them to the engine. Only members
+ * elected as relays read a shared store; a local file is always read. Runs on the control thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,23 +24,23 @@ struct sl_authority_mgr {
     struct sl_alarms *alarms;
     const struct sl_authority_store *store;
     struct sl_cluster cluster;
-    struct sl_authority_source *source; /* NULL: others read the store */
-    /* Facts on their way to the engine, oldest first. */
+    struct sl_authority_source *source; /* NULL unless this node is reading the store */
+    /* FIFO of records waiting to be submitted to the engine. */
     struct sl_waiting_policy *first, **end;
     uint32_t under_way;
-    uint32_t turn;                           /* counts the polls */
-    bool is_refused;                         /* a fact found no room since the source was opened */
-    uint64_t again_ns;                       /* when all facts are read again after a refusal */
-    bool has_heartbeat;                      /* a heartbeat waits behind the queued facts */
-    struct sl_authority_heartbeat heartbeat; /* the latest heartbeat */
+    uint32_t turn;
+    bool is_refused;    /* a record was rejected since the source was opened */
+    uint64_t again_ns;  /* when to reread the store after a rejection */
+    bool has_heartbeat; /* a heartbeat is waiting behind the queued records */
+    struct sl_authority_heartbeat heartbeat;
 };
 
-/* All arguments must outlive the keeper. If the store's `place` is empty, nothing is read. */
+/* All arguments must outlive the manager. It reads nothing if the store has no location. */
 void sl_authority_mgr_open(struct sl_authority_mgr *mgr, struct sl_loop *loop,
                            const struct sl_node_access *node, struct sl_alarms *alarms,
                            const struct sl_authority_store *store);
 
-/* Has the engine taken all facts that it was given? */
+/* Return true if the engine has processed all queued records. */
 static inline bool sl_authority_mgr_is_idle(const struct sl_authority_mgr *mgr)
 {
     return mgr->first == NULL && mgr->under_way == 0;
@@ -50,33 +49,39 @@ static inline bool sl_authority_mgr_is_idle(const struct sl_authority_mgr *mgr)
 /* Call it once a second: starts or stops reading the store. */
 void sl_authority_mgr_poll(struct sl_authority_mgr *mgr);
 
-/* After the engine has ended. */
+/* Call after the engine has stopped. */
 void sl_authority_mgr_close(struct sl_authority_mgr *mgr);
 
-/* Saves the facts that this node knows, and brings them back at its next start. The file is written
- * in a thread of its own. */
+/*
+ * Caches the known policy records on disk and restores them at startup. A background thread does
+ * the writes.
+ */
 struct sl_policy_saver {
-    struct sl_authority_mgr *mgr; /* NULL: nothing is saved */
+    struct sl_authority_mgr *mgr; /* NULL if the cache is disabled */
     const char *path;
     int fd;          /* or -errno */
-    uint64_t digest; /* sl_authority_status.digest of the facts in the file */
+    uint64_t digest; /* sl_authority_status.digest of the saved records */
     uint64_t due_ns; /* earliest next save */
     struct sl_disk_thread disk;
-    char *text; /* what `disk` writes, with its length and its digest */
+    char *text; /* contents that the disk thread is writing */
     size_t text_bytes;
     uint64_t text_digest;
 };
 
-/* Hands the saved facts to the keeper. All arguments must outlive the saver. path: empty if nothing
- * is to be saved. 0, or -errno after logging one line. */
+/*
+ * Pass the cached records to `mgr`. An empty `path` disables the cache. All arguments must outlive
+ * the saver. Return 0, or log the error and return -errno.
+ */
 int sl_policy_saver_open(struct sl_policy_saver *saver, const char *path,
                          struct sl_authority_mgr *mgr);
 
-/* Takes the result of the last save, and begins the next if the facts have changed and the pause
- * is over. Call it after each wake of the keeper's loop, and once a second. */
+/*
+ * Collect the result of the last write, and start another if the records have changed and the rate
+ * limit allows. Call after each wakeup of the loop, and once per second.
+ */
 void sl_policy_saver_poll(struct sl_policy_saver *saver);
 
-/* Saves what is new, while the engine is still there, and waits until it is written. */
+/* Write any unsaved changes synchronously. The engine must still exist. */
 void sl_policy_saver_close(struct sl_policy_saver *saver);
 
 __END_DECLS

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The section [authority] of the configuration. */
+/* The [authority] section of the configuration. */
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 #include "ports/modules/authority/store.h"
 
-/* How to get to the authority's store. */
+/* Define a string option in struct sl_authority_store. */
 #define STORE(key, field, fallback, help)               \
     SL_OPTION("authority", key, STRING, store.field, 0, \
               sizeof(((struct sl_options *)0)->store.field) - 1, NULL, fallback, NULL, help)
@@ -50,7 +50,7 @@ static const struct sl_option options[] = {
         "Time without contact with the store after which the node drains, if on_stale is grace."),
 };
 
-static int check(const struct sl_option_check *c)
+static int check_options(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
     if (o->store.place[0] == '\0')
@@ -72,5 +72,5 @@ static int check(const struct sl_option_check *c)
 const struct sl_config_module sl_authority_config_module = {
     .options = options,
     .option_count = SL_COUNT_OF(options),
-    .check = check,
+    .check = check_options,
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The authority and its hard facts in starlingd. */
+/* starlingd module for the authority's policy records. Runs on the control thread. */
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>
@@ -15,9 +15,9 @@
 
 static struct sl_authority_mgr mgr;
 static struct sl_policy_saver saver;
-static uint64_t revoked_until_ns; /* when a revoked node ends; 0: it is not revoked */
+static uint64_t revoked_until_ns; /* exit deadline, or 0 if this node is not revoked */
 
-static void add_jobs(const struct sl_daemon *d)
+static void add_broker_jobs(const struct sl_daemon *d)
 {
     const struct sl_options *o = d->options;
     sl_broker_add(sl_broker_file, sl_store_path(o->store.place), NULL);
@@ -27,7 +27,7 @@ static void add_jobs(const struct sl_daemon *d)
     sl_broker_add(sl_http_copy_file, o->store.key, NULL);
 }
 
-/* Loads the authority's public key, which is needed for facts even if members do not sign. */
+/* Load the authority's public key, which verifies policy records even if signing is off. */
 static int load_key(struct sl_daemon *d)
 {
     struct sl_options *o = d->options;
@@ -48,8 +48,8 @@ static int load_key(struct sl_daemon *d)
     return 0;
 }
 
-/* A node starts without the files for its store, but cannot read the store then. */
-static int check(struct sl_daemon *d)
+/* Startup does not require these files, but the store cannot be read without them. */
+static int check_files(struct sl_daemon *d)
 {
     const struct sl_authority_store *store = &d->options->store;
     const char *const paths[] = {store->ca, store->certificate, store->key, store->password_file};
@@ -86,7 +86,7 @@ static int read_status(void *context, struct sl_node_authority *out)
     return is_known ? 0 : -EOPNOTSUPP;
 }
 
-static void explain_own(const struct sl_node_context *n, struct sl_node_info *info)
+static void fill_revocation_reason(const struct sl_node_context *n, struct sl_node_info *info)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(n->options->config.cluster_name);
     struct sl_policy key, policy;
@@ -100,17 +100,17 @@ static void explain_own(const struct sl_node_context *n, struct sl_node_info *in
     memcpy(info->revocation_reason, policy.value, bytes);
 }
 
-/* Says why the authority revoked this node, if it did. */
-static void describe(const struct sl_node_context *n, struct sl_node_info *info)
+/* If this node is revoked, add the reason to `info`. */
+static void add_node_info(const struct sl_node_context *n, struct sl_node_info *info)
 {
     if (!info->self.revoked)
         return;
     urcu_qsbr_thread_online();
-    explain_own(n, info);
+    fill_revocation_reason(n, info);
     urcu_qsbr_thread_offline();
 }
 
-static void expose(struct sl_node_access *access)
+static void register_accessors(struct sl_node_access *access)
 {
     SL_NODE_EXPOSE(access, authority, .policies = list_policies, .status = read_status);
 }
@@ -123,7 +123,7 @@ static int open_authority(struct sl_daemon *d)
     return sl_policy_saver_open(&saver, d->options->policies_file, &mgr);
 }
 
-static void keep_authority(struct sl_daemon *d)
+static void poll_authority(struct sl_daemon *d)
 {
     (void)d;
     sl_authority_mgr_poll(&mgr);
@@ -142,13 +142,15 @@ static void close_authority(struct sl_daemon *d)
     sl_authority_mgr_close(&mgr);
 }
 
-/* A revoked node ends after REVOKED_NS, so that programs which follow it can see the revocation. A
- * node that has not joined yet waits STARTED_NS: it knows of the revocation from its saved facts,
- * and needs time to learn from others whether it is allowed again. */
-#define REVOKED_NS (10 * SL_SECOND_NS)
-#define STARTED_NS 60000000000ull
+/*
+ * A revoked node exits after EXIT_DELAY_NS, so that event subscribers can see the revocation. A
+ * node that has not joined yet waits longer: its cached record may be outdated, and it needs time
+ * to learn whether the revocation was lifted.
+ */
+#define EXIT_DELAY_NS         (10 * SL_SECOND_NS)
+#define STARTUP_EXIT_DELAY_NS 60000000000ull
 
-static void look_at_revocation(struct sl_daemon *d)
+static void exit_if_revoked(struct sl_daemon *d)
 {
     static const struct sl_log_event event = {.id = SL_LOG_ID_REVOKED_EXIT};
     if (d->options->on_revoked != SL_REVOKED_EXIT)
@@ -162,7 +164,7 @@ static void look_at_revocation(struct sl_daemon *d)
     if (!is_revoked)
         revoked_until_ns = 0;
     else if (revoked_until_ns == 0)
-        revoked_until_ns = now_ns + (is_new ? STARTED_NS : REVOKED_NS);
+        revoked_until_ns = now_ns + (is_new ? STARTUP_EXIT_DELAY_NS : EXIT_DELAY_NS);
     else if (now_ns > revoked_until_ns) {
         sl_log_event_line(
             SL_LOG_ERROR, &event,
@@ -175,19 +177,19 @@ static void look_at_revocation(struct sl_daemon *d)
 }
 
 static const struct sl_task tasks[] = {
-    {.open = open_authority, .every_ms = 1000, .run = keep_authority, .close = close_authority},
+    {.open = open_authority, .every_ms = 1000, .run = poll_authority, .close = close_authority},
     {.every_ms = 1000,
      .wants_news = true,
      .run = save_policies}, /* a revocation is saved at once */
-    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = look_at_revocation},
+    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = exit_if_revoked},
 };
 
 const struct sl_daemon_module sl_authority_daemon_module = {
-    .check = check,
-    .add_jobs = add_jobs,
+    .check = check_files,
+    .add_jobs = add_broker_jobs,
     .open = load_key,
-    .expose = expose,
+    .expose = register_accessors,
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),
-    .describe = describe,
+    .describe = add_node_info,
 };

@@ -12,7 +12,7 @@
 #include "lib/api/tags.h"
 #include "ports/modules/bfd/bfd.h"
 
-#define TAGS_ONCE 16
+#define TAG_BATCH 16
 
 int sl_bfd_gossip_open(struct sl_bfd_gossip *g, struct sl_bfd_mailbox *mailbox, uint32_t capacity,
                        struct sl_runtime *runtime)
@@ -32,9 +32,9 @@ void sl_bfd_gossip_close(struct sl_bfd_gossip *g)
 
 /* ---- events ---- */
 
-/* Queues the event for a change of state. If the queue is full, the next turn tries again. */
-static void notify(struct sl_bfd_gossip *g, struct sl_bfd_follow *f,
-                   const struct sl_bfd_status *status, uint64_t now_ns)
+/* Queue an event if the session went up or down. If the queue is full, the next poll retries. */
+static void queue_state_event(struct sl_bfd_gossip *g, struct sl_bfd_follow *f,
+                              const struct sl_bfd_status *status, uint64_t now_ns)
 {
     const struct sl_bfd_notice notice = {
         .turn = {.remote = sl_endpoint_v6(f->remote, f->port),
@@ -51,66 +51,67 @@ static void notify(struct sl_bfd_gossip *g, struct sl_bfd_follow *f,
     f->turned_ns = now_ns;
 }
 
-/* ---- which sessions there are ---- */
+/* ---- Session requests ---- */
 
-static int by_remote(const void *a, const void *b, void *all)
+static int compare_by_remote(const void *a, const void *b, void *all)
 {
     const struct sl_bfd_follow *follows = all;
     return memcmp(follows[*(const uint32_t *)a].remote, follows[*(const uint32_t *)b].remote, 16);
 }
 
-static void end_session(struct sl_bfd_gossip *g, uint32_t place, uint64_t now_ns)
+static void end_session(struct sl_bfd_gossip *g, uint32_t slot, uint64_t now_ns)
 {
     const struct sl_bfd_status ended = {.state = SL_BFD_ADMIN_DOWN,
                                         .diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN};
-    notify(g, &g->all[place], &ended, now_ns);
-    sl_bfd_mailbox_clear(g->mailbox, place);
-    g->all[place] = (struct sl_bfd_follow){.turned_ns = now_ns};
+    queue_state_event(g, &g->all[slot], &ended, now_ns);
+    sl_bfd_mailbox_clear(g->mailbox, slot);
+    g->all[slot] = (struct sl_bfd_follow){.turned_ns = now_ns};
 }
 
-static void take_wish(struct sl_bfd_gossip *g, const struct sl_bfd_config *wish, uint64_t now_ns)
+static void apply_request(struct sl_bfd_gossip *g, const struct sl_bfd_config *request,
+                          uint64_t now_ns)
 {
-    struct sl_bfd_follow *f = &g->all[wish->place];
+    struct sl_bfd_follow *f = &g->all[request->place];
     uint32_t at = 0;
-    bool is_same = wish->discriminator != 0 &&
-                   f->port == sl_bfd_remote_endpoint(&wish->path).port &&
-                   memcmp(f->remote, wish->path.remote, sizeof(f->remote)) == 0;
-    if (f->discriminator != wish->discriminator && !is_same)
-        end_session(g, wish->place, now_ns);
-    while (at < g->count && g->order[at] != wish->place)
+    bool is_same = request->discriminator != 0 &&
+                   f->port == sl_bfd_remote_endpoint(&request->path).port &&
+                   memcmp(f->remote, request->path.remote, sizeof(f->remote)) == 0;
+    if (f->discriminator != request->discriminator && !is_same)
+        end_session(g, request->place, now_ns);
+    while (at < g->count && g->order[at] != request->place)
         at++;
-    if (wish->discriminator == 0 && at < g->count)
+    if (request->discriminator == 0 && at < g->count)
         g->order[at] = g->order[--g->count];
-    else if (wish->discriminator != 0 && at == g->count)
-        g->order[g->count++] = wish->place;
-    *f = (struct sl_bfd_follow){.discriminator = wish->discriminator,
-                                .port = sl_bfd_remote_endpoint(&wish->path).port,
-                                .plane = (uint16_t)sl_net_bfd_plane(wish->path.interface),
+    else if (request->discriminator != 0 && at == g->count)
+        g->order[g->count++] = request->place;
+    *f = (struct sl_bfd_follow){.discriminator = request->discriminator,
+                                .port = sl_bfd_remote_endpoint(&request->path).port,
+                                .plane = (uint16_t)sl_net_bfd_plane(request->path.interface),
                                 .state = UINT8_MAX,
-                                .is_admin_down = wish->is_admin_down,
+                                .is_admin_down = request->is_admin_down,
                                 .was_up = f->was_up,
                                 .turned_ns = f->turned_ns};
-    memcpy(f->remote, wish->path.remote, sizeof(f->remote));
+    memcpy(f->remote, request->path.remote, sizeof(f->remote));
 }
 
-static void take_wishes(struct sl_bfd_gossip *g, uint64_t now_ns)
+static void apply_requests(struct sl_bfd_gossip *g, uint64_t now_ns)
 {
-    struct sl_bfd_config wish;
+    struct sl_bfd_config request;
     bool any = false;
-    while (sl_bfd_mailbox_next_wish(g->mailbox, &wish)) {
-        take_wish(g, &wish, now_ns);
+    while (sl_bfd_mailbox_next_wish(g->mailbox, &request)) {
+        apply_request(g, &request, now_ns);
         any = true;
     }
     if (!any)
         return;
-    qsort_r(g->order, g->count, sizeof(g->order[0]), by_remote, g->all);
+    qsort_r(g->order, g->count, sizeof(g->order[0]), compare_by_remote, g->all);
     g->search_ns = 0;
 }
 
-/* ---- which members they follow ---- */
+/* ---- Binding sessions to members ---- */
 
-/* The first session with this address or a greater one. */
-static uint32_t first_with(const struct sl_bfd_gossip *g, const uint8_t ip[16])
+/* Return the index in `order` of the first session whose address is not less than `ip`. */
+static uint32_t lower_bound(const struct sl_bfd_gossip *g, const uint8_t ip[16])
 {
     uint32_t low = 0, high = g->count;
     while (low < high) {
@@ -123,10 +124,12 @@ static uint32_t first_with(const struct sl_bfd_gossip *g, const uint8_t ip[16])
     return low;
 }
 
-/* Only a tag links the address to the member, and a tag may be wrong. So the first member that
- * names an address keeps it, even after its death: otherwise a lying member could keep a dead
- * router's session up. */
-static bool may_claim(const struct sl_bfd_gossip *g, const struct sl_bfd_follow *f, uint64_t id)
+/*
+ * Any member can list any address in its tag. The first to list an address therefore keeps it, even
+ * after it dies, so that a compromised member cannot keep a dead router's session up.
+ */
+static bool may_bind_by_tag(const struct sl_bfd_gossip *g, const struct sl_bfd_follow *f,
+                            uint64_t id)
 {
     const struct sl_view *view = sl_engine_view(g->runtime->loop.engine);
     uint32_t slot = sl_view_find(view, f->member_id, NULL);
@@ -134,22 +137,25 @@ static bool may_claim(const struct sl_bfd_gossip *g, const struct sl_bfd_follow 
            sl_view_is_removed(view, slot);
 }
 
-/* is_claim: the address comes from a tag. A live member that gossips at the address has priority
- * over such claims. */
-static void follow(struct sl_bfd_gossip *g, const uint8_t ip[16], uint64_t member_id, bool is_claim)
+/*
+ * Bind the sessions for `ip` to a member. `is_claim` means that the address comes from a tag, which
+ * has lower priority than a live member's gossip address.
+ */
+static void bind_sessions(struct sl_bfd_gossip *g, const uint8_t ip[16], uint64_t member_id,
+                          bool is_claim)
 {
-    for (uint32_t i = first_with(g, ip); i < g->count; i++) {
+    for (uint32_t i = lower_bound(g, ip); i < g->count; i++) {
         struct sl_bfd_follow *f = &g->all[g->order[i]];
         if (memcmp(f->remote, ip, 16) != 0)
             return;
-        if (is_claim && !may_claim(g, f, member_id))
+        if (is_claim && !may_bind_by_tag(g, f, member_id))
             continue;
         f->member_id = member_id;
         f->claimed_ns = g->searched_ns;
     }
 }
 
-static void follow_addresses(struct sl_bfd_gossip *g, const struct sl_view *view)
+static void bind_by_gossip_address(struct sl_bfd_gossip *g, const struct sl_view *view)
 {
     struct sl_view_range range;
     struct sl_view_item item;
@@ -159,16 +165,16 @@ static void follow_addresses(struct sl_bfd_gossip *g, const struct sl_view *view
         if (!sl_word_is_live(item.word))
             continue;
         if (sl_endpoint_is_set(&identity.v4))
-            follow(g, identity.v4.ip, item.id, false);
+            bind_sessions(g, identity.v4.ip, item.id, false);
         if (sl_endpoint_is_set(&identity.v6))
-            follow(g, identity.v6.ip, item.id, false);
+            bind_sessions(g, identity.v6.ip, item.id, false);
         const struct sl_endpoint second = sl_cold_second(item.cold);
         if (sl_endpoint_is_set(&second))
-            follow(g, second.ip, item.id, false);
+            bind_sessions(g, second.ip, item.id, false);
     }
 }
 
-static void follow_tag(struct sl_bfd_gossip *g, const struct sl_soft_item *item)
+static void bind_by_tag(struct sl_bfd_gossip *g, const struct sl_soft_item *item)
 {
     char text[SL_TAGS_BYTES_MAX + 1], *rest = NULL;
     if (item->is_orphan || strcmp(item->key, SL_TAG_PREFIX SL_BFD_TAG) != 0 ||
@@ -183,29 +189,31 @@ static void follow_tag(struct sl_bfd_gossip *g, const struct sl_soft_item *item)
             at = sl_endpoint_v4(v4, 0);
         else if (inet_pton(AF_INET6, one, at.ip) != 1)
             continue;
-        follow(g, at.ip, item->owner_id, true);
+        bind_sessions(g, at.ip, item->owner_id, true);
     }
 }
 
-static void follow_tags(struct sl_bfd_gossip *g, const struct sl_soft *soft, uint64_t now_ns)
+static void bind_by_tags(struct sl_bfd_gossip *g, const struct sl_soft *soft, uint64_t now_ns)
 {
-    static struct sl_soft_item items[TAGS_ONCE]; /* larger than a stack should hold */
+    static struct sl_soft_item items[TAG_BATCH]; /* too large for the stack */
     struct sl_soft_query query = {.prefix_bytes = sizeof(SL_TAG_PREFIX SL_BFD_TAG) - 1,
                                   .prefix = SL_TAG_PREFIX SL_BFD_TAG};
-    uint32_t found = TAGS_ONCE;
-    while (soft != NULL && found == TAGS_ONCE) {
-        found = sl_soft_list(soft, &query, now_ns, items, TAGS_ONCE);
+    uint32_t found = TAG_BATCH;
+    while (soft != NULL && found == TAG_BATCH) {
+        found = sl_soft_list(soft, &query, now_ns, items, TAG_BATCH);
         for (uint32_t i = 0; i < found; i++)
-            follow_tag(g, &items[i]);
+            bind_by_tag(g, &items[i]);
         if (found > 0)
             query.after_id = items[found - 1].id;
     }
 }
 
-/* Unlinks sessions from live members that no longer name the address. It waits SL_BFD_UNCLAIMED_NS,
- * because after a restart a member's tags arrive later than the member. A dead member stays linked
- * until it is removed or forgotten, or a live member gossips at the address. */
-static void forget_unclaimed(struct sl_bfd_gossip *g, const struct sl_view *view)
+/*
+ * Unbind sessions from live members that no longer list the address. Wait SL_BFD_UNCLAIMED_NS
+ * first, because a restarted member's tags arrive after its claim. A dead member stays bound until
+ * it is removed or reaped, or a live member gossips from the address.
+ */
+static void unbind_stale_sessions(struct sl_bfd_gossip *g, const struct sl_view *view)
 {
     for (uint32_t i = 0; i < g->count; i++) {
         struct sl_bfd_follow *f = &g->all[g->order[i]];
@@ -216,24 +224,26 @@ static void forget_unclaimed(struct sl_bfd_gossip *g, const struct sl_view *view
     }
 }
 
-static void search(struct sl_bfd_gossip *g, uint64_t now_ns)
+static void refresh_bindings(struct sl_bfd_gossip *g, uint64_t now_ns)
 {
     const struct sl_engine *engine = g->runtime->loop.engine;
     if (g->count == 0 || now_ns < g->search_ns)
         return;
     g->searched_ns = now_ns;
-    follow_addresses(g, sl_engine_view(engine));
-    follow_tags(g, sl_engine_soft(engine), now_ns);
-    forget_unclaimed(g, sl_engine_view(engine));
-    uint64_t took_ns = sl_clock_now(&g->runtime->clock) - now_ns;
-    g->search_ns = now_ns + SL_BFD_SEARCH_NS + sl_clock_rest_ns(took_ns);
+    bind_by_gossip_address(g, sl_engine_view(engine));
+    bind_by_tags(g, sl_engine_soft(engine), now_ns);
+    unbind_stale_sessions(g, sl_engine_view(engine));
+    uint64_t elapsed_ns = sl_clock_now(&g->runtime->clock) - now_ns;
+    g->search_ns = now_ns + SL_BFD_SEARCH_NS + sl_clock_rest_ns(elapsed_ns);
 }
 
-/* ---- the verdict ---- */
+/* ---- Session state ---- */
 
-/* Whether the member has left in order, or announces that it takes no traffic. The router itself
- * may still run. A failed health check is a real failure, which must withdraw the routes. */
-static bool is_off_there(const struct sl_engine *engine, uint64_t member_id)
+/*
+ * Return true if the member left gracefully or was drained, in which case the router itself may
+ * still be running. A failed health check is a real failure, which must withdraw the routes.
+ */
+static bool is_peer_admin_down(const struct sl_engine *engine, uint64_t member_id)
 {
     const enum sl_service service = sl_service_of(engine, member_id);
     uint64_t word;
@@ -244,17 +254,16 @@ static bool is_off_there(const struct sl_engine *engine, uint64_t member_id)
              service != SL_SERVICE_UNHEALTHY));
 }
 
-/* Members contact a restarted node even before it asks its seeds, so it knows some of them early.
- */
+/* A restarted node can know some members before it has joined, because they contact it first. */
 static bool has_joined(const struct sl_engine *engine)
 {
     return __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED) >= SL_PHASE_MEMBER;
 }
 
-static void judge(struct sl_bfd_gossip *g, uint32_t place, bool has_link, uint64_t now_ns)
+static void evaluate_session(struct sl_bfd_gossip *g, uint32_t slot, bool has_link, uint64_t now_ns)
 {
-    struct sl_bfd_follow *f = &g->all[place];
-    struct sl_bfd_status status = {.discriminator = f->discriminator, .place = place};
+    struct sl_bfd_follow *f = &g->all[slot];
+    struct sl_bfd_status status = {.discriminator = f->discriminator, .place = slot};
     if (f->is_admin_down) {
         status.state = SL_BFD_ADMIN_DOWN;
         status.diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
@@ -264,11 +273,11 @@ static void judge(struct sl_bfd_gossip *g, uint32_t place, bool has_link, uint64
         status.state = SL_BFD_UP;
     } else {
         status.state = SL_BFD_DOWN;
-        status.is_off_there = is_off_there(g->runtime->loop.engine, f->member_id);
+        status.is_off_there = is_peer_admin_down(g->runtime->loop.engine, f->member_id);
         status.diagnostic =
             f->state == SL_BFD_UP ? SL_BFD_DIAGNOSTIC_EXPIRED : SL_BFD_DIAGNOSTIC_NONE;
     }
-    notify(g, f, &status, now_ns);
+    queue_state_event(g, f, &status, now_ns);
     if (status.state == f->state)
         return;
     f->state = status.state;
@@ -283,16 +292,16 @@ void sl_bfd_gossip_turn(struct sl_bfd_gossip *g)
         const struct sl_port *port = g->runtime->host.ports[i].port;
         has_link |= !port->trusts_kernel || sl_port_link(port) == SL_LINK_UP;
     }
-    take_wishes(g, now_ns);
+    apply_requests(g, now_ns);
     urcu_qsbr_thread_online();
-    search(g, now_ns);
+    refresh_bindings(g, now_ns);
     for (uint32_t i = 0; i < g->count; i++)
-        judge(g, g->order[i], has_link, now_ns);
+        evaluate_session(g, g->order[i], has_link, now_ns);
     urcu_qsbr_thread_offline();
     sl_bfd_notices_send(&g->notices, &g->runtime->commands);
 }
 
-bool sl_bfd_gossip_has_member(const struct sl_bfd_gossip *g, uint32_t place)
+bool sl_bfd_gossip_has_member(const struct sl_bfd_gossip *g, uint32_t slot)
 {
-    return g->all[place].member_id != 0;
+    return g->all[slot].member_id != 0;
 }

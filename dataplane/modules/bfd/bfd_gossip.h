@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * Decides BFD sessions by gossip instead of packets: a neighbor is up while it is a live member,
- * so n members need no n^2 sessions. A member's addresses are the one at which it gossips and those
- * in its tag `bfd`. The tag is needed because other routers know a router by its kernel's address.
- * The control thread is both the reader and the writer of the board.
+ * BFD provider that derives session state from gossip instead of BFD packets. A session is up while
+ * its peer is an up member, which avoids a full mesh of BFD traffic. A peer address is matched
+ * against each member's gossip addresses and its `bfd` tag; the tag lists kernel addresses, which
+ * routing protocols use. The control thread is on both ends of the mailbox.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,23 +16,24 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_TAG       "bfd" /* its value: addresses with '+' between them */
-/* Time between two searches for members that are not known. */
+#define SL_BFD_TAG       "bfd" /* the value is a '+'-separated list of addresses */
+/* Interval between scans that match peer addresses to members. */
 #define SL_BFD_SEARCH_NS SL_SECOND_NS
 
-#define SL_BFD_UNCLAIMED_NS \
-    5000000000ull /* a session follows a live member this long after it gave up the address */
+#define SL_BFD_UNCLAIMED_NS                                                                \
+    /* how long a session stays bound to a live member that no longer lists the address */ \
+    5000000000ull
 
 struct sl_bfd_follow {
-    uint32_t discriminator; /* 0: there is no session at this place */
+    uint32_t discriminator; /* 0 if the slot is unused */
     uint8_t remote[16];
     uint16_t port;       /* the neighbor's BFD port */
-    uint16_t plane;      /* the session is down while the path in this plane is */
-    uint64_t member_id;  /* 0: no live member with that address is known */
+    uint16_t plane;      /* the session is down if the member's path on this plane is down */
+    uint64_t member_id;  /* member that the session tracks, or 0 */
     uint64_t claimed_ns; /* when that member was last seen to have the address */
-    uint8_t state;       /* enum sl_bfd_state; as written to the board */
+    uint8_t state;       /* enum sl_bfd_state last written to the mailbox */
     bool is_admin_down;
-    bool was_up;        /* as the latest event said */
+    bool was_up;        /* state reported by the last event */
     uint64_t turned_ns; /* time of the latest event, or of the session's start */
 };
 
@@ -40,22 +41,22 @@ struct sl_bfd_gossip {
     struct sl_runtime *runtime;
     struct sl_bfd_notices notices;
     struct sl_bfd_mailbox *mailbox;
-    struct sl_bfd_follow *all; /* by place */
-    uint32_t *order;           /* places with sessions, by their remote addresses */
+    struct sl_bfd_follow *all; /* indexed by mailbox slot */
+    uint32_t *order;           /* slots in use, sorted by remote address */
     uint32_t count;
-    uint64_t search_ns; /* when to search again */
+    uint64_t search_ns; /* time of the next scan */
     uint64_t searched_ns;
 };
 
-/* board: with room for `capacity` sessions; outlives it. 0 or -ENOMEM. */
+/* `mailbox` must have `capacity` slots and outlive the provider. Return 0 or -ENOMEM. */
 int sl_bfd_gossip_open(struct sl_bfd_gossip *g, struct sl_bfd_mailbox *mailbox, uint32_t capacity,
                        struct sl_runtime *runtime);
 void sl_bfd_gossip_close(struct sl_bfd_gossip *g);
 
-/* Takes over requested changes and evaluates all sessions. Call it for news, and once a second. */
+/* Apply pending requests and evaluate all sessions. Call on every wakeup, and once per second. */
 void sl_bfd_gossip_turn(struct sl_bfd_gossip *g);
 
-/* Whether the session at this place follows a member. */
-bool sl_bfd_gossip_has_member(const struct sl_bfd_gossip *g, uint32_t place);
+/* Return true if the session in this slot is bound to a member. */
+bool sl_bfd_gossip_has_member(const struct sl_bfd_gossip *g, uint32_t slot);
 
 __END_DECLS

@@ -19,11 +19,13 @@
 #include "ports/os/log.h"
 #include "ports/os/plain_text.h"
 
-/* ---- refusals ---- */
+/* ---- Rejected sessions ---- */
 
-/* The plane of a session that bfdd wants. A session without an interface is on the link that has
- * its neighbor, or its own address. */
-static uint32_t bfd_plane_of(const struct sl_options *o, const struct sl_bfd_path *path)
+/*
+ * Select the plane for a bfdd session by its interface, or else by the subnet of its remote or
+ * local address.
+ */
+static uint32_t select_plane(const struct sl_options *o, const struct sl_bfd_path *path)
 {
     if (!sl_options_has_planes(o))
         return 0;
@@ -34,11 +36,11 @@ static uint32_t bfd_plane_of(const struct sl_options *o, const struct sl_bfd_pat
     return sl_options_is_on_second(o, path->remote) || sl_options_is_on_second(o, path->local);
 }
 
-/* first: the index of the first port's interface; 0: the kernel has none. */
+/* `first` is the ifindex of plane A's port, or 0 if it has no kernel interface. */
 static int check_port(const struct sl_options *o, uint32_t first, const struct sl_bfd_path *path)
 {
     const struct sl_endpoint remote = sl_bfd_remote_endpoint(path);
-    const bool is_second = bfd_plane_of(o, path) != 0;
+    const bool is_second = select_plane(o, path) != 0;
     const struct sl_port_spec *port = is_second ? &o->second.port : &o->port;
     const struct sl_options_family *v4 = is_second ? &o->second.v4 : &o->v4;
     const struct sl_options_family *v6 = is_second ? &o->second.v6 : &o->v6;
@@ -50,7 +52,7 @@ static int check_port(const struct sl_options *o, uint32_t first, const struct s
     return own != 0 && path->interface != 0 && own != path->interface ? -ENODEV : 0;
 }
 
-static uint32_t find(const struct sl_bfd_refusals *r, uint32_t discriminator)
+static uint32_t find_refusal(const struct sl_bfd_refusals *r, uint32_t discriminator)
 {
     uint32_t i = 0;
     while (i < r->count && r->all[i].discriminator != discriminator)
@@ -58,23 +60,24 @@ static uint32_t find(const struct sl_bfd_refusals *r, uint32_t discriminator)
     return i;
 }
 
-/* Call it when bfdd removes the session. */
 static void bfd_refusals_remove(struct sl_bfd_refusals *r, uint32_t discriminator)
 {
-    uint32_t at = find(r, discriminator);
+    uint32_t at = find_refusal(r, discriminator);
     if (at == r->count)
         return;
     r->count--;
     memmove(&r->all[at], &r->all[at + 1], (r->count - at) * sizeof(r->all[0]));
 }
 
-/* Whether the port can have this session. 0; -ENODEV: it is on another interface; -EAFNOSUPPORT:
- * the node has no address of its family. */
+/*
+ * Check whether a port can serve the session, and update the list of rejections. Return 0, -ENODEV
+ * if it is on another interface, or -EAFNOSUPPORT if the node has no address in its family.
+ */
 static int bfd_refusals_check(struct sl_bfd_refusals *r, const struct sl_options *options,
                               const struct sl_bfd_config *wanted)
 {
     int error = check_port(options, if_nametoindex(options->port.device), &wanted->path);
-    uint32_t at = find(r, wanted->discriminator);
+    uint32_t at = find_refusal(r, wanted->discriminator);
     if (error == 0) {
         bfd_refusals_remove(r, wanted->discriminator);
     } else if (at < SL_BFD_REFUSALS_MAX) {
@@ -84,8 +87,11 @@ static int bfd_refusals_check(struct sl_bfd_refusals *r, const struct sl_options
     return error;
 }
 
-/* Finds the interface of this index if it is a bridge or a VLAN above the port's. */
-static bool find_above(const char *device, uint32_t index, char name[IF_NAMESIZE])
+/*
+ * Return true, and set `name`, if `index` is an upper interface of `device`, such as a bridge or
+ * VLAN.
+ */
+static bool find_upper_interface(const char *device, uint32_t index, char name[IF_NAMESIZE])
 {
     char path[160];
     if (if_indextoname(index, name) == NULL)
@@ -94,16 +100,16 @@ static bool find_above(const char *device, uint32_t index, char name[IF_NAMESIZE
     return access(path, F_OK) == 0;
 }
 
-/* `who` is the neighbor's address, with the number of further refused neighbors. */
-static void report_place(const struct sl_options *options, uint32_t interface, const char *who,
-                         struct sl_alarms *alarms)
+/* `peer` is the first rejected peer's address, followed by the number of others. */
+static void report_wrong_interface(const struct sl_options *options, uint32_t interface,
+                                   const char *peer, struct sl_alarms *alarms)
 {
-    char above[IF_NAMESIZE], advice[128];
-    if (!find_above(options->port.device, interface, above)) {
+    char upper[IF_NAMESIZE], advice[128];
+    if (!find_upper_interface(options->port.device, interface, upper)) {
         sl_alarms_raise(
             alarms, SL_ALARM_BFD_REJECTED, "", 0,
             "disable BFD for this peer, or start bfdd without --dplaneaddr",
-            "bfdd peer %s has no BFD session because it is not on the interface of %s %s", who,
+            "bfdd peer %s has no BFD session because it is not on the interface of %s %s", peer,
             sl_options_has_planes(options) ? "a polled port, such as" : "port",
             options->port.kind == SL_PORT_UDP && sl_options_has_planes(options)
                 ? options->second.port.text
@@ -111,11 +117,11 @@ static void report_place(const struct sl_options *options, uint32_t interface, c
         return;
     }
     snprintf(advice, sizeof(advice), "set port.device = af_packet:%s%s, and restart starlingd",
-             above, options->vlan != 0 ? " and port.vlan = 0" : "");
+             upper, options->vlan != 0 ? " and port.vlan = 0" : "");
     sl_alarms_raise(
         alarms, SL_ALARM_BFD_REJECTED, "", 0, advice,
-        "bfdd peer %s has no BFD session because it is on %s, an upper interface of port %s", who,
-        above, options->port.text);
+        "bfdd peer %s has no BFD session because it is on %s, an upper interface of port %s", peer,
+        upper, options->port.text);
 }
 
 void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_options *options,
@@ -123,7 +129,7 @@ void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_opt
 {
     const struct sl_bfd_path *first = NULL;
     uint32_t others = 0, own = r->count > 0 ? if_nametoindex(options->port.device) : 0;
-    char who[96];
+    char peer[96];
     for (uint32_t i = 0; i < r->count; i++) {
         bool is_refused = check_port(options, own, &r->all[i].path) != 0;
         others += is_refused && first != NULL;
@@ -135,42 +141,42 @@ void sl_bfd_refusals_report(const struct sl_bfd_refusals *r, const struct sl_opt
         return;
     }
     const struct sl_endpoint remote = sl_bfd_remote_endpoint(first);
-    int used = snprintf(who, sizeof(who), "%s", sl_endpoint_text(&remote).text);
+    int used = snprintf(peer, sizeof(peer), "%s", sl_endpoint_text(&remote).text);
     if (others > 0)
-        snprintf(who + used, sizeof(who) - (size_t)used, " (and %u more)", others);
+        snprintf(peer + used, sizeof(peer) - (size_t)used, " (and %u more)", others);
     if (check_port(options, own, first) == -ENODEV)
-        report_place(options, first->interface, who, alarms);
+        report_wrong_interface(options, first->interface, peer, alarms);
     else
         sl_alarms_raise(alarms, SL_ALARM_BFD_REJECTED, "", 0,
                         "set port.address or port.address6, and restart starlingd",
                         "bfdd peer %s has no BFD session because this node has no address in its "
                         "address family",
-                        who);
+                        peer);
 }
 
 /* ---- the password ---- */
 
-/* In the order of the option's choices. */
+/* Indexed by the value of bfd.auth. */
 static const uint8_t types[] = {SL_BFD_AUTH_NONE, SL_BFD_AUTH_SHA1, SL_BFD_AUTH_METICULOUS_SHA1};
 
-/* A reload may name another file, so the opener looks it up in the configuration itself. */
+/* A reload can change the path, so the broker reads it from the configuration itself. */
 int sl_bfd_password_open(const char *key, const void *arguments)
 {
-    static struct sl_options fresh; /* larger than a stack should hold */
-    char *const *argv = arguments, why[SL_OPTIONS_WHY];
+    static struct sl_options fresh; /* too large for the stack */
+    char *const *argv = arguments, errbuf[SL_OPTIONS_WHY];
     int argc = 0;
     (void)key;
     while (argv[argc] != NULL)
         argc++;
-    if (sl_options_load(&fresh, argc, argv, stderr, why, sizeof(why)) != SL_OPTIONS_RUN)
+    if (sl_options_load(&fresh, argc, argv, stderr, errbuf, sizeof(errbuf)) != SL_OPTIONS_RUN)
         return -EINVAL;
     return sl_broker_file(fresh.bfd.password_file, NULL);
 }
 
-/* Copies the first line. */
+/* Read the password from the first line of the file. */
 static int read_line(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
 {
-    /* Has room for a newline, and for one byte too many. */
+    /* Allow for a newline, a NUL, and one extra byte to detect an overlong password. */
     char line[SL_BFD_KEY_BYTES_MAX + 3] = "";
     int fd = sl_broker_read(path);
     if (fd == -EACCES && sl_broker_has(sl_bfd_password_open, SL_BFD_PASSWORD_KEY))
@@ -226,9 +232,9 @@ void sl_bfd_mgr_close(struct sl_bfd_mgr *k)
         close(k->dialled);
 }
 
-/* ---- sessions of the configuration ---- */
+/* ---- Static sessions ---- */
 
-static bool is_own(const struct sl_bfd_mgr *k, uint32_t discriminator)
+static bool is_static_session(const struct sl_bfd_mgr *k, uint32_t discriminator)
 {
     uint32_t i = 0;
     while (i < k->options->bfd.peers.count && k->own[i] != discriminator)
@@ -236,20 +242,22 @@ static bool is_own(const struct sl_bfd_mgr *k, uint32_t discriminator)
     return i < k->options->bfd.peers.count;
 }
 
-/* Random, so that nobody who does not see the packets can guess it (RFC 5880, 6.8.1). 0: the kernel
- * gives none. */
+/*
+ * Return a random discriminator that an off-path attacker cannot guess (RFC 5880, section 6.8.1),
+ * or 0 if getrandom() fails.
+ */
 static uint32_t new_discriminator(const struct sl_bfd_mgr *k)
 {
     uint32_t number;
     do {
         if (getrandom(&number, sizeof(number), 0) != (ssize_t)sizeof(number))
             return 0;
-    } while (number == 0 || is_own(k, number));
+    } while (number == 0 || is_static_session(k, number));
     return number;
 }
 
-/* The node's address on the neighbor's side. */
-static void set_local(const struct sl_net *net, struct sl_bfd_path *path)
+/* Select the local address that matches the peer's family and scope. */
+static void set_local_address(const struct sl_net *net, struct sl_bfd_path *path)
 {
     const struct sl_endpoint remote = sl_endpoint_v6(path->remote, 0);
     const struct sl_endpoint v4 = sl_endpoint_v4(net->v4.address, 0);
@@ -257,7 +265,8 @@ static void set_local(const struct sl_net *net, struct sl_bfd_path *path)
     memcpy(path->local, sl_endpoint_is_v4(&remote) ? v4.ip : v6, sizeof(path->local));
 }
 
-static struct sl_bfd_config own_config(const struct sl_options_bfd *bfd, const uint8_t remote[16])
+static struct sl_bfd_config static_session_config(const struct sl_options_bfd *bfd,
+                                                  const uint8_t remote[16])
 {
     const uint32_t interval_us = (uint32_t)(bfd->interval_ns / 1000);
     const uint32_t echo_us = (uint32_t)(bfd->echo_interval_ns / 1000);
@@ -273,21 +282,22 @@ static struct sl_bfd_config own_config(const struct sl_options_bfd *bfd, const u
     return config;
 }
 
-static uint32_t interface_of(const struct sl_bfd_mgr *k, uint32_t plane)
+static uint32_t plane_interface_id(const struct sl_bfd_mgr *k, uint32_t plane)
 {
     return sl_options_has_planes(k->options) ? sl_net_bfd_interface(plane) : 0;
 }
 
-/* Begins or changes the session with neighbor `i` of the configuration. */
-static int set_own(struct sl_bfd_mgr *k, uint32_t i)
+/* Create or update the session for entry `i` of bfd.peers. */
+static int set_static_session(struct sl_bfd_mgr *k, uint32_t i)
 {
     const struct sl_options_bfd *bfd = &k->options->bfd;
-    struct sl_bfd_config config = own_config(bfd, bfd->peers.all[i].ip);
+    struct sl_bfd_config config = static_session_config(bfd, bfd->peers.all[i].ip);
     config.discriminator = k->own[i];
     config.auth = k->auth;
     const uint32_t plane = sl_options_is_on_second(k->options, config.path.remote);
-    config.path.interface = interface_of(k, plane);
-    set_local(plane == 0 ? &k->runtime->net : k->runtime->host.ports[plane].net, &config.path);
+    config.path.interface = plane_interface_id(k, plane);
+    set_local_address(plane == 0 ? &k->runtime->net : k->runtime->host.ports[plane].net,
+                      &config.path);
     int error = sl_bfd_providers_set(&k->judges, &config);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "BFD session %u does not start: %s", i + 1, strerror(-error));
@@ -302,12 +312,12 @@ int sl_bfd_mgr_start(struct sl_bfd_mgr *k, struct sl_runtime *runtime)
         error = sl_bfd_providers_start(&k->judges, runtime);
     for (uint32_t i = 0; i < k->options->bfd.peers.count && error == 0; i++) {
         k->own[i] = new_discriminator(k);
-        error = set_own(k, i);
+        error = set_static_session(k, i);
     }
     return error;
 }
 
-/* ---- another configuration ---- */
+/* ---- Reload ---- */
 
 static uint32_t find_peer(const struct sl_prefixes *peers, const struct sl_prefix *peer)
 {
@@ -317,7 +327,7 @@ static uint32_t find_peer(const struct sl_prefixes *peers, const struct sl_prefi
     return i;
 }
 
-/* Neighbors that stay keep their discriminators, and with them their sessions. */
+/* Unchanged peers keep their discriminators, so their sessions are not interrupted. */
 static void change_peers(struct sl_bfd_mgr *k, const struct sl_prefixes *fresh)
 {
     const struct sl_prefixes *before = &k->options->bfd.peers;
@@ -359,26 +369,26 @@ int sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
     running->echo_interval_ns = fresh->echo_interval_ns;
     running->by_gossip = fresh->by_gossip;
     while (sl_bfd_providers_next(&k->judges, &after, &config)) {
-        if (!is_own(k, config.discriminator))
-            (void)sl_bfd_providers_set(&k->judges, &config); /* it may have another judge now */
+        if (!is_static_session(k, config.discriminator))
+            (void)sl_bfd_providers_set(&k->judges, &config); /* the provider may change */
     }
     for (uint32_t i = 0; i < running->peers.count; i++)
-        (void)set_own(k, i);
+        (void)set_static_session(k, i);
     return error;
 }
 
-/* ---- sessions of bfdd ---- */
+/* ---- bfdd sessions ---- */
 
-static int set(void *context, const struct sl_bfd_config *wanted)
+static int set_session(void *context, const struct sl_bfd_config *wanted)
 {
     struct sl_bfd_mgr *k = context;
     struct sl_bfd_config config = *wanted;
-    if (is_own(k, wanted->discriminator))
+    if (is_static_session(k, wanted->discriminator))
         return -EEXIST;
     int error = bfd_refusals_check(&k->refusals, k->options, wanted);
     if (error != 0)
         return error;
-    config.path.interface = interface_of(k, bfd_plane_of(k->options, &wanted->path));
+    config.path.interface = plane_interface_id(k, select_plane(k->options, &wanted->path));
     return sl_bfd_providers_set(&k->judges, &config);
 }
 
@@ -386,11 +396,11 @@ static void remove_session(void *context, uint32_t discriminator)
 {
     struct sl_bfd_mgr *k = context;
     bfd_refusals_remove(&k->refusals, discriminator);
-    if (!is_own(k, discriminator))
+    if (!is_static_session(k, discriminator))
         sl_bfd_providers_remove(&k->judges, discriminator);
 }
 
-static bool status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
+static bool get_session_status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
 {
     const struct sl_bfd_mgr *k = context;
     struct sl_bfd_report report;
@@ -400,11 +410,11 @@ static bool status(void *context, uint32_t discriminator, struct sl_bfd_status *
     return true;
 }
 
-static bool next_changed(void *context, uint32_t *discriminator)
+static bool next_changed_session(void *context, uint32_t *discriminator)
 {
     struct sl_bfd_mgr *k = context;
     while (sl_bfd_providers_next_changed(&k->judges, discriminator)) {
-        if (!is_own(k, *discriminator))
+        if (!is_static_session(k, *discriminator))
             return true;
     }
     return false;
@@ -414,10 +424,10 @@ int sl_bfd_mgr_serve(struct sl_bfd_mgr *k, struct sl_loop *loop)
 {
     const char *path = k->options->bfd.bfdd;
     k->judge = (struct sl_bfd_provider){.context = k,
-                                        .set = set,
+                                        .set = set_session,
                                         .remove = remove_session,
-                                        .status = status,
-                                        .next_changed = next_changed};
+                                        .status = get_session_status,
+                                        .next_changed = next_changed_session};
     int error = 0;
     if (path[0] != '\0')
         error = sl_bfdd_open(&k->bfdd, loop, path, k->dialled, &k->judge);
@@ -435,7 +445,7 @@ void sl_bfd_mgr_poll(struct sl_bfd_mgr *k)
     if (k->judges.packets == NULL)
         return;
     sl_bfd_providers_turn(&k->judges);
-    while (k->bfdd == NULL && next_changed(k, &discriminator))
+    while (k->bfdd == NULL && next_changed_session(k, &discriminator))
         continue;
 }
 
@@ -445,14 +455,15 @@ void sl_bfd_mgr_leave(struct sl_bfd_mgr *k)
     uint64_t after = 0;
     while (k->judges.packets != NULL && sl_bfd_providers_next(&k->judges, &after, &config)) {
         config.is_admin_down = true;
-        if (is_own(k, config.discriminator))
-            (void)sl_bfd_providers_set(&k->judges, &config); /* there is room for it */
+        if (is_static_session(k, config.discriminator))
+            (void)sl_bfd_providers_set(&k->judges, &config); /* it already has a slot */
     }
 }
 
-/* ---- what others see ---- */
+/* ---- Inspection ---- */
 
-static struct sl_node_bfd describe(const struct sl_bfd_mgr *k, const struct sl_bfd_config *config)
+static struct sl_node_bfd describe_session(const struct sl_bfd_mgr *k,
+                                           const struct sl_bfd_config *config)
 {
     struct sl_bfd_report report;
     if (!sl_bfd_providers_read(&k->judges, config->discriminator, &report))
@@ -461,7 +472,7 @@ static struct sl_node_bfd describe(const struct sl_bfd_mgr *k, const struct sl_b
     out.by_gossip = sl_bfd_providers_by_gossip(&k->judges, config->path.remote);
     out.has_no_member =
         out.by_gossip && !sl_bfd_gossip_has_member(&k->judges.gossip, config->place);
-    out.is_bfdd = !is_own(k, config->discriminator);
+    out.is_bfdd = !is_static_session(k, config->discriminator);
     return out;
 }
 
@@ -471,6 +482,6 @@ uint32_t sl_bfd_mgr_list(const struct sl_bfd_mgr *k, uint64_t *after, struct sl_
     struct sl_bfd_config config;
     uint32_t found = 0;
     while (found < count && sl_bfd_providers_next(&k->judges, after, &config))
-        out[found++] = describe(k, &config);
+        out[found++] = describe_session(k, &config);
     return found;
 }

@@ -5,7 +5,8 @@
 
 _Static_assert(sizeof(struct sl_bfd_notices) <= SL_COMMAND_BYTES_MAX, "a command carries them");
 
-static int notify(struct sl_engine *engine, uint64_t now_ns, const void *arguments, uint32_t bytes)
+static int emit_events(struct sl_engine *engine, uint64_t now_ns, const void *arguments,
+                       uint32_t bytes)
 {
     const struct sl_bfd_notices *notices = arguments;
     const struct sl_view *view = sl_engine_view(engine);
@@ -22,7 +23,7 @@ static int notify(struct sl_engine *engine, uint64_t now_ns, const void *argumen
 
 void sl_bfd_notices_send(struct sl_bfd_notices *n, struct sl_command_ring *commands)
 {
-    const struct sl_command command = {.run = notify, .arguments = n, .bytes = sizeof(*n)};
+    const struct sl_command command = {.run = emit_events, .arguments = n, .bytes = sizeof(*n)};
     if (n->count > 0 && sl_command_submit(commands, &command) == 0)
         n->count = 0;
 }

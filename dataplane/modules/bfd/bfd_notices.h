@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* State changes of the sessions that gossip decides, queued for the engine's core, because only
- * that core adds events. Control thread. */
+/*
+ * Batches state changes of gossip-backed BFD sessions for the engine core, which is the only writer
+ * of the event feed. Runs on the control thread.
+ */
 #include <stdbool.h>
 #include <stdint.h>
 
@@ -10,7 +12,7 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_NOTICES_MAX 24 /* most notices that one command carries */
+#define SL_BFD_NOTICES_MAX 24 /* notices per command */
 
 struct sl_bfd_notice {
     struct sl_bfd_turn turn;
@@ -23,12 +25,11 @@ struct sl_bfd_notices {
     struct sl_bfd_notice all[SL_BFD_NOTICES_MAX];
 };
 
-/* false: too many wait; try again in the next turn. */
+/* Queue a notice. Return false if the batch is full and cannot be submitted yet. */
 bool sl_bfd_notices_add(struct sl_bfd_notices *notices, struct sl_command_ring *commands,
                         const struct sl_bfd_notice *notice);
 
-/* Asks the engine's core to add the events. If the command ring is full, they wait for the next
- * call. */
+/* Submit the batch to the engine core. If the command ring is full, keep it for the next call. */
 void sl_bfd_notices_send(struct sl_bfd_notices *notices, struct sl_command_ring *commands);
 
 __END_DECLS

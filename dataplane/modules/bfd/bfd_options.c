@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The section [bfd] of the configuration. */
+/* The [bfd] section of the configuration. */
 #include <string.h>
 
 #include "dataplane/config/config_module.h"
 #include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 
-static int parse_prefixes(const char *text, void *field, char *errbuf, size_t why_bytes)
+static int parse_prefixes(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
-    return sl_prefixes_parse(text, field, errbuf, why_bytes);
+    return sl_prefixes_parse(text, field, errbuf, errbuf_size);
 }
 
 static bool are_prefixes_equal(const void *one, const void *other)
@@ -56,7 +56,7 @@ static bool is_bfd_interval(uint64_t ns)
     return ns >= BFD_INTERVAL_MIN_NS && ns <= BFD_INTERVAL_MAX_NS;
 }
 
-static int check(const struct sl_option_check *c)
+static int check_options(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
     const struct sl_options_bfd *bfd = &o->bfd;
@@ -90,5 +90,5 @@ static int check(const struct sl_option_check *c)
 const struct sl_config_module sl_bfd_config_module = {
     .options = options,
     .option_count = SL_COUNT_OF(options),
-    .check = check,
+    .check = check_options,
 };

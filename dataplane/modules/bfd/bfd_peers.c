@@ -35,31 +35,34 @@ static int check_source(const struct sl_node_options *node, const struct sl_dpdk
     return sl_node_refuse(errbuf, message);
 }
 
-static int load_peers(const struct sl_dpdk_options *o, struct sl_dpdk_bfd_peer *peers, char *why)
+static int load_peers(const struct sl_dpdk_options *o, struct sl_dpdk_bfd_peer *peers, char *errbuf)
 {
     if (o->bfd_peer_count > SL_DPDK_BFD_PEERS_MAX || o->bfd_peers == NULL)
-        return sl_node_refuse(why, "options.bfd_peers is NULL, or has more than 64 routers");
+        return sl_node_refuse(errbuf, "options.bfd_peers is NULL, or has more than 64 routers");
     if (o->bfd_multiplier > UINT8_MAX)
-        return sl_node_refuse(why, "options.bfd_multiplier is more than 255");
+        return sl_node_refuse(errbuf, "options.bfd_multiplier is more than 255");
     if (o->bfd_interval_ns != 0 &&
         (o->bfd_interval_ns < INTERVAL_NS_MIN || o->bfd_interval_ns > INTERVAL_NS_MAX))
-        return sl_node_refuse(why, "options.bfd_interval_ns is not within 1 ms and 10 s");
+        return sl_node_refuse(errbuf, "options.bfd_interval_ns is not within 1 ms and 10 s");
     for (uint32_t i = 0; i < o->bfd_peer_count; i++) {
         if (!SL_SIZED_LOAD(&peers[i], o->bfd_peers, i, address))
-            return sl_node_refuse(why, SL_SIZE_ERROR("options.bfd_peers[0].", "sl_dpdk_bfd_peer"));
+            return sl_node_refuse(errbuf,
+                                  SL_SIZE_ERROR("options.bfd_peers[0].", "sl_dpdk_bfd_peer"));
         if (peers[i].name == NULL)
-            return sl_node_refuse(why, "options.bfd_peers has a router without a name");
-        if (check_source(o->node, &peers[i], why) != 0)
+            return sl_node_refuse(errbuf, "options.bfd_peers has a router without a name");
+        if (check_source(o->node, &peers[i], errbuf) != 0)
             return -EINVAL;
     }
     return 0;
 }
 
-/* The lowest bits of a discriminator are the router's index. The others are random, so that nobody
- * who does not see the packets can guess them (RFC 5880, 6.8.1). */
-static struct sl_bfd_config session(const struct sl_dpdk_options *o,
-                                    const struct sl_dpdk_bfd_peer *peers, uint32_t i,
-                                    struct sl_random *random)
+/*
+ * The low bits of the discriminator are the peer's index. The rest are random, so that an off-path
+ * attacker cannot guess it (RFC 5880, section 6.8.1).
+ */
+static struct sl_bfd_config make_session_config(const struct sl_dpdk_options *o,
+                                                const struct sl_dpdk_bfd_peer *peers, uint32_t i,
+                                                struct sl_random *random)
 {
     const uint32_t interval_us =
         (uint32_t)((o->bfd_interval_ns != 0 ? o->bfd_interval_ns : INTERVAL_NS) / 1000);
@@ -77,12 +80,12 @@ static struct sl_bfd_config session(const struct sl_dpdk_options *o,
 }
 
 int sl_bfd_peers_create(struct sl_bfd_peers *p, const struct sl_dpdk_options *o,
-                        const struct sl_cluster *cluster, struct sl_hash_key secret, char *why)
+                        const struct sl_cluster *cluster, struct sl_hash_key secret, char *errbuf)
 {
     struct sl_random random = {.key = secret};
     struct sl_arena arena = sl_arena_dry();
     struct sl_dpdk_bfd_peer peers[SL_DPDK_BFD_PEERS_MAX];
-    int rc = o->bfd_peer_count > 0 ? load_peers(o, peers, why) : 0;
+    int rc = o->bfd_peer_count > 0 ? load_peers(o, peers, errbuf) : 0;
     if (rc != 0 || o->bfd_peer_count == 0)
         return rc;
     (void)sl_bfd_mailbox_create(&arena, o->bfd_peer_count, NULL);
@@ -91,7 +94,7 @@ int sl_bfd_peers_create(struct sl_bfd_peers *p, const struct sl_dpdk_options *o,
     if (p->mailbox == NULL)
         return -ENOMEM;
     for (; p->count < o->bfd_peer_count && rc == 0; p->count++) {
-        const struct sl_bfd_config config = session(o, peers, p->count, &random);
+        const struct sl_bfd_config config = make_session_config(o, peers, p->count, &random);
         const char *name = peers[p->count].name;
         p->ids[p->count] = sl_member_id(cluster, name, strlen(name));
         rc = sl_bfd_mailbox_set(p->mailbox, &config);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Routers with which a node inside another program keeps BFD sessions, and whether each is up. */
+/* Static BFD sessions of an embedded node, and the up/down state of each peer. */
 #include "lib/base/hash.h"
 #include "lib/modules/bfd/mailbox.h"
 #include "lib/starling/dpdk.h"
@@ -9,23 +9,24 @@ __BEGIN_DECLS
 
 struct sl_bfd_peers {
     uint32_t count;
-    uint64_t up; /* a bit for each router; worker 0 stores it, any thread loads it */
+    uint64_t up; /* bitmask of up peers; written by worker 0, read by any thread */
     uint64_t ids[SL_DPDK_BFD_PEERS_MAX];
-    struct sl_bfd_mailbox
-        *mailbox; /* NULL: there are no routers. Only worker 0 takes its changes */
+    struct sl_bfd_mailbox *mailbox; /* NULL without peers; polled only by worker 0 */
     void *memory;
 };
 
-/* Requests the sessions. 0; -EINVAL, and a sentence in `errbuf`; -ENOMEM. Destroy it in any case.
+/*
+ * Request the sessions. Return 0, -ENOMEM, or -EINVAL with a message in `errbuf`. Call
+ * sl_bfd_peers_destroy() even on failure.
  */
 int sl_bfd_peers_create(struct sl_bfd_peers *peers, const struct sl_dpdk_options *options,
                         const struct sl_cluster *cluster, struct sl_hash_key secret, char *errbuf);
 void sl_bfd_peers_destroy(struct sl_bfd_peers *peers);
 
-/* Worker 0: publishes the states of the sessions. true: a router has gone up or down. */
+/* Publish the session states. Call on worker 0. Return true if any peer went up or down. */
 bool sl_bfd_peers_look(struct sl_bfd_peers *peers);
 
-/* Any thread. */
+/* Safe to call from any thread. */
 bool sl_bfd_peers_is_up(const struct sl_bfd_peers *peers, uint64_t id);
 
 __END_DECLS

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * The two judges of BFD sessions as one: packets (modules/bfd/bfd_speaker.h), and gossip
- * (bfd_gossip.h) for the neighbors that the configuration names for it. Control thread.
+ * Common interface to the two sources of BFD session state: BFD packets (bfd_speaker.h) and, for
+ * the peers in bfd.gossip_peers, gossip (bfd_gossip.h). Runs on the control thread.
  */
 #include "dataplane/modules/bfd/bfd_gossip.h"
 #include "dataplane/modules/bfd/prefixes.h"
@@ -10,40 +10,43 @@
 __BEGIN_DECLS
 
 struct sl_bfd_providers {
-    const struct sl_prefixes *by_gossip; /* neighbors for gossip */
-    uint32_t capacity;                   /* sessions of each judge */
-    struct sl_bfd_mailbox *packets; /* the engine's core reads it; NULL: this node has no BFD */
-    struct sl_bfd_mailbox *members; /* `gossip` reads it; NULL: this node has no BFD */
+    const struct sl_prefixes *by_gossip; /* bfd.gossip_peers */
+    uint32_t capacity;                   /* maximum sessions per provider */
+    struct sl_bfd_mailbox *packets;      /* served by the engine core; NULL without BFD */
+    struct sl_bfd_mailbox *members;      /* served by `gossip`; NULL without BFD */
     struct sl_bfd_gossip gossip;
-    bool is_due; /* gossip has not seen all wishes yet */
+    bool is_due; /* the gossip provider may have pending requests */
     void *memory[2];
 };
 
-/* gossip_peers must outlive the judges. 0, or -ENOMEM after logging one line; close them in either
- * case. */
-int sl_bfd_providers_open(struct sl_bfd_providers *j, const struct sl_prefixes *by_gossip,
-                          uint32_t capacity, struct sl_wake *wake);
-/* Call it before the first session. 0, or -ENOMEM after logging one line. */
-int sl_bfd_providers_start(struct sl_bfd_providers *j, struct sl_runtime *runtime);
-void sl_bfd_providers_close(struct sl_bfd_providers *j);
-
-/* These work like the functions of lib/modules/bfd/mailbox.h, on whichever judge has the session.
+/*
+ * `by_gossip` must outlive the providers. Return 0, or log the error and return -ENOMEM. Close them
+ * in either case.
  */
-int sl_bfd_providers_set(struct sl_bfd_providers *j, const struct sl_bfd_config *config);
-void sl_bfd_providers_remove(struct sl_bfd_providers *j, uint32_t discriminator);
-bool sl_bfd_providers_read(const struct sl_bfd_providers *j, uint32_t discriminator,
+int sl_bfd_providers_open(struct sl_bfd_providers *p, const struct sl_prefixes *by_gossip,
+                          uint32_t capacity, struct sl_wake *wake);
+/* Call before adding any session. Return 0, or log the error and return -ENOMEM. */
+int sl_bfd_providers_start(struct sl_bfd_providers *p, struct sl_runtime *runtime);
+void sl_bfd_providers_close(struct sl_bfd_providers *p);
+
+/* Like the functions in lib/modules/bfd/mailbox.h, but applied to the session's provider. */
+int sl_bfd_providers_set(struct sl_bfd_providers *p, const struct sl_bfd_config *config);
+void sl_bfd_providers_remove(struct sl_bfd_providers *p, uint32_t discriminator);
+bool sl_bfd_providers_read(const struct sl_bfd_providers *p, uint32_t discriminator,
                            struct sl_bfd_report *out);
-bool sl_bfd_providers_next_changed(struct sl_bfd_providers *j, uint32_t *discriminator);
+bool sl_bfd_providers_next_changed(struct sl_bfd_providers *p, uint32_t *discriminator);
 
-/* Whether gossip decides the sessions with this neighbor. */
-bool sl_bfd_providers_by_gossip(const struct sl_bfd_providers *j, const uint8_t remote[16]);
+/* Return true if sessions with this peer use the gossip provider. */
+bool sl_bfd_providers_by_gossip(const struct sl_bfd_providers *p, const uint8_t remote[16]);
 
-/* Copies the configuration of the next session and advances `*after`, which starts at 0. false:
- * there are no more sessions. */
-bool sl_bfd_providers_next(const struct sl_bfd_providers *j, uint64_t *after,
+/*
+ * Copy the next session's configuration and advance the cursor `*after`, which starts at 0. Return
+ * false at the end.
+ */
+bool sl_bfd_providers_next(const struct sl_bfd_providers *p, uint64_t *after,
                            struct sl_bfd_config *out);
 
-/* Evaluates the sessions that gossip decides. Call it for news, and once a second. */
-void sl_bfd_providers_turn(struct sl_bfd_providers *j);
+/* Evaluate the gossip-backed sessions. Call on every wakeup, and once per second. */
+void sl_bfd_providers_turn(struct sl_bfd_providers *p);
 
 __END_DECLS

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Runs the sessions that the places of the board ask for. Two clients of a routing daemon may
- * request one session under two discriminators: both places then share it and get the same status.
- * A session that nobody wants any more lives for another SL_BFD_UNWANTED_NS, because a routing
- * daemon whose configuration changes removes sessions and requests them again at once. */
+/*
+ * Each mailbox slot holds one client's session request. Clients that request the same path under
+ * different discriminators share a session and receive the same status. A session without clients
+ * lingers for SL_BFD_UNWANTED_NS, because routing daemons remove and immediately re-add sessions
+ * when they are reconfigured.
+ */
 #include "dataplane/modules/bfd/bfd_speaker.h"
 
 #include <errno.h>
@@ -14,35 +16,37 @@
 
 /* ---- clients ---- */
 
-/* A session carries the discriminator and the place of one client that wants it. The places of its
- * other clients are linked to that place in a ring. */
-static bool is_wanted(const struct sl_bfd_speaker *s, const struct sl_bfd_status *status)
+/*
+ * A session uses the discriminator and slot of one of its clients. The other clients' slots are
+ * linked to that slot in a circular list.
+ */
+static bool has_clients(const struct sl_bfd_speaker *s, const struct sl_bfd_status *status)
 {
     return s->held[status->place] == status->discriminator;
 }
 
-/* Writes a session's status to all its places. */
-static void bfd_places_write(struct sl_bfd_speaker *s, const struct sl_bfd_status *status,
-                             bool is_news)
+/* Write a session's status to the slots of all its clients. */
+static void publish_status(struct sl_bfd_speaker *s, const struct sl_bfd_status *status,
+                           bool has_changed)
 {
     struct sl_bfd_status own = *status;
-    if (!is_wanted(s, status))
+    if (!has_clients(s, status))
         return;
     do {
         own.discriminator = s->held[own.place];
-        sl_bfd_mailbox_write(s->mailbox, &own, s->now_ns, is_news);
+        sl_bfd_mailbox_write(s->mailbox, &own, s->now_ns, has_changed);
         own.place = s->next[own.place];
     } while (own.place != status->place);
 }
 
-/* ---- sessions that nobody wants ---- */
+/* ---- Sessions without clients ---- */
 
-static bool end_unwanted(struct sl_bfd_speaker *s)
+static bool remove_lingering_session(struct sl_bfd_speaker *s)
 {
     while (s->unwanted_count > 0) {
         uint32_t discriminator = s->unwanted[--s->unwanted_count];
         const struct sl_bfd_status *status = sl_bfd_status(s->sessions, discriminator);
-        if (status == NULL || is_wanted(s, status))
+        if (status == NULL || has_clients(s, status))
             continue;
         sl_bfd_remove(s->sessions, discriminator, s->now_ns);
         return true;
@@ -50,98 +54,99 @@ static bool end_unwanted(struct sl_bfd_speaker *s)
     return false;
 }
 
-/* Queues a session for removal. It ends later, if it still has this discriminator and nobody wants
- * it. */
-static void put_aside(struct sl_bfd_speaker *s, uint32_t discriminator)
+/* Queue a session for removal. It is removed later, unless it gains a client or is renumbered. */
+static void schedule_removal(struct sl_bfd_speaker *s, uint32_t discriminator)
 {
     s->unwanted_ns = s->now_ns;
     if (s->unwanted_count == s->capacity)
-        (void)end_unwanted(s);
+        (void)remove_lingering_session(s);
     s->unwanted[s->unwanted_count++] = discriminator;
 }
 
-/* ---- places ---- */
+/* ---- Mailbox slots ---- */
 
-static void leave(struct sl_bfd_speaker *s, uint32_t place)
+static void detach_slot(struct sl_bfd_speaker *s, uint32_t slot)
 {
-    uint32_t discriminator = s->held[place], other = s->next[place], before = other;
+    uint32_t discriminator = s->held[slot], other = s->next[slot], before = other;
     const struct sl_bfd_status *status = sl_bfd_status(s->sessions, discriminator);
-    while (s->next[before] != place)
+    while (s->next[before] != slot)
         before = s->next[before];
     s->next[before] = other;
-    s->held[place] = 0;
-    sl_bfd_mailbox_clear(s->mailbox, place);
-    if (other != place && status != NULL && status->place == place)
+    s->held[slot] = 0;
+    sl_bfd_mailbox_clear(s->mailbox, slot);
+    if (other != slot && status != NULL && status->place == slot)
         sl_bfd_renumber(s->sessions, discriminator, s->held[other], other, s->now_ns);
-    put_aside(s, discriminator);
+    schedule_removal(s, discriminator);
 }
 
-/* Adds a free place to the ring of the session's places. */
-static void join(struct sl_bfd_speaker *s, uint32_t place, const struct sl_bfd_status *status)
+/* Add a free slot to the session's circular list of clients. */
+static void attach_slot(struct sl_bfd_speaker *s, uint32_t slot, const struct sl_bfd_status *status)
 {
-    s->next[place] = place;
-    if (status == NULL || !is_wanted(s, status))
+    s->next[slot] = slot;
+    if (status == NULL || !has_clients(s, status))
         return;
-    s->next[place] = s->next[status->place];
-    s->next[status->place] = place;
-    sl_bfd_mailbox_copy(s->mailbox, status->place, place);
+    s->next[slot] = s->next[status->place];
+    s->next[status->place] = slot;
+    sl_bfd_mailbox_copy(s->mailbox, status->place, slot);
 }
 
-static bool has(const struct sl_bfd_speaker *s, uint32_t place, const struct sl_bfd_status *status)
+static bool is_slot_attached(const struct sl_bfd_speaker *s, uint32_t slot,
+                             const struct sl_bfd_status *status)
 {
-    if (status == NULL || !is_wanted(s, status))
+    if (status == NULL || !has_clients(s, status))
         return false;
     uint32_t at = status->place;
-    while (at != place && s->next[at] != status->place)
+    while (at != slot && s->next[at] != status->place)
         at = s->next[at];
-    return at == place;
+    return at == slot;
 }
 
-static int set(struct sl_bfd_speaker *s, const struct sl_bfd_config *wish)
+static int set_session(struct sl_bfd_speaker *s, const struct sl_bfd_config *request)
 {
-    int error = sl_bfd_set(s->sessions, wish, s->now_ns);
-    while (error == -ENOSPC && end_unwanted(s))
-        error = sl_bfd_set(s->sessions, wish, s->now_ns);
+    int error = sl_bfd_set(s->sessions, request, s->now_ns);
+    while (error == -ENOSPC && remove_lingering_session(s))
+        error = sl_bfd_set(s->sessions, request, s->now_ns);
     return error;
 }
 
-static void fulfil(struct sl_bfd_speaker *s, const struct sl_bfd_config *wish)
+static void apply_request(struct sl_bfd_speaker *s, const struct sl_bfd_config *request)
 {
-    uint32_t place = wish->place;
-    const struct sl_bfd_status *same = sl_bfd_status(s->sessions, wish->discriminator);
-    if (same != NULL && same->place != place && is_wanted(s, same))
-        leave(s, same->place); /* the request to free that place is still queued */
+    uint32_t slot = request->place;
+    const struct sl_bfd_status *same = sl_bfd_status(s->sessions, request->discriminator);
+    if (same != NULL && same->place != slot && has_clients(s, same))
+        detach_slot(s, same->place); /* the request to free that slot is still queued */
     const struct sl_bfd_status *known =
-        sl_bfd_status(s->sessions, sl_bfd_find(s->sessions, &wish->path));
-    if (s->held[place] != 0 && (wish->discriminator == 0 || !has(s, place, known)))
-        leave(s, place);
-    if (wish->discriminator == 0)
+        sl_bfd_status(s->sessions, sl_bfd_find(s->sessions, &request->path));
+    if (s->held[slot] != 0 && (request->discriminator == 0 || !is_slot_attached(s, slot, known)))
+        detach_slot(s, slot);
+    if (request->discriminator == 0)
         return;
-    if (s->held[place] == 0)
-        join(s, place, known);
-    s->held[place] = wish->discriminator;
-    if (set(s, wish) == 0)
-        bfd_places_write(s, sl_bfd_status(s->sessions, wish->discriminator), true);
+    if (s->held[slot] == 0)
+        attach_slot(s, slot, known);
+    s->held[slot] = request->discriminator;
+    if (set_session(s, request) == 0)
+        publish_status(s, sl_bfd_status(s->sessions, request->discriminator), true);
     else
-        s->held[place] = 0;
+        s->held[slot] = 0;
 }
 
-/* Returns when the unwanted sessions end; UINT64_MAX: there are none. */
-static uint64_t bfd_places_deadline(const struct sl_bfd_speaker *s)
+/* Return the time at which lingering sessions are removed, or UINT64_MAX if there are none. */
+static uint64_t linger_deadline(const struct sl_bfd_speaker *s)
 {
     return s->unwanted_count > 0 ? s->unwanted_ns + SL_BFD_UNWANTED_NS : UINT64_MAX;
 }
 
-/* Carries out up to SL_BFD_TURN_WISHES queued requests. Returns whether there were any. */
-static bool bfd_places_fulfil(struct sl_bfd_speaker *s)
+/* Apply a bounded number of requests and removals. Return true if there were any. */
+static bool apply_requests(struct sl_bfd_speaker *s)
 {
-    struct sl_bfd_config wish;
+    struct sl_bfd_config request;
     uint32_t done = 0;
-    while (done < SL_BFD_TURN_WISHES && sl_bfd_mailbox_next_wish(s->mailbox, &wish)) {
-        fulfil(s, &wish);
+    while (done < SL_BFD_TURN_WISHES && sl_bfd_mailbox_next_wish(s->mailbox, &request)) {
+        apply_request(s, &request);
         done++;
     }
-    while (done < SL_BFD_TURN_WISHES && s->now_ns >= bfd_places_deadline(s) && end_unwanted(s))
+    while (done < SL_BFD_TURN_WISHES && s->now_ns >= linger_deadline(s) &&
+           remove_lingering_session(s))
         done++;
     return done > 0;
 }
@@ -157,50 +162,55 @@ static uint64_t address_id(const struct sl_endpoint *remote)
     return sl_mix(high, low);
 }
 
-/* A neighbor that was switched off has not failed, so hooks may want to keep its routes
- * (RFC 5882, 4.2). */
-static const char *cause_of(const struct sl_bfd_turn *turn)
+/*
+ * Distinguish an administrative shutdown of the peer from a failure, because hooks may want to keep
+ * its routes (RFC 5882, section 4.2).
+ */
+static const char *down_reason(const struct sl_bfd_turn *transition)
 {
-    bool is_off = turn->is_off_there && turn->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
-    if (turn->is_up)
+    bool is_off =
+        transition->is_off_there && transition->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
+    if (transition->is_up)
         return "";
-    return is_off ? "neighbor-admin-down" : sl_bfd_diagnostic_name(turn->diagnostic);
+    return is_off ? "neighbor-admin-down" : sl_bfd_diagnostic_name(transition->diagnostic);
 }
 
-void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_turn *turn, uint64_t id,
+void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_turn *transition, uint64_t id,
                    const struct sl_cold *member)
 {
-    const char *cause = cause_of(turn);
+    const char *cause = down_reason(transition);
     const struct sl_event event = {
-        .type = turn->is_up ? SL_EVENT_BFD_UP : SL_EVENT_BFD_DOWN,
-        .id = id != 0 ? id : address_id(&turn->remote),
-        .endpoint = turn->remote,
+        .type = transition->is_up ? SL_EVENT_BFD_UP : SL_EVENT_BFD_DOWN,
+        .id = id != 0 ? id : address_id(&transition->remote),
+        .endpoint = transition->remote,
         .cold = member,
-        .lasted_ns = turn->lasted_ns,
+        .lasted_ns = transition->lasted_ns,
         .user = {.name = cause, .name_bytes = (uint8_t)strlen(cause)},
     };
     sl_engine_host_notify(host, &event);
 }
 
-/* ---- the table's host ---- */
+/* ---- Session table callbacks ---- */
 
-static struct sl_engine_port *port_of(const struct sl_bfd_speaker *s, uint32_t interface)
+static struct sl_engine_port *interface_port(const struct sl_bfd_speaker *s, uint32_t interface)
 {
     return &s->host->ports[s->host->port_count > 1 ? sl_net_bfd_plane(interface) : 0];
 }
 
-static bool takes_urgent(const struct sl_engine_port *p)
+static bool can_send_urgent(const struct sl_engine_port *p)
 {
     return !sl_port_is_lost(p->port) && sl_transmitter_has_urgent_room(p->transmitter);
 }
 
-/* Lends a buffer even while the TX queue is full and gossip waits, because three missing packets
- * end a session. */
-static bool lend(void *context, struct sl_buffer *buffer)
+/*
+ * Provide a buffer even while gossip is blocked by a full TX queue, because a few missed packets
+ * bring a session down.
+ */
+static bool alloc_buffer(void *context, struct sl_buffer *buffer)
 {
     const struct sl_bfd_speaker *s = context;
     const struct sl_engine_port *p = s->host->ports, *end = p + s->host->port_count;
-    while (p < end && !takes_urgent(p))
+    while (p < end && !can_send_urgent(p))
         p++;
     if (p == end)
         return false;
@@ -215,18 +225,20 @@ static bool lend(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-/* Returns the packet without headers, or NULL if it was dropped. A packet for an unresolved next
- * hop is not held back, because the next packet has the same contents. */
-static struct rte_mbuf *begin_packet(struct sl_bfd_speaker *s, const struct sl_buffer *buffer,
-                                     uint32_t length_bytes, const struct sl_bfd_path *path,
-                                     struct rte_ether_addr *mac)
+/*
+ * Resolve the next hop and return the mbuf, still without headers, or NULL if it was dropped. Do
+ * not queue a packet for an unresolved next hop; the next periodic packet replaces it.
+ */
+static struct rte_mbuf *prepare_packet(struct sl_bfd_speaker *s, const struct sl_buffer *buffer,
+                                       uint32_t length_bytes, const struct sl_bfd_path *path,
+                                       struct rte_ether_addr *mac)
 {
-    struct sl_engine_port *p = port_of(s, path->interface);
+    struct sl_engine_port *p = interface_port(s, path->interface);
     struct rte_mbuf *m = buffer->host;
     uint8_t next_hop[16];
     m->data_len = (uint16_t)length_bytes;
     m->pkt_len = length_bytes;
-    if (!takes_urgent(p)) { /* the other port has lent the buffer */
+    if (!can_send_urgent(p)) { /* the buffer came from the other port */
         sl_count(&s->host->counters->drops[SL_DROP_PLANE_DOWN], 1);
         rte_pktmbuf_free(m);
         return NULL;
@@ -246,10 +258,10 @@ static void send_packet(void *context, struct sl_buffer *buffer, uint32_t length
 {
     struct sl_bfd_speaker *s = context;
     struct rte_ether_addr mac;
-    struct rte_mbuf *m = begin_packet(s, buffer, length_bytes, path, &mac);
+    struct rte_mbuf *m = prepare_packet(s, buffer, length_bytes, path, &mac);
     if (m == NULL)
         return;
-    const struct sl_engine_port *p = port_of(s, path->interface);
+    const struct sl_engine_port *p = interface_port(s, path->interface);
     sl_net_bfd_wrap(p->net, m, path, &mac, source_port);
     sl_transmitter_add_urgent(p->transmitter, m);
 }
@@ -261,25 +273,26 @@ static void send_echo(void *context, struct sl_buffer *buffer, uint32_t length_b
     struct sl_bfd_path path = {.interface = head->interface};
     struct rte_ether_addr mac;
     memcpy(path.remote, remote, sizeof(path.remote));
-    struct rte_mbuf *m = begin_packet(s, buffer, length_bytes, &path, &mac);
+    struct rte_mbuf *m = prepare_packet(s, buffer, length_bytes, &path, &mac);
     if (m == NULL)
         return;
-    const struct sl_engine_port *p = port_of(s, path.interface);
+    const struct sl_engine_port *p = interface_port(s, path.interface);
     sl_net_bfd_wrap_echo(p->net, m, head, &mac);
     sl_transmitter_add_urgent(p->transmitter, m);
 }
 
-static void changed(void *context, const struct sl_bfd_status *status)
+static void on_status_changed(void *context, const struct sl_bfd_status *status)
 {
     struct sl_bfd_speaker *s = context;
-    bfd_places_write(s, status, true);
+    publish_status(s, status, true);
 }
 
-/* A session may be down because its next hop has another MAC address now. */
-static void doubt_next_hop(const struct sl_bfd_speaker *s, const struct sl_bfd_turn *turn)
+/* The session may have gone down because the next hop's MAC address changed. */
+static void revalidate_next_hop(const struct sl_bfd_speaker *s,
+                                const struct sl_bfd_turn *transition)
 {
-    const struct sl_engine_port *p = port_of(s, turn->interface);
-    const struct sl_endpoint *remote = &turn->remote;
+    const struct sl_engine_port *p = interface_port(s, transition->interface);
+    const struct sl_endpoint *remote = &transition->remote;
     struct sl_bfd_path path = {.is_multihop = remote->port == SL_BFD_PORT_MULTIHOP};
     uint8_t next_hop[16];
     memcpy(path.remote, remote->ip, sizeof(path.remote));
@@ -287,24 +300,25 @@ static void doubt_next_hop(const struct sl_bfd_speaker *s, const struct sl_bfd_t
         sl_neighbor_doubt(p->neighbors, next_hop, s->now_ns);
 }
 
-static void turned(void *context, const struct sl_bfd_turn *turn)
+static void on_transition(void *context, const struct sl_bfd_turn *transition)
 {
     const struct sl_bfd_speaker *s = context;
-    sl_bfd_notify(s->host, turn, 0, NULL);
-    if (!turn->is_up && turn->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN)
-        doubt_next_hop(s, turn);
+    sl_bfd_notify(s->host, transition, 0, NULL);
+    if (!transition->is_up && transition->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN)
+        revalidate_next_hop(s, transition);
 }
 
 /* ---- memory ---- */
 
-static bool take_parts(struct sl_bfd_speaker *s, struct sl_arena *arena, struct sl_hash_key secret)
+static bool alloc_tables(struct sl_bfd_speaker *s, struct sl_arena *arena,
+                         struct sl_hash_key secret)
 {
     const struct sl_bfd_host host = {.context = s,
-                                     .lend = lend,
+                                     .lend = alloc_buffer,
                                      .send = send_packet,
                                      .send_echo = send_echo,
-                                     .changed = changed,
-                                     .turned = turned};
+                                     .changed = on_status_changed,
+                                     .turned = on_transition};
     s->held = sl_arena_take(arena, s->capacity, sizeof(s->held[0]));
     s->next = sl_arena_take(arena, s->capacity, sizeof(s->next[0]));
     s->unwanted = sl_arena_take(arena, s->capacity, sizeof(s->unwanted[0]));
@@ -317,9 +331,9 @@ int sl_bfd_speaker_create(struct sl_bfd_speaker *s, struct sl_bfd_mailbox *mailb
 {
     struct sl_arena arena = sl_arena_dry();
     *s = (struct sl_bfd_speaker){.mailbox = mailbox, .host = host, .capacity = capacity};
-    (void)take_parts(s, &arena, secret);
+    (void)alloc_tables(s, &arena, secret);
     s->memory = sl_arena_allocate(&arena);
-    return take_parts(s, &arena, secret) ? 0 : -ENOMEM;
+    return alloc_tables(s, &arena, secret) ? 0 : -ENOMEM;
 }
 
 void sl_bfd_speaker_destroy(struct sl_bfd_speaker *s)
@@ -328,16 +342,16 @@ void sl_bfd_speaker_destroy(struct sl_bfd_speaker *s)
     s->memory = NULL;
 }
 
-/* The session table's time never goes back, whichever caller supplies it. */
-static void note_time(struct sl_bfd_speaker *s, uint64_t now_ns)
+/* Keep the session table's time monotonic. */
+static void advance_time(struct sl_bfd_speaker *s, uint64_t now_ns)
 {
     if (now_ns > s->now_ns)
         s->now_ns = now_ns;
 }
 
-/* ---- turns ---- */
+/* ---- Polling ---- */
 
-/* Changes are written when they happen, counters only now and then. */
+/* State changes are published immediately, but counters only periodically, in batches. */
 static void write_counters(struct sl_bfd_speaker *s)
 {
     if (s->now_ns < s->report_ns)
@@ -346,22 +360,22 @@ static void write_counters(struct sl_bfd_speaker *s)
     for (uint32_t i = 0; i < SL_BFD_TURN_REPORTS && i < s->capacity; i++) {
         const struct sl_bfd_status *status = sl_bfd_status(s->sessions, s->held[s->report_at]);
         if (status != NULL && status->place == s->report_at)
-            bfd_places_write(s, status, false);
+            publish_status(s, status, false);
         s->report_at = (s->report_at + 1) % s->capacity;
     }
 }
 
-static bool has_stood(struct sl_bfd_source *source)
+static bool has_stalled(struct sl_bfd_source *source)
 {
     uint64_t polls = __atomic_load_n(&source->load->polls, __ATOMIC_RELAXED);
-    bool is_same = polls == source->polls && polls != 0; /* 0: not launched yet */
+    bool is_same = polls == source->polls && polls != 0; /* 0 until launched */
     source->polls = polls;
     return is_same;
 }
 
 /* Extends the sessions' timeouts if their packets may have arrived but were not processed: they
  * wait in the queue of a stalled worker, or the ring to this core was full. */
-static void look_at_sources(struct sl_bfd_speaker *s)
+static void compensate_for_stalls(struct sl_bfd_speaker *s)
 {
     uint64_t lasted_ns = s->now_ns - s->looked_ns;
     if (lasted_ns < SL_BFD_STOOD_NS)
@@ -369,14 +383,14 @@ static void look_at_sources(struct sl_bfd_speaker *s)
     uint64_t lost = __atomic_load_n(&s->host->handoff->bfd_lost, __ATOMIC_RELAXED);
     bool is_exempt = lost != s->lost;
     for (unsigned i = 0; i < s->source_count; i++)
-        is_exempt |= has_stood(&s->sources[i]);
+        is_exempt |= has_stalled(&s->sources[i]);
     s->lost = lost;
     s->looked_ns = s->now_ns;
     if (is_exempt)
         sl_bfd_excuse(s->sessions, lasted_ns);
 }
 
-static enum sl_bfd_drop receive(struct sl_bfd_speaker *s, const struct sl_net_bfd_rx *rx)
+static enum sl_bfd_drop receive_packet(struct sl_bfd_speaker *s, const struct sl_net_bfd_rx *rx)
 {
     if (rx->echo_port == 0)
         return sl_bfd_receive(s->sessions, rx->payload, rx->payload_bytes, &rx->path, rx->ttl,
@@ -394,13 +408,13 @@ void sl_bfd_speaker_input(struct sl_bfd_speaker *s, const struct sl_net_bfd_rx *
     _Static_assert(SL_DROP_BFD_ECHO_STALE - SL_DROP_BFD_VERSION ==
                        SL_BFD_DROP_ECHO_OLD - SL_BFD_DROP_VERSION,
                    "a drop reason for each reason of the table, in its order");
-    note_time(s, now_ns);
-    enum sl_bfd_drop drop = receive(s, rx);
+    advance_time(s, now_ns);
+    enum sl_bfd_drop drop = receive_packet(s, rx);
     if (drop != SL_BFD_TAKEN)
         sl_count(&s->host->counters->drops[SL_DROP_BFD_VERSION + drop - SL_BFD_DROP_VERSION], 1);
 }
 
-static bool fire(struct sl_bfd_speaker *s, bool is_behind)
+static bool run_timers(struct sl_bfd_speaker *s, bool is_behind)
 {
     uint64_t due_ns = sl_bfd_deadline_ns(s->sessions);
     if (s->now_ns < due_ns)
@@ -415,15 +429,15 @@ static bool fire(struct sl_bfd_speaker *s, bool is_behind)
 
 bool sl_bfd_speaker_turn(struct sl_bfd_speaker *s, bool is_behind, uint64_t now_ns)
 {
-    note_time(s, now_ns);
-    look_at_sources(s);
-    bool found = bfd_places_fulfil(s);
-    found |= fire(s, is_behind);
+    advance_time(s, now_ns);
+    compensate_for_stalls(s);
+    bool found = apply_requests(s);
+    found |= run_timers(s, is_behind);
     write_counters(s);
     return found;
 }
 
 uint64_t sl_bfd_speaker_deadline(const struct sl_bfd_speaker *s)
 {
-    return RTE_MIN(sl_bfd_deadline_ns(s->sessions), bfd_places_deadline(s));
+    return RTE_MIN(sl_bfd_deadline_ns(s->sessions), linger_deadline(s));
 }

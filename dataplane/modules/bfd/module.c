@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* BFD in starlingd. */
+/* starlingd module for BFD. Runs on the control thread. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,12 +15,12 @@
 
 struct sl_bfd_mgr sl_daemon_bfd = {.dialled = -1};
 
-static int check(struct sl_daemon *d)
+static int check_password(struct sl_daemon *d)
 {
     return sl_bfd_password_read(&d->options->bfd, &sl_daemon_bfd.auth);
 }
 
-static void add_jobs(const struct sl_daemon *d)
+static void add_broker_jobs(const struct sl_daemon *d)
 {
     sl_broker_add(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
     sl_broker_add(sl_bfdd_dial_and_hold, d->options->bfd.bfdd, NULL);
@@ -31,30 +31,30 @@ static int open_module(struct sl_daemon *d)
     return sl_bfd_mgr_open(&sl_daemon_bfd, d->options, &d->loop.wake);
 }
 
-static void configure(struct sl_runtime_config *config)
+static void configure_runtime(struct sl_runtime_config *config)
 {
     config->bfd = sl_daemon_bfd.judges.packets;
     config->bfd_sessions = sl_daemon_bfd.judges.capacity;
 }
 
-/* A node that has started without BFD has no place for sessions. */
-static bool is_used(void)
+/* The session tables exist only if BFD was configured at startup. */
+static bool is_bfd_enabled(void)
 {
     return sl_daemon_bfd.judges.packets != NULL;
 }
 
-static int list(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
+static int list_sessions(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
 {
     (void)context;
-    return is_used() ? (int)sl_bfd_mgr_list(&sl_daemon_bfd, after, out, count) : -EOPNOTSUPP;
+    return is_bfd_enabled() ? (int)sl_bfd_mgr_list(&sl_daemon_bfd, after, out, count) : -EOPNOTSUPP;
 }
 
-static void expose(struct sl_node_access *access)
+static void register_accessors(struct sl_node_access *access)
 {
-    SL_NODE_EXPOSE(access, bfd, .sessions = list);
+    SL_NODE_EXPOSE(access, bfd, .sessions = list_sessions);
 }
 
-static int start(struct sl_daemon *d)
+static int start_sessions(struct sl_daemon *d)
 {
     return sl_bfd_mgr_start(&sl_daemon_bfd, &d->runtime);
 }
@@ -71,7 +71,7 @@ static void monitor_sessions(struct sl_daemon *d)
     struct sl_daemon_stats *stats = &d->context.stats;
     struct sl_node_bfd session, named = {.state_ns = 0};
     stats->bfd_up = stats->bfd_down = 0;
-    for (uint64_t after = 0; list(NULL, &after, &session, 1) == 1;) {
+    for (uint64_t after = 0; list_sessions(NULL, &after, &session, 1) == 1;) {
         const bool is_down = session.state != SL_BFD_UP && session.state != SL_BFD_ADMIN_DOWN;
         stats->bfd_up += session.state == SL_BFD_UP;
         stats->bfd_down += is_down;
@@ -92,7 +92,7 @@ static int serve_bfdd(struct sl_daemon *d)
 }
 
 static const struct sl_task tasks[] = {
-    {.open = start, .every_ms = 1000, .wants_news = true, .run = poll_sessions},
+    {.open = start_sessions, .every_ms = 1000, .wants_news = true, .run = poll_sessions},
     {.open = serve_bfdd},
     {.every_ms = 1000, .run = monitor_sessions},
 };
@@ -100,10 +100,10 @@ static const struct sl_task tasks[] = {
 static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
 {
     (void)r;
-    return is_used() && strcmp(o->section, "bfd") == 0 && strcmp(o->key, "frr_socket") != 0;
+    return is_bfd_enabled() && strcmp(o->section, "bfd") == 0 && strcmp(o->key, "frr_socket") != 0;
 }
 
-static void reload(struct sl_reload *r)
+static void reload_options(struct sl_reload *r)
 {
     bool is_new = false;
     for (uint32_t i = 0; i < sl_option_count(); i++) {
@@ -119,7 +119,7 @@ static void reload(struct sl_reload *r)
     sl_reload_continue(r);
 }
 
-static void leave(void)
+static void shut_down_sessions(void)
 {
     sl_bfd_mgr_leave(&sl_daemon_bfd);
 }
@@ -130,15 +130,15 @@ static void close_module(void)
 }
 
 const struct sl_daemon_module sl_bfd_daemon_module = {
-    .check = check,
-    .add_jobs = add_jobs,
+    .check = check_password,
+    .add_jobs = add_broker_jobs,
     .open = open_module,
-    .configure = configure,
-    .expose = expose,
+    .configure = configure_runtime,
+    .expose = register_accessors,
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),
     .can_reload = can_reload,
-    .reload = reload,
-    .leave = leave,
+    .reload = reload_options,
+    .leave = shut_down_sessions,
     .close = close_module,
 };

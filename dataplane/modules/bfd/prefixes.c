@@ -11,7 +11,7 @@
 #define V4_BITS 32
 
 /* Returns the mask for byte `at` of a prefix that is `bits` bits long. */
-static uint8_t mask(uint32_t bits, uint32_t at)
+static uint8_t prefix_byte_mask(uint32_t bits, uint32_t at)
 {
     if (bits >= 8 * at + 8)
         return 0xff;
@@ -22,7 +22,8 @@ bool sl_prefix_has(const struct sl_prefix *prefix, const uint8_t ip[16])
 {
     uint8_t differs = 0;
     for (uint32_t i = 0; i < 16; i++)
-        differs = (uint8_t)(differs | ((prefix->ip[i] ^ ip[i]) & mask(prefix->bits, i)));
+        differs =
+            (uint8_t)(differs | ((prefix->ip[i] ^ ip[i]) & prefix_byte_mask(prefix->bits, i)));
     return differs == 0;
 }
 
@@ -35,7 +36,7 @@ bool sl_prefixes_have(const struct sl_prefixes *prefixes, const uint8_t ip[16])
     return false;
 }
 
-/* Returns the most bits that the address may have; 0: it is none. */
+/* Return the address length in bits, or 0 if the text is not an IP address. */
 static uint32_t parse_address(const char *text, uint8_t ip[16])
 {
     memcpy(ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
@@ -44,7 +45,7 @@ static uint32_t parse_address(const char *text, uint8_t ip[16])
     return inet_pton(AF_INET6, text, ip) == 1 ? 128 : 0;
 }
 
-static bool parse_one(const char *word, size_t length, struct sl_prefix *out)
+static bool parse_prefix(const char *word, size_t length, struct sl_prefix *out)
 {
     char text[INET6_ADDRSTRLEN + 4];
     if (length >= sizeof(text))
@@ -54,28 +55,28 @@ static bool parse_one(const char *word, size_t length, struct sl_prefix *out)
     char *slash = strchr(text, '/');
     if (slash != NULL)
         *slash = '\0';
-    uint32_t most = parse_address(text, out->ip);
-    uint64_t bits = most;
+    uint32_t max_bits = parse_address(text, out->ip);
+    uint64_t bits = max_bits;
     const char *digits = slash != NULL ? slash + 1 : "";
     if (slash != NULL && (!sl_digits_parse(&digits, &bits) || *digits != '\0'))
         return false;
-    if (most == 0 || bits > most)
+    if (max_bits == 0 || bits > max_bits)
         return false;
-    out->bits = (uint8_t)(128 - most + bits);
+    out->bits = (uint8_t)(128 - max_bits + bits);
     for (uint32_t i = 0; i < 16; i++)
-        out->ip[i] &= mask(out->bits, i);
+        out->ip[i] &= prefix_byte_mask(out->bits, i);
     return true;
 }
 
-int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, size_t why_bytes)
+int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, size_t errbuf_size)
 {
     memset(out, 0, sizeof(*out));
     for (text += strspn(text, ", \t"); *text != '\0'; text += strspn(text, ", \t")) {
         size_t length = strcspn(text, ", \t");
         if (out->count == SL_PREFIXES_MAX)
-            return sl_option_refuse(errbuf, why_bytes, "more than %d addresses", SL_PREFIXES_MAX);
-        if (!parse_one(text, length, &out->all[out->count++]))
-            return sl_option_refuse(errbuf, why_bytes,
+            return sl_option_refuse(errbuf, errbuf_size, "more than %d addresses", SL_PREFIXES_MAX);
+        if (!parse_prefix(text, length, &out->all[out->count++]))
+            return sl_option_refuse(errbuf, errbuf_size,
                                     "'%.*s' is neither an address nor a network, such as 192.0.2.9 "
                                     "or 2001:db8::/64",
                                     (int)(length < 60 ? length : 60), text);

@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Hosts and networks, as an operator lists them. */
+/* IP prefix lists, and the options of the [bfd] section. */
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 __BEGIN_DECLS
 
-#define SL_PREFIXES_MAX 256 /* most entries in a list */
+#define SL_PREFIXES_MAX 256 /* maximum entries per list */
 
 struct sl_prefix {
-    uint8_t ip[16]; /* as in struct sl_endpoint; zeros behind the prefix */
-    uint8_t bits;   /* prefix length out of 128, also for IPv4; 128: a host */
+    uint8_t ip[16]; /* as in struct sl_endpoint, with the host bits cleared */
+    uint8_t bits;   /* prefix length, plus 96 for IPv4 */
 };
 
 struct sl_prefixes {
@@ -19,24 +19,26 @@ struct sl_prefixes {
     struct sl_prefix all[SL_PREFIXES_MAX];
 };
 
-/* Reads addresses and ADDRESS/BITS, separated by commas or blanks. 0, or -EINVAL and one line in
- * `errbuf`. */
-int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, size_t why_bytes);
+/*
+ * Parse a comma- or space-separated list of ADDRESS[/BITS]. Return 0, or -EINVAL with a message in
+ * `errbuf`.
+ */
+int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, size_t errbuf_size);
 
 bool sl_prefix_has(const struct sl_prefix *prefix, const uint8_t ip[16]);
 bool sl_prefixes_have(const struct sl_prefixes *prefixes, const uint8_t ip[16]);
 
-/* Sessions of Bidirectional Forwarding Detection. */
+/* Options of the [bfd] section. */
 struct sl_options_bfd {
-    char bfdd[108];           /* socket of FRR's bfdd; empty: none */
-    struct sl_prefixes peers; /* hosts on the port's link with which the node itself has sessions */
+    char bfdd[108];           /* socket path of FRR's bfdd, or empty */
+    struct sl_prefixes peers; /* on-link peers with static sessions */
     uint64_t interval_ns;     /* time between packets to and from `peers` */
     uint32_t multiplier;
-    uint64_t echo_interval_ns; /* between echo packets; 0: none are sent */
-    uint32_t auth; /* authentication of sessions with `peers`; 0: none, 1: SHA1, 2: meticulous */
+    uint64_t echo_interval_ns; /* 0 disables echo mode */
+    uint32_t auth;             /* index into none, sha1, meticulous_sha1 */
     uint32_t key_id;
     char password_file[256];
-    struct sl_prefixes by_gossip; /* neighbors that are up while they are live members */
+    struct sl_prefixes by_gossip; /* peers whose session state comes from gossip */
 };
 
 __END_DECLS

@@ -11,7 +11,9 @@
 #include "ports/modules/authority/http.h"
 #include "ports/os/plain_text.h"
 
-/* Silence is counted in timer ticks, so that a pause of the whole machine fails no check. */
+/*
+ * Count missed heartbeats in timer ticks, so that a pause of the whole host does not fail checks.
+ */
 #define MISSED_HEARTBEATS_MAX 4
 #define ALARMS_MAX            8 /* leaves space in the alarm table for other kinds */
 
@@ -38,7 +40,7 @@ void sl_checks_subscribe(struct sl_source *s)
     subscriber = s;
 }
 
-static int validate(struct sl_daemon *d)
+static int validate_checks(struct sl_daemon *d)
 {
     const struct sl_check_options *checks = &d->options->checks;
     for (const struct sl_check_config *c = checks->all; c < checks->all + checks->count; c++) {
@@ -55,7 +57,7 @@ static int validate(struct sl_daemon *d)
     return 0;
 }
 
-static int prepare(struct sl_daemon *d)
+static int start_runner(struct sl_daemon *d)
 {
     const struct sl_check_options *checks = &d->options->checks;
     if (checks->count == 0)
@@ -95,8 +97,8 @@ static void receive_report(void)
     }
 }
 
-/* Names that do not fit are left out. */
-static int announce(const struct sl_daemon *d)
+/* Announce the names of the failed checks, omitting any that do not fit. */
+static int announce_failed_checks(const struct sl_daemon *d)
 {
     char names[SL_FAILED_CHECKS_SIZE] = "";
     uint32_t bytes = 0;
@@ -142,7 +144,7 @@ static void update_stats(struct sl_daemon_stats *stats)
     stats->checks_failing = failing;
 }
 
-static void run(struct sl_source *s, short ready)
+static void poll_runner(struct sl_source *s, short ready)
 {
     struct sl_daemon *d = s->context;
     if (ready != 0)
@@ -150,7 +152,7 @@ static void run(struct sl_source *s, short ready)
     else if (s->fd >= 0 && ++missed_heartbeats >= MISSED_HEARTBEATS_MAX)
         fail_all("the check runner does not respond");
     s->due_ns = sl_loop_now_ns() + SL_CHECK_HEARTBEAT_MS * 1000000ull;
-    announce(d); /* if the command ring is full, the next run retries */
+    announce_failed_checks(d); /* if the command ring is full, the next run retries */
     update_alarms(&d->reporter.alarms);
     update_stats(&d->context.stats);
     if (subscriber != NULL)
@@ -158,18 +160,18 @@ static void run(struct sl_source *s, short ready)
 }
 
 /* The engine runs this first announcement before it sends or answers any packet. */
-static int start(struct sl_daemon *d)
+static int start_monitoring(struct sl_daemon *d)
 {
     if (source.fd < 0)
         return 0;
-    source.run = run;
+    source.run = poll_runner;
     source.context = d;
-    const int rc = announce(d);
+    const int rc = announce_failed_checks(d);
     return rc != 0 ? rc : sl_loop_add(&d->loop, &source);
 }
 
 /* A rolling restart should wait for the first results, but a slow check must not fail the start. */
-static void describe(const struct sl_node_context *node, struct sl_node_info *info)
+static void add_node_info(const struct sl_node_context *node, struct sl_node_info *info)
 {
     (void)node;
     if (info->phase == SL_PHASE_JOINING || info->uptime_ns > SL_SERVICE_REPORT_PATIENCE_NS)
@@ -192,7 +194,7 @@ static bool removes_listed_check(const struct sl_reload *r)
 }
 
 /* A daemon that started without checks has no runner, and its sandbox forbids starting one. */
-static void reload(struct sl_reload *r)
+static void reload_checks(struct sl_reload *r)
 {
     struct sl_check_options *checks = &r->options->checks;
     const bool is_applied = source.fd >= 0 && !removes_listed_check(r) &&
@@ -204,13 +206,13 @@ static void reload(struct sl_reload *r)
     sl_reload_continue(r);
 }
 
-static const struct sl_task tasks[] = {{.open = start}};
+static const struct sl_task tasks[] = {{.open = start_monitoring}};
 
 const struct sl_daemon_module sl_checks_daemon_module = {
-    .check = validate,
-    .prepare = prepare,
+    .check = validate_checks,
+    .prepare = start_runner,
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),
-    .describe = describe,
-    .reload = reload,
+    .describe = add_node_info,
+    .reload = reload_checks,
 };

@@ -41,7 +41,7 @@ static struct {
     struct check checks[SL_CHECKS_MAX];
 } runner;
 
-static void record(struct check *c, bool has_passed, const char *summary, const char *detail)
+static void record_result(struct check *c, bool has_passed, const char *summary, const char *detail)
 {
     sl_check_record(&c->verdict, &c->config, has_passed, runner.now_ns);
     if (!has_passed)
@@ -67,7 +67,7 @@ static void kill_child(const struct check *c)
     }
 }
 
-static void stop(struct check *c)
+static void reset_run(struct check *c)
 {
     close_fd(&c->pidfd);
     close_fd(&c->output_fd);
@@ -79,16 +79,16 @@ static void poll_process(struct check *c, bool has_exited)
 {
     const char *reason = NULL;
     if (has_exited)
-        stop(c);
+        reset_run(c);
     else if (runner.now_ns < c->due_ns)
         return;
     if (c->pidfd < 0)
         c->pidfd = sl_check_open_process(c->config.pid_file, &reason);
-    record(c, c->pidfd >= 0, c->config.pid_file, reason);
+    record_result(c, c->pidfd >= 0, c->config.pid_file, reason);
     c->due_ns = runner.now_ns + c->config.interval_ns;
 }
 
-static void spawn(struct check *c)
+static void spawn_check(struct check *c)
 {
     int ends[2] = {-1, -1};
     c->column = 0;
@@ -101,9 +101,9 @@ static void spawn(struct check *c)
     c->output_fd = ends[0];
     c->pidfd = c->child > 0 ? (int)syscall(SYS_pidfd_open, c->child, 0) : -1;
     if (c->pidfd < 0 || fcntl(c->output_fd, F_SETFL, O_NONBLOCK) != 0) {
-        record(c, false, "cannot start", strerror(errno));
+        record_result(c, false, "cannot start", strerror(errno));
         kill_child(c);
-        stop(c);
+        reset_run(c);
     }
     close_fd(&ends[1]);
 }
@@ -133,10 +133,10 @@ static void poll_child(struct check *c)
     if (runner.now_ns < c->due_ns)
         return;
     if (c->child == 0)
-        return spawn(c);
+        return spawn_check(c);
     kill_child(c);
     snprintf(summary, sizeof(summary), "timed out after %llu ms", c->config.timeout_ns / MS_NS);
-    record(c, false, summary, c->line);
+    record_result(c, false, summary, c->line);
     c->due_ns = runner.now_ns + c->config.timeout_ns;
 }
 
@@ -150,8 +150,8 @@ static void finish_run(struct check *c, int status)
     else if (c->config.command[0] != '\0')
         snprintf(summary, sizeof(summary), "exit code %d", WEXITSTATUS(status));
     if (!has_timed_out)
-        record(c, status == 0, summary, c->line);
-    stop(c);
+        record_result(c, status == 0, summary, c->line);
+    reset_run(c);
     c->due_ns = c->started_ns + c->config.interval_ns;
 }
 
@@ -168,7 +168,7 @@ static void reap_children(void)
 
 /* A reload must not interrupt a healthy node: a new check passes until its first result, a
  * modified one keeps its verdict, and an unmodified one is not disturbed. */
-static void configure(const struct sl_check_options *options, bool is_reload)
+static void configure_checks(const struct sl_check_options *options, bool is_reload)
 {
     static struct check next[SL_CHECKS_MAX];
     for (uint32_t i = 0; i < options->count; i++) {
@@ -182,7 +182,7 @@ static void configure(const struct sl_check_options *options, bool is_reload)
         const int i = sl_check_find(options, c->config.name);
         if (i < 0 || memcmp(&c->config, &options->all[i], sizeof(c->config)) != 0) {
             kill_child(c);
-            stop(c);
+            reset_run(c);
             c->due_ns = 0;
         }
         if (i >= 0) {
@@ -243,19 +243,19 @@ static bool poll_checks(void)
     return fds[0].revents != 0;
 }
 
-static _Noreturn void run(const struct sl_check_options *options)
+static _Noreturn void runner_main(const struct sl_check_options *options)
 {
     char request;
     if (options == NULL)
         _exit(1);
-    configure(options, false);
+    configure_checks(options, false);
     for (;;) {
         if (!poll_checks())
             continue;
         if (recv(runner.socket, &request, 1, 0) != 1)
             break;
         if ((options = read_options()) != NULL)
-            configure(options, true);
+            configure_checks(options, true);
     }
     for (uint32_t i = 0; i < runner.count; i++)
         kill_child(&runner.checks[i]);
@@ -263,7 +263,7 @@ static _Noreturn void run(const struct sl_check_options *options)
 }
 
 /* The daemon's signals stay blocked. Both processes exit when it closes the socket. */
-static _Noreturn void supervise(const struct sl_check_options *options)
+static _Noreturn void supervise_runner(const struct sl_check_options *options)
 {
     const int32_t died = -1;
     struct pollfd hangup = {.fd = runner.socket};
@@ -275,7 +275,7 @@ static _Noreturn void supervise(const struct sl_check_options *options)
     (void)sl_privilege_reserve(SL_CAN(DAC_OVERRIDE) | SL_CAN(KILL), SL_CHECK_CAPABILITIES);
     do {
         if (fork() == 0)
-            run(options != NULL ? options : read_options());
+            runner_main(options != NULL ? options : read_options());
         wait(NULL);
         send(runner.socket, &died, sizeof(died), MSG_NOSIGNAL);
         options = NULL; /* a reload may have replaced them */
@@ -293,7 +293,7 @@ int sl_check_runner_start(const struct sl_check_options *checks, int argc, char 
     runner.argv = argv;
     const pid_t child = fork();
     if (child == 0)
-        supervise(checks);
+        supervise_runner(checks);
     const int rc = child < 0 ? -errno : ends[0];
     close(ends[1]);
     if (rc < 0)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The section [fast_probe] of the configuration. */
+/* The [fast_probe] section of the configuration. */
 #include <string.h>
 
 #include "dataplane/config/config_module.h"
@@ -7,11 +7,11 @@
 #include "dataplane/config/options_check.h"
 #include "lib/api/macros.h"
 
-static int parse_names(const char *text, void *field, char *errbuf, size_t why_bytes)
+static int parse_names(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
     struct sl_fastprobe_config *fastprobe = field;
     return sl_option_parse_names(text, fastprobe->names, &fastprobe->name_count, SL_FASTPROBE_MAX,
-                                 errbuf, why_bytes);
+                                 errbuf, errbuf_size);
 }
 
 static bool are_names_equal(const void *one, const void *other)
@@ -39,7 +39,7 @@ static const struct sl_option options[] = {
               "that is one interval shorter is tolerated."),
 };
 
-static int check(const struct sl_option_check *c)
+static int check_options(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
     const char *tag = o->fastprobe.tag, *equals = strchr(tag, '=');
@@ -55,5 +55,5 @@ static int check(const struct sl_option_check *c)
 const struct sl_config_module sl_fastprobe_config_module = {
     .options = options,
     .option_count = SL_COUNT_OF(options),
-    .check = check,
+    .check = check_options,
 };

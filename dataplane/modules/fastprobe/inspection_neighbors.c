@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Gives ports access to the fast neighbors. */
+/* Control-plane accessor for the state of fast-probe neighbors. */
 #include <errno.h>
 #include <string.h>
 #include <urcu/urcu-qsbr.h>
@@ -7,7 +7,7 @@
 #include "dataplane/monitor/inspection_private.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
 
-static int list(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX])
+static int list_neighbors(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX])
 {
     const struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
@@ -31,5 +31,5 @@ static int list(void *context, struct sl_node_neighbor out[SL_FASTPROBE_MAX])
 
 void sl_inspection_add_neighbors(struct sl_node_access *access)
 {
-    SL_NODE_EXPOSE(access, fastprobe, .neighbors = list);
+    SL_NODE_EXPOSE(access, fastprobe, .neighbors = list_neighbors);
 }

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The fence that silences the groups' addresses (ports/modules/lease/fence/), as this machine's
- * kernel has it. */
+/* Doctor check for missing, bypassed, or leftover VIP fences (ports/modules/lease/fence/). */
 #include <net/if.h>
 #include <string.h>
 #include <unistd.h>
@@ -25,23 +24,23 @@ static bool needs_fence(const struct sl_options *o, const char *link)
     return needs;
 }
 
-static void judge(const struct sl_doctor *d, struct sl_findings *f, const char *link,
-                  struct sl_filter_place place)
+static void check_interface_fence(const struct sl_doctor *d, struct sl_findings *f,
+                                  const char *link, struct sl_filter_place filter)
 {
     struct sl_process_name holder;
     const bool is_wanted = (d->has & SL_HAS_NODE) != 0 && needs_fence(&d->options, link);
-    if (place.state == SL_FILTER_MISSING && is_wanted)
+    if (filter.state == SL_FILTER_MISSING && is_wanted)
         sl_finding_add(f, SL_LOG_ERROR,
                        "interface %s has no fence, which a group's address needs; start the node "
                        "again, and see its log",
                        link);
-    else if (place.state == SL_FILTER_BEHIND && is_wanted)
+    else if (filter.state == SL_FILTER_BEHIND && is_wanted)
         sl_finding_add(
             f, SL_LOG_WARNING,
             "interface %s has the fence (tc priority %u), but another program runs before "
             "it and may let frames pass it; see `tc filter show dev %s ingress`",
-            link, place.priority, link);
-    else if (!is_wanted && place.state != SL_FILTER_MISSING && !sl_address_lock_has_fence(&holder))
+            link, filter.priority, link);
+    else if (!is_wanted && filter.state != SL_FILTER_MISSING && !sl_address_lock_has_fence(&holder))
         sl_finding_add(f, SL_LOG_WARNING,
                        "interface %s has the fence of a node that no longer runs, so the addresses "
                        "of its groups are silent here; start the node, or run `starling vip "
@@ -56,7 +55,7 @@ void sl_check_fence(const struct sl_doctor *d, struct sl_findings *f)
         return;
     struct if_nameindex *all = if_nameindex();
     for (const struct if_nameindex *one = all; one != NULL && one->if_index != 0; one++)
-        judge(d, f, one->if_name, sl_filter_find(netlink, one->if_index, NULL));
+        check_interface_fence(d, f, one->if_name, sl_filter_find(netlink, one->if_index, NULL));
     if (all != NULL)
         if_freenameindex(all);
     close(netlink);

@@ -6,7 +6,7 @@
 void sl_check_vip_gateway(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_options *o = &d->options;
-    /* Without a running node, the witnesses are the best estimate of the cluster's size. */
+    /* Without a running node, the number of voters is the best estimate of the cluster's size. */
     const uint32_t members =
         (d->has & SL_HAS_NODE) != 0 ? d->sample_count + 1 : o->ownership.voters.count;
     if (!sl_options_has_planes(o) || members != 2)

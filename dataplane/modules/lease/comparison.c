@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Each node publishes hashes of its settings as soft state, in the keys starling/owners/0 and up.
- * The values are rows of big-endian 32-bit cells: one for [failover], then one for each group. A
- * value that is not full is the last. The comparison only raises alarms, and decides no lease. */
+/*
+ * Detection of mismatched failover settings. Each node publishes hashes of its settings in the
+ * key-value store, under starling/owners/0 and up. A value is a page of rows of big-endian 32-bit
+ * cells: one row for [failover], then one per group. The last page is never full. A mismatch raises
+ * an alarm but does not affect leases.
+ */
 #include "dataplane/modules/lease/comparison.h"
 
 #include <endian.h>
@@ -10,12 +13,12 @@
 
 #include "lib/gossip/kv/soft.h"
 
-#define KEY       SL_RESERVED_PREFIX "owners/%u"
-#define CELLS     6  /* the first is the group's name */
-#define PAGE_ROWS 12 /* fit the shortest frame */
-#define PAGES     ((1 + SL_OWNER_GROUPS_MAX) / PAGE_ROWS + 1)
-#define NODES_MAX 4 /* more would leave no room for other alarms */
-#define LASTS_NS  2500000000ull
+#define KEY          SL_RESERVED_PREFIX "owners/%u"
+#define CELLS        6  /* cells per row; the first is a hash of the group name */
+#define PAGE_ROWS    12 /* a page must fit in the smallest allowed frame */
+#define PAGES        ((1 + SL_OWNER_GROUPS_MAX) / PAGE_ROWS + 1)
+#define NODES_MAX    4 /* mismatch alarms at a time, to leave space for other alarms */
+#define ALARM_TTL_NS 2500000000ull
 
 static const char *const LIST_KEYS[CELLS] = {NULL, "voters", "voters_version"};
 static const char *const GROUP_KEYS[CELLS] = {
@@ -35,36 +38,40 @@ struct comparison {
     uint64_t seen[SL_OWNER_VOTERS_MAX + SL_OWNER_GROUPS_MAX * SL_OWNER_CANDIDATES_MAX];
 };
 
-static uint32_t hash(const struct comparison *c, const void *bytes, size_t count, uint64_t salt)
+static uint32_t hash_cell(const struct comparison *c, const void *bytes, size_t count,
+                          uint64_t salt)
 {
     return htobe32((uint32_t)sl_item_id(&c->cluster, salt, bytes, count));
 }
 
-/* The order of a list does not count; that of candidates shows in their priorities. */
-static void describe(struct comparison *c)
+/*
+ * Combine list entries with XOR, so that order is ignored. Candidate order matters only through the
+ * priorities.
+ */
+static void hash_local_settings(struct comparison *c)
 {
     const struct sl_options *o = c->mgr->options;
     const struct sl_owner_voters *w = &c->mgr->witnesses;
     c->own.count = 1 + o->ownership.group_count;
     for (uint32_t i = 0; i < w->count; i++)
-        c->own.rows[0][1] ^= hash(c, w->names[i], strlen(w->names[i]), 0);
+        c->own.rows[0][1] ^= hash_cell(c, w->names[i], strlen(w->names[i]), 0);
     c->own.rows[0][2] = htobe32(w->version);
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         const struct sl_owner_group *g = &o->leases[i];
         uint32_t *row = c->own.rows[1 + i];
-        row[0] = hash(c, g->name, strlen(g->name), 0);
+        row[0] = hash_cell(c, g->name, strlen(g->name), 0);
         for (const struct sl_owner_candidate *one = g->candidates;
              one < g->candidates + g->candidate_count; one++)
-            row[1] ^= hash(c, one->name, strlen(one->name), one->priority);
+            row[1] ^= hash_cell(c, one->name, strlen(one->name), one->priority);
         row[2] = htobe32(g->quorum);
         row[3] = htobe32((uint32_t)(g->preempt_delay_ns / 1000000));
-        row[4] = hash(c, g->address4, sizeof(g->address4), o->groups[i].v4.prefix_bits);
-        row[5] = hash(c, g->address6, sizeof(g->address6), o->groups[i].v6.prefix_bits);
+        row[4] = hash_cell(c, g->address4, sizeof(g->address4), o->groups[i].v4.prefix_bits);
+        row[5] = hash_cell(c, g->address6, sizeof(g->address6), o->groups[i].v6.prefix_bits);
     }
 }
 
-/* Returns false unless all of the member's pages are here. */
-static bool fetch(const struct comparison *c, uint64_t id, struct settings *out)
+/* Return false unless all of the member's pages have been received. */
+static bool fetch_settings(const struct comparison *c, uint64_t id, struct settings *out)
 {
     memset(out, 0, sizeof(*out));
     for (uint32_t page = 0; page < PAGES && out->count == page * PAGE_ROWS; page++) {
@@ -86,8 +93,8 @@ static int write_page(struct sl_engine *engine, uint64_t now_ns, const void *wri
     return sl_soft_write(engine, now_ns, write);
 }
 
-/* A page that finds no room is tried again at the next call. */
-static void publish(const struct comparison *c)
+/* Write the pages that changed. Failed writes are retried on the next call. */
+static void publish_settings(const struct comparison *c)
 {
     for (uint32_t first = 0; first <= c->own.count; first += PAGE_ROWS) {
         const uint32_t rows = RTE_MIN(c->own.count - first, (uint32_t)PAGE_ROWS);
@@ -105,8 +112,8 @@ static void publish(const struct comparison *c)
     }
 }
 
-/* group: NULL for [failover]. */
-static void name_key(struct sl_alarm *t, const char *group, const char *key)
+/* Append an option to the alarm text. `group` is NULL for [failover]. */
+static void append_option_name(struct sl_alarm *t, const char *group, const char *key)
 {
     const size_t used = strlen(t->text);
     snprintf(t->text + used, sizeof(t->text) - used, "%s[%s%s] %s", used > 0 ? ", " : "",
@@ -119,12 +126,12 @@ static void compare_rows(struct sl_alarm *t, const char *group, const uint32_t *
     const char *const *keys = group != NULL ? GROUP_KEYS : LIST_KEYS;
     for (uint32_t i = 0; i < CELLS; i++) {
         if (keys[i] != NULL && a[i] != b[i])
-            name_key(t, group, keys[i]);
+            append_option_name(t, group, keys[i]);
     }
 }
 
-/* Only a group's candidates need its section. */
-static void compare_with(struct comparison *c, const char *name)
+/* A missing [vip NAME] section is a mismatch only if the member is a candidate for that group. */
+static void compare_with_member(struct comparison *c, const char *name)
 {
     const uint64_t id = sl_member_id(&c->cluster, name, strlen(name));
     struct sl_alarm t = {.text = ""};
@@ -134,7 +141,7 @@ static void compare_with(struct comparison *c, const char *name)
             return;
     }
     c->seen[c->seen_count++] = id;
-    if (strcmp(name, c->mgr->options->config.name) == 0 || !fetch(c, id, &other))
+    if (strcmp(name, c->mgr->options->config.name) == 0 || !fetch_settings(c, id, &other))
         return;
     compare_rows(&t, NULL, c->own.rows[0], other.rows[0]);
     for (uint32_t i = 1; i < c->own.count; i++) {
@@ -145,10 +152,10 @@ static void compare_with(struct comparison *c, const char *name)
         if (at < other.count)
             compare_rows(&t, g->name, c->own.rows[i], other.rows[at]);
         else if (sl_vip_proc_names_candidate(g, name))
-            name_key(&t, g->name, "(missing on that member)");
+            append_option_name(&t, g->name, "(missing on that member)");
     }
     if (t.text[0] != '\0' && c->differing++ < NODES_MAX)
-        sl_alarms_raise(c->mgr->alarms, SL_ALARM_FAILOVER_MISMATCH, name, LASTS_NS,
+        sl_alarms_raise(c->mgr->alarms, SL_ALARM_FAILOVER_MISMATCH, name, ALARM_TTL_NS,
                         "use the same settings on every node, then run `starling reload` for voter "
                         "changes or restart for group changes; see starlingd(8)",
                         "member '%s' differs from this node in %s", name, t.text);
@@ -161,12 +168,12 @@ void sl_owner_compare(const struct sl_owner_mgr *k, const struct sl_node_access 
         return;
     struct comparison c = {
         .mgr = k, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};
-    describe(&c);
-    publish(&c);
+    hash_local_settings(&c);
+    publish_settings(&c);
     for (uint32_t i = 0; i < k->witnesses.count; i++)
-        compare_with(&c, k->witnesses.names[i]);
+        compare_with_member(&c, k->witnesses.names[i]);
     for (uint32_t group = 0; group < o->ownership.group_count; group++) {
         for (uint32_t i = 0; i < o->leases[group].candidate_count; i++)
-            compare_with(&c, o->leases[group].candidates[i].name);
+            compare_with_member(&c, o->leases[group].candidates[i].name);
     }
 }

@@ -4,8 +4,10 @@
 
 __BEGIN_DECLS
 
-/* Publishes this node's witnesses and groups, and raises an alarm for each node that its file
- * names and that has others. Call it once a second. Control thread. */
+/*
+ * Publish this node's failover settings, and raise an alarm for voters and candidates whose
+ * settings differ. Call once per second on the control thread.
+ */
 void sl_owner_compare(const struct sl_owner_mgr *mgr, const struct sl_node_access *node);
 
 __END_DECLS

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The sections [failover] and [vip NAME] of the configuration. */
+/* Parsing and validation of the [failover] and [vip NAME] sections. */
 #include "dataplane/modules/lease/groups.h"
 
 #include <errno.h>
@@ -21,7 +21,7 @@
 #define FIRST_PRIORITY 100
 #define PRIORITY_MAX   255
 
-static int parse_candidates(const char *text, void *field, char *why, size_t why_bytes)
+static int parse_candidates(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
     struct sl_owner_group *g = field;
     const char *word;
@@ -31,29 +31,29 @@ static int parse_candidates(const char *text, void *field, char *why, size_t why
         const char *colon = memrchr(word, ':', length), *end = colon != NULL ? colon + 1 : text;
         uint64_t priority = FIRST_PRIORITY - g->candidate_count;
         if (g->candidate_count == SL_OWNER_CANDIDATES_MAX)
-            return sl_option_refuse(why, why_bytes, "cannot list more than %d candidates",
+            return sl_option_refuse(errbuf, errbuf_size, "cannot list more than %d candidates",
                                     SL_OWNER_CANDIDATES_MAX);
         if (colon != NULL &&
             (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
-            return sl_option_refuse(why, why_bytes,
+            return sl_option_refuse(errbuf, errbuf_size,
                                     "expected NAME or NAME:PRIORITY, with a priority of 0 to %d",
                                     PRIORITY_MAX);
         struct sl_owner_candidate *one = &g->candidates[g->candidate_count++];
         one->priority = (uint32_t)priority;
         error = sl_option_take_name(
-            one->name, word, colon != NULL ? (size_t)(colon - word) : length, why, why_bytes);
+            one->name, word, colon != NULL ? (size_t)(colon - word) : length, errbuf, errbuf_size);
     }
     return error;
 }
 
-static int parse_uplinks(const char *text, void *field, char *why, size_t why_bytes)
+static int parse_uplinks(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
     struct sl_options_uplinks *u = field;
     const char *word;
     size_t length;
     while ((word = sl_option_next_word(&text, &length)) != NULL) {
         if (u->count == SL_GROUP_UPLINKS || length >= sizeof(u->names[0]))
-            return sl_option_refuse(why, why_bytes,
+            return sl_option_refuse(errbuf, errbuf_size,
                                     "expected up to %d interfaces, such as eth0, eth1",
                                     SL_GROUP_UPLINKS);
         memcpy(u->names[u->count++], word, length);
@@ -61,10 +61,11 @@ static int parse_uplinks(const char *text, void *field, char *why, size_t why_by
     return 0;
 }
 
-static int parse_voters(const char *text, void *field, char *why, size_t why_bytes)
+static int parse_voters(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
     struct sl_owner_voters *w = field;
-    return sl_option_parse_names(text, w->names, &w->count, SL_OWNER_VOTERS_MAX, why, why_bytes);
+    return sl_option_parse_names(text, w->names, &w->count, SL_OWNER_VOTERS_MAX, errbuf,
+                                 errbuf_size);
 }
 
 static bool are_candidates_equal(const void *one, const void *other)
@@ -84,11 +85,11 @@ static bool are_voters_equal(const void *one, const void *other)
     return memcmp(a->names, b->names, sizeof(a->names)) == 0;
 }
 
-static int parse_checks(const char *text, void *field, char *why, size_t why_bytes)
+static int parse_checks(const char *text, void *field, char *errbuf, size_t errbuf_size)
 {
     struct sl_check_list *list = field;
-    return sl_option_parse_names(text, list->names, &list->count, SL_CHECK_LIST_MAX, why,
-                                 why_bytes);
+    return sl_option_parse_names(text, list->names, &list->count, SL_CHECK_LIST_MAX, errbuf,
+                                 errbuf_size);
 }
 
 static bool are_checks_equal(const void *one, const void *other)
@@ -99,13 +100,13 @@ static bool are_checks_equal(const void *one, const void *other)
 static const struct sl_option_list checks = {parse_checks, are_checks_equal};
 static const struct sl_option_list candidates = {parse_candidates, are_candidates_equal};
 static const struct sl_option_list uplinks = {parse_uplinks, are_uplinks_equal};
-static const struct sl_option_list witnesses = {parse_voters, are_voters_equal};
+static const struct sl_option_list voters = {parse_voters, are_voters_equal};
 
-/* ---- keys ---- */
+/* ---- Option tables ---- */
 
 static const struct sl_option options[] = {
     SL_OPTION_OF_LIST(
-        "failover", "voters", witnesses, ownership.voters, "", NULL,
+        "failover", "voters", voters, ownership.voters, "", NULL,
         "Members that grant the lease of each [vip NAME] group, typically three or five. All "
         "candidates and voters need the same list. Leave it empty on other nodes."),
     SL_OPTION("failover", "voters_version", NUMBER, ownership.voters.version, 1, 65535, NULL, "1",
@@ -119,7 +120,7 @@ static const struct sl_option options[] = {
               "for fast, 1s for lan, and 4s for wan."),
 };
 
-/* The keys of a group. Their offsets are those of the first group. */
+/* Options of a [vip NAME] section. The offsets refer to group 0. */
 static const struct sl_option group_keys[SL_GROUP_KEYS] = {
     SL_OPTION_OF_LIST("vip", "candidates", candidates, leases[0], NULL, "node1, node2",
                       "Members that can own the group, highest priority first. Alternatively, "
@@ -166,7 +167,7 @@ static const struct sl_option group_keys[SL_GROUP_KEYS] = {
                       "even if no other candidate can take it."),
 };
 
-/* Returns the key's row, or -1. */
+/* Return the option's index in group_keys, or -1. */
 static int find_group_key(const char *key)
 {
     for (int i = 0; i < SL_GROUP_KEYS; i++) {
@@ -176,8 +177,8 @@ static int find_group_key(const char *key)
     return -1;
 }
 
-/* Returns a copy of a row whose offset is that of the group with this index. */
-static struct sl_option group_row(uint32_t row, uint32_t group)
+/* Return a copy of an option, with its offset adjusted for the given group. */
+static struct sl_option group_option_at(uint32_t row, uint32_t group)
 {
     struct sl_option o = group_keys[row];
     const bool is_of_lease = o.offset < offsetof(struct sl_options, groups);
@@ -186,7 +187,7 @@ static struct sl_option group_row(uint32_t row, uint32_t group)
     return o;
 }
 
-static const struct sl_named_section group_section = {SL_GROUP_KEYS, group_row};
+static const struct sl_named_section group_section = {SL_GROUP_KEYS, group_option_at};
 
 static void print_section(FILE *out)
 {
@@ -198,22 +199,22 @@ static void print_section(FILE *out)
     sl_section_print(&group_section, out);
 }
 
-/* ---- reading the sections of groups ---- */
+/* ---- Parsing ---- */
 
-#define WORD "vip"
+#define SECTION_KIND "vip"
 
 static bool has_section(const char *section)
 {
-    return sl_section_name(section, WORD) != NULL;
+    return sl_section_name(section, SECTION_KIND) != NULL;
 }
 
-/* Returns the index of the entry's group, which may be a new one; or -EINVAL. */
-static int find_group(struct sl_options *o, const char *section, char *why, size_t why_bytes)
+/* Find or create the section's group. Return its index, or -EINVAL. */
+static int find_group(struct sl_options *o, const char *section, char *errbuf, size_t errbuf_size)
 {
-    const char *name = sl_section_name(section, WORD);
+    const char *name = sl_section_name(section, SECTION_KIND);
     uint32_t *count = &o->ownership.group_count;
     if (!sl_name_is_valid(name, strlen(name)) || name[strcspn(name, " \t")] != '\0')
-        return sl_option_refuse(why, why_bytes,
+        return sl_option_refuse(errbuf, errbuf_size,
                                 "a group needs a name without spaces, as in [vip web]; options for "
                                 "all groups belong in [failover]");
     for (uint32_t i = 0; i < *count; i++) {
@@ -221,28 +222,29 @@ static int find_group(struct sl_options *o, const char *section, char *why, size
             return (int)i;
     }
     if (*count == SL_OWNER_GROUPS_MAX)
-        return sl_option_refuse(why, why_bytes, "a node can have at most %d groups",
+        return sl_option_refuse(errbuf, errbuf_size, "a node can have at most %d groups",
                                 SL_OWNER_GROUPS_MAX);
     strcpy(o->leases[*count].name, name);
     sl_section_set_defaults(&group_section, o, *count);
     return (int)(*count)++;
 }
 
-static int take(struct sl_options *o, const struct sl_config_entry *entry, char *why,
-                size_t why_bytes)
+static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry, char *errbuf,
+                       size_t errbuf_size)
 {
-    const int group = find_group(o, entry->section, why, why_bytes);
+    const int group = find_group(o, entry->section, errbuf, errbuf_size);
     if (group < 0)
         return group;
-    const struct sl_rename *renamed = sl_renamed_option(WORD, entry->key);
+    const struct sl_rename *renamed = sl_renamed_option(SECTION_KIND, entry->key);
     if (renamed != NULL)
-        return sl_option_refuse(why, why_bytes, "unknown option '%s'; it was renamed to '%s'",
+        return sl_option_refuse(errbuf, errbuf_size, "unknown option '%s'; it was renamed to '%s'",
                                 entry->key, renamed->new_name);
     if (sl_option_find("failover", entry->key) >= 0)
-        return sl_option_refuse(
-            why, why_bytes, "'%s' belongs in [failover], which applies to all groups", entry->key);
-    return sl_section_parse(&group_section, o, (uint32_t)group, o->groups[group].lines, entry, why,
-                            why_bytes);
+        return sl_option_refuse(errbuf, errbuf_size,
+                                "'%s' belongs in [failover], which applies to all groups",
+                                entry->key);
+    return sl_section_parse(&group_section, o, (uint32_t)group, o->groups[group].lines, entry,
+                            errbuf, errbuf_size);
 }
 
 bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
@@ -251,14 +253,14 @@ bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
     for (uint32_t group = 0; group < a->ownership.group_count && are_equal; group++) {
         are_equal = strcmp(a->leases[group].name, b->leases[group].name) == 0;
         for (uint32_t i = 0; i < SL_GROUP_KEYS && are_equal; i++) {
-            const struct sl_option row = group_row(i, group);
+            const struct sl_option row = group_option_at(i, group);
             are_equal = sl_option_is_equal(&row, a, b);
         }
     }
     return are_equal;
 }
 
-/* ---- which keys do not go together ---- */
+/* ---- Validation ---- */
 
 #define TRACK_INTERVAL_NS_MIN 50000000ull
 #define TRACK_INTERVAL_NS_MAX 3600000000000ull
@@ -266,31 +268,34 @@ bool sl_groups_are_equal(const struct sl_options *a, const struct sl_options *b)
 struct check {
     const struct sl_options *options;
     uint32_t group;
-    char *why;
-    size_t why_bytes;
+    char *errbuf;
+    size_t errbuf_size;
 };
 
-/* "FILE:LINE: [vip NAME] key: sentence". A key that is not set gets the group's first line. */
+/*
+ * Format the error "FILE:LINE: [vip NAME] key: message". For an unset option, use the group's first
+ * line.
+ */
 static int __attribute__((format(printf, 3, 4)))
-refuse(const struct check *c, const char *key, const char *format, ...)
+group_error(const struct check *c, const char *key, const char *format, ...)
 {
     const uint32_t *lines = c->options->groups[c->group].lines;
     uint32_t line = lines[find_group_key(key)];
     const bool is_set = line != 0;
-    char sentence[256];
+    char message[256];
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(sentence, sizeof(sentence), format, arguments);
+    vsnprintf(message, sizeof(message), format, arguments);
     va_end(arguments);
     for (uint32_t i = 0; i < SL_GROUP_KEYS && !is_set; i++) {
         if (lines[i] != 0 && (line == 0 || lines[i] < line))
             line = lines[i];
     }
-    return sl_option_refuse(c->why, c->why_bytes, "%s:%u: [vip %s] %s: %s", c->options->file, line,
-                            c->options->leases[c->group].name, key, sentence);
+    return sl_option_refuse(c->errbuf, c->errbuf_size, "%s:%u: [vip %s] %s: %s", c->options->file,
+                            line, c->options->leases[c->group].name, key, message);
 }
 
-static bool is_same(const struct sl_options_family *a, const struct sl_options_family *b)
+static bool is_same_address(const struct sl_options_family *a, const struct sl_options_family *b)
 {
     return a->set && b->set && memcmp(a->address, b->address, sizeof(a->address)) == 0;
 }
@@ -301,39 +306,42 @@ static int check_address(const struct check *c, bool is_v6)
     const struct sl_options_group *g = &o->groups[c->group];
     const struct sl_options_family *f = is_v6 ? &g->v6 : &g->v4;
     const char *key = is_v6 ? "address6" : "address";
-    if (is_same(f, is_v6 ? &o->v6 : &o->v4))
-        return refuse(c, key, "this is the node's own address; use a separate address for the VIP");
+    if (is_same_address(f, is_v6 ? &o->v6 : &o->v4))
+        return group_error(c, key,
+                           "this is the node's own address; use a separate address for the VIP");
     for (uint32_t i = 0; i < c->group; i++) {
-        if (is_same(f, is_v6 ? &o->groups[i].v6 : &o->groups[i].v4))
-            return refuse(c, key, "group '%s' already uses this address", o->leases[i].name);
+        if (is_same_address(f, is_v6 ? &o->groups[i].v6 : &o->groups[i].v4))
+            return group_error(c, key, "group '%s' already uses this address", o->leases[i].name);
     }
     /* The kernel answers for the whole network of an IPv4 address on the loopback interface. */
     if (f->set && !is_v6 && f->prefix_bits != 32 && strcmp(g->interface, "lo") == 0)
-        return refuse(c, key, "an address on lo must have a /32 prefix");
+        return group_error(c, key, "an address on lo must have a /32 prefix");
     return 0;
 }
 
-static int check_place(const struct check *c)
+static int check_interfaces(const struct check *c)
 {
     const struct sl_port_spec *port = &c->options->port;
     const struct sl_options_group *g = &c->options->groups[c->group];
     const bool has_interface = g->interface[0] != '\0';
     if (!has_interface && g->uplinks.count > 0)
-        return refuse(c, "uplinks", "requires 'interface' to be set, for example to lo");
+        return group_error(c, "uplinks", "requires 'interface' to be set, for example to lo");
     if (!g->assign && !sl_group_is_fenced(g))
-        return refuse(c, "manage_address",
-                      "fencing requires an address and an interface; set both");
+        return group_error(c, "manage_address",
+                           "fencing requires an address and an interface; set both");
     if (!has_interface && sl_group_has_address(g) && (port->kind == SL_PORT_UDP || port->is_shared))
-        return refuse(c, "interface", "specify the kernel interface for the VIP, such as eth0");
+        return group_error(c, "interface",
+                           "specify the kernel interface for the VIP, such as eth0");
     if (sl_group_is_fenced(g) && strcmp(g->interface, "lo") == 0 && g->uplinks.count == 0)
-        return refuse(
+        return group_error(
             c, "uplinks",
             "list the interfaces that receive traffic for the address on lo, such as eth0, eth1");
     if (sl_group_is_fenced(g) && port->kind == SL_PORT_AF_XDP && !port->is_shared &&
         strcmp(g->interface, port->device) == 0)
-        return refuse(c, "interface",
-                      "AF_XDP takes all traffic on this interface from the kernel; remove this "
-                      "option or add ',shared' to port.device");
+        return group_error(
+            c, "interface",
+            "AF_XDP takes all traffic on this interface from the kernel; remove this "
+            "option or add ',shared' to port.device");
     return 0;
 }
 
@@ -342,30 +350,34 @@ static int check_group(const struct check *c)
     const struct sl_options *o = c->options;
     const struct sl_options_group *g = &o->groups[c->group];
     if (o->leases[c->group].candidate_count == 0)
-        return refuse(c, "candidates",
-                      "list the members that can own the group, such as node1, node2");
+        return group_error(c, "candidates",
+                           "list the members that can own the group, such as node1, node2");
     if (o->ownership.voters.count == 0)
-        return refuse(c, "candidates",
-                      "a group requires voters; list three or five members in [failover] voters");
+        return group_error(
+            c, "candidates",
+            "a group requires voters; list three or five members in [failover] voters");
     if (g->track_interval_ns < TRACK_INTERVAL_NS_MIN ||
         g->track_interval_ns > TRACK_INTERVAL_NS_MAX)
-        return refuse(c, "track_interval", "must be between 50ms and 1h");
+        return group_error(c, "track_interval", "must be between 50ms and 1h");
     const char *undefined = sl_check_find_undefined(&o->checks, &g->checks);
     if (undefined != NULL)
-        return refuse(c, "checks", "unknown check; add a section [check %s]", undefined);
+        return group_error(c, "checks", "unknown check; add a section [check %s]", undefined);
     if (g->file[0] != '\0' && g->file[0] != '/')
-        return refuse(c, "state_file", "expected an absolute path, such as /run/vip-a.owner");
+        return group_error(c, "state_file", "expected an absolute path, such as /run/vip-a.owner");
     for (uint32_t i = 0; i < c->group && g->file[0] != '\0'; i++) {
         if (strcmp(g->file, o->groups[i].file) == 0)
-            return refuse(c, "state_file", "group '%s' already uses this file", o->leases[i].name);
+            return group_error(c, "state_file", "group '%s' already uses this file",
+                               o->leases[i].name);
     }
     int error = check_address(c, false);
     if (error == 0)
         error = check_address(c, true);
-    return error != 0 ? error : check_place(c);
+    return error != 0 ? error : check_interfaces(c);
 }
 
-/* The witnesses must know the addresses, because two nodes may have one under different names. */
+/*
+ * Voters need the addresses, because two nodes might configure one VIP under different group names.
+ */
 static void copy_addresses(struct sl_owner_group *lease, const struct sl_options_group *g)
 {
     if (g->v4.set)
@@ -374,12 +386,12 @@ static void copy_addresses(struct sl_owner_group *lease, const struct sl_options
         memcpy(lease->address6, g->v6.address, sizeof(lease->address6));
 }
 
-/* Checks the groups and [failover] together, and hands them to options->config. */
-static int check(const struct sl_option_check *all)
+/* Validate the groups against [failover], and link them into options->config. */
+static int check_options(const struct sl_option_check *all)
 {
     struct sl_options *o = all->options;
-    struct check c = {.options = o, .why = all->why, .why_bytes = all->why_bytes};
-    char sentence[256], where[PATH_MAX + 16];
+    struct check c = {.options = o, .errbuf = all->why, .errbuf_size = all->why_bytes};
+    char message[256], where[PATH_MAX + 16];
     int error = 0;
     for (; c.group < o->ownership.group_count && error == 0; c.group++) {
         copy_addresses(&o->leases[c.group], &o->groups[c.group]);
@@ -389,25 +401,25 @@ static int check(const struct sl_option_check *all)
         return error;
     o->ownership.groups = o->leases;
     o->config.ownership = &o->ownership;
-    if (sl_ownership_check(&o->ownership, o->config.frame_bytes, sentence, sizeof(sentence)) == 0)
+    if (sl_ownership_check(&o->ownership, o->config.frame_bytes, message, sizeof(message)) == 0)
         return 0;
     for (c.group = 0; c.group < o->ownership.group_count; c.group++) {
         const struct sl_owner_group *lease = &o->leases[c.group];
         snprintf(where, sizeof(where), "group '%.*s'", (int)sizeof(lease->name), lease->name);
-        if (strncmp(sentence, where, strlen(where)) == 0)
-            return refuse(&c, "candidates", "%s", sentence);
+        if (strncmp(message, where, strlen(where)) == 0)
+            return group_error(&c, "candidates", "%s", message);
     }
-    const char *key = strncmp(sentence, "lease_duration", strlen("lease_duration")) == 0
+    const char *key = strncmp(message, "lease_duration", strlen("lease_duration")) == 0
                           ? "lease_duration"
                           : "voters";
-    return sl_check_refuse(all, "failover", key, "%s", sentence);
+    return sl_check_refuse(all, "failover", key, "%s", message);
 }
 
 const struct sl_config_module sl_lease_config_module = {
     .options = options,
     .option_count = SL_COUNT_OF(options),
-    .check = check,
+    .check = check_options,
     .has_section = has_section,
-    .take_entry = take,
+    .take_entry = parse_entry,
     .print_section = print_section,
 };

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* Leases in starlingd. */
+/* starlingd module for VIP failover. Runs on the control thread. */
 #include <errno.h>
 #include <net/if.h>
 #include <stdio.h>
@@ -15,8 +15,8 @@
 
 static struct sl_owner_mgr mgr = {.lock.fd = -1, .vip_proc.socket = -1, .vm_clock = -1};
 
-/* A node starts without the interface, which may still appear. */
-static int check(struct sl_daemon *d)
+/* A missing interface is only a warning, because it may appear after startup. */
+static int check_interfaces(struct sl_daemon *d)
 {
     const struct sl_options *o = d->options;
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
@@ -32,37 +32,37 @@ static int check(struct sl_daemon *d)
     return 0;
 }
 
-static int prepare(struct sl_daemon *d)
+static int open_owner_mgr(struct sl_daemon *d)
 {
     return sl_owner_mgr_open(&mgr, d->options);
 }
 
-static int list(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
+static int list_groups(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
 {
     (void)context;
     return sl_owner_report_list(&mgr, out);
 }
 
-static int move(void *context, const struct sl_node_move *move, sl_command_done_fn done,
-                void *done_context)
+static int move_group(void *context, const struct sl_node_move *move, sl_command_done_fn done,
+                      void *done_context)
 {
     (void)context;
     return sl_owner_report_move(&mgr, move, done, done_context);
 }
 
-static void expose(struct sl_node_access *access)
+static void register_accessors(struct sl_node_access *access)
 {
-    SL_NODE_EXPOSE(access, lease, .owners = list, .move = move);
+    SL_NODE_EXPOSE(access, lease, .owners = list_groups, .move = move_group);
 }
 
-static int serve(struct sl_daemon *d)
+static int start_owner_mgr(struct sl_daemon *d)
 {
     mgr.planes = d->plane_count > 1 ? d->planes : NULL;
     d->monitor.lease.voters = &mgr.witnesses;
     return sl_owner_mgr_serve(&mgr, &d->runtime, &d->loop, &d->reporter.alarms);
 }
 
-/* How long a reload waits for replies from a majority of the new witnesses. */
+/* How long a reload waits for replies from a majority of the new voters. */
 #define PROPOSAL_TIMEOUT_NS SL_SECOND_NS
 
 static struct sl_reload *waiting_reload;
@@ -70,31 +70,34 @@ static uint64_t waits_until_ns;
 
 static void submit_voters(struct sl_reload *r, sl_command_run_fn run);
 
-static void repeat_reload(struct sl_daemon *d)
+static void retry_voter_change(struct sl_daemon *d)
 {
     (void)d;
     if (waiting_reload != NULL)
         submit_voters(waiting_reload, sl_ownership_set_voters);
 }
 
-static void look_at_vip_proc(struct sl_daemon *d)
+static void check_vip_proc(struct sl_daemon *d)
 {
     if (mgr.has_vip_proc_ended)
         sl_daemon_lose_child(d, "vip");
 }
 
-static void compare(struct sl_daemon *d)
+static void compare_settings(struct sl_daemon *d)
 {
     sl_owner_compare(&mgr, &d->node);
 }
 
 static const struct sl_task tasks[] = {
-    {.open = serve, .every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = look_at_vip_proc},
-    {.every_ms = 1000, .run = compare},
-    {.every_ms = 2 * SL_DAEMON_TICK_MS, .run = repeat_reload},
+    {.open = start_owner_mgr,
+     .every_ms = SL_DAEMON_TICK_MS,
+     .wants_news = true,
+     .run = check_vip_proc},
+    {.every_ms = 1000, .run = compare_settings},
+    {.every_ms = 2 * SL_DAEMON_TICK_MS, .run = retry_voter_change},
 };
 
-static void describe(const struct sl_node_context *node, struct sl_node_info *info)
+static void add_node_info(const struct sl_node_context *node, struct sl_node_info *info)
 {
     (void)node;
     sl_owner_report_duties(&mgr, info);
@@ -111,7 +114,7 @@ static bool can_reload(const struct sl_reload *r, const struct sl_option *o)
            strcmp(o->key, "lease_duration") != 0;
 }
 
-static const char *next_step(int refusal)
+static const char *voter_change_advice(int refusal)
 {
     if (refusal == -EINVAL)
         return "add or remove one name, and raise voters_version by 1; restart a node that has "
@@ -123,7 +126,7 @@ static const char *next_step(int refusal)
            "first, and then this node again";
 }
 
-static void finish_voters(void *context, uint64_t token, int result)
+static void on_voters_applied(void *context, uint64_t token, int result)
 {
     struct sl_reload *r = context;
     (void)token;
@@ -136,7 +139,7 @@ static void finish_voters(void *context, uint64_t token, int result)
         sl_reload_name_key(r->result.taken, "failover", "voters");
     } else {
         snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not applied: %s",
-                 next_step(result));
+                 voter_change_advice(result));
         SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
     }
     sl_reload_continue(r);
@@ -148,15 +151,15 @@ static void submit_voters(struct sl_reload *r, sl_command_run_fn run)
     const struct sl_command command = {.run = run,
                                        .arguments = fresh,
                                        .bytes = sizeof(*fresh),
-                                       .done = finish_voters,
+                                       .done = on_voters_applied,
                                        .context = r};
     waiting_reload = NULL;
     int rc = r->node->submit(r->node->context, &command);
     if (rc != 0)
-        finish_voters(r, 0, rc);
+        on_voters_applied(r, 0, rc);
 }
 
-static void reload(struct sl_reload *r)
+static void reload_options(struct sl_reload *r)
 {
     const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
     if (!sl_groups_are_equal(r->options, r->fresh))
@@ -175,13 +178,13 @@ static void close_module(void)
 }
 
 const struct sl_daemon_module sl_lease_daemon_module = {
-    .check = check,
-    .prepare = prepare,
-    .expose = expose,
+    .check = check_interfaces,
+    .prepare = open_owner_mgr,
+    .expose = register_accessors,
     .tasks = tasks,
     .task_count = SL_COUNT_OF(tasks),
-    .describe = describe,
+    .describe = add_node_info,
     .can_reload = can_reload,
-    .reload = reload,
+    .reload = reload_options,
     .close = close_module,
 };

@@ -18,13 +18,15 @@
 
 #define TICK_NS           200000000ull
 #define VIP_PROC_HANGS_NS (3 * SL_VIP_PROC_TICK_NS)
-#define ANNOUNCEMENTS     4 /* on the node's own port, each with a renewal of the lease */
+#define ANNOUNCEMENTS     4 /* initial announcements of a VIP on the node's own port */
 #define ANNOUNCE_NS       20000000ull
-#define REANNOUNCE_NS     4000000000ull /* after these, for hosts that were cut off during the move */
-#define DOUBT_NS          3000000000ull /* all nodes find a repaired plane within this time */
-#define CONFIRM_NS        900000000ull  /* and a failed one within this time of each other */
-/* Most obstacles on their way to the engine, so that other commands, such as a leave, find room. */
-#define COMMANDS_MAX      16
+#define REANNOUNCE_NS     4000000000ull /* later interval, for hosts that missed the failover */
+/* time for all nodes to detect that a plane has recovered */
+#define PLANE_RECOVERY_NS 3000000000ull
+#define PLANE_FAILURE_SKEW_NS \
+    900000000ull /* maximum skew between nodes in detecting a plane failure */
+/* Maximum commands in flight, which leaves space in the ring for others, such as a leave. */
+#define COMMANDS_MAX 16
 
 /* ---- the engine's thread ---- */
 
@@ -34,7 +36,7 @@ static uint64_t read_clock(void *context)
     return sl_time_ns(CLOCK_BOOTTIME);
 }
 
-static void announce(struct sl_owner_mgr *k, uint32_t group)
+static void announce_vips(struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_neighbor_host host = sl_engine_port_neighbors(&k->runtime->host.ports[0]);
     k->announcements[group].left -= k->announcements[group].left > 0;
@@ -62,7 +64,7 @@ static void set_deadline(void *context, uint32_t group, uint64_t until_ns)
     }
     if (k->served.count > 0 && until_ns > read_clock(k) &&
         k->runtime->host.now_ns >= k->announcements[group].next_ns)
-        announce(k, group);
+        announce_vips(k, group);
 }
 
 static bool is_confirmed(void *context, uint32_t group)
@@ -74,8 +76,8 @@ static bool is_confirmed(void *context, uint32_t group)
 
 /* ---- the control thread ---- */
 
-/* Whether the mover has ended, or has not run for some seconds. */
-static bool owner_mgr_lacks_vip_proc(const struct sl_owner_mgr *k)
+/* Return true if the VIP process has exited or its heartbeat is overdue. */
+static bool is_vip_proc_down(const struct sl_owner_mgr *k)
 {
     if (k->vip_proc.socket < 0)
         return false;
@@ -95,14 +97,14 @@ static bool is_on_dead_port(const struct sl_owner_mgr *k, uint32_t group)
     return __atomic_load_n(&p->is_down, __ATOMIC_RELAXED) && sl_port_carrier(p->port) != SL_LINK_UP;
 }
 
-static uint32_t obstacles_of(const struct sl_owner_mgr *k, uint32_t group, bool lacks_vip_proc)
+static uint32_t collect_blockers(const struct sl_owner_mgr *k, uint32_t group, bool lacks_vip_proc)
 {
     const union sl_vip_proc_state state = {
         .word = __atomic_load_n(&k->vip_proc.mailbox->groups[group].word, __ATOMIC_ACQUIRE)};
     const bool is_stranded = lacks_vip_proc && sl_vip_proc_has_group(k->options, group);
     const bool is_unhealthy = sl_vip_proc_is_candidate(k->options, group) &&
                               sl_checks_first_failing(&k->options->groups[group].checks) != NULL;
-    return state.obstacles | (is_unhealthy ? 1u << SL_OWNER_CHECK_FAILED : 0) |
+    return state.blockers | (is_unhealthy ? 1u << SL_OWNER_CHECK_FAILED : 0) |
            (is_stranded ? 1u << SL_OWNER_NO_FENCE : 0) |
            (is_on_dead_port(k, group) ? 1u << SL_OWNER_NO_CARRIER : 0);
 }
@@ -114,10 +116,12 @@ static bool is_in_network(const struct sl_options_family *a, const struct sl_opt
            (bits == 0 || (a->address[bytes] ^ of->address[bytes]) >> (8 - bits) == 0);
 }
 
-/* Whether one of the group's interfaces is in a plane that is down. A port need not name its
- * interface; then the network decides. */
-static bool is_silent(const struct sl_owner_mgr *k, const struct sl_options_group *g,
-                      const char *link)
+/*
+ * Return true if interface `link` is on a plane that is down. Match the plane by interface name, or
+ * else by the VIP's subnet.
+ */
+static bool is_link_on_failed_plane(const struct sl_owner_mgr *k, const struct sl_options_group *g,
+                                    const char *link)
 {
     const struct sl_engine_stats *stats = sl_engine_stats(k->runtime->loop.engine);
     const bool is_down[SL_PLANES] = {__atomic_load_n(&stats->plane_a_down, __ATOMIC_RELAXED),
@@ -135,25 +139,27 @@ static bool is_silent(const struct sl_owner_mgr *k, const struct sl_options_grou
     return false;
 }
 
-/* A standby has this obstacle sooner and longer than an owner, so that a plane that fails and
- * returns for both moves nothing. */
+/*
+ * A standby sets this blocker earlier and clears it later than the owner does, so that an outage
+ * that affects both does not cause a failover.
+ */
 static uint32_t plane_blocker(struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
-    /* A gateway is the better test, because two members alone both find the plane down. */
+    /* Prefer track_ip if set: in a two-node cluster, both nodes see the plane as down. */
     if (k->planes == NULL || g->v4.has_gateway || g->v6.has_gateway ||
         !sl_vip_proc_is_candidate(k->options, group))
         return 0;
     const uint64_t now_ns = read_clock(k);
     const bool serves = __atomic_load_n(&k->vip_proc.until_ns[group], __ATOMIC_ACQUIRE) > now_ns;
-    bool is_cut = g->uplinks.count > 0;
+    bool plane_failed = g->uplinks.count > 0;
     for (uint32_t i = 0; i < g->uplinks.count; i++)
-        is_cut &= is_silent(k, g, g->uplinks.names[i]);
-    is_cut |= is_silent(k, g, g->interface);
-    if (is_cut)
-        k->doubted_ns[group] = now_ns + DOUBT_NS;
+        plane_failed &= is_link_on_failed_plane(k, g, g->uplinks.names[i]);
+    plane_failed |= is_link_on_failed_plane(k, g, g->interface);
+    if (plane_failed)
+        k->doubted_ns[group] = now_ns + PLANE_RECOVERY_NS;
     else
-        k->trusted_ns[group] = now_ns + CONFIRM_NS;
+        k->trusted_ns[group] = now_ns + PLANE_FAILURE_SKEW_NS;
     const bool is_down = serves ? now_ns >= k->trusted_ns[group] : now_ns < k->doubted_ns[group];
     return is_down ? 1u << SL_OWNER_NO_PLANE : 0;
 }
@@ -166,28 +172,31 @@ static void finish_command(void *context, uint64_t token, int result)
     k->commands--;
 }
 
-/* New obstacles go first, so that the node is not eligible between two of them. Returns false if
- * the engine takes no more commands now. */
-static bool send_obstacles(struct sl_owner_mgr *k, uint32_t group, uint32_t wanted)
+/*
+ * Add new blockers before clearing old ones, so that the node is never briefly eligible. Return
+ * false if no more commands can be submitted now.
+ */
+static bool submit_blockers(struct sl_owner_mgr *k, uint32_t group, uint32_t wanted)
 {
     while (k->obstacles[group] != wanted) {
         const uint32_t added = wanted & ~k->obstacles[group];
-        const uint32_t why = (uint32_t)__builtin_ctz(added ? added : k->obstacles[group] & ~wanted);
-        const struct sl_owner_blocker obstacle = {group, why, added != 0};
+        const uint32_t reason =
+            (uint32_t)__builtin_ctz(added ? added : k->obstacles[group] & ~wanted);
+        const struct sl_owner_blocker blocker = {group, reason, added != 0};
         const struct sl_command command = {.run = sl_ownership_set_blocker,
-                                           .arguments = &obstacle,
-                                           .bytes = sizeof(obstacle),
+                                           .arguments = &blocker,
+                                           .bytes = sizeof(blocker),
                                            .done = finish_command,
                                            .context = k};
         if (k->commands == COMMANDS_MAX || sl_command_submit(&k->runtime->commands, &command) != 0)
             return false;
         k->commands++;
-        k->obstacles[group] ^= 1u << why;
+        k->obstacles[group] ^= 1u << reason;
     }
     return true;
 }
 
-static void look_for_snapshot(struct sl_owner_mgr *k)
+static void check_vm_restore(struct sl_owner_mgr *k)
 {
     const struct sl_command command = {.run = sl_ownership_note_snapshot};
     const uint64_t generation = sl_vm_clock_generation(k->vm_clock);
@@ -195,7 +204,7 @@ static void look_for_snapshot(struct sl_owner_mgr *k)
         k->vm_generation = generation;
 }
 
-/* Routes have gone with the address, so the hook must run again. */
+/* Removing a VIP also removes its routes, so repeat the vip-acquired event to rerun the hook. */
 static void report_restorations(struct sl_owner_mgr *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count && k->commands < COMMANDS_MAX; i++) {
@@ -214,9 +223,9 @@ static void report_restorations(struct sl_owner_mgr *k)
     }
 }
 
-static void owner_report_alarms(struct sl_owner_mgr *k);
+static void update_alarms(struct sl_owner_mgr *k);
 
-static void run(struct sl_source *source, short ready)
+static void poll_groups(struct sl_source *source, short ready)
 {
     struct sl_owner_mgr *k = source->context;
     bool is_sent = true;
@@ -224,19 +233,20 @@ static void run(struct sl_source *source, short ready)
         k->has_vip_proc_ended = true;
         source->fd = -1;
     }
-    const bool lacks_vip_proc = owner_mgr_lacks_vip_proc(k);
+    const bool lacks_vip_proc = is_vip_proc_down(k);
     for (uint32_t i = 0; i < k->options->ownership.group_count && is_sent; i++)
-        is_sent = send_obstacles(k, i, obstacles_of(k, i, lacks_vip_proc) | plane_blocker(k, i));
+        is_sent =
+            submit_blockers(k, i, collect_blockers(k, i, lacks_vip_proc) | plane_blocker(k, i));
     source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_NEWS_NS);
-    look_for_snapshot(k);
+    check_vm_restore(k);
     report_restorations(k);
-    (void)sl_address_lock_refused(&k->lock); /* makes room in its queue */
-    owner_report_alarms(k);
+    (void)sl_address_lock_refused(&k->lock); /* drain the lock socket's queue */
+    update_alarms(k);
 }
 
-/* ---- start and end ---- */
+/* ---- Lifecycle ---- */
 
-/* Another node's fence stays, because its machine may still have the addresses. */
+/* Remove only this node's own fence. Another node's may still guard VIPs on this host. */
 static void remove_old_fence(const struct sl_options *o)
 {
     struct sl_process_name holder;
@@ -245,7 +255,7 @@ static void remove_old_fence(const struct sl_options *o)
         SL_LOG(SL_LOG_NOTICE, "no group needs the fence any more: it is removed from the kernel");
 }
 
-/* A second start must fail before its mover touches anything of the running node. */
+/* A second instance must fail before its VIP process can disturb the running node. */
 static int lock_groups(struct sl_owner_mgr *k)
 {
     const struct sl_options *o = k->options;
@@ -259,7 +269,7 @@ static int lock_groups(struct sl_owner_mgr *k)
     return 0;
 }
 
-static void add_served(struct sl_owner_mgr *k, uint32_t group)
+static void add_port_vips(struct sl_owner_mgr *k, uint32_t group)
 {
     const struct sl_options_group *g = &k->options->groups[group];
     for (int is_v6 = 0; is_v6 < 2 && g->interface[0] == '\0'; is_v6++) {
@@ -281,8 +291,8 @@ int sl_owner_mgr_open(struct sl_owner_mgr *k, struct sl_options *o)
     if (error == 0 && o->config.ownership != NULL)
         error = sl_vip_proc_start(&k->vip_proc, o);
     for (uint32_t i = 0; i < o->ownership.group_count && error == 0; i++) {
-        o->leases[i].blockers = k->obstacles[i] = obstacles_of(k, i, false);
-        add_served(k, i);
+        o->leases[i].blockers = k->obstacles[i] = collect_blockers(k, i, false);
+        add_port_vips(k, i);
     }
     o->ownership.context = k;
     o->ownership.read_clock = read_clock;
@@ -302,8 +312,8 @@ int sl_owner_mgr_serve(struct sl_owner_mgr *k, struct sl_runtime *runtime, struc
     k->vm_generation = sl_vm_clock_generation(k->vm_clock);
     sl_ownership_require_confirmation(runtime->loop.engine, is_confirmed);
     runtime->net.served = k->served.count > 0 ? &k->served : NULL;
-    k->source =
-        (struct sl_source){.fd = k->vip_proc.socket, .events = POLLIN, .run = run, .context = k};
+    k->source = (struct sl_source){
+        .fd = k->vip_proc.socket, .events = POLLIN, .run = poll_groups, .context = k};
     sl_checks_subscribe(&k->source);
     return sl_loop_add(loop, &k->source);
 }
@@ -323,10 +333,10 @@ _Static_assert(SL_NODE_CANDIDATES_BYTES >= SL_OWNER_CANDIDATES_MAX * (SL_NAME_BY
 
 static bool is_voter(const struct sl_owner_mgr *k)
 {
-    bool is = false;
+    bool found = false;
     for (uint32_t i = 0; i < k->witnesses.count; i++)
-        is |= strcmp(k->witnesses.names[i], k->options->config.name) == 0;
-    return is;
+        found |= strcmp(k->witnesses.names[i], k->options->config.name) == 0;
+    return found;
 }
 
 static void write_address(char *out, size_t bytes, int family, const struct sl_options_family *f)
@@ -335,8 +345,8 @@ static void write_address(char *out, size_t bytes, int family, const struct sl_o
         snprintf(out + strlen(out), bytes - strlen(out), "/%u", f->prefix_bits);
 }
 
-static void describe(const struct sl_owner_mgr *k, uint32_t group, const struct sl_owner_report *r,
-                     struct sl_node_owner *out)
+static void describe_group(const struct sl_owner_mgr *k, uint32_t group,
+                           const struct sl_owner_report *r, struct sl_node_owner *out)
 {
     const struct sl_owner_group *lease = &k->options->leases[group];
     const uint64_t until_ns = __atomic_load_n(&k->vip_proc.until_ns[group], __ATOMIC_ACQUIRE);
@@ -367,7 +377,7 @@ int sl_owner_report_list(const struct sl_owner_mgr *k,
         return -EOPNOTSUPP;
     const uint32_t count = sl_ownership_list(k->runtime->loop.engine, reports);
     for (uint32_t i = 0; i < count; i++)
-        describe(k, i, &reports[i], &out[i]);
+        describe_group(k, i, &reports[i], &out[i]);
     return (int)count;
 }
 
@@ -378,7 +388,7 @@ void sl_owner_report_duties(const struct sl_owner_mgr *k, struct sl_node_info *i
         count > 0 ? sl_ownership_drain_blocker(k->runtime->loop.engine) : NULL;
     if (blocker != NULL)
         snprintf(info->needed_for, sizeof(info->needed_for), "group '%.63s'", blocker->name);
-    if (info->phase == SL_PHASE_JOINING) /* the join's progress says more */
+    if (info->phase == SL_PHASE_JOINING) /* keep the join progress message */
         return;
     if (is_voter(k) && sl_time_ns(CLOCK_BOOTTIME) < k->started_ns + SL_OWNER_LEASE_NS_MAX)
         strcpy(info->waits_for, "a voter does not vote during its first 4 s");
@@ -402,7 +412,7 @@ int sl_owner_report_move(const struct sl_owner_mgr *k, const struct sl_node_move
     return sl_command_submit(&k->runtime->commands, &command);
 }
 
-/* ---- alarms. Each names only its first group, because all may have the same cause. ---- */
+/* ---- Alarms (each names only the first affected group) ---- */
 
 static const struct {
     const char *text, *advice;
@@ -437,7 +447,7 @@ static void report_fence(const struct sl_owner_mgr *k)
     }
     const struct sl_options_group *g = &k->options->groups[group];
     const char *link = worst.link == 0 ? g->interface : g->uplinks.names[worst.link - 1];
-    if (owner_mgr_lacks_vip_proc(k))
+    if (is_vip_proc_down(k))
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, "restart the node",
                         "the starling-vip process is not running, so this node cannot own groups "
                         "that need it");
@@ -452,9 +462,9 @@ static void report_fence(const struct sl_owner_mgr *k)
 }
 
 static const struct {
-    enum sl_owner_reason why;
+    enum sl_owner_reason reason;
     const char *text, *advice;
-} OBSTACLES[] = {
+} BLOCKERS[] = {
     {SL_OWNER_NO_CARRIER, "its interface is missing or has no carrier",
      "check `ip link` and the cable"},
     {SL_OWNER_NO_GATEWAY, "its tracked IP address does not respond to pings",
@@ -468,38 +478,38 @@ static const struct {
      "starlingd(8)"},
 };
 
-/* A standby's single lost ping raises no alarm. */
-static bool suffers(const struct sl_owner_mgr *k, uint32_t group, enum sl_owner_reason why)
+/* For track_ip, apply the owner's threshold, so that one lost ping on a standby raises no alarm. */
+static bool has_blocker(const struct sl_owner_mgr *k, uint32_t group, enum sl_owner_reason reason)
 {
     const struct sl_vip_proc_mailbox *mailbox = k->vip_proc.mailbox;
-    if (why == SL_OWNER_NO_GATEWAY)
+    if (reason == SL_OWNER_NO_GATEWAY)
         return __atomic_load_n(&mailbox->lacks_gateway[group], __ATOMIC_RELAXED);
-    return (k->obstacles[group] & 1u << why) != 0;
+    return (k->obstacles[group] & 1u << reason) != 0;
 }
 
-static void report_obstacles(const struct sl_owner_mgr *k, uint64_t now_ns)
+static void report_blockers(const struct sl_owner_mgr *k, uint64_t now_ns)
 {
     const uint32_t count = k->options->ownership.group_count;
-    for (size_t i = 0; i < SL_COUNT_OF(OBSTACLES); i++) {
-        const enum sl_owner_reason why = OBSTACLES[i].why;
-        const char *subject = sl_owner_reason_name(why);
+    for (size_t i = 0; i < SL_COUNT_OF(BLOCKERS); i++) {
+        const enum sl_owner_reason reason = BLOCKERS[i].reason;
+        const char *subject = sl_owner_reason_name(reason);
         uint32_t group = 0;
-        while (group < count && !suffers(k, group, why))
+        while (group < count && !has_blocker(k, group, reason))
             group++;
         if (group == count || now_ns < k->started_ns + SL_OWNER_LEASE_NS_MAX) {
             sl_alarms_clear(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject);
             continue;
         }
         const char *check = sl_checks_first_failing(&k->options->groups[group].checks);
-        sl_alarms_raise(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0, OBSTACLES[i].advice,
+        sl_alarms_raise(k->alarms, SL_ALARM_NOT_ELIGIBLE, subject, 0, BLOCKERS[i].advice,
                         "this node %s group '%s', because %s%s",
-                        why == SL_OWNER_NO_GATEWAY ? "is the last choice for" : "cannot own",
-                        k->options->leases[group].name, OBSTACLES[i].text,
-                        why == SL_OWNER_CHECK_FAILED && check != NULL ? check : "");
+                        reason == SL_OWNER_NO_GATEWAY ? "is the last choice for" : "cannot own",
+                        k->options->leases[group].name, BLOCKERS[i].text,
+                        reason == SL_OWNER_CHECK_FAILED && check != NULL ? check : "");
     }
 }
 
-/* The alarm outlasts one search, whose question or answer may be lost. */
+/* The alarm outlasts one probe interval, in case a probe or its reply is lost. */
 static void report_conflict(const struct sl_owner_mgr *k)
 {
     for (uint32_t i = 0; i < k->options->ownership.group_count; i++) {
@@ -518,10 +528,10 @@ static void report_conflict(const struct sl_owner_mgr *k)
 }
 
 /* Raises and clears the alarms of the groups. */
-static void owner_report_alarms(struct sl_owner_mgr *k)
+static void update_alarms(struct sl_owner_mgr *k)
 {
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     report_fence(k);
     report_conflict(k);
-    report_obstacles(k, now_ns);
+    report_blockers(k, now_ns);
 }

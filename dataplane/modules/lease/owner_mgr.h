@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Connects the engine's leases (lib/modules/lease/ownership.h) with the machine: deadlines go to
- * the fence and the mover, and the mover's obstacles go to the engine. Control thread, unless a
- * field says otherwise. */
+/*
+ * Connects the engine's leases (lib/modules/lease/ownership.h) to the host. Lease deadlines go to
+ * the fence and the VIP process. Blockers, such as a lost carrier, go to the engine. Runs on the
+ * control thread unless noted otherwise.
+ */
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
 #include "lib/modules/lease/node_owners.h"
@@ -22,38 +24,41 @@ struct sl_owner_mgr {
     bool has_vip_proc_ended;
     struct sl_source source;
     struct sl_owner_voters witnesses;        /* the list that the engine uses */
-    uint32_t obstacles[SL_OWNER_GROUPS_MAX]; /* as the engine has them */
-    uint32_t commands;                       /* commands that the engine has not taken yet */
+    uint32_t obstacles[SL_OWNER_GROUPS_MAX]; /* bitmasks last sent to the engine */
+    uint32_t commands;                       /* commands in flight */
     uint64_t started_ns;                     /* CLOCK_BOOTTIME */
-    int vm_clock;                            /* platform/machine.h; or -errno */
+    int vm_clock;                            /* descriptor from sl_vm_clock_open(), or -errno */
     uint64_t vm_generation;
-    struct sl_options *const *planes;           /* each plane's options; NULL: there is one plane */
-    uint64_t doubted_ns[SL_OWNER_GROUPS_MAX];   /* until then a standby counts its plane as down */
-    uint64_t trusted_ns[SL_OWNER_GROUPS_MAX];   /* until then an owner ignores a failed plane */
-    uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* those on the board that have had their event */
+    struct sl_options *const *planes; /* each plane's options, or NULL with a single plane */
+    /* a standby treats its plane as down until this time */
+    uint64_t doubted_ns[SL_OWNER_GROUPS_MAX];
+    uint64_t trusted_ns[SL_OWNER_GROUPS_MAX]; /* an owner ignores a plane failure until this time */
+    uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* mailbox counts already reported */
     struct sl_served served;
-    struct { /* the engine's core */
+    struct { /* private to the engine core */
         uint32_t left;
         uint64_t next_ns;
     } announcements[SL_OWNER_GROUPS_MAX];
 };
 
-/* Closes the fence of an earlier life, or removes it if no group needs it, starts the mover, and
- * completes options->ownership. Call it before the process has threads or secrets, and after it has
- * forked its other children. 0, or -errno after logging one line; -EADDRINUSE: another node has the
- * fence or the files. */
+/*
+ * Start the VIP process and set the callbacks in options->ownership. A fence left by a previous run
+ * is replaced, or removed if no group needs it. Call before any threads or secrets exist, but after
+ * forking all other children. Return 0, or log the error and return -errno; -EADDRINUSE means that
+ * another node holds the fence or state files.
+ */
 int sl_owner_mgr_open(struct sl_owner_mgr *mgr, struct sl_options *options);
 
-/* Call it before the workers start. 0 or -errno. */
+/* Attach to the runtime and event loop. Call before the workers start. Return 0 or -errno. */
 int sl_owner_mgr_serve(struct sl_owner_mgr *mgr, struct sl_runtime *runtime, struct sl_loop *loop,
                        struct sl_alarms *alarms);
 
-/* Call it after the workers have stopped, also if opening has failed. */
+/* Call after the workers have stopped, even if sl_owner_mgr_open() failed. */
 void sl_owner_mgr_close(struct sl_owner_mgr *mgr);
 
-/* ---- what the node shows of its groups, and what is wrong with them ---- */
+/* ---- Control socket ---- */
 
-/* These two are the functions `owners` and `move` of struct sl_lease_access. */
+/* Implementations of `owners` and `move` in struct sl_lease_access. */
 int sl_owner_report_list(const struct sl_owner_mgr *mgr,
                          struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
 int sl_owner_report_move(const struct sl_owner_mgr *mgr, const struct sl_node_move *move,

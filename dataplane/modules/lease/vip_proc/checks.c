@@ -2,12 +2,14 @@
 /* Pings the groups' tracked addresses. An address counts as down until its first reply. */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
-/* Candidates ping at different moments. A standby counts the gateway as silent from its first lost
- * ping until this many answers, and an owner only after at least this many losses. So a gateway
- * that goes and returns for both moves nothing. */
-#define PINGS_APART 3
+/*
+ * Hysteresis between candidates, which ping at different times. A standby considers the address
+ * down from its first lost ping until it gets this many replies. The owner needs at least this many
+ * losses. An outage that affects both therefore does not cause a failover.
+ */
+#define HYSTERESIS_PINGS 3
 
-static bool is_same(const struct sl_vip_proc_check *a, const struct sl_vip_proc_check *b)
+static bool is_same_check(const struct sl_vip_proc_check *a, const struct sl_vip_proc_check *b)
 {
     if (a->interval_ns != b->interval_ns || a->failures_max != b->failures_max)
         return false;
@@ -26,7 +28,7 @@ struct sl_vip_proc_check *sl_vip_proc_checks_add(struct sl_vip_proc_child *p,
                                     .failures = g->options->track_fall,
                                     .failures_max = g->options->track_fall};
     for (uint32_t i = 0; i < p->check_count; i++) {
-        if (is_same(&p->checks[i], c))
+        if (is_same_check(&p->checks[i], c))
             return &p->checks[i];
     }
     sl_ping_open(&c->ping);
@@ -48,7 +50,8 @@ uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd
 
 bool sl_vip_proc_check_fails(const struct sl_vip_proc_check *c, bool is_owner)
 {
-    return is_owner ? c->failures >= c->failures_max && c->failures >= PINGS_APART : c->owed > 0;
+    return is_owner ? c->failures >= c->failures_max && c->failures >= HYSTERESIS_PINGS
+                    : c->owed > 0;
 }
 
 void sl_vip_proc_checks_turn(struct sl_vip_proc_child *p)
@@ -61,7 +64,7 @@ void sl_vip_proc_checks_turn(struct sl_vip_proc_child *p)
         }
         if (c->is_open && p->now_ns >= c->due_ns) {
             c->failures += c->failures < UINT32_MAX;
-            c->owed = PINGS_APART;
+            c->owed = HYSTERESIS_PINGS;
         }
         if (p->now_ns >= c->due_ns) {
             c->is_open = true;

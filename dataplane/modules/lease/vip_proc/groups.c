@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The addresses and files of the groups. */
+/* Adds and removes each group's VIPs and writes its state file. Runs in the VIP process. */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
@@ -15,25 +15,32 @@
 #include "ports/os/log.h"
 #include "ports/os/process.h"
 
-#define RENEW_NS (SL_ADDRESS_LIFETIME_S * SL_SECOND_NS / 3)
-#define HELD_NS  (5 * SL_VIP_PROC_TICK_NS) /* how long a failure keeps the node from its group */
+#define RENEW_NS      (SL_ADDRESS_LIFETIME_S * SL_SECOND_NS / 3)
+#define ERROR_HOLD_NS (5 * SL_VIP_PROC_TICK_NS) /* how long an error blocks ownership */
 
-/* Time for another program to add the addresses, and the pause if it has not. The pause must end,
- * because keepalived adds them only at an owner. Both double with each failure in a row. */
+/*
+ * With manage_address = no, the time allowed for another program to add the VIPs, and the backoff
+ * if it does not. The backoff must expire, because keepalived adds the VIPs only on the owner. Both
+ * double with each consecutive failure.
+ */
 #define ASSIGN_NS            (10 * SL_VIP_PROC_TICK_NS)
 #define ASSIGN_DOUBLINGS_MAX 2
 /* Interval of the checks for a missing address, on which a drain may be waiting. */
 #define ASSIGN_POLL_NS       (SL_VIP_PROC_TICK_NS / 5)
 
-/* Pauses after each announcement, because any one may be lost. The last pause repeats, because
- * a host that was cut off during a move may keep the old MAC address for hours. */
+/*
+ * Intervals between gratuitous ARP or ND announcements, which are repeated in case of loss. The
+ * last interval repeats forever, because a host that missed the failover may cache the old MAC
+ * address for hours.
+ */
 static const uint32_t ANNOUNCE_MS[] = {2, 10, 100, 1000, 4000};
 #define ANNOUNCE_PAUSES SL_COUNT_OF(ANNOUNCE_MS)
 
-/* ---- the start ---- */
+/* ---- Startup ---- */
 
-/* The fence would silence an address that the machine needs for itself. */
-static int refuse_foreign(const struct sl_vip_proc_child *p, uint32_t group, const uint8_t ip[16])
+/* Reject a VIP that the host already uses, because the fence would block it. */
+static int reject_existing_address(const struct sl_vip_proc_child *p, uint32_t group,
+                                   const uint8_t ip[16])
 {
     char name[IF_NAMESIZE] = "?";
     const int link = sl_address_find_foreign(p->netlink, ip);
@@ -53,13 +60,13 @@ static int refuse_foreign(const struct sl_vip_proc_child *p, uint32_t group, con
     return -EEXIST;
 }
 
-static int guard(const struct sl_vip_proc_child *p, uint32_t group)
+static int add_vips_to_fence(const struct sl_vip_proc_child *p, uint32_t group)
 {
     const struct sl_vip_proc_group *g = &p->groups[group];
     struct sl_link_address addresses[2];
     const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
     for (uint32_t i = 0; i < count; i++) {
-        int error = g->options->assign ? refuse_foreign(p, group, addresses[i].ip) : 0;
+        int error = g->options->assign ? reject_existing_address(p, group, addresses[i].ip) : 0;
         if (error != 0)
             return error;
         error = sl_fence_guard(&p->fence, addresses[i].ip, group);
@@ -69,7 +76,7 @@ static int guard(const struct sl_vip_proc_child *p, uint32_t group)
     return 0;
 }
 
-static void read_group(struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
+static void init_group(struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
     const struct sl_options_group *o = g->options;
     for (uint32_t i = 0; o->interface[0] != '\0' && i <= o->uplinks.count; i++)
@@ -90,8 +97,8 @@ int sl_vip_proc_groups_open(struct sl_vip_proc_child *p)
         if (!sl_vip_proc_has_group(p->options, i))
             continue;
         p->groups[i].options = &p->options->groups[i];
-        read_group(p, &p->groups[i]);
-        error = guard(p, i);
+        init_group(p, &p->groups[i]);
+        error = add_vips_to_fence(p, i);
     }
     return error;
 }
@@ -100,14 +107,14 @@ int sl_vip_proc_groups_open(struct sl_vip_proc_child *p)
 
 static int open_file(const struct sl_vip_proc_group *g, int flags)
 {
-    const mode_t mask = umask(022); /* the unit's mask would leave the file to root alone */
+    const mode_t mask = umask(022); /* the unit's umask would hide the file from other users */
     const int fd = sl_privilege_open(g->options->file, flags, SL_ANY_USER);
     umask(mask);
     return fd;
 }
 
-/* The file is never empty, so that a reader always finds a number. 0 or -errno. */
-static int write_file(const struct sl_vip_proc_group *g)
+/* Overwrite before truncating, so that a reader never sees an emptied file. Return 0 or -errno. */
+static int write_state_file(const struct sl_vip_proc_group *g)
 {
     struct stat file;
     if (g->options->file[0] == '\0')
@@ -115,7 +122,7 @@ static int write_file(const struct sl_vip_proc_group *g)
     const int fd = open_file(g, O_WRONLY | O_CREAT);
     if (fd < 0)
         return fd;
-    errno = EMLINK; /* another name may be that of a file of root's */
+    errno = EMLINK; /* reject hard links, which could point to one of root's files */
     const bool is_written = fstat(fd, &file) == 0 && file.st_nlink <= 1 &&
                             write(fd, g->serves ? "1\n" : "0\n", 2) == 2 && ftruncate(fd, 2) == 0;
     const int error = is_written ? 0 : -errno;
@@ -123,9 +130,11 @@ static int write_file(const struct sl_vip_proc_group *g)
     return error;
 }
 
-/* Another program may have changed or removed the file. One that is right is not written, because
- * that would wake those who watch it. 0 or -errno. */
-static int keep_file(const struct sl_vip_proc_group *g)
+/*
+ * Repair the state file if another program changed or removed it. Do not rewrite a correct file,
+ * which would wake its watchers. Return 0 or -errno.
+ */
+static int repair_state_file(const struct sl_vip_proc_group *g)
 {
     char text[4] = "";
     const int fd = open_file(g, O_RDONLY);
@@ -133,21 +142,23 @@ static int keep_file(const struct sl_vip_proc_group *g)
         (void)!read(fd, text, sizeof(text) - 1);
         close(fd);
     }
-    return strcmp(text, g->serves ? "1\n" : "0\n") == 0 ? 0 : write_file(g);
+    return strcmp(text, g->serves ? "1\n" : "0\n") == 0 ? 0 : write_state_file(g);
 }
 
-static void note(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g,
-                 enum sl_vip_proc_problem problem, int error)
+static void record_error(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g,
+                         enum sl_vip_proc_problem problem, int error)
 {
     if (error >= 0)
         return;
     g->problem = problem;
     g->error = -error;
-    g->held_ns = p->now_ns + HELD_NS;
+    g->held_ns = p->now_ns + ERROR_HOLD_NS;
 }
 
-/* Adds or renews the addresses while the group serves, and else removes them. Returns whether one
- * was added. */
+/*
+ * Add or renew the VIPs if this node owns the group, or remove them otherwise. Return true if one
+ * was added.
+ */
 static bool set_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
@@ -156,15 +167,18 @@ static bool set_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_
     for (uint32_t i = 0; i < count && addresses[i].link != 0; i++) {
         const int result =
             (g->serves ? sl_address_add : sl_address_remove)(p->netlink, &addresses[i]);
-        note(p, g, SL_VIP_PROC_ADDRESS_REFUSED, result);
+        record_error(p, g, SL_VIP_PROC_ADDRESS_REFUSED, result);
         is_added |= result > 0;
     }
     g->renew_ns = p->now_ns + (g->options->assign ? RENEW_NS : ASSIGN_POLL_NS);
     return is_added;
 }
 
-/* An address that was there gets a moment to return, as when its program reloads. */
-static void look_for_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
+/*
+ * Verify that the other program has added the VIPs. One that disappears gets a short grace period,
+ * in case that program is reloading.
+ */
+static void check_external_addresses(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
     const uint32_t count = sl_vip_proc_group_addresses(g, addresses);
@@ -179,11 +193,11 @@ static void look_for_addresses(const struct sl_vip_proc_child *p, struct sl_vip_
         g->unassigned_ns = p->now_ns + (ASSIGN_NS << g->doublings);
         g->doublings += g->doublings < ASSIGN_DOUBLINGS_MAX;
     }
-    /* The kernel's news of a removal bring the next look forward. */
+    /* If the VIPs are present, wait for a netlink notification instead of polling. */
     g->renew_ns = is_missing ? p->now_ns + ASSIGN_POLL_NS : UINT64_MAX;
 }
 
-static void announce(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
+static void announce_vips(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
     const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
@@ -193,8 +207,10 @@ static void announce(const struct sl_vip_proc_child *p, struct sl_vip_proc_group
     g->announcements += g->announcements + 1 < ANNOUNCE_PAUSES;
 }
 
-/* The kernel never uses an IPv6 address that somebody has added by hand while the last owner had
- * it, not even after it is replaced. */
+/*
+ * Remove any existing copy of the IPv6 VIP. One added manually while another node owned it has
+ * failed DAD, and stays unusable even if it is replaced.
+ */
 static void remove_duplicate(const struct sl_vip_proc_child *p, const struct sl_vip_proc_group *g)
 {
     struct sl_link_address addresses[2];
@@ -204,7 +220,7 @@ static void remove_duplicate(const struct sl_vip_proc_child *p, const struct sl_
         (void)sl_address_remove(p->netlink, &addresses[count - 1]);
 }
 
-static void change(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g, bool serves)
+static void set_serving(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *g, bool serves)
 {
     if (serves && !g->serves)
         remove_duplicate(p, g);
@@ -213,8 +229,8 @@ static void change(const struct sl_vip_proc_child *p, struct sl_vip_proc_group *
     g->announcements = 0;
     set_addresses(p, g);
     if (serves)
-        announce(p, g);
-    note(p, g, SL_VIP_PROC_FILE_REFUSED, write_file(g));
+        announce_vips(p, g);
+    record_error(p, g, SL_VIP_PROC_FILE_REFUSED, write_state_file(g));
 }
 
 int sl_vip_proc_groups_start(struct sl_vip_proc_child *p)
@@ -222,7 +238,7 @@ int sl_vip_proc_groups_start(struct sl_vip_proc_child *p)
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         struct sl_vip_proc_group *g = &p->groups[i];
         if (g->options != NULL)
-            change(p, g, false);
+            set_serving(p, g, false);
         if (g->problem != SL_VIP_PROC_FILE_REFUSED)
             continue;
         SL_LOG(SL_LOG_ERROR, "[vip %s] state_file: cannot write %s: %s; choose a file in /run",
@@ -234,19 +250,21 @@ int sl_vip_proc_groups_start(struct sl_vip_proc_child *p)
     return 0;
 }
 
-static void keep(struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
+static void refresh_vips(struct sl_vip_proc_child *p, struct sl_vip_proc_group *g)
 {
     if (p->now_ns >= g->renew_ns && !g->options->assign)
-        look_for_addresses(p, g);
+        check_external_addresses(p, g);
     else if (p->now_ns >= g->renew_ns && set_addresses(p, g))
         __atomic_fetch_add(&p->node.mailbox->restorations[g - p->groups], 1, __ATOMIC_RELAXED);
     if (p->now_ns >= g->announce_ns)
-        announce(p, g);
+        announce_vips(p, g);
     sl_vip_proc_wake_at(p, g->renew_ns);
     sl_vip_proc_wake_at(p, g->announce_ns);
 }
 
-/* A deadline beyond the longest promise is false, and is cleared before it can open the fence. */
+/*
+ * A deadline beyond the maximum lease duration is invalid. Clear it before it can open the fence.
+ */
 static uint64_t read_deadline(const struct sl_vip_proc_child *p, uint32_t group)
 {
     uint64_t *shared = &p->node.until_ns[group];
@@ -267,15 +285,18 @@ uint32_t sl_vip_proc_groups_turn(struct sl_vip_proc_child *p, bool may_add)
         const uint64_t until_ns = read_deadline(p, i);
         const bool serves = until_ns > p->now_ns && (may_add || g->serves) &&
                             sl_vip_proc_group_state(p, g).problem <= SL_VIP_PROC_BEHIND;
-        /* Another node may have served between two turns, so each opening is announced. */
+        /*
+         * Announce every new acquisition, because another node may have owned the group between
+         * polls.
+         */
         const uint64_t openings = __atomic_load_n(&p->node.mailbox->openings[i], __ATOMIC_ACQUIRE);
         if (serves != g->serves || (serves && may_add && openings != g->openings))
-            change(p, g, serves);
+            set_serving(p, g, serves);
         g->openings = openings;
         if (serves && may_add)
-            keep(p, g);
+            refresh_vips(p, g);
         if (may_add)
-            note(p, g, SL_VIP_PROC_FILE_REFUSED, keep_file(g));
+            record_error(p, g, SL_VIP_PROC_FILE_REFUSED, repair_state_file(g));
         if (serves)
             sl_vip_proc_wake_at(p, until_ns);
         served += serves;
@@ -283,7 +304,7 @@ uint32_t sl_vip_proc_groups_turn(struct sl_vip_proc_child *p, bool may_add)
     return served;
 }
 
-/* ---- obstacles ---- */
+/* ---- Blockers ---- */
 
 static bool has_carrier(const struct sl_vip_proc_group *g)
 {
@@ -309,15 +330,15 @@ union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *
         state.link = (uint8_t)i;
     }
     if (state.problem > SL_VIP_PROC_BEHIND)
-        state.obstacles |= 1u << SL_OWNER_NO_FENCE;
+        state.blockers |= 1u << SL_OWNER_NO_FENCE;
     if (p->now_ns < g->unassigned_ns)
-        state.obstacles |= 1u << SL_OWNER_NOT_ASSIGNED;
+        state.blockers |= 1u << SL_OWNER_NOT_ASSIGNED;
     if (!has_carrier(g))
-        state.obstacles |= 1u << SL_OWNER_NO_CARRIER;
+        state.blockers |= 1u << SL_OWNER_NO_CARRIER;
     for (uint32_t i = 0; i < g->check_count; i++) {
         const struct sl_vip_proc_check *c = g->checks[i];
         if (sl_vip_proc_check_fails(c, g->serves))
-            state.obstacles |= 1u << SL_OWNER_NO_GATEWAY;
+            state.blockers |= 1u << SL_OWNER_NO_GATEWAY;
     }
     return state;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The interfaces of the groups, and the fence on them. */
+/* Monitors the groups' interfaces and keeps the fence attached to them. Runs in the VIP process. */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
@@ -11,9 +11,14 @@
 #include "ports/os/log.h"
 #include "ports/os/netlink.h"
 
-/* The kernel reports most changes at once. Programs on the tcx hook come without news. */
-#define LOOK_EVERY_NS    (10 * SL_VIP_PROC_TICK_NS)
-/* `ip address flush`, which ifdown runs, fails if addresses come back while it works. */
+/*
+ * Netlink reports most changes immediately, but programs attached to the tcx hook require polling.
+ */
+#define POLL_INTERVAL_NS (10 * SL_VIP_PROC_TICK_NS)
+/*
+ * Delay before restoring a removed VIP. `ip address flush`, which ifdown runs, fails if addresses
+ * reappear too quickly.
+ */
 #define RESTORE_AFTER_NS 100000000ull
 
 struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *p, const char *name,
@@ -28,36 +33,38 @@ struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *p, cons
     return l;
 }
 
-static void hold(const struct sl_vip_proc_child *p, struct sl_vip_proc_link *l,
-                 enum sl_vip_proc_problem problem, int error)
+static void set_link_problem(const struct sl_vip_proc_child *p, struct sl_vip_proc_link *l,
+                             enum sl_vip_proc_problem problem, int error)
 {
     l->problem = problem;
     l->error = -error;
     l->held_ns = p->now_ns + SL_VIP_PROC_TICK_NS;
 }
 
-/* A fence that has vanished is back at once. The node still gives its groups up, because whatever
- * removed the fence may do so again. */
-static void keep_fence(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l)
+/*
+ * Reattach a missing fence immediately. The node still releases its groups, because whatever
+ * removed the fence may do so again.
+ */
+static void ensure_fence(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l)
 {
     enum sl_filter_state state = sl_filter_find(p->netlink, l->is.index, &p->fence).state;
     if (state == SL_FILTER_MISSING && l->has_fence)
-        hold(p, l, SL_VIP_PROC_FENCE_LOST, 0);
+        set_link_problem(p, l, SL_VIP_PROC_FENCE_LOST, 0);
     if (state != SL_FILTER_FIRST) {
         if (sl_filter_create_qdisc(p->netlink, l->is.index))
             l->added_qdisc_on = l->is.index;
         int error = sl_filter_attach(p->netlink, l->is.index, &p->fence);
         state = sl_filter_find(p->netlink, l->is.index, &p->fence).state;
         if (error != 0 || state == SL_FILTER_MISSING)
-            hold(p, l, SL_VIP_PROC_FENCE_REFUSED, error != 0 ? error : -ENOENT);
+            set_link_problem(p, l, SL_VIP_PROC_FENCE_REFUSED, error != 0 ? error : -ENOENT);
     }
     l->has_fence = state != SL_FILTER_MISSING;
     if (p->now_ns >= l->held_ns)
         l->problem = state == SL_FILTER_BEHIND ? SL_VIP_PROC_BEHIND : SL_VIP_PROC_FINE;
 }
 
-/* The interface is new, or has another MAC address, as after a bond's change of its active port. */
-static void follow_change(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l)
+/* Handle a new interface or a changed MAC address, as after a bond failover. */
+static void handle_link_change(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l)
 {
     bool gets_v4 = false;
     for (struct sl_vip_proc_group *g = p->groups; g < p->groups + SL_OWNER_GROUPS_MAX; g++) {
@@ -74,25 +81,25 @@ static void follow_change(struct sl_vip_proc_child *p, struct sl_vip_proc_link *
     (void)sl_address_spare_others(p->netlink, l->is.index, true);
 }
 
-static void look(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l)
+static void refresh_link(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l)
 {
     const struct sl_served_link before = l->is;
     sl_served_link_read(&l->is, p->netlink);
     l->has_fence &= l->is.index == before.index;
     if (l->is.index != before.index || memcmp(l->is.mac, before.mac, sizeof(before.mac)) != 0)
-        follow_change(p, l);
-    /* An attempt that fails causes news itself, which must not start the next one. */
+        handle_link_change(p, l);
+    /* A failed attach generates netlink events, which must not trigger an immediate retry. */
     const bool may_try = l->problem != SL_VIP_PROC_FENCE_REFUSED || p->now_ns >= l->held_ns;
     if (l->is.index == 0 || !l->needs_fence)
         l->problem = SL_VIP_PROC_FINE;
     else if (!l->is.is_ethernet && !l->is.is_loopback)
-        hold(p, l, SL_VIP_PROC_NOT_ETHERNET, 0);
+        set_link_problem(p, l, SL_VIP_PROC_NOT_ETHERNET, 0);
     else if (may_try)
-        keep_fence(p, l);
-    l->due_ns = l->held_ns > p->now_ns ? l->held_ns : p->now_ns + LOOK_EVERY_NS;
+        ensure_fence(p, l);
+    l->due_ns = l->held_ns > p->now_ns ? l->held_ns : p->now_ns + POLL_INTERVAL_NS;
 }
 
-static int refuse(const struct sl_vip_proc_link *l)
+static int log_link_problem(const struct sl_vip_proc_link *l)
 {
     if (l->problem == SL_VIP_PROC_NOT_ETHERNET)
         SL_LOG(SL_LOG_ERROR,
@@ -110,13 +117,16 @@ static int refuse(const struct sl_vip_proc_link *l)
 int sl_vip_proc_links_start(struct sl_vip_proc_child *p)
 {
     uint32_t fenced[SL_VIP_PROC_LINKS_MAX], count = 0;
-    /* The new fence may not know an earlier life's addresses, so they go before the old fence. */
+    /*
+     * Remove a previous run's VIPs before replacing its fence, because the new one may not cover
+     * them.
+     */
     if (sl_vip_proc_has_fence(p->options))
         (void)sl_address_remove_all(p->netlink);
     for (struct sl_vip_proc_link *l = p->links; l < p->links + p->link_count; l++) {
-        look(p, l);
+        refresh_link(p, l);
         if (l->problem > SL_VIP_PROC_BEHIND)
-            return refuse(l);
+            return log_link_problem(l);
         if (l->has_fence)
             fenced[count++] = l->is.index;
     }
@@ -142,37 +152,40 @@ static void renew_addresses(struct sl_vip_proc_child *p, uint64_t after_ns)
     }
 }
 
-/* The messages about links, addresses and filters all have the interface's index at one offset. */
+/* Link, address, and filter messages all have the ifindex at the same offset. */
 _Static_assert(offsetof(struct ifinfomsg, ifi_index) == offsetof(struct tcmsg, tcm_ifindex) &&
                    offsetof(struct ifinfomsg, ifi_index) == offsetof(struct ifaddrmsg, ifa_index),
                "one offset");
 
-struct news {
+struct event_batch {
     struct sl_vip_proc_child *process;
-    /* The groups' addresses that may have to make way for a new one; the others have link 0. */
+    /*
+     * VIPs that may have to yield the primary role to a new host address. Unused entries have link
+     * 0.
+     */
     struct sl_link_address ahead[SL_OWNER_GROUPS_MAX];
 };
 
-static void note_address(struct news *news, const struct nlmsghdr *message)
+static void handle_new_address(struct event_batch *event_batch, const struct nlmsghdr *message)
 {
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
-        const struct sl_vip_proc_group *g = &news->process->groups[i];
+        const struct sl_vip_proc_group *g = &event_batch->process->groups[i];
         struct sl_link_address ours[2];
         if (sl_vip_proc_group_addresses(g, ours) > 0 && g->options->v4.set &&
             sl_address_may_be_behind(message, &ours[0])) {
-            news->ahead[i] = ours[0];
-            return; /* one group stands for all of its network */
+            event_batch->ahead[i] = ours[0];
+            return; /* one group per subnet is enough */
         }
     }
 }
 
-static void note(void *context, const struct nlmsghdr *message)
+static void handle_netlink_event(void *context, const struct nlmsghdr *message)
 {
-    struct news *news = context;
-    struct sl_vip_proc_child *p = news->process;
+    struct event_batch *event_batch = context;
+    struct sl_vip_proc_child *p = event_batch->process;
     const struct ifaddrmsg *fixed = mnl_nlmsg_get_payload(message);
     if (message->nlmsg_type == RTM_NEWADDR && sl_vip_proc_has_fence(p->options))
-        note_address(news, message);
+        handle_new_address(event_batch, message);
     if (message->nlmsg_type == RTM_NEWADDR || mnl_nlmsg_get_payload_len(message) < sizeof(*fixed))
         return;
     for (struct sl_vip_proc_link *l = p->links; l < p->links + p->link_count; l++) {
@@ -185,10 +198,11 @@ static void note(void *context, const struct nlmsghdr *message)
 
 void sl_vip_proc_links_take_news(struct sl_vip_proc_child *p)
 {
-    struct news news = {.process = p};
-    const int error = sl_netlink_take_news(p->news, note, &news);
+    struct event_batch event_batch = {.process = p};
+    const int error = sl_netlink_take_news(p->news, handle_netlink_event, &event_batch);
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
-        if (news.ahead[i].link != 0 && sl_address_make_way(p->netlink, &news.ahead[i]))
+        if (event_batch.ahead[i].link != 0 &&
+            sl_address_make_way(p->netlink, &event_batch.ahead[i]))
             renew_addresses(p, 0);
     }
     if (error == 0)
@@ -202,7 +216,7 @@ void sl_vip_proc_links_turn(struct sl_vip_proc_child *p)
 {
     for (struct sl_vip_proc_link *l = p->links; l < p->links + p->link_count; l++) {
         if (p->now_ns >= l->due_ns)
-            look(p, l);
+            refresh_link(p, l);
         sl_vip_proc_wake_at(p, l->due_ns);
     }
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The start, the loop and the end of the mover's process. */
+/* Startup, main loop, and shutdown of the VIP process. */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
@@ -14,7 +14,7 @@
 #include "ports/os/netlink.h"
 #include "ports/os/process.h"
 
-/* The signals that end the node stay blocked: the mover ends after the node, never before it. */
+/* Shutdown signals stay blocked, because this process must outlive the daemon. */
 static int open_descriptors(struct sl_vip_proc_child *p, int deadlines)
 {
     p->netlink = sl_netlink_open(0);
@@ -27,7 +27,7 @@ static int open_descriptors(struct sl_vip_proc_child *p, int deadlines)
     return p->announcer < 0 ? p->announcer : sl_fence_load(&p->fence, deadlines);
 }
 
-static void limit_rights(const struct sl_vip_proc_child *p)
+static void drop_capabilities(const struct sl_vip_proc_child *p)
 {
     uint64_t needed = sl_vip_proc_has_fence(p->options) ? SL_CAN(NET_ADMIN) : 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
@@ -38,23 +38,23 @@ static void limit_rights(const struct sl_vip_proc_child *p)
     (void)sl_privilege_keep(needed);
 }
 
-static void begin_turn(struct sl_vip_proc_child *p)
+static void start_iteration(struct sl_vip_proc_child *p)
 {
     p->now_ns = sl_time_ns(CLOCK_BOOTTIME);
     p->next_ns = p->now_ns + SL_VIP_PROC_TICK_NS;
 }
 
-static bool is_set_up(const struct sl_vip_proc_child *p, const struct sl_vip_proc_group *g)
+static bool is_group_ready(const struct sl_vip_proc_child *p, const struct sl_vip_proc_group *g)
 {
     return g->serves && (g->options->assign || g->missed_ns == 0) &&
-           (sl_vip_proc_group_state(p, g).obstacles & ~(1u << SL_OWNER_NO_GATEWAY)) == 0;
+           (sl_vip_proc_group_state(p, g).blockers & ~(1u << SL_OWNER_NO_GATEWAY)) == 0;
 }
 
 /* Returns whether a group's state has changed. */
-static bool publish(const struct sl_vip_proc_child *p)
+static bool publish_state(const struct sl_vip_proc_child *p)
 {
     struct sl_vip_proc_mailbox *mailbox = p->node.mailbox;
-    bool is_news = false;
+    bool has_changed = false;
     __atomic_store_n(&mailbox->alive_ns, sl_time_ns(CLOCK_MONOTONIC), __ATOMIC_RELAXED);
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         if (p->groups[i].options == NULL)
@@ -64,22 +64,23 @@ static bool publish(const struct sl_vip_proc_child *p)
         for (uint32_t n = 0; n < g->check_count; n++)
             lacks_gateway |= sl_vip_proc_check_fails(g->checks[n], true);
         __atomic_store_n(&mailbox->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
-        __atomic_store_n(&mailbox->confirmed[i], is_set_up(p, g) ? g->openings : 0,
+        __atomic_store_n(&mailbox->confirmed[i], is_group_ready(p, g) ? g->openings : 0,
                          __ATOMIC_RELEASE);
         const uint64_t word = sl_vip_proc_group_state(p, g).word;
-        is_news |= __atomic_exchange_n(&mailbox->groups[i].word, word, __ATOMIC_RELEASE) != word;
+        has_changed |=
+            __atomic_exchange_n(&mailbox->groups[i].word, word, __ATOMIC_RELEASE) != word;
     }
-    return is_news;
+    return has_changed;
 }
 
-static int start(struct sl_vip_proc_child *p, int deadlines)
+static int init_process(struct sl_vip_proc_child *p, int deadlines)
 {
     int error = open_descriptors(p, deadlines);
     if (error == 0)
         error = sl_vip_proc_conflicts_open(p);
     if (error != 0)
         return sl_vip_proc_refuse_fence(error);
-    begin_turn(p);
+    start_iteration(p);
     error = sl_vip_proc_groups_open(p);
     if (error == 0)
         error = sl_vip_proc_links_start(p);
@@ -94,26 +95,30 @@ static void sleep_until_next(const struct sl_vip_proc_child *p, struct pollfd *f
     ppoll(fds, count, &left, NULL);
 }
 
-/* The node's end is noticed first, because its next life may have put another fence in place. */
-static void follow_node(struct sl_vip_proc_child *p)
+/*
+ * Check for the daemon's exit first, because its successor may already have installed a new fence.
+ */
+static void run_main_loop(struct sl_vip_proc_child *p)
 {
     struct pollfd fds[2 + SL_VIP_PROC_CHECKS_MAX] = {{p->node.socket, POLLIN, 0},
                                                      {p->news, POLLIN, 0}};
     while (sl_vip_proc_take_news(&p->node)) {
-        begin_turn(p);
+        start_iteration(p);
         sl_vip_proc_links_take_news(p);
         sl_vip_proc_links_turn(p);
         sl_vip_proc_groups_turn(p, true);
         sl_vip_proc_checks_turn(p);
         sl_vip_proc_conflicts_turn(p);
-        if (publish(p))
+        if (publish_state(p))
             sl_vip_proc_ring(&p->node);
         sleep_until_next(p, fds, 2 + sl_vip_proc_checks_fds(p, fds + 2));
     }
 }
 
-/* The fence stays after a crash, and if another program assigns an address that it guards.
- * Otherwise it would silence an address that somebody adds by hand while no node runs. */
+/*
+ * Keep the fence after a crash, or if another program manages a VIP. Otherwise remove it, so that
+ * it does not block an address added manually while no node is running.
+ */
 static bool may_remove_fence(const struct sl_vip_proc_child *p)
 {
     bool may = __atomic_load_n(&p->node.mailbox->is_ending, __ATOMIC_ACQUIRE) != 0;
@@ -122,10 +127,12 @@ static bool may_remove_fence(const struct sl_vip_proc_child *p)
     return may && sl_vip_proc_has_fence(p->options);
 }
 
-/* After a crash the addresses stay until their leases end, because nobody else may serve before. */
-static void outlive_node(struct sl_vip_proc_child *p)
+/*
+ * After a crash, keep the VIPs until their leases expire, since no other node can take over sooner.
+ */
+static void clean_up_after_daemon(struct sl_vip_proc_child *p)
 {
-    for (begin_turn(p); sl_vip_proc_groups_turn(p, false) > 0; begin_turn(p))
+    for (start_iteration(p); sl_vip_proc_groups_turn(p, false) > 0; start_iteration(p))
         sleep_until_next(p, NULL, 0);
     if (may_remove_fence(p))
         sl_fence_sweep(NULL, 0);
@@ -138,18 +145,18 @@ static void outlive_node(struct sl_vip_proc_child *p)
 void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *options,
                      int deadlines)
 {
-    static struct sl_vip_proc_child p; /* larger than a stack should hold */
+    static struct sl_vip_proc_child p; /* too large for the stack */
     p.node = *node;
     p.options = options;
     p.fence.mark = sl_vip_proc_mark(options);
     sl_privilege_close_others(node->socket, deadlines);
     prctl(PR_SET_NAME, "starling-vip");
-    if (start(&p, deadlines) != 0)
+    if (init_process(&p, deadlines) != 0)
         _exit(1);
-    limit_rights(&p);
-    publish(&p);
+    drop_capabilities(&p);
+    publish_state(&p);
     sl_vip_proc_ring(&p.node);
-    follow_node(&p);
-    outlive_node(&p);
+    run_main_loop(&p);
+    clean_up_after_daemon(&p);
     _exit(0);
 }

@@ -11,23 +11,23 @@
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 #include "ports/os/log.h"
 
-static bool is_needed(const struct sl_options *o)
+static bool needs_vip_proc(const struct sl_options *o)
 {
-    bool is = false;
+    bool needed = false;
     for (uint32_t i = 0; i < o->ownership.group_count; i++)
-        is |= sl_vip_proc_has_group(o, i);
-    return is;
+        needed |= sl_vip_proc_has_group(o, i);
+    return needed;
 }
 
-static int fail(const char *what)
+static int log_errno(const char *what)
 {
     const int error = errno;
     SL_LOG(SL_LOG_ERROR, "[vip]: %s: %s; see the limits of this process", what, strerror(error));
     return -error;
 }
 
-/* The fence reads the host's clock, from which that of a time namespace may differ. */
-static int check_clock(void)
+/* The fence uses the host's CLOCK_BOOTTIME, so a time namespace must not offset it. */
+static int check_time_namespace(void)
 {
     char line[64];
     long long s = 0, ns = 0;
@@ -46,27 +46,27 @@ static int check_clock(void)
     return -EINVAL;
 }
 
-/* fd: -1 for memory that is no map of the kernel. */
-static void *share(int fd, size_t bytes)
+/* Map the BPF map `fd`, or anonymous shared memory if `fd` is -1. */
+static void *map_shared(int fd, size_t bytes)
 {
     void *at =
         mmap(NULL, bytes, PROT_READ | PROT_WRITE, MAP_SHARED | (fd < 0 ? MAP_ANONYMOUS : 0), fd, 0);
     return at != MAP_FAILED ? at : NULL;
 }
 
-/* The process sends its first byte when the fence stands. If it fails, it logs why and ends. */
+/* The child sends a byte once the fence is installed. On failure, it logs the error and exits. */
 static int fork_process(struct sl_vip_proc *m, const struct sl_options *o, int deadlines)
 {
     int ends[2];
     char byte;
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0)
-        return fail("socketpair");
+        return log_errno("socketpair");
     const pid_t child = fork();
     if (child == 0) {
         m->socket = ends[1];
         sl_vip_proc_run(m, o, deadlines);
     }
-    int error = child < 0 ? fail("fork") : 0;
+    int error = child < 0 ? log_errno("fork") : 0;
     close(ends[1]);
     m->socket = ends[0];
     return error != 0 || recv(m->socket, &byte, 1, 0) == 1 ? error : -ECHILD;
@@ -76,15 +76,15 @@ int sl_vip_proc_start(struct sl_vip_proc *m, const struct sl_options *o)
 {
     const bool has_fence = sl_vip_proc_has_fence(o);
     *m = (struct sl_vip_proc){.socket = -1};
-    if (has_fence && check_clock() != 0)
+    if (has_fence && check_time_namespace() != 0)
         return -EINVAL;
     const int deadlines = has_fence ? sl_fence_create_deadlines() : -1;
     if (has_fence && deadlines < 0)
         return sl_vip_proc_refuse_fence(deadlines);
-    m->until_ns = share(deadlines, SL_FENCE_BYTES);
-    m->mailbox = share(-1, sizeof(*m->mailbox));
-    int error = m->until_ns == NULL || m->mailbox == NULL ? fail("mmap") : 0;
-    if (error == 0 && is_needed(o))
+    m->until_ns = map_shared(deadlines, SL_FENCE_BYTES);
+    m->mailbox = map_shared(-1, sizeof(*m->mailbox));
+    int error = m->until_ns == NULL || m->mailbox == NULL ? log_errno("mmap") : 0;
+    if (error == 0 && needs_vip_proc(o))
         error = fork_process(m, o, deadlines);
     if (has_fence)
         close(deadlines);

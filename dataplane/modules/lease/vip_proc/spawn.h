@@ -5,9 +5,11 @@
 
 __BEGIN_DECLS
 
-/* Maps the deadlines, and starts the process if a group needs it. When this returns, the fence of
- * an earlier life is replaced by a closed one. Call it before the process has threads or secrets.
- * 0, or -errno after logging one line. */
+/*
+ * Map the lease deadlines, and fork the VIP process if any group needs it. On return, any fence
+ * from a previous run has been replaced by one that blocks all VIPs. Call before any threads or
+ * secrets exist. Return 0, or log the error and return -errno.
+ */
 int sl_vip_proc_start(struct sl_vip_proc *vip_proc, const struct sl_options *options);
 
 __END_DECLS

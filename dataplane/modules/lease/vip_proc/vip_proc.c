@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
-/* The node's side of the mover. */
+/* The daemon's interface to the VIP process, and helpers that both sides use. */
 #include "dataplane/modules/lease/vip_proc/vip_proc_private.h"
 
 #include <errno.h>
@@ -77,24 +77,27 @@ int sl_vip_proc_refuse_fence(int error)
     return error;
 }
 
-/* A full socket already holds a byte that wakes the other side. */
+/* Ignore EAGAIN, because a full socket already has a wakeup pending. */
 void sl_vip_proc_ring(const struct sl_vip_proc *m)
 {
     if (m->socket >= 0)
         (void)send(m->socket, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
-/* The clock is read after the store: if the mover has seen the old deadline pass, so does this. */
+/*
+ * Read the clock after the store. If the VIP process saw the old deadline expire, this then counts
+ * as a new acquisition.
+ */
 bool sl_vip_proc_set_deadline(const struct sl_vip_proc *m, uint32_t group, uint64_t until_ns)
 {
     const uint64_t before_ns = __atomic_exchange_n(&m->until_ns[group], until_ns, __ATOMIC_SEQ_CST);
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
-    const bool opens = before_ns <= now_ns && until_ns > now_ns;
-    if (opens)
+    const bool is_acquired = before_ns <= now_ns && until_ns > now_ns;
+    if (is_acquired)
         __atomic_fetch_add(&m->mailbox->openings[group], 1, __ATOMIC_RELEASE);
-    if (opens || until_ns < before_ns)
+    if (is_acquired || until_ns < before_ns)
         sl_vip_proc_ring(m);
-    return opens;
+    return is_acquired;
 }
 
 bool sl_vip_proc_is_confirmed(const struct sl_vip_proc *m, uint32_t group)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* The state of the mover's process. All times are of CLOCK_BOOTTIME. */
+/* Internal state of the VIP process. All times use CLOCK_BOOTTIME. */
 #include <poll.h>
 #include <sys/types.h>
 
@@ -24,37 +24,37 @@ struct sl_vip_proc_link {
     uint32_t added_qdisc_on, enabled_promotion_on;
     enum sl_vip_proc_problem problem;
     int error;
-    uint64_t held_ns; /* the problem stands until then, and nothing is tried again */
-    uint64_t due_ns;  /* when to look at the link again */
+    uint64_t held_ns; /* the problem is reported at least until this time */
+    uint64_t due_ns;  /* time of the next refresh */
 };
 
 /* Groups with equal settings share a check. */
 struct sl_vip_proc_check {
     struct sl_endpoint gateway;
-    const struct sl_vip_proc_link *link; /* where a link-local gateway is; or NULL */
+    const struct sl_vip_proc_link *link; /* interface of a link-local gateway, or NULL */
     uint64_t interval_ns, due_ns;
-    uint32_t owed;                   /* answers of the gateway that a standby still waits for */
-    uint32_t failures, failures_max; /* in a row */
-    bool is_open;                    /* the last ping has no result yet */
+    uint32_t owed;                   /* replies needed before a standby considers the address up */
+    uint32_t failures, failures_max; /* consecutive lost pings */
+    bool is_open;                    /* a ping is outstanding */
     struct sl_ping ping;
 };
 
 struct sl_vip_proc_group {
-    const struct sl_options_group *options; /* NULL: the mover has nothing to do with it */
+    const struct sl_options_group *options; /* NULL if the group does not use this process */
     uint32_t link_count, check_count;
     struct sl_vip_proc_link *links[SL_VIP_PROC_GROUP_LINKS]; /* `interface` comes first */
     struct sl_vip_proc_check *checks[SL_VIP_PROC_GROUP_CHECKS];
     bool serves;
-    uint64_t openings;      /* as last seen on the board */
-    uint32_t announcements; /* since it serves, until the pauses stop growing */
+    uint64_t openings;      /* last value read from the mailbox */
+    uint32_t announcements; /* index into ANNOUNCE_MS */
     uint64_t renew_ns, announce_ns;
     /* Only with manage_address = no: */
-    uint64_t missed_ns;               /* the addresses must be there by then; 0: they are there */
-    uint64_t unassigned_ns;           /* the obstacle NOT_ASSIGNED stands until then */
-    uint32_t doublings;               /* of ASSIGN_NS */
-    enum sl_vip_proc_problem problem; /* with its address or file */
+    uint64_t missed_ns;     /* deadline for the VIPs to appear, or 0 if they are present */
+    uint64_t unassigned_ns; /* end of the SL_OWNER_NOT_ASSIGNED blocker */
+    uint32_t doublings;     /* backoff exponent for ASSIGN_NS */
+    enum sl_vip_proc_problem problem; /* last address or state file error */
     int error;
-    uint64_t held_ns; /* the problem stands until then */
+    uint64_t held_ns; /* the problem is reported until this time */
 };
 
 struct sl_vip_proc_child {
@@ -63,11 +63,12 @@ struct sl_vip_proc_child {
     struct sl_fence fence;
     int netlink, news, announcer;
     uint64_t now_ns;
-    uint64_t next_ns; /* the earliest time at which a part of this turn wants the next */
+    uint64_t next_ns; /* earliest wakeup requested during this iteration */
     struct {
         int listeners[2]; /* for IPv4 and IPv6, if a group has such an address */
         uint32_t group;
-        uint64_t opening; /* of `group` when its hosts were asked; 0: they were not */
+        /* the group's acquisition count at the last probe, or 0 if none was sent */
+        uint64_t acquisition;
         uint64_t due_ns;
     } search;
     uint32_t link_count, check_count;
@@ -84,20 +85,22 @@ static inline void sl_vip_proc_wake_at(struct sl_vip_proc_child *p, uint64_t at_
 
 /* vip_proc.c */
 void sl_vip_proc_ring(const struct sl_vip_proc *vip_proc);
-int sl_vip_proc_refuse_fence(int error); /* logs one line, and returns `error` */
-/* Writes the group's addresses in the kernel, IPv4 first, and returns how many. */
+int sl_vip_proc_refuse_fence(int error); /* logs and returns `error` */
+/* Store the group's kernel VIPs in `out`, IPv4 first, and return their number. */
 uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
                                      struct sl_link_address out[2]);
 
-/* process.c. deadlines: the fence's map; -1: no group needs the fence. */
+/* Entry point of the process. `deadlines` is the fence's BPF map, or -1 if there is no fence. */
 void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *options,
                      int deadlines) __attribute__((noreturn));
 
 /* links.c */
 struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *p, const char *name,
                                                bool needs_fence);
-/* Puts the fence on all links that exist, and removes what an earlier life has left. 0, or -errno
- * after logging one line. */
+/*
+ * Attach the fence to all existing links, and clean up after a previous run. Return 0, or log the
+ * error and return -errno.
+ */
 int sl_vip_proc_links_start(struct sl_vip_proc_child *p);
 void sl_vip_proc_links_take_news(struct sl_vip_proc_child *p);
 void sl_vip_proc_links_turn(struct sl_vip_proc_child *p);
@@ -108,7 +111,7 @@ void sl_vip_proc_links_restore(const struct sl_vip_proc_child *p);
 struct sl_vip_proc_check *sl_vip_proc_checks_add(struct sl_vip_proc_child *p,
                                                  const struct sl_vip_proc_group *group,
                                                  const struct sl_endpoint *gateway);
-/* Writes the descriptors on which replies are awaited, and returns how many. */
+/* Fill `fds` with the sockets that have a ping outstanding, and return their number. */
 uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd *fds);
 void sl_vip_proc_checks_turn(struct sl_vip_proc_child *p);
 bool sl_vip_proc_check_fails(const struct sl_vip_proc_check *check, bool is_owner);
@@ -118,12 +121,20 @@ int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *p); /* 0 or -errno */
 void sl_vip_proc_conflicts_turn(struct sl_vip_proc_child *p);
 
 /* groups.c */
-/* Reads the groups, and gives their addresses to the fence. 0, or -errno after logging one line. */
+/*
+ * Initialize the groups and add their VIPs to the fence. Return 0, or log the error and return
+ * -errno.
+ */
 int sl_vip_proc_groups_open(struct sl_vip_proc_child *p);
-/* Removes the addresses of an earlier life, and writes the files. Returns like the above. */
+/*
+ * Remove leftover VIPs and initialize the state files. Return 0, or log the error and return
+ * -errno.
+ */
 int sl_vip_proc_groups_start(struct sl_vip_proc_child *p);
-/* Makes addresses and files follow the deadlines. Without `may_add` it only removes addresses.
- * Returns the number of groups that are served. */
+/*
+ * Update the VIPs and state files from the lease deadlines. Unless `may_add` is set, only release
+ * groups. Return the number of groups still served.
+ */
 uint32_t sl_vip_proc_groups_turn(struct sl_vip_proc_child *p, bool may_add);
 union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *p,
                                                 const struct sl_vip_proc_group *group);
