@@ -57,8 +57,8 @@ int sl_both_ports_open(struct sl_daemon *d)
         return rc;
     execv("/proc/self/exe", d->reload.argv);
     SL_LOG(SL_LOG_ERROR,
-           "DPDK finds no free huge pages, and starlingd cannot start again: %s; "
-           "set eal.hugepages = no",
+           "DPDK found no free hugepages, and starlingd cannot restart without them: %s; set "
+           "eal.hugepages = no",
            strerror(errno));
     return rc;
 }

@@ -77,13 +77,15 @@ static int open_runtime(struct sl_daemon *d)
     SL_MODULES_WITH (sl_daemon_modules, configure, m)
         m->configure(&config);
     if (getrandom(&config.secret, sizeof(config.secret), 0) != (ssize_t)sizeof(config.secret)) {
-        SL_LOG(SL_LOG_ERROR, "getrandom: %s; is the system call filtered?", strerror(errno));
+        SL_LOG(SL_LOG_ERROR, "getrandom failed: %s; check whether a seccomp filter blocks it",
+               strerror(errno));
         return -EIO;
     }
     int rc = sl_runtime_open(&d->runtime, &config);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
-               "room for %u members and %u workers: %s; raise eal.memory or lower max_members",
+               "cannot allocate memory for %u members and %u workers: %s; raise eal.memory or "
+               "lower max_members",
                config.config->max_members, config.workers, strerror(-rc));
     return rc;
 }
@@ -101,9 +103,7 @@ static void on_tags_applied(void *context, uint64_t token, int result)
     (void)context;
     (void)token;
     if (result != 0)
-        SL_LOG(SL_LOG_WARNING,
-               "the tags of the configuration (node.tags) are not set: %s; `starling tags set` "
-               "tries again",
+        SL_LOG(SL_LOG_WARNING, "cannot set node.tags: %s; retry with `starling tags replace`",
                strerror(-result));
 }
 
@@ -167,8 +167,9 @@ void sl_daemon_leave(struct sl_daemon *d)
         return;
     handle_explicit_leave(d);
     if (d->signals_seen > 0)
-        sl_log_event_line(SL_LOG_NOTICE, &ending,
-                          "signal to end: leaving the cluster; a second signal ends at once");
+        sl_log_event_line(
+            SL_LOG_NOTICE, &ending,
+            "shutdown signal received: leaving the cluster; send it again to exit immediately");
     sl_service_notify(SL_SERVICE_STOPPING);
     SL_MODULES_WITH (sl_daemon_modules, leave, m)
         m->leave();
@@ -182,7 +183,8 @@ void sl_daemon_lose_child(struct sl_daemon *d, const char *name)
     if (d->leave_until_ns != 0)
         return;
     SL_LOG(SL_LOG_ERROR,
-           "the process starling-%s has ended: this node leaves and ends; start it again", name);
+           "the process starling-%s exited unexpectedly, so this node is shutting down; restart it",
+           name);
     d->status = SL_EXIT_FAILED;
     sl_daemon_leave(d);
 }
@@ -198,7 +200,7 @@ void sl_daemon_look_at_end(struct sl_daemon *d)
         d->signals_seen > 1 ||
         ((has_left || timed_out) && !sl_hook_delays_end(&d->hook, &d->node, sl_loop_now_ns()));
     if (d->has_ended && timed_out && !has_left)
-        SL_LOG(SL_LOG_WARNING, "leave timed out: the others will declare this node dead");
+        SL_LOG(SL_LOG_WARNING, "leave timed out: other members will declare this node dead");
 }
 
 static void log_memory_usage(const struct sl_daemon *d)
@@ -273,7 +275,8 @@ static void load_keys_and_run(struct sl_daemon *d)
         return;
     int rc = sl_loop_open(&d->loop);
     if (rc != 0) {
-        SL_LOG(SL_LOG_ERROR, "eventfd: %s; raise the limit of open files", strerror(-rc));
+        SL_LOG(SL_LOG_ERROR, "cannot create an eventfd: %s; raise the open file limit",
+               strerror(-rc));
         return;
     }
     if (sl_key_mgr_open(&d->keys, d->options, d->sandbox.group,

@@ -168,8 +168,8 @@ bool sl_hook_delays_end(struct sl_hook *hook, const struct sl_node_access *node,
         hook->give_up_ns = now_ns + SHUTDOWN_TIMEOUT_NS;
     if (now_ns >= hook->give_up_ns)
         SL_LOG(SL_LOG_WARNING,
-               "the program %s (hook.program) has not finished vip-released; see whether what it "
-               "has started still runs",
+               "the program %s (hook.program) has not finished vip-released; check whether the "
+               "services that it started are still running",
                hook->program);
     return now_ns < hook->give_up_ns;
 }

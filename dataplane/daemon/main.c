@@ -29,18 +29,17 @@ static bool wait_for_host(const struct sl_options *options, bool lacks_address, 
     struct pollfd wanted = {.fd = signals, .events = POLLIN};
     if (options->lacks_name && !name_logged)
         SL_LOG(SL_LOG_ERROR,
-               "this machine has no host name of its own yet, only '%s': the node waits until it "
-               "has one; set the host name (hostnamectl), or node.name",
+               "waiting for a hostname, which is still '%s'; set one with hostnamectl, or set "
+               "node.name",
                options->config.name);
     if (lacks_address && !address_logged) {
         sl_machine_address_say_lack(options, missing, sizeof(missing));
-        SL_LOG(SL_LOG_WARNING,
-               "port %s: this machine does not have %s yet: the node waits until it does",
-               options->port.text, missing);
+        SL_LOG(SL_LOG_WARNING, "port %s: waiting for this host to have %s", options->port.text,
+               missing);
     }
     /* Extend the start timeout, or systemd would kill the node after 90 s. */
-    sl_service_notify(lacks_address ? "STATUS=waits for an address\n" EXTEND_TIMEOUT
-                                    : "STATUS=waits for a host name\n" EXTEND_TIMEOUT);
+    sl_service_notify(lacks_address ? "STATUS=waiting for an address\n" EXTEND_TIMEOUT
+                                    : "STATUS=waiting for a hostname\n" EXTEND_TIMEOUT);
     name_logged |= options->lacks_name;
     address_logged |= lacks_address;
     return poll(&wanted, 1, POLL_INTERVAL_MS) == 0 || sl_signals_take(signals).ends == 0;
@@ -86,10 +85,10 @@ static enum sl_exit check_config(struct sl_options *options)
         return status;
     printf("%s: the configuration is valid%s\n",
            options->file[0] != '\0' ? options->file : "starlingd",
-           status == SL_EXIT_DONE ? "" : ", but the node would not start on this machine");
+           status == SL_EXIT_DONE ? "" : ", but the node would not start on this host");
     if (lacks_addresses(options)) {
         sl_machine_address_say_lack(options, missing, sizeof(missing));
-        printf("The node would wait until this machine has %s.\n", missing);
+        printf("The node would wait until this host has %s.\n", missing);
     }
     return status;
 }
@@ -103,7 +102,7 @@ int main(int argc, char *argv[])
     sl_log_find_journal();
     int signals = sl_signals_open();
     if (signals < 0) {
-        SL_LOG(SL_LOG_ERROR, "signals: %s", strerror(-signals));
+        SL_LOG(SL_LOG_ERROR, "cannot set up signal handling: %s", strerror(-signals));
         return SL_EXIT_FAILED;
     }
     int result = load_options(&options, signals, argc, argv, errbuf);
@@ -113,7 +112,8 @@ int main(int argc, char *argv[])
         return SL_EXIT_OPTIONS;
     }
     if (result == SL_OPTIONS_ANSWERED && (fflush(stdout) != 0 || ferror(stdout))) {
-        SL_LOG(SL_LOG_ERROR, "cannot write the answer: %s; is the disk full?", strerror(errno));
+        SL_LOG(SL_LOG_ERROR, "cannot write to standard output: %s; check for a full disk",
+               strerror(errno));
         return SL_EXIT_FAILED;
     }
     if (result == SL_OPTIONS_ANSWERED)

@@ -127,7 +127,7 @@ static void on_tags_applied(void *context, uint64_t token, int result)
         sl_reload_name_key(r->result.taken, "node", "tags");
     } else {
         snprintf(r->result.error, sizeof(r->result.error),
-                 "the tags are not applied: %s; reload again", strerror(-result));
+                 "cannot apply the tags: %s; reload again", strerror(-result));
         SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
     }
     sl_reload_continue(r);
@@ -203,7 +203,7 @@ static int load_new_options(struct sl_reload *r, char errbuf[SL_OPTIONS_WHY])
     }
     r->fresh = calloc(1, sizeof(*r->fresh));
     if (r->fresh == NULL) {
-        snprintf(errbuf, SL_OPTIONS_WHY, "no memory is left");
+        snprintf(errbuf, SL_OPTIONS_WHY, "out of memory");
         return -ENOMEM;
     }
     return sl_options_load(r->fresh, r->argc, r->argv, stderr, errbuf, SL_OPTIONS_WHY);
@@ -217,7 +217,7 @@ void sl_reload(struct sl_reload *r)
         return;
     r->result = (struct sl_node_reloaded){.taken = ""};
     sl_service_report_reload(r->service, true);
-    _Static_assert(sizeof(r->result.error) >= SL_OPTIONS_WHY, "room for the longest sentence");
+    _Static_assert(sizeof(r->result.error) >= SL_OPTIONS_WHY, "error buffer is too small");
     if (load_new_options(r, r->result.error) == SL_OPTIONS_RUN) {
         r->result.error[0] = '\0';
         r->next_module = 0;
@@ -225,7 +225,7 @@ void sl_reload(struct sl_reload *r)
         reload_certificate(r);
         return;
     }
-    sl_log_event_line(SL_LOG_ERROR, &failed, "reload: nothing is changed: %s", r->result.error);
+    sl_log_event_line(SL_LOG_ERROR, &failed, "reload: no changes applied: %s", r->result.error);
     end_reload(r);
 }
 

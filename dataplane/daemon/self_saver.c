@@ -278,8 +278,8 @@ static int restore_service(const struct sl_self_saver *s)
     if (service.service == SL_SERVICE_SERVING)
         return 0;
     SL_LOG(SL_LOG_NOTICE,
-           "this node announces %s, as before its restart (%s) or by node.start_drained; "
-           "`starling resume` ends it",
+           "this node starts in the %s state, from %s or node.start_drained; run `starling resume` "
+           "to clear it",
            sl_service_name((enum sl_service)service.service), s->path);
     return s->node->submit(s->node->context, &command);
 }

@@ -6,7 +6,7 @@
 #include <urcu/urcu-qsbr.h>
 
 _Static_assert(sizeof(struct rcu_head) <= sizeof(((struct sl_retire_ticket *)0)->host_private),
-               "a ticket has room for the rcu_head");
+               "the rcu_head must fit in a ticket");
 
 int sl_reclaim_start(struct sl_reclaim *r, bool polls)
 {

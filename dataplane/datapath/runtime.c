@@ -422,7 +422,7 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
      */
     const bool has_backlog = c->first_lcore == LCORE_ID_ANY || c->workers > 1 ||
                              c->second.net != NULL || needs_checker(c->config);
-    _Static_assert(SL_TURN_INPUTS_MAX >= SL_BURST, "a turn takes the inputs of a burst");
+    _Static_assert(SL_TURN_INPUTS_MAX >= SL_BURST, "one iteration must drain a burst");
     struct sl_handoff_config handoff = {
         .name = c->name,
         .frame_bytes = c->config->frame_bytes,
@@ -497,7 +497,7 @@ int sl_runtime_launch(struct sl_runtime *r)
 {
     int error = sl_runtime_start_checker(r);
     if (error != 0) {
-        SL_LOG(SL_LOG_ERROR, "the thread that checks signatures does not start: %s",
+        SL_LOG(SL_LOG_ERROR, "cannot start the signature verification thread: %s",
                strerror(-error));
         return error;
     }
@@ -506,7 +506,7 @@ int sl_runtime_launch(struct sl_runtime *r)
         r->workers[i]->stop = false;
         int rc = rte_eal_remote_launch(sl_worker_main, r->workers[i], lcore);
         if (rc != 0) {
-            SL_LOG(SL_LOG_ERROR, "worker %u: lcore %u does not start: %s", i, lcore, strerror(-rc));
+            SL_LOG(SL_LOG_ERROR, "cannot start worker %u on lcore %u: %s", i, lcore, strerror(-rc));
             return rc;
         }
         r->launched++;

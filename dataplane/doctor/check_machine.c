@@ -31,8 +31,8 @@ void sl_check_memory(const struct sl_doctor *d, struct sl_findings *f)
     uint64_t available_mb = read_meminfo(d, "MemAvailable:") / 1024;
     if (d->options.huge != SL_HUGE_YES && available_mb != 0 && d->options.memory_mb > available_mb)
         sl_finding_add(f, SL_LOG_ERROR,
-                       "eal.memory is %uMiB, but this machine has only %" PRIu64
-                       " MB available; lower it, or end other programs",
+                       "eal.memory is %uMiB, but this host has only %" PRIu64
+                       " MB available; lower it, or stop other programs",
                        d->options.memory_mb, available_mb);
 }
 
@@ -47,11 +47,10 @@ static void check_used_pages(const struct sl_doctor *d, struct sl_findings *f)
     char path[64];
     snprintf(path, sizeof(path), "/proc/%u/status", d->pid);
     if (sl_kernel_file_number(d->root, path, "HugetlbPages:") == 0)
-        sl_finding_add(
-            f, missing_hugepages_severity(d),
-            "the node's packets are in ordinary pages, which is slower; reserve %u MB of "
-            "huge pages (sysctl vm.nr_hugepages) and start the node again",
-            d->options.memory_mb);
+        sl_finding_add(f, missing_hugepages_severity(d),
+                       "the node is not using hugepages, which slows packet processing; reserve %u "
+                       "MB of hugepages (sysctl vm.nr_hugepages) and restart the node",
+                       d->options.memory_mb);
 }
 
 static uint64_t read_hugepage_count(const struct sl_doctor *d, uint64_t size_kb, const char *which)
@@ -81,11 +80,10 @@ static bool has_free_pages(const struct sl_doctor *d)
 static void check_allowed_pages(const struct sl_doctor *d, struct sl_findings *f)
 {
     if (d->gets_huge_pages != NULL && !d->gets_huge_pages(d->options.memory_mb))
-        sl_finding_add(
-            f, missing_hugepages_severity(d),
-            "%u MB of huge pages are free, but a node that is started from here does not get them; "
-            "raise the cgroup's limit (hugetlb.2MB.max; in a pod, hugepages-2Mi)",
-            d->options.memory_mb);
+        sl_finding_add(f, missing_hugepages_severity(d),
+                       "%u MB of hugepages are free, but this process cannot allocate them; raise "
+                       "the cgroup's limit (hugetlb.2MB.max; in a pod, hugepages-2Mi)",
+                       d->options.memory_mb);
 }
 
 static void check_free_pages(const struct sl_doctor *d, struct sl_findings *f)
@@ -98,12 +96,12 @@ static void check_free_pages(const struct sl_doctor *d, struct sl_findings *f)
     if (has_free_pages(d))
         check_allowed_pages(d, f);
     else if (page_kb == 0)
-        sl_finding_add(
-            f, missing_hugepages_severity(d),
-            "this kernel has no huge pages; set eal.hugepages = no, or boot another kernel");
+        sl_finding_add(f, missing_hugepages_severity(d),
+                       "this kernel does not support hugepages; set eal.hugepages = no, or boot "
+                       "another kernel");
     else if (free < needed)
         sl_finding_add(f, missing_hugepages_severity(d),
-                       "eal.memory = %uMiB needs %" PRIu64 " huge pages of %" PRIu64
+                       "eal.memory = %uMiB needs %" PRIu64 " hugepages of %" PRIu64
                        " kB, and %" PRIu64 " are free; run `sysctl vm.nr_hugepages=%" PRIu64 "`",
                        d->options.memory_mb, needed, page_kb, free, total + needed - free);
 }
@@ -127,8 +125,8 @@ void sl_check_locked_memory(const struct sl_doctor *d, struct sl_findings *f)
     if (d->options.port.kind == SL_PORT_PCI && !(d->has & SL_HAS_ITS_USER) && limit != UINT64_MAX &&
         limit >> 20 < d->options.memory_mb)
         sl_finding_add(f, SL_LOG_WARNING,
-                       "this user may lock %" PRIu64
-                       " MB of memory, and the port needs %u; start the node by systemd or as "
+                       "this user can lock only %" PRIu64
+                       " MB of memory, but the port needs %u; start the node with systemd or as "
                        "root, or raise the limit (ulimit -l)",
                        limit >> 20, d->options.memory_mb);
 }
@@ -137,8 +135,8 @@ void sl_check_clock(const struct sl_doctor *d, struct sl_findings *f)
 {
     if (d->clock_is_alone)
         sl_finding_add(f, SL_LOG_NOTICE,
-                       "nothing synchronises this machine's clock, so times in logs of different "
-                       "nodes do not fit together; run chrony or systemd-timesyncd");
+                       "the system clock is not synchronized, so log timestamps cannot be compared "
+                       "across nodes; run chrony or systemd-timesyncd");
 }
 
 /*
@@ -152,8 +150,8 @@ void sl_check_clock_source(const struct sl_doctor *d, struct sl_findings *f)
     if (sl_kernel_file_read(d->root, path, source, sizeof(source)) &&
         (strcmp(source, "hpet") == 0 || strcmp(source, "acpi_pm") == 0))
         sl_finding_add(f, SL_LOG_WARNING,
-                       "the kernel takes its time from %s, because the processor's counter is "
-                       "unreliable here; look for \"tsc\" in `dmesg`, and update the firmware",
+                       "the kernel's clock source is %s, which indicates an unreliable TSC; look "
+                       "for \"tsc\" in `dmesg`, and update the firmware",
                        source);
 }
 
@@ -208,18 +206,16 @@ void sl_check_cpus(const struct sl_doctor *d, struct sl_findings *f)
     if (read_cpus(d, path, &set) && list_missing_cpus(d, &set, missing) > 0) {
         sl_kernel_file_read(d->root, path, online, sizeof(online));
         sl_finding_add(f, SL_LOG_ERROR,
-                       "workers.cpus names CPUs that are not there or switched off: %s; choose "
-                       "from %s",
+                       "workers.cpus lists CPUs that are missing or offline: %s; choose from %s",
                        missing, online);
     } else if ((d->has & SL_HAS_NO_NODE) && d->options.cpu_count > 0 &&
                d->find_usable_cpus != NULL) {
         d->find_usable_cpus(&set);
         if (list_missing_cpus(d, &set, missing) > 0)
-            sl_finding_add(
-                f, SL_LOG_WARNING,
-                "a node that is started from here may not use CPUs %s of workers.cpus; add them to "
-                "its cgroup's cpuset (AllowedCPUs= in a unit), or choose others",
-                missing);
+            sl_finding_add(f, SL_LOG_WARNING,
+                           "this cgroup may not use CPUs %s of workers.cpus; add them to its "
+                           "cpuset (AllowedCPUs= in a unit), or choose others",
+                           missing);
     }
 }
 
@@ -326,8 +322,8 @@ void sl_check_company(const struct sl_doctor *d, struct sl_findings *f)
         closedir(processes);
     if (c.count > 0)
         sl_finding_add(f, SL_LOG_WARNING,
-                       "%u other thread%s on CPUs that workers.cpus gives to the node: %s; move "
-                       "them (`taskset -pc CPUS THREAD`), or isolate these CPUs",
+                       "%u other thread%s on the CPUs in workers.cpus: %s; move them (`taskset -pc "
+                       "CPUS THREAD`), or isolate these CPUs",
                        c.count, c.count > 1 ? "s run" : " runs", c.names);
 }
 
@@ -342,8 +338,8 @@ void sl_check_governor(const struct sl_doctor *d, struct sl_findings *f)
             strcmp(governor, "performance") == 0)
             continue;
         sl_finding_add(f, SL_LOG_NOTICE,
-                       "the node's CPU %u changes its frequency (%s), which costs microseconds; "
-                       "run `cpupower -c %u frequency-set -g performance`",
+                       "the node's CPU %u uses frequency scaling (%s), which adds microseconds of "
+                       "latency; run `cpupower -c %u frequency-set -g performance`",
                        d->options.cpus[i], governor, d->options.cpus[i]);
     }
 }
@@ -352,12 +348,11 @@ void sl_check_cipher(const struct sl_doctor *d, struct sl_findings *f)
 {
     if (d->options.workers > 0 && d->options.security != SL_SECURITY_OFF &&
         sl_aead_threads_contend())
-        sl_finding_add(
-            f, SL_LOG_NOTICE,
-            "intel-ipsec-mb is older than 1.4, so cores that use AES-GCM slow each other: "
-            "sealing takes about twice as long beside one other busy core; for the full rate "
-            "of workers.count = %u, use Debian 13",
-            d->options.workers);
+        sl_finding_add(f, SL_LOG_NOTICE,
+                       "intel-ipsec-mb is older than 1.4, so cores contend in AES-GCM: encryption "
+                       "takes about twice as long with two busy cores; for full throughput with "
+                       "workers.count = %u, use Debian 13",
+                       d->options.workers);
 }
 
 /* Packets that cross from one NUMA node to another take longer. */
@@ -374,8 +369,8 @@ void sl_check_numa(const struct sl_doctor *d, struct sl_findings *f)
     snprintf(path, sizeof(path), "/sys/devices/system/node/node%s/cpulist", number);
     if (read_cpus(d, path, &set) && list_missing_cpus(d, &set, missing) > 0)
         sl_finding_add(f, SL_LOG_NOTICE,
-                       "CPUs %s are far from the port, which is on NUMA node %s; choose CPUs of "
-                       "that node for workers.cpus (`lscpu`)",
+                       "CPUs %s are not local to the port, which is on NUMA node %s; set "
+                       "workers.cpus to CPUs on that node (`lscpu`)",
                        missing, number);
 }
 
@@ -388,11 +383,10 @@ void sl_check_configuration(const struct sl_doctor *d, struct sl_findings *f)
     if ((d->has & SL_HAS_OPTIONS) == 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", d->refusal);
     else if (d->options.lacks_name)
-        sl_finding_add(
-            f, SL_LOG_ERROR,
-            "this machine has no host name of its own, only '%s', so the node waits for one; set "
-            "node.name, or the host name (hostnamectl)",
-            d->options.config.name);
+        sl_finding_add(f, SL_LOG_ERROR,
+                       "the hostname is still '%s', so the node waits for a real one; set "
+                       "node.name, or set the hostname with hostnamectl",
+                       d->options.config.name);
 }
 
 void sl_check_key_file(const struct sl_doctor *d, struct sl_findings *f)
@@ -404,8 +398,8 @@ void sl_check_key_file(const struct sl_doctor *d, struct sl_findings *f)
     if (d->options.security == SL_SECURITY_OFF)
         sl_finding_add(
             f, SL_LOG_NOTICE,
-            "security.encryption is off, so anybody on the network can speak as a member; "
-            "make a key (`starling keygen`), and enable encryption on all nodes");
+            "security.encryption is off, so anyone on the network can impersonate a member; create "
+            "a key (`starling keygen`), and enable encryption on all nodes");
     else if (!is_credential && sl_key_file_load(d->options.key_file, &user, &ring, errbuf) != 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
     explicit_bzero(&ring, sizeof(ring));
@@ -432,7 +426,7 @@ void sl_check_control_socket(const struct sl_doctor *d, struct sl_findings *f)
     bool exists = stat(path, &file) == 0;
     if (exists && !S_ISSOCK(file.st_mode)) {
         sl_finding_add(f, SL_LOG_ERROR,
-                       "control.socket %s: there is a file that is no socket; move it away, or "
+                       "control.socket %s: the file exists and is not a socket; remove it, or "
                        "choose another path",
                        path);
         return;
@@ -440,7 +434,7 @@ void sl_check_control_socket(const struct sl_doctor *d, struct sl_findings *f)
     uint32_t mode = exists ? file.st_mode & 0777 : d->options.control_mode;
     if ((mode & 2) != 0) /* connecting requires write permission */
         sl_finding_add(f, SL_LOG_NOTICE,
-                       "control socket %s: every user of this machine may read the node's state "
-                       "(mode %04o); set control.mode = 0660 and control.group",
+                       "control socket %s: every user on this host can read the node's state (mode "
+                       "%04o); set control.mode = 0660 and control.group",
                        path, mode);
 }

@@ -22,7 +22,7 @@ void sl_check_seeds(const struct sl_doctor *d, struct sl_findings *f)
         if (sl_seed_parse(d->options.seeds[i], SL_UDP_PORT, &seed, errbuf, sizeof(errbuf)) == 0 &&
             !seed.numeric && sl_lookup(seed.host, seed.port, &found, 1) <= 0)
             sl_finding_add(f, SL_LOG_WARNING,
-                           "seed %s has no address; correct the name, or see /etc/resolv.conf",
+                           "seed %s does not resolve; correct the name, or check /etc/resolv.conf",
                            seed.text);
     }
 }
@@ -41,10 +41,10 @@ void sl_check_founder(const struct sl_doctor *d, struct sl_findings *f)
     const uint32_t *members = d->info.members_by_status;
     uint32_t gone = members[SL_STATUS_DEAD] + members[SL_STATUS_LEFT];
     if (d->options.seed_count == 0 && sl_node_live_count(&d->info) == 1 && gone == 0)
-        sl_finding_add(f, SL_LOG_WARNING,
-                       "this node is the only member of its cluster, because join.seeds names no "
-                       "other; if others run already, name one there, and run `starling join` with "
-                       "its address");
+        sl_finding_add(
+            f, SL_LOG_WARNING,
+            "this node is the only member of its cluster, because join.seeds is empty; to join an "
+            "existing cluster, add a member's address there and pass it to `starling join`");
 }
 
 /* Skip local alarms and unreachable members, which other checks report. */
@@ -65,9 +65,9 @@ void sl_check_paths(const struct sl_doctor *d, struct sl_findings *f)
 {
     if (d->indirect > 0)
         sl_finding_add(f, SL_LOG_WARNING,
-                       "this node does not reach %" PRIu64
-                       " live member%s, although others do%s%s; compare routes, firewalls and ARP "
-                       "between them and this machine",
+                       "this node cannot reach %" PRIu64
+                       " live member%s, although others can%s%s; check the routes, firewalls, and "
+                       "ARP between them and this host",
                        d->indirect, d->indirect > 1 ? "s" : "",
                        d->indirect_names[0] != '\0' ? ": " : "", d->indirect_names);
 }
@@ -78,17 +78,16 @@ void sl_check_neighbors(const struct sl_doctor *d, struct sl_findings *f)
         const struct sl_node_neighbor *n = &d->neighbors.all[i];
         if (n->figures.state == SL_FASTPROBE_DOWN)
             sl_finding_add(f, SL_LOG_WARNING,
-                           "fast neighbor %s does not answer; if `starling members` shows it as "
-                           "alive, look at the path between the two, else at that machine",
+                           "fast neighbor %s is not responding; if `starling members` shows it as "
+                           "alive, check the network path, otherwise check that host",
                            n->name);
         else if (n->figures.state == SL_FASTPROBE_DEGRADED)
-            sl_finding_add(f, SL_LOG_WARNING,
-                           "the path to fast neighbor %s loses %.2f %% of the frames, and takes "
-                           "%.3f ms instead of %.3f; look at errors of the ports between (`ethtool "
-                           "-S`)",
-                           n->name, (double)n->figures.lost_ppm / 1e4,
-                           (double)n->figures.round_trip_ns / 1e6,
-                           (double)n->figures.usual_ns / 1e6);
+            sl_finding_add(
+                f, SL_LOG_WARNING,
+                "the path to fast neighbor %s loses %.2f %% of packets, and its RTT is %.3f ms "
+                "instead of %.3f; check the interface error counters along the path (`ethtool -S`)",
+                n->name, (double)n->figures.lost_ppm / 1e4, (double)n->figures.round_trip_ns / 1e6,
+                (double)n->figures.usual_ns / 1e6);
     }
 }
 
@@ -96,8 +95,7 @@ void sl_check_missed(const struct sl_doctor *d, struct sl_findings *f)
 {
     if (d->missed > d->received / LOSS_DIVISOR)
         sl_finding_add(f, SL_LOG_WARNING,
-                       "the port has lost %" PRIu64 " packets since the node's start, and %" PRIu64
-                       " frames came in; give the node more workers, or CPUs of its own "
-                       "(workers.cpus)",
+                       "the port has lost %" PRIu64 " packets since startup and received %" PRIu64
+                       "; give the node more workers or dedicated CPUs (workers.cpus)",
                        d->missed, d->received);
 }

@@ -35,14 +35,14 @@ void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
         sl_interface_active_feature(d->options.port.device, "rx-vlan-hw-parse") != 0)
         sl_finding_add(f, SL_LOG_ERROR,
                        "port %s: the NIC strips VLAN tags before AF_XDP sees them, so the node "
-                       "would drop the frames of VLAN %u; run `ethtool -K %s rxvlan off`",
+                       "would drop the packets of VLAN %u; run `ethtool -K %s rxvlan off`",
                        d->options.port.text, d->options.vlan, d->options.port.device);
     if (!d->options.lacks_address)
         return;
     sl_machine_address_say_lack(&d->options, errbuf, sizeof(errbuf));
-    sl_finding_add(
-        f, SL_LOG_ERROR, "port %s: this machine does not have %s; the %s would wait for it",
-        d->options.port.text, errbuf, sl_options_has_planes(&d->options) ? "plane" : "node");
+    sl_finding_add(f, SL_LOG_ERROR, "port %s: this host does not have %s; the %s would wait for it",
+                   d->options.port.text, errbuf,
+                   sl_options_has_planes(&d->options) ? "plane" : "node");
 }
 
 /* vfio-pci needs an IOMMU, or its unsafe no-IOMMU mode; uio_pci_generic never uses an IOMMU. */
@@ -62,15 +62,15 @@ void sl_check_iommu(const struct sl_doctor *d, struct sl_findings *f)
     sl_kernel_file_read(d->root, "/sys/module/vfio/parameters/enable_unsafe_noiommu_mode", unsafe,
                         sizeof(unsafe));
     if (is_uio || unsafe[0] == 'Y')
-        sl_finding_add(f, SL_LOG_NOTICE,
-                       "port %s: no IOMMU keeps the device from other programs' memory; if the "
-                       "machine has one, switch it on in the firmware, and boot with "
-                       "intel_iommu=on or amd_iommu=on",
-                       d->options.port.text);
+        sl_finding_add(
+            f, SL_LOG_NOTICE,
+            "port %s: no IOMMU restricts the device's access to memory; if the host has one, "
+            "enable it in the firmware, and boot with intel_iommu=on or amd_iommu=on",
+            d->options.port.text);
     else
         sl_finding_add(f, SL_LOG_ERROR,
-                       "port %s: vfio-pci cannot pass the device on without an IOMMU; run "
-                       "`systemctl restart starling-bind@%s`, which then takes uio_pci_generic",
+                       "port %s: vfio-pci does not work without an IOMMU; run `systemctl restart "
+                       "starling-bind@%s`, which falls back to uio_pci_generic",
                        d->options.port.text, device);
 }
 
@@ -94,13 +94,13 @@ void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
         !read_interface_attr(d, "operstate", state, sizeof(state)))
         return;
     if ((strtoul(flags, NULL, 16) & 1) == 0) /* IFF_UP */
-        sl_finding_add(f, SL_LOG_ERROR, "interface %s is switched off; run `ip link set %s up`",
-                       device, device);
-    else if (strcmp(state, "down") == 0 || strcmp(state, "lowerlayerdown") == 0)
         sl_finding_add(f, SL_LOG_ERROR,
-                       "interface %s has no link; look at the cable, the switch's port, or the "
-                       "other end of a veth",
+                       "interface %s is administratively down; run `ip link set %s up`", device,
                        device);
+    else if (strcmp(state, "down") == 0 || strcmp(state, "lowerlayerdown") == 0)
+        sl_finding_add(
+            f, SL_LOG_ERROR,
+            "interface %s has no link; check the cable, the switch port, or the veth peer", device);
 }
 
 /* If port.mtu is set, the node raises the interface's MTU to it. */
@@ -114,12 +114,11 @@ void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
         return;
     unsigned long mtu = strtoul(text, NULL, 10);
     if (mtu < o->port.packet_bytes)
-        sl_finding_add(
-            f, SL_LOG_ERROR,
-            "interface %s has MTU %lu, and frames of max_udp_payload = %u need %u; lower "
-            "protocol.max_udp_payload on all nodes, or raise the MTU if its whole network "
-            "carries longer packets",
-            o->port.device, mtu, o->config.frame_bytes, o->port.packet_bytes);
+        sl_finding_add(f, SL_LOG_ERROR,
+                       "interface %s has MTU %lu, but max_udp_payload = %u requires %u; lower "
+                       "protocol.max_udp_payload on all nodes, or raise the MTU if the whole "
+                       "network supports it",
+                       o->port.device, mtu, o->config.frame_bytes, o->port.packet_bytes);
 }
 
 void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)
@@ -161,9 +160,9 @@ void sl_check_arp_table(const struct sl_doctor *d, struct sl_findings *f)
     bool is_v6 = o->v6.set && count_overflows(d, "/proc/net/stat/ndisc_cache") > 0;
     if (o->port.kind == SL_PORT_UDP && (is_v4 || is_v6))
         sl_finding_add(f, SL_LOG_WARNING,
-                       "the kernel's table of neighbors has been full, and then frames to other "
-                       "members are lost; raise net.%s.neigh.default.gc_thresh2 and gc_thresh3 "
-                       "(sysctl) above the number of hosts on this machine's links",
+                       "the kernel's neighbor table has overflowed, which drops packets to other "
+                       "members; raise net.%s.neigh.default.gc_thresh2 and gc_thresh3 (sysctl) "
+                       "above the number of on-link hosts",
                        is_v4 ? "ipv4" : "ipv6");
 }
 
@@ -188,8 +187,8 @@ void sl_check_kernel_drops(const struct sl_doctor *d, struct sl_findings *f)
     if (dropped > processed / LOSS_DIVISOR)
         sl_finding_add(f, SL_LOG_WARNING,
                        "the kernel has dropped %" PRIu64 " of %" PRIu64
-                       " packets before any program saw them; raise net.core.netdev_max_backlog "
-                       "(sysctl), or give the node a card of its own (pci:)",
+                       " packets from its backlog queue; raise net.core.netdev_max_backlog "
+                       "(sysctl), or give the node a dedicated NIC (pci:)",
                        dropped, processed + dropped);
 }
 
@@ -244,8 +243,8 @@ void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
         if (index != egress_ifindex(&second, &m->second) || if_indextoname(index, name) == NULL)
             continue;
         sl_finding_add(f, SL_LOG_WARNING,
-                       "frames to member '%s' leave by %s in both planes, so one cable takes both "
-                       "paths down; give each plane a route by its own interface (`ip route`)",
+                       "packets to member '%s' leave through %s on both planes, which is a single "
+                       "point of failure; route each plane through its own interface (`ip route`)",
                        m->name, name);
         break;
     }
@@ -314,10 +313,11 @@ void sl_check_arp_answers(const struct sl_doctor *d, struct sl_findings *f)
         if (strcmp(n.interface, o->port.device) != 0 ||
             !find_duplicate_neighbor(d, table, &n, &duplicate))
             continue;
-        sl_finding_add(f, SL_LOG_WARNING,
-                       "%s is on the same switch as %s and answers ARP for its address, so frames "
-                       "to this node are lost at times; run `sysctl net/ipv4/conf/%s/arp_ignore=1`",
-                       duplicate.interface, n.interface, duplicate.interface);
+        sl_finding_add(
+            f, SL_LOG_WARNING,
+            "%s is on the same switch as %s and answers ARP for its address, which causes "
+            "intermittent packet loss; run `sysctl net/ipv4/conf/%s/arp_ignore=1`",
+            duplicate.interface, n.interface, duplicate.interface);
         return;
     }
 }

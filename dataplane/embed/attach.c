@@ -57,9 +57,8 @@ static int check_port(const struct sl_dpdk_options *o, uint16_t tx_queues, char 
     if (o->transmit != NULL)
         return 0;
     if (o->first_queue + o->workers > tx_queues)
-        return sl_node_refuse(
-            errbuf,
-            "options.workers: the port needs a TX queue for each, from options.first_queue on");
+        return sl_node_refuse(errbuf, "options.workers: the port needs one TX queue per worker, "
+                                      "starting at options.first_queue");
     for (uint16_t worker = 0; worker < o->workers; worker++) {
         if (mixes_pools(o, worker))
             return sl_node_refuse(errbuf,
@@ -144,7 +143,7 @@ static int init_net(struct sl_net *net, const struct sl_port *port, const struct
     memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
     if (config->frame_bytes + headers > port->mtu)
         return sl_node_refuse(errbuf,
-                              "options.node->max_udp_payload is more than the port's MTU allows");
+                              "options.node->max_udp_payload is too large for the port's MTU");
     return 0;
 }
 
@@ -160,13 +159,14 @@ static int check_plane_options(const struct sl_dpdk_options *o, const struct sl_
                                char *errbuf)
 {
     if (rte_pktmbuf_data_room_size(o->packets) < RTE_PKTMBUF_HEADROOM + config->frame_bytes)
-        return sl_node_refuse(errbuf, "options.packets: its packets have no room for a frame");
+        return sl_node_refuse(
+            errbuf, "options.packets: the mbuf data room is too small for max_udp_payload");
     if (!has_prefix(o, &config->v4, &o->v4, 32))
-        return sl_node_refuse(errbuf, "options.v4.prefix_bits is not within 1 and 32");
+        return sl_node_refuse(errbuf, "options.v4.prefix_bits must be between 1 and 32");
     if (!has_prefix(o, &config->v6, &o->v6, 128))
-        return sl_node_refuse(errbuf, "options.v6.prefix_bits is not within 1 and 128");
+        return sl_node_refuse(errbuf, "options.v6.prefix_bits must be between 1 and 128");
     if (o->vlan_id > VLAN_ID_MAX)
-        return sl_node_refuse(errbuf, "options.vlan_id is more than 4094");
+        return sl_node_refuse(errbuf, "options.vlan_id must not exceed 4094");
     if (sl_endpoint_is_set(&config->v4) && sl_endpoint_is_set(&config->v6) &&
         config->v4.port != config->v6.port)
         return sl_node_refuse(errbuf, "options.node->v4 and v6 have different ports");
@@ -182,9 +182,9 @@ static int check_dpdk_options(const struct sl_dpdk_options *o, char *errbuf)
     if (o->node == NULL)
         return sl_node_refuse(errbuf, "options.node is NULL: the node needs a name and an address");
     if (o->workers == 0 || o->workers > SL_DPDK_WORKERS_MAX)
-        return sl_node_refuse(errbuf, "options.workers is not within 1 and 32");
+        return sl_node_refuse(errbuf, "options.workers must be between 1 and 32");
     if (o->packets == NULL)
-        return sl_node_refuse(errbuf, "options.packets is NULL: the node needs packets to send");
+        return sl_node_refuse(errbuf, "options.packets is NULL: the node needs an mbuf pool");
     return 0;
 }
 
@@ -224,7 +224,8 @@ static int setup_planes(struct plane_setup planes[SL_PLANES], const struct sl_dp
     char reason[SL_ERRBUF_SIZE];
     planes[0].options = *o;
     if (sl_endpoint_is_set(&config->second) != (o->second != NULL))
-        return sl_node_refuse(errbuf, "options.second and options.node->second need each other");
+        return sl_node_refuse(errbuf,
+                              "options.second and options.node->second must be set together");
     int rc = setup_plane(&planes[0], config, errbuf);
     if (rc != 0 || o->second == NULL)
         return rc;
@@ -606,7 +607,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
     rc = sl_runtime_open(&d->runtime, &runtime);
     if (rc != 0)
         return set_error(rc, errbuf,
-                         "there is no memory for the node: give EAL more (-m), or lower "
+                         "cannot allocate memory for the node: give the EAL more (-m), or lower "
                          "options.node->max_members");
     attach_ports(d, planes);
     return 0;
@@ -631,7 +632,7 @@ static int create_components(struct sl_dpdk *d, const struct attachment *a)
                                  sl_node_draw_secret(&a->node), a->errbuf);
     if (rc == 0)
         rc = sl_dpdk_control_create(&d->control, &a->options, a->errbuf);
-    return rc == -ENOMEM ? set_error(rc, a->errbuf, "there is no memory for the node") : rc;
+    return rc == -ENOMEM ? set_error(rc, a->errbuf, "cannot allocate memory for the node") : rc;
 }
 
 static int build_node(void *argument)
@@ -652,7 +653,7 @@ static int build_node(void *argument)
     if (rc == 0)
         rc = sl_runtime_start_checker(&d->runtime);
     if (rc != 0)
-        return set_error(rc, a->errbuf, "there is no memory or no thread left for the node");
+        return set_error(rc, a->errbuf, "cannot allocate memory or start a thread for the node");
     return sl_dpdk_control_start(d, &a->options, a->node.profile, a->errbuf);
 }
 
@@ -697,13 +698,13 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
     if (out != NULL)
         *out = NULL;
     if (options == NULL || out == NULL)
-        return sl_node_refuse(errbuf, "the options are NULL, or the place for the node is");
+        return sl_node_refuse(errbuf, "the options and the output pointer must not be NULL");
     int rc = copy_options(&a, options);
     if (rc != 0)
         return rc;
     a.dpdk = sl_handle_create(sizeof(*a.dpdk));
     if (a.dpdk == NULL)
-        return set_error(-ENOMEM, errbuf, "there is no memory for the node");
+        return set_error(-ENOMEM, errbuf, "cannot allocate memory for the node");
     a.dpdk->exists = true;
     rc = configure_node(a.dpdk, &a);
     if (rc == 0)

@@ -188,7 +188,7 @@ int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_op
     c->follows_wall_clock = o->node->unix_time_ns == 0;
     const int rc = sl_loop_open(&c->loop);
     if (rc != 0) {
-        (void)sl_node_refuse(errbuf, "there is no descriptor left; raise the limit of open files");
+        (void)sl_node_refuse(errbuf, "out of file descriptors; raise the open file limit");
         return rc;
     }
     if (!copy_string(c->path, sizeof(c->path), o->control_socket) ||
@@ -249,7 +249,7 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
         return rc;
     c->runs = sl_control_thread_create(&c->thread, "starling", control_thread_main, c) == 0;
     if (!c->runs)
-        (void)sl_node_refuse(errbuf, "the thread for operators does not start");
+        (void)sl_node_refuse(errbuf, "cannot start the control thread");
     return c->runs ? 0 : -EAGAIN;
 }
 

@@ -22,9 +22,8 @@ void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *k, struct sl_seal_node *node
     sl_key_epoch_note_wall(node, zero_us);
     const uint32_t salt = sl_key_epoch_load(node).salt; /* workers may have changed it, too */
     if (salt != k->salt)
-        SL_LOG(SL_LOG_NOTICE,
-               "the clock or the frame counters of this machine jumped, as after the return to a "
-               "snapshot: frames are sealed under new keys from now on");
+        SL_LOG(SL_LOG_NOTICE, "this host's clock or packet counters jumped, as after a snapshot "
+                              "restore; encrypting with new keys");
     k->salt = salt;
 }
 

@@ -22,13 +22,14 @@ static int create_store(struct sl_key_mgr *k, uint64_t wall_s)
     struct sl_hash_key secret;
     if (getrandom(&secret, sizeof(secret), 0) != (ssize_t)sizeof(secret)) {
         const int error = errno;
-        SL_LOG(SL_LOG_ERROR, "getrandom: %s; is the system call filtered?", strerror(error));
+        SL_LOG(SL_LOG_ERROR, "getrandom failed: %s; check whether a seccomp filter blocks it",
+               strerror(error));
         return -error;
     }
     k->store = sl_key_store_create(secret, wall_s);
     if (k->store != NULL)
         return 0;
-    SL_LOG(SL_LOG_ERROR, "room for keys: %s", strerror(ENOMEM));
+    SL_LOG(SL_LOG_ERROR, "cannot allocate the key store: %s", strerror(ENOMEM));
     return -ENOMEM;
 }
 
@@ -39,8 +40,8 @@ static int check_suites(const struct sl_key_mgr *k, const struct sl_key_ring *ri
         return 0;
     return sl_refuse(
         ENOPKG, errbuf, SL_KEY_FILE_WHY,
-        "key file %s: no library can do %s on this machine; make a key of another suite", k->path,
-        suite);
+        "key file %s: no library on this host supports %s; generate a key for another suite",
+        k->path, suite);
 }
 
 /* A name without a slash refers to a systemd credential; see LoadCredential= in systemd.exec(5). */
@@ -57,8 +58,8 @@ bool sl_key_mgr_find_file(const char *name, char path[PATH_MAX])
 static int log_missing_credential(const char *name)
 {
     SL_LOG(SL_LOG_ERROR,
-           "security.key_file = %s is a systemd credential, but systemd gave this process none; "
-           "write the path of a file, or LoadCredential=%s:... in the unit",
+           "security.key_file = %s is a systemd credential, but this process received none; "
+           "specify a file path, or add LoadCredential=%s:... to the unit",
            name, name);
     return -ENOENT;
 }
@@ -117,13 +118,13 @@ void sl_key_mgr_announce(const struct sl_key_mgr *k)
 {
     if (k->path[0] == '\0') {
         SL_LOG(SL_LOG_WARNING,
-               "security is off: whoever reaches the port can read frames and declare members "
-               "dead; `starling keygen` makes a key");
+               "encryption is off: anyone who can reach the UDP port can read packets and declare "
+               "members dead; create a key with `starling keygen`");
         return;
     }
     const struct sl_key_ring *ring = k->store->node.ring;
     const struct sl_group_key *used = &ring->keys[0];
-    SL_LOG(SL_LOG_NOTICE, "frames are sealed: key %04x of %s, %s by %s", used->id, k->path,
+    SL_LOG(SL_LOG_NOTICE, "packets are encrypted: key %04x of %s, %s by %s", used->id, k->path,
            sl_suite_name((enum sl_suite)used->suite), sl_aead_name(&k->store->aeads[used->suite]));
 }
 
@@ -161,7 +162,7 @@ static void publish_ring(struct sl_key_mgr *k, const struct sl_key_ring *found, 
     k->is_noted = false;
     for (size_t i = 0; i < next->count && i < SL_RING_KEYS_MAX; i++)
         snprintf(ids + 5 * i, sizeof(ids) - 5 * i, " %04x", next->keys[i].id);
-    SL_LOG(SL_LOG_NOTICE, "key file %s has changed: this node seals with %04x, and accepts%s",
+    SL_LOG(SL_LOG_NOTICE, "key file %s has changed: this node encrypts with %04x, and accepts%s",
            k->path, next->keys[0].id, ids);
 }
 

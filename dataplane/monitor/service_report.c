@@ -89,8 +89,8 @@ static bool are_workers_running(struct sl_service_report *r)
         if (stalled && !r->has_stood)
             sl_log_event_line(
                 SL_LOG_ERROR, &event,
-                "worker %u has not run for %u ms: if this lasts, the service manager starts the "
-                "node anew; see the load of its CPU (workers.cpus)",
+                "worker %u has not run for %u ms: if this persists, the service manager will "
+                "restart the node; check the load on its CPU (workers.cpus)",
                 i, (unsigned)(r->sign_every_ns / 1000000u));
         run = !stalled;
     }

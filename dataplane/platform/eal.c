@@ -102,8 +102,7 @@ static int check_memory(const struct sl_eal_config *config)
     uint64_t available = sl_kernel_file_number("", "/proc/meminfo", "MemAvailable:") / 1024;
     if (config->memory_mb <= available)
         return 0;
-    SL_LOG(SL_LOG_ERROR,
-           "eal.memory: %u MB are more than the %llu MB that this machine has available; lower it",
+    SL_LOG(SL_LOG_ERROR, "eal.memory: %u MB exceeds the %llu MB available on this host; lower it",
            config->memory_mb, (unsigned long long)available);
     return -ENOMEM;
 }
@@ -122,13 +121,14 @@ static int choose_page_type(const struct sl_eal_config *config)
     if (config->huge == SL_HUGE_AUTO && check_memory(config) != 0)
         return -ENOMEM;
     if (config->huge == SL_HUGE_AUTO) {
-        SL_LOG(SL_LOG_NOTICE, "no %u MB of free huge pages: packet memory is in ordinary pages",
+        SL_LOG(SL_LOG_NOTICE,
+               "fewer than %u MB of hugepages are free: packet memory is in ordinary pages",
                config->memory_mb);
         return 0;
     }
     SL_LOG(SL_LOG_ERROR,
-           "huge pages: %u MB are not free, or this process's cgroup forbids them; reserve or "
-           "allow them (`starling doctor` says how), lower eal.memory or set eal.hugepages = auto",
+           "cannot allocate %u MB of hugepages; reserve them or raise the cgroup limit (see "
+           "`starling doctor`), lower eal.memory or set eal.hugepages = auto",
            config->memory_mb);
     return -ENOMEM;
 }

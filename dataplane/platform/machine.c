@@ -170,8 +170,8 @@ bool sl_shared_subnet_breaks(const char *root, const struct sl_config *c, char *
     const bool arp_flux = read_ipv4_sysctl(root, &a, "arp_ignore") == 0 ||
                           read_ipv4_sysctl(root, &b, "arp_ignore") == 0;
     snprintf(errbuf, errbuf_size,
-             "%s and %s are in one subnet, so the kernel may lose the frames of one plane; give "
-             "each plane a subnet of its own, or run `sysctl%s%s`",
+             "%s and %s are in the same subnet, so the kernel may drop the packets of one plane; "
+             "use a separate subnet for each plane, or run `sysctl%s%s`",
              a.interface, b.interface, filters ? " net.ipv4.conf.all.rp_filter=2" : "",
              arp_flux ? " net.ipv4.conf.all.arp_ignore=1" : "");
     return filters || arp_flux;
@@ -188,7 +188,7 @@ struct page {
     uint8_t time[72];
     uint64_t generation; /* changes on restore; newer hypervisors only */
 };
-_Static_assert(offsetof(struct page, generation) == 104, "as the kernel has it");
+_Static_assert(offsetof(struct page, generation) == 104, "layout must match the kernel ABI");
 
 #define MAGIC 0x4b4c4356u
 

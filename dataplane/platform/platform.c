@@ -47,7 +47,7 @@ static int platform_check_address(const struct sl_options *o)
         return platform_check_host(o);
     sl_options_where(o, "port", strchr(address, ':') != NULL ? "address6" : "address", where,
                      sizeof(where));
-    SL_LOG(SL_LOG_ERROR, "%s: port %s: the kernel has %s, too; %s", where, o->port.text, address,
+    SL_LOG(SL_LOG_ERROR, "%s: port %s: the kernel has %s as well; %s", where, o->port.text, address,
            o->bfd.bfdd[0] != '\0' ? "give the node another free address of that network, because "
                                     "the router needs this one"
                                   : SL_OWN_ADDRESS);
@@ -67,7 +67,7 @@ static int platform_check_memif(const struct sl_options *o)
     }
     if (!sl_memif_is_server(&o->port) || sl_socket_file_clear(o->port.device, errbuf) == 0)
         return 0;
-    SL_LOG(SL_LOG_ERROR, "port %s: %s: %s; clear the path, or name another socket on both ends",
+    SL_LOG(SL_LOG_ERROR, "port %s: %s: %s; clear the path, or use a different socket on both ends",
            o->port.text, o->port.device, errbuf);
     return -EADDRINUSE;
 }
@@ -77,11 +77,10 @@ static int remove_stale_xdp_program(const struct sl_options *o)
 {
     int rc = sl_xdp_program_remove_left(o->port.device);
     if (rc != 0)
-        SL_LOG(
-            SL_LOG_ERROR,
-            "port %s: cannot take off the XDP program that an earlier node left: %s; run `ip link "
-            "set dev %s xdp off` as root",
-            o->port.text, strerror(-rc), o->port.device);
+        SL_LOG(SL_LOG_ERROR,
+               "port %s: cannot detach the XDP program of a previous node: %s; run `ip link set "
+               "dev %s xdp off` as root",
+               o->port.text, strerror(-rc), o->port.device);
     return rc;
 }
 
@@ -93,7 +92,7 @@ static int platform_check_device(const struct sl_options *o)
     if (rc == 0 && !is_missing)
         return 0;
     if (rc == 0)
-        snprintf(errbuf, sizeof(errbuf), "port %s: this machine does not have its address",
+        snprintf(errbuf, sizeof(errbuf), "port %s: its address is not configured on this host",
                  o->port.text);
     sl_options_where(o, "port", "device", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
@@ -152,8 +151,8 @@ static int platform_check_memory(struct sl_platform *all, uint32_t count)
     char where[SL_OPTIONS_WHY];
     sl_options_where(o, "eal", "memory", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR,
-           "%s: %u MB are too few for %u members and %u queues of packets of %u bytes; set "
-           "memory = %uMiB or more",
+           "%s: %u MB is not enough for %u members and %u queues with %u-byte packets; set memory "
+           "= %uMiB or more",
            where, o->memory_mb, o->config.max_members, count * all->workers, o->port.packet_bytes,
            all->needed_mb);
     return -ENOMEM;
@@ -314,7 +313,7 @@ static int platform_check_mtu(const struct sl_platform *s, const struct sl_optio
     if (o->config.frame_bytes + headers <= s->port.mtu)
         return 0;
     SL_LOG(SL_LOG_ERROR,
-           "port %s: MTU %u is too small for frames of %u bytes; set max_udp_payload = %u",
+           "port %s: MTU %u is too small for a UDP payload of %u bytes; set max_udp_payload = %u",
            o->port.text, s->port.mtu, o->config.frame_bytes, s->port.mtu - headers);
     return -EMSGSIZE;
 }

@@ -185,8 +185,8 @@ static void log_address(const struct sl_port_mgr *k, const char *more)
     const struct sl_config *c = &o->config;
     const bool has_v4 = sl_endpoint_is_set(&c->v4), has_v6 = sl_endpoint_is_set(&c->v6);
     SL_LOG(k->tries <= TRIES_SHOWN ? SL_LOG_NOTICE : SL_LOG_INFO,
-           "port %s: %sthe node is at this machine's address %s%s%s now, because %s%s",
-           o->port.text, k->tries > 0 ? "no member has answered at the last address; " : "",
+           "port %s: %susing this host's address %s%s%s, because %s%s", o->port.text,
+           k->tries > 0 ? "no member replied to the previous address; " : "",
            has_v4 ? sl_endpoint_text(&c->v4).text : "", has_v4 && has_v6 ? " and " : "",
            has_v6 ? sl_endpoint_text(&c->v6).text : "",
            o->finds_address ? o->address_reason : "it is configured", more);
@@ -357,7 +357,8 @@ static int reattach_port(struct sl_port_mgr *k, struct sl_joiner *joiner)
     sl_runtime_use_port(k->runtime, k->options->plane, &k->platform->port, &k->platform->net);
     if (k->runtime->capture != NULL &&
         sl_capture_attach(k->runtime->capture, k->options->plane, k->own->port) != 0)
-        SL_LOG(SL_LOG_WARNING, "port %s: no memory to capture its packets; capture them anew",
+        SL_LOG(SL_LOG_WARNING,
+               "port %s: out of memory while resuming the packet capture; restart the capture",
                spec->text);
     const int rc = start_watching(k);
     if (rc != 0)
@@ -365,10 +366,9 @@ static int reattach_port(struct sl_port_mgr *k, struct sl_joiner *joiner)
     if (spec->kind == SL_PORT_UDP)
         advertise_new_address(k, joiner);
     else if (spec->kind == SL_PORT_MEMIF)
-        SL_LOG(SL_LOG_NOTICE, "port %s: opened again, because there is a server at its socket",
-               spec->text);
+        SL_LOG(SL_LOG_NOTICE, "port %s: reopened, because its server is available", spec->text);
     else
-        SL_LOG(SL_LOG_NOTICE, "port %s: opened again, on interface %s with index %u", spec->text,
+        SL_LOG(SL_LOG_NOTICE, "port %s: reopened on interface %s with index %u", spec->text,
                spec->device, k->watch.index);
     return sl_runtime_launch(k->runtime);
 }
@@ -389,7 +389,7 @@ static int reopen_if_needed(struct sl_port_mgr *k, struct sl_joiner *joiner)
     if (!should_reopen(k))
         return 0;
     const char *reason = is_xdp_program_missing(k) ? "its XDP program was removed"
-                                                   : "its device or its server is new";
+                                                   : "its device or server was recreated";
     if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->own->port->is_lost) {
         reason = "its server has refused this node";
         sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
@@ -397,8 +397,8 @@ static int reopen_if_needed(struct sl_port_mgr *k, struct sl_joiner *joiner)
     }
     if (needs_restart(&k->options->port)) {
         SL_LOG(SL_LOG_ERROR,
-               "port %s: %s, and only a start can open it: this node ends; start it again, as "
-               "systemd does",
+               "port %s: %s, and reopening it requires a restart; exiting so that the service "
+               "manager can restart the node",
                k->options->port.text, reason);
         return -ENODEV;
     }
@@ -576,8 +576,8 @@ static void disable_gro(struct sl_port_mgr *k)
              k->watch.name);
     if (result == 1)
         SL_LOG(SL_LOG_NOTICE,
-               "port %s: %s merged UDP frames, as for a host that forwards them; this is switched "
-               "off now (rx-udp-gro-forwarding, rx-gro-list), because the node needs each frame",
+               "port %s: disabled UDP GRO on %s (rx-udp-gro-forwarding, rx-gro-list), because the "
+               "node cannot process coalesced packets",
                spec->text, k->watch.name);
     else if (result == -EPERM)
         sl_alarms_raise(

@@ -357,10 +357,9 @@ int sl_sandbox_prepare(struct sl_sandbox *s, const struct sl_options *o)
     if (o->user[0] == '\0' || find_user(s, o->user))
         return 0;
     sl_options_where(o, "security", "user", where, sizeof(where));
-    SL_LOG(
-        SL_LOG_ERROR,
-        "%s: no user '%s' on this machine; make it (useradd --system), or change [security] user",
-        where, o->user);
+    SL_LOG(SL_LOG_ERROR,
+           "%s: no user '%s' on this host; create it (useradd --system), or change [security] user",
+           where, o->user);
     return -EINVAL;
 }
 
@@ -411,7 +410,7 @@ static void warn_on_failure(const char *what, int rc)
 {
     if (rc != 0)
         SL_LOG(SL_LOG_WARNING,
-               "sandbox: cannot limit %s: %s; the node runs on without this limit, see SANDBOX in "
+               "sandbox: cannot limit %s: %s; continuing without this limit, see SANDBOX in "
                "starlingd(8)",
                what, strerror(-rc));
 }
@@ -429,11 +428,12 @@ int sl_sandbox_enter(const struct sl_sandbox *s, const struct sl_options *o,
     const unsigned ports =
         1u << o->port.kind | (sl_options_has_planes(o) ? 1u << o->second.port.kind : 0);
     if (!o->sandbox) {
-        SL_LOG(SL_LOG_WARNING, "security.sandbox = no: the node keeps all rights of its start");
+        SL_LOG(SL_LOG_WARNING,
+               "security.sandbox = no: the node keeps all of its startup privileges");
         return 0;
     }
     if (SL_SANITIZED) {
-        SL_LOG(SL_LOG_NOTICE, "no sandbox: this build's sanitizer makes calls that it forbids");
+        SL_LOG(SL_LOG_NOTICE, "no sandbox: it is incompatible with this build's sanitizer");
         return 0;
     }
     const int rc = become_user(s);
@@ -442,7 +442,7 @@ int sl_sandbox_enter(const struct sl_sandbox *s, const struct sl_options *o,
         SL_LOG(is_fatal ? SL_LOG_ERROR : SL_LOG_WARNING,
                "sandbox: cannot become user %u: %s; the node %s; start it as that user, or with "
                "CAP_SETUID and CAP_SETGID",
-               s->user, strerror(-rc), is_fatal ? "ends" : "stays root");
+               s->user, strerror(-rc), is_fatal ? "exits" : "stays root");
     if (is_fatal)
         return rc;
     warn_on_failure("capabilities", sl_capabilities_keep(required_capabilities(o), reclaim));

@@ -138,8 +138,8 @@ TEST_F(OwnAddress, IgnoresVipThatIsListedAsSeed)
     address(2, "add 10.77.0.100/32");
     first.start(seeds("10.77.0.100,10.77.0.1"));
     holder.start(seeds("10.77.0.100,10.77.0.1"));
-    EXPECT_TRUE(holder.logs(
-        "address 10.77.0.2:7947 now, because it is the source address of the route to"));
+    EXPECT_TRUE(
+        holder.logs("address 10.77.0.2:7947, because it is the source address of the route to"));
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
 }
 
@@ -166,7 +166,7 @@ TEST_F(OwnAddress, IsSourceOfRouteToResponsiveSeed)
         node->start(seeds("10.66.0.9,10.77.0.1"));
     }
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
-    EXPECT_TRUE(second.logs("10.77.0.2:7947 now, because members have replied to that address"));
+    EXPECT_TRUE(second.logs("10.77.0.2:7947, because members have replied to that address"));
 }
 
 TEST_F(OwnAddress, IsFoundByProbingIfSeedNameResolvesToLoopback)

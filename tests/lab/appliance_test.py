@@ -141,7 +141,7 @@ class Appliance(unittest.TestCase):
         self.start(1, f"memif:{self.path}/memif,role=server")
         self.spawn(2, f"memif:{self.path}/memif,id=3")
         wait_for("the causes are named", lambda: "the same id and secret, at least as many queues" in self.log(2))
-        self.assertNotIn("server is new", self.log(2))
+        self.assertNotIn("server was recreated", self.log(2))
 
     def test_memif_client_reports_missing_server(self):
         self.assertEqual(self.spawn(1, f"memif:{self.path}/memif").wait(AWAIT_SECONDS), 1)

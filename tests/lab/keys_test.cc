@@ -450,7 +450,7 @@ TEST_F(Keys, WrongKeyIsolatesNodeUntilCorrected)
     ASSERT_NO_FATAL_FAILURE(start(3, 3));
     install_keys(2, new_key.line);
     EXPECT_FALSE(is_safe(n(2), old_key.id)) << "its file has other keys";
-    EXPECT_TRUE(n(2).logs("this node seals with " + new_key.id));
+    EXPECT_TRUE(n(2).logs("this node encrypts with " + new_key.id));
     EXPECT_FALSE(is_safe(n(2), new_key.id)) << "the others cannot read it";
     EXPECT_TRUE(n(2).await_output({"info"}, "still have key " + new_key.id));
     EXPECT_TRUE(waits_for(n(1), "n2 dead"));

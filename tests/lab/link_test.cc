@@ -202,7 +202,7 @@ TEST_F(Link, AfXdpExitsForRestartIfInterfaceIsRecreated)
         EXPECT_TRUE(await_link(*cluster[1], "gone"));
         net().bash("lab_plug 2 1500");
         EXPECT_EQ(cluster[1]->process().wait_exit(), 1);
-        EXPECT_TRUE(cluster[1]->logs("only a start can open it"));
+        EXPECT_TRUE(cluster[1]->logs("reopening it requires a restart"));
         cluster[1]->start(flags);
         ASSERT_TRUE(formed(cluster));
         expect_clean_ends(cluster);
@@ -271,7 +271,7 @@ TEST_F(Link, NodeIsReachableAfterMacChange)
     ASSERT_TRUE(formed(cluster));
     ip("link set eth0 promisc off address 02:aa:00:00:00:02");
     ASSERT_TRUE(await("n2 opens its port again", [&] {
-        return cluster[1]->process().err().find("opened again") != std::string::npos;
+        return cluster[1]->process().err().find(": reopened") != std::string::npos;
     }));
     EXPECT_TRUE(formed(cluster));
     long long before = cluster[1]->pings_answered();
@@ -301,7 +301,7 @@ TEST_F(Link, UdpGroIsKeptDisabled)
     EXPECT_TRUE(await("it is off", [&] { return merges("off"); }));
     merge();
     EXPECT_TRUE(await("it is off again", [&] { return merges("off"); }));
-    EXPECT_NE(node.process().err().find("merged UDP frames"), std::string::npos);
+    EXPECT_NE(node.process().err().find("disabled UDP GRO"), std::string::npos);
 }
 
 /* This happens when VPP restarts. The client needs the server's socket only at startup. */

@@ -61,7 +61,8 @@ TEST_F(Machine, NodeWaitsForAddressAndFollowsChanges)
     first.start(ANY_ADDRESS);
     late.start(ANY_ADDRESS);
     EXPECT_TRUE(await("it says that it waits", [&] {
-        return late.process().err().find("does not have a routable address") != std::string::npos;
+        return late.process().err().find("waiting for this host to have a routable address") !=
+               std::string::npos;
     }));
     address(2, "add 10.77.0.2/24");
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
@@ -109,7 +110,7 @@ TEST_F(Machine, MissingInterfaceIsLogged)
 {
     Node node(net(), 1, "udp");
     node.start({"--port.address=", "--port.device=upd"});
-    EXPECT_TRUE(node.logs("does not have an interface 'upd'"));
+    EXPECT_TRUE(node.logs("waiting for this host to have an interface 'upd'"));
 }
 
 /* A socket that stays bound to the old interface receives nothing. */
@@ -246,7 +247,7 @@ TEST_F(Machine, NodeWaitsIfOnlyContainerBridgeHasAddress)
     net().bash("ip -n \"${LAB}2\" link add docker0 up type bridge\n"
                "ip -n \"${LAB}2\" address add 172.17.0.1/16 dev docker0");
     node.start({"--port.address=", "--port.device=udp"});
-    EXPECT_TRUE(node.logs("does not have a routable address"));
+    EXPECT_TRUE(node.logs("waiting for this host to have a routable address"));
 }
 
 /* On-link members can still reach the node. */

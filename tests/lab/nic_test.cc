@@ -257,7 +257,7 @@ TEST_F(Nic, ExitRestoresMtuGroAndPromiscuousMode)
         const std::string before = shell(settings);
         Node node(net(), 1);
         node.start({"--port.mtu=1600"});
-        ASSERT_TRUE(node.logs("merged UDP frames"));
+        ASSERT_TRUE(node.logs("disabled UDP GRO"));
         node.process().signal(mode == "on" ? SIGINT : SIGTERM);
         node.expect_clean_end();
         EXPECT_EQ(shell(settings), before);

@@ -119,7 +119,7 @@ TEST_F(Operator, SighupAppliesOptionsAndListsThoseNeedingRestart)
     EXPECT_TRUE(node.logs("applied: log.level; needs a restart: cluster.profile"));
     std::ofstream(node.config) << text << "[log]\nlevel = shrill\n";
     node.process().signal(SIGHUP);
-    EXPECT_TRUE(node.logs("reload: nothing is changed: "));
+    EXPECT_TRUE(node.logs("reload: no changes applied: "));
     EXPECT_EQ(node.phase(), "member");
     node.process().signal(SIGTERM);
     node.expect_clean_end();
@@ -160,7 +160,7 @@ TEST_F(Operator, DoctorListsIndirectlyReachableMembers)
     EXPECT_EQ(doctor().find("error: "), std::string::npos) << doctor();
     net().block("10.77.0.1", "10.77.0.2");
     EXPECT_TRUE(await("the doctor names n2", [&] {
-        return doctor().find("although others do: n2 (10.77.0.2)") != std::string::npos;
+        return doctor().find("although others can: n2 (10.77.0.2)") != std::string::npos;
     }));
     EXPECT_EQ(cluster[0]->status_of("n2"), "unreachable");
     EXPECT_EQ(cluster[0]->status_of("n3"), "alive");

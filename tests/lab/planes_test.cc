@@ -127,12 +127,12 @@ TEST_F(Planes, DoctorDetectsBothPlanesRoutedOverOneInterface)
     add("udp", "udp").start(relaxed_timing);
     n1.start({relaxed_timing[0], "--port.b.device=udp"});
     ASSERT_TRUE(formed(cluster));
-    EXPECT_FALSE(doctor_says("in both planes"));
+    EXPECT_FALSE(doctor_says("on both planes"));
     net().bash("ip -n \"${LAB}1\" route add 10.79.0.2 via 10.77.0.2");
-    EXPECT_TRUE(doctor_says("frames to member 'n2' leave by eth0 in both planes"));
+    EXPECT_TRUE(doctor_says("packets to member 'n2' leave through eth0 on both planes"));
     net().bash("ip -n \"${LAB}1\" route add 10.79.0.0/24 dev eth1 table 7"
                "; ip -n \"${LAB}1\" rule add from 10.79.0.1 table 7");
-    EXPECT_FALSE(doctor_says("in both planes"));
+    EXPECT_FALSE(doctor_says("on both planes"));
 }
 
 TEST_F(Planes, DoctorDetectsArpFlux)
@@ -234,13 +234,13 @@ TEST_F(Planes, SharedSubnetWarnsUntilSysctlsAreSet)
     const std::string sysctl = "ip netns exec \"${LAB}1\" sysctl -q net.ipv4.conf.all.";
     const auto finding = [&] {
         return net().bash("ip netns exec \"${LAB}1\" " SL_CLI_PROGRAM " --socket " + n1.socket +
-                          " doctor | grep -o 'are in one subnet' || true");
+                          " doctor | grep -o 'are in the same subnet' || true");
     };
     net().bash("sed -i 's/10.79.0.1.24/10.77.0.101\\/24/' " + n1.config +
                "; ip -n \"${LAB}1\" address add 10.77.0.101/24 dev eth1; " + sysctl +
                "rp_filter=1");
     n1.start();
-    EXPECT_TRUE(n1.logs("eth0 and eth1 are in one subnet"));
+    EXPECT_TRUE(n1.logs("eth0 and eth1 are in the same subnet"));
     EXPECT_TRUE(n1.logs("`sysctl net.ipv4.conf.all.rp_filter=2"));
     ASSERT_TRUE(formed(cluster));
     EXPECT_NE(finding(), "");

@@ -176,7 +176,7 @@ TEST_F(Sandbox, KeyFileInRootOnlyDirectoryIsReloaded)
     ASSERT_TRUE(starts({"--security.key_file=" + keys, "--security.user=54321"}));
     run({SL_CLI_PROGRAM, "keygen", root_only_dir + "/next"});
     std::filesystem::rename(root_only_dir + "/next", keys);
-    EXPECT_TRUE(node->logs("has changed: this node seals with"));
+    EXPECT_TRUE(node->logs("has changed: this node encrypts with"));
 }
 
 TEST_F(Sandbox, KeyFileReadableByNogroupIsRejected)
@@ -226,7 +226,7 @@ TEST_F(Sandbox, NodeSurvivesHungBrokerAndExitsIfItDies)
     kill(broker, SIGKILL);
     reload();
     EXPECT_EQ(node->process().wait_exit(), 1);
-    EXPECT_TRUE(node->logs("starling-broker has ended"));
+    EXPECT_TRUE(node->logs("starling-broker exited unexpectedly"));
 }
 
 TEST_F(Sandbox, RecreatedControlSocketDoesNotMakeDaemonUserAdmin)

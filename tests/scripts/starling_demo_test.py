@@ -133,7 +133,7 @@ class GettingStarted(unittest.TestCase):
                 ("", "--control.admin_group=no-such-group", "no group"),
                 ("", "--control.socket=/no/such/socket", "cannot create its directory"),
                 ("", f"--control.socket={self.home}/conf", "not a socket"),
-                ("", "--max_members=1000000 --memory=64MiB", "too few")):
+                ("", "--max_members=1000000 --memory=64MiB", "is not enough")):
             with self.subTest(more + flags):
                 status, output = self.check(more, flags)
                 self.assertEqual(status, 2, output)

@@ -184,7 +184,7 @@ static void open_source(struct sl_authority_mgr *k)
                                           : "check the limits on memory and open files",
                         "cannot read the policy store: %s", strerror(-error));
     else
-        SL_LOG(SL_LOG_INFO, "reads the authority's facts from %s", k->store->place);
+        SL_LOG(SL_LOG_INFO, "reading policy records from %s", k->store->place);
 }
 
 static void close_source(struct sl_authority_mgr *k)
@@ -272,9 +272,10 @@ int sl_policy_saver_open(struct sl_policy_saver *s, const char *path, struct sl_
     *s = (struct sl_policy_saver){.mgr = mgr, .path = path, .fd = sl_saved_file_open(path)};
     int bad = s->fd < 0 ? 0 : sl_saved_policies_read(s->fd, mgr->store, on_cached_policy, mgr);
     if (bad > 0)
-        SL_LOG(SL_LOG_WARNING,
-               "%s: %d lines have no effect, because this cluster's authority signed no such facts",
-               path, bad);
+        SL_LOG(
+            SL_LOG_WARNING,
+            "%s: ignored %d lines that are not policy records signed by this cluster's authority",
+            path, bad);
     update_save_alarm(s, s->fd < 0 ? s->fd : bad < 0 ? bad : 0);
     s->disk = (struct sl_disk_thread){.job = write_file, .context = s, .wake = &mgr->loop->wake};
     return s->fd < 0 ? 0 : sl_disk_thread_open(&s->disk);

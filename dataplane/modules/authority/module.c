@@ -39,7 +39,7 @@ static int load_key(struct sl_daemon *d)
                                                         &authority, errbuf, sizeof(errbuf))
                                    : -EIO;
     if (error != 0) {
-        SL_LOG(SL_LOG_ERROR, "%s", error == -EIO ? "libsodium does not start" : errbuf);
+        SL_LOG(SL_LOG_ERROR, "%s", error == -EIO ? "cannot initialize libsodium" : errbuf);
         return error;
     }
     o->store.authority = sl_credential_authority(&authority);
@@ -166,11 +166,10 @@ static void exit_if_revoked(struct sl_daemon *d)
     else if (revoked_until_ns == 0)
         revoked_until_ns = now_ns + (is_new ? STARTUP_EXIT_DELAY_NS : EXIT_DELAY_NS);
     else if (now_ns > revoked_until_ns) {
-        sl_log_event_line(
-            SL_LOG_ERROR, &event,
-            "the authority has revoked node '%s': it ends (authority.on_revoked); start it "
-            "again after `starling unrevoke %s`",
-            d->options->config.name, d->options->config.name);
+        sl_log_event_line(SL_LOG_ERROR, &event,
+                          "the authority has revoked node '%s': exiting (authority.on_revoked); "
+                          "restart it after `starling unrevoke %s`",
+                          d->options->config.name, d->options->config.name);
         d->status = SL_EXIT_REVOKED;
         d->has_ended = true;
     }

@@ -203,8 +203,7 @@ int sl_bfd_password_read(const struct sl_options_bfd *options, struct sl_bfd_aut
         *out = auth;
     else
         SL_LOG(SL_LOG_ERROR,
-               "bfd.password_file: %s: %s; its first line must be the neighbors' password, of 1 to "
-               "%d bytes",
+               "bfd.password_file: %s: %s; the first line must be a password of 1 to %d bytes",
                options->password_file, strerror(-error), SL_BFD_KEY_BYTES_MAX);
     explicit_bzero(&auth, sizeof(auth));
     return error;
@@ -300,7 +299,7 @@ static int set_static_session(struct sl_bfd_mgr *k, uint32_t i)
                       &config.path);
     int error = sl_bfd_providers_set(&k->judges, &config);
     if (error != 0)
-        SL_LOG(SL_LOG_ERROR, "BFD session %u does not start: %s", i + 1, strerror(-error));
+        SL_LOG(SL_LOG_ERROR, "cannot start BFD session %u: %s", i + 1, strerror(-error));
     return error;
 }
 

@@ -3,7 +3,8 @@
 
 #include "dataplane/modules/bfd/bfd_speaker.h"
 
-_Static_assert(sizeof(struct sl_bfd_notices) <= SL_COMMAND_BYTES_MAX, "a command carries them");
+_Static_assert(sizeof(struct sl_bfd_notices) <= SL_COMMAND_BYTES_MAX,
+               "a batch must fit in a command");
 
 static int emit_events(struct sl_engine *engine, uint64_t now_ns, const void *arguments,
                        uint32_t bytes)

@@ -10,7 +10,7 @@
 
 static int log_no_memory(uint32_t capacity)
 {
-    SL_LOG(SL_LOG_ERROR, "no memory for %u BFD sessions", capacity);
+    SL_LOG(SL_LOG_ERROR, "cannot allocate memory for %u BFD sessions", capacity);
     return -ENOMEM;
 }
 

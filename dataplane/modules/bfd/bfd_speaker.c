@@ -407,7 +407,7 @@ void sl_bfd_speaker_input(struct sl_bfd_speaker *s, const struct sl_net_bfd_rx *
 {
     _Static_assert(SL_DROP_BFD_ECHO_STALE - SL_DROP_BFD_VERSION ==
                        SL_BFD_DROP_ECHO_OLD - SL_BFD_DROP_VERSION,
-                   "a drop reason for each reason of the table, in its order");
+                   "the BFD drop counters must match enum sl_bfd_drop");
     advance_time(s, now_ns);
     enum sl_bfd_drop drop = receive_packet(s, rx);
     if (drop != SL_BFD_TAKEN)

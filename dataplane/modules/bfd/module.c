@@ -115,7 +115,7 @@ static void reload_options(struct sl_reload *r)
     }
     if (is_new && sl_bfd_mgr_reload(&sl_daemon_bfd, &r->options->bfd, &r->fresh->bfd) != 0)
         snprintf(r->result.error, sizeof(r->result.error),
-                 "the password of [bfd] is not applied; see bfd.password_file, then reload again");
+                 "the BFD password was not applied; check bfd.password_file, then reload again");
     sl_reload_continue(r);
 }
 

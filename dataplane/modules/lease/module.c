@@ -25,8 +25,8 @@ static int check_interfaces(struct sl_daemon *d)
             continue;
         if (g->interface[0] != '\0' && if_nametoindex(g->interface) == 0)
             SL_LOG(SL_LOG_WARNING,
-                   "[vip %s]: this node cannot hold the group until the machine has an "
-                   "interface '%s'; see `ip link`",
+                   "[vip %s]: this node cannot own the group until the host has an interface '%s'; "
+                   "see `ip link`",
                    o->leases[i].name, g->interface);
     }
     return 0;
@@ -118,12 +118,12 @@ static const char *voter_change_advice(int refusal)
 {
     if (refusal == -EINVAL)
         return "add or remove one name, and raise voters_version by 1; restart a node that has "
-               "missed a list";
+               "skipped a version";
     if (refusal == -EHOSTUNREACH)
-        return "too few of them answer; start the new witness with this list, wait 4 s, and reload "
-               "again. Remove only a witness that no majority needs";
-    return "all candidates and most witnesses must have had the present list for 4 s; reload these "
-           "first, and then this node again";
+        return "too few of them respond; start the new voter with this list, wait 4 s, and reload "
+               "again. Remove a voter only if a majority remains without it";
+    return "all candidates and a majority of voters must have had the current list for 4 s; reload "
+           "them first, then reload this node again";
 }
 
 static void on_voters_applied(void *context, uint64_t token, int result)
@@ -138,7 +138,7 @@ static void on_voters_applied(void *context, uint64_t token, int result)
         mgr.witnesses = r->fresh->ownership.voters;
         sl_reload_name_key(r->result.taken, "failover", "voters");
     } else {
-        snprintf(r->result.error, sizeof(r->result.error), "the witnesses are not applied: %s",
+        snprintf(r->result.error, sizeof(r->result.error), "the voters were not applied: %s",
                  voter_change_advice(result));
         SL_LOG(SL_LOG_WARNING, "reload: %s", r->result.error);
     }

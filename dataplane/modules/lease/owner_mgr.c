@@ -217,8 +217,8 @@ static void report_restorations(struct sl_owner_mgr *k)
         k->commands++;
         k->restorations[i] = count;
         SL_LOG(SL_LOG_WARNING,
-               "group '%s': its address was removed from %s, and is put back; if this repeats, "
-               "find the program that removes it",
+               "group '%s': its address was removed from %s and has been restored; if this "
+               "repeats, find the program that removes it",
                k->options->leases[i].name, k->options->groups[i].interface);
     }
 }
@@ -252,7 +252,7 @@ static void remove_old_fence(const struct sl_options *o)
     struct sl_process_name holder;
     if (sl_fence_has_mark(sl_vip_proc_mark(o)) && !sl_address_lock_has_fence(&holder) &&
         sl_fence_sweep(NULL, 0) > 0)
-        SL_LOG(SL_LOG_NOTICE, "no group needs the fence any more: it is removed from the kernel");
+        SL_LOG(SL_LOG_NOTICE, "removed the fence from the kernel, because no group needs it");
 }
 
 /* A second instance must fail before its VIP process can disturb the running node. */
@@ -329,7 +329,7 @@ void sl_owner_mgr_close(struct sl_owner_mgr *k)
 /* ---- the control socket ---- */
 
 _Static_assert(SL_NODE_CANDIDATES_BYTES >= SL_OWNER_CANDIDATES_MAX * (SL_NAME_BYTES_MAX + 1),
-               "room for all candidates");
+               "the buffer must hold all candidate names");
 
 static bool is_voter(const struct sl_owner_mgr *k)
 {

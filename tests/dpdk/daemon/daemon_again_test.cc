@@ -31,7 +31,7 @@ TEST_F(DaemonRestart, DrainStateSurvivesCrashAndShutdown)
     EXPECT_EQ(run_cli("drain"), "State: draining\n");
     for (int signal : {SIGKILL, SIGTERM}) {
         restart(signal);
-        EXPECT_NE(log_text.find("announces draining, as before its restart"), log_text.npos)
+        EXPECT_NE(log_text.find("starts in the draining state"), log_text.npos)
             << log_text;
         EXPECT_EQ(run_cli("health"), "State: draining\n");
     }

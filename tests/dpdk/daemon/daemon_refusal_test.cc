@@ -23,8 +23,8 @@ TEST_F(Daemon, InsufficientMemoryExitsWith1)
 TEST_F(Daemon, PayloadAboveMtuErrorShowsMaximum)
 {
     start({"--protocol.max_udp_payload=8000"});
-    EXPECT_TRUE(
-        wait_for_log("MTU 1500 is too small for frames of 8000 bytes; set max_udp_payload = 1472"))
+    EXPECT_TRUE(wait_for_log(
+        "MTU 1500 is too small for a UDP payload of 8000 bytes; set max_udp_payload = 1472"))
         << log_text;
     EXPECT_EQ(wait_for_exit(), 1);
 }
@@ -44,7 +44,8 @@ TEST_F(Daemon, OutputErrorExitsWith1)
         FILE *pipe = popen(command.c_str(), "r");
         char line[512] = "";
         EXPECT_NE(fgets(line, sizeof(line), pipe), nullptr) << flag;
-        EXPECT_NE(std::string(line).find("cannot write the answer"), std::string::npos) << line;
+        EXPECT_NE(std::string(line).find("cannot write to standard output"), std::string::npos)
+            << line;
         EXPECT_EQ(WEXITSTATUS(pclose(pipe)), 1) << flag;
     }
 }

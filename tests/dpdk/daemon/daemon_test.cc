@@ -105,7 +105,7 @@ TEST_F(Daemon, SighupWithInvalidConfigLogsLocation)
     std::ofstream(directory + "/conf", std::ios::app) << "[log]\nlevel = loud\n";
     kill(child, SIGHUP);
     ASSERT_TRUE(wait_for_log("[log] level = loud")) << log_text;
-    EXPECT_NE(log_text.find("reload: nothing is changed: " + directory + "/conf:"),
+    EXPECT_NE(log_text.find("reload: no changes applied: " + directory + "/conf:"),
               std::string::npos)
         << log_text;
     kill(child, SIGTERM);

@@ -136,7 +136,7 @@ TEST_F(Reload, RejectedTagsAreRetriedOnNextReload)
     engine_result = -EAGAIN;
     run_reload();
     EXPECT_STREQ(options->tags, "role=cache");
-    EXPECT_TRUE(logged("the tags are not applied"));
+    EXPECT_TRUE(logged("cannot apply the tags"));
     EXPECT_TRUE(logged("applied: nothing"));
     engine_result = 0;
     run_reload();

@@ -146,8 +146,8 @@ TEST_F(AttachPort, ErrorNamesInvalidOption)
         {"workers", [&] { options[0].workers = 0; }},
         {"workers", [&] { options[0].workers = 33; }},
         {"packets is NULL", [&] { options[0].packets = nullptr; }},
-        {"no room for a frame", [&] { node[0].max_udp_payload = 8000; }},
-        {"no room for a frame", [&] { options[0].packets = small.get(); }},
+        {"data room is too small", [&] { node[0].max_udp_payload = 8000; }},
+        {"data room is too small", [&] { options[0].packets = small.get(); }},
         {"the port's MTU", [&] { node[0].max_udp_payload = 1473; }},
         {"the port's MTU",
          [&] {
@@ -163,8 +163,8 @@ TEST_F(AttachPort, ErrorNamesInvalidOption)
              node[0].v6 = frames::endpoint(MY_V6, 1);
              options[0].v6.prefix_bits = 64;
          }},
-        {"vlan_id is more", [&] { options[0].vlan_id = 4095; }},
-        {"a TX queue for each", [&] { options[0].workers = 2; }},
+        {"vlan_id must not exceed", [&] { options[0].vlan_id = 4095; }},
+        {"one TX queue per worker", [&] { options[0].workers = 2; }},
         {"FAST_FREE",
          [&] {
              options[0].packets = other.get();

@@ -142,9 +142,9 @@ TEST_F(AttachPlanes, RejectsIncompleteSecondPortOptions)
     char errbuf[SL_ERRBUF_SIZE] = "";
     second[0].route.prefix_bits = 0;
     EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -EINVAL);
-    EXPECT_STREQ(errbuf, "for options.second: options.v4.prefix_bits is not within 1 and 32");
+    EXPECT_STREQ(errbuf, "for options.second: options.v4.prefix_bits must be between 1 and 32");
     options[0].second = nullptr;
     EXPECT_EQ(sl_dpdk_attach(&options[0], &dpdk[0], errbuf), -EINVAL);
-    EXPECT_STREQ(errbuf, "options.second and options.node->second need each other");
+    EXPECT_STREQ(errbuf, "options.second and options.node->second must be set together");
 }
 } // namespace

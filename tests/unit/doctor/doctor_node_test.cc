@@ -25,7 +25,7 @@ TEST_F(Doctor, ReportsUnresolvableSeed)
 {
     configure("ring", "[join]\nseeds = 10.0.0.9, nobody.invalid\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("seed-dns"),
-              "warning: seed nobody.invalid has no address; correct the name, or see "
+              "warning: seed nobody.invalid does not resolve; correct the name, or check "
               "/etc/resolv.conf\n");
 }
 
@@ -43,7 +43,7 @@ TEST_F(Doctor, ReportsNodeProblemsBySeverity)
               "error: link-down: it is bad; do it\nwarning: seed-unreachable: it is bad; do it\n");
     d_->indirect = 2;
     snprintf(d_->indirect_names, sizeof(d_->indirect_names), "a (10.0.0.3)");
-    expect("paths", "does not reach 2 live members, although others do: a (10.0.0.3); compare");
+    expect("paths", "cannot reach 2 live members, although others can: a (10.0.0.3); check");
     d_->received = 1000000;
     d_->missed = 100;
     EXPECT_EQ(findings("rx-missed"), "");
@@ -55,7 +55,7 @@ TEST_F(Doctor, ReportsMissingSeedsUntilAnotherMemberJoins)
 {
     configure("ring", "", SL_HAS_NODE);
     d_->info.members_by_status[0] = 1;
-    expect("seeds", "join.seeds names no other");
+    expect("seeds", "join.seeds is empty");
     d_->info.members_by_status[0] = 2;
     EXPECT_EQ(findings("seeds"), "");
     d_->info.members_by_status[0] = 1;
@@ -96,8 +96,8 @@ TEST_F(Doctor, ReportsDegradedAndDownNeighbors)
     d_->neighbors.all[0] = {{1, SL_FASTPROBE_DEGRADED, 250000, 100000, 12500, 0}, 0, "n2"};
     d_->neighbors.all[1] = {{2, SL_FASTPROBE_UP, 250000, 100000, 0, 0}, 0, "n3"};
     d_->neighbors.all[2] = {{3, SL_FASTPROBE_DOWN, 0, 0, 0, 0}, 0, "n4"};
-    expect("neighbors", "n2 loses 1.25 % of the frames, and takes 0.250 ms instead of 0.100");
-    expect("neighbors", "fast neighbor n4 does not answer");
+    expect("neighbors", "n2 loses 1.25 % of packets, and its RTT is 0.250 ms instead of 0.100");
+    expect("neighbors", "fast neighbor n4 is not responding");
     EXPECT_EQ(findings("neighbors").find("n3"), std::string::npos);
 }
 
@@ -158,7 +158,7 @@ TEST_F(DoctorCommand, ReportsIndirectlyReachableMembers)
     fake_.next_stats.engine.indirect_members = 1;
     serve();
     EXPECT_EQ(run({"doctor", "--config", configuration()}), 1) << err_;
-    EXPECT_NE(out_.find("1 live member, although others do: n3 (10.0.0.3); compare"),
+    EXPECT_NE(out_.find("1 live member, although others can: n3 (10.0.0.3); check"),
               std::string::npos)
         << out_;
     EXPECT_EQ(run({"members"}), 0);

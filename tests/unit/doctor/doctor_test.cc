@@ -39,7 +39,7 @@ TEST_F(Doctor, HugePageShortageSuggestsCount)
     write_host_file("/proc/meminfo", kMemory);
     configure("ring", "[eal]\nhugepages = yes\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("hugepages"),
-              "error: eal.memory = 64MiB needs 32 huge pages of 2048 kB, and 10 are free; run "
+              "error: eal.memory = 64MiB needs 32 hugepages of 2048 kB, and 10 are free; run "
               "`sysctl vm.nr_hugepages=42`\n");
     write_host_file("/proc/meminfo", "HugePages_Free: 32\nHugepagesize: 2048 kB\n");
     EXPECT_EQ(findings("hugepages"), "");
@@ -79,7 +79,7 @@ TEST_F(Doctor, ChecksHugePageUsageOfRunningNode)
     write_host_file("/proc/7/status", "Name:\tstarlingd\nHugetlbPages:\t  131072 kB\n");
     EXPECT_EQ(findings("hugepages"), "");
     write_host_file("/proc/7/status", "Name:\tstarlingd\nHugetlbPages:\t       0 kB\n");
-    expect("hugepages", "ordinary pages");
+    expect("hugepages", "not using hugepages");
 }
 
 TEST_F(Doctor, ReportsInsufficientMemory)
@@ -87,8 +87,8 @@ TEST_F(Doctor, ReportsInsufficientMemory)
     write_host_file("/proc/meminfo", "MemAvailable: 51200 kB\n");
     configure("ring", "[eal]\nhugepages = no\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("memory"),
-              "error: eal.memory is 64MiB, but this machine has only 50 MB available; lower it, or "
-              "end other programs\n");
+              "error: eal.memory is 64MiB, but this host has only 50 MB available; lower it, or "
+              "stop other programs\n");
     write_host_file("/proc/meminfo", "MemAvailable: 65536 kB\n");
     EXPECT_EQ(findings("memory"), "");
 }
@@ -98,7 +98,7 @@ TEST_F(Doctor, ReportsLowMemlockLimit)
     write_host_file("/proc/self/limits",
                     "Max locked memory         8388608      8388608      bytes\n");
     configure("pci:0000:3b:00.0", "[eal]\nmemory = 64MiB\n", SL_HAS_NO_NODE);
-    expect("locked-memory", "may lock 8 MB of memory, and the port needs 64");
+    expect("locked-memory", "can lock only 8 MB of memory, but the port needs 64");
     d_->has |= SL_HAS_ITS_USER;
     EXPECT_EQ(findings("locked-memory"), "");
     d_->has = SL_HAS_OPTIONS | SL_HAS_NODE;
@@ -111,10 +111,10 @@ TEST_F(Doctor, ChecksCpuPresenceIsolationAndGovernor)
     write_host_file("/sys/devices/system/cpu/isolated", "2\n");
     write_host_file("/sys/devices/system/cpu/cpu3/cpufreq/scaling_governor", "powersave\n");
     configure("ring", "[workers]\ncount = 2\ncpus = 2,3,9\nidle = busy\n", SL_HAS_NO_NODE);
-    expect("cpus", "error: workers.cpus names CPUs that are not there or switched off: 9; choose "
+    expect("cpus", "error: workers.cpus lists CPUs that are missing or offline: 9; choose "
                    "from 0-3");
     expect("cpu-isolation", "CPUs 3,9; boot it with isolcpus=3,9");
-    expect("governor", "CPU 3 changes its frequency (powersave)");
+    expect("governor", "CPU 3 uses frequency scaling (powersave)");
     configure("ring", "[workers]\ncount = 1\ncpus = 2,3\n", SL_HAS_NO_NODE);
     EXPECT_EQ(findings("cpus") + findings("cpu-isolation") + findings("governor"), "");
 }
@@ -139,7 +139,7 @@ TEST_F(Doctor, ReportsCpusOnRemoteNumaNode)
         write_host_file(file, "1\n");
     for (const char *port : {"pci:0000:3b:00.0", "af_packet:eth1"}) {
         configure(port, "[workers]\ncount = 1\ncpus = 3,4\n", SL_HAS_NO_NODE);
-        expect("numa", "notice: CPUs 3 are far from the port, which is on NUMA node 1");
+        expect("numa", "notice: CPUs 3 are not local to the port, which is on NUMA node 1");
         configure(port, "[workers]\ncount = 1\ncpus = 4,7\n", SL_HAS_NO_NODE);
         EXPECT_EQ(findings("numa"), "");
     }
@@ -154,11 +154,11 @@ TEST_F(Doctor, ReportsThreadsCompetingForNodeCpus)
     thread(90, 92, "sleeper", 'S', 2);
     thread(95, 95, "elsewhere", 'R', 1);
     EXPECT_EQ(findings("cpu-contention"),
-              "warning: 1 other thread runs on CPUs that workers.cpus gives to the node: a (b) c "
+              "warning: 1 other thread runs on the CPUs in workers.cpus: a (b) c "
               "(91) on CPU 2; move them (`taskset -pc CPUS THREAD`), or isolate these CPUs\n");
     for (int id = 100; id < 150; id++)
         thread(90, id, "crowd", 'R', 2);
-    expect("cpu-contention", "warning: 51 other threads run on CPUs");
+    expect("cpu-contention", "warning: 51 other threads run on the CPUs");
     expect("cpu-contention", "or isolate these CPUs\n");
 }
 
@@ -168,10 +168,10 @@ TEST_F(Doctor, APciDeviceNeedsAnIommu)
     fs::create_directories(root_ + device);
     fs::create_symlink("../../drivers/vfio-pci", root_ + device + "driver");
     configure("pci:0000:3b:00.0", "", SL_HAS_NO_NODE);
-    expect("iommu", "error: port pci:0000:3b:00.0: vfio-pci cannot");
+    expect("iommu", "error: port pci:0000:3b:00.0: vfio-pci does not work");
     fs::remove(root_ + device + "driver");
     fs::create_symlink("../../drivers/uio_pci_generic", root_ + device + "driver");
-    expect("iommu", "notice: port pci:0000:3b:00.0: no IOMMU keeps");
+    expect("iommu", "notice: port pci:0000:3b:00.0: no IOMMU restricts");
     fs::remove(root_ + device + "driver");
     fs::create_symlink("../../drivers/vfio-pci", root_ + device + "driver");
     write_host_file("/sys/module/vfio/parameters/enable_unsafe_noiommu_mode", "Y\n");
@@ -187,9 +187,9 @@ TEST_F(Doctor, ReportsLinkDownAndSmallMtu)
     write_host_file(directory + "operstate", "down\n");
     write_host_file(directory + "mtu", "1200\n");
     configure("af_packet:eth1", "", SL_HAS_NO_NODE);
-    expect("link-state", "error: interface eth1 is switched off; run `ip link set eth1 up`");
-    expect("mtu",
-           "error: interface eth1 has MTU 1200, and frames of max_udp_payload = 1232 need 1260");
+    expect("link-state",
+           "error: interface eth1 is administratively down; run `ip link set eth1 up`");
+    expect("mtu", "error: interface eth1 has MTU 1200, but max_udp_payload = 1232 requires 1260");
     write_host_file(directory + "flags", "0x1003\n");
     expect("link-state", "error: interface eth1 has no link");
     write_host_file(directory + "operstate", "lowerlayerdown\n");
@@ -226,7 +226,7 @@ TEST_F(Doctor, ReportsSlowOrUnsynchronizedClock)
     EXPECT_EQ(findings("clock-source") + findings("clock-sync"), "");
     for (const std::string source : {"hpet", "acpi_pm"}) {
         write_host_file(path, source + "\n");
-        expect("clock-source", "warning: the kernel takes its time from " + source);
+        expect("clock-source", "warning: the kernel's clock source is " + source);
     }
     d_->clock_is_alone = true;
     expect("clock-sync", "notice: ");
@@ -249,14 +249,14 @@ TEST_F(Doctor, ValidatesKeyFile)
 TEST_F(Doctor, ReportsWorldWritableSocket)
 {
     configure("ring", "[control]\nsocket = " + dir_.path() + "/s\nmode = 0666\n", SL_HAS_NO_NODE);
-    expect("control-socket", "every user of this machine");
+    expect("control-socket", "every user on this host");
     for (const char *mode : {"0660", "0664"}) {
         configure("ring", "[control]\nsocket = " + dir_.path() + "/s\nmode = " + mode + "\n",
                   SL_HAS_NO_NODE);
         EXPECT_EQ(findings("control-socket"), "") << mode;
     }
     configure("ring", "[control]\nsocket = " + dir_.write("file", "") + "\n", SL_HAS_NO_NODE);
-    expect("control-socket", "no socket");
+    expect("control-socket", "not a socket");
 }
 
 TEST_F(Doctor, UsesActualModeOfExistingSocket)

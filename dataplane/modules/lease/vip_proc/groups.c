@@ -46,17 +46,16 @@ static int reject_existing_address(const struct sl_vip_proc_child *p, uint32_t g
     const int link = sl_address_find_foreign(p->netlink, ip);
     if (link < 0)
         SL_LOG(SL_LOG_ERROR,
-               "[vip %s]: cannot read all of this machine's addresses: %s; start the node again "
-               "when `ip monitor address` shows fewer changes",
+               "[vip %s]: cannot list this host's addresses: %s; restart the node when `ip monitor "
+               "address` shows fewer changes",
                p->options->leases[group].name, strerror(-link));
     if (link <= 0)
         return link;
     if_indextoname((unsigned)link, name);
-    SL_LOG(
-        SL_LOG_ERROR,
-        "[vip %s]: interface %s has the group's address already, and not from this node; "
-        "choose an address that can move, or set manage_address = no if another program moves it",
-        p->options->leases[group].name, name);
+    SL_LOG(SL_LOG_ERROR,
+           "[vip %s]: interface %s already has the VIP, and this node did not add it; choose an "
+           "unused address, or set manage_address = no if another program manages it",
+           p->options->leases[group].name, name);
     return -EEXIST;
 }
 
@@ -243,7 +242,7 @@ int sl_vip_proc_groups_start(struct sl_vip_proc_child *p)
             continue;
         SL_LOG(SL_LOG_ERROR, "[vip %s] state_file: cannot write %s: %s; choose a file in /run",
                p->options->leases[i].name, g->options->file,
-               g->error == ELOOP ? "another user controls a symbolic link on the way"
+               g->error == ELOOP ? "another user controls a symbolic link in the path"
                                  : strerror(g->error));
         return -g->error;
     }

@@ -103,13 +103,13 @@ static int log_link_problem(const struct sl_vip_proc_link *l)
 {
     if (l->problem == SL_VIP_PROC_NOT_ETHERNET)
         SL_LOG(SL_LOG_ERROR,
-               "[vip]: interface %s has no Ethernet frames, which the fence needs; name another "
+               "[vip]: interface %s is not Ethernet, which the fence requires; choose another "
                "interface",
                l->is.name);
     else
         SL_LOG(SL_LOG_ERROR,
-               "[vip]: cannot put the fence on interface %s: %s; it needs the kernel's modules "
-               "sch_ingress and cls_bpf, and no discipline `ingress` (`tc qdisc show dev %s`)",
+               "[vip]: cannot attach the fence to interface %s: %s; it requires the kernel modules "
+               "sch_ingress and cls_bpf, and no `ingress` qdisc (`tc qdisc show dev %s`)",
                l->is.name, strerror(l->error), l->is.name);
     return -EIO;
 }
@@ -155,7 +155,7 @@ static void renew_addresses(struct sl_vip_proc_child *p, uint64_t after_ns)
 /* Link, address, and filter messages all have the ifindex at the same offset. */
 _Static_assert(offsetof(struct ifinfomsg, ifi_index) == offsetof(struct tcmsg, tcm_ifindex) &&
                    offsetof(struct ifinfomsg, ifi_index) == offsetof(struct ifaddrmsg, ifa_index),
-               "one offset");
+               "the ifindex offsets must match");
 
 struct event_batch {
     struct sl_vip_proc_child *process;

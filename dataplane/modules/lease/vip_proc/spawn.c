@@ -22,7 +22,7 @@ static bool needs_vip_proc(const struct sl_options *o)
 static int log_errno(const char *what)
 {
     const int error = errno;
-    SL_LOG(SL_LOG_ERROR, "[vip]: %s: %s; see the limits of this process", what, strerror(error));
+    SL_LOG(SL_LOG_ERROR, "[vip]: %s: %s; check the resource limits", what, strerror(error));
     return -error;
 }
 

@@ -15,7 +15,8 @@
 
 _Static_assert(SL_OWNER_GROUPS_MAX <= SL_FENCE_DEADLINES,
                "the fence has a deadline for each group");
-_Static_assert(SL_OWNER_LEASE_NS_MAX < SL_FENCE_AHEAD_NS, "the fence accepts each true deadline");
+_Static_assert(SL_OWNER_LEASE_NS_MAX < SL_FENCE_AHEAD_NS,
+               "the fence must accept every valid lease");
 
 bool sl_vip_proc_is_candidate(const struct sl_options *o, uint32_t group)
 {
@@ -71,8 +72,8 @@ uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
 int sl_vip_proc_refuse_fence(int error)
 {
     SL_LOG(SL_LOG_ERROR,
-           "[vip]: the kernel refuses the fence for the groups' addresses: %s; it needs Linux 5.8, "
-           "and root or CAP_BPF, CAP_NET_ADMIN and CAP_NET_RAW",
+           "[vip]: the kernel rejected the VIP fence: %s; it needs Linux 5.8, and root or CAP_BPF, "
+           "CAP_NET_ADMIN and CAP_NET_RAW",
            strerror(-error));
     return error;
 }

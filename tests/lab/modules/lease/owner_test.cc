@@ -220,7 +220,7 @@ TEST_F(Owners, OwnerRestoresVipAfterInterfaceChanges)
     ASSERT_NO_FATAL_FAILURE(start("udp", "interface = eth0\n"));
 
     EXPECT_EQ(on(1, "sh -c 'ip -6 address flush dev eth0 scope global 2>&1; :'"), "");
-    EXPECT_TRUE(cluster[0]->logs("its address was removed from eth0, and is put back"));
+    EXPECT_TRUE(cluster[0]->logs("its address was removed from eth0 and has been restored"));
     EXPECT_TRUE(await("the event vip-acquired comes again", [&] {
         return std::regex_search(cluster[0]->run_cli({"events"})->out(),
                                  std::regex("vip-acquired((?!vip-released)[^])*vip-acquired"));
@@ -289,7 +289,7 @@ TEST_F(Owners, FenceSparesHostAddressAndIsRemovedWithGroup)
     add_node("udp", "interface = eth0\n");
     Node &node = *cluster[0];
     EXPECT_EQ(node.process().wait_exit(), 1);
-    EXPECT_NE(node.process().err().find("has the group's address already"), std::string::npos);
+    EXPECT_NE(node.process().err().find("already has the VIP"), std::string::npos);
     EXPECT_EQ(filters(1), "");
 
     on(1, "ip address del 10.77.0.100/16 dev eth0");
@@ -316,7 +316,7 @@ TEST_F(Owners, FenceSparesHostAddressAndIsRemovedWithGroup)
     other.crash();
     net().bash("sed -i '/^\\[failover\\]/,$d' " + node.config);
     node.start();
-    EXPECT_TRUE(node.logs("no group needs the fence"));
+    EXPECT_TRUE(node.logs("removed the fence from the kernel"));
     EXPECT_EQ(filters(1), "");
 }
 
