@@ -153,14 +153,14 @@ static __rte_always_inline unsigned respond_sealed(struct bench_worker *worker, 
         sl_receiver_prefetch(b.in[i]);
     for (unsigned i = 0; i < b.in_count; i++) {
         const struct view v = locate_headers(b.in[i], v6);
-        const uint32_t slot = bench_frames_of(&worker->frames, b.in[i])->place;
+        const uint32_t slot = bench_frames_of(&worker->frames, b.in[i])->slot;
         sl_envelope_text(&texts[i], bench_keys_find(&worker->baseline_keys, slot, v.payload),
                          v.payload, b.in[i]->data_len - v.header_bytes);
     }
     sl_aead_open_n(aead, texts, b.in_count);
     for (unsigned i = 0; i < b.in_count; i++) { /* any key will do for the replies */
         const struct view v = locate_headers(b.in[i], v6);
-        if (handle_packet(worker, &b, b.in[i], &v, texts[i].is_good))
+        if (handle_packet(worker, &b, b.in[i], &v, texts[i].is_authentic))
             sl_envelope_text(&texts[b.sent_count - 1], texts[0].key, v.payload,
                              b.in[i]->data_len - v.header_bytes);
     }

@@ -141,7 +141,7 @@ static void print_json(const struct comparison *c)
         json_array_append_new(
             rows, json_pack("{s:s, s:f, s:f, s:f, s:f}", "system", names[i], "acks_per_s",
                             bench_spread_of(row->acks_per_s, row->trials).median, "cpu_ns_per_ack",
-                            cpu.median, "cpu_ns_min", cpu.least, "cpu_ns_max", cpu.most));
+                            cpu.median, "cpu_ns_min", cpu.min, "cpu_ns_max", cpu.max));
         if (i != STARLING)
             json_object_set_new(ratios, names[i], json_real(median_cpu_ratio(c, (enum system)i)));
     }
@@ -164,8 +164,8 @@ static void print_table(const struct comparison *c)
         struct bench_spread cpu = bench_spread_of(row->cpu_ns, row->trials);
         if (row->trials > 0)
             printf("  %-24s %11.0f  %8.1f [%.1f .. %.1f]  %8.2f  %s\n", names[i],
-                   bench_spread_of(row->acks_per_s, row->trials).median, cpu.median, cpu.least,
-                   cpu.most, median_cpu_ratio(c, (enum system)i), texts[i]);
+                   bench_spread_of(row->acks_per_s, row->trials).median, cpu.median, cpu.min,
+                   cpu.max, median_cpu_ratio(c, (enum system)i), texts[i]);
     }
     printf("\n  ratio: CPU time per ack over Starling's\n  %s\n", bench_machine());
 }

@@ -80,14 +80,14 @@ static struct sl_tag_note add_tag(struct crowd *c, uint32_t member)
     const struct sl_state_record tag = {
         .id = sl_item_id(&c->members.cluster, c->members.ids[member], TAG_KEY, strlen(TAG_KEY)),
         .word = sl_engine_wall_us(c->engine) << SL_ITEM_STATUS_BITS,
-        .owner_id = c->members.ids[member],
+        .originator_id = c->members.ids[member],
         .key_bytes = strlen(TAG_KEY),
         .value_bytes = (uint16_t)tag_bytes,
         .text = text};
     struct sl_owned_place position = {member, SL_SLOT_NONE, 0};
     sl_owned_put(c->engine, soft, &position, &tag);
     return (struct sl_tag_note){
-        sl_owned_moment(tag.word), soft->owners[member].digest, 1, {(uint32_t)(tag.id >> 32)}};
+        sl_owned_moment(tag.word), soft->originators[member].digest, 1, {(uint32_t)(tag.id >> 32)}};
 }
 
 static void add_member(struct crowd *c, uint32_t member)
@@ -182,7 +182,7 @@ static void send_due(struct crowd *c)
 
 static bool is_unsettled(const struct crowd *c)
 {
-    return c->now_ns - c->changed_ns < c->engine->config.spread_ns;
+    return c->now_ns - c->changed_ns < c->engine->config.dissemination_ns;
 }
 
 /* Writes a header, and returns where the records begin. */
@@ -245,12 +245,12 @@ static void run_fast_path(struct crowd *c, uint32_t member, uint8_t *frame, uint
     struct sl_view_summary own = *sl_view_summary(view);
     struct sl_fast fast = c->engine->fast;
     struct sl_frame_io io = {
-        .bytes = frame, .length_bytes = bytes, .room_bytes = SL_FRAME_BYTES, .from = c->node};
+        .bytes = frame, .length_bytes = bytes, .capacity_bytes = SL_FRAME_BYTES, .from = c->node};
     own.self_word = sl_view_slot_word(view, member);
     own.unsettled = is_unsettled(c);
-    fast.own = &own;
+    fast.summary = &own;
     fast.self_id = c->members.ids[member];
-    fast.word_most = UINT64_MAX;
+    fast.word_max = UINT64_MAX;
     if (member == 1)
         fast.bandwidth_limit = c->engine->config.seed_bandwidth_limit;
     io.from.ip[15] ^= !m->has_validated; /* alter the source so that it appears unvalidated */

@@ -117,7 +117,7 @@ uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, ui
     const struct sl_state_record record = {
         .id = sl_item_id(&m->cluster, m->ids[number], BENCH_ITEM_KEY, KEY_BYTES),
         .word = m->versions[number] << SL_ITEM_STATUS_BITS,
-        .owner_id = m->ids[number],
+        .originator_id = m->ids[number],
         .key_bytes = KEY_BYTES,
         .value_bytes = VALUE_BYTES,
         .text = text,

@@ -657,19 +657,19 @@ static bool receive_replies(struct bench_queue *q)
             continue;
         __atomic_store_n(due, 0, __ATOMIC_RELAXED);
         replies[queue]++;
-        q->answer_tsc = now_tsc;
+        q->reply_tsc = now_tsc;
         sl_histogram_record(latency_ns,
                             (uint64_t)((double)(now_tsc - RTE_MIN(due_tsc, now_tsc)) * ns_per_tsc));
     }
     for (uint16_t i = 0; done > 0 && i < g->port.queues; i++) /* one atomic add per burst */
-        __atomic_fetch_add(&g->queues[i].answered, replies[i], __ATOMIC_RELAXED);
+        __atomic_fetch_add(&g->queues[i].replied, replies[i], __ATOMIC_RELAXED);
     rte_pktmbuf_free_bulk(burst, done);
-    return q->answer_tsc == now_tsc;
+    return q->reply_tsc == now_tsc;
 }
 
 static uint64_t reply_count(const struct bench_queue *q)
 {
-    return __atomic_load_n(&q->answered, __ATOMIC_RELAXED);
+    return __atomic_load_n(&q->replied, __ATOMIC_RELAXED);
 }
 
 /* Sends up to a burst. The first PING is due at `due_tsc`, the next ones `interval` ticks apart.
@@ -768,7 +768,7 @@ static void run_on_queues(struct bench_generator *g, lcore_function_t *run)
 static void finish_part(struct bench_generator *g, struct bench_flow *flow)
 {
     const uint64_t limit_tsc =
-        g->end_tsc + ms_to_tsc(g->pace.is_patient ? LONG_DRAIN_MS : LINGER_MS);
+        g->end_tsc + ms_to_tsc(g->pace.has_long_drain ? LONG_DRAIN_MS : LINGER_MS);
     uint64_t last_tsc = g->end_tsc, awaited;
     const uint64_t window = g->pace.window;
     double seconds = 0;
@@ -778,20 +778,20 @@ static void finish_part(struct bench_generator *g, struct bench_flow *flow)
         awaited = 0;
         for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
             goes_on |= receive_replies(q);
-            awaited += q->offered - q->answered;
+            awaited += q->offered - q->replied;
         }
     } while (goes_on && awaited > 0);
     for (struct bench_queue *q = g->queues; q < g->queues + g->port.queues; q++) {
-        last_tsc = RTE_MAX(last_tsc, q->answer_tsc);
+        last_tsc = RTE_MAX(last_tsc, q->reply_tsc);
         /* A shaper's burst credit speeds up the first window, so extrapolate from the rest. */
-        if (g->pace.pps == 0 && q->answered > 2 * window && q->ramp_tsc > g->start_tsc)
+        if (g->pace.pps == 0 && q->replied > 2 * window && q->ramp_tsc > g->start_tsc)
             seconds = RTE_MAX(seconds, tsc_to_seconds(last_tsc - q->ramp_tsc) *
-                                           (double)q->answered / (double)(q->answered - window));
+                                           (double)q->replied / (double)(q->replied - window));
         flow->offered += q->offered;
-        flow->answered += q->answered;
+        flow->replied += q->replied;
         flow->unsent += q->unsent;
         flow->late += q->late;
-        q->offered = q->answered = q->unsent = q->late = 0;
+        q->offered = q->replied = q->unsent = q->late = 0;
     }
     flow->seconds += RTE_MAX(seconds, tsc_to_seconds(last_tsc - g->start_tsc));
 }
@@ -859,8 +859,8 @@ struct bench_flow bench_generator_run(struct bench_generator *g, const struct be
     }
     for (uint16_t i = 0; i < g->port.queues; i++)
         free(g->queues[i].latency_ns);
-    flow.missed = RTE_MIN(sl_port_counts(&g->port).missed - missed, flow.offered - flow.answered);
-    flow.lost = flow.offered - flow.answered - flow.missed;
+    flow.missed = RTE_MIN(sl_port_counts(&g->port).missed - missed, flow.offered - flow.replied);
+    flow.lost = flow.offered - flow.replied - flow.missed;
     g->was_slow |= flow.unsent + flow.missed > flow.lost;
     return flow;
 }

@@ -57,15 +57,15 @@ struct bench_queue {
     /* Counts of the running trial. */
     uint64_t offered, unsent, late;        /* see struct bench_flow */
     uint64_t ramp_tsc;                     /* closed loop: when the first window was answered */
-    uint64_t answer_tsc;                   /* when the last reply came to this queue */
+    uint64_t reply_tsc;                   /* when the last reply came to this queue */
     struct sl_histogram **latency_ns;      /* one histogram for each second of the trial */
-    uint64_t answered __rte_cache_aligned; /* any queue adds to it, atomically */
+    uint64_t replied __rte_cache_aligned; /* any queue adds to it, atomically */
 };
 
 struct bench_pace {
     double pps;      /* total open-loop rate, or 0 for a closed loop */
     uint32_t window; /* closed loop: PINGs that each queue keeps in flight */
-    bool is_patient; /* wait 2 s for the last replies (RFC 2544) instead of 50 ms */
+    bool has_long_drain; /* wait 2 s for the last replies (RFC 2544) instead of 50 ms */
 };
 
 struct bench_generator {
@@ -108,7 +108,7 @@ int bench_generator_check(struct bench_generator *g);
 /* PING counts. Each offered PING is either replied to, lost or missed. */
 struct bench_flow {
     double seconds; /* until the end, or until the last reply if that came later */
-    uint64_t offered, answered, lost;
+    uint64_t offered, replied, lost;
     uint64_t missed; /* the generator's port dropped their replies */
     uint64_t unsent; /* due, but not offered: the port was full, or the generator too slow */
     uint64_t late;   /* offered over a millisecond after they were due */

@@ -282,7 +282,7 @@ static uint32_t seal_ping(uint8_t *out)
     uint8_t *text = out + 1 + SL_AEAD_NONCE_BYTES;
     struct sl_aead_text one = {.key = (const struct sl_aead_key *)(void *)key,
                                .nonce = out + 1,
-                               .head = out,
+                               .aad = out,
                                .text = text,
                                .text_bytes = sizeof(minimal_ping),
                                .tag = text + sizeof(minimal_ping)};

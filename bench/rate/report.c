@@ -98,7 +98,7 @@ static double highest_rate(const struct curve *c, double max_loss)
     double best = 0;
     for (const struct point *p = c->points; p < c->points + c->count; p++) {
         if (p->result.loss <= max_loss)
-            best = fmax(best, fmin(p->offered_pps, p->result.answered_pps));
+            best = fmax(best, fmin(p->offered_pps, p->result.replied_pps));
     }
     return best;
 }
@@ -114,7 +114,7 @@ json_t *bench_search(bench_trial_fn trial, void *context, double pps, uint32_t t
     bisect_rate(&c, 0);
     json_t *load = json_array();
     for (const struct point *p = c.points; p < c.points + c.count; p++)
-        json_array_append_new(load, json_pack("[f, f]", p->offered_pps, p->result.answered_pps));
+        json_array_append_new(load, json_pack("[f, f]", p->offered_pps, p->result.replied_pps));
     return json_pack("{s:f, s:f, s:o, s:i}", "ndr_pps", highest_rate(&c, 0), "pdr_pps",
                      highest_rate(&c, PDR_LOSS), "load", load, "trial_ms", (int)trial_ms);
 }

@@ -14,7 +14,7 @@ __BEGIN_DECLS
 
 struct bench_trial_result {
     double loss;         /* fraction of the scheduled frames that got no reply */
-    double answered_pps; /* measured up to the last reply, so buffering cannot inflate it */
+    double replied_pps; /* measured up to the last reply, so buffering cannot inflate it */
 };
 
 /* Runs one trial at this rate. */
@@ -77,7 +77,7 @@ void bench_progress_end(void); /* erases the line */
 #define BENCH_TRIALS_MAX 100
 
 struct bench_spread {
-    double median, least, most;
+    double median, min, max;
 };
 
 /* Sort the values and return the median, or 0 if there are none. */

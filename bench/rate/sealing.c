@@ -19,7 +19,7 @@ int bench_sealing_create(struct bench_sealing *s, const struct sl_group_key *key
     }
     (void)sl_key_ring_install(&s->ring, key);
     s->node = (struct sl_seal_node){
-        .aeads = s->aeads, .ring = &s->ring, .life = {.count_from = BENCH_GENERATION}};
+        .aeads = s->aeads, .ring = &s->ring, .epoch = {.count_from = BENCH_GENERATION}};
     return 0;
 }
 
@@ -119,5 +119,5 @@ bool bench_senders_open(struct bench_senders *s, uint8_t *frame, uint32_t length
     struct sl_aead_text text;
     sl_envelope_text(&text, bench_keys_find(&s->keys, 0, frame), frame, length_bytes);
     sl_aead_open_n(bench_sealing_aead(s->keys.sealing), &text, 1);
-    return text.is_good;
+    return text.is_authentic;
 }

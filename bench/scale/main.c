@@ -272,7 +272,7 @@ static void receive_frame(const struct event *e)
     const uint64_t charged = c->charged_bytes, served = c->served_bytes;
     struct sl_frame_io io = {.bytes = memcpy(frame, e->frame, e->bytes),
                              .length_bytes = e->bytes,
-                             .room_bytes = sizeof(frame),
+                             .capacity_bytes = sizeof(frame),
                              .from = bench_member_v4(e->from)};
     count_bytes(e->bytes);
     seen.trace =
@@ -329,7 +329,7 @@ static void init_config(bool is_whole)
 static struct sl_engine *create_engine(uint32_t member, uint8_t *memory)
 {
     static const struct sl_host host = {
-        .lend = alloc_frame, .send = send_frame, .event = handle_event, .retire = host_retire};
+        .alloc_buffer = alloc_frame, .send = send_frame, .event = handle_event, .retire = host_retire};
     struct sl_arena own = {memset(memory, 0, own_bytes), own_bytes, 0},
                     arrays = {memory + own_bytes, array_bytes, 0};
     const struct sl_engine_layout layout = {.shared_cold = find_cold, .array_arena = &arrays};

@@ -20,9 +20,9 @@ void sl_machine_address_note_seeds(struct sl_address_search *s, const struct sl_
     for (uint32_t i = 0; i < count && i < o->seed_count; i++) {
         if (states[i].count == 0 || strcmp(states[i].text, o->seeds[i]) != 0)
             continue;
-        s->places[i][0] = sl_seed_place_of_name(&states[i], false);
-        s->places[i][1] = sl_seed_place_of_name(&states[i], true);
-        s->is_named |= sl_seed_is_loopback(&states[i].found[0]);
+        s->seed_addresses[i][0] = sl_seed_place_of_name(&states[i], false);
+        s->seed_addresses[i][1] = sl_seed_place_of_name(&states[i], true);
+        s->is_seed |= sl_seed_is_loopback(&states[i].found[0]);
     }
 }
 
@@ -35,9 +35,9 @@ static struct sl_address_query build_query(const struct sl_options *o,
         .seeds = o->seeds,
         .seed_count = o->seed_count,
         .udp_port = (uint16_t)o->udp_port,
-        .places = s != NULL ? s->places : NULL,
-        .attempt = s != NULL ? s->turn : 0,
-        .is_named = s != NULL && s->is_named,
+        .seed_addresses = s != NULL ? s->seed_addresses : NULL,
+        .attempt = s != NULL ? s->attempt : 0,
+        .is_named = s != NULL && s->is_seed,
     };
 }
 
@@ -128,7 +128,7 @@ static bool is_configured_address_missing(const struct sl_options *o)
 bool sl_machine_address_has_link(const struct sl_options *o)
 {
     bool any_interface =
-        !o->finds_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
+        !o->auto_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
     return !o->lacks_address &&
            (any_interface || (o->v4.set && get_address_state(o, false) == SL_OWN_USABLE) ||
             (o->v6.set && get_address_state(o, true) == SL_OWN_USABLE));
@@ -174,7 +174,7 @@ void sl_machine_address_say_lack(const struct sl_options *o, char *out, size_t b
     const char *section = o->plane == 0 ? "port" : "port.b";
     if (interface[0] != '\0' && if_nametoindex(interface) == 0)
         snprintf(out, bytes, "an interface '%s' (%s.device; see `ip link`)", interface, section);
-    else if (o->finds_address)
+    else if (o->auto_address)
         snprintf(out, bytes, "a routable address (see `ip address`, `ip route`)");
     else
         snprintf(out, bytes, "the address configured in %s.address (see `ip address`)", section);
@@ -243,7 +243,7 @@ static void prefer_confirmed_address(const struct sl_options *o, const struct sl
                                      bool is_v6, struct sl_address_choice *c)
 {
     const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
-    if (!s->is_held[is_v6] || !current->set || get_address_state(o, is_v6) == SL_OWN_MISSING ||
+    if (!s->is_confirmed[is_v6] || !current->set || get_address_state(o, is_v6) == SL_OWN_MISSING ||
         (is_v6 && c->own.set && sl_own_address_is_deprecated(current->address)) ||
         is_better_address(o, s, is_v6, &c->own))
         return;
@@ -292,7 +292,7 @@ static void choose_addresses(struct sl_options *o, const struct sl_address_searc
         return;
     prefer_confirmed_address(o, s, false, v4);
     prefer_confirmed_address(o, s, true, v6);
-    if (s->shuns_v4 && v6->own.set) {
+    if (s->avoid_v4 && v6->own.set) {
         v4->own.set = false;
         *v6 = (struct sl_address_choice){v6->own, "members do not reply over IPv4", ""};
     }
@@ -300,7 +300,7 @@ static void choose_addresses(struct sl_options *o, const struct sl_address_searc
 
 bool sl_machine_address_take(struct sl_options *o, struct sl_address_search *s)
 {
-    if (!o->finds_address) {
+    if (!o->auto_address) {
         o->lacks_address = is_configured_address_missing(o);
         return false;
     }
@@ -314,9 +314,9 @@ bool sl_machine_address_take(struct sl_options *o, struct sl_address_search *s)
         return false;
     for (int is_v6 = 0; is_v6 < 2 && s != NULL; is_v6++) {
         const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
-        if (s->is_held[is_v6] && current->set && get_address_state(o, is_v6) == SL_OWN_MISSING)
+        if (s->is_confirmed[is_v6] && current->set && get_address_state(o, is_v6) == SL_OWN_MISSING)
             s->lost[is_v6] = *current;
-        s->is_held[is_v6] &= is_same_address(current, is_v6 ? &v6.own : &v4.own);
+        s->is_confirmed[is_v6] &= is_same_address(current, is_v6 ? &v6.own : &v4.own);
     }
     set_address(&o->v4, &v4.own);
     set_address(&o->v6, &v6.own);
@@ -336,17 +336,17 @@ bool sl_machine_address_take(struct sl_options *o, struct sl_address_search *s)
  */
 bool sl_machine_address_try_next(struct sl_options *o, struct sl_address_search *s)
 {
-    if (!o->finds_address || sl_options_has_planes(o))
+    if (!o->auto_address || sl_options_has_planes(o))
         return false;
-    if (o->v4.set && o->v6.set && s->seen.answered_v4 == 0 &&
+    if (o->v4.set && o->v6.set && s->seen.acked_v4 == 0 &&
         s->seen.started_v4 - s->at_move.started_v4 >= SILENT_PROBES) {
-        s->shuns_v4 = true;
+        s->avoid_v4 = true;
         return sl_machine_address_take(o, s);
     }
-    const uint32_t max_attempts = o->seed_count + (s->is_named ? OWN_ADDRESSES_MAX : 0);
-    for (uint32_t i = 0; i < max_attempts && s->seen.answered == 0; i++) {
-        s->shuns_v4 = false;
-        s->turn = (s->turn + 1) % max_attempts;
+    const uint32_t max_attempts = o->seed_count + (s->is_seed ? OWN_ADDRESSES_MAX : 0);
+    for (uint32_t i = 0; i < max_attempts && s->seen.acked == 0; i++) {
+        s->avoid_v4 = false;
+        s->attempt = (s->attempt + 1) % max_attempts;
         if (sl_machine_address_take(o, s))
             return true;
     }

@@ -12,11 +12,11 @@ __BEGIN_DECLS
 
 /* Address selection state of a running node. Zero-initialize it before use. */
 struct sl_address_search {
-    struct sl_seed_place places[SL_SEEDS_MAX][2]; /* resolved seeds: IPv4, then IPv6 */
-    bool is_named;   /* a seed name resolved to loopback, so this host is a seed */
-    uint32_t turn;   /* cycles through the seeds, then through the host's addresses */
-    bool shuns_v4;   /* probes over IPv4 went unanswered */
-    bool is_held[2]; /* members have replied to the current address: IPv4, then IPv6 */
+    struct sl_seed_place seed_addresses[SL_SEEDS_MAX][2]; /* resolved seeds: IPv4, then IPv6 */
+    bool is_seed;   /* a seed name resolved to loopback, so this host is a seed */
+    uint32_t attempt;   /* cycles through the seeds, then through the host's addresses */
+    bool avoid_v4;   /* probes over IPv4 went unanswered */
+    bool is_confirmed[2]; /* members have replied to the current address: IPv4, then IPv6 */
     struct sl_options_family lost[2]; /* last confirmed address that was removed from the host */
     struct sl_probe_counts seen, at_move; /* latest counts; counts at the last address change */
 };

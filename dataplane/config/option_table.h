@@ -45,7 +45,7 @@ struct sl_option {
     const char *section, *key;
     enum sl_option_type type;
     size_t offset; /* offset of its field in struct sl_options */
-    uint64_t least, most;
+    uint64_t min, max;
     const char *choices; /* "one|two" */
     /* Default value, or NULL if the profile supplies it or the option is required. */
     const char *fallback;

@@ -245,12 +245,12 @@ static int parse_memory(const struct sl_option *o, const char *text, uint32_t *f
                         size_t errbuf_size)
 {
     uint64_t bytes;
-    if (!sl_quantity_parse(text, sl_size_units, &bytes) || bytes < o->least << 20 ||
-        bytes > o->most << 20)
+    if (!sl_quantity_parse(text, sl_size_units, &bytes) || bytes < o->min << 20 ||
+        bytes > o->max << 20)
         return sl_option_refuse(errbuf, errbuf_size,
                                 "expected a size between %" PRIu64 "MiB and %" PRIu64
                                 "GiB, with its unit",
-                                o->least, o->most >> 10);
+                                o->min, o->max >> 10);
     *field = (uint32_t)(bytes >> 20);
     return 0;
 }
@@ -260,10 +260,10 @@ static int parse_string(const struct sl_option *o, const char *text, char *field
                         size_t errbuf_size)
 {
     size_t length = strlen(text);
-    if (length < o->least || length > o->most)
+    if (length < o->min || length > o->max)
         return sl_option_refuse(errbuf, errbuf_size,
-                                "length must be %" PRIu64 " to %" PRIu64 " bytes", o->least,
-                                o->most);
+                                "length must be %" PRIu64 " to %" PRIu64 " bytes", o->min,
+                                o->max);
     for (size_t i = 0; i < length; i++) {
         if (iscntrl((unsigned char)text[i]))
             return sl_option_refuse(errbuf, errbuf_size, "must not contain control characters");
@@ -320,7 +320,7 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
     case SL_OPTION_CHOICE:
     case SL_OPTION_DURATION:
         return sl_value_parse(
-            (struct sl_value_syntax){(enum sl_syntax_type)o->type, o->least, o->most, o->choices},
+            (struct sl_value_syntax){(enum sl_syntax_type)o->type, o->min, o->max, o->choices},
             text, field, errbuf, errbuf_size);
     case SL_OPTION_SEEDS:
         return parse_seeds(text, options, errbuf, errbuf_size);

@@ -47,7 +47,7 @@ int sl_check_refuse(const struct sl_option_check *c, const char *section, const 
     vsnprintf(message, sizeof(message), format, arguments);
     va_end(arguments);
     sl_options_where(c->options, section, key, where, sizeof(where));
-    snprintf(c->why, c->why_bytes, "%s: [%s] %s: %s", where,
+    snprintf(c->errbuf, c->errbuf_size, "%s: [%s] %s: %s", where,
              sl_options_section(c->options, section), key, message);
     return -EINVAL;
 }
@@ -118,7 +118,7 @@ static int check_kernel_port(const struct sl_option_check *c)
                                "device %s leaves VLAN tagging to the kernel; specify the VLAN "
                                "interface, such as eth0.%u, in port.device",
                                o->port.text, o->vlan);
-    o->finds_address = !o->v4.set && !o->v6.set;
+    o->auto_address = !o->v4.set && !o->v6.set;
     (void)sl_machine_address_take(o, NULL);
     return 0;
 }
@@ -127,7 +127,7 @@ static int check_addresses(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
     int error = o->port.kind == SL_PORT_UDP ? check_kernel_port(c) : 0;
-    if (error != 0 || o->finds_address)
+    if (error != 0 || o->auto_address)
         return error;
     if (!o->v4.set && !o->v6.set)
         return sl_check_refuse(c, "port", "address",
@@ -153,7 +153,7 @@ static int check_addresses(const struct sl_option_check *c)
 static int check_port(const struct sl_option_check *c)
 {
     struct sl_options *o = c->options;
-    uint32_t headers = o->v6.set || o->finds_address ? 48 : 28; /* IP and UDP */
+    uint32_t headers = o->v6.set || o->auto_address ? 48 : 28; /* IP and UDP */
     if (o->mtu != 0 && o->mtu < o->config.frame_bytes + headers)
         return sl_check_refuse(c, "port", "mtu",
                                "%u is less than max_udp_payload %u plus %u bytes of headers; raise "
@@ -195,7 +195,7 @@ static int check_plane(const struct sl_option_check *c)
             c, "port", "device",
             "with two planes, 'udp' is ambiguous; use udp:INTERFACE or set an address");
     const int error = check_addresses(c);
-    if (o->lacks_address && o->finds_address)
+    if (o->lacks_address && o->auto_address)
         o->config.v4 = placeholder_endpoint(o);
     return error ? error : check_port(c);
 }
@@ -216,7 +216,7 @@ static void copy_plane_b_options(const struct sl_options *o, struct sl_options *
     out->advertise_v6 = b->advertise_v6;
     out->mtu = b->mtu;
     out->vlan = b->vlan;
-    out->finds_address = out->lacks_address = out->had_route = false;
+    out->auto_address = out->lacks_address = out->had_route = false;
     out->config.v4 = out->config.v6 = out->config.bound_v4 = out->config.bound_v6 = none;
 }
 
@@ -261,8 +261,8 @@ static int check_planes_distinct(const struct sl_option_check *c, const struct s
 
 static int check_plane_b(const struct sl_option_check *first)
 {
-    const struct sl_option_check c = {malloc(sizeof(struct sl_options)), first->why,
-                                      first->why_bytes};
+    const struct sl_option_check c = {malloc(sizeof(struct sl_options)), first->errbuf,
+                                      first->errbuf_size};
     if (c.options == NULL) {
         (void)sl_check_refuse(first, "port.b", "device",
                               "out of memory while loading the configuration");
@@ -451,7 +451,7 @@ static int check_hook(const struct sl_option_check *c)
 
 int sl_options_check(struct sl_options *options, char *errbuf, size_t errbuf_size)
 {
-    struct sl_option_check c = {.options = options, .why = errbuf, .why_bytes = errbuf_size};
+    struct sl_option_check c = {.options = options, .errbuf = errbuf, .errbuf_size = errbuf_size};
     int error = set_default_name(&c);
     if (error == 0)
         error = check_all_planes(&c);

@@ -39,8 +39,8 @@ void sl_options_where(const struct sl_options *options, const char *section, con
 /* Validation context: the options and a buffer for the error message. */
 struct sl_option_check {
     struct sl_options *options;
-    char *why;
-    size_t why_bytes;
+    char *errbuf;
+    size_t errbuf_size;
 };
 
 /* Format the error "SOURCE: [section] key: message" and return -EINVAL. */

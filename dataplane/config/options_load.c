@@ -85,13 +85,13 @@ void sl_option_print_help(const struct sl_option *o, FILE *out)
         break;
     case SL_OPTION_STRING:
     case SL_OPTION_TAGS:
-        fprintf(out, "Up to %" PRIu64 " bytes.", o->most);
+        fprintf(out, "Up to %" PRIu64 " bytes.", o->max);
         break;
     case SL_OPTION_NUMBER:
         if (has_profile_default(o))
             fprintf(out, "A number.");
         else
-            fprintf(out, "A number from %" PRIu64 " to %" PRIu64 ".", o->least, o->most);
+            fprintf(out, "A number from %" PRIu64 " to %" PRIu64 ".", o->min, o->max);
         break;
     default:
         fputs(forms[o->type], out);
@@ -241,7 +241,7 @@ static int handle_entry(void *argument, const struct sl_config_entry *entry, cha
         char reason[256];
         if (!m->has_section(entry->section))
             continue;
-        if (m->take_entry(l->options, entry, reason, sizeof(reason)) == 0)
+        if (m->parse_entry(l->options, entry, reason, sizeof(reason)) == 0)
             return 0;
         return load_error(l, "%s:%u: [%s] %s", l->config, entry->line, entry->section, reason);
     }

@@ -88,6 +88,6 @@ struct sl_runtime_port sl_both_ports_get(struct sl_daemon *d, uint32_t plane)
 
 bool sl_both_ports_have_address(const struct sl_daemon *d)
 {
-    return sl_port_mgr_has_address(&d->keepers[0]) ||
-           (d->plane_count > 1 && sl_port_mgr_has_address(&d->keepers[1]));
+    return sl_port_mgr_has_address(&d->port_mgrs[0]) ||
+           (d->plane_count > 1 && sl_port_mgr_has_address(&d->port_mgrs[1]));
 }

@@ -40,7 +40,7 @@ static int load_credentials(struct sl_daemon *d)
         SL_LOG(SL_LOG_ERROR, "cannot allocate memory for the node key; raise the memory limit");
         return -ENOMEM;
     }
-    d->credentials = d->credentials_memory.at;
+    d->credentials = d->credentials_memory.addr;
     if (o->signing_mode == SL_SIGNING_MODE_OFF)
         return 0;
     int error = sl_node_credentials_load(&paths, &o->config, sl_daemon_realtime_ns() / SL_SECOND_NS,
@@ -48,7 +48,7 @@ static int load_credentials(struct sl_daemon *d)
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "%s", errbuf);
     else
-        o->config.credentials = &d->credentials->known;
+        o->config.credentials = &d->credentials->pub;
     if (o->signing_mode == SL_SIGNING_MODE_PERMISSIVE)
         o->config.unsigned_for_ns = o->permissive_for_ns;
     return error;
@@ -145,7 +145,7 @@ static int start_services(struct sl_daemon *d)
     if (rc == 0)
         rc = sl_runtime_launch(&d->runtime);
     for (uint32_t i = 0; rc == 0 && i < d->plane_count; i++)
-        sl_port_mgr_settle(&d->keepers[i]);
+        sl_port_mgr_settle(&d->port_mgrs[i]);
     if (rc == 0)
         rc = sl_daemon_join(d);
     return rc;
@@ -196,10 +196,10 @@ void sl_daemon_look_at_end(struct sl_daemon *d)
     bool timed_out = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
     handle_explicit_leave(d);
-    d->has_ended |=
+    d->should_exit |=
         d->signals_seen > 1 ||
         ((has_left || timed_out) && !sl_hook_delays_end(&d->hook, &d->node, sl_loop_now_ns()));
-    if (d->has_ended && timed_out && !has_left)
+    if (d->should_exit && timed_out && !has_left)
         SL_LOG(SL_LOG_WARNING, "leave timed out: other members will declare this node dead");
 }
 
@@ -230,7 +230,7 @@ static void run_main_loop(struct sl_daemon *d)
                                            : sl_endpoint_text(&d->options->config.second).text);
     sl_key_mgr_announce(&d->keys);
     log_memory_usage(d);
-    while (!d->has_ended)
+    while (!d->should_exit)
         sl_loop_turn(&d->loop, -1);
     sl_service_notify(SL_SERVICE_STOPPING);
     sl_reporter_finish(&d->reporter, sl_loop_now_ns(), sl_daemon_realtime_ns());

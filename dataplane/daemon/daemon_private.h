@@ -25,7 +25,7 @@ struct sl_daemon {
     struct sl_options *options;
     struct sl_loop loop;
     enum sl_exit status;
-    bool has_ended;
+    bool should_exit;
     bool has_seeds; /* the seeds have been passed to the engine */
     int signals;
     unsigned signals_seen;   /* SIGTERM and SIGINT */
@@ -33,7 +33,7 @@ struct sl_daemon {
     uint64_t leave_until_ns; /* leave deadline, or 0 until sl_daemon_leave() is called */
     struct sl_reload reload;
     struct sl_key_mgr keys;
-    struct sl_key_epoch_mgr life;
+    struct sl_key_epoch_mgr key_epoch;
     uint32_t plane_count;
     struct sl_options *planes[SL_PLANES]; /* `options`, and a copy for [port.b] */
     struct sl_platform platforms[SL_PLANES];
@@ -41,7 +41,7 @@ struct sl_daemon {
     struct sl_runtime runtime;
     struct sl_joiner joiner;
     struct sl_address_mgr addresses[SL_PLANES];
-    struct sl_port_mgr keepers[SL_PLANES];
+    struct sl_port_mgr port_mgrs[SL_PLANES];
     struct sl_node_context context;
     struct sl_node_access node;
     struct sl_control_place control;

@@ -160,9 +160,9 @@ bool sl_hook_delays_end(struct sl_hook *hook, const struct sl_node_access *node,
         return false;
     while (node->event(node->context, &hook->cursor, &event) == 1) {
         if (event.type == SL_EVENT_VIP_RELEASED)
-            hook->last_given = hook->cursor.sequence;
+            hook->last_released = hook->cursor.sequence;
     }
-    if (__atomic_load_n(&hook->follower->last, __ATOMIC_RELAXED) >= hook->last_given)
+    if (__atomic_load_n(&hook->follower->last, __ATOMIC_RELAXED) >= hook->last_released)
         return false;
     if (hook->give_up_ns == 0)
         hook->give_up_ns = now_ns + SHUTDOWN_TIMEOUT_NS;

@@ -17,7 +17,7 @@ struct sl_hook {
     int mgr; /* pidfd of the manager process, or -1 if it was not started */
     const struct sl_follower *follower;
     struct sl_event_cursor cursor;
-    uint64_t last_given; /* sequence number of the last vip-released event before `cursor` */
+    uint64_t last_released; /* sequence number of the last vip-released event before `cursor` */
     uint64_t give_up_ns; /* shutdown deadline for the hook, or 0 if not waiting yet */
 };
 

@@ -42,7 +42,7 @@ static bool wait_for_host(const struct sl_options *options, bool lacks_address, 
                                     : "STATUS=waiting for a hostname\n" EXTEND_TIMEOUT);
     name_logged |= options->lacks_name;
     address_logged |= lacks_address;
-    return poll(&wanted, 1, POLL_INTERVAL_MS) == 0 || sl_signals_take(signals).ends == 0;
+    return poll(&wanted, 1, POLL_INTERVAL_MS) == 0 || sl_signals_take(signals).stops == 0;
 }
 
 /* A node with two planes needs an address in only one of them. */

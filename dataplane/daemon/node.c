@@ -77,7 +77,7 @@ static void seed_fill(struct sl_node_seed *seed, const struct sl_seed_state *fro
     seed->addresses = v.addresses;
     seed->state = v.state;
     if (v.state == SL_NODE_SEED_LEFT_OUT)
-        snprintf(seed->why, sizeof(seed->why), "%s; %s", v.what, v.advice);
+        snprintf(seed->reason, sizeof(seed->reason), "%s; %s", v.problem, v.advice);
 }
 
 static int node_seeds(void *context, struct sl_node_seed *out)
@@ -107,9 +107,9 @@ static int node_keys(void *context, struct sl_node_keys *out)
     const struct sl_node_context *n = context;
     sl_inspection_keys(&n->inspection, sl_key_mgr_node(n->keys), out);
     if (out->member_count == 1 && has_other_seed(n))
-        out->obstacle = SL_KEYS_NOT_JOINED;
+        out->blocker = SL_KEYS_NOT_JOINED;
     if (out->count > 0 && !sl_key_mgr_has_file(n->keys))
-        out->obstacle = SL_KEYS_FILE_DIFFERS;
+        out->blocker = SL_KEYS_FILE_DIFFERS;
     return 0;
 }
 

@@ -36,7 +36,7 @@ void sl_reload_name_key(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section
 static bool is_auto_address(const struct sl_reload *r, const struct sl_option *o)
 {
     return (o->type == SL_OPTION_PREFIX4 || o->type == SL_OPTION_PREFIX6) &&
-           strcmp(o->section, "port") == 0 && r->options->finds_address && r->fresh->finds_address;
+           strcmp(o->section, "port") == 0 && r->options->auto_address && r->fresh->auto_address;
 }
 
 /* Return true if the option is unset and its default may depend on another, such as max_members. */
@@ -64,7 +64,7 @@ static void apply_log_level(struct sl_reload *r, const struct sl_options *fresh)
         return;
     r->options->log_level = fresh->log_level;
     sl_log_set_level((enum sl_log_level)fresh->log_level);
-    sl_reload_name_key(r->result.taken, "log", "level");
+    sl_reload_name_key(r->result.applied, "log", "level");
 }
 
 static void apply_seeds(struct sl_reload *r, const struct sl_options *fresh)
@@ -75,7 +75,7 @@ static void apply_seeds(struct sl_reload *r, const struct sl_options *fresh)
     o->seed_count = fresh->seed_count;
     memcpy(o->seeds, fresh->seeds, sizeof(o->seeds));
     const int error = sl_joiner_renew(r->joiner, NULL, 0);
-    sl_reload_name_key(error == 0 ? r->result.taken : r->result.waiting, "join", "seeds");
+    sl_reload_name_key(error == 0 ? r->result.applied : r->result.waiting, "join", "seeds");
 }
 
 static void end_reload(struct sl_reload *r)
@@ -100,7 +100,7 @@ static void apply_remaining_options(struct sl_reload *r)
     sl_log_event_line(SL_LOG_NOTICE, &event,
                       "reload: read %s again; applied: %s; needs a restart: %s",
                       r->options->file[0] != '\0' ? r->options->file : r->options->certificate,
-                      result->taken[0] != '\0' ? result->taken : "nothing",
+                      result->applied[0] != '\0' ? result->applied : "nothing",
                       result->waiting[0] != '\0' ? result->waiting : "nothing");
     end_reload(r);
 }
@@ -124,7 +124,7 @@ static void on_tags_applied(void *context, uint64_t token, int result)
     (void)token;
     if (result == 0) {
         memcpy(r->options->tags, r->fresh->tags, sizeof(r->fresh->tags));
-        sl_reload_name_key(r->result.taken, "node", "tags");
+        sl_reload_name_key(r->result.applied, "node", "tags");
     } else {
         snprintf(r->result.error, sizeof(r->result.error),
                  "cannot apply the tags: %s; reload again", strerror(-result));
@@ -162,7 +162,7 @@ static void on_certificate_applied(void *context, uint64_t token, int result)
     struct sl_reload *r = context;
     (void)token;
     if (result == 0) {
-        sl_reload_name_key(r->result.taken, "security", "cert_file");
+        sl_reload_name_key(r->result.applied, "security", "cert_file");
     } else if (result != -EALREADY) {
         if (r->result.error[0] == '\0')
             snprintf(r->result.error, sizeof(r->result.error), "%.160s: %s",
@@ -215,7 +215,7 @@ void sl_reload(struct sl_reload *r)
     r->again = r->fresh != NULL;
     if (r->again)
         return;
-    r->result = (struct sl_node_reloaded){.taken = ""};
+    r->result = (struct sl_node_reloaded){.applied = ""};
     sl_service_report_reload(r->service, true);
     _Static_assert(sizeof(r->result.error) >= SL_OPTIONS_WHY, "error buffer is too small");
     if (load_new_options(r, r->result.error) == SL_OPTIONS_RUN) {

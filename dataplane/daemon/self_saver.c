@@ -152,7 +152,7 @@ static uint64_t now_s(void)
 /* Raise an alarm if a restart would lose the current service state. */
 static void update_save_alarm(const struct sl_self_saver *s)
 {
-    const struct sl_service_command now = effective_service(&s->kept, now_s());
+    const struct sl_service_command now = effective_service(&s->current, now_s());
     const struct sl_service_command next = effective_service(&s->saved, now_s());
     if (now.service == next.service && now.for_ns == next.for_ns)
         sl_alarms_clear(s->alarms, SL_ALARM_DRAIN_SAVE_FAILED, "");
@@ -178,10 +178,10 @@ static int write_file(void *saver)
 
 static void start_save(struct sl_self_saver *s)
 {
-    s->is_behind = s->disk.began_ns != 0;
-    if (s->is_behind)
+    s->is_dirty = s->disk.began_ns != 0;
+    if (s->is_dirty)
         return;
-    s->writing = s->kept;
+    s->writing = s->current;
     sl_disk_thread_begin(&s->disk);
 }
 
@@ -193,7 +193,7 @@ static void read_file(struct sl_self_saver *s, enum sl_service first)
     if (s->fd < 0 && access(s->path, F_OK) == 0)
         SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling drain`", s->path,
                sl_saved_file_reason(s->fd));
-    s->kept = s->saved = parse_state(text, bytes > 0 ? (size_t)bytes : 0, first);
+    s->current = s->saved = parse_state(text, bytes > 0 ? (size_t)bytes : 0, first);
 }
 
 /* ---- service ---- */
@@ -225,9 +225,9 @@ static void on_announced(void *context, uint64_t token, int result)
         complete_announcements(a, result);
         return;
     }
-    s->kept.service = a->service.service;
-    s->kept.for_s = for_s;
-    s->kept.until_s = for_s != 0 ? now_s() + for_s : 0;
+    s->current.service = a->service.service;
+    s->current.for_s = for_s;
+    s->current.until_s = for_s != 0 ? now_s() + for_s : 0;
     a->next = s->waiting;
     s->waiting = a;
     start_save(s);
@@ -240,9 +240,9 @@ void sl_self_saver_finish(struct sl_self_saver *s)
     const bool has_ended = s->disk.began_ns == 0;
     if (s->error == 0)
         s->saved = s->writing;
-    if (s->error != 0 || s->kept.member_count == SL_FORMER_MAX)
+    if (s->error != 0 || s->current.member_count == SL_FORMER_MAX)
         s->due_ns = sl_loop_now_ns() + WRITE_BACKOFF_NS;
-    if (has_ended && s->is_behind) {
+    if (has_ended && s->is_dirty) {
         start_save(s);
         return;
     }
@@ -272,7 +272,7 @@ int sl_self_saver_announce(struct sl_self_saver *s, const struct sl_service_comm
 
 static int restore_service(const struct sl_self_saver *s)
 {
-    const struct sl_service_command service = effective_service(&s->kept, now_s());
+    const struct sl_service_command service = effective_service(&s->current, now_s());
     const struct sl_command command = {
         .run = sl_service_announce, .arguments = &service, .bytes = sizeof(service)};
     if (service.service == SL_SERVICE_SERVING)
@@ -320,31 +320,31 @@ static bool is_live(const struct sl_self_saver *s, uint32_t i)
     const struct sl_member_info *m = find_saved(s, i);
     if (m == NULL || !is_usable(m))
         return false;
-    const struct sl_endpoint endpoint = member_endpoint(s, m, s->kept.members[i].plane);
-    return sl_endpoint_equal(&endpoint, &s->kept.members[i]);
+    const struct sl_endpoint endpoint = member_endpoint(s, m, s->current.members[i].plane);
+    return sl_endpoint_equal(&endpoint, &s->current.members[i]);
 }
 
 /* A member that has left may be running standalone by now, and a restart of this node must not pull
  * it back into the cluster. Return true if any was removed. */
 static bool remove_departed(struct sl_self_saver *s)
 {
-    const uint32_t count = s->kept.member_count;
-    s->kept.member_count = 0;
+    const uint32_t count = s->current.member_count;
+    s->current.member_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_member_info *m = find_saved(s, i);
         if (m != NULL && sl_word_status(m->word) == SL_LEFT)
             continue;
-        s->member_ids[s->kept.member_count] = s->member_ids[i];
-        s->kept.members[s->kept.member_count++] = s->kept.members[i];
+        s->member_ids[s->current.member_count] = s->member_ids[i];
+        s->current.members[s->current.member_count++] = s->current.members[i];
     }
-    return s->kept.member_count != count;
+    return s->current.member_count != count;
 }
 
 static bool is_member_saved(const struct sl_self_saver *s, uint64_t id, uint32_t plane)
 {
     bool found = false;
-    for (uint32_t i = 0; i < s->kept.member_count; i++)
-        found |= s->member_ids[i] == id && s->kept.members[i].plane == plane;
+    for (uint32_t i = 0; i < s->current.member_count; i++)
+        found |= s->member_ids[i] == id && s->current.members[i].plane == plane;
     return found;
 }
 
@@ -354,9 +354,9 @@ static bool is_member_saved(const struct sl_self_saver *s, uint64_t id, uint32_t
  */
 static uint32_t find_slot(const struct sl_self_saver *s, const struct sl_endpoint *endpoint)
 {
-    uint32_t slot = s->kept.member_count;
-    for (uint32_t i = 0; i < s->kept.member_count; i++) {
-        if (sl_ip_and_port_equal(&s->kept.members[i], endpoint))
+    uint32_t slot = s->current.member_count;
+    for (uint32_t i = 0; i < s->current.member_count; i++) {
+        if (sl_ip_and_port_equal(&s->current.members[i], endpoint))
             return i;
         if (slot == SL_FORMER_MAX && !is_live(s, i))
             slot = i;
@@ -387,11 +387,11 @@ static bool refresh_members(struct sl_self_saver *s)
         uint32_t slot = find_slot(s, &endpoint);
         if (slot == SL_FORMER_MAX)
             break;
-        has_changed |= slot == s->kept.member_count ||
-                       !sl_ip_and_port_equal(&s->kept.members[slot], &endpoint);
-        s->kept.member_count += slot == s->kept.member_count;
-        s->kept.members[slot] = endpoint;
-        s->kept.had_peers = true;
+        has_changed |= slot == s->current.member_count ||
+                       !sl_ip_and_port_equal(&s->current.members[slot], &endpoint);
+        s->current.member_count += slot == s->current.member_count;
+        s->current.members[slot] = endpoint;
+        s->current.had_peers = true;
         s->member_ids[slot] = m->id;
     }
     return has_changed;
@@ -408,9 +408,9 @@ void sl_self_saver_forget_members(struct sl_self_saver *s)
     if (s->has_forgotten)
         return;
     s->has_forgotten = true;
-    s->kept.had_peers = false;
-    s->kept.has_left = true;
-    s->kept.member_count = 0;
+    s->current.had_peers = false;
+    s->current.has_left = true;
+    s->current.member_count = 0;
     start_save(s);
 }
 
@@ -419,13 +419,13 @@ void sl_self_saver_forget_members(struct sl_self_saver *s)
 static int restore_members(const struct sl_self_saver *s)
 {
     const struct sl_command command = {.run = sl_engine_recall,
-                                       .arguments = s->kept.members,
-                                       .bytes = s->kept.member_count *
-                                                (uint32_t)sizeof(s->kept.members[0])};
+                                       .arguments = s->current.members,
+                                       .bytes = s->current.member_count *
+                                                (uint32_t)sizeof(s->current.members[0])};
     const struct sl_command stay_out = {.run = sl_engine_stay_out};
-    if (s->kept.had_peers)
+    if (s->current.had_peers)
         return s->node->submit(s->node->context, &command);
-    return s->kept.has_left ? s->node->submit(s->node->context, &stay_out) : 0;
+    return s->current.has_left ? s->node->submit(s->node->context, &stay_out) : 0;
 }
 
 int sl_self_saver_open(struct sl_self_saver *s, const struct sl_options *options,
@@ -446,8 +446,8 @@ int sl_self_saver_open(struct sl_self_saver *s, const struct sl_options *options
 void sl_self_saver_close(struct sl_self_saver *s)
 {
     sl_disk_thread_close(&s->disk);
-    s->writing = s->kept;
-    if (s->is_behind)
+    s->writing = s->current;
+    if (s->is_dirty)
         (void)write_file(s);
     complete_announcements(s->waiting, 0);
     if (s->fd >= 0)

@@ -31,7 +31,7 @@ struct sl_signals sl_signals_take(int fd)
         if (info.ssi_signo == SIGHUP)
             received.reloads++;
         else
-            received.ends++;
+            received.stops++;
     }
     return received;
 }

@@ -24,13 +24,13 @@ static void adjust_clock(struct sl_daemon *d)
 
 static int open_key_epoch_mgr(struct sl_daemon *d)
 {
-    sl_key_epoch_mgr_open(&d->life, SL_VM_CLOCK_PATH);
+    sl_key_epoch_mgr_open(&d->key_epoch, SL_VM_CLOCK_PATH);
     return 0;
 }
 
 static void close_key_epoch_mgr(struct sl_daemon *d)
 {
-    sl_key_epoch_mgr_close(&d->life);
+    sl_key_epoch_mgr_close(&d->key_epoch);
 }
 
 /*
@@ -49,7 +49,7 @@ static void sync_wall_clock(struct sl_daemon *d)
         sl_command_submit(&d->runtime.commands, &command) == 0)
         d->wall_zero_us = zero_us;
     if (sealing != NULL)
-        sl_key_epoch_mgr_poll(&d->life, sealing, zero_us);
+        sl_key_epoch_mgr_poll(&d->key_epoch, sealing, zero_us);
 }
 
 static int signals_fd(const struct sl_daemon *d)
@@ -65,10 +65,10 @@ static void count_members(struct sl_daemon *d)
 static void handle_signals(struct sl_daemon *d)
 {
     struct sl_signals received = sl_signals_take(d->signals);
-    d->signals_seen += received.ends;
+    d->signals_seen += received.stops;
     if (received.reloads > 0)
         sl_reload(&d->reload);
-    if (received.ends > 0)
+    if (received.stops > 0)
         sl_daemon_leave(d);
 }
 
@@ -76,42 +76,42 @@ static int open_ports(struct sl_daemon *d)
 {
     int rc = 0;
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
-        rc = sl_port_mgr_open(&d->keepers[i], d->planes[i], &d->options->config, &d->platforms[i],
+        rc = sl_port_mgr_open(&d->port_mgrs[i], d->planes[i], &d->options->config, &d->platforms[i],
                               &d->runtime, &d->reporter.alarms);
     if (rc != 0) /* the first plane's sampler may be running */
-        sl_port_mgr_close(&d->keepers[0]);
+        sl_port_mgr_close(&d->port_mgrs[0]);
     return rc;
 }
 
 static int port_fd(const struct sl_daemon *d)
 {
-    return sl_port_mgr_fd(&d->keepers[0]);
+    return sl_port_mgr_fd(&d->port_mgrs[0]);
 }
 
 static int second_port_fd(const struct sl_daemon *d)
 {
-    return d->plane_count > 1 ? sl_port_mgr_fd(&d->keepers[1]) : -1;
+    return d->plane_count > 1 ? sl_port_mgr_fd(&d->port_mgrs[1]) : -1;
 }
 
 static void poll_ports(struct sl_daemon *d)
 {
     int rc = 0;
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++)
-        rc = sl_port_mgr_poll(&d->keepers[i], &d->joiner);
+        rc = sl_port_mgr_poll(&d->port_mgrs[i], &d->joiner);
     if (rc == -ENETRESET) {
         if (d->leave_until_ns == 0) /* an exit that was requested must not become a restart */
             d->status = SL_EXIT_FAILED;
         sl_daemon_leave(d);
     } else if (rc != 0 || sl_daemon_join(d) != 0) {
         d->status = SL_EXIT_FAILED;
-        d->has_ended = true;
+        d->should_exit = true;
     }
 }
 
 static void close_ports(struct sl_daemon *d)
 {
     for (uint32_t i = 0; i < d->plane_count; i++)
-        sl_port_mgr_close(&d->keepers[i]);
+        sl_port_mgr_close(&d->port_mgrs[i]);
 }
 
 static void poll_addresses(struct sl_daemon *d)
@@ -208,7 +208,7 @@ static int open_telemetry(struct sl_daemon *d)
  * their alarms are logged in the same iteration.
  */
 static const struct sl_task first_tasks[] = {
-    {.wants_news = true, .run = deliver_results},
+    {.run_on_wake = true, .run = deliver_results},
     {.every_ms = SL_DAEMON_TICK_MS, .run = adjust_clock},
     {.open = open_key_epoch_mgr,
      .every_ms = 1000,
@@ -226,17 +226,17 @@ static const struct sl_task first_tasks[] = {
 };
 
 static const struct sl_task last_tasks[] = {
-    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = count_members},
+    {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = count_members},
     {.every_ms = 1000, .run = poll_hook},
-    {.open = open_monitor, .every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = poll_monitor},
+    {.open = open_monitor, .every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = poll_monitor},
     {.every_ms = SL_DAEMON_TICK_MS, .run = notify_service_manager},
     {.open = open_joiner},
     {.open = open_control},
     {.open = open_telemetry},
     /* Last, because a node that cannot start must leave no file. */
     {.open = open_self_saver, .every_ms = 1000, .run = poll_self_saver, .close = close_self_saver},
-    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = finish_state_write},
-    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = sl_daemon_look_at_end},
+    {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = finish_state_write},
+    {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = sl_daemon_look_at_end},
 };
 
 #define TASKS_MAX 64
@@ -255,8 +255,8 @@ static size_t source_count;
 
 static bool is_quiet(const struct sl_daemon *d, uint64_t now_ns)
 {
-    return !d->runtime.bell.must_poll && now_ns - d->loop.news_ns > QUIET_AFTER_NS &&
-           (d->service.sign_every_ns == 0 || d->service.sign_every_ns > QUIET_TICK_NS);
+    return !d->runtime.bell.must_poll && now_ns - d->loop.wakeup_ns > QUIET_AFTER_NS &&
+           (d->service.keepalive_interval_ns == 0 || d->service.keepalive_interval_ns > QUIET_TICK_NS);
 }
 
 static void run_task(struct sl_source *source, short ready)
@@ -291,7 +291,7 @@ static int open_tasks(struct sl_daemon *d, const struct sl_task *tasks, size_t c
         task_of_source[source_count] = task;
         sources[source_count] = (struct sl_source){.fd = task->fd != NULL ? task->fd(d) : -1,
                                                    .events = POLLIN,
-                                                   .wants_news = task->wants_news,
+                                                   .run_on_wakeup = task->run_on_wake,
                                                    .due_ns = task->every_ms != 0 ? 0 : UINT64_MAX,
                                                    .run = run_task,
                                                    .close = close_task,

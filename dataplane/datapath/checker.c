@@ -66,15 +66,15 @@ int sl_checker_start(struct sl_checker *c)
 {
     c->stop = false;
     int error = pthread_create(&c->thread, NULL, checker_thread_main, c);
-    c->runs = error == 0;
+    c->is_running = error == 0;
     return -error;
 }
 
 void sl_checker_stop(struct sl_checker *c)
 {
-    if (!c->runs)
+    if (!c->is_running)
         return;
     __atomic_store_n(&c->stop, true, __ATOMIC_RELEASE);
     pthread_join(c->thread, NULL);
-    c->runs = false;
+    c->is_running = false;
 }

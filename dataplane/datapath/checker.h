@@ -24,7 +24,7 @@ struct sl_checker {
     struct sl_handoff *handoff;
     struct sl_guard *guard; /* if NULL, a failed assertion aborts the process */
     pthread_t thread;
-    bool runs; /* accessed only by the control thread */
+    bool is_running; /* accessed only by the control thread */
     bool stop; /* written by the control thread */
 };
 

@@ -40,7 +40,7 @@ struct sl_clock sl_clock_start(void)
 {
     struct timespec wait = {.tv_nsec = SL_CLOCK_MEASURE_NS};
     struct sl_clock_pair from, to;
-    struct sl_clock c = {.turn = 0};
+    struct sl_clock c = {.sequence = 0};
     clock_sample(&from);
     nanosleep(&wait, NULL);
     clock_sample(&to);
@@ -60,7 +60,7 @@ static uint64_t ns_to_ticks(uint64_t ns, uint64_t rate)
 
 static void clock_publish(struct sl_clock *c, const struct sl_clock_line *line)
 {
-    struct sl_clock_line *to = &c->lines[(c->turn + 1) & 1];
+    struct sl_clock_line *to = &c->lines[(c->sequence + 1) & 1];
     /*
      * Use release stores, so that readers see the previous sequence update before this buffer
      * changes.
@@ -70,12 +70,12 @@ static void clock_publish(struct sl_clock *c, const struct sl_clock_line *line)
     __atomic_store_n(&to->bend_fraction, line->bend_fraction, __ATOMIC_RELEASE);
     __atomic_store_n(&to->rate_before, line->rate_before, __ATOMIC_RELEASE);
     __atomic_store_n(&to->rate_after, line->rate_after, __ATOMIC_RELEASE);
-    __atomic_store_n(&c->turn, c->turn + 1, __ATOMIC_RELEASE);
+    __atomic_store_n(&c->sequence, c->sequence + 1, __ATOMIC_RELEASE);
 }
 
 void sl_clock_keep(struct sl_clock *c)
 {
-    const struct sl_clock_line *line = &c->lines[c->turn & 1];
+    const struct sl_clock_line *line = &c->lines[c->sequence & 1];
     struct sl_clock_rate *d = &c->discipline;
     struct sl_clock_pair pair;
     if (rte_rdtsc() - d->last.tsc < ns_to_ticks(SL_CLOCK_RATE_EVERY_NS, d->rate))
@@ -101,5 +101,5 @@ void sl_clock_keep(struct sl_clock *c)
 
 void sl_clock_stop(struct sl_clock *c)
 {
-    c->lines[c->turn & 1].rate_before = c->lines[c->turn & 1].rate_after = 0;
+    c->lines[c->sequence & 1].rate_before = c->lines[c->sequence & 1].rate_after = 0;
 }

@@ -17,7 +17,7 @@
 __BEGIN_DECLS
 
 struct sl_clock {
-    uint64_t turn; /* the lowest bit is the index of the valid line */
+    uint64_t sequence; /* the lowest bit is the index of the valid line */
     struct sl_clock_line lines[2];
     struct sl_clock_rate discipline; /* private to the control thread */
 };
@@ -37,14 +37,14 @@ static inline uint64_t sl_clock_at(const struct sl_clock *c, uint64_t tsc)
     struct sl_clock_line line;
     uint64_t sequence, after;
     do { /* acquire loads, so that `sequence` is reread after all of them */
-        sequence = __atomic_load_n(&c->turn, __ATOMIC_ACQUIRE);
+        sequence = __atomic_load_n(&c->sequence, __ATOMIC_ACQUIRE);
         const struct sl_clock_line *from = &c->lines[sequence & 1];
         line.bend_tsc = __atomic_load_n(&from->bend_tsc, __ATOMIC_ACQUIRE);
         line.bend_ns = __atomic_load_n(&from->bend_ns, __ATOMIC_ACQUIRE);
         line.bend_fraction = __atomic_load_n(&from->bend_fraction, __ATOMIC_ACQUIRE);
         line.rate_before = __atomic_load_n(&from->rate_before, __ATOMIC_ACQUIRE);
         line.rate_after = __atomic_load_n(&from->rate_after, __ATOMIC_ACQUIRE);
-        after = __atomic_load_n(&c->turn, __ATOMIC_RELAXED);
+        after = __atomic_load_n(&c->sequence, __ATOMIC_RELAXED);
     } while (sequence != after);
     return sl_clock_line_at(&line, tsc);
 }

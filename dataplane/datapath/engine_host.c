@@ -72,9 +72,9 @@ static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
     if (m == NULL)
         return false;
     buffer->bytes = rte_pktmbuf_mtod(m, uint8_t *);
-    buffer->room_bytes = rte_pktmbuf_tailroom(m);
+    buffer->capacity_bytes = rte_pktmbuf_tailroom(m);
     buffer->host = m;
-    SL_ASSERT(buffer->room_bytes >= h->frame_bytes);
+    SL_ASSERT(buffer->capacity_bytes >= h->frame_bytes);
     return true;
 }
 
@@ -132,7 +132,7 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
     struct sl_engine_host *h = context;
     struct rte_mbuf *m = buffer->host;
     (void)traffic; /* one queue: frames leave in the order in which the engine sends them */
-    SL_ASSERT(to_count > 0 && length_bytes <= buffer->room_bytes);
+    SL_ASSERT(to_count > 0 && length_bytes <= buffer->capacity_bytes);
     /*
      * Do not send to a placeholder address. The frame would go to the default gateway, or the
      * kernel would reject it, which looks like a local fault.
@@ -188,7 +188,7 @@ static void on_address_conflict(void *context, const struct sl_address_conflict 
     struct sl_engine_host *h = p->host;
     char mac[SL_MAC_TEXT_BYTES];
     struct sl_event event = {
-        .type = SL_EVENT_ADDRESS_CONFLICT, .id = conflict->mine ? h->self_id : 0, .text = mac};
+        .type = SL_EVENT_ADDRESS_CONFLICT, .id = conflict->is_local ? h->self_id : 0, .text = mac};
     memcpy(event.endpoint.ip, conflict->ip, sizeof(event.endpoint.ip));
     event.endpoint.port = p->net->udp_port;
     sl_mac_text(mac, &conflict->mac);
@@ -218,7 +218,7 @@ struct sl_host sl_engine_host(struct sl_engine_host *host)
 {
     return (struct sl_host){
         .context = host,
-        .lend = host_alloc_frame,
+        .alloc_buffer = host_alloc_frame,
         .send = host_send,
         .event = host_event,
         .retire = host_retire,
@@ -239,7 +239,7 @@ struct sl_neighbor_host sl_engine_port_neighbors(struct sl_engine_port *port)
         .context = port,
         .allocate = port_allocate,
         .transmit = port_transmit,
-        .rival = on_address_conflict,
+        .report_conflict = on_address_conflict,
         .resolve = port->resolve != NULL ? port_resolve : NULL,
     };
 }

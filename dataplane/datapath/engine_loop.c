@@ -211,7 +211,7 @@ bool sl_engine_loop_turn(struct sl_engine_loop *l, uint64_t now_ns)
     if (sl_self_watch_look(&l->watch, l->host->now_ns))
         l->step.more = true; /* its deadline may have moved */
     for (uint32_t plane = 0; plane < l->host->port_count; plane++)
-        l->step.more |= sl_isolation_check_look(&l->alone_checks[plane], l->host->now_ns);
+        l->step.more |= sl_isolation_check_look(&l->isolation_checks[plane], l->host->now_ns);
     if (l->step.more || l->host->now_ns >= l->step.next_deadline_ns)
         step_engine(l, NULL);
     bool sent = l->host->sent != sent_before;

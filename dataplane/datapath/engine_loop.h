@@ -44,7 +44,7 @@ struct sl_engine_loop {
     uint64_t mld_due_ns[SL_PLANES];
     uint32_t unannounced; /* bitmask of planes with addresses not yet announced */
     struct sl_self_watch watch;
-    struct sl_isolation_check alone_checks[SL_PLANES];
+    struct sl_isolation_check isolation_checks[SL_PLANES];
     struct sl_step step; /* result of the last step */
     uint64_t generation; /* sl_engine_generation() after the last step */
 };

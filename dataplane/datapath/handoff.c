@@ -46,7 +46,7 @@ static struct rte_mempool *create_input_pool(const struct sl_handoff_config *con
 int sl_handoff_create(struct sl_handoff *h, const struct sl_handoff_config *config)
 {
     memset(h, 0, sizeof(*h));
-    h->unchecked_share = (config->unchecked_inputs + 3) / 4;
+    h->unchecked_limit = (config->unchecked_inputs + 3) / 4;
     h->inputs = create_input_pool(config);
     h->urgent = create_pointer_ring(config->name, "urgent", config->urgent_inputs);
     h->ordinary = create_pointer_ring(config->name, "ordinary", config->ordinary_inputs);
@@ -162,7 +162,7 @@ unsigned sl_handoff_take(struct sl_handoff *h, struct sl_input **inputs, unsigne
 
 static uint32_t *sender_bucket(struct sl_handoff *h, const struct sl_input *input)
 {
-    return &h->unchecked_of[input->header.sender_id % SL_UNCHECKED_PARTS];
+    return &h->unchecked_counts[input->header.sender_id % SL_UNCHECKED_PARTS];
 }
 
 void sl_handoff_done(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
@@ -186,7 +186,7 @@ void sl_handoff_give_unchecked(struct sl_handoff *h, const struct sl_input *inpu
                                struct sl_counters *counters)
 {
     uint32_t *bucket = sender_bucket(h, input);
-    struct sl_input *copy = *bucket < h->unchecked_share ? sl_handoff_borrow(h) : NULL;
+    struct sl_input *copy = *bucket < h->unchecked_limit ? sl_handoff_borrow(h) : NULL;
     if (copy == NULL) {
         sl_count(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
         return;

@@ -40,7 +40,7 @@ struct sl_handoff {
      * Number of inputs at the checker per sender bucket, and the limit per bucket, which keeps one
      * sender from crowding out the rest. Private to the engine core.
      */
-    uint32_t unchecked_of[SL_UNCHECKED_PARTS], unchecked_share;
+    uint32_t unchecked_counts[SL_UNCHECKED_PARTS], unchecked_limit;
 };
 
 struct sl_handoff_config {

@@ -16,7 +16,7 @@ static bool choose_members(struct sl_isolation_check *c)
             return false;
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (c->way->is_near(c, &picked[i]))
+        if (c->ops->is_on_link(c, &picked[i]))
             c->members[c->member_count++] = picked[i];
     }
     return count < SL_ALONE_MEMBERS_MAX;
@@ -34,7 +34,7 @@ static bool is_member(const struct sl_isolation_check *c, const struct sl_endpoi
 static void choose_hosts(struct sl_isolation_check *c, bool are_members_known)
 {
     struct sl_endpoint found[SL_ALONE_HOSTS_MAX];
-    uint32_t count = c->way->find_hosts(c, are_members_known, found);
+    uint32_t count = c->ops->find_hosts(c, are_members_known, found);
     c->host_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (!is_member(c, &found[i]))
@@ -44,20 +44,20 @@ static void choose_hosts(struct sl_isolation_check *c, bool are_members_known)
 
 static void start_round(struct sl_isolation_check *c, uint64_t now_ns)
 {
-    c->asked_ns = now_ns;
+    c->probed_ns = now_ns;
     choose_hosts(c, choose_members(c));
-    c->is_judged = c->member_count == 0 || c->host_count == 0; /* no verdict is possible */
-    for (uint32_t i = 0; !c->is_judged && i < c->host_count; i++)
-        c->way->ask(c, &c->hosts[i], now_ns);
-    for (uint32_t i = 0; !c->is_judged && i < c->member_count; i++)
-        c->way->ask(c, &c->members[i], now_ns);
+    c->is_evaluated = c->member_count == 0 || c->host_count == 0; /* no verdict is possible */
+    for (uint32_t i = 0; !c->is_evaluated && i < c->host_count; i++)
+        c->ops->send_probe(c, &c->hosts[i], now_ns);
+    for (uint32_t i = 0; !c->is_evaluated && i < c->member_count; i++)
+        c->ops->send_probe(c, &c->members[i], now_ns);
 }
 
 static bool has_any_replied(struct sl_isolation_check *c, const struct sl_endpoint *all,
                             uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++) {
-        if (c->way->has_answered(c, &all[i]))
+        if (c->ops->has_replied(c, &all[i]))
             return true;
     }
     return false;
@@ -67,16 +67,16 @@ bool sl_isolation_check_look(struct sl_isolation_check *c, uint64_t now_ns)
 {
     if (c->engine == NULL || !sl_engine_hears_nobody(c->engine) ||
         (c->port != NULL && sl_port_is_lost(c->port))) {
-        c->asked_ns = 0;
+        c->probed_ns = 0;
         return false;
     }
-    if (c->asked_ns == 0 || now_ns - c->asked_ns >= TIMEOUTS_PER_ROUND * c->wait_ns) {
+    if (c->probed_ns == 0 || now_ns - c->probed_ns >= TIMEOUTS_PER_ROUND * c->wait_ns) {
         start_round(c, now_ns);
         return false;
     }
-    if (c->is_judged || now_ns - c->asked_ns < c->wait_ns)
+    if (c->is_evaluated || now_ns - c->probed_ns < c->wait_ns)
         return false;
-    c->is_judged = true;
+    c->is_evaluated = true;
     if (!has_any_replied(c, c->hosts, c->host_count) ||
         has_any_replied(c, c->members, c->member_count))
         return false;

@@ -29,28 +29,28 @@ struct sl_alone_way {
     uint32_t (*find_hosts)(struct sl_isolation_check *check, bool are_members_known,
                            struct sl_endpoint out[SL_ALONE_HOSTS_MAX]);
     /* Return true if the target is on-link and can therefore be probed. */
-    bool (*is_near)(const struct sl_isolation_check *check, const struct sl_endpoint *target);
-    void (*ask)(struct sl_isolation_check *check, const struct sl_endpoint *target,
+    bool (*is_on_link)(const struct sl_isolation_check *check, const struct sl_endpoint *target);
+    void (*send_probe)(struct sl_isolation_check *check, const struct sl_endpoint *target,
                 uint64_t now_ns);
     /*
      * Return true if the target replied in this round. A host that reports the gossip port as
      * unreachable counts as not replying.
      */
-    bool (*has_answered)(struct sl_isolation_check *check, const struct sl_endpoint *target);
+    bool (*has_replied)(struct sl_isolation_check *check, const struct sl_endpoint *target);
 };
 
 struct sl_isolation_check {
     struct sl_engine *engine; /* NULL disables the check */
     uint32_t plane;           /* each plane is checked separately */
-    const struct sl_alone_way *way;
+    const struct sl_alone_way *ops;
     struct sl_neighbors *neighbors; /* used by sl_alone_by_neighbors */
     const struct sl_net *net;       /* used by sl_alone_by_neighbors */
     struct sl_ping *ping;           /* used by sl_alone_by_ping */
     const struct sl_port *port;     /* no probes are sent while it is lost */
     uint64_t wait_ns;               /* reply timeout */
     /* Internal. */
-    uint64_t asked_ns; /* start of the current round, or 0 if idle */
-    bool is_judged;    /* this round's replies have been evaluated */
+    uint64_t probed_ns; /* start of the current round, or 0 if idle */
+    bool is_evaluated;    /* this round's replies have been evaluated */
     uint32_t member_count, host_count;
     struct sl_endpoint members[SL_ALONE_MEMBERS_MAX];
     struct sl_endpoint hosts[SL_ALONE_HOSTS_MAX]; /* hosts that are not members */

@@ -36,7 +36,7 @@ static void probe_neighbor(struct sl_isolation_check *c, const struct sl_endpoin
 
 static bool has_neighbor_replied(struct sl_isolation_check *c, const struct sl_endpoint *target)
 {
-    return sl_neighbor_confirmed_ns(c->neighbors, target->ip) >= c->asked_ns;
+    return sl_neighbor_confirmed_ns(c->neighbors, target->ip) >= c->probed_ns;
 }
 
 const struct sl_alone_way sl_alone_by_neighbors = {find_neighbors, is_on_link, probe_neighbor,
@@ -69,7 +69,7 @@ static void send_ping(struct sl_isolation_check *c, const struct sl_endpoint *ta
 /* A host that replies to ping but no longer runs Starling counts as down. */
 static bool has_ping_reply(struct sl_isolation_check *c, const struct sl_endpoint *target)
 {
-    return sl_ping_has_answered(c->ping, target, c->asked_ns) &&
+    return sl_ping_has_answered(c->ping, target, c->probed_ns) &&
            !sl_udp_socket_is_refused(c->port->udp[0], target->ip);
 }
 

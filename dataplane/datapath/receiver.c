@@ -153,7 +153,7 @@ static void apply_verdicts(struct sl_receiver *r, struct frame_batch *g)
         if (verdict == SL_VERDICT_ANSWER) {
             sl_net_reply(r->net, m, &g->rx[i], (uint16_t)g->io[i].length_bytes);
             /* OLD_COUNTER is a rejection, so leave it out of the latency histogram. */
-            r->answered += g->io[i].bytes[SL_HEADER_TYPE_AT] != SL_FRAME_OLD_COUNTER;
+            r->replied += g->io[i].bytes[SL_HEADER_TYPE_AT] != SL_FRAME_OLD_COUNTER;
             sl_transmitter_add(r->transmitter, m);
         } else if (verdict == SL_VERDICT_RELAY) {
             relay_frame(r, m, &g->rx[i], &g->io[i]);

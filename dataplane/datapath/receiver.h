@@ -34,7 +34,7 @@ struct sl_receiver {
     uint16_t ethdev_id;
     uint16_t queue;
     struct sl_predicted predicted;
-    uint32_t answered;    /* frames answered since the worker last recorded their latency */
+    uint32_t replied;    /* frames answered since the worker last recorded their latency */
     uint16_t freed_count; /* mbufs to free at the end of this burst */
     struct rte_mbuf *freed[SL_BURST];
 };
@@ -45,7 +45,7 @@ static inline void sl_receiver_frame(struct sl_frame_io *io, const struct rte_mb
 {
     io->bytes = rx->payload;
     io->length_bytes = rx->payload_bytes;
-    io->room_bytes = (uint32_t)((uint8_t *)m->buf_addr + m->buf_len - rx->payload);
+    io->capacity_bytes = (uint32_t)((uint8_t *)m->buf_addr + m->buf_len - rx->payload);
     io->from = rx->from;
 }
 

@@ -31,7 +31,7 @@ static int add_port(struct sl_runtime *r, const struct sl_runtime_config *c,
     *net = *given->net;
     net->plane = (uint16_t)plane;
     net->is_sealed = c->sealing != NULL;
-    net->takes_bfd = c->bfd != NULL;
+    net->accepts_bfd = c->bfd != NULL;
     *p = (struct sl_engine_port){
         .host = &r->host,
         .port = plane == 0 ? &r->port : &r->second_port,
@@ -138,7 +138,7 @@ void sl_runtime_use_port(struct sl_runtime *r, uint32_t plane, const struct sl_p
     own->plane = before.plane;
     own->served = before.served;
     own->is_sealed = before.is_sealed;
-    own->takes_bfd = before.takes_bfd;
+    own->accepts_bfd = before.accepts_bfd;
     for (unsigned i = 0; i < r->worker_count; i++)
         bind_worker_to_port(r, i, plane);
 }
@@ -169,7 +169,7 @@ static int create_pairwise_secrets(struct sl_runtime *r, const struct sl_runtime
     int rc = sl_secret_memory_take(&r->pairs, arena.used_bytes);
     if (rc != 0)
         return rc;
-    arena = (struct sl_arena){r->pairs.at, arena.used_bytes, 0};
+    arena = (struct sl_arena){r->pairs.addr, arena.used_bytes, 0};
     pairs = sl_arena_take(&arena, 1, sizeof(*pairs));
     SL_ASSERT(sl_pairs_create(pairs, &arena, self_id, c->config->max_members));
     c->sealing->pairs = pairs;
@@ -301,10 +301,10 @@ static void init_isolation_check(struct sl_runtime *r, uint32_t plane, struct sl
      * discovery. */
     if (p->resolve != NULL && ping == NULL)
         return;
-    r->loop.alone_checks[plane] = (struct sl_isolation_check){
+    r->loop.isolation_checks[plane] = (struct sl_isolation_check){
         .engine = r->loop.engine,
         .plane = plane,
-        .way = ping != NULL ? &sl_alone_by_ping : &sl_alone_by_neighbors,
+        .ops = ping != NULL ? &sl_alone_by_ping : &sl_alone_by_neighbors,
         .neighbors = p->neighbors,
         .net = p->net,
         .ping = ping,
@@ -333,7 +333,7 @@ static void init_checker(struct sl_runtime *r, const struct sl_runtime_config *c
     check->cluster = sl_cluster_from_name(c->config->cluster_name);
     check->view = sl_engine_view(r->loop.engine);
     check->credentials = c->config->credentials;
-    check->takes_unsigned = c->config->unsigned_for_ns != 0;
+    check->is_permissive = c->config->unsigned_for_ns != 0;
     check->verify = sl_ed25519_verify;
     check->authority = c->config->authority;
     r->checker.handoff = &r->handoff;
@@ -381,7 +381,7 @@ static int create_lane_cipher(struct sl_runtime *r, unsigned index,
     int rc = sl_secret_memory_take(&r->secrets[index], arena.used_bytes);
     if (rc != 0)
         return rc;
-    arena = (struct sl_arena){r->secrets[index].at, arena.used_bytes, 0};
+    arena = (struct sl_arena){r->secrets[index].addr, arena.used_bytes, 0};
     struct sl_seal *seal = sl_arena_take(&arena, 1, sizeof(*seal));
     SL_ASSERT(sl_seal_create(seal, &arena, c->sealing, c->config->max_members, (uint8_t)index));
     r->workers[index]->lane.seal = seal;

@@ -130,13 +130,13 @@ static bool update_plane_states(struct sl_self_watch *w, uint64_t now_ns)
 
 static bool check_local_faults(struct sl_self_watch *w, uint64_t now_ns)
 {
-    bool first = w->looked_ns == 0;
-    uint64_t lasted_ns = now_ns - w->looked_ns;
+    bool first = w->checked_ns == 0;
+    uint64_t lasted_ns = now_ns - w->checked_ns;
     bool overflowed = false, lost = check_internal_drops(w), stalled = check_worker_stalls(w),
          down = check_links(w);
     for (uint32_t plane = 0; plane < w->host->port_count; plane++)
         overflowed |= check_rx_overflow(w, plane);
-    w->looked_ns = now_ns;
+    w->checked_ns = now_ns;
     if (first || !(overflowed || lost || stalled || down))
         return false;
     enum sl_stall evidence = down                 ? SL_STALL_LINK_DOWN
@@ -151,6 +151,6 @@ bool sl_self_watch_look(struct sl_self_watch *w, uint64_t now_ns)
     const bool planes_changed = w->host->port_count > 1 &&
                                 now_ns - w->links_ns >= CHECK_INTERVAL_MIN_NS &&
                                 update_plane_states(w, now_ns);
-    return (now_ns - w->looked_ns >= w->every_ns && check_local_faults(w, now_ns)) ||
+    return (now_ns - w->checked_ns >= w->every_ns && check_local_faults(w, now_ns)) ||
            planes_changed;
 }

@@ -23,7 +23,7 @@ struct sl_self_watch {
     unsigned worker_count;
     uint64_t every_ns; /* check interval */
     /* Internal. */
-    uint64_t looked_ns; /* time of the last check, or 0 before the first */
+    uint64_t checked_ns; /* time of the last check, or 0 before the first */
     uint64_t lost;      /* internal drops as of the last check */
     uint64_t links_ns;  /* time of the last per-plane link check */
     struct sl_port_counts port_counts[SL_PLANES];

@@ -14,10 +14,10 @@ void sl_worker_flush(struct sl_worker *w)
     if (w->received == 0)
         return;
     const uint64_t now_ns = RTE_MAX(sl_clock_now(w->clock), w->received_ns);
-    const uint32_t replied = w->receiver.answered + w->second_receiver.answered;
+    const uint32_t replied = w->receiver.replied + w->second_receiver.replied;
     if (replied > 0)
         sl_histogram_record_n(w->latency_ns, now_ns - w->received_ns, replied);
-    w->received = w->receiver.answered = w->second_receiver.answered = 0;
+    w->received = w->receiver.replied = w->second_receiver.replied = 0;
 }
 
 bool sl_worker_turn(struct sl_worker *w, unsigned received, uint64_t now_ns)

@@ -133,7 +133,7 @@ void sl_check_locked_memory(const struct sl_doctor *d, struct sl_findings *f)
 
 void sl_check_clock(const struct sl_doctor *d, struct sl_findings *f)
 {
-    if (d->clock_is_alone)
+    if (d->clock_is_unsynced)
         sl_finding_add(f, SL_LOG_NOTICE,
                        "the system clock is not synchronized, so log timestamps cannot be compared "
                        "across nodes; run chrony or systemd-timesyncd");
@@ -381,7 +381,7 @@ void sl_check_configuration(const struct sl_doctor *d, struct sl_findings *f)
     if (d->is_embedded)
         return;
     if ((d->has & SL_HAS_OPTIONS) == 0)
-        sl_finding_add(f, SL_LOG_ERROR, "%s", d->refusal);
+        sl_finding_add(f, SL_LOG_ERROR, "%s", d->load_error);
     else if (d->options.lacks_name)
         sl_finding_add(f, SL_LOG_ERROR,
                        "the hostname is still '%s', so the node waits for a real one; set "

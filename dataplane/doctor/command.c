@@ -55,7 +55,7 @@ static void load_options(struct sl_doctor *d, const char *file)
         a = (struct arguments){3, {(char *)"starlingd", (char *)"--config", (char *)file}, ""};
     else if ((d->has & SL_HAS_NODE) != 0)
         read_node_cmdline(d, &a);
-    if (sl_options_load(&d->options, a.count, a.value, stderr, d->refusal, sizeof(d->refusal)) ==
+    if (sl_options_load(&d->options, a.count, a.value, stderr, d->load_error, sizeof(d->load_error)) ==
         SL_OPTIONS_RUN)
         d->has |= SL_HAS_OPTIONS;
 }
@@ -206,7 +206,7 @@ static int collect_inputs(struct sl_doctor *d, struct sl_cli *cli, const char *f
         d->has |= SL_HAS_ITS_NETWORK;
     d->find_usable_cpus = sl_cpus_usable;
     d->gets_huge_pages = sl_huge_pages_are_free;
-    d->clock_is_alone = adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) != 0;
+    d->clock_is_unsynced = adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) != 0;
     return code;
 }
 
@@ -269,8 +269,8 @@ static void print_text(const struct sl_cli *cli, const struct sl_doctor *d,
         sl_text_sanitize(clean, sizeof(clean), f->list[i].text);
         printf("%s: %s: %s\n", sl_log_level_name(f->list[i].level), f->list[i].check, clean);
     }
-    if (f->left_out > 0)
-        printf("There are %u more findings.\n", f->left_out);
+    if (f->omitted > 0)
+        printf("There are %u more findings.\n", f->omitted);
     if ((d->has & SL_HAS_NO_NODE) != 0)
         printf("No node is running at %s; only the host and configuration were checked.\n",
                cli->socket);
@@ -289,7 +289,7 @@ static void load_config(struct sl_cli *cli)
     if ((loaded.has & SL_HAS_OPTIONS) != 0)
         cli->socket = loaded.options.control_socket;
     else if (cli->command != &sl_cli_doctor)
-        exit(sl_cli_fail(cli, SL_CLI_USAGE, "%s", loaded.refusal));
+        exit(sl_cli_fail(cli, SL_CLI_USAGE, "%s", loaded.load_error));
 }
 
 void (*const sl_cli_config_loader)(struct sl_cli *cli) = load_config;

@@ -54,7 +54,7 @@ const uint32_t sl_doctor_check_count = SL_COUNT_OF(sl_doctor_checks);
 void sl_finding_add(struct sl_findings *f, enum sl_log_level level, const char *format, ...)
 {
     if (f->count == SL_FINDINGS_MAX) {
-        f->left_out++;
+        f->omitted++;
         return;
     }
     struct sl_finding *finding = &f->list[f->count++];
@@ -115,5 +115,5 @@ void sl_doctor_examine(const struct sl_doctor *d, struct sl_findings *f)
 
 bool sl_findings_need_action(const struct sl_findings *f)
 {
-    return f->left_out > 0 || (f->count > 0 && f->list[0].level <= SL_LOG_WARNING);
+    return f->omitted > 0 || (f->count > 0 && f->list[0].level <= SL_LOG_WARNING);
 }

@@ -39,7 +39,7 @@ struct sl_doctor {
     const char *root; /* prefix for /proc and /sys; empty for the real ones */
     uint32_t has;     /* bits of enum sl_doctor_has */
     struct sl_options options;
-    char refusal[SL_OPTIONS_WHY]; /* load error, if SL_HAS_OPTIONS is not set */
+    char load_error[SL_OPTIONS_WHY]; /* load error, if SL_HAS_OPTIONS is not set */
     uint32_t pid;                 /* the node's process */
     struct sl_node_info info;     /* the node's sanitized `info` response */
     uint64_t indirect;            /* live members reached only through others */
@@ -53,7 +53,7 @@ struct sl_doctor {
     struct json_t *verdict;    /* the node's `problems` response */
     uint64_t received, missed; /* packets received and missed since the node started */
     bool is_embedded;    /* the node runs inside another program, so it has no configuration file */
-    bool clock_is_alone; /* the kernel reports STA_UNSYNC */
+    bool clock_is_unsynced; /* the kernel reports STA_UNSYNC */
     /*
      * Optional callbacks that test this process's resource limits, as the daemon does at startup.
      */
@@ -72,7 +72,7 @@ struct sl_finding {
 };
 
 struct sl_findings {
-    uint32_t count, left_out;
+    uint32_t count, omitted;
     struct sl_finding list[SL_FINDINGS_MAX];
 };
 

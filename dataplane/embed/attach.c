@@ -87,7 +87,7 @@ static int dpdk_port_read(struct sl_port *port, const struct sl_dpdk_options *o,
     snprintf(port->driver, sizeof(port->driver), "%s", info.driver_name);
     read_offloads(port, o->transmit == NULL, o->first_queue);
     if (o->workers > 1)
-        sl_rss_read(&port->spread, o->port_id, o->workers, udp_port);
+        sl_rss_read(&port->rss, o->port_id, o->workers, udp_port);
     return 0;
 }
 
@@ -129,7 +129,7 @@ static int init_net(struct sl_net *net, const struct sl_port *port, const struct
         .vlan_id = o->vlan_id,
         .hop_limit = 64,
         .udp_port = has_v6 ? config->v6.port : config->v4.port,
-        .udp_ports = port->spread.known ? port->spread.ports : o->workers + SL_ECMP_PORTS,
+        .udp_ports = port->rss.known ? port->rss.ports : o->workers + SL_ECMP_PORTS,
         .ecmp_ports = SL_ECMP_PORTS,
         .mtu = port->mtu,
         .shares_address = o->resolve != NULL,
@@ -255,7 +255,7 @@ static uint16_t transmit_burst(void *context, uint16_t queue, struct rte_mbuf **
      * Skip the capture on a thread that runs commands in worker 0's absence, because it is not an
      * RCU reader.
      */
-    if (capture != NULL && __atomic_load_n(&d->seats[worker].thread, __ATOMIC_RELAXED) != 0)
+    if (capture != NULL && __atomic_load_n(&d->slots[worker].thread, __ATOMIC_RELAXED) != 0)
         sl_capture_copy(capture, worker, packets, count, true);
     if (out->transmit != NULL)
         return out->transmit(out->context, worker, packets, count);
@@ -270,7 +270,7 @@ static __attribute__((noinline)) void report_queue_conflict(const struct sl_dpdk
     snprintf(errbuf, sizeof(errbuf),
              "another thread sends through TX queue %u of port %u, which belongs to worker %d; set "
              "options.first_queue to a queue that only the worker's thread uses",
-             queue, port, (int)(slot - d->seats));
+             queue, port, (int)(slot - d->slots));
     sl_guard_switch_off(&d->node.guard, errbuf);
 }
 
@@ -301,7 +301,7 @@ static bool has_lockfree_tx(uint16_t port)
 static void attach_tx_queues(struct sl_dpdk *d, uint32_t plane, const struct sl_dpdk_options *o)
 {
     const bool is_watched = o->transmit == NULL && !has_lockfree_tx(o->port_id);
-    struct sl_dpdk_outlet *out = &d->outlets[plane];
+    struct sl_dpdk_outlet *out = &d->tx_ports[plane];
     *out = (struct sl_dpdk_outlet){
         .dpdk = d,
         .port = d->runtime.host.ports[plane].port,
@@ -311,7 +311,7 @@ static void attach_tx_queues(struct sl_dpdk *d, uint32_t plane, const struct sl_
     };
     for (uint16_t i = 0; i < o->workers; i++) {
         struct sl_transmitter *t = sl_worker_transmitter(d->runtime.workers[i], plane);
-        struct sl_dpdk_seat *slot = &d->seats[i];
+        struct sl_dpdk_seat *slot = &d->slots[i];
         t->queue = (uint16_t)(out->first_queue + i);
         t->transmit = transmit_burst;
         t->context = out;
@@ -328,9 +328,9 @@ static void attach_tx_queues(struct sl_dpdk *d, uint32_t plane, const struct sl_
  */
 static void detach_tx_queues(struct sl_dpdk *d, uint32_t plane)
 {
-    const struct sl_dpdk_outlet *out = &d->outlets[plane];
+    const struct sl_dpdk_outlet *out = &d->tx_ports[plane];
     for (uint16_t i = 0; i < SL_DPDK_WORKERS_MAX; i++) {
-        const struct rte_eth_rxtx_callback **watching = &d->seats[i].queue_watches[plane];
+        const struct rte_eth_rxtx_callback **watching = &d->slots[i].queue_watches[plane];
         if (*watching != NULL)
             (void)rte_eth_remove_tx_callback(out->port->ethdev_id, (uint16_t)(out->first_queue + i),
                                              *watching);
@@ -366,7 +366,7 @@ void sl_dpdk_go_back(bool was_online)
 static bool has_worker_except(const struct sl_dpdk *d, uintptr_t thread)
 {
     for (unsigned i = 0; i < SL_DPDK_WORKERS_MAX; i++) {
-        const uintptr_t other = __atomic_load_n(&d->seats[i].thread, __ATOMIC_ACQUIRE);
+        const uintptr_t other = __atomic_load_n(&d->slots[i].thread, __ATOMIC_ACQUIRE);
         if (other != 0 && other != thread)
             return true;
     }
@@ -377,7 +377,7 @@ static bool has_worker_except(const struct sl_dpdk *d, uintptr_t thread)
 static void stop_node(struct sl_dpdk *d)
 {
     const bool was_online = sl_dpdk_go_offline();
-    __atomic_store_n(&d->node.guard.is_off, true, __ATOMIC_RELAXED);
+    __atomic_store_n(&d->node.guard.is_tripped, true, __ATOMIC_RELAXED);
     __atomic_store_n(&d->node.engine, NULL, __ATOMIC_RELAXED);
     if (d->control != NULL)
         sl_dpdk_control_stop(d->control);
@@ -402,7 +402,7 @@ static bool mark_port_lost(struct sl_dpdk *d, uint16_t ethdev_id)
             __atomic_store_n(&port->is_lost, true, __ATOMIC_RELAXED);
             sl_port_sampler_stop(&d->samplers[plane]);
             for (unsigned i = 0; i < SL_DPDK_WORKERS_MAX; i++)
-                d->seats[i].queue_watches[plane] = NULL;
+                d->slots[i].queue_watches[plane] = NULL;
         }
         left += !sl_port_is_lost(port);
     }
@@ -521,8 +521,8 @@ static void on_node_failure(void *context, const char *errbuf)
 {
     struct sl_dpdk *d = context;
     const struct sl_dpdk *outer = sl_dpdk_in_hook;
-    snprintf(d->why_off, sizeof(d->why_off), "%s", errbuf);
-    __atomic_store_n(&d->has_why_off, true, __ATOMIC_RELEASE);
+    snprintf(d->failure_reason, sizeof(d->failure_reason), "%s", errbuf);
+    __atomic_store_n(&d->has_failed, true, __ATOMIC_RELEASE);
     sl_dpdk_in_hook = d;
     sl_guard_switch_off(&d->program_guard, errbuf);
     sl_dpdk_in_hook = outer;
@@ -560,10 +560,10 @@ static int set_error(int error, char *errbuf, const char *message)
 static void attach_ports(struct sl_dpdk *d, const struct plane_setup *planes)
 {
     struct sl_runtime *r = &d->runtime;
-    if (r->port.spread.known)
-        r->net.spread = &r->port.spread;
-    if (r->second_port.spread.known)
-        r->second_net.spread = &r->second_port.spread;
+    if (r->port.rss.known)
+        r->net.rss = &r->port.rss;
+    if (r->second_port.rss.known)
+        r->second_net.rss = &r->second_port.rss;
     for (uint32_t plane = 0; plane < r->host.port_count; plane++)
         attach_tx_queues(d, plane, &planes[plane].options);
 }
@@ -712,7 +712,7 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
     if (rc == 0 && a.dpdk->node.settings.start_drained)
         rc = run_command(&a.dpdk->node, sl_node_start_drained, NULL, 0);
     if (rc == -ENOTRECOVERABLE)
-        (void)sl_node_refuse(errbuf, a.dpdk->why_off);
+        (void)sl_node_refuse(errbuf, a.dpdk->failure_reason);
     if (rc != 0)
         (void)sl_dpdk_detach(a.dpdk);
     else

@@ -101,7 +101,7 @@ static int submit_and_wait(struct sl_changes *c, struct sl_command *command)
     if (pthread_mutex_lock(&c->lock) != 0)
         return -EDEADLK;
     collect_results(c); /* free the ring slots of commands that timed out */
-    change.number = command->token = ++c->asked;
+    change.number = command->token = ++c->last_number;
     int rc = sl_command_submit(c->first->loop->commands, command);
     if (rc == 0) {
         LIST_INSERT_HEAD(&c->waiting, &change, others);

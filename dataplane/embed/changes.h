@@ -20,7 +20,7 @@ struct sl_changes {
     /* Taken by threads that submit commands, and by one that becomes worker 0. */
     pthread_mutex_t lock;
     /* Guarded by `lock`. */
-    uint64_t asked; /* sequence number of the latest command */
+    uint64_t last_number; /* sequence number of the latest command */
     LIST_HEAD(, sl_change) waiting;
 };
 

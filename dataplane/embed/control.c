@@ -37,10 +37,10 @@ static void forward_log_line(void *context, enum sl_log_level level, const char 
     const struct sl_dpdk_control *c = context;
     const struct sl_dpdk *outer = sl_dpdk_in_hook;
     sl_dpdk_in_hook = c->dpdk;
-    if (c->why != NULL)
-        (void)sl_node_refuse(c->why, text);
+    if (c->errbuf != NULL)
+        (void)sl_node_refuse(c->errbuf, text);
     else if (c->log != NULL)
-        c->log(c->dpdk->outlets[0].context, LOG_ERR + (int)level, text);
+        c->log(c->dpdk->tx_ports[0].context, LOG_ERR + (int)level, text);
     sl_dpdk_in_hook = outer;
 }
 
@@ -108,8 +108,8 @@ static void on_tick(struct sl_source *source, short ready)
                             __atomic_load_n(&c->dpdk->node.outgrown_pools, __ATOMIC_RELAXED));
     for (uint32_t plane = 0; plane < c->dpdk->runtime.host.port_count; plane++)
         poll_device_faults(c, plane, now_ns);
-    if (__atomic_load_n(&c->dpdk->has_why_off, __ATOMIC_ACQUIRE))
-        sl_monitor_report_failure(&c->reporter.alarms, c->dpdk->why_off);
+    if (__atomic_load_n(&c->dpdk->has_failed, __ATOMIC_ACQUIRE))
+        sl_monitor_report_failure(&c->reporter.alarms, c->dpdk->failure_reason);
     else
         sl_traffic_event_poll(&c->inspection, post_command, &c->dpdk->changes);
     pthread_mutex_lock(&c->published.lock);
@@ -201,7 +201,7 @@ static int open_sources(struct sl_dpdk_control *c, const struct sl_dpdk_options 
 {
     const struct sl_control_place socket_config = {c->path, c->group, 0660, ""};
     struct sl_control_server *server = NULL;
-    c->tick = (struct sl_source){.fd = -1, .wants_news = true, .run = on_tick, .context = c};
+    c->tick = (struct sl_source){.fd = -1, .run_on_wakeup = true, .run = on_tick, .context = c};
     int rc = sl_loop_add(&c->loop, &c->tick);
     if (rc == 0 && o->control_socket != NULL)
         rc = sl_control_server_create(&server, &c->loop, &socket_config, SL_CONTROL_PATIENCE,
@@ -241,16 +241,16 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
     sl_reporter_open(&c->reporter, &c->node, &d->config, c->inspection.started_ns,
                      sl_time_ns(CLOCK_REALTIME));
     const struct sl_log_sink *before = sl_log_divert(&c->sink);
-    c->why = errbuf != NULL ? errbuf : unread;
+    c->errbuf = errbuf != NULL ? errbuf : unread;
     const int rc = open_sources(c, o);
-    c->why = NULL;
+    c->errbuf = NULL;
     (void)sl_log_divert(before);
     if (rc != 0 || !c->has_thread)
         return rc;
-    c->runs = sl_control_thread_create(&c->thread, "starling", control_thread_main, c) == 0;
-    if (!c->runs)
+    c->is_running = sl_control_thread_create(&c->thread, "starling", control_thread_main, c) == 0;
+    if (!c->is_running)
         (void)sl_node_refuse(errbuf, "cannot start the control thread");
-    return c->runs ? 0 : -EAGAIN;
+    return c->is_running ? 0 : -EAGAIN;
 }
 
 static int close_sources(void *argument)
@@ -270,7 +270,7 @@ void sl_dpdk_control_stop(struct sl_dpdk_control *c)
     if (__atomic_exchange_n(&c->must_stop, true, __ATOMIC_RELAXED))
         return;
     sl_wake_call(&c->loop.wake);
-    if (c->runs)
+    if (c->is_running)
         pthread_join(c->thread, NULL);
     pthread_mutex_lock(&c->lock);
     const struct sl_log_sink *before = sl_log_divert(&c->sink);

@@ -98,7 +98,7 @@ static int bfd(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t
         if (!sl_bfd_mailbox_read(d->peers.mailbox, config.discriminator, &report))
             report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
         out[found++] = sl_inspection_bfd(&config, &report, sl_clock_now(&d->runtime.clock));
-        *after = config.place + 1ull;
+        *after = config.slot + 1ull;
     }
     return (int)found;
 }

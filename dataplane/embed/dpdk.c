@@ -55,7 +55,7 @@ int sl_dpdk_control(struct sl_dpdk *d, unsigned wait_ms)
 static bool is_worker(const struct sl_dpdk *d, uint16_t worker)
 {
     return d != NULL && worker < SL_DPDK_WORKERS_MAX &&
-           __atomic_load_n(&d->seats[worker].thread, __ATOMIC_RELAXED) == sl_dpdk_thread();
+           __atomic_load_n(&d->slots[worker].thread, __ATOMIC_RELAXED) == sl_dpdk_thread();
 }
 
 /*
@@ -83,7 +83,7 @@ static void release_worker_slot(struct sl_dpdk *d, uint16_t worker)
     /* The application may stop its ports next, and ethdev gives no notice before it does. */
     for (uint32_t plane = 0; plane < SL_PLANES && worker == 0; plane++)
         sl_port_sampler_pause(&d->samplers[plane]);
-    __atomic_store_n(&d->seats[worker].thread, 0, __ATOMIC_RELEASE);
+    __atomic_store_n(&d->slots[worker].thread, 0, __ATOMIC_RELEASE);
 }
 
 int sl_dpdk_begin(struct sl_dpdk *d, uint16_t worker)
@@ -93,7 +93,7 @@ int sl_dpdk_begin(struct sl_dpdk *d, uint16_t worker)
         return -EBADF;
     if (worker >= d->runtime.worker_count)
         return -EINVAL;
-    if (!__atomic_compare_exchange_n(&d->seats[worker].thread, &other, sl_dpdk_thread(), false,
+    if (!__atomic_compare_exchange_n(&d->slots[worker].thread, &other, sl_dpdk_thread(), false,
                                      __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
         return other == sl_dpdk_thread() ? -EALREADY : -EBUSY;
     register_rcu_reader(d);
@@ -271,7 +271,7 @@ static void request_mac(struct sl_wanted_mac *wanted, uint32_t plane, const uint
 
 static void resolve_requested_mac(struct sl_dpdk *d, uint64_t now_ns)
 {
-    struct sl_wanted_mac *wanted = &d->wanted;
+    struct sl_wanted_mac *wanted = &d->mac_request;
     if (__atomic_load_n(&wanted->state, __ATOMIC_ACQUIRE) != SL_WANTED_READY ||
         now_ns < wanted->due_ns)
         return;
@@ -297,7 +297,7 @@ bool sl_dpdk_mac(const struct sl_dpdk *d, const struct sl_endpoint *to, uint8_t 
         return true;
     }
     if (!p->net->shares_address)
-        request_mac((struct sl_wanted_mac *)(uintptr_t)&d->wanted, to->plane, next_hop);
+        request_mac((struct sl_wanted_mac *)(uintptr_t)&d->mac_request, to->plane, next_hop);
     return false;
 }
 
@@ -307,10 +307,10 @@ static int poll_worker(void *argument)
 {
     const struct sl_dpdk_seat *slot = argument;
     struct sl_dpdk *d = slot->dpdk;
-    struct sl_worker *w = d->runtime.workers[slot - d->seats];
+    struct sl_worker *w = d->runtime.workers[slot - d->slots];
     const unsigned received = w->received;
     sl_count(&w->load.polls, 1);
-    if (slot != d->seats)
+    if (slot != d->slots)
         return sl_worker_turn(w, received, sl_clock_now(w->clock));
     sl_clock_keep(&d->runtime.clock);
     const uint64_t now_ns = sl_clock_now(w->clock);
@@ -327,7 +327,7 @@ bool sl_dpdk_poll(struct sl_dpdk *d, uint16_t worker)
     bool found = false;
     if (likely(w != NULL)) {
         w->is_inside = true;
-        found = sl_guard_run(&d->node.guard, poll_worker, &d->seats[worker]) > 0;
+        found = sl_guard_run(&d->node.guard, poll_worker, &d->slots[worker]) > 0;
         w->is_inside = false;
     } else if (!is_worker(d, worker) || !sl_guard_is_off(&d->node.guard)) {
         return false;

@@ -47,17 +47,17 @@ struct sl_dpdk {
     struct sl_changes changes;
     struct sl_dpdk_control *control;
     struct sl_bfd_peers peers;
-    struct sl_wanted_mac wanted;
-    struct sl_dpdk_seat seats[SL_DPDK_WORKERS_MAX];
+    struct sl_wanted_mac mac_request;
+    struct sl_dpdk_seat slots[SL_DPDK_WORKERS_MAX];
     bool exists;
     bool watches_port;
     bool has_rcu; /* as in struct sl_dpdk_options */
-    struct sl_dpdk_outlet outlets[SL_PLANES];
+    struct sl_dpdk_outlet tx_ports[SL_PLANES];
     struct sl_port_sampler samplers[SL_PLANES];
 
     struct sl_guard program_guard; /* reports the first failure to the application */
-    bool has_why_off;              /* set with release ordering after `failure_reason` is written */
-    char why_off[SL_ERRBUF_SIZE];
+    bool has_failed;              /* set with release ordering after `failure_reason` is written */
+    char failure_reason[SL_ERRBUF_SIZE];
 };
 
 /* Return a nonzero identifier for the calling thread. */

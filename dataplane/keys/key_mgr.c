@@ -87,7 +87,7 @@ static int load_initial_keys(struct sl_key_mgr *k, struct sl_config *config, gid
     }
     sl_key_store_activate(k->store, 0);
     config->keys = sl_key_ring_note(ring);
-    k->is_noted = true;
+    k->is_advertised = true;
     return 0;
 }
 
@@ -159,7 +159,7 @@ static void publish_ring(struct sl_key_mgr *k, const struct sl_key_ring *found, 
     sl_key_store_activate(k->store, now_ns);
     urcu_qsbr_synchronize_rcu();
     sl_key_store_clear_spare(k->store);
-    k->is_noted = false;
+    k->is_advertised = false;
     for (size_t i = 0; i < next->count && i < SL_RING_KEYS_MAX; i++)
         snprintf(ids + 5 * i, sizeof(ids) - 5 * i, " %04x", next->keys[i].id);
     SL_LOG(SL_LOG_NOTICE, "key file %s has changed: this node encrypts with %04x, and accepts%s",
@@ -170,7 +170,7 @@ static void on_keys_advertised(void *context, uint64_t token, int result)
 {
     struct sl_key_mgr *k = context;
     (void)token;
-    k->is_noted &= result == 0;
+    k->is_advertised &= result == 0;
 }
 
 /* After a failure the next poll tries again. */
@@ -182,15 +182,15 @@ static void advertise_keys(struct sl_key_mgr *k, struct sl_runtime *runtime)
                                        .bytes = sizeof(info),
                                        .done = on_keys_advertised,
                                        .context = k};
-    k->is_noted = sl_command_submit(&runtime->commands, &command) == 0;
+    k->is_advertised = sl_command_submit(&runtime->commands, &command) == 0;
 }
 
 /* Runs on the disk thread. */
 static int poll_key_file(void *mgr)
 {
     struct sl_key_mgr *k = mgr;
-    const int rc = sl_key_follower_look(&k->file, sl_loop_now_ns(), &k->store->file_ring, k->why);
-    return rc != 0 ? rc : check_suites(k, &k->store->file_ring, k->why);
+    const int rc = sl_key_follower_look(&k->file, sl_loop_now_ns(), &k->store->file_ring, k->errbuf);
+    return rc != 0 ? rc : check_suites(k, &k->store->file_ring, k->errbuf);
 }
 
 int sl_key_mgr_follow(struct sl_key_mgr *k)
@@ -210,10 +210,10 @@ void sl_key_mgr_poll(struct sl_key_mgr *k, struct sl_runtime *runtime, struct sl
     if (rc == 0)
         sl_monitor_report_key_file(alarms, NULL);
     else if (rc != -EINPROGRESS)
-        sl_monitor_report_key_file(alarms, k->hangs ? HANG_MESSAGE : k->why);
+        sl_monitor_report_key_file(alarms, k->hangs ? HANG_MESSAGE : k->errbuf);
     if (k->disk.began_ns == 0)
         sl_disk_thread_begin(&k->disk);
-    if (!k->is_noted)
+    if (!k->is_advertised)
         advertise_keys(k, runtime);
 }
 

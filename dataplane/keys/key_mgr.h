@@ -21,10 +21,10 @@ __BEGIN_DECLS
 struct sl_key_mgr {
     char path[PATH_MAX]; /* empty if encryption is off */
     struct sl_key_follower file;
-    bool is_noted;              /* the current fingerprints have been submitted to the engine */
+    bool is_advertised;              /* the current fingerprints have been submitted to the engine */
     struct sl_key_store *store; /* NULL without encryption */
     struct sl_disk_thread disk; /* reads the key file and reports errors in `errbuf` */
-    char why[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_WHY];
     bool hangs; /* that read is overdue */
 };
 

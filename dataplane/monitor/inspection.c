@@ -38,16 +38,16 @@ static bool has_dual_stack_member(struct sl_inspection *n)
     struct sl_view_range range;
     struct sl_view_item item;
     uint64_t now_ns = sl_clock_now(&n->runtime->clock);
-    if (now_ns < n->bridge_due_ns)
-        return n->has_bridge;
-    n->bridge_due_ns = now_ns + DUAL_STACK_CACHE_NS;
-    n->has_bridge = false;
+    if (now_ns < n->dual_stack_due_ns)
+        return n->has_dual_stack;
+    n->dual_stack_due_ns = now_ns + DUAL_STACK_CACHE_NS;
+    n->has_dual_stack = false;
     sl_view_range_begin(&range, sl_engine_view(n->runtime->loop.engine), 0, UINT64_MAX);
-    while (!n->has_bridge && sl_view_range_next(&range, &item)) {
+    while (!n->has_dual_stack && sl_view_range_next(&range, &item)) {
         struct sl_identity identity = sl_cold_identity(item.cold);
-        n->has_bridge = sl_word_is_live(item.word) && is_dual_stack(&identity);
+        n->has_dual_stack = sl_word_is_live(item.word) && is_dual_stack(&identity);
     }
-    return n->has_bridge;
+    return n->has_dual_stack;
 }
 
 /* Return true for a live member that has no address family in common with this node. */
@@ -135,7 +135,7 @@ static bool can_skip_slice(const struct sl_inspection *n, const struct sl_member
 {
     if (q->slices != NULL && !q->slices[slice])
         return true;
-    return q->only_unwell && !n->census.slices[slice].has_unwell &&
+    return q->only_unwell && !n->census.slices[slice].has_problem &&
            !sl_slice_has_changed(&n->runtime->slices, slice, n->census.generation);
 }
 

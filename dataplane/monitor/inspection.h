@@ -21,8 +21,8 @@ struct sl_inspection {
     uint32_t link_ups;       /* link recoveries as of the last traffic event */
     uint64_t traffic_due_ns; /* earliest time of the next one */
     /* Cached result of the search for a live dual-stack member, and its expiry. */
-    bool has_bridge;
-    uint64_t bridge_due_ns;
+    bool has_dual_stack;
+    uint64_t dual_stack_due_ns;
     /*
      * For each member slot, the feed position of the last event with an accuser, up to `indexed`.
      * Allocated on first use; the owner of this struct frees it.

@@ -125,7 +125,7 @@ static struct sl_key_note describe_local_ring(const struct sl_seal_node *sealing
                  sl_suite_name((enum sl_suite)ring->keys[i].suite));
     }
     if (ring->skipped_ns != 0 && now_ns < ring->skipped_ns + ISOLATED_NS)
-        out->obstacle = SL_KEYS_STEP_SKIPPED;
+        out->blocker = SL_KEYS_STEP_SKIPPED;
     urcu_qsbr_thread_offline();
     return info;
 }
@@ -141,7 +141,7 @@ void sl_inspection_keys(const struct sl_inspection *n, const struct sl_seal_node
     survey.own = describe_local_ring(sealing, sl_clock_now(&n->runtime->clock), out);
     if (__atomic_load_n(&sl_engine_stats(survey.engine)->phase, __ATOMIC_RELAXED) !=
         SL_PHASE_MEMBER)
-        out->obstacle = SL_KEYS_NOT_JOINED;
+        out->blocker = SL_KEYS_NOT_JOINED;
     while (survey_batch(&survey, &after_id))
         continue;
 }

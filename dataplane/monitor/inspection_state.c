@@ -14,11 +14,11 @@ static void fill_originator_name(const struct sl_inspection *n, struct sl_soft_i
     const struct sl_view *view = sl_engine_view(n->runtime->loop.engine);
     struct sl_view_range range;
     struct sl_view_item originator;
-    memset(item->owner_name, 0, sizeof(item->owner_name));
-    sl_view_range_begin(&range, view, item->owner_id, item->owner_id);
+    memset(item->originator_name, 0, sizeof(item->originator_name));
+    sl_view_range_begin(&range, view, item->originator_id, item->originator_id);
     if (sl_view_range_next(&range, &originator)) {
         const struct sl_identity identity = sl_cold_identity(originator.cold);
-        memcpy(item->owner_name, identity.name, identity.name_bytes);
+        memcpy(item->originator_name, identity.name, identity.name_bytes);
     }
 }
 

@@ -23,9 +23,9 @@ void sl_service_report_open(struct sl_service_report *r, const struct sl_node_ac
     *r = (struct sl_service_report){.node = node,
                                     .began_ns = now_ns,
                                     .is_managed = sl_service_is_managed(),
-                                    .sign_every_ns =
+                                    .keepalive_interval_ns =
                                         sl_service_watchdog_ns() / KEEPALIVES_PER_INTERVAL};
-    r->sign_due_ns = now_ns + r->sign_every_ns;
+    r->keepalive_due_ns = now_ns + r->keepalive_interval_ns;
 }
 
 static void write_status(char *out, size_t out_bytes, const struct sl_node_info *info)
@@ -86,12 +86,12 @@ static bool are_workers_running(struct sl_service_report *r)
     bool run = r->node->stats(r->node->context, &stats) == 0;
     for (uint32_t i = 0; run && i < stats.worker_count; i++) {
         bool stalled = stats.workers[i].polls == r->polls[i];
-        if (stalled && !r->has_stood)
+        if (stalled && !r->has_stalled)
             sl_log_event_line(
                 SL_LOG_ERROR, &event,
                 "worker %u has not run for %u ms: if this persists, the service manager will "
                 "restart the node; check the load on its CPU (workers.cpus)",
-                i, (unsigned)(r->sign_every_ns / 1000000u));
+                i, (unsigned)(r->keepalive_interval_ns / 1000000u));
         run = !stalled;
     }
     for (uint32_t i = 0; i < stats.worker_count; i++)
@@ -108,11 +108,11 @@ void sl_service_report_poll(struct sl_service_report *r, uint64_t now_ns)
         r->status_due_ns = now_ns + STATUS_EVERY_NS;
         report_status(r, now_ns);
     }
-    if (r->sign_every_ns == 0 || now_ns < r->sign_due_ns)
+    if (r->keepalive_interval_ns == 0 || now_ns < r->keepalive_due_ns)
         return;
-    r->sign_due_ns = now_ns + r->sign_every_ns;
-    r->has_stood = !are_workers_running(r);
-    if (!r->has_stood)
+    r->keepalive_due_ns = now_ns + r->keepalive_interval_ns;
+    r->has_stalled = !are_workers_running(r);
+    if (!r->has_stalled)
         sl_service_notify(SL_SERVICE_ALIVE);
 }
 

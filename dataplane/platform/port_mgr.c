@@ -151,7 +151,7 @@ static bool should_reconnect_memif(struct sl_port_mgr *k)
 static void update_seed_addresses(struct sl_port_mgr *k, const struct sl_joiner *joiner)
 {
     static struct sl_seed_state states[SL_SEEDS_MAX]; /* too large for the stack */
-    if (!k->options->finds_address || k->seed_results == joiner->results)
+    if (!k->options->auto_address || k->seed_results == joiner->results)
         return;
     k->seed_results = joiner->results;
     const uint32_t configured = sl_resolver_states(joiner->resolver, states) - joiner->added_count;
@@ -164,9 +164,9 @@ static void report_small_mtu(struct sl_port_mgr *k)
 {
     char errbuf[SL_OPTIONS_WHY];
     bool is_short = !sl_machine_address_fits_frames(k->options, errbuf, sizeof(errbuf));
-    if (is_short && !k->reported_short)
+    if (is_short && !k->reported_small_mtu)
         SL_LOG(SL_LOG_WARNING, "port %s: %s", k->options->port.text, errbuf);
-    k->reported_short = is_short;
+    k->reported_small_mtu = is_short;
 }
 
 /*
@@ -176,7 +176,7 @@ static void report_small_mtu(struct sl_port_mgr *k)
 static void start_address_attempt(struct sl_port_mgr *k)
 {
     const uint64_t min_ns = k->config->reconnect_interval_ns;
-    k->turn_ns = sl_loop_now_ns() + min_ns + rte_rand_max(min_ns);
+    k->attempt_end_ns = sl_loop_now_ns() + min_ns + rte_rand_max(min_ns);
 }
 
 static void log_address(const struct sl_port_mgr *k, const char *more)
@@ -189,7 +189,7 @@ static void log_address(const struct sl_port_mgr *k, const char *more)
            k->tries > 0 ? "no member replied to the previous address; " : "",
            has_v4 ? sl_endpoint_text(&c->v4).text : "", has_v4 && has_v6 ? " and " : "",
            has_v6 ? sl_endpoint_text(&c->v6).text : "",
-           o->finds_address ? o->address_reason : "it is configured", more);
+           o->auto_address ? o->address_reason : "it is configured", more);
 }
 
 static void init_reopen_state(struct sl_port_mgr *k)
@@ -198,7 +198,7 @@ static void init_reopen_state(struct sl_port_mgr *k)
     k->address_wait_ns = ADDRESS_NS_MIN;
     k->interface = if_nametoindex(k->options->port.device);
     start_address_attempt(k);
-    if (k->options->finds_address && !k->options->lacks_address)
+    if (k->options->auto_address && !k->options->lacks_address)
         log_address(k, "");
 }
 
@@ -210,16 +210,16 @@ static bool select_address(struct sl_port_mgr *k)
 {
     struct sl_address_search *s = &k->search;
     const struct sl_probe_counts counts = sl_engine_probe_counts(k->runtime->loop.engine);
-    if (counts.answered > s->at_move.answered && !k->own->port->is_lost)
-        s->is_held[0] = s->is_held[1] = true;
+    if (counts.acked > s->at_move.acked && !k->plane->port->is_lost)
+        s->is_confirmed[0] = s->is_confirmed[1] = true;
     s->seen = counts;
     if (sl_machine_address_take(k->options, s))
         return true;
-    if (k->tries > 0 && counts.answered > 0) {
+    if (k->tries > 0 && counts.acked > 0) {
         k->tries = 0;
         log_address(k, "");
     }
-    if (sl_loop_now_ns() < k->turn_ns)
+    if (sl_loop_now_ns() < k->attempt_end_ns)
         return false;
     start_address_attempt(k);
     const bool has_moved = sl_machine_address_try_next(k->options, s);
@@ -235,9 +235,9 @@ static bool poll_host_address(struct sl_port_mgr *k)
 {
     struct sl_options *o = k->options;
     uint64_t now_ns = sl_loop_now_ns();
-    bool is_lost = k->own->port->is_lost; /* the last attempt failed */
-    if (o->port.kind != SL_PORT_UDP || now_ns < k->rest_ns ||
-        (!is_lost && !k->watch.addresses_changed && now_ns < RTE_MIN(k->address_ns, k->turn_ns)))
+    bool is_lost = k->plane->port->is_lost; /* the last attempt failed */
+    if (o->port.kind != SL_PORT_UDP || now_ns < k->holdoff_ns ||
+        (!is_lost && !k->watch.addresses_changed && now_ns < RTE_MIN(k->address_ns, k->attempt_end_ns)))
         return false;
     const uint64_t cpu_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID);
     bool has_moved = select_address(k) || if_nametoindex(o->port.device) != k->interface;
@@ -248,14 +248,14 @@ static bool poll_host_address(struct sl_port_mgr *k)
     k->address_ns = now_ns + k->address_wait_ns;
     report_small_mtu(k);
     k->watch.addresses_changed = false;
-    __atomic_store_n(&k->own->port->kernel_link,
+    __atomic_store_n(&k->plane->port->kernel_link,
                      sl_machine_address_has_link(o) ? SL_LINK_UP : SL_LINK_DOWN, __ATOMIC_RELAXED);
     /*
      * Rate-limit by CPU time: a check lists the host's addresses several times, and there may be
      * thousands.
      */
     const uint64_t elapsed_ns = sl_time_ns(CLOCK_THREAD_CPUTIME_ID) - cpu_ns;
-    k->rest_ns = now_ns + RTE_MIN(HOLDOFF_FACTOR * elapsed_ns, ADDRESS_NS_MAX);
+    k->holdoff_ns = now_ns + RTE_MIN(HOLDOFF_FACTOR * elapsed_ns, ADDRESS_NS_MAX);
     return (has_moved || is_lost) && !o->lacks_address;
 }
 
@@ -276,7 +276,7 @@ static bool should_reopen(struct sl_port_mgr *k)
     const enum sl_port_kind kind = k->options->port.kind;
     if (kind == SL_PORT_AF_XDP)
         return k->watch.replaced || is_xdp_program_missing(k);
-    const bool is_awaited = k->own->port->is_lost && kind != SL_PORT_UDP && kind != SL_PORT_MEMIF;
+    const bool is_awaited = k->plane->port->is_lost && kind != SL_PORT_UDP && kind != SL_PORT_MEMIF;
     if (!is_awaited && !k->watch.replaced)
         return false;
     return sl_port_spec_check(&k->options->port, errbuf, sizeof(errbuf)) == 0;
@@ -320,7 +320,7 @@ static void advertise_new_address(struct sl_port_mgr *k, struct sl_joiner *joine
 
 static int start_watching(struct sl_port_mgr *k)
 {
-    sl_link_watch_start(&k->watch, k->own->port);
+    sl_link_watch_start(&k->watch, k->plane->port);
     const int rc =
         sl_self_watch_start_sampler(&k->runtime->loop.watch, k->options->plane, &k->sampler);
     if (rc != 0)
@@ -336,7 +336,7 @@ static int start_watching(struct sl_port_mgr *k)
  */
 static int detach_port(struct sl_port_mgr *k)
 {
-    if (k->own->port->is_lost)
+    if (k->plane->port->is_lost)
         return 0;
     sl_port_sampler_stop(&k->sampler); /* may block, so the workers must still be running */
     sl_runtime_stop(k->runtime);
@@ -356,7 +356,7 @@ static int reattach_port(struct sl_port_mgr *k, struct sl_joiner *joiner)
     sl_runtime_stop(k->runtime);
     sl_runtime_use_port(k->runtime, k->options->plane, &k->platform->port, &k->platform->net);
     if (k->runtime->capture != NULL &&
-        sl_capture_attach(k->runtime->capture, k->options->plane, k->own->port) != 0)
+        sl_capture_attach(k->runtime->capture, k->options->plane, k->plane->port) != 0)
         SL_LOG(SL_LOG_WARNING,
                "port %s: out of memory while resuming the packet capture; restart the capture",
                spec->text);
@@ -390,7 +390,7 @@ static int reopen_if_needed(struct sl_port_mgr *k, struct sl_joiner *joiner)
         return 0;
     const char *reason = is_xdp_program_missing(k) ? "its XDP program was removed"
                                                    : "its device or server was recreated";
-    if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->own->port->is_lost) {
+    if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->plane->port->is_lost) {
         reason = "its server has refused this node";
         sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
                         SL_MEMIF_REFUSED, "port %s: %s", k->options->port.text, reason);
@@ -405,7 +405,7 @@ static int reopen_if_needed(struct sl_port_mgr *k, struct sl_joiner *joiner)
     int rc = detach_port(k);
     if (rc != 0)
         return rc;
-    rc = sl_platform_reopen(k->platform, k->own->port->missed_earlier);
+    rc = sl_platform_reopen(k->platform, k->plane->port->missed_earlier);
     if (rc == 0)
         return reattach_port(k, joiner);
     schedule_reopen(k, rc);
@@ -419,12 +419,12 @@ static enum sl_port_fault detect_fault(struct sl_port_mgr *k)
     const struct sl_port_spec *spec = &k->options->port;
     char path[128];
     /* UIO has no removal event, so check sysfs. */
-    if (spec->kind == SL_PORT_PCI && !k->own->port->is_lost) {
+    if (spec->kind == SL_PORT_PCI && !k->plane->port->is_lost) {
         snprintf(path, sizeof(path), "/sys/bus/pci/devices/%s/driver", spec->device);
         if (access(path, F_OK) != 0 && errno == ENOENT)
             return SL_PORT_FAULT_REMOVED;
     }
-    return sl_port_fault_poll(k->own->port);
+    return sl_port_fault_poll(k->plane->port);
 }
 
 static bool other_plane_is_up(const struct sl_port_mgr *k)
@@ -449,7 +449,7 @@ static int handle_fault(struct sl_port_mgr *k)
                spec->text, sl_port_fault_text(k->fault));
         return -ENETRESET;
     }
-    if (k->own->port->is_lost)
+    if (k->plane->port->is_lost)
         return 0;
     sl_alarms_clear(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options));
     sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
@@ -475,13 +475,13 @@ int sl_port_mgr_open(struct sl_port_mgr *k, struct sl_options *options, struct s
                               .config = config,
                               .platform = platform,
                               .runtime = runtime,
-                              .own = &runtime->host.ports[options->plane],
+                              .plane = &runtime->host.ports[options->plane],
                               .alarms = alarms,
                               .reported_link = SL_LINK_UP};
     init_reopen_state(k);
-    if (k->own->port->is_lost) {
+    if (k->plane->port->is_lost) {
         k->reported_link = SL_LINK_GONE;
-        update_link_alarm(alarms, options, k->own->port, SL_LINK_GONE);
+        update_link_alarm(alarms, options, k->plane->port, SL_LINK_GONE);
     }
     int rc = sl_link_watch_open(&k->watch, &options->port);
     return rc != 0 ? rc : start_watching(k);
@@ -492,14 +492,14 @@ void sl_port_mgr_settle(const struct sl_port_mgr *k)
     const struct timespec pause = {0, DAD_POLL_NS};
     for (unsigned i = 0; i < DAD_POLLS_MAX; i++) {
         nanosleep(&pause, NULL);
-        if (sl_neighbors_address(k->own->neighbors) != SL_ADDRESS_ASKING)
+        if (sl_neighbors_address(k->plane->neighbors) != SL_ADDRESS_ASKING)
             return;
     }
 }
 
 bool sl_port_mgr_has_address(const struct sl_port_mgr *k)
 {
-    return sl_neighbors_address(k->own->neighbors) == SL_ADDRESS_HELD;
+    return sl_neighbors_address(k->plane->neighbors) == SL_ADDRESS_HELD;
 }
 
 static void report_address_conflict(struct sl_port_mgr *k)
@@ -507,14 +507,14 @@ static void report_address_conflict(struct sl_port_mgr *k)
     struct rte_ether_addr mac;
     uint64_t conflict = 0;
     char text[SL_MAC_TEXT_BYTES];
-    if (sl_neighbors_rival(k->own->neighbors, &mac))
+    if (sl_neighbors_rival(k->plane->neighbors, &mac))
         conflict = sl_mac_pack(&mac);
     /* During a conflict, the node waits and periodically probes its address again. */
     bool waits = !sl_port_mgr_has_address(k);
-    if (conflict == k->reported_rival && waits == k->reported_taken)
+    if (conflict == k->reported_conflict && waits == k->reported_waiting)
         return;
-    k->reported_rival = conflict;
-    k->reported_taken = waits;
+    k->reported_conflict = conflict;
+    k->reported_waiting = waits;
     sl_mac_text(text, &mac);
     bool is_clone = rte_is_same_ether_addr(&mac, &k->platform->net.mac);
     const char *advice = is_clone ? "if one host is a clone of the other, give it a unique IP "
@@ -592,7 +592,7 @@ static void disable_gro(struct sl_port_mgr *k)
 static void report_xdp_bypass(struct sl_port_mgr *k)
 {
     const struct sl_options *o = k->options;
-    if (o->port.kind != SL_PORT_AF_XDP || k->own->port->is_lost || sl_loop_now_ns() < k->xdp_ns)
+    if (o->port.kind != SL_PORT_AF_XDP || k->plane->port->is_lost || sl_loop_now_ns() < k->xdp_ns)
         return;
     k->xdp_ns = sl_loop_now_ns() + XDP_POLL_NS;
     if (k->watch.program != 0 && k->watch.program != k->watch.own_program)
@@ -611,17 +611,17 @@ static void report_xdp_bypass(struct sl_port_mgr *k)
 
 static void report_link_state(struct sl_port_mgr *k)
 {
-    enum sl_link link = sl_port_link(k->own->port);
+    enum sl_link link = sl_port_link(k->plane->port);
     k->was_up |= link == SL_LINK_UP;
-    if (link == k->reported_link || k->own->port->is_lost)
+    if (link == k->reported_link || k->plane->port->is_lost)
         return;
     k->reported_link = link;
-    update_link_alarm(k->alarms, k->options, k->own->port, link);
+    update_link_alarm(k->alarms, k->options, k->plane->port, link);
 }
 
 int sl_port_mgr_poll(struct sl_port_mgr *k, struct sl_joiner *joiner)
 {
-    sl_link_watch_run(&k->watch, k->own->port);
+    sl_link_watch_run(&k->watch, k->plane->port);
     if (k->fault == SL_PORT_FAULT_NONE)
         k->fault = detect_fault(k);
     if (k->fault != SL_PORT_FAULT_NONE)

@@ -241,7 +241,7 @@ const struct sl_histogram *sl_engine_convergence(const struct sl_engine *engine)
 
 /* Numbers of probes started, and of those that were acknowledged directly. */
 struct sl_probe_counts {
-    uint64_t started_v4, answered_v4, answered;
+    uint64_t started_v4, acked_v4, acked;
 };
 /* Thread-safe. */
 struct sl_probe_counts sl_engine_probe_counts(const struct sl_engine *engine);

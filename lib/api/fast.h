@@ -29,7 +29,7 @@ enum sl_verdict {
 struct sl_frame_io {
     uint8_t *bytes;        /* the received frame, overwritten by the reply or relay */
     uint32_t length_bytes; /* in and out */
-    uint32_t room_bytes;   /* buffer size, measured from `bytes` */
+    uint32_t capacity_bytes;   /* buffer size, measured from `bytes` */
     struct sl_endpoint from;
     struct sl_endpoint to; /* out, RELAY only */
     bool to_engine;        /* out: `input` was filled and must reach the engine */

@@ -16,7 +16,7 @@ struct sl_input; /* lib/wire/input.h */
 
 struct sl_buffer {
     uint8_t *bytes;      /* start of the frame, after the headroom for lower-layer headers */
-    uint32_t room_bytes; /* at least the maximum frame size */
+    uint32_t capacity_bytes; /* at least the maximum frame size */
     void *host;          /* the host's handle of the buffer, e.g. its mbuf */
     /*
      * Set by the engine. A nonzero value selects an additional ECMP source port
@@ -28,7 +28,7 @@ struct sl_buffer {
 struct sl_host {
     void *context;
     /* Allocate an empty buffer. On failure, count it and return false; the engine retries later. */
-    bool (*lend)(void *context, struct sl_buffer *buffer);
+    bool (*alloc_buffer)(void *context, struct sl_buffer *buffer);
     /*
      * Seal the frame once, send it to each endpoint in `to`, and free the buffer. The host fills in
      * the lane and counter. A nonzero `to_id` names the only recipient, which selects the pairwise

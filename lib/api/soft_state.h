@@ -60,7 +60,7 @@ int sl_soft_check(const struct sl_soft_write *write, uint32_t bytes);
 /* A copy of one key and its value. */
 struct sl_soft_item {
     uint64_t id; /* item ID, by which lists are sorted */
-    uint64_t owner_id;
+    uint64_t originator_id;
     uint64_t version; /* the originator's Unix time of the write, in microseconds */
     uint64_t left_ns; /* remaining TTL, or 0 if the value never expires */
     int64_t number;   /* SL_VALUE_NUMBER */
@@ -70,7 +70,7 @@ struct sl_soft_item {
     uint8_t key_bytes;
     uint8_t reserved[2];
     char key[SL_KEY_BYTES_MAX + 1];         /* NUL-terminated */
-    char owner_name[SL_NAME_BYTES_MAX + 1]; /* Set only by the control socket. Empty if unknown. */
+    char originator_name[SL_NAME_BYTES_MAX + 1]; /* Set only by the control socket. Empty if unknown. */
     uint8_t value[SL_VALUE_BYTES_MAX + 1];  /* includes space for a terminator */
 };
 
@@ -107,7 +107,7 @@ uint32_t sl_engine_refused(const struct sl_engine *engine, uint64_t originator_i
 
 /* Item filter. A zeroed query matches all items. */
 struct sl_soft_query {
-    uint64_t owner_id;    /* 0 matches any originator */
+    uint64_t originator_id;    /* 0 matches any originator */
     uint64_t after_id;    /* pagination cursor: the last ID of the previous page */
     uint8_t prefix_bytes; /* only keys that begin with `prefix` */
     char prefix[SL_KEY_BYTES_MAX];

@@ -31,13 +31,13 @@ int sl_bounds_check(const struct sl_bound *bounds, size_t count, char *errbuf, s
     for (size_t i = 0; i < count; i++) {
         const struct sl_bound *b = &bounds[i];
         char value[32], min[32], max[32];
-        if (b->value >= b->least && b->value <= b->most)
+        if (b->value >= b->min && b->value <= b->max)
             continue;
         sl_bound_write(value, sizeof(value), b->value, b->unit);
-        sl_bound_write(min, sizeof(min), b->least, b->unit);
-        sl_bound_write(max, sizeof(max), b->most, b->unit);
+        sl_bound_write(min, sizeof(min), b->min, b->unit);
+        sl_bound_write(max, sizeof(max), b->max, b->unit);
         snprintf(errbuf, errbuf_size, "%s is %s, must be between %s and %s%s%s", b->key, value, min,
-                 max, b->why == NULL ? "" : ": ", b->why == NULL ? "" : b->why);
+                 max, b->reason == NULL ? "" : ": ", b->reason == NULL ? "" : b->reason);
         return -EINVAL;
     }
     return 0;

@@ -10,9 +10,9 @@ enum sl_bound_unit { SL_BOUND_COUNT, SL_BOUND_TIME };
 
 struct sl_bound {
     const char *key; /* option name in the configuration file */
-    uint64_t value, least, most;
+    uint64_t value, min, max;
     enum sl_bound_unit unit;
-    const char *why; /* explains a range that depends on other options; may be NULL */
+    const char *reason; /* explains a range that depends on other options; may be NULL */
 };
 
 /* Format a count or a duration. A duration uses the largest unit that divides it evenly. */

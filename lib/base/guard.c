@@ -30,7 +30,7 @@ int sl_guard_run(struct sl_guard *guard, int (*run)(void *argument), void *argum
 
 void sl_guard_switch_off(struct sl_guard *guard, const char *reason)
 {
-    if (__atomic_exchange_n(&guard->is_off, true, __ATOMIC_RELAXED))
+    if (__atomic_exchange_n(&guard->is_tripped, true, __ATOMIC_RELAXED))
         return;
     if (guard->failed != NULL)
         guard->failed(guard->context, reason);

@@ -11,7 +11,7 @@
 __BEGIN_DECLS
 
 struct sl_guard {
-    bool is_off; /* accessed atomically by any thread */
+    bool is_tripped; /* accessed atomically by any thread */
     /* Called once, on the thread that disables the node. If NULL, the reason goes to stderr. */
     void (*failed)(void *context, const char *reason);
     void *context;
@@ -19,7 +19,7 @@ struct sl_guard {
 
 static inline bool sl_guard_is_off(const struct sl_guard *guard)
 {
-    return __atomic_load_n(&guard->is_off, __ATOMIC_RELAXED);
+    return __atomic_load_n(&guard->is_tripped, __ATOMIC_RELAXED);
 }
 
 /*

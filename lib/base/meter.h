@@ -14,30 +14,30 @@
 #define SL_SERVED_SHARE 8
 
 struct sl_meter {
-    uint64_t parts[SL_METER_PARTS]; /* bytes in each completed interval */
-    uint64_t ended; /* total of the completed intervals; `sum` also includes the current one */
+    uint64_t intervals[SL_METER_PARTS]; /* bytes in each completed interval */
+    uint64_t completed_sum; /* total of the completed intervals; `sum` also includes the current one */
     uint64_t sum;
-    uint64_t part_number; /* number of the current interval, counted from time 0 */
+    uint64_t interval_number; /* number of the current interval, counted from time 0 */
     uint64_t end_ns;      /* end of the current interval */
 };
 
 static inline void sl_meter_turn(struct sl_meter *meter, uint64_t now_ns)
 {
     uint64_t number = now_ns / SL_METER_PART_NS;
-    uint64_t steps = number - meter->part_number;
-    meter->parts[meter->part_number % SL_METER_PARTS] = meter->sum - meter->ended;
+    uint64_t steps = number - meter->interval_number;
+    meter->intervals[meter->interval_number % SL_METER_PARTS] = meter->sum - meter->completed_sum;
     if (steps >= SL_METER_PARTS) {
-        memset(meter->parts, 0, sizeof(meter->parts));
+        memset(meter->intervals, 0, sizeof(meter->intervals));
         meter->sum = 0;
     } else {
         for (uint64_t i = 1; i <= steps; i++) {
-            uint64_t *part = &meter->parts[(meter->part_number + i) % SL_METER_PARTS];
+            uint64_t *part = &meter->intervals[(meter->interval_number + i) % SL_METER_PARTS];
             meter->sum -= *part;
             *part = 0;
         }
     }
-    meter->ended = meter->sum;
-    meter->part_number = number;
+    meter->completed_sum = meter->sum;
+    meter->interval_number = number;
     meter->end_ns = (number + 1) * SL_METER_PART_NS;
 }
 

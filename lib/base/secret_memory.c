@@ -34,8 +34,8 @@ void sl_secret_memory_free(struct sl_secret_memory *memory)
 {
     const struct sl_secret_memory mapping = *memory;
     *memory = (struct sl_secret_memory){0};
-    if (mapping.at != NULL)
-        munmap(mapping.at, mapping.bytes);
+    if (mapping.addr != NULL)
+        munmap(mapping.addr, mapping.bytes);
 }
 
 /* Clears only caller-saved registers. */

@@ -8,7 +8,7 @@
 __BEGIN_DECLS
 
 struct sl_secret_memory {
-    void *at; /* zero-filled and page-aligned; NULL if not allocated */
+    void *addr; /* zero-filled and page-aligned; NULL if not allocated */
     size_t bytes;
 };
 

@@ -13,7 +13,7 @@ void sl_timers_create(struct sl_timers *t, struct sl_arena *arena, uint32_t capa
 static void heap_set(struct sl_timers *t, uint32_t pos, struct sl_timers_entry entry)
 {
     t->heap[pos] = entry;
-    entry.timer->place = pos + 1;
+    entry.timer->heap_pos = pos + 1;
 }
 
 static void sift_up(struct sl_timers *t, uint32_t pos, struct sl_timers_entry entry)
@@ -49,23 +49,23 @@ void sl_timer_set(struct sl_timers *t, struct sl_timer *timer, uint64_t deadline
     const struct sl_timers_entry entry = {deadline_ns, timer};
     bool later = deadline_ns > timer->deadline_ns;
     timer->deadline_ns = deadline_ns;
-    if (timer->place == 0) {
+    if (timer->heap_pos == 0) {
         SL_ASSERT(t->count < t->capacity);
         sift_up(t, t->count++, entry);
     } else if (later) {
-        sift_down(t, timer->place - 1, entry);
+        sift_down(t, timer->heap_pos - 1, entry);
     } else {
-        sift_up(t, timer->place - 1, entry);
+        sift_up(t, timer->heap_pos - 1, entry);
     }
 }
 
 void sl_timer_cancel(struct sl_timers *t, struct sl_timer *timer)
 {
-    if (timer->place == 0)
+    if (timer->heap_pos == 0)
         return;
-    uint32_t pos = timer->place - 1;
+    uint32_t pos = timer->heap_pos - 1;
     SL_ASSERT(t->heap[pos].timer == timer);
-    timer->place = 0;
+    timer->heap_pos = 0;
     const struct sl_timers_entry last = t->heap[--t->count];
     if (last.timer == timer)
         return;

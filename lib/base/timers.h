@@ -10,7 +10,7 @@ __BEGIN_DECLS
 
 struct sl_timer {
     uint64_t deadline_ns;
-    uint32_t place; /* heap index plus 1, or 0 if the timer is not armed */
+    uint32_t heap_pos; /* heap index plus 1, or 0 if the timer is not armed */
     uint16_t kind;  /* caller-defined: selects the handler */
     uint32_t index; /* caller-defined: identifies the object */
 };
@@ -36,7 +36,7 @@ void sl_timer_cancel(struct sl_timers *timers, struct sl_timer *timer);
 
 static inline bool sl_timer_is_set(const struct sl_timer *timer)
 {
-    return timer->place != 0;
+    return timer->heap_pos != 0;
 }
 
 /* Return the earliest deadline, or UINT64_MAX if no timer is armed. */

@@ -98,7 +98,7 @@ static struct sl_host make_host_callbacks(struct sl_node *node)
 {
     return (struct sl_host){
         .context = node,
-        .lend = host_alloc_buffer,
+        .alloc_buffer = host_alloc_buffer,
         .send = host_send,
         .event = host_event,
         .retire = host_retire,
@@ -591,7 +591,7 @@ void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t 
     struct arrival a = {node,
                         {.bytes = frame,
                          .length_bytes = (uint32_t)frame_bytes,
-                         .room_bytes = (uint32_t)capacity_bytes,
+                         .capacity_bytes = (uint32_t)capacity_bytes,
                          .from = *from}};
     a.io.from.plane = from->plane != 0 && sl_endpoint_is_set(&node->options.second);
     (void)sl_guard_run(&node->guard, process_frame, &a);

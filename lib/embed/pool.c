@@ -503,9 +503,9 @@ unsigned sl_pool_members(const struct sl_pool *pool, struct sl_pool_member *out,
 static bool should_hold_pool(const struct sl_pool_silence *s, const struct sl_contact *contact,
                              uint64_t now_ns)
 {
-    const bool is_reply_overdue = now_ns >= contact->answered_ns + contact->patience_ns;
+    const bool is_reply_overdue = now_ns >= contact->last_reply_ns + contact->reply_timeout_ns;
     const bool may_be_isolated = contact->is_isolated || is_reply_overdue ||
-                                 (s->up == 0 && contact->answered_ns <= s->grown_ns);
+                                 (s->up == 0 && contact->last_reply_ns <= s->grown_ns);
     return contact->is_joining || (may_be_isolated && !s->has_self);
 }
 
@@ -531,7 +531,7 @@ static enum sl_pool_verdict evaluate_silent_members(struct sl_pool_silence *s,
         return SL_POOL_SETTLE;
     if (should_hold_pool(s, &contact, now_ns)) {
         if (!s->had_reason)
-            s->first_ns = contact.answered_ns < now_ns ? contact.answered_ns : now_ns;
+            s->first_ns = contact.last_reply_ns < now_ns ? contact.last_reply_ns : now_ns;
         s->had_reason = true;
         s->last_ns = now_ns;
         return SL_POOL_HOLD;
@@ -539,7 +539,7 @@ static enum sl_pool_verdict evaluate_silent_members(struct sl_pool_silence *s,
     if (is_recovering(s, &contact, now_ns))
         return SL_POOL_HOLD;
     s->had_reason = false;
-    return contact.answered_ns > s->grown_ns ? SL_POOL_SETTLE : SL_POOL_LEAVE_OUT;
+    return contact.last_reply_ns > s->grown_ns ? SL_POOL_SETTLE : SL_POOL_LEAVE_OUT;
 }
 
 /* ---- collecting one member ---- */

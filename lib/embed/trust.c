@@ -58,7 +58,7 @@ static int load_credentials(struct sl_node_trust *t, const struct sl_node_option
                                       reason, sizeof(reason));
         if (rc != 0 && errbuf != NULL)
             snprintf(errbuf, SL_ERRBUF_SIZE, "%.*s", SL_ERRBUF_SIZE - 1, reason);
-        config->credentials = &t->credentials.known;
+        config->credentials = &t->credentials.pub;
     }
     if (rc == 0 && o->authority_key != NULL) {
         t->authority = sl_credential_authority(&set.authority);
@@ -80,7 +80,7 @@ int sl_node_trust_create(const struct sl_node_options *o, struct sl_config *conf
     struct sl_secret_memory memory;
     if (sl_secret_memory_take(&memory, sizeof(**out)) != 0)
         return -ENOMEM;
-    *out = memory.at;
+    *out = memory.addr;
     (*out)->memory = memory;
     return load_credentials(*out, o, config, errbuf);
 }
@@ -98,7 +98,7 @@ int sl_node_trust_open(const struct sl_node_options *o, struct sl_node_trust *t,
     struct sl_sign_check *check = &t->check;
     check->cluster = sl_cluster_from_name(config->cluster_name);
     check->credentials = config->credentials;
-    check->takes_unsigned = config->unsigned_for_ns != 0;
+    check->is_permissive = config->unsigned_for_ns != 0;
     check->authority = config->authority;
     check->verify = sl_ed25519_verify;
     check->secret = sl_node_draw_secret(o);
@@ -138,7 +138,7 @@ void sl_node_trust_begin(struct sl_node_trust *t, const struct sl_view *view,
                                      .view = view,
                                      .agree = sl_ed25519_agree,
                                      .own = &t->credentials.node_key,
-                                     .public_key = t->credentials.known.key};
+                                     .public_key = t->credentials.pub.key};
 }
 
 const struct sl_input *sl_node_trust_next(struct sl_node_trust *t, uint64_t unix_ns)

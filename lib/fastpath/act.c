@@ -66,7 +66,7 @@ static inline enum sl_verdict reply_to_ping(struct sl_frame_ctx *ctx)
      * first keeps the name.
      */
     bool name_is_disputed = body->prober_id == body->target_id;
-    uint64_t word = name_is_disputed ? __atomic_load_n(&ctx->fast->birth_word, __ATOMIC_RELAXED)
+    uint64_t word = name_is_disputed ? __atomic_load_n(&ctx->fast->initial_word, __ATOMIC_RELAXED)
                                      : ctx->self_word;
     sl_be64_store(ctx->io->bytes + SL_PROBE_WORD_AT, word);
 
@@ -185,17 +185,17 @@ static void fill_engine_input(struct sl_frame_ctx *ctx)
     input->from = ctx->io->from;
     input->urgent = ctx->urgent;
     input->has_transitives = ctx->has_transitives;
-    input->is_checked = input->is_by_group = false;
+    input->is_checked = input->used_group_key = false;
     if (ctx->lane->seal != NULL)
         sl_sealed_note_key(ctx->lane->seal, input);
     input->uncharged_bytes = counts_against_limit(ctx) ? 0 : ctx->received_bytes;
-    input->unanswered_bytes =
+    input->reply_credit_bytes =
         ctx->received_bytes > ctx->sent_bytes ? ctx->received_bytes - ctx->sent_bytes : 0;
-    input->record_count = ctx->novel_count;
-    input->records_bytes = (uint16_t)(ctx->novel_bytes + ctx->digest_bytes);
+    input->record_count = ctx->new_count;
+    input->records_bytes = (uint16_t)(ctx->new_bytes + ctx->digest_bytes);
     for (uint32_t i = 0; i < ctx->confirmed_count; i++)
         ctx->lane->confirmed[ctx->confirmed[i] >> 56] = ctx->confirmed[i];
-    sl_count(&ctx->lane->counters->records_new, ctx->novel_count);
+    sl_count(&ctx->lane->counters->records_new, ctx->new_count);
     ctx->io->to_engine = true;
 }
 
@@ -271,7 +271,7 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
 static inline bool is_member_gossip(struct sl_frame_ctx *ctx)
 {
     return sl_frame_is_gossip(ctx->frame->header.type) &&
-           sl_frame_ctx_sender(ctx)->standing == SL_STANDING_KNOWN;
+           sl_frame_ctx_sender(ctx)->trust == SL_STANDING_KNOWN;
 }
 
 static inline void charge_bandwidth(struct sl_frame_ctx *ctx)
@@ -331,7 +331,7 @@ static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_
     const struct sl_cpu_account account = {&ctx->lane->messages,
                                            MESSAGE_SENDER_PERCENT * SL_CPU_SENDER_PARTS,
                                            sl_share_id(&ctx->frame->header)};
-    if (sl_frame_ctx_sender(ctx)->standing < SL_STANDING_KNOWN || ctx->novel_bytes != 0 ||
+    if (sl_frame_ctx_sender(ctx)->trust < SL_STANDING_KNOWN || ctx->new_bytes != 0 ||
         !sl_frame_ctx_keep(ctx, ctx->io->bytes + SL_HEADER_BYTES,
                            sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
         return sl_frame_ctx_drop(ctx, SL_DROP_MESSAGE_REJECTED);
@@ -366,7 +366,7 @@ static inline enum sl_verdict process_frame(struct sl_frame_ctx *ctx)
     compare_views(ctx);
     if (ctx->received_bytes != ctx->records_at)
         count_records(ctx);
-    if (ctx->to_engine || ctx->novel_count != 0)
+    if (ctx->to_engine || ctx->new_count != 0)
         fill_engine_input(ctx);
     else if (ctx->frame->header.type == SL_FRAME_GOSSIP)
         sl_count(&ctx->lane->counters->gossip_stale, 1);
@@ -386,11 +386,11 @@ void sl_fast_act(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_
     ctx.io = frame->io;
     ctx.input = input;
     ctx.now_ns = now_ns;
-    ctx.own = fast->own;
+    ctx.own = fast->summary;
     ctx.self_word = __atomic_load_n(&ctx.own->self_word, __ATOMIC_RELAXED);
     ctx.is_load_low = ctx.to_engine = ctx.urgent = false;
     ctx.has_transitives = ctx.has_prefetched = false;
-    ctx.novel_count = ctx.novel_bytes = ctx.digest_bytes = 0;
+    ctx.new_count = ctx.new_bytes = ctx.digest_bytes = 0;
     ctx.stale_count = ctx.over_count = ctx.unknown_count = ctx.ahead_count = ctx.confirmed_count =
         0;
     ctx.received_bytes = frame->io->length_bytes;

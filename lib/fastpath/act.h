@@ -17,7 +17,7 @@ enum sl_standing {
 
 /* The sender's entry in the view. It is looked up lazily, because most frames do not need it. */
 struct sl_sender {
-    enum sl_standing standing;
+    enum sl_standing trust;
     uint32_t slot; /* SL_SLOT_NONE for a non-member */
     uint64_t word; /* 0 for a non-member */
 };

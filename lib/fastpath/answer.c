@@ -8,8 +8,8 @@
 static uint32_t pmtu_bytes(struct sl_frame_ctx *ctx)
 {
     const struct sl_fast *fast = ctx->fast;
-    uint32_t min_pmtu = __atomic_load_n(&fast->pmtu_bytes_least, __ATOMIC_RELAXED);
-    if (min_pmtu == fast->frame_bytes || sl_frame_ctx_sender(ctx)->standing < SL_STANDING_KNOWN)
+    uint32_t min_pmtu = __atomic_load_n(&fast->pmtu_bytes_min, __ATOMIC_RELAXED);
+    if (min_pmtu == fast->frame_bytes || sl_frame_ctx_sender(ctx)->trust < SL_STANDING_KNOWN)
         return min_pmtu;
     uint32_t slot = sl_frame_ctx_sender(ctx)->slot;
     uint16_t zone = __atomic_load_n(&fast->zone_of_slot[slot], __ATOMIC_RELAXED);
@@ -19,7 +19,7 @@ static uint32_t pmtu_bytes(struct sl_frame_ctx *ctx)
 uint32_t sl_frame_ctx_answer_bytes(struct sl_frame_ctx *ctx)
 {
     const uint32_t pmtu = pmtu_bytes(ctx);
-    const uint32_t limit = ctx->io->room_bytes < pmtu ? ctx->io->room_bytes : pmtu;
+    const uint32_t limit = ctx->io->capacity_bytes < pmtu ? ctx->io->capacity_bytes : pmtu;
     return ctx->received_bytes < limit && !sl_frame_ctx_sender_is_validated(ctx)
                ? ctx->received_bytes
                : limit;
@@ -247,7 +247,7 @@ static bool may_relay_for_sender(struct sl_frame_ctx *ctx)
     if (sl_frame_ctx_sender_is_validated(ctx))
         return true;
     return ctx->received_bytes >= SL_PING_REQ_PADDED_BYTES &&
-           sl_frame_ctx_sender(ctx)->standing == SL_STANDING_KNOWN;
+           sl_frame_ctx_sender(ctx)->trust == SL_STANDING_KNOWN;
 }
 
 /* The target's address comes from this node's table, so no packet can make it send to an address of

@@ -40,7 +40,7 @@ static void filter_samples(struct sl_frame_ctx *ctx, struct sl_record_cursor cur
     uint32_t length = sl_samples_bytes(at, cursor.end);
     if (length == 0 || ctx->fast->stores[SL_STORE_SOFT] == NULL ||
         ctx->now_ns - lane->samples_reported_ns < SAMPLES_INTERVAL_NS ||
-        sl_frame_ctx_sender(ctx)->standing < SL_STANDING_KNOWN)
+        sl_frame_ctx_sender(ctx)->trust < SL_STANDING_KNOWN)
         return;
     lane->samples_reported_ns = ctx->now_ns;
     ctx->to_engine |= sl_frame_ctx_keep(ctx, at, length);
@@ -52,13 +52,13 @@ static void filter_haves(struct sl_frame_ctx *ctx, struct sl_record_cursor curso
     while (sl_haves_next(&cursor, &haves)) {
         const struct sl_store *store =
             haves.kind < SL_STORE_KINDS ? ctx->fast->stores[haves.kind] : NULL;
-        if (store == NULL || sl_frame_ctx_sender(ctx)->standing < SL_STANDING_KNOWN)
+        if (store == NULL || sl_frame_ctx_sender(ctx)->trust < SL_STANDING_KNOWN)
             continue;
         if (haves.type == SL_RECORD_HAVE)
             sl_lacking_filter(store, &haves);
-        uint32_t bytes = sl_haves_write(ctx->input->records + ctx->novel_bytes,
-                                        ctx->fast->frame_bytes - ctx->novel_bytes, &haves);
-        ctx->novel_bytes = (uint16_t)(ctx->novel_bytes + bytes);
+        uint32_t bytes = sl_haves_write(ctx->input->records + ctx->new_bytes,
+                                        ctx->fast->frame_bytes - ctx->new_bytes, &haves);
+        ctx->new_bytes = (uint16_t)(ctx->new_bytes + bytes);
         ctx->to_engine |= bytes != 0;
     }
 }
@@ -78,15 +78,15 @@ static void filter_state_preamble(struct sl_frame_ctx *ctx, struct sl_record_cur
 static __attribute__((noinline)) void copy_new_item(struct sl_frame_ctx *ctx, const uint8_t *at,
                                                     uint32_t length)
 {
-    if (sl_frame_ctx_sender(ctx)->standing < SL_STANDING_KNOWN) {
+    if (sl_frame_ctx_sender(ctx)->trust < SL_STANDING_KNOWN) {
         sl_count(&ctx->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
         return;
     }
-    if (ctx->novel_count == SL_STEP_RECORDS_MAX || !sl_frame_ctx_keep(ctx, at, length)) {
+    if (ctx->new_count == SL_STEP_RECORDS_MAX || !sl_frame_ctx_keep(ctx, at, length)) {
         ctx->over_count++;
         return;
     }
-    ctx->novel_count++;
+    ctx->new_count++;
     ctx->has_transitives = true;
 }
 
@@ -227,7 +227,7 @@ static bool is_removed(const struct sl_view *view, uint64_t id)
 static bool adds_signature(const struct sl_fast *fast, const struct sl_record_prefix *claim)
 {
     const struct sl_view *view = fast->view;
-    if (!sl_record_is_signed(claim->at) || !(fast->signed_news_if_equal & 1u << SL_RECORD_ALIVE))
+    if (!sl_record_is_signed(claim->at) || !(fast->signed_update_if_equal & 1u << SL_RECORD_ALIVE))
         return false;
     uint32_t slot = sl_view_find(view, claim->id, NULL);
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(view, slot);
@@ -280,15 +280,15 @@ filter_record(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record, u
 {
     if (!sl_record_body_is_good(record))
         return false;
-    bool fits = ctx->novel_count < SL_STEP_RECORDS_MAX &&
-                ctx->novel_bytes + record->length_bytes <= ctx->fast->frame_bytes;
-    if (record->word > __atomic_load_n(&ctx->fast->word_most, __ATOMIC_RELAXED)) {
+    bool fits = ctx->new_count < SL_STEP_RECORDS_MAX &&
+                ctx->new_bytes + record->length_bytes <= ctx->fast->frame_bytes;
+    if (record->word > __atomic_load_n(&ctx->fast->word_max, __ATOMIC_RELAXED)) {
         ctx->ahead_count++;
     } else if (!fits) {
         ctx->over_count++;
     } else if (is_new_record(ctx, record, stored)) {
         (void)sl_frame_ctx_keep(ctx, record->at, record->length_bytes);
-        ctx->novel_count++;
+        ctx->new_count++;
     } else if (stored == 0 && record->id != ctx->fast->self_id) {
         ctx->unknown_count++;
     } else {
@@ -316,9 +316,9 @@ static __attribute__((noinline)) void filter_zone_reports(struct sl_frame_ctx *c
          i++) {
         if (is_zone_unreachable(ctx->fast, zone_id))
             continue;
-        uint8_t *out = ctx->input->records + ctx->novel_bytes;
+        uint8_t *out = ctx->input->records + ctx->new_bytes;
         uint32_t bytes = sl_record_write_zone_report(out, zone_id);
-        ctx->novel_bytes = (uint16_t)(ctx->novel_bytes + bytes);
+        ctx->new_bytes = (uint16_t)(ctx->new_bytes + bytes);
         ctx->to_engine = true;
     }
 }
@@ -326,7 +326,7 @@ static __attribute__((noinline)) void filter_zone_reports(struct sl_frame_ctx *c
 /* Accept transitive records only from validated members, to prevent amplification. */
 static void filter_transitive(struct sl_frame_ctx *ctx, const uint8_t *at, uint32_t length)
 {
-    if (length > SL_TRANSITIVE_BYTES_MAX || ctx->novel_bytes + length > ctx->fast->frame_bytes ||
+    if (length > SL_TRANSITIVE_BYTES_MAX || ctx->new_bytes + length > ctx->fast->frame_bytes ||
         !sl_frame_ctx_sender_is_validated(ctx)) {
         sl_count(&ctx->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
         return;
@@ -436,7 +436,7 @@ filter_member_records(struct sl_frame_ctx *ctx, struct sl_record_cursor *cursor,
 static __attribute__((noinline)) bool filter_signed(struct sl_frame_ctx *ctx,
                                                     struct sl_record_cursor *cursor)
 {
-    const uint32_t new_if_equal = ctx->fast->signed_news_if_equal | types_new_if_equal(ctx);
+    const uint32_t new_if_equal = ctx->fast->signed_update_if_equal | types_new_if_equal(ctx);
     struct sl_record_prefix r;
     while ((r.length_bytes = sl_record_signed_read(cursor->at, (size_t)(cursor->end - cursor->at),
                                                    &r.type, &r.id, &r.word)) != 0) {

@@ -37,8 +37,8 @@ struct sl_frame_ctx {
     bool urgent;
     bool has_transitives; /* the new records include transitive ones */
     bool has_prefetched;  /* the cells of the following records were prefetched */
-    uint16_t novel_count; /* records copied to input->records */
-    uint16_t novel_bytes;
+    uint16_t new_count; /* records copied to input->records */
+    uint16_t new_bytes;
     uint16_t digest_bytes; /* comparison records that follow the new records */
     uint32_t sent_bytes;
     uint32_t stale_count;
@@ -56,7 +56,7 @@ struct sl_sender sl_sender_find(const struct sl_fast *fast, uint64_t id,
 /* Return the frame's sender, looking it up on first use. */
 static inline const struct sl_sender *sl_frame_ctx_sender(struct sl_frame_ctx *ctx)
 {
-    if (ctx->frame->sender.standing == SL_STANDING_OPEN)
+    if (ctx->frame->sender.trust == SL_STANDING_OPEN)
         ctx->frame->sender =
             sl_sender_find(ctx->fast, ctx->frame->header.sender_id, &ctx->io->from);
     return &ctx->frame->sender;
@@ -64,7 +64,7 @@ static inline const struct sl_sender *sl_frame_ctx_sender(struct sl_frame_ctx *c
 
 static inline bool sl_frame_ctx_sender_is_validated(struct sl_frame_ctx *ctx)
 {
-    return sl_frame_ctx_sender(ctx)->standing == SL_STANDING_VALIDATED;
+    return sl_frame_ctx_sender(ctx)->trust == SL_STANDING_VALIDATED;
 }
 
 /*
@@ -118,10 +118,10 @@ uint32_t sl_frame_ctx_keep_digests(struct sl_frame_ctx *ctx);
 static inline bool sl_frame_ctx_keep(struct sl_frame_ctx *ctx, const uint8_t *record,
                                      uint32_t length_bytes)
 {
-    if (ctx->novel_bytes + length_bytes > ctx->fast->frame_bytes)
+    if (ctx->new_bytes + length_bytes > ctx->fast->frame_bytes)
         return false;
-    memcpy(ctx->input->records + ctx->novel_bytes, record, length_bytes);
-    ctx->novel_bytes = (uint16_t)(ctx->novel_bytes + length_bytes);
+    memcpy(ctx->input->records + ctx->new_bytes, record, length_bytes);
+    ctx->new_bytes = (uint16_t)(ctx->new_bytes + length_bytes);
     return true;
 }
 

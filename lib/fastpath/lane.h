@@ -60,8 +60,8 @@ struct sl_lane {
     uint64_t summary_reported_ns[SL_STORE_KINDS]; /* last time a summary of each kind was handed to
                                                      the engine */
     uint64_t samples_reported_ns;                 /* last time samples were handed to the engine */
-    uint64_t old_life_told_ns;                    /* time of the last OLD_COUNTER reply */
-    uint64_t old_lives_refilled_ns;
+    uint64_t old_counter_sent_ns;                    /* time of the last OLD_COUNTER reply */
+    uint64_t old_epoch_refill_ns;
     uint64_t blocks_sent[SL_LANE_BLOCKS];  /* hashes from sl_lane_block_key() */
     uint64_t confirmed[SL_LANE_CONFIRMED]; /* hashes of accuser, member, and word */
     uint64_t acked[SL_LANE_ACKED]; /* hash of the probe, with an ACK count in the low byte */

@@ -44,7 +44,7 @@ static void build_ack_template(struct sl_predicted *u)
 
 static void refresh_templates(struct sl_predicted *u)
 {
-    const struct sl_view_summary *own = u->fast->own;
+    const struct sl_view_summary *own = u->fast->summary;
     uint64_t view_hash = __atomic_load_n(&own->view_hash, __ATOMIC_RELAXED);
     uint64_t authority_revision = __atomic_load_n(&own->authority_revision, __ATOMIC_RELAXED);
     uint64_t self_word = __atomic_load_n(&own->self_word, __ATOMIC_RELAXED);
@@ -79,7 +79,7 @@ static void load_rumor_block(struct sl_predicted *u)
         return;
     uint64_t quota = u->fast->piggyback_bytes_per_second / u->lane->lane_count;
     uint64_t sent = sl_meter_sum(&u->lane->piggybacked, u->now_ns);
-    u->blocks_room_bytes = quota > sent ? quota - sent : 0;
+    u->piggyback_quota_bytes = quota > sent ? quota - sent : 0;
     u->blocks_load_bytes = remaining_budget(u, SL_BLOCKS_SIXTEENTHS);
 }
 
@@ -93,7 +93,7 @@ void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, stru
     sl_backlog_note_frame(lane, now_ns);
     const uint64_t budget_bytes = remaining_budget(u, SL_LOW_LOAD_SIXTEENTHS);
     const bool stays_out = __atomic_load_n(&fast->stays_out, __ATOMIC_RELAXED);
-    u->room_bytes = stays_out || sl_backlog_is_read(lane, now_ns) ? 0 : budget_bytes;
+    u->budget_bytes = stays_out || sl_backlog_is_read(lane, now_ns) ? 0 : budget_bytes;
     refresh_templates(u);
     load_rumor_block(u);
 }
@@ -120,14 +120,14 @@ bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,
 {
     uint32_t length_bytes = SL_PREDICTED_BYTES + u->block->bytes;
     uint64_t load_bytes = u->received_bytes + u->sent_bytes + io->length_bytes;
-    if (length_bytes > __atomic_load_n(&u->fast->pmtu_bytes_least, __ATOMIC_RELAXED) ||
-        length_bytes > io->room_bytes || u->block->bytes > u->blocks_room_bytes ||
+    if (length_bytes > __atomic_load_n(&u->fast->pmtu_bytes_min, __ATOMIC_RELAXED) ||
+        length_bytes > io->capacity_bytes || u->block->bytes > u->piggyback_quota_bytes ||
         load_bytes + SL_RUMOR_BLOCK_BYTES > u->blocks_load_bytes ||
         (io->length_bytes < length_bytes &&
-         sl_sender_find(u->fast, sender_id, &io->from).standing != SL_STANDING_VALIDATED))
+         sl_sender_find(u->fast, sender_id, &io->from).trust != SL_STANDING_VALIDATED))
         return false;
     u->lane->blocks_sent[key >> 54] = key;
-    u->blocks_room_bytes -= u->block->bytes;
+    u->piggyback_quota_bytes -= u->block->bytes;
     sl_meter_add(&u->lane->piggybacked, u->now_ns, u->block->bytes);
     return true;
 }

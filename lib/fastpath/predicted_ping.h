@@ -37,12 +37,12 @@ struct sl_predicted {
     struct sl_lane *lane;
     const struct sl_rumor_block *block; /* NULL if there are no rumors */
     uint64_t now_ns;
-    uint64_t room_bytes; /* RX and TX bytes left before the load is no longer low */
+    uint64_t budget_bytes; /* RX and TX bytes left before the load is no longer low */
     /*
      * Total traffic allowed before piggybacking stops, and the remaining piggyback quota. Valid
      * only if `block` is set.
      */
-    uint64_t blocks_load_bytes, blocks_room_bytes;
+    uint64_t blocks_load_bytes, piggyback_quota_bytes;
 
     /* Counted during the burst. */
     uint64_t frames, received_bytes, sent_bytes, stale_count, settled_count;
@@ -65,7 +65,7 @@ void sl_predicted_end(struct sl_predicted *u);
 /* Return true if this frame and its ACK fit in the low-load budget. */
 static inline bool sl_predicted_has_room(const struct sl_predicted *u, uint32_t length_bytes)
 {
-    return length_bytes + SL_PREDICTED_BYTES <= u->room_bytes;
+    return length_bytes + SL_PREDICTED_BYTES <= u->budget_bytes;
 }
 
 static inline __attribute__((always_inline)) bool
@@ -163,7 +163,7 @@ static inline void sl_predicted_count(struct sl_predicted *u, const struct sl_pr
                                       uint64_t stale_count)
 {
     uint64_t bytes = received_bytes + sent_bytes;
-    u->room_bytes = u->room_bytes > bytes ? u->room_bytes - bytes : 0;
+    u->budget_bytes = u->budget_bytes > bytes ? u->budget_bytes - bytes : 0;
     u->frames++;
     u->received_bytes += received_bytes;
     u->sent_bytes += sent_bytes;

@@ -20,13 +20,13 @@
 static inline void refill_old_epoch_budget(const struct sl_fast *fast, struct sl_lane *lane,
                                            uint64_t now_ns)
 {
-    if (now_ns - lane->old_lives_refilled_ns < OLD_COUNTER_INTERVAL_NS)
+    if (now_ns - lane->old_epoch_refill_ns < OLD_COUNTER_INTERVAL_NS)
         return;
-    lane->old_lives_refilled_ns = now_ns;
-    lane->seal->old_lives_left = OLD_EPOCH_BUDGET;
+    lane->old_epoch_refill_ns = now_ns;
+    lane->seal->old_frame_budget = OLD_EPOCH_BUDGET;
     lane->seal->old_period = (uint32_t)(now_ns / OLD_QUOTA_PERIOD_NS);
-    lane->seal->heard.now_s = lane->seal->pair_heard.now_s =
-        sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED)) -
+    lane->seal->rx_sas.now_s = lane->seal->pair_rx_sas.now_s =
+        sl_word_generation(__atomic_load_n(&fast->word_max, __ATOMIC_RELAXED)) -
         SL_GENERATION_AHEAD_S;
 }
 
@@ -48,18 +48,18 @@ static void reply_old_counter(const struct sl_fast *fast, struct sl_lane *lane, 
     if (lane->seal->node->pairs != NULL && sl_frame_is_gossip(type))
         reply_fits = frame->io->length_bytes >= bytes;
     if (!reply_fits || newest == 0 || sender_id == fast->self_id ||
-        now_ns - lane->old_life_told_ns < OLD_COUNTER_INTERVAL_NS)
+        now_ns - lane->old_counter_sent_ns < OLD_COUNTER_INTERVAL_NS)
         return;
     struct sl_frame_ctx ctx = {.fast = fast,
                                .lane = lane,
                                .frame = frame,
                                .io = frame->io,
-                               .own = fast->own,
+                               .own = fast->summary,
                                .now_ns = now_ns,
                                .received_bytes = frame->io->length_bytes};
     if (!sl_frame_ctx_may_serve(&ctx, bytes, SL_CLASS_PROBE))
         return;
-    lane->old_life_told_ns = now_ns;
+    lane->old_counter_sent_ns = now_ns;
     const struct sl_old_counter_body body = {sender_id, (uint64_t)lane_id << 56 | newest};
     sl_old_counter_body_write(frame->io->bytes, &body);
     frame->verdict = sl_frame_ctx_answer(&ctx, SL_FRAME_OLD_COUNTER, bytes, SL_CLASS_PROBE);
@@ -79,11 +79,11 @@ static void handle_old_counter(const struct sl_fast *fast, const struct sl_lane 
         return;
     const uint64_t tag = sl_be64_load(frame + AT_TAG);
     const uint64_t from_s = sl_key_number(body.lane_counter & SL_COUNTER_MAX) + 1ull;
-    const uint64_t max_s = sl_word_generation(__atomic_load_n(&fast->word_most, __ATOMIC_RELAXED));
+    const uint64_t max_s = sl_word_generation(__atomic_load_n(&fast->word_max, __ATOMIC_RELAXED));
     if (from_s + CLOCK_SKEW_S <= max_s)
         sl_key_epoch_note_heard(lane->seal->node, body.lane_counter, (uint32_t)from_s, tag);
     else
-        sl_key_epoch_note_too_late(lane->seal->node, body.lane_counter, lane->seal->heard.now_s,
+        sl_key_epoch_note_too_late(lane->seal->node, body.lane_counter, lane->seal->rx_sas.now_s,
                                    tag);
 }
 
@@ -130,7 +130,7 @@ static void open_batch(const struct sl_fast *fast, struct sl_lane *lane, uint64_
     }
     sl_seal_open(lane->seal, sealed, batch_count);
     for (uint32_t i = 0; i < batch_count; i++) {
-        const enum sl_drop refused = sealed[i].refused;
+        const enum sl_drop refused = sealed[i].drop_reason;
         if (__builtin_expect(refused != SL_DROP_COUNT, 0)) {
             sl_frame_refuse(lane, batch[i], refused);
             if (refused == SL_DROP_KEY_UNKNOWN)
@@ -156,7 +156,7 @@ void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t n
 void sl_sealed_note_key(const struct sl_seal *seal, struct sl_input *input)
 {
     if (seal->node->pairs != NULL)
-        input->is_by_group = (input->header.lane & SL_LANE_PAIR) == 0;
+        input->used_group_key = (input->header.lane & SL_LANE_PAIR) == 0;
 }
 
 /* ---- Seal stage ---- */

@@ -24,7 +24,7 @@ struct sl_share {
 };
 
 struct sl_shares {
-    struct sl_share places[SL_SHARE_PLACES];
+    struct sl_share buckets[SL_SHARE_PLACES];
     uint32_t over_second; /* the last second in which a member went beyond its share */
 };
 
@@ -46,7 +46,7 @@ static inline uint64_t sl_share_id(const struct sl_header *header)
 /* Ids are hashes already. */
 static inline struct sl_share *sl_share_place(struct sl_shares *shares, uint64_t id)
 {
-    return &shares->places[id % SL_SHARE_PLACES];
+    return &shares->buckets[id % SL_SHARE_PLACES];
 }
 
 /* Charge an authenticated frame to its sender. Return true if the quota is exceeded. */

@@ -34,7 +34,7 @@ static inline void admit_frame(const struct sl_fast *fast, struct sl_lane *lane,
 {
     const struct sl_frame_io *io = frame->io;
     enum sl_wire_error error = sl_header_take(io->bytes, io->length_bytes, &frame->header);
-    frame->sender.standing = SL_STANDING_OPEN;
+    frame->sender.trust = SL_STANDING_OPEN;
     frame->verdict = SL_VERDICT_DONE;
     if (__builtin_expect(error != SL_WIRE_OK, 0))
         sl_frame_refuse(lane, frame, (enum sl_drop)drop_of_error[error]);

@@ -39,7 +39,7 @@ void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
 static uint32_t reply_size_limit(struct sl_frame_ctx *ctx)
 {
     const uint32_t limit = sl_frame_ctx_answer_bytes(ctx);
-    const uint32_t requested = ctx->body.sync.most_bytes & ~SL_SYNC_FLAGS;
+    const uint32_t requested = ctx->body.sync.max_reply_bytes & ~SL_SYNC_FLAGS;
     const uint32_t wanted = requested > SL_FRAME_BYTES_MIN ? requested : SL_FRAME_BYTES_MIN;
     return requested != 0 && wanted < limit ? wanted : limit;
 }
@@ -56,8 +56,8 @@ static uint32_t next_comparison(struct sl_record_cursor *cursor, bool is_state)
 
 uint32_t sl_frame_ctx_keep_digests(struct sl_frame_ctx *ctx)
 {
-    uint8_t *out = ctx->input->records + ctx->novel_bytes;
-    uint32_t capacity = ctx->fast->frame_bytes - ctx->novel_bytes, copied = 0;
+    uint8_t *out = ctx->input->records + ctx->new_bytes;
+    uint32_t capacity = ctx->fast->frame_bytes - ctx->new_bytes, copied = 0;
     struct sl_record_cursor cursor = {
         ctx->io->bytes + ctx->records_at,
         ctx->io->bytes + ctx->io->length_bytes,
@@ -107,9 +107,9 @@ static uint32_t write_comparison(struct sl_frame_ctx *ctx, const struct sl_store
                                                                    : body->live_count,
         .work = comparison_budget(body, validated),
         .out = ctx->io->bytes + SL_HEADER_BYTES + SL_SYNC_BODY_BYTES,
-        .room_bytes = capacity,
+        .capacity = capacity,
     };
-    const uint8_t *records = ctx->input->records + ctx->novel_bytes;
+    const uint8_t *records = ctx->input->records + ctx->new_bytes;
     if (body->kind == SL_STORE_MEMBERS)
         sl_compare_turn(&compare, records, copied);
     else
@@ -123,7 +123,7 @@ static uint32_t write_comparison(struct sl_frame_ctx *ctx, const struct sl_store
      * unvalidated sender now. They average twice the size of the lists that request them.
      */
     if (!validated)
-        sl_meter_add(&ctx->lane->unvalidated_syncs, ctx->now_ns, 2ull * compare.asks_bytes);
+        sl_meter_add(&ctx->lane->unvalidated_syncs, ctx->now_ns, 2ull * compare.request_bytes);
     return compare.length_bytes;
 }
 
@@ -185,7 +185,7 @@ static enum sl_verdict build_sync_reply(struct sl_frame_ctx *ctx, const struct s
 
 enum sl_verdict sl_frame_ctx_answer_sync(struct sl_frame_ctx *ctx)
 {
-    if ((ctx->body.sync.most_bytes & SL_SYNC_SKIP_STANDALONE) != 0 &&
+    if ((ctx->body.sync.max_reply_bytes & SL_SYNC_SKIP_STANDALONE) != 0 &&
         !__atomic_load_n(&ctx->fast->has_cluster, __ATOMIC_RELAXED))
         return SL_VERDICT_DONE;
 
@@ -206,7 +206,7 @@ enum sl_verdict sl_frame_ctx_answer_state(struct sl_frame_ctx *ctx)
 {
     const uint8_t kind = ctx->body.sync.kind;
     const struct sl_store *store = kind < SL_STORE_KINDS ? ctx->fast->stores[kind] : NULL;
-    const enum sl_standing trust = sl_frame_ctx_sender(ctx)->standing;
+    const enum sl_standing trust = sl_frame_ctx_sender(ctx)->trust;
     if (store != NULL && trust == SL_STANDING_KNOWN) {
         ctx->to_engine = true; /* the engine validates the member, which then retries */
         return SL_VERDICT_DONE;

@@ -64,11 +64,11 @@ void sl_sync_body_read(const uint8_t *frame, struct sl_sync_body *out)
     out->last_id = sl_be64_load(frame + AT_LAST);
     out->salt = sl_be64_load(frame + AT_SYNC_SALT);
     out->live_count = sl_be32_load(frame + AT_LIVE);
-    out->most_bytes = sl_be32_load(frame + AT_SYNC_MOST);
+    out->max_reply_bytes = sl_be32_load(frame + AT_SYNC_MOST);
     out->kind = 0;
     if (sl_frame_is_state(frame[SL_HEADER_TYPE_AT])) {
-        out->kind = (uint8_t)(out->most_bytes >> 24);
-        out->most_bytes &= 0xffffff; /* keep the reserved byte for validation */
+        out->kind = (uint8_t)(out->max_reply_bytes >> 24);
+        out->max_reply_bytes &= 0xffffff; /* keep the reserved byte for validation */
     }
 }
 
@@ -78,7 +78,7 @@ void sl_sync_body_write(uint8_t *frame, const struct sl_sync_body *body)
     sl_be64_store(frame + AT_LAST, body->last_id);
     sl_be64_store(frame + AT_SYNC_SALT, body->salt);
     sl_be32_store(frame + AT_LIVE, body->live_count);
-    sl_be32_store(frame + AT_SYNC_MOST, (uint32_t)body->kind << 24 | body->most_bytes);
+    sl_be32_store(frame + AT_SYNC_MOST, (uint32_t)body->kind << 24 | body->max_reply_bytes);
 }
 
 void sl_old_counter_body_read(const uint8_t *frame, struct sl_old_counter_body *out)

@@ -121,7 +121,7 @@ struct sl_sync_body {
     /*
      * Size limit for the reply, or 0 for no limit. Values below SL_FRAME_BYTES_MIN are rounded up.
      */
-    uint32_t most_bytes;
+    uint32_t max_reply_bytes;
     uint8_t kind; /* enum sl_store_kind; nonzero only in STATE_REQUEST and STATE */
 };
 
@@ -133,7 +133,7 @@ struct sl_sync_body {
 
 static inline bool sl_frame_is_seed_query(uint8_t type, const struct sl_sync_body *body)
 {
-    return type == SL_FRAME_SYNC_REQUEST && (body->most_bytes & SL_SYNC_TO_SEED) != 0;
+    return type == SL_FRAME_SYNC_REQUEST && (body->max_reply_bytes & SL_SYNC_TO_SEED) != 0;
 }
 
 /* Body of OLD_COUNTER. */
@@ -227,7 +227,7 @@ static inline bool sl_frame_is_state(uint8_t type)
 static inline bool sl_sync_body_is_good(const struct sl_sync_body *body, uint8_t type)
 {
     bool has_valid_fields = !sl_frame_is_state(type) ||
-                            (body->kind != 0 && body->salt != 0 && body->most_bytes <= UINT16_MAX);
+                            (body->kind != 0 && body->salt != 0 && body->max_reply_bytes <= UINT16_MAX);
     return has_valid_fields && body->first_id <= body->last_id;
 }
 

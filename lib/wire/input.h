@@ -26,7 +26,7 @@ struct sl_input {
      * bandwidth limit, otherwise 0.
      */
     uint32_t uncharged_bytes;
-    uint32_t unanswered_bytes; /* frame length minus the bytes already sent in reply */
+    uint32_t reply_credit_bytes; /* frame length minus the bytes already sent in reply */
     /*
      * An ACK, a NACK, or an update about this node. It uses a separate ring, which a flood of
      * records cannot fill.
@@ -38,7 +38,7 @@ struct sl_input {
      * Sealed with the group key although pairwise keys are in use, so any holder of the group key
      * could have forged the sender ID.
      */
-    bool is_by_group;
+    bool used_group_key;
     uint16_t refused_count; /* records removed by signature verification */
     uint16_t skipped_count; /* signatures that the check did not have to verify */
     uint16_t record_count;  /* at most SL_STEP_RECORDS_MAX */

@@ -10,7 +10,7 @@
 static inline void sl_record_prefix_write(uint8_t *out, uint8_t type, uint32_t length_bytes,
                                           uint64_t id, uint64_t word)
 {
-    SL_ASSERT(id != 0 && (word & 3) == (SL_RECORD_RULES[type].word_least & 3));
+    SL_ASSERT(id != 0 && (word & 3) == (SL_RECORD_RULES[type].word_min & 3));
     sl_be32_store(out, (uint32_t)type << 24 | length_bytes);
     sl_be64_store(out + SL_RECORD_AT_ID, id);
     sl_be64_store(out + SL_RECORD_AT_WORD, word);

@@ -33,8 +33,8 @@
  * the top bits, so the result exceeds word_span.
  */
 struct sl_record_rule {
-    uint32_t bytes_least, bytes_span;
-    uint64_t word_least, word_span;
+    uint32_t bytes_min, bytes_span;
+    uint64_t word_min, word_span;
 };
 
 #define SL_RECORD_WORD_LEAST(status) (1ull << (SL_REFUTATION_BITS + 2) | (status))
@@ -80,7 +80,7 @@ static inline uint64_t sl_record_accuser_id(const struct sl_record_prefix *recor
 
 static inline bool sl_record_word_is_good(const struct sl_record_rule *rule, uint64_t word)
 {
-    uint64_t above = word - rule->word_least;
+    uint64_t above = word - rule->word_min;
     return (above >> 2 | above << 62) <= rule->word_span;
 }
 
@@ -94,7 +94,7 @@ static inline uint32_t sl_record_prefix_read(const uint8_t *at, size_t left, uin
     if ((head >> 16 & 0xf8ff) != 0) /* nonzero flags, or a type above 7 */
         return 0;
     const struct sl_record_rule *rule = &SL_RECORD_RULES[head >> 24];
-    if (length > left || length - rule->bytes_least > rule->bytes_span)
+    if (length > left || length - rule->bytes_min > rule->bytes_span)
         return 0;
     *type = (uint8_t)(head >> 24);
     *id = sl_be64_load(at + SL_RECORD_AT_ID);
@@ -118,7 +118,7 @@ static inline uint32_t sl_record_signed_read(const uint8_t *at, size_t left, uin
     uint32_t length = sl_be16_load(at + 2);
     uint32_t tail = *at == SL_RECORD_ALIVE ? SL_TAIL_BYTES : SL_SIGNATURE_BYTES;
     uint32_t more = *at == SL_RECORD_ALIVE ? SL_CERTIFICATE_BYTES : 0;
-    if (length > left || length - rule->bytes_least - tail > rule->bytes_span + more)
+    if (length > left || length - rule->bytes_min - tail > rule->bytes_span + more)
         return 0;
     *type = *at;
     *id = sl_be64_load(at + SL_RECORD_AT_ID);

@@ -74,8 +74,8 @@ static bool is_valid_record(const struct sl_state_record *r)
     const bool is_empty = r->value_bytes == 0 && !r->has_ttl;
     const bool has_valid_content = sl_state_record_is_manifest(r)
                                        ? is_manifest_part(r)
-                                       : r->id != r->owner_id && (status == 0 || is_empty);
-    return r->id != 0 && r->owner_id != 0 && (status == 0 || status == SL_ITEM_DELETED) &&
+                                       : r->id != r->originator_id && (status == 0 || is_empty);
+    return r->id != 0 && r->originator_id != 0 && (status == 0 || status == SL_ITEM_DELETED) &&
            sl_item_version(r->word) != 0 && sl_item_version(r->word) <= SL_ITEM_VERSION_MAX &&
            has_valid_content && (!r->is_number || r->value_bytes <= 8);
 }
@@ -95,7 +95,7 @@ bool sl_state_record_read(const uint8_t *record, uint32_t length, struct sl_stat
     *out = (struct sl_state_record){
         .id = sl_be64_load(record + SL_RECORD_AT_ID),
         .word = sl_be64_load(record + SL_RECORD_AT_WORD),
-        .owner_id = sl_be64_load(record + AT_ORIGINATOR),
+        .originator_id = sl_be64_load(record + AT_ORIGINATOR),
         .left_ms = head & HAS_TTL ? sl_be32_load(record + AT_TTL) : 0,
         .hops = record[SL_STATE_AT_HOPS],
         .key_bytes = (uint8_t)key_bytes,
@@ -117,7 +117,7 @@ uint64_t sl_state_content_hash(const struct sl_cluster *cluster, const struct sl
 {
     uint8_t bytes[8 + 1 + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX];
     const size_t text_bytes = (size_t)r->key_bytes + r->value_bytes;
-    sl_be64_store(bytes, r->owner_id);
+    sl_be64_store(bytes, r->originator_id);
     bytes[8] = encode_key_len_and_flags(r);
     sl_copy_short(bytes + 9, r->text, text_bytes);
     return sl_cluster_hash(cluster, SL_HASH_ITEM_CONTENT, bytes, 9 + text_bytes);
@@ -134,7 +134,7 @@ uint32_t sl_state_record_write(uint8_t *out, uint32_t capacity, uint8_t type,
     sl_be32_store(out, (uint32_t)type << 24 | (length + tail_bytes));
     sl_be64_store(out + SL_RECORD_AT_ID, r->id);
     sl_be64_store(out + SL_RECORD_AT_WORD, r->word);
-    sl_be64_store(out + AT_ORIGINATOR, r->owner_id);
+    sl_be64_store(out + AT_ORIGINATOR, r->originator_id);
     out[SL_STATE_AT_HOPS] = r->hops;
     out[AT_HEAD] = encode_key_len_and_flags(r);
     if (r->has_ttl)

@@ -34,7 +34,7 @@ __BEGIN_DECLS
 
 struct sl_state_record {
     uint64_t id, word;
-    uint64_t owner_id;
+    uint64_t originator_id;
     uint32_t left_ms;  /* remaining TTL; valid only if has_ttl */
     uint8_t hops;      /* number of times the record has been forwarded */
     uint8_t key_bytes; /* 0 for an expired item or a manifest part */

@@ -104,7 +104,7 @@ static int select_address(const struct sl_agent *a, const char *wildcard,
                                      .seeds = a->seeds,
                                      .seed_count = a->seed_count,
                                      .udp_port = a->seed_port,
-                                     .places = seed_addresses};
+                                     .seed_addresses = seed_addresses};
     struct sl_own_address found[2] = {0};
     bool has_numeric_seed = false;
     query.advertised[!sl_endpoint_is_v4(advertised)] = *advertised;

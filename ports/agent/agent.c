@@ -339,7 +339,7 @@ static int init_agent(struct sl_agent *a, const struct sl_agent_options *options
     *a = (struct sl_agent){
         .memory = {a, sizeof(*a)},
         .event_fd = -1,
-        .socket = {.fd = -1, .events = POLLIN, .wants_news = true, .run = poll_node, .context = a},
+        .socket = {.fd = -1, .events = POLLIN, .run_on_wakeup = true, .run = poll_node, .context = a},
         .tick = {.fd = -1, .run = run_housekeeping, .context = a},
         .mutex = PTHREAD_RECURSIVE_MUTEX_INITIALIZER_NP,
         .changed = PTHREAD_COND_INITIALIZER,
@@ -365,7 +365,7 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out
         return sl_node_refuse(errbuf, SL_SIZE_ERROR("options.", "sl_agent_options"));
     if (sl_secret_memory_take(&memory, sizeof(**out)) != 0)
         return sl_node_lacks_memory(errbuf);
-    struct sl_agent *a = *out = memory.at;
+    struct sl_agent *a = *out = memory.addr;
     const struct sl_log_sink sink = {add_log_line, a}, *sink_before = sl_log_divert(&sink);
     const sigset_t mask_before = sl_block_signals();
     const int rc = init_agent(a, &copy, message);
@@ -384,7 +384,7 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out
 /* False in a forked child. */
 static bool is_valid(const struct sl_agent *a)
 {
-    return a != NULL && a->memory.at != NULL;
+    return a != NULL && a->memory.addr != NULL;
 }
 
 static struct timespec timeout_to_deadline(int timeout_ms)
@@ -447,7 +447,7 @@ static int admission_result(const struct sl_agent *a)
 static const char *describe_join_error(const struct sl_agent *a, int error)
 {
     if (error == a->join_error)
-        return a->join_why;
+        return a->join_errbuf;
     if (error == -EKEYREJECTED)
         return "no member probes this node, which lacks the signature or certificate that they "
                "have; give it a node key and, if they use an authority, a certificate";

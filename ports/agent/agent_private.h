@@ -44,7 +44,7 @@ struct sl_agent {
     struct sl_disk_thread disk;
     struct sl_key_follower key_file;
     struct sl_key_ring file_keys;
-    char file_why[SL_KEY_FILE_WHY];
+    char key_file_errbuf[SL_KEY_FILE_WHY];
     bool must_retry_keys; /* the last attempt to apply file_keys failed */
 
     bool is_abandoned; /* event thread only: the callback called sl_agent_destroy() */
@@ -58,7 +58,7 @@ struct sl_agent {
     int send_error, logged_send_error; /* the latest errno, other than a full buffer */
     struct sl_join_request *join_request;
     int join_error; /* negative errno value that explains a failing join, or 0 */
-    char join_why[SL_ERRBUF_SIZE];
+    char join_errbuf[SL_ERRBUF_SIZE];
 };
 
 /* ---- addresses.c ---- */

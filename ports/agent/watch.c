@@ -19,7 +19,7 @@ static int open_file(void *path)
 static int poll_key_file(void *agent)
 {
     struct sl_agent *a = agent;
-    return sl_key_follower_look(&a->key_file, sl_loop_now_ns(), &a->file_keys, a->file_why);
+    return sl_key_follower_look(&a->key_file, sl_loop_now_ns(), &a->file_keys, a->key_file_errbuf);
 }
 
 int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_FILE_BYTES],
@@ -35,9 +35,9 @@ int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_F
                                            .context = a->key_path,
                                            .path = a->key_path,
                                            .user = sl_key_user_of_process()};
-    int rc = sl_key_follower_read(&a->key_file, &a->file_keys, a->file_why);
+    int rc = sl_key_follower_read(&a->key_file, &a->file_keys, a->key_file_errbuf);
     if (rc != 0)
-        return sl_refuse(-rc, errbuf, SL_ERRBUF_SIZE, "%s", a->file_why);
+        return sl_refuse(-rc, errbuf, SL_ERRBUF_SIZE, "%s", a->key_file_errbuf);
     sl_key_file_print(&a->file_keys, keys);
     a->disk = (struct sl_disk_thread){.job = poll_key_file, .context = a};
     rc = sl_disk_thread_open(&a->disk);
@@ -53,14 +53,14 @@ static void reload_keys(struct sl_agent *a)
     if (rc == 0 &&
         (a->must_retry_keys || !sl_key_ring_equal(&a->file_keys, a->node->sealing->node.ring))) {
         sl_key_file_print(&a->file_keys, keys);
-        rc = sl_node_set_keys(a->node, keys, a->file_why);
+        rc = sl_node_set_keys(a->node, keys, a->key_file_errbuf);
         explicit_bzero(keys, sizeof(keys));
         a->must_retry_keys = rc != 0;
         if (rc == 0)
             SL_LOG(SL_LOG_NOTICE, "key file %s has changed; the primary key is %04x", a->key_path,
                    a->file_keys.keys[0].id);
     }
-    const char *error = is_hung ? "key file: its file system is not responding" : a->file_why;
+    const char *error = is_hung ? "key file: its file system is not responding" : a->key_file_errbuf;
     if (rc != -EINPROGRESS && rc != -EAGAIN)
         sl_monitor_report_key_file(&a->node->monitor->reporter.alarms, rc != 0 ? error : NULL);
     if (a->disk.began_ns == 0)
@@ -79,12 +79,12 @@ static int explain_join_failure(struct sl_agent *a)
     if (joining == NULL)
         return 0;
     if (key != NULL)
-        return sl_refuse(ENOKEY, a->join_why, SL_ERRBUF_SIZE,
+        return sl_refuse(ENOKEY, a->join_errbuf, SL_ERRBUF_SIZE,
                          "%s; copy the key file from a running member", key->text);
     if (seed != NULL)
-        return sl_refuse(EHOSTUNREACH, a->join_why, SL_ERRBUF_SIZE, "seed %s; %s", seed->text,
+        return sl_refuse(EHOSTUNREACH, a->join_errbuf, SL_ERRBUF_SIZE, "seed %s; %s", seed->text,
                          seed->advice);
-    return sl_refuse(EHOSTUNREACH, a->join_why, SL_ERRBUF_SIZE, "%s", joining->text);
+    return sl_refuse(EHOSTUNREACH, a->join_errbuf, SL_ERRBUF_SIZE, "%s", joining->text);
 }
 
 /* The engine reports a join even if it rejected every member record as not properly signed. */
@@ -99,7 +99,7 @@ void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event)
     sl_reporter_poll_events(&a->node->monitor->reporter, a->node->own->now_ns);
     if (event->type == SL_EVENT_SELF_JOINED && sl_endpoint_is_set(&event->endpoint) &&
         has_rejected_all_members(a->node->engine)) {
-        a->join_error = sl_refuse(EKEYREJECTED, a->join_why, SL_ERRBUF_SIZE,
+        a->join_error = sl_refuse(EKEYREJECTED, a->join_errbuf, SL_ERRBUF_SIZE,
                                   "this node rejected the records of all members; enable signing "
                                   "on all members, with the same authority");
     } else if (event->type == SL_EVENT_SELF_JOINED ||
@@ -107,7 +107,7 @@ void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event)
         a->join_error = 0;
     } else if (event->type == SL_EVENT_NAME_IN_USE) {
         a->join_error = sl_refuse(
-            EEXIST, a->join_why, SL_ERRBUF_SIZE,
+            EEXIST, a->join_errbuf, SL_ERRBUF_SIZE,
             "the member at %s already has the name '%s'; stop it, or give this node another name",
             sl_endpoint_text(&event->endpoint).text, a->node->engine->config.name);
     }

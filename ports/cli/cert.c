@@ -294,6 +294,6 @@ const struct sl_cli_command sl_cli_cert = {
                 "  starling cert sign node1.cert --authority ca.key --cluster example --name node1 "
                 "--key HEX\n",
     .options = options,
-    .word = complete_action,
+    .complete = complete_action,
     .run = run_cert,
 };

@@ -74,7 +74,7 @@ struct sl_cli_command {
      * index, or NULL past the end. `members` completes the names of members that have the listed
      * statuses, such as "dead left" or "any". Both may be NULL.
      */
-    const char *(*word)(size_t number);
+    const char *(*complete)(size_t number);
     const char *members;
     int (*run)(struct sl_cli *cli, int argc, char **argv); /* returns an sl_cli_exit */
 };

@@ -42,7 +42,7 @@ static const char *parse_arguments(struct sl_cli *cli, int argc, char **argv,
                                    struct sl_payload_source *payload)
 {
     const bool is_event = cli->command == &sl_cli_event;
-    payload->word = sl_payload_take_negative(&argc, argv);
+    payload->literal = sl_payload_take_negative(&argc, argv);
     while (sl_cli_next_option(cli, argc, argv) != -1)
         payload->path = optarg;
     if (optind == argc)
@@ -52,8 +52,8 @@ static const char *parse_arguments(struct sl_cli *cli, int argc, char **argv,
         sl_cli_usage(
             cli, "invalid name '%.80s': %s name must be 1 to %d bytes without control characters",
             name, is_event ? "an event" : "a member", SL_NAME_BYTES_MAX);
-    if (payload->word == NULL && optind < argc)
-        payload->word = argv[optind++];
+    if (payload->literal == NULL && optind < argc)
+        payload->literal = argv[optind++];
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     return name;
@@ -61,7 +61,7 @@ static const char *parse_arguments(struct sl_cli *cli, int argc, char **argv,
 
 static int run_send_event(struct sl_cli *cli, int argc, char **argv)
 {
-    struct sl_payload_source payload = {.what = "payload", .most = SL_USER_EVENT_BYTES_MAX};
+    struct sl_payload_source payload = {.what = "payload", .max_bytes = SL_USER_EVENT_BYTES_MAX};
     char data[SL_USER_EVENT_BYTES_MAX + 1] = "";
     size_t bytes;
     const char *name = parse_arguments(cli, argc, argv, &payload);
@@ -114,7 +114,7 @@ static const char *explain_send_refusal(int error)
 
 static int run_send(struct sl_cli *cli, int argc, char **argv)
 {
-    struct sl_payload_source payload = {.what = "payload", .most = SL_MESSAGE_BYTES_MAX};
+    struct sl_payload_source payload = {.what = "payload", .max_bytes = SL_MESSAGE_BYTES_MAX};
     char data[SL_MESSAGE_BYTES_MAX + 1] = "";
     size_t bytes;
     const char *name = parse_arguments(cli, argc, argv, &payload);

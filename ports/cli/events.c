@@ -360,7 +360,7 @@ static int event_exec_resync(const struct sl_cli *cli, const char *program, bool
     if (code != SL_CLI_OK || !sl_json_is(info, "phase", "member"))
         return code;
     const struct sl_feed_event blank = {.time_ns = sl_time_ns(CLOCK_REALTIME)};
-    json_auto_t *event = sl_event_json(&blank, cli->client.life);
+    json_auto_t *event = sl_event_json(&blank, cli->client.instance_id);
     json_object_set_new(event, "type", json_string("resync"));
     return event_exec(cli, program, event, 0, has_failed);
 }
@@ -659,9 +659,9 @@ static int follow_with_reconnect(struct events *e)
         if (error != 0)
             continue;
         failures = 0;
-        if (client->life != shared->life)
+        if (client->instance_id != shared->instance_id)
             e->last = e->skips_to = shared->last = 0;
-        shared->life = client->life;
+        shared->instance_id = client->instance_id;
         __atomic_store_n(&shared->is_gone, 0, __ATOMIC_RELAXED);
         int code = receive_history_and_follow(e);
         sl_control_client_close(client);

@@ -153,7 +153,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
                            "no such member; run `starling members` to list members");
     case EINVAL:
     case ENOTCONN: /* the daemon's message is self-explanatory */
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", cli->client.why);
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", cli->client.errbuf);
     case EACCES:
         reason = "permission denied: you have read-only access; run as root or as a member of "
                  "control.admin_group (by default, the socket's group)";
@@ -196,7 +196,7 @@ int sl_cli_fail_refused(const struct sl_cli *cli)
         reason = "the node is still busy with earlier commands; try again";
         break;
     default:
-        reason = cli->client.why;
+        reason = cli->client.errbuf;
     }
     return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", reason);
 }

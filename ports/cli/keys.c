@@ -320,6 +320,6 @@ const struct sl_cli_command sl_cli_keyring = {
     .examples = "  starling keyring install new.keys\n"
                 "  starling keyring --expect 52e2,00a1\n",
     .options = keyring_options,
-    .word = complete_action,
+    .complete = complete_action,
     .run = run_keyring,
 };

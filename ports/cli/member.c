@@ -118,13 +118,13 @@ sl_member_order sl_member_order_of(const char *word)
 
 static bool append_member(struct sl_member_list *members, const json_t *member, const char *line)
 {
-    if (members->count == members->room) {
-        const size_t capacity = members->room != 0 ? 2 * members->room : 64;
+    if (members->count == members->capacity) {
+        const size_t capacity = members->capacity != 0 ? 2 * members->capacity : 64;
         struct sl_member_info *grown = realloc(members->all, capacity * sizeof(*grown));
         if (grown == NULL)
             return false;
         members->all = grown;
-        members->room = capacity;
+        members->capacity = capacity;
     }
     sl_member_read(member, &members->all[members->count++]);
     return members->lines == NULL ||

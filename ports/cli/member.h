@@ -32,7 +32,7 @@ sl_member_order sl_member_order_of(const char *word);
 /* Members are stored as structs, because a million JSON objects would exhaust a small host. */
 struct sl_member_list {
     struct sl_member_info *all; /* sorted by ID; the caller must free it */
-    size_t count, room;
+    size_t count, capacity;
     json_t *lines;          /* optional array that receives each member's raw JSON line */
     uint64_t sequence;      /* sequence number of the last event reflected in the list */
     uint64_t revision;      /* pass as `since` in the next filter to fetch only changes */

@@ -36,7 +36,7 @@ static int print_json(const struct sl_cli *cli, const struct sl_member_list *mem
             &(struct sort_context){members->all, order});
     printf("{\"schema\": %d, \"instance_id\": %" PRIu32 ", \"sequence\": %" PRIu64
            ", \"members\": [",
-           SL_CLI_SCHEMA, cli->client.life, members->sequence);
+           SL_CLI_SCHEMA, cli->client.instance_id, members->sequence);
     for (size_t i = 0; i < members->count; i++) {
         fputs(i > 0 ? ",\n  " : "\n  ", stdout);
         sl_text_json_put(json_string_value(json_array_get(members->lines, indices[i])), stdout);

@@ -38,15 +38,15 @@ int sl_payload_take(const struct sl_cli *cli, const struct sl_payload_source *fr
                     size_t *count)
 {
     int code = SL_CLI_OK;
-    if (from->word != NULL && from->path != NULL)
-        sl_cli_usage(cli, "cannot use both '%.80s' and --file as the %s", from->word, from->what);
-    *count = from->word != NULL ? strlen(from->word) : 0;
+    if (from->literal != NULL && from->path != NULL)
+        sl_cli_usage(cli, "cannot use both '%.80s' and --file as the %s", from->literal, from->what);
+    *count = from->literal != NULL ? strlen(from->literal) : 0;
     if (from->path != NULL)
-        code = read_file(cli, from->path, out, from->most + 1, count);
-    if (*count > from->most)
-        sl_cli_usage(cli, "the %s is longer than %zu bytes", from->what, from->most);
-    if (from->word != NULL)
-        memcpy(out, from->word, *count);
+        code = read_file(cli, from->path, out, from->max_bytes + 1, count);
+    if (*count > from->max_bytes)
+        sl_cli_usage(cli, "the %s is longer than %zu bytes", from->what, from->max_bytes);
+    if (from->literal != NULL)
+        memcpy(out, from->literal, *count);
     return code;
 }
 

@@ -14,8 +14,8 @@ bool sl_payload_is_visible(const void *bytes, size_t count);
 struct sl_payload_source {
     const char *what; /* noun for error messages, such as "value" */
     /* The literal payload, or a file ("-" for stdin). If both are NULL, the payload is empty. */
-    const char *word, *path;
-    size_t most;
+    const char *literal, *path;
+    size_t max_bytes;
 };
 
 /*

@@ -286,7 +286,7 @@ static int run_set(struct sl_cli *cli, int argc, char **argv)
     if (set_args.from_stdin)
         return set_from_stdin(cli, &set_args);
     const struct sl_payload_source source = {
-        .what = "value", .word = set_args.value, .path = set_args.path, .most = SL_VALUE_BYTES_MAX};
+        .what = "value", .literal = set_args.value, .path = set_args.path, .max_bytes = SL_VALUE_BYTES_MAX};
     char value[SL_ITEM_VALUE_BYTES] = "";
     size_t bytes;
     int64_t number;

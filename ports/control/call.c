@@ -32,13 +32,13 @@ static const struct sl_request *const tables[] = {sl_node_requests, sl_state_req
 static int append_output(const char *bytes, size_t count, void *session)
 {
     struct sl_control_session *s = session;
-    if (s->out_room - s->out_end < count) {
+    if (s->out_capacity - s->out_end < count) {
         const size_t capacity = (s->out_end + count) * 3 / 2 + 4096;
         char *grown = realloc(s->out, capacity);
         if (grown == NULL)
             return -1;
         s->out = grown;
-        s->out_room = capacity;
+        s->out_capacity = capacity;
     }
     memcpy(s->out + s->out_end, bytes, count);
     s->out_end += count;
@@ -64,10 +64,10 @@ static int flush_output(struct sl_control_session *s)
         s->deadline_ns = UINT64_MAX;
     }
     s->out_at = s->out_end = 0;
-    if (s->out_room > IDLE_BUFFER_BYTES_MAX) {
+    if (s->out_capacity > IDLE_BUFFER_BYTES_MAX) {
         free(s->out);
         s->out = NULL;
-        s->out_room = 0;
+        s->out_capacity = 0;
     }
     return 0;
 }
@@ -139,7 +139,7 @@ static void log_call(const struct sl_call *call, int status, const char *outcome
     sl_log_field_number(&event, "uid", call->uid);
     sl_log_field_number(&event, "process", call->pid);
     sl_log_field_number(&event, "error", (uint64_t)-status);
-    if (call->may_change)
+    if (call->is_admin)
         sl_log_event_line(level, &event, CALL_LINE, call->text, call->uid, call->pid, outcome);
     else
         sl_log_rate_line(&call->session->readers->refusals, sl_loop_now_ns(), level, &event,
@@ -151,7 +151,7 @@ static void end_watch(struct sl_call *call)
     if (call->watch == NULL)
         return;
     call->node->unwatch(call->node->context, call->watch);
-    call->session->readers->watches -= !call->may_change;
+    call->session->readers->watches -= !call->is_admin;
     call->watch = NULL;
 }
 
@@ -182,7 +182,7 @@ void sl_call_done(void *context, uint64_t token, int status)
 {
     struct sl_call *call = context;
     const char *message = status == 0    ? "done"
-                          : call->why[0] ? call->why
+                          : call->errbuf[0] ? call->errbuf
                                          : default_error_text(-status);
     (void)token;
     log_call(call, status, message);
@@ -222,7 +222,7 @@ int sl_call_refuse(struct sl_call *call, int error, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(call->why, sizeof(call->why), format, arguments);
+    vsnprintf(call->errbuf, sizeof(call->errbuf), format, arguments);
     va_end(arguments);
     return -error;
 }
@@ -252,12 +252,12 @@ int sl_call_watch(struct sl_call *call)
 {
     struct sl_node_watch *watch = NULL;
     end_watch(call);
-    if (!call->may_change && call->session->readers->watches == SL_WATCHES_MAX / 2)
+    if (!call->is_admin && call->session->readers->watches == SL_WATCHES_MAX / 2)
         return sl_call_refuse(call, EMFILE,
                               "too many watches by read-only clients; stop one first");
     const int error = call->node->watch(call->node->context, &call->query, &watch);
     call->watch = error == 0 ? watch : NULL;
-    call->session->readers->watches += call->watch != NULL && !call->may_change;
+    call->session->readers->watches += call->watch != NULL && !call->is_admin;
     return error;
 }
 
@@ -340,7 +340,7 @@ static int parse_request(struct sl_call *call, const char *line, size_t bytes)
                               "or upgrade the daemon",
                               sl_build_version, name);
     snprintf(call->text, sizeof(call->text), "%s", name);
-    return call->request->needs_admin && !call->may_change ? -EACCES : 0;
+    return call->request->needs_admin && !call->is_admin ? -EACCES : 0;
 }
 
 /* Move the current call to the pipeline, if possible, so that the next request can start. */
@@ -386,7 +386,7 @@ static enum step start_call(struct sl_control_session *s, size_t bytes)
     if (s->call == NULL)
         return STEP_CLOSE;
     *s->call = (struct sl_call){.node = s->node,
-                                .may_change = s->may_change,
+                                .is_admin = s->is_admin,
                                 .is_first = true,
                                 .session = s,
                                 .uid = s->uid,
@@ -394,7 +394,7 @@ static enum step start_call(struct sl_control_session *s, size_t bytes)
     s->call->parse_error = parse_request(s->call, s->in, bytes);
     s->in_bytes -= bytes;
     memmove(s->in, s->in + bytes, s->in_bytes);
-    s->has_asked = true;
+    s->has_request = true;
     return run_handler(s);
 }
 
@@ -454,8 +454,8 @@ bool sl_control_session_serve(struct sl_control_session *s, short ready, uint32_
         return false;
     if (step == STEP_WRITE && s->call != NULL)
         s->call->is_lagging = true;
-    const bool is_unread = step == STEP_WRITE && (s->call == NULL || !s->call->is_endless);
-    if (s->has_asked && !is_unread)
+    const bool is_unread = step == STEP_WRITE && (s->call == NULL || !s->call->is_stream);
+    if (s->has_request && !is_unread)
         s->deadline_ns = UINT64_MAX;
     else if (s->deadline_ns == UINT64_MAX)
         s->deadline_ns = sl_loop_now_ns() + unread_ms * 1000000ull;
@@ -463,7 +463,7 @@ bool sl_control_session_serve(struct sl_control_session *s, short ready, uint32_
     if (step == STEP_WAIT && s->call != NULL && s->call->retry_ns != 0)
         s->source.due_ns = s->call->retry_ns;
     s->source.events = step == STEP_READ ? POLLIN : step == STEP_WRITE ? POLLOUT : 0;
-    s->source.wants_news = s->call != NULL;
+    s->source.run_on_wakeup = s->call != NULL;
     return true;
 }
 

@@ -112,7 +112,7 @@ int sl_control_receive(struct sl_control_client *client, json_t **line)
         return 1;
     client->refusal =
         sl_json_flag(object, "ok") ? 0 : parse_errno_name(sl_json_text(object, "error"));
-    SL_JSON_COPY(client->why, object, "text");
+    SL_JSON_COPY(client->errbuf, object, "text");
     json_object_del(object, "ok");
     return 0;
 }
@@ -161,7 +161,7 @@ int sl_control_client_open(struct sl_control_client *client, const char *path, u
     if (error == 0)
         error = -client->refusal;
     client->pid = (uint32_t)sl_json_number(hello, "pid");
-    client->life = (uint32_t)sl_json_number(hello, "instance_id");
+    client->instance_id = (uint32_t)sl_json_number(hello, "instance_id");
     if (error != 0)
         sl_control_client_close(client);
     return error;

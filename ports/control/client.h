@@ -14,9 +14,9 @@ __BEGIN_DECLS
 struct sl_control_client {
     int fd;              /* -1 if closed */
     uint32_t timeout_ms; /* send and receive timeout */
-    uint32_t pid, life;  /* identify the daemon process */
+    uint32_t pid, instance_id;  /* identify the daemon process */
     int refusal;         /* errno that the node returned for the last request, or 0 */
-    char why[512];       /* the node's message for `refusal` */
+    char errbuf[512];       /* the node's message for `refusal` */
     const char *line;    /* the last line, without its newline; valid until the next one */
     char *in;            /* input buffer of SL_CONTROL_LINE_BYTES_MAX; [at, end) is unparsed */
     size_t at, end;

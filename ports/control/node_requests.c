@@ -127,7 +127,7 @@ static void complete_reload(void *call, const struct sl_node_reloaded *r)
         call, 0,
         r->error[0] != '\0'
             ? sl_call_refuse(call, EINVAL, "%s", r->error)
-            : sl_call_answer(call, json_pack("{s:o, s:o}", "applied", split_to_json_array(r->taken),
+            : sl_call_answer(call, json_pack("{s:o, s:o}", "applied", split_to_json_array(r->applied),
                                              "needs_restart", split_to_json_array(r->waiting))));
 }
 
@@ -172,7 +172,7 @@ static int handle_seeds(struct sl_call *call)
         sl_call_put(call,
                     json_pack("{s:o, s:s, s:i, s:o}", "seed", sl_text_json(all[i].text), "state",
                               states[all[i].state], "addresses", (int)all[i].addresses, "reason",
-                              sl_text_json_or_null(all[i].why)));
+                              sl_text_json_or_null(all[i].reason)));
     return count < 0 ? count : 0;
 }
 
@@ -404,16 +404,16 @@ static const char *check_rotation_safety(const struct sl_node_keys *keys, const 
         sl_key_ids_add(&own, keys->keys[i].id);
     if (keys->count == 0)
         return "packets are not encrypted (security.encryption = off)";
-    if (keys->obstacle == SL_KEYS_FILE_DIFFERS)
+    if (keys->blocker == SL_KEYS_FILE_DIFFERS)
         return "this node has not loaded the keys in its key file; if this persists for more than "
                "2 s, run `starling info`";
     if (expected != NULL && strcasecmp(expected, own.text) != 0)
         return "this node's keys or their order do not match --expect; check that its key file has "
                "been updated";
-    if (keys->obstacle == SL_KEYS_STEP_SKIPPED)
+    if (keys->blocker == SL_KEYS_STEP_SKIPPED)
         return "this node's active key was just removed, so members may no longer respond; try "
                "again in 10 s";
-    if (keys->obstacle != SL_KEYS_NO_BLOCKER)
+    if (keys->blocker != SL_KEYS_NO_BLOCKER)
         return "this node has not reached its cluster; `starling info` says why";
     if (keys->behind_count > 0)
         return "some members have different keys or are not responding; install the same key file "
@@ -485,7 +485,7 @@ static int handle_events(struct sl_call *call)
     json_int_t after = 0;
     int follows = 0;
     int error = sl_call_unpack(call, "{s?I, s?b}", "after", &after, "follow", &follows);
-    call->is_endless = follows;
+    call->is_stream = follows;
     if (error != 0)
         return error;
     if (call->is_first)
@@ -506,7 +506,7 @@ static int handle_events(struct sl_call *call)
         if (event.type == SL_EVENT_MESSAGE && event.sequence < call->skip_messages_before)
             continue;
         json_t *line = sl_event_json(&event, sl_control_life());
-        if (!call->may_change)
+        if (!call->is_admin)
             sl_event_json_redact(line);
         sl_call_put(call, line);
     }
@@ -520,7 +520,7 @@ static int handle_capture(struct sl_call *call)
         struct sl_capture *started;
         int error = node->capture(node->context, &started);
         if (error == 0) {
-            call->is_endless = true;
+            call->is_stream = true;
             call->capture = started;
             error = sl_call_hand_over(call);
         }

@@ -386,7 +386,7 @@ json_t *sl_item_json(const struct sl_soft_item *item)
     const uint64_t age_ns = now_us > item->version ? (now_us - item->version) * 1000 : 0;
     json_t *json = json_pack(
         "{s:o, s:o, s:o, s:s, s:n, s:n, s:I, s:I, s:o, s:b}", "member",
-        sl_text_json_or_null(item->owner_name), "member_id", sl_text_json_id(item->owner_id), "key",
+        sl_text_json_or_null(item->originator_name), "member_id", sl_text_json_id(item->originator_id), "key",
         sl_text_json(item->key), "type", is_number ? "number" : type, "value", "base64", "version",
         (json_int_t)item->version, "age_ns", (json_int_t)age_ns, "ttl_ns",
         item->left_ns != 0 ? json_integer((json_int_t)item->left_ns) : json_null(), "orphan",

@@ -191,7 +191,7 @@ static void accept_client(struct sl_control_server *server, int fd)
     struct sl_control_session *session = &client->session;
     session->uid = peer.uid;
     session->pid = (uint32_t)peer.pid;
-    session->may_change = rank != RANK_READER;
+    session->is_admin = rank != RANK_READER;
     session->node = server->node;
     session->pipelined_count = &server->pipelined_count;
     session->readers = &server->readers;

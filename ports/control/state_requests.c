@@ -53,8 +53,8 @@ static int parse_query(struct sl_call *call)
     if (!sl_name_is_valid(name, strlen(name)))
         return -ENXIO;
     const struct sl_cluster cluster = sl_cluster_from_name(info.cluster);
-    call->query.owner_id = sl_member_id(&cluster, name, strlen(name));
-    return find_member(call->node, call->query.owner_id, &member) ? 0 : -ENXIO;
+    call->query.originator_id = sl_member_id(&cluster, name, strlen(name));
+    return find_member(call->node, call->query.originator_id, &member) ? 0 : -ENXIO;
 }
 
 static json_t *item_json(struct sl_soft_item *item)
@@ -77,7 +77,7 @@ static int handle_get(struct sl_call *call)
     struct sl_soft_item item = {0};
     int error = parse_name(call, "key", key) < 0 ? -EILSEQ : parse_query(call);
     if (error == 0)
-        error = call->node->get(call->node->context, call->query.owner_id, key, &item);
+        error = call->node->get(call->node->context, call->query.originator_id, key, &item);
     return error != 0 ? error : sl_call_answer(call, item_json(&item));
 }
 
@@ -195,7 +195,7 @@ static int handle_watch(struct sl_call *call)
 {
     if (call->is_first) {
         const int error = parse_query(call);
-        call->is_endless = true;
+        call->is_stream = true;
         return error != 0 ? error : start_watch(call);
     }
     if (call->after != 0)
@@ -287,7 +287,7 @@ static int resolve_recipient(struct sl_call *call)
     const int error = parse_query(call);
     if (error != 0)
         return error;
-    s->recipient_id = call->query.owner_id;
+    s->recipient_id = call->query.originator_id;
     SL_JSON_COPY(s->recipient, call->arguments, "member");
     return 0;
 }

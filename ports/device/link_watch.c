@@ -43,8 +43,8 @@ int sl_link_watch_open(struct sl_link_watch *w, const struct sl_port_spec *spec)
 {
     memset(w, 0, sizeof(*w));
     w->fd = -1;
-    w->is_machines = spec->kind == SL_PORT_UDP;
-    if (!uses_kernel_interface(spec) && !w->is_machines)
+    w->is_host_wide = spec->kind == SL_PORT_UDP;
+    if (!uses_kernel_interface(spec) && !w->is_host_wide)
         return 0;
     w->packet_bytes = spec->packet_bytes;
     memcpy(w->interface, spec->device, strnlen(spec->device, sizeof(w->interface) - 1));
@@ -60,7 +60,7 @@ int sl_link_watch_open(struct sl_link_watch *w, const struct sl_port_spec *spec)
 
 void sl_link_watch_start(struct sl_link_watch *w, struct sl_port *port)
 {
-    if (w->fd < 0 || w->is_machines)
+    if (w->fd < 0 || w->is_host_wide)
         return;
     w->index = if_nametoindex(w->interface);
     if (if_indextoname(w->index, w->name) == NULL) /* port.device may be an altname */
@@ -87,7 +87,7 @@ static void handle_address_message(struct sl_link_watch *w, const struct nlmsghd
 {
     const struct ifaddrmsg *info = mnl_nlmsg_get_payload(header);
     if (header->nlmsg_type == RTM_NEWADDR || header->nlmsg_type == RTM_DELADDR)
-        w->addresses_changed |= w->is_machines || info->ifa_index == w->index;
+        w->addresses_changed |= w->is_host_wide || info->ifa_index == w->index;
 }
 
 static struct link_state parse_link_message(const struct nlmsghdr *header)
@@ -142,14 +142,14 @@ static void update_name(struct sl_link_watch *w, const char *name)
 static void update_mtu(struct sl_link_watch *w, unsigned mtu)
 {
     bool too_small = mtu != 0 && mtu < w->packet_bytes;
-    if (too_small && !w->is_short)
+    if (too_small && !w->mtu_too_small)
         SL_LOG(SL_LOG_WARNING,
                "interface %s now has MTU %u, but this node's packets are up to %u bytes, so large "
                "ones are dropped; run `ip link set %s mtu %u`",
                w->name, mtu, w->packet_bytes, w->name, w->packet_bytes);
-    else if (!too_small && w->is_short)
+    else if (!too_small && w->mtu_too_small)
         SL_LOG(SL_LOG_NOTICE, "the MTU of interface %s is large enough again", w->name);
-    w->is_short = too_small;
+    w->mtu_too_small = too_small;
 }
 
 static void apply_link_state(struct sl_link_watch *w, struct sl_port *port,
@@ -182,7 +182,7 @@ static void resync_after_overflow(struct sl_link_watch *w, struct sl_port *port)
     char name[IF_NAMESIZE];
     struct link_state state = {.index = w->index, .deleted = true};
     w->addresses_changed = true;
-    if (w->is_machines)
+    if (w->is_host_wide)
         return;
     if (if_indextoname(w->index, name) == NULL)
         apply_link_state(w, port, &state);
@@ -200,7 +200,7 @@ static void handle_netlink_message(void *context, const struct nlmsghdr *header)
     handle_address_message(l->watch, header);
     if (!is_link_message(header))
         return;
-    if (l->watch->is_machines) {
+    if (l->watch->is_host_wide) {
         l->watch->addresses_changed = true; /* link state affects which addresses are usable */
         return;
     }

@@ -104,7 +104,7 @@ static void send_v6(const struct sl_ping *p, const struct sl_ping_host *host)
 static struct sl_ping_host *find_host(struct sl_ping *p, const struct sl_endpoint *at)
 {
     for (uint32_t i = 0; i < SL_PING_HOSTS_MAX; i++) {
-        if (p->hosts[i].asked_ns != 0 && sl_ip_equal(&p->hosts[i].at, at))
+        if (p->hosts[i].sent_ns != 0 && sl_ip_equal(&p->hosts[i].at, at))
             return &p->hosts[i];
     }
     return NULL;
@@ -118,7 +118,7 @@ static void record_reply(struct sl_ping *p, const struct sl_endpoint *from,
 {
     struct sl_ping_host *host = find_host(p, from);
     if (host != NULL && memcmp(reply->token, &host->token, sizeof(host->token)) == 0)
-        host->answered_ns = now_ns;
+        host->replied_ns = now_ns;
 }
 
 static void receive_v4(struct sl_ping *p, uint64_t now_ns)
@@ -171,7 +171,7 @@ void sl_ping_ask(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_n
     struct sl_ping_host *host = find_host(p, at);
     if (host == NULL)
         host = &p->hosts[p->next++ % SL_PING_HOSTS_MAX];
-    *host = (struct sl_ping_host){.at = *at, .asked_ns = now_ns, .token = ++p->token};
+    *host = (struct sl_ping_host){.at = *at, .sent_ns = now_ns, .token = ++p->token};
     if (sl_endpoint_is_v4(at))
         send_v4(p, host);
     else
@@ -182,7 +182,7 @@ bool sl_ping_has_answered(struct sl_ping *p, const struct sl_endpoint *at, uint6
 {
     receive_replies(p, now_ns);
     const struct sl_ping_host *host = find_host(p, at);
-    return host != NULL && host->answered_ns != 0;
+    return host != NULL && host->replied_ns != 0;
 }
 
 /* ---- Gateway and interface lookup ---- */

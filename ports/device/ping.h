@@ -15,7 +15,7 @@ __BEGIN_DECLS
 
 struct sl_ping_host {
     struct sl_endpoint at; /* the port is ignored */
-    uint64_t asked_ns, answered_ns;
+    uint64_t sent_ns, replied_ns;
     uint64_t token; /* payload of the latest request, echoed in the reply */
 };
 

@@ -289,12 +289,12 @@ static int start_device(struct sl_port *port, const struct sl_port_config *confi
     if (port->queues == 1)
         port->doorbell_fd = port->udp[0] != NULL ? sl_udp_socket_bell(port->udp[0])
                                                  : sl_doorbell_find(&config->spec, other_doorbell);
-    sl_rss_read(&port->spread, port->ethdev_id, port->queues, config->udp_port);
+    sl_rss_read(&port->rss, port->ethdev_id, port->queues, config->udp_port);
     /*
      * Use rte_flow only as a fallback on real NICs. Virtual devices evaluate rules in software, and
      * a rule has its own redirection table, which cannot be read back.
      */
-    if (is_pci_port(config) && !port->spread.known)
+    if (is_pci_port(config) && !port->rss.known)
         sl_steer_start(port->ethdev_id, config->spec.text, config->udp_port, port->queues);
     return 0;
 }

@@ -67,7 +67,7 @@ struct sl_port {
     bool rx_checksum;      /* the device marks bad IPv4 and UDP checksums */
     bool tx_checksum_ipv4; /* the device fills in the IPv4 header checksum */
     bool tx_checksum_udp;  /* the device fills in the UDP checksum */
-    struct sl_rss spread;  /* predicts the RX queue of a reply */
+    struct sl_rss rss;  /* predicts the RX queue of a reply */
     /* The driver does not return all mbufs to the pool on close (af_xdp's fill ring). */
     bool keeps_mbufs;
     int doorbell_fd;         /* readable when a packet arrives; 0 if unavailable or multi-queue */
@@ -79,8 +79,8 @@ struct sl_port {
     char driver[32];
     struct rte_ring *ring[SL_WORKERS_MAX]; /* ring and udp ports: TX loops back to RX */
     struct sl_udp_socket *udp[SL_WORKERS_MAX];
-    struct sl_udp_socket *udp_spares[SL_PORT_SPARES_MAX]; /* ECMP sockets, served by queue 0 */
-    uint16_t first_spare, spare_count; /* first ECMP port, and number of sockets */
+    struct sl_udp_socket *udp_ecmp[SL_PORT_SPARES_MAX]; /* ECMP sockets, served by queue 0 */
+    uint16_t first_ecmp_port, ecmp_count; /* first ECMP port, and number of sockets */
     const struct rte_eth_rxtx_callback *udp_receive[SL_WORKERS_MAX], *udp_send[SL_WORKERS_MAX];
 
     struct sl_interface_changes changes;

@@ -50,13 +50,13 @@ static int open_sockets(struct sl_port *port, const struct sl_port_config *confi
             return log_open_error(config, udp.port, error);
     }
     udp.pool = config->pool[0];
-    udp.is_spare = true;
-    port->first_spare = (uint16_t)(config->udp_port + port->queues);
-    while (port->spare_count < config->ecmp_ports) {
-        struct sl_udp_socket **ecmp = &port->udp_spares[port->spare_count];
-        udp.port = (uint16_t)(port->first_spare + port->spare_count);
+    udp.is_ecmp = true;
+    port->first_ecmp_port = (uint16_t)(config->udp_port + port->queues);
+    while (port->ecmp_count < config->ecmp_ports) {
+        struct sl_udp_socket **ecmp = &port->udp_ecmp[port->ecmp_count];
+        udp.port = (uint16_t)(port->first_ecmp_port + port->ecmp_count);
         int error = sl_udp_socket_open(ecmp, &udp);
-        port->spare_count = (uint16_t)(port->spare_count + (error == 0));
+        port->ecmp_count = (uint16_t)(port->ecmp_count + (error == 0));
         if (error == 0)
             error = sl_udp_socket_ring_for(port->udp[0], *ecmp);
         if (error)
@@ -98,8 +98,8 @@ static uint16_t rx_callback(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf 
     if (count > 0)
         free_sent_mbufs(port->ring[queue], packets, count);
     count = sl_udp_socket_receive(port->udp[queue], packets, max_count);
-    for (uint16_t i = 0; queue == 0 && i < port->spare_count && count < max_count; i++)
-        count = (uint16_t)(count + sl_udp_socket_receive(port->udp_spares[i], packets + count,
+    for (uint16_t i = 0; queue == 0 && i < port->ecmp_count && count < max_count; i++)
+        count = (uint16_t)(count + sl_udp_socket_receive(port->udp_ecmp[i], packets + count,
                                                          (uint16_t)(max_count - count)));
     return count;
 }
@@ -111,11 +111,11 @@ static uint16_t send_by_source_port(const struct sl_port *port, struct rte_mbuf 
     uint16_t done = 0, sent = 1;
     while (done < count && sent > 0) {
         const uint16_t from = sl_udp_socket_source_port(packets[done]);
-        const uint16_t ecmp = (uint16_t)(from - port->first_spare);
+        const uint16_t ecmp = (uint16_t)(from - port->first_ecmp_port);
         uint16_t run = 1;
         while (done + run < count && sl_udp_socket_source_port(packets[done + run]) == from)
             run++;
-        sent = sl_udp_socket_send(ecmp < port->spare_count ? port->udp_spares[ecmp] : port->udp[0],
+        sent = sl_udp_socket_send(ecmp < port->ecmp_count ? port->udp_ecmp[ecmp] : port->udp[0],
                                   packets + done, run);
         done = (uint16_t)(done + sent);
     }
@@ -127,7 +127,7 @@ static uint16_t tx_callback(uint16_t ethdev_id, uint16_t queue, struct rte_mbuf 
 {
     const struct sl_port *port = context;
     (void)ethdev_id;
-    if (queue == 0 && port->spare_count > 0)
+    if (queue == 0 && port->ecmp_count > 0)
         return send_by_source_port(port, packets, count);
     return sl_udp_socket_send(port->udp[queue], packets, count);
 }
@@ -159,8 +159,8 @@ static void remove_callbacks(struct sl_port *port)
 void sl_port_udp_destroy(struct sl_port *port)
 {
     remove_callbacks(port);
-    while (port->spare_count > 0)
-        sl_udp_socket_close(port->udp_spares[--port->spare_count]);
+    while (port->ecmp_count > 0)
+        sl_udp_socket_close(port->udp_ecmp[--port->ecmp_count]);
     for (uint16_t q = 0; q < port->queues && port->udp[q] != NULL; q++) {
         sl_udp_socket_close(port->udp[q]);
         port->udp[q] = NULL;

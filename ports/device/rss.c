@@ -43,7 +43,7 @@ static bool read_reta(struct sl_rss *s, uint16_t ethdev_id, uint16_t size)
     if (rte_eth_dev_rss_reta_query(ethdev_id, groups, size) != 0)
         return false;
     for (unsigned i = 0; i < size; i++)
-        s->queue_of[i] =
+        s->reta[i] =
             (uint8_t)groups[i / RTE_ETH_RETA_GROUP_SIZE].reta[i % RTE_ETH_RETA_GROUP_SIZE];
     s->table_mask = (uint16_t)(size - 1);
     return true;
@@ -55,10 +55,10 @@ static void compute_hash_deltas(struct sl_rss *s)
         uint32_t tuple[V6_WORDS] = {0};
         uint32_t flipped_bits = (uint32_t)s->first_port ^ (uint32_t)(s->first_port + i);
         tuple[V4_WORDS - 1] = flipped_bits;
-        s->change_v4[i] = rte_softrss_be(tuple, V4_WORDS, (const uint8_t *)s->key);
+        s->hash_delta_v4[i] = rte_softrss_be(tuple, V4_WORDS, (const uint8_t *)s->key);
         tuple[V4_WORDS - 1] = 0;
         tuple[V6_WORDS - 1] = flipped_bits;
-        s->change_v6[i] = rte_softrss_be(tuple, V6_WORDS, (const uint8_t *)s->key);
+        s->hash_delta_v6[i] = rte_softrss_be(tuple, V6_WORDS, (const uint8_t *)s->key);
     }
 }
 
@@ -95,10 +95,10 @@ uint16_t sl_rss_port(const struct sl_rss *s, const uint8_t *local, const struct 
                      uint16_t queue)
 {
     bool is_v4 = sl_endpoint_is_v4(to);
-    const uint32_t *deltas = is_v4 ? s->change_v4 : s->change_v6;
+    const uint32_t *deltas = is_v4 ? s->hash_delta_v4 : s->hash_delta_v6;
     uint32_t hash = compute_reply_hash(s, local, to, is_v4);
     for (uint16_t i = 0; i < s->ports; i++)
-        if (s->queue_of[(hash ^ deltas[i]) & s->table_mask] == queue)
+        if (s->reta[(hash ^ deltas[i]) & s->table_mask] == queue)
             return (uint16_t)(s->first_port + i);
     return (uint16_t)(s->first_port + queue);
 }

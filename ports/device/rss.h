@@ -33,8 +33,8 @@ struct sl_rss {
      * Value to XOR into the hash when port i replaces the first port. Toeplitz is linear, so the
      * rest of the tuple needs to be hashed only once.
      */
-    uint32_t change_v4[SL_RSS_PORTS_MAX], change_v6[SL_RSS_PORTS_MAX];
-    uint8_t queue_of[SL_RSS_TABLE_MAX];
+    uint32_t hash_delta_v4[SL_RSS_PORTS_MAX], hash_delta_v6[SL_RSS_PORTS_MAX];
+    uint8_t reta[SL_RSS_TABLE_MAX];
 };
 
 /*

@@ -178,7 +178,7 @@ static int set_options(int fd, const struct sl_udp_config *c, bool is_v6)
 
 static int bind_socket(int fd, const struct sl_udp_config *c, bool is_v6)
 {
-    const in_port_t port = c->is_spare ? 0 : htons(c->port);
+    const in_port_t port = c->is_ecmp ? 0 : htons(c->port);
     struct sockaddr_in v4 = {.sin_family = AF_INET, .sin_port = port};
     struct sockaddr_in6 v6 = {.sin6_family = AF_INET6, .sin6_port = port};
     memcpy(&v4.sin_addr, c->v4.ip, sizeof(v4.sin_addr));
@@ -400,7 +400,7 @@ bool sl_udp_socket_is_refused(const struct sl_udp_socket *s, const uint8_t ip[16
 uint16_t sl_udp_socket_receive(struct sl_udp_socket *s, struct rte_mbuf **packets,
                                uint16_t max_count)
 {
-    if (s->config.is_spare) {
+    if (s->config.is_ecmp) {
         if (++s->polls > ECMP_POLLS && s->polls % ECMP_POLL_INTERVAL != 0)
             return 0;
         max_count = max_count < ECMP_BURST ? max_count : ECMP_BURST;

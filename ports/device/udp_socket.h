@@ -25,7 +25,7 @@ struct sl_udp_config {
      * An ECMP socket binds to an ephemeral port, to avoid conflicts with other programs; mbufs
      * still carry `port`. It is polled infrequently unless it has just sent a packet.
      */
-    bool is_spare;
+    bool is_ecmp;
     uint8_t dscp;
     char interface[16]; /* for SO_BINDTODEVICE; empty to use any interface */
     struct rte_ether_addr mac;

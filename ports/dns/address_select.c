@@ -31,8 +31,8 @@ struct sl_seed_place sl_address_locate_seed(const struct sl_address_query *q, ui
     *has_numeric_seed |= seed.numeric;
     if (seed.numeric)
         return (struct sl_seed_place){sl_endpoint_is_v4(&seed.endpoint) != is_v6, seed.endpoint};
-    if (q->places != NULL && (q->places[index][0].exists || q->places[index][1].exists))
-        return q->places[index][is_v6];
+    if (q->seed_addresses != NULL && (q->seed_addresses[index][0].exists || q->seed_addresses[index][1].exists))
+        return q->seed_addresses[index][is_v6];
     /* An unresolved name may turn out to have either family. */
     return (struct sl_seed_place){.exists = true};
 }

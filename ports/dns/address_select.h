@@ -19,7 +19,7 @@ struct sl_address_query {
     const char (*seeds)[SL_SEED_BYTES_MAX + 1];
     uint32_t seed_count;
     uint16_t udp_port;
-    const struct sl_seed_place (*places)[2]; /**< DNS results for each seed, or NULL. */
+    const struct sl_seed_place (*seed_addresses)[2]; /**< DNS results for each seed, or NULL. */
     uint32_t attempt; /**< Seed to try first. Larger values select a local address by index. */
     bool is_named;    /**< A seed's name resolves to loopback, and so denotes this host. */
 };

@@ -21,7 +21,7 @@ static void handle_join_result(void *context, uint64_t seeds, int result)
     struct sl_joiner *j = context;
     if (result == 0)
         return;
-    j->passed_count = 0;
+    j->submitted_count = 0;
     if (result != -ESHUTDOWN)
         SL_LOG(SL_LOG_WARNING, "join: the engine rejected %u seeds: %s", (unsigned)seeds,
                strerror(-result));
@@ -36,9 +36,9 @@ static int submit_seeds(struct sl_joiner *j, const struct sl_endpoint *seeds, ui
                                  .context = j,
                                  .token = count};
     int rc = j->node->submit(j->node->context, &command);
-    j->passed_count = rc == 0 ? count : 0;
-    if (j->passed_count > 0)
-        memcpy(j->passed, seeds, count * sizeof(*seeds));
+    j->submitted_count = rc == 0 ? count : 0;
+    if (j->submitted_count > 0)
+        memcpy(j->submitted, seeds, count * sizeof(*seeds));
     return rc;
 }
 
@@ -51,16 +51,16 @@ static bool are_seeds_submitted(const struct sl_joiner *j, const struct sl_endpo
 {
     uint32_t same = 0;
     for (uint32_t i = 0; i < count; i++) {
-        for (uint32_t k = 0; k < j->passed_count; k++)
-            same += sl_endpoint_equal(&seeds[i], &j->passed[k]);
+        for (uint32_t k = 0; k < j->submitted_count; k++)
+            same += sl_endpoint_equal(&seeds[i], &j->submitted[k]);
     }
-    return same == count && same == j->passed_count;
+    return same == count && same == j->submitted_count;
 }
 
 /* Re-resolve the names if one is unresolved, the node is isolated, or a refresh is due. */
 static void refresh_names(struct sl_joiner *j, uint64_t now_ns)
 {
-    bool wanted = j->alone || sl_resolver_lacks_names(j->resolver);
+    bool wanted = j->is_isolated || sl_resolver_lacks_names(j->resolver);
     if (wanted || now_ns - j->refreshed_ns >= SL_JOINER_EVERY_NS) {
         sl_resolver_refresh(j->resolver);
         j->refreshed_ns = now_ns;
@@ -98,14 +98,14 @@ static void poll_joiner(struct sl_source *source, short ready)
     uint64_t now_ns = sl_loop_now_ns();
     if (now_ns >= source->due_ns)
         refresh_names(j, now_ns);
-    if (ready == 0 && !j->refused)
+    if (ready == 0 && !j->needs_submit)
         return;
     j->results++;
     if (!sl_resolver_lacks_names(j->resolver))
         j->names_until_ns = 0;
     uint32_t count = sl_resolver_take(j->resolver, seeds);
     /* Never submit an empty list here: a DNS failure must not bootstrap a new cluster. */
-    j->refused =
+    j->needs_submit =
         count > 0 && !are_seeds_submitted(j, seeds, count) &&
         (should_wait_for_other_seeds(j, seeds, count) || submit_seeds(j, seeds, count) != 0);
 }
@@ -141,7 +141,7 @@ static int start_resolving(struct sl_joiner *j, const char *const *seeds, uint32
         SL_LOG(SL_LOG_ERROR, "join: %s", errbuf);
         return rc;
     }
-    j->passed_count = 0;
+    j->submitted_count = 0;
     j->retry_ns = j->options.config->join_retry_min_ns;
     j->refreshed_ns = sl_loop_now_ns();
     j->names_until_ns = j->refreshed_ns + SL_SECOND_NS;
@@ -192,16 +192,16 @@ void sl_joiner_note_move(struct sl_joiner *j)
 {
     if (j->source.due_ns == UINT64_MAX)
         return;
-    j->passed_count = 0;
-    j->refused = true;
+    j->submitted_count = 0;
+    j->needs_submit = true;
     j->source.due_ns = sl_loop_now_ns();
 }
 
 void sl_joiner_note_alone(struct sl_joiner *j, bool is_isolated)
 {
-    if (is_isolated && !j->alone && j->source.due_ns != UINT64_MAX) {
+    if (is_isolated && !j->is_isolated && j->source.due_ns != UINT64_MAX) {
         j->retry_ns = j->options.config->join_retry_min_ns;
         j->source.due_ns = sl_loop_now_ns() + j->retry_ns;
     }
-    j->alone = is_isolated;
+    j->is_isolated = is_isolated;
 }

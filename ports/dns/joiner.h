@@ -30,16 +30,16 @@ struct sl_joiner {
     const struct sl_node_access *node;
     struct sl_resolver *resolver;
     struct sl_joiner_options options;
-    bool alone;
+    bool is_isolated;
     uint32_t added_count; /* seeds added at run time, which precede the configured ones */
     uint64_t results;     /* incremented each time resolver results are processed */
-    bool refused;         /* the known endpoints still have to be submitted */
+    bool needs_submit;         /* the known endpoints still have to be submitted */
     uint64_t retry_ns;    /* current backoff interval */
     uint64_t refreshed_ns;
     uint64_t names_until_ns; /* deadline for waiting for seeds other than this node */
     /* Endpoints last submitted. Submitting them again would needlessly restart the join. */
-    uint32_t passed_count;
-    struct sl_endpoint passed[SL_SEEDS_MAX];
+    uint32_t submitted_count;
+    struct sl_endpoint submitted[SL_SEEDS_MAX];
 };
 
 /* Initialize the joiner and add it to the loop. Returns 0 or a negative errno value. */

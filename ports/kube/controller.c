@@ -69,7 +69,7 @@ static void resolve_kubelet(struct sl_kube_controller *k, struct sl_kube_machine
         return;
     m->kubelet = NULL;
     sl_kube_case_close(&m->state);
-    if (m != &k->control)
+    if (m != &k->reference)
         report_outcome(k, m->name, SL_KUBE_NODE_NOT_FOUND);
 }
 
@@ -129,12 +129,12 @@ static struct sl_kube_machine *find_or_add_host(struct sl_kube_controller *k, co
                                                 size_t max_count)
 {
     for (size_t i = 0; i < k->count; i++) {
-        if (strcmp(k->machines[i].name, name) == 0)
-            return &k->machines[i];
+        if (strcmp(k->hosts[i].name, name) == 0)
+            return &k->hosts[i];
     }
     if (k->count >= max_count)
         return NULL;
-    struct sl_kube_machine *m = memset(&k->machines[k->count++], 0, sizeof(*m));
+    struct sl_kube_machine *m = memset(&k->hosts[k->count++], 0, sizeof(*m));
     snprintf(m->name, sizeof(m->name), "%s", name);
     return m;
 }
@@ -144,7 +144,7 @@ static struct sl_kube_machine *find_or_add_host(struct sl_kube_controller *k, co
 static void refresh_service(struct sl_kube_controller *k, uint64_t now_ns)
 {
     const uint64_t interval_ns =
-        k->follows_node && k->reaches_api ? SERVICE_REFRESH_NS : SERVICE_RETRY_NS;
+        k->reaches_starling && k->reaches_api ? SERVICE_REFRESH_NS : SERVICE_RETRY_NS;
     const char *address = NULL;
     int port = 0;
     if (now_ns - k->service_lookup_ns < interval_ns || !acquire_request_slot(k))
@@ -191,7 +191,7 @@ static size_t record_members(struct sl_kube_controller *k, const json_t *members
             continue;
         }
         m->evidence.has_left = has_left;
-        m->evidence.is_silent = !has_left;
+        m->evidence.is_unresponsive = !has_left;
         m->evidence.is_dead = sl_json_is(member, "status", "dead");
         recent += sl_kube_case_is_recent(&m->state, &m->evidence, now_ns);
     }
@@ -211,7 +211,7 @@ static void choose_reference_host(struct sl_kube_controller *k)
             continue;
         json_object_set_new(k->live, name, json_true());
         if (strcmp(name, k->own_name) != 0 && arc4random_uniform(++candidates) == 0)
-            snprintf(k->control.name, sizeof(k->control.name), "%s", name);
+            snprintf(k->reference.name, sizeof(k->reference.name), "%s", name);
     }
 }
 
@@ -221,10 +221,10 @@ static void choose_reference_host(struct sl_kube_controller *k)
  */
 static void update_reference_host(struct sl_kube_controller *k, bool is_needed)
 {
-    struct sl_kube_machine *m = &k->control;
+    struct sl_kube_machine *m = &k->reference;
     const bool has_failed = m->kubelet != NULL && m->evidence.probe != SL_KUBE_ANSWERED;
-    k->control_failures = is_needed ? k->control_failures + has_failed : 0;
-    if (k->control_failures >= REFERENCE_TRIES)
+    k->reference_failures = is_needed ? k->reference_failures + has_failed : 0;
+    if (k->reference_failures >= REFERENCE_TRIES)
         return;
     if (!is_needed || has_failed || m->state.stage == SL_KUBE_CLOSED ||
         json_object_get(k->live, m->name) == NULL) {
@@ -266,8 +266,8 @@ static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_machine
             json_array_append(m->pods, metadata);
     }
     SL_LOG(SL_LOG_NOTICE, "%s: %s %zu pods as not ready", m->name,
-           k->acts ? "marking" : "without --dry-run, this would mark", json_array_size(m->pods));
-    m->event = !k->acts && json_array_size(m->pods) > 0 ? SL_KUBE_EVENT_DUE : SL_KUBE_EVENT_NONE;
+           k->marks_pods ? "marking" : "without --dry-run, this would mark", json_array_size(m->pods));
+    m->event = !k->marks_pods && json_array_size(m->pods) > 0 ? SL_KUBE_EVENT_DUE : SL_KUBE_EVENT_NONE;
 }
 
 /* Mark one pod as not ready (R5). Pick it at random so that the replicas share the work. */
@@ -297,7 +297,7 @@ static void send_event(struct sl_kube_controller *k, struct sl_kube_machine *m)
         "generateName", m->name, "-", "involvedObject", "kind", "Node", "name", m->name, "uid",
         m->name, "source", "component", "starling-kube", "host", k->own_name, "type", "Warning",
         "reason", REASON, "message", "The host is not responding; its pods ",
-        k->acts ? "are marked as not ready" : "would be marked as not ready", "firstTimestamp",
+        k->marks_pods ? "are marked as not ready" : "would be marked as not ready", "firstTimestamp",
         timestamp_json(), "lastTimestamp", timestamp_json());
     json_decref(sl_kube_request(&k->api, "POST", event, "/api/v1/namespaces/default/events"));
     if (k->api.status != 429)
@@ -308,9 +308,9 @@ static void apply_decision(struct sl_kube_controller *k, struct sl_kube_machine 
 {
     if (m->state.may_write && m->pods == NULL && acquire_request_slot(k))
         list_ready_pods(k, m);
-    while (m->state.may_write && k->acts && json_array_size(m->pods) > 0 && acquire_request_slot(k))
+    while (m->state.may_write && k->marks_pods && json_array_size(m->pods) > 0 && acquire_request_slot(k))
         mark_pod_not_ready(k, m);
-    if (m->pods != NULL && (!k->acts || json_array_size(m->pods) == 0))
+    if (m->pods != NULL && (!k->marks_pods || json_array_size(m->pods) == 0))
         sl_kube_case_close(&m->state);
     if (m->event == SL_KUBE_EVENT_DUE && acquire_request_slot(k))
         send_event(k, m);
@@ -324,8 +324,8 @@ static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_
     const size_t recent = record_members(k, down, now_ns);
     bool has_open = false;
     for (size_t i = k->count; i-- > 0;) {
-        struct sl_kube_machine *m = &k->machines[i];
-        m->evidence.control_answers = k->control.evidence.probe == SL_KUBE_ANSWERED;
+        struct sl_kube_machine *m = &k->hosts[i];
+        m->evidence.reference_responded = k->reference.evidence.probe == SL_KUBE_ANSWERED;
         m->evidence.live = json_object_size(k->live);
         m->evidence.recent = recent;
         report_outcome(k, m->name, sl_kube_case_step(&m->state, &m->evidence, now_ns));
@@ -334,8 +334,8 @@ static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_
         if (m->state.stage == SL_KUBE_IDLE || m->state.stage == SL_KUBE_CLOSED ||
             m->state.opened_ns == now_ns || (m->pods != NULL && !m->state.was_confirmed))
             clear_cached_lookups(m);
-        if (m->state.stage == SL_KUBE_IDLE && now_ns >= m->state.rest_until_ns)
-            *m = k->machines[--k->count];
+        if (m->state.stage == SL_KUBE_IDLE && now_ns >= m->state.cooldown_until_ns)
+            *m = k->hosts[--k->count];
     }
     return has_open;
 }
@@ -343,7 +343,7 @@ static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_
 static void start_probes(struct sl_kube_controller *k, enum sl_kube_stage stage, uint64_t now_ns)
 {
     for (size_t i = 0; i < k->count; i++) {
-        struct sl_kube_machine *m = &k->machines[i];
+        struct sl_kube_machine *m = &k->hosts[i];
         if (m->state.stage != stage || !sl_kube_case_wants_probe(&m->state, now_ns))
             continue;
         resolve_kubelet(k, m);
@@ -355,10 +355,10 @@ uint64_t sl_kube_controller_round(struct sl_kube_controller *k)
 {
     json_auto_t *down = fetch_down_members(k);
     const uint64_t now_ns = sl_loop_now_ns();
-    finish_probe(&k->control);
+    finish_probe(&k->reference);
     for (size_t i = 0; i < k->count; i++)
-        finish_probe(&k->machines[i]);
-    __atomic_store_n(&k->follows_node, down != NULL, __ATOMIC_RELAXED);
+        finish_probe(&k->hosts[i]);
+    __atomic_store_n(&k->reaches_starling, down != NULL, __ATOMIC_RELAXED);
     __atomic_store_n(&k->last_round_ns, now_ns, __ATOMIC_RELAXED);
     sl_kube_limit_begin_round(&k->api.limit, now_ns);
     if (down == NULL) {
@@ -370,10 +370,10 @@ uint64_t sl_kube_controller_round(struct sl_kube_controller *k)
     update_reference_host(k, has_open);
     start_probes(k, SL_KUBE_OPEN, now_ns);
     start_probes(k, SL_KUBE_WATCHING, now_ns);
-    start_probe(&k->control);
+    start_probe(&k->reference);
     const uint64_t next_ns = sl_loop_now_ns() + SL_KUBE_ROUND_NS;
     for (size_t i = 0; i < k->count; i++)
-        apply_decision(k, &k->machines[i]);
+        apply_decision(k, &k->hosts[i]);
     /* Do this last, so that lookups after a scale-down cannot exhaust the request budget. */
     start_probes(k, SL_KUBE_LEFT, now_ns);
     if (!has_open)

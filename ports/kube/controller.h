@@ -27,21 +27,21 @@ struct sl_kube_machine {
 struct sl_kube_controller {
     struct sl_kube_client api, starling;
     const char *own_name, *own_namespace;
-    bool acts; /* false with --dry-run */
+    bool marks_pods; /* false with --dry-run */
 
     /* Written by the main thread and read by the metrics thread. */
     uint64_t outcomes[SL_KUBE_NO_OUTCOME], pods_marked;
     uint64_t last_round_ns;
-    bool follows_node, reaches_api;
+    bool reaches_starling, reaches_api;
 
     uint64_t service_lookup_ns; /* when the local Service was last requested from the API server */
 
     json_t *live; /* set of the names of alive members; NULL while no case is open */
     /* A healthy reference host, probed to verify this pod's own connectivity (R3). */
-    struct sl_kube_machine control;
-    uint32_t control_failures; /* failed reference probes; reset when no case is open */
+    struct sl_kube_machine reference;
+    uint32_t reference_failures; /* failed reference probes; reset when no case is open */
     size_t count;
-    struct sl_kube_machine machines[SL_KUBE_MACHINES_MAX];
+    struct sl_kube_machine hosts[SL_KUBE_MACHINES_MAX];
 };
 
 /* Run one round. Returns the earliest start time of the next, on the sl_loop_now_ns() clock. */

@@ -96,7 +96,7 @@ static bool is_live(void)
 
 static bool is_ready(void)
 {
-    return is_live() && __atomic_load_n(&controller.follows_node, __ATOMIC_RELAXED);
+    return is_live() && __atomic_load_n(&controller.reaches_starling, __ATOMIC_RELAXED);
 }
 
 static void print_metrics(FILE *out)
@@ -176,7 +176,7 @@ static int run_controller(void)
                METRICS_PORT);
         return 1;
     }
-    SL_LOG(SL_LOG_NOTICE, "started%s", controller.acts ? "" : " in dry-run mode");
+    SL_LOG(SL_LOG_NOTICE, "started%s", controller.marks_pods ? "" : " in dry-run mode");
     for (;;) {
         const uint64_t ns = sl_kube_controller_round(&controller);
         const struct timespec next = {(time_t)(ns / SL_SECOND_NS), (long)(ns % SL_SECOND_NS)};
@@ -198,13 +198,13 @@ int main(int argc, char **argv)
     const char *account = ACCOUNT, *config_path = NULL, *socket_path = sl_control_default_socket();
     bool should_prune = false;
     int opt;
-    controller.acts = true;
+    controller.marks_pods = true;
     sl_standard_files_fill();
     while ((opt = getopt_long(argc, argv, "hV", options, NULL)) != -1 && opt != '?') {
         if (opt == 'n')
             controller.own_name = optarg;
         else if (opt == 'd')
-            controller.acts = false;
+            controller.marks_pods = false;
         else if (opt == 'c')
             config_path = optarg;
         else if (opt == 'p')
@@ -222,7 +222,7 @@ int main(int argc, char **argv)
         fputs(help, stderr);
         return 2;
     }
-    sl_log_divert(&(const struct sl_log_sink){.take = print_log_line});
+    sl_log_divert(&(const struct sl_log_sink){.on_message = print_log_line});
     signal(SIGPIPE, SIG_IGN);
     sl_process_end_on_signals();
     if (sl_kube_client_open(&controller.api, account) != 0)

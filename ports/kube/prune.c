@@ -41,7 +41,7 @@ static int prune_member(struct sl_kube_client *api, struct sl_control_client *co
         return error;
     if (control->refusal != 0)
         SL_LOG(SL_LOG_WARNING, "%s: cannot remove the member of the deleted Node: %s", name,
-               control->why);
+               control->errbuf);
     else
         SL_LOG(SL_LOG_NOTICE, "%s: removed the dead member, because its Node was deleted", name);
     return 0;

@@ -20,11 +20,11 @@ static enum sl_kube_outcome evaluate_rules(const struct sl_kube_case *c,
         return SL_KUBE_NOT_DEAD;
     if (e->recent > 1 && 3 * e->recent > e->live + e->recent)
         return SL_KUBE_MASS_FAILURE;
-    if (e->probe == SL_KUBE_UNANSWERED && !e->control_answers)
+    if (e->probe == SL_KUBE_UNANSWERED && !e->reference_responded)
         return SL_KUBE_CONTROLLER_ISOLATED;
-    if (c->unanswered < FAILED_PROBES_MIN)
+    if (c->failed_probes < FAILED_PROBES_MIN)
         return SL_KUBE_ERROR;
-    if (!c->was_confirmed && now_ns < c->rest_until_ns)
+    if (!c->was_confirmed && now_ns < c->cooldown_until_ns)
         return SL_KUBE_COOLDOWN;
     return SL_KUBE_CONFIRMED;
 }
@@ -37,7 +37,7 @@ static enum sl_kube_outcome step_open_case(struct sl_kube_case *c, const struct 
         c->stage = c->was_confirmed ? SL_KUBE_CLOSED : SL_KUBE_WATCHING;
         return SL_KUBE_KUBELET_REACHABLE;
     }
-    c->unanswered = e->probe == SL_KUBE_UNANSWERED && e->control_answers ? c->unanswered + 1 : 0;
+    c->failed_probes = e->probe == SL_KUBE_UNANSWERED && e->reference_responded ? c->failed_probes + 1 : 0;
     const enum sl_kube_outcome verdict = evaluate_rules(c, e, now_ns);
     if (now_ns - c->opened_ns >= CASE_NS) {
         sl_kube_case_close(c);
@@ -47,7 +47,7 @@ static enum sl_kube_outcome step_open_case(struct sl_kube_case *c, const struct 
     if (!c->may_write || c->was_confirmed)
         return SL_KUBE_NO_OUTCOME;
     c->was_confirmed = true;
-    c->rest_until_ns = now_ns + COOLDOWN_NS;
+    c->cooldown_until_ns = now_ns + COOLDOWN_NS;
     return SL_KUBE_CONFIRMED;
 }
 
@@ -76,13 +76,13 @@ static void update_stage(struct sl_kube_case *c, const struct sl_kube_evidence *
     if (is_new_case(c, e))
         *c = (struct sl_kube_case){.stage = SL_KUBE_LEFT,
                                    .has_left = e->has_left,
-                                   .rest_until_ns = c->rest_until_ns,
+                                   .cooldown_until_ns = c->cooldown_until_ns,
                                    .watch_until_ns = now_ns + LEFT_WATCH_NS};
     if (opens) {
         c->stage = SL_KUBE_OPEN;
         c->was_opened = true;
         c->opened_ns = now_ns;
-        c->unanswered = 0;
+        c->failed_probes = 0;
     } else if (c->has_left && is_watching(c) && now_ns >= c->watch_until_ns) {
         sl_kube_case_close(c);
     } else if (c->stage == SL_KUBE_LEFT && e->probe == SL_KUBE_ANSWERED) {
@@ -94,7 +94,7 @@ enum sl_kube_outcome sl_kube_case_step(struct sl_kube_case *c, const struct sl_k
                                        uint64_t now_ns)
 {
     c->may_write = false;
-    if (!e->is_silent && !e->has_left) {
+    if (!e->is_unresponsive && !e->has_left) {
         const bool was_open = c->stage == SL_KUBE_OPEN;
         c->stage = SL_KUBE_IDLE;
         return was_open ? SL_KUBE_RECOVERED : SL_KUBE_NO_OUTCOME;

@@ -116,7 +116,7 @@ static void count_slice(struct sl_census *c, const struct sl_engine_reader *read
         const enum sl_member_status status = sl_census_status(engine, &item);
         const struct sl_identity identity = sl_cold_identity(item.cold);
         s->by_status[status]++;
-        s->has_unwell |= sl_census_is_unwell(engine, item.id, status);
+        s->has_problem |= sl_census_is_unwell(engine, item.id, status);
         if (status == SL_STATUS_PENDING && sl_engine_is_overdue(engine, item.slot)) {
             append_overdue_name(c, item.cold);
             s->has_alarm = true;

@@ -15,7 +15,7 @@ __BEGIN_DECLS
 struct sl_census_slice {
     uint32_t by_status[SL_NODE_STATUSES];
     uint64_t up;
-    bool has_unwell; /* see sl_census_is_unwell() */
+    bool has_problem; /* see sl_census_is_unwell() */
     bool has_alarm;  /* a member has overdue tags or mismatched settings; always recount */
 };
 

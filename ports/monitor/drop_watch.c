@@ -170,7 +170,7 @@ static void record_sender(struct sl_drop_watch *w, enum sl_drop reason, uint64_t
         return;
     sender->from = from;
     sender->key_id = key_id;
-    sender->until_ns = now_ns + w->refused_ns;
+    sender->until_ns = now_ns + w->alarm_ttl_ns;
 }
 
 /*
@@ -190,15 +190,15 @@ static void format_sender(char out[SENDER_BYTES], const struct sl_drop_sender *s
 static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_drop reason,
                         bool persists)
 {
-    const bool is_in_clear = reason == SL_DROP_KEY_UNKNOWN && w->is_clear;
+    const bool is_in_clear = reason == SL_DROP_KEY_UNKNOWN && w->is_unencrypted;
     const struct rule *rule = is_in_clear ? &unencrypted_rule : &rules[reason];
     char sender[SENDER_BYTES];
     format_sender(sender, &w->senders[reason]);
     /* A few unsigned claims are normal, so report them only if this node has no peers. */
-    if (is_explained(t, reason) || (reason == SL_DROP_CLAIM_UNSIGNED && !w->is_alone))
+    if (is_explained(t, reason) || (reason == SL_DROP_CLAIM_UNSIGNED && !w->has_no_peers))
         return;
     if (reason == SL_DROP_BANDWIDTH_LIMIT) {
-        w->cap_history |= w->looked_ns >= w->awake_ns;
+        w->cap_history |= w->last_poll_ns >= w->grace_until_ns;
         if (__builtin_popcount(w->cap_history) < CAP_POLLS_MIN)
             return;
     }
@@ -210,7 +210,7 @@ static void raise_alarm(struct sl_drop_watch *w, struct sl_alarms *t, enum sl_dr
                         sl_drop_text(reason));
     else if (rule->text != NULL && (persists || !rule->must_persist))
         sl_alarms_raise(t, rule->kind, rule->subject,
-                        reason == SL_DROP_BANDWIDTH_LIMIT ? LOSS_ALARM_TTL_NS : w->refused_ns,
+                        reason == SL_DROP_BANDWIDTH_LIMIT ? LOSS_ALARM_TTL_NS : w->alarm_ttl_ns,
                         rule->advice, "%s%s", rule->text, sender);
 }
 
@@ -240,15 +240,15 @@ static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t cou
 void sl_drop_watch_open(struct sl_drop_watch *w, const struct sl_node_access *node,
                         uint64_t join_retry_max_ns)
 {
-    *w = (struct sl_drop_watch){.node = node, .refused_ns = ALARM_TTL_RETRIES * join_retry_max_ns};
+    *w = (struct sl_drop_watch){.node = node, .alarm_ttl_ns = ALARM_TTL_RETRIES * join_retry_max_ns};
 }
 
 void sl_drop_watch_look(struct sl_drop_watch *w, struct sl_alarms *alarms,
                         const uint64_t drops[SL_DROP_COUNT], uint64_t now_ns)
 {
-    if (w->looked_ns != 0 && now_ns - w->looked_ns >= STALL_NS)
-        w->awake_ns = now_ns + STALL_GRACE_NS;
-    w->looked_ns = now_ns;
+    if (w->last_poll_ns != 0 && now_ns - w->last_poll_ns >= STALL_NS)
+        w->grace_until_ns = now_ns + STALL_GRACE_NS;
+    w->last_poll_ns = now_ns;
     w->cap_history = (uint8_t)(w->cap_history << 1);
     for (uint32_t i = 0; i < SL_DROP_COUNT; i++) {
         enum sl_drop reason = (enum sl_drop)i;

@@ -18,14 +18,14 @@ static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
     m->seeds.is_manual = m->joiner == NULL;
     m->seeds.key_id = r->key_id;
     m->seeds.has_key_mismatch = __atomic_load_n(&stats->key_mismatch, __ATOMIC_RELAXED) != 0;
-    m->seeds.is_answered =
+    m->seeds.has_reply =
         __atomic_load_n(&stats->join_members, __ATOMIC_RELAXED) != 0 ||
         !(__atomic_load_n(&view->unsettled, __ATOMIC_RELAXED) & SL_UNSETTLED_JOINING);
-    m->seeds.has_met_nobody = r->knows_nobody && !r->alone;
+    m->seeds.has_no_known_peers = r->has_no_peers && !r->all_peers_dead;
     m->seeds.gets_own_frames = r->drops.seen[SL_DROP_FROM_SELF] > 0;
     sl_seed_watch_poll(&m->seeds, &r->alarms, phase, count > 0 ? states : NULL, count, now_ns);
     if (m->joiner != NULL)
-        sl_joiner_note_alone(m->joiner, r->knows_nobody);
+        sl_joiner_note_alone(m->joiner, r->has_no_peers);
 }
 
 /* Members that require signatures drop an unsigned claim silently, and never probe its sender. */

@@ -130,7 +130,7 @@ static void report_joined(struct sl_reporter *r, const struct sl_feed_event *eve
         return;
     }
     r->node->info(r->node->context, &info);
-    r->knows_nobody = false; /* prevent a false seed alarm before the next counter poll */
+    r->has_no_peers = false; /* prevent a false seed alarm before the next counter poll */
     sl_log_event_line(SL_LOG_NOTICE, &fields,
                       "joined cluster '%s' via %s after %" PRIu64 ".%03" PRIu64 " s: %u members",
                       r->cluster, seed.text, (now_ns - r->started_ns) / SL_SECOND_NS,
@@ -188,11 +188,11 @@ static void check_isolation(struct sl_reporter *r, const struct sl_node_info *in
                  " and still have key %04x (run `starling keyring` on them); if not, copy their "
                  "key file",
                  (unsigned)stats->keys.used);
-    bool lost = info->members_by_status[SL_DEAD] > 0 || r->alone;
+    bool lost = info->members_by_status[SL_DEAD] > 0 || r->all_peers_dead;
     uint32_t live = sl_node_live_count(info);
-    r->knows_nobody = live <= 1;
-    r->alone = info->phase == SL_PHASE_MEMBER && live == 1 && lost;
-    if (!(r->alone || stats->engine.isolated != 0) || info->self.revoked)
+    r->has_no_peers = live <= 1;
+    r->all_peers_dead = info->phase == SL_PHASE_MEMBER && live == 1 && lost;
+    if (!(r->all_peers_dead || stats->engine.isolated != 0) || info->self.revoked)
         sl_alarms_clear(&r->alarms, SL_ALARM_ISOLATED, NULL);
     else if (!sl_alarms_has_no_link(&r->alarms))
         sl_alarms_raise(&r->alarms, SL_ALARM_ISOLATED, "", 0, advice,
@@ -223,8 +223,8 @@ static void report_reachability(struct sl_reporter *r, const struct sl_node_stat
 
 static void check_state_throttling(struct sl_reporter *r, uint64_t gap_ns)
 {
-    r->long_gaps = gap_ns >= THROTTLE_DELAY_NS ? r->long_gaps + 1 : 0;
-    if (r->long_gaps >= THROTTLE_POLLS)
+    r->throttled_polls = gap_ns >= THROTTLE_DELAY_NS ? r->throttled_polls + 1 : 0;
+    if (r->throttled_polls >= THROTTLE_POLLS)
         sl_alarms_raise(
             &r->alarms, SL_ALARM_STATE_THROTTLED, "", THROTTLE_ALARM_TTL_NS,
             "write less often, use smaller values, or raise protocol.bandwidth_limit on every node "
@@ -253,13 +253,13 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
     if (r->node->stats(r->node->context, &stats) == 0 &&
         r->node->info(r->node->context, &info) == 0) {
         r->key_id = (uint16_t)stats.keys.used;
-        r->drops.is_clear = stats.keys.used == 0;
+        r->drops.is_unencrypted = stats.keys.used == 0;
         check_isolation(r, &info, &stats);
-        if (info.phase == SL_PHASE_JOINING && !r->knows_nobody && info.waits_for[0] != '\0')
+        if (info.phase == SL_PHASE_JOINING && !r->has_no_peers && info.waits_for[0] != '\0')
             SL_LOG(SL_LOG_NOTICE, "joining: %s", info.waits_for);
         if (info.phase == SL_PHASE_JOINING) /* a joining node is expected to reach the limit */
-            r->drops.awake_ns = now_ns + 2 * SL_REPORTER_COUNTERS_NS;
-        r->drops.is_alone = r->knows_nobody;
+            r->drops.grace_until_ns = now_ns + 2 * SL_REPORTER_COUNTERS_NS;
+        r->drops.has_no_peers = r->has_no_peers;
         sl_drop_watch_look(&r->drops, &r->alarms, stats.counters.drops, now_ns);
         check_state_throttling(r, stats.engine.state_throttle_delay_ns);
         report_reachability(r, &stats, &info.self);

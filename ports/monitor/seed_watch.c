@@ -55,7 +55,7 @@ set_problem(struct sl_seed_verdict *v, const char *advice, const char *what, ...
 {
     va_list arguments;
     va_start(arguments, what);
-    vsnprintf(v->what, sizeof(v->what), what, arguments);
+    vsnprintf(v->problem, sizeof(v->problem), what, arguments);
     va_end(arguments);
     v->advice = advice;
 }
@@ -93,7 +93,7 @@ struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
     struct seed_addrs seed_addrs = {0};
     for (uint32_t i = 0; i < s->count; i++)
         classify_address(&seed_addrs, network, &s->found[i]);
-    v.asked = seed_addrs.usable;
+    v.target = seed_addrs.usable;
     v.addresses =
         (has_family(c, true) ? s->v4 : 0) + (has_family(c, false) ? s->v6 : 0) - seed_addrs.wasted;
     if (v.addresses > 0)
@@ -154,13 +154,13 @@ static void check_seed(const struct sl_seed_watch *w, struct sl_alarms *t,
 {
     struct sl_seed_verdict v = sl_seed_verdict(w->network, s);
     waits &= !(v.is_self && may_be_self);
-    if (v.what[0] != '\0' && (waits || s->error != 0))
+    if (v.problem[0] != '\0' && (waits || s->error != 0))
         sl_alarms_raise(t, SL_ALARM_SEED_UNREACHABLE, s->text, 0, v.advice, "'%.100s' %s", s->text,
-                        v.what);
+                        v.problem);
     else if (waits && w->gets_own_frames && !may_be_self && v.addresses == 1)
         raise_looped_seed(t, s);
     else if (waits)
-        raise_unresponsive_seed(w, t, s, &v.asked);
+        raise_unresponsive_seed(w, t, s, &v.target);
     else
         sl_alarms_clear(t, SL_ALARM_SEED_UNREACHABLE, s->text);
 }
@@ -199,9 +199,9 @@ static bool is_join_blocked(const struct sl_alarms *t)
 static bool is_join_overdue(struct sl_seed_watch *w, const struct sl_alarms *t, enum sl_phase phase,
                             uint32_t count, uint64_t now_ns)
 {
-    bool joins = (phase == SL_PHASE_JOINING && !w->is_answered) ||
+    bool joins = (phase == SL_PHASE_JOINING && !w->has_reply) ||
                  (phase == SL_PHASE_STANDALONE && (count > 0 || w->is_manual));
-    bool is_first = phase == SL_PHASE_MEMBER && w->has_met_nobody;
+    bool is_first = phase == SL_PHASE_MEMBER && w->has_no_known_peers;
     if (!(joins || is_first) || is_join_blocked(t)) {
         w->joining_since_ns = 0;
         return false;

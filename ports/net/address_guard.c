@@ -65,7 +65,7 @@ static void probe_or_acquire_address(struct sl_neighbors *n, uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
     if (g->probes == SL_ADDRESS_PROBES) {
-        __atomic_store_n(&g->rival, 0, __ATOMIC_RELAXED);
+        __atomic_store_n(&g->conflict_mac, 0, __ATOMIC_RELAXED);
         set_state(n, SL_ADDRESS_HELD);
         sl_neighbor_announce(n);
         return;
@@ -83,11 +83,11 @@ uint64_t sl_address_guard_tick(struct sl_neighbors *n, uint64_t now_ns)
         start_probing(n, now_ns);
     if (g->state == SL_ADDRESS_ASKING && now_ns >= g->next_ns)
         probe_or_acquire_address(n, now_ns);
-    if (g->rival != 0 && now_ns - g->rival_ns >= SL_ADDRESS_RIVAL_NS)
-        __atomic_store_n(&g->rival, 0, __ATOMIC_RELAXED);
+    if (g->conflict_mac != 0 && now_ns - g->conflict_ns >= SL_ADDRESS_RIVAL_NS)
+        __atomic_store_n(&g->conflict_mac, 0, __ATOMIC_RELAXED);
     if (g->state == SL_ADDRESS_ASKING || g->state == SL_ADDRESS_TAKEN)
         return g->next_ns;
-    return g->rival != 0 ? g->rival_ns + SL_ADDRESS_RIVAL_NS : UINT64_MAX;
+    return g->conflict_mac != 0 ? g->conflict_ns + SL_ADDRESS_RIVAL_NS : UINT64_MAX;
 }
 
 static bool is_local_address(const struct sl_net *net, const uint8_t ip[16])
@@ -102,19 +102,19 @@ static void report_conflict(struct sl_neighbors *n, const struct rte_ether_addr 
                             uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
-    struct sl_address_conflict conflict = {.mac = *mac, .mine = true};
-    g->rival_ns = now_ns;
-    if (g->rival == sl_mac_pack(mac) ||
+    struct sl_address_conflict conflict = {.mac = *mac, .is_local = true};
+    g->conflict_ns = now_ns;
+    if (g->conflict_mac == sl_mac_pack(mac) ||
         (g->reported_ns != 0 && now_ns - g->reported_ns < SL_ADDRESS_REPORT_NS))
         return;
     g->reported_ns = now_ns;
-    __atomic_store_n(&g->rival, sl_mac_pack(mac), __ATOMIC_RELAXED);
+    __atomic_store_n(&g->conflict_mac, sl_mac_pack(mac), __ATOMIC_RELAXED);
     memcpy(conflict.ip, n->net->v6.address, sizeof(conflict.ip));
     if (is_v4) {
         memcpy(conflict.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
         memcpy(conflict.ip + sizeof(SL_V4_PREFIX), n->net->v4.address, 4);
     }
-    n->host.rival(n->host.context, &conflict);
+    n->host.report_conflict(n->host.context, &conflict);
 }
 
 /*
@@ -126,10 +126,10 @@ static bool should_yield_address(const struct sl_neighbors *n, const struct sl_n
 {
     const struct sl_address_guard *g = &n->guard;
     bool is_probing = g->state == SL_ADDRESS_ASKING;
-    if (msg->probes_me)
+    if (msg->is_probe)
         return is_probing && memcmp(&msg->mac, &n->net->mac, sizeof(msg->mac)) < 0;
     bool is_new = g->started_ns != 0 && now_ns - g->started_ns < SL_ADDRESS_NEW_NS;
-    return is_probing || (msg->answers_probe && is_new);
+    return is_probing || (msg->is_probe_reply && is_new);
 }
 
 /*
@@ -144,9 +144,9 @@ static bool is_from_clone(const struct sl_neighbors *n, const struct sl_neighbor
     const struct sl_address_guard *g = &n->guard;
     if (!msg->is_v4 && memcmp(msg->ip, n->net->v6.address, sizeof(msg->ip)) != 0)
         return false;
-    if (msg->probes_me)
+    if (msg->is_probe)
         return g->state == SL_ADDRESS_HELD && now_ns - g->started_ns >= SL_ADDRESS_ECHO_NS;
-    return g->state == SL_ADDRESS_ASKING && msg->to_many;
+    return g->state == SL_ADDRESS_ASKING && msg->is_multicast;
 }
 
 void sl_address_guard_note(struct sl_neighbors *n, const struct sl_neighbor_claim *msg,
@@ -155,7 +155,7 @@ void sl_address_guard_note(struct sl_neighbors *n, const struct sl_neighbor_clai
     struct sl_address_guard *g = &n->guard;
     bool uses_our_address = msg->has_mac && is_local_address(n->net, msg->ip);
     bool own_mac = rte_is_same_ether_addr(&msg->mac, &n->net->mac);
-    if ((!uses_our_address && !msg->probes_me) || (own_mac && !is_from_clone(n, msg, now_ns)))
+    if ((!uses_our_address && !msg->is_probe) || (own_mac && !is_from_clone(n, msg, now_ns)))
         return;
     if (should_yield_address(n, msg, now_ns))
         yield_address(n, now_ns);
@@ -175,7 +175,7 @@ enum sl_address_state sl_neighbors_address(const struct sl_neighbors *n)
 
 bool sl_neighbors_rival(const struct sl_neighbors *n, struct rte_ether_addr *mac)
 {
-    uint64_t conflict = __atomic_load_n(&n->guard.rival, __ATOMIC_RELAXED);
+    uint64_t conflict = __atomic_load_n(&n->guard.conflict_mac, __ATOMIC_RELAXED);
     sl_mac_unpack(conflict, mac);
     return conflict != 0;
 }

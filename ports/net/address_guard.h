@@ -31,8 +31,8 @@ __BEGIN_DECLS
 struct sl_address_guard {
     uint32_t state; /* enum sl_address_state; readable by any thread */
     uint8_t probes;
-    uint64_t rival; /* packed MAC of the conflicting host, or 0; readable by any thread */
-    uint64_t rival_ns, reported_ns;
+    uint64_t conflict_mac; /* packed MAC of the conflicting host, or 0; readable by any thread */
+    uint64_t conflict_ns, reported_ns;
     uint64_t started_ns; /* when probing started, or 0 */
     uint64_t next_ns;    /* when the next probe is sent, or probing ends; unused while HELD */
     uint64_t defended_ns;

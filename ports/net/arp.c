@@ -67,9 +67,9 @@ struct sl_neighbor_claim sl_arp_read(const struct sl_net *net, const struct rte_
     msg.answers_probe = arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REPLY) &&
                         arp->arp_data.arp_tip == 0 &&
                         rte_is_same_ether_addr(&arp->arp_data.arp_tha, &net->mac);
-    msg.asks_me = msg.has_mac && arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REQUEST) &&
+    msg.needs_reply = msg.has_mac && arp->arp_opcode == rte_cpu_to_be_16(RTE_ARP_OP_REQUEST) &&
                   memcmp(&arp->arp_data.arp_tip, net->v4.address, 4) == 0;
-    msg.probes_me = msg.asks_me && is_probe(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *), arp);
+    msg.is_probe = msg.needs_reply && is_probe(rte_pktmbuf_mtod(m, const struct rte_ether_hdr *), arp);
     return msg;
 }
 

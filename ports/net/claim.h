@@ -10,9 +10,9 @@ struct sl_neighbor_claim {
     struct rte_ether_addr mac;
     bool is_v4;
     bool has_mac;       /* the message binds `ip` to `mac` */
-    bool probes_me;     /* `mac` is running duplicate address detection on our address */
+    bool is_probe;     /* `mac` is running duplicate address detection on our address */
     bool overrides;     /* may replace a cached MAC (RFC 4861, 7.2.5); always set for ARP */
-    bool answers_probe; /* an ARP reply to our own probe, possibly late */
-    bool asks_me;       /* a request for one of our addresses */
-    bool to_many;       /* sent to a multicast or broadcast MAC address */
+    bool is_probe_reply; /* an ARP reply to our own probe, possibly late */
+    bool needs_reply;       /* a request for one of our addresses */
+    bool is_multicast;       /* sent to a multicast or broadcast MAC address */
 };

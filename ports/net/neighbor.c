@@ -64,7 +64,7 @@ bool sl_neighbor_find(const struct sl_neighbors *n, const uint8_t next_hop[16],
 
 uint64_t sl_neighbors_unanswered(const struct sl_neighbors *n)
 {
-    return __atomic_load_n(&n->unanswered, __ATOMIC_RELAXED);
+    return __atomic_load_n(&n->unresolved_drops, __ATOMIC_RELAXED);
 }
 
 static bool send_with_external_resolver(struct sl_neighbors *n, struct rte_mbuf *m,
@@ -120,7 +120,7 @@ void sl_neighbor_doubt(struct sl_neighbors *n, const uint8_t next_hop[16], uint6
     struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, next_hop);
     if (!e || e->state != SL_NEIGHBOR_REACHABLE)
         return;
-    e->rival = (struct rte_ether_addr){{0}};
+    e->conflict_mac = (struct rte_ether_addr){{0}};
     sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
 }
 
@@ -133,18 +133,18 @@ uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop
 static void confirm_entry(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                           const struct rte_ether_addr *mac, uint64_t now_ns)
 {
-    struct sl_address_conflict conflict = {.mac = e->rival};
+    struct sl_address_conflict conflict = {.mac = e->conflict_mac};
     sl_neighbor_entry_stop_asking(n, e);
     e->state = SL_NEIGHBOR_REACHABLE;
     e->confirmed_ns = now_ns;
     sl_neighbor_entry_release_held(n, e, mac);
     bool reported =
-        e->rival_reported_ns != 0 && now_ns - e->rival_reported_ns < SL_ADDRESS_RIVAL_NS;
-    if (rte_is_zero_ether_addr(&e->rival) || reported)
+        e->conflict_reported_ns != 0 && now_ns - e->conflict_reported_ns < SL_ADDRESS_RIVAL_NS;
+    if (rte_is_zero_ether_addr(&e->conflict_mac) || reported)
         return;
-    e->rival_reported_ns = now_ns;
+    e->conflict_reported_ns = now_ns;
     sl_neighbor_table_ip(&n->table, sl_neighbor_entry_slot(n, e), conflict.ip);
-    n->host.rival(n->host.context, &conflict);
+    n->host.report_conflict(n->host.context, &conflict);
 }
 
 /*
@@ -159,11 +159,11 @@ static void handle_mac_mismatch(struct sl_neighbors *n, struct sl_neighbor_entry
         return;
     if (e->state == SL_NEIGHBOR_REFRESHING && e->tries > SL_NEIGHBOR_UNICAST) {
         sl_neighbor_table_set_mac(&n->table, sl_neighbor_entry_slot(n, e), mac);
-        e->rival = (struct rte_ether_addr){{0}};
+        e->conflict_mac = (struct rte_ether_addr){{0}};
         sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
         return;
     }
-    e->rival = *mac;
+    e->conflict_mac = *mac;
     if (e->contested_ns != 0 && now_ns - e->contested_ns < CONTEST_NS)
         return;
     e->contested_ns = now_ns;
@@ -172,8 +172,8 @@ static void handle_mac_mismatch(struct sl_neighbors *n, struct sl_neighbor_entry
 
 uint32_t sl_neighbors_bystanders(const struct sl_neighbors *n, uint8_t out[SL_BYSTANDERS_MAX][16])
 {
-    uint32_t count = RTE_MIN(n->bystander_count, (uint32_t)SL_BYSTANDERS_MAX);
-    memcpy(out, n->bystanders, count * sizeof(out[0]));
+    uint32_t count = RTE_MIN(n->seen_host_count, (uint32_t)SL_BYSTANDERS_MAX);
+    memcpy(out, n->seen_hosts, count * sizeof(out[0]));
     return count;
 }
 
@@ -182,12 +182,12 @@ static void record_seen_host(struct sl_neighbors *n, const uint8_t ip[16])
     static const uint8_t none[4];
     if (memcmp(ip + 12, none, sizeof(none)) == 0) /* the sender has no address yet */
         return;
-    uint32_t count = RTE_MIN(n->bystander_count, (uint32_t)SL_BYSTANDERS_MAX);
+    uint32_t count = RTE_MIN(n->seen_host_count, (uint32_t)SL_BYSTANDERS_MAX);
     for (uint32_t i = 0; i < count; i++) {
-        if (memcmp(n->bystanders[i], ip, sizeof(n->bystanders[i])) == 0)
+        if (memcmp(n->seen_hosts[i], ip, sizeof(n->seen_hosts[i])) == 0)
             return;
     }
-    memcpy(n->bystanders[n->bystander_count++ % SL_BYSTANDERS_MAX], ip, sizeof(n->bystanders[0]));
+    memcpy(n->seen_hosts[n->seen_host_count++ % SL_BYSTANDERS_MAX], ip, sizeof(n->seen_hosts[0]));
 }
 
 /* Update existing entries only, so that unsolicited messages cannot fill the table. */
@@ -212,12 +212,12 @@ void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct 
                        uint64_t now_ns)
 {
     struct sl_neighbor_claim msg = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(n->net, m, l3);
-    msg.to_many =
+    msg.is_multicast =
         rte_is_multicast_ether_addr(&rte_pktmbuf_mtod(m, const struct rte_ether_hdr *)->dst_addr);
     sl_address_guard_note(n, &msg, now_ns);
     if (msg.has_mac)
         learn_mac(n, &msg, now_ns);
-    if (!msg.asks_me || n->guard.state != SL_ADDRESS_HELD) {
+    if (!msg.needs_reply || n->guard.state != SL_ADDRESS_HELD) {
         rte_pktmbuf_free(m);
         return;
     }

@@ -30,7 +30,7 @@ struct sl_neighbors; /* opaque */
 struct sl_address_conflict {
     uint8_t ip[16];
     struct rte_ether_addr mac;
-    bool mine;
+    bool is_local;
 };
 
 /* Callbacks for sending packets and reporting address conflicts, called on the engine thread. */
@@ -38,7 +38,7 @@ struct sl_neighbor_host {
     void *context;
     struct rte_mbuf *(*allocate)(void *context);
     void (*transmit)(void *context, struct rte_mbuf *m);
-    void (*rival)(void *context, const struct sl_address_conflict *conflict);
+    void (*report_conflict)(void *context, const struct sl_address_conflict *conflict);
     /*
      * Optional external resolver, for an application that shares its address with the node and
      * handles ARP and ND itself. Returns false if the MAC address is unknown. Must be thread-safe.

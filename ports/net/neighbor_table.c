@@ -156,7 +156,7 @@ void sl_neighbor_entry_forget(struct sl_neighbors *n, struct sl_neighbor_entry *
 {
     static const uint8_t unspecified[16];
     sl_neighbor_entry_stop_asking(n, e);
-    __atomic_store_n(&n->unanswered, n->unanswered + e->held_count, __ATOMIC_RELAXED);
+    __atomic_store_n(&n->unresolved_drops, n->unresolved_drops + e->held_count, __ATOMIC_RELAXED);
     sl_neighbor_entry_drop_held(e);
     sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), unspecified);
     memset(e, 0, sizeof(*e));

@@ -86,8 +86,8 @@ struct sl_neighbor_entry {
     uint64_t confirmed_ns;
     uint64_t last_used_ns;
     uint64_t contested_ns;       /* when a conflicting message last triggered verification */
-    struct rte_ether_addr rival; /* all zero if there is no conflict */
-    uint64_t rival_reported_ns;
+    struct rte_ether_addr conflict_mac; /* all zero if there is no conflict */
+    uint64_t conflict_reported_ns;
     struct sl_neighbor_held held[SL_NEIGHBOR_HOLD];
 };
 
@@ -102,11 +102,11 @@ struct sl_neighbors {
     struct sl_neighbor_entry *entry;
     struct sl_neighbor_queue soliciting, contested;
     uint32_t known; /* entries not SL_NEIGHBOR_FREE */
-    uint8_t bystanders[SL_BYSTANDERS_MAX][16];
-    uint32_t bystander_count; /* total recorded; the ring's write index before wrapping */
+    uint8_t seen_hosts[SL_BYSTANDERS_MAX][16];
+    uint32_t seen_host_count; /* total recorded; the ring's write index before wrapping */
     uint32_t sweep_at;
     uint64_t sweep_ns;
-    uint64_t unanswered; /* readable by any thread */
+    uint64_t unresolved_drops; /* readable by any thread */
 };
 
 struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const uint8_t ip[16]);

@@ -41,7 +41,7 @@ static inline bool is_checksum_verified(const struct sl_net *net, const struct r
 
 static inline bool is_bfd(const struct sl_net *net, const struct rte_udp_hdr *udp)
 {
-    return net->takes_bfd && (udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT) ||
+    return net->accepts_bfd && (udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT) ||
                               udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT_ECHO) ||
                               udp->dst_port == rte_cpu_to_be_16(SL_BFD_PORT_MULTIHOP));
 }
@@ -401,9 +401,9 @@ void sl_net_reply(const struct sl_net *net, struct rte_mbuf *m, const struct sl_
 static uint16_t select_source_port(const struct sl_net *net, const struct sl_endpoint *to,
                                    bool is_v4, uint8_t lane)
 {
-    if (likely(net->spread == NULL))
+    if (likely(net->rss == NULL))
         return (uint16_t)(net->udp_port + lane);
-    return sl_rss_port(net->spread, is_v4 ? net->v4.address : net->v6.address, to, lane);
+    return sl_rss_port(net->rss, is_v4 ? net->v4.address : net->v6.address, to, lane);
 }
 
 void sl_net_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *to,

@@ -40,7 +40,7 @@ struct sl_net {
     /* First of udp_ports gossip ports. Lane i sends from udp_port + i, unless `rss` is set. */
     uint16_t udp_port;
     uint16_t udp_ports;             /* at least one per lane, plus the ECMP ports */
-    const struct sl_rss *spread;    /* for source port selection; NULL if RSS is unknown */
+    const struct sl_rss *rss;    /* for source port selection; NULL if RSS is unknown */
     const struct sl_served *served; /* VIPs served on this port, or NULL */
     uint16_t mtu;
     uint16_t plane; /* the port's network plane, as in struct sl_endpoint */
@@ -52,7 +52,7 @@ struct sl_net {
     /* An application shares the IP addresses, and receives everything but gossip and BFD. */
     bool shares_address;
     /* Accept BFD packets for our MAC with any destination IP, which may be the kernel's. */
-    bool takes_bfd;
+    bool accepts_bfd;
     bool rx_checksum, tx_checksum_ipv4, tx_checksum_udp; /* copied from struct sl_port */
     uint8_t ecmp_ports; /* number of extra source ports for probe retries */
 };

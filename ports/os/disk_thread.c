@@ -13,10 +13,10 @@
 static void *disk_thread_main(void *thread)
 {
     struct sl_disk_thread *t = thread;
-    while (TEMP_FAILURE_RETRY(sem_wait(&t->bell)) == 0 &&
-           __atomic_load_n(&t->is_asked, __ATOMIC_ACQUIRE)) {
+    while (TEMP_FAILURE_RETRY(sem_wait(&t->doorbell)) == 0 &&
+           __atomic_load_n(&t->is_busy, __ATOMIC_ACQUIRE)) {
         t->result = t->job(t->context);
-        __atomic_store_n(&t->is_asked, false, __ATOMIC_RELEASE);
+        __atomic_store_n(&t->is_busy, false, __ATOMIC_RELEASE);
         sl_wake_call(t->wake);
     }
     return NULL;
@@ -24,7 +24,7 @@ static void *disk_thread_main(void *thread)
 
 int sl_disk_thread_open(struct sl_disk_thread *t)
 {
-    sem_init(&t->bell, 0, 0);
+    sem_init(&t->doorbell, 0, 0);
     const int error = pthread_create(&t->thread, NULL, disk_thread_main, t);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR,
@@ -36,13 +36,13 @@ int sl_disk_thread_open(struct sl_disk_thread *t)
 void sl_disk_thread_begin(struct sl_disk_thread *t)
 {
     t->began_ns = sl_loop_now_ns();
-    __atomic_store_n(&t->is_asked, true, __ATOMIC_RELEASE);
-    sem_post(&t->bell);
+    __atomic_store_n(&t->is_busy, true, __ATOMIC_RELEASE);
+    sem_post(&t->doorbell);
 }
 
 bool sl_disk_thread_take(struct sl_disk_thread *t, int *result)
 {
-    const bool runs = __atomic_load_n(&t->is_asked, __ATOMIC_ACQUIRE);
+    const bool runs = __atomic_load_n(&t->is_busy, __ATOMIC_ACQUIRE);
     if (t->began_ns == 0 || (runs && sl_loop_now_ns() - t->began_ns < SL_DISK_PATIENCE_NS))
         return false;
     *result = runs ? -ETIMEDOUT : t->result;
@@ -53,6 +53,6 @@ bool sl_disk_thread_take(struct sl_disk_thread *t, int *result)
 
 void sl_disk_thread_close(struct sl_disk_thread *t)
 {
-    sem_post(&t->bell);
+    sem_post(&t->doorbell);
     pthread_join(t->thread, NULL);
 }

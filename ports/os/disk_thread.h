@@ -19,9 +19,9 @@ struct sl_disk_thread {
     void *context;
     struct sl_wake *wake; /* signaled after each job; may be NULL */
     pthread_t thread;
-    sem_t bell;
+    sem_t doorbell;
     uint64_t began_ns; /* 0 if no job is running and no result is pending */
-    bool is_asked;     /* set by the submitter; cleared by the thread after it writes `result` */
+    bool is_busy;     /* set by the submitter; cleared by the thread after it writes `result` */
     int result;
 };
 

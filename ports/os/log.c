@@ -138,7 +138,7 @@ static void write_event(enum sl_log_level level, const struct sl_log_event *even
     if (!sl_log_shows(level) || vsnprintf(text, sizeof(text), format, arguments) < 0)
         return;
     if (sink != NULL) {
-        sink->take(sink->context, level, text);
+        sink->on_message(sink->context, level, text);
         return;
     }
     size_t bytes = format_line(line, level, event, text);

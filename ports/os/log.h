@@ -56,7 +56,7 @@ size_t sl_log_format(char *out, size_t out_bytes, enum sl_log_level level,
 
 /* Callback that receives log messages when stderr belongs to a host application. */
 struct sl_log_sink {
-    void (*take)(void *context, enum sl_log_level level, const char *text);
+    void (*on_message)(void *context, enum sl_log_level level, const char *text);
     void *context;
 };
 

@@ -21,17 +21,17 @@ static void signal_eventfd(void *context)
 {
     const struct sl_loop *loop = context;
     uint64_t one = 1;
-    if (write(loop->news_fd, &one, sizeof(one)) < 0)
+    if (write(loop->wakeup_fd, &one, sizeof(one)) < 0)
         return;
 }
 
 int sl_loop_open(struct sl_loop *loop)
 {
     memset(loop, 0, sizeof(*loop));
-    loop->news_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    loop->news_due_ns = UINT64_MAX;
+    loop->wakeup_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    loop->rearm_ns = UINT64_MAX;
     loop->wake = (struct sl_wake){.armed = 1, .wake = signal_eventfd, .context = loop};
-    return loop->news_fd >= 0 ? 0 : -errno;
+    return loop->wakeup_fd >= 0 ? 0 : -errno;
 }
 
 int sl_loop_add(struct sl_loop *loop, struct sl_source *source)
@@ -63,7 +63,7 @@ static void compact_sources(struct sl_loop *loop)
 
 static uint64_t first_deadline(const struct sl_loop *loop, int timeout_ms)
 {
-    uint64_t first_ns = loop->news_due_ns;
+    uint64_t first_ns = loop->rearm_ns;
     for (uint32_t i = 0; i < loop->count; i++) {
         if (loop->sources[i]->due_ns < first_ns)
             first_ns = loop->sources[i]->due_ns;
@@ -91,14 +91,14 @@ static void wait_until(struct pollfd *fds, uint32_t count, uint64_t deadline_ns)
 static bool check_wakeup(struct sl_loop *loop, bool called, uint64_t now_ns)
 {
     uint64_t calls;
-    if (called && read(loop->news_fd, &calls, sizeof(calls)) > 0) {
-        loop->news_ns = now_ns;
-        loop->news_due_ns = now_ns + SL_LOOP_NEWS_NS;
+    if (called && read(loop->wakeup_fd, &calls, sizeof(calls)) > 0) {
+        loop->wakeup_ns = now_ns;
+        loop->rearm_ns = now_ns + SL_LOOP_NEWS_NS;
         return true;
     }
-    if (now_ns < loop->news_due_ns)
+    if (now_ns < loop->rearm_ns)
         return false;
-    loop->news_due_ns = UINT64_MAX;
+    loop->rearm_ns = UINT64_MAX;
     sl_wake_arm(&loop->wake);
     return true;
 }
@@ -110,14 +110,14 @@ void sl_loop_turn(struct sl_loop *loop, int timeout_ms)
     uint32_t count = loop->count; /* sources added by callbacks wait for the next iteration */
     for (uint32_t i = 0; i < count; i++)
         fds[i] = (struct pollfd){.fd = loop->sources[i]->fd, .events = loop->sources[i]->events};
-    fds[count] = (struct pollfd){.fd = loop->news_fd, .events = POLLIN};
+    fds[count] = (struct pollfd){.fd = loop->wakeup_fd, .events = POLLIN};
     wait_until(fds, count + 1, first_deadline(loop, timeout_ms));
     uint64_t now_ns = sl_loop_now_ns();
     bool woken = check_wakeup(loop, fds[count].revents != 0, now_ns);
     for (uint32_t i = 0; i < count; i++) {
         struct sl_source *source = loop->sources[i];
         if (source != NULL &&
-            (fds[i].revents != 0 || now_ns >= source->due_ns || (woken && source->wants_news)))
+            (fds[i].revents != 0 || now_ns >= source->due_ns || (woken && source->run_on_wakeup)))
             source->run(source, fds[i].revents);
     }
 }
@@ -129,7 +129,7 @@ void sl_loop_close(struct sl_loop *loop)
         if (source != NULL && source->close != NULL)
             source->close(source);
     }
-    if (loop->news_fd >= 0)
-        close(loop->news_fd);
-    loop->news_fd = -1;
+    if (loop->wakeup_fd >= 0)
+        close(loop->wakeup_fd);
+    loop->wakeup_fd = -1;
 }

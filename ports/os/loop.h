@@ -23,7 +23,7 @@ __BEGIN_DECLS
 struct sl_source {
     int fd;          /* -1 if the source has no descriptor */
     short events;    /* poll() events; errors and hangups are always reported */
-    bool wants_news; /* runs after sl_loop.wake was called */
+    bool run_on_wakeup; /* runs after sl_loop.wake was called */
     uint64_t due_ns; /* deadline in sl_loop_now_ns() time, or UINT64_MAX */
     /* `ready` holds the poll() result, and is 0 for a deadline or wakeup. */
     void (*run)(struct sl_source *source, short ready);
@@ -34,9 +34,9 @@ struct sl_source {
 
 struct sl_loop {
     struct sl_wake wake; /* for other threads: see lib/api/wake.h */
-    int news_fd;
-    uint64_t news_ns;     /* time of the last wakeup */
-    uint64_t news_due_ns; /* end of the coalescing interval; UINT64_MAX while `wake` is armed */
+    int wakeup_fd;
+    uint64_t wakeup_ns;     /* time of the last wakeup */
+    uint64_t rearm_ns; /* end of the coalescing interval; UINT64_MAX while `wake` is armed */
     uint32_t count;
     /* NULL entries were removed in this iteration */
     struct sl_source *sources[SL_LOOP_SOURCES_MAX];

@@ -39,7 +39,7 @@ struct nlmsghdr *sl_netlink_begin(struct sl_netlink_request *r, uint16_t type, u
     m->nlmsg_type = type;
     /* A dump ends with NLMSG_DONE. Other requests need an ACK to mark the end of the reply. */
     m->nlmsg_flags = flags | NLM_F_REQUEST | (flags == NLM_F_DUMP ? 0 : NLM_F_ACK);
-    memcpy(r->room, fixed, fixed_bytes);
+    memcpy(r->payload, fixed, fixed_bytes);
     return m;
 }
 

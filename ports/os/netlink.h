@@ -15,7 +15,7 @@ __BEGIN_DECLS
 
 struct sl_netlink_request {
     struct nlmsghdr header;
-    uint8_t room[240]; /* mnl_attr_put() does not check that an attribute fits */
+    uint8_t payload[240]; /* mnl_attr_put() does not check that an attribute fits */
 };
 
 typedef void (*sl_netlink_each_fn)(void *context, const struct nlmsghdr *message);

@@ -18,7 +18,7 @@
 
 static void destroy_response(struct sl_http_answer *r)
 {
-    struct sl_http_answer **at = &r->owner->newest;
+    struct sl_http_answer **at = &r->cache->newest;
     int error_fd;
     while (*at != r)
         at = &(*at)->older;
@@ -27,7 +27,7 @@ static void destroy_response(struct sl_http_answer *r)
         sl_http_reader_finish(&r->reader, &error_fd);
         close(error_fd);
     }
-    sl_loop_remove(r->owner->loop, &r->source);
+    sl_loop_remove(r->cache->loop, &r->source);
     close(r->fd);
     free(r);
 }
@@ -63,9 +63,9 @@ static void complete_response(struct sl_http_answer *r)
     r->bytes = fstat(r->fd, &file) == 0 ? (uint64_t)file.st_size : 0;
     r->source.fd = -1;
     r->source.due_ns = r->fresh_until_ns;
-    enforce_size_limit(r->owner, r);
+    enforce_size_limit(r->cache, r);
     r->clients++; /* hold a reference across the callback */
-    r->owner->changed(r->owner->context, r);
+    r->cache->changed(r->cache->context, r);
     sl_http_answer_leave(r);
 }
 
@@ -77,7 +77,7 @@ static void handle_completion_or_expiry(struct sl_source *source, short ready)
         complete_response(r);
         return;
     }
-    sl_loop_remove(r->owner->loop, source); /* expired; the last client frees it */
+    sl_loop_remove(r->cache->loop, source); /* expired; the last client frees it */
     if (r->clients == 0)
         destroy_response(r);
 }
@@ -90,11 +90,11 @@ static struct sl_http_answer *create_response(struct sl_http_answers *cache,
     struct sl_http_answer *r = calloc(1, sizeof(*r));
     if (r == NULL)
         return NULL;
-    *r = (struct sl_http_answer){.owner = cache, .resource = resource, .since = since};
+    *r = (struct sl_http_answer){.cache = cache, .resource = resource, .since = since};
     struct sl_http_resource requested = *resource;
     char number[24];
     snprintf(number, sizeof(number), "%" PRIu64, since);
-    if (resource->takes_since)
+    if (resource->accepts_since)
         requested.arguments[0] = number;
     r->fresh_until_ns = now_ns + (resource->is_urgent ? SL_HTTP_URGENT_NS : SL_HTTP_FRESH_NS);
     r->fd = memfd_create("answer", MFD_CLOEXEC);
@@ -104,7 +104,7 @@ static struct sl_http_answer *create_response(struct sl_http_answers *cache,
         free(r);
         return NULL;
     }
-    r->source = (struct sl_source){.fd = r->reader.end_fd,
+    r->source = (struct sl_source){.fd = r->reader.pidfd,
                                    .events = POLLIN,
                                    .due_ns = now_ns + SL_HTTP_ANSWER_NS,
                                    .run = handle_completion_or_expiry,

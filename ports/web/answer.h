@@ -20,7 +20,7 @@ struct sl_http_answers;
 
 struct sl_http_answer {
     struct sl_source source; /* waits for the reader, then for expiry */
-    struct sl_http_answers *owner;
+    struct sl_http_answers *cache;
     struct sl_http_answer *older;
     const struct sl_http_resource *resource;
     uint64_t since; /* the ?since= revision, or 0 for a full response */

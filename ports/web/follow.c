@@ -35,7 +35,7 @@ static void append_event(struct sl_http_follow *f, const char *line)
 {
     json_t *json = json_loads(line, 0, NULL);
     struct sl_http_event event = {
-        .life = (uint64_t)json_integer_value(json_object_get(json, "instance_id")),
+        .instance_id = (uint64_t)json_integer_value(json_object_get(json, "instance_id")),
         .sequence = (uint64_t)json_integer_value(json_object_get(json, "sequence"))};
     /* HTTP clients are anonymous, even if this process is an administrator of the node. */
     char *redacted = NULL;
@@ -44,7 +44,7 @@ static void append_event(struct sl_http_follow *f, const char *line)
     json_decref(json);
     if (line == NULL)
         return;
-    int bytes = asprintf(&event.text, "id: %" PRIu64 "-%" PRIu64 "\ndata: %s\n\n", event.life,
+    int bytes = asprintf(&event.text, "id: %" PRIu64 "-%" PRIu64 "\ndata: %s\n\n", event.instance_id,
                          event.sequence, line);
     free(redacted);
     if (bytes < 0)
@@ -142,14 +142,14 @@ static uint64_t oldest_event_index(const struct sl_http_follow *f)
 struct sl_http_cursor sl_http_follow_from(const struct sl_http_follow *f, const char *id)
 {
     struct sl_http_cursor cursor = {.number = oldest_event_index(f)};
-    if (sscanf(id, "%" SCNu64 "-%" SCNu64, &cursor.life, &cursor.sequence) != 2)
-        cursor.life = cursor.sequence = 0;
+    if (sscanf(id, "%" SCNu64 "-%" SCNu64, &cursor.instance_id, &cursor.sequence) != 2)
+        cursor.instance_id = cursor.sequence = 0;
     return cursor;
 }
 
 static bool was_delivered(const struct sl_http_cursor *cursor, const struct sl_http_event *event)
 {
-    return event->life == cursor->life && event->sequence <= cursor->sequence;
+    return event->instance_id == cursor->instance_id && event->sequence <= cursor->sequence;
 }
 
 const struct sl_http_event *sl_http_follow_event(const struct sl_http_follow *f,

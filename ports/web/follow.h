@@ -15,7 +15,7 @@
 #define SL_HTTP_EVENT_LINE_BYTES 16384u
 
 struct sl_http_event {
-    uint64_t life, sequence; /* together, the SSE event ID */
+    uint64_t instance_id, sequence; /* together, the SSE event ID */
     char *text;              /* formatted as an SSE message */
     size_t bytes;
 };
@@ -23,7 +23,7 @@ struct sl_http_event {
 /* A client's position in the event stream. */
 struct sl_http_cursor {
     uint64_t number;         /* index of the next event to send */
-    uint64_t life, sequence; /* from the Last-Event-ID header */
+    uint64_t instance_id, sequence; /* from the Last-Event-ID header */
 };
 
 struct sl_http_follow {

@@ -23,7 +23,7 @@ static int run_command(struct sl_cli *cli, const struct sl_http_resource *resour
         argv[argc] = (char *)(uintptr_t)resource->arguments[argc - 1];
         argc++;
     }
-    if (resource->is_endless) {
+    if (resource->is_stream) {
         int code = sl_cli_open(cli);
         if (code != SL_CLI_OK)
             return code;
@@ -62,7 +62,7 @@ int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli
     int error = pidfd < 0 ? -errno : 0;
     /* Never store fork()'s -1: passing it to kill() would signal every process. */
     *reader =
-        (struct sl_http_reader){.pid = pid > 0 ? pid : 0, .end_fd = pidfd, .error_fd = error_fd};
+        (struct sl_http_reader){.pid = pid > 0 ? pid : 0, .pidfd = pidfd, .error_fd = error_fd};
     if (error != 0 && pid > 0)
         sl_http_reader_finish(reader, &error_fd);
     if (error != 0)
@@ -91,8 +91,8 @@ int sl_http_reader_finish(struct sl_http_reader *reader, int *error_fd)
     kill(reader->pid, SIGKILL); /* has no effect if it has exited */
     while (waitpid(reader->pid, &status, 0) < 0 && errno == EINTR)
         continue;
-    if (reader->end_fd >= 0)
-        close(reader->end_fd);
+    if (reader->pidfd >= 0)
+        close(reader->pidfd);
     *error_fd = reader->error_fd;
     *reader = (struct sl_http_reader){.pid = 0};
     return exit_code_to_http_status(WIFEXITED(status) ? WEXITSTATUS(status) : -1);

@@ -508,7 +508,7 @@ static bool fetch_response(struct client *c, const struct sl_http_resource *reso
     const char *since = MHD_lookup_connection_value(c->connection, MHD_GET_ARGUMENT_KIND, "since");
     c->response =
         sl_http_answers_get(&server.cache, resource,
-                            resource->takes_since && since != NULL ? strtoull(since, NULL, 10) : 0);
+                            resource->accepts_since && since != NULL ? strtoull(since, NULL, 10) : 0);
     if (c->response != NULL && c->response->status != 0)
         send_cached_response(c);
     return c->response != NULL;
@@ -544,7 +544,7 @@ static void dispatch_request(struct client *c, const char *method, const char *t
                    "add the name with --allowed-host");
     else if (resource == NULL)
         send_error(c, 404, "no such path; /v1/openapi.json lists all paths");
-    else if (!(resource->is_endless ? subscribe_client(c, resource) : fetch_response(c, resource)))
+    else if (!(resource->is_stream ? subscribe_client(c, resource) : fetch_response(c, resource)))
         send_error(c, 503, "the server is out of resources; try again");
 }
 

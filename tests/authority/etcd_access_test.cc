@@ -86,8 +86,8 @@ TEST_F(EtcdAccess, AuthenticatesWithUserAndPassword)
     struct sl_policy policy = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
     issuer.writer.store = &issuer.store;
     EXPECT_NE(sl_writer_put(&issuer.writer, &policy), 0);
-    EXPECT_NE(std::string(issuer.writer.why).find("user name is empty"), std::string::npos)
-        << issuer.writer.why;
+    EXPECT_NE(std::string(issuer.writer.errbuf).find("user name is empty"), std::string::npos)
+        << issuer.writer.errbuf;
     Follower refused(issuer.store);
     EXPECT_TRUE(refused.await_alarm(SL_AUTHORITY_UNREACHABLE, "user name is empty"));
 

@@ -67,7 +67,7 @@ TEST_P(EtcdCallError, ReportsServerErrorMessage)
     std::string reason;
     struct sl_etcd_call call = {};
     call.context = &reason;
-    call.answer = [](void *, const json_t *) { return true; };
+    call.on_reply = [](void *, const json_t *) { return true; };
     call.end = [](void *context, const char *text) {
         *(std::string *)context = text == nullptr ? "nothing" : text;
     };

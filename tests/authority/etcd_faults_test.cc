@@ -47,7 +47,7 @@ TEST_F(EtcdFaults, NewRecordsRarelyTriggerFullList)
     const int requests = proxy->count_requests("\"limit\"");
     uint64_t last = issuer.revision(1);
     for (int i = 0; i < 20; i++) {
-        issuer.writer.known = last + 1000; /* as if some time had gone by */
+        issuer.writer.known_revision = last + 1000; /* as if some time had gone by */
         last = issuer.revoke("n2");
         EXPECT_TRUE(reader->await_revision(last));
     }

@@ -143,7 +143,7 @@ std::string Etcd::call(const std::string &method, const std::string &body, size_
     struct sl_etcd_call call = {};
     Response response;
     call.context = &response;
-    call.answer = [](void *context, const json_t *json) {
+    call.on_reply = [](void *context, const json_t *json) {
         char *text = json_dumps(json, JSON_COMPACT);
         static_cast<Response *>(context)->text = text;
         free(text);

@@ -12,7 +12,7 @@ Authority::Authority(const std::string &url, uint8_t number)
     EXPECT_TRUE(sl_ed25519_start());
     sl_ed25519_key(&key, seed);
     memcpy(store.authority.first, sl_ed25519_public(&key), SL_PUBLIC_KEY_BYTES);
-    snprintf(store.place, sizeof(store.place), "%s", url.c_str());
+    snprintf(store.url, sizeof(store.url), "%s", url.c_str());
     snprintf(store.prefix, sizeof(store.prefix), "%s", SL_ETCD_PREFIX);
     snprintf(store.cluster, sizeof(store.cluster), "murmuration");
     writer.authority = &key;
@@ -41,7 +41,7 @@ uint64_t Authority::write(const std::string &policy_key, uint8_t operation,
     int error = -1;
     for (int i = 0; i < tries && error != 0; i++)
         error = sl_writer_put(&writer, &policy);
-    EXPECT_EQ(error, 0) << writer.why;
+    EXPECT_EQ(error, 0) << writer.errbuf;
     revisions.push_back(error == 0 ? policy.revision : 0);
     return revisions.back();
 }

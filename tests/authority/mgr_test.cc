@@ -139,7 +139,7 @@ TEST_F(Mgr, RejectedRecordIsResubmittedAndAlarmClears)
     sl_authority_mgr_poll(&mgr);
     EXPECT_EQ(run(), 0);
     EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
-    mgr.again_ns = 0;
+    mgr.reread_ns = 0;
     sl_authority_mgr_poll(&mgr);
     EXPECT_EQ(run(), 1);
     EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
@@ -168,7 +168,7 @@ TEST_F(Mgr, SavedRecordsAreRestoredOnRestart)
     const int count = 40; /* more than may be in flight, and than a page holds */
     for (int i = 1; i <= count; i++)
         held.push_back(issuer.sign("member/n" + std::to_string(i), SL_POLICY_REVOKE, (uint64_t)i));
-    issuer.store.place[0] = '\0';
+    issuer.store.url[0] = '\0';
     for (int start = 0; start < 3; start++) {
         struct sl_policy_saver saver = {};
         open();

@@ -27,8 +27,8 @@ void expect_refusal(Authority &wrong, const char *key)
     struct sl_policy policy = wrong.sign(key, SL_POLICY_ALLOW, 1);
     wrong.writer.store = &wrong.store;
     EXPECT_EQ(sl_writer_put(&wrong.writer, &policy), -EPERM);
-    EXPECT_NE(std::string(wrong.writer.why).find("check --authority"), std::string::npos)
-        << wrong.writer.why;
+    EXPECT_NE(std::string(wrong.writer.errbuf).find("check --authority"), std::string::npos)
+        << wrong.writer.errbuf;
 }
 
 class Writer : public testing::TestWithParam<Kind>
@@ -62,7 +62,7 @@ class Writer : public testing::TestWithParam<Kind>
         struct sl_writer writer = {};
         writer.store = &stranger.store;
         writer.is_right_key = true;
-        EXPECT_EQ(sl_writer_put(&writer, &forged), 0) << writer.why;
+        EXPECT_EQ(sl_writer_put(&writer, &forged), 0) << writer.errbuf;
     }
 
     TempDirectory directory;
@@ -96,9 +96,9 @@ TEST_P(Writer, ContinuesFromHighestKnownRevision)
 {
     Authority issuer(url);
     const uint64_t ahead = issuer.revoke("n1") + 1000;
-    issuer.writer.known = ahead;
+    issuer.writer.known_revision = ahead;
     EXPECT_EQ(issuer.revoke("n2"), ahead + 1);
-    issuer.writer.known = 0;
+    issuer.writer.known_revision = 0;
     EXPECT_EQ(issuer.revoke("n3"), ahead + 2);
 }
 
@@ -157,7 +157,7 @@ TEST_P(Writer, OverwritesForgedRecordAndIgnoresItsRevision)
     struct sl_policy good = issuer.sign("member/n1", SL_POLICY_REVOKE, issuer.revision(1) + 5);
     struct sl_writer writer = {};
     writer.store = &issuer.store;
-    EXPECT_EQ(sl_writer_put(&writer, &good), 0) << writer.why;
+    EXPECT_EQ(sl_writer_put(&writer, &good), 0) << writer.errbuf;
     Follower reader(issuer.store);
     EXPECT_TRUE(reader.await_revision(good.revision));
 }
@@ -169,9 +169,9 @@ TEST_P(Writer, RejectsImplausibleRevisionJump)
     forge(SL_REVISION_MAX - 1);
     struct sl_policy policy = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
     EXPECT_EQ(sl_writer_put(&issuer.writer, &policy), -ERANGE);
-    EXPECT_NE(std::string(issuer.writer.why).find("reports revision 17179869183"),
+    EXPECT_NE(std::string(issuer.writer.errbuf).find("reports revision 17179869183"),
               std::string::npos)
-        << issuer.writer.why;
+        << issuer.writer.errbuf;
 }
 
 INSTANTIATE_TEST_SUITE_P(Stores, Writer, testing::Values(FILE_STORE, ETCD_STORE),
@@ -247,8 +247,8 @@ TEST(WriterErrors, RejectedWriteIsRetriedOnce)
     policy.value_bytes = 900;
     issuer.writer.store = &issuer.store;
     EXPECT_NE(sl_writer_put(&issuer.writer, &policy), 0);
-    EXPECT_NE(std::string(issuer.writer.why).find("too large"), std::string::npos)
-        << issuer.writer.why;
+    EXPECT_NE(std::string(issuer.writer.errbuf).find("too large"), std::string::npos)
+        << issuer.writer.errbuf;
     EXPECT_EQ(proxy.count_requests("POST /v3/kv/txn "), 4); /* each reads before it writes */
 }
 
@@ -265,8 +265,8 @@ TEST(WriterErrors, MessageStatesCause)
         struct sl_policy policy = issuer.sign("member/n1", SL_POLICY_REVOKE, 1);
         issuer.writer.store = &issuer.store;
         EXPECT_NE(sl_writer_put(&issuer.writer, &policy), 0);
-        EXPECT_NE(std::string(issuer.writer.why).find(reason), std::string::npos)
-            << issuer.writer.why;
+        EXPECT_NE(std::string(issuer.writer.errbuf).find(reason), std::string::npos)
+            << issuer.writer.errbuf;
     }
 }
 } // namespace

@@ -19,14 +19,14 @@ TEST(EmbeddedAdversary, OversizedUserEventIsDroppedAndCounted)
         events->config.changed = [](sl_engine *, sl_owned *, const sl_owned_change *) {};
         const std::string text = std::string(12, '\0') + "\1e" + std::string(bytes, 'p');
         sl_state_record r = {};
-        r.owner_id = adversary->self_id;
+        r.originator_id = adversary->self_id;
         r.word = sl_own_version(adversary, events) << SL_ITEM_STATUS_BITS;
         r.has_ttl = true;
         r.left_ms = SL_USER_EVENT_KEPT_NS / 1000000;
         r.text = text.data();
         r.key_bytes = 12;
         r.value_bytes = (uint16_t)(text.size() - r.key_bytes);
-        r.id = sl_item_id(&adversary->cluster, r.owner_id, r.text, r.key_bytes);
+        r.id = sl_item_id(&adversary->cluster, r.originator_id, r.text, r.key_bytes);
         ASSERT_EQ(sl_own_set(adversary, events, &r), 0);
         network.Run(3000);
 

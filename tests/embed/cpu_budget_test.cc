@@ -276,7 +276,7 @@ class RecordCost : public CpuBudget
         a.node->own->lane.comparisons = {};
         a.node->own->lane.samples_reported_ns = 0;
         if (a.node->own->trust != nullptr)
-            std::fill_n(a.node->own->trust->check.good, SL_CHECKED_MAX, 0);
+            std::fill_n(a.node->own->trust->check.cache, SL_CHECKED_MAX, 0);
     }
 
     /* Print the median CPU time for frames that are full of the generator's records. */
@@ -464,9 +464,9 @@ TEST_F(RecordCost, Leases)
     }
     Measure("ASK, known", [&](uint32_t) { return AskRecord(2, SL_OWNER_GROUPS_MAX); });
     Measure("ASK, new", [&](uint32_t n) {
-        for (sl_asker &requester : engine->lease->promises.askers)
+        for (sl_asker &requester : engine->lease->vote_table.requesters)
             requester.until_ns =
-                requester.id == IdOf("e") && requester.life >= 8 ? 0 : requester.until_ns;
+                requester.id == IdOf("e") && requester.instance_id >= 8 ? 0 : requester.until_ns;
         return AskRecord(100 + n, SL_OWNER_GROUPS_MAX);
     });
     Measure("GRANT", [&](uint32_t) { return Record(SL_RECORD_GRANT, SL_GRANT_BYTES); });

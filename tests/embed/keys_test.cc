@@ -93,7 +93,7 @@ TEST(EmbeddedKeys, AreWipedBeforeFree)
     b.Start({&a});
     ASSERT_TRUE(network.Until([&] { return a.Sees(b) && b.Sees(a); }));
     const sl_seal &seal = a.node->sealing->seal;
-    for (const void *prepared : {(const void *)seal.own, (const void *)seal.heard.keys}) {
+    for (const void *prepared : {(const void *)seal.tx_key, (const void *)seal.rx_sas.keys}) {
         const uint8_t *first = static_cast<const uint8_t *>(prepared);
         secrets.emplace_back(first, first + 128);
         ASSERT_NE(secrets.back(), std::vector<uint8_t>(128));

@@ -187,8 +187,8 @@ class Owner : public testing::Test
         input->header.type = SL_FRAME_GOSSIP;
         input->header.sender_id = sl_node_member_id(to.node, from.name.c_str());
         input->from = from.endpoint;
-        input->is_by_group = is_by_group;
-        input->unanswered_bytes = SL_HEADER_BYTES + bytes;
+        input->used_group_key = is_by_group;
+        input->reply_credit_bytes = SL_HEADER_BYTES + bytes;
         input->records_bytes = (uint16_t)bytes;
         memcpy(input->records, record, bytes);
         sl_node_poll(to.node, network.now_ns);

@@ -37,7 +37,7 @@ TEST(Settings, OverrideFieldsAndDerivedDefaultsInAnyOrder)
     ASSERT_NO_FATAL_FAILURE(a.Start());
     const sl_config &config = a.node->engine->config;
     EXPECT_EQ(config.zone_timeout_ns, 7000000000u);
-    EXPECT_EQ(config.suspicion_min_ns, 2000000000u + config.spread_ns);
+    EXPECT_EQ(config.suspicion_min_ns, 2000000000u + config.dissemination_ns);
     EXPECT_EQ(config.max_members, 100u);
     EXPECT_EQ(config.gossip_mode, SL_GOSSIP_PULL);
     EXPECT_EQ(config.bandwidth_limit, SL_BANDWIDTH_UNLIMITED);

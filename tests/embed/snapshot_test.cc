@@ -38,7 +38,7 @@ class VirtualMachine : public Host
     {
         saved_ns_ = network_.now_ns;
         for (const sl_secret_memory &keys : {node->sealing->memory, node->sealing->lane_memory})
-            blocks_[keys.at].resize(keys.bytes);
+            blocks_[keys.addr].resize(keys.bytes);
         for (auto &block : blocks_) {
             ASAN_UNPOISON_MEMORY_REGION(block.first, block.second.size()); /* it has red zones */
             memcpy(block.second.data(), block.first, block.second.size());

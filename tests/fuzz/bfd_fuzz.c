@@ -29,7 +29,7 @@ static bool alloc_buffer(void *context, struct sl_buffer *buffer)
     (void)context;
     SL_ASSERT(!is_lent);
     is_lent = true;
-    *buffer = (struct sl_buffer){.bytes = buffer_bytes, .room_bytes = sizeof(buffer_bytes)};
+    *buffer = (struct sl_buffer){.bytes = buffer_bytes, .capacity_bytes = sizeof(buffer_bytes)};
     return true;
 }
 
@@ -134,7 +134,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static uint8_t memory[16384] __attribute__((aligned(SL_CACHE_LINE)));
     static const struct sl_bfd_host host = {
-        .lend = alloc_buffer, .send = on_send, .send_echo = on_send_echo, .changed = on_change};
+        .alloc_buffer = alloc_buffer, .send = on_send, .send_echo = on_send_echo, .changed = on_change};
     struct sl_arena arena = {.base = memory, .size_bytes = sizeof(memory)};
     memset(memory, 0, sizeof(memory));
     echo_length_bytes = 0;

@@ -63,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct sl_bfdd_link *link = calloc(1, sizeof(*link));
     SL_ASSERT(link != NULL && socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
     link->source.fd = ends[0];
-    link->judge = &provider;
+    link->provider = &provider;
     link->wanted = &wanted;
     link->refusals = &refusals;
     size_t piece = size > 0 ? data[0] + 1u : 0, at = 1;

@@ -528,7 +528,7 @@ static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key
         return 0;
     e->now_ns = now_ns;
     struct sl_state_record r = {.word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS,
-                                .owner_id = e->self_id,
+                                .originator_id = e->self_id,
                                 .left_ms = choice % 5 == 4 ? (uint32_t)consume(4) : 300000,
                                 .key_bytes = key == NULL ? 12 : (uint8_t)strlen(key),
                                 .value_bytes = (uint16_t)(choice % 3 == 2 ? 11 : choice * 4),

@@ -111,7 +111,7 @@ static int get(void *context, uint64_t owner_id, const char *key, struct sl_soft
 {
     (void)context;
     memset(out, 0, sizeof(*out));
-    out->owner_id = owner_id != 0 ? owner_id : 1;
+    out->originator_id = owner_id != 0 ? owner_id : 1;
     out->key_bytes = (uint8_t)strlen(key);
     strcpy(out->key, key);
     return 0;
@@ -128,7 +128,7 @@ static int state(void *context, const struct sl_soft_query *query, struct sl_sof
             continue;
         memset(&out[copied], 0, sizeof(out[copied]));
         out[copied].id = id;
-        out[copied].owner_id = 1 + id % (2 * MEMBERS); /* some are not known */
+        out[copied].originator_id = 1 + id % (2 * MEMBERS); /* some are not known */
         out[copied].value_bytes = (uint16_t)(id * SL_VALUE_BYTES_MAX / ITEMS);
         copied++;
     }
@@ -160,7 +160,7 @@ static int watched(void *context, struct sl_node_watch *handle, struct sl_node_c
         return 0;
     memset(out, 0, sizeof(*out));
     out->type = (uint32_t)(*read)++ % (SL_NODE_CHANGE_FORGOTTEN + 1);
-    out->item.owner_id = 1;
+    out->item.originator_id = 1;
     out->lost = *read == EVENTS;
     lost += out->lost != 0;
     return 1;
@@ -217,7 +217,7 @@ static int policies(void *context, uint64_t *after, struct sl_policy *out, uint3
 static int authority(void *context, struct sl_node_authority *out)
 {
     (void)context;
-    memset(out, 'x', sizeof(out->store.place) - 1);
+    memset(out, 'x', sizeof(out->store.url) - 1);
     return 0;
 }
 
@@ -273,7 +273,7 @@ static void deliver(struct sl_source *source, short ready)
 
 static int reload(void *context, sl_node_reloaded_fn done, void *done_context)
 {
-    static const struct sl_node_reloaded reloaded = {.taken = "node.tags", .waiting = "port.mtu"};
+    static const struct sl_node_reloaded reloaded = {.applied = "node.tags", .waiting = "port.mtu"};
     (void)context;
     done(done_context, &reloaded);
     return 0;
@@ -308,7 +308,7 @@ static void start_server(void)
                                          .capture_end = capture_end,
                                          .reload = reload};
     static struct sl_source results = {
-        .fd = -1, .wants_news = true, .due_ns = UINT64_MAX, .run = deliver};
+        .fd = -1, .run_on_wakeup = true, .due_ns = UINT64_MAX, .run = deliver};
     SL_NODE_EXPOSE(&node, aggregate, .read = aggregate);
     SL_NODE_EXPOSE(&node, authority, .policies = policies, .status = authority);
     SL_NODE_EXPOSE(&node, bfd, .sessions = bfd);

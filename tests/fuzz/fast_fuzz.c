@@ -56,7 +56,7 @@ static void run(struct merlin *node, uint8_t from, const uint8_t *data, uint32_t
     memset(&io, 0, sizeof(io));
     io.bytes = malloc(capacity);
     io.length_bytes = size;
-    io.room_bytes = capacity;
+    io.capacity_bytes = capacity;
     io.from = merlin_address_of(from);
     SL_ASSERT(io.bytes != NULL && input != NULL);
     memcpy(io.bytes, data, size);

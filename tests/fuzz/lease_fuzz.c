@@ -136,7 +136,7 @@ static void step(struct run *r, const struct sl_input *input)
 static void fix_up_record(struct run *r, uint8_t *record, uint32_t bytes)
 {
     if (record[0] == SL_RECORD_GRANT && bytes >= SL_GRANT_BYTES) {
-        sl_be64_store(record + 4, r->last_ask.life);
+        sl_be64_store(record + 4, r->last_ask.instance_id);
         sl_be32_store(record + 12, r->last_ask.number - record[15]);
         for (uint32_t at = SL_GRANT_BYTES; at + 8 <= bytes; at += SL_HOLDER_BYTES)
             sl_be64_store(record + at, id_of(r, names[record[at] % MEMBERS]));
@@ -174,7 +174,7 @@ static void receive(struct run *r, uint64_t how)
         fix_up_record(r, record, (uint32_t)wanted);
     }
     struct sl_frame_io io = {
-        .bytes = frame, .length_bytes = length, .room_bytes = length, .from = address_of(sender)};
+        .bytes = frame, .length_bytes = length, .capacity_bytes = length, .from = address_of(sender)};
     (void)sl_fast_frame(sl_engine_fast(r->engine), &r->lane, r->now_ns, &io, input);
     step(r, io.to_engine ? input : NULL);
     free(input);
@@ -208,7 +208,7 @@ static void command(struct run *r, uint64_t which)
 static void *create(struct run *r, const struct sl_ownership_config *ownership)
 {
     const struct sl_host host = {
-        .context = r, .lend = alloc_buffer, .send = on_send, .event = on_event, .retire = retire};
+        .context = r, .alloc_buffer = alloc_buffer, .send = on_send, .event = on_event, .retire = retire};
     struct sl_config config;
     SL_ASSERT(sl_profile_load(&config, "lan") == 0);
     strcpy(config.cluster_name, "murmuration");

@@ -93,16 +93,16 @@ struct merlin *merlin_create(void)
     /* The member store can stand in for every kind: it only decides which items are new. */
     for (uint32_t kind = 0; kind < SL_STORE_KINDS; kind++)
         node->fast.stores[kind] = sl_view_store(node->fast.view);
-    node->fast.own = sl_view_summary(node->fast.view);
+    node->fast.summary = sl_view_summary(node->fast.view);
     node->fast.block = &node->block;
     node->fast.self_id = sl_member_id(&cluster, members[MERLIN].name, strlen(members[MERLIN].name));
-    node->fast.birth_word = word_of(&members[MERLIN]);
+    node->fast.initial_word = word_of(&members[MERLIN]);
     node->fast.self_v4 = merlin_address_of(MERLIN);
     node->fast.cluster_id = cluster.id;
     node->fast.boot_salt = 1;
-    node->fast.word_most = sl_word_most(SL_GENERATION_EPOCH_S);
+    node->fast.word_max = sl_word_most(SL_GENERATION_EPOCH_S);
     node->fast.frame_bytes = SL_MERLIN_FRAME_BYTES;
-    node->fast.pmtu_bytes_least = SL_MERLIN_FRAME_BYTES;
+    node->fast.pmtu_bytes_min = SL_MERLIN_FRAME_BYTES;
     node->fast.bandwidth_limit = UINT32_MAX;
     node->fast.piggyback_bytes_per_second = UINT32_MAX;
     node->fast.unreachable_zones = node->unreachable_zones;

@@ -35,7 +35,7 @@ static struct sl_net our_net(uint8_t flags)
     net.v4.set = net.v6.set = true;
     memcpy(net.link_local, (uint8_t[16]){0xfe, 0x80, [11] = 0xff, [12] = 0xfe, [15] = 1}, 16);
     net.vlan_id = flags & HAS_VLAN ? 7 : 0;
-    net.takes_bfd = (flags & HAS_BFD) != 0;
+    net.accepts_bfd = (flags & HAS_BFD) != 0;
     net.rx_checksum = (flags & HAS_RX_CHECKSUM) != 0;
     net.hop_limit = 64;
     net.udp_port = 7947;
@@ -63,7 +63,7 @@ static void reply_to_neighbor(const struct sl_net *net, struct rte_mbuf *m,
                               const struct sl_net_l3 *l3)
 {
     struct sl_neighbor_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(net, m, l3);
-    if (!claim.asks_me)
+    if (!claim.needs_reply)
         return;
     if (l3->is_v6)
         sl_nd_answer(net, m, l3);

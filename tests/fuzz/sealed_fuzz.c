@@ -33,7 +33,7 @@ static void *alloc_zeroed(size_t bytes)
 static void create_side(struct side *side)
 {
     struct sl_arena arena = sl_arena_dry();
-    side->node = (struct sl_seal_node){.aeads = aeads, .ring = &ring, .life = {.count_from = 1}};
+    side->node = (struct sl_seal_node){.aeads = aeads, .ring = &ring, .epoch = {.count_from = 1}};
     (void)sl_seal_create(&side->seal, &arena, &side->node, MEMBERS, 0);
     arena = (struct sl_arena){alloc_zeroed(arena.used_bytes), arena.used_bytes, 0};
     SL_ASSERT(sl_seal_create(&side->seal, &arena, &side->node, MEMBERS, 0));
@@ -54,7 +54,7 @@ static enum sl_verdict run(struct merlin *node, struct side *side, const uint8_t
     uint32_t capacity = size > BUFFER_BYTES ? size : BUFFER_BYTES;
     struct sl_input *input = malloc(sl_input_bytes(SL_MERLIN_FRAME_BYTES));
     struct sl_frame_io io = {
-        .bytes = malloc(capacity), .length_bytes = size, .room_bytes = capacity};
+        .bytes = malloc(capacity), .length_bytes = size, .capacity_bytes = capacity};
     SL_ASSERT(io.bytes != NULL && input != NULL);
     memcpy(io.bytes, frame, size);
     io.from = merlin_address_of(KESTREL);

@@ -57,7 +57,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check = (struct sl_sign_check){.view = make_view(), .verify = verify};
     credentials.has_authority = data[0] % 2 == 0;
     check.credentials = &credentials;
-    check.takes_unsigned = data[0] % 4 < 2;
+    check.is_permissive = data[0] % 4 < 2;
     uint32_t bytes = (uint32_t)size - SL_HEADER_BYTES;
     struct sl_input *input = calloc(1, sizeof(*input) + bytes); /* its exact size */
     SL_ASSERT(input != NULL);

@@ -105,8 +105,8 @@ TEST(SimFaults, FlappingLinkReportsEachPartitionAndHeal)
                     "expect false_dead == 0\nexpect views equal at 100% within 12s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
-    EXPECT_EQ(run.world.watch.news[SIM_NEWS_UNREACHABLE].count, 4u);
-    EXPECT_EQ(run.world.watch.news[SIM_NEWS_REACHABLE].count, 4u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_UNREACHABLE].count, 4u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_REACHABLE].count, 4u);
 }
 
 TEST(SimFaults, IsolatedNodeIsDeclaredDeadAndRecovers)
@@ -117,7 +117,7 @@ TEST(SimFaults, IsolatedNodeIsDeclaredDeadAndRecovers)
                     1);
     EXPECT_TRUE(run.meets_expectations());
     EXPECT_GE(run.metric(SIM_METRIC_partition_dead), 59u);
-    EXPECT_EQ(run.world.watch.news[SIM_NEWS_UNREACHABLE].count, 0u) << "it is no zone";
+    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_UNREACHABLE].count, 0u) << "it is no zone";
 }
 
 TEST(SimFaults, ConfiguredRttAppliesFromStart)

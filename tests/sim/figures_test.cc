@@ -26,7 +26,7 @@ class SimUpdate : public ::testing::Test
         death.at_ns = 100;
         death.node = 9;
         uint32_t number = sim_watch_news(&watch, SIM_NEWS_CRASH, &death);
-        update = &watch.news[SIM_NEWS_CRASH].all[number];
+        update = &watch.incidents[SIM_NEWS_CRASH].all[number];
         sim_watch_sight(update, 110, 0);
         sim_watch_sight(update, 120, 1);
         sim_watch_sight(update, 125, 1); // once more

@@ -79,7 +79,7 @@ uint64_t count_resurrections(const std::string &timeline)
 {
     ScenarioRun run("zone a 20\nzone b 20\nprofile lan\nstart formed\nrun 120s\n" + timeline, 1);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_RESURRECTION], 0u);
-    const sim_lives &history = run.world.lives;
+    const sim_lives &history = run.world.history;
     const sim_life *first = &history.all[history.latest[6]];
     while (first->earlier != SIM_LIFE_NONE)
         first = &history.all[first->earlier];

@@ -139,8 +139,8 @@ TEST_F(Network, DuplicationAndReplayAddCopies)
     act(SIM_REPLAY, SIM_MILLION, kAny, kAny, false, 5000000000);
     sim_fate fate = decide(0, 1);
     ASSERT_EQ(fate.copies, 1u);
-    EXPECT_TRUE(fate.comes_again);
-    EXPECT_GE(fate.again_ns, 5020000000u);
+    EXPECT_TRUE(fate.is_replayed);
+    EXPECT_GE(fate.replay_delay_ns, 5020000000u);
 }
 
 TEST_F(Network, BurstLossIsCorrelatedPerNodePair)

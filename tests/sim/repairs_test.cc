@@ -30,7 +30,7 @@ TEST(SimRepairs, DetectsIneffectiveRepair)
     r = {};
     r.node = 0;
     r.peer = 79;
-    r.life = r.peer_life = 1;
+    r.start_count = r.peer_start_count = 1;
     r.began_ns = r.ended_ns = run.world.start_ns + 5000000000;
     r.members[r.count++] = 2;
     sim_repairs_run(&run.world);
@@ -72,7 +72,7 @@ TEST(SimRepairs, FullTableOrSmallMtuIsNotViolation)
         r = {};
         r.node = 0;
         r.peer = 79;
-        r.life = r.peer_life = 1;
+        r.start_count = r.peer_start_count = 1;
         r.began_ns = r.ended_ns = run.world.start_ns + 5000000000;
         r.members[r.count++] = 2;
         sim_repairs_run(&run.world);

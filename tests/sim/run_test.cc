@@ -61,7 +61,7 @@ TEST(SimRun, CrashesLeavesAndRestartsCanBeStaggered)
                     "expect views equal at 100% within 12s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
-    const sim_news_list &crashes = run.world.watch.news[SIM_NEWS_CRASH];
+    const sim_news_list &crashes = run.world.watch.incidents[SIM_NEWS_CRASH];
     ASSERT_EQ(crashes.count, 10u);
     for (uint32_t i = 0; i < 10; i++) {
         EXPECT_EQ(crashes.all[i].node, 10 + i);
@@ -113,7 +113,7 @@ TEST(SimRun, DetectsCrashesAndToleratesPauses)
         1);
     EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.metric(SIM_METRIC_nodes_up), 198u);
-    EXPECT_EQ(run.world.watch.news[SIM_NEWS_CRASH].count, 2u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_CRASH].count, 2u);
 }
 
 TEST(SimRun, FormedClusterStartsConverged)
@@ -171,7 +171,7 @@ TEST(SimRun, MeasuresUpdateDissemination)
     EXPECT_LE(measured, run.metric(SIM_METRIC_update_p99));
     EXPECT_TRUE(sim_world_judge(&run.world, &run.scenario->expects[1], &measured));
     EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[2], &measured));
-    EXPECT_EQ(run.world.watch.news[SIM_NEWS_UPDATE].count, 6u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_UPDATE].count, 6u);
     EXPECT_EQ(run.metric(SIM_METRIC_refutations), 0u);
 }
 
@@ -188,7 +188,7 @@ TEST(SimRun, MeasuresRemovalDissemination)
     EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[1], &measured));
     EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[2], &measured))
         << "it lives: there was nothing to learn";
-    EXPECT_EQ(run.world.watch.news[SIM_NEWS_REMOVAL].count, 3u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_REMOVAL].count, 3u);
     EXPECT_EQ(run.metric(SIM_METRIC_removed_seen), 2u * 58);
     EXPECT_EQ(run.metric(SIM_METRIC_removed_living), 0u);
 }
@@ -210,7 +210,7 @@ TEST(SimRun, LaterUpdateCountsForEarlierOnes)
                     "at 1s update n7\nexpect spread n7 at 100% within 3s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
-    EXPECT_EQ(run.world.watch.news[SIM_NEWS_UPDATE].count, 3u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_UPDATE].count, 3u);
 }
 
 TEST(SimRun, LateDeathIsStillAttributedToPartition)
@@ -233,12 +233,12 @@ TEST(SimRun, DetectionCountsOnlyObserversThatSawMemberAlive)
         "expect dead n7 at 100% within 6s\n",
         1);
     EXPECT_TRUE(known.meets_expectations()) << "all held it dead before";
-    EXPECT_EQ(known.world.watch.news[SIM_NEWS_CRASH].all[0].blind_count, 19u);
+    EXPECT_EQ(known.world.watch.incidents[SIM_NEWS_CRASH].all[0].excluded_count, 19u);
     ScenarioRun fresh("nodes 20\nprofile lan\nstart formed n1-n19\nrun 20s\nat 7999ms join n20\n"
                       "cut n20\nat 8s crash n7\nexpect dead n7 at 100% within 6s\n",
                       1);
     EXPECT_TRUE(fresh.meets_expectations()) << "n20 never knew it";
-    EXPECT_EQ(fresh.world.watch.news[SIM_NEWS_CRASH].all[0].blind_count, 1u);
+    EXPECT_EQ(fresh.world.watch.incidents[SIM_NEWS_CRASH].all[0].excluded_count, 1u);
 }
 
 TEST(SimRun, FailedExpectationReportsMeasuredValue)
@@ -279,7 +279,7 @@ TEST(SimRun, BandwidthInvariantIgnoresRejectedFrames)
 {
     Flooded run;
     run.world.nodes[0].is_seed = false;
-    run.world.nodes[0].young_until_ns = 0;
+    run.world.nodes[0].join_limit_until_ns = 0;
     uint32_t frames = run.scenario->options.config.bandwidth_limit * 5 / 4 / SL_HEADER_BYTES + 1;
     for (uint32_t i = 0; i < frames; i++)
         run.receive(SL_WIRE_VERSION + 1);
@@ -295,7 +295,7 @@ TEST(SimRun, SustainedSmallBandwidthExcessIsViolation)
 {
     Flooded run;
     run.world.nodes[0].is_seed = false;
-    run.world.nodes[0].young_until_ns = 0;
+    run.world.nodes[0].join_limit_until_ns = 0;
     const uint32_t tenth_bytes = run.scenario->options.config.bandwidth_limit * 102 / 1000;
     for (uint32_t tenth = 0; tenth < 30; tenth++) {
         EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u) << tenth;

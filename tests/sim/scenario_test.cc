@@ -78,17 +78,17 @@ TEST_F(Scenario, ParsesTimeline)
     ASSERT_EQ(s->action_count, 9u);
     EXPECT_EQ(s->actions[0].verb, SIM_LOSS);
     EXPECT_EQ(s->actions[0].millionths, 5000u);
-    EXPECT_EQ(s->actions[1].who.kind, SIM_PICK_SHARE);
-    EXPECT_EQ(s->actions[1].who.number, 10000u);
+    EXPECT_EQ(s->actions[1].selector.kind, SIM_PICK_SHARE);
+    EXPECT_EQ(s->actions[1].selector.number, 10000u);
     EXPECT_EQ(s->actions[2].every_ns, 10000000000u);
     EXPECT_EQ(s->actions[2].until_ns, 120000000000u);
-    EXPECT_EQ(s->actions[2].who.kind, SIM_PICK_COUNT);
+    EXPECT_EQ(s->actions[2].selector.kind, SIM_PICK_COUNT);
     EXPECT_EQ(s->actions[2].duration_ns, 2000000000u);
     EXPECT_TRUE(s->actions[3].one_way);
     EXPECT_EQ(s->actions[4].a.kind, SIM_PICK_ALL);
     EXPECT_EQ(s->actions[5].duration_ns, 300000000000u);
     EXPECT_TRUE(s->actions[6].back);
-    EXPECT_EQ(s->actions[7].who.ranges[0].first, 10u);
+    EXPECT_EQ(s->actions[7].selector.ranges[0].first, 10u);
 }
 
 TEST_F(Scenario, ParsesNetworkFaultEndpointsAndDirection)
@@ -130,8 +130,8 @@ TEST_F(Scenario, ParsesNodeLists)
     EXPECT_TRUE(sim_pick_has(&s->formed, 4));
     EXPECT_FALSE(sim_pick_has(&s->formed, 3));
     EXPECT_EQ(s->seeds.count, 2u);
-    EXPECT_EQ(s->actions[0].who.ranges[1].last, 8u);
-    EXPECT_TRUE(sim_pick_is_all(&s->actions[1].who, 9));
+    EXPECT_EQ(s->actions[0].selector.ranges[1].last, 8u);
+    EXPECT_TRUE(sim_pick_is_all(&s->actions[1].selector, 9));
     EXPECT_NE(parse_error("nodes 9\ncrash n1,").find("'n1,'"), std::string::npos);
     EXPECT_EQ(parse_error("nodes 9\ncrash n1-n5,n4"),
               "f:2: a list with n4 twice, expected each node once");
@@ -147,8 +147,8 @@ TEST_F(Scenario, AllButSelectsComplement)
     EXPECT_FALSE(sim_pick_has(&s->formed, 0));
     EXPECT_TRUE(sim_pick_has(&s->formed, 8));
     for (uint32_t node = 0; node < 9; node++) {
-        EXPECT_EQ(sim_pick_has(&s->actions[0].who, node), node == 0 || node == 2 || node == 8);
-        EXPECT_EQ(sim_pick_has(&s->actions[1].who, node), node < 4);
+        EXPECT_EQ(sim_pick_has(&s->actions[0].selector, node), node == 0 || node == 2 || node == 8);
+        EXPECT_EQ(sim_pick_has(&s->actions[1].selector, node), node < 4);
     }
     EXPECT_EQ(parse_error("nodes 9\ncrash all but n1-n9"),
               "f:2: all but all nodes, of which there are none; expected fewer nodes after 'but'");
@@ -164,12 +164,12 @@ TEST_F(Scenario, ParsesNamedPicks)
               0)
         << errbuf;
     EXPECT_EQ(s->actions[1].a.kind, SIM_PICK_NAMED);
-    EXPECT_FALSE(s->actions[1].a.but);
-    EXPECT_TRUE(s->actions[1].b.but);
-    EXPECT_EQ(s->actions[3].who.number, 1u);
+    EXPECT_FALSE(s->actions[1].a.is_inverted);
+    EXPECT_TRUE(s->actions[1].b.is_inverted);
+    EXPECT_EQ(s->actions[3].selector.number, 1u);
     EXPECT_EQ(s->expects[1].kind, SIM_EXPECT_COUNT);
-    EXPECT_TRUE(s->expects[1].who.but);
-    EXPECT_EQ(s->expects[1].by.number, 1u);
+    EXPECT_TRUE(s->expects[1].selector.is_inverted);
+    EXPECT_EQ(s->expects[1].viewers.number, 1u);
     EXPECT_NE(parse_error("nodes 9\ncrash bad\npick bad n1").find("f:2: 'bad', expected nodes"),
               std::string::npos);
     EXPECT_EQ(parse_error("nodes 9\nat 5s pick bad n1\nat 4s crash bad"),
@@ -195,7 +195,7 @@ TEST_F(Scenario, ParsesExpectationTimeMemberAndObserverFilters)
     EXPECT_TRUE(s->expects[1].after_first);
     EXPECT_EQ(s->expects[2].value, 2u);
     EXPECT_EQ(s->expects[3].percentile, 50u);
-    EXPECT_EQ(s->expects[3].by.kind, SIM_PICK_ALL);
+    EXPECT_EQ(s->expects[3].viewers.kind, SIM_PICK_ALL);
     EXPECT_EQ(s->expects[4].at_ns, 5000000000u);
     EXPECT_EQ(parse_error("nodes 9\nexpect probes of n1 == 0"),
               "f:2: 'probes' of some members, expected a count of deaths, such as false_dead");
@@ -221,14 +221,14 @@ TEST_F(Scenario, ParsesExpectations)
     ASSERT_EQ(s->expect_count, 8u);
     EXPECT_EQ(s->expects[6].within_ns, 420000000u);
     EXPECT_EQ(s->expects[6].percentile, 90u);
-    EXPECT_EQ(s->expects[6].who.kind, SIM_PICK_ALL);
+    EXPECT_EQ(s->expects[6].selector.kind, SIM_PICK_ALL);
     EXPECT_EQ(s->expects[7].within_ns, 3000000000u);
-    EXPECT_EQ(s->expects[7].who.ranges[0].last, 2u);
+    EXPECT_EQ(s->expects[7].selector.ranges[0].last, 2u);
     EXPECT_STREQ(s->expects[0].text, "expect dead crashed at 99% p50 within 7500ms");
     EXPECT_EQ(s->expects[0].line, 3u);
     EXPECT_EQ(s->expects[0].percentile, 50u);
     EXPECT_EQ(s->expects[1].percentile, 100u);
-    EXPECT_EQ(s->expects[1].who.ranges[0].first, 6u);
+    EXPECT_EQ(s->expects[1].selector.ranges[0].first, 6u);
     EXPECT_EQ(s->expects[2].millionths, 999000u);
     EXPECT_EQ(s->expects[4].value, 50000u);
     EXPECT_EQ(s->expects[5].compare, SIM_EQUAL);

@@ -93,7 +93,7 @@ TEST(SimSessions, FirstMatchingLineDefinesSession)
     ScenarioRun p("nodes 4\nstart formed\nrun 2s\nbfd n1 n2 every 50ms x3\nbfd all all by gossip\n",
                   1);
     EXPECT_EQ(p.world.sessions.count, 12u);
-    EXPECT_EQ(p.world.sessions.sides[0].asked->multiplier, 3u);
+    EXPECT_EQ(p.world.sessions.sides[0].params->multiplier, 3u);
     EXPECT_EQ(p.metric(SIM_METRIC_sessions_up), 12u);
 }
 

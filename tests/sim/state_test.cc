@@ -114,8 +114,8 @@ TEST(State, DeliveryDeadlineFollowsBandwidthLimit)
     const std::string nodes = "nodes 20\nprofile wan\nstart formed\nrun 5s\n";
     ScenarioRun few(nodes + "at 1s every 1s set n1 load\n", 1);
     ScenarioRun many(nodes + "at 1s set all load*40 of 32 bytes 40 times\n", 1);
-    EXPECT_LT(few.world.items.carried_at_ns, 4100000000u);
-    EXPECT_GT(many.world.items.carried_at_ns, 10000000000u);
+    EXPECT_LT(few.world.items.backlog_end_ns, 4100000000u);
+    EXPECT_GT(many.world.items.backlog_end_ns, 10000000000u);
 }
 
 TEST(State, EveryMemberReportsAnEventOnce)
@@ -141,7 +141,7 @@ TEST(State, UndeliveredEventCountsAsMissed)
 sim_holding holding(uint64_t before, uint64_t version)
 {
     sim_holding h = {};
-    h.owner = 1;
+    h.originator = 1;
     h.before = before << SL_ITEM_STATUS_BITS;
     h.word = version << SL_ITEM_STATUS_BITS;
     h.is_written = true;

@@ -69,7 +69,7 @@ sim_draft make_pause_draft()
     draft.rtt_us = 1000;
     draft.far_rtt_us[0][1] = 40000;
     draft.faults_ms = 20000;
-    draft.promises = draft.settles = true;
+    draft.is_mild = draft.settles = true;
     add(&draft, 0, "loss 1%");
     add(&draft, 2000, "crash 1 nodes");
     add(&draft, 4000, "duplicate 2%");

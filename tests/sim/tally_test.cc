@@ -131,8 +131,8 @@ TEST(SimTally, DeathOfPreviousGenerationIsNotFalseAfterClockRollback)
     ScenarioRun run("nodes 5\nstart formed\nrun 1s\n", 1);
     sim_world *w = &run.world;
     uint64_t now = sl_word_generation(w->nodes[1].word), ahead = now + 1000;
-    sim_lives_begin(&w->lives, 1, ahead, w->now_ns);
-    sim_lives_begin(&w->lives, 1, now, w->now_ns);
+    sim_lives_begin(&w->history, 1, ahead, w->now_ns);
+    sim_lives_begin(&w->history, 1, now, w->now_ns);
     sl_event event = {};
     event.type = SL_EVENT_MEMBER_DEAD;
     event.id = w->directory.entries[1].id;

@@ -203,7 +203,7 @@ ClusterNode::ClusterNode(Cluster &parent, int number_, const sl_config &config_,
     check_->cluster = sl_cluster_from_name(config.cluster_name);
     check_->view = sl_engine_view(engine);
     check_->credentials = keys == nullptr ? nullptr : &keys->credentials;
-    check_->takes_unsigned = config.unsigned_for_ns != 0;
+    check_->is_permissive = config.unsigned_for_ns != 0;
     check_->verify = sl_ed25519_verify;
     check_->authority = config.authority;
 }
@@ -254,7 +254,7 @@ void ClusterNode::receive(const ClusterPacket &packet)
     sl_frame_io io = {};
     io.bytes = bytes.data();
     io.length_bytes = (uint32_t)packet.bytes.size();
-    io.room_bytes = (uint32_t)bytes.size();
+    io.capacity_bytes = (uint32_t)bytes.size();
     io.from = packet.from;
     sl_input *input = (sl_input *)input_.data();
     uint64_t charged_before = counters_.charged_bytes, served_before = counters_.served_bytes;
@@ -265,7 +265,7 @@ void ClusterNode::receive(const ClusterPacket &packet)
         send_to(packet.from, io.bytes, io.length_bytes);
     if (verdict == SL_VERDICT_RELAY)
         send_to(io.to, io.bytes, io.length_bytes);
-    input->is_by_group = rx_group_key;
+    input->used_group_key = rx_group_key;
     if (io.to_engine)
         step(input);
 }

@@ -148,7 +148,7 @@ class FakeNode
             return self(c)->reload_status;
         };
         source_.fd = -1;
-        source_.wants_news = true;
+        source_.run_on_wakeup = true;
         source_.due_ns = UINT64_MAX;
         source_.context = this;
         source_.run = [](struct sl_source *source, short) { self(source->context)->deliver(); };
@@ -194,7 +194,7 @@ class FakeNode
     {
         struct sl_node_seed seed = {};
         snprintf(seed.text, sizeof(seed.text), "%s", text);
-        snprintf(seed.why, sizeof(seed.why), "%s", failure);
+        snprintf(seed.reason, sizeof(seed.reason), "%s", failure);
         seed.state = state;
         seed.addresses = addresses;
         seed_states.push_back(seed);
@@ -287,9 +287,9 @@ class FakeNode
     {
         struct sl_member_info originator = {};
         for (int i = 0; i < count; i++) {
-            if (node_.members(this, items[i].owner_id - 1, &originator, 1) == 1 &&
-                originator.id == items[i].owner_id)
-                strcpy(items[i].owner_name, originator.name);
+            if (node_.members(this, items[i].originator_id - 1, &originator, 1) == 1 &&
+                originator.id == items[i].originator_id)
+                strcpy(items[i].originator_name, originator.name);
         }
         return count;
     }

@@ -29,7 +29,7 @@ class FakeSoft
                                     const std::string &value)
     {
         struct sl_soft_item item = {};
-        item.owner_id = owner_id(originator);
+        item.originator_id = owner_id(originator);
         item.id = std::hash<std::string>()(originator + "/" + key) | 1;
         item.version = 1700000000123456;
         item.key_bytes = (uint8_t)key.size();
@@ -72,7 +72,7 @@ class FakeSoft
     {
         std::lock_guard<std::mutex> lock(mutex_);
         for (const auto &[id, item] : items_) {
-            if (item.owner_id == originator && strcmp(item.key, key) == 0) {
+            if (item.originator_id == originator && strcmp(item.key, key) == 0) {
                 *out = item;
                 return status;
             }
@@ -140,7 +140,7 @@ class FakeSoft
 
     static bool matches(const struct sl_soft_query &query, const struct sl_soft_item &item)
     {
-        return (query.owner_id == 0 || query.owner_id == item.owner_id) &&
+        return (query.originator_id == 0 || query.originator_id == item.originator_id) &&
                strncmp(item.key, query.prefix, query.prefix_bytes) == 0;
     }
 

@@ -8,7 +8,7 @@
 inline sl_host quiet_host()
 {
     sl_host host = {};
-    host.lend = [](void *, sl_buffer *buffer) {
+    host.alloc_buffer = [](void *, sl_buffer *buffer) {
         static thread_local uint8_t bytes[SL_FRAME_BYTES];
         *buffer = {bytes, sizeof(bytes), nullptr, 0};
         return true;

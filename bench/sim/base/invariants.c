@@ -186,7 +186,7 @@ static bool check_version_was_written(struct sim_invariants *v, const struct sim
         return true;
     return record_violation(v, SIM_RULE_STATE_WRITTEN, h->at_ns,
                             "n%u holds word %016" PRIx64 " of a key of n%u, which never wrote it",
-                            h->viewer + 1, h->word, h->owner + 1);
+                            h->viewer + 1, h->word, h->originator + 1);
 }
 
 static bool check_item_not_resurrected(struct sim_invariants *v, const struct sim_holding *h)
@@ -196,7 +196,7 @@ static bool check_item_not_resurrected(struct sim_invariants *v, const struct si
     return record_violation(v, SIM_RULE_STATE_RETURNS, h->at_ns,
                             "n%u takes word %016" PRIx64 " of a key of n%u"
                             ", and all could have known of its end for %" PRIu64 " ms",
-                            h->viewer + 1, h->word, h->owner + 1, h->gone_ns / 1000000);
+                            h->viewer + 1, h->word, h->originator + 1, h->gone_ns / 1000000);
 }
 
 bool sim_check_holding(struct sim_invariants *v, const struct sim_holding *h)
@@ -207,7 +207,7 @@ bool sim_check_holding(struct sim_invariants *v, const struct sim_holding *h)
         return good;
     return record_violation(v, SIM_RULE_STATE_FALLS, h->at_ns,
                             "n%u's word of a key of n%u fell from %016" PRIx64 " to %016" PRIx64,
-                            h->viewer + 1, h->owner + 1, h->before, h->word);
+                            h->viewer + 1, h->originator + 1, h->before, h->word);
 }
 
 bool sim_check_reported(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer,

@@ -77,7 +77,7 @@ struct sim_change {
 /* A change in the version that a viewer stores for a kv item. */
 struct sim_holding {
     uint64_t at_ns;
-    uint32_t viewer, owner;
+    uint32_t viewer, originator;
     uint64_t word, before; /* `before` is 0 if the viewer did not have the item */
     bool is_written;       /* the originator wrote this version, in any generation */
     /*

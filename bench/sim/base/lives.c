@@ -20,7 +20,7 @@ void sim_lives_destroy(struct sim_lives *l)
 {
     free(l->all);
     free(l->latest);
-    free(l->silences);
+    free(l->blackouts);
     memset(l, 0, sizeof(*l));
 }
 
@@ -66,19 +66,19 @@ bool sim_lives_are_two(const struct sim_lives *l, uint32_t node, uint64_t genera
 
 void sim_silence_begin(struct sim_lives *l, const struct sim_silence *blackout)
 {
-    l->silences =
-        sim_grow(l->silences, l->silence_count, &l->silence_capacity, sizeof(*l->silences));
-    uint32_t at = l->silence_count++;
-    for (; at > 0 && l->silences[at - 1].from_ns > blackout->from_ns; at--)
-        l->silences[at] = l->silences[at - 1];
-    l->silences[at] = *blackout;
+    l->blackouts =
+        sim_grow(l->blackouts, l->blackout_count, &l->blackout_capacity, sizeof(*l->blackouts));
+    uint32_t at = l->blackout_count++;
+    for (; at > 0 && l->blackouts[at - 1].from_ns > blackout->from_ns; at--)
+        l->blackouts[at] = l->blackouts[at - 1];
+    l->blackouts[at] = *blackout;
 }
 
 void sim_silence_end(struct sim_lives *l, enum sim_silence_kind kind, uint32_t a, uint32_t b,
                      uint64_t at_ns)
 {
-    for (uint32_t i = 0; i < l->silence_count; i++) {
-        struct sim_silence *s = &l->silences[i];
+    for (uint32_t i = 0; i < l->blackout_count; i++) {
+        struct sim_silence *s = &l->blackouts[i];
         if (s->kind == kind && s->a == a && s->b == b && s->until_ns > at_ns)
             s->until_ns = at_ns;
     }
@@ -94,8 +94,8 @@ uint64_t sim_lives_heard_ns(const struct sim_lives *l, uint32_t zone, uint64_t f
                             uint64_t until_ns)
 {
     uint64_t at_ns = from_ns, connected_ns = 0;
-    for (uint32_t i = 0; i < l->silence_count; i++) {
-        const struct sim_silence *s = &l->silences[i];
+    for (uint32_t i = 0; i < l->blackout_count; i++) {
+        const struct sim_silence *s = &l->blackouts[i];
         if (!affects_zone(s, zone) || s->from_ns >= until_ns || s->until_ns <= at_ns)
             continue;
         connected_ns += s->from_ns > at_ns ? s->from_ns - at_ns : 0;

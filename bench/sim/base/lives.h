@@ -38,8 +38,8 @@ struct sim_silence {
 struct sim_lives {
     struct sim_life *all;
     uint32_t *latest;             /* each node's newest index in `all`, or SIM_LIFE_NONE */
-    struct sim_silence *silences; /* sorted by start time */
-    uint32_t count, capacity, silence_count, silence_capacity, node_count;
+    struct sim_silence *blackouts; /* sorted by start time */
+    uint32_t count, capacity, blackout_count, blackout_capacity, node_count;
     uint32_t ended; /* number of generations that have ended */
 };
 

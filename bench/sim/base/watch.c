@@ -10,7 +10,7 @@
 uint32_t sim_watch_news(struct sim_watch *w, enum sim_news_kind kind,
                         const struct sim_news *incident)
 {
-    struct sim_news_list *list = &w->news[kind];
+    struct sim_news_list *list = &w->incidents[kind];
     list->all = sim_grow(list->all, list->count, &list->capacity, sizeof(*list->all));
     list->all[list->count] = *incident;
     return list->count++;
@@ -25,14 +25,14 @@ uint32_t sim_watch_start(struct sim_watch *w, uint64_t at_ns, uint32_t node)
 
 void sim_watch_sight(struct sim_news *n, uint64_t at_ns, uint32_t viewer)
 {
-    n->sights = sim_grow(n->sights, n->count, &n->capacity, sizeof(*n->sights));
-    n->sights[n->count++] = (struct sim_sight){at_ns, viewer};
+    n->observations = sim_grow(n->observations, n->count, &n->capacity, sizeof(*n->observations));
+    n->observations[n->count++] = (struct sim_sight){at_ns, viewer};
 }
 
 void sim_watch_blind(struct sim_news *n, uint32_t viewer)
 {
-    n->blind = sim_grow(n->blind, n->blind_count, &n->blind_capacity, sizeof(*n->blind));
-    n->blind[n->blind_count++] = viewer;
+    n->excluded = sim_grow(n->excluded, n->excluded_count, &n->excluded_capacity, sizeof(*n->excluded));
+    n->excluded[n->excluded_count++] = viewer;
 }
 
 void sim_watch_sample(struct sim_samples *s, uint64_t at_ns, uint32_t right, uint32_t total)
@@ -44,11 +44,11 @@ void sim_watch_sample(struct sim_samples *s, uint64_t at_ns, uint32_t right, uin
 void sim_watch_destroy(struct sim_watch *w)
 {
     for (int kind = 0; kind < SIM_NEWS_KINDS; kind++) {
-        for (uint32_t i = 0; i < w->news[kind].count; i++) {
-            free(w->news[kind].all[i].sights);
-            free(w->news[kind].all[i].blind);
+        for (uint32_t i = 0; i < w->incidents[kind].count; i++) {
+            free(w->incidents[kind].all[i].observations);
+            free(w->incidents[kind].all[i].excluded);
         }
-        free(w->news[kind].all);
+        free(w->incidents[kind].all);
     }
     free(w->starts);
     free(w->views.all);
@@ -66,15 +66,15 @@ uint64_t sim_news_latency(const struct sim_news *n, uint8_t *counts, uint32_t to
     if (wanted == 0)
         wanted = 1;
     for (; i < n->count && latency_ns == SIM_NEVER; i++) {
-        uint8_t *state = &counts[n->sights[i].viewer];
+        uint8_t *state = &counts[n->observations[i].viewer];
         if (*state != 1)
             continue;
         *state = 2; /* mark the viewer so that a repeated observation is not counted */
         if (++seen == wanted)
-            latency_ns = n->sights[i].at_ns - n->at_ns;
+            latency_ns = n->observations[i].at_ns - n->at_ns;
     }
     while (i-- > 0) {
-        uint8_t *state = &counts[n->sights[i].viewer];
+        uint8_t *state = &counts[n->observations[i].viewer];
         if (*state == 2)
             *state = 1;
     }
@@ -93,7 +93,7 @@ uint64_t sim_watch_equal(const struct sim_watch *w, const struct sim_samples *sa
     uint64_t took_ns = SIM_NEVER;
     for (uint32_t i = 0; i < samples->count; i++) {
         const struct sim_sample *s = &samples->all[i];
-        bool enough = (uint64_t)s->right * SIM_MILLION >= (uint64_t)s->total * millionths;
+        bool enough = (uint64_t)s->converged * SIM_MILLION >= (uint64_t)s->total * millionths;
         if (s->at_ns < w->last_action_ns)
             continue;
         if (enough && took_ns == SIM_NEVER)

@@ -34,14 +34,14 @@ struct sim_news {
     uint32_t node; /* affected node, or zone index if of_zone is set */
     bool of_zone;
     uint32_t earlier;         /* index of the node's previous incident, or SIM_NEWS_NONE */
-    struct sim_sight *sights; /* sorted by time */
+    struct sim_sight *observations; /* sorted by time */
     uint32_t count, capacity;
     /*
      * Viewers left out of the statistics, because they did not consider the crashed node alive or
      * already knew of the removal.
      */
-    uint32_t *blind;
-    uint32_t blind_count, blind_capacity;
+    uint32_t *excluded;
+    uint32_t excluded_count, excluded_capacity;
 };
 
 struct sim_start {
@@ -51,7 +51,7 @@ struct sim_start {
 
 struct sim_sample {
     uint64_t at_ns;
-    uint32_t right, total; /* converged viewers and all viewers */
+    uint32_t converged, total; /* converged viewers and all viewers */
 };
 
 struct sim_samples {
@@ -65,7 +65,7 @@ struct sim_news_list {
 };
 
 struct sim_watch {
-    struct sim_news_list news[SIM_NEWS_KINDS];
+    struct sim_news_list incidents[SIM_NEWS_KINDS];
     struct sim_start *starts;
     uint32_t start_count, start_capacity;
     struct sim_samples views;    /* nodes whose view matches the running nodes */

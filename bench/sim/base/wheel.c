@@ -91,12 +91,12 @@ struct sim_link *sim_wheel_take(struct sim_wheel *wheel)
 {
     struct sim_chunks *list = &wheel->slots[wheel->tick % SIM_WHEEL_SLOTS];
     while (list->first != NULL) {
-        if (wheel->taken == list->first->count) {
+        if (wheel->consumed == list->first->count) {
             free_first_chunk(wheel, list);
-            wheel->taken = 0;
+            wheel->consumed = 0;
             continue;
         }
-        struct sim_link *link = list->first->due[wheel->taken++].link;
+        struct sim_link *link = list->first->due[wheel->consumed++].link;
         if (link->tick == wheel->tick) { /* else it was moved or canceled */
             link->tick = 0;
             return link;

@@ -45,7 +45,7 @@ struct sim_wheel {
     struct sim_chunk *unused;
     void **slabs;
     uint32_t slab_count;
-    uint32_t taken; /* entries consumed from the current tick's first chunk */
+    uint32_t consumed; /* entries consumed from the current tick's first chunk */
     uint64_t tick;  /* current time */
 };
 

@@ -51,15 +51,15 @@ static void replay_record(struct sim_forgery *l, uint32_t topic)
     *changed = (uint8_t)sim_forgery_number(l, *changed + 1u, UINT8_MAX);
     if (topic != 1 && sl_record_is_signed(out) && r->length_bytes > SL_SIGNATURE_BYTES + 20 &&
         sim_forgery_chance(l, 50))
-        sim_signer_sign(l->world, l->plot->node, out, r->length_bytes);
+        sim_signer_sign(l->world, l->attack->node, out, r->length_bytes);
 }
 
 static void add_records(struct sim_forgery *l)
 {
     static void (*const invent[])(struct sim_forgery * l) = {
         sim_forgery_of_member, sim_forgery_of_notes, sim_forgery_of_state};
-    uint32_t topic = (uint32_t)l->plot->topic - SIM_ABOUT_MEMBERS;
-    if (l->plot->topic > SIM_ABOUT_STATE)
+    uint32_t topic = (uint32_t)l->attack->topic - SIM_ABOUT_MEMBERS;
+    if (l->attack->topic > SIM_ABOUT_STATE)
         topic = sim_forgery_below(l, 3);
     for (uint32_t left = sim_forgery_below(l, RECORDS_MAX); left > 0; left--) {
         if (sim_forgery_chance(l, 25))
@@ -79,13 +79,13 @@ static void write_header(struct sim_forgery *l, uint8_t type, uint32_t probe)
         .type = type,
         .cluster_id = w->directory.cluster.id,
         .sender_id = w->directory.entries[l->sender].id,
-        .boot_salt = sl_engine_fast(w->nodes[l->plot->node].engine)->boot_salt,
+        .boot_salt = sl_engine_fast(w->nodes[l->attack->node].engine)->boot_salt,
         .probe = probe,
         .unsettled = (uint32_t)sim_forgery_number(l, 0, SL_UNSETTLED_MASK),
         .view_hash = sim_forgery_number(l, sl_view_summary(view)->view_hash, UINT64_MAX),
         .authority_revision = sim_forgery_number(l, 0, 1ull << 34),
     };
-    l->frame = w->lent;
+    l->frame = w->tx_buffer;
     sl_header_write(l->frame, &header);
     l->length_bytes = sl_frame_records_at(type);
 }
@@ -111,7 +111,7 @@ static void write_sync(struct sim_forgery *l, struct sl_sync_body body)
     body.last_id =
         sim_forgery_number(l, body.last_id, sim_forgery_chance(l, 50) ? body.first_id : UINT64_MAX);
     body.live_count = (uint32_t)sim_forgery_number(l, body.live_count, UINT32_MAX);
-    body.most_bytes = (uint16_t)sim_forgery_number(l, body.most_bytes, UINT16_MAX);
+    body.max_reply_bytes = (uint16_t)sim_forgery_number(l, body.max_reply_bytes, UINT16_MAX);
     body.kind = is_of_state ? body.kind : 0;
     sl_sync_body_write(l->frame, &body);
 }
@@ -169,7 +169,7 @@ static struct sim_envelope draw_envelope(struct sim_forgery *l)
         .lane = 1,
         .counter = (SIM_WALL_S << SL_KEY_FRAMES_BITS) + ++l->world->adversaries.counter,
     };
-    if (l->plot->topic != SIM_ABOUT_COUNTERS)
+    if (l->attack->topic != SIM_ABOUT_COUNTERS)
         return e;
     e.boot_salt = sim_forgery_number(l, real_seal->boot_salt, UINT64_MAX);
     e.lane = sim_forgery_is_wild(l) ? (uint8_t)sim_forgery_below(l, 256) : 0;
@@ -180,12 +180,12 @@ static struct sim_envelope draw_envelope(struct sim_forgery *l)
 static void send_forgery(struct sim_forgery *l)
 {
     struct sim_world *w = l->world;
-    struct sim_node *adversary = &w->nodes[l->plot->node];
+    struct sim_node *adversary = &w->nodes[l->attack->node];
     const struct sl_endpoint to = sim_forgery_has_planes(l, l->to) && sim_forgery_chance(l, 50)
                                       ? sim_second_endpoint_of(l->to, w->nodes[l->to].moves)
                                       : sim_world_endpoint(w, l->to);
     const uint64_t to_id = w->directory.entries[l->to].id;
-    if (l->sender == adversary->number && l->plot->topic != SIM_ABOUT_COUNTERS) {
+    if (l->sender == adversary->number && l->attack->topic != SIM_ABOUT_COUNTERS) {
         sl_lane_seal(adversary->lane, l->frame, l->length_bytes,
                      sim_forgery_chance(l, 70) ? to_id : 0);
     } else {
@@ -208,11 +208,11 @@ static bool is_valid_target(const struct sim_world *w, const struct sim_plot *p,
 
 static void send_unsolicited(struct sim_world *w, const struct sim_plot *p)
 {
-    struct sim_forgery l = {.world = w, .plot = p};
+    struct sim_forgery l = {.world = w, .attack = p};
     l.to = sim_forgery_chance(&l, 20) ? p->victim : sim_forgery_below(&l, w->scenario->node_count);
     if (!is_valid_target(w, p, l.to))
         return;
-    l.sender = sim_forgery_chance(&l, p->disguised_percent) ? sim_forgery_member(&l) : p->node;
+    l.sender = sim_forgery_chance(&l, p->spoof_percent) ? sim_forgery_member(&l) : p->node;
     const uint32_t type = 1 + sim_forgery_among(&l, p->frame_types, SL_FRAME_STATE);
     write_header(&l, (uint8_t)type,
                  (uint32_t)sim_forgery_number(&l, sim_forgery_below(&l, 1u << 30), UINT32_MAX));
@@ -231,7 +231,7 @@ static void send_unsolicited(struct sim_world *w, const struct sim_plot *p)
 static void send_forged_reply(struct sim_world *w, const struct sim_plot *p,
                               const struct sim_tapped *t, bool is_open)
 {
-    struct sim_forgery l = {.world = w, .plot = p, .sender = t->to, .to = t->from};
+    struct sim_forgery l = {.world = w, .attack = p, .sender = t->to, .to = t->from};
     const uint8_t request_type = t->bytes[SL_HEADER_TYPE_AT];
     const uint32_t probe = sl_be32_load(t->bytes + SL_HEADER_PROBE_AT);
     if (request_type == SL_FRAME_PING || request_type == SL_FRAME_PING_REQ) {
@@ -262,7 +262,7 @@ static bool should_forge_reply(const struct sim_world *w, struct sim_plot *p,
     const bool is_request = type == SL_FRAME_PING || type == SL_FRAME_PING_REQ ||
                             type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_STATE_REQUEST;
     if (p->topic != SIM_ABOUT_ANSWERS || !is_request || t->to >= w->scenario->node_count ||
-        !is_valid_target(w, p, t->from) || (p->disguised_percent == 0 && t->to != p->node))
+        !is_valid_target(w, p, t->from) || (p->spoof_percent == 0 && t->to != p->node))
         return false;
     if (type == SL_FRAME_PING_REQ || !is_valid_target(w, p, t->to))
         return true;
@@ -277,11 +277,11 @@ static void read_tap(struct sim_world *w, struct sim_plot *first)
     struct sim_adversaries *all = &w->adversaries;
     for (uint32_t i = 0; i < all->tap.count; i++) {
         struct sim_tapped *t = &all->tap.frames[i];
-        struct sim_forgery l = {.world = w, .plot = first};
+        struct sim_forgery l = {.world = w, .attack = first};
         const bool is_open = sim_sealing_read(&w->nodes[first->node], t->bytes, t->length_bytes);
         if (is_open)
             capture_records(&l, t);
-        for (struct sim_plot *p = first; p < all->plots + all->count; p++) {
+        for (struct sim_plot *p = first; p < all->attacks + all->count; p++) {
             if (p->node == first->node && should_forge_reply(w, p, t))
                 send_forged_reply(w, p, t, is_open);
         }
@@ -295,16 +295,16 @@ void sim_adversaries_begin(struct sim_world *w, uint32_t node, const struct sim_
     struct sl_prng *prng = &w->forgeries.prng;
     if (all->count == SIM_PLOTS_MAX)
         return;
-    struct sim_plot *p = &all->plots[all->count++];
+    struct sim_plot *p = &all->attacks[all->count++];
     *p = (struct sim_plot){.node = node, .topic = a->forgery_mode, .every_ns = a->interval_ns};
     p->next_ns = all->next_ns = w->now_ns;
     p->until_ns = w->now_ns + a->duration_ns;
     p->victim = sl_prng_below(prng, w->scenario->node_count);
     p->frame_types = (uint32_t)sl_prng_next(prng);
     p->record_kinds = (uint32_t)sl_prng_next(prng);
-    p->wild_percent = wild[sl_prng_below(prng, 4)];
-    p->disguised_percent = disguised[sl_prng_below(prng, 4)];
-    w->nodes[node].has_lied = w->nodes[node].is_adversary = true;
+    p->fuzz_percent = wild[sl_prng_below(prng, 4)];
+    p->spoof_percent = disguised[sl_prng_below(prng, 4)];
+    w->nodes[node].has_forged = w->nodes[node].is_adversary = true;
     all->tap.is_on = true;
 }
 
@@ -312,16 +312,16 @@ void sim_adversaries_run(struct sim_world *w)
 {
     struct sim_adversaries *all = &w->adversaries;
     for (uint32_t i = all->count; i-- > 0;) {
-        const struct sim_plot *p = &all->plots[i];
+        const struct sim_plot *p = &all->attacks[i];
         if (w->now_ns >= p->until_ns || w->nodes[p->node].state == SIM_NODE_DOWN)
-            all->plots[i] = all->plots[--all->count];
+            all->attacks[i] = all->attacks[--all->count];
     }
     all->tap.is_on = all->count > 0;
     if (all->tap.is_on)
-        read_tap(w, &all->plots[0]);
+        read_tap(w, &all->attacks[0]);
     all->tap.count = 0;
     all->next_ns = SIM_NEVER;
-    for (struct sim_plot *p = all->plots; p < all->plots + all->count; p++) {
+    for (struct sim_plot *p = all->attacks; p < all->attacks + all->count; p++) {
         if (p->topic == SIM_ABOUT_ANSWERS)
             continue;
         for (; p->next_ns <= w->now_ns; p->next_ns += p->every_ns)

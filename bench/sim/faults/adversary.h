@@ -32,8 +32,8 @@ struct sim_plot {
     enum sim_forgery_mode topic;
     uint64_t every_ns, next_ns, until_ns;
     uint32_t frame_types, record_kinds; /* bitmasks of the types to send */
-    uint32_t wild_percent;      /* probability that a field gets a boundary or random value */
-    uint32_t disguised_percent; /* probability that a frame has a spoofed sender */
+    uint32_t fuzz_percent;      /* probability that a field gets a boundary or random value */
+    uint32_t spoof_percent; /* probability that a frame has a spoofed sender */
 };
 
 struct sim_recorded {
@@ -42,7 +42,7 @@ struct sim_recorded {
 };
 
 struct sim_adversaries {
-    struct sim_plot plots[SIM_PLOTS_MAX];
+    struct sim_plot attacks[SIM_PLOTS_MAX];
     uint32_t count;
     uint64_t next_ns; /* engine time of the next transmission, or SIM_NEVER */
     uint64_t counter; /* TX counter for frames with a spoofed sender */

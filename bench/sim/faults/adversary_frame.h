@@ -5,7 +5,7 @@
 
 struct sim_forgery {
     struct sim_world *world;
-    const struct sim_plot *plot;
+    const struct sim_plot *attack;
     uint32_t sender; /* sender to put in the header */
     uint32_t to;
     uint8_t *frame;

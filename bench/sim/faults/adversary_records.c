@@ -33,7 +33,7 @@ bool sim_forgery_chance(struct sim_forgery *l, uint32_t percent)
 
 bool sim_forgery_is_wild(struct sim_forgery *l)
 {
-    return sim_forgery_chance(l, l->plot->wild_percent);
+    return sim_forgery_chance(l, l->attack->fuzz_percent);
 }
 
 uint32_t sim_forgery_among(struct sim_forgery *l, uint32_t mask, uint32_t count)
@@ -77,7 +77,7 @@ static void fill_fuzz_bytes(struct sim_forgery *l, void *out, size_t bytes)
 uint32_t sim_forgery_member(struct sim_forgery *l)
 {
     const uint32_t random = sim_forgery_below(l, l->world->scenario->node_count);
-    const uint32_t choices[] = {l->plot->node, l->plot->victim, l->plot->victim, l->to, random};
+    const uint32_t choices[] = {l->attack->node, l->attack->victim, l->attack->victim, l->to, random};
     return choices[sim_forgery_below(l, SL_COUNT_OF(choices))];
 }
 
@@ -119,7 +119,7 @@ uint64_t sim_forgery_word(struct sim_forgery *l, uint32_t member, enum sl_status
 /* The adversary has uncertified keys for nodes that never ran. Otherwise it uses its own key. */
 static uint32_t signer_for(const struct sim_forgery *l, uint32_t author)
 {
-    return l->world->nodes[author].life == 0 ? author : l->plot->node;
+    return l->world->nodes[author].start_count == 0 ? author : l->attack->node;
 }
 
 static bool should_sign(struct sim_forgery *l)
@@ -171,8 +171,8 @@ static uint32_t write_signed_claim(struct sim_forgery *l, uint32_t member, uint6
     struct sl_credentials shown =
         w->signer.credentials[sim_forgery_chance(l, 70) ? signer : member];
     uint8_t tail[SL_TAIL_BYTES_MAX] = {0};
-    if (w->nodes[member].life == 0 || sim_forgery_is_wild(l))
-        shown.certificate = w->signer.credentials[l->plot->node].certificate;
+    if (w->nodes[member].start_count == 0 || sim_forgery_is_wild(l))
+        shown.certificate = w->signer.credentials[l->attack->node].certificate;
     identity->signed_last = (struct sl_signed){word, tail, sl_signing_write_tail(tail, &shown)};
     const uint32_t length = sl_record_write_signed(sim_forgery_end(l), sim_forgery_room(l),
                                                    w->directory.entries[member].id, identity);
@@ -189,7 +189,7 @@ static uint32_t write_claim(struct sim_forgery *l, enum sl_status status)
     struct sl_identity identity = sl_cold_identity(entry->cold);
     char text[3 + SL_FIELDS_BYTES_MAX];
     fuzz_identity(l, &identity, text);
-    if (sim_forgery_has_planes(l, l->plot->node) && sim_forgery_chance(l, 30))
+    if (sim_forgery_has_planes(l, l->attack->node) && sim_forgery_chance(l, 30))
         fuzz_second_address(l, &identity, text + 3);
     if (should_sign(l))
         return write_signed_claim(l, member, word, &identity);
@@ -223,7 +223,7 @@ void sim_forgery_of_member(struct sim_forgery *l)
         {write_claim, SL_ALIVE},     {write_claim, SL_LEFT},      {write_accusation, SL_SUSPECT},
         {write_accusation, SL_DEAD}, {write_accusation, SL_LEFT},
     };
-    const uint32_t i = sim_forgery_among(l, l->plot->record_kinds, SL_COUNT_OF(kinds));
+    const uint32_t i = sim_forgery_among(l, l->attack->record_kinds, SL_COUNT_OF(kinds));
     l->length_bytes += kinds[i].write(l, kinds[i].status);
 }
 
@@ -377,7 +377,7 @@ void sim_forgery_of_notes(struct sim_forgery *l)
         write_zone_report, write_digest,  write_buckets, write_summary,
         write_haves,       write_samples, write_filler,
     };
-    const uint32_t i = sim_forgery_among(l, l->plot->record_kinds, SL_COUNT_OF(kinds));
+    const uint32_t i = sim_forgery_among(l, l->attack->record_kinds, SL_COUNT_OF(kinds));
     const uint32_t length = kinds[i](l);
     l->length_bytes += length;
 }
@@ -422,10 +422,10 @@ static void init_item(struct sim_forgery *l, struct item *item)
 {
     const uint64_t now_us = SIM_WALL_S * 1000000 + sim_world_ns(l->world) / 1000;
     const uint64_t version = sim_forgery_number(l, now_us + 1000000, now_us + SL_ITEM_AHEAD_US);
-    item->owner = sim_forgery_chance(l, 50) ? l->plot->node : sim_forgery_member(l);
+    item->owner = sim_forgery_chance(l, 50) ? l->attack->node : sim_forgery_member(l);
     item->record = (struct sl_state_record){
         .word = version << SL_ITEM_STATUS_BITS,
-        .owner_id = l->world->directory.entries[item->owner].id,
+        .originator_id = l->world->directory.entries[item->owner].id,
         .has_ttl = sim_forgery_chance(l, 30),
         .left_ms = (uint32_t)sim_forgery_number(l, sim_forgery_below(l, 60000), UINT32_MAX),
         .hops = (uint8_t)sim_forgery_number(l, 0, UINT8_MAX),
@@ -438,7 +438,7 @@ static void set_item_id(struct sim_forgery *l, struct item *item)
 {
     struct sl_state_record *r = &item->record;
     const uint64_t owner_id =
-        sim_forgery_is_wild(l) ? sim_forgery_id(l, sim_forgery_member(l)) : r->owner_id;
+        sim_forgery_is_wild(l) ? sim_forgery_id(l, sim_forgery_member(l)) : r->originator_id;
     r->id = sl_item_id(&l->world->directory.cluster, owner_id, r->text, r->key_bytes);
     if (sim_forgery_is_wild(l) && sim_forgery_chance(l, 30))
         r->id = owner_id;
@@ -453,7 +453,7 @@ static uint32_t write_item(struct sim_forgery *l, struct item *item, uint8_t typ
     const uint32_t length =
         sl_state_record_write(sim_forgery_end(l), sim_forgery_room(l), type, &item->record);
     if (length != 0 && item->record.tail != NULL)
-        sim_signer_sign(w, w->nodes[item->owner].life == 0 ? item->owner : l->plot->node,
+        sim_signer_sign(w, w->nodes[item->owner].start_count == 0 ? item->owner : l->attack->node,
                         sim_forgery_end(l), length);
     return length;
 }
@@ -504,7 +504,7 @@ static uint32_t write_manifest(struct sim_forgery *l)
     init_item(l, &item);
     struct sl_state_record *r = &item.record;
     const uint32_t bits = sim_forgery_below(l, 3), index = sim_forgery_below(l, 1u << bits);
-    r->id = sl_manifest_part_id(&l->world->directory.cluster, r->owner_id, index);
+    r->id = sl_manifest_part_id(&l->world->directory.cluster, r->originator_id, index);
     r->value_bytes = sl_manifest_part_begin((uint8_t *)item.text, bits, index);
     if (sim_forgery_is_wild(l))
         fill_fuzz_bytes(l, (uint8_t *)item.text, r->value_bytes);
@@ -540,14 +540,14 @@ static uint32_t write_policy(struct sim_forgery *l)
                                    sim_forgery_chance(l, 50) ? SL_POLICY_REVOKE : SL_POLICY_ALLOW};
     char name[SL_NAME_BYTES_MAX + 1];
     uint8_t key[SL_PUBLIC_KEY_BYTES] = {0};
-    sl_be64_store(key, l->plot->node + 1);
+    sl_be64_store(key, l->attack->node + 1);
     sl_policy_name_member(&policy, cluster, name,
                           sim_node_name(&w->nodes[sim_forgery_member(l)], name));
     policy.signer_id = sl_signer_id(sim_forgery_chance(l, 70) ? sim_authority_keys.first : key);
     const uint32_t length =
         sl_policy_write(sim_forgery_end(l), sim_forgery_room(l), cluster, &policy);
     if (length != 0)
-        sim_signer_sign(w, l->plot->node, sim_forgery_end(l), length);
+        sim_signer_sign(w, l->attack->node, sim_forgery_end(l), length);
     return length;
 }
 
@@ -570,6 +570,6 @@ void sim_forgery_of_state(struct sim_forgery *l)
     static uint32_t (*const kinds[])(struct sim_forgery * l) = {
         write_value, write_deletion, write_manifest, write_event, write_policy, write_transitive,
     };
-    const uint32_t i = sim_forgery_among(l, l->plot->record_kinds, SL_COUNT_OF(kinds));
+    const uint32_t i = sim_forgery_among(l, l->attack->record_kinds, SL_COUNT_OF(kinds));
     l->length_bytes += kinds[i](l);
 }

@@ -21,7 +21,7 @@ static uint32_t write_gossip_header(struct sim_world *w, uint64_t sender_id, uin
         .boot_salt = boot_salt,
         .unsettled = 1,
     };
-    sl_header_write(w->lent, &header);
+    sl_header_write(w->tx_buffer, &header);
     return sl_frame_records_at(SL_FRAME_GOSSIP);
 }
 
@@ -43,9 +43,9 @@ static uint32_t write_record(struct sim_world *w, struct sim_node *member,
     member->forged = sl_word_merge(member->forged, word);
     if (a->status == SL_ALIVE || a->status == SL_LEFT)
         return at + sim_signer_forge(w, a->from == SIM_FROM_STRANGER ? 0 : a->from, member->number,
-                                     word, w->lent + at, capacity);
+                                     word, w->tx_buffer + at, capacity);
     uint32_t signer = a->from == SIM_FROM_STRANGER ? SIM_NODE_NONE : a->from;
-    return at + sim_signer_accuse(w, signer, entry->id, word, sender_id, w->lent + at, capacity);
+    return at + sim_signer_accuse(w, signer, entry->id, word, sender_id, w->tx_buffer + at, capacity);
 }
 
 static void send_forged_record(struct sim_world *w, struct sim_node *member,
@@ -60,21 +60,21 @@ static void send_forged_record(struct sim_world *w, struct sim_node *member,
     uint32_t length = write_gossip_header(w, id, salt);
     length = write_record(w, member, a, id, length);
     if (from_stranger) {
-        sl_header_stamp(w->lent, 0, ++w->strange_frames);
-        sim_world_send_strange(w, to, w->lent, length);
+        sl_header_stamp(w->tx_buffer, 0, ++w->strange_frames);
+        sim_world_send_strange(w, to, w->tx_buffer, length);
         return;
     }
     struct sl_endpoint endpoint = sim_node_endpoint(&w->nodes[to]);
-    sl_lane_seal(sender->lane, w->lent, length, 0);
-    sender->has_lied = true;
-    sim_world_send_false(w, a->from, &endpoint, w->lent, length);
+    sl_lane_seal(sender->lane, w->tx_buffer, length, 0);
+    sender->has_forged = true;
+    sim_world_send_false(w, a->from, &endpoint, w->tx_buffer, length);
 }
 
 void sim_forge(struct sim_world *w, const struct sim_action *a)
 {
     if (a->from != SIM_FROM_STRANGER && w->nodes[a->from].state != SIM_NODE_UP)
         return;
-    uint8_t *members = sim_world_pick_set(w, &a->who, a->verb);
+    uint8_t *members = sim_world_pick_set(w, &a->selector, a->verb);
     uint8_t *receivers = sim_world_pick_set(w, &a->a, a->verb);
     for (uint32_t member = 0; member < w->scenario->node_count; member++) {
         for (uint32_t to = 0; to < w->scenario->node_count; to++) {
@@ -104,7 +104,7 @@ void sim_forgeries_begin(struct sim_world *w, uint32_t node, uint64_t until_ns,
     if (l->count == SIM_ADVERSARIES_MAX)
         return;
     l->adversaries[l->count++] = (struct sim_adversary){node, forgery_mode, until_ns};
-    w->nodes[node].has_lied = true;
+    w->nodes[node].has_forged = true;
     l->next_ns = w->now_ns;
 }
 
@@ -122,7 +122,7 @@ static uint32_t draw_accuser(struct sim_world *w, const struct sim_adversary *ad
         if (adversary->forgery_mode == SIM_INVENTING ? node->issued != 0
                                                      : node->state != SIM_NODE_UP)
             continue;
-        node->has_lied = true; /* because others see it as the accuser */
+        node->has_forged = true; /* because others see it as the accuser */
         return node->number;
     }
     return SIM_NODE_NONE;
@@ -170,13 +170,13 @@ static void send_forgery_round(struct sim_world *w, const struct sim_adversary *
         /* Spoofed accusers all target one victim, so that they confirm each other. */
         if (i == 0 || adversary->forgery_mode < SIM_INVENTING)
             victim = sl_prng_below(&w->forgeries.prng, w->scenario->node_count);
-        length += write_forgery(w, adversary, victim, w->lent + length, c->frame_bytes - length);
+        length += write_forgery(w, adversary, victim, w->tx_buffer + length, c->frame_bytes - length);
     }
-    sl_lane_seal(node->lane, w->lent, length, 0);
+    sl_lane_seal(node->lane, w->tx_buffer, length, 0);
     for (uint32_t i = 0; i < c->gossip_fanout; i++) {
         uint32_t selector = sl_prng_below(&w->forgeries.prng, w->scenario->node_count);
         struct sl_endpoint to = sim_node_endpoint(&w->nodes[selector]);
-        sim_world_send_false(w, adversary->node, &to, w->lent, length);
+        sim_world_send_false(w, adversary->node, &to, w->tx_buffer, length);
     }
 }
 

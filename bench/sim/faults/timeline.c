@@ -162,8 +162,8 @@ struct sim_rank {
 static void schedule_task(struct sim_node *node, enum sim_chore chore, uint64_t in_ns)
 {
     struct sim_world *w = node->world;
-    node->chore = chore;
-    sim_wheel_set(&w->wheel, &node->chore_link, sim_tick_at(w->now_ns + in_ns));
+    node->task = chore;
+    sim_wheel_set(&w->wheel, &node->task_timer, sim_tick_at(w->now_ns + in_ns));
 }
 
 /*
@@ -200,7 +200,7 @@ static void record_blackout(struct sim_node *node, uint64_t from_ns, uint64_t un
     if (until_ns - from_ns <= node->world->scenario->options.config.max_pause_ns)
         return;
     struct sim_silence blackout = {from_ns, until_ns, SIM_SILENCE_NODE, node->number, 0};
-    sim_silence_begin(&node->world->lives, &blackout);
+    sim_silence_begin(&node->world->history, &blackout);
 }
 
 /* The links of the chosen nodes stop one by one, and come back in random order. */
@@ -437,11 +437,11 @@ static void report_zones(struct sim_world *w, const struct sim_action *a, const 
 static void find_partitions(const struct sim_world *w,
                             bool partitions[SIM_ZONES_MAX][SIM_ZONES_MAX])
 {
-    const struct sim_places *p = &w->network.places;
+    const struct sim_places *p = &w->network.segments;
     for (uint32_t from = 0; from < p->count; from++) {
         for (uint32_t to = 0; to < p->count; to++) {
             const struct sim_way *path = sim_places_way(p, from, to);
-            if (!path->cut && path->loss < PARTITION_LOSS_PPM)
+            if (!path->is_partitioned && path->loss < PARTITION_LOSS_PPM)
                 continue;
             partitions[p->zones[from]][p->zones[to]] = true;
             partitions[p->zones[to]][p->zones[from]] = true;
@@ -457,11 +457,11 @@ static void record_partitions(struct sim_world *w)
     for (uint32_t a = 0; a < w->scenario->zone_count; a++) {
         for (uint32_t b = 0; b <= a; b++) {
             struct sim_silence blackout = {w->now_ns, SIM_ENDLESS, SIM_SILENCE_CUT, a, b};
-            if (partitions[a][b] && !w->is_cut[a][b])
-                sim_silence_begin(&w->lives, &blackout);
-            if (!partitions[a][b] && w->is_cut[a][b])
-                sim_silence_end(&w->lives, SIM_SILENCE_CUT, a, b, w->now_ns);
-            w->is_cut[a][b] = partitions[a][b];
+            if (partitions[a][b] && !w->is_partitioned[a][b])
+                sim_silence_begin(&w->history, &blackout);
+            if (!partitions[a][b] && w->is_partitioned[a][b])
+                sim_silence_end(&w->history, SIM_SILENCE_CUT, a, b, w->now_ns);
+            w->is_partitioned[a][b] = partitions[a][b];
         }
     }
 }
@@ -517,19 +517,19 @@ static void queue_staggered_action(struct sim_node *node, const struct sim_actio
 {
     struct sim_world *w = node->world;
     uint64_t at_ns = sim_world_ns(w) + a->duration_ns * rank.index / rank.count;
-    w->turns = sim_grow(w->turns, w->turn_count, &w->turn_capacity, sizeof(*w->turns));
-    uint32_t i = w->turn_count++;
-    for (; i > 0 && w->turns[i - 1].at_ns > at_ns; i--)
-        w->turns[i] = w->turns[i - 1];
-    w->turns[i] = (struct sim_turn){at_ns, node->number, a->verb};
+    w->staggered = sim_grow(w->staggered, w->staggered_count, &w->staggered_capacity, sizeof(*w->staggered));
+    uint32_t i = w->staggered_count++;
+    for (; i > 0 && w->staggered[i - 1].at_ns > at_ns; i--)
+        w->staggered[i] = w->staggered[i - 1];
+    w->staggered[i] = (struct sim_turn){at_ns, node->number, a->verb};
 }
 
 static void run_staggered_actions(struct sim_world *w)
 {
     uint32_t done = 0;
-    for (; done < w->turn_count && w->turns[done].at_ns <= sim_world_ns(w); done++) {
-        struct sim_node *node = &w->nodes[w->turns[done].node];
-        enum sim_verb verb = w->turns[done].verb;
+    for (; done < w->staggered_count && w->staggered[done].at_ns <= sim_world_ns(w); done++) {
+        struct sim_node *node = &w->nodes[w->staggered[done].node];
+        enum sim_verb verb = w->staggered[done].verb;
         if (!sim_node_fits(node, verb))
             continue;
         sim_watch_act(&w->watch, sim_world_ns(w));
@@ -538,8 +538,8 @@ static void run_staggered_actions(struct sim_world *w)
     }
     if (done == 0)
         return;
-    w->turn_count -= done;
-    memmove(w->turns, w->turns + done, w->turn_count * sizeof(*w->turns));
+    w->staggered_count -= done;
+    memmove(w->staggered, w->staggered + done, w->staggered_count * sizeof(*w->staggered));
 }
 
 static bool selects_whole_zone(const struct sim_world *w, const struct sim_pick *selector,
@@ -557,14 +557,14 @@ static void record_zone_crashes(struct sim_world *w, const struct sim_action *a)
 {
     bool at_once = a->verb == SIM_CRASH && a->duration_ns == 0;
     for (uint32_t zone = 0; at_once && zone < w->scenario->zone_count; zone++) {
-        if (selects_whole_zone(w, &a->who, zone))
+        if (selects_whole_zone(w, &a->selector, zone))
             record_zone_incident(w, SIM_NEWS_UNREACHABLE, zone);
     }
 }
 
 static void remove_all(struct sim_world *w, const struct sim_action *a)
 {
-    uint8_t *chosen = sim_world_pick_set(w, &a->who, a->verb);
+    uint8_t *chosen = sim_world_pick_set(w, &a->selector, a->verb);
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (chosen[i] != 0 && w->nodes[a->from].state == SIM_NODE_UP)
             node_remove(&w->nodes[a->from], i);
@@ -610,7 +610,7 @@ static void run_action(struct sim_world *w, const struct sim_action *a)
     }
     if (a->verb == SIM_PICK) {
         free(w->named[a->number]);
-        w->named[a->number] = sim_world_pick_set(w, &a->who, a->verb);
+        w->named[a->number] = sim_world_pick_set(w, &a->selector, a->verb);
         return;
     }
     if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_FORGERY ||
@@ -618,7 +618,7 @@ static void run_action(struct sim_world *w, const struct sim_action *a)
         sim_watch_act(&w->watch, sim_world_ns(w) + a->duration_ns);
     record_zone_crashes(w, a);
     uint32_t *chosen = sim_allocated(malloc(w->scenario->node_count * sizeof(*chosen)));
-    uint32_t count = sim_world_pick(w, &a->who, a->verb, chosen);
+    uint32_t count = sim_world_pick(w, &a->selector, a->verb, chosen);
     bool is_staggered = a->duration_ns != 0 && (a->verb == SIM_CRASH || a->verb == SIM_LEAVE);
     for (uint32_t i = 0; i < count; i++) {
         struct sim_rank rank = {i, count};
@@ -654,6 +654,6 @@ void sim_timeline_run(struct sim_world *w)
             w->next_action_ns = *due_ns;
     }
     run_staggered_actions(w);
-    if (w->turn_count > 0 && w->turns[0].at_ns < w->next_action_ns)
-        w->next_action_ns = w->turns[0].at_ns;
+    if (w->staggered_count > 0 && w->staggered[0].at_ns < w->next_action_ns)
+        w->next_action_ns = w->staggered[0].at_ns;
 }

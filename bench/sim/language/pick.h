@@ -27,7 +27,7 @@ struct sim_range {
 
 struct sim_pick {
     enum sim_pick_kind kind;
-    bool but;        /* invert the selection; valid for the last four kinds */
+    bool is_inverted;        /* invert the selection; valid for the last four kinds */
     uint32_t number; /* COUNT: nodes; SHARE: millionths; NAMED: the name's index */
     uint32_t count;  /* number of entries in `ranges` */
     /* the complement of a list needs one extra range */

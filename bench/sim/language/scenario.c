@@ -263,8 +263,8 @@ static bool parse_line(struct sim_words *w, struct sim_scenario *s, const char *
                        uint32_t *lines)
 {
     sim_words_cut(w, line, length);
-    if (w->refused || w->count == 0)
-        return !w->refused;
+    if (w->has_error || w->count == 0)
+        return !w->has_error;
     for (size_t i = 0; i < STATEMENTS; i++) {
         if (sim_accept(w, statements[i].word))
             return parse_statement(w, s, i, lines);
@@ -297,7 +297,7 @@ static bool starts_any_node(const struct sim_scenario *s)
     bool starts = s->is_formed;
     for (uint32_t i = 0; i < s->action_count; i++) {
         const struct sim_action *a = &s->actions[i];
-        starts |= a->verb == SIM_JOIN || (a->verb == SIM_RESTART && a->who.kind <= SIM_PICK_RANGES);
+        starts |= a->verb == SIM_JOIN || (a->verb == SIM_RESTART && a->selector.kind <= SIM_PICK_RANGES);
     }
     return starts;
 }
@@ -361,7 +361,7 @@ static bool validate_scenario(struct sim_words *w, struct sim_scenario *s)
 int sim_scenario_parse(struct sim_scenario *s, const char *path, const char *text, char *errbuf,
                        size_t errbuf_size)
 {
-    struct sim_words w = {.path = path, .why = errbuf, .why_bytes = errbuf_size};
+    struct sim_words w = {.path = path, .errbuf = errbuf, .errbuf_size = errbuf_size};
     uint32_t lines[STATEMENTS] = {0};
     set_defaults(s, path);
     for (;;) {

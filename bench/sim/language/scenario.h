@@ -118,7 +118,7 @@ enum sim_forgery_mode {
 struct sim_action {
     uint64_t at_ns, every_ns, until_ns; /* every_ns is 0 for a one-time action */
     enum sim_verb verb;
-    struct sim_pick who;
+    struct sim_pick selector;
     /* The two sides of a network action. For `forge`, `a` selects the receivers. */
     struct sim_pick a, b;
     /*
@@ -175,8 +175,8 @@ enum sim_compare { SIM_LESS_EQUAL, SIM_LESS, SIM_EQUAL, SIM_GREATER_EQUAL };
 
 struct sim_expect {
     enum sim_expect_kind kind;
-    struct sim_pick who; /* selected members, or the zone index for zone expectations */
-    struct sim_pick by;  /* selected viewers */
+    struct sim_pick selector; /* selected members, or the zone index for zone expectations */
+    struct sim_pick viewers;  /* selected viewers */
     bool has_moment;     /* evaluate at at_ns instead of at the end */
     bool after_first;    /* measure from the first detection instead of the crash */
     uint64_t at_ns;
@@ -193,7 +193,7 @@ struct sim_expect {
 
 /* set KEY VALUE [for RANGE] */
 struct sim_setting {
-    struct sim_pick who; /* SIM_PICK_ALL or SIM_PICK_RANGES */
+    struct sim_pick selector; /* SIM_PICK_ALL or SIM_PICK_RANGES */
     uint32_t option;     /* see option_at() in settings.c */
     uint32_t line;
     char value[32];
@@ -207,24 +207,24 @@ struct sim_shared_name {
 
 /* A `fastprobe` statement, which configures fast neighbors on the selected nodes. */
 struct sim_fastprobe {
-    struct sim_pick who;
+    struct sim_pick selector;
     struct sl_fastprobe_config config;
     uint32_t line;
 };
 
 /* A `bfd` statement, which creates a session for each pair of nodes from two sets. */
 struct sim_bfd {
-    struct sim_pick who, whom;
+    struct sim_pick selector, peers;
     uint64_t interval_ns; /* TX interval, or 0 if the state comes from gossip */
     uint32_t multiplier;
 };
 
 /* The `voters` and `group` statements. Nodes are stored both by name and by index. */
 struct sim_owners {
-    uint64_t promise_ns;
+    uint64_t lease_duration_ns;
     uint32_t list_count, group_count;
     struct sl_owner_voters lists[SIM_LISTS_MAX];
-    uint32_t witnesses[SIM_LISTS_MAX][SL_OWNER_VOTERS_MAX];
+    uint32_t voters[SIM_LISTS_MAX][SL_OWNER_VOTERS_MAX];
     struct sl_owner_group groups[SL_OWNER_GROUPS_MAX];
     uint32_t candidates[SL_OWNER_GROUPS_MAX][SL_OWNER_CANDIDATES_MAX];
     bool is_changing[SL_OWNER_GROUPS_MAX]; /* its name and addresses vary between nodes */

@@ -111,13 +111,13 @@ static bool parse_sender(struct sim_words *w, const struct sim_scenario *s, stru
 
 static bool parse_remove(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "by") &&
+    return sim_take_who(w, s, &a->selector) && sim_take_keyword(w, "by") &&
            sim_take_node(w, s, "the node that issues the removal", &a->from);
 }
 
 static bool parse_forge(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    if (!parse_status(w, &a->status) || !sim_take_keyword(w, "of") || !sim_take_who(w, s, &a->who))
+    if (!parse_status(w, &a->status) || !sim_take_keyword(w, "of") || !sim_take_who(w, s, &a->selector))
         return false;
     if (sim_accept(w, "up") &&
         !sim_take_u32(w, "a number of incarnations", FORGED_UP_MAX, &a->number))
@@ -145,7 +145,7 @@ static bool parse_topic(struct sim_words *w, struct sim_scenario *s, struct sim_
 
 static bool parse_forgery(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    if (!sim_take_who(w, s, &a->who))
+    if (!sim_take_who(w, s, &a->selector))
         return false;
     if (sim_accept(w, "forging"))
         a->forgery_mode = SIM_FORGING;
@@ -207,7 +207,7 @@ static bool parse_state(struct sim_words *w, struct sim_scenario *s, struct sim_
 {
     a->number = VALUE_BYTES;
     a->times = 1;
-    if (!sim_take_who(w, s, &a->who) || !parse_key(w, a))
+    if (!sim_take_who(w, s, &a->selector) || !parse_key(w, a))
         return false;
     if (a->verb == SIM_SET && !parse_values(w, a))
         return false;
@@ -219,7 +219,7 @@ static bool parse_state(struct sim_words *w, struct sim_scenario *s, struct sim_
 
 static bool parse_event(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    const char *name = sim_take_who(w, s, &a->who) ? sim_take(w, "the event's name") : NULL;
+    const char *name = sim_take_who(w, s, &a->selector) ? sim_take(w, "the event's name") : NULL;
     if (name == NULL)
         return false;
     if (strlen(name) >= sizeof(a->text))
@@ -231,7 +231,7 @@ static bool parse_event(struct sim_words *w, struct sim_scenario *s, struct sim_
 
 static bool parse_aggregate_key(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    const char *key = sim_take_who(w, s, &a->who) ? sim_take(w, "a key") : NULL;
+    const char *key = sim_take_who(w, s, &a->selector) ? sim_take(w, "a key") : NULL;
     if (key == NULL)
         return false;
     if (strlen(key) > SL_AGGREGATE_KEY_BYTES_MAX)
@@ -272,7 +272,7 @@ static bool rewrites_same_keys(const struct sim_scenario *s, uint32_t action)
     for (uint32_t i = 0; i < action; i++) {
         const struct sim_action *b = &s->actions[i];
         if (b->verb == SIM_SET && strcmp(b->text, a->text) == 0 && b->keys == a->keys &&
-            sim_pick_is_all(&b->who, s->node_count))
+            sim_pick_is_all(&b->selector, s->node_count))
             return true;
     }
     return false;
@@ -289,7 +289,7 @@ uint32_t sim_state_keys(const struct sim_scenario *s)
         const struct sim_action *a = &s->actions[i];
         if (a->verb == SIM_ASK || a->verb == SIM_DRAIN || a->verb == SIM_FAIL_CHECK ||
             a->verb == SIM_MAINTAIN || (a->verb == SIM_SET && !rewrites_same_keys(s, i)))
-            keys += (uint64_t)count_originators(s, &a->who) * (a->keys == 0 ? 1 : a->keys);
+            keys += (uint64_t)count_originators(s, &a->selector) * (a->keys == 0 ? 1 : a->keys);
     }
     keys += keys == 0 ? 0 : s->node_count;
     keys += s->decides_policies ? RELAYS_KEYS : 0;
@@ -302,7 +302,7 @@ static bool parse_move(struct sim_words *w, struct sim_scenario *s, struct sim_a
 {
     a->number = SIM_SAME_ZONE;
     s->changes_identities = true;
-    if (!sim_take_who(w, s, &a->who))
+    if (!sim_take_who(w, s, &a->selector))
         return false;
     return !sim_accept(w, "to") || (sim_take_keyword(w, "zone") && sim_take_zone(w, s, &a->number));
 }
@@ -310,7 +310,7 @@ static bool parse_move(struct sim_words *w, struct sim_scenario *s, struct sim_a
 static bool parse_misadvertise(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     s->changes_identities = true;
-    return sim_take_who(w, s, &a->who);
+    return sim_take_who(w, s, &a->selector);
 }
 
 static bool parse_failover_action(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
@@ -318,7 +318,7 @@ static bool parse_failover_action(struct sim_words *w, struct sim_scenario *s, s
     a->from = SIM_FROM_STRANGER;
     if (s->owners.group_count == 0)
         return sim_refuse(w, "'%s', expected a line 'group' before", sim_verb_name(a->verb));
-    return sim_take_who(w, s, &a->who) &&
+    return sim_take_who(w, s, &a->selector) &&
            (a->verb != SIM_HAND || !sim_accept(w, "by") ||
             sim_take_node(w, s, "the node whose operator moves the groups", &a->from));
 }
@@ -333,13 +333,13 @@ static bool require_authority(struct sim_words *w, const struct sim_scenario *s)
 
 static bool parse_decision(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return require_authority(w, s) && sim_take_who(w, s, &a->who);
+    return require_authority(w, s) && sim_take_who(w, s, &a->selector);
 }
 
 /* Parses `WHO for TIME`. */
 static bool parse_outage(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return require_authority(w, s) && sim_take_who(w, s, &a->who) && sim_take_keyword(w, "for") &&
+    return require_authority(w, s) && sim_take_who(w, s, &a->selector) && sim_take_keyword(w, "for") &&
            sim_take_duration(w, &a->duration_ns);
 }
 
@@ -363,19 +363,19 @@ typedef bool (*parse_fn)(struct sim_words *w, struct sim_scenario *s, struct sim
 
 static bool parse_nodes(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->who);
+    return sim_take_who(w, s, &a->selector);
 }
 
 static bool parse_nodes_and_duration(struct sim_words *w, struct sim_scenario *s,
                                      struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "for") &&
+    return sim_take_who(w, s, &a->selector) && sim_take_keyword(w, "for") &&
            sim_take_duration(w, &a->duration_ns);
 }
 
 static bool parse_staggered(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->who) &&
+    return sim_take_who(w, s, &a->selector) &&
            (!sim_accept(w, "over") || sim_take_duration(w, &a->duration_ns));
 }
 
@@ -399,7 +399,7 @@ static bool parse_pick(struct sim_words *w, struct sim_scenario *s, struct sim_a
     }
     if (s->name_count == SIM_NAMES_MAX)
         return sim_refuse(w, "too many picks, expected at most %d", SIM_NAMES_MAX);
-    if (!sim_take_who(w, s, &a->who))
+    if (!sim_take_who(w, s, &a->selector))
         return false;
     a->number = s->name_count;
     struct sim_name *added = &s->names[s->name_count++];
@@ -411,7 +411,7 @@ static bool parse_pick(struct sim_words *w, struct sim_scenario *s, struct sim_a
 static bool parse_drift(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
     const char *expected = "'faster' or 'slower'";
-    if (!sim_take_who(w, s, &a->who) || !sim_take_keyword(w, "by") ||
+    if (!sim_take_who(w, s, &a->selector) || !sim_take_keyword(w, "by") ||
         !sim_take_share(w, &a->millionths))
         return false;
     if (a->millionths > DRIFT_MAX)
@@ -426,7 +426,7 @@ static bool parse_drift(struct sim_words *w, struct sim_scenario *s, struct sim_
 
 static bool parse_clock_step(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    if (!sim_take_who(w, s, &a->who))
+    if (!sim_take_who(w, s, &a->selector))
         return false;
     const char *expected = "'forward' or 'back'", *direction = sim_take(w, expected);
     if (direction == NULL)
@@ -439,7 +439,7 @@ static bool parse_clock_step(struct sim_words *w, struct sim_scenario *s, struct
 
 static bool parse_starve(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "to") &&
+    return sim_take_who(w, s, &a->selector) && sim_take_keyword(w, "to") &&
            sim_take_share(w, &a->millionths) &&
            (a->millionths != 0 || sim_refuse(w, "starved to 0%%, expected a share above it")) &&
            sim_take_keyword(w, "for") && sim_take_duration(w, &a->duration_ns);
@@ -447,7 +447,7 @@ static bool parse_starve(struct sim_words *w, struct sim_scenario *s, struct sim
 
 static bool parse_ring(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->who) && sim_take_keyword(w, "to") &&
+    return sim_take_who(w, s, &a->selector) && sim_take_keyword(w, "to") &&
            sim_take_u32(w, "a number of packets", SIM_RING_MAX, &a->number) &&
            sim_take_keyword(w, "packets");
 }
@@ -460,7 +460,7 @@ static bool require_sealed(struct sim_words *w, const struct sim_scenario *s, co
 
 static bool parse_rewind(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return require_sealed(w, s, "a counter") && sim_take_who(w, s, &a->who) &&
+    return require_sealed(w, s, "a counter") && sim_take_who(w, s, &a->selector) &&
            sim_take_keyword(w, "by") &&
            sim_take_u32(w, "a number of frames", UINT32_MAX, &a->number) &&
            sim_take_keyword(w, "frames");
@@ -478,7 +478,7 @@ static bool parse_key_change(struct sim_words *w, struct sim_scenario *s, struct
     for (uint32_t i = 0; i < SL_COUNT_OF(changes); i++) {
         a->change = (enum sim_key_change)i;
         if (strcmp(word, changes[i]) == 0)
-            return sim_take_who(w, s, &a->who);
+            return sim_take_who(w, s, &a->selector);
     }
     return sim_refuse(w, "'%s', expected %s", word, expected);
 }
@@ -634,7 +634,7 @@ static bool check_name_defined(struct sim_words *w, const struct sim_scenario *s
 static bool check_names_defined(struct sim_words *w, const struct sim_scenario *s,
                                 const struct sim_action *a)
 {
-    return check_name_defined(w, s, &a->who, a->at_ns) &&
+    return check_name_defined(w, s, &a->selector, a->at_ns) &&
            check_name_defined(w, s, &a->a, a->at_ns) && check_name_defined(w, s, &a->b, a->at_ns);
 }
 

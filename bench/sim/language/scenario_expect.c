@@ -46,8 +46,8 @@ static bool parse_percentile(struct sim_words *w, struct sim_expect *x)
 static bool parse_subjects(struct sim_words *w, const struct sim_scenario *s, const char *all,
                            struct sim_expect *x)
 {
-    x->who.kind = SIM_PICK_ALL;
-    return sim_accept(w, all) || sim_take_set(w, s, &x->who);
+    x->selector.kind = SIM_PICK_ALL;
+    return sim_accept(w, all) || sim_take_set(w, s, &x->selector);
 }
 
 static bool parse_dissemination(struct sim_words *w, const struct sim_scenario *s,
@@ -86,7 +86,7 @@ static bool parse_zone(struct sim_words *w, const struct sim_scenario *s, enum s
     uint32_t number;
     if (!sim_take_keyword(w, "zone") || !sim_take_zone(w, s, &number))
         return false;
-    x->who = sim_pick_range(number, number);
+    x->selector = sim_pick_range(number, number);
     return sim_take_keyword(w, "at") && sim_take_share(w, &x->millionths) && parse_percentile(w, x);
 }
 
@@ -103,7 +103,7 @@ static bool parse_dead(struct sim_words *w, const struct sim_scenario *s, struct
 static bool parse_joined(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)
 {
     x->kind = SIM_EXPECT_JOINED;
-    return sim_take_set(w, s, &x->who) && parse_percentile(w, x);
+    return sim_take_set(w, s, &x->selector) && parse_percentile(w, x);
 }
 
 /* Parse an optional "at TIME". Return false if it is absent or invalid. */
@@ -117,8 +117,8 @@ static bool parse_at_time(struct sim_words *w, struct sim_expect *x)
 static bool parse_members_and_viewers(struct sim_words *w, const struct sim_scenario *s,
                                       struct sim_expect *x)
 {
-    x->by.kind = SIM_PICK_ALL;
-    return sim_take_set(w, s, &x->who) && (!sim_accept(w, "by") || sim_take_set(w, s, &x->by));
+    x->viewers.kind = SIM_PICK_ALL;
+    return sim_take_set(w, s, &x->selector) && (!sim_accept(w, "by") || sim_take_set(w, s, &x->viewers));
 }
 
 static bool parse_revived(struct sim_words *w, const struct sim_scenario *s, struct sim_expect *x)

@@ -44,7 +44,7 @@ bool sim_parse_fastprobe(struct sim_words *w, struct sim_scenario *s)
                           SIM_FASTPROBE_MAX);
     struct sim_fastprobe *fastprobe = &s->fastprobe[s->fastprobe_count++];
     fastprobe->line = w->line;
-    return sim_take_range(w, s, &fastprobe->who) && parse_neighbors(w, s, &fastprobe->config) &&
+    return sim_take_range(w, s, &fastprobe->selector) && parse_neighbors(w, s, &fastprobe->config) &&
            sim_take_keyword(w, "every") && sim_take_duration(w, &fastprobe->config.interval_ns) &&
            parse_multiplier(w, UINT32_MAX, &fastprobe->config.multiplier);
 }
@@ -58,7 +58,7 @@ static uint32_t count_pairs(const struct sim_scenario *s, const struct sim_bfd *
 {
     uint32_t selector = 0, whom = 0, both = 0;
     for (uint32_t i = 0; i < s->node_count; i++) {
-        bool a = sim_pick_has(&bfd->who, i), b = sim_pick_has(&bfd->whom, i);
+        bool a = sim_pick_has(&bfd->selector, i), b = sim_pick_has(&bfd->peers, i);
         selector += a;
         whom += b;
         both += a && b;
@@ -83,7 +83,7 @@ bool sim_parse_bfd(struct sim_words *w, struct sim_scenario *s)
     if (s->bfd_count == SIM_BFD_MAX)
         return sim_refuse(w, "too many 'bfd' statements, expected at most %d", SIM_BFD_MAX);
     struct sim_bfd *bfd = &s->bfd[s->bfd_count++];
-    if (!sim_take_range(w, s, &bfd->who) || !sim_take_range(w, s, &bfd->whom))
+    if (!sim_take_range(w, s, &bfd->selector) || !sim_take_range(w, s, &bfd->peers))
         return false;
     uint32_t pairs = count_pairs(s, bfd);
     if (pairs == 0 || pairs > SIM_SESSIONS_MAX)
@@ -116,7 +116,7 @@ static uint32_t parse_node_list(struct sim_words *w, const struct sim_scenario *
 struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *s, uint32_t list)
 {
     const struct sim_owners *o = &s->owners;
-    return (struct sl_ownership_config){.lease_duration_ns = o->promise_ns,
+    return (struct sl_ownership_config){.lease_duration_ns = o->lease_duration_ns,
                                         .voters = o->lists[list],
                                         .groups = o->groups,
                                         .group_count = o->group_count};
@@ -136,13 +136,13 @@ bool sim_parse_voters(struct sim_words *w, struct sim_scenario *s)
     if (o->list_count == SIM_LISTS_MAX)
         return sim_refuse(w, "too many voter lists, expected at most %d", SIM_LISTS_MAX);
     struct sl_owner_voters *list = &o->lists[o->list_count];
-    uint32_t *nodes = o->witnesses[o->list_count];
+    uint32_t *nodes = o->voters[o->list_count];
     list->version = ++o->list_count;
     list->count = parse_node_list(w, s, SL_OWNER_VOTERS_MAX, nodes);
     for (uint32_t i = 0; i < list->count; i++)
         snprintf(list->names[i], sizeof(list->names[i]), "n%u", nodes[i] + 1);
     return list->count > 0 &&
-           (!sim_accept(w, "lease_duration") || sim_take_duration(w, &o->promise_ns)) &&
+           (!sim_accept(w, "lease_duration") || sim_take_duration(w, &o->lease_duration_ns)) &&
            check_failover_config(w, s);
 }
 

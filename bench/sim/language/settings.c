@@ -81,7 +81,7 @@ static void suggest_option(const char *key, char *out, size_t out_bytes)
 static bool reject_duplicate(struct sim_words *w, const struct sim_scenario *s, const char *key)
 {
     for (uint32_t i = 0; i < s->setting_count; i++) {
-        if (s->settings[i].who.kind == SIM_PICK_ALL &&
+        if (s->settings[i].selector.kind == SIM_PICK_ALL &&
             strcmp(option_at(s->settings[i].option)->key, key) == 0)
             return !sim_refuse(w, "%s a second time (first in line %u), expected it once", key,
                                s->settings[i].line);
@@ -146,7 +146,7 @@ bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
     struct sim_setting *setting = &s->settings[s->setting_count++];
     setting->option = (uint32_t)index;
     setting->line = w->line;
-    setting->who = selector;
+    setting->selector = selector;
     snprintf(setting->value, sizeof(setting->value), "%s", value);
     return true;
 }
@@ -170,7 +170,7 @@ static void apply_settings(const struct sim_scenario *s, uint32_t node, uint32_t
     char errbuf[SL_OPTIONS_WHY];
     for (uint32_t i = 0; i < s->setting_count; i++) {
         const struct sim_setting *setting = &s->settings[i];
-        bool applies = setting->who.kind == SIM_PICK_ALL || sim_pick_has(&setting->who, node);
+        bool applies = setting->selector.kind == SIM_PICK_ALL || sim_pick_has(&setting->selector, node);
         if (i != skipped && applies && is_base_setting(setting) == is_base)
             sl_option_parse(option_at(setting->option), setting->value, options, errbuf,
                             sizeof(errbuf));
@@ -234,7 +234,7 @@ const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenar
                                                          uint32_t node)
 {
     for (uint32_t i = 0; i < s->fastprobe_count; i++) {
-        if (sim_pick_has(&s->fastprobe[i].who, node))
+        if (sim_pick_has(&s->fastprobe[i].selector, node))
             return &s->fastprobe[i].config;
     }
     return NULL;
@@ -244,7 +244,7 @@ void sim_settings_of_node(const struct sim_scenario *s, uint32_t node, struct sl
 {
     bool own = false;
     for (uint32_t i = 0; i < s->setting_count; i++)
-        own |= s->settings[i].who.kind != SIM_PICK_ALL && sim_pick_has(&s->settings[i].who, node);
+        own |= s->settings[i].selector.kind != SIM_PICK_ALL && sim_pick_has(&s->settings[i].selector, node);
     *config = s->options.config;
     if (own) {
         struct sl_options options = s->options;
@@ -310,8 +310,8 @@ bool sim_settings_finish(struct sim_words *w, struct sim_scenario *s)
         return false;
     for (uint32_t i = 0; i < s->setting_count; i++) {
         struct sl_config config;
-        uint32_t node = s->settings[i].who.ranges[0].first;
-        if (s->settings[i].who.kind == SIM_PICK_ALL)
+        uint32_t node = s->settings[i].selector.ranges[0].first;
+        if (s->settings[i].selector.kind == SIM_PICK_ALL)
             continue;
         sim_settings_of_node(s, node, &config);
         if (!check_config(w, s, node, &config))
@@ -328,7 +328,7 @@ uint64_t sim_settle_ns(const struct sim_scenario *s)
     uint64_t accused_ns = 20 * c->probe_period_ns + c->probe_tries * c->probe_try_interval_ns +
                           c->probe_helper_rounds * c->probe_helper_wait_ns;
     /* If its accuser has crashed too, the other nodes' later probes decide. */
-    uint64_t decided_ns = 2 * c->suspicion_max_ns + c->spread_ns;
+    uint64_t decided_ns = 2 * c->suspicion_max_ns + c->dissemination_ns;
     /*
      * After a partition, each side considers the other dead. Allow two reconnect attempts, because
      * the first may find the peer still under suspicion.
@@ -337,6 +337,6 @@ uint64_t sim_settle_ns(const struct sim_scenario *s)
     /* A joining node may have just started its longest backoff. */
     uint64_t joined_ns = c->join_retry_max_ns;
     /* Allow three anti-entropy rounds: for a difference, its refutation and resulting updates. */
-    uint64_t repaired_ns = 3 * (c->repair_delay_ns + c->spread_ns);
+    uint64_t repaired_ns = 3 * (c->repair_delay_ns + c->dissemination_ns);
     return accused_ns + decided_ns + met_ns + joined_ns + repaired_ns;
 }

@@ -33,19 +33,19 @@ void sim_words_cut(struct sim_words *w, const char *line, size_t length)
 
 bool sim_refuse(struct sim_words *w, const char *format, ...)
 {
-    if (w->refused)
+    if (w->has_error)
         return false;
-    w->refused = true;
+    w->has_error = true;
     char line[16] = "";
     if (w->line != 0)
         snprintf(line, sizeof(line), ":%u", w->line);
-    int at = snprintf(w->why, w->why_bytes, "%s%s: ", w->path, line);
+    int at = snprintf(w->errbuf, w->errbuf_size, "%s%s: ", w->path, line);
     va_list arguments;
     va_start(arguments, format);
-    if (at >= 0 && (size_t)at < w->why_bytes)
-        vsnprintf(w->why + at, w->why_bytes - (size_t)at, format, arguments);
+    if (at >= 0 && (size_t)at < w->errbuf_size)
+        vsnprintf(w->errbuf + at, w->errbuf_size - (size_t)at, format, arguments);
     va_end(arguments);
-    for (char *c = w->why; *c != '\0'; c++) { /* keep escape sequences off the terminal */
+    for (char *c = w->errbuf; *c != '\0'; c++) { /* keep escape sequences off the terminal */
         if (iscntrl((unsigned char)*c))
             *c = '?';
     }
@@ -376,7 +376,7 @@ static bool parse_selector(struct sim_words *w, const struct sim_scenario *s, ui
         return good && (!but || invert_ranges(w, s, selector));
     if (((allowed & ALLOW_NAMED) != 0 && match_named_selector(s, word, selector)) ||
         ((allowed & ALLOW_STATE) != 0 && match_state_selector(word, selector))) {
-        selector->but = but;
+        selector->is_inverted = but;
         return true;
     }
     if ((allowed & ALLOW_RANDOM) != 0 && !but && match_random_selector(w, word, selector, &good))

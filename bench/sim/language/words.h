@@ -17,9 +17,9 @@ struct sim_words {
     char text[SIM_TEXT_MAX];
     char *words[SIM_WORDS_MAX];
     uint32_t count, next;
-    char *why;
-    size_t why_bytes;
-    bool refused;
+    char *errbuf;
+    size_t errbuf_size;
+    bool has_error;
 };
 
 /* Strip the comment from a line and split the rest into words. */

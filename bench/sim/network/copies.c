@@ -8,7 +8,7 @@
 static bool is_measured_frame(const struct sim_world *w, const uint8_t *frame,
                               uint32_t length_bytes)
 {
-    if (w->now_ns >= w->copies.until_ns || length_bytes <= SL_HEADER_BYTES)
+    if (w->now_ns >= w->overhead.window_end_ns || length_bytes <= SL_HEADER_BYTES)
         return false;
     const uint8_t type = frame[SL_HEADER_TYPE_AT], first = frame[SL_HEADER_BYTES];
     if (type == SL_FRAME_GOSSIP)
@@ -19,7 +19,7 @@ static bool is_measured_frame(const struct sim_world *w, const uint8_t *frame,
 
 void sim_copies_written(struct sim_world *w)
 {
-    w->copies.until_ns = w->now_ns + SL_SECOND_NS;
+    w->overhead.window_end_ns = w->now_ns + SL_SECOND_NS;
 }
 
 void sim_copies_sent(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes)
@@ -31,13 +31,13 @@ void sim_copies_sent(struct sim_node *node, const uint8_t *frame, uint32_t lengt
 void sim_copies_received(struct sim_world *w, const uint8_t *frame, uint32_t length_bytes)
 {
     if (is_measured_frame(w, frame, length_bytes))
-        w->copies.received_bytes += length_bytes;
+        w->overhead.received_bytes += length_bytes;
 }
 
 void sim_copies_taken(struct sim_world *w, uint32_t record_bytes)
 {
-    if (w->now_ns < w->copies.until_ns)
-        w->copies.new_bytes += record_bytes;
+    if (w->now_ns < w->overhead.window_end_ns)
+        w->overhead.new_bytes += record_bytes;
 }
 
 static uint64_t ratio_ppm(uint64_t value, uint64_t to)
@@ -55,6 +55,6 @@ void sim_copies_finish(struct sim_world *w)
         senders += bytes != 0;
     }
     w->metrics.values[SIM_METRIC_state_copies] =
-        ratio_ppm(w->copies.received_bytes, w->copies.new_bytes);
+        ratio_ppm(w->overhead.received_bytes, w->overhead.new_bytes);
     w->metrics.values[SIM_METRIC_state_busiest] = ratio_ppm(max * senders, sum);
 }

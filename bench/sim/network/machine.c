@@ -101,8 +101,8 @@ void sim_node_settle(struct sim_node *node)
 
 void sim_node_is_young_until(struct sim_node *node, uint64_t until_ns)
 {
-    if (node->young_until_ns < until_ns)
-        node->young_until_ns = until_ns;
+    if (node->join_limit_until_ns < until_ns)
+        node->join_limit_until_ns = until_ns;
 }
 
 void sim_node_has_joined(struct sim_node *node)
@@ -110,8 +110,8 @@ void sim_node_has_joined(struct sim_node *node)
     const struct sl_config *c = &node->world->scenario->options.config;
     node->joined_ns = node->world->now_ns;
     /* Keep the join limit until the one-second window no longer includes join traffic. */
-    node->young_until_ns = node->joined_ns + SL_SECOND_NS;
-    sim_node_is_young_until(node, node->born_ns + c->join_grace_ns + SL_SECOND_NS);
+    node->join_limit_until_ns = node->joined_ns + SL_SECOND_NS;
+    sim_node_is_young_until(node, node->started_ns + c->join_grace_ns + SL_SECOND_NS);
 }
 
 static uint64_t current_bandwidth_limit(const struct sim_node *node)
@@ -119,7 +119,7 @@ static uint64_t current_bandwidth_limit(const struct sim_node *node)
     const struct sl_config *c = &node->world->scenario->options.config;
     if (node->is_seed)
         return c->bandwidth_limit > SIM_SEED_CAP_BYTES ? c->bandwidth_limit : SIM_SEED_CAP_BYTES;
-    return node->world->now_ns < node->young_until_ns &&
+    return node->world->now_ns < node->join_limit_until_ns &&
                    c->bandwidth_limit != SL_BANDWIDTH_UNLIMITED
                ? c->join_bandwidth_limit
                : c->bandwidth_limit;

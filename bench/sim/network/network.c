@@ -11,11 +11,11 @@
 bool sim_places_create(struct sim_places *p, const uint32_t *zone_of_node, uint32_t node_count,
                        uint32_t zone_count)
 {
-    *p = (struct sim_places){.count = zone_count, .room = zone_count, .node_count = node_count};
+    *p = (struct sim_places){.count = zone_count, .capacity = zone_count, .node_count = node_count};
     p->of_node = calloc(node_count, sizeof(*p->of_node));
-    p->ways = calloc((size_t)zone_count * zone_count, sizeof(*p->ways));
+    p->paths = calloc((size_t)zone_count * zone_count, sizeof(*p->paths));
     p->zones = calloc(zone_count, sizeof(*p->zones));
-    if (p->of_node == NULL || p->ways == NULL || p->zones == NULL)
+    if (p->of_node == NULL || p->paths == NULL || p->zones == NULL)
         return false;
     for (uint32_t node = 0; node < node_count; node++)
         p->of_node[node] = (uint16_t)zone_of_node[node];
@@ -27,7 +27,7 @@ bool sim_places_create(struct sim_places *p, const uint32_t *zone_of_node, uint3
 void sim_places_destroy(struct sim_places *p)
 {
     free(p->of_node);
-    free(p->ways);
+    free(p->paths);
     free(p->zones);
     memset(p, 0, sizeof(*p));
 }
@@ -36,20 +36,20 @@ void sim_places_destroy(struct sim_places *p)
 
 static void grow_segments(struct sim_places *p, uint32_t count)
 {
-    uint32_t capacity = p->room;
+    uint32_t capacity = p->capacity;
     while (capacity < count)
         capacity *= 2;
-    if (capacity == p->room)
+    if (capacity == p->capacity)
         return;
     struct sim_way *paths = calloc((size_t)capacity * capacity, sizeof(*paths));
     p->zones = realloc(p->zones, capacity * sizeof(*p->zones));
     if (paths == NULL || p->zones == NULL)
         errx(1, "out of memory for %u sets of nodes with faults of their own", count);
     for (uint32_t from = 0; from < p->count; from++)
-        memcpy(&paths[from * capacity], &p->ways[from * p->room], p->count * sizeof(*paths));
-    free(p->ways);
-    p->ways = paths;
-    p->room = capacity;
+        memcpy(&paths[from * capacity], &p->paths[from * p->capacity], p->count * sizeof(*paths));
+    free(p->paths);
+    p->paths = paths;
+    p->capacity = capacity;
 }
 
 /* Add a segment with the same paths as an existing one, and return its index. */
@@ -109,7 +109,7 @@ static bool paths_equal(const struct sim_way *a, const struct sim_way *b)
 {
     return a->delay_ns == b->delay_ns && a->jitter_ns == b->jitter_ns && a->loss == b->loss &&
            a->burst == b->burst && (a->burst == 0 || a->burst_ns == b->burst_ns) &&
-           a->mtu_bytes == b->mtu_bytes && a->cut == b->cut && a->blocked == b->blocked &&
+           a->mtu_bytes == b->mtu_bytes && a->is_partitioned == b->is_partitioned && a->blocked == b->blocked &&
            a->flows == b->flows;
 }
 
@@ -152,8 +152,8 @@ static void merge_partition_times(struct sim_way *kept, const struct sim_way *go
 {
     if (gone->healed_ns > kept->healed_ns)
         kept->healed_ns = gone->healed_ns;
-    if (gone->cut_ns > kept->cut_ns)
-        kept->cut_ns = gone->cut_ns;
+    if (gone->partition_ns > kept->partition_ns)
+        kept->partition_ns = gone->partition_ns;
 }
 
 void sim_places_join(struct sim_places *p)
@@ -187,7 +187,7 @@ int sim_network_create(struct sim_network *n, const struct sim_scenario *s, uint
         for (uint32_t i = 0; i < s->zones[zone].count; i++)
             zones[s->zones[zone].first + i] = zone;
     }
-    made = made && sim_places_create(&n->places, zones, s->node_count, s->zone_count);
+    made = made && sim_places_create(&n->segments, zones, s->node_count, s->zone_count);
     for (uint32_t i = 0; made && i < s->path_count; i++) {
         for (uint32_t node = 0; node < s->node_count; node++) {
             a[node] = sim_pick_has(&s->paths[i].a, node);
@@ -203,7 +203,7 @@ int sim_network_create(struct sim_network *n, const struct sim_scenario *s, uint
 
 void sim_network_destroy(struct sim_network *n)
 {
-    sim_places_destroy(&n->places);
+    sim_places_destroy(&n->segments);
 }
 
 static bool draw_chance(struct sim_network *n, uint32_t millionths)
@@ -258,36 +258,36 @@ static bool is_lost(struct sim_network *n, const struct sim_way *path, const str
 struct sim_fate sim_network_decide(struct sim_network *n, const struct sim_passage *p)
 {
     struct sim_fate delivery = {.copies = 0};
-    const struct sim_way *path = sim_places_between(&n->places, p->from, p->to);
-    if (path->cut || (path->blocked >> p->plane & 1) != 0 || is_in_lost_flow(n, path, p))
+    const struct sim_way *path = sim_places_between(&n->segments, p->from, p->to);
+    if (path->is_partitioned || (path->blocked >> p->plane & 1) != 0 || is_in_lost_flow(n, path, p))
         return delivery;
     if (!is_lost(n, path, p))
         delivery.delay_ns[delivery.copies++] = draw_delay(n, path);
     if (draw_chance(n, n->duplicate))
         delivery.delay_ns[delivery.copies++] = draw_delay(n, path);
-    delivery.comes_again = draw_chance(n, n->replay);
-    if (delivery.comes_again)
-        delivery.again_ns = n->replay_ns + draw_delay(n, path);
+    delivery.is_replayed = draw_chance(n, n->replay);
+    if (delivery.is_replayed)
+        delivery.replay_delay_ns = n->replay_ns + draw_delay(n, path);
     return delivery;
 }
 
 static bool is_path_healthy(const struct sim_way *path)
 {
-    return !path->cut && path->loss == 0 && path->burst == 0 && path->mtu_bytes == 0 &&
+    return !path->is_partitioned && path->loss == 0 && path->burst == 0 && path->mtu_bytes == 0 &&
            path->flows == 0;
 }
 
 bool sim_network_is_good(const struct sim_network *n, uint32_t a, uint32_t b)
 {
     return n->duplicate == 0 && n->reorder == 0 && n->replay == 0 && n->corrupt == 0 &&
-           is_path_healthy(sim_places_between(&n->places, a, b)) &&
-           is_path_healthy(sim_places_between(&n->places, b, a));
+           is_path_healthy(sim_places_between(&n->segments, a, b)) &&
+           is_path_healthy(sim_places_between(&n->segments, b, a));
 }
 
 bool sim_network_is_all_good(const struct sim_network *n)
 {
-    for (uint32_t i = 0; i < n->places.count * n->places.count; i++) {
-        struct sim_way path = *sim_places_way(&n->places, i / n->places.count, i % n->places.count);
+    for (uint32_t i = 0; i < n->segments.count * n->segments.count; i++) {
+        struct sim_way path = *sim_places_way(&n->segments, i / n->segments.count, i % n->segments.count);
         path.loss = path.loss > SIM_MILLION / 100 ? path.loss : 0;
         if (!is_path_healthy(&path) || path.flows != 0 || path.blocked != 0 || path.mtu_bytes != 0)
             return false;
@@ -299,12 +299,12 @@ static void update_path(struct sim_way *path, const struct sim_action *a, uint64
 {
     switch (a->verb) {
     case SIM_CUT:
-        path->cut_ns = path->cut ? path->cut_ns : now_ns;
-        path->cut = true;
+        path->partition_ns = path->is_partitioned ? path->partition_ns : now_ns;
+        path->is_partitioned = true;
         return;
     case SIM_HEAL:
-        path->healed_ns = path->cut ? now_ns : path->healed_ns;
-        path->cut = false;
+        path->healed_ns = path->is_partitioned ? now_ns : path->healed_ns;
+        path->is_partitioned = false;
         return;
     case SIM_LOSS:
         path->loss = a->millionths;
@@ -346,7 +346,7 @@ static void mark_segments(const struct sim_places *p, const uint8_t *set,
 static void update_paths(struct sim_network *n, const struct sim_action *a, const uint8_t *set_a,
                          const uint8_t *set_b, uint64_t now_ns)
 {
-    struct sim_places *p = &n->places;
+    struct sim_places *p = &n->segments;
     bool in_a[SIM_PLACES_MAX], in_b[SIM_PLACES_MAX];
     sim_places_split(p, set_a);
     sim_places_split(p, set_b);

@@ -21,19 +21,19 @@ __BEGIN_DECLS
 struct sim_way {
     uint64_t delay_ns, jitter_ns; /* a uniform 0 to jitter_ns is added to the delay */
     uint64_t burst_ns;            /* length of a burst */
-    uint64_t cut_ns, healed_ns;   /* start and end of the last partition, or 0 */
+    uint64_t partition_ns, healed_ns;   /* start and end of the last partition, or 0 */
     uint32_t loss, burst;         /* packet loss and fraction of time in a burst, in ppm */
     uint32_t flows;               /* ppm of flows that are blackholed, as by a failed ECMP link */
     uint32_t mtu_bytes;           /* longer packets are dropped; 0 disables the limit */
-    bool cut;
+    bool is_partitioned;
     uint8_t blocked; /* bitmask of blocked planes */
 };
 
 struct sim_places {
     uint16_t *of_node;
-    struct sim_way *ways; /* matrix indexed by from * capacity + to */
+    struct sim_way *paths; /* matrix indexed by from * capacity + to */
     uint32_t *zones;      /* zone of each segment */
-    uint32_t count, room, node_count;
+    uint32_t count, capacity, node_count;
 };
 
 /* Create one segment per zone. Return false if out of memory. */
@@ -51,7 +51,7 @@ void sim_places_join(struct sim_places *segments);
 
 static inline struct sim_way *sim_places_way(const struct sim_places *p, uint32_t from, uint32_t to)
 {
-    return &p->ways[from * p->room + to];
+    return &p->paths[from * p->capacity + to];
 }
 
 static inline struct sim_way *sim_places_between(const struct sim_places *p, uint32_t from_node,
@@ -61,7 +61,7 @@ static inline struct sim_way *sim_places_between(const struct sim_places *p, uin
 }
 
 struct sim_network {
-    struct sim_places places;
+    struct sim_places segments;
     uint64_t burst_salt;
     uint32_t duplicate, reorder, replay, corrupt; /* in millionths */
     uint64_t reorder_ns, replay_ns;
@@ -73,8 +73,8 @@ struct sim_network {
 struct sim_fate {
     uint32_t copies; /* 0 if the packet is lost */
     uint64_t delay_ns[SIM_COPIES_MAX];
-    bool comes_again; /* replay the packet after replay_delay_ns */
-    uint64_t again_ns;
+    bool is_replayed; /* replay the packet after replay_delay_ns */
+    uint64_t replay_delay_ns;
 };
 
 struct sim_passage {

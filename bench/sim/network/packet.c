@@ -9,7 +9,7 @@
 
 void sim_packet_pool_create(struct sim_packet_pool *pool, uint32_t capacity_bytes)
 {
-    *pool = (struct sim_packet_pool){.room_bytes = capacity_bytes};
+    *pool = (struct sim_packet_pool){.capacity_bytes = capacity_bytes};
 }
 
 void sim_packet_pool_destroy(struct sim_packet_pool *pool)
@@ -22,7 +22,7 @@ void sim_packet_pool_destroy(struct sim_packet_pool *pool)
 
 static void grow_pool(struct sim_packet_pool *pool)
 {
-    size_t each = (sizeof(struct sim_packet) + pool->room_bytes + 63) & ~(size_t)63;
+    size_t each = (sizeof(struct sim_packet) + pool->capacity_bytes + 63) & ~(size_t)63;
     void **slabs = realloc(pool->slabs, (pool->slab_count + 1) * sizeof(*slabs));
     uint8_t *slab = aligned_alloc(64, PER_SLAB * each);
     if (slabs == NULL || slab == NULL)
@@ -44,7 +44,7 @@ struct sim_packet *sim_packet_take(struct sim_packet_pool *pool)
         grow_pool(pool);
     struct sim_packet *packet = pool->unused;
     pool->unused = packet->next;
-    pool->taken++;
+    pool->in_use++;
     return packet;
 }
 
@@ -52,7 +52,7 @@ void sim_packet_give(struct sim_packet_pool *pool, struct sim_packet *packet)
 {
     packet->next = pool->unused;
     pool->unused = packet;
-    pool->taken--;
+    pool->in_use--;
 }
 
 void sim_packet_queue_add(struct sim_packet_queue *queue, struct sim_packet *packet)

@@ -33,8 +33,8 @@ struct sim_packet_pool {
     struct sim_packet *unused;
     void **slabs;
     uint32_t slab_count;
-    uint32_t room_bytes;
-    uint64_t taken; /* packets currently allocated */
+    uint32_t capacity_bytes;
+    uint64_t in_use; /* packets currently allocated */
 };
 
 void sim_packet_pool_create(struct sim_packet_pool *pool, uint32_t capacity_bytes);

@@ -34,7 +34,7 @@ static void xor_payload(const struct sl_hash_key *key, const struct sl_aead_text
 
 static void compute_tag(const struct sl_hash_key *key, const struct sl_aead_text *t, uint8_t *tag)
 {
-    struct sl_hash_key then = {sl_hash(key, t->head, t->head_bytes), key->k1};
+    struct sl_hash_key then = {sl_hash(key, t->aad, t->aad_bytes), key->k1};
     uint64_t hash = sl_hash(&then, t->text, t->text_bytes);
     memcpy(tag, &then.k0, 8);
     memcpy(tag + 8, &hash, 8);
@@ -57,7 +57,7 @@ static void open_burst(const struct sl_aead *aead, struct sl_aead_text *texts, u
         const struct sl_hash_key *key = (const struct sl_hash_key *)(const void *)texts[i].key;
         uint8_t tag[SL_AEAD_TAG_BYTES];
         compute_tag(key, &texts[i], tag);
-        texts[i].is_good = sl_tags_are_equal(tag, texts[i].tag);
+        texts[i].is_authentic = sl_tags_are_equal(tag, texts[i].tag);
         xor_payload(key, &texts[i]);
     }
 }
@@ -119,7 +119,7 @@ int sim_sealing_start(struct sim_node *node, uint64_t wall_s)
     if (!scenario->is_sealed)
         return 0;
     s->node =
-        (struct sl_seal_node){.aeads = aeads, .ring = &s->ring, .life = sl_key_epoch_at(wall_s)};
+        (struct sl_seal_node){.aeads = aeads, .ring = &s->ring, .epoch = sl_key_epoch_at(wall_s)};
     install_initial_key(&s->ring);
     struct sl_arena arena = sl_arena_dry();
     create_seal_state(node, &arena);
@@ -219,5 +219,5 @@ bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_byt
     prepare_key(s, group, frame, header.sender_id);
     sl_envelope_text(&text, s->seal.trial_key, frame, length_bytes);
     open_burst(NULL, &text, 1);
-    return text.is_good;
+    return text.is_authentic;
 }

@@ -90,9 +90,9 @@ void sim_world_send_false(struct sim_world *w, uint32_t from, const struct sl_en
     for (uint32_t i = 0; i < delivery.copies; i++)
         schedule_arrival(w, from, to, bytes, length_bytes, delivery.delay_ns[i])->plane =
             (uint8_t)endpoint->plane;
-    if (!delivery.comes_again)
+    if (!delivery.is_replayed)
         return;
-    struct sim_old old = {w->now_ns + delivery.again_ns, from, to, length_bytes, endpoint->plane};
+    struct sim_old old = {w->now_ns + delivery.replay_delay_ns, from, to, length_bytes, endpoint->plane};
     sim_replay_add(&w->replay, &old, bytes);
 }
 
@@ -182,6 +182,6 @@ void sim_capture_frame(struct sim_capture *c, const struct sim_world *w, uint32_
                        const struct sl_endpoint *from, const uint8_t *bytes, uint32_t length_bytes)
 {
     const struct sl_endpoint self = sim_world_endpoint(w, to);
-    if (to == c->node && w->nodes[to].life == 1)
+    if (to == c->node && w->nodes[to].start_count == 1)
         write_packet(c, sim_world_ns(w), from, &self, bytes, length_bytes);
 }

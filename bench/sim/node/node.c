@@ -26,7 +26,7 @@
 static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
 {
     struct sim_world *w = ((struct sim_node *)context)->world;
-    *buffer = (struct sl_buffer){w->lent, w->scenario->options.config.frame_bytes, NULL, 0};
+    *buffer = (struct sl_buffer){w->tx_buffer, w->scenario->options.config.frame_bytes, NULL, 0};
     return true;
 }
 
@@ -125,7 +125,7 @@ static void set_word(struct sim_node *node, uint64_t word)
         node->item_hash = sl_store_item_hash(sl_view_store(sl_engine_view(node->engine)), id, word);
     w->true_hash += node->item_hash;
     node->word = word;
-    sim_lives_begin(&w->lives, node->number, sl_word_generation(word), w->now_ns);
+    sim_lives_begin(&w->history, node->number, sl_word_generation(word), w->now_ns);
     node->issued = sl_word_merge(node->issued, word);
 }
 
@@ -156,7 +156,7 @@ static void update_zone_count(const struct sim_node *node, int more)
     struct sim_world *w = node->world;
     uint32_t zone = w->directory.entries[node->number].zone;
     if (w->zone_up[zone] == 0)
-        sim_silence_end(&w->lives, SIM_SILENCE_EMPTY, zone, zone, w->now_ns);
+        sim_silence_end(&w->history, SIM_SILENCE_EMPTY, zone, zone, w->now_ns);
     w->zone_up[zone] += (uint32_t)more;
     if (w->zone_up[zone] > 0)
         return;
@@ -167,7 +167,7 @@ static void update_zone_count(const struct sim_node *node, int more)
         .a = zone,
         .b = zone,
     };
-    sim_silence_begin(&w->lives, &blackout);
+    sim_silence_begin(&w->history, &blackout);
 }
 
 static int create_engine(struct sim_node *node, const struct sl_config *base, uint64_t wall_s)
@@ -175,7 +175,7 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
     struct sim_world *w = node->world;
     struct sl_config config = *base;
     struct sl_host host = node_host(node);
-    if (node->life > 0 && !sim_memory_clear(&w->memory, node->number))
+    if (node->start_count > 0 && !sim_memory_clear(&w->memory, node->number))
         return -ENOMEM;
     struct sl_arena arena = {sim_memory_own(&w->memory, node->number), w->memory.own_bytes, 0};
     struct sl_arena arrays = {sim_memory_arrays(&w->memory, node->number), w->memory.array_bytes,
@@ -196,9 +196,9 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
     if (sim_sealing_start(node, wall_s) != 0)
         return -ENOMEM;
     node->state = SIM_NODE_UP;
-    node->life++;
-    node->born_ns = w->now_ns;
-    node->joined_ns = node->young_until_ns = SIM_NEVER;
+    node->start_count++;
+    node->started_ns = w->now_ns;
+    node->joined_ns = node->join_limit_until_ns = SIM_NEVER;
     node->has_left = node->was_full = false;
     node->exempt_until_ns = node->away.until_ns = node->up_sum = 0;
     node->is_starved = false;
@@ -242,7 +242,7 @@ static void set_initial_tags(struct sim_node *node)
     size_t bytes = 0;
     for (uint32_t i = 0; i < node->world->scenario->tag_count; i++)
         bytes +=
-            (size_t)snprintf(text + bytes, sizeof(text) - bytes, "t%u=life %u\n", i, node->life);
+            (size_t)snprintf(text + bytes, sizeof(text) - bytes, "t%u=life %u\n", i, node->start_count);
     node->has_tags = bytes > 0 && sl_tags_replace(node->engine, sim_node_now_ns(node), text,
                                                   (uint32_t)bytes) == 0;
 }
@@ -304,8 +304,8 @@ int sim_node_form(struct sim_node *node, const struct sim_node *like)
     int error = create_engine(node, &config, SIM_WALL_S - (has_right_clock ? 1 : 86400));
     if (error)
         return error;
-    node->joined_ns = node->born_ns;
-    node->young_until_ns = 0;
+    node->joined_ns = node->started_ns;
+    node->join_limit_until_ns = 0;
     struct sim_memory *memory = &node->world->memory;
     bool has_private_view = node->world->scenario->changes_identities;
     if (like == NULL || has_private_view) {
@@ -355,7 +355,7 @@ void sim_node_absorb(struct sim_node *node)
                     drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_KEY_EPOCH]);
     sim_leases_absorb(node);
     w->state_bytes += counters->tx_bytes[SL_CLASS_STATE];
-    w->node_ns += w->now_ns - node->born_ns;
+    w->node_ns += w->now_ns - node->started_ns;
 }
 
 void sim_node_stop(struct sim_node *node)
@@ -376,7 +376,7 @@ void sim_node_stop(struct sim_node *node)
     while ((packet = sim_packet_queue_take(&node->backlog)) != NULL)
         sim_packet_give(&w->pool, packet);
     sim_wheel_cancel(&node->wake);
-    sim_wheel_cancel(&node->chore_link);
+    sim_wheel_cancel(&node->task_timer);
     sim_sealing_stop(node);
     sim_sessions_stop(node);
     node->engine = NULL;
@@ -384,10 +384,10 @@ void sim_node_stop(struct sim_node *node)
     node->down_ns = w->now_ns;
     memset(&node->meter, 0, sizeof(node->meter));
     memset(&node->refused, 0, sizeof(node->refused));
-    if (node->young_until_ns > w->now_ns + LAST_REPLIES_NS)
-        node->young_until_ns = w->now_ns + LAST_REPLIES_NS;
+    if (node->join_limit_until_ns > w->now_ns + LAST_REPLIES_NS)
+        node->join_limit_until_ns = w->now_ns + LAST_REPLIES_NS;
     w->up_count--;
-    sim_lives_end(&w->lives, node->number, w->now_ns);
+    sim_lives_end(&w->history, node->number, w->now_ns);
     update_zone_count(node, -1);
 }
 
@@ -433,7 +433,7 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
         set_word(node, word);
     if (node == w->planes.pair.from)
         sim_planes_watch_pair(w);
-    if (node->has_news)
+    if (node->has_events)
         sim_sessions_judge(node);
     if (node->has_left)
         sim_node_stop(node);
@@ -491,7 +491,7 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
     struct sl_frame_io io = {
         .bytes = packet->bytes,
         .length_bytes = packet->length_bytes,
-        .room_bytes = w->scenario->options.config.frame_bytes,
+        .capacity_bytes = w->scenario->options.config.frame_bytes,
         .from = packet->plane == 0
                     ? sim_world_endpoint(w, packet->from)
                     : sim_second_endpoint_of(packet->from, w->nodes[packet->from].moves),

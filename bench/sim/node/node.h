@@ -45,12 +45,12 @@ struct sim_node {
     enum sim_node_state state;
     uint32_t number;
     uint64_t word; /* its own word after the last step */
-    uint64_t born_ns;
-    uint64_t young_until_ns; /* end of the join bandwidth limit; SIM_NEVER while joining */
+    uint64_t started_ns;
+    uint64_t join_limit_until_ns; /* end of the join bandwidth limit; SIM_NEVER while joining */
     struct sim_second meter; /* TX and RX bytes; also counts RX while the node is down */
     bool has_left;           /* it left or lost a name conflict; stop it after this step */
     bool is_starved;
-    bool has_news; /* gossip-driven BFD sessions need a refresh */
+    bool has_events; /* gossip-driven BFD sessions need a refresh */
     bool is_seed;
     bool has_tags;                         /* it started with the scenario's tags */
     uint32_t sent;                         /* frames sent in the current step */
@@ -58,8 +58,8 @@ struct sim_node {
     uint8_t unplugged, reported_unplugged; /* a bit for each plane without a link */
 
     uint64_t item_hash; /* its contribution to the world's true_hash */
-    enum sim_chore chore;
-    struct sim_link chore_link;
+    enum sim_chore task;
+    struct sim_link task_timer;
     struct sl_counters *counters;
     struct sim_second refused; /* the part of `meter` that is exempt from the limit */
     /*
@@ -72,20 +72,20 @@ struct sim_node {
     uint32_t overflowed; /* packets lost since its last poll */
     uint64_t poll_every_ns, next_poll_ns, starved_until_ns;
     uint64_t clog_from_ns, clog_until_ns; /* interval in which all its traffic is dropped */
-    uint32_t life;                        /* number of starts */
+    uint32_t start_count;                        /* number of starts */
     uint64_t joined_ns;                   /* when it last joined; SIM_NEVER while joining */
     uint64_t down_ns, paused_ns, resumed_ns;
     /* Until this time, declaring it dead is not a false positive: it was unresponsive too long. */
     uint64_t exempt_until_ns;
     uint64_t issued;     /* highest state word in any generation */
-    uint64_t cut_word;   /* highest state word declared dead because of a partition */
+    uint64_t partition_word;   /* highest state word declared dead because of a partition */
     uint32_t crash;      /* index of its last crash incident, or SIM_NEWS_NONE */
     uint32_t update;     /* index of its last update incident */
     uint32_t removal;    /* index of its last removal incident */
     uint32_t revocation; /* index of its last revocation incident */
     uint32_t start;      /* index of its last entry in watch.starts */
     uint64_t forged;     /* highest state word that an adversary forged for it */
-    bool has_lied;
+    bool has_forged;
     bool is_adversary; /* it sends arbitrary frames, so most checks skip it */
     bool was_full;     /* its member table has overflowed since it started */
     /* The latest anti-entropy session. sync_began_ns is 0 once it has ended. */

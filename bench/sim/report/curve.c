@@ -31,9 +31,9 @@ static void collect_incident_latencies(struct pool *p, const struct sim_world *w
     p->total += sim_mark_viewers(w, n, counts);
     p->events++;
     for (uint32_t i = 0; i < n->count; i++) {
-        uint8_t *is_counted = &counts[n->sights[i].viewer];
+        uint8_t *is_counted = &counts[n->observations[i].viewer];
         if (*is_counted)
-            add_latency(p, n->sights[i].at_ns - n->at_ns);
+            add_latency(p, n->observations[i].at_ns - n->at_ns);
         *is_counted = 0; /* a viewer may see the same death twice */
     }
 }
@@ -41,8 +41,8 @@ static void collect_incident_latencies(struct pool *p, const struct sim_world *w
 static void collect_latencies(struct pool *p, const struct sim_world *w, enum sim_news_kind kind)
 {
     uint8_t *counts = sim_allocated(malloc(w->scenario->node_count));
-    for (uint32_t i = 0; i < w->watch.news[kind].count; i++)
-        collect_incident_latencies(p, w, &w->watch.news[kind].all[i], counts);
+    for (uint32_t i = 0; i < w->watch.incidents[kind].count; i++)
+        collect_incident_latencies(p, w, &w->watch.incidents[kind].all[i], counts);
     free(counts);
 }
 
@@ -97,7 +97,7 @@ static void build_view_curve(const struct sim_world *w, struct sim_curve *c)
             continue;
         c->points[c->count++] =
             (struct sim_point){s->at_ns - watch->last_action_ns,
-                               (uint32_t)((uint64_t)s->right * SIM_MILLION / s->total)};
+                               (uint32_t)((uint64_t)s->converged * SIM_MILLION / s->total)};
         c->total = s->total;
     }
     c->events = 1;
@@ -138,7 +138,7 @@ uint32_t sim_curve_at(const struct sim_curve *c, uint64_t after_ns)
 
 uint64_t *sim_detections(const struct sim_world *w, uint32_t millionths, uint32_t *count)
 {
-    const struct sim_news_list *crashes = &w->watch.news[SIM_NEWS_CRASH];
+    const struct sim_news_list *crashes = &w->watch.incidents[SIM_NEWS_CRASH];
     uint64_t *values = sim_allocated(malloc((crashes->count + 1) * sizeof(*values)));
     uint8_t *counts = sim_allocated(malloc(w->scenario->node_count));
     *count = 0;

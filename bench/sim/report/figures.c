@@ -13,12 +13,12 @@ uint32_t sim_mark_viewers(const struct sim_world *w, const struct sim_news *n, u
         const struct sim_node *node = &w->nodes[i];
         bool concerned = n->of_zone ? w->directory.entries[i].zone == n->node : i == n->node;
         counts[i] =
-            node->state != SIM_NODE_DOWN && node->born_ns <= w->start_ns + n->at_ns && !concerned;
+            node->state != SIM_NODE_DOWN && node->started_ns <= w->start_ns + n->at_ns && !concerned;
         total += counts[i];
     }
-    for (uint32_t i = 0; i < n->blind_count; i++) {
-        total -= counts[n->blind[i]];
-        counts[n->blind[i]] = 0;
+    for (uint32_t i = 0; i < n->excluded_count; i++) {
+        total -= counts[n->excluded[i]];
+        counts[n->excluded[i]] = 0;
     }
     return total;
 }
@@ -36,7 +36,7 @@ static uint64_t *incident_latencies(const struct sim_world *w, enum sim_news_kin
                                     const struct sim_pick *selector, uint32_t millionths,
                                     uint32_t *count)
 {
-    const struct sim_news_list *list = &w->watch.news[kind];
+    const struct sim_news_list *list = &w->watch.incidents[kind];
     uint64_t *values = sim_allocated(malloc((list->count + 1) * sizeof(*values)));
     uint8_t *counts = sim_allocated(malloc(w->scenario->node_count));
     *count = 0;
@@ -45,7 +45,7 @@ static uint64_t *incident_latencies(const struct sim_world *w, enum sim_news_kin
         if (!is_selected(w, kind, selector, n->node))
             continue;
         uint32_t total = sim_mark_viewers(w, n, counts);
-        if (total == 0 && n->blind_count > 0)
+        if (total == 0 && n->excluded_count > 0)
             values[(*count)++] = 0; /* no viewer had anything to learn */
         else if (total > 0)
             values[(*count)++] = sim_news_latency(n, counts, total, millionths);
@@ -140,7 +140,7 @@ void sim_world_finish(struct sim_world *w)
     set_metric(w, SIM_METRIC_event_age_p50, sim_event_percentile(w, 50));
     set_metric(w, SIM_METRIC_event_age_p99, sim_event_percentile(w, 99));
     set_metric(w, SIM_METRIC_events_missed, sim_events_missed(w));
-    set_metric(w, SIM_METRIC_repairs_checked, w->repairs.judged);
+    set_metric(w, SIM_METRIC_repairs_checked, w->repairs.checked);
     set_metric(w, SIM_METRIC_views_wrong, w->up_count - sim_views_right(w));
     set_metric(w, SIM_METRIC_misdirected, sim_nodes_misdirected(w));
     set_metric(w, SIM_METRIC_nodes_up, w->up_count);
@@ -214,7 +214,7 @@ static void subtract_first_detection(const struct sim_world *w, const struct sim
                                      uint64_t *values, uint32_t count)
 {
     uint32_t same;
-    uint64_t *firsts = incident_latencies(w, SIM_NEWS_CRASH, &x->who, 1, &same);
+    uint64_t *firsts = incident_latencies(w, SIM_NEWS_CRASH, &x->selector, 1, &same);
     for (uint32_t i = 0; i < count; i++) {
         if (values[i] != SIM_NEVER)
             values[i] -= firsts[i];
@@ -228,26 +228,26 @@ uint64_t *sim_world_latencies(const struct sim_world *w, const struct sim_expect
     uint64_t *values;
     switch (x->kind) {
     case SIM_EXPECT_DEAD:
-        values = incident_latencies(w, SIM_NEWS_CRASH, &x->who, x->millionths, count);
+        values = incident_latencies(w, SIM_NEWS_CRASH, &x->selector, x->millionths, count);
         if (x->after_first)
             subtract_first_detection(w, x, values, *count);
         return values;
     case SIM_EXPECT_REVIVED:
         return sim_tally_latencies(w, (uint32_t)(x - w->scenario->expects), count);
     case SIM_EXPECT_REMOVED:
-        return incident_latencies(w, SIM_NEWS_REMOVAL, &x->who, x->millionths, count);
+        return incident_latencies(w, SIM_NEWS_REMOVAL, &x->selector, x->millionths, count);
     case SIM_EXPECT_REVOKED:
-        return incident_latencies(w, SIM_NEWS_REVOCATION, &x->who, x->millionths, count);
+        return incident_latencies(w, SIM_NEWS_REVOCATION, &x->selector, x->millionths, count);
     case SIM_EXPECT_SPREAD:
-        return incident_latencies(w, SIM_NEWS_UPDATE, &x->who, x->millionths, count);
+        return incident_latencies(w, SIM_NEWS_UPDATE, &x->selector, x->millionths, count);
     case SIM_EXPECT_STATE:
-        return sim_state_latencies(w, &x->who, x->millionths, count);
+        return sim_state_latencies(w, &x->selector, x->millionths, count);
     case SIM_EXPECT_UNREACHABLE:
-        return incident_latencies(w, SIM_NEWS_UNREACHABLE, &x->who, x->millionths, count);
+        return incident_latencies(w, SIM_NEWS_UNREACHABLE, &x->selector, x->millionths, count);
     case SIM_EXPECT_REACHABLE:
-        return incident_latencies(w, SIM_NEWS_REACHABLE, &x->who, x->millionths, count);
+        return incident_latencies(w, SIM_NEWS_REACHABLE, &x->selector, x->millionths, count);
     case SIM_EXPECT_JOINED:
-        return join_latencies(w, &x->who, count);
+        return join_latencies(w, &x->selector, count);
     default:
         return NULL;
     }

@@ -60,7 +60,7 @@ struct sim_draft {
     char knobs[SIM_DRAFT_KNOBS_MAX][48];
     struct sim_draft_event events[SIM_DRAFT_EVENTS_MAX];
     uint64_t faults_ms; /* how long the faults last */
-    bool promises;      /* faults are within the profile's limits, so false deaths are errors */
+    bool is_mild;      /* faults are within the profile's limits, so false deaths are errors */
     bool settles;       /* heals and waits for the views to agree */
 };
 

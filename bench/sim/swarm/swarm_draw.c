@@ -119,7 +119,7 @@ static void gen_node_loss(struct generator *d)
 {
     static const char *const selectors[] = {"n4",        "2 nodes", "n4 -> all",
                                             "all -> n3", "n3 n4",   "5% -> all"};
-    uint64_t max = d->draft->promises ? d->limits->loss_percent / 2 : 90;
+    uint64_t max = d->draft->is_mild ? d->limits->loss_percent / 2 : 90;
     add_action(d, random_fault_time(d, 0), "loss %" PRIu64 "%% %s", random_between(d, 0, max),
                selectors[random_between(d, 0, 5)]);
 }
@@ -127,7 +127,7 @@ static void gen_node_loss(struct generator *d)
 /* One set of nodes has several faults, one after the other. */
 static void gen_bad_nodes(struct generator *d)
 {
-    uint64_t max = d->draft->promises ? d->limits->loss_percent / 2 : 90;
+    uint64_t max = d->draft->is_mild ? d->limits->loss_percent / 2 : 90;
     uint64_t at_ms = random_fault_time(d, 2000);
     add_action(d, at_ms, "pick bad %" PRIu64 " nodes", random_between(d, 1, 3));
     add_action(d, at_ms, "loss %" PRIu64 "%% bad", random_between(d, 0, max));
@@ -155,7 +155,7 @@ static void gen_node_partition(struct generator *d)
 /* Changes the topology's delays until the faults end. */
 static void gen_delays(struct generator *d)
 {
-    bool mild = d->draft->promises;
+    bool mild = d->draft->is_mild;
     uint64_t max_us = mild ? 2ull * d->limits->near_rtt_us : 3000ull * d->limits->far_rtt_ms;
     add_action(d, random_fault_time(d, 0), "rtt %s%" PRIu64 "us", random_chance(d, 50) ? "n4 " : "",
                random_between(d, 100, max_us));
@@ -213,7 +213,7 @@ static void gen_node_faults(struct generator *d)
 
 static void gen_loss(struct generator *d)
 {
-    uint64_t max = d->draft->promises ? d->limits->loss_percent : 30;
+    uint64_t max = d->draft->is_mild ? d->limits->loss_percent : 30;
     for (uint64_t i = random_between(d, 1, 3); i > 0; i--) {
         uint64_t percent = random_between(d, 0, max);
         uint64_t at_ms = random_chance(d, 50) ? 0 : random_fault_time(d, 0);
@@ -231,7 +231,7 @@ static void gen_duplicates(struct generator *d)
 
 static void gen_reorder(struct generator *d)
 {
-    uint64_t max_ms = d->limits->pause_ms / (d->draft->promises ? 10 : 1);
+    uint64_t max_ms = d->limits->pause_ms / (d->draft->is_mild ? 10 : 1);
     add_action(d, random_fault_time(d, 0), "reorder %" PRIu64 "%% by %" PRIu64 "ms",
                random_between(d, 1, 20), random_between(d, 1, max_ms));
 }
@@ -245,13 +245,13 @@ static void gen_replay(struct generator *d)
 static void gen_corruption(struct generator *d)
 {
     add_action(d, random_fault_time(d, 0), "corrupt %" PRIu64 "%%",
-               random_between(d, 1, d->draft->promises ? 1 : 5));
+               random_between(d, 1, d->draft->is_mild ? 1 : 5));
 }
 
 /* A pair of nodes loses everything for a while, but others do not, so helpers reach the target. */
 static void gen_bursts(struct generator *d)
 {
-    bool mild = d->draft->promises;
+    bool mild = d->draft->is_mild;
     uint64_t max_ms = d->limits->pause_ms / (mild ? 10 : 1) + 1;
     add_action(d, random_fault_time(d, 0), "burst %" PRIu64 "%% for %" PRIu64 "ms",
                random_between(d, 1, mild ? 1 : 10), random_between(d, 1, max_ms));
@@ -266,7 +266,7 @@ static void gen_mtu(struct generator *d)
 /* A node without connectivity is correctly declared dead, so skip this in mild drafts. */
 static void gen_clog(struct generator *d)
 {
-    if (d->draft->promises)
+    if (d->draft->is_mild)
         return;
     uint64_t for_ms = random_between(d, 1000, d->draft->faults_ms);
     add_action(d, random_fault_time(d, for_ms), "clog %" PRIu64 " nodes for %" PRIu64 "ms",
@@ -291,7 +291,7 @@ static void gen_forgeries(struct generator *d)
 
 static void gen_pauses(struct generator *d)
 {
-    bool mild = d->draft->promises;
+    bool mild = d->draft->is_mild;
     uint64_t max_ms = (uint64_t)d->limits->pause_ms * (mild ? 1 : 8);
     uint64_t for_ms = random_between(d, max_ms / 10, max_ms);
     add_action(d, random_fault_time(d, for_ms), "pause %" PRIu64 "%% for %" PRIu64 "ms",
@@ -307,7 +307,7 @@ static void gen_crashes(struct generator *d)
     uint64_t at_ms = random_fault_time(d, 2000);
     if (random_chance(d, 50))
         add_action(d, at_ms, "crash %" PRIu64 "%%",
-                   random_between(d, 1, d->draft->promises ? 10 : 40));
+                   random_between(d, 1, d->draft->is_mild ? 10 : 40));
     else
         add_action(d, at_ms, "crash %" PRIu64 " nodes", random_between(d, 1, 3));
     if (random_chance(d, 60))
@@ -350,7 +350,7 @@ static void gen_updates(struct generator *d)
 static void gen_clock(struct generator *d)
 {
     uint64_t at_ms = random_fault_time(d, 2000);
-    bool back = !d->draft->promises && random_chance(d, 50);
+    bool back = !d->draft->is_mild && random_chance(d, 50);
     add_action(d, at_ms, "clock n4 %s %" PRIu64 "s", back ? "back" : "forward",
                random_between(d, 1, 3600));
     add_action(d, at_ms, "crash n4");
@@ -386,7 +386,7 @@ static void gen_repeated_partitions(struct generator *d)
 /* Not used in mild drafts: without ECMP ports, a node has only one flow to each peer. */
 static void gen_flows(struct generator *d)
 {
-    if (!d->draft->promises)
+    if (!d->draft->is_mild)
         add_action(d, random_fault_time(d, 0), "flows %" PRIu64 "%%", random_between(d, 1, 25));
 }
 
@@ -413,7 +413,7 @@ static const struct weighted_generator general_faults[] = {
 /* Generate the faults. The topology must already be set. */
 static void gen_faults(struct generator *d)
 {
-    bool mild = d->draft->promises;
+    bool mild = d->draft->is_mild;
     bool pauses = random_chance(d, 40);
     if (!pauses || !mild) /* mild drafts do not combine pauses with high loss */
         gen_loss(d);
@@ -450,7 +450,7 @@ static void gen_freeze(struct generator *d)
     const bool has_sessions =
         /* the BFD checks assume that clocks never freeze */
         strncmp(d->draft->lines[0], "bfd", 3) == 0;
-    if (!d->draft->promises && !has_sessions)
+    if (!d->draft->is_mild && !has_sessions)
         add_action(d, random_fault_time(d, long_ms), "freeze owners for %" PRIu64 "ms", long_ms);
 }
 
@@ -633,7 +633,7 @@ static void gen_knobs(struct generator *d)
     };
     for (size_t i = 0; i < SL_COUNT_OF(knobs); i++) {
         struct sim_draft *draft = d->draft;
-        if (!random_chance(d, 12) || (knobs[i].weakens && draft->promises) ||
+        if (!random_chance(d, 12) || (knobs[i].weakens && draft->is_mild) ||
             draft->knob_count == SIM_DRAFT_KNOBS_MAX)
             continue;
         snprintf(draft->knobs[draft->knob_count++], sizeof(draft->knobs[0]), "%s %" PRIu64,
@@ -721,7 +721,7 @@ static void gen_drain_or_maintenance(struct generator *d)
     if (!random_chance(d, 30))
         return;
     add_action(d, at_ms, "%s n3 for %" PRIu64 "ms", is_maintenance ? "maintain" : "drain", for_ms);
-    if (is_maintenance && !d->draft->promises)
+    if (is_maintenance && !d->draft->is_mild)
         add_action(d, at_ms + for_ms / 4, "pause n3 for %" PRIu64 "ms", for_ms / 2);
     add_action(d, at_ms + for_ms / 4, "crash n4");
     add_action(d, at_ms + for_ms / 3, "restart n4");
@@ -736,7 +736,7 @@ void sim_draft_draw(struct sim_draft *draft, uint64_t seed)
     d.limits = choose_profile(&d);
     draft->profile = d.limits->profile;
     draft->is_sealed = seed % 2 == 1;
-    draft->promises = random_chance(&d, 60);
+    draft->is_mild = random_chance(&d, 60);
     draft->faults_ms = 1000 * random_between(&d, d.limits->faults_s, 3ull * d.limits->faults_s);
     gen_zones(&d);
     gen_knobs(&d);

@@ -237,7 +237,7 @@ bool sim_draft_write(const struct sim_draft *draft, char text[SIM_DRAFT_TEXT_BYT
     if (draft->adversary != SIM_ADVERSARY_NONE)
         write_adversary_expectations(&page, draft, wait_ms);
     write_failover_expectations(&page, draft);
-    if (draft->promises)
+    if (draft->is_mild)
         append_text(&page, "expect false_dead == 0\n");
     return !page.full && get_convergence_deadline(text, &wait_ms);
 }

@@ -27,7 +27,7 @@ static bool knows_current_generation(const struct sim_node *viewer, const struct
 static bool has_run_for(const struct sim_node *node, uint64_t duration_ns)
 {
     return node->state == SIM_NODE_UP && sl_word_is_live(node->word) &&
-           node->world->now_ns - node->born_ns >= duration_ns;
+           node->world->now_ns - node->started_ns >= duration_ns;
 }
 
 /* Every node knows the seeds, so one running seed connects them all. */
@@ -90,14 +90,14 @@ void sim_connectivity_check_join(const struct sim_node *node)
 {
     struct sim_world *w = node->world;
     const struct sim_node *overlooked = NULL, *end = w->nodes + w->scenario->node_count;
-    if (w->scenario->merge_timeout_ns == 0 || w->disconnected_ns >= node->born_ns || !can_merge(w))
+    if (w->scenario->merge_timeout_ns == 0 || w->disconnected_ns >= node->started_ns || !can_merge(w))
         return;
     for (const struct sim_node *other = w->nodes; other < end; other++) {
         if (other == node || !has_run_for(other, 0))
             continue;
         if (knows_current_generation(node, other))
             return;
-        if (other->is_seed && other->joined_ns < node->born_ns)
+        if (other->is_seed && other->joined_ns < node->started_ns)
             overlooked = other;
     }
     if (overlooked != NULL)

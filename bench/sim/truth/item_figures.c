@@ -36,7 +36,7 @@ uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *
         uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
         bool is_refused = v->held == 0 && v->reached == 0 && took_ns == SIM_NEVER;
         if (item->is_event || sim_item_is_manifest(w, item) || is_refused ||
-            !sim_world_has(w, selector, item->owner) ||
+            !sim_world_has(w, selector, item->originator) ||
             (took_ns == SIM_NEVER && is_expiring_or_deleted(w, v)))
             continue;
         values[(*count)++] = took_ns;
@@ -65,7 +65,7 @@ uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
 static uint64_t delivery_timeout_ns(const struct sim_world *w)
 {
     const struct sl_config *c = &w->scenario->options.config;
-    return 3 * (c->repair_delay_ns + c->spread_ns);
+    return 3 * (c->repair_delay_ns + c->dissemination_ns);
 }
 
 /* Return true if the node has had time to receive what `originator` wrote at `at_ns`. */
@@ -77,7 +77,7 @@ static bool should_have_received(const struct sim_world *w, const struct sim_nod
         return false;
     uint64_t from_ns = w->start_ns + at_ns;
     from_ns = node->joined_ns > from_ns ? node->joined_ns : from_ns;
-    return sim_lives_heard_ns(&w->lives, w->directory.entries[originator].zone, from_ns,
+    return sim_lives_heard_ns(&w->history, w->directory.entries[originator].zone, from_ns,
                               w->now_ns) > delivery_timeout_ns(w);
 }
 
@@ -98,11 +98,11 @@ static bool is_lost(const struct sim_world *w, const struct sim_item *item)
     uint64_t at_ns = end != NULL ? end->at_ns : latest->at_ns;
     bool is_complete = end != NULL ? item->live == 0 : latest->held >= w->up_count;
     if (is_complete || latest->held == 0 || latest->cold->has_ttl ||
-        w->nodes[item->owner].state == SIM_NODE_DOWN)
+        w->nodes[item->originator].state == SIM_NODE_DOWN)
         return false;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         const struct sim_node *node = &w->nodes[i];
-        if (should_have_received(w, node, item->owner, at_ns) &&
+        if (should_have_received(w, node, item->originator, at_ns) &&
             has_stale_version(node, item, latest->word, end != NULL))
             return true;
     }
@@ -121,7 +121,7 @@ static bool has_diverged(const struct sim_world *w, const struct sim_item *item)
 {
     const struct sim_version *latest = &w->items.versions[item->latest];
     uint64_t min = UINT64_MAX, max = 0;
-    if (item->is_event || w->nodes[item->owner].state != SIM_NODE_DOWN ||
+    if (item->is_event || w->nodes[item->originator].state != SIM_NODE_DOWN ||
         is_expiring_or_deleted(w, latest))
         return false;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
@@ -151,10 +151,10 @@ bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
     const struct sim_version *sent = &w->items.versions[item->latest];
     uint64_t sent_ns = w->start_ns + sent->at_ns;
     uint64_t connected_ns =
-        sim_lives_heard_ns(&w->lives, w->directory.entries[item->owner].zone, sent_ns, w->now_ns);
-    return sent->held > 0 && !w->nodes[item->owner].is_adversary &&
+        sim_lives_heard_ns(&w->history, w->directory.entries[item->originator].zone, sent_ns, w->now_ns);
+    return sent->held > 0 && !w->nodes[item->originator].is_adversary &&
            (item->reported[node->number / 64] >> node->number % 64 & 1) == 0 &&
-           should_have_received(w, node, item->owner, sent->at_ns) && node->joined_ns <= sent_ns &&
+           should_have_received(w, node, item->originator, sent->at_ns) && node->joined_ns <= sent_ns &&
            w->now_ns - sent_ns - connected_ns < SL_USER_EVENT_KEPT_NS;
 }
 

@@ -133,7 +133,7 @@ static struct sim_item *get_or_add_item(struct sim_world *w, const struct sl_own
     *item = (struct sim_item){
         .id = cold->id,
         .latest = SIM_VERSION_NONE,
-        .owner = sim_directory_find(&w->directory, cold->owner_id),
+        .originator = sim_directory_find(&w->directory, cold->originator_id),
         .is_event = is_event,
     };
     if (is_event)
@@ -171,10 +171,10 @@ static void update_tx_backlog(struct sim_world *w, struct sim_version *v)
     struct sim_items *items = &w->items;
     uint64_t bytes = (uint32_t)SL_STATE_HEAD_BYTES + v->cold->key_bytes + v->cold->value_bytes;
     uint64_t tx_ns = bytes * c->gossip_fanout * SL_SECOND_NS / (c->bandwidth_limit / 4);
-    uint64_t from_ns = items->carried_at_ns > v->at_ns ? items->carried_at_ns : v->at_ns;
-    items->carrying_ns += tx_ns;
-    items->carried_at_ns = from_ns + tx_ns;
-    v->carried_ns = items->carrying_ns - (items->carried_at_ns - v->at_ns);
+    uint64_t from_ns = items->backlog_end_ns > v->at_ns ? items->backlog_end_ns : v->at_ns;
+    items->total_tx_ns += tx_ns;
+    items->backlog_end_ns = from_ns + tx_ns;
+    v->prior_tx_ns = items->total_tx_ns - (items->backlog_end_ns - v->at_ns);
 }
 
 /*
@@ -186,7 +186,7 @@ static void invalidate_older_items(struct sim_items *items, const struct sim_nod
 {
     const struct sl_store *store = sl_engine_fast(originator->engine)->stores[SL_STORE_SOFT];
     for (struct sim_item *item = items->all; item < items->all + items->count; item++) {
-        if (item->owner == originator->number && !item->is_event &&
+        if (item->originator == originator->number && !item->is_event &&
             item->voided_by == SIM_VERSION_NONE &&
             items->versions[item->latest].word < items->versions[manifest].word &&
             !sl_owned_is_kept(sl_table_word(&store->table, item->id)))
@@ -222,7 +222,7 @@ static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
     items->version_count++;
     link_version(items, item, number);
     item->voided_by = SIM_VERSION_NONE;
-    if (cold->id == cold->owner_id)
+    if (cold->id == cold->originator_id)
         invalidate_older_items(items, host, number);
 }
 
@@ -290,8 +290,8 @@ static uint64_t time_since_invalidation(const struct sim_world *w, const struct 
     if (w->replayed_ns > from_ns)
         from_ns = w->replayed_ns;
     uint64_t connected_ns =
-        sim_lives_heard_ns(&w->lives, w->directory.entries[item->owner].zone, from_ns, w->now_ns);
-    uint64_t busy_ns = w->items.carrying_ns - end->carried_ns;
+        sim_lives_heard_ns(&w->history, w->directory.entries[item->originator].zone, from_ns, w->now_ns);
+    uint64_t busy_ns = w->items.total_tx_ns - end->prior_tx_ns;
     return connected_ns > busy_ns ? connected_ns - busy_ns : 0;
 }
 
@@ -308,15 +308,15 @@ static void check_ttl(const struct sim_node *node, const struct sim_item *item, 
     const struct sim_version *version = version_find(&w->items, item, word);
     if (version == NULL || !version->cold->has_ttl || item->is_event)
         return;
-    const uint64_t originator_ns = sim_node_now_ns(&w->nodes[item->owner]);
+    const uint64_t originator_ns = sim_node_now_ns(&w->nodes[item->originator]);
     const int32_t remaining_ms = (int32_t)(version->cold->expires_ms - sl_owned_ms(originator_ns));
     if (is_live(version->word) && !is_live(word) && remaining_ms > TTL_EARLY_TOLERANCE_MS)
         sim_check_fails(&w->invariants, SIM_RULE_EXPIRES_EARLY, sim_world_ns(w), node->number,
-                        item->owner);
+                        item->originator);
     if (is_live(word) && !is_live(before) && remaining_ms < -TTL_LATE_TOLERANCE_MS &&
         w->now_ns - node->resumed_ns > QUEUE_DRAIN_NS)
         sim_check_fails(&w->invariants, SIM_RULE_EXPIRED_RETURNS, sim_world_ns(w), node->number,
-                        item->owner);
+                        item->originator);
 }
 
 static void check_item_change(const struct sim_node *node, const struct sim_item *item,
@@ -326,7 +326,7 @@ static void check_item_change(const struct sim_node *node, const struct sim_item
     struct sim_holding holding = {
         .at_ns = sim_world_ns(w),
         .viewer = node->number,
-        .owner = item->owner,
+        .originator = item->originator,
         .word = word,
         .before = before,
         .is_written = version_find(&w->items, item, word) != NULL,
@@ -342,13 +342,13 @@ static void check_item_change(const struct sim_node *node, const struct sim_item
 /* Return true if the running originator wrote this version and the key has stayed live since. */
 static bool is_still_valid(const struct sim_world *w, const struct sim_item *item, uint64_t word)
 {
-    const struct sim_node *originator = &w->nodes[item->owner];
+    const struct sim_node *originator = &w->nodes[item->originator];
     if (originator->state == SIM_NODE_DOWN || sim_node_namesake(originator) != NULL)
         return false;
     for (uint32_t i = item->latest; i != SIM_VERSION_NONE; i = w->items.versions[i].earlier) {
         const struct sim_version *v = &w->items.versions[i];
         const uint64_t at_ns = w->start_ns + v->at_ns;
-        if (!is_live(v->word) || at_ns < originator->born_ns ||
+        if (!is_live(v->word) || at_ns < originator->started_ns ||
             (v->cold->has_ttl && sl_owned_left_ms(v->cold, sim_node_now_ns(originator)) == 0))
             return false;
         if (sl_item_version(v->word) == sl_item_version(word))
@@ -362,13 +362,13 @@ static void check_dropped_item(const struct sim_node *node, const struct sim_ite
                                uint64_t before)
 {
     struct sim_world *w = node->world;
-    const uint64_t originator_id = w->directory.entries[item->owner].id;
+    const uint64_t originator_id = w->directory.entries[item->originator].id;
     if (is_live(before) && !(before & SL_ITEM_HIDDEN) && !item->is_event &&
         !sim_item_is_manifest(w, item) &&
         sl_word_is_live(sl_view_word(sl_engine_view(node->engine), originator_id)) &&
-        !sim_world_may_be_forged(w, item->owner) && is_still_valid(w, item, before))
+        !sim_world_may_be_forged(w, item->originator) && is_still_valid(w, item, before))
         sim_check_fails(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_ns(w), node->number,
-                        item->owner);
+                        item->originator);
 }
 
 /* An item that no engine wrote must belong to a member that the adversary can impersonate. */
@@ -381,9 +381,9 @@ static void check_unknown_item(const struct sim_node *node, uint64_t id, uint64_
         if (slot == SL_SLOT_NONE)
             continue;
         const struct sl_owned_cold *cold = sl_store_cold(store, slot);
-        const uint32_t originator = sim_directory_find(&w->directory, cold->owner_id);
+        const uint32_t originator = sim_directory_find(&w->directory, cold->originator_id);
         const struct sim_holding holding = {
-            .at_ns = sim_world_ns(w), .viewer = node->number, .owner = originator, .word = word};
+            .at_ns = sim_world_ns(w), .viewer = node->number, .originator = originator, .word = word};
         if (originator == SIM_NODE_NONE || !sim_world_may_be_forged(w, originator))
             sim_check_holding(&w->invariants, &holding);
     }
@@ -409,13 +409,13 @@ static void on_item_change(void *host, uint64_t id, uint64_t before, uint64_t wo
         check_dropped_item(node, item, before);
         return;
     }
-    if (!sim_world_may_be_forged(w, item->owner))
+    if (!sim_world_may_be_forged(w, item->originator))
         check_item_change(node, item, before, word);
     if (sl_item_version(word) <= sl_item_version(before))
         return;
     add_holder(w, item, before, word);
     const struct sl_owned_cold *cold = w->items.versions[item->latest].cold;
-    if (item->owner != node->number)
+    if (item->originator != node->number)
         sim_copies_taken(
             w, sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed));
 }
@@ -483,10 +483,10 @@ void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
     if (item == NULL || !item->is_event) /* forged by the adversary */
         return;
     uint64_t *word = &item->reported[viewer->number / 64], bit = 1ull << viewer->number % 64;
-    bool is_duplicate = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->owner);
+    bool is_duplicate = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->originator);
     *word |= bit;
     sim_world_count(w, SIM_METRIC_events_twice, is_duplicate);
-    sim_check_reported(&w->invariants, sim_world_ns(w), viewer->number, item->owner, is_duplicate);
+    sim_check_reported(&w->invariants, sim_world_ns(w), viewer->number, item->originator, is_duplicate);
 }
 
 /* If more than half of the hashes are equal, one pass finds that hash (Boyer and Moore 1981). */

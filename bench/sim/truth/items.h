@@ -31,13 +31,13 @@ struct sim_version {
     uint32_t held;    /* running nodes that hold this version or, while it is open, a later one */
     /* Number of coverage thresholds reached. A version is open until it has reached all. */
     uint32_t reached;
-    uint64_t carried_ns; /* total_tx_ns at the time of the write, minus the backlog */
+    uint64_t prior_tx_ns; /* total_tx_ns at the time of the write, minus the backlog */
 };
 
 struct sim_item {
     uint64_t id;
     uint32_t latest;    /* its latest version */
-    uint32_t owner;     /* node that writes the item */
+    uint32_t originator;     /* node that writes the item */
     uint32_t live;      /* running nodes that hold it, not deleted */
     uint32_t voided_by; /* manifest version that invalidated it, or SIM_VERSION_NONE */
     bool is_event;
@@ -55,8 +55,8 @@ struct sim_items {
     uint32_t share_count;
     uint32_t first_open;    /* versions before it are closed */
     uint32_t seen_up;       /* number of running nodes at the last sample */
-    uint64_t carrying_ns;   /* time needed to gossip all writes within the bandwidth limit */
-    uint64_t carried_at_ns; /* when that backlog will have drained */
+    uint64_t total_tx_ns;   /* time needed to gossip all writes within the bandwidth limit */
+    uint64_t backlog_end_ns; /* when that backlog will have drained */
 };
 
 /* Exits if out of memory, as later growth does. */

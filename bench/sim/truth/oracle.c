@@ -29,7 +29,7 @@ void sim_planes_watch_pair(struct sim_world *w)
 void sim_planes_act(struct sim_world *w, const struct sim_action *a)
 {
     const bool breaks = a->verb == SIM_BLOCK || a->verb == SIM_UNPLUG;
-    *(breaks ? &w->planes.broken_ns : &w->planes.mended_ns) = w->now_ns;
+    *(breaks ? &w->planes.broken_ns : &w->planes.recovered_ns) = w->now_ns;
     w->planes.broken |= 1u << a->number;
     if (a->verb != SIM_BLOCK || !is_one_node(&a->a) || !is_one_node(&a->b))
         return;
@@ -56,7 +56,7 @@ static void handle_plane_event(struct sim_world *w, const struct sl_event *event
     if (event->type == SL_EVENT_PLANE_DOWN)
         sim_times_add(&p->down, w->now_ns - p->broken_ns);
     else if (event->type == SL_EVENT_PLANE_UP)
-        sim_times_add(&p->up, w->now_ns - p->mended_ns);
+        sim_times_add(&p->up, w->now_ns - p->recovered_ns);
     else
         sim_world_count(
             w, event->type == SL_EVENT_PATH_DOWN ? SIM_METRIC_paths_down : SIM_METRIC_paths_up, 1);
@@ -93,9 +93,9 @@ void sim_planes_destroy(struct sim_planes *p)
 
 static bool is_path_partitioned(const struct sim_world *w, uint32_t from, uint32_t to)
 {
-    const struct sim_way *path = sim_places_between(&w->network.places, from, to);
+    const struct sim_way *path = sim_places_between(&w->network.segments, from, to);
     bool is_recent = path->healed_ns != 0 && w->now_ns - path->healed_ns < sim_world_echo_ns(w);
-    return path->cut || is_recent;
+    return path->is_partitioned || is_recent;
 }
 
 /* A node may learn late that a revocation was lifted, if the relays cannot reach the store. */
@@ -144,9 +144,9 @@ static uint64_t generation_end_ns(const struct sim_world *w, uint32_t member, ui
 {
     uint64_t generation = sl_word_generation(word);
     uint32_t other = w->directory.entries[member].namesake;
-    uint64_t ended_ns = sim_lives_ended_ns(&w->lives, member, generation);
+    uint64_t ended_ns = sim_lives_ended_ns(&w->history, member, generation);
     uint64_t others_ns =
-        other == SIM_NODE_NONE ? 0 : sim_lives_ended_ns(&w->lives, other, generation);
+        other == SIM_NODE_NONE ? 0 : sim_lives_ended_ns(&w->history, other, generation);
     ended_ns = ended_ns > others_ns ? ended_ns : others_ns;
     return ended_ns == 0 ? SIM_ENDLESS : ended_ns;
 }
@@ -184,7 +184,7 @@ uint64_t sim_world_gone_ns(const struct sim_world *w, uint32_t viewer, uint32_t 
     /* A replayed packet restarts the grace period if the viewer has no way to know it is stale. */
     if (w->replayed_ns > from_ns && (joined_ns > ended_ns || !is_known_gone(w, member, word)))
         return w->now_ns - w->replayed_ns;
-    return sim_lives_heard_ns(&w->lives, w->directory.entries[member].zone, from_ns, w->now_ns);
+    return sim_lives_heard_ns(&w->history, w->directory.entries[member].zone, from_ns, w->now_ns);
 }
 
 static void count_death(struct sim_world *w, const struct sim_node *viewer,
@@ -203,7 +203,7 @@ static bool is_previous_generation(const struct sim_world *w, const struct sim_n
 {
     return generation_end_ns(w, member->number, word) != SIM_ENDLESS ||
            (member->joined_ns == SIM_NEVER &&
-            sim_lives_are_two(&w->lives, member->number, sl_word_generation(word)));
+            sim_lives_are_two(&w->history, member->number, sl_word_generation(word)));
 }
 
 static void handle_member_dead(struct sim_world *w, const struct sim_node *viewer,
@@ -212,7 +212,7 @@ static void handle_member_dead(struct sim_world *w, const struct sim_node *viewe
     count_death(w, viewer, member, SIM_METRIC_dead_seen);
     if (member->state == SIM_NODE_DOWN) {
         if (member->crash != SIM_NEWS_NONE)
-            sim_watch_sight(&w->watch.news[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
+            sim_watch_sight(&w->watch.incidents[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
                             viewer->number);
         return;
     }
@@ -221,13 +221,13 @@ static void handle_member_dead(struct sim_world *w, const struct sim_node *viewe
     uint32_t accuser = sim_directory_find(&w->directory, event->accuser_id);
     if (accuser == SIM_NODE_NONE)
         accuser = viewer->number;
-    bool known = event->word <= member->cut_word;
+    bool known = event->word <= member->partition_word;
     sim_tallies_death(w, viewer, member);
-    if (event->accuser_id == sim_stranger_id(&w->directory) || w->nodes[accuser].has_lied) {
+    if (event->accuser_id == sim_stranger_id(&w->directory) || w->nodes[accuser].has_forged) {
         count_death(w, viewer, member, SIM_METRIC_forged_dead);
     } else if (known || are_partitioned(w, accuser, member->number) ||
                are_partitioned(w, viewer->number, member->number)) {
-        member->cut_word = known ? member->cut_word : event->word;
+        member->partition_word = known ? member->partition_word : event->word;
         count_death(w, viewer, member, SIM_METRIC_partition_dead);
     } else if (!is_exempt(member)) {
         count_death(w, viewer, member, SIM_METRIC_false_dead);
@@ -241,7 +241,7 @@ static void handle_member_dead(struct sim_world *w, const struct sim_node *viewe
 static void record_observed_updates(struct sim_world *w, const struct sim_node *viewer,
                                     const struct sim_node *member, const struct sl_event *event)
 {
-    struct sim_news *all = w->watch.news[SIM_NEWS_UPDATE].all;
+    struct sim_news *all = w->watch.incidents[SIM_NEWS_UPDATE].all;
     for (uint32_t i = member->update; i != SIM_NEWS_NONE; i = all[i].earlier) {
         if (all[i].word <= event->previous_word)
             return;
@@ -253,13 +253,13 @@ static void record_observed_updates(struct sim_world *w, const struct sim_node *
 static void handle_member_removed(struct sim_world *w, const struct sim_node *viewer,
                                   const struct sim_node *member, const struct sl_event *event)
 {
-    struct sim_news *all = w->watch.news[SIM_NEWS_REMOVAL].all;
+    struct sim_news *all = w->watch.incidents[SIM_NEWS_REMOVAL].all;
     bool is_alive = member->state != SIM_NODE_DOWN &&
                     generation_end_ns(w, member->number, event->word) == SIM_ENDLESS;
     /* A forged removal of a crashed member counts as a detection. */
     if (w->scenario->has_adversary && member->state == SIM_NODE_DOWN &&
         member->crash != SIM_NEWS_NONE)
-        sim_watch_sight(&w->watch.news[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
+        sim_watch_sight(&w->watch.incidents[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
                         viewer->number);
     sim_world_count(w, SIM_METRIC_removed_seen, 1);
     sim_world_count(w, SIM_METRIC_removed_living,
@@ -275,7 +275,7 @@ static void handle_member_removed(struct sim_world *w, const struct sim_node *vi
 static void handle_policy_event(struct sim_world *w, const struct sim_node *viewer,
                                 const struct sim_node *member, const struct sl_event *event)
 {
-    struct sim_news *all = w->watch.news[SIM_NEWS_REVOCATION].all;
+    struct sim_news *all = w->watch.incidents[SIM_NEWS_REVOCATION].all;
     if (event->type == SL_EVENT_REVOKED)
         sim_watch_sight(&all[member->revocation], sim_world_ns(w), viewer->number);
     else if (!sim_authority_allowed(w, member->number))
@@ -306,7 +306,7 @@ static void check_out_of_service(struct sim_world *w, const struct sim_node *vie
                         member->number);
     /* A forged accusation that names the viewer as accuser looks like the viewer's own. */
     if (event->type == SL_EVENT_MEMBER_SUSPECT && away->service == SL_SERVICE_MAINTENANCE &&
-        event->accuser_id == w->directory.entries[viewer->number].id && !viewer->has_lied)
+        event->accuser_id == w->directory.entries[viewer->number].id && !viewer->has_forged)
         sim_check_fails(&w->invariants, SIM_RULE_EXEMPT, sim_world_ns(w), viewer->number,
                         member->number);
 }
@@ -354,7 +354,7 @@ static void handle_zone_event(struct sim_world *w, const struct sim_node *viewer
                               const struct sl_event *event)
 {
     bool gone = event->type == SL_EVENT_ZONE_UNREACHABLE;
-    struct sim_news_list *list = &w->watch.news[gone ? SIM_NEWS_UNREACHABLE : SIM_NEWS_REACHABLE];
+    struct sim_news_list *list = &w->watch.incidents[gone ? SIM_NEWS_UNREACHABLE : SIM_NEWS_REACHABLE];
     if (event->cold == NULL) /* the viewer has forgotten all members of that zone */
         return;
     uint32_t zone = w->directory.entries[sim_directory_find(&w->directory, event->cold->id)].zone;
@@ -382,7 +382,7 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
     w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)viewer->number << 40);
     w->trace = sim_trace_mix(w->trace, event->word ^ (uint64_t)event->type << 56);
     w->trace = sim_trace_mix(w->trace, event->id);
-    viewer->has_news = true;
+    viewer->has_events = true;
     if (sl_event_is_of_zone(event->type)) {
         handle_zone_event(w, viewer, event);
         return;

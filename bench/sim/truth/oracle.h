@@ -16,7 +16,7 @@ struct sim_node;
 struct sim_world;
 
 struct sim_planes {
-    uint64_t broken_ns, mended_ns; /* times of the last plane failure and recovery */
+    uint64_t broken_ns, recovered_ns; /* times of the last plane failure and recovery */
     uint32_t broken;               /* a bit for each plane that has had a fault */
     struct sim_times down, up;     /* latencies from those times to the events */
     struct {

@@ -34,14 +34,14 @@ bool sim_world_has(const struct sim_world *w, const struct sim_pick *selector, u
     bool down = n->state == SIM_NODE_DOWN;
     switch (selector->kind) {
     case SIM_PICK_CRASHED:
-        return (down && n->crash != SIM_NEWS_NONE) != selector->but;
+        return (down && n->crash != SIM_NEWS_NONE) != selector->is_inverted;
     case SIM_PICK_LEAVERS:
-        return (down && n->crash == SIM_NEWS_NONE && n->life > 0) != selector->but;
+        return (down && n->crash == SIM_NEWS_NONE && n->start_count > 0) != selector->is_inverted;
     case SIM_PICK_OWNERS:
-        return sim_fences_is_owner(n) != selector->but;
+        return sim_fences_is_owner(n) != selector->is_inverted;
     case SIM_PICK_NAMED:
         return (w->named[selector->number] != NULL && w->named[selector->number][node] != 0) !=
-               selector->but;
+               selector->is_inverted;
     default:
         return sim_pick_has(selector, node);
     }

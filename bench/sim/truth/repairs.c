@@ -29,7 +29,7 @@ uint64_t sim_repair_bound_ns(const struct sim_world *w)
 /* Return true if the effects of the last action have had time to propagate. */
 static bool is_quiet(const struct sim_world *w)
 {
-    uint64_t spread_ns = w->scenario->options.config.spread_ns;
+    uint64_t spread_ns = w->scenario->options.config.dissemination_ns;
     if (w->scenario->has_adversary && !w->scenario->signs_claims)
         spread_ns += SIM_FORGERIES_ECHO_NS;
     return sim_world_ns(w) > w->watch.last_action_ns + spread_ns;
@@ -44,8 +44,8 @@ static uint64_t live_incarnation(const struct sim_world *w, uint32_t viewer, uin
 
 static bool are_partitioned(const struct sim_world *w, uint32_t a, uint32_t b)
 {
-    return sim_places_between(&w->network.places, a, b)->cut ||
-           sim_places_between(&w->network.places, b, a)->cut;
+    return sim_places_between(&w->network.segments, a, b)->is_partitioned ||
+           sim_places_between(&w->network.segments, b, a)->is_partitioned;
 }
 
 /* Others refuse what a revoked node sends, and send it nothing. */
@@ -78,8 +78,8 @@ static void track_session(struct sim_node *node, uint32_t peer, uint64_t number)
     *r = (struct sim_repair){
         .node = node->number,
         .peer = peer,
-        .life = node->life,
-        .peer_life = w->nodes[peer].life,
+        .start_count = node->start_count,
+        .peer_start_count = w->nodes[peer].start_count,
         .number = number,
         .failed = sl_engine_stats(node->engine)->syncs_failed,
         .began_ns = w->now_ns,
@@ -136,13 +136,13 @@ static uint64_t effect_deadline_ns(const struct sl_config *c)
     uint64_t probe_ns = c->probe_tries * c->probe_try_interval_ns +
                         (c->probe_helper_rounds + 1) * c->probe_helper_wait_ns;
     uint64_t bare_ns = (c->probe_tries - 1) * BARE_TRY_NS;
-    return 2 * (2 * probe_ns + c->suspicion_max_ns + c->spread_ns) + 2 * bare_ns;
+    return 2 * (2 * probe_ns + c->suspicion_max_ns + c->dissemination_ns) + 2 * bare_ns;
 }
 
 /* Return true if the path MTU is smaller than the largest frame. */
 static bool loses_long_frames(const struct sim_world *w, uint32_t from, uint32_t to)
 {
-    uint32_t mtu = sim_places_between(&w->network.places, from, to)->mtu_bytes;
+    uint32_t mtu = sim_places_between(&w->network.segments, from, to)->mtu_bytes;
     return mtu != 0 && mtu < w->scenario->options.config.frame_bytes;
 }
 
@@ -163,8 +163,8 @@ static bool is_capacity_limited(const struct sim_world *w, const struct sim_repa
 static bool evaluate_session(struct sim_world *w, struct sim_repair *r)
 {
     const struct sim_node *node = &w->nodes[r->node], *peer = &w->nodes[r->peer];
-    if (node->state != SIM_NODE_UP || peer->state != SIM_NODE_UP || node->life != r->life ||
-        peer->life != r->peer_life || !is_quiet(w) || is_capacity_limited(w, r))
+    if (node->state != SIM_NODE_UP || peer->state != SIM_NODE_UP || node->start_count != r->start_count ||
+        peer->start_count != r->peer_start_count || !is_quiet(w) || is_capacity_limited(w, r))
         return true;
     const struct sl_engine_stats *stats = sl_engine_stats(node->engine);
     if (stats->syncs_finished < r->number)
@@ -178,7 +178,7 @@ static bool evaluate_session(struct sim_world *w, struct sim_repair *r)
     bool late = w->now_ns - r->ended_ns > effect_deadline_ns(&w->scenario->options.config);
     if (left == r->count && !late)
         return false;
-    w->repairs.judged++;
+    w->repairs.checked++;
     sim_check_repair(&w->invariants, sim_world_ns(w), r->node, r->peer, r->count, left);
     return true;
 }

@@ -41,9 +41,9 @@ static bool expectation_matches(const struct sim_world *w, const struct sim_expe
                                 const struct sim_node *viewer, const struct sim_node *member)
 {
     const struct sim_node *other = sim_node_namesake(member);
-    return sim_world_has(w, &x->by, viewer->number) &&
-           (sim_world_has(w, &x->who, member->number) ||
-            (other != NULL && sim_world_has(w, &x->who, other->number)));
+    return sim_world_has(w, &x->viewers, viewer->number) &&
+           (sim_world_has(w, &x->selector, member->number) ||
+            (other != NULL && sim_world_has(w, &x->selector, other->number)));
 }
 
 /* ---- deaths ---- */
@@ -53,7 +53,7 @@ static void start_false_death(struct sim_tally *t, uint64_t at_ns, const struct 
 {
     t->now = sim_grow(t->now, t->now_count, &t->now_capacity, sizeof(*t->now));
     t->now[t->now_count++] =
-        (struct sim_fall){at_ns, viewer->number, member->number, viewer->life, member->life};
+        (struct sim_fall){at_ns, viewer->number, member->number, viewer->start_count, member->start_count};
 }
 
 void sim_tallies_count(struct sim_world *w, const struct sim_node *viewer,
@@ -85,7 +85,7 @@ static void end_false_death(struct sim_world *w, struct sim_tally *t, const stru
         const struct sim_fall *f = &t->now[i];
         if (f->viewer != viewer->number || f->member != member->number)
             continue;
-        if (is_alive && f->viewer_life == viewer->life && f->member_life == member->life) {
+        if (is_alive && f->viewer_start_count == viewer->start_count && f->member_start_count == member->start_count) {
             t->lasted_ns =
                 sim_grow(t->lasted_ns, t->lasted_count, &t->lasted_capacity, sizeof(*t->lasted_ns));
             t->lasted_ns[t->lasted_count++] = sim_world_ns(w) - f->at_ns;
@@ -145,8 +145,8 @@ uint64_t *sim_tally_latencies(const struct sim_world *w, uint32_t expect, uint32
     for (uint32_t i = 0; i < t->now_count; i++) {
         const struct sim_fall *f = &t->now[i];
         const struct sim_node *viewer = &w->nodes[f->viewer], *member = &w->nodes[f->member];
-        if (viewer->state != SIM_NODE_DOWN && viewer->life == f->viewer_life &&
-            member->state != SIM_NODE_DOWN && member->life == f->member_life)
+        if (viewer->state != SIM_NODE_DOWN && viewer->start_count == f->viewer_start_count &&
+            member->state != SIM_NODE_DOWN && member->start_count == f->member_start_count)
             values[(*count)++] = SIM_NEVER;
     }
     return values;
@@ -203,9 +203,9 @@ void sim_tallies_sample(struct sim_world *w)
     for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
         const struct sim_expect *x = &w->scenario->expects[i];
         struct sim_tally *t = &w->tallies[i];
-        if (!x->has_moment || t->taken || sim_world_ns(w) < x->at_ns)
+        if (!x->has_moment || t->is_sampled || sim_world_ns(w) < x->at_ns)
             continue;
         t->value = current_value(w, x);
-        t->taken = true;
+        t->is_sampled = true;
     }
 }

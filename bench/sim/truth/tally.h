@@ -16,12 +16,12 @@ struct sl_event;
 struct sim_fall {
     uint64_t at_ns;
     uint32_t viewer, member;
-    uint32_t viewer_life, member_life;
+    uint32_t viewer_start_count, member_start_count;
 };
 
 struct sim_tally {
     uint64_t value;       /* running count, maximum over all pairs, or sampled value */
-    bool taken;           /* the `at TIME` sample has been recorded */
+    bool is_sampled;           /* the `at TIME` sample has been recorded */
     uint16_t *pairs;      /* counts indexed by viewer * nodes + member */
     struct sim_fall *now; /* false deaths that have not been corrected yet */
     uint64_t *lasted_ns;  /* durations of the corrected ones */

@@ -65,7 +65,7 @@ static void check_member_up(struct sim_world *w, const struct sim_node *viewer,
             sim_check_fails(&w->invariants, SIM_RULE_UP_AGAIN, sim_world_ns(w), viewer->number,
                             member->number);
     } else if (member->has_tags && !has_tags(viewer, member) && !has_forged_claim(member) &&
-               !sim_lives_are_two(&w->lives, member->number, sl_word_generation(held))) {
+               !sim_lives_are_two(&w->history, member->number, sl_word_generation(held))) {
         sim_check_fails(&w->invariants, SIM_RULE_UP_IS_WHOLE, sim_world_ns(w), viewer->number,
                         member->number);
     }
@@ -74,7 +74,7 @@ static void check_member_up(struct sim_world *w, const struct sim_node *viewer,
 /* Check that all nodes learn of the last crash. Skip mass failures, which nodes apply late. */
 static void check_last_crash(struct sim_world *w)
 {
-    const struct sim_news_list *crashes = &w->watch.news[SIM_NEWS_CRASH];
+    const struct sim_news_list *crashes = &w->watch.incidents[SIM_NEWS_CRASH];
     if (crashes->count == 0)
         return;
     const struct sim_news *crash = &crashes->all[crashes->count - 1];
@@ -87,7 +87,7 @@ static void check_last_crash(struct sim_world *w)
         sim_node_namesake(&w->nodes[crash->node]) != NULL ||
         (crashes->count > FEW_CRASHES &&
          crash->at_ns - crash[-FEW_CRASHES].at_ns < sim_world_echo_ns(w)) ||
-        sim_world_ns(w) - crash->sights[0].at_ns < c->repair_delay_ns + 2 * c->spread_ns ||
+        sim_world_ns(w) - crash->observations[0].at_ns < c->repair_delay_ns + 2 * c->dissemination_ns ||
         w->disturbed_ns + sim_world_echo_ns(w) + since_ns > w->now_ns)
         return;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
@@ -107,7 +107,7 @@ static void check_events(struct sim_world *w, const struct sim_node *viewer)
         const struct sim_item *item = &w->items.all[i];
         if (item->is_event && sim_event_is_missed(w, item, viewer))
             sim_check_fails(&w->invariants, SIM_RULE_EVENT_ARRIVES, sim_world_ns(w), viewer->number,
-                            item->owner);
+                            item->originator);
     }
 }
 
@@ -224,14 +224,14 @@ static void check_watched_view(struct sim_world *w, uint32_t index)
     sim_check_queue(&w->invariants, sim_world_ns(w), viewer,
                     sl_engine_stats(node->engine)->rumors_queued,
                     w->scenario->options.config.max_rumors);
-    if (node->life != w->watched_lives[index])
+    if (node->start_count != w->watched_generations[index])
         memset(words, 0, w->scenario->node_count * sizeof(*words));
-    w->watched_lives[index] = node->life;
+    w->watched_generations[index] = node->start_count;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         uint64_t now = sl_view_word(node_view(w, viewer), w->directory.entries[i].id);
         sim_check_held(&w->invariants, sim_world_ns(w), viewer, i, words[i], now);
         words[i] = now;
-        if (w->lives.ended > 0 && !sim_world_may_be_forged(w, i))
+        if (w->history.ended > 0 && !sim_world_may_be_forged(w, i))
             check_no_resurrection(w, viewer, i, now);
     }
 }

@@ -95,7 +95,7 @@ static int create_nodes(struct sim_world *w)
         node->crash = node->update = node->removal = node->revocation = SIM_NEWS_NONE;
         node->wake = (struct sim_link){.kind = SIM_LINK_WAKE, .owner = i};
         node->ring = SIM_RING_MAX;
-        node->chore_link = (struct sim_link){.kind = SIM_LINK_CHORE, .owner = i};
+        node->task_timer = (struct sim_link){.kind = SIM_LINK_CHORE, .owner = i};
     }
     for (uint32_t i = 0; i < s->node_count; i++)
         w->nodes[i].is_seed = sim_pick_has(&s->seeds, i);
@@ -117,13 +117,13 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
         largest.second = sim_second_endpoint_of(0, 0);
     const struct sl_config *config = &largest;
     sim_packet_pool_create(&w->pool, config->frame_bytes);
-    w->lent = malloc(config->frame_bytes);
+    w->tx_buffer = malloc(config->frame_bytes);
     w->input = malloc(sl_input_bytes(config->frame_bytes));
     w->action_due_ns = calloc(SIM_ACTIONS_MAX, sizeof(*w->action_due_ns));
-    if (sim_network_create(&w->network, s, sl_prng_next(&w->prng)) != 0 || w->lent == NULL ||
+    if (sim_network_create(&w->network, s, sl_prng_next(&w->prng)) != 0 || w->tx_buffer == NULL ||
         w->input == NULL || w->action_due_ns == NULL ||
         !sim_wheel_create(&w->wheel, SIM_START_TICK) || !sim_directory_create(&w->directory, s) ||
-        !sim_lives_create(&w->lives, s->node_count) || !sim_signer_create(w))
+        !sim_lives_create(&w->history, s->node_count) || !sim_signer_create(w))
         return -ENOMEM;
     struct sl_arena arrays = sl_arena_dry();
     const struct sl_owned_shared items = sim_items_shared(s, NULL);
@@ -164,7 +164,7 @@ void sim_world_destroy(struct sim_world *w)
     sim_items_destroy(&w->items);
     sim_authority_destroy(&w->authority);
     sim_watch_destroy(&w->watch);
-    sim_lives_destroy(&w->lives);
+    sim_lives_destroy(&w->history);
     sim_signer_destroy(w);
     sim_directory_destroy(&w->directory);
     sim_wheel_destroy(&w->wheel);
@@ -173,10 +173,10 @@ void sim_world_destroy(struct sim_world *w)
     sim_network_destroy(&w->network);
     sim_memory_destroy(&w->memory);
     free(w->nodes);
-    free(w->lent);
+    free(w->tx_buffer);
     free(w->input);
     free(w->action_due_ns);
-    free(w->turns);
+    free(w->staggered);
     for (uint32_t i = 0; i < SIM_NAMES_MAX; i++)
         free(w->named[i]);
     sim_tallies_destroy(w);
@@ -184,8 +184,8 @@ void sim_world_destroy(struct sim_world *w)
 
 static void run_task(struct sim_node *node)
 {
-    enum sim_chore task = node->chore;
-    node->chore = SIM_CHORE_NONE;
+    enum sim_chore task = node->task;
+    node->task = SIM_CHORE_NONE;
     sim_watch_act(&node->world->watch, sim_world_ns(node->world));
     if (task == SIM_CHORE_RESUME && node->state == SIM_NODE_PAUSED)
         sim_node_resume(node);

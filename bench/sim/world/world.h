@@ -57,7 +57,7 @@ struct sim_world {
     struct sim_capture *capture; /* NULL unless --capture is used */
     uint64_t replayed_ns;        /* time of the last replayed packet */
     struct sim_forgeries forgeries;
-    struct sim_lives lives;
+    struct sim_lives history;
     struct sim_signer signer;
     struct sim_authority authority;
     struct sim_repairs repairs;
@@ -67,12 +67,12 @@ struct sim_world {
     uint64_t disturbed_ns;           /* end of the last fault other than node churn */
     uint64_t disconnected_ns;        /* latest sample at which the nodes were unable to merge */
     /* Set if any path between the two zones is partitioned. */
-    bool is_cut[SIM_ZONES_MAX][SIM_ZONES_MAX];
+    bool is_partitioned[SIM_ZONES_MAX][SIM_ZONES_MAX];
     uint32_t zone_up[SIM_ZONES_MAX]; /* running nodes in each zone */
     struct sl_prng prng;             /* for the timeline, and for nodes' seeds */
     uint64_t *action_due_ns;         /* next run time of each action, or SIM_NEVER */
-    struct sim_turn *turns;          /* in the order of time */
-    uint32_t turn_count, turn_capacity;
+    struct sim_turn *staggered;          /* in the order of time */
+    uint32_t staggered_count, staggered_capacity;
     uint64_t next_action_ns;
     uint8_t *named[SIM_NAMES_MAX]; /* node sets defined by `pick`; NULL until it runs */
 
@@ -90,7 +90,7 @@ struct sim_world {
     struct sim_sessions sessions;
     struct sim_fences fences;
     struct sim_items items;
-    struct sim_copies copies;
+    struct sim_copies overhead;
     struct sim_estimates estimates;
     struct sim_metrics metrics;
     struct sim_invariants invariants;
@@ -100,9 +100,9 @@ struct sim_world {
     uint64_t next_sample_ns;
     uint64_t *watched_words[SIM_WATCHED_MAX]; /* state words at the previous check */
     uint32_t watched[SIM_WATCHED_MAX];
-    uint32_t watched_lives[SIM_WATCHED_MAX];
+    uint32_t watched_generations[SIM_WATCHED_MAX];
 
-    uint8_t *lent;          /* TX buffer shared by all engines */
+    uint8_t *tx_buffer;          /* TX buffer shared by all engines */
     struct sl_input *input; /* input buffer shared by all engines */
     struct sim_memory memory;
     uint64_t strange_frames; /* TX counter for forged frames from outside */
@@ -130,7 +130,7 @@ static inline bool sim_world_may_be_forged(const struct sim_world *world, uint32
     const struct sim_scenario *s = world->scenario;
     const struct sim_node *node = &world->nodes[member];
     return s->has_adversary &&
-           (node->is_adversary || !s->signs_claims || (node->life == 0 && !s->has_authority));
+           (node->is_adversary || !s->signs_claims || (node->start_count == 0 && !s->has_authority));
 }
 
 static inline void sim_world_count(struct sim_world *world, enum sim_metric metric, uint64_t by)
@@ -142,7 +142,7 @@ static inline void sim_world_count(struct sim_world *world, enum sim_metric metr
 static inline uint64_t sim_world_echo_ns(const struct sim_world *world)
 {
     const struct sl_config *c = &world->scenario->options.config;
-    return 2 * c->suspicion_max_ns + c->spread_ns;
+    return 2 * c->suspicion_max_ns + c->dissemination_ns;
 }
 
 /* Return the time allowed for detecting that a generation ended and for stale updates to drain. */

@@ -28,11 +28,11 @@ static void print_options(const struct sl_cli_command *command)
 
 static void print_words(const struct sl_cli_command *command)
 {
-    if (command->word == NULL)
+    if (command->complete == NULL)
         return;
     printf("    %s) echo '", command->name);
-    for (size_t i = 0; command->word(i) != NULL; i++)
-        printf("%s ", command->word(i));
+    for (size_t i = 0; command->complete(i) != NULL; i++)
+        printf("%s ", command->complete(i));
     puts("' ;;");
 }
 

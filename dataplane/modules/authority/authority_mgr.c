@@ -31,7 +31,7 @@
 
 struct sl_waiting_policy {
     struct sl_waiting_policy *next;
-    uint32_t turn; /* poll count when the record was queued */
+    uint32_t queued_at; /* poll count when the record was queued */
     uint32_t bytes;
     uint8_t record[];
 };
@@ -67,8 +67,8 @@ static void on_policy_applied(void *context, uint64_t token, int result)
 {
     struct sl_authority_mgr *k = context;
     struct sl_waiting_policy *policy = (struct sl_waiting_policy *)(uintptr_t)token;
-    k->under_way--;
-    if (result == -EAGAIN && k->turn - policy->turn < RETRY_POLLS_MAX) {
+    k->in_flight--;
+    if (result == -EAGAIN && k->poll_count - policy->queued_at < RETRY_POLLS_MAX) {
         append_policy(k, policy);
         return;
     }
@@ -93,7 +93,7 @@ static bool submit_first(struct sl_authority_mgr *k)
                                        .token = (uintptr_t)policy};
     if (k->node->submit(k->node->context, &command) != 0)
         return false;
-    k->under_way++;
+    k->in_flight++;
     k->first = policy->next;
     if (k->first == NULL)
         k->end = &k->first;
@@ -107,9 +107,9 @@ static bool submit_first(struct sl_authority_mgr *k)
  */
 static void submit_queued(struct sl_authority_mgr *k)
 {
-    while (k->first != NULL && k->under_way < IN_FLIGHT_MAX && submit_first(k))
+    while (k->first != NULL && k->in_flight < IN_FLIGHT_MAX && submit_first(k))
         continue;
-    if (k->first != NULL || k->under_way > 0 || !k->has_heartbeat)
+    if (k->first != NULL || k->in_flight > 0 || !k->has_heartbeat)
         return;
     const struct sl_command command = {
         .run = sl_policies_heartbeat, .arguments = &k->heartbeat, .bytes = sizeof(k->heartbeat)};
@@ -131,7 +131,7 @@ static void enqueue_policy(struct sl_authority_mgr *k, const struct sl_policy *p
         return;
     }
     waiting->bytes = bytes;
-    waiting->turn = k->turn;
+    waiting->queued_at = k->poll_count;
     memcpy(waiting->record, record, bytes);
     append_policy(k, waiting);
     submit_queued(k);
@@ -176,7 +176,7 @@ static void open_source(struct sl_authority_mgr *k)
                                                 .heartbeat = on_store_heartbeat,
                                                 .alarm = on_store_alarm};
     k->is_refused = k->has_heartbeat = false;
-    k->again_ns = sl_loop_now_ns() + REREAD_DELAY_NS;
+    k->reread_ns = sl_loop_now_ns() + REREAD_DELAY_NS;
     int error = sl_authority_source_open(&k->source, k->loop, k->store, &callbacks);
     if (error != 0)
         sl_alarms_raise(k->alarms, SL_ALARM_STORE_UNREACHABLE, "", 0,
@@ -184,7 +184,7 @@ static void open_source(struct sl_authority_mgr *k)
                                           : "check the limits on memory and open files",
                         "cannot read the policy store: %s", strerror(-error));
     else
-        SL_LOG(SL_LOG_INFO, "reading policy records from %s", k->store->place);
+        SL_LOG(SL_LOG_INFO, "reading policy records from %s", k->store->url);
 }
 
 static void close_source(struct sl_authority_mgr *k)
@@ -207,12 +207,12 @@ void sl_authority_mgr_open(struct sl_authority_mgr *k, struct sl_loop *loop,
 void sl_authority_mgr_poll(struct sl_authority_mgr *k)
 {
     struct sl_node_authority now;
-    k->turn++;
-    if (k->store->place[0] == '\0' ||
+    k->poll_count++;
+    if (k->store->url[0] == '\0' ||
         SL_NODE_MODULE(k->node, authority)->status(k->node->context, &now) != 0)
         return;
-    bool should_read = now.status.is_relay || sl_store_path(k->store->place) != NULL;
-    bool is_due = k->is_refused && sl_loop_now_ns() >= k->again_ns;
+    bool should_read = now.status.is_relay || sl_store_path(k->store->url) != NULL;
+    bool is_due = k->is_refused && sl_loop_now_ns() >= k->reread_ns;
     if (k->source != NULL && (!should_read || is_due))
         close_source(k);
     if (should_read && k->source == NULL)

@@ -27,10 +27,10 @@ struct sl_authority_mgr {
     struct sl_authority_source *source; /* NULL unless this node is reading the store */
     /* FIFO of records waiting to be submitted to the engine. */
     struct sl_waiting_policy *first, **end;
-    uint32_t under_way;
-    uint32_t turn;
+    uint32_t in_flight;
+    uint32_t poll_count;
     bool is_refused;    /* a record was rejected since the source was opened */
-    uint64_t again_ns;  /* when to reread the store after a rejection */
+    uint64_t reread_ns;  /* when to reread the store after a rejection */
     bool has_heartbeat; /* a heartbeat is waiting behind the queued records */
     struct sl_authority_heartbeat heartbeat;
 };
@@ -43,7 +43,7 @@ void sl_authority_mgr_open(struct sl_authority_mgr *mgr, struct sl_loop *loop,
 /* Return true if the engine has processed all queued records. */
 static inline bool sl_authority_mgr_is_idle(const struct sl_authority_mgr *mgr)
 {
-    return mgr->first == NULL && mgr->under_way == 0;
+    return mgr->first == NULL && mgr->in_flight == 0;
 }
 
 /* Call it once a second: starts or stops reading the store. */

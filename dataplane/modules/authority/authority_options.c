@@ -12,7 +12,7 @@
 
 static const struct sl_option options[] = {
     STORE(
-        "store", place, "",
+        "store", url, "",
         "Location of the authority's policy records: https://HOST:PORT[,...] for etcd, or "
         "file:/PATH for a local file. Three members per zone read from etcd and gossip the records "
         "to the rest. If empty, this node relies on gossip. Requires security.authority_key_file."),
@@ -53,9 +53,9 @@ static const struct sl_option options[] = {
 static int check_options(const struct sl_option_check *c)
 {
     const struct sl_options *o = c->options;
-    if (o->store.place[0] == '\0')
+    if (o->store.url[0] == '\0')
         return 0;
-    if (!sl_store_is_valid(o->store.place))
+    if (!sl_store_is_valid(o->store.url))
         return sl_check_refuse(
             c, "authority", "store",
             "expected file:/PATH or a comma-separated list of https://HOST:PORT");

@@ -20,7 +20,7 @@ static uint64_t revoked_until_ns; /* exit deadline, or 0 if this node is not rev
 static void add_broker_jobs(const struct sl_daemon *d)
 {
     const struct sl_options *o = d->options;
-    sl_broker_add(sl_broker_file, sl_store_path(o->store.place), NULL);
+    sl_broker_add(sl_broker_file, sl_store_path(o->store.url), NULL);
     sl_broker_add(sl_broker_file, o->store.password_file, NULL);
     sl_broker_add(sl_http_copy_file, o->store.ca, NULL);
     sl_broker_add(sl_http_copy_file, o->store.certificate, NULL);
@@ -171,16 +171,16 @@ static void exit_if_revoked(struct sl_daemon *d)
                           "restart it after `starling unrevoke %s`",
                           d->options->config.name, d->options->config.name);
         d->status = SL_EXIT_REVOKED;
-        d->has_ended = true;
+        d->should_exit = true;
     }
 }
 
 static const struct sl_task tasks[] = {
     {.open = open_authority, .every_ms = 1000, .run = poll_authority, .close = close_authority},
     {.every_ms = 1000,
-     .wants_news = true,
+     .run_on_wake = true,
      .run = save_policies}, /* a revocation is saved at once */
-    {.every_ms = SL_DAEMON_TICK_MS, .wants_news = true, .run = exit_if_revoked},
+    {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = exit_if_revoked},
 };
 
 const struct sl_daemon_module sl_authority_daemon_module = {

@@ -37,18 +37,18 @@ static void queue_state_event(struct sl_bfd_gossip *g, struct sl_bfd_follow *f,
                               const struct sl_bfd_status *status, uint64_t now_ns)
 {
     const struct sl_bfd_notice notice = {
-        .turn = {.remote = sl_endpoint_v6(f->remote, f->port),
+        .transition = {.remote = sl_endpoint_v6(f->remote, f->port),
                  .is_up = status->state == SL_BFD_UP,
                  .diagnostic = status->diagnostic,
-                 .is_off_there = status->is_off_there,
-                 .lasted_ns = now_ns - f->turned_ns},
+                 .is_remote_admin_down = status->is_remote_admin_down,
+                 .lasted_ns = now_ns - f->changed_ns},
         .member_id = f->member_id,
     };
-    if (notice.turn.is_up == f->was_up ||
+    if (notice.transition.is_up == f->was_up ||
         !sl_bfd_notices_add(&g->notices, &g->runtime->commands, &notice))
         return;
-    f->was_up = notice.turn.is_up;
-    f->turned_ns = now_ns;
+    f->was_up = notice.transition.is_up;
+    f->changed_ns = now_ns;
 }
 
 /* ---- Session requests ---- */
@@ -65,32 +65,32 @@ static void end_session(struct sl_bfd_gossip *g, uint32_t slot, uint64_t now_ns)
                                         .diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN};
     queue_state_event(g, &g->all[slot], &ended, now_ns);
     sl_bfd_mailbox_clear(g->mailbox, slot);
-    g->all[slot] = (struct sl_bfd_follow){.turned_ns = now_ns};
+    g->all[slot] = (struct sl_bfd_follow){.changed_ns = now_ns};
 }
 
 static void apply_request(struct sl_bfd_gossip *g, const struct sl_bfd_config *request,
                           uint64_t now_ns)
 {
-    struct sl_bfd_follow *f = &g->all[request->place];
+    struct sl_bfd_follow *f = &g->all[request->slot];
     uint32_t at = 0;
     bool is_same = request->discriminator != 0 &&
                    f->port == sl_bfd_remote_endpoint(&request->path).port &&
                    memcmp(f->remote, request->path.remote, sizeof(f->remote)) == 0;
     if (f->discriminator != request->discriminator && !is_same)
-        end_session(g, request->place, now_ns);
-    while (at < g->count && g->order[at] != request->place)
+        end_session(g, request->slot, now_ns);
+    while (at < g->count && g->order[at] != request->slot)
         at++;
     if (request->discriminator == 0 && at < g->count)
         g->order[at] = g->order[--g->count];
     else if (request->discriminator != 0 && at == g->count)
-        g->order[g->count++] = request->place;
+        g->order[g->count++] = request->slot;
     *f = (struct sl_bfd_follow){.discriminator = request->discriminator,
                                 .port = sl_bfd_remote_endpoint(&request->path).port,
                                 .plane = (uint16_t)sl_net_bfd_plane(request->path.interface),
                                 .state = UINT8_MAX,
                                 .is_admin_down = request->is_admin_down,
                                 .was_up = f->was_up,
-                                .turned_ns = f->turned_ns};
+                                .changed_ns = f->changed_ns};
     memcpy(f->remote, request->path.remote, sizeof(f->remote));
 }
 
@@ -189,7 +189,7 @@ static void bind_by_tag(struct sl_bfd_gossip *g, const struct sl_soft_item *item
             at = sl_endpoint_v4(v4, 0);
         else if (inet_pton(AF_INET6, one, at.ip) != 1)
             continue;
-        bind_sessions(g, at.ip, item->owner_id, true);
+        bind_sessions(g, at.ip, item->originator_id, true);
     }
 }
 
@@ -263,7 +263,7 @@ static bool has_joined(const struct sl_engine *engine)
 static void evaluate_session(struct sl_bfd_gossip *g, uint32_t slot, bool has_link, uint64_t now_ns)
 {
     struct sl_bfd_follow *f = &g->all[slot];
-    struct sl_bfd_status status = {.discriminator = f->discriminator, .place = slot};
+    struct sl_bfd_status status = {.discriminator = f->discriminator, .slot = slot};
     if (f->is_admin_down) {
         status.state = SL_BFD_ADMIN_DOWN;
         status.diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
@@ -273,7 +273,7 @@ static void evaluate_session(struct sl_bfd_gossip *g, uint32_t slot, bool has_li
         status.state = SL_BFD_UP;
     } else {
         status.state = SL_BFD_DOWN;
-        status.is_off_there = is_peer_admin_down(g->runtime->loop.engine, f->member_id);
+        status.is_remote_admin_down = is_peer_admin_down(g->runtime->loop.engine, f->member_id);
         status.diagnostic =
             f->state == SL_BFD_UP ? SL_BFD_DIAGNOSTIC_EXPIRED : SL_BFD_DIAGNOSTIC_NONE;
     }

@@ -34,7 +34,7 @@ struct sl_bfd_follow {
     uint8_t state;       /* enum sl_bfd_state last written to the mailbox */
     bool is_admin_down;
     bool was_up;        /* state reported by the last event */
-    uint64_t turned_ns; /* time of the latest event, or of the session's start */
+    uint64_t changed_ns; /* time of the latest event, or of the session's start */
 };
 
 struct sl_bfd_gossip {

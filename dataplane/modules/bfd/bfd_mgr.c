@@ -217,18 +217,18 @@ int sl_bfd_mgr_open(struct sl_bfd_mgr *k, const struct sl_options *options, stru
     uint32_t capacity = has_bfdd || options->bfd.peers.count > 0 ? SL_PREFIXES_MAX : 0;
     if (has_bfdd)
         capacity += SL_BFD_WANTED_MAX;
-    *k = (struct sl_bfd_mgr){.options = options, .dialled = -1};
+    *k = (struct sl_bfd_mgr){.options = options, .bfdd_fd = -1};
     if (has_bfdd)
-        k->dialled = sl_bfdd_dial(options->bfd.bfdd);
-    return sl_bfd_providers_open(&k->judges, &options->bfd.by_gossip, capacity, wake);
+        k->bfdd_fd = sl_bfdd_dial(options->bfd.bfdd);
+    return sl_bfd_providers_open(&k->providers, &options->bfd.by_gossip, capacity, wake);
 }
 
 void sl_bfd_mgr_close(struct sl_bfd_mgr *k)
 {
-    sl_bfd_providers_close(&k->judges);
+    sl_bfd_providers_close(&k->providers);
     explicit_bzero(&k->auth, sizeof(k->auth));
-    if (k->dialled >= 0)
-        close(k->dialled);
+    if (k->bfdd_fd >= 0)
+        close(k->bfdd_fd);
 }
 
 /* ---- Static sessions ---- */
@@ -236,7 +236,7 @@ void sl_bfd_mgr_close(struct sl_bfd_mgr *k)
 static bool is_static_session(const struct sl_bfd_mgr *k, uint32_t discriminator)
 {
     uint32_t i = 0;
-    while (i < k->options->bfd.peers.count && k->own[i] != discriminator)
+    while (i < k->options->bfd.peers.count && k->discriminators[i] != discriminator)
         i++;
     return i < k->options->bfd.peers.count;
 }
@@ -291,13 +291,13 @@ static int set_static_session(struct sl_bfd_mgr *k, uint32_t i)
 {
     const struct sl_options_bfd *bfd = &k->options->bfd;
     struct sl_bfd_config config = static_session_config(bfd, bfd->peers.all[i].ip);
-    config.discriminator = k->own[i];
+    config.discriminator = k->discriminators[i];
     config.auth = k->auth;
     const uint32_t plane = sl_options_is_on_second(k->options, config.path.remote);
     config.path.interface = plane_interface_id(k, plane);
     set_local_address(plane == 0 ? &k->runtime->net : k->runtime->host.ports[plane].net,
                       &config.path);
-    int error = sl_bfd_providers_set(&k->judges, &config);
+    int error = sl_bfd_providers_set(&k->providers, &config);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "cannot start BFD session %u: %s", i + 1, strerror(-error));
     return error;
@@ -308,9 +308,9 @@ int sl_bfd_mgr_start(struct sl_bfd_mgr *k, struct sl_runtime *runtime)
     k->runtime = runtime;
     int error = sl_bfd_password_read(&k->options->bfd, &k->auth);
     if (error == 0)
-        error = sl_bfd_providers_start(&k->judges, runtime);
+        error = sl_bfd_providers_start(&k->providers, runtime);
     for (uint32_t i = 0; i < k->options->bfd.peers.count && error == 0; i++) {
-        k->own[i] = new_discriminator(k);
+        k->discriminators[i] = new_discriminator(k);
         error = set_static_session(k, i);
     }
     return error;
@@ -333,13 +333,13 @@ static void change_peers(struct sl_bfd_mgr *k, const struct sl_prefixes *fresh)
     uint32_t own[SL_PREFIXES_MAX];
     for (uint32_t i = 0; i < fresh->count; i++) {
         uint32_t at = find_peer(before, &fresh->all[i]);
-        own[i] = at < before->count ? k->own[at] : new_discriminator(k);
+        own[i] = at < before->count ? k->discriminators[at] : new_discriminator(k);
     }
     for (uint32_t i = 0; i < before->count; i++) {
         if (find_peer(fresh, &before->all[i]) == fresh->count)
-            sl_bfd_providers_remove(&k->judges, k->own[i]);
+            sl_bfd_providers_remove(&k->providers, k->discriminators[i]);
     }
-    memcpy(k->own, own, fresh->count * sizeof(own[0]));
+    memcpy(k->discriminators, own, fresh->count * sizeof(own[0]));
 }
 
 /* Returns 0, or -errno; after an error the former password stays. */
@@ -367,9 +367,9 @@ int sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
     running->multiplier = fresh->multiplier;
     running->echo_interval_ns = fresh->echo_interval_ns;
     running->by_gossip = fresh->by_gossip;
-    while (sl_bfd_providers_next(&k->judges, &after, &config)) {
+    while (sl_bfd_providers_next(&k->providers, &after, &config)) {
         if (!is_static_session(k, config.discriminator))
-            (void)sl_bfd_providers_set(&k->judges, &config); /* the provider may change */
+            (void)sl_bfd_providers_set(&k->providers, &config); /* the provider may change */
     }
     for (uint32_t i = 0; i < running->peers.count; i++)
         (void)set_static_session(k, i);
@@ -388,7 +388,7 @@ static int set_session(void *context, const struct sl_bfd_config *wanted)
     if (error != 0)
         return error;
     config.path.interface = plane_interface_id(k, select_plane(k->options, &wanted->path));
-    return sl_bfd_providers_set(&k->judges, &config);
+    return sl_bfd_providers_set(&k->providers, &config);
 }
 
 static void remove_session(void *context, uint32_t discriminator)
@@ -396,14 +396,14 @@ static void remove_session(void *context, uint32_t discriminator)
     struct sl_bfd_mgr *k = context;
     bfd_refusals_remove(&k->refusals, discriminator);
     if (!is_static_session(k, discriminator))
-        sl_bfd_providers_remove(&k->judges, discriminator);
+        sl_bfd_providers_remove(&k->providers, discriminator);
 }
 
 static bool get_session_status(void *context, uint32_t discriminator, struct sl_bfd_status *out)
 {
     const struct sl_bfd_mgr *k = context;
     struct sl_bfd_report report;
-    if (!sl_bfd_providers_read(&k->judges, discriminator, &report))
+    if (!sl_bfd_providers_read(&k->providers, discriminator, &report))
         return false;
     *out = report.status;
     return true;
@@ -412,7 +412,7 @@ static bool get_session_status(void *context, uint32_t discriminator, struct sl_
 static bool next_changed_session(void *context, uint32_t *discriminator)
 {
     struct sl_bfd_mgr *k = context;
-    while (sl_bfd_providers_next_changed(&k->judges, discriminator)) {
+    while (sl_bfd_providers_next_changed(&k->providers, discriminator)) {
         if (!is_static_session(k, *discriminator))
             return true;
     }
@@ -422,18 +422,18 @@ static bool next_changed_session(void *context, uint32_t *discriminator)
 int sl_bfd_mgr_serve(struct sl_bfd_mgr *k, struct sl_loop *loop)
 {
     const char *path = k->options->bfd.bfdd;
-    k->judge = (struct sl_bfd_provider){.context = k,
+    k->bfdd_ops = (struct sl_bfd_provider){.context = k,
                                         .set = set_session,
                                         .remove = remove_session,
                                         .status = get_session_status,
                                         .next_changed = next_changed_session};
     int error = 0;
     if (path[0] != '\0')
-        error = sl_bfdd_open(&k->bfdd, loop, path, k->dialled, &k->judge);
+        error = sl_bfdd_open(&k->bfdd, loop, path, k->bfdd_fd, &k->bfdd_ops);
     if (error != 0)
         SL_LOG(SL_LOG_ERROR, "bfdd at %s: %s", path, strerror(-error));
     else
-        k->dialled = -1; /* k->bfdd owns the connection now */
+        k->bfdd_fd = -1; /* k->bfdd owns the connection now */
     return error;
 }
 
@@ -441,9 +441,9 @@ int sl_bfd_mgr_serve(struct sl_bfd_mgr *k, struct sl_loop *loop)
 void sl_bfd_mgr_poll(struct sl_bfd_mgr *k)
 {
     uint32_t discriminator;
-    if (k->judges.packets == NULL)
+    if (k->providers.packets == NULL)
         return;
-    sl_bfd_providers_turn(&k->judges);
+    sl_bfd_providers_turn(&k->providers);
     while (k->bfdd == NULL && next_changed_session(k, &discriminator))
         continue;
 }
@@ -452,10 +452,10 @@ void sl_bfd_mgr_leave(struct sl_bfd_mgr *k)
 {
     struct sl_bfd_config config;
     uint64_t after = 0;
-    while (k->judges.packets != NULL && sl_bfd_providers_next(&k->judges, &after, &config)) {
+    while (k->providers.packets != NULL && sl_bfd_providers_next(&k->providers, &after, &config)) {
         config.is_admin_down = true;
         if (is_static_session(k, config.discriminator))
-            (void)sl_bfd_providers_set(&k->judges, &config); /* it already has a slot */
+            (void)sl_bfd_providers_set(&k->providers, &config); /* it already has a slot */
     }
 }
 
@@ -465,12 +465,12 @@ static struct sl_node_bfd describe_session(const struct sl_bfd_mgr *k,
                                            const struct sl_bfd_config *config)
 {
     struct sl_bfd_report report;
-    if (!sl_bfd_providers_read(&k->judges, config->discriminator, &report))
+    if (!sl_bfd_providers_read(&k->providers, config->discriminator, &report))
         report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
     struct sl_node_bfd out = sl_inspection_bfd(config, &report, sl_clock_now(&k->runtime->clock));
-    out.by_gossip = sl_bfd_providers_by_gossip(&k->judges, config->path.remote);
+    out.by_gossip = sl_bfd_providers_by_gossip(&k->providers, config->path.remote);
     out.has_no_member =
-        out.by_gossip && !sl_bfd_gossip_has_member(&k->judges.gossip, config->place);
+        out.by_gossip && !sl_bfd_gossip_has_member(&k->providers.gossip, config->slot);
     out.is_bfdd = !is_static_session(k, config->discriminator);
     return out;
 }
@@ -480,7 +480,7 @@ uint32_t sl_bfd_mgr_list(const struct sl_bfd_mgr *k, uint64_t *after, struct sl_
 {
     struct sl_bfd_config config;
     uint32_t found = 0;
-    while (found < count && sl_bfd_providers_next(&k->judges, after, &config))
+    while (found < count && sl_bfd_providers_next(&k->providers, after, &config))
         out[found++] = describe_session(k, &config);
     return found;
 }

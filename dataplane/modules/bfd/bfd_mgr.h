@@ -36,13 +36,13 @@ void sl_bfd_refusals_report(const struct sl_bfd_refusals *refusals,
 struct sl_bfd_mgr {
     const struct sl_options *options;
     struct sl_runtime *runtime;
-    struct sl_bfd_providers judges;
-    struct sl_bfd_provider judge; /* callbacks for the bfdd connection */
+    struct sl_bfd_providers providers;
+    struct sl_bfd_provider bfdd_ops; /* callbacks for the bfdd connection */
     struct sl_bfdd *bfdd;
     struct sl_bfd_refusals refusals; /* sessions of bfdd that the port cannot serve */
-    int dialled;                     /* socket to bfdd until `bfdd` owns it, or negative */
+    int bfdd_fd;                     /* socket to bfdd until `bfdd` owns it, or negative */
     struct sl_bfd_auth auth;         /* authentication settings of the static sessions */
-    uint32_t own[SL_PREFIXES_MAX];   /* discriminators of the static sessions */
+    uint32_t discriminators[SL_PREFIXES_MAX];   /* discriminators of the static sessions */
 };
 
 /* starlingd's instance, defined in module.c. */

@@ -91,13 +91,13 @@ bool sl_bfd_providers_next(const struct sl_bfd_providers *p, uint64_t *after,
 {
     const uint64_t first = p->capacity;
     if (*after < first && sl_bfd_mailbox_next(p->packets, (uint32_t)*after, out)) {
-        *after = out->place + 1ull;
+        *after = out->slot + 1ull;
         return true;
     }
     uint64_t slot = *after > first ? *after - first : 0;
     if (slot >= p->capacity || !sl_bfd_mailbox_next(p->members, (uint32_t)slot, out))
         return false;
-    *after = first + out->place + 1;
+    *after = first + out->slot + 1;
     return true;
 }
 

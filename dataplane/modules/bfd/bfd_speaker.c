@@ -22,7 +22,7 @@
  */
 static bool has_clients(const struct sl_bfd_speaker *s, const struct sl_bfd_status *status)
 {
-    return s->held[status->place] == status->discriminator;
+    return s->requested[status->slot] == status->discriminator;
 }
 
 /* Write a session's status to the slots of all its clients. */
@@ -33,10 +33,10 @@ static void publish_status(struct sl_bfd_speaker *s, const struct sl_bfd_status 
     if (!has_clients(s, status))
         return;
     do {
-        own.discriminator = s->held[own.place];
+        own.discriminator = s->requested[own.slot];
         sl_bfd_mailbox_write(s->mailbox, &own, s->now_ns, has_changed);
-        own.place = s->next[own.place];
-    } while (own.place != status->place);
+        own.slot = s->next[own.slot];
+    } while (own.slot != status->slot);
 }
 
 /* ---- Sessions without clients ---- */
@@ -67,15 +67,15 @@ static void schedule_removal(struct sl_bfd_speaker *s, uint32_t discriminator)
 
 static void detach_slot(struct sl_bfd_speaker *s, uint32_t slot)
 {
-    uint32_t discriminator = s->held[slot], other = s->next[slot], before = other;
+    uint32_t discriminator = s->requested[slot], other = s->next[slot], before = other;
     const struct sl_bfd_status *status = sl_bfd_status(s->sessions, discriminator);
     while (s->next[before] != slot)
         before = s->next[before];
     s->next[before] = other;
-    s->held[slot] = 0;
+    s->requested[slot] = 0;
     sl_bfd_mailbox_clear(s->mailbox, slot);
-    if (other != slot && status != NULL && status->place == slot)
-        sl_bfd_renumber(s->sessions, discriminator, s->held[other], other, s->now_ns);
+    if (other != slot && status != NULL && status->slot == slot)
+        sl_bfd_renumber(s->sessions, discriminator, s->requested[other], other, s->now_ns);
     schedule_removal(s, discriminator);
 }
 
@@ -85,9 +85,9 @@ static void attach_slot(struct sl_bfd_speaker *s, uint32_t slot, const struct sl
     s->next[slot] = slot;
     if (status == NULL || !has_clients(s, status))
         return;
-    s->next[slot] = s->next[status->place];
-    s->next[status->place] = slot;
-    sl_bfd_mailbox_copy(s->mailbox, status->place, slot);
+    s->next[slot] = s->next[status->slot];
+    s->next[status->slot] = slot;
+    sl_bfd_mailbox_copy(s->mailbox, status->slot, slot);
 }
 
 static bool is_slot_attached(const struct sl_bfd_speaker *s, uint32_t slot,
@@ -95,8 +95,8 @@ static bool is_slot_attached(const struct sl_bfd_speaker *s, uint32_t slot,
 {
     if (status == NULL || !has_clients(s, status))
         return false;
-    uint32_t at = status->place;
-    while (at != slot && s->next[at] != status->place)
+    uint32_t at = status->slot;
+    while (at != slot && s->next[at] != status->slot)
         at = s->next[at];
     return at == slot;
 }
@@ -111,23 +111,23 @@ static int set_session(struct sl_bfd_speaker *s, const struct sl_bfd_config *req
 
 static void apply_request(struct sl_bfd_speaker *s, const struct sl_bfd_config *request)
 {
-    uint32_t slot = request->place;
+    uint32_t slot = request->slot;
     const struct sl_bfd_status *same = sl_bfd_status(s->sessions, request->discriminator);
-    if (same != NULL && same->place != slot && has_clients(s, same))
-        detach_slot(s, same->place); /* the request to free that slot is still queued */
+    if (same != NULL && same->slot != slot && has_clients(s, same))
+        detach_slot(s, same->slot); /* the request to free that slot is still queued */
     const struct sl_bfd_status *known =
         sl_bfd_status(s->sessions, sl_bfd_find(s->sessions, &request->path));
-    if (s->held[slot] != 0 && (request->discriminator == 0 || !is_slot_attached(s, slot, known)))
+    if (s->requested[slot] != 0 && (request->discriminator == 0 || !is_slot_attached(s, slot, known)))
         detach_slot(s, slot);
     if (request->discriminator == 0)
         return;
-    if (s->held[slot] == 0)
+    if (s->requested[slot] == 0)
         attach_slot(s, slot, known);
-    s->held[slot] = request->discriminator;
+    s->requested[slot] = request->discriminator;
     if (set_session(s, request) == 0)
         publish_status(s, sl_bfd_status(s->sessions, request->discriminator), true);
     else
-        s->held[slot] = 0;
+        s->requested[slot] = 0;
 }
 
 /* Return the time at which lingering sessions are removed, or UINT64_MAX if there are none. */
@@ -169,7 +169,7 @@ static uint64_t address_id(const struct sl_endpoint *remote)
 static const char *down_reason(const struct sl_bfd_turn *transition)
 {
     bool is_off =
-        transition->is_off_there && transition->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
+        transition->is_remote_admin_down && transition->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
     if (transition->is_up)
         return "";
     return is_off ? "neighbor-admin-down" : sl_bfd_diagnostic_name(transition->diagnostic);
@@ -220,7 +220,7 @@ static bool alloc_buffer(void *context, struct sl_buffer *buffer)
         return false;
     }
     buffer->bytes = rte_pktmbuf_mtod(m, uint8_t *);
-    buffer->room_bytes = rte_pktmbuf_tailroom(m);
+    buffer->capacity_bytes = rte_pktmbuf_tailroom(m);
     buffer->host = m;
     return true;
 }
@@ -314,12 +314,12 @@ static bool alloc_tables(struct sl_bfd_speaker *s, struct sl_arena *arena,
                          struct sl_hash_key secret)
 {
     const struct sl_bfd_host host = {.context = s,
-                                     .lend = alloc_buffer,
+                                     .alloc_buffer = alloc_buffer,
                                      .send = send_packet,
                                      .send_echo = send_echo,
                                      .changed = on_status_changed,
-                                     .turned = on_transition};
-    s->held = sl_arena_take(arena, s->capacity, sizeof(s->held[0]));
+                                     .on_transition = on_transition};
+    s->requested = sl_arena_take(arena, s->capacity, sizeof(s->requested[0]));
     s->next = sl_arena_take(arena, s->capacity, sizeof(s->next[0]));
     s->unwanted = sl_arena_take(arena, s->capacity, sizeof(s->unwanted[0]));
     s->sessions = sl_bfd_sessions_create(arena, s->capacity, &host, secret);
@@ -358,8 +358,8 @@ static void write_counters(struct sl_bfd_speaker *s)
         return;
     s->report_ns = s->now_ns + SL_BFD_REPORTS_NS;
     for (uint32_t i = 0; i < SL_BFD_TURN_REPORTS && i < s->capacity; i++) {
-        const struct sl_bfd_status *status = sl_bfd_status(s->sessions, s->held[s->report_at]);
-        if (status != NULL && status->place == s->report_at)
+        const struct sl_bfd_status *status = sl_bfd_status(s->sessions, s->requested[s->report_at]);
+        if (status != NULL && status->slot == s->report_at)
             publish_status(s, status, false);
         s->report_at = (s->report_at + 1) % s->capacity;
     }
@@ -377,7 +377,7 @@ static bool has_stalled(struct sl_bfd_source *source)
  * wait in the queue of a stalled worker, or the ring to this core was full. */
 static void compensate_for_stalls(struct sl_bfd_speaker *s)
 {
-    uint64_t lasted_ns = s->now_ns - s->looked_ns;
+    uint64_t lasted_ns = s->now_ns - s->checked_ns;
     if (lasted_ns < SL_BFD_STOOD_NS)
         return;
     uint64_t lost = __atomic_load_n(&s->host->handoff->bfd_lost, __ATOMIC_RELAXED);
@@ -385,7 +385,7 @@ static void compensate_for_stalls(struct sl_bfd_speaker *s)
     for (unsigned i = 0; i < s->source_count; i++)
         is_exempt |= has_stalled(&s->sources[i]);
     s->lost = lost;
-    s->looked_ns = s->now_ns;
+    s->checked_ns = s->now_ns;
     if (is_exempt)
         sl_bfd_excuse(s->sessions, lasted_ns);
 }

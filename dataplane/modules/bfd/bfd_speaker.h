@@ -35,7 +35,7 @@ struct sl_bfd_speaker {
     struct sl_bfd_mailbox *mailbox;
     struct sl_bfd_sessions *sessions;
     struct sl_engine_host *host;
-    uint32_t *held;     /* discriminator requested in each mailbox slot, or 0 */
+    uint32_t *requested;     /* discriminator requested in each mailbox slot, or 0 */
     uint32_t *next;     /* circular list of the slots that share a session */
     uint32_t *unwanted; /* discriminators of sessions queued for removal */
     uint32_t unwanted_count;
@@ -47,7 +47,7 @@ struct sl_bfd_speaker {
     struct sl_bfd_source sources[SL_WORKERS_MAX];
     unsigned source_count;
     uint64_t lost;      /* sl_handoff.bfd_lost at the last check */
-    uint64_t looked_ns; /* when the sources were last checked */
+    uint64_t checked_ns; /* when the sources were last checked */
     void *memory;
 };
 

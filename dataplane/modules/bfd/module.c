@@ -13,7 +13,7 @@
 
 #define ALARM_DELAY_NS (3 * SL_SECOND_NS) /* a new session needs this long for its handshake */
 
-struct sl_bfd_mgr sl_daemon_bfd = {.dialled = -1};
+struct sl_bfd_mgr sl_daemon_bfd = {.bfdd_fd = -1};
 
 static int check_password(struct sl_daemon *d)
 {
@@ -33,14 +33,14 @@ static int open_module(struct sl_daemon *d)
 
 static void configure_runtime(struct sl_runtime_config *config)
 {
-    config->bfd = sl_daemon_bfd.judges.packets;
-    config->bfd_sessions = sl_daemon_bfd.judges.capacity;
+    config->bfd = sl_daemon_bfd.providers.packets;
+    config->bfd_sessions = sl_daemon_bfd.providers.capacity;
 }
 
 /* The session tables exist only if BFD was configured at startup. */
 static bool is_bfd_enabled(void)
 {
-    return sl_daemon_bfd.judges.packets != NULL;
+    return sl_daemon_bfd.providers.packets != NULL;
 }
 
 static int list_sessions(void *context, uint64_t *after, struct sl_node_bfd *out, uint32_t count)
@@ -92,7 +92,7 @@ static int serve_bfdd(struct sl_daemon *d)
 }
 
 static const struct sl_task tasks[] = {
-    {.open = start_sessions, .every_ms = 1000, .wants_news = true, .run = poll_sessions},
+    {.open = start_sessions, .every_ms = 1000, .run_on_wake = true, .run = poll_sessions},
     {.open = serve_bfdd},
     {.every_ms = 1000, .run = monitor_sessions},
 };
@@ -110,7 +110,7 @@ static void reload_options(struct sl_reload *r)
         const struct sl_option *o = sl_option_at(i);
         if (!can_reload(r, o) || sl_option_is_equal(o, r->options, r->fresh))
             continue;
-        sl_reload_name_key(r->result.taken, o->section, o->key);
+        sl_reload_name_key(r->result.applied, o->section, o->key);
         is_new = true;
     }
     if (is_new && sl_bfd_mgr_reload(&sl_daemon_bfd, &r->options->bfd, &r->fresh->bfd) != 0)

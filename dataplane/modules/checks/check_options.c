@@ -114,7 +114,7 @@ static int validate(const struct sl_option_check *all)
     for (uint32_t i = 0; i < o->checks.count; i++) {
         const char *error = find_error(o, &o->checks.all[i]);
         if (error != NULL)
-            return sl_option_refuse(all->why, all->why_bytes, "%s: [check %s] %s", o->file,
+            return sl_option_refuse(all->errbuf, all->errbuf_size, "%s: [check %s] %s", o->file,
                                     o->checks.all[i].name, error);
     }
     return 0;
@@ -131,6 +131,6 @@ static void print_section(FILE *out)
 const struct sl_config_module sl_checks_config_module = {
     .check = validate,
     .has_section = has_section,
-    .take_entry = parse_entry,
+    .parse_entry = parse_entry,
     .print_section = print_section,
 };

@@ -200,7 +200,7 @@ static void reload_checks(struct sl_reload *r)
     const bool is_applied = source.fd >= 0 && !removes_listed_check(r) &&
                             send(source.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
     if (memcmp(checks->all, r->fresh->checks.all, sizeof(checks->all)) != 0)
-        sl_reload_name_key(is_applied ? r->result.taken : r->result.waiting, "check", "*");
+        sl_reload_name_key(is_applied ? r->result.applied : r->result.waiting, "check", "*");
     if (is_applied)
         memcpy(checks, &r->fresh->checks, sizeof(*checks));
     sl_reload_continue(r);

@@ -51,7 +51,7 @@ static uint32_t hash_cell(const struct comparison *c, const void *bytes, size_t 
 static void hash_local_settings(struct comparison *c)
 {
     const struct sl_options *o = c->mgr->options;
-    const struct sl_owner_voters *w = &c->mgr->witnesses;
+    const struct sl_owner_voters *w = &c->mgr->voters;
     c->own.count = 1 + o->ownership.group_count;
     for (uint32_t i = 0; i < w->count; i++)
         c->own.rows[0][1] ^= hash_cell(c, w->names[i], strlen(w->names[i]), 0);
@@ -170,8 +170,8 @@ void sl_owner_compare(const struct sl_owner_mgr *k, const struct sl_node_access 
         .mgr = k, .node = node, .cluster = sl_cluster_from_name(o->config.cluster_name)};
     hash_local_settings(&c);
     publish_settings(&c);
-    for (uint32_t i = 0; i < k->witnesses.count; i++)
-        compare_with_member(&c, k->witnesses.names[i]);
+    for (uint32_t i = 0; i < k->voters.count; i++)
+        compare_with_member(&c, k->voters.names[i]);
     for (uint32_t group = 0; group < o->ownership.group_count; group++) {
         for (uint32_t i = 0; i < o->leases[group].candidate_count; i++)
             compare_with_member(&c, o->leases[group].candidates[i].name);

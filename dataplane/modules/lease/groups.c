@@ -390,7 +390,7 @@ static void copy_addresses(struct sl_owner_group *lease, const struct sl_options
 static int check_options(const struct sl_option_check *all)
 {
     struct sl_options *o = all->options;
-    struct check c = {.options = o, .errbuf = all->why, .errbuf_size = all->why_bytes};
+    struct check c = {.options = o, .errbuf = all->errbuf, .errbuf_size = all->errbuf_size};
     char message[256], where[PATH_MAX + 16];
     int error = 0;
     for (; c.group < o->ownership.group_count && error == 0; c.group++) {
@@ -420,6 +420,6 @@ const struct sl_config_module sl_lease_config_module = {
     .option_count = SL_COUNT_OF(options),
     .check = check_options,
     .has_section = has_section,
-    .take_entry = parse_entry,
+    .parse_entry = parse_entry,
     .print_section = print_section,
 };

@@ -58,7 +58,7 @@ static void register_accessors(struct sl_node_access *access)
 static int start_owner_mgr(struct sl_daemon *d)
 {
     mgr.planes = d->plane_count > 1 ? d->planes : NULL;
-    d->monitor.lease.voters = &mgr.witnesses;
+    d->monitor.lease.voters = &mgr.voters;
     return sl_owner_mgr_serve(&mgr, &d->runtime, &d->loop, &d->reporter.alarms);
 }
 
@@ -91,7 +91,7 @@ static void compare_settings(struct sl_daemon *d)
 static const struct sl_task tasks[] = {
     {.open = start_owner_mgr,
      .every_ms = SL_DAEMON_TICK_MS,
-     .wants_news = true,
+     .run_on_wake = true,
      .run = check_vip_proc},
     {.every_ms = 1000, .run = compare_settings},
     {.every_ms = 2 * SL_DAEMON_TICK_MS, .run = retry_voter_change},
@@ -135,8 +135,8 @@ static void on_voters_applied(void *context, uint64_t token, int result)
         return;
     }
     if (result == 0) {
-        mgr.witnesses = r->fresh->ownership.voters;
-        sl_reload_name_key(r->result.taken, "failover", "voters");
+        mgr.voters = r->fresh->ownership.voters;
+        sl_reload_name_key(r->result.applied, "failover", "voters");
     } else {
         snprintf(r->result.error, sizeof(r->result.error), "the voters were not applied: %s",
                  voter_change_advice(result));
@@ -164,7 +164,7 @@ static void reload_options(struct sl_reload *r)
     const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
     if (!sl_groups_are_equal(r->options, r->fresh))
         sl_reload_name_key(r->result.waiting, "vip", "*");
-    if (!has_voters(r) || memcmp(fresh, &mgr.witnesses, sizeof(*fresh)) == 0) {
+    if (!has_voters(r) || memcmp(fresh, &mgr.voters, sizeof(*fresh)) == 0) {
         sl_reload_continue(r);
         return;
     }

@@ -178,10 +178,10 @@ static void finish_command(void *context, uint64_t token, int result)
  */
 static bool submit_blockers(struct sl_owner_mgr *k, uint32_t group, uint32_t wanted)
 {
-    while (k->obstacles[group] != wanted) {
-        const uint32_t added = wanted & ~k->obstacles[group];
+    while (k->blockers[group] != wanted) {
+        const uint32_t added = wanted & ~k->blockers[group];
         const uint32_t reason =
-            (uint32_t)__builtin_ctz(added ? added : k->obstacles[group] & ~wanted);
+            (uint32_t)__builtin_ctz(added ? added : k->blockers[group] & ~wanted);
         const struct sl_owner_blocker blocker = {group, reason, added != 0};
         const struct sl_command command = {.run = sl_ownership_set_blocker,
                                            .arguments = &blocker,
@@ -191,7 +191,7 @@ static bool submit_blockers(struct sl_owner_mgr *k, uint32_t group, uint32_t wan
         if (k->commands == COMMANDS_MAX || sl_command_submit(&k->runtime->commands, &command) != 0)
             return false;
         k->commands++;
-        k->obstacles[group] ^= 1u << reason;
+        k->blockers[group] ^= 1u << reason;
     }
     return true;
 }
@@ -286,12 +286,12 @@ int sl_owner_mgr_open(struct sl_owner_mgr *k, struct sl_options *o)
                                .lock.fd = -1,
                                .vip_proc.socket = -1,
                                .vm_clock = -1,
-                               .witnesses = o->ownership.voters};
+                               .voters = o->ownership.voters};
     int error = lock_groups(k);
     if (error == 0 && o->config.ownership != NULL)
         error = sl_vip_proc_start(&k->vip_proc, o);
     for (uint32_t i = 0; i < o->ownership.group_count && error == 0; i++) {
-        o->leases[i].blockers = k->obstacles[i] = collect_blockers(k, i, false);
+        o->leases[i].blockers = k->blockers[i] = collect_blockers(k, i, false);
         add_port_vips(k, i);
     }
     o->ownership.context = k;
@@ -334,8 +334,8 @@ _Static_assert(SL_NODE_CANDIDATES_BYTES >= SL_OWNER_CANDIDATES_MAX * (SL_NAME_BY
 static bool is_voter(const struct sl_owner_mgr *k)
 {
     bool found = false;
-    for (uint32_t i = 0; i < k->witnesses.count; i++)
-        found |= strcmp(k->witnesses.names[i], k->options->config.name) == 0;
+    for (uint32_t i = 0; i < k->voters.count; i++)
+        found |= strcmp(k->voters.names[i], k->options->config.name) == 0;
     return found;
 }
 
@@ -355,10 +355,10 @@ static void describe_group(const struct sl_owner_mgr *k, uint32_t group,
     *out = (struct sl_node_owner){.for_ns = now_ns > since_ns ? now_ns - since_ns : 0,
                                   .left_ns = r->until_ns > now_ns ? r->until_ns - now_ns : 0,
                                   .changes = r->changes,
-                                  .why = (uint32_t)r->reason,
+                                  .reason = (uint32_t)r->reason,
                                   .prefer = lease->quorum,
                                   .votes = (uint32_t)r->votes,
-                                  .witnesses = k->witnesses.count,
+                                  .voters = k->voters.count,
                                   .serves = until_ns > now_ns};
     strcpy(out->name, lease->name);
     if (r->owner < lease->candidate_count)
@@ -484,7 +484,7 @@ static bool has_blocker(const struct sl_owner_mgr *k, uint32_t group, enum sl_ow
     const struct sl_vip_proc_mailbox *mailbox = k->vip_proc.mailbox;
     if (reason == SL_OWNER_NO_GATEWAY)
         return __atomic_load_n(&mailbox->lacks_gateway[group], __ATOMIC_RELAXED);
-    return (k->obstacles[group] & 1u << reason) != 0;
+    return (k->blockers[group] & 1u << reason) != 0;
 }
 
 static void report_blockers(const struct sl_owner_mgr *k, uint64_t now_ns)

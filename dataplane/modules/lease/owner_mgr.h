@@ -23,8 +23,8 @@ struct sl_owner_mgr {
     struct sl_vip_proc vip_proc;
     bool has_vip_proc_ended;
     struct sl_source source;
-    struct sl_owner_voters witnesses;        /* the list that the engine uses */
-    uint32_t obstacles[SL_OWNER_GROUPS_MAX]; /* bitmasks last sent to the engine */
+    struct sl_owner_voters voters;        /* the list that the engine uses */
+    uint32_t blockers[SL_OWNER_GROUPS_MAX]; /* bitmasks last sent to the engine */
     uint32_t commands;                       /* commands in flight */
     uint64_t started_ns;                     /* CLOCK_BOOTTIME */
     int vm_clock;                            /* descriptor from sl_vm_clock_open(), or -errno */

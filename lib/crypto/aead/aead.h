@@ -39,11 +39,11 @@ struct sl_aead_key;
 struct sl_aead_text {
     const struct sl_aead_key *key;
     const uint8_t *nonce; /* SL_AEAD_NONCE_BYTES; must never be reused with the same key */
-    const uint8_t *head;  /* authenticated but not encrypted */
+    const uint8_t *aad;  /* authenticated but not encrypted */
     uint8_t *text;
     uint8_t *tag; /* SL_AEAD_TAG_BYTES */
-    uint32_t head_bytes, text_bytes;
-    bool is_good; /* set by decryption; if false, `text` must be discarded */
+    uint32_t aad_bytes, text_bytes;
+    bool is_authentic; /* set by decryption; if false, `text` must be discarded */
 };
 
 struct sl_aead;
@@ -52,12 +52,12 @@ struct sl_aead;
 struct sl_aead_library {
     const char *name;
     uint32_t struct_bytes; /* size of the backend's expanded key struct */
-    bool has_spare_room;   /* the tail of that struct is unused unless key_set writes it */
+    bool can_trim_key;   /* the tail of that struct is unused unless key_set writes it */
     /* Returns false if the backend is not usable on this host. */
     bool (*init)(struct sl_aead *aead);
     void (*key_set)(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw);
-    void (*seal_n)(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count);
-    void (*open_n)(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count);
+    void (*seal_burst)(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count);
+    void (*open_burst)(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count);
 };
 
 struct sl_aead {
@@ -103,13 +103,13 @@ static inline void sl_aead_key_set(const struct sl_aead *aead, struct sl_aead_ke
 static inline void sl_aead_seal_n(const struct sl_aead *aead, struct sl_aead_text *ops,
                                   uint32_t count)
 {
-    aead->library->seal_n(aead, ops, count);
+    aead->library->seal_burst(aead, ops, count);
 }
 
 static inline void sl_aead_open_n(const struct sl_aead *aead, struct sl_aead_text *ops,
                                   uint32_t count)
 {
-    aead->library->open_n(aead, ops, count);
+    aead->library->open_burst(aead, ops, count);
 }
 
 /* Compare two authentication tags in constant time. */

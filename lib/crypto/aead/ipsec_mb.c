@@ -65,7 +65,7 @@ static void gcm_seal(aes_gcm_enc_dec_t seal, const struct sl_aead_text *op)
 {
     struct gcm_context_data context;
     seal((const struct gcm_key_data *)(const void *)op->key, &context, op->text, op->text,
-         op->text_bytes, op->nonce, op->head, op->head_bytes, op->tag, SL_AEAD_TAG_BYTES);
+         op->text_bytes, op->nonce, op->aad, op->aad_bytes, op->tag, SL_AEAD_TAG_BYTES);
 }
 
 static bool gcm_open(aes_gcm_enc_dec_t open, const struct sl_aead_text *op)
@@ -73,7 +73,7 @@ static bool gcm_open(aes_gcm_enc_dec_t open, const struct sl_aead_text *op)
     struct gcm_context_data context;
     uint8_t tag[SL_AEAD_TAG_BYTES];
     open((const struct gcm_key_data *)(const void *)op->key, &context, op->text, op->text,
-         op->text_bytes, op->nonce, op->head, op->head_bytes, tag, SL_AEAD_TAG_BYTES);
+         op->text_bytes, op->nonce, op->aad, op->aad_bytes, tag, SL_AEAD_TAG_BYTES);
     return sl_tags_are_equal(tag, op->tag);
 }
 
@@ -91,7 +91,7 @@ static inline void gcm_open_burst(aes_gcm_enc_dec_t open, uint32_t key_bytes,
     for (uint32_t i = 0; i < count; i++) {
         if (i + PREFETCH_OFFSET < count)
             prefetch_key(&ops[i + PREFETCH_OFFSET], key_bytes);
-        ops[i].is_good = gcm_open(open, &ops[i]);
+        ops[i].is_authentic = gcm_open(open, &ops[i]);
     }
 }
 

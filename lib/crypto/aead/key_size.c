@@ -58,8 +58,8 @@ uint32_t sl_aead_trimmed_key_bytes(const struct sl_aead *aead)
     struct sl_secret_memory pages;
     if (trimmed >= full || full > page_bytes || sl_secret_memory_take(&pages, 2 * page_bytes) != 0)
         return full;
-    madvise(pages.at, pages.bytes, MADV_NOHUGEPAGE); /* so that each page faults on its own */
-    uint8_t *guard = (uint8_t *)pages.at + page_bytes;
+    madvise(pages.addr, pages.bytes, MADV_NOHUGEPAGE); /* so that each page faults on its own */
+    uint8_t *guard = (uint8_t *)pages.addr + page_bytes;
     exercise_key(aead, (struct sl_aead_key *)(void *)(guard - trimmed));
     (void)is_page_untouched(guard - 1); /* faults in the check's own code and stack */
     const bool is_safe = is_page_untouched(guard);

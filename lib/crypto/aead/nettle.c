@@ -47,7 +47,7 @@ static void aes_256_key_set(const struct sl_aead *aead, struct sl_aead_key *key,
 static void gcm_init_context(struct gcm_ctx *context, const struct sl_aead_text *op)
 {
     gcm_set_iv(context, &get_gcm_key(op)->hash, SL_AEAD_NONCE_BYTES, op->nonce);
-    gcm_update(context, &get_gcm_key(op)->hash, op->head_bytes, op->head);
+    gcm_update(context, &get_gcm_key(op)->hash, op->aad_bytes, op->aad);
 }
 
 static void gcm_seal(nettle_cipher_func *cipher, const struct sl_aead_text *op)
@@ -81,7 +81,7 @@ static void aes_128_open_burst(const struct sl_aead *aead, struct sl_aead_text *
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++)
-        ops[i].is_good = gcm_open((nettle_cipher_func *)aes128_encrypt, &ops[i]);
+        ops[i].is_authentic = gcm_open((nettle_cipher_func *)aes128_encrypt, &ops[i]);
 }
 
 static void aes_256_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
@@ -95,7 +95,7 @@ static void aes_256_open_burst(const struct sl_aead *aead, struct sl_aead_text *
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++)
-        ops[i].is_good = gcm_open((nettle_cipher_func *)aes256_encrypt, &ops[i]);
+        ops[i].is_authentic = gcm_open((nettle_cipher_func *)aes256_encrypt, &ops[i]);
 }
 
 /* ---- ChaCha20-Poly1305 ---- */
@@ -111,7 +111,7 @@ static struct chacha_poly1305_ctx chacha_init_context(const struct sl_aead_text 
 {
     struct chacha_poly1305_ctx context = *(const struct chacha_poly1305_ctx *)(const void *)op->key;
     chacha_poly1305_set_nonce(&context, op->nonce);
-    chacha_poly1305_update(&context, op->head_bytes, op->head);
+    chacha_poly1305_update(&context, op->aad_bytes, op->aad);
     return context;
 }
 
@@ -135,7 +135,7 @@ static void chacha_open_burst(const struct sl_aead *aead, struct sl_aead_text *o
         struct chacha_poly1305_ctx context = chacha_init_context(op);
         chacha_poly1305_decrypt(&context, op->text_bytes, op->text, op->text);
         chacha_poly1305_digest(&context, SL_AEAD_TAG_BYTES, tag);
-        op->is_good = sl_tags_are_equal(tag, op->tag);
+        op->is_authentic = sl_tags_are_equal(tag, op->tag);
     }
 }
 

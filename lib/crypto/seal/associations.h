@@ -46,7 +46,7 @@ struct sl_association {
      */
     uint16_t key_id;
     uint8_t lane;
-    bool is_ahead : 1;  /* far-future key epoch */
+    bool is_far_future : 1;  /* far-future key epoch */
     bool is_recent : 1; /* reference bit for clock eviction */
     uint32_t slot;      /* index into `replays` and `keys`; slot_count if none is assigned */
 };
@@ -63,7 +63,7 @@ struct sl_derived_key {
  * possible.
  */
 struct sl_associations {
-    struct sl_association *each;
+    struct sl_association *entries;
     struct sl_derived_key *derived; /* parallel to `entries`; NULL if all members fit in slots */
     uint32_t key_epoch;
     struct sl_replay *replays;
@@ -101,7 +101,7 @@ static inline struct sl_replay *sl_association_replay(const struct sl_associatio
 static inline struct sl_derived_key *sl_association_derived(const struct sl_associations *table,
                                                             const struct sl_association *a)
 {
-    return table->derived != NULL ? &table->derived[a - table->each] : NULL;
+    return table->derived != NULL ? &table->derived[a - table->entries] : NULL;
 }
 
 /* The hash is a keyed folded multiply, because SipHash is too slow for every packet. A second
@@ -120,7 +120,7 @@ static inline void sl_associations_prefetch(const struct sl_associations *table,
                                             const struct sl_header *header)
 {
     uint32_t first = sl_association_bucket(table, header->sender_id, header->lane, 0);
-    __builtin_prefetch(&table->each[first]);
+    __builtin_prefetch(&table->entries[first]);
 }
 
 /* Return the association for the frame's sender, lane, and key epoch, or NULL. */
@@ -130,7 +130,7 @@ static inline struct sl_association *sl_associations_find(const struct sl_associ
     for (uint32_t which = 0; which < 2; which++) {
         uint32_t first = sl_association_bucket(table, header->sender_id, header->lane, which);
         for (uint32_t i = first; i < first + SL_BUCKET_PLACES; i++) {
-            struct sl_association *a = &table->each[i];
+            struct sl_association *a = &table->entries[i];
             if (a->sender_id == header->sender_id && a->boot_salt == header->boot_salt &&
                 a->lane == header->lane)
                 return a;

@@ -56,8 +56,8 @@ static inline void sl_envelope_text(struct sl_aead_text *op, const struct sl_aea
 {
     op->key = key;
     op->nonce = frame + SL_NONCE_AT;
-    op->head = frame;
-    op->head_bytes = AT_TAG;
+    op->aad = frame;
+    op->aad_bytes = AT_TAG;
     op->text = frame + SL_HEADER_SUMMARY_AT;
     op->text_bytes = length_bytes - SL_HEADER_SUMMARY_AT;
     op->tag = frame + AT_TAG;

@@ -13,7 +13,7 @@ static void start_epoch(struct sl_seal_node *node, struct sl_key_epoch current, 
     struct sl_key_epoch next = {.count_from = count_from, .salt = (uint32_t)salt};
     __atomic_store_n(&node->salt_high, (uint32_t)(salt >> 32), __ATOMIC_RELAXED);
     /* If this fails, another thread has just started a new epoch, which is equally good. */
-    (void)__atomic_compare_exchange(&node->life, &current, &next, false, __ATOMIC_RELEASE,
+    (void)__atomic_compare_exchange(&node->epoch, &current, &next, false, __ATOMIC_RELEASE,
                                     __ATOMIC_RELAXED);
 }
 
@@ -48,10 +48,10 @@ void sl_key_epoch_note_heard(struct sl_seal_node *node, uint64_t lane_counter, u
  */
 static bool allow_counter_reset(struct sl_seal_node *node, uint64_t now_s)
 {
-    if (now_s < __atomic_load_n(&node->return_due_s, __ATOMIC_RELAXED))
+    if (now_s < __atomic_load_n(&node->next_reset_s, __ATOMIC_RELAXED))
         return false;
-    const uint64_t resets = __atomic_fetch_add(&node->returns, 1, __ATOMIC_RELAXED);
-    __atomic_store_n(&node->return_due_s, now_s + (1ull << resets % 64), __ATOMIC_RELAXED);
+    const uint64_t resets = __atomic_fetch_add(&node->reset_count, 1, __ATOMIC_RELAXED);
+    __atomic_store_n(&node->next_reset_s, now_s + (1ull << resets % 64), __ATOMIC_RELAXED);
     return true;
 }
 

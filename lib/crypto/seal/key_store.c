@@ -14,12 +14,12 @@ struct sl_key_store *sl_key_store_create(struct sl_hash_key secret, uint64_t wal
     struct sl_secret_memory memory;
     if (sl_secret_memory_take(&memory, head_bytes + SL_SUITE_COUNT * aead_bytes) != 0)
         return NULL;
-    struct sl_key_store *s = memory.at;
+    struct sl_key_store *s = memory.addr;
     s->memory = memory;
     s->node =
-        (struct sl_seal_node){.aeads = s->aeads, .secret = secret, .life = sl_key_epoch_at(wall_s)};
+        (struct sl_seal_node){.aeads = s->aeads, .secret = secret, .epoch = sl_key_epoch_at(wall_s)};
     /* An unsupported suite is an error only if a key uses it. */
-    uint8_t *at = (uint8_t *)memory.at + head_bytes;
+    uint8_t *at = (uint8_t *)memory.addr + head_bytes;
     for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++, at += aead_bytes)
         (void)sl_aead_init(&s->aeads[suite], (enum sl_suite)suite, at);
     return s;
@@ -31,7 +31,7 @@ void sl_key_store_destroy(struct sl_key_store *s)
         return;
     for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++)
         sl_aead_close(&s->aeads[suite]);
-    if (s->lane_memory.at != NULL && s->node.pairs != NULL)
+    if (s->lane_memory.addr != NULL && s->node.pairs != NULL)
         sl_pairs_wipe(&s->pairs);
     sl_secret_memory_free(&s->lane_memory);
     sl_secret_memory_free(&s->memory);
@@ -54,7 +54,7 @@ int sl_key_store_open_lane(struct sl_key_store *s, const struct sl_config *confi
     (void)create_lane(s, &arena, config);
     if (sl_secret_memory_take(&s->lane_memory, arena.used_bytes) != 0)
         return -ENOMEM;
-    arena = (struct sl_arena){s->lane_memory.at, arena.used_bytes, 0};
+    arena = (struct sl_arena){s->lane_memory.addr, arena.used_bytes, 0};
     SL_ASSERT(create_lane(s, &arena, config));
     return 0;
 }

@@ -17,7 +17,7 @@ bool sl_pair_keys_create(struct sl_pair_keys *keys, struct sl_arena *arena, uint
     keys->key_bytes = prepared_bytes;
     keys->bucket_mask = count / BUCKET_SIZE - 1;
     keys->slots = sl_arena_take(arena, count, sizeof(keys->slots[0]));
-    keys->each = sl_arena_take(arena, count, sizeof(keys->each[0]));
+    keys->entries = sl_arena_take(arena, count, sizeof(keys->entries[0]));
     keys->keys = sl_arena_take(arena, count, keys->key_bytes);
     return keys->keys != NULL;
 }
@@ -33,7 +33,7 @@ uint32_t sl_pair_keys_met(const struct sl_pair_keys *keys, uint64_t id)
 {
     for (uint32_t i = 0; i < 2 * BUCKET_SIZE; i++) {
         const uint32_t slot = *candidate_entry(keys, id, i);
-        if (slot != 0 && keys->each[slot - 1].peer_id == id)
+        if (slot != 0 && keys->entries[slot - 1].peer_id == id)
             return slot - 1;
     }
     return SL_PAIR_SLOT_NONE;
@@ -49,7 +49,7 @@ static uint32_t alloc_slot(struct sl_pair_keys *keys, uint64_t id)
         if (*at == 0) {
             free[i / BUCKET_SIZE] = at;
             free_count[i / BUCKET_SIZE]++;
-        } else if (idle == NULL && !keys->each[*at - 1].is_recent) {
+        } else if (idle == NULL && !keys->entries[*at - 1].is_recent) {
             idle = at;
         }
     }
@@ -59,7 +59,7 @@ static uint32_t alloc_slot(struct sl_pair_keys *keys, uint64_t id)
         return *chosen - 1;
     }
     for (uint32_t i = 0; i < 2 * BUCKET_SIZE && idle == NULL; i++)
-        keys->each[*candidate_entry(keys, id, i) - 1].is_recent = false;
+        keys->entries[*candidate_entry(keys, id, i) - 1].is_recent = false;
     return *(idle != NULL ? idle : candidate_entry(keys, id, 0)) - 1;
 }
 
@@ -68,14 +68,14 @@ uint32_t sl_pair_keys_meet(struct sl_pair_keys *keys, uint64_t peer_id)
     uint32_t slot = sl_pair_keys_met(keys, peer_id);
     if (slot == SL_PAIR_SLOT_NONE) {
         slot = alloc_slot(keys, peer_id);
-        keys->each[slot] = (struct sl_pair_key){.peer_id = peer_id};
+        keys->entries[slot] = (struct sl_pair_key){.peer_id = peer_id};
     }
-    keys->each[slot].is_recent = true;
+    keys->entries[slot].is_recent = true;
     return slot;
 }
 
 void sl_pair_keys_forget(struct sl_pair_keys *keys)
 {
     for (uint32_t i = 0; i < keys->slots_used; i++)
-        keys->each[i].is_prepared = false;
+        keys->entries[i].is_prepared = false;
 }

@@ -16,20 +16,20 @@ bool sl_pairs_create(struct sl_pairs *pairs, struct sl_arena *arena, uint64_t se
     memset(pairs, 0, sizeof(*pairs));
     pairs->self_id = self_id;
     pairs->bucket_mask = count / BUCKET_SIZE - 1;
-    pairs->each = sl_arena_take(arena, count, sizeof(pairs->each[0]));
-    return pairs->each != NULL;
+    pairs->entries = sl_arena_take(arena, count, sizeof(pairs->entries[0]));
+    return pairs->entries != NULL;
 }
 
 void sl_pairs_wipe(struct sl_pairs *pairs)
 {
-    explicit_bzero(pairs->each, (pairs->bucket_mask + 1ull) * BUCKET_SIZE * sizeof(pairs->each[0]));
+    explicit_bzero(pairs->entries, (pairs->bucket_mask + 1ull) * BUCKET_SIZE * sizeof(pairs->entries[0]));
 }
 
 /* IDs are already hashes, so their two halves select the two buckets. */
 static struct sl_pair *candidate_entry(const struct sl_pairs *pairs, uint64_t id, uint32_t index)
 {
     const uint32_t half = (uint32_t)(index < BUCKET_SIZE ? id : id >> 32);
-    return &pairs->each[(half & pairs->bucket_mask) * BUCKET_SIZE + index % BUCKET_SIZE];
+    return &pairs->entries[(half & pairs->bucket_mask) * BUCKET_SIZE + index % BUCKET_SIZE];
 }
 
 /* Search the buckets of `id` for an entry with `match_id`. Use 0 to find a free entry. */
@@ -46,11 +46,11 @@ static struct sl_pair *find_entry(const struct sl_pairs *pairs, uint64_t id, uin
 /* Seqlock read. Returns false if the writer modified the entry concurrently. */
 static bool try_copy_secret(struct sl_pair *p, uint64_t id, uint64_t out[SL_SECRET_BYTES / 8])
 {
-    const uint32_t seq = __atomic_load_n(&p->writes, __ATOMIC_ACQUIRE);
+    const uint32_t seq = __atomic_load_n(&p->seq, __ATOMIC_ACQUIRE);
     const bool id_matches = __atomic_load_n(&p->id, __ATOMIC_RELAXED) == id;
     for (uint32_t i = 0; i < SL_SECRET_BYTES / 8; i++)
         out[i] = __atomic_load_n(&p->secret[i], __ATOMIC_ACQUIRE);
-    return id_matches && seq % 2 == 0 && __atomic_load_n(&p->writes, __ATOMIC_RELAXED) == seq;
+    return id_matches && seq % 2 == 0 && __atomic_load_n(&p->seq, __ATOMIC_RELAXED) == seq;
 }
 
 bool sl_pairs_read(struct sl_pairs *pairs, uint64_t id, uint8_t secret[SL_SECRET_BYTES])
@@ -109,12 +109,12 @@ void sl_pairs_put(struct sl_pairs *pairs, uint64_t id, uint64_t key_start,
     const bool is_new = p->id != id;
     uint64_t words[SL_SECRET_BYTES / 8];
     memcpy(words, secret, sizeof(words));
-    __atomic_store_n(&p->writes, p->writes + 1, __ATOMIC_RELAXED);
+    __atomic_store_n(&p->seq, p->seq + 1, __ATOMIC_RELAXED);
     p->key_start = key_start;
     for (uint32_t i = 0; i < SL_SECRET_BYTES / 8; i++)
         __atomic_store_n(&p->secret[i], words[i], __ATOMIC_RELEASE);
     __atomic_store_n(&p->id, id, __ATOMIC_RELEASE);
-    __atomic_store_n(&p->writes, p->writes + 1, __ATOMIC_RELEASE);
+    __atomic_store_n(&p->seq, p->seq + 1, __ATOMIC_RELEASE);
     if (!is_new)
         __atomic_store_n(&pairs->changes, pairs->changes + 1, __ATOMIC_RELEASE);
     explicit_bzero(words, sizeof(words));

@@ -19,12 +19,12 @@ struct sl_pair {
     uint64_t id;        /* peer ID, or 0 if the entry is free */
     uint64_t key_start; /* prefix of the peer's public key, to detect a key change */
     uint64_t secret[SL_SECRET_BYTES / 8];
-    uint32_t writes; /* seqlock counter; odd during an update */
+    uint32_t seq; /* seqlock counter; odd during an update */
 } __attribute__((aligned(SL_CACHE_LINE)));
 
 struct sl_pairs {
     uint64_t self_id;
-    struct sl_pair *each;
+    struct sl_pair *entries;
     uint32_t bucket_mask;
     uint32_t next_victim;
     uint32_t changes; /* counts replaced secrets; lanes load it relaxed */

@@ -55,7 +55,7 @@ bool sl_seal_reader_open(struct sl_seal_reader *reader, uint8_t *frame, uint32_t
     memcpy(copy, frame, length_bytes);
     sl_envelope_text(&text, reader->key, copy, length_bytes);
     sl_aead_open_n(&reader->aeads[group->suite], &text, 1);
-    if (!text.is_good)
+    if (!text.is_authentic)
         return false;
     memcpy(frame, copy, length_bytes);
     memset(frame + AT_TAG, 0, SL_AEAD_TAG_BYTES);

@@ -17,18 +17,18 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
             prepared_bytes = aead->prepared_bytes;
     }
     *seal = (struct sl_seal){.node = node, .lane = lane};
-    seal->own = sl_arena_take(arena, 1, prepared_bytes);
+    seal->tx_key = sl_arena_take(arena, 1, prepared_bytes);
     seal->trial_key = sl_arena_take(arena, 1, prepared_bytes);
     seal->trial_raw = sl_arena_take(arena, 1, SL_AEAD_KEY_BYTES_MAX);
     seal->old_quotas = sl_arena_take(arena, SL_OLD_QUOTAS, sizeof(*seal->old_quotas));
-    bool ok = sl_associations_create(&seal->heard, arena, max_members, prepared_bytes);
+    bool ok = sl_associations_create(&seal->rx_sas, arena, max_members, prepared_bytes);
     if (node->pairs != NULL) {
-        (void)sl_associations_create(&seal->pair_heard, arena, max_members, prepared_bytes);
+        (void)sl_associations_create(&seal->pair_rx_sas, arena, max_members, prepared_bytes);
         ok = sl_pair_keys_create(&seal->pair_keys, arena, max_members, prepared_bytes);
     }
     if (!ok)
         return false;
-    seal->heard.bucket_key = seal->pair_heard.bucket_key = (struct sl_hash_key){
+    seal->rx_sas.bucket_key = seal->pair_rx_sas.bucket_key = (struct sl_hash_key){
         sl_hash(&node->secret, "buckets 0", 9), sl_hash(&node->secret, "buckets 1", 9)};
     seal->next = node->lanes;
     node->lanes = seal;
@@ -48,21 +48,21 @@ static uint64_t update_tx_key(struct sl_seal *s, const struct sl_key_ring *ring,
     uint32_t number = sl_key_number(counter + count);
     if (number < epoch.count_from)
         number = epoch.count_from;
-    if (__builtin_expect(number == s->key_number && epoch_salt == s->life_salt &&
+    if (__builtin_expect(number == s->key_number && epoch_salt == s->epoch_salt &&
                              ring->number == s->ring_number,
                          1))
         return counter;
-    if (epoch.count_from < s->life_from) /* reset from a far-future epoch */
+    if (epoch.count_from < s->epoch_start) /* reset from a far-future epoch */
         number = epoch.count_from;
     if (number != s->key_number)
         counter = (uint64_t)number << SL_KEY_FRAMES_BITS;
-    s->life_from = epoch.count_from;
+    s->epoch_start = epoch.count_from;
     s->key_number = number;
     s->ring_number = ring->number;
-    s->life_salt = epoch_salt;
+    s->epoch_salt = epoch_salt;
     s->boot_salt = sl_be64_load(frame + SL_HEADER_SALT_AT) ^ epoch_salt;
     sl_be64_store(frame + SL_HEADER_SALT_AT, s->boot_salt);
-    sl_envelope_key(s->node->aeads, &ring->keys[0], NULL, frame, number, s->own);
+    sl_envelope_key(s->node->aeads, &ring->keys[0], NULL, frame, number, s->tx_key);
     sl_pair_keys_forget(&s->pair_keys);
     return counter;
 }
@@ -77,7 +77,7 @@ static inline void prepare_tx_ops(const struct sl_seal *s, const struct sl_group
 {
     const struct sl_group_key used = {
         .id = group->id, .suite = group->suite, .check = {group->check[0], group->check[1]}};
-    const struct sl_aead_key *tx_key = s->own;
+    const struct sl_aead_key *tx_key = s->tx_key;
     const uint64_t boot_salt = s->boot_salt;
     const uint8_t lane = s->lane;
     for (uint32_t i = 0; i < count; i++) {
@@ -91,9 +91,9 @@ static inline void prepare_tx_ops(const struct sl_seal *s, const struct sl_group
 static inline const struct sl_aead_key *find_pair_tx_key(struct sl_seal *s, uint64_t to_id)
 {
     const uint32_t slot = sl_pair_keys_met(&s->pair_keys, to_id);
-    if (slot == SL_PAIR_SLOT_NONE || !s->pair_keys.each[slot].is_prepared)
+    if (slot == SL_PAIR_SLOT_NONE || !s->pair_keys.entries[slot].is_prepared)
         return NULL;
-    s->pair_keys.each[slot].is_recent = true;
+    s->pair_keys.entries[slot].is_recent = true;
     return sl_pair_key_at(&s->pair_keys, slot);
 }
 
@@ -111,7 +111,7 @@ prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const stru
     sl_be64_store(f->frame + SL_HEADER_SALT_AT, s->boot_salt);
     sl_envelope_key(s->node->aeads, group, secret, f->frame, s->key_number, key);
     explicit_bzero(secret, sizeof(secret));
-    s->pair_keys.each[slot].is_prepared = true;
+    s->pair_keys.entries[slot].is_prepared = true;
     return key;
 }
 
@@ -152,7 +152,7 @@ static uint32_t prepare_pairwise_tx_ops(struct sl_seal *s, const struct sl_group
             sl_probe_set_either(f->frame, pair != NULL);
             pair = NULL;
         }
-        sl_envelope_text(&ops[i], pair != NULL ? pair : s->own, f->frame, f->length_bytes);
+        sl_envelope_text(&ops[i], pair != NULL ? pair : s->tx_key, f->frame, f->length_bytes);
         sl_envelope_stamp(f->frame, group, s->boot_salt,
                           s->lane | (pair != NULL ? SL_LANE_PAIR : 0), ++counter);
     }
@@ -187,7 +187,7 @@ void sl_seal_close_for(struct sl_seal *s, uint8_t *frame, uint32_t length_bytes,
 bool sl_seal_has_met(const struct sl_seal *s, uint64_t member_id, uint64_t boot_salt)
 {
     const uint32_t slot = sl_pair_keys_met(&s->pair_keys, member_id);
-    return slot != SL_PAIR_SLOT_NONE && s->pair_keys.each[slot].boot_salt == boot_salt;
+    return slot != SL_PAIR_SLOT_NONE && s->pair_keys.entries[slot].boot_salt == boot_salt;
 }
 
 /* ---- RX: check the headers, decrypt in batches, and then update the replay windows ---- */
@@ -233,7 +233,7 @@ static bool try_decrypt(const struct sl_aead *aead, const struct sl_aead_key *ke
     struct sl_aead_text text;
     sl_envelope_text(&text, key, f->frame, f->length_bytes);
     sl_aead_open_n(aead, &text, 1);
-    return text.is_good;
+    return text.is_authentic;
 }
 
 /* Derive the frame's key into s->trial_key. Returns false if the pairwise secret is missing. */
@@ -256,7 +256,7 @@ static void record_pair_sender(struct sl_seal *s, const struct sl_sealed *f)
     if (!uses_pair_key(f))
         return;
     const uint32_t slot = sl_pair_keys_meet(&s->pair_keys, f->header->sender_id);
-    s->pair_keys.each[slot].boot_salt = f->header->boot_salt;
+    s->pair_keys.entries[slot].boot_salt = f->header->boot_salt;
 }
 
 static void cache_trial_key(struct sl_seal *s, const struct candidate *c, struct sl_association *a)
@@ -314,12 +314,12 @@ open_with_derived_key(struct sl_seal *s, const struct candidate *c,
  */
 static bool charge_old_frame(struct sl_seal *s, const struct sl_header *header)
 {
-    if (s->old_lives_left == 0)
+    if (s->old_frame_budget == 0)
         return false;
     /* The period is hashed too, so that two senders never share a quota for long. */
     const uint64_t input[] = {header->sender_id, s->old_period};
     const bool is_probe = header->type == SL_FRAME_PING || header->type == SL_FRAME_ACK;
-    const uint64_t hash = sl_hash(&s->heard.bucket_key, input, sizeof(input));
+    const uint64_t hash = sl_hash(&s->rx_sas.bucket_key, input, sizeof(input));
     struct sl_old_quota *quota = &s->old_quotas[(hash + is_probe) % SL_OLD_QUOTAS];
     if (quota->period != s->old_period)
         *quota = (struct sl_old_quota){.period = s->old_period};
@@ -330,7 +330,7 @@ static bool charge_old_frame(struct sl_seal *s, const struct sl_header *header)
             return false;
     }
     quota->counters[quota->count++] = (uint32_t)header->counter;
-    s->old_lives_left--;
+    s->old_frame_budget--;
     return true;
 }
 
@@ -409,8 +409,8 @@ static void open_batch(struct sl_seal *s, struct batch *b)
     sl_aead_open_n(&s->node->aeads[b->suite], b->ops, b->count);
     for (uint32_t i = 0; i < b->count; i++) {
         const struct candidate *c = b->candidates[i];
-        c->frame->refused =
-            b->ops[i].is_good ? update_replay_window(c, c->association) : SL_DROP_AUTH_FAILED;
+        c->frame->drop_reason =
+            b->ops[i].is_authentic ? update_replay_window(c, c->association) : SL_DROP_AUTH_FAILED;
     }
     b->count = 0;
 }
@@ -433,7 +433,7 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
         c->association = sl_associations_find(c->sas, c->frame->header);
     const struct sl_association *a = c->association;
     if (a != NULL && !sl_replay_is_new(sl_association_replay(c->sas, a), a->accepted, counter)) {
-        c->frame->refused = open_replayed(s, c);
+        c->frame->drop_reason = open_replayed(s, c);
         return;
     }
     const struct sl_aead_key *key = find_rx_key(c);
@@ -443,7 +443,7 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
     if (__builtin_expect(is_cache_miss, 0)) {
         const struct sl_derived_key *derived = find_derived_key(c);
         b->has_changed |= derived == NULL;
-        c->frame->refused =
+        c->frame->drop_reason =
             derived != NULL ? open_with_derived_key(s, c, derived) : open_with_new_key(s, c);
         return;
     }
@@ -463,18 +463,18 @@ find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sea
     uint32_t found = 0;
     for (uint32_t i = 0; i < count; i++) {
         struct candidate *c = &candidates[found];
-        frames[i].refused = check_header(s, ring, &frames[i], &c->group);
-        if (__builtin_expect(frames[i].refused != SL_DROP_COUNT, 0))
+        frames[i].drop_reason = check_header(s, ring, &frames[i], &c->group);
+        if (__builtin_expect(frames[i].drop_reason != SL_DROP_COUNT, 0))
             continue;
         c->frame = &frames[i];
-        c->sas = has_pairs && uses_pair_key(c->frame) ? &s->pair_heard : &s->heard;
+        c->sas = has_pairs && uses_pair_key(c->frame) ? &s->pair_rx_sas : &s->rx_sas;
         sl_associations_prefetch(c->sas, frames[i].header);
         found++;
     }
     for (uint32_t i = 0; i < found; i++) {
         struct candidate *c = &candidates[i];
         const uint64_t counter = c->frame->header->counter;
-        const struct sl_associations *sas = has_pairs ? c->sas : &s->heard;
+        const struct sl_associations *sas = has_pairs ? c->sas : &s->rx_sas;
         struct sl_association *a = sl_associations_find(sas, c->frame->header);
         c->association = a;
         if (a != NULL && !sl_replay_jumps(a->accepted, counter))
@@ -499,10 +499,10 @@ open_burst(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has
     b.count = 0;
     b.suite = SL_SUITE_NONE;
     b.has_changed = false;
-    if (__builtin_expect(s->heard_ring_number != ring->number, 0)) {
-        s->heard_ring_number = ring->number;
-        sl_associations_forget_keys(&s->heard);
-        sl_associations_forget_keys(&s->pair_heard);
+    if (__builtin_expect(s->rx_ring_number != ring->number, 0)) {
+        s->rx_ring_number = ring->number;
+        sl_associations_forget_keys(&s->rx_sas);
+        sl_associations_forget_keys(&s->pair_rx_sas);
     }
     if (has_pairs)
         sl_seal_refresh_pairs(s);

@@ -40,7 +40,7 @@ struct sl_key_epoch {
 struct sl_seal_node {
     const struct sl_aead *aeads;    /* SL_SUITE_COUNT entries, by suite; fixed */
     const struct sl_key_ring *ring; /* RCU-published by the host; load with acquire */
-    struct sl_key_epoch life;       /* replaced atomically by key_epoch.c */
+    struct sl_key_epoch epoch;       /* replaced atomically by key_epoch.c */
     /* High half of sl_key_epoch_salt(). It is written before `epoch`. */
     uint32_t salt_high;
     /* Wall clock minus monotonic clock at the last check, or 0 before the first. */
@@ -48,14 +48,14 @@ struct sl_seal_node {
     struct sl_seal *lanes;     /* linked list; constant once the lanes run */
     struct sl_pairs *pairs;    /* NULL if signing is off; set before creating lanes */
     struct sl_hash_key secret; /* random and constant; makes salts unpredictable */
-    uint64_t returns;          /* resets from a far-future epoch; relaxed atomic */
-    uint64_t return_due_s;     /* earliest time of the next reset; relaxed atomic */
+    uint64_t reset_count;          /* resets from a far-future epoch; relaxed atomic */
+    uint64_t next_reset_s;     /* earliest time of the next reset; relaxed atomic */
 };
 
 static inline struct sl_key_epoch sl_key_epoch_load(const struct sl_seal_node *node)
 {
     struct sl_key_epoch epoch;
-    __atomic_load(&node->life, &epoch, __ATOMIC_ACQUIRE);
+    __atomic_load(&node->epoch, &epoch, __ATOMIC_ACQUIRE);
     return epoch;
 }
 
@@ -85,19 +85,19 @@ struct sl_seal {
     uint8_t lane;
 
     /* The inputs from which the current TX keys were derived. */
-    uint64_t life_salt;
+    uint64_t epoch_salt;
     uint64_t boot_salt; /* on the wire */
     uint64_t ring_number;
-    uint32_t life_from, key_number;
-    struct sl_aead_key *own;       /* expanded key for frames under the group key */
+    uint32_t epoch_start, key_number;
+    struct sl_aead_key *tx_key;       /* expanded key for frames under the group key */
     struct sl_aead_key *trial_key; /* scratch key for a frame that is not authenticated yet */
     uint8_t *trial_raw;            /* the same key before expansion */
 
-    struct sl_associations heard;
-    uint64_t heard_ring_number; /* version of the ring that the cached RX keys came from */
+    struct sl_associations rx_sas;
+    uint64_t rx_ring_number; /* version of the ring that the cached RX keys came from */
 
     /* Used only with pairwise keys. */
-    struct sl_associations pair_heard; /* associations for frames under pairwise keys */
+    struct sl_associations pair_rx_sas; /* associations for frames under pairwise keys */
     struct sl_pair_keys pair_keys;
     uint32_t pair_changes; /* sl_pairs.changes when the caches were last invalidated */
 
@@ -105,7 +105,7 @@ struct sl_seal {
      * Remaining budget for decrypting frames with old counters, which the lane refills. It limits
      * the CPU cost of a replay flood.
      */
-    uint32_t old_lives_left;
+    uint32_t old_frame_budget;
     uint32_t old_period; /* the lane advances it, which renews all quotas */
     struct sl_old_quota *old_quotas;
 };
@@ -115,7 +115,7 @@ struct sl_sealed {
     uint8_t *frame;
     uint32_t length_bytes;
     /* RX result: the drop reason, or SL_DROP_COUNT if the frame was accepted. */
-    enum sl_drop refused;
+    enum sl_drop drop_reason;
     const struct sl_header *header; /* RX: the parsed header */
     uint64_t to_id;                 /* TX: peer whose pairwise key to use, or 0 for the group key */
     /*
@@ -141,7 +141,7 @@ static inline void sl_seal_refresh_pairs(struct sl_seal *seal)
         return;
     seal->pair_changes = changes;
     sl_pair_keys_forget(&seal->pair_keys);
-    sl_associations_forget_keys(&seal->pair_heard);
+    sl_associations_forget_keys(&seal->pair_rx_sas);
 }
 
 /*

@@ -101,8 +101,8 @@ int sl_node_credentials_take(const struct sl_credential_set *set, const struct s
         return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
                          "cannot initialize libsodium; check that getrandom() is allowed");
     sl_ed25519_key(&out->node_key, set->node_key.seed);
-    memcpy(out->known.key, sl_ed25519_public(&out->node_key), sizeof(out->known.key));
+    memcpy(out->pub.key, sl_ed25519_public(&out->node_key), sizeof(out->pub.key));
     return set->has_authority
-               ? load_certificate(set, config, wall_s, &out->known, errbuf, errbuf_size)
+               ? load_certificate(set, config, wall_s, &out->pub, errbuf, errbuf_size)
                : 0;
 }

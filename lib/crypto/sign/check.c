@@ -53,7 +53,7 @@ static bool verify_cached(struct sl_sign_check *c, const uint8_t *key,
     memcpy(proof, key, SL_PUBLIC_KEY_BYTES);
     memcpy(proof + SL_PUBLIC_KEY_BYTES, signature, SL_SIGNATURE_BYTES);
     uint64_t hash = sl_hash(&second, proof, sizeof(proof));
-    uint64_t *entry = &c->good[hash % SL_CHECKED_MAX];
+    uint64_t *entry = &c->cache[hash % SL_CHECKED_MAX];
     if (*entry == hash && hash != 0)
         return true;
     c->verified_count++;
@@ -110,7 +110,7 @@ static uint64_t get_author_id(const uint8_t *record, uint32_t length)
     struct sl_record r;
     enum sl_wire_error error;
     if (sl_record_is_state(*record))
-        return sl_state_record_read(record, length, &item) ? item.owner_id : 0;
+        return sl_state_record_read(record, length, &item) ? item.originator_id : 0;
     if (!sl_record_next(&cursor, &r, &error))
         return 0;
     return r.accuser_id != 0 ? r.accuser_id : r.id;
@@ -125,7 +125,7 @@ static uint32_t strip_unverifiable_signature(const struct sl_sign_check *c, uint
                                              uint32_t length)
 {
     uint32_t tail_bytes = sl_record_is_state(*record) ? SL_STATE_TAIL_BYTES : SL_SIGNATURE_BYTES;
-    if (!c->takes_unsigned || *record == SL_RECORD_POLICY || *record == SL_RECORD_ALIVE)
+    if (!c->is_permissive || *record == SL_RECORD_POLICY || *record == SL_RECORD_ALIVE)
         return 0;
     uint64_t author_id = get_author_id(record, length);
     if (author_id == 0 || find_member_key(c, author_id) != NULL)
@@ -149,7 +149,7 @@ static bool verify_item(struct sl_sign_check *c, uint64_t wall_us, uint8_t *reco
 {
     struct sl_state_record r;
     if (length > SL_STATE_BYTES_MAX || !sl_state_record_read(record, length, &r) ||
-        r.tail == NULL || !verify_signature(c, find_member_key(c, r.owner_id), record, length))
+        r.tail == NULL || !verify_signature(c, find_member_key(c, r.originator_id), record, length))
         return false;
     return sl_state_record_bound(record, &r, wall_us);
 }
@@ -161,7 +161,7 @@ static bool verify_policy_record(struct sl_sign_check *c, const uint8_t *record,
     if (c->authority == NULL || length > SL_STATE_BYTES_MAX ||
         !sl_state_record_read(record, length, &r) || r.tail == NULL || r.key_bytes == 0 ||
         r.has_ttl || r.value_bytes < SL_POLICY_SIGNER_BYTES ||
-        r.owner_id != sl_authority_id(&c->cluster))
+        r.originator_id != sl_authority_id(&c->cluster))
         return false;
     const uint16_t signer_id = sl_be16_load((const uint8_t *)r.text + r.key_bytes);
     return verify_signature(c, sl_authority_key(c->authority, signer_id), record, length);

@@ -29,14 +29,14 @@ struct sl_sign_check {
      * Permissive signing: if the author's key is unknown, strip the signature instead of rejecting
      * the record.
      */
-    bool takes_unsigned;
+    bool is_permissive;
     const struct sl_authority_keys *authority; /* if NULL, all policy records are rejected */
     sl_verify_fn verify;
     /* Releases and reacquires the lock that protects the view around each `verify`. May be NULL. */
     void (*lock)(void *context, bool acquire);
     void *lock_context;
     struct sl_hash_key secret; /* random, so that an attacker cannot craft cache collisions */
-    uint64_t good[SL_CHECKED_MAX];
+    uint64_t cache[SL_CHECKED_MAX];
     uint64_t verified_count; /* calls of `verify` */
 };
 

@@ -175,12 +175,12 @@ void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *s
         return;
     /* A REMOVED rumor would replace the DEAD rumor, which carries the accusers' signatures. */
     if (e->evidence.accusers_needed != 0 && sl_word_status(stored) == SL_DEAD &&
-        sl_rumors_class(&e->spread->rumors, slot) == SL_CLASS_SUSPICION)
+        sl_rumors_class(&e->gossip->rumors, slot) == SL_CLASS_SUSPICION)
         return;
     bool open = sl_zones_is_open(&e->zones, slot);
     if (!sl_word_is_live(stored) || sl_engine_is_exempt(e, slot))
         sl_merge_gone(e, slot, r->word, r->accuser_id, sl_merge_rumor_of(source));
-    else if (source->by_sync && open)
+    else if (source->via_sync && open)
         verify_dead_record(e, source, slot, r->word);
     else if (sl_suspicion_holds_removal(e, slot, r->word, r->accuser_id) && open)
         verify_dead_record(e, source, slot, r->word);
@@ -203,7 +203,7 @@ static struct sl_accuser get_accuser(const struct sl_engine *e,
                                      const struct sl_member_source *source,
                                      const struct sl_record *r)
 {
-    bool is_reply = source->by_asked_member && source->input->header.sender_id == r->accuser_id;
+    bool is_reply = source->is_from_sync_peer && source->input->header.sender_id == r->accuser_id;
     return (struct sl_accuser){r->accuser_id, r->signature,
                                is_reply || r->signature != NULL || !e->evidence.is_signed};
 }
@@ -262,7 +262,7 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
         return;
     struct sl_accuser accuser = get_accuser(e, source, r);
     const int conditions = LIVE * sl_word_is_live(stored) |
-                           OPEN * sl_zones_is_open(&e->zones, slot) | BY_SYNC * source->by_sync |
+                           OPEN * sl_zones_is_open(&e->zones, slot) | BY_SYNC * source->via_sync |
                            AUTHENTIC * accuser.is_authentic | SIGNED * e->evidence.is_signed |
                            UNCLAIMED * sl_signing_is_ahead(e, stored, r->word) |
                            MASS_FAILURE * is_after_mass_failure(e);

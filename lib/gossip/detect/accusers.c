@@ -111,7 +111,7 @@ static uint32_t find_replaceable_accuser(const struct sl_engine *e, const struct
                                          uint64_t id)
 {
     uint32_t index = s->accuser_count;
-    if (!e->evidence.is_of_two_zones)
+    if (!e->evidence.requires_two_zones)
         return index;
     uint32_t zones = accuser_zones(e, s);
     if (zone_set_add(zones, get_member_zone(e, id)) == zones)
@@ -142,13 +142,13 @@ bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accu
 bool sl_accusers_are_enough(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     return s->accuser_count >= accuser_threshold(e) &&
-           (!e->evidence.is_of_two_zones || reachable_zones(e) != SEVERAL ||
+           (!e->evidence.requires_two_zones || reachable_zones(e) != SEVERAL ||
             accuser_zones(e, s) == SEVERAL);
 }
 
 bool sl_accusers_suffice(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    return e->evidence.accusers_needed == 0 || s->mine || sl_accusers_are_enough(e, s);
+    return e->evidence.accusers_needed == 0 || s->has_failed_probe || sl_accusers_are_enough(e, s);
 }
 
 void sl_accusers_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,

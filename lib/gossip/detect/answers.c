@@ -21,12 +21,12 @@ void sl_answers_create(struct sl_engine *e, struct sl_arena *arena)
 {
     const uint32_t count = e->evidence.keeps_signatures ? e->config.max_members : 0;
     uint32_t *members = sl_arena_take(arena, count, sizeof(*members));
-    e->detect->answers.lives = count != 0 ? members : NULL;
+    e->detect->reply_auth.members = count != 0 ? members : NULL;
 }
 
 void sl_answers_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
-    uint32_t *members = e->detect->answers.lives;
+    uint32_t *members = e->detect->reply_auth.members;
     if (members == NULL)
         return;
     if (sl_word_generation(word) != sl_word_generation(previous))
@@ -38,7 +38,7 @@ void sl_answers_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
 /* Newer members keep their grace period: they may not know this node or its helpers yet. */
 void sl_answers_note_death(struct sl_engine *e, uint32_t slot)
 {
-    uint32_t *members = e->detect->answers.lives;
+    uint32_t *members = e->detect->reply_auth.members;
     if (members != NULL && e->evidence.is_signed && e->phase == SL_PHASE_MEMBER &&
         (members[slot] & PREDATES_JOIN) != 0)
         members[slot] |= IS_REPORTED_DEAD;
@@ -50,14 +50,14 @@ void sl_answers_note_death(struct sl_engine *e, uint32_t slot)
  */
 static bool is_in_grace_period(const struct sl_engine *e, uint32_t slot)
 {
-    const uint32_t entry = e->detect->answers.lives[slot];
+    const uint32_t entry = e->detect->reply_auth.members[slot];
     return !sl_word_is_live(sl_view_slot_word(e->view, slot)) ||
            ((entry & IS_REPORTED_DEAD) == 0 && uptime_s(e) - (entry & SECONDS_MASK) < GRACE_S);
 }
 
 static bool is_paired(const struct sl_engine *e, uint32_t slot)
 {
-    return (e->detect->answers.lives[slot] & IS_PAIRED) != 0 &&
+    return (e->detect->reply_auth.members[slot] & IS_PAIRED) != 0 &&
            sl_word_is_live(sl_view_slot_word(e->view, slot));
 }
 
@@ -69,20 +69,20 @@ bool sl_answers_lack_pair(const struct sl_engine *e, uint32_t slot)
 uint32_t sl_answers_number(struct sl_engine *e, uint32_t entries, uint32_t index)
 {
     uint32_t number = sl_next_number(&e->random, entries, index);
-    while (e->detect->answers.lives != NULL && (number & SL_PROBE_EITHER) != 0)
+    while (e->detect->reply_auth.members != NULL && (number & SL_PROBE_EITHER) != 0)
         number = sl_next_number(&e->random, entries, index);
     return number;
 }
 
 uint32_t sl_answers_asked(const struct sl_engine *e, const struct sl_input *input)
 {
-    const uint32_t bit = e->detect->answers.lives != NULL ? SL_PROBE_EITHER : 0;
+    const uint32_t bit = e->detect->reply_auth.members != NULL ? SL_PROBE_EITHER : 0;
     return input->header.probe & ~bit;
 }
 
 uint32_t sl_answers_way(const struct sl_engine *e, uint32_t slot)
 {
-    if (e->detect->answers.lives == NULL || slot == SL_SLOT_NONE)
+    if (e->detect->reply_auth.members == NULL || slot == SL_SLOT_NONE)
         return 0;
     return is_in_grace_period(e, slot) && !is_paired(e, slot) ? SL_PROBE_EITHER : 0;
 }
@@ -93,7 +93,7 @@ uint32_t sl_answers_way(const struct sl_engine *e, uint32_t slot)
  */
 static bool is_key_acceptable(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
 {
-    if (!input->is_by_group)
+    if (!input->used_group_key)
         return (input->header.probe & SL_PROBE_EITHER) == 0 || is_in_grace_period(e, slot);
     return !e->evidence.is_signed || (is_in_grace_period(e, slot) && !is_paired(e, slot));
 }
@@ -101,7 +101,7 @@ static bool is_key_acceptable(struct sl_engine *e, uint32_t slot, const struct s
 bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
 {
     const uint32_t from = sl_view_find(e->view, input->header.sender_id, NULL);
-    uint32_t *members = e->detect->answers.lives;
+    uint32_t *members = e->detect->reply_auth.members;
     if (members == NULL || slot == SL_SLOT_NONE || from == SL_SLOT_NONE)
         return true;
     if (!is_key_acceptable(e, slot, input)) {
@@ -110,7 +110,7 @@ bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input 
     }
     if ((input->header.lane & SL_LANE_PAIR) != 0) {
         members[from] |= IS_PAIRED;
-        e->detect->answers.has_paired = true;
+        e->detect->reply_auth.has_paired = true;
     }
     return true;
 }
@@ -119,24 +119,24 @@ void sl_answers_note_late(struct sl_engine *e, const struct sl_input *input)
 {
     uint64_t stored = 0;
     const uint32_t from = sl_view_find(e->view, input->header.sender_id, &stored);
-    if (e->detect->answers.lives != NULL && from != SL_SLOT_NONE &&
+    if (e->detect->reply_auth.members != NULL && from != SL_SLOT_NONE &&
         (input->header.lane & SL_LANE_PAIR) != 0 &&
         input->body.probe.target_id == input->header.sender_id &&
         sl_word_generation(input->body.probe.target_word) == sl_word_generation(stored))
-        e->detect->answers.lives[from] |= IS_PAIRED;
+        e->detect->reply_auth.members[from] |= IS_PAIRED;
 }
 
 uint32_t sl_answers_next(struct sl_engine *e)
 {
-    struct sl_answers *a = &e->detect->answers;
+    struct sl_answers *a = &e->detect->reply_auth;
     const uint32_t max_members = e->config.max_members;
-    a->is_turn = !a->is_turn;
-    if (!a->is_turn || !e->evidence.is_signed || e->evidence.is_certified)
+    a->should_pick_paired = !a->should_pick_paired;
+    if (!a->should_pick_paired || !e->evidence.is_signed || e->evidence.is_certified)
         return SL_SLOT_NONE;
     for (uint32_t i = 0; i < SCAN_SLOTS && i < max_members; i++) {
         const uint32_t slot = a->cursor;
         a->cursor = (slot + 1) % max_members;
-        if ((a->lives[slot] & IS_PAIRED) != 0 && is_paired(e, slot))
+        if ((a->members[slot] & IS_PAIRED) != 0 && is_paired(e, slot))
             return slot;
     }
     return SL_SLOT_NONE;

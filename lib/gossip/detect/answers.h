@@ -23,9 +23,9 @@ struct sl_answers {
      * Per slot: flags, and the second in which the member's generation was first seen. NULL if
      * signing is off.
      */
-    uint32_t *lives;
+    uint32_t *members;
     uint32_t cursor; /* scan position of sl_answers_next() */
-    bool is_turn;    /* toggles so that every other probe goes to a paired member */
+    bool should_pick_paired;    /* toggles so that every other probe goes to a paired member */
     bool has_paired; /* some member has replied under a pair key */
 };
 

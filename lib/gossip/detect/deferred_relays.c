@@ -12,7 +12,7 @@ static struct sl_deferred_relay make_relay(const struct sl_engine *e, const stru
         .body = input->body.probe,
         .until_ns = e->now_ns + SL_WAIT_STRETCH_MAX * e->config.probe_helper_wait_ns,
         /* Use the same kind of key as the request, as a worker would (see answers.h). */
-        .number = input->header.probe | (input->is_by_group ? SL_PROBE_EITHER : 0),
+        .number = input->header.probe | (input->used_group_key ? SL_PROBE_EITHER : 0),
     };
 }
 
@@ -59,7 +59,7 @@ void sl_deferred_relays_take(struct sl_engine *e, const struct sl_input *input)
         return;
     }
     const struct sl_endpoint at = sl_engine_endpoint(e, slot);
-    if (sl_silent_addresses_is_crowded(&e->silent, &at, e->now_ns))
+    if (sl_silent_addresses_is_crowded(&e->addr_limiter, &at, e->now_ns))
         return;
     relays->all[relays->next++ % SL_DEFERRED_RELAYS_MAX] = make_relay(e, input);
     (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));

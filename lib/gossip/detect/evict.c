@@ -15,18 +15,18 @@
 void sl_evict_silent(struct sl_engine *e)
 {
     struct sl_admission *a = &e->member->admission;
-    a->wants_room = false;
+    a->needs_eviction = false;
     a->refused_ns = e->now_ns;
-    if (a->asked_ns != 0 && e->now_ns - a->asked_ns < e->config.gossip_interval_ns / 4)
+    if (a->evict_probe_ns != 0 && e->now_ns - a->evict_probe_ns < e->config.gossip_interval_ns / 4)
         return;
     for (uint32_t i = 0; i < DRAWS && e->peers.count > 0; i++) {
         uint32_t slot = sl_peers_at(&e->peers, sl_random_below(&e->random, e->peers.count));
         if (sl_view_is_validated(e->view, slot) || !sl_zones_is_open(&e->zones, slot))
             continue;
-        a->asked_ns = e->now_ns;
+        a->evict_probe_ns = e->now_ns;
         /* At one PING per second, probing every member at a shared address would take too long. */
         const struct sl_endpoint at = sl_engine_endpoint(e, slot);
-        if (sl_silent_addresses_is_crowded(&e->silent, &at, e->now_ns))
+        if (sl_silent_addresses_is_crowded(&e->addr_limiter, &at, e->now_ns))
             sl_retention_forget(e, slot);
         else
             (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));

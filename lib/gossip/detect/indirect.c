@@ -20,7 +20,7 @@
 
 static struct sl_indirect *find_entry(struct sl_engine *e, uint64_t id)
 {
-    struct sl_indirect *all = e->detect->detours;
+    struct sl_indirect *all = e->detect->indirect;
     uint32_t i = 0;
     while (i < SL_DETOURS_MAX && all[i].id != id)
         i++;
@@ -72,7 +72,7 @@ void sl_indirect_note(struct sl_engine *e, const struct sl_probe *p, bool direct
         return;
     }
     /* After a local stall, the direct ACKs may still be in the RX queue. */
-    if (p->cheap || p->first_try_ns < e->detect->stalled_ns)
+    if (p->is_lightweight || p->first_try_ns < e->detect->stalled_ns)
         return;
     if (d == NULL)
         d = find_entry(e, 0);
@@ -91,7 +91,7 @@ static uint64_t reprobe_interval_ns(const struct sl_engine *e, const struct sl_i
 
 void sl_indirect_turn(struct sl_engine *e)
 {
-    struct sl_indirect *all = e->detect->detours, *next = NULL;
+    struct sl_indirect *all = e->detect->indirect, *next = NULL;
     for (struct sl_indirect *d = all; d < all + SL_DETOURS_MAX; d++) {
         if (d->id == 0)
             continue;
@@ -115,7 +115,7 @@ void sl_indirect_turn(struct sl_engine *e)
 
 bool sl_indirect_is_needed(const struct sl_engine *e, uint64_t id)
 {
-    const struct sl_indirect *all = e->detect->detours;
+    const struct sl_indirect *all = e->detect->indirect;
     for (uint32_t i = 0; i < SL_DETOURS_MAX; i++) {
         if (__atomic_load_n(&all[i].id, __ATOMIC_RELAXED) == id)
             return __atomic_load_n(&all[i].lost_tries, __ATOMIC_RELAXED) >= LOSS_THRESHOLD;

@@ -53,15 +53,15 @@ static const struct sl_endpoint *duplicate_endpoint(const struct sl_engine *e)
 
 bool sl_name_conflict_is_twin(struct sl_engine *e, uint64_t word)
 {
-    struct sl_twin *duplicate = &e->detect->twin;
+    struct sl_twin *duplicate = &e->detect->duplicate;
     if (sl_word_status(word) != SL_ALIVE || e->phase != SL_PHASE_MEMBER)
         return false;
     if (e->now_ns - duplicate->since_ns >= SUPERSEDE_WINDOW_NS)
-        duplicate->overtaken = 0;
-    if (duplicate->overtaken > SUPERSEDE_MAX)
+        duplicate->superseded = 0;
+    if (duplicate->superseded > SUPERSEDE_MAX)
         return true;
     duplicate->since_ns = e->now_ns;
-    if (++duplicate->overtaken <= SUPERSEDE_MAX)
+    if (++duplicate->superseded <= SUPERSEDE_MAX)
         return false;
     notify_conflict(e, SL_EVENT_NAME_CONFLICT, duplicate_endpoint(e), word);
     return true;
@@ -91,10 +91,10 @@ static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 void sl_name_conflict_silence(struct sl_engine *e, const struct sl_endpoint *endpoint,
                               uint64_t word)
 {
-    struct sl_name_rival *holder = &e->detect->name_rival;
-    if (holder->answers >= REPLIES_TO_YIELD && sl_endpoint_equal(&holder->endpoint, endpoint)) {
+    struct sl_name_rival *holder = &e->detect->name_holder;
+    if (holder->replies >= REPLIES_TO_YIELD && sl_endpoint_equal(&holder->endpoint, endpoint)) {
         /* The holder may have left, or a reply was lost. Rejoin through the seeds to find out. */
-        holder->answers = 0;
+        holder->replies = 0;
     } else {
         e->detect->silent_holder = *endpoint;
         e->detect->silent_since_ns = e->now_ns;
@@ -132,7 +132,7 @@ void sl_name_conflict_claimed(struct sl_engine *e, const struct sl_record *claim
                                  !sl_is_stand_in(&e->config.v4, e->self_id);
     if (!has_first_plane && sl_endpoint_is_set(&second))
         address = &second;
-    e->detect->rival_second = second;
+    e->detect->conflict_second = second;
     if (was_silent(e, address))
         supersede_stale_claim(e, claim->word);
     else if (has_v4 || has_v6 || address == &second)
@@ -146,7 +146,7 @@ static bool should_yield_name(const struct sl_engine *e, uint64_t other_initial_
 {
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
         return true;
-    uint64_t mine = sl_word_generation(e->fast.birth_word);
+    uint64_t mine = sl_word_generation(e->fast.initial_word);
     uint64_t theirs = sl_word_generation(other_initial_word);
     if (mine != theirs)
         return mine > theirs;
@@ -176,9 +176,9 @@ void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *membe
     uint64_t every_ns = (e->now_ns - check->since_ns) / CHECKS_PER_AGE;
     if (every_ns > CHECK_EVERY_MAX_NS)
         every_ns = CHECK_EVERY_MAX_NS;
-    if (e->now_ns - check->asked_ns >= every_ns &&
+    if (e->now_ns - check->requested_ns >= every_ns &&
         sl_request_range(e, member, e->self_id, e->self_id, 0, false, SL_CLAIM_QUESTION_BYTES))
-        check->asked_ns = e->now_ns;
+        check->requested_ns = e->now_ns;
 }
 
 /* Members may hold another node's key for this name until this long after a join. */
@@ -200,20 +200,20 @@ void sl_name_conflict_frame(struct sl_engine *e, const struct sl_input *input)
 /* Count a reply from the name's holder, and return the number of consecutive replies. */
 static uint32_t count_holder_reply(struct sl_engine *e, const struct sl_endpoint *endpoint)
 {
-    struct sl_name_rival *other = &e->detect->name_rival;
+    struct sl_name_rival *other = &e->detect->name_holder;
     bool is_consecutive = sl_endpoint_equal(&other->endpoint, endpoint) &&
-                          e->now_ns - other->answered_ns < HOLDER_TIMEOUT_NS;
-    other->answers = is_consecutive ? other->answers + 1 : 1;
+                          e->now_ns - other->last_reply_ns < HOLDER_TIMEOUT_NS;
+    other->replies = is_consecutive ? other->replies + 1 : 1;
     other->endpoint = *endpoint;
-    other->answered_ns = e->now_ns;
-    return other->answers;
+    other->last_reply_ns = e->now_ns;
+    return other->replies;
 }
 
 /* Stop gossiping the local claim, and return to the joining phase until the name is free. */
 static void wait_for_name(struct sl_engine *e)
 {
     e->name_is_free = false;
-    sl_rumors_remove(&e->spread->rumors, e->spread->own_item);
+    sl_rumors_remove(&e->gossip->rumors, e->gossip->own_item);
     if (e->phase == SL_PHASE_JOINING)
         return;
     sl_engine_set_phase(e, SL_PHASE_JOINING);

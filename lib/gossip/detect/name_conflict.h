@@ -16,8 +16,8 @@ struct sl_record;
 /* An older node with the same name. This node yields after several replies from it. */
 struct sl_name_rival {
     struct sl_endpoint endpoint;
-    uint32_t answers; /* consecutive replies */
-    uint64_t answered_ns;
+    uint32_t replies; /* consecutive replies */
+    uint64_t last_reply_ns;
 };
 
 /*
@@ -25,7 +25,7 @@ struct sl_name_rival {
  * It reveals itself by repeatedly superseding the local claim.
  */
 struct sl_twin {
-    uint32_t overtaken; /* foreign claims that this node superseded recently */
+    uint32_t superseded; /* foreign claims that this node superseded recently */
     uint64_t since_ns;  /* time of the last one */
 };
 
@@ -35,7 +35,7 @@ struct sl_twin {
  */
 struct sl_name_check {
     uint64_t since_ns; /* time of the join, or 0 */
-    uint64_t asked_ns;
+    uint64_t requested_ns;
 };
 
 /* Start the periodic checks. Call this when the join completes. */

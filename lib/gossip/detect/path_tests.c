@@ -28,21 +28,21 @@ static uint64_t retest_interval_ns(const struct sl_engine *e)
 static void set_timer(struct sl_engine *e)
 {
     struct sl_path_tests *tests = &e->detect->tests;
-    const uint64_t a_ns = tests->turns[0].due_ns, b_ns = tests->turns[1].due_ns;
+    const uint64_t a_ns = tests->retests[0].due_ns, b_ns = tests->retests[1].due_ns;
     sl_timer_set(&e->timers, &tests->retest_timer, a_ns < b_ns ? a_ns : b_ns);
 }
 
 void sl_path_turns_start(struct sl_engine *e)
 {
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
-        e->detect->tests.turns[plane].due_ns =
+        e->detect->tests.retests[plane].due_ns =
             e->now_ns + sl_random_next(&e->random) % retest_interval_ns(e);
     set_timer(e);
 }
 
 static void retest_now(struct sl_engine *e, uint32_t plane)
 {
-    struct sl_path_turn *retest = &e->detect->tests.turns[plane];
+    struct sl_path_turn *retest = &e->detect->tests.retests[plane];
     retest->due_ns = e->now_ns;
     retest->count -= retest->count % RETEST_CYCLE;
     set_timer(e);
@@ -54,7 +54,7 @@ static void retest_now(struct sl_engine *e, uint32_t plane)
  */
 static bool test_next_failed_path(struct sl_engine *e, uint32_t plane, bool is_reported)
 {
-    uint32_t *cursor = &e->detect->tests.turns[plane].cursor;
+    uint32_t *cursor = &e->detect->tests.retests[plane].cursor;
     for (uint32_t i = 0; i < SLOTS_PER_STEP; i++) {
         const uint32_t slot = *cursor,
                        fail_count = sl_paths_fail_count(&e->planes->paths, slot, plane);
@@ -90,7 +90,7 @@ static void test_random_member(struct sl_engine *e, uint32_t plane)
 /* Start testing random members in a silent plane. This continues for as long as they reply. */
 static void start_sampling(struct sl_engine *e, uint32_t plane)
 {
-    e->detect->tests.turns[plane].drawn = 0;
+    e->detect->tests.retests[plane].sampled = 0;
     test_random_member(e, plane);
 }
 
@@ -98,7 +98,7 @@ static void handle_sample_ack(struct sl_engine *e, uint32_t plane)
 {
     if (sl_paths_state(&e->planes->paths, plane) != SL_PLANE_SILENT)
         return;
-    if (++e->detect->tests.turns[plane].drawn < SAMPLES_NEEDED)
+    if (++e->detect->tests.retests[plane].sampled < SAMPLES_NEEDED)
         test_random_member(e, plane);
     else
         sl_planes_set_patchy(e, plane);
@@ -117,7 +117,7 @@ static bool run_retest_round(struct sl_engine *e, uint32_t plane, struct sl_path
     const struct sl_plane *p = &e->planes->all[plane];
     const bool is_down = sl_paths_are_all_down(&e->planes->paths, plane);
     const bool has_others = is_down || p->reported > 0;
-    if (p->fresh > 0 && (!has_others || retest->count % RETEST_CYCLE != RETEST_CYCLE - 1))
+    if (p->unreported > 0 && (!has_others || retest->count % RETEST_CYCLE != RETEST_CYCLE - 1))
         return test_next_failed_path(e, plane, false);
     if (retest->is_searching ? p->reported > 0
                              : should_retest_reported_path(e, p) &&
@@ -131,7 +131,7 @@ static bool run_retest_round(struct sl_engine *e, uint32_t plane, struct sl_path
 void sl_path_turns_fire(struct sl_engine *e)
 {
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
-        struct sl_path_turn *retest = &e->detect->tests.turns[plane];
+        struct sl_path_turn *retest = &e->detect->tests.retests[plane];
         if (retest->due_ns > e->now_ns)
             continue;
         retest->is_searching = !run_retest_round(e, plane, retest);
@@ -173,9 +173,9 @@ bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_
         sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK || !sl_budget_ping(e))
         return false;
     return slot == SL_SLOT_NONE || sl_engine_is_validated_at(e, slot, at) ||
-           (sl_silent_addresses_probe(&e->silent, at, sl_view_slot_id(e->view, slot), e->now_ns,
+           (sl_silent_addresses_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot), e->now_ns,
                                       SL_URGENCY_NONE) &&
-            sl_silent_addresses_ping(&e->silent, at, e->now_ns, false));
+            sl_silent_addresses_ping(&e->addr_limiter, at, e->now_ns, false));
 }
 
 /* Return true if the member is still live, not revoked, and at the tested address. */
@@ -216,7 +216,7 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
     const struct sl_probe_body body = {t->id, e->self_id, sl_view_slot_word(e->view, t->slot)};
     sl_probe_body_write(buffer.bytes, &body);
     buffer.flow =
-        t->pings_left + (is_retest(t->kind) ? e->detect->tests.turns[t->at.plane].count : 0);
+        t->pings_left + (is_retest(t->kind) ? e->detect->tests.retests[t->at.plane].count : 0);
     sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &t->at, t->id);
     sl_meter_add(&e->ping_meter, e->now_ns, length);
     SL_STAT(e, path_tests);
@@ -230,7 +230,7 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
 static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test *t)
 {
     const bool is_silent = sl_paths_fail_count(&e->planes->paths, t->slot, t->at.plane) != 0;
-    return (t->kind == SL_TEST_DOUBT || is_silent) && t->judged_ns > e->detect->stalled_ns;
+    return (t->kind == SL_TEST_DOUBT || is_silent) && t->valid_since_ns > e->detect->stalled_ns;
 }
 
 /*
@@ -269,7 +269,7 @@ static void advance_test(struct sl_engine *e, struct sl_path_test *t)
          * that. Only a stall after the last PING can hide an ACK.
          */
         if (!sl_engine_is_validated_at(e, t->slot, &t->at))
-            t->judged_ns = e->now_ns;
+            t->valid_since_ns = e->now_ns;
         t->pings_left--;
         schedule_next_step(e, t);
     }
@@ -314,7 +314,7 @@ static struct sl_path_test *alloc_test(struct sl_engine *e, uint32_t slot,
         if (t->due_ns != 0)
             continue;
         *t = (struct sl_path_test){.id = sl_view_slot_id(e->view, slot),
-                                   .judged_ns = e->now_ns,
+                                   .valid_since_ns = e->now_ns,
                                    .slot = slot,
                                    .kind = kind,
                                    .at = *at};
@@ -389,7 +389,7 @@ bool sl_path_tests_answered(struct sl_engine *e, const struct sl_input *input)
     t->due_ns = 0;
     sl_member_validate(e, t->id, &t->at);
     /* Other failed paths may have recovered at the same time. */
-    if (is_retest(t->kind) && e->planes->all[plane].fresh > 0)
+    if (is_retest(t->kind) && e->planes->all[plane].unreported > 0)
         retest_now(e, plane);
     if (t->kind == SL_TEST_DRAW)
         handle_sample_ack(e, plane);

@@ -28,7 +28,7 @@ enum sl_path_test_kind {
 /* Entries remain valid after the test ends, so that late ACKs can be matched. */
 struct sl_path_test {
     uint64_t id;
-    uint64_t judged_ns; /* a local stall after this time invalidates the test */
+    uint64_t valid_since_ns; /* a local stall after this time invalidates the test */
     uint64_t due_ns;    /* time of the next step, or 0 when finished */
     uint32_t slot;
     uint32_t number; /* nonce for this address only; 0 once acknowledged */
@@ -42,7 +42,7 @@ struct sl_path_turn {
     uint64_t due_ns;
     uint32_t count;  /* completed rounds */
     uint32_t cursor; /* next slot to scan */
-    uint32_t drawn;  /* consecutive sampled members that replied */
+    uint32_t sampled;  /* consecutive sampled members that replied */
     bool is_searching;
 };
 
@@ -50,7 +50,7 @@ struct sl_path_tests {
     struct sl_timer timer, retest_timer;
     struct sl_path_test *all; /* SL_PATH_TESTS entries, or NULL with one plane */
     uint32_t next;            /* entry to be used next */
-    struct sl_path_turn turns[SL_PLANES];
+    struct sl_path_turn retests[SL_PLANES];
 };
 
 void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena);

@@ -107,7 +107,7 @@ static void limit_plan(struct sl_engine *e, struct sl_probe *p)
         p->plan.helper_rounds = 1;
         p->plan.helpers = canary_helper_count(e);
     }
-    if (!p->cheap)
+    if (!p->is_lightweight)
         return;
     p->plan.last_wait_ns += (p->plan.tries - 1) * p->plan.try_interval_ns;
     p->plan.tries = 1;
@@ -135,11 +135,11 @@ static bool admit_probe(struct sl_engine *e, uint32_t slot, enum sl_probe_purpos
     if (sl_view_is_validated_in(e->view, slot, at->plane))
         return true;
     if (purpose == SL_PROBE_RECONNECT)
-        return sl_silent_addresses_is_free(&e->silent, at, e->now_ns);
+        return sl_silent_addresses_is_free(&e->addr_limiter, at, e->now_ns);
     const enum sl_probe_urgency urgency = purpose == SL_PROBE_FINAL   ? SL_URGENCY_FINAL
                                           : purpose == SL_PROBE_CHECK ? SL_URGENCY_SAID_DEAD
                                                                       : SL_URGENCY_NONE;
-    return sl_silent_addresses_probe(&e->silent, at, sl_view_slot_id(e->view, slot), e->now_ns,
+    return sl_silent_addresses_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot), e->now_ns,
                                      urgency);
 }
 
@@ -164,13 +164,13 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
         e->detect->probes_used == UINT64_MAX || !select_address(e, slot, purpose, &endpoint))
         return false;
     struct sl_probe *p = alloc_probe(e);
-    p->is_bare = !sl_view_is_validated_in(e->view, slot, endpoint.plane);
+    p->is_unvalidated = !sl_view_is_validated_in(e->view, slot, endpoint.plane);
     p->target_id = sl_view_slot_id(e->view, slot);
     p->endpoint = endpoint;
     if (e->planes != NULL && sl_endpoint_is_set(&endpoint))
         p->other.at = sl_engine_endpoint_in(e, slot, endpoint.plane ^ 1u);
     p->zone = sl_zones_of(&e->zones, slot);
-    p->cheap = purpose == SL_PROBE_RECONNECT || !sl_zones_is_open(&e->zones, slot);
+    p->is_lightweight = purpose == SL_PROBE_RECONNECT || !sl_zones_is_open(&e->zones, slot);
     SL_STAT(e, probes);
     init_probe(e, p, purpose, slot, word);
     if (sl_endpoint_is_set(&endpoint)) {
@@ -194,7 +194,7 @@ bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endp
     p->target_id = e->self_id;
     p->endpoint = *endpoint;
     if (endpoint->plane == 0)
-        p->other.at = e->detect->rival_second;
+        p->other.at = e->detect->conflict_second;
     init_probe(e, p, SL_PROBE_CONFLICT, SL_SLOT_NONE, word);
     sl_timer_set(&e->timers, &p->timer, e->now_ns + wait_ns);
     return true;
@@ -202,7 +202,7 @@ bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endp
 
 bool sl_probe_measures_health(const struct sl_probe *p)
 {
-    return p->purpose != SL_PROBE_CONFLICT && p->purpose != SL_PROBE_CANARY && !p->cheap;
+    return p->purpose != SL_PROBE_CONFLICT && p->purpose != SL_PROBE_CANARY && !p->is_lightweight;
 }
 
 /* ---- Local stalls ---- */
@@ -278,7 +278,7 @@ static bool is_target_unchanged(const struct sl_engine *e, const struct sl_probe
 static bool should_accuse(struct sl_engine *e, const struct sl_probe *p)
 {
     bool final = p->purpose == SL_PROBE_FINAL;
-    return !p->cheap && is_target_unchanged(e, p) &&
+    return !p->is_lightweight && is_target_unchanged(e, p) &&
            sl_zone_rule_lets_accuse(e, p->slot, p->word, p->started_ns, final) &&
            (final || !sl_engine_is_isolated(e, p->started_ns));
 }
@@ -295,7 +295,7 @@ static void accuse_target(struct sl_engine *e, const struct sl_probe *p)
  * again. Waiting for its death would not help if it is exempt from failure detection. */
 static void resend_own_claim(struct sl_engine *e, const struct sl_probe *p)
 {
-    if (!e->evidence.keeps_signatures || p->is_bare || !is_target_unchanged(e, p))
+    if (!e->evidence.keeps_signatures || p->is_unvalidated || !is_target_unchanged(e, p))
         return;
     sl_self_introduce(e, &p->endpoint);
     if (sl_view_is_validated_in(e->view, p->slot, p->other.at.plane))
@@ -316,7 +316,7 @@ static void handle_probe_failure(struct sl_engine *e, struct sl_probe *p)
         return;
     }
     SL_STAT(e, probes_failed);
-    if (ended.purpose == SL_PROBE_ROUND && !ended.cheap && sl_accusers_is_real(e, ended.slot))
+    if (ended.purpose == SL_PROBE_ROUND && !ended.is_lightweight && sl_accusers_is_real(e, ended.slot))
         sl_health_note_probe(&e->health, false);
     if (sl_probe_measures_health(&ended))
         sl_stall_note_health(e, health_penalty(&ended));
@@ -352,7 +352,7 @@ static uint32_t required_missed_pings(struct sl_engine *e, const struct sl_probe
  * helpers and no loss estimate. Such probes continue until the target has missed enough PINGs. */
 static bool needs_another_try(struct sl_engine *e, const struct sl_probe *p)
 {
-    const bool is_weak = p->is_bare || e->phase == SL_PHASE_JOINING;
+    const bool is_weak = p->is_unvalidated || e->phase == SL_PHASE_JOINING;
     return is_weak && sl_probe_measures_health(p) && p->tries < SL_TRIES_MAX &&
            p->tries + (uint32_t)__builtin_popcount(p->nacks) < required_missed_pings(e, p);
 }

@@ -48,8 +48,8 @@ struct sl_probe {
     uint32_t sent_us[SL_TRIES_MAX]; /* send time of each try, relative to first_try_ns */
     uint32_t zone;                  /* the target's zone when the probe began */
     uint32_t first_bytes;           /* length of the first try's frame */
-    bool is_bare;                   /* the address is rate-limited and gets no rumors */
-    bool cheap; /* one try and no accusation: a reconnect, or a target in a silent zone */
+    bool is_unvalidated;                   /* the address is rate-limited and gets no rumors */
+    bool is_lightweight; /* one try and no accusation: a reconnect, or a target in a silent zone */
     struct sl_dual_stack_search dual_stack_peers; /* only if `endpoint` is not set */
     uint32_t tries;
     uint32_t helper_rounds;

@@ -37,7 +37,7 @@ void sl_probe_try_other(struct sl_engine *e, struct sl_probe *p)
 {
     const uint32_t max_tries =
         p->plan.tries > e->config.probe_tries ? p->plan.tries : e->config.probe_tries;
-    if (has_other_address(e, p) && p->other.tries < (p->cheap ? 1 : max_tries) &&
+    if (has_other_address(e, p) && p->other.tries < (p->is_lightweight ? 1 : max_tries) &&
         sl_path_tests_may_ping(e, p->slot, &p->other.at) &&
         sl_probe_ping(e, p, &p->other.at, p->other.number + p->other.tries, false) != 0)
         p->other.tries++;
@@ -53,10 +53,10 @@ bool sl_probe_awaits_other(const struct sl_engine *e, const struct sl_probe *p)
     return has_other_address(e, p) && sl_probe_measures_health(p) &&
            p->other.tries < e->config.probe_tries &&
            e->now_ns - p->started_ns < OTHER_PLANE_TIMEOUT_NS &&
-           e->planes->all[p->endpoint.plane].heard_ns < p->started_ns &&
+           e->planes->all[p->endpoint.plane].last_reply_ns < p->started_ns &&
            !sl_paths_is_down(&e->planes->paths, p->slot, p->other.at.plane) &&
            (!sl_view_is_validated_in(e->view, p->slot, p->other.at.plane) ||
-            e->planes->all[p->other.at.plane].heard_ns >= p->started_ns);
+            e->planes->all[p->other.at.plane].last_reply_ns >= p->started_ns);
 }
 
 bool sl_probe_is_by_other(const struct sl_engine *e, const struct sl_probe *p,

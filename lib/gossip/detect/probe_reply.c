@@ -28,7 +28,7 @@ static void pull_updates(struct sl_engine *e, const struct sl_probe *p, const st
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (!p->is_bare || p->purpose != SL_PROBE_ROUND || e->phase != SL_PHASE_MEMBER ||
+    if (!p->is_unvalidated || p->purpose != SL_PROBE_ROUND || e->phase != SL_PHASE_MEMBER ||
         ack->view_hash == sl_view_summary(e->view)->view_hash)
         return;
     if (!sl_engine_has_room(e, 2 * SL_SMALL_FRAME_BYTES) ||
@@ -103,10 +103,10 @@ static void update_path_estimates(struct sl_engine *e, const struct sl_probe *p,
 static void validate_target(struct sl_engine *e, const struct sl_probe *p, bool via_other_plane)
 {
     const struct sl_endpoint *at = via_other_plane ? &p->other.at : &p->endpoint;
-    sl_count(&e->detect->counts.answered, 1);
-    sl_count(&e->detect->counts.answered_v4, sl_endpoint_is_v4(at));
+    sl_count(&e->detect->counts.acked, 1);
+    sl_count(&e->detect->counts.acked_v4, sl_endpoint_is_v4(at));
     sl_member_validate(e, p->target_id, at);
-    if (p->is_bare)
+    if (p->is_unvalidated)
         sl_deferred_relays_run(e, p->target_id, at);
     sl_probe_hand_over(e, p, via_other_plane);
 }
@@ -117,7 +117,7 @@ static void apply_probe_success(struct sl_engine *e, const struct sl_probe *p,
 {
     bool same_member = sl_view_slot_id(e->view, p->slot) == p->target_id;
     if (same_member) {
-        if (!input->is_by_group || sl_word_is_live(sl_view_slot_word(e->view, p->slot)))
+        if (!input->used_group_key || sl_word_is_live(sl_view_slot_word(e->view, p->slot)))
             sl_zone_rule_answered(e, p->slot);
         if (sl_endpoint_is_set(&p->endpoint))
             sl_indirect_note(e, p, direct);
@@ -128,11 +128,11 @@ static void apply_probe_success(struct sl_engine *e, const struct sl_probe *p,
         return;
     fetch_claim(e, p, input->body.probe.target_word);
     /* A dead member that replies without the pair key has forgotten this node. */
-    if (direct && input->is_by_group && sl_word_status(p->word) == SL_DEAD)
+    if (direct && input->used_group_key && sl_word_status(p->word) == SL_DEAD)
         sl_self_introduce(e, &p->endpoint);
     if (p->purpose != SL_PROBE_FINAL)
         return;
-    if (e->evidence.is_signed && (input->is_by_group || !direct))
+    if (e->evidence.is_signed && (input->used_group_key || !direct))
         sl_suspicion_withdraw(e, p->slot);
     else
         sl_suspicion_final(e, p->slot, p->started_ns, true);

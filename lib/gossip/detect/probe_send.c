@@ -35,11 +35,11 @@ static bool should_attach_claim(const struct sl_engine *e, const struct sl_probe
 /* Applies the rate limit of an unvalidated address. A probe starts only with its first PING. */
 static bool admit_ping(struct sl_engine *e, struct sl_probe *p)
 {
-    if (!p->is_bare)
+    if (!p->is_unvalidated)
         return true;
     if (p->first_bytes == 0)
         p->started_ns = e->now_ns;
-    return sl_silent_addresses_ping(&e->silent, &p->endpoint, e->now_ns,
+    return sl_silent_addresses_ping(&e->addr_limiter, &p->endpoint, e->now_ns,
                                     p->purpose != SL_PROBE_RECONNECT);
 }
 
@@ -68,12 +68,12 @@ uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const stru
 
 static bool send_ping(struct sl_engine *e, struct sl_probe *p)
 {
-    bool is_mute = e->is_revoked && !p->cheap; /* avoid accusing peers that ignore this node */
+    bool is_mute = e->is_revoked && !p->is_lightweight; /* avoid accusing peers that ignore this node */
     if (is_mute || !sl_budget_ping(e) || !admit_ping(e, p))
         return false;
     /* Retries stay small in case of a PMTU black hole. Unvalidated addresses get no rumors. */
     const bool may_be_long =
-        p->purpose == SL_PROBE_ROUND && !p->cheap && p->tries == 0 && !p->is_bare;
+        p->purpose == SL_PROBE_ROUND && !p->is_lightweight && p->tries == 0 && !p->is_unvalidated;
     const uint32_t length = sl_probe_ping(e, p, &p->endpoint, p->number + p->tries, may_be_long);
     if (length == 0)
         return false;
@@ -91,7 +91,7 @@ void sl_probe_send_try(struct sl_engine *e, struct sl_probe *p, uint64_t due_ns)
 {
     /* A PING that cannot be sent is postponed. With an empty token bucket that would delay
      * detection by seconds, so the helpers go first (found/made_up_suspects). */
-    if (!send_ping(e, p) && p->is_bare && p->tries > 0 && p->helper_rounds == 0)
+    if (!send_ping(e, p) && p->is_unvalidated && p->tries > 0 && p->helper_rounds == 0)
         p->plan.tries = p->tries;
     const bool is_last = p->tries == p->plan.tries;
     sl_timer_set(&e->timers, &p->timer,
@@ -225,5 +225,5 @@ void sl_probe_handle_nack(struct sl_engine *e, const struct sl_input *input)
         return;
     sl_probe_body_write(buffer.bytes, &input->body.probe);
     sl_engine_answer(e, input, &buffer, length, SL_CLASS_PROBE,
-                     input->is_by_group ? 0 : input->header.sender_id);
+                     input->used_group_key ? 0 : input->header.sender_id);
 }

@@ -77,7 +77,7 @@ bool sl_reachability_is_exempt(const struct sl_engine *e, uint32_t slot)
  * packets, so the evidence expires, and one ACK under a valid pair key ends it for good. */
 static bool is_key_rejected(const struct sl_engine *e, struct sl_reachability *r)
 {
-    if (!e->evidence.is_signed || e->evidence.is_certified || e->detect->answers.has_paired)
+    if (!e->evidence.is_signed || e->evidence.is_certified || e->detect->reply_auth.has_paired)
         return false;
     const uint64_t auth_failures = SL_LANE_TOTAL(e, drops[SL_DROP_AUTH_FAILED]);
     if (auth_failures != r->auth_failures) {
@@ -85,14 +85,14 @@ static bool is_key_rejected(const struct sl_engine *e, struct sl_reachability *r
         r->auth_failed_ns = e->now_ns;
     }
     return sl_endpoint_is_set(&e->up.joined_by) &&
-           e->stats.probes_failed >= e->detect->counts.answered + ACKS_NEEDED &&
+           e->stats.probes_failed >= e->detect->counts.acked + ACKS_NEEDED &&
            auth_failures >= ACKS_NEEDED && e->now_ns - r->auth_failed_ns < exemption_ns(e);
 }
 
 static bool is_self_unreachable(struct sl_engine *e, struct sl_reachability *r)
 {
     const uint64_t pings = SL_LANE_TOTAL(e, pings_answered);
-    const uint64_t acks = e->detect->counts.answered;
+    const uint64_t acks = e->detect->counts.acked;
     const uint32_t pings_needed = e->member->is_unreachable ? r->pings_needed : 1;
     if (pings - r->pings >= pings_needed || e->is_revoked) {
         r->pings = pings;

@@ -123,16 +123,16 @@ bool sl_refute_heeds(struct sl_engine *e, uint64_t word)
         return false;
     if (!needs_generation_jump(e, word))
         return true;
-    if (d->later_life_ns != 0 && e->now_ns - d->later_life_ns < GENERATION_JUMP_INTERVAL_NS)
+    if (d->generation_jump_ns != 0 && e->now_ns - d->generation_jump_ns < GENERATION_JUMP_INTERVAL_NS)
         return false;
-    d->later_life_ns = e->now_ns;
+    d->generation_jump_ns = e->now_ns;
     return true;
 }
 
 void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
 {
     /* Ignore the word if any holder of the cluster key could have sent it. */
-    uint64_t accused = input->is_by_group ? 0 : input->body.probe.target_word;
+    uint64_t accused = input->used_group_key ? 0 : input->body.probe.target_word;
     uint64_t stored = 0;
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, &stored);
     bool am_accused = input->body.probe.target_id == e->self_id && accused >= e->self_word &&

@@ -76,7 +76,7 @@ void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall ev
     e->detect->stalled_ns = now_ns;
     if (evidence == SL_STALL_LATE_STEP || evidence == SL_STALL_MISSED_POLLS) {
         e->resumed_ns = now_ns;
-        e->stood_ns = lasted_ns;
+        e->stall_duration_ns = lasted_ns;
         record_backlog(e, evidence, lasted_ns);
     }
     sl_engine_contradicted(e);
@@ -92,15 +92,15 @@ void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall ev
  */
 void sl_stall_held_dead(struct sl_engine *e)
 {
-    const uint64_t last_ns = e->detect->held_dead_ns;
+    const uint64_t last_ns = e->detect->declared_dead_ns;
     if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < max_postponement_ns(e))
         return;
-    e->detect->held_dead_ns = e->now_ns;
+    e->detect->declared_dead_ns = e->now_ns;
     SL_STAT(e, stalls);
     e->detect->stalled_ns = e->now_ns;
     sl_probe_postpone_all(e, 0, true, max_postponement_ns(e));
     sl_suspicion_restart(e, SL_ZONES_MAX);
-    sl_rumors_remove_class(&e->spread->rumors, SL_CLASS_SUSPICION);
+    sl_rumors_remove_class(&e->gossip->rumors, SL_CLASS_SUSPICION);
     sl_block_publish(e); /* remove them from the workers' replies too */
 }
 
@@ -121,7 +121,7 @@ static uint64_t isolation_timeout_ns(const struct sl_engine *e)
 bool sl_engine_hears_nobody(const struct sl_engine *e)
 {
     return e->phase == SL_PHASE_MEMBER && e->peers.count > 0 &&
-           e->now_ns - e->detect->heard_ns > QUIET_PERIODS * e->config.probe_period_ns;
+           e->now_ns - e->detect->last_rx_ns > QUIET_PERIODS * e->config.probe_period_ns;
 }
 
 uint32_t sl_engine_pick_members(struct sl_engine *e, uint32_t plane, struct sl_endpoint *out,
@@ -144,15 +144,15 @@ void sl_engine_note_others_down(struct sl_engine *e, uint64_t now_ns)
 
 bool sl_stall_are_others_down(const struct sl_engine *e)
 {
-    return e->detect->others_down_ns > e->detect->heard_ns &&
+    return e->detect->others_down_ns > e->detect->last_rx_ns &&
            e->now_ns - e->detect->others_down_ns < e->config.suspicion_max_ns;
 }
 
 bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns)
 {
     /* With a single peer, silence does not show which side has failed. */
-    return e->peers.count > 1 && e->detect->heard_ns < since_ns &&
-           e->now_ns - e->detect->heard_ns < isolation_timeout_ns(e) &&
+    return e->peers.count > 1 && e->detect->last_rx_ns < since_ns &&
+           e->now_ns - e->detect->last_rx_ns < isolation_timeout_ns(e) &&
            !sl_stall_are_others_down(e);
 }
 
@@ -165,14 +165,14 @@ static void publish_isolated(struct sl_engine *e, bool is_isolated)
 
 void sl_stall_heard(struct sl_engine *e)
 {
-    __atomic_store_n(&e->detect->heard_ns, e->now_ns, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->detect->last_rx_ns, e->now_ns, __ATOMIC_RELAXED);
     if (e->stats.isolated != 0)
         publish_isolated(e, false);
 }
 
 void sl_stall_unanswered(struct sl_engine *e, uint64_t since_ns)
 {
-    uint64_t last_rx_ns = e->detect->heard_ns;
+    uint64_t last_rx_ns = e->detect->last_rx_ns;
     if (e->stats.isolated == 0 && e->phase == SL_PHASE_MEMBER && last_rx_ns < since_ns &&
         e->now_ns - last_rx_ns >= e->config.suspicion_min_ns && !sl_stall_are_others_down(e))
         publish_isolated(e, true);

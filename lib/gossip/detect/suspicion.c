@@ -80,8 +80,8 @@ uint32_t sl_suspicion_confirmations(const struct sl_engine *e)
  */
 static uint64_t hold_time_ns(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    bool corroborated = s->accuser_count > 1 || s->death_passed_on;
-    return corroborated ? e->config.spread_ns : e->config.suspicion_min_ns;
+    bool corroborated = s->accuser_count > 1 || s->is_death_forwarded;
+    return corroborated ? e->config.dissemination_ns : e->config.suspicion_min_ns;
 }
 
 /*
@@ -102,7 +102,7 @@ static uint64_t fallback_timeout_ns(const struct sl_engine *e, const struct sl_s
     uint64_t max_ns = e->config.suspicion_max_ns;
     if (s->death_accuser_id != 0 && !sl_accusers_suffice(e, s))
         return hold_time_ns(e, s) + jitter_ns / FALLBACK_SPEEDUP;
-    return (s->death_accuser_id != 0 ? max_ns : 2 * max_ns + e->config.spread_ns) + jitter_ns;
+    return (s->death_accuser_id != 0 ? max_ns : 2 * max_ns + e->config.dissemination_ns) + jitter_ns;
 }
 
 /*
@@ -134,7 +134,7 @@ uint64_t sl_suspicion_probe_ns(struct sl_engine *e, const struct sl_suspicion *s
 {
     const struct sl_config *c = &e->config;
     uint64_t timeout_ns =
-        s->mine ? sl_suspicion_timeout(c->suspicion_min_ns, c->suspicion_max_ns,
+        s->has_failed_probe ? sl_suspicion_timeout(c->suspicion_min_ns, c->suspicion_max_ns,
                                        s->accuser_count - 1, sl_suspicion_confirmations(e))
                 : fallback_timeout_ns(e, s);
     uint64_t window_ns = sl_probe_window_ns(e, slot, SL_PROBE_FINAL);
@@ -247,7 +247,7 @@ bool sl_suspicion_holds_death(struct sl_engine *e, uint32_t slot, uint64_t word,
         sl_accusers_seek(e, s, slot, from_accuser);
     s->death_accuser_id = accuser.id;
     s->death_accuser_word = sl_view_word(e->view, accuser.id);
-    s->death_passed_on |= !from_accuser;
+    s->is_death_forwarded |= !from_accuser;
     if (hold_deadline_ns(e, s) <= e->now_ns)
         return false;
     rearm_timer(e, s, slot);
@@ -284,7 +284,7 @@ static bool should_suppress_accusation(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_suspicion *s = sl_suspicion_of(e, slot);
     bool many_suspects = e->detect->suspicion_map.count > e->peers.count / MANY_SUSPECTS_DIVISOR;
-    return s != NULL && !s->mine && !many_suspects && sl_suspicion_confirmations(e) > 0 &&
+    return s != NULL && !s->has_failed_probe && !many_suspects && sl_suspicion_confirmations(e) > 0 &&
            sl_accusers_are_enough(e, s);
 }
 
@@ -299,9 +299,9 @@ void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t probed_
         merge_accusation(e, slot, word, (struct sl_accuser){e->self_id, NULL, true});
     if (s == NULL)
         return;
-    if (!s->mine)
+    if (!s->has_failed_probe)
         SL_STAT(e, suspicions_raised);
-    s->mine = true;
+    s->has_failed_probe = true;
     s->is_gone_elsewhere |= !sl_word_is_live(probed_word);
     if (sl_word_status(probed_word) == SL_LEFT) {
         s->removed_word = probed_word;
@@ -318,7 +318,7 @@ void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uin
     if (s == NULL)
         return;
     /* The member is alive, so count this node's accusation as a false positive. */
-    if (word != 0 && sl_word_status(word) == SL_ALIVE && s->mine)
+    if (word != 0 && sl_word_status(word) == SL_ALIVE && s->has_failed_probe)
         sl_health_contradicted(&e->health);
     if (sl_word_status(word) == SL_DEAD)
         sl_accusers_keep(e, s, slot);
@@ -383,8 +383,8 @@ static void reset_suspicion(struct sl_engine *e, struct sl_suspicion *s, uint32_
 {
     s->started_ns = e->now_ns;
     s->accuser_count = 0;
-    s->death_passed_on = false;
-    s->mine = probe_failed;
+    s->is_death_forwarded = false;
+    s->has_failed_probe = probe_failed;
     if (probe_failed)
         add_self_as_accuser(e, s);
     rearm_timer(e, s, slot);
@@ -413,9 +413,9 @@ void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t probe_start
         reset_suspicion(e, s, slot, false);
     } else if (sl_engine_is_isolated(e, probe_start_ns) || sl_engine_is_exempt(e, slot)) {
         /* Inconclusive: this node is isolated, or the member is exempt from failure detection. */
-        reset_suspicion(e, s, slot, s->mine);
+        reset_suspicion(e, s, slot, s->has_failed_probe);
     } else if (is_probe_premature(e, s)) {
-        s->mine = true;
+        s->has_failed_probe = true;
         add_self_as_accuser(e, s);
         rearm_timer(e, s, slot);
     } else {
@@ -431,7 +431,7 @@ void sl_suspicion_withdraw(struct sl_engine *e, uint32_t slot)
     if (s == NULL)
         return;
     s->started_ns = e->now_ns;
-    s->mine = false;
+    s->has_failed_probe = false;
     rearm_timer(e, s, slot);
 }
 
@@ -455,7 +455,7 @@ void sl_suspicion_postpone_all(struct sl_engine *e, uint64_t delay_ns, uint64_t 
          * A local stall may have delayed a refutation, so extend suspicions that could soon end in
          * DEAD. The age limit keeps repeated stalls from postponing detection indefinitely.
          */
-        bool at_risk = s->mine || s->death_accuser_id != 0;
+        bool at_risk = s->has_failed_probe || s->death_accuser_id != 0;
         if (!sl_timer_is_set(&s->timer) || !at_risk || e->now_ns - s->raised_ns >= max_age_ns)
             continue;
         uint64_t new_start_ns = s->started_ns + delay_ns;

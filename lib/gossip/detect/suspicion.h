@@ -28,10 +28,10 @@ struct sl_suspicion {
     uint32_t accuser_count;
     uint64_t death_accuser_id;   /* accuser of the pending DEAD, or 0 if none is pending */
     uint64_t death_accuser_word; /* that accuser's state word when the record arrived */
-    bool death_passed_on;        /* a node other than its accuser has forwarded the DEAD record */
+    bool is_death_forwarded;        /* a node other than its accuser has forwarded the DEAD record */
     uint64_t removed_word, remover_id; /* the pending removal, or 0 */
     bool is_gone_elsewhere; /* a failed local probe was verifying a DEAD or REMOVED record */
-    bool mine;              /* a local probe of the member has failed */
+    bool has_failed_probe;              /* a local probe of the member has failed */
 };
 
 /* Return the member's suspicion, or NULL. */

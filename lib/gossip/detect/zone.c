@@ -90,13 +90,13 @@ uint32_t sl_zone_reports(const struct sl_engine *e, const struct sl_zone_watch *
     uint64_t window_ns = SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns;
     uint32_t reports = 0;
     for (uint32_t i = 0; i < SL_ZONE_REPORTS_WANTED; i++)
-        reports += w->reports[i].from_id != 0 && e->now_ns - w->reports[i].heard_ns <= window_ns;
+        reports += w->reports[i].from_id != 0 && e->now_ns - w->reports[i].received_ns <= window_ns;
     return reports;
 }
 
 static bool is_being_checked(const struct sl_zone_watch *w)
 {
-    return w->probing > 0 && w->answered_ns < w->checked_ns;
+    return w->probing > 0 && w->last_reply_ns < w->checked_ns;
 }
 
 /*
@@ -136,14 +136,14 @@ static void check_after_holdoff(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
     uint64_t pause_ns = check_interval_ns(e, zone);
-    uint64_t last_ns = w->turn_ns > w->next_probe_ns ? w->turn_ns : w->next_probe_ns;
+    uint64_t last_ns = w->holdoff_until_ns > w->next_probe_ns ? w->holdoff_until_ns : w->next_probe_ns;
     if (e->now_ns >= last_ns &&
         e->now_ns - last_ns >=
             pause_ns + SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns)
-        w->turn_ns = e->now_ns + (pause_ns > 0 ? sl_random_next(&e->random) % pause_ns : 0);
+        w->holdoff_until_ns = e->now_ns + (pause_ns > 0 ? sl_random_next(&e->random) % pause_ns : 0);
     const bool may_burst =
         pause_ns <= BURST_WINDOW_NS && sl_zone_reports(e, w) == SL_ZONE_REPORTS_WANTED;
-    if (may_burst || e->now_ns >= w->turn_ns)
+    if (may_burst || e->now_ns >= w->holdoff_until_ns)
         probe_canaries(e, zone, SL_SLOT_NONE, may_burst ? CANARIES_REPORTED : CANARIES_PROBED);
 }
 
@@ -153,7 +153,7 @@ void sl_zone_rule_unanswered(struct sl_engine *e, uint32_t slot, uint64_t probe_
     if (!is_zone_monitored(e, zone))
         return;
     const struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
-    if (w->state == SL_ZONE_OPEN && w->answered_ns < probe_start_ns)
+    if (w->state == SL_ZONE_OPEN && w->last_reply_ns < probe_start_ns)
         sl_zone_check(e, zone, slot);
 }
 
@@ -178,13 +178,13 @@ bool sl_zone_rule_lets_accuse(struct sl_engine *e, uint32_t slot, uint64_t word,
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
     if (w->state != SL_ZONE_OPEN)
         return false;
-    if (w->answered_ns >= probe_start_ns)
+    if (w->last_reply_ns >= probe_start_ns)
         return true;
-    if (w->held_count < SL_ZONE_HELD_MAX)
-        w->held[w->held_count++] = (struct sl_zone_held){slot, word, final};
+    if (w->deferred_count < SL_ZONE_HELD_MAX)
+        w->deferred[w->deferred_count++] = (struct sl_zone_held){slot, word, final};
     sl_zone_check(e, zone, slot);
     if (w->probing == 0)
-        w->held_count = 0; /* no check is running, so drop the accusations */
+        w->deferred_count = 0; /* no check is running, so drop the accusations */
     return false;
 }
 
@@ -193,8 +193,8 @@ void sl_zone_rule_probe_ended(struct sl_engine *e, uint32_t zone)
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
     if (w->probing == 0 || --w->probing > 0)
         return;
-    w->held_count = 0;
-    if (w->answered_ns < w->checked_ns && w->state == SL_ZONE_OPEN && is_zone_monitored(e, zone))
+    w->deferred_count = 0;
+    if (w->last_reply_ns < w->checked_ns && w->state == SL_ZONE_OPEN && is_zone_monitored(e, zone))
         sl_zone_mark_silent(e, zone);
 }
 
@@ -204,14 +204,14 @@ void sl_zone_rule_answered(struct sl_engine *e, uint32_t slot)
     if (zone == SL_ZONE_NONE)
         return;
     struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
-    w->answered_ns = e->now_ns;
+    w->last_reply_ns = e->now_ns;
     sl_zones_answered(&e->zones, slot);
     if (w->state != SL_ZONE_OPEN)
         sl_zone_reopen(e, zone);
-    uint32_t count = w->held_count;
-    w->held_count = 0;
+    uint32_t count = w->deferred_count;
+    w->deferred_count = 0;
     for (uint32_t i = 0; i < count; i++)
-        apply_deferred_accusation(e, &w->held[i]);
+        apply_deferred_accusation(e, &w->deferred[i]);
 }
 
 /* ---- Zone states ---- */
@@ -337,7 +337,7 @@ static void store_report(struct sl_engine *e, struct sl_zone_watch *w, uint64_t 
     for (uint32_t i = 0; i < SL_ZONE_REPORTS_WANTED; i++) {
         struct sl_zone_report *r = &w->reports[i];
         if (r->from_id == reporter_id ||
-            (entry->from_id != reporter_id && r->heard_ns < entry->heard_ns))
+            (entry->from_id != reporter_id && r->received_ns < entry->received_ns))
             entry = r;
     }
     *entry = (struct sl_zone_report){reporter_id, e->now_ns};
@@ -360,7 +360,7 @@ static void handle_report(struct sl_engine *e, uint32_t zone, uint64_t reporter_
         mark_unreachable_if_confirmed(e, zone);
         return;
     }
-    if (e->now_ns - w->answered_ns > check_duration_ns(e))
+    if (e->now_ns - w->last_reply_ns > check_duration_ns(e))
         check_after_holdoff(e, zone);
 }
 
@@ -463,7 +463,7 @@ bool sl_zone_reports_are_news(const struct sl_engine *e)
 {
     for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++) {
         const struct sl_zone_watch *w = &e->detect->zone_watches[zone];
-        if (w->state != SL_ZONE_OPEN && e->now_ns - w->silent_ns < e->config.spread_ns)
+        if (w->state != SL_ZONE_OPEN && e->now_ns - w->silent_ns < e->config.dissemination_ns)
             return true;
     }
     return false;
@@ -474,7 +474,7 @@ void sl_zone_reports_heard(struct sl_engine *e, const struct sl_input *input)
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     uint64_t zone_id, word;
     /* Reports are unsigned, so ignore those that any holder of the cluster key could forge. */
-    if (input->is_by_group || !sl_record_next_zone_report(&cursor, &zone_id))
+    if (input->used_group_key || !sl_record_next_zone_report(&cursor, &zone_id))
         return;
     uint32_t from = sl_view_find(e->view, input->header.sender_id, &word);
     if (from == SL_SLOT_NONE || from == e->self_slot || !sl_word_is_live(word))

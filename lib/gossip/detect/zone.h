@@ -37,7 +37,7 @@ enum sl_zone_state {
 
 struct sl_zone_report {
     uint64_t from_id;
-    uint64_t heard_ns;
+    uint64_t received_ns;
 };
 
 /* An accusation that is deferred until the zone check completes. */
@@ -49,16 +49,16 @@ struct sl_zone_held {
 
 struct sl_zone_watch {
     uint64_t zone_id;       /* 0 if the entry is unused */
-    uint64_t answered_ns;   /* time of the last reply from the zone, or 0 */
+    uint64_t last_reply_ns;   /* time of the last reply from the zone, or 0 */
     uint64_t checked_ns;    /* start of the latest check */
     uint64_t silent_ns;     /* when the zone became silent */
     uint64_t next_probe_ns; /* earliest next probe, or check if OPEN */
-    uint64_t turn_ns;       /* earliest time at which a single report triggers a check */
+    uint64_t holdoff_until_ns;       /* earliest time at which a single report triggers a check */
     uint64_t repaired_ns;   /* deadline for resuming traffic after the zone reopens */
     enum sl_zone_state state;
     uint32_t probing; /* active canary probes */
-    uint32_t held_count;
-    struct sl_zone_held held[SL_ZONE_HELD_MAX];
+    uint32_t deferred_count;
+    struct sl_zone_held deferred[SL_ZONE_HELD_MAX];
     struct sl_zone_report reports[SL_ZONE_REPORTS_WANTED]; /* the latest of each reporter */
 };
 

@@ -10,7 +10,7 @@
 
 static struct sl_command_place *get_slot(struct sl_command_ring *ring, uint64_t number)
 {
-    return &ring->places[number & (SL_COMMANDS_MAX - 1)];
+    return &ring->slots[number & (SL_COMMANDS_MAX - 1)];
 }
 
 /* The submitter's loop rate-limits its wake-ups, but a result must not wait for that timer. */

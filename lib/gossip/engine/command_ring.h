@@ -32,7 +32,7 @@ struct sl_command_ring {
     uint64_t submitted;          /* written by the submitter */
     uint64_t delivered;          /* private to the submitter */
     uint64_t finished __attribute__((aligned(SL_CACHE_LINE))); /* written by the engine */
-    struct sl_command_place places[SL_COMMANDS_MAX];
+    struct sl_command_place slots[SL_COMMANDS_MAX];
 };
 
 /* Enqueue a command. Return 0, or -EAGAIN if the ring is full. Submitter thread only. */

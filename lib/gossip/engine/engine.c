@@ -105,7 +105,7 @@ static void record_rx(struct sl_engine *e, uint8_t type)
 {
     if (type == SL_FRAME_ACK || type == SL_FRAME_NACK || type == SL_FRAME_SYNC ||
         type == SL_FRAME_STATE)
-        __atomic_store_n(&e->detect->answered_ns, e->now_ns, __ATOMIC_RELAXED);
+        __atomic_store_n(&e->detect->last_reply_ns, e->now_ns, __ATOMIC_RELAXED);
     sl_stall_heard(e);
 }
 
@@ -117,7 +117,7 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
         return;
     }
-    e->answered_bytes = 0;
+    e->replied_bytes = 0;
     SL_MODULES_WITH (sl_modules, take_frame, m) {
         if (m->take_frame(e, input))
             return;
@@ -245,8 +245,8 @@ struct sl_probe_counts sl_engine_probe_counts(const struct sl_engine *e)
 {
     const struct sl_probe_counts *c = &e->detect->counts;
     return (struct sl_probe_counts){__atomic_load_n(&c->started_v4, __ATOMIC_RELAXED),
-                                    __atomic_load_n(&c->answered_v4, __ATOMIC_RELAXED),
-                                    __atomic_load_n(&c->answered, __ATOMIC_RELAXED)};
+                                    __atomic_load_n(&c->acked_v4, __ATOMIC_RELAXED),
+                                    __atomic_load_n(&c->acked, __ATOMIC_RELAXED)};
 }
 
 const struct sl_histogram *sl_engine_convergence(const struct sl_engine *e)
@@ -275,7 +275,7 @@ void sl_engine_prefetch(const struct sl_engine *e)
     prefetch_range(&e->random,
                    offsetof(struct sl_engine, zones) - offsetof(struct sl_engine, random));
     prefetch_range(&get_components(e)->detect.probe_timer, sizeof(e->detect->probe_timer));
-    prefetch_range(&get_components(e)->gossip.gossip_timer, sizeof(e->spread->gossip_timer));
+    prefetch_range(&get_components(e)->gossip.gossip_timer, sizeof(e->gossip->gossip_timer));
     prefetch_range(&get_components(e)->member.settle, sizeof(e->member->settle));
     prefetch_range(&get_components(e)->sync.reconnect.timer, sizeof(e->sync->reconnect.timer));
     prefetch_range(&e->meter, sizeof(e->meter));
@@ -297,10 +297,10 @@ void sl_engine_prefetch_deep(const struct sl_engine *e)
 
 struct sl_contact sl_engine_contact(const struct sl_engine *e)
 {
-    const uint64_t last_rx_ns = __atomic_load_n(&e->detect->heard_ns, __ATOMIC_RELAXED);
+    const uint64_t last_rx_ns = __atomic_load_n(&e->detect->last_rx_ns, __ATOMIC_RELAXED);
     return (struct sl_contact){
-        .answered_ns = __atomic_load_n(&e->detect->answered_ns, __ATOMIC_RELAXED),
-        .patience_ns = e->config.probe_period_ns + e->config.suspicion_min_ns,
+        .last_reply_ns = __atomic_load_n(&e->detect->last_reply_ns, __ATOMIC_RELAXED),
+        .reply_timeout_ns = e->config.probe_period_ns + e->config.suspicion_min_ns,
         .recovery_ns = RECOVERY_RECONNECTS * e->config.reconnect_interval_ns,
         .is_joining = __atomic_load_n(&e->stats.phase, __ATOMIC_RELAXED) < SL_PHASE_MEMBER,
         .is_isolated = __atomic_load_n(&e->stats.isolated, __ATOMIC_RELAXED) != 0,

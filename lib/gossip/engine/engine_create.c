@@ -94,13 +94,13 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
         sl_arena_take(arrays, (c->max_members + 63) / 64, sizeof(uint64_t));
     sl_answers_create(e, arrays);
     sl_cert_expiry_create(e, arrays);
-    sl_rumors_create(&e->spread->rumors, arrays, c->max_rumors);
+    sl_rumors_create(&e->gossip->rumors, arrays, c->max_rumors);
     e->detect->probe_rtt = sl_histogram_create(arrays, &latency_histogram);
     e->detect->convergence = sl_histogram_create(arrays, &latency_histogram);
     sl_admission_create(&e->member->admission, arrays, c->max_members,
                         (uint64_t)c->max_members * view.member_record_bytes);
     (void)sl_ages_create(&e->member->ages, arrays, c->max_members);
-    sl_transitives_create(&e->spread->transitives, arrays);
+    sl_transitives_create(&e->gossip->transitives, arrays);
     sl_planes_create(e, arena, arrays);
     sl_path_tests_create(e, arena);
     bool ok = sl_soft_create(e, arena, layout->shared_items);
@@ -114,7 +114,7 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
 static struct sl_engine *init_engine(struct sl_whole_engine *whole, const struct sl_config *config)
 {
     struct sl_engine *e = &whole->head;
-    e->spread = &whole->gossip;
+    e->gossip = &whole->gossip;
     e->member = &whole->member;
     e->detect = &whole->detect;
     e->sync = &whole->sync;
@@ -149,7 +149,7 @@ static void start_timers(struct sl_engine *e)
     uint64_t now = e->now_ns;
     sl_timer_set(&e->timers, &e->detect->probe_timer,
                  now + sl_random_next(&e->random) % c->probe_period_ns);
-    sl_timer_set(&e->timers, &e->spread->gossip_timer,
+    sl_timer_set(&e->timers, &e->gossip->gossip_timer,
                  now + sl_random_next(&e->random) % c->gossip_interval_ns);
     sl_reconnect_start(e);
     if (e->planes != NULL)
@@ -174,9 +174,9 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     e->now_ns = now_ns;
     e->started_ns = now_ns;
     e->wall_us = wall_s * 1000000 - now_ns / 1000;
-    e->detect->heard_ns = e->detect->answered_ns = now_ns;
+    e->detect->last_rx_ns = e->detect->last_reply_ns = now_ns;
     e->detect->step_deadline_ns = UINT64_MAX;
-    e->spread->published_block = SL_BLOCKS;
+    e->gossip->published_block = SL_BLOCKS;
     bool ok = alloc_components(e, arena, layout);
     if (!ok || e->view == NULL || e->timers.heap == NULL ||
         e->member->admission.provisional == NULL || e->member->ages.since_s == NULL)
@@ -184,7 +184,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     sl_engine_name_timers(e);
     sl_self_create(e, wall_s);
     sl_engine_set_phase(e, SL_PHASE_STANDALONE);
-    e->spread->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
+    e->gossip->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
     sl_pmtu_create(e);
     start_timers(e);
     sl_signing_change_start(e);

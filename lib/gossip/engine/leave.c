@@ -20,9 +20,9 @@
 static uint64_t estimate_notified_members(const struct sl_engine *e)
 {
     uint64_t lasted_ns = e->now_ns - e->leave->started_ns;
-    if (e->now_ns - e->detect->heard_ns > lasted_ns + RX_WINDOW_PERIODS * e->config.probe_period_ns)
+    if (e->now_ns - e->detect->last_rx_ns > lasted_ns + RX_WINDOW_PERIODS * e->config.probe_period_ns)
         return 0;
-    return e->spread->leave_sends < e->peers.count ? e->spread->leave_sends : e->peers.count;
+    return e->gossip->leave_sends < e->peers.count ? e->gossip->leave_sends : e->peers.count;
 }
 
 static void ping_random_peer(struct sl_engine *e)
@@ -80,7 +80,7 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
 
 void sl_leave_fire(struct sl_engine *e)
 {
-    bool is_disseminated = sl_rumors_class(&e->spread->rumors, e->self_slot) == SL_CLASS_COUNT;
+    bool is_disseminated = sl_rumors_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_COUNT;
     bool is_done = (is_disseminated && !has_unsent_events(e)) || e->peers.count == 0;
     SL_MODULES_WITH (sl_modules, delays_leave, m)
         is_done &= !m->delays_leave(e);

@@ -165,9 +165,9 @@ static void report_joined(struct sl_engine *e)
 bool sl_up_events_report(struct sl_engine *e)
 {
     struct sl_up_events *up = &e->up;
-    for (uint32_t i = 0; i < up->noted_count; i++)
-        reevaluate_member(e, up->noted[i]);
-    up->noted_count = 0;
+    for (uint32_t i = 0; i < up->dirty_count; i++)
+        reevaluate_member(e, up->dirty[i]);
+    up->dirty_count = 0;
     for (uint32_t i = 0; i < SLOTS_PER_STEP && up->slots_left > 0; i++) {
         /* Skip all slots that were never used. */
         const bool is_last = up->next_slot + 1 == sl_view_store(e->view)->used_slots;

@@ -80,7 +80,7 @@ void sl_message_take(struct sl_engine *e, const struct sl_input *input)
     const uint32_t length = sl_record_skippable_bytes(input->records, input->records_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     /* Any holder of the cluster key can seal a frame in another member's name. */
-    const bool may_be_forged = input->is_by_group && e->evidence.is_signed;
+    const bool may_be_forged = input->used_group_key && e->evidence.is_signed;
     if (!is_well_formed(input->records, length))
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
     else if (may_be_forged || slot == SL_SLOT_NONE || slot == e->self_slot ||

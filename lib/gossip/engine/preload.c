@@ -50,7 +50,7 @@ void sl_engine_preload_like(struct sl_engine *e, const struct sl_engine *other)
     sl_zones_adopt(&e->zones, &other->zones);
     e->self_slot = sl_view_find(e->view, e->self_id, &word);
     SL_ASSERT(e->self_slot != SL_SLOT_NONE && word == e->self_word);
-    e->spread->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
+    e->gossip->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
     sl_peers_remove(&e->peers, e->self_slot);
     sl_peers_add(&e->peers, other->self_slot, &e->random);
     sl_view_validate(e->view, other->self_slot);

@@ -24,7 +24,7 @@ static bool is_from_unexpired_peer(const struct sl_engine *e, const struct sl_me
     const uint32_t slot = sl_view_find(e->view, source->input->header.sender_id, NULL);
     if (slot == e->self_slot || sl_engine_slot_is_expired(e, slot))
         return false;
-    return source->asked_for ||
+    return source->is_solicited ||
            (slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, &source->input->from));
 }
 
@@ -152,7 +152,7 @@ static bool merge_record(struct sl_engine *e, const struct sl_member_source *sou
         merge_about_self(e, source, &record);
     else if (!sl_record_is_accusation(record.type) || !sl_cert_expiry_refuses(e, record.accuser_id))
         merge_by_type[record.type](e, source, &record);
-    if (e->member->admission.wants_room)
+    if (e->member->admission.needs_eviction)
         sl_evict_silent(e);
     return true;
 }
@@ -166,7 +166,7 @@ static void merge_member_records(struct sl_engine *e, struct sl_member_source *s
     uint32_t count = parse_prefixes(source->input, records, &error);
     sl_merge_ahead(e, records, count, slots);
     for (uint32_t i = 0; i < count; i++) {
-        source->seen_slot = slots[i];
+        source->slot_hint = slots[i];
         if (records[i].word > max_word) {
             sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
         } else if (!merge_record(e, source, &records[i])) {
@@ -201,13 +201,13 @@ void sl_records_merge(struct sl_engine *e, const struct sl_input *input)
     bool is_reply = input->header.type == SL_FRAME_SYNC;
     struct sl_member_source source = {
         .input = input,
-        .by_sync = is_sync_frame(input),
-        .asked_for = is_reply && sl_sync_is_asked(e, input),
-        .by_asked_member = is_reply && e->evidence.is_signed && sl_sync_is_by_asked(e, input) &&
+        .via_sync = is_sync_frame(input),
+        .is_solicited = is_reply && sl_sync_is_asked(e, input),
+        .is_from_sync_peer = is_reply && e->evidence.is_signed && sl_sync_is_by_asked(e, input) &&
                            !sl_engine_id_is_expired(e, input->header.sender_id),
     };
     const uint32_t changes_before = e->member->settle.changes;
     merge_member_records(e, &source);
-    if (source.by_sync)
+    if (source.via_sync)
         e->learned[SL_STORE_MEMBERS] += e->member->settle.changes - changes_before;
 }

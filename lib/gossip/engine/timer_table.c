@@ -90,7 +90,7 @@ void sl_engine_name_timers(struct sl_engine *e)
     for (uint32_t i = 0; i < SL_PROBES_MAX; i++)
         init_timer(&e->detect->probes[i].timer, PROBE, i);
     for (uint32_t kind = 0; kind < SL_STORE_KINDS; kind++) {
-        struct sl_sync *sync = &e->sync->rows[kind];
+        struct sl_sync *sync = &e->sync->runs[kind];
         init_timer(&sync->timer, SESSION, kind);
         for (uint32_t i = 0; i < sync->pull_count; i++)
             init_timer(&sync->pulls[i].timer, PULL, kind * SL_PULLS_MAX + i);

@@ -51,7 +51,7 @@ bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out)
     out->type = p.change;
     out->item = (struct sl_soft_item){
         .id = p.id,
-        .owner_id = p.originator_id,
+        .originator_id = p.originator_id,
         .version = p.version,
         .left_ns = p.left_ns,
         .number = p.number,
@@ -69,7 +69,7 @@ bool sl_soft_query_wants(const struct sl_soft_query *query, uint64_t originator_
                          size_t key_bytes)
 {
     return key_bytes > 0 && key_bytes >= query->prefix_bytes &&
-           (query->owner_id == 0 || query->owner_id == originator_id) &&
+           (query->originator_id == 0 || query->originator_id == originator_id) &&
            memcmp(key, query->prefix, query->prefix_bytes) == 0;
 }
 
@@ -78,7 +78,7 @@ static uint32_t pack_change(struct packed *p, enum sl_node_change_type type, uin
 {
     p->time_ns = time_ns;
     p->id = item->id;
-    p->originator_id = item->owner_id;
+    p->originator_id = item->originator_id;
     p->version = item->version;
     p->left_ns = item->left_ns;
     p->number = item->number;
@@ -100,7 +100,7 @@ void sl_watch_add(const struct sl_watches *watches, enum sl_node_change_type typ
     for (uint32_t i = 0; i < SL_WATCHES_MAX; i++) {
         const struct sl_watch *watch = __atomic_load_n(&watches->all[i], __ATOMIC_ACQUIRE);
         if (watch == NULL ||
-            !sl_soft_query_wants(&watch->query, item->owner_id, item->key, item->key_bytes))
+            !sl_soft_query_wants(&watch->query, item->originator_id, item->key, item->key_bytes))
             continue;
         if (bytes == 0)
             bytes = pack_change(&p, type, time_ns, item, value);

@@ -16,7 +16,7 @@ struct sl_owned_cold {
     uint32_t link; /* used by the pool */
     /* Low bits of the version. Readers use them to check that the record matches the word. */
     uint32_t version_low;
-    uint64_t owner_id;
+    uint64_t originator_id;
     uint32_t expires_ms; /* engine time modulo 2^32; valid only if has_ttl */
     uint8_t hops;
     uint8_t key_bytes : 6;

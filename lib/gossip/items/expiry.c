@@ -62,7 +62,7 @@ bool sl_expiry_confirm(struct sl_engine *e, struct sl_owned *o, const struct sl_
     const struct sl_state_record stored =
         sl_owned_record(sl_owned_cold(o, slot, r->id, word), word, e->now_ns);
     if (r->word != (stored.word | SL_ITEM_DELETED) || !stored.has_ttl || stored.tail == NULL ||
-        stored.owner_id == e->self_id)
+        stored.originator_id == e->self_id)
         return false;
     const uint64_t signed_end_us = sl_item_version(word) + sl_be32_load(stored.tail) * 1000ull;
     if (sl_engine_wall_us(e) < signed_end_us)
@@ -85,7 +85,7 @@ static void check_item_expiry(struct sl_engine *e, struct sl_owned *o, uint32_t 
         if (o->config.kept_ms != 0)
             sl_expiry_add(e, o, slot, o->config.kept_ms);
     } else if (sl_owned_is_over(o, cold, word, e->now_ns)) {
-        sl_owners_note(e, o, sl_owned_owner(o, cold->owner_id));
+        sl_owners_note(e, o, sl_owned_owner(o, cold->originator_id));
     } else if (o->config.kept_ms != 0) {
         sl_expiry_add(e, o, slot, o->config.kept_ms);
     }

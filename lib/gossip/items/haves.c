@@ -12,7 +12,7 @@ static void send_wanted_items(struct sl_engine *e, struct sl_owned *o, const str
     uint32_t length, limit = sl_engine_answer_bytes(e, input, sl_owned_class(o));
     const bool has_budget =
         limit > 0 && (sl_owned_is_policy(o) ? sl_budget_policy(e) > 0 : sl_budget_soft_answer(e));
-    o->pace.lacked_room |= !has_budget;
+    o->pace.was_throttled |= !has_budget;
     if (!has_budget || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     for (uint32_t i = 0; i < haves->count; i++) {
@@ -31,7 +31,7 @@ static void send_wanted_items(struct sl_engine *e, struct sl_owned *o, const str
 static bool is_draining_backlog(const struct sl_engine *e)
 {
     const uint64_t round_ns = e->config.gossip_interval_ns;
-    return e->stood_ns > round_ns && e->now_ns - e->resumed_ns < round_ns / 2;
+    return e->stall_duration_ns > round_ns && e->now_ns - e->resumed_ns < round_ns / 2;
 }
 
 void sl_haves_heard(struct sl_engine *e, const struct sl_input *input)

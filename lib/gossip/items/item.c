@@ -11,7 +11,7 @@ void sl_owned_fill(struct sl_owned_cold *cold, const struct sl_state_record *r, 
     cold->id = r->id;
     cold->link = 0;
     cold->version_low = (uint32_t)sl_item_version(r->word);
-    cold->owner_id = r->owner_id;
+    cold->originator_id = r->originator_id;
     cold->expires_ms = sl_owned_ms(now_ns) + r->left_ms;
     cold->hops = r->hops;
     cold->key_bytes = (unsigned)r->key_bytes & SL_KEY_BYTES_MAX;
@@ -49,13 +49,13 @@ static void count_local_tombstones(const struct sl_engine *e, struct sl_owned *o
 {
     if (originator_id != e->self_id)
         return;
-    o->own_gone += (uint32_t)((after & SL_ITEM_DELETED) != 0);
-    o->own_gone -= (uint32_t)((before & SL_ITEM_DELETED) != 0);
+    o->local_tombstones += (uint32_t)((after & SL_ITEM_DELETED) != 0);
+    o->local_tombstones -= (uint32_t)((before & SL_ITEM_DELETED) != 0);
 }
 
 static void link_to_originator(struct sl_owned *o, struct sl_owner *originator, uint32_t slot)
 {
-    __atomic_store_n(&o->next_of_owner[slot], originator->first, __ATOMIC_RELAXED);
+    __atomic_store_n(&o->next_by_originator[slot], originator->first, __ATOMIC_RELAXED);
     if (originator->first == 0)
         originator->last = slot + 1;
     __atomic_store_n(&originator->first, slot + 1, __ATOMIC_RELEASE);
@@ -76,10 +76,10 @@ static enum sl_owned_result insert_item(struct sl_engine *e, struct sl_owned *o,
         return errno_to_result(error);
     if (reservation.cold != 0)
         sl_owned_fill(sl_cold_at(&o->store.pool, reservation.cold), r, e->now_ns);
-    sl_store_add(&o->store, &reservation, r->id, local_word(o, ref->owner_slot, r->word));
-    link_to_originator(o, &o->owners[ref->owner_slot], reservation.slot);
+    sl_store_add(&o->store, &reservation, r->id, local_word(o, ref->originator_slot, r->word));
+    link_to_originator(o, &o->originators[ref->originator_slot], reservation.slot);
     if (o->config.is_tag != NULL && o->config.is_tag(r->text, r->key_bytes))
-        __atomic_store_n(&o->owners[ref->owner_slot].tags_from, reservation.slot + 1,
+        __atomic_store_n(&o->originators[ref->originator_slot].tags_from, reservation.slot + 1,
                          __ATOMIC_RELEASE);
     ref->slot = reservation.slot;
     return SL_OWNED_TAKEN;
@@ -96,8 +96,8 @@ static enum sl_owned_result replace_item(struct sl_engine *e, struct sl_owned *o
         sl_owned_fill(sl_cold_at(&o->store.pool, cold), r, e->now_ns);
         sl_store_cold_put(&o->store, ref->slot, cold);
     }
-    if (r->word > ref->held) /* a tie-break replaces only the contents */
-        sl_store_raise(&o->store, ref->slot, local_word(o, ref->owner_slot, r->word));
+    if (r->word > ref->stored_word) /* a tie-break replaces only the contents */
+        sl_store_raise(&o->store, ref->slot, local_word(o, ref->originator_slot, r->word));
     return SL_OWNED_TAKEN;
 }
 
@@ -114,7 +114,7 @@ static void notify_write(struct sl_engine *e, struct sl_owned *o, const struct s
                          uint64_t word, const struct sl_owned_cold *before,
                          const struct sl_owned_cold *after)
 {
-    const bool was_live = sl_owned_is_kept(ref->held);
+    const bool was_live = sl_owned_is_kept(ref->stored_word);
     if (!(word & SL_ITEM_DELETED))
         notify_change(
             e, o,
@@ -135,22 +135,22 @@ enum sl_owned_result sl_owned_write(struct sl_engine *e, struct sl_owned *o,
         ref->slot == SL_SLOT_NONE ? insert_item(e, o, ref, r) : replace_item(e, o, ref, r);
     if (result != SL_OWNED_TAKEN)
         return result;
-    struct sl_owner *originator = &o->owners[ref->owner_slot];
-    uint32_t before_bytes = sl_owned_text_bytes(before, ref->held);
+    struct sl_owner *originator = &o->originators[ref->originator_slot];
+    uint32_t before_bytes = sl_owned_text_bytes(before, ref->stored_word);
     const struct sl_owned_cold *after = sl_owned_cold(o, ref->slot, r->id, r->word);
     uint32_t after_bytes = sl_owned_text_bytes(after, r->word);
     if (originator->item_count == 1 || sl_owned_moment(r->word) > originator->latest)
         originator->latest = sl_owned_moment(r->word);
     originator->digest +=
-        sl_owned_digest(e, o, after, r->word) - sl_owned_digest(e, o, before, ref->held);
+        sl_owned_digest(e, o, after, r->word) - sl_owned_digest(e, o, before, ref->stored_word);
     originator->bytes += after_bytes - before_bytes;
     originator->live_count +=
-        sl_owned_is_live_key(after, r->word) - sl_owned_is_live_key(before, ref->held);
+        sl_owned_is_live_key(after, r->word) - sl_owned_is_live_key(before, ref->stored_word);
     o->text_bytes += (uint64_t)after_bytes - before_bytes;
-    count_local_tombstones(e, o, r->owner_id, ref->held, r->word);
+    count_local_tombstones(e, o, r->originator_id, ref->stored_word, r->word);
     sl_meter_add(&o->changes, e->now_ns, 1);
     __atomic_store_n(&o->clock_ns, e->now_ns, __ATOMIC_RELAXED);
-    notify_simulator(o, r->id, ref->held, r->word);
+    notify_simulator(o, r->id, ref->stored_word, r->word);
     notify_write(e, o, ref, r->word, before, after);
     return SL_OWNED_TAKEN;
 }
@@ -163,7 +163,7 @@ static void shrink_tombstone(struct sl_engine *e, struct sl_owned *o, uint32_t s
         return;
     const struct sl_state_record bare = {.id = stored->id,
                                          .word = word,
-                                         .owner_id = stored->owner_id,
+                                         .originator_id = stored->originator_id,
                                          .hops = stored->hops,
                                          .text = ""};
     uint32_t reference = sl_store_cold_take(&o->store, sl_owned_cold_bytes(&bare));
@@ -180,13 +180,13 @@ void sl_owned_expire(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
 {
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
     const struct sl_owned_cold *cold = sl_owned_cold(o, slot, id, word);
-    uint32_t originator_slot = sl_owned_owner(o, cold->owner_id);
+    uint32_t originator_slot = sl_owned_owner(o, cold->originator_id);
     if (originator_slot != SL_SLOT_NONE) {
-        o->owners[originator_slot].bytes -= sl_owned_text_bytes(cold, word);
-        o->owners[originator_slot].live_count -= sl_owned_is_live_key(cold, word);
+        o->originators[originator_slot].bytes -= sl_owned_text_bytes(cold, word);
+        o->originators[originator_slot].live_count -= sl_owned_is_live_key(cold, word);
     }
     o->text_bytes -= sl_owned_text_bytes(cold, word);
-    count_local_tombstones(e, o, cold->owner_id, word, word | SL_ITEM_DELETED);
+    count_local_tombstones(e, o, cold->originator_id, word, word | SL_ITEM_DELETED);
     sl_rumors_remove(&o->rumors, slot);
     notify_change(e, o, (struct sl_owned_change){.type = SL_OWNED_EXPIRED, cold, word});
     /* Mark it first, so that no reader mistakes the empty record for a live item. */
@@ -199,7 +199,7 @@ void sl_owned_forget(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
 {
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
     const struct sl_owned_cold *cold = sl_owned_cold(o, slot, id, word);
-    count_local_tombstones(e, o, cold->owner_id, word, 0);
+    count_local_tombstones(e, o, cold->originator_id, word, 0);
     o->text_bytes -= sl_owned_text_bytes(cold, word);
     if (!(word & SL_ITEM_DELETED))
         notify_change(e, o, (struct sl_owned_change){.type = SL_OWNED_FORGOTTEN, cold, word});
@@ -218,7 +218,7 @@ struct sl_state_record sl_owned_record(const struct sl_owned_cold *cold, uint64_
     return (struct sl_state_record){
         .id = cold->id,
         .word = word & ~(uint64_t)SL_ITEM_HIDDEN,
-        .owner_id = cold->owner_id,
+        .originator_id = cold->originator_id,
         .left_ms = cold->has_ttl ? sl_owned_left_ms(cold, now_ns) : 0,
         .hops = cold->hops,
         .key_bytes = is_expired ? 0 : cold->key_bytes,

@@ -42,7 +42,7 @@ static bool pack_leftover(struct sl_engine *e, struct sl_owned *o, struct sl_loa
     if (entry != SL_ENTRY_NONE && !pack_record(e, o, packer, entry, limit_bytes) && !is_whole_frame)
         return false;
     packer->first = entry;
-    o->misfit = 0;
+    o->leftover = 0;
     return true;
 }
 
@@ -50,7 +50,7 @@ static bool pack_leftover(struct sl_engine *e, struct sl_owned *o, struct sl_loa
 static uint32_t find_leftover(const struct sl_owned *o)
 {
     uint32_t entry =
-        o->misfit == 0 ? SL_ENTRY_NONE : sl_slot_map_find(&o->rumors.map, o->misfit - 1);
+        o->leftover == 0 ? SL_ENTRY_NONE : sl_slot_map_find(&o->rumors.map, o->leftover - 1);
     if (entry == SL_ENTRY_NONE)
         return entry;
     const struct sl_rumor *rumor = &o->rumors.all[entry];
@@ -73,8 +73,8 @@ static uint32_t pack_class(struct sl_engine *e, struct sl_owned *o, struct sl_lo
         if (entry == packer->first || pack_record(e, o, packer, entry, limit_bytes))
             continue;
         misfits++;
-        if (o->misfit == 0)
-            o->misfit = sl_rumor_item(&o->rumors, entry) + 1;
+        if (o->leftover == 0)
+            o->leftover = sl_rumor_item(&o->rumors, entry) + 1;
     }
     return entry;
 }
@@ -100,8 +100,8 @@ static void collect_haves(const struct sl_rumors *rumors, struct sl_load *packer
     for (enum sl_class traffic = SL_CLASS_POLICY; traffic <= SL_CLASS_BULK; traffic++) {
         uint32_t entry = sl_rumors_walk_from(rumors, traffic, SL_SENDS_WHOLE);
         while (entry != SL_ENTRY_NONE && rumors->all[entry].sends < SL_SENDS_HELD &&
-               packer->named_count < max) {
-            packer->named[packer->named_count++] = entry;
+               packer->announced_count < max) {
+            packer->announced[packer->announced_count++] = entry;
             entry = sl_rumors_walk(rumors, traffic, entry);
         }
     }
@@ -114,10 +114,10 @@ static void pack_haves(struct sl_owned *o, struct sl_load *packer, uint32_t limi
     const uint32_t fit = free_bytes / SL_HAVES_BYTES_MAX * SL_HAVES_MAX +
                          (rest > SL_HAVES_HEAD ? (rest - SL_HAVES_HEAD) / SL_HAVE_BYTES : 0);
     collect_haves(&o->rumors, packer, fit < SL_LOAD_HAVES_MAX ? fit : SL_LOAD_HAVES_MAX);
-    for (uint32_t i = 0; i < packer->named_count;) {
+    for (uint32_t i = 0; i < packer->announced_count;) {
         struct sl_haves haves = {.type = SL_RECORD_HAVE, .kind = (uint8_t)o->config.kind};
-        for (; i < packer->named_count && haves.count < SL_HAVES_MAX; i++) {
-            const uint32_t slot = sl_rumor_item(&o->rumors, packer->named[i]);
+        for (; i < packer->announced_count && haves.count < SL_HAVES_MAX; i++) {
+            const uint32_t slot = sl_rumor_item(&o->rumors, packer->announced[i]);
             haves.all[haves.count++] =
                 sl_have_of(sl_store_slot_id(&o->store, slot), sl_store_slot_word(&o->store, slot));
         }
@@ -158,8 +158,8 @@ void sl_load_news(struct sl_engine *e, struct sl_owned *o, struct sl_load *packe
 bool sl_load_is_full(const struct sl_owned *o, const struct sl_load *packer)
 {
     return packer->records.count == SL_STEP_RECORDS_MAX ||
-           packer->named_count == SL_LOAD_HAVES_MAX ||
-           (o->misfit != 0 && packer->records.count + packer->named_count > 0);
+           packer->announced_count == SL_LOAD_HAVES_MAX ||
+           (o->leftover != 0 && packer->records.count + packer->announced_count > 0);
 }
 
 /*
@@ -170,7 +170,7 @@ static uint32_t retransmit_limit(const struct sl_engine *e, const struct sl_owne
                                  uint32_t entry)
 {
     const uint64_t word = sl_store_slot_word(&o->store, sl_rumor_item(&o->rumors, entry));
-    uint32_t rounds = 1 + o->wants.unanswered * LOSS_PER_HAVE_ROUND / SL_WANTS_ALL;
+    uint32_t rounds = 1 + o->wants.loss_rate * LOSS_PER_HAVE_ROUND / SL_WANTS_ALL;
     if (rounds > HAVE_ROUNDS_MAX || word & SL_ITEM_HIDDEN || sl_health_is_mass_failure(&e->health))
         rounds = HAVE_ROUNDS_MAX;
     return SL_SENDS_WHOLE + rounds * SENDS_PER_HAVE_ROUND;
@@ -179,9 +179,9 @@ static uint32_t retransmit_limit(const struct sl_engine *e, const struct sl_owne
 void sl_load_charge(struct sl_engine *e, struct sl_owned *o, const struct sl_load *packer,
                     uint32_t sends)
 {
-    for (uint32_t i = 0; i < packer->named_count; i++)
-        sl_rumors_charge(&o->rumors, packer->named[i], sends,
-                         retransmit_limit(e, o, packer->named[i]), e->now_ns);
+    for (uint32_t i = 0; i < packer->announced_count; i++)
+        sl_rumors_charge(&o->rumors, packer->announced[i], sends,
+                         retransmit_limit(e, o, packer->announced[i]), e->now_ns);
     /* Cap the count so that every item still gets a round of HAVEs. */
     for (uint32_t i = 0; i < packer->records.count; i++) {
         const uint32_t entry = packer->records.entries[i];

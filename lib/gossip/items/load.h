@@ -14,8 +14,8 @@ struct sl_load {
     uint32_t length_bytes;
     uint32_t first;            /* rumor packed ahead of the queue order */
     struct sl_payload records; /* rumors packed as full records */
-    uint32_t named[SL_LOAD_HAVES_MAX];
-    uint32_t named_count;
+    uint32_t announced[SL_LOAD_HAVES_MAX];
+    uint32_t announced_count;
 };
 
 /*

@@ -20,7 +20,7 @@ static bool find_part(const struct sl_owned *o, uint64_t originator_id, uint32_t
     const uint64_t id = sl_manifest_part_id(&o->store.config.cluster, originator_id, index);
     uint64_t word;
     const struct sl_owned_cold *cold = sl_owned_read(o, id, &word);
-    if (cold == NULL || cold->key_bytes != 0 || cold->owner_id != originator_id)
+    if (cold == NULL || cold->key_bytes != 0 || cold->originator_id != originator_id)
         return false;
     *out = sl_owned_record(cold, word, 0);
     return true;
@@ -35,12 +35,12 @@ static bool is_older(const struct sl_state_record *a, const struct sl_state_reco
 bool sl_manifest_voids(const struct sl_owned *o, const struct sl_state_record *item)
 {
     struct sl_state_record first, part;
-    if (!find_part(o, item->owner_id, 0, &first) || !is_older(item, &first))
+    if (!find_part(o, item->originator_id, 0, &first) || !is_older(item, &first))
         return false;
     const uint32_t bits = sl_manifest_part_bits(&first);
     if (sl_state_record_is_manifest(item))
         return sl_manifest_part_index(item) >> bits != 0;
-    return find_part(o, item->owner_id, sl_manifest_index_of(item->id, bits), &part) &&
+    return find_part(o, item->originator_id, sl_manifest_index_of(item->id, bits), &part) &&
            is_older(item, &part) && sl_manifest_part_omits(&part, item->id);
 }
 
@@ -48,13 +48,13 @@ bool sl_manifest_voids(const struct sl_owned *o, const struct sl_state_record *i
 
 static void start_manifest(struct sl_engine *e, struct sl_owned *o)
 {
-    struct sl_manifest *manifest = &o->floor;
-    const struct sl_owner *self = &o->owners[e->self_slot];
+    struct sl_manifest *manifest = &o->manifest;
+    const struct sl_owner *self = &o->originators[e->self_slot];
     manifest->version = sl_own_version(e, o);
     manifest->next = self->first;
     manifest->bits = sl_manifest_bits(self->live_count);
     manifest->parts_left = 1u << manifest->bits;
-    SL_ASSERT(manifest->parts_left <= manifest->parts_most);
+    SL_ASSERT(manifest->parts_left <= manifest->parts_max);
     for (uint32_t i = 0; i < manifest->parts_left; i++)
         manifest->parts[i].bytes =
             sl_manifest_part_begin(manifest->parts[i].value, manifest->bits, i);
@@ -64,19 +64,19 @@ static void start_manifest(struct sl_engine *e, struct sl_owned *o)
 /* Wait for any pending sweep, which removes the tombstones covered by the previous manifest. */
 void sl_manifest_check(struct sl_engine *e, struct sl_owned *o)
 {
-    const struct sl_owner *self = &o->owners[e->self_slot];
-    if (o->config.kept_ms == 0 && o->floor.version == 0 && o->own_gone >= SL_MANIFEST_GONE_MIN &&
-        o->own_gone > self->live_count && !sl_owners_is_due(o, e->self_slot))
+    const struct sl_owner *self = &o->originators[e->self_slot];
+    if (o->config.kept_ms == 0 && o->manifest.version == 0 && o->local_tombstones >= SL_MANIFEST_GONE_MIN &&
+        o->local_tombstones > self->live_count && !sl_owners_is_due(o, e->self_slot))
         start_manifest(e, o);
 }
 
 void sl_manifest_renew(struct sl_engine *e, struct sl_owned *o)
 {
     SL_ASSERT(o->config.kept_ms == 0);
-    if (o->owners[e->self_slot].first == 0)
+    if (o->originators[e->self_slot].first == 0)
         return;
     start_manifest(e, o);
-    o->floor.rewrite_below = o->floor.version;
+    o->manifest.rewrite_below = o->manifest.version;
 }
 
 /* The previous run's clock may have been ahead, so republish live keys above its versions. */
@@ -85,10 +85,10 @@ void sl_manifest_heard(struct sl_engine *e, struct sl_owned *o, const struct sl_
     const uint64_t version = sl_item_version(r->word);
     if (version > o->version)
         o->version = version;
-    if (version < o->floor.rewrite_below && o->floor.version != 0)
+    if (version < o->manifest.rewrite_below && o->manifest.version != 0)
         return;
-    if (version >= o->floor.rewrite_below)
-        o->floor.rewrite_below = version + 1;
+    if (version >= o->manifest.rewrite_below)
+        o->manifest.rewrite_below = version + 1;
     start_manifest(e, o);
 }
 
@@ -103,9 +103,9 @@ static bool list_item(struct sl_engine *e, struct sl_owned *o, uint32_t slot, ui
     struct sl_state_record r = sl_owned_record(sl_owned_cold(o, slot, id, word), word, e->now_ns);
     if (word & SL_ITEM_DELETED || sl_state_record_is_manifest(&r))
         return true;
-    struct sl_manifest_part *part = &o->floor.parts[sl_manifest_index_of(id, o->floor.bits)];
+    struct sl_manifest_part *part = &o->manifest.parts[sl_manifest_index_of(id, o->manifest.bits)];
     const bool fits = part->bytes < sizeof(part->value);
-    if (!fits || sl_item_version(word) < o->floor.rewrite_below) {
+    if (!fits || sl_item_version(word) < o->manifest.rewrite_below) {
         *cost = sl_own_write_items(e);
         r.word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS;
         if (sl_own_write(e, o, &r) != SL_OWNED_TAKEN)
@@ -119,20 +119,20 @@ static bool list_item(struct sl_engine *e, struct sl_owned *o, uint32_t slot, ui
 /* Items added meanwhile are skipped. They are newer than the manifest and need no entry. */
 static bool list_next_item(struct sl_engine *e, struct sl_owned *o, uint32_t *cost)
 {
-    if (!list_item(e, o, o->floor.next - 1, cost))
+    if (!list_item(e, o, o->manifest.next - 1, cost))
         return false;
-    o->floor.next = o->next_of_owner[o->floor.next - 1];
+    o->manifest.next = o->next_by_originator[o->manifest.next - 1];
     return true;
 }
 
 /* Return false if the store has no space for the part. */
 static bool write_part(struct sl_engine *e, struct sl_owned *o, uint32_t *cost)
 {
-    struct sl_manifest *manifest = &o->floor;
+    struct sl_manifest *manifest = &o->manifest;
     const uint32_t index = manifest->parts_left - 1;
     const struct sl_state_record part = {.id = sl_manifest_part_id(&e->cluster, e->self_id, index),
                                          .word = manifest->version << SL_ITEM_STATUS_BITS,
-                                         .owner_id = e->self_id,
+                                         .originator_id = e->self_id,
                                          .value_bytes = manifest->parts[index].bytes,
                                          .text = (const char *)manifest->parts[index].value};
     *cost = sl_own_write_items(e);
@@ -147,11 +147,11 @@ static bool write_part(struct sl_engine *e, struct sl_owned *o, uint32_t *cost)
 
 bool sl_manifest_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
 {
-    while (o->floor.version != 0 && *items > 0) {
+    while (o->manifest.version != 0 && *items > 0) {
         uint32_t cost = 1;
-        if (!(o->floor.next != 0 ? list_next_item(e, o, &cost) : write_part(e, o, &cost)))
+        if (!(o->manifest.next != 0 ? list_next_item(e, o, &cost) : write_part(e, o, &cost)))
             break;
         *items -= *items < cost ? *items : cost;
     }
-    return o->floor.version != 0;
+    return o->manifest.version != 0;
 }

@@ -39,7 +39,7 @@ struct sl_manifest {
     uint32_t next;          /* slot + 1 of the next local item to list, or 0 */
     uint32_t bits;
     uint32_t parts_left; /* parts still to publish, in descending order */
-    uint32_t parts_most; /* parts needed at the maximum key count */
+    uint32_t parts_max; /* parts needed at the maximum key count */
     struct sl_manifest_part *parts;
 };
 

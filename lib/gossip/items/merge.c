@@ -28,7 +28,7 @@ static bool is_urgent(const struct sl_owned *o, const struct sl_owner *originato
 static uint32_t tombstone_quota(const struct sl_owned *o)
 {
     return o->config.kept_ms == 0
-               ? o->config.max_items_each + SL_MANIFEST_GONE_MIN + o->floor.parts_most
+               ? o->config.max_items_each + SL_MANIFEST_GONE_MIN + o->manifest.parts_max
                : 0;
 }
 
@@ -41,7 +41,7 @@ static bool is_within_originator_quota(const struct sl_owned *o, const struct sl
     bool grows = after_bytes > before_bytes,
          revives = sl_owned_is_kept(r->word) && !sl_owned_is_kept(stored);
     if (sl_state_record_is_manifest(r))
-        return sl_manifest_part_index(r) < o->floor.parts_most;
+        return sl_manifest_part_index(r) < o->manifest.parts_max;
     if (is_urgent(o, originator, r))
         max += o->config.urgent_items;
     else if (grows && originator->bytes - before_bytes + after_bytes > o->config.bytes_each)
@@ -55,7 +55,7 @@ static bool is_light_user(const struct sl_owned *o, const struct sl_owner *origi
                           const struct sl_state_record *r, uint64_t stored, uint32_t before_bytes)
 {
     const uint32_t bytes = originator->bytes - before_bytes + r->key_bytes + r->value_bytes;
-    return o->config.sole_owner_id == 0 && !sl_state_record_is_manifest(r) &&
+    return o->config.sole_originator_id == 0 && !sl_state_record_is_manifest(r) &&
            bytes <= SL_OWNED_LITTLE_BYTES &&
            originator->live_count + !sl_owned_is_kept(stored) <= SL_OWNED_LITTLE_ITEMS;
 }
@@ -78,26 +78,26 @@ static bool is_within_store_quota(const struct sl_owned *o, const struct sl_stat
 enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
                                   struct sl_owned_place *ref, const struct sl_state_record *r)
 {
-    SL_ASSERT((r->word | SL_ITEM_HIDDEN) >= ref->held);
+    SL_ASSERT((r->word | SL_ITEM_HIDDEN) >= ref->stored_word);
     const struct sl_owned_cold *before =
-        ref->slot == SL_SLOT_NONE ? NULL : sl_owned_cold(o, ref->slot, r->id, ref->held);
-    if (before != NULL && before->owner_id != r->owner_id)
+        ref->slot == SL_SLOT_NONE ? NULL : sl_owned_cold(o, ref->slot, r->id, ref->stored_word);
+    if (before != NULL && before->originator_id != r->originator_id)
         return SL_OWNED_FOREIGN;
-    uint32_t before_bytes = sl_owned_text_bytes(before, ref->held);
-    const struct sl_owner *originator = &o->owners[ref->owner_slot];
-    if (!is_within_originator_quota(o, originator, r, ref->held, before_bytes))
+    uint32_t before_bytes = sl_owned_text_bytes(before, ref->stored_word);
+    const struct sl_owner *originator = &o->originators[ref->originator_slot];
+    if (!is_within_originator_quota(o, originator, r, ref->stored_word, before_bytes))
         return SL_OWNED_OWNER_FULL;
     /* Unless the TTL is only extended, the slot may be in too late a bucket of the timer wheel. */
-    const bool is_renewed = r->has_ttl && sl_owned_is_kept(ref->held) && before->has_ttl &&
+    const bool is_renewed = r->has_ttl && sl_owned_is_kept(ref->stored_word) && before->has_ttl &&
                             sl_owned_left_ms(before, e->now_ns) <= r->left_ms;
     enum sl_owned_result result = SL_OWNED_FULL;
     /* A full store must not keep a new member's tags out, because it is not up without them. */
     const bool is_pending =
-        o->config.kind == SL_STORE_SOFT && e->pending.states[ref->owner_slot] != SL_PENDING_NOT;
+        o->config.kind == SL_STORE_SOFT && e->pending.states[ref->originator_slot] != SL_PENDING_NOT;
     if (is_urgent(o, originator, r) ||
-        is_within_store_quota(o, r, ref->held, before_bytes,
+        is_within_store_quota(o, r, ref->stored_word, before_bytes,
                               is_pending ||
-                                  is_light_user(o, originator, r, ref->held, before_bytes)))
+                                  is_light_user(o, originator, r, ref->stored_word, before_bytes)))
         result = sl_owned_write(e, o, ref, r, before);
     if (result != SL_OWNED_TAKEN) {
         sl_eviction_begin(e, o);
@@ -136,11 +136,11 @@ static bool is_valid_item(const struct sl_engine *e, const struct sl_owned *o,
                           const struct sl_state_record *r)
 {
     if (sl_state_record_is_manifest(r))
-        return o->floor.parts_most != 0 &&
-               r->id == sl_manifest_part_id(&e->cluster, r->owner_id, sl_manifest_part_index(r));
-    return r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes) &&
+        return o->manifest.parts_max != 0 &&
+               r->id == sl_manifest_part_id(&e->cluster, r->originator_id, sl_manifest_part_index(r));
+    return r->id == sl_item_id(&e->cluster, r->originator_id, r->text, r->key_bytes) &&
            sl_owned_fits_frame(e, r, r->tail != NULL) &&
-           (o->config.keeps_limits == NULL || o->config.keeps_limits(r));
+           (o->config.is_within_limits == NULL || o->config.is_within_limits(r));
 }
 
 static enum sl_drop result_to_drop_reason(enum sl_owned_result result)
@@ -178,7 +178,7 @@ static void record_delay(struct sl_engine *e, struct sl_owned *o, const struct s
 static bool is_probably_known(const struct sl_engine *e, struct sl_owned *o,
                               const struct sl_state_record *r)
 {
-    uint64_t recent_us = RECENT_DISSEMINATIONS * e->config.spread_ns / 1000;
+    uint64_t recent_us = RECENT_DISSEMINATIONS * e->config.dissemination_ns / 1000;
     if (sl_owned_is_policy(o))
         return e->now_ns - e->started_ns < e->config.join_grace_ns;
     return sl_owned_is_busy(e, o) || sl_item_version(r->word) + recent_us < sl_engine_wall_us(e);
@@ -210,8 +210,8 @@ static void forward_item(struct sl_engine *e, struct sl_owned *o, const struct s
         sl_pace_count(e, &o->pace,
                       sl_state_record_bytes(r->key_bytes, r->value_bytes, r->tail != NULL));
     /* A HAVE has a resolution of 65 ms, so it cannot distinguish versions closer than that. */
-    const bool allows_have = sl_owned_is_policy(o) || ref->held == 0 ||
-                             sl_have_ahead(sl_have_of(r->id, r->word), ref->held) != 0;
+    const bool allows_have = sl_owned_is_policy(o) || ref->stored_word == 0 ||
+                             sl_have_ahead(sl_have_of(r->id, r->word), ref->stored_word) != 0;
     if (via != VIA_GOSSIP && allows_have && is_probably_known(e, o, r))
         sl_news_name(e, o, ref);
     else
@@ -221,7 +221,7 @@ static void forward_item(struct sl_engine *e, struct sl_owned *o, const struct s
 static bool lacks_valid_certificate(const struct sl_engine *e, const struct sl_owned *o,
                                     const struct sl_state_record *r)
 {
-    return sl_engine_id_is_expired(e, r->owner_id) &&
+    return sl_engine_id_is_expired(e, r->originator_id) &&
            (o->config.ignores_cert_expiry == NULL ||
             !o->config.ignores_cert_expiry(r->text, r->key_bytes));
 }
@@ -238,7 +238,7 @@ static void store_and_forward(struct sl_engine *e, struct sl_owned *o, struct sl
     if (result != SL_OWNED_TAKEN) {
         sl_engine_drop(e, result_to_drop_reason(result));
         e->refused[o->config.kind]++;
-        sl_owners_refuse(o, ref->owner_slot);
+        sl_owners_refuse(o, ref->originator_slot);
         return;
     }
     e->learned[o->config.kind] += via == VIA_SYNC;
@@ -246,9 +246,9 @@ static void store_and_forward(struct sl_engine *e, struct sl_owned *o, struct sl
         record_age(e, o, r);
     record_delay(e, o, r);
     if (sl_state_record_is_manifest(r))
-        sl_owners_note(e, o, ref->owner_slot);
+        sl_owners_note(e, o, ref->originator_slot);
     /* Receivers drop a rumor whose word they already have, unless its originator is gone. */
-    if (r->word > ref->held || (ref->held & SL_ITEM_HIDDEN) != 0)
+    if (r->word > ref->stored_word || (ref->stored_word & SL_ITEM_HIDDEN) != 0)
         forward_item(e, o, ref, r, via);
 }
 
@@ -264,11 +264,11 @@ struct incoming {
 static bool is_update(const struct sl_engine *e, const struct sl_owned *o,
                       const struct sl_owned_place *ref, const struct sl_state_record *r)
 {
-    if (r->word != (ref->held & ~(uint64_t)SL_ITEM_HIDDEN) || r->word & SL_ITEM_DELETED)
-        return r->word > ref->held;
+    if (r->word != (ref->stored_word & ~(uint64_t)SL_ITEM_HIDDEN) || r->word & SL_ITEM_DELETED)
+        return r->word > ref->stored_word;
     const int order =
         sl_store_compare_content(&o->store, ref->slot, sl_state_content_hash(&e->cluster, r));
-    const bool can_overwrite = r->owner_id == e->self_id && o->config.kept_ms == 0;
+    const bool can_overwrite = r->originator_id == e->self_id && o->config.kept_ms == 0;
     return can_overwrite ? order != 0 : order > 0;
 }
 
@@ -282,7 +282,7 @@ static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_r
         return;
     }
     struct sl_owned_place ref = sl_owned_find(in->o, r->id, in->originator_slot, in->slot);
-    const bool is_new = ref.held == 0;
+    const bool is_new = ref.stored_word == 0;
     if (is_new && r->has_ttl && r->left_ms == 0) /* expired, but not yet swept by the sender */
         return;
     /* A stored item can be invalid only while the sweep for a new manifest is pending. */
@@ -296,7 +296,7 @@ static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_r
     const bool is_expired = r->key_bytes == 0 && !sl_state_record_is_manifest(r);
     if (!is_expired && !is_valid_item(e, in->o, r))
         sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
-    else if (r->owner_id == e->self_id && in->o->config.kept_ms == 0)
+    else if (r->originator_id == e->self_id && in->o->config.kept_ms == 0)
         sl_manifest_heard(e, in->o, r);
     else if (is_expired && is_new)
         sl_engine_drop(e, SL_DROP_MEMBER_UNKNOWN);
@@ -356,13 +356,13 @@ static void prefetch_batch(const struct sl_engine *e, struct incoming *in, uint3
 {
     for (uint32_t i = 0; i < count; i++) {
         sl_store_prefetch_item(&in[i].o->store, in[i].record.id);
-        sl_store_prefetch_item(sl_view_store(e->view), in[i].record.owner_id);
+        sl_store_prefetch_item(sl_view_store(e->view), in[i].record.originator_id);
     }
     for (uint32_t i = 0; i < count; i++) {
-        in[i].originator_slot = sl_owned_owner(in[i].o, in[i].record.owner_id);
+        in[i].originator_slot = sl_owned_owner(in[i].o, in[i].record.originator_id);
         in[i].slot = sl_store_find(&in[i].o->store, in[i].record.id, NULL);
         if (in[i].originator_slot != SL_SLOT_NONE)
-            __builtin_prefetch(&in[i].o->owners[in[i].originator_slot]);
+            __builtin_prefetch(&in[i].o->originators[in[i].originator_slot]);
         if (in[i].slot != SL_SLOT_NONE)
             sl_store_prefetch_slot(&in[i].o->store, in[i].slot);
     }

@@ -46,7 +46,7 @@ static enum sl_owned_result store_and_gossip(struct sl_engine *e, struct sl_owne
                                              struct sl_owned_place *ref,
                                              const struct sl_state_record *record)
 {
-    if (record->word <= ref->held) /* only a forged item can have this id and a greater word */
+    if (record->word <= ref->stored_word) /* only a forged item can have this id and a greater word */
         return SL_OWNED_FOREIGN;
     if (o->config.shared != NULL)
         share_with_simulator(e, o, record);
@@ -85,9 +85,9 @@ int sl_own_set(struct sl_engine *e, struct sl_owned *o, const struct sl_state_re
 
 int sl_own_bring(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *record)
 {
-    SL_ASSERT(o->config.sole_owner_id == record->owner_id);
+    SL_ASSERT(o->config.sole_originator_id == record->originator_id);
     struct sl_owned_place ref = sl_owned_find(o, record->id, 0, SL_SLOT_NONE);
-    if (record->word <= ref.held)
+    if (record->word <= ref.stored_word)
         return 0;
     return sl_owned_fits_frame(e, record, true)
                ? result_to_errno(store_and_gossip(e, o, &ref, record))

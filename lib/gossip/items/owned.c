@@ -20,7 +20,7 @@ static uint64_t hash_item(const struct sl_cluster *cluster, const void *cold)
 }
 
 static const struct sl_kind item_kind = {
-    .gone_bits = SL_ITEM_STATUS,
+    .tombstone_bits = SL_ITEM_STATUS,
     .status_bits = SL_ITEM_STATUS_BITS,
     .local_bits = SL_ITEM_HIDDEN,
     .cold_bytes = cold_bytes,
@@ -33,7 +33,7 @@ static const struct sl_kind item_kind = {
 static uint32_t total_capacity(const struct sl_owned_config *config)
 {
     const uint32_t more =
-        config->sole_owner_id == 0 ? config->max_items / SL_OWNED_LITTLE_SHARE : 0;
+        config->sole_originator_id == 0 ? config->max_items / SL_OWNED_LITTLE_SHARE : 0;
     return config->max_items + config->urgent_items + more;
 }
 
@@ -51,8 +51,8 @@ static uint32_t load_percent(const struct sl_config *c, const struct sl_owned_co
 bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
                      const struct sl_owned_config *config)
 {
-    bool keeps_signatures = config->sole_owner_id != 0 || e->evidence.keeps_signatures;
-    uint32_t originator_count = config->sole_owner_id != 0 ? 1 : e->config.max_members;
+    bool keeps_signatures = config->sole_originator_id != 0 || e->evidence.keeps_signatures;
+    uint32_t originator_count = config->sole_originator_id != 0 ? 1 : e->config.max_members;
     uint32_t tail_bytes = keeps_signatures ? SL_STATE_TAIL_BYTES : 0;
     if (config->max_items == 0)
         return true;
@@ -62,7 +62,7 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
         .max_items = total_capacity(config),
         .load_percent = load_percent(&e->config, config),
         .cold_bytes_mean = is_shared(config) ? 0 : config->bytes / config->max_items + tail_bytes,
-        .cold_bytes_most = SL_OWNED_COLD_BYTES_MAX + tail_bytes,
+        .cold_bytes_max = SL_OWNED_COLD_BYTES_MAX + tail_bytes,
         .hash_content = hash_item,
         .cold_bytes_spare = config->spare_bytes,
         .retire = e->host.retire,
@@ -74,23 +74,23 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
     o->config = *config;
     o->members = e->view != NULL ? sl_view_store(e->view) : NULL;
     o->keeps_signatures = keeps_signatures;
-    o->owner_count = originator_count;
-    o->walk.owner_slot = SL_SLOT_NONE;
+    o->originator_count = originator_count;
+    o->walk.originator_slot = SL_SLOT_NONE;
     sl_wants_create(&o->wants);
-    o->next_of_owner = sl_arena_take(arena, store_config.max_items, sizeof(*o->next_of_owner));
+    o->next_by_originator = sl_arena_take(arena, store_config.max_items, sizeof(*o->next_by_originator));
     o->next_to_expire = sl_arena_take(arena, store_config.max_items, sizeof(*o->next_to_expire));
     o->previous_to_expire = sl_arena_take(arena, store_config.max_items, sizeof(uint32_t));
-    o->owners = sl_arena_take(arena, originator_count, sizeof(*o->owners));
-    o->due_owners = sl_arena_take(arena, (originator_count + 63) / 64, sizeof(*o->due_owners));
+    o->originators = sl_arena_take(arena, originator_count, sizeof(*o->originators));
+    o->due_originators = sl_arena_take(arena, (originator_count + 63) / 64, sizeof(*o->due_originators));
     o->gone.bits = sl_arena_take(arena, (originator_count + 63) / 64, sizeof(*o->gone.bits));
-    if (config->kept_ms == 0 && config->sole_owner_id == 0) {
+    if (config->kept_ms == 0 && config->sole_originator_id == 0) {
         const uint32_t each = config->max_items_each + config->urgent_items;
-        o->floor.parts_most =
+        o->manifest.parts_max =
             1u << sl_manifest_bits(each < store_config.max_items ? each : store_config.max_items);
-        o->floor.parts = sl_arena_take(arena, o->floor.parts_most, sizeof(*o->floor.parts));
+        o->manifest.parts = sl_arena_take(arena, o->manifest.parts_max, sizeof(*o->manifest.parts));
     }
     sl_rumors_create(&o->rumors, arena, config->max_rumors);
-    ok &= o->due_owners != NULL && o->rumors.all != NULL;
+    ok &= o->due_originators != NULL && o->rumors.all != NULL;
     e->stores[config->kind] = ok && allocated != NULL ? &o->store : NULL;
     return e->stores[config->kind] != NULL;
 }

@@ -76,7 +76,7 @@ typedef void (*sl_owned_changed_fn)(struct sl_engine *e, struct sl_owned *o,
 struct sl_owned_config {
     enum sl_store_kind kind;
     uint8_t record_type;    /* type of its records on the wire */
-    uint64_t sole_owner_id; /* originator and signer of all items, or 0 if members write them */
+    uint64_t sole_originator_id; /* originator and signer of all items, or 0 if members write them */
     uint32_t max_items;
     uint32_t max_items_each; /* per originator, excluding tombstones */
     uint32_t urgent_items;   /* extra quota for urgent items, per originator and in total */
@@ -87,7 +87,7 @@ struct sl_owned_config {
     uint32_t kept_ms; /* retention of expired items, or 0 to use manifests */
     sl_owned_changed_fn changed;
     /* Return true if a received record meets the same limits as local writes. May be NULL. */
-    bool (*keeps_limits)(const struct sl_state_record *record);
+    bool (*is_within_limits)(const struct sl_state_record *record);
     /* Return an item's term in its originator's `digest`, which is 0 with a TTL. May be NULL. */
     uint32_t (*digest_of)(const struct sl_engine *e, const struct sl_owned_cold *cold);
     /* Return true if the key is gossiped first and may exceed the normal quotas. May be NULL. */
@@ -108,7 +108,7 @@ struct sl_owner {
     uint32_t digest;          /* the sum of the kind's digest_of() over its live items */
     uint32_t refused;         /* rejected records; any thread may read this */
     bool is_evicted;          /* the sweep will remove its items unless it has returned */
-    bool is_recalled;         /* it is gone, and its items are due to be gossiped once more */
+    bool needs_regossip;         /* it is gone, and its items are due to be gossiped once more */
     bool was_quiet;           /* it had no recent updates when it died or left */
     uint16_t second, changes; /* rumors queued for its items in that second */
     uint32_t latest;          /* sl_owned_moment() of its latest change */
@@ -128,9 +128,9 @@ struct sl_eviction {
 /* Progress of the sweep over originators' item lists. */
 struct sl_owners_walk {
     uint32_t next_word;  /* scan position in due_originators */
-    uint32_t owner_slot; /* current originator, or SL_SLOT_NONE */
+    uint32_t originator_slot; /* current originator, or SL_SLOT_NONE */
     uint32_t previous;   /* slot + 1 of the last retained item, or 0 at the start */
-    bool names;          /* gossip this originator's items again */
+    bool should_regossip;          /* gossip this originator's items again */
 };
 
 /* Under load, only updates this close to a departed originator's last one are announced again. */
@@ -151,10 +151,10 @@ struct sl_owned {
     bool keeps_signatures;          /* items are stored with their signatures; constant */
 
     /* Links of the originators' lists: slot + 1, or 0 at the end. Any thread may read them. */
-    uint32_t *next_of_owner;
-    struct sl_owner *owners;
-    uint32_t owner_count; /* size of `originators` */
-    uint64_t *due_owners; /* bitmap of originators whose items need a sweep */
+    uint32_t *next_by_originator;
+    struct sl_owner *originators;
+    uint32_t originator_count; /* size of `originators` */
+    uint64_t *due_originators; /* bitmap of originators whose items need a sweep */
     uint32_t due_count;
     struct sl_owners_walk walk;
     struct sl_gone_owners gone;
@@ -170,15 +170,15 @@ struct sl_owned {
 
     /* This node's own items. */
     uint64_t version;  /* the latest version of this node's items that it wrote or received */
-    uint32_t own_gone; /* local tombstones */
-    struct sl_manifest floor;
+    uint32_t local_tombstones; /* local tombstones */
+    struct sl_manifest manifest;
 
     uint64_t lamport_time; /* the greatest seen in any event */
 
     struct sl_rumors rumors;
-    uint32_t misfit;          /* slot + 1 of a record that did not fit in the last frame, or 0 */
-    bool has_own_news;        /* a local update was queued since the last round */
-    uint64_t first_copies_ns; /* virtual time of the initial burst rate limiter (rounds.c) */
+    uint32_t leftover;          /* slot + 1 of a record that did not fit in the last frame, or 0 */
+    bool has_local_updates;        /* a local update was queued since the last round */
+    uint64_t initial_burst_ns; /* virtual time of the initial burst rate limiter (rounds.c) */
     struct sl_pace pace;
     struct sl_ring ring;
     uint64_t text_bytes;         /* bytes of all keys and values */
@@ -205,7 +205,7 @@ bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
 /* Policy records have their own traffic class and budget. */
 static inline bool sl_owned_is_policy(const struct sl_owned *o)
 {
-    return o->config.sole_owner_id != 0;
+    return o->config.sole_originator_id != 0;
 }
 static inline enum sl_class sl_owned_class(const struct sl_owned *o)
 {
@@ -273,14 +273,14 @@ static inline bool sl_owned_is_over(const struct sl_owned *o, const struct sl_ow
 /* Return the originator's slot, or SL_SLOT_NONE if it is unknown. */
 static inline uint32_t sl_owned_owner(const struct sl_owned *o, uint64_t originator_id)
 {
-    if (o->config.sole_owner_id == 0)
+    if (o->config.sole_originator_id == 0)
         return sl_store_find(o->members, originator_id, NULL);
-    return originator_id == o->config.sole_owner_id ? 0 : SL_SLOT_NONE;
+    return originator_id == o->config.sole_originator_id ? 0 : SL_SLOT_NONE;
 }
 /* Return true for a live member or the authority. */
 static inline bool sl_owned_owner_lives(const struct sl_owned *o, uint32_t originator_slot)
 {
-    return o->config.sole_owner_id != 0 ||
+    return o->config.sole_originator_id != 0 ||
            sl_word_is_live(sl_store_slot_word(o->members, originator_slot));
 }
 
@@ -305,9 +305,9 @@ static inline uint32_t sl_owned_moment(uint64_t word)
 
 /* Result of an item lookup. */
 struct sl_owned_place {
-    uint32_t owner_slot;
+    uint32_t originator_slot;
     uint32_t slot; /* SL_SLOT_NONE if the item is not stored */
-    uint64_t held; /* the stored word, or 0 */
+    uint64_t stored_word; /* the stored word, or 0 */
 };
 
 /* Look up an item. slot_hint is the result of an earlier lookup, or SL_SLOT_NONE. */
@@ -315,8 +315,8 @@ static inline struct sl_owned_place sl_owned_find(const struct sl_owned *o, uint
                                                   uint32_t originator_slot, uint32_t slot_hint)
 {
     struct sl_owned_place ref = {originator_slot, slot_hint, 0};
-    if (slot_hint == SL_SLOT_NONE || !sl_store_slot_is_of(&o->store, slot_hint, id, &ref.held))
-        ref.slot = sl_store_find(&o->store, id, &ref.held);
+    if (slot_hint == SL_SLOT_NONE || !sl_store_slot_is_of(&o->store, slot_hint, id, &ref.stored_word))
+        ref.slot = sl_store_find(&o->store, id, &ref.stored_word);
     return ref;
 }
 

@@ -7,7 +7,7 @@
 
 void sl_owners_refuse(struct sl_owned *o, uint32_t originator_slot)
 {
-    uint32_t *refused = &o->owners[originator_slot].refused;
+    uint32_t *refused = &o->originators[originator_slot].refused;
     __atomic_store_n(refused, *refused + 1, __ATOMIC_RELAXED);
 }
 
@@ -18,16 +18,16 @@ uint32_t sl_engine_refused(const struct sl_engine *e, uint64_t originator_id)
         const struct sl_owned *o = sl_owned_of(e, (enum sl_store_kind)kind);
         uint32_t slot = o == NULL ? SL_SLOT_NONE : sl_owned_owner(o, originator_id);
         if (slot != SL_SLOT_NONE)
-            refused += __atomic_load_n(&o->owners[slot].refused, __ATOMIC_RELAXED);
+            refused += __atomic_load_n(&o->originators[slot].refused, __ATOMIC_RELAXED);
     }
     return refused;
 }
 
 void sl_owners_note(struct sl_engine *e, struct sl_owned *o, uint32_t originator_slot)
 {
-    if (originator_slot == SL_SLOT_NONE || o->owners[originator_slot].first == 0)
+    if (originator_slot == SL_SLOT_NONE || o->originators[originator_slot].first == 0)
         return;
-    uint64_t *word = &o->due_owners[originator_slot / 64], bit = 1ull << originator_slot % 64;
+    uint64_t *word = &o->due_originators[originator_slot / 64], bit = 1ull << originator_slot % 64;
     o->due_count += (*word & bit) == 0;
     *word |= bit;
     sl_owned_hasten_sweep(e, o);
@@ -35,31 +35,31 @@ void sl_owners_note(struct sl_engine *e, struct sl_owned *o, uint32_t originator
 
 bool sl_owners_are_due(const struct sl_owned *o)
 {
-    return o->forgotten != 0 || o->walk.owner_slot != SL_SLOT_NONE || o->due_count > 0;
+    return o->forgotten != 0 || o->walk.originator_slot != SL_SLOT_NONE || o->due_count > 0;
 }
 
 bool sl_owners_is_due(const struct sl_owned *o, uint32_t originator_slot)
 {
-    bool is_queued = (o->due_owners[originator_slot / 64] >> originator_slot % 64 & 1) != 0;
-    return is_queued || o->walk.owner_slot == originator_slot;
+    bool is_queued = (o->due_originators[originator_slot / 64] >> originator_slot % 64 & 1) != 0;
+    return is_queued || o->walk.originator_slot == originator_slot;
 }
 
 /* A reaped member's slot may be reused soon, so move its items to a separate list for removal. */
 static void detach_items(struct sl_engine *e, struct sl_owned *o, uint32_t originator_slot)
 {
-    struct sl_owner *originator = &o->owners[originator_slot];
+    struct sl_owner *originator = &o->originators[originator_slot];
     __atomic_store_n(&originator->refused, 0, __ATOMIC_RELAXED);
-    originator->is_evicted = originator->is_recalled = false;
+    originator->is_evicted = originator->needs_regossip = false;
     if (originator->first == 0)
         return;
-    __atomic_store_n(&o->next_of_owner[originator->last - 1], o->forgotten, __ATOMIC_RELAXED);
+    __atomic_store_n(&o->next_by_originator[originator->last - 1], o->forgotten, __ATOMIC_RELAXED);
     o->forgotten = originator->first;
     __atomic_store_n(&originator->first, 0, __ATOMIC_RELAXED);
     __atomic_store_n(&originator->tags_from, 0, __ATOMIC_RELAXED);
     originator->last = originator->item_count = originator->live_count = originator->bytes =
         originator->digest = 0;
-    if (o->walk.owner_slot == originator_slot)
-        o->walk.owner_slot = SL_SLOT_NONE;
+    if (o->walk.originator_slot == originator_slot)
+        o->walk.originator_slot = SL_SLOT_NONE;
     sl_owned_hasten_sweep(e, o);
 }
 
@@ -79,11 +79,11 @@ static void detach_items(struct sl_engine *e, struct sl_owned *o, uint32_t origi
 
 static void record_departure(struct sl_engine *e, struct sl_owned *o, uint32_t originator_slot)
 {
-    struct sl_owner *originator = &o->owners[originator_slot];
+    struct sl_owner *originator = &o->originators[originator_slot];
     if (originator->first == 0)
         return;
     originator->was_quiet = (uint16_t)(e->now_ns / SL_SECOND_NS - originator->second) > QUIET_S;
-    originator->is_recalled = true;
+    originator->needs_regossip = true;
     o->gone.bits[originator_slot / 64] |= 1ull << originator_slot % 64;
     o->gone.last_ns = e->now_ns;
     if (o->gone.first_ns == 0)
@@ -103,9 +103,9 @@ void sl_owners_recall_gone(struct sl_engine *e, struct sl_owned *o)
     if (!is_regossip_due(e, &o->gone))
         return;
     o->gone.first_ns = 0;
-    for (uint32_t i = 0; i < (o->owner_count + 63) / 64; i++) {
-        o->due_count += (uint32_t)__builtin_popcountll(o->gone.bits[i] & ~o->due_owners[i]);
-        o->due_owners[i] |= o->gone.bits[i];
+    for (uint32_t i = 0; i < (o->originator_count + 63) / 64; i++) {
+        o->due_count += (uint32_t)__builtin_popcountll(o->gone.bits[i] & ~o->due_originators[i]);
+        o->due_originators[i] |= o->gone.bits[i];
         o->gone.bits[i] = 0;
     }
     sl_owned_hasten_sweep(e, o);
@@ -114,11 +114,11 @@ void sl_owners_recall_gone(struct sl_engine *e, struct sl_owned *o)
 /* Return true, and clear the flag, if this sweep should regossip the originator's items. */
 static bool consume_regossip_flag(struct sl_owned *o, uint32_t originator_slot)
 {
-    struct sl_owner *originator = &o->owners[originator_slot];
-    if (!originator->is_recalled ||
+    struct sl_owner *originator = &o->originators[originator_slot];
+    if (!originator->needs_regossip ||
         (o->gone.bits[originator_slot / 64] >> originator_slot % 64 & 1) != 0)
         return false;
-    originator->is_recalled = false;
+    originator->needs_regossip = false;
     return true;
 }
 
@@ -126,10 +126,10 @@ static bool consume_regossip_flag(struct sl_owned *o, uint32_t originator_slot)
 static void regossip_item(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref,
                           const struct sl_owned_cold *cold)
 {
-    const bool is_deleted = (ref->held & SL_ITEM_DELETED) != 0;
-    const struct sl_owner *originator = &o->owners[ref->owner_slot];
+    const bool is_deleted = (ref->stored_word & SL_ITEM_DELETED) != 0;
+    const struct sl_owner *originator = &o->originators[ref->originator_slot];
     const bool is_recent = !originator->was_quiet &&
-                           originator->latest - sl_owned_moment(ref->held) <= SL_LAST_CHANGES_S;
+                           originator->latest - sl_owned_moment(ref->stored_word) <= SL_LAST_CHANGES_S;
     if (!is_deleted && sl_rumors_count(&o->rumors) < o->config.max_rumors / REGOSSIP_SHARE)
         sl_news_pass_on(e, o, ref, cold->hops, true);
     else if (is_recent && !(is_deleted && cold->has_ttl))
@@ -141,7 +141,7 @@ void sl_owners_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64
     (void)previous;
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++) {
         struct sl_owned *o = sl_owned_of(e, (enum sl_store_kind)kind);
-        if (o == NULL || o->config.sole_owner_id != 0)
+        if (o == NULL || o->config.sole_originator_id != 0)
             continue;
         if (word == 0) {
             detach_items(e, o, slot);
@@ -159,7 +159,7 @@ static void erase_detached_items(struct sl_engine *e, struct sl_owned *o, uint32
 {
     for (; o->forgotten != 0 && *items > 0; --*items) {
         uint32_t slot = o->forgotten - 1;
-        o->forgotten = o->next_of_owner[slot];
+        o->forgotten = o->next_by_originator[slot];
         sl_owned_forget(e, o, slot);
     }
 }
@@ -167,14 +167,14 @@ static void erase_detached_items(struct sl_engine *e, struct sl_owned *o, uint32
 static void unlink_item(struct sl_owned *o, struct sl_owner *originator, uint32_t previous,
                         uint32_t slot)
 {
-    uint32_t *link = previous == 0 ? &originator->first : &o->next_of_owner[previous - 1];
-    __atomic_store_n(link, o->next_of_owner[slot], __ATOMIC_RELEASE);
+    uint32_t *link = previous == 0 ? &originator->first : &o->next_by_originator[previous - 1];
+    __atomic_store_n(link, o->next_by_originator[slot], __ATOMIC_RELEASE);
     if (originator->tags_from == slot + 1)
-        __atomic_store_n(&originator->tags_from, o->next_of_owner[slot], __ATOMIC_RELEASE);
+        __atomic_store_n(&originator->tags_from, o->next_by_originator[slot], __ATOMIC_RELEASE);
     if (originator->last == slot + 1)
         originator->last = previous;
-    if (o->floor.next == slot + 1) /* the manifest builder walks the same list */
-        o->floor.next = o->next_of_owner[slot];
+    if (o->manifest.next == slot + 1) /* the manifest builder walks the same list */
+        o->manifest.next = o->next_by_originator[slot];
     originator->item_count--;
 }
 
@@ -184,11 +184,11 @@ static void unlink_item(struct sl_owned *o, struct sl_owner *originator, uint32_
  */
 static void sweep_item(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
 {
-    struct sl_owner *originator = &o->owners[o->walk.owner_slot];
+    struct sl_owner *originator = &o->originators[o->walk.originator_slot];
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
     const struct sl_owned_cold *cold = sl_owned_cold(o, slot, id, word);
     const struct sl_state_record item = sl_owned_record(cold, word, e->now_ns);
-    const bool is_live = sl_owned_owner_lives(o, o->walk.owner_slot);
+    const bool is_live = sl_owned_owner_lives(o, o->walk.originator_slot);
     if ((originator->is_evicted && !is_live) || sl_manifest_voids(o, &item) ||
         sl_owned_is_over(o, cold, word, e->now_ns)) {
         originator->digest -= sl_owned_digest(e, o, cold, word);
@@ -201,8 +201,8 @@ static void sweep_item(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
     uint64_t wanted = sl_owned_word_here(o, word, is_live);
     if (wanted != word)
         sl_store_mark(&o->store, slot, wanted);
-    const struct sl_owned_place ref = {o->walk.owner_slot, slot, wanted};
-    if (o->walk.names && !is_live)
+    const struct sl_owned_place ref = {o->walk.originator_slot, slot, wanted};
+    if (o->walk.should_regossip && !is_live)
         regossip_item(e, o, &ref, cold);
     o->walk.previous = slot + 1;
 }
@@ -211,11 +211,11 @@ static void sweep_originator(struct sl_engine *e, struct sl_owned *o, uint32_t *
 {
     struct sl_owners_walk *walk = &o->walk;
     for (; *items > 0; --*items) {
-        uint32_t next = walk->previous == 0 ? o->owners[walk->owner_slot].first
-                                            : o->next_of_owner[walk->previous - 1];
+        uint32_t next = walk->previous == 0 ? o->originators[walk->originator_slot].first
+                                            : o->next_by_originator[walk->previous - 1];
         if (next == 0) {
-            o->owners[walk->owner_slot].is_evicted = false;
-            walk->owner_slot = SL_SLOT_NONE;
+            o->originators[walk->originator_slot].is_evicted = false;
+            walk->originator_slot = SL_SLOT_NONE;
             return;
         }
         sweep_item(e, o, next - 1);
@@ -225,19 +225,19 @@ static void sweep_originator(struct sl_engine *e, struct sl_owned *o, uint32_t *
 /* Each empty word of the bitmap costs one unit of the work budget. */
 static void start_next_originator(struct sl_owned *o, uint32_t *items)
 {
-    uint32_t words = (o->owner_count + 63) / 64;
+    uint32_t words = (o->originator_count + 63) / 64;
     for (; *items > 0; --*items) {
         uint32_t at = o->walk.next_word;
-        if (o->due_owners[at] == 0) {
+        if (o->due_originators[at] == 0) {
             o->walk.next_word = (at + 1) % words;
             continue;
         }
-        uint32_t bit = (uint32_t)__builtin_ctzll(o->due_owners[at]);
-        o->due_owners[at] &= o->due_owners[at] - 1;
+        uint32_t bit = (uint32_t)__builtin_ctzll(o->due_originators[at]);
+        o->due_originators[at] &= o->due_originators[at] - 1;
         o->due_count--;
-        o->walk.owner_slot = at * 64 + bit;
+        o->walk.originator_slot = at * 64 + bit;
         o->walk.previous = 0;
-        o->walk.names = consume_regossip_flag(o, o->walk.owner_slot);
+        o->walk.should_regossip = consume_regossip_flag(o, o->walk.originator_slot);
         return;
     }
 }
@@ -245,8 +245,8 @@ static void start_next_originator(struct sl_owned *o, uint32_t *items)
 bool sl_owners_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
 {
     erase_detached_items(e, o, items);
-    while (*items > 0 && (o->walk.owner_slot != SL_SLOT_NONE || o->due_count > 0)) {
-        if (o->walk.owner_slot == SL_SLOT_NONE)
+    while (*items > 0 && (o->walk.originator_slot != SL_SLOT_NONE || o->due_count > 0)) {
+        if (o->walk.originator_slot == SL_SLOT_NONE)
             start_next_originator(o, items);
         else
             sweep_originator(e, o, items);
@@ -276,7 +276,7 @@ void sl_eviction_begin(struct sl_engine *e, struct sl_owned *o)
     if (o->config.kept_ms != 0 || search->left != 0 || is_soon)
         return;
     search->begun_ns = e->now_ns;
-    search->left = o->owner_count;
+    search->left = o->originator_count;
     search->freed = 0;
     uint32_t items = IMMEDIATE_WORK;
     (void)sl_eviction_sweep(e, o, &items);
@@ -285,7 +285,7 @@ void sl_eviction_begin(struct sl_engine *e, struct sl_owned *o)
 
 static void evict_if_departed(struct sl_engine *e, struct sl_owned *o, uint32_t originator_slot)
 {
-    struct sl_owner *originator = &o->owners[originator_slot];
+    struct sl_owner *originator = &o->originators[originator_slot];
     if (originator->first == 0 || originator->is_evicted ||
         sl_owned_owner_lives(o, originator_slot))
         return;
@@ -300,7 +300,7 @@ bool sl_eviction_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
     for (; search->left > 0 && *items > 0; --*items) {
         for (uint32_t i = 0; i < ORIGINATORS_PER_ITEM && search->left > 0; i++, search->left--) {
             evict_if_departed(e, o, search->next_slot);
-            search->next_slot = (search->next_slot + 1) % o->owner_count;
+            search->next_slot = (search->next_slot + 1) % o->originator_count;
         }
         if (search->freed > o->config.max_items / FREED_SHARE)
             search->left = 0;

@@ -66,12 +66,12 @@ static uint64_t saturating_sub(uint64_t value, uint64_t by)
  */
 static uint64_t update_drain_rate(struct sl_engine *e, struct sl_pace *pace)
 {
-    pace->lack =
-        pace->lack - pace->lack / THROTTLE_ROUNDS + (pace->lacked_room ? ONE / THROTTLE_ROUNDS : 0);
-    pace->lacked_room = false;
+    pace->throttle_rate =
+        pace->throttle_rate - pace->throttle_rate / THROTTLE_ROUNDS + (pace->was_throttled ? ONE / THROTTLE_ROUNDS : 0);
+    pace->was_throttled = false;
     const uint64_t bytes = sl_budget_soft_carried(e);
-    return pace->lack > THROTTLE_THRESHOLD
-               ? bytes * saturating_sub(ONE, pace->lack) / (ONE - THROTTLE_THRESHOLD)
+    return pace->throttle_rate > THROTTLE_THRESHOLD
+               ? bytes * saturating_sub(ONE, pace->throttle_rate) / (ONE - THROTTLE_THRESHOLD)
                : bytes;
 }
 
@@ -110,17 +110,17 @@ void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_coun
 /* An originator never waits longer than its fair share of the bandwidth requires. */
 static uint64_t local_gap_ns(struct sl_engine *e, const struct sl_pace *pace)
 {
-    const uint64_t all_bytes = (uint64_t)pace->turn_bytes * (e->peers.count + 1);
+    const uint64_t all_bytes = (uint64_t)pace->batch_bytes * (e->peers.count + 1);
     const uint64_t equal_ns = all_bytes * 1000 / sl_budget_soft_carried(e) * 1000000;
     return equal_ns < pace->gap_ns ? equal_ns : pace->gap_ns;
 }
 
 bool sl_pace_take_turn(struct sl_engine *e, struct sl_pace *pace)
 {
-    if (e->now_ns - pace->turn_ns < local_gap_ns(e, pace) / 100 * pace->gap_percent)
+    if (e->now_ns - pace->batch_ns < local_gap_ns(e, pace) / 100 * pace->gap_percent)
         return false;
-    pace->turn_ns = e->now_ns;
-    pace->turn_bytes = 0;
+    pace->batch_ns = e->now_ns;
+    pace->batch_bytes = 0;
     pace->gap_percent = 100 - JITTER_PERCENT + sl_random_below(&e->random, 2 * JITTER_PERCENT + 1);
     return true;
 }

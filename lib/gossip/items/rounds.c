@@ -93,7 +93,7 @@ static bool is_urgent(const struct sl_owned *o, uint32_t slot)
 static enum sl_class classify_update(const struct sl_engine *e, const struct sl_owned *o,
                                      const struct sl_owned_place *ref)
 {
-    struct sl_owner *originator = &o->owners[ref->owner_slot];
+    struct sl_owner *originator = &o->originators[ref->originator_slot];
     if (is_urgent(o, ref->slot))
         return SL_CLASS_POLICY;
     uint16_t second = (uint16_t)(e->now_ns / SL_SECOND_NS);
@@ -142,7 +142,7 @@ static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_owned *o, uin
     }
     struct sl_rumor *rumor = &o->rumors.all[o->rumors.lists[traffic][sends].head];
     rumor->hops = 0;
-    rumor->is_nameable = false;
+    rumor->allows_have = false;
     return rumor;
 }
 
@@ -173,7 +173,7 @@ void sl_news_pass_on(struct sl_engine *e, struct sl_owned *o, const struct sl_ow
     struct sl_rumor *rumor = queue_rumor(e, o, ref->slot, traffic, is_lazy ? SL_SENDS_WHOLE : 0);
     if (rumor != NULL) {
         rumor->hops = hops;
-        rumor->is_nameable = allows_have;
+        rumor->allows_have = allows_have;
     }
 }
 
@@ -190,7 +190,7 @@ void sl_news_name_rest(struct sl_owned *o)
         uint32_t entry = rumors->lists[traffic][0].head;
         for (uint32_t next; entry != SL_ENTRY_NONE && left > 0; entry = next, left--) {
             next = rumors->all[entry].next;
-            if (rumors->all[entry].is_nameable)
+            if (rumors->all[entry].allows_have)
                 sl_rumors_charge(rumors, entry, SL_SENDS_WHOLE, SL_SENDS_MAX, 0);
         }
     }
@@ -203,7 +203,7 @@ static uint32_t release_update(struct sl_engine *e, struct sl_owned *o,
                                const struct sl_owned_place *ref)
 {
     (void)queue_rumor(e, o, ref->slot, classify_update(e, o, ref), 0);
-    o->has_own_news = true;
+    o->has_local_updates = true;
     return sl_pace_count(e, &o->pace, record_bytes(o, ref->slot));
 }
 
@@ -228,20 +228,20 @@ void sl_news_add_own(struct sl_engine *e, struct sl_owned *o, const struct sl_ow
 void sl_news_release(struct sl_engine *e, struct sl_owned *o)
 {
     const struct sl_rumor_list *delayed = &o->rumors.lists[SL_CLASS_BULK][SL_SENDS_HELD];
-    const bool was_open = o->pace.is_turn_open;
-    o->pace.is_turn_open = false;
+    const bool was_open = o->pace.is_batch_open;
+    o->pace.is_batch_open = false;
     if (delayed->tail == SL_ENTRY_NONE)
         return;
     if (e->phase < SL_PHASE_LEAVING && !was_open && !sl_pace_take_turn(e, &o->pace))
         return;
     for (uint32_t i = 0; i < BATCH_ITEMS && delayed->tail != SL_ENTRY_NONE; i++) {
-        const struct sl_owned_place ref = {.owner_slot = e->self_slot,
+        const struct sl_owned_place ref = {.originator_slot = e->self_slot,
                                            .slot = sl_rumor_item(&o->rumors, delayed->tail)};
-        o->pace.turn_bytes += release_update(e, o, &ref);
-        if (o->pace.turn_bytes >= e->config.bandwidth_limit / BATCH_SHARE)
+        o->pace.batch_bytes += release_update(e, o, &ref);
+        if (o->pace.batch_bytes >= e->config.bandwidth_limit / BATCH_SHARE)
             return;
     }
-    o->pace.is_turn_open = delayed->tail != SL_ENTRY_NONE && sl_rounds_allow_extra(e, o);
+    o->pace.is_batch_open = delayed->tail != SL_ENTRY_NONE && sl_rounds_allow_extra(e, o);
 }
 
 /* ---- sending a round ---- */
@@ -274,7 +274,7 @@ static bool alloc_frame(struct sl_engine *e, struct sl_owned *o, struct sl_buffe
         return false;
     packer->frame = buffer->bytes;
     packer->length_bytes += write_summary(e, o, buffer->bytes + packer->length_bytes);
-    packer->records.count = packer->named_count = 0;
+    packer->records.count = packer->announced_count = 0;
     return true;
 }
 
@@ -290,7 +290,7 @@ static void send_initial_burst(struct sl_engine *e, struct sl_owned *o)
     struct sl_load own = {.frame = records}, head;
     struct sl_gossip_peers peers;
     struct sl_buffer buffer;
-    if (count == 0 || o->first_copies_ns > e->now_ns + (FIRST_BURST - 1) * each_ns)
+    if (count == 0 || o->initial_burst_ns > e->now_ns + (FIRST_BURST - 1) * each_ns)
         return;
     sl_load_own(e, o, &own, sizeof(records));
     if (own.length_bytes == 0 || sl_budget_soft_first(e) == 0)
@@ -303,8 +303,8 @@ static void send_initial_burst(struct sl_engine *e, struct sl_owned *o)
     sl_owned_charge(e, o, (uint64_t)length * peers.count);
     sl_engine_send(e, &buffer, length, sl_owned_class(o), peers.to, peers.count);
     sl_load_charge(e, o, &own, peers.count);
-    o->first_copies_ns =
-        (o->first_copies_ns > e->now_ns ? o->first_copies_ns : e->now_ns) + each_ns;
+    o->initial_burst_ns =
+        (o->initial_burst_ns > e->now_ns ? o->initial_burst_ns : e->now_ns) + each_ns;
 }
 
 static bool has_piggyback(const struct sl_engine *e, const struct sl_owned *o)
@@ -383,14 +383,14 @@ static bool send_round(struct sl_engine *e, struct sl_owned *o, bool has_updates
         fanout = BUSY_PEERS;
     sl_gossip_pick(e, fanout, &peers);
     sl_ring_add_next(e, &o->ring, fanout, &peers);
-    o->pace.lacked_room |= has_updates && budget < SL_SMALL_FRAME_BYTES;
+    o->pace.was_throttled |= has_updates && budget < SL_SMALL_FRAME_BYTES;
     bool is_full = false;
     if (peers.count > 0 && (budget > 0 || (with_piggyback && has_piggyback(e, o))))
         is_full = send_frame(e, o, &peers, budget, with_piggyback);
     if (is_busy)
         sl_news_name_rest(o);
     charge_round(e, o);
-    return is_full || o->pace.is_turn_open;
+    return is_full || o->pace.is_batch_open;
 }
 
 static bool has_released_rumors(const struct sl_owned *o)
@@ -425,7 +425,7 @@ static uint64_t estimate_propagation_ns(const struct sl_engine *e, const struct 
 {
     const uint64_t measured_ns = sl_delays_p99_ns(&o->delays);
     const uint64_t wait_ns = o->pace.gap_ns / 2;
-    const uint64_t min_ns = wait_ns == 0 ? 0 : wait_ns + BUSY_DISSEMINATIONS * e->config.spread_ns;
+    const uint64_t min_ns = wait_ns == 0 ? 0 : wait_ns + BUSY_DISSEMINATIONS * e->config.dissemination_ns;
     return measured_ns > min_ns + wait_ns ? measured_ns - wait_ns : min_ns;
 }
 
@@ -451,9 +451,9 @@ void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)
         return;
     sl_owners_recall_gone(e, o);
     sl_news_release(e, o);
-    if (o->has_own_news)
+    if (o->has_local_updates)
         send_initial_burst(e, o);
-    o->has_own_news = false;
+    o->has_local_updates = false;
     const bool has_open_wants = sl_wants_repeat(e, o);
     const bool is_empty = o->store.totals.item_count == 0;
     if (is_empty && !has_open_wants && o->pace.gap_ns == 0)

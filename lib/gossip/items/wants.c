@@ -51,7 +51,7 @@ static uint32_t find_want(const struct sl_wants *wants, uint32_t id_high)
  */
 static bool is_unresponsive(const struct sl_wants *wants, uint32_t member_slot)
 {
-    return wants->silences[member_slot % SL_WANTS_SILENCES] >= TRIES_MAX - 1;
+    return wants->retries[member_slot % SL_WANTS_SILENCES] >= TRIES_MAX - 1;
 }
 
 /* Return the first free entry in the item's set, or else the last entry. */
@@ -86,8 +86,8 @@ static void update_loss_rate(struct sl_wants *wants, struct sl_want *want, bool 
     if (!want->is_sample)
         return;
     want->is_sample = false;
-    wants->unanswered -= wants->unanswered / SMOOTHING;
-    wants->unanswered += has_reply ? 0 : SL_WANTS_ALL / SMOOTHING;
+    wants->loss_rate -= wants->loss_rate / SMOOTHING;
+    wants->loss_rate += has_reply ? 0 : SL_WANTS_ALL / SMOOTHING;
 }
 
 bool sl_wants_close(struct sl_wants *wants, const struct sl_state_record *record)
@@ -101,10 +101,10 @@ bool sl_wants_close(struct sl_wants *wants, const struct sl_state_record *record
         return false;
     update_loss_rate(wants, want, true);
     close_want(wants, index);
-    if (want->tries > 0 && wants->awaited > 0)
-        wants->awaited--;
+    if (want->tries > 0 && wants->in_flight > 0)
+        wants->in_flight--;
     if (want->tries > 0)
-        wants->silences[want->member_slot % SL_WANTS_SILENCES] = 0;
+        wants->retries[want->member_slot % SL_WANTS_SILENCES] = 0;
     return want->tries > 0;
 }
 
@@ -169,7 +169,7 @@ static uint32_t affordable_items(struct sl_engine *e, struct sl_owned *o)
 {
     const uint32_t each = mean_record_bytes(o);
     const uint32_t items = (sl_owned_asked_bytes(e, o) + each - 1) / each;
-    return items > o->wants.awaited ? items - o->wants.awaited : 0;
+    return items > o->wants.in_flight ? items - o->wants.in_flight : 0;
 }
 
 /*
@@ -182,12 +182,12 @@ static uint32_t write_wants(struct sl_engine *e, struct sl_owned *o, struct sl_b
     uint32_t length;
     if (haves->count > *affordable) {
         haves->count = (uint8_t)*affordable;
-        o->pace.lacked_room = true;
+        o->pace.was_throttled = true;
     }
     if (haves->count == 0 || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, buffer, &length))
         return 0;
     *affordable -= haves->count;
-    o->wants.awaited += haves->count;
+    o->wants.in_flight += haves->count;
     for (uint32_t i = 0; i < haves->count; i++) {
         const uint32_t index = find_want(&o->wants, haves->all[i].id_high);
         if (index == NONE) /* displaced by a later HAVE */
@@ -283,7 +283,7 @@ static bool collect_retries(const struct sl_engine *e, struct sl_owned *o, struc
 {
     struct sl_wants *wants = &o->wants;
     uint64_t any = 0;
-    wants->awaited = 0;
+    wants->in_flight = 0;
     wants->next_word = (wants->next_word + 1) % WORDS;
     for (uint32_t i = 0; i < WORDS; i++) {
         const uint32_t word = (wants->next_word + i) % WORDS;
@@ -292,7 +292,7 @@ static bool collect_retries(const struct sl_engine *e, struct sl_owned *o, struc
             const uint32_t index = word * 64 + (uint32_t)__builtin_ctzll(bits);
             const struct sl_want *want = &wants->all[index];
             if (!is_due(e, want))
-                wants->awaited++;
+                wants->in_flight++;
             else if (may_retry(e, want) && !is_unresponsive(wants, want->member_slot))
                 add_retry(o, retries, want);
             else
@@ -312,7 +312,7 @@ bool sl_wants_repeat(struct sl_engine *e, struct sl_owned *o)
     for (uint32_t i = 0; i < retries.count; i++) {
         struct retry *retry = &retries.all[i];
         const struct sl_endpoint to = sl_engine_endpoint(e, retry->member_slot);
-        uint8_t *retry_count = &o->wants.silences[retry->member_slot % SL_WANTS_SILENCES];
+        uint8_t *retry_count = &o->wants.retries[retry->member_slot % SL_WANTS_SILENCES];
         struct sl_buffer buffer;
         const uint32_t length = write_wants(e, o, &buffer, &retry->haves, &affordable);
         if (length > 0)

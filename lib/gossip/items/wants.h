@@ -37,17 +37,17 @@ struct sl_want {
 
 struct sl_wants {
     uint64_t open[SL_WANTS_MAX / 64];    /* bitmap of entries in use */
-    uint32_t unanswered;                 /* moving average of requests without a reply, in Q16 */
-    uint32_t awaited;                    /* WANTs in flight; recounted every round */
+    uint32_t loss_rate;                 /* moving average of requests without a reply, in Q16 */
+    uint32_t in_flight;                    /* WANTs in flight; recounted every round */
     uint32_t next_word;                  /* where the retry scan starts in `open` */
-    uint8_t silences[SL_WANTS_SILENCES]; /* retries to a member since its last reply */
+    uint8_t retries[SL_WANTS_SILENCES]; /* retries to a member since its last reply */
     struct sl_want all[SL_WANTS_MAX];
 };
 
 /* Assume 20% loss until there are measurements. */
 static inline void sl_wants_create(struct sl_wants *wants)
 {
-    wants->unanswered = SL_WANTS_ALL / 5;
+    wants->loss_rate = SL_WANTS_ALL / 5;
 }
 
 /* Request the announced items that this node lacks from the sender of `input`. */

@@ -35,10 +35,10 @@
 static void deliver_event(struct sl_engine *e, const struct sl_owned_cold *cold)
 {
     const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
-    uint32_t slot = sl_view_find(e->view, cold->owner_id, NULL);
+    uint32_t slot = sl_view_find(e->view, cold->originator_id, NULL);
     const struct sl_event event = {
         .type = SL_EVENT_USER,
-        .id = cold->owner_id,
+        .id = cold->originator_id,
         .word = sl_view_slot_word(e->view, slot),
         .cold = sl_view_cold(e->view, slot),
         .user = {.event_id = cold->id,
@@ -83,7 +83,7 @@ static bool was_sent_after_startup(const struct sl_engine *e, const struct sl_ow
  */
 static uint64_t max_lamport_time(const struct sl_engine *e, uint64_t ago_s)
 {
-    return (sl_word_generation(e->fast.word_most) - ago_s) << 20;
+    return (sl_word_generation(e->fast.word_max) - ago_s) << 20;
 }
 
 /* Advance the Lamport clock and deliver a new event. */
@@ -113,8 +113,8 @@ void sl_events_ask_for_sender(struct sl_engine *e, const struct sl_input *input)
     while ((length = sl_record_next_transitive(&cursor)) != 0) {
         const uint8_t *record = cursor.at - length;
         if (*record == SL_RECORD_EVENT && sl_state_record_read(record, length, &r) &&
-            sl_view_word(e->view, r.owner_id) == 0)
-            sl_admission_ask(e, input, r.owner_id);
+            sl_view_word(e->view, r.originator_id) == 0)
+            sl_admission_ask(e, input, r.originator_id);
     }
 }
 
@@ -133,7 +133,7 @@ bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
         .spare_bytes = SPARE_BYTES,
         .kept_ms = KEPT_MS,
         .changed = handle_item_change,
-        .keeps_limits = is_within_limits,
+        .is_within_limits = is_within_limits,
         .shared = shared,
     };
     return sl_owned_create(e, arena, &config);
@@ -162,8 +162,8 @@ static int validate_command(const struct sl_engine *e, const struct sl_user_even
 static int check_quota(const struct sl_engine *e, const struct sl_owned *o, uint32_t bytes)
 {
     const struct sl_owned_config *c = &o->config;
-    const uint32_t own_items = o->owners[e->self_slot].item_count + 1;
-    const uint32_t own_bytes = o->owners[e->self_slot].bytes + bytes;
+    const uint32_t own_items = o->originators[e->self_slot].item_count + 1;
+    const uint32_t own_bytes = o->originators[e->self_slot].bytes + bytes;
     const uint64_t all_items = o->store.totals.item_count + 1;
     const uint64_t all_bytes = o->text_bytes + bytes + all_items * sizeof(struct sl_owned_cold);
     if (own_items > c->max_items_each / SENDER_SHARE || own_bytes > c->bytes_each / SENDER_SHARE)
@@ -196,7 +196,7 @@ int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *argumen
     struct sl_state_record r = {
         .id = sl_item_id(&e->cluster, e->self_id, (const char *)text, KEY_BYTES),
         .word = version << SL_ITEM_STATUS_BITS,
-        .owner_id = e->self_id,
+        .originator_id = e->self_id,
         .left_ms = KEPT_MS,
         .key_bytes = KEY_BYTES,
         .value_bytes = (uint16_t)(1 + event->name_bytes + event->payload_bytes),

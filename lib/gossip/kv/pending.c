@@ -40,9 +40,9 @@ uint32_t sl_pending_digest(const struct sl_engine *e, const struct sl_owned_cold
 static struct sl_tag_note build_tag_info(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
-    struct sl_tag_note info = {.since = UINT32_MAX, .digest = o->owners[slot].digest};
+    struct sl_tag_note info = {.since = UINT32_MAX, .digest = o->originators[slot].digest};
     uint32_t found = 0;
-    for (uint32_t next = o->owners[slot].first; next != 0; next = o->next_of_owner[next - 1]) {
+    for (uint32_t next = o->originators[slot].first; next != 0; next = o->next_by_originator[next - 1]) {
         const uint64_t id = sl_store_slot_id(&o->store, next - 1);
         const uint64_t word = sl_store_slot_word(&o->store, next - 1);
         if (!sl_owned_is_kept(word) || !is_advertised_tag(sl_owned_cold(o, next - 1, id, word)))
@@ -57,7 +57,7 @@ static struct sl_tag_note build_tag_info(const struct sl_engine *e, uint32_t slo
 /* Return false if there is no space for the new claim. */
 static bool advertise_tags(struct sl_engine *e)
 {
-    if (sl_owned_of(e, SL_STORE_SOFT)->owners[e->self_slot].digest == e->member->tags.digest)
+    if (sl_owned_of(e, SL_STORE_SOFT)->originators[e->self_slot].digest == e->member->tags.digest)
         return true;
     const struct sl_tag_note info = build_tag_info(e, e->self_slot);
     e->pending.claim_ns = e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_INTERVAL_NS);
@@ -119,7 +119,7 @@ static bool has_digest_mismatch(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_identity identity = sl_cold_identity(sl_view_cold(e->view, slot));
     return e->pending.states[slot] != SL_PENDING_OVERDUE &&
-           sl_owned_of(e, SL_STORE_SOFT)->owners[slot].digest !=
+           sl_owned_of(e, SL_STORE_SOFT)->originators[slot].digest !=
                sl_identity_tag_note(&identity).digest;
 }
 
@@ -190,7 +190,7 @@ void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
 
 void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *change)
 {
-    const uint32_t slot = sl_view_find(e->view, change->cold->owner_id, NULL);
+    const uint32_t slot = sl_view_find(e->view, change->cold->originator_id, NULL);
     if (slot == SL_SLOT_NONE)
         return;
     if (slot == e->self_slot && !sl_timer_is_set(&e->pending.claim_timer))

@@ -99,8 +99,8 @@ static void update_service(struct sl_engine *e, uint32_t slot, enum sl_service b
 void sl_service_note(struct sl_engine *e, const struct sl_owned_change *change)
 {
     const char *value = change->cold->text + change->cold->key_bytes;
-    const uint32_t slot = sl_view_find(e->view, change->cold->owner_id, NULL);
-    sl_engine_note_change(e, change->cold->owner_id); /* only the list of checks may differ */
+    const uint32_t slot = sl_view_find(e->view, change->cold->originator_id, NULL);
+    sl_engine_note_change(e, change->cold->originator_id); /* only the list of checks may differ */
     if (slot != SL_SLOT_NONE)
         update_service(e, slot,
                        change->type == SL_OWNED_SET

@@ -19,7 +19,7 @@ static void copy_metadata(const struct sl_owned_cold *cold, uint64_t word, uint6
                           struct sl_soft_item *out)
 {
     out->id = cold->id;
-    out->owner_id = cold->owner_id;
+    out->originator_id = cold->originator_id;
     out->version = sl_item_version(word);
     out->left_ns = cold->has_ttl ? sl_owned_left_ms(cold, now_ns) * 1000000ull : 0;
     out->type = cold->is_number ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
@@ -52,9 +52,9 @@ static void emit_value_event(struct sl_engine *e, const struct sl_owned_cold *co
 {
     const size_t prefix_bytes = strlen(e->config.watch);
     struct sl_event event = {.type = SL_EVENT_VALUE,
-                             .id = cold->owner_id,
+                             .id = cold->originator_id,
                              .user = {.name = cold->text, .name_bytes = cold->key_bytes}};
-    const uint32_t slot = sl_view_find(e->view, cold->owner_id, &event.word);
+    const uint32_t slot = sl_view_find(e->view, cold->originator_id, &event.word);
     if (slot == SL_SLOT_NONE || cold->key_bytes == 0 || cold->key_bytes < prefix_bytes ||
         memcmp(cold->text, e->config.watch, prefix_bytes) != 0)
         return;
@@ -77,7 +77,7 @@ static void handle_item_change(struct sl_engine *e, struct sl_owned *o,
     if (sl_service_is_key(cold->text, cold->key_bytes))
         sl_service_note(e, change);
     if (is_tag) {
-        sl_engine_note_change(e, cold->owner_id);
+        sl_engine_note_change(e, cold->originator_id);
         sl_pending_note_tag(e, change);
     }
     if (is_tag || sl_soft_is_under(cold->text, cold->key_bytes, SL_RESERVED_PREFIX)) {
@@ -160,7 +160,7 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .max_rumors = c->max_rumors,
         .changed = handle_item_change,
         .digest_of = sl_pending_digest,
-        .keeps_limits = is_within_limits,
+        .is_within_limits = is_within_limits,
         .is_tag = is_tag_key,
         .is_urgent = is_urgent, /* user writes must not starve these keys */
         /* All nodes drain without the heartbeats of the member that reads the authority's store. */
@@ -223,7 +223,7 @@ int sl_soft_write(struct sl_engine *e, uint64_t now_ns, const struct sl_soft_wri
     e->now_ns = now_ns;
     struct sl_state_record r = {
         .id = sl_item_id(&e->cluster, e->self_id, write->bytes, write->key_bytes),
-        .owner_id = e->self_id,
+        .originator_id = e->self_id,
         .left_ms = (uint32_t)((write->ttl_ns + 999999) / 1000000),
         .key_bytes = write->key_bytes,
         .value_bytes = write->value_bytes,
@@ -257,7 +257,7 @@ int sl_soft_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, 
     const struct sl_state_record r = {
         .id = id,
         .word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED,
-        .owner_id = e->self_id,
+        .originator_id = e->self_id,
         .key_bytes = write->key_bytes,
         .text = write->bytes,
     };
@@ -340,16 +340,16 @@ static uint32_t insert_sorted(struct sl_soft_item *out, uint32_t found, uint32_t
 static uint32_t collect_originator_ids(const struct sl_owned *o, const struct sl_soft_query *query,
                                        uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
 {
-    uint32_t originator_slot = sl_store_find(o->members, query->owner_id, NULL), found = 0;
+    uint32_t originator_slot = sl_store_find(o->members, query->originator_id, NULL), found = 0;
     if (originator_slot == SL_SLOT_NONE)
         return 0;
-    uint32_t next = __atomic_load_n(&o->owners[originator_slot].first, __ATOMIC_ACQUIRE);
-    for (; next != 0; next = __atomic_load_n(&o->next_of_owner[next - 1], __ATOMIC_ACQUIRE)) {
+    uint32_t next = __atomic_load_n(&o->originators[originator_slot].first, __ATOMIC_ACQUIRE);
+    for (; next != 0; next = __atomic_load_n(&o->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
         uint64_t word, id = sl_store_slot_id(&o->store, next - 1);
         const struct sl_owned_cold *cold =
             id > query->after_id ? sl_owned_read(o, id, &word) : NULL;
         if (cold != NULL && !is_expired(cold, now_ns) &&
-            sl_soft_query_wants(query, cold->owner_id, cold->text, cold->key_bytes))
+            sl_soft_query_wants(query, cold->originator_id, cold->text, cold->key_bytes))
             found = insert_sorted(out, found, count, id);
     }
     return found;
@@ -381,12 +381,12 @@ void sl_soft_for_each(const struct sl_soft *soft, uint64_t originator_id, enum s
     struct sl_soft_item item;
     if (slot == SL_SLOT_NONE)
         return;
-    const struct sl_owner *originator = &o->owners[slot];
+    const struct sl_owner *originator = &o->originators[slot];
     uint32_t next = __atomic_load_n(
         scope == SL_SOFT_TAGS ? &originator->tags_from : &originator->first, __ATOMIC_ACQUIRE);
-    for (; next != 0; next = __atomic_load_n(&o->next_of_owner[next - 1], __ATOMIC_ACQUIRE)) {
+    for (; next != 0; next = __atomic_load_n(&o->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
         if (sl_soft_get_by_id(soft, sl_store_slot_id(&o->store, next - 1), now_ns, &item) &&
-            item.owner_id == originator_id)
+            item.originator_id == originator_id)
             visit(context, &item);
     }
 }
@@ -400,13 +400,13 @@ uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *qu
     uint32_t found = 0;
     if (query->after_id == UINT64_MAX || count == 0)
         return 0;
-    if (query->owner_id != 0)
+    if (query->originator_id != 0)
         return list_by_originator(soft, query, now_ns, out, count);
     sl_store_range_begin(&range, &o->store, query->after_id + 1, UINT64_MAX);
     while (found < count && sl_store_range_next(&range, &item)) {
         uint64_t word;
         const struct sl_owned_cold *cold = sl_owned_read(o, item.id, &word);
-        if (cold != NULL && sl_soft_query_wants(query, cold->owner_id, cold->text, cold->key_bytes))
+        if (cold != NULL && sl_soft_query_wants(query, cold->originator_id, cold->text, cold->key_bytes))
             found += copy_item(cold, word, now_ns, &out[found]);
     }
     return found;

@@ -66,7 +66,7 @@ static bool had_tag(const struct lines *before, const struct sl_soft_write *tag)
 static int validate_tags(const struct sl_engine *e, const struct sl_owned *o, struct lines text,
                          const struct lines *before)
 {
-    const struct sl_owner *originator = &o->owners[e->self_slot];
+    const struct sl_owner *originator = &o->originators[e->self_slot];
     uint32_t items = 0, bytes = 0, slot;
     struct sl_soft_write tag;
     int more;
@@ -113,8 +113,8 @@ static int delete_obsolete_tags(struct sl_engine *e, const struct sl_owned *o, s
                                 const struct lines *before)
 {
     int error = 0;
-    uint32_t next = o->owners[e->self_slot].first; /* slot + 1 */
-    for (; next != 0 && error == 0; next = o->next_of_owner[next - 1]) {
+    uint32_t next = o->originators[e->self_slot].first; /* slot + 1 */
+    for (; next != 0 && error == 0; next = o->next_by_originator[next - 1]) {
         uint64_t id = sl_store_slot_id(&o->store, next - 1);
         uint64_t word = sl_store_slot_word(&o->store, next - 1);
         const struct sl_owned_cold *cold = sl_owned_cold(o, next - 1, id, word);

@@ -36,7 +36,7 @@ static bool is_sent_by_subject(const struct sl_input *input, const struct sl_rec
 static enum trust classify_source(const struct sl_engine *e, const struct sl_member_source *source,
                                   const struct sl_record *r)
 {
-    if (is_sent_by_subject(source->input, r) || source->asked_for)
+    if (is_sent_by_subject(source->input, r) || source->is_solicited)
         return DIRECT;
     return sl_engine_is_from_validated(e, source->input) ? MEMBER : UNVALIDATED;
 }
@@ -49,7 +49,7 @@ static enum trust classify_source(const struct sl_engine *e, const struct sl_mem
 static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_source *source,
                            const struct sl_record *r)
 {
-    return e->phase != SL_PHASE_MEMBER || source->asked_for ||
+    return e->phase != SL_PHASE_MEMBER || source->is_solicited ||
            sl_word_generation(r->word) >= sl_word_generation(e->self_word) ||
            sl_engine_is_from_validated(e, source->input);
 }
@@ -69,10 +69,10 @@ uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id, const str
 void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_t id)
 {
     struct sl_admission *a = &e->member->admission;
-    if ((a->questioned_ns != 0 && e->now_ns - a->questioned_ns < REQUEST_INTERVAL_NS) ||
-        !sl_silent_addresses_ping(&e->silent, &input->from, e->now_ns, false))
+    if ((a->requested_ns != 0 && e->now_ns - a->requested_ns < REQUEST_INTERVAL_NS) ||
+        !sl_silent_addresses_ping(&e->addr_limiter, &input->from, e->now_ns, false))
         return;
-    a->questioned_ns = e->now_ns;
+    a->requested_ns = e->now_ns;
     a->requested_id = id;
     (void)sl_request_range(e, &input->from, id, id,
                            sl_admission_question(e, input->header.sender_id, &input->from), true,
@@ -155,7 +155,7 @@ static int add_with_eviction(struct sl_engine *e, const struct sl_record *r, boo
     if (is_full && sl_retention_make_room(e, is_direct))
         error = sl_view_add(e->view, r->id, r->word, &r->identity, slot);
     else if (is_full && is_direct)
-        e->member->admission.wants_room = true;
+        e->member->admission.needs_eviction = true;
     return error;
 }
 
@@ -187,7 +187,7 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
      * (gossip/detect/accusers.h). Source addresses can be spoofed, so in that mode even a member's
      * own claim is provisional unless it was requested.
      */
-    bool is_known = trust == DIRECT && (!e->evidence.is_signed || source->asked_for);
+    bool is_known = trust == DIRECT && (!e->evidence.is_signed || source->is_solicited);
     if (!is_known)
         sl_admission_mark_provisional(e, *slot);
     e->member->admission.newcomers += trust != DIRECT;

@@ -30,13 +30,13 @@ struct sl_admission {
     uint32_t count;        /* provisional members */
     uint64_t cold_bytes;   /* bytes of their cold records */
     uint64_t cold_bytes_max;
-    uint64_t asked_ns;         /* time of the last eviction probe, or 0 */
+    uint64_t evict_probe_ns;         /* time of the last eviction probe, or 0 */
     uint64_t refused_ns;       /* when a claim was last rejected for lack of space, or 0 */
     uint64_t second;           /* current rate limit window, in units of 2^30 ns */
     uint32_t newcomers;        /* members added from gossip in that window */
-    bool wants_room;           /* a direct claim was rejected because the table is full */
+    bool needs_eviction;           /* a direct claim was rejected because the table is full */
     struct sl_hash_key secret; /* random key for claim request cookies */
-    uint64_t questioned_ns;    /* time of the last claim request, or 0 */
+    uint64_t requested_ns;    /* time of the last claim request, or 0 */
     uint64_t requested_id;     /* the member whose claim was requested last */
 };
 

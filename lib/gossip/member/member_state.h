@@ -25,7 +25,7 @@ struct sl_member_state {
     struct sl_ages ages; /* time of each member's last change, relative to startup */
     uint32_t gone_count; /* DEAD and LEFT members in the view */
     struct sl_timer retention_timer;
-    uint32_t room_cursor;
+    uint32_t evict_cursor;
     uint64_t full_notified_ns;
     struct sl_signing signing;
     struct sl_cert_expiry cert_expiry;

@@ -71,7 +71,7 @@ static void update_rumor(struct sl_engine *e, uint32_t slot, uint8_t record_type
         (rumor == SL_RUMOR_IF_FEW && (is_quiet || traffic == SL_CLASS_REFUTATION)))
         sl_gossip_disseminate(e, slot, record_type, traffic, accuser_id);
     else
-        sl_rumors_remove(&e->spread->rumors, slot); /* any queued rumor is obsolete */
+        sl_rumors_remove(&e->gossip->rumors, slot); /* any queued rumor is obsolete */
 }
 
 /*
@@ -163,7 +163,7 @@ static void advance_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint
          * again; its claim will follow.
          */
         sl_engine_member_lives(e, slot);
-        sl_rumors_remove(&e->spread->rumors, slot);
+        sl_rumors_remove(&e->gossip->rumors, slot);
         sl_member_notify(e, SL_EVENT_MEMBER_SUSPECT, slot, word, previous, accuser_id);
         return;
     case SL_DEAD:
@@ -214,7 +214,7 @@ void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
     if (is_dead && (e->phase != SL_PHASE_MEMBER || r->id != e->member->admission.requested_id))
         return;
     uint32_t slot = sl_view_find(e->view, r->id, NULL);
-    if (slot != SL_SLOT_NONE || !source->asked_for || r->word > sl_self_word_accused(e) ||
+    if (slot != SL_SLOT_NONE || !source->is_solicited || r->word > sl_self_word_accused(e) ||
         !sl_merge_is_of_its_name(e, r, slot) || !sl_admission_add(e, source, r, &slot))
         return;
     e->member->gone_count++;
@@ -246,7 +246,7 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
 {
     uint64_t stored;
     uint32_t slot = claim->type == SL_RECORD_ALIVE
-                        ? find_member(e, source->seen_slot, claim->id, &stored)
+                        ? find_member(e, source->slot_hint, claim->id, &stored)
                         : SL_SLOT_NONE;
     const struct sl_cold *cold = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
     /* A signature is valid for one word only, so an unsigned claim must replace a signed record. */
@@ -285,7 +285,7 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *r)
 {
     uint64_t stored = 0;
-    uint32_t slot = find_member(e, source->seen_slot, r->id, &stored);
+    uint32_t slot = find_member(e, source->slot_hint, r->id, &stored);
     if (!sl_merge_is_of_its_name(e, r, slot)) {
         sl_engine_drop(e, SL_DROP_WIRE_FIELD);
         return;
@@ -320,7 +320,7 @@ void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoi
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
     const bool address_matches = slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, from);
-    sl_silent_addresses_heard(&e->silent, from);
+    sl_silent_addresses_heard(&e->addr_limiter, from);
     if (slot == SL_SLOT_NONE || address_matches)
         sl_responders_note(&e->responders, id, from);
     if (e->planes != NULL)

@@ -21,10 +21,10 @@ struct sl_record_prefix;
 /* Origin of a membership record. */
 struct sl_member_source {
     const struct sl_input *input;
-    bool by_sync;         /* part of a sync request or reply */
-    bool asked_for;       /* part of a reply to this node's request */
-    bool by_asked_member; /* the sender is the member to which the request was sent */
-    uint32_t seen_slot;   /* lookup hint from sl_merge_ahead(), or SL_SLOT_NONE */
+    bool via_sync;         /* part of a sync request or reply */
+    bool is_solicited;       /* part of a reply to this node's request */
+    bool is_from_sync_peer; /* the sender is the member to which the request was sent */
+    uint32_t slot_hint;   /* lookup hint from sl_merge_ahead(), or SL_SLOT_NONE */
 };
 
 /* Whether to gossip a change to a member's state word. */
@@ -36,7 +36,7 @@ enum sl_merge_rumor {
 
 static inline enum sl_merge_rumor sl_merge_rumor_of(const struct sl_member_source *source)
 {
-    return source->by_sync ? SL_RUMOR_IF_FEW : SL_RUMOR;
+    return source->via_sync ? SL_RUMOR_IF_FEW : SL_RUMOR;
 }
 
 /*

@@ -15,7 +15,7 @@ void sl_retention_forget(struct sl_engine *e, uint32_t slot)
 {
     uint64_t word = sl_view_slot_word(e->view, slot);
     sl_member_notify(e, SL_EVENT_MEMBER_REAPED, slot, word, word, 0);
-    sl_rumors_remove(&e->spread->rumors, slot);
+    sl_rumors_remove(&e->gossip->rumors, slot);
     sl_member_observe(e, slot, 0, word);
     if (sl_word_is_live(word)) {
         sl_engine_member_gone(e, slot);
@@ -42,7 +42,7 @@ static uint32_t eviction_priority(const struct sl_engine *e, uint32_t slot, bool
         return 0;
     if (sl_word_is_live(word))
         return or_provisional && sl_admission_is_provisional(e, slot) ? 1 : 0;
-    if (e->peers.count > 0 && sl_rumors_class(&e->spread->rumors, slot) != SL_CLASS_COUNT)
+    if (e->peers.count > 0 && sl_rumors_class(&e->gossip->rumors, slot) != SL_CLASS_COUNT)
         return 0; /* its departure is still being gossiped */
     if (sl_word_status(word) == SL_LEFT)
         return 4;
@@ -54,8 +54,8 @@ bool sl_retention_make_room(struct sl_engine *e, bool or_provisional)
     uint32_t best = SL_SLOT_NONE, best_priority = 0;
     bool any = e->member->gone_count > 0 || (or_provisional && e->member->admission.count > 0);
     for (uint32_t i = 0; any && i < SLOTS_PER_EVICTION && i < e->config.max_members; i++) {
-        uint32_t slot = e->member->room_cursor;
-        e->member->room_cursor = (e->member->room_cursor + 1) % e->config.max_members;
+        uint32_t slot = e->member->evict_cursor;
+        e->member->evict_cursor = (e->member->evict_cursor + 1) % e->config.max_members;
         uint32_t r = eviction_priority(e, slot, or_provisional);
         if (r > best_priority || (r != 0 && r == best_priority &&
                                   e->member->ages.since_s[slot] < e->member->ages.since_s[best])) {
@@ -90,7 +90,7 @@ void sl_retention_fire(struct sl_engine *e)
 void sl_settle_fire(struct sl_engine *e)
 {
     struct sl_settle *s = &e->member->settle;
-    uint64_t part_ns = e->config.spread_ns / SL_SETTLE_PARTS + 1;
+    uint64_t part_ns = e->config.dissemination_ns / SL_SETTLE_PARTS + 1;
     uint64_t number = e->now_ns / part_ns;
     for (uint64_t i = 1; i <= number - s->part_number && i <= SL_SETTLE_PARTS; i++) {
         uint32_t *part = &s->parts[(s->part_number + i) % SL_SETTLE_PARTS];
@@ -106,7 +106,7 @@ void sl_settle_fire(struct sl_engine *e)
 void sl_settle_note(struct sl_engine *e)
 {
     struct sl_settle *s = &e->member->settle;
-    uint64_t part_ns = e->config.spread_ns / SL_SETTLE_PARTS + 1;
+    uint64_t part_ns = e->config.dissemination_ns / SL_SETTLE_PARTS + 1;
     if (e->now_ns - s->part_number * part_ns >= part_ns)
         sl_settle_fire(e);
     s->parts[s->part_number % SL_SETTLE_PARTS]++;

@@ -88,7 +88,7 @@ uint64_t sl_self_word_accused(const struct sl_engine *e)
 
 void sl_self_publish_most(struct sl_engine *e)
 {
-    __atomic_store_n(&e->fast.word_most, sl_self_word_most(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.word_max, sl_self_word_most(e), __ATOMIC_RELAXED);
 }
 
 static void publish_addresses(struct sl_engine *e)
@@ -121,12 +121,12 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
                  sl_engine_zone(e, e->member->identity.zone, e->member->identity.zone_bytes));
     e->fast = (struct sl_fast){
         .view = e->view,
-        .own = sl_view_summary(e->view),
+        .summary = sl_view_summary(e->view),
         .self_id = e->self_id,
-        .birth_word = e->self_word,
+        .initial_word = e->self_word,
         .paths = e->planes != NULL ? &e->planes->paths : NULL,
         .cluster_id = e->cluster.id,
-        .signed_news_if_equal =
+        .signed_update_if_equal =
             SL_RECORDS_NEWS_IF_EQUAL | (is_permissive ? 1u << SL_RECORD_ALIVE : 0),
         .boot_salt = sl_random_next(&e->random),
         .frame_bytes = e->config.frame_bytes,
@@ -134,7 +134,7 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .pmtu_bytes = e->fast.pmtu_bytes,
         .zone_of_slot = e->zones.of_slot,
         .bandwidth_limit = sl_budget_cap(e),
-        .word_most = sl_self_word_most(e),
+        .word_max = sl_self_word_most(e),
         .piggyback_bytes_per_second = e->config.bandwidth_limit / 16,
         .message_bandwidth_limit = e->config.message_bandwidth_limit != SL_BANDWIDTH_UNLIMITED
                                        ? e->config.message_bandwidth_limit
@@ -156,9 +156,9 @@ void sl_self_disseminate(struct sl_engine *e)
 static void inherit_name(struct sl_engine *e, uint64_t dead_word)
 {
     uint64_t generation = sl_word_generation(dead_word);
-    if (generation <= 1 || generation > sl_word_generation(e->fast.birth_word))
+    if (generation <= 1 || generation > sl_word_generation(e->fast.initial_word))
         return;
-    __atomic_store_n(&e->fast.birth_word, sl_word(generation - 1, 0, SL_ALIVE), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.initial_word, sl_word(generation - 1, 0, SL_ALIVE), __ATOMIC_RELAXED);
 }
 
 void sl_self_heard_dead(struct sl_engine *e, uint64_t word)
@@ -171,7 +171,7 @@ void sl_self_heard_dead(struct sl_engine *e, uint64_t word)
 static void disseminate_update(struct sl_engine *e)
 {
     enum sl_class traffic = SL_CLASS_MEMBERSHIP;
-    if (sl_rumors_class(&e->spread->rumors, e->self_slot) == SL_CLASS_REFUTATION)
+    if (sl_rumors_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_REFUTATION)
         traffic = SL_CLASS_REFUTATION;
     sl_gossip_disseminate(e, e->self_slot, SL_RECORD_ALIVE, traffic, 0);
 }
@@ -213,7 +213,7 @@ bool sl_self_claim_service(struct sl_engine *e, uint8_t service_field)
     if (service_field == e->member->service_field)
         return true;
     /* Gossip the claim no later than the service key, since the host may shut down right away. */
-    sl_timer_set(&e->timers, &e->spread->gossip_timer, e->now_ns);
+    sl_timer_set(&e->timers, &e->gossip->gossip_timer, e->now_ns);
     return advertise_fields(e, service_field);
 }
 
@@ -333,6 +333,6 @@ bool sl_request_range(struct sl_engine *e, const struct sl_endpoint *to, uint64_
 void sl_self_introduce(struct sl_engine *e, const struct sl_endpoint *to)
 {
     if (sl_endpoint_is_set(to) && sl_engine_has_room(e, SL_CLAIM_QUESTION_BYTES) &&
-        sl_silent_addresses_ping(&e->silent, to, e->now_ns, false))
+        sl_silent_addresses_ping(&e->addr_limiter, to, e->now_ns, false))
         (void)sl_request_range(e, to, e->self_id, e->self_id, 0, true, SL_CLAIM_QUESTION_BYTES);
 }

@@ -110,7 +110,7 @@ uint64_t sl_budget_cap(const struct sl_engine *e)
 /* The factor of 2 assumes that a node receives about as much kv traffic as it sends. */
 static uint32_t kv_traffic_share(struct sl_engine *e)
 {
-    const uint64_t sent = sl_meter_sum(&e->soft_meter, e->now_ns);
+    const uint64_t sent = sl_meter_sum(&e->kv_meter, e->now_ns);
     if (sent < share_to_bytes(e->config.bandwidth_limit, 2))
         return 0;
     const uint64_t share = 2 * sent * 16 / sl_budget_cap(e);
@@ -141,7 +141,7 @@ static uint8_t borrowable_share(struct sl_engine *e, enum traffic kind)
 static uint8_t borrowed_share(struct sl_engine *e, enum traffic kind)
 {
     const bool is_kv_heavy =
-        sl_meter_sum(&e->soft_meter, e->now_ns) >= e->config.bandwidth_limit / 16;
+        sl_meter_sum(&e->kv_meter, e->now_ns) >= e->config.bandwidth_limit / 16;
     return is_kv_heavy && !is_in_join_grace(e) ? borrowable_share(e, kind) : 0;
 }
 
@@ -157,7 +157,7 @@ static uint64_t available_bytes_under_limit(struct sl_engine *e, enum traffic ki
     uint64_t served = sl_meter_sum(&e->served_meter, e->now_ns);
     uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + (served < max ? served : max);
     if (rules[kind].preempts_kv) {
-        uint64_t sent = sl_meter_sum(&e->soft_meter, e->now_ns);
+        uint64_t sent = sl_meter_sum(&e->kv_meter, e->now_ns);
         uint64_t kv_bytes = 2 * (sent + sl_meter_sum(&e->repair_meter, e->now_ns));
         max = share_to_bytes(e->config.bandwidth_limit, rules[KV].share);
         limit += kv_bytes < max ? kv_bytes : max;
@@ -227,7 +227,7 @@ uint32_t sl_budget_rumors(struct sl_engine *e, bool is_urgent)
 
 uint32_t sl_budget_soft(struct sl_engine *e)
 {
-    return round_budget(e, KV, sl_meter_sum(&e->soft_meter, e->now_ns), 0);
+    return round_budget(e, KV, sl_meter_sum(&e->kv_meter, e->now_ns), 0);
 }
 
 /* Allow a burst of one full frame per peer, so that even the largest record can be gossiped. */
@@ -239,7 +239,7 @@ uint32_t sl_budget_policy(struct sl_engine *e)
 
 uint32_t sl_budget_soft_first(struct sl_engine *e)
 {
-    return round_budget(e, KV_PRIORITY, sl_meter_sum(&e->soft_meter, e->now_ns), 0);
+    return round_budget(e, KV_PRIORITY, sl_meter_sum(&e->kv_meter, e->now_ns), 0);
 }
 
 uint32_t sl_budget_soft_asked(struct sl_engine *e)
@@ -275,7 +275,7 @@ void sl_budget_repair_sent(struct sl_engine *e, uint64_t bytes)
 
 void sl_budget_soft_sent(struct sl_engine *e, uint64_t bytes)
 {
-    sl_meter_add(&e->soft_meter, e->now_ns, bytes);
+    sl_meter_add(&e->kv_meter, e->now_ns, bytes);
 }
 
 void sl_budget_policy_sent(struct sl_engine *e, uint64_t bytes)
@@ -305,7 +305,7 @@ bool sl_budget_ping(struct sl_engine *e)
 
 bool sl_budget_answer(struct sl_engine *e, enum sl_class traffic)
 {
-    const uint64_t sent = sl_meter_sum(&e->answer_meters[traffic], e->now_ns);
+    const uint64_t sent = sl_meter_sum(&e->reply_meters[traffic], e->now_ns);
     return sent < share_to_bytes(sl_budget_cap(e), rules[REPLIES].reserved) ||
            available_bytes(e, REPLIES) > 0;
 }

@@ -18,9 +18,9 @@ static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
 bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
                      struct sl_buffer *buffer, uint32_t *length_bytes)
 {
-    if (!may_send(e, type) || !e->host.lend(e->host.context, buffer))
+    if (!may_send(e, type) || !e->host.alloc_buffer(e->host.context, buffer))
         return false;
-    SL_ASSERT(buffer->room_bytes >= e->config.frame_bytes);
+    SL_ASSERT(buffer->capacity_bytes >= e->config.frame_bytes);
     buffer->flow = 0;
     const struct sl_view_summary *summary = sl_view_summary(e->view);
     struct sl_header header = {
@@ -79,7 +79,7 @@ uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *inpu
                                 enum sl_class traffic)
 {
     if (!sl_engine_is_from_validated(e, input))
-        return sl_budget_unvalidated(e, input->unanswered_bytes - e->answered_bytes);
+        return sl_budget_unvalidated(e, input->reply_credit_bytes - e->replied_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     return sl_budget_answer(e, traffic) ? sl_pmtu_bytes(e, sl_pmtu_zone(e, slot)) : 0;
 }
@@ -89,8 +89,8 @@ void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct 
 {
     const bool is_validated = sl_engine_is_from_validated(e, input);
     SL_ASSERT(length_bytes <= sl_engine_answer_bytes(e, input, traffic));
-    e->answered_bytes += is_validated ? 0 : length_bytes;
-    sl_meter_add(is_validated ? &e->answer_meters[traffic] : &e->unvalidated_meter, e->now_ns,
+    e->replied_bytes += is_validated ? 0 : length_bytes;
+    sl_meter_add(is_validated ? &e->reply_meters[traffic] : &e->unvalidated_meter, e->now_ns,
                  length_bytes);
     send_metered(e, buffer, length_bytes, traffic, &input->from, 1, to_id);
 }
@@ -140,8 +140,8 @@ void sl_engine_mark_slice(struct sl_engine *e, uint64_t id)
 
 void sl_engine_note_member(struct sl_engine *e, uint32_t slot)
 {
-    if (slot != SL_SLOT_NONE && e->up.noted_count < SL_STEP_RECORDS_MAX)
-        e->up.noted[e->up.noted_count++] = slot;
+    if (slot != SL_SLOT_NONE && e->up.dirty_count < SL_STEP_RECORDS_MAX)
+        e->up.dirty[e->up.dirty_count++] = slot;
     else
         e->up.slots_left = e->config.max_members;
     sl_engine_note_change(e, slot != SL_SLOT_NONE ? sl_view_slot_id(e->view, slot) : 0);

@@ -53,7 +53,7 @@ struct sl_engine {
     struct sl_random random;
     uint64_t now_ns;
     uint64_t started_ns;
-    struct sl_gossip_state *spread;
+    struct sl_gossip_state *gossip;
     struct sl_member_state *member;
     struct sl_detect_state *detect;
     struct sl_sync_state *sync;
@@ -99,9 +99,9 @@ struct sl_engine {
     struct sl_health health;
     struct sl_pmtu *pmtu; /* per zone */
     struct sl_responders responders;
-    struct sl_silent_addresses silent;
+    struct sl_silent_addresses addr_limiter;
     struct sl_timer join_timer;    /* retries the seeds */
-    uint64_t resumed_ns, stood_ns; /* end and duration of the last local stall */
+    uint64_t resumed_ns, stall_duration_ns; /* end and duration of the last local stall */
     /* Until backlog_until_ns, a received frame may have been queued for up to backlog_age_ns. */
     uint64_t backlog_until_ns, backlog_age_ns;
     /* Estimated time by which all members will have validated this node's address. */
@@ -110,16 +110,16 @@ struct sl_engine {
     struct sl_meter meter;         /* total RX and TX bytes, including the workers' */
     struct sl_meter served_meter;  /* the workers' served_bytes; not in `meter` */
     struct sl_meter rumor_meter;   /* part of `meter`: gossiped and piggybacked rumors */
-    struct sl_meter soft_meter;    /* part of `meter`: kv gossip */
+    struct sl_meter kv_meter;    /* part of `meter`: kv gossip */
     struct sl_meter policy_meter;  /* part of `meter`: policy gossip */
     struct sl_meter repair_meter;  /* part of `meter`: kv sync requests */
     struct sl_meter message_meter; /* part of `meter`: probes of message recipients */
     struct sl_meter ping_meter;    /* part of `meter`: own PINGs */
     struct sl_meter
-        answer_meters[SL_CLASS_COUNT]; /* part of `meter`: replies to validated members */
+        reply_meters[SL_CLASS_COUNT]; /* part of `meter`: replies to validated members */
     struct sl_meter unvalidated_meter; /* part of `meter`: replies to unvalidated senders */
     uint64_t messages_paid_ns;         /* virtual finish time of the message rate limiter */
-    uint32_t answered_bytes;           /* sent in reply to the current frame, if unvalidated */
+    uint32_t replied_bytes;           /* sent in reply to the current frame, if unvalidated */
 
     const struct sl_counters *lanes[SL_WORKERS_MAX]; /* written by the workers; load relaxed */
     uint32_t lane_count;

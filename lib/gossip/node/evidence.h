@@ -18,7 +18,7 @@ struct sl_evidence {
     bool keeps_signatures;   /* this node creates, verifies, and forwards signatures */
     bool is_signed;          /* signing is enforced for claims, items, and accusations */
     bool is_certified;       /* signing keys must be certified by the authority */
-    bool is_of_two_zones;    /* accusers must span two zones, if two are reachable */
+    bool requires_two_zones;    /* accusers must span two zones, if two are reachable */
     uint8_t accusers_needed; /* distinct accusers required for DEAD, or 0 for no minimum */
     uint8_t accusers_kept;   /* per suspicion */
 };
@@ -30,7 +30,7 @@ static inline void sl_evidence_set(struct sl_evidence *rules,
     rules->keeps_signatures = credentials != NULL;
     rules->is_signed = rules->keeps_signatures && !is_permissive;
     rules->is_certified = rules->keeps_signatures && credentials->has_authority;
-    rules->is_of_two_zones = rules->is_signed;
+    rules->requires_two_zones = rules->is_signed;
     rules->accusers_needed = rules->is_signed ? SL_ACCUSERS_NEEDED : 0;
     rules->accusers_kept = rules->keeps_signatures ? SL_ACCUSERS_NEEDED : SL_ACCUSERS_MAX;
 }

@@ -18,7 +18,7 @@ static void alloc_array(struct sl_peer_numbers *numbers, struct sl_arena *arena,
 
 static uint32_t get_position(const struct sl_peers *peers, uint32_t slot)
 {
-    return peers->places.narrow != NULL ? peers->places.narrow[slot] : peers->places.wide[slot];
+    return peers->positions.narrow != NULL ? peers->positions.narrow[slot] : peers->positions.wide[slot];
 }
 
 static void set_element(struct sl_peer_numbers *numbers, uint32_t at, uint32_t number)
@@ -32,7 +32,7 @@ static void set_element(struct sl_peer_numbers *numbers, uint32_t at, uint32_t n
 void sl_peers_create(struct sl_peers *peers, struct sl_arena *arena, uint32_t max_members)
 {
     alloc_array(&peers->slots, arena, max_members);
-    alloc_array(&peers->places, arena, max_members);
+    alloc_array(&peers->positions, arena, max_members);
     peers->count = 0;
     peers->cursor = 0;
 }
@@ -46,7 +46,7 @@ void sl_peers_adopt(struct sl_peers *peers, const struct sl_peers *from)
 static void store_peer(struct sl_peers *peers, uint32_t at, uint32_t slot)
 {
     set_element(&peers->slots, at, slot);
-    set_element(&peers->places, slot, at + 1);
+    set_element(&peers->positions, slot, at + 1);
 }
 
 /*
@@ -72,7 +72,7 @@ void sl_peers_remove(struct sl_peers *peers, uint32_t slot)
     if (position == 0)
         return;
     uint32_t hole = position - 1;
-    set_element(&peers->places, slot, 0);
+    set_element(&peers->positions, slot, 0);
     if (hole < peers->cursor) {
         /* Move the hole to the edge of the probed part, so that no unprobed peer lands in it. */
         uint32_t edge = --peers->cursor;

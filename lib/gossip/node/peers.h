@@ -25,7 +25,7 @@ struct sl_peer_numbers {
 
 struct sl_peers {
     struct sl_peer_numbers slots;  /* entries before `cursor` were probed in this cycle */
-    struct sl_peer_numbers places; /* per slot: index into `slots` plus 1, or 0 if absent */
+    struct sl_peer_numbers positions; /* per slot: index into `slots` plus 1, or 0 if absent */
     uint32_t count;
     uint32_t cursor;
 };
@@ -39,10 +39,10 @@ static inline uint32_t sl_peers_at(const struct sl_peers *peers, uint32_t at)
 /* Prefetches what adding or removing this slot will read. */
 static inline void sl_peers_prefetch(const struct sl_peers *peers, uint32_t slot)
 {
-    if (peers->places.narrow != NULL)
-        __builtin_prefetch(&peers->places.narrow[slot]);
+    if (peers->positions.narrow != NULL)
+        __builtin_prefetch(&peers->positions.narrow[slot]);
     else
-        __builtin_prefetch(&peers->places.wide[slot]);
+        __builtin_prefetch(&peers->positions.wide[slot]);
 }
 
 void sl_peers_create(struct sl_peers *peers, struct sl_arena *arena, uint32_t max_members);

@@ -25,15 +25,15 @@ void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_are
     struct sl_planes *planes = sl_arena_take(arena, 1, sizeof(*planes));
     if (planes == NULL || of_slot == NULL) /* a dry run */
         return;
-    planes->paths.of_slot = of_slot;
+    planes->paths.by_slot = of_slot;
     e->planes = planes;
 }
 
 uint32_t sl_planes_turn(struct sl_planes *planes)
 {
-    if (!planes->all[planes->turn].is_doubted || planes->all[planes->turn ^ 1].is_doubted)
-        planes->turn ^= 1;
-    return planes->turn;
+    if (!planes->all[planes->probe_plane].is_doubted || planes->all[planes->probe_plane ^ 1].is_doubted)
+        planes->probe_plane ^= 1;
+    return planes->probe_plane;
 }
 
 /* ---- paths ---- */
@@ -56,13 +56,13 @@ static void adjust_path_counts(struct sl_plane *p, uint32_t fail_count, uint32_t
     if (fail_count == SL_PATH_FAILURES_REPORTED)
         p->reported += change;
     else if (fail_count != 0)
-        p->fresh += change;
+        p->unreported += change;
 }
 
 static void set_fail_count(struct sl_engine *e, uint32_t slot, uint32_t plane, uint32_t fail_count)
 {
     struct sl_plane *p = &e->planes->all[plane];
-    uint8_t *byte = &e->planes->paths.of_slot[slot];
+    uint8_t *byte = &e->planes->paths.by_slot[slot];
     const uint32_t before = sl_paths_fail_count(&e->planes->paths, slot, plane);
     if (fail_count == before)
         return;
@@ -71,7 +71,7 @@ static void set_fail_count(struct sl_engine *e, uint32_t slot, uint32_t plane, u
     __atomic_store_n(byte, (uint8_t)(*byte ^ (before ^ fail_count) << plane * SL_PATH_FAILURE_BITS),
                      __ATOMIC_RELAXED);
     __atomic_store_n(plane == 0 ? &e->stats.paths_a_down : &e->stats.paths_b_down,
-                     p->fresh + p->reported, __ATOMIC_RELAXED);
+                     p->unreported + p->reported, __ATOMIC_RELAXED);
     sl_engine_note_change(e, sl_view_slot_id(e->view, slot));
 }
 
@@ -82,7 +82,7 @@ void sl_planes_forget(struct sl_engine *e, uint32_t slot, uint32_t plane)
 
 void sl_planes_prefer(struct sl_planes *planes, uint32_t slot, uint32_t plane)
 {
-    uint8_t *byte = &planes->paths.of_slot[slot];
+    uint8_t *byte = &planes->paths.by_slot[slot];
     const uint8_t preferring =
         (uint8_t)((*byte & ~SL_PATHS_LAST_IS_B) | (plane != 0 ? SL_PATHS_LAST_IS_B : 0));
     if (*byte != preferring)
@@ -105,7 +105,7 @@ static void set_state(struct sl_engine *e, uint32_t plane, enum sl_plane_state s
     sl_engine_note_change(e, 0);
     if (is_up == was_up)
         return;
-    e->planes->all[plane].fresh_most = e->planes->all[plane].fresh;
+    e->planes->all[plane].unreported_peak = e->planes->all[plane].unreported;
     __atomic_store_n(plane == 0 ? &e->stats.plane_a_down : &e->stats.plane_b_down, !is_up,
                      __ATOMIC_RELAXED);
     e->host.event(e->host.context, &event);
@@ -119,7 +119,7 @@ static bool is_majority_down(const struct sl_engine *e, uint32_t plane)
         const struct sl_endpoint at = sl_engine_endpoint_in(e, sl_peers_at(&e->peers, i), plane);
         peers -= !sl_endpoint_is_set(&at);
     }
-    return 2 * (p->fresh + p->reported) > peers;
+    return 2 * (p->unreported + p->reported) > peers;
 }
 
 void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane)
@@ -127,7 +127,7 @@ void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane)
     struct sl_paths *paths = &e->planes->paths;
     struct sl_plane *p = &e->planes->all[plane];
     __atomic_store_n(&paths->last, (uint8_t)plane, __ATOMIC_RELAXED);
-    p->heard_ns = e->now_ns;
+    p->last_reply_ns = e->now_ns;
     p->is_doubted = false;
     p->recent <<= 1;
     if (slot != SL_SLOT_NONE) {
@@ -140,7 +140,7 @@ void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane)
     }
     /* Require half of the failed paths to clear. Replies on other paths do not prove recovery. */
     const enum sl_plane_state state = sl_paths_state(paths, plane);
-    if ((state == SL_PLANE_SILENT || state == SL_PLANE_PATCHY) && 2 * p->fresh <= p->fresh_most &&
+    if ((state == SL_PLANE_SILENT || state == SL_PLANE_PATCHY) && 2 * p->unreported <= p->unreported_peak &&
         !is_majority_down(e, plane))
         set_state(e, plane, SL_PLANE_UP);
 }
@@ -157,7 +157,7 @@ static bool has_plane_failed(const struct sl_engine *e, uint32_t plane)
     if (sl_paths_state(&e->planes->paths, plane) == SL_PLANE_PATCHY)
         return (~p->recent & ((1u << PARTIAL_DOWN_THRESHOLD) - 1)) == 0;
     return (__builtin_popcount(p->recent & ((1u << HISTORY_LEN) - 1)) >= DOWN_THRESHOLD &&
-            p->fresh >= DOWN_THRESHOLD) ||
+            p->unreported >= DOWN_THRESHOLD) ||
            is_majority_down(e, plane);
 }
 
@@ -168,7 +168,7 @@ static bool has_plane_failed(const struct sl_engine *e, uint32_t plane)
 static bool is_plane_failure_ruled_out(const struct sl_engine *e, const struct sl_plane *p)
 {
     return (p->recent & 1) == 0 ||
-           e->now_ns - p->heard_ns >= DETECT_NS + DETECT_PERIODS * e->config.probe_period_ns;
+           e->now_ns - p->last_reply_ns >= DETECT_NS + DETECT_PERIODS * e->config.probe_period_ns;
 }
 
 /* Suppress the path-down event while the whole plane or the member itself may be down. */
@@ -192,7 +192,7 @@ void sl_planes_missed(struct sl_engine *e, uint32_t slot, uint32_t plane)
     if (fail_count == 0) {
         set_fail_count(e, slot, plane, 1);
         p->recent = p->recent << 1 | 1;
-        p->fresh_most = p->fresh > p->fresh_most ? p->fresh : p->fresh_most;
+        p->unreported_peak = p->unreported > p->unreported_peak ? p->unreported : p->unreported_peak;
     }
     if (sl_paths_are_all_down(&e->planes->paths, plane))
         return;

@@ -19,18 +19,18 @@ struct sl_engine;
 #define SL_PATH_FAILURES_REPORTED 5
 
 struct sl_plane {
-    uint32_t fresh;      /* failed paths without a path-down event yet */
+    uint32_t unreported;      /* failed paths without a path-down event yet */
     uint32_t reported;   /* failed paths with a path-down event */
-    uint32_t fresh_most; /* peak of `unreported` since the plane went down */
+    uint32_t unreported_peak; /* peak of `unreported` since the plane went down */
     uint32_t recent;     /* result history, newest in bit 0; 1 is a new path failure, 0 a reply */
-    uint64_t heard_ns;   /* time of the last reply in this plane */
+    uint64_t last_reply_ns;   /* time of the last reply in this plane */
     bool is_doubted;     /* since then, a member has replied only in the other plane */
 };
 
 struct sl_planes {
     struct sl_paths paths;
     struct sl_plane all[SL_PLANES];
-    uint32_t turn; /* plane in which the latest probe started */
+    uint32_t probe_plane; /* plane in which the latest probe started */
 };
 
 /* Does nothing for a node with one plane. */

@@ -25,7 +25,7 @@ static void set_zone_pmtu(struct sl_engine *e, uint32_t zone, uint32_t bytes)
     for (uint32_t i = 0; i < e->zones.capacity; i++)
         min = e->pmtu[i].bytes < min ? e->pmtu[i].bytes : min;
     __atomic_store_n(&e->fast.pmtu_bytes[zone], (uint16_t)bytes, __ATOMIC_RELAXED);
-    __atomic_store_n(&e->fast.pmtu_bytes_least, min, __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.pmtu_bytes_min, min, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.pmtu_bytes, min, __ATOMIC_RELAXED);
 }
 
@@ -62,7 +62,7 @@ uint32_t sl_pmtu_bytes(const struct sl_engine *e, uint32_t zone)
 
 uint32_t sl_pmtu_least_bytes(const struct sl_engine *e)
 {
-    return e->fast.pmtu_bytes_least;
+    return e->fast.pmtu_bytes_min;
 }
 
 /* Ignore frames well below the current limit, since they do not test it. */
@@ -71,17 +71,17 @@ void sl_pmtu_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes)
     struct sl_pmtu *pmtu = &e->pmtu[zone];
     if (bytes + SEARCH_BYTES_MIN < pmtu->bytes)
         return;
-    if (pmtu->is_doubted)
+    if (pmtu->needs_test)
         pmtu->test_ns = e->now_ns + sl_engine_jitter(e, TEST_NS_MIN);
     pmtu->long_lost = 0;
-    pmtu->is_doubted = false;
+    pmtu->needs_test = false;
 }
 
 void sl_pmtu_doubt(struct sl_engine *e, uint32_t zone)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
     /* If the limit is already reduced, the search is sending test PINGs anyway. */
-    pmtu->is_doubted = pmtu->bytes == e->config.frame_bytes;
+    pmtu->needs_test = pmtu->bytes == e->config.frame_bytes;
 }
 
 void sl_pmtu_long_lost(struct sl_engine *e, uint32_t zone)
@@ -91,8 +91,8 @@ void sl_pmtu_long_lost(struct sl_engine *e, uint32_t zone)
     if (pmtu->bytes == SL_FRAME_BYTES_MIN || ++pmtu->long_lost < LONG_LOST_MIN)
         return;
     pmtu->long_lost = 0;
-    pmtu->is_doubted = false;
-    pmtu->most_bytes = pmtu->bytes;
+    pmtu->needs_test = false;
+    pmtu->search_max_bytes = pmtu->bytes;
     pmtu->test_ns = e->now_ns + sl_engine_jitter(e, TEST_NS_MIN);
     set_zone_pmtu(e, zone, SL_FRAME_BYTES_MIN);
     SL_STAT(e, pmtu_black_holes);
@@ -115,14 +115,14 @@ uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone)
         return pmtu->bytes < e->config.frame_bytes && !is_confirmed(pmtu) ? e->config.frame_bytes
                                                                           : 0;
     if (pmtu->bytes == e->config.frame_bytes)
-        return pmtu->is_doubted ? pmtu->bytes : 0;
-    uint32_t span = pmtu->most_bytes - pmtu->bytes;
+        return pmtu->needs_test ? pmtu->bytes : 0;
+    uint32_t span = pmtu->search_max_bytes - pmtu->bytes;
     if (span > SEARCH_BYTES_MIN) {
         pmtu->test_ns = e->now_ns + sl_engine_jitter(e, TEST_NS_MIN);
         return pmtu->bytes + span / 2;
     }
     /* The search has converged. Retry the full size, in case the loss was random or is over. */
-    pmtu->most_bytes = e->config.frame_bytes;
+    pmtu->search_max_bytes = e->config.frame_bytes;
     pmtu->test_ns = e->now_ns + sl_engine_jitter(e, pmtu->wait_ns);
     pmtu->wait_ns = 2 * pmtu->wait_ns < TEST_NS_MAX ? 2 * pmtu->wait_ns : TEST_NS_MAX;
     return e->config.frame_bytes;
@@ -134,13 +134,13 @@ void sl_pmtu_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool ack
     if (bytes <= pmtu->bytes)
         return;
     if (!acked) {
-        pmtu->most_bytes = bytes < pmtu->most_bytes ? bytes : pmtu->most_bytes;
+        pmtu->search_max_bytes = bytes < pmtu->search_max_bytes ? bytes : pmtu->search_max_bytes;
         return;
     }
     set_zone_pmtu(e, zone, bytes);
     pmtu->test_ns = e->now_ns; /* continue immediately after a success */
-    if (pmtu->most_bytes < bytes)
-        pmtu->most_bytes = e->config.frame_bytes;
+    if (pmtu->search_max_bytes < bytes)
+        pmtu->search_max_bytes = e->config.frame_bytes;
     if (bytes < e->config.frame_bytes)
         return;
     pmtu->wait_ns = TEST_NS_MIN;

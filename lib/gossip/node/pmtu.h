@@ -19,9 +19,9 @@ struct sl_engine;
 
 struct sl_pmtu {
     uint32_t bytes;        /* current frame size limit for the zone */
-    uint32_t most_bytes;   /* upper bound of the search: the smallest size that was lost */
+    uint32_t search_max_bytes;   /* upper bound of the search: the smallest size that was lost */
     uint32_t long_lost;    /* consecutive probes in which only the large PING was lost */
-    bool is_doubted;       /* a full-size test PING is needed */
+    bool needs_test;       /* a full-size test PING is needed */
     uint8_t confirmations; /* test PINGs lost since the fallback; see sl_pmtu_confirm() */
     uint64_t test_ns;      /* earliest time of the next padded PING */
     uint64_t wait_ns;      /* backoff between searches */

@@ -64,7 +64,7 @@ static void load_lan(struct sl_config *c)
     c->probe_try_interval_ns = 100 * MS;
     c->probe_helper_wait_ns = 250 * MS; /* 550 ms per probe */
     c->max_pause_ns = 500 * MS;
-    c->spread_ns = 300 * MS;
+    c->dissemination_ns = 300 * MS;
     c->gossip_interval_ns = 100 * MS;
     c->bandwidth_limit = 100000;
     c->message_bandwidth_limit = 200000;
@@ -81,7 +81,7 @@ static void load_wan(struct sl_config *c)
     c->probe_helper_rounds = 2;
     c->probe_helper_wait_ns = 750 * MS; /* 2,250 ms per probe */
     c->max_pause_ns = 2 * S;
-    c->spread_ns = 900 * MS;
+    c->dissemination_ns = 900 * MS;
     c->gossip_interval_ns = 200 * MS;
     c->bandwidth_limit = 50000;
     c->message_bandwidth_limit = 50000;
@@ -96,7 +96,7 @@ static void load_fast(struct sl_config *c)
     c->probe_try_interval_ns = 10 * MS;
     c->probe_helper_wait_ns = 30 * MS; /* 60 ms per probe */
     c->max_pause_ns = 50 * MS;
-    c->spread_ns = 60 * MS;
+    c->dissemination_ns = 60 * MS;
     c->gossip_interval_ns = 10 * MS;
     c->bandwidth_limit = 1000000;
     c->message_bandwidth_limit = 1000000;
@@ -150,11 +150,11 @@ void sl_config_derive(struct sl_config *c)
      * A healthy member may pause for max_pause, and must then learn of the suspicion and refute it.
      * The final probe reaches it directly, so one dissemination time covers both.
      */
-    c->suspicion_min_ns = c->max_pause_ns + c->spread_ns;
+    c->suspicion_min_ns = c->max_pause_ns + c->dissemination_ns;
     /* A single accuser may itself be faulty, so it waits longer for confirmations. */
     c->suspicion_max_ns = 2 * c->suspicion_min_ns;
     /* Tolerate a five-minute partition, plus the time to resolve earlier suspicions. */
-    c->zone_timeout_ns = 300 * S + c->suspicion_max_ns + c->spread_ns;
+    c->zone_timeout_ns = 300 * S + c->suspicion_max_ns + c->dissemination_ns;
 }
 
 int sl_profile_load(struct sl_config *c, const char *profile)
@@ -257,7 +257,7 @@ static int check_times(const struct sl_config *c, char *errbuf, size_t errbuf_si
         {"probe_helper_wait", c->probe_helper_wait_ns, MS / 10, day, TIME, NULL},
         /* The times that are derived from it must stay within a day. */
         {"max_pause", c->max_pause_ns, 0, day / 4, TIME, NULL},
-        {"spread", c->spread_ns, 1 * MS, day, TIME, NULL},
+        {"spread", c->dissemination_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_min", c->suspicion_min_ns, 1 * MS, day, TIME, NULL},
         {"suspicion_max", c->suspicion_max_ns, c->suspicion_min_ns, day, TIME,
          "at least suspicion_min"},
@@ -275,7 +275,7 @@ static int check_times(const struct sl_config *c, char *errbuf, size_t errbuf_si
         {"dead_retention", c->dead_retention_ns, max_partition_ns, 365 * day, TIME, retention_hint},
         {"left_retention", c->left_retention_ns, max_partition_ns, 365 * day, TIME, retention_hint},
         {"reconnect_interval", c->reconnect_interval_ns, 10 * MS, day, TIME, NULL},
-        {"repair_delay", c->repair_delay_ns, c->spread_ns, day, TIME, "at least spread"},
+        {"repair_delay", c->repair_delay_ns, c->dissemination_ns, day, TIME, "at least spread"},
     };
     return sl_bounds_check(bounds, SL_COUNT_OF(bounds), errbuf, errbuf_size);
 }

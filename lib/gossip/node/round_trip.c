@@ -42,14 +42,14 @@ static uint32_t update_ewma(uint32_t share, bool lost, uint32_t shift)
 
 static void add_loss_sample(struct sl_round_trip *trip, bool lost)
 {
-    const uint32_t slow = update_ewma(trip->lost_manifest, lost, SLOW_LOSS_SHIFT);
+    const uint32_t slow = update_ewma(trip->lost_slow, lost, SLOW_LOSS_SHIFT);
     trip->lost = update_ewma(trip->lost, lost, LOSS_SHIFT);
-    trip->lost_manifest = slow < SLOW_LOSS_MAX ? slow : SLOW_LOSS_MAX;
+    trip->lost_slow = slow < SLOW_LOSS_MAX ? slow : SLOW_LOSS_MAX;
 }
 
 static uint32_t expected_loss(const struct sl_round_trip *trip)
 {
-    return trip->lost > trip->lost_manifest ? trip->lost : trip->lost_manifest;
+    return trip->lost > trip->lost_slow ? trip->lost : trip->lost_slow;
 }
 
 void sl_round_trip_note_tries(struct sl_round_trip *trip, uint32_t lost, uint32_t acked)

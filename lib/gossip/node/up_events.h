@@ -13,8 +13,8 @@
 
 struct sl_up_events {
     uint8_t *is_up;                      /* per member slot: the last reported state */
-    uint32_t noted[SL_STEP_RECORDS_MAX]; /* slots to check; overflow triggers a full scan */
-    uint32_t noted_count;
+    uint32_t dirty[SL_STEP_RECORDS_MAX]; /* slots to check; overflow triggers a full scan */
+    uint32_t dirty_count;
     uint32_t next_slot, slots_left; /* progress of a full scan, which spans several steps */
 
     /* `joined` is emitted after the initial `up` events, which could push it out of the feed. */

@@ -41,7 +41,7 @@ struct packer {
 /* Return false if the rumor was not written, usually because it does not fit. */
 static bool pack_rumor(struct sl_engine *e, struct packer *packer, uint32_t entry)
 {
-    const struct sl_rumors *rumors = &e->spread->rumors;
+    const struct sl_rumors *rumors = &e->gossip->rumors;
     const struct sl_rumor *rumor = &rumors->all[entry];
     uint32_t item = sl_rumor_item(rumors, entry);
     uint32_t bytes = sl_item_writers[item >> SL_ITEM_KIND_SHIFT](
@@ -79,7 +79,7 @@ static uint32_t pack_class(struct sl_engine *e, struct packer *packer, enum sl_c
 {
     uint32_t misfits = 0;
     while (packer->payload->count < SL_STEP_RECORDS_MAX && misfits < MISFITS_MAX) {
-        uint32_t next = sl_rumors_walk(&e->spread->rumors, traffic, entry);
+        uint32_t next = sl_rumors_walk(&e->gossip->rumors, traffic, entry);
         if (next == SL_ENTRY_NONE || packer->length_bytes >= until_bytes ||
             is_transitive_quota_used(packer, traffic))
             break;
@@ -105,11 +105,11 @@ static uint32_t pack_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length
                             uint32_t limit_bytes, struct sl_payload *payload)
 {
     uint32_t reached[SL_CLASS_COUNT];
-    const struct sl_rumors *rumors = &e->spread->rumors;
+    const struct sl_rumors *rumors = &e->gossip->rumors;
     struct packer packer = init_packer(e, frame, length_bytes, limit_bytes, payload);
     /* The local claim goes first, because no other node can originate it. */
-    packer.first = sl_slot_map_find(&rumors->map, e->spread->own_item);
-    if (sl_rumors_class(rumors, e->spread->own_item) != SL_CLASS_COUNT)
+    packer.first = sl_slot_map_find(&rumors->map, e->gossip->own_item);
+    if (sl_rumors_class(rumors, e->gossip->own_item) != SL_CLASS_COUNT)
         pack_rumor(e, &packer, packer.first);
     uint32_t free_bytes = packer.limit_bytes - packer.length_bytes, sum = sum_of_shares(rumors);
     for (int c = 0; c < SL_CLASS_COUNT; c++)
@@ -133,7 +133,7 @@ static uint32_t pack_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length
 static uint32_t pack_pull_only(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                                uint32_t limit_bytes, struct sl_payload *payload)
 {
-    const struct sl_rumors *rumors = &e->spread->rumors;
+    const struct sl_rumors *rumors = &e->gossip->rumors;
     struct packer packer = init_packer(e, frame, length_bytes, limit_bytes, payload);
     uint32_t misfits = 0;
     uint32_t entry = sl_rumors_walk_pull_only(rumors, SL_ENTRY_NONE);
@@ -150,10 +150,10 @@ static uint32_t pack_pull_only(struct sl_engine *e, uint8_t *frame, uint32_t len
 
 static void retire_block(struct sl_engine *e)
 {
-    if (e->spread->published_block == SL_BLOCKS)
+    if (e->gossip->published_block == SL_BLOCKS)
         return;
-    struct sl_block_slot *old = &e->spread->blocks[e->spread->published_block];
-    e->spread->published_block = SL_BLOCKS;
+    struct sl_block_slot *old = &e->gossip->blocks[e->gossip->published_block];
+    e->gossip->published_block = SL_BLOCKS;
     old->ticket.pending = 1;
     e->host.retire(e->host.context, &old->ticket);
 }
@@ -162,31 +162,31 @@ static uint32_t find_free_block(const struct sl_engine *e)
 {
     uint32_t i = 0;
     while (i < SL_BLOCKS &&
-           (i == e->spread->published_block || sl_retire_is_pending(&e->spread->blocks[i].ticket)))
+           (i == e->gossip->published_block || sl_retire_is_pending(&e->gossip->blocks[i].ticket)))
         i++;
     return i;
 }
 
 void sl_block_publish(struct sl_engine *e)
 {
-    if (e->spread->block_version == e->spread->rumors.version)
+    if (e->gossip->block_version == e->gossip->rumors.version)
         return;
     uint32_t index = find_free_block(e);
     if (index == SL_BLOCKS)
         return;
-    struct sl_rumor_block *block = &e->spread->blocks[index].block;
+    struct sl_rumor_block *block = &e->gossip->blocks[index].block;
     struct sl_payload payload = {.count = 0};
     uint32_t bytes = pack_rumors(e, block->records, 0, SL_RUMOR_BLOCK_BYTES, &payload);
     bytes = pack_pull_only(e, block->records, bytes, SL_RUMOR_BLOCK_BYTES, &payload);
     block->bytes = (uint16_t)bytes;
     block->record_count = (uint16_t)payload.count;
-    block->number = ++e->spread->block_number;
-    e->spread->block_version = e->spread->rumors.version;
+    block->number = ++e->gossip->block_number;
+    e->gossip->block_version = e->gossip->rumors.version;
     const struct sl_rumor_block *published = block->bytes > 0 ? block : NULL;
     __atomic_store_n(&e->fast.block, published, __ATOMIC_RELEASE);
     retire_block(e);
     if (published != NULL)
-        e->spread->published_block = index;
+        e->gossip->published_block = index;
 }
 
 /* ---- Queueing and retransmit limits ---- */
@@ -212,7 +212,7 @@ static uint32_t retransmit_limit(const struct sl_engine *e)
  */
 static uint32_t rumor_send_limit(const struct sl_engine *e, uint32_t entry)
 {
-    bool once = e->spread->rumors.all[entry].record_type == SL_RECORD_SUSPECT &&
+    bool once = e->gossip->rumors.all[entry].record_type == SL_RECORD_SUSPECT &&
                 sl_health_is_mass_failure(&e->health);
     return once ? e->config.gossip_fanout : retransmit_limit(e);
 }
@@ -220,7 +220,7 @@ static uint32_t rumor_send_limit(const struct sl_engine *e, uint32_t entry)
 void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_type,
                            enum sl_class traffic, uint64_t accuser_id)
 {
-    struct sl_rumors *rumors = &e->spread->rumors;
+    struct sl_rumors *rumors = &e->gossip->rumors;
     bool behind = record_type == SL_RECORD_SUSPECT && !sl_health_is_mass_failure(&e->health);
     uint32_t sends = behind ? retransmit_limit(e) - e->config.gossip_fanout : 0;
     if (!sl_rumors_add(rumors, item, record_type, traffic, accuser_id, sends)) {
@@ -236,7 +236,7 @@ void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_ty
 
 void sl_gossip_hasten(struct sl_engine *e)
 {
-    struct sl_gossip_state *s = e->spread;
+    struct sl_gossip_state *s = e->gossip;
     uint64_t next_ns = s->last_round_ns + e->config.gossip_interval_ns;
     if (next_ns < e->now_ns)
         next_ns = e->now_ns;
@@ -256,7 +256,7 @@ static uint32_t write_piggybacks(struct sl_engine *e, uint8_t *frame, uint32_t l
 static bool has_piggyback_updates(const struct sl_engine *e)
 {
     for (const struct sl_piggyback *r = sl_piggybacks; r->write != NULL; r++) {
-        if (r->is_news(e))
+        if (r->has_updates(e))
             return true;
     }
     return false;
@@ -264,7 +264,7 @@ static bool has_piggyback_updates(const struct sl_engine *e)
 
 static uint32_t round_budget(struct sl_engine *e)
 {
-    const uint64_t *used = e->spread->rumors.used_lists;
+    const uint64_t *used = e->gossip->rumors.used_lists;
     return sl_budget_rumors(
         e, used[SL_CLASS_REFUTATION] != 0 ||
                (used[SL_CLASS_SUSPICION] != 0 && should_prioritize_accusations(e)));
@@ -274,7 +274,7 @@ uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_byt
                         uint32_t limit_bytes, struct sl_payload *payload)
 {
     length_bytes = write_piggybacks(e, frame, length_bytes);
-    if (sl_rumors_count(&e->spread->rumors) == 0)
+    if (sl_rumors_count(&e->gossip->rumors) == 0)
         return length_bytes;
     /* Use at most one peer's share of a round's budget. */
     uint32_t limit = length_bytes + round_budget(e) / e->config.gossip_fanout;
@@ -287,7 +287,7 @@ uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_byt
 
 void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends)
 {
-    struct sl_gossip_state *s = e->spread;
+    struct sl_gossip_state *s = e->gossip;
     /* After the last push, replies carry the rumor until anti-entropy takes over. */
     uint64_t pull_only_until_ns = e->now_ns + e->config.repair_delay_ns;
     for (uint32_t i = 0; i < payload->count; i++) {
@@ -407,7 +407,7 @@ static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_t
 static void send_round(struct sl_engine *e, enum sl_frame_type type, uint32_t fanout)
 {
     struct round round = {.budget = round_budget(e),
-                          .waiting = sl_rumors_count(&e->spread->rumors)};
+                          .waiting = sl_rumors_count(&e->gossip->rumors)};
     for (uint32_t i = 0; i < ROUND_FRAMES_MAX; i++) {
         if (!send_frame(e, &round, type, fanout) || round.budget < fanout * e->config.frame_bytes)
             break;
@@ -418,12 +418,12 @@ void sl_gossip_fire(struct sl_engine *e)
 {
     if (e->phase == SL_PHASE_LEFT)
         return;
-    e->spread->last_round_ns = e->now_ns;
+    e->gossip->last_round_ns = e->now_ns;
     sl_budget_publish(e);
-    sl_rumors_expire(&e->spread->rumors, e->now_ns, SL_STEP_RECORDS_MAX);
+    sl_rumors_expire(&e->gossip->rumors, e->now_ns, SL_STEP_RECORDS_MAX);
     sl_transitives_expire(e);
     sl_block_publish(e);
-    bool pushing = sl_rumors_count(&e->spread->rumors) > 0;
+    bool pushing = sl_rumors_count(&e->gossip->rumors) > 0;
     /* A node that only pulls cannot know when there is something to pull. */
     bool busy = pushing || e->config.gossip_mode == SL_GOSSIP_PULL;
     bool should_pull = e->config.gossip_mode != SL_GOSSIP_PUSH && !pushing;
@@ -433,5 +433,5 @@ void sl_gossip_fire(struct sl_engine *e)
                is_active ? e->config.gossip_fanout : 1);
     uint64_t wait_ns = is_active && e->peers.count > 0 ? e->config.gossip_interval_ns
                                                        : e->config.gossip_idle_interval_ns;
-    sl_timer_set(&e->timers, &e->spread->gossip_timer, e->now_ns + sl_engine_jitter(e, wait_ns));
+    sl_timer_set(&e->timers, &e->gossip->gossip_timer, e->now_ns + sl_engine_jitter(e, wait_ns));
 }

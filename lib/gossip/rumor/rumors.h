@@ -36,7 +36,7 @@ struct sl_rumor {
     uint8_t sends;
     bool pushed;
     uint8_t hops;     /* item stores only: hops from the originator, or 0 if local */
-    bool is_nameable; /* item stores only: may be announced by a HAVE instead of sent in full */
+    bool allows_have; /* item stores only: may be announced by a HAVE instead of sent in full */
 };
 
 struct sl_rumor_list {

@@ -49,7 +49,7 @@ static uint32_t find_entry(const struct sl_transitives *p, uint8_t type, uint64_
 
 void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes)
 {
-    struct sl_transitives *p = &e->spread->transitives;
+    struct sl_transitives *p = &e->gossip->transitives;
     uint64_t id = sl_be64_load(record + SL_RECORD_AT_ID);
     uint64_t word = sl_be64_load(record + SL_RECORD_AT_WORD);
     uint32_t index = id != 0 && length_bytes <= SL_TRANSITIVE_BYTES_MAX
@@ -64,7 +64,7 @@ void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t len
         return;
     p->count += p->ids[index] == 0;
     p->ids[index] = id;
-    transitive->taken_ns = e->now_ns;
+    transitive->received_ns = e->now_ns;
     transitive->length_bytes = (uint16_t)length_bytes;
     memcpy(transitive->record, record, length_bytes);
     if (readers[record[0]] != NULL)
@@ -75,17 +75,17 @@ void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t len
 
 static bool is_expired(const struct sl_engine *e, const struct sl_transitive *transitive)
 {
-    return e->now_ns - transitive->taken_ns >= SEND_REPAIR_DELAYS * e->config.repair_delay_ns;
+    return e->now_ns - transitive->received_ns >= SEND_REPAIR_DELAYS * e->config.repair_delay_ns;
 }
 
 void sl_transitives_expire(struct sl_engine *e)
 {
-    struct sl_transitives *p = &e->spread->transitives;
+    struct sl_transitives *p = &e->gossip->transitives;
     for (uint32_t i = 0; p->count > 0 && i < SL_TRANSITIVES_MAX; i++) {
         if (p->ids[i] == 0 || !is_expired(e, &p->all[i]))
             continue;
-        sl_rumors_remove(&e->spread->rumors, sl_item(SL_ITEM_TRANSITIVE, i));
-        if (e->now_ns - p->all[i].taken_ns < RETAIN_REPAIR_DELAYS * e->config.repair_delay_ns)
+        sl_rumors_remove(&e->gossip->rumors, sl_item(SL_ITEM_TRANSITIVE, i));
+        if (e->now_ns - p->all[i].received_ns < RETAIN_REPAIR_DELAYS * e->config.repair_delay_ns)
             continue;
         p->ids[i] = 0;
         p->count--;
@@ -96,7 +96,7 @@ void sl_transitives_expire(struct sl_engine *e)
 
 uint32_t sl_transitives_budget(struct sl_engine *e)
 {
-    struct sl_transitives *p = &e->spread->transitives;
+    struct sl_transitives *p = &e->gossip->transitives;
     uint64_t max = e->config.bandwidth_limit / 4 / SL_TRANSITIVE_SHARE;
     uint64_t sent = sl_meter_sum(&p->meter, e->now_ns);
     return sent < max ? (uint32_t)(max - sent) / e->config.gossip_fanout + 1 : 0;
@@ -106,7 +106,7 @@ uint32_t sl_transitives_write(struct sl_engine *e, uint8_t *out, uint32_t capaci
                               uint8_t record_type, uint64_t accuser_id)
 {
     (void)record_type, (void)accuser_id;
-    const struct sl_transitive *transitive = &e->spread->transitives.all[number];
+    const struct sl_transitive *transitive = &e->gossip->transitives.all[number];
     if (is_expired(e, transitive) || transitive->length_bytes > capacity)
         return 0;
     memcpy(out, transitive->record, transitive->length_bytes);

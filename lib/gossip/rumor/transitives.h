@@ -18,7 +18,7 @@ __BEGIN_DECLS
 struct sl_engine;
 
 struct sl_transitive {
-    uint64_t taken_ns; /* when this version arrived */
+    uint64_t received_ns; /* when this version arrived */
     uint16_t length_bytes;
     uint8_t record[SL_TRANSITIVE_BYTES_MAX];
 };

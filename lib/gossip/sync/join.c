@@ -110,13 +110,13 @@ bool sl_join_may_end(const struct sl_engine *e)
         join->former_count > 0 && join->former_seen == (1u << join->former_count) - 1;
     if (e->now_ns < join->swept_ns || sl_endpoint_is_set(&join->established))
         return false;
-    return are_all_here || e->now_ns - join->began_ns >= tries * e->config.join_retry_min_ns;
+    return are_all_here || e->now_ns - join->started_ns >= tries * e->config.join_retry_min_ns;
 }
 
 static uint64_t bootstrap_deadline_ns(const struct sl_engine *e)
 {
     uint64_t tries = is_new_bootstrap_node(e) ? TIMEOUT_NEW_CLUSTER : TIMEOUT_NO_REPLY;
-    const uint64_t timeout_ns = e->sync->join.began_ns + tries * e->config.join_retry_min_ns;
+    const uint64_t timeout_ns = e->sync->join.started_ns + tries * e->config.join_retry_min_ns;
     return timeout_ns > e->sync->join.swept_ns ? timeout_ns : e->sync->join.swept_ns;
 }
 
@@ -302,15 +302,15 @@ int sl_engine_stay_out(struct sl_engine *e, uint64_t now_ns, const void *none, u
 static void reset_backoff(struct sl_engine *e)
 {
     struct sl_join *join = &e->sync->join;
-    join->asked = join->seeds_left = join->former_left = 0;
+    join->query_count = join->seeds_left = join->former_left = 0;
     join->wait_ns = e->config.join_retry_min_ns;
-    join->ask_number = sl_next_number(&e->random, SL_PULLS_MIN, 0);
+    join->query_number = sl_next_number(&e->random, SL_PULLS_MIN, 0);
 }
 
 void sl_join_restart(struct sl_engine *e)
 {
     if (e->phase != SL_PHASE_JOINING)
-        e->sync->join.began_ns = e->now_ns;
+        e->sync->join.started_ns = e->now_ns;
     e->sync->join.swept_ns = UINT64_MAX;
     sl_engine_set_phase(e, SL_PHASE_JOINING);
     sl_budget_publish(e);
@@ -357,7 +357,7 @@ void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t i
         .first_id = id,
         .last_id = id,
         .live_count = sl_view_summary(e->view)->live_count,
-        .most_bytes = sl_pmtu_least_bytes(e) | flags,
+        .max_reply_bytes = sl_pmtu_least_bytes(e) | flags,
     };
     struct sl_buffer buffer;
     const uint32_t length = sl_request_begin(e, &buffer, number, &body, false);
@@ -368,7 +368,7 @@ void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t i
 static void query_own_record(struct sl_engine *e, const struct sl_endpoint *at)
 {
     if (sl_endpoint_is_set(at))
-        sl_join_query(e, at, e->self_id, e->sync->join.ask_number, SL_CLAIM_QUESTION_BYTES);
+        sl_join_query(e, at, e->self_id, e->sync->join.query_number, SL_CLAIM_QUESTION_BYTES);
 }
 
 static void query_contact(struct sl_engine *e, const struct sl_endpoint *list, uint32_t count,
@@ -376,7 +376,7 @@ static void query_contact(struct sl_engine *e, const struct sl_endpoint *list, u
 {
     query_own_record(e, &list[index]);
     if (e->planes != NULL) {
-        const bool is_late = e->sync->join.asked >= ONE_BY_ONE_TRIES;
+        const bool is_late = e->sync->join.query_count >= ONE_BY_ONE_TRIES;
         const struct sl_endpoint other = other_plane_contact(list, count, index, is_late);
         query_own_record(e, &other);
     }
@@ -385,7 +385,7 @@ static void query_contact(struct sl_engine *e, const struct sl_endpoint *list, u
 static uint32_t batch_size(const struct sl_join *join, uint32_t count, uint32_t left)
 {
     uint32_t size = count / BATCHES_PER_SWEEP;
-    if (join->asked < ONE_BY_ONE_TRIES)
+    if (join->query_count < ONE_BY_ONE_TRIES)
         size = 1;
     else if (size < BATCH_SIZE_MIN)
         size = BATCH_SIZE_MIN;
@@ -402,7 +402,7 @@ static void query_members(struct sl_engine *e)
     const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
     for (uint32_t i = 0; i < count && sl_engine_has_room(e, SL_CLAIM_QUESTION_BYTES); i++) {
         const struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
-        if (sl_silent_addresses_ping(&e->silent, &endpoint, e->now_ns, false))
+        if (sl_silent_addresses_ping(&e->addr_limiter, &endpoint, e->now_ns, false))
             query_own_record(e, &endpoint);
     }
 }
@@ -415,7 +415,7 @@ static bool continue_sweep(struct sl_engine *e, bool in_session)
         join->seeds_left = join->seed_count;
         join->former_left = join->former_count;
     }
-    if (!in_session && join->asked >= join->seed_count + join->former_count)
+    if (!in_session && join->query_count >= join->seed_count + join->former_count)
         query_members(e);
     const uint32_t seeds = batch_size(join, join->seed_count, join->seeds_left);
     const uint32_t saved = batch_size(join, join->former_count, join->former_left);
@@ -429,7 +429,7 @@ static bool continue_sweep(struct sl_engine *e, bool in_session)
         query_contact(e, join->former, join->former_count, join->next_former);
         join->next_former = (join->next_former + 1) % join->former_count;
     }
-    join->asked += seeds + saved;
+    join->query_count += seeds + saved;
     join->seeds_left -= seeds;
     join->former_left -= saved;
     return join->seeds_left + join->former_left == 0;
@@ -500,7 +500,7 @@ void sl_join_fire(struct sl_engine *e)
 bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync)
 {
     struct sl_join *join = &e->sync->join;
-    if (!sync->joining || sync->has_settled)
+    if (!sync->joining || sync->is_peer_established)
         return false;
     if (sl_ip_and_port_equal(&sync->peer, &join->established) || sync->failed)
         join->established.port = 0; /* It has failed or restarted, so resume the search. */
@@ -551,7 +551,7 @@ static bool handle_contact_reply(struct sl_engine *e, const struct sl_input *inp
 {
     if (record_contact(e, input) && sl_reconnect_handle_reply(e, input))
         return true;
-    if (input->header.probe == 0 || input->header.probe != e->sync->join.ask_number)
+    if (input->header.probe == 0 || input->header.probe != e->sync->join.query_number)
         return false;
     sl_budget_answered(e, input);
     if (e->phase != SL_PHASE_JOINING || e->has_view)

@@ -29,9 +29,9 @@ struct sl_join {
     uint32_t seed_count;
     uint64_t seeds_set_ns; /* when the seeds were last replaced */
     uint32_t next_seed;
-    uint32_t asked; /* contacts queried since the backoff was reset */
+    uint32_t query_count; /* contacts queried since the backoff was reset */
     uint64_t wait_ns;
-    uint32_t ask_number;                      /* nonce of the query for this node's own record */
+    uint32_t query_number;                      /* nonce of the query for this node's own record */
     struct sl_endpoint former[SL_FORMER_MAX]; /* members saved by the previous run */
     uint32_t former_count;
     bool had_peers;       /* in an earlier run, even if all of them have left since */
@@ -41,7 +41,7 @@ struct sl_join {
     uint64_t swept_ns; /* when the last reply to the first sweep is due, or UINT64_MAX */
     /* A contact that replied and already has its view. Unset if only joiners have replied. */
     struct sl_endpoint established;
-    uint64_t began_ns;
+    uint64_t started_ns;
     uint64_t state_until_ns; /* deadline for the initial kv, event, and policy syncs */
 };
 

@@ -111,7 +111,7 @@ static const struct sl_endpoint *missing_contact(const struct sl_engine *e, uint
     index -= join->seed_count;
     if (index >= join->former_count || (join->former_seen >> index & 1) != 0)
         return NULL;
-    const bool has_expired = e->now_ns - join->began_ns >= e->config.dead_retention_ns;
+    const bool has_expired = e->now_ns - join->started_ns >= e->config.dead_retention_ns;
     return has_expired && e->peers.count > 0 ? NULL : &join->former[index];
 }
 
@@ -158,7 +158,7 @@ static void start_round(struct sl_engine *e)
     struct sl_reconnect *r = &e->sync->reconnect;
     const uint64_t interval_ns = e->config.reconnect_interval_ns;
     r->wait_ns = r->wait_ns < interval_ns ? r->wait_ns : interval_ns;
-    r->next_turn_ns = e->now_ns + sl_engine_jitter(e, r->wait_ns);
+    r->next_round_ns = e->now_ns + sl_engine_jitter(e, r->wait_ns);
     r->wait_ns *= 2;
     if (e->phase != SL_PHASE_MEMBER)
         return;
@@ -200,7 +200,7 @@ void sl_reconnect_fire(struct sl_engine *e)
         start_round(e);
     probe_next_dead_member(e);
     send_hellos(e);
-    uint64_t next_ns = r->slots_left + r->contacts_left > 0 ? e->now_ns + STEP_NS : r->next_turn_ns;
+    uint64_t next_ns = r->slots_left + r->contacts_left > 0 ? e->now_ns + STEP_NS : r->next_round_ns;
     sl_timer_set(&e->timers, &r->timer, next_ns > e->now_ns ? next_ns : e->now_ns + STEP_NS);
 }
 

@@ -16,7 +16,7 @@ struct sl_input;
 
 struct sl_reconnect {
     struct sl_timer timer;
-    uint64_t next_turn_ns;
+    uint64_t next_round_ns;
     uint32_t cursor;         /* next slot to search for a dead member */
     uint32_t slots_left;     /* slots left to scan in this round */
     uint32_t contacts_left;  /* seeds and saved members left in this round */

@@ -37,7 +37,7 @@ static const struct sl_sync_subject subjects[SL_STORE_KINDS] = {
 void sl_sync_create(struct sl_engine *e, struct sl_arena *arena)
 {
     for (uint32_t i = 0; i < SL_STORE_KINDS; i++) {
-        struct sl_sync *sync = &e->sync->rows[i];
+        struct sl_sync *sync = &e->sync->runs[i];
         sync->subject = &subjects[i];
         sync->pull_count = sl_sync_pulls_for(e->config.max_members);
         sync->pulls = sl_arena_take(arena, sync->pull_count, sizeof(sync->pulls[0]));
@@ -102,7 +102,7 @@ static bool is_state_sync_due(struct sl_engine *e, struct sl_sync *sync, uint64_
     bool is_policy = sync->subject->kind == SL_STORE_POLICIES;
     bool is_at_once = settled && !is_policy && sync->mismatch.futile == 0;
     return record_mismatch(e, &sync->mismatch, peer_id, settled || is_policy,
-                           is_at_once ? 0 : e->config.spread_ns);
+                           is_at_once ? 0 : e->config.dissemination_ns);
 }
 
 void sl_sync_state_start(struct sl_engine *e, enum sl_store_kind kind)

@@ -48,10 +48,10 @@ void sl_spans_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *p
         last = first + s->region;
     s->next_id = last + 1;
     if (last == s->last_id) {
-        s->active = s->then_id != 0;
-        s->next_id = s->then_id;
+        s->active = s->wrap_id != 0;
+        s->next_id = s->wrap_id;
         s->last_id = s->begin_id - 1;
-        s->then_id = 0;
+        s->wrap_id = 0;
     }
     pull->span.region_last_id = last;
     open_span(e, sync, pull, first);
@@ -85,7 +85,7 @@ static void split_into_regions(struct sl_engine *e, struct sl_sync *sync, uint64
         first_id + (uint64_t)(((unsigned __int128)sl_random_next(&e->random) * left) >> 64);
     s->next_id = s->begin_id;
     s->last_id = UINT64_MAX;
-    s->then_id = s->begin_id == first_id ? 0 : first_id;
+    s->wrap_id = s->begin_id == first_id ? 0 : first_id;
     s->region = left / REGIONS;
     if (s->region / REGION_SPANS < s->width)
         s->region = s->width < left / REGION_SPANS ? REGION_SPANS * s->width : left;
@@ -129,13 +129,13 @@ static bool send_response_frame(struct sl_engine *e, struct sl_sync *sync, struc
     *compare = sl_sync_comparison(e, sync, pull, buffer.bytes, length);
     sl_compare_buckets_turn(compare, input->records, input->records_bytes);
     length += compare->length_bytes;
-    if (compare->asks_bytes == 0)
+    if (compare->request_bytes == 0)
         sl_sync_end_turn(e, sync, pull, buffer.bytes, length);
     sl_engine_send(e, &buffer, length, SL_CLASS_BULK, &pull->to, 1);
     sl_budget_repair_sent(e, length);
     sync->records_sent += compare->written;
     pull->span.found += compare->written;
-    sync->failed |= compare->left_out;
+    sync->failed |= compare->is_truncated;
     return true;
 }
 
@@ -151,7 +151,7 @@ static bool continue_exchange(struct sl_engine *e, struct sl_sync *sync, struct 
             break;
         }
         pull->last_id = compare.covered_id;
-        if (compare.asks_bytes != 0)
+        if (compare.request_bytes != 0)
             return true;
         if (pull->last_id == last_id)
             return false;
@@ -168,13 +168,13 @@ void sl_spans_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *
     if (input->body.sync.last_id < pull->last_id)
         pull->last_id = input->body.sync.last_id;
     pull->span.found += input->record_count;
-    if (pull->turns++ == 0 && sync->spans.width == UINT64_MAX && pull->last_id != UINT64_MAX) {
+    if (pull->round_trips++ == 0 && sync->spans.width == UINT64_MAX && pull->last_id != UINT64_MAX) {
         pull->span.region_last_id = pull->last_id;
         sync->spans.width = pull->last_id;
         split_into_regions(e, sync, pull->last_id + 1);
     }
     if (has_buckets(input) && continue_exchange(e, sync, pull, input)) {
-        if (pull->turns < ROUND_TRIPS_MAX) {
+        if (pull->round_trips < ROUND_TRIPS_MAX) {
             sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_sync_patience_ns(e, sync));
             return;
         }

@@ -22,7 +22,7 @@ struct sl_span {
 struct sl_spans {
     bool active;               /* some IDs are not yet assigned to an exchange */
     uint64_t next_id, last_id; /* the next unassigned range */
-    uint64_t then_id; /* start of the range before begin_id, covered last; 0 if there is none */
+    uint64_t wrap_id; /* start of the range before begin_id, covered last; 0 if there is none */
     uint64_t begin_id;
     uint64_t region;     /* width of a region */
     uint64_t width;      /* width of a span whose differences fit one exchange */

@@ -35,9 +35,9 @@ void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pul
 {
     const bool has_peer = should_reuse_peer(e, pull);
     pull->kind = kind;
-    pull->waits_to_ask = true;
+    pull->is_send_pending = true;
     pull->failures = 0;
-    pull->turns = 0;
+    pull->round_trips = 0;
     pull->number = sl_next_number(&e->random, sync->pull_count, (uint32_t)(pull - sync->pulls));
     pull->first_id = first_id;
     pull->last_id = last_id;
@@ -91,7 +91,7 @@ static void open_session(struct sl_engine *e, struct sl_sync *sync)
     sync->learned_before = e->learned[sync->subject->kind];
     sync->records_sent = 0;
     sync->failed = false;
-    sync->has_settled = false;
+    sync->is_peer_established = false;
     sl_sync_set_peer_count(e, sync, 0);
     sync->part_bits = 0;
     sync->next_part = 1;
@@ -121,7 +121,7 @@ void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_en
     sync->window = 1;
     sync->unequal_count = 0;
     sync->slowest_ns = 0;
-    sync->is_known = e->now_ns >= e->validated_ns;
+    sync->is_validated_by_peer = e->now_ns >= e->validated_ns;
     open_session(e, sync);
 }
 
@@ -150,7 +150,7 @@ static void update_session_stats(struct sl_engine *e, struct sl_sync *sync)
 /* Two joiners could converge on a view of only themselves, so require an established peer. */
 static bool is_agreement_conclusive(const struct sl_engine *e, const struct sl_sync *sync)
 {
-    return !sync->joining || sync->has_settled || sl_join_may_end(e);
+    return !sync->joining || sync->is_peer_established || sl_join_may_end(e);
 }
 
 static void close_session(struct sl_engine *e, struct sl_sync *sync)
@@ -190,7 +190,7 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
 static bool has_blocked_span(const struct sl_sync *sync)
 {
     for (uint32_t i = 0; i < sync->pull_count; i++) {
-        if (sync->pulls[i].kind == SL_PULL_SPAN && sync->pulls[i].waits_to_ask)
+        if (sync->pulls[i].kind == SL_PULL_SPAN && sync->pulls[i].is_send_pending)
             return true;
     }
     return false;
@@ -295,7 +295,7 @@ static void schedule_retry(struct sl_engine *e, struct sl_sync *sync, struct sl_
         sync->peer = pull->to;
         sync->peer_zone = pull->zone;
     }
-    pull->waits_to_ask = true;
+    pull->is_send_pending = true;
     sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_random_next(&e->random) % max_ns);
 }
 
@@ -305,18 +305,18 @@ void sl_sync_fire(struct sl_engine *e, uint32_t index)
     struct sl_pull *pull = &sync->pulls[index % SL_PULLS_MAX];
     if (!sync->active || pull->kind == SL_PULL_FREE || e->phase >= SL_PHASE_LEAVING)
         return;
-    if (pull->waits_to_ask) {
+    if (pull->is_send_pending) {
         sl_sync_send_request(e, sync, pull);
         return;
     }
     sync->window = (sync->window + 1) / 2;
     /* The cause may be a PMTU black hole. A probe can test that by sending both sizes. */
-    if (pull->most_bytes > SL_FRAME_BYTES_MIN)
+    if (pull->max_bytes > SL_FRAME_BYTES_MIN)
         sl_pmtu_doubt(e, pull->zone);
     /* An interrupted membership exchange is left to the next session. A span is restarted. */
     bool is_span = pull->kind == SL_PULL_SPAN;
-    bool is_abandoned = pull->kind == SL_PULL_FOLLOW || (pull->turns > 0 && !is_span);
-    pull->turns = 0;
+    bool is_abandoned = pull->kind == SL_PULL_FOLLOW || (pull->round_trips > 0 && !is_span);
+    pull->round_trips = 0;
     bool has_only_seeds = sync->joining && e->peers.count == 0 && e->sync->join.seed_count > 1;
     if (is_abandoned ||
         ++pull->failures > (has_only_seeds ? FAILURES_MAX_SEEDS_ONLY : FAILURES_MAX)) {

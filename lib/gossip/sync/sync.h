@@ -45,12 +45,12 @@ struct sl_pull {
     struct sl_span span;
     struct sl_endpoint to;
     uint32_t zone;        /* the zone of `to` (pmtu.h) */
-    uint32_t asked_bytes; /* length of the last request's frame */
-    uint32_t most_bytes;  /* frame size limit in both directions */
-    uint64_t asked_ns;
+    uint32_t request_bytes; /* length of the last request's frame */
+    uint32_t max_bytes;  /* frame size limit in both directions */
+    uint64_t requested_ns;
     uint32_t failures;
-    uint32_t turns;
-    bool waits_to_ask; /* no request is in flight: waiting for budget or a retry */
+    uint32_t round_trips;
+    bool is_send_pending; /* no request is in flight: waiting for budget or a retry */
 };
 
 struct sl_walk {
@@ -65,7 +65,7 @@ struct sl_walk {
 /* Constant per-store parameters of a sync run. */
 struct sl_sync_subject {
     enum sl_store_kind kind;
-    enum sl_frame_type answer; /* frame type that expects no further reply */
+    enum sl_frame_type reply_type; /* frame type that expects no further reply */
     /* Called when the run ends. is_done is false if it ended for lack of a responsive peer. */
     void (*ended)(struct sl_engine *e, struct sl_sync *sync, bool is_done);
 };
@@ -99,9 +99,9 @@ struct sl_sync {
     bool active;
     bool joining;
     bool failed;             /* a reply was lost, or records did not fit */
-    bool has_settled;        /* the session's peer already has a complete view */
+    bool is_peer_established;        /* the session's peer already has a complete view */
     bool is_quiet;           /* the last session succeeded with few changes */
-    bool is_known;           /* peers appear to have validated this node */
+    bool is_validated_by_peer;           /* peers appear to have validated this node */
     uint32_t window;         /* parallel exchanges; see sl_sync_fill_window() */
     uint64_t slowest_ns;     /* highest reply latency in this run */
     uint32_t sessions;       /* sessions started in this run */

@@ -42,7 +42,7 @@ static bool admit_sync_peer(struct sl_engine *e, const struct sl_sync *sync, uin
     const struct sl_endpoint at = sl_engine_endpoint(e, slot);
     return sl_view_is_validated(e->view, slot) ||
            (sl_sync_is_initial_view(sync) && (is_seed(e, sl_view_slot_id(e->view, slot)) ||
-                                              sl_silent_addresses_sync(&e->silent, &at)));
+                                              sl_silent_addresses_sync(&e->addr_limiter, &at)));
 }
 
 static bool is_preferred_peer(const struct sl_engine *e, const struct sl_sync *sync, uint32_t slot,

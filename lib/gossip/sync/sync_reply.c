@@ -59,7 +59,7 @@ static bool send_response_frame(struct sl_engine *e, const struct sl_sync *sync,
     compare->skip = skip;
     sl_compare_turn(compare, input->records, input->records_bytes);
     length += compare->length_bytes;
-    if (compare->asks_bytes == 0)
+    if (compare->request_bytes == 0)
         sl_sync_end_turn(e, sync, pull, buffer.bytes, length);
     sl_engine_send(e, &buffer, length, SL_CLASS_BULK, &pull->to, 1);
     return true;
@@ -71,20 +71,20 @@ static bool send_response_frame(struct sl_engine *e, const struct sl_sync *sync,
 static bool continue_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                               const struct sl_input *input)
 {
-    struct sl_compare compare = {.asks_bytes = 0};
+    struct sl_compare compare = {.request_bytes = 0};
     uint32_t written = 0;
     if (!has_digests(input))
         return false;
     for (uint32_t i = 0; i < RESPONSE_FRAMES_MAX; i++) {
         bool sent = send_response_frame(e, sync, pull, input, written, &compare);
         written += compare.written;
-        compare.left_out |= !sent;
-        if (!sent || compare.asks_bytes != 0 || !compare.left_out)
+        compare.is_truncated |= !sent;
+        if (!sent || compare.request_bytes != 0 || !compare.is_truncated)
             break;
     }
     sync->records_sent += written;
-    sync->failed |= compare.left_out;
-    return compare.asks_bytes != 0;
+    sync->failed |= compare.is_truncated;
+    return compare.request_bytes != 0;
 }
 
 /*
@@ -95,10 +95,10 @@ static void infer_validation(struct sl_sync *sync, const struct sl_pull *pull,
                              const struct sl_input *input)
 {
     uint32_t reply_bytes = sl_frame_records_at(SL_FRAME_SYNC) + input->records_bytes;
-    if (reply_bytes > pull->asked_bytes)
-        sync->is_known = true;
+    if (reply_bytes > pull->request_bytes)
+        sync->is_validated_by_peer = true;
     else if (input->body.sync.last_id < pull->last_id)
-        sync->is_known = false;
+        sync->is_validated_by_peer = false;
 }
 
 /* The reply's size is only a lower bound, because workers strip records that are already known. */
@@ -107,7 +107,7 @@ static void update_pmtu(struct sl_engine *e, const struct sl_pull *pull,
 {
     uint32_t reply_bytes = sl_frame_records_at(SL_FRAME_SYNC) + input->records_bytes;
     sl_pmtu_passed(e, pull->zone,
-                   reply_bytes > pull->asked_bytes ? reply_bytes : pull->asked_bytes);
+                   reply_bytes > pull->request_bytes ? reply_bytes : pull->request_bytes);
 }
 
 /* The peer's item count determines the range width. Clamp it to the local capacity. */
@@ -135,7 +135,7 @@ static bool is_claim_reply(const struct sl_engine *e, const struct sl_input *inp
 bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input)
 {
     bool is_join_reply =
-        input->header.probe != 0 && input->header.probe == e->sync->join.ask_number;
+        input->header.probe != 0 && input->header.probe == e->sync->join.query_number;
     return is_join_reply || is_claim_reply(e, input) ||
            matches_exchange(sl_sync_row(e, SL_STORE_MEMBERS), input);
 }
@@ -146,7 +146,7 @@ bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input)
     if (header->type != SL_FRAME_SYNC && header->type != SL_FRAME_STATE)
         return false;
     if (e->phase == SL_PHASE_JOINING && header->probe != 0 &&
-        header->probe == e->sync->join.ask_number)
+        header->probe == e->sync->join.query_number)
         return true;
     const uint8_t kind = input->body.sync.kind;
     return kind < SL_STORE_KINDS &&
@@ -157,7 +157,7 @@ bool sl_sync_is_by_asked(const struct sl_engine *e, const struct sl_input *input
 {
     const struct sl_sync *sync = sl_sync_row(e, SL_STORE_MEMBERS);
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (slot == SL_SLOT_NONE || input->is_by_group || !matches_exchange(sync, input))
+    if (slot == SL_SLOT_NONE || input->used_group_key || !matches_exchange(sync, input))
         return false;
     struct sl_endpoint destination = sync->pulls[input->header.probe % sync->pull_count].to;
     struct sl_endpoint stored = sl_engine_endpoint_in(e, slot, destination.plane);
@@ -190,30 +190,30 @@ void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
         sl_member_validate(e, input->header.sender_id, &input->from);
     update_peer_count(e, sync, body->live_count);
     if (pull->kind == SL_PULL_OPENING || pull->kind == SL_PULL_WALK_OPENING)
-        sync->has_settled |= (input->header.unsettled & SL_UNSETTLED_JOINING) == 0;
+        sync->is_peer_established |= (input->header.unsettled & SL_UNSETTLED_JOINING) == 0;
     sl_timer_cancel(&e->timers, &pull->timer);
     infer_validation(sync, pull, input);
     update_pmtu(e, pull, input);
     if (sync->window < sync->pull_count && sync->window < sl_sync_pulls_for(sync->their_count))
         sync->window++;
-    if (e->now_ns - pull->asked_ns > sync->slowest_ns)
-        sync->slowest_ns = e->now_ns - pull->asked_ns;
+    if (e->now_ns - pull->requested_ns > sync->slowest_ns)
+        sync->slowest_ns = e->now_ns - pull->requested_ns;
     if (pull->kind == SL_PULL_SPAN) {
         sl_spans_answer(e, sync, pull, input);
         sl_sync_fill_window(e, sync);
         return;
     }
-    if (pull->kind == SL_PULL_OPENING && pull->turns == 0 && record_differing_parts(sync, input)) {
+    if (pull->kind == SL_PULL_OPENING && pull->round_trips == 0 && record_differing_parts(sync, input)) {
         sl_sync_release(e, pull);
         sl_walk_begin(e, sync);
         sl_sync_fill_window(e, sync);
         return;
     }
     bool more = continue_exchange(e, sync, pull, input);
-    pull->turns++;
+    pull->round_trips++;
     if (pull->kind == SL_PULL_WALK || pull->kind == SL_PULL_WALK_OPENING) {
         sl_walk_answer(e, sync, pull, input);
-    } else if (more && pull->turns < ROUND_TRIPS_MAX) {
+    } else if (more && pull->round_trips < ROUND_TRIPS_MAX) {
         sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_sync_patience_ns(e, sync));
     } else {
         sl_sync_release(e, pull);

@@ -36,7 +36,7 @@ struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_
         .live_count = live > sync->their_count ? live : sync->their_count,
         .work = sl_sync_is_of_members(sync) ? SL_COMPARE_WORK : SL_COMPARE_WORK_STATE,
         .out = frame + length_bytes,
-        .room_bytes = pull->most_bytes - length_bytes,
+        .capacity = pull->max_bytes - length_bytes,
     };
 }
 
@@ -86,7 +86,7 @@ static void write_request_records(struct sl_sync *sync, struct sl_pull *pull,
  */
 static bool may_be_unvalidated(const struct sl_sync *sync, const struct sl_pull *pull)
 {
-    return sl_sync_is_of_members(sync) && (pull->failures > 0 || sync->joining || !sync->is_known);
+    return sl_sync_is_of_members(sync) && (pull->failures > 0 || sync->joining || !sync->is_validated_by_peer);
 }
 
 /*
@@ -99,7 +99,7 @@ static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_pull *p
         return 0;
     if (sync->window <= SL_PULLS_MIN)
         return SL_FRAME_BYTES_MIN;
-    return pull->most_bytes < SL_FRAME_BYTES ? pull->most_bytes : SL_FRAME_BYTES;
+    return pull->max_bytes < SL_FRAME_BYTES ? pull->max_bytes : SL_FRAME_BYTES;
 }
 
 /* This node may be the only member that the other view lacks. So opening requests, and all requests
@@ -120,7 +120,7 @@ static bool has_budget(struct sl_engine *e, const struct sl_sync *sync, const st
     uint64_t frames = is_membership ? 2 : 4;
     for (uint32_t i = 0; i < sync->pull_count; i++) {
         const struct sl_pull *other = &sync->pulls[i];
-        if (other != pull && other->kind != SL_PULL_FREE && !other->waits_to_ask)
+        if (other != pull && other->kind != SL_PULL_FREE && !other->is_send_pending)
             frames += is_membership ? 4 : 1;
     }
     uint64_t bytes = frames * e->config.frame_bytes;
@@ -153,14 +153,14 @@ uint32_t sl_sync_begin_request(struct sl_engine *e, const struct sl_sync *sync,
 {
     struct sl_sync_body body = {pull->first_id,   pull->last_id,
                                 sync->salt,       sl_sync_totals(e, sync)->live_count,
-                                pull->most_bytes, (uint8_t)sync->subject->kind};
+                                pull->max_bytes, (uint8_t)sync->subject->kind};
     return sl_request_begin(e, buffer, pull->number, &body, with_claim);
 }
 
 void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
                       uint8_t *frame, uint32_t length_bytes)
 {
-    frame[SL_HEADER_TYPE_AT] = (uint8_t)sync->subject->answer;
+    frame[SL_HEADER_TYPE_AT] = (uint8_t)sync->subject->reply_type;
     if (length_bytes > SL_FRAME_BYTES_MIN)
         sl_pmtu_doubt(e, pull->zone);
 }
@@ -173,22 +173,22 @@ void sl_sync_send_request(struct sl_engine *e, struct sl_sync *sync, struct sl_p
      * timeout, since the first usually means that the peer was over budget.
      */
     bool is_short = pull->failures > (pull->kind == SL_PULL_SPAN ? 1 : 0);
-    pull->most_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_pmtu_bytes(e, pull->zone);
+    pull->max_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_pmtu_bytes(e, pull->zone);
     uint64_t wait_ns = sl_sync_patience_ns(e, sync);
     uint32_t pad_bytes = padded_bytes(sync, pull);
-    pull->waits_to_ask = !admit_request(e, sync, pull);
-    if (pull->waits_to_ask) {
+    pull->is_send_pending = !admit_request(e, sync, pull);
+    if (pull->is_send_pending) {
         wait_ns = BUDGET_RETRY_NS;
     } else {
         uint32_t length = sl_sync_begin_request(e, sync, pull, &buffer, needs_claim(sync, pull));
         if (length != 0) {
             struct sl_compare compare = sl_sync_comparison(e, sync, pull, buffer.bytes, length);
             write_request_records(sync, pull, &compare);
-            pull->asked_ns = e->now_ns;
-            pull->asked_bytes =
+            pull->requested_ns = e->now_ns;
+            pull->request_bytes =
                 sl_request_send(e, &buffer, length + compare.length_bytes, pad_bytes, &pull->to);
             if (!sl_sync_is_of_members(sync))
-                sl_budget_repair_sent(e, pull->asked_bytes);
+                sl_budget_repair_sent(e, pull->request_bytes);
         }
     }
     sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_engine_jitter(e, wait_ns));

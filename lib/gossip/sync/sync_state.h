@@ -14,12 +14,12 @@
 
 struct sl_sync_state {
     struct sl_join join;
-    struct sl_sync rows[SL_STORE_KINDS];
+    struct sl_sync runs[SL_STORE_KINDS];
     struct sl_reconnect reconnect;
     struct sl_key_mismatch key_mismatch;
 };
 
 static inline struct sl_sync *sl_sync_row(const struct sl_engine *e, enum sl_store_kind kind)
 {
-    return &e->sync->rows[kind];
+    return &e->sync->runs[kind];
 }

@@ -84,8 +84,8 @@ static void write_extremes(const struct sl_engine *e, struct writer *w, const st
                            uint64_t max_count)
 {
     for (uint64_t i = 0; i < max_count; i++) {
-        write_samples(e, w, &s->greatest.all[i], i < s->greatest.count);
-        write_samples(e, w, &s->least.all[i], i < s->least.count);
+        write_samples(e, w, &s->maxima.all[i], i < s->maxima.count);
+        write_samples(e, w, &s->minima.all[i], i < s->minima.count);
     }
 }
 
@@ -183,7 +183,7 @@ static void merge_sample_record(struct sl_engine *e, struct sl_samples *s,
             .slot = slot & 0xffffff,
             .zone = sl_sample_zone(sl_zones_of(&e->zones, slot)) & 0x7f,
             .has_value = sample.has_value,
-            .by_slot = sender_slot & 0xffffff,
+            .sender_slot = sender_slot & 0xffffff,
         };
         if (i >= cursor->head.extreme_count)
             sl_samples_put(s, &one);
@@ -371,7 +371,7 @@ static void add_local_sample(struct sl_engine *e, struct sl_samples *s)
         .slot = e->self_slot & 0xffffff,
         .zone = sl_sample_zone(sl_zones_of(&e->zones, e->self_slot)) & 0x7f,
         .has_value = has_value,
-        .by_slot = e->self_slot & 0xffffff,
+        .sender_slot = e->self_slot & 0xffffff,
     };
     sl_samples_put(s, &own);
     sl_samples_put_extreme(s, &own);

@@ -153,10 +153,10 @@ bool sl_estimate(const struct sl_samples *s, uint32_t zone, struct sl_aggregate 
     if (zone != SL_ZONE_ALL || out->sample_count == out->member_count)
         return true;
     /* The extremes of all members are seldom among the samples. */
-    if (s->least.count > 0 && s->least.all[0].value < out->percentiles[0])
-        out->percentiles[0] = s->least.all[0].value;
-    if (s->greatest.count > 0 && s->greatest.all[0].value > out->percentiles[100])
-        out->percentiles[100] = s->greatest.all[0].value;
+    if (s->minima.count > 0 && s->minima.all[0].value < out->percentiles[0])
+        out->percentiles[0] = s->minima.all[0].value;
+    if (s->maxima.count > 0 && s->maxima.all[0].value > out->percentiles[100])
+        out->percentiles[100] = s->maxima.all[0].value;
     sl_sketch_apply(&s->sketch, out);
     return true;
 }

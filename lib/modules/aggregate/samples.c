@@ -22,7 +22,7 @@ static bool is_newer(const struct sl_sample *a, const struct sl_sample *b)
 
 static bool is_direct(const struct sl_sample *sample)
 {
-    return sample->by_slot == sample->slot;
+    return sample->sender_slot == sample->slot;
 }
 
 static bool may_replace(const struct sl_sample *sample, const struct sl_sample *held)
@@ -54,7 +54,7 @@ static struct sl_sample *choose_entry(struct sl_samples *s, const struct sl_samp
         struct sl_sample *held = &s->all[i];
         if (oldest == NULL || is_newer(oldest, held))
             oldest = held;
-        if (is_direct(sample) || is_direct(held) || held->by_slot != sample->by_slot)
+        if (is_direct(sample) || is_direct(held) || held->sender_slot != sample->sender_slot)
             continue;
         sender_count++;
         if (sender_oldest == NULL || is_newer(sender_oldest, held))
@@ -128,8 +128,8 @@ static void insert_extreme(struct sl_extremes *x, const struct sl_sample *sample
 
 void sl_samples_put_extreme(struct sl_samples *s, const struct sl_sample *sample)
 {
-    insert_extreme(&s->least, sample, false);
-    insert_extreme(&s->greatest, sample, true);
+    insert_extreme(&s->minima, sample, false);
+    insert_extreme(&s->maxima, sample, true);
 }
 
 static void expire_extremes(struct sl_extremes *x, uint32_t now_ms)
@@ -142,16 +142,16 @@ static void expire_extremes(struct sl_extremes *x, uint32_t now_ms)
 
 void sl_samples_expire(struct sl_samples *s, uint32_t now_ms)
 {
-    expire_extremes(&s->least, now_ms);
-    expire_extremes(&s->greatest, now_ms);
+    expire_extremes(&s->minima, now_ms);
+    expire_extremes(&s->maxima, now_ms);
 }
 
 /* ---- samples and extremes together ---- */
 
 void sl_samples_remove(struct sl_samples *s, uint32_t slot)
 {
-    remove_slot(&s->least, slot);
-    remove_slot(&s->greatest, slot);
+    remove_slot(&s->minima, slot);
+    remove_slot(&s->maxima, slot);
     for (uint32_t i = 0; i < s->count; i++) {
         if (s->all[i].slot == slot) {
             s->all[i] = s->all[--s->count];

@@ -35,7 +35,7 @@ struct sl_sample {
     uint32_t slot : 24;
     uint32_t zone : 7; /* zone index */
     uint32_t has_value : 1;
-    uint32_t by_slot; /* the member that sent it */
+    uint32_t sender_slot; /* the member that sent it */
     uint32_t unused;
 };
 
@@ -46,7 +46,7 @@ struct sl_extremes {
 
 struct sl_samples {
     struct sl_sample all[SL_SAMPLES_MAX];
-    struct sl_extremes least, greatest;
+    struct sl_extremes minima, maxima;
     struct sl_sketch sketch;
     uint64_t zone_ids[SL_SAMPLE_ZONES_MAX];
     uint32_t zone_members[SL_SAMPLE_ZONES_MAX]; /* live members per zone */

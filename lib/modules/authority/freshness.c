@@ -45,7 +45,7 @@ bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns)
 static bool is_heartbeat_due(const struct sl_engine *e)
 {
     bool is_elected = e->policies->relays.is_elected;
-    return e->now_ns - e->policies->heartbeat.told_ns >
+    return e->now_ns - e->policies->heartbeat.announced_ns >
            (is_elected ? SL_HEARTBEAT_SILENCE_NS : SL_HEARTBEAT_MISSED_NS);
 }
 
@@ -90,15 +90,15 @@ static bool announce_service(struct sl_engine *e, bool must_drain)
 /* A failed announcement is rescheduled by the next poll. */
 static void announce_changes(struct sl_engine *e, struct sl_freshness_state *f)
 {
-    if (f->told_stale != f->is_stale && sl_freshness_write(e, f->is_stale ? "stale" : "fresh"))
-        f->told_stale = f->is_stale;
-    if (f->told_closed != f->is_closed && announce_service(e, f->is_closed))
-        f->told_closed = f->is_closed;
+    if (f->announced_stale != f->is_stale && sl_freshness_write(e, f->is_stale ? "stale" : "fresh"))
+        f->announced_stale = f->is_stale;
+    if (f->announced_drain != f->must_drain && announce_service(e, f->must_drain))
+        f->announced_drain = f->must_drain;
 }
 
 static void schedule_announcement(struct sl_engine *e, struct sl_freshness_state *f)
 {
-    bool is_known = f->told_stale == f->is_stale && f->told_closed == f->is_closed;
+    bool is_known = f->announced_stale == f->is_stale && f->announced_drain == f->must_drain;
     if (is_known || e->phase != SL_PHASE_MEMBER) {
         f->announce_ns = 0;
     } else if (f->announce_ns == 0) {
@@ -120,7 +120,7 @@ void sl_freshness_look(struct sl_engine *e)
     if (is_stale != f->is_stale)
         emit_freshness_event(e, is_stale);
     f->is_stale = is_stale;
-    f->is_closed = e->is_revoked || sl_freshness_is_closed(e, e->now_ns);
+    f->must_drain = e->is_revoked || sl_freshness_is_closed(e, e->now_ns);
     schedule_announcement(e, f);
 }
 
@@ -187,9 +187,9 @@ static void maybe_volunteer_as_relay(struct sl_engine *e, struct sl_relays *r)
 
 static bool is_in_join_delay(struct sl_engine *e, struct sl_relays *r)
 {
-    if (r->patience_ns == 0)
-        r->patience_ns = JOINING_NS + sl_random_next(&e->random) % (2 * JOINING_NS);
-    return e->phase == SL_PHASE_JOINING && e->now_ns - e->started_ns < r->patience_ns;
+    if (r->join_delay_ns == 0)
+        r->join_delay_ns = JOINING_NS + sl_random_next(&e->random) % (2 * JOINING_NS);
+    return e->phase == SL_PHASE_JOINING && e->now_ns - e->started_ns < r->join_delay_ns;
 }
 
 void sl_relays_look(struct sl_engine *e)

@@ -15,16 +15,16 @@ void sl_heartbeats_note(struct sl_engine *e, const struct sl_owned_change *chang
     const struct sl_owned_cold *cold = change->cold;
     if (e->policies == NULL || !is_heartbeat(cold->text, cold->key_bytes) ||
         change->type != SL_OWNED_SET || !cold->has_ttl || !cold->is_number ||
-        sl_engine_denies(e, cold->owner_id))
+        sl_engine_denies(e, cold->originator_id))
         return;
     uint64_t left_ns = sl_owned_left_ms(cold, e->now_ns) * 1000000ull;
     uint64_t age_ns = left_ns < SL_HEARTBEAT_TTL_NS ? SL_HEARTBEAT_TTL_NS - left_ns : 0;
     /* A heartbeat that was queued during a stall must not make the policy look fresher. */
-    if (cold->owner_id != e->self_id)
+    if (cold->originator_id != e->self_id)
         age_ns += sl_engine_max_queue_delay_ns(e);
     uint64_t at_ns = e->now_ns > age_ns ? e->now_ns - age_ns : 1;
-    if (at_ns > e->policies->heartbeat.told_ns)
-        e->policies->heartbeat.told_ns = at_ns;
+    if (at_ns > e->policies->heartbeat.announced_ns)
+        e->policies->heartbeat.announced_ns = at_ns;
     if (at_ns <= e->policies->heartbeat.at_ns)
         return;
     const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;

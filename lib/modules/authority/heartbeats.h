@@ -23,7 +23,7 @@ __BEGIN_DECLS
  * threads may load the fields relaxed. */
 struct sl_heartbeat {
     uint64_t at_ns;    /* engine time, or 0 if there was none */
-    uint64_t told_ns;  /* time of the latest gossiped heartbeat */
+    uint64_t announced_ns;  /* time of the latest gossiped heartbeat */
     uint64_t revision; /* greatest revision in the store */
 };
 

@@ -17,7 +17,7 @@ struct sl_authority_store {
      * "file:/PATH", or a comma-separated list of etcd URLs. If empty, the node receives policy
      * records only through gossip.
      */
-    char place[SL_STORE_PLACE_BYTES];
+    char url[SL_STORE_PLACE_BYTES];
     char prefix[SL_STORE_PREFIX_BYTES]; /* prefix of all keys in etcd */
     char cluster[SL_NAME_BYTES_MAX + 1];
     /* Optional etcd credentials. All except `user` are paths. */

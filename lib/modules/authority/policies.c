@@ -46,7 +46,7 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
     const struct sl_owned_config config = {
         .kind = SL_STORE_POLICIES,
         .record_type = SL_RECORD_POLICY,
-        .sole_owner_id = sl_authority_id(&e->cluster),
+        .sole_originator_id = sl_authority_id(&e->cluster),
         .max_items = c->max_policy_records,
         .urgent_items = sl_revocations_reserve(c->max_policy_records),
         .max_items_each = SL_KEYS_MAX, /* the authority may fill the store */
@@ -89,8 +89,8 @@ static int check_accepts_commands(const struct sl_engine *e)
 static bool is_authority_record(const struct sl_engine *e, const struct sl_owned *o,
                                 const struct sl_state_record *r)
 {
-    return r->owner_id == o->config.sole_owner_id &&
-           r->id == sl_item_id(&e->cluster, r->owner_id, r->text, r->key_bytes);
+    return r->originator_id == o->config.sole_originator_id &&
+           r->id == sl_item_id(&e->cluster, r->originator_id, r->text, r->key_bytes);
 }
 
 int sl_policies_put(struct sl_engine *e, uint64_t now_ns, const void *record, uint32_t bytes)
@@ -148,7 +148,7 @@ bool sl_policies_status(const struct sl_engine *e, uint64_t now_ns, struct sl_au
     uint64_t age_ns = sl_freshness_age_ns(e, now_ns);
     *out = (struct sl_authority_status){
         .revision = held,
-        .heard_revision = max_u64(held, max_u64(unseen, stored)),
+        .advertised_revision = max_u64(held, max_u64(unseen, stored)),
         .store_revision = stored,
         .heartbeat_age_ns = age_ns,
         .digest = __atomic_load_n(&f->digest, __ATOMIC_RELAXED),
@@ -201,7 +201,7 @@ bool sl_policies_get(const struct sl_engine *e, const char *key, uint32_t key_by
     const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
     if (o == NULL || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
         return false;
-    return copy_policy(o, sl_item_id(&e->cluster, o->config.sole_owner_id, key, key_bytes), out);
+    return copy_policy(o, sl_item_id(&e->cluster, o->config.sole_originator_id, key, key_bytes), out);
 }
 
 /* ---- the module ---- */

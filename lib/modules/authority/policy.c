@@ -143,7 +143,7 @@ uint32_t sl_policy_write(uint8_t *out, uint32_t capacity, const struct sl_cluste
     const struct sl_state_record record = {
         .id = sl_item_id(cluster, authority_id, policy->key, policy->key_bytes),
         .word = sl_policy_word(policy->revision),
-        .owner_id = authority_id,
+        .originator_id = authority_id,
         .key_bytes = policy->key_bytes,
         .value_bytes = (uint16_t)(SL_POLICY_HEAD_BYTES + policy->value_bytes),
         .text = text,

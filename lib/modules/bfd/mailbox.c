@@ -119,7 +119,7 @@ static void post_request(struct sl_bfd_mailbox *b, uint32_t slot,
                          const struct sl_bfd_config *config)
 {
     union request one = {.config = *config};
-    one.config.place = slot;
+    one.config.slot = slot;
     seqlock_write(&b->slots[slot].request_version, b->slots[slot].request.words, one.words,
                   WORDS(struct sl_bfd_config));
     queue_push(&b->requests, slot);
@@ -210,7 +210,7 @@ static void write_report(struct sl_bfd_mailbox *b, uint32_t slot,
 void sl_bfd_mailbox_write(struct sl_bfd_mailbox *b, const struct sl_bfd_status *status,
                           uint64_t now_ns, bool notify)
 {
-    struct sl_bfd_report report = b->slots[status->place].report.report;
+    struct sl_bfd_report report = b->slots[status->slot].report.report;
     bool is_first = report.status.discriminator == 0;
     uint8_t before = is_first ? SL_BFD_DOWN : report.status.state;
     if (is_first || before != status->state)
@@ -218,10 +218,10 @@ void sl_bfd_mailbox_write(struct sl_bfd_mailbox *b, const struct sl_bfd_status *
     report.ups += status->state == SL_BFD_UP && before != SL_BFD_UP;
     report.downs += status->state != SL_BFD_UP && before == SL_BFD_UP;
     report.status = *status;
-    write_report(b, status->place, &report);
+    write_report(b, status->slot, &report);
     if (!notify)
         return;
-    queue_push(&b->changes, status->place);
+    queue_push(&b->changes, status->slot);
     sl_wake_call(b->wake);
 }
 

@@ -25,7 +25,7 @@ struct sl_bfd_path sl_bfd_path_out(const struct sl_bfd_session *s)
 {
     struct sl_bfd_path path = s->config.path;
     if (sl_bfd_has_any_local(&path))
-        memcpy(path.local, s->heard_at, sizeof(path.local));
+        memcpy(path.local, s->learned_local, sizeof(path.local));
     return path;
 }
 
@@ -49,7 +49,7 @@ static bool send_control_packet(struct sl_bfd_sessions *t, struct sl_bfd_session
         .final = is_final,
         .control_plane_independent = config->control_plane_independent,
     };
-    if (!t->host.lend(t->host.context, &buffer))
+    if (!t->host.alloc_buffer(t->host.context, &buffer))
         return false;
     const struct sl_bfd_path path = sl_bfd_path_out(s);
     uint32_t length_bytes = SL_BFD_PACKET_BYTES + packet.auth_bytes;
@@ -152,7 +152,7 @@ static void update_timers(struct sl_bfd_sessions *t, struct sl_bfd_session *s, u
         return;
     s->detection_ns =
         1000ull * remote->detect_multiplier * max_u32(s->rx_us, remote->min_tx_us); /* 6.8.4 */
-    uint64_t silent_ns = s->heard_ns + s->detection_ns;
+    uint64_t silent_ns = s->last_rx_ns + s->detection_ns;
     if (!sl_timer_is_set(&s->detect_timer) || silent_ns < s->detect_timer.deadline_ns)
         sl_timer_set(&t->timers, &s->detect_timer, max_u64(now_ns, silent_ns));
 }
@@ -183,13 +183,13 @@ static void report_transition(struct sl_bfd_sessions *t, struct sl_bfd_session *
         .remote = sl_bfd_remote_endpoint(path),
         .is_up = s->status.state == SL_BFD_UP,
         .diagnostic = s->status.diagnostic,
-        .is_off_there = s->status.is_off_there,
-        .lasted_ns = now_ns - s->turned_ns,
+        .is_remote_admin_down = s->status.is_remote_admin_down,
+        .lasted_ns = now_ns - s->transition_ns,
         .interface = path->interface,
     };
-    s->turned_ns = now_ns;
-    if (t->host.turned != NULL)
-        t->host.turned(t->host.context, &transition);
+    s->transition_ns = now_ns;
+    if (t->host.on_transition != NULL)
+        t->host.on_transition(t->host.context, &transition);
 }
 
 void sl_bfd_enter(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
@@ -342,7 +342,7 @@ static struct sl_bfd_session *add_session(struct sl_bfd_sessions *t,
         .config = *config,
         .remote_state = SL_BFD_DOWN,
         .source_port = (uint16_t)(FIRST_PORT + slot),
-        .turned_ns = now_ns,
+        .transition_ns = now_ns,
         .sent_ns = now_ns,
         .auth = {.sent = (uint32_t)sl_random_next(&t->random)},
         .send_timer = {.kind = SL_BFD_TIMER_SEND, .index = slot},
@@ -377,7 +377,7 @@ void sl_bfd_renumber(struct sl_bfd_sessions *t, uint32_t discriminator, uint32_t
     if (s == NULL || find_by_discriminator(t, other) != NULL)
         return;
     set_discriminator(t, s, other);
-    s->status.place = slot;
+    s->status.slot = slot;
     sl_bfd_send(t, s, now_ns);
 }
 
@@ -453,7 +453,7 @@ int sl_bfd_set(struct sl_bfd_sessions *t, const struct sl_bfd_config *config, ui
     if (must_send)
         set_discriminator(t, s, config->discriminator);
     apply_config(s, config);
-    s->status.place = config->place;
+    s->status.slot = config->slot;
     must_send |= set_admin_down(t, s, now_ns);
     sl_bfd_set_intervals(t, s, now_ns);
     if (must_send)
@@ -485,7 +485,7 @@ void sl_bfd_excuse(struct sl_bfd_sessions *t, uint64_t lost_ns)
 static void check_detection_timeout(struct sl_bfd_sessions *t, struct sl_bfd_session *s,
                                     uint64_t now_ns)
 {
-    uint64_t end_ns = s->heard_ns + s->detection_ns + t->stalled_ns - s->stalled_ns;
+    uint64_t end_ns = s->last_rx_ns + s->detection_ns + t->stalled_ns - s->stalled_ns;
     if (now_ns < end_ns) {
         sl_timer_set(&t->timers, &s->detect_timer, end_ns);
         return;
@@ -556,7 +556,7 @@ static bool is_authentic(struct sl_bfd_session *s, const uint8_t *bytes,
 {
     if (s->config.auth.type == SL_BFD_AUTH_NONE)
         return packet->auth_bytes == 0 && !may_be_spoofed(s, packet);
-    if (now_ns - s->heard_ns >= 2 * s->detection_ns)
+    if (now_ns - s->last_rx_ns >= 2 * s->detection_ns)
         s->auth.received_known = false;
     return packet->auth_bytes != 0 && sl_bfd_auth_check(&s->config.auth, &s->auth, bytes, packet);
 }
@@ -587,9 +587,9 @@ static bool update_remote_state(struct sl_bfd_session *s, const struct sl_bfd_pa
     };
     bool is_off = packet->state == SL_BFD_ADMIN_DOWN;
     bool is_new =
-        memcmp(&s->status.remote, &remote, sizeof(remote)) != 0 || s->status.is_off_there != is_off;
+        memcmp(&s->status.remote, &remote, sizeof(remote)) != 0 || s->status.is_remote_admin_down != is_off;
     s->status.remote = remote;
-    s->status.is_off_there = is_off;
+    s->status.is_remote_admin_down = is_off;
     s->remote_state = packet->state;
     return is_new;
 }
@@ -645,9 +645,9 @@ enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *t, const uint8_t *bytes,
     sl_bfd_note_time(t, now_ns);
     s->status.received.packets++;
     s->status.received.bytes += SL_BFD_PACKET_BYTES + packet.auth_bytes;
-    s->heard_ns = now_ns;
+    s->last_rx_ns = now_ns;
     s->stalled_ns = t->stalled_ns;
-    memcpy(s->heard_at, path->local, sizeof(s->heard_at));
+    memcpy(s->learned_local, path->local, sizeof(s->learned_local));
     resume_after_restart(s, &packet);
     bool remote_changed = update_remote_state(s, &packet);
     update_poll_sequence(s, packet.final);

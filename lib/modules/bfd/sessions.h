@@ -38,7 +38,7 @@ struct sl_bfd_host {
      * Allocate a buffer of at least SL_BFD_PACKET_BYTES_MAX. If this returns false, a periodic
      * packet is retried after SL_BFD_RETRY_NS.
      */
-    bool (*lend)(void *context, struct sl_buffer *buffer);
+    bool (*alloc_buffer)(void *context, struct sl_buffer *buffer);
     /* Send a packet with TTL 255 and free the buffer. */
     void (*send)(void *context, struct sl_buffer *buffer, uint32_t length_bytes,
                  const struct sl_bfd_path *path, uint16_t source_port);
@@ -51,7 +51,7 @@ struct sl_bfd_host {
     /* Called when the session state or the peer's parameters change. */
     void (*changed)(void *context, const struct sl_bfd_status *status);
     /* Optional. Called when a session enters or leaves Up, including on removal. */
-    void (*turned)(void *context, const struct sl_bfd_turn *transition);
+    void (*on_transition)(void *context, const struct sl_bfd_turn *transition);
 };
 
 /*

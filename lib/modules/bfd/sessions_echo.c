@@ -61,9 +61,9 @@ static void send_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint6
     const struct sl_bfd_echo_head head = {
         .from = own, .to = own, .ttl = SL_BFD_TTL_DIRECT, .interface = s->config.path.interface};
     struct sl_buffer buffer;
-    if (!t->host.lend(t->host.context, &buffer)) {
+    if (!t->host.alloc_buffer(t->host.context, &buffer)) {
         s->echo.due_ns = now_ns + SL_BFD_RETRY_NS;
-        s->echo.heard_ns += SL_BFD_RETRY_NS; /* do not count a local TX failure as loss */
+        s->echo.last_rx_ns += SL_BFD_RETRY_NS; /* do not count a local TX failure as loss */
         return;
     }
     s->echo.due_ns = now_ns + sl_bfd_jittered_ns(t, s->echo.interval_us);
@@ -80,7 +80,7 @@ static uint64_t echo_deadline_ns(const struct sl_bfd_sessions *t, const struct s
 {
     const struct sl_bfd_echo *e = &s->echo;
     uint64_t detection_ns = 1000ull * s->config.detect_multiplier * s->status.echo_us;
-    return detection_ns != 0 ? e->heard_ns + detection_ns + t->stalled_ns - e->stalled_ns
+    return detection_ns != 0 ? e->last_rx_ns + detection_ns + t->stalled_ns - e->stalled_ns
                              : UINT64_MAX;
 }
 
@@ -110,12 +110,12 @@ static enum sl_bfd_drop handle_returned_echo(struct sl_bfd_sessions *t, struct s
                                              uint32_t number, uint64_t now_ns)
 {
     struct sl_bfd_echo *e = &s->echo;
-    uint32_t ahead = number - e->heard; /* modulo 2^32 */
-    if (e->interval_us == 0 || ahead == 0 || ahead > e->sent - e->heard)
+    uint32_t ahead = number - e->received; /* modulo 2^32 */
+    if (e->interval_us == 0 || ahead == 0 || ahead > e->sent - e->received)
         return SL_BFD_DROP_ECHO_OLD;
     sl_bfd_note_time(t, now_ns);
-    e->heard = number;
-    e->heard_ns = now_ns;
+    e->received = number;
+    e->last_rx_ns = now_ns;
     e->stalled_ns = t->stalled_ns;
     s->status.echo_received.packets++;
     s->status.echo_received.bytes += ECHO_BYTES;
@@ -131,7 +131,7 @@ static enum sl_bfd_drop handle_returned_echo(struct sl_bfd_sessions *t, struct s
 /* Rate-limit the peer's echoes, allowing for 25% jitter (6.8.9). */
 static bool admit_peer_echo(struct sl_bfd_session *s, uint64_t now_ns)
 {
-    uint64_t each_ns = 750ull * s->config.min_echo_rx_us, *used_ns = &s->echo.theirs_ns;
+    uint64_t each_ns = 750ull * s->config.min_echo_rx_us, *used_ns = &s->echo.peer_limiter_ns;
     if (*used_ns < now_ns)
         *used_ns = now_ns;
     if (*used_ns - now_ns >= PEER_ECHO_BURST * each_ns)
@@ -175,7 +175,7 @@ static enum sl_bfd_drop loop_back_echo(struct sl_bfd_sessions *t, const uint8_t 
         return SL_BFD_DROP_ECHO_OFF;
     if (!admit_peer_echo(s, now_ns))
         return SL_BFD_DROP_ECHO_FAST;
-    if (!t->host.lend(t->host.context, &buffer))
+    if (!t->host.alloc_buffer(t->host.context, &buffer))
         return SL_BFD_TAKEN; /* the host counts the allocation failure */
     head.ttl--;              /* FRR recognizes returned packets by their TTL */
     head.interface = s->config.path.interface;

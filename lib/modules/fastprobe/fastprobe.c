@@ -38,26 +38,26 @@ _Static_assert((PING_IDS & (PING_IDS - 1)) == 0, "the low bits of a number say w
  */
 static bool may_boost_rate(const struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
 {
-    const bool is_within_quota = p->is_hurried || p->has_switched ||
-                                 fastprobe->hurried <= fastprobe->map.count / BOOST_FACTOR;
+    const bool is_within_quota = p->is_boosted || p->has_switched ||
+                                 fastprobe->boosted <= fastprobe->map.count / BOOST_FACTOR;
     bool is_far = p->round_trip.smoothed_ns > 3 * fastprobe->config->interval_ns;
-    return !is_far && p->extra > 0 && is_within_quota;
+    return !is_far && p->boost_credit > 0 && is_within_quota;
 }
 
 /* Each regular PING earns BOOST_CREDIT boosted ones, up to one second's worth. */
 static void update_boost_credit(const struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p)
 {
-    if (p->is_hurried)
-        p->extra -= p->extra > 0;
-    else if (p->extra < BOOST_CREDIT * SL_SECOND_NS / fastprobe->config->interval_ns)
-        p->extra += BOOST_CREDIT;
+    if (p->is_boosted)
+        p->boost_credit -= p->boost_credit > 0;
+    else if (p->boost_credit < BOOST_CREDIT * SL_SECOND_NS / fastprobe->config->interval_ns)
+        p->boost_credit += BOOST_CREDIT;
 }
 
 static void set_boosted(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p,
                         bool is_boosted)
 {
-    fastprobe->hurried += (uint32_t)is_boosted - (uint32_t)p->is_hurried;
-    p->is_hurried = is_boosted;
+    fastprobe->boosted += (uint32_t)is_boosted - (uint32_t)p->is_boosted;
+    p->is_boosted = is_boosted;
 }
 
 static void fastprobe_start(struct sl_engine *e, struct sl_fastprobe_peer *p)
@@ -114,8 +114,8 @@ static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
     if (e->is_revoked || !sl_endpoint_is_set(&p->endpoint))
         return false;
     if (!sl_view_is_validated(e->view, p->slot) &&
-        (sl_silent_addresses_is_crowded(&e->silent, &p->endpoint, e->now_ns) ||
-         !sl_silent_addresses_ping(&e->silent, &p->endpoint, e->now_ns, false)))
+        (sl_silent_addresses_is_crowded(&e->addr_limiter, &p->endpoint, e->now_ns) ||
+         !sl_silent_addresses_ping(&e->addr_limiter, &p->endpoint, e->now_ns, false)))
         return true;
     struct sl_fastprobe_ping *ping = &p->pings[p->quality.sent % SL_QUALITY_PINGS];
     uint32_t ping_slot = (uint32_t)(ping - p->pings);
@@ -126,7 +126,7 @@ static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
     sl_probe_body_write(buffer.bytes, &body);
     sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &p->endpoint, p->id);
     *ping =
-        (struct sl_fastprobe_ping){e->now_ns, number, p->is_hurried, (uint8_t)p->endpoint.plane};
+        (struct sl_fastprobe_ping){e->now_ns, number, p->is_boosted, (uint8_t)p->endpoint.plane};
     sl_quality_sent(&p->quality);
     update_boost_credit(e->fastprobe, p);
     SL_STAT(e, fastprobe_pings);
@@ -142,7 +142,7 @@ static uint64_t next_ping_ns(struct sl_engine *e, struct sl_fastprobe_peer *p, u
         sl_fastprobe_is_up(e->fastprobe, p) &&
         (sl_fastprobe_has_missed(e, p) || sl_quality_is_in_doubt(&p->quality, e->now_ns));
     set_boosted(e->fastprobe, p, is_doubtful && may_boost_rate(e->fastprobe, p));
-    if (p->is_hurried) {
+    if (p->is_boosted) {
         interval_ns /= BOOST_FACTOR;
         tick_ns = 1;
     }
@@ -212,11 +212,11 @@ static void record_plane_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, u
 static void schedule_scan(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
-    fastprobe->seeks_again = sl_timer_is_set(&fastprobe->seek_timer);
-    if (fastprobe->seeks_again)
+    fastprobe->needs_rescan = sl_timer_is_set(&fastprobe->scan_timer);
+    if (fastprobe->needs_rescan)
         return;
-    fastprobe->cursor = fastprobe->left_out = 0;
-    sl_timer_set(&e->timers, &fastprobe->seek_timer, e->now_ns + SCAN_INTERVAL_NS);
+    fastprobe->cursor = fastprobe->skipped = 0;
+    sl_timer_set(&e->timers, &fastprobe->scan_timer, e->now_ns + SCAN_INTERVAL_NS);
 }
 
 /* Reads the configuration, before the first member is known. */
@@ -226,7 +226,7 @@ static void load_config(struct sl_engine *e)
     const struct sl_fastprobe_config *c = fastprobe->config;
     uint64_t one_bytes = sl_fastprobe_cap_bytes(c, 1);
     uint64_t capacity = e->config.bandwidth_limit / one_bytes;
-    fastprobe->room = capacity < SL_FASTPROBE_MAX ? (uint32_t)capacity : SL_FASTPROBE_MAX;
+    fastprobe->capacity = capacity < SL_FASTPROBE_MAX ? (uint32_t)capacity : SL_FASTPROBE_MAX;
     for (uint32_t i = 0; i < c->name_count; i++)
         fastprobe->listed[i] = sl_member_id(&e->cluster, c->names[i], strlen(c->names[i]));
 }
@@ -310,7 +310,7 @@ static void evict_dead_neighbor(struct sl_engine *e)
     struct sl_fastprobe_peer *oldest = NULL;
     for (uint32_t i = 0; i < SL_FASTPROBE_MAX; i++) {
         struct sl_fastprobe_peer *p = &fastprobe->peers[i];
-        if (p->is_dead && (oldest == NULL || p->heard_ns < oldest->heard_ns))
+        if (p->is_dead && (oldest == NULL || p->silent_since_ns < oldest->silent_since_ns))
             oldest = p;
     }
     free_neighbor(e, oldest);
@@ -320,9 +320,9 @@ static void evict_dead_neighbor(struct sl_engine *e)
 static bool add_neighbor(struct sl_engine *e, uint32_t slot)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
-    if (fastprobe->map.count >= fastprobe->room && fastprobe->dead > 0)
+    if (fastprobe->map.count >= fastprobe->capacity && fastprobe->dead > 0)
         evict_dead_neighbor(e);
-    uint32_t entry = fastprobe->map.count < fastprobe->room ? sl_slot_map_add(&fastprobe->map, slot)
+    uint32_t entry = fastprobe->map.count < fastprobe->capacity ? sl_slot_map_add(&fastprobe->map, slot)
                                                             : SL_ENTRY_NONE;
     if (entry == SL_ENTRY_NONE)
         return false;
@@ -330,8 +330,8 @@ static bool add_neighbor(struct sl_engine *e, uint32_t slot)
     *p = (struct sl_fastprobe_peer){.timer = p->timer,
                                     .id = sl_view_slot_id(e->view, slot),
                                     .slot = slot,
-                                    .heard_ns = e->now_ns,
-                                    .stood_ns = fastprobe->stood_ns};
+                                    .silent_since_ns = e->now_ns,
+                                    .stalled_ns = fastprobe->stalled_ns};
     sl_fastprobe_set_state(e, p, SL_FASTPROBE_STARTING);
     __atomic_store_n(&fastprobe->figures[entry].id, p->id, __ATOMIC_RELEASE);
     fastprobe_start(e, p);
@@ -341,7 +341,7 @@ static bool add_neighbor(struct sl_engine *e, uint32_t slot)
 /* Call when an entry becomes free or evictable. */
 static void rescan_if_skipped(struct sl_engine *e)
 {
-    if (e->fastprobe->left_out != 0 || e->stats.fastprobe_skipped != 0)
+    if (e->fastprobe->skipped != 0 || e->stats.fastprobe_skipped != 0)
         schedule_scan(e);
 }
 
@@ -387,7 +387,7 @@ static void on_key_changed(struct sl_engine *e, const struct sl_owned_change *ch
     if (e->fastprobe == NULL || !sl_soft_is_under(cold->text, cold->key_bytes, SL_TAG_PREFIX))
         return;
     uint64_t word;
-    uint32_t slot = sl_view_find(e->view, cold->owner_id, &word);
+    uint32_t slot = sl_view_find(e->view, cold->originator_id, &word);
     if (slot != SL_SLOT_NONE && sl_word_is_live(word))
         reconcile_neighbor(e, slot);
 }
@@ -408,14 +408,14 @@ static void scan_members(struct sl_engine *e)
     struct sl_fastprobe *fastprobe = e->fastprobe;
     uint32_t end = fastprobe->cursor + SCAN_BATCH;
     end = end < e->config.max_members ? end : e->config.max_members;
-    sl_timer_set(&e->timers, &fastprobe->seek_timer, e->now_ns + SCAN_INTERVAL_NS);
+    sl_timer_set(&e->timers, &fastprobe->scan_timer, e->now_ns + SCAN_INTERVAL_NS);
     for (; fastprobe->cursor < end; fastprobe->cursor++)
-        fastprobe->left_out += add_or_skip_neighbor(e, fastprobe->cursor);
+        fastprobe->skipped += add_or_skip_neighbor(e, fastprobe->cursor);
     if (end < e->config.max_members)
         return;
-    sl_timer_cancel(&e->timers, &fastprobe->seek_timer);
-    __atomic_store_n(&e->stats.fastprobe_skipped, fastprobe->left_out, __ATOMIC_RELAXED);
-    if (fastprobe->seeks_again)
+    sl_timer_cancel(&e->timers, &fastprobe->scan_timer);
+    __atomic_store_n(&e->stats.fastprobe_skipped, fastprobe->skipped, __ATOMIC_RELAXED);
+    if (fastprobe->needs_rescan)
         schedule_scan(e);
 }
 
@@ -540,7 +540,7 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
     fastprobe->map = map;
     for (uint32_t i = 0; i < SL_FASTPROBE_MAX; i++)
         sl_module_timer(&fastprobe->peers[i].timer, SL_MODULE_fastprobe, i);
-    sl_module_timer(&fastprobe->seek_timer, SL_MODULE_fastprobe, SCAN_TIMER);
+    sl_module_timer(&fastprobe->scan_timer, SL_MODULE_fastprobe, SCAN_TIMER);
     load_config(e);
     return true;
 }
@@ -553,7 +553,7 @@ static uint32_t count_timers(const struct sl_config *c)
 static void start_module(struct sl_engine *e)
 {
     if (e->fastprobe != NULL)
-        sl_timer_set(&e->timers, &e->fastprobe->seek_timer, e->now_ns);
+        sl_timer_set(&e->timers, &e->fastprobe->scan_timer, e->now_ns);
 }
 
 static void on_timer(struct sl_engine *e, uint32_t index)
@@ -581,7 +581,7 @@ static bool handle_ack(struct sl_engine *e, const struct sl_input *input)
     uint64_t age = (p->quality.sent - 1 - (uint64_t)(ping - p->pings)) % SL_QUALITY_PINGS;
     ping->number = 0;
     sl_round_trip_note(&p->round_trip, rtt_ns);
-    if (sl_quality_answered(&p->quality, p->quality.sent - 1 - age, ping->is_hurried ? 0 : rtt_ns,
+    if (sl_quality_answered(&p->quality, p->quality.sent - 1 - age, ping->is_boosted ? 0 : rtt_ns,
                             e->now_ns))
         SL_STAT(e, fastprobe_lost);
     sl_fastprobe_heard(e, p, rtt_ns, input->body.probe.target_word);

@@ -20,13 +20,13 @@
 
 void sl_quality_sent(struct sl_quality *q)
 {
-    q->answered <<= 1;
+    q->acked <<= 1;
     q->sent++;
 }
 
 static bool is_acked(const struct sl_quality *q, uint64_t number)
 {
-    return (q->answered >> (q->sent - 1 - number) & 1) != 0;
+    return (q->acked >> (q->sent - 1 - number) & 1) != 0;
 }
 
 /* Update the loss rate for the PINGs before `until`. Return true if any was an isolated loss. */
@@ -34,11 +34,11 @@ static bool detect_losses(struct sl_quality *q, uint64_t until)
 {
     bool found = false;
     uint64_t oldest = q->sent > SL_QUALITY_PINGS ? q->sent - SL_QUALITY_PINGS + 1 : 1;
-    if (q->judged < oldest)
-        q->judged = oldest;
-    for (; q->judged < until; q->judged++) {
+    if (q->next_to_classify < oldest)
+        q->next_to_classify = oldest;
+    for (; q->next_to_classify < until; q->next_to_classify++) {
         bool is_lost =
-            is_acked(q, q->judged - 1) && !is_acked(q, q->judged) && is_acked(q, q->judged + 1);
+            is_acked(q, q->next_to_classify - 1) && !is_acked(q, q->next_to_classify) && is_acked(q, q->next_to_classify + 1);
         q->lost -= q->lost >> LOST_SHIFT;
         q->lost += is_lost ? LOST_ONE >> LOST_SHIFT : 0;
         found |= is_lost;
@@ -89,7 +89,7 @@ bool sl_quality_answered(struct sl_quality *q, uint64_t number, uint64_t rtt_ns,
 {
     if (number >= q->sent || q->sent - number > SL_QUALITY_PINGS)
         return false;
-    q->answered |= 1ull << (q->sent - 1 - number);
+    q->acked |= 1ull << (q->sent - 1 - number);
     record_rtt(q, rtt_ns);
     if (now_ns - q->mark_ns < reorder_window_ns(q))
         return false;
@@ -116,5 +116,5 @@ void sl_quality_look(struct sl_quality *q, uint64_t now_ns)
 
 void sl_quality_skip(struct sl_quality *q)
 {
-    q->judged = q->sent + 1;
+    q->next_to_classify = q->sent + 1;
 }

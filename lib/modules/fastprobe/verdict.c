@@ -38,7 +38,7 @@ static uint64_t detection_time_ns(const struct sl_engine *e, const struct sl_fas
 
 static uint64_t time_without_ack_ns(const struct sl_engine *e, const struct sl_fastprobe_peer *p)
 {
-    uint64_t all_ns = e->now_ns - p->heard_ns, stalled_ns = e->fastprobe->stood_ns - p->stood_ns;
+    uint64_t all_ns = e->now_ns - p->silent_since_ns, stalled_ns = e->fastprobe->stalled_ns - p->stalled_ns;
     return all_ns > stalled_ns ? all_ns - stalled_ns : 0;
 }
 
@@ -109,7 +109,7 @@ static void suspect_neighbor(struct sl_engine *e, const struct sl_fastprobe_peer
     const struct sl_fastprobe_config *c = e->fastprobe->config;
     if (sl_engine_is_isolated(e, e->now_ns - (c->multiplier - 1) * c->interval_ns))
         (void)sl_probe_start(e, p->slot, SL_PROBE_ROUND, word);
-    else if (sl_zone_rule_lets_accuse(e, p->slot, word, p->heard_ns, false))
+    else if (sl_zone_rule_lets_accuse(e, p->slot, word, p->silent_since_ns, false))
         sl_suspicion_raise_own(e, p->slot, word);
 }
 
@@ -119,7 +119,7 @@ static void mark_down(struct sl_engine *e, struct sl_fastprobe_peer *p)
     uint64_t hold_ns = detection_time_ns(e, p) << p->backoff;
     p->hold_ns = e->now_ns + (hold_ns < HOLD_NS_MAX ? hold_ns : HOLD_NS_MAX);
     p->backoff += hold_ns < HOLD_NS_MAX;
-    p->answers = 0;
+    p->acks = 0;
     p->quality.is_lossy = p->quality.is_slow = false;
     store_relaxed(&figures->flaps, figures->flaps + 1);
     sl_fastprobe_set_state(e, p, SL_FASTPROBE_DOWN);
@@ -161,25 +161,25 @@ static void account_late_step(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
     uint64_t due_ns = e->detect->step_deadline_ns;
-    if (fastprobe->looked_ns == e->now_ns)
+    if (fastprobe->stall_check_ns == e->now_ns)
         return;
-    fastprobe->looked_ns = e->now_ns;
+    fastprobe->stall_check_ns = e->now_ns;
     if (due_ns < e->now_ns && e->now_ns - due_ns >= fastprobe->config->interval_ns / LATE_SHARE)
-        fastprobe->stood_ns += e->now_ns - due_ns;
+        fastprobe->stalled_ns += e->now_ns - due_ns;
 }
 
 static void reset_detection_timer(struct sl_engine *e, struct sl_fastprobe_peer *p,
                                   uint64_t from_ns)
 {
-    p->heard_ns = from_ns;
-    p->stood_ns = e->fastprobe->stood_ns;
+    p->silent_since_ns = from_ns;
+    p->stalled_ns = e->fastprobe->stalled_ns;
 }
 
 void sl_fastprobe_excuse(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns)
 {
-    if (p->excuses == RESTARTS_MAX)
+    if (p->restarts == RESTARTS_MAX)
         return;
-    p->excuses++;
+    p->restarts++;
     reset_detection_timer(e, p, from_ns);
     sl_quality_skip(&p->quality);
 }
@@ -188,12 +188,12 @@ void sl_fastprobe_look(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     uint64_t stalled_ns = e->detect->stalled_ns;
     account_late_step(e);
-    if (stalled_ns > p->heard_ns)
+    if (stalled_ns > p->silent_since_ns)
         sl_fastprobe_excuse(e, p, stalled_ns);
     uint64_t silence_ns = time_without_ack_ns(e, p);
     if (silence_ns < detection_time_ns(e, p))
         return;
-    p->answers = 0;
+    p->acks = 0;
     if (sl_fastprobe_is_up(e->fastprobe, p)) {
         mark_down(e, p);
         suspect_neighbor(e, p);
@@ -217,14 +217,14 @@ void sl_fastprobe_heard(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64
 {
     account_late_step(e);
     reset_detection_timer(e, p, e->now_ns);
-    p->excuses = 0;
+    p->restarts = 0;
     publish_quality(e, p);
     if (!sl_fastprobe_is_up(e->fastprobe, p)) {
         /* Ignore the late ACKs that follow a pause, but allow for an increased RTT. */
-        p->answers += rtt_ns < detection_time_ns(e, p) + p->round_trip.smoothed_ns;
+        p->acks += rtt_ns < detection_time_ns(e, p) + p->round_trip.smoothed_ns;
         /* Wait for a newer claim, which may change the tags or announce a drain. */
         const bool has_claim = word <= sl_view_slot_word(e->view, p->slot);
-        if (p->answers >= ACKS_REQUIRED && e->now_ns >= p->hold_ns && has_claim)
+        if (p->acks >= ACKS_REQUIRED && e->now_ns >= p->hold_ns && has_claim)
             mark_up(e, p);
         return;
     }

@@ -21,10 +21,10 @@ static void lower_deadline(uint64_t *due_ns, uint64_t at_ns)
 static void build_ask(const struct sl_lease *l, struct sl_ask *ask)
 {
     *ask = (struct sl_ask){
-        .life = l->life,
+        .instance_id = l->instance_id,
         .number = l->number,
         .version = l->version,
-        .lease_duration_ms = (uint16_t)(l->promise_ns / SL_LEASE_MS),
+        .lease_duration_ms = (uint16_t)(l->duration_ns / SL_LEASE_MS),
         .voters_hash = l->voters_hash,
     };
     for (uint32_t i = 0; i < l->config->group_count; i++) {
@@ -47,7 +47,7 @@ static bool did_last_ask_succeed(const struct sl_lease *l)
             return false;
     }
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
-        replies += v->asked_ns != 0 && v->grant.number == l->number;
+        replies += v->ask_sent_ns != 0 && v->grant.number == l->number;
     return replies >= sl_lease_majority(l);
 }
 
@@ -59,7 +59,7 @@ static bool is_quorum_unresponsive(const struct sl_lease *l)
 {
     uint32_t replies = 0;
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
-        replies += v->asked_ns != 0 && l->number - v->grant.number <= MISSED_REPLIES_MAX;
+        replies += v->ask_sent_ns != 0 && l->number - v->grant.number <= MISSED_REPLIES_MAX;
     return replies < sl_lease_majority(l);
 }
 
@@ -110,11 +110,11 @@ void sl_asking_send(struct sl_engine *e)
     struct sl_ask ask;
     update_retry_backoff(l);
     l->repeats -= l->repeats > 0;
-    l->must_ask = false;
+    l->must_send_ask = false;
     l->sent_ns[++l->number % SL_LEASE_ASKS] = l->now_ns;
     advance_first_numbers(l);
     l->renew_ns =
-        l->now_ns + l->promise_ns / 4 - sl_random_next(&e->random) % (l->promise_ns / 100);
+        l->now_ns + l->duration_ns / 4 - sl_random_next(&e->random) % (l->duration_ns / 100);
     build_ask(l, &ask);
     for (uint32_t i = 0; i < l->voter_count; i++)
         send_ask_to(e, &l->voters[i].as_contender, &ask);
@@ -140,19 +140,19 @@ void sl_asking_try_newcomer(struct sl_engine *e)
 uint64_t sl_asking_due_ns(const struct sl_lease *l)
 {
     const uint64_t ask_sent_ns = sl_lease_asked_ns(l);
-    if (l->must_ask)
+    if (l->must_send_ask)
         return 0;
     if (l->repeats > 0)
         return ask_sent_ns + l->step_ns;
     if (!did_last_ask_succeed(l))
         return sl_lease_least(retry_ns(l), l->renew_ns);
-    return ask_sent_ns + l->promise_ns;
+    return ask_sent_ns + l->duration_ns;
 }
 
 /* A pause inflates a single RTT sample, so the estimate rises slowly but falls immediately. */
 static void update_rtt(struct sl_voter *v, uint64_t rtt_ns)
 {
-    const bool is_shorter = v->asked_ns == 0 || rtt_ns < v->round_trip_ns;
+    const bool is_shorter = v->ask_sent_ns == 0 || rtt_ns < v->round_trip_ns;
     v->round_trip_ns = is_shorter ? rtt_ns : (3 * v->round_trip_ns + rtt_ns) / 4;
 }
 
@@ -172,7 +172,7 @@ static void record_votes(struct sl_lease *l, struct sl_voter *v)
         const struct sl_group *g = &l->groups[i];
         if (g->is_wanted && !sl_lease_is_newer(g->first_number, v->grant.number) &&
             sl_group_bits_has(&v->grant.granted, i))
-            v->valid_ns[i] = v->asked_ns + sl_lease_length_ns(l);
+            v->valid_ns[i] = v->ask_sent_ns + sl_lease_length_ns(l);
     }
 }
 
@@ -180,20 +180,20 @@ static void handle_voter_grant(struct sl_lease *l, struct sl_voter *v, const str
 {
     const uint64_t sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
     sl_contender_take(l, &v->as_contender, grant);
-    if (sent_ns < v->asked_ns || (v->asked_ns != 0 && grant->number == v->grant.number))
+    if (sent_ns < v->ask_sent_ns || (v->ask_sent_ns != 0 && grant->number == v->grant.number))
         return;
     v->version = grant->version;
     v->refuses_list = (grant->flags & SL_GRANT_OTHER_LIST) != 0;
     v->has_agreed |= !v->refuses_list && grant->version == l->version;
-    v->heard_ns = l->now_ns;
+    v->last_reply_ns = l->now_ns;
     if (v->has_list_ns == 0 && grant->version >= l->version + v->refuses_list)
         v->has_list_ns = l->now_ns;
     if (grant->flags & SL_GRANT_NO_VOTE)
         return;
     update_rtt(v, l->now_ns - sent_ns);
     v->grant = *grant;
-    v->asked_ns = sent_ns;
-    v->answered_ns = l->now_ns;
+    v->ask_sent_ns = sent_ns;
+    v->grant_rx_ns = l->now_ns;
     record_holders(l, v);
     record_votes(l, v);
 }
@@ -203,7 +203,7 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
     struct sl_lease *l = e->lease;
     struct sl_voter *voter = sl_voters_find(l, id);
     struct sl_contender *contender = sl_contenders_find(l, id);
-    if ((voter == NULL && contender == NULL && id != l->newcomer.id) || grant->life != l->life ||
+    if ((voter == NULL && contender == NULL && id != l->newcomer.id) || grant->instance_id != l->instance_id ||
         l->number - grant->number >= SL_LEASE_ASKS ||
         l->sent_ns[grant->number % SL_LEASE_ASKS] == 0) {
         sl_engine_drop(e, SL_DROP_UNSOLICITED);
@@ -245,11 +245,11 @@ static void queue_handover(struct sl_lease *l, struct sl_group *g, enum sl_hando
                            uint32_t to)
 {
     const uint32_t others = ((1u << g->config->candidate_count) - 1) & ~(1u << g->self);
-    g->note_step = (uint8_t)step;
-    g->note_to = (uint8_t)(to == SL_LEASE_NOBODY ? others : 1u << to);
-    g->note_sends = SL_LEASE_SENDS;
-    g->is_taking_back = false;
-    l->notes_ns = l->now_ns;
+    g->handover_step = (uint8_t)step;
+    g->handover_to = (uint8_t)(to == SL_LEASE_NOBODY ? others : 1u << to);
+    g->handover_sends = SL_LEASE_SENDS;
+    g->is_preempting = false;
+    l->handover_ns = l->now_ns;
 }
 
 /* Batch all groups with this step pending for member `id` into one frame. */
@@ -261,7 +261,7 @@ static void send_handover_to(struct sl_engine *e, uint8_t step, uint64_t id, uin
     struct sl_endpoint to = {.port = 0};
     for (uint32_t i = 0; i < l->config->group_count; i++) {
         const uint32_t bit = 1u << sl_group_candidate(&l->groups[i], id);
-        if (l->groups[i].note_step != step || (waiting[i] & bit) == 0)
+        if (l->groups[i].handover_step != step || (waiting[i] & bit) == 0)
             continue;
         waiting[i] &= (uint8_t)~bit;
         handover.groups.all[handover.groups.count++] = l->groups[i].id;
@@ -274,17 +274,17 @@ void sl_handover_send(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     uint8_t waiting[SL_OWNER_GROUPS_MAX];
-    l->notes_ns = 0;
+    l->handover_ns = 0;
     for (uint32_t i = 0; i < l->config->group_count; i++) {
         struct sl_group *g = &l->groups[i];
-        waiting[i] = g->note_sends > 0 ? g->note_to : 0;
-        if (g->note_sends > 0 && --g->note_sends > 0)
-            l->notes_ns = l->now_ns + l->step_ns;
+        waiting[i] = g->handover_sends > 0 ? g->handover_to : 0;
+        if (g->handover_sends > 0 && --g->handover_sends > 0)
+            l->handover_ns = l->now_ns + l->step_ns;
     }
     for (uint32_t i = 0; i < l->config->group_count; i++) {
         const struct sl_group *g = &l->groups[i];
         while (waiting[i] != 0)
-            send_handover_to(e, g->note_step, g->candidates[__builtin_ctz(waiting[i])], waiting);
+            send_handover_to(e, g->handover_step, g->candidates[__builtin_ctz(waiting[i])], waiting);
     }
 }
 
@@ -301,19 +301,19 @@ static void release_to_candidate(struct sl_engine *e, struct sl_group *g, uint32
 {
     struct sl_lease *l = e->lease;
     sl_group_give(e, g, SL_OWNER_MOVED);
-    g->rest_ns = l->now_ns + HOLDOFF_STEPS * l->step_ns;
-    g->take_back_ns = l->now_ns + g->config->preempt_delay_ns;
+    g->holdoff_ns = l->now_ns + HOLDOFF_STEPS * l->step_ns;
+    g->preempt_ns = l->now_ns + g->config->preempt_delay_ns;
     g->offer_ns = l->now_ns + OFFER_AGAIN_NS;
     queue_handover(l, g, SL_HANDOVER_YOURS, to);
 }
 
 static void record_preemption(const struct sl_lease *l, struct sl_group *g)
 {
-    if (!g->is_taking_back)
+    if (!g->is_preempting)
         return;
-    g->is_taking_back = false;
-    g->take_backs++;
-    g->taken_back_ns = l->now_ns;
+    g->is_preempting = false;
+    g->preempt_count++;
+    g->preempted_ns = l->now_ns;
 }
 
 static void handle_handover_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint8_t step)
@@ -334,7 +334,7 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *g, uint64
         if (g->until_ns != 0)
             release_to_candidate(e, g, from);
     } else if (step == SL_HANDOVER_YOURS && !g->is_wanted) {
-        g->note_sends = 0;
+        g->handover_sends = 0;
         record_preemption(e->lease, g);
         sl_group_want(e->lease, g);
     } else if (!g->is_wanted && g->try_ns == 0) {
@@ -395,10 +395,10 @@ static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
 {
     if (g->config->quorum != SL_QUORUM_OPTIONAL || l->now_ns - l->started_ns < SL_LEASE_WAIT_NS)
         return false;
-    if (votes->answers == 0)
+    if (votes->replies == 0)
         return sl_lease_is_isolated(l);
     return votes->contender_votes == 0 && votes->free > 0 &&
-           (l->short_ns == 0 || sl_lease_has_been_short(l, SL_LEASE_SENDS * l->step_ns));
+           (l->quorum_lost_ns == 0 || sl_lease_has_been_short(l, SL_LEASE_SENDS * l->step_ns));
 }
 
 /*
@@ -410,7 +410,7 @@ static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
 {
     const uint32_t contender = sl_group_candidate(g, votes->contender_id);
     return votes->contender_votes >= sl_lease_majority(l) ||
-           (contender != SL_LEASE_NOBODY && !(contention->answering >> contender & 1) &&
+           (contender != SL_LEASE_NOBODY && !(contention->responsive >> contender & 1) &&
             sl_group_is_better(g, contender, g->self));
 }
 
@@ -431,7 +431,7 @@ static void release_and_back_off(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
     sl_group_give(e, g, SL_OWNER_STANDBY);
-    g->rest_ns = l->now_ns + l->step_ns + sl_random_next(&e->random) % (2 * l->step_ns);
+    g->holdoff_ns = l->now_ns + l->step_ns + sl_random_next(&e->random) % (2 * l->step_ns);
 }
 
 /* The fence closes on expiry, so notify the host even if the lease is about to be reacquired. */
@@ -500,7 +500,7 @@ static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl
     const bool lacks_quorum = sl_lease_is_isolated(l);
     const uint32_t min_votes =
         g->config->quorum == SL_QUORUM_OPTIONAL && !g->is_wanted ? 1 : majority;
-    const uint32_t possible = l->voter_count - votes->answers +
+    const uint32_t possible = l->voter_count - votes->replies +
                               (votes->contender_id == known_id ? votes->contender_votes : 0);
     if (votes->contender_votes >= min_votes) {
         sl_report_owner(e, g, votes->contender_id, votes->contender_votes, votes->contender_ns);
@@ -515,15 +515,15 @@ static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl
     sl_report_owner(e, g, 0, 0, 0);
     if (lacks_quorum)
         return is_voter_list_rejected(l) ? SL_OWNER_VOTER_MISMATCH : SL_OWNER_NO_QUORUM;
-    return votes->answers - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
+    return votes->replies - votes->free >= majority ? SL_OWNER_WAITING : SL_OWNER_REQUESTING;
 }
 
 /* Return true if `times` the current preemption backoff has elapsed. */
 static bool is_preempt_backoff_over(const struct sl_lease *l, const struct sl_group *g,
                                     uint32_t times)
 {
-    return g->take_backs == 0 || (l->now_ns - g->taken_back_ns) >>
-                                     PREEMPT_BACKOFF_SHIFT * g->take_backs >=
+    return g->preempt_count == 0 || (l->now_ns - g->preempted_ns) >>
+                                     PREEMPT_BACKOFF_SHIFT * g->preempt_count >=
                                      times * g->config->preempt_delay_ns;
 }
 
@@ -531,14 +531,14 @@ static void maybe_preempt(struct sl_lease *l, struct sl_group *g)
 {
     const struct sl_owner_candidate *all = g->config->candidates;
     const uint32_t owner = (uint32_t)g->report.owner;
-    if (g->config->preempt_delay_ns == 0 || l->now_ns < g->take_back_ns || l->short_ns != 0 ||
+    if (g->config->preempt_delay_ns == 0 || l->now_ns < g->preempt_ns || l->quorum_lost_ns != 0 ||
         owner == SL_LEASE_NOBODY || all[owner].priority >= all[g->self].priority)
         return;
-    if (g->take_backs == PREEMPTS_MAX || !is_preempt_backoff_over(l, g, 1))
+    if (g->preempt_count == PREEMPTS_MAX || !is_preempt_backoff_over(l, g, 1))
         return;
-    g->take_back_ns = l->now_ns + l->promise_ns;
+    g->preempt_ns = l->now_ns + l->duration_ns;
     queue_handover(l, g, SL_HANDOVER_REQUEST, owner);
-    g->is_taking_back = true;
+    g->is_preempting = true;
 }
 
 /*
@@ -554,9 +554,9 @@ static void run_standby(struct sl_engine *e, struct sl_group *g, const struct sl
      * The outage may have affected the previous owner too. It retries every quarter of the lease
      * duration, so let it win and preserve its connections.
      */
-    if (g->config->quorum == SL_QUORUM_REQUIRED && sl_lease_has_been_short(l, l->promise_ns / 4) &&
+    if (g->config->quorum == SL_QUORUM_REQUIRED && sl_lease_has_been_short(l, l->duration_ns / 4) &&
         g->last_owner_id != 0 && g->last_owner_id != e->self_id)
-        g->rest_ns = l->now_ns + l->promise_ns / 2;
+        g->holdoff_ns = l->now_ns + l->duration_ns / 2;
     if (contention->owner_id != 0 || contention->is_silent)
         g->try_ns = 0;
     else if (g->try_ns == 0 && (is_free || is_unopposed(l, g, votes)))
@@ -573,8 +573,8 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *g,
     /* A node that drains during an attempt may hold votes that a third candidate needs. */
     if (g->until_ns != 0 || (g->is_wanted && sl_drain_is_pending(e->lease)))
         queue_handover(e->lease, g, SL_HANDOVER_FREE, SL_LEASE_NOBODY);
-    else if (g->note_step == SL_HANDOVER_REQUEST)
-        g->note_sends = 0;
+    else if (g->handover_step == SL_HANDOVER_REQUEST)
+        g->handover_sends = 0;
     if (g->is_wanted)
         sl_group_give(e, g, blocker);
     g->try_ns = 0;
@@ -588,7 +588,7 @@ static void offer_if_impaired(struct sl_lease *l, struct sl_group *g)
     if (!sl_group_is_impaired(g)) {
         g->offer_ns = 0;
     } else if (g->until_ns != 0 && l->now_ns >= g->offer_ns) {
-        g->offer_ns = l->now_ns + l->promise_ns / 2;
+        g->offer_ns = l->now_ns + l->duration_ns / 2;
         queue_handover(l, g, SL_HANDOVER_OFFER, SL_LEASE_NOBODY);
     }
 }
@@ -607,13 +607,13 @@ static void update_deadlines(const struct sl_lease *l, const struct sl_group *g,
         (contention->owner_id != 0 && votes->contender_id != contention->owner_id))
         lower_deadline(&due->ask_ns, l->renew_ns);
     if (contention->owner_id != 0)
-        lower_deadline(&due->turn_ns, contention->owner_ns);
+        lower_deadline(&due->update_ns, contention->owner_ns);
     if (g->is_wanted) {
         lower_deadline(&due->ask_ns, g->until_ns != 0 ? l->renew_ns : soonest_ns);
-        lower_deadline(&due->turn_ns,
+        lower_deadline(&due->update_ns,
                        g->until_ns != 0 ? g->until_ns : attempt_deadline_ns(g, contention));
     } else if (g->try_ns != 0) {
-        lower_deadline(&due->turn_ns, g->try_ns);
+        lower_deadline(&due->update_ns, g->try_ns);
     } else if (votes->free_ns > sl_lease_asked_ns(l)) {
         lower_deadline(&due->ask_ns, sl_lease_most(votes->free_ns, soonest_ns));
     } else if (votes->free_ns != 0) { /* a reply that may show the group as free is missing */
@@ -631,7 +631,7 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
     const enum sl_owner_reason blocker = sl_group_blocker(e, g);
     const bool is_eligible = blocker == SL_LEASE_ELIGIBLE;
     if (!is_eligible || sl_group_is_impaired(g) || sl_lease_is_isolated(l))
-        g->take_back_ns = l->now_ns + g->config->preempt_delay_ns;
+        g->preempt_ns = l->now_ns + g->config->preempt_delay_ns;
     if (!is_eligible)
         withdraw_candidacy(e, g, blocker);
     check_lease_expiry(e, g);
@@ -640,12 +640,12 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
     if (g->is_wanted)
         evaluate_lease(e, g, &votes, &contention);
     if (g->until_ns != 0 && is_preempt_backoff_over(l, g, 2))
-        g->take_backs = 0;
+        g->preempt_count = 0;
     offer_if_impaired(l, g);
     if (g->until_ns == 0) {
         const enum sl_owner_reason reason = update_observed_owner(e, g, &votes, &contention);
         const enum sl_owner_reason own =
-            sl_group_is_impaired(g) ? (enum sl_owner_reason)__builtin_ctz(g->obstacles) : reason;
+            sl_group_is_impaired(g) ? (enum sl_owner_reason)__builtin_ctz(g->blockers) : reason;
         sl_report_why(g, is_eligible ? own : blocker);
     }
     if (is_eligible && !g->is_wanted)

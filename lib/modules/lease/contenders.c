@@ -17,7 +17,7 @@ static enum sl_role local_role(const struct sl_engine *e, const struct sl_group 
     if (g->until_ns > l->now_ns)
         return g->was_elected ? SL_ROLE_SERVES_ON : SL_ROLE_SERVES;
     /* The fence of a crashed previous instance may still be open. */
-    if (g->is_wanted || l->now_ns - l->started_ns < l->promise_ns)
+    if (g->is_wanted || l->now_ns - l->started_ns < l->duration_ns)
         return SL_ROLE_WANTS;
     const bool can_serve = sl_group_blocker(e, g) == SL_LEASE_ELIGIBLE && !sl_drain_is_pending(l) &&
                            (g->config->quorum == SL_QUORUM_OPTIONAL || !sl_lease_is_isolated(l));
@@ -35,7 +35,7 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker 
         for (uint32_t position = 0; role != SL_ROLE_NONE && position < requester->count;
              position++) {
             if (!sl_group_ids_overlap(&g->id,
-                                      &l->promises.all[requester->promises[position]].group_id))
+                                      &l->vote_table.all[requester->vote_indexes[position]].group_id))
                 continue;
             if (sl_group_is_impaired(g))
                 sl_group_bits_add(&grant->impaired, position);
@@ -78,22 +78,22 @@ static void record_voter_list_match(const struct sl_lease *l, struct sl_contende
     if (!is_same)
         r->same_list_ns = 0;
     else if (r->same_list_ns == 0)
-        r->same_list_ns = l->now_ns + l->promise_ns;
+        r->same_list_ns = l->now_ns + l->duration_ns;
 }
 
 void sl_contender_take(const struct sl_lease *l, struct sl_contender *r,
                        const struct sl_grant *grant)
 {
     const uint64_t ask_sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
-    if (ask_sent_ns < r->asked_ns ||
-        (ask_sent_ns == r->asked_ns && !sl_lease_is_newer(grant->number, r->number)))
+    if (ask_sent_ns < r->ask_sent_ns ||
+        (ask_sent_ns == r->ask_sent_ns && !sl_lease_is_newer(grant->number, r->number)))
         return;
     r->silent_ns = 0;
     record_voter_list_match(l, r, (grant->flags & SL_GRANT_SAME_LIST) != 0);
     r->lacks_groups = (grant->flags & SL_GRANT_SEND_GROUPS) != 0;
     if (r->lacks_groups)
         return;
-    r->asked_ns = ask_sent_ns;
+    r->ask_sent_ns = ask_sent_ns;
     r->number = grant->number;
     r->round_trip_ns = l->now_ns - ask_sent_ns;
     memcpy(r->roles, grant->roles, sizeof(r->roles));
@@ -105,9 +105,9 @@ void sl_contender_take(const struct sl_lease *l, struct sl_contender *r,
 void sl_contenders_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
     struct sl_contender *r = sl_contenders_find(l, id);
-    if (r == NULL || r->life == ask->life)
+    if (r == NULL || r->instance_id == ask->instance_id)
         return;
-    r->life = ask->life;
+    r->instance_id = ask->instance_id;
     r->silent_ns = 0;
     record_voter_list_match(l, r, ask->voters_hash == l->voters_hash);
 }
@@ -119,7 +119,7 @@ static enum sl_role contender_role(const struct sl_lease *l, const struct sl_con
                                    const struct sl_group *g)
 {
     const bool is_current =
-        r != NULL && r->asked_ns != 0 && l->now_ns < r->asked_ns + sl_lease_length_ns(l);
+        r != NULL && r->ask_sent_ns != 0 && l->now_ns < r->ask_sent_ns + sl_lease_length_ns(l);
     return is_current ? (enum sl_role)r->roles[sl_lease_index(l, g)] : SL_ROLE_NONE;
 }
 
@@ -135,8 +135,8 @@ static bool may_compete(const struct sl_lease *l, const struct sl_contender *r,
         return false;
     if (r->same_list_ns != 0 && l->now_ns >= r->same_list_ns)
         return g->config->quorum == SL_QUORUM_OPTIONAL &&
-               l->now_ns < r->asked_ns + sl_lease_length_ns(l);
-    return r->silent_ns == 0 || l->now_ns < r->silent_ns + l->promise_ns ||
+               l->now_ns < r->ask_sent_ns + sl_lease_length_ns(l);
+    return r->silent_ns == 0 || l->now_ns < r->silent_ns + l->duration_ns ||
            l->now_ns < l->started_ns + SL_LEASE_WAIT_NS;
 }
 
@@ -147,7 +147,7 @@ static bool may_compete(const struct sl_lease *l, const struct sl_contender *r,
 static bool has_consented(const struct sl_lease *l, const struct sl_contender *r,
                           const struct sl_group *g)
 {
-    return r->asked_ns != 0 && r->asked_ns >= g->wanted_ns &&
+    return r->ask_sent_ns != 0 && r->ask_sent_ns >= g->wanted_ns &&
            sl_lease_is_newer(r->number, g->wanted_number) &&
            r->roles[sl_lease_index(l, g)] < SL_ROLE_WANTS;
 }
@@ -161,9 +161,9 @@ static void check_competing_owner(const struct sl_engine *e, const struct sl_con
         return;
     const enum sl_role own = local_role(e, g);
     out->owner_id = r->id;
-    out->owner_ns = r->asked_ns + sl_lease_length_ns(e->lease);
+    out->owner_ns = r->ask_sent_ns + sl_lease_length_ns(e->lease);
     out->may_begin = false;
-    out->must_stop |= r->asked_ns > g->wanted_ns && (role != own ? role > own : r->id < e->self_id);
+    out->must_stop |= r->ask_sent_ns > g->wanted_ns && (role != own ? role > own : r->id < e->self_id);
 }
 
 struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl_group *g)
@@ -173,13 +173,13 @@ struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
         const struct sl_contender *r = g->contenders[i];
         out.standbys += contender_role(l, r, g) == SL_ROLE_STANDBY;
-        out.answering |= (uint32_t)(contender_role(l, r, g) != SL_ROLE_NONE) << i;
+        out.responsive |= (uint32_t)(contender_role(l, r, g) != SL_ROLE_NONE) << i;
         check_competing_owner(e, r, g, &out);
         if (!may_compete(l, r, g))
             continue;
         out.is_contested = true;
         out.may_begin &= has_consented(l, r, g);
-        out.is_silent |= r->silent_ns != 0 && l->now_ns - r->silent_ns > l->promise_ns / 4;
+        out.is_silent |= r->silent_ns != 0 && l->now_ns - r->silent_ns > l->duration_ns / 4;
         out.round_trip_ns = sl_lease_most(out.round_trip_ns, r->round_trip_ns);
     }
     /* A voter may be a candidate in its own configuration. */

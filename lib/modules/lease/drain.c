@@ -40,7 +40,7 @@ static enum coverage contender_coverage(const struct sl_engine *e, const struct 
     const struct sl_lease *l = e->lease;
     if (r == NULL)
         return COVERAGE_NONE;
-    const bool is_fresh = r->asked_ns != 0 && l->now_ns < r->asked_ns + sl_lease_length_ns(l) &&
+    const bool is_fresh = r->ask_sent_ns != 0 && l->now_ns < r->ask_sent_ns + sl_lease_length_ns(l) &&
                           sl_lease_is_newer(r->number, l->drain.last_stale_number);
     if (!is_fresh)
         return sl_word_is_live(sl_view_word(e->view, r->id)) ? COVERAGE_UNKNOWN : COVERAGE_NONE;
@@ -69,7 +69,7 @@ static enum coverage evaluate_coverage(struct sl_engine *e)
     enum coverage worst = COVERAGE_SERVED;
     for (uint32_t group = 0; group < l->config->group_count; group++) {
         const struct sl_group *g = &l->groups[group];
-        if (!g->needs_successor || (g->obstacles & ~SL_LEASE_IMPAIRMENTS) != 0)
+        if (!g->needs_successor || (g->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
             continue;
         enum coverage best = COVERAGE_NONE;
         for (uint32_t i = 0; i < g->config->candidate_count; i++) {
@@ -89,7 +89,7 @@ static void enter_phase(struct sl_lease *l, enum sl_drain_phase phase, uint64_t 
     l->drain.phase = phase;
     l->drain.last_stale_number = l->number;
     l->drain.deadline_ns = l->now_ns + timeout_ns;
-    l->must_ask = true;
+    l->must_send_ask = true;
 }
 
 void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
@@ -107,12 +107,12 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
     const bool is_overdue = coverage != COVERAGE_SERVED && l->now_ns >= deadline_ns;
     if (l->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY) {
         /* A standby that misses the HANDOVER finds the group free within one lease duration. */
-        enter_phase(l, SL_DRAIN_RELEASED, sl_lease_least(2 * l->promise_ns, PHASE_TIMEOUT_NS));
+        enter_phase(l, SL_DRAIN_RELEASED, sl_lease_least(2 * l->duration_ns, PHASE_TIMEOUT_NS));
     } else if (coverage == COVERAGE_NONE || is_overdue) {
         l->drain.phase = SL_DRAIN_REFUSED;
         return;
     }
-    const uint64_t interval_ns = sl_lease_most(l->promise_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
+    const uint64_t interval_ns = sl_lease_most(l->duration_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
     due->ask_ns = sl_lease_least(due->ask_ns, sl_lease_asked_ns(l) + interval_ns);
 }
 

@@ -94,7 +94,7 @@ static struct sl_cpu_account sender_cpu_account(struct sl_lease *l, uint64_t id)
 static uint64_t frame_cost_ns(const struct sl_lease *l)
 {
     return COST_FRAME_NS +
-           COST_COMPARISON_NS * l->config->group_count * (l->promises.count + SL_OWNER_GROUPS_MAX);
+           COST_COMPARISON_NS * l->config->group_count * (l->vote_table.count + SL_OWNER_GROUPS_MAX);
 }
 
 /*
@@ -133,7 +133,7 @@ bool sl_lease_take(struct sl_engine *e, const struct sl_input *input)
 {
     /* Any holder of the cluster key can impersonate another member. */
     if (e->lease == NULL || input->header.sender_id == e->self_id ||
-        (input->is_by_group && e->evidence.is_signed)) {
+        (input->used_group_key && e->evidence.is_signed)) {
         sl_engine_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }

@@ -10,7 +10,7 @@ enum sl_verdict sl_frame_ctx_take_lease(struct sl_frame_ctx *ctx)
 {
     const uint8_t *record = ctx->io->bytes + ctx->records_at;
     const uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
-    if (sl_frame_ctx_sender(ctx)->standing == SL_STANDING_UNVALIDATED)
+    if (sl_frame_ctx_sender(ctx)->trust == SL_STANDING_UNVALIDATED)
         return sl_frame_ctx_drop(ctx, SL_DROP_LEASE_REJECTED);
     if (sl_share_take(&ctx->lane->shares, sl_share_id(&ctx->frame->header), ctx->now_ns,
                       ctx->received_bytes, cap))

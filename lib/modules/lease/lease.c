@@ -66,7 +66,7 @@ void sl_report_voters(struct sl_lease *l)
     for (uint32_t i = 0; i < l->voter_count; i++) {
         const struct sl_voter *v = &l->voters[i];
         store_relaxed(&l->reports[i].id, v->id);
-        store_relaxed(&l->reports[i].answered_ns, v->heard_ns);
+        store_relaxed(&l->reports[i].last_reply_ns, v->last_reply_ns);
         store_relaxed(&l->reports[i].round_trip_ns, v->round_trip_ns);
         store_relaxed(&l->reports[i].version, v->version);
     }
@@ -100,7 +100,7 @@ uint32_t sl_ownership_voters(const struct sl_engine *e,
         e->lease == NULL ? 0 : __atomic_load_n(&e->lease->report_count, __ATOMIC_ACQUIRE);
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_owner_voter_report *r = &e->lease->reports[i];
-        out[i] = (struct sl_owner_voter_report){load_relaxed(&r->id), load_relaxed(&r->answered_ns),
+        out[i] = (struct sl_owner_voter_report){load_relaxed(&r->id), load_relaxed(&r->last_reply_ns),
                                                 load_relaxed(&r->round_trip_ns),
                                                 load_relaxed(&r->version)};
     }
@@ -125,8 +125,8 @@ static void init_group(struct sl_engine *e, struct sl_group *g, const struct sl_
     }
     g->self = sl_group_candidate(g, e->self_id);
     sl_contenders_add(e->lease, g);
-    g->obstacles = config->blockers;
-    g->take_back_ns = e->lease->now_ns + config->preempt_delay_ns;
+    g->blockers = config->blockers;
+    g->preempt_ns = e->lease->now_ns + config->preempt_delay_ns;
     g->report = (struct sl_owner_report){
         .reason = g->self == SL_LEASE_NOBODY ? SL_OWNER_NO_CANDIDATE : SL_OWNER_WAITING,
         .owner = SL_LEASE_NOBODY,
@@ -162,7 +162,7 @@ void sl_group_plan_try(struct sl_engine *e, struct sl_group *g)
         rank += sl_group_is_better(g, i, g->self) && g->candidates[i] != g->last_owner_id &&
                 sl_engine_member_is_up(e, g->candidates[i]);
     }
-    g->try_ns = sl_lease_most(l->now_ns, g->rest_ns) + rank * l->step_ns;
+    g->try_ns = sl_lease_most(l->now_ns, g->holdoff_ns) + rank * l->step_ns;
 }
 
 enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl_group *g)
@@ -180,8 +180,8 @@ enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl
     if (e->services[e->self_slot] != SL_SERVICE_SERVING ||
         e->lease->drain.phase == SL_DRAIN_RELEASED)
         return SL_OWNER_NOT_SERVING;
-    if ((g->obstacles & ~SL_LEASE_IMPAIRMENTS) != 0)
-        return (enum sl_owner_reason)__builtin_ctz(g->obstacles & ~SL_LEASE_IMPAIRMENTS);
+    if ((g->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
+        return (enum sl_owner_reason)__builtin_ctz(g->blockers & ~SL_LEASE_IMPAIRMENTS);
     if (g->until_ns == 0 && g->config->quorum == SL_QUORUM_REQUIRED &&
         sl_voters_object(e->lease, sl_lease_index(e->lease, g)))
         return SL_OWNER_VOTER_MISMATCH;
@@ -192,7 +192,7 @@ void sl_group_want(struct sl_lease *l, struct sl_group *g)
 {
     if (!g->is_wanted)
         g->first_number = l->number + 1;
-    g->is_wanted = l->must_ask = true;
+    g->is_wanted = l->must_send_ask = true;
     g->wanted_number = l->number;
     g->wanted_ns = l->now_ns;
     g->was_elected = false;
@@ -242,7 +242,7 @@ void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason
     g->is_wanted = false;
     for (uint32_t i = 0; i < l->voter_count; i++)
         l->voters[i].valid_ns[sl_lease_index(l, g)] = 0;
-    l->must_ask = true;
+    l->must_send_ask = true;
     l->repeats = SL_LEASE_SENDS;
 }
 
@@ -258,10 +258,10 @@ static void start_instance(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     sl_random_stir(&e->random, l->now_ns ^ e->wall_us);
-    l->life = sl_random_next(&e->random);
+    l->instance_id = sl_random_next(&e->random);
     l->started_ns = l->now_ns;
-    l->promises.ready_ns = l->now_ns + SL_LEASE_WAIT_NS;
-    l->must_ask = true;
+    l->vote_table.ready_ns = l->now_ns + SL_LEASE_WAIT_NS;
+    l->must_send_ask = true;
 }
 
 static void start_module(struct sl_engine *e)
@@ -273,7 +273,7 @@ static void start_module(struct sl_engine *e)
     const struct sl_ownership_config *c = l->config = e->config.ownership;
     SL_ASSERT(c->read_clock != NULL && c->group_count <= SL_OWNER_GROUPS_MAX);
     sl_lease_read_clock(l);
-    l->promise_ns = c->lease_duration_ns != 0
+    l->duration_ns = c->lease_duration_ns != 0
                         ? c->lease_duration_ns
                         : sl_ownership_usual_lease_duration_ns(e->config.max_pause_ns);
     start_instance(e);
@@ -300,8 +300,8 @@ static void observe_group(struct sl_engine *e, struct sl_group *g, struct sl_lea
         sl_report_owner(e, g, votes.contender_id, votes.contender_votes, votes.contender_ns);
     } else if (holder != NULL) {
         sl_report_owner(e, g, holder->id, 1, holder->until_ns);
-        due->turn_ns = sl_lease_least(due->turn_ns, holder->until_ns);
-    } else if (l->short_ns == 0 || sl_lease_is_isolated(l) || !l->is_candidate) {
+        due->update_ns = sl_lease_least(due->update_ns, holder->until_ns);
+    } else if (l->quorum_lost_ns == 0 || sl_lease_is_isolated(l) || !l->is_candidate) {
         sl_report_owner(e, g, 0, 0, 0);
     }
 }
@@ -334,13 +334,13 @@ void sl_lease_turn(struct sl_engine *e)
         sl_asking_send(e);
         due = update_groups(e);
     }
-    if (l->notes_ns != 0 && l->notes_ns <= l->now_ns)
+    if (l->handover_ns != 0 && l->handover_ns <= l->now_ns)
         sl_handover_send(e);
     sl_report_voters(l);
 
     /* The timer is set with a relative delay, so the lease and engine clocks need not agree. */
-    uint64_t next_ns = sl_lease_least(due.ask_ns, due.turn_ns);
-    next_ns = l->notes_ns != 0 ? sl_lease_least(next_ns, l->notes_ns) : next_ns;
+    uint64_t next_ns = sl_lease_least(due.ask_ns, due.update_ns);
+    next_ns = l->handover_ns != 0 ? sl_lease_least(next_ns, l->handover_ns) : next_ns;
     if (next_ns == SL_LEASE_NEVER)
         sl_timer_cancel(&e->timers, &l->timer);
     else
@@ -351,7 +351,7 @@ void sl_lease_turn(struct sl_engine *e)
 /* Return true if a release or HANDOVER still has transmissions pending. */
 static bool is_handover_pending(const struct sl_engine *e)
 {
-    return e->lease->repeats > 0 || e->lease->notes_ns != 0;
+    return e->lease->repeats > 0 || e->lease->handover_ns != 0;
 }
 
 bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns)
@@ -371,13 +371,13 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
     if (!sl_lease_enter(e, now_ns))
         return -ENOTSUP;
     const uint32_t count = e->lease->config->group_count;
-    if (bytes != sizeof(*o) || o->why < SL_OWNER_NO_CARRIER || o->why > SL_OWNER_NO_FENCE ||
+    if (bytes != sizeof(*o) || o->reason < SL_OWNER_NO_CARRIER || o->reason > SL_OWNER_NO_FENCE ||
         (o->group >= count && o->group != SL_OWNER_ALL_GROUPS))
         return -EINVAL;
     for (uint32_t i = 0; i < count; i++) {
-        uint32_t *blockers = &e->lease->groups[i].obstacles;
+        uint32_t *blockers = &e->lease->groups[i].blockers;
         if (o->group == i || o->group == SL_OWNER_ALL_GROUPS)
-            *blockers = o->is_present ? *blockers | 1u << o->why : *blockers & ~(1u << o->why);
+            *blockers = o->is_present ? *blockers | 1u << o->reason : *blockers & ~(1u << o->reason);
     }
     sl_lease_turn(e);
     return 0;
@@ -411,7 +411,7 @@ int sl_ownership_note_snapshot(struct sl_engine *e, uint64_t now_ns, const void 
             sl_group_give(e, &l->groups[i], SL_OWNER_EXPIRED);
     }
     for (uint32_t i = 0; i < l->voter_count; i++)
-        l->voters[i].asked_ns = 0;
+        l->voters[i].ask_sent_ns = 0;
     start_instance(e);
     sl_lease_turn(e);
     return 0;
@@ -489,7 +489,7 @@ static void on_eligibility_changed(struct sl_engine *e)
     const uint32_t bit = 1u << SL_OWNER_UNREACHABLE;
     for (uint32_t i = 0; i < e->lease->config->group_count; i++) {
         struct sl_group *g = &e->lease->groups[i];
-        g->obstacles = e->stats.unreachable != 0 ? g->obstacles | bit : g->obstacles & ~bit;
+        g->blockers = e->stats.unreachable != 0 ? g->blockers | bit : g->blockers & ~bit;
     }
     sl_lease_turn(e);
 }

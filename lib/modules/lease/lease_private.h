@@ -25,11 +25,11 @@ __BEGIN_DECLS
 /* One running instance of a candidate. */
 struct sl_asker {
     uint64_t id; /* 0 if the entry is free */
-    uint64_t life;
+    uint64_t instance_id;
     uint64_t until_ns; /* expiry of all votes granted to it */
     uint32_t number;   /* sequence number of its newest ASK */
     uint32_t count;
-    uint16_t promises[SL_OWNER_GROUPS_MAX]; /* vote table index for each of its groups */
+    uint16_t vote_indexes[SL_OWNER_GROUPS_MAX]; /* vote table index for each of its groups */
 };
 
 /*
@@ -53,7 +53,7 @@ struct sl_granted_votes {
     uint64_t voters_hash;
     uint64_t in_use_ns; /* the list counts as in use until this time */
     uint32_t count;     /* high-water mark of `all` */
-    struct sl_asker askers[SL_OWNER_ASKERS_MAX];
+    struct sl_asker requesters[SL_OWNER_ASKERS_MAX];
     struct sl_vote all[SL_OWNER_VOTES_MAX];
 };
 
@@ -61,12 +61,12 @@ struct sl_granted_votes {
 
 /* What this node knows of another candidate (contenders.c). */
 struct sl_contender {
-    uint64_t id, life;
+    uint64_t id, instance_id;
     struct sl_endpoint endpoint; /* retained if the member is reaped */
     bool lacks_groups;
     uint64_t same_list_ns; /* when its voter list counts as ours; 0 if different or unknown */
     uint64_t silent_ns;    /* send time of the first ASK since its last reply, or 0 */
-    uint64_t asked_ns;     /* send time of the ASK that returned `roles`, or 0 */
+    uint64_t ask_sent_ns;     /* send time of the ASK that returned `roles`, or 0 */
     uint32_t number;       /* sequence number of that ASK */
     uint64_t round_trip_ns;
     uint8_t roles[SL_OWNER_GROUPS_MAX];         /* enum sl_role, by group */
@@ -79,10 +79,10 @@ struct sl_voter {
     struct sl_contender as_contender;
     bool refuses_list;
     bool has_agreed;       /* it has accepted our list, or the list came from a checked reload */
-    uint64_t heard_ns;     /* time of its latest reply of any kind */
+    uint64_t last_reply_ns;     /* time of its latest reply of any kind */
     struct sl_grant grant; /* its latest reply without SL_GRANT_NO_VOTE */
-    uint64_t asked_ns;     /* send time of the ASK that returned `grant`, or 0 */
-    uint64_t answered_ns;  /* arrival time of `grant` */
+    uint64_t ask_sent_ns;     /* send time of the ASK that returned `grant`, or 0 */
+    uint64_t grant_rx_ns;  /* arrival time of `grant` */
     uint64_t round_trip_ns;
     uint64_t has_list_ns; /* when it was first seen with our list, or 0 */
     uint16_t version;
@@ -95,7 +95,7 @@ struct sl_group {
     struct sl_group_id id;
     uint64_t candidates[SL_OWNER_CANDIDATES_MAX]; /* ids, in the configuration's order */
     uint32_t self;                                /* this node's index there, or SL_LEASE_NOBODY */
-    uint32_t obstacles;                           /* bitmask of enum sl_owner_reason */
+    uint32_t blockers;                           /* bitmask of enum sl_owner_reason */
     struct sl_contender *contenders[SL_OWNER_CANDIDATES_MAX]; /* by candidate; NULL for this node */
 
     bool is_wanted;         /* ASKs request this group */
@@ -106,19 +106,19 @@ struct sl_group {
     uint64_t until_ns;      /* fence deadline, or 0 if not serving; read by any thread */
     uint64_t try_ns;        /* time of the next attempt, or 0 if none is scheduled */
     uint64_t try_end_ns;    /* when an unsuccessful attempt releases its votes */
-    uint64_t rest_ns;       /* earliest time for the next attempt */
-    uint64_t take_back_ns;  /* when to preempt a lower-priority owner */
-    uint32_t take_backs;    /* consecutive preemptions that did not last */
-    bool is_taking_back;    /* the last REQUEST was a preemption */
-    uint64_t taken_back_ns; /* when the last preemption was accepted */
+    uint64_t holdoff_ns;       /* earliest time for the next attempt */
+    uint64_t preempt_ns;  /* when to preempt a lower-priority owner */
+    uint32_t preempt_count;    /* consecutive preemptions that did not last */
+    bool is_preempting;    /* the last REQUEST was a preemption */
+    uint64_t preempted_ns; /* when the last preemption was accepted */
     uint64_t offer_ns;      /* when an impaired owner next offers the group */
     uint64_t last_owner_id;
     bool needs_successor; /* this node was eligible when the pending drain began */
     bool was_impaired;    /* at that time */
 
     /* The HANDOVER that is being sent. */
-    uint8_t note_step, note_sends;
-    uint8_t note_to; /* a bit for each candidate */
+    uint8_t handover_step, handover_sends;
+    uint8_t handover_to; /* a bit for each candidate */
 
     struct sl_owner_report report;
 };
@@ -155,7 +155,7 @@ struct sl_lease {
     const struct sl_ownership_config *config;
     sl_owner_confirm_fn is_confirmed; /* NULL if the lease alone makes the host serve */
     struct sl_timer timer;
-    uint64_t now_ns, started_ns, promise_ns, life;
+    uint64_t now_ns, started_ns, duration_ns, instance_id;
 
     uint16_t version; /* version of the voter list */
     uint64_t voters_hash;
@@ -174,14 +174,14 @@ struct sl_lease {
     uint64_t sent_ns[SL_LEASE_ASKS]; /* ring indexed by sequence number; 0 if unused */
     uint64_t renew_ns;               /* when an owner sends the next ASK */
     uint64_t step_ns;  /* protocol time unit: about 1.5 times the slowest voter's RTT */
-    uint64_t short_ns; /* when a majority stopped replying, or 0 while it replies */
+    uint64_t quorum_lost_ns; /* when a majority stopped replying, or 0 while it replies */
     uint32_t retries;  /* backoff exponent for unsuccessful ASKs */
     uint32_t repeats;  /* remaining ASKs that announce a release */
-    bool must_ask;
-    uint64_t notes_ns; /* when to send queued HANDOVERs, or 0 */
+    bool must_send_ask;
+    uint64_t handover_ns; /* when to send queued HANDOVERs, or 0 */
 
     struct sl_drain drain;
-    struct sl_granted_votes promises;
+    struct sl_granted_votes vote_table;
     struct sl_cpu_budget peer_budget;      /* for configured voters and candidates */
     struct sl_cpu_budget bystander_budget; /* for all other members */
     uint32_t contender_count;
@@ -196,12 +196,12 @@ struct sl_rivalry {
     bool is_silent;         /* one of them is unresponsive */
     uint64_t round_trip_ns; /* the longest RTT among them */
     uint32_t standbys;
-    uint32_t answering; /* a bit for each candidate that has a role */
+    uint32_t responsive; /* a bit for each candidate that has a role */
 };
 
 /* Tally of the responsive voters for one group. */
 struct sl_votes {
-    uint32_t answers;
+    uint32_t replies;
     uint32_t free;         /* voters whose vote is free or granted to this node */
     uint64_t free_ns;      /* when a majority will be free, or SL_LEASE_NEVER without a quorum */
     uint64_t contender_id; /* the other member with the most votes, or 0 */
@@ -230,7 +230,7 @@ static inline uint32_t sl_lease_majority(const struct sl_lease *l)
  */
 static inline uint64_t sl_lease_length_ns(const struct sl_lease *l)
 {
-    return l->promise_ns / 5 * 4;
+    return l->duration_ns / 5 * 4;
 }
 
 static inline uint64_t sl_lease_asked_ns(const struct sl_lease *l)
@@ -247,7 +247,7 @@ static inline uint64_t sl_lease_asked_ns(const struct sl_lease *l)
 
 static inline bool sl_group_is_impaired(const struct sl_group *g)
 {
-    return (g->obstacles & SL_LEASE_IMPAIRMENTS) != 0;
+    return (g->blockers & SL_LEASE_IMPAIRMENTS) != 0;
 }
 
 /* Compare ASK sequence numbers modulo 2^32. */
@@ -259,13 +259,13 @@ static inline bool sl_lease_is_newer(uint32_t number, uint32_t than)
 /* Return true if no majority has been replying for at least `for_ns`. */
 static inline bool sl_lease_has_been_short(const struct sl_lease *l, uint64_t for_ns)
 {
-    return l->short_ns != 0 && l->now_ns - l->short_ns >= for_ns;
+    return l->quorum_lost_ns != 0 && l->now_ns - l->quorum_lost_ns >= for_ns;
 }
 
 /* Return true if the quorum has been missing for longer than packet loss would explain. */
 static inline bool sl_lease_is_isolated(const struct sl_lease *l)
 {
-    return sl_lease_has_been_short(l, l->promise_ns / 2);
+    return sl_lease_has_been_short(l, l->duration_ns / 2);
 }
 
 static inline uint32_t sl_lease_index(const struct sl_lease *l, const struct sl_group *g)
@@ -360,7 +360,7 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
 uint64_t sl_asking_due_ns(const struct sl_lease *l);
 
 struct sl_lease_due {
-    uint64_t ask_ns, turn_ns;
+    uint64_t ask_ns, update_ns;
 };
 /* Run one group's state machine, and lower the times in `due` to its next deadlines. */
 void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due);

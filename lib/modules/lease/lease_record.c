@@ -49,7 +49,7 @@ bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
     if (bytes < SL_ASK_BYTES || at[0] != SL_RECORD_ASK)
         return false;
     out->voter_id = sl_be64_load(at + 4);
-    out->life = sl_be64_load(at + 12);
+    out->instance_id = sl_be64_load(at + 12);
     out->number = sl_be32_load(at + 20);
     out->version = sl_be16_load(at + 24);
     out->lease_duration_ms = sl_be16_load(at + 26);
@@ -63,7 +63,7 @@ bool sl_ask_read(const uint8_t *at, uint32_t bytes, struct sl_ask *out)
 uint32_t sl_ask_write(uint8_t *out, const struct sl_ask *ask)
 {
     sl_be64_store(out + 4, ask->voter_id);
-    sl_be64_store(out + 12, ask->life);
+    sl_be64_store(out + 12, ask->instance_id);
     sl_be32_store(out + 20, ask->number);
     sl_be16_store(out + 24, ask->version);
     sl_be16_store(out + 26, ask->lease_duration_ms);
@@ -94,7 +94,7 @@ bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
             sl_group_bits_add(&out->unconfirmed, i);
     }
     out->flags = at[1] & (SL_GRANT_NO_VOTE | SL_GRANT_SAME_LIST);
-    out->life = sl_be64_load(at + 4);
+    out->instance_id = sl_be64_load(at + 4);
     out->number = sl_be32_load(at + 12);
     out->version = sl_be16_load(at + 16);
     memcpy(&out->granted, at + 18, sizeof(out->granted));
@@ -112,7 +112,7 @@ bool sl_grant_read(const uint8_t *at, uint32_t bytes, struct sl_grant *out)
 uint32_t sl_grant_write(uint8_t *out, const struct sl_grant *grant)
 {
     uint32_t bytes = SL_GRANT_BYTES;
-    sl_be64_store(out + 4, grant->life);
+    sl_be64_store(out + 4, grant->instance_id);
     sl_be32_store(out + 12, grant->number);
     sl_be16_store(out + 16, grant->version);
     memcpy(out + 18, &grant->granted, sizeof(grant->granted));

@@ -46,7 +46,7 @@ struct sl_group_ids {
 
 struct sl_ask {
     uint64_t voter_id; /* the recipient, which prevents replay to another voter */
-    uint64_t life;     /* random; voters treat each instance as a separate candidate */
+    uint64_t instance_id;     /* random; voters treat each instance as a separate candidate */
     uint32_t number;
     uint16_t version; /* version of the voter list */
     uint16_t lease_duration_ms;
@@ -77,7 +77,7 @@ struct sl_holder {
 };
 
 struct sl_grant {
-    uint64_t life;
+    uint64_t instance_id;
     uint32_t number;
     uint16_t version; /* version of the voter's list */
     uint8_t flags;

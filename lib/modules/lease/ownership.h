@@ -41,7 +41,7 @@ void sl_ownership_require_confirmation(struct sl_engine *engine, sl_owner_confir
 
 struct sl_owner_blocker {
     uint32_t group;      /* or SL_OWNER_ALL_GROUPS */
-    uint32_t why;        /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
+    uint32_t reason;        /* SL_OWNER_NO_CARRIER to SL_OWNER_NO_FENCE */
     uint32_t is_present; /* 0 clears the blocker */
 };
 
@@ -98,7 +98,7 @@ uint32_t sl_ownership_list(const struct sl_engine *engine,
 
 struct sl_owner_voter_report {
     uint64_t id;
-    uint64_t answered_ns; /* 0 if it has not replied or this node is not a candidate */
+    uint64_t last_reply_ns; /* 0 if it has not replied or this node is not a candidate */
     uint64_t round_trip_ns;
     uint64_t version; /* version of its voter list, or 0 if unknown */
 };

@@ -15,20 +15,20 @@
 
 static uint16_t encode_holder(const struct sl_granted_votes *p, const struct sl_asker *requester)
 {
-    return (uint16_t)(1 + (requester - p->askers));
+    return (uint16_t)(1 + (requester - p->requesters));
 }
 
 static const struct sl_asker *unexpired_holder(const struct sl_lease *l, const struct sl_vote *vote)
 {
     const struct sl_asker *holder =
-        vote->holder == 0 ? NULL : &l->promises.askers[vote->holder - 1];
+        vote->holder == 0 ? NULL : &l->vote_table.requesters[vote->holder - 1];
     return holder != NULL && holder->until_ns > l->now_ns ? holder : NULL;
 }
 
 const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t vote,
                                        const struct sl_asker *except)
 {
-    const struct sl_granted_votes *p = &l->promises;
+    const struct sl_granted_votes *p = &l->vote_table;
     const struct sl_vote *own = &p->all[vote];
     const struct sl_vote *end = own->has_overlap ? p->all + p->count : own + 1;
     for (const struct sl_vote *one = own->has_overlap ? p->all : own; one < end; one++) {
@@ -45,7 +45,7 @@ const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t vote,
 static void release_votes(struct sl_granted_votes *p, const struct sl_asker *requester)
 {
     for (uint32_t i = 0; i < requester->count; i++) {
-        struct sl_vote *vote = &p->all[requester->promises[i]];
+        struct sl_vote *vote = &p->all[requester->vote_indexes[i]];
         if (vote->holder == encode_holder(p, requester))
             vote->holder = 0;
     }
@@ -55,15 +55,15 @@ static void free_requester(struct sl_granted_votes *p, struct sl_asker *requeste
 {
     release_votes(p, requester);
     for (uint32_t i = 0; i < requester->count; i++)
-        p->all[requester->promises[i]].users--;
+        p->all[requester->vote_indexes[i]].users--;
     *requester = (struct sl_asker){.id = 0};
 }
 
 /* Free the expired requesters of member `id`, or of all members if it is 0. */
 static void free_expired_requesters(struct sl_lease *l, uint64_t id)
 {
-    struct sl_granted_votes *p = &l->promises;
-    for (struct sl_asker *a = p->askers; a < p->askers + SL_OWNER_ASKERS_MAX; a++) {
+    struct sl_granted_votes *p = &l->vote_table;
+    for (struct sl_asker *a = p->requesters; a < p->requesters + SL_OWNER_ASKERS_MAX; a++) {
         if (a->id != 0 && (id == 0 || a->id == id) && a->until_ns <= l->now_ns)
             free_requester(p, a);
     }
@@ -72,8 +72,8 @@ static void free_expired_requesters(struct sl_lease *l, uint64_t id)
 static struct sl_asker *find_requester(struct sl_granted_votes *p, uint64_t id,
                                        uint64_t instance_id)
 {
-    for (struct sl_asker *a = p->askers; a < p->askers + SL_OWNER_ASKERS_MAX; a++) {
-        if (a->id == id && a->life == instance_id)
+    for (struct sl_asker *a = p->requesters; a < p->requesters + SL_OWNER_ASKERS_MAX; a++) {
+        if (a->id == id && a->instance_id == instance_id)
             return a;
     }
     return NULL;
@@ -93,7 +93,7 @@ static void add_vote(struct sl_granted_votes *p, uint32_t index, const struct sl
 void sl_voter_start(struct sl_lease *l)
 {
     for (uint32_t i = 0; i < l->config->group_count; i++)
-        add_vote(&l->promises, i, &l->groups[i].id);
+        add_vote(&l->vote_table, i, &l->groups[i].id);
 }
 
 static uint32_t ref_vote_entry(struct sl_granted_votes *p, const struct sl_group_id *id)
@@ -119,17 +119,17 @@ static struct sl_asker *add_requester(struct sl_granted_votes *p, uint64_t id,
     struct sl_asker *requester = find_requester(p, 0, 0);
     uint32_t instances = 0;
     for (uint32_t i = 0; i < SL_OWNER_ASKERS_MAX; i++)
-        instances += p->askers[i].id == id;
+        instances += p->requesters[i].id == id;
     if (requester == NULL || instances >= INSTANCES_MAX)
         return NULL;
-    *requester = (struct sl_asker){.id = id, .life = ask->life};
+    *requester = (struct sl_asker){.id = id, .instance_id = ask->instance_id};
     while (requester->count < ask->groups.count) {
         const uint32_t vote = ref_vote_entry(p, &ask->groups.all[requester->count]);
         if (vote == NO_VOTE) {
             free_requester(p, requester);
             return NULL;
         }
-        requester->promises[requester->count++] = (uint16_t)vote;
+        requester->vote_indexes[requester->count++] = (uint16_t)vote;
     }
     return requester;
 }
@@ -151,11 +151,11 @@ static struct sl_asker *admit_requester(struct sl_lease *l, uint64_t id, const s
     if (has_overlapping_groups(&ask->groups))
         return NULL;
     free_expired_requesters(l, id);
-    struct sl_asker *requester = add_requester(&l->promises, id, ask);
+    struct sl_asker *requester = add_requester(&l->vote_table, id, ask);
     if (requester != NULL)
         return requester;
     free_expired_requesters(l, 0);
-    return add_requester(&l->promises, id, ask);
+    return add_requester(&l->vote_table, id, ask);
 }
 
 /*
@@ -166,8 +166,8 @@ static struct sl_asker *admit_requester(struct sl_lease *l, uint64_t id, const s
 
 uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
-    const struct sl_asker *requester = find_requester(&l->promises, id, ask->life);
-    const uint32_t entries = l->promises.count + l->config->group_count;
+    const struct sl_asker *requester = find_requester(&l->vote_table, id, ask->instance_id);
+    const uint32_t entries = l->vote_table.count + l->config->group_count;
     if (requester != NULL)
         return requester->count * entries;
     return ADMISSION_SCANS * ask->groups.count * (entries + ask->groups.count);
@@ -209,7 +209,7 @@ void sl_voter_sum_up(struct sl_grant *grant)
 /* Return true if the member is a candidate for every configured group that overlaps this one. */
 static bool is_allowed_candidate(const struct sl_lease *l, uint32_t vote, uint64_t id)
 {
-    const struct sl_vote *own = &l->promises.all[vote];
+    const struct sl_vote *own = &l->vote_table.all[vote];
     const uint32_t count = l->config->group_count;
     if (!own->has_overlap)
         return vote >= count || sl_group_candidate(&l->groups[vote], id) != SL_LEASE_NOBODY;
@@ -226,16 +226,16 @@ static void grant_votes(struct sl_lease *l, struct sl_asker *requester, const st
 {
     const uint64_t duration_ns = ask->lease_duration_ms * SL_LEASE_MS;
     /* Release first, so that extending until_ns does not revive an expired vote. */
-    release_votes(&l->promises, requester);
+    release_votes(&l->vote_table, requester);
     for (uint32_t position = 0; position < requester->count; position++) {
-        const uint32_t index = requester->promises[position];
+        const uint32_t index = requester->vote_indexes[position];
         const struct sl_asker *contender = sl_voter_holder(l, index, requester);
         if (contender != NULL) {
             add_holder_to_grant(grant, position, contender->id, contender->until_ns - l->now_ns);
         } else if (!is_allowed_candidate(l, index, requester->id)) {
             add_holder_to_grant(grant, position, 0, duration_ns);
         } else if (sl_group_bits_has(&ask->wanted, position)) {
-            l->promises.all[index].holder = encode_holder(&l->promises, requester);
+            l->vote_table.all[index].holder = encode_holder(&l->vote_table, requester);
             sl_group_bits_add(&grant->granted, position);
         }
     }
@@ -267,7 +267,7 @@ static bool requests_any_group(const struct sl_ask *ask)
 /* A voter accepts its own list and the next version. */
 static bool accept_voter_list(struct sl_lease *l, const struct sl_ask *ask)
 {
-    struct sl_granted_votes *p = &l->promises;
+    struct sl_granted_votes *p = &l->vote_table;
     if (l->now_ns >= p->in_use_ns) {
         p->version = l->version;
         p->voters_hash = l->voters_hash;
@@ -283,15 +283,15 @@ bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                      struct sl_grant *grant)
 {
     struct sl_lease *l = e->lease;
-    struct sl_granted_votes *p = &l->promises;
+    struct sl_granted_votes *p = &l->vote_table;
     /* Wait until the name is known to be unique, or two nodes could cast the same vote. */
     if (e->phase == SL_PHASE_JOINING && !e->name_is_free)
         return false;
     const bool is_accepted = accept_voter_list(l, ask);
-    *grant = (struct sl_grant){.life = ask->life, .number = ask->number, .version = p->version};
+    *grant = (struct sl_grant){.instance_id = ask->instance_id, .number = ask->number, .version = p->version};
     grant->flags |= is_accepted ? 0 : SL_GRANT_OTHER_LIST;
     grant->flags |= ask->voters_hash == l->voters_hash ? SL_GRANT_SAME_LIST : 0;
-    struct sl_asker *requester = find_requester(p, id, ask->life);
+    struct sl_asker *requester = find_requester(p, id, ask->instance_id);
     if (requester == NULL && ask->groups.count == 0) {
         grant->flags |= SL_GRANT_SEND_GROUPS;
         return true;
@@ -378,7 +378,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
         l->contenders[i].same_list_ns = 0;
     l->list_ns = l->now_ns;
     l->is_voter = sl_voters_find(l, e->self_id) != NULL;
-    l->must_ask = true;
+    l->must_send_ask = true;
     sl_report_voters(l);
 }
 
@@ -389,7 +389,7 @@ void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list)
 static bool is_list_settled(const struct sl_lease *l)
 {
     uint32_t settled = 0;
-    if (l->promises.version != l->version && l->now_ns < l->promises.in_use_ns)
+    if (l->vote_table.version != l->version && l->now_ns < l->vote_table.in_use_ns)
         return false;
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++)
         settled += v->has_list_ns != 0 && l->now_ns - v->has_list_ns >= SL_LEASE_WAIT_NS;
@@ -399,7 +399,7 @@ static bool is_list_settled(const struct sl_lease *l)
 
 static bool has_voted_lately(const struct sl_lease *l, const struct sl_voter *v)
 {
-    return v->asked_ns != 0 && l->now_ns - v->answered_ns <= 2 * l->promise_ns;
+    return v->ask_sent_ns != 0 && l->now_ns - v->grant_rx_ns <= 2 * l->duration_ns;
 }
 
 /* Return true if the GRANT's sender would vote under the next version of the list. */
@@ -517,7 +517,7 @@ int sl_ownership_propose_voters(struct sl_engine *e, uint64_t now_ns, const void
 
 static bool is_responsive(const struct sl_lease *l, const struct sl_voter *v)
 {
-    return v->asked_ns != 0 && v->asked_ns + l->promise_ns / 2 >= sl_lease_asked_ns(l);
+    return v->ask_sent_ns != 0 && v->ask_sent_ns + l->duration_ns / 2 >= sl_lease_asked_ns(l);
 }
 
 void sl_voters_review(struct sl_engine *e)
@@ -532,11 +532,11 @@ void sl_voters_review(struct sl_engine *e)
         lately++;
         longest_ns = sl_lease_most(longest_ns, v->round_trip_ns);
     }
-    l->step_ns = sl_lease_least(sl_lease_most(longest_ns / 2 * 3, STEP_NS_MIN), l->promise_ns / 4);
+    l->step_ns = sl_lease_least(sl_lease_most(longest_ns / 2 * 3, STEP_NS_MIN), l->duration_ns / 4);
     if (replies >= sl_lease_majority(l))
-        l->short_ns = 0;
-    else if (l->short_ns == 0)
-        l->short_ns = l->now_ns;
+        l->quorum_lost_ns = 0;
+    else if (l->quorum_lost_ns == 0)
+        l->quorum_lost_ns = l->now_ns;
     __atomic_store_n(&e->stats.vip_voters_reachable, lately, __ATOMIC_RELAXED);
 }
 
@@ -547,7 +547,7 @@ void sl_voters_review(struct sl_engine *e)
 bool sl_voters_object(const struct sl_lease *l, uint32_t group)
 {
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
-        if (v->has_agreed || l->now_ns - v->heard_ns > SL_LEASE_WAIT_NS + 2 * l->promise_ns)
+        if (v->has_agreed || l->now_ns - v->last_reply_ns > SL_LEASE_WAIT_NS + 2 * l->duration_ns)
             continue;
         if (v->refuses_list ||
             (v->holders[group] != 0 && v->grant.holders[v->holders[group] - 1].id != 0))
@@ -573,13 +573,13 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
             continue;
         const struct sl_holder *h =
             v->holders[group] == 0 ? NULL : &v->grant.holders[v->holders[group] - 1];
-        const uint64_t end_ns = h == NULL ? 0 : v->answered_ns + h->left_ms * SL_LEASE_MS;
+        const uint64_t end_ns = h == NULL ? 0 : v->grant_rx_ns + h->left_ms * SL_LEASE_MS;
         const uint64_t id = h == NULL || h->id == e->self_id ? 0 : h->id;
-        insert_sorted(ends_ns, votes.answers, end_ns);
-        ids[votes.answers++] = id;
+        insert_sorted(ends_ns, votes.replies, end_ns);
+        ids[votes.replies++] = id;
         votes.free += h == NULL;
         uint32_t equal = 0;
-        for (uint32_t i = 0; id != 0 && i < votes.answers; i++)
+        for (uint32_t i = 0; id != 0 && i < votes.replies; i++)
             equal += ids[i] == id;
         if (equal <= votes.contender_votes)
             continue;
@@ -588,7 +588,7 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
         votes.contender_id = id;
         votes.contender_votes = equal;
     }
-    if (votes.answers >= sl_lease_majority(l))
+    if (votes.replies >= sl_lease_majority(l))
         votes.free_ns = ends_ns[sl_lease_majority(l) - 1];
     return votes;
 }

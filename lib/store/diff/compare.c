@@ -19,7 +19,7 @@
 static inline void commit_request(struct sl_compare *c, uint32_t bytes)
 {
     c->length_bytes += bytes;
-    c->asks_bytes += bytes;
+    c->request_bytes += bytes;
 }
 
 static inline bool is_live(const struct sl_compare *c, const struct sl_item *item)
@@ -47,7 +47,7 @@ bool sl_compare_write_record(struct sl_compare *c, const struct sl_item *item, u
                             capacity - c->length_bytes);
     c->length_bytes += bytes;
     c->written += bytes != 0;
-    c->left_out |= bytes == 0;
+    c->is_truncated |= bytes == 0;
     return bytes != 0;
 }
 
@@ -83,7 +83,7 @@ bool sl_compare_write_items(struct sl_compare *c, uint32_t depth, uint32_t bucke
         .bucket = bucket,
     };
     uint8_t *out = c->out + c->length_bytes;
-    const uint8_t *end = c->out + c->room_bytes;
+    const uint8_t *end = c->out + c->capacity;
     if (end - out < SL_DIGEST_HEAD_BYTES ||
         !list_items(c, &head, true, out + SL_DIGEST_HEAD_BYTES, end))
         return false;
@@ -154,7 +154,7 @@ static bool write_want(struct sl_compare *c, const struct peer_list *l, bool ful
     const struct sl_digest *d = l->d;
     struct sl_digest head = {.type = SL_RECORD_WANT, .depth = d->depth, .bucket = d->bucket};
     uint8_t *out = c->out + c->length_bytes;
-    uint32_t available = c->room_bytes - c->length_bytes;
+    uint32_t available = c->capacity - c->length_bytes;
     uint32_t limit = full ? l->reached : l->lacks_live ? d->count : d->live_count;
     for (uint32_t i = 0; i < limit; i++) {
         uint32_t at = SL_DIGEST_HEAD_BYTES + 4 * head.count;
@@ -181,7 +181,7 @@ static void write_tombstones(struct sl_compare *c, const struct peer_list *l)
         if (!sl_compare_spend(c, 1))
             return;
         if (find_hash(l, salted_item_hash(c, &item)) == l->d->count)
-            written += sl_compare_write_record(c, &item, c->room_bytes);
+            written += sl_compare_write_record(c, &item, c->capacity);
     }
 }
 
@@ -193,12 +193,12 @@ static void handle_items(struct sl_compare *c, const struct sl_digest *d)
     bool full = false;
     /* Reserve up to a quarter of the space for WANT, so that repair works in both directions. */
     uint32_t want_bytes = SL_DIGEST_HEAD_BYTES + 4 * d->count;
-    uint32_t quarter = (c->room_bytes - c->length_bytes) / 4;
-    uint32_t available = c->room_bytes - (want_bytes < quarter ? want_bytes : quarter);
+    uint32_t quarter = (c->capacity - c->length_bytes) / 4;
+    uint32_t available = c->capacity - (want_bytes < quarter ? want_bytes : quarter);
     sl_compare_range(c, d->depth, d->bucket, &range);
     while (!full && sl_store_range_next(&range, &item)) {
         /* To guarantee progress, the first record may also use the reserved space. */
-        uint32_t limit = c->length_bytes == 0 ? c->room_bytes : available;
+        uint32_t limit = c->length_bytes == 0 ? c->capacity : available;
         full = !sl_compare_spend(c, 1) || !compare_item(c, &l, &item, limit);
         if (full && item.id - 1 < c->covered_id)
             c->covered_id = item.id - 1;
@@ -217,7 +217,7 @@ static void handle_want(struct sl_compare *c, const struct sl_digest *d)
     while (sl_store_range_next(&range, &item) && sl_compare_spend(c, 1)) {
         c->searched += d->count;
         if (find_hash(&l, salted_item_hash(c, &item)) != d->count &&
-            !sl_compare_write_record(c, &item, c->room_bytes))
+            !sl_compare_write_record(c, &item, c->capacity))
             return;
     }
 }
@@ -235,10 +235,10 @@ bool sl_compare_write_digests(struct sl_compare *c, uint32_t depth, uint32_t buc
         .count = 1u << bits,
     };
     uint8_t *out = c->out + c->length_bytes;
-    if (c->room_bytes - c->length_bytes < SL_DIGEST_HEAD_BYTES + 4 * head.count ||
+    if (c->capacity - c->length_bytes < SL_DIGEST_HEAD_BYTES + 4 * head.count ||
         !sl_compare_sums(c, depth, bucket, bits, sums))
         return false;
-    commit_request(c, sl_digest_write(out, c->room_bytes - c->length_bytes, &head));
+    commit_request(c, sl_digest_write(out, c->capacity - c->length_bytes, &head));
     for (uint32_t i = 0; i < head.count; i++)
         sl_be32_store(out + SL_DIGEST_HEAD_BYTES + 4 * (size_t)i, sl_digest_hash(sums[i], c->salt));
     return true;
@@ -278,7 +278,7 @@ static void write_diff_bitmap(struct sl_compare *c, const struct sl_digest *d, c
     struct sl_digest head = *d;
     uint8_t *out = c->out + c->length_bytes;
     head.type = SL_RECORD_DIFFERS;
-    uint32_t bytes = sl_digest_write(out, c->room_bytes - c->length_bytes, &head);
+    uint32_t bytes = sl_digest_write(out, c->capacity - c->length_bytes, &head);
     if (bytes == 0)
         return;
     memcpy(out + SL_DIGEST_HEAD_BYTES, map, head.count / 8);
@@ -301,7 +301,7 @@ static void handle_digests(struct sl_compare *c, const struct sl_digest *d)
     }
     uint32_t each_bytes = SL_DIGEST_HEAD_BYTES +
                           4 * (should_list_items(c, depth) ? ITEMS_LISTED : 1u << SL_FINER_BITS);
-    if (d->depth == 0 && d->bits >= 3 && unequal * each_bytes > c->room_bytes - c->length_bytes)
+    if (d->depth == 0 && d->bits >= 3 && unequal * each_bytes > c->capacity - c->length_bytes)
         write_diff_bitmap(c, d, map);
     uint32_t bits = choose_split_bits(c, depth, unequal);
     for (uint32_t i = 0; i < d->count; i++) {

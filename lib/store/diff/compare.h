@@ -41,13 +41,13 @@ struct sl_compare {
     uint32_t work;              /* remaining budget, in items hashed */
     uint32_t skip; /* records to skip because an earlier frame of this reply carried them */
     uint8_t *out;
-    uint32_t room_bytes;
+    uint32_t capacity;
 
     /* results */
     uint32_t length_bytes; /* written to out */
-    uint32_t asks_bytes;   /* bytes of written records that expect a reply */
+    uint32_t request_bytes;   /* bytes of written records that expect a reply */
     uint32_t written;      /* number of item records written */
-    bool left_out;         /* an item record did not fit */
+    bool is_truncated;         /* an item record did not fit */
     uint64_t covered_id;   /* last ID compared; below last_id if space or budget ran out */
     uint32_t searched;     /* WANT entries searched */
 };

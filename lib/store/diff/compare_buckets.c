@@ -27,7 +27,7 @@ struct step {
 
 static uint32_t free_bytes(const struct step *t)
 {
-    return t->c->room_bytes - t->c->length_bytes;
+    return t->c->capacity - t->c->length_bytes;
 }
 
 /* End the step, leaving `id` and higher IDs for a later exchange. Always returns false. */
@@ -151,13 +151,13 @@ static bool write_record(struct step *t, const struct sl_item *item, uint32_t re
     uint32_t bytes = 0;
     if (used == 0)
         reserved_bytes = 0;
-    if (used + reserved_bytes < c->room_bytes)
+    if (used + reserved_bytes < c->capacity)
         bytes = c->store->config.kind->write(c->store, item, c->self_id, c->now_ns,
                                              c->out + c->length_bytes,
-                                             c->room_bytes - used - reserved_bytes);
+                                             c->capacity - used - reserved_bytes);
     c->length_bytes += bytes;
     c->written += bytes != 0;
-    c->left_out |= bytes == 0 && used == 0;
+    c->is_truncated |= bytes == 0 && used == 0;
     return bytes != 0 || used == 0;
 }
 
@@ -273,7 +273,7 @@ static void finish_step(struct step *t)
 {
     memcpy(t->c->out + t->c->length_bytes, t->bytes, t->requests.length_bytes);
     t->c->length_bytes += t->requests.length_bytes;
-    t->c->asks_bytes = t->requests.length_bytes;
+    t->c->request_bytes = t->requests.length_bytes;
 }
 
 void sl_compare_buckets_ask(struct sl_compare *c, uint32_t depth, bool many_differ)

@@ -31,7 +31,7 @@ struct sl_item {
 };
 
 struct sl_kind {
-    uint64_t gone_bits;   /* any of these state word bits marks a tombstone */
+    uint64_t tombstone_bits;   /* any of these state word bits marks a tombstone */
     uint32_t status_bits; /* number of low bits that hold the status */
     uint64_t local_bits;  /* status bits that are never transmitted */
 
@@ -53,7 +53,7 @@ struct sl_kind {
 /* Return whether the item exists and is not a tombstone. */
 static inline bool sl_kind_is_live(const struct sl_kind *kind, uint64_t word)
 {
-    return word != 0 && (word & kind->gone_bits) == 0;
+    return word != 0 && (word & kind->tombstone_bits) == 0;
 }
 
 static inline uint32_t sl_kind_status(const struct sl_kind *kind, uint64_t word)

@@ -9,7 +9,7 @@
 
 static void link_slot(struct sl_retired *r, uint32_t item, uint32_t next)
 {
-    r->table->place[item - 1] = next;
+    r->table->slot_to_cell[item - 1] = next;
 }
 
 static void link_cold(struct sl_retired *r, uint32_t item, uint32_t next)
@@ -55,7 +55,7 @@ void sl_retired_cold(struct sl_retired *r, uint32_t reference)
 static void complete_batch(struct sl_retired *r)
 {
     splice_list(r, &r->free_slots, r->waiting.slots, link_slot);
-    splice_list(r, &r->idle_colds, r->waiting.colds, link_cold);
+    splice_list(r, &r->reclaimable, r->waiting.colds, link_cold);
     sl_table_turn_end(r->table);
     r->is_waiting = false;
 }
@@ -80,11 +80,11 @@ void sl_retired_turn(struct sl_retired *r)
 uint32_t sl_retired_return_colds(struct sl_retired *r, uint32_t max)
 {
     uint32_t returned = 0;
-    for (; returned < max && r->idle_colds.first != 0; returned++) {
-        uint32_t reference = r->idle_colds.first;
-        r->idle_colds.first = *sl_cold_link(r->pool, reference) & ~SL_COLD_BEHIND_HOLE;
+    for (; returned < max && r->reclaimable.first != 0; returned++) {
+        uint32_t reference = r->reclaimable.first;
+        r->reclaimable.first = *sl_cold_link(r->pool, reference) & ~SL_COLD_BEHIND_HOLE;
         /* Prefetch the next record, which is unlikely to be cached after a grace period. */
-        __builtin_prefetch(sl_cold_at(r->pool, r->idle_colds.first));
+        __builtin_prefetch(sl_cold_at(r->pool, r->reclaimable.first));
         size_t bytes = r->kind->cold_bytes(sl_cold_at(r->pool, reference));
         sl_cold_pool_give(r->pool, reference, bytes);
     }
@@ -99,7 +99,7 @@ bool sl_retired_take_slot(struct sl_retired *r, uint32_t *slot)
     if (r->free_slots.first == 0)
         return false;
     *slot = r->free_slots.first - 1;
-    r->free_slots.first = r->table->place[*slot];
+    r->free_slots.first = r->table->slot_to_cell[*slot];
     return true;
 }
 

@@ -38,7 +38,7 @@ struct sl_retired {
     bool has_work;                     /* some objects have not been reclaimed yet */
     struct sl_retire_ticket ticket;    /* tracks the grace period of `waiting` */
     struct sl_retired_list free_slots; /* `last` is unused */
-    struct sl_retired_list idle_colds; /* past their grace period, but not yet freed */
+    struct sl_retired_list reclaimable; /* past their grace period, but not yet freed */
     uint64_t returned_count;           /* total cold records freed */
 };
 
@@ -54,7 +54,7 @@ uint32_t sl_retired_return_colds(struct sl_retired *retired, uint32_t max);
 
 static inline bool sl_retired_has_idle(const struct sl_retired *retired)
 {
-    return retired->idle_colds.first != 0;
+    return retired->reclaimable.first != 0;
 }
 
 /* Return whether any retired slot or record has yet to be reclaimed. */

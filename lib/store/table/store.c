@@ -20,7 +20,7 @@ _Static_assert(offsetof(struct sl_store, table) == 0, "sl_view_word() relies on 
 static bool create_cold_storage(struct sl_store *store, struct sl_arena *arena)
 {
     const struct sl_store_config *config = &store->config;
-    uint32_t max_bytes = config->cold_bytes_most;
+    uint32_t max_bytes = config->cold_bytes_max;
     max_bytes = max_bytes != 0 ? max_bytes : SL_STORE_COLD_BYTES_MOST;
     uint32_t spare = config->cold_bytes_spare;
     spare = spare != 0 ? spare : SL_STEP_RECORDS_MAX * max_bytes;
@@ -232,7 +232,7 @@ void sl_store_range_begin(struct sl_store_range *range, const struct sl_store *s
     range->store = store;
     range->next_id = first_id == 0 ? 1 : first_id; /* 0 is an empty cell's id */
     range->last_id = last_id;
-    range->is_read = range->next_id > last_id;
+    range->is_done = range->next_id > last_id;
     range->at = range->count = 0;
 }
 
@@ -251,15 +251,15 @@ static void prefetch_batch(const struct sl_store_range *range)
 bool sl_store_range_read(struct sl_store_range *range)
 {
     range->at = range->count = 0;
-    if (range->is_read)
+    if (range->is_done)
         return false;
     range->count =
         (uint8_t)sl_table_read(&range->store->table, range->next_id, range->last_id, range->batch);
-    range->is_read = range->count == 0;
-    if (range->is_read)
+    range->is_done = range->count == 0;
+    if (range->is_done)
         return false;
     uint64_t last_id = range->batch[range->count - 1].id;
-    range->is_read = last_id == range->last_id;
+    range->is_done = last_id == range->last_id;
     range->next_id = last_id + 1;
     prefetch_batch(range);
     return true;

@@ -38,7 +38,7 @@ struct sl_store_config {
     uint32_t max_items;        /* number of slots, for live items and tombstones */
     uint32_t load_percent;     /* 5..95: cells = max_items * 100 / load_percent */
     uint32_t cold_bytes_mean;  /* pool space per item; 0 disables cold records */
-    uint32_t cold_bytes_most;  /* maximum cold record size; 0 selects the default */
+    uint32_t cold_bytes_max;  /* maximum cold record size; 0 selects the default */
     /*
      * Extra pool space for replaced records that await a grace period. 0 selects enough for one
      * engine step.
@@ -107,7 +107,7 @@ static inline void sl_store_prefetch_item(const struct sl_store *store, uint64_t
 
 static inline void sl_store_prefetch_slot(const struct sl_store *store, uint32_t slot)
 {
-    __builtin_prefetch(&store->table.place[slot]);
+    __builtin_prefetch(&store->table.slot_to_cell[slot]);
     if (store->cold != NULL)
         __builtin_prefetch(&store->cold[slot]);
     if (store->content_hashes != NULL)
@@ -179,7 +179,7 @@ static inline uint32_t sl_store_find(const struct sl_store *store, uint64_t id, 
 struct sl_store_range {
     const struct sl_store *store;
     uint64_t next_id, last_id; /* remaining range */
-    bool is_read;
+    bool is_done;
     uint8_t at, count; /* position in the batch, and its length */
     struct sl_table_item batch[SL_TABLE_READ_MOST];
 };

@@ -58,7 +58,7 @@ bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t ma
     table->cells = sl_arena_take(arena, cells, sizeof(*table->cells));
     table->slots = sl_arena_take(arena, cells, sizeof(*table->slots));
     bool fits = sl_overflow_create(&table->overflow, arena, max_items);
-    table->place = sl_arena_take(arena, max_items, sizeof(*table->place));
+    table->slot_to_cell = sl_arena_take(arena, max_items, sizeof(*table->slot_to_cell));
     table->reach = sl_arena_take(arena, table->line_count, sizeof(*table->reach));
     /* Once an allocation fails, all later ones fail too. */
     return sl_occupancy_create(&table->occupancy, arena, table->cell_count) && fits;
@@ -116,8 +116,8 @@ static bool is_free(const struct sl_table *table, uint64_t id)
 {
     if (id < SL_ID_VACANT)
         return id == 0;
-    uint32_t age = (table->turn - (uint32_t)(id - SL_ID_VACANT)) % EPOCHS;
-    return age > (table->is_turning ? 1 : 0);
+    uint32_t age = (table->epoch - (uint32_t)(id - SL_ID_VACANT)) % EPOCHS;
+    return age > (table->in_grace_period ? 1 : 0);
 }
 
 /* Stores the ID last, so that a reader that sees it also sees the word and the slot. */
@@ -127,7 +127,7 @@ static void publish_cell(struct sl_table *table, uint64_t cell, uint64_t id, uin
     __atomic_store_n(&table->slots[cell], slot, __ATOMIC_RELAXED);
     __atomic_store_n(&table->cells[cell].word, word, __ATOMIC_RELEASE);
     __atomic_store_n(&table->cells[cell].id, id, __ATOMIC_RELEASE);
-    table->place[slot] = SL_PLACE_IN_USE | (uint32_t)cell;
+    table->slot_to_cell[slot] = SL_PLACE_IN_USE | (uint32_t)cell;
 }
 
 void sl_table_put(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot)
@@ -195,7 +195,7 @@ void sl_table_erase(struct sl_table *table, uint32_t slot)
         sl_overflow_remove(&table->overflow, id);
         return;
     }
-    __atomic_store_n(&cell->id, SL_ID_VACANT + table->turn % EPOCHS, __ATOMIC_RELEASE);
+    __atomic_store_n(&cell->id, SL_ID_VACANT + table->epoch % EPOCHS, __ATOMIC_RELEASE);
     shrink_probe_range(table, home_line(table, id));
     if (is_block_empty(table, index))
         sl_occupancy_set(&table->occupancy, index, false);

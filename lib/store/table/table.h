@@ -57,13 +57,13 @@ struct sl_table {
      * Writer only. For each slot, SL_PLACE_IN_USE plus the cell index, or a list link if the slot
      * is free (retired.h).
      */
-    uint32_t *place;
+    uint32_t *slot_to_cell;
     struct sl_overflow overflow;
     struct sl_occupancy occupancy;
 
     /* Writer only. */
-    uint32_t turn __attribute__((aligned(SL_CACHE_LINE))); /* grace periods started */
-    bool is_turning; /* the latest grace period has not ended */
+    uint32_t epoch __attribute__((aligned(SL_CACHE_LINE))); /* grace periods started */
+    bool in_grace_period; /* the latest grace period has not ended */
 };
 
 /* IDs that mark unused and vacant cells cannot be stored. */
@@ -145,7 +145,7 @@ static inline uint32_t sl_table_slot(const struct sl_table *table, const struct 
 /* Writer. Return the cell of a slot, or NULL if the slot is free. */
 static inline struct sl_cell *sl_table_cell(const struct sl_table *table, uint32_t slot)
 {
-    uint32_t entry = table->place[slot];
+    uint32_t entry = table->slot_to_cell[slot];
     return entry & SL_PLACE_IN_USE ? table->cells + (entry & ~SL_PLACE_IN_USE) : NULL;
 }
 
@@ -187,12 +187,12 @@ void sl_table_erase(struct sl_table *table, uint32_t slot);
 /* Writer. Begin or end the grace period for the cells erased so far. Periods must not overlap. */
 static inline void sl_table_turn_begin(struct sl_table *table)
 {
-    table->turn++;
-    table->is_turning = true;
+    table->epoch++;
+    table->in_grace_period = true;
 }
 static inline void sl_table_turn_end(struct sl_table *table)
 {
-    table->is_turning = false;
+    table->in_grace_period = false;
 }
 
 __END_DECLS

@@ -13,7 +13,7 @@ bool sl_denied_create(struct sl_denied *denied, struct sl_arena *arena, uint32_t
 {
     SL_ASSERT(max_ids >= 4 && (max_ids & (max_ids - 1)) == 0);
     denied->bit_mask = max_ids * BITS_PER_ID - 1;
-    denied->place_mask = max_ids * ENTRIES_PER_ID - 1;
+    denied->index_mask = max_ids * ENTRIES_PER_ID - 1;
     denied->count = 0;
     denied->bits = sl_arena_take(arena, max_ids * BITS_PER_ID / 64, sizeof(denied->bits[0]));
     denied->ids = sl_arena_take(arena, max_ids * ENTRIES_PER_ID, sizeof(denied->ids[0]));
@@ -28,13 +28,13 @@ static uint32_t home_index(const struct sl_denied *denied, uint64_t id)
 
 static uint64_t load_id(const struct sl_denied *denied, uint32_t index)
 {
-    return __atomic_load_n(&denied->ids[index & denied->place_mask], __ATOMIC_RELAXED);
+    return __atomic_load_n(&denied->ids[index & denied->index_mask], __ATOMIC_RELAXED);
 }
 
 bool sl_denied_search(const struct sl_denied *denied, uint64_t id)
 {
     const uint32_t home = home_index(denied, id);
-    for (uint32_t i = 0; i <= denied->place_mask; i++) {
+    for (uint32_t i = 0; i <= denied->index_mask; i++) {
         uint64_t found = load_id(denied, home + i);
         if (found == id || found == 0)
             return found == id;
@@ -47,8 +47,8 @@ static uint64_t *find_entry(struct sl_denied *denied, uint64_t id)
 {
     const uint32_t home = home_index(denied, id);
     uint64_t *usable = NULL;
-    for (uint32_t i = 0; i <= denied->place_mask; i++) {
-        uint64_t *entry = &denied->ids[(home + i) & denied->place_mask];
+    for (uint32_t i = 0; i <= denied->index_mask; i++) {
+        uint64_t *entry = &denied->ids[(home + i) & denied->index_mask];
         if (*entry == id)
             return entry;
         if (usable == NULL && (*entry == 0 || *entry == SL_DENIED_GONE))
@@ -67,7 +67,7 @@ static void rebuild_bitmap_word(struct sl_denied *denied, uint64_t id)
 {
     const uint32_t at = ((uint32_t)id & denied->bit_mask) / 64;
     uint64_t word = 0;
-    for (uint32_t i = 0; i <= denied->place_mask; i++) {
+    for (uint32_t i = 0; i <= denied->index_mask; i++) {
         uint64_t other = load_id(denied, at * HOMES_PER_WORD + i);
         if (other == 0 && i >= HOMES_PER_WORD - 1)
             break; /* end of all probe sequences that start in this word */
@@ -84,7 +84,7 @@ static void trim_tombstones(struct sl_denied *denied, uint32_t last)
     if (load_id(denied, last + 1) != 0)
         return;
     for (; load_id(denied, last) == SL_DENIED_GONE; last--)
-        __atomic_store_n(&denied->ids[last & denied->place_mask], 0, __ATOMIC_RELAXED);
+        __atomic_store_n(&denied->ids[last & denied->index_mask], 0, __ATOMIC_RELAXED);
 }
 
 bool sl_denied_set(struct sl_denied *denied, uint64_t id, bool is_denied)
@@ -94,7 +94,7 @@ bool sl_denied_set(struct sl_denied *denied, uint64_t id, bool is_denied)
     SL_ASSERT(entry != NULL); /* the set is at most half full */
     if ((*entry == id) == is_denied)
         return true;
-    if (is_denied && denied->count > denied->place_mask / ENTRIES_PER_ID)
+    if (is_denied && denied->count > denied->index_mask / ENTRIES_PER_ID)
         return false;
     __atomic_store_n(entry, is_denied ? id : SL_DENIED_GONE, __ATOMIC_RELAXED);
     denied->count = is_denied ? denied->count + 1 : denied->count - 1;

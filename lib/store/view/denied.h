@@ -18,7 +18,7 @@ __BEGIN_DECLS
 struct sl_denied {
     uint64_t *bits; /* filter of 16 * max_ids bits, indexed by the low bits of the ID */
     uint64_t *ids;  /* hash set of 2 * max_ids entries; 0 marks an empty entry */
-    uint32_t bit_mask, place_mask;
+    uint32_t bit_mask, index_mask;
     uint32_t count; /* used only by the writer */
 };
 

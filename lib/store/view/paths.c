@@ -45,7 +45,7 @@ struct sl_endpoint sl_paths_latest(const struct sl_fast *fast, uint32_t slot,
     const struct sl_paths *paths = fast->paths;
     const uint32_t preferred =
         sl_view_is_validated(fast->view, slot)
-            ? (__atomic_load_n(&paths->of_slot[slot], __ATOMIC_RELAXED) & SL_PATHS_LAST_IS_B) != 0
+            ? (__atomic_load_n(&paths->by_slot[slot], __ATOMIC_RELAXED) & SL_PATHS_LAST_IS_B) != 0
             : __atomic_load_n(&paths->last, __ATOMIC_RELAXED);
     return sl_paths_choose(fast, slot, cold, preferred, false);
 }

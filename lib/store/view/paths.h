@@ -25,7 +25,7 @@ enum sl_plane_state {
 
 /* Written by the engine. All accesses are relaxed atomics. */
 struct sl_paths {
-    uint8_t *of_slot;
+    uint8_t *by_slot;
     uint8_t states[SL_PLANES]; /* enum sl_plane_state */
     uint8_t last;              /* plane of the latest reply from any member */
 };
@@ -34,7 +34,7 @@ struct sl_paths {
 static inline uint32_t sl_paths_fail_count(const struct sl_paths *paths, uint32_t slot,
                                            uint32_t plane)
 {
-    const uint32_t all = __atomic_load_n(&paths->of_slot[slot], __ATOMIC_RELAXED);
+    const uint32_t all = __atomic_load_n(&paths->by_slot[slot], __ATOMIC_RELAXED);
     return all >> plane * SL_PATH_FAILURE_BITS & ((1u << SL_PATH_FAILURE_BITS) - 1);
 }
 

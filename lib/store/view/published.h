@@ -31,7 +31,7 @@ struct sl_fast {
     const struct sl_view *view;
     /* Indexed by enum sl_store_kind. An entry is NULL if the node has no such store. */
     const struct sl_store *stores[SL_STORE_KINDS];
-    const struct sl_view_summary *own;  /* the view's summary */
+    const struct sl_view_summary *summary;  /* the view's summary */
     const struct sl_rumor_block *block; /* RCU-published; load with acquire; NULL = no rumors */
     const struct sl_denied *denied;     /* load with acquire; NULL until a member is denied */
     uint64_t self_id;
@@ -39,21 +39,21 @@ struct sl_fast {
      * First state word of this generation or, if the name's previous holder was dead at join time,
      * one generation below that holder's. Load relaxed.
      */
-    uint64_t birth_word;
+    uint64_t initial_word;
     struct sl_endpoint self_v4, self_v6;   /* advertised addresses */
     struct sl_endpoint bound_v4, bound_v6; /* the local addresses, see struct sl_config */
     /*
      * Bitmask of the signed record types that can be updates even if their state word equals the
      * stored one.
      */
-    uint32_t signed_news_if_equal;
+    uint32_t signed_update_if_equal;
     uint32_t cluster_id;
     uint64_t boot_salt;
     uint32_t frame_bytes;
-    uint32_t pmtu_bytes_least; /* smallest frame size limit of any zone; load relaxed */
+    uint32_t pmtu_bytes_min; /* smallest frame size limit of any zone; load relaxed */
     uint64_t
         bandwidth_limit; /* current bandwidth limit, RX plus TX bytes per second; load relaxed */
-    uint64_t word_most;  /* highest state word currently accepted; load relaxed */
+    uint64_t word_max;  /* highest state word currently accepted; load relaxed */
     uint32_t piggyback_bytes_per_second; /* piggyback budget shared by all lanes */
     uint32_t message_bandwidth_limit;    /* bytes per second, or 0 if there is no limit */
     /*

@@ -187,7 +187,7 @@ static uint64_t hash_claim(const struct sl_cluster *cluster, const void *cold)
 
 /* The SL_DEAD bit is set in both DEAD and LEFT. */
 static const struct sl_kind members = {
-    .gone_bits = SL_DEAD,
+    .tombstone_bits = SL_DEAD,
     .status_bits = 2,
     .cold_bytes = cold_bytes,
     .write = write_item,
@@ -204,7 +204,7 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
         .max_items = config->max_members,
         .load_percent = config->load_percent,
         .cold_bytes_mean = config->shared_cold == NULL ? config->member_record_bytes : 0,
-        .cold_bytes_most = config->keeps_signatures ? SL_COLD_BYTES_MAX + SL_COLD_SIGNED_BYTES : 0,
+        .cold_bytes_max = config->keeps_signatures ? SL_COLD_BYTES_MAX + SL_COLD_SIGNED_BYTES : 0,
         .retire = config->retire,
         .retire_host = config->retire_host,
         .hash_content = hash_claim,

@@ -24,7 +24,7 @@
 static int draw_problems(const struct sl_top_node *node, int rows)
 {
     char text[SL_CLI_FAILURE_BYTES + 64], when[16];
-    const json_t *problems = json_object_get(node->verdict, "problems");
+    const json_t *problems = json_object_get(node->problems, "problems");
     const size_t count = json_array_size(problems);
     int row = 0;
     if (node->failure[0] != '\0') {
@@ -141,20 +141,20 @@ static void draw_member(int row, const struct sl_top_row *r, const int widths[SL
 static void update_selection(struct sl_top_view *view, const struct sl_top_row *rows, size_t count,
                              size_t page)
 {
-    for (size_t i = 0; view->chosen > 0 && view->id != 0 && i < count; i++) {
+    for (size_t i = 0; view->selected > 0 && view->id != 0 && i < count; i++) {
         if (rows[i].member->id == view->id) {
-            view->chosen = i;
+            view->selected = i;
             break;
         }
     }
-    if (view->chosen >= count)
-        view->chosen = count > 0 ? count - 1 : 0;
-    view->id = count > 0 ? rows[view->chosen].member->id : 0;
+    if (view->selected >= count)
+        view->selected = count > 0 ? count - 1 : 0;
+    view->id = count > 0 ? rows[view->selected].member->id : 0;
     view->page = page > 0 ? page : 1;
-    if (view->first > view->chosen)
-        view->first = view->chosen;
-    if (view->first + view->page <= view->chosen)
-        view->first = view->chosen - view->page + 1;
+    if (view->first > view->selected)
+        view->first = view->selected;
+    if (view->first + view->page <= view->selected)
+        view->first = view->selected - view->page + 1;
     if (view->first + view->page > count)
         view->first = count > view->page ? count - view->page : 0;
 }
@@ -182,7 +182,7 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
     struct sl_top_row *rows = calloc(node->roster.count + 1, sizeof(*rows));
     if (rows == NULL || lines < 2)
         return free(rows);
-    const size_t wanted = view->chosen + 2 * (size_t)lines;
+    const size_t wanted = view->selected + 2 * (size_t)lines;
     size_t count = sl_top_roster_rows(&node->roster, view->filter, view->order, wanted, rows);
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
     update_selection(view, rows, count, (size_t)lines - 2);
@@ -194,9 +194,9 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
     draw_headings(row, view->order, widths);
     for (size_t i = 0; i < view->page && view->first + i < count; i++)
         draw_member(row + 1 + (int)i, &rows[view->first + i], widths,
-                    view->first + i == view->chosen, now_ns);
+                    view->first + i == view->selected, now_ns);
     if (count > 0)
-        draw_member_details(row + lines - 1, &rows[view->chosen]);
+        draw_member_details(row + lines - 1, &rows[view->selected]);
     else
         sl_screen_put(row + 1, 0, sl_screen_columns(), SL_LOOK_PLAIN,
                       "No member matches the filter.");
@@ -253,7 +253,7 @@ void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view)
 {
     int rows = sl_screen_rows(), events = rows / 5 > 2 ? rows / 5 + 1 : 0;
     sl_screen_clear();
-    if (view->shows_keys) {
+    if (view->shows_help) {
         draw_help();
     } else {
         /* Do not claim "No problems" before the first poll has finished. */

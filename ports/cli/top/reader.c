@@ -69,9 +69,9 @@ static int fetch_neighbors_and_bfd(struct poller *w)
 /* A restarted daemon numbers its events from the beginning. */
 static void detect_daemon_restart(struct poller *w)
 {
-    if (w->instance_id == w->cli.client.life)
+    if (w->instance_id == w->cli.client.instance_id)
         return;
-    w->instance_id = w->cli.client.life;
+    w->instance_id = w->cli.client.instance_id;
     w->last_event = 0;
 }
 
@@ -116,8 +116,8 @@ static int publish_snapshot(struct poller *w, bool is_same_process)
     node->sessions = w->sessions;
     w->sessions = sessions;
     if (w->problems != NULL) {
-        json_decref(node->verdict);
-        node->verdict = w->problems;
+        json_decref(node->problems);
+        node->problems = w->problems;
         w->problems = NULL;
     }
     const int error = sl_top_roster_update(&node->roster, &w->members, &w->events, now_ns);
@@ -140,7 +140,7 @@ static void poll_daemon(struct poller *w)
         memcpy(w->reader->node.failure, w->failure, sizeof(w->failure));
         pthread_mutex_unlock(&w->reader->lock);
     }
-    eventfd_write(w->reader->news_fd, 1);
+    eventfd_write(w->reader->update_fd, 1);
 }
 
 static void *reader_main(void *context)
@@ -167,8 +167,8 @@ int sl_top_reader_start(struct sl_top_reader *reader, const struct sl_cli *cli)
     poller.cli = *cli;
     poller.cli.failure = poller.failure;
     pthread_mutex_init(&reader->lock, NULL);
-    reader->news_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-    if (reader->news_fd < 0)
+    reader->update_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+    if (reader->update_fd < 0)
         return -errno;
     return -pthread_create(&thread, NULL, reader_main, &poller);
 }

@@ -17,13 +17,13 @@ struct sl_top_node {
     struct sl_stats_read before, after; /* `before` is empty until the second poll */
     struct sl_top_roster roster;
     struct sl_top_events events;
-    json_t *verdict;              /* reply to the "problems" request */
+    json_t *problems;              /* reply to the "problems" request */
     json_t *neighbors, *sessions; /* arrays of fast-probe neighbors and BFD sessions */
 };
 
 struct sl_top_reader {
     pthread_mutex_t lock;
-    int news_fd; /* eventfd, signaled after each poll */
+    int update_fd; /* eventfd, signaled after each poll */
     struct sl_top_node node;
 };
 

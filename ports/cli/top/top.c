@@ -15,7 +15,7 @@
 static void run_ui_loop(struct sl_top_reader *reader)
 {
     struct pollfd sources[] = {{.fd = STDIN_FILENO, .events = POLLIN},
-                               {.fd = reader->news_fd, .events = POLLIN}};
+                               {.fd = reader->update_fd, .events = POLLIN}};
     struct sl_top_view view = {.order = SL_TOP_STATUS};
     for (;;) {
         eventfd_t updates;
@@ -25,7 +25,7 @@ static void run_ui_loop(struct sl_top_reader *reader)
             return;
         if ((sources[0].revents & (POLLHUP | POLLERR | POLLNVAL)) != 0)
             return;
-        eventfd_read(reader->news_fd, &updates);
+        eventfd_read(reader->update_fd, &updates);
         while ((key = getch()) != ERR) {
             if (!sl_top_key(&view, key))
                 return;

@@ -33,9 +33,9 @@ static void edit_filter(struct sl_top_view *view, int key)
 static void move_selection(struct sl_top_view *view, size_t rows, bool is_up)
 {
     if (is_up)
-        view->chosen = view->chosen > rows ? view->chosen - rows : 0;
+        view->selected = view->selected > rows ? view->selected - rows : 0;
     else
-        view->chosen += rows;
+        view->selected += rows;
     view->id = 0;
 }
 
@@ -51,8 +51,8 @@ bool sl_top_key(struct sl_top_view *view, int key)
         edit_filter(view, key);
         return true;
     }
-    if (view->shows_keys && key != KEY_RESIZE) {
-        view->shows_keys = false;
+    if (view->shows_help && key != KEY_RESIZE) {
+        view->shows_help = false;
         return key != 'q';
     }
     if (key == KEY_RIGHT)
@@ -60,10 +60,10 @@ bool sl_top_key(struct sl_top_view *view, int key)
     else if (key == KEY_LEFT)
         view->order = (view->order + SL_TOP_COLUMNS - 1) % SL_TOP_COLUMNS;
     else if (key == KEY_HOME)
-        move_selection(view, view->chosen, true);
+        move_selection(view, view->selected, true);
     else if (key == ESCAPE)
         view->filter[0] = '\0';
     view->is_typing = key == '/';
-    view->shows_keys = key == '?';
+    view->shows_help = key == '?';
     return key != 'q';
 }

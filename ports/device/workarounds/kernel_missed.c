@@ -30,7 +30,7 @@ uint64_t sl_kernel_missed_read(struct sl_kernel_missed *m)
         return 0;
     for (unsigned i = 0; i < m->count; i++)
         drops += read_and_clear_drops(m->fd[i]);
-    return __atomic_add_fetch(&m->taken, drops, __ATOMIC_RELAXED);
+    return __atomic_add_fetch(&m->total, drops, __ATOMIC_RELAXED);
 }
 
 void sl_kernel_missed_stop(struct sl_kernel_missed *m)

@@ -19,7 +19,7 @@ static int handle_sample(struct sl_call *call)
     const char *key = sl_json_text(call->arguments, "key");
     if (!is_valid_key(key))
         return -EILSEQ;
-    return sl_call_submit(call, call->may_change ? sl_aggregate_ask : sl_aggregate_ask_as_reader,
+    return sl_call_submit(call, call->is_admin ? sl_aggregate_ask : sl_aggregate_ask_as_reader,
                           key, strlen(key));
 }
 

@@ -30,7 +30,7 @@ static void check_freshness(struct sl_alarms *t, const struct sl_node_authority 
     static const char advice[] = "check that the store is running and reachable from the members; "
                                  "run `starling authority status` for details";
     const char *url =
-        authority_state->store.place[0] != '\0' ? authority_state->store.place : "the policy store";
+        authority_state->store.url[0] != '\0' ? authority_state->store.url : "the policy store";
     if (authority_state->status.is_closed)
         sl_alarms_raise(t, SL_ALARM_POLICY_STALE, "", 0, advice,
                         "no member can reach %s, so this node has stopped serving", url);

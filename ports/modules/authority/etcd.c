@@ -188,7 +188,7 @@ static void send_heartbeat(struct sl_etcd *e)
     char key[SL_ETCD_KEY_BYTES];
     sl_store_key(e->in->store, SL_ETCD_REVISION, key);
     e->beat.context = e;
-    e->beat.answer = handle_heartbeat_reply;
+    e->beat.on_reply = handle_heartbeat_reply;
     e->beat.end = complete_heartbeat;
     e->beat_ns = sl_loop_now_ns() + HEARTBEAT_NS;
     if (!sl_etcd_call_is_busy(&e->beat)) {
@@ -228,7 +228,7 @@ static void begin_session(struct sl_etcd *e)
         return;
     }
     e->login.context = e;
-    e->login.answer = handle_login_reply;
+    e->login.on_reply = handle_login_reply;
     e->login.end = complete_login;
     int error = sl_etcd_login_begin(&e->login, e->http, current_server(e), e->in->store);
     if (error != 0)
@@ -309,7 +309,7 @@ int sl_etcd_open(struct sl_etcd **out, struct sl_loop *loop, struct sl_intake *i
     *e = (struct sl_etcd){.in = in, .loop = loop, .random.key = in->secret};
     e->list_ns = e->beat_ns = SL_ETCD_NEVER;
     e->timer = (struct sl_source){.fd = -1, .run = handle_timer, .context = e};
-    int count = sl_store_servers(store->place, e->servers);
+    int count = sl_store_servers(store->url, e->servers);
     int error = count > 0 ? sl_http_open(&e->http, loop, &identity) : -EINVAL;
     if (error == 0)
         error = sl_loop_add(loop, &e->timer);
@@ -455,7 +455,7 @@ static void start_listing(struct sl_etcd *e)
     if (sl_etcd_call_is_busy(&e->list))
         return;
     e->list.context = e;
-    e->list.answer = handle_page_reply;
+    e->list.on_reply = handle_page_reply;
     e->list.end = complete_page;
     e->list_ns = SL_ETCD_NEVER;
     e->list_again = false;
@@ -544,7 +544,7 @@ static void start_watch(struct sl_etcd *e)
     json_t *range = build_range_request(e, NULL);
     sl_etcd_call_cancel(&e->watch);
     e->watch.context = e;
-    e->watch.answer = handle_watch_reply;
+    e->watch.on_reply = handle_watch_reply;
     e->watch.end = handle_watch_end;
     e->watch_rx_ns = sl_loop_now_ns();
     json_object_set_new(range, "start_revision", sl_etcd_from_number(e->watch_next));

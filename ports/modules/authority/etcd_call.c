@@ -45,7 +45,7 @@ static bool parse_reply_line(struct sl_etcd_call *call)
     else if (error != NULL)
         snprintf(call->error, sizeof(call->error), "%.300s", error);
     bool is_good =
-        call->error[0] == '\0' && call->answer(call->context, result != NULL ? result : root);
+        call->error[0] == '\0' && call->on_reply(call->context, result != NULL ? result : root);
     json_decref(root);
     return is_good;
 }
@@ -56,13 +56,13 @@ static bool add_to_line(struct sl_etcd_call *call, const char *bytes, size_t cou
         snprintf(call->error, sizeof(call->error), "the reply is too long");
         return false;
     }
-    if (call->line_bytes + count > call->line_room) {
+    if (call->line_bytes + count > call->line_capacity) {
         size_t capacity = 2 * (call->line_bytes + count);
         char *grown = realloc(call->line, capacity);
         if (grown == NULL)
             return false;
         call->line = grown;
-        call->line_room = capacity;
+        call->line_capacity = capacity;
     }
     memcpy(call->line + call->line_bytes, bytes, count);
     call->line_bytes += count;
@@ -91,7 +91,7 @@ static void free_line(struct sl_etcd_call *call)
 {
     free(call->line);
     call->line = NULL;
-    call->line_bytes = call->line_room = 0;
+    call->line_bytes = call->line_capacity = 0;
 }
 
 /* The last object has no trailing newline, so parse whatever is still buffered. */

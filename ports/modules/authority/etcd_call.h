@@ -17,7 +17,7 @@ __BEGIN_DECLS
 struct sl_etcd_call {
     void *context;
     /* Called for each reply object. Return false to abort the call. */
-    bool (*answer)(void *context, const json_t *reply);
+    bool (*on_reply)(void *context, const json_t *reply);
     /* Called on completion; `failure` is NULL on success. May start calls, including this one. */
     void (*end)(void *context, const char *failure);
     long timeout_ms; /* 0 selects the default of 3 s; streams have no timeout */
@@ -25,7 +25,7 @@ struct sl_etcd_call {
     /* Private to etcd_call.c. */
     struct sl_http_request request;
     char *line; /* the received part of the next object */
-    size_t line_bytes, line_room;
+    size_t line_bytes, line_capacity;
     char error[SL_HTTP_WHY]; /* the error that the server reported */
 };
 

@@ -19,7 +19,7 @@ int sl_intake_open(struct sl_intake *in, const struct sl_authority_store *store,
                    const struct sl_authority_news *callbacks)
 {
     *in = (struct sl_intake){
-        .store = store, .news = *callbacks, .cluster = sl_cluster_from_name(store->cluster)};
+        .store = store, .callbacks = *callbacks, .cluster = sl_cluster_from_name(store->cluster)};
     if (!sl_ed25519_start() ||
         getrandom(&in->secret, sizeof(in->secret), 0) != (ssize_t)sizeof(in->secret))
         return -EIO;
@@ -38,20 +38,20 @@ static void raise_alarm(struct sl_intake *in, enum sl_authority_alarm alarm, con
                         const char *advice)
 {
     in->raised[alarm] = true;
-    in->news.alarm(in->news.context, alarm, text, advice);
+    in->callbacks.alarm(in->callbacks.context, alarm, text, advice);
 }
 
 static void clear_alarm(struct sl_intake *in, enum sl_authority_alarm alarm)
 {
     if (in->raised[alarm])
-        in->news.alarm(in->news.context, alarm, NULL, NULL);
+        in->callbacks.alarm(in->callbacks.context, alarm, NULL, NULL);
     in->raised[alarm] = false;
 }
 
 void sl_intake_fail(struct sl_intake *in, const char *reason, const char *advice)
 {
     char text[SL_STORE_PLACE_BYTES + 400], whole[300];
-    snprintf(text, sizeof(text), "cannot read the policy store: %s: %s", in->store->place, reason);
+    snprintf(text, sizeof(text), "cannot read the policy store: %s: %s", in->store->url, reason);
     snprintf(whole, sizeof(whole), "%s; known policy records remain in effect", advice);
     raise_alarm(in, SL_AUTHORITY_UNREACHABLE, text, whole);
 }
@@ -69,7 +69,7 @@ void sl_intake_compare(struct sl_intake *in, bool is_mismatch)
         return;
     }
     snprintf(text, sizeof(text), "the policy store's servers belong to different etcd clusters: %s",
-             in->store->place);
+             in->store->url);
     raise_alarm(in, SL_AUTHORITY_APART, text,
                 "list the servers of only one etcd cluster in authority.store, restart the node, "
                 "and run `starling policy restore` to copy the missing records to it");
@@ -100,24 +100,24 @@ static struct sl_intake_seen *find_cache_slot(struct sl_intake_seen *seen, uint3
 /* Ensure capacity for one more entry. Return false if out of memory; the cache is then bypassed. */
 static bool reserve_cache_slot(struct sl_intake *in)
 {
-    if (2 * in->seen_count < in->seen_room)
+    if (2 * in->seen_count < in->seen_capacity)
         return true;
-    if (in->seen_room == CACHE_SLOTS_MAX) {
+    if (in->seen_capacity == CACHE_SLOTS_MAX) {
         memset(in->seen, 0, CACHE_SLOTS_MAX * sizeof(*in->seen));
         in->seen_count = 0;
         return true;
     }
-    uint32_t capacity = in->seen_room != 0 ? 2 * in->seen_room : CACHE_SLOTS_MIN;
+    uint32_t capacity = in->seen_capacity != 0 ? 2 * in->seen_capacity : CACHE_SLOTS_MIN;
     struct sl_intake_seen *grown = calloc(capacity, sizeof(*grown));
     if (grown == NULL)
         return false;
-    for (uint32_t i = 0; i < in->seen_room; i++) {
+    for (uint32_t i = 0; i < in->seen_capacity; i++) {
         if (in->seen[i].digest != 0)
             *find_cache_slot(grown, capacity, in->seen[i].digest) = in->seen[i];
     }
     free(in->seen);
     in->seen = grown;
-    in->seen_room = capacity;
+    in->seen_capacity = capacity;
     return true;
 }
 
@@ -144,7 +144,7 @@ uint64_t sl_intake_take(struct sl_intake *in, const char *where, const char *tex
     struct sl_policy policy;
     uint64_t digest = sl_hash(&in->secret, text, bytes) | 1; /* 0 marks a free slot */
     struct sl_intake_seen *seen =
-        reserve_cache_slot(in) ? find_cache_slot(in->seen, in->seen_room, digest) : NULL;
+        reserve_cache_slot(in) ? find_cache_slot(in->seen, in->seen_capacity, digest) : NULL;
     if (seen != NULL && seen->digest == digest)
         return seen->revision;
     if (!verify_record(in, where, text, bytes, &policy))
@@ -153,17 +153,17 @@ uint64_t sl_intake_take(struct sl_intake *in, const char *where, const char *tex
         *seen = (struct sl_intake_seen){digest, policy.revision};
         in->seen_count++;
     }
-    if (policy.revision > in->greatest)
-        in->greatest = policy.revision;
-    in->news.policy(in->news.context, &policy);
+    if (policy.revision > in->max_revision)
+        in->max_revision = policy.revision;
+    in->callbacks.policy(in->callbacks.context, &policy);
     return policy.revision;
 }
 
 void sl_intake_begin_list(struct sl_intake *in)
 {
     in->list_has_bad = false;
-    in->list_least = in->greatest;
-    in->list_fewest = in->most;
+    in->list_min_revision = in->max_revision;
+    in->list_min_count = in->max_count;
 }
 
 /*
@@ -176,30 +176,30 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
     char text[400];
     if (!in->list_has_bad)
         clear_alarm(in, SL_AUTHORITY_BAD_POLICY);
-    if (count > in->most)
-        in->most = count;
-    in->has_lost = revision < in->list_least || revision > in->greatest || count < in->list_fewest;
+    if (count > in->max_count)
+        in->max_count = count;
+    in->has_lost = revision < in->list_min_revision || revision > in->max_revision || count < in->list_min_count;
     if (!in->has_lost) {
         clear_alarm(in, SL_AUTHORITY_LOST);
         return;
     }
-    if (revision > in->greatest)
+    if (revision > in->max_revision)
         snprintf(text, sizeof(text),
                  "the policy store reports revision %" PRIu64
                  ", but the latest signed record has revision %" PRIu64
                  ": records were deleted or the revision was altered",
-                 revision, in->greatest);
-    else if (revision < in->list_least)
+                 revision, in->max_revision);
+    else if (revision < in->list_min_revision)
         snprintf(text, sizeof(text),
                  "the policy store ends at revision %" PRIu64
                  ", but previously reached revision %" PRIu64
                  ": it was restored from an old backup or replaced",
-                 revision, in->list_least);
+                 revision, in->list_min_revision);
     else
         snprintf(text, sizeof(text),
                  "the policy store has %" PRIu32 " signed records, but previously had %" PRIu32
                  ": records were deleted or replaced, or the store was reset",
-                 count, in->list_fewest);
+                 count, in->list_min_count);
     raise_alarm(
         in, SL_AUTHORITY_LOST, text,
         "known policy records remain in effect; run `starling policy restore` to write them back");
@@ -209,5 +209,5 @@ void sl_intake_heartbeat(struct sl_intake *in, uint64_t revision, bool is_comple
 {
     const struct sl_authority_heartbeat heartbeat = {.revision = revision,
                                                      .is_complete = is_complete};
-    in->news.heartbeat(in->news.context, &heartbeat);
+    in->callbacks.heartbeat(in->callbacks.context, &heartbeat);
 }

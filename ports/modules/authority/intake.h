@@ -16,15 +16,15 @@ struct sl_intake_seen {
 
 struct sl_intake {
     const struct sl_authority_store *store;
-    struct sl_authority_news news;
+    struct sl_authority_news callbacks;
     struct sl_cluster cluster;
     struct sl_hash_key secret;
     struct sl_intake_seen *seen;
-    uint32_t seen_count, seen_room; /* the capacity is a power of two, or 0 */
-    uint64_t greatest;              /* highest revision of any verified record */
-    uint32_t most;                  /* highest record count seen; records are never deleted */
-    uint64_t list_least;  /* max_revision at the start of the listing, which must reach it */
-    uint32_t list_fewest; /* max_count at the start of the listing */
+    uint32_t seen_count, seen_capacity; /* the capacity is a power of two, or 0 */
+    uint64_t max_revision;              /* highest revision of any verified record */
+    uint32_t max_count;                  /* highest record count seen; records are never deleted */
+    uint64_t list_min_revision;  /* max_revision at the start of the listing, which must reach it */
+    uint32_t list_min_count; /* max_count at the start of the listing */
     bool has_lost;        /* the last listing was missing records */
     bool list_has_bad;    /* an invalid record was seen since the listing started */
     bool raised[SL_AUTHORITY_ALARMS];

@@ -24,12 +24,12 @@ static json_t *authority_to_json(const struct sl_node_authority *a)
         "{s:o, s:o, s:o, s:o, s:o, s:o, s:s, s:o, s:I, s:I, s:I, s:I, s:I, s:I, s:b, s:b, s:b}",
         "authority", key_json(store->authority.first), "second_authority",
         sl_public_key_is_set(second) ? key_json(second) : json_null(), "store",
-        sl_text_json_or_null(store->place), "cluster", sl_text_json(store->cluster), "prefix",
+        sl_text_json_or_null(store->url), "cluster", sl_text_json(store->cluster), "prefix",
         sl_text_json(store->prefix), "ca", sl_text_json_or_null(store->ca), "freshness",
         freshness[s->freshness], "heartbeat_age_ns",
         s->heartbeat_age_ns != UINT64_MAX ? json_integer((json_int_t)s->heartbeat_age_ns)
                                           : json_null(),
-        "revision", (json_int_t)s->revision, "peer_revision", (json_int_t)s->heard_revision,
+        "revision", (json_int_t)s->revision, "peer_revision", (json_int_t)s->advertised_revision,
         "store_revision", (json_int_t)s->store_revision, "records", (json_int_t)s->policies,
         "revoked", (json_int_t)s->revoked, "max_record_bytes", (json_int_t)s->bytes_max, "is_relay",
         s->is_relay, "is_reading", a->is_reading, "is_drained", s->is_closed);

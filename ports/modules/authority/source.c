@@ -25,7 +25,7 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
         return -ENOMEM;
     source->store = *store;
     int error = sl_intake_open(&source->intake, &source->store, callbacks);
-    if (error == 0 && sl_store_path(store->place) != NULL)
+    if (error == 0 && sl_store_path(store->url) != NULL)
         error = sl_watched_file_open(&source->file, loop, &source->intake);
     else if (error == 0)
         error = sl_etcd_open(&source->etcd, loop, &source->intake);
@@ -41,10 +41,10 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
 void sl_authority_source_know(struct sl_authority_source *source, uint64_t revision, uint32_t count)
 {
     struct sl_intake *in = &source->intake;
-    if (source->etcd != NULL && revision > in->greatest)
-        in->greatest = revision;
-    if (source->etcd != NULL && count > in->most)
-        in->most = count;
+    if (source->etcd != NULL && revision > in->max_revision)
+        in->max_revision = revision;
+    if (source->etcd != NULL && count > in->max_count)
+        in->max_count = count;
 }
 
 void sl_authority_source_close(struct sl_authority_source *source)

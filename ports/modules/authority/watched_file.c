@@ -139,7 +139,7 @@ int sl_watched_file_open(struct sl_watched_file **out, struct sl_loop *loop, str
         error = -ENOMEM;
     if (error == 0) {
         *f = (struct sl_watched_file){
-            .in = in, .loop = loop, .path = sl_store_path(in->store->place), .watch = -1};
+            .in = in, .loop = loop, .path = sl_store_path(in->store->url), .watch = -1};
         f->source = (struct sl_source){.fd = fd, .events = POLLIN, .run = poll_file, .context = f};
         error = sl_loop_add(loop, &f->source);
     }

@@ -72,7 +72,7 @@ static int set_writer_error(struct sl_writer *writer, int error, const char *for
 {
     va_list arguments;
     va_start(arguments, format);
-    vsnprintf(writer->why, sizeof(writer->why), format, arguments);
+    vsnprintf(writer->errbuf, sizeof(writer->errbuf), format, arguments);
     va_end(arguments);
     return -error;
 }
@@ -135,7 +135,7 @@ static int check_key(struct sl_writer *writer, const struct snapshot *snapshot)
                             "the records in %s were signed by another authority's key, or not for "
                             "cluster '%s', so nothing was written; check --authority, --cluster, "
                             "and --store, or run this command on a member",
-                            writer->store->place, writer->store->cluster);
+                            writer->store->url, writer->store->cluster);
 }
 
 static int report_invalid_clock(struct sl_writer *writer, const struct timespec *now)
@@ -154,7 +154,7 @@ static int sign_with_next_revision(struct sl_writer *writer, const struct snapsh
                                    const struct timespec *now, struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
-    uint64_t last = writer->known > snapshot->greatest ? writer->known : snapshot->greatest;
+    uint64_t last = writer->known_revision > snapshot->greatest ? writer->known_revision : snapshot->greatest;
     policy->revision = sl_revision_next(last, (uint64_t)now->tv_sec);
     if (policy->revision == 0)
         return report_invalid_clock(writer, now);
@@ -163,7 +163,7 @@ static int sign_with_next_revision(struct sl_writer *writer, const struct snapsh
             writer, ERANGE,
             "%s reports revision %llu, but the highest signed revision is %llu; find out who "
             "changed it, and reset \"revision\" to the highest value in `starling policy`",
-            writer->store->place, (unsigned long long)snapshot->counter, (unsigned long long)last);
+            writer->store->url, (unsigned long long)snapshot->counter, (unsigned long long)last);
     if (snapshot->counter >= policy->revision)
         policy->revision = snapshot->counter + 1;
     if (sl_policy_sign(policy, &cluster, writer->authority))
@@ -216,7 +216,7 @@ struct file_store {
 static int lock_store(struct sl_writer *writer, struct file_store *o)
 {
     char path[SL_STORE_PLACE_BYTES];
-    strcpy(path, sl_store_path(writer->store->place));
+    strcpy(path, sl_store_path(writer->store->url));
     snprintf(o->lock_path, sizeof(o->lock_path), "%s.lock", path);
     const char *directory = dirname(path);
     struct sl_process_name holder;
@@ -236,7 +236,7 @@ static int lock_store(struct sl_writer *writer, struct file_store *o)
 static int load_store(struct sl_writer *writer, struct file_store *o)
 {
     char errbuf[SL_POLICY_FILE_WHY];
-    const char *path = sl_store_path(writer->store->place);
+    const char *path = sl_store_path(writer->store->url);
     int error;
     o->root = sl_policy_file_read(path, &error, errbuf, sizeof(errbuf));
     if (error == -ENOENT)
@@ -307,7 +307,7 @@ static int commit_file(struct sl_writer *writer, void *context, const struct sna
                        const struct sl_policy *policy, uint64_t counter)
 {
     struct file_store *o = context;
-    const char *path = sl_store_path(writer->store->place);
+    const char *path = sl_store_path(writer->store->url);
     json_t *policies = json_object_get(o->root, "facts");
     size_t at = find_record(policies, policy->key);
     (void)snapshot;
@@ -380,7 +380,7 @@ static void set_call_timeout(struct session *s, int tries)
 static void reset_call(struct session *s)
 {
     s->call.context = s;
-    s->call.answer = save_reply;
+    s->call.on_reply = save_reply;
     s->call.end = complete_call;
     s->has_ended = false;
     json_decref(s->reply);
@@ -429,7 +429,7 @@ static int open_session(struct sl_writer *writer, void **context)
                                 error == -ELIBACC ? "libcurl is missing; install libcurl4"
                                                   : strerror(-error));
     }
-    s->server_count = sl_store_servers(store->place, s->servers);
+    s->server_count = sl_store_servers(store->url, s->servers);
     s->end_ns = sl_loop_now_ns() +
                 1000000ull * (writer->timeout_ms != 0 ? writer->timeout_ms : SL_WRITER_TIMEOUT_MS);
     *context = s;
@@ -482,7 +482,7 @@ static int report_etcd_error(struct sl_writer *writer, const struct session *s, 
 {
     bool is_identity = strstr(s->errbuf, "ertificate") != NULL;
     return set_writer_error(
-        writer, error, "cannot write to the authority's store %s: %s; %s", writer->store->place,
+        writer, error, "cannot write to the authority's store %s: %s; %s", writer->store->url,
         s->errbuf,
         is_identity ? "pass the CA certificate with --ca, and a client certificate with "
                       "--certificate and --key"
@@ -563,7 +563,7 @@ static const struct writer_ops etcd_writer = {open_session, read_etcd, commit_et
 
 int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy)
 {
-    bool is_file = sl_store_path(writer->store->place) != NULL;
+    bool is_file = sl_store_path(writer->store->url) != NULL;
     const struct writer_ops *ops = is_file ? &file_writer : &etcd_writer;
     void *context;
     if (!sl_ed25519_start())
@@ -571,7 +571,7 @@ int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy)
     int error = ops->open(writer, &context);
     if (error != 0)
         return error;
-    writer->why[0] = '\0';
+    writer->errbuf[0] = '\0';
     writer->is_first = false;
     writer->replaced = SL_POLICY_OPERATIONS;
     bool was_lost = false;
@@ -587,11 +587,11 @@ int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy)
     if (error == 0)
         writer->is_right_key = true;
     if (error == -EHOSTUNREACH && was_lost)
-        strncat(writer->why,
+        strncat(writer->errbuf,
                 "; the record may have been written anyway, so check `starling policy`",
-                sizeof(writer->why) - strlen(writer->why) - 1);
+                sizeof(writer->errbuf) - strlen(writer->errbuf) - 1);
     if (error == -EAGAIN)
         set_writer_error(writer, EAGAIN, "%s: too many conflicts with other writers; try again",
-                         writer->store->place);
+                         writer->store->url);
     return error;
 }

@@ -15,7 +15,7 @@ __BEGIN_DECLS
 struct sl_writer {
     const struct sl_authority_store *store; /* with the authority's public keys */
     const struct sl_private_key *authority; /* NULL if the records are already signed */
-    uint64_t known; /* highest signed revision known from another source, or 0 */
+    uint64_t known_revision; /* highest signed revision known from another source, or 0 */
     /* If nonzero, re-sign the existing record of this revision with a new key. */
     uint64_t renewed_revision;
     uint32_t timeout_ms; /* per record, for etcd; 0 selects SL_WRITER_TIMEOUT_MS */
@@ -29,7 +29,7 @@ struct sl_writer {
     bool is_first;           /* the store had no records for this cluster */
     uint8_t replaced;        /* operation of the replaced record, or SL_POLICY_OPERATIONS if none */
     uint64_t sent_ns;        /* when it was written, CLOCK_REALTIME */
-    char why[SL_WRITER_WHY]; /* error message */
+    char errbuf[SL_WRITER_WHY]; /* error message */
 };
 
 /*

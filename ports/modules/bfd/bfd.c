@@ -70,7 +70,7 @@ static void prepend_headers(const struct sl_net *net, struct rte_mbuf *m,
     const struct sl_endpoint to = sl_endpoint_v6(path->remote, to_port);
     own.hop_limit = ttl;
     own.udp_port = from_port;
-    own.spread = NULL;
+    own.rss = NULL;
     set_source_address(&own, path, sl_endpoint_is_v4(&to));
     sl_net_wrap(&own, m, &to, next_hop, 0);
 }

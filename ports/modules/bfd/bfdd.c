@@ -209,7 +209,7 @@ static int add_link(struct sl_bfdd *b)
         free(link);
         return error;
     }
-    link->judge = b->provider;
+    link->provider = b->provider;
     link->wanted = &b->wanted;
     link->refusals = &b->refusals;
     b->links[b->count++] = link;
@@ -260,7 +260,7 @@ static void maintain_links(struct sl_bfdd *b, uint64_t now_ns)
             schedule_poll(b, now_ns + SL_BFDD_RETRY_NS);
     }
     log_if_silent(b, now_ns);
-    if (b->wanted.unlinked > 0 || b->wanted.owed > 0 || b->refusals.held > 0)
+    if (b->wanted.unlinked > 0 || b->wanted.pending_reports > 0 || b->refusals.held > 0)
         schedule_poll(b, now_ns + SL_BFDD_RETRY_NS);
     if (find_active_link(b) != NULL)
         schedule_poll(b, b->resend_ns);
@@ -334,7 +334,7 @@ int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, i
     b->path = path;
     b->initial_fd = initial_fd;
     b->source = (struct sl_source){.fd = -1, /* due at once */
-                                   .wants_news = true,
+                                   .run_on_wakeup = true,
                                    .run = poll_bfdd,
                                    .close = close_source,
                                    .context = b};

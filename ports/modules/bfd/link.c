@@ -87,7 +87,7 @@ static void log_refused(struct sl_bfdd_link *link, const struct sl_bfd_config *c
  * cannot be changed continues as it was. */
 static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *config)
 {
-    const struct sl_bfd_provider *provider = link->judge;
+    const struct sl_bfd_provider *provider = link->provider;
     struct sl_bfd_status status;
     uint32_t replaced;
     int error = sl_bfd_wanted_add(link->wanted, config, link, &replaced);
@@ -124,7 +124,7 @@ static void send_counters(struct sl_bfdd_link *link, const struct sl_bfdd_messag
 {
     uint32_t discriminator = sl_bfdd_counters_request_read(message);
     struct sl_bfd_status status;
-    if (!link->judge->status(link->judge->context, discriminator, &status))
+    if (!link->provider->status(link->provider->context, discriminator, &status))
         status = (struct sl_bfd_status){.discriminator = discriminator};
     write_fillers(link, message->version);
     link->out_end += sl_bfdd_counters_write(reserve_output(link), message, &status);
@@ -153,7 +153,7 @@ static int handle_message(struct sl_bfdd_link *link, const struct sl_bfdd_messag
         error = sl_bfdd_session_read(message, &config);
         if (error == 0) {
             sl_bfd_wanted_remove(link->wanted, config.discriminator);
-            link->judge->remove(link->judge->context, config.discriminator);
+            link->provider->remove(link->provider->context, config.discriminator);
         }
         break;
     case SL_BFDD_COUNTERS_REQUEST:

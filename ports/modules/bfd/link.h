@@ -18,7 +18,7 @@
 
 struct sl_bfdd_link {
     struct sl_source source;
-    const struct sl_bfd_provider *judge;
+    const struct sl_bfd_provider *provider;
     struct sl_bfd_wanted *wanted;
     struct sl_log_rate *refusals; /* limits log lines about refused sessions */
     uint8_t version;              /* bfdd's protocol version; 0 until its first message */

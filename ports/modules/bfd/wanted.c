@@ -27,9 +27,9 @@ void sl_bfd_wanted_close(struct sl_bfd_wanted *w)
 
 static void free_slot(struct sl_bfd_wanted *w, uint32_t slot)
 {
-    w->unlinked -= w->wants[slot].link == NULL;
-    w->owed -= w->wants[slot].owed_ns != 0;
-    w->wants[slot].is_taken = false;
+    w->unlinked -= w->entries[slot].link == NULL;
+    w->pending_reports -= w->entries[slot].report_due_ns != 0;
+    w->entries[slot].in_use = false;
     sl_slot_map_remove(&w->map, slot);
 }
 
@@ -44,7 +44,7 @@ static uint32_t find_path(const struct sl_bfd_wanted *w, const struct sl_bfd_pat
 {
     uint32_t slot = 0;
     while (slot < SL_BFD_WANTED_MAX &&
-           !(w->wants[slot].is_taken && is_same_path(&w->wants[slot].path, path)))
+           !(w->entries[slot].in_use && is_same_path(&w->entries[slot].path, path)))
         slot++;
     return slot < SL_BFD_WANTED_MAX ? slot : SL_ENTRY_NONE;
 }
@@ -52,7 +52,7 @@ static uint32_t find_path(const struct sl_bfd_wanted *w, const struct sl_bfd_pat
 static uint32_t find_unlinked(const struct sl_bfd_wanted *w)
 {
     uint32_t slot = 0;
-    while (w->unlinked > 0 && (!w->wants[slot].is_taken || w->wants[slot].link != NULL))
+    while (w->unlinked > 0 && (!w->entries[slot].in_use || w->entries[slot].link != NULL))
         slot++;
     return w->unlinked > 0 ? slot : SL_ENTRY_NONE;
 }
@@ -71,7 +71,7 @@ int sl_bfd_wanted_add(struct sl_bfd_wanted *w, const struct sl_bfd_config *confi
     *replaced = 0;
     sl_bfd_wanted_remove(w, config->discriminator);
     uint32_t same = find_path(w, &config->path);
-    if (same != SL_ENTRY_NONE && w->wants[same].link != NULL)
+    if (same != SL_ENTRY_NONE && w->entries[same].link != NULL)
         return -EADDRINUSE;
     if (same == SL_ENTRY_NONE && w->map.count == SL_BFD_WANTED_MAX)
         same = find_unlinked(w);
@@ -80,7 +80,7 @@ int sl_bfd_wanted_add(struct sl_bfd_wanted *w, const struct sl_bfd_config *confi
     uint32_t slot = sl_slot_map_add(&w->map, config->discriminator);
     if (slot == SL_ENTRY_NONE)
         return -ENOSPC;
-    w->wants[slot] = (struct sl_bfd_want){.is_taken = true, .link = link, .path = config->path};
+    w->entries[slot] = (struct sl_bfd_want){.in_use = true, .link = link, .path = config->path};
     return 0;
 }
 
@@ -94,8 +94,8 @@ void sl_bfd_wanted_remove(struct sl_bfd_wanted *w, uint32_t discriminator)
 void sl_bfd_wanted_unlink(struct sl_bfd_wanted *w, const void *link, uint64_t now_ns)
 {
     for (uint32_t i = 0; i < SL_BFD_WANTED_MAX; i++) {
-        struct sl_bfd_want *entry = &w->wants[i];
-        if (!entry->is_taken || entry->link != link)
+        struct sl_bfd_want *entry = &w->entries[i];
+        if (!entry->in_use || entry->link != link)
             continue;
         entry->link = NULL;
         entry->unlinked_ns = now_ns;
@@ -109,9 +109,9 @@ uint32_t sl_bfd_wanted_take_old(struct sl_bfd_wanted *w, uint64_t now_ns)
         return 0;
     for (uint32_t i = 0; w->unlinked > 0 && i < SL_BFD_WANTED_MAX; i++) {
         uint32_t slot = w->next;
-        const struct sl_bfd_want *entry = &w->wants[slot];
+        const struct sl_bfd_want *entry = &w->entries[slot];
         w->next = (slot + 1) % SL_BFD_WANTED_MAX;
-        if (!entry->is_taken || entry->link != NULL ||
+        if (!entry->in_use || entry->link != NULL ||
             now_ns - entry->unlinked_ns < SL_BFD_WANTED_KEPT_NS)
             continue;
         return evict_slot(w, slot);
@@ -123,23 +123,23 @@ uint32_t sl_bfd_wanted_take_old(struct sl_bfd_wanted *w, uint64_t now_ns)
 
 static void schedule_report(struct sl_bfd_wanted *w, struct sl_bfd_want *entry, uint64_t at_ns)
 {
-    w->owed += entry->owed_ns == 0;
-    entry->owed_ns = at_ns;
+    w->pending_reports += entry->report_due_ns == 0;
+    entry->report_due_ns = at_ns;
 }
 
 void sl_bfd_wanted_owe(struct sl_bfd_wanted *w, uint32_t discriminator, uint64_t at_ns)
 {
     uint32_t slot = sl_slot_map_find(&w->map, discriminator);
     if (slot != SL_ENTRY_NONE)
-        schedule_report(w, &w->wants[slot], at_ns);
+        schedule_report(w, &w->entries[slot], at_ns);
 }
 
 /* Reports that are already scheduled keep their deadline. */
 void sl_bfd_wanted_owe_all(struct sl_bfd_wanted *w, uint64_t at_ns)
 {
     for (uint32_t i = 0; i < SL_BFD_WANTED_MAX; i++) {
-        struct sl_bfd_want *entry = &w->wants[i];
-        if (entry->is_taken && entry->link != NULL && entry->owed_ns == 0)
+        struct sl_bfd_want *entry = &w->entries[i];
+        if (entry->in_use && entry->link != NULL && entry->report_due_ns == 0)
             schedule_report(w, entry, at_ns);
     }
 }
@@ -147,7 +147,7 @@ void sl_bfd_wanted_owe_all(struct sl_bfd_wanted *w, uint64_t at_ns)
 bool sl_bfd_wanted_owes(const struct sl_bfd_wanted *w, uint32_t discriminator)
 {
     uint32_t slot = sl_slot_map_find(&w->map, discriminator);
-    return slot != SL_ENTRY_NONE && w->wants[slot].owed_ns != 0;
+    return slot != SL_ENTRY_NONE && w->entries[slot].report_due_ns != 0;
 }
 
 void sl_bfd_wanted_told(struct sl_bfd_wanted *w, uint32_t discriminator)
@@ -155,15 +155,15 @@ void sl_bfd_wanted_told(struct sl_bfd_wanted *w, uint32_t discriminator)
     uint32_t slot = sl_slot_map_find(&w->map, discriminator);
     if (slot == SL_ENTRY_NONE)
         return;
-    w->owed -= w->wants[slot].owed_ns != 0;
-    w->wants[slot].owed_ns = 0;
+    w->pending_reports -= w->entries[slot].report_due_ns != 0;
+    w->entries[slot].report_due_ns = 0;
 }
 
 uint32_t sl_bfd_wanted_due(const struct sl_bfd_wanted *w, uint64_t now_ns)
 {
-    for (uint32_t i = 0; w->owed > 0 && i < SL_BFD_WANTED_MAX; i++) {
-        const struct sl_bfd_want *entry = &w->wants[i];
-        if (entry->is_taken && entry->owed_ns != 0 && entry->owed_ns <= now_ns)
+    for (uint32_t i = 0; w->pending_reports > 0 && i < SL_BFD_WANTED_MAX; i++) {
+        const struct sl_bfd_want *entry = &w->entries[i];
+        if (entry->in_use && entry->report_due_ns != 0 && entry->report_due_ns <= now_ns)
             return w->map.slots[i];
     }
     return 0;
@@ -172,8 +172,8 @@ uint32_t sl_bfd_wanted_due(const struct sl_bfd_wanted *w, uint64_t now_ns)
 uint32_t sl_bfd_wanted_next(const struct sl_bfd_wanted *w, uint32_t *slot)
 {
     for (; *slot < SL_BFD_WANTED_MAX; ++*slot) {
-        const struct sl_bfd_want *entry = &w->wants[*slot];
-        if (entry->is_taken && entry->link != NULL && entry->owed_ns == 0)
+        const struct sl_bfd_want *entry = &w->entries[*slot];
+        if (entry->in_use && entry->link != NULL && entry->report_due_ns == 0)
             return w->map.slots[(*slot)++];
     }
     return 0;

@@ -24,18 +24,18 @@ __BEGIN_DECLS
 #define SL_BFD_DOWN_HELD_NS   5000000000ull /* delay of a Down report after a handover */
 
 struct sl_bfd_want {
-    bool is_taken;
+    bool in_use;
     const void *link;     /* NULL if the link has closed */
     uint64_t unlinked_ns; /* when the link ended */
     struct sl_bfd_path path;
-    uint64_t owed_ns; /* when a state report is due, or 0 */
+    uint64_t report_due_ns; /* when a state report is due, or 0 */
 };
 
 struct sl_bfd_wanted {
     struct sl_slot_map map; /* from discriminators to indexes */
-    struct sl_bfd_want wants[SL_BFD_WANTED_MAX];
+    struct sl_bfd_want entries[SL_BFD_WANTED_MAX];
     uint32_t unlinked;   /* number of sessions without a link */
-    uint32_t owed;       /* number of scheduled state reports */
+    uint32_t pending_reports;       /* number of scheduled state reports */
     uint32_t next;       /* cursor of the expiry scan */
     uint64_t awaited_ns; /* when bfdd was last seen to start; set by the caller */
     void *memory;

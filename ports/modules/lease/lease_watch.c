@@ -105,7 +105,7 @@ static void report_voters(const struct snapshot *s)
     for (uint32_t i = 0; i < s->group_count; i++)
         is_requesting |= s->groups[i].reason < SL_OWNER_NO_CANDIDATE;
     for (uint32_t i = s->voter_count; i-- > 0;) {
-        if (track_stable_ns(s, &watch->replies[i], s->voters[i].answered_ns) >= TIMEOUT_NS)
+        if (track_stable_ns(s, &watch->replies[i], s->voters[i].last_reply_ns) >= TIMEOUT_NS)
             silent_id = s->voters[i].id;
     }
     if (track_stable_ns(s, &watch->is_requesting, is_requesting) < TIMEOUT_NS || !is_requesting ||

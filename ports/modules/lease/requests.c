@@ -18,10 +18,10 @@ static json_t *group_to_json(const struct sl_node_owner *o)
     return json_pack(
         "{s:o, s:o, s:b, s:s, s:o, s:o, s:b, s:o, s:I, s:I, s:I, s:I, s:I}", "group",
         sl_text_json(o->name), "owner", sl_text_json_or_null(o->owner), "active", o->serves != 0,
-        "reason", sl_owner_reason_name(o->why), "address4", sl_text_json_or_null(o->address4),
+        "reason", sl_owner_reason_name(o->reason), "address4", sl_text_json_or_null(o->address4),
         "address6", sl_text_json_or_null(o->address6), "require_quorum",
         o->prefer == SL_QUORUM_REQUIRED, "candidates", candidates, "votes", (json_int_t)o->votes,
-        "voters", (json_int_t)o->witnesses, "uptime_ns", (json_int_t)o->for_ns,
+        "voters", (json_int_t)o->voters, "uptime_ns", (json_int_t)o->for_ns,
         "lease_remaining_ns", (json_int_t)o->left_ns, "changes", (json_int_t)o->changes);
 }
 

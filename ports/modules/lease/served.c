@@ -58,9 +58,9 @@ bool sl_served_answer(const struct sl_served *s, const struct sl_net *net, struc
     const enum sl_net_kind kind = sl_net_classify(&other, m, &rx);
     if (kind == SL_NET_ECHO)
         sl_net_echo_reply(&other, m, &rx);
-    else if (kind == SL_NET_NEIGHBOUR && rx.l3.is_v6 && sl_nd_read(m, &rx.l3).asks_me)
+    else if (kind == SL_NET_NEIGHBOUR && rx.l3.is_v6 && sl_nd_read(m, &rx.l3).needs_reply)
         sl_nd_answer(&other, m, &rx.l3);
-    else if (kind == SL_NET_NEIGHBOUR && !rx.l3.is_v6 && sl_arp_read(&other, m, &rx.l3).asks_me)
+    else if (kind == SL_NET_NEIGHBOUR && !rx.l3.is_v6 && sl_arp_read(&other, m, &rx.l3).needs_reply)
         sl_arp_answer(&other, m, &rx.l3);
     else
         return false;

@@ -127,12 +127,12 @@ TEST_F(Joiner, RetriesWhenCommandRingIsFull)
 {
     ASSERT_EQ(set("192.0.2.7"), 0);
     submit_result = -EAGAIN;
-    while (!joiner.refused)
+    while (!joiner.needs_submit)
         sl_loop_turn(&loop, -1);
     submit_result = 0;
     run_until_joined();
     EXPECT_EQ(commands, std::vector<size_t>{1});
-    EXPECT_FALSE(joiner.refused);
+    EXPECT_FALSE(joiner.needs_submit);
 }
 
 TEST_F(Joiner, EmptySeedListIsSubmittedImmediately)
@@ -175,7 +175,7 @@ TEST_F(Joiner, UnchangedSeedsAreNotResubmitted)
     for (size_t times : {1u, 2u}) {
         joiner.source.run(&joiner.source, POLLIN);
         EXPECT_EQ(commands.size(), times);
-        joiner.passed[0].port ^= 1; // Simulate an address change.
+        joiner.submitted[0].port ^= 1; // Simulate an address change.
     }
 }
 

@@ -93,7 +93,7 @@ class Node : public testing::Test
     {
         std::set<std::string> names, indirect;
         std::vector<sl_member_info> page(96);
-        context.inspection.bridge_due_ns = 0;
+        context.inspection.dual_stack_due_ns = 0;
         int count = api.members(api.context, 0, page.data(), 96);
         for (int i = 0; i < count; i++) {
             if (page[(size_t)i].status == SL_STATUS_UNREACHABLE)

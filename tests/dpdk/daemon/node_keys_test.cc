@@ -32,10 +32,10 @@ TEST_F(Node, ClampsImplausibleStartTime)
 {
     TempDir dir;
     seal(dir.file("keys"));
-    EXPECT_EQ(mgr.store->node.life.count_from, 1700000000u);
+    EXPECT_EQ(mgr.store->node.epoch.count_from, 1700000000u);
     sl_key_mgr_close(&mgr);
     ASSERT_EQ(sl_key_mgr_open(&mgr, &options, getegid(), 3800000000), 0);
-    EXPECT_EQ(mgr.store->node.life.count_from, SL_GENERATION_START_MAX);
+    EXPECT_EQ(mgr.store->node.epoch.count_from, SL_GENERATION_START_MAX);
 }
 
 TEST_F(Node, VmRestoreStartsNewKeyEpoch)

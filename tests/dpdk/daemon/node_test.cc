@@ -46,7 +46,7 @@ TEST_F(Node, StatsIncludeUnresolvedNeighborDrops)
 {
     auto stats = std::make_unique<sl_node_stats>();
     node->runtime.workers[0]->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED] = 2;
-    node->runtime.neighbors->unanswered = 5;
+    node->runtime.neighbors->unresolved_drops = 5;
     ASSERT_EQ(api.stats(api.context, stats.get()), 0);
     EXPECT_EQ(stats->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED], 7u);
 }

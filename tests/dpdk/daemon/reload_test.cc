@@ -167,7 +167,7 @@ TEST_F(Reload, ClientGetsResultAfterEngineCompletes)
 {
     std::vector<std::string> results;
     const auto record_result = [](void *context, const struct sl_node_reloaded *r) {
-        static_cast<std::vector<std::string> *>(context)->push_back(std::string(r->taken) + "/" +
+        static_cast<std::vector<std::string> *>(context)->push_back(std::string(r->applied) + "/" +
                                                                     r->waiting + "/" + r->error);
     };
     defer_completion = true;
@@ -216,7 +216,7 @@ TEST_F(Reload, AutodetectedAddressChangeNeedsNoRestart)
 {
     dir.write("c",
               "[cluster]\nname = c\n[node]\nname = n\ntags = role=cache\n[port]\ndevice = udp\n");
-    options->finds_address = true; /* Treat 10.0.0.2 as autodetected. */
+    options->auto_address = true; /* Treat 10.0.0.2 as autodetected. */
     run_reload();
     EXPECT_TRUE(logged("needs a restart: port.device"));
     EXPECT_FALSE(logged("port.address"));

@@ -49,7 +49,7 @@ TEST(SelfSaver, ReplacesDeadMembersAndRemovesThoseThatLeft)
     sl_self_saver_close(&saver);
 
     ASSERT_EQ(sl_self_saver_open(&saver, options.get(), node.node(), alarms.get(), nullptr), 0);
-    EXPECT_TRUE(saver.kept.had_peers) << "or a peer with the wrong key could make it not ready";
+    EXPECT_TRUE(saver.current.had_peers) << "or a peer with the wrong key could make it not ready";
     sl_self_saver_close(&saver);
 }
 } // namespace

@@ -59,12 +59,12 @@ TEST(Clock, ConcurrentReadsAreConsistentAndMonotonic)
         });
     uint64_t updates = 0;
     for (int i = 0; i < ADJUSTMENTS; i++) {
-        uint64_t sequence = clock.turn;
+        uint64_t sequence = clock.sequence;
         for (int64_t until = monotonic_ns() + APART_NS; monotonic_ns() < until;)
             continue;
         make_due(clock);
         sl_clock_keep(&clock);
-        updates += clock.turn != sequence;
+        updates += clock.sequence != sequence;
     }
     done = true;
     for (auto &reader : readers)
@@ -83,7 +83,7 @@ TEST(Clock, RecoversFromTscReset)
     clock.discipline.last.tsc += hour;
     clock.lines[0].bend_tsc += hour;
     EXPECT_LT((int64_t)sl_clock_now(&clock), monotonic_ns() - 3500000000000);
-    for (int i = 0; i < 100 && clock.turn == 0; i++) /* an interrupted reading is repeated */
+    for (int i = 0; i < 100 && clock.sequence == 0; i++) /* an interrupted reading is repeated */
         sl_clock_keep(&clock);
     int64_t before = monotonic_ns();
     int64_t now = (int64_t)sl_clock_now(&clock);

@@ -82,7 +82,7 @@ class IsolationCheck : public testing::Test
     {
         current_link = &link;
         check.engine = reinterpret_cast<sl_engine *>(this); /* never dereferenced */
-        check.way = &OPS;
+        check.ops = &OPS;
         check.wait_ns = WAIT_NS;
     }
     /* Send the probes and evaluate the replies after the timeout. */

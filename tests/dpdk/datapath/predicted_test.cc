@@ -264,7 +264,7 @@ class Predicted : public FastTest
         for (uint32_t i = one_of({1u, 1u, 1u, 15u}); i > 0; i--)
             rumors.push_back(alive(MANY + i, word(i, SL_ALIVE), (uint32_t)draw(2000)));
         publish(rumors);
-        fast.pmtu_bytes_least = fast.pmtu_bytes[0] =
+        fast.pmtu_bytes_min = fast.pmtu_bytes[0] =
             (uint16_t)one_of({FRAME_LIMIT, FRAME_LIMIT, (uint32_t)SL_FRAME_BYTES_MIN});
     }
 

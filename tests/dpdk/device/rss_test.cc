@@ -110,7 +110,7 @@ TEST_F(Rss, WrapUsesSelectedSourcePort)
     sl_net net = {};
     memcpy(net.v4.address, LOCAL_V4, sizeof(LOCAL_V4));
     net.udp_port = FIRST_PORT;
-    net.spread = &rss;
+    net.rss = &rss;
     const uint8_t v4[4] = {10, 3, 2, 1};
     sl_endpoint to = sl_endpoint_v4(v4, 7947);
     for (uint8_t lane = 0; lane < QUEUES; lane++) {
@@ -153,7 +153,7 @@ TEST(PortRss, UnknownIfDriverDoesNotReportIt)
     config.udp_port = 7947;
     config.pool[0] = config.pool[1] = pool.get();
     ASSERT_EQ(sl_port_open(&port, &config), 0);
-    EXPECT_FALSE(port.spread.known);
+    EXPECT_FALSE(port.rss.known);
     sl_port_close(&port);
 }
 } // namespace

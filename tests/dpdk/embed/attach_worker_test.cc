@@ -153,8 +153,8 @@ TEST_F(AttachTwoQueues, UsesRssAwareSourcePorts)
     ASSERT_EQ(rte_eth_dev_configure(options[0].port_id, 2, 2, &conf), 0);
     start(0);
     const sl_net &net = dpdk[0]->runtime.net;
-    ASSERT_NE(net.spread, nullptr);
-    EXPECT_EQ(net.udp_ports, net.spread->ports);
+    ASSERT_NE(net.rss, nullptr);
+    EXPECT_EQ(net.udp_ports, net.rss->ports);
     sl_dpdk_end(dpdk[0], 0);
     sl_dpdk_detach(dpdk[0]);
     dpdk[0] = nullptr;

@@ -104,7 +104,7 @@ TEST_F(AddressGuard, YieldsToExistingHolder)
         EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
         ASSERT_EQ(conflicts.size(), 1u);
         EXPECT_EQ(memcmp(&conflicts[0].mac, PEER_MAC.data(), 6), 0);
-        EXPECT_TRUE(conflicts[0].mine);
+        EXPECT_TRUE(conflicts[0].is_local);
         drain_sent();
         EXPECT_FALSE(send(PEER_V4));
         run(SL_ADDRESS_WAIT_NS - 1);

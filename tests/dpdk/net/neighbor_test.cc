@@ -249,7 +249,7 @@ TEST_F(Neighbor, SpoofedArpCannotReplaceResponsiveMac)
     ASSERT_EQ(conflicts.size(), 1u);
     EXPECT_EQ(memcmp(&conflicts[0].mac, OTHER_MAC.data(), 6), 0);
     EXPECT_EQ(memcmp(conflicts[0].ip, hop(PEER_V4).data(), 16), 0);
-    EXPECT_FALSE(conflicts[0].mine);
+    EXPECT_FALSE(conflicts[0].is_local);
 }
 
 TEST_F(Neighbor, RecoversFromSpoofedMacWithinOneSecond)

@@ -59,9 +59,9 @@ TEST_F(Net, AcceptsBfdOnlyIfEnabled)
     for (unsigned port : {3784u, 4784u}) {
         for (const Ip &ip : {direct(v4()), direct(v6())}) {
             expect_drop(datagram(ip, PEER_PORT, port, PAYLOAD), SL_DROP_NOT_GOSSIP);
-            net.takes_bfd = true;
+            net.accepts_bfd = true;
             EXPECT_EQ(classify(datagram(ip, PEER_PORT, port, PAYLOAD)), SL_NET_BFD);
-            net.takes_bfd = false;
+            net.accepts_bfd = false;
         }
     }
 }
@@ -69,7 +69,7 @@ TEST_F(Net, AcceptsBfdOnlyIfEnabled)
 /* A sender behind a router cannot arrive with TTL 255 (RFC 5881, 5). */
 TEST_F(Net, SingleHopBfdRequiresTtl255)
 {
-    net.takes_bfd = true;
+    net.accepts_bfd = true;
     for (Ip ip : {v4(), v6()}) {
         ip.hop_limit = 254;
         expect_drop(datagram(ip, PEER_PORT, 3784, PAYLOAD), SL_DROP_BFD_TTL);
@@ -80,7 +80,7 @@ TEST_F(Net, SingleHopBfdRequiresTtl255)
 /* An echo packet is looped back through one hop, and must fit in the handoff buffer. */
 TEST_F(Net, BfdEchoIsLimitedInHopsAndLength)
 {
-    net.takes_bfd = true;
+    net.accepts_bfd = true;
     for (Ip ip : {v4(), v6()}) {
         ip.from = ip.to;
         ip.hop_limit = 254;
@@ -96,7 +96,7 @@ TEST_F(Net, AcceptsBfdForOtherIpAtLocalMac)
     Ip ip4 = direct(v4()), ip6 = direct(v6());
     ip4.to = "10.0.0.77";
     ip6.to = "fd00::77";
-    net.takes_bfd = true;
+    net.accepts_bfd = true;
     for (const Ip &ip : {ip4, ip6}) {
         EXPECT_EQ(classify(datagram(ip, PEER_PORT, 3784, PAYLOAD)), SL_NET_BFD);
         expect_drop(datagram(ip, PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
@@ -109,7 +109,7 @@ TEST_F(Net, AcceptsBfdForOtherIpAtLocalMac)
 /* The AEAD tag makes the UDP checksum redundant for gossip, but BFD is not encrypted. */
 TEST_F(Net, VerifiesBfdChecksumWithEncryptionOn)
 {
-    net.takes_bfd = net.is_sealed = true;
+    net.accepts_bfd = net.is_sealed = true;
     for (const Ip &ip : {direct(v4()), direct(v6())}) {
         Bytes damaged = datagram(ip, PEER_PORT, 3784, PAYLOAD);
         damaged.back() ^= 1;
@@ -288,7 +288,7 @@ TEST_F(Net, ZeroUdpChecksumIsValidOnlyForIpv4)
 /* With TX offload, Linux fills in only the pseudo-header sum, and veth never completes it. */
 TEST_F(Net, AcceptsPartialChecksumFromLinux)
 {
-    net.takes_bfd = true;
+    net.accepts_bfd = true;
     for (Ip ip : {v4(), v6()}) {
         ip.hop_limit = 255;
         for (unsigned port : {(unsigned)PORT, 3784u}) {

@@ -66,7 +66,7 @@ TEST_F(CliKeys, FailsAndListsOutOfSyncMembers)
 TEST_F(CliKeys, FailsIfClusterKeyStateIsUnknown)
 {
     for (uint32_t blocker : {SL_KEYS_FILE_DIFFERS, SL_KEYS_NOT_JOINED, SL_KEYS_STEP_SKIPPED}) {
-        fake_.keys.obstacle = blocker;
+        fake_.keys.blocker = blocker;
         EXPECT_EQ(run({"keyring"}), 1) << blocker;
     }
     fake_.keys = {};

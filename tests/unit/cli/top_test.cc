@@ -328,13 +328,13 @@ TEST_F(TopKeyboard, SelectionStopsAtFirstRow)
     view_.page = 10;
     sl_top_key(&view_, KEY_NPAGE);
     sl_top_key(&view_, KEY_DOWN);
-    EXPECT_EQ(view_.chosen, 11u);
+    EXPECT_EQ(view_.selected, 11u);
     sl_top_key(&view_, KEY_PPAGE);
-    EXPECT_EQ(view_.chosen, 1u);
+    EXPECT_EQ(view_.selected, 1u);
     sl_top_key(&view_, KEY_PPAGE);
-    EXPECT_EQ(view_.chosen, 0u);
+    EXPECT_EQ(view_.selected, 0u);
     sl_top_key(&view_, KEY_UP);
-    EXPECT_EQ(view_.chosen, 0u);
+    EXPECT_EQ(view_.selected, 0u);
 }
 
 TEST_F(TopKeyboard, SortColumnWrapsAround)
@@ -348,9 +348,9 @@ TEST_F(TopKeyboard, SortColumnWrapsAround)
 TEST_F(TopKeyboard, AnyKeyClosesHelp)
 {
     press("?");
-    EXPECT_TRUE(view_.shows_keys);
+    EXPECT_TRUE(view_.shows_help);
     press("/");
-    EXPECT_FALSE(view_.shows_keys);
+    EXPECT_FALSE(view_.shows_help);
     EXPECT_FALSE(view_.is_typing);
 }
 

@@ -33,7 +33,7 @@ class SeedAddresses : public ::testing::Test
         state.v4 = state.count = (uint32_t)found.size();
         std::copy(found.begin(), found.end(), state.found);
         sl_machine_address_note_seeds(&search_, options_.get(), &state, 1);
-        return search_.places[0][0];
+        return search_.seed_addresses[0][0];
     }
 
     std::unique_ptr<sl_options> options_{new sl_options()};
@@ -44,7 +44,7 @@ TEST_F(SeedAddresses, DoNotDependOnDnsRecordOrder)
 {
     EXPECT_EQ(resolve_seed("seed", {at(10, 1), at(10, 2)}).at.ip[15], 1);
     EXPECT_EQ(resolve_seed("seed", {at(10, 2), at(10, 1)}).at.ip[15], 1);
-    EXPECT_FALSE(search_.places[0][1].exists);
+    EXPECT_FALSE(search_.seed_addresses[0][1].exists);
 }
 
 TEST_F(SeedAddresses, ExcludeLoopback)
@@ -72,7 +72,7 @@ class AddressSearch : public SeedAddresses
         ip("link set lo up\n link add in up type veth peer name out\n link set out up\n"
            "address add 10.77.0.3/24 dev in\n address add fd77::3/64 dev in nodad\n"
            "address add 10.0.2.15/24 dev out\n route add default via 10.0.2.2");
-        options_->finds_address = true;
+        options_->auto_address = true;
         options_->udp_port = 7947;
     }
     ~AddressSearch() override
@@ -161,7 +161,7 @@ TEST_F(AddressSearch, TriesSourceAddressOfEachSeedUntilReply)
     EXPECT_STREQ(options_->address_reason,
                  "it is the source address of the route to seed 10.77.0.1");
     EXPECT_EQ(try_next(), "10.0.2.15");
-    search_.seen.answered = 1;
+    search_.seen.acked = 1;
     EXPECT_EQ(try_next(), "10.0.2.15");
 }
 
@@ -169,7 +169,7 @@ TEST_F(AddressSearch, KeepsConfirmedAddressButNotItsSubstitute)
 {
     seeds({"10.77.0.1"});
     select_address();
-    search_.is_held[0] = true;
+    search_.is_confirmed[0] = true;
     ip("route delete 10.77.0.0/24");
     EXPECT_EQ(select_address(), "10.77.0.3");
     ip("address delete 10.77.0.3/24 dev in");
@@ -183,16 +183,16 @@ TEST_F(AddressSearch, ReturnsToLostAddressOnceRouteIsRestored)
     seeds({"10.66.0.1"});
     ip("route add 10.66.0.0/24 via 10.77.0.254");
     EXPECT_EQ(select_address(), "10.77.0.3");
-    search_.is_held[0] = true;
+    search_.is_confirmed[0] = true;
     ip("address delete 10.77.0.3/24 dev in");
     EXPECT_EQ(select_address(), "10.0.2.15");
-    search_.is_held[0] = true;
+    search_.is_confirmed[0] = true;
     ip("address add 10.77.0.3/24 dev in");
     EXPECT_EQ(select_address(), "10.0.2.15");
     ip("route replace 10.66.0.0/24 via 10.77.0.254");
     await_link();
     EXPECT_EQ(select_address(), "10.77.0.3");
-    search_.is_held[0] = true;
+    search_.is_confirmed[0] = true;
     ip("route delete 10.66.0.0/24");
     EXPECT_EQ(select_address(), "10.77.0.3") << "the substitute was not lost";
 }
@@ -203,12 +203,12 @@ TEST_F(AddressSearch, ReplacesConfirmedAddressOnlyWithFirstInSeedSubnet)
     await_link();
     ip("route add default via fd77::254");
     EXPECT_EQ(select_address(), "10.0.2.15 fd77::3");
-    search_.is_held[0] = search_.is_held[1] = true;
+    search_.is_confirmed[0] = search_.is_confirmed[1] = true;
     ip("route add 10.66.0.0/16 via 10.77.0.254");
     EXPECT_EQ(select_address(), "10.0.2.15 fd77::3");
     ip("address add 10.66.0.3/24 dev in\n address add fd66::3/64 dev in nodad");
     EXPECT_EQ(select_address(), "10.66.0.3 fd66::3");
-    search_.is_held[0] = true;
+    search_.is_confirmed[0] = true;
     ip("address add 10.66.0.4/25 dev in");
     EXPECT_EQ(select_address(), "10.66.0.3 fd66::3");
 }
@@ -217,7 +217,7 @@ TEST_F(AddressSearch, ReplacesDeprecatedAddress)
 {
     seeds({"[fd77::1]"});
     select_address();
-    search_.is_held[1] = true;
+    search_.is_confirmed[1] = true;
     ip("address add fd77::4/64 dev in nodad\n address change fd77::3/64 dev in preferred_lft 0");
     EXPECT_EQ(select_address(), "fd77::4");
 }

@@ -107,7 +107,7 @@ struct AeadTest : ::testing::TestWithParam<Library> {
     {
         sl_aead_text one = make_aead_text(head, text);
         sl_aead_open_n(&aead, &one, 1);
-        return one.is_good;
+        return one.is_authentic;
     }
 };
 
@@ -206,7 +206,7 @@ TEST(Aead, KeyStaysWithinMeasuredSize)
             sl_aead_seal_n(&aead, &one, 1);
             one.key = (sl_aead_key *)keys[1];
             sl_aead_open_n(&aead, &one, 1);
-            ASSERT_TRUE(one.is_good) << suite << ", " << bytes;
+            ASSERT_TRUE(one.is_authentic) << suite << ", " << bytes;
         }
     }
 }

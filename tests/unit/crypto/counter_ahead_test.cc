@@ -20,7 +20,7 @@ struct CounterAhead : ::testing::Test {
 
     void SetUp() override
     {
-        b.seal.heard.now_s = NOW;
+        b.seal.rx_sas.now_s = NOW;
         ASSERT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     }
 
@@ -135,7 +135,7 @@ TEST_F(CounterAhead, IncrementalJumpsBlockMemberOnlyForSeconds)
     }
     sl_drop refused = SL_DROP_OLD_KEY_EPOCH;
     for (uint64_t second = 1; second < 5 && refused != SL_DROP_COUNT; second++) {
-        b.seal.heard.now_s = NOW + second;
+        b.seal.rx_sas.now_s = NOW + second;
         for (uint32_t i = 0; i < 5 && refused != SL_DROP_COUNT; i++)
             refused = send_and_handle_nack(NOW + second);
     }

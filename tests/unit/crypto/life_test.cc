@@ -51,7 +51,7 @@ TEST(KeyEpoch, FirstEpochIsAcceptedForAnyWallClock)
 {
     for (uint64_t wall_s : {(uint64_t)0, BORN, (uint64_t)3500000000, UINT64_MAX / 1000}) {
         Node a(10), b(11);
-        a.shared.life = sl_key_epoch_at(wall_s);
+        a.shared.epoch = sl_key_epoch_at(wall_s);
         EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT) << wall_s;
     }
 }
@@ -111,7 +111,7 @@ TEST(KeyEpoch, ReturnsFromFarFutureBackOffWithPairwiseKeys)
     for (uint64_t now_s = BORN; now_s < BORN + 1000; now_s++) {
         sl_key_epoch_renew(&a.shared, BORN + 2 * SL_KEY_EPOCH_AHEAD_S, 1);
         sl_key_epoch_note_too_late(&a.shared, SL_COUNTER_MAX, now_s, 2);
-        returns += a.shared.life.count_from == now_s;
+        returns += a.shared.epoch.count_from == now_s;
     }
     EXPECT_EQ(returns, 10u);
 }

@@ -66,10 +66,10 @@ struct Node {
         const struct sl_group_key key = group_key(1);
         shared.aeads = suites();
         shared.ring = &ring;
-        shared.life.count_from = (uint32_t)born_s;
+        shared.epoch.count_from = (uint32_t)born_s;
         EXPECT_EQ(sl_key_ring_install(&ring, &key), 0);
         EXPECT_TRUE(sl_seal_create(&seal, &memory.arena, &shared, members, lane));
-        seal.old_lives_left = UINT32_MAX;
+        seal.old_frame_budget = UINT32_MAX;
     }
     Node(const Node &) = delete;
 
@@ -111,7 +111,7 @@ struct Node {
         seal.old_period++;
         sl_seal_open(&seal, sealed.data(), (uint32_t)sealed.size());
         for (const sl_sealed &s : sealed)
-            refused.push_back(s.refused);
+            refused.push_back(s.drop_reason);
         if (newest != nullptr)
             *newest = sealed[0].newest;
         return refused;

@@ -124,8 +124,8 @@ TEST(Seal, RejectsForgedFramesBeforeDecryption)
         decrypted += after != forged;
     }
     EXPECT_LT(decrypted, 20u);
-    for (uint32_t i = 0; i < b.seal.heard.bucket_count * SL_BUCKET_PLACES; i++)
-        ASSERT_EQ(b.seal.heard.each[i].sender_id, 0u) << "a stranger is remembered";
+    for (uint32_t i = 0; i < b.seal.rx_sas.bucket_count * SL_BUCKET_PLACES; i++)
+        ASSERT_EQ(b.seal.rx_sas.entries[i].sender_id, 0u) << "a stranger is remembered";
 }
 
 TEST(Seal, AcceptsEachFrameOnce)
@@ -286,7 +286,7 @@ TEST(Seal, ReportsNewestCounterAfterSenderClockRollback)
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(after.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
     EXPECT_EQ(newest, before.seal.counter);
-    after.shared.life.count_from = sl_key_number(newest) + 1;
+    after.shared.epoch.count_from = sl_key_number(newest) + 1;
     EXPECT_EQ(b.receive(after.send()), SL_DROP_COUNT);
 }
 
@@ -370,8 +370,8 @@ TEST(Seal, SendersThatCollideAtOneNodeDoNotEvictAWindowAtAnother)
     const Bytes recorded = member.send();
     ASSERT_EQ(target.receive(recorded), SL_DROP_COUNT);
     auto collides = [&](uint64_t id, uint32_t which) {
-        return sl_association_bucket(&attacker.seal.heard, id, 0, which) ==
-               sl_association_bucket(&attacker.seal.heard, member.id, 0, which);
+        return sl_association_bucket(&attacker.seal.rx_sas, id, 0, which) ==
+               sl_association_bucket(&attacker.seal.rx_sas, member.id, 0, which);
     };
     for (uint64_t id = 100, sent = 0; sent < 32; id += 0x9e3779b97f4a7c15) {
         if (!collides(id, 0) || !collides(id, 1))
@@ -413,7 +413,7 @@ TEST(Seal, AcceptsNoneOfAMillionHostileFrames)
         old.push_back(earlier.send());
         ASSERT_EQ(b.receive(delivered.back()), SL_DROP_COUNT);
     }
-    const uint32_t slots_used = b.seal.heard.slots_used;
+    const uint32_t slots_used = b.seal.rx_sas.slots_used;
     for (int burst = 0; burst < 1000000 / SL_SEAL_GROUP; burst++) {
         std::vector<Bytes> frames;
         for (int i = 0; i < SL_SEAL_GROUP; i++) {
@@ -437,7 +437,7 @@ TEST(Seal, AcceptsNoneOfAMillionHostileFrames)
         for (sl_drop refused : b.receive(frames))
             ASSERT_NE(refused, SL_DROP_COUNT) << "burst " << burst << " of seed " << seed - 1;
     }
-    EXPECT_EQ(b.seal.heard.slots_used, slots_used) << "an enemy takes memory";
+    EXPECT_EQ(b.seal.rx_sas.slots_used, slots_used) << "an enemy takes memory";
     for (const Bytes &frame : fresh)
         EXPECT_EQ(b.receive(frame), SL_DROP_COUNT) << "an enemy has locked the member out";
 }
@@ -503,7 +503,7 @@ TEST(Seal, WithMoreSendersThanPreparedKeysNoFrameOpensTwice)
                 ASSERT_EQ(b.receive(make_frame(i, count)), SL_DROP_REPLAYED) << i;
         }
     }
-    EXPECT_EQ(b.seal.heard.slots_used, (uint32_t)SL_PREPARED_KEYS_MAX);
+    EXPECT_EQ(b.seal.rx_sas.slots_used, (uint32_t)SL_PREPARED_KEYS_MAX);
 }
 
 TEST(Seal, DerivedKeysOutliveTheirSlotsButNotTheKeyRing)
@@ -513,7 +513,7 @@ TEST(Seal, DerivedKeysOutliveTheirSlotsButNotTheKeyRing)
     for (uint32_t i = 0; i < SENDERS; i++)
         ASSERT_EQ(b.receive(make_frame(i, 1)), SL_DROP_COUNT);
     b.ring.keys[0].secret[0] ^= 1; /* any further derivation yields a wrong key */
-    const uint32_t next_slot = b.seal.heard.next_slot;
+    const uint32_t next_slot = b.seal.rx_sas.next_slot;
     for (uint32_t i = 0; i < SENDERS; i++) {
         const Bytes frame = make_frame(i, 5000);
         Bytes forged = frame;
@@ -522,7 +522,7 @@ TEST(Seal, DerivedKeysOutliveTheirSlotsButNotTheKeyRing)
         ASSERT_EQ(b.receive(frame), SL_DROP_COUNT) << i;
         ASSERT_EQ(b.receive(frame), SL_DROP_REPLAYED) << i;
     }
-    EXPECT_EQ(b.seal.heard.next_slot, next_slot) << "rare senders evict nobody";
+    EXPECT_EQ(b.seal.rx_sas.next_slot, next_slot) << "rare senders evict nobody";
     EXPECT_EQ(b.receive(make_frame(0, 4999)), SL_DROP_COUNT);
     EXPECT_EQ(b.receive(make_frame(0, 4999)), SL_DROP_REPLAYED);
     EXPECT_EQ(b.receive(make_frame(1, 1 << SL_KEY_FRAMES_BITS)), SL_DROP_AUTH_FAILED);

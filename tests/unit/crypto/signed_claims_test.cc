@@ -186,8 +186,8 @@ TEST_F(SignedClaims, OnlyOriginatorCanWriteOrDelete)
     for (uint64_t status : {0u, SL_ITEM_DELETED}) {
         bool is_live = status == 0;
         sl_state_record r = {};
-        r.owner_id = id_of("n2");
-        r.id = sl_item_id(&hash_, r.owner_id, "load", 4);
+        r.originator_id = id_of("n2");
+        r.id = sl_item_id(&hash_, r.originator_id, "load", 4);
         r.word = (cluster.wall_s + 100) * 1000000 << SL_ITEM_STATUS_BITS | status;
         r.key_bytes = is_live ? 4 : 0;
         r.value_bytes = is_live ? 2 : 0;
@@ -211,7 +211,7 @@ TEST(StateRecordBound, ClampsForgedRemainingTtl)
     sl_be32_store(tail, 10000);
     sl_state_record r = {};
     r.id = 5;
-    r.owner_id = 6;
+    r.originator_id = 6;
     r.word = written_us << SL_ITEM_STATUS_BITS;
     r.key_bytes = 1;
     r.has_ttl = true;
@@ -238,7 +238,7 @@ TEST(StateRecord, SignedRecordRequiresCompleteSignature)
     uint8_t tail[SL_STATE_TAIL_BYTES] = {}, record[SL_STATE_BYTES_MAX];
     sl_state_record r = {};
     r.id = 5;
-    r.owner_id = 6;
+    r.originator_id = 6;
     r.word = 7 << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED;
     r.tail = tail;
     uint32_t length = sl_state_record_write(record, sizeof(record), SL_RECORD_STATE, &r);

@@ -123,8 +123,8 @@ TEST_F(SigningRules, PermissiveModeAcceptsStateWithUnknownKey)
     other.gossip(cluster.node(1), {other.alive("n9", other.word, 9)});
     const uint8_t tail[SL_STATE_TAIL_BYTES] = {};
     sl_state_record r = {};
-    r.owner_id = id_of("n9");
-    r.id = sl_item_id(&hash_, r.owner_id, "k", 1);
+    r.originator_id = id_of("n9");
+    r.id = sl_item_id(&hash_, r.originator_id, "k", 1);
     r.word = cluster.wall_s * 1000000 << SL_ITEM_STATUS_BITS;
     r.key_bytes = 1;
     r.text = "k";

@@ -86,7 +86,7 @@ TEST_F(Doctor, CountsFindingsBeyondCapacity)
         d_->neighbors.all[i].figures.state = SL_FASTPROBE_DOWN;
     findings("neighbors");
     EXPECT_EQ(f_->count, (uint32_t)SL_FINDINGS_MAX);
-    EXPECT_EQ(f_->left_out, 2u);
+    EXPECT_EQ(f_->omitted, 2u);
 }
 
 TEST_F(Doctor, ReportsDegradedAndDownNeighbors)

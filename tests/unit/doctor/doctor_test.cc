@@ -228,7 +228,7 @@ TEST_F(Doctor, ReportsSlowOrUnsynchronizedClock)
         write_host_file(path, source + "\n");
         expect("clock-source", "warning: the kernel's clock source is " + source);
     }
-    d_->clock_is_alone = true;
+    d_->clock_is_unsynced = true;
     expect("clock-sync", "notice: ");
 }
 

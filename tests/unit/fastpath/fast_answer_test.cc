@@ -124,7 +124,7 @@ TEST_F(FastTest, PiggybackFitsWholeRecordsIntoPmtuAndBuffer)
     run(ping(), PROBE_BYTES + 2 * SL_RECORD_ACCUSATION_BYTES + 5);
     EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 2u);
     publish(all);
-    fast.pmtu_bytes_least = SL_HEADER_BYTES;
+    fast.pmtu_bytes_min = SL_HEADER_BYTES;
     fast.pmtu_bytes[0] = PROBE_BYTES + 3 * SL_RECORD_ACCUSATION_BYTES + 27;
     run(ping());
     EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 3u);

@@ -57,20 +57,20 @@ struct FastTest : ::testing::Test {
         ASSERT_NE(view, nullptr);
         fast.view = view;
         fast.stores[SL_STORE_MEMBERS] = sl_view_store(view);
-        fast.own = sl_view_summary(view);
+        fast.summary = sl_view_summary(view);
         fast.self_id = SELF;
-        fast.birth_word = sl_word(77, 0, SL_ALIVE);
+        fast.initial_word = sl_word(77, 0, SL_ALIVE);
         fast.self_v4 = v4(99);
         fast.cluster_id = cluster.id;
         fast.boot_salt = 77;
-        fast.frame_bytes = fast.pmtu_bytes_least = FRAME_LIMIT;
+        fast.frame_bytes = fast.pmtu_bytes_min = FRAME_LIMIT;
         zones.assign(max_members, 0);
         fast.unreachable_zones = unreachable_zones;
         fast.unreachable_end = 8;
         fast.pmtu_bytes = pmtu_bytes;
         fast.zone_of_slot = zones.data();
         fast.bandwidth_limit = 100000000;
-        fast.word_most = UINT64_MAX;
+        fast.word_max = UINT64_MAX;
         fast.piggyback_bytes_per_second = 100000;
         sl_lane_init(&lane, 3, 1, &counters);
         input_bytes.reset(new uint8_t[sl_input_bytes(FRAME_LIMIT)]);
@@ -164,7 +164,7 @@ struct FastTest : ::testing::Test {
         io = sl_frame_io{};
         io.bytes = buffer.get();
         io.length_bytes = (uint32_t)frame.size();
-        io.room_bytes = capacity;
+        io.capacity_bytes = capacity;
         io.from = from;
         return sl_fast_frame(&fast, &lane, now, &io, input);
     }

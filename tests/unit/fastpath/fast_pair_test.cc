@@ -174,8 +174,8 @@ TEST_F(PairFast, PingFloodDoesNotStarveOtherMembers)
 TEST_F(PairFast, AcceptsCounterAdvancedToMaximumClockSkew)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000;
-    fast.word_most = sl_word_most(now_s);
-    a.shared.life.count_from = (uint32_t)(now_s + SL_GENERATION_AHEAD_S - 60);
+    fast.word_max = sl_word_most(now_s);
+    a.shared.epoch.count_from = (uint32_t)(now_s + SL_GENERATION_AHEAD_S - 60);
     EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
 }
 
@@ -183,9 +183,9 @@ TEST_F(PairFast, EngineInputReportsKeyType)
 {
     const Bytes ack = probe(SL_FRAME_ACK, A, A, SELF);
     ASSERT_EQ(run(sealed(a, ack, SELF)), SL_VERDICT_DONE);
-    EXPECT_FALSE(input->is_by_group);
+    EXPECT_FALSE(input->used_group_key);
     ASSERT_EQ(run(sealed(a, ack, 0)), SL_VERDICT_DONE);
-    EXPECT_TRUE(input->is_by_group);
+    EXPECT_TRUE(input->used_group_key);
 }
 
 TEST_F(PairFast, NodeWithoutSigningUsesOnlyGroupKey)
@@ -193,7 +193,7 @@ TEST_F(PairFast, NodeWithoutSigningUsesOnlyGroupKey)
     seal_test::Node plain{SELF, GENERATION, 77, 3};
     lane.seal = &plain.seal;
     ASSERT_EQ(run(sealed(a, probe(SL_FRAME_ACK, A, A, SELF), 0)), SL_VERDICT_DONE);
-    EXPECT_FALSE(input->is_by_group);
+    EXPECT_FALSE(input->used_group_key);
     EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_PAIR_KEY_UNKNOWN], 1u);
 }

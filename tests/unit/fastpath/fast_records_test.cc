@@ -37,7 +37,7 @@ TEST_F(FastTest, DoesNotReadPastLastRecord)
     for (const Bytes &frame : {gossip(), gossip() + alive(A, word(1, SL_ALIVE), 1)}) {
         io = sl_frame_io{};
         io.bytes = memory + page - frame.size();
-        io.length_bytes = io.room_bytes = (uint32_t)frame.size();
+        io.length_bytes = io.capacity_bytes = (uint32_t)frame.size();
         io.from = from;
         std::copy(frame.begin(), frame.end(), io.bytes);
         (void)sl_fast_frame(&fast, &lane, now, &io, input);

@@ -175,7 +175,7 @@ TEST_F(SealedFast, OldCounterReplyLetsPeerRecoverFromClockRollback)
     sl_old_counter_body_read(reply.data(), &body);
     EXPECT_EQ(reply[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
     EXPECT_EQ(body.member_id, A);
-    rolled_back.shared.life.count_from = sl_key_number(body.lane_counter) + 1;
+    rolled_back.shared.epoch.count_from = sl_key_number(body.lane_counter) + 1;
     EXPECT_EQ(run(rolled_back_ping()), SL_VERDICT_ANSWER);
     EXPECT_EQ(open_reply()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
@@ -223,7 +223,7 @@ TEST_F(SealedFast, DecryptionOfOldKeyEpochIsRateLimited)
     now += SECOND;
     for (uint32_t i = 0; i < 100; i++)
         EXPECT_EQ(run(frame), SL_VERDICT_DROP);
-    EXPECT_EQ(self.seal.old_lives_left, 7u) << "a repeated frame is opened once";
+    EXPECT_EQ(self.seal.old_frame_budget, 7u) << "a repeated frame is opened once";
     EXPECT_EQ(counters.drops[SL_DROP_OLD_KEY_EPOCH], 100u);
     frame.back() ^= 1;
     EXPECT_EQ(run(frame), SL_VERDICT_DROP);
@@ -259,16 +259,16 @@ TEST_F(SealedFast, ShortGossipFromOldKeyEpochGetsNoReply)
 
 TEST_F(SealedFast, OldCounterAdvancesOwnCounter)
 {
-    fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
+    fast.word_max = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     const uint64_t first_salt = reply_salt();
     EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499))), SL_VERDICT_DROP);
-    EXPECT_EQ(self.shared.life.count_from, GENERATION + 500);
+    EXPECT_EQ(self.shared.epoch.count_from, GENERATION + 500);
     run(sealed_by(peer, old_counter(GENERATION + 99)));
-    EXPECT_EQ(self.shared.life.count_from, GENERATION + 500) << "it went back";
+    EXPECT_EQ(self.shared.epoch.count_from, GENERATION + 500) << "it went back";
     for (uint64_t ahead : {1000, 999, 940}) {
         run(sealed_by(peer, old_counter(GENERATION + ahead)));
-        EXPECT_EQ(self.shared.life.count_from, GENERATION + 500)
+        EXPECT_EQ(self.shared.epoch.count_from, GENERATION + 500)
             << "members whose clocks are behind would refuse it";
     }
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
@@ -284,12 +284,12 @@ TEST_F(SealedFast, OldCounterAdvancesOwnCounter)
 TEST_F(SealedFast, CounterResetsToCurrentTimeIfItCannotAdvance)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000, latest = now_s + SL_GENERATION_AHEAD_S;
-    fast.word_most = sl_word_most(now_s);
+    fast.word_max = sl_word_most(now_s);
     run(sealed_by(peer, old_counter(latest - 101)));
-    ASSERT_EQ(self.shared.life.count_from, latest - 100);
+    ASSERT_EQ(self.shared.epoch.count_from, latest - 100);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     run(sealed_by(peer, old_counter(latest - 1)));
-    EXPECT_EQ(self.shared.life.count_from, now_s);
+    EXPECT_EQ(self.shared.epoch.count_from, now_s);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     EXPECT_EQ(sl_key_number(self.seal.counter), now_s);
 }
@@ -300,11 +300,11 @@ TEST_F(SealedFast, IgnoresOldCounterNotAheadOfOwnCounter)
     for (int i = 0; i < 3; i++)
         ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     const uint64_t salt = reply_salt();
-    fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
+    fast.word_max = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION, 3))), SL_VERDICT_DROP);
     ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
     EXPECT_EQ(reply_salt(), salt);
-    EXPECT_EQ(self.shared.life.count_from, GENERATION);
+    EXPECT_EQ(self.shared.epoch.count_from, GENERATION);
 }
 
 TEST_F(SealedFast, RecognizesOwnFramesAcrossKeyEpochs)
@@ -325,10 +325,10 @@ TEST_F(SealedFast, RecognizesOwnFramesAcrossKeyEpochs)
 /* A frame sealed with the group key can be redirected to any member. */
 TEST_F(SealedFast, IgnoresOldCounterForAnotherMember)
 {
-    fast.word_most = sl_word(GENERATION + 1000, 0, SL_ALIVE);
+    fast.word_max = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499, 0, B))), SL_VERDICT_DROP);
     EXPECT_FALSE(io.to_engine);
-    EXPECT_EQ(self.shared.life.count_from, GENERATION);
+    EXPECT_EQ(self.shared.epoch.count_from, GENERATION);
 }
 
 TEST_F(SealedFast, NodeWithoutKeysDropsOldCounter)
@@ -367,7 +367,7 @@ TEST_F(SealedFast, DroppedFramesDoNotAffectRestOfBurst)
     std::vector<sl_frame> frames(bytes.size());
     for (size_t i = 0; i < bytes.size(); i++) {
         ios[i].length_bytes = (uint32_t)bytes[i].size();
-        ios[i].room_bytes = BUFFER_BYTES;
+        ios[i].capacity_bytes = BUFFER_BYTES;
         bytes[i].resize(BUFFER_BYTES);
         ios[i].bytes = bytes[i].data();
         ios[i].from = from;

@@ -20,7 +20,7 @@ struct Burst : FastTest {
         frames.assign(received.size(), sl_frame{});
         for (size_t i = 0; i < received.size(); i++) {
             ios[i].length_bytes = (uint32_t)received[i].size();
-            ios[i].room_bytes = BUFFER_BYTES;
+            ios[i].capacity_bytes = BUFFER_BYTES;
             bytes[i].resize(BUFFER_BYTES);
             ios[i].bytes = bytes[i].data();
             ios[i].from = from;
@@ -107,8 +107,8 @@ TEST_F(Burst, SenderIsLookedUpOnlyWhenNeeded)
 {
     admit({ping(), probe(SL_FRAME_PING_REQ, A, B, A)});
     act();
-    EXPECT_EQ(frames[0].sender.standing, SL_STANDING_OPEN);
-    EXPECT_EQ(frames[1].sender.standing, SL_STANDING_VALIDATED);
+    EXPECT_EQ(frames[0].sender.trust, SL_STANDING_OPEN);
+    EXPECT_EQ(frames[1].sender.trust, SL_STANDING_VALIDATED);
     EXPECT_EQ(frames[1].sender.slot, sl_view_find(view, A, nullptr));
     EXPECT_EQ(frames[1].sender.word, word(1, SL_ALIVE));
 }

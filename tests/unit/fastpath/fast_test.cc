@@ -97,7 +97,7 @@ TEST_F(FastTest, ConflictProbeIsAckedAndReachesEngine)
     from = v4(50);
     EXPECT_EQ(run(ping(SELF)), SL_VERDICT_ANSWER);
     EXPECT_EQ(out_header().type, SL_FRAME_ACK);
-    EXPECT_EQ(out_probe().target_word, fast.birth_word);
+    EXPECT_EQ(out_probe().target_word, fast.initial_word);
     EXPECT_TRUE(io.to_engine && input->urgent);
     EXPECT_EQ(input->header.type, SL_FRAME_PING);
 }

@@ -14,7 +14,7 @@ class KeyWatch : public CapturedLog
   protected:
     KeyWatch()
     {
-        d_.refused_ns = 60 * S;
+        d_.alarm_ttl_ns = 60 * S;
     }
     void drop(enum sl_drop reason)
     {
@@ -64,14 +64,14 @@ TEST_F(KeyWatch, UnsignedClaimsRaiseAlarmOnlyWithoutPeers)
 {
     drop(SL_DROP_CLAIM_UNSIGNED);
     EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_SIGNING_INCOMPLETE));
-    d_.is_alone = true;
+    d_.has_no_peers = true;
     drop(SL_DROP_CLAIM_UNSIGNED);
     EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_SIGNING_INCOMPLETE));
 }
 
 TEST_F(KeyWatch, UnencryptedNodeIsAdvisedToEnableEncryption)
 {
-    d_.is_clear = true;
+    d_.is_unencrypted = true;
     drop(SL_DROP_KEY_UNKNOWN);
     EXPECT_NE(advice().find("security.encryption = on"), std::string::npos) << advice();
 }

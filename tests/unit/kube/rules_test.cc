@@ -49,22 +49,22 @@ class KubeRules : public testing::Test
     }
     void leave(sl_kube_probe kubelet)
     {
-        world_.is_silent = world_.is_dead = false;
+        world_.is_unresponsive = world_.is_dead = false;
         world_.has_left = true;
         world_.probe = kubelet;
     }
     void live_for_a_round()
     {
-        world_.is_silent = world_.is_dead = false;
+        world_.is_unresponsive = world_.is_dead = false;
         run(1);
-        world_.is_silent = world_.is_dead = true;
+        world_.is_unresponsive = world_.is_dead = true;
     }
 
-    sl_kube_evidence world_ = {.is_silent = true,
+    sl_kube_evidence world_ = {.is_unresponsive = true,
                                .is_dead = true,
                                .has_left = false,
                                .probe = SL_KUBE_UNANSWERED,
-                               .control_answers = true,
+                               .reference_responded = true,
                                .live = 2,
                                .recent = 1};
     sl_kube_case case_ = {};
@@ -116,16 +116,16 @@ TEST_F(KubeRules, UnsentProbeDoesNotCountAsFailure)
 
 TEST_F(KubeRules, RequiresReplyFromThirdHost)
 {
-    world_.control_answers = false;
+    world_.reference_responded = false;
     expect_objection(SL_KUBE_CONTROLLER_ISOLATED);
 }
 
 // When the controller's own network recovers, some hosts reply sooner than others.
 TEST_F(KubeRules, ProbeFailuresCountOnlyWhileThirdHostReplies)
 {
-    world_.control_answers = false;
+    world_.reference_responded = false;
     run(3 * SECOND);
-    world_.control_answers = true;
+    world_.reference_responded = true;
     EXPECT_EQ(run(2), Outcomes{});
     EXPECT_EQ(run(1), Outcomes{SL_KUBE_CONFIRMED});
 }
@@ -151,7 +151,7 @@ TEST_F(KubeRules, ASilentMemberCountsAsRecentForAMinute)
 TEST_F(KubeRules, WritesStopWhenMemberRecovers)
 {
     confirm();
-    world_.is_silent = world_.is_dead = false;
+    world_.is_unresponsive = world_.is_dead = false;
     expect_objection(SL_KUBE_RECOVERED);
 }
 

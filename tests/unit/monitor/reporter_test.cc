@@ -24,12 +24,12 @@ TEST_F(Reporter, JoinEventUpdatesPeerKnowledgeImmediately)
     const uint8_t address[4] = {10, 0, 0, 9};
     fake_.add_member("me", SL_ALIVE);
     poll_at(11 * S);
-    ASSERT_TRUE(r_.knows_nobody);
+    ASSERT_TRUE(r_.has_no_peers);
     fake_.add_member("other", SL_ALIVE);
     endpoint_ = sl_endpoint_v4(address, 7947);
     event(SL_EVENT_SELF_JOINED, "me");
     poll_at(11 * S + 1);
-    EXPECT_FALSE(r_.knows_nobody);
+    EXPECT_FALSE(r_.has_no_peers);
 }
 
 TEST_F(Reporter, LogsBootstrapOfNewCluster)
@@ -388,14 +388,14 @@ TEST_F(Reporter, IsolatedAlarmLastsUntilPeerReturns)
     EXPECT_EQ(poll_at(11 * S),
               Lines{"error starlingd: isolated: no other member responds to this node; check this "
                     "node's switch, VLAN, and firewall, and that the other members are running"});
-    EXPECT_TRUE(r_.alone);
+    EXPECT_TRUE(r_.all_peers_dead);
     fake_.members.pop_back(); // the dead are forgotten
     EXPECT_TRUE(poll_at(15 * S).empty());
-    EXPECT_TRUE(r_.alone);
+    EXPECT_TRUE(r_.all_peers_dead);
     fake_.add_member("other", SL_SUSPECT);
     EXPECT_EQ(poll_at(18 * S),
               Lines{"notice starlingd: cleared (isolated): no other member responds to this node"});
-    EXPECT_FALSE(r_.alone);
+    EXPECT_FALSE(r_.all_peers_dead);
 }
 
 TEST_F(Reporter, IsolatedAlarmDoesNotWaitForDeaths)
@@ -461,11 +461,11 @@ TEST_F(Reporter, NodeIsNotIsolatedBeforeJoining)
 {
     fake_.add_member("me", SL_ALIVE);
     poll_at(11 * S);
-    EXPECT_TRUE(r_.knows_nobody);
-    EXPECT_FALSE(r_.alone);
+    EXPECT_TRUE(r_.has_no_peers);
+    EXPECT_FALSE(r_.all_peers_dead);
     fake_.add_member("other", SL_ALIVE);
     poll_at(12 * S);
-    EXPECT_FALSE(r_.knows_nobody);
+    EXPECT_FALSE(r_.has_no_peers);
 }
 
 TEST_F(Reporter, NodeIsNotIsolatedIfOthersLeft)
@@ -473,7 +473,7 @@ TEST_F(Reporter, NodeIsNotIsolatedIfOthersLeft)
     fake_.add_member("me", SL_ALIVE);
     fake_.add_member("other", SL_LEFT);
     EXPECT_TRUE(poll_at(11 * S).empty());
-    EXPECT_FALSE(r_.alone);
+    EXPECT_FALSE(r_.all_peers_dead);
 }
 
 TEST_F(Reporter, LeaveLogsNumberOfInformedMembers)

@@ -178,7 +178,7 @@ TEST_F(SeedWatch, CountsUsableAddressesBeyondThoseListed)
     struct sl_seed_verdict v = sl_seed_verdict(watch_.network, &seed_);
     EXPECT_EQ(v.state, SL_NODE_SEED_ASKED);
     EXPECT_EQ(v.addresses, 7u);
-    EXPECT_STREQ(v.what, "");
+    EXPECT_STREQ(v.problem, "");
 }
 
 TEST_F(SeedWatch, UnusableSeedIsSkippedWithReason)
@@ -187,7 +187,7 @@ TEST_F(SeedWatch, UnusableSeedIsSkippedWithReason)
     struct sl_seed_verdict v = sl_seed_verdict(watch_.network, &seed_);
     EXPECT_EQ(v.state, SL_NODE_SEED_LEFT_OUT);
     EXPECT_EQ(v.addresses, 0u);
-    EXPECT_EQ(reason(), std::string("'s' ") + v.what);
+    EXPECT_EQ(reason(), std::string("'s' ") + v.problem);
 }
 
 TEST_F(SeedWatch, PendingLookupRaisesNoAlarm)
@@ -209,12 +209,12 @@ TEST_F(SeedWatch, JoinClearsAlarms)
 TEST_F(SeedWatch, BootstrappedNodeReportsUnresponsiveSeeds)
 {
     add_address(v4(10, 0, 0, 9));
-    watch_.has_met_nobody = true;
+    watch_.has_no_known_peers = true;
     poll_watch(SL_PHASE_MEMBER, S);
     poll_watch(SL_PHASE_MEMBER, S + SL_SEED_WATCH_PATIENCE_NS);
     ASSERT_EQ(alarms_.count, 1u);
     EXPECT_STREQ(alarms_.list[0].shown.text, "'s' is not responding at 10.0.0.9:7947");
-    watch_.has_met_nobody = false;
+    watch_.has_no_known_peers = false;
     poll_watch(SL_PHASE_MEMBER, 9 * S);
     EXPECT_EQ(alarms_.count, 0u);
 }
@@ -222,7 +222,7 @@ TEST_F(SeedWatch, BootstrappedNodeReportsUnresponsiveSeeds)
 TEST_F(SeedWatch, OwnAddressIsIgnoredAfterJoinOrWithOtherSeeds)
 {
     add_address(v4(10, 0, 0, 1));
-    watch_.has_met_nobody = true;
+    watch_.has_no_known_peers = true;
     poll_watch(SL_PHASE_MEMBER, S);
     poll_watch(SL_PHASE_MEMBER, 9 * S);
     EXPECT_EQ(alarms_.count, 0u);

@@ -120,9 +120,9 @@ TEST_F(Credentials, ALaterVersionIsRefused)
 TEST_F(Credentials, LoadsValidCredentials)
 {
     EXPECT_EQ(load_error(), "");
-    EXPECT_TRUE(loaded_.known.has_authority);
-    EXPECT_EQ(memcmp(loaded_.known.authority.first, public_.key, SL_PUBLIC_KEY_BYTES), 0);
-    EXPECT_EQ(memcmp(loaded_.known.key, certificate_.key, SL_PUBLIC_KEY_BYTES), 0);
+    EXPECT_TRUE(loaded_.pub.has_authority);
+    EXPECT_EQ(memcmp(loaded_.pub.authority.first, public_.key, SL_PUBLIC_KEY_BYTES), 0);
+    EXPECT_EQ(memcmp(loaded_.pub.key, certificate_.key, SL_PUBLIC_KEY_BYTES), 0);
 }
 
 TEST_F(Credentials, RejectsMismatchedOrInvalidCertificate)

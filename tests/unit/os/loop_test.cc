@@ -43,7 +43,7 @@ class Loop : public testing::Test
         part->source.fd = fd;
         part->source.events = POLLIN;
         part->source.due_ns = due_ns;
-        part->source.wants_news = wants_wakeups;
+        part->source.run_on_wakeup = wants_wakeups;
         part->source.context = part;
         part->source.run = [](struct sl_source *source, short ready) {
             TestSource *p = static_cast<TestSource *>(source->context);

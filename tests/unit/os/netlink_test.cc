@@ -55,7 +55,7 @@ TEST_F(Netlink, AnInterruptedDumpIsRepeated)
     EXPECT_EQ(sl_address_find_foreign(ends_[0], ADDRESS.ip), 7);
     for (int family : {AF_INET, AF_INET, AF_INET6}) {
         ASSERT_GT(recv(ends_[1], &message_, sizeof(message_), 0), 0);
-        EXPECT_EQ(message_.room[offsetof(ifaddrmsg, ifa_family)], family);
+        EXPECT_EQ(message_.payload[offsetof(ifaddrmsg, ifa_family)], family);
     }
 }
 

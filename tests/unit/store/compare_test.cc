@@ -32,12 +32,12 @@ TEST_F(Compare, RecordThatDoesNotFitIsNotCounted)
 {
     ASSERT_TRUE(sl_compare_write_record(&c, &member, sizeof(out)));
     EXPECT_EQ(c.written, 1u);
-    EXPECT_FALSE(c.left_out);
+    EXPECT_FALSE(c.is_truncated);
     uint32_t length = c.length_bytes;
     EXPECT_FALSE(sl_compare_write_record(&c, &member, 2 * length - 1));
     EXPECT_EQ(c.written, 1u) << "the next frame of the turn begins with it";
     EXPECT_EQ(c.length_bytes, length);
-    EXPECT_TRUE(c.left_out);
+    EXPECT_TRUE(c.is_truncated);
     EXPECT_FALSE(sl_compare_write_record(&c, &member, length)) << "nor where no byte is left";
     EXPECT_EQ(c.written, 1u);
 }

@@ -66,7 +66,7 @@ TEST_F(Denied, ChurnLeaksNoSlots)
         ASSERT_TRUE(sl_denied_set(&denied, id * 0x9e3779b97f4a7c15ull, true));
         ASSERT_TRUE(sl_denied_set(&denied, id * 0x9e3779b97f4a7c15ull, false));
     }
-    for (uint32_t slot = 0; slot <= denied.place_mask; slot++)
+    for (uint32_t slot = 0; slot <= denied.index_mask; slot++)
         EXPECT_EQ(denied.ids[slot], 0u);
 }
 

@@ -56,7 +56,7 @@ class Blobs
         config.max_items = max_items;
         config.load_percent = load_percent;
         config.cold_bytes_mean = kBlobBytesMax;
-        config.cold_bytes_most = kBlobBytesMax;
+        config.cold_bytes_max = kBlobBytesMax;
         config.retire = retire;
         config.retire_host = host;
         sl_arena dry = sl_arena_dry();

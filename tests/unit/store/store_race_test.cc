@@ -133,7 +133,7 @@ void run(Race &race)
         reader.join();
     urcu_qsbr_thread_online();
 
-    EXPECT_GT(race.blobs.store.table.turn, 2u);
+    EXPECT_GT(race.blobs.store.table.epoch, 2u);
     for (const Findings &f : found) {
         EXPECT_GT(f.found, 0u);
         EXPECT_EQ(f.foreign, 0u);

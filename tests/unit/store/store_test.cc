@@ -166,7 +166,7 @@ class Counters
         c.live_count = store.totals.live_count;
         c.work = SL_COMPARE_WORK;
         c.out = out->data();
-        c.room_bytes = static_cast<uint32_t>(out->size());
+        c.capacity = static_cast<uint32_t>(out->size());
         return c;
     }
 

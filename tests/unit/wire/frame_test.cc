@@ -232,7 +232,7 @@ TEST(Frame, StateRequestCarriesStoreKind)
     struct sl_sync_body body;
     sl_sync_body_read(frame.data(), &body);
     EXPECT_EQ(body.kind, 2);
-    EXPECT_EQ(body.most_bytes, 1232u);
+    EXPECT_EQ(body.max_reply_bytes, 1232u);
     Bytes again = frame;
     sl_sync_body_write(again.data(), &body);
     EXPECT_EQ(again, frame);

@@ -99,7 +99,7 @@ struct WireSpec : ::testing::Test, Vectors {
         r.value_bytes = (uint16_t)value.size();
         r.id = sl_item_id(&cluster, kestrel, r.text, r.key_bytes);
         r.word = VERSION << SL_ITEM_STATUS_BITS;
-        r.owner_id = kestrel;
+        r.originator_id = kestrel;
         r.has_ttl = true;
         r.left_ms = 60000;
         r.is_number = is_number;
@@ -274,7 +274,7 @@ TEST_F(WireSpec, LeaseRecordsMatchVectors)
     sl_group_bits_add(&first, 0);
     const sl_ask ask = {merlin, 0x1122334455667788, 3, 2, 1000, merlin + hobby, first, groups};
     EXPECT_EQ(written(sl_ask_write(out.data(), &ask)), vector_on_page("ask"));
-    const sl_grant grant = {ask.life, 3, 2, 0, 1, {}, {{hobby, 400, first}}, 0, {}, {}, {}};
+    const sl_grant grant = {ask.instance_id, 3, 2, 0, 1, {}, {{hobby, 400, first}}, 0, {}, {}, {}};
     EXPECT_EQ(written(sl_grant_write(out.data(), &grant)), vector_on_page("grant"));
     const sl_handover handover = {hobby, SL_HANDOVER_REQUEST, groups};
     EXPECT_EQ(written(sl_handover_write(out.data(), &handover)), vector_on_page("handover"));

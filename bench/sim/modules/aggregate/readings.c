@@ -129,7 +129,7 @@ void sim_readings_take(struct sim_world *w, const struct sim_action *a)
 {
     struct truth truth = collect_true_values(w, a);
     const char *zone = a->number == SIM_ALL_ZONES ? NULL : w->scenario->zones[a->number].name;
-    uint8_t *readers = sim_world_pick_set(w, &a->who, a->verb);
+    uint8_t *readers = sim_world_pick_set(w, &a->selector, a->verb);
     uint32_t count_before = w->readings.count;
     struct sl_aggregate read;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {

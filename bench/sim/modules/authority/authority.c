@@ -175,7 +175,7 @@ static void encode_policy(struct sim_world *w, struct sim_policy *f, struct sl_p
 /* Track a revocation. Revoked nodes receive no policy records, so exclude them as viewers. */
 static void record_revocation(struct sim_world *w, uint32_t member)
 {
-    struct sim_news_list *list = &w->watch.news[SIM_NEWS_REVOCATION];
+    struct sim_news_list *list = &w->watch.incidents[SIM_NEWS_REVOCATION];
     for (uint32_t i = 0; i < list->count; i++)
         sim_watch_blind(&list->all[i], member);
     struct sim_news incident = {
@@ -255,7 +255,7 @@ static void find_readers(struct sim_world *w)
     uint32_t kept = 0;
     for (uint32_t i = 0; i < a->reader_count; i++) {
         const struct sim_reader *r = &a->readers[i];
-        if (is_running_relay(w, r->node) && w->nodes[r->node].life == r->life)
+        if (is_running_relay(w, r->node) && w->nodes[r->node].start_count == r->start_count)
             a->readers[kept++] = *r;
     }
     a->reader_count = kept;
@@ -266,7 +266,7 @@ static void find_readers(struct sim_world *w)
         if (!is_known && is_running_relay(w, node) && a->reader_count < SIM_READERS_MAX)
             a->readers[a->reader_count++] = (struct sim_reader){
                 .node = node,
-                .life = w->nodes[node].life,
+                .start_count = w->nodes[node].start_count,
                 .ready_ns = w->now_ns + CONNECT_NS + sl_mix(node, w->now_ns) % HEARTBEAT_NS};
     }
     if (a->reader_count > w->metrics.values[SIM_METRIC_policies_readers])
@@ -308,10 +308,10 @@ static void deliver_heartbeat(struct sim_world *w, struct sim_reader *r, sim_ste
 void sim_authority_run(struct sim_world *w, sim_step_fn step)
 {
     struct sim_authority *a = &w->authority;
-    bool is_scan_due = w->now_ns >= a->next_look_ns;
+    bool is_scan_due = w->now_ns >= a->next_scan_ns;
     a->next_ns = w->now_ns + POLL_NS;
     if (is_scan_due) {
-        a->next_look_ns = w->now_ns + SCAN_NS;
+        a->next_scan_ns = w->now_ns + SCAN_NS;
         find_readers(w);
         qsort(a->readers, a->reader_count, sizeof(*a->readers), compare_readers);
     }

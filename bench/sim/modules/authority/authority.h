@@ -32,7 +32,7 @@ struct sim_policy {
 
 /* A node that reads the store. */
 struct sim_reader {
-    uint32_t node, life;
+    uint32_t node, start_count;
     uint64_t ready_ns;     /* when it is connected */
     uint64_t heartbeat_ns; /* time of the next heartbeat from the store */
     uint32_t seen;         /* index of the next record to read */
@@ -47,7 +47,7 @@ struct sim_authority {
     uint64_t *refused_until_ns;
     uint32_t reader_count;
     struct sim_reader readers[SIM_READERS_MAX];
-    uint64_t next_ns, next_look_ns;
+    uint64_t next_ns, next_scan_ns;
 };
 
 /* The authority's public key, for struct sl_config. */

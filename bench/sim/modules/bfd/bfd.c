@@ -42,7 +42,7 @@ static struct sim_side *peer_side(const struct sim_world *w, const struct sim_si
 
 static const struct sim_way *inbound_path(const struct sim_world *w, const struct sim_side *side)
 {
-    return sim_places_between(&w->network.places, side->other, side->node);
+    return sim_places_between(&w->network.segments, side->other, side->node);
 }
 
 /*
@@ -51,10 +51,10 @@ static const struct sim_way *inbound_path(const struct sim_world *w, const struc
  */
 static uint64_t tolerated_pause_ns(const struct sim_side *side)
 {
-    uint64_t interval_ns = side->asked->interval_ns;
+    uint64_t interval_ns = side->params->interval_ns;
     return sim_side_is_by_gossip(side)
                ? 0
-               : (side->asked->multiplier - 1) * interval_ns + interval_ns / SIM_MOMENTS;
+               : (side->params->multiplier - 1) * interval_ns + interval_ns / SIM_MOMENTS;
 }
 
 /* ---- faults ---- */
@@ -72,8 +72,8 @@ static uint64_t unreachable_since_ns(const struct sim_world *w, const struct sim
     const struct sim_way *path = inbound_path(w, side);
     uint64_t since_ns =
         min_u64(clogged_since_ns(w, other), clogged_since_ns(w, &w->nodes[side->node]));
-    if (path->cut)
-        since_ns = min_u64(since_ns, path->cut_ns);
+    if (path->is_partitioned)
+        since_ns = min_u64(since_ns, path->partition_ns);
     if (other->state == SIM_NODE_DOWN)
         since_ns = min_u64(since_ns, other->down_ns);
     if (other->state == SIM_NODE_PAUSED && w->now_ns - other->paused_ns > tolerated_pause_ns(side))
@@ -91,7 +91,7 @@ static uint64_t starved_until_ns(const struct sim_node *node)
 static uint64_t healthy_since_ns(const struct sim_node *node, uint64_t max_pause_ns)
 {
     bool was_long = node->resumed_ns > node->paused_ns + max_pause_ns;
-    uint64_t since_ns = max_u64(node->born_ns, was_long ? node->resumed_ns : 0);
+    uint64_t since_ns = max_u64(node->started_ns, was_long ? node->resumed_ns : 0);
     return max_u64(since_ns, max_u64(node->clog_until_ns, starved_until_ns(node)));
 }
 
@@ -122,12 +122,12 @@ static struct sim_lasting make_timed_condition(const struct sim_world *w,
 static uint64_t silent_ns(const struct sim_world *w, const struct sim_side *side)
 {
     const struct sim_node *node = &w->nodes[side->node];
-    uint64_t silent_ns = w->now_ns - side->heard_ns;
-    if (node->resumed_ns <= side->heard_ns)
+    uint64_t silent_ns = w->now_ns - side->last_rx_ns;
+    if (node->resumed_ns <= side->last_rx_ns)
         return silent_ns;
     /* Only the time after the next timer's deadline counts as a pause. */
-    uint64_t stalled_ns = node->resumed_ns - max_u64(node->paused_ns, side->heard_ns);
-    return silent_ns - stalled_ns + min_u64(stalled_ns, side->asked->interval_ns);
+    uint64_t stalled_ns = node->resumed_ns - max_u64(node->paused_ns, side->last_rx_ns);
+    return silent_ns - stalled_ns + min_u64(stalled_ns, side->params->interval_ns);
 }
 
 /* Counts a false alarm if the side timed out although its path was good. */
@@ -141,7 +141,7 @@ static void check_false_timeout(struct sim_world *w, const struct sim_side *side
         return;
     sim_world_count(w, SIM_METRIC_sessions_false_down, 1);
     uint64_t calm_ns = w->now_ns - max_u64(side->lost_ns, side->late_ns);
-    if (!by_gossip && calm_ns > side->detection_ns + side->asked->interval_ns + echo_ns)
+    if (!by_gossip && calm_ns > side->detection_ns + side->params->interval_ns + echo_ns)
         sim_check_pause(&w->invariants, sim_world_ns(w), side->node, side->other);
 }
 
@@ -194,9 +194,9 @@ static uint64_t max_silence_ns(const struct sim_world *w, const struct sim_side 
 static void check_up_session(struct sim_world *w, const struct sim_side *side)
 {
     const struct sim_node *node = &w->nodes[side->node];
-    uint64_t from_ns = max_u64(node->born_ns, max_u64(node->resumed_ns, starved_until_ns(node)));
+    uint64_t from_ns = max_u64(node->started_ns, max_u64(node->resumed_ns, starved_until_ns(node)));
     uint64_t last_rx_ns =
-        sim_side_is_by_gossip(side) ? unreachable_since_ns(w, side) : side->heard_ns;
+        sim_side_is_by_gossip(side) ? unreachable_since_ns(w, side) : side->last_rx_ns;
     from_ns = max_u64(from_ns, max_u64(last_rx_ns, side->changed_ns));
     if (from_ns >= w->now_ns)
         return;
@@ -212,11 +212,11 @@ static void check_up_session(struct sim_world *w, const struct sim_side *side)
  */
 static uint64_t recovery_deadline_ns(const struct sim_world *w, const struct sim_side *side)
 {
-    uint64_t slow_ns = max_u64(NS_OF_SLOW, side->asked->interval_ns);
+    uint64_t slow_ns = max_u64(NS_OF_SLOW, side->params->interval_ns);
     uint64_t path_ns =
         inbound_path(w, side)->delay_ns + inbound_path(w, peer_side(w, side))->delay_ns;
     uint32_t detections = w->scenario->is_sealed ? 3 : 1;
-    return (3 + detections * side->asked->multiplier) * slow_ns + 3 * path_ns;
+    return (3 + detections * side->params->multiplier) * slow_ns + 3 * path_ns;
 }
 
 /* Allow time for the views to converge and for a fast neighbor's longest backoff. */
@@ -289,14 +289,14 @@ static void add_side(struct sim_sessions *s, const struct sim_bfd *params, uint3
 {
     struct sim_speaker *speaker = &s->speakers[node];
     s->sides[s->count] =
-        (struct sim_side){.asked = params, .node = node, .other = other, .next = speaker->first};
+        (struct sim_side){.params = params, .node = node, .other = other, .next = speaker->first};
     speaker->first = s->count++;
 }
 
 static bool have_session(const struct sim_bfd *params, uint32_t a, uint32_t b)
 {
-    return (sim_pick_has(&params->who, a) && sim_pick_has(&params->whom, b)) ||
-           (sim_pick_has(&params->who, b) && sim_pick_has(&params->whom, a));
+    return (sim_pick_has(&params->selector, a) && sim_pick_has(&params->peers, b)) ||
+           (sim_pick_has(&params->selector, b) && sim_pick_has(&params->peers, a));
 }
 
 /* Return the first `bfd` statement that covers both nodes, or NULL. */
@@ -367,11 +367,11 @@ static bool alloc_packet(void *context, struct sl_buffer *buffer)
 static void record_loss_or_delay(const struct sim_world *w, struct sim_side *to,
                                  const struct sim_fate *fate)
 {
-    uint64_t usual_ns = sim_places_between(&w->network.places, to->other, to->node)->delay_ns;
+    uint64_t usual_ns = sim_places_between(&w->network.segments, to->other, to->node)->delay_ns;
     uint64_t before_ns = to->delay_ns != 0 && to->delay_ns < usual_ns ? to->delay_ns : usual_ns;
     if (fate->copies == 0)
         to->lost_ns = w->now_ns;
-    else if (fate->delay_ns[0] > before_ns + to->asked->interval_ns / SIM_MOMENTS)
+    else if (fate->delay_ns[0] > before_ns + to->params->interval_ns / SIM_MOMENTS)
         to->late_ns = w->now_ns;
     to->delay_ns = usual_ns;
 }
@@ -391,7 +391,7 @@ static void send_packet(void *context, struct sl_buffer *buffer, uint32_t length
 static void on_state_change(void *context, const struct sl_bfd_status *status)
 {
     struct sim_world *w = ((struct sim_node *)context)->world;
-    record_state_change(w, &w->sessions.sides[status->place], status->state == SL_BFD_UP,
+    record_state_change(w, &w->sessions.sides[status->slot], status->state == SL_BFD_UP,
                         status->diagnostic == SL_BFD_DIAGNOSTIC_EXPIRED);
 }
 
@@ -401,13 +401,13 @@ static struct sl_bfd_config make_session_config(const struct sim_node *node, uin
 {
     const struct sim_side *side = &node->world->sessions.sides[at];
     struct sl_endpoint remote = sim_endpoint_of(side->other, 0);
-    uint32_t interval_us = (uint32_t)(side->asked->interval_ns / 1000);
+    uint32_t interval_us = (uint32_t)(side->params->interval_ns / 1000);
     struct sl_bfd_config config = {
-        .discriminator = node->life << GENERATION_SHIFT | (at + 1),
-        .place = at,
+        .discriminator = node->start_count << GENERATION_SHIFT | (at + 1),
+        .slot = at,
         .min_tx_us = interval_us,
         .min_rx_us = interval_us,
-        .detect_multiplier = (uint8_t)side->asked->multiplier,
+        .detect_multiplier = (uint8_t)side->params->multiplier,
         .min_ttl = SL_BFD_TTL_DIRECT,
     };
     if (node->world->scenario->is_sealed)
@@ -430,7 +430,7 @@ static struct sl_bfd_sessions *create_table(struct sim_node *node, struct sim_sp
                                             uint32_t count)
 {
     const struct sl_bfd_host host = {
-        .context = node, .lend = alloc_packet, .send = send_packet, .changed = on_state_change};
+        .context = node, .alloc_buffer = alloc_packet, .send = send_packet, .changed = on_state_change};
     const struct sl_hash_key secret = {sl_prng_next(&node->world->prng), 0};
     struct sl_arena arena = sl_arena_dry();
     sl_bfd_sessions_create(&arena, count, &host, secret);
@@ -443,7 +443,7 @@ bool sim_sessions_start(struct sim_node *node)
     const struct sim_side *sides = node->world->sessions.sides;
     struct sim_speaker *speaker = node_speaker(node);
     uint32_t count = speaker == NULL ? 0 : count_packet_sessions(node);
-    node->has_news = true;
+    node->has_events = true;
     if (count == 0)
         return true;
     speaker->table = create_table(node, speaker, count);
@@ -510,8 +510,8 @@ void sim_sessions_turn(struct sim_node *node)
 /* Records the packet's arrival and the detection time that it implies. */
 static void record_rx(struct sim_side *side, const struct sl_bfd_packet *packet, uint64_t now_ns)
 {
-    uint64_t desired_ns = 1000ull * packet->desired_min_tx_us, own_ns = side->asked->interval_ns;
-    side->heard_ns = now_ns;
+    uint64_t desired_ns = 1000ull * packet->desired_min_tx_us, own_ns = side->params->interval_ns;
+    side->last_rx_ns = now_ns;
     side->detection_ns = packet->detect_multiplier * (desired_ns > own_ns ? desired_ns : own_ns);
 }
 
@@ -559,7 +559,7 @@ void sim_sessions_judge(struct sim_node *node)
 {
     struct sim_world *w = node->world;
     const struct sim_speaker *speaker = node_speaker(node);
-    node->has_news = false;
+    node->has_events = false;
     if (speaker == NULL || node->state != SIM_NODE_UP)
         return;
     for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = w->sessions.sides[at].next) {

@@ -19,12 +19,12 @@ struct sim_world;
 
 /* One endpoint of a session. All times are on the simulator's clock. */
 struct sim_side {
-    const struct sim_bfd *asked;
+    const struct sim_bfd *params;
     uint32_t node, other;
     uint32_t next; /* next side of this node, or SIM_SIDE_NONE */
     bool is_up;
     uint64_t changed_ns;   /* time of the last state change, or 0 */
-    uint64_t heard_ns;     /* when it last accepted a packet */
+    uint64_t last_rx_ns;     /* when it last accepted a packet */
     uint64_t detection_ns; /* silence after which it times out (RFC 5880, 6.8.4) */
     uint64_t lost_ns;      /* when a packet to it was last lost */
     uint64_t late_ns;      /* when a packet to it was last late, reordered or refused */
@@ -50,7 +50,7 @@ struct sim_sessions {
 
 static inline bool sim_side_is_by_gossip(const struct sim_side *side)
 {
-    return side->asked->interval_ns == 0;
+    return side->params->interval_ns == 0;
 }
 
 /* Return false if out of memory. */

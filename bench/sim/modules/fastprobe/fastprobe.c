@@ -36,8 +36,8 @@ static struct sim_flaps *get_flap_state(struct sim_world *w, const struct sim_no
     if (own == NULL || *own == NULL)
         errx(1, "out of memory for fast neighbor flap history");
     struct sim_flaps *flaps = &(*own)[member->number];
-    if (flaps->life != viewer->life)
-        *flaps = (struct sim_flaps){.life = viewer->life};
+    if (flaps->start_count != viewer->start_count)
+        *flaps = (struct sim_flaps){.start_count = viewer->start_count};
     return flaps;
 }
 
@@ -72,7 +72,7 @@ void sim_fastprobe_forgotten(struct sim_world *w, const struct sim_node *viewer,
                              const struct sim_node *member)
 {
     if (w->fastprobe.flaps != NULL)
-        *get_flap_state(w, viewer, member) = (struct sim_flaps){.life = viewer->life};
+        *get_flap_state(w, viewer, member) = (struct sim_flaps){.start_count = viewer->start_count};
 }
 
 /* ---- reports ---- */

@@ -188,7 +188,7 @@ static bool is_voter_or_candidate(const struct sim_owners *o, uint32_t node)
 {
     bool is_found = false;
     for (uint32_t i = 0; i < o->list_count; i++)
-        is_found |= contains_node(o->witnesses[i], o->lists[i].count, node);
+        is_found |= contains_node(o->voters[i], o->lists[i].count, node);
     for (uint32_t i = 0; i < o->group_count; i++)
         is_found |= contains_node(o->candidates[i], o->groups[i].candidate_count, node);
     return is_found;
@@ -245,7 +245,7 @@ void sim_leases_absorb(struct sim_node *node)
     struct sim_world *w = node->world;
     uint64_t *bytes = node->leases.bytes;
     const uint64_t max = bytes[0] > bytes[1] ? bytes[0] : bytes[1];
-    const uint64_t rate = max * 1000 / ((w->now_ns - node->born_ns) / 1000000 + 1);
+    const uint64_t rate = max * 1000 / ((w->now_ns - node->started_ns) / 1000000 + 1);
     uint64_t *owner_bytes = &w->metrics.values[SIM_METRIC_owner_bytes];
     if (node->leases.config == NULL)
         sim_world_count(w, SIM_METRIC_bystander_bytes, max);
@@ -260,8 +260,8 @@ void sim_leases_excuse(struct sim_node *node)
 {
     const struct sim_scenario *s = node->world->scenario;
     const uint64_t lease_duration_ns =
-        s->owners.promise_ns != 0
-            ? s->owners.promise_ns
+        s->owners.lease_duration_ns != 0
+            ? s->owners.lease_duration_ns
             : sl_ownership_usual_lease_duration_ns(s->options.config.max_pause_ns);
     node->leases.exempt_until_ns = sim_node_now_ns(node) + lease_duration_ns / 5 * 4;
 }

@@ -23,7 +23,7 @@ struct sl_vip_proc_check *sl_vip_proc_checks_add(struct sl_vip_proc_child *p,
     struct sl_vip_proc_check *c = &p->checks[p->check_count];
     *c = (struct sl_vip_proc_check){.gateway = *gateway,
                                     .link = sl_ip_is_link_local(gateway->ip) ? g->links[0] : NULL,
-                                    .owed = 1,
+                                    .replies_needed = 1,
                                     .interval_ns = g->options->track_interval_ns,
                                     .failures = g->options->track_fall,
                                     .failures_max = g->options->track_fall};
@@ -40,7 +40,7 @@ uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd
 {
     uint32_t count = 0;
     for (const struct sl_vip_proc_check *c = p->checks; c < p->checks + p->check_count; c++) {
-        if (c->is_open)
+        if (c->is_pending)
             fds[count++] = (struct pollfd){.fd = sl_endpoint_is_v4(&c->gateway) ? c->ping.v4_fd
                                                                                 : c->ping.v6_fd,
                                            .events = POLLIN};
@@ -51,25 +51,25 @@ uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd
 bool sl_vip_proc_check_fails(const struct sl_vip_proc_check *c, bool is_owner)
 {
     return is_owner ? c->failures >= c->failures_max && c->failures >= HYSTERESIS_PINGS
-                    : c->owed > 0;
+                    : c->replies_needed > 0;
 }
 
 void sl_vip_proc_checks_turn(struct sl_vip_proc_child *p)
 {
     for (struct sl_vip_proc_check *c = p->checks; c < p->checks + p->check_count; c++) {
-        if (c->is_open && sl_ping_has_answered(&c->ping, &c->gateway, p->now_ns)) {
-            c->is_open = false;
+        if (c->is_pending && sl_ping_has_answered(&c->ping, &c->gateway, p->now_ns)) {
+            c->is_pending = false;
             c->failures = 0;
-            c->owed -= c->owed > 0;
+            c->replies_needed -= c->replies_needed > 0;
         }
-        if (c->is_open && p->now_ns >= c->due_ns) {
+        if (c->is_pending && p->now_ns >= c->due_ns) {
             c->failures += c->failures < UINT32_MAX;
-            c->owed = HYSTERESIS_PINGS;
+            c->replies_needed = HYSTERESIS_PINGS;
         }
         if (p->now_ns >= c->due_ns) {
-            c->is_open = true;
+            c->is_pending = true;
             c->due_ns = p->now_ns + c->interval_ns;
-            c->ping.link = c->link != NULL ? c->link->is.index : 0;
+            c->ping.link = c->link != NULL ? c->link->info.index : 0;
             sl_ping_ask(&c->ping, &c->gateway, p->now_ns);
         }
         sl_vip_proc_wake_at(p, c->due_ns);

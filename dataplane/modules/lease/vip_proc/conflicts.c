@@ -93,8 +93,8 @@ static uint64_t drain_replies(const struct sl_vip_proc_child *p, bool is_v6, uin
 
 static void send_probes(struct sl_vip_proc_child *p, const struct sl_vip_proc_group *g)
 {
-    const bool can_probe = g->serves && g->link_count > 0 && g->links[0]->is.is_ethernet;
-    p->search.acquisition = can_probe ? g->openings : 0;
+    const bool can_probe = g->serves && g->link_count > 0 && g->links[0]->info.is_ethernet;
+    p->search.acquisition = can_probe ? g->acquisitions : 0;
     for (int is_v6 = 0; is_v6 < 2 && can_probe; is_v6++) {
         const struct sl_options_family *f = is_v6 ? &g->options->v6 : &g->options->v4;
         if (!f->set)
@@ -102,7 +102,7 @@ static void send_probes(struct sl_vip_proc_child *p, const struct sl_vip_proc_gr
         if (!attach_reply_filter(p->search.listeners[is_v6], is_v6, f->address))
             p->search.acquisition = 0;
         drain_replies(p, is_v6, 0);
-        sl_served_link_ask(&g->links[0]->is, p->announcer, is_v6, f->address);
+        sl_served_link_ask(&g->links[0]->info, p->announcer, is_v6, f->address);
     }
 }
 
@@ -113,12 +113,12 @@ void sl_vip_proc_conflicts_turn(struct sl_vip_proc_child *p)
     if (p->now_ns >= p->search.due_ns) {
         /* If the lease lapsed since the probe, the reply may have come from a legitimate owner. */
         const bool same_lease =
-            g->serves && p->search.acquisition != 0 && p->search.acquisition == g->openings;
+            g->serves && p->search.acquisition != 0 && p->search.acquisition == g->acquisitions;
         uint64_t mac = 0;
         if (same_lease && g->options->v4.set)
-            mac = drain_replies(p, false, g->links[0]->is.index);
+            mac = drain_replies(p, false, g->links[0]->info.index);
         if (same_lease && g->options->v6.set && mac == 0)
-            mac = drain_replies(p, true, g->links[0]->is.index);
+            mac = drain_replies(p, true, g->links[0]->info.index);
         __atomic_store_n(&p->node.mailbox->conflicts[p->search.group], mac, __ATOMIC_RELAXED);
         p->search.group = (p->search.group + 1) % count;
         p->search.due_ns = p->now_ns + SL_VIP_PROC_SEARCH_NS / count;

@@ -201,7 +201,7 @@ static void announce_vips(const struct sl_vip_proc_child *p, struct sl_vip_proc_
     struct sl_link_address addresses[2];
     const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
     for (uint32_t i = 0; i < count; i++)
-        sl_served_link_announce(&g->links[0]->is, p->announcer, addresses[i].ip);
+        sl_served_link_announce(&g->links[0]->info, p->announcer, addresses[i].ip);
     g->announce_ns = p->now_ns + ANNOUNCE_MS[g->announcements] * 1000000ull;
     g->announcements += g->announcements + 1 < ANNOUNCE_PAUSES;
 }
@@ -288,10 +288,10 @@ uint32_t sl_vip_proc_groups_turn(struct sl_vip_proc_child *p, bool may_add)
          * Announce every new acquisition, because another node may have owned the group between
          * polls.
          */
-        const uint64_t openings = __atomic_load_n(&p->node.mailbox->openings[i], __ATOMIC_ACQUIRE);
-        if (serves != g->serves || (serves && may_add && openings != g->openings))
+        const uint64_t openings = __atomic_load_n(&p->node.mailbox->acquisitions[i], __ATOMIC_ACQUIRE);
+        if (serves != g->serves || (serves && may_add && openings != g->acquisitions))
             set_serving(p, g, serves);
-        g->openings = openings;
+        g->acquisitions = openings;
         if (serves && may_add)
             refresh_vips(p, g);
         if (may_add)
@@ -309,8 +309,8 @@ static bool has_carrier(const struct sl_vip_proc_group *g)
 {
     bool has_uplink = g->link_count <= 1;
     for (uint32_t i = 1; i < g->link_count; i++)
-        has_uplink |= g->links[i]->is.has_carrier;
-    return has_uplink && (g->link_count == 0 || g->links[0]->is.has_carrier);
+        has_uplink |= g->links[i]->info.has_carrier;
+    return has_uplink && (g->link_count == 0 || g->links[0]->info.has_carrier);
 }
 
 union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *p,

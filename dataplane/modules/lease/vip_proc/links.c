@@ -25,10 +25,10 @@ struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *p, cons
                                                bool needs_fence)
 {
     struct sl_vip_proc_link *l = p->links;
-    while (l < p->links + p->link_count && strcmp(l->is.name, name) != 0)
+    while (l < p->links + p->link_count && strcmp(l->info.name, name) != 0)
         l++;
     p->link_count += l == p->links + p->link_count;
-    memcpy(l->is.name, name, sizeof(l->is.name));
+    memcpy(l->info.name, name, sizeof(l->info.name));
     l->needs_fence |= needs_fence;
     return l;
 }
@@ -47,14 +47,14 @@ static void set_link_problem(const struct sl_vip_proc_child *p, struct sl_vip_pr
  */
 static void ensure_fence(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l)
 {
-    enum sl_filter_state state = sl_filter_find(p->netlink, l->is.index, &p->fence).state;
+    enum sl_filter_state state = sl_filter_find(p->netlink, l->info.index, &p->fence).state;
     if (state == SL_FILTER_MISSING && l->has_fence)
         set_link_problem(p, l, SL_VIP_PROC_FENCE_LOST, 0);
     if (state != SL_FILTER_FIRST) {
-        if (sl_filter_create_qdisc(p->netlink, l->is.index))
-            l->added_qdisc_on = l->is.index;
-        int error = sl_filter_attach(p->netlink, l->is.index, &p->fence);
-        state = sl_filter_find(p->netlink, l->is.index, &p->fence).state;
+        if (sl_filter_create_qdisc(p->netlink, l->info.index))
+            l->added_qdisc_on = l->info.index;
+        int error = sl_filter_attach(p->netlink, l->info.index, &p->fence);
+        state = sl_filter_find(p->netlink, l->info.index, &p->fence).state;
         if (error != 0 || state == SL_FILTER_MISSING)
             set_link_problem(p, l, SL_VIP_PROC_FENCE_REFUSED, error != 0 ? error : -ENOENT);
     }
@@ -74,25 +74,25 @@ static void handle_link_change(struct sl_vip_proc_child *p, struct sl_vip_proc_l
         g->renew_ns = g->announce_ns = 0;
         g->announcements = 0;
     }
-    if (!gets_v4 || !l->is.is_ethernet)
+    if (!gets_v4 || !l->info.is_ethernet)
         return;
-    if (!sl_address_promotes_secondaries(p->netlink, l->is.index))
-        l->enabled_promotion_on = l->is.index;
-    (void)sl_address_spare_others(p->netlink, l->is.index, true);
+    if (!sl_address_promotes_secondaries(p->netlink, l->info.index))
+        l->enabled_promotion_on = l->info.index;
+    (void)sl_address_spare_others(p->netlink, l->info.index, true);
 }
 
 static void refresh_link(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l)
 {
-    const struct sl_served_link before = l->is;
-    sl_served_link_read(&l->is, p->netlink);
-    l->has_fence &= l->is.index == before.index;
-    if (l->is.index != before.index || memcmp(l->is.mac, before.mac, sizeof(before.mac)) != 0)
+    const struct sl_served_link before = l->info;
+    sl_served_link_read(&l->info, p->netlink);
+    l->has_fence &= l->info.index == before.index;
+    if (l->info.index != before.index || memcmp(l->info.mac, before.mac, sizeof(before.mac)) != 0)
         handle_link_change(p, l);
     /* A failed attach generates netlink events, which must not trigger an immediate retry. */
     const bool may_try = l->problem != SL_VIP_PROC_FENCE_REFUSED || p->now_ns >= l->held_ns;
-    if (l->is.index == 0 || !l->needs_fence)
+    if (l->info.index == 0 || !l->needs_fence)
         l->problem = SL_VIP_PROC_FINE;
-    else if (!l->is.is_ethernet && !l->is.is_loopback)
+    else if (!l->info.is_ethernet && !l->info.is_loopback)
         set_link_problem(p, l, SL_VIP_PROC_NOT_ETHERNET, 0);
     else if (may_try)
         ensure_fence(p, l);
@@ -105,12 +105,12 @@ static int log_link_problem(const struct sl_vip_proc_link *l)
         SL_LOG(SL_LOG_ERROR,
                "[vip]: interface %s is not Ethernet, which the fence requires; choose another "
                "interface",
-               l->is.name);
+               l->info.name);
     else
         SL_LOG(SL_LOG_ERROR,
                "[vip]: cannot attach the fence to interface %s: %s; it requires the kernel modules "
                "sch_ingress and cls_bpf, and no `ingress` qdisc (`tc qdisc show dev %s`)",
-               l->is.name, strerror(l->error), l->is.name);
+               l->info.name, strerror(l->error), l->info.name);
     return -EIO;
 }
 
@@ -128,7 +128,7 @@ int sl_vip_proc_links_start(struct sl_vip_proc_child *p)
         if (l->problem > SL_VIP_PROC_BEHIND)
             return log_link_problem(l);
         if (l->has_fence)
-            fenced[count++] = l->is.index;
+            fenced[count++] = l->info.index;
     }
     int result = sl_vip_proc_has_fence(p->options) ? sl_fence_sweep(fenced, count) : 0;
     return result < 0 ? sl_vip_proc_refuse_fence(result) : 0;
@@ -189,9 +189,9 @@ static void handle_netlink_event(void *context, const struct nlmsghdr *message)
     if (message->nlmsg_type == RTM_NEWADDR || mnl_nlmsg_get_payload_len(message) < sizeof(*fixed))
         return;
     for (struct sl_vip_proc_link *l = p->links; l < p->links + p->link_count; l++) {
-        if (message->nlmsg_type == RTM_DELADDR && l->is.index == fixed->ifa_index)
+        if (message->nlmsg_type == RTM_DELADDR && l->info.index == fixed->ifa_index)
             renew_addresses(p, RESTORE_AFTER_NS);
-        else if (l->is.index == fixed->ifa_index || l->is.index == 0)
+        else if (l->info.index == fixed->ifa_index || l->info.index == 0)
             l->due_ns = 0;
     }
 }
@@ -199,7 +199,7 @@ static void handle_netlink_event(void *context, const struct nlmsghdr *message)
 void sl_vip_proc_links_take_news(struct sl_vip_proc_child *p)
 {
     struct event_batch event_batch = {.process = p};
-    const int error = sl_netlink_take_news(p->news, handle_netlink_event, &event_batch);
+    const int error = sl_netlink_take_news(p->events, handle_netlink_event, &event_batch);
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         if (event_batch.ahead[i].link != 0 &&
             sl_address_make_way(p->netlink, &event_batch.ahead[i]))

@@ -18,9 +18,9 @@
 static int open_descriptors(struct sl_vip_proc_child *p, int deadlines)
 {
     p->netlink = sl_netlink_open(0);
-    p->news = sl_netlink_open(RTMGRP_LINK | RTMGRP_TC | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
-    if (p->netlink < 0 || p->news < 0)
-        return p->netlink < 0 ? p->netlink : p->news;
+    p->events = sl_netlink_open(RTMGRP_LINK | RTMGRP_TC | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
+    if (p->netlink < 0 || p->events < 0)
+        return p->netlink < 0 ? p->netlink : p->events;
     if (deadlines < 0)
         return 0;
     p->announcer = sl_served_link_open_announcer();
@@ -64,7 +64,7 @@ static bool publish_state(const struct sl_vip_proc_child *p)
         for (uint32_t n = 0; n < g->check_count; n++)
             lacks_gateway |= sl_vip_proc_check_fails(g->checks[n], true);
         __atomic_store_n(&mailbox->lacks_gateway[i], lacks_gateway, __ATOMIC_RELAXED);
-        __atomic_store_n(&mailbox->confirmed[i], is_group_ready(p, g) ? g->openings : 0,
+        __atomic_store_n(&mailbox->confirmed[i], is_group_ready(p, g) ? g->acquisitions : 0,
                          __ATOMIC_RELEASE);
         const uint64_t word = sl_vip_proc_group_state(p, g).word;
         has_changed |=
@@ -101,7 +101,7 @@ static void sleep_until_next(const struct sl_vip_proc_child *p, struct pollfd *f
 static void run_main_loop(struct sl_vip_proc_child *p)
 {
     struct pollfd fds[2 + SL_VIP_PROC_CHECKS_MAX] = {{p->node.socket, POLLIN, 0},
-                                                     {p->news, POLLIN, 0}};
+                                                     {p->events, POLLIN, 0}};
     while (sl_vip_proc_take_news(&p->node)) {
         start_iteration(p);
         sl_vip_proc_links_take_news(p);

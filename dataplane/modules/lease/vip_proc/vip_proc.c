@@ -62,7 +62,7 @@ uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
         const struct sl_options_family *f = is_v6 ? &g->options->v6 : &g->options->v4;
         const struct sl_endpoint at = sl_options_endpoint(f->address, is_v6);
         out[count] =
-            (struct sl_link_address){.prefix_bits = f->prefix_bits, .link = g->links[0]->is.index};
+            (struct sl_link_address){.prefix_bits = f->prefix_bits, .link = g->links[0]->info.index};
         memcpy(out[count].ip, at.ip, sizeof(at.ip));
         count += f->set;
     }
@@ -95,7 +95,7 @@ bool sl_vip_proc_set_deadline(const struct sl_vip_proc *m, uint32_t group, uint6
     const uint64_t now_ns = sl_time_ns(CLOCK_BOOTTIME);
     const bool is_acquired = before_ns <= now_ns && until_ns > now_ns;
     if (is_acquired)
-        __atomic_fetch_add(&m->mailbox->openings[group], 1, __ATOMIC_RELEASE);
+        __atomic_fetch_add(&m->mailbox->acquisitions[group], 1, __ATOMIC_RELEASE);
     if (is_acquired || until_ns < before_ns)
         sl_vip_proc_ring(m);
     return is_acquired;
@@ -105,7 +105,7 @@ bool sl_vip_proc_is_confirmed(const struct sl_vip_proc *m, uint32_t group)
 {
     const uint64_t confirmed = __atomic_load_n(&m->mailbox->confirmed[group], __ATOMIC_ACQUIRE);
     return confirmed != 0 &&
-           confirmed == __atomic_load_n(&m->mailbox->openings[group], __ATOMIC_RELAXED);
+           confirmed == __atomic_load_n(&m->mailbox->acquisitions[group], __ATOMIC_RELAXED);
 }
 
 bool sl_vip_proc_take_news(const struct sl_vip_proc *m)

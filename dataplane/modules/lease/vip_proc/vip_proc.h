@@ -50,7 +50,7 @@ struct sl_vip_proc_mailbox {
     bool lacks_gateway[SL_OWNER_GROUPS_MAX];    /* track_ip is down, by the owner's threshold */
     /* Written by the daemon. */
     uint64_t is_ending;                     /* graceful shutdown */
-    uint64_t openings[SL_OWNER_GROUPS_MAX]; /* times that each lease was acquired */
+    uint64_t acquisitions[SL_OWNER_GROUPS_MAX]; /* times that each lease was acquired */
 };
 
 struct sl_vip_proc {

@@ -18,7 +18,7 @@
 #define SL_VIP_PROC_CHECKS_MAX   (SL_OWNER_GROUPS_MAX * SL_VIP_PROC_GROUP_CHECKS)
 
 struct sl_vip_proc_link {
-    struct sl_served_link is;
+    struct sl_served_link info;
     bool needs_fence, has_fence;
     /* Index of the interface on which this process made the change, or 0. */
     uint32_t added_qdisc_on, enabled_promotion_on;
@@ -33,9 +33,9 @@ struct sl_vip_proc_check {
     struct sl_endpoint gateway;
     const struct sl_vip_proc_link *link; /* interface of a link-local gateway, or NULL */
     uint64_t interval_ns, due_ns;
-    uint32_t owed;                   /* replies needed before a standby considers the address up */
+    uint32_t replies_needed;                   /* replies needed before a standby considers the address up */
     uint32_t failures, failures_max; /* consecutive lost pings */
-    bool is_open;                    /* a ping is outstanding */
+    bool is_pending;                    /* a ping is outstanding */
     struct sl_ping ping;
 };
 
@@ -45,7 +45,7 @@ struct sl_vip_proc_group {
     struct sl_vip_proc_link *links[SL_VIP_PROC_GROUP_LINKS]; /* `interface` comes first */
     struct sl_vip_proc_check *checks[SL_VIP_PROC_GROUP_CHECKS];
     bool serves;
-    uint64_t openings;      /* last value read from the mailbox */
+    uint64_t acquisitions;      /* last value read from the mailbox */
     uint32_t announcements; /* index into ANNOUNCE_MS */
     uint64_t renew_ns, announce_ns;
     /* Only with manage_address = no: */
@@ -61,7 +61,7 @@ struct sl_vip_proc_child {
     struct sl_vip_proc node;
     const struct sl_options *options;
     struct sl_fence fence;
-    int netlink, news, announcer;
+    int netlink, events, announcer;
     uint64_t now_ns;
     uint64_t next_ns; /* earliest wakeup requested during this iteration */
     struct {

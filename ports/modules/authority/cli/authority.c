@@ -21,7 +21,7 @@ bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_au
         char *field;
         size_t bytes;
     } fields[] = {
-        {'S', w->store.place, sizeof(w->store.place)},
+        {'S', w->store.url, sizeof(w->store.url)},
         {'N', w->store.cluster, sizeof(w->store.cluster)},
         {'p', w->store.prefix, sizeof(w->store.prefix)},
         {'A', w->store.ca, sizeof(w->store.ca)},
@@ -62,15 +62,15 @@ static void set_default(char *field, const char *known)
 static int apply_store_defaults(const struct sl_cli *cli, struct sl_authority_store *store,
                                 const struct sl_authority_store *known)
 {
-    if (store->place[0] == '\0' && (sl_store_path(known->place) != NULL || store->user[0] != '\0'))
+    if (store->url[0] == '\0' && (sl_store_path(known->url) != NULL || store->user[0] != '\0'))
         return sl_cli_fail(cli, SL_CLI_REFUSED,
                            "--store is required for a file store or with --user, because the node "
                            "is not trusted to supply it; pass the value of authority.store");
     set_default(store->cluster, known->cluster);
     set_default(store->prefix, known->prefix);
     set_default(store->prefix, SL_ETCD_PREFIX);
-    set_default(store->place, known->place);
-    if (strcmp(store->place, known->place) == 0)
+    set_default(store->url, known->url);
+    if (strcmp(store->url, known->url) == 0)
         set_default(store->ca, known->ca);
     return SL_CLI_OK;
 }
@@ -91,7 +91,7 @@ static void parse_public_key(const json_t *json, const char *name, uint8_t out[S
 /* Parse the fields of the `authority` reply that a writer needs. */
 static void parse_authority_reply(const json_t *json, struct sl_node_authority *node)
 {
-    SL_JSON_COPY(node->store.place, json, "store");
+    SL_JSON_COPY(node->store.url, json, "store");
     SL_JSON_COPY(node->store.cluster, json, "cluster");
     SL_JSON_COPY(node->store.prefix, json, "prefix");
     SL_JSON_COPY(node->store.ca, json, "ca");
@@ -113,7 +113,7 @@ static int fetch_node_defaults(struct sl_cli *cli, const struct sl_authority_wis
     w->has_node = error == 0 && cli->client.refusal == 0;
     if (w->has_node)
         parse_authority_reply(reply, &w->node);
-    if (w->has_node || (args->store.place[0] != '\0' && args->store.cluster[0] != '\0'))
+    if (w->has_node || (args->store.url[0] != '\0' && args->store.cluster[0] != '\0'))
         return SL_CLI_OK;
     if (error == -ENOENT || error == -ECONNREFUSED)
         return sl_cli_fail(cli, SL_CLI_UNREACHABLE,
@@ -150,20 +150,20 @@ static int check_key(const struct sl_cli *cli, const struct sl_cli_writer *w)
     const struct sl_authority_keys *known = &w->node.store.authority;
     if (!sl_public_key_is_set(known->first) ||
         sl_authority_has_key(known, sl_ed25519_public(&w->key)) ||
-        strcmp(w->node.store.cluster, w->wish->store.cluster) != 0)
+        strcmp(w->node.store.cluster, w->args->store.cluster) != 0)
         return SL_CLI_OK;
     return sl_cli_fail(cli, SL_CLI_REFUSED,
                        "%s is not the authority key of cluster '%s'; use the private key that "
                        "matches security.authority_key_file",
-                       w->wish->authority, w->node.store.cluster);
+                       w->args->authority, w->node.store.cluster);
 }
 
 /* ---- the writer ---- */
 
 bool sl_cli_writer_uses_node(const struct sl_cli_writer *w)
 {
-    const struct sl_authority_store *store = &w->wish->store;
-    return w->has_node && strcmp(store->place, w->node.store.place) == 0 &&
+    const struct sl_authority_store *store = &w->args->store;
+    return w->has_node && strcmp(store->url, w->node.store.url) == 0 &&
            strcmp(store->cluster, w->node.store.cluster) == 0 &&
            strcmp(store->prefix, w->node.store.prefix) == 0;
 }
@@ -172,7 +172,7 @@ int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_au
                        bool signs)
 {
     struct sl_authority_store *store = &args->store;
-    *w = (struct sl_cli_writer){.wish = args};
+    *w = (struct sl_cli_writer){.args = args};
     int code = signs ? load_key(cli, args->authority, &w->key) : SL_CLI_OK;
     if (code == SL_CLI_OK)
         code = fetch_node_defaults(cli, args, w);
@@ -191,7 +191,7 @@ int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_au
     w->writer = (struct sl_writer){
         .store = store,
         .authority = signs ? &w->key : NULL,
-        .known = w->node.status.revision, /* signed, unlike the revisions that members report */
+        .known_revision = w->node.status.revision, /* signed, unlike the revisions that members report */
         .timeout_ms = cli->timeout_ms,
         .is_right_key = sl_cli_writer_uses_node(w),
     };
@@ -218,6 +218,6 @@ int sl_cli_writer_put(const struct sl_cli *cli, struct sl_cli_writer *w, struct 
                            "the policy record does not fit in one packet; shorten its value, or "
                            "raise protocol.max_udp_payload on every node");
     if (sl_writer_put(&w->writer, policy) != 0)
-        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", w->writer.why);
+        return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", w->writer.errbuf);
     return SL_CLI_OK;
 }

@@ -43,7 +43,7 @@ const char *sl_authority_refusal(int error);
 
 /* A policy writer, with its key and the defaults obtained from the local node. */
 struct sl_cli_writer {
-    struct sl_authority_wish *wish;
+    struct sl_authority_wish *args;
     struct sl_private_key key;
     struct sl_writer writer;
     bool has_node; /* the local node responded; optional if all options are given */

@@ -39,11 +39,11 @@ int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *
                           const struct sl_policy *policy, const char *done,
                           const struct sl_member_match *member)
 {
-    const struct sl_authority_store *store = &w->wish->store;
+    const struct sl_authority_store *store = &w->args->store;
     char cluster[SL_TEXT_CLEAN_BYTES];
     if (cli->json)
         return print_json(cli, &w->writer, policy, member);
-    printf("%s (revision %llu of %s).\n", done, (unsigned long long)policy->revision, store->place);
+    printf("%s (revision %llu of %s).\n", done, (unsigned long long)policy->revision, store->url);
     if (member != NULL)
         warn_unknown_member(member);
     if (policy->operation == SL_POLICY_ALLOW && w->writer.replaced != SL_POLICY_REVOKE)

@@ -172,13 +172,13 @@ static int restore_records(const struct sl_cli *cli, struct sl_writer *writer,
 {
     for (size_t i = 0; i < policies->count; i++) {
         if (sl_writer_put(writer, &policies->all[i]) != 0)
-            return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->why);
+            return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->errbuf);
     }
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)policies->count),
                                  0);
     printf("Restored %s from %zu policy records. Newer records in the store were kept.\n",
-           writer->store->place, policies->count);
+           writer->store->url, policies->count);
     return SL_CLI_OK;
 }
 
@@ -215,14 +215,14 @@ static int sign_with_new_key(const struct sl_cli *cli, struct sl_writer *writer,
     for (size_t i = 0; i < policies->count; i++) {
         writer->renewed_revision = policies->all[i].revision;
         if (sl_writer_put(writer, &policies->all[i]) != 0)
-            return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->why);
+            return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", writer->errbuf);
     }
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:I}", "records", (json_int_t)policies->count),
                                  0);
     printf("The key %04x now signs all %zu policy records in %s.\n",
            sl_signer_id(sl_ed25519_public(writer->authority)), policies->count,
-           writer->store->place);
+           writer->store->url);
     return SL_CLI_OK;
 }
 
@@ -310,7 +310,7 @@ const struct sl_cli_command sl_cli_policy = {
     .examples = "  starling policy set limit 12 --authority ca.key\n",
     .refusal = sl_authority_refusal,
     .options = options,
-    .word = action_name,
+    .complete = action_name,
     .run = run_policy,
 };
 

@@ -88,7 +88,7 @@ static int reject_self_revocation(const struct sl_cli *cli, const struct sl_cli_
         cli, SL_CLI_REFUSED,
         "only this node reads %s, so revoking '%s' could never be undone; run this command on "
         "another member that has a copy of the file (authority.store), or use another --store",
-        w->wish->store.place, name);
+        w->args->store.url, name);
 }
 
 /*
@@ -98,9 +98,9 @@ static int reject_self_revocation(const struct sl_cli *cli, const struct sl_cli_
 static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const char *name,
                         uint8_t operation, struct sl_member_match **member)
 {
-    bool is_file = sl_store_path(w->wish->store.place) != NULL;
+    bool is_file = sl_store_path(w->args->store.url) != NULL;
     int code = SL_CLI_OK;
-    if (!w->has_node || strcmp(w->node.store.cluster, w->wish->store.cluster) != 0)
+    if (!w->has_node || strcmp(w->node.store.cluster, w->args->store.cluster) != 0)
         *member = NULL;
     else
         code = sl_member_match(cli, name, *member);
@@ -118,7 +118,7 @@ static int check_member(struct sl_cli *cli, const struct sl_cli_writer *w, const
 static int write_member_policy(struct sl_cli *cli, struct sl_cli_writer *w, const char *name,
                                struct sl_policy *policy)
 {
-    const struct sl_cluster cluster = sl_cluster_from_name(w->wish->store.cluster);
+    const struct sl_cluster cluster = sl_cluster_from_name(w->args->store.cluster);
     struct sl_member_match match, *member = &match;
     char clean[SL_TEXT_CLEAN_BYTES], done[SL_TEXT_CLEAN_BYTES + 40];
     if (!sl_policy_name_member(policy, &cluster, name, strlen(name)))

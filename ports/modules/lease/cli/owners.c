@@ -175,7 +175,7 @@ const struct sl_cli_command sl_cli_vip = {
     .examples = "  starling vip\n"
                 "  starling vip move web node2\n",
     .refusal = describe_error,
-    .word = action_name,
+    .complete = action_name,
     .run = run_vip,
 };
 

@@ -117,7 +117,7 @@ class BfdMgr : public testing::Test
         config.discriminator = discriminator;
         config.min_tx_us = config.min_rx_us = 50000;
         config.detect_multiplier = 3;
-        return mgr.judge.set(mgr.judge.context, &config);
+        return mgr.bfdd_ops.set(mgr.bfdd_ops.context, &config);
     }
 
     /* Counts control loop wakeups, which deliver state changes to bfdd. */
@@ -142,7 +142,7 @@ TEST_F(BfdMgr, SelectsProviderPerPeer)
 TEST_F(BfdMgr, GossipSessionIsUpUntilMemberIsDead)
 {
     add_member(9, SL_ALIVE);
-    mgr.judges.gossip.search_ns = 0;
+    mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     set_status(9, SL_SUSPECT);
     EXPECT_EQ(session(9).state, SL_BFD_UP) << "it may only be slow";
@@ -160,7 +160,7 @@ TEST_F(BfdMgr, WithdrawnAddressGoesDownAfterDelay)
 {
     add_member(3, SL_ALIVE);
     EXPECT_TRUE(session(9).has_no_member);
-    sl_bfd_gossip &gossip = mgr.judges.gossip;
+    sl_bfd_gossip &gossip = mgr.providers.gossip;
     sl_bfd_follow &follow = gossip.all[gossip.order[0]];
     follow.member_id = 3;
     follow.claimed_ns = sl_clock_now(&node->runtime.clock);
@@ -179,18 +179,18 @@ TEST_F(BfdMgr, GossipAddressTakesPrecedenceOverTag)
     uint64_t now_ns = sl_clock_now(&node->runtime.clock);
     ASSERT_EQ(sl_tags_replace(engine, now_ns, "bfd=10.0.0.9", 12), 0);
     add_member(9, SL_ALIVE);
-    mgr.judges.gossip.search_ns = 0;
+    mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m9 9 ");
     set_status(9, SL_DEAD);
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     EXPECT_EQ(event(), "bfd-down m9 9 control-expiry");
-    mgr.judges.gossip.search_ns = 0;
+    mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_DOWN) << "a claim does not bring a dead neighbor to life";
     EXPECT_EQ(event(), "");
     auto *view = const_cast<sl_view *>(sl_engine_view(engine));
     sl_view_remove(view, sl_view_find(view, 9, nullptr), sl_word(1700000000, 1, SL_LEFT));
-    mgr.judges.gossip.search_ns = 0;
+    mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP) << "an operator removed the dead one";
     EXPECT_EQ(event(), "bfd-up keeper 9 ");
 }
@@ -199,7 +199,7 @@ TEST_F(BfdMgr, GossipSessionStaysDownUntilJoined)
 {
     const uint64_t now_ns = sl_clock_now(&node->runtime.clock);
     ASSERT_EQ(sl_tags_replace(node->runtime.loop.engine, now_ns, "bfd=10.0.0.9", 12), 0);
-    mgr.judges.gossip.search_ns = 0;
+    mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_DOWN);
     add_member(10, SL_ALIVE); /* this also makes the node a member */
     EXPECT_EQ(session(9).state, SL_BFD_UP);
@@ -208,7 +208,7 @@ TEST_F(BfdMgr, GossipSessionStaysDownUntilJoined)
 TEST_F(BfdMgr, GossipStateChangeProducesEvent)
 {
     add_member(9, SL_ALIVE);
-    mgr.judges.gossip.search_ns = 0;
+    mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m9 9 ");
     EXPECT_EQ(session(9).state, SL_BFD_UP);
@@ -221,7 +221,7 @@ TEST_F(BfdMgr, GossipStateChangeProducesEvent)
 TEST_F(BfdMgr, FailedHealthCheckIsNotAnAdministrativeShutdown)
 {
     add_member(9, SL_ALIVE);
-    mgr.judges.gossip.search_ns = 0;
+    mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m9 9 ");
     sl_engine *engine = node->runtime.loop.engine;
@@ -236,7 +236,7 @@ TEST_F(BfdMgr, RemovedSessionReportsAdminDown)
     ASSERT_EQ(request_session(10, 77), 0);
     EXPECT_EQ(session(10).state, SL_BFD_UP);
     EXPECT_EQ(event(), "bfd-up m10 10 ");
-    mgr.judge.remove(mgr.judge.context, 77);
+    mgr.bfdd_ops.remove(mgr.bfdd_ops.context, 77);
     sl_bfd_mgr_poll(&mgr);
     EXPECT_EQ(event(), "bfd-down m10 10 admin-down");
 }
@@ -258,7 +258,7 @@ TEST_F(BfdMgr, ReloadPreservesRetainedSessions)
     EXPECT_EQ(session(9).multiplier, 5);
     sl_bfd_config config;
     after = 0;
-    ASSERT_TRUE(sl_bfd_providers_next(&mgr.judges, &after, &config));
+    ASSERT_TRUE(sl_bfd_providers_next(&mgr.providers, &after, &config));
     EXPECT_EQ(config.echo_tx_us, 20000u);
     EXPECT_EQ(config.min_echo_rx_us, 20000u);
     EXPECT_FALSE(session(9).by_gossip);
@@ -269,14 +269,14 @@ TEST_F(BfdMgr, ReloadPreservesRetainedSessions)
     after = 0;
     EXPECT_EQ(sl_bfd_mgr_list(&mgr, &after, all, 4), 3u) << "10.0.0.2 is gone";
     add_member(3, SL_ALIVE);
-    mgr.judges.gossip.search_ns = 0;
+    mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(3).state, SL_BFD_UP);
 }
 
 TEST_F(BfdMgr, LinkDownBringsGossipSessionDown)
 {
     add_member(9, SL_ALIVE);
-    mgr.judges.gossip.search_ns = 0;
+    mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP);
     node->runtime.port.trusts_kernel = true;
     node->runtime.port.kernel_link = SL_LINK_DOWN;
@@ -306,7 +306,7 @@ TEST_F(BfdMgr, RejectedSessionRaisesAlarmUntilWithdrawn)
         EXPECT_EQ(request_session(5, 79, other), -ENODEV);
     }
     EXPECT_NE(alarm_text().find("10.0.0.4:3784 (and 1 more)"), std::string::npos) << alarm_text();
-    mgr.judge.remove(mgr.judge.context, 78);
+    mgr.bfdd_ops.remove(mgr.bfdd_ops.context, 78);
     EXPECT_NE(alarm_text().find("10.0.0.5:3784 has no BFD"), std::string::npos) << alarm_text();
     EXPECT_EQ(request_session(5, 79), 0) << "it is on the port's interface now";
     EXPECT_EQ(alarm_text(), "");
@@ -316,9 +316,9 @@ TEST_F(BfdMgr, BfddCannotModifyConfiguredSession)
 {
     uint32_t own = session(2).discriminator, changed;
     EXPECT_EQ(request_session(3, own), -EEXIST);
-    mgr.judge.remove(mgr.judge.context, own);
+    mgr.bfdd_ops.remove(mgr.bfdd_ops.context, own);
     EXPECT_EQ(session(2).discriminator, own);
-    while (mgr.judge.next_changed(mgr.judge.context, &changed))
+    while (mgr.bfdd_ops.next_changed(mgr.bfdd_ops.context, &changed))
         EXPECT_NE(changed, own);
 }
 
@@ -328,11 +328,11 @@ TEST_F(BfdMgr, BfddGetsGossipStateImmediately)
     uint32_t changed;
     add_member(10, SL_ALIVE);
     ASSERT_EQ(request_session(10, 77), 0);
-    ASSERT_TRUE(mgr.judge.next_changed(mgr.judge.context, &changed));
+    ASSERT_TRUE(mgr.bfdd_ops.next_changed(mgr.bfdd_ops.context, &changed));
     EXPECT_EQ(changed, 77u);
-    ASSERT_TRUE(mgr.judge.status(mgr.judge.context, 77, &status));
+    ASSERT_TRUE(mgr.bfdd_ops.status(mgr.bfdd_ops.context, 77, &status));
     EXPECT_EQ(status.state, SL_BFD_UP);
-    mgr.judge.remove(mgr.judge.context, 77);
-    EXPECT_FALSE(mgr.judge.status(mgr.judge.context, 77, &status));
+    mgr.bfdd_ops.remove(mgr.bfdd_ops.context, 77);
+    EXPECT_FALSE(mgr.bfdd_ops.status(mgr.bfdd_ops.context, 77, &status));
 }
 } // namespace

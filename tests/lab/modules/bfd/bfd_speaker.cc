@@ -81,7 +81,7 @@ BfdSpeaker::BfdSpeaker(const std::string &space) : memory(nullptr, std::free)
     }
     sl_bfd_host host = {};
     host.context = this;
-    host.lend = [](void *context, sl_buffer *out) {
+    host.alloc_buffer = [](void *context, sl_buffer *out) {
         auto *self = static_cast<BfdSpeaker *>(context);
         *out = {self->buffer, sizeof(self->buffer), nullptr, 0};
         return true;

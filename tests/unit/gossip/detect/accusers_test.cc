@@ -108,7 +108,7 @@ TEST_F(Accusers, FourAccusersConfirmDeath)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
         receive_verified(dead_by(5, accuser));
-    run(config.spread_ns + kS);
+    run(config.dissemination_ns + kS);
     EXPECT_EQ(status_of(5), SL_DEAD);
 }
 
@@ -116,10 +116,10 @@ TEST_F(Accusers, MustSpanTwoZones)
 {
     for (uint32_t accuser = 2; accuser <= 2 * SL_ACCUSERS_MAX; accuser += 2)
         receive_verified(dead_by(5, accuser));
-    run(config.spread_ns + kS);
+    run(config.dissemination_ns + kS);
     EXPECT_EQ(status_of(5), SL_SUSPECT);
     receive_verified(dead_by(5, 1));
-    run(config.spread_ns + kS);
+    run(config.dissemination_ns + kS);
     EXPECT_EQ(status_of(5), SL_DEAD);
 }
 
@@ -129,7 +129,7 @@ TEST_F(Accusers, UnknownAccusersDoNotCount)
         receive_verified(dead_by_id(5, id_of(kMembers + i)));
     receive_verified(dead_by(5, 1));
     receive_verified(dead_by(5, 2));
-    run(config.spread_ns + kS);
+    run(config.dissemination_ns + kS);
     EXPECT_EQ(status_of(5), SL_SUSPECT);
 }
 
@@ -142,7 +142,7 @@ TEST_F(Accusers, UncertifiedNewMembersDoNotCountYet)
             receive_verified(dead_by_id(5, id_of(kMembers + i)));
         receive_verified(dead_by(5, 1));
         receive_verified(dead_by(5, 2));
-        run(config.spread_ns + kS);
+        run(config.dissemination_ns + kS);
         EXPECT_EQ(status_of(5), expected);
         run(5 * config.suspicion_max_ns);
     }
@@ -154,7 +154,7 @@ TEST_F(Accusers, SilentZoneDoesNotLowerThreshold)
     for (uint32_t accuser = 1; accuser <= 4; accuser++) {
         ASSERT_NE(status_of(6), SL_DEAD) << accuser;
         receive_verified(dead_by(6, accuser));
-        run(config.spread_ns + 10 * kMs);
+        run(config.dissemination_ns + 10 * kMs);
     }
     EXPECT_EQ(status_of(6), SL_DEAD);
 }
@@ -178,7 +178,7 @@ TEST_F(Accusers, UnverifiedAccusationsDoNotCount)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
         receive({dead_by(5, accuser)});
-    run(config.spread_ns + kS);
+    run(config.dissemination_ns + kS);
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
@@ -187,7 +187,7 @@ TEST_F(Accusers, RefutedAccusationsDoNotCount)
     receive_verified(signed_alive(5, sl_word_refute(kWord)));
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
         receive_verified(dead_by(5, accuser));
-    run(config.spread_ns + kS);
+    run(config.dissemination_ns + kS);
     EXPECT_EQ(status_of(5), SL_ALIVE);
 }
 
@@ -200,7 +200,7 @@ TEST_F(Accusers, RemovalsDoNotCount)
         receive({removal});
     }
     receive_verified(dead_by(5, 5));
-    run(config.spread_ns + 10 * kMs);
+    run(config.dissemination_ns + 10 * kMs);
     EXPECT_EQ(status_of(5), SL_SUSPECT);
 }
 
@@ -208,7 +208,7 @@ TEST_F(Accusers, DeathRumorsCarrySignedAccusations)
 {
     for (uint32_t accuser = 1; accuser <= 4; accuser++)
         receive_verified(dead_by(5, accuser));
-    run(config.spread_ns + 5 * kS);
+    run(config.dissemination_ns + 5 * kS);
     ASSERT_EQ(status_of(5), SL_DEAD);
     std::set<uint64_t> named;
     for (const Sent &frame : sent) {

@@ -23,7 +23,7 @@ class ReplyAuth : public SignedCluster
         input.header.sender_id = id_of(name);
         input.header.lane = lane;
         input.header.probe = probe;
-        input.is_by_group = is_by_group;
+        input.used_group_key = is_by_group;
         return sl_answers_count(engine(), slot_of(name), &input);
     }
 

@@ -41,7 +41,7 @@ TEST_F(FinalProbeJitter, StaggersProbesFromThousandNodes)
         max_per_second = std::max(max_per_second, (uint64_t)(after - delays.begin()) - i);
     }
     EXPECT_LE(max_per_second, 40u) << "20 on average";
-    EXPECT_LE(delays.front(), 2 * config.suspicion_max_ns + config.spread_ns + kS)
+    EXPECT_LE(delays.front(), 2 * config.suspicion_max_ns + config.dissemination_ns + kS)
         << "among many nodes, one begins soon";
 }
 

@@ -29,7 +29,7 @@ class Forgeries : public SignedCluster
         sl_state_record r = {};
         r.id = id;
         r.word = (SL_GENERATION_EPOCH_S * 1000000) << SL_ITEM_STATUS_BITS | status;
-        r.owner_id = id_of("n3");
+        r.originator_id = id_of("n3");
         r.key_bytes = (uint8_t)strlen(key);
         r.text = key;
         return r;

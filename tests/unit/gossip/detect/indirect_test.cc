@@ -173,7 +173,7 @@ TEST(IndirectPaths, RetestIntervalBacksOff)
     cluster.configure = [](sl_config &c) { c.probe_period_ns = 2 * kS; };
     form(cluster, 41);
     cluster.reachable = [](int from, int to) { return !(from == 2 && to == 1); };
-    const sl_indirect &entry = cluster.node(1).engine->detect->detours[0];
+    const sl_indirect &entry = cluster.node(1).engine->detect->indirect[0];
     const auto next_wait_ns = [&] {
         const uint64_t before_ns = entry.due_ns;
         EXPECT_TRUE(cluster.run_until([&] { return entry.due_ns != before_ns; }, 20 * kS));

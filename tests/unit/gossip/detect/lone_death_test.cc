@@ -83,7 +83,7 @@ TEST_F(UnconfirmedDeath, SecondAccuserShortensDelayToDisseminationTime)
 {
     Accuse(helpers[0], SL_DEAD);
     Accuse(helpers[1], SL_SUSPECT);
-    cluster.run(node().config.spread_ns - kMs);
+    cluster.run(node().config.dissemination_ns - kMs);
     EXPECT_TRUE(Suspected());
     cluster.run(2 * kMs);
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
@@ -101,17 +101,17 @@ TEST_F(UnconfirmedDeath, IsAppliedImmediatelyAfterLongSuspicion)
 TEST_F(UnconfirmedDeath, IsDelayedAfterRecentSuspicionBySameAccuser)
 {
     Accuse(helpers[0], SL_SUSPECT);
-    cluster.run(node().config.spread_ns);
+    cluster.run(node().config.dissemination_ns);
     Accuse(helpers[0], SL_DEAD);
     EXPECT_TRUE(Suspected());
-    cluster.run(node().config.suspicion_min_ns - node().config.spread_ns + kMs);
+    cluster.run(node().config.suspicion_min_ns - node().config.dissemination_ns + kMs);
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
 
 TEST_F(UnconfirmedDeath, ForwardedDeathWaitsOnlyForDisseminationTime)
 {
     helpers[1].gossip(node(), {m.accusation("m", Word(SL_DEAD), "h1")});
-    cluster.run(node().config.spread_ns - kMs);
+    cluster.run(node().config.dissemination_ns - kMs);
     EXPECT_TRUE(Suspected());
     cluster.run(2 * kMs);
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
@@ -120,7 +120,7 @@ TEST_F(UnconfirmedDeath, ForwardedDeathWaitsOnlyForDisseminationTime)
 TEST_F(UnconfirmedDeath, ForwardedDeathOfSuspectIsAppliedImmediately)
 {
     Accuse(helpers[0], SL_SUSPECT);
-    cluster.run(node().config.spread_ns);
+    cluster.run(node().config.dissemination_ns);
     helpers[1].gossip(node(), {m.accusation("m", Word(SL_DEAD), "h1")});
     EXPECT_EQ(node().status_of("m"), SL_DEAD);
 }
@@ -181,7 +181,7 @@ TEST_F(UnconfirmedDeath, DepartureOfAccuserTriggersOneFinalProbe)
     Accuse(helpers[0], SL_DEAD);
     helpers[1].gossip(node(), {m.left("h1", Word(SL_LEFT))});
     m.acks = false;
-    engine().config.spread_ns = 0;
+    engine().config.dissemination_ns = 0;
     engine().config.probe_helper_wait_ns = 100 * kS; // a final probe longer than any suspicion
     cluster.run(2 * engine().config.suspicion_max_ns);
     EXPECT_TRUE(Suspected());

@@ -150,7 +150,7 @@ TEST_F(MassFailure, RecentResponderIsChosenInProportionToFailureRate)
 TEST_F(MassFailure, SuspicionsAreGossipedBeforeDeaths)
 {
     receive({dead(1900)});
-    run(config.spread_ns + 10 * kMs);
+    run(config.dissemination_ns + 10 * kMs);
     set_failure_rate(4);
     receive_suspicions(1, 200);
     sent.clear();
@@ -175,7 +175,7 @@ TEST_F(MassFailure, DeathFromSyncIsAppliedAfterBriefSuspicion)
     set_failure_rate(4);
     receive_death_by_sync(7);
     EXPECT_EQ(status_of(7), SL_SUSPECT);
-    run(config.spread_ns + 10 * kMs);
+    run(config.dissemination_ns + 10 * kMs);
     EXPECT_EQ(status_of(7), SL_DEAD);
 }
 

@@ -88,7 +88,7 @@ TEST_F(PlaneState, ProbesStartOnSuspectPlaneUntilReply)
 {
     Form(3);
     sl_planes *planes = engine()->planes;
-    planes->turn = 1;
+    planes->probe_plane = 1;
     planes->all[1].is_doubted = true;
     EXPECT_EQ(sl_planes_turn(planes), 1u);
     RecordReplies({2});

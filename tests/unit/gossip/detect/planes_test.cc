@@ -83,7 +83,7 @@ class PlanesProbe : public Planes
         do {
             cluster.run(kMs);
         } while (engine()->detect->probes_used != 0 ||
-                 engine()->planes->all[engine()->planes->turn].heard_ns == cluster.now());
+                 engine()->planes->all[engine()->planes->probe_plane].last_reply_ns == cluster.now());
         cluster.node(1).step(nullptr); // the probe begins at the time of the last step
         cluster.reachable = [](int, int to) { return to != 2; };
         cluster.tap = [&](const ClusterPacket &p) {

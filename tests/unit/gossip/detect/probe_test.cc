@@ -212,7 +212,7 @@ TEST(Al8nSuspicion, SubMillisecondProbeIntervalDoesNotGiveZeroSuspicionTime)
     c.v4 = Cluster::address_of(1);
     c.probe_try_interval_ns = c.probe_helper_wait_ns = kMs / 10;
     c.max_pause_ns = 0;
-    c.spread_ns = kMs;
+    c.dissemination_ns = kMs;
     sl_config_derive(&c);
     char errbuf[256] = "";
     EXPECT_EQ(sl_config_check(&c, errbuf, sizeof(errbuf)), 0) << errbuf;

@@ -130,7 +130,7 @@ TEST_F(Stall, BeingDeclaredDeadRestartsPendingDeaths)
     Start();
     m.acks = true;
     helpers[1].gossip(node(), {m.accusation("m", sl_word_with_status(m.word, SL_DEAD), "h1")});
-    cluster.run(node().config.spread_ns - kMs);
+    cluster.run(node().config.dissemination_ns - kMs);
     ASSERT_TRUE(Suspected());
     AccuseLocalNode(SL_DEAD);
     cluster.run(node().config.suspicion_min_ns - kMs);

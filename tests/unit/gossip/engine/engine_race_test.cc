@@ -114,7 +114,7 @@ class EngineRace : public ::testing::Test
             uint8_t frame[SL_FRAME_BYTES];
             sl_frame_io io = {};
             io.bytes = frame;
-            io.room_bytes = sizeof(frame);
+            io.capacity_bytes = sizeof(frame);
             io.from = address_of(1 + i % MEMBERS);
             io.length_bytes = write_request(frame, i);
             sl_verdict verdict =

@@ -39,7 +39,7 @@ class FocaMember : public ::testing::Test
         else
             other.gossip(node(), {m.accusation("m", word, "third")});
         if (sl_word_status(word) == SL_DEAD)
-            cluster.run(node().config.spread_ns + kMs); // a death starts as a suspicion
+            cluster.run(node().config.dissemination_ns + kMs); // a death starts as a suspicion
         return node().word_of("m");
     }
 
@@ -117,7 +117,7 @@ TEST(Foca, MemberDeclaredDeadDuringPauseRecoversOnResume)
     cluster.resume(3);
     const sl_config &c = cluster.node(3).config;
     EXPECT_TRUE(
-        cluster.run_until([&] { return cluster.converged(); }, c.spread_ns + c.probe_period_ns));
+        cluster.run_until([&] { return cluster.converged(); }, c.dissemination_ns + c.probe_period_ns));
 }
 
 TEST_F(FocaMember, NodeSendsNothingAfterLeaving)

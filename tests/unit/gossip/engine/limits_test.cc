@@ -190,14 +190,14 @@ Outcome offer_transitives(uint64_t count)
     uint64_t refused = 0;
     for (uint64_t i = 1; i <= count; i++)
         refused = put_transitive(n.node->engine, i, SL_RECORD_PREFIX_BYTES);
-    return {n.node->engine->spread->transitives.count, refused > 0};
+    return {n.node->engine->gossip->transitives.count, refused > 0};
 }
 
 Outcome offer_transitive_bytes(uint64_t bytes)
 {
     Node n;
     bool refused = put_transitive(n.node->engine, 1, bytes) > 0;
-    EXPECT_EQ(n.node->engine->spread->transitives.count, refused ? 0u : 1u);
+    EXPECT_EQ(n.node->engine->gossip->transitives.count, refused ? 0u : 1u);
     return {refused ? SL_TRANSITIVE_BYTES_MAX : bytes, refused};
 }
 
@@ -266,7 +266,7 @@ struct Fast : fast_test::FastTest {
     Fast()
     {
         SetUp();
-        fast.frame_bytes = fast.pmtu_bytes_least = SL_FRAME_BYTES_MAX;
+        fast.frame_bytes = fast.pmtu_bytes_min = SL_FRAME_BYTES_MAX;
         input_bytes.reset(new uint8_t[sl_input_bytes(SL_FRAME_BYTES_MAX)]);
         input = (sl_input *)input_bytes.get();
     }

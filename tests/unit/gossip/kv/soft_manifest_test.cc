@@ -146,7 +146,7 @@ TEST_F(Manifests, FullStoreLimitsPartsOfOriginatorWithoutKeys)
         sl_state_record part = {};
         part.id = sl_manifest_part_id(&engine->cluster, id_of(3), index);
         part.word = 4;
-        part.owner_id = id_of(3);
+        part.originator_id = id_of(3);
         part.text = (const char *)value;
         part.value_bytes = sl_manifest_part_begin(value, 4, index);
         sl_owned_merge(engine, bytes,
@@ -184,7 +184,7 @@ TEST(ManifestPart, RejectsInvalidLengthOrIndex)
     const auto is_read = [](const std::string &value) {
         sl_state_record r = {}, read;
         uint8_t bytes[SL_STATE_BYTES_MAX];
-        r.id = r.owner_id = 7;
+        r.id = r.originator_id = 7;
         r.word = 4;
         r.text = value.data();
         r.value_bytes = (uint16_t)value.size();

@@ -69,7 +69,7 @@ class KvRate : public SoftCluster
         sl_input input = {};
         input.header.sender_id = id_of(from);
         input.from = cluster.node(from).endpoint;
-        input.unanswered_bytes = SL_FRAME_BYTES;
+        input.reply_credit_bytes = SL_FRAME_BYTES;
         sl_wants_ask(e, kv_items(to), sl_view_find(e->view, id_of(from), nullptr), &input, &haves);
         cluster.node(to).step(nullptr);
     }

@@ -32,7 +32,7 @@ TEST_F(KvRate, SmallClusterSendsUpdateInOneMeteredRound)
     sl_engine *e = cluster.node(1).engine;
     EXPECT_EQ(sl_news_first_peers(e, kv_items(1)), 0u);
     EXPECT_EQ(frames, e->config.gossip_fanout);
-    EXPECT_EQ(sl_meter_sum(&e->soft_meter, e->now_ns), bytes);
+    EXPECT_EQ(sl_meter_sum(&e->kv_meter, e->now_ns), bytes);
 }
 
 // A member that has the previous version might not detect the change from a HAVE.
@@ -42,7 +42,7 @@ TEST_F(KvRate, DeferredLocalUpdateIsStillSentInFull)
     set_silently(1, "load", "17");
     sl_engine *e = cluster.node(1).engine;
     sl_owned *o = kv_items(1);
-    const sl_owned_place position = {e->self_slot, o->owners[e->self_slot].first - 1, 0};
+    const sl_owned_place position = {e->self_slot, o->originators[e->self_slot].first - 1, 0};
     sl_news_pass_on(e, o, &position, 1, true);
     sl_news_add_own(e, o, &position);
     sl_news_release(e, o);
@@ -77,7 +77,7 @@ TEST_F(KvRate, LastUpdateOfCrashedMemberReachesAllSurvivors)
     form_validated(8);
     set_silently(1, "load", "17");
     uint8_t record[SL_FRAME_BYTES];
-    const uint32_t slot = kv_items(1)->owners[cluster.node(1).engine->self_slot].first - 1;
+    const uint32_t slot = kv_items(1)->originators[cluster.node(1).engine->self_slot].first - 1;
     const uint32_t bytes =
         sl_owned_write_slot(cluster.node(1).engine, kv_items(1), slot, record, sizeof(record));
     const uint64_t owner_id = id_of(1);
@@ -103,7 +103,7 @@ TEST_F(KvRate, LeavingMemberFlushesThrottledUpdates)
     set(1, "load", "1");
     cluster.run(kS);
     kv_items(1)->pace.backlog_bytes = 10 * cluster.node(1).config.bandwidth_limit;
-    kv_items(1)->pace.turn_bytes = cluster.node(1).config.bandwidth_limit;
+    kv_items(1)->pace.batch_bytes = cluster.node(1).config.bandwidth_limit;
     set(1, "load", "2");
     cluster.run(200 * kMs);
     sl_rumors *rumors = &kv_items(1)->rumors;
@@ -159,7 +159,7 @@ TEST_F(KvRate, PropagationEstimateIncludesHalfOfThrottleDelay)
         return cluster.node(1).stats().state_propagation_ns;
     };
     const uint64_t of_quick_ns = estimate_beside(1000);
-    EXPECT_EQ(of_quick_ns, kv_items(1)->pace.gap_ns / 2 + 2 * cluster.node(1).config.spread_ns);
+    EXPECT_EQ(of_quick_ns, kv_items(1)->pace.gap_ns / 2 + 2 * cluster.node(1).config.dissemination_ns);
     const uint64_t of_slow_ns = estimate_beside(30000000);
     EXPECT_EQ(of_slow_ns, sl_delays_p99_ns(&kv_items(1)->delays) - kv_items(1)->pace.gap_ns / 2);
 }

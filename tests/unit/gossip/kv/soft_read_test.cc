@@ -30,7 +30,7 @@ class KvRead : public SoftCluster
     sl_soft_query make_query(int originator, const std::string &prefix = "")
     {
         sl_soft_query query = {};
-        query.owner_id = id_of(originator);
+        query.originator_id = id_of(originator);
         query.prefix_bytes = (uint8_t)prefix.size();
         memcpy(query.prefix, prefix.data(), prefix.size());
         return query;

@@ -79,7 +79,7 @@ TEST_F(KvCapacity, AccountingSurvivesUpdatesDuringEviction)
             fill(1, 20); // triggers eviction
         sl_owned_merge(reader, record, bytes, {false, true});
     }
-    const sl_owner &counted = kv_items(1)->owners[sl_view_find(reader->view, id_of(3), nullptr)];
+    const sl_owner &counted = kv_items(1)->originators[sl_view_find(reader->view, id_of(3), nullptr)];
     EXPECT_LE(counted.live_count, 99u);
     EXPECT_LE(counted.bytes, 99u * 6);
 }

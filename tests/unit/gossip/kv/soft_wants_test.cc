@@ -126,13 +126,13 @@ TEST_F(KvRate, WantStaysOutstandingUntilReplyOrTimeout)
     sl_wants *wants = &kv_items(2)->wants;
     advertise(1, 2, make_have(1, "load"));
     sl_wants_repeat(cluster.node(2).engine, kv_items(2));
-    EXPECT_EQ(wants->awaited, 1u);
+    EXPECT_EQ(wants->in_flight, 1u);
     ASSERT_TRUE(cluster.run_until([&] { return get(2, 1, "load") == "17"; }, kS));
-    EXPECT_EQ(wants->awaited, 0u);
+    EXPECT_EQ(wants->in_flight, 0u);
     advertise(1, 2, make_have(1, "late"));
-    wants->awaited = 0; // as if it were overdue, with no budget for a retry
+    wants->in_flight = 0; // as if it were overdue, with no budget for a retry
     ASSERT_TRUE(cluster.run_until([&] { return get(2, 1, "late") == "17"; }, kS));
-    EXPECT_EQ(wants->awaited, 0u);
+    EXPECT_EQ(wants->in_flight, 0u);
 }
 
 // WANTs to the adversary use the whole budget, but only until they time out.
@@ -208,12 +208,12 @@ TEST_F(KvRate, UnresponsiveMemberIsNotCountedAsLossAndRecovers)
     form_validated(2);
     advertise_fake_items(1, 2, 1);
     cluster.run(2 * kS);
-    const uint32_t unanswered = kv_items(2)->wants.unanswered;
+    const uint32_t unanswered = kv_items(2)->wants.loss_rate;
     set_silently(1, "load", "17");
     advertise(1, 2, make_have(1, "load"));
     cluster.run(20 * kMs);
     EXPECT_EQ(get(2, 1, "load"), "17");
-    EXPECT_EQ(kv_items(2)->wants.unanswered, unanswered);
+    EXPECT_EQ(kv_items(2)->wants.loss_rate, unanswered);
     int wants = 0;
     cluster.tap = [&](const ClusterPacket &p) { wants += begins_with(p, SL_RECORD_WANT_ITEMS); };
     advertise_fake_items(1, 2, 1);

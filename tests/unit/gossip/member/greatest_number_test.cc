@@ -28,8 +28,8 @@ struct Receiver {
     {
         const std::string text = key + value;
         sl_state_record r = {};
-        r.owner_id = adversary.id_of("liar");
-        r.id = sl_item_id(&hash, r.owner_id, key.data(), key.size());
+        r.originator_id = adversary.id_of("liar");
+        r.id = sl_item_id(&hash, r.originator_id, key.data(), key.size());
         r.word = version << SL_ITEM_STATUS_BITS;
         r.has_ttl = true;
         r.left_ms = 1000;
@@ -78,7 +78,7 @@ struct Worker : fast_test::FastTest {
         seal_test::PairNode self{SELF, now_s, 77, 3}, sender{A, at_s};
         SetUp();
         lane.seal = &self.seal;
-        fast.word_most = sl_word_most(now_s);
+        fast.word_max = sl_word_most(now_s);
         self.share(A, 1);
         sender.share(SELF, 1);
         auto frame = ping();

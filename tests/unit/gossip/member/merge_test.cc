@@ -166,7 +166,7 @@ TEST(Merge, StaleAliveDoesNotResurrect)
          {alive(c, 0, sl_word(1001, 1, SL_ALIVE)), dead1, dead10,
           alive(c, 0, sl_word(1001, 2, SL_ALIVE))},
          random);
-    cluster.run(node.config.spread_ns + kMs);
+    cluster.run(node.config.dissemination_ns + kMs);
     EXPECT_EQ(node.status_of("m0"), SL_DEAD);
 }
 
@@ -270,7 +270,7 @@ TEST(Merge, SuspectsThatOverflowTableGetExtraProbes)
         sl_suspicion_heard(e, slots.back(), sl_word_with_status(word, SL_SUSPECT),
                            {cluster.node(kNodes).engine->self_id, nullptr, true});
     }
-    sl_rumors_remove_class(&e->spread->rumors, SL_CLASS_SUSPICION);
+    sl_rumors_remove_class(&e->gossip->rumors, SL_CLASS_SUSPICION);
     sl_block_publish(e);
     for (int i = 0; i < 4; i++)
         sl_probe_start(e, slots[i], SL_PROBE_ROUND, sl_view_slot_word(e->view, slots[i]));

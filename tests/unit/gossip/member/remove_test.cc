@@ -34,7 +34,7 @@ TEST(Remove, ReachesAllNodesAndNamesIssuer)
     uint64_t dead = cluster.node(1).word_of("n4");
     ASSERT_EQ(remove(cluster.node(1), "n4"), 0);
     EXPECT_TRUE(cluster.run_until([&] { return all_have_it_removed(cluster, "n4"); },
-                                  cluster.node(1).config.spread_ns));
+                                  cluster.node(1).config.dissemination_ns));
     for (int number : {1, 2, 3}) {
         ClusterNode &node = cluster.node(number);
         EXPECT_EQ(node.word_of("n4"), sl_word_with_status(dead, SL_LEFT));

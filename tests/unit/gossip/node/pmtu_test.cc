@@ -49,7 +49,7 @@ TEST_F(Pmtu, ConfirmedBlackHoleLimitsFramesAndIsReportedOnce)
     LoseLargeFrames(1);
     EXPECT_EQ(Bytes(), MIN_BYTES);
     EXPECT_EQ(engine().fast.pmtu_bytes[0], MIN_BYTES);
-    EXPECT_EQ(engine().fast.pmtu_bytes_least, MIN_BYTES);
+    EXPECT_EQ(engine().fast.pmtu_bytes_min, MIN_BYTES);
     LoseLargeFrames(10);
     EXPECT_EQ(node().count_events(SL_EVENT_PMTU_REDUCED), 1u);
     EXPECT_EQ(node().stats().pmtu_black_holes, 1u);

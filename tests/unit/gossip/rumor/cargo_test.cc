@@ -91,7 +91,7 @@ TEST_F(SingleEngine, DeathHasPriorityOverSuspicions)
     config.max_suspicions = 2048;
     start();
     receive({dead(1900)});
-    run(config.spread_ns + 10 * kMs); /* it has been accepted and sent once */
+    run(config.dissemination_ns + 10 * kMs); /* it has been accepted and sent once */
     receive_suspicions(1, 1500);
     const Sent *round = next_round();
     ASSERT_NE(round, nullptr);

@@ -126,15 +126,15 @@ TEST_F(SingleEngine, ChangeIsUnsettledForDisseminationTime)
     const uint32_t *unsettled = &sl_view_summary(sl_engine_view(e))->unsettled;
     receive_updates(9, 1);
     EXPECT_EQ(*unsettled, 1u);
-    run(config.spread_ns * 5 / 4);
+    run(config.dissemination_ns * 5 / 4);
     EXPECT_EQ(*unsettled, 0u) << "though nothing else changed";
     receive_updates(1, 3);
-    run(config.spread_ns / 2);
+    run(config.dissemination_ns / 2);
     receive_updates(4, 2);
     EXPECT_EQ(*unsettled, 5u);
-    run(config.spread_ns * 3 / 4);
+    run(config.dissemination_ns * 3 / 4);
     EXPECT_EQ(*unsettled, 2u);
-    run(config.spread_ns / 2);
+    run(config.dissemination_ns / 2);
     EXPECT_EQ(*unsettled, 0u);
 }
 

@@ -182,7 +182,7 @@ TEST(TransitivesInCluster, RecordReachesAllNodesAndThenExpires)
     auto held = [&] {
         uint32_t count = 0;
         for (auto &[number, n] : cluster.nodes)
-            count += n->engine->spread->transitives.count;
+            count += n->engine->gossip->transitives.count;
         return count;
     };
     EXPECT_TRUE(cluster.run_until([&] { return held() == 20; }, 2 * kS));

@@ -42,7 +42,7 @@ class ContentConflict : public SoftCluster, public testing::WithParamInterface<b
         } while ((sl_state_content_hash(&e->cluster, &r) > real_hash) != GetParam());
         sl_owned *o = kv_items(kVictim);
         sl_owned_place position =
-            sl_owned_find(o, r.id, sl_owned_owner(o, r.owner_id), SL_SLOT_NONE);
+            sl_owned_find(o, r.id, sl_owned_owner(o, r.originator_id), SL_SLOT_NONE);
         EXPECT_EQ(sl_owned_put(e, o, &position, &r), SL_OWNED_TAKEN);
         return text.substr(1);
     }

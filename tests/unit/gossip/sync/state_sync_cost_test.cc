@@ -110,7 +110,7 @@ TEST_F(StateSyncCost, OnlyTheNewerRecordOfAChangedItemIsSent)
 
 TEST_F(StateSyncCost, DeletionsPropagate)
 {
-    const uint64_t gone = 4 * 2000 + kItems.gone_bits;
+    const uint64_t gone = 4 * 2000 + kItems.tombstone_bits;
     start_pair(4400);
     change(0, 20, gone, 4 * 1000);
     change(20, 4000, 4 * 1000, 4 * 1000);

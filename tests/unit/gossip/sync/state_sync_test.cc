@@ -30,7 +30,7 @@ TEST_F(StateSync, UnsettledMismatchWaitsForGossip)
 {
     start(2, 4000);
     add(2, 7);
-    const uint64_t delay_ns = engine(1)->config.spread_ns;
+    const uint64_t delay_ns = engine(1)->config.dissemination_ns;
     receive_hash(1, 2, delay_ns * 3 / 2, 1);
     EXPECT_EQ(frames, 0u);
     receive_hash(1, 2, 2 * delay_ns, 1);
@@ -44,7 +44,7 @@ TEST_F(StateSync, FullStoreBacksOff)
         add(1, i);
         add(2, i + 100);
     }
-    const uint64_t delay_ns = engine(1)->config.spread_ns;
+    const uint64_t delay_ns = engine(1)->config.dissemination_ns;
     receive_hash(1, 2, 12 * delay_ns);
     EXPECT_EQ(sync_run(1)->mismatch.futile, 3u) << "after waits of 1, 2 and 4 patiences";
     cluster.run(5 * engine(1)->config.repair_delay_ns);

@@ -106,7 +106,7 @@ TEST(SyncPace, LastRangeOfWalkIsRetriedQuickly)
     uint32_t waits = 0;
     for (int i = 0; i < 60000 && last->kind == SL_PULL_WALK && last->failures < 5; i++) {
         walk.cluster.run(kMs);
-        if (!last->waits_to_ask)
+        if (!last->is_send_pending)
             continue;
         ASSERT_LE(last->timer.deadline_ns,
                   walk.cluster.now() +

@@ -20,7 +20,7 @@ sl_aggregate estimate(uint32_t samples, uint32_t members)
         sl_sample s = {};
         s.value = 100;
         s.slot = i;
-        s.by_slot = s.slot;
+        s.sender_slot = s.slot;
         s.has_value = true;
         sl_samples_put(all.get(), &s);
     }

@@ -20,7 +20,7 @@ sl_sample sample(uint32_t slot, int64_t value, uint32_t born_ms, uint32_t zone =
     s.value = value;
     s.born_ms = born_ms;
     s.slot = slot;
-    s.by_slot = slot;
+    s.sender_slot = slot;
     s.zone = zone;
     s.has_value = true;
     return s;
@@ -77,7 +77,7 @@ TEST_F(Samples, FullSetEvictsOldest)
 TEST_F(Samples, DirectSampleOverridesRelayedSample)
 {
     sl_sample forgery = sample(7, 1000000, 3000);
-    forgery.by_slot = 8;
+    forgery.sender_slot = 8;
     put(sample(7, 10, 2000));
     put(forgery);
     EXPECT_EQ(samples->all[0].value, 10);
@@ -93,14 +93,14 @@ TEST_F(Samples, RelayedSamplesPerSenderAreLimited)
     samples->zone_members[0] = 100;
     for (uint32_t i = 0; i < 100; i++) {
         sl_sample forgery = sample(i, 1000000, 1000 + i);
-        forgery.by_slot = 500;
+        forgery.sender_slot = 500;
         put(forgery);
     }
     EXPECT_EQ(samples->count, 6u);
     EXPECT_EQ(samples->all[0].slot, 96u) << "of these, the latest are kept";
     for (uint32_t i = 0; i < 100; i++) {
         sl_sample true_one = sample(i, 5, 2000);
-        true_one.by_slot = 501 + i % 50;
+        true_one.sender_slot = 501 + i % 50;
         put(true_one);
     }
     EXPECT_EQ(samples->count, 100u);
@@ -110,7 +110,7 @@ TEST_F(Samples, RelayedSamplesPerSenderAreLimited)
 TEST_F(Samples, OnlyDirectSamplesAreForwarded)
 {
     sl_sample relayed = sample(7, 10, 2000), youngest[2];
-    relayed.by_slot = 8;
+    relayed.sender_slot = 8;
     put(relayed);
     put(sample(8, 20, 1000));
     ASSERT_EQ(sl_samples_youngest(samples.get(), youngest, 2), 1u);
@@ -132,10 +132,10 @@ TEST_F(Samples, ExtremesExpireUnlessRenewed)
     put_extreme(sample(1, 100, 1000));
     put_extreme(sample(2, 90, 3000));
     put_extreme(sample(3, 80, 3000));
-    EXPECT_EQ(samples->greatest.all[0].value, 100);
-    EXPECT_EQ(samples->least.all[0].value, 80);
+    EXPECT_EQ(samples->maxima.all[0].value, 100);
+    EXPECT_EQ(samples->minima.all[0].value, 80);
     sl_samples_expire(samples.get(), 5000);
-    EXPECT_EQ(samples->greatest.all[0].value, 90);
+    EXPECT_EQ(samples->maxima.all[0].value, 90);
 }
 
 TEST_F(Samples, MemberWhoseValueIsNoLongerExtremeIsReplaced)
@@ -144,7 +144,7 @@ TEST_F(Samples, MemberWhoseValueIsNoLongerExtremeIsReplaced)
     put_extreme(sample(2, 90, 1000));
     put_extreme(sample(1, 50, 2000));
     put_extreme(sample(1, 100, 1000)); // late
-    EXPECT_EQ(samples->greatest.all[0].value, 90);
+    EXPECT_EQ(samples->maxima.all[0].value, 90);
 }
 
 TEST_F(Samples, EstimatesAreExactIfAllMembersAreKnown)

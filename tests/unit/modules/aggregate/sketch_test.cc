@@ -25,7 +25,7 @@ sl_aggregate own_estimate(sl_prng *prng, uint32_t samples)
         sl_sample s = {};
         s.value = sl_prng_below(prng, 1000);
         s.slot = i;
-        s.by_slot = s.slot;
+        s.sender_slot = s.slot;
         s.has_value = true;
         sl_samples_put(all.get(), &s);
     }

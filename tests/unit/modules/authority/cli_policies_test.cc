@@ -31,9 +31,9 @@ class CliPolicies : public Cli
                 (uint8_t)std::stoul(hex.substr(2 * i, 2), nullptr, 16);
         set(node().store.cluster, "test");
         set(node().store.prefix, "/starling");
-        set(node().store.place, store_);
+        set(node().store.url, store_);
         node().status.revision = 6;
-        node().status.heard_revision = 7;
+        node().status.advertised_revision = 7;
         node().status.store_revision = 7;
     }
     struct sl_node_authority &node()
@@ -47,8 +47,8 @@ class CliPolicies : public Cli
     // Runs a command with the authority's key, and by default with the node's store.
     int run_as_authority(std::vector<std::string> arguments)
     {
-        if (node().store.place[0] != '\0')
-            arguments.insert(arguments.begin() + 1, {"--store", node().store.place});
+        if (node().store.url[0] != '\0')
+            arguments.insert(arguments.begin() + 1, {"--store", node().store.url});
         arguments.insert(arguments.end(), {"--authority", key_});
         return run(arguments);
     }
@@ -181,7 +181,7 @@ TEST_F(CliPolicies, NodeCannotChooseFilesOrPasswordRecipient)
     EXPECT_EQ(run({"revoke", "east", "--authority", key_}), 1);
     EXPECT_NE(err_.find("--store is required"), std::string::npos) << err_;
     EXPECT_FALSE(std::ifstream(store_.substr(5)).is_open());
-    set(node().store.place, "http://127.0.0.1:1");
+    set(node().store.url, "http://127.0.0.1:1");
     EXPECT_EQ(run({"policy", "restore", "--user", "root", "--password-file", key_}), 1);
     EXPECT_NE(err_.find("--store is required"), std::string::npos) << err_;
     set(node().store.user, "root");
@@ -232,7 +232,7 @@ TEST_F(CliPolicies, UnreachableStoreIsNamedInError)
     EXPECT_EQ(run_as_authority({"revoke", "east", "--store", "http://127.0.0.1:1"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("http://127.0.0.1:1: Could"), std::string::npos) << err_;
-    node().store.place[0] = '\0';
+    node().store.url[0] = '\0';
     EXPECT_EQ(run_as_authority({"revoke", "east"}), 1);
     expect_one_line_of_error();
     EXPECT_NE(err_.find("--store"), std::string::npos) << err_;

@@ -252,7 +252,7 @@ TEST_F(Freshness, HeartbeatOfRevokedMemberIsIgnored)
     sl_state_record r = {};
     r.id = sl_item_id(&c, id_of(3), key, sizeof(key) - 1);
     r.word = sl_engine_wall_us(cluster.node(1).engine) << SL_ITEM_STATUS_BITS;
-    r.owner_id = id_of(3);
+    r.originator_id = id_of(3);
     r.left_ms = SL_HEARTBEAT_TTL_NS / 1000000;
     r.has_ttl = r.is_number = true;
     r.key_bytes = sizeof(key) - 1;
@@ -272,11 +272,11 @@ TEST_F(Freshness, ForgedRevisionDoesNotPropagate)
     form(cluster, 3);
     sl_view_summary_mutable(cluster.node(1).engine->view)->authority_revision = 1000; // forged
     cluster.run(5 * kS);
-    EXPECT_EQ(status(2).heard_revision, 1000u);
+    EXPECT_EQ(status(2).advertised_revision, 1000u);
     EXPECT_EQ(status(2).revision, 0u);
     cluster.kill(1);
     run_with_readers({2}, 10, 3);
-    EXPECT_EQ(status(3).heard_revision, 3u);
+    EXPECT_EQ(status(3).advertised_revision, 3u);
 }
 
 } // namespace

@@ -179,7 +179,7 @@ TEST_F(Policies, RevisionFromUnknownSenderIsIgnored)
     input.header.sender_id = 77;
     input.header.authority_revision = 1000;
     sl_relays_heard(cluster.node(1).engine, &input);
-    EXPECT_EQ(status(1).heard_revision, 0u);
+    EXPECT_EQ(status(1).advertised_revision, 0u);
 }
 
 // Each of these would undo a revocation.
@@ -192,7 +192,7 @@ TEST_F(Policies, DeletionManifestAndTtlAreRejected)
     sl_state_record deleted = {}, manifest = {}, expiring = {};
     deleted.id = sl_item_id(&c, originator, "member/n1", 9);
     deleted.word = sl_policy_word(9) | SL_ITEM_DELETED;
-    deleted.owner_id = originator;
+    deleted.originator_id = originator;
     deleted.text = "";
     deleted.tail = tail;
     manifest = expiring = deleted;

@@ -208,7 +208,7 @@ TEST_F(Revocations, RevokedMemberCanBeRemovedAndAllowedAgain)
     auto all_have_it_removed = [&] {
         return std::all_of(cluster.nodes.begin(), cluster.nodes.end(), is_removed);
     };
-    EXPECT_TRUE(cluster.run_until(all_have_it_removed, node.config.spread_ns));
+    EXPECT_TRUE(cluster.run_until(all_have_it_removed, node.config.dissemination_ns));
     cluster.run(60 * kS);
     EXPECT_TRUE(all_have_it_removed());
     EXPECT_EQ(allow(2, "n4", 8), 0);

@@ -29,7 +29,7 @@ class BfdMailbox : public testing::Test, public Mailbox
     {
         struct sl_bfd_status status = {};
         status.discriminator = discriminator;
-        status.place = slots.at(discriminator);
+        status.slot = slots.at(discriminator);
         status.state = state;
         sl_bfd_mailbox_write(mailbox, &status, now_ns, is_change);
     }
@@ -38,7 +38,7 @@ class BfdMailbox : public testing::Test, public Mailbox
     {
         sl_bfd_config request = {};
         ASSERT_TRUE(sl_bfd_mailbox_next_wish(mailbox, &request));
-        slots[request.discriminator] = request.place;
+        slots[request.discriminator] = request.slot;
     }
 
     static constexpr uint32_t NONE = UINT32_MAX;
@@ -131,7 +131,7 @@ TEST_F(BfdMailbox, AllSessionsAreListed)
     sl_bfd_mailbox_remove(mailbox, 7);
     ASSERT_TRUE(sl_bfd_mailbox_next(mailbox, 0, &found));
     EXPECT_EQ(found.discriminator, 8u);
-    EXPECT_FALSE(sl_bfd_mailbox_next(mailbox, found.place + 1, &found));
+    EXPECT_FALSE(sl_bfd_mailbox_next(mailbox, found.slot + 1, &found));
 }
 
 } // namespace

@@ -18,12 +18,12 @@ void run_sessions(sl_bfd_mailbox *mailbox, const std::atomic<bool> &should_stop)
         sl_bfd_config request;
         if (!sl_bfd_mailbox_next_wish(mailbox, &request))
             continue;
-        if (request.discriminator != held[request.place])
-            sl_bfd_mailbox_clear(mailbox, request.place);
-        held[request.place] = request.discriminator;
+        if (request.discriminator != held[request.slot])
+            sl_bfd_mailbox_clear(mailbox, request.slot);
+        held[request.slot] = request.discriminator;
         struct sl_bfd_status status = {};
         status.discriminator = request.discriminator;
-        status.place = request.place;
+        status.slot = request.slot;
         status.sent.packets = request.min_tx_us;
         status.sent.bytes = request.min_rx_us;
         if (request.discriminator != 0)

@@ -350,7 +350,7 @@ TEST_F(BfdSession, TransitionsAreReportedOnceWithDuration)
     receive_state(SL_BFD_ADMIN_DOWN);
     ASSERT_EQ(transitions.size(), 2u);
     EXPECT_FALSE(transitions[1].is_up);
-    EXPECT_TRUE(transitions[1].is_off_there);
+    EXPECT_TRUE(transitions[1].is_remote_admin_down);
     EXPECT_EQ(transitions[1].diagnostic, SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN);
     EXPECT_EQ(transitions[1].lasted_ns, 2 * BFD_SECOND);
 }

@@ -212,7 +212,7 @@ TEST_F(BfdSession, NewDiscriminatorIsSentImmediately)
     sl_bfd_renumber(table, 1, 5, 3, now_ns);
     EXPECT_EQ(sent.back().packet.my_discriminator, 5u);
     EXPECT_EQ(status(5).state, SL_BFD_UP);
-    EXPECT_EQ(status(5).place, 3u);
+    EXPECT_EQ(status(5).slot, 3u);
     EXPECT_EQ(sl_bfd_status(table, 1), nullptr);
 }
 

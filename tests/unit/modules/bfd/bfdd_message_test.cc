@@ -127,7 +127,7 @@ TEST(BfddMessage, RemoteAdminDownIsReportedAsAdminDown)
 {
     uint8_t out[SL_BFDD_ANSWER_BYTES_MAX];
     struct sl_bfd_status status = {};
-    status.is_off_there = true;
+    status.is_remote_admin_down = true;
     for (uint8_t state : {SL_BFD_DOWN, SL_BFD_UP}) {
         status.state = state;
         sl_bfdd_state_write(out, 1, &status);
