@@ -89,7 +89,7 @@ static __rte_always_inline void write_reply(const struct bench_worker *worker, s
                SL_HEADER_BYTES + SL_PROBE_BODY_BYTES);
     else
         memcpy(v->payload, frames->starts[SL_FRAME_SYNC] + v->header_bytes,
-               sl_frame_records_at(SL_FRAME_SYNC));
+               sl_frame_records_offset(SL_FRAME_SYNC));
     m->data_len = (uint16_t)(v->header_bytes + bytes);
     m->pkt_len = m->data_len;
     reflect_headers(v, (uint16_t)(bytes + sizeof(struct rte_udp_hdr)));
@@ -146,25 +146,25 @@ static __rte_always_inline unsigned send_burst(struct bench_worker *worker, stru
 static __rte_always_inline unsigned respond_sealed(struct bench_worker *worker, bool v6)
 {
     const struct sl_aead *aead = bench_sealing_aead(&worker->node->sealing);
-    struct sl_aead_text texts[BENCH_BURST];
+    struct sl_aead_op texts[BENCH_BURST];
     struct burst b;
     receive_burst(worker, &b);
     for (unsigned i = 0; i < b.in_count; i++)
         sl_receiver_prefetch(b.in[i]);
     for (unsigned i = 0; i < b.in_count; i++) {
         const struct view v = locate_headers(b.in[i], v6);
-        const uint32_t slot = bench_frames_of(&worker->frames, b.in[i])->slot;
-        sl_envelope_text(&texts[i], bench_keys_find(&worker->baseline_keys, slot, v.payload),
+        const uint32_t slot = bench_frame_from_mbuf(&worker->frames, b.in[i])->slot;
+        sl_envelope_init_op(&texts[i], bench_keys_find(&worker->baseline_keys, slot, v.payload),
                          v.payload, b.in[i]->data_len - v.header_bytes);
     }
-    sl_aead_open_n(aead, texts, b.in_count);
+    sl_aead_open_burst(aead, texts, b.in_count);
     for (unsigned i = 0; i < b.in_count; i++) { /* any key will do for the replies */
         const struct view v = locate_headers(b.in[i], v6);
         if (handle_packet(worker, &b, b.in[i], &v, texts[i].is_authentic))
-            sl_envelope_text(&texts[b.sent_count - 1], texts[0].key, v.payload,
+            sl_envelope_init_op(&texts[b.sent_count - 1], texts[0].key, v.payload,
                              b.in[i]->data_len - v.header_bytes);
     }
-    sl_aead_seal_n(aead, texts, b.sent_count);
+    sl_aead_seal_burst(aead, texts, b.sent_count);
     return send_burst(worker, &b);
 }
 
@@ -230,7 +230,7 @@ static __rte_always_inline unsigned respond_unencrypted(struct bench_worker *wor
     return send_burst(worker, &b);
 }
 
-unsigned bench_baseline(struct bench_worker *worker)
+unsigned bench_baseline_respond(struct bench_worker *worker)
 {
     const struct bench_load *load = &worker->node->load;
     if (load->suite != 0)

@@ -29,7 +29,7 @@ struct row {
 };
 
 struct comparison {
-    struct bench_places cpus;
+    struct bench_cpus cpus;
     struct bench_node *node;
     struct bench_kernel_peer *kernel;
     struct bench_memberlist_peer *memberlist; /* NULL if it is not available */
@@ -67,7 +67,7 @@ static void record_trial(struct row *row, double acks_per_s, double cpu_ns)
 static int run_node(struct comparison *c)
 {
     struct bench_trials trials = {2 * options.trial_ms, 1};
-    struct bench_closed closed;
+    struct bench_closed_loop_result closed;
     urcu_qsbr_thread_online();
     int rc = bench_trial_run(c->node, NULL, &trials, &closed);
     urcu_qsbr_thread_offline();
@@ -81,11 +81,11 @@ static int run_node(struct comparison *c)
 
 static int run_once(struct comparison *c)
 {
-    struct bench_peer_figure result;
-    bench_places_go_to_answer(&c->cpus);
+    struct bench_peer_result result;
+    bench_pin_to_server_cpu(&c->cpus);
     if (run_node(c) != 0)
         return -1;
-    bench_places_go_to_ask(&c->cpus);
+    bench_pin_to_client_cpus(&c->cpus);
     bench_progress("compare: %s", names[STARLING_UDP]);
     if (bench_node_peer_run(c->node, &c->ping, c->cpus.cpu, options.trial_ms, &result) != 0)
         return -1;
@@ -111,7 +111,7 @@ static void copy_ping(struct comparison *c)
         return;
     struct bench_frames *frames = &worker->frames, plain = *frames;
     plain.senders = NULL;
-    bench_frames_draw(&plain, (uint32_t)(bench_frames_of(frames, m) - frames->frames), m);
+    bench_frames_generate(&plain, (uint32_t)(bench_frame_from_mbuf(frames, m) - frames->frames), m);
     const struct rte_ipv4_hdr *ip =
         rte_pktmbuf_mtod_offset(m, const struct rte_ipv4_hdr *, sizeof(struct rte_ether_hdr));
     const struct rte_udp_hdr *udp = (const struct rte_udp_hdr *)(ip + 1);
@@ -127,7 +127,7 @@ static double median_cpu_ratio(const struct comparison *c, enum system system)
     const struct row *row = &c->rows[system];
     for (uint32_t i = 0; i < row->trials; i++)
         ratios[i] = row->cpu_ns[i] / c->rows[STARLING].cpu_ns[i];
-    return bench_spread_of(ratios, row->trials).median;
+    return bench_summarize(ratios, row->trials).median;
 }
 
 static void print_json(const struct comparison *c)
@@ -135,12 +135,12 @@ static void print_json(const struct comparison *c)
     json_t *rows = json_array(), *ratios = json_object();
     for (int i = 0; i < SYSTEMS; i++) {
         const struct row *row = &c->rows[i];
-        struct bench_spread cpu = bench_spread_of(row->cpu_ns, row->trials);
+        struct bench_spread cpu = bench_summarize(row->cpu_ns, row->trials);
         if (row->trials == 0)
             continue;
         json_array_append_new(
             rows, json_pack("{s:s, s:f, s:f, s:f, s:f}", "system", names[i], "acks_per_s",
-                            bench_spread_of(row->acks_per_s, row->trials).median, "cpu_ns_per_ack",
+                            bench_summarize(row->acks_per_s, row->trials).median, "cpu_ns_per_ack",
                             cpu.median, "cpu_ns_min", cpu.min, "cpu_ns_max", cpu.max));
         if (i != STARLING)
             json_object_set_new(ratios, names[i], json_real(median_cpu_ratio(c, (enum system)i)));
@@ -161,20 +161,20 @@ static void print_table(const struct comparison *c)
            "CPU ns per ack", "ratio");
     for (int i = 0; i < SYSTEMS; i++) {
         const struct row *row = &c->rows[i];
-        struct bench_spread cpu = bench_spread_of(row->cpu_ns, row->trials);
+        struct bench_spread cpu = bench_summarize(row->cpu_ns, row->trials);
         if (row->trials > 0)
             printf("  %-24s %11.0f  %8.1f [%.1f .. %.1f]  %8.2f  %s\n", names[i],
-                   bench_spread_of(row->acks_per_s, row->trials).median, cpu.median, cpu.min,
+                   bench_summarize(row->acks_per_s, row->trials).median, cpu.median, cpu.min,
                    cpu.max, median_cpu_ratio(c, (enum system)i), texts[i]);
     }
-    printf("\n  ratio: CPU time per ack over Starling's\n  %s\n", bench_machine());
+    printf("\n  ratio: CPU time per ack over Starling's\n  %s\n", bench_host_description());
 }
 
 static int run_on_node(struct comparison *c)
 {
     struct bench_worker *worker = &c->node->workers[0];
     urcu_qsbr_thread_online();
-    int rc = bench_worker_take(worker);
+    int rc = bench_worker_start(worker);
     urcu_qsbr_thread_offline();
     if (rc != 0)
         return rc;
@@ -187,7 +187,7 @@ static int run_on_node(struct comparison *c)
     bench_progress_end();
     bench_kernel_peer_stop(c->kernel);
     urcu_qsbr_thread_online();
-    bench_worker_leave(worker);
+    bench_worker_stop(worker);
     urcu_qsbr_thread_offline();
     return rc;
 }
@@ -216,7 +216,7 @@ static int run_compare(char **argv)
     struct comparison *c = calloc(1, sizeof(*c));
     if (c == NULL || (c->node = calloc(1, sizeof(*c->node))) == NULL)
         return 1;
-    c->cpus = bench_places_find();
+    c->cpus = bench_cpus_select();
     c->memberlist = bench_memberlist_peer_start(c->cpus.cpu, !options.clear);
     int rc = run_comparison(c, argv);
     bench_memberlist_peer_stop(c->memberlist);

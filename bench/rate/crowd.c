@@ -72,9 +72,9 @@ static struct sl_endpoint member_address(uint32_t member)
 }
 
 /* Store the member's tag, and return the tag summary for its claim. */
-static struct sl_tag_note add_tag(struct crowd *c, uint32_t member)
+static struct sl_tag_info add_tag(struct crowd *c, uint32_t member)
 {
-    struct sl_owned *soft = sl_owned_of(c->engine, SL_STORE_SOFT);
+    struct sl_items *soft = sl_items_get_store(c->engine, SL_STORE_SOFT);
     char text[sizeof(TAG_KEY) + SL_TAGS_BYTES_MAX];
     snprintf(text, sizeof(text), TAG_KEY "%0*u", (uint8_t)tag_bytes, member % 10);
     const struct sl_state_record tag = {
@@ -84,10 +84,10 @@ static struct sl_tag_note add_tag(struct crowd *c, uint32_t member)
         .key_bytes = strlen(TAG_KEY),
         .value_bytes = (uint16_t)tag_bytes,
         .text = text};
-    struct sl_owned_place position = {member, SL_SLOT_NONE, 0};
-    sl_owned_put(c->engine, soft, &position, &tag);
-    return (struct sl_tag_note){
-        sl_owned_moment(tag.word), soft->originators[member].digest, 1, {(uint32_t)(tag.id >> 32)}};
+    struct sl_item_ref position = {member, SL_SLOT_NONE, 0};
+    sl_items_put(c->engine, soft, &position, &tag);
+    return (struct sl_tag_info){
+        sl_items_coarse_timestamp(tag.word), soft->originators[member].digest, 1, {(uint32_t)(tag.id >> 32)}};
 }
 
 static void add_member(struct crowd *c, uint32_t member)
@@ -104,13 +104,13 @@ static void add_member(struct crowd *c, uint32_t member)
     SL_ASSERT(sl_view_add(view, c->members.ids[member], c->engine->self_word, &identity, &slot) ==
                   0 &&
               slot == member);
-    const struct sl_tag_note tag_info =
-        tag_bytes > 0 ? add_tag(c, member) : (struct sl_tag_note){0};
-    identity.fields_bytes = sl_fields_write_tag_note(fields, &tag_info);
+    const struct sl_tag_info tag_info =
+        tag_bytes > 0 ? add_tag(c, member) : (struct sl_tag_info){0};
+    identity.fields_bytes = sl_fields_write_tag_info(fields, &tag_info);
     identity.fields_bytes +=
-        sl_fields_write_setup_note(fields + identity.fields_bytes, &c->engine->config.setup);
-    SL_ASSERT(sl_view_describe(view, slot, &identity) == 0);
-    sl_view_maintain(view, SL_STEP_RETURNS_MAX);
+        sl_fields_write_setup_info(fields + identity.fields_bytes, &c->engine->config.setup);
+    SL_ASSERT(sl_view_set_identity(view, slot, &identity) == 0);
+    sl_view_reclaim(view, SL_STEP_RETURNS_MAX);
 }
 
 static void host_retire(void *context, struct sl_retire_ticket *ticket)
@@ -128,7 +128,7 @@ static void create_members(struct crowd *c)
     config.max_members = member_count + 2;
     config.join_grace_ns = 0;
     sl_config_scale(&config);
-    sl_config_note_setup(&config);
+    sl_config_fill_setup_info(&config);
     struct sl_arena arena = {.size_bytes = sl_engine_arena_bytes(&config, NULL)};
     arena.base = aligned_alloc(SL_CACHE_LINE, arena.size_bytes);
     c->each = calloc(c->members.count, sizeof(*c->each));
@@ -139,7 +139,7 @@ static void create_members(struct crowd *c)
                                  (struct sl_hash_key){1, 1}, (uint64_t)time(NULL) - 3600, 1);
     for (uint32_t member = 1; member <= member_count; member++)
         add_member(c, member);
-    sl_view_forget(c->engine->view, c->engine->self_slot);
+    sl_view_erase(c->engine->view, c->engine->self_slot);
     sl_lane_init(&c->lane, 0, 1, &c->counters);
     c->first_crashed = c->first_reported = c->members.count;
 }
@@ -197,7 +197,7 @@ static uint32_t write_header(const struct crowd *c, uint8_t *frame, uint32_t mem
                                      .unsettled = is_unsettled(c),
                                      .view_hash = sl_view_summary(c->engine->view)->view_hash};
     sl_header_write(frame, &header);
-    return sl_frame_records_at(type);
+    return sl_frame_records_offset(type);
 }
 
 static void send_probe(struct crowd *c, uint32_t member, uint8_t type, uint32_t probe,
@@ -230,8 +230,8 @@ static void merge_claims(struct crowd *c, const struct sl_input *input)
         if (c->node_slot == SL_SLOT_NONE)
             sl_view_add(c->engine->view, r.id, r.word, &r.identity, &c->node_slot);
         else if (r.word > sl_view_slot_word(c->engine->view, c->node_slot))
-            sl_view_raise(c->engine->view, c->node_slot, r.word);
-        sl_view_describe(c->engine->view, c->node_slot, &r.identity);
+            sl_view_advance_word(c->engine->view, c->node_slot, r.word);
+        sl_view_set_identity(c->engine->view, c->node_slot, &r.identity);
         sl_view_validate(c->engine->view, c->node_slot);
     }
 }
@@ -256,8 +256,8 @@ static void run_fast_path(struct crowd *c, uint32_t member, uint8_t *frame, uint
     io.from.ip[15] ^= !m->has_validated; /* alter the source so that it appears unvalidated */
     c->lane.meter = m->meter;
     c->lane.unvalidated_syncs = m->unvalidated_syncs;
-    sl_share_place(&c->lane.shares, sl_be64_load(frame + SL_HEADER_SENDER_AT))->bytes = 0;
-    if (sl_fast_frame(&fast, &c->lane, c->now_ns, &io, (void *)input) == SL_VERDICT_ANSWER)
+    sl_share_bucket(&c->lane.shares, sl_be64_load(frame + SL_HEADER_SENDER_AT))->bytes = 0;
+    if (sl_fast_process_frame(&fast, &c->lane, c->now_ns, &io, (void *)input) == SL_VERDICT_REPLY)
         send_from_member(c, member, frame, io.length_bytes);
     m->meter = c->lane.meter;
     m->unvalidated_syncs = c->lane.unvalidated_syncs;
@@ -302,7 +302,7 @@ static bool receive_packet(struct crowd *c)
     if (bytes < SL_HEADER_BYTES)
         return bytes >= 0;
     memcpy(&info, CMSG_DATA(&own.head), sizeof(info));
-    const uint32_t member = bench_member_at((const uint8_t *)&info.ipi_addr);
+    const uint32_t member = bench_member_from_ip((const uint8_t *)&info.ipi_addr);
     if (member == 0 || member >= c->first_crashed ||
         !bench_senders_open(&c->senders, frame, (uint32_t)bytes))
         return true;
@@ -332,7 +332,7 @@ static uint32_t write_update(struct crowd *c, uint8_t *out, uint32_t capacity_by
     const uint64_t word = is_death ? sl_word_with_status(held, SL_DEAD)
                                    : sl_word(sl_word_generation(held) + 1, 0, SL_ALIVE);
     const struct sl_identity identity = sl_cold_identity(sl_view_cold(view, member));
-    sl_view_raise(view, member, word);
+    sl_view_advance_word(view, member, word);
     c->changed_ns = c->now_ns;
     c->restarts -= !is_death;
     return is_death ? sl_record_write_accusation(out, capacity_bytes, id, word, c->members.ids[1])
@@ -413,7 +413,7 @@ static int run_crowd(char **argv)
 {
     static struct crowd c = {.random = {1}, .node_slot = SL_SLOT_NONE};
     struct sl_key_ring ring;
-    char errbuf[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     (void)argv;
     if (sl_key_file_load(key_file, NULL, &ring, errbuf) != 0)
         errx(1, "%s", errbuf);

@@ -92,7 +92,7 @@ uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
                                          : bench_member_put_refuted(m, number, at, capacity_bytes);
 }
 
-uint32_t bench_member_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,
+uint32_t bench_member_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
                                 uint32_t capacity_bytes)
 {
     uint64_t before = m->words[number];
@@ -125,7 +125,7 @@ uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, ui
     return sl_state_record_write(at, capacity_bytes, SL_RECORD_STATE, &record);
 }
 
-uint32_t bench_item_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,
+uint32_t bench_item_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
                               uint32_t capacity_bytes)
 {
     m->versions[number]++;
@@ -138,6 +138,6 @@ void bench_items_preload(const struct bench_members *m, struct sl_engine *engine
 {
     uint8_t record[SL_FRAME_BYTES];
     for (uint32_t i = 1; i < m->count; i++)
-        sl_owned_merge(engine, record, bench_item_put_stale(m, i, record, sizeof(record)),
+        sl_items_merge(engine, record, bench_item_put_stale(m, i, record, sizeof(record)),
                        (struct sl_merge_source){.is_repair = false});
 }

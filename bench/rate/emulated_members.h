@@ -37,7 +37,7 @@ void bench_members_destroy(struct bench_members *m);
 
 struct sl_endpoint bench_member_v4(uint32_t number);
 /* The number of the member with this IPv4 address. */
-static inline uint32_t bench_member_at(const uint8_t ip[4])
+static inline uint32_t bench_member_from_ip(const uint8_t ip[4])
 {
     return (ip[1] - 1u) << 16 | (uint32_t)ip[2] << 8 | ip[3];
 }
@@ -48,7 +48,7 @@ struct sl_identity bench_member_identity(const struct bench_members *m, uint32_t
                                          char name[BENCH_NAME_BYTES]);
 
 /* Return a random member other than the node under test. */
-static inline uint32_t bench_member_draw(const struct bench_members *m, struct sl_prng *random)
+static inline uint32_t bench_random_member(const struct bench_members *m, struct sl_prng *random)
 {
     return 1 + sl_prng_below(random, m->count - 1);
 }
@@ -63,7 +63,7 @@ uint32_t bench_member_put_refuted(const struct bench_members *m, uint32_t number
                                   uint32_t capacity_bytes);
 uint32_t bench_member_put_stale(const struct bench_members *m, uint32_t number,
                                 struct sl_prng *random, uint8_t *at, uint32_t capacity_bytes);
-uint32_t bench_member_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,
+uint32_t bench_member_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
                                 uint32_t capacity_bytes);
 
 /* ---- kv state: each member has one key with a 64-byte value ---- */
@@ -78,7 +78,7 @@ struct sl_engine;
  */
 uint32_t bench_item_put_stale(const struct bench_members *m, uint32_t number, uint8_t *at,
                               uint32_t capacity_bytes);
-uint32_t bench_item_put_novel(struct bench_members *m, uint32_t number, uint8_t *at,
+uint32_t bench_item_put_new(struct bench_members *m, uint32_t number, uint8_t *at,
                               uint32_t capacity_bytes);
 /* Loads all values into an engine that does not run yet. */
 void bench_items_preload(const struct bench_members *m, struct sl_engine *engine);

@@ -60,10 +60,10 @@ int bench_frames_create(struct bench_frames *f, const struct bench_frames_config
 void bench_frames_destroy(struct bench_frames *f);
 
 /* Generate new contents for frame `number` and bind it to the mbuf. */
-void bench_frames_draw(struct bench_frames *f, uint32_t number, struct rte_mbuf *m);
+void bench_frames_generate(struct bench_frames *f, uint32_t number, struct rte_mbuf *m);
 
 /* Restore the headers and lengths that a reply overwrote. A PING also gets a new probe number. */
 void bench_frames_restore(struct bench_frames *f, struct rte_mbuf *m);
 
 /* The frame that an mbuf holds. */
-const struct bench_frame *bench_frames_of(const struct bench_frames *f, const struct rte_mbuf *m);
+const struct bench_frame *bench_frame_from_mbuf(const struct bench_frames *f, const struct rte_mbuf *m);

@@ -74,7 +74,7 @@ static void seal_and_encapsulate(struct bench_generator *g, struct rte_mbuf *m, 
     if (g->config.key != NULL)
         bench_senders_seal(&g->senders, member, rte_pktmbuf_mtod(m, uint8_t *), frame_bytes);
     sl_link_set_length(m, (uint16_t)frame_bytes);
-    sl_net_wrap(&net, m, &g->config.to, &g->config.mac, 0);
+    sl_net_encapsulate(&net, m, &g->config.to, &g->config.mac, 0);
 }
 
 static struct rte_mbuf *alloc_mbuf(struct bench_generator *g)
@@ -103,7 +103,7 @@ static uint8_t *classify_packet(struct bench_queue *q, struct rte_mbuf *m)
         frame[AT_VERSION] == SL_WIRE_VERSION &&
         sl_be32_load(frame + AT_CLUSTER) == g->members.cluster.id)
         return frame;
-    if (sl_net_classify(&g->net, m, &rx) != SL_NET_NEIGHBOUR) {
+    if (sl_net_classify(&g->net, m, &rx) != SL_NET_NEIGHBOR) {
         rte_pktmbuf_free(m);
         return NULL;
     }
@@ -182,7 +182,7 @@ static int await_link(struct bench_generator *g)
             return 0;
     }
     warnx("the link of %s is down; %s", g->config.spec.text,
-          g->config.spec.kind == SL_PORT_MEMIF ? SL_MEMIF_REFUSED
+          g->config.spec.kind == SL_PORT_MEMIF ? SL_MEMIF_REFUSED_ADVICE
                                                : "check the cable, and that the node runs");
     return -1;
 }
@@ -201,12 +201,12 @@ static int resolve_addresses(struct bench_generator *g)
         exit_if_interrupted(g);
         rte_pktmbuf_free(poll_queues(g));
         sl_neighbor_tick(g->neighbors, now_ns);
-        if (sl_neighbors_address(g->neighbors) == SL_ADDRESS_TAKEN) {
+        if (sl_neighbors_address_state(g->neighbors) == SL_ADDRESS_DUPLICATE) {
             warnx("another host has the address of %s; name a free one with --from",
                   sl_endpoint_text(&g->config.from).text);
             return -1;
         }
-        if (sl_neighbors_address(g->neighbors) == SL_ADDRESS_ASKING)
+        if (sl_neighbors_address_state(g->neighbors) == SL_ADDRESS_PROBING)
             continue;
         if (!rte_is_zero_ether_addr(&g->config.mac) ||
             sl_neighbor_find(g->neighbors, g->config.to.ip, &g->config.mac))
@@ -231,7 +231,7 @@ static void create_net(struct bench_generator *g)
     family->set = true; /* prefix length 0 makes every address on-link */
     memcpy(family->address, g->config.from.ip + (is_v4 ? 12 : 0), is_v4 ? 4 : 16);
     sl_nd_link_local(g->net.link_local, &g->port.mac);
-    g->payload_at = sl_link_bytes(&g->net) + bench_header_bytes(!is_v4) - BENCH_ETHER_BYTES;
+    g->payload_at = sl_link_header_bytes(&g->net) + bench_header_bytes(!is_v4) - BENCH_ETHER_BYTES;
 }
 
 /* ---- control requests ---- */
@@ -256,7 +256,7 @@ static bool match_reply(struct bench_generator *g, struct rte_mbuf *m, uint32_t 
         sl_be32_load(frame + SL_HEADER_PROBE_AT) == probe && bytes <= sizeof(q->frame);
     g->target.is_echo |= is_for_probe && frame[SL_HEADER_TYPE_AT] == q->type;
     const bool is_reply = is_for_probe && frame[SL_HEADER_TYPE_AT] == q->reply_type &&
-                          bytes >= sl_frame_records_at(q->reply_type) &&
+                          bytes >= sl_frame_records_offset(q->reply_type) &&
                           (g->config.key == NULL || bench_senders_open(&g->senders, frame, bytes));
     if (is_reply)
         memcpy(q->frame, frame, q->bytes = bytes);
@@ -268,9 +268,9 @@ static bool match_reply(struct bench_generator *g, struct rte_mbuf *m, uint32_t 
 static bool send_request(struct bench_generator *g, struct request *q, int tries)
 {
     while (tries-- > 0) {
-        const uint32_t probe = SL_PROBE_EITHER - 1 - (uint32_t)rte_rand_max(1u << BENCH_AHEAD_BITS);
+        const uint32_t probe = SL_PROBE_HAS_PAIR_KEY - 1 - (uint32_t)rte_rand_max(1u << BENCH_AHEAD_BITS);
         const uint32_t at =
-            q->type == SL_FRAME_PING ? sl_frame_records_at(q->type) : SL_HEADER_BYTES;
+            q->type == SL_FRAME_PING ? sl_frame_records_offset(q->type) : SL_HEADER_BYTES;
         struct rte_mbuf *m = alloc_mbuf(g);
         memcpy(write_frame_header(g, m, q->type, CONTROL_SENDER, probe) + at, q->frame + at,
                q->bytes - at);
@@ -291,7 +291,7 @@ static bool send_request(struct bench_generator *g, struct request *q, int tries
 static bool request_sync(struct bench_generator *g, uint64_t first_id, uint64_t last_id,
                          struct request *q)
 {
-    const uint32_t at = sl_frame_records_at(SL_FRAME_SYNC_REQUEST);
+    const uint32_t at = sl_frame_records_offset(SL_FRAME_SYNC_REQUEST);
     *q = (struct request){SL_FRAME_SYNC_REQUEST, SL_FRAME_SYNC, SL_FRAME_BYTES_MIN, {0}};
     struct sl_sync_body body = {.first_id = first_id, .last_id = last_id};
     sl_sync_body_write(q->frame, &body);
@@ -306,7 +306,7 @@ static bool request_sync(struct bench_generator *g, uint64_t first_id, uint64_t 
 /* Find a record of the given type in a SYNC reply. */
 static bool find_record(const struct request *q, uint8_t type, struct sl_record *record)
 {
-    struct sl_record_cursor cursor = {q->frame + sl_frame_records_at(SL_FRAME_SYNC),
+    struct sl_record_cursor cursor = {q->frame + sl_frame_records_offset(SL_FRAME_SYNC),
                                       q->frame + q->bytes};
     enum sl_wire_error error;
     while (sl_record_next(&cursor, record, &error))
@@ -368,7 +368,7 @@ int bench_generator_check(struct bench_generator *g)
 /* Sends one PING and waits for its reply, so that the node is awake. */
 static void wake_node(struct bench_generator *g)
 {
-    struct request q = {SL_FRAME_PING, SL_FRAME_ACK, sl_frame_records_at(SL_FRAME_PING), {0}};
+    struct request q = {SL_FRAME_PING, SL_FRAME_ACK, sl_frame_records_offset(SL_FRAME_PING), {0}};
     (void)send_request(g, &q, 1);
 }
 
@@ -549,12 +549,12 @@ static void write_ping(struct bench_queue *q, struct rte_mbuf *m, uint32_t slot)
 {
     struct bench_generator *g = q->generator;
     const uint32_t sender = next_sender(q), bytes = g->frame_bytes - g->payload_at;
-    uint32_t at = sl_frame_records_at(SL_FRAME_PING);
+    uint32_t at = sl_frame_records_offset(SL_FRAME_PING);
     rte_pktmbuf_reset(m);
     uint8_t *frame = write_frame_header(g, m, SL_FRAME_PING, sender,
                                         ((uint32_t)q->number << BENCH_AHEAD_BITS | slot) + 1);
     for (uint32_t i = 0; i < g->config.load.records; i++)
-        at += bench_member_put_refuted(&g->members, bench_member_draw(&g->members, &q->random),
+        at += bench_member_put_refuted(&g->members, bench_random_member(&g->members, &q->random),
                                        frame + at, bytes - at);
     if (at < bytes)
         sl_record_write_pad(frame + at, bytes - at);
@@ -589,7 +589,7 @@ static int refill_ring(void *queue)
 int bench_generator_prepare(struct bench_generator *g)
 {
     const struct bench_load *load = &g->config.load;
-    const uint32_t min = g->payload_at + sl_frame_records_at(SL_FRAME_PING) +
+    const uint32_t min = g->payload_at + sl_frame_records_offset(SL_FRAME_PING) +
                          load->records * SL_RECORD_ACCUSATION_BYTES;
     g->frame_bytes = load->frame_bytes == 0 ? min : load->frame_bytes - BENCH_FCS_BYTES;
     if (g->frame_bytes != min && g->frame_bytes < min + SL_RECORD_HEAD_BYTES) {
@@ -599,7 +599,7 @@ int bench_generator_prepare(struct bench_generator *g)
               min + BENCH_FCS_BYTES + SL_RECORD_HEAD_BYTES);
         return -1;
     }
-    const uint32_t max = g->port.mtu + sl_link_bytes(&g->net);
+    const uint32_t max = g->port.mtu + sl_link_header_bytes(&g->net);
     if (g->frame_bytes > max) {
         warnx("port %s: its MTU of %u allows frames of %u bytes, not %u; lower --frame-bytes or "
               "--records",

@@ -44,7 +44,7 @@ static uint32_t default_records(enum bench_case what)
     }
 }
 
-int bench_load_complete(struct bench_load *load, bool has_record_count)
+int bench_load_apply_defaults(struct bench_load *load, bool has_record_count)
 {
     if (!has_record_count)
         load->records = default_records(load->what);

@@ -32,7 +32,7 @@ static bool is_help(const char *argument)
 
 int main(int argc, char **argv)
 {
-    sl_standard_files_fill();
+    sl_process_ensure_stdio();
     bench_output_guard();
     if (argc == 2 && is_help(argv[1])) {
         usage(stdout);

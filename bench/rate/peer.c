@@ -33,9 +33,9 @@
 #define REPLY_BYTES 256
 #define TIMEOUT_US  20000 /* pings in flight count as lost after this silence */
 
-struct bench_places bench_places_find(void)
+struct bench_cpus bench_cpus_select(void)
 {
-    struct bench_places layout = {.cpu = 0};
+    struct bench_cpus layout = {.cpu = 0};
     sched_getaffinity(0, sizeof(layout.others), &layout.others);
     for (int cpu = 0; cpu < CPU_SETSIZE; cpu++)
         if (CPU_ISSET((size_t)cpu, &layout.others))
@@ -45,7 +45,7 @@ struct bench_places bench_places_find(void)
     return layout;
 }
 
-void bench_places_go_to_answer(const struct bench_places *layout)
+void bench_pin_to_server_cpu(const struct bench_cpus *layout)
 {
     cpu_set_t cpus;
     CPU_ZERO(&cpus);
@@ -53,19 +53,19 @@ void bench_places_go_to_answer(const struct bench_places *layout)
     sched_setaffinity(0, sizeof(cpus), &cpus);
 }
 
-void bench_places_go_to_ask(const struct bench_places *layout)
+void bench_pin_to_client_cpus(const struct bench_cpus *layout)
 {
     sched_setaffinity(0, sizeof(layout->others), &layout->others);
 }
 
 /* Return 0, or -1 after printing an error. */
-static int client_open(struct bench_asker *client, uint16_t port, const uint8_t *ping,
+static int client_open(struct bench_client *client, uint16_t port, const uint8_t *ping,
                        uint32_t ping_bytes)
 {
     struct sockaddr_in to = {
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     struct timeval timeout = {0, TIMEOUT_US};
-    *client = (struct bench_asker){.ping = ping, .ping_bytes = ping_bytes};
+    *client = (struct bench_client){.ping = ping, .ping_bytes = ping_bytes};
     client->fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (client->fd >= 0 && connect(client->fd, (struct sockaddr *)&to, sizeof(to)) == 0 &&
         setsockopt(client->fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == 0)
@@ -74,13 +74,13 @@ static int client_open(struct bench_asker *client, uint16_t port, const uint8_t 
     return -1;
 }
 
-static void client_close(struct bench_asker *client)
+static void client_close(struct bench_client *client)
 {
     if (client->fd >= 0)
         close(client->fd);
 }
 
-static unsigned send_batch(const struct bench_asker *client, unsigned count)
+static unsigned send_batch(const struct bench_client *client, unsigned count)
 {
     static uint8_t pings[BATCH][BENCH_FRAME_MAX];
     struct mmsghdr messages[BATCH];
@@ -98,7 +98,7 @@ static unsigned send_batch(const struct bench_asker *client, unsigned count)
     return sent > 0 ? (unsigned)sent : 0;
 }
 
-static unsigned receive_batch(const struct bench_asker *client)
+static unsigned receive_batch(const struct bench_client *client)
 {
     static uint8_t replies[BATCH][REPLY_BYTES];
     struct mmsghdr messages[BATCH];
@@ -114,7 +114,7 @@ static unsigned receive_batch(const struct bench_asker *client)
 }
 
 /* Sends pings for `ms`. Returns the number of replies, and the time taken in *elapsed_ns. */
-static uint64_t client_run(struct bench_asker *client, uint32_t ms, uint64_t *elapsed_ns)
+static uint64_t client_run(struct bench_client *client, uint32_t ms, uint64_t *elapsed_ns)
 {
     uint64_t start = sl_time_ns(CLOCK_MONOTONIC), end = start + ms * 1000000ull, replies = 0;
     unsigned out = 0;
@@ -158,7 +158,7 @@ static int start_thread(void *(*serve)(void *), void *peer, int cpu, pthread_t *
 #define IDLE_POLL_US   50000 /* how often an idle server checks whether it should end */
 
 struct bench_kernel_peer {
-    struct bench_asker client;
+    struct bench_client client;
     pthread_t thread;
     clockid_t clock; /* measures the server's CPU time */
     int fd;
@@ -228,7 +228,7 @@ struct bench_kernel_peer *bench_kernel_peer_start(int cpu, const uint8_t *ping, 
     return NULL;
 }
 
-int bench_kernel_peer_run(struct bench_kernel_peer *p, uint32_t ms, struct bench_peer_figure *out)
+int bench_kernel_peer_run(struct bench_kernel_peer *p, uint32_t ms, struct bench_peer_result *out)
 {
     uint64_t elapsed_ns;
     uint64_t before_ns = sl_time_ns(p->clock);
@@ -257,7 +257,7 @@ void bench_kernel_peer_stop(struct bench_kernel_peer *p)
 #define PROGRAM "bench/rate/starling-bench-memberlist"
 
 struct bench_memberlist_peer {
-    struct bench_asker client;
+    struct bench_client client;
     uint8_t sealed[64]; /* the sealed ping, if sealing is on */
     pid_t pid;
     FILE *to, *from;
@@ -280,7 +280,7 @@ static uint32_t seal_ping(uint8_t *out)
     struct sl_aead aead;
     void *memory = aligned_alloc(64, sl_aead_memory_bytes());
     uint8_t *text = out + 1 + SL_AEAD_NONCE_BYTES;
-    struct sl_aead_text one = {.key = (const struct sl_aead_key *)(void *)key,
+    struct sl_aead_op one = {.key = (const struct sl_aead_key *)(void *)key,
                                .nonce = out + 1,
                                .aad = out,
                                .text = text,
@@ -291,7 +291,7 @@ static uint32_t seal_ping(uint8_t *out)
     bool works = memory != NULL && sl_aead_init(&aead, SL_SUITE_AES_128_GCM, memory) == 0;
     if (works) {
         sl_aead_key_set(&aead, (struct sl_aead_key *)(void *)key, (const uint8_t *)SECRET);
-        sl_aead_seal_n(&aead, &one, 1);
+        sl_aead_seal_burst(&aead, &one, 1);
     }
     free(memory);
     return works ? 1 + SL_AEAD_NONCE_BYTES + sizeof(minimal_ping) + SL_AEAD_TAG_BYTES : 0;
@@ -374,7 +374,7 @@ static double cpu_ns(struct bench_memberlist_peer *p)
 }
 
 int bench_memberlist_peer_run(struct bench_memberlist_peer *p, uint32_t ms,
-                              struct bench_peer_figure *out)
+                              struct bench_peer_result *out)
 {
     uint64_t elapsed_ns;
     double before = cpu_ns(p);
@@ -406,7 +406,7 @@ void bench_memberlist_peer_stop(struct bench_memberlist_peer *p)
 #define IDLE_POLL_MS 50 /* how often an idle server checks whether it should end */
 
 struct bench_node_peer {
-    struct bench_asker client;
+    struct bench_client client;
     struct bench_node *node;
     struct sl_udp_socket *socket;
     struct sl_endpoint member; /* the apparent sender */
@@ -457,7 +457,7 @@ static void *serve_as_node(void *argument)
 {
     struct bench_node_peer *p = argument;
     struct sl_worker *w = p->node->workers[0].core;
-    struct pollfd bell = {.fd = sl_udp_socket_bell(p->socket), .events = POLLIN};
+    struct pollfd bell = {.fd = sl_udp_socket_poll_fd(p->socket), .events = POLLIN};
     rte_thread_register(); /* enables the per-lcore mempool cache */
     urcu_qsbr_register_thread();
     while (!__atomic_load_n(&p->stop, __ATOMIC_RELAXED)) {
@@ -465,7 +465,7 @@ static void *serve_as_node(void *argument)
         uint16_t count = sl_udp_socket_receive(p->socket, packets, SL_BURST);
         for (uint16_t i = 0; i < count; i++)
             rewrite_as_member(p, packets[i]);
-        sl_receiver_take(&w->receiver, packets, count, sl_clock_now(w->clock));
+        sl_receiver_process(&w->receiver, packets, count, sl_clock_now(w->clock));
         sl_transmitter_flush(&w->transmitter);
         urcu_qsbr_thread_offline();
         if (count == 0)
@@ -487,7 +487,7 @@ static int open_socket(struct bench_node_peer *p, uint16_t port)
 }
 
 int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *ping, int cpu,
-                        uint32_t ms, struct bench_peer_figure *out)
+                        uint32_t ms, struct bench_peer_result *out)
 {
     static struct bench_node_peer p; /* one at a time */
     struct sl_transmitter *t = &node->workers[0].core->transmitter;
@@ -497,7 +497,7 @@ int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *p
     if (error == 0)
         error = client_open(&p.client, BENCH_NODE_PEER_PORT, ping->frame, ping->bytes);
     p.client.senders = node->workers[0].frames.senders;
-    p.client.member = bench_member_at(ping->from.ip + sizeof(SL_V4_PREFIX));
+    p.client.member = bench_member_from_ip(ping->from.ip + sizeof(SL_V4_PREFIX));
     t->transmit = transmit_to_client;
     t->context = &p;
     if (error == 0)

@@ -14,14 +14,14 @@
 
 __BEGIN_DECLS
 
-struct bench_peer_figure {
+struct bench_peer_result {
     double acks_per_s;
     double cpu_ns_per_ack; /* the responder's CPU time */
 };
 
 /* ---- client: sends identical PINGs in a closed loop ---- */
 
-struct bench_asker {
+struct bench_client {
     int fd; /* connected UDP socket */
     const uint8_t *ping;
     uint32_t ping_bytes;
@@ -30,15 +30,15 @@ struct bench_asker {
 };
 
 /* CPUs for the server and the client. Determine them before the process pins itself. */
-struct bench_places {
+struct bench_cpus {
     int cpu;
     cpu_set_t others;
 };
-struct bench_places bench_places_find(void);
+struct bench_cpus bench_cpus_select(void);
 
 /* Set the CPU affinity of the calling thread. */
-void bench_places_go_to_answer(const struct bench_places *layout);
-void bench_places_go_to_ask(const struct bench_places *layout);
+void bench_pin_to_server_cpu(const struct bench_cpus *layout);
+void bench_pin_to_client_cpus(const struct bench_cpus *layout);
 
 /* ---- kernel UDP socket that sends a canned reply ---- */
 
@@ -47,7 +47,7 @@ struct bench_kernel_peer;
 struct bench_kernel_peer *bench_kernel_peer_start(int cpu, const uint8_t *ping, uint32_t ping_bytes,
                                                   uint32_t reply_bytes);
 int bench_kernel_peer_run(struct bench_kernel_peer *peer, uint32_t ms,
-                          struct bench_peer_figure *out);
+                          struct bench_peer_result *out);
 void bench_kernel_peer_stop(struct bench_kernel_peer *peer);
 
 /* ---- HashiCorp memberlist, in a process of its own ---- */
@@ -57,7 +57,7 @@ struct bench_memberlist_peer;
 /* Start memberlist, optionally with AES-128-GCM. Return NULL after printing an error. */
 struct bench_memberlist_peer *bench_memberlist_peer_start(int cpu, bool is_sealed);
 int bench_memberlist_peer_run(struct bench_memberlist_peer *peer, uint32_t ms,
-                              struct bench_peer_figure *out);
+                              struct bench_peer_result *out);
 void bench_memberlist_peer_stop(struct bench_memberlist_peer *peer);
 
 /* ---- the node under test, behind a kernel UDP socket ---- */
@@ -72,6 +72,6 @@ struct bench_node_ping {
 
 /* Return 0, or -1 after printing an error. */
 int bench_node_peer_run(struct bench_node *node, const struct bench_node_ping *ping, int cpu,
-                        uint32_t ms, struct bench_peer_figure *out);
+                        uint32_t ms, struct bench_peer_result *out);
 
 __END_DECLS

@@ -163,7 +163,7 @@ static void put_label(FILE *out, const char *text, double y, const char *font)
     fprintf(out, "' at screen 0.5, %g center font ',%s'\n", y, font);
 }
 
-const char *bench_machine(void)
+const char *bench_host_description(void)
 {
     static char out[512];
     char line[256], cpu[128] = "an unknown CPU";
@@ -208,7 +208,7 @@ static void put_script(FILE *out, const struct bench_report *r, int picture_fd)
         put_data(out, searches[i], "latency", i);
     }
     put_label(out, r->title, 0.96, "14");
-    put_label(out, bench_machine(), 0.03, "11");
+    put_label(out, bench_host_description(), 0.03, "11");
     fprintf(out, "set title 'Throughput: open loop, trials of %d ms'\n", get_trial_ms(r->search));
     fputs("set multiplot layout 1,2 margins 0.09, 0.97, 0.17, 0.83 spacing 0.09\n"
           "set grid lc '#d0d0d0'\nset key top left reverse Left\n"
@@ -258,8 +258,8 @@ static int check_path(const char *option, const char *path)
 
 int bench_files_check(const struct bench_files *files)
 {
-    if (files->hdr != NULL && !sl_hdr_path_is_good(files->hdr))
-        return option_error("hdr", files->hdr, "expected a name that ends in " SL_HDR_ENDINGS);
+    if (files->hdr != NULL && !sl_hdr_path_is_valid(files->hdr))
+        return option_error("hdr", files->hdr, "expected a name that ends in " SL_HDR_EXTENSIONS);
     if (files->svg != NULL && system("gnuplot --version >/dev/null 2>&1") != 0)
         return option_error("svg", files->svg,
                             "this needs gnuplot; install it with: apt-get install gnuplot-nox");
@@ -305,7 +305,7 @@ double bench_median(double *values, size_t count)
     return count == 0 ? 0 : values[count / 2];
 }
 
-struct bench_spread bench_spread_of(const double *values, uint32_t count)
+struct bench_spread bench_summarize(const double *values, uint32_t count)
 {
     double sorted[BENCH_TRIALS_MAX];
     if (count == 0)
@@ -316,7 +316,7 @@ struct bench_spread bench_spread_of(const double *values, uint32_t count)
     return (struct bench_spread){median, sorted[0], sorted[count - 1]};
 }
 
-uint64_t bench_cost_of_reading(void)
+uint64_t bench_rdtsc_overhead(void)
 {
     uint64_t min = UINT64_MAX;
     for (int i = 0; i < 1000; i++) {
@@ -329,7 +329,7 @@ uint64_t bench_cost_of_reading(void)
 
 struct sl_histogram *bench_histogram_create(void)
 {
-    struct sl_histogram *h = sl_times_histogram();
+    struct sl_histogram *h = sl_latency_histogram_alloc();
     SL_ASSERT(h != NULL);
     return h;
 }

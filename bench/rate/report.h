@@ -32,7 +32,7 @@ void bench_search_add_latency(json_t *search, const struct sl_histogram *latency
 void bench_search_print(const char *label, const json_t *search);
 
 /* Return a static string that describes the version, CPU and operating system. */
-const char *bench_machine(void);
+const char *bench_host_description(void);
 
 /* Output paths. Each may be NULL. */
 struct bench_files {
@@ -84,9 +84,9 @@ struct bench_spread {
 double bench_median(double *values, size_t count);
 
 /* Return the TSC cycles between two back-to-back reads. */
-uint64_t bench_cost_of_reading(void);
+uint64_t bench_rdtsc_overhead(void);
 
-struct bench_spread bench_spread_of(const double *values, uint32_t count);
+struct bench_spread bench_summarize(const double *values, uint32_t count);
 
 /* Returns an empty histogram of nanoseconds, for free(). Exits if there is no memory. */
 struct sl_histogram *bench_histogram_create(void);

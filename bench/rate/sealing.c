@@ -23,7 +23,7 @@ int bench_sealing_create(struct bench_sealing *s, const struct sl_group_key *key
     return 0;
 }
 
-int bench_sealing_pair(struct bench_sealing *s, const struct bench_members *members)
+int bench_sealing_add_pair_keys(struct bench_sealing *s, const struct bench_members *members)
 {
     struct sl_arena arena = sl_arena_dry();
     (void)sl_pairs_create(&s->pairs, &arena, members->ids[0], members->count);
@@ -77,7 +77,7 @@ const struct sl_aead_key *bench_keys_find(struct bench_keys *k, uint32_t slot, c
     void *key = k->prepared + (size_t)slot * bench_sealing_aead(s)->prepared_bytes;
     if (__builtin_expect(k->numbers[slot] != number, 0)) {
         const uint64_t secret[SL_SECRET_BYTES / 8] = {sl_be64_load(frame + SL_HEADER_SENDER_AT)};
-        sl_envelope_key(s->aeads, &s->ring.keys[0],
+        sl_envelope_prepare_key(s->aeads, &s->ring.keys[0],
                         s->node.pairs != NULL ? (const uint8_t *)secret : NULL, frame, number, key);
         k->numbers[slot] = number;
     }
@@ -106,18 +106,18 @@ void bench_senders_seal(struct bench_senders *s, uint32_t member, uint8_t *frame
                         uint32_t length_bytes)
 {
     const struct bench_sealing *sealing = s->keys.sealing;
-    struct sl_aead_text text;
-    sl_envelope_stamp(frame, &sealing->ring.keys[0], sl_be64_load(frame + SL_HEADER_SALT_AT),
+    struct sl_aead_op text;
+    sl_envelope_write_header(frame, &sealing->ring.keys[0], sl_be64_load(frame + SL_HEADER_SALT_AT),
                       sealing->node.pairs != NULL ? SL_LANE_PAIR : 0,
                       s->counters[member] += s->gap);
-    sl_envelope_text(&text, bench_keys_find(&s->keys, member, frame), frame, length_bytes);
-    sl_aead_seal_n(bench_sealing_aead(sealing), &text, 1);
+    sl_envelope_init_op(&text, bench_keys_find(&s->keys, member, frame), frame, length_bytes);
+    sl_aead_seal_burst(bench_sealing_aead(sealing), &text, 1);
 }
 
 bool bench_senders_open(struct bench_senders *s, uint8_t *frame, uint32_t length_bytes)
 {
-    struct sl_aead_text text;
-    sl_envelope_text(&text, bench_keys_find(&s->keys, 0, frame), frame, length_bytes);
-    sl_aead_open_n(bench_sealing_aead(s->keys.sealing), &text, 1);
+    struct sl_aead_op text;
+    sl_envelope_init_op(&text, bench_keys_find(&s->keys, 0, frame), frame, length_bytes);
+    sl_aead_open_burst(bench_sealing_aead(s->keys.sealing), &text, 1);
     return text.is_authentic;
 }

@@ -131,7 +131,7 @@ void bench_session_end(void)
 void bench_json_print(json_t *object)
 {
     json_object_set_new(object, "version", json_string(sl_build_version));
-    json_object_set_new(object, "machine", json_string(bench_machine()));
+    json_object_set_new(object, "machine", json_string(bench_host_description()));
     json_dumpf(object, stdout, JSON_COMPACT | JSON_REAL_PRECISION(5));
     putchar('\n');
     fflush(stdout);

@@ -40,7 +40,7 @@ static inline __attribute__((always_inline)) void sum_spans(const struct bench_s
         sums[i] = sum_bytes(spans[i].at, spans[i].bytes);
 }
 
-void bench_sums_plain(const struct bench_span *spans, uint32_t count, uint64_t *sums)
+void bench_checksum_generic(const struct bench_span *spans, uint32_t count, uint64_t *sums)
 {
     sum_spans(spans, count, sums);
 }
@@ -53,11 +53,11 @@ __attribute__((target("avx2"))) static void sum_spans_avx2(const struct bench_sp
 }
 #endif
 
-bench_sums_fn bench_sums_best(void)
+bench_sums_fn bench_checksum_select(void)
 {
 #ifdef __x86_64__
     if (__builtin_cpu_supports("avx2"))
         return sum_spans_avx2;
 #endif
-    return bench_sums_plain;
+    return bench_checksum_generic;
 }

@@ -18,8 +18,8 @@ struct bench_span {
 /* Compute the unfolded sum of each span's 16-bit words, without byte swapping. */
 typedef void (*bench_sums_fn)(const struct bench_span *spans, uint32_t count, uint64_t *sums);
 
-bench_sums_fn bench_sums_best(void);
-void bench_sums_plain(const struct bench_span *spans, uint32_t count, uint64_t *sums);
+bench_sums_fn bench_checksum_select(void);
+void bench_checksum_generic(const struct bench_span *spans, uint32_t count, uint64_t *sums);
 
 static inline uint16_t bench_sum_fold(uint64_t sum)
 {

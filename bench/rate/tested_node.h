@@ -79,8 +79,8 @@ void bench_node_destroy(struct bench_node *node);
  * Start the worker's receiver and generate its frames. Worker 0 also starts the engine. Call this
  * on the worker's lcore. Return 0 or -1.
  */
-int bench_worker_take(struct bench_worker *worker);
-void bench_worker_leave(struct bench_worker *worker);
+int bench_worker_start(struct bench_worker *worker);
+void bench_worker_stop(struct bench_worker *worker);
 
 /*
  * Enqueue up to `count` frames for the node, and return how many were enqueued. Their records are
@@ -107,6 +107,6 @@ bench_responder_fn bench_responder_node(const struct bench_load *load);
  * The baseline responder. It decrypts frames or verifies their checksums, frees gossip, and sends
  * canned replies to requests. It does not parse records.
  */
-unsigned bench_baseline(struct bench_worker *worker);
+unsigned bench_baseline_respond(struct bench_worker *worker);
 
 __END_DECLS

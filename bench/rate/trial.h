@@ -32,7 +32,7 @@ enum bench_side {
 
 /* Rates of all workers together, for each trial; then totals of all trials. A ratio is the node's
  * rate divided by that side's. */
-struct bench_closed {
+struct bench_closed_loop_result {
     double pps[BENCH_SIDES][BENCH_TRIALS_MAX]; /* 0 if the side was not measured */
     double ratio[BENCH_SIDES][BENCH_TRIALS_MAX];
     uint32_t trials;
@@ -46,11 +46,11 @@ struct bench_closed {
 /* Worker 0 is the calling thread, which must be the main lcore, registered with RCU and online.
    `clear` may be NULL. Return 0, or -1 after printing an error. */
 int bench_trial_run(struct bench_node *node, struct bench_node *clear,
-                    const struct bench_trials *trials, struct bench_closed *out);
+                    const struct bench_trials *trials, struct bench_closed_loop_result *out);
 
 /* ---- open loop ---- */
 
-struct bench_paced {
+struct bench_open_loop_result {
     uint64_t offered; /* frames due */
     uint64_t lost;
     double seconds;     /* until the last reply */
@@ -61,7 +61,7 @@ struct bench_paced {
  * Offer `pps` for `ms` of responder time. latency_ns may be NULL. The calling thread has the same
  * requirements as for bench_trial_run().
  */
-struct bench_paced bench_paced_run(struct bench_worker *worker, bench_responder_fn respond,
+struct bench_open_loop_result bench_open_loop_run(struct bench_worker *worker, bench_responder_fn respond,
                                    double pps, uint32_t ms, struct sl_histogram *latency_ns);
 
 __END_DECLS

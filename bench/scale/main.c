@@ -120,7 +120,7 @@ static void shift_frame(uint8_t *frame, uint32_t bytes, uint32_t copy)
         shift_id(frame + SL_HEADER_BYTES, copy);
         shift_id(frame + SL_HEADER_BYTES + sizeof(uint64_t), copy);
     }
-    for (uint8_t *r = frame + sl_frame_records_at(type); r < frame + bytes;
+    for (uint8_t *r = frame + sl_frame_records_offset(type); r < frame + bytes;
          r += sl_be16_load(r + LENGTH_AT)) {
         if (r[0] >= SL_RECORD_SKIPPABLE)
             continue;
@@ -197,7 +197,7 @@ static void count_bytes(uint32_t bytes)
 
 static void transmit(const uint8_t *frame, uint32_t bytes, const struct sl_endpoint *to)
 {
-    const uint32_t member = bench_member_at(to->ip + 12), copy = member / engine_count;
+    const uint32_t member = bench_member_from_ip(to->ip + 12), copy = member / engine_count;
     count_bytes(bytes);
     if (sl_prng_below(&prng, 100) == 0)
         return;
@@ -223,7 +223,7 @@ static void send_frame(void *context, struct sl_buffer *buffer, uint32_t bytes,
                        uint64_t to_id)
 {
     (void)context, (void)traffic, (void)to_id;
-    sl_header_stamp(buffer->bytes, 0, 1);
+    sl_header_set_counter(buffer->bytes, 0, 1);
     for (uint32_t i = 0; i < count; i++)
         transmit(buffer->bytes, bytes, &to[i]);
 }
@@ -276,13 +276,13 @@ static void receive_frame(const struct event *e)
                              .from = bench_member_v4(e->from)};
     count_bytes(e->bytes);
     seen.trace =
-        sl_mix(seen.trace + tick, sl_be64_load(frame + SL_HEADER_VIEW_HASH_AT) + e->bytes + e->to);
+        sl_hash_mix(seen.trace + tick, sl_be64_load(frame + SL_HEADER_VIEW_HASH_AT) + e->bytes + e->to);
     const enum sl_verdict verdict =
-        sl_fast_frame(sl_engine_fast(node->engine), node->lane, now_ns(), &io, (void *)input);
-    sl_engine_note_traffic(node->engine, now_ns(), c->charged_bytes - charged,
+        sl_fast_process_frame(sl_engine_fast(node->engine), node->lane, now_ns(), &io, (void *)input);
+    sl_engine_charge_traffic(node->engine, now_ns(), c->charged_bytes - charged,
                            c->served_bytes - served);
-    if (verdict == SL_VERDICT_ANSWER || verdict == SL_VERDICT_RELAY)
-        transmit(frame, io.length_bytes, verdict == SL_VERDICT_ANSWER ? &io.from : &io.to);
+    if (verdict == SL_VERDICT_REPLY || verdict == SL_VERDICT_RELAY)
+        transmit(frame, io.length_bytes, verdict == SL_VERDICT_REPLY ? &io.from : &io.to);
     if (io.to_engine)
         step_engine((void *)input);
 }
@@ -317,8 +317,8 @@ static void init_config(bool is_whole)
     config.join_grace_ns = 0;
     if (is_whole) /* larger tables would stay empty, and take minutes to set up */
         config.max_rumors = config.max_suspicions = 64 + crash_count;
-    sl_arena_take(&own, 1, sizeof(struct sl_lane));
-    sl_arena_take(&own, 1, sizeof(struct sl_counters));
+    sl_arena_alloc(&own, 1, sizeof(struct sl_lane));
+    sl_arena_alloc(&own, 1, sizeof(struct sl_counters));
     own_bytes = own.used_bytes +
                 sl_engine_arena_bytes(&config, &(struct sl_engine_layout){.shared_cold = find_cold,
                                                                           .array_arena = &arrays});
@@ -333,8 +333,8 @@ static struct sl_engine *create_engine(uint32_t member, uint8_t *memory)
     struct sl_arena own = {memset(memory, 0, own_bytes), own_bytes, 0},
                     arrays = {memory + own_bytes, array_bytes, 0};
     const struct sl_engine_layout layout = {.shared_cold = find_cold, .array_arena = &arrays};
-    struct sl_lane *lane = sl_arena_take(&own, 1, sizeof(*lane));
-    sl_lane_init(lane, 0, 1, sl_arena_take(&own, 1, sizeof(struct sl_counters)));
+    struct sl_lane *lane = sl_arena_alloc(&own, 1, sizeof(*lane));
+    sl_lane_init(lane, 0, 1, sl_arena_alloc(&own, 1, sizeof(struct sl_counters)));
     config.v4 = bench_member_identity(&members, member, config.name).v4;
     return sl_engine_create(&own, &config, &layout, &host, (struct sl_hash_key){seed, member},
                             BENCH_GENERATION, now_ns());
@@ -371,7 +371,7 @@ static void form_cluster(void)
         pieces_set_base();
     for (uint32_t i = 0; i < engine_count; i++) {
         switch_to_node(i);
-        sl_engine_preload_like(node->engine, model);
+        sl_engine_preload_clone(node->engine, model);
         sl_peers_remove(&node->engine->peers,
                         node->engine->self_slot); /* it may have the template's identity */
         step_engine(NULL);

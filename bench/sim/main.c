@@ -84,10 +84,10 @@ static bool run_and_report(const struct sim_scenario *s, const struct request *r
         errx(2, "%s: not enough memory for %u nodes", s->path, s->node_count);
     cost.build_ms = sim_wall_ms() - began_ms;
     if (r->capture != NULL)
-        sim_capture_begin(&capture, r->capture, &w, s->node_count - 1);
+        sim_capture_open(&capture, r->capture, &w, s->node_count - 1);
     run_with_progress(&w);
     if (r->capture != NULL)
-        sim_capture_end(&capture, r->capture);
+        sim_capture_close(&capture, r->capture);
     sim_world_finish(&w);
     cost.wall_ms = sim_wall_ms() - began_ms;
     cost.resident_mb = resident_mb();
@@ -127,7 +127,7 @@ static int run_command(int argc, char **argv)
 int main(int argc, char **argv)
 {
     const char *command = argc > 1 ? argv[1] : "";
-    sl_standard_files_fill();
+    sl_process_ensure_stdio();
     bench_output_guard();
     if (strcmp(command, "run") == 0)
         return run_command(argc - 1, argv + 1);

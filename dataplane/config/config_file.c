@@ -138,7 +138,7 @@ static int read_lines(struct reader *r, FILE *file)
     if (error == 0 && ferror(file)) {
         error = -errno;
         snprintf(r->errbuf, r->errbuf_size, "%s: cannot read: %s", r->path,
-                 error == -EISDIR ? SL_IS_A_FOLDER : strerror(-error));
+                 error == -EISDIR ? SL_EISDIR_TEXT : strerror(-error));
     }
     free(text);
     return error;
@@ -154,7 +154,7 @@ int sl_config_file_read(const char *path, sl_config_entry_fn handler, void *argu
                        .argument = argument};
     /* Use a blocking open, so that the file can be a pipe whose writer has not started yet. */
     FILE *file = fopen(path, "re");
-    const int fd = file != NULL ? 0 : errno == EACCES ? sl_broker_read(path) : -errno;
+    const int fd = file != NULL ? 0 : errno == EACCES ? sl_broker_open_readonly(path) : -errno;
     if (fd > 0)
         file = fdopen(fd, "r");
     if (file == NULL) {

@@ -14,14 +14,14 @@
 #define OWN_ADDRESSES_MAX 8 /* maximum number of local addresses that a seed node tries */
 #define SILENT_PROBES     3 /* unanswered probes after which IPv4 is considered broken */
 
-void sl_machine_address_note_seeds(struct sl_address_search *s, const struct sl_options *o,
+void sl_host_address_record_seeds(struct sl_address_search *s, const struct sl_options *o,
                                    const struct sl_seed_state *states, uint32_t count)
 {
     for (uint32_t i = 0; i < count && i < o->seed_count; i++) {
         if (states[i].count == 0 || strcmp(states[i].text, o->seeds[i]) != 0)
             continue;
-        s->seed_addresses[i][0] = sl_seed_place_of_name(&states[i], false);
-        s->seed_addresses[i][1] = sl_seed_place_of_name(&states[i], true);
+        s->seed_addresses[i][0] = sl_seed_pick_resolved_address(&states[i], false);
+        s->seed_addresses[i][1] = sl_seed_pick_resolved_address(&states[i], true);
         s->is_seed |= sl_seed_is_loopback(&states[i].found[0]);
     }
 }
@@ -84,7 +84,7 @@ static void validate_guess(const struct sl_options *o, bool is_v6, struct sl_own
     if (o->had_route && current->set && get_address_state(o, is_v6) != SL_OWN_MISSING)
         memcpy(found->ip, current->address, sizeof(found->ip));
     else if (other->set && !other->is_guess)
-        *found = sl_own_address_beside(other, is_v6);
+        *found = sl_own_address_on_same_interface(other, is_v6);
     else if (o->had_route || has_seed)
         found->set = false;
 }
@@ -125,7 +125,7 @@ static bool is_configured_address_missing(const struct sl_options *o)
  * Packets for a configured address can arrive on any interface, unless the port is bound to one or
  * the node has two planes.
  */
-bool sl_machine_address_has_link(const struct sl_options *o)
+bool sl_host_address_has_link(const struct sl_options *o)
 {
     bool any_interface =
         !o->auto_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
@@ -150,7 +150,7 @@ static bool read_mtu(bool is_v6, const uint8_t *ip, struct ifreq *interface)
 #define HEADERS_V4_BYTES 28 /* IP and UDP */
 #define HEADERS_V6_BYTES 48
 
-bool sl_machine_address_fits_frames(const struct sl_options *o, char *errbuf, size_t bytes)
+bool sl_host_address_check_mtu(const struct sl_options *o, char *errbuf, size_t bytes)
 {
     for (int is_v6 = 0; is_v6 < 2; is_v6++) {
         const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
@@ -168,7 +168,7 @@ bool sl_machine_address_fits_frames(const struct sl_options *o, char *errbuf, si
     return true;
 }
 
-void sl_machine_address_say_lack(const struct sl_options *o, char *out, size_t bytes)
+void sl_host_address_describe_missing(const struct sl_options *o, char *out, size_t bytes)
 {
     const char *interface = o->port.device;
     const char *section = o->plane == 0 ? "port" : "port.b";
@@ -216,8 +216,8 @@ static bool is_in_seed_subnet(const struct sl_options *o, const struct sl_addres
     const struct sl_address_query query = build_query(o, s);
     bool in_subnet = false, has_seed = false;
     for (uint32_t i = 0; i < o->seed_count && !in_subnet; i++) {
-        const struct sl_seed_place seed = sl_address_locate_seed(&query, i, is_v6, &has_seed);
-        in_subnet = seed.exists && seed.at.port != 0 && sl_prefix_has(&network, seed.at.ip);
+        const struct sl_seed_family_address seed = sl_address_locate_seed(&query, i, is_v6, &has_seed);
+        in_subnet = seed.exists && seed.at.port != 0 && sl_prefix_contains(&network, seed.at.ip);
     }
     return in_subnet;
 }
@@ -298,7 +298,7 @@ static void choose_addresses(struct sl_options *o, const struct sl_address_searc
     }
 }
 
-bool sl_machine_address_take(struct sl_options *o, struct sl_address_search *s)
+bool sl_host_address_update(struct sl_options *o, struct sl_address_search *s)
 {
     if (!o->auto_address) {
         o->lacks_address = is_configured_address_missing(o);
@@ -334,20 +334,20 @@ bool sl_machine_address_take(struct sl_options *o, struct sl_address_search *s)
  * abandons IPv4 only after those probes fail. Skip the search with two planes, where a reply may
  * have used the other plane.
  */
-bool sl_machine_address_try_next(struct sl_options *o, struct sl_address_search *s)
+bool sl_host_address_try_next(struct sl_options *o, struct sl_address_search *s)
 {
     if (!o->auto_address || sl_options_has_planes(o))
         return false;
     if (o->v4.set && o->v6.set && s->seen.acked_v4 == 0 &&
         s->seen.started_v4 - s->at_move.started_v4 >= SILENT_PROBES) {
         s->avoid_v4 = true;
-        return sl_machine_address_take(o, s);
+        return sl_host_address_update(o, s);
     }
     const uint32_t max_attempts = o->seed_count + (s->is_seed ? OWN_ADDRESSES_MAX : 0);
     for (uint32_t i = 0; i < max_attempts && s->seen.acked == 0; i++) {
         s->avoid_v4 = false;
         s->attempt = (s->attempt + 1) % max_attempts;
-        if (sl_machine_address_take(o, s))
+        if (sl_host_address_update(o, s))
             return true;
     }
     return false;

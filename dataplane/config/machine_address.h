@@ -12,7 +12,7 @@ __BEGIN_DECLS
 
 /* Address selection state of a running node. Zero-initialize it before use. */
 struct sl_address_search {
-    struct sl_seed_place seed_addresses[SL_SEEDS_MAX][2]; /* resolved seeds: IPv4, then IPv6 */
+    struct sl_seed_family_address seed_addresses[SL_SEEDS_MAX][2]; /* resolved seeds: IPv4, then IPv6 */
     bool is_seed;   /* a seed name resolved to loopback, so this host is a seed */
     uint32_t attempt;   /* cycles through the seeds, then through the host's addresses */
     bool avoid_v4;   /* probes over IPv4 went unanswered */
@@ -25,7 +25,7 @@ struct sl_address_search {
  * Record the resolved addresses of options->seeds. Other entries in `states` are ignored, and an
  * unresolved seed keeps its previous addresses.
  */
-void sl_machine_address_note_seeds(struct sl_address_search *search,
+void sl_host_address_record_seeds(struct sl_address_search *search,
                                    const struct sl_options *options,
                                    const struct sl_seed_state *states, uint32_t count);
 
@@ -35,27 +35,27 @@ void sl_machine_address_note_seeds(struct sl_address_search *search,
  * options->lacks_address if the configured address is missing or none can be selected. `search` is
  * NULL during startup.
  */
-bool sl_machine_address_take(struct sl_options *options, struct sl_address_search *search);
+bool sl_host_address_update(struct sl_options *options, struct sl_address_search *search);
 
 /*
  * Switch to the next candidate address if the probe counts in search->seen show that the current
  * one does not work. Return true if the address changed.
  */
-bool sl_machine_address_try_next(struct sl_options *options, struct sl_address_search *search);
+bool sl_host_address_try_next(struct sl_options *options, struct sl_address_search *search);
 
 /*
  * Return true if the interface with the node's address has carrier, or if packets for that address
  * can arrive on another interface.
  */
-bool sl_machine_address_has_link(const struct sl_options *options);
+bool sl_host_address_has_link(const struct sl_options *options);
 
 /*
  * Return false, with a message in `errbuf`, if the MTU of an interface that the node uses is too
  * small for a full-size frame.
  */
-bool sl_machine_address_fits_frames(const struct sl_options *options, char *errbuf, size_t bytes);
+bool sl_host_address_check_mtu(const struct sl_options *options, char *errbuf, size_t bytes);
 
 /* Describe the missing interface or address. Call only if options->lacks_address is set. */
-void sl_machine_address_say_lack(const struct sl_options *options, char *out, size_t bytes);
+void sl_host_address_describe_missing(const struct sl_options *options, char *out, size_t bytes);
 
 __END_DECLS

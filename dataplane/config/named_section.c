@@ -18,7 +18,7 @@ const char *sl_section_name(const char *section, const char *kind)
 
 void sl_section_set_defaults(const struct sl_named_section *s, struct sl_options *o, uint32_t index)
 {
-    char errbuf[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     for (uint32_t i = 0; i < s->key_count; i++) {
         const struct sl_option row = s->option_at(i, index);
         int rc = row.fallback ? sl_option_parse(&row, row.fallback, o, errbuf, sizeof(errbuf)) : 0;
@@ -39,9 +39,9 @@ static int reject_unknown_option(const struct sl_named_section *s, const char *k
         }
     }
     if (near != NULL)
-        return sl_option_refuse(errbuf, size, "unknown option '%.60s'; did you mean '%s'?", key,
+        return sl_option_error(errbuf, size, "unknown option '%.60s'; did you mean '%s'?", key,
                                 near);
-    return sl_option_refuse(errbuf, size, "unknown option '%.60s'" SL_OPTIONS_FIND_KEY, key);
+    return sl_option_error(errbuf, size, "unknown option '%.60s'" SL_OPTIONS_FIND_KEY, key);
 }
 
 int sl_section_parse(const struct sl_named_section *s, struct sl_options *o, uint32_t index,
@@ -54,13 +54,13 @@ int sl_section_parse(const struct sl_named_section *s, struct sl_options *o, uin
         if (strcmp(row.key, entry->key) != 0)
             continue;
         if (lines[i] != 0)
-            return sl_option_refuse(errbuf, size,
+            return sl_option_error(errbuf, size,
                                     "duplicate option '%s': line %u already sets it; remove one",
                                     row.key, lines[i]);
         lines[i] = entry->line;
         if (sl_option_parse(&row, entry->value, o, reason, sizeof(reason)) == 0)
             return 0;
-        return sl_option_refuse(errbuf, size, "%s = %.60s: %s", row.key, entry->value, reason);
+        return sl_option_error(errbuf, size, "%s = %.60s: %s", row.key, entry->value, reason);
     }
     return reject_unknown_option(s, entry->key, errbuf, size);
 }

@@ -64,7 +64,7 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
         return 0;
     }
     if (slash == NULL || (size_t)(slash - text) >= sizeof(address))
-        return sl_option_refuse(errbuf, errbuf_size,
+        return sl_option_error(errbuf, errbuf_size,
                                 "expected an address and prefix length, such as %s", example);
     memcpy(address, text, (size_t)(slash - text));
     address[slash - text] = '\0';
@@ -73,13 +73,13 @@ static int parse_prefix(int family, const char *text, struct sl_options_family *
         *slash != '\0' || bits < 1 || bits > max ||
         !(is_unicast(family, field->address) ||
           (family == AF_INET && field->address[0] == IN_LOOPBACKNET)))
-        return sl_option_refuse(errbuf, errbuf_size,
+        return sl_option_error(errbuf, errbuf_size,
                                 "expected a unicast address and prefix length, such as %s",
                                 example);
     const char *reason = family == AF_INET ? invalid_v4_reason(field->address, bits)
                                            : invalid_v6_reason(field->address);
     if (reason != NULL)
-        return sl_option_refuse(errbuf, errbuf_size, "this is %s", reason);
+        return sl_option_error(errbuf, errbuf_size, "this is %s", reason);
     field->prefix_bits = (uint8_t)bits;
     field->set = true;
     return 0;
@@ -92,7 +92,7 @@ static int parse_gateway(int family, const char *text, struct sl_options_family 
     if (!field->has_gateway)
         return 0;
     if (inet_pton(family, text, field->gateway) != 1 || !is_unicast(family, field->gateway))
-        return sl_option_refuse(errbuf, errbuf_size, "expected a unicast address, such as %s",
+        return sl_option_error(errbuf, errbuf_size, "expected a unicast address, such as %s",
                                 family == AF_INET ? "192.0.2.254" : "2001:db8::ff");
     return 0;
 }
@@ -111,7 +111,7 @@ static int parse_advertise(int family, const char *text, struct sl_endpoint *fie
                  is_unicast(family, seed.endpoint.ip + (family == AF_INET ? 12 : 0)) &&
                  (family == AF_INET || invalid_v6_reason(seed.endpoint.ip) == NULL);
     if (!valid)
-        return sl_option_refuse(errbuf, errbuf_size,
+        return sl_option_error(errbuf, errbuf_size,
                                 "expected a routable address with an optional UDP port, such as %s",
                                 family == AF_INET ? "203.0.113.7:7947" : "[2001:db8::7]:7947");
     *field = seed.endpoint;
@@ -155,11 +155,11 @@ static int parse_seeds(const char *text, struct sl_options *options, char *errbu
     return 0;
 }
 
-int sl_option_take_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length,
+int sl_option_parse_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length,
                         char *errbuf, size_t errbuf_size)
 {
     if (!sl_name_is_valid(word, length))
-        return sl_option_refuse(errbuf, errbuf_size, "'%.*s' is not a valid member name",
+        return sl_option_error(errbuf, errbuf_size, "'%.*s' is not a valid member name",
                                 length < 64 ? (int)length : 64, word);
     memcpy(name, word, length);
     return 0;
@@ -174,8 +174,8 @@ int sl_option_parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1]
     *count = 0;
     while (error == 0 && (word = sl_option_next_word(&text, &length)) != NULL) {
         if (*count == max)
-            return sl_option_refuse(errbuf, errbuf_size, "cannot list more than %u members", max);
-        error = sl_option_take_name(names[(*count)++], word, length, errbuf, errbuf_size);
+            return sl_option_error(errbuf, errbuf_size, "cannot list more than %u members", max);
+        error = sl_option_parse_name(names[(*count)++], word, length, errbuf, errbuf_size);
     }
     return error;
 }
@@ -210,7 +210,7 @@ static int parse_cpus(const char *text, struct sl_options *options, char *errbuf
         }
         if (!valid || word != text || last < first || last > 1023 ||
             add_cpus(options, first, last) != 0)
-            return sl_option_refuse(
+            return sl_option_error(
                 errbuf, errbuf_size,
                 "expected up to %d distinct CPU numbers below 1024, such as 2,4-7",
                 SL_WORKERS_MAX + 1);
@@ -220,7 +220,7 @@ static int parse_cpus(const char *text, struct sl_options *options, char *errbuf
 
 /* ---- all types ---- */
 
-int sl_option_refuse(char *errbuf, size_t errbuf_size, const char *format, ...)
+int sl_option_error(char *errbuf, size_t errbuf_size, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
@@ -234,7 +234,7 @@ static int parse_mode(const char *text, uint32_t *field, char *errbuf, size_t er
     char *end;
     unsigned long mode = strtoul(text, &end, 8);
     if (!isdigit((unsigned char)*text) || *end != '\0' || mode > 0777 || (mode & 0600) != 0600)
-        return sl_option_refuse(errbuf, errbuf_size,
+        return sl_option_error(errbuf, errbuf_size,
                                 "expected an octal mode with read and write permission for the "
                                 "owner, such as 0660 or 0600");
     *field = (uint32_t)mode;
@@ -247,7 +247,7 @@ static int parse_memory(const struct sl_option *o, const char *text, uint32_t *f
     uint64_t bytes;
     if (!sl_quantity_parse(text, sl_size_units, &bytes) || bytes < o->min << 20 ||
         bytes > o->max << 20)
-        return sl_option_refuse(errbuf, errbuf_size,
+        return sl_option_error(errbuf, errbuf_size,
                                 "expected a size between %" PRIu64 "MiB and %" PRIu64
                                 "GiB, with its unit",
                                 o->min, o->max >> 10);
@@ -261,12 +261,12 @@ static int parse_string(const struct sl_option *o, const char *text, char *field
 {
     size_t length = strlen(text);
     if (length < o->min || length > o->max)
-        return sl_option_refuse(errbuf, errbuf_size,
+        return sl_option_error(errbuf, errbuf_size,
                                 "length must be %" PRIu64 " to %" PRIu64 " bytes", o->min,
                                 o->max);
     for (size_t i = 0; i < length; i++) {
         if (iscntrl((unsigned char)text[i]))
-            return sl_option_refuse(errbuf, errbuf_size, "must not contain control characters");
+            return sl_option_error(errbuf, errbuf_size, "must not contain control characters");
     }
     memcpy(field, text, length + 1);
     return 0;
@@ -289,7 +289,7 @@ int sl_option_parse(const struct sl_option *o, const char *text, struct sl_optio
     void *field = (char *)options + o->offset;
     const char *renamed = sl_renamed_value(o->key, text);
     if (renamed != NULL)
-        return sl_option_refuse(errbuf, errbuf_size, "this value was renamed to '%s'", renamed);
+        return sl_option_error(errbuf, errbuf_size, "this value was renamed to '%s'", renamed);
     switch (o->type) {
     case SL_OPTION_STRING:
         return parse_string(o, text, field, errbuf, errbuf_size);

@@ -15,13 +15,13 @@ int sl_option_parse(const struct sl_option *option, const char *text, struct sl_
                     char *errbuf, size_t errbuf_size);
 
 /* Format a message into `errbuf` and return -EINVAL. */
-int sl_option_refuse(char *errbuf, size_t errbuf_size, const char *format, ...)
+int sl_option_error(char *errbuf, size_t errbuf_size, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Return the next word of a comma- or space-separated list, or NULL at the end. */
 const char *sl_option_next_word(const char **text, size_t *length);
 /* Parse one member name, or a list of them, into zeroed buffers. Return like sl_option_parse(). */
-int sl_option_take_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length,
+int sl_option_parse_name(char name[SL_NAME_BYTES_MAX + 1], const char *word, size_t length,
                         char *errbuf, size_t errbuf_size);
 int sl_option_parse_names(const char *text, char (*names)[SL_NAME_BYTES_MAX + 1], uint32_t *count,
                           uint32_t max, char *errbuf, size_t errbuf_size);

@@ -24,7 +24,7 @@ __BEGIN_DECLS
 
 #define SL_OPTIONS_FILE "/etc/starling/starlingd.conf" /* read if --config is not given */
 #define SL_OPTIONS_KEYS 104                            /* upper bound on sl_option_count() */
-#define SL_OPTIONS_WHY  512 /* size of an error message buffer, in bytes */
+#define SL_OPTIONS_ERRBUF_SIZE  512 /* size of an error message buffer, in bytes */
 
 enum sl_huge {
     SL_HUGE_AUTO, /* use hugepages if enough are free */
@@ -73,7 +73,7 @@ struct sl_options_family {
     bool has_gateway;
 };
 
-/* Options of [port.b]. sl_options_of_second() copies them over those of [port]. */
+/* Options of [port.b]. sl_options_for_plane_b() copies them over those of [port]. */
 struct sl_options_second {
     struct sl_port_spec port; /* its text is empty if there is no plane b */
     struct sl_options_family v4, v6;

@@ -10,13 +10,13 @@ __BEGIN_DECLS
  * handle either port. In the copy, config.v4 and config.v6 are plane B's addresses, and
  * config.second is the endpoint advertised on that plane.
  */
-void sl_options_of_second(const struct sl_options *options, struct sl_options *second);
+void sl_options_for_plane_b(const struct sl_options *options, struct sl_options *second);
 
 /* If `port` describes plane B, copy its advertised and bound endpoints to `config`. */
-void sl_options_claim(const struct sl_options *port, struct sl_config *config);
+void sl_options_copy_plane_b_endpoints(const struct sl_options *port, struct sl_config *config);
 
 /* Return true if `ip` is on-link for a poll-mode [port.b] but not for [port]. */
-bool sl_options_is_on_second(const struct sl_options *options, const uint8_t ip[16]);
+bool sl_options_is_on_plane_b(const struct sl_options *options, const uint8_t ip[16]);
 
 /*
  * Fill in derived settings (node name, endpoints) and cross-check all options. This is the last
@@ -31,7 +31,7 @@ const char *sl_options_section(const struct sl_options *options, const char *sec
  * Format the source of an option's value as "FILE:LINE" or "--section.key". For a default value,
  * use the file name alone if there is a file.
  */
-void sl_options_where(const struct sl_options *options, const char *section, const char *key,
+void sl_options_format_source(const struct sl_options *options, const char *section, const char *key,
                       char *out, size_t out_bytes);
 
 /* ---- helpers of modules (config_module.h) ---- */
@@ -44,7 +44,7 @@ struct sl_option_check {
 };
 
 /* Format the error "SOURCE: [section] key: message" and return -EINVAL. */
-int sl_check_refuse(const struct sl_option_check *check, const char *section, const char *key,
+int sl_option_check_error(const struct sl_option_check *check, const char *section, const char *key,
                     const char *format, ...) __attribute__((format(printf, 4, 5)));
 
 /* Return true if `ip` is an on-link neighbor of a poll-mode port. */

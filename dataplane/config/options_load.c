@@ -350,13 +350,13 @@ static int parse_flags(struct loader *l, int argc, char *const argv[], FILE *out
     if (print == NULL)
         return SL_OPTIONS_RUN;
     print(out);
-    return SL_OPTIONS_ANSWERED;
+    return SL_OPTIONS_EXIT;
 }
 
 static int read_file(struct loader *l)
 {
     if (l->config == NULL && access(SL_OPTIONS_FILE, F_OK) != 0 &&
-        !sl_broker_has(sl_broker_file, SL_OPTIONS_FILE))
+        !sl_broker_has_job(sl_broker_open_file_job, SL_OPTIONS_FILE))
         return 0;
     if (l->config == NULL)
         l->config = SL_OPTIONS_FILE;
@@ -370,7 +370,7 @@ static int reject_value(struct loader *l, const struct sl_option *o, const char 
                         const char *reason)
 {
     char where[PATH_MAX + 16], shown[64];
-    sl_options_where(l->options, o->section, o->key, where, sizeof(where));
+    sl_options_format_source(l->options, o->section, o->key, where, sizeof(where));
     snprintf(shown, sizeof(shown), "%s", text);
     sl_port_spec_redact(shown);
     return load_error(l, "%s: [%s] %s = %.60s: %s", where, o->section, o->key, shown, reason);

@@ -5,15 +5,15 @@
 
 __BEGIN_DECLS
 
-enum sl_options_answer {
+enum sl_options_result {
     SL_OPTIONS_RUN = 0,
-    SL_OPTIONS_ANSWERED = 1, /* output such as --help or --version was written to `out` */
+    SL_OPTIONS_EXIT = 1, /* output such as --help or --version was written to `out` */
     SL_OPTIONS_CHECK = 2,    /* --check: validate the options without starting a node */
 };
 
 /*
- * Parse the flags and the configuration file. Return an sl_options_answer, or -errno with a
- * one-line message in `errbuf`, for which SL_OPTIONS_WHY bytes suffice.
+ * Parse the flags and the configuration file. Return an sl_options_result, or -errno with a
+ * one-line message in `errbuf`, for which SL_OPTIONS_ERRBUF_SIZE bytes suffice.
  */
 int sl_options_load(struct sl_options *options, int argc, char *const argv[], FILE *out,
                     char *errbuf, size_t errbuf_size);

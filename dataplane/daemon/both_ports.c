@@ -10,19 +10,19 @@
 #include "ports/device/share.h"
 #include "ports/os/log.h"
 
-void sl_both_ports_take_options(struct sl_daemon *d)
+void sl_daemon_init_planes(struct sl_daemon *d)
 {
     static struct sl_options second; /* too large for the stack */
     d->planes[0] = d->options;
     d->plane_count = 1;
     if (!sl_options_has_planes(d->options))
         return;
-    sl_options_of_second(d->options, &second);
-    sl_options_claim(&second, &d->options->config);
+    sl_options_for_plane_b(d->options, &second);
+    sl_options_copy_plane_b_endpoints(&second, &d->options->config);
     d->planes[d->plane_count++] = &second;
 }
 
-int sl_both_ports_lock_addresses(struct sl_daemon *d)
+int sl_daemon_lock_addresses(struct sl_daemon *d)
 {
     int rc = sl_address_mgr_open(&d->addresses[0], d->planes[0]);
     if (rc != 0 || d->plane_count == 1)
@@ -33,22 +33,22 @@ int sl_both_ports_lock_addresses(struct sl_daemon *d)
     return rc;
 }
 
-void sl_both_ports_unlock_addresses(struct sl_daemon *d)
+void sl_daemon_unlock_addresses(struct sl_daemon *d)
 {
     for (uint32_t i = 0; i < d->plane_count; i++)
         sl_address_mgr_close(&d->addresses[i]);
 }
 
-int sl_both_ports_open(struct sl_daemon *d)
+int sl_daemon_open_ports(struct sl_daemon *d)
 {
-    char errbuf[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     int rc = 0;
     if (d->plane_count > 1 &&
-        sl_shared_subnet_breaks("", &d->options->config, errbuf, sizeof(errbuf)))
+        sl_has_shared_subnet_problem("", &d->options->config, errbuf, sizeof(errbuf)))
         SL_LOG(SL_LOG_WARNING, "%s", errbuf);
     for (uint32_t i = 0; i < d->plane_count && rc == 0; i++) {
         struct sl_options *o = d->planes[i];
-        rc = sl_share_prepare(&o->port, o->v4.set ? o->v4.address : NULL,
+        rc = sl_share_prepare_xdp_program(&o->port, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL);
     }
     if (rc == 0)
@@ -72,7 +72,7 @@ static bool resolve_dummy_mac(void *context, const uint8_t next_hop[16], uint8_t
     return true;
 }
 
-struct sl_runtime_port sl_both_ports_get(struct sl_daemon *d, uint32_t plane)
+struct sl_runtime_port sl_daemon_get_port(struct sl_daemon *d, uint32_t plane)
 {
     const struct sl_platform *s = &d->platforms[plane];
     if (plane >= d->plane_count)
@@ -86,7 +86,7 @@ struct sl_runtime_port sl_both_ports_get(struct sl_daemon *d, uint32_t plane)
     };
 }
 
-bool sl_both_ports_have_address(const struct sl_daemon *d)
+bool sl_daemon_has_address(const struct sl_daemon *d)
 {
     return sl_port_mgr_has_address(&d->port_mgrs[0]) ||
            (d->plane_count > 1 && sl_port_mgr_has_address(&d->port_mgrs[1]));

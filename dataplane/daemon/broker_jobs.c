@@ -14,16 +14,16 @@ int sl_broker_jobs_start(struct sl_daemon *d)
     static char keys[PATH_MAX];
     const struct sl_options *o = d->options;
     if (o->security != SL_SECURITY_OFF && sl_key_mgr_find_file(o->key_file, keys))
-        sl_broker_add(sl_broker_file, keys, NULL);
-    sl_broker_add(sl_broker_file, o->file, NULL);
-    sl_broker_add(sl_broker_file, o->certificate, NULL);
+        sl_broker_add_job(sl_broker_open_file_job, keys, NULL);
+    sl_broker_add_job(sl_broker_open_file_job, o->file, NULL);
+    sl_broker_add_job(sl_broker_open_file_job, o->certificate, NULL);
     SL_MODULES_WITH (sl_daemon_modules, add_jobs, m)
         m->add_jobs(d);
     sl_control_listen_add_jobs(&d->control);
     for (uint32_t i = 0; i < d->plane_count; i++) {
         const struct sl_port_spec *port = &d->planes[i]->port;
         if (port->kind == SL_PORT_MEMIF)
-            sl_broker_add(sl_memif_is_server(port) ? sl_socket_file_remove : sl_memif_dial,
+            sl_broker_add_job(sl_memif_is_server(port) ? sl_socket_file_remove : sl_memif_dial,
                           port->device, NULL);
     }
     const int rc = sl_broker_start(d->sandbox.user);

@@ -35,8 +35,8 @@ static int load_credentials(struct sl_daemon *d)
 {
     struct sl_options *o = d->options;
     const struct sl_credential_names paths = {o->node_key, o->authority, o->certificate};
-    char errbuf[SL_CREDENTIAL_WHY];
-    if (sl_secret_memory_take(&d->credentials_memory, sizeof(*d->credentials)) != 0) {
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
+    if (sl_secret_memory_alloc(&d->credentials_memory, sizeof(*d->credentials)) != 0) {
         SL_LOG(SL_LOG_ERROR, "cannot allocate memory for the node key; raise the memory limit");
         return -ENOMEM;
     }
@@ -56,19 +56,19 @@ static int load_credentials(struct sl_daemon *d)
 
 static int open_runtime(struct sl_daemon *d)
 {
-    const struct sl_runtime_port first = sl_both_ports_get(d, 0);
+    const struct sl_runtime_port first = sl_daemon_get_port(d, 0);
     struct sl_runtime_config config = {
         .name = "node",
         .config = &d->options->config,
         .net = first.net,
         .port = first.port,
         .packets = first.packets,
-        .second = sl_both_ports_get(d, 1),
+        .second = sl_daemon_get_port(d, 1),
         .workers = d->platforms[0].workers,
         .first_lcore = 1,
         .busy = d->options->idle == SL_IDLE_BUSY,
         .wall_s = sl_daemon_realtime_ns() / SL_SECOND_NS,
-        .sealing = sl_key_mgr_node(&d->keys),
+        .sealing = sl_key_mgr_seal_node(&d->keys),
         .node_key = &d->credentials->node_key,
         .wake = &d->loop.wake,
         .resolve = first.resolve,
@@ -92,10 +92,10 @@ static int open_runtime(struct sl_daemon *d)
 
 int sl_daemon_join(struct sl_daemon *d)
 {
-    if (d->has_seeds || !sl_both_ports_have_address(d))
+    if (d->has_seeds || !sl_daemon_has_address(d))
         return 0;
     d->has_seeds = true;
-    return sl_joiner_renew(&d->joiner, NULL, 0);
+    return sl_joiner_update_seeds(&d->joiner, NULL, 0);
 }
 
 static void on_tags_applied(void *context, uint64_t token, int result)
@@ -129,7 +129,7 @@ static int start_services(struct sl_daemon *d)
                                           .reload = &d->reload,
                                           .saver = &d->self_saver,
                                           .started_ns = sl_loop_now_ns()};
-    d->node = sl_node_of(&d->context);
+    d->node = sl_node_context_init(&d->context);
     sl_reporter_open(&d->reporter, &d->node, &d->options->config, d->context.started_ns,
                      sl_daemon_realtime_ns());
     sl_service_report_open(&d->service, &d->node, d->context.started_ns);
@@ -145,7 +145,7 @@ static int start_services(struct sl_daemon *d)
     if (rc == 0)
         rc = sl_runtime_launch(&d->runtime);
     for (uint32_t i = 0; rc == 0 && i < d->plane_count; i++)
-        sl_port_mgr_settle(&d->port_mgrs[i]);
+        sl_port_mgr_wait_for_dad(&d->port_mgrs[i]);
     if (rc == 0)
         rc = sl_daemon_join(d);
     return rc;
@@ -178,7 +178,7 @@ void sl_daemon_leave(struct sl_daemon *d)
 }
 
 /* Only a restart can fork a new privileged child and clean up after the old one. */
-void sl_daemon_lose_child(struct sl_daemon *d, const char *name)
+void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name)
 {
     if (d->leave_until_ns != 0)
         return;
@@ -189,16 +189,16 @@ void sl_daemon_lose_child(struct sl_daemon *d, const char *name)
     sl_daemon_leave(d);
 }
 
-void sl_daemon_look_at_end(struct sl_daemon *d)
+void sl_daemon_check_shutdown(struct sl_daemon *d)
 {
     if (sl_broker_has_ended())
-        sl_daemon_lose_child(d, "broker");
+        sl_daemon_handle_child_exit(d, "broker");
     bool timed_out = d->leave_until_ns != 0 && sl_loop_now_ns() >= d->leave_until_ns;
     const bool has_left = sl_node_phase(&d->runtime) == SL_PHASE_LEFT;
     handle_explicit_leave(d);
     d->should_exit |=
         d->signals_seen > 1 ||
-        ((has_left || timed_out) && !sl_hook_delays_end(&d->hook, &d->node, sl_loop_now_ns()));
+        ((has_left || timed_out) && !sl_hook_delays_shutdown(&d->hook, &d->node, sl_loop_now_ns()));
     if (d->should_exit && timed_out && !has_left)
         SL_LOG(SL_LOG_WARNING, "leave timed out: other members will declare this node dead");
 }
@@ -228,10 +228,10 @@ static void run_main_loop(struct sl_daemon *d)
         SL_LOG(SL_LOG_NOTICE, "plane b is on %s, at %s", d->planes[1]->port.text,
                d->planes[1]->lacks_address ? "no address yet"
                                            : sl_endpoint_text(&d->options->config.second).text);
-    sl_key_mgr_announce(&d->keys);
+    sl_key_mgr_log_status(&d->keys);
     log_memory_usage(d);
     while (!d->should_exit)
-        sl_loop_turn(&d->loop, -1);
+        sl_loop_run_once(&d->loop, -1);
     sl_service_notify(SL_SERVICE_STOPPING);
     sl_reporter_finish(&d->reporter, sl_loop_now_ns(), sl_daemon_realtime_ns());
 }
@@ -246,7 +246,7 @@ static void open_runtime_and_run(struct sl_daemon *d)
         run_main_loop(d);
     }
     sl_runtime_stop(&d->runtime);
-    sl_command_ring_end(&d->runtime.commands);
+    sl_command_ring_shutdown(&d->runtime.commands);
     sl_loop_close(&d->loop);
     sl_runtime_close(&d->runtime);
 }
@@ -256,7 +256,7 @@ static void open_ports_and_run(struct sl_daemon *d)
     int rc = 0;
     SL_MODULES_WITH (sl_daemon_modules, open, m)
         rc = rc != 0 ? rc : m->open(d);
-    if (rc != 0 || sl_both_ports_open(d) != 0)
+    if (rc != 0 || sl_daemon_open_ports(d) != 0)
         return;
     urcu_qsbr_register_thread();
     urcu_qsbr_thread_offline();
@@ -282,10 +282,10 @@ static void load_keys_and_run(struct sl_daemon *d)
     if (sl_key_mgr_open(&d->keys, d->options, d->sandbox.group,
                         sl_daemon_realtime_ns() / SL_SECOND_NS) != 0)
         return;
-    rc = sl_both_ports_lock_addresses(d);
+    rc = sl_daemon_lock_addresses(d);
     if (rc == 0) {
         open_ports_and_run(d);
-        sl_both_ports_unlock_addresses(d);
+        sl_daemon_unlock_addresses(d);
     } else if (rc == -EADDRINUSE) {
         d->status = SL_EXIT_IN_USE;
     }
@@ -296,8 +296,8 @@ static void load_keys_and_run(struct sl_daemon *d)
 static void set_options(struct sl_daemon *d, struct sl_options *options)
 {
     d->options = options;
-    sl_both_ports_take_options(d);
-    d->control = (struct sl_control_place){.path = options->control_socket,
+    sl_daemon_init_planes(d);
+    d->control = (struct sl_control_socket_config){.path = options->control_socket,
                                            .group = options->control_group,
                                            .mode = options->control_mode,
                                            .admin_group = options->control_admin_group};
@@ -325,7 +325,7 @@ enum sl_exit sl_daemon_check(struct sl_options *options)
     set_options(&d, options);
     int rc = sl_sandbox_prepare(&d.sandbox, options);
     if (rc == 0)
-        rc = sl_control_place_check(&d.control);
+        rc = sl_control_socket_validate(&d.control);
     SL_MODULES_WITH (sl_daemon_modules, check, m)
         rc = rc != 0 ? rc : m->check(&d);
     if (rc == 0)
@@ -335,7 +335,7 @@ enum sl_exit sl_daemon_check(struct sl_options *options)
     sl_secret_memory_free(&d.credentials_memory);
     if (rc != 0)
         return SL_EXIT_OPTIONS;
-    return sl_platform_check_machine(d.platforms, d.plane_count) == 0 ? SL_EXIT_DONE
+    return sl_platform_check_devices(d.platforms, d.plane_count) == 0 ? SL_EXIT_DONE
                                                                       : SL_EXIT_FAILED;
 }
 

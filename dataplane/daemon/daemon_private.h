@@ -44,7 +44,7 @@ struct sl_daemon {
     struct sl_port_mgr port_mgrs[SL_PLANES];
     struct sl_node_context context;
     struct sl_node_access node;
-    struct sl_control_place control;
+    struct sl_control_socket_config control;
     struct sl_control_server *server;
     struct sl_sandbox sandbox;
     struct sl_secret_memory credentials_memory;
@@ -69,10 +69,10 @@ int sl_daemon_join(struct sl_daemon *d);
 void sl_daemon_leave(struct sl_daemon *d);
 
 /* Leave and exit with an error, because the child process starling-NAME has died. */
-void sl_daemon_lose_child(struct sl_daemon *d, const char *name);
+void sl_daemon_handle_child_exit(struct sl_daemon *d, const char *name);
 
 /* Set should_exit if the leave has completed or timed out, or a second signal has arrived. */
-void sl_daemon_look_at_end(struct sl_daemon *d);
+void sl_daemon_check_shutdown(struct sl_daemon *d);
 
 /* Add all tasks to the event loop. Return 0, or log the error and return -errno. */
 int sl_sources_open(struct sl_daemon *d);

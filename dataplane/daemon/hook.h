@@ -32,6 +32,6 @@ void sl_hook_poll(const struct sl_hook *hook, struct sl_alarms *alarms);
  * Return true if shutdown must wait for the hook to finish handling a vip-released event. The wait
  * is bounded.
  */
-bool sl_hook_delays_end(struct sl_hook *hook, const struct sl_node_access *node, uint64_t now_ns);
+bool sl_hook_delays_shutdown(struct sl_hook *hook, const struct sl_node_access *node, uint64_t now_ns);
 
 __END_DECLS

@@ -33,7 +33,7 @@ static bool wait_for_host(const struct sl_options *options, bool lacks_address, 
                "node.name",
                options->config.name);
     if (lacks_address && !address_logged) {
-        sl_machine_address_say_lack(options, missing, sizeof(missing));
+        sl_host_address_describe_missing(options, missing, sizeof(missing));
         SL_LOG(SL_LOG_WARNING, "port %s: waiting for this host to have %s", options->port.text,
                missing);
     }
@@ -42,7 +42,7 @@ static bool wait_for_host(const struct sl_options *options, bool lacks_address, 
                                     : "STATUS=waiting for a hostname\n" EXTEND_TIMEOUT);
     name_logged |= options->lacks_name;
     address_logged |= lacks_address;
-    return poll(&wanted, 1, POLL_INTERVAL_MS) == 0 || sl_signals_take(signals).stops == 0;
+    return poll(&wanted, 1, POLL_INTERVAL_MS) == 0 || sl_signals_read(signals).stops == 0;
 }
 
 /* A node with two planes needs an address in only one of them. */
@@ -51,19 +51,19 @@ static bool lacks_addresses(const struct sl_options *first)
     static struct sl_options second;
     if (!first->lacks_address || !sl_options_has_planes(first))
         return first->lacks_address;
-    sl_options_of_second(first, &second);
+    sl_options_for_plane_b(first, &second);
     return second.lacks_address;
 }
 
 /*
  * Load the configuration, retrying until the host has a name and an address. Return the result of
- * sl_options_load(), or SL_OPTIONS_ANSWERED on a shutdown signal.
+ * sl_options_load(), or SL_OPTIONS_EXIT on a shutdown signal.
  */
 static int load_options(struct sl_options *options, int signals, int argc, char *argv[],
                         char *errbuf)
 {
     for (;;) {
-        int result = sl_options_load(options, argc, argv, stdout, errbuf, SL_OPTIONS_WHY);
+        int result = sl_options_load(options, argc, argv, stdout, errbuf, SL_OPTIONS_ERRBUF_SIZE);
         if (result != SL_OPTIONS_RUN)
             return result;
         sl_log_set_level((enum sl_log_level)options->log_level);
@@ -72,7 +72,7 @@ static int load_options(struct sl_options *options, int signals, int argc, char 
         if (!options->lacks_name && !lacks_address)
             return result;
         if (!wait_for_host(options, lacks_address, signals))
-            return SL_OPTIONS_ANSWERED;
+            return SL_OPTIONS_EXIT;
     }
 }
 
@@ -87,7 +87,7 @@ static enum sl_exit check_config(struct sl_options *options)
            options->file[0] != '\0' ? options->file : "starlingd",
            status == SL_EXIT_DONE ? "" : ", but the node would not start on this host");
     if (lacks_addresses(options)) {
-        sl_machine_address_say_lack(options, missing, sizeof(missing));
+        sl_host_address_describe_missing(options, missing, sizeof(missing));
         printf("The node would wait until this host has %s.\n", missing);
     }
     return status;
@@ -96,10 +96,10 @@ static enum sl_exit check_config(struct sl_options *options)
 int main(int argc, char *argv[])
 {
     static struct sl_options options;
-    char errbuf[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     prctl(PR_SET_NAME, "starlingd"); /* the name would be "exe" after a re-exec */
-    sl_standard_files_fill();
-    sl_log_find_journal();
+    sl_process_ensure_stdio();
+    sl_log_detect_journal();
     int signals = sl_signals_open();
     if (signals < 0) {
         SL_LOG(SL_LOG_ERROR, "cannot set up signal handling: %s", strerror(-signals));
@@ -107,16 +107,16 @@ int main(int argc, char *argv[])
     }
     int result = load_options(&options, signals, argc, argv, errbuf);
     if (result < 0) {
-        sl_character_clean(errbuf, sizeof(errbuf), errbuf);
+        sl_utf8_sanitize(errbuf, sizeof(errbuf), errbuf);
         fprintf(stderr, "%s\n", errbuf);
         return SL_EXIT_OPTIONS;
     }
-    if (result == SL_OPTIONS_ANSWERED && (fflush(stdout) != 0 || ferror(stdout))) {
+    if (result == SL_OPTIONS_EXIT && (fflush(stdout) != 0 || ferror(stdout))) {
         SL_LOG(SL_LOG_ERROR, "cannot write to standard output: %s; check for a full disk",
                strerror(errno));
         return SL_EXIT_FAILED;
     }
-    if (result == SL_OPTIONS_ANSWERED)
+    if (result == SL_OPTIONS_EXIT)
         return SL_EXIT_DONE;
     if (result == SL_OPTIONS_CHECK)
         return (int)check_config(&options);

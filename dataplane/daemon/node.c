@@ -65,18 +65,18 @@ static int node_stats(void *context, struct sl_node_stats *stats)
 static int node_join(void *context, const char *const *seeds, uint32_t count)
 {
     struct sl_node_context *n = context;
-    return sl_joiner_renew(n->joiner, seeds, count);
+    return sl_joiner_update_seeds(n->joiner, seeds, count);
 }
 
 static void seed_fill(struct sl_node_seed *seed, const struct sl_seed_state *from,
                       const struct sl_options *options)
 {
-    struct sl_seed_verdict v = sl_seed_verdict(sl_seed_network_of(options), from);
+    struct sl_seed_verdict v = sl_seed_verdict(sl_seed_network_from_options(options), from);
     memset(seed, 0, sizeof(*seed));
     copy_text(seed->text, sizeof(seed->text), from->text);
     seed->addresses = v.addresses;
     seed->state = v.state;
-    if (v.state == SL_NODE_SEED_LEFT_OUT)
+    if (v.state == SL_NODE_SEED_SKIPPED)
         snprintf(seed->reason, sizeof(seed->reason), "%s; %s", v.problem, v.advice);
 }
 
@@ -84,7 +84,7 @@ static int node_seeds(void *context, struct sl_node_seed *out)
 {
     struct sl_node_context *n = context;
     struct sl_seed_state states[SL_SEEDS_MAX];
-    uint32_t count = sl_resolver_states(n->joiner->resolver, states);
+    uint32_t count = sl_resolver_get_seed_states(n->joiner->resolver, states);
     for (uint32_t i = 0; i < count; i++)
         seed_fill(&out[i], &states[i], n->options);
     return (int)count;
@@ -94,9 +94,9 @@ static int node_seeds(void *context, struct sl_node_seed *out)
 static bool has_other_seed(const struct sl_node_context *n)
 {
     struct sl_seed_state states[SL_SEEDS_MAX];
-    const uint32_t count = sl_resolver_states(n->joiner->resolver, states);
+    const uint32_t count = sl_resolver_get_seed_states(n->joiner->resolver, states);
     for (uint32_t i = 0; i < count; i++) {
-        if (!sl_seed_verdict(sl_seed_network_of(n->options), &states[i]).is_self)
+        if (!sl_seed_verdict(sl_seed_network_from_options(n->options), &states[i]).is_self)
             return true;
     }
     return false;
@@ -105,10 +105,10 @@ static bool has_other_seed(const struct sl_node_context *n)
 static int node_keys(void *context, struct sl_node_keys *out)
 {
     const struct sl_node_context *n = context;
-    sl_inspection_keys(&n->inspection, sl_key_mgr_node(n->keys), out);
+    sl_inspection_keys(&n->inspection, sl_key_mgr_seal_node(n->keys), out);
     if (out->member_count == 1 && has_other_seed(n))
         out->blocker = SL_KEYS_NOT_JOINED;
-    if (out->count > 0 && !sl_key_mgr_has_file(n->keys))
+    if (out->count > 0 && !sl_key_mgr_matches_file(n->keys))
         out->blocker = SL_KEYS_FILE_DIFFERS;
     return 0;
 }
@@ -129,10 +129,10 @@ static int node_announce(void *context, const struct sl_service_command *service
 static int node_reload(void *context, sl_node_reloaded_fn done, void *done_context)
 {
     const struct sl_node_context *n = context;
-    return sl_reload_for(n->reload, done, done_context);
+    return sl_reload_with_callback(n->reload, done, done_context);
 }
 
-struct sl_node_access sl_node_of(struct sl_node_context *context)
+struct sl_node_access sl_node_context_init(struct sl_node_context *context)
 {
     context->inspection = (struct sl_inspection){.runtime = context->runtime,
                                                  .config = &context->options->config,

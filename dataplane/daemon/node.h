@@ -17,7 +17,7 @@
 __BEGIN_DECLS
 
 struct sl_node_context {
-    struct sl_inspection inspection; /* set by sl_node_of() */
+    struct sl_inspection inspection; /* set by sl_node_context_init() */
     struct sl_runtime *runtime;
     const struct sl_options *options;
     struct sl_joiner *joiner;
@@ -29,7 +29,7 @@ struct sl_node_context {
     struct sl_daemon_stats stats; /* written by the modules */
 };
 
-struct sl_node_access sl_node_of(struct sl_node_context *context);
+struct sl_node_access sl_node_context_init(struct sl_node_context *context);
 
 /* Return this node's phase, as last published by the engine. */
 enum sl_phase sl_node_phase(const struct sl_runtime *runtime);

@@ -25,7 +25,7 @@ static bool is_reloadable(const struct sl_reload *r, const struct sl_option *o)
            (strcmp(o->section, "node") == 0 && strcmp(o->key, "tags") == 0);
 }
 
-void sl_reload_name_key(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, const char *key)
+void sl_reload_append_option(char names[SL_NODE_KEYS_TEXT_BYTES], const char *section, const char *key)
 {
     size_t used = strlen(names);
     snprintf(names + used, SL_NODE_KEYS_TEXT_BYTES - used, "%s%s.%s", used > 0 ? ", " : "", section,
@@ -54,7 +54,7 @@ static void list_restart_options(const struct sl_reload *r, char waiting[SL_NODE
         const struct sl_option *o = sl_option_at(i);
         if (!is_reloadable(r, o) && !is_auto_address(r, o) && !is_derived_default(r, i) &&
             !sl_option_is_equal(o, r->options, r->fresh))
-            sl_reload_name_key(waiting, o->section, o->key);
+            sl_reload_append_option(waiting, o->section, o->key);
     }
 }
 
@@ -64,7 +64,7 @@ static void apply_log_level(struct sl_reload *r, const struct sl_options *fresh)
         return;
     r->options->log_level = fresh->log_level;
     sl_log_set_level((enum sl_log_level)fresh->log_level);
-    sl_reload_name_key(r->result.applied, "log", "level");
+    sl_reload_append_option(r->result.applied, "log", "level");
 }
 
 static void apply_seeds(struct sl_reload *r, const struct sl_options *fresh)
@@ -74,8 +74,8 @@ static void apply_seeds(struct sl_reload *r, const struct sl_options *fresh)
         return;
     o->seed_count = fresh->seed_count;
     memcpy(o->seeds, fresh->seeds, sizeof(o->seeds));
-    const int error = sl_joiner_renew(r->joiner, NULL, 0);
-    sl_reload_name_key(error == 0 ? r->result.applied : r->result.waiting, "join", "seeds");
+    const int error = sl_joiner_update_seeds(r->joiner, NULL, 0);
+    sl_reload_append_option(error == 0 ? r->result.applied : r->result.waiting, "join", "seeds");
 }
 
 static void end_reload(struct sl_reload *r)
@@ -124,7 +124,7 @@ static void on_tags_applied(void *context, uint64_t token, int result)
     (void)token;
     if (result == 0) {
         memcpy(r->options->tags, r->fresh->tags, sizeof(r->fresh->tags));
-        sl_reload_name_key(r->result.applied, "node", "tags");
+        sl_reload_append_option(r->result.applied, "node", "tags");
     } else {
         snprintf(r->result.error, sizeof(r->result.error),
                  "cannot apply the tags: %s; reload again", strerror(-result));
@@ -162,7 +162,7 @@ static void on_certificate_applied(void *context, uint64_t token, int result)
     struct sl_reload *r = context;
     (void)token;
     if (result == 0) {
-        sl_reload_name_key(r->result.applied, "security", "cert_file");
+        sl_reload_append_option(r->result.applied, "security", "cert_file");
     } else if (result != -EALREADY) {
         if (r->result.error[0] == '\0')
             snprintf(r->result.error, sizeof(r->result.error), "%.160s: %s",
@@ -193,20 +193,20 @@ static void reload_certificate(struct sl_reload *r)
         on_certificate_applied(r, 0, rc);
 }
 
-/* Returns an sl_options_answer or -errno, with the reason in `errbuf`. */
-static int load_new_options(struct sl_reload *r, char errbuf[SL_OPTIONS_WHY])
+/* Returns an sl_options_result or -errno, with the reason in `errbuf`. */
+static int load_new_options(struct sl_reload *r, char errbuf[SL_OPTIONS_ERRBUF_SIZE])
 {
     if (r->options->file[0] == '\0' && !has_certificate(r->options)) {
-        snprintf(errbuf, SL_OPTIONS_WHY,
+        snprintf(errbuf, SL_OPTIONS_ERRBUF_SIZE,
                  "there is no configuration file to read; start the node with --config FILE");
         return -ENOENT;
     }
     r->fresh = calloc(1, sizeof(*r->fresh));
     if (r->fresh == NULL) {
-        snprintf(errbuf, SL_OPTIONS_WHY, "out of memory");
+        snprintf(errbuf, SL_OPTIONS_ERRBUF_SIZE, "out of memory");
         return -ENOMEM;
     }
-    return sl_options_load(r->fresh, r->argc, r->argv, stderr, errbuf, SL_OPTIONS_WHY);
+    return sl_options_load(r->fresh, r->argc, r->argv, stderr, errbuf, SL_OPTIONS_ERRBUF_SIZE);
 }
 
 void sl_reload(struct sl_reload *r)
@@ -217,7 +217,7 @@ void sl_reload(struct sl_reload *r)
         return;
     r->result = (struct sl_node_reloaded){.applied = ""};
     sl_service_report_reload(r->service, true);
-    _Static_assert(sizeof(r->result.error) >= SL_OPTIONS_WHY, "error buffer is too small");
+    _Static_assert(sizeof(r->result.error) >= SL_OPTIONS_ERRBUF_SIZE, "error buffer is too small");
     if (load_new_options(r, r->result.error) == SL_OPTIONS_RUN) {
         r->result.error[0] = '\0';
         r->next_module = 0;
@@ -229,7 +229,7 @@ void sl_reload(struct sl_reload *r)
     end_reload(r);
 }
 
-int sl_reload_for(struct sl_reload *r, sl_node_reloaded_fn done, void *done_context)
+int sl_reload_with_callback(struct sl_reload *r, sl_node_reloaded_fn done, void *done_context)
 {
     if (r->fresh != NULL)
         return -EINPROGRESS;

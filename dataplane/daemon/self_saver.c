@@ -26,7 +26,7 @@
 #define ALL_LEFT   "members none"
 #define SELF_LEFT  "left"
 
-static void read_service(struct sl_self_kept *stored, const char *line)
+static void read_service(struct sl_self_state *stored, const char *line)
 {
     char name[16];
     uint64_t for_s = 0, until_s = 0;
@@ -41,16 +41,16 @@ static void read_service(struct sl_self_kept *stored, const char *line)
     }
 }
 
-static void read_member(struct sl_self_kept *stored, const char *line)
+static void read_member(struct sl_self_state *stored, const char *line)
 {
     char text[LINE_BYTES], errbuf[256];
     struct sl_seed seed;
     if (sscanf(line, "member %127s", text) != 1 ||
         sl_seed_parse(text, 0, &seed, errbuf, sizeof(errbuf)) != 0 || !seed.numeric)
         return;
-    if (stored->member_count == SL_FORMER_MAX) {
+    if (stored->member_count == SL_FORMER_PEERS_MAX) {
         memmove(stored->members, stored->members + 1,
-                (SL_FORMER_MAX - 1) * sizeof(stored->members[0]));
+                (SL_FORMER_PEERS_MAX - 1) * sizeof(stored->members[0]));
         stored->member_count--;
     }
     stored->members[stored->member_count++] = seed.endpoint;
@@ -60,9 +60,9 @@ static void read_member(struct sl_self_kept *stored, const char *line)
  * Parse the file, skipping unknown lines. A crash may leave parts of older contents, so the last
  * service line wins and an unterminated line is ignored. `first` is the default service state.
  */
-static struct sl_self_kept parse_state(const char *text, size_t bytes, enum sl_service first)
+static struct sl_self_state parse_state(const char *text, size_t bytes, enum sl_service first)
 {
-    struct sl_self_kept stored = {.service = first};
+    struct sl_self_state stored = {.service = first};
     const char *end;
     for (const char *at = text; (end = memchr(at, '\n', bytes - (size_t)(at - text))) != NULL;
          at = end + 1) {
@@ -78,7 +78,7 @@ static struct sl_self_kept parse_state(const char *text, size_t bytes, enum sl_s
 }
 
 /* Returns the length. */
-static size_t format_state(const struct sl_self_kept *stored, char out[SL_SELF_TEXT_BYTES])
+static size_t format_state(const struct sl_self_state *stored, char out[SL_SELF_TEXT_BYTES])
 {
     int used = snprintf(out, SL_SELF_TEXT_BYTES, "service %s",
                         sl_service_name((enum sl_service)stored->service));
@@ -100,7 +100,7 @@ static size_t format_state(const struct sl_self_kept *stored, char out[SL_SELF_T
  * Return the service state in effect at `now_s`. Cap the remaining time at the announced duration,
  * in case the clock was set back.
  */
-static struct sl_service_command effective_service(const struct sl_self_kept *stored,
+static struct sl_service_command effective_service(const struct sl_self_state *stored,
                                                    uint64_t now_s)
 {
     uint64_t left_s = stored->until_s > now_s ? stored->until_s - now_s : 0;
@@ -164,7 +164,7 @@ static void update_save_alarm(const struct sl_self_saver *s)
                         "current state, %s: %s: %s",
                         sl_service_name((enum sl_service)next.service),
                         sl_service_name((enum sl_service)now.service), s->path,
-                        sl_saved_file_reason(s->error));
+                        sl_saved_file_strerror(s->error));
 }
 
 /* Runs on the disk thread. */
@@ -182,7 +182,7 @@ static void start_save(struct sl_self_saver *s)
     if (s->is_dirty)
         return;
     s->writing = s->current;
-    sl_disk_thread_begin(&s->disk);
+    sl_disk_thread_submit(&s->disk);
 }
 
 static void read_file(struct sl_self_saver *s, enum sl_service first)
@@ -192,7 +192,7 @@ static void read_file(struct sl_self_saver *s, enum sl_service first)
     ssize_t bytes = s->fd < 0 ? -1 : pread(s->fd, text, sizeof(text), 0);
     if (s->fd < 0 && access(s->path, F_OK) == 0)
         SL_LOG(SL_LOG_WARNING, "%s: %s; if this node was draining, run `starling drain`", s->path,
-               sl_saved_file_reason(s->fd));
+               sl_saved_file_strerror(s->fd));
     s->current = s->saved = parse_state(text, bytes > 0 ? (size_t)bytes : 0, first);
 }
 
@@ -235,12 +235,12 @@ static void on_announced(void *context, uint64_t token, int result)
 
 void sl_self_saver_finish(struct sl_self_saver *s)
 {
-    if (!sl_disk_thread_take(&s->disk, &s->error))
+    if (!sl_disk_thread_poll_result(&s->disk, &s->error))
         return;
     const bool has_ended = s->disk.began_ns == 0;
     if (s->error == 0)
         s->saved = s->writing;
-    if (s->error != 0 || s->current.member_count == SL_FORMER_MAX)
+    if (s->error != 0 || s->current.member_count == SL_FORMER_PEERS_MAX)
         s->due_ns = sl_loop_now_ns() + WRITE_BACKOFF_NS;
     if (has_ended && s->is_dirty) {
         start_save(s);
@@ -350,7 +350,7 @@ static bool is_member_saved(const struct sl_self_saver *s, uint64_t id, uint32_t
 
 /*
  * Return the slot that holds the address, a free slot, or the slot of a member that is not live.
- * Return SL_FORMER_MAX if there is none.
+ * Return SL_FORMER_PEERS_MAX if there is none.
  */
 static uint32_t find_slot(const struct sl_self_saver *s, const struct sl_endpoint *endpoint)
 {
@@ -358,7 +358,7 @@ static uint32_t find_slot(const struct sl_self_saver *s, const struct sl_endpoin
     for (uint32_t i = 0; i < s->current.member_count; i++) {
         if (sl_ip_and_port_equal(&s->current.members[i], endpoint))
             return i;
-        if (slot == SL_FORMER_MAX && !is_live(s, i))
+        if (slot == SL_FORMER_PEERS_MAX && !is_live(s, i))
             slot = i;
     }
     return slot;
@@ -370,14 +370,14 @@ static uint32_t find_slot(const struct sl_self_saver *s, const struct sl_endpoin
  */
 static bool refresh_members(struct sl_self_saver *s)
 {
-    static struct sl_member_info page[2 * SL_FORMER_MAX]; /* too large for the stack */
+    static struct sl_member_info page[2 * SL_FORMER_PEERS_MAX]; /* too large for the stack */
     static struct sl_node_info info;
     bool has_changed = remove_departed(s);
     s->node->info(s->node->context, &info);
     s->has_v4 = sl_endpoint_is_set(&info.self.v4);
     s->has_v6 = sl_endpoint_is_set(&info.self.v6);
-    int count = s->node->members(s->node->context, info.self.id, page, SL_FORMER_MAX);
-    count += s->node->members(s->node->context, 0, page + count, SL_FORMER_MAX);
+    int count = s->node->members(s->node->context, info.self.id, page, SL_FORMER_PEERS_MAX);
+    count += s->node->members(s->node->context, 0, page + count, SL_FORMER_PEERS_MAX);
     for (int i = 0; i < count * SL_PLANES; i++) {
         const struct sl_member_info *m = &page[i / SL_PLANES];
         const struct sl_endpoint endpoint = member_endpoint(s, m, (uint32_t)i % SL_PLANES);
@@ -385,7 +385,7 @@ static bool refresh_members(struct sl_self_saver *s)
             is_member_saved(s, m->id, endpoint.plane))
             continue;
         uint32_t slot = find_slot(s, &endpoint);
-        if (slot == SL_FORMER_MAX)
+        if (slot == SL_FORMER_PEERS_MAX)
             break;
         has_changed |= slot == s->current.member_count ||
                        !sl_ip_and_port_equal(&s->current.members[slot], &endpoint);
@@ -418,11 +418,11 @@ void sl_self_saver_forget_members(struct sl_self_saver *s)
 
 static int restore_members(const struct sl_self_saver *s)
 {
-    const struct sl_command command = {.run = sl_engine_recall,
+    const struct sl_command command = {.run = sl_engine_add_former_peers,
                                        .arguments = s->current.members,
                                        .bytes = s->current.member_count *
                                                 (uint32_t)sizeof(s->current.members[0])};
-    const struct sl_command stay_out = {.run = sl_engine_stay_out};
+    const struct sl_command stay_out = {.run = sl_engine_disable_rejoin};
     if (s->current.had_peers)
         return s->node->submit(s->node->context, &command);
     return s->current.has_left ? s->node->submit(s->node->context, &stay_out) : 0;

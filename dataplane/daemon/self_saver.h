@@ -29,16 +29,16 @@ __BEGIN_DECLS
  *   members none                          all saved members have left
  *   left                                  this node left with `starling leave`
  */
-struct sl_self_kept {
+struct sl_self_state {
     uint32_t service; /* enum sl_service */
     uint64_t for_s;   /* announced duration, or 0 if indefinite */
     uint64_t until_s; /* end of that duration, as Unix time */
     bool had_peers, has_left;
     uint32_t member_count;
-    struct sl_endpoint members[SL_FORMER_MAX];
+    struct sl_endpoint members[SL_FORMER_PEERS_MAX];
 };
 
-#define SL_SELF_TEXT_BYTES (64 + SL_FORMER_MAX * 64)
+#define SL_SELF_TEXT_BYTES (64 + SL_FORMER_PEERS_MAX * 64)
 
 struct sl_self_saver {
     const struct sl_node_access *node;
@@ -46,13 +46,13 @@ struct sl_self_saver {
     char path[PATH_MAX];
     int fd;                             /* or -errno */
     int error;                          /* error of the last write */
-    struct sl_self_kept current, saved;    /* in-memory state; state on disk */
+    struct sl_self_state current, saved;    /* in-memory state; state on disk */
     bool has_forgotten;                 /* members are no longer saved */
     bool has_v4, has_v6;                /* this node's addresses */
-    uint64_t member_ids[SL_FORMER_MAX]; /* 0 for an address restored from the file */
+    uint64_t member_ids[SL_FORMER_PEERS_MAX]; /* 0 for an address restored from the file */
     uint64_t due_ns;                    /* before this time, only announcements are saved */
     struct sl_disk_thread disk;
-    struct sl_self_kept writing;     /* snapshot that the disk thread is writing */
+    struct sl_self_state writing;     /* snapshot that the disk thread is writing */
     bool is_dirty;                  /* `current` has changed since that write began */
     struct sl_announcement *waiting; /* announcements whose callers wait for the file */
 };

@@ -23,7 +23,7 @@ int sl_signals_open(void)
     return fd >= 0 ? fd : -errno;
 }
 
-struct sl_signals sl_signals_take(int fd)
+struct sl_signals sl_signals_read(int fd)
 {
     struct signalfd_siginfo info;
     struct sl_signals received = {0};

@@ -14,4 +14,4 @@ struct sl_signals {
 };
 
 /* Returns how many signals came since the last call, usually none. Never blocks. */
-struct sl_signals sl_signals_take(int fd);
+struct sl_signals sl_signals_read(int fd);

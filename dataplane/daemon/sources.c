@@ -14,12 +14,12 @@
 
 static void deliver_results(struct sl_daemon *d)
 {
-    sl_command_deliver(&d->runtime.commands);
+    sl_command_deliver_results(&d->runtime.commands);
 }
 
 static void adjust_clock(struct sl_daemon *d)
 {
-    sl_clock_keep(&d->runtime.clock);
+    sl_clock_adjust(&d->runtime.clock);
 }
 
 static int open_key_epoch_mgr(struct sl_daemon *d)
@@ -41,10 +41,10 @@ static void close_key_epoch_mgr(struct sl_daemon *d)
 
 static void sync_wall_clock(struct sl_daemon *d)
 {
-    struct sl_seal_node *sealing = sl_key_mgr_node(&d->keys);
+    struct sl_seal_node *sealing = sl_key_mgr_seal_node(&d->keys);
     uint64_t zero_us = sl_daemon_realtime_ns() / 1000 - sl_clock_now(&d->runtime.clock) / 1000;
     const struct sl_command command = {
-        .run = sl_engine_set_wall, .arguments = &zero_us, .bytes = sizeof(zero_us)};
+        .run = sl_engine_set_wall_clock, .arguments = &zero_us, .bytes = sizeof(zero_us)};
     if (zero_us - d->wall_zero_us + WALL_STEP_MIN_US > 2 * WALL_STEP_MIN_US &&
         sl_command_submit(&d->runtime.commands, &command) == 0)
         d->wall_zero_us = zero_us;
@@ -64,7 +64,7 @@ static void count_members(struct sl_daemon *d)
 
 static void handle_signals(struct sl_daemon *d)
 {
-    struct sl_signals received = sl_signals_take(d->signals);
+    struct sl_signals received = sl_signals_read(d->signals);
     d->signals_seen += received.stops;
     if (received.reloads > 0)
         sl_reload(&d->reload);
@@ -122,7 +122,7 @@ static void poll_addresses(struct sl_daemon *d)
 
 static int open_keys(struct sl_daemon *d)
 {
-    return sl_key_mgr_follow(&d->keys);
+    return sl_key_mgr_start_watching(&d->keys);
 }
 
 static void close_keys(struct sl_daemon *d)
@@ -168,7 +168,7 @@ static int open_monitor(struct sl_daemon *d)
     d->monitor.reporter = &d->reporter;
     d->monitor.census = &d->context.inspection.census;
     d->monitor.joiner = &d->joiner;
-    d->monitor.seeds.network = sl_seed_network_of(d->options);
+    d->monitor.seeds.network = sl_seed_network_from_options(d->options);
     return 0;
 }
 
@@ -192,9 +192,9 @@ static int open_joiner(struct sl_daemon *d)
 static int open_control(struct sl_daemon *d)
 {
     const int rc =
-        sl_control_server_create(&d->server, &d->loop, &d->control, SL_CONTROL_PATIENCE, &d->node);
+        sl_control_server_create(&d->server, &d->loop, &d->control, SL_CONTROL_DEFAULT_TIMEOUTS, &d->node);
     if (rc == 0 && d->hook.mgr >= 0)
-        sl_control_server_prefer(d->server, &d->hook.follower->pid);
+        sl_control_server_set_hook_pid(d->server, &d->hook.follower->pid);
     return rc;
 }
 
@@ -222,7 +222,7 @@ static const struct sl_task first_tasks[] = {
     {.fd = second_port_fd, .run = poll_ports},
     {.fd = signals_fd, .run = handle_signals},
     {.every_ms = 1000, .run = poll_addresses},
-    {.open = open_keys, .every_ms = SL_KEY_FILE_LOOK_MS, .run = poll_keys, .close = close_keys},
+    {.open = open_keys, .every_ms = SL_KEY_FILE_POLL_MS, .run = poll_keys, .close = close_keys},
 };
 
 static const struct sl_task last_tasks[] = {
@@ -236,7 +236,7 @@ static const struct sl_task last_tasks[] = {
     /* Last, because a node that cannot start must leave no file. */
     {.open = open_self_saver, .every_ms = 1000, .run = poll_self_saver, .close = close_self_saver},
     {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = finish_state_write},
-    {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = sl_daemon_look_at_end},
+    {.every_ms = SL_DAEMON_TICK_MS, .run_on_wake = true, .run = sl_daemon_check_shutdown},
 };
 
 #define TASKS_MAX 64
@@ -251,7 +251,7 @@ static size_t source_count;
  * it.
  */
 #define QUIET_AFTER_NS (2 * SL_SECOND_NS)
-#define QUIET_TICK_NS  (SL_KEY_FILE_LOOK_MS * 1000000ull)
+#define QUIET_TICK_NS  (SL_KEY_FILE_POLL_MS * 1000000ull)
 
 static bool is_quiet(const struct sl_daemon *d, uint64_t now_ns)
 {

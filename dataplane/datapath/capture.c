@@ -82,7 +82,7 @@ static uint16_t rx_callback(uint16_t port, uint16_t queue, struct rte_mbuf **pac
         capture_packet(lane, packets[i], time_ns, false);
     }
     if (count > 0)
-        sl_wake_call(capture->wake);
+        sl_wake_signal(capture->wake);
     return count;
 }
 
@@ -99,7 +99,7 @@ static uint16_t tx_callback(uint16_t port, uint16_t queue, struct rte_mbuf **pac
             capture_packet(lane, packets[i], time_ns, true);
         packets[i]->ol_flags |= capture->offered;
     }
-    sl_wake_call(capture->wake);
+    sl_wake_signal(capture->wake);
     return count;
 }
 

@@ -26,9 +26,9 @@ static void sleep_offline(void)
  */
 static void return_to_engine(struct sl_checker *c, struct sl_input *input)
 {
-    while (!sl_handoff_give_checked(c->handoff, input)) {
+    while (!sl_handoff_enqueue_checked(c->handoff, input)) {
         if (must_stop(c)) {
-            sl_handoff_return(c->handoff, input);
+            sl_handoff_free_input(c->handoff, input);
             return;
         }
         sleep_offline();
@@ -39,8 +39,8 @@ static int checker_loop(void *argument)
 {
     struct sl_checker *c = argument;
     while (!must_stop(c)) {
-        struct sl_input *input = sl_handoff_take_unchecked(c->handoff);
-        bool has_worked = sl_pairing_work(&c->pairing, input == NULL);
+        struct sl_input *input = sl_handoff_dequeue_unchecked(c->handoff);
+        bool has_worked = sl_pairing_derive_next(&c->pairing, input == NULL);
         if (input == NULL && !has_worked)
             sleep_offline();
         urcu_qsbr_quiescent_state();

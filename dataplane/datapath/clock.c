@@ -73,7 +73,7 @@ static void clock_publish(struct sl_clock *c, const struct sl_clock_line *line)
     __atomic_store_n(&c->sequence, c->sequence + 1, __ATOMIC_RELEASE);
 }
 
-void sl_clock_keep(struct sl_clock *c)
+void sl_clock_adjust(struct sl_clock *c)
 {
     const struct sl_clock_line *line = &c->lines[c->sequence & 1];
     struct sl_clock_rate *d = &c->discipline;
@@ -83,7 +83,7 @@ void sl_clock_keep(struct sl_clock *c)
     if (clock_sample(&pair) > ns_to_ticks(SAMPLE_MAX_NS, d->rate))
         return;
     uint64_t reset_ns;
-    if (sl_clock_rate_began_anew(d, &pair, &reset_ns)) {
+    if (sl_clock_rate_detect_reset(d, &pair, &reset_ns)) {
         struct sl_clock_line reset = {.bend_tsc = pair.tsc,
                                       .bend_ns = reset_ns,
                                       .rate_before = d->rate,
@@ -93,7 +93,7 @@ void sl_clock_keep(struct sl_clock *c)
     }
     uint64_t rate = sl_clock_rate_next(d, &pair, sl_clock_line_at(line, pair.tsc));
     uint64_t bend_tsc = pair.tsc + ns_to_ticks(RATE_CHANGE_DELAY_NS, d->rate);
-    struct sl_clock_line next = sl_clock_line_bend(line, bend_tsc, rate);
+    struct sl_clock_line next = sl_clock_line_change_rate(line, bend_tsc, rate);
     /* If this thread was delayed past bend_tsc, leave the change to the next adjustment. */
     if (rte_rdtsc() < bend_tsc)
         clock_publish(c, &next);

@@ -27,7 +27,7 @@ struct sl_clock {
 struct sl_clock sl_clock_start(void);
 
 /* Adjust the clock rate if an adjustment is due. The control thread may call this at any rate. */
-void sl_clock_keep(struct sl_clock *c);
+void sl_clock_adjust(struct sl_clock *c);
 
 /* Freeze the clock at its start time. Call before other threads read it. */
 void sl_clock_stop(struct sl_clock *c);

@@ -11,10 +11,10 @@
 #define CATCH_UP_NS  8000000000ll
 #define CATCH_UP_MAX (CATCH_UP_NS / 2000) /* 500 ppm */
 
-struct sl_clock_line sl_clock_line_bend(const struct sl_clock_line *line, uint64_t bend_tsc,
+struct sl_clock_line sl_clock_line_change_rate(const struct sl_clock_line *line, uint64_t bend_tsc,
                                         uint64_t rate)
 {
-    sl_clock_wide fine = sl_clock_line_fine(line, bend_tsc);
+    sl_clock_wide fine = sl_clock_line_at_q32(line, bend_tsc);
     return (struct sl_clock_line){.bend_tsc = bend_tsc,
                                   .bend_ns = (uint64_t)(fine >> 32),
                                   .bend_fraction = (uint32_t)fine,
@@ -37,7 +37,7 @@ void sl_clock_rate_start(struct sl_clock_rate *r, const struct sl_clock_pair *pa
     r->offset_ns = 0;
 }
 
-bool sl_clock_rate_began_anew(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
+bool sl_clock_rate_detect_reset(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
                               uint64_t *clock_ns)
 {
     if (pair->tsc >= r->last.tsc)

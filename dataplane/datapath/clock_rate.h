@@ -27,7 +27,7 @@ struct sl_clock_line {
 __extension__ typedef __int128 sl_clock_wide;
 
 /* Return the time at `tsc` in nanoseconds, with 32 fractional bits. */
-static inline sl_clock_wide sl_clock_line_fine(const struct sl_clock_line *line, uint64_t tsc)
+static inline sl_clock_wide sl_clock_line_at_q32(const struct sl_clock_line *line, uint64_t tsc)
 {
     int64_t ticks = (int64_t)(tsc - line->bend_tsc);
     uint64_t rate = ticks < 0 ? line->rate_before : line->rate_after;
@@ -37,12 +37,12 @@ static inline sl_clock_wide sl_clock_line_fine(const struct sl_clock_line *line,
 
 static inline uint64_t sl_clock_line_at(const struct sl_clock_line *line, uint64_t tsc)
 {
-    return (uint64_t)(sl_clock_line_fine(line, tsc) >> 32);
+    return (uint64_t)(sl_clock_line_at_q32(line, tsc) >> 32);
 }
 
 /* Returns a line that equals `line` up to bend_tsc and has `rate` from there on. bend_tsc must be
  * later than the line's own bend. */
-struct sl_clock_line sl_clock_line_bend(const struct sl_clock_line *line, uint64_t bend_tsc,
+struct sl_clock_line sl_clock_line_change_rate(const struct sl_clock_line *line, uint64_t bend_tsc,
                                         uint64_t rate);
 
 /* A reading of both clocks at the same moment. */
@@ -66,7 +66,7 @@ void sl_clock_rate_start(struct sl_clock_rate *r, const struct sl_clock_pair *pa
  * Return true if the TSC went backward, as after a suspend or VM migration, and set *clock_ns to
  * the time at which the clock should resume.
  */
-bool sl_clock_rate_began_anew(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
+bool sl_clock_rate_detect_reset(struct sl_clock_rate *r, const struct sl_clock_pair *pair,
                               uint64_t *clock_ns);
 
 /*

@@ -42,7 +42,7 @@ static void port_transmit(void *context, struct rte_mbuf *m)
     sl_transmitter_add(p->transmitter, m);
 }
 
-struct rte_mbuf *sl_engine_port_own(struct sl_engine_port *p, struct rte_mbuf *m)
+struct rte_mbuf *sl_engine_port_adopt_mbuf(struct sl_engine_port *p, struct rte_mbuf *m)
 {
     if (p->host->port_count == 1 || (m->pool == p->pool && !sl_port_is_lost(p->port)))
         return m;
@@ -78,7 +78,7 @@ static bool host_alloc_frame(void *context, struct sl_buffer *buffer)
     return true;
 }
 
-/* Return the source port index for sl_net_wrap(). Nonzero flows rotate through the ECMP ports. */
+/* Return the source port index for sl_net_encapsulate(). Nonzero flows rotate through the ECMP ports. */
 static uint8_t source_port_index(const struct sl_engine_port *p, uint32_t flow)
 {
     const struct sl_lane *lane = p->host->lane;
@@ -93,7 +93,7 @@ void sl_engine_host_send(struct sl_engine_host *h, struct rte_mbuf *m, const str
         return;
     }
     struct sl_engine_port *p = &h->ports[to->plane];
-    m = sl_engine_port_own(p, m);
+    m = sl_engine_port_adopt_mbuf(p, m);
     if (m != NULL && !sl_neighbor_send(p->neighbors, m, to, source_port_index(p, flow), h->now_ns))
         sl_count(&h->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
 }
@@ -117,7 +117,7 @@ static struct rte_mbuf *copy_for_ecmp(struct sl_engine_host *h, const struct sl_
                                       uint64_t to_id)
 {
     if (to->plane >= h->port_count || h->ports[to->plane].net->ecmp_ports == 0 ||
-        !sl_spare_is_wanted(h->view, buffer, length_bytes, to, to_id))
+        !sl_ecmp_should_copy(h->view, buffer, length_bytes, to, to_id))
         return NULL;
     struct rte_mbuf *copy = port_allocate(&h->ports[to->plane]);
     if (copy != NULL)
@@ -137,7 +137,7 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
      * Do not send to a placeholder address. The frame would go to the default gateway, or the
      * kernel would reject it, which looks like a local fault.
      */
-    if (to_count == 1 && sl_is_stand_in(to, to_id)) {
+    if (to_count == 1 && sl_is_placeholder_address(to, to_id)) {
         drop_plane_down(h, m);
         return;
     }
@@ -171,7 +171,7 @@ static void host_event(void *context, const struct sl_event *event)
     sl_engine_host_notify(context, event);
 }
 
-void sl_engine_host_notify_rival(struct sl_engine_host *h, const struct sl_endpoint *address,
+void sl_engine_host_notify_conflict(struct sl_engine_host *h, const struct sl_endpoint *address,
                                  const char *contender)
 {
     struct sl_event event = {.type = SL_EVENT_ADDRESS_CONFLICT,
@@ -204,7 +204,7 @@ static void host_retire(void *context, struct sl_retire_ticket *ticket)
 static void host_queue_verification(void *context, const struct sl_input *input)
 {
     struct sl_engine_host *h = context;
-    sl_handoff_give_unchecked(h->handoff, input, h->counters);
+    sl_handoff_enqueue_unchecked(h->handoff, input, h->counters);
 }
 
 static void host_sign(void *context, const uint8_t *message, size_t bytes,

@@ -65,7 +65,7 @@ void sl_engine_host_notify(struct sl_engine_host *host, const struct sl_event *e
  * Report that another local process tried to use this node's address. `contender` describes that
  * process.
  */
-void sl_engine_host_notify_rival(struct sl_engine_host *host, const struct sl_endpoint *address,
+void sl_engine_host_notify_conflict(struct sl_engine_host *host, const struct sl_endpoint *address,
                                  const char *contender);
 
 /* Returns the send functions for the neighbor table; they use the same pool and queue. */
@@ -75,7 +75,7 @@ struct sl_neighbor_host sl_engine_port_neighbors(struct sl_engine_port *port);
  * Return `m` if the port can send it, or else free it and return a copy from the port's pool. `m`
  * must have one segment. If the port is lost or its pool is empty, count a drop and return NULL.
  */
-struct rte_mbuf *sl_engine_port_own(struct sl_engine_port *port, struct rte_mbuf *m);
+struct rte_mbuf *sl_engine_port_adopt_mbuf(struct sl_engine_port *port, struct rte_mbuf *m);
 
 /*
  * Add headers to the UDP payload in `m` and send it on the plane of `to`, consuming `m`. `flow`

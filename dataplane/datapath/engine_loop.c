@@ -94,22 +94,22 @@ static bool run_command_batch(struct sl_engine_loop *l)
 {
     if (!run_next_command(l))
         return false;
-    const uint64_t end_ns = l->host->now_ns + SL_TURN_COMMANDS_NS;
-    for (unsigned done = 1; done < SL_TURN_COMMANDS_MAX; done++) {
+    const uint64_t end_ns = l->host->now_ns + SL_POLL_COMMANDS_NS;
+    for (unsigned done = 1; done < SL_POLL_COMMANDS_MAX; done++) {
         if (sl_clock_now(l->clock) >= end_ns || !run_next_command(l))
             break;
     }
     return true;
 }
 
-void sl_engine_loop_commands(struct sl_engine_loop *l, uint64_t now_ns)
+void sl_engine_loop_drain_commands(struct sl_engine_loop *l, uint64_t now_ns)
 {
     advance_time(l, now_ns);
     while (run_next_command(l))
         continue;
 }
 
-int sl_engine_loop_run(struct sl_engine_loop *l, sl_command_run_fn run, const void *arguments,
+int sl_engine_loop_run_command(struct sl_engine_loop *l, sl_command_run_fn run, const void *arguments,
                        uint32_t bytes)
 {
     advance_time(l, sl_clock_now(l->clock));
@@ -119,7 +119,7 @@ int sl_engine_loop_run(struct sl_engine_loop *l, sl_command_run_fn run, const vo
 
 static void handle_packet(struct sl_engine_loop *l, struct rte_mbuf *m)
 {
-    struct sl_packet_note meta = *sl_packet_note(m);
+    struct sl_packet_meta meta = *sl_packet_meta(m);
     if (meta.reason == SL_PACKET_NEIGHBOR)
         sl_neighbor_input(l->host->ports[meta.plane].neighbors, m, &meta.l3, l->host->now_ns);
     else
@@ -129,7 +129,7 @@ static void handle_packet(struct sl_engine_loop *l, struct rte_mbuf *m)
 static bool process_packets(struct sl_engine_loop *l)
 {
     struct rte_mbuf *packets[SL_BURST];
-    unsigned n = sl_handoff_take_packets(l->handoff, packets, SL_BURST);
+    unsigned n = sl_handoff_dequeue_packets(l->handoff, packets, SL_BURST);
     for (unsigned i = 0; i < n; i++)
         handle_packet(l, packets[i]);
     return n > 0;
@@ -141,13 +141,13 @@ static bool process_bfd(struct sl_engine_loop *l)
     struct sl_net_bfd_rx packets[SL_BURST];
     unsigned done = 0, n;
     do {
-        n = sl_handoff_take_bfd(l->handoff, packets, SL_BURST);
+        n = sl_handoff_dequeue_bfd(l->handoff, packets, SL_BURST);
         for (unsigned i = 0; i < n; i++)
             sl_bfd_speaker_input(l->bfd, &packets[i], l->host->now_ns);
         done += n;
-    } while (n == SL_BURST && done < SL_TURN_BFD_MAX);
+    } while (n == SL_BURST && done < SL_POLL_BFD_MAX);
     bool is_behind = l->rx_is_behind || n == SL_BURST;
-    return sl_bfd_speaker_turn(l->bfd, is_behind, l->host->now_ns) || done > 0;
+    return sl_bfd_speaker_poll(l->bfd, is_behind, l->host->now_ns) || done > 0;
 }
 
 /*
@@ -157,26 +157,26 @@ static bool process_bfd(struct sl_engine_loop *l)
 static void step_engine(struct sl_engine_loop *l, const struct sl_input *input)
 {
     l->step = sl_engine_step(l->engine, l->host->now_ns, input);
-    const uint64_t generation = sl_engine_generation(l->engine);
+    const uint64_t generation = sl_engine_view_version(l->engine);
     if (generation != l->generation)
-        sl_wake_call(l->host->feed->wake);
+        sl_wake_signal(l->host->feed->wake);
     l->generation = generation;
 }
 
 static bool process_inputs(struct sl_engine_loop *l)
 {
-    struct sl_input *inputs[SL_TURN_INPUTS_ONCE];
+    struct sl_input *inputs[SL_POLL_INPUTS_BURST];
     unsigned done = 0, n;
     do {
-        n = sl_handoff_take(l->handoff, inputs, SL_TURN_INPUTS_ONCE);
+        n = sl_handoff_dequeue(l->handoff, inputs, SL_POLL_INPUTS_BURST);
         for (unsigned i = 0; i < n; i++)
             step_engine(l, inputs[i]);
         if (n > 0) {
-            sl_handoff_done(l->handoff, inputs, n);
+            sl_handoff_release_inputs(l->handoff, inputs, n);
             advance_time(l, sl_clock_now(l->clock));
         }
         done += n;
-    } while (n == SL_TURN_INPUTS_ONCE && done < SL_TURN_INPUTS_MAX);
+    } while (n == SL_POLL_INPUTS_BURST && done < SL_POLL_INPUTS_MAX);
     return done > 0;
 }
 
@@ -189,13 +189,13 @@ static void account_traffic(struct sl_engine_loop *l)
         served_bytes += __atomic_load_n(&l->workers[w]->served_bytes, __ATOMIC_RELAXED);
     }
     if (charged_bytes != l->charged_bytes || served_bytes != l->served_bytes)
-        sl_engine_note_traffic(l->engine, l->host->now_ns, charged_bytes - l->charged_bytes,
+        sl_engine_charge_traffic(l->engine, l->host->now_ns, charged_bytes - l->charged_bytes,
                                served_bytes - l->served_bytes);
     l->charged_bytes = charged_bytes;
     l->served_bytes = served_bytes;
 }
 
-bool sl_engine_loop_turn(struct sl_engine_loop *l, uint64_t now_ns)
+bool sl_engine_loop_poll(struct sl_engine_loop *l, uint64_t now_ns)
 {
     uint64_t sent_before = l->host->sent;
     advance_time(l, now_ns);
@@ -208,10 +208,10 @@ bool sl_engine_loop_turn(struct sl_engine_loop *l, uint64_t now_ns)
         account_traffic(l);
     if (l->unannounced != 0)
         announce_addresses(l);
-    if (sl_self_watch_look(&l->watch, l->host->now_ns))
+    if (sl_self_watch_poll(&l->watch, l->host->now_ns))
         l->step.more = true; /* its deadline may have moved */
     for (uint32_t plane = 0; plane < l->host->port_count; plane++)
-        l->step.more |= sl_isolation_check_look(&l->isolation_checks[plane], l->host->now_ns);
+        l->step.more |= sl_isolation_check_poll(&l->isolation_checks[plane], l->host->now_ns);
     if (l->step.more || l->host->now_ns >= l->step.next_deadline_ns)
         step_engine(l, NULL);
     bool sent = l->host->sent != sent_before;

@@ -19,13 +19,13 @@
 
 __BEGIN_DECLS
 
-#define SL_TURN_INPUTS_MAX  32  /* inputs per iteration; each takes up to 50 us */
-#define SL_TURN_INPUTS_ONCE 8   /* inputs per dequeue, urgent ones first */
-#define SL_TURN_BFD_MAX     256 /* BFD packets per iteration, about 30 us */
+#define SL_POLL_INPUTS_MAX  32  /* inputs per iteration; each takes up to 50 us */
+#define SL_POLL_INPUTS_BURST 8   /* inputs per dequeue, urgent ones first */
+#define SL_POLL_BFD_MAX     256 /* BFD packets per iteration, about 30 us */
 
 /* Commands are batched to amortize system calls. The time limit bounds a batch of slow ones. */
-#define SL_TURN_COMMANDS_MAX 32
-#define SL_TURN_COMMANDS_NS  50000
+#define SL_POLL_COMMANDS_MAX 32
+#define SL_POLL_COMMANDS_NS  50000
 
 struct sl_engine_loop {
     const struct sl_clock *clock;
@@ -46,21 +46,21 @@ struct sl_engine_loop {
     struct sl_self_watch watch;
     struct sl_isolation_check isolation_checks[SL_PLANES];
     struct sl_step step; /* result of the last step */
-    uint64_t generation; /* sl_engine_generation() after the last step */
+    uint64_t generation; /* sl_engine_view_version() after the last step */
 };
 
 /* Call before the first iteration. The node announces its addresses as each link comes up. */
 void sl_engine_loop_start(struct sl_engine_loop *loop, uint64_t now_ns);
 
 /* Run one iteration. Return true if it did any work. */
-bool sl_engine_loop_turn(struct sl_engine_loop *loop, uint64_t now_ns);
+bool sl_engine_loop_poll(struct sl_engine_loop *loop, uint64_t now_ns);
 
 /*
  * Run all queued commands, or one given command. Only the thread that owns the engine may call
  * these.
  */
-void sl_engine_loop_commands(struct sl_engine_loop *loop, uint64_t now_ns);
-int sl_engine_loop_run(struct sl_engine_loop *loop, sl_command_run_fn run, const void *arguments,
+void sl_engine_loop_drain_commands(struct sl_engine_loop *loop, uint64_t now_ns);
+int sl_engine_loop_run_command(struct sl_engine_loop *loop, sl_command_run_fn run, const void *arguments,
                        uint32_t bytes);
 
 /* Return the time by which the loop must run again, even if no input arrives. */

@@ -68,19 +68,19 @@ void sl_handoff_drop_packets(struct sl_handoff *h)
 {
     struct rte_mbuf *m;
     struct sl_net_bfd_rx bfd;
-    while (sl_handoff_take_packets(h, &m, 1) == 1)
+    while (sl_handoff_dequeue_packets(h, &m, 1) == 1)
         rte_pktmbuf_free(m);
-    while (h->bfd != NULL && sl_handoff_take_bfd(h, &bfd, 1) == 1)
+    while (h->bfd != NULL && sl_handoff_dequeue_bfd(h, &bfd, 1) == 1)
         continue;
 }
 
 void sl_handoff_destroy(struct sl_handoff *h)
 {
     struct sl_input *input;
-    while (h->urgent != NULL && h->ordinary != NULL && sl_handoff_take(h, &input, 1) == 1)
-        sl_handoff_return(h, input);
-    while (h->unchecked != NULL && (input = sl_handoff_take_unchecked(h)) != NULL)
-        sl_handoff_return(h, input);
+    while (h->urgent != NULL && h->ordinary != NULL && sl_handoff_dequeue(h, &input, 1) == 1)
+        sl_handoff_free_input(h, input);
+    while (h->unchecked != NULL && (input = sl_handoff_dequeue_unchecked(h)) != NULL)
+        sl_handoff_free_input(h, input);
     if (h->packets != NULL)
         sl_handoff_drop_packets(h);
     rte_ring_free(h->urgent);
@@ -92,34 +92,34 @@ void sl_handoff_destroy(struct sl_handoff *h)
     memset(h, 0, sizeof(*h));
 }
 
-struct sl_input *sl_handoff_borrow(struct sl_handoff *h)
+struct sl_input *sl_handoff_alloc_input(struct sl_handoff *h)
 {
     void *input;
     return rte_mempool_get(h->inputs, &input) == 0 ? (struct sl_input *)input : NULL;
 }
 
-void sl_handoff_return(struct sl_handoff *h, struct sl_input *input)
+void sl_handoff_free_input(struct sl_handoff *h, struct sl_input *input)
 {
     rte_mempool_put(h->inputs, input);
 }
 
-struct sl_input *sl_handoff_give(struct sl_handoff *h, struct sl_input *filled,
+struct sl_input *sl_handoff_enqueue(struct sl_handoff *h, struct sl_input *filled,
                                  struct sl_counters *counters)
 {
-    struct sl_input *next = sl_handoff_borrow(h);
+    struct sl_input *next = sl_handoff_alloc_input(h);
     if (next == NULL) {
         sl_count(&counters->drops[SL_DROP_NO_HANDOFF_BUFFER], 1);
         return filled;
     }
     if (rte_ring_enqueue(filled->urgent ? h->urgent : h->ordinary, filled) != 0) {
         sl_count(&counters->drops[SL_DROP_ENGINE_RING_FULL], 1);
-        sl_handoff_return(h, next);
+        sl_handoff_free_input(h, next);
         return filled;
     }
     return next;
 }
 
-void sl_handoff_give_packet(struct sl_handoff *h, struct rte_mbuf *m, struct sl_counters *counters)
+void sl_handoff_enqueue_packet(struct sl_handoff *h, struct rte_mbuf *m, struct sl_counters *counters)
 {
     if (rte_ring_enqueue(h->packets, m) == 0)
         return;
@@ -131,11 +131,11 @@ static enum sl_bfd_sender classify_bfd_sender(const struct sl_bfd_filter *filter
                                               const struct sl_net_bfd_rx *rx)
 {
     return rx->echo_port == 0
-               ? sl_bfd_filter_look(filter, rx->path.remote, rx->payload)
-               : sl_bfd_filter_look_echo(filter, rx->path.remote, rx->path.local, rx->payload);
+               ? sl_bfd_filter_classify(filter, rx->path.remote, rx->payload)
+               : sl_bfd_filter_classify_echo(filter, rx->path.remote, rx->path.local, rx->payload);
 }
 
-void sl_handoff_give_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
+void sl_handoff_enqueue_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
                          struct sl_counters *counters)
 {
     enum sl_bfd_sender sender = classify_bfd_sender(h->bfd_filter, rx);
@@ -144,15 +144,15 @@ void sl_handoff_give_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
         return;
     }
     bool is_admitted =
-        sender == SL_BFD_SENDER_KNOWS || rte_ring_count(h->bfd) < rte_ring_get_capacity(h->bfd) / 2;
+        sender == SL_BFD_SENDER_BY_DISCRIMINATOR || rte_ring_count(h->bfd) < rte_ring_get_capacity(h->bfd) / 2;
     if (is_admitted && rte_ring_enqueue_elem(h->bfd, (void *)(uintptr_t)rx, sizeof(*rx)) == 0)
         return;
     sl_count(&counters->drops[SL_DROP_BFD_RING_FULL], 1);
-    if (sender == SL_BFD_SENDER_KNOWS)
+    if (sender == SL_BFD_SENDER_BY_DISCRIMINATOR)
         __atomic_fetch_add(&h->bfd_lost, 1, __ATOMIC_RELAXED);
 }
 
-unsigned sl_handoff_take(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
+unsigned sl_handoff_dequeue(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
 {
     unsigned n = rte_ring_dequeue_burst(h->urgent, (void **)inputs, count, NULL);
     if (n < count)
@@ -162,31 +162,31 @@ unsigned sl_handoff_take(struct sl_handoff *h, struct sl_input **inputs, unsigne
 
 static uint32_t *sender_bucket(struct sl_handoff *h, const struct sl_input *input)
 {
-    return &h->unchecked_counts[input->header.sender_id % SL_UNCHECKED_PARTS];
+    return &h->unchecked_counts[input->header.sender_id % SL_UNCHECKED_BUCKETS];
 }
 
-void sl_handoff_done(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
+void sl_handoff_release_inputs(struct sl_handoff *h, struct sl_input **inputs, unsigned count)
 {
     for (unsigned i = 0; h->unchecked != NULL && i < count; i++)
         *sender_bucket(h, inputs[i]) -= inputs[i]->is_checked;
     rte_mempool_put_bulk(h->inputs, (void *const *)inputs, count);
 }
 
-unsigned sl_handoff_take_packets(struct sl_handoff *h, struct rte_mbuf **packets, unsigned count)
+unsigned sl_handoff_dequeue_packets(struct sl_handoff *h, struct rte_mbuf **packets, unsigned count)
 {
     return rte_ring_dequeue_burst(h->packets, (void **)packets, count, NULL);
 }
 
-unsigned sl_handoff_take_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets, unsigned count)
+unsigned sl_handoff_dequeue_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets, unsigned count)
 {
     return rte_ring_dequeue_burst_elem(h->bfd, packets, sizeof(*packets), count, NULL);
 }
 
-void sl_handoff_give_unchecked(struct sl_handoff *h, const struct sl_input *input,
+void sl_handoff_enqueue_unchecked(struct sl_handoff *h, const struct sl_input *input,
                                struct sl_counters *counters)
 {
     uint32_t *bucket = sender_bucket(h, input);
-    struct sl_input *copy = *bucket < h->unchecked_limit ? sl_handoff_borrow(h) : NULL;
+    struct sl_input *copy = *bucket < h->unchecked_limit ? sl_handoff_alloc_input(h) : NULL;
     if (copy == NULL) {
         sl_count(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
         return;
@@ -197,16 +197,16 @@ void sl_handoff_give_unchecked(struct sl_handoff *h, const struct sl_input *inpu
         return;
     }
     sl_count(&counters->drops[SL_DROP_VERIFY_QUEUE_FULL], 1);
-    sl_handoff_return(h, copy);
+    sl_handoff_free_input(h, copy);
 }
 
-struct sl_input *sl_handoff_take_unchecked(struct sl_handoff *h)
+struct sl_input *sl_handoff_dequeue_unchecked(struct sl_handoff *h)
 {
     void *input;
     return rte_ring_dequeue(h->unchecked, &input) == 0 ? (struct sl_input *)input : NULL;
 }
 
-bool sl_handoff_give_checked(struct sl_handoff *h, struct sl_input *input)
+bool sl_handoff_enqueue_checked(struct sl_handoff *h, struct sl_input *input)
 {
     return rte_ring_enqueue(input->urgent ? h->urgent : h->ordinary, input) == 0;
 }

@@ -21,7 +21,7 @@
 
 __BEGIN_DECLS
 
-#define SL_UNCHECKED_PARTS 64 /* sender ID buckets for fair use of the checker */
+#define SL_UNCHECKED_BUCKETS 64 /* sender ID buckets for fair use of the checker */
 
 struct sl_handoff {
     struct rte_mempool *inputs; /* enough for both rings, and a spare per worker and port */
@@ -40,7 +40,7 @@ struct sl_handoff {
      * Number of inputs at the checker per sender bucket, and the limit per bucket, which keeps one
      * sender from crowding out the rest. Private to the engine core.
      */
-    uint32_t unchecked_counts[SL_UNCHECKED_PARTS], unchecked_limit;
+    uint32_t unchecked_counts[SL_UNCHECKED_BUCKETS], unchecked_limit;
 };
 
 struct sl_handoff_config {
@@ -62,47 +62,47 @@ void sl_handoff_drop_packets(struct sl_handoff *h);
 void sl_handoff_destroy(struct sl_handoff *h);
 
 /* Allocate or free an input buffer. Allocation returns NULL if the pool is empty. */
-struct sl_input *sl_handoff_borrow(struct sl_handoff *h);
-void sl_handoff_return(struct sl_handoff *h, struct sl_input *input);
+struct sl_input *sl_handoff_alloc_input(struct sl_handoff *h);
+void sl_handoff_free_input(struct sl_handoff *h, struct sl_input *input);
 
 /*
  * Enqueue a filled input and return the buffer to fill next. If the pool is empty or the ring is
  * full, count a drop and return `filled` for reuse.
  */
-struct sl_input *sl_handoff_give(struct sl_handoff *h, struct sl_input *filled,
+struct sl_input *sl_handoff_enqueue(struct sl_handoff *h, struct sl_input *filled,
                                  struct sl_counters *counters);
 
 /*
- * Enqueue an mbuf with its struct sl_packet_note set. If the ring is full, free it and count a
+ * Enqueue an mbuf with its struct sl_packet_meta set. If the ring is full, free it and count a
  * drop.
  */
-void sl_handoff_give_packet(struct sl_handoff *h, struct rte_mbuf *m, struct sl_counters *counters);
+void sl_handoff_enqueue_packet(struct sl_handoff *h, struct rte_mbuf *m, struct sl_counters *counters);
 
 /*
  * Enqueue a copy of a BFD packet, or count a drop if it cannot belong to any session. Packets
  * without a valid discriminator are easy to forge, so they may fill only half of the ring.
  */
-void sl_handoff_give_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
+void sl_handoff_enqueue_bfd(struct sl_handoff *h, const struct sl_net_bfd_rx *rx,
                          struct sl_counters *counters);
 
 /*
  * Dequeue up to `count` inputs on the engine core, urgent ones first. Release them with
- * sl_handoff_done().
+ * sl_handoff_release_inputs().
  */
-unsigned sl_handoff_take(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
-void sl_handoff_done(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
-unsigned sl_handoff_take_packets(struct sl_handoff *h, struct rte_mbuf **packets, unsigned count);
-unsigned sl_handoff_take_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets, unsigned count);
+unsigned sl_handoff_dequeue(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
+void sl_handoff_release_inputs(struct sl_handoff *h, struct sl_input **inputs, unsigned count);
+unsigned sl_handoff_dequeue_packets(struct sl_handoff *h, struct rte_mbuf **packets, unsigned count);
+unsigned sl_handoff_dequeue_bfd(struct sl_handoff *h, struct sl_net_bfd_rx *packets, unsigned count);
 
 /* Queue a copy of an input for the checker, or count a drop if it is full. Engine core only. */
-void sl_handoff_give_unchecked(struct sl_handoff *h, const struct sl_input *input,
+void sl_handoff_enqueue_unchecked(struct sl_handoff *h, const struct sl_input *input,
                                struct sl_counters *counters);
 /* Dequeue the next input on the checker thread. Return NULL if there is none. */
-struct sl_input *sl_handoff_take_unchecked(struct sl_handoff *h);
+struct sl_input *sl_handoff_dequeue_unchecked(struct sl_handoff *h);
 /*
  * Pass a checked input back to the engine core. If the ring is full, return false and leave the
  * input with the caller.
  */
-bool sl_handoff_give_checked(struct sl_handoff *h, struct sl_input *input);
+bool sl_handoff_enqueue_checked(struct sl_handoff *h, struct sl_input *input);
 
 __END_DECLS

@@ -7,8 +7,8 @@
 /* Returns whether all live members were considered. */
 static bool choose_members(struct sl_isolation_check *c)
 {
-    struct sl_endpoint picked[SL_ALONE_MEMBERS_MAX];
-    uint32_t count = sl_engine_pick_members(c->engine, c->plane, picked, SL_ALONE_MEMBERS_MAX);
+    struct sl_endpoint picked[SL_ISOLATION_MEMBERS_MAX];
+    uint32_t count = sl_engine_pick_members(c->engine, c->plane, picked, SL_ISOLATION_MEMBERS_MAX);
     c->member_count = 0;
     /* The check is inconclusive on plane B if any member has no address there. */
     for (uint32_t i = 0; i < count; i++) {
@@ -19,7 +19,7 @@ static bool choose_members(struct sl_isolation_check *c)
         if (c->ops->is_on_link(c, &picked[i]))
             c->members[c->member_count++] = picked[i];
     }
-    return count < SL_ALONE_MEMBERS_MAX;
+    return count < SL_ISOLATION_MEMBERS_MAX;
 }
 
 static bool is_member(const struct sl_isolation_check *c, const struct sl_endpoint *host)
@@ -33,7 +33,7 @@ static bool is_member(const struct sl_isolation_check *c, const struct sl_endpoi
 
 static void choose_hosts(struct sl_isolation_check *c, bool are_members_known)
 {
-    struct sl_endpoint found[SL_ALONE_HOSTS_MAX];
+    struct sl_endpoint found[SL_ISOLATION_HOSTS_MAX];
     uint32_t count = c->ops->find_hosts(c, are_members_known, found);
     c->host_count = 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -63,9 +63,9 @@ static bool has_any_replied(struct sl_isolation_check *c, const struct sl_endpoi
     return false;
 }
 
-bool sl_isolation_check_look(struct sl_isolation_check *c, uint64_t now_ns)
+bool sl_isolation_check_poll(struct sl_isolation_check *c, uint64_t now_ns)
 {
-    if (c->engine == NULL || !sl_engine_hears_nobody(c->engine) ||
+    if (c->engine == NULL || !sl_engine_all_peers_silent(c->engine) ||
         (c->port != NULL && sl_port_is_lost(c->port))) {
         c->probed_ns = 0;
         return false;
@@ -80,6 +80,6 @@ bool sl_isolation_check_look(struct sl_isolation_check *c, uint64_t now_ns)
     if (!has_any_replied(c, c->hosts, c->host_count) ||
         has_any_replied(c, c->members, c->member_count))
         return false;
-    sl_engine_note_others_down(c->engine, now_ns);
+    sl_engine_report_peers_down(c->engine, now_ns);
     return true;
 }

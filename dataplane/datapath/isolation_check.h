@@ -15,19 +15,19 @@
 
 __BEGIN_DECLS
 
-#define SL_ALONE_MEMBERS_MAX 8 /* members probed per round */
-#define SL_ALONE_HOSTS_MAX   (2 + SL_BYSTANDERS_MAX)
+#define SL_ISOLATION_MEMBERS_MAX 8 /* members probed per round */
+#define SL_ISOLATION_HOSTS_MAX   (2 + SL_SEEN_HOSTS_MAX)
 
 struct sl_isolation_check;
 
 /* Method for probing on-link hosts. */
-struct sl_alone_way {
+struct sl_isolation_ops {
     /*
      * Find hosts that are probably not members, and return their number. If `are_members_known`,
      * the check has considered all members, so any other host qualifies.
      */
     uint32_t (*find_hosts)(struct sl_isolation_check *check, bool are_members_known,
-                           struct sl_endpoint out[SL_ALONE_HOSTS_MAX]);
+                           struct sl_endpoint out[SL_ISOLATION_HOSTS_MAX]);
     /* Return true if the target is on-link and can therefore be probed. */
     bool (*is_on_link)(const struct sl_isolation_check *check, const struct sl_endpoint *target);
     void (*send_probe)(struct sl_isolation_check *check, const struct sl_endpoint *target,
@@ -42,26 +42,26 @@ struct sl_alone_way {
 struct sl_isolation_check {
     struct sl_engine *engine; /* NULL disables the check */
     uint32_t plane;           /* each plane is checked separately */
-    const struct sl_alone_way *ops;
-    struct sl_neighbors *neighbors; /* used by sl_alone_by_neighbors */
-    const struct sl_net *net;       /* used by sl_alone_by_neighbors */
-    struct sl_ping *ping;           /* used by sl_alone_by_ping */
+    const struct sl_isolation_ops *ops;
+    struct sl_neighbors *neighbors; /* used by sl_isolation_neighbor_ops */
+    const struct sl_net *net;       /* used by sl_isolation_neighbor_ops */
+    struct sl_ping *ping;           /* used by sl_isolation_ping_ops */
     const struct sl_port *port;     /* no probes are sent while it is lost */
     uint64_t wait_ns;               /* reply timeout */
     /* Internal. */
     uint64_t probed_ns; /* start of the current round, or 0 if idle */
     bool is_evaluated;    /* this round's replies have been evaluated */
     uint32_t member_count, host_count;
-    struct sl_endpoint members[SL_ALONE_MEMBERS_MAX];
-    struct sl_endpoint hosts[SL_ALONE_HOSTS_MAX]; /* hosts that are not members */
+    struct sl_endpoint members[SL_ISOLATION_MEMBERS_MAX];
+    struct sl_endpoint hosts[SL_ISOLATION_HOSTS_MAX]; /* hosts that are not members */
 };
 
 /* Probe with ARP and ND, for a node with a dedicated address. */
-extern const struct sl_alone_way sl_alone_by_neighbors;
+extern const struct sl_isolation_ops sl_isolation_neighbor_ops;
 /* Probe with ICMP echo, for a node that uses the host's address. */
-extern const struct sl_alone_way sl_alone_by_ping;
+extern const struct sl_isolation_ops sl_isolation_ping_ops;
 
 /* Call every few milliseconds. Return true if the engine was notified and must be stepped. */
-bool sl_isolation_check_look(struct sl_isolation_check *check, uint64_t now_ns);
+bool sl_isolation_check_poll(struct sl_isolation_check *check, uint64_t now_ns);
 
 __END_DECLS

@@ -8,12 +8,12 @@
 /* ---- ARP and neighbor discovery ---- */
 
 static uint32_t find_neighbors(struct sl_isolation_check *c, bool are_members_known,
-                               struct sl_endpoint out[SL_ALONE_HOSTS_MAX])
+                               struct sl_endpoint out[SL_ISOLATION_HOSTS_MAX])
 {
-    uint8_t all[SL_ALONE_HOSTS_MAX][16];
+    uint8_t all[SL_ISOLATION_HOSTS_MAX][16];
     uint32_t count = sl_net_gateways(c->net, all);
     if (are_members_known) /* else any host seen on the link may be a member */
-        count += sl_neighbors_bystanders(c->neighbors, &all[count]);
+        count += sl_neighbors_list_seen_hosts(c->neighbors, &all[count]);
     for (uint32_t i = 0; i < count; i++)
         out[i] = sl_endpoint_v6(all[i], 0);
     return count;
@@ -31,7 +31,7 @@ static void probe_neighbor(struct sl_isolation_check *c, const struct sl_endpoin
                            uint64_t now_ns)
 {
     sl_neighbor_resolve(c->neighbors, target->ip, now_ns);
-    sl_neighbor_doubt(c->neighbors, target->ip, now_ns);
+    sl_neighbor_reverify(c->neighbors, target->ip, now_ns);
 }
 
 static bool has_neighbor_replied(struct sl_isolation_check *c, const struct sl_endpoint *target)
@@ -39,39 +39,39 @@ static bool has_neighbor_replied(struct sl_isolation_check *c, const struct sl_e
     return sl_neighbor_confirmed_ns(c->neighbors, target->ip) >= c->probed_ns;
 }
 
-const struct sl_alone_way sl_alone_by_neighbors = {find_neighbors, is_on_link, probe_neighbor,
+const struct sl_isolation_ops sl_isolation_neighbor_ops = {find_neighbors, is_on_link, probe_neighbor,
                                                    has_neighbor_replied};
 
 /* ---- ICMP echo ---- */
 
 /* Only a gateway on the members' network shows that this node still reaches that network. */
 static uint32_t find_gateways(struct sl_isolation_check *c, bool are_members_known,
-                              struct sl_endpoint out[SL_ALONE_HOSTS_MAX])
+                              struct sl_endpoint out[SL_ISOLATION_HOSTS_MAX])
 {
     (void)are_members_known;
     return c->member_count == 0 ? 0
-                                : sl_ping_gateways(c->ping, sl_ping_link_of(&c->members[0]), out);
+                                : sl_ping_find_gateways(c->ping, sl_ping_find_ifindex(&c->members[0]), out);
 }
 
 /* Probe only members that are on the same link as the first one. */
 static bool is_on_same_link(const struct sl_isolation_check *c, const struct sl_endpoint *target)
 {
-    const uint32_t link = sl_ping_link_of(target);
-    return link != 0 && (c->member_count == 0 || link == sl_ping_link_of(&c->members[0]));
+    const uint32_t link = sl_ping_find_ifindex(target);
+    return link != 0 && (c->member_count == 0 || link == sl_ping_find_ifindex(&c->members[0]));
 }
 
 static void send_ping(struct sl_isolation_check *c, const struct sl_endpoint *target,
                       uint64_t now_ns)
 {
-    sl_ping_ask(c->ping, target, now_ns);
+    sl_ping_send(c->ping, target, now_ns);
 }
 
 /* A host that replies to ping but no longer runs Starling counts as down. */
 static bool has_ping_reply(struct sl_isolation_check *c, const struct sl_endpoint *target)
 {
-    return sl_ping_has_answered(c->ping, target, c->probed_ns) &&
-           !sl_udp_socket_is_refused(c->port->udp[0], target->ip);
+    return sl_ping_has_reply(c->ping, target, c->probed_ns) &&
+           !sl_udp_socket_is_port_unreachable(c->port->udp[0], target->ip);
 }
 
-const struct sl_alone_way sl_alone_by_ping = {find_gateways, is_on_same_link, send_ping,
+const struct sl_isolation_ops sl_isolation_ping_ops = {find_gateways, is_on_same_link, send_ping,
                                               has_ping_reply};

@@ -14,7 +14,7 @@ static unsigned mbuf_buffer_size(unsigned payload_bytes_max)
 
 unsigned sl_packet_bytes(unsigned payload_bytes_max)
 {
-    unsigned bytes = (unsigned)sizeof(struct rte_mbuf) + SL_PACKET_NOTE_BYTES +
+    unsigned bytes = (unsigned)sizeof(struct rte_mbuf) + SL_PACKET_META_BYTES +
                      mbuf_buffer_size(payload_bytes_max);
     return rte_mempool_calc_obj_size(bytes, 0, NULL);
 }
@@ -22,12 +22,12 @@ unsigned sl_packet_bytes(unsigned payload_bytes_max)
 struct rte_mempool *sl_packet_pool_create(const char *name, unsigned packets,
                                           unsigned payload_bytes_max, int socket)
 {
-    static_assert(sizeof(struct sl_packet_note) <= SL_PACKET_NOTE_BYTES, "private area");
+    static_assert(sizeof(struct sl_packet_meta) <= SL_PACKET_META_BYTES, "private area");
     uint16_t bytes = (uint16_t)mbuf_buffer_size(payload_bytes_max);
     struct rte_mempool *pool = rte_pktmbuf_pool_create_by_ops(
-        name, packets, POOL_CACHE, SL_PACKET_NOTE_BYTES, bytes, socket, "ring_mt_rts");
+        name, packets, POOL_CACHE, SL_PACKET_META_BYTES, bytes, socket, "ring_mt_rts");
     if (pool == NULL && socket != SOCKET_ID_ANY)
-        pool = rte_pktmbuf_pool_create_by_ops(name, packets, POOL_CACHE, SL_PACKET_NOTE_BYTES,
+        pool = rte_pktmbuf_pool_create_by_ops(name, packets, POOL_CACHE, SL_PACKET_META_BYTES,
                                               bytes, SOCKET_ID_ANY, "ring_mt_rts");
     return pool;
 }
@@ -36,7 +36,7 @@ struct rte_mempool *sl_packet_pool_create_dense(const char *name, unsigned packe
                                                 unsigned payload_bytes_max)
 {
     struct rte_pktmbuf_pool_private sizes = {(uint16_t)mbuf_buffer_size(payload_bytes_max),
-                                             SL_PACKET_NOTE_BYTES, 0};
+                                             SL_PACKET_META_BYTES, 0};
     struct rte_mempool *pool = rte_mempool_create_empty(
         name, packets,
         (unsigned)sizeof(struct rte_mbuf) + sizes.mbuf_priv_size + sizes.mbuf_data_room_size, 0,

@@ -18,7 +18,7 @@ enum sl_packet_reason {
 };
 
 /* Written by the worker that hands an mbuf to the engine's core, read there. */
-struct sl_packet_note {
+struct sl_packet_meta {
     enum sl_packet_reason reason;
     uint16_t plane; /* ingress plane */
     union {
@@ -27,25 +27,25 @@ struct sl_packet_note {
     };
 };
 
-#define SL_PACKET_NOTE_BYTES 32
+#define SL_PACKET_META_BYTES 32
 
-static inline struct sl_packet_note *sl_packet_note(struct rte_mbuf *m)
+static inline struct sl_packet_meta *sl_packet_meta(struct rte_mbuf *m)
 {
-    return (struct sl_packet_note *)rte_mbuf_to_priv(m);
+    return (struct sl_packet_meta *)rte_mbuf_to_priv(m);
 }
 
-static inline void sl_packet_note_frame(struct rte_mbuf *m, enum sl_packet_reason reason,
+static inline void sl_packet_set_rx_meta(struct rte_mbuf *m, enum sl_packet_reason reason,
                                         const struct sl_net_l3 *l3, uint16_t plane)
 {
-    sl_packet_note(m)->plane = plane;
-    sl_packet_note(m)->reason = reason;
-    sl_packet_note(m)->l3 = *l3;
+    sl_packet_meta(m)->plane = plane;
+    sl_packet_meta(m)->reason = reason;
+    sl_packet_meta(m)->l3 = *l3;
 }
 
-static inline void sl_packet_note_relay(struct rte_mbuf *m, const struct sl_endpoint *to)
+static inline void sl_packet_set_relay_meta(struct rte_mbuf *m, const struct sl_endpoint *to)
 {
-    sl_packet_note(m)->reason = SL_PACKET_RELAY;
-    sl_packet_note(m)->to = *to;
+    sl_packet_meta(m)->reason = SL_PACKET_RELAY;
+    sl_packet_meta(m)->to = *to;
 }
 
 /* Returns the bytes that one packet takes in a pool, with all overhead. */

@@ -15,14 +15,14 @@ int sl_receiver_start(struct sl_receiver *r)
 {
     r->freed_count = 0;
     r->predicted = (struct sl_predicted){.is_made = false};
-    r->spare = sl_handoff_borrow(r->handoff);
+    r->spare = sl_handoff_alloc_input(r->handoff);
     return r->spare != NULL ? 0 : -ENOBUFS;
 }
 
 void sl_receiver_stop(struct sl_receiver *r)
 {
     if (r->spare != NULL)
-        sl_handoff_return(r->handoff, r->spare);
+        sl_handoff_free_input(r->handoff, r->spare);
     r->spare = NULL;
 }
 
@@ -51,17 +51,17 @@ static void relay_frame(struct sl_receiver *r, struct rte_mbuf *m, const struct 
         defer_free(r, m);
         return;
     }
-    sl_net_unwrap(m, rx, (uint16_t)io->length_bytes);
+    sl_net_decapsulate(m, rx, (uint16_t)io->length_bytes);
     if (!same_plane || !sl_neighbor_find(r->neighbors, next_hop, &mac)) {
         /*
          * Only the engine core can queue packets for neighbor resolution or move them between
          * planes.
          */
-        sl_packet_note_relay(m, &io->to);
-        sl_handoff_give_packet(r->handoff, m, r->counters);
+        sl_packet_set_relay_meta(m, &io->to);
+        sl_handoff_enqueue_packet(r->handoff, m, r->counters);
         return;
     }
-    sl_net_wrap(r->net, m, &io->to, &mac, r->lane->id);
+    sl_net_encapsulate(r->net, m, &io->to, &mac, r->lane->id);
     sl_transmitter_add(r->transmitter, m);
 }
 
@@ -69,14 +69,14 @@ static void relay_frame(struct sl_receiver *r, struct rte_mbuf *m, const struct 
 static void handle_non_gossip(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net_kind kind,
                               const struct sl_net_rx *rx)
 {
-    if (kind == SL_NET_NEIGHBOUR) {
-        sl_packet_note_frame(m, SL_PACKET_NEIGHBOR, &rx->l3, r->net->plane);
-        sl_handoff_give_packet(r->handoff, m, r->counters);
+    if (kind == SL_NET_NEIGHBOR) {
+        sl_packet_set_rx_meta(m, SL_PACKET_NEIGHBOR, &rx->l3, r->net->plane);
+        sl_handoff_enqueue_packet(r->handoff, m, r->counters);
     } else if (kind == SL_NET_BFD) {
         struct sl_net_bfd_rx bfd;
         sl_net_bfd_read(m, &rx->l3, &bfd);
         bfd.path.interface = sl_net_bfd_interface(r->net->plane);
-        sl_handoff_give_bfd(r->handoff, &bfd, r->counters);
+        sl_handoff_enqueue_bfd(r->handoff, &bfd, r->counters);
         defer_free(r, m);
     } else if (kind == SL_NET_ECHO) {
         sl_net_echo_reply(r->net, m, rx);
@@ -92,7 +92,7 @@ static bool reply_for_vip(struct sl_receiver *r, struct rte_mbuf *m, enum sl_net
                           const struct sl_net_rx *rx)
 {
     if (r->net->served == NULL || kind != SL_NET_DROP || rx->drop != SL_DROP_IP_NOT_LOCAL ||
-        !sl_served_answer(r->net->served, r->net, m, &rx->l3))
+        !sl_vip_responder_reply(r->net->served, r->net, m, &rx->l3))
         return false;
     sl_transmitter_add(r->transmitter, m);
     return true;
@@ -115,7 +115,7 @@ static void parse_burst(struct sl_receiver *r, struct frame_batch *g, struct rte
                 handle_non_gossip(r, m, kind, rx);
             continue;
         }
-        sl_receiver_frame(&g->io[count], m, rx);
+        sl_receiver_init_frame_io(&g->io[count], m, rx);
         g->io[count].from.plane = r->net->plane;
         g->frames[count].io = &g->io[count];
         g->packets[count++] = m;
@@ -131,16 +131,16 @@ static void process_frames(struct sl_receiver *r, struct frame_batch *g, uint64_
      * With encryption, the sender keys evict even a small member table from the cache. Prefetch
      * only a few frames ahead, because a core supports few outstanding loads.
      */
-    const uint32_t prefetch_count = sl_view_is_far(r->fast->view) || is_sealed ? count : 0;
+    const uint32_t prefetch_count = sl_view_exceeds_cache(r->fast->view) || is_sealed ? count : 0;
     for (uint32_t i = 0, next = 0; i < count; i++) {
         for (; next < prefetch_count && next <= i + SL_RECEIVER_AHEAD; next++)
             sl_fast_prefetch(r->fast, g->io[next].bytes, g->io[next].length_bytes);
         if (g->frames[i].verdict == SL_VERDICT_DONE &&
-            sl_predicted_act(&r->predicted, &g->frames[i]))
+            sl_predicted_try_reply(&r->predicted, &g->frames[i]))
             continue;
         sl_fast_act(r->fast, r->lane, now_ns, &g->frames[i], r->spare);
         if (g->io[i].to_engine)
-            r->spare = sl_handoff_give(r->handoff, r->spare, r->counters);
+            r->spare = sl_handoff_enqueue(r->handoff, r->spare, r->counters);
     }
 }
 
@@ -150,7 +150,7 @@ static void apply_verdicts(struct sl_receiver *r, struct frame_batch *g)
     for (uint32_t i = 0; i < count; i++) {
         struct rte_mbuf *m = g->packets[i];
         enum sl_verdict verdict = g->frames[i].verdict;
-        if (verdict == SL_VERDICT_ANSWER) {
+        if (verdict == SL_VERDICT_REPLY) {
             sl_net_reply(r->net, m, &g->rx[i], (uint16_t)g->io[i].length_bytes);
             /* OLD_COUNTER is a rejection, so leave it out of the latency histogram. */
             r->replied += g->io[i].bytes[SL_HEADER_TYPE_AT] != SL_FRAME_OLD_COUNTER;
@@ -184,7 +184,7 @@ static void process_during_conflict(struct sl_receiver *r, struct rte_mbuf **pac
     for (unsigned i = 0; i < n; i++) {
         struct sl_net_rx rx;
         enum sl_net_kind kind = sl_net_classify(r->net, packets[i], &rx);
-        if (kind != SL_NET_NEIGHBOUR) {
+        if (kind != SL_NET_NEIGHBOR) {
             kind = SL_NET_DROP;
             rx.drop = SL_DROP_IP_NOT_LOCAL;
         }
@@ -192,14 +192,14 @@ static void process_during_conflict(struct sl_receiver *r, struct rte_mbuf **pac
     }
 }
 
-void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n, uint64_t now_ns)
+void sl_receiver_process(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n, uint64_t now_ns)
 {
-    if (unlikely(sl_neighbors_address(r->neighbors) == SL_ADDRESS_TAKEN)) {
+    if (unlikely(sl_neighbors_address_state(r->neighbors) == SL_ADDRESS_DUPLICATE)) {
         process_during_conflict(r, packets, n);
     } else if (n > 0) {
-        sl_predicted_begin(&r->predicted, r->fast, r->lane, now_ns);
+        sl_predicted_begin_burst(&r->predicted, r->fast, r->lane, now_ns);
         process_burst(r, packets, n, now_ns);
-        sl_predicted_end(&r->predicted);
+        sl_predicted_end_burst(&r->predicted);
     }
     if (r->freed_count > 0) {
         rte_pktmbuf_free_bulk(r->freed, r->freed_count);
@@ -212,6 +212,6 @@ unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns)
     struct rte_mbuf *packets[SL_BURST];
     unsigned n = rte_eth_rx_burst(r->ethdev_id, r->queue, packets, SL_BURST);
     if (n > 0)
-        sl_receiver_take(r, packets, n, now_ns);
+        sl_receiver_process(r, packets, n, now_ns);
     return n;
 }

@@ -40,7 +40,7 @@ struct sl_receiver {
 };
 
 /* Fill in the fast path's descriptor for a parsed gossip frame. */
-static inline void sl_receiver_frame(struct sl_frame_io *io, const struct rte_mbuf *m,
+static inline void sl_receiver_init_frame_io(struct sl_frame_io *io, const struct rte_mbuf *m,
                                      const struct sl_net_rx *rx)
 {
     io->bytes = rx->payload;
@@ -76,7 +76,7 @@ void sl_receiver_stop(struct sl_receiver *r);
 unsigned sl_receiver_poll(struct sl_receiver *r, uint64_t now_ns);
 
 /* Handles up to SL_BURST packets that the caller has received. */
-void sl_receiver_take(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
+void sl_receiver_process(struct sl_receiver *r, struct rte_mbuf **packets, unsigned n,
                       uint64_t now_ns);
 
 __END_DECLS

@@ -117,7 +117,7 @@ void sl_runtime_drop_packets(struct sl_runtime *r)
     sl_handoff_drop_packets(&r->handoff);
 }
 
-void sl_runtime_lose_port(struct sl_runtime *r, uint32_t plane)
+void sl_runtime_detach_port(struct sl_runtime *r, uint32_t plane)
 {
     struct sl_port *port = r->host.ports[plane].port;
     SL_ASSERT(r->launched == 0);
@@ -127,7 +127,7 @@ void sl_runtime_lose_port(struct sl_runtime *r, uint32_t plane)
         assign_doorbells(r, r->workers[i]);
 }
 
-void sl_runtime_use_port(struct sl_runtime *r, uint32_t plane, const struct sl_port *port,
+void sl_runtime_attach_port(struct sl_runtime *r, uint32_t plane, const struct sl_port *port,
                          const struct sl_net *net)
 {
     struct sl_net *own = plane_net(r, plane);
@@ -164,18 +164,18 @@ static int create_pairwise_secrets(struct sl_runtime *r, const struct sl_runtime
     const uint64_t self_id = sl_engine_self_id(r->loop.engine);
     if (c->sealing == NULL || c->config->credentials == NULL)
         return 0;
-    sl_arena_take(&arena, 1, sizeof(*pairs));
+    sl_arena_alloc(&arena, 1, sizeof(*pairs));
     (void)sl_pairs_create(&dry, &arena, self_id, c->config->max_members);
-    int rc = sl_secret_memory_take(&r->pairs, arena.used_bytes);
+    int rc = sl_secret_memory_alloc(&r->pairs, arena.used_bytes);
     if (rc != 0)
         return rc;
     arena = (struct sl_arena){r->pairs.addr, arena.used_bytes, 0};
-    pairs = sl_arena_take(&arena, 1, sizeof(*pairs));
+    pairs = sl_arena_alloc(&arena, 1, sizeof(*pairs));
     SL_ASSERT(sl_pairs_create(pairs, &arena, self_id, c->config->max_members));
     c->sealing->pairs = pairs;
     r->checker.pairing = (struct sl_pairing){.pairs = pairs,
                                              .view = sl_engine_view(r->loop.engine),
-                                             .agree = sl_ed25519_agree,
+                                             .agree = sl_ed25519_key_exchange,
                                              .own = c->node_key,
                                              .public_key = c->config->credentials->key};
     return 0;
@@ -288,7 +288,7 @@ static int create_engine(struct sl_runtime *r, const struct sl_runtime_config *c
     r->loop.engine = sl_engine_create(&arena, c->config, NULL, &host, sl_random_key(&r->random),
                                       c->wall_s, r->host.now_ns);
     SL_ASSERT(r->loop.engine != NULL);
-    sl_engine_keep_slices(r->loop.engine, &r->slices);
+    sl_engine_track_slices(r->loop.engine, &r->slices);
     r->host.view = sl_engine_view(r->loop.engine);
     r->host.self_id = sl_engine_self_id(r->loop.engine);
     return 0;
@@ -304,7 +304,7 @@ static void init_isolation_check(struct sl_runtime *r, uint32_t plane, struct sl
     r->loop.isolation_checks[plane] = (struct sl_isolation_check){
         .engine = r->loop.engine,
         .plane = plane,
-        .ops = ping != NULL ? &sl_alone_by_ping : &sl_alone_by_neighbors,
+        .ops = ping != NULL ? &sl_isolation_ping_ops : &sl_isolation_neighbor_ops,
         .neighbors = p->neighbors,
         .net = p->net,
         .ping = ping,
@@ -376,13 +376,13 @@ static int create_lane_cipher(struct sl_runtime *r, unsigned index,
 {
     struct sl_seal dry;
     struct sl_arena arena = sl_arena_dry();
-    sl_arena_take(&arena, 1, sizeof(struct sl_seal));
+    sl_arena_alloc(&arena, 1, sizeof(struct sl_seal));
     (void)sl_seal_create(&dry, &arena, c->sealing, c->config->max_members, 0);
-    int rc = sl_secret_memory_take(&r->secrets[index], arena.used_bytes);
+    int rc = sl_secret_memory_alloc(&r->secrets[index], arena.used_bytes);
     if (rc != 0)
         return rc;
     arena = (struct sl_arena){r->secrets[index].addr, arena.used_bytes, 0};
-    struct sl_seal *seal = sl_arena_take(&arena, 1, sizeof(*seal));
+    struct sl_seal *seal = sl_arena_alloc(&arena, 1, sizeof(*seal));
     SL_ASSERT(sl_seal_create(seal, &arena, c->sealing, c->config->max_members, (uint8_t)index));
     r->workers[index]->lane.seal = seal;
     return 0;
@@ -422,7 +422,7 @@ static int runtime_build(struct sl_runtime *r, const struct sl_runtime_config *c
      */
     const bool has_backlog = c->first_lcore == LCORE_ID_ANY || c->workers > 1 ||
                              c->second.net != NULL || needs_checker(c->config);
-    _Static_assert(SL_TURN_INPUTS_MAX >= SL_BURST, "one iteration must drain a burst");
+    _Static_assert(SL_POLL_INPUTS_MAX >= SL_BURST, "one iteration must drain a burst");
     struct sl_handoff_config handoff = {
         .name = c->name,
         .frame_bytes = c->config->frame_bytes,
@@ -518,7 +518,7 @@ void sl_runtime_stop(struct sl_runtime *r)
 {
     for (unsigned i = 0; i < r->launched; i++)
         sl_worker_stop(r->workers[i]);
-    sl_wake_call(r->commands.wake_engine);
+    sl_wake_signal(r->commands.wake_engine);
     for (unsigned i = 0; i < r->launched; i++)
         SL_ASSERT(rte_eal_wait_lcore(r->first_lcore + i) == 0);
     r->launched = 0;

@@ -111,14 +111,14 @@ void sl_runtime_stop(struct sl_runtime *r);
 void sl_runtime_drop_packets(struct sl_runtime *r);
 
 /* Switch to a reopened port with the same queues and pools. The workers must be stopped. */
-void sl_runtime_use_port(struct sl_runtime *r, uint32_t plane, const struct sl_port *port,
+void sl_runtime_attach_port(struct sl_runtime *r, uint32_t plane, const struct sl_port *port,
                          const struct sl_net *net);
 
 /*
  * Stop using a plane's port and pools, so that the port can be closed while the other plane keeps
  * running. Call with the workers stopped, after sl_runtime_drop_packets().
  */
-void sl_runtime_lose_port(struct sl_runtime *r, uint32_t plane);
+void sl_runtime_detach_port(struct sl_runtime *r, uint32_t plane);
 
 /* Wait for retired memory and free everything except the ports and mbuf pools. */
 void sl_runtime_close(struct sl_runtime *r);

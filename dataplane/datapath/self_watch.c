@@ -118,12 +118,12 @@ static bool update_plane_states(struct sl_self_watch *w, uint64_t now_ns)
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         struct sl_engine_port *p = &w->host->ports[plane];
         const bool is_down = has_lost_link(w, plane, sl_port_carrier(p->port) == SL_LINK_UP) ||
-                             sl_neighbors_address(p->neighbors) == SL_ADDRESS_TAKEN;
+                             sl_neighbors_address_state(p->neighbors) == SL_ADDRESS_DUPLICATE;
         if (is_down == p->is_down)
             continue;
         __atomic_store_n(&p->is_down, is_down, __ATOMIC_RELAXED);
         has_changed = true;
-        sl_engine_note_link(w->engine, now_ns, plane, !is_down);
+        sl_engine_set_link(w->engine, now_ns, plane, !is_down);
     }
     return has_changed;
 }
@@ -142,11 +142,11 @@ static bool check_local_faults(struct sl_self_watch *w, uint64_t now_ns)
     enum sl_stall evidence = down                 ? SL_STALL_LINK_DOWN
                              : overflowed || lost ? SL_STALL_RX_OVERFLOW
                                                   : SL_STALL_MISSED_POLLS;
-    sl_engine_note_stall(w->engine, now_ns, evidence, lasted_ns);
+    sl_engine_report_stall(w->engine, now_ns, evidence, lasted_ns);
     return true;
 }
 
-bool sl_self_watch_look(struct sl_self_watch *w, uint64_t now_ns)
+bool sl_self_watch_poll(struct sl_self_watch *w, uint64_t now_ns)
 {
     const bool planes_changed = w->host->port_count > 1 &&
                                 now_ns - w->links_ns >= CHECK_INTERVAL_MIN_NS &&

@@ -49,6 +49,6 @@ int sl_self_watch_start_sampler(const struct sl_self_watch *watch, uint32_t plan
                                 struct sl_port_sampler *sampler);
 
 /* Run the checks if they are due. Return true if the engine was notified and must be stepped. */
-bool sl_self_watch_look(struct sl_self_watch *watch, uint64_t now_ns);
+bool sl_self_watch_poll(struct sl_self_watch *watch, uint64_t now_ns);
 
 __END_DECLS

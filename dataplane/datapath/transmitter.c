@@ -59,7 +59,7 @@ void sl_transmitter_flush(struct sl_transmitter *t)
         memmove(t->packets, t->packets + sent, t->count * sizeof(t->packets[0]));
 }
 
-void sl_transmitter_refuse(struct sl_transmitter *t, struct rte_mbuf *m)
+void sl_transmitter_drop_packet(struct sl_transmitter *t, struct rte_mbuf *m)
 {
     sl_count(&t->counters->drops[SL_DROP_TX_FULL], 1);
     rte_pktmbuf_free(m);

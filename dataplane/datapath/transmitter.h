@@ -11,7 +11,7 @@
 
 __BEGIN_DECLS
 
-#define SL_TX_ROOM  (2 * SL_BURST) /* the second half is for urgent packets */
+#define SL_TX_CAPACITY  (2 * SL_BURST) /* the second half is for urgent packets */
 #define SL_TX_TRIES 4              /* TX attempts per flush while the queue is full */
 
 struct sl_transmitter {
@@ -24,7 +24,7 @@ struct sl_transmitter {
     bool prepare;   /* checksum offload requires rte_eth_tx_prepare() */
     bool backed_up; /* the last flush left packets unsent, so producers should pause */
     uint16_t count;
-    struct rte_mbuf *packets[SL_TX_ROOM];
+    struct rte_mbuf *packets[SL_TX_CAPACITY];
 };
 
 void sl_transmitter_init(struct sl_transmitter *t, uint16_t ethdev_id, uint16_t queue, bool prepare,
@@ -37,13 +37,13 @@ void sl_transmitter_flush(struct sl_transmitter *t);
 void sl_transmitter_stop(struct sl_transmitter *t);
 
 /* Frees the packet and counts it as TX_FULL. */
-void sl_transmitter_refuse(struct sl_transmitter *t, struct rte_mbuf *m);
+void sl_transmitter_drop_packet(struct sl_transmitter *t, struct rte_mbuf *m);
 
 /* Buffer an mbuf for transmission, or drop it if a full burst is already waiting. */
 static inline void sl_transmitter_add(struct sl_transmitter *t, struct rte_mbuf *m)
 {
     if (unlikely(t->count >= SL_BURST)) {
-        sl_transmitter_refuse(t, m);
+        sl_transmitter_drop_packet(t, m);
         return;
     }
     t->packets[t->count++] = m;
@@ -54,16 +54,16 @@ static inline void sl_transmitter_add(struct sl_transmitter *t, struct rte_mbuf 
 /*
  * Return true if the buffer has space for an urgent packet, which must be sent even under overload.
  */
-static inline bool sl_transmitter_has_urgent_room(const struct sl_transmitter *t)
+static inline bool sl_transmitter_can_add_urgent(const struct sl_transmitter *t)
 {
-    return t->count < SL_TX_ROOM;
+    return t->count < SL_TX_CAPACITY;
 }
 
 /* Buffer an urgent mbuf. The caller must have checked for space. */
 static inline void sl_transmitter_add_urgent(struct sl_transmitter *t, struct rte_mbuf *m)
 {
     t->packets[t->count++] = m;
-    if (t->count == SL_BURST || t->count == SL_TX_ROOM)
+    if (t->count == SL_BURST || t->count == SL_TX_CAPACITY)
         sl_transmitter_flush(t);
 }
 

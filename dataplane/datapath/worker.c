@@ -20,13 +20,13 @@ void sl_worker_flush(struct sl_worker *w)
     w->received = w->receiver.replied = w->second_receiver.replied = 0;
 }
 
-bool sl_worker_turn(struct sl_worker *w, unsigned received, uint64_t now_ns)
+bool sl_worker_run_once(struct sl_worker *w, unsigned received, uint64_t now_ns)
 {
     sl_worker_flush(w); /* send replies before running the engine */
     if (w->loop == NULL)
         return received > 0;
     w->loop->rx_is_behind = received == SL_BURST;
-    const bool did_work = sl_engine_loop_turn(w->loop, now_ns);
+    const bool did_work = sl_engine_loop_poll(w->loop, now_ns);
     sl_worker_flush(w);
     return did_work || received > 0;
 }
@@ -47,7 +47,7 @@ static void worker_run(struct sl_worker *w)
     idler.bell = w->bell;
     uint64_t now_ns = sl_clock_now(w->clock);
     while (!__atomic_load_n(&w->stop, __ATOMIC_ACQUIRE)) {
-        bool did_work = sl_worker_turn(w, sl_worker_poll(w, now_ns), now_ns);
+        bool did_work = sl_worker_run_once(w, sl_worker_poll(w, now_ns), now_ns);
         urcu_qsbr_quiescent_state();
         uint64_t sleep_ns =
             sl_idler_after_poll(&idler, did_work, now_ns, sl_worker_deadline(w, now_ns));
@@ -59,7 +59,7 @@ static void worker_run(struct sl_worker *w)
     }
 }
 
-int sl_worker_begin(struct sl_worker *w)
+int sl_worker_init(struct sl_worker *w)
 {
     w->load.lcore = rte_lcore_id();
     w->load.cpu = (uint32_t)sched_getcpu();
@@ -73,7 +73,7 @@ int sl_worker_begin(struct sl_worker *w)
     return rc;
 }
 
-void sl_worker_end(struct sl_worker *w)
+void sl_worker_fini(struct sl_worker *w)
 {
     for (uint32_t plane = 0; plane < (w->has_planes ? SL_PLANES : 1u); plane++) {
         sl_transmitter_stop(sl_worker_transmitter(w, plane));
@@ -85,13 +85,13 @@ int sl_worker_main(void *argument)
 {
     struct sl_worker *w = argument;
     urcu_qsbr_register_thread();
-    int rc = sl_worker_begin(w);
+    int rc = sl_worker_init(w);
     if (rc == 0) {
         /* Run the startup commands first, so that even the first reply reflects the drain state. */
         if (w->loop != NULL)
-            sl_engine_loop_commands(w->loop, sl_clock_now(w->clock));
+            sl_engine_loop_drain_commands(w->loop, sl_clock_now(w->clock));
         worker_run(w);
-        sl_worker_end(w);
+        sl_worker_fini(w);
     }
     urcu_qsbr_unregister_thread();
     return rc;

@@ -52,7 +52,7 @@ static inline struct sl_transmitter *sl_worker_transmitter(struct sl_worker *w, 
 }
 
 /* Record the arrival of packets for the latency histogram. */
-static inline void sl_worker_note(struct sl_worker *w, unsigned count, uint64_t now_ns)
+static inline void sl_worker_record_rx(struct sl_worker *w, unsigned count, uint64_t now_ns)
 {
     if (w->received == 0)
         w->received_ns = now_ns;
@@ -67,7 +67,7 @@ static inline unsigned sl_worker_poll(struct sl_worker *w, uint64_t now_ns)
         first = sl_receiver_poll(&w->receiver, now_ns);
     if (unlikely(w->has_planes && !w->is_lost[1]))
         second = sl_receiver_poll(&w->second_receiver, now_ns);
-    sl_worker_note(w, first + second, now_ns);
+    sl_worker_record_rx(w, first + second, now_ns);
     return RTE_MAX(first, second);
 }
 
@@ -81,13 +81,13 @@ int sl_worker_main(void *worker);
  * The steps of sl_worker_main(), for an application with its own loop. The thread must be
  * registered with RCU and report its own quiescent states.
  */
-int sl_worker_begin(struct sl_worker *worker);
+int sl_worker_init(struct sl_worker *worker);
 /*
  * Flush TX and, on worker 0, run the engine loop. `received` is the size of the preceding RX burst.
  * Return true if there was any work.
  */
-bool sl_worker_turn(struct sl_worker *worker, unsigned received, uint64_t now_ns);
-void sl_worker_end(struct sl_worker *worker);
+bool sl_worker_run_once(struct sl_worker *worker, unsigned received, uint64_t now_ns);
+void sl_worker_fini(struct sl_worker *worker);
 
 /* Return the deadline for the next poll, or UINT64_MAX if there is none. Worker thread only. */
 uint64_t sl_worker_deadline(const struct sl_worker *worker, uint64_t now_ns);

@@ -122,7 +122,7 @@ void sl_check_huge_pages(const struct sl_doctor *d, struct sl_findings *f)
 void sl_check_locked_memory(const struct sl_doctor *d, struct sl_findings *f)
 {
     uint64_t limit = sl_kernel_file_number(d->root, "/proc/self/limits", "Max locked memory");
-    if (d->options.port.kind == SL_PORT_PCI && !(d->has & SL_HAS_ITS_USER) && limit != UINT64_MAX &&
+    if (d->options.port.kind == SL_PORT_PCI && !(d->has & SL_HAS_NODE_USER) && limit != UINT64_MAX &&
         limit >> 20 < d->options.memory_mb)
         sl_finding_add(f, SL_LOG_WARNING,
                        "this user can lock only %" PRIu64
@@ -220,7 +220,7 @@ void sl_check_cpus(const struct sl_doctor *d, struct sl_findings *f)
 }
 
 /* With idle = adaptive the node itself sleeps, and its CPUs are meant to be shared. */
-void sl_check_isolation(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_cpu_isolation(const struct sl_doctor *d, struct sl_findings *f)
 {
     char missing[CPUS_TEXT_BYTES];
     cpu_set_t set;
@@ -308,7 +308,7 @@ static void scan_process_threads(const struct sl_doctor *d, unsigned long pid, s
 }
 
 /* Finds threads of other programs that are runnable on the node's CPUs now. */
-void sl_check_company(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_cpu_contention(const struct sl_doctor *d, struct sl_findings *f)
 {
     char path[PATH_MAX];
     struct contenders c = {.count = 0};
@@ -347,7 +347,7 @@ void sl_check_governor(const struct sl_doctor *d, struct sl_findings *f)
 void sl_check_cipher(const struct sl_doctor *d, struct sl_findings *f)
 {
     if (d->options.workers > 0 && d->options.security != SL_SECURITY_OFF &&
-        sl_aead_threads_contend())
+        sl_aead_has_thread_contention())
         sl_finding_add(f, SL_LOG_NOTICE,
                        "intel-ipsec-mb is older than 1.4, so cores contend in AES-GCM: encryption "
                        "takes about twice as long with two busy cores; for full throughput with "
@@ -391,9 +391,9 @@ void sl_check_configuration(const struct sl_doctor *d, struct sl_findings *f)
 
 void sl_check_key_file(const struct sl_doctor *d, struct sl_findings *f)
 {
-    const struct sl_key_user user = sl_key_user_of_process();
+    const struct sl_key_user user = sl_key_current_user();
     struct sl_key_ring ring = {0};
-    char errbuf[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     const bool is_credential = strchr(d->options.key_file, '/') == NULL; /* a systemd credential */
     if (d->options.security == SL_SECURITY_OFF)
         sl_finding_add(
@@ -410,7 +410,7 @@ void sl_check_credentials(const struct sl_doctor *d, struct sl_findings *f)
     const struct sl_options *o = &d->options;
     const struct sl_credential_names paths = {o->node_key, o->authority, o->certificate};
     struct sl_node_credentials credentials;
-    char errbuf[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     if (o->signing_mode != SL_SIGNING_MODE_OFF &&
         sl_node_credentials_load(&paths, &o->config, (uint64_t)time(NULL), &credentials, errbuf,
                                  sizeof(errbuf)) != 0)

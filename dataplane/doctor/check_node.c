@@ -36,7 +36,7 @@ void sl_check_alarms(const struct sl_doctor *d, struct sl_findings *f)
 }
 
 /* A node without seeds forms a new cluster, which is correct only for the first node. */
-void sl_check_founder(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_missing_seeds(const struct sl_doctor *d, struct sl_findings *f)
 {
     const uint32_t *members = d->info.members_by_status;
     uint32_t gone = members[SL_STATUS_DEAD] + members[SL_STATUS_LEFT];
@@ -54,8 +54,8 @@ void sl_check_members(const struct sl_doctor *d, struct sl_findings *f)
     for (size_t i = 0; i < json_array_size(problems); i++) {
         const json_t *problem = json_array_get(problems, i);
         char text[sizeof(f->list[0].text)];
-        sl_text_problem(text, sizeof(text), problem);
-        if (!sl_json_has(problem, "kind") && !sl_json_is(problem, "status", "unreachable") &&
+        sl_text_format_problem(text, sizeof(text), problem);
+        if (!sl_json_has_field(problem, "kind") && !sl_json_field_equals(problem, "status", "unreachable") &&
             json_array_size(json_object_get(problem, "advice")) > 0)
             sl_finding_add(f, SL_LOG_WARNING, "%s", text);
     }
@@ -91,7 +91,7 @@ void sl_check_neighbors(const struct sl_doctor *d, struct sl_findings *f)
     }
 }
 
-void sl_check_missed(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_rx_missed(const struct sl_doctor *d, struct sl_findings *f)
 {
     if (d->missed > d->received / LOSS_DIVISOR)
         sl_finding_add(f, SL_LOG_WARNING,

@@ -23,14 +23,14 @@
 
 void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
 {
-    char errbuf[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     if (sl_port_spec_check(&d->options.port, errbuf, sizeof(errbuf)) != 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
     if (d->options.port.kind == SL_PORT_AF_XDP &&
         sl_interface_has_unread_queues(d->options.port.device, d->options.workers + 1))
         sl_finding_add(f, SL_LOG_ERROR,
                        "port %s: the node would read only %u of the receive queues; %s",
-                       d->options.port.text, d->options.workers + 1, SL_UNREAD_QUEUES);
+                       d->options.port.text, d->options.workers + 1, SL_UNREAD_QUEUES_ADVICE);
     if (d->options.port.kind == SL_PORT_AF_XDP && d->options.vlan != 0 &&
         sl_interface_active_feature(d->options.port.device, "rx-vlan-hw-parse") != 0)
         sl_finding_add(f, SL_LOG_ERROR,
@@ -39,7 +39,7 @@ void sl_check_port(const struct sl_doctor *d, struct sl_findings *f)
                        d->options.port.text, d->options.vlan, d->options.port.device);
     if (!d->options.lacks_address)
         return;
-    sl_machine_address_say_lack(&d->options, errbuf, sizeof(errbuf));
+    sl_host_address_describe_missing(&d->options, errbuf, sizeof(errbuf));
     sl_finding_add(f, SL_LOG_ERROR, "port %s: this host does not have %s; the %s would wait for it",
                    d->options.port.text, errbuf,
                    sl_options_has_planes(&d->options) ? "plane" : "node");
@@ -107,8 +107,8 @@ void sl_check_link(const struct sl_doctor *d, struct sl_findings *f)
 void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_options *o = &d->options;
-    char text[32], errbuf[SL_OPTIONS_WHY];
-    if (o->port.kind == SL_PORT_UDP && !sl_machine_address_fits_frames(o, errbuf, sizeof(errbuf)))
+    char text[32], errbuf[SL_OPTIONS_ERRBUF_SIZE];
+    if (o->port.kind == SL_PORT_UDP && !sl_host_address_check_mtu(o, errbuf, sizeof(errbuf)))
         sl_finding_add(f, SL_LOG_WARNING, "%s", errbuf);
     if (o->mtu != 0 || !read_interface_attr(d, "mtu", text, sizeof(text)))
         return;
@@ -124,13 +124,13 @@ void sl_check_mtu(const struct sl_doctor *d, struct sl_findings *f)
 void sl_check_address(const struct sl_doctor *d, struct sl_findings *f)
 {
     const struct sl_options *o = &d->options;
-    char address[SL_HOST_USE_SIZE], errbuf[SL_OPTIONS_WHY];
+    char address[SL_HOST_USE_SIZE], errbuf[SL_OPTIONS_ERRBUF_SIZE];
     if (sl_doctor_shares_interface(d) &&
         sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
                               o->v6.set ? o->v6.address : NULL, address))
         sl_finding_add(f, SL_LOG_ERROR,
                        "the kernel has the node's address %s, and would answer "
-                       "instead; " SL_OWN_ADDRESS,
+                       "instead; " SL_KERNEL_ADDRESS_ADVICE,
                        address);
     else if (sl_host_guard_check(&o->port, errbuf, sizeof(errbuf)) != 0)
         sl_finding_add(f, SL_LOG_ERROR, "%s", errbuf);
@@ -198,7 +198,7 @@ static void parse_route_oif(void *context, const struct nlmsghdr *message)
 {
     const struct rtmsg *route = mnl_nlmsg_get_payload(message);
     if (message->nlmsg_type == RTM_NEWROUTE && route->rtm_type == RTN_UNICAST)
-        sl_netlink_get(sl_netlink_find(message, sizeof(*route), RTA_OIF), context,
+        sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*route), RTA_OIF), context,
                        sizeof(uint32_t));
 }
 
@@ -217,10 +217,10 @@ static uint32_t egress_ifindex(const struct sl_options *port, const struct sl_en
         return 0;
     if (port->port.device[0] != '\0')
         return if_nametoindex(port->port.device);
-    struct nlmsghdr *m = sl_netlink_begin(&request, RTM_GETROUTE, 0, &route, sizeof(route));
+    struct nlmsghdr *m = sl_netlink_init_request(&request, RTM_GETROUTE, 0, &route, sizeof(route));
     mnl_attr_put(m, RTA_DST, bytes, to->ip + sizeof(to->ip) - bytes);
     mnl_attr_put(m, RTA_SRC, bytes, own->address);
-    return sl_netlink_ask_once(&request, parse_route_oif, &index) == 0 ? index : 0;
+    return sl_netlink_transact_once(&request, parse_route_oif, &index) == 0 ? index : 0;
 }
 
 /*
@@ -233,7 +233,7 @@ void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
     const struct sl_options *first = &d->options;
     if (!sl_options_has_planes(first))
         return;
-    sl_options_of_second(first, &second);
+    sl_options_for_plane_b(first, &second);
     if (first->port.kind != SL_PORT_UDP || second.port.kind != SL_PORT_UDP)
         return;
     for (const struct sl_doctor_member *m = d->sample; m < d->sample + d->sample_count; m++) {
@@ -254,8 +254,8 @@ void sl_check_routes(const struct sl_doctor *d, struct sl_findings *f)
 
 void sl_check_shared_subnet(const struct sl_doctor *d, struct sl_findings *f)
 {
-    char errbuf[SL_OPTIONS_WHY];
-    if (sl_shared_subnet_breaks(d->root, &d->options.config, errbuf, sizeof(errbuf)))
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
+    if (sl_has_shared_subnet_problem(d->root, &d->options.config, errbuf, sizeof(errbuf)))
         sl_finding_add(f, SL_LOG_WARNING, "%s", errbuf);
 }
 
@@ -300,7 +300,7 @@ static bool find_duplicate_neighbor(const struct sl_doctor *d, const char *table
  * Detect ARP flux. The kernel records a neighbor on every interface from which it replied to that
  * neighbor. A port bound to one interface misses packets that arrive on another.
  */
-void sl_check_arp_answers(const struct sl_doctor *d, struct sl_findings *f)
+void sl_check_arp_flux(const struct sl_doctor *d, struct sl_findings *f)
 {
     static char table[65536];
     const struct sl_options *o = &d->options;

@@ -15,7 +15,7 @@ typedef void sl_doctor_check_fn(const struct sl_doctor *doctor, struct sl_findin
 /* check_machine.c */
 sl_doctor_check_fn sl_check_memory, sl_check_huge_pages, sl_check_locked_memory, sl_check_clock,
     sl_check_clock_source;
-sl_doctor_check_fn sl_check_cpus, sl_check_isolation, sl_check_company, sl_check_governor,
+sl_doctor_check_fn sl_check_cpus, sl_check_cpu_isolation, sl_check_cpu_contention, sl_check_governor,
     sl_check_numa, sl_check_cipher;
 sl_doctor_check_fn sl_check_configuration, sl_check_key_file, sl_check_credentials,
     sl_check_control_socket;
@@ -23,7 +23,7 @@ sl_doctor_check_fn sl_check_configuration, sl_check_key_file, sl_check_credentia
 /* check_port.c */
 sl_doctor_check_fn sl_check_port, sl_check_iommu, sl_check_link, sl_check_mtu, sl_check_address,
     sl_check_arp_table, sl_check_kernel_drops;
-sl_doctor_check_fn sl_check_routes, sl_check_arp_answers, sl_check_shared_subnet;
+sl_doctor_check_fn sl_check_routes, sl_check_arp_flux, sl_check_shared_subnet;
 
 /* check_fence.c */
 sl_doctor_check_fn sl_check_fence;
@@ -32,5 +32,5 @@ sl_doctor_check_fn sl_check_fence;
 sl_doctor_check_fn sl_check_vip_gateway;
 
 /* check_node.c */
-sl_doctor_check_fn sl_check_seeds, sl_check_alarms, sl_check_founder, sl_check_members,
-    sl_check_paths, sl_check_neighbors, sl_check_missed;
+sl_doctor_check_fn sl_check_seeds, sl_check_alarms, sl_check_missing_seeds, sl_check_members,
+    sl_check_paths, sl_check_neighbors, sl_check_rx_missed;

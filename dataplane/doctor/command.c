@@ -60,7 +60,7 @@ static void load_options(struct sl_doctor *d, const char *file)
         d->has |= SL_HAS_OPTIONS;
 }
 
-static uint64_t sum_rx_packets(const struct sl_stats_read *stats)
+static uint64_t sum_rx_packets(const struct sl_stats_snapshot *stats)
 {
     uint64_t sum = 0;
     for (uint32_t i = 0; i < stats->count; i++) {
@@ -110,7 +110,7 @@ static int fetch_member_sample(struct sl_doctor *d, struct sl_cli *cli)
 
 static int fetch_stats(struct sl_doctor *d, struct sl_cli *cli)
 {
-    static struct sl_stats_read stats;
+    static struct sl_stats_snapshot stats;
     int code = sl_stats_fetch(cli, &stats);
     d->indirect = sl_stats_value(&stats, "path.indirect_members", "");
     d->missed = sl_stats_value(&stats, "drops.count", "RX_MISSED");
@@ -122,14 +122,14 @@ static int fetch_stats(struct sl_doctor *d, struct sl_cli *cli)
 static int fetch_neighbors(struct sl_doctor *d, struct sl_cli *cli)
 {
     json_auto_t *list = NULL;
-    const int code = sl_cli_try(cli, "neighbors", NULL, &list);
+    const int code = sl_cli_try_request(cli, "neighbors", NULL, &list);
     for (size_t i = 0; i < json_array_size(list) && i < SL_FASTPROBE_MAX; i++) {
         const json_t *json = json_array_get(list, i);
         struct sl_node_neighbor *n = &d->neighbors.all[d->neighbors.count++];
         SL_JSON_COPY(n->name, json, "name");
-        n->figures = (struct sl_fastprobe_figures){
-            .state = sl_json_is(json, "state", "down")       ? SL_FASTPROBE_DOWN
-                     : sl_json_is(json, "state", "degraded") ? SL_FASTPROBE_DEGRADED
+        n->figures = (struct sl_fastprobe_stats){
+            .state = sl_json_field_equals(json, "state", "down")       ? SL_FASTPROBE_DOWN
+                     : sl_json_field_equals(json, "state", "degraded") ? SL_FASTPROBE_DEGRADED
                                                              : SL_FASTPROBE_UP,
             .round_trip_ns = sl_json_number(json, "rtt_ns"),
             .usual_ns = sl_json_number(json, "baseline_rtt_ns"),
@@ -152,11 +152,11 @@ static int query_node(struct sl_doctor *d, struct sl_cli *cli)
     }
     if (error != 0)
         return sl_cli_fail_connection(cli, error);
-    int code = sl_cli_ask_info(cli, &d->info);
+    int code = sl_cli_fetch_info(cli, &d->info);
     if (code == SL_CLI_OK)
         code = fetch_stats(d, cli);
     if (code == SL_CLI_OK)
-        code = sl_cli_ask(cli, "problems", NULL, &d->verdict);
+        code = sl_cli_request(cli, "problems", NULL, &d->verdict);
     if (code == SL_CLI_OK && d->indirect > 0)
         code = fetch_indirect_members(d, cli);
     if (code == SL_CLI_OK && d->info.second_port[0] != '\0')
@@ -201,9 +201,9 @@ static int collect_inputs(struct sl_doctor *d, struct sl_cli *cli, const char *f
     if (file == NULL && !d->is_embedded)
         load_options(d, NULL);
     if (is_node_user(d, cli->socket))
-        d->has |= SL_HAS_ITS_USER;
+        d->has |= SL_HAS_NODE_USER;
     if (is_in_node_netns(d))
-        d->has |= SL_HAS_ITS_NETWORK;
+        d->has |= SL_HAS_NODE_NETNS;
     d->find_usable_cpus = sl_cpus_usable;
     d->gets_huge_pages = sl_huge_pages_are_free;
     d->clock_is_unsynced = adjtimex(&clock) >= 0 && (clock.status & STA_UNSYNC) != 0;
@@ -217,7 +217,7 @@ static int collect_inputs(struct sl_doctor *d, struct sl_cli *cli, const char *f
 static bool is_skipped(const struct sl_doctor *d, const struct sl_doctor_check *check)
 {
     uint32_t lacking = check->needs & ~d->has;
-    return (lacking & (SL_HAS_OPTIONS | SL_HAS_ITS_USER | SL_HAS_ITS_NETWORK)) != 0 ||
+    return (lacking & (SL_HAS_OPTIONS | SL_HAS_NODE_USER | SL_HAS_NODE_NETNS)) != 0 ||
            (lacking != 0 && (d->has & (SL_HAS_NODE | SL_HAS_NO_NODE)) == 0);
 }
 
@@ -254,10 +254,10 @@ static void print_skipped(const struct sl_doctor *d)
         if (is_skipped(d, &sl_doctor_checks[i]))
             printf("%s%s", count++ == 0 ? "Skipped: " : ", ", sl_doctor_checks[i].name);
     }
-    if (count > 0 && (d->has & SL_HAS_ITS_NETWORK) == 0)
+    if (count > 0 && (d->has & SL_HAS_NODE_NETNS) == 0)
         printf("; the node is in another network namespace, so use `nsenter -t %u -n`.\n", d->pid);
     else if (count > 0)
-        puts((d->has & SL_HAS_ITS_USER) == 0 ? "; run this command as the node's user."
+        puts((d->has & SL_HAS_NODE_USER) == 0 ? "; run this command as the node's user."
                                              : "; the node did not respond.");
 }
 
@@ -298,9 +298,9 @@ static int run_doctor(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_doctor doctor;
     static struct sl_findings findings;
-    sl_cli_no_arguments(cli, argc, argv);
+    sl_cli_expect_no_arguments(cli, argc, argv);
     int code = collect_inputs(&doctor, cli, cli->config);
-    sl_doctor_examine(&doctor, &findings);
+    sl_doctor_run_checks(&doctor, &findings);
     if (cli->json)
         print_json(cli, &doctor, &findings);
     else

@@ -10,7 +10,7 @@
 
 #define CONFIGURED SL_HAS_OPTIONS
 #define STOPPED    (SL_HAS_OPTIONS | SL_HAS_NO_NODE)
-#define NETWORK    (SL_HAS_OPTIONS | SL_HAS_ITS_NETWORK)
+#define NETWORK    (SL_HAS_OPTIONS | SL_HAS_NODE_NETNS)
 #define RUNNING    SL_HAS_NODE
 
 const struct sl_doctor_check sl_doctor_checks[] = {
@@ -19,18 +19,18 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"hugepages", CONFIGURED, sl_check_huge_pages},
     {"locked-memory", STOPPED, sl_check_locked_memory},
     {"cpus", CONFIGURED, sl_check_cpus},
-    {"cpu-isolation", CONFIGURED, sl_check_isolation},
-    {"cpu-contention", CONFIGURED, sl_check_company},
+    {"cpu-isolation", CONFIGURED, sl_check_cpu_isolation},
+    {"cpu-contention", CONFIGURED, sl_check_cpu_contention},
     {"governor", CONFIGURED, sl_check_governor},
     {"cipher-library", CONFIGURED, sl_check_cipher},
     {"numa", CONFIGURED | SL_HAS_PORT, sl_check_numa},
-    {"port", STOPPED | SL_HAS_ITS_USER | SL_HAS_PORT, sl_check_port},
+    {"port", STOPPED | SL_HAS_NODE_USER | SL_HAS_PORT, sl_check_port},
     {"iommu", CONFIGURED | SL_HAS_PORT, sl_check_iommu},
     {"link-state", STOPPED | SL_HAS_PORT, sl_check_link},
     {"mtu", NETWORK | SL_HAS_PORT, sl_check_mtu},
     {"address", STOPPED | SL_HAS_PORT, sl_check_address},
     {"routes", NETWORK | RUNNING, sl_check_routes},
-    {"arp-replies", NETWORK | SL_HAS_PORT, sl_check_arp_answers},
+    {"arp-replies", NETWORK | SL_HAS_PORT, sl_check_arp_flux},
     {"shared-subnet", NETWORK, sl_check_shared_subnet},
     {"fence", NETWORK, sl_check_fence},
     {"vip-gateway", CONFIGURED, sl_check_vip_gateway},
@@ -38,16 +38,16 @@ const struct sl_doctor_check sl_doctor_checks[] = {
     {"kernel-drops", CONFIGURED, sl_check_kernel_drops},
     {"clock-sync", 0, sl_check_clock},
     {"clock-source", 0, sl_check_clock_source},
-    {"keys", CONFIGURED | SL_HAS_ITS_USER, sl_check_key_file},
-    {"credentials", CONFIGURED | SL_HAS_ITS_USER, sl_check_credentials},
+    {"keys", CONFIGURED | SL_HAS_NODE_USER, sl_check_key_file},
+    {"credentials", CONFIGURED | SL_HAS_NODE_USER, sl_check_credentials},
     {"control-socket", CONFIGURED, sl_check_control_socket},
     {"seed-dns", STOPPED, sl_check_seeds},
     {"alarms", RUNNING, sl_check_alarms},
-    {"seeds", CONFIGURED | RUNNING, sl_check_founder},
+    {"seeds", CONFIGURED | RUNNING, sl_check_missing_seeds},
     {"members", RUNNING, sl_check_members},
     {"paths", RUNNING, sl_check_paths},
     {"neighbors", RUNNING, sl_check_neighbors},
-    {"rx-missed", RUNNING, sl_check_missed},
+    {"rx-missed", RUNNING, sl_check_rx_missed},
 };
 const uint32_t sl_doctor_check_count = SL_COUNT_OF(sl_doctor_checks);
 
@@ -89,7 +89,7 @@ static void run_for_plane_b(const struct sl_doctor_check *check, const struct sl
     static struct sl_doctor second; /* too large for the stack */
     const uint32_t before = f->count;
     second = *d;
-    sl_options_of_second(&d->options, &second.options);
+    sl_options_for_plane_b(&d->options, &second.options);
     check->run(&second, f);
     for (struct sl_finding *one = f->list + before; one < f->list + f->count; one++) {
         const struct sl_finding found = *one;
@@ -97,7 +97,7 @@ static void run_for_plane_b(const struct sl_doctor_check *check, const struct sl
     }
 }
 
-void sl_doctor_examine(const struct sl_doctor *d, struct sl_findings *f)
+void sl_doctor_run_checks(const struct sl_doctor *d, struct sl_findings *f)
 {
     for (uint32_t i = 0; i < sl_doctor_check_count; i++) {
         const struct sl_doctor_check *check = &sl_doctor_checks[i];

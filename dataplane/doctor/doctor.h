@@ -25,8 +25,8 @@ enum sl_doctor_has {
     SL_HAS_OPTIONS = 1 << 0,     /* the configuration could be read */
     SL_HAS_NODE = 1 << 1,        /* a node is running and has responded */
     SL_HAS_NO_NODE = 1 << 2,     /* no node is running, so its resources should be free */
-    SL_HAS_ITS_USER = 1 << 3,    /* this process runs as the user who started the node */
-    SL_HAS_ITS_NETWORK = 1 << 4, /* the node is not known to be in another network namespace */
+    SL_HAS_NODE_USER = 1 << 3,    /* this process runs as the user who started the node */
+    SL_HAS_NODE_NETNS = 1 << 4, /* the node is not known to be in another network namespace */
     SL_HAS_PORT = 1 << 5,        /* the check runs once per plane */
 };
 
@@ -39,7 +39,7 @@ struct sl_doctor {
     const char *root; /* prefix for /proc and /sys; empty for the real ones */
     uint32_t has;     /* bits of enum sl_doctor_has */
     struct sl_options options;
-    char load_error[SL_OPTIONS_WHY]; /* load error, if SL_HAS_OPTIONS is not set */
+    char load_error[SL_OPTIONS_ERRBUF_SIZE]; /* load error, if SL_HAS_OPTIONS is not set */
     uint32_t pid;                 /* the node's process */
     struct sl_node_info info;     /* the node's sanitized `info` response */
     uint64_t indirect;            /* live members reached only through others */
@@ -89,7 +89,7 @@ extern const uint32_t sl_doctor_check_count;
  * Run every check whose prerequisites are met, and sort the findings by severity. `findings` must
  * be zeroed.
  */
-void sl_doctor_examine(const struct sl_doctor *doctor, struct sl_findings *findings);
+void sl_doctor_run_checks(const struct sl_doctor *doctor, struct sl_findings *findings);
 
 /* Returns whether the sorted findings may include an error or a warning. Notices are advisory. */
 bool sl_findings_need_action(const struct sl_findings *findings);

@@ -57,11 +57,11 @@ static int check_port(const struct sl_dpdk_options *o, uint16_t tx_queues, char 
     if (o->transmit != NULL)
         return 0;
     if (o->first_queue + o->workers > tx_queues)
-        return sl_node_refuse(errbuf, "options.workers: the port needs one TX queue per worker, "
+        return sl_node_fail_invalid(errbuf, "options.workers: the port needs one TX queue per worker, "
                                       "starting at options.first_queue");
     for (uint16_t worker = 0; worker < o->workers; worker++) {
         if (mixes_pools(o, worker))
-            return sl_node_refuse(errbuf,
+            return sl_node_fail_invalid(errbuf,
                                   "options.packets is not the RX queues' pool, but the port "
                                   "has RTE_ETH_TX_OFFLOAD_MBUF_FAST_FREE");
     }
@@ -80,7 +80,7 @@ static int dpdk_port_read(struct sl_port *port, const struct sl_dpdk_options *o,
     if (!rte_eth_dev_is_valid_port(o->port_id) || rte_eth_dev_info_get(o->port_id, &info) != 0 ||
         rte_eth_macaddr_get(o->port_id, &port->mac) != 0 ||
         rte_eth_dev_get_mtu(o->port_id, &port->mtu) != 0)
-        return sl_node_refuse(errbuf, "options.port_id: there is no such port");
+        return sl_node_fail_invalid(errbuf, "options.port_id: there is no such port");
     const int rc = check_port(o, info.nb_tx_queues, errbuf);
     if (rc != 0)
         return rc;
@@ -142,7 +142,7 @@ static int init_net(struct sl_net *net, const struct sl_port *port, const struct
     /* The link-local address derived from this MAC belongs to the application. */
     memcpy(net->link_local, net->v6.address, sizeof(net->link_local));
     if (config->frame_bytes + headers > port->mtu)
-        return sl_node_refuse(errbuf,
+        return sl_node_fail_invalid(errbuf,
                               "options.node->max_udp_payload is too large for the port's MTU");
     return 0;
 }
@@ -159,17 +159,17 @@ static int check_plane_options(const struct sl_dpdk_options *o, const struct sl_
                                char *errbuf)
 {
     if (rte_pktmbuf_data_room_size(o->packets) < RTE_PKTMBUF_HEADROOM + config->frame_bytes)
-        return sl_node_refuse(
+        return sl_node_fail_invalid(
             errbuf, "options.packets: the mbuf data room is too small for max_udp_payload");
     if (!has_prefix(o, &config->v4, &o->v4, 32))
-        return sl_node_refuse(errbuf, "options.v4.prefix_bits must be between 1 and 32");
+        return sl_node_fail_invalid(errbuf, "options.v4.prefix_bits must be between 1 and 32");
     if (!has_prefix(o, &config->v6, &o->v6, 128))
-        return sl_node_refuse(errbuf, "options.v6.prefix_bits must be between 1 and 128");
+        return sl_node_fail_invalid(errbuf, "options.v6.prefix_bits must be between 1 and 128");
     if (o->vlan_id > VLAN_ID_MAX)
-        return sl_node_refuse(errbuf, "options.vlan_id must not exceed 4094");
+        return sl_node_fail_invalid(errbuf, "options.vlan_id must not exceed 4094");
     if (sl_endpoint_is_set(&config->v4) && sl_endpoint_is_set(&config->v6) &&
         config->v4.port != config->v6.port)
-        return sl_node_refuse(errbuf, "options.node->v4 and v6 have different ports");
+        return sl_node_fail_invalid(errbuf, "options.node->v4 and v6 have different ports");
     return 0;
 }
 
@@ -177,14 +177,14 @@ static int check_plane_options(const struct sl_dpdk_options *o, const struct sl_
 static int check_dpdk_options(const struct sl_dpdk_options *o, char *errbuf)
 {
     if (rte_eth_dev_count_total() == 0)
-        return sl_node_refuse(errbuf,
+        return sl_node_fail_invalid(errbuf,
                               "options.port_id: there is no port; start EAL and the port first");
     if (o->node == NULL)
-        return sl_node_refuse(errbuf, "options.node is NULL: the node needs a name and an address");
+        return sl_node_fail_invalid(errbuf, "options.node is NULL: the node needs a name and an address");
     if (o->workers == 0 || o->workers > SL_DPDK_WORKERS_MAX)
-        return sl_node_refuse(errbuf, "options.workers must be between 1 and 32");
+        return sl_node_fail_invalid(errbuf, "options.workers must be between 1 and 32");
     if (o->packets == NULL)
-        return sl_node_refuse(errbuf, "options.packets is NULL: the node needs an mbuf pool");
+        return sl_node_fail_invalid(errbuf, "options.packets is NULL: the node needs an mbuf pool");
     return 0;
 }
 
@@ -224,7 +224,7 @@ static int setup_planes(struct plane_setup planes[SL_PLANES], const struct sl_dp
     char reason[SL_ERRBUF_SIZE];
     planes[0].options = *o;
     if (sl_endpoint_is_set(&config->second) != (o->second != NULL))
-        return sl_node_refuse(errbuf,
+        return sl_node_fail_invalid(errbuf,
                               "options.second and options.node->second must be set together");
     int rc = setup_plane(&planes[0], config, errbuf);
     if (rc != 0 || o->second == NULL)
@@ -241,11 +241,11 @@ static int setup_planes(struct plane_setup planes[SL_PLANES], const struct sl_dp
 static uint16_t transmit_burst(void *context, uint16_t queue, struct rte_mbuf **packets,
                                uint16_t count)
 {
-    const struct sl_dpdk_outlet *out = context;
+    const struct sl_dpdk_tx_port *out = context;
     struct sl_dpdk *d = out->dpdk;
     const uint16_t worker = (uint16_t)(queue - out->first_queue);
     struct sl_capture *capture = __atomic_load_n(&d->runtime.capture, __ATOMIC_ACQUIRE);
-    if (sl_guard_is_off(&d->node.guard))
+    if (sl_guard_is_tripped(&d->node.guard))
         return 0;
     if (unlikely(sl_port_is_lost(out->port))) {
         rte_pktmbuf_free_bulk(packets, count);
@@ -262,7 +262,7 @@ static uint16_t transmit_burst(void *context, uint16_t queue, struct rte_mbuf **
     return rte_eth_tx_burst(out->port->ethdev_id, queue, packets, count);
 }
 
-static __attribute__((noinline)) void report_queue_conflict(const struct sl_dpdk_seat *slot,
+static __attribute__((noinline)) void report_queue_conflict(const struct sl_dpdk_worker_slot *slot,
                                                             uint16_t port, uint16_t queue)
 {
     struct sl_dpdk *d = slot->dpdk;
@@ -271,18 +271,18 @@ static __attribute__((noinline)) void report_queue_conflict(const struct sl_dpdk
              "another thread sends through TX queue %u of port %u, which belongs to worker %d; set "
              "options.first_queue to a queue that only the worker's thread uses",
              queue, port, (int)(slot - d->slots));
-    sl_guard_switch_off(&d->node.guard, errbuf);
+    sl_guard_trip(&d->node.guard, errbuf);
 }
 
 /* TX callback that disables the node if a thread other than the worker uses the queue. */
 static uint16_t check_tx_thread(uint16_t port, uint16_t queue, struct rte_mbuf **packets,
                                 uint16_t count, void *context)
 {
-    const struct sl_dpdk_seat *slot = context;
+    const struct sl_dpdk_worker_slot *slot = context;
     const uintptr_t owner = __atomic_load_n(&slot->thread, __ATOMIC_RELAXED);
     (void)packets;
     if (unlikely(owner != sl_dpdk_thread()) && owner != 0 && count > 0 &&
-        !sl_guard_is_off(&slot->dpdk->node.guard))
+        !sl_guard_is_tripped(&slot->dpdk->node.guard))
         report_queue_conflict(slot, port, queue);
     return count;
 }
@@ -301,8 +301,8 @@ static bool has_lockfree_tx(uint16_t port)
 static void attach_tx_queues(struct sl_dpdk *d, uint32_t plane, const struct sl_dpdk_options *o)
 {
     const bool is_watched = o->transmit == NULL && !has_lockfree_tx(o->port_id);
-    struct sl_dpdk_outlet *out = &d->tx_ports[plane];
-    *out = (struct sl_dpdk_outlet){
+    struct sl_dpdk_tx_port *out = &d->tx_ports[plane];
+    *out = (struct sl_dpdk_tx_port){
         .dpdk = d,
         .port = d->runtime.host.ports[plane].port,
         .first_queue = o->transmit == NULL ? o->first_queue : 0,
@@ -311,7 +311,7 @@ static void attach_tx_queues(struct sl_dpdk *d, uint32_t plane, const struct sl_
     };
     for (uint16_t i = 0; i < o->workers; i++) {
         struct sl_transmitter *t = sl_worker_transmitter(d->runtime.workers[i], plane);
-        struct sl_dpdk_seat *slot = &d->slots[i];
+        struct sl_dpdk_worker_slot *slot = &d->slots[i];
         t->queue = (uint16_t)(out->first_queue + i);
         t->transmit = transmit_burst;
         t->context = out;
@@ -328,7 +328,7 @@ static void attach_tx_queues(struct sl_dpdk *d, uint32_t plane, const struct sl_
  */
 static void detach_tx_queues(struct sl_dpdk *d, uint32_t plane)
 {
-    const struct sl_dpdk_outlet *out = &d->tx_ports[plane];
+    const struct sl_dpdk_tx_port *out = &d->tx_ports[plane];
     for (uint16_t i = 0; i < SL_DPDK_WORKERS_MAX; i++) {
         const struct rte_eth_rxtx_callback **watching = &d->slots[i].queue_watches[plane];
         if (*watching != NULL)
@@ -342,14 +342,14 @@ static void detach_tx_queues(struct sl_dpdk *d, uint32_t plane)
 
 __thread const struct sl_dpdk *sl_dpdk_in_hook;
 
-bool sl_dpdk_has_lost_memory(const struct sl_dpdk *d)
+bool sl_dpdk_is_memory_unmapped(const struct sl_dpdk *d)
 {
     const uintptr_t at = (uintptr_t)d->runtime.arena;
     const uintptr_t page = at - at % (uintptr_t)sysconf(_SC_PAGESIZE);
     return at != 0 && msync((void *)page, 1, MS_ASYNC) != 0 && errno == ENOMEM;
 }
 
-bool sl_dpdk_go_offline(void)
+bool sl_dpdk_rcu_offline(void)
 {
     const bool is_online = urcu_qsbr_read_ongoing() != 0;
     if (is_online)
@@ -357,7 +357,7 @@ bool sl_dpdk_go_offline(void)
     return is_online;
 }
 
-void sl_dpdk_go_back(bool was_online)
+void sl_dpdk_rcu_restore(bool was_online)
 {
     if (was_online)
         urcu_qsbr_thread_online();
@@ -376,7 +376,7 @@ static bool has_worker_except(const struct sl_dpdk *d, uintptr_t thread)
 /* Disable the node and stop its threads, so that nothing accesses EAL memory afterward. */
 static void stop_node(struct sl_dpdk *d)
 {
-    const bool was_online = sl_dpdk_go_offline();
+    const bool was_online = sl_dpdk_rcu_offline();
     __atomic_store_n(&d->node.guard.is_tripped, true, __ATOMIC_RELAXED);
     __atomic_store_n(&d->node.engine, NULL, __ATOMIC_RELAXED);
     if (d->control != NULL)
@@ -386,7 +386,7 @@ static void stop_node(struct sl_dpdk *d)
     sl_checker_stop(&d->runtime.checker);
     if (!has_worker_except(d, sl_dpdk_thread())) /* it might never become quiescent */
         urcu_qsbr_barrier();
-    sl_dpdk_go_back(was_online);
+    sl_dpdk_rcu_restore(was_online);
 }
 
 /*
@@ -418,7 +418,7 @@ static int on_port_destroyed(uint16_t port, enum rte_eth_event_type type, void *
     if (sl_node_engine(&d->node) == NULL || !mark_port_lost(d, port))
         return 0;
     if (has_worker_except(d, 0))
-        sl_guard_switch_off(&d->node.guard, "its port was closed; call sl_dpdk_detach() first");
+        sl_guard_trip(&d->node.guard, "its port was closed; call sl_dpdk_detach() first");
     stop_node(d);
     return 0;
 }
@@ -468,16 +468,16 @@ int sl_dpdk_detach(struct sl_dpdk *d)
         return -EDEADLK;
     stop_node(d);
     struct sl_guard guard = {false, d->node.guard.failed, d};
-    const bool was_online = sl_dpdk_go_offline();
-    if (!sl_dpdk_has_lost_memory(d))
+    const bool was_online = sl_dpdk_rcu_offline();
+    if (!sl_dpdk_is_memory_unmapped(d))
         (void)sl_guard_run(&guard, close_runtime, d);
-    sl_dpdk_go_back(was_online);
+    sl_dpdk_rcu_restore(was_online);
     sl_dpdk_control_destroy(d->control);
     sl_bfd_peers_destroy(&d->peers);
     sl_key_store_destroy(d->sealing);
     if (d->trust != NULL)
         sl_node_trust_destroy(&none, d->trust);
-    sl_handle_end(d, sizeof(*d));
+    sl_handle_destroy(d, sizeof(*d));
     return 0;
 }
 
@@ -524,7 +524,7 @@ static void on_node_failure(void *context, const char *errbuf)
     snprintf(d->failure_reason, sizeof(d->failure_reason), "%s", errbuf);
     __atomic_store_n(&d->has_failed, true, __ATOMIC_RELEASE);
     sl_dpdk_in_hook = d;
-    sl_guard_switch_off(&d->program_guard, errbuf);
+    sl_guard_trip(&d->program_guard, errbuf);
     sl_dpdk_in_hook = outer;
 }
 
@@ -543,17 +543,17 @@ static void init_node_handle(struct sl_dpdk *d, const struct sl_node_options *o)
     node->settle = urcu_qsbr_barrier;
     node->is_peer_up = d->peers.count > 0 ? is_peer_up : NULL;
     /* The engine was created with whole seconds only. */
-    const uint64_t zero_us = sl_node_zero_us(read_clock(node), o->unix_time_ns);
-    (void)sl_engine_set_wall(node->engine, d->runtime.host.now_ns, &zero_us, sizeof(zero_us));
+    const uint64_t zero_us = sl_node_wall_offset_us(read_clock(node), o->unix_time_ns);
+    (void)sl_engine_set_wall_clock(node->engine, d->runtime.host.now_ns, &zero_us, sizeof(zero_us));
     if (node->sealing != NULL)
-        sl_key_epoch_note_wall(&node->sealing->node, zero_us);
+        sl_key_epoch_check_clock_jump(&node->sealing->node, zero_us);
     sl_changes_init(&d->changes, d->runtime.workers[0], &node->guard);
     d->runtime.checker.guard = &node->guard;
 }
 
 static int set_error(int error, char *errbuf, const char *message)
 {
-    (void)sl_node_refuse(errbuf, message);
+    (void)sl_node_fail_invalid(errbuf, message);
     return error;
 }
 
@@ -588,7 +588,7 @@ static int open_runtime(struct sl_dpdk *d, const struct sl_dpdk_options *o,
         .workers = o->workers,
         .first_lcore = LCORE_ID_ANY,
         .busy = true,
-        .secret = sl_node_draw_secret(node),
+        .secret = sl_node_generate_secret(node),
         .wall_s = node->unix_time_ns / SL_SECOND_NS,
         .resolve = o->resolve,
         .resolve_context = o->context,
@@ -629,7 +629,7 @@ static int create_components(struct sl_dpdk *d, const struct attachment *a)
         rc = sl_node_trust_create(&a->node, &d->config, &d->trust, a->errbuf);
     if (rc == 0)
         rc = sl_bfd_peers_create(&d->peers, &a->options, &d->node.cluster,
-                                 sl_node_draw_secret(&a->node), a->errbuf);
+                                 sl_node_generate_secret(&a->node), a->errbuf);
     if (rc == 0)
         rc = sl_dpdk_control_create(&d->control, &a->options, a->errbuf);
     return rc == -ENOMEM ? set_error(rc, a->errbuf, "cannot allocate memory for the node") : rc;
@@ -681,10 +681,10 @@ static int configure_node(struct sl_dpdk *d, struct attachment *a)
 static int copy_options(struct attachment *a, const struct sl_dpdk_options *options)
 {
     if (!SL_SIZED_LOAD(&a->options, options, 0, second))
-        return sl_node_refuse(a->errbuf, SL_SIZE_ERROR("options.", "sl_dpdk_options"));
+        return sl_node_fail_invalid(a->errbuf, SL_SIZE_ERROR("options.", "sl_dpdk_options"));
     if (options->second != NULL) {
         if (!SL_SIZED_LOAD(&a->second, options->second, 0, first_queue))
-            return sl_node_refuse(a->errbuf,
+            return sl_node_fail_invalid(a->errbuf,
                                   SL_SIZE_ERROR("options.second->", "sl_dpdk_second_port"));
         a->options.second = &a->second;
     }
@@ -698,7 +698,7 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
     if (out != NULL)
         *out = NULL;
     if (options == NULL || out == NULL)
-        return sl_node_refuse(errbuf, "the options and the output pointer must not be NULL");
+        return sl_node_fail_invalid(errbuf, "the options and the output pointer must not be NULL");
     int rc = copy_options(&a, options);
     if (rc != 0)
         return rc;
@@ -712,7 +712,7 @@ int sl_dpdk_attach(const struct sl_dpdk_options *options, struct sl_dpdk **out,
     if (rc == 0 && a.dpdk->node.settings.start_drained)
         rc = run_command(&a.dpdk->node, sl_node_start_drained, NULL, 0);
     if (rc == -ENOTRECOVERABLE)
-        (void)sl_node_refuse(errbuf, a.dpdk->failure_reason);
+        (void)sl_node_fail_invalid(errbuf, a.dpdk->failure_reason);
     if (rc != 0)
         (void)sl_dpdk_detach(a.dpdk);
     else

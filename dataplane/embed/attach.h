@@ -16,13 +16,13 @@ __BEGIN_DECLS
 extern __thread const struct sl_dpdk *sl_dpdk_in_hook;
 
 /* Return true if rte_eal_cleanup() has already unmapped the node's memory. */
-bool sl_dpdk_has_lost_memory(const struct sl_dpdk *dpdk);
+bool sl_dpdk_is_memory_unmapped(const struct sl_dpdk *dpdk);
 
 /*
- * Go RCU-offline before waiting for other threads. Pass the result to sl_dpdk_go_back() to restore
+ * Go RCU-offline before waiting for other threads. Pass the result to sl_dpdk_rcu_restore() to restore
  * the previous state.
  */
-bool sl_dpdk_go_offline(void);
-void sl_dpdk_go_back(bool was_online);
+bool sl_dpdk_rcu_offline(void);
+void sl_dpdk_rcu_restore(bool was_online);
 
 __END_DECLS

@@ -22,14 +22,14 @@ void sl_changes_init(struct sl_changes *c, struct sl_worker *first, struct sl_gu
         .first = first, .guard = guard, .lock = PTHREAD_ERRORCHECK_MUTEX_INITIALIZER_NP};
 }
 
-void sl_changes_begin(struct sl_changes *c)
+void sl_changes_register_worker(struct sl_changes *c)
 {
     pthread_mutex_lock(&c->lock);
     __atomic_store_n(&c->thread, this_thread(), __ATOMIC_RELAXED);
     pthread_mutex_unlock(&c->lock);
 }
 
-void sl_changes_end(struct sl_changes *c)
+void sl_changes_unregister_worker(struct sl_changes *c)
 {
     __atomic_store_n(&c->thread, 0, __ATOMIC_RELEASE);
 }
@@ -63,7 +63,7 @@ static void record_result(void *context, uint64_t number, int result)
 static int run_without_worker(void *argument)
 {
     struct sl_engine_loop *l = argument;
-    sl_engine_loop_commands(l, sl_clock_now(l->clock));
+    sl_engine_loop_drain_commands(l, sl_clock_now(l->clock));
     for (uint32_t plane = 0; plane < l->host->port_count; plane++) {
         struct sl_transmitter *t = l->host->ports[plane].transmitter;
         rte_pktmbuf_free_bulk(t->packets, t->count);
@@ -77,7 +77,7 @@ static void collect_results(struct sl_changes *c)
     struct sl_engine_loop *loop = c->first->loop;
     if (__atomic_load_n(&c->thread, __ATOMIC_ACQUIRE) == 0)
         (void)sl_guard_run(c->guard, run_without_worker, loop);
-    sl_command_deliver(loop->commands);
+    sl_command_deliver_results(loop->commands);
 }
 
 /* Call with the lock held. It is released while sleeping. */
@@ -87,7 +87,7 @@ static void await_result(struct sl_changes *c, const struct sl_change *change)
     const struct sl_clock *clock = c->first->loop->clock;
     const uint64_t until_ns = sl_clock_now(clock) + WAIT_NS;
     collect_results(c);
-    while (!change->is_done && !sl_guard_is_off(c->guard) && sl_clock_now(clock) < until_ns) {
+    while (!change->is_done && !sl_guard_is_tripped(c->guard) && sl_clock_now(clock) < until_ns) {
         pthread_mutex_unlock(&c->lock);
         nanosleep(&interval, NULL);
         pthread_mutex_lock(&c->lock);
@@ -107,7 +107,7 @@ static int submit_and_wait(struct sl_changes *c, struct sl_command *command)
         LIST_INSERT_HEAD(&c->waiting, &change, others);
         await_result(c, &change);
         LIST_REMOVE(&change, others);
-        rc = !change.is_done && sl_guard_is_off(c->guard) ? -ENOTRECOVERABLE : change.result;
+        rc = !change.is_done && sl_guard_is_tripped(c->guard) ? -ENOTRECOVERABLE : change.result;
     }
     pthread_mutex_unlock(&c->lock);
     return rc;
@@ -119,7 +119,7 @@ static int run_on_worker0(void *argument)
 {
     const struct sl_command *command = argument;
     const struct sl_changes *c = command->context;
-    return sl_engine_loop_run(c->first->loop, command->run, command->arguments, command->bytes);
+    return sl_engine_loop_run_command(c->first->loop, command->run, command->arguments, command->bytes);
 }
 
 int sl_changes_run(struct sl_changes *c, sl_command_run_fn run, const void *arguments,
@@ -127,7 +127,7 @@ int sl_changes_run(struct sl_changes *c, sl_command_run_fn run, const void *argu
 {
     struct sl_command command = {
         .run = run, .arguments = arguments, .bytes = bytes, .done = record_result, .context = c};
-    if (sl_guard_is_off(c->guard))
+    if (sl_guard_is_tripped(c->guard))
         return -ENOTRECOVERABLE;
     if (__atomic_load_n(&c->thread, __ATOMIC_RELAXED) != this_thread())
         return submit_and_wait(c, &command);
@@ -144,7 +144,7 @@ int sl_changes_post(struct sl_changes *c, const struct sl_command *command)
     struct sl_command_ring *commands = c->first->loop->commands;
     if (pthread_mutex_lock(&c->lock) != 0)
         return -EDEADLK;
-    sl_command_deliver(commands); /* free the ring slots of completed commands */
+    sl_command_deliver_results(commands); /* free the ring slots of completed commands */
     const int rc = sl_command_submit(commands, command);
     pthread_mutex_unlock(&c->lock);
     return rc;

@@ -27,8 +27,8 @@ struct sl_changes {
 void sl_changes_init(struct sl_changes *c, struct sl_worker *first, struct sl_guard *guard);
 
 /* Register or unregister the calling thread as worker 0. */
-void sl_changes_begin(struct sl_changes *c);
-void sl_changes_end(struct sl_changes *c);
+void sl_changes_register_worker(struct sl_changes *c);
+void sl_changes_unregister_worker(struct sl_changes *c);
 
 /*
  * Run a command from any thread. Return its result, or:

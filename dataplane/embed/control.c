@@ -38,7 +38,7 @@ static void forward_log_line(void *context, enum sl_log_level level, const char 
     const struct sl_dpdk *outer = sl_dpdk_in_hook;
     sl_dpdk_in_hook = c->dpdk;
     if (c->errbuf != NULL)
-        (void)sl_node_refuse(c->errbuf, text);
+        (void)sl_node_fail_invalid(c->errbuf, text);
     else if (c->log != NULL)
         c->log(c->dpdk->tx_ports[0].context, LOG_ERR + (int)level, text);
     sl_dpdk_in_hook = outer;
@@ -47,7 +47,7 @@ static void forward_log_line(void *context, enum sl_log_level level, const char 
 static void on_control_failure(void *context, const char *errbuf)
 {
     const struct sl_dpdk_control *c = context;
-    sl_guard_switch_off(&c->dpdk->node.guard, errbuf);
+    sl_guard_trip(&c->dpdk->node.guard, errbuf);
 }
 
 /* The port belongs to the application, so the library only reports a fault. DPDK has no event for
@@ -85,14 +85,14 @@ static void follow_wall_clock(struct sl_dpdk_control *c)
 {
     struct sl_dpdk *d = c->dpdk;
     const uint64_t zero_us =
-        sl_node_zero_us(sl_clock_now(&d->runtime.clock), sl_time_ns(CLOCK_REALTIME));
+        sl_node_wall_offset_us(sl_clock_now(&d->runtime.clock), sl_time_ns(CLOCK_REALTIME));
     const struct sl_command command = {
-        .run = sl_engine_set_wall, .arguments = &zero_us, .bytes = sizeof(zero_us)};
+        .run = sl_engine_set_wall_clock, .arguments = &zero_us, .bytes = sizeof(zero_us)};
     if (llabs((int64_t)(zero_us - c->wall_zero_us)) > WALL_TOLERANCE_US &&
         sl_changes_post(&d->changes, &command) == 0)
         c->wall_zero_us = zero_us;
     if (d->sealing != NULL)
-        sl_key_epoch_note_wall(&d->sealing->node, zero_us);
+        sl_key_epoch_check_clock_jump(&d->sealing->node, zero_us);
 }
 
 static void on_tick(struct sl_source *source, short ready)
@@ -132,7 +132,7 @@ int sl_dpdk_control_copy_alarms(struct sl_node *node, struct sl_alarm *out)
 static int run_loop_once(void *argument)
 {
     struct sl_dpdk_control *c = argument;
-    sl_loop_turn(&c->loop, (int)c->wait_ms);
+    sl_loop_run_once(&c->loop, (int)c->wait_ms);
     return 0;
 }
 
@@ -141,17 +141,17 @@ static bool must_stop(const struct sl_dpdk_control *c)
     return __atomic_load_n(&c->must_stop, __ATOMIC_RELAXED);
 }
 
-int sl_dpdk_control_turn(struct sl_dpdk_control *c, unsigned wait_ms)
+int sl_dpdk_control_run_once(struct sl_dpdk_control *c, unsigned wait_ms)
 {
     if (must_stop(c))
         return -EBADF;
     if (pthread_mutex_trylock(&c->lock) != 0)
         return -EBUSY;
-    const struct sl_log_sink *before = sl_log_divert(&c->sink);
+    const struct sl_log_sink *before = sl_log_set_thread_sink(&c->sink);
     c->wait_ms = wait_ms < TICK_MS ? wait_ms : TICK_MS;
     const int rc = must_stop(c) ? -EBADF : sl_guard_run(&c->guard, run_loop_once, c);
     urcu_qsbr_thread_offline(); /* a failed assertion may have left it online */
-    (void)sl_log_divert(before);
+    (void)sl_log_set_thread_sink(before);
     pthread_mutex_unlock(&c->lock);
     return rc;
 }
@@ -160,7 +160,7 @@ static sl_thread_result control_thread_main(void *argument)
 {
     urcu_qsbr_register_thread();
     urcu_qsbr_thread_offline();
-    while (sl_dpdk_control_turn(argument, TICK_MS) == 0)
+    while (sl_dpdk_control_run_once(argument, TICK_MS) == 0)
         continue;
     urcu_qsbr_unregister_thread();
     return 0;
@@ -188,23 +188,23 @@ int sl_dpdk_control_create(struct sl_dpdk_control **out, const struct sl_dpdk_op
     c->follows_wall_clock = o->node->unix_time_ns == 0;
     const int rc = sl_loop_open(&c->loop);
     if (rc != 0) {
-        (void)sl_node_refuse(errbuf, "out of file descriptors; raise the open file limit");
+        (void)sl_node_fail_invalid(errbuf, "out of file descriptors; raise the open file limit");
         return rc;
     }
     if (!copy_string(c->path, sizeof(c->path), o->control_socket) ||
         !copy_string(c->group, sizeof(c->group), o->control_group))
-        return sl_node_refuse(errbuf, "options.control_socket or control_group is too long");
+        return sl_node_fail_invalid(errbuf, "options.control_socket or control_group is too long");
     return 0;
 }
 
 static int open_sources(struct sl_dpdk_control *c, const struct sl_dpdk_options *o)
 {
-    const struct sl_control_place socket_config = {c->path, c->group, 0660, ""};
+    const struct sl_control_socket_config socket_config = {c->path, c->group, 0660, ""};
     struct sl_control_server *server = NULL;
     c->tick = (struct sl_source){.fd = -1, .run_on_wakeup = true, .run = on_tick, .context = c};
     int rc = sl_loop_add(&c->loop, &c->tick);
     if (rc == 0 && o->control_socket != NULL)
-        rc = sl_control_server_create(&server, &c->loop, &socket_config, SL_CONTROL_PATIENCE,
+        rc = sl_control_server_create(&server, &c->loop, &socket_config, SL_CONTROL_DEFAULT_TIMEOUTS,
                                       &c->node);
     return rc == 0 && o->has_telemetry ? sl_telemetry_open(&c->loop, &c->node) : rc;
 }
@@ -240,16 +240,16 @@ int sl_dpdk_control_start(struct sl_dpdk *d, const struct sl_dpdk_options *o, co
         format_port_name(c->second_port, sizeof(c->second_port), o->second->port_id);
     sl_reporter_open(&c->reporter, &c->node, &d->config, c->inspection.started_ns,
                      sl_time_ns(CLOCK_REALTIME));
-    const struct sl_log_sink *before = sl_log_divert(&c->sink);
+    const struct sl_log_sink *before = sl_log_set_thread_sink(&c->sink);
     c->errbuf = errbuf != NULL ? errbuf : unread;
     const int rc = open_sources(c, o);
     c->errbuf = NULL;
-    (void)sl_log_divert(before);
+    (void)sl_log_set_thread_sink(before);
     if (rc != 0 || !c->has_thread)
         return rc;
     c->is_running = sl_control_thread_create(&c->thread, "starling", control_thread_main, c) == 0;
     if (!c->is_running)
-        (void)sl_node_refuse(errbuf, "cannot start the control thread");
+        (void)sl_node_fail_invalid(errbuf, "cannot start the control thread");
     return c->is_running ? 0 : -EAGAIN;
 }
 
@@ -269,13 +269,13 @@ void sl_dpdk_control_stop(struct sl_dpdk_control *c)
     struct sl_guard guard = {false, on_control_failure, c};
     if (__atomic_exchange_n(&c->must_stop, true, __ATOMIC_RELAXED))
         return;
-    sl_wake_call(&c->loop.wake);
+    sl_wake_signal(&c->loop.wake);
     if (c->is_running)
         pthread_join(c->thread, NULL);
     pthread_mutex_lock(&c->lock);
-    const struct sl_log_sink *before = sl_log_divert(&c->sink);
+    const struct sl_log_sink *before = sl_log_set_thread_sink(&c->sink);
     (void)sl_guard_run(&guard, close_sources, c);
-    (void)sl_log_divert(before);
+    (void)sl_log_set_thread_sink(before);
     pthread_mutex_unlock(&c->lock);
 }
 

@@ -61,7 +61,7 @@ int sl_dpdk_control_start(struct sl_dpdk *dpdk, const struct sl_dpdk_options *op
  * Run one iteration of the event loop. The thread must be registered with RCU and offline. Return
  * like sl_dpdk_control().
  */
-int sl_dpdk_control_turn(struct sl_dpdk_control *control, unsigned wait_ms);
+int sl_dpdk_control_run_once(struct sl_dpdk_control *control, unsigned wait_ms);
 
 /* Stop the thread and close all services. Idempotent. The caller must be RCU-offline. */
 void sl_dpdk_control_stop(struct sl_dpdk_control *control);

@@ -43,9 +43,9 @@ int sl_dpdk_control(struct sl_dpdk *d, unsigned wait_ms)
     if (d->control->has_thread)
         return -EINVAL;
     register_rcu_reader(d);
-    const bool was_online = sl_dpdk_go_offline();
-    const int rc = sl_dpdk_control_turn(d->control, wait_ms);
-    sl_dpdk_go_back(was_online);
+    const bool was_online = sl_dpdk_rcu_offline();
+    const int rc = sl_dpdk_control_run_once(d->control, wait_ms);
+    sl_dpdk_rcu_restore(was_online);
     unregister_rcu_reader(d);
     return rc;
 }
@@ -64,7 +64,7 @@ static bool is_worker(const struct sl_dpdk *d, uint16_t worker)
  */
 static struct sl_worker *get_calling_worker(const struct sl_dpdk *d, uint16_t worker)
 {
-    if (!is_worker(d, worker) || sl_guard_is_off(&d->node.guard))
+    if (!is_worker(d, worker) || sl_guard_is_tripped(&d->node.guard))
         return NULL;
     struct sl_worker *w = d->runtime.workers[worker];
     return w->is_inside ? NULL : w;
@@ -72,13 +72,13 @@ static struct sl_worker *get_calling_worker(const struct sl_dpdk *d, uint16_t wo
 
 static int init_worker(void *worker)
 {
-    return sl_worker_begin(worker);
+    return sl_worker_init(worker);
 }
 
 static void release_worker_slot(struct sl_dpdk *d, uint16_t worker)
 {
     if (worker == 0)
-        sl_changes_end(&d->changes);
+        sl_changes_unregister_worker(&d->changes);
     unregister_rcu_reader(d);
     /* The application may stop its ports next, and ethdev gives no notice before it does. */
     for (uint32_t plane = 0; plane < SL_PLANES && worker == 0; plane++)
@@ -98,7 +98,7 @@ int sl_dpdk_begin(struct sl_dpdk *d, uint16_t worker)
         return other == sl_dpdk_thread() ? -EALREADY : -EBUSY;
     register_rcu_reader(d);
     if (worker == 0)
-        sl_changes_begin(&d->changes);
+        sl_changes_register_worker(&d->changes);
     for (uint32_t plane = 0; plane < SL_PLANES && worker == 0; plane++)
         sl_port_sampler_resume(&d->samplers[plane]);
     const int rc = sl_guard_run(&d->node.guard, init_worker, d->runtime.workers[worker]);
@@ -130,7 +130,7 @@ void sl_dpdk_resume(struct sl_dpdk *d)
 
 static int fini_worker(void *worker)
 {
-    sl_worker_end(worker);
+    sl_worker_fini(worker);
     reset_poll_count(worker);
     return 0;
 }
@@ -140,7 +140,7 @@ void sl_dpdk_end(struct sl_dpdk *d, uint16_t worker)
 {
     if (!is_worker(d, worker))
         return;
-    if (!sl_dpdk_has_lost_memory(d)) {
+    if (!sl_dpdk_is_memory_unmapped(d)) {
         struct sl_worker *w = d->runtime.workers[worker];
         struct sl_guard guard = {false, d->node.guard.failed, d};
         if (w->is_inside)
@@ -175,8 +175,8 @@ static int receive_burst(void *argument)
 {
     const struct burst *b = argument;
     const uint64_t now_ns = sl_clock_now(b->worker->clock);
-    sl_worker_note(b->worker, b->count, now_ns);
-    sl_receiver_take(b->receiver, b->packets, b->count, now_ns);
+    sl_worker_record_rx(b->worker, b->count, now_ns);
+    sl_receiver_process(b->receiver, b->packets, b->count, now_ns);
     return 0;
 }
 
@@ -213,7 +213,7 @@ extract_node_packets(struct sl_dpdk *d, const struct sl_net *net, uint16_t worke
     uint16_t left = first;
     for (uint16_t i = first; i < count; i++) {
         struct rte_mbuf *m = packets[i];
-        if (likely(!sl_net_is_mine(net, m))) {
+        if (likely(!sl_net_is_for_node(net, m))) {
             packets[left++] = m;
             continue;
         }
@@ -233,7 +233,7 @@ static inline uint16_t filter_burst(struct sl_dpdk *d, const struct sl_net *net,
                                     struct rte_mbuf **packets, uint16_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        if (unlikely(!sl_net_is_others_ipv4(net, packets[i])))
+        if (unlikely(!sl_net_is_foreign_ipv4(net, packets[i])))
             return extract_node_packets(d, net, worker, packets, (uint16_t)i, count);
     }
     return count;
@@ -257,29 +257,29 @@ uint16_t sl_dpdk_rx_second(struct sl_dpdk *d, uint16_t worker, struct rte_mbuf *
 /* ---- MAC addresses ---- */
 
 /* Only one request can be pending. Others are dropped, because their callers will retry. */
-static void request_mac(struct sl_wanted_mac *wanted, uint32_t plane, const uint8_t next_hop[16])
+static void request_mac(struct sl_mac_request *wanted, uint32_t plane, const uint8_t next_hop[16])
 {
-    uint32_t state = SL_WANTED_NONE;
+    uint32_t state = SL_MAC_REQUEST_NONE;
     if (__atomic_load_n(&wanted->state, __ATOMIC_RELAXED) != state ||
-        !__atomic_compare_exchange_n(&wanted->state, &state, SL_WANTED_WRITTEN, false,
+        !__atomic_compare_exchange_n(&wanted->state, &state, SL_MAC_REQUEST_WRITING, false,
                                      __ATOMIC_ACQUIRE, __ATOMIC_RELAXED))
         return;
     memcpy(wanted->ip, next_hop, sizeof(wanted->ip));
     wanted->plane = plane;
-    __atomic_store_n(&wanted->state, SL_WANTED_READY, __ATOMIC_RELEASE);
+    __atomic_store_n(&wanted->state, SL_MAC_REQUEST_READY, __ATOMIC_RELEASE);
 }
 
 static void resolve_requested_mac(struct sl_dpdk *d, uint64_t now_ns)
 {
-    struct sl_wanted_mac *wanted = &d->mac_request;
-    if (__atomic_load_n(&wanted->state, __ATOMIC_ACQUIRE) != SL_WANTED_READY ||
+    struct sl_mac_request *wanted = &d->mac_request;
+    if (__atomic_load_n(&wanted->state, __ATOMIC_ACQUIRE) != SL_MAC_REQUEST_READY ||
         now_ns < wanted->due_ns)
         return;
     wanted->due_ns = now_ns + RESOLVE_EVERY_NS;
     sl_neighbor_resolve(d->runtime.host.ports[wanted->plane].neighbors, wanted->ip,
                         d->runtime.host.now_ns);
     d->runtime.loop.neighbor_due_ns = 0;
-    __atomic_store_n(&wanted->state, SL_WANTED_NONE, __ATOMIC_RELEASE);
+    __atomic_store_n(&wanted->state, SL_MAC_REQUEST_NONE, __ATOMIC_RELEASE);
 }
 
 bool sl_dpdk_mac(const struct sl_dpdk *d, const struct sl_endpoint *to, uint8_t mac[6])
@@ -297,7 +297,7 @@ bool sl_dpdk_mac(const struct sl_dpdk *d, const struct sl_endpoint *to, uint8_t 
         return true;
     }
     if (!p->net->shares_address)
-        request_mac((struct sl_wanted_mac *)(uintptr_t)&d->mac_request, to->plane, next_hop);
+        request_mac((struct sl_mac_request *)(uintptr_t)&d->mac_request, to->plane, next_hop);
     return false;
 }
 
@@ -305,18 +305,18 @@ bool sl_dpdk_mac(const struct sl_dpdk *d, const struct sl_endpoint *to, uint8_t 
 
 static int poll_worker(void *argument)
 {
-    const struct sl_dpdk_seat *slot = argument;
+    const struct sl_dpdk_worker_slot *slot = argument;
     struct sl_dpdk *d = slot->dpdk;
     struct sl_worker *w = d->runtime.workers[slot - d->slots];
     const unsigned received = w->received;
     sl_count(&w->load.polls, 1);
     if (slot != d->slots)
-        return sl_worker_turn(w, received, sl_clock_now(w->clock));
-    sl_clock_keep(&d->runtime.clock);
+        return sl_worker_run_once(w, received, sl_clock_now(w->clock));
+    sl_clock_adjust(&d->runtime.clock);
     const uint64_t now_ns = sl_clock_now(w->clock);
-    const bool found = sl_worker_turn(w, received, now_ns);
+    const bool found = sl_worker_run_once(w, received, now_ns);
     resolve_requested_mac(d, now_ns);
-    if (d->peers.count > 0 && sl_bfd_peers_look(&d->peers))
+    if (d->peers.count > 0 && sl_bfd_peers_poll(&d->peers))
         __atomic_store_n(&d->node.peer_changes, d->node.peer_changes + 1, __ATOMIC_RELEASE);
     return found;
 }
@@ -329,7 +329,7 @@ bool sl_dpdk_poll(struct sl_dpdk *d, uint16_t worker)
         w->is_inside = true;
         found = sl_guard_run(&d->node.guard, poll_worker, &d->slots[worker]) > 0;
         w->is_inside = false;
-    } else if (!is_worker(d, worker) || !sl_guard_is_off(&d->node.guard)) {
+    } else if (!is_worker(d, worker) || !sl_guard_is_tripped(&d->node.guard)) {
         return false;
     }
     if (!d->has_rcu)

@@ -12,16 +12,16 @@
 #include "lib/starling/dpdk.h"
 
 /* Binding of a worker to an application thread. */
-struct sl_dpdk_seat {
+struct sl_dpdk_worker_slot {
     struct sl_dpdk *dpdk;
     uintptr_t thread; /* the worker's thread, or 0; accessed atomically */
     const struct rte_eth_rxtx_callback *queue_watches[SL_PLANES]; /* TX thread checks, or NULL */
 };
 
-enum { SL_WANTED_NONE, SL_WANTED_WRITTEN, SL_WANTED_READY };
+enum { SL_MAC_REQUEST_NONE, SL_MAC_REQUEST_WRITING, SL_MAC_REQUEST_READY };
 
 /* A request from any thread for worker 0 to resolve a next hop. */
-struct sl_wanted_mac {
+struct sl_mac_request {
     uint32_t state; /* accessed atomically */
     uint8_t ip[16];
     uint32_t plane;
@@ -29,7 +29,7 @@ struct sl_wanted_mac {
 } __attribute__((aligned(SL_CACHE_LINE)));
 
 /* TX settings for one of the application's ports. */
-struct sl_dpdk_outlet {
+struct sl_dpdk_tx_port {
     struct sl_dpdk *dpdk;
     const struct sl_port *port;
     /* Copied from struct sl_dpdk_options. */
@@ -47,12 +47,12 @@ struct sl_dpdk {
     struct sl_changes changes;
     struct sl_dpdk_control *control;
     struct sl_bfd_peers peers;
-    struct sl_wanted_mac mac_request;
-    struct sl_dpdk_seat slots[SL_DPDK_WORKERS_MAX];
+    struct sl_mac_request mac_request;
+    struct sl_dpdk_worker_slot slots[SL_DPDK_WORKERS_MAX];
     bool exists;
     bool watches_port;
     bool has_rcu; /* as in struct sl_dpdk_options */
-    struct sl_dpdk_outlet tx_ports[SL_PLANES];
+    struct sl_dpdk_tx_port tx_ports[SL_PLANES];
     struct sl_port_sampler samplers[SL_PLANES];
 
     struct sl_guard program_guard; /* reports the first failure to the application */

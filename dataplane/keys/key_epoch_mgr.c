@@ -19,7 +19,7 @@ void sl_key_epoch_mgr_poll(struct sl_key_epoch_mgr *k, struct sl_seal_node *node
     if (generation != k->generation)
         sl_key_epoch_renew(node, 0, generation);
     k->generation = generation;
-    sl_key_epoch_note_wall(node, zero_us);
+    sl_key_epoch_check_clock_jump(node, zero_us);
     const uint32_t salt = sl_key_epoch_load(node).salt; /* workers may have changed it, too */
     if (salt != k->salt)
         SL_LOG(SL_LOG_NOTICE, "this host's clock or packet counters jumped, as after a snapshot "

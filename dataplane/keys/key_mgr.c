@@ -38,8 +38,8 @@ static int check_suites(const struct sl_key_mgr *k, const struct sl_key_ring *ri
     const char *suite = sl_key_store_missing_suite(k->store, ring);
     if (suite == NULL)
         return 0;
-    return sl_refuse(
-        ENOPKG, errbuf, SL_KEY_FILE_WHY,
+    return sl_errorf(
+        ENOPKG, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
         "key file %s: no library on this host supports %s; generate a key for another suite",
         k->path, suite);
 }
@@ -66,15 +66,15 @@ static int log_missing_credential(const char *name)
 
 static int open_file(void *path)
 {
-    return sl_broker_read(path);
+    return sl_broker_open_readonly(path);
 }
 
 static int load_initial_keys(struct sl_key_mgr *k, struct sl_config *config, gid_t group)
 {
-    char errbuf[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     struct sl_key_ring *ring = sl_key_store_clear_spare(k->store);
     k->file = (struct sl_key_follower){
-        .open = open_file, .context = k->path, .path = k->path, .user = sl_key_user_of_process()};
+        .open = open_file, .context = k->path, .path = k->path, .user = sl_key_current_user()};
     /* Do not trust the group of `nobody`, which other system users share. */
     if (group != SL_NOBODY && k->file.user.group_count < SL_KEY_USER_GROUPS_MAX)
         k->file.user.groups[k->file.user.group_count++] = group;
@@ -86,7 +86,7 @@ static int load_initial_keys(struct sl_key_mgr *k, struct sl_config *config, gid
         return rc;
     }
     sl_key_store_activate(k->store, 0);
-    config->keys = sl_key_ring_note(ring);
+    config->keys = sl_key_ring_fingerprints(ring);
     k->is_advertised = true;
     return 0;
 }
@@ -114,7 +114,7 @@ void sl_key_mgr_close(struct sl_key_mgr *k)
     memset(k, 0, sizeof(*k));
 }
 
-void sl_key_mgr_announce(const struct sl_key_mgr *k)
+void sl_key_mgr_log_status(const struct sl_key_mgr *k)
 {
     if (k->path[0] == '\0') {
         SL_LOG(SL_LOG_WARNING,
@@ -128,7 +128,7 @@ void sl_key_mgr_announce(const struct sl_key_mgr *k)
            sl_suite_name((enum sl_suite)used->suite), sl_aead_name(&k->store->aeads[used->suite]));
 }
 
-struct sl_seal_node *sl_key_mgr_node(struct sl_key_mgr *k)
+struct sl_seal_node *sl_key_mgr_seal_node(struct sl_key_mgr *k)
 {
     return k->path[0] != '\0' ? &k->store->node : NULL;
 }
@@ -176,8 +176,8 @@ static void on_keys_advertised(void *context, uint64_t token, int result)
 /* After a failure the next poll tries again. */
 static void advertise_keys(struct sl_key_mgr *k, struct sl_runtime *runtime)
 {
-    const struct sl_key_note info = sl_key_ring_note(k->store->node.ring);
-    const struct sl_command command = {.run = sl_engine_note_keys,
+    const struct sl_key_info info = sl_key_ring_fingerprints(k->store->node.ring);
+    const struct sl_command command = {.run = sl_engine_advertise_keys,
                                        .arguments = &info,
                                        .bytes = sizeof(info),
                                        .done = on_keys_advertised,
@@ -189,11 +189,11 @@ static void advertise_keys(struct sl_key_mgr *k, struct sl_runtime *runtime)
 static int poll_key_file(void *mgr)
 {
     struct sl_key_mgr *k = mgr;
-    const int rc = sl_key_follower_look(&k->file, sl_loop_now_ns(), &k->store->file_ring, k->errbuf);
+    const int rc = sl_key_follower_poll(&k->file, sl_loop_now_ns(), &k->store->file_ring, k->errbuf);
     return rc != 0 ? rc : check_suites(k, &k->store->file_ring, k->errbuf);
 }
 
-int sl_key_mgr_follow(struct sl_key_mgr *k)
+int sl_key_mgr_start_watching(struct sl_key_mgr *k)
 {
     k->disk = (struct sl_disk_thread){.job = poll_key_file, .context = k};
     return sl_disk_thread_open(&k->disk);
@@ -204,7 +204,7 @@ void sl_key_mgr_poll(struct sl_key_mgr *k, struct sl_runtime *runtime, struct sl
     int rc = -EINPROGRESS;
     if (k->store == NULL)
         return;
-    k->hangs = sl_disk_thread_take(&k->disk, &rc) && k->disk.began_ns != 0;
+    k->hangs = sl_disk_thread_poll_result(&k->disk, &rc) && k->disk.began_ns != 0;
     if (rc == 0 && !sl_key_ring_equal(&k->store->file_ring, k->store->node.ring))
         publish_ring(k, &k->store->file_ring, sl_clock_now(&runtime->clock));
     if (rc == 0)
@@ -212,14 +212,14 @@ void sl_key_mgr_poll(struct sl_key_mgr *k, struct sl_runtime *runtime, struct sl
     else if (rc != -EINPROGRESS)
         sl_monitor_report_key_file(alarms, k->hangs ? HANG_MESSAGE : k->errbuf);
     if (k->disk.began_ns == 0)
-        sl_disk_thread_begin(&k->disk);
+        sl_disk_thread_submit(&k->disk);
     if (!k->is_advertised)
         advertise_keys(k, runtime);
 }
 
-bool sl_key_mgr_has_file(struct sl_key_mgr *k)
+bool sl_key_mgr_matches_file(struct sl_key_mgr *k)
 {
-    char errbuf[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     struct sl_key_ring *on_disk = sl_key_store_clear_spare(k->store);
     const bool is_equal = !k->hangs && sl_key_follower_read(&k->file, on_disk, errbuf) == 0 &&
                           sl_key_ring_equal(on_disk, k->store->node.ring);

@@ -24,7 +24,7 @@ struct sl_key_mgr {
     bool is_advertised;              /* the current fingerprints have been submitted to the engine */
     struct sl_key_store *store; /* NULL without encryption */
     struct sl_disk_thread disk; /* reads the key file and reports errors in `errbuf` */
-    char errbuf[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     bool hangs; /* that read is overdue */
 };
 
@@ -43,10 +43,10 @@ int sl_key_mgr_open(struct sl_key_mgr *mgr, struct sl_options *options, gid_t gr
 void sl_key_mgr_close(struct sl_key_mgr *mgr);
 
 /* Log the active key and cipher, or warn that encryption is off. */
-void sl_key_mgr_announce(const struct sl_key_mgr *mgr);
+void sl_key_mgr_log_status(const struct sl_key_mgr *mgr);
 
 /* Return the encryption state shared by the lanes, or NULL if encryption is off. */
-struct sl_seal_node *sl_key_mgr_node(struct sl_key_mgr *mgr);
+struct sl_seal_node *sl_key_mgr_seal_node(struct sl_key_mgr *mgr);
 
 /* Format a one-line summary of the active key and cipher for `starling info`. */
 void sl_key_mgr_describe(const struct sl_key_mgr *mgr, char *out, size_t out_bytes);
@@ -57,11 +57,11 @@ struct sl_key_stats sl_key_mgr_stats(const struct sl_key_mgr *mgr);
  * Start the mgr->disk thread, which the caller must close. Return 0, or log the error and return
  * -errno.
  */
-int sl_key_mgr_follow(struct sl_key_mgr *mgr);
+int sl_key_mgr_start_watching(struct sl_key_mgr *mgr);
 
 /*
  * Activate the keys from the last read, wipe the old ones, and start the next read. An invalid file
- * raises an alarm and changes nothing. Call every SL_KEY_FILE_LOOK_MS.
+ * raises an alarm and changes nothing. Call every SL_KEY_FILE_POLL_MS.
  */
 void sl_key_mgr_poll(struct sl_key_mgr *mgr, struct sl_runtime *runtime, struct sl_alarms *alarms);
 
@@ -69,6 +69,6 @@ void sl_key_mgr_poll(struct sl_key_mgr *mgr, struct sl_runtime *runtime, struct 
  * Read the key file synchronously and return true if it matches the active ring. Return false
  * without reading if the disk is known to hang.
  */
-bool sl_key_mgr_has_file(struct sl_key_mgr *mgr);
+bool sl_key_mgr_matches_file(struct sl_key_mgr *mgr);
 
 __END_DECLS

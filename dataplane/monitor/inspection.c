@@ -62,7 +62,7 @@ static bool lacks_common_family(const struct sl_inspection *n, const struct sl_m
 
 static void fill_version(struct sl_member_info *m, const struct sl_identity *identity)
 {
-    const struct sl_setup_note setup = sl_identity_setup_note(identity);
+    const struct sl_setup_info setup = sl_identity_setup_info(identity);
     const uint8_t *v = setup.version;
     if ((v[0] | v[1] | v[2]) != 0)
         snprintf(m->version, sizeof(m->version), "%u.%u.%u", v[0], v[1], v[2]);
@@ -113,7 +113,7 @@ static void fill_member_info(struct sl_inspection *n, struct sl_member_info *m,
 {
     const struct sl_engine *engine = n->runtime->loop.engine;
     struct sl_identity identity = sl_cold_identity(item->cold);
-    sl_census_describe(engine, item, m);
+    sl_census_describe_member(engine, item, m);
     fill_version(m, &identity);
     m->tags_truncated =
         !sl_tags_read(sl_engine_soft(engine), m->id, sl_clock_now(&n->runtime->clock), m->tags);
@@ -123,10 +123,10 @@ static void fill_member_info(struct sl_inspection *n, struct sl_member_info *m,
         copy_text(m->zone, sizeof(m->zone), "default", 7);
     /* A member of the other family can be probed only through a member that has both families. */
     m->indirect = (lacks_common_family(n, m) && has_dual_stack_member(n)) ||
-                  (sl_word_is_live(m->word) && sl_indirect_is_needed(engine, m->id));
-    m->service = (uint8_t)sl_service_of(engine, m->id);
+                  (sl_word_is_live(m->word) && sl_indirect_is_only_path(engine, m->id));
+    m->service = (uint8_t)sl_service_get_state(engine, m->id);
     sl_service_get_failed_checks(engine, m->id, sl_clock_now(&n->runtime->clock), m->failed_checks);
-    m->refused = sl_engine_refused(engine, m->id);
+    m->refused = sl_engine_rejected_item_count(engine, m->id);
     fill_accuser(n, m, item->slot);
 }
 
@@ -161,7 +161,7 @@ static int search_members(void *context, const struct sl_member_query *q,
         sl_view_range_begin(&range, sl_engine_view(engine), after_id + 1, end_id);
         while (found < count && sl_view_range_next(&range, &item)) {
             if (!q->only_unwell ||
-                sl_census_is_unwell(engine, item.id, sl_census_status(engine, &item)))
+                sl_census_member_has_problem(engine, item.id, sl_census_member_status(engine, &item)))
                 fill_member_info(n, &out[found++], &item);
         }
     }
@@ -178,7 +178,7 @@ static int list_members(void *context, uint64_t after_id, struct sl_member_info 
 static uint64_t get_changed_slices(void *context, uint64_t since, bool slices[SL_SLICES])
 {
     const struct sl_runtime *r = ((struct sl_inspection *)context)->runtime;
-    const uint64_t generation = sl_engine_generation(r->loop.engine);
+    const uint64_t generation = sl_engine_view_version(r->loop.engine);
     for (uint32_t i = 0; i < SL_SLICES; i++)
         slices[i] = sl_slice_has_changed(&r->slices, i, since);
     return generation;
@@ -224,7 +224,7 @@ void sl_inspection_info(struct sl_inspection *n, struct sl_node_info *info)
     const struct sl_engine_reader reader = sl_inspection_reader(n);
     memset(info, 0, sizeof(*info));
     fill_self_info(n, &info->self);
-    sl_census_take(&n->census, &reader);
+    sl_census_update(&n->census, &reader);
     memcpy(info->members_by_status, n->census.by_status, sizeof(info->members_by_status));
     copy_text(info->cluster, sizeof(info->cluster), n->config->cluster_name,
               strlen(n->config->cluster_name));
@@ -264,15 +264,15 @@ void sl_inspection_stats(const struct sl_inspection *n, struct sl_node_stats *st
         sl_metrics_add(&stats->workers[i], &r->workers[i]->load, sizeof(stats->workers[i]));
     }
     stats->worker_count = r->worker_count;
-    struct sl_histogram *latency_ns = sl_times_histogram();
+    struct sl_histogram *latency_ns = sl_latency_histogram_alloc();
     if (latency_ns != NULL) {
         add_histogram(r, SL_HISTOGRAM_PACKET_LATENCY, latency_ns);
-        stats->times[SL_HISTOGRAM_PACKET_LATENCY] = sl_metrics_times(latency_ns);
+        stats->times[SL_HISTOGRAM_PACKET_LATENCY] = sl_metrics_summarize_histogram(latency_ns);
     }
     free(latency_ns);
     for (uint32_t i = 0; i < r->host.port_count; i++)
         stats->counters.drops[SL_DROP_NEIGHBOR_UNRESOLVED] +=
-            sl_neighbors_unanswered(r->host.ports[i].neighbors);
+            sl_neighbors_unresolved_drops(r->host.ports[i].neighbors);
 }
 
 static int get_drop_source(void *context, enum sl_drop reason, struct sl_endpoint *from,
@@ -281,7 +281,7 @@ static int get_drop_source(void *context, enum sl_drop reason, struct sl_endpoin
     const struct sl_inspection *n = context;
     int found = 0;
     for (unsigned i = 0; i < n->runtime->worker_count; i++)
-        found |= sl_refused_take(&n->runtime->workers[i]->lane.refused[reason], from, key_id);
+        found |= sl_drop_sample_consume(&n->runtime->workers[i]->lane.refused[reason], from, key_id);
     return found;
 }
 

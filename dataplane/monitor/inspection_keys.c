@@ -17,7 +17,7 @@ _Static_assert(SL_NODE_KEYS_MAX == SL_RING_KEYS_MAX, "the report must hold a ful
 
 struct survey {
     const struct sl_engine *engine;
-    struct sl_key_note own;
+    struct sl_key_info own;
     struct sl_node_keys *out;
 };
 
@@ -25,16 +25,16 @@ struct survey {
  * A member that advertises no fingerprints has a single key. If it is alive, that must be this
  * node's primary key.
  */
-static struct sl_key_note member_key_info(const struct survey *s, const struct sl_view_item *member)
+static struct sl_key_info member_key_info(const struct survey *s, const struct sl_view_item *member)
 {
     const struct sl_identity identity = sl_cold_identity(member->cold);
-    struct sl_key_note info = sl_identity_key_note(&identity);
+    struct sl_key_info info = sl_identity_key_info(&identity);
     if (info.count == 0 && sl_word_status(member->word) == SL_ALIVE)
-        info = (struct sl_key_note){.count = 1, .fingerprints = {s->own.fingerprints[0]}};
+        info = (struct sl_key_info){.count = 1, .fingerprints = {s->own.fingerprints[0]}};
     return info;
 }
 
-static bool has_key(const struct sl_key_note *info, uint32_t fingerprint)
+static bool has_key(const struct sl_key_info *info, uint32_t fingerprint)
 {
     for (uint32_t i = 0; i < info->count; i++) {
         if (info->fingerprints[i] == fingerprint)
@@ -47,7 +47,7 @@ static bool has_key(const struct sl_key_note *info, uint32_t fingerprint)
  * Add a member to the count of each key that it has. Return true if it has the same keys and the
  * same primary key as this node.
  */
-static bool count_keys(const struct survey *s, const struct sl_key_note *info)
+static bool count_keys(const struct survey *s, const struct sl_key_info *info)
 {
     uint32_t shared = 0;
     for (uint32_t i = 0; i < s->own.count; i++) {
@@ -62,7 +62,7 @@ static bool count_keys(const struct survey *s, const struct sl_key_note *info)
 }
 
 static void add_out_of_sync_member(struct sl_node_keys *out, const struct sl_view_item *member,
-                                   enum sl_member_status status, const struct sl_key_note *info)
+                                   enum sl_member_status status, const struct sl_key_info *info)
 {
     const struct sl_identity identity = sl_cold_identity(member->cold);
     if (out->behind_count++ >= SL_NODE_KEYS_BEHIND_MAX)
@@ -81,14 +81,14 @@ static void add_out_of_sync_member(struct sl_node_keys *out, const struct sl_vie
  */
 static void add_member(const struct survey *s, const struct sl_view_item *member)
 {
-    const enum sl_member_status status = sl_census_status(s->engine, member);
+    const enum sl_member_status status = sl_census_member_status(s->engine, member);
     if (status == SL_STATUS_REVOKED || status == SL_STATUS_REMOVED)
         return;
     if (status == SL_STATUS_LEFT) {
         s->out->left_count++;
         return;
     }
-    const struct sl_key_note info = member_key_info(s, member);
+    const struct sl_key_info info = member_key_info(s, member);
     s->out->member_count++;
     if (!count_keys(s, &info) || sl_word_status(member->word) != SL_ALIVE ||
         status == SL_STATUS_MAINTENANCE)
@@ -112,12 +112,12 @@ static bool survey_batch(const struct survey *s, uint64_t *after_id)
 }
 
 /* Add the local key ring to `out`, and return its fingerprints. */
-static struct sl_key_note describe_local_ring(const struct sl_seal_node *sealing, uint64_t now_ns,
+static struct sl_key_info describe_local_ring(const struct sl_seal_node *sealing, uint64_t now_ns,
                                               struct sl_node_keys *out)
 {
     urcu_qsbr_thread_online();
     const struct sl_key_ring *ring = __atomic_load_n(&sealing->ring, __ATOMIC_ACQUIRE);
-    const struct sl_key_note info = sl_key_ring_note(ring);
+    const struct sl_key_info info = sl_key_ring_fingerprints(ring);
     out->count = ring->count;
     for (uint32_t i = 0; i < ring->count; i++) {
         out->keys[i].id = ring->keys[i].id;

@@ -15,7 +15,7 @@ static bool has_plane_a_route(const struct sl_options *o, const struct sl_endpoi
     bool is_link_local = to->ip[0] == 0xfe && (to->ip[1] & 0xc0) == 0x80;
     memcpy(link.ip, own.ip, sizeof(link.ip));
     return o->port.kind == SL_PORT_UDP || f->has_gateway || is_link_local ||
-           sl_prefix_has(&link, to->ip);
+           sl_prefix_contains(&link, to->ip);
 }
 
 static bool has_plane_b_route(const struct sl_options *o, const struct sl_endpoint *to)
@@ -24,7 +24,7 @@ static bool has_plane_b_route(const struct sl_options *o, const struct sl_endpoi
     if (!sl_endpoint_is_set(&o->config.second) || sl_endpoint_is_v4(&o->config.second) != is_v4)
         return false;
     return o->second.port.kind == SL_PORT_UDP ||
-           (is_v4 ? o->second.v4 : o->second.v6).has_gateway || sl_options_is_on_second(o, to->ip);
+           (is_v4 ? o->second.v4 : o->second.v6).has_gateway || sl_options_is_on_plane_b(o, to->ip);
 }
 
 static bool has_route(const void *options, const struct sl_endpoint *to)
@@ -32,7 +32,7 @@ static bool has_route(const void *options, const struct sl_endpoint *to)
     return has_plane_a_route(options, to) || has_plane_b_route(options, to);
 }
 
-struct sl_seed_network sl_seed_network_of(const struct sl_options *options)
+struct sl_seed_network sl_seed_network_from_options(const struct sl_options *options)
 {
     return (struct sl_seed_network){&options->config, has_route, options};
 }

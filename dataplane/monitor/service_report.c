@@ -56,9 +56,9 @@ static void report_status(struct sl_service_report *r, uint64_t now_ns)
         return;
     bool joins = info.phase == SL_PHASE_JOINING || info.phase == SL_PHASE_STANDALONE;
     bool is_ready = r->is_ready || (info.phase == SL_PHASE_MEMBER && info.waits_for[0] == '\0') ||
-                    (joins && now_ns - r->began_ns >= SL_SERVICE_REPORT_PATIENCE_NS);
+                    (joins && now_ns - r->began_ns >= SL_SERVICE_READY_TIMEOUT_NS);
     write_status(message, sizeof(status), &info);
-    sl_character_clean(status, sizeof(status), message);
+    sl_utf8_sanitize(status, sizeof(status), message);
     if (is_ready == r->is_ready && strcmp(status, r->status) == 0)
         return;
     snprintf(message, sizeof(message), "%sSTATUS=%s",

@@ -37,7 +37,7 @@ void sl_traffic_event_poll(struct sl_inspection *n, sl_traffic_submit_fn submit,
     const struct sl_engine *engine = runtime->loop.engine;
     const uint64_t now_ns = sl_clock_now(&runtime->clock);
     const uint32_t link_ups = __atomic_load_n(&runtime->loop.watch.link_ups, __ATOMIC_RELAXED);
-    sl_census_take(c, &reader);
+    sl_census_update(c, &reader);
     /* Suppress the event during a join, when the set grows continuously. */
     if (c->phase != SL_PHASE_MEMBER)
         return;

@@ -15,10 +15,10 @@ int sl_address_mgr_open(struct sl_address_mgr *k, const struct sl_options *o)
         k->addresses[0] = sl_endpoint_v4(o->v4.address, port);
     if (o->v6.set)
         k->addresses[1] = sl_endpoint_v6(o->v6.address, port);
-    int rc = sl_address_lock_take_whole(&k->whole, &o->port);
+    int rc = sl_address_lock_acquire_device(&k->whole, &o->port);
     for (int i = 0; i < 2 && rc == 0; i++) {
         if (sl_endpoint_is_set(&k->addresses[i]))
-            rc = sl_address_lock_take(&k->locks[i], &o->port, o->vlan, &k->addresses[i]);
+            rc = sl_address_lock_acquire(&k->locks[i], &o->port, o->vlan, &k->addresses[i]);
     }
     if (rc != 0)
         sl_address_mgr_close(k);
@@ -38,23 +38,23 @@ static int emit_conflict_event(struct sl_engine *engine, uint64_t now_ns, const 
     (void)engine;
     (void)now_ns;
     (void)bytes;
-    sl_engine_host_notify_rival(r->host, &r->address, r->contender);
+    sl_engine_host_notify_conflict(r->host, &r->address, r->contender);
     return 0;
 }
 
 void sl_address_mgr_poll(struct sl_address_mgr *k, struct sl_alarms *alarms,
                          const struct sl_node_access *node, struct sl_engine_host *host)
 {
-    (void)sl_address_lock_refused(&k->whole); /* drain the lock socket's queue */
+    (void)sl_address_lock_poll_contender(&k->whole); /* drain the lock socket's queue */
     for (int i = 0; i < 2; i++) {
-        pid_t refused = sl_address_lock_refused(&k->locks[i]);
+        pid_t refused = sl_address_lock_poll_contender(&k->locks[i]);
         if (refused == 0)
             continue;
         /*
          * A service manager may restart the other process repeatedly; report that as a single
          * alarm.
          */
-        bool is_known = sl_alarms_has(alarms, SL_ALARM_ADDRESS_CONFLICT);
+        bool is_known = sl_alarms_is_active(alarms, SL_ALARM_ADDRESS_CONFLICT);
         if (!is_known || k->refused == 0)
             k->refused = refused;
         struct refusal refusal = {.host = host, .address = k->addresses[i]};

@@ -157,7 +157,7 @@ static long read_ipv4_sysctl(const char *root, const struct if_address *if_addre
     return max;
 }
 
-bool sl_shared_subnet_breaks(const char *root, const struct sl_config *c, char *errbuf,
+bool sl_has_shared_subnet_problem(const char *root, const struct sl_config *c, char *errbuf,
                              size_t errbuf_size)
 {
     const struct if_address a = find_interface_address(&c->v4, &c->bound_v4),
@@ -206,5 +206,5 @@ uint64_t sl_vm_clock_generation(int fd)
         return 0;
     if (le32toh(page.bytes) < sizeof(page)) /* the device has no generation field */
         page.generation = 0;
-    return sl_mix(page.disruption, page.generation) | 1;
+    return sl_hash_mix(page.disruption, page.generation) | 1;
 }

@@ -28,11 +28,11 @@
 
 static int platform_check_host(const struct sl_options *o)
 {
-    char errbuf[SL_OPTIONS_WHY], where[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE], where[SL_OPTIONS_ERRBUF_SIZE];
     const int rc = sl_host_guard_check(&o->port, errbuf, sizeof(errbuf));
     if (rc == 0)
         return 0;
-    sl_options_where(o, "port", "device", where, sizeof(where));
+    sl_options_format_source(o, "port", "device", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
     return -EADDRINUSE;
 }
@@ -41,23 +41,23 @@ static int platform_check_host(const struct sl_options *o)
 static int platform_check_address(const struct sl_options *o)
 {
     bool polls_interface = o->port.kind == SL_PORT_AF_PACKET || o->port.kind == SL_PORT_AF_XDP;
-    char where[SL_OPTIONS_WHY], address[SL_HOST_USE_SIZE];
+    char where[SL_OPTIONS_ERRBUF_SIZE], address[SL_HOST_USE_SIZE];
     if (!polls_interface || !sl_kernel_has_address(o->port.device, o->v4.set ? o->v4.address : NULL,
                                                    o->v6.set ? o->v6.address : NULL, address))
         return platform_check_host(o);
-    sl_options_where(o, "port", strchr(address, ':') != NULL ? "address6" : "address", where,
+    sl_options_format_source(o, "port", strchr(address, ':') != NULL ? "address6" : "address", where,
                      sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: port %s: the kernel has %s as well; %s", where, o->port.text, address,
            o->bfd.bfdd[0] != '\0' ? "give the node another free address of that network, because "
                                     "the router needs this one"
-                                  : SL_OWN_ADDRESS);
+                                  : SL_KERNEL_ADDRESS_ADVICE);
     return -EADDRINUSE;
 }
 
 /* The memif PMD fails if the socket path already exists. */
 static int platform_check_memif(const struct sl_options *o)
 {
-    char errbuf[SL_SOCKET_FILE_WHY];
+    char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE];
     if (sl_memif_is_server(&o->port) && sl_memif_is_abstract(&o->port)) {
         SL_LOG(SL_LOG_ERROR,
                "port %s: any local user could connect to an abstract socket; use "
@@ -65,7 +65,7 @@ static int platform_check_memif(const struct sl_options *o)
                o->port.text);
         return -EINVAL;
     }
-    if (!sl_memif_is_server(&o->port) || sl_socket_file_clear(o->port.device, errbuf) == 0)
+    if (!sl_memif_is_server(&o->port) || sl_socket_file_remove_stale(o->port.device, errbuf) == 0)
         return 0;
     SL_LOG(SL_LOG_ERROR, "port %s: %s: %s; clear the path, or use a different socket on both ends",
            o->port.text, o->port.device, errbuf);
@@ -75,7 +75,7 @@ static int platform_check_memif(const struct sl_options *o)
 /* The AF_XDP PMD fails if a killed node has left its XDP program attached. */
 static int remove_stale_xdp_program(const struct sl_options *o)
 {
-    int rc = sl_xdp_program_remove_left(o->port.device);
+    int rc = sl_xdp_program_remove_stale(o->port.device);
     if (rc != 0)
         SL_LOG(SL_LOG_ERROR,
                "port %s: cannot detach the XDP program of a previous node: %s; run `ip link set "
@@ -86,7 +86,7 @@ static int remove_stale_xdp_program(const struct sl_options *o)
 
 static int platform_check_device(const struct sl_options *o)
 {
-    char errbuf[SL_OPTIONS_WHY], where[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE], where[SL_OPTIONS_ERRBUF_SIZE];
     const int rc = sl_port_spec_check(&o->port, errbuf, sizeof(errbuf));
     const bool is_missing = rc == -ENODEV || (rc == 0 && o->lacks_address);
     if (rc == 0 && !is_missing)
@@ -94,7 +94,7 @@ static int platform_check_device(const struct sl_options *o)
     if (rc == 0)
         snprintf(errbuf, sizeof(errbuf), "port %s: its address is not configured on this host",
                  o->port.text);
-    sl_options_where(o, "port", "device", where, sizeof(where));
+    sl_options_format_source(o, "port", "device", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR, "%s: %s", where, errbuf);
     return is_missing && sl_options_has_planes(o) ? -EAGAIN : rc;
 }
@@ -143,13 +143,13 @@ static int platform_check_memory(struct sl_platform *all, uint32_t count)
     unsigned packets = 0, buffer_bytes = 0;
     for (const struct sl_platform *s = all; s < all + count; s++) {
         packets += s->workers * packets_per_queue(s->options);
-        buffer_bytes = RTE_MAX(buffer_bytes, sl_port_spec_room(&s->options->port));
+        buffer_bytes = RTE_MAX(buffer_bytes, sl_port_spec_mbuf_data_size(&s->options->port));
     }
     all->needed_mb = sl_runtime_memory_mb(&o->config, all->workers, packets, buffer_bytes);
     if (all->needed_mb <= o->memory_mb)
         return 0;
-    char where[SL_OPTIONS_WHY];
-    sl_options_where(o, "eal", "memory", where, sizeof(where));
+    char where[SL_OPTIONS_ERRBUF_SIZE];
+    sl_options_format_source(o, "eal", "memory", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR,
            "%s: %u MB is not enough for %u members and %u queues with %u-byte packets; set memory "
            "= %uMiB or more",
@@ -213,7 +213,7 @@ static int create_numa_pool(struct sl_platform *s, const struct sl_options *o, c
         sharing += sockets[i] == sockets[worker];
     snprintf(name, sizeof(name), "packets%u", o->plane * SL_WORKERS_MAX + worker);
     const unsigned packets = sharing * packets_per_queue(o),
-                   buffer_bytes = sl_port_spec_room(&o->port);
+                   buffer_bytes = sl_port_spec_mbuf_data_size(&o->port);
     struct rte_mempool *pool =
         is_single_udp_worker(s)
             ? sl_packet_pool_create_dense(name, packets, buffer_bytes)
@@ -383,7 +383,7 @@ int sl_platform_plan(struct sl_platform *all, struct sl_options *const *options,
     return platform_check_memory(all, count);
 }
 
-int sl_platform_check_machine(const struct sl_platform *all, uint32_t count)
+int sl_platform_check_devices(const struct sl_platform *all, uint32_t count)
 {
     uint32_t missing = 0;
     for (const struct sl_platform *s = all; s < all + count; s++) {

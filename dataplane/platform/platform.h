@@ -31,7 +31,7 @@ int sl_platform_open(struct sl_platform *all, struct sl_options *const *options,
  * -errno.
  */
 int sl_platform_plan(struct sl_platform *all, struct sl_options *const *options, uint32_t count);
-int sl_platform_check_machine(const struct sl_platform *all, uint32_t count);
+int sl_platform_check_devices(const struct sl_platform *all, uint32_t count);
 
 /*
  * Close the port and reopen it by name. Workers must not be using it or holding its mbufs. `missed`

@@ -35,7 +35,7 @@ struct cause {
 static struct cause find_udp_down_cause(const struct sl_options *o, const struct sl_port *port)
 {
     struct cause cause = {"the link is down", "check `ip link`, the cable, and the switch"};
-    int refusal = sl_port_refusal(port);
+    int refusal = sl_port_send_error(port);
     if (o->lacks_address) {
         snprintf(cause.what, sizeof(cause.what), "this host no longer has an IP address");
         cause.advice = "check `ip address`; the node resumes as soon as an address is available";
@@ -84,7 +84,7 @@ static void update_link_alarm(struct sl_alarms *alarms, const struct sl_options 
     }
     if (link == SL_LINK_GONE && port->is_lost && options->lacks_address) {
         char missing[128];
-        sl_machine_address_say_lack(options, missing, sizeof(missing));
+        sl_host_address_describe_missing(options, missing, sizeof(missing));
         sl_alarms_raise(alarms, SL_ALARM_LINK_DOWN, link_subject(options), 0,
                         "the node opens the port as soon as that becomes available",
                         "port %s: this host does not yet have %s; %s", spec, missing,
@@ -143,7 +143,7 @@ static bool should_reconnect_memif(struct sl_port_mgr *k)
         return false;
     if (k->reported_link == SL_LINK_UP || now_ns < k->redial_ns)
         return false;
-    bool is_served = sl_memif_is_served(spec);
+    bool is_served = sl_memif_server_is_up(spec);
     k->redial_ns = now_ns + (is_served ? HANDSHAKE_NS : REDIAL_NS);
     return is_served;
 }
@@ -154,16 +154,16 @@ static void update_seed_addresses(struct sl_port_mgr *k, const struct sl_joiner 
     if (!k->options->auto_address || k->seed_results == joiner->results)
         return;
     k->seed_results = joiner->results;
-    const uint32_t configured = sl_resolver_states(joiner->resolver, states) - joiner->added_count;
-    sl_machine_address_note_seeds(&k->search, k->options, states + joiner->added_count, configured);
+    const uint32_t configured = sl_resolver_get_seed_states(joiner->resolver, states) - joiner->added_count;
+    sl_host_address_record_seeds(&k->search, k->options, states + joiner->added_count, configured);
     k->address_ns = 0;
 }
 
 /* The engine can detect the loss of large frames, but not that the local MTU is the cause. */
 static void report_small_mtu(struct sl_port_mgr *k)
 {
-    char errbuf[SL_OPTIONS_WHY];
-    bool is_short = !sl_machine_address_fits_frames(k->options, errbuf, sizeof(errbuf));
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
+    bool is_short = !sl_host_address_check_mtu(k->options, errbuf, sizeof(errbuf));
     if (is_short && !k->reported_small_mtu)
         SL_LOG(SL_LOG_WARNING, "port %s: %s", k->options->port.text, errbuf);
     k->reported_small_mtu = is_short;
@@ -213,7 +213,7 @@ static bool select_address(struct sl_port_mgr *k)
     if (counts.acked > s->at_move.acked && !k->plane->port->is_lost)
         s->is_confirmed[0] = s->is_confirmed[1] = true;
     s->seen = counts;
-    if (sl_machine_address_take(k->options, s))
+    if (sl_host_address_update(k->options, s))
         return true;
     if (k->tries > 0 && counts.acked > 0) {
         k->tries = 0;
@@ -222,7 +222,7 @@ static bool select_address(struct sl_port_mgr *k)
     if (sl_loop_now_ns() < k->attempt_end_ns)
         return false;
     start_address_attempt(k);
-    const bool has_moved = sl_machine_address_try_next(k->options, s);
+    const bool has_moved = sl_host_address_try_next(k->options, s);
     k->tries += has_moved;
     return has_moved;
 }
@@ -249,7 +249,7 @@ static bool poll_host_address(struct sl_port_mgr *k)
     report_small_mtu(k);
     k->watch.addresses_changed = false;
     __atomic_store_n(&k->plane->port->kernel_link,
-                     sl_machine_address_has_link(o) ? SL_LINK_UP : SL_LINK_DOWN, __ATOMIC_RELAXED);
+                     sl_host_address_has_link(o) ? SL_LINK_UP : SL_LINK_DOWN, __ATOMIC_RELAXED);
     /*
      * Rate-limit by CPU time: a check lists the host's addresses several times, and there may be
      * thousands.
@@ -268,7 +268,7 @@ static bool is_xdp_program_missing(const struct sl_port_mgr *k)
 /* Return true if the port needs to be reopened and its device is ready. */
 static bool should_reopen(struct sl_port_mgr *k)
 {
-    char errbuf[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     if (sl_loop_now_ns() < k->reopen_ns)
         return false;
     if (should_reconnect_memif(k) || poll_host_address(k))
@@ -302,20 +302,20 @@ static int apply_addresses(struct sl_engine *engine, uint64_t now_ns, const void
     const struct sl_port_mgr *k = mgr;
     struct sl_config *c = k->config;
     (void)bytes;
-    sl_options_claim(k->options, c);
-    const struct sl_engine_place addresses = {c->v4,       c->v6,     c->bound_v4,
+    sl_options_copy_plane_b_endpoints(k->options, c);
+    const struct sl_engine_addresses addresses = {c->v4,       c->v6,     c->bound_v4,
                                               c->bound_v6, c->second, c->bound_second};
-    return sl_engine_move(engine, now_ns, &addresses, sizeof(addresses));
+    return sl_engine_set_addresses(engine, now_ns, &addresses, sizeof(addresses));
 }
 
 /* Advertise the host's new address. The workers must be stopped. */
 static void advertise_new_address(struct sl_port_mgr *k, struct sl_joiner *joiner)
 {
-    int error = sl_engine_loop_run(&k->runtime->loop, apply_addresses, k, sizeof(*k));
+    int error = sl_engine_loop_run_command(&k->runtime->loop, apply_addresses, k, sizeof(*k));
     log_address(k, error == 0 ? "" : ", but cannot announce it yet");
     k->search.at_move = sl_engine_probe_counts(k->runtime->loop.engine);
     start_address_attempt(k);
-    sl_joiner_note_move(joiner);
+    sl_joiner_handle_address_change(joiner);
 }
 
 static int start_watching(struct sl_port_mgr *k)
@@ -343,7 +343,7 @@ static int detach_port(struct sl_port_mgr *k)
     sl_runtime_drop_packets(k->runtime);
     if (k->runtime->capture != NULL)
         sl_capture_detach(k->runtime->capture, k->options->plane);
-    sl_runtime_lose_port(k->runtime, k->options->plane);
+    sl_runtime_detach_port(k->runtime, k->options->plane);
     return sl_options_has_planes(k->options) ? sl_runtime_launch(k->runtime) : 0;
 }
 
@@ -354,7 +354,7 @@ static int reattach_port(struct sl_port_mgr *k, struct sl_joiner *joiner)
     k->was_up = false;
     k->interface = if_nametoindex(spec->device);
     sl_runtime_stop(k->runtime);
-    sl_runtime_use_port(k->runtime, k->options->plane, &k->platform->port, &k->platform->net);
+    sl_runtime_attach_port(k->runtime, k->options->plane, &k->platform->port, &k->platform->net);
     if (k->runtime->capture != NULL &&
         sl_capture_attach(k->runtime->capture, k->options->plane, k->plane->port) != 0)
         SL_LOG(SL_LOG_WARNING,
@@ -393,7 +393,7 @@ static int reopen_if_needed(struct sl_port_mgr *k, struct sl_joiner *joiner)
     if (k->options->port.kind == SL_PORT_MEMIF && !k->was_up && !k->plane->port->is_lost) {
         reason = "its server has refused this node";
         sl_alarms_raise(k->alarms, SL_ALARM_LINK_DOWN, link_subject(k->options), 0,
-                        SL_MEMIF_REFUSED, "port %s: %s", k->options->port.text, reason);
+                        SL_MEMIF_REFUSED_ADVICE, "port %s: %s", k->options->port.text, reason);
     }
     if (needs_restart(&k->options->port)) {
         SL_LOG(SL_LOG_ERROR,
@@ -487,19 +487,19 @@ int sl_port_mgr_open(struct sl_port_mgr *k, struct sl_options *options, struct s
     return rc != 0 ? rc : start_watching(k);
 }
 
-void sl_port_mgr_settle(const struct sl_port_mgr *k)
+void sl_port_mgr_wait_for_dad(const struct sl_port_mgr *k)
 {
     const struct timespec pause = {0, DAD_POLL_NS};
     for (unsigned i = 0; i < DAD_POLLS_MAX; i++) {
         nanosleep(&pause, NULL);
-        if (sl_neighbors_address(k->plane->neighbors) != SL_ADDRESS_ASKING)
+        if (sl_neighbors_address_state(k->plane->neighbors) != SL_ADDRESS_PROBING)
             return;
     }
 }
 
 bool sl_port_mgr_has_address(const struct sl_port_mgr *k)
 {
-    return sl_neighbors_address(k->plane->neighbors) == SL_ADDRESS_HELD;
+    return sl_neighbors_address_state(k->plane->neighbors) == SL_ADDRESS_HELD;
 }
 
 static void report_address_conflict(struct sl_port_mgr *k)
@@ -507,7 +507,7 @@ static void report_address_conflict(struct sl_port_mgr *k)
     struct rte_ether_addr mac;
     uint64_t conflict = 0;
     char text[SL_MAC_TEXT_BYTES];
-    if (sl_neighbors_rival(k->plane->neighbors, &mac))
+    if (sl_neighbors_get_conflict(k->plane->neighbors, &mac))
         conflict = sl_mac_pack(&mac);
     /* During a conflict, the node waits and periodically probes its address again. */
     bool waits = !sl_port_mgr_has_address(k);
@@ -552,7 +552,7 @@ static void report_kernel_address_conflict(struct sl_port_mgr *k)
                               o->v6.set ? o->v6.address : NULL, address))
         sl_alarms_raise(
             k->alarms, SL_ALARM_KERNEL_ADDRESS_CONFLICT, link_subject(k->options), 0,
-            SL_OWN_ADDRESS,
+            SL_KERNEL_ADDRESS_ADVICE,
             "port %s: the kernel also has this node's address %s and responds to its packets",
             o->port.text, address);
     else
@@ -602,7 +602,7 @@ static void report_xdp_bypass(struct sl_port_mgr *k)
                         "port %s: another XDP program has replaced the node's", o->port.text);
     else if (sl_interface_has_unread_queues(k->watch.name, o->workers + 1))
         sl_alarms_raise(
-            k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0, SL_UNREAD_QUEUES,
+            k->alarms, SL_ALARM_XDP_BYPASSED, link_subject(o), 0, SL_UNREAD_QUEUES_ADVICE,
             "port %s: the node reads only %u of the receive queues, so packets are lost",
             o->port.text, o->workers + 1);
     else

@@ -52,7 +52,7 @@ int sl_port_mgr_open(struct sl_port_mgr *mgr, struct sl_options *options, struct
                      struct sl_alarms *alarms);
 
 /* Wait up to one second for duplicate address detection to finish. The workers must be running. */
-void sl_port_mgr_settle(const struct sl_port_mgr *mgr);
+void sl_port_mgr_wait_for_dad(const struct sl_port_mgr *mgr);
 
 /* Return true if the node's address has passed duplicate address detection. */
 bool sl_port_mgr_has_address(const struct sl_port_mgr *mgr);

@@ -50,7 +50,7 @@ static int failure;
 
 static int restrict_this_thread(void)
 {
-    const int rc = sl_privilege_keep(kept);
+    const int rc = sl_privilege_drop_except(kept);
     if (domain >= 0)
         syscall(SYS_landlock_restrict_self, domain, 0);
     return rc;
@@ -120,7 +120,7 @@ static int signal_other_threads(void)
  * threads of DPDK and liburcu so that each drops them in a handler, as the C library does for
  * setuid().
  */
-int sl_capabilities_keep(uint64_t keep, struct sl_reclaim *reclaim)
+int sl_sandbox_limit_capabilities(uint64_t keep, struct sl_reclaim *reclaim)
 {
     static struct rcu_head admission;
     const struct timespec pause = {0, POLL_NS};
@@ -313,7 +313,7 @@ static int load_deny_filter(void)
     return load_filter(filter, rc);
 }
 
-int sl_system_calls_limit(unsigned ports)
+int sl_sandbox_limit_syscalls(unsigned ports)
 {
     int rc = load_deny_filter();
     scmp_filter_ctx filter = rc == 0 ? seccomp_init(SCMP_ACT_ERRNO(EPERM)) : NULL;
@@ -347,7 +347,7 @@ static bool find_user(struct sl_sandbox *s, const char *name)
 
 int sl_sandbox_prepare(struct sl_sandbox *s, const struct sl_options *o)
 {
-    char where[SL_OPTIONS_WHY];
+    char where[SL_OPTIONS_ERRBUF_SIZE];
     *s = (struct sl_sandbox){geteuid(), getegid()};
     if (!o->sandbox || SL_SANITIZED)
         return 0;
@@ -356,7 +356,7 @@ int sl_sandbox_prepare(struct sl_sandbox *s, const struct sl_options *o)
         *s = (struct sl_sandbox){SL_NOBODY, SL_NOBODY};
     if (o->user[0] == '\0' || find_user(s, o->user))
         return 0;
-    sl_options_where(o, "security", "user", where, sizeof(where));
+    sl_options_format_source(o, "security", "user", where, sizeof(where));
     SL_LOG(SL_LOG_ERROR,
            "%s: no user '%s' on this host; create it (useradd --system), or change [security] user",
            where, o->user);
@@ -386,7 +386,7 @@ static uint64_t port_capabilities(const struct sl_port_spec *spec, uint32_t mtu,
     char interface[IF_NAMESIZE];
     switch (spec->kind) {
     case SL_PORT_PCI: /* the MTU of a bifurcated driver's interface is restored at exit */
-        return mtu != 0 && sl_interface_of_pci(spec, 0, interface) ? SL_CAN(NET_ADMIN) : 0;
+        return mtu != 0 && sl_interface_find_by_pci(spec, 0, interface) ? SL_CAN(NET_ADMIN) : 0;
     case SL_PORT_UDP: /* sockets are rebound when the host's address changes */
         return udp_port < IPPORT_RESERVED ? SL_CAN(NET_BIND_SERVICE) : 0;
     case SL_PORT_AF_PACKET: /* the port is reopened if its interface is recreated */
@@ -445,8 +445,8 @@ int sl_sandbox_enter(const struct sl_sandbox *s, const struct sl_options *o,
                s->user, strerror(-rc), is_fatal ? "exits" : "stays root");
     if (is_fatal)
         return rc;
-    warn_on_failure("capabilities", sl_capabilities_keep(required_capabilities(o), reclaim));
+    warn_on_failure("capabilities", sl_sandbox_limit_capabilities(required_capabilities(o), reclaim));
     warn_on_failure("core dumps", disable_dumps());
-    warn_on_failure("system calls", sl_system_calls_limit(ports));
+    warn_on_failure("system calls", sl_sandbox_limit_syscalls(ports));
     return 0;
 }

@@ -39,13 +39,13 @@ int sl_sandbox_enter(const struct sl_sandbox *sandbox, const struct sl_options *
  * with RCU and offline, and no threads may be created concurrently. Return 0 or -errno; -ETIMEDOUT
  * means that a thread blocks signals and has kept its capabilities.
  */
-int sl_capabilities_keep(uint64_t keep, struct sl_reclaim *reclaim);
+int sl_sandbox_limit_capabilities(uint64_t keep, struct sl_reclaim *reclaim);
 
 /*
  * Install the seccomp allowlist in all threads. Other system calls fail with EPERM and are logged
  * by the kernel (audit type 1326). `ports` is a bitmask of the sl_port_kind values in use. Return 0
  * or -errno.
  */
-int sl_system_calls_limit(unsigned ports);
+int sl_sandbox_limit_syscalls(unsigned ports);
 
 __END_DECLS

@@ -39,7 +39,7 @@ static void publish(struct sl_engine *e, const void *text, uint32_t bytes)
     sl_be64_store(record + SL_RECORD_AT_ID, BANNER_ID);
     sl_be64_store(record + SL_RECORD_AT_WORD, e->banner->word + 1);
     memcpy(record + SL_RECORD_PREFIX_BYTES, text, bytes);
-    sl_transitives_put(e, record, SL_RECORD_PREFIX_BYTES + bytes);
+    sl_transitives_merge(e, record, SL_RECORD_PREFIX_BYTES + bytes);
     sl_timer_set(&e->timers, &e->banner->resend, e->now_ns + RESEND_NS);
 }
 
@@ -70,13 +70,13 @@ static uint32_t count_timers(const struct sl_config *config)
 }
 
 static bool create(struct sl_engine *e, struct sl_arena *arena,
-                   const struct sl_owned_shared *shared)
+                   const struct sl_items_shared *shared)
 {
     (void)shared;
-    e->banner = sl_arena_take(arena, 1, sizeof(*e->banner));
+    e->banner = sl_arena_alloc(arena, 1, sizeof(*e->banner));
     if (e->banner == NULL)
         return false;
-    sl_module_timer(&e->banner->resend, SL_MODULE_banner, 0);
+    sl_module_timer_init(&e->banner->resend, SL_MODULE_banner, 0);
     return true;
 }
 

@@ -11,8 +11,8 @@ static int run(struct sl_cli *cli, int argc, char **argv)
     while (sl_cli_next_option(cli, argc, argv) != -1)
         continue;
     if (optind < argc)
-        return sl_cli_ask(cli, "set_banner", json_pack("{s:s}", "text", argv[optind]), NULL);
-    const int code = sl_cli_ask(cli, "banner", NULL, &answer);
+        return sl_cli_request(cli, "set_banner", json_pack("{s:s}", "text", argv[optind]), NULL);
+    const int code = sl_cli_request(cli, "banner", NULL, &answer);
     if (code == SL_CLI_OK)
         puts(sl_text_field(answer, "text").text); /* sanitizes untrusted text */
     return code;

@@ -11,7 +11,7 @@ static int set_banner(struct sl_call *call)
 {
     const char *text = sl_json_text(call->arguments, "text");
     if (strlen(text) > SL_BANNER_BYTES_MAX)
-        return sl_call_refuse(call, EINVAL, "banner exceeds %d bytes", SL_BANNER_BYTES_MAX);
+        return sl_call_fail(call, EINVAL, "banner exceeds %d bytes", SL_BANNER_BYTES_MAX);
     return sl_call_submit(call, sl_banner_set, text, strlen(text));
 }
 
@@ -19,7 +19,7 @@ static void reply_with_text(void *context, uint64_t token, int status)
 {
     struct sl_call *call = context;
     if (status == 0)
-        status = sl_call_answer(call, json_pack("{s:s}", "text", (const char *)call->memory));
+        status = sl_call_set_result(call, json_pack("{s:s}", "text", (const char *)call->memory));
     sl_call_done(call, token, status);
 }
 

@@ -54,7 +54,7 @@ static inline struct sl_arena sl_arena_dry(void)
  * Allocate zeroed, cache-aligned memory. Return NULL if the arena is dry or too small; used_bytes
  * grows regardless.
  */
-static inline void *sl_arena_take(struct sl_arena *a, size_t count, size_t each_bytes)
+static inline void *sl_arena_alloc(struct sl_arena *a, size_t count, size_t each_bytes)
 {
     size_t bytes = (count * each_bytes + SL_CACHE_LINE - 1) & ~(size_t)(SL_CACHE_LINE - 1);
     bytes += SL_ARENA_RED_ZONE_BYTES;

@@ -47,11 +47,11 @@ struct sl_config {
     /* Optional address on the second plane (planes.h), of either family. Its `plane` must be 1. */
     struct sl_endpoint second, bound_second;
 
-    struct sl_key_note keys; /* initial keys; see sl_engine_note_keys() */
+    struct sl_key_info keys; /* initial keys; see sl_engine_advertise_keys() */
 
     uint8_t profile_number; /* as advertised in the setup info (lib/wire/WIRE.md) */
-    /* Set by sl_config_note_setup(). Omitted from claims if all zero. */
-    struct sl_setup_note setup;
+    /* Set by sl_config_fill_setup_info(). Omitted from claims if all zero. */
+    struct sl_setup_info setup;
 
     /*
      * If set, the node signs its records and rejects unsigned ones. Must remain valid and unchanged

@@ -28,7 +28,7 @@ struct sl_cold;         /* lib/store/view/cold.h */
 struct sl_fast;         /* lib/store/view/published.h */
 struct sl_hash_key;     /* lib/base/hash.h */
 struct sl_input;        /* lib/wire/input.h */
-struct sl_owned_shared; /* lib/gossip/items/owned.h */
+struct sl_items_shared; /* lib/gossip/items/owned.h */
 struct sl_view;         /* lib/store/view/view.h */
 
 struct sl_step {
@@ -56,7 +56,7 @@ struct sl_engine_layout {
     const struct sl_cold *(*shared_cold)(void *host, uint64_t id);
     void *shared_cold_host;
     struct sl_arena *array_arena; /* optional separate arena for pointer-free arrays */
-    const struct sl_owned_shared
+    const struct sl_items_shared
         *shared_items; /* optional shared key-value state and user events */
 };
 
@@ -90,16 +90,16 @@ void sl_engine_prefetch_deep(const struct sl_engine *engine);
  * Engine command: add peers from the previous run as join targets, so that the node can rejoin
  * without seeds. Run it before sl_engine_join().
  *
- * The argument is an array of at most SL_FORMER_MAX endpoints. An empty array means that all peers
+ * The argument is an array of at most SL_FORMER_PEERS_MAX endpoints. An empty array means that all peers
  * have left, so a node that never had any must not call this. Return 0 or -EINVAL.
  */
-int sl_engine_recall(struct sl_engine *engine, uint64_t now_ns, const void *endpoints,
+int sl_engine_add_former_peers(struct sl_engine *engine, uint64_t now_ns, const void *endpoints,
                      uint32_t bytes);
 
 /* Report that this node left its cluster in an earlier run. It then ignores all frames until it
  * gets a seed, or is contacted as one. A command without arguments; run it before sl_engine_join().
  */
-int sl_engine_stay_out(struct sl_engine *engine, uint64_t now_ns, const void *none, uint32_t bytes);
+int sl_engine_disable_rejoin(struct sl_engine *engine, uint64_t now_ns, const void *none, uint32_t bytes);
 
 /*
  * Replace the seeds and start joining, unless already a member. Without seeds or former peers, the
@@ -119,16 +119,16 @@ int sl_engine_leave(struct sl_engine *engine, uint64_t now_ns);
 int sl_engine_announce(struct sl_engine *engine, uint64_t now_ns);
 
 /* A node's advertised and local addresses, as in struct sl_config. */
-struct sl_engine_place {
+struct sl_engine_addresses {
     struct sl_endpoint v4, v6, bound_v4, bound_v6, second, bound_second;
 };
 
 /*
  * Engine command: change this node's addresses and announce them in a new incarnation. The argument
- * is a struct sl_engine_place. Workers must be stopped. Return 0, -EINVAL if there is no address or
+ * is a struct sl_engine_addresses. Workers must be stopped. Return 0, -EINVAL if there is no address or
  * the number of planes changes, or an error of sl_engine_announce().
  */
-int sl_engine_move(struct sl_engine *engine, uint64_t now_ns, const void *addresses,
+int sl_engine_set_addresses(struct sl_engine *engine, uint64_t now_ns, const void *addresses,
                    uint32_t bytes);
 
 /*
@@ -146,7 +146,7 @@ int sl_engine_remove(struct sl_engine *engine, uint64_t now_ns, const char *name
  * Engine command: set the wall clock used for item versions, which initially has a resolution of
  * one second. The argument is a uint64_t: the Unix time in microseconds at engine time 0.
  */
-int sl_engine_set_wall(struct sl_engine *engine, uint64_t now_ns, const void *zero_us,
+int sl_engine_set_wall_clock(struct sl_engine *engine, uint64_t now_ns, const void *zero_us,
                        uint32_t bytes);
 
 /* Reasons why a node may have missed frames. */
@@ -162,14 +162,14 @@ enum sl_stall {
  * and accusations are extended or restarted, and its local health worsens. The extension is bounded
  * unless the link is down. Step the engine afterward, because its deadline may change.
  */
-void sl_engine_note_stall(struct sl_engine *engine, uint64_t now_ns, enum sl_stall evidence,
+void sl_engine_report_stall(struct sl_engine *engine, uint64_t now_ns, enum sl_stall evidence,
                           uint64_t lasted_ns);
 
 /*
  * Return true if no peer has responded for unusually long. The host can then test whether this node
  * is isolated or all peers are down.
  */
-bool sl_engine_hears_nobody(const struct sl_engine *engine);
+bool sl_engine_all_peers_silent(const struct sl_engine *engine);
 /* Store the addresses on `plane` of up to `count` random live members. Return how many. */
 uint32_t sl_engine_pick_members(struct sl_engine *engine, uint32_t plane, struct sl_endpoint *out,
                                 uint32_t count);
@@ -177,13 +177,13 @@ uint32_t sl_engine_pick_members(struct sl_engine *engine, uint32_t plane, struct
  * Report that a non-member host responds while the members' hosts do not, so this node is not
  * isolated. Probe failures then count until a member replies or suspicion_max_ns elapses.
  */
-void sl_engine_note_others_down(struct sl_engine *engine, uint64_t now_ns);
+void sl_engine_report_peers_down(struct sl_engine *engine, uint64_t now_ns);
 
 /*
  * Charge the workers' traffic since the last call to the bandwidth limit. `served_bytes` is traffic
  * with unvalidated senders, and is charged only up to a fraction of the limit.
  */
-void sl_engine_note_traffic(struct sl_engine *engine, uint64_t now_ns, uint64_t charged_bytes,
+void sl_engine_charge_traffic(struct sl_engine *engine, uint64_t now_ns, uint64_t charged_bytes,
                             uint64_t served_bytes);
 
 /* Register a lane's counters, which must start at zero and outlive the engine. The engine polls
@@ -199,9 +199,9 @@ const struct sl_counters *sl_engine_counters(const struct sl_engine *engine);
 bool sl_engine_zone_is_unreachable(const struct sl_engine *engine, const char *zone,
                                    size_t zone_bytes);
 /* Return true if the configured tags of a live member have not arrived yet. Thread-safe. */
-bool sl_engine_is_pending(const struct sl_engine *engine, uint32_t slot);
-/* Return true if the wait for a member's tags has exceeded SL_TAGS_PATIENCE_NS. Thread-safe. */
-bool sl_engine_is_overdue(const struct sl_engine *engine, uint32_t slot);
+bool sl_engine_tags_pending(const struct sl_engine *engine, uint32_t slot);
+/* Return true if the wait for a member's tags has exceeded SL_TAGS_TIMEOUT_NS. Thread-safe. */
+bool sl_engine_tags_overdue(const struct sl_engine *engine, uint32_t slot);
 /* Return the number of tag changes of live, non-pending members. Thread-safe. */
 uint64_t sl_engine_tag_changes(const struct sl_engine *engine);
 /*
@@ -223,12 +223,12 @@ bool sl_engine_member_is_unhealthy(const struct sl_engine *engine, uint64_t id);
  */
 bool sl_engine_reports_unreachable(const struct sl_engine *engine, uint64_t id);
 /* Return true if the member is revoked. Callable from any thread that may read the view. */
-bool sl_is_denied(const struct sl_engine *engine, uint64_t id);
+bool sl_engine_is_revoked(const struct sl_engine *engine, uint64_t id);
 /*
  * Return a counter that increases whenever membership, addresses, up state, or tags may have
  * changed. It is updated at the end of the step, once the changes are visible. Thread-safe.
  */
-uint64_t sl_engine_generation(const struct sl_engine *engine);
+uint64_t sl_engine_view_version(const struct sl_engine *engine);
 /* This node's published word, and its id. */
 uint64_t sl_engine_self_word(const struct sl_engine *engine);
 uint64_t sl_engine_self_id(const struct sl_engine *engine);

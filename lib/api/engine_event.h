@@ -13,7 +13,7 @@
 struct sl_cold; /* lib/store/view/cold.h */
 
 /* The contents of a user event or message. */
-struct sl_event_of_user {
+struct sl_event_user_data {
     uint64_t event_id; /* the same on every node */
     uint64_t lamport_time;
     const char *name; /* event or service name; not NUL-terminated */
@@ -37,7 +37,7 @@ struct sl_event {
     const char *text;              /* the subject's name if it has no cold record, or NULL */
     const struct sl_cold *accuser; /* NULL if the accuser is unknown */
     uint64_t lasted_ns; /* BFD events: how long the session was down or up before this change */
-    struct sl_event_of_user user; /* USER; `id` and `cold` are the sender's */
+    struct sl_event_user_data user; /* USER; `id` and `cold` are the sender's */
 };
 
 /* A self-contained copy of an event, as read from the feed. lib/embed/events.c converts it to the
@@ -46,7 +46,7 @@ struct sl_feed_event {
     uint64_t sequence;         /* starts at 1; a gap means that the reader fell behind */
     uint64_t time_ns;          /* CLOCK_REALTIME */
     uint32_t type;             /* enum sl_event_type */
-    bool is_pair_key_required; /* as in struct sl_event_of_user */
+    bool is_pair_key_required; /* as in struct sl_event_user_data */
     uint64_t id, word, previous_word, accuser_id; /* as in struct sl_event */
     struct sl_endpoint endpoint;
     char name[SL_NAME_BYTES_MAX + 1];    /* empty for this node */
@@ -58,14 +58,14 @@ struct sl_feed_event {
     uint8_t payload[SL_USER_EVENT_BYTES_MAX + 6]; /* zero-padded */
 };
 
-static inline bool sl_event_is_of_zone(enum sl_event_type type)
+static inline bool sl_event_is_zone_reachability(enum sl_event_type type)
 {
     return type == SL_EVENT_ZONE_UNREACHABLE || type == SL_EVENT_ZONE_REACHABLE;
 }
 
 /* Return true if the event's `cold` field identifies a zone rather than a member. */
-static inline bool sl_event_names_zone(enum sl_event_type type)
+static inline bool sl_event_has_zone_subject(enum sl_event_type type)
 {
-    return sl_event_is_of_zone(type) || type == SL_EVENT_PMTU_REDUCED ||
+    return sl_event_is_zone_reachability(type) || type == SL_EVENT_PMTU_REDUCED ||
            type == SL_EVENT_PMTU_RESTORED;
 }

@@ -21,7 +21,7 @@ __BEGIN_DECLS
 
 enum sl_verdict {
     SL_VERDICT_DROP,   /* free the buffer; the reason is counted */
-    SL_VERDICT_ANSWER, /* the buffer holds a reply for the sender */
+    SL_VERDICT_REPLY, /* the buffer holds a reply for the sender */
     SL_VERDICT_RELAY,  /* the buffer now holds a frame for `to` */
     SL_VERDICT_DONE,   /* nothing to send: free the buffer */
 };
@@ -41,7 +41,7 @@ void sl_lane_init(struct sl_lane *lane, uint8_t id, uint8_t lane_count,
 
 /*
  * Prefetch the table entries of the members in a frame, which may be malformed. This helps only if
- * sl_view_is_far(fast->view) and the caller processes other frames in between.
+ * sl_view_exceeds_cache(fast->view) and the caller processes other frames in between.
  */
 void sl_fast_prefetch(const struct sl_fast *fast, const uint8_t *frame, uint32_t length_bytes);
 
@@ -50,7 +50,7 @@ void sl_fast_prefetch(const struct sl_fast *fast, const uint8_t *frame, uint32_t
  * `input` must hold sl_input_bytes(fast->frame_bytes) bytes. Its contents are valid only if
  * io->to_engine is set on return, which never happens for DROP.
  */
-enum sl_verdict sl_fast_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+enum sl_verdict sl_fast_process_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                               struct sl_frame_io *io, struct sl_input *input);
 
 __END_DECLS

@@ -14,7 +14,7 @@ struct sl_engine;
 
 #define SL_RING_KEYS_MAX 4
 
-struct sl_key_note {
+struct sl_key_info {
     uint32_t count;
     uint32_t fingerprints[SL_RING_KEYS_MAX]; /* the member seals with the first key */
 };
@@ -26,10 +26,10 @@ static inline uint16_t sl_key_id(uint32_t fingerprint)
 }
 
 /*
- * Engine command: advertise this node's keys. The argument is a struct sl_key_note. Return 0,
+ * Engine command: advertise this node's keys. The argument is a struct sl_key_info. Return 0,
  * -EINVAL, or -EAGAIN if the new claim cannot be stored yet, in which case nothing changes.
  */
-int sl_engine_note_keys(struct sl_engine *engine, uint64_t now_ns, const void *info,
+int sl_engine_advertise_keys(struct sl_engine *engine, uint64_t now_ns, const void *info,
                         uint32_t bytes);
 
 __END_DECLS

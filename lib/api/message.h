@@ -20,6 +20,6 @@ struct sl_user_message {
 int sl_message_send(struct sl_engine *engine, uint64_t now_ns, const void *message, uint32_t bytes);
 
 /* Emit an event for the input's first record, a MESSAGE, or count a drop. Called during a step. */
-void sl_message_take(struct sl_engine *engine, const struct sl_input *input);
+void sl_message_deliver(struct sl_engine *engine, const struct sl_input *input);
 
 __END_DECLS

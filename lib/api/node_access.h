@@ -215,9 +215,9 @@ struct sl_event_cursor {
 };
 
 enum sl_node_seed_state {
-    SL_NODE_SEED_LOOKING_UP, /* its name is being resolved */
-    SL_NODE_SEED_ASKED,      /* contacted often while joining, and occasionally afterward */
-    SL_NODE_SEED_LEFT_OUT,   /* see `reason` */
+    SL_NODE_SEED_RESOLVING, /* its name is being resolved */
+    SL_NODE_SEED_ACTIVE,      /* contacted often while joining, and occasionally afterward */
+    SL_NODE_SEED_SKIPPED,   /* see `reason` */
 };
 
 struct sl_node_seed {

@@ -44,8 +44,8 @@ enum sl_path_state sl_engine_path(const struct sl_engine *engine, uint64_t id, u
 struct sl_endpoint sl_engine_address(const struct sl_engine *engine, uint64_t id);
 /*
  * Report a plane's link state on a dual-plane node. If both links are down, also call
- * sl_engine_note_stall(). Step the engine afterward.
+ * sl_engine_report_stall(). Step the engine afterward.
  */
-void sl_engine_note_link(struct sl_engine *engine, uint64_t now_ns, uint32_t plane, bool has_link);
+void sl_engine_set_link(struct sl_engine *engine, uint64_t now_ns, uint32_t plane, bool has_link);
 
 __END_DECLS

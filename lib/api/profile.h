@@ -23,7 +23,7 @@ void sl_config_scale(struct sl_config *config);
 void sl_config_derive(struct sl_config *config);
 
 /* Fills in config->setup. Call it when all other settings are final. */
-void sl_config_note_setup(struct sl_config *config);
+void sl_config_fill_setup_info(struct sl_config *config);
 
 /* Return 0, or -EINVAL with a message that names the option, its value, and the violated limit. */
 int sl_config_check(const struct sl_config *config, char *errbuf, size_t errbuf_size);

@@ -74,6 +74,6 @@ void sl_service_get_failed_checks(const struct sl_engine *engine, uint64_t id, u
                                   char names[SL_FAILED_CHECKS_SIZE]);
 
 /* Return a member's service state. Requires an RCU read-side critical section. */
-enum sl_service sl_service_of(const struct sl_engine *engine, uint64_t id);
+enum sl_service sl_service_get_state(const struct sl_engine *engine, uint64_t id);
 
 __END_DECLS

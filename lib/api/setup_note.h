@@ -9,7 +9,7 @@
 
 enum sl_setup_key { SL_SETUP_PROFILE, SL_SETUP_MAX_PAUSE, SL_SETUP_FRAME_BYTES, SL_SETUP_KEYS };
 
-struct sl_setup_note {
+struct sl_setup_info {
     uint8_t version[3];             /* major, minor, patch; all zero if unknown */
     uint8_t digests[SL_SETUP_KEYS]; /* 0 if unknown */
 };

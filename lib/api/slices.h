@@ -12,18 +12,18 @@ __BEGIN_DECLS
 #define SL_SLICES    1024u
 #define SL_SLICE_IDS (UINT64_MAX / SL_SLICES + 1) /* a member's slice is its id divided by this */
 
-/* Values of sl_engine_generation(). The engine stores them relaxed; any thread loads them. */
+/* Values of sl_engine_view_version(). The engine stores them relaxed; any thread loads them. */
 struct sl_slices {
     uint64_t all; /* the last change that may concern any member */
     uint64_t each[SL_SLICES];
 };
 
 /* Start recording changes in `slices`, which must be zeroed and outlive the engine. */
-void sl_engine_keep_slices(struct sl_engine *engine, struct sl_slices *slices);
+void sl_engine_track_slices(struct sl_engine *engine, struct sl_slices *slices);
 
 /*
  * Return true if the slice's members, or their claims, status, tags, or paths, may have changed.
- * `since` is sl_engine_generation() from before the previous read, or 0 for the first read.
+ * `since` is sl_engine_view_version() from before the previous read, or 0 for the first read.
  */
 static inline bool sl_slice_has_changed(const struct sl_slices *s, uint32_t slice, uint64_t since)
 {

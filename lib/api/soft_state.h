@@ -103,7 +103,7 @@ bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
  * Return how many of a member's key-value and event records were rejected for lack of capacity.
  * Anti-entropy resends them, so one record can count repeatedly.
  */
-uint32_t sl_engine_refused(const struct sl_engine *engine, uint64_t originator_id);
+uint32_t sl_engine_rejected_item_count(const struct sl_engine *engine, uint64_t originator_id);
 
 /* Item filter. A zeroed query matches all items. */
 struct sl_soft_query {

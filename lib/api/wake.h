@@ -21,7 +21,7 @@ static inline void sl_wake_arm(struct sl_wake *w)
 }
 
 /* Wake the consumer if it is armed. Call after publishing an input. `w` may be NULL. */
-static inline void sl_wake_call(struct sl_wake *w)
+static inline void sl_wake_signal(struct sl_wake *w)
 {
     if (w != NULL && __atomic_exchange_n(&w->armed, 0, __ATOMIC_ACQ_REL) != 0)
         w->wake(w->context);

@@ -13,7 +13,7 @@ struct sl_watches {
     struct sl_watch *all[SL_WATCHES_MAX];
 };
 
-static inline bool sl_watches_are_none(const struct sl_watches *watches)
+static inline bool sl_watches_is_empty(const struct sl_watches *watches)
 {
     for (int i = 0; i < SL_WATCHES_MAX; i++) {
         if (__atomic_load_n(&watches->all[i], __ATOMIC_RELAXED) != NULL)

@@ -113,7 +113,7 @@ static inline bool sl_word_is_acceptable(uint64_t word)
 #define SL_GENERATION_START_MAX (SL_GENERATION_EPOCH_S + SL_GENERATION_AHEAD_S - (1ull << 20))
 
 /* Return the highest word that is acceptable at Unix time `wall_s`. */
-static inline uint64_t sl_word_most(uint64_t wall_s)
+static inline uint64_t sl_word_max_acceptable(uint64_t wall_s)
 {
     uint64_t now_s = wall_s > SL_GENERATION_EPOCH_S ? wall_s : SL_GENERATION_EPOCH_S;
     uint64_t max = now_s + SL_GENERATION_AHEAD_S;

@@ -10,7 +10,7 @@
 #define MS 1000000ull
 #define S  SL_SECOND_NS
 
-void sl_bound_write(char *out, size_t out_bytes, uint64_t value, enum sl_bound_unit unit)
+void sl_bound_format(char *out, size_t out_bytes, uint64_t value, enum sl_bound_unit unit)
 {
     static const struct {
         const char *name;
@@ -33,9 +33,9 @@ int sl_bounds_check(const struct sl_bound *bounds, size_t count, char *errbuf, s
         char value[32], min[32], max[32];
         if (b->value >= b->min && b->value <= b->max)
             continue;
-        sl_bound_write(value, sizeof(value), b->value, b->unit);
-        sl_bound_write(min, sizeof(min), b->min, b->unit);
-        sl_bound_write(max, sizeof(max), b->max, b->unit);
+        sl_bound_format(value, sizeof(value), b->value, b->unit);
+        sl_bound_format(min, sizeof(min), b->min, b->unit);
+        sl_bound_format(max, sizeof(max), b->max, b->unit);
         snprintf(errbuf, errbuf_size, "%s is %s, must be between %s and %s%s%s", b->key, value, min,
                  max, b->reason == NULL ? "" : ": ", b->reason == NULL ? "" : b->reason);
         return -EINVAL;

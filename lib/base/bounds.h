@@ -16,7 +16,7 @@ struct sl_bound {
 };
 
 /* Format a count or a duration. A duration uses the largest unit that divides it evenly. */
-void sl_bound_write(char *out, size_t out_bytes, uint64_t value, enum sl_bound_unit unit);
+void sl_bound_format(char *out, size_t out_bytes, uint64_t value, enum sl_bound_unit unit);
 /* Return 0, or -EINVAL with a message in `errbuf` about the first value that is out of range. */
 int sl_bounds_check(const struct sl_bound *bounds, size_t count, char *errbuf, size_t errbuf_size);
 

@@ -37,13 +37,13 @@ struct sl_cpu_budget {
 struct sl_cpu_account {
     struct sl_cpu_budget *budget;
     uint32_t percent; /**< The whole budget's share of a core. */
-    uint64_t sender;  /**< A member ID, or sl_cpu_sender_of_address(). */
+    uint64_t sender;  /**< A member ID, or sl_cpu_sender_from_address(). */
 };
 
 /** Identify an unvalidated sender by its IP address, because it can choose any member ID. */
-static inline uint64_t sl_cpu_sender_of_address(const struct sl_endpoint *from)
+static inline uint64_t sl_cpu_sender_from_address(const struct sl_endpoint *from)
 {
-    return sl_mix(sl_be64_load(from->ip), sl_be64_load(from->ip + 8));
+    return sl_hash_mix(sl_be64_load(from->ip), sl_be64_load(from->ip + 8));
 }
 
 /** Return whether the sender may start more work. That work may overdraw the account. */

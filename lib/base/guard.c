@@ -16,7 +16,7 @@ static __thread struct guard_frame *innermost;
 int sl_guard_run(struct sl_guard *guard, int (*run)(void *argument), void *argument)
 {
     struct guard_frame frame;
-    if (sl_guard_is_off(guard))
+    if (sl_guard_is_tripped(guard))
         return -ENOTRECOVERABLE;
     frame.guard = guard;
     frame.outer = innermost;
@@ -28,7 +28,7 @@ int sl_guard_run(struct sl_guard *guard, int (*run)(void *argument), void *argum
     return rc;
 }
 
-void sl_guard_switch_off(struct sl_guard *guard, const char *reason)
+void sl_guard_trip(struct sl_guard *guard, const char *reason)
 {
     if (__atomic_exchange_n(&guard->is_tripped, true, __ATOMIC_RELAXED))
         return;
@@ -39,12 +39,12 @@ void sl_guard_switch_off(struct sl_guard *guard, const char *reason)
 }
 
 /* Report before unwinding, so that a callback that aborts gets a complete backtrace. */
-void sl_guard_escape(const char *reason)
+void sl_guard_unwind(const char *reason)
 {
     struct guard_frame *frame = innermost;
     if (frame == NULL)
         return;
     innermost = frame->outer;
-    sl_guard_switch_off(frame->guard, reason);
+    sl_guard_trip(frame->guard, reason);
     siglongjmp(frame->env, 1);
 }

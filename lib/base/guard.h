@@ -17,7 +17,7 @@ struct sl_guard {
     void *context;
 };
 
-static inline bool sl_guard_is_off(const struct sl_guard *guard)
+static inline bool sl_guard_is_tripped(const struct sl_guard *guard)
 {
     return __atomic_load_n(&guard->is_tripped, __ATOMIC_RELAXED);
 }
@@ -30,9 +30,9 @@ static inline bool sl_guard_is_off(const struct sl_guard *guard)
 int sl_guard_run(struct sl_guard *guard, int (*run)(void *argument), void *argument);
 
 /* Disable the node. Only the first reason is reported. Thread-safe. */
-void sl_guard_switch_off(struct sl_guard *guard, const char *reason);
+void sl_guard_trip(struct sl_guard *guard, const char *reason);
 
 /* Trip this thread's innermost guard and unwind to its sl_guard_run(). Returns if there is none. */
-void sl_guard_escape(const char *reason);
+void sl_guard_unwind(const char *reason);
 
 __END_DECLS

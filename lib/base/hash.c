@@ -148,7 +148,7 @@ uint64_t sl_item_hash(const struct sl_cluster *cluster, uint64_t id, uint64_t in
     return item_hash_final(item_hash_init(cluster, id), incarnation);
 }
 
-uint64_t sl_item_hash_change(const struct sl_cluster *cluster, uint64_t id, uint64_t before,
+uint64_t sl_item_hash_delta(const struct sl_cluster *cluster, uint64_t id, uint64_t before,
                              uint64_t after)
 {
     const struct sip_state s = item_hash_init(cluster, id);

@@ -59,7 +59,7 @@ uint64_t sl_member_id(const struct sl_cluster *cluster, const char *name, size_t
 uint64_t sl_item_hash(const struct sl_cluster *cluster, uint64_t id, uint64_t incarnation);
 
 /* Return sl_item_hash(after) - sl_item_hash(before), hashing the common prefix only once. */
-uint64_t sl_item_hash_change(const struct sl_cluster *cluster, uint64_t id, uint64_t before,
+uint64_t sl_item_hash_delta(const struct sl_cluster *cluster, uint64_t id, uint64_t before,
                              uint64_t after);
 
 __END_DECLS

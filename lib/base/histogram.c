@@ -55,7 +55,7 @@ struct sl_histogram *sl_histogram_create(struct sl_arena *arena,
     if (sl_histogram_config_check(config) != 0)
         return NULL;
     uint32_t slots = sl_histogram_config_slots(config);
-    struct sl_histogram *h = sl_arena_take(arena, 1, sizeof(*h) + slots * sizeof(h->counts[0]));
+    struct sl_histogram *h = sl_arena_alloc(arena, 1, sizeof(*h) + slots * sizeof(h->counts[0]));
     if (h == NULL)
         return NULL;
     h->config = *config;

@@ -7,45 +7,45 @@
 #include <stdint.h>
 #include <string.h>
 
-#define SL_METER_PARTS   21 /* one second of completed intervals, plus the current one */
-#define SL_METER_PART_NS 50000000ull
+#define SL_METER_INTERVALS   21 /* one second of completed intervals, plus the current one */
+#define SL_METER_INTERVAL_NS 50000000ull
 
 /* Traffic to unvalidated senders can use at most 1/8 of the members' bandwidth limit. */
 #define SL_SERVED_SHARE 8
 
 struct sl_meter {
-    uint64_t intervals[SL_METER_PARTS]; /* bytes in each completed interval */
+    uint64_t intervals[SL_METER_INTERVALS]; /* bytes in each completed interval */
     uint64_t completed_sum; /* total of the completed intervals; `sum` also includes the current one */
     uint64_t sum;
     uint64_t interval_number; /* number of the current interval, counted from time 0 */
     uint64_t end_ns;      /* end of the current interval */
 };
 
-static inline void sl_meter_turn(struct sl_meter *meter, uint64_t now_ns)
+static inline void sl_meter_rotate(struct sl_meter *meter, uint64_t now_ns)
 {
-    uint64_t number = now_ns / SL_METER_PART_NS;
+    uint64_t number = now_ns / SL_METER_INTERVAL_NS;
     uint64_t steps = number - meter->interval_number;
-    meter->intervals[meter->interval_number % SL_METER_PARTS] = meter->sum - meter->completed_sum;
-    if (steps >= SL_METER_PARTS) {
+    meter->intervals[meter->interval_number % SL_METER_INTERVALS] = meter->sum - meter->completed_sum;
+    if (steps >= SL_METER_INTERVALS) {
         memset(meter->intervals, 0, sizeof(meter->intervals));
         meter->sum = 0;
     } else {
         for (uint64_t i = 1; i <= steps; i++) {
-            uint64_t *part = &meter->intervals[(meter->interval_number + i) % SL_METER_PARTS];
+            uint64_t *part = &meter->intervals[(meter->interval_number + i) % SL_METER_INTERVALS];
             meter->sum -= *part;
             *part = 0;
         }
     }
     meter->completed_sum = meter->sum;
     meter->interval_number = number;
-    meter->end_ns = (number + 1) * SL_METER_PART_NS;
+    meter->end_ns = (number + 1) * SL_METER_INTERVAL_NS;
 }
 
 /* This runs for every packet, so avoid the division until an interval ends. */
 static inline void sl_meter_advance(struct sl_meter *meter, uint64_t now_ns)
 {
     if (__builtin_expect(now_ns >= meter->end_ns, 0))
-        sl_meter_turn(meter, now_ns);
+        sl_meter_rotate(meter, now_ns);
 }
 
 static inline void sl_meter_add(struct sl_meter *meter, uint64_t now_ns, uint64_t bytes)

@@ -96,7 +96,7 @@ static void visit_histogram(const struct visitor *v, const struct histogram *h,
     }
 }
 
-void sl_metrics_show(const struct sl_node_stats *stats, sl_metric_fn visit, void *context)
+void sl_metrics_foreach(const struct sl_node_stats *stats, sl_metric_fn visit, void *context)
 {
     struct visitor v = {.visit = visit, .context = context, .label = "", .item = ""};
     VISIT(&v, engine_defs, &stats->engine);
@@ -131,7 +131,7 @@ void sl_metrics_add(void *sum, const void *counters, size_t bytes)
         to[i] += __atomic_load_n(&from[i], __ATOMIC_RELAXED);
 }
 
-struct sl_times sl_metrics_times(const struct sl_histogram *h)
+struct sl_times sl_metrics_summarize_histogram(const struct sl_histogram *h)
 {
     static const uint64_t bounds[SL_BUCKETS] = {SL_BUCKET_BOUNDS};
     struct sl_times times = {
@@ -165,6 +165,6 @@ void sl_metrics_read(const struct sl_engine *engine, struct sl_node_stats *stats
     for (enum sl_node_histogram which = 0; which < SL_HISTOGRAM_COUNT; which++) {
         const struct sl_histogram *h = sl_metrics_histogram(engine, which);
         if (h != NULL)
-            stats->times[which] = sl_metrics_times(h);
+            stats->times[which] = sl_metrics_summarize_histogram(h);
     }
 }

@@ -25,14 +25,14 @@ void sl_metrics_read(const struct sl_engine *engine, struct sl_node_stats *stats
 /* Return one of the engine's histograms, or NULL if the engine does not maintain it. */
 const struct sl_histogram *sl_metrics_histogram(const struct sl_engine *engine,
                                                 enum sl_node_histogram which);
-struct sl_times sl_metrics_times(const struct sl_histogram *h);
+struct sl_times sl_metrics_summarize_histogram(const struct sl_histogram *h);
 
 /* Add counters that another thread updates to `sum`. Both must consist of uint64_t fields. */
 void sl_metrics_add(void *sum, const void *counters, size_t bytes);
 
 typedef void (*sl_metric_fn)(void *context, const struct sl_metric *metric);
 
-/* Maximum number of metrics that sl_metrics_show() visits. */
+/* Maximum number of metrics that sl_metrics_foreach() visits. */
 #define SL_METRIC_ONE(...) +1
 #define SL_METRICS_MAX                                                        \
     (0 SL_ENGINE_METRICS(SL_METRIC_ONE) SL_KEY_METRICS(SL_METRIC_ONE)         \
@@ -42,6 +42,6 @@ typedef void (*sl_metric_fn)(void *context, const struct sl_metric *metric);
      SL_WORKERS_MAX * (0 SL_WORKER_METRICS(SL_METRIC_ONE)))
 
 /* Call `visit` for each metric. Metrics with the same label are grouped by label value. */
-void sl_metrics_show(const struct sl_node_stats *stats, sl_metric_fn visit, void *context);
+void sl_metrics_foreach(const struct sl_node_stats *stats, sl_metric_fn visit, void *context);
 
 __END_DECLS

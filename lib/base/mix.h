@@ -6,7 +6,7 @@
  */
 #include <stdint.h>
 
-static inline uint64_t sl_mix(uint64_t a, uint64_t b)
+static inline uint64_t sl_hash_mix(uint64_t a, uint64_t b)
 {
     uint64_t x = a ^ b * 0x9e3779b97f4a7c15ull;
     x = (x ^ x >> 33) * 0xff51afd7ed558ccdull;

@@ -38,7 +38,7 @@ static inline struct sl_hash_key sl_random_key(struct sl_random *r)
 /*
  * Mix `value` into the state, so that a VM restored from a snapshot does not repeat its sequence.
  */
-static inline void sl_random_stir(struct sl_random *r, uint64_t value)
+static inline void sl_random_reseed(struct sl_random *r, uint64_t value)
 {
     r->count = value;
     r->key = sl_random_key(r);

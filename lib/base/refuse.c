@@ -4,7 +4,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-int sl_refuse(int error, char *errbuf, size_t errbuf_size, const char *format, ...)
+int sl_errorf(int error, char *errbuf, size_t errbuf_size, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);

@@ -3,5 +3,5 @@
 #include <stddef.h>
 
 /* Format an error message into `errbuf`, which may be NULL, and return -error. */
-int sl_refuse(int error, char *errbuf, size_t errbuf_size, const char *format, ...)
+int sl_errorf(int error, char *errbuf, size_t errbuf_size, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

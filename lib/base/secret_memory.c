@@ -15,7 +15,7 @@ void sl_wipe_on_fork(void *mapping, size_t bytes)
         madvise(mapping, bytes, MADV_DONTFORK);
 }
 
-int sl_secret_memory_take(struct sl_secret_memory *memory, size_t bytes)
+int sl_secret_memory_alloc(struct sl_secret_memory *memory, size_t bytes)
 {
     void *at = mmap(NULL, bytes, PROT_READ | PROT_WRITE,
                     MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);

@@ -13,7 +13,7 @@ struct sl_secret_memory {
 };
 
 /* Map `bytes` of memory for keys. Returns 0 or -ENOMEM. */
-int sl_secret_memory_take(struct sl_secret_memory *memory, size_t bytes);
+int sl_secret_memory_alloc(struct sl_secret_memory *memory, size_t bytes);
 
 /** Unmap the memory, if any. The descriptor may itself be stored in that memory. */
 void sl_secret_memory_free(struct sl_secret_memory *memory);

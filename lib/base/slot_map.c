@@ -8,9 +8,9 @@ void sl_slot_map_create(struct sl_slot_map *map, struct sl_arena *arena, uint32_
     uint32_t head_count = 1;
     while (head_count < capacity)
         head_count *= 2;
-    map->heads = sl_arena_take(arena, head_count, sizeof(map->heads[0]));
-    map->nexts = sl_arena_take(arena, capacity, sizeof(map->nexts[0]));
-    map->slots = sl_arena_take(arena, capacity, sizeof(map->slots[0]));
+    map->heads = sl_arena_alloc(arena, head_count, sizeof(map->heads[0]));
+    map->nexts = sl_arena_alloc(arena, capacity, sizeof(map->nexts[0]));
+    map->slots = sl_arena_alloc(arena, capacity, sizeof(map->slots[0]));
     map->head_mask = head_count - 1;
     map->capacity = capacity;
     map->count = 0;

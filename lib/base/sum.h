@@ -11,31 +11,31 @@
 
 __BEGIN_DECLS
 
-typedef uint64_t sl_sum_lanes __attribute__((vector_size(16)));
+typedef uint64_t sl_cksum_vec __attribute__((vector_size(16)));
 
 /*
  * SIMD accumulator. Each lane sums whole 64-bit words, discarding carries, and separately their
  * upper halves. The sum of the lower halves is recovered from the difference.
  */
-struct sl_sum_pair {
-    sl_sum_lanes whole, upper;
+struct sl_cksum_acc {
+    sl_cksum_vec whole, upper;
 };
 
-static inline void sl_sum_lanes_add(struct sl_sum_pair *pair, sl_sum_lanes words)
+static inline void sl_cksum_acc_add(struct sl_cksum_acc *pair, sl_cksum_vec words)
 {
     pair->whole += words;
     pair->upper += words >> 32;
 }
 
-static inline uint64_t sl_sum_of_pair(const struct sl_sum_pair *pair)
+static inline uint64_t sl_cksum_acc_reduce(const struct sl_cksum_acc *pair)
 {
-    sl_sum_lanes both = pair->whole - (pair->upper << 32) + pair->upper;
+    sl_cksum_vec both = pair->whole - (pair->upper << 32) + pair->upper;
     return both[0] + both[1];
 }
 
-static inline sl_sum_lanes sl_sum_load(const void *at)
+static inline sl_cksum_vec sl_cksum_load_vec(const void *at)
 {
-    sl_sum_lanes words;
+    sl_cksum_vec words;
     memcpy(&words, at, sizeof(words));
     return words;
 }
@@ -44,26 +44,26 @@ static inline sl_sum_lanes sl_sum_load(const void *at)
  * Bytes per loop iteration. The remainder is handled with a mask, because packet lengths vary and
  * branches on them would often be mispredicted.
  */
-#define SL_SUM_CHUNK_BYTES 64
+#define SL_CKSUM_CHUNK_BYTES 64
 
 /* The mask that starts at offset n selects the last n bytes of a chunk. */
-extern const uint8_t SL_SUM_MASKS[2 * SL_SUM_CHUNK_BYTES];
+extern const uint8_t SL_CKSUM_MASKS[2 * SL_CKSUM_CHUNK_BYTES];
 
 /*
  * Sum the `rest` bytes before `end` by loading and masking a whole chunk. If `rest` is odd, the
  * load swaps high and low bytes; multiplying by 256 corrects this (RFC 1071, section 2(B)).
  */
-static inline uint64_t sl_sum_rest(const uint8_t *end, uint32_t rest)
+static inline uint64_t sl_cksum_tail(const uint8_t *end, uint32_t rest)
 {
-    struct sl_sum_pair pair = {{0, 0}, {0, 0}};
-    const uint8_t *at = end - SL_SUM_CHUNK_BYTES, *mask = SL_SUM_MASKS + rest;
-    for (uint32_t i = 0; i < SL_SUM_CHUNK_BYTES; i += sizeof(sl_sum_lanes))
-        sl_sum_lanes_add(&pair, sl_sum_load(at + i) & sl_sum_load(mask + i));
-    return sl_sum_of_pair(&pair) << 8 * (rest & 1);
+    struct sl_cksum_acc pair = {{0, 0}, {0, 0}};
+    const uint8_t *at = end - SL_CKSUM_CHUNK_BYTES, *mask = SL_CKSUM_MASKS + rest;
+    for (uint32_t i = 0; i < SL_CKSUM_CHUNK_BYTES; i += sizeof(sl_cksum_vec))
+        sl_cksum_acc_add(&pair, sl_cksum_load_vec(at + i) & sl_cksum_load_vec(mask + i));
+    return sl_cksum_acc_reduce(&pair) << 8 * (rest & 1);
 }
 
 /* Sum a buffer that is shorter than a chunk, padding an odd length with zero. */
-static inline uint64_t sl_sum_short(const uint8_t *at, uint32_t bytes)
+static inline uint64_t sl_cksum_short(const uint8_t *at, uint32_t bytes)
 {
     uint64_t sum = 0;
     uint32_t four;
@@ -81,23 +81,23 @@ static inline uint64_t sl_sum_short(const uint8_t *at, uint32_t bytes)
 }
 
 /* Return the unfolded sum of a buffer, to which further sums can be added. */
-static inline uint64_t sl_sum(const void *from, uint32_t bytes)
+static inline uint64_t sl_cksum_raw(const void *from, uint32_t bytes)
 {
     const uint8_t *at = (const uint8_t *)from;
     const uint8_t *end = at + bytes;
-    if (bytes < SL_SUM_CHUNK_BYTES)
-        return sl_sum_short(at, bytes);
-    struct sl_sum_pair pair = {{0, 0}, {0, 0}};
-    for (uint32_t i = bytes / SL_SUM_CHUNK_BYTES; i > 0; i--, at += SL_SUM_CHUNK_BYTES) {
-        sl_sum_lanes_add(&pair, sl_sum_load(at));
-        sl_sum_lanes_add(&pair, sl_sum_load(at + 16));
-        sl_sum_lanes_add(&pair, sl_sum_load(at + 32));
-        sl_sum_lanes_add(&pair, sl_sum_load(at + 48));
+    if (bytes < SL_CKSUM_CHUNK_BYTES)
+        return sl_cksum_short(at, bytes);
+    struct sl_cksum_acc pair = {{0, 0}, {0, 0}};
+    for (uint32_t i = bytes / SL_CKSUM_CHUNK_BYTES; i > 0; i--, at += SL_CKSUM_CHUNK_BYTES) {
+        sl_cksum_acc_add(&pair, sl_cksum_load_vec(at));
+        sl_cksum_acc_add(&pair, sl_cksum_load_vec(at + 16));
+        sl_cksum_acc_add(&pair, sl_cksum_load_vec(at + 32));
+        sl_cksum_acc_add(&pair, sl_cksum_load_vec(at + 48));
     }
-    return sl_sum_of_pair(&pair) + sl_sum_rest(end, bytes % SL_SUM_CHUNK_BYTES);
+    return sl_cksum_acc_reduce(&pair) + sl_cksum_tail(end, bytes % SL_CKSUM_CHUNK_BYTES);
 }
 
-static inline uint64_t sl_sum_word(const uint8_t *at)
+static inline uint64_t sl_cksum_load64(const uint8_t *at)
 {
     uint64_t word;
     memcpy(&word, at, sizeof(word));
@@ -108,10 +108,10 @@ static inline uint64_t sl_sum_word(const uint8_t *at)
  * A packet of up to this size (a reply without records) may still be in the CPU's store buffer.
  * Store forwarding works only for a load that is covered by a single store.
  */
-#define SL_SUM_FRESH_BYTES 128
+#define SL_CKSUM_STORE_BUFFER_BYTES 128
 
 /* One's complement addition, with end-around carry. */
-static inline uint64_t sl_sum_add(uint64_t sum, uint64_t word)
+static inline uint64_t sl_cksum_add(uint64_t sum, uint64_t word)
 {
     uint64_t both;
     uint64_t carry = __builtin_add_overflow(sum, word, &both) ? 1 : 0;
@@ -119,30 +119,30 @@ static inline uint64_t sl_sum_add(uint64_t sum, uint64_t word)
 }
 
 /*
- * Like sl_sum(), for data that was just written with 8-byte stores. Two accumulators shorten the
+ * Like sl_cksum_raw(), for data that was just written with 8-byte stores. Two accumulators shorten the
  * dependency chain.
  */
-static inline uint64_t sl_sum_fresh(const void *from, uint32_t bytes)
+static inline uint64_t sl_cksum_after_write(const void *from, uint32_t bytes)
 {
-    if (bytes > SL_SUM_FRESH_BYTES)
-        return sl_sum(from, bytes);
+    if (bytes > SL_CKSUM_STORE_BUFFER_BYTES)
+        return sl_cksum_raw(from, bytes);
     const uint8_t *at = (const uint8_t *)from;
     uint64_t even = 0, odd = 0;
     for (; bytes >= 16; at += 16, bytes -= 16) {
-        even = sl_sum_add(even, sl_sum_word(at));
-        odd = sl_sum_add(odd, sl_sum_word(at + 8));
+        even = sl_cksum_add(even, sl_cksum_load64(at));
+        odd = sl_cksum_add(odd, sl_cksum_load64(at + 8));
     }
     if (bytes >= 8) {
-        odd = sl_sum_add(odd, sl_sum_word(at));
+        odd = sl_cksum_add(odd, sl_cksum_load64(at));
         at += 8;
         bytes -= 8;
     }
-    uint64_t sum = sl_sum_add(even, odd);
-    return (sum & UINT32_MAX) + (sum >> 32) + sl_sum_short(at, bytes);
+    uint64_t sum = sl_cksum_add(even, odd);
+    return (sum & UINT32_MAX) + (sum >> 32) + sl_cksum_short(at, bytes);
 }
 
 /* Fold a 64-bit sum to 16 bits, with end-around carry. */
-static inline uint16_t sl_sum_fold(uint64_t sum)
+static inline uint16_t sl_cksum_fold(uint64_t sum)
 {
     sum += sum << 32 | sum >> 32;
     uint32_t half = (uint32_t)(sum >> 32);
@@ -155,7 +155,7 @@ static inline uint16_t sl_sum_fold(uint64_t sum)
  * Divisibility is tested by multiplying by the modular inverse (Granlund and Montgomery 1994,
  * section 9). A sum of 0 also passes, but only all-zero data has that sum.
  */
-static inline bool sl_sum_is_ones(uint64_t sum)
+static inline bool sl_cksum_is_valid(uint64_t sum)
 {
     return sum * 0xfffefffefffeffffull <= UINT64_MAX / 0xffff;
 }

@@ -5,7 +5,7 @@
 
 void sl_timers_create(struct sl_timers *t, struct sl_arena *arena, uint32_t capacity)
 {
-    t->heap = sl_arena_take(arena, capacity, sizeof(t->heap[0]));
+    t->heap = sl_arena_alloc(arena, capacity, sizeof(t->heap[0]));
     t->count = 0;
     t->capacity = capacity;
 }

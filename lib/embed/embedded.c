@@ -34,10 +34,10 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
 {
     struct sl_node *node = context;
     const struct sl_node_options *o = &node->options;
-    uint8_t copy[SL_SPARE_BYTES_MAX] __attribute__((aligned(8)));
+    uint8_t copy[SL_ECMP_COPY_BYTES_MAX] __attribute__((aligned(8)));
     const bool has_copy =
         o->send_ecmp != NULL &&
-        sl_spare_is_wanted(sl_engine_view(node->engine), buffer, length_bytes, to, to_id);
+        sl_ecmp_should_copy(sl_engine_view(node->engine), buffer, length_bytes, to, to_id);
     (void)traffic;
     if (has_copy)
         memcpy(copy, buffer->bytes, length_bytes);
@@ -56,7 +56,7 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
 static void host_event(void *context, const struct sl_event *event)
 {
     struct sl_node *node = context;
-    struct sl_node_own *own = node->own;
+    struct sl_node_local *own = node->own;
     sl_feed_add(node->feed, event, own->zero_ns + own->now_ns);
 }
 
@@ -162,7 +162,7 @@ unsigned sl_node_counters(const struct sl_node *node, struct sl_counter *out, un
     if (engine == NULL || (to.capacity > 0 && (to.size = SL_SIZE_OF(out, value)) == 0))
         return 0;
     sl_node_read_stats(node, engine, &stats);
-    sl_metrics_show(&stats, append_counter, &to);
+    sl_metrics_foreach(&stats, append_counter, &to);
     return to.count;
 }
 
@@ -179,7 +179,7 @@ void *sl_handle_create(size_t bytes)
     return handle;
 }
 
-void sl_handle_end(void *handle, size_t bytes)
+void sl_handle_destroy(void *handle, size_t bytes)
 {
     if (mmap(handle, bytes, PROT_READ, ANONYMOUS | MAP_FIXED, -1, 0) == MAP_FAILED)
         memset(handle, 0, bytes);
@@ -190,12 +190,12 @@ void sl_handle_end(void *handle, size_t bytes)
 static int check_callbacks(const struct sl_node_options *o, char *errbuf)
 {
     if (o->send == NULL)
-        return sl_node_refuse(errbuf, "options.send is NULL: a send callback is required");
+        return sl_node_fail_invalid(errbuf, "options.send is NULL: a send callback is required");
     if ((o->alloc_frame == NULL) != (o->free_frame == NULL))
-        return sl_node_refuse(
+        return sl_node_fail_invalid(
             errbuf, "options.alloc_frame and options.free_frame must both be set or both be NULL");
     if ((o->allocate == NULL) != (o->release == NULL))
-        return sl_node_refuse(
+        return sl_node_fail_invalid(
             errbuf, "options.allocate and options.release must both be set or both be NULL");
     return 0;
 }
@@ -204,13 +204,13 @@ static int check_callbacks(const struct sl_node_options *o, char *errbuf)
 static void alloc_buffers(struct sl_node *node, struct sl_arena *arena, const struct sl_config *c)
 {
     const bool has_frame_allocator = node->options.alloc_frame != NULL;
-    struct sl_node_own *own = sl_arena_take(arena, 1, sizeof(*own));
-    struct sl_input *input = sl_arena_take(arena, 1, sl_input_bytes(c->frame_bytes));
-    uint8_t *frame = sl_arena_take(arena, has_frame_allocator ? 0 : 1, c->frame_bytes);
-    void *feed = sl_arena_take(arena, 1, sl_feed_bytes(SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS));
+    struct sl_node_local *own = sl_arena_alloc(arena, 1, sizeof(*own));
+    struct sl_input *input = sl_arena_alloc(arena, 1, sl_input_bytes(c->frame_bytes));
+    uint8_t *frame = sl_arena_alloc(arena, has_frame_allocator ? 0 : 1, c->frame_bytes);
+    void *feed = sl_arena_alloc(arena, 1, sl_feed_bytes(SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS));
     if (own == NULL)
         return;
-    *own = (struct sl_node_own){
+    *own = (struct sl_node_local){
         .frame_bytes = c->frame_bytes, .input = input, .frame = has_frame_allocator ? NULL : frame};
     node->own = own;
     node->feed = sl_feed_init(feed, SL_EMBED_FEED_BITS, SL_EMBED_FEED_BITS, NULL);
@@ -221,24 +221,24 @@ static int start_engine(struct sl_node *node, struct sl_arena *arena, const stru
                         uint64_t now_ns)
 {
     const struct sl_host host = make_host_callbacks(node);
-    const uint64_t unix_ns = node->options.unix_time_ns, zero_us = sl_node_zero_us(now_ns, unix_ns);
-    struct sl_node_own *own = node->own;
+    const uint64_t unix_ns = node->options.unix_time_ns, zero_us = sl_node_wall_offset_us(now_ns, unix_ns);
+    struct sl_node_local *own = node->own;
     node->cluster = sl_cluster_from_name(c->cluster_name);
     own->now_ns = own->step.next_deadline_ns = now_ns;
     own->zero_ns = unix_ns - now_ns;
     sl_lane_init(&own->lane, 0, 1, &own->counters);
     if (node->sealing != NULL) {
         own->lane.seal = &node->sealing->seal;
-        sl_key_epoch_note_wall(&node->sealing->node, zero_us);
+        sl_key_epoch_check_clock_jump(&node->sealing->node, zero_us);
     }
-    node->engine = sl_engine_create(arena, c, NULL, &host, sl_node_draw_secret(&node->options),
+    node->engine = sl_engine_create(arena, c, NULL, &host, sl_node_generate_secret(&node->options),
                                     unix_ns / SL_SECOND_NS, now_ns);
     SL_ASSERT(node->engine != NULL);
     sl_engine_add_lane(node->engine, &own->counters);
     if (own->trust != NULL)
-        sl_node_trust_begin(own->trust, sl_engine_view(node->engine),
+        sl_node_trust_attach(own->trust, sl_engine_view(node->engine),
                             node->sealing != NULL ? node->sealing->node.pairs : NULL);
-    return sl_engine_set_wall(node->engine, now_ns, &zero_us, sizeof(zero_us));
+    return sl_engine_set_wall_clock(node->engine, now_ns, &zero_us, sizeof(zero_us));
 }
 
 /* Allocate the arena and the node's buffers. Return 0 or -ENOMEM. */
@@ -298,19 +298,19 @@ static void free_node(struct sl_node *node, struct sl_node_trust *trust)
         sl_node_release(&node->options, node->own->memory);
     if (node->monitor != NULL)
         sl_node_release(&node->options, node->monitor);
-    sl_handle_end(node, sizeof(*node));
+    sl_handle_destroy(node, sizeof(*node));
 }
 
 int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struct sl_node **out,
                    char errbuf[SL_ERRBUF_SIZE])
 {
     if (out == NULL)
-        return sl_node_refuse(errbuf, "argument 'node' must not be NULL");
+        return sl_node_fail_invalid(errbuf, "argument 'node' must not be NULL");
     *out = NULL;
     struct sl_node *node = sl_handle_create(sizeof(*node));
     struct creation c = {.node = node, .now_ns = now_ns, .errbuf = errbuf};
     if (node == NULL)
-        return sl_node_lacks_memory(errbuf);
+        return sl_node_fail_nomem(errbuf);
     int rc = sl_node_configure(options, &node->options, &c.config, &node->fastprobe,
                                &node->ownership, &node->settings, errbuf);
     node->guard = (struct sl_guard){false, node->options.failed, node->options.context};
@@ -324,9 +324,9 @@ int sl_node_create(const struct sl_node_options *options, uint64_t now_ns, struc
     }
     free_node(node, c.trust);
     if (rc == -ENOTRECOVERABLE)
-        (void)sl_node_refuse(
+        (void)sl_node_fail_invalid(
             errbuf, "an internal assertion failed; please report it and include the options");
-    return rc == -ENOMEM ? sl_node_lacks_memory(errbuf) : rc;
+    return rc == -ENOMEM ? sl_node_fail_nomem(errbuf) : rc;
 }
 
 static void free_running_node(struct sl_node *node)
@@ -340,7 +340,7 @@ static void free_running_node(struct sl_node *node)
  * Mark the node busy and advance its clock. Return false on reentry from a callback such as `send`,
  * which would modify the tables in the middle of an operation.
  */
-static bool enter_node(struct sl_node_own *own, uint64_t now_ns)
+static bool enter_node(struct sl_node_local *own, uint64_t now_ns)
 {
     if (own->is_working)
         return false;
@@ -351,21 +351,21 @@ static bool enter_node(struct sl_node_own *own, uint64_t now_ns)
 }
 
 /* Return NULL if the node was destroyed or its engine runs on a DPDK worker. */
-static struct sl_node_own *get_local_state(const struct sl_node *node)
+static struct sl_node_local *get_local_state(const struct sl_node *node)
 {
     return node != NULL ? node->own : NULL;
 }
 
 uint64_t sl_node_deadline(const struct sl_node *node)
 {
-    const struct sl_node_own *own = get_local_state(node);
-    return own != NULL && !sl_guard_is_off(&node->guard) ? own->step.next_deadline_ns : UINT64_MAX;
+    const struct sl_node_local *own = get_local_state(node);
+    return own != NULL && !sl_guard_is_tripped(&node->guard) ? own->step.next_deadline_ns : UINT64_MAX;
 }
 
 /* Clear the busy flag and deliver events. The event callback may destroy the node. */
 static void exit_node(struct sl_node *node)
 {
-    struct sl_node_own *own = node->own;
+    struct sl_node_local *own = node->own;
     own->is_working = false;
     if (own->is_reporting) /* reentered from the event callback */
         return;
@@ -382,17 +382,17 @@ uint64_t sl_node_now_ns(const struct sl_node *node)
 
 static void step_engine(struct sl_node *node, const struct sl_input *input)
 {
-    struct sl_node_own *own = node->own;
+    struct sl_node_local *own = node->own;
     own->step = sl_engine_step(node->engine, own->now_ns, input);
     if (own->trust != NULL && (own->trust->count == 0 || own->defers_verification))
-        (void)sl_pairing_work(&own->trust->pairing, own->trust->count == 0);
+        (void)sl_pairing_derive_next(&own->trust->pairing, own->trust->count == 0);
     while (own->trust != NULL && !own->defers_verification &&
-           (input = sl_node_trust_next(own->trust, own->zero_ns + own->now_ns)) != NULL)
+           (input = sl_node_trust_verify_next(own->trust, own->zero_ns + own->now_ns)) != NULL)
         own->step = sl_engine_step(node->engine, own->now_ns, input);
     while (own->step.more)
         own->step = sl_engine_step(node->engine, own->now_ns, NULL);
     if (own->spare_bytes != 0)
-        sl_engine_note_traffic(node->engine, own->now_ns, own->spare_bytes, 0);
+        sl_engine_charge_traffic(node->engine, own->now_ns, own->spare_bytes, 0);
     own->spare_bytes = 0;
 }
 
@@ -413,16 +413,16 @@ int sl_node_defer_verification(struct sl_node *node)
 bool sl_node_has_unverified(const struct sl_node *node)
 {
     return node->own->trust != NULL && node->own->trust->count > 0 &&
-           !sl_guard_is_off(&node->guard);
+           !sl_guard_is_tripped(&node->guard);
 }
 
 /* Other threads use the node during the verification, so it is entered only afterward. */
 static int verify_and_merge(void *argument)
 {
     struct sl_node *node = argument;
-    struct sl_node_own *own = node->own;
-    const struct sl_input *input = sl_node_trust_next(own->trust, own->zero_ns + own->now_ns);
-    if (!sl_guard_is_off(&node->guard) && enter_node(own, sl_node_now_ns(node)))
+    struct sl_node_local *own = node->own;
+    const struct sl_input *input = sl_node_trust_verify_next(own->trust, own->zero_ns + own->now_ns);
+    if (!sl_guard_is_tripped(&node->guard) && enter_node(own, sl_node_now_ns(node)))
         step_engine(node, input);
     return 0;
 }
@@ -452,17 +452,17 @@ static int run_command(void *argument)
     return rc;
 }
 
-int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
+int sl_node_run_command(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
                 uint32_t bytes)
 {
     if (sl_node_engine(node) == NULL)
         return -EBADF;
     if (node->run != NULL)
         return node->run(node, run, arguments, bytes);
-    return sl_node_run_here(node, now_ns, run, arguments, bytes);
+    return sl_node_run_inline(node, now_ns, run, arguments, bytes);
 }
 
-int sl_node_run_here(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
+int sl_node_run_inline(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
                      const void *arguments, uint32_t bytes)
 {
     struct command command = {node, run, arguments, bytes};
@@ -488,7 +488,7 @@ int sl_node_join(struct sl_node *node, uint64_t now_ns, const struct sl_endpoint
         if (!sl_endpoint_is_set(&seeds[i]))
             return -EINVAL;
     }
-    return sl_node_run(node, now_ns, join_command, seeds, count * (uint32_t)sizeof(*seeds));
+    return sl_node_run_command(node, now_ns, join_command, seeds, count * (uint32_t)sizeof(*seeds));
 }
 
 struct link {
@@ -502,19 +502,19 @@ static int set_link(struct sl_engine *engine, uint64_t now_ns, const void *argum
     (void)bytes;
     if (link->plane >= SL_PLANES || sl_engine_fast(engine)->paths == NULL)
         return -EINVAL;
-    sl_engine_note_link(engine, now_ns, link->plane, link->has_link != 0);
+    sl_engine_set_link(engine, now_ns, link->plane, link->has_link != 0);
     return 0;
 }
 
 int sl_node_set_link(struct sl_node *node, uint64_t now_ns, unsigned plane, bool has_link)
 {
     const struct link link = {plane, has_link};
-    return sl_node_run(node, now_ns, set_link, &link, sizeof(link));
+    return sl_node_run_command(node, now_ns, set_link, &link, sizeof(link));
 }
 
 int sl_node_leave(struct sl_node *node, uint64_t now_ns)
 {
-    return sl_node_run(node, now_ns, sl_command_leave, NULL, 0);
+    return sl_node_run_command(node, now_ns, sl_command_leave, NULL, 0);
 }
 
 int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRBUF_SIZE])
@@ -522,15 +522,15 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRB
     SL_NODE_LOCK(node);
     if (sl_node_engine(node) == NULL)
         return -EBADF;
-    if (sl_guard_is_off(&node->guard))
+    if (sl_guard_is_tripped(&node->guard))
         return -ENOTRECOVERABLE;
     if (node->own != NULL && node->own->is_working) /* a caller may be using the keys */
         return -EDEADLK;
     struct sl_key_store *sealing = node->sealing;
     if (keys == NULL)
-        return sl_node_refuse(errbuf, "argument 'keys' must not be NULL");
+        return sl_node_fail_invalid(errbuf, "argument 'keys' must not be NULL");
     if (sealing == NULL)
-        return sl_node_refuse(errbuf, "cannot set keys on a node that was created without keys");
+        return sl_node_fail_invalid(errbuf, "cannot set keys on a node that was created without keys");
     if (sl_retire_is_pending(&sealing->ticket))
         return -EAGAIN;
     int rc = sl_node_sealing_set(sealing, keys, sl_node_now_ns(node), errbuf);
@@ -538,8 +538,8 @@ int sl_node_set_keys(struct sl_node *node, const char *keys, char errbuf[SL_ERRB
         return rc;
     sealing->ticket.pending = 1;
     sl_node_retire(node, &sealing->ticket);
-    const struct sl_key_note info = sl_key_ring_note(sealing->node.ring);
-    return sl_node_run(node, 0, sl_engine_note_keys, &info, sizeof(info));
+    const struct sl_key_info info = sl_key_ring_fingerprints(sealing->node.ring);
+    return sl_node_run_command(node, 0, sl_engine_advertise_keys, &info, sizeof(info));
 }
 
 int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_time_ns)
@@ -547,12 +547,12 @@ int sl_node_set_unix_time(struct sl_node *node, uint64_t now_ns, uint64_t unix_t
     if (sl_node_engine(node) == NULL)
         return -EBADF;
     const uint64_t at_ns = node->own != NULL ? now_ns : node->read_clock(node);
-    const uint64_t zero_us = sl_node_zero_us(at_ns, unix_time_ns);
+    const uint64_t zero_us = sl_node_wall_offset_us(at_ns, unix_time_ns);
     if (node->own != NULL)
         node->own->zero_ns = unix_time_ns - now_ns;
     if (node->sealing != NULL)
-        sl_key_epoch_note_wall(&node->sealing->node, zero_us);
-    return sl_node_run(node, now_ns, sl_engine_set_wall, &zero_us, sizeof(zero_us));
+        sl_key_epoch_check_clock_jump(&node->sealing->node, zero_us);
+    return sl_node_run_command(node, now_ns, sl_engine_set_wall_clock, &zero_us, sizeof(zero_us));
 }
 
 struct arrival {
@@ -565,14 +565,14 @@ static int process_frame(void *argument)
     struct arrival *a = argument;
     struct sl_node *node = a->node;
     const struct sl_node_options *o = &node->options;
-    struct sl_node_own *own = node->own;
+    struct sl_node_local *own = node->own;
     const uint64_t charged_bytes = own->counters.charged_bytes;
     const uint64_t served_bytes = own->counters.served_bytes;
     enum sl_verdict verdict =
-        sl_fast_frame(sl_engine_fast(node->engine), &own->lane, own->now_ns, &a->io, own->input);
-    sl_engine_note_traffic(node->engine, own->now_ns, own->counters.charged_bytes - charged_bytes,
+        sl_fast_process_frame(sl_engine_fast(node->engine), &own->lane, own->now_ns, &a->io, own->input);
+    sl_engine_charge_traffic(node->engine, own->now_ns, own->counters.charged_bytes - charged_bytes,
                            own->counters.served_bytes - served_bytes);
-    if (verdict == SL_VERDICT_ANSWER)
+    if (verdict == SL_VERDICT_REPLY)
         o->send(o->context, a->io.bytes, a->io.length_bytes, &a->io.from);
     else if (verdict == SL_VERDICT_RELAY)
         o->send(o->context, a->io.bytes, a->io.length_bytes, &a->io.to);
@@ -584,7 +584,7 @@ static int process_frame(void *argument)
 void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t frame_bytes,
                      size_t capacity_bytes, const struct sl_endpoint *from)
 {
-    struct sl_node_own *own = get_local_state(node);
+    struct sl_node_local *own = get_local_state(node);
     if (own == NULL || frame == NULL || from == NULL || frame_bytes > capacity_bytes ||
         !enter_node(own, now_ns))
         return;
@@ -603,7 +603,7 @@ void sl_node_receive(struct sl_node *node, uint64_t now_ns, void *frame, size_t 
 uint64_t sl_node_poll(struct sl_node *node, uint64_t now_ns)
 {
     if (get_local_state(node) != NULL)
-        (void)sl_node_run_here(node, now_ns, NULL, NULL, 0);
+        (void)sl_node_run_inline(node, now_ns, NULL, NULL, 0);
     return sl_node_deadline(node);
 }
 
@@ -621,7 +621,7 @@ int sl_node_destroy(struct sl_node *node)
 {
     if (sl_node_engine(node) == NULL)
         return node == NULL ? 0 : -EBADF;
-    struct sl_node_own *own = node->own;
+    struct sl_node_local *own = node->own;
     if (own == NULL || node->lock != NULL)
         return -EPERM;
     if (own->is_working)

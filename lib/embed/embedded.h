@@ -18,10 +18,10 @@ uint64_t sl_node_now_ns(const struct sl_node *node);
 void sl_node_retire(const struct sl_node *node, struct sl_retire_ticket *ticket);
 
 /* Run an engine command, followed by a step. Return the command's result or -errno. */
-int sl_node_run(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
+int sl_node_run_command(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run, const void *arguments,
                 uint32_t bytes);
-/* Like sl_node_run(), but always on the calling thread. node->own must be set. */
-int sl_node_run_here(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
+/* Like sl_node_run_command(), but always on the calling thread. node->own must be set. */
+int sl_node_run_inline(struct sl_node *node, uint64_t now_ns, sl_command_run_fn run,
                      const void *arguments, uint32_t bytes);
 
 /**
@@ -47,6 +47,6 @@ void sl_node_verify_next(struct sl_node *node);
  */
 void *sl_handle_create(size_t bytes);
 
-void sl_handle_end(void *handle, size_t bytes);
+void sl_handle_destroy(void *handle, size_t bytes);
 
 __END_DECLS

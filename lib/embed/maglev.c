@@ -15,17 +15,17 @@ bool sl_maglev_is_valid_size(uint32_t size)
     return size >= 2;
 }
 
-struct sl_place_order sl_maglev_order(uint64_t id, uint32_t size)
+struct sl_maglev_permutation sl_maglev_make_permutation(uint64_t id, uint32_t size)
 {
-    return (struct sl_place_order){.next = (uint32_t)(sl_mix(id, 1) % size),
-                                   .step = (uint32_t)(sl_mix(id, 2) % (size - 1) + 1)};
+    return (struct sl_maglev_permutation){.next = (uint32_t)(sl_hash_mix(id, 1) % size),
+                                   .step = (uint32_t)(sl_hash_mix(id, 2) % (size - 1) + 1)};
 }
 
 bool sl_maglev_fill(struct sl_maglev *m, uint32_t *slots, uint32_t size,
-                    struct sl_place_order *orders, uint32_t count, int32_t budget)
+                    struct sl_maglev_permutation *orders, uint32_t count, int32_t budget)
 {
     while (m->filled < size && budget > 0) {
-        struct sl_place_order *order = &orders[m->next_member];
+        struct sl_maglev_permutation *order = &orders[m->next_member];
         uint32_t at = order->next;
         for (; slots[at] != SL_MAGLEV_FREE && budget > 0; budget--)
             at = at + order->step < size ? at + order->step : at + order->step - size;

@@ -11,7 +11,7 @@
 #define SL_MAGLEV_FREE UINT32_MAX
 
 /* A member's position in its permutation of the slots. */
-struct sl_place_order {
+struct sl_maglev_permutation {
     uint32_t next, step;
 };
 
@@ -24,7 +24,7 @@ struct sl_maglev {
 /* A table size must be prime, so that every member's permutation covers all slots. */
 bool sl_maglev_is_valid_size(uint32_t size);
 
-struct sl_place_order sl_maglev_order(uint64_t id, uint32_t size);
+struct sl_maglev_permutation sl_maglev_make_permutation(uint64_t id, uint32_t size);
 
 /*
  * Continue assigning member indexes to slots, for about `budget` slot probes. Slots must start as
@@ -32,4 +32,4 @@ struct sl_place_order sl_maglev_order(uint64_t id, uint32_t size);
  * once the table is full.
  */
 bool sl_maglev_fill(struct sl_maglev *progress, uint32_t *slots, uint32_t size,
-                    struct sl_place_order *orders, uint32_t count, int32_t budget);
+                    struct sl_maglev_permutation *orders, uint32_t count, int32_t budget);

@@ -44,7 +44,7 @@ bool sl_node_is_revoked(const struct sl_node *node, uint64_t id)
 {
     SL_NODE_LOCK(node);
     const struct sl_engine *engine = sl_node_engine(node);
-    return engine != NULL && sl_is_denied(engine, id);
+    return engine != NULL && sl_engine_is_revoked(engine, id);
 }
 
 /*
@@ -75,12 +75,12 @@ static void fill_member(const struct sl_engine *engine, uint64_t id, uint64_t wo
     else
         strcpy(out->zone, "default");
     out->is_up = sl_engine_member_is_up(engine, id);
-    out->second = sl_cold_second(cold);
-    if (sl_is_stand_in(&out->v4, id))
+    out->second = sl_cold_second_endpoint(cold);
+    if (sl_is_placeholder_address(&out->v4, id))
         promote_second_address(out);
     for (unsigned plane = 0; plane < SL_PLANES; plane++)
         out->is_up_in[plane] = out->is_up && has_path(engine, id, plane);
-    out->is_revoked = sl_is_denied(engine, id);
+    out->is_revoked = sl_engine_is_revoked(engine, id);
     out->is_self = id == sl_engine_self_id(engine);
 }
 
@@ -128,5 +128,5 @@ uint64_t sl_node_view_version(const struct sl_node *node)
     const struct sl_engine *engine = sl_node_engine(node);
     if (engine == NULL)
         return 0;
-    return sl_engine_generation(engine) + __atomic_load_n(&node->peer_changes, __ATOMIC_ACQUIRE);
+    return sl_engine_view_version(engine) + __atomic_load_n(&node->peer_changes, __ATOMIC_ACQUIRE);
 }

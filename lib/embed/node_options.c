@@ -22,16 +22,16 @@
 #define NEIGHBOR_INTERVAL_NS 10000000
 #define NEIGHBOR_MULTIPLIER  3
 
-int sl_node_refuse(char *errbuf, const char *message)
+int sl_node_fail_invalid(char *errbuf, const char *message)
 {
     if (errbuf != NULL)
         snprintf(errbuf, SL_ERRBUF_SIZE, "%s", message);
     return -EINVAL;
 }
 
-int sl_node_lacks_memory(char *errbuf)
+int sl_node_fail_nomem(char *errbuf)
 {
-    (void)sl_node_refuse(errbuf, "out of memory; reduce options.max_members");
+    (void)sl_node_fail_invalid(errbuf, "out of memory; reduce options.max_members");
     return -ENOMEM;
 }
 
@@ -53,10 +53,10 @@ static int check_identity(const struct sl_config *c, char *errbuf)
     if (sl_identity_is_valid(&identity))
         return 0;
     if (!sl_name_is_valid(identity.name, identity.name_bytes))
-        return sl_node_refuse(errbuf, "options.name is not UTF-8, or has control characters");
+        return sl_node_fail_invalid(errbuf, "options.name is not UTF-8, or has control characters");
     if (identity.zone_bytes > 0 && !sl_name_is_valid(identity.zone, identity.zone_bytes))
-        return sl_node_refuse(errbuf, "options.zone is not UTF-8, or has control characters");
-    return sl_node_refuse(
+        return sl_node_fail_invalid(errbuf, "options.zone is not UTF-8, or has control characters");
+    return sl_node_fail_invalid(
         errbuf, "options.v4 or v6 is not a unicast address (use v4 for IPv4 and v6 for IPv6)");
 }
 
@@ -75,12 +75,12 @@ static int configure_fastprobe(const struct sl_node_options *o,
         if (fastprobe->name_count == SL_FASTPROBE_MAX ||
             !copy_string(fastprobe->names[fastprobe->name_count++], sizeof(fastprobe->names[0]),
                          *name))
-            return sl_node_refuse(
+            return sl_node_fail_invalid(
                 errbuf, "options.fast_probe_members has more than 256 names, or one that is "
                         "longer than 63 bytes");
     }
     if (o->fast_probe_tag != NULL && !parse_fastprobe_tag(fastprobe, o->fast_probe_tag))
-        return sl_node_refuse(errbuf, "invalid options.fast_probe_tag: expected key=value");
+        return sl_node_fail_invalid(errbuf, "invalid options.fast_probe_tag: expected key=value");
     fastprobe->interval_ns =
         o->fast_probe_interval_ns != 0 ? o->fast_probe_interval_ns : NEIGHBOR_INTERVAL_NS;
     fastprobe->multiplier = multiplier < UINT32_MAX ? (uint32_t)multiplier : UINT32_MAX;
@@ -93,7 +93,7 @@ static int configure_fastprobe(const struct sl_node_options *o,
 static bool set_second_address(struct sl_config *c, const struct sl_endpoint *second)
 {
     char fields[SL_FIELDS_BYTES_MAX];
-    c->second = sl_fields_second(fields, sl_fields_write_second(fields, second));
+    c->second = sl_fields_second_endpoint(fields, sl_fields_write_second_endpoint(fields, second));
     return sl_endpoint_is_set(&c->second);
 }
 
@@ -101,9 +101,9 @@ static int report_invalid_profile(const char *profile, char *errbuf)
 {
     const char *renamed = sl_renamed_value("profile", profile);
     if (renamed != NULL)
-        return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+        return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                          "invalid profile '%s': it was renamed to '%s'", profile, renamed);
-    return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+    return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                      "invalid profile '%.60s': expected lan, wan, fast, or metered", profile);
 }
 
@@ -115,29 +115,29 @@ static int build_config(const struct sl_node_options *o, struct sl_config *c,
     if (sl_profile_load(c, profile) != 0)
         return report_invalid_profile(profile, errbuf);
     if (!copy_string(c->cluster_name, sizeof(c->cluster_name), o->cluster))
-        return sl_node_refuse(errbuf, "options.cluster is missing, or longer than 63 bytes");
+        return sl_node_fail_invalid(errbuf, "options.cluster is missing, or longer than 63 bytes");
     if (!copy_string(c->name, sizeof(c->name), o->name))
-        return sl_node_refuse(errbuf, "options.name is missing, or longer than 63 bytes");
+        return sl_node_fail_invalid(errbuf, "options.name is missing, or longer than 63 bytes");
     if (o->zone != NULL && !copy_string(c->zone, sizeof(c->zone), o->zone))
-        return sl_node_refuse(errbuf, "options.zone is longer than 63 bytes");
+        return sl_node_fail_invalid(errbuf, "options.zone is longer than 63 bytes");
     c->fastprobe = fastprobe->name_count > 0 || fastprobe->tag[0] != '\0' ? fastprobe : NULL;
     c->v4 = o->v4;
     c->v6 = o->v6;
     c->v4.plane = c->v6.plane = 0;
     if (sl_endpoint_is_set(&o->second) && !set_second_address(c, &o->second))
-        return sl_node_refuse(errbuf, "options.second is not a unicast address");
+        return sl_node_fail_invalid(errbuf, "options.second is not a unicast address");
     const bool is_v4 = sl_endpoint_is_v4(&o->bound);
     if (sl_endpoint_is_set(&o->bound) && !sl_endpoint_is_set(is_v4 ? &c->v4 : &c->v6))
-        return sl_node_refuse(
+        return sl_node_fail_invalid(
             errbuf, "the local and advertised addresses must have the same address family");
     *(is_v4 ? &c->bound_v4 : &c->bound_v6) = o->bound;
     c->has_watch = o->watch != NULL;
     if (c->has_watch && !copy_string(c->watch, sizeof(c->watch), o->watch))
-        return sl_node_refuse(errbuf, "options.watch is longer than 63 bytes");
+        return sl_node_fail_invalid(errbuf, "options.watch is longer than 63 bytes");
     c->unsigned_for_ns = o->unsigned_for_ns;
     c->ownership = o->ownership;
     if (o->ownership != NULL && o->ownership->read_clock == NULL)
-        return sl_node_refuse(errbuf, "options.ownership->read_clock is NULL; set it to a function "
+        return sl_node_fail_invalid(errbuf, "options.ownership->read_clock is NULL; set it to a function "
                                       "that reads CLOCK_BOOTTIME");
     char scratch[SL_ERRBUF_SIZE];
     char *message = errbuf != NULL ? errbuf : scratch;
@@ -154,7 +154,7 @@ static uint64_t read_unix_time_ns(void)
     return (uint64_t)t.tv_sec * SL_SECOND_NS + (uint64_t)t.tv_nsec;
 }
 
-struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o)
+struct sl_hash_key sl_node_generate_secret(const struct sl_node_options *o)
 {
     struct sl_hash_key secret;
     if (o->random != NULL)
@@ -169,9 +169,9 @@ int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_o
 {
     memset(copy, 0, sizeof(*copy));
     if (options == NULL)
-        return sl_node_refuse(errbuf, "argument 'options' must not be NULL");
+        return sl_node_fail_invalid(errbuf, "argument 'options' must not be NULL");
     if (!SL_SIZED_LOAD(copy, options, 0, is_insecure))
-        return sl_node_refuse(errbuf, SL_SIZE_ERROR("options.", "sl_node_options"));
+        return sl_node_fail_invalid(errbuf, SL_SIZE_ERROR("options.", "sl_node_options"));
     return 0;
 }
 
@@ -179,13 +179,13 @@ static int copy_ownership(struct sl_node_options *o, struct sl_ownership_copy *c
 {
     struct sl_ownership_config *config = &copy->config;
     if (!SL_SIZED_LOAD(config, o->ownership, 0, set_deadline))
-        return sl_node_refuse(errbuf, SL_SIZE_ERROR("options.ownership->", "sl_ownership_config"));
+        return sl_node_fail_invalid(errbuf, SL_SIZE_ERROR("options.ownership->", "sl_ownership_config"));
     o->ownership = config;
     if (config->groups == NULL || config->group_count > SL_OWNER_GROUPS_MAX)
         return 0; /* sl_ownership_check() reports any error */
     for (uint32_t i = 0; i < config->group_count; i++) {
         if (!SL_SIZED_LOAD(&copy->groups[i], config->groups, i, address6))
-            return sl_node_refuse(errbuf,
+            return sl_node_fail_invalid(errbuf,
                                   SL_SIZE_ERROR("options.ownership->groups[0].", "sl_owner_group"));
     }
     config->groups = copy->groups;
@@ -205,7 +205,7 @@ int sl_node_configure(const struct sl_node_options *options, struct sl_node_opti
         copy->unix_time_ns = read_unix_time_ns();
     uint8_t sample;
     if (copy->random == NULL && getrandom(&sample, sizeof(sample), 0) != sizeof(sample))
-        return sl_node_refuse(errbuf,
+        return sl_node_fail_invalid(errbuf,
                               "getrandom() failed; allow the system call, or set options.random");
     const int rc = configure_fastprobe(copy, fastprobe, errbuf);
     return rc != 0 ? rc : build_config(copy, config, fastprobe, host, errbuf);

@@ -29,8 +29,8 @@ int sl_node_copy_options(const struct sl_node_options *options, struct sl_node_o
 void *sl_node_allocate(const struct sl_node_options *options, size_t bytes);
 void sl_node_release(const struct sl_node_options *options, void *memory);
 /* Generate a random secret. `o` must have passed sl_node_configure(). */
-struct sl_hash_key sl_node_draw_secret(const struct sl_node_options *o);
+struct sl_hash_key sl_node_generate_secret(const struct sl_node_options *o);
 /* Copy `message` to `errbuf`, which may be NULL, and return -EINVAL. */
-int sl_node_refuse(char *errbuf, const char *message);
+int sl_node_fail_invalid(char *errbuf, const char *message);
 /* Write an out-of-memory message to `errbuf`, which may be NULL, and return -ENOMEM. */
-int sl_node_lacks_memory(char *errbuf);
+int sl_node_fail_nomem(char *errbuf);

@@ -28,7 +28,7 @@ __BEGIN_DECLS
 #define SL_EMBED_TICKETS (SL_STORE_KINDS + SL_BLOCKS)
 
 /* The parts that a node has only if its engine runs in the caller's thread. */
-struct sl_node_own {
+struct sl_node_local {
     void *memory;        /* allocation containing this struct and the engine */
     struct sl_step step; /* result of the last step */
     uint64_t now_ns;     /* monotonic; other threads use relaxed loads */
@@ -60,7 +60,7 @@ struct sl_node {
     struct sl_feed_reader cursor;
     struct sl_node_event event;   /* passed to the event callback */
     struct sl_key_store *sealing; /* NULL if encryption is off */
-    struct sl_node_own *own;      /* NULL if the engine runs on another thread */
+    struct sl_node_local *own;      /* NULL if the engine runs on another thread */
     /* An agent's recursive lock, called with options.context. NULL for other nodes. */
     void (*lock)(void *context, bool acquire);
     /* These are set if the engine runs in another thread. An agent sets read_clock and run. */
@@ -112,7 +112,7 @@ static inline void sl_node_unlock(const struct sl_node *const *locked)
         sl_node_lock(node)
 
 /* Microseconds since 1970 when the node's clock was 0, which may be before 1970. */
-static inline uint64_t sl_node_zero_us(uint64_t now_ns, uint64_t unix_time_ns)
+static inline uint64_t sl_node_wall_offset_us(uint64_t now_ns, uint64_t unix_time_ns)
 {
     return unix_time_ns / 1000 - now_ns / 1000;
 }

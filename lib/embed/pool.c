@@ -42,7 +42,7 @@ struct sl_pool_view {
 struct sl_pool_tables {
     struct sl_pool_view views[2];
     struct sl_pool_list lists[3]; /* the published one, the settled one, the next one */
-    struct sl_place_order *orders;
+    struct sl_maglev_permutation *orders;
 };
 
 /* How to treat members that have stopped responding. */
@@ -169,14 +169,14 @@ static int alloc_tables(struct sl_pool *pool)
     const uint32_t capacity = pool->max_members =
         known > SL_MEMBERS_DEFAULT ? known : SL_MEMBERS_DEFAULT;
     const size_t view_words = pool->table_size + count_buckets(capacity);
-    const size_t member_bytes = 3 * sizeof(struct sl_pool_member) + sizeof(struct sl_place_order);
+    const size_t member_bytes = 3 * sizeof(struct sl_pool_member) + sizeof(struct sl_maglev_permutation);
     struct sl_pool_tables *t = pool->tables = sl_node_allocate(
         &pool->options, sizeof(*t) + capacity * member_bytes + 2 * view_words * sizeof(uint32_t));
     if (t == NULL)
         return -ENOMEM;
     for (size_t i = 0; i < 3; i++)
         t->lists[i].members = (struct sl_pool_member *)(t + 1) + i * capacity;
-    t->orders = (struct sl_place_order *)(t->lists[2].members + capacity);
+    t->orders = (struct sl_maglev_permutation *)(t->lists[2].members + capacity);
     for (size_t i = 0; i < 2; i++) {
         t->views[i].slots = (uint32_t *)(t->orders + capacity) + i * view_words;
         t->views[i].buckets = t->views[i].slots + pool->table_size;
@@ -220,7 +220,7 @@ int sl_pool_create(struct sl_node *node, const struct sl_pool_options *options,
     if (rc == 0)
         rc = alloc_tables(pool);
     if (rc != 0) {
-        sl_handle_end(pool, sizeof(*pool));
+        sl_handle_destroy(pool, sizeof(*pool));
         return rc;
     }
     if (pool->is_managed)
@@ -267,7 +267,7 @@ int sl_pool_destroy(struct sl_pool *pool)
         return -EBUSY;
     set_outgrown(pool, false);
     sl_node_release(&pool->options, pool->tables);
-    sl_handle_end(pool, sizeof(*pool));
+    sl_handle_destroy(pool, sizeof(*pool));
     return 0;
 }
 
@@ -280,11 +280,11 @@ int sl_pool_destroy(struct sl_pool *pool)
 static int add_join_targets(struct sl_node *node, const struct sl_pool_member *members,
                             unsigned count)
 {
-    struct sl_endpoint former[SL_FORMER_MAX];
+    struct sl_endpoint former[SL_FORMER_PEERS_MAX];
     const bool has_v4 = sl_endpoint_is_set(&node->options.v4);
     const bool has_v6 = sl_endpoint_is_set(&node->options.v6);
     uint32_t found = 0;
-    for (unsigned i = 0; i < count && found < SL_FORMER_MAX; i++) {
+    for (unsigned i = 0; i < count && found < SL_FORMER_PEERS_MAX; i++) {
         const struct sl_pool_member *m =
             &members[(sl_engine_self_id(node->engine) % count + i) % count];
         if (m->id == sl_engine_self_id(node->engine))
@@ -296,7 +296,7 @@ static int add_join_targets(struct sl_node *node, const struct sl_pool_member *m
     }
     if (found == 0)
         return 0;
-    return sl_node_run(node, 0, sl_engine_recall, former, found * (uint32_t)sizeof(*former));
+    return sl_node_run_command(node, 0, sl_engine_add_former_peers, former, found * (uint32_t)sizeof(*former));
 }
 
 int sl_pool_restore(struct sl_pool *pool, const struct sl_pool_member *members, unsigned count)
@@ -330,7 +330,7 @@ bool sl_pool_is_held(const struct sl_pool *pool)
 {
     return current_view(pool) != NULL &&
            (__atomic_load_n(&pool->is_held, __ATOMIC_RELAXED) ||
-            sl_guard_is_off(&pool->node->guard) || sl_node_engine(pool->node) == NULL);
+            sl_guard_is_tripped(&pool->node->guard) || sl_node_engine(pool->node) == NULL);
 }
 
 bool sl_pool_is_outgrown(const struct sl_pool *pool)
@@ -367,7 +367,7 @@ static uint32_t pool_bucket(const struct sl_pool_view *view, const struct sl_end
 {
     uint64_t words[2];
     memcpy(words, address->ip, sizeof(words));
-    return (uint32_t)sl_mix(words[0], words[1]) & view->bucket_mask;
+    return (uint32_t)sl_hash_mix(words[0], words[1]) & view->bucket_mask;
 }
 
 static bool matches_ip(const struct sl_endpoint *own, const struct sl_endpoint *address)
@@ -402,7 +402,7 @@ const struct sl_pool_member *sl_pool_find(const struct sl_pool *pool,
 static inline const struct sl_pool_member *pick_by_hash(const struct sl_pool_view *view,
                                                         uint64_t hash)
 {
-    const uint64_t mixed = sl_mix(hash, 0);
+    const uint64_t mixed = sl_hash_mix(hash, 0);
     if (view == NULL || view->list->count == 0)
         return NULL;
     return &view->list->members[view->slots[(uint32_t)(((mixed >> 32) * view->slot_count) >> 32)]];
@@ -444,7 +444,7 @@ static unsigned rank_members(const struct sl_pool_list *list, uint64_t hash, str
     struct rank *last = ranks, *const limit = ranks + count - 1;
     uint64_t min_score = 0;
     for (const struct sl_pool_member *member = list->members; member < end; member++) {
-        const uint64_t score = sl_mix(member->id, hash);
+        const uint64_t score = sl_hash_mix(member->id, hash);
         if (score < min_score || member == first)
             continue;
         struct rank *at = last < limit ? ++last : last;
@@ -575,7 +575,7 @@ static bool should_include_member(const struct sl_pool *pool, const struct sl_me
 static bool is_silent(const struct sl_pool *pool, const struct sl_engine *engine,
                       const struct sl_member *member)
 {
-    const enum sl_service service = sl_service_of(engine, member->id);
+    const enum sl_service service = sl_service_get_state(engine, member->id);
     const bool is_lost_fallback = pool->work.is_fallback && service == SL_SERVICE_UNHEALTHY &&
                                   !sl_engine_member_is_unhealthy(engine, member->id);
     return !member->is_up && !member->is_revoked && member->status != SL_MEMBER_LEFT &&
@@ -769,7 +769,7 @@ static void index_members(struct sl_pool *pool, struct sl_pool_view *view)
         const struct sl_pool_member *member = &w->list->members[w->at];
         add_address(view, &member->v4, w->at);
         add_address(view, &member->v6, w->at);
-        pool->tables->orders[w->at] = sl_maglev_order(member->id, view->slot_count);
+        pool->tables->orders[w->at] = sl_maglev_make_permutation(member->id, view->slot_count);
     }
     if (w->at == w->list->count)
         w->stage = SL_POOL_FILL;
@@ -802,7 +802,7 @@ int sl_pool_step(struct sl_pool *pool)
     const struct sl_engine *engine = sl_node_engine(pool_node(pool));
     if (engine == NULL)
         return -EBADF;
-    if (sl_guard_is_off(&pool->node->guard))
+    if (sl_guard_is_tripped(&pool->node->guard))
         return -ENOTRECOVERABLE;
     switch (pool->work.stage) {
     case SL_POOL_IDLE:

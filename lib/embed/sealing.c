@@ -14,7 +14,7 @@ static int load_keys(struct sl_key_store *s, const char *name, const char *keys,
 {
     char reason[SL_ERRBUF_SIZE];
     struct sl_key_ring *ring = sl_key_store_clear_spare(s);
-    if (sl_key_text_read(keys, strlen(keys), ring, reason, sizeof(reason)) == 0) {
+    if (sl_key_ring_parse(keys, strlen(keys), ring, reason, sizeof(reason)) == 0) {
         const char *suite = sl_key_store_missing_suite(s, ring);
         if (suite == NULL) {
             sl_key_store_activate(s, now_ns);
@@ -36,16 +36,16 @@ int sl_node_sealing_create(const struct sl_node_options *o, struct sl_config *co
                            struct sl_key_store **out, char errbuf[SL_ERRBUF_SIZE])
 {
     if (o->keys == NULL && !o->is_insecure)
-        return sl_node_refuse(errbuf,
+        return sl_node_fail_invalid(errbuf,
                               "options.keys is NULL: pass the text of a key file from `starling "
                               "keygen`, or set options.is_insecure to run without encryption");
     if (o->keys == NULL)
         return 0;
-    *out = sl_key_store_create(sl_node_draw_secret(o), o->unix_time_ns / SL_SECOND_NS);
+    *out = sl_key_store_create(sl_node_generate_secret(o), o->unix_time_ns / SL_SECOND_NS);
     if (*out == NULL)
         return -ENOMEM;
     const int rc = load_keys(*out, "options.keys", o->keys, 0, errbuf);
     if (rc == 0)
-        config->keys = sl_key_ring_note((*out)->node.ring);
+        config->keys = sl_key_ring_fingerprints((*out)->node.ring);
     return rc;
 }

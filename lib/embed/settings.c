@@ -51,9 +51,9 @@ static int refuse_unknown(const char *setting, char *errbuf)
     snprintf(name, sizeof(name), "%.*s", (int)strcspn(start, "="), start);
     const struct sl_rename *renamed = sl_renamed_option("protocol", name);
     if (renamed != NULL)
-        return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+        return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                          "unknown setting '%s'; it was renamed to '%s'", name, renamed->new_name);
-    return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+    return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                      "unknown setting '%.60s': expected NAME=VALUE, where NAME is dscp, "
                      "start_drained, or a [protocol] option of starlingd",
                      setting);
@@ -66,7 +66,7 @@ static int collect_values(const char *const *settings, struct values *values, ch
         if (value == NULL)
             return refuse_unknown(*settings, errbuf);
         if (*value != NULL)
-            return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE, "duplicate setting '%.60s'; keep one",
+            return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE, "duplicate setting '%.60s'; keep one",
                              *settings);
         *value = strchr(*settings, '=') + 1;
     }
@@ -75,7 +75,7 @@ static int collect_values(const char *const *settings, struct values *values, ch
 
 static int refuse_value(const char *name, const char *value, const char *reason, char *errbuf)
 {
-    return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE, "invalid setting %s=%.60s: %s", name, value,
+    return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE, "invalid setting %s=%.60s: %s", name, value,
                      reason);
 }
 

@@ -33,7 +33,7 @@ static int submit_write(struct sl_node *node, uint64_t now_ns, sl_command_run_fn
                         const struct sl_soft_write *write)
 {
     int rc = sl_soft_check(write, sizeof(*write));
-    return rc != 0 ? rc : sl_node_run(node, now_ns, command, write, sizeof(*write));
+    return rc != 0 ? rc : sl_node_run_command(node, now_ns, command, write, sizeof(*write));
 }
 
 int sl_node_set(struct sl_node *node, uint64_t now_ns, const char *key, const void *value,
@@ -110,7 +110,7 @@ struct name_list {
 static void add_name(void *context, const struct sl_soft_item *item)
 {
     struct name_list *list = context;
-    if (sl_soft_is_under(item->key, item->key_bytes, SL_RESERVED_PREFIX))
+    if (sl_key_has_prefix(item->key, item->key_bytes, SL_RESERVED_PREFIX))
         return;
     if (list->total < list->capacity)
         strcpy(list->names[list->total], item->key);
@@ -133,7 +133,7 @@ int sl_node_drain(struct sl_node *node, uint64_t now_ns, bool drains)
 {
     const struct sl_service_command c = {
         .service = drains ? SL_SERVICE_DRAINING : SL_SERVICE_SERVING, .is_guarded = true};
-    return sl_node_run(node, now_ns, sl_service_announce, &c, sizeof(c));
+    return sl_node_run_command(node, now_ns, sl_service_announce, &c, sizeof(c));
 }
 
 int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, const void *payload,
@@ -145,7 +145,7 @@ int sl_node_send(struct sl_node *node, uint64_t now_ns, uint64_t member_id, cons
     if (payload_bytes > SL_MESSAGE_BYTES_MAX)
         return -EMSGSIZE;
     copy_bytes(message.payload, payload, payload_bytes);
-    return sl_node_run(node, now_ns, sl_message_send, &message, sizeof(message));
+    return sl_node_run_command(node, now_ns, sl_message_send, &message, sizeof(message));
 }
 
 int sl_node_send_event(struct sl_node *node, uint64_t now_ns, const char *name, const void *payload,
@@ -162,5 +162,5 @@ int sl_node_send_event(struct sl_node *node, uint64_t now_ns, const char *name, 
     memcpy(event.bytes, name, name_bytes);
     copy_bytes(event.bytes + name_bytes, payload, payload_bytes);
     int rc = sl_user_event_check(&event, sizeof(event));
-    return rc != 0 ? rc : sl_node_run(node, now_ns, sl_user_event_send, &event, sizeof(event));
+    return rc != 0 ? rc : sl_node_run_command(node, now_ns, sl_user_event_send, &event, sizeof(event));
 }

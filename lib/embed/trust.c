@@ -33,7 +33,7 @@ static int parse_credentials(const struct sl_node_options *o, struct sl_credenti
                                               "options.certificate"};
     set->has_authority = o->certificate != NULL;
     if (o->certificate != NULL && (o->authority_key == NULL || o->node_key == NULL))
-        return sl_node_refuse(errbuf, "options.certificate also needs options.node_key and "
+        return sl_node_fail_invalid(errbuf, "options.certificate also needs options.node_key and "
                                       "options.authority_key");
     if (o->node_key != NULL)
         rc = parse_credential(o->node_key, set->names.node_key, SL_CREDENTIAL_NODE_KEY,
@@ -54,7 +54,7 @@ static int load_credentials(struct sl_node_trust *t, const struct sl_node_option
     char reason[2 * SL_ERRBUF_SIZE];
     int rc = parse_credentials(o, &set, errbuf);
     if (rc == 0 && o->node_key != NULL) {
-        rc = sl_node_credentials_take(&set, config, o->unix_time_ns / SL_SECOND_NS, &t->credentials,
+        rc = sl_node_credentials_init(&set, config, o->unix_time_ns / SL_SECOND_NS, &t->credentials,
                                       reason, sizeof(reason));
         if (rc != 0 && errbuf != NULL)
             snprintf(errbuf, SL_ERRBUF_SIZE, "%.*s", SL_ERRBUF_SIZE - 1, reason);
@@ -74,11 +74,11 @@ int sl_node_trust_create(const struct sl_node_options *o, struct sl_config *conf
 {
     if (o->node_key == NULL && o->authority_key == NULL && o->certificate == NULL)
         return 0;
-    if (!sl_ed25519_start())
-        return sl_node_refuse(errbuf,
+    if (!sl_ed25519_init())
+        return sl_node_fail_invalid(errbuf,
                               "cannot initialize libsodium; check that getrandom() is allowed");
     struct sl_secret_memory memory;
-    if (sl_secret_memory_take(&memory, sizeof(**out)) != 0)
+    if (sl_secret_memory_alloc(&memory, sizeof(**out)) != 0)
         return -ENOMEM;
     *out = memory.addr;
     (*out)->memory = memory;
@@ -101,7 +101,7 @@ int sl_node_trust_open(const struct sl_node_options *o, struct sl_node_trust *t,
     check->is_permissive = config->unsigned_for_ns != 0;
     check->authority = config->authority;
     check->verify = sl_ed25519_verify;
-    check->secret = sl_node_draw_secret(o);
+    check->secret = sl_node_generate_secret(o);
     t->slot_bytes = (sl_input_bytes(config->frame_bytes) | (SL_CACHE_LINE - 1)) + 1;
     return sl_node_trust_resize(o, t, 1);
 }
@@ -130,18 +130,18 @@ bool sl_node_trust_enqueue(struct sl_node_trust *t, const struct sl_input *input
     return true;
 }
 
-void sl_node_trust_begin(struct sl_node_trust *t, const struct sl_view *view,
+void sl_node_trust_attach(struct sl_node_trust *t, const struct sl_view *view,
                          struct sl_pairs *pairs)
 {
     t->check.view = view;
     t->pairing = (struct sl_pairing){.pairs = pairs,
                                      .view = view,
-                                     .agree = sl_ed25519_agree,
+                                     .agree = sl_ed25519_key_exchange,
                                      .own = &t->credentials.node_key,
                                      .public_key = t->credentials.pub.key};
 }
 
-const struct sl_input *sl_node_trust_next(struct sl_node_trust *t, uint64_t unix_ns)
+const struct sl_input *sl_node_trust_verify_next(struct sl_node_trust *t, uint64_t unix_ns)
 {
     if (t->count == 0)
         return NULL;

@@ -39,7 +39,7 @@ int sl_node_trust_parse_renewal(const struct sl_config *config, const char *text
                                 struct sl_certificate *out, char errbuf[SL_ERRBUF_SIZE]);
 
 /* Attach to the engine's view, once it exists. `pairs` may be NULL. */
-void sl_node_trust_begin(struct sl_node_trust *trust, const struct sl_view *view,
+void sl_node_trust_attach(struct sl_node_trust *trust, const struct sl_view *view,
                          struct sl_pairs *pairs);
 
 /** Replace the empty queue with one for @p capacity inputs. Return 0 or -ENOMEM. */
@@ -53,4 +53,4 @@ bool sl_node_trust_enqueue(struct sl_node_trust *trust, const struct sl_input *i
  * Dequeue and verify the oldest input, removing rejected records. Return NULL if the queue is
  * empty.
  */
-const struct sl_input *sl_node_trust_next(struct sl_node_trust *trust, uint64_t unix_ns);
+const struct sl_input *sl_node_trust_verify_next(struct sl_node_trust *trust, uint64_t unix_ns);

@@ -39,7 +39,7 @@ static enum sl_verdict mark_for_engine(struct sl_frame_ctx *ctx, bool urgent)
 
 static inline bool may_ack(struct sl_frame_ctx *ctx)
 {
-    if (sl_backlog_is_read(ctx->lane, ctx->now_ns) && !sl_backlog_may_ack(ctx))
+    if (sl_backlog_is_draining(ctx->lane, ctx->now_ns) && !sl_backlog_may_ack(ctx))
         return false;
     return ctx->is_load_low || sl_frame_ctx_may_ack_under_load(ctx);
 }
@@ -75,7 +75,7 @@ static inline enum sl_verdict reply_to_ping(struct sl_frame_ctx *ctx)
     if (block != NULL && may_piggyback)
         length_bytes = sl_frame_ctx_piggyback(ctx, block, length_bytes);
     sl_count(&ctx->lane->counters->pings_answered, 1);
-    return sl_frame_ctx_answer(ctx, SL_FRAME_ACK, length_bytes, SL_CLASS_PROBE);
+    return sl_frame_ctx_reply(ctx, SL_FRAME_ACK, length_bytes, SL_CLASS_PROBE);
 }
 
 static enum sl_verdict on_ack(struct sl_frame_ctx *ctx)
@@ -105,7 +105,7 @@ static enum sl_verdict on_probe(struct sl_frame_ctx *ctx)
     case SL_FRAME_PING_REQ:
         if (body->prober_id != ctx->frame->header.sender_id)
             return sl_frame_ctx_drop(ctx, SL_DROP_WIRE_FIELD);
-        return body->target_id == ctx->fast->self_id ? reply_to_ping(ctx) : sl_frame_ctx_help(ctx);
+        return body->target_id == ctx->fast->self_id ? reply_to_ping(ctx) : sl_frame_ctx_handle_ping_req(ctx);
     case SL_FRAME_ACK:
         return on_ack(ctx);
     default: /* NACK */
@@ -125,7 +125,7 @@ static enum sl_verdict on_name_conflict(struct sl_frame_ctx *ctx)
     if (ctx->frame->header.type == SL_FRAME_PING && ctx->body.probe.target_id == ctx->fast->self_id)
         return reply_to_ping(ctx);
     if (ctx->frame->header.type == SL_FRAME_SYNC_REQUEST)
-        return sl_frame_ctx_answer_sync(ctx);
+        return sl_frame_ctx_reply_sync(ctx);
     return SL_VERDICT_DONE;
 }
 
@@ -139,14 +139,14 @@ static enum sl_verdict dispatch_frame(struct sl_frame_ctx *ctx)
     if (type == SL_FRAME_GOSSIP)
         return SL_VERDICT_DONE;
     if (type == SL_FRAME_SYNC_REQUEST)
-        return sl_frame_ctx_answer_sync(ctx);
+        return sl_frame_ctx_reply_sync(ctx);
     if (type == SL_FRAME_STATE_REQUEST)
-        return sl_frame_ctx_answer_state(ctx);
+        return sl_frame_ctx_reply_state(ctx);
     if (type == SL_FRAME_SYNC || type == SL_FRAME_STATE) {
-        ctx->digest_bytes = (uint16_t)sl_frame_ctx_keep_digests(ctx);
+        ctx->digest_bytes = (uint16_t)sl_frame_ctx_copy_digests(ctx);
         return mark_for_engine(ctx, false);
     }
-    return sl_frame_ctx_answer_pull(ctx);
+    return sl_frame_ctx_reply_pull(ctx);
 }
 
 /* Two members without recent changes must agree; if they do not, records were lost. */
@@ -187,7 +187,7 @@ static void fill_engine_input(struct sl_frame_ctx *ctx)
     input->has_transitives = ctx->has_transitives;
     input->is_checked = input->used_group_key = false;
     if (ctx->lane->seal != NULL)
-        sl_sealed_note_key(ctx->lane->seal, input);
+        sl_sealed_mark_key_type(ctx->lane->seal, input);
     input->uncharged_bytes = counts_against_limit(ctx) ? 0 : ctx->received_bytes;
     input->reply_credit_bytes =
         ctx->received_bytes > ctx->sent_bytes ? ctx->received_bytes - ctx->sent_bytes : 0;
@@ -205,10 +205,10 @@ _Static_assert(SL_LANE_CONFIRMED == 1 << (64 - 56), "the top byte is the index")
 static inline bool read_body(struct sl_frame_ctx *ctx, uint8_t type)
 {
     struct sl_sync_body *sync = &ctx->body.sync;
-    ctx->records_at = sl_frame_records_at(type);
+    ctx->records_at = sl_frame_records_offset(type);
     if (type <= SL_FRAME_PING_REQ) {
-        sl_probe_body_take(ctx->io->bytes, &ctx->body.probe);
-        return sl_probe_body_is_good(&ctx->body.probe, type);
+        sl_probe_body_parse(ctx->io->bytes, &ctx->body.probe);
+        return sl_probe_body_is_valid(&ctx->body.probe, type);
     }
     memset(&ctx->body, 0, sizeof(ctx->body));
     if (sl_frame_is_gossip(type))
@@ -217,7 +217,7 @@ static inline bool read_body(struct sl_frame_ctx *ctx, uint8_t type)
     if (type == SL_FRAME_OLD_COUNTER)
         return false;
     sl_sync_body_read(ctx->io->bytes, sync);
-    return sl_sync_body_is_good(sync, type);
+    return sl_sync_body_is_valid(sync, type);
 }
 
 /* Return true for a PING or ACK that tests for a duplicate of this node. */
@@ -231,7 +231,7 @@ static bool is_conflict_probe(const struct sl_frame_ctx *ctx, uint8_t type)
 static inline bool is_lease_frame(const struct sl_frame_ctx *ctx)
 {
     return ctx->frame->header.type == SL_FRAME_GOSSIP &&
-           sl_lease_record_is(ctx->io->bytes + SL_HEADER_BYTES,
+           sl_is_lease_record(ctx->io->bytes + SL_HEADER_BYTES,
                               ctx->received_bytes - SL_HEADER_BYTES);
 }
 
@@ -240,7 +240,7 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
 {
     const struct sl_header *header = &ctx->frame->header;
     const uint8_t type = header->type;
-    sl_header_take_summary(ctx->io->bytes, &ctx->frame->header);
+    sl_header_parse_summary(ctx->io->bytes, &ctx->frame->header);
     if (!read_body(ctx, type))
         return SL_DROP_WIRE_FIELD;
     if (__builtin_expect(__atomic_load_n(&ctx->fast->stays_out, __ATOMIC_RELAXED), 0)) {
@@ -271,7 +271,7 @@ static inline enum sl_drop validate_frame(struct sl_frame_ctx *ctx)
 static inline bool is_member_gossip(struct sl_frame_ctx *ctx)
 {
     return sl_frame_is_gossip(ctx->frame->header.type) &&
-           sl_frame_ctx_sender(ctx)->trust == SL_STANDING_KNOWN;
+           sl_frame_ctx_sender(ctx)->trust == SL_SENDER_KNOWN;
 }
 
 static inline void charge_bandwidth(struct sl_frame_ctx *ctx)
@@ -298,19 +298,19 @@ static inline void count_records(struct sl_frame_ctx *ctx)
     }
 }
 
-/* Apply the per-sender quota. Unvalidated senders are limited by sl_frame_ctx_may_serve(). */
+/* Apply the per-sender quota. Unvalidated senders are limited by sl_frame_ctx_charge_unvalidated(). */
 static __attribute__((noinline)) bool exceeds_sender_quota(struct sl_frame_ctx *ctx)
 {
     const struct sl_header *header = &ctx->frame->header;
     uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
     return header->type > SL_FRAME_PING_REQ && sl_frame_ctx_sender_is_validated(ctx) &&
-           sl_share_take(&ctx->lane->shares, header->sender_id, ctx->now_ns, ctx->received_bytes,
+           sl_share_charge(&ctx->lane->shares, header->sender_id, ctx->now_ns, ctx->received_bytes,
                          cap);
 }
 
 static __attribute__((noinline)) enum sl_verdict handle_lease_frame(struct sl_frame_ctx *ctx)
 {
-    const enum sl_verdict verdict = sl_frame_ctx_take_lease(ctx);
+    const enum sl_verdict verdict = sl_frame_ctx_handle_lease(ctx);
     if (verdict == SL_VERDICT_DONE)
         fill_engine_input(ctx);
     return verdict;
@@ -331,12 +331,12 @@ static __attribute__((noinline)) enum sl_verdict handle_message(struct sl_frame_
     const struct sl_cpu_account account = {&ctx->lane->messages,
                                            MESSAGE_SENDER_PERCENT * SL_CPU_SENDER_PARTS,
                                            sl_share_id(&ctx->frame->header)};
-    if (sl_frame_ctx_sender(ctx)->trust < SL_STANDING_KNOWN || ctx->new_bytes != 0 ||
-        !sl_frame_ctx_keep(ctx, ctx->io->bytes + SL_HEADER_BYTES,
+    if (sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN || ctx->new_bytes != 0 ||
+        !sl_frame_ctx_copy_record(ctx, ctx->io->bytes + SL_HEADER_BYTES,
                            sl_be16_load(ctx->io->bytes + SL_HEADER_BYTES + 2)))
         return sl_frame_ctx_drop(ctx, SL_DROP_MESSAGE_REJECTED);
     if (!sl_cpu_has_credit(account, ctx->now_ns)) {
-        sl_frame_refuse(ctx->lane, ctx->frame, SL_DROP_MESSAGE_RATE);
+        sl_frame_drop(ctx->lane, ctx->frame, SL_DROP_MESSAGE_RATE);
         return SL_VERDICT_DROP;
     }
     sl_cpu_charge(account, ctx->now_ns, sl_message_cost_ns(ctx->fast, ctx->received_bytes));
@@ -354,9 +354,9 @@ static inline enum sl_verdict process_frame(struct sl_frame_ctx *ctx)
         return handle_lease_frame(ctx);
     if (__builtin_expect(is_message(ctx), 0))
         return handle_message(ctx);
-    sl_backlog_note_frame(ctx->lane, ctx->now_ns);
+    sl_backlog_detect(ctx->lane, ctx->now_ns);
     ctx->is_load_low =
-        sl_frame_ctx_has_room(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);
+        sl_frame_ctx_has_bandwidth(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_LOW_LOAD_SIXTEENTHS);
     if (!ctx->is_load_low && exceeds_sender_quota(ctx))
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_RATE_LIMIT);
     enum sl_verdict verdict = dispatch_frame(ctx);

@@ -8,16 +8,16 @@
 
 __BEGIN_DECLS
 
-enum sl_standing {
-    SL_STANDING_OPEN, /* not looked up yet */
-    SL_STANDING_UNVALIDATED,
-    SL_STANDING_KNOWN,     /* the source matches a member's address, which is not yet validated */
-    SL_STANDING_VALIDATED, /* the member has replied to this node from that address */
+enum sl_sender_trust {
+    SL_SENDER_UNRESOLVED, /* not looked up yet */
+    SL_SENDER_UNVALIDATED,
+    SL_SENDER_KNOWN,     /* the source matches a member's address, which is not yet validated */
+    SL_SENDER_VALIDATED, /* the member has replied to this node from that address */
 };
 
 /* The sender's entry in the view. It is looked up lazily, because most frames do not need it. */
 struct sl_sender {
-    enum sl_standing trust;
+    enum sl_sender_trust trust;
     uint32_t slot; /* SL_SLOT_NONE for a non-member */
     uint64_t word; /* 0 for a non-member */
 };
@@ -33,7 +33,7 @@ struct sl_frame {
 
 /*
  * Filter the records of a decrypted frame and build any reply or relay in place. See
- * sl_fast_frame() for `input`.
+ * sl_fast_process_frame() for `input`.
  */
 void sl_fast_act(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                  struct sl_frame *frame, struct sl_input *input);

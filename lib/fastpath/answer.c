@@ -9,14 +9,14 @@ static uint32_t pmtu_bytes(struct sl_frame_ctx *ctx)
 {
     const struct sl_fast *fast = ctx->fast;
     uint32_t min_pmtu = __atomic_load_n(&fast->pmtu_bytes_min, __ATOMIC_RELAXED);
-    if (min_pmtu == fast->frame_bytes || sl_frame_ctx_sender(ctx)->trust < SL_STANDING_KNOWN)
+    if (min_pmtu == fast->frame_bytes || sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN)
         return min_pmtu;
     uint32_t slot = sl_frame_ctx_sender(ctx)->slot;
     uint16_t zone = __atomic_load_n(&fast->zone_of_slot[slot], __ATOMIC_RELAXED);
     return __atomic_load_n(&fast->pmtu_bytes[zone], __ATOMIC_RELAXED);
 }
 
-uint32_t sl_frame_ctx_answer_bytes(struct sl_frame_ctx *ctx)
+uint32_t sl_frame_ctx_max_reply_bytes(struct sl_frame_ctx *ctx)
 {
     const uint32_t pmtu = pmtu_bytes(ctx);
     const uint32_t limit = ctx->io->capacity_bytes < pmtu ? ctx->io->capacity_bytes : pmtu;
@@ -34,7 +34,7 @@ uint32_t sl_frame_ctx_answer_bytes(struct sl_frame_ctx *ctx)
 #define UNVALIDATED_ACKS_SIXTEENTHS  2
 #define UNVALIDATED_SYNCS_SIXTEENTHS 3
 
-bool sl_frame_ctx_may_serve(struct sl_frame_ctx *ctx, uint32_t bytes, enum sl_class traffic)
+bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes, enum sl_class traffic)
 {
     struct sl_lane *lane = ctx->lane;
     bool is_ack = traffic == SL_CLASS_PROBE;
@@ -75,7 +75,7 @@ static uint32_t piggyback_limit(struct sl_frame_ctx *ctx, uint64_t key)
 {
     struct sl_lane *lane = ctx->lane;
     if (lane->blocks_sent[key >> 54] == key ||
-        !sl_frame_ctx_has_room(ctx, SL_RUMOR_BLOCK_BYTES, SL_BLOCKS_SIXTEENTHS))
+        !sl_frame_ctx_has_bandwidth(ctx, SL_RUMOR_BLOCK_BYTES, SL_BLOCKS_SIXTEENTHS))
         return 0;
     uint64_t quota = ctx->fast->piggyback_bytes_per_second / lane->lane_count;
     uint64_t sent = sl_meter_sum(&lane->piggybacked, ctx->now_ns);
@@ -89,7 +89,7 @@ uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_
 {
     uint64_t key = sl_lane_block_key(ctx->frame->header.sender_id, &ctx->io->from, block->number);
     uint32_t quota = piggyback_limit(ctx, key);
-    uint32_t limit = sl_frame_ctx_answer_bytes(ctx);
+    uint32_t limit = sl_frame_ctx_max_reply_bytes(ctx);
     if (limit <= length_bytes)
         return length_bytes;
     uint32_t free_bytes = limit - length_bytes;
@@ -133,10 +133,10 @@ static enum sl_ping_rank classify_ping(struct sl_frame_ctx *ctx, uint32_t bytes,
     const struct sl_header *header = &ctx->frame->header;
     if ((header->lane & SL_LANE_PAIR) == 0)
         return SL_PING_ANY;
-    const bool is_over = sl_share_take(&ctx->lane->ping_shares, header->sender_id, ctx->now_ns,
+    const bool is_over = sl_share_charge(&ctx->lane->ping_shares, header->sender_id, ctx->now_ns,
                                        bytes * ctx->lane->lane_count,
                                        cap * 16 / (SL_SHARE_SIXTEENTHS * LOW_RATE_DIVISOR));
-    return is_over ? SL_PING_PAIRED : SL_PING_MODEST;
+    return is_over ? SL_PING_PAIRED : SL_PING_LOW_RATE;
 }
 
 static uint32_t sender_zone(struct sl_frame_ctx *ctx)
@@ -161,7 +161,7 @@ static __attribute__((noinline)) enum sl_drop charge_ack(struct sl_frame_ctx *ct
     uint64_t dedup_id = over_budget ? ctx->now_ns >> 30 : ctx->frame->header.probe;
     uint64_t path = (over_budget ? 0 : sender_zone(ctx) << 8) + 2 * rank + direct;
     path += (uint64_t)ctx->io->from.plane << 4;
-    uint64_t key = sl_mix(sl_mix(body->prober_id, dedup_id), path) & ~255ull;
+    uint64_t key = sl_hash_mix(sl_hash_mix(body->prober_id, dedup_id), path) & ~255ull;
     uint64_t *entry = &lane->acked[key >> 56];
     uint64_t acks = (*entry & ~255ull) == key ? *entry & 255 : 0;
     const bool is_ack_rate_low = acks_bytes * lane->lane_count * FEW_ACKS_DIVISOR <= cap;
@@ -179,7 +179,7 @@ bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx)
 {
     const uint32_t bytes = SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
     if (!sl_frame_ctx_sender_is_validated(ctx))
-        return sl_frame_ctx_may_serve(ctx, bytes, SL_CLASS_PROBE);
+        return sl_frame_ctx_charge_unvalidated(ctx, bytes, SL_CLASS_PROBE);
     const enum sl_drop refused = charge_ack(ctx);
     if (refused == SL_DROP_COUNT)
         return true;
@@ -190,7 +190,7 @@ bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx)
 _Static_assert(SL_LANE_ACKED == 1 << (64 - 56), "the top byte is the index");
 
 /* Reply to a PULL only if there are rumors to send. */
-enum sl_verdict sl_frame_ctx_answer_pull(struct sl_frame_ctx *ctx)
+enum sl_verdict sl_frame_ctx_reply_pull(struct sl_frame_ctx *ctx)
 {
     const struct sl_rumor_block *block = __atomic_load_n(&ctx->fast->block, __ATOMIC_ACQUIRE);
     if (block == NULL)
@@ -198,7 +198,7 @@ enum sl_verdict sl_frame_ctx_answer_pull(struct sl_frame_ctx *ctx)
     uint32_t length_bytes = sl_frame_ctx_piggyback(ctx, block, SL_HEADER_BYTES);
     if (length_bytes == SL_HEADER_BYTES)
         return SL_VERDICT_DONE;
-    return sl_frame_ctx_answer(ctx, SL_FRAME_GOSSIP, length_bytes, SL_CLASS_MEMBERSHIP);
+    return sl_frame_ctx_reply(ctx, SL_FRAME_GOSSIP, length_bytes, SL_CLASS_MEMBERSHIP);
 }
 
 /* ---- relaying the probes of other nodes ---- */
@@ -209,7 +209,7 @@ static struct sl_endpoint select_relay_address(const struct sl_frame_ctx *ctx, u
 {
     if (ctx->fast->paths != NULL && type == SL_FRAME_PING)
         return sl_paths_choose(ctx->fast, slot, cold, ctx->io->from.plane, false);
-    return sl_paths_usual(ctx->fast, slot, cold);
+    return sl_paths_default_address(ctx->fast, slot, cold);
 }
 
 /* Records are stripped: this node has already processed them, and relays must stay small. */
@@ -225,12 +225,12 @@ enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint6
     if (!sl_endpoint_is_set(&ctx->io->to))
         return sl_frame_ctx_drop(ctx, SL_DROP_RELAY_UNREACHABLE);
     /* The engine validates the target's address first; see lib/gossip/detect/deferred_relays.h. */
-    if (type == SL_FRAME_PING && !sl_view_is_validated_in(fast->view, slot, ctx->io->to.plane))
+    if (type == SL_FRAME_PING && !sl_view_is_validated_in_plane(fast->view, slot, ctx->io->to.plane))
         return SL_VERDICT_DONE;
     ctx->frame->relay_id = to_id;
     sl_frame_ctx_write_header(ctx, type);
     sl_count(&ctx->lane->counters->relays, 1);
-    sl_frame_ctx_sent(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_CLASS_PROBE);
+    sl_frame_ctx_finish_tx(ctx, SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, SL_CLASS_PROBE);
     return SL_VERDICT_RELAY;
 }
 
@@ -247,20 +247,20 @@ static bool may_relay_for_sender(struct sl_frame_ctx *ctx)
     if (sl_frame_ctx_sender_is_validated(ctx))
         return true;
     return ctx->received_bytes >= SL_PING_REQ_PADDED_BYTES &&
-           sl_frame_ctx_sender(ctx)->trust == SL_STANDING_KNOWN;
+           sl_frame_ctx_sender(ctx)->trust == SL_SENDER_KNOWN;
 }
 
 /* The target's address comes from this node's table, so no packet can make it send to an address of
  * its choice. */
-enum sl_verdict sl_frame_ctx_help(struct sl_frame_ctx *ctx)
+enum sl_verdict sl_frame_ctx_handle_ping_req(struct sl_frame_ctx *ctx)
 {
     const struct sl_probe_body *body = &ctx->body.probe;
     if (!may_relay_for_sender(ctx))
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_UNVALIDATED);
-    if (!sl_frame_ctx_has_room(ctx, RELAY_BYTES, RELAY_SIXTEENTHS))
+    if (!sl_frame_ctx_has_bandwidth(ctx, RELAY_BYTES, RELAY_SIXTEENTHS))
         return sl_frame_ctx_drop(ctx, SL_DROP_BANDWIDTH_LIMIT);
     if (!sl_frame_ctx_sender_is_validated(ctx) &&
-        !sl_frame_ctx_may_serve(ctx, RELAY_BYTES, SL_CLASS_PROBE))
+        !sl_frame_ctx_charge_unvalidated(ctx, RELAY_BYTES, SL_CLASS_PROBE))
         return SL_VERDICT_DROP;
     enum sl_verdict verdict = sl_frame_ctx_relay(ctx, SL_FRAME_PING, body->target_id);
     if (verdict != SL_VERDICT_DROP)

@@ -16,7 +16,7 @@ bool sl_backlog_may_ack(struct sl_frame_ctx *ctx)
     if (header->sender_id != ctx->body.probe.prober_id || !sl_frame_ctx_sender_is_validated(ctx))
         return true;
     const uint64_t sender = header->sender_id + ((header->lane & SL_LANE_PAIR) != 0);
-    const uint64_t key = sl_mix(sender, lane->backlog_end_ns + ctx->io->from.plane) & ~255ull;
+    const uint64_t key = sl_hash_mix(sender, lane->backlog_end_ns + ctx->io->from.plane) & ~255ull;
     uint64_t *entry = &lane->acked[key >> 56];
     const uint64_t acks = (*entry & ~255ull) == key ? *entry & 255 : 0;
     if (acks == ACKS_MAX) {

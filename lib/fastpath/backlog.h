@@ -14,7 +14,7 @@
 #define SL_BACKLOG_NS         10000000ull
 
 /* Detect the end of a stall. Call it for each frame or burst, before reading the lane's meter. */
-static inline void sl_backlog_note_frame(struct sl_lane *lane, uint64_t now_ns)
+static inline void sl_backlog_detect(struct sl_lane *lane, uint64_t now_ns)
 {
     const uint64_t last_ns = lane->meter.end_ns;
     if (__builtin_expect(now_ns >= last_ns, 0) && last_ns != 0 &&
@@ -22,7 +22,7 @@ static inline void sl_backlog_note_frame(struct sl_lane *lane, uint64_t now_ns)
         lane->backlog_end_ns = now_ns + SL_BACKLOG_NS;
 }
 
-static inline bool sl_backlog_is_read(const struct sl_lane *lane, uint64_t now_ns)
+static inline bool sl_backlog_is_draining(const struct sl_lane *lane, uint64_t now_ns)
 {
     return __builtin_expect(now_ns < lane->backlog_end_ns, 0);
 }

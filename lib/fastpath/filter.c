@@ -24,7 +24,7 @@ static void filter_summary(struct sl_frame_ctx *ctx, struct sl_record_cursor cur
     if (*reported_ns != 0 && ctx->now_ns - *reported_ns < SUMMARY_INTERVAL_NS)
         return;
     *reported_ns = ctx->now_ns;
-    ctx->to_engine |= sl_frame_ctx_keep(ctx, cursor.at, SL_SUMMARY_BYTES);
+    ctx->to_engine |= sl_frame_ctx_copy_record(ctx, cursor.at, SL_SUMMARY_BYTES);
 }
 
 /* This interval keeps the merging of samples at less than a hundredth of the engine's time. Losing
@@ -40,10 +40,10 @@ static void filter_samples(struct sl_frame_ctx *ctx, struct sl_record_cursor cur
     uint32_t length = sl_samples_bytes(at, cursor.end);
     if (length == 0 || ctx->fast->stores[SL_STORE_SOFT] == NULL ||
         ctx->now_ns - lane->samples_reported_ns < SAMPLES_INTERVAL_NS ||
-        sl_frame_ctx_sender(ctx)->trust < SL_STANDING_KNOWN)
+        sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN)
         return;
     lane->samples_reported_ns = ctx->now_ns;
-    ctx->to_engine |= sl_frame_ctx_keep(ctx, at, length);
+    ctx->to_engine |= sl_frame_ctx_copy_record(ctx, at, length);
 }
 
 static void filter_haves(struct sl_frame_ctx *ctx, struct sl_record_cursor cursor)
@@ -52,10 +52,10 @@ static void filter_haves(struct sl_frame_ctx *ctx, struct sl_record_cursor curso
     while (sl_haves_next(&cursor, &haves)) {
         const struct sl_store *store =
             haves.kind < SL_STORE_KINDS ? ctx->fast->stores[haves.kind] : NULL;
-        if (store == NULL || sl_frame_ctx_sender(ctx)->trust < SL_STANDING_KNOWN)
+        if (store == NULL || sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN)
             continue;
         if (haves.type == SL_RECORD_HAVE)
-            sl_lacking_filter(store, &haves);
+            sl_haves_filter_missing(store, &haves);
         uint32_t bytes = sl_haves_write(ctx->input->records + ctx->new_bytes,
                                         ctx->fast->frame_bytes - ctx->new_bytes, &haves);
         ctx->new_bytes = (uint16_t)(ctx->new_bytes + bytes);
@@ -78,11 +78,11 @@ static void filter_state_preamble(struct sl_frame_ctx *ctx, struct sl_record_cur
 static __attribute__((noinline)) void copy_new_item(struct sl_frame_ctx *ctx, const uint8_t *at,
                                                     uint32_t length)
 {
-    if (sl_frame_ctx_sender(ctx)->trust < SL_STANDING_KNOWN) {
+    if (sl_frame_ctx_sender(ctx)->trust < SL_SENDER_KNOWN) {
         sl_count(&ctx->lane->counters->drops[SL_DROP_TRANSITIVE_REJECTED], 1);
         return;
     }
-    if (ctx->new_count == SL_STEP_RECORDS_MAX || !sl_frame_ctx_keep(ctx, at, length)) {
+    if (ctx->new_count == SL_STEP_RECORDS_MAX || !sl_frame_ctx_copy_record(ctx, at, length)) {
         ctx->over_count++;
         return;
     }
@@ -164,7 +164,7 @@ static bool is_foreign_claim(const struct sl_fast *fast, const struct sl_record_
     if (record->type != SL_RECORD_ALIVE || !sl_record_next(&cursor, &claim, &error))
         return false;
     const struct sl_identity *claimed = &claim.identity;
-    const struct sl_endpoint second = sl_fields_second(claimed->fields, claimed->fields_bytes);
+    const struct sl_endpoint second = sl_fields_second_endpoint(claimed->fields, claimed->fields_bytes);
     return (sl_endpoint_is_set(&second) && !sl_ip_and_port_equal(&second, &fast->self_second)) ||
            (sl_endpoint_is_set(&claimed->v4) && !sl_endpoint_equal(&claimed->v4, &fast->self_v4)) ||
            (sl_endpoint_is_set(&claimed->v6) && !sl_endpoint_equal(&claimed->v6, &fast->self_v6));
@@ -210,10 +210,10 @@ static bool is_first_occurrence(struct sl_frame_ctx *ctx, uint64_t key)
 /* For a known accusation, each distinct accuser is a confirmation and is forwarded once. */
 static bool is_new_confirmation(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record)
 {
-    uint64_t key = sl_mix(sl_mix(sl_record_accuser_id(record), record->id), record->word);
+    uint64_t key = sl_hash_mix(sl_hash_mix(sl_record_accuser_id(record), record->id), record->word);
     /* A forged signature must not hide the real one. */
     for (uint32_t at = SL_RECORD_ACCUSATION_BYTES; at < record->length_bytes; at += 8)
-        key = sl_mix(key, sl_be64_load(record->at + at));
+        key = sl_hash_mix(key, sl_be64_load(record->at + at));
     return is_first_occurrence(ctx, key);
 }
 
@@ -266,7 +266,7 @@ void sl_fast_prefetch(const struct sl_fast *fast, const uint8_t *frame, uint32_t
 {
     if (length_bytes < SL_HEADER_BYTES)
         return;
-    uint32_t at = sl_frame_records_at(frame[SL_HEADER_TYPE_AT]);
+    uint32_t at = sl_frame_records_offset(frame[SL_HEADER_TYPE_AT]);
     if (at > length_bytes)
         return;
     prefetch_cells(fast->view, frame + at, frame + length_bytes);
@@ -278,7 +278,7 @@ void sl_fast_prefetch(const struct sl_fast *fast, const uint8_t *frame, uint32_t
 static __attribute__((noinline)) bool
 filter_record(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record, uint64_t stored)
 {
-    if (!sl_record_body_is_good(record))
+    if (!sl_record_body_is_valid(record))
         return false;
     bool fits = ctx->new_count < SL_STEP_RECORDS_MAX &&
                 ctx->new_bytes + record->length_bytes <= ctx->fast->frame_bytes;
@@ -287,7 +287,7 @@ filter_record(struct sl_frame_ctx *ctx, const struct sl_record_prefix *record, u
     } else if (!fits) {
         ctx->over_count++;
     } else if (is_new_record(ctx, record, stored)) {
-        (void)sl_frame_ctx_keep(ctx, record->at, record->length_bytes);
+        (void)sl_frame_ctx_copy_record(ctx, record->at, record->length_bytes);
         ctx->new_count++;
     } else if (stored == 0 && record->id != ctx->fast->self_id) {
         ctx->unknown_count++;
@@ -332,8 +332,8 @@ static void filter_transitive(struct sl_frame_ctx *ctx, const uint8_t *at, uint3
         return;
     }
     uint64_t id = sl_be64_load(at + SL_RECORD_AT_ID), word = sl_be64_load(at + SL_RECORD_AT_WORD);
-    if (is_first_occurrence(ctx, sl_mix(sl_mix(*at, id), word)))
-        ctx->has_transitives = ctx->to_engine = sl_frame_ctx_keep(ctx, at, length);
+    if (is_first_occurrence(ctx, sl_hash_mix(sl_hash_mix(*at, id), word)))
+        ctx->has_transitives = ctx->to_engine = sl_frame_ctx_copy_record(ctx, at, length);
 }
 
 /* Skip a non-membership record, forwarding it if transitive. Return its length, or 0 if invalid. */
@@ -363,7 +363,7 @@ static inline bool is_stale(uint32_t new_if_equal, uint8_t type, uint64_t word, 
 /* Returns a bit for each record type that can be an update even if its word is already known. */
 static inline uint32_t types_new_if_equal(const struct sl_frame_ctx *ctx)
 {
-    return SL_RECORDS_NEWS_IF_EQUAL | (is_anti_entropy(ctx) ? 1u << SL_RECORD_ALIVE : 0);
+    return SL_RECORDS_UPDATE_IF_EQUAL | (is_anti_entropy(ctx) ? 1u << SL_RECORD_ALIVE : 0);
 }
 
 /* Finish the lookups that were deferred while their cache lines were prefetched. */
@@ -460,7 +460,7 @@ bool sl_frame_ctx_filter(struct sl_frame_ctx *ctx)
         filter_zone_reports(ctx, cursor);
     else if (*cursor.at >= SL_RECORD_SUMMARY && *cursor.at <= SL_RECORD_WANT_ITEMS)
         filter_state_preamble(ctx, cursor);
-    bool is_far = sl_view_is_far(ctx->fast->view);
+    bool is_far = sl_view_exceeds_cache(ctx->fast->view);
     while (is_far ? filter_member_records(ctx, &cursor, true)
                   : filter_member_records(ctx, &cursor, false)) {
         if (__builtin_expect(cursor.at == cursor.end, 1))

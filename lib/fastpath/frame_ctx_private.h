@@ -56,7 +56,7 @@ struct sl_sender sl_sender_find(const struct sl_fast *fast, uint64_t id,
 /* Return the frame's sender, looking it up on first use. */
 static inline const struct sl_sender *sl_frame_ctx_sender(struct sl_frame_ctx *ctx)
 {
-    if (ctx->frame->sender.trust == SL_STANDING_OPEN)
+    if (ctx->frame->sender.trust == SL_SENDER_UNRESOLVED)
         ctx->frame->sender =
             sl_sender_find(ctx->fast, ctx->frame->header.sender_id, &ctx->io->from);
     return &ctx->frame->sender;
@@ -64,7 +64,7 @@ static inline const struct sl_sender *sl_frame_ctx_sender(struct sl_frame_ctx *c
 
 static inline bool sl_frame_ctx_sender_is_validated(struct sl_frame_ctx *ctx)
 {
-    return sl_frame_ctx_sender(ctx)->trust == SL_STANDING_VALIDATED;
+    return sl_frame_ctx_sender(ctx)->trust == SL_SENDER_VALIDATED;
 }
 
 /*
@@ -77,15 +77,15 @@ bool sl_frame_ctx_filter(struct sl_frame_ctx *ctx);
  * Handle a GOSSIP that starts with a lease record (modules/lease/lane.c). Return DONE if it should
  * go to the engine.
  */
-enum sl_verdict sl_frame_ctx_take_lease(struct sl_frame_ctx *ctx);
+enum sl_verdict sl_frame_ctx_handle_lease(struct sl_frame_ctx *ctx);
 
 /* Relays another node's probe to the member to_id, with this node's header. */
 enum sl_verdict sl_frame_ctx_relay(struct sl_frame_ctx *ctx, uint8_t type, uint64_t to_id);
 /* Handles a PING_REQ whose target is another member. */
-enum sl_verdict sl_frame_ctx_help(struct sl_frame_ctx *ctx);
+enum sl_verdict sl_frame_ctx_handle_ping_req(struct sl_frame_ctx *ctx);
 
 /* Reply to a PULL with the current rumors. */
-enum sl_verdict sl_frame_ctx_answer_pull(struct sl_frame_ctx *ctx);
+enum sl_verdict sl_frame_ctx_reply_pull(struct sl_frame_ctx *ctx);
 /* Append rumors to a reply of `length_bytes` and return the new length. */
 uint32_t sl_frame_ctx_piggyback(struct sl_frame_ctx *ctx, const struct sl_rumor_block *block,
                                 uint32_t length_bytes);
@@ -95,27 +95,27 @@ bool sl_frame_ctx_may_ack_under_load(struct sl_frame_ctx *ctx);
  * Return the maximum reply size. To prevent amplification, a reply to an unvalidated address is no
  * larger than the request.
  */
-uint32_t sl_frame_ctx_answer_bytes(struct sl_frame_ctx *ctx);
+uint32_t sl_frame_ctx_max_reply_bytes(struct sl_frame_ctx *ctx);
 /*
  * Charge a reply to the budget for unvalidated senders, and return false if it does not fit. SYNCs
  * are always charged. ACKs have a separate budget that applies only under load.
  */
-bool sl_frame_ctx_may_serve(struct sl_frame_ctx *ctx, uint32_t bytes, enum sl_class traffic);
+bool sl_frame_ctx_charge_unvalidated(struct sl_frame_ctx *ctx, uint32_t bytes, enum sl_class traffic);
 
 /* Reply to a SYNC_REQUEST from the membership view. */
-enum sl_verdict sl_frame_ctx_answer_sync(struct sl_frame_ctx *ctx);
+enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx);
 /* Reply to a STATE_REQUEST if its sender is a validated member. */
-enum sl_verdict sl_frame_ctx_answer_state(struct sl_frame_ctx *ctx);
+enum sl_verdict sl_frame_ctx_reply_state(struct sl_frame_ctx *ctx);
 /* Prefetch the first table entries needed for a SYNC_REQUEST, which may be malformed. */
 void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame);
 /* Append the frame's comparison records to the engine input. Return their total length. */
-uint32_t sl_frame_ctx_keep_digests(struct sl_frame_ctx *ctx);
+uint32_t sl_frame_ctx_copy_digests(struct sl_frame_ctx *ctx);
 
 /*
  * Append a record to the engine input. Return false if it is full, which can happen if the sender
  * uses larger frames than this node.
  */
-static inline bool sl_frame_ctx_keep(struct sl_frame_ctx *ctx, const uint8_t *record,
+static inline bool sl_frame_ctx_copy_record(struct sl_frame_ctx *ctx, const uint8_t *record,
                                      uint32_t length_bytes)
 {
     if (ctx->new_bytes + length_bytes > ctx->fast->frame_bytes)
@@ -146,11 +146,11 @@ static inline void sl_frame_ctx_write_header(struct sl_frame_ctx *ctx, uint8_t t
     out.unsettled = __atomic_load_n(&own->unsettled, __ATOMIC_RELAXED);
     out.view_hash = __atomic_load_n(&own->view_hash, __ATOMIC_RELAXED);
     out.authority_revision = __atomic_load_n(&own->authority_revision, __ATOMIC_RELAXED);
-    sl_header_turn(ctx->io->bytes, &out);
+    sl_header_rewrite_for_reply(ctx->io->bytes, &out);
 }
 
 /* Set the length of the outgoing frame and update the TX counters. */
-static inline void sl_frame_ctx_sent(struct sl_frame_ctx *ctx, uint32_t length_bytes,
+static inline void sl_frame_ctx_finish_tx(struct sl_frame_ctx *ctx, uint32_t length_bytes,
                                      enum sl_class traffic)
 {
     struct sl_counters *counters = ctx->lane->counters;
@@ -161,20 +161,20 @@ static inline void sl_frame_ctx_sent(struct sl_frame_ctx *ctx, uint32_t length_b
 }
 
 /* Finish a reply built in place. act.c then charges it to the bandwidth limit. */
-static inline enum sl_verdict sl_frame_ctx_answer(struct sl_frame_ctx *ctx, uint8_t type,
+static inline enum sl_verdict sl_frame_ctx_reply(struct sl_frame_ctx *ctx, uint8_t type,
                                                   uint32_t length_bytes, enum sl_class traffic)
 {
     SL_ASSERT(length_bytes <= ctx->received_bytes || sl_frame_ctx_sender_is_validated(ctx));
     sl_frame_ctx_write_header(ctx, type);
-    sl_frame_ctx_sent(ctx, length_bytes, traffic);
-    return SL_VERDICT_ANSWER;
+    sl_frame_ctx_finish_tx(ctx, length_bytes, traffic);
+    return SL_VERDICT_REPLY;
 }
 
 /*
  * Return true if the request and a reply of `bytes` fit within sixteenths/16 of this lane's part of
  * the bandwidth limit. Cross-multiplied to avoid a division per packet.
  */
-static inline bool sl_frame_ctx_has_room(struct sl_frame_ctx *ctx, uint32_t bytes,
+static inline bool sl_frame_ctx_has_bandwidth(struct sl_frame_ctx *ctx, uint32_t bytes,
                                          uint32_t sixteenths)
 {
     struct sl_lane *lane = ctx->lane;

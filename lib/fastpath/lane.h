@@ -38,7 +38,7 @@
 enum sl_ping_rank {
     SL_PING_ANY,
     SL_PING_PAIRED, /* authenticated with a pairwise key */
-    SL_PING_MODEST, /* likewise, and its sender's PING rate is low */
+    SL_PING_LOW_RATE, /* likewise, and its sender's PING rate is low */
     SL_PING_RANKS
 };
 
@@ -67,7 +67,7 @@ struct sl_lane {
     uint64_t acked[SL_LANE_ACKED]; /* hash of the probe, with an ACK count in the low byte */
     struct sl_shares shares;       /* per-sender bytes, tracked only under load */
     struct sl_shares ping_shares;  /* per-sender bytes of pairwise-keyed PINGs */
-    struct sl_refused refused[SL_DROP_COUNT]; /* one sampled source per drop reason */
+    struct sl_drop_sample refused[SL_DROP_COUNT]; /* one sampled source per drop reason */
     struct sl_cpu_budget comparisons, unvalidated_comparisons;
     struct sl_cpu_budget messages; /* charged with sl_message_cost_ns() */
 };
@@ -80,9 +80,9 @@ static inline void sl_lane_seal(struct sl_lane *lane, uint8_t *frame, uint32_t l
                                 uint64_t to_id)
 {
     if (lane->seal == NULL)
-        sl_header_stamp(frame, lane->id, ++lane->counter);
+        sl_header_set_counter(frame, lane->id, ++lane->counter);
     else
-        sl_seal_close_for(lane->seal, frame, length_bytes, to_id);
+        sl_seal_encrypt(lane->seal, frame, length_bytes, to_id);
 }
 
 /* The boot salt in the frames that this node sends now. */
@@ -103,5 +103,5 @@ static inline uint64_t sl_lane_block_key(uint64_t peer_id, const struct sl_endpo
 {
     uint64_t address;
     memcpy(&address, from->ip + 8, sizeof(address));
-    return sl_mix(sl_mix(peer_id, address), block_number);
+    return sl_hash_mix(sl_hash_mix(peer_id, address), block_number);
 }

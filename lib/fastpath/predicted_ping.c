@@ -37,7 +37,7 @@ static void build_ack_template(struct sl_predicted *u)
         .view_hash = u->view_hash,
         .authority_revision = u->authority_revision,
     };
-    sl_header_turn(u->ack, &header);
+    sl_header_rewrite_for_reply(u->ack, &header);
     sl_be64_store(u->ack + AT_TARGET, u->fast->self_id);
     sl_be64_store(u->ack + SL_PROBE_WORD_AT, u->self_word);
 }
@@ -83,22 +83,22 @@ static void load_rumor_block(struct sl_predicted *u)
     u->blocks_load_bytes = remaining_budget(u, SL_BLOCKS_SIXTEENTHS);
 }
 
-void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
+void sl_predicted_begin_burst(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
                         uint64_t now_ns)
 {
     u->fast = fast;
     u->lane = lane;
     u->now_ns = now_ns;
     u->frames = u->received_bytes = u->sent_bytes = u->stale_count = u->settled_count = 0;
-    sl_backlog_note_frame(lane, now_ns);
+    sl_backlog_detect(lane, now_ns);
     const uint64_t budget_bytes = remaining_budget(u, SL_LOW_LOAD_SIXTEENTHS);
     const bool stays_out = __atomic_load_n(&fast->stays_out, __ATOMIC_RELAXED);
-    u->budget_bytes = stays_out || sl_backlog_is_read(lane, now_ns) ? 0 : budget_bytes;
+    u->budget_bytes = stays_out || sl_backlog_is_draining(lane, now_ns) ? 0 : budget_bytes;
     refresh_templates(u);
     load_rumor_block(u);
 }
 
-void sl_predicted_end(struct sl_predicted *u)
+void sl_predicted_end_burst(struct sl_predicted *u)
 {
     struct sl_counters *counters = u->lane->counters;
     if (u->frames == 0)
@@ -115,7 +115,7 @@ void sl_predicted_end(struct sl_predicted *u)
     sl_count(&counters->view_comparisons, u->settled_count);
 }
 
-bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,
+bool sl_predicted_reserve_block(struct sl_predicted *u, uint64_t sender_id,
                              const struct sl_frame_io *io, uint64_t key)
 {
     uint32_t length_bytes = SL_PREDICTED_BYTES + u->block->bytes;
@@ -124,7 +124,7 @@ bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,
         length_bytes > io->capacity_bytes || u->block->bytes > u->piggyback_quota_bytes ||
         load_bytes + SL_RUMOR_BLOCK_BYTES > u->blocks_load_bytes ||
         (io->length_bytes < length_bytes &&
-         sl_sender_find(u->fast, sender_id, &io->from).trust != SL_STANDING_VALIDATED))
+         sl_sender_find(u->fast, sender_id, &io->from).trust != SL_SENDER_VALIDATED))
         return false;
     u->lane->blocks_sent[key >> 54] = key;
     u->piggyback_quota_bytes -= u->block->bytes;

@@ -7,7 +7,7 @@
  * identically.
  *
  * This runs on a worker, between the open and seal stages. For each burst, call
- * sl_predicted_begin(), sl_predicted_act() on each frame, and sl_predicted_end().
+ * sl_predicted_begin_burst(), sl_predicted_try_reply() on each frame, and sl_predicted_end_burst().
  */
 #include "lib/fastpath/act.h"
 #include "lib/fastpath/lane.h"
@@ -56,14 +56,14 @@ struct sl_predicted_ping {
     bool is_settled;
 };
 
-void sl_predicted_begin(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
+void sl_predicted_begin_burst(struct sl_predicted *u, const struct sl_fast *fast, struct sl_lane *lane,
                         uint64_t now_ns);
 
 /* Adds the burst's counts to the lane. */
-void sl_predicted_end(struct sl_predicted *u);
+void sl_predicted_end_burst(struct sl_predicted *u);
 
 /* Return true if this frame and its ACK fit in the low-load budget. */
-static inline bool sl_predicted_has_room(const struct sl_predicted *u, uint32_t length_bytes)
+static inline bool sl_predicted_has_budget(const struct sl_predicted *u, uint32_t length_bytes)
 {
     return length_bytes + SL_PREDICTED_BYTES <= u->budget_bytes;
 }
@@ -90,12 +90,12 @@ sl_predicted_matches(const struct sl_predicted *u, const uint8_t *frame, uint32_
     /* Use bitwise AND to avoid a branch per field. */
     return ((wrong[0] | wrong[1]) == 0) & (counter != 0) & (ping->sender_id != 0) &
            (ping->sender_id != self_id) & (ping->prober_id != 0) & (ping->prober_id != self_id) &
-           (!ping->is_settled | (hash == u->view_hash)) & sl_predicted_has_room(u, length_bytes);
+           (!ping->is_settled | (hash == u->view_hash)) & sl_predicted_has_budget(u, length_bytes);
 }
 
 /* Return true if all records are well-formed, stale membership records. */
 static inline __attribute__((always_inline)) bool
-sl_predicted_are_stale(const struct sl_predicted *u, const uint8_t *at, const uint8_t *end,
+sl_predicted_records_are_stale(const struct sl_predicted *u, const uint8_t *at, const uint8_t *end,
                        uint64_t *stale_count)
 {
     const struct sl_view *view = u->fast->view;
@@ -109,7 +109,7 @@ sl_predicted_are_stale(const struct sl_predicted *u, const uint8_t *at, const ui
         if (__builtin_expect(length == 0, 0))
             return false;
         /* A record is stale if its word is below the held one or, for most types, equal to it. */
-        word += SL_RECORDS_NEWS_IF_EQUAL >> type & 1;
+        word += SL_RECORDS_UPDATE_IF_EQUAL >> type & 1;
         if (__builtin_expect(id == self_id, 0))
             return false;
         if (__builtin_expect(word > sl_view_word(view, id), 0))
@@ -121,7 +121,7 @@ sl_predicted_are_stale(const struct sl_predicted *u, const uint8_t *at, const ui
 
 /*
  * Return true if there are no rumors to piggyback for this peer. Otherwise, set *key for
- * sl_predicted_take_block().
+ * sl_predicted_reserve_block().
  */
 static inline bool sl_predicted_has_block(const struct sl_predicted *u,
                                           const struct sl_predicted_ping *ping,
@@ -137,12 +137,12 @@ static inline bool sl_predicted_has_block(const struct sl_predicted *u,
  * Reserve bandwidth for the whole rumor block and mark it as sent. Return false if it does not fit,
  * in which case sl_fast_act() must handle the frame.
  */
-bool sl_predicted_take_block(struct sl_predicted *u, uint64_t sender_id,
+bool sl_predicted_reserve_block(struct sl_predicted *u, uint64_t sender_id,
                              const struct sl_frame_io *io, uint64_t key);
 
 /* Overwrite the PING with the ACK, optionally followed by the rumor block. Return the length. */
 static inline __attribute__((always_inline)) uint32_t
-sl_predicted_answer(struct sl_predicted *u, uint8_t *frame, const struct sl_predicted_ping *ping,
+sl_predicted_write_ack(struct sl_predicted *u, uint8_t *frame, const struct sl_predicted_ping *ping,
                     bool with_block)
 {
     for (uint32_t i = 0; i < SL_PREDICTED_BYTES; i += sizeof(sl_predicted_chunk)) {
@@ -177,7 +177,7 @@ static inline void sl_predicted_count(struct sl_predicted *u, const struct sl_pr
  * @return
  *   False if the frame is unchanged and must go to sl_fast_act().
  */
-static inline bool sl_predicted_act(struct sl_predicted *u, struct sl_frame *frame)
+static inline bool sl_predicted_try_reply(struct sl_predicted *u, struct sl_frame *frame)
 {
     struct sl_frame_io *io = frame->io;
     struct sl_predicted_ping ping;
@@ -185,16 +185,16 @@ static inline bool sl_predicted_act(struct sl_predicted *u, struct sl_frame *fra
     uint64_t key, stale_count;
     if (frame->header.type != SL_FRAME_PING || length_bytes < SL_PREDICTED_BYTES ||
         !sl_predicted_matches(u, io->bytes, length_bytes, &ping) ||
-        !sl_predicted_are_stale(u, io->bytes + SL_PREDICTED_BYTES, io->bytes + length_bytes,
+        !sl_predicted_records_are_stale(u, io->bytes + SL_PREDICTED_BYTES, io->bytes + length_bytes,
                                 &stale_count))
         return false;
     const bool with_block = !sl_predicted_has_block(u, &ping, &io->from, &key);
-    if (__builtin_expect(with_block, 0) && !sl_predicted_take_block(u, ping.sender_id, io, key))
+    if (__builtin_expect(with_block, 0) && !sl_predicted_reserve_block(u, ping.sender_id, io, key))
         return false;
-    io->length_bytes = sl_predicted_answer(u, io->bytes, &ping, with_block);
+    io->length_bytes = sl_predicted_write_ack(u, io->bytes, &ping, with_block);
     io->to_engine = false;
     sl_predicted_count(u, &ping, length_bytes, io->length_bytes, stale_count);
-    frame->verdict = SL_VERDICT_ANSWER;
+    frame->verdict = SL_VERDICT_REPLY;
     return true;
 }
 

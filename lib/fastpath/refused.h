@@ -8,13 +8,13 @@
 
 #include "lib/api/ip_address.h"
 
-struct sl_refused {
+struct sl_drop_sample {
     bool is_full;    /* set by the worker and cleared by the reader */
     uint16_t key_id; /* the frame's key ID if that key is unknown, or else 0 */
     struct sl_endpoint from;
 };
 
-static inline void sl_refused_note(struct sl_refused *refused, const struct sl_endpoint *from,
+static inline void sl_drop_sample_record(struct sl_drop_sample *refused, const struct sl_endpoint *from,
                                    uint16_t key_id)
 {
     if (__atomic_load_n(&refused->is_full, __ATOMIC_ACQUIRE))
@@ -25,7 +25,7 @@ static inline void sl_refused_note(struct sl_refused *refused, const struct sl_e
 }
 
 /* Consume the sample. Return false if no frame was dropped since the last call. */
-static inline bool sl_refused_take(struct sl_refused *refused, struct sl_endpoint *from,
+static inline bool sl_drop_sample_consume(struct sl_drop_sample *refused, struct sl_endpoint *from,
                                    uint16_t *key_id)
 {
     if (!__atomic_load_n(&refused->is_full, __ATOMIC_ACQUIRE))

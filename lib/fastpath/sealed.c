@@ -38,7 +38,7 @@ static inline void refill_old_epoch_budget(const struct sl_fast *fast, struct sl
 static void reply_old_counter(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                               struct sl_frame *frame, uint64_t newest)
 {
-    const uint32_t bytes = sl_frame_records_at(SL_FRAME_OLD_COUNTER);
+    const uint32_t bytes = sl_frame_records_offset(SL_FRAME_OLD_COUNTER);
     const uint8_t type = frame->header.type;
     const uint64_t sender_id = frame->header.sender_id;
     const uint8_t lane_id = frame->header.lane & (uint8_t)~SL_LANE_PAIR;
@@ -57,12 +57,12 @@ static void reply_old_counter(const struct sl_fast *fast, struct sl_lane *lane, 
                                .own = fast->summary,
                                .now_ns = now_ns,
                                .received_bytes = frame->io->length_bytes};
-    if (!sl_frame_ctx_may_serve(&ctx, bytes, SL_CLASS_PROBE))
+    if (!sl_frame_ctx_charge_unvalidated(&ctx, bytes, SL_CLASS_PROBE))
         return;
     lane->old_counter_sent_ns = now_ns;
     const struct sl_old_counter_body body = {sender_id, (uint64_t)lane_id << 56 | newest};
     sl_old_counter_body_write(frame->io->bytes, &body);
-    frame->verdict = sl_frame_ctx_answer(&ctx, SL_FRAME_OLD_COUNTER, bytes, SL_CLASS_PROBE);
+    frame->verdict = sl_frame_ctx_reply(&ctx, SL_FRAME_OLD_COUNTER, bytes, SL_CLASS_PROBE);
 }
 
 /* Members' clocks usually differ by less than this. */
@@ -81,9 +81,9 @@ static void handle_old_counter(const struct sl_fast *fast, const struct sl_lane 
     const uint64_t from_s = sl_key_number(body.lane_counter & SL_COUNTER_MAX) + 1ull;
     const uint64_t max_s = sl_word_generation(__atomic_load_n(&fast->word_max, __ATOMIC_RELAXED));
     if (from_s + CLOCK_SKEW_S <= max_s)
-        sl_key_epoch_note_heard(lane->seal->node, body.lane_counter, (uint32_t)from_s, tag);
+        sl_key_epoch_handle_old_counter(lane->seal->node, body.lane_counter, (uint32_t)from_s, tag);
     else
-        sl_key_epoch_note_too_late(lane->seal->node, body.lane_counter, lane->seal->rx_sas.now_s,
+        sl_key_epoch_handle_excessive_counter(lane->seal->node, body.lane_counter, lane->seal->rx_sas.now_s,
                                    tag);
 }
 
@@ -94,7 +94,7 @@ static inline bool exceeds_sender_quota(const struct sl_fast *fast, struct sl_la
                                         uint64_t now_ns, const struct sl_header *header)
 {
     return header->type > SL_FRAME_PING_REQ && header->type != SL_FRAME_OLD_COUNTER &&
-           sl_share_is_over(&lane->shares, sl_share_id(header), now_ns,
+           sl_share_is_exceeded(&lane->shares, sl_share_id(header), now_ns,
                             __atomic_load_n(&fast->bandwidth_limit, __ATOMIC_RELAXED));
 }
 
@@ -113,14 +113,14 @@ __attribute__((noinline)) void sl_sealed_count_unknown_key(const struct sl_fast 
 static void open_batch(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                        struct sl_frame *frames, uint32_t count)
 {
-    struct sl_sealed sealed[SL_SEAL_GROUP];
-    struct sl_frame *batch[SL_SEAL_GROUP];
+    struct sl_sealed sealed[SL_SEAL_BURST_MAX];
+    struct sl_frame *batch[SL_SEAL_BURST_MAX];
     uint32_t batch_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         if (frames[i].verdict == SL_VERDICT_DROP)
             continue;
         if (__builtin_expect(exceeds_sender_quota(fast, lane, now_ns, &frames[i].header), 0)) {
-            sl_frame_refuse(lane, &frames[i], SL_DROP_SENDER_RATE_LIMIT);
+            sl_frame_drop(lane, &frames[i], SL_DROP_SENDER_RATE_LIMIT);
             continue;
         }
         sealed[batch_count].frame = frames[i].io->bytes;
@@ -128,11 +128,11 @@ static void open_batch(const struct sl_fast *fast, struct sl_lane *lane, uint64_
         sealed[batch_count].header = &frames[i].header;
         batch[batch_count++] = &frames[i];
     }
-    sl_seal_open(lane->seal, sealed, batch_count);
+    sl_seal_decrypt_burst(lane->seal, sealed, batch_count);
     for (uint32_t i = 0; i < batch_count; i++) {
         const enum sl_drop refused = sealed[i].drop_reason;
         if (__builtin_expect(refused != SL_DROP_COUNT, 0)) {
-            sl_frame_refuse(lane, batch[i], refused);
+            sl_frame_drop(lane, batch[i], refused);
             if (refused == SL_DROP_KEY_UNKNOWN)
                 sl_sealed_count_unknown_key(fast, lane, batch[i]);
             if (refused == SL_DROP_OLD_KEY_EPOCH || refused == SL_DROP_REPLAYED)
@@ -144,16 +144,16 @@ static void open_batch(const struct sl_fast *fast, struct sl_lane *lane, uint64_
     }
 }
 
-void sl_sealed_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+void sl_sealed_decrypt_burst(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                     struct sl_frame *frames, uint32_t count)
 {
     refill_old_epoch_budget(fast, lane, now_ns);
-    for (uint32_t at = 0; at < count; at += SL_SEAL_GROUP)
+    for (uint32_t at = 0; at < count; at += SL_SEAL_BURST_MAX)
         open_batch(fast, lane, now_ns, frames + at,
-                   count - at < SL_SEAL_GROUP ? count - at : SL_SEAL_GROUP);
+                   count - at < SL_SEAL_BURST_MAX ? count - at : SL_SEAL_BURST_MAX);
 }
 
-void sl_sealed_note_key(const struct sl_seal *seal, struct sl_input *input)
+void sl_sealed_mark_key_type(const struct sl_seal *seal, struct sl_input *input)
 {
     if (seal->node->pairs != NULL)
         input->used_group_key = (input->header.lane & SL_LANE_PAIR) == 0;
@@ -168,19 +168,19 @@ static inline bool uses_pair_key(const struct sl_header *header)
 
 static bool accepts_either_key(const struct sl_header *header)
 {
-    return (header->probe & SL_PROBE_EITHER) != 0;
+    return (header->probe & SL_PROBE_HAS_PAIR_KEY) != 0;
 }
 
 /*
  * Return true if the response to a cluster-keyed frame may use a pairwise key. An attacker could
- * have forged the request to collect authentic replies, so such ACKs carry SL_PROBE_EITHER. A SYNC
+ * have forged the request to collect authentic replies, so such ACKs carry SL_PROBE_HAS_PAIR_KEY. A SYNC
  * needs no flag, because it is not evidence of liveness.
  */
 static bool may_use_pair_key(const struct sl_lane *lane, const struct sl_frame *frame)
 {
     const struct sl_header *from = &frame->header;
     if (from->type == SL_FRAME_SYNC_REQUEST)
-        return sl_seal_has_met(lane->seal, from->sender_id, from->boot_salt);
+        return sl_seal_peer_has_pair_key(lane->seal, from->sender_id, from->boot_salt);
     return (from->type == SL_FRAME_PING && accepts_either_key(from)) ||
            (from->type == SL_FRAME_PING_REQ && frame->verdict == SL_VERDICT_RELAY);
 }
@@ -197,28 +197,28 @@ static inline uint64_t select_pair_key_peer(const struct sl_lane *lane,
         return frame->header.sender_id;
     /* A relayed PING uses the key that its prober asked for; see lib/gossip/detect/answers.h. */
     if (!is_paired && bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING)
-        sl_probe_set_either(bytes, true);
+        sl_probe_set_pair_key_flag(bytes, true);
     return frame->relay_id;
 }
 
 static void seal_batch(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
 {
     const bool has_pairs = lane->seal->node->pairs != NULL;
-    struct sl_sealed sealed[SL_SEAL_GROUP];
+    struct sl_sealed sealed[SL_SEAL_BURST_MAX];
     uint32_t batch_count = 0;
     for (uint32_t i = 0; i < count; i++) {
         struct sl_frame *f = &frames[i];
-        if (!sl_frame_leaves(f))
+        if (!sl_frame_needs_tx(f))
             continue;
         sealed[batch_count].frame = f->io->bytes;
         sealed[batch_count].length_bytes = f->io->length_bytes;
         sealed[batch_count++].to_id = has_pairs ? select_pair_key_peer(lane, f) : 0;
     }
-    sl_seal_close(lane->seal, sealed, batch_count);
+    sl_seal_encrypt_burst(lane->seal, sealed, batch_count);
 }
 
-void sl_sealed_close(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
+void sl_sealed_encrypt_burst(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
 {
-    for (uint32_t at = 0; at < count; at += SL_SEAL_GROUP)
-        seal_batch(lane, frames + at, count - at < SL_SEAL_GROUP ? count - at : SL_SEAL_GROUP);
+    for (uint32_t at = 0; at < count; at += SL_SEAL_BURST_MAX)
+        seal_batch(lane, frames + at, count - at < SL_SEAL_BURST_MAX ? count - at : SL_SEAL_BURST_MAX);
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/fastpath/share.h"
 
-bool sl_share_take(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
+bool sl_share_charge(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
                    uint64_t bandwidth_limit)
 {
     const uint32_t second = sl_share_second(now_ns);
-    struct sl_share *share = sl_share_place(shares, id);
+    struct sl_share *share = sl_share_bucket(shares, id);
     if (share->second == second && share->id != id && share->bytes > bytes) {
         share->bytes -= bytes;
         return false;

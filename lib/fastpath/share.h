@@ -14,7 +14,7 @@
 
 __BEGIN_DECLS
 
-#define SL_SHARE_PLACES     512
+#define SL_SHARE_BUCKETS     512
 #define SL_SHARE_SIXTEENTHS 12 /* per-sender quota, as a fraction of the bandwidth limit */
 
 struct sl_share {
@@ -24,7 +24,7 @@ struct sl_share {
 };
 
 struct sl_shares {
-    struct sl_share buckets[SL_SHARE_PLACES];
+    struct sl_share buckets[SL_SHARE_BUCKETS];
     uint32_t over_second; /* the last second in which a member went beyond its share */
 };
 
@@ -44,23 +44,23 @@ static inline uint64_t sl_share_id(const struct sl_header *header)
 }
 
 /* Ids are hashes already. */
-static inline struct sl_share *sl_share_place(struct sl_shares *shares, uint64_t id)
+static inline struct sl_share *sl_share_bucket(struct sl_shares *shares, uint64_t id)
 {
-    return &shares->buckets[id % SL_SHARE_PLACES];
+    return &shares->buckets[id % SL_SHARE_BUCKETS];
 }
 
 /* Charge an authenticated frame to its sender. Return true if the quota is exceeded. */
-bool sl_share_take(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
+bool sl_share_charge(struct sl_shares *shares, uint64_t id, uint64_t now_ns, uint32_t bytes,
                    uint64_t bandwidth_limit);
 
 /* Return true if the sender has exceeded its quota. Skips the lookup if no sender has. */
-static inline bool sl_share_is_over(struct sl_shares *shares, uint64_t id, uint64_t now_ns,
+static inline bool sl_share_is_exceeded(struct sl_shares *shares, uint64_t id, uint64_t now_ns,
                                     uint64_t bandwidth_limit)
 {
     const uint32_t second = sl_share_second(now_ns);
     if (__builtin_expect(shares->over_second != second, 1))
         return false;
-    const struct sl_share *share = sl_share_place(shares, id);
+    const struct sl_share *share = sl_share_bucket(shares, id);
     return share->id == id && share->second == second &&
            share->bytes * 16ull > bandwidth_limit * SL_SHARE_SIXTEENTHS;
 }

@@ -33,15 +33,15 @@ static inline void admit_frame(const struct sl_fast *fast, struct sl_lane *lane,
                                struct sl_frame *frame)
 {
     const struct sl_frame_io *io = frame->io;
-    enum sl_wire_error error = sl_header_take(io->bytes, io->length_bytes, &frame->header);
-    frame->sender.trust = SL_STANDING_OPEN;
+    enum sl_wire_error error = sl_header_parse(io->bytes, io->length_bytes, &frame->header);
+    frame->sender.trust = SL_SENDER_UNRESOLVED;
     frame->verdict = SL_VERDICT_DONE;
     if (__builtin_expect(error != SL_WIRE_OK, 0))
-        sl_frame_refuse(lane, frame, (enum sl_drop)drop_of_error[error]);
+        sl_frame_drop(lane, frame, (enum sl_drop)drop_of_error[error]);
     else if (__builtin_expect(frame->header.cluster_id != fast->cluster_id, 0))
-        sl_frame_refuse(lane, frame, SL_DROP_CLUSTER_MISMATCH);
+        sl_frame_drop(lane, frame, SL_DROP_CLUSTER_MISMATCH);
     else if (__builtin_expect(is_denied(fast, frame->header.sender_id), 0))
-        sl_frame_refuse(lane, frame, SL_DROP_DENIED);
+        sl_frame_drop(lane, frame, SL_DROP_DENIED);
 }
 
 void sl_fast_admit(const struct sl_fast *fast, struct sl_lane *lane, struct sl_frame *frames,
@@ -55,7 +55,7 @@ static inline void drop_if_encrypted(const struct sl_fast *fast, struct sl_lane 
                                      struct sl_frame *frame)
 {
     if (__builtin_expect(frame->header.suite != 0, 0)) {
-        sl_frame_refuse(lane, frame, SL_DROP_KEY_UNKNOWN);
+        sl_frame_drop(lane, frame, SL_DROP_KEY_UNKNOWN);
         sl_sealed_count_unknown_key(fast, lane, frame);
     }
 }
@@ -64,7 +64,7 @@ void sl_fast_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now
                   struct sl_frame *frames, uint32_t count)
 {
     if (lane->seal != NULL) {
-        sl_sealed_open(fast, lane, now_ns, frames, count);
+        sl_sealed_decrypt_burst(fast, lane, now_ns, frames, count);
         return;
     }
     for (uint32_t i = 0; i < count; i++)
@@ -74,23 +74,23 @@ void sl_fast_open(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now
 void sl_fast_seal(struct sl_lane *lane, struct sl_frame *frames, uint32_t count)
 {
     if (lane->seal != NULL) {
-        sl_sealed_close(lane, frames, count);
+        sl_sealed_encrypt_burst(lane, frames, count);
         return;
     }
     for (uint32_t i = 0; i < count; i++) {
-        if (sl_frame_leaves(&frames[i]))
-            sl_header_stamp(frames[i].io->bytes, lane->id, ++lane->counter);
+        if (sl_frame_needs_tx(&frames[i]))
+            sl_header_set_counter(frames[i].io->bytes, lane->id, ++lane->counter);
     }
 }
 
-enum sl_verdict sl_fast_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
+enum sl_verdict sl_fast_process_frame(const struct sl_fast *fast, struct sl_lane *lane, uint64_t now_ns,
                               struct sl_frame_io *io, struct sl_input *input)
 {
     struct sl_frame frame;
     frame.io = io;
     admit_frame(fast, lane, &frame);
     if (lane->seal != NULL)
-        sl_sealed_open(fast, lane, now_ns, &frame, 1);
+        sl_sealed_decrypt_burst(fast, lane, now_ns, &frame, 1);
     else
         drop_if_encrypted(fast, lane, &frame);
     sl_fast_act(fast, lane, now_ns, &frame, input);

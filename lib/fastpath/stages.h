@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Burst interface to the fast path: admit -> open -> act -> seal. Each stage skips frames that an
- * earlier one dropped. sl_fast_frame() runs all four on a single frame. See api/fast.h for
+ * earlier one dropped. sl_fast_process_frame() runs all four on a single frame. See api/fast.h for
  * threading.
  */
 #include <stdint.h>

@@ -38,7 +38,7 @@ void sl_sync_prefetch(const struct sl_fast *fast, const uint8_t *frame)
 
 static uint32_t reply_size_limit(struct sl_frame_ctx *ctx)
 {
-    const uint32_t limit = sl_frame_ctx_answer_bytes(ctx);
+    const uint32_t limit = sl_frame_ctx_max_reply_bytes(ctx);
     const uint32_t requested = ctx->body.sync.max_reply_bytes & ~SL_SYNC_FLAGS;
     const uint32_t wanted = requested > SL_FRAME_BYTES_MIN ? requested : SL_FRAME_BYTES_MIN;
     return requested != 0 && wanted < limit ? wanted : limit;
@@ -54,7 +54,7 @@ static uint32_t next_comparison(struct sl_record_cursor *cursor, bool is_state)
     return sl_digest_next(cursor, &digest) ? sl_digest_bytes(&digest) : 0;
 }
 
-uint32_t sl_frame_ctx_keep_digests(struct sl_frame_ctx *ctx)
+uint32_t sl_frame_ctx_copy_digests(struct sl_frame_ctx *ctx)
 {
     uint8_t *out = ctx->input->records + ctx->new_bytes;
     uint32_t capacity = ctx->fast->frame_bytes - ctx->new_bytes, copied = 0;
@@ -88,14 +88,14 @@ static struct sl_cpu_account comparison_account(struct sl_frame_ctx *ctx, bool v
         return (struct sl_cpu_account){&ctx->lane->comparisons, SL_CPU_PERCENT_MEMBERS,
                                        ctx->frame->header.sender_id};
     return (struct sl_cpu_account){&ctx->lane->unvalidated_comparisons, SL_CPU_PERCENT_UNVALIDATED,
-                                   sl_cpu_sender_of_address(&ctx->io->from)};
+                                   sl_cpu_sender_from_address(&ctx->io->from)};
 }
 
 /* Run one comparison round. Copy the request's digests first, because the reply overwrites them. */
 static uint32_t write_comparison(struct sl_frame_ctx *ctx, const struct sl_store *store,
                                  uint32_t capacity, bool validated, struct sl_sync_body *body)
 {
-    uint32_t copied = sl_frame_ctx_keep_digests(ctx);
+    uint32_t copied = sl_frame_ctx_copy_digests(ctx);
     struct sl_compare compare = {
         .store = store,
         .self_id = ctx->fast->self_id,
@@ -111,9 +111,9 @@ static uint32_t write_comparison(struct sl_frame_ctx *ctx, const struct sl_store
     };
     const uint8_t *records = ctx->input->records + ctx->new_bytes;
     if (body->kind == SL_STORE_MEMBERS)
-        sl_compare_turn(&compare, records, copied);
+        sl_compare_build_reply(&compare, records, copied);
     else
-        sl_compare_buckets_turn(&compare, records, copied);
+        sl_compare_buckets_build_reply(&compare, records, copied);
     sl_cpu_charge(comparison_account(ctx, validated), ctx->now_ns,
                   (comparison_budget(body, validated) - compare.work) * COST_COMPARE_ITEM_NS +
                       compare.searched * COST_SEARCH_NS);
@@ -179,11 +179,11 @@ static enum sl_verdict build_sync_reply(struct sl_frame_ctx *ctx, const struct s
         return sl_frame_ctx_drop(ctx, SL_DROP_AMPLIFICATION_LIMIT);
     sl_sync_body_write(ctx->io->bytes, &body);
     sl_count(&ctx->lane->counters->syncs_answered, 1);
-    return sl_frame_ctx_answer(ctx, is_membership ? SL_FRAME_SYNC : SL_FRAME_STATE,
+    return sl_frame_ctx_reply(ctx, is_membership ? SL_FRAME_SYNC : SL_FRAME_STATE,
                                records_at + bytes, SL_CLASS_BULK);
 }
 
-enum sl_verdict sl_frame_ctx_answer_sync(struct sl_frame_ctx *ctx)
+enum sl_verdict sl_frame_ctx_reply_sync(struct sl_frame_ctx *ctx)
 {
     if ((ctx->body.sync.max_reply_bytes & SL_SYNC_SKIP_STANDALONE) != 0 &&
         !__atomic_load_n(&ctx->fast->has_cluster, __ATOMIC_RELAXED))
@@ -194,28 +194,28 @@ enum sl_verdict sl_frame_ctx_answer_sync(struct sl_frame_ctx *ctx)
     uint32_t sixteenths = validated ? SL_SYNC_SIXTEENTHS : SL_SYNC_SIXTEENTHS_UNVALIDATED;
     uint32_t served = validated ? unvalidated_load_bytes(ctx) : 0;
     sixteenths += __atomic_load_n(&ctx->fast->soft_sixteenths, __ATOMIC_RELAXED);
-    if (!sl_frame_ctx_has_room(ctx, limit + served, sixteenths))
+    if (!sl_frame_ctx_has_bandwidth(ctx, limit + served, sixteenths))
         return sl_frame_ctx_drop(ctx, SL_DROP_BANDWIDTH_LIMIT);
-    if (!validated && !sl_frame_ctx_may_serve(ctx, limit, SL_CLASS_BULK))
+    if (!validated && !sl_frame_ctx_charge_unvalidated(ctx, limit, SL_CLASS_BULK))
         return SL_VERDICT_DROP;
     return build_sync_reply(ctx, sl_view_store(ctx->fast->view),
                             limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, validated);
 }
 
-enum sl_verdict sl_frame_ctx_answer_state(struct sl_frame_ctx *ctx)
+enum sl_verdict sl_frame_ctx_reply_state(struct sl_frame_ctx *ctx)
 {
     const uint8_t kind = ctx->body.sync.kind;
     const struct sl_store *store = kind < SL_STORE_KINDS ? ctx->fast->stores[kind] : NULL;
-    const enum sl_standing trust = sl_frame_ctx_sender(ctx)->trust;
-    if (store != NULL && trust == SL_STANDING_KNOWN) {
+    const enum sl_sender_trust trust = sl_frame_ctx_sender(ctx)->trust;
+    if (store != NULL && trust == SL_SENDER_KNOWN) {
         ctx->to_engine = true; /* the engine validates the member, which then retries */
         return SL_VERDICT_DONE;
     }
-    if (store == NULL || trust != SL_STANDING_VALIDATED)
+    if (store == NULL || trust != SL_SENDER_VALIDATED)
         return sl_frame_ctx_drop(ctx, SL_DROP_STATE_REQUEST_REJECTED);
     uint32_t limit = reply_size_limit(ctx);
     uint32_t sixteenths = kind == SL_STORE_POLICIES ? SL_POLICIES_SIXTEENTHS : SL_STATE_SIXTEENTHS;
-    if (!sl_frame_ctx_has_room(ctx, limit + unvalidated_load_bytes(ctx), sixteenths))
+    if (!sl_frame_ctx_has_bandwidth(ctx, limit + unvalidated_load_bytes(ctx), sixteenths))
         return sl_frame_ctx_drop(ctx, SL_DROP_STATE_REQUEST_REJECTED);
     return build_sync_reply(ctx, store, limit - SL_HEADER_BYTES - SL_SYNC_BODY_BYTES, true);
 }

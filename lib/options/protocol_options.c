@@ -39,12 +39,12 @@ int sl_protocol_options_apply(struct sl_config *c,
     if (values[SL_PROTOCOL_kv_max_member_keys] != NULL && c->kv_max_keys != 0 &&
         c->kv_max_member_keys > c->kv_max_keys) {
         *failed = SL_PROTOCOL_kv_max_member_keys;
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "exceeds kv_max_keys (%u), the cluster-wide limit; lower this value or "
                          "raise that limit",
                          c->kv_max_keys);
     }
     c->left_retention_ns = c->dead_retention_ns; /* a partition can revive either kind */
-    sl_config_note_setup(c);
+    sl_config_fill_setup_info(c);
     return 0;
 }

@@ -75,17 +75,17 @@ static int parse_number(struct sl_value_syntax syntax, const char *text, uint32_
         value = SL_BANDWIDTH_UNLIMITED;
     } else if (syntax.type == SL_SYNTAX_RATE || syntax.type == SL_SYNTAX_RATE_LIMIT) {
         if (!sl_quantity_parse(text, sl_rate_units, &value) || value > UINT32_MAX)
-            return sl_refuse(EINVAL, errbuf, errbuf_size,
+            return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "expected a rate below 4GiB/s, such as 100KB/s or 1MB/s");
     } else if (syntax.type == SL_SYNTAX_SIZE) {
         if (!sl_quantity_parse(text, sl_size_units, &value) || value > UINT32_MAX)
-            return sl_refuse(EINVAL, errbuf, errbuf_size,
+            return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "expected a size below 4GiB, such as 1232, 100KB or 1MiB");
     } else if (!sl_digits_parse(&text, &value) || *text != '\0') {
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "expected a non-negative integer");
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "expected a non-negative integer");
     }
     if (value < syntax.min || value > max)
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "must be between %" PRIu64 " and %" PRIu64,
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "must be between %" PRIu64 " and %" PRIu64,
                          syntax.min, max);
     *field = (uint32_t)value;
     return 0;
@@ -128,11 +128,11 @@ int sl_value_parse(struct sl_value_syntax syntax, const char *text, void *field,
     case SL_SYNTAX_CHOICE:
         if (find_choice(syntax.choices, text, field) || find_synonym(syntax.choices, text, field))
             return 0;
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "expected one of %s", syntax.choices);
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "expected one of %s", syntax.choices);
     case SL_SYNTAX_DURATION:
         if (sl_quantity_parse(text, sl_time_units, field))
             return 0;
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "expected an integer with a unit (ns, us, ms, s, m, h), such as 200ms");
     default:
         return parse_number(syntax, text, field, errbuf, errbuf_size);

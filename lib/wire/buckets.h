@@ -45,7 +45,7 @@ struct sl_buckets {
  * Reduce a hash or ID to a 16-bit fingerprint. The per-session salt keeps a collision from
  * recurring in later sessions.
  */
-static inline uint16_t sl_bucket_mark(uint64_t hash, uint64_t salt)
+static inline uint16_t sl_bucket_fingerprint(uint64_t hash, uint64_t salt)
 {
     return (uint16_t)(hash * (salt | 1) >> 48);
 }

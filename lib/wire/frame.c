@@ -6,7 +6,7 @@
 
 _Static_assert(AT_TAG + 16 == SL_HEADER_SUMMARY_AT, "the ciphertext must follow the tag");
 _Static_assert(SL_PROBE_WORD_AT + 8 == SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, "probe body");
-_Static_assert(AT_SYNC_MOST + 4 == SL_HEADER_BYTES + SL_SYNC_BODY_BYTES, "sync body");
+_Static_assert(AT_SYNC_MAX_REPLY + 4 == SL_HEADER_BYTES + SL_SYNC_BODY_BYTES, "sync body");
 
 static bool is_body_valid(const uint8_t *frame, uint8_t type)
 {
@@ -18,29 +18,29 @@ static bool is_body_valid(const uint8_t *frame, uint8_t type)
         return false;
     if (type > SL_FRAME_PING_REQ) {
         sl_sync_body_read(frame, &sync);
-        return sl_sync_body_is_good(&sync, type);
+        return sl_sync_body_is_valid(&sync, type);
     }
-    sl_probe_body_take(frame, &probe);
-    return sl_probe_body_is_good(&probe, type);
+    sl_probe_body_parse(frame, &probe);
+    return sl_probe_body_is_valid(&probe, type);
 }
 
 enum sl_wire_error sl_header_read(const uint8_t *frame, uint32_t length_bytes,
                                   struct sl_header *out)
 {
-    enum sl_wire_error error = sl_header_take(frame, length_bytes, out);
+    enum sl_wire_error error = sl_header_parse(frame, length_bytes, out);
     if (error != SL_WIRE_OK)
         return error;
     if (out->suite != 0)
         return SL_WIRE_FLAGS_UNKNOWN;
-    sl_header_take_summary(frame, out);
+    sl_header_parse_summary(frame, out);
     return is_body_valid(frame, out->type) ? SL_WIRE_OK : SL_WIRE_FIELD_BAD;
 }
 
 void sl_header_write(uint8_t *frame, const struct sl_header *header)
 {
     memset(frame, 0, SL_HEADER_BYTES);
-    sl_header_turn(frame, header);
-    sl_header_stamp(frame, header->lane, header->counter);
+    sl_header_rewrite_for_reply(frame, header);
+    sl_header_set_counter(frame, header->lane, header->counter);
     frame[AT_SUITE] = header->suite;
     sl_be16_store(frame + SL_HEADER_KEY_AT, header->key_id);
     sl_be32_store(frame + SL_HEADER_PROBE_AT, header->probe);
@@ -48,7 +48,7 @@ void sl_header_write(uint8_t *frame, const struct sl_header *header)
 
 void sl_probe_body_read(const uint8_t *frame, struct sl_probe_body *out)
 {
-    sl_probe_body_take(frame, out);
+    sl_probe_body_parse(frame, out);
 }
 
 void sl_probe_body_write(uint8_t *frame, const struct sl_probe_body *body)
@@ -64,7 +64,7 @@ void sl_sync_body_read(const uint8_t *frame, struct sl_sync_body *out)
     out->last_id = sl_be64_load(frame + AT_LAST);
     out->salt = sl_be64_load(frame + AT_SYNC_SALT);
     out->live_count = sl_be32_load(frame + AT_LIVE);
-    out->max_reply_bytes = sl_be32_load(frame + AT_SYNC_MOST);
+    out->max_reply_bytes = sl_be32_load(frame + AT_SYNC_MAX_REPLY);
     out->kind = 0;
     if (sl_frame_is_state(frame[SL_HEADER_TYPE_AT])) {
         out->kind = (uint8_t)(out->max_reply_bytes >> 24);
@@ -78,7 +78,7 @@ void sl_sync_body_write(uint8_t *frame, const struct sl_sync_body *body)
     sl_be64_store(frame + AT_LAST, body->last_id);
     sl_be64_store(frame + AT_SYNC_SALT, body->salt);
     sl_be32_store(frame + AT_LIVE, body->live_count);
-    sl_be32_store(frame + AT_SYNC_MOST, (uint32_t)body->kind << 24 | body->max_reply_bytes);
+    sl_be32_store(frame + AT_SYNC_MAX_REPLY, (uint32_t)body->kind << 24 | body->max_reply_bytes);
 }
 
 void sl_old_counter_body_read(const uint8_t *frame, struct sl_old_counter_body *out)

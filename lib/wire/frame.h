@@ -32,16 +32,16 @@ __BEGIN_DECLS
  * runs after the records are merged. Nodes drop frames of unknown types.
  */
 #define SL_FRAME_TYPES(X)                                                                          \
-    X(1, PING, PROBE, PROBE, sl_refute_ping)           /* liveness probe */                        \
-    X(2, ACK, PROBE, PROBE, take_ack)                  /* reply to a PING */                       \
-    X(3, NACK, PROBE, PROBE, sl_probe_helper_heard)    /* helper confirms a PING_REQ */            \
-    X(4, PING_REQ, PROBE, PROBE, sl_probe_handle_nack) /* indirect probe request */                \
+    X(1, PING, PROBE, PROBE, sl_refute_handle_ping)           /* liveness probe */                        \
+    X(2, ACK, PROBE, PROBE, consume_ack)                  /* reply to a PING */                       \
+    X(3, NACK, PROBE, PROBE, sl_probe_handle_helper_nack)    /* helper confirms a PING_REQ */            \
+    X(4, PING_REQ, PROBE, PROBE, sl_probe_handle_ping_req) /* indirect probe request */                \
     X(5, GOSSIP, NONE, MEMBERSHIP, NULL)               /* records */                               \
     X(6, SYNC_REQUEST, SYNC, BULK, NULL)               /* pull or compare a range of member IDs */ \
-    X(7, SYNC, SYNC, BULK, sl_join_answer)             /* reply to a SYNC_REQUEST */               \
+    X(7, SYNC, SYNC, BULK, sl_join_handle_sync)             /* reply to a SYNC_REQUEST */               \
     X(8, PULL, NONE, MEMBERSHIP, NULL)                 /* records, and a request for updates */    \
-    X(9, STATE_REQUEST, SYNC, BULK, sl_sync_state_asked) /* compare a non-member store */          \
-    X(10, STATE, SYNC, BULK, sl_sync_answer)             /* reply to a STATE_REQUEST */            \
+    X(9, STATE_REQUEST, SYNC, BULK, sl_sync_handle_state_request) /* compare a non-member store */          \
+    X(10, STATE, SYNC, BULK, sl_sync_handle_reply)             /* reply to a STATE_REQUEST */            \
     X(11, OLD_COUNTER, OLD_COUNTER, PROBE, NULL)         /* reports a stale TX counter */
 
 enum sl_frame_type {
@@ -69,7 +69,7 @@ enum sl_frame_type {
  * Flag in the probe number of a PING under the group key: the sender also has the pairwise key, so
  * the ACK may use either. The ACK echoes it. In a PING_REQ, it tells the helper to set the flag.
  */
-#define SL_PROBE_EITHER 0x80000000u
+#define SL_PROBE_HAS_PAIR_KEY 0x80000000u
 
 #define SL_UNSETTLED_BITS    24
 #define SL_UNSETTLED_MASK    ((1u << SL_UNSETTLED_BITS) - 1)
@@ -164,7 +164,7 @@ enum sl_wire_error sl_header_read(const uint8_t *frame, uint32_t length_bytes,
 void sl_header_write(uint8_t *frame, const struct sl_header *header);
 
 /* Set the lane and the counter (1..SL_COUNTER_MAX), which are known only at TX time. */
-static inline void sl_header_stamp(uint8_t *frame, uint8_t lane, uint64_t counter)
+static inline void sl_header_set_counter(uint8_t *frame, uint8_t lane, uint64_t counter)
 {
     sl_be64_store(frame + SL_HEADER_LANE_AT, (uint64_t)lane << 56 | counter);
 }
@@ -181,7 +181,7 @@ static inline void sl_header_write_summary(uint8_t *frame, const struct sl_heade
  * value, and tag are left unchanged. Uses 8-byte stores so that the checksum's loads benefit from
  * store forwarding.
  */
-static inline void sl_header_turn(uint8_t *frame, const struct sl_header *reply)
+static inline void sl_header_rewrite_for_reply(uint8_t *frame, const struct sl_header *reply)
 {
     sl_be64_store(frame, (uint64_t)SL_WIRE_VERSION << 56 | (uint64_t)reply->type << 48 |
                              reply->cluster_id);
@@ -190,16 +190,16 @@ static inline void sl_header_turn(uint8_t *frame, const struct sl_header *reply)
     sl_header_write_summary(frame, reply);
 }
 
-static inline bool sl_probe_is_either(const uint8_t *frame)
+static inline bool sl_probe_has_pair_key_flag(const uint8_t *frame)
 {
-    return (sl_be32_load(frame + SL_HEADER_PROBE_AT) & SL_PROBE_EITHER) != 0;
+    return (sl_be32_load(frame + SL_HEADER_PROBE_AT) & SL_PROBE_HAS_PAIR_KEY) != 0;
 }
 
-/* Set or clear SL_PROBE_EITHER in an encoded frame. */
-static inline void sl_probe_set_either(uint8_t *frame, bool has_key)
+/* Set or clear SL_PROBE_HAS_PAIR_KEY in an encoded frame. */
+static inline void sl_probe_set_pair_key_flag(uint8_t *frame, bool has_key)
 {
-    uint32_t probe = sl_be32_load(frame + SL_HEADER_PROBE_AT) & ~SL_PROBE_EITHER;
-    sl_be32_store(frame + SL_HEADER_PROBE_AT, probe | (has_key ? SL_PROBE_EITHER : 0));
+    uint32_t probe = sl_be32_load(frame + SL_HEADER_PROBE_AT) & ~SL_PROBE_HAS_PAIR_KEY;
+    sl_be32_store(frame + SL_HEADER_PROBE_AT, probe | (has_key ? SL_PROBE_HAS_PAIR_KEY : 0));
 }
 
 /* Return whether the type is GOSSIP or PULL, which have records but no body. */
@@ -209,7 +209,7 @@ static inline bool sl_frame_is_gossip(uint8_t type)
 }
 
 /* Return the offset of the first record in a frame of this type. */
-static inline uint32_t sl_frame_records_at(uint8_t type)
+static inline uint32_t sl_frame_records_offset(uint8_t type)
 {
     if (type <= SL_FRAME_PING_REQ)
         return SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
@@ -224,7 +224,7 @@ static inline bool sl_frame_is_state(uint8_t type)
     return type == SL_FRAME_STATE_REQUEST || type == SL_FRAME_STATE;
 }
 
-static inline bool sl_sync_body_is_good(const struct sl_sync_body *body, uint8_t type)
+static inline bool sl_sync_body_is_valid(const struct sl_sync_body *body, uint8_t type)
 {
     bool has_valid_fields = !sl_frame_is_state(type) ||
                             (body->kind != 0 && body->salt != 0 && body->max_reply_bytes <= UINT16_MAX);

@@ -22,19 +22,19 @@ enum {
     AT_LAST = 80,
     AT_SYNC_SALT = 88,
     AT_LIVE = 96,
-    AT_SYNC_MOST = 100,
+    AT_SYNC_MAX_REPLY = 100,
     AT_OLD_MEMBER = 72,
     AT_OLD_COUNTER = 80,
 };
 
-static inline void sl_probe_body_take(const uint8_t *frame, struct sl_probe_body *out)
+static inline void sl_probe_body_parse(const uint8_t *frame, struct sl_probe_body *out)
 {
     out->target_id = sl_be64_load(frame + AT_TARGET);
     out->prober_id = sl_be64_load(frame + AT_PROBER);
     out->target_word = sl_be64_load(frame + SL_PROBE_WORD_AT);
 }
 
-static inline bool sl_probe_body_is_good(const struct sl_probe_body *body, uint8_t type)
+static inline bool sl_probe_body_is_valid(const struct sl_probe_body *body, uint8_t type)
 {
     uint64_t word = body->target_word;
     if (body->target_id == 0 || body->prober_id == 0)
@@ -48,7 +48,7 @@ static inline bool sl_probe_body_is_good(const struct sl_probe_body *body, uint8
  * Parse and validate the cleartext part of the header, up to and including the tag. Unlike
  * sl_header_read(), this accepts sealed frames.
  */
-static inline enum sl_wire_error sl_header_take(const uint8_t *frame, uint32_t length_bytes,
+static inline enum sl_wire_error sl_header_parse(const uint8_t *frame, uint32_t length_bytes,
                                                 struct sl_header *out)
 {
     if (length_bytes < SL_HEADER_BYTES)
@@ -62,7 +62,7 @@ static inline enum sl_wire_error sl_header_take(const uint8_t *frame, uint32_t l
         return SL_WIRE_TYPE_UNKNOWN;
     if (frame[AT_FLAGS] != 0) /* no flag is defined, and a future one may change the layout */
         return SL_WIRE_FLAGS_UNKNOWN;
-    if (length_bytes < sl_frame_records_at(out->type))
+    if (length_bytes < sl_frame_records_offset(out->type))
         return SL_WIRE_SHORT;
 
     uint64_t lane_counter = sl_be64_load(frame + SL_HEADER_LANE_AT);
@@ -84,7 +84,7 @@ static inline enum sl_wire_error sl_header_take(const uint8_t *frame, uint32_t l
 }
 
 /* Parse the encrypted part of the header, after decryption. */
-static inline void sl_header_take_summary(const uint8_t *frame, struct sl_header *out)
+static inline void sl_header_parse_summary(const uint8_t *frame, struct sl_header *out)
 {
     const uint64_t revision_unsettled = sl_be64_load(frame + SL_HEADER_SUMMARY_AT);
     out->authority_revision = revision_unsettled >> SL_UNSETTLED_BITS;

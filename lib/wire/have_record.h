@@ -28,7 +28,7 @@ struct sl_haves {
     struct sl_have all[SL_HAVES_MAX];
 };
 
-static inline struct sl_have sl_have_of(uint64_t id, uint64_t word)
+static inline struct sl_have sl_have_from_item(uint64_t id, uint64_t word)
 {
     return (struct sl_have){(uint32_t)(id >> 32), (uint16_t)(sl_item_version(word) >> 16)};
 }
@@ -37,9 +37,9 @@ static inline struct sl_have sl_have_of(uint64_t id, uint64_t word)
  * Return the entry's version minus that of `word`, in units of 65 ms. The result wraps if they are
  * more than about 35 minutes apart.
  */
-static inline int16_t sl_have_ahead(struct sl_have have, uint64_t word)
+static inline int16_t sl_have_version_delta(struct sl_have have, uint64_t word)
 {
-    return (int16_t)(have.time - sl_have_of(0, word).time);
+    return (int16_t)(have.time - sl_have_from_item(0, word).time);
 }
 
 /*

@@ -87,7 +87,7 @@ static bool v6_is_unicast(const uint8_t *ip)
 #define FIELD_BYTES(value_bytes) (2 + (value_bytes))
 #define DEFINED_FIELDS_BYTES                                                                     \
     (FIELD_BYTES(2 + 16) + FIELD_BYTES(4) + FIELD_BYTES(0) + FIELD_BYTES(4 * SL_RING_KEYS_MAX) + \
-     FIELD_BYTES(8 + 4 * SL_TAGS_NAMED_MAX) + FIELD_BYTES(sizeof(struct sl_setup_note)) +        \
+     FIELD_BYTES(8 + 4 * SL_TAGS_NAMED_MAX) + FIELD_BYTES(sizeof(struct sl_setup_info)) +        \
      FIELD_BYTES(0))
 
 _Static_assert(DEFINED_FIELDS_BYTES + 2 * FIELD_BYTES(SL_PUBLIC_KEY_BYTES) <= SL_FIELDS_BYTES_MAX,
@@ -124,10 +124,10 @@ bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type)
     return find_field(identity, type) != NULL;
 }
 
-struct sl_key_note sl_identity_key_note(const struct sl_identity *identity)
+struct sl_key_info sl_identity_key_info(const struct sl_identity *identity)
 {
     const uint8_t *field = find_field(identity, SL_FIELD_KEYS);
-    struct sl_key_note info = {.count = field != NULL ? field[1] / 4u : 0};
+    struct sl_key_info info = {.count = field != NULL ? field[1] / 4u : 0};
     if (info.count > SL_RING_KEYS_MAX)
         info.count = SL_RING_KEYS_MAX;
     for (uint32_t i = 0; i < info.count; i++)
@@ -135,7 +135,7 @@ struct sl_key_note sl_identity_key_note(const struct sl_identity *identity)
     return info;
 }
 
-uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *info)
+uint8_t sl_fields_write_key_info(char *out, const struct sl_key_info *info)
 {
     if (info->count < 2)
         return 0;
@@ -146,10 +146,10 @@ uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *info)
     return (uint8_t)(2 + 4 * info->count);
 }
 
-struct sl_tag_note sl_identity_tag_note(const struct sl_identity *identity)
+struct sl_tag_info sl_identity_tag_info(const struct sl_identity *identity)
 {
     const uint8_t *field = find_field(identity, SL_FIELD_TAGS);
-    struct sl_tag_note info = {.count = 0};
+    struct sl_tag_info info = {.count = 0};
     if (field == NULL || field[1] < 8)
         return info;
     info.since = sl_be32_load(field + 2);
@@ -159,7 +159,7 @@ struct sl_tag_note sl_identity_tag_note(const struct sl_identity *identity)
     return info;
 }
 
-uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *info)
+uint8_t sl_fields_write_tag_info(char *out, const struct sl_tag_info *info)
 {
     if (info->count == 0)
         return 0;
@@ -172,16 +172,16 @@ uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *info)
     return (uint8_t)(10 + 4 * info->count);
 }
 
-struct sl_setup_note sl_identity_setup_note(const struct sl_identity *identity)
+struct sl_setup_info sl_identity_setup_info(const struct sl_identity *identity)
 {
     const uint8_t *field = find_field(identity, SL_FIELD_SETUP);
-    struct sl_setup_note info = {0};
+    struct sl_setup_info info = {0};
     if (field != NULL)
         memcpy(&info, field + 2, field[1] < sizeof(info) ? field[1] : sizeof(info));
     return info;
 }
 
-uint8_t sl_fields_write_setup_note(char *out, const struct sl_setup_note *info)
+uint8_t sl_fields_write_setup_info(char *out, const struct sl_setup_info *info)
 {
     if (info->digests[SL_SETUP_PROFILE] == 0)
         return 0;
@@ -203,7 +203,7 @@ static struct sl_endpoint parse_second_endpoint(const uint8_t *value, uint8_t by
     return second;
 }
 
-struct sl_endpoint sl_fields_second(const char *fields, uint32_t fields_bytes)
+struct sl_endpoint sl_fields_second_endpoint(const char *fields, uint32_t fields_bytes)
 {
     const uint8_t *all = (const uint8_t *)fields;
     for (uint32_t at = 0; at < fields_bytes; at += 2u + all[at + 1]) {
@@ -213,7 +213,7 @@ struct sl_endpoint sl_fields_second(const char *fields, uint32_t fields_bytes)
     return (struct sl_endpoint){.port = 0};
 }
 
-uint8_t sl_fields_write_second(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second)
+uint8_t sl_fields_write_second_endpoint(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second)
 {
     const uint8_t ip_bytes = sl_endpoint_is_v4(second) ? 4 : 16;
     if (!sl_endpoint_is_set(second))
@@ -225,7 +225,7 @@ uint8_t sl_fields_write_second(char out[SL_FIELDS_BYTES_MAX], const struct sl_en
     return (uint8_t)(4 + ip_bytes);
 }
 
-bool sl_identity_fits(const struct sl_identity *identity)
+bool sl_identity_is_encodable(const struct sl_identity *identity)
 {
     return (sl_endpoint_is_set(&identity->v4) || sl_endpoint_is_set(&identity->v6)) &&
            lengths_are_valid(identity->name_bytes, identity->zone_bytes, identity->fields_bytes);
@@ -234,7 +234,7 @@ bool sl_identity_fits(const struct sl_identity *identity)
 bool sl_identity_is_valid(const struct sl_identity *identity)
 {
     const struct sl_endpoint *v4 = &identity->v4, *v6 = &identity->v6;
-    if (!sl_identity_fits(identity))
+    if (!sl_identity_is_encodable(identity))
         return false;
     if (sl_endpoint_is_set(v4) &&
         !(sl_endpoint_is_v4(v4) && v4_is_unicast(v4->ip + sizeof(SL_V4_PREFIX))))

@@ -46,7 +46,7 @@ struct sl_signed {
 #define SL_FIELD_KEYS        4
 /* Tag info: `since`, `digest`, and then `ids_high`, 4 bytes each. */
 #define SL_FIELD_TAGS        5
-/* Software version and configuration digests (struct sl_setup_note). */
+/* Software version and configuration digests (struct sl_setup_info). */
 #define SL_FIELD_SETUP       6
 /* An empty field: other members' probes do not reach the member. */
 #define SL_FIELD_UNREACHABLE 7
@@ -54,7 +54,7 @@ struct sl_signed {
 #define SL_FIELD_UNHEALTHY   8
 
 /* The tags that a receiver must have before it reports the member as up. */
-struct sl_tag_note {
+struct sl_tag_info {
     uint32_t since;  /* lower bound of their versions, in units of 2^20 microseconds */
     uint32_t digest; /* the sum of the hashes of their keys and values */
     uint32_t count;
@@ -87,30 +87,30 @@ bool sl_identity_has_field(const struct sl_identity *identity, uint8_t type);
 /*
  * Return the second-plane endpoint from validated fields. The port is 0 if it is absent or invalid.
  */
-struct sl_endpoint sl_fields_second(const char *fields, uint32_t fields_bytes);
+struct sl_endpoint sl_fields_second_endpoint(const char *fields, uint32_t fields_bytes);
 /* Encode the second-plane endpoint, unless its port is 0. Returns the number of bytes written. */
-uint8_t sl_fields_write_second(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second);
+uint8_t sl_fields_write_second_endpoint(char out[SL_FIELDS_BYTES_MAX], const struct sl_endpoint *second);
 
 /* Decode the key info of a valid identity. The count is 0 if the field is absent. */
-struct sl_key_note sl_identity_key_note(const struct sl_identity *identity);
+struct sl_key_info sl_identity_key_info(const struct sl_identity *identity);
 /* Encode the key info, unless it has fewer than two keys. Returns the number of bytes written. */
-uint8_t sl_fields_write_key_note(char *out, const struct sl_key_note *info);
+uint8_t sl_fields_write_key_info(char *out, const struct sl_key_info *info);
 
 /* Decode the tag info of a valid identity. The count is 0 if the field is absent. */
-struct sl_tag_note sl_identity_tag_note(const struct sl_identity *identity);
+struct sl_tag_info sl_identity_tag_info(const struct sl_identity *identity);
 /* Encode the tag info, unless it has no tags. Returns the number of bytes written. */
-uint8_t sl_fields_write_tag_note(char *out, const struct sl_tag_note *info);
+uint8_t sl_fields_write_tag_info(char *out, const struct sl_tag_info *info);
 
 /* Decode the setup info of a valid identity. Missing bytes are 0. */
-struct sl_setup_note sl_identity_setup_note(const struct sl_identity *identity);
+struct sl_setup_info sl_identity_setup_info(const struct sl_identity *identity);
 /* Encode the setup info, unless it is empty. Returns the number of bytes written. */
-uint8_t sl_fields_write_setup_note(char *out, const struct sl_setup_note *info);
+uint8_t sl_fields_write_setup_info(char *out, const struct sl_setup_info *info);
 
 /* Return whether the identity has at least one endpoint and all lengths are within their limits. */
-bool sl_identity_fits(const struct sl_identity *identity);
+bool sl_identity_is_encodable(const struct sl_identity *identity);
 
 /*
- * Fully validate an identity: sl_identity_fits(), unicast addresses of the right family,
+ * Fully validate an identity: sl_identity_is_encodable(), unicast addresses of the right family,
  * well-formed fields, and a name and zone in UTF-8 without control characters. Required for all
  * external input.
  */

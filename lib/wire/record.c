@@ -10,7 +10,7 @@
 _Static_assert(SL_RECORD_ALIVE_BYTES_MAX == SL_RECORD_AT_VARIABLE + 4 + 16 + SL_NAME_BYTES_MAX +
                                                 SL_ZONE_BYTES_MAX + SL_FIELDS_BYTES_MAX,
                "the longest claim");
-_Static_assert(SL_CLAIM_QUESTION_BYTES + SL_FRAME_RESERVE_BYTES <= SL_FRAME_BYTES_MIN,
+_Static_assert(SL_CLAIM_REQUEST_BYTES + SL_FRAME_RESERVE_BYTES <= SL_FRAME_BYTES_MIN,
                "the largest claim must fit in a SYNC at the minimum frame size");
 
 bool sl_record_next_prefix(struct sl_record_cursor *cursor, uint8_t *type, uint64_t *id,
@@ -30,7 +30,7 @@ bool sl_record_next(struct sl_record_cursor *cursor, struct sl_record *out,
     prefix.at = cursor->at;
     if (prefix.length_bytes == 0)
         return false;
-    if (!sl_record_body_is_good(&prefix)) {
+    if (!sl_record_body_is_valid(&prefix)) {
         *error = SL_WIRE_RECORD_BAD;
         return false;
     }
@@ -69,7 +69,7 @@ static uint8_t *append(uint8_t *at, const void *bytes, size_t length_bytes)
 uint32_t sl_record_write_alive(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                const struct sl_identity *identity)
 {
-    SL_ASSERT(sl_identity_fits(identity));
+    SL_ASSERT(sl_identity_is_encodable(identity));
     uint32_t length = sl_record_alive_bytes(identity);
     if (length > capacity)
         return 0;
@@ -126,7 +126,7 @@ uint32_t sl_record_write_signed(uint8_t *out, uint32_t capacity, uint64_t id,
     return length;
 }
 
-uint32_t sl_record_write_leaver(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
+uint32_t sl_record_write_departed(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                 const struct sl_identity *identity)
 {
     struct sl_identity alive = *identity;

@@ -29,7 +29,7 @@ __BEGIN_DECLS
  * A request for a single claim is padded to this length, so that the largest signed claim fits
  * within the anti-amplification limit.
  */
-#define SL_CLAIM_QUESTION_BYTES \
+#define SL_CLAIM_REQUEST_BYTES \
     (SL_HEADER_BYTES + SL_SYNC_BODY_BYTES + SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX)
 #define SL_RECORD_SIGNED 0x01 /* flag: the record ends with a signature */
 
@@ -71,7 +71,7 @@ bool sl_record_next_prefix(struct sl_record_cursor *cursor, uint8_t *type, uint6
 
 /*
  * The encoders return the record length, or 0 without writing anything if it exceeds `capacity`.
- * The word's status must match the type, and the identity must satisfy sl_identity_fits().
+ * The word's status must match the type, and the identity must satisfy sl_identity_is_encodable().
  */
 uint32_t sl_record_write_alive(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                const struct sl_identity *identity);
@@ -125,7 +125,7 @@ uint32_t sl_record_alive_bytes(const struct sl_identity *identity);
  * ALIVE record marked with the status of `word`, which sl_record_next() restores. It reuses the
  * signature of the member's LEFT or last claim.
  */
-uint32_t sl_record_write_leaver(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
+uint32_t sl_record_write_departed(uint8_t *out, uint32_t capacity, uint64_t id, uint64_t word,
                                 const struct sl_identity *identity);
 
 /**

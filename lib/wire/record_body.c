@@ -27,7 +27,7 @@ static bool is_valid_tail_length(const struct sl_record_prefix *claim, uint32_t 
                                           : bytes == 0;
 }
 
-bool sl_record_body_is_good(const struct sl_record_prefix *record)
+bool sl_record_body_is_valid(const struct sl_record_prefix *record)
 {
     if (record->type == SL_RECORD_ALIVE) {
         struct sl_packed_identity p = parse_packed_identity(record);
@@ -41,7 +41,7 @@ bool sl_record_body_is_good(const struct sl_record_prefix *record)
     return accuser_id != 0 && accuser_id != record->id;
 }
 
-bool sl_record_body_describes(const struct sl_record_prefix *claim,
+bool sl_record_body_matches(const struct sl_record_prefix *claim,
                               const struct sl_packed_identity *p)
 {
     const uint8_t *at = claim->at + SL_RECORD_AT_VARIABLE;

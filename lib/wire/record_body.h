@@ -11,13 +11,13 @@
 __BEGIN_DECLS
 
 /* Validate the identity of an ALIVE or the accuser of an accusation. */
-bool sl_record_body_is_good(const struct sl_record_prefix *record);
+bool sl_record_body_is_valid(const struct sl_record_prefix *record);
 
 /*
  * Return whether an unsigned claim has exactly this identity. A match with a valid identity needs
  * no further validation.
  */
-bool sl_record_body_describes(const struct sl_record_prefix *claim,
+bool sl_record_body_matches(const struct sl_record_prefix *claim,
                               const struct sl_packed_identity *identity);
 
 /* Decode the identity of a validated claim. The strings point into the claim. */

@@ -37,12 +37,12 @@ struct sl_record_rule {
     uint64_t word_min, word_span;
 };
 
-#define SL_RECORD_WORD_LEAST(status) (1ull << (SL_REFUTATION_BITS + 2) | (status))
+#define SL_RECORD_WORD_MIN(status) (1ull << (SL_REFUTATION_BITS + 2) | (status))
 #define SL_RECORD_WORD_SPAN \
     ((SL_GENERATION_MAX << SL_REFUTATION_BITS | SL_REFUTATION_MAX) - (1ull << SL_REFUTATION_BITS))
 
 #define SL_RECORD_RULE(number, name, writer, min_bytes, max_bytes, status, ...) \
-    {min_bytes, (max_bytes) - (min_bytes), SL_RECORD_WORD_LEAST(SL_##status),   \
+    {min_bytes, (max_bytes) - (min_bytes), SL_RECORD_WORD_MIN(SL_##status),   \
      SL_RECORD_WORD_SPAN - (SL_##status != SL_ALIVE)},
 
 /* Indexed by the type's low three bits. Unused types accept no length. */
@@ -61,7 +61,7 @@ static inline bool sl_record_is_accusation(uint8_t type)
 #define SL_RECORD_EQUAL_BIT(number, name, w, l, m, s, t, equal, ...) | equal##u << number
 
 /* Bitmask of the types that can be updates even if their state word equals the stored one. */
-#define SL_RECORDS_NEWS_IF_EQUAL (0u SL_MEMBER_RECORDS(SL_RECORD_EQUAL_BIT))
+#define SL_RECORDS_UPDATE_IF_EQUAL (0u SL_MEMBER_RECORDS(SL_RECORD_EQUAL_BIT))
 
 /* A membership record whose prefix has been validated. */
 struct sl_record_prefix {
@@ -78,7 +78,7 @@ static inline uint64_t sl_record_accuser_id(const struct sl_record_prefix *recor
                                                  : 0;
 }
 
-static inline bool sl_record_word_is_good(const struct sl_record_rule *rule, uint64_t word)
+static inline bool sl_record_word_is_valid(const struct sl_record_rule *rule, uint64_t word)
 {
     uint64_t above = word - rule->word_min;
     return (above >> 2 | above << 62) <= rule->word_span;
@@ -99,7 +99,7 @@ static inline uint32_t sl_record_prefix_read(const uint8_t *at, size_t left, uin
     *type = (uint8_t)(head >> 24);
     *id = sl_be64_load(at + SL_RECORD_AT_ID);
     *word = sl_be64_load(at + SL_RECORD_AT_WORD);
-    return *id != 0 && sl_record_word_is_good(rule, *word) ? length : 0;
+    return *id != 0 && sl_record_word_is_valid(rule, *word) ? length : 0;
 }
 
 static inline bool sl_record_is_signed(const uint8_t *record)
@@ -123,7 +123,7 @@ static inline uint32_t sl_record_signed_read(const uint8_t *at, size_t left, uin
     *type = *at;
     *id = sl_be64_load(at + SL_RECORD_AT_ID);
     *word = sl_be64_load(at + SL_RECORD_AT_WORD);
-    return *id != 0 && sl_record_word_is_good(rule, *word) ? length : 0;
+    return *id != 0 && sl_record_word_is_valid(rule, *word) ? length : 0;
 }
 
 /* Return the length of the record at `at`, or 0 if it is not skippable or is truncated. */

@@ -8,15 +8,15 @@
  */
 #include "lib/api/ip_address.h"
 
-static inline struct sl_endpoint sl_stand_in(uint64_t id, uint16_t port)
+static inline struct sl_endpoint sl_placeholder_address(uint64_t id, uint16_t port)
 {
     const uint8_t ip[4] = {240, (uint8_t)(id >> 16), (uint8_t)(id >> 8), (uint8_t)id};
     return sl_endpoint_v4(ip, port);
 }
 
 /* Return whether `at` is this member's placeholder address. */
-static inline bool sl_is_stand_in(const struct sl_endpoint *at, uint64_t id)
+static inline bool sl_is_placeholder_address(const struct sl_endpoint *at, uint64_t id)
 {
-    const struct sl_endpoint placeholder = sl_stand_in(id, at->port);
+    const struct sl_endpoint placeholder = sl_placeholder_address(id, at->port);
     return sl_ip_equal(at, &placeholder);
 }

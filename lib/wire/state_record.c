@@ -34,14 +34,14 @@ uint64_t sl_manifest_part_id(const struct sl_cluster *cluster, uint64_t originat
                       : sl_derive_id(cluster, SL_HASH_MANIFEST_ID, bytes, sizeof(bytes));
 }
 
-uint16_t sl_manifest_part_begin(uint8_t *value, uint32_t bits, uint32_t index)
+uint16_t sl_manifest_write_header(uint8_t *value, uint32_t bits, uint32_t index)
 {
     value[0] = (uint8_t)bits;
     sl_be16_store(value + 1, (uint16_t)index);
     return SL_MANIFEST_HEAD_BYTES;
 }
 
-uint16_t sl_manifest_mark_write(uint8_t *out, uint64_t id)
+uint16_t sl_manifest_write_entry(uint8_t *out, uint64_t id)
 {
     sl_be32_store(out, (uint32_t)id);
     return SL_MANIFEST_MARK_BYTES;
@@ -54,7 +54,7 @@ bool sl_manifest_part_omits(const struct sl_state_record *part, uint64_t id)
         if (sl_be32_load((const uint8_t *)part->text + at) == (uint32_t)id)
             return false;
     }
-    return sl_manifest_index_of(id, sl_manifest_part_bits(part)) == sl_manifest_part_index(part);
+    return sl_manifest_index_for_id(id, sl_manifest_part_bits(part)) == sl_manifest_part_index(part);
 }
 
 static bool is_manifest_part(const struct sl_state_record *r)
@@ -147,7 +147,7 @@ uint32_t sl_state_record_write(uint8_t *out, uint32_t capacity, uint8_t type,
     return length + SL_STATE_TAIL_BYTES;
 }
 
-void sl_state_record_blank(uint8_t *record)
+void sl_state_record_clear_mutable(uint8_t *record)
 {
     record[SL_STATE_AT_HOPS] = 0;
     if (record[AT_HEAD] & HAS_TTL)
@@ -157,7 +157,7 @@ void sl_state_record_blank(uint8_t *record)
 /* Minimum clock skew to tolerate, even for items with a short TTL. */
 #define CLOCK_SKEW_MIN_MS 60000
 
-bool sl_state_record_bound(uint8_t *record, const struct sl_state_record *parsed, uint64_t wall_us)
+bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *parsed, uint64_t wall_us)
 {
     if (!parsed->has_ttl)
         return true;

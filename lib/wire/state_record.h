@@ -87,13 +87,13 @@ uint64_t sl_state_content_hash(const struct sl_cluster *cluster,
                                const struct sl_state_record *record);
 
 /* Zero the hop count and the remaining TTL, which change in transit and are not signed. */
-void sl_state_record_blank(uint8_t *record);
+void sl_state_record_clear_mutable(uint8_t *record);
 /*
  * Clamp a signed record's remaining TTL, which a forwarder could have altered. The result is at
  * most the original TTL, and at least half of the time that remains by this node's clock. Returns
  * false if the record expired so long ago that it must be a replay.
  */
-bool sl_state_record_bound(uint8_t *record, const struct sl_state_record *parsed, uint64_t wall_us);
+bool sl_state_record_clamp_ttl(uint8_t *record, const struct sl_state_record *parsed, uint64_t wall_us);
 
 /*
  * The value of a manifest part (lib/gossip/items/manifest.h): log2 of the part count (1 byte), the
@@ -117,7 +117,7 @@ static inline uint32_t sl_manifest_part_index(const struct sl_state_record *part
     return sl_be16_load((const uint8_t *)part->text + 1);
 }
 /* Return the index of the part that covers an item, in a manifest of 2^bits parts. */
-static inline uint32_t sl_manifest_index_of(uint64_t id, uint32_t bits)
+static inline uint32_t sl_manifest_index_for_id(uint64_t id, uint32_t bits)
 {
     return (uint32_t)(id >> 32) & ((1u << bits) - 1);
 }
@@ -126,8 +126,8 @@ uint64_t sl_manifest_part_id(const struct sl_cluster *cluster, uint64_t originat
 /* Return whether this part covers the item but does not list it. */
 bool sl_manifest_part_omits(const struct sl_state_record *part, uint64_t id);
 /* Encode a part's header or one entry. Both return the number of bytes written. */
-uint16_t sl_manifest_part_begin(uint8_t *value, uint32_t bits, uint32_t index);
-uint16_t sl_manifest_mark_write(uint8_t *out, uint64_t id);
+uint16_t sl_manifest_write_header(uint8_t *value, uint32_t bits, uint32_t index);
+uint16_t sl_manifest_write_entry(uint8_t *out, uint64_t id);
 
 /* Numeric values are minimal-length, big-endian two's complement. Zero is encoded as no bytes. */
 uint32_t sl_number_write(uint8_t out[8], int64_t number);

@@ -21,7 +21,7 @@ static int parse_host_port(const char *text, bool needs_port, struct host_port *
     if (is_valid && digits != NULL)
         is_valid = sl_digits_parse(&digits, &port) && *digits == '\0' && port <= UINT16_MAX;
     if (!is_valid)
-        return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+        return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                          "invalid address '%.80s': expected HOST:PORT, [IPV6]:PORT, or :PORT",
                          text);
     out->port = (uint16_t)port;
@@ -39,7 +39,7 @@ static int resolve_host(const char *host, struct sl_endpoint *out, char *errbuf)
     if (is_wildcard_for(host, false) || is_wildcard_for(host, true) ||
         sl_lookup(host, SL_UDP_PORT, out, 1) == 1)
         return 0;
-    return sl_refuse(EADDRNOTAVAIL, errbuf, SL_ERRBUF_SIZE,
+    return sl_errorf(EADDRNOTAVAIL, errbuf, SL_ERRBUF_SIZE,
                      "cannot resolve '%.80s'; use an IP address", host);
 }
 
@@ -50,8 +50,8 @@ static bool await_lookups(struct sl_resolver *resolver, struct sl_seed_state *st
     struct pollfd fd = {.fd = sl_resolver_fd(resolver), .events = POLLIN};
     struct sl_endpoint unused[SL_SEEDS_MAX];
     bool is_pending = false;
-    (void)sl_resolver_take(resolver, unused); /* resets the descriptor */
-    for (uint32_t i = sl_resolver_states(resolver, states); i-- > 0;)
+    (void)sl_resolver_collect_endpoints(resolver, unused); /* resets the descriptor */
+    for (uint32_t i = sl_resolver_get_seed_states(resolver, states); i-- > 0;)
         is_pending |= states[i].looking_up;
     const uint64_t now_ns = sl_loop_now_ns();
     return is_pending && now_ns < deadline_ns &&
@@ -59,7 +59,7 @@ static bool await_lookups(struct sl_resolver *resolver, struct sl_seed_state *st
 }
 
 /* Resolve the seeds for address selection. If that fails, the default route is used instead. */
-static void resolve_seeds(const struct sl_agent *a, struct sl_seed_place (*seed_addresses)[2])
+static void resolve_seeds(const struct sl_agent *a, struct sl_seed_family_address (*seed_addresses)[2])
 {
     const uint64_t deadline_ns = sl_loop_now_ns() + DNS_TIMEOUT_NS;
     struct sl_seed_state states[SL_SEEDS_MAX] = {0};
@@ -69,13 +69,13 @@ static void resolve_seeds(const struct sl_agent *a, struct sl_seed_place (*seed_
         return;
     for (uint32_t i = 0; i < a->seed_count; i++)
         texts[i] = a->seeds[i];
-    (void)sl_resolver_set(resolver, texts, a->seed_count, NULL, 0);
+    (void)sl_resolver_set_seeds(resolver, texts, a->seed_count, NULL, 0);
     while (await_lookups(resolver, states, deadline_ns))
         continue;
     sl_resolver_destroy(resolver);
     for (uint32_t i = 0; i < a->seed_count; i++) {
-        seed_addresses[i][0] = sl_seed_place_of_name(&states[i], false);
-        seed_addresses[i][1] = sl_seed_place_of_name(&states[i], true);
+        seed_addresses[i][0] = sl_seed_pick_resolved_address(&states[i], false);
+        seed_addresses[i][1] = sl_seed_pick_resolved_address(&states[i], true);
     }
 }
 
@@ -86,7 +86,7 @@ static struct sl_own_address select_in_family(const struct sl_address_query *que
     static const struct sl_own_address loopback[] = {{.ip = {127, 0, 0, 1}, .set = true},
                                                      {.ip = {[15] = 1}, .set = true}};
     if (query->seed_count > 0 && !sl_endpoint_is_set(&query->advertised[is_v6])) {
-        const struct sl_seed_place first =
+        const struct sl_seed_family_address first =
             sl_address_locate_seed(query, 0, is_v6, has_numeric_seed);
         if (first.exists && sl_seed_is_loopback(&first.at))
             return loopback[is_v6];
@@ -99,7 +99,7 @@ static int select_address(const struct sl_agent *a, const char *wildcard,
                           const struct sl_endpoint *advertised, struct sl_endpoint *out,
                           char *errbuf)
 {
-    struct sl_seed_place seed_addresses[SL_SEEDS_MAX][2] = {0};
+    struct sl_seed_family_address seed_addresses[SL_SEEDS_MAX][2] = {0};
     struct sl_address_query query = {.interface = "",
                                      .seeds = a->seeds,
                                      .seed_count = a->seed_count,
@@ -115,7 +115,7 @@ static int select_address(const struct sl_agent *a, const char *wildcard,
     }
     const bool use_v6 = !found[0].set || (found[0].is_guess && found[1].set && !found[1].is_guess);
     if (!found[use_v6].set || (found[use_v6].is_guess && has_numeric_seed))
-        return sl_refuse(EADDRNOTAVAIL, errbuf, SL_ERRBUF_SIZE,
+        return sl_errorf(EADDRNOTAVAIL, errbuf, SL_ERRBUF_SIZE,
                          "no local address has a route to the seeds; check the routes and the "
                          "address family, or listen on a specific address");
     *out = use_v6 ? sl_endpoint_v6(found[1].ip, 0) : sl_endpoint_v4(found[0].ip, 0);

@@ -66,9 +66,9 @@ static void log_node_failure(void *agent, const char *reason)
 /* May run on an application thread. */
 static void handle_node_event(void *agent, const struct sl_node_event *event)
 {
-    const struct sl_log_sink sink = {add_log_line, agent}, *before = sl_log_divert(&sink);
-    sl_agent_watch_event(agent, event);
-    sl_log_divert(before);
+    const struct sl_log_sink sink = {add_log_line, agent}, *before = sl_log_set_thread_sink(&sink);
+    sl_agent_handle_event(agent, event);
+    sl_log_set_thread_sink(before);
     wake_readers(agent);
 }
 
@@ -92,7 +92,7 @@ static bool refresh_pools(struct sl_agent *a)
 
 static int join_result(const struct sl_agent *a)
 {
-    if (sl_guard_is_off(&a->node->guard))
+    if (sl_guard_is_tripped(&a->node->guard))
         return -ENOTRECOVERABLE;
     if (a->must_stop || a->node->engine->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
@@ -112,7 +112,7 @@ static void adopt_pool(void *agent, struct sl_pool *pool)
     SL_NODE_LOCK(a->node);
     sl_pool_link(pool);
     if (refresh_pools(a))
-        sl_wake_call(&a->loop.wake);
+        sl_wake_signal(&a->loop.wake);
 }
 
 static int run_command(struct sl_node *node, sl_command_run_fn run, const void *arguments,
@@ -123,9 +123,9 @@ static int run_command(struct sl_node *node, sl_command_run_fn run, const void *
     if (a->must_stop)
         return -ESHUTDOWN;
     const uint64_t deadline_ns = sl_node_deadline(node);
-    const int rc = sl_node_run_here(node, sl_loop_now_ns(), run, arguments, bytes);
+    const int rc = sl_node_run_inline(node, sl_loop_now_ns(), run, arguments, bytes);
     if (refresh_pools(a) || sl_node_deadline(node) < deadline_ns)
-        sl_wake_call(&a->loop.wake);
+        sl_wake_signal(&a->loop.wake);
     return rc;
 }
 
@@ -139,7 +139,7 @@ static int submit_command(void *node, const struct sl_command *command)
 static void handle_join_request(struct sl_agent *a)
 {
     struct sl_join_request *request = a->join_request;
-    request->result = sl_joiner_renew(&a->joiner, request->seeds, request->count);
+    request->result = sl_joiner_update_seeds(&a->joiner, request->seeds, request->count);
     a->join_request = NULL;
     pthread_cond_broadcast(&a->changed);
 }
@@ -174,18 +174,18 @@ static void run_housekeeping(struct sl_source *source, short ready)
     (void)ready;
     SL_NODE_LOCK(a->node);
     const uint64_t now_ns = sl_loop_now_ns();
-    source->due_ns = now_ns + SL_KEY_FILE_LOOK_MS * MS_NS;
+    source->due_ns = now_ns + SL_KEY_FILE_POLL_MS * MS_NS;
     (void)sl_node_set_unix_time(a->node, now_ns, sl_time_ns(CLOCK_REALTIME));
-    sl_agent_watch(a);
+    sl_agent_run_periodic_checks(a);
 }
 
 static void *node_thread_main(void *agent)
 {
     struct sl_agent *a = agent;
     const struct sl_log_sink sink = {add_log_line, a};
-    sl_log_divert(&sink);
+    sl_log_set_thread_sink(&sink);
     while (!a->is_stopped) /* only this thread writes it */
-        sl_loop_turn(&a->loop, -1);
+        sl_loop_run_once(&a->loop, -1);
     return NULL;
 }
 
@@ -232,10 +232,10 @@ static int copy_node_options(struct sl_agent *a, const struct sl_agent_options *
     if (sl_node_copy_options(o->node, n, errbuf) != 0)
         return -EINVAL;
     if ((o->key_file != NULL) + (n->keys != NULL) + o->is_insecure != 1)
-        return sl_node_refuse(errbuf, "set exactly one of: a key file (create it with `starling "
+        return sl_node_fail_invalid(errbuf, "set exactly one of: a key file (create it with `starling "
                                       "keygen FILE`), keys, or insecure mode");
     if (n->v4.port != 0 || n->v6.port != 0 || n->second.port != 0)
-        return sl_node_refuse(errbuf, "an agent has one address; set it with options.listen");
+        return sl_node_fail_invalid(errbuf, "an agent has one address; set it with options.listen");
     a->event = n->event;
     a->context = n->context;
     n->is_insecure = o->is_insecure;
@@ -263,7 +263,7 @@ static int parse_tags(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *
     for (const char *at = tags; *at != '\0'; at++)
         count += *at == '\n';
     if (count > SL_TAGS_NAMED_MAX)
-        return sl_refuse(EINVAL, errbuf, SL_ERRBUF_SIZE,
+        return sl_errorf(EINVAL, errbuf, SL_ERRBUF_SIZE,
                          "%u tags exceed the limit of %d; publish the others as values", count,
                          SL_TAGS_NAMED_MAX);
     return rc;
@@ -273,7 +273,7 @@ static int publish_tags(struct sl_agent *a, const struct sl_tags_change *tags, c
 {
     const int rc = run_command(a->node, sl_tags_reconfigure, tags, sizeof(*tags));
     if (rc == -ENOTSUP || rc == -EDQUOT || rc == -ENOSPC)
-        return sl_node_refuse(errbuf, "the tags exceed the quota for values; raise kv_max_keys, "
+        return sl_node_fail_invalid(errbuf, "the tags exceed the quota for values; raise kv_max_keys, "
                                       "kv_max_member_keys, kv_max_bytes, or kv_max_member_bytes");
     return rc;
 }
@@ -307,7 +307,7 @@ static int create_node(struct sl_agent *a, const struct sl_agent_options *o, cha
     a->node->adopt_pool = adopt_pool;
     a->node->read_clock = read_clock;
     if (sl_node_defer_verification(a->node) != 0)
-        return sl_node_lacks_memory(errbuf);
+        return sl_node_fail_nomem(errbuf);
     SL_LOG(SL_LOG_NOTICE, "'%s' is listening on %s", node.name, sl_endpoint_text(&node.bound).text);
     return tags.after[0] != '\0' ? publish_tags(a, &tags, errbuf) : 0;
 }
@@ -323,7 +323,7 @@ static int start_threads(struct sl_agent *a)
     (void)sl_loop_add(&a->loop, &a->tick);
     int rc = sl_joiner_open(&a->joiner, &a->loop, &a->access, seeds);
     if (rc == 0)
-        rc = sl_joiner_renew(&a->joiner, NULL, 0);
+        rc = sl_joiner_update_seeds(&a->joiner, NULL, 0);
     if (rc == 0)
         rc = -pthread_create(&a->thread, NULL, node_thread_main, a);
     a->has_thread = rc == 0;
@@ -357,25 +357,25 @@ int sl_agent_start(const struct sl_agent_options *options, struct sl_agent **out
 {
     char message[SL_ERRBUF_SIZE] = "";
     if (out == NULL)
-        return sl_node_refuse(errbuf, "argument 'agent' must not be NULL");
+        return sl_node_fail_invalid(errbuf, "argument 'agent' must not be NULL");
     struct sl_secret_memory memory;
     struct sl_agent_options copy;
     *out = NULL;
     if (!SL_SIZED_LOAD(&copy, options, 0, is_insecure))
-        return sl_node_refuse(errbuf, SL_SIZE_ERROR("options.", "sl_agent_options"));
-    if (sl_secret_memory_take(&memory, sizeof(**out)) != 0)
-        return sl_node_lacks_memory(errbuf);
+        return sl_node_fail_invalid(errbuf, SL_SIZE_ERROR("options.", "sl_agent_options"));
+    if (sl_secret_memory_alloc(&memory, sizeof(**out)) != 0)
+        return sl_node_fail_nomem(errbuf);
     struct sl_agent *a = *out = memory.addr;
-    const struct sl_log_sink sink = {add_log_line, a}, *sink_before = sl_log_divert(&sink);
+    const struct sl_log_sink sink = {add_log_line, a}, *sink_before = sl_log_set_thread_sink(&sink);
     const sigset_t mask_before = sl_block_signals();
     const int rc = init_agent(a, &copy, message);
     pthread_sigmask(SIG_SETMASK, &mask_before, NULL);
-    sl_log_divert(sink_before);
+    sl_log_set_thread_sink(sink_before);
     if (rc == 0)
         return 0;
     sl_agent_destroy(a);
     *out = NULL;
-    (void)sl_node_refuse(errbuf, message[0] != '\0' ? message : strerror(-rc));
+    (void)sl_node_fail_invalid(errbuf, message[0] != '\0' ? message : strerror(-rc));
     return rc;
 }
 
@@ -407,10 +407,10 @@ static int check_added_seeds(const struct sl_agent *a, const char *const *seeds,
     char all[SL_SEEDS_MAX][SL_SEED_BYTES_MAX + 1], message[SL_ERRBUF_SIZE];
     uint32_t total = a->seed_count;
     if (seeds == NULL || *seeds == NULL)
-        return sl_node_refuse(errbuf, "at least one seed is required");
+        return sl_node_fail_invalid(errbuf, "at least one seed is required");
     for (; *seeds != NULL; seeds++) {
         if (sl_seed_append(all, &total, *seeds, a->seed_port, message, sizeof(message)) != 0)
-            return sl_node_refuse(errbuf, message);
+            return sl_node_fail_invalid(errbuf, message);
     }
     return (int)(total - a->seed_count);
 }
@@ -429,7 +429,7 @@ int sl_agent_join(struct sl_agent *a, const char *const *seeds, char errbuf[SL_E
         return state;
     /* The joiner belongs to the node's thread, which handles this request before it can stop. */
     a->join_request = &request;
-    sl_wake_call(&a->loop.wake);
+    sl_wake_signal(&a->loop.wake);
     while (a->join_request == &request)
         pthread_cond_wait(&a->changed, &a->mutex);
     return request.result;
@@ -464,7 +464,7 @@ int sl_agent_wait_joined(struct sl_agent *a, int timeout_ms, char errbuf[SL_ERRB
         continue;
     const int rc = admission_result(a);
     if (rc != 0)
-        (void)sl_node_refuse(errbuf, describe_join_error(a, rc));
+        (void)sl_node_fail_invalid(errbuf, describe_join_error(a, rc));
     return rc;
 }
 
@@ -508,12 +508,12 @@ void sl_agent_stop(struct sl_agent *a, int leave_ms)
     /* Leave only after joining; otherwise this could announce the leave of a same-named node. */
     if (leave_ms != 0 && join_result(a) == 0)
         (void)sl_node_leave(a->node, 0);
-    while (a->node->engine->phase == SL_PHASE_LEAVING && !sl_guard_is_off(&a->node->guard) &&
+    while (a->node->engine->phase == SL_PHASE_LEAVING && !sl_guard_is_tripped(&a->node->guard) &&
            await_change(a, &deadline))
         continue;
     a->must_stop = true;
     a->node->are_pools_closed = true;
-    sl_wake_call(&a->loop.wake);
+    sl_wake_signal(&a->loop.wake);
     while (!a->is_stopped)
         pthread_cond_wait(&a->changed, &a->mutex);
 }

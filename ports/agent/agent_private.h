@@ -44,7 +44,7 @@ struct sl_agent {
     struct sl_disk_thread disk;
     struct sl_key_follower key_file;
     struct sl_key_ring file_keys;
-    char key_file_errbuf[SL_KEY_FILE_WHY];
+    char key_file_errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     bool must_retry_keys; /* the last attempt to apply file_keys failed */
 
     bool is_abandoned; /* event thread only: the callback called sl_agent_destroy() */
@@ -89,6 +89,6 @@ void sl_agent_udp_receive(struct sl_agent *a);
 int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_FILE_BYTES],
                         char *errbuf);
 /* Log an event and update the join status. The caller must hold the mutex. */
-void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event);
-/* Update alarms, keys, and join status. Call every SL_KEY_FILE_LOOK_MS with the mutex held. */
-void sl_agent_watch(struct sl_agent *a);
+void sl_agent_handle_event(struct sl_agent *a, const struct sl_node_event *event);
+/* Update alarms, keys, and join status. Call every SL_KEY_FILE_POLL_MS with the mutex held. */
+void sl_agent_run_periodic_checks(struct sl_agent *a);

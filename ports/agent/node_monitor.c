@@ -17,7 +17,7 @@ static int read_members(void *context, uint64_t after_id, struct sl_member_info 
     uint32_t found = 0;
     sl_view_range_begin(&range, sl_engine_view(node->engine), after_id + 1, UINT64_MAX);
     while (found < count && sl_view_range_next(&range, &item))
-        sl_census_describe(node->engine, &item, &out[found++]);
+        sl_census_describe_member(node->engine, &item, &out[found++]);
     return (int)found;
 }
 
@@ -27,7 +27,7 @@ static int read_info(void *context, struct sl_node_info *info)
     struct sl_node *node = context;
     struct sl_node_monitor *m = node->monitor;
     memset(info, 0, sizeof(*info));
-    sl_census_take(&m->census, &m->monitor.reader);
+    sl_census_update(&m->census, &m->monitor.reader);
     memcpy(info->members_by_status, m->census.by_status, sizeof(info->members_by_status));
     info->phase = (uint32_t)m->census.phase;
     (void)read_members(node, sl_engine_self_id(node->engine) - 1, &info->self, 1);
@@ -45,7 +45,7 @@ static int read_drop_source(void *context, enum sl_drop reason, struct sl_endpoi
                             uint16_t *key_id)
 {
     const struct sl_node *node = context;
-    return sl_refused_take(&node->own->lane.refused[reason], from, key_id);
+    return sl_drop_sample_consume(&node->own->lane.refused[reason], from, key_id);
 }
 
 /* Unicast messages are never logged by the library, so read only the event ring. */
@@ -86,7 +86,7 @@ int sl_node_monitor_create(struct sl_node *node, struct sl_joiner *joiner)
         .joiner = joiner,
         .seeds.network.config = config,
     };
-    sl_engine_keep_slices(node->engine, &m->slices);
+    sl_engine_track_slices(node->engine, &m->slices);
     sl_reporter_open(&m->reporter, &m->access, config, now_ns, node->own->zero_ns + now_ns);
     node->monitor = m;
     return 0;
@@ -96,7 +96,7 @@ void sl_node_monitor_poll(struct sl_node *node)
 {
     struct sl_node_monitor *m = node->monitor;
     const uint64_t now_ns = sl_node_now_ns(node);
-    if (sl_guard_is_off(&node->guard)) {
+    if (sl_guard_is_tripped(&node->guard)) {
         sl_monitor_report_failure(&m->reporter.alarms, "an assertion has failed");
         return;
     }
@@ -129,9 +129,9 @@ static int poll_plain_node(struct sl_node *node)
         return -EDEADLK;
     if (node->monitor == NULL && sl_node_monitor_create(node, NULL) != 0)
         return -ENOMEM;
-    const struct sl_log_sink *previous = sl_log_divert(&sink);
+    const struct sl_log_sink *previous = sl_log_set_thread_sink(&sink);
     sl_node_monitor_poll(node);
-    sl_log_divert(previous);
+    sl_log_set_thread_sink(previous);
     return 0;
 }
 

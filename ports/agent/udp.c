@@ -66,7 +66,7 @@ int sl_agent_udp_open(struct sl_agent *a, const struct sl_agent_options *o,
         return rc;
     rc = open_socket(&node->bound);
     if (rc < 0)
-        return sl_refuse(-rc, errbuf, SL_ERRBUF_SIZE,
+        return sl_errorf(-rc, errbuf, SL_ERRBUF_SIZE,
                          "cannot listen on '%.80s': %s; choose another address or port",
                          o->listen != NULL ? o->listen : ":7947", strerror(-rc));
     a->socket.fd = rc;

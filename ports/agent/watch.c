@@ -19,7 +19,7 @@ static int open_file(void *path)
 static int poll_key_file(void *agent)
 {
     struct sl_agent *a = agent;
-    return sl_key_follower_look(&a->key_file, sl_loop_now_ns(), &a->file_keys, a->key_file_errbuf);
+    return sl_key_follower_poll(&a->key_file, sl_loop_now_ns(), &a->file_keys, a->key_file_errbuf);
 }
 
 int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_FILE_BYTES],
@@ -34,10 +34,10 @@ int sl_agent_watch_keys(struct sl_agent *a, const char *path, char keys[SL_KEY_F
     a->key_file = (struct sl_key_follower){.open = open_file,
                                            .context = a->key_path,
                                            .path = a->key_path,
-                                           .user = sl_key_user_of_process()};
+                                           .user = sl_key_current_user()};
     int rc = sl_key_follower_read(&a->key_file, &a->file_keys, a->key_file_errbuf);
     if (rc != 0)
-        return sl_refuse(-rc, errbuf, SL_ERRBUF_SIZE, "%s", a->key_file_errbuf);
+        return sl_errorf(-rc, errbuf, SL_ERRBUF_SIZE, "%s", a->key_file_errbuf);
     sl_key_file_print(&a->file_keys, keys);
     a->disk = (struct sl_disk_thread){.job = poll_key_file, .context = a};
     rc = sl_disk_thread_open(&a->disk);
@@ -49,7 +49,7 @@ static void reload_keys(struct sl_agent *a)
 {
     char keys[SL_KEY_FILE_BYTES];
     int rc = -EINPROGRESS;
-    const bool is_hung = sl_disk_thread_take(&a->disk, &rc) && a->disk.began_ns != 0;
+    const bool is_hung = sl_disk_thread_poll_result(&a->disk, &rc) && a->disk.began_ns != 0;
     if (rc == 0 &&
         (a->must_retry_keys || !sl_key_ring_equal(&a->file_keys, a->node->sealing->node.ring))) {
         sl_key_file_print(&a->file_keys, keys);
@@ -64,7 +64,7 @@ static void reload_keys(struct sl_agent *a)
     if (rc != -EINPROGRESS && rc != -EAGAIN)
         sl_monitor_report_key_file(&a->node->monitor->reporter.alarms, rc != 0 ? error : NULL);
     if (a->disk.began_ns == 0)
-        sl_disk_thread_begin(&a->disk);
+        sl_disk_thread_submit(&a->disk);
 }
 
 /* Return why no seed replies, from the most specific alarm, or 0 if the join is not stuck. */
@@ -79,12 +79,12 @@ static int explain_join_failure(struct sl_agent *a)
     if (joining == NULL)
         return 0;
     if (key != NULL)
-        return sl_refuse(ENOKEY, a->join_errbuf, SL_ERRBUF_SIZE,
+        return sl_errorf(ENOKEY, a->join_errbuf, SL_ERRBUF_SIZE,
                          "%s; copy the key file from a running member", key->text);
     if (seed != NULL)
-        return sl_refuse(EHOSTUNREACH, a->join_errbuf, SL_ERRBUF_SIZE, "seed %s; %s", seed->text,
+        return sl_errorf(EHOSTUNREACH, a->join_errbuf, SL_ERRBUF_SIZE, "seed %s; %s", seed->text,
                          seed->advice);
-    return sl_refuse(EHOSTUNREACH, a->join_errbuf, SL_ERRBUF_SIZE, "%s", joining->text);
+    return sl_errorf(EHOSTUNREACH, a->join_errbuf, SL_ERRBUF_SIZE, "%s", joining->text);
 }
 
 /* The engine reports a join even if it rejected every member record as not properly signed. */
@@ -94,29 +94,29 @@ static bool has_rejected_all_members(const struct sl_engine *e)
            e->counters.drops[SL_DROP_CLAIM_UNSIGNED] > 0;
 }
 
-void sl_agent_watch_event(struct sl_agent *a, const struct sl_node_event *event)
+void sl_agent_handle_event(struct sl_agent *a, const struct sl_node_event *event)
 {
     sl_reporter_poll_events(&a->node->monitor->reporter, a->node->own->now_ns);
     if (event->type == SL_EVENT_SELF_JOINED && sl_endpoint_is_set(&event->endpoint) &&
         has_rejected_all_members(a->node->engine)) {
-        a->join_error = sl_refuse(EKEYREJECTED, a->join_errbuf, SL_ERRBUF_SIZE,
+        a->join_error = sl_errorf(EKEYREJECTED, a->join_errbuf, SL_ERRBUF_SIZE,
                                   "this node rejected the records of all members; enable signing "
                                   "on all members, with the same authority");
     } else if (event->type == SL_EVENT_SELF_JOINED ||
                (a->join_error == -EKEYREJECTED && !has_rejected_all_members(a->node->engine))) {
         a->join_error = 0;
     } else if (event->type == SL_EVENT_NAME_IN_USE) {
-        a->join_error = sl_refuse(
+        a->join_error = sl_errorf(
             EEXIST, a->join_errbuf, SL_ERRBUF_SIZE,
             "the member at %s already has the name '%s'; stop it, or give this node another name",
             sl_endpoint_text(&event->endpoint).text, a->node->engine->config.name);
     }
 }
 
-void sl_agent_watch(struct sl_agent *a)
+void sl_agent_run_periodic_checks(struct sl_agent *a)
 {
     sl_node_monitor_poll(a->node);
-    if (a->node->engine->phase >= SL_PHASE_LEAVING || sl_guard_is_off(&a->node->guard))
+    if (a->node->engine->phase >= SL_PHASE_LEAVING || sl_guard_is_tripped(&a->node->guard))
         return;
     if (a->has_disk_thread)
         reload_keys(a);

@@ -136,7 +136,7 @@ struct capture {
     uint64_t duration_ns;            /* 0 to capture until interrupted */
     uint64_t end_ns;                 /* CLOCK_MONOTONIC */
     const char *key_file;            /* NULL unless --decrypt was given */
-    struct sl_packet_broker *broker; /* NULL without a key file */
+    struct sl_packet_decryptor *broker; /* NULL without a key file */
     uint64_t packets, lost, undecrypted;
 };
 
@@ -206,7 +206,7 @@ static int capture_loop(struct capture *c)
         c->packets++;
         c->lost += packet.head.lost;
         if (c->broker != NULL &&
-            !sl_packet_open(c->broker, packet.head.data, packet.head.bytes, packet.head.time_ns))
+            !sl_packet_decrypt(c->broker, packet.head.data, packet.head.bytes, packet.head.time_ns))
             c->undecrypted++;
         if (!pcapng_write_packet(c->out, &packet.head))
             code = fail_write(c);
@@ -250,9 +250,9 @@ static int print_summary(const struct capture *c)
 /* Fetch the port name and start the capture. The client's socket then carries packets. */
 static int start_capture(struct capture *c, struct sl_node_info *info)
 {
-    int code = sl_cli_ask_info(c->cli, info);
+    int code = sl_cli_fetch_info(c->cli, info);
     if (code == SL_CLI_OK)
-        code = sl_cli_ask(c->cli, "capture", NULL, NULL);
+        code = sl_cli_request(c->cli, "capture", NULL, NULL);
     return code != SL_CLI_OK ? code : open_file(c);
 }
 
@@ -276,15 +276,15 @@ static int capture_packets(struct capture *c)
 
 static int load_keys_and_capture(struct capture *c)
 {
-    struct sl_packet_broker broker;
-    char errbuf[SL_KEY_FILE_WHY];
+    struct sl_packet_decryptor broker;
+    char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     if (c->key_file == NULL)
         return capture_packets(c);
-    if (sl_packet_broker_begin(&broker, c->key_file, errbuf) != 0)
+    if (sl_packet_decryptor_init(&broker, c->key_file, errbuf) != 0)
         return sl_cli_fail(c->cli, SL_CLI_REFUSED, "%s", errbuf);
     c->broker = &broker;
     int code = capture_packets(c);
-    sl_packet_broker_end(&broker);
+    sl_packet_decryptor_destroy(&broker);
     return code;
 }
 

@@ -41,7 +41,7 @@ static int save_credential(const struct sl_cli *cli, const char *path,
 static int load_credential(const struct sl_cli *cli, const char *path, enum sl_credential_kind kind,
                            struct sl_credential *out)
 {
-    char errbuf[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     int error = sl_credential_load(path, kind, out, errbuf, sizeof(errbuf));
     return error == 0 ? SL_CLI_OK : sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
 }
@@ -51,7 +51,7 @@ static int print_public_key(const struct sl_cli *cli, const char *path,
                             enum sl_credential_kind kind, const uint8_t *key)
 {
     char hex[HEX_BYTES], clean[SL_TEXT_CLEAN_BYTES];
-    sl_hex_write(hex, key, SL_PUBLIC_KEY_BYTES);
+    sl_hex_encode(hex, key, SL_PUBLIC_KEY_BYTES);
     if (cli->json)
         return sl_cli_print_json(cli,
                                  json_pack("{s:o, s:s, s:s}", "file", sl_text_json(path), "kind",
@@ -71,7 +71,7 @@ static int generate_key(const struct sl_cli *cli, const char *path, enum sl_cred
     struct sl_private_key key;
     if (getrandom(c.seed, sizeof(c.seed), 0) != (ssize_t)sizeof(c.seed))
         return sl_cli_fail(cli, SL_CLI_REFUSED, "getrandom: %s", strerror(errno));
-    sl_ed25519_key(&key, c.seed);
+    sl_ed25519_key_from_seed(&key, c.seed);
     memcpy(public_key, sl_ed25519_public(&key), SL_PUBLIC_KEY_BYTES);
     int code = save_credential(cli, path, &c);
     explicit_bzero(&key, sizeof(key));
@@ -121,7 +121,7 @@ static void parse_name(const struct sl_cli *cli, char out[SL_NAME_BYTES_MAX + 1]
 static void parse_public_key(const struct sl_cli *cli, uint8_t out[SL_PUBLIC_KEY_BYTES],
                              const char *text)
 {
-    if (!sl_hex_read(text, strlen(text), out, SL_PUBLIC_KEY_BYTES))
+    if (!sl_hex_decode(text, strlen(text), out, SL_PUBLIC_KEY_BYTES))
         sl_cli_usage(cli,
                      "invalid --key '%.80s': expected 64 hexadecimal digits, as printed by "
                      "`starling cert show`",
@@ -146,7 +146,7 @@ static int run_sign(const struct sl_cli *cli, const char *path, const struct req
     uint32_t now_s = (uint32_t)time(NULL);
     c.certificate.from_s = now_s - DAY_S; /* backdate to allow for clock skew */
     c.certificate.until_s = now_s + r->days * DAY_S;
-    sl_ed25519_key(&key, authority.seed);
+    sl_ed25519_key_from_seed(&key, authority.seed);
     sl_credential_sign(&c, &key);
     explicit_bzero(&key, sizeof(key));
     explicit_bzero(&authority, sizeof(authority));
@@ -160,8 +160,8 @@ static int show_certificate(const struct sl_cli *cli, const struct sl_credential
 {
     char until[SL_TIME_TEXT_BYTES], zone[SL_TEXT_CLEAN_BYTES], name[SL_TEXT_CLEAN_BYTES],
         cluster[SL_TEXT_CLEAN_BYTES], key[HEX_BYTES], signer[HEX_BYTES];
-    sl_hex_write(key, c->key, SL_PUBLIC_KEY_BYTES);
-    sl_hex_write(signer, c->authority, SL_PUBLIC_KEY_BYTES);
+    sl_hex_encode(key, c->key, SL_PUBLIC_KEY_BYTES);
+    sl_hex_encode(signer, c->authority, SL_PUBLIC_KEY_BYTES);
     if (cli->json)
         return sl_cli_print_json(cli,
                                  json_pack("{s:o, s:o, s:o, s:s, s:s, s:I, s:I, s:b}", "cluster",
@@ -185,7 +185,7 @@ static int run_show(const struct sl_cli *cli, const char *path, const struct req
 {
     struct sl_credential c;
     struct sl_private_key key;
-    char errbuf[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     (void)r;
     for (int kind = 0; kind < SL_CREDENTIAL_KINDS; kind++) {
         if (sl_credential_load(path, (enum sl_credential_kind)kind, &c, errbuf, sizeof(errbuf)) !=
@@ -194,7 +194,7 @@ static int run_show(const struct sl_cli *cli, const char *path, const struct req
         if (c.kind == SL_CREDENTIAL_CERTIFICATE)
             return show_certificate(cli, &c);
         if (sl_credential_is_private(c.kind)) {
-            sl_ed25519_key(&key, c.seed);
+            sl_ed25519_key_from_seed(&key, c.seed);
             memcpy(c.key, sl_ed25519_public(&key), sizeof(c.key));
             explicit_bzero(&key, sizeof(key));
             explicit_bzero(c.seed, sizeof(c.seed));
@@ -255,7 +255,7 @@ static int run_cert(struct sl_cli *cli, int argc, char **argv)
     parse_options(cli, argc, argv, &request);
     if (argc - optind != 2)
         sl_cli_usage(cli, "expected `cert keygen|init-authority|sign|show FILE`");
-    if (!sl_ed25519_start())
+    if (!sl_ed25519_init())
         return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot initialize libsodium");
     for (size_t i = 0; i < SL_COUNT_OF(actions); i++) {
         if (strcmp(argv[optind], actions[i].word) == 0)

@@ -94,7 +94,7 @@ int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
             if (cli->command == NULL)
                 return opt;
             sl_cli_print_help(cli->command);
-            exit(sl_cli_end(cli, SL_CLI_OK));
+            exit(sl_cli_close(cli, SL_CLI_OK));
         case ':':
             sl_cli_usage(cli, "option '%s' requires a value", argv[optind - 1]);
         case '?':
@@ -110,7 +110,7 @@ int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv)
     return -1;
 }
 
-void sl_cli_no_arguments(struct sl_cli *cli, int argc, char **argv)
+void sl_cli_expect_no_arguments(struct sl_cli *cli, int argc, char **argv)
 {
     while (sl_cli_next_option(cli, argc, argv) != -1)
         continue;
@@ -144,33 +144,33 @@ static int connect_and_request(struct sl_cli *cli, const char *request, json_t *
     const int code = cli->client.fd < 0 ? sl_cli_open(cli) : SL_CLI_OK;
     if (code == SL_CLI_OK)
         return check_connection(cli,
-                                sl_control_ask(&cli->client, request, arguments, items, result));
+                                sl_control_transact(&cli->client, request, arguments, items, result));
     json_decref(arguments);
     return code;
 }
 
-int sl_cli_ask(struct sl_cli *cli, const char *request, json_t *arguments, json_t **result)
+int sl_cli_request(struct sl_cli *cli, const char *request, json_t *arguments, json_t **result)
 {
     return check_refusal(cli, connect_and_request(cli, request, arguments, NULL, result));
 }
 
-int sl_cli_try(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items)
+int sl_cli_try_request(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items)
 {
     if (items != NULL)
         *items = json_array();
     return connect_and_request(cli, request, arguments, items != NULL ? *items : NULL, NULL);
 }
 
-int sl_cli_list(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items)
+int sl_cli_request_list(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items)
 {
-    return check_refusal(cli, sl_cli_try(cli, request, arguments, items));
+    return check_refusal(cli, sl_cli_try_request(cli, request, arguments, items));
 }
 
-int sl_cli_ask_info(struct sl_cli *cli, struct sl_node_info *info)
+int sl_cli_fetch_info(struct sl_cli *cli, struct sl_node_info *info)
 {
     json_auto_t *result = NULL;
-    const int code = sl_cli_ask(cli, "info", NULL, &result);
-    sl_info_read(result, info);
+    const int code = sl_cli_request(cli, "info", NULL, &result);
+    sl_info_from_json(result, info);
     return code;
 }
 
@@ -191,7 +191,7 @@ int sl_cli_receive(struct sl_cli *cli, json_t **line, bool *more)
     return *more ? SL_CLI_OK : check_refusal(cli, check_connection(cli, status));
 }
 
-bool sl_cli_await(const struct sl_cli *cli, int timeout_ms)
+bool sl_cli_wait_for_reply(const struct sl_cli *cli, int timeout_ms)
 {
     struct pollfd fds[] = {{.fd = cli->client.fd, .events = POLLIN}, {.fd = STDOUT_FILENO}};
     if (sl_control_has_line(&cli->client))
@@ -248,7 +248,7 @@ int sl_cli_flush(const struct sl_cli *cli)
     return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot write to standard output: %s", strerror(errno));
 }
 
-int sl_cli_end(struct sl_cli *cli, int code)
+int sl_cli_close(struct sl_cli *cli, int code)
 {
     sl_control_client_close(&cli->client);
     /* If the command failed, it has already printed an error. */

@@ -112,7 +112,7 @@ int sl_cli_next_option(struct sl_cli *cli, int argc, char **argv);
 const struct option *sl_cli_options(const struct sl_cli_command *command);
 
 /* Parse the global options, and exit with a usage error if there is any other argument. */
-void sl_cli_no_arguments(struct sl_cli *cli, int argc, char **argv);
+void sl_cli_expect_no_arguments(struct sl_cli *cli, int argc, char **argv);
 
 /* Parses a duration in the syntax of the configuration file. Exits with a usage error unless it is
  * positive and at most max_ns. */
@@ -132,7 +132,7 @@ int sl_cli_flush(const struct sl_cli *cli);
 
 /* Closes the socket. Returns the exit code for main(): `code`, or a failure if writing to standard
  * output failed. */
-int sl_cli_end(struct sl_cli *cli, int code);
+int sl_cli_close(struct sl_cli *cli, int code);
 
 /*
  * The functions below return SL_CLI_OK, or an exit code after printing an error. Those that send a
@@ -142,18 +142,18 @@ int sl_cli_end(struct sl_cli *cli, int code);
 int sl_cli_open(struct sl_cli *cli);
 
 /* Send a request and store the final line of the reply in *result, unless `result` is NULL. */
-int sl_cli_ask(struct sl_cli *cli, const char *request, json_t *arguments, json_t **result);
+int sl_cli_request(struct sl_cli *cli, const char *request, json_t *arguments, json_t **result);
 
 /* Send a request and collect the items of the reply in a new array. */
-int sl_cli_list(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items);
+int sl_cli_request_list(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items);
 
 /*
- * Like sl_cli_list(), but a rejected request is not an error; it only sets client.refusal. `items`
+ * Like sl_cli_request_list(), but a rejected request is not an error; it only sets client.refusal. `items`
  * may be NULL.
  */
-int sl_cli_try(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items);
+int sl_cli_try_request(struct sl_cli *cli, const char *request, json_t *arguments, json_t **items);
 
-int sl_cli_ask_info(struct sl_cli *cli, struct sl_node_info *info);
+int sl_cli_fetch_info(struct sl_cli *cli, struct sl_node_info *info);
 
 /*
  * Send a request, then read the reply line by line. sl_cli_receive() frees the previous *line, and
@@ -166,7 +166,7 @@ int sl_cli_receive(struct sl_cli *cli, json_t **line, bool *more);
  * Wait for the next line of a streaming reply. Returns false after `timeout_ms`; pass -1 to wait
  * indefinitely. Raises SIGPIPE if standard output is a closed pipe.
  */
-bool sl_cli_await(const struct sl_cli *cli, int timeout_ms);
+bool sl_cli_wait_for_reply(const struct sl_cli *cli, int timeout_ms);
 
 /* Prints an array as the field `name` of an object, as sl_cli_print_json() does. */
 int sl_cli_print_list(const struct sl_cli *cli, const char *name, json_t *items);

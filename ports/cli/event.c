@@ -42,7 +42,7 @@ static const char *parse_arguments(struct sl_cli *cli, int argc, char **argv,
                                    struct sl_payload_source *payload)
 {
     const bool is_event = cli->command == &sl_cli_event;
-    payload->literal = sl_payload_take_negative(&argc, argv);
+    payload->literal = sl_payload_extract_negative_arg(&argc, argv);
     while (sl_cli_next_option(cli, argc, argv) != -1)
         payload->path = optarg;
     if (optind == argc)
@@ -65,17 +65,17 @@ static int run_send_event(struct sl_cli *cli, int argc, char **argv)
     char data[SL_USER_EVENT_BYTES_MAX + 1] = "";
     size_t bytes;
     const char *name = parse_arguments(cli, argc, argv, &payload);
-    int code = sl_payload_take(cli, &payload, data, &bytes);
+    int code = sl_payload_read(cli, &payload, data, &bytes);
     if (code != SL_CLI_OK)
         return code;
     json_t *event = json_pack("{s:s}", "name", name);
     sl_json_set_bytes(event, "payload", data, bytes);
-    code = sl_cli_ask(cli, "send-event", event, NULL);
+    code = sl_cli_request(cli, "send-event", event, NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:o}", "sent", sl_text_json(name)), 0);
-    printf("Sent event '%s'.\n", sl_text_safe(name).text);
+    printf("Sent event '%s'.\n", sl_text_sanitized(name).text);
     return SL_CLI_OK;
 }
 
@@ -118,11 +118,11 @@ static int run_send(struct sl_cli *cli, int argc, char **argv)
     char data[SL_MESSAGE_BYTES_MAX + 1] = "";
     size_t bytes;
     const char *name = parse_arguments(cli, argc, argv, &payload);
-    int code = sl_payload_take(cli, &payload, data, &bytes);
+    int code = sl_payload_read(cli, &payload, data, &bytes);
     for (int i = 0; code == SL_CLI_OK && i < SEND_TRIES; i++) {
         json_t *message = json_pack("{s:s}", "member", name);
         sl_json_set_bytes(message, "payload", data, bytes);
-        code = sl_cli_try(cli, "send", message, NULL);
+        code = sl_cli_try_request(cli, "send", message, NULL);
         if (cli->client.refusal != EAGAIN)
             break;
         usleep(SEND_PAUSE_US);
@@ -131,7 +131,7 @@ static int run_send(struct sl_cli *cli, int argc, char **argv)
         return code != SL_CLI_OK ? code : sl_cli_fail_refused(cli);
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:o}", "sent_to", sl_text_json(name)), 0);
-    printf("Sent message to '%s'.\n", sl_text_safe(name).text);
+    printf("Sent message to '%s'.\n", sl_text_sanitized(name).text);
     return SL_CLI_OK;
 }
 

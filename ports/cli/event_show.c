@@ -19,7 +19,7 @@ static void write_user_event(FILE *out, const json_t *e)
     char bytes[SL_USER_EVENT_BYTES_MAX];
     if (write_field(out, "", e, "event"))
         fprintf(out, "  time %" PRIu64, sl_json_number(e, "lamport_time"));
-    if (sl_json_has(e, "base64"))
+    if (sl_json_has_field(e, "base64"))
         fprintf(out, "  (binary, %zd bytes)", sl_json_bytes(e, "payload", bytes, sizeof(bytes)));
     write_field(out, "", e, "payload");
 }
@@ -29,16 +29,16 @@ static void write_bfd_event(FILE *out, const json_t *e)
     char duration[32];
     sl_text_duration(duration, sizeof(duration), sl_json_number(e, "duration_ns"));
     write_field(out, "at ", e, "endpoint");
-    fprintf(out, "  after %s %s", duration, sl_json_has(e, "cause") ? "up" : "down");
+    fprintf(out, "  after %s %s", duration, sl_json_has_field(e, "cause") ? "up" : "down");
     write_field(out, "", e, "cause");
 }
 
 static void write_member_event(FILE *out, const json_t *e)
 {
-    if (sl_json_has(e, "status"))
+    if (sl_json_has_field(e, "status"))
         write_field(out, "", e, "incarnation");
-    write_field(out, "accused by ", e, sl_json_has(e, "accuser_name") ? "accuser_name" : "accuser");
-    write_field(out, sl_json_is(e, "type", "joined") ? "via seed " : "at ", e, "endpoint");
+    write_field(out, "accused by ", e, sl_json_has_field(e, "accuser_name") ? "accuser_name" : "accuser");
+    write_field(out, sl_json_field_equals(e, "type", "joined") ? "via seed " : "at ", e, "endpoint");
 }
 
 void sl_event_write(FILE *out, const json_t *e)
@@ -46,9 +46,9 @@ void sl_event_write(FILE *out, const json_t *e)
     fprintf(out, "%-16s", sl_text_field(e, "type").text);
     if (!write_field(out, "", e, "name"))
         fputs("  -", out);
-    if (sl_json_is(e, "type", "user") || sl_json_is(e, "type", "message"))
+    if (sl_json_field_equals(e, "type", "user") || sl_json_field_equals(e, "type", "message"))
         write_user_event(out, e);
-    else if (sl_json_has(e, "duration_ns"))
+    else if (sl_json_has_field(e, "duration_ns"))
         write_bfd_event(out, e);
     else if (write_field(out, "", e, "group"))
         write_field(out, "", e, "cause");

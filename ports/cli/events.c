@@ -201,9 +201,9 @@ static int request_on_new_connection(const struct sl_cli *cli, const char *reque
 static const char *query_member_up(const struct sl_cli *cli, const json_t *event)
 {
     json_auto_t *member = NULL;
-    if (sl_json_is(event, "type", "down"))
+    if (sl_json_field_equals(event, "type", "down"))
         return "no";
-    if (!sl_json_has(event, "status") ||
+    if (!sl_json_has_field(event, "status") ||
         request_on_new_connection(cli, "members",
                                   json_pack("{s:s}", "id", sl_json_text(event, "id")),
                                   &member) != SL_CLI_OK)
@@ -214,7 +214,7 @@ static const char *query_member_up(const struct sl_cli *cli, const json_t *event
      * A member is alive or suspect but not up only while this node is joining. Reporting "no" would
      * make handlers drop healthy members.
      */
-    return sl_member_status_of(sl_json_text(member, "status")) <= SL_STATUS_SUSPECT ? "" : "no";
+    return sl_member_status_from_name(sl_json_text(member, "status")) <= SL_STATUS_SUSPECT ? "" : "no";
 }
 
 static void set_environment(const struct sl_cli *cli, const json_t *event, uint64_t missed)
@@ -357,7 +357,7 @@ static int event_exec_resync(const struct sl_cli *cli, const char *program, bool
 {
     json_auto_t *info = NULL;
     const int code = request_on_new_connection(cli, "info", NULL, &info);
-    if (code != SL_CLI_OK || !sl_json_is(info, "phase", "member"))
+    if (code != SL_CLI_OK || !sl_json_field_equals(info, "phase", "member"))
         return code;
     const struct sl_feed_event blank = {.time_ns = sl_time_ns(CLOCK_REALTIME)};
     json_auto_t *event = sl_event_json(&blank, cli->client.instance_id);
@@ -440,7 +440,7 @@ static int run_handler(struct events *e, json_t *event)
     update_retry_backoff(e, has_failed);
     /* A deferred message runs only after all other events so far have finished. */
     const uint64_t finished =
-        sl_json_is(event, "type", "message") ? e->last : sl_json_number(event, "sequence");
+        sl_json_field_equals(event, "type", "message") ? e->last : sl_json_number(event, "sequence");
     __atomic_store_n(&e->follower->last, finished, __ATOMIC_RELAXED);
     e->missed = code == SL_CLI_OK ? 0 : e->missed + 1;
     e->needs_resync |= code != SL_CLI_OK;
@@ -477,9 +477,9 @@ static bool matches_filter(const struct events *e, json_t *event)
     if (e->skip_history)
         return false;
     if (e->only_up_set)
-        return sl_json_is(event, "type", "up-set-changed");
+        return sl_json_field_equals(event, "type", "up-set-changed");
     const bool is_user_event =
-        sl_json_is(event, "type", "user") || sl_json_is(event, "type", "message");
+        sl_json_field_equals(event, "type", "user") || sl_json_field_equals(event, "type", "message");
     return is_user_event ? !e->no_users : !e->only_users;
 }
 
@@ -499,7 +499,7 @@ static bool is_covered_by_resync(const json_t *event)
                                         "reaped",  "removed",   "drain-changed", "up",   "down",
                                         "path-up", "path-down", "up-set-changed"};
     for (size_t i = 0; i < SL_COUNT_OF(types); i++) {
-        if (sl_json_is(event, "type", types[i]))
+        if (sl_json_field_equals(event, "type", types[i]))
             return true;
     }
     return false;
@@ -536,7 +536,7 @@ static void defer_message(struct events *e, json_t *message)
  * not prove that, because the node may still be sending a backlog. */
 static void deliver_deferred_messages(struct events *e)
 {
-    while (json_array_size(e->messages) > 0 && !sl_cli_await(e->cli, 0) &&
+    while (json_array_size(e->messages) > 0 && !sl_cli_wait_for_reply(e->cli, 0) &&
            fetch_newest_sequence(e->cli) <= e->last) {
         run_handler(e, json_array_get(e->messages, 0));
         json_array_remove(e->messages, 0);
@@ -551,15 +551,15 @@ static int handle_event(struct events *e, json_t *event)
     if (missed != 0)
         fprintf(stderr, "starling events: missed %" PRIu64 " events\n", missed);
     e->missed += missed;
-    e->needs_resync |= missed != 0 || sl_json_is(event, "type", "joined");
+    e->needs_resync |= missed != 0 || sl_json_field_equals(event, "type", "joined");
     e->last = sequence;
     if ((!e->skip_history && skip_backlog(e, event)) || !matches_filter(e, event))
         return SL_CLI_OK;
-    if (e->messages != NULL && sl_json_is(event, "type", "message")) {
+    if (e->messages != NULL && sl_json_field_equals(event, "type", "message")) {
         defer_message(e, event);
         return SL_CLI_OK;
     }
-    if (e->program != NULL && sl_json_is(event, "type", "up-set-changed")) {
+    if (e->program != NULL && sl_json_field_equals(event, "type", "up-set-changed")) {
         json_decref(e->up_set_event);
         e->up_set_event = json_incref(event);
         return SL_CLI_OK;
@@ -585,7 +585,7 @@ static bool wait_for_event(const struct events *e)
         due_ns = e->rerun_ns;
     if (due_ns != UINT64_MAX)
         timeout_ms = due_ns > now_ns ? (int)((due_ns - now_ns) / 1000000) + 1 : 0;
-    return sl_cli_await(e->cli, timeout_ms);
+    return sl_cli_wait_for_reply(e->cli, timeout_ms);
 }
 
 /*
@@ -612,7 +612,7 @@ static int receive_events(struct events *e, bool follow)
         code = sl_cli_receive(e->cli, &event, &more);
         if (code == SL_CLI_OK && more)
             code = handle_event(e, event);
-        if (code == SL_CLI_OK && (!more || (follow && !sl_cli_await(e->cli, 0))))
+        if (code == SL_CLI_OK && (!more || (follow && !sl_cli_wait_for_reply(e->cli, 0))))
             code = flush_up_set_event(e);
         if (code == SL_CLI_OK && follow)
             resync_if_needed(e);

@@ -149,7 +149,7 @@ bool sl_hdr_path_is_log(const char *path)
     return has_extension(path, ".hlog");
 }
 
-bool sl_hdr_path_is_good(const char *path)
+bool sl_hdr_path_is_valid(const char *path)
 {
     return has_extension(path, ".hgrm") || sl_hdr_path_is_log(path);
 }

@@ -17,10 +17,10 @@ struct sl_hdr_entry {
     double start_s, length_s; /* .hlog interval; a length of 0 means the whole run */
 };
 
-#define SL_HDR_ENDINGS ".hgrm (percentiles, for plotters) or .hlog (all counts, for libraries)"
+#define SL_HDR_EXTENSIONS ".hgrm (percentiles, for plotters) or .hlog (all counts, for libraries)"
 
 /* Return true if the path ends in .hgrm or .hlog. */
-bool sl_hdr_path_is_good(const char *path);
+bool sl_hdr_path_is_valid(const char *path);
 
 /* Return true if the path ends in .hlog. */
 bool sl_hdr_path_is_log(const char *path);

@@ -20,7 +20,7 @@ void sl_item_check_key(const struct sl_cli *cli, const char *key)
                      key, SL_KEY_BYTES_MAX);
 }
 
-json_t *sl_item_select(const struct sl_cli *cli, const char *member, const char *prefix)
+json_t *sl_item_build_filter(const struct sl_cli *cli, const char *member, const char *prefix)
 {
     if (prefix[0] != '\0')
         sl_item_check_key(cli, prefix);
@@ -36,32 +36,32 @@ bool sl_item_is_internal(const char *key)
     return strncmp(key, prefix, sizeof(prefix) - 1) == 0;
 }
 
-const char *sl_item_refusal(int error)
+const char *sl_item_explain_refusal(int error)
 {
     return error == EAGAIN ? "the node is busy or its key-value store is full; try again, or raise "
                              "protocol.kv_max_bytes and restart the node"
                            : NULL;
 }
 
-void sl_item_member(char out[SL_ITEM_MEMBER_BYTES], const json_t *item)
+void sl_item_format_member(char out[SL_ITEM_MEMBER_BYTES], const json_t *item)
 {
     snprintf(out, SL_ITEM_MEMBER_BYTES, "%.*s%s", SL_NAME_BYTES_MAX,
-             sl_json_text(item, sl_json_has(item, "member") ? "member" : "member_id"),
+             sl_json_text(item, sl_json_has_field(item, "member") ? "member" : "member_id"),
              sl_json_flag(item, "orphan") ? ", gone" : "");
 }
 
-void sl_item_value(char out[SL_ITEM_VALUE_BYTES], const json_t *item)
+void sl_item_format_value(char out[SL_ITEM_VALUE_BYTES], const json_t *item)
 {
-    if (sl_json_is(item, "type", "number"))
+    if (sl_json_field_equals(item, "type", "number"))
         snprintf(out, SL_ITEM_VALUE_BYTES, "%" PRId64, (int64_t)sl_json_number(item, "value"));
-    else if (sl_json_has(item, "value"))
+    else if (sl_json_has_field(item, "value"))
         sl_json_copy(out, SL_ITEM_VALUE_BYTES, item, "value");
     else
         snprintf(out, SL_ITEM_VALUE_BYTES, "(binary, %zd bytes)",
                  sl_json_bytes(item, "value", out, SL_VALUE_BYTES_MAX));
 }
 
-void sl_item_time(char out[SL_ITEM_TIME_BYTES], uint64_t ns)
+void sl_item_format_duration(char out[SL_ITEM_TIME_BYTES], uint64_t ns)
 {
     const struct sl_unit *unit = sl_time_units;
     while (unit->factor > 1 && ns < 2 * unit->factor)

@@ -13,22 +13,22 @@
 
 /*
  * Both functions exit with a usage error if a key, prefix, or member name is invalid.
- * sl_item_select() returns the request arguments that select matching items; `member` may be NULL.
+ * sl_item_build_filter() returns the request arguments that select matching items; `member` may be NULL.
  */
 void sl_item_check_key(const struct sl_cli *cli, const char *key);
-json_t *sl_item_select(const struct sl_cli *cli, const char *member, const char *prefix);
+json_t *sl_item_build_filter(const struct sl_cli *cli, const char *member, const char *prefix);
 
 /* Return true if the key or prefix is in the reserved "starling/" namespace. */
 bool sl_item_is_internal(const char *key);
 
 /* sl_cli_command.refusal callback for commands that write to the key-value store. */
-const char *sl_item_refusal(int error);
+const char *sl_item_explain_refusal(int error);
 
 /* Format the originator's name or ID, marked "gone" if it is dead or has left. Not sanitized. */
-void sl_item_member(char out[SL_ITEM_MEMBER_BYTES], const json_t *item);
+void sl_item_format_member(char out[SL_ITEM_MEMBER_BYTES], const json_t *item);
 
 /* Format the value, or only its size if it is binary. The result is not sanitized. */
-void sl_item_value(char out[SL_ITEM_VALUE_BYTES], const json_t *item);
+void sl_item_format_value(char out[SL_ITEM_VALUE_BYTES], const json_t *item);
 
 /* Format a duration compactly, such as "90s". */
-void sl_item_time(char out[SL_ITEM_TIME_BYTES], uint64_t ns);
+void sl_item_format_duration(char out[SL_ITEM_TIME_BYTES], uint64_t ns);

@@ -58,7 +58,7 @@ static int run_keygen(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "unexpected argument '%.80s'", argv[optind + 1]);
     const char *path = optind < argc ? argv[optind] : SL_KEY_FILE;
     if (optind == argc) /* systemd creates the same directory for the daemon */
-        (void)mkdir(SL_KEY_FOLDER, 0700);
+        (void)mkdir(SL_KEY_DIRECTORY, 0700);
     int error = sl_key_file_create(path, suite, &key);
     snprintf(id, sizeof(id), "%04x", key.id);
     explicit_bzero(&key, sizeof(key));
@@ -154,7 +154,7 @@ static int show_keyring(struct sl_cli *cli, const char *expected)
     json_auto_t *ring = NULL;
     json_t *arguments =
         expected != NULL ? json_pack("{s:o}", "expect", sl_text_json(expected)) : NULL;
-    int code = sl_cli_ask(cli, "keyring", arguments, &ring);
+    int code = sl_cli_request(cli, "keyring", arguments, &ring);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -169,9 +169,9 @@ static int show_keyring(struct sl_cli *cli, const char *expected)
 /* Add the keys in the file at `path` to the ring, skipping those already present. */
 static int install_keys(const struct sl_cli *cli, struct sl_key_ring *ring, const char *path)
 {
-    const struct sl_key_user user = sl_key_user_of_process();
+    const struct sl_key_user user = sl_key_current_user();
     struct sl_key_ring added;
-    char errbuf[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     if (sl_key_file_load(path, &user, &added, errbuf) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
     int error = 0;
@@ -214,7 +214,7 @@ static int report_keyring_error(const struct sl_cli *cli, int error, const char 
 
 static int set_primary_key(const struct sl_cli *cli, struct sl_key_ring *ring, const char *id)
 {
-    return report_keyring_error(cli, sl_key_ring_use(ring, parse_key_id(cli, id)), id);
+    return report_keyring_error(cli, sl_key_ring_set_primary(ring, parse_key_id(cli, id)), id);
 }
 
 static int remove_key(const struct sl_cli *cli, struct sl_key_ring *ring, const char *id)
@@ -257,7 +257,7 @@ static int edit_key_file(const struct sl_cli *cli, const char *path, const struc
                          const char *argument)
 {
     struct sl_key_ring ring;
-    char errbuf[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     if (sl_key_file_load(path, NULL, &ring, errbuf) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
     int code = action->change(cli, &ring, argument);

@@ -162,11 +162,11 @@ int main(int argc, char **argv)
                          .load_config = sl_cli_config_loader,
                          .timeout_ms = SL_CLI_TIMEOUT_MS,
                          .client = {.fd = -1}};
-    sl_standard_files_fill();
+    sl_process_ensure_stdio();
     /* Text from other nodes is UTF-8, whatever the user's locale is. */
     setlocale(LC_CTYPE, "C.UTF-8");
     /* Scan for --json first, so that errors in earlier options are also printed as JSON. */
     for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
         cli.json |= strcmp(argv[i], "--json") == 0;
-    return sl_cli_end(&cli, dispatch_command(&cli, argc, argv));
+    return sl_cli_close(&cli, dispatch_command(&cli, argc, argv));
 }

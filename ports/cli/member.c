@@ -40,7 +40,7 @@ void sl_member_counts_text(char out[SL_MEMBER_COUNTS_BYTES], const struct sl_nod
     }
 }
 
-const char *sl_member_status_word(size_t index)
+const char *sl_member_status_name_at(size_t index)
 {
     return index < SL_STATUS_COUNT ? sl_member_status_name((uint32_t)index) : NULL;
 }
@@ -100,12 +100,12 @@ static const struct {
 };
 #define ORDERS SL_COUNT_OF(orders)
 
-const char *sl_member_order_word(size_t index)
+const char *sl_member_sort_field_at(size_t index)
 {
     return index < ORDERS ? orders[index].word : NULL;
 }
 
-sl_member_order sl_member_order_of(const char *word)
+sl_member_order sl_member_find_comparator(const char *word)
 {
     for (size_t i = 0; i < ORDERS; i++) {
         if (strcmp(word, orders[i].word) == 0)
@@ -126,7 +126,7 @@ static bool append_member(struct sl_member_list *members, const json_t *member, 
         members->all = grown;
         members->capacity = capacity;
     }
-    sl_member_read(member, &members->all[members->count++]);
+    sl_member_from_json(member, &members->all[members->count++]);
     return members->lines == NULL ||
            json_array_append_new(members->lines, json_string_nocheck(line)) == 0;
 }

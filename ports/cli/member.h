@@ -19,15 +19,15 @@ enum sl_text_color sl_member_color(const struct sl_member_info *member);
 void sl_member_counts_text(char out[SL_MEMBER_COUNTS_BYTES], const struct sl_node_info *info);
 
 /* Enumerate the status names and sort field names. Both return NULL past the end. */
-const char *sl_member_status_word(size_t index);
-const char *sl_member_order_word(size_t index);
+const char *sl_member_status_name_at(size_t index);
+const char *sl_member_sort_field_at(size_t index);
 
 /*
- * A qsort() comparator for members, with ties broken by name. sl_member_order_of() returns the
+ * A qsort() comparator for members, with ties broken by name. sl_member_find_comparator() returns the
  * comparator for a sort field, or NULL if the field is unknown.
  */
 typedef int (*sl_member_order)(const void *a, const void *b);
-sl_member_order sl_member_order_of(const char *word);
+sl_member_order sl_member_find_comparator(const char *word);
 
 /* Members are stored as structs, because a million JSON objects would exhaust a small host. */
 struct sl_member_list {

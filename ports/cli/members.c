@@ -76,7 +76,7 @@ struct extra_columns {
 static void add_path_cell(struct sl_cli_table *table, const struct sl_endpoint *at, uint8_t state)
 {
     char endpoint[SL_ENDPOINT_TEXT_BYTES];
-    const char *color = state == SL_PATH_DOWN ? sl_text_escape(SL_TEXT_RED) : NULL;
+    const char *color = state == SL_PATH_DOWN ? sl_text_ansi_color(SL_TEXT_RED) : NULL;
     sl_text_endpoint(endpoint, at);
     if (state == SL_PATH_NONE)
         sl_cli_table_add(table, NULL, "%s", endpoint[0] != '\0' ? endpoint : "-");
@@ -92,10 +92,10 @@ static void add_row(struct sl_cli_table *table, const struct sl_member_info *m,
     sl_text_endpoint(endpoint, sl_member_endpoint(m));
     sl_text_incarnation(incarnation, m->word);
     sl_cli_table_add(table, NULL, "%s%s", m->name, m->self ? " *" : "");
-    sl_cli_table_add(table, sl_text_escape(sl_member_color(m)), "%s", sl_member_status(m));
+    sl_cli_table_add(table, sl_text_ansi_color(sl_member_color(m)), "%s", sl_member_status(m));
     sl_cli_table_add(table, NULL, "%s", incarnation);
     if (extra_columns->paths) {
-        add_path_cell(table, sl_member_endpoint_in(m, 0), m->paths[0]);
+        add_path_cell(table, sl_member_plane_endpoint(m, 0), m->paths[0]);
         add_path_cell(table, &m->second, m->paths[1]);
     } else {
         sl_cli_table_add(table, NULL, "%s", endpoint);
@@ -162,7 +162,7 @@ static void parse_option(struct sl_cli *cli, int opt, struct list_options *list_
     json_t *filter = list_options->filter, *tags = json_object_get(filter, "tags");
     switch (opt) {
     case 'S':
-        if (sl_member_status_of(optarg) == SL_STATUS_COUNT)
+        if (sl_member_status_from_name(optarg) == SL_STATUS_COUNT)
             sl_cli_usage(
                 cli,
                 "invalid --status '%s': expected alive, suspect, dead, left, removed, "
@@ -192,7 +192,7 @@ static void parse_option(struct sl_cli *cli, int opt, struct list_options *list_
         json_array_append_new(tags, sl_text_json(optarg));
         break;
     case 'o':
-        list_options->order = sl_member_order_of(optarg);
+        list_options->order = sl_member_find_comparator(optarg);
         if (list_options->order == NULL)
             sl_cli_usage(
                 cli, "invalid --sort '%s': expected name, status, zone, address, or incarnation",
@@ -220,7 +220,7 @@ static const struct option options[] = {
 static struct list_options parse_options(struct sl_cli *cli, int argc, char **argv)
 {
     struct list_options list_options = {.filter = json_pack("{s:[]}", "tags"),
-                                        .order = sl_member_order_of("name")};
+                                        .order = sl_member_find_comparator("name")};
     int opt;
     while ((opt = sl_cli_next_option(cli, argc, argv)) != -1)
         parse_option(cli, opt, &list_options);
@@ -253,7 +253,7 @@ static int run_members(struct sl_cli *cli, int argc, char **argv)
     const struct list_options list_options = parse_options(cli, argc, argv);
     struct sl_member_list members = {.lines = cli->json ? json_array() : NULL};
     if (list_options.names && !cli->json && !list_options.fallback &&
-        list_options.order == sl_member_order_of("name"))
+        list_options.order == sl_member_find_comparator("name"))
         json_object_set_new(list_options.filter, "form", json_string("name"));
     int code = sl_member_list_fetch(cli, list_options.filter, &members);
     if (list_options.fallback)

@@ -35,7 +35,7 @@ static bool has_seed_in_state(const json_t *seeds, const char *state)
 {
     bool has = false;
     for (size_t i = 0; i < json_array_size(seeds); i++)
-        has |= sl_json_is(json_array_get(seeds, i), "state", state);
+        has |= sl_json_field_equals(json_array_get(seeds, i), "state", state);
     return has;
 }
 
@@ -46,10 +46,10 @@ static int submit_seeds(struct sl_cli *cli, int count, char **words, json_t **se
     json_t *texts = json_array();
     for (int i = 0; i < count; i++)
         json_array_append_new(texts, sl_text_json(words[i]));
-    int code = sl_cli_ask(cli, "join", json_pack("{s:o}", "seeds", texts), NULL);
+    int code = sl_cli_request(cli, "join", json_pack("{s:o}", "seeds", texts), NULL);
     for (uint32_t waited_ms = 0; code == SL_CLI_OK; waited_ms += POLL_INTERVAL_MS) {
         json_decref(*seeds);
-        code = sl_cli_list(cli, "seeds", NULL, seeds);
+        code = sl_cli_request_list(cli, "seeds", NULL, seeds);
         while (json_array_size(*seeds) > (size_t)count) /* drop the daemon's other seeds */
             json_array_remove(*seeds, (size_t)count);
         if (!has_seed_in_state(*seeds, "resolving") || waited_ms >= cli->timeout_ms)
@@ -63,9 +63,9 @@ static void print_seed(const json_t *seed)
 {
     const uint64_t addresses = sl_json_number(seed, "addresses");
     fputs(sl_text_field(seed, "seed").text, stdout);
-    if (sl_json_is(seed, "state", "resolved"))
+    if (sl_json_field_equals(seed, "state", "resolved"))
         printf(": contacting %" PRIu64 " address%s\n", addresses, addresses == 1 ? "" : "es");
-    else if (sl_json_is(seed, "state", "resolving"))
+    else if (sl_json_field_equals(seed, "state", "resolving"))
         puts(": still resolving; the node will contact it once it resolves");
     else
         printf(": skipped: %s\n", sl_text_field(seed, "reason").text);
@@ -105,8 +105,8 @@ const struct sl_cli_command sl_cli_join = {
 
 static int run_leave(struct sl_cli *cli, int argc, char **argv)
 {
-    sl_cli_no_arguments(cli, argc, argv);
-    int code = sl_cli_ask(cli, "leave", NULL, NULL);
+    sl_cli_expect_no_arguments(cli, argc, argv);
+    int code = sl_cli_request(cli, "leave", NULL, NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
@@ -155,12 +155,12 @@ static int report_remove_error(const struct sl_cli *cli, const char *name)
 static int remove_member(struct sl_cli *cli, const char *name, json_t *removed)
 {
     const int code =
-        sl_cli_try(cli, "remove", json_pack("{s:o}", "name", sl_text_json(name)), NULL);
+        sl_cli_try_request(cli, "remove", json_pack("{s:o}", "name", sl_text_json(name)), NULL);
     if (code != SL_CLI_OK || cli->client.refusal != 0)
         return code != SL_CLI_OK ? code : report_remove_error(cli, name);
     json_array_append_new(removed, sl_text_json(name));
     if (!cli->json)
-        printf("Removed member '%s'.\n", sl_text_safe(name).text);
+        printf("Removed member '%s'.\n", sl_text_sanitized(name).text);
     return SL_CLI_OK;
 }
 

@@ -23,7 +23,7 @@
 
 static void print_line(const char *label, const char *text)
 {
-    printf("%-12s %s\n", label, sl_text_safe(text).text);
+    printf("%-12s %s\n", label, sl_text_sanitized(text).text);
 }
 
 static void print_alarm(const struct sl_alarm *t)
@@ -49,7 +49,7 @@ static void print_revocation(const struct sl_node_info *info)
 int sl_cli_check_revocation(struct sl_cli *cli, struct sl_node_info *info)
 {
     char text[SL_REVOCATION_TEXT_BYTES];
-    int code = sl_cli_ask_info(cli, info);
+    int code = sl_cli_fetch_info(cli, info);
     if (code != SL_CLI_OK || !info->self.revoked)
         return code;
     sl_revocation_text(text, info);
@@ -63,19 +63,19 @@ static void print_members(const struct sl_node_info *info)
     printf("%-12s %s; limit %u\n", "members", counts, info->max_members);
 }
 
-static void print_kv_stats(const struct sl_stats_read *stats)
+static void print_kv_stats(const struct sl_stats_snapshot *stats)
 {
     char text[SL_STATS_LINE_BYTES];
-    sl_stats_state_text(text, stats);
+    sl_stats_format_kv_size(text, stats);
     print_line("kv", text);
-    if (sl_stats_ages_text(text, stats))
+    if (sl_stats_format_kv_ages(text, stats))
         print_line("age", text);
-    if (sl_stats_spread_text(text, stats))
+    if (sl_stats_format_propagation(text, stats))
         print_line("propagation", text);
 }
 
 static int print_info(const struct sl_cli *cli, const struct sl_node_info *info,
-                      const struct sl_stats_read *stats)
+                      const struct sl_stats_snapshot *stats)
 {
     const struct sl_member_info *self = &info->self;
     char endpoint[SL_ENDPOINT_TEXT_BYTES], incarnation[SL_INCARNATION_TEXT_BYTES], uptime[32];
@@ -92,10 +92,10 @@ static int print_info(const struct sl_cli *cli, const struct sl_node_info *info,
     print_line("service", self->revoked ? "none (this node is revoked)"
                                         : sl_service_name((enum sl_service)self->service));
     print_line("incarnation", incarnation);
-    sl_text_endpoint(endpoint, sl_member_endpoint_of(self, false));
+    sl_text_endpoint(endpoint, sl_member_family_endpoint(self, false));
     if (endpoint[0] != '\0')
         print_line("address", endpoint);
-    sl_text_endpoint(endpoint, sl_member_endpoint_of(self, true));
+    sl_text_endpoint(endpoint, sl_member_family_endpoint(self, true));
     if (endpoint[0] != '\0')
         print_line("address6", endpoint);
     print_line("profile", info->profile);
@@ -119,19 +119,19 @@ static int print_info(const struct sl_cli *cli, const struct sl_node_info *info,
 
 static int run_info(struct sl_cli *cli, int argc, char **argv)
 {
-    static struct sl_stats_read stats; /* too large for the stack */
+    static struct sl_stats_snapshot stats; /* too large for the stack */
     struct sl_node_info info;
-    sl_cli_no_arguments(cli, argc, argv);
+    sl_cli_expect_no_arguments(cli, argc, argv);
     json_auto_t *reply = NULL;
-    int code = sl_cli_ask(cli, "info", NULL, &reply);
+    int code = sl_cli_request(cli, "info", NULL, &reply);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &stats);
     if (code != SL_CLI_OK)
         return code;
-    sl_info_read(reply, &info);
+    sl_info_from_json(reply, &info);
     if (!cli->json)
         return print_info(cli, &info, &stats);
-    json_object_set_new(reply, "kv", sl_stats_state_json(&stats));
+    json_object_set_new(reply, "kv", sl_stats_kv_json(&stats));
     return sl_cli_print_json(cli, json_incref(reply), JSON_INDENT(2));
 }
 
@@ -167,7 +167,7 @@ static int print_tags(const struct sl_cli *cli, char *tags)
 static int show_tags(struct sl_cli *cli)
 {
     struct sl_node_info info;
-    int code = sl_cli_ask_info(cli, &info);
+    int code = sl_cli_fetch_info(cli, &info);
     if (code != SL_CLI_OK)
         return code;
     code = print_tags(cli, info.self.tags);
@@ -202,7 +202,7 @@ static int replace_tags(struct sl_cli *cli, int count, char **words)
     char tags[SL_TAGS_BYTES_MAX + 1];
     parse_tags(cli, count, words, tags);
     int code =
-        sl_cli_ask(cli, "replace-tags", json_pack("{s:o}", "tags_text", sl_text_json(tags)), NULL);
+        sl_cli_request(cli, "replace-tags", json_pack("{s:o}", "tags_text", sl_text_json(tags)), NULL);
     if (code != SL_CLI_OK || cli->json)
         return code != SL_CLI_OK ? code : print_tags(cli, tags);
     puts(tags[0] != '\0' ? "Replaced all tags." : "Removed all tags.");
@@ -243,15 +243,15 @@ static void print_option_names(const char *label, const json_t *keys)
     printf("%-17s%s", label, json_array_size(keys) == 0 ? "nothing" : "");
     for (size_t i = 0; json_is_string(json_array_get(keys, i)); i++)
         printf("%s%s", i > 0 ? ", " : "",
-               sl_text_safe(json_string_value(json_array_get(keys, i))).text);
+               sl_text_sanitized(json_string_value(json_array_get(keys, i))).text);
     putchar('\n');
 }
 
 static int run_reload(struct sl_cli *cli, int argc, char **argv)
 {
     json_auto_t *result = NULL;
-    sl_cli_no_arguments(cli, argc, argv);
-    const int code = sl_cli_ask(cli, "reload", NULL, &result);
+    sl_cli_expect_no_arguments(cli, argc, argv);
+    const int code = sl_cli_request(cli, "reload", NULL, &result);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)

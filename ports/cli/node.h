@@ -2,5 +2,5 @@
 #pragma once
 #include "ports/cli/cli.h"
 
-/* Like sl_cli_ask_info(), but fails if the node is revoked, because members then ignore it. */
+/* Like sl_cli_fetch_info(), but fails if the node is revoked, because members then ignore it. */
 int sl_cli_check_revocation(struct sl_cli *cli, struct sl_node_info *info);

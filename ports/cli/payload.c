@@ -10,11 +10,11 @@
 #include "ports/cli/fail.h"
 #include "ports/os/plain_text.h"
 
-bool sl_payload_is_visible(const void *bytes, size_t count)
+bool sl_payload_is_printable(const void *bytes, size_t count)
 {
     uint32_t code;
     for (size_t at = 0, consumed; at < count; at += consumed) {
-        consumed = sl_character((const char *)bytes + at, &code);
+        consumed = sl_utf8_decode((const char *)bytes + at, &code);
         if (consumed == 0 || (code != '\t' && code != '\n' && sl_character_is_unsafe(code)))
             return false;
     }
@@ -34,7 +34,7 @@ static int read_file(const struct sl_cli *cli, const char *path, char *out, size
                   : SL_CLI_OK;
 }
 
-int sl_payload_take(const struct sl_cli *cli, const struct sl_payload_source *from, char *out,
+int sl_payload_read(const struct sl_cli *cli, const struct sl_payload_source *from, char *out,
                     size_t *count)
 {
     int code = SL_CLI_OK;
@@ -50,7 +50,7 @@ int sl_payload_take(const struct sl_cli *cli, const struct sl_payload_source *fr
     return code;
 }
 
-const char *sl_payload_take_negative(int *argc, char **argv)
+const char *sl_payload_extract_negative_arg(int *argc, char **argv)
 {
     for (int i = 1; i < *argc && strcmp(argv[i], "--") != 0; i++) {
         const char *word = argv[i];

@@ -8,7 +8,7 @@
 #include "ports/cli/cli.h"
 
 /* Return true if the bytes are UTF-8 text that is safe to print on a terminal. */
-bool sl_payload_is_visible(const void *bytes, size_t count);
+bool sl_payload_is_printable(const void *bytes, size_t count);
 
 /* Where a payload comes from. */
 struct sl_payload_source {
@@ -23,11 +23,11 @@ struct sl_payload_source {
  * if it is too long or both sources are set. Returns SL_CLI_OK, or an exit code after printing an
  * error.
  */
-int sl_payload_take(const struct sl_cli *cli, const struct sl_payload_source *from, char *out,
+int sl_payload_read(const struct sl_cli *cli, const struct sl_payload_source *from, char *out,
                     size_t *count);
 
 /*
  * Remove the first negative number from argv and return it, or NULL if there is none. getopt()
  * would otherwise reject it as an unknown option.
  */
-const char *sl_payload_take_negative(int *argc, char **argv);
+const char *sl_payload_extract_negative_arg(int *argc, char **argv);

@@ -41,13 +41,13 @@ static int print_service(const struct sl_cli *cli, const char *name, uint64_t du
 static void warn_if_unsaved(struct sl_cli *cli)
 {
     struct sl_node_info info;
-    if (sl_cli_ask_info(cli, &info) != SL_CLI_OK)
+    if (sl_cli_fetch_info(cli, &info) != SL_CLI_OK)
         return;
     for (uint32_t i = 0; i < info.alarm_count; i++) {
         if (strcmp(info.alarms[i].kind, "drain-save-failed") == 0)
             fprintf(stderr, "starling %s: %s; %s\n", cli->command->name,
-                    sl_text_safe(info.alarms[i].text).text,
-                    sl_text_safe(info.alarms[i].advice).text);
+                    sl_text_sanitized(info.alarms[i].text).text,
+                    sl_text_sanitized(info.alarms[i].advice).text);
     }
 }
 
@@ -109,7 +109,7 @@ static int set_service(struct sl_cli *cli, int argc, char **argv, enum sl_servic
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     int code = sl_cli_check_revocation(cli, &info);
     if (code == SL_CLI_OK)
-        code = sl_cli_ask(cli, "set-service",
+        code = sl_cli_request(cli, "set-service",
                           json_pack("{s:b, s:s, s:I}", "force", force, "service", name,
                                     "duration_ns", (json_int_t)duration_ns),
                           NULL);
@@ -151,7 +151,7 @@ const struct sl_cli_command sl_cli_health = {
             "  --check              Fail unless the node has joined and is serving. Use this\n"
             "                       for readiness probes and load balancers.\n",
     .examples = "  starling health --check\n",
-    .refusal = sl_item_refusal,
+    .refusal = sl_item_explain_refusal,
     .options = health_options,
     .run = run_health,
 };
@@ -169,7 +169,7 @@ const struct sl_cli_command sl_cli_drain = {
             "                       never).\n"
             "  --force              Proceed even if no other candidate can take over a VIP.\n",
     .examples = "  starling drain --for 10m\n",
-    .refusal = sl_item_refusal,
+    .refusal = sl_item_explain_refusal,
     .options = drain_options,
     .run = run_drain,
 };
@@ -187,7 +187,7 @@ const struct sl_cli_command sl_cli_maintenance = {
             "                       30m).\n"
             "  --force              Proceed even if no other candidate can take over a VIP.\n",
     .examples = "  starling maintenance --for 2h\n",
-    .refusal = sl_item_refusal,
+    .refusal = sl_item_explain_refusal,
     .options = drain_options,
     .run = run_maintenance,
 };
@@ -199,6 +199,6 @@ const struct sl_cli_command sl_cli_resume = {
     .summary = "Return this node to service after a drain or maintenance",
     .help = "",
     .examples = "  starling resume\n",
-    .refusal = sl_item_refusal,
+    .refusal = sl_item_explain_refusal,
     .run = run_resume,
 };

@@ -35,8 +35,8 @@ static void add_address(json_t *addresses, const struct sl_endpoint *endpoint)
 static json_t *member_json(const struct sl_member_info *m)
 {
     json_t *addresses = json_array();
-    add_address(addresses, sl_member_endpoint_of(m, false));
-    add_address(addresses, sl_member_endpoint_of(m, true));
+    add_address(addresses, sl_member_family_endpoint(m, false));
+    add_address(addresses, sl_member_family_endpoint(m, true));
     return json_pack("{s:o, s:o, s:s, s:o, s:o, s:I, s:s, s:o, s:i}", "name", sl_text_json(m->name),
                      "id", sl_text_json_id(m->id), "status", sl_member_status(m), "zone",
                      sl_text_json(m->zone), "generation", u64_to_json(sl_word_generation(m->word)),
@@ -98,7 +98,7 @@ static json_t *sessions_json(const json_t *sessions)
 
 /* ---- Node ---- */
 
-static json_t *counters_json(const struct sl_stats_read *stats)
+static json_t *counters_json(const struct sl_stats_snapshot *stats)
 {
     json_t *list = json_array();
     for (uint32_t i = 0; i < stats->count; i++) {
@@ -126,7 +126,7 @@ static json_t *alarms_json(const struct sl_node_info *info)
 
 struct snapshot {
     struct sl_node_info info;
-    struct sl_stats_read stats;
+    struct sl_stats_snapshot stats;
     struct sl_member_list members;
     json_t *sessions;
 };
@@ -147,13 +147,13 @@ static int print_snapshot(const struct sl_cli *cli, const struct snapshot *s)
 
 static int fetch_snapshot(struct sl_cli *cli, struct snapshot *s)
 {
-    int code = sl_cli_ask_info(cli, &s->info);
+    int code = sl_cli_fetch_info(cli, &s->info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &s->stats);
     if (code == SL_CLI_OK)
         code = sl_member_list_fetch(cli, NULL, &s->members);
     /* If the daemon rejects the BFD request, export an empty session list. */
-    return code == SL_CLI_OK ? sl_cli_try(cli, "bfd", NULL, &s->sessions) : code;
+    return code == SL_CLI_OK ? sl_cli_try_request(cli, "bfd", NULL, &s->sessions) : code;
 }
 
 static const struct option options[] = {{"yang", no_argument, NULL, 'y'}, SL_CLI_OPTIONS};

@@ -33,7 +33,7 @@ static struct value decode_value(const json_t *item)
     struct value v = {0};
     const ssize_t count = sl_json_bytes(item, "value", v.bytes, SL_VALUE_BYTES_MAX);
     if (count < 0)
-        sl_item_value(v.bytes, item);
+        sl_item_format_value(v.bytes, item);
     v.count = count < 0 ? strlen(v.bytes) : (size_t)count;
     return v;
 }
@@ -41,7 +41,7 @@ static struct value decode_value(const json_t *item)
 /* Fail if standard output is a terminal and the value is not printable. */
 static int check_printable(const struct sl_cli *cli, const struct value *value)
 {
-    if (!isatty(STDOUT_FILENO) || sl_payload_is_visible(value->bytes, value->count))
+    if (!isatty(STDOUT_FILENO) || sl_payload_is_printable(value->bytes, value->count))
         return SL_CLI_OK;
     return sl_cli_fail(cli, SL_CLI_REFUSED,
                        "a terminal cannot show this value of %zu bytes; write it to a file with "
@@ -90,9 +90,9 @@ static int run_get(struct sl_cli *cli, int argc, char **argv)
     if (argc - optind > 2)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 2]);
     sl_item_check_key(cli, argv[argc - 1]);
-    json_t *wanted = sl_item_select(cli, argc - optind == 2 ? argv[optind] : NULL, "");
+    json_t *wanted = sl_item_build_filter(cli, argc - optind == 2 ? argv[optind] : NULL, "");
     json_object_set_new(wanted, "key", json_string(argv[argc - 1]));
-    int code = sl_cli_ask(cli, "get", wanted, &item);
+    int code = sl_cli_request(cli, "get", wanted, &item);
     if (code != SL_CLI_OK)
         return code;
     const struct value value = decode_value(item);
@@ -177,7 +177,7 @@ static void parse_set_options(struct sl_cli *cli, int argc, char **argv, struct 
 
 static struct set_args parse_set_arguments(struct sl_cli *cli, int argc, char **argv)
 {
-    struct set_args set_args = {.value = sl_payload_take_negative(&argc, argv)};
+    struct set_args set_args = {.value = sl_payload_extract_negative_arg(&argc, argv)};
     parse_set_options(cli, argc, argv, &set_args);
     if (set_args.from_stdin) {
         if (optind < argc || set_args.value != NULL || set_args.path != NULL)
@@ -290,18 +290,18 @@ static int run_set(struct sl_cli *cli, int argc, char **argv)
     char value[SL_ITEM_VALUE_BYTES] = "";
     size_t bytes;
     int64_t number;
-    int code = sl_payload_take(cli, &source, value, &bytes);
+    int code = sl_payload_read(cli, &source, value, &bytes);
     if (code != SL_CLI_OK)
         return code;
     const bool may_be_number = set_args.value != NULL && !set_args.is_text;
     const bool is_integer = may_be_number && parse_canonical_integer(value, &number);
-    code = sl_cli_ask(cli, "set", build_set_request(&set_args, set_args.key, value, bytes), NULL);
+    code = sl_cli_request(cli, "set", build_set_request(&set_args, set_args.key, value, bytes), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:s}", "set", set_args.key), 0);
     const bool needs_warning = may_be_number && !is_integer && resembles_number(value);
-    printf("Set '%s'%s.\n", sl_text_safe(set_args.key).text,
+    printf("Set '%s'%s.\n", sl_text_sanitized(set_args.key).text,
            needs_warning ? " as text, because only integers such as 75 are stored as numbers" : "");
     return SL_CLI_OK;
 }
@@ -325,7 +325,7 @@ const struct sl_cli_command sl_cli_kv_set = {
             "                       is -.\n"
             "  --stdin              Read one KEY VALUE pair per line from standard input.\n",
     .examples = "  starling kv set load 75 --ttl 30s\n",
-    .refusal = sl_item_refusal,
+    .refusal = sl_item_explain_refusal,
     .options = set_options,
     .run = run_set,
 };
@@ -342,12 +342,12 @@ static int run_del(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     const char *key = argv[optind];
     sl_item_check_key(cli, key);
-    const int code = sl_cli_ask(cli, "del", json_pack("{s:s}", "key", key), NULL);
+    const int code = sl_cli_request(cli, "del", json_pack("{s:s}", "key", key), NULL);
     if (code != SL_CLI_OK)
         return code;
     if (cli->json)
         return sl_cli_print_json(cli, json_pack("{s:o}", "deleted", sl_text_json(key)), 0);
-    printf("Deleted '%s'.\n", sl_text_safe(key).text);
+    printf("Deleted '%s'.\n", sl_text_sanitized(key).text);
     return SL_CLI_OK;
 }
 
@@ -358,7 +358,7 @@ const struct sl_cli_command sl_cli_kv_del = {
     .summary = "Delete one of this node's keys",
     .help = "",
     .examples = "  starling kv del load\n",
-    .refusal = sl_item_refusal,
+    .refusal = sl_item_explain_refusal,
     .run = run_del,
 };
 
@@ -382,15 +382,15 @@ static int print_json(const json_t *items)
 static void add_row(struct sl_cli_table *table, const json_t *item, bool show_ttl)
 {
     char member[SL_ITEM_MEMBER_BYTES], value[SL_ITEM_VALUE_BYTES], time[SL_ITEM_TIME_BYTES];
-    sl_item_member(member, item);
-    sl_item_value(value, item);
+    sl_item_format_member(member, item);
+    sl_item_format_value(value, item);
     sl_cli_table_add(table, NULL, "%s", member);
     sl_cli_table_add_field(table, item, "key");
-    sl_item_time(time, sl_json_number(item, "age_ns"));
+    sl_item_format_duration(time, sl_json_number(item, "age_ns"));
     sl_cli_table_add(table, NULL, "%s", time);
-    sl_item_time(time, sl_json_number(item, "ttl_ns"));
+    sl_item_format_duration(time, sl_json_number(item, "ttl_ns"));
     if (show_ttl)
-        sl_cli_table_add(table, NULL, "%s", sl_json_has(item, "ttl_ns") ? time : "");
+        sl_cli_table_add(table, NULL, "%s", sl_json_has_field(item, "ttl_ns") ? time : "");
     sl_cli_table_add(table, NULL, "%s", value);
 }
 
@@ -400,7 +400,7 @@ static int print_table(const struct sl_cli *cli, const json_t *items)
     const char *headings[SL_CLI_TABLE_COLUMNS_MAX + 1] = {"MEMBER", "KEY", "AGE", "VALUE"};
     bool show_ttl = false;
     for (size_t i = 0; i < json_array_size(items); i++)
-        show_ttl |= sl_json_has(json_array_get(items, i), "ttl_ns");
+        show_ttl |= sl_json_has_field(json_array_get(items, i), "ttl_ns");
     if (show_ttl) {
         headings[3] = "TTL";
         headings[4] = "VALUE";
@@ -410,7 +410,7 @@ static int print_table(const struct sl_cli *cli, const json_t *items)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
     for (size_t i = 0; i < json_array_size(items); i++)
         add_row(table, json_array_get(items, i), show_ttl);
-    sl_cli_table_limit(table, show_ttl ? 4 : 3, VALUE_COLUMNS);
+    sl_cli_table_limit_width(table, show_ttl ? 4 : 3, VALUE_COLUMNS);
     sl_cli_table_print(table);
     return SL_CLI_OK;
 }
@@ -435,14 +435,14 @@ static json_t *parse_list_filter(struct sl_cli *cli, int argc, char **argv, bool
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
     *all |= prefix != NULL && sl_item_is_internal(prefix);
-    return sl_item_select(cli, member, prefix != NULL ? prefix : "");
+    return sl_item_build_filter(cli, member, prefix != NULL ? prefix : "");
 }
 
 static int run_list(struct sl_cli *cli, int argc, char **argv)
 {
     json_auto_t *items = NULL, *shown = json_array();
     bool all = false;
-    const int code = sl_cli_list(cli, "list", parse_list_filter(cli, argc, argv, &all), &items);
+    const int code = sl_cli_request_list(cli, "list", parse_list_filter(cli, argc, argv, &all), &items);
     if (code != SL_CLI_OK)
         return code;
     for (size_t i = 0; i < json_array_size(items); i++) {
@@ -475,19 +475,19 @@ const struct sl_cli_command sl_cli_kv_list = {
 static int print_change_text(const struct sl_cli *cli, const json_t *change)
 {
     const bool has_value =
-        sl_json_is(change, "change", "present") || sl_json_is(change, "change", "set");
+        sl_json_field_equals(change, "change", "present") || sl_json_field_equals(change, "change", "set");
     char when[SL_TIME_TEXT_BYTES], left[SL_ITEM_TIME_BYTES];
     char member[SL_ITEM_MEMBER_BYTES], value[SL_ITEM_VALUE_BYTES], clean[10 * SL_ITEM_VALUE_BYTES];
     sl_text_time(when, sl_json_number(change, "time_ns"));
-    sl_item_member(member, change);
-    sl_item_value(value, change);
+    sl_item_format_member(member, change);
+    sl_item_format_value(value, change);
     sl_text_sanitize(clean, sizeof(clean), value);
     printf("%s  %-9s  %s  %s", when, sl_text_field(change, "change").text,
-           sl_text_safe(member).text, sl_text_field(change, "key").text);
+           sl_text_sanitized(member).text, sl_text_field(change, "key").text);
     if (has_value)
         printf("  %s", clean);
-    sl_item_time(left, sl_json_number(change, "ttl_ns"));
-    if (has_value && sl_json_has(change, "ttl_ns"))
+    sl_item_format_duration(left, sl_json_number(change, "ttl_ns"));
+    if (has_value && sl_json_has_field(change, "ttl_ns"))
         printf("  for %s", left);
     putchar('\n');
     return sl_cli_flush(cli);
@@ -497,7 +497,7 @@ static int print_change(const struct sl_cli *cli, json_t *change)
 {
     if (cli->json)
         return sl_cli_print_json(cli, json_incref(change), JSON_COMPACT);
-    if (!sl_json_is(change, "change", "lost"))
+    if (!sl_json_field_equals(change, "change", "lost"))
         return print_change_text(cli, change);
     fputs("starling kv watch: fell behind and missed changes; listing all keys again\n", stderr);
     return SL_CLI_OK;
@@ -509,7 +509,7 @@ static int stream_changes(struct sl_cli *cli, bool all)
     bool more = true;
     int code = SL_CLI_OK;
     while (code == SL_CLI_OK && more) {
-        sl_cli_await(cli, -1);
+        sl_cli_wait_for_reply(cli, -1);
         code = sl_cli_receive(cli, &change, &more);
         if (more && (all || !sl_item_is_internal(sl_json_text(change, "key"))))
             code = print_change(cli, change);
@@ -533,7 +533,7 @@ static int run_watch(struct sl_cli *cli, int argc, char **argv)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind + 1]);
     const char *prefix = optind < argc ? argv[optind] : "";
     setvbuf(stdout, NULL, _IOLBF, 0); /* line-buffer output to pipes too */
-    const int code = sl_cli_send(cli, "watch", sl_item_select(cli, member, prefix));
+    const int code = sl_cli_send(cli, "watch", sl_item_build_filter(cli, member, prefix));
     return code != SL_CLI_OK ? code : stream_changes(cli, all || sl_item_is_internal(prefix));
 }
 

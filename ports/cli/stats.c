@@ -17,7 +17,7 @@
 #include "ports/cli/text.h"
 #include "ports/control/times.h"
 
-uint64_t sl_stats_value(const struct sl_stats_read *snapshot, const char *name, const char *item)
+uint64_t sl_stats_value(const struct sl_stats_snapshot *snapshot, const char *name, const char *item)
 {
     for (uint32_t i = 0; snapshot != NULL && i < snapshot->count; i++) {
         const struct sl_control_metric *metric = &snapshot->metrics[i];
@@ -27,14 +27,14 @@ uint64_t sl_stats_value(const struct sl_stats_read *snapshot, const char *name, 
     return 0;
 }
 
-static uint64_t counter_delta(const struct sl_stats_read *from, const struct sl_stats_read *to,
+static uint64_t counter_delta(const struct sl_stats_snapshot *from, const struct sl_stats_snapshot *to,
                               const char *name, const char *item)
 {
     uint64_t before = sl_stats_value(from, name, item), after = sl_stats_value(to, name, item);
     return after > before ? after - before : 0;
 }
 
-double sl_stats_rate(const struct sl_stats_view *view, const char *name, const char *item)
+double sl_stats_rate(const struct sl_stats_interval *view, const char *name, const char *item)
 {
     return (double)counter_delta(view->before, view->after, name, item) / view->seconds;
 }
@@ -46,7 +46,7 @@ static double ratio(uint64_t part, uint64_t whole)
 
 /* Fraction of time that a worker was busy. Poll counts would overstate the load of an idle worker,
  * which sleeps instead of polling an empty queue. */
-static double worker_load(const struct sl_stats_view *view, const char *worker)
+static double worker_load(const struct sl_stats_interval *view, const char *worker)
 {
     return sl_stats_rate(view, "workers.busy_ns", worker) / 1e9;
 }
@@ -55,13 +55,13 @@ static double worker_load(const struct sl_stats_view *view, const char *worker)
  * Return the fraction of membership view comparisons that found a mismatch, or -1 if there were
  * none. If `from` is NULL, count from startup.
  */
-static double view_mismatch_ratio(const struct sl_stats_read *from, const struct sl_stats_read *to)
+static double view_mismatch_ratio(const struct sl_stats_snapshot *from, const struct sl_stats_snapshot *to)
 {
     return ratio(counter_delta(from, to, "view.mismatches", ""),
                  counter_delta(from, to, "view.comparisons", ""));
 }
 
-int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_read *snapshot)
+int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_snapshot *snapshot)
 {
     json_auto_t *line = NULL;
     bool more = true;
@@ -69,7 +69,7 @@ int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_read *snapshot)
     snapshot->count = 0;
     while (code == SL_CLI_OK && (code = sl_cli_receive(cli, &line, &more)) == SL_CLI_OK && more) {
         if (snapshot->count == SL_STATS_METRICS ||
-            sl_metric_read(line, &snapshot->metrics[snapshot->count]) != 0)
+            sl_metric_from_json(line, &snapshot->metrics[snapshot->count]) != 0)
             return sl_cli_fail_connection(cli, -EPROTO);
         snapshot->count++;
     }
@@ -77,8 +77,8 @@ int sl_stats_fetch(struct sl_cli *cli, struct sl_stats_read *snapshot)
     return code;
 }
 
-static int fetch_two_snapshots(struct sl_cli *cli, double interval_s, struct sl_stats_read *before,
-                               struct sl_stats_read *after)
+static int fetch_two_snapshots(struct sl_cli *cli, double interval_s, struct sl_stats_snapshot *before,
+                               struct sl_stats_snapshot *after)
 {
     struct timespec pause = {.tv_sec = (time_t)interval_s};
     pause.tv_nsec = (long)((interval_s - (double)pause.tv_sec) * 1e9);
@@ -98,7 +98,7 @@ static int fetch_two_snapshots(struct sl_cli *cli, double interval_s, struct sl_
 static int fetch_histogram(struct sl_cli *cli, const char *name, struct sl_histogram *into)
 {
     json_auto_t *slots = NULL;
-    const int code = sl_cli_list(cli, "histogram", json_pack("{s:s}", "name", name), &slots);
+    const int code = sl_cli_request_list(cli, "histogram", json_pack("{s:s}", "name", name), &slots);
     for (size_t i = 0; i < json_array_size(slots); i++) {
         const json_t *slot = json_array_get(slots, i);
         sl_histogram_record_n(into, sl_json_number(slot, "up_to_ns"),
@@ -112,9 +112,9 @@ static int save_histograms(struct sl_cli *cli, const char *path)
 #define ENTRY(constant, name, help) {.tag = name},
     struct sl_hdr_entry entries[SL_HISTOGRAM_COUNT] = {SL_HISTOGRAMS(ENTRY)};
     struct sl_node_info info;
-    int code = sl_cli_ask_info(cli, &info);
+    int code = sl_cli_fetch_info(cli, &info);
     for (uint32_t i = 0; code == SL_CLI_OK && i < SL_HISTOGRAM_COUNT; i++) {
-        entries[i].histogram = sl_times_histogram();
+        entries[i].histogram = sl_latency_histogram_alloc();
         code = entries[i].histogram != NULL
                    ? fetch_histogram(cli, entries[i].tag, entries[i].histogram)
                    : sl_cli_fail(cli, SL_CLI_REFUSED, "out of memory");
@@ -169,7 +169,7 @@ static json_t *get_or_append_item(json_t *array, const struct sl_control_metric 
 }
 
 /* Add a counter's per-second rate. A nanosecond counter yields a fraction of elapsed time. */
-static void add_rate(json_t *item, const struct sl_stats_view *view,
+static void add_rate(json_t *item, const struct sl_stats_interval *view,
                      const struct sl_control_metric *metric, const char *key)
 {
     char name[sizeof(metric->name) + sizeof("_per_second")];
@@ -191,7 +191,7 @@ static void add_rate(json_t *item, const struct sl_stats_view *view,
  * Add a metric to the JSON tree. For example, "probes.started" becomes the field `started` of the
  * object `probes`. Labeled metrics become an array with one object per label value.
  */
-static void add_metric(json_t *object, const struct sl_stats_view *view,
+static void add_metric(json_t *object, const struct sl_stats_interval *view,
                        const struct sl_control_metric *metric)
 {
     char group[sizeof(metric->name)];
@@ -212,7 +212,7 @@ static void add_metric(json_t *object, const struct sl_stats_view *view,
         json_object_set_new(child, "load", ratio_json(worker_load(view, metric->item)));
 }
 
-static json_t *stats_json(const struct sl_stats_view *v)
+static json_t *stats_json(const struct sl_stats_interval *v)
 {
     json_t *object = json_pack("{s:f}", "interval_s", v->seconds);
     for (uint32_t i = 0; i < v->after->count; i++)
@@ -227,12 +227,12 @@ static json_t *stats_json(const struct sl_stats_view *v)
 
 /* ---- Key-value statistics ---- */
 
-static uint64_t rejected_value_count(const struct sl_stats_read *snapshot)
+static uint64_t rejected_value_count(const struct sl_stats_snapshot *snapshot)
 {
     return sl_stats_value(snapshot, "drops.count", "STATE_FULL");
 }
 
-json_t *sl_stats_state_json(const struct sl_stats_read *snapshot)
+json_t *sl_stats_kv_json(const struct sl_stats_snapshot *snapshot)
 {
     return json_pack(
         "{s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "keys",
@@ -247,7 +247,7 @@ json_t *sl_stats_state_json(const struct sl_stats_read *snapshot)
         (json_int_t)sl_stats_value(snapshot, "state.throttle_delay_ns", ""));
 }
 
-void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *snapshot)
+void sl_stats_format_kv_size(char out[SL_STATS_LINE_BYTES], const struct sl_stats_snapshot *snapshot)
 {
     snprintf(out, SL_STATS_LINE_BYTES,
              "%" PRIu64 " keys, %" PRIu64 " bytes; %" PRIu64 " remote values rejected",
@@ -255,7 +255,7 @@ void sl_stats_state_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_re
              sl_stats_value(snapshot, "state.bytes", ""), rejected_value_count(snapshot));
 }
 
-bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *snapshot)
+bool sl_stats_format_kv_ages(char out[SL_STATS_LINE_BYTES], const struct sl_stats_snapshot *snapshot)
 {
     char p50[24], p99[24];
     uint64_t count = sl_stats_value(snapshot, "state_age_ns.count", "");
@@ -268,7 +268,7 @@ bool sl_stats_ages_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_rea
     return count + ahead > 0;
 }
 
-bool sl_stats_spread_text(char out[SL_STATS_LINE_BYTES], const struct sl_stats_read *snapshot)
+bool sl_stats_format_propagation(char out[SL_STATS_LINE_BYTES], const struct sl_stats_snapshot *snapshot)
 {
     char propagation[24], gap[24];
     const uint64_t propagation_ns = sl_stats_value(snapshot, "state.propagation_ns", "");
@@ -309,7 +309,7 @@ static bool has_dedicated_table(const char *name)
 }
 
 /* Return the next metric with this name, starting at index *at, or NULL at the end. */
-static const struct sl_control_metric *next_metric(const struct sl_stats_read *snapshot,
+static const struct sl_control_metric *next_metric(const struct sl_stats_snapshot *snapshot,
                                                    const char *name, uint32_t *at)
 {
     while (*at < snapshot->count) {
@@ -321,7 +321,7 @@ static const struct sl_control_metric *next_metric(const struct sl_stats_read *s
 }
 
 /* Print rates per traffic class. If out of memory, skip the table and continue. */
-static void print_classes(const struct sl_stats_view *v)
+static void print_classes(const struct sl_stats_interval *v)
 {
     static const char *const headings[] = {"CLASS",        "RX PACKETS/S", "RX BYTES/S",
                                            "TX PACKETS/S", "TX BYTES/S",   NULL};
@@ -337,7 +337,7 @@ static void print_classes(const struct sl_stats_view *v)
         sl_cli_table_print(table);
 }
 
-static void print_drops(const struct sl_stats_view *v)
+static void print_drops(const struct sl_stats_interval *v)
 {
     static const char *const headings[] = {"DROPPED", "PER SECOND", "REASON", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
@@ -357,7 +357,7 @@ static void print_drops(const struct sl_stats_view *v)
         sl_cli_table_print(table);
 }
 
-static void print_workers(const struct sl_stats_view *v)
+static void print_workers(const struct sl_stats_interval *v)
 {
     static const char *const headings[] = {"WORKER", "CPU", "LCORE", "LOAD %", "ASLEEP %", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x1f);
@@ -391,7 +391,7 @@ static void add_value(struct sl_cli_table *table, const struct sl_control_metric
     }
 }
 
-static void print_other_metrics(const struct sl_stats_view *v)
+static void print_other_metrics(const struct sl_stats_interval *v)
 {
     static const char *const headings[] = {"VALUE", "PER SECOND", "METRIC", "DESCRIPTION", NULL};
     struct sl_cli_table *table = sl_cli_table_create(headings, 0x3);
@@ -419,7 +419,7 @@ static void print_percentage(double ratio)
         printf("%.3f %%", 100 * ratio);
 }
 
-static void stats_print(const struct sl_stats_view *v)
+static void stats_print(const struct sl_stats_interval *v)
 {
     char ages[SL_STATS_LINE_BYTES];
     printf(
@@ -432,9 +432,9 @@ static void stats_print(const struct sl_stats_view *v)
     print_workers(v);
     putchar('\n');
     print_other_metrics(v);
-    if (sl_stats_ages_text(ages, v->after))
+    if (sl_stats_format_kv_ages(ages, v->after))
         printf("\nValue age on arrival: %s.", ages);
-    if (sl_stats_spread_text(ages, v->after))
+    if (sl_stats_format_propagation(ages, v->after))
         printf("\nPropagation: %s.", ages);
     printf("\nView mismatches: ");
     print_percentage(view_mismatch_ratio(v->before, v->after));
@@ -451,7 +451,7 @@ static const struct option options[] = {{"interval", required_argument, NULL, 'i
 
 static int run_stats(struct sl_cli *cli, int argc, char **argv)
 {
-    static struct sl_stats_read before, after; /* too large for the stack */
+    static struct sl_stats_snapshot before, after; /* too large for the stack */
     double interval_s = 1;
     const char *hdr = NULL;
     for (int option; (option = sl_cli_next_option(cli, argc, argv)) != -1;) {
@@ -463,14 +463,14 @@ static int run_stats(struct sl_cli *cli, int argc, char **argv)
     }
     if (optind < argc)
         sl_cli_usage(cli, "unexpected argument '%s'", argv[optind]);
-    if (hdr != NULL && !sl_hdr_path_is_good(hdr))
-        sl_cli_usage(cli, "--hdr '%s' must end in " SL_HDR_ENDINGS, hdr);
+    if (hdr != NULL && !sl_hdr_path_is_valid(hdr))
+        sl_cli_usage(cli, "--hdr '%s' must end in " SL_HDR_EXTENSIONS, hdr);
     if (hdr != NULL)
         return save_histograms(cli, hdr);
     int code = fetch_two_snapshots(cli, interval_s, &before, &after);
     if (code != SL_CLI_OK)
         return code;
-    struct sl_stats_view view = {.before = &before,
+    struct sl_stats_interval view = {.before = &before,
                                  .after = &after,
                                  .seconds = (double)(after.time_ns - before.time_ns) / 1e9};
     if (cli->json)

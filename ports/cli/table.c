@@ -98,11 +98,11 @@ static void truncate_cell(struct libscols_cell *cell, uint32_t width)
     char head[CELL_BYTES];
     if (text == NULL || sl_text_width(text) <= width)
         return;
-    snprintf(head, sizeof(head), "%.*s\u2026", (int)sl_text_head(text, width - 1, &width), text);
+    snprintf(head, sizeof(head), "%.*s\u2026", (int)sl_text_fit_prefix(text, width - 1, &width), text);
     scols_cell_set_data(cell, head);
 }
 
-void sl_cli_table_limit(struct sl_cli_table *table, uint32_t column, uint32_t width)
+void sl_cli_table_limit_width(struct sl_cli_table *table, uint32_t column, uint32_t width)
 {
     if (table->width[column] > width)
         table->width[column] = width;
@@ -112,7 +112,7 @@ void sl_cli_table_print(struct sl_cli_table *table)
 {
     struct libscols_iter *rows = scols_new_iter(SCOLS_ITER_FORWARD);
     struct libscols_line *line;
-    shrink_columns(table, sl_text_columns());
+    shrink_columns(table, sl_text_terminal_width());
     while (scols_table_next_line(table->scols, rows, &line) == 0) {
         for (uint32_t i = 0; i < table->columns; i++)
             truncate_cell(scols_line_get_cell(line, i), table->width[i]);

@@ -21,7 +21,7 @@ void sl_cli_table_add(struct sl_cli_table *table, const char *color, const char 
 void sl_cli_table_add_field(struct sl_cli_table *table, const json_t *object, const char *name);
 
 /* Limit the width of a column. Call this after adding the last row. */
-void sl_cli_table_limit(struct sl_cli_table *table, uint32_t column, uint32_t width);
+void sl_cli_table_limit_width(struct sl_cli_table *table, uint32_t column, uint32_t width);
 
 /*
  * Print the table to stdout and destroy it. The widest columns are truncated to fit the terminal.

@@ -18,7 +18,7 @@
 static size_t escape_character(char out[16], const char *text, size_t *consumed)
 {
     uint32_t code;
-    size_t bytes = sl_character(text, &code);
+    size_t bytes = sl_utf8_decode(text, &code);
     *consumed = bytes != 0 ? bytes : 1;
     if (bytes == 0)
         return (size_t)snprintf(out, 16, "\\x%02x", (unsigned char)*text);
@@ -50,7 +50,7 @@ void sl_text_sanitize(char *out, size_t out_bytes, const char *text)
     out[at] = '\0';
 }
 
-struct sl_text sl_text_safe(const char *text)
+struct sl_text sl_text_sanitized(const char *text)
 {
     struct sl_text safe;
     sl_text_sanitize(safe.text, sizeof(safe.text), text);
@@ -59,7 +59,7 @@ struct sl_text sl_text_safe(const char *text)
 
 struct sl_text sl_text_field(const json_t *object, const char *name)
 {
-    return sl_text_safe(sl_json_text(object, name));
+    return sl_text_sanitized(sl_json_text(object, name));
 }
 
 static void write_message_parts(FILE *out, const char *before, const json_t *parts)
@@ -67,20 +67,20 @@ static void write_message_parts(FILE *out, const char *before, const json_t *par
     for (size_t i = 0; i < json_array_size(parts); i++) {
         const json_t *part = json_array_get(parts, i);
         fputs(i == 0 ? before : "", out);
-        if (sl_json_has(part, "code"))
+        if (sl_json_has_field(part, "code"))
             fprintf(out, "`%s`", sl_json_text(part, "code"));
         else
             fputs(json_is_string(part) ? json_string_value(part) : sl_json_text(part, "name"), out);
     }
 }
 
-void sl_text_problem(char *line, size_t line_bytes, const json_t *problem)
+void sl_text_format_problem(char *line, size_t line_bytes, const json_t *problem)
 {
     FILE *out = fmemopen(memset(line, 0, line_bytes), line_bytes - 1, "w");
     if (out == NULL)
         return;
     fputs(sl_json_text(problem, "kind"), out);
-    write_message_parts(out, sl_json_has(problem, "kind") ? ": " : "",
+    write_message_parts(out, sl_json_has_field(problem, "kind") ? ": " : "",
                         json_object_get(problem, "text"));
     write_message_parts(out, "; ", json_object_get(problem, "advice"));
     fclose(out);
@@ -90,19 +90,19 @@ uint32_t sl_text_width(const char *text)
 {
     uint32_t width = 0, code;
     for (size_t bytes; *text != '\0'; text += bytes) {
-        bytes = sl_character(text, &code);
+        bytes = sl_utf8_decode(text, &code);
         width += bytes != 0 ? sl_character_columns(code) : 1;
         bytes += bytes == 0;
     }
     return width;
 }
 
-size_t sl_text_head(const char *text, uint32_t columns, uint32_t *width)
+size_t sl_text_fit_prefix(const char *text, uint32_t columns, uint32_t *width)
 {
     const char *at = text;
     *width = 0;
     for (uint32_t code; *at != '\0';) {
-        size_t bytes = sl_character(at, &code);
+        size_t bytes = sl_utf8_decode(at, &code);
         uint32_t more = bytes != 0 ? sl_character_columns(code) : 1;
         if (*width + more > columns)
             break;
@@ -117,7 +117,7 @@ static int write_json(const char *text, size_t bytes, void *out)
     const char *end = text + bytes, *written = text;
     while (text < end) {
         uint32_t code = (uint8_t)*text;
-        size_t consumed = code < 0x80 ? 1 : sl_character(text, &code);
+        size_t consumed = code < 0x80 ? 1 : sl_utf8_decode(text, &code);
         if ((consumed > 1 || code == 0x7f) && sl_character_is_unsafe(code)) {
             fwrite(written, 1, (size_t)(text - written), out);
             if (code > 0xffff)
@@ -179,7 +179,7 @@ void sl_text_duration(char *out, size_t out_bytes, uint64_t ns)
         snprintf(out, out_bytes, "%.2f s", value / 1e9);
 }
 
-const char *sl_text_escape(enum sl_text_color color)
+const char *sl_text_ansi_color(enum sl_text_color color)
 {
     static const char *const escapes[] = {"\033[32m", "\033[33m", "\033[31m", "\033[2m"};
     const char *no_color = getenv("NO_COLOR");
@@ -188,7 +188,7 @@ const char *sl_text_escape(enum sl_text_color color)
     return escapes[color];
 }
 
-uint32_t sl_text_columns(void)
+uint32_t sl_text_terminal_width(void)
 {
     struct winsize size;
     if (!isatty(STDOUT_FILENO) || ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0)

@@ -29,13 +29,13 @@ struct sl_text {
 };
 
 /* Like sl_text_sanitize(), but return the result by value. */
-struct sl_text sl_text_safe(const char *text);
+struct sl_text sl_text_sanitized(const char *text);
 
 /* Returns the field of an object, sanitized. */
 struct sl_text sl_text_field(const json_t *object, const char *name);
 
 /* Format an entry of the "problems" reply, including its advice. The result is not sanitized. */
-void sl_text_problem(char *line, size_t line_bytes, const json_t *problem);
+void sl_text_format_problem(char *line, size_t line_bytes, const json_t *problem);
 
 /* Return the display width of sanitized text, in columns. */
 uint32_t sl_text_width(const char *text);
@@ -44,7 +44,7 @@ uint32_t sl_text_width(const char *text);
  * Return the length in bytes of the longest prefix that fits in `columns`, and store its display
  * width in *width.
  */
-size_t sl_text_head(const char *text, uint32_t columns, uint32_t *width);
+size_t sl_text_fit_prefix(const char *text, uint32_t columns, uint32_t *width);
 
 /* Write JSON, escaping characters that are unsafe for terminals. Returns 0, or -1 on error. */
 int sl_text_json_write(const json_t *value, size_t flags, FILE *out);
@@ -60,7 +60,7 @@ void sl_text_duration(char *out, size_t out_bytes, uint64_t ns);   /* "1.25 ms" 
 enum sl_text_color { SL_TEXT_GREEN, SL_TEXT_YELLOW, SL_TEXT_RED, SL_TEXT_FAINT };
 
 /* Return the ANSI sequence for a color, or NULL if stdout is not a terminal or NO_COLOR is set. */
-const char *sl_text_escape(enum sl_text_color color);
+const char *sl_text_ansi_color(enum sl_text_color color);
 
 /* Return the terminal width, or 0 if stdout is not a terminal. */
-uint32_t sl_text_columns(void);
+uint32_t sl_text_terminal_width(void);

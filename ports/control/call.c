@@ -132,7 +132,7 @@ static void log_call(const struct sl_call *call, int status, const char *outcome
     if (call->request == NULL || !call->request->needs_admin)
         return;
     const enum sl_log_level level = call->request->is_routine ? SL_LOG_DEBUG : SL_LOG_NOTICE;
-    if (!sl_log_shows(level))
+    if (!sl_log_is_enabled(level))
         return;
     struct sl_log_event event = {.id = SL_LOG_ID_COMMAND};
     sl_log_field(&event, "command", "%s", call->text);
@@ -210,7 +210,7 @@ void sl_call_retry(struct sl_call *call, uint64_t delay_ns)
 
 /* A random number identifies this process, because neither its pid nor the time can: a container
  * starts with the same pid, and a clock may be set back. */
-uint32_t sl_control_life(void)
+uint32_t sl_control_instance_id(void)
 {
     static uint32_t instance_id;
     if (instance_id == 0 && getrandom(&instance_id, sizeof(instance_id), 0) == sizeof(instance_id))
@@ -218,7 +218,7 @@ uint32_t sl_control_life(void)
     return instance_id;
 }
 
-int sl_call_refuse(struct sl_call *call, int error, const char *format, ...)
+int sl_call_fail(struct sl_call *call, int error, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
@@ -234,15 +234,15 @@ int sl_call_unpack(struct sl_call *call, const char *format, ...)
     va_start(args, format);
     const int failed = json_vunpack_ex(call->arguments, &error, 0, format, args);
     va_end(args);
-    return failed ? sl_call_refuse(call, EBADMSG, "invalid or missing field: %s", error.text) : 0;
+    return failed ? sl_call_fail(call, EBADMSG, "invalid or missing field: %s", error.text) : 0;
 }
 
-void sl_call_put(struct sl_call *call, json_t *item)
+void sl_call_send_item(struct sl_call *call, json_t *item)
 {
     queue_line(call->session, item);
 }
 
-int sl_call_answer(struct sl_call *call, json_t *result)
+int sl_call_set_result(struct sl_call *call, json_t *result)
 {
     call->result = result;
     return result != NULL ? 0 : -ENOMEM;
@@ -253,7 +253,7 @@ int sl_call_watch(struct sl_call *call)
     struct sl_node_watch *watch = NULL;
     end_watch(call);
     if (!call->is_admin && call->session->readers->watches == SL_WATCHES_MAX / 2)
-        return sl_call_refuse(call, EMFILE,
+        return sl_call_fail(call, EMFILE,
                               "too many watches by read-only clients; stop one first");
     const int error = call->node->watch(call->node->context, &call->query, &watch);
     call->watch = error == 0 ? watch : NULL;
@@ -262,7 +262,7 @@ int sl_call_watch(struct sl_call *call)
 }
 
 /* The output buffer is empty on a handler's first invocation, so it is safe to bypass it. */
-int sl_call_hand_over(struct sl_call *call)
+int sl_call_switch_socket(struct sl_call *call)
 {
     static char line[] = OK_LINE;
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {0};
@@ -330,12 +330,12 @@ static int parse_request(struct sl_call *call, const char *line, size_t bytes)
     const char *name;
     call->arguments = json_loadb(line, bytes, 0, &error);
     if (call->arguments == NULL)
-        return sl_call_refuse(call, EBADMSG, "the line is not JSON: %s", error.text);
+        return sl_call_fail(call, EBADMSG, "the line is not JSON: %s", error.text);
     if (sl_call_unpack(call, "{s:s}", "request", &name) != 0)
         return -EBADMSG;
     call->request = find_request(name);
     if (call->request == NULL)
-        return sl_call_refuse(call, EBADRQC,
+        return sl_call_fail(call, EBADRQC,
                               "starlingd %s has no request '%.40s'; correct the name, "
                               "or upgrade the daemon",
                               sl_build_version, name);

@@ -78,17 +78,17 @@ extern const struct sl_request sl_node_requests[], sl_state_requests[];
 int sl_call_unpack(struct sl_call *call, const char *format, ...);
 
 /* Set the call's error message and return -error. */
-int sl_call_refuse(struct sl_call *call, int error, const char *format, ...)
+int sl_call_fail(struct sl_call *call, int error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* Queue an item as one reply line and free it. A NULL item (out of memory) ends the session. */
-void sl_call_put(struct sl_call *call, json_t *item);
+void sl_call_send_item(struct sl_call *call, json_t *item);
 
 /* Set the call's result. Return 0, or -ENOMEM if `result` is NULL. */
-int sl_call_answer(struct sl_call *call, json_t *result);
+int sl_call_set_result(struct sl_call *call, json_t *result);
 
 /* Return the handler status for a query for SL_CALL_ITEMS items that returned `count`. */
-static inline int sl_call_page(int count)
+static inline int sl_call_page_status(int count)
 {
     return count < 0 ? count : count == SL_CALL_ITEMS ? SL_CALL_MORE : 0;
 }
@@ -100,7 +100,7 @@ int sl_call_watch(struct sl_call *call);
  * End the reply by passing the client a new socket (SCM_RIGHTS), and close the old connection.
  * sl_call_write() then writes to the new socket. Return 0 or -errno.
  */
-int sl_call_hand_over(struct sl_call *call);
+int sl_call_switch_socket(struct sl_call *call);
 void sl_call_write(struct sl_call *call, const void *bytes, size_t count);
 
 /* Submit a command to the engine thread. The handler must return this function's result. */
@@ -127,7 +127,7 @@ static inline bool sl_call_is_embedded(const struct sl_call *call)
 }
 
 /* Return this process's random instance ID. Event sequence numbers start at 1 in each instance. */
-uint32_t sl_control_life(void);
+uint32_t sl_control_instance_id(void);
 
 /* ---- Interface to server.c ---- */
 

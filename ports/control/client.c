@@ -117,7 +117,7 @@ int sl_control_receive(struct sl_control_client *client, json_t **line)
     return 0;
 }
 
-int sl_control_ask(struct sl_control_client *client, const char *request, json_t *arguments,
+int sl_control_transact(struct sl_control_client *client, const char *request, json_t *arguments,
                    json_t *items, json_t **result)
 {
     json_t *line = NULL;
@@ -157,7 +157,7 @@ int sl_control_client_open(struct sl_control_client *client, const char *path, u
     if (error == 0)
         error = connect_unix_socket(client->fd, path);
     if (error == 0)
-        error = sl_control_ask(client, "hello", NULL, NULL, &hello);
+        error = sl_control_transact(client, "hello", NULL, NULL, &hello);
     if (error == 0)
         error = -client->refusal;
     client->pid = (uint32_t)sl_json_number(hello, "pid");

@@ -47,7 +47,7 @@ int sl_control_receive(struct sl_control_client *client, json_t **line);
  * stored in *result; either may be NULL. Return -errno on a connection error, and otherwise 0, even
  * if the node rejected the request.
  */
-int sl_control_ask(struct sl_control_client *client, const char *request, json_t *arguments,
+int sl_control_transact(struct sl_control_client *client, const char *request, json_t *arguments,
                    json_t *items, json_t **result);
 
 /* Return true if a complete line is buffered. poll() does not report such lines. */

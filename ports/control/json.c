@@ -29,7 +29,7 @@ json_t *sl_text_json_bytes(const char *text, size_t text_bytes)
         return string;
     for (const char *end = text + text_bytes; text < end;) {
         uint32_t code;
-        size_t bytes = sl_character(text, &code);
+        size_t bytes = sl_utf8_decode(text, &code);
         memcpy(clean + at, bytes != 0 ? text : "\xef\xbf\xbd", bytes != 0 ? bytes : 3);
         at += bytes != 0 ? bytes : 3;
         text += bytes != 0 ? bytes : 1;
@@ -60,7 +60,7 @@ bool sl_json_is_text(const void *bytes, size_t count)
 {
     uint32_t code;
     for (size_t at = 0, char_bytes; at < count; at += char_bytes) {
-        char_bytes = sl_character((const char *)bytes + at, &code);
+        char_bytes = sl_utf8_decode((const char *)bytes + at, &code);
         const bool is_control = code < 0x20 || (code >= 0x7f && code <= 0x9f);
         if (char_bytes == 0 || (is_control && code != '\t' && code != '\n' && code != '\r'))
             return false;
@@ -108,7 +108,7 @@ ssize_t sl_json_decode_base64(const json_t *string, void *out, size_t size)
 
 ssize_t sl_json_bytes(const json_t *object, const char *name, void *out, size_t size)
 {
-    const bool has_text = sl_json_has(object, name), is_encoded = sl_json_has(object, "base64");
+    const bool has_text = sl_json_has_field(object, name), is_encoded = sl_json_has_field(object, "base64");
     const json_t *string = json_object_get(object, is_encoded ? "base64" : name);
     const size_t length = json_string_length(string);
     if (!has_text && !is_encoded)
@@ -127,12 +127,12 @@ const char *sl_json_text(const json_t *object, const char *name)
     return text != NULL ? text : "";
 }
 
-bool sl_json_is(const json_t *object, const char *name, const char *text)
+bool sl_json_field_equals(const json_t *object, const char *name, const char *text)
 {
     return strcmp(sl_json_text(object, name), text) == 0;
 }
 
-bool sl_json_has(const json_t *object, const char *name)
+bool sl_json_has_field(const json_t *object, const char *name)
 {
     const json_t *value = json_object_get(object, name);
     return value != NULL && !json_is_null(value);

@@ -24,7 +24,7 @@
 
 /* ---- rights ---- */
 
-bool sl_control_rights_allow(const struct sl_control_rights *rights, uid_t user,
+bool sl_control_user_is_admin(const struct sl_control_rights *rights, uid_t user,
                              const gid_t *groups, size_t count)
 {
     bool is_admin = false;
@@ -42,15 +42,15 @@ static bool has_supplementary_admin_group(const struct sl_control_rights *rights
     getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, NULL, &bytes); /* fails, but returns the size */
     gid_t *groups = malloc(bytes + sizeof(*groups));
     bool has = groups != NULL && getsockopt(fd, SOL_SOCKET, SO_PEERGROUPS, groups, &bytes) == 0;
-    bool allowed = sl_control_rights_allow(rights, user, groups, has ? bytes / sizeof(*groups) : 0);
+    bool allowed = sl_control_user_is_admin(rights, user, groups, has ? bytes / sizeof(*groups) : 0);
     free(groups);
     return allowed;
 }
 
-bool sl_control_rights_of_peer(const struct sl_control_rights *rights, int fd)
+bool sl_control_peer_is_admin(const struct sl_control_rights *rights, int fd)
 {
-    const struct ucred peer = sl_local_peer(fd);
-    return sl_control_rights_allow(rights, peer.uid, &peer.gid, 1) ||
+    const struct ucred peer = sl_local_peer_credentials(fd);
+    return sl_control_user_is_admin(rights, peer.uid, &peer.gid, 1) ||
            has_supplementary_admin_group(rights, peer.uid, fd);
 }
 
@@ -70,7 +70,7 @@ static int log_failure(const char *path, const char *what, int error)
     return -error;
 }
 
-static int log_group_failure(const struct sl_control_place *config, int error)
+static int log_group_failure(const struct sl_control_socket_config *config, int error)
 {
     SL_LOG(SL_LOG_ERROR,
            "control socket %s: cannot change its group to '%s': %s; run as root or as a member of "
@@ -98,14 +98,14 @@ static int find_group(const char *path, const char *key, const char *name, gid_t
     return -EINVAL;
 }
 
-static int find_groups(const struct sl_control_place *config, gid_t *group, gid_t *admins)
+static int find_groups(const struct sl_control_socket_config *config, gid_t *group, gid_t *admins)
 {
     const int error = find_group(config->path, "group", config->group, group);
     return error != 0 ? error
                       : find_group(config->path, "admin_group", config->admin_group, admins);
 }
 
-int sl_control_place_check(const struct sl_control_place *config)
+int sl_control_socket_validate(const struct sl_control_socket_config *config)
 {
     char path[PATH_BYTES];
     struct stat file;
@@ -120,7 +120,7 @@ int sl_control_place_check(const struct sl_control_place *config)
 
 /* Lets READ_GROUP, if it exists, connect like the file's group, whose members are admins by
  * default. A second group needs an access control list: see acl(5). */
-static void add_read_group_acl(const struct sl_control_place *config, const char *name)
+static void add_read_group_acl(const struct sl_control_socket_config *config, const char *name)
 {
     static const char *const permissions[] = {"---", "--x", "-w-", "-wx",
                                               "r--", "r-x", "rw-", "rwx"};
@@ -147,12 +147,12 @@ static void add_read_group_acl(const struct sl_control_place *config, const char
  * swapped the file since bind(), so first verify that it is a socket of this user, with one link
  * and no listener.
  */
-static int set_file_permissions(const struct sl_control_place *config, gid_t group, int fd,
+static int set_file_permissions(const struct sl_control_socket_config *config, gid_t group, int fd,
                                 struct stat *file)
 {
     char name[32];
     snprintf(name, sizeof(name), "/proc/self/fd/%d", fd);
-    const int served = sl_socket_file_dial(name, SOCK_STREAM);
+    const int served = sl_socket_file_connect(name, SOCK_STREAM);
     if (served >= 0)
         sl_local_peer_close(served);
     if (served == -ENOENT)
@@ -170,7 +170,7 @@ static int set_file_permissions(const struct sl_control_place *config, gid_t gro
 
 /* bind() gives the file the socket's mode. listen() comes last, so that no client connects before
  * the file has its group. */
-static int bind_and_listen(struct sl_control_listener *l, const struct sl_control_place *config)
+static int bind_and_listen(struct sl_control_listener *l, const struct sl_control_socket_config *config)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     strcpy(address.sun_path, l->path);
@@ -224,7 +224,7 @@ static int lock_socket(const struct sl_control_listener *l, char name[LOCK_BYTES
 {
     snprintf(name, LOCK_BYTES, "%s.lock", l->path);
     struct sl_process_name holder;
-    int fd = sl_lock_file_take(name, LOCK_TIMEOUT_MS, &holder);
+    int fd = sl_lock_file_acquire(name, LOCK_TIMEOUT_MS, &holder);
     if (fd == -EBUSY)
         SL_LOG(SL_LOG_ERROR,
                "control socket %s: %s has held %s for %d s; end it, or choose another path with "
@@ -235,7 +235,7 @@ static int lock_socket(const struct sl_control_listener *l, char name[LOCK_BYTES
     return fd;
 }
 
-int sl_control_listen(struct sl_control_listener *l, const struct sl_control_place *config)
+int sl_control_listen(struct sl_control_listener *l, const struct sl_control_socket_config *config)
 {
     const char *path = config->path;
     memset(l, 0, sizeof(*l));
@@ -248,8 +248,8 @@ int sl_control_listen(struct sl_control_listener *l, const struct sl_control_pla
     int lock = error == 0 ? lock_socket(l, name) : error;
     if (lock < 0 && lock != -EPERM)
         return lock;
-    char errbuf[SL_SOCKET_FILE_WHY];
-    error = sl_socket_file_clear(path, errbuf);
+    char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE];
+    error = sl_socket_file_remove_stale(path, errbuf);
     if (error != 0) {
         SL_LOG(SL_LOG_ERROR,
                "control socket %s: %s; clear the path, or choose another with [control] socket",
@@ -279,11 +279,11 @@ static int create_socket_job(const char *path, const void *config)
     return error != 0 ? error : fresh.fd;
 }
 
-void sl_control_listen_add_jobs(const struct sl_control_place *config)
+void sl_control_listen_add_jobs(const struct sl_control_socket_config *config)
 {
-    sl_broker_add(sl_socket_file_find, config->path, NULL);
-    sl_broker_add(create_socket_job, config->path, config);
-    sl_broker_add(sl_socket_file_remove, config->path, NULL);
+    sl_broker_add_job(sl_socket_file_find, config->path, NULL);
+    sl_broker_add_job(create_socket_job, config->path, config);
+    sl_broker_add_job(sl_socket_file_remove, config->path, NULL);
 }
 
 static int stat_socket_file(const char *path, struct stat *file)
@@ -304,7 +304,7 @@ bool sl_control_listener_is_reachable(const struct sl_control_listener *l)
            file.st_ino == l->inode;
 }
 
-int sl_control_listen_again(struct sl_control_listener *l, const struct sl_control_place *config)
+int sl_control_listener_reopen(struct sl_control_listener *l, const struct sl_control_socket_config *config)
 {
     struct stat file = {.st_ino = 0};
     const int fd = sl_broker_run(create_socket_job, l->path, config);

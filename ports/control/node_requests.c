@@ -26,20 +26,20 @@
 
 static int handle_hello(struct sl_call *call)
 {
-    return sl_call_answer(call, json_pack("{s:s, s:i, s:I}", "version", sl_build_version, "pid",
-                                          getpid(), "instance_id", (json_int_t)sl_control_life()));
+    return sl_call_set_result(call, json_pack("{s:s, s:i, s:I}", "version", sl_build_version, "pid",
+                                          getpid(), "instance_id", (json_int_t)sl_control_instance_id()));
 }
 
 static int handle_info(struct sl_call *call)
 {
     struct sl_node_info node = {0};
     const int error = call->node->info(call->node->context, &node);
-    return error != 0 ? error : sl_call_answer(call, sl_info_json(&node));
+    return error != 0 ? error : sl_call_set_result(call, sl_info_json(&node));
 }
 
 static void send_metric(void *call, const struct sl_metric *metric)
 {
-    sl_call_put(call, sl_metric_json(metric));
+    sl_call_send_item(call, sl_metric_json(metric));
 }
 
 static int handle_stats(struct sl_call *call)
@@ -48,8 +48,8 @@ static int handle_stats(struct sl_call *call)
     const int error = call->node->stats(call->node->context, &all);
     if (error != 0)
         return error;
-    sl_metrics_show(&all, send_metric, call);
-    return sl_call_answer(call, json_pack("{s:I}", "time_ns", (json_int_t)all.time_ns));
+    sl_metrics_foreach(&all, send_metric, call);
+    return sl_call_set_result(call, json_pack("{s:I}", "time_ns", (json_int_t)all.time_ns));
 }
 
 static int handle_histogram(struct sl_call *call)
@@ -57,17 +57,17 @@ static int handle_histogram(struct sl_call *call)
 #define NAME(constant, name, help) name,
     static const char *const names[] = {SL_HISTOGRAMS(NAME)};
     uint32_t which = 0;
-    while (which < SL_HISTOGRAM_COUNT && !sl_json_is(call->arguments, "name", names[which]))
+    while (which < SL_HISTOGRAM_COUNT && !sl_json_field_equals(call->arguments, "name", names[which]))
         which++;
     if (which == SL_HISTOGRAM_COUNT)
         return -ENOENT;
-    struct sl_histogram *h = sl_times_histogram();
+    struct sl_histogram *h = sl_latency_histogram_alloc();
     if (h == NULL)
         return -ENOMEM;
     call->node->histogram(call->node->context, (enum sl_node_histogram)which, h);
     for (uint32_t i = 0; i < h->slots; i++) {
         if (sl_histogram_count(h, i) > 0)
-            sl_call_put(call, json_pack("{s:I, s:I}", "up_to_ns",
+            sl_call_send_item(call, json_pack("{s:I, s:I}", "up_to_ns",
                                         (json_int_t)sl_histogram_slot_high(h, i), "count",
                                         (json_int_t)sl_histogram_count(h, i)));
     }
@@ -85,7 +85,7 @@ static void complete_set_service(void *context, uint64_t token, int status)
     if (status == -EBUSY) {
         struct sl_node_info node = {.needed_for = ""};
         (void)call->node->info(call->node->context, &node);
-        sl_call_refuse(
+        sl_call_fail(
             call, EBUSY,
             "no other node can serve %s now; repair another candidate first, or add --force",
             node.needed_for[0] != '\0' ? node.needed_for : "one of this node's groups");
@@ -101,10 +101,10 @@ static int handle_set_service(struct sl_call *call)
     if (sl_call_unpack(call, "{s:s, s?I, s?b}", "service", &name, "duration_ns", &for_ns, "force",
                        &force) != 0)
         return -EBADMSG;
-    const struct sl_service_command service = {(uint64_t)for_ns, sl_service_named(name), !force};
+    const struct sl_service_command service = {(uint64_t)for_ns, sl_service_from_name(name), !force};
     if (service.service >= SL_SERVICE_UNHEALTHY || service.for_ns > SL_MAINTENANCE_NS_MAX ||
         (service.service == SL_SERVICE_MAINTENANCE && for_ns == 0))
-        return sl_call_refuse(call, EINVAL,
+        return sl_call_fail(call, EINVAL,
                               "invalid service state, or duration_ns is missing or too large");
     const int error =
         call->node->announce(call->node->context, &service, complete_set_service, call);
@@ -126,8 +126,8 @@ static void complete_reload(void *call, const struct sl_node_reloaded *r)
     sl_call_done(
         call, 0,
         r->error[0] != '\0'
-            ? sl_call_refuse(call, EINVAL, "%s", r->error)
-            : sl_call_answer(call, json_pack("{s:o, s:o}", "applied", split_to_json_array(r->applied),
+            ? sl_call_fail(call, EINVAL, "%s", r->error)
+            : sl_call_set_result(call, json_pack("{s:o, s:o}", "applied", split_to_json_array(r->applied),
                                              "needs_restart", split_to_json_array(r->waiting))));
 }
 
@@ -151,11 +151,11 @@ static int handle_join(struct sl_call *call)
     for (; count < SL_SEEDS_MAX && json_string_length(json_array_get(list, count)) > 0; count++)
         texts[count] = json_string_value(json_array_get(list, count));
     if (count == 0 || count != json_array_size(list))
-        return sl_call_refuse(call, EINVAL, "seeds must be an array of 1 to %d strings",
+        return sl_call_fail(call, EINVAL, "seeds must be an array of 1 to %d strings",
                               SL_SEEDS_MAX);
     const int error = call->node->join(call->node->context, texts, count);
     if (error == -EINVAL)
-        return sl_call_refuse(
+        return sl_call_fail(
             call, EINVAL,
             "each seed must be HOST or HOST:PORT, and the limit is %d, including configured seeds",
             SL_SEEDS_MAX);
@@ -169,7 +169,7 @@ static int handle_seeds(struct sl_call *call)
     const int count =
         sl_call_is_embedded(call) ? -ENOSYS : call->node->seeds(call->node->context, all);
     for (int i = 0; i < count; i++)
-        sl_call_put(call,
+        sl_call_send_item(call,
                     json_pack("{s:o, s:s, s:i, s:o}", "seed", sl_text_json(all[i].text), "state",
                               states[all[i].state], "addresses", (int)all[i].addresses, "reason",
                               sl_text_json_or_null(all[i].reason)));
@@ -211,8 +211,8 @@ static int parse_filter(struct sl_call *call, struct filter *f)
                        "unresponsive", &f->is_silent) != 0)
         return -EBADMSG;
     f->or_unhealthy = sl_json_flag(call->arguments, "or_unhealthy");
-    if (f->status != NULL && sl_member_status_of(f->status) == SL_STATUS_COUNT)
-        return sl_call_refuse(call, EINVAL, "invalid member status '%.40s'", f->status);
+    if (f->status != NULL && sl_member_status_from_name(f->status) == SL_STATUS_COUNT)
+        return sl_call_fail(call, EINVAL, "invalid member status '%.40s'", f->status);
     bool fits = (f->name == NULL || strlen(f->name) <= PATTERN_BYTES_MAX) &&
                 (f->tags == NULL || json_is_array(f->tags)) &&
                 json_array_size(f->tags) <= SL_CONTROL_TAGS_MAX;
@@ -221,7 +221,7 @@ static int parse_filter(struct sl_call *call, struct filter *f)
         fits &= json_is_string(tag) && json_string_length(tag) <= PATTERN_BYTES_MAX;
     }
     return fits ? 0
-                : sl_call_refuse(call, EINVAL,
+                : sl_call_fail(call, EINVAL,
                                  "invalid filter: expected a name and at most %d tags, each up to "
                                  "%d bytes long",
                                  SL_CONTROL_TAGS_MAX, PATTERN_BYTES_MAX);
@@ -277,7 +277,7 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
         return error;
     /* A client would mistake a partial list for a complete one and drop the missing members. */
     if (filter->is_up && node.phase < SL_PHASE_MEMBER)
-        return sl_call_refuse(call, ENOTCONN,
+        return sl_call_fail(call, ENOTCONN,
                               "this node has not joined yet, so it does not know which members are "
                               "up; `starling info` says why");
     bool *slices = call->memory = calloc(SL_SLICES, sizeof(bool));
@@ -285,13 +285,13 @@ static int start_member_listing(struct sl_call *call, const struct filter *filte
         return -ENOMEM;
     const uint64_t revision =
         call->node->changes(call->node->context, sl_json_number(call->arguments, "since"), slices);
-    json_t *listed = sl_json_has(call->arguments, "since") ? json_array() : NULL;
+    json_t *listed = sl_json_has_field(call->arguments, "since") ? json_array() : NULL;
     for (uint32_t i = 0; listed != NULL && i < SL_SLICES; i++) {
         if (slices[i])
             json_array_append_new(listed, json_integer(i));
     }
-    return sl_call_answer(call, json_pack("{s:I, s:I, s:I, s:o*}", "instance_id",
-                                          (json_int_t)sl_control_life(), "sequence",
+    return sl_call_set_result(call, json_pack("{s:I, s:I, s:I, s:o*}", "instance_id",
+                                          (json_int_t)sl_control_instance_id(), "sequence",
                                           (json_int_t)node.last_event, "revision",
                                           (json_int_t)revision, "slices", listed));
 }
@@ -315,7 +315,7 @@ static void send_single_field(struct sl_call *call, const char *field, const cha
     if (*c == '\0')
         sl_call_write(call, line, (size_t)(stpcpy(at, "\"}\n") - line));
     else
-        sl_call_put(call, json_pack("{s:o}", field, sl_text_json(text)));
+        sl_call_send_item(call, json_pack("{s:o}", field, sl_text_json(text)));
 }
 
 static void send_member(struct sl_call *call, const struct sl_member_info *m, const char *form)
@@ -324,7 +324,7 @@ static void send_member(struct sl_call *call, const struct sl_member_info *m, co
     if (strcmp(form, "name") == 0 && !m->self)
         return send_single_field(call, "name", m->name);
     if (strcmp(form, "row") != 0 || !fits_compact_row(m))
-        return sl_call_put(call, sl_member_json(m));
+        return sl_call_send_item(call, sl_member_json(m));
     snprintf(row, sizeof(row), "%016" PRIx64 "\n%s\n%s\n%s\n%" PRIu64 "\n%" PRIu32 "\n%s\n%s",
              m->id, m->name, m->zone, sl_endpoint_text(sl_member_endpoint(m)).text,
              sl_word_generation(m->word), sl_word_refutations(m->word), m->version, m->tags);
@@ -356,7 +356,7 @@ static int handle_members(struct sl_call *call)
             matches_filter(call->node, &filter, &page[i]))
             send_member(call, &page[i], form);
     }
-    return sl_call_page(count);
+    return sl_call_page_status(count);
 }
 
 /* ---- Keyring ---- */
@@ -457,7 +457,7 @@ static int handle_keyring(struct sl_call *call)
         error = call->node->keys(call->node->context, &keys);
     return error != 0
                ? error
-               : sl_call_answer(call, keys_json(&keys, check_rotation_safety(&keys, expected)));
+               : sl_call_set_result(call, keys_json(&keys, check_rotation_safety(&keys, expected)));
 }
 
 /* ---- streams ---- */
@@ -505,10 +505,10 @@ static int handle_events(struct sl_call *call)
         call->has_event = true;
         if (event.type == SL_EVENT_MESSAGE && event.sequence < call->skip_messages_before)
             continue;
-        json_t *line = sl_event_json(&event, sl_control_life());
+        json_t *line = sl_event_json(&event, sl_control_instance_id());
         if (!call->is_admin)
             sl_event_json_redact(line);
-        sl_call_put(call, line);
+        sl_call_send_item(call, line);
     }
     return SL_CALL_MORE;
 }
@@ -522,7 +522,7 @@ static int handle_capture(struct sl_call *call)
         if (error == 0) {
             call->is_stream = true;
             call->capture = started;
-            error = sl_call_hand_over(call);
+            error = sl_call_switch_socket(call);
         }
         if (error != 0)
             return error;
@@ -544,7 +544,7 @@ const struct sl_request sl_node_requests[] = {
     {"histogram", .run = handle_histogram},
     {"seeds", .run = handle_seeds},
     {"members", .run = handle_members},
-    {"problems", .run = sl_problems_answer},
+    {"problems", .run = sl_problems_handle_request},
     {"keyring", .run = handle_keyring},
     {"events", .run = handle_events},
     {"set-service", .needs_admin = true, .run = handle_set_service},

@@ -349,7 +349,7 @@ static json_t *build_report(const struct survey *s)
                      "title", build_title(s), "problems", list);
 }
 
-int sl_problems_answer(struct sl_call *call)
+int sl_problems_handle_request(struct sl_call *call)
 {
     const struct sl_node_access *node = call->node;
     struct sl_member_info page[SL_CALL_ITEMS] = {0};
@@ -363,5 +363,5 @@ int sl_problems_answer(struct sl_call *call)
         call->after = page[i].id;
         classify_member(s, &page[i]);
     }
-    return sl_call_page(count) != 0 ? sl_call_page(count) : sl_call_answer(call, build_report(s));
+    return sl_call_page_status(count) != 0 ? sl_call_page_status(count) : sl_call_set_result(call, build_report(s));
 }

@@ -3,4 +3,4 @@
 #include "ports/control/call.h"
 
 /* Handle the `problems` request, which lists current problems and their remedies. */
-int sl_problems_answer(struct sl_call *call);
+int sl_problems_handle_request(struct sl_call *call);

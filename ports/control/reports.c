@@ -19,20 +19,20 @@ void sl_text_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word)
              sl_word_refutations(word));
 }
 
-const struct sl_endpoint *sl_member_endpoint_in(const struct sl_member_info *m, uint32_t plane)
+const struct sl_endpoint *sl_member_plane_endpoint(const struct sl_member_info *m, uint32_t plane)
 {
     return plane != 0 ? &m->second : m->v4.port != 0 ? &m->v4 : &m->v6;
 }
 
 const struct sl_endpoint *sl_member_endpoint(const struct sl_member_info *m)
 {
-    return sl_member_endpoint_in(m, sl_is_stand_in(&m->v4, m->id));
+    return sl_member_plane_endpoint(m, sl_is_placeholder_address(&m->v4, m->id));
 }
 
-const struct sl_endpoint *sl_member_endpoint_of(const struct sl_member_info *m, bool is_v6)
+const struct sl_endpoint *sl_member_family_endpoint(const struct sl_member_info *m, bool is_v6)
 {
     static const struct sl_endpoint none;
-    if (!sl_is_stand_in(&m->v4, m->id))
+    if (!sl_is_placeholder_address(&m->v4, m->id))
         return is_v6 ? &m->v6 : &m->v4;
     return sl_endpoint_is_v4(&m->second) != is_v6 ? &m->second : &none;
 }
@@ -46,7 +46,7 @@ static uint32_t parse_enum(const char *name, const char *(*to_name)(uint32_t), u
     return number;
 }
 
-uint32_t sl_member_status_of(const char *name)
+uint32_t sl_member_status_from_name(const char *name)
 {
     return parse_enum(name, sl_member_status_name, SL_STATUS_COUNT);
 }
@@ -56,7 +56,7 @@ static const char *service_name(uint32_t service)
     return sl_service_name((enum sl_service)service);
 }
 
-uint32_t sl_service_named(const char *name)
+uint32_t sl_service_from_name(const char *name)
 {
     return parse_enum(name, service_name, SL_SERVICE_COUNT);
 }
@@ -69,7 +69,7 @@ static json_t *paths_json(const struct sl_member_info *m)
         if (m->paths[plane] != SL_PATH_NONE)
             json_array_append_new(
                 paths, json_pack("{s:s, s:o, s:s}", "plane", sl_plane_name(plane), "address",
-                                 sl_text_json_endpoint(sl_member_endpoint_in(m, plane)), "state",
+                                 sl_text_json_endpoint(sl_member_plane_endpoint(m, plane)), "state",
                                  sl_path_state_name(m->paths[plane])));
     }
     return paths;
@@ -101,8 +101,8 @@ json_t *sl_member_json(const struct sl_member_info *m)
         (json_int_t)sl_word_generation(m->word), "refutations",
         (json_int_t)sl_word_refutations(m->word), "address",
         sl_text_json_endpoint(sl_member_endpoint(m)), "address4",
-        sl_text_json_endpoint(sl_member_endpoint_of(m, false)), "address6",
-        sl_text_json_endpoint(sl_member_endpoint_of(m, true)), "zone", sl_text_json(m->zone),
+        sl_text_json_endpoint(sl_member_family_endpoint(m, false)), "address6",
+        sl_text_json_endpoint(sl_member_family_endpoint(m, true)), "zone", sl_text_json(m->zone),
         "tags", sl_member_tags_json(m->tags), "tags_text", sl_text_json(m->tags), "accuser",
         m->accuser_id != 0 ? sl_text_json_id(m->accuser_id) : json_null(), "accuser_name",
         sl_text_json_or_null(m->accuser), "service", service_name(m->service), "refused_records",
@@ -125,8 +125,8 @@ static void read_paths(const json_t *json, struct sl_member_info *m)
     m->v4 = sl_json_endpoint(json, "address4");
     m->v6 = sl_json_endpoint(json, "address6");
     m->second = sl_json_endpoint(json, "address_b");
-    if (m->second.port != 0 && sl_json_is(json, "address", sl_json_text(json, "address_b"))) {
-        m->v4 = sl_stand_in(m->id, m->second.port);
+    if (m->second.port != 0 && sl_json_field_equals(json, "address", sl_json_text(json, "address_b"))) {
+        m->v4 = sl_placeholder_address(m->id, m->second.port);
         m->v6 = (struct sl_endpoint){.port = 0};
     }
     for (size_t i = 0; i < json_array_size(paths); i++) {
@@ -138,10 +138,10 @@ static void read_paths(const json_t *json, struct sl_member_info *m)
     }
 }
 
-void sl_member_read(const json_t *json, struct sl_member_info *m)
+void sl_member_from_json(const json_t *json, struct sl_member_info *m)
 {
-    const uint32_t status = sl_member_status_of(sl_json_text(json, "status"));
-    const uint32_t service = sl_service_named(sl_json_text(json, "service"));
+    const uint32_t status = sl_member_status_from_name(sl_json_text(json, "status"));
+    const uint32_t service = sl_service_from_name(sl_json_text(json, "service"));
     memset(m, 0, sizeof(*m));
 #define READ_FLAG(name, help) m->name = sl_json_flag(json, #name);
     SL_MEMBER_FLAGS(READ_FLAG)
@@ -240,7 +240,7 @@ static void read_alarms(const json_t *list, struct sl_node_info *info)
     }
 }
 
-void sl_info_read(const json_t *json, struct sl_node_info *info)
+void sl_info_from_json(const json_t *json, struct sl_node_info *info)
 {
     const json_t *revocation = json_object_get(json, "revocation");
     *info = (struct sl_node_info){
@@ -252,7 +252,7 @@ void sl_info_read(const json_t *json, struct sl_node_info *info)
         .max_members = (uint32_t)sl_json_number(json, "max_members"),
         .workers = (uint32_t)sl_json_number(json, "workers"),
     };
-    sl_member_read(json, &info->self);
+    sl_member_from_json(json, &info->self);
     info->self.revoked = json_is_object(revocation);
     for (uint32_t i = 0; i < SL_STATUS_COUNT; i++)
         info->members_by_status[i] =
@@ -293,7 +293,7 @@ static bool is_printable_token(const char *word)
     return *end == '\0' && end != word;
 }
 
-int sl_metric_read(const json_t *json, struct sl_control_metric *m)
+int sl_metric_from_json(const json_t *json, struct sl_control_metric *m)
 {
     m->value = sl_json_number(json, "value");
     m->is_gauge = sl_json_flag(json, "is_gauge");
@@ -339,7 +339,7 @@ static void add_details(json_t *line, const struct sl_feed_event *e)
         json_object_set_new(line, "lamport_time", json_integer((json_int_t)e->lamport_time));
     if (e->type == SL_EVENT_USER || e->type == SL_EVENT_MESSAGE)
         sl_json_set_bytes(line, "payload", e->payload, e->payload_bytes);
-    if (sl_json_has(line, "group"))
+    if (sl_json_has_field(line, "group"))
         json_object_set_new(line, "cause", sl_text_json((const char *)e->payload));
     if (e->type == SL_EVENT_BFD_DOWN || e->type == SL_EVENT_BFD_UP)
         json_object_set_new(line, "duration_ns", json_integer((json_int_t)e->lasted_ns));
@@ -368,7 +368,7 @@ json_t *sl_event_json(const struct sl_feed_event *e, uint32_t instance_id)
 
 bool sl_event_json_redact(json_t *event)
 {
-    if (!sl_json_is(event, "type", "message"))
+    if (!sl_json_field_equals(event, "type", "message"))
         return false;
     json_object_set_new(event, "payload", json_null());
     json_object_set_new(event, "base64", json_null());

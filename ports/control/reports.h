@@ -15,25 +15,25 @@ __BEGIN_DECLS
 void sl_text_incarnation(char out[SL_INCARNATION_TEXT_BYTES], uint64_t word);
 
 /* Return the member's advertised endpoint in a plane, preferring IPv4. */
-const struct sl_endpoint *sl_member_endpoint_in(const struct sl_member_info *member,
+const struct sl_endpoint *sl_member_plane_endpoint(const struct sl_member_info *member,
                                                 uint32_t plane);
 
 /* Return the member's endpoint in plane a, or in plane b if the former is a placeholder. */
 const struct sl_endpoint *sl_member_endpoint(const struct sl_member_info *member);
 
 /* Like sl_member_endpoint(), for one address family. The port is 0 if there is no such endpoint. */
-const struct sl_endpoint *sl_member_endpoint_of(const struct sl_member_info *member, bool is_v6);
+const struct sl_endpoint *sl_member_family_endpoint(const struct sl_member_info *member, bool is_v6);
 
 /* Convert a name to its enum value. An unknown name yields the enum's _COUNT value. */
-uint32_t sl_member_status_of(const char *name);
-uint32_t sl_service_named(const char *name);
+uint32_t sl_member_status_from_name(const char *name);
+uint32_t sl_service_from_name(const char *name);
 
 json_t *sl_member_json(const struct sl_member_info *member);
 json_t *sl_member_tags_json(const char *tags); /* lines of key=value as an object */
-void sl_member_read(const json_t *json, struct sl_member_info *out);
+void sl_member_from_json(const json_t *json, struct sl_member_info *out);
 
 json_t *sl_info_json(const struct sl_node_info *info);
-void sl_info_read(const json_t *json, struct sl_node_info *out);
+void sl_info_from_json(const json_t *json, struct sl_node_info *out);
 
 /* A client's copy of a struct sl_metric. */
 struct sl_control_metric {
@@ -45,7 +45,7 @@ struct sl_control_metric {
 json_t *sl_metric_json(const struct sl_metric *metric);
 
 /* Return 0, or -EPROTO if a required name is missing or is not printable ASCII. */
-int sl_metric_read(const json_t *json, struct sl_control_metric *out);
+int sl_metric_from_json(const json_t *json, struct sl_control_metric *out);
 
 /* Encode an event. `instance_id` identifies the process that assigned its sequence number. */
 json_t *sl_event_json(const struct sl_feed_event *event, uint32_t instance_id);

@@ -41,10 +41,10 @@ struct sl_control_server {
     struct sl_source source; /* the listening socket */
     struct sl_loop *loop;
     const struct sl_node_access *node;
-    struct sl_control_place config;
+    struct sl_control_socket_config config;
     struct sl_control_listener listener;
     uint64_t restore_ns; /* earliest time to recreate the socket file */
-    struct sl_control_patience timeouts;
+    struct sl_control_timeouts timeouts;
     struct client *clients[SLOT_COUNT]; /* admins, then readers; NULL = free */
     const int32_t *hook_pid;            /* written by the hook process; NULL if there is no hook */
     struct sl_control_readers readers;
@@ -150,7 +150,7 @@ static uint32_t find_slot(const struct sl_control_server *server, enum rank rank
         own += server->clients[i] != NULL && server->clients[i]->session.uid == user;
     for (uint32_t i = first; i < end; i++) {
         const struct client *one = server->clients[i];
-        if (own == SL_CONTROL_READERS_EACH && (one == NULL || one->session.uid != user))
+        if (own == SL_CONTROL_READERS_PER_USER && (one == NULL || one->session.uid != user))
             continue;
         if (one == NULL)
             return i;
@@ -165,14 +165,14 @@ static enum rank classify_peer(const struct sl_control_server *server, int fd,
                                const struct ucred *peer)
 {
     if (peer->uid != 0 && peer->uid != server->listener.rights.owner)
-        return sl_control_rights_of_peer(&server->listener.rights, fd) ? RANK_ADMIN : RANK_READER;
+        return sl_control_peer_is_admin(&server->listener.rights, fd) ? RANK_ADMIN : RANK_READER;
     const pid_t hook = server->hook_pid ? __atomic_load_n(server->hook_pid, __ATOMIC_RELAXED) : 0;
     return hook != 0 && peer->pid == hook ? RANK_HOOK : RANK_ROOT;
 }
 
 static void accept_client(struct sl_control_server *server, int fd)
 {
-    const struct ucred peer = sl_local_peer(fd);
+    const struct ucred peer = sl_local_peer_credentials(fd);
     const enum rank rank = classify_peer(server, fd, &peer);
     const uint32_t slot = find_slot(server, rank, peer.uid);
     struct client *client = slot < SLOT_COUNT ? calloc(1, sizeof(*client)) : NULL;
@@ -207,7 +207,7 @@ static void accept_client(struct sl_control_server *server, int fd)
 
 static void recreate_socket(struct sl_control_server *server)
 {
-    if (sl_control_listen_again(&server->listener, &server->config) != 0)
+    if (sl_control_listener_reopen(&server->listener, &server->config) != 0)
         return;
     server->source.fd = server->listener.fd;
     SL_LOG(SL_LOG_WARNING, "control socket %s: its file was removed and has been recreated",
@@ -250,8 +250,8 @@ static void close_server(struct sl_source *source)
 }
 
 int sl_control_server_create(struct sl_control_server **out, struct sl_loop *loop,
-                             const struct sl_control_place *config,
-                             struct sl_control_patience timeouts, const struct sl_node_access *node)
+                             const struct sl_control_socket_config *config,
+                             struct sl_control_timeouts timeouts, const struct sl_node_access *node)
 {
     struct sl_control_server *server = calloc(1, sizeof(*server));
     if (server == NULL)
@@ -281,7 +281,7 @@ int sl_control_server_create(struct sl_control_server **out, struct sl_loop *loo
     return error;
 }
 
-void sl_control_server_prefer(struct sl_control_server *server, const int32_t *pid)
+void sl_control_server_set_hook_pid(struct sl_control_server *server, const int32_t *pid)
 {
     server->hook_pid = pid;
 }

@@ -18,16 +18,16 @@ __BEGIN_DECLS
  */
 #define SL_CONTROL_ADMINS_MAX   512
 #define SL_CONTROL_READERS_MAX  128
-#define SL_CONTROL_READERS_EACH 64 /* per user */
+#define SL_CONTROL_READERS_PER_USER 64 /* per user */
 
 struct sl_control_server; /* opaque */
 
 /* Timeouts that stop idle clients from holding connection slots. */
-struct sl_control_patience {
+struct sl_control_timeouts {
     uint32_t first_ms;  /* time to send the first request, unless the server is full */
     uint32_t unread_ms; /* time to read a reply; streams are exempt */
 };
-#define SL_CONTROL_PATIENCE ((struct sl_control_patience){.first_ms = 30000, .unread_ms = 30000})
+#define SL_CONTROL_DEFAULT_TIMEOUTS ((struct sl_control_timeouts){.first_ms = 30000, .unread_ms = 30000})
 
 struct sl_control_server_counts {
     uint64_t accepted;
@@ -45,12 +45,12 @@ struct sl_control_server_counts {
  * outlive the server. Return 0, or -errno after logging the error.
  */
 int sl_control_server_create(struct sl_control_server **server, struct sl_loop *loop,
-                             const struct sl_control_place *config,
-                             struct sl_control_patience timeouts,
+                             const struct sl_control_socket_config *config,
+                             struct sl_control_timeouts timeouts,
                              const struct sl_node_access *node);
 
 /* Always admit, and never evict, the process *pid. The value may change at any time. */
-void sl_control_server_prefer(struct sl_control_server *server, const int32_t *pid);
+void sl_control_server_set_hook_pid(struct sl_control_server *server, const int32_t *pid);
 
 /* Disconnects all clients and removes the socket's file. NULL is allowed. */
 void sl_control_server_destroy(struct sl_control_server *server);

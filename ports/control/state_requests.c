@@ -68,7 +68,7 @@ static void send_change(struct sl_call *call, const char *type, uint64_t time_ns
 {
     json_t *line = json_pack("{s:s, s:I}", "change", type, "time_ns", (json_int_t)time_ns);
     json_object_update_new(line, item);
-    sl_call_put(call, line);
+    sl_call_send_item(call, line);
 }
 
 static int handle_get(struct sl_call *call)
@@ -78,7 +78,7 @@ static int handle_get(struct sl_call *call)
     int error = parse_name(call, "key", key) < 0 ? -EILSEQ : parse_query(call);
     if (error == 0)
         error = call->node->get(call->node->context, call->query.originator_id, key, &item);
-    return error != 0 ? error : sl_call_answer(call, item_json(&item));
+    return error != 0 ? error : sl_call_set_result(call, item_json(&item));
 }
 
 /* The versions that a watch has listed, sorted by ID. Changes are queued during the listing, so
@@ -148,9 +148,9 @@ static int send_page(struct sl_call *call)
         if (call->watch != NULL)
             send_change(call, "present", items[i].version * 1000, item);
         else
-            sl_call_put(call, item);
+            sl_call_send_item(call, item);
     }
-    return sl_call_page(count);
+    return sl_call_page_status(count);
 }
 
 static int handle_list(struct sl_call *call)
@@ -224,7 +224,7 @@ static int handle_set(struct sl_call *call)
             ? 0
             : sl_json_bytes(call->arguments, "value", write.bytes + key_bytes, SL_VALUE_BYTES_MAX);
     if (bytes < 0 || (uint64_t)ttl_ns > SL_SOFT_TTL_NS_MAX)
-        return sl_call_refuse(
+        return sl_call_fail(
             call, EINVAL,
             "the value must be an integer or up to %d bytes, and ttl_ns must be 0 to %llu",
             SL_VALUE_BYTES_MAX, SL_SOFT_TTL_NS_MAX);
@@ -253,7 +253,7 @@ static int handle_replace_tags(struct sl_call *call)
     if (sl_call_unpack(call, "{s:s%}", "tags_text", &text, &bytes) != 0)
         return -EBADMSG;
     if (bytes > SL_TAGS_BYTES_MAX)
-        return sl_call_refuse(call, EINVAL, "the tags have more than %d bytes", SL_TAGS_BYTES_MAX);
+        return sl_call_fail(call, EINVAL, "the tags have more than %d bytes", SL_TAGS_BYTES_MAX);
     return sl_call_submit(call, sl_tags_replace, text, bytes);
 }
 
@@ -266,7 +266,7 @@ static int handle_send_event(struct sl_call *call)
     const ssize_t bytes =
         sl_json_bytes(call->arguments, "payload", sent.bytes + name_bytes, SL_USER_EVENT_BYTES_MAX);
     if (bytes < 0)
-        return sl_call_refuse(call, EINVAL, "the payload must be text or base64 of up to %d bytes",
+        return sl_call_fail(call, EINVAL, "the payload must be text or base64 of up to %d bytes",
                               SL_USER_EVENT_BYTES_MAX);
     sent.name_bytes = (uint8_t)name_bytes;
     sent.payload_bytes = (uint16_t)bytes;
@@ -301,7 +301,7 @@ static int send_message(struct sl_call *call)
     const ssize_t bytes =
         sl_json_bytes(call->arguments, "payload", sent.payload, SL_MESSAGE_BYTES_MAX);
     if (bytes < 0)
-        return sl_call_refuse(call, EINVAL, "the payload must be text or base64 of up to %d bytes",
+        return sl_call_fail(call, EINVAL, "the payload must be text or base64 of up to %d bytes",
                               SL_MESSAGE_BYTES_MAX);
     sent.payload_bytes = (uint16_t)bytes;
     return sl_call_submit(call, sl_message_send, &sent, sizeof(sent));

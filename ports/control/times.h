@@ -10,7 +10,7 @@
  * Allocate an empty histogram for 1 ns to 1 day with 1% precision. Release it with free(). Return
  * NULL if out of memory.
  */
-static inline struct sl_histogram *sl_times_histogram(void)
+static inline struct sl_histogram *sl_latency_histogram_alloc(void)
 {
     static const struct sl_histogram_config config = {1, 86400000000000, 2};
     const size_t bytes = (sl_histogram_bytes(&config) | (SL_CACHE_LINE - 1)) + 1;

@@ -55,7 +55,7 @@ static bool has_holder(const struct name *name, struct sl_process_name *holder)
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     bool is_connected =
         fd >= 0 && connect(fd, (const struct sockaddr *)&name->at, name->bytes) == 0;
-    const struct ucred peer = is_connected ? sl_local_peer(fd) : (struct ucred){0};
+    const struct ucred peer = is_connected ? sl_local_peer_credentials(fd) : (struct ucred){0};
     *holder = sl_process_name(peer.pid);
     if (fd >= 0)
         sl_local_peer_close(fd);
@@ -126,7 +126,7 @@ static int acquire_lock(struct sl_address_lock *lock, const struct sl_port_spec 
     return 0;
 }
 
-int sl_address_lock_take(struct sl_address_lock *lock, const struct sl_port_spec *port,
+int sl_address_lock_acquire(struct sl_address_lock *lock, const struct sl_port_spec *port,
                          uint32_t vlan, const struct sl_endpoint *address)
 {
     lock->fd = -1;
@@ -159,7 +159,7 @@ static bool interface_has_address_lock(const struct sl_port_spec *port,
     return found;
 }
 
-int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_port_spec *port)
+int sl_address_lock_acquire_device(struct sl_address_lock *lock, const struct sl_port_spec *port)
 {
     struct name name = format_lock_name("starlingd %.15s", port->device);
     struct sl_process_name holder;
@@ -178,7 +178,7 @@ int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_por
 
 #define FENCE_NAME "starlingd/fence"
 
-int sl_address_lock_take_fence(struct sl_address_lock *lock, const struct sl_port_spec *port)
+int sl_address_lock_acquire_fence(struct sl_address_lock *lock, const struct sl_port_spec *port)
 {
     const struct name name = format_lock_name(FENCE_NAME);
     struct sl_process_name holder;
@@ -192,7 +192,7 @@ int sl_address_lock_take_fence(struct sl_address_lock *lock, const struct sl_por
     return rc;
 }
 
-int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
+int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
                               const char *path)
 {
     const size_t bytes = strlen(path), max_bytes = 90; /* only the tail of a long path fits */
@@ -207,20 +207,20 @@ int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port
     return rc;
 }
 
-bool sl_address_lock_has_fence(struct sl_process_name *holder)
+bool sl_address_lock_is_fence_held(struct sl_process_name *holder)
 {
     const struct name name = format_lock_name(FENCE_NAME);
     return has_holder(&name, holder);
 }
 
-pid_t sl_address_lock_refused(const struct sl_address_lock *lock)
+pid_t sl_address_lock_poll_contender(const struct sl_address_lock *lock)
 {
     pid_t refused = 0;
     for (int i = 0; lock->fd >= 0 && i <= BACKLOG; i++) {
         int fd = sl_local_peer_accept(lock->fd, WAITING_MAX);
         if (fd < 0)
             break;
-        struct ucred peer = sl_local_peer(fd);
+        struct ucred peer = sl_local_peer_credentials(fd);
         if (is_trusted_peer(&peer))
             refused = peer.pid;
         sl_local_peer_close(fd);

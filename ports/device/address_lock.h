@@ -26,34 +26,34 @@ struct sl_address_lock {
  * logging the error; -EADDRINUSE means that another node holds the lock. If an unprivileged process
  * has bound the socket name, this warns and succeeds without the lock.
  */
-int sl_address_lock_take(struct sl_address_lock *lock, const struct sl_port_spec *port,
+int sl_address_lock_acquire(struct sl_address_lock *lock, const struct sl_port_spec *port,
                          uint32_t vlan, const struct sl_endpoint *address);
 
 /*
  * Lock the device, before locking any address. AF_XDP and PCI ports are exclusive: merely opening
  * the device a second time would disconnect the first process. AF_PACKET ports can coexist with
- * each other, but not with AF_XDP. Returns the same values as sl_address_lock_take().
+ * each other, but not with AF_XDP. Returns the same values as sl_address_lock_acquire().
  */
-int sl_address_lock_take_whole(struct sl_address_lock *lock, const struct sl_port_spec *port);
+int sl_address_lock_acquire_device(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
 /*
  * Lock the kernel VIP fence (ports/modules/lease/fence/), which exists once per network namespace.
- * Returns the same values as sl_address_lock_take().
+ * Returns the same values as sl_address_lock_acquire().
  */
-int sl_address_lock_take_fence(struct sl_address_lock *lock, const struct sl_port_spec *port);
+int sl_address_lock_acquire_fence(struct sl_address_lock *lock, const struct sl_port_spec *port);
 
-/* Lock a VIP group's state file. Returns the same values as sl_address_lock_take(). */
-int sl_address_lock_take_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
+/* Lock a VIP group's state file. Returns the same values as sl_address_lock_acquire(). */
+int sl_address_lock_acquire_file(struct sl_address_lock *lock, const struct sl_port_spec *port,
                               const char *path);
 
 /* Return true if a running node holds the fence lock, and identify it in *holder. */
-bool sl_address_lock_has_fence(struct sl_process_name *holder);
+bool sl_address_lock_is_fence_held(struct sl_process_name *holder);
 
 /*
  * Return the PID of a process that tried to acquire the lock since the last call, or 0. Anyone can
  * connect to the socket, so only root and this process's user count.
  */
-pid_t sl_address_lock_refused(const struct sl_address_lock *lock);
+pid_t sl_address_lock_poll_contender(const struct sl_address_lock *lock);
 
 void sl_address_lock_release(struct sl_address_lock *lock);
 

@@ -47,7 +47,7 @@ static int dump_with_retry(struct sl_netlink_request *request, sl_netlink_each_f
 {
     int rc = -EAGAIN;
     for (int i = 0; i < DUMP_ATTEMPTS && rc == -EAGAIN; i++)
-        rc = sl_netlink_ask_once(request, handler, scan);
+        rc = sl_netlink_transact_once(request, handler, scan);
     return rc;
 }
 
@@ -57,18 +57,18 @@ static void add_link(void *context, const struct nlmsghdr *message)
 {
     struct scan *scan = context;
     const struct ifinfomsg *info = mnl_nlmsg_get_payload(message);
-    const struct nlattr *name = sl_netlink_find(message, sizeof(*info), IFLA_IFNAME);
+    const struct nlattr *name = sl_netlink_find_attr(message, sizeof(*info), IFLA_IFNAME);
     const struct nlattr *kind =
-        sl_netlink_find_in(sl_netlink_find(message, sizeof(*info), IFLA_LINKINFO), IFLA_INFO_KIND);
+        sl_netlink_find_nested(sl_netlink_find_attr(message, sizeof(*info), IFLA_LINKINFO), IFLA_INFO_KIND);
     struct link link = {.index = (uint32_t)info->ifi_index};
 
     snprintf(link.name, sizeof(link.name), "%s", name != NULL ? mnl_attr_get_str(name) : "");
-    sl_netlink_get(sl_netlink_find(message, sizeof(*info), IFLA_MASTER), &link.master,
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*info), IFLA_MASTER), &link.master,
                    sizeof(link.master));
     /* IFLA_LINK may also be a veth's peer, or an index in another namespace. */
     const bool is_veth = kind != NULL && strcmp(mnl_attr_get_str(kind), "veth") == 0;
-    if (!is_veth && sl_netlink_find(message, sizeof(*info), IFLA_LINK_NETNSID) == NULL)
-        sl_netlink_get(sl_netlink_find(message, sizeof(*info), IFLA_LINK), &link.parent,
+    if (!is_veth && sl_netlink_find_attr(message, sizeof(*info), IFLA_LINK_NETNSID) == NULL)
+        sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*info), IFLA_LINK), &link.parent,
                        sizeof(link.parent));
 
     scan->links = reallocarray(scan->links, scan->link_count + 1, sizeof(link));
@@ -95,7 +95,7 @@ static int load_links(struct scan *scan, const char *interface)
     struct sl_netlink_request request;
     size_t kept = 0;
 
-    sl_netlink_begin(&request, RTM_GETLINK, NLM_F_DUMP, &any, sizeof(any));
+    sl_netlink_init_request(&request, RTM_GETLINK, NLM_F_DUMP, &any, sizeof(any));
     const int rc = dump_with_retry(&request, add_link, scan);
     mark_link_and_upper_devices(scan, if_nametoindex(interface));
     for (size_t i = 0; i < scan->link_count; i++) {
@@ -140,11 +140,11 @@ static const struct link *find_group_link(const struct scan *scan, const struct 
 static void add_nexthop(void *context, const struct nlmsghdr *message)
 {
     struct scan *scan = context;
-    const struct nlattr *group = sl_netlink_find(message, sizeof(struct nhmsg), NHA_GROUP);
+    const struct nlattr *group = sl_netlink_find_attr(message, sizeof(struct nhmsg), NHA_GROUP);
     uint32_t id = 0, index = 0;
 
-    sl_netlink_get(sl_netlink_find(message, sizeof(struct nhmsg), NHA_ID), &id, sizeof(id));
-    sl_netlink_get(sl_netlink_find(message, sizeof(struct nhmsg), NHA_OIF), &index, sizeof(index));
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(struct nhmsg), NHA_ID), &id, sizeof(id));
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(struct nhmsg), NHA_OIF), &index, sizeof(index));
     const struct link *link = group != NULL ? find_group_link(scan, group) : find_link(scan, index);
     if (link == NULL)
         return;
@@ -160,7 +160,7 @@ static int load_nexthops(struct scan *scan)
     struct sl_netlink_request request;
     int rc = 0;
 
-    sl_netlink_begin(&request, RTM_GETNEXTHOP, NLM_F_DUMP, &any, sizeof(any));
+    sl_netlink_init_request(&request, RTM_GETNEXTHOP, NLM_F_DUMP, &any, sizeof(any));
     /* A group may precede its members. Groups do not nest, so two passes find them all. */
     for (int pass = 0; pass < 2 && rc == 0; pass++)
         rc = dump_with_retry(&request, add_nexthop, scan);
@@ -213,13 +213,13 @@ static void scan_addresses(struct scan *scan, bool is_v6, const uint8_t *wanted)
 static const struct link *find_route_link(const struct scan *scan, const struct nlmsghdr *message)
 {
     /* With nexthop_compat_mode=0, a route names only its nexthop object, not the interface. */
-    const struct nlattr *object = sl_netlink_find(message, sizeof(struct rtmsg), RTA_NH_ID);
+    const struct nlattr *object = sl_netlink_find_attr(message, sizeof(struct rtmsg), RTA_NH_ID);
     if (object != NULL)
         return find_nexthop_link(scan, mnl_attr_get_u32(object));
-    const struct nlattr *paths = sl_netlink_find(message, sizeof(struct rtmsg), RTA_MULTIPATH);
+    const struct nlattr *paths = sl_netlink_find_attr(message, sizeof(struct rtmsg), RTA_MULTIPATH);
     if (paths == NULL) {
         uint32_t index = 0;
-        sl_netlink_get(sl_netlink_find(message, sizeof(struct rtmsg), RTA_OIF), &index,
+        sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(struct rtmsg), RTA_OIF), &index,
                        sizeof(index));
         return find_link(scan, index);
     }
@@ -246,7 +246,7 @@ static void handle_route(void *context, const struct nlmsghdr *message)
         (!is_v6 && route->rtm_family != AF_INET))
         return;
     const struct link *link = find_route_link(scan, message);
-    sl_netlink_get(sl_netlink_find(message, sizeof(*route), RTA_DST), prefix, is_v6 ? 16 : 4);
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*route), RTA_DST), prefix, is_v6 ? 16 : 4);
     if (link == NULL || (is_v6 && (sl_ip_is_link_local(prefix) || prefix[0] == 0xff)))
         return;
     inet_ntop(route->rtm_family, prefix, text, sizeof(text));
@@ -259,7 +259,7 @@ static int scan_routes(struct scan *scan)
 {
     const struct rtmsg any = {.rtm_family = AF_UNSPEC};
     struct sl_netlink_request request;
-    sl_netlink_begin(&request, RTM_GETROUTE, NLM_F_DUMP, &any, sizeof(any));
+    sl_netlink_init_request(&request, RTM_GETROUTE, NLM_F_DUMP, &any, sizeof(any));
     return dump_with_retry(&request, handle_route, scan);
 }
 
@@ -287,7 +287,7 @@ static int check_interface(const struct sl_port_spec *spec, const char *interfac
     free(scan.nexthops);
     free(scan.links);
     if (rc != 0)
-        return sl_refuse(
+        return sl_errorf(
             -rc, errbuf, errbuf_size,
             "port %s: cannot determine whether the host uses %s: %s; allow netlink sockets",
             spec->text, interface, strerror(-rc));
@@ -296,7 +296,7 @@ static int check_interface(const struct sl_port_spec *spec, const char *interfac
     if (spec->kind == SL_PORT_AF_XDP)
         snprintf(advice, sizeof(advice),
                  "use af_packet, or for starlingd write af_xdp:%.15s,shared", interface);
-    return sl_refuse(
+    return sl_errorf(
         EADDRINUSE, errbuf, errbuf_size,
         "port %s: the kernel has %s, and would lose the traffic that arrives on %s; %s", spec->text,
         scan.use, interface, advice);
@@ -312,7 +312,7 @@ int sl_host_guard_check(const struct sl_port_spec *spec, char *errbuf, size_t er
         strstr(spec->options, "xdp_prog=") == NULL)
         return check_interface(spec, spec->device, errbuf, errbuf_size);
     /* A bifurcated driver keeps its interfaces, but DPDK gets all frames to their MAC address. */
-    for (unsigned i = 0; rc == 0 && sl_interface_of_pci(spec, i, interface); i++)
+    for (unsigned i = 0; rc == 0 && sl_interface_find_by_pci(spec, i, interface); i++)
         rc = check_interface(spec, interface, errbuf, errbuf_size);
     return rc;
 }

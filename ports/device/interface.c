@@ -61,7 +61,7 @@ static int ethtool_ioctl(const char *name, void *command)
     return interface_ioctl(name, SIOCETHTOOL, &request) < 0 ? -errno : 0;
 }
 
-uint32_t sl_interface_receive_queues(const char *name)
+uint32_t sl_interface_rx_queue_count(const char *name)
 {
     struct ethtool_channels channels = {.cmd = ETHTOOL_GCHANNELS};
     return ethtool_ioctl(name, &channels) == 0 ? channels.rx_count + channels.combined_count : 0;
@@ -70,7 +70,7 @@ uint32_t sl_interface_receive_queues(const char *name)
 bool sl_interface_has_unread_queues(const char *name, uint32_t queues)
 {
     struct ethtool_rxnfc rules = {.cmd = ETHTOOL_GRXCLSRLCNT};
-    return sl_interface_receive_queues(name) > queues &&
+    return sl_interface_rx_queue_count(name) > queues &&
            (ethtool_ioctl(name, &rules) != 0 || rules.rule_cnt == 0);
 }
 
@@ -127,7 +127,7 @@ int sl_interface_set_features(const char *name, uint64_t features, bool enable)
     return ethtool_ioctl(name, &wanted);
 }
 
-bool sl_interface_of_pci(const struct sl_port_spec *spec, unsigned position, char *name)
+bool sl_interface_find_by_pci(const struct sl_port_spec *spec, unsigned position, char *name)
 {
     char pattern[128];
     glob_t paths = {0};

@@ -18,13 +18,13 @@ int sl_interface_set_mtu(const char *name, uint16_t mtu);
  * true if the query fails.
  */
 bool sl_interface_has_ethernet(const char *name);
-uint32_t sl_interface_receive_queues(const char *name);
+uint32_t sl_interface_rx_queue_count(const char *name);
 /*
  * Return true if packets may arrive on RX queues other than the first `queues`, where an AF_XDP
  * port would miss them. If the NIC has ntuple rules, they are assumed to be correct.
  */
 bool sl_interface_has_unread_queues(const char *name, uint32_t queues);
-#define SL_UNREAD_QUEUES                                                                         \
+#define SL_UNREAD_QUEUES_ADVICE                                                                         \
     "raise workers.count, steer the node's packets to its queues (`ethtool -N`), or reduce the " \
     "NIC's queue count (`ethtool -L`, which may interrupt its link)"
 
@@ -50,6 +50,6 @@ int sl_interface_set_features(const char *name, uint64_t features, bool enable);
  * @return
  *   False if there is no such interface, or if the port is not a PCI port.
  */
-bool sl_interface_of_pci(const struct sl_port_spec *spec, unsigned position, char *name);
+bool sl_interface_find_by_pci(const struct sl_port_spec *spec, unsigned position, char *name);
 
 __END_DECLS

@@ -35,7 +35,7 @@ static void request_link_dump(int fd)
 {
     const struct ifinfomsg any = {.ifi_family = AF_UNSPEC};
     struct sl_netlink_request request;
-    sl_netlink_begin(&request, RTM_GETLINK, NLM_F_DUMP, &any, sizeof(any));
+    sl_netlink_init_request(&request, RTM_GETLINK, NLM_F_DUMP, &any, sizeof(any));
     (void)send(fd, &request, request.header.nlmsg_len, 0);
 }
 
@@ -93,9 +93,9 @@ static void handle_address_message(struct sl_link_watch *w, const struct nlmsghd
 static struct link_state parse_link_message(const struct nlmsghdr *header)
 {
     const struct ifinfomsg *info = mnl_nlmsg_get_payload(header);
-    const struct nlattr *name = sl_netlink_find(header, sizeof(*info), IFLA_IFNAME);
-    const struct nlattr *mac = sl_netlink_find(header, sizeof(*info), IFLA_ADDRESS);
-    const struct nlattr *xdp = sl_netlink_find(header, sizeof(*info), IFLA_XDP);
+    const struct nlattr *name = sl_netlink_find_attr(header, sizeof(*info), IFLA_IFNAME);
+    const struct nlattr *mac = sl_netlink_find_attr(header, sizeof(*info), IFLA_ADDRESS);
+    const struct nlattr *xdp = sl_netlink_find_attr(header, sizeof(*info), IFLA_XDP);
     struct link_state state = {
         .index = (unsigned)info->ifi_index,
         .deleted = header->nlmsg_type == RTM_DELLINK,
@@ -103,8 +103,8 @@ static struct link_state parse_link_message(const struct nlmsghdr *header)
         .lower_up = info->ifi_flags & IFF_LOWER_UP,
         .name = name != NULL ? mnl_attr_get_str(name) : "",
     };
-    sl_netlink_get(sl_netlink_find(header, sizeof(*info), IFLA_MTU), &state.mtu, sizeof(state.mtu));
-    sl_netlink_get(sl_netlink_find_in(xdp, IFLA_XDP_PROG_ID), &state.program,
+    sl_netlink_copy_attr(sl_netlink_find_attr(header, sizeof(*info), IFLA_MTU), &state.mtu, sizeof(state.mtu));
+    sl_netlink_copy_attr(sl_netlink_find_nested(xdp, IFLA_XDP_PROG_ID), &state.program,
                    sizeof(state.program));
     if (mac != NULL && mnl_attr_get_payload_len(mac) == sizeof(*state.mac))
         state.mac = mnl_attr_get_payload(mac);
@@ -212,7 +212,7 @@ void sl_link_watch_run(struct sl_link_watch *w, struct sl_port *port)
 {
     struct listener l = {w, port};
     for (int i = 0; i < DUMPS_AT_ONCE && w->fd >= 0 &&
-                    sl_netlink_take_news(w->fd, handle_netlink_message, &l) == -ENOBUFS;
+                    sl_netlink_read_notifications(w->fd, handle_netlink_message, &l) == -ENOBUFS;
          i++)
         resync_after_overflow(w, port);
 }

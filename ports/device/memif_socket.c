@@ -28,7 +28,7 @@ bool sl_memif_is_abstract(const struct sl_port_spec *spec)
 int sl_memif_dial(const char *path, const void *unused)
 {
     (void)unused;
-    return sl_socket_file_dial(path, SOCK_SEQPACKET);
+    return sl_socket_file_connect(path, SOCK_SEQPACKET);
 }
 
 /* The driver requires a writable directory, even for a client. */
@@ -40,7 +40,7 @@ bool sl_memif_may_connect(const struct sl_port_spec *spec)
 }
 
 /* Wait for HELLO before closing: a DPDK server that fails to send it has a use-after-free. */
-bool sl_memif_is_served(const struct sl_port_spec *spec)
+bool sl_memif_server_is_up(const struct sl_port_spec *spec)
 {
     struct pollfd greeting = {.fd = sl_broker_run(sl_memif_dial, spec->device, NULL),
                               .events = POLLIN};

@@ -9,7 +9,7 @@
 #include "ports/device/spec.h"
 
 /* Advice for a rejected client. The driver does not report the server's reason. */
-#define SL_MEMIF_REFUSED                                                                       \
+#define SL_MEMIF_REFUSED_ADVICE                                                                       \
     "check that the server has the same id and secret, at least as many queues, and no other " \
     "client"
 
@@ -20,9 +20,9 @@ bool sl_memif_is_server(const struct sl_port_spec *spec);
 bool sl_memif_is_abstract(const struct sl_port_spec *spec);
 
 /* Return true if a server sends HELLO on a new connection within 100 ms. */
-bool sl_memif_is_served(const struct sl_port_spec *spec);
+bool sl_memif_server_is_up(const struct sl_port_spec *spec);
 
-/* Connect to the socket. Runs in the broker (ports/os/broker.h) for sl_memif_is_served(). */
+/* Connect to the socket. Runs in the broker (ports/os/broker.h) for sl_memif_server_is_up(). */
 int sl_memif_dial(const char *path, const void *unused);
 
 /* Return true if this process has the file permissions to connect as a client. */

@@ -165,7 +165,7 @@ static void receive_replies(struct sl_ping *p, uint64_t now_ns)
 
 /* ---- API ---- */
 
-void sl_ping_ask(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_ns)
+void sl_ping_send(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_ns)
 {
     receive_replies(p, now_ns); /* drain the socket buffers so that the reply fits */
     struct sl_ping_host *host = find_host(p, at);
@@ -178,7 +178,7 @@ void sl_ping_ask(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_n
         send_v6(p, host);
 }
 
-bool sl_ping_has_answered(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_ns)
+bool sl_ping_has_reply(struct sl_ping *p, const struct sl_endpoint *at, uint64_t now_ns)
 {
     receive_replies(p, now_ns);
     const struct sl_ping_host *host = find_host(p, at);
@@ -236,7 +236,7 @@ static bool find_default_gateway(const char *path, uint32_t link,
     return found;
 }
 
-uint32_t sl_ping_gateways(struct sl_ping *p, uint32_t link,
+uint32_t sl_ping_find_gateways(struct sl_ping *p, uint32_t link,
                           struct sl_endpoint out[SL_PING_GATEWAYS_MAX])
 {
     p->link = link;
@@ -251,7 +251,7 @@ static bool is_in_network(const uint8_t *ip, const struct sl_listed_address *one
            (bits == 0 || (ip[bytes] ^ one->address.ip[bytes]) >> (8 - bits) == 0);
 }
 
-uint32_t sl_ping_link_of(const struct sl_endpoint *at)
+uint32_t sl_ping_find_ifindex(const struct sl_endpoint *at)
 {
     const bool is_v6 = !sl_endpoint_is_v4(at);
     struct sl_address_list list = sl_own_address_list(is_v6);

@@ -34,19 +34,19 @@ struct sl_ping {
 void sl_ping_open(struct sl_ping *ping);
 void sl_ping_close(struct sl_ping *ping);
 
-void sl_ping_ask(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t now_ns);
+void sl_ping_send(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t now_ns);
 
 /* Return true if the host has replied to the latest request. */
-bool sl_ping_has_answered(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t now_ns);
+bool sl_ping_has_reply(struct sl_ping *ping, const struct sl_endpoint *at, uint64_t now_ns);
 
 /*
  * Find the default gateways on the interface with index `link`, and return their number. Also makes
  * that interface the scope for link-local targets.
  */
-uint32_t sl_ping_gateways(struct sl_ping *ping, uint32_t link,
+uint32_t sl_ping_find_gateways(struct sl_ping *ping, uint32_t link,
                           struct sl_endpoint out[SL_PING_GATEWAYS_MAX]);
 
 /* Return the index of the interface whose subnet contains the address, or 0 if there is none. */
-uint32_t sl_ping_link_of(const struct sl_endpoint *at);
+uint32_t sl_ping_find_ifindex(const struct sl_endpoint *at);
 
 __END_DECLS

@@ -64,7 +64,7 @@ static int log_memlock_or_port_error(const struct sl_port_config *config, size_t
 /* Return the size of the af_packet RX and TX rings of one queue. */
 static size_t ring_bytes(const struct sl_port_config *config)
 {
-    return 2 * (size_t)SL_PORT_RING_FRAMES * sl_port_spec_room(&config->spec);
+    return 2 * (size_t)SL_PORT_RING_FRAMES * sl_port_spec_mbuf_data_size(&config->spec);
 }
 
 /* AF_XDP shares the whole pool with the kernel. */
@@ -218,13 +218,13 @@ static unsigned interface_index(const struct sl_port_config *config)
     char name[IF_NAMESIZE];
     if (uses_kernel_interface(config))
         return if_nametoindex(config->spec.device);
-    return sl_interface_of_pci(&config->spec, 0, name) ? if_nametoindex(name) : 0;
+    return sl_interface_find_by_pci(&config->spec, 0, name) ? if_nametoindex(name) : 0;
 }
 
 /* AF_XDP binds to individual RX queues, so packets on the other queues never reach the node. */
 static void warn_if_unread_queues(const struct sl_port_config *config)
 {
-    uint32_t queues = sl_interface_receive_queues(config->spec.device);
+    uint32_t queues = sl_interface_rx_queue_count(config->spec.device);
     if (config->spec.kind == SL_PORT_AF_XDP && queues > config->queues)
         SL_LOG(SL_LOG_WARNING,
                "port %s: %s has %u receive queues, but this node reads only %u, so packets will be "
@@ -240,7 +240,7 @@ static int read_mac_and_mtu(struct sl_port *port, const struct sl_port_config *c
         return log_port_error(config, error, "cannot read the MAC address",
                               "try another port type");
     if (port->ring[0] != NULL)
-        sl_port_ring_mac(port);
+        sl_port_ring_assign_mac(port);
     error = rte_eth_dev_get_mtu(port->ethdev_id, &port->mtu);
     if (error)
         return log_port_error(config, error, "cannot read the MTU", "set port.mtu");
@@ -287,7 +287,7 @@ static int start_device(struct sl_port *port, const struct sl_port_config *confi
     warn_if_unread_queues(config);
     sl_kernel_missed_start(&port->kernel_missed, &config->spec);
     if (port->queues == 1)
-        port->doorbell_fd = port->udp[0] != NULL ? sl_udp_socket_bell(port->udp[0])
+        port->doorbell_fd = port->udp[0] != NULL ? sl_udp_socket_poll_fd(port->udp[0])
                                                  : sl_doorbell_find(&config->spec, other_doorbell);
     sl_rss_read(&port->rss, port->ethdev_id, port->queues, config->udp_port);
     /*
@@ -295,7 +295,7 @@ static int start_device(struct sl_port *port, const struct sl_port_config *confi
      * a rule has its own redirection table, which cannot be read back.
      */
     if (is_pci_port(config) && !port->rss.known)
-        sl_steer_start(port->ethdev_id, config->spec.text, config->udp_port, port->queues);
+        sl_steer_install_flow_rules(port->ethdev_id, config->spec.text, config->udp_port, port->queues);
     return 0;
 }
 
@@ -308,7 +308,7 @@ int sl_port_open(struct sl_port *port, const struct sl_port_config *config)
     if (error)
         return error;
     port->is_open = true;
-    const int other_doorbell = sl_doorbell_of_other(&config->spec);
+    const int other_doorbell = sl_doorbell_find_existing(&config->spec);
     port->changes.index = interface_index(config);
     error = configure_device(port, config);
     if (config->spec.kind == SL_PORT_AF_XDP)

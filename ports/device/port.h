@@ -21,7 +21,7 @@ __BEGIN_DECLS
 struct rte_ring;
 struct rte_eth_rxtx_callback;
 
-#define SL_PORT_SPARES_MAX 15 /* extra source ports, to vary the ECMP path of probe retries */
+#define SL_PORT_ECMP_SOCKETS_MAX 15 /* extra source ports, to vary the ECMP path of probe retries */
 #define SL_PORT_VIPS_MAX   90
 
 /** Default ring size. mlx5 and i40e prefer 256, which lasts only 85 us at 3 Mpps. */
@@ -79,7 +79,7 @@ struct sl_port {
     char driver[32];
     struct rte_ring *ring[SL_WORKERS_MAX]; /* ring and udp ports: TX loops back to RX */
     struct sl_udp_socket *udp[SL_WORKERS_MAX];
-    struct sl_udp_socket *udp_ecmp[SL_PORT_SPARES_MAX]; /* ECMP sockets, served by queue 0 */
+    struct sl_udp_socket *udp_ecmp[SL_PORT_ECMP_SOCKETS_MAX]; /* ECMP sockets, served by queue 0 */
     uint16_t first_ecmp_port, ecmp_count; /* first ECMP port, and number of sockets */
     const struct rte_eth_rxtx_callback *udp_receive[SL_WORKERS_MAX], *udp_send[SL_WORKERS_MAX];
 
@@ -130,7 +130,7 @@ static inline bool sl_port_is_lost(const struct sl_port *port)
 }
 
 /* For a udp port on which every send is failing, return the errno value; else 0. Thread-safe. */
-int sl_port_refusal(const struct sl_port *port);
+int sl_port_send_error(const struct sl_port *port);
 
 /* Return the link state. Persistent send failures count as link down. Thread-safe. */
 enum sl_link sl_port_link(const struct sl_port *port);

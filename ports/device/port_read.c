@@ -7,15 +7,15 @@
 
 #include "ports/device/port.h"
 
-int sl_port_refusal(const struct sl_port *port)
+int sl_port_send_error(const struct sl_port *port)
 {
-    return port->udp[0] != NULL ? sl_udp_socket_refusal(port->udp[0]) : 0;
+    return port->udp[0] != NULL ? sl_udp_socket_send_error(port->udp[0]) : 0;
 }
 
 enum sl_link sl_port_link(const struct sl_port *port)
 {
     const enum sl_link link = sl_port_carrier(port);
-    return link == SL_LINK_UP && sl_port_refusal(port) != 0 ? SL_LINK_DOWN : link;
+    return link == SL_LINK_UP && sl_port_send_error(port) != 0 ? SL_LINK_DOWN : link;
 }
 
 enum sl_link sl_port_carrier(const struct sl_port *port)

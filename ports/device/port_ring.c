@@ -79,7 +79,7 @@ void sl_port_ring_destroy(struct sl_port *port)
     free_rings(port);
 }
 
-void sl_port_ring_mac(struct sl_port *port)
+void sl_port_ring_assign_mac(struct sl_port *port)
 {
     static const struct rte_ether_addr base = {{0x02, 's', 'l', 0, 0, 0}};
     port->mac = base;

@@ -10,4 +10,4 @@ int sl_port_ring_create(struct sl_port *port, const struct sl_port_config *confi
 void sl_port_ring_destroy(struct sl_port *port);
 
 /* Assign a locally administered MAC address that is unique within the process. */
-void sl_port_ring_mac(struct sl_port *port);
+void sl_port_ring_assign_mac(struct sl_port *port);

@@ -58,7 +58,7 @@ static int open_sockets(struct sl_port *port, const struct sl_port_config *confi
         int error = sl_udp_socket_open(ecmp, &udp);
         port->ecmp_count = (uint16_t)(port->ecmp_count + (error == 0));
         if (error == 0)
-            error = sl_udp_socket_ring_for(port->udp[0], *ecmp);
+            error = sl_udp_socket_add_to_poll_set(port->udp[0], *ecmp);
         if (error)
             return log_open_error(config, udp.port, error);
     }
@@ -70,7 +70,7 @@ int sl_port_udp_create(struct sl_port *port, const struct sl_port_config *config
     int error = sl_port_ring_create(port, config);
     if (error)
         return error;
-    sl_port_ring_mac(port);
+    sl_port_ring_assign_mac(port);
     port->trusts_kernel = true; /* the control thread sets link state from the host's addresses */
     error = open_sockets(port, config);
     if (error)

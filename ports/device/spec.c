@@ -163,7 +163,7 @@ static int report_unknown_kind(const char *text, size_t kind_bytes, char *errbuf
 {
     char meant[128];
     suggest_kind(text, kind_bytes, meant, sizeof(meant));
-    return sl_refuse(EINVAL, errbuf, errbuf_size, "port \"%.64s\": unknown kind \"%.*s\"; %s" FORMS,
+    return sl_errorf(EINVAL, errbuf, errbuf_size, "port \"%.64s\": unknown kind \"%.*s\"; %s" FORMS,
                      text, (int)(kind_bytes < 32 ? kind_bytes : 32), text, meant);
 }
 
@@ -207,26 +207,26 @@ int sl_port_spec_parse(const char *text, struct sl_port_spec *spec, char *errbuf
     size_t device_bytes = strcspn(device, ",");
     const char *options = device + device_bytes;
     if (*options == ',' && *++options == '\0')
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "port \"%.64s\": nothing after the comma; " FORMS, shown);
     options = parse_shared_flag(spec, options);
     strcpy(spec->text, shown);
     if (length >= sizeof(spec->text) ||
         copy_part(spec->device, sizeof(spec->device), device, device_bytes) ||
         copy_part(spec->options, sizeof(spec->options), options, strlen(options)))
-        return sl_refuse(
+        return sl_errorf(
             EINVAL, errbuf, errbuf_size,
             "port \"%.64s...\": too long; a device has at most %zu characters, options %zu", shown,
             sizeof(spec->device) - 1, sizeof(spec->options) - 1);
     const char *wrong = check_device(spec);
     if (wrong) {
         sl_port_spec_redact(spec->device);
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "port \"%.64s\": \"%s\" is %s; " FORMS, shown,
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "port \"%.64s\": \"%s\" is %s; " FORMS, shown,
                          spec->device, wrong);
     }
     if (!are_valid_options(spec->options)) {
         sl_port_spec_redact(spec->options);
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "port \"%.64s\": options \"%.64s\" are not option=value; " FORMS, shown,
                          spec->options);
     }
@@ -325,7 +325,7 @@ static unsigned ring_frame_bytes(const struct sl_port_spec *spec)
     return (needed + RING_BLOCK_BYTES - 1) / RING_BLOCK_BYTES * RING_BLOCK_BYTES;
 }
 
-unsigned sl_port_spec_room(const struct sl_port_spec *spec)
+unsigned sl_port_spec_mbuf_data_size(const struct sl_port_spec *spec)
 {
     unsigned size = packet_bytes(spec) + LINK_BYTES;
     if (spec->kind == SL_PORT_AF_PACKET) {
@@ -433,7 +433,7 @@ static int check_interface(const struct check_context *a)
 static int check_xdp(const struct check_context *a)
 {
     const char *name = a->spec->device,
-               *attached = sl_xdp_program_foreign(name, a->spec->is_shared);
+               *attached = sl_xdp_program_find_foreign(name, a->spec->is_shared);
     if (attached == NULL)
         return 0;
     return fail_check(
@@ -517,10 +517,10 @@ static int check_packet_size(const struct check_context *a)
                           "max_udp_payload and mtu or use af_packet",
                           XDP_PACKET_BYTES_MAX, spec->packet_bytes);
     if (spec->kind == SL_PORT_AF_PACKET && given != NULL &&
-        strtoul(given + strlen("framesz="), NULL, 10) < sl_port_spec_room(spec))
+        strtoul(given + strlen("framesz="), NULL, 10) < sl_port_spec_mbuf_data_size(spec))
         return fail_check(a, EMSGSIZE,
                           "framesz is too small for packets of %u bytes; leave it out or set %u",
-                          spec->packet_bytes, sl_port_spec_room(spec));
+                          spec->packet_bytes, sl_port_spec_mbuf_data_size(spec));
     return 0;
 }
 

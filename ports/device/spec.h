@@ -28,7 +28,7 @@ struct sl_port_spec {
     char options[128];
     char text[192];        /* for display: as written, but with secrets masked */
     bool is_shared;        /* the kernel uses the interface, too */
-    char program[32];      /* path of the XDP program; set by sl_share_prepare() */
+    char program[32];      /* path of the XDP program; set by sl_share_prepare_xdp_program() */
     unsigned number;       /* vdev name suffix; set by the caller after parsing */
     unsigned packet_bytes; /* largest IP packet; set by the caller, or 0 for 1,500 */
 };
@@ -64,6 +64,6 @@ int sl_port_spec_eal_argument(const struct sl_port_spec *spec, unsigned queues, 
  * Return the minimum mbuf data size, excluding headroom. With less, the driver rejects the pool or
  * drops large packets.
  */
-unsigned sl_port_spec_room(const struct sl_port_spec *spec);
+unsigned sl_port_spec_mbuf_data_size(const struct sl_port_spec *spec);
 
 __END_DECLS

@@ -253,17 +253,17 @@ void sl_udp_socket_close(struct sl_udp_socket *s)
     rte_free(s);
 }
 
-int sl_udp_socket_ring_for(struct sl_udp_socket *s, const struct sl_udp_socket *other)
+int sl_udp_socket_add_to_poll_set(struct sl_udp_socket *s, const struct sl_udp_socket *other)
 {
     return add_to_epoll(s, other->epoll_fd);
 }
 
-int sl_udp_socket_bell(const struct sl_udp_socket *s)
+int sl_udp_socket_poll_fd(const struct sl_udp_socket *s)
 {
     return s->epoll_fd;
 }
 
-int sl_udp_socket_refusal(const struct sl_udp_socket *s)
+int sl_udp_socket_send_error(const struct sl_udp_socket *s)
 {
     return get_persistent_send_error(&s->errors);
 }
@@ -392,7 +392,7 @@ static void drain_error_queues(struct sl_udp_socket *s)
         drain_error_queue(&s->errors, s->v6);
 }
 
-bool sl_udp_socket_is_refused(const struct sl_udp_socket *s, const uint8_t ip[16])
+bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *s, const uint8_t ip[16])
 {
     return was_recently_unreachable(&s->errors, ip);
 }

@@ -49,13 +49,13 @@ uint16_t sl_udp_socket_receive(struct sl_udp_socket *s, struct rte_mbuf **packet
 uint16_t sl_udp_socket_send(struct sl_udp_socket *s, struct rte_mbuf **packets, uint16_t count);
 
 /* Return true if `ip` (IPv4-mapped or IPv6) sent ICMP port unreachable in the last 5 s. */
-bool sl_udp_socket_is_refused(const struct sl_udp_socket *s, const uint8_t ip[16]);
+bool sl_udp_socket_is_port_unreachable(const struct sl_udp_socket *s, const uint8_t ip[16]);
 
 /* Return the errno value if all sends have failed for at least 1 s, or else 0. Thread-safe. */
-int sl_udp_socket_refusal(const struct sl_udp_socket *s);
+int sl_udp_socket_send_error(const struct sl_udp_socket *s);
 
 /* Return a descriptor that is readable when a datagram has arrived. */
-int sl_udp_socket_bell(const struct sl_udp_socket *s);
+int sl_udp_socket_poll_fd(const struct sl_udp_socket *s);
 
 struct sl_udp_counts {
     uint64_t received;
@@ -67,7 +67,7 @@ struct sl_udp_counts {
 struct sl_udp_counts sl_udp_socket_counts(const struct sl_udp_socket *s);
 
 /* Make the poll descriptor of `socket` also signal datagrams on `other`. Returns 0 or -errno. */
-int sl_udp_socket_ring_for(struct sl_udp_socket *socket, const struct sl_udp_socket *other);
+int sl_udp_socket_add_to_poll_set(struct sl_udp_socket *socket, const struct sl_udp_socket *other);
 /* Return the UDP source port of an outgoing packet, or 0 if it is not UDP. */
 uint16_t sl_udp_socket_source_port(const struct rte_mbuf *packet);
 

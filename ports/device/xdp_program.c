@@ -46,11 +46,11 @@ static void read_program_name(uint32_t id, char name[BPF_OBJ_NAME_LEN])
 static void parse_xdp_attributes(void *context, const struct nlmsghdr *message)
 {
     struct attached *a = context;
-    const struct nlattr *xdp = sl_netlink_find(message, sizeof(struct ifinfomsg), IFLA_XDP);
+    const struct nlattr *xdp = sl_netlink_find_attr(message, sizeof(struct ifinfomsg), IFLA_XDP);
     uint8_t mode = 0;
     uint32_t id = 0;
-    sl_netlink_get(sl_netlink_find_in(xdp, IFLA_XDP_ATTACHED), &mode, sizeof(mode));
-    sl_netlink_get(sl_netlink_find_in(xdp, IFLA_XDP_PROG_ID), &id, sizeof(id));
+    sl_netlink_copy_attr(sl_netlink_find_nested(xdp, IFLA_XDP_ATTACHED), &mode, sizeof(mode));
+    sl_netlink_copy_attr(sl_netlink_find_nested(xdp, IFLA_XDP_PROG_ID), &id, sizeof(id));
     if (id == 0 || mode >= SL_COUNT_OF(modes))
         return;
     a->mode = &modes[mode];
@@ -62,9 +62,9 @@ static struct attached query_attached_program(unsigned index)
     const struct ifinfomsg link = {.ifi_index = (int)index};
     struct sl_netlink_request request;
     struct attached a = {"", NULL, 0};
-    sl_netlink_begin(&request, RTM_GETLINK, 0, &link, sizeof(link));
+    sl_netlink_init_request(&request, RTM_GETLINK, 0, &link, sizeof(link));
     if (link.ifi_index != 0)
-        sl_netlink_ask_once(&request, parse_xdp_attributes, &a);
+        sl_netlink_transact_once(&request, parse_xdp_attributes, &a);
     return a;
 }
 
@@ -92,7 +92,7 @@ static bool is_libxdp_program(const struct attached *a)
     return strcmp(a->name, "xsk_def_prog") == 0 || strcmp(a->name, "xdp_dispatcher") == 0;
 }
 
-const char *sl_xdp_program_foreign(const char *interface, bool is_shared)
+const char *sl_xdp_program_find_foreign(const char *interface, bool is_shared)
 {
     struct attached a = find_attached_program(interface);
     if (a.name[0] == '\0' || is_starling_program(&a) || (!is_shared && is_libxdp_program(&a)))
@@ -100,17 +100,17 @@ const char *sl_xdp_program_foreign(const char *interface, bool is_shared)
     return a.mode->word;
 }
 
-int sl_xdp_program_remove_left(const char *interface)
+int sl_xdp_program_remove_stale(const char *interface)
 {
     struct attached a = find_attached_program(interface);
     if (!is_starling_program(&a))
         return 0;
     const struct ifinfomsg link = {.ifi_index = (int)if_nametoindex(interface)};
     struct sl_netlink_request request;
-    struct nlmsghdr *m = sl_netlink_begin(&request, RTM_SETLINK, 0, &link, sizeof(link));
+    struct nlmsghdr *m = sl_netlink_init_request(&request, RTM_SETLINK, 0, &link, sizeof(link));
     struct nlattr *xdp = mnl_attr_nest_start(m, IFLA_XDP);
     mnl_attr_put_u32(m, IFLA_XDP_FD, (uint32_t)-1); /* no program */
     mnl_attr_put_u32(m, IFLA_XDP_FLAGS, a.mode->flag);
     mnl_attr_nest_end(m, xdp);
-    return sl_netlink_ask_once(&request, NULL, NULL);
+    return sl_netlink_transact_once(&request, NULL, NULL);
 }

@@ -12,10 +12,10 @@ uint32_t sl_xdp_program_id(unsigned index);
  * "xdpgeneric", or "xdpoffload". Return NULL if there is no program, it is Starling's, or it is
  * libxdp's default program and `is_shared` is false.
  */
-const char *sl_xdp_program_foreign(const char *interface, bool is_shared);
+const char *sl_xdp_program_find_foreign(const char *interface, bool is_shared);
 
 /*
  * Detach the XDP program that a killed node left on a shared interface; leave any other. The caller
  * must hold the device lock, or it could detach a running node's program. Returns 0 or -errno.
  */
-int sl_xdp_program_remove_left(const char *interface);
+int sl_xdp_program_remove_stale(const char *interface);

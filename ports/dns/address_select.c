@@ -5,9 +5,9 @@
 #include <string.h>
 
 /* Pick the lowest address for a stable result, because DNS servers rotate their records. */
-struct sl_seed_place sl_seed_place_of_name(const struct sl_seed_state *state, bool is_v6)
+struct sl_seed_family_address sl_seed_pick_resolved_address(const struct sl_seed_state *state, bool is_v6)
 {
-    struct sl_seed_place address = {.exists = false};
+    struct sl_seed_family_address address = {.exists = false};
     uint32_t others = is_v6 ? state->v6 : state->v4;
     for (uint32_t i = 0; i < state->count; i++) {
         const struct sl_endpoint *e = &state->found[i];
@@ -22,7 +22,7 @@ struct sl_seed_place sl_seed_place_of_name(const struct sl_seed_state *state, bo
     return address;
 }
 
-struct sl_seed_place sl_address_locate_seed(const struct sl_address_query *q, uint32_t index,
+struct sl_seed_family_address sl_address_locate_seed(const struct sl_address_query *q, uint32_t index,
                                             bool is_v6, bool *has_numeric_seed)
 {
     char errbuf[256];
@@ -30,11 +30,11 @@ struct sl_seed_place sl_address_locate_seed(const struct sl_address_query *q, ui
     (void)sl_seed_parse(q->seeds[index], q->udp_port, &seed, errbuf, sizeof(errbuf));
     *has_numeric_seed |= seed.numeric;
     if (seed.numeric)
-        return (struct sl_seed_place){sl_endpoint_is_v4(&seed.endpoint) != is_v6, seed.endpoint};
+        return (struct sl_seed_family_address){sl_endpoint_is_v4(&seed.endpoint) != is_v6, seed.endpoint};
     if (q->seed_addresses != NULL && (q->seed_addresses[index][0].exists || q->seed_addresses[index][1].exists))
         return q->seed_addresses[index][is_v6];
     /* An unresolved name may turn out to have either family. */
-    return (struct sl_seed_place){.exists = true};
+    return (struct sl_seed_family_address){.exists = true};
 }
 
 static struct sl_address_choice select_by_route(const struct sl_address_query *q, bool is_v6,
@@ -48,7 +48,7 @@ static struct sl_address_choice select_by_route(const struct sl_address_query *q
     bool has_route = false, needs_family = q->seed_count == 0;
     for (uint32_t i = 0; i < q->seed_count && !has_route; i++) {
         const uint32_t index = (q->attempt + i) % q->seed_count;
-        const struct sl_seed_place address =
+        const struct sl_seed_family_address address =
             sl_address_locate_seed(q, index, is_v6, has_numeric_seed);
         needs_family |= address.exists;
         if (!address.exists || address.at.port == 0)
@@ -60,7 +60,7 @@ static struct sl_address_choice select_by_route(const struct sl_address_query *q
     }
     if (q->is_named && q->attempt >= q->seed_count)
         c = (struct sl_address_choice){
-            sl_own_address_by_number(q->interface, is_v6, q->attempt - q->seed_count),
+            sl_own_address_by_index(q->interface, is_v6, q->attempt - q->seed_count),
             "a seed name refers to this host, possibly on that network", ""};
     else if (c.own.is_guess)
         c = (struct sl_address_choice){c.own, "no route suggests a better one", ""};

@@ -60,8 +60,8 @@ static bool are_seeds_submitted(const struct sl_joiner *j, const struct sl_endpo
 /* Re-resolve the names if one is unresolved, the node is isolated, or a refresh is due. */
 static void refresh_names(struct sl_joiner *j, uint64_t now_ns)
 {
-    bool wanted = j->is_isolated || sl_resolver_lacks_names(j->resolver);
-    if (wanted || now_ns - j->refreshed_ns >= SL_JOINER_EVERY_NS) {
+    bool wanted = j->is_isolated || sl_resolver_has_unresolved(j->resolver);
+    if (wanted || now_ns - j->refreshed_ns >= SL_JOINER_REFRESH_NS) {
         sl_resolver_refresh(j->resolver);
         j->refreshed_ns = now_ns;
     }
@@ -101,9 +101,9 @@ static void poll_joiner(struct sl_source *source, short ready)
     if (ready == 0 && !j->needs_submit)
         return;
     j->results++;
-    if (!sl_resolver_lacks_names(j->resolver))
+    if (!sl_resolver_has_unresolved(j->resolver))
         j->names_until_ns = 0;
-    uint32_t count = sl_resolver_take(j->resolver, seeds);
+    uint32_t count = sl_resolver_collect_endpoints(j->resolver, seeds);
     /* Never submit an empty list here: a DNS failure must not bootstrap a new cluster. */
     j->needs_submit =
         count > 0 && !are_seeds_submitted(j, seeds, count) &&
@@ -136,7 +136,7 @@ int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_no
 static int start_resolving(struct sl_joiner *j, const char *const *seeds, uint32_t count)
 {
     char errbuf[ERRBUF_SIZE];
-    int rc = sl_resolver_set(j->resolver, seeds, count, errbuf, sizeof(errbuf));
+    int rc = sl_resolver_set_seeds(j->resolver, seeds, count, errbuf, sizeof(errbuf));
     if (rc != 0) {
         SL_LOG(SL_LOG_ERROR, "join: %s", errbuf);
         return rc;
@@ -161,13 +161,13 @@ static bool list_contains_seed(const char *seed, const char *const *seeds, uint3
  * Put the newest seeds first, because one configured name may fill all of the engine's seed slots.
  * Drop added names that failed to resolve, or a typo would raise a permanent alarm.
  */
-int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t added_count)
+int sl_joiner_update_seeds(struct sl_joiner *j, const char *const *added, uint32_t added_count)
 {
     const uint32_t configured_count = *j->options.seed_count;
     struct sl_seed_state old[SL_SEEDS_MAX];
     const char *all[2 * SL_SEEDS_MAX];
     uint32_t count = 0;
-    sl_resolver_states(j->resolver, old);
+    sl_resolver_get_seed_states(j->resolver, old);
     for (; count < added_count; count++)
         all[count] = added[count];
     for (uint32_t i = 0; i < j->added_count; i++) {
@@ -188,7 +188,7 @@ int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t adde
     return error;
 }
 
-void sl_joiner_note_move(struct sl_joiner *j)
+void sl_joiner_handle_address_change(struct sl_joiner *j)
 {
     if (j->source.due_ns == UINT64_MAX)
         return;
@@ -197,7 +197,7 @@ void sl_joiner_note_move(struct sl_joiner *j)
     j->source.due_ns = sl_loop_now_ns();
 }
 
-void sl_joiner_note_alone(struct sl_joiner *j, bool is_isolated)
+void sl_joiner_set_isolated(struct sl_joiner *j, bool is_isolated)
 {
     if (is_isolated && !j->is_isolated && j->source.due_ns != UINT64_MAX) {
         j->retry_ns = j->options.config->join_retry_min_ns;

@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Resolves the seeds and submits their endpoints to the engine as they become known. Names are
- * re-resolved every SL_JOINER_EVERY_NS. While a name is unresolved or the node is isolated, retries
+ * re-resolved every SL_JOINER_REFRESH_NS. While a name is unresolved or the node is isolated, retries
  * use exponential backoff up to join_retry_max instead. Runs in the control thread's event loop.
  */
 #include <stdbool.h>
@@ -15,9 +15,9 @@
 
 __BEGIN_DECLS
 
-#define SL_JOINER_EVERY_NS (60ull * SL_SECOND_NS)
+#define SL_JOINER_REFRESH_NS (60ull * SL_SECOND_NS)
 
-/* The referenced data must outlive the joiner. Call sl_joiner_renew() after the seeds change. */
+/* The referenced data must outlive the joiner. Call sl_joiner_update_seeds() after the seeds change. */
 struct sl_joiner_options {
     const struct sl_config *config;
     const char (*seeds)[SL_SEED_BYTES_MAX + 1];
@@ -51,15 +51,15 @@ int sl_joiner_open(struct sl_joiner *j, struct sl_loop *loop, const struct sl_no
  * If there are none, bootstrap a new cluster. Returns 0, -EINVAL after logging an invalid seed
  * list, or the error from submitting the command.
  */
-int sl_joiner_renew(struct sl_joiner *j, const char *const *added, uint32_t added_count);
+int sl_joiner_update_seeds(struct sl_joiner *j, const char *const *added, uint32_t added_count);
 
 /*
  * Resubmit the seeds after the node's address has changed. The node may now be a seed itself, or be
  * able to reach seeds that did not respond before.
  */
-void sl_joiner_note_move(struct sl_joiner *j);
+void sl_joiner_handle_address_change(struct sl_joiner *j);
 
 /* Report whether this node knows no other live member. Becoming isolated resets the backoff. */
-void sl_joiner_note_alone(struct sl_joiner *j, bool is_isolated);
+void sl_joiner_set_isolated(struct sl_joiner *j, bool is_isolated);
 
 __END_DECLS

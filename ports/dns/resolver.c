@@ -203,7 +203,7 @@ int sl_resolver_fd(const struct sl_resolver *r)
     return r->event_fd;
 }
 
-int sl_resolver_set(struct sl_resolver *r, const char *const *seeds, uint32_t count, char *errbuf,
+int sl_resolver_set_seeds(struct sl_resolver *r, const char *const *seeds, uint32_t count, char *errbuf,
                     size_t errbuf_size)
 {
     struct sl_seed parsed[SL_SEEDS_MAX];
@@ -238,7 +238,7 @@ void sl_resolver_refresh(struct sl_resolver *r)
     pthread_mutex_unlock(&r->mutex);
 }
 
-uint32_t sl_resolver_take(struct sl_resolver *r, struct sl_endpoint out[SL_SEEDS_MAX])
+uint32_t sl_resolver_collect_endpoints(struct sl_resolver *r, struct sl_endpoint out[SL_SEEDS_MAX])
 {
     uint64_t results;
     uint32_t total = 0;
@@ -275,7 +275,7 @@ uint32_t sl_resolver_find(struct sl_resolver *r, const char *seed,
     return count;
 }
 
-uint32_t sl_resolver_states(struct sl_resolver *r, struct sl_seed_state out[SL_SEEDS_MAX])
+uint32_t sl_resolver_get_seed_states(struct sl_resolver *r, struct sl_seed_state out[SL_SEEDS_MAX])
 {
     pthread_mutex_lock(&r->mutex);
     uint32_t count = r->count;
@@ -296,7 +296,7 @@ uint32_t sl_resolver_states(struct sl_resolver *r, struct sl_seed_state out[SL_S
     return count;
 }
 
-bool sl_resolver_lacks_names(struct sl_resolver *r)
+bool sl_resolver_has_unresolved(struct sl_resolver *r)
 {
     bool lacks = false;
     pthread_mutex_lock(&r->mutex);

@@ -42,20 +42,20 @@ int sl_resolver_fd(const struct sl_resolver *resolver);
  * Replace the seeds and start resolving them. Returns 0, or -EINVAL with a message in `errbuf`, in
  * which case nothing changes.
  */
-int sl_resolver_set(struct sl_resolver *resolver, const char *const *seeds, uint32_t count,
+int sl_resolver_set_seeds(struct sl_resolver *resolver, const char *const *seeds, uint32_t count,
                     char *errbuf, size_t errbuf_size);
 
 /* Resolve all names again. */
 void sl_resolver_refresh(struct sl_resolver *resolver);
 
 /* Return true if any seed has no known address. */
-bool sl_resolver_lacks_names(struct sl_resolver *resolver);
+bool sl_resolver_has_unresolved(struct sl_resolver *resolver);
 
 /*
  * Copy all known endpoints, without duplicates, and return their number. Resets the descriptor. A
  * name keeps its previous endpoints if a lookup fails.
  */
-uint32_t sl_resolver_take(struct sl_resolver *resolver, struct sl_endpoint out[SL_SEEDS_MAX]);
+uint32_t sl_resolver_collect_endpoints(struct sl_resolver *resolver, struct sl_endpoint out[SL_SEEDS_MAX]);
 
 /** Copy the known endpoints of one seed, and return their number. Any thread may call this. */
 uint32_t sl_resolver_find(struct sl_resolver *resolver, const char *seed,
@@ -72,7 +72,7 @@ struct sl_seed_state {
 };
 
 /* Copy the status of every seed, in order, and return the number of seeds. */
-uint32_t sl_resolver_states(struct sl_resolver *resolver, struct sl_seed_state out[SL_SEEDS_MAX]);
+uint32_t sl_resolver_get_seed_states(struct sl_resolver *resolver, struct sl_seed_state out[SL_SEEDS_MAX]);
 
 /* An sl_lookup_fn for DNS and /etc/hosts, through getaddrinfo(). Blocks. */
 int sl_lookup(const char *host, uint16_t port, struct sl_endpoint *out, uint32_t max_count);

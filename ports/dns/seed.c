@@ -136,7 +136,7 @@ int sl_seed_append(char (*seeds)[SL_SEED_BYTES_MAX + 1], uint32_t *count, const 
 {
     struct sl_seed seed;
     if (*count == SL_SEEDS_MAX)
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "more than %d seeds", SL_SEEDS_MAX);
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "more than %d seeds", SL_SEEDS_MAX);
     const int rc = sl_seed_parse(text, default_port, &seed, errbuf, errbuf_size);
     if (rc == 0)
         memcpy(seeds[(*count)++], seed.text, sizeof(seed.text));

@@ -14,7 +14,7 @@
 #define REASON          "StarlingNodeDead"
 #define REFERENCE_TRIES 3 /* reference hosts to try before assuming isolation */
 /* Members that have left get a case only below this count, which reserves slots for failures. */
-#define LEFT_CASES_MAX  (SL_KUBE_MACHINES_MAX / 2)
+#define LEFT_CASES_MAX  (SL_KUBE_HOSTS_MAX / 2)
 
 #define LOCAL_SERVICE      "starling-local"
 #define SERVICE_RETRY_NS   (2 * SL_SECOND_NS)  /* between lookups while a server does not respond */
@@ -25,7 +25,7 @@ static const json_t *find_status_entry(const json_t *object, const char *list, c
 {
     const json_t *entries = json_object_get(json_object_get(object, "status"), list);
     for (size_t i = 0; i < json_array_size(entries); i++) {
-        if (sl_json_is(json_array_get(entries, i), "type", type))
+        if (sl_json_field_equals(json_array_get(entries, i), "type", type))
             return json_array_get(entries, i);
     }
     return NULL;
@@ -33,7 +33,7 @@ static const json_t *find_status_entry(const json_t *object, const char *list, c
 
 static bool acquire_request_slot(struct sl_kube_controller *k)
 {
-    return sl_kube_limit_take(&k->api.limit, sl_loop_now_ns());
+    return sl_kube_limit_try_acquire(&k->api.limit, sl_loop_now_ns());
 }
 
 static void report_outcome(struct sl_kube_controller *k, const char *name,
@@ -50,7 +50,7 @@ static void report_outcome(struct sl_kube_controller *k, const char *name,
 
 /* ---- Kubelet probes ---- */
 
-static void resolve_kubelet(struct sl_kube_controller *k, struct sl_kube_machine *m)
+static void resolve_kubelet(struct sl_kube_controller *k, struct sl_kube_host *m)
 {
     const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM};
     char service[16];
@@ -79,18 +79,18 @@ static void resolve_kubelet(struct sl_kube_controller *k, struct sl_kube_machine
  * connection (ICMP, or failed neighbor resolution). From the first connect(), it means that this
  * pod has no route, which says nothing about the host.
  */
-static enum sl_kube_probe try_connection(const struct sl_kube_machine *m, bool is_pending)
+static enum sl_kube_probe try_connection(const struct sl_kube_host *m, bool is_pending)
 {
     if (connect(m->probe_fd, m->kubelet->ai_addr, m->kubelet->ai_addrlen) == 0 ||
         errno == ECONNREFUSED || errno == ECONNRESET)
-        return SL_KUBE_ANSWERED;
+        return SL_KUBE_RESPONDED;
     const bool is_silent = is_pending
                                ? errno == EALREADY || errno == EHOSTUNREACH || errno == ENETUNREACH
                                : errno == EINPROGRESS;
-    return is_silent ? SL_KUBE_UNANSWERED : SL_KUBE_NOT_PROBED;
+    return is_silent ? SL_KUBE_NO_RESPONSE : SL_KUBE_NOT_PROBED;
 }
 
-static void start_probe(struct sl_kube_machine *m)
+static void start_probe(struct sl_kube_host *m)
 {
     const int fd =
         m->kubelet != NULL ? socket(m->kubelet->ai_family, SOCK_STREAM | SOCK_NONBLOCK, 0) : -1;
@@ -101,19 +101,19 @@ static void start_probe(struct sl_kube_machine *m)
 }
 
 /* Reset the evidence for a new round, and collect the probe's result with a second connect(). */
-static void finish_probe(struct sl_kube_machine *m)
+static void finish_probe(struct sl_kube_host *m)
 {
     const enum sl_kube_probe first = m->evidence.probe;
     m->evidence = (struct sl_kube_evidence){.probe = SL_KUBE_NOT_PROBED};
     if (m->probe_fd == 0)
         return;
-    m->evidence.probe = first == SL_KUBE_UNANSWERED ? try_connection(m, true) : first;
+    m->evidence.probe = first == SL_KUBE_NO_RESPONSE ? try_connection(m, true) : first;
     close(m->probe_fd);
     m->probe_fd = 0;
 }
 
 /* Drop the cached kubelet address and pod list, which may be stale by the next failure. */
-static void clear_cached_lookups(struct sl_kube_machine *m)
+static void clear_cached_lookups(struct sl_kube_host *m)
 {
     if (m->kubelet != NULL)
         freeaddrinfo(m->kubelet);
@@ -125,7 +125,7 @@ static void clear_cached_lookups(struct sl_kube_machine *m)
 /* ---- Members ---- */
 
 /* Returns NULL if the name is new and the table already has max_count entries. */
-static struct sl_kube_machine *find_or_add_host(struct sl_kube_controller *k, const char *name,
+static struct sl_kube_host *find_or_add_host(struct sl_kube_controller *k, const char *name,
                                                 size_t max_count)
 {
     for (size_t i = 0; i < k->count; i++) {
@@ -134,7 +134,7 @@ static struct sl_kube_machine *find_or_add_host(struct sl_kube_controller *k, co
     }
     if (k->count >= max_count)
         return NULL;
-    struct sl_kube_machine *m = memset(&k->hosts[k->count++], 0, sizeof(*m));
+    struct sl_kube_host *m = memset(&k->hosts[k->count++], 0, sizeof(*m));
     snprintf(m->name, sizeof(m->name), "%s", name);
     return m;
 }
@@ -180,19 +180,19 @@ static size_t record_members(struct sl_kube_controller *k, const json_t *members
     for (size_t i = 0; i < json_array_size(members); i++) {
         const json_t *member = json_array_get(members, i);
         const char *name = sl_json_text(member, "name");
-        const bool has_left = sl_json_is(member, "status", "left");
+        const bool has_left = sl_json_field_equals(member, "status", "left");
         if (!sl_kube_is_node_name(name))
             continue;
         json_object_del(k->live, name);
-        struct sl_kube_machine *m =
-            find_or_add_host(k, name, has_left ? LEFT_CASES_MAX : SL_KUBE_MACHINES_MAX);
+        struct sl_kube_host *m =
+            find_or_add_host(k, name, has_left ? LEFT_CASES_MAX : SL_KUBE_HOSTS_MAX);
         if (m == NULL) {
             recent += !has_left;
             continue;
         }
         m->evidence.has_left = has_left;
         m->evidence.is_unresponsive = !has_left;
-        m->evidence.is_dead = sl_json_is(member, "status", "dead");
+        m->evidence.is_dead = sl_json_field_equals(member, "status", "dead");
         recent += sl_kube_case_is_recent(&m->state, &m->evidence, now_ns);
     }
     return recent;
@@ -206,7 +206,7 @@ static void choose_reference_host(struct sl_kube_controller *k)
     uint32_t candidates = 0;
     for (size_t i = 0; i < json_array_size(members); i++) {
         const char *name = sl_json_text(json_array_get(members, i), "name");
-        if (!sl_json_is(json_array_get(members, i), "status", "alive") ||
+        if (!sl_json_field_equals(json_array_get(members, i), "status", "alive") ||
             !sl_kube_is_node_name(name))
             continue;
         json_object_set_new(k->live, name, json_true());
@@ -221,8 +221,8 @@ static void choose_reference_host(struct sl_kube_controller *k)
  */
 static void update_reference_host(struct sl_kube_controller *k, bool is_needed)
 {
-    struct sl_kube_machine *m = &k->reference;
-    const bool has_failed = m->kubelet != NULL && m->evidence.probe != SL_KUBE_ANSWERED;
+    struct sl_kube_host *m = &k->reference;
+    const bool has_failed = m->kubelet != NULL && m->evidence.probe != SL_KUBE_RESPONDED;
     k->reference_failures = is_needed ? k->reference_failures + has_failed : 0;
     if (k->reference_failures >= REFERENCE_TRIES)
         return;
@@ -249,7 +249,7 @@ static json_t *timestamp_json(void)
 }
 
 /* The list comes from the API server's cache. That is safe, because each write is conditional. */
-static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_machine *m)
+static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_host *m)
 {
     json_auto_t *list =
         sl_kube_request(&k->api, "GET", NULL,
@@ -262,7 +262,7 @@ static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_machine
         const json_t *pod = json_array_get(items, i);
         json_t *metadata = json_object_get(pod, "metadata");
         json_object_del(metadata, "managedFields"); /* large and unused */
-        if (sl_json_is(find_status_entry(pod, "conditions", "Ready"), "status", "True"))
+        if (sl_json_field_equals(find_status_entry(pod, "conditions", "Ready"), "status", "True"))
             json_array_append(m->pods, metadata);
     }
     SL_LOG(SL_LOG_NOTICE, "%s: %s %zu pods as not ready", m->name,
@@ -271,7 +271,7 @@ static void list_ready_pods(struct sl_kube_controller *k, struct sl_kube_machine
 }
 
 /* Mark one pod as not ready (R5). Pick it at random so that the replicas share the work. */
-static void mark_pod_not_ready(struct sl_kube_controller *k, struct sl_kube_machine *m)
+static void mark_pod_not_ready(struct sl_kube_controller *k, struct sl_kube_host *m)
 {
     const size_t index = arc4random_uniform((uint32_t)json_array_size(m->pods));
     const json_t *pod = json_array_get(m->pods, index);
@@ -290,7 +290,7 @@ static void mark_pod_not_ready(struct sl_kube_controller *k, struct sl_kube_mach
 }
 
 /* `kubectl describe node` finds an Event whose uid is the Node's name, as the kubelet writes it. */
-static void send_event(struct sl_kube_controller *k, struct sl_kube_machine *m)
+static void send_event(struct sl_kube_controller *k, struct sl_kube_host *m)
 {
     json_t *event = json_pack(
         "{s:{s:s+}, s:{s:s, s:s, s:s}, s:{s:s, s:s}, s:s, s:s, s:s+, s:o, s:o}", "metadata",
@@ -304,7 +304,7 @@ static void send_event(struct sl_kube_controller *k, struct sl_kube_machine *m)
         m->event = SL_KUBE_EVENT_SENT;
 }
 
-static void apply_decision(struct sl_kube_controller *k, struct sl_kube_machine *m)
+static void apply_decision(struct sl_kube_controller *k, struct sl_kube_host *m)
 {
     if (m->state.may_write && m->pods == NULL && acquire_request_slot(k))
         list_ready_pods(k, m);
@@ -324,8 +324,8 @@ static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_
     const size_t recent = record_members(k, down, now_ns);
     bool has_open = false;
     for (size_t i = k->count; i-- > 0;) {
-        struct sl_kube_machine *m = &k->hosts[i];
-        m->evidence.reference_responded = k->reference.evidence.probe == SL_KUBE_ANSWERED;
+        struct sl_kube_host *m = &k->hosts[i];
+        m->evidence.reference_responded = k->reference.evidence.probe == SL_KUBE_RESPONDED;
         m->evidence.live = json_object_size(k->live);
         m->evidence.recent = recent;
         report_outcome(k, m->name, sl_kube_case_step(&m->state, &m->evidence, now_ns));
@@ -343,7 +343,7 @@ static bool step_cases(struct sl_kube_controller *k, const json_t *down, uint64_
 static void start_probes(struct sl_kube_controller *k, enum sl_kube_stage stage, uint64_t now_ns)
 {
     for (size_t i = 0; i < k->count; i++) {
-        struct sl_kube_machine *m = &k->hosts[i];
+        struct sl_kube_host *m = &k->hosts[i];
         if (m->state.stage != stage || !sl_kube_case_wants_probe(&m->state, now_ns))
             continue;
         resolve_kubelet(k, m);
@@ -351,7 +351,7 @@ static void start_probes(struct sl_kube_controller *k, enum sl_kube_stage stage,
     }
 }
 
-uint64_t sl_kube_controller_round(struct sl_kube_controller *k)
+uint64_t sl_kube_controller_run_round(struct sl_kube_controller *k)
 {
     json_auto_t *down = fetch_down_members(k);
     const uint64_t now_ns = sl_loop_now_ns();

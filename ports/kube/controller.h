@@ -11,9 +11,9 @@
 #include "ports/kube/http_client.h"
 
 /* Maximum hosts tracked. Any further ones still count toward the mass failure limit (R4). */
-#define SL_KUBE_MACHINES_MAX 1000
+#define SL_KUBE_HOSTS_MAX 1000
 
-struct sl_kube_machine {
+struct sl_kube_host {
     char name[SL_NAME_BYTES_MAX + 1];
     struct addrinfo *kubelet; /* NULL until the Node has been fetched */
     int probe_fd;             /* socket of the probe in progress, or 0 */
@@ -38,11 +38,11 @@ struct sl_kube_controller {
 
     json_t *live; /* set of the names of alive members; NULL while no case is open */
     /* A healthy reference host, probed to verify this pod's own connectivity (R3). */
-    struct sl_kube_machine reference;
+    struct sl_kube_host reference;
     uint32_t reference_failures; /* failed reference probes; reset when no case is open */
     size_t count;
-    struct sl_kube_machine hosts[SL_KUBE_MACHINES_MAX];
+    struct sl_kube_host hosts[SL_KUBE_HOSTS_MAX];
 };
 
 /* Run one round. Returns the earliest start time of the next, on the sl_loop_now_ns() clock. */
-uint64_t sl_kube_controller_round(struct sl_kube_controller *controller);
+uint64_t sl_kube_controller_run_round(struct sl_kube_controller *controller);

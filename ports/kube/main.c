@@ -178,7 +178,7 @@ static int run_controller(void)
     }
     SL_LOG(SL_LOG_NOTICE, "started%s", controller.marks_pods ? "" : " in dry-run mode");
     for (;;) {
-        const uint64_t ns = sl_kube_controller_round(&controller);
+        const uint64_t ns = sl_kube_controller_run_round(&controller);
         const struct timespec next = {(time_t)(ns / SL_SECOND_NS), (long)(ns % SL_SECOND_NS)};
         clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &next, NULL);
     }
@@ -199,7 +199,7 @@ int main(int argc, char **argv)
     bool should_prune = false;
     int opt;
     controller.marks_pods = true;
-    sl_standard_files_fill();
+    sl_process_ensure_stdio();
     while ((opt = getopt_long(argc, argv, "hV", options, NULL)) != -1 && opt != '?') {
         if (opt == 'n')
             controller.own_name = optarg;
@@ -222,9 +222,9 @@ int main(int argc, char **argv)
         fputs(help, stderr);
         return 2;
     }
-    sl_log_divert(&(const struct sl_log_sink){.on_message = print_log_line});
+    sl_log_set_thread_sink(&(const struct sl_log_sink){.on_message = print_log_line});
     signal(SIGPIPE, SIG_IGN);
-    sl_process_end_on_signals();
+    sl_process_exit_on_signals();
     if (sl_kube_client_open(&controller.api, account) != 0)
         return 1;
     if (should_prune)

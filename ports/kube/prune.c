@@ -36,7 +36,7 @@ static int prune_member(struct sl_kube_client *api, struct sl_control_client *co
     if (api->status != 404)
         return 0;
     const int error =
-        sl_control_ask(control, "remove", json_pack("{s:s}", "name", name), NULL, NULL);
+        sl_control_transact(control, "remove", json_pack("{s:s}", "name", name), NULL, NULL);
     if (error != 0)
         return error;
     if (control->refusal != 0)
@@ -52,14 +52,14 @@ static int scan_dead_members(struct sl_kube_client *api, struct sl_control_clien
 {
     json_auto_t *info = NULL;
     json_auto_t *dead = json_array();
-    int error = sl_control_ask(control, "info", NULL, NULL, &info);
+    int error = sl_control_transact(control, "info", NULL, NULL, &info);
     if (error != 0 || !should_scan(info))
         return error;
-    error = sl_control_ask(control, "members",
+    error = sl_control_transact(control, "members",
                            json_pack("{s:s, s:s}", "status", "dead", "form", "name"), dead, NULL);
     sl_kube_limit_begin_round(&api->limit, sl_loop_now_ns());
     while (error == 0 && json_array_size(dead) > 0 &&
-           sl_kube_limit_take(&api->limit, sl_loop_now_ns())) {
+           sl_kube_limit_try_acquire(&api->limit, sl_loop_now_ns())) {
         const size_t index = arc4random_uniform((uint32_t)json_array_size(dead));
         error = prune_member(api, control, sl_json_text(json_array_get(dead, index), "name"));
         json_array_remove(dead, index);

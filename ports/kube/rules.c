@@ -20,7 +20,7 @@ static enum sl_kube_outcome evaluate_rules(const struct sl_kube_case *c,
         return SL_KUBE_NOT_DEAD;
     if (e->recent > 1 && 3 * e->recent > e->live + e->recent)
         return SL_KUBE_MASS_FAILURE;
-    if (e->probe == SL_KUBE_UNANSWERED && !e->reference_responded)
+    if (e->probe == SL_KUBE_NO_RESPONSE && !e->reference_responded)
         return SL_KUBE_CONTROLLER_ISOLATED;
     if (c->failed_probes < FAILED_PROBES_MIN)
         return SL_KUBE_ERROR;
@@ -33,11 +33,11 @@ static enum sl_kube_outcome evaluate_rules(const struct sl_kube_case *c,
 static enum sl_kube_outcome step_open_case(struct sl_kube_case *c, const struct sl_kube_evidence *e,
                                            uint64_t now_ns)
 {
-    if (e->probe == SL_KUBE_ANSWERED) {
+    if (e->probe == SL_KUBE_RESPONDED) {
         c->stage = c->was_confirmed ? SL_KUBE_CLOSED : SL_KUBE_WATCHING;
         return SL_KUBE_KUBELET_REACHABLE;
     }
-    c->failed_probes = e->probe == SL_KUBE_UNANSWERED && e->reference_responded ? c->failed_probes + 1 : 0;
+    c->failed_probes = e->probe == SL_KUBE_NO_RESPONSE && e->reference_responded ? c->failed_probes + 1 : 0;
     const enum sl_kube_outcome verdict = evaluate_rules(c, e, now_ns);
     if (now_ns - c->opened_ns >= CASE_NS) {
         sl_kube_case_close(c);
@@ -67,7 +67,7 @@ static bool should_open_case(const struct sl_kube_case *c, const struct sl_kube_
 {
     if (is_new_case(c, e))
         return !e->has_left;
-    return c->stage == SL_KUBE_WATCHING && e->probe == SL_KUBE_UNANSWERED;
+    return c->stage == SL_KUBE_WATCHING && e->probe == SL_KUBE_NO_RESPONSE;
 }
 
 static void update_stage(struct sl_kube_case *c, const struct sl_kube_evidence *e, uint64_t now_ns)
@@ -85,7 +85,7 @@ static void update_stage(struct sl_kube_case *c, const struct sl_kube_evidence *
         c->failed_probes = 0;
     } else if (c->has_left && is_watching(c) && now_ns >= c->watch_until_ns) {
         sl_kube_case_close(c);
-    } else if (c->stage == SL_KUBE_LEFT && e->probe == SL_KUBE_ANSWERED) {
+    } else if (c->stage == SL_KUBE_LEFT && e->probe == SL_KUBE_RESPONDED) {
         c->stage = SL_KUBE_WATCHING;
     }
 }
@@ -130,7 +130,7 @@ void sl_kube_limit_begin_round(struct sl_kube_limit *limit, uint64_t now_ns)
     limit->round_ns = now_ns;
 }
 
-bool sl_kube_limit_take(struct sl_kube_limit *limit, uint64_t now_ns)
+bool sl_kube_limit_try_acquire(struct sl_kube_limit *limit, uint64_t now_ns)
 {
     return now_ns >= limit->pause_until_ns && now_ns - limit->round_ns < SL_KUBE_ROUND_NS &&
            limit->used++ < SL_KUBE_ROUND_REQUESTS;

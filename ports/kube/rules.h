@@ -33,7 +33,7 @@ enum sl_kube_outcome {
 };
 
 /* The result of a probe: one attempt to connect to a kubelet's port. */
-enum sl_kube_probe { SL_KUBE_NOT_PROBED, SL_KUBE_UNANSWERED, SL_KUBE_ANSWERED };
+enum sl_kube_probe { SL_KUBE_NOT_PROBED, SL_KUBE_NO_RESPONSE, SL_KUBE_RESPONDED };
 
 /* Observations about one host in the current round. */
 struct sl_kube_evidence {
@@ -88,7 +88,7 @@ void sl_kube_limit_begin_round(struct sl_kube_limit *limit, uint64_t now_ns);
  * Consume one request from the round's budget. Returns false if the budget is spent, the limiter is
  * paused, or the round is over, which makes its evidence stale.
  */
-bool sl_kube_limit_take(struct sl_kube_limit *limit, uint64_t now_ns);
+bool sl_kube_limit_try_acquire(struct sl_kube_limit *limit, uint64_t now_ns);
 
 /* Back off after HTTP status 429 or 5xx. Pass the Retry-After header's value, or 0. */
 void sl_kube_limit_pause(struct sl_kube_limit *limit, uint64_t retry_after_s, uint64_t now_ns);

@@ -44,7 +44,7 @@ static struct sl_log_event make_log_event(enum sl_alarm_kind kind, const char *s
     return event;
 }
 
-static bool alarm_matches(const struct sl_alarm_now *t, enum sl_alarm_kind kind,
+static bool alarm_matches(const struct sl_active_alarm *t, enum sl_alarm_kind kind,
                           const char *subject)
 {
     return t->kind == kind && (subject == NULL || strncmp(t->shown.subject, subject,
@@ -61,7 +61,7 @@ static uint32_t find_alarm(const struct sl_alarms *t, enum sl_alarm_kind kind, c
 
 static void clear_entry(struct sl_alarms *t, uint32_t i)
 {
-    struct sl_alarm_now cleared = t->list[i];
+    struct sl_active_alarm cleared = t->list[i];
     memmove(&t->list[i], &t->list[i + 1], (t->count - i - 1) * sizeof(t->list[0]));
     t->count--;
     const struct sl_log_event event = make_log_event(cleared.kind, cleared.shown.subject, true);
@@ -69,7 +69,7 @@ static void clear_entry(struct sl_alarms *t, uint32_t i)
                      cleared.shown.kind, cleared.shown.text);
 }
 
-void sl_alarms_turn(struct sl_alarms *t, uint64_t now_ns, uint64_t time_ns)
+void sl_alarms_tick(struct sl_alarms *t, uint64_t now_ns, uint64_t time_ns)
 {
     t->now_ns = now_ns;
     t->time_ns = time_ns;
@@ -102,7 +102,7 @@ void sl_alarms_raise(struct sl_alarms *t, enum sl_alarm_kind kind, const char *s
                          "%s: %s; %s", alarm.kind, alarm.text, alarm.advice);
     if (i == SL_NODE_ALARMS_MAX)
         return;
-    t->list[i] = (struct sl_alarm_now){
+    t->list[i] = (struct sl_active_alarm){
         .kind = kind, .until_ns = ttl_ns != 0 ? t->now_ns + ttl_ns : 0, .shown = alarm};
     t->count += !known;
 }
@@ -134,7 +134,7 @@ const struct sl_alarm *sl_alarms_first(const struct sl_alarms *t, enum sl_alarm_
     return i < t->count ? &t->list[i].shown : NULL;
 }
 
-bool sl_alarms_has(const struct sl_alarms *t, enum sl_alarm_kind kind)
+bool sl_alarms_is_active(const struct sl_alarms *t, enum sl_alarm_kind kind)
 {
     return find_alarm(t, kind, NULL) < t->count;
 }

@@ -119,7 +119,7 @@ enum sl_alarm_kind {
         SL_ALARM_KINDS
 };
 
-struct sl_alarm_now {
+struct sl_active_alarm {
     enum sl_alarm_kind kind;
     uint64_t until_ns; /* expiry time, or 0 if it must be cleared explicitly */
     struct sl_alarm shown;
@@ -129,7 +129,7 @@ struct sl_alarms {
     /* Monotonic and wall clock time of the current poll. */
     uint64_t now_ns, time_ns;
     uint32_t count;
-    struct sl_alarm_now list[SL_NODE_ALARMS_MAX]; /* oldest first */
+    struct sl_active_alarm list[SL_NODE_ALARMS_MAX]; /* oldest first */
     struct sl_log_rate lines[SL_ALARM_KINDS];     /* log rate limiter for each kind */
 };
 
@@ -142,7 +142,7 @@ enum sl_log_level sl_alarm_level(const char *kind);
  * Advance the time, expire alarms, and flush rate-limited log messages. Call this first in each
  * poll.
  */
-void sl_alarms_turn(struct sl_alarms *alarms, uint64_t now_ns, uint64_t time_ns);
+void sl_alarms_tick(struct sl_alarms *alarms, uint64_t now_ns, uint64_t time_ns);
 
 /*
  * Raise or refresh an alarm. `text` describes the problem, and `advice` the remedy. The alarm
@@ -167,7 +167,7 @@ uint32_t sl_alarms_copy(const struct sl_alarms *alarms, struct sl_alarm out[SL_N
 /** Return the oldest active alarm of a kind, or NULL. It is valid until the alarms change. */
 const struct sl_alarm *sl_alarms_first(const struct sl_alarms *alarms, enum sl_alarm_kind kind);
 
-bool sl_alarms_has(const struct sl_alarms *alarms, enum sl_alarm_kind kind);
+bool sl_alarms_is_active(const struct sl_alarms *alarms, enum sl_alarm_kind kind);
 /* Return true if the node's only link is down, or if the links of both planes are. */
 bool sl_alarms_has_no_link(const struct sl_alarms *alarms);
 

@@ -21,18 +21,18 @@ static bool is_joining(const struct sl_engine *engine)
     return __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_RELAXED) == SL_PHASE_JOINING;
 }
 
-enum sl_member_status sl_census_status(const struct sl_engine *engine,
+enum sl_member_status sl_census_member_status(const struct sl_engine *engine,
                                        const struct sl_view_item *member)
 {
     if (member->removed)
         return SL_STATUS_REMOVED;
-    if (sl_is_denied(engine, member->id))
+    if (sl_engine_is_revoked(engine, member->id))
         return SL_STATUS_REVOKED;
     if (!sl_word_is_live(member->word) || sl_engine_member_is_up(engine, member->id))
         return (enum sl_member_status)sl_word_status(member->word);
     if (sl_engine_is_expired(engine, member->slot))
         return SL_STATUS_EXPIRED;
-    switch (sl_service_of(engine, member->id)) {
+    switch (sl_service_get_state(engine, member->id)) {
     case SL_SERVICE_MAINTENANCE:
         return SL_STATUS_MAINTENANCE;
     case SL_SERVICE_DRAINING:
@@ -40,7 +40,7 @@ enum sl_member_status sl_census_status(const struct sl_engine *engine,
     default:
         if (sl_engine_member_is_unhealthy(engine, member->id))
             return SL_STATUS_UNHEALTHY;
-        if (sl_engine_is_pending(engine, member->slot))
+        if (sl_engine_tags_pending(engine, member->slot))
             return SL_STATUS_PENDING;
         /* While this node joins, no member is up, but that says nothing about the member. */
         return is_joining(engine) ? (enum sl_member_status)sl_word_status(member->word)
@@ -48,7 +48,7 @@ enum sl_member_status sl_census_status(const struct sl_engine *engine,
     }
 }
 
-bool sl_census_is_unwell(const struct sl_engine *engine, uint64_t id, enum sl_member_status status)
+bool sl_census_member_has_problem(const struct sl_engine *engine, uint64_t id, enum sl_member_status status)
 {
     return status != SL_STATUS_ALIVE || sl_engine_path(engine, id, 0) == SL_PATH_DOWN ||
            sl_engine_path(engine, id, 1) == SL_PATH_DOWN;
@@ -60,7 +60,7 @@ bool sl_census_is_unwell(const struct sl_engine *engine, uint64_t id, enum sl_me
  */
 static void fill_path_states(const struct sl_engine *engine, struct sl_member_info *m)
 {
-    const bool is_out_of_reach = !m->up && sl_indirect_is_needed(engine, m->id);
+    const bool is_out_of_reach = !m->up && sl_indirect_is_only_path(engine, m->id);
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
         const enum sl_path_state state = sl_engine_path(engine, m->id, plane);
         m->paths[plane] =
@@ -68,7 +68,7 @@ static void fill_path_states(const struct sl_engine *engine, struct sl_member_in
     }
 }
 
-void sl_census_describe(const struct sl_engine *engine, const struct sl_view_item *member,
+void sl_census_describe_member(const struct sl_engine *engine, const struct sl_view_item *member,
                         struct sl_member_info *m)
 {
     const struct sl_identity identity = sl_cold_identity(member->cold);
@@ -77,10 +77,10 @@ void sl_census_describe(const struct sl_engine *engine, const struct sl_view_ite
     m->word = member->word;
     m->v4 = identity.v4;
     m->v6 = identity.v6;
-    m->second = sl_cold_second(member->cold);
+    m->second = sl_cold_second_endpoint(member->cold);
     m->self = member->id == sl_engine_self_id(engine);
     memcpy(m->name, identity.name, identity.name_bytes);
-    m->status = (uint8_t)sl_census_status(engine, member);
+    m->status = (uint8_t)sl_census_member_status(engine, member);
     m->revoked = m->status == SL_STATUS_REVOKED;
     m->up = m->status <= SL_STATUS_SUSPECT && sl_engine_member_is_up(engine, m->id);
     fill_path_states(engine, m);
@@ -90,7 +90,7 @@ static uint64_t mix_endpoint(uint64_t seed, const struct sl_endpoint *endpoint)
 {
     uint64_t ip[2];
     memcpy(ip, endpoint->ip, sizeof(ip));
-    return sl_mix(seed ^ endpoint->port, sl_mix(ip[0], ip[1]));
+    return sl_hash_mix(seed ^ endpoint->port, sl_hash_mix(ip[0], ip[1]));
 }
 
 /* ---- all members ---- */
@@ -113,11 +113,11 @@ static void count_slice(struct sl_census *c, const struct sl_engine_reader *read
     sl_view_range_begin(&range, sl_engine_view(engine), slice * SL_SLICE_IDS,
                         (slice + 1) * SL_SLICE_IDS - 1);
     while (sl_view_range_next(&range, &item)) {
-        const enum sl_member_status status = sl_census_status(engine, &item);
+        const enum sl_member_status status = sl_census_member_status(engine, &item);
         const struct sl_identity identity = sl_cold_identity(item.cold);
         s->by_status[status]++;
-        s->has_problem |= sl_census_is_unwell(engine, item.id, status);
-        if (status == SL_STATUS_PENDING && sl_engine_is_overdue(engine, item.slot)) {
+        s->has_problem |= sl_census_member_has_problem(engine, item.id, status);
+        if (status == SL_STATUS_PENDING && sl_engine_tags_overdue(engine, item.slot)) {
             append_overdue_name(c, item.cold);
             s->has_alarm = true;
         }
@@ -127,7 +127,7 @@ static void count_slice(struct sl_census *c, const struct sl_engine_reader *read
         if (status > SL_STATUS_SUSPECT && status != SL_STATUS_UNHEALTHY)
             continue;
         const uint64_t seed = status == SL_STATUS_UNHEALTHY ? ~item.id : item.id;
-        const struct sl_endpoint second = sl_cold_second(item.cold);
+        const struct sl_endpoint second = sl_cold_second_endpoint(item.cold);
         s->up +=
             mix_endpoint(mix_endpoint(mix_endpoint(seed, &identity.v4), &identity.v6), &second);
     }
@@ -150,11 +150,11 @@ static void count_members(struct sl_census *c, const struct sl_engine_reader *re
     c->up = up;
 }
 
-void sl_census_take(struct sl_census *c, const struct sl_engine_reader *reader)
+void sl_census_update(struct sl_census *c, const struct sl_engine_reader *reader)
 {
     const struct sl_engine *engine = reader->engine;
     const uint64_t phase = __atomic_load_n(&sl_engine_stats(engine)->phase, __ATOMIC_ACQUIRE);
-    const uint64_t generation = sl_engine_generation(engine);
+    const uint64_t generation = sl_engine_view_version(engine);
     const uint64_t now_ns = sl_time_ns(CLOCK_MONOTONIC);
     /*
      * Recount on a phase change, so that a node never reports a finished join with partial counts.
@@ -168,5 +168,5 @@ void sl_census_take(struct sl_census *c, const struct sl_engine_reader *reader)
     reader->rcu_offline();
     c->phase = phase;
     c->generation = generation;
-    c->due_ns = now_ns + 1 + sl_clock_rest_ns(sl_time_ns(CLOCK_MONOTONIC) - now_ns);
+    c->due_ns = now_ns + 1 + sl_duty_cycle_pause_ns(sl_time_ns(CLOCK_MONOTONIC) - now_ns);
 }

@@ -144,11 +144,11 @@ static bool is_explained(const struct sl_alarms *t, enum sl_drop reason)
 {
     switch (reason) {
     case SL_DROP_AUTH_FAILED: /* coalesced frames fail authentication */
-        return sl_alarms_has(t, SL_ALARM_GRO_ENABLED);
+        return sl_alarms_is_active(t, SL_ALARM_GRO_ENABLED);
     case SL_DROP_TX_FULL: /* a node whose link is down cannot send */
-        return sl_alarms_has(t, SL_ALARM_LINK_DOWN);
+        return sl_alarms_is_active(t, SL_ALARM_LINK_DOWN);
     case SL_DROP_BANDWIDTH_LIMIT: /* an isolated node keeps probing every member */
-        return sl_alarms_has(t, SL_ALARM_ISOLATED);
+        return sl_alarms_is_active(t, SL_ALARM_ISOLATED);
     default:
         return false;
     }
@@ -234,7 +234,7 @@ static void log_drops(struct sl_drop_watch *w, enum sl_drop reason, uint64_t cou
                           "packets dropped: %s, %" PRIu64 " more, %" PRIu64 " in total",
                           sl_drop_name(reason), more, count);
     w->logged[reason] = count;
-    w->due_ns[reason] = now_ns + SL_DROP_WATCH_AGAIN_NS;
+    w->due_ns[reason] = now_ns + SL_DROP_WATCH_SUMMARY_NS;
 }
 
 void sl_drop_watch_open(struct sl_drop_watch *w, const struct sl_node_access *node,
@@ -243,7 +243,7 @@ void sl_drop_watch_open(struct sl_drop_watch *w, const struct sl_node_access *no
     *w = (struct sl_drop_watch){.node = node, .alarm_ttl_ns = ALARM_TTL_RETRIES * join_retry_max_ns};
 }
 
-void sl_drop_watch_look(struct sl_drop_watch *w, struct sl_alarms *alarms,
+void sl_drop_watch_poll(struct sl_drop_watch *w, struct sl_alarms *alarms,
                         const uint64_t drops[SL_DROP_COUNT], uint64_t now_ns)
 {
     if (w->last_poll_ns != 0 && now_ns - w->last_poll_ns >= STALL_NS)

@@ -12,7 +12,7 @@
 
 __BEGIN_DECLS
 
-#define SL_DROP_WATCH_AGAIN_NS 60000000000ull
+#define SL_DROP_WATCH_SUMMARY_NS 60000000000ull
 
 struct sl_drop_sender {
     struct sl_endpoint from;
@@ -40,7 +40,7 @@ void sl_drop_watch_open(struct sl_drop_watch *watch, const struct sl_node_access
                         uint64_t join_retry_max_ns);
 
 /* Process the cumulative drop counters. Call this once per second. */
-void sl_drop_watch_look(struct sl_drop_watch *watch, struct sl_alarms *alarms,
+void sl_drop_watch_poll(struct sl_drop_watch *watch, struct sl_alarms *alarms,
                         const uint64_t drops[SL_DROP_COUNT], uint64_t now_ns);
 
 __END_DECLS

@@ -18,10 +18,10 @@ static const enum sl_log_id ids[SL_EVENT_COUNT] = {
 #undef SL_EVENT_ID
 };
 
-struct sl_log_event sl_event_log(const struct sl_feed_event *e)
+struct sl_log_event sl_event_log_fields(const struct sl_feed_event *e)
 {
     struct sl_log_event event = {.id = ids[e->type]};
-    bool is_of_zone = sl_event_names_zone((enum sl_event_type)e->type);
+    bool is_of_zone = sl_event_has_zone_subject((enum sl_event_type)e->type);
     sl_log_field(&event, is_of_zone ? "zone" : "member", "%s", e->name);
     sl_log_field(&event, "accuser", "%s", e->accuser);
     sl_log_field(&event, "address", "%s", sl_endpoint_text(&e->endpoint).text);
@@ -314,7 +314,7 @@ static bool format_service_event(struct sl_event_line *line, const struct sl_fee
 
 void sl_event_line(struct sl_event_line *line, const struct sl_feed_event *e)
 {
-    *line = (struct sl_event_line){.level = SL_LOG_DEBUG, .event = sl_event_log(e)};
+    *line = (struct sl_event_line){.level = SL_LOG_DEBUG, .event = sl_event_log_fields(e)};
     if (format_member_event(line, e) || format_identity_event(line, e) ||
         format_neighbor_event(line, e) || format_service_event(line, e))
         return;
@@ -327,7 +327,7 @@ static const char *zone_name(const struct sl_feed_event *e)
     return e->name[0] != '\0' ? e->name : "default";
 }
 
-void sl_event_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
+void sl_event_update_alarms(struct sl_alarms *t, const struct sl_feed_event *e)
 {
     switch ((enum sl_event_type)e->type) {
     case SL_EVENT_NAME_CONFLICT:

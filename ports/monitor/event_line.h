@@ -12,10 +12,10 @@ struct sl_event_line {
 };
 
 /* Return the structured log ID and fields for an event. */
-struct sl_log_event sl_event_log(const struct sl_feed_event *event);
+struct sl_log_event sl_event_log_fields(const struct sl_feed_event *event);
 
 /* Format the log message for an event. */
 void sl_event_line(struct sl_event_line *line, const struct sl_feed_event *event);
 
 /* Raise or clear the alarm that corresponds to an event, if any. */
-void sl_event_alarms(struct sl_alarms *alarms, const struct sl_feed_event *event);
+void sl_event_update_alarms(struct sl_alarms *alarms, const struct sl_feed_event *event);

@@ -14,7 +14,7 @@ static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
     const struct sl_view_summary *view = sl_view_summary(sl_engine_view(m->reader.engine));
     const struct sl_engine_stats *stats = sl_engine_stats(m->reader.engine);
     const enum sl_phase phase = (enum sl_phase)__atomic_load_n(&stats->phase, __ATOMIC_RELAXED);
-    const uint32_t count = m->joiner != NULL ? sl_resolver_states(m->joiner->resolver, states) : 0;
+    const uint32_t count = m->joiner != NULL ? sl_resolver_get_seed_states(m->joiner->resolver, states) : 0;
     m->seeds.is_manual = m->joiner == NULL;
     m->seeds.key_id = r->key_id;
     m->seeds.has_key_mismatch = __atomic_load_n(&stats->key_mismatch, __ATOMIC_RELAXED) != 0;
@@ -25,13 +25,13 @@ static void check_seeds(struct sl_monitor *m, uint64_t now_ns)
     m->seeds.gets_own_frames = r->drops.seen[SL_DROP_FROM_SELF] > 0;
     sl_seed_watch_poll(&m->seeds, &r->alarms, phase, count > 0 ? states : NULL, count, now_ns);
     if (m->joiner != NULL)
-        sl_joiner_note_alone(m->joiner, r->has_no_peers);
+        sl_joiner_set_isolated(m->joiner, r->has_no_peers);
 }
 
 /* Members that require signatures drop an unsigned claim silently, and never probe its sender. */
 static void check_own_signature(const struct sl_engine *engine, struct sl_alarms *alarms)
 {
-    if (sl_alarms_has(alarms, SL_ALARM_INBOUND_BLOCKED) &&
+    if (sl_alarms_is_active(alarms, SL_ALARM_INBOUND_BLOCKED) &&
         sl_engine_is_unsigned_among_signers(engine))
         sl_alarms_raise(
             alarms, SL_ALARM_SIGNING_INCOMPLETE, "self", 0,
@@ -57,9 +57,9 @@ static bool is_due(const struct sl_monitor *m, uint64_t *due_ns, uint64_t interv
 void sl_monitor_poll(struct sl_monitor *m, uint64_t now_ns, uint64_t unix_time_ns)
 {
     struct sl_alarms *alarms = &m->reporter->alarms;
-    sl_census_take(m->census, &m->reader);
+    sl_census_update(m->census, &m->reader);
     sl_reporter_poll(m->reporter, now_ns, unix_time_ns);
-    sl_reporter_note_overdue(m->reporter, m->census->overdue);
+    sl_reporter_report_missing_tags(m->reporter, m->census->overdue);
     sl_setup_watch_report(&m->census->setup, alarms);
     check_own_signature(m->reader.engine, alarms);
     if (is_due(m, &m->modules_due_ns, MODULE_INTERVAL_NS, now_ns)) {

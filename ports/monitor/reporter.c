@@ -30,8 +30,8 @@ void sl_reporter_open(struct sl_reporter *r, const struct sl_node_access *node,
     r->cluster = config->cluster_name;
     sl_drop_watch_open(&r->drops, node, config->join_retry_max_ns);
     r->started_ns = now_ns;
-    sl_alarms_turn(&r->alarms, now_ns, time_ns);
-    r->log_lost = sl_log_lost();
+    sl_alarms_tick(&r->alarms, now_ns, time_ns);
+    r->log_lost = sl_log_dropped_count();
     r->counters_due_ns = now_ns + SL_REPORTER_COUNTERS_NS;
 }
 
@@ -63,7 +63,7 @@ static void track_dead_names(struct sl_reporter *r, const struct sl_feed_event *
 {
     struct sl_log_rate *deaths = &r->events[SL_EVENT_MEMBER_DEAD];
     if (event->type == SL_EVENT_MEMBER_DEAD) {
-        sl_log_rate_name(deaths, r->last_dead);
+        sl_log_rate_add_name(deaths, r->last_dead);
         snprintf(r->last_dead, sizeof(r->last_dead), "%s", event->name);
     } else if (event->type != SL_EVENT_MEMBER_DOWN && event->name[0] != '\0' &&
                strstr(deaths->names, event->name) != NULL) {
@@ -108,21 +108,21 @@ static void report_event(struct sl_reporter *r, const struct sl_feed_event *even
             "%" PRIu64
             " events came too fast to be logged; `starling members` shows the current state",
             r->cursor.lost);
-    if (event->type == SL_EVENT_MESSAGE && !sl_log_shows(SL_LOG_INFO))
+    if (event->type == SL_EVENT_MESSAGE && !sl_log_is_enabled(SL_LOG_INFO))
         return; /* messages are too frequent to format a line that is then discarded */
     sl_event_line(&line, event);
     if (event->type == SL_EVENT_SELF_SUSPECTED &&
-        sl_alarms_has(&r->alarms, SL_ALARM_INBOUND_BLOCKED))
+        sl_alarms_is_active(&r->alarms, SL_ALARM_INBOUND_BLOCKED))
         line.level = SL_LOG_DEBUG; /* the alarm's line names the cause */
     if (line.text[0] != '\0')
         report_line(r, event, &line, now_ns);
-    sl_event_alarms(&r->alarms, event);
+    sl_event_update_alarms(&r->alarms, event);
 }
 
 static void report_joined(struct sl_reporter *r, const struct sl_feed_event *event, uint64_t now_ns)
 {
     struct sl_endpoint_text seed = sl_endpoint_text(&event->endpoint);
-    struct sl_log_event fields = sl_event_log(event);
+    struct sl_log_event fields = sl_event_log_fields(event);
     struct sl_node_info info = {0};
     if (seed.text[0] == '\0') {
         sl_log_event_line(SL_LOG_NOTICE, &fields,
@@ -139,7 +139,7 @@ static void report_joined(struct sl_reporter *r, const struct sl_feed_event *eve
 
 static void report_left(struct sl_reporter *r, const struct sl_feed_event *event)
 {
-    struct sl_log_event fields = sl_event_log(event);
+    struct sl_log_event fields = sl_event_log_fields(event);
     struct sl_node_stats stats = {0};
     struct sl_node_info info = {0};
     r->node->stats(r->node->context, &stats);
@@ -197,7 +197,7 @@ static void check_isolation(struct sl_reporter *r, const struct sl_node_info *in
     else if (!sl_alarms_has_no_link(&r->alarms))
         sl_alarms_raise(&r->alarms, SL_ALARM_ISOLATED, "", 0, advice,
                         "no other member responds to this node");
-    if (sl_alarms_has(&r->alarms, SL_ALARM_ISOLATED))
+    if (sl_alarms_is_active(&r->alarms, SL_ALARM_ISOLATED))
         sl_alarms_clear(&r->alarms, SL_ALARM_BANDWIDTH_LIMITED, NULL); /* a symptom of isolation */
 }
 
@@ -232,7 +232,7 @@ static void check_state_throttling(struct sl_reporter *r, uint64_t gap_ns)
             "key updates are delayed because members write faster than the bandwidth limit allows");
 }
 
-void sl_reporter_note_overdue(struct sl_reporter *r, const char *names)
+void sl_reporter_report_missing_tags(struct sl_reporter *r, const char *names)
 {
     if (names[0] == '\0')
         sl_alarms_clear(&r->alarms, SL_ALARM_TAGS_MISSING, NULL);
@@ -249,7 +249,7 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
 {
     struct sl_node_stats stats = {0};
     struct sl_node_info info = {0};
-    uint64_t lost = sl_log_lost();
+    uint64_t lost = sl_log_dropped_count();
     if (r->node->stats(r->node->context, &stats) == 0 &&
         r->node->info(r->node->context, &info) == 0) {
         r->key_id = (uint16_t)stats.keys.used;
@@ -260,12 +260,12 @@ static void report_counters(struct sl_reporter *r, uint64_t now_ns)
         if (info.phase == SL_PHASE_JOINING) /* a joining node is expected to reach the limit */
             r->drops.grace_until_ns = now_ns + 2 * SL_REPORTER_COUNTERS_NS;
         r->drops.has_no_peers = r->has_no_peers;
-        sl_drop_watch_look(&r->drops, &r->alarms, stats.counters.drops, now_ns);
+        sl_drop_watch_poll(&r->drops, &r->alarms, stats.counters.drops, now_ns);
         check_state_throttling(r, stats.engine.state_throttle_delay_ns);
         report_reachability(r, &stats, &info.self);
-        sl_swap_watch_look(&r->alarms, r->node, &info.self);
+        sl_swap_watch_poll(&r->alarms, r->node, &info.self);
     }
-    if (!sl_log_recover() || lost != r->log_lost)
+    if (!sl_log_report_dropped() || lost != r->log_lost)
         sl_alarms_raise(&r->alarms, SL_ALARM_LOGS_DROPPED, "", LOG_LOST_NS,
                         "check that the program that reads stderr is still running",
                         "log messages are being dropped because stderr is blocked");
@@ -286,7 +286,7 @@ static void check_clock(struct sl_reporter *r, uint64_t time_ns)
 
 void sl_reporter_poll(struct sl_reporter *r, uint64_t now_ns, uint64_t time_ns)
 {
-    sl_alarms_turn(&r->alarms, now_ns, time_ns);
+    sl_alarms_tick(&r->alarms, now_ns, time_ns);
     check_clock(r, time_ns);
     sl_reporter_poll_events(r, now_ns);
     if (now_ns >= r->counters_due_ns) {

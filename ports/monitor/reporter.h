@@ -53,6 +53,6 @@ void sl_reporter_poll_events(struct sl_reporter *reporter, uint64_t now_ns);
 void sl_reporter_finish(struct sl_reporter *reporter, uint64_t now_ns, uint64_t time_ns);
 
 /* Raise the tags-missing alarm for the listed members, or clear it if `names` is empty. */
-void sl_reporter_note_overdue(struct sl_reporter *reporter, const char *names);
+void sl_reporter_report_missing_tags(struct sl_reporter *reporter, const char *names);
 
 __END_DECLS

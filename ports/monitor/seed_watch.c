@@ -89,7 +89,7 @@ struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
                                        const struct sl_seed_state *s)
 {
     const struct sl_config *c = network.config;
-    struct sl_seed_verdict v = {.state = SL_NODE_SEED_LEFT_OUT, .advice = ""};
+    struct sl_seed_verdict v = {.state = SL_NODE_SEED_SKIPPED, .advice = ""};
     struct seed_addrs seed_addrs = {0};
     for (uint32_t i = 0; i < s->count; i++)
         classify_address(&seed_addrs, network, &s->found[i]);
@@ -97,14 +97,14 @@ struct sl_seed_verdict sl_seed_verdict(struct sl_seed_network network,
     v.addresses =
         (has_family(c, true) ? s->v4 : 0) + (has_family(c, false) ? s->v6 : 0) - seed_addrs.wasted;
     if (v.addresses > 0)
-        v.state = SL_NODE_SEED_ASKED;
+        v.state = SL_NODE_SEED_ACTIVE;
     else if (s->looking_up)
-        v.state = SL_NODE_SEED_LOOKING_UP;
+        v.state = SL_NODE_SEED_RESOLVING;
     if (s->error != 0)
         describe_unresolved(&v, s);
-    else if (v.state == SL_NODE_SEED_LOOKING_UP)
+    else if (v.state == SL_NODE_SEED_RESOLVING)
         set_problem(&v, "check that the DNS server is responding", "is being resolved");
-    else if (v.state == SL_NODE_SEED_LEFT_OUT)
+    else if (v.state == SL_NODE_SEED_SKIPPED)
         describe_unusable(&v, s, &seed_addrs);
     else if (!sl_endpoint_is_set(&seed_addrs.usable) && sl_endpoint_is_set(&seed_addrs.unroutable))
         set_problem(&v, "set port.gateway (port.gateway6) to this subnet's router",
@@ -179,7 +179,7 @@ static void clear_removed_seeds(struct sl_alarms *t, const struct sl_seed_state 
                                 uint32_t count)
 {
     for (uint32_t i = t->count; i-- > 0;) {
-        const struct sl_alarm_now *alarm = &t->list[i];
+        const struct sl_active_alarm *alarm = &t->list[i];
         if (alarm->kind == SL_ALARM_SEED_UNREACHABLE &&
             !is_current_seed(alarm->shown.subject, states, count)) {
             struct sl_alarm gone = alarm->shown;
@@ -191,8 +191,8 @@ static void clear_removed_seeds(struct sl_alarms *t, const struct sl_seed_state 
 /* Another alarm delays the join, so the seeds are not the cause. */
 static bool is_join_blocked(const struct sl_alarms *t)
 {
-    return sl_alarms_has_no_link(t) || sl_alarms_has(t, SL_ALARM_NAME_CONFLICT) ||
-           sl_alarms_has(t, SL_ALARM_ADDRESS_CONFLICT) || sl_alarms_has(t, SL_ALARM_REVOKED);
+    return sl_alarms_has_no_link(t) || sl_alarms_is_active(t, SL_ALARM_NAME_CONFLICT) ||
+           sl_alarms_is_active(t, SL_ALARM_ADDRESS_CONFLICT) || sl_alarms_is_active(t, SL_ALARM_REVOKED);
 }
 
 /* Return true if the node has been waiting for a seed for longer than the timeout. */
@@ -208,7 +208,7 @@ static bool is_join_overdue(struct sl_seed_watch *w, const struct sl_alarms *t, 
     }
     if (w->joining_since_ns == 0)
         w->joining_since_ns = now_ns;
-    return now_ns - w->joining_since_ns >= SL_SEED_WATCH_PATIENCE_NS;
+    return now_ns - w->joining_since_ns >= SL_SEED_WATCH_TIMEOUT_NS;
 }
 
 void sl_seed_watch_poll(struct sl_seed_watch *w, struct sl_alarms *t, enum sl_phase phase,

@@ -12,10 +12,10 @@ static const struct {
     [SL_SETUP_FRAME_BYTES] = {"protocol.max_udp_payload", "large values may not reach all members"},
 };
 
-bool sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_note *own,
+bool sl_setup_watch_compare(struct sl_setup_watch *w, const struct sl_setup_info *own,
                             const struct sl_identity *member)
 {
-    const struct sl_setup_note info = sl_identity_setup_note(member);
+    const struct sl_setup_info info = sl_identity_setup_info(member);
     bool differs = false;
     for (uint32_t key = 0; key < SL_SETUP_KEYS; key++) {
         if (info.digests[key] == 0 || info.digests[key] == own->digests[key])

@@ -50,7 +50,7 @@ void sl_signing_mgr_poll(struct sl_signing_mgr *k, const struct sl_engine_reader
         return;
     while (scan_batch(reader, &survey, &after_id))
         continue;
-    k->is_over = !sl_signing_watch_look(&k->watch, alarms, &survey, permissive_ns);
+    k->is_over = !sl_signing_watch_poll(&k->watch, alarms, &survey, permissive_ns);
     if (k->is_over)
         SL_LOG(SL_LOG_NOTICE,
                "security.permissive_for has elapsed: unsigned claims are now rejected");

@@ -43,7 +43,7 @@ static void format_advice(char *out, size_t bytes, const struct sl_signing_surve
         snprintf(out, bytes, "wait for the members' signed claims to propagate");
 }
 
-bool sl_signing_watch_look(struct sl_signing_watch *w, struct sl_alarms *t,
+bool sl_signing_watch_poll(struct sl_signing_watch *w, struct sl_alarms *t,
                            const struct sl_signing_survey *s, uint64_t permissive_ns)
 {
     char advice[sizeof(t->list[0].shown.advice)];

@@ -24,7 +24,7 @@ struct sl_signing_watch {
  * Update the alarm once per second. Return false once `permissive_ns` has elapsed since the first
  * call.
  */
-bool sl_signing_watch_look(struct sl_signing_watch *watch, struct sl_alarms *alarms,
+bool sl_signing_watch_poll(struct sl_signing_watch *watch, struct sl_alarms *alarms,
                            const struct sl_signing_survey *survey, uint64_t permissive_ns);
 
 __END_DECLS

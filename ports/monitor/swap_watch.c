@@ -12,7 +12,7 @@ static uint32_t common_prefix_bits(const struct sl_endpoint *a, const struct sl_
 {
     if (!sl_endpoint_is_set(a) || sl_endpoint_is_v4(a) != sl_endpoint_is_v4(b))
         return 0;
-    return sl_common_bits(a->ip, b->ip);
+    return sl_common_prefix_len(a->ip, b->ip);
 }
 
 /*
@@ -33,7 +33,7 @@ static bool is_swapped(const struct sl_member_info *m, const struct sl_member_in
            plane_b_matches_plane_a(m, self) && plane_b_matches_plane_a(self, m);
 }
 
-void sl_swap_watch_look(struct sl_alarms *alarms, const struct sl_node_access *node,
+void sl_swap_watch_poll(struct sl_alarms *alarms, const struct sl_node_access *node,
                         const struct sl_member_info *self)
 {
     struct sl_member_info all[SAMPLE];

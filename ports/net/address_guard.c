@@ -19,7 +19,7 @@ static void send_arp_probe(struct sl_neighbors *n)
     struct rte_mbuf *m = n->net->v4.set ? n->host.allocate(n->host.context) : NULL;
     if (m == NULL)
         return;
-    sl_arp_probe(n->net, m);
+    sl_arp_build_probe(n->net, m);
     n->host.transmit(n->host.context, m);
 }
 
@@ -28,7 +28,7 @@ static void send_nd_probe(struct sl_neighbors *n)
     struct rte_mbuf *m = n->net->v6.set ? n->host.allocate(n->host.context) : NULL;
     if (m == NULL)
         return;
-    sl_nd_probe(n->net, m, n->net->v6.address);
+    sl_nd_build_probe(n->net, m, n->net->v6.address);
     n->host.transmit(n->host.context, m);
 }
 
@@ -38,7 +38,7 @@ static void start_probing(struct sl_neighbors *n, uint64_t now_ns)
     g->started_ns = now_ns;
     g->next_ns = now_ns;
     g->probes = 0;
-    set_state(n, SL_ADDRESS_ASKING);
+    set_state(n, SL_ADDRESS_PROBING);
 }
 
 /*
@@ -48,7 +48,7 @@ static void start_probing(struct sl_neighbors *n, uint64_t now_ns)
 static void yield_address(struct sl_neighbors *n, uint64_t now_ns)
 {
     n->guard.next_ns = now_ns + SL_ADDRESS_WAIT_NS;
-    set_state(n, SL_ADDRESS_TAKEN);
+    set_state(n, SL_ADDRESS_DUPLICATE);
 }
 
 void sl_address_guard_start(struct sl_neighbors *n, uint64_t now_ns)
@@ -79,15 +79,15 @@ static void probe_or_acquire_address(struct sl_neighbors *n, uint64_t now_ns)
 uint64_t sl_address_guard_tick(struct sl_neighbors *n, uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
-    if (g->state == SL_ADDRESS_TAKEN && now_ns >= g->next_ns)
+    if (g->state == SL_ADDRESS_DUPLICATE && now_ns >= g->next_ns)
         start_probing(n, now_ns);
-    if (g->state == SL_ADDRESS_ASKING && now_ns >= g->next_ns)
+    if (g->state == SL_ADDRESS_PROBING && now_ns >= g->next_ns)
         probe_or_acquire_address(n, now_ns);
-    if (g->conflict_mac != 0 && now_ns - g->conflict_ns >= SL_ADDRESS_RIVAL_NS)
+    if (g->conflict_mac != 0 && now_ns - g->conflict_ns >= SL_ADDRESS_CONFLICT_NS)
         __atomic_store_n(&g->conflict_mac, 0, __ATOMIC_RELAXED);
-    if (g->state == SL_ADDRESS_ASKING || g->state == SL_ADDRESS_TAKEN)
+    if (g->state == SL_ADDRESS_PROBING || g->state == SL_ADDRESS_DUPLICATE)
         return g->next_ns;
-    return g->conflict_mac != 0 ? g->conflict_ns + SL_ADDRESS_RIVAL_NS : UINT64_MAX;
+    return g->conflict_mac != 0 ? g->conflict_ns + SL_ADDRESS_CONFLICT_NS : UINT64_MAX;
 }
 
 static bool is_local_address(const struct sl_net *net, const uint8_t ip[16])
@@ -121,11 +121,11 @@ static void report_conflict(struct sl_neighbors *n, const struct rte_ether_addr 
  * If two nodes probe at the same time, the lower MAC address wins. After probing, yield only to a
  * late reply to our probe, so that a spoofed announcement cannot take a running node offline.
  */
-static bool should_yield_address(const struct sl_neighbors *n, const struct sl_neighbor_claim *msg,
+static bool should_yield_address(const struct sl_neighbors *n, const struct sl_neighbor_msg *msg,
                                  uint64_t now_ns)
 {
     const struct sl_address_guard *g = &n->guard;
-    bool is_probing = g->state == SL_ADDRESS_ASKING;
+    bool is_probing = g->state == SL_ADDRESS_PROBING;
     if (msg->is_probe)
         return is_probing && memcmp(&msg->mac, &n->net->mac, sizeof(msg->mac)) < 0;
     bool is_new = g->started_ns != 0 && now_ns - g->started_ns < SL_ADDRESS_NEW_NS;
@@ -138,7 +138,7 @@ static bool should_yield_address(const struct sl_neighbors *n, const struct sl_n
  * Ignore unicast replies, which may come from a proxying switch, and the link-local address, which
  * the kernel also uses.
  */
-static bool is_from_clone(const struct sl_neighbors *n, const struct sl_neighbor_claim *msg,
+static bool is_from_clone(const struct sl_neighbors *n, const struct sl_neighbor_msg *msg,
                           uint64_t now_ns)
 {
     const struct sl_address_guard *g = &n->guard;
@@ -146,10 +146,10 @@ static bool is_from_clone(const struct sl_neighbors *n, const struct sl_neighbor
         return false;
     if (msg->is_probe)
         return g->state == SL_ADDRESS_HELD && now_ns - g->started_ns >= SL_ADDRESS_ECHO_NS;
-    return g->state == SL_ADDRESS_ASKING && msg->is_multicast;
+    return g->state == SL_ADDRESS_PROBING && msg->is_multicast;
 }
 
-void sl_address_guard_note(struct sl_neighbors *n, const struct sl_neighbor_claim *msg,
+void sl_address_guard_check_conflict(struct sl_neighbors *n, const struct sl_neighbor_msg *msg,
                            uint64_t now_ns)
 {
     struct sl_address_guard *g = &n->guard;
@@ -168,12 +168,12 @@ void sl_address_guard_note(struct sl_neighbors *n, const struct sl_neighbor_clai
     }
 }
 
-enum sl_address_state sl_neighbors_address(const struct sl_neighbors *n)
+enum sl_address_state sl_neighbors_address_state(const struct sl_neighbors *n)
 {
     return (enum sl_address_state)__atomic_load_n(&n->guard.state, __ATOMIC_RELAXED);
 }
 
-bool sl_neighbors_rival(const struct sl_neighbors *n, struct rte_ether_addr *mac)
+bool sl_neighbors_get_conflict(const struct sl_neighbors *n, struct rte_ether_addr *mac)
 {
     uint64_t conflict = __atomic_load_n(&n->guard.conflict_mac, __ATOMIC_RELAXED);
     sl_mac_unpack(conflict, mac);

@@ -25,7 +25,7 @@ __BEGIN_DECLS
 #define SL_ADDRESS_WAIT_NS   5000000000ull       /* delay before probing again after a conflict */
 #define SL_ADDRESS_ECHO_NS   500000000ull        /* time for our own probes to stop looping back */
 #define SL_ADDRESS_DEFEND_NS (10 * SL_SECOND_NS) /* RFC 5227's DEFEND_INTERVAL */
-#define SL_ADDRESS_RIVAL_NS  60000000000ull      /* a conflict expires if not seen for this long */
+#define SL_ADDRESS_CONFLICT_NS  60000000000ull      /* a conflict expires if not seen for this long */
 #define SL_ADDRESS_REPORT_NS SL_SECOND_NS        /* minimum interval between conflict reports */
 
 struct sl_address_guard {
@@ -44,13 +44,13 @@ void sl_address_guard_start(struct sl_neighbors *n, uint64_t now_ns);
 uint64_t sl_address_guard_tick(struct sl_neighbors *n, uint64_t now_ns);
 
 /* Check a received ARP or ND message for a conflict with this node's addresses. */
-void sl_address_guard_note(struct sl_neighbors *n, const struct sl_neighbor_claim *msg,
+void sl_address_guard_check_conflict(struct sl_neighbors *n, const struct sl_neighbor_msg *msg,
                            uint64_t now_ns);
 
 /* Safe to call from any thread. */
-enum sl_address_state sl_neighbors_address(const struct sl_neighbors *n);
+enum sl_address_state sl_neighbors_address_state(const struct sl_neighbors *n);
 
 /* Return true, and set *mac, if another host uses or probes one of our addresses. Thread-safe. */
-bool sl_neighbors_rival(const struct sl_neighbors *n, struct rte_ether_addr *mac);
+bool sl_neighbors_get_conflict(const struct sl_neighbors *n, struct rte_ether_addr *mac);
 
 __END_DECLS

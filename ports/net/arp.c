@@ -14,10 +14,10 @@ static struct rte_arp_hdr *build_request(const struct sl_net *net, struct rte_mb
                                          const uint8_t target[4],
                                          const struct rte_ether_addr *to_mac)
 {
-    uint16_t at = sl_link_bytes(net);
+    uint16_t at = sl_link_header_bytes(net);
     uint8_t *frame = (uint8_t *)rte_pktmbuf_append(m, (uint16_t)(at + sizeof(struct rte_arp_hdr)));
     SL_ASSERT(frame != NULL);
-    sl_link_put(net, frame, to_mac ? to_mac : &broadcast_mac, RTE_ETHER_TYPE_ARP);
+    sl_link_write_ether_header(net, frame, to_mac ? to_mac : &broadcast_mac, RTE_ETHER_TYPE_ARP);
 
     struct rte_arp_hdr *arp = (struct rte_arp_hdr *)(frame + at);
     arp->arp_hardware = rte_cpu_to_be_16(RTE_ARP_HRD_ETHER);
@@ -32,13 +32,13 @@ static struct rte_arp_hdr *build_request(const struct sl_net *net, struct rte_mb
     return arp;
 }
 
-void sl_arp_ask(const struct sl_net *net, struct rte_mbuf *m, const uint8_t target[4],
+void sl_arp_build_request(const struct sl_net *net, struct rte_mbuf *m, const uint8_t target[4],
                 const struct rte_ether_addr *to_mac)
 {
     build_request(net, m, target, to_mac);
 }
 
-void sl_arp_probe(const struct sl_net *net, struct rte_mbuf *m)
+void sl_arp_build_probe(const struct sl_net *net, struct rte_mbuf *m)
 {
     build_request(net, m, net->v4.address, NULL)->arp_data.arp_sip = 0;
 }
@@ -53,11 +53,11 @@ static bool is_probe(const struct rte_ether_hdr *ether, const struct rte_arp_hdr
            rte_is_same_ether_addr(&ether->src_addr, &arp->arp_data.arp_sha);
 }
 
-struct sl_neighbor_claim sl_arp_read(const struct sl_net *net, const struct rte_mbuf *m,
+struct sl_neighbor_msg sl_arp_parse(const struct sl_net *net, const struct rte_mbuf *m,
                                      const struct sl_net_l3 *l3)
 {
     const struct rte_arp_hdr *arp = rte_pktmbuf_mtod_offset(m, const struct rte_arp_hdr *, l3->at);
-    struct sl_neighbor_claim msg;
+    struct sl_neighbor_msg msg;
     memcpy(msg.ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX));
     memcpy(msg.ip + sizeof(SL_V4_PREFIX), &arp->arp_data.arp_sip, 4);
     msg.mac = arp->arp_data.arp_sha;
@@ -73,7 +73,7 @@ struct sl_neighbor_claim sl_arp_read(const struct sl_net *net, const struct rte_
     return msg;
 }
 
-void sl_arp_answer(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_l3 *l3)
+void sl_arp_build_reply(const struct sl_net *net, struct rte_mbuf *m, const struct sl_net_l3 *l3)
 {
     struct rte_arp_hdr *arp = rte_pktmbuf_mtod_offset(m, struct rte_arp_hdr *, l3->at);
     struct rte_ether_hdr *ether = rte_pktmbuf_mtod(m, struct rte_ether_hdr *);

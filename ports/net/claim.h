@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-struct sl_neighbor_claim {
+struct sl_neighbor_msg {
     uint8_t ip[16]; /* IPv6 or IPv4-mapped */
     struct rte_ether_addr mac;
     bool is_v4;

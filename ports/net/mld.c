@@ -42,13 +42,13 @@ void sl_mld_send_report(const struct sl_net *net, const struct sl_neighbor_host 
     sl_nd_link_local((uint8_t *)&ip.src_addr, &net->mac);
     memcpy(&ip.dst_addr, report.group, sizeof(report.group));
     /* The checksum's pseudo-header describes the packet without its extension header. */
-    sl_link_put_v6(net, &ip, IPPROTO_ICMPV6, sizeof(report), MLD_HOP_LIMIT);
+    sl_link_write_ipv6_header(net, &ip, IPPROTO_ICMPV6, sizeof(report), MLD_HOP_LIMIT);
     report.checksum = rte_ipv6_udptcp_cksum(&ip, &report);
-    sl_link_put_v6(net, &ip, IPPROTO_HOPOPTS, sizeof(router_alert) + sizeof(report), MLD_HOP_LIMIT);
+    sl_link_write_ipv6_header(net, &ip, IPPROTO_HOPOPTS, sizeof(router_alert) + sizeof(report), MLD_HOP_LIMIT);
 
     const struct rte_ether_addr mac = sl_nd_group_mac(report.group);
-    sl_link_set_length(m, sl_link_bytes(net));
-    sl_link_put(net, rte_pktmbuf_mtod(m, uint8_t *), &mac, RTE_ETHER_TYPE_IPV6);
+    sl_link_set_length(m, sl_link_header_bytes(net));
+    sl_link_write_ether_header(net, rte_pktmbuf_mtod(m, uint8_t *), &mac, RTE_ETHER_TYPE_IPV6);
     append_bytes(m, &ip, sizeof(ip));
     append_bytes(m, router_alert, sizeof(router_alert));
     append_bytes(m, &report, sizeof(report));

@@ -62,7 +62,7 @@ bool sl_neighbor_find(const struct sl_neighbors *n, const uint8_t next_hop[16],
                                    : sl_neighbor_table_find(&n->table, next_hop, mac);
 }
 
-uint64_t sl_neighbors_unanswered(const struct sl_neighbors *n)
+uint64_t sl_neighbors_unresolved_drops(const struct sl_neighbors *n)
 {
     return __atomic_load_n(&n->unresolved_drops, __ATOMIC_RELAXED);
 }
@@ -76,7 +76,7 @@ static bool send_with_external_resolver(struct sl_neighbors *n, struct rte_mbuf 
         rte_pktmbuf_free(m);
         return false;
     }
-    sl_net_wrap(n->net, m, to, &mac, lane);
+    sl_net_encapsulate(n->net, m, to, &mac, lane);
     n->host.transmit(n->host.context, m);
     return true;
 }
@@ -85,7 +85,7 @@ bool sl_neighbor_send(struct sl_neighbors *n, struct rte_mbuf *m, const struct s
                       uint8_t lane, uint64_t now_ns)
 {
     uint8_t next_hop[16];
-    if (n->guard.state == SL_ADDRESS_TAKEN || !sl_net_next_hop(n->net, to, next_hop)) {
+    if (n->guard.state == SL_ADDRESS_DUPLICATE || !sl_net_next_hop(n->net, to, next_hop)) {
         rte_pktmbuf_free(m);
         return false;
     }
@@ -96,14 +96,14 @@ bool sl_neighbor_send(struct sl_neighbors *n, struct rte_mbuf *m, const struct s
         e = sl_neighbor_entry_add(n, next_hop, now_ns);
     e->last_used_ns = now_ns;
     if (e->state == SL_NEIGHBOR_RESOLVING)
-        return sl_neighbor_entry_hold(e, m, to, lane);
+        return sl_neighbor_entry_hold_packet(e, m, to, lane);
 
     struct rte_ether_addr mac;
     sl_neighbor_table_mac(&n->table, sl_neighbor_entry_slot(n, e), &mac);
-    sl_net_wrap(n->net, m, to, &mac, lane);
+    sl_net_encapsulate(n->net, m, to, &mac, lane);
     n->host.transmit(n->host.context, m);
     if (e->state == SL_NEIGHBOR_REACHABLE && now_ns >= e->confirmed_ns + REACHABLE_NS)
-        sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_REFRESHING, now_ns);
+        sl_neighbor_entry_start_soliciting(n, e, SL_NEIGHBOR_REFRESHING, now_ns);
     return true;
 }
 
@@ -115,13 +115,13 @@ void sl_neighbor_resolve(struct sl_neighbors *n, const uint8_t next_hop[16], uin
     e->last_used_ns = now_ns;
 }
 
-void sl_neighbor_doubt(struct sl_neighbors *n, const uint8_t next_hop[16], uint64_t now_ns)
+void sl_neighbor_reverify(struct sl_neighbors *n, const uint8_t next_hop[16], uint64_t now_ns)
 {
     struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, next_hop);
     if (!e || e->state != SL_NEIGHBOR_REACHABLE)
         return;
     e->conflict_mac = (struct rte_ether_addr){{0}};
-    sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
+    sl_neighbor_entry_start_soliciting(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
 }
 
 uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop[16])
@@ -134,12 +134,12 @@ static void confirm_entry(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                           const struct rte_ether_addr *mac, uint64_t now_ns)
 {
     struct sl_address_conflict conflict = {.mac = e->conflict_mac};
-    sl_neighbor_entry_stop_asking(n, e);
+    sl_neighbor_entry_cancel_retry(n, e);
     e->state = SL_NEIGHBOR_REACHABLE;
     e->confirmed_ns = now_ns;
-    sl_neighbor_entry_release_held(n, e, mac);
+    sl_neighbor_entry_send_held(n, e, mac);
     bool reported =
-        e->conflict_reported_ns != 0 && now_ns - e->conflict_reported_ns < SL_ADDRESS_RIVAL_NS;
+        e->conflict_reported_ns != 0 && now_ns - e->conflict_reported_ns < SL_ADDRESS_CONFLICT_NS;
     if (rte_is_zero_ether_addr(&e->conflict_mac) || reported)
         return;
     e->conflict_reported_ns = now_ns;
@@ -160,19 +160,19 @@ static void handle_mac_mismatch(struct sl_neighbors *n, struct sl_neighbor_entry
     if (e->state == SL_NEIGHBOR_REFRESHING && e->tries > SL_NEIGHBOR_UNICAST) {
         sl_neighbor_table_set_mac(&n->table, sl_neighbor_entry_slot(n, e), mac);
         e->conflict_mac = (struct rte_ether_addr){{0}};
-        sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
+        sl_neighbor_entry_start_soliciting(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
         return;
     }
     e->conflict_mac = *mac;
     if (e->contested_ns != 0 && now_ns - e->contested_ns < CONTEST_NS)
         return;
     e->contested_ns = now_ns;
-    sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
+    sl_neighbor_entry_start_soliciting(n, e, SL_NEIGHBOR_CONTESTED, now_ns);
 }
 
-uint32_t sl_neighbors_bystanders(const struct sl_neighbors *n, uint8_t out[SL_BYSTANDERS_MAX][16])
+uint32_t sl_neighbors_list_seen_hosts(const struct sl_neighbors *n, uint8_t out[SL_SEEN_HOSTS_MAX][16])
 {
-    uint32_t count = RTE_MIN(n->seen_host_count, (uint32_t)SL_BYSTANDERS_MAX);
+    uint32_t count = RTE_MIN(n->seen_host_count, (uint32_t)SL_SEEN_HOSTS_MAX);
     memcpy(out, n->seen_hosts, count * sizeof(out[0]));
     return count;
 }
@@ -182,16 +182,16 @@ static void record_seen_host(struct sl_neighbors *n, const uint8_t ip[16])
     static const uint8_t none[4];
     if (memcmp(ip + 12, none, sizeof(none)) == 0) /* the sender has no address yet */
         return;
-    uint32_t count = RTE_MIN(n->seen_host_count, (uint32_t)SL_BYSTANDERS_MAX);
+    uint32_t count = RTE_MIN(n->seen_host_count, (uint32_t)SL_SEEN_HOSTS_MAX);
     for (uint32_t i = 0; i < count; i++) {
         if (memcmp(n->seen_hosts[i], ip, sizeof(n->seen_hosts[i])) == 0)
             return;
     }
-    memcpy(n->seen_hosts[n->seen_host_count++ % SL_BYSTANDERS_MAX], ip, sizeof(n->seen_hosts[0]));
+    memcpy(n->seen_hosts[n->seen_host_count++ % SL_SEEN_HOSTS_MAX], ip, sizeof(n->seen_hosts[0]));
 }
 
 /* Update existing entries only, so that unsolicited messages cannot fill the table. */
-static void learn_mac(struct sl_neighbors *n, const struct sl_neighbor_claim *msg, uint64_t now_ns)
+static void learn_mac(struct sl_neighbors *n, const struct sl_neighbor_msg *msg, uint64_t now_ns)
 {
     struct sl_neighbor_entry *e = sl_neighbor_entry_find(n, msg->ip);
     if (!e) {
@@ -211,10 +211,10 @@ static void learn_mac(struct sl_neighbors *n, const struct sl_neighbor_claim *ms
 void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct sl_net_l3 *l3,
                        uint64_t now_ns)
 {
-    struct sl_neighbor_claim msg = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(n->net, m, l3);
+    struct sl_neighbor_msg msg = l3->is_v6 ? sl_nd_parse(m, l3) : sl_arp_parse(n->net, m, l3);
     msg.is_multicast =
         rte_is_multicast_ether_addr(&rte_pktmbuf_mtod(m, const struct rte_ether_hdr *)->dst_addr);
-    sl_address_guard_note(n, &msg, now_ns);
+    sl_address_guard_check_conflict(n, &msg, now_ns);
     if (msg.has_mac)
         learn_mac(n, &msg, now_ns);
     if (!msg.needs_reply || n->guard.state != SL_ADDRESS_HELD) {
@@ -222,9 +222,9 @@ void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct 
         return;
     }
     if (l3->is_v6)
-        sl_nd_answer(n->net, m, l3);
+        sl_nd_build_reply(n->net, m, l3);
     else
-        sl_arp_answer(n->net, m, l3);
+        sl_arp_build_reply(n->net, m, l3);
     n->host.transmit(n->host.context, m);
 }
 
@@ -236,13 +236,13 @@ static void retry_requests(struct sl_neighbors *n, const struct sl_neighbor_queu
         if (!e || e->retry_ns > now_ns)
             return;
         if (e->tries == SL_NEIGHBOR_TRIES) {
-            sl_neighbor_entry_forget(n, e);
+            sl_neighbor_entry_remove(n, e);
             continue;
         }
-        sl_neighbor_entry_stop_asking(n, e);
+        sl_neighbor_entry_cancel_retry(n, e);
         if (e->tries == SL_NEIGHBOR_UNICAST && e->state == SL_NEIGHBOR_CONTESTED)
             e->state = SL_NEIGHBOR_REFRESHING; /* unicast failed, so fall back to broadcast */
-        sl_neighbor_entry_ask(n, e, now_ns);
+        sl_neighbor_entry_solicit(n, e, now_ns);
     }
 }
 
@@ -261,11 +261,11 @@ static void sweep_entries(struct sl_neighbors *n, uint64_t now_ns)
         n->sweep_at = (n->sweep_at + 1) & (SL_NEIGHBOR_SLOTS - 1);
         if (e->state == SL_NEIGHBOR_FREE)
             continue;
-        if (sl_neighbor_table_take_used(&n->table, slot))
+        if (sl_neighbor_table_test_and_clear_used(&n->table, slot))
             e->last_used_ns = now_ns;
         if (e->state == SL_NEIGHBOR_REACHABLE && now_ns >= e->confirmed_ns + REACHABLE_NS &&
             e->last_used_ns > e->confirmed_ns)
-            sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_REFRESHING, now_ns);
+            sl_neighbor_entry_start_soliciting(n, e, SL_NEIGHBOR_REFRESHING, now_ns);
     }
 }
 
@@ -278,7 +278,7 @@ void sl_neighbor_start(struct sl_neighbors *n, uint64_t now_ns)
 uint64_t sl_neighbor_tick(struct sl_neighbors *n, uint64_t now_ns)
 {
     uint64_t next_ns = sl_address_guard_tick(n, now_ns);
-    if (n->guard.state == SL_ADDRESS_TAKEN)
+    if (n->guard.state == SL_ADDRESS_DUPLICATE)
         return next_ns;
     if (now_ns >= n->sweep_ns && n->known > 0) {
         sweep_entries(n, now_ns);
@@ -297,7 +297,7 @@ static void announce_v6(struct sl_neighbors *n, const uint8_t address[16])
     struct rte_mbuf *m = n->host.allocate(n->host.context);
     if (!m)
         return;
-    sl_nd_announce(n->net, m, address);
+    sl_nd_build_announcement(n->net, m, address);
     n->host.transmit(n->host.context, m);
 }
 
@@ -306,7 +306,7 @@ void sl_neighbor_announce(struct sl_neighbors *n)
     struct rte_mbuf *m = n->net->v4.set ? n->host.allocate(n->host.context) : NULL;
     if (m) {
         /* An ARP announcement is a request for our own address (RFC 5227, section 3). */
-        sl_arp_ask(n->net, m, n->net->v4.address, NULL);
+        sl_arp_build_request(n->net, m, n->net->v4.address, NULL);
         n->host.transmit(n->host.context, m);
     }
     if (!n->net->v6.set)

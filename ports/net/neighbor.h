@@ -19,7 +19,7 @@ __BEGIN_DECLS
 #define SL_NEIGHBORS_MAX 4096 /* nominal capacity; a full bucket evicts its LRU entry */
 #define SL_NEIGHBOR_HOLD 2    /* packets held per unresolved next hop */
 
-#define SL_BYSTANDERS_MAX 4 /* hosts remembered from ARP and ND traffic without a cache entry */
+#define SL_SEEN_HOSTS_MAX 4 /* hosts remembered from ARP and ND traffic without a cache entry */
 
 struct sl_neighbors; /* opaque */
 
@@ -48,8 +48,8 @@ struct sl_neighbor_host {
 
 enum sl_address_state {
     SL_ADDRESS_HELD,
-    SL_ADDRESS_ASKING, /* duplicate address detection is in progress */
-    SL_ADDRESS_TAKEN,  /* another host uses it; the node only retries the probes */
+    SL_ADDRESS_PROBING, /* duplicate address detection is in progress */
+    SL_ADDRESS_DUPLICATE,  /* another host uses it; the node only retries the probes */
 };
 
 struct sl_neighbors *sl_neighbors_create(const struct sl_net *net,
@@ -80,10 +80,10 @@ void sl_neighbor_resolve(struct sl_neighbors *n, const uint8_t next_hop[16], uin
  * Reverify an unresponsive next hop, whose MAC address may have changed. Sends unicast requests
  * first, then broadcasts.
  */
-void sl_neighbor_doubt(struct sl_neighbors *n, const uint8_t next_hop[16], uint64_t now_ns);
+void sl_neighbor_reverify(struct sl_neighbors *n, const uint8_t next_hop[16], uint64_t now_ns);
 
 /* List recently seen on-link hosts that had no cache entry, and return their number. */
-uint32_t sl_neighbors_bystanders(const struct sl_neighbors *n, uint8_t out[SL_BYSTANDERS_MAX][16]);
+uint32_t sl_neighbors_list_seen_hosts(const struct sl_neighbors *n, uint8_t out[SL_SEEN_HOSTS_MAX][16]);
 
 /* Return when the next hop's MAC address was last confirmed, or 0 if it never was. */
 uint64_t sl_neighbor_confirmed_ns(struct sl_neighbors *n, const uint8_t next_hop[16]);
@@ -102,7 +102,7 @@ void sl_neighbor_input(struct sl_neighbors *n, struct rte_mbuf *m, const struct 
 uint64_t sl_neighbor_tick(struct sl_neighbors *n, uint64_t now_ns);
 
 /* Return the number of queued packets dropped because resolution failed. Thread-safe. */
-uint64_t sl_neighbors_unanswered(const struct sl_neighbors *n);
+uint64_t sl_neighbors_unresolved_drops(const struct sl_neighbors *n);
 
 /*
  * Start duplicate address detection, after which the addresses are announced. Call this before the

@@ -89,7 +89,7 @@ void sl_neighbor_table_ip(const struct sl_neighbor_table *t, uint32_t slot, uint
     memcpy(ip, t->slot[slot].ip, 16);
 }
 
-bool sl_neighbor_table_take_used(struct sl_neighbor_table *t, uint32_t slot)
+bool sl_neighbor_table_test_and_clear_used(struct sl_neighbor_table *t, uint32_t slot)
 {
     return __atomic_exchange_n(&t->slot[slot].used, 0, __ATOMIC_RELAXED) != 0;
 }
@@ -113,7 +113,7 @@ static bool is_v4(const uint8_t ip[16])
     return memcmp(ip, SL_V4_PREFIX, sizeof(SL_V4_PREFIX)) == 0;
 }
 
-void sl_neighbor_entry_ask(struct sl_neighbors *n, struct sl_neighbor_entry *e, uint64_t now_ns)
+void sl_neighbor_entry_solicit(struct sl_neighbors *n, struct sl_neighbor_entry *e, uint64_t now_ns)
 {
     struct rte_ether_addr mac;
     const struct rte_ether_addr *to = NULL;
@@ -126,9 +126,9 @@ void sl_neighbor_entry_ask(struct sl_neighbors *n, struct sl_neighbor_entry *e, 
         uint8_t ip[16];
         sl_neighbor_table_ip(&n->table, sl_neighbor_entry_slot(n, e), ip);
         if (is_v4(ip))
-            sl_arp_ask(n->net, m, ip + sizeof(SL_V4_PREFIX), to);
+            sl_arp_build_request(n->net, m, ip + sizeof(SL_V4_PREFIX), to);
         else
-            sl_nd_ask(n->net, m, ip, to);
+            sl_nd_build_solicitation(n->net, m, ip, to);
         n->host.transmit(n->host.context, m);
     }
     e->tries++;
@@ -137,25 +137,25 @@ void sl_neighbor_entry_ask(struct sl_neighbors *n, struct sl_neighbor_entry *e, 
     TAILQ_INSERT_TAIL(select_retry_queue(n, e), e, retry_link);
 }
 
-void sl_neighbor_entry_stop_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e)
+void sl_neighbor_entry_cancel_retry(struct sl_neighbors *n, struct sl_neighbor_entry *e)
 {
-    if (sl_neighbor_entry_is_asking(e))
+    if (sl_neighbor_entry_is_soliciting(e))
         TAILQ_REMOVE(select_retry_queue(n, e), e, retry_link);
 }
 
-void sl_neighbor_entry_start_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+void sl_neighbor_entry_start_soliciting(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                                     enum sl_neighbor_state state, uint64_t now_ns)
 {
-    sl_neighbor_entry_stop_asking(n, e);
+    sl_neighbor_entry_cancel_retry(n, e);
     e->state = state;
     e->tries = 0;
-    sl_neighbor_entry_ask(n, e, now_ns);
+    sl_neighbor_entry_solicit(n, e, now_ns);
 }
 
-void sl_neighbor_entry_forget(struct sl_neighbors *n, struct sl_neighbor_entry *e)
+void sl_neighbor_entry_remove(struct sl_neighbors *n, struct sl_neighbor_entry *e)
 {
     static const uint8_t unspecified[16];
-    sl_neighbor_entry_stop_asking(n, e);
+    sl_neighbor_entry_cancel_retry(n, e);
     __atomic_store_n(&n->unresolved_drops, n->unresolved_drops + e->held_count, __ATOMIC_RELAXED);
     sl_neighbor_entry_drop_held(e);
     sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), unspecified);
@@ -174,7 +174,7 @@ static struct sl_neighbor_entry *alloc_entry(struct sl_neighbors *n, const uint8
         if (e->last_used_ns < oldest->last_used_ns)
             oldest = e;
     }
-    sl_neighbor_entry_forget(n, oldest);
+    sl_neighbor_entry_remove(n, oldest);
     return oldest;
 }
 
@@ -184,7 +184,7 @@ struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const ui
     struct sl_neighbor_entry *e = alloc_entry(n, ip);
     sl_neighbor_table_assign(&n->table, sl_neighbor_entry_slot(n, e), ip);
     n->known++;
-    sl_neighbor_entry_start_asking(n, e, SL_NEIGHBOR_RESOLVING, now_ns);
+    sl_neighbor_entry_start_soliciting(n, e, SL_NEIGHBOR_RESOLVING, now_ns);
     return e;
 }
 
@@ -196,7 +196,7 @@ struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const u
     return &n->entry[slot];
 }
 
-bool sl_neighbor_entry_hold(struct sl_neighbor_entry *e, struct rte_mbuf *m,
+bool sl_neighbor_entry_hold_packet(struct sl_neighbor_entry *e, struct rte_mbuf *m,
                             const struct sl_endpoint *to, uint8_t lane)
 {
     if (e->held_count == SL_NEIGHBOR_HOLD) {
@@ -217,12 +217,12 @@ void sl_neighbor_entry_drop_held(struct sl_neighbor_entry *e)
     e->held_count = 0;
 }
 
-void sl_neighbor_entry_release_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+void sl_neighbor_entry_send_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                                     const struct rte_ether_addr *mac)
 {
     for (unsigned i = 0; i < e->held_count; i++) {
         struct sl_neighbor_held *h = &e->held[i];
-        sl_net_wrap(n->net, h->m, &h->to, mac, h->lane);
+        sl_net_encapsulate(n->net, h->m, &h->to, mac, h->lane);
         n->host.transmit(n->host.context, h->m);
     }
     e->held_count = 0;

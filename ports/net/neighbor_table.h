@@ -55,7 +55,7 @@ bool sl_neighbor_table_mac(const struct sl_neighbor_table *t, uint32_t slot,
 void sl_neighbor_table_ip(const struct sl_neighbor_table *t, uint32_t slot, uint8_t ip[16]);
 
 /* Return true if a reader has used the slot since the last call. */
-bool sl_neighbor_table_take_used(struct sl_neighbor_table *t, uint32_t slot);
+bool sl_neighbor_table_test_and_clear_used(struct sl_neighbor_table *t, uint32_t slot);
 
 /* ---- Resolution state (engine thread only) ---- */
 
@@ -102,7 +102,7 @@ struct sl_neighbors {
     struct sl_neighbor_entry *entry;
     struct sl_neighbor_queue soliciting, contested;
     uint32_t known; /* entries not SL_NEIGHBOR_FREE */
-    uint8_t seen_hosts[SL_BYSTANDERS_MAX][16];
+    uint8_t seen_hosts[SL_SEEN_HOSTS_MAX][16];
     uint32_t seen_host_count; /* total recorded; the ring's write index before wrapping */
     uint32_t sweep_at;
     uint64_t sweep_ns;
@@ -115,19 +115,19 @@ struct sl_neighbor_entry *sl_neighbor_entry_find(struct sl_neighbors *n, const u
 struct sl_neighbor_entry *sl_neighbor_entry_add(struct sl_neighbors *n, const uint8_t ip[16],
                                                 uint64_t now_ns);
 
-void sl_neighbor_entry_forget(struct sl_neighbors *n, struct sl_neighbor_entry *e);
+void sl_neighbor_entry_remove(struct sl_neighbors *n, struct sl_neighbor_entry *e);
 
 /* Sends one request, and appends the entry to its retry queue. */
-void sl_neighbor_entry_ask(struct sl_neighbors *n, struct sl_neighbor_entry *e, uint64_t now_ns);
+void sl_neighbor_entry_solicit(struct sl_neighbors *n, struct sl_neighbor_entry *e, uint64_t now_ns);
 /* Removes the entry from its retry queue. Call it before changing the entry's state. */
-void sl_neighbor_entry_stop_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e);
-void sl_neighbor_entry_start_asking(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+void sl_neighbor_entry_cancel_retry(struct sl_neighbors *n, struct sl_neighbor_entry *e);
+void sl_neighbor_entry_start_soliciting(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                                     enum sl_neighbor_state state, uint64_t now_ns);
 
 /* Queue a packet until the MAC is resolved. If the queue is full, free it and return false. */
-bool sl_neighbor_entry_hold(struct sl_neighbor_entry *e, struct rte_mbuf *m,
+bool sl_neighbor_entry_hold_packet(struct sl_neighbor_entry *e, struct rte_mbuf *m,
                             const struct sl_endpoint *to, uint8_t lane);
-void sl_neighbor_entry_release_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
+void sl_neighbor_entry_send_held(struct sl_neighbors *n, struct sl_neighbor_entry *e,
                                     const struct rte_ether_addr *mac);
 void sl_neighbor_entry_drop_held(struct sl_neighbor_entry *e);
 
@@ -137,7 +137,7 @@ static inline uint32_t sl_neighbor_entry_slot(const struct sl_neighbors *n,
     return (uint32_t)(e - n->entry);
 }
 
-static inline bool sl_neighbor_entry_is_asking(const struct sl_neighbor_entry *e)
+static inline bool sl_neighbor_entry_is_soliciting(const struct sl_neighbor_entry *e)
 {
     return e->state >= SL_NEIGHBOR_RESOLVING && e->state != SL_NEIGHBOR_REACHABLE;
 }

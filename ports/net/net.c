@@ -100,8 +100,8 @@ static inline enum sl_net_kind classify_v4_l4(const struct sl_net *net, const st
         if (udp->dgram_cksum != 0 && (!net->is_sealed || kind == SL_NET_BFD) &&
             !is_checksum_verified(net, m, RTE_MBUF_F_RX_L4_CKSUM_MASK,
                                   RTE_MBUF_F_RX_L4_CKSUM_GOOD) &&
-            unlikely(!sl_sum_v4_is_sound(ip, udp, bytes)) &&
-            !sl_sum_v4_is_unfinished(ip, udp->dgram_cksum, bytes))
+            unlikely(!sl_sum_v4_is_valid(ip, udp, bytes)) &&
+            !sl_sum_v4_is_partial(ip, udp->dgram_cksum, bytes))
             return drop_packet(rx, SL_DROP_CHECKSUM);
         rx->from.port = rte_be_to_cpu_16(udp->src_port);
         return kind;
@@ -111,7 +111,7 @@ static inline enum sl_net_kind classify_v4_l4(const struct sl_net *net, const st
     const struct rte_icmp_hdr *icmp = (const struct rte_icmp_hdr *)(ip + 1);
     if (bytes < sizeof(*icmp))
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
-    if (!sl_sum_is_sound(icmp, bytes))
+    if (!sl_sum_is_valid(icmp, bytes))
         return drop_packet(rx, SL_DROP_CHECKSUM);
     if (icmp->icmp_type != ICMP_ECHO || icmp->icmp_code != 0)
         return drop_packet(rx, SL_DROP_NOT_GOSSIP);
@@ -150,10 +150,10 @@ static inline enum sl_net_kind classify_v4(const struct sl_net *net, const struc
                   rte_cpu_to_be_16(RTE_IPV4_HDR_MF_FLAG | RTE_IPV4_HDR_OFFSET_MASK))))
         return drop_packet(rx, SL_DROP_IP_FRAGMENT);
     if (!is_checksum_verified(net, m, RTE_MBUF_F_RX_IP_CKSUM_MASK, RTE_MBUF_F_RX_IP_CKSUM_GOOD) &&
-        unlikely(!sl_sum_v4_header_is_sound(ip)))
+        unlikely(!sl_sum_v4_header_is_valid(ip)))
         return drop_packet(rx, SL_DROP_CHECKSUM);
     /* A node on loopback uses kernel sockets, so the kernel has already checked the source. */
-    if (unlikely(!sl_source_is_v4(ip->src_addr)) && net->v4.address[0] != IN_LOOPBACKNET)
+    if (unlikely(!sl_net_is_valid_source_v4(ip->src_addr)) && net->v4.address[0] != IN_LOOPBACKNET)
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
 
     rx->l3.is_v6 = false;
@@ -175,7 +175,7 @@ static enum sl_net_kind classify_nd(const struct sl_net *net, struct sl_net_rx *
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
     if (nd->type == SL_ND_SOLICITATION && !is_my_v6(net, nd->target))
         return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
-    return SL_NET_NEIGHBOUR;
+    return SL_NET_NEIGHBOR;
 }
 
 static enum sl_net_kind classify_icmp6(const struct sl_net *net, struct sl_net_rx *rx,
@@ -184,13 +184,13 @@ static enum sl_net_kind classify_icmp6(const struct sl_net *net, struct sl_net_r
     const struct rte_icmp_hdr *icmp = (const struct rte_icmp_hdr *)(ip + 1);
     if (bytes < sizeof(*icmp))
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
-    if (!sl_sum_v6_is_sound(ip, icmp, bytes))
+    if (!sl_sum_v6_is_valid(ip, icmp, bytes))
         return drop_packet(rx, SL_DROP_CHECKSUM);
     if (icmp->icmp_type == SL_ND_SOLICITATION || icmp->icmp_type == SL_ND_ADVERTISEMENT)
         return classify_nd(net, rx, ip, bytes);
     if (!to_me)
         return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
-    if (!sl_source_is_v6(sl_ipv6_source(ip)))
+    if (!sl_net_is_valid_source_v6(sl_ipv6_source(ip)))
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
     if (icmp->icmp_type != SL_ICMP6_ECHO_REQUEST || icmp->icmp_code != 0)
         return drop_packet(rx, SL_DROP_NOT_GOSSIP);
@@ -211,14 +211,14 @@ static inline enum sl_net_kind classify_v6_udp(const struct sl_net *net, const s
     enum sl_net_kind kind = classify_udp(net, rx, udp, bytes, ip->hop_limits);
     if (unlikely(kind == SL_NET_DROP))
         return kind;
-    if (unlikely(!sl_source_is_v6(sl_ipv6_source(ip))))
+    if (unlikely(!sl_net_is_valid_source_v6(sl_ipv6_source(ip))))
         return drop_packet(rx, SL_DROP_IP_MALFORMED);
     /* Over IPv6 the checksum is not optional (RFC 8200, 8.1), whatever the device reports. */
     if (unlikely(udp->dgram_cksum == 0) ||
         ((!net->is_sealed || kind == SL_NET_BFD) &&
          !is_checksum_verified(net, m, RTE_MBUF_F_RX_L4_CKSUM_MASK, RTE_MBUF_F_RX_L4_CKSUM_GOOD) &&
-         unlikely(!sl_sum_v6_is_sound(ip, udp, bytes)) &&
-         !sl_sum_v6_is_unfinished(ip, udp->dgram_cksum, bytes)))
+         unlikely(!sl_sum_v6_is_valid(ip, udp, bytes)) &&
+         !sl_sum_v6_is_partial(ip, udp->dgram_cksum, bytes)))
         return drop_packet(rx, SL_DROP_CHECKSUM);
     rx->from.port = rte_be_to_cpu_16(udp->src_port);
     return kind;
@@ -273,7 +273,7 @@ static enum sl_net_kind classify_arp(const struct sl_net *net, const struct rte_
     if (!net->v4.set ||
         (data->arp_tip != local_ip && data->arp_tip != data->arp_sip && data->arp_sip != local_ip))
         return drop_packet(rx, SL_DROP_IP_NOT_LOCAL);
-    return SL_NET_NEIGHBOUR;
+    return SL_NET_NEIGHBOR;
 }
 
 enum sl_net_kind sl_net_classify(const struct sl_net *net, struct rte_mbuf *m, struct sl_net_rx *rx)
@@ -324,7 +324,7 @@ static inline void set_checksums_v4(const struct sl_net *net, struct rte_mbuf *m
     if (net->tx_checksum_ipv4)
         flags |= RTE_MBUF_F_TX_IP_CKSUM | RTE_MBUF_F_TX_IPV4;
     else
-        ip->hdr_checksum = (uint16_t)~sl_sum_fold(sl_sum_fresh(ip, sizeof(*ip)));
+        ip->hdr_checksum = (uint16_t)~sl_cksum_fold(sl_cksum_after_write(ip, sizeof(*ip)));
     m->ol_flags |= flags;
     if (flags != 0) /* otherwise avoid touching the mbuf's second cache line */
         m->tx_offload = l2_bytes | (uint64_t)sizeof(*ip) << RTE_MBUF_L2_LEN_BITS;
@@ -345,7 +345,7 @@ static inline void set_checksums_v6(const struct sl_net *net, struct rte_mbuf *m
 }
 
 /*
- * Write the header in words that match the loads in sl_sum_fresh(). The IP ID can be zero because
+ * Write the header in words that match the loads in sl_cksum_after_write(). The IP ID can be zero because
  * DF is set (RFC 6864).
  */
 static inline void write_ipv4_header(const struct sl_net *net, struct rte_ipv4_hdr *ip,
@@ -374,14 +374,14 @@ void sl_net_reply(const struct sl_net *net, struct rte_mbuf *m, const struct sl_
     ether->dst_addr = ether->src_addr;
     ether->src_addr = net->mac;
     if (unlikely(rx->l3.at != sizeof(*ether)))
-        ((struct rte_vlan_hdr *)(ether + 1))->vlan_tci = sl_link_tag(net);
+        ((struct rte_vlan_hdr *)(ether + 1))->vlan_tci = sl_link_vlan_tci(net);
 
     uint16_t udp_bytes = (uint16_t)(sizeof(struct rte_udp_hdr) + payload_bytes);
     void *l3 = rte_pktmbuf_mtod_offset(m, void *, rx->l3.at);
     if (unlikely(rx->l3.is_v6)) {
         struct rte_ipv6_hdr *ip = (struct rte_ipv6_hdr *)l3;
         sl_link_set_length(m, (uint16_t)(rx->l3.at + sizeof(*ip) + udp_bytes));
-        sl_link_put_v6(net, ip, IPPROTO_UDP, udp_bytes, net->hop_limit);
+        sl_link_write_ipv6_header(net, ip, IPPROTO_UDP, udp_bytes, net->hop_limit);
         memcpy(&ip->src_addr, &ip->dst_addr, 16);
         memcpy(&ip->dst_addr, rx->from.ip, 16);
         struct rte_udp_hdr *udp = (struct rte_udp_hdr *)(ip + 1);
@@ -403,14 +403,14 @@ static uint16_t select_source_port(const struct sl_net *net, const struct sl_end
 {
     if (likely(net->rss == NULL))
         return (uint16_t)(net->udp_port + lane);
-    return sl_rss_port(net->rss, is_v4 ? net->v4.address : net->v6.address, to, lane);
+    return sl_rss_select_source_port(net->rss, is_v4 ? net->v4.address : net->v6.address, to, lane);
 }
 
-void sl_net_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *to,
+void sl_net_encapsulate(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *to,
                  const struct rte_ether_addr *next_hop, uint8_t lane)
 {
     bool is_v4 = sl_endpoint_is_v4(to);
-    uint16_t l2_bytes = sl_link_bytes(net);
+    uint16_t l2_bytes = sl_link_header_bytes(net);
     uint16_t l3_bytes = is_v4 ? sizeof(struct rte_ipv4_hdr) : sizeof(struct rte_ipv6_hdr);
     uint16_t udp_bytes = (uint16_t)(sizeof(struct rte_udp_hdr) + m->pkt_len);
     uint8_t *frame = (uint8_t *)rte_pktmbuf_prepend(
@@ -420,7 +420,7 @@ void sl_net_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_e
 
     struct rte_udp_hdr *udp = (struct rte_udp_hdr *)(frame + l2_bytes + l3_bytes);
     write_udp_header(udp, select_source_port(net, to, is_v4, lane), to->port, udp_bytes);
-    sl_link_put(net, frame, next_hop, is_v4 ? RTE_ETHER_TYPE_IPV4 : RTE_ETHER_TYPE_IPV6);
+    sl_link_write_ether_header(net, frame, next_hop, is_v4 ? RTE_ETHER_TYPE_IPV4 : RTE_ETHER_TYPE_IPV6);
     if (is_v4) {
         struct rte_ipv4_hdr *ip = (struct rte_ipv4_hdr *)(frame + l2_bytes);
         write_ipv4_header(net, ip, udp_bytes, sl_be32_load(net->v4.address),
@@ -429,13 +429,13 @@ void sl_net_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_e
         return;
     }
     struct rte_ipv6_hdr *ip = (struct rte_ipv6_hdr *)(frame + l2_bytes);
-    sl_link_put_v6(net, ip, IPPROTO_UDP, udp_bytes, net->hop_limit);
+    sl_link_write_ipv6_header(net, ip, IPPROTO_UDP, udp_bytes, net->hop_limit);
     memcpy(&ip->src_addr, net->v6.address, 16);
     memcpy(&ip->dst_addr, to->ip, 16);
     set_checksums_v6(net, m, ip, l2_bytes, udp_bytes);
 }
 
-void sl_net_unwrap(struct rte_mbuf *m, const struct sl_net_rx *rx, uint16_t payload_bytes)
+void sl_net_decapsulate(struct rte_mbuf *m, const struct sl_net_rx *rx, uint16_t payload_bytes)
 {
     m->data_off = (uint16_t)(rx->payload - (uint8_t *)m->buf_addr);
     sl_link_set_length(m, payload_bytes);

@@ -19,7 +19,7 @@ __BEGIN_DECLS
 /* Headroom needed for the Ethernet, 802.1Q, IPv6, and UDP headers. */
 #define SL_NET_HEADERS_MAX (14 + 4 + 40 + 8)
 
-struct sl_served; /* served.h */
+struct sl_vip_responder; /* served.h */
 
 struct sl_net_family {
     uint8_t address[16]; /* network order; IPv4 in the first 4 bytes */
@@ -41,7 +41,7 @@ struct sl_net {
     uint16_t udp_port;
     uint16_t udp_ports;             /* at least one per lane, plus the ECMP ports */
     const struct sl_rss *rss;    /* for source port selection; NULL if RSS is unknown */
-    const struct sl_served *served; /* VIPs served on this port, or NULL */
+    const struct sl_vip_responder *served; /* VIPs served on this port, or NULL */
     uint16_t mtu;
     uint16_t plane; /* the port's network plane, as in struct sl_endpoint */
     /*
@@ -59,7 +59,7 @@ struct sl_net {
 
 enum sl_net_kind {
     SL_NET_GOSSIP,    /* payload is a gossip frame */
-    SL_NET_NEIGHBOUR, /* ARP or neighbor discovery, for the engine thread */
+    SL_NET_NEIGHBOR, /* ARP or neighbor discovery, for the engine thread */
     SL_NET_BFD,       /* BFD, for the core that runs the sessions */
     SL_NET_ECHO,      /* ICMP or ICMPv6 echo request for this node */
     SL_NET_DROP,      /* reason in `drop` */
@@ -95,10 +95,10 @@ void sl_net_reply(const struct sl_net *net, struct rte_mbuf *m, const struct sl_
                   uint16_t payload_bytes);
 
 /* Prepend Ethernet, IP, and UDP headers to the payload in `m`. `lane` selects the source port. */
-void sl_net_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *to,
+void sl_net_encapsulate(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *to,
                  const struct rte_ether_addr *next_hop, uint8_t lane);
 
-/* Strip the headers from a received gossip packet, so that sl_net_wrap() can relay it. */
-void sl_net_unwrap(struct rte_mbuf *m, const struct sl_net_rx *rx, uint16_t payload_bytes);
+/* Strip the headers from a received gossip packet, so that sl_net_encapsulate() can relay it. */
+void sl_net_decapsulate(struct rte_mbuf *m, const struct sl_net_rx *rx, uint16_t payload_bytes);
 
 __END_DECLS

@@ -9,14 +9,14 @@
 
 #include "lib/api/ip_address.h"
 
-static inline bool sl_source_is_v4(rte_be32_t address)
+static inline bool sl_net_is_valid_source_v4(rte_be32_t address)
 {
     uint8_t first = (uint8_t)(rte_be_to_cpu_32(address) >> 24);
     return first != 0 && first != IN_LOOPBACKNET && first < 224;
 }
 
 /* Also reject IPv4-mapped sources, which could impersonate IPv4 members (RFC 4291, 2.5.5.2). */
-static inline bool sl_source_is_v6(const uint8_t address[16])
+static inline bool sl_net_is_valid_source_v6(const uint8_t address[16])
 {
     static const uint8_t zeros[15] = {0};
     if (address[0] == 0xff || memcmp(address, SL_V4_PREFIX, sizeof(SL_V4_PREFIX)) == 0)

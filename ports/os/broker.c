@@ -77,10 +77,10 @@ static _Noreturn void broker_main(int node)
 {
     uint8_t i;
     broker.is_running = true;
-    sl_privilege_close_others(node, -1);
+    sl_process_close_other_fds(node, -1);
     prctl(PR_SET_NAME, "starling-broker");
     prctl(PR_SET_DUMPABLE, 0);
-    (void)sl_privilege_keep(SL_CAN(DAC_OVERRIDE) | SL_CAN(CHOWN));
+    (void)sl_privilege_drop_except(SL_CAN(DAC_OVERRIDE) | SL_CAN(CHOWN));
     while (recv(node, &i, 1, 0) == 1 && i < broker.count)
         send_result(node, broker.jobs[i].run(broker.jobs[i].path, broker.jobs[i].context));
     close_range(STDIN_FILENO, STDERR_FILENO, 0); /* let log readers see EOF now */
@@ -90,7 +90,7 @@ static _Noreturn void broker_main(int node)
     _exit(0);
 }
 
-void sl_broker_hold(int connection)
+void sl_broker_hold_connection(int connection)
 {
     if (!broker.is_running)
         return;
@@ -99,7 +99,7 @@ void sl_broker_hold(int connection)
     broker.held = dup(connection);
 }
 
-int sl_broker_file(const char *path, const void *unused)
+int sl_broker_open_file_job(const char *path, const void *unused)
 {
     (void)unused;
     return sl_privilege_open(path, O_RDONLY, broker.node);
@@ -107,7 +107,7 @@ int sl_broker_file(const char *path, const void *unused)
 
 /* ---- Daemon side ---- */
 
-void sl_broker_add(sl_broker_job job, const char *path, const void *context)
+void sl_broker_add_job(sl_broker_job job, const char *path, const void *context)
 {
     SL_ASSERT(broker.socket < 0 && broker.count < JOBS_MAX);
     if (path != NULL && path[0] != '\0')
@@ -124,7 +124,7 @@ static uint8_t find_job(sl_broker_job job, const char *path)
     return i;
 }
 
-bool sl_broker_has(sl_broker_job job, const char *path)
+bool sl_broker_has_job(sl_broker_job job, const char *path)
 {
     return broker.socket >= 0 && find_job(job, path) < broker.count;
 }
@@ -171,12 +171,12 @@ static int request_job(uint8_t number)
     if (broker.is_late)
         return -ETIMEDOUT;
     (void)send(broker.socket, &number, 1, MSG_NOSIGNAL);
-    return receive_result(SL_BROKER_PATIENCE_MS);
+    return receive_result(SL_BROKER_TIMEOUT_MS);
 }
 
 int sl_broker_run(sl_broker_job job, const char *path, const void *context)
 {
-    if (!sl_broker_has(job, path))
+    if (!sl_broker_has_job(job, path))
         return job(path, context);
     pthread_mutex_lock(&request_lock);
     const int result = request_job(find_job(job, path));
@@ -184,10 +184,10 @@ int sl_broker_run(sl_broker_job job, const char *path, const void *context)
     return result;
 }
 
-int sl_broker_read(const char *path)
+int sl_broker_open_readonly(const char *path)
 {
-    if (sl_broker_has(sl_broker_file, path))
-        return sl_broker_run(sl_broker_file, path, NULL);
+    if (sl_broker_has_job(sl_broker_open_file_job, path))
+        return sl_broker_run(sl_broker_open_file_job, path, NULL);
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     return fd >= 0 ? fd : -errno;
 }

@@ -13,7 +13,7 @@
 
 __BEGIN_DECLS
 
-#define SL_BROKER_PATIENCE_MS 2000
+#define SL_BROKER_TIMEOUT_MS 2000
 
 /* A job returns a descriptor, 0 for success without a descriptor, or -errno. */
 typedef int (*sl_broker_job)(const char *path, const void *context);
@@ -22,10 +22,10 @@ typedef int (*sl_broker_job)(const char *path, const void *context);
  * Register a job before sl_broker_start(). An empty path is ignored. The arguments must outlive the
  * broker.
  */
-void sl_broker_add(sl_broker_job job, const char *path, const void *context);
+void sl_broker_add_job(sl_broker_job job, const char *path, const void *context);
 
 /* Return true if the broker was started with this job and path. */
-bool sl_broker_has(sl_broker_job job, const char *path);
+bool sl_broker_has_job(sl_broker_job job, const char *path);
 
 /*
  * Fork the broker. Call this before creating threads or loading secrets. `node` is the UID that the
@@ -50,18 +50,18 @@ void sl_broker_stop(void);
  * Job that opens a regular file for reading. It rejects symbolic links that the daemon's user
  * controls.
  */
-int sl_broker_file(const char *path, const void *unused);
+int sl_broker_open_file_job(const char *path, const void *unused);
 
 /*
  * Open a file for reading, through the broker if it is registered, so that a hung file system
  * blocks only the broker. Return a descriptor or -errno.
  */
-int sl_broker_read(const char *path);
+int sl_broker_open_readonly(const char *path);
 
 /*
  * Called by a job to keep a connection open in the broker, replacing the previous one. When the
  * daemon exits or is killed, the broker holds it until the peer sends data, for up to one second.
  */
-void sl_broker_hold(int connection);
+void sl_broker_hold_connection(int connection);
 
 __END_DECLS

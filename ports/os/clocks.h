@@ -18,8 +18,8 @@ static inline uint64_t sl_time_ns(clockid_t clock)
  * Return the pause that limits work lasting took_ns to a 1% duty cycle. It is capped, because a
  * stall may have inflated the measurement.
  */
-#define SL_CLOCK_REST_NS_MAX SL_SECOND_NS
-static inline uint64_t sl_clock_rest_ns(uint64_t took_ns)
+#define SL_DUTY_CYCLE_PAUSE_NS_MAX SL_SECOND_NS
+static inline uint64_t sl_duty_cycle_pause_ns(uint64_t took_ns)
 {
-    return took_ns < SL_CLOCK_REST_NS_MAX / 100 ? 100 * took_ns : SL_CLOCK_REST_NS_MAX;
+    return took_ns < SL_DUTY_CYCLE_PAUSE_NS_MAX / 100 ? 100 * took_ns : SL_DUTY_CYCLE_PAUSE_NS_MAX;
 }

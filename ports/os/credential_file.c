@@ -20,7 +20,7 @@
  */
 static mode_t forbidden_mode(const struct stat *file, enum sl_credential_kind kind)
 {
-    const struct sl_key_user user = sl_key_user_of_process();
+    const struct sl_key_user user = sl_key_current_user();
     if (kind == SL_CREDENTIAL_NODE_KEY)
         return sl_key_file_forbidden_mode(file, &user);
     return sl_credential_is_private(kind) ? 077 : 022;
@@ -32,15 +32,15 @@ static int check_file(const char *path, enum sl_credential_kind kind, int fd, ch
     struct stat file;
     bool is_private = sl_credential_is_private(kind);
     if (fstat(fd, &file) != 0)
-        return sl_refuse(errno, errbuf, errbuf_size, "%s: %s", path, strerror(errno));
+        return sl_errorf(errno, errbuf, errbuf_size, "%s: %s", path, strerror(errno));
     if (S_ISDIR(file.st_mode))
-        return sl_refuse(EISDIR, errbuf, errbuf_size, "%s: " SL_IS_A_FOLDER, path);
+        return sl_errorf(EISDIR, errbuf, errbuf_size, "%s: " SL_EISDIR_TEXT, path);
     if (!S_ISREG(file.st_mode) || file.st_size > SL_CREDENTIAL_BYTES)
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "%s: not a valid %s; create one with `starling cert`", path,
                          sl_credential_kind_name(kind));
     if ((file.st_mode & forbidden_mode(&file, kind)) != 0)
-        return sl_refuse(EPERM, errbuf, errbuf_size,
+        return sl_errorf(EPERM, errbuf, errbuf_size,
                          "%s: others may %s it (mode %04o); run `chmod %s %s`%s", path,
                          is_private ? "read or write" : "write", file.st_mode & 07777,
                          is_private ? "600" : "644", path,
@@ -51,20 +51,20 @@ static int check_file(const char *path, enum sl_credential_kind kind, int fd, ch
 static int read_file(const char *path, enum sl_credential_kind kind, int fd,
                      struct sl_credential *out, char *errbuf, size_t errbuf_size)
 {
-    char text[SL_CREDENTIAL_BYTES], parse_error[SL_CREDENTIAL_WHY / 2];
+    char text[SL_CREDENTIAL_BYTES], parse_error[SL_CREDENTIAL_ERRBUF_SIZE / 2];
     int error = check_file(path, kind, fd, errbuf, errbuf_size);
     if (error != 0)
         return error;
     ssize_t bytes = read(fd, text, sizeof(text));
     if (bytes < 0)
-        return sl_refuse(errno, errbuf, errbuf_size, "%s: %s", path, strerror(errno));
+        return sl_errorf(errno, errbuf, errbuf_size, "%s: %s", path, strerror(errno));
     error = sl_credential_parse(text, (size_t)bytes, out, parse_error, sizeof(parse_error));
     explicit_bzero(text, sizeof(text));
     if (error != 0)
-        return sl_refuse(-error, errbuf, errbuf_size,
+        return sl_errorf(-error, errbuf, errbuf_size,
                          "%s: %s; create a valid file with `starling cert`", path, parse_error);
     if (out->kind != kind)
-        return sl_refuse(EBADMSG, errbuf, errbuf_size,
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
                          "%s: wrong credential type '%s': expected '%s'", path,
                          sl_credential_kind_name(out->kind), sl_credential_kind_name(kind));
     return 0;
@@ -75,7 +75,7 @@ int sl_credential_load(const char *path, enum sl_credential_kind kind, struct sl
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
     if (fd < 0)
-        return sl_refuse(errno, errbuf, errbuf_size,
+        return sl_errorf(errno, errbuf, errbuf_size,
                          "%s: %s; see `starling help cert` to create the %s", path, strerror(errno),
                          sl_credential_kind_name(kind));
     int error = read_file(path, kind, fd, out, errbuf, errbuf_size);
@@ -118,7 +118,7 @@ int sl_node_credentials_load(const struct sl_credential_names *paths,
         error = sl_credential_load(paths->certificate, SL_CREDENTIAL_CERTIFICATE, &set.certificate,
                                    errbuf, errbuf_size);
     if (error == 0)
-        error = sl_node_credentials_take(&set, config, wall_s, out, errbuf, errbuf_size);
+        error = sl_node_credentials_init(&set, config, wall_s, out, errbuf, errbuf_size);
     explicit_bzero(&set.node_key, sizeof(set.node_key));
     sl_secret_scrub();
     return error;
@@ -128,9 +128,9 @@ int sl_certificate_reload(const char *path, const struct sl_config *config,
                           struct sl_certificate *out, char *errbuf, size_t errbuf_size)
 {
     struct sl_credential parsed;
-    const int fd = sl_broker_read(path);
+    const int fd = sl_broker_open_readonly(path);
     if (fd < 0)
-        return sl_refuse(-fd, errbuf, errbuf_size,
+        return sl_errorf(-fd, errbuf, errbuf_size,
                          "%s: %s; restore the certificate, and reload again", path, strerror(-fd));
     int rc = read_file(path, SL_CREDENTIAL_CERTIFICATE, fd, &parsed, errbuf, errbuf_size);
     close(fd);

@@ -17,7 +17,7 @@ static void *disk_thread_main(void *thread)
            __atomic_load_n(&t->is_busy, __ATOMIC_ACQUIRE)) {
         t->result = t->job(t->context);
         __atomic_store_n(&t->is_busy, false, __ATOMIC_RELEASE);
-        sl_wake_call(t->wake);
+        sl_wake_signal(t->wake);
     }
     return NULL;
 }
@@ -33,17 +33,17 @@ int sl_disk_thread_open(struct sl_disk_thread *t)
     return -error;
 }
 
-void sl_disk_thread_begin(struct sl_disk_thread *t)
+void sl_disk_thread_submit(struct sl_disk_thread *t)
 {
     t->began_ns = sl_loop_now_ns();
     __atomic_store_n(&t->is_busy, true, __ATOMIC_RELEASE);
     sem_post(&t->doorbell);
 }
 
-bool sl_disk_thread_take(struct sl_disk_thread *t, int *result)
+bool sl_disk_thread_poll_result(struct sl_disk_thread *t, int *result)
 {
     const bool runs = __atomic_load_n(&t->is_busy, __ATOMIC_ACQUIRE);
-    if (t->began_ns == 0 || (runs && sl_loop_now_ns() - t->began_ns < SL_DISK_PATIENCE_NS))
+    if (t->began_ns == 0 || (runs && sl_loop_now_ns() - t->began_ns < SL_DISK_TIMEOUT_NS))
         return false;
     *result = runs ? -ETIMEDOUT : t->result;
     if (!runs)

@@ -12,7 +12,7 @@
 
 __BEGIN_DECLS
 
-#define SL_DISK_PATIENCE_NS 2000000000ull
+#define SL_DISK_TIMEOUT_NS 2000000000ull
 
 struct sl_disk_thread {
     int (*job)(void *context); /* the caller sets job, context, and wake, and zeroes the rest */
@@ -29,13 +29,13 @@ struct sl_disk_thread {
 int sl_disk_thread_open(struct sl_disk_thread *thread);
 
 /* Run the job once. The previous result must have been collected. */
-void sl_disk_thread_begin(struct sl_disk_thread *thread);
+void sl_disk_thread_submit(struct sl_disk_thread *thread);
 
 /*
- * Collect the result of a finished job and return true. A job that exceeds SL_DISK_PATIENCE_NS
+ * Collect the result of a finished job and return true. A job that exceeds SL_DISK_TIMEOUT_NS
  * keeps running, and yields -ETIMEDOUT on every call until it finishes.
  */
-bool sl_disk_thread_take(struct sl_disk_thread *thread, int *result);
+bool sl_disk_thread_poll_result(struct sl_disk_thread *thread, int *result);
 
 /* Wait for any running job, and stop the thread. */
 void sl_disk_thread_close(struct sl_disk_thread *thread);

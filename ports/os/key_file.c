@@ -19,7 +19,7 @@
 
 /* ---- reading ---- */
 
-struct sl_key_user sl_key_user_of_process(void)
+struct sl_key_user sl_key_current_user(void)
 {
     struct sl_key_user user = {.uid = geteuid(), .groups = {getegid()}};
     const int more = getgroups(SL_KEY_USER_GROUPS_MAX - 1, &user.groups[1]);
@@ -38,23 +38,23 @@ mode_t sl_key_file_forbidden_mode(const struct stat *file, const struct sl_key_u
 static int report_read_error(const char *path, int error, char *errbuf)
 {
     if (error == ENOENT)
-        return sl_refuse(ENOENT, errbuf, SL_KEY_FILE_WHY,
+        return sl_errorf(ENOENT, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
                          "key file %s: not found; copy it from another member, or create one for a "
                          "new cluster with `starling keygen %s`",
                          path, path);
     if (error == EACCES)
-        return sl_refuse(EACCES, errbuf, SL_KEY_FILE_WHY,
+        return sl_errorf(EACCES, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
                          "key file %s: user %u may not read it; run as root, or make this user the "
                          "owner of the file and its directory (`chown %u`)",
                          path, geteuid(), geteuid());
     const char *reason =
-        error == EISDIR      ? SL_IS_A_FOLDER
+        error == EISDIR      ? SL_EISDIR_TEXT
         : error == EINVAL    ? "this is not a key file; replace it with a copy from another member"
         : error == ELOOP     ? "the path has a symbolic link that loops or that the node's user "
                                "controls; use the real path"
         : error == ETIMEDOUT ? "its file system or the process starling-broker is not responding"
                              : strerror(error);
-    return sl_refuse(error, errbuf, SL_KEY_FILE_WHY, "key file %s: %s", path, reason);
+    return sl_errorf(error, errbuf, SL_KEY_FILE_ERRBUF_SIZE, "key file %s: %s", path, reason);
 }
 
 static int check_file(const char *path, const struct stat *file, const struct sl_key_user *user,
@@ -63,14 +63,14 @@ static int check_file(const char *path, const struct stat *file, const struct sl
     if (!S_ISREG(file->st_mode) || file->st_size > SL_KEY_FILE_BYTES)
         return report_read_error(path, S_ISDIR(file->st_mode) ? EISDIR : EINVAL, errbuf);
     if (user != NULL && file->st_uid != user->uid && file->st_uid != 0)
-        return sl_refuse(
-            EPERM, errbuf, SL_KEY_FILE_WHY,
+        return sl_errorf(
+            EPERM, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
             "key file %s: it belongs to another user (%u); run `chown %u %s`, and change "
             "the key if that user should not have it",
             path, file->st_uid, user->uid, path);
     if ((file->st_mode & sl_key_file_forbidden_mode(file, user)) != 0)
-        return sl_refuse(
-            EPERM, errbuf, SL_KEY_FILE_WHY,
+        return sl_errorf(
+            EPERM, errbuf, SL_KEY_FILE_ERRBUF_SIZE,
             "key file %s: others may read or write it (mode %04o); run `chmod 600 %s`, "
             "and change the key if somebody may have read it",
             path, file->st_mode & 07777, path);
@@ -79,16 +79,16 @@ static int check_file(const char *path, const struct stat *file, const struct sl
 
 static int read_keys(const char *path, int fd, struct sl_key_ring *ring, char *errbuf)
 {
-    char text[SL_KEY_FILE_BYTES], parse_error[SL_KEY_FILE_WHY / 2];
+    char text[SL_KEY_FILE_BYTES], parse_error[SL_KEY_FILE_ERRBUF_SIZE / 2];
     const ssize_t bytes = read(fd, text, sizeof(text));
     if (bytes < 0)
         return report_read_error(path, errno, errbuf);
-    const int error = sl_key_text_read(text, (size_t)bytes, ring, parse_error, sizeof(parse_error));
+    const int error = sl_key_ring_parse(text, (size_t)bytes, ring, parse_error, sizeof(parse_error));
     explicit_bzero(text, sizeof(text));
     if (error == 0)
         return 0;
     explicit_bzero(ring, sizeof(*ring));
-    return sl_refuse(-error, errbuf, SL_KEY_FILE_WHY, "key file %s: %s", path, parse_error);
+    return sl_errorf(-error, errbuf, SL_KEY_FILE_ERRBUF_SIZE, "key file %s: %s", path, parse_error);
 }
 
 /*
@@ -112,7 +112,7 @@ static int load_and_close(const char *path, int fd, const struct sl_key_user *us
 }
 
 int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl_key_ring *ring,
-                     char errbuf[SL_KEY_FILE_WHY])
+                     char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
 {
     struct stat file;
     const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
@@ -122,7 +122,7 @@ int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl
 /* ---- following ---- */
 
 int sl_key_follower_read(const struct sl_key_follower *f, struct sl_key_ring *ring,
-                         char errbuf[SL_KEY_FILE_WHY])
+                         char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
 {
     struct stat file;
     return load_and_close(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
@@ -135,13 +135,13 @@ static bool is_unchanged(const struct stat *a, const struct stat *b)
            a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
 }
 
-int sl_key_follower_look(struct sl_key_follower *f, uint64_t now_ns, struct sl_key_ring *ring,
-                         char errbuf[SL_KEY_FILE_WHY])
+int sl_key_follower_poll(struct sl_key_follower *f, uint64_t now_ns, struct sl_key_ring *ring,
+                         char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
 {
     struct stat file;
     const int error = load_and_close(f->path, f->open(f->context), &f->user, &file, ring, errbuf);
     /* The keys are compared, too, because some file systems have coarse times. */
-    const struct sl_key_note keys = sl_key_ring_note(ring);
+    const struct sl_key_info keys = sl_key_ring_fingerprints(ring);
     if (error != f->error || !is_unchanged(&file, &f->file) ||
         memcmp(&keys, &f->keys, sizeof(keys)) != 0)
         f->since_ns = now_ns;
@@ -160,7 +160,7 @@ static size_t print_key(char *out, size_t size, const struct sl_group_key *key)
 {
     char digits[2 * SL_SECRET_BYTES + 1];
     const int length = snprintf(out, size, "%s %s\n", sl_suite_name((enum sl_suite)key->suite),
-                                sl_hex_write(digits, key->secret, SL_SECRET_BYTES));
+                                sl_hex_encode(digits, key->secret, SL_SECRET_BYTES));
     explicit_bzero(digits, sizeof(digits));
     return (size_t)length;
 }
@@ -192,7 +192,7 @@ int sl_key_file_create(const char *path, enum sl_suite suite, struct sl_group_ke
     struct sl_key_ring ring = {.count = 1};
     if (getrandom(secret, sizeof(secret), 0) != (ssize_t)sizeof(secret))
         return -EIO;
-    ring.keys[0] = *made = sl_group_key_make(suite, secret);
+    ring.keys[0] = *made = sl_group_key_from_secret(suite, secret);
     explicit_bzero(secret, sizeof(secret));
     int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     int error = fd < 0 ? -errno : write_keys(fd, &ring);

@@ -11,12 +11,12 @@
 
 __BEGIN_DECLS
 
-#define SL_KEY_FOLDER     "/var/lib/starling"
-#define SL_KEY_FILE       SL_KEY_FOLDER "/keys" /* the default key file */
-#define SL_KEY_FILE_WHY   512                   /* bytes for the longest error message */
+#define SL_KEY_DIRECTORY     "/var/lib/starling"
+#define SL_KEY_FILE       SL_KEY_DIRECTORY "/keys" /* the default key file */
+#define SL_KEY_FILE_ERRBUF_SIZE   512                   /* bytes for the longest error message */
 #define SL_KEY_FILE_BYTES 4096                  /* maximum file size */
 
-#define SL_KEY_FILE_LOOK_MS   250          /* interval for sl_key_follower_look() */
+#define SL_KEY_FILE_POLL_MS   250          /* interval for sl_key_follower_poll() */
 #define SL_KEY_FILE_SETTLE_NS 500000000ull /* how long a file must be unchanged */
 
 #define SL_KEY_USER_GROUPS_MAX 64
@@ -33,7 +33,7 @@ struct sl_key_user {
 };
 
 /* The effective user and the groups of this process. */
-struct sl_key_user sl_key_user_of_process(void);
+struct sl_key_user sl_key_current_user(void);
 
 /* Return the permission bits that must be clear on a file that holds a node's secret. */
 mode_t sl_key_file_forbidden_mode(const struct stat *file, const struct sl_key_user *user);
@@ -43,7 +43,7 @@ mode_t sl_key_file_forbidden_mode(const struct stat *file, const struct sl_key_u
  * `errbuf`.
  */
 int sl_key_file_load(const char *path, const struct sl_key_user *user, struct sl_key_ring *ring,
-                     char errbuf[SL_KEY_FILE_WHY]);
+                     char errbuf[SL_KEY_FILE_ERRBUF_SIZE]);
 
 /*
  * Polls a key file for changes. All access goes through `open`, which can delegate to the broker.
@@ -61,21 +61,21 @@ struct sl_key_follower {
 
     /* Result of the last poll, and the time at which it last changed. */
     struct stat file;
-    struct sl_key_note keys;
+    struct sl_key_info keys;
     int error;
     uint64_t since_ns;
 };
 
 /* Load the file without waiting for it to settle. Returns the same values as sl_key_file_load(). */
 int sl_key_follower_read(const struct sl_key_follower *follower, struct sl_key_ring *ring,
-                         char errbuf[SL_KEY_FILE_WHY]);
+                         char errbuf[SL_KEY_FILE_ERRBUF_SIZE]);
 
 /*
  * Like sl_key_follower_read(), but return -EINPROGRESS until the file has been unchanged for
  * SL_KEY_FILE_SETTLE_NS, because a partially written file can appear valid. `now_ns` is monotonic.
  */
-int sl_key_follower_look(struct sl_key_follower *follower, uint64_t now_ns,
-                         struct sl_key_ring *ring, char errbuf[SL_KEY_FILE_WHY]);
+int sl_key_follower_poll(struct sl_key_follower *follower, uint64_t now_ns,
+                         struct sl_key_ring *ring, char errbuf[SL_KEY_FILE_ERRBUF_SIZE]);
 
 /* Format a key ring as the contents of a key file, and return the length. */
 size_t sl_key_file_print(const struct sl_key_ring *ring, char text[SL_KEY_FILE_BYTES]);

@@ -21,7 +21,7 @@
 
 static unsigned waiting; /* threads in close_and_wait(); any thread reads and writes it */
 
-struct ucred sl_local_peer(int fd)
+struct ucred sl_local_peer_credentials(int fd)
 {
     struct ucred peer = {.uid = (uid_t)-1, .gid = (gid_t)-1};
     socklen_t bytes = sizeof(peer);

@@ -12,7 +12,7 @@
 __BEGIN_DECLS
 
 /* Return the peer's credentials (SO_PEERCRED), or PID 0 with UID and GID -1 on failure. */
-struct ucred sl_local_peer(int fd);
+struct ucred sl_local_peer_credentials(int fd);
 
 /* Like listen(). From Linux 6.16 on, the kernel then refuses the peers' descriptors. */
 int sl_local_peer_listen(int fd, int backlog);

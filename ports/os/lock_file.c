@@ -54,7 +54,7 @@ static struct sl_process_name read_holder(int fd)
     return is_named ? holder : sl_process_name(0);
 }
 
-int sl_lock_file_take(const char *path, int timeout_ms, struct sl_process_name *holder)
+int sl_lock_file_acquire(const char *path, int timeout_ms, struct sl_process_name *holder)
 {
     const struct timespec pause = {.tv_nsec = RETRY_MS * 1000000};
     for (;; timeout_ms -= RETRY_MS) {

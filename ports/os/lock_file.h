@@ -14,7 +14,7 @@ __BEGIN_DECLS
  * Create and lock the file, waiting up to `timeout_ms`. Return a descriptor or -errno. On -EBUSY,
  * `holder` identifies the process that has the lock.
  */
-int sl_lock_file_take(const char *path, int timeout_ms, struct sl_process_name *holder);
+int sl_lock_file_acquire(const char *path, int timeout_ms, struct sl_process_name *holder);
 
 /* Remove the file and release the lock. */
 void sl_lock_file_release(const char *path, int fd);

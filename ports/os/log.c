@@ -31,7 +31,7 @@ static bool torn; /* the last line was only written in part */
 
 static __thread const struct sl_log_sink *sink;
 
-const struct sl_log_sink *sl_log_divert(const struct sl_log_sink *to)
+const struct sl_log_sink *sl_log_set_thread_sink(const struct sl_log_sink *to)
 {
     const struct sl_log_sink *before = sink;
     sink = to;
@@ -43,7 +43,7 @@ void sl_log_set_level(enum sl_log_level level)
     __atomic_store_n(&max_level, (int)level, __ATOMIC_RELAXED);
 }
 
-bool sl_log_shows(enum sl_log_level level)
+bool sl_log_is_enabled(enum sl_log_level level)
 {
     return (int)level <= __atomic_load_n(&max_level, __ATOMIC_RELAXED);
 }
@@ -53,7 +53,7 @@ const char *sl_log_level_name(enum sl_log_level level)
     return level_names[level];
 }
 
-void sl_log_find_journal(void)
+void sl_log_detect_journal(void)
 {
     const char *stream = getenv("JOURNAL_STREAM");
     unsigned long long device, inode;
@@ -71,7 +71,7 @@ void sl_log_set_form(enum sl_log_form chosen)
         snprintf(host, sizeof(host), "%s", names.nodename);
 }
 
-static size_t format_line(char line[SL_LOG_LINE_ROOM], enum sl_log_level level,
+static size_t format_line(char line[SL_LOG_BUFFER_SIZE], enum sl_log_level level,
                           const struct sl_log_event *event, const char *text)
 {
     struct sl_log_entry entry = {.form = form,
@@ -107,7 +107,7 @@ static bool end_torn_line(void)
 static bool report_dropped_lines(void)
 {
     static const struct sl_log_event event = {.id = SL_LOG_ID_LINES_LOST};
-    char line[SL_LOG_LINE_ROOM], text[128];
+    char line[SL_LOG_BUFFER_SIZE], text[128];
     if (lost == lost_reported)
         return true;
     snprintf(text, sizeof(text), "%llu log messages were dropped because stderr was blocked",
@@ -118,12 +118,12 @@ static bool report_dropped_lines(void)
     return written;
 }
 
-uint64_t sl_log_lost(void)
+uint64_t sl_log_dropped_count(void)
 {
     return __atomic_load_n(&lost, __ATOMIC_RELAXED);
 }
 
-bool sl_log_recover(void)
+bool sl_log_report_dropped(void)
 {
     pthread_mutex_lock(&write_lock);
     bool is_writable = end_torn_line() && report_dropped_lines();
@@ -134,8 +134,8 @@ bool sl_log_recover(void)
 static void write_event(enum sl_log_level level, const struct sl_log_event *event,
                         const char *format, va_list arguments)
 {
-    char text[SL_LOG_LINE_BYTES_MAX], line[SL_LOG_LINE_ROOM];
-    if (!sl_log_shows(level) || vsnprintf(text, sizeof(text), format, arguments) < 0)
+    char text[SL_LOG_LINE_BYTES_MAX], line[SL_LOG_BUFFER_SIZE];
+    if (!sl_log_is_enabled(level) || vsnprintf(text, sizeof(text), format, arguments) < 0)
         return;
     if (sink != NULL) {
         sink->on_message(sink->context, level, text);
@@ -206,7 +206,7 @@ size_t sl_log_format(char *out, size_t out_bytes, enum sl_log_level level,
     }
     used += (size_t)snprintf(out + used, out_bytes - used, "starlingd: ");
     /* Names come from other nodes, so they may hold anything. */
-    used += sl_character_clean(out + used, out_bytes - used - 1, text);
+    used += sl_utf8_sanitize(out + used, out_bytes - used - 1, text);
     out[used++] = '\n';
     out[used] = '\0';
     return used;
@@ -223,17 +223,17 @@ __attribute__((format(printf, 2, 3))) static void append_format(struct line *lin
     va_list arguments;
     va_start(arguments, format);
     int length =
-        vsnprintf(line->out + line->used, SL_LOG_LINE_ROOM - line->used, format, arguments);
+        vsnprintf(line->out + line->used, SL_LOG_BUFFER_SIZE - line->used, format, arguments);
     va_end(arguments);
     line->used += (size_t)length;
-    SL_ASSERT(line->used < SL_LOG_LINE_ROOM);
+    SL_ASSERT(line->used < SL_LOG_BUFFER_SIZE);
 }
 
 /* Append sanitized text, escaping each character in `special` with a backslash. */
 static void append_escaped(struct line *line, const char *text, const char *special)
 {
     char clean[SL_LOG_LINE_BYTES_MAX];
-    sl_character_clean(clean, sizeof(clean), text);
+    sl_utf8_sanitize(clean, sizeof(clean), text);
     for (const char *at = clean; *at != '\0'; at++)
         append_format(line, strchr(special, *at) != NULL ? "\\%c" : "%c", *at);
 }
@@ -281,9 +281,9 @@ static void format_rfc5424(struct line *line, const struct sl_log_entry *e)
     append_escaped(line, e->text, "");
 }
 
-size_t sl_log_entry_format(char out[SL_LOG_LINE_ROOM], const struct sl_log_entry *e)
+size_t sl_log_entry_format(char out[SL_LOG_BUFFER_SIZE], const struct sl_log_entry *e)
 {
-    _Static_assert(2 * (SL_LOG_LINE_BYTES_MAX + SL_LOG_FIELDS_BYTES) + 1024 < SL_LOG_LINE_ROOM,
+    _Static_assert(2 * (SL_LOG_LINE_BYTES_MAX + SL_LOG_FIELDS_BYTES) + 1024 < SL_LOG_BUFFER_SIZE,
                    "the longest line fits, with a backslash before every byte");
     struct line line = {.out = out};
     if (e->form == SL_LOG_TEXT)

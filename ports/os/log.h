@@ -39,13 +39,13 @@ void sl_log_set_form(enum sl_log_form form);
 
 /* Suppress messages less severe than `level`. The default is SL_LOG_NOTICE. */
 void sl_log_set_level(enum sl_log_level level);
-bool sl_log_shows(enum sl_log_level level);
+bool sl_log_is_enabled(enum sl_log_level level);
 
 /* Return the lowercase name of a level. */
 const char *sl_log_level_name(enum sl_log_level level);
 
 /* Detects whether stderr is systemd's journal (JOURNAL_STREAM), whose lines need no time stamp. */
-void sl_log_find_journal(void);
+void sl_log_detect_journal(void);
 
 /*
  * Format a text line, including the newline, and return its length. Control and invisible
@@ -64,13 +64,13 @@ struct sl_log_sink {
  * Redirect this thread's messages to a sink, or to stderr if `to` is NULL. Return the previous
  * sink.
  */
-const struct sl_log_sink *sl_log_divert(const struct sl_log_sink *to);
+const struct sl_log_sink *sl_log_set_thread_sink(const struct sl_log_sink *to);
 
 /* Number of lines that could not be written. */
-uint64_t sl_log_lost(void);
+uint64_t sl_log_dropped_count(void);
 
 /* Log the number of dropped messages, if any. Return false if stderr is still blocked. */
-bool sl_log_recover(void);
+bool sl_log_report_dropped(void);
 
 void sl_log_line(enum sl_log_level level, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
@@ -85,7 +85,7 @@ void sl_log_event_line(enum sl_log_level level, const struct sl_log_event *event
 /* ---- Stateless formatting ---- */
 
 /* Every line fits, with its newline. A pipe writes 4,096 bytes atomically (PIPE_BUF). */
-#define SL_LOG_LINE_ROOM 4096
+#define SL_LOG_BUFFER_SIZE 4096
 
 struct sl_log_entry {
     enum sl_log_form form;
@@ -99,6 +99,6 @@ struct sl_log_entry {
 };
 
 /* Returns the line's length. */
-size_t sl_log_entry_format(char out[SL_LOG_LINE_ROOM], const struct sl_log_entry *entry);
+size_t sl_log_entry_format(char out[SL_LOG_BUFFER_SIZE], const struct sl_log_entry *entry);
 
 __END_DECLS

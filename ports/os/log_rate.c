@@ -20,7 +20,7 @@ void sl_log_rate_finish(struct sl_log_rate *r)
     r->names[0] = '\0';
 }
 
-void sl_log_rate_name(struct sl_log_rate *r, const char *name)
+void sl_log_rate_add_name(struct sl_log_rate *r, const char *name)
 {
     size_t used = strlen(r->names);
     if (r->held == 0)
@@ -43,7 +43,7 @@ void sl_log_rate_line(struct sl_log_rate *r, uint64_t now_ns, enum sl_log_level 
                       const struct sl_log_event *event, const char *format, ...)
 {
     va_list arguments;
-    if (!sl_log_shows(level))
+    if (!sl_log_is_enabled(level))
         return;
     va_start(arguments, format);
     vsnprintf(r->text, sizeof(r->text), format, arguments);

@@ -35,7 +35,7 @@ void sl_log_rate_line(struct sl_log_rate *rate, uint64_t now_ns, enum sl_log_lev
  * Save the subject of the deferred message before the next one replaces it. If the name list is
  * full, write the message now so that no name is lost.
  */
-void sl_log_rate_name(struct sl_log_rate *rate, const char *name);
+void sl_log_rate_add_name(struct sl_log_rate *rate, const char *name);
 
 /* Write the deferred message if it is due. Call this periodically. */
 void sl_log_rate_flush(struct sl_log_rate *rate, uint64_t now_ns);

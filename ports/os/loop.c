@@ -85,7 +85,7 @@ static void wait_until(struct pollfd *fds, uint32_t count, uint64_t deadline_ns)
 
 /*
  * Return true if sources that wait for wakeups must run. After a wakeup, `wake` stays disarmed for
- * SL_LOOP_NEWS_NS. It is then rearmed, and the sources run again to catch updates from that
+ * SL_LOOP_COALESCE_NS. It is then rearmed, and the sources run again to catch updates from that
  * interval.
  */
 static bool check_wakeup(struct sl_loop *loop, bool called, uint64_t now_ns)
@@ -93,7 +93,7 @@ static bool check_wakeup(struct sl_loop *loop, bool called, uint64_t now_ns)
     uint64_t calls;
     if (called && read(loop->wakeup_fd, &calls, sizeof(calls)) > 0) {
         loop->wakeup_ns = now_ns;
-        loop->rearm_ns = now_ns + SL_LOOP_NEWS_NS;
+        loop->rearm_ns = now_ns + SL_LOOP_COALESCE_NS;
         return true;
     }
     if (now_ns < loop->rearm_ns)
@@ -103,7 +103,7 @@ static bool check_wakeup(struct sl_loop *loop, bool called, uint64_t now_ns)
     return true;
 }
 
-void sl_loop_turn(struct sl_loop *loop, int timeout_ms)
+void sl_loop_run_once(struct sl_loop *loop, int timeout_ms)
 {
     struct pollfd fds[SL_LOOP_SOURCES_MAX + 1];
     compact_sources(loop);

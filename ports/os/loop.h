@@ -18,7 +18,7 @@ __BEGIN_DECLS
  * Wakeups are coalesced over this interval, which limits the system calls made by a busy thread
  * such as the engine's.
  */
-#define SL_LOOP_NEWS_NS     1000000ull
+#define SL_LOOP_COALESCE_NS     1000000ull
 
 struct sl_source {
     int fd;          /* -1 if the source has no descriptor */
@@ -61,7 +61,7 @@ void sl_loop_remove(struct sl_loop *loop, struct sl_source *source);
  * Wait up to timeout_ms (-1 for no limit), and then run all ready sources in the order in which
  * they were added.
  */
-void sl_loop_turn(struct sl_loop *loop, int timeout_ms);
+void sl_loop_run_once(struct sl_loop *loop, int timeout_ms);
 
 /* Removes and closes all sources, the last one first. */
 void sl_loop_close(struct sl_loop *loop);

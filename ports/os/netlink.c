@@ -31,7 +31,7 @@ int sl_netlink_open(uint32_t groups)
     return error;
 }
 
-struct nlmsghdr *sl_netlink_begin(struct sl_netlink_request *r, uint16_t type, uint16_t flags,
+struct nlmsghdr *sl_netlink_init_request(struct sl_netlink_request *r, uint16_t type, uint16_t flags,
                                   const void *fixed, size_t fixed_bytes)
 {
     struct nlmsghdr *m = memset(r, 0, sizeof(*r));
@@ -62,7 +62,7 @@ static int read_datagram(const union datagram *d, int64_t bytes, sl_netlink_each
     return bytes > 0 ? -EBADMSG : 1;
 }
 
-int sl_netlink_ask(int fd, struct sl_netlink_request *r, sl_netlink_each_fn each, void *context)
+int sl_netlink_transact(int fd, struct sl_netlink_request *r, sl_netlink_each_fn each, void *context)
 {
     union datagram reply;
     bool has_gap = false;
@@ -79,12 +79,12 @@ int sl_netlink_ask(int fd, struct sl_netlink_request *r, sl_netlink_each_fn each
     return result == 0 && has_gap ? -EAGAIN : result;
 }
 
-int sl_netlink_ask_once(struct sl_netlink_request *r, sl_netlink_each_fn each, void *context)
+int sl_netlink_transact_once(struct sl_netlink_request *r, sl_netlink_each_fn each, void *context)
 {
     const int fd = sl_netlink_open(0);
     if (fd < 0)
         return fd;
-    const int result = sl_netlink_ask(fd, r, each, context);
+    const int result = sl_netlink_transact(fd, r, each, context);
     close(fd);
     return result;
 }
@@ -96,15 +96,15 @@ int sl_netlink_list_addresses(int fd, uint8_t family, sl_netlink_each_fn each, v
     const struct ifaddrmsg fixed = {.ifa_family = family};
     const uint32_t before = *count;
     int error = -EAGAIN;
-    sl_netlink_begin(&request, RTM_GETADDR, NLM_F_DUMP, &fixed, sizeof(fixed));
+    sl_netlink_init_request(&request, RTM_GETADDR, NLM_F_DUMP, &fixed, sizeof(fixed));
     for (int i = 0; i < DUMPS_MAX && error == -EAGAIN; i++) {
         *count = before;
-        error = sl_netlink_ask(fd, &request, each, context);
+        error = sl_netlink_transact(fd, &request, each, context);
     }
     return error;
 }
 
-int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context)
+int sl_netlink_read_notifications(int fd, sl_netlink_each_fn each, void *context)
 {
     union datagram notification;
     bool has_gap = false;
@@ -134,17 +134,17 @@ static const struct nlattr *find_attribute(const void *base, size_t at, size_t e
     return NULL;
 }
 
-const struct nlattr *sl_netlink_find(const struct nlmsghdr *m, size_t fixed_bytes, uint16_t type)
+const struct nlattr *sl_netlink_find_attr(const struct nlmsghdr *m, size_t fixed_bytes, uint16_t type)
 {
     return find_attribute(m, NLMSG_SPACE(fixed_bytes), m->nlmsg_len, type);
 }
 
-const struct nlattr *sl_netlink_find_in(const struct nlattr *nest, uint16_t type)
+const struct nlattr *sl_netlink_find_nested(const struct nlattr *nest, uint16_t type)
 {
     return nest != NULL ? find_attribute(nest, sizeof(*nest), nest->nla_len, type) : NULL;
 }
 
-void sl_netlink_get(const struct nlattr *attribute, void *out, size_t bytes)
+void sl_netlink_copy_attr(const struct nlattr *attribute, void *out, size_t bytes)
 {
     if (attribute != NULL && attribute->nla_len >= sizeof(*attribute) + bytes)
         memcpy(out, attribute + 1, bytes);

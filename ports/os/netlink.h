@@ -28,18 +28,18 @@ int sl_netlink_open(uint32_t groups);
 
 /* Begins a request with the fixed part of its type, such as a struct ifaddrmsg. Returns the
  * message, for mnl_attr_put(). */
-struct nlmsghdr *sl_netlink_begin(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
+struct nlmsghdr *sl_netlink_init_request(struct sl_netlink_request *request, uint16_t type, uint16_t flags,
                                   const void *fixed, size_t fixed_bytes);
 
 /*
  * Send a request and call `each`, if not NULL, for every reply message. The callback must not use
  * the socket. Return 0, -EAGAIN if a dump was interrupted and must be repeated, or another -errno.
  */
-int sl_netlink_ask(int fd, struct sl_netlink_request *request, sl_netlink_each_fn each,
+int sl_netlink_transact(int fd, struct sl_netlink_request *request, sl_netlink_each_fn each,
                    void *context);
 
-/* Like sl_netlink_ask(), on a socket that exists only for this request. */
-int sl_netlink_ask_once(struct sl_netlink_request *request, sl_netlink_each_fn each, void *context);
+/* Like sl_netlink_transact(), on a socket that exists only for this request. */
+int sl_netlink_transact_once(struct sl_netlink_request *request, sl_netlink_each_fn each, void *context);
 
 /*
  * Dump the addresses of one family; a dump of all families can hide an interruption. Retry an
@@ -52,17 +52,17 @@ int sl_netlink_list_addresses(int fd, uint8_t family, sl_netlink_each_fn each, v
  * Call `each` for a bounded number of pending notifications. Return 0, or -ENOBUFS if some were
  * lost or a dump was interrupted.
  */
-int sl_netlink_take_news(int fd, sl_netlink_each_fn each, void *context);
+int sl_netlink_read_notifications(int fd, sl_netlink_each_fn each, void *context);
 
 /* Both return the attribute of this type, or NULL. `nest` may be NULL. */
-const struct nlattr *sl_netlink_find(const struct nlmsghdr *message, size_t fixed_bytes,
+const struct nlattr *sl_netlink_find_attr(const struct nlmsghdr *message, size_t fixed_bytes,
                                      uint16_t type);
-const struct nlattr *sl_netlink_find_in(const struct nlattr *nest, uint16_t type);
+const struct nlattr *sl_netlink_find_nested(const struct nlattr *nest, uint16_t type);
 
 /*
  * Copy the first `bytes` bytes of an attribute's value. `out` is unchanged if the attribute is NULL
  * or too short.
  */
-void sl_netlink_get(const struct nlattr *attribute, void *out, size_t bytes);
+void sl_netlink_copy_attr(const struct nlattr *attribute, void *out, size_t bytes);
 
 __END_DECLS

@@ -41,7 +41,7 @@ static void add_to_list(void *context, const struct nlmsghdr *message)
     struct listing *l = context;
     struct sl_listed_address *one = &l->last, *grown;
     const struct ifaddrmsg *about = NLMSG_DATA(message);
-    const struct nlattr *label = sl_netlink_find(message, sizeof(*about), IFA_LABEL);
+    const struct nlattr *label = sl_netlink_find_attr(message, sizeof(*about), IFA_LABEL);
     const size_t bytes = l->family == AF_INET ? 4 : 16;
     if (about->ifa_index != one->about.ifa_index) {
         one->interface = (struct ifreq){.ifr_ifindex = (int)about->ifa_index};
@@ -50,8 +50,8 @@ static void add_to_list(void *context, const struct nlmsghdr *message)
             one->interface.ifr_flags = 0;
     }
     one->about = *about;
-    sl_netlink_get(sl_netlink_find(message, sizeof(*about), IFA_ADDRESS), one->address.ip, bytes);
-    sl_netlink_get(sl_netlink_find(message, sizeof(*about), IFA_LOCAL), one->address.ip, bytes);
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*about), IFA_ADDRESS), one->address.ip, bytes);
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*about), IFA_LOCAL), one->address.ip, bytes);
     if (label != NULL)
         snprintf(one->interface.ifr_name, IFNAMSIZ, "%s", (const char *)(label + 1));
     if (l->list.count == l->capacity &&
@@ -169,8 +169,8 @@ static struct ifaddrmsg query_v6_address(const uint8_t *ip)
     struct ifaddrmsg about = {0};
     struct sl_netlink_request request;
     memcpy(query.ip, ip, sizeof(query.ip));
-    sl_netlink_begin(&request, RTM_GETADDR, 0, &query, sizeof(query));
-    sl_netlink_ask_once(&request, copy_ifaddrmsg, &about);
+    sl_netlink_init_request(&request, RTM_GETADDR, 0, &query, sizeof(query));
+    sl_netlink_transact_once(&request, copy_ifaddrmsg, &about);
     return about;
 }
 
@@ -244,7 +244,7 @@ static struct sl_own_address find_nth_address(const char *interface, bool is_v6,
     return found;
 }
 
-struct sl_own_address sl_own_address_by_number(const char *interface, bool is_v6, uint32_t number)
+struct sl_own_address sl_own_address_by_index(const char *interface, bool is_v6, uint32_t number)
 {
     const struct sl_own_address one = find_nth_address(interface, is_v6, IFF_RUNNING, number);
     return one.set ? select_source_address(interface, is_v6, one.ip) : one;
@@ -265,7 +265,7 @@ bool sl_own_address_interface(const char *wanted, bool is_v6, const uint8_t *ip,
     return name[0] != '\0';
 }
 
-struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, bool is_v6)
+struct sl_own_address sl_own_address_on_same_interface(const struct sl_own_address *other, bool is_v6)
 {
     char interface[IFNAMSIZ];
     if (!sl_own_address_interface("", !is_v6, other->ip, interface))
@@ -279,7 +279,7 @@ enum sl_own_state sl_own_address_state(const char *interface, bool is_v6, const 
     enum sl_own_state state = SL_OWN_MISSING;
     for (uint32_t i = 0; i < list.count && state != SL_OWN_USABLE; i++) {
         if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0)
-            state = list.all[i].interface.ifr_flags & IFF_RUNNING ? SL_OWN_USABLE : SL_OWN_UNLINKED;
+            state = list.all[i].interface.ifr_flags & IFF_RUNNING ? SL_OWN_USABLE : SL_OWN_NO_CARRIER;
     }
     free(list.all);
     return can_bind(interface, is_v6, ip) ? state : SL_OWN_MISSING;

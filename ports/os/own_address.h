@@ -33,17 +33,17 @@ struct sl_own_address sl_own_address_find(const char *interface, bool is_v6,
  * Return the preferred source address in the subnet of the host's Nth usable address, counting from
  * 0 over interfaces that have a carrier.
  */
-struct sl_own_address sl_own_address_by_number(const char *interface, bool is_v6, uint32_t number);
+struct sl_own_address sl_own_address_by_index(const char *interface, bool is_v6, uint32_t number);
 
 /* Return true if the kernel has deprecated an IPv6 address, such as after renumbering. */
 bool sl_own_address_is_deprecated(const uint8_t ip[16]);
 
 /* Returns the first address of that family on the interface that has the address `other`. */
-struct sl_own_address sl_own_address_beside(const struct sl_own_address *other, bool is_v6);
+struct sl_own_address sl_own_address_on_same_interface(const struct sl_own_address *other, bool is_v6);
 
 enum sl_own_state {
     SL_OWN_MISSING,  /* no interface has it, or it may not be used (yet) */
-    SL_OWN_UNLINKED, /* its interface is down or has no carrier */
+    SL_OWN_NO_CARRIER, /* its interface is down or has no carrier */
     SL_OWN_USABLE,
 };
 

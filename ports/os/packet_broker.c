@@ -61,23 +61,23 @@ static void set_checksum(const struct datagram *d)
     uint8_t *checksum = d->udp + offsetof(struct udphdr, check), rest[4] = {0, IPPROTO_UDP};
     memset(checksum, 0, 2);
     sl_be16_store(rest + 2, (uint16_t)d->bytes);
-    uint16_t sum = (uint16_t)~sl_sum_fold(sl_sum(d->addresses, d->address_bytes) +
-                                          sl_sum(rest, sizeof(rest)) + sl_sum(d->udp, d->bytes));
+    uint16_t sum = (uint16_t)~sl_cksum_fold(sl_cksum_raw(d->addresses, d->address_bytes) +
+                                          sl_cksum_raw(rest, sizeof(rest)) + sl_cksum_raw(d->udp, d->bytes));
     sum = sum == 0 ? UINT16_MAX : sum;
     memcpy(checksum, &sum, sizeof(sum));
 }
 
-static void reload_keys(struct sl_packet_broker *decryptor, uint64_t now_ns)
+static void reload_keys(struct sl_packet_decryptor *decryptor, uint64_t now_ns)
 {
     struct sl_key_ring ring;
-    char errbuf[SL_KEY_FILE_WHY];
+    char errbuf[SL_KEY_FILE_ERRBUF_SIZE];
     decryptor->read_ns = now_ns;
     if (sl_key_file_load(decryptor->key_file, NULL, &ring, errbuf) == 0)
         decryptor->reader.ring = ring;
     explicit_bzero(&ring, sizeof(ring));
 }
 
-bool sl_packet_open(struct sl_packet_broker *decryptor, uint8_t *packet, uint32_t bytes,
+bool sl_packet_decrypt(struct sl_packet_decryptor *decryptor, uint8_t *packet, uint32_t bytes,
                     uint64_t time_ns)
 {
     struct datagram d;
@@ -85,7 +85,7 @@ bool sl_packet_open(struct sl_packet_broker *decryptor, uint8_t *packet, uint32_
         return true;
     uint8_t *frame = d.udp + sizeof(struct udphdr);
     uint32_t frame_bytes = d.bytes - (uint32_t)sizeof(struct udphdr);
-    if (!sl_seal_reader_wants(frame, frame_bytes))
+    if (!sl_seal_reader_is_sealed(frame, frame_bytes))
         return true;
     bool is_open = sl_seal_reader_open(&decryptor->reader, frame, frame_bytes);
     if (!is_open && time_ns >= decryptor->read_ns + RELOAD_INTERVAL_NS) {
@@ -97,24 +97,24 @@ bool sl_packet_open(struct sl_packet_broker *decryptor, uint8_t *packet, uint32_
     return is_open;
 }
 
-int sl_packet_broker_begin(struct sl_packet_broker *decryptor, const char *key_file,
-                           char errbuf[SL_KEY_FILE_WHY])
+int sl_packet_decryptor_init(struct sl_packet_decryptor *decryptor, const char *key_file,
+                           char errbuf[SL_KEY_FILE_ERRBUF_SIZE])
 {
     const uint32_t bytes = (sl_seal_reader_bytes() + 63) / 64 * 64;
     void *memory = aligned_alloc(64, bytes);
     if (memory == NULL) {
-        snprintf(errbuf, SL_KEY_FILE_WHY, "no memory for the keys");
+        snprintf(errbuf, SL_KEY_FILE_ERRBUF_SIZE, "no memory for the keys");
         return -ENOMEM;
     }
-    *decryptor = (struct sl_packet_broker){.key_file = key_file};
+    *decryptor = (struct sl_packet_decryptor){.key_file = key_file};
     sl_seal_reader_init(&decryptor->reader, memory);
     int error = sl_key_file_load(key_file, NULL, &decryptor->reader.ring, errbuf);
     if (error != 0)
-        sl_packet_broker_end(decryptor);
+        sl_packet_decryptor_destroy(decryptor);
     return error;
 }
 
-void sl_packet_broker_end(struct sl_packet_broker *decryptor)
+void sl_packet_decryptor_destroy(struct sl_packet_decryptor *decryptor)
 {
     void *memory = decryptor->reader.memory;
     sl_seal_reader_close(&decryptor->reader);

@@ -8,7 +8,7 @@
 
 __BEGIN_DECLS
 
-struct sl_packet_broker {
+struct sl_packet_decryptor {
     const char *key_file;
     uint64_t read_ns; /* packet timestamp at the last reload of the file */
     struct sl_seal_reader reader;
@@ -18,15 +18,15 @@ struct sl_packet_broker {
  * Load the keys. `key_file` must outlive the decryptor. Return 0, or -errno with a message in
  * `errbuf`.
  */
-int sl_packet_broker_begin(struct sl_packet_broker *decryptor, const char *key_file,
-                           char errbuf[SL_KEY_FILE_WHY]);
-void sl_packet_broker_end(struct sl_packet_broker *decryptor);
+int sl_packet_decryptor_init(struct sl_packet_decryptor *decryptor, const char *key_file,
+                           char errbuf[SL_KEY_FILE_ERRBUF_SIZE]);
+void sl_packet_decryptor_destroy(struct sl_packet_decryptor *decryptor);
 
 /*
  * Decrypt the payload of an Ethernet frame in place and update its UDP checksum. Any input is safe.
  * Return false only for an encrypted packet that none of the keys can open.
  */
-bool sl_packet_open(struct sl_packet_broker *decryptor, uint8_t *packet, uint32_t bytes,
+bool sl_packet_decrypt(struct sl_packet_decryptor *decryptor, uint8_t *packet, uint32_t bytes,
                     uint64_t time_ns);
 
 __END_DECLS

@@ -44,7 +44,7 @@ static const struct range unsafe[] = {
     {0xe0000, 0xe0fff}, /* tags, more variation selectors */
 };
 
-size_t sl_character(const char *text, uint32_t *code)
+size_t sl_utf8_decode(const char *text, uint32_t *code)
 {
     const unsigned char *at = (const unsigned char *)text;
     *code = at[0];
@@ -78,12 +78,12 @@ bool sl_character_is_unsafe(uint32_t code)
     return is_in_unsafe_range(code) || (code >= 0x80 && wcwidth((wchar_t)code) < 0);
 }
 
-size_t sl_character_clean(char *out, size_t out_bytes, const char *text)
+size_t sl_utf8_sanitize(char *out, size_t out_bytes, const char *text)
 {
     size_t used = 0;
     while (*text != '\0') {
         uint32_t code;
-        size_t bytes = sl_character(text, &code);
+        size_t bytes = sl_utf8_decode(text, &code);
         bool is_good = bytes != 0 && !is_in_unsafe_range(code);
         if (used + (is_good ? bytes : 1) >= out_bytes)
             break;
@@ -138,21 +138,21 @@ static int validate_tag(const char *tags, const char *word, size_t bytes, char *
 {
     const char *equals = memchr(word, '=', bytes);
     if (equals == NULL || equals == word)
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "invalid tag '%.*s': expected key=value pairs, separated by commas",
                          (int)bytes, word);
     for (size_t i = 0; i < bytes; i++) {
         if (iscntrl((unsigned char)word[i]))
-            return sl_refuse(EINVAL, errbuf, errbuf_size,
+            return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "the tag '%.*s' has a control character; remove it",
                              (int)(equals - word), word);
     }
     if (equals - word > SL_TAG_KEY_BYTES_MAX || !sl_name_is_valid(word, (size_t)(equals - word)))
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "the key of the tag '%.*s' must be UTF-8 of at most %d bytes", (int)bytes,
                          word, SL_TAG_KEY_BYTES_MAX);
     if (has_key(tags, word, (size_t)(equals - word) + 1))
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "duplicate tag '%.*s'", (int)(equals - word),
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "duplicate tag '%.*s'", (int)(equals - word),
                          word);
     return 0;
 }
@@ -165,7 +165,7 @@ int sl_tags_add(char tags[SL_TAGS_BYTES_MAX + 1], const char *text, char *errbuf
         bytes = strcspn(word, SEPARATORS);
         int error = validate_tag(tags, word, bytes, errbuf, errbuf_size);
         if (error == 0 && at + (at > 0) + bytes > SL_TAGS_BYTES_MAX)
-            error = sl_refuse(EINVAL, errbuf, errbuf_size,
+            error = sl_errorf(EINVAL, errbuf, errbuf_size,
                               "the tags have more than %d bytes; shorten or drop some",
                               SL_TAGS_BYTES_MAX);
         if (error) {

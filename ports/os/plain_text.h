@@ -14,13 +14,13 @@ __BEGIN_DECLS
 /* ---- UTF-8 ---- */
 
 /* Decode one UTF-8 character (RFC 3629). Return its length in bytes, or 0 if it is invalid. */
-size_t sl_character(const char *text, uint32_t *code);
+size_t sl_utf8_decode(const char *text, uint32_t *code);
 
 /*
  * Copy a string, replacing control characters, invisible characters, and invalid UTF-8 with '?'.
  * Truncate it to fit `out_bytes` (at least 1) and return its length. `out` may equal `text`.
  */
-size_t sl_character_clean(char *out, size_t out_bytes, const char *text);
+size_t sl_utf8_sanitize(char *out, size_t out_bytes, const char *text);
 
 /*
  * Return true if a character is unsafe to print on a terminal: a control character, a direction

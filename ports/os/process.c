@@ -33,7 +33,7 @@ struct sl_process_name sl_process_name(pid_t pid)
     if (file != NULL)
         fclose(file);
     program[strcspn(program, "\n")] = '\0';
-    sl_character_clean(program, sizeof(program), program);
+    sl_utf8_sanitize(program, sizeof(program), program);
     snprintf(name.text, sizeof(name.text), has_program ? "process %d (%s)" : "process %d", (int)pid,
              program);
     return name;
@@ -47,7 +47,7 @@ static void exit_on_signal(int number)
     _exit(getpid() == 1 ? 0 : 128 + number);
 }
 
-void sl_process_end_on_signals(void)
+void sl_process_exit_on_signals(void)
 {
     if (getpid() != 1)
         return;
@@ -55,7 +55,7 @@ void sl_process_end_on_signals(void)
     signal(SIGINT, exit_on_signal);
 }
 
-void sl_standard_files_fill(void)
+void sl_process_ensure_stdio(void)
 {
     /* A closed standard error stays silent. Reading standard input or writing to standard output
      * still fails, like on a closed descriptor. */
@@ -71,7 +71,7 @@ void sl_standard_files_fill(void)
 
 #define DEPTH_MAX 40 /* limit on nested directories and symbolic links in a path */
 
-int sl_privilege_keep(uint64_t keep)
+int sl_privilege_drop_except(uint64_t keep)
 {
     return sl_privilege_reserve(keep, 0);
 }
@@ -142,7 +142,7 @@ int sl_privilege_open(const char *path, int flags, uid_t suspect)
     return S_ISDIR(file.st_mode) ? -EISDIR : -EINVAL;
 }
 
-void sl_privilege_close_others(int one, int other)
+void sl_process_close_other_fds(int one, int other)
 {
     const int last = one > other ? one : other;
     for (int fd = STDERR_FILENO + 1; fd < last; fd++) {

@@ -18,11 +18,11 @@ struct sl_process_name sl_process_name(pid_t pid);
  * Open any of descriptors 0 to 2 that are closed, so that a file opened later cannot become stdout
  * or stderr. Call this first in main().
  */
-void sl_standard_files_fill(void);
+void sl_process_ensure_stdio(void);
 
 /* Makes SIGTERM and SIGINT end process 1 of a container, for which the kernel ignores signals that
  * have no handler. Does nothing in another process. */
-void sl_process_end_on_signals(void);
+void sl_process_exit_on_signals(void);
 
 /* ---- Privileges ---- */
 
@@ -33,10 +33,10 @@ void sl_process_end_on_signals(void);
  * Drop all of the calling thread's capabilities except `keep`, and set no_new_privs.
  * Async-signal-safe. Return 0 or -errno.
  */
-int sl_privilege_keep(uint64_t keep);
+int sl_privilege_drop_except(uint64_t keep);
 
 /*
- * Like sl_privilege_keep(), but also leave `reserve` in the permitted set, so that a later call can
+ * Like sl_privilege_drop_except(), but also leave `reserve` in the permitted set, so that a later call can
  * make it effective.
  */
 int sl_privilege_reserve(uint64_t keep, uint64_t reserve);
@@ -52,6 +52,6 @@ int sl_privilege_open(const char *path, int flags, uid_t suspect);
  * Close all descriptors except the standard ones and these two, which may be -1. Child processes
  * call this so that they do not keep the daemon's descriptors open after it exits.
  */
-void sl_privilege_close_others(int one, int other);
+void sl_process_close_other_fds(int one, int other);
 
 __END_DECLS

@@ -64,7 +64,7 @@ int sl_saved_file_write(int fd, const char *text, size_t bytes)
     return error;
 }
 
-const char *sl_saved_file_reason(int error)
+const char *sl_saved_file_strerror(int error)
 {
     if (error == -ETIMEDOUT)
         return "the disk is not responding";

@@ -24,6 +24,6 @@ int sl_saved_file_open(const char *path);
 int sl_saved_file_write(int fd, const char *text, size_t bytes);
 
 /* Describe an error from these functions, or -ETIMEDOUT from the disk thread. */
-const char *sl_saved_file_reason(int error);
+const char *sl_saved_file_strerror(int error);
 
 __END_DECLS

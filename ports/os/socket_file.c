@@ -14,7 +14,7 @@
 #include "ports/os/local_peer.h"
 #include "ports/os/process.h"
 
-int sl_socket_file_dial(const char *path, int type)
+int sl_socket_file_connect(const char *path, int type)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     if (strlen(path) >= sizeof(address.sun_path))
@@ -31,15 +31,15 @@ int sl_socket_file_dial(const char *path, int type)
 /* Return 0 if a process is listening, -ECONNREFUSED if the socket is stale, or another -errno. */
 static int find_server(const char *path, struct sl_process_name *server)
 {
-    const int fd = sl_socket_file_dial(path, SOCK_STREAM);
-    *server = sl_process_name(sl_local_peer(fd).pid);
+    const int fd = sl_socket_file_connect(path, SOCK_STREAM);
+    *server = sl_process_name(sl_local_peer_credentials(fd).pid);
     if (fd >= 0)
         sl_local_peer_close(fd);
     /* A full backlog or a different socket type, such as memif's, also indicates a listener. */
     return fd >= 0 || fd == -EAGAIN || fd == -EPROTOTYPE ? 0 : fd;
 }
 
-int sl_socket_file_clear(const char *path, char errbuf[SL_SOCKET_FILE_WHY])
+int sl_socket_file_remove_stale(const char *path, char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE])
 {
     struct stat file;
     struct sl_process_name server;
@@ -47,18 +47,18 @@ int sl_socket_file_clear(const char *path, char errbuf[SL_SOCKET_FILE_WHY])
     if (error == -ENOENT)
         return 0;
     if (error == 0 && !S_ISSOCK(file.st_mode)) { /* connect() would report it as a stale socket */
-        snprintf(errbuf, SL_SOCKET_FILE_WHY, "a file that is not a socket is there");
+        snprintf(errbuf, SL_SOCKET_FILE_ERRBUF_SIZE, "a file that is not a socket is there");
         return -EADDRINUSE;
     }
     if (error == 0)
         error = find_server(path, &server);
     if (error == 0) {
-        snprintf(errbuf, SL_SOCKET_FILE_WHY, "%s listens there", server.text);
+        snprintf(errbuf, SL_SOCKET_FILE_ERRBUF_SIZE, "%s listens there", server.text);
         return -EADDRINUSE;
     }
     if (error == -ECONNREFUSED)
         error = unlink(path) == 0 ? 0 : -errno;
-    snprintf(errbuf, SL_SOCKET_FILE_WHY, "%s", strerror(-error));
+    snprintf(errbuf, SL_SOCKET_FILE_ERRBUF_SIZE, "%s", strerror(-error));
     return error;
 }
 

@@ -11,10 +11,10 @@
 
 /* A page fits even with the longest names, and with every character escaped. */
 #define SL_TELEMETRY_PAGE_MEMBERS 40
-#define SL_TELEMETRY_PAGE_FIGURES 200
+#define SL_TELEMETRY_PAGE_METRICS 200
 
 /* `page` is the `next` field of the previous reply, or 0 to start. Returns 0 or -errno. */
-typedef int (*sl_telemetry_answer_fn)(const struct sl_node_access *node, uint64_t page,
+typedef int (*sl_telemetry_handler_fn)(const struct sl_node_access *node, uint64_t page,
                                       struct rte_tel_data *out);
 
 int sl_telemetry_info(const struct sl_node_access *node, uint64_t page, struct rte_tel_data *out);

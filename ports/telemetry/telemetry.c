@@ -16,7 +16,7 @@
 #define TIMEOUT_S 2
 
 struct request {
-    sl_telemetry_answer_fn handler;
+    sl_telemetry_handler_fn handler;
     uint64_t page;
     struct rte_tel_data *out;
     int result;
@@ -61,7 +61,7 @@ static void close_mailbox(struct sl_source *source)
 }
 
 /* Pass a request to the control thread and wait for the result. Runs on a telemetry thread. */
-static int call_on_control_thread(sl_telemetry_answer_fn function, const char *page,
+static int call_on_control_thread(sl_telemetry_handler_fn function, const char *page,
                                   struct rte_tel_data *out)
 {
     struct request q = {.handler = function,

@@ -16,9 +16,9 @@
  */
 #define PARTIAL_RESPONSES_MAX 3
 
-static void destroy_response(struct sl_http_answer *r)
+static void destroy_response(struct sl_http_response *r)
 {
-    struct sl_http_answer **at = &r->cache->newest;
+    struct sl_http_response **at = &r->cache->newest;
     int error_fd;
     while (*at != r)
         at = &(*at)->older;
@@ -33,16 +33,16 @@ static void destroy_response(struct sl_http_answer *r)
 }
 
 /* Evict the oldest responses beyond the size limit, disconnecting clients that still read them. */
-static void enforce_size_limit(struct sl_http_answers *cache, const struct sl_http_answer *newest)
+static void enforce_size_limit(struct sl_http_cache *cache, const struct sl_http_response *newest)
 {
     uint64_t bytes = newest->bytes;
-    struct sl_http_answer *r = cache->newest, *older;
+    struct sl_http_response *r = cache->newest, *older;
     for (; r != NULL; r = older) {
         older = r->older;
         if (r == newest || r->status == 0)
             continue;
         bytes += r->bytes;
-        if (bytes <= SL_HTTP_ANSWER_BYTES)
+        if (bytes <= SL_HTTP_CACHE_BYTES)
             continue;
         bytes -= r->bytes;
         r->status = 0;
@@ -52,7 +52,7 @@ static void enforce_size_limit(struct sl_http_answers *cache, const struct sl_ht
     }
 }
 
-static void complete_response(struct sl_http_answer *r)
+static void complete_response(struct sl_http_response *r)
 {
     struct stat file;
     int error_fd;
@@ -66,12 +66,12 @@ static void complete_response(struct sl_http_answer *r)
     enforce_size_limit(r->cache, r);
     r->clients++; /* hold a reference across the callback */
     r->cache->changed(r->cache->context, r);
-    sl_http_answer_leave(r);
+    sl_http_response_release(r);
 }
 
 static void handle_completion_or_expiry(struct sl_source *source, short ready)
 {
-    struct sl_http_answer *r = source->context;
+    struct sl_http_response *r = source->context;
     (void)ready;
     if (r->reader.pid != 0) {
         complete_response(r);
@@ -82,15 +82,15 @@ static void handle_completion_or_expiry(struct sl_source *source, short ready)
         destroy_response(r);
 }
 
-static struct sl_http_answer *create_response(struct sl_http_answers *cache,
+static struct sl_http_response *create_response(struct sl_http_cache *cache,
                                               const struct sl_http_resource *resource,
                                               uint64_t since)
 {
     uint64_t now_ns = sl_loop_now_ns();
-    struct sl_http_answer *r = calloc(1, sizeof(*r));
+    struct sl_http_response *r = calloc(1, sizeof(*r));
     if (r == NULL)
         return NULL;
-    *r = (struct sl_http_answer){.cache = cache, .resource = resource, .since = since};
+    *r = (struct sl_http_response){.cache = cache, .resource = resource, .since = since};
     struct sl_http_resource requested = *resource;
     char number[24];
     snprintf(number, sizeof(number), "%" PRIu64, since);
@@ -106,7 +106,7 @@ static struct sl_http_answer *create_response(struct sl_http_answers *cache,
     }
     r->source = (struct sl_source){.fd = r->reader.pidfd,
                                    .events = POLLIN,
-                                   .due_ns = now_ns + SL_HTTP_ANSWER_NS,
+                                   .due_ns = now_ns + SL_HTTP_READER_TIMEOUT_NS,
                                    .run = handle_completion_or_expiry,
                                    .context = r};
     r->older = cache->newest;
@@ -117,13 +117,13 @@ static struct sl_http_answer *create_response(struct sl_http_answers *cache,
     return NULL;
 }
 
-struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *cache,
+struct sl_http_response *sl_http_cache_get(struct sl_http_cache *cache,
                                            const struct sl_http_resource *resource, uint64_t since)
 {
     const uint64_t now_ns = sl_loop_now_ns();
-    struct sl_http_answer *r = NULL;
+    struct sl_http_response *r = NULL;
     uint32_t fresh_count = 0;
-    for (struct sl_http_answer *cached = cache->newest; cached != NULL; cached = cached->older) {
+    for (struct sl_http_response *cached = cache->newest; cached != NULL; cached = cached->older) {
         if (cached->resource != resource ||
             (cached->reader.pid == 0 && now_ns >= cached->fresh_until_ns))
             continue;
@@ -138,7 +138,7 @@ struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *cache,
     return r;
 }
 
-void sl_http_answer_leave(struct sl_http_answer *r)
+void sl_http_response_release(struct sl_http_response *r)
 {
     r->clients--;
     if (r->clients == 0 && r->reader.pid == 0 && sl_loop_now_ns() >= r->fresh_until_ns)

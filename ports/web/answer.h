@@ -13,15 +13,15 @@
 
 #define SL_HTTP_FRESH_NS     SL_SECOND_NS
 #define SL_HTTP_URGENT_NS    (SL_SECOND_NS / 10)
-#define SL_HTTP_ANSWER_NS    30000000000ull /* a reader that runs longer is killed */
-#define SL_HTTP_ANSWER_BYTES (64u << 20)    /* cache size; the oldest entries are evicted */
+#define SL_HTTP_READER_TIMEOUT_NS    30000000000ull /* a reader that runs longer is killed */
+#define SL_HTTP_CACHE_BYTES (64u << 20)    /* cache size; the oldest entries are evicted */
 
-struct sl_http_answers;
+struct sl_http_cache;
 
-struct sl_http_answer {
+struct sl_http_response {
     struct sl_source source; /* waits for the reader, then for expiry */
-    struct sl_http_answers *cache;
-    struct sl_http_answer *older;
+    struct sl_http_cache *cache;
+    struct sl_http_response *older;
     const struct sl_http_resource *resource;
     uint64_t since; /* the ?since= revision, or 0 for a full response */
     struct sl_http_reader reader;
@@ -32,19 +32,19 @@ struct sl_http_answer {
     uint32_t clients;
 };
 
-struct sl_http_answers {
+struct sl_http_cache {
     struct sl_loop *loop;
     const struct sl_cli *cli;
-    struct sl_http_answer *newest;
+    struct sl_http_response *newest;
     /* Called when a response is complete, or when it is evicted (with status 0). */
-    void (*changed)(void *context, struct sl_http_answer *response);
+    void (*changed)(void *context, struct sl_http_response *response);
     void *context;
 };
 
 /*
  * Return a reference to a cached or new response, which may be for a smaller `since`. Release it
- * with sl_http_answer_leave(). Returns NULL if a reader process cannot be started.
+ * with sl_http_response_release(). Returns NULL if a reader process cannot be started.
  */
-struct sl_http_answer *sl_http_answers_get(struct sl_http_answers *cache,
+struct sl_http_response *sl_http_cache_get(struct sl_http_cache *cache,
                                            const struct sl_http_resource *resource, uint64_t since);
-void sl_http_answer_leave(struct sl_http_answer *response);
+void sl_http_response_release(struct sl_http_response *response);

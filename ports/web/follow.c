@@ -13,7 +13,7 @@
 
 #include "ports/control/reports.h"
 
-static void clear_events(struct sl_http_follow *f)
+static void clear_events(struct sl_http_stream *f)
 {
     for (uint32_t i = 0; i < SL_HTTP_EVENTS_MAX; i++)
         free(f->events[i].text);
@@ -23,7 +23,7 @@ static void clear_events(struct sl_http_follow *f)
     f->is_connected = false;
 }
 
-static void stop_reader(struct sl_http_follow *f, int *status, int *error_fd)
+static void stop_reader(struct sl_http_stream *f, int *status, int *error_fd)
 {
     sl_loop_remove(f->loop, &f->source);
     close(f->source.fd);
@@ -31,7 +31,7 @@ static void stop_reader(struct sl_http_follow *f, int *status, int *error_fd)
 }
 
 /* Format a line of JSON as an SSE message and append it to the ring. */
-static void append_event(struct sl_http_follow *f, const char *line)
+static void append_event(struct sl_http_stream *f, const char *line)
 {
     json_t *json = json_loads(line, 0, NULL);
     struct sl_http_event event = {
@@ -55,7 +55,7 @@ static void append_event(struct sl_http_follow *f, const char *line)
     *slot = event;
 }
 
-static void parse_lines(struct sl_http_follow *f)
+static void parse_lines(struct sl_http_stream *f)
 {
     char *line = f->line, *end_of_line;
     size_t left = f->line_bytes;
@@ -73,7 +73,7 @@ static void parse_lines(struct sl_http_follow *f)
 
 static void handle_reader_output(struct sl_source *source, short ready)
 {
-    struct sl_http_follow *f = source->context;
+    struct sl_http_stream *f = source->context;
     (void)ready;
     ssize_t got = read(source->fd, f->line + f->line_bytes, sizeof(f->line) - f->line_bytes);
     if (got < 0 && (errno == EAGAIN || errno == EINTR))
@@ -91,7 +91,7 @@ static void handle_reader_output(struct sl_source *source, short ready)
     close(error_fd);
 }
 
-static int start_reader(struct sl_http_follow *f, const struct sl_http_resource *resource)
+static int start_reader(struct sl_http_stream *f, const struct sl_http_resource *resource)
 {
     int pipe_fds[2];
     if (pipe2(pipe_fds, O_CLOEXEC) != 0)
@@ -117,14 +117,14 @@ static int start_reader(struct sl_http_follow *f, const struct sl_http_resource 
     return error;
 }
 
-int sl_http_follow_join(struct sl_http_follow *f, const struct sl_http_resource *resource)
+int sl_http_stream_subscribe(struct sl_http_stream *f, const struct sl_http_resource *resource)
 {
     int error = f->reader.pid == 0 ? start_reader(f, resource) : 0;
     f->clients += error == 0;
     return error;
 }
 
-void sl_http_follow_leave(struct sl_http_follow *f)
+void sl_http_stream_unsubscribe(struct sl_http_stream *f)
 {
     int status, error_fd;
     if (--f->clients > 0 || f->reader.pid == 0)
@@ -134,12 +134,12 @@ void sl_http_follow_leave(struct sl_http_follow *f)
     clear_events(f);
 }
 
-static uint64_t oldest_event_index(const struct sl_http_follow *f)
+static uint64_t oldest_event_index(const struct sl_http_stream *f)
 {
     return f->count > SL_HTTP_EVENTS_MAX ? f->count - SL_HTTP_EVENTS_MAX : 0;
 }
 
-struct sl_http_cursor sl_http_follow_from(const struct sl_http_follow *f, const char *id)
+struct sl_http_cursor sl_http_stream_seek(const struct sl_http_stream *f, const char *id)
 {
     struct sl_http_cursor cursor = {.number = oldest_event_index(f)};
     if (sscanf(id, "%" SCNu64 "-%" SCNu64, &cursor.instance_id, &cursor.sequence) != 2)
@@ -152,7 +152,7 @@ static bool was_delivered(const struct sl_http_cursor *cursor, const struct sl_h
     return event->instance_id == cursor->instance_id && event->sequence <= cursor->sequence;
 }
 
-const struct sl_http_event *sl_http_follow_event(const struct sl_http_follow *f,
+const struct sl_http_event *sl_http_stream_peek(const struct sl_http_stream *f,
                                                  struct sl_http_cursor *cursor, bool *is_lost)
 {
     *is_lost = cursor->number < oldest_event_index(f);

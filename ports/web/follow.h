@@ -26,7 +26,7 @@ struct sl_http_cursor {
     uint64_t instance_id, sequence; /* from the Last-Event-ID header */
 };
 
-struct sl_http_follow {
+struct sl_http_stream {
     struct sl_source source; /* the reader's output */
     struct sl_loop *loop;
     const struct sl_cli *cli;
@@ -47,15 +47,15 @@ struct sl_http_follow {
 };
 
 /* Add a subscriber, starting the reader if necessary. Returns 0 or a negative errno value. */
-int sl_http_follow_join(struct sl_http_follow *stream, const struct sl_http_resource *resource);
-void sl_http_follow_leave(struct sl_http_follow *stream);
+int sl_http_stream_subscribe(struct sl_http_stream *stream, const struct sl_http_resource *resource);
+void sl_http_stream_unsubscribe(struct sl_http_stream *stream);
 
 /* Return a cursor that resumes after Last-Event-ID `id`, or at the oldest event if it is empty. */
-struct sl_http_cursor sl_http_follow_from(const struct sl_http_follow *stream, const char *id);
+struct sl_http_cursor sl_http_stream_seek(const struct sl_http_stream *stream, const char *id);
 
 /*
  * Return the next event to send, without consuming it, or NULL if there is none. Sets *is_lost if
  * it has already been overwritten.
  */
-const struct sl_http_event *sl_http_follow_event(const struct sl_http_follow *stream,
+const struct sl_http_event *sl_http_stream_peek(const struct sl_http_stream *stream,
                                                  struct sl_http_cursor *cursor, bool *is_lost);

@@ -90,9 +90,9 @@ int main(int argc, char **argv)
     static struct web_options web_options = {
         .listen = SL_HTTP_LISTEN, .cli = {.timeout_ms = SL_CLI_TIMEOUT_MS, .client = {.fd = -1}}};
     static struct sl_loop loop;
-    char errbuf[SL_SOCKET_FILE_WHY];
+    char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE];
     bool is_local;
-    sl_standard_files_fill();
+    sl_process_ensure_stdio();
     /* Text from other nodes is UTF-8, whatever the user's locale is. */
     setlocale(LC_CTYPE, "C.UTF-8");
     web_options.cli.socket = sl_control_default_socket();
@@ -100,7 +100,7 @@ int main(int argc, char **argv)
     if (code >= 0)
         return code;
     signal(SIGPIPE, SIG_IGN);
-    sl_process_end_on_signals();
+    sl_process_exit_on_signals();
     int fd = sl_http_listen(web_options.listen, &is_local, errbuf);
     if (fd == -EINVAL)
         return usage_error("--listen expects ADDRESS:PORT or a UNIX socket path, but got",
@@ -113,5 +113,5 @@ int main(int argc, char **argv)
     if (error != 0)
         return fail_listen(web_options.listen, strerror(-error));
     for (;;)
-        sl_loop_turn(&loop, -1);
+        sl_loop_run_once(&loop, -1);
 }

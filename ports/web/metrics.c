@@ -91,7 +91,7 @@ static void print_metric(struct output *out, const struct sl_control_metric *m)
 }
 
 /* Print all series of a metric. Prometheus needs them adjacent, but the daemon groups by label. */
-static void print_family(struct output *out, const struct sl_stats_read *stats, uint32_t first)
+static void print_family(struct output *out, const struct sl_stats_snapshot *stats, uint32_t first)
 {
     for (uint32_t i = first; i < stats->count; i++) {
         if (strcmp(stats->metrics[i].name, stats->metrics[first].name) == 0)
@@ -108,7 +108,7 @@ static void print_family(struct output *out, const struct sl_stats_read *stats, 
 #define BUCKETS_SUFFIX "_buckets.count"
 #define SUMMARY_INFIX  "_ns."
 
-static void print_histogram(struct output *out, const struct sl_stats_read *stats, uint32_t first)
+static void print_histogram(struct output *out, const struct sl_stats_snapshot *stats, uint32_t first)
 {
     char family[SL_METRIC_NAME_BYTES], total[sizeof(stats->metrics[0].name)];
     const struct sl_control_metric *m = &stats->metrics[first];
@@ -133,7 +133,7 @@ static void print_histogram(struct output *out, const struct sl_stats_read *stat
     print_value(sl_stats_value(stats, total, ""), 1e-9);
 }
 
-static bool is_first_in_family(const struct sl_stats_read *stats, uint32_t at)
+static bool is_first_in_family(const struct sl_stats_snapshot *stats, uint32_t at)
 {
     uint32_t i = 0;
     while (strcmp(stats->metrics[i].name, stats->metrics[at].name) != 0)
@@ -201,7 +201,7 @@ static void print_primary_key(struct output *out, uint64_t id)
     printf("starling_primary_key_info{id=\"%04" PRIx64 "\"} 1\n", id);
 }
 
-static void print_metrics(struct output *out, struct sl_stats_read *stats)
+static void print_metrics(struct output *out, struct sl_stats_snapshot *stats)
 {
     for (uint32_t i = 0; i < stats->count; i++)
         move_plane_to_label(&stats->metrics[i]);
@@ -313,15 +313,15 @@ static void print_vip_ownership(struct output *out, const json_t *owners)
 
 static int run_metrics(struct sl_cli *cli, int argc, char **argv)
 {
-    static struct sl_stats_read stats; /* too large for the stack */
+    static struct sl_stats_snapshot stats; /* too large for the stack */
     struct sl_node_info info;
     json_auto_t *owners = NULL;
     struct output out = {.is_openmetrics = argc > 1 && strcmp(argv[1], "openmetrics") == 0};
-    int code = sl_cli_ask_info(cli, &info);
+    int code = sl_cli_fetch_info(cli, &info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(cli, &stats);
     if (code == SL_CLI_OK && sl_stats_value(&stats, "vip.groups", "") > 0)
-        code = sl_cli_try(cli, "vip", NULL, &owners);
+        code = sl_cli_try_request(cli, "vip", NULL, &owners);
     if (code != SL_CLI_OK)
         return code;
     print_node_info(&out, &info);

@@ -46,7 +46,7 @@ static void reader_main(const struct sl_cli *from, const struct sl_http_resource
     if (dup2(out_fd, STDOUT_FILENO) < 0 || dup2(error_fd, STDERR_FILENO) < 0 ||
         close_range(STDERR_FILENO + 1, ~0u, 0) != 0)
         _exit(SL_CLI_REFUSED);
-    exit(sl_cli_end(&cli, run_command(&cli, resource)));
+    exit(sl_cli_close(&cli, run_command(&cli, resource)));
 }
 
 int sl_http_reader_start(struct sl_http_reader *reader, const struct sl_cli *cli,

@@ -53,7 +53,7 @@ static bool is_ip_address(const char *name)
     return inet_pton(AF_INET, name, &address) == 1 || inet_pton(AF_INET6, name, &address) == 1;
 }
 
-bool sl_http_host_is_known(const char *host, const char *const *names)
+bool sl_http_host_is_allowed(const char *host, const char *const *names)
 {
     char name[SL_HTTP_HOST_BYTES];
     bool is_bracketed = host[0] == '[';

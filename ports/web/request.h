@@ -25,6 +25,6 @@ bool sl_http_wants_openmetrics(const char *accept);
  * `names` are allowed. This prevents DNS rebinding, in which a malicious site points its own name
  * at this host to read the responses as same-origin data.
  */
-bool sl_http_host_is_known(const char *host, const char *const *names);
+bool sl_http_host_is_allowed(const char *host, const char *const *names);
 
 __END_DECLS

@@ -13,8 +13,8 @@
 static int print_problems(struct sl_cli *cli, int argc, char **argv)
 {
     json_auto_t *reply = NULL;
-    sl_cli_no_arguments(cli, argc, argv);
-    const int code = sl_cli_ask(cli, "problems", NULL, &reply);
+    sl_cli_expect_no_arguments(cli, argc, argv);
+    const int code = sl_cli_request(cli, "problems", NULL, &reply);
     return code != SL_CLI_OK ? code : sl_cli_print_json(cli, json_incref(reply), 0);
 }
 
@@ -52,8 +52,8 @@ static int check_enough_peers(struct sl_cli *cli)
     json_auto_t *seeds = NULL;
     struct sl_node_info info;
     uint64_t addresses = 0, members = 0;
-    if (sl_cli_ask_info(cli, &info) != SL_CLI_OK ||
-        sl_cli_try(cli, "seeds", NULL, &seeds) != SL_CLI_OK)
+    if (sl_cli_fetch_info(cli, &info) != SL_CLI_OK ||
+        sl_cli_try_request(cli, "seeds", NULL, &seeds) != SL_CLI_OK)
         return SL_CLI_UNREACHABLE;
     for (size_t i = 0; i < json_array_size(seeds); i++)
         addresses += sl_json_number(json_array_get(seeds, i), "addresses");

@@ -88,14 +88,14 @@ static int bind_and_listen(const union address *address, socklen_t bytes)
     return error;
 }
 
-int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_WHY])
+int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE])
 {
     union address address;
     socklen_t bytes = parse_listen_address(spec, &address);
     if (bytes == 0)
         return -EINVAL;
     *is_local = address.any.sa_family == AF_UNIX;
-    int error = *is_local ? sl_socket_file_clear(spec, errbuf) : 0;
+    int error = *is_local ? sl_socket_file_remove_stale(spec, errbuf) : 0;
     if (error != 0)
         return error;
     int fd = bind_and_listen(&address, bytes);
@@ -105,7 +105,7 @@ int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_
         fd = bind_and_listen(&all, sizeof(all.v4));
     }
     if (fd < 0)
-        snprintf(errbuf, SL_SOCKET_FILE_WHY, "%s", strerror(-fd));
+        snprintf(errbuf, SL_SOCKET_FILE_ERRBUF_SIZE, "%s", strerror(-fd));
     return fd;
 }
 
@@ -144,7 +144,7 @@ struct client {
     bool has_body;              /* the request included a body */
     struct MHD_Response *reply; /* built but not yet queued */
     unsigned status;
-    struct sl_http_answer *response;
+    struct sl_http_response *response;
     bool is_follower;
     struct sl_http_cursor cursor;
     size_t event_at;    /* bytes already sent of the event at the cursor */
@@ -157,8 +157,8 @@ static struct {
     struct MHD_Daemon *mhd;
     int family; /* address family of the listening socket */
     const char *const *names;
-    struct sl_http_answers cache;
-    struct sl_http_follow follow;
+    struct sl_http_cache cache;
+    struct sl_http_stream follow;
     LIST_HEAD(, client) clients;
     uint32_t count; /* clients that are not DROPPED */
 } server;
@@ -194,9 +194,9 @@ static void release_request(struct client *c)
     if (c->reply != NULL)
         MHD_destroy_response(c->reply);
     if (c->response != NULL)
-        sl_http_answer_leave(c->response);
+        sl_http_response_release(c->response);
     if (c->is_follower)
-        sl_http_follow_leave(&server.follow);
+        sl_http_stream_unsubscribe(&server.follow);
     c->reply = NULL;
     c->response = NULL;
     c->is_follower = c->has_body = false;
@@ -289,7 +289,7 @@ static struct in6_addr identify_peer(int fd)
     if (address.any.sa_family == AF_INET6)
         return address.v6.sin6_addr;
     peer.s6_addr32[0] =
-        address.any.sa_family == AF_INET ? address.v4.sin_addr.s_addr : sl_local_peer(fd).uid;
+        address.any.sa_family == AF_INET ? address.v4.sin_addr.s_addr : sl_local_peer_credentials(fd).uid;
     return peer;
 }
 
@@ -391,7 +391,7 @@ static void send_reader_error(struct client *c, int status, int fd)
 
 static void send_cached_response(struct client *c)
 {
-    const struct sl_http_answer *a = c->response;
+    const struct sl_http_response *a = c->response;
     if (a->status == 200)
         set_reply(c, 200, a->resource->type, a->resource->policy,
                   create_file_response(a->fd, a->bytes));
@@ -399,7 +399,7 @@ static void send_cached_response(struct client *c)
         send_reader_error(c, a->status, a->fd);
 }
 
-static void handle_cache_change(void *context, struct sl_http_answer *response)
+static void handle_cache_change(void *context, struct sl_http_response *response)
 {
     struct client *c;
     (void)context;
@@ -424,7 +424,7 @@ static ssize_t read_events(void *context, uint64_t position, char *out, size_t o
     size_t bytes = c->notice != NULL ? (size_t)snprintf(out, out_bytes, "%s", c->notice) : 0;
     c->notice = NULL;
     while (!is_lost && bytes < out_bytes &&
-           (event = sl_http_follow_event(&server.follow, &c->cursor, &is_lost)) != NULL) {
+           (event = sl_http_stream_peek(&server.follow, &c->cursor, &is_lost)) != NULL) {
         const size_t left = event->bytes - c->event_at;
         const size_t part = left < out_bytes - bytes ? left : out_bytes - bytes;
         memcpy(out + bytes, event->text + c->event_at, part);
@@ -487,7 +487,7 @@ static const char *get_header(const struct client *c, const char *name)
 /* Subscribe the client to events. Returns false if the reader process cannot be started. */
 static bool subscribe_client(struct client *c, const struct sl_http_resource *resource)
 {
-    if (sl_http_follow_join(&server.follow, resource) != 0)
+    if (sl_http_stream_subscribe(&server.follow, resource) != 0)
         return false;
     /*
      * Dead subscribers take a while to detect, so evict an old one instead of rejecting the new
@@ -496,7 +496,7 @@ static bool subscribe_client(struct client *c, const struct sl_http_resource *re
     if (server.follow.clients > FOLLOWERS_MAX)
         drop_oldest_client(true);
     c->is_follower = true;
-    c->cursor = sl_http_follow_from(&server.follow, get_header(c, "Last-Event-ID"));
+    c->cursor = sl_http_stream_seek(&server.follow, get_header(c, "Last-Event-ID"));
     if (server.follow.is_connected)
         start_event_stream(c);
     return true;
@@ -507,7 +507,7 @@ static bool fetch_response(struct client *c, const struct sl_http_resource *reso
 {
     const char *since = MHD_lookup_connection_value(c->connection, MHD_GET_ARGUMENT_KIND, "since");
     c->response =
-        sl_http_answers_get(&server.cache, resource,
+        sl_http_cache_get(&server.cache, resource,
                             resource->accepts_since && since != NULL ? strtoull(since, NULL, 10) : 0);
     if (c->response != NULL && c->response->status != 0)
         send_cached_response(c);
@@ -538,7 +538,7 @@ static void dispatch_request(struct client *c, const char *method, const char *t
         send_error(c, 413, "requests must not have a body");
     else if (hosts > 1 || path[0] != '/')
         send_error(c, 400, "malformed HTTP/1.1 request");
-    else if (server.names != NULL && hosts > 0 && !sl_http_host_is_known(host, server.names))
+    else if (server.names != NULL && hosts > 0 && !sl_http_host_is_allowed(host, server.names))
         send_error(c, 403,
                    "the name in the Host header is not allowed; use the server's IP address, or "
                    "add the name with --allowed-host");
@@ -631,7 +631,7 @@ int sl_http_serve(struct sl_loop *loop, int listen_fd, const struct sl_cli *cli,
     server.loop = loop;
     server.names = names;
     server.cache =
-        (struct sl_http_answers){.loop = loop, .cli = cli, .changed = handle_cache_change};
+        (struct sl_http_cache){.loop = loop, .cli = cli, .changed = handle_cache_change};
     server.follow.loop = loop;
     server.follow.cli = cli;
     server.follow.changed = handle_stream_change;

@@ -21,7 +21,7 @@ __BEGIN_DECLS
  * descriptor, -EINVAL if `spec` is malformed, or another negative errno value with a message in
  * `errbuf`.
  */
-int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_WHY]);
+int sl_http_listen(const char *spec, bool *is_local, char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE]);
 
 /*
  * Start the server, which takes ownership of listen_fd. Call at most once. `cli` supplies the

@@ -79,7 +79,7 @@ TEST_P(EtcdCallError, ReportsServerErrorMessage)
         sl_etcd_call_begin(&call, http, server.url.c_str(), "/v3/kv/put", nullptr, json_object()),
         0);
     while (reason.empty())
-        sl_loop_turn(&loop, 1000);
+        sl_loop_run_once(&loop, 1000);
     EXPECT_EQ(reason, "etcdserver: request is too large");
     sl_http_close(http);
     sl_loop_close(&loop);

@@ -156,14 +156,14 @@ TEST_F(EtcdOutage, EndpointsOfDifferentClustersRaiseAlarm)
     size_t first = etcds[1].endpoints().find(reader.policies[0].key + sizeof("member/n") - 1) !=
                    std::string::npos;
     etcds[first].server().kill();
-    EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_APART, "different etcd clusters"));
+    EXPECT_TRUE(reader.await_alarm(SL_AUTHORITY_CLUSTER_MISMATCH, "different etcd clusters"));
     EXPECT_EQ(reader.policies.size(), 2u);
     list_again(etcds[!first]);
-    EXPECT_TRUE(reader.await_alarm_cleared(SL_AUTHORITY_APART)); /* the other one does not answer */
+    EXPECT_TRUE(reader.await_alarm_cleared(SL_AUTHORITY_CLUSTER_MISMATCH)); /* the other one does not answer */
     Authority one(etcds[!first].endpoints());
     Follower next(one.store);
     EXPECT_TRUE(next.until("has all of one", [&] { return !next.heartbeats.empty(); }));
-    EXPECT_EQ(next.alarms.count(SL_AUTHORITY_APART), 0u);
+    EXPECT_EQ(next.alarms.count(SL_AUTHORITY_CLUSTER_MISMATCH), 0u);
 }
 
 TEST_F(EtcdOutage, ReplacedClusterDoesNotRollBack)

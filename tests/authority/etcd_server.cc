@@ -159,7 +159,7 @@ std::string Etcd::call(const std::string &method, const std::string &body, size_
                                  json_loads(body.c_str(), 0, nullptr)),
               0);
     while (!response.has_ended)
-        sl_loop_turn(&loop, -1);
+        sl_loop_run_once(&loop, -1);
     sl_http_close(http);
     sl_loop_close(&loop);
     return response.is_good ? response.text : "";
@@ -189,7 +189,7 @@ long long Etcd::revision()
 {
     std::string text = call("/v3/kv/range", R"({"key":"YQ=="})");
     json_t *response = json_loads(text.c_str(), 0, nullptr);
-    long long at = (long long)sl_etcd_number(json_object_get(response, "header"), "revision");
+    long long at = (long long)sl_etcd_get_u64(json_object_get(response, "header"), "revision");
     json_decref(response);
     return at;
 }

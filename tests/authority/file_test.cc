@@ -86,7 +86,7 @@ TEST(PolicyJson, TextAndBinaryValuesRoundTrip)
     Authority issuer("");
     for (const std::string &value : {std::string("grün"), std::string("\xff\x00\x01", 3),
                                      std::string("a\0b", 3), std::string()}) {
-        char errbuf[SL_POLICY_WHY];
+        char errbuf[SL_POLICY_ERRBUF_SIZE];
         struct sl_policy policy = issuer.sign("set/a", SL_POLICY_SET, SL_REVISION_MAX), back;
         policy.until_s = UINT32_MAX;
         policy.value_bytes = (uint16_t)value.size();
@@ -107,7 +107,7 @@ TEST(PolicyJson, RejectsMalformedRecords)
         R"({"key":"set/a","operation":"set","revision":1,"signer":"00ff","signature":")" +
         signature + "\"";
     struct sl_policy policy;
-    char errbuf[SL_POLICY_WHY];
+    char errbuf[SL_POLICY_ERRBUF_SIZE];
     auto read = [&](const std::string &text) {
         json_t *json = json_loads(text.c_str(), JSON_DECODE_ANY, nullptr);
         int error = sl_policy_from_json(json, &policy, errbuf, sizeof(errbuf));

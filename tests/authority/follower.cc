@@ -9,8 +9,8 @@ namespace authority
 Authority::Authority(const std::string &url, uint8_t number)
 {
     uint8_t seed[SL_PRIVATE_KEY_BYTES] = {number};
-    EXPECT_TRUE(sl_ed25519_start());
-    sl_ed25519_key(&key, seed);
+    EXPECT_TRUE(sl_ed25519_init());
+    sl_ed25519_key_from_seed(&key, seed);
     memcpy(store.authority.first, sl_ed25519_public(&key), SL_PUBLIC_KEY_BYTES);
     snprintf(store.url, sizeof(store.url), "%s", url.c_str());
     snprintf(store.prefix, sizeof(store.prefix), "%s", SL_ETCD_PREFIX);
@@ -58,7 +58,7 @@ struct sl_policy Authority::sign(const std::string &policy_key, uint8_t operatio
 
 Follower::Follower(const struct sl_authority_store &store)
 {
-    struct sl_authority_news callbacks = {};
+    struct sl_authority_callbacks callbacks = {};
     callbacks.context = this;
     callbacks.policy = [](void *context, const struct sl_policy *policy) {
         static_cast<Follower *>(context)->policies.push_back(*policy);
@@ -95,7 +95,7 @@ testing::AssertionResult Follower::until(const std::string &what,
                 failure << "; " << alarm.second;
             return failure;
         }
-        sl_loop_turn(&loop, 1000);
+        sl_loop_run_once(&loop, 1000);
     }
     return testing::AssertionSuccess();
 }

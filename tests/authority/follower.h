@@ -59,7 +59,7 @@ class Follower
     /* Pretends that other members have delivered the policy records up to `revision`. */
     void set_known_revision(uint64_t revision, uint32_t count = 0)
     {
-        sl_authority_source_know(source, revision, count);
+        sl_authority_source_expect_records(source, revision, count);
     }
     /* Wait for a heartbeat that reports all records up to `revision` as delivered. */
     testing::AssertionResult await_complete(uint64_t revision);

@@ -51,7 +51,7 @@ TEST(Http, CancelDoesNotWaitForDnsLookup)
     if (sl_http_open(&http, &loop, &nobody) != 0)
         GTEST_SKIP() << "libcurl is not installed";
     ASSERT_EQ(sl_http_begin(http, &request, &post), 0);
-    sl_loop_turn(&loop, 1000);
+    sl_loop_run_once(&loop, 1000);
     {
         std::unique_lock<std::mutex> lock(mutex);
         changed.wait(lock, [] { return is_resolving; });

@@ -66,7 +66,7 @@ class Mgr : public testing::Test
         int policies = 0;
         for (bool has_heartbeat = false; !has_heartbeat;) {
             if (commands.empty())
-                sl_loop_turn(&loop, 1000);
+                sl_loop_run_once(&loop, 1000);
             if (commands.empty())
                 continue;
             struct sl_command command = commands.front();
@@ -110,7 +110,7 @@ TEST_F(Mgr, RejectedRecordRaisesAlarmButHeartbeatIsComplete)
         open();
         EXPECT_EQ(run(-error), 0);
         EXPECT_TRUE(heartbeat.is_complete);
-        EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
+        EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
         sl_authority_mgr_close(&mgr);
     }
 }
@@ -121,7 +121,7 @@ TEST_F(Mgr, ManyRejectedRecordsDoNotBlockHeartbeat)
         issuer.write("set/" + std::to_string(i), SL_POLICY_SET);
     open();
     while (commands.empty())
-        sl_loop_turn(&loop, 1000);
+        sl_loop_run_once(&loop, 1000);
     while (!commands.empty()) {
         struct sl_command command = commands.front();
         commands.pop_front();
@@ -138,11 +138,11 @@ TEST_F(Mgr, RejectedRecordIsResubmittedAndAlarmClears)
     EXPECT_EQ(run(-ENOSPC), 0);
     sl_authority_mgr_poll(&mgr);
     EXPECT_EQ(run(), 0);
-    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
+    EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
     mgr.reread_ns = 0;
     sl_authority_mgr_poll(&mgr);
     EXPECT_EQ(run(), 1);
-    EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
+    EXPECT_FALSE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
 TEST_F(Mgr, RetriesRecordAfterEagain)
@@ -150,7 +150,7 @@ TEST_F(Mgr, RetriesRecordAfterEagain)
     issuer.revoke("n1");
     open();
     while (commands.empty())
-        sl_loop_turn(&loop, 1000);
+        sl_loop_run_once(&loop, 1000);
     struct sl_command command = commands.front();
     commands.pop_front();
     command.done(command.context, command.token, -EAGAIN);
@@ -201,7 +201,7 @@ TEST_F(Mgr, UnwritableFileRaisesAlarm)
     struct sl_policy_saver saver = {};
     open();
     sl_policy_saver_open(&saver, (directory.path + "/none/saved").c_str(), &mgr);
-    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_SAVE_FAILED));
+    EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_SAVE_FAILED));
     sl_policy_saver_poll(&saver);
     sl_policy_saver_close(&saver);
 }
@@ -212,7 +212,7 @@ TEST_F(Mgr, PersistentEagainDoesNotBlockHeartbeat)
     issuer.revoke("n1");
     open();
     while (commands.empty())
-        sl_loop_turn(&loop, 1000);
+        sl_loop_run_once(&loop, 1000);
     int tries = 0;
     while (commands.front().run != sl_policies_heartbeat) {
         struct sl_command command = commands.front();
@@ -222,7 +222,7 @@ TEST_F(Mgr, PersistentEagainDoesNotBlockHeartbeat)
         ASSERT_LT(++tries, 100);
         ASSERT_FALSE(commands.empty());
     }
-    EXPECT_TRUE(sl_alarms_has(&alarms, SL_ALARM_POLICY_REJECTED));
+    EXPECT_TRUE(sl_alarms_is_active(&alarms, SL_ALARM_POLICY_REJECTED));
 }
 
 TEST_F(Mgr, ReadsEtcdOnlyWhileRelay)
@@ -233,12 +233,12 @@ TEST_F(Mgr, ReadsEtcdOnlyWhileRelay)
     is_relay = true;
     sl_authority_mgr_poll(&mgr);
     EXPECT_NE(mgr.source, nullptr);
-    while (!sl_alarms_has(&alarms, SL_ALARM_STORE_UNREACHABLE))
-        sl_loop_turn(&loop, 1000);
+    while (!sl_alarms_is_active(&alarms, SL_ALARM_STORE_UNREACHABLE))
+        sl_loop_run_once(&loop, 1000);
     is_relay = false;
     sl_authority_mgr_poll(&mgr);
     EXPECT_EQ(mgr.source, nullptr);
-    EXPECT_FALSE(sl_alarms_has(&alarms, SL_ALARM_STORE_UNREACHABLE));
+    EXPECT_FALSE(sl_alarms_is_active(&alarms, SL_ALARM_STORE_UNREACHABLE));
 }
 } // namespace
 } // namespace authority

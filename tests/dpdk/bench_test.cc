@@ -145,7 +145,7 @@ TEST(Bench, VectorizedChecksumMatchesRfc1071)
         bytes[i] = (uint8_t)(i % 7 == 0 ? 0xff : i * 151 >> 3);
     for (uint32_t length = 0; length <= 1500; length++) {
         const struct bench_span spans[2] = {{bytes + 32, length}, {bytes + 45, length}};
-        for (bench_sums_fn add : {bench_sums_plain, bench_sums_best()}) {
+        for (bench_sums_fn add : {bench_checksum_generic, bench_checksum_select()}) {
             uint64_t sums[2];
             add(spans, 2, sums);
             for (int i = 0; i < 2; i++)

@@ -17,7 +17,7 @@ using Bytes = std::vector<uint8_t>;
 
 const Bytes MY_MAC = {0x02, 0, 0, 0, 0, 1};
 const Bytes PEER_MAC = {0x02, 0, 0, 0, 0, 2};
-const Bytes EVERYBODY_MAC = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+const Bytes BROADCAST_MAC = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
 const std::string MY_V4 = "10.0.0.1", PEER_V4 = "10.0.0.2", GATEWAY_V4 = "10.0.0.254";
 const std::string MY_V6 = "fd00::1", PEER_V6 = "fd00::2", GATEWAY_V6 = "fe80::fe";
 const std::string MY_LINK_LOCAL = "fe80::ff:fe00:1", PEER_LINK_LOCAL = "fe80::ff:fe00:2";

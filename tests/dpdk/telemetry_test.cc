@@ -81,7 +81,7 @@ TEST_F(Telemetry, PaginatesLongNamesAndReturnsNullAfterClose)
     std::atomic<bool> stop{false};
     std::thread control([&] {
         while (!stop)
-            sl_loop_turn(&loop_, 10);
+            sl_loop_run_once(&loop_, 10);
         sl_loop_close(&loop_);
     });
     size_t seen = 0;

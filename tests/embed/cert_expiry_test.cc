@@ -92,7 +92,7 @@ class CertificateExpiry : public Owner, public testing::WithParamInterface<sl_ow
     static bool IsPaired(const Member &member, const Member &peer)
     {
         const sl_engine *engine = member.node->engine;
-        return !sl_answers_lack_pair(
+        return !sl_reply_auth_needs_pairing(
             engine, sl_view_find(engine->view, peer.node->engine->self_id, nullptr));
     }
 
@@ -308,7 +308,7 @@ TEST_P(CertificateExpiry, RefusesAccusations)
         const sl_engine *target = b.node->engine;
         const uint64_t word = sl_word_with_status(target->self_word, SL_SUSPECT);
         uint8_t record[SL_FRAME_BYTES], signature[SL_SIGNATURE_BYTES];
-        ASSERT_TRUE(sl_signing_accuse(c.node->engine, target->self_id, word, signature));
+        ASSERT_TRUE(sl_signing_sign_accusation(c.node->engine, target->self_id, word, signature));
         InjectRecord(a, c, record,
                      sl_record_write_signed_accusation(record, sizeof(record), target->self_id,
                                                        word, c.node->engine->self_id, signature));
@@ -346,7 +346,7 @@ TEST_P(CertificateExpiry, ExcludesTheMemberFromAggregatesUntilItRenews)
     for (Member *member : all)
         ASSERT_EQ(
             0, sl_node_set_number(member->node, network.now_ns, "load", member == &c ? 100 : 1, 0));
-    ASSERT_EQ(0, sl_aggregate_ask(a.node->engine, network.now_ns, "load", 4));
+    ASSERT_EQ(0, sl_aggregate_request(a.node->engine, network.now_ns, "load", 4));
     const auto reads = [](const Member &member, uint32_t count, double sum) {
         sl_aggregate result;
         return sl_aggregate_read(member.node->engine, "load", 4, nullptr, &result) &&

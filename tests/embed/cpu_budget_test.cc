@@ -55,11 +55,11 @@ class CpuBudget : public Owner
         header.sender_id = sender_id;
         header.unsettled = 1;
         sl_header_write(frame, &header);
-        sl_header_stamp(frame, 0, 1);
+        sl_header_set_counter(frame, 0, 1);
         const uint8_t kind = type == SL_FRAME_STATE_REQUEST ? SL_STORE_SOFT : SL_STORE_MEMBERS;
         const sl_sync_body body = {0, UINT64_MAX, 7, 1, 0, kind};
         sl_sync_body_write(frame, &body);
-        const uint32_t at = sl_frame_records_at(type);
+        const uint32_t at = sl_frame_records_offset(type);
         ASSERT_LE(at + records.size(), sizeof(frame));
         std::copy(records.begin(), records.end(), frame + at);
         sl_node_receive(a.node, network.now_ns, frame, at + records.size(), sizeof(frame), &from);
@@ -276,14 +276,14 @@ class RecordCost : public CpuBudget
         a.node->own->lane.comparisons = {};
         a.node->own->lane.samples_reported_ns = 0;
         if (a.node->own->trust != nullptr)
-            std::fill_n(a.node->own->trust->check.cache, SL_CHECKED_MAX, 0);
+            std::fill_n(a.node->own->trust->check.cache, SL_SIGN_CACHE_SIZE, 0);
     }
 
     /* Print the median CPU time for frames that are full of the generator's records. */
     void Measure(const std::string &name, const Generator &make, uint8_t type = SL_FRAME_GOSSIP)
     {
         std::vector<uint64_t> times_ns;
-        const size_t capacity = SL_FRAME_BYTES - sl_frame_records_at(type);
+        const size_t capacity = SL_FRAME_BYTES - sl_frame_records_offset(type);
         const sl_counters before = engine->counters, lane_before = a.node->own->counters;
         while (times_ns.size() < 15) {
             Bytes records;
@@ -464,7 +464,7 @@ TEST_F(RecordCost, Leases)
     }
     Measure("ASK, known", [&](uint32_t) { return AskRecord(2, SL_OWNER_GROUPS_MAX); });
     Measure("ASK, new", [&](uint32_t n) {
-        for (sl_asker &requester : engine->lease->vote_table.requesters)
+        for (sl_requester &requester : engine->lease->vote_table.requesters)
             requester.until_ns =
                 requester.id == IdOf("e") && requester.instance_id >= 8 ? 0 : requester.until_ns;
         return AskRecord(100 + n, SL_OWNER_GROUPS_MAX);

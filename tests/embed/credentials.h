@@ -13,14 +13,14 @@ struct Credentials {
     Credentials(const std::string &name, uint8_t number, uint32_t now_s, uint32_t valid_s = 10000)
     {
         sl_credential own = {}, authority = {}, certificate = {};
-        EXPECT_TRUE(sl_ed25519_start());
+        EXPECT_TRUE(sl_ed25519_init());
         own.kind = SL_CREDENTIAL_NODE_KEY;
         own.seed[0] = number;
         sl_private_key key;
-        sl_ed25519_key(&key, own.seed);
+        sl_ed25519_key_from_seed(&key, own.seed);
         authority.kind = SL_CREDENTIAL_AUTHORITY;
         const uint8_t seed[SL_PRIVATE_KEY_BYTES] = {99};
-        sl_ed25519_key(&authority_key, seed);
+        sl_ed25519_key_from_seed(&authority_key, seed);
         memcpy(authority.key, sl_ed25519_public(&authority_key), sizeof(authority.key));
         certificate.kind = SL_CREDENTIAL_CERTIFICATE;
         strcpy(certificate.cluster, "test");

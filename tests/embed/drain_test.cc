@@ -35,7 +35,7 @@ class Drain : public Owner
     static bool IsDraining(const Member &member)
     {
         const sl_engine *engine = member.node->engine;
-        return sl_service_of(engine, engine->self_id) == SL_SERVICE_DRAINING;
+        return sl_service_get_state(engine, engine->self_id) == SL_SERVICE_DRAINING;
     }
 
     unsigned gap_ms = 0;

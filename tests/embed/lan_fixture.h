@@ -49,11 +49,11 @@ class LanCluster : public testing::TestWithParam<bool>
         host.options.unix_time_ns = kEpochS * kSecondNs + network.now_ns;
         ASSERT_EQ(0, sl_node_create(&host.options, network.now_ns, &host.node, errbuf)) << errbuf;
         if (host.has_left) {
-            ASSERT_EQ(0, sl_engine_stay_out(host.node->engine, network.now_ns, nullptr, 0));
+            ASSERT_EQ(0, sl_engine_disable_rejoin(host.node->engine, network.now_ns, nullptr, 0));
         }
         if (!saved.empty()) {
             ASSERT_EQ(0,
-                      sl_engine_recall(host.node->engine, network.now_ns, Endpoints(saved).data(),
+                      sl_engine_add_former_peers(host.node->engine, network.now_ns, Endpoints(saved).data(),
                                        saved.size() * sizeof(sl_endpoint)));
         }
         ASSERT_EQ(0,

@@ -323,7 +323,7 @@ class Readmission : public LanCluster
         sl_policy policy = {};
         policy.revision = revision;
         policy.operation = operation;
-        ASSERT_TRUE(sl_policy_name_member(&policy, &cluster, "n3", 2));
+        ASSERT_TRUE(sl_policy_set_member_key(&policy, &cluster, "n3", 2));
         ASSERT_TRUE(sl_policy_sign(&policy, &cluster, &At(1).credentials.authority_key));
         const uint32_t bytes = sl_policy_write(record, sizeof(record), &cluster, &policy);
         ASSERT_EQ(0, sl_policies_put(At(1).node->engine, network.now_ns, record, bytes));

@@ -27,7 +27,7 @@ void Forge(Host &from, const Host &to, uint64_t named_id, uint32_t length, uint1
 {
     sl_buffer buffer;
     uint32_t at;
-    ASSERT_TRUE(sl_engine_begin(from.node->engine, SL_FRAME_GOSSIP, 0, &buffer, &at));
+    ASSERT_TRUE(sl_engine_alloc_frame(from.node->engine, SL_FRAME_GOSSIP, 0, &buffer, &at));
     sl_be32_store(buffer.bytes + at, 142u << 24 | length);
     sl_be64_store(buffer.bytes + at + 4, named_id);
     const uint64_t generation = sl_word_generation(to.node->engine->self_word) - generations_ago;
@@ -157,7 +157,7 @@ TEST(Message, RequiresPairKeyWithSigning)
 
     /* Secrets of other members can displace this one. A frame then goes under the group key. */
     sl_pairs_wipe(b.node->sealing->node.pairs);
-    sl_pair_keys_forget(&b.node->sealing->seal.pair_keys);
+    sl_pair_keys_invalidate(&b.node->sealing->seal.pair_keys);
     ASSERT_EQ(Send(b, IdOf(a), 8), 0);
     ASSERT_TRUE(network.Until([&] { return Drops(a, SL_DROP_MESSAGE_REJECTED) == 2; }));
     EXPECT_EQ(memmem(a.node->own->input->records, 28, "pppppppp", 8), nullptr);

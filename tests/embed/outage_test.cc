@@ -171,7 +171,7 @@ TEST_P(Outage, PoolEmptiesIfPeersAreConfirmedDown)
     StartCluster(2);
     backends.clear();
     EXPECT_GT(Run(10000), 0u);
-    sl_engine_note_others_down(balancer.node->engine, network.now_ns);
+    sl_engine_report_peers_down(balancer.node->engine, network.now_ns);
     EXPECT_EQ(1, Refresh(pool));
     EXPECT_EQ(0u, CountOf(pool));
 }
@@ -268,7 +268,7 @@ TEST_P(Outage, FatalErrorStopsNodeAndHoldsPool)
     balancer.options.failed = [](void *, const char *reason) { reasons.push_back(reason); };
     StartCluster(2);
     /* The engine asserts that its time never goes back. */
-    sl_engine_note_stall(balancer.node->engine, UINT64_MAX / 2, SL_STALL_LATE_STEP, 0);
+    sl_engine_report_stall(balancer.node->engine, UINT64_MAX / 2, SL_STALL_LATE_STEP, 0);
     EXPECT_EQ(UINT64_MAX, sl_node_poll(balancer.node, network.now_ns));
     EXPECT_EQ(-ENOTRECOVERABLE, sl_node_leave(balancer.node, network.now_ns));
     EXPECT_TRUE(Until([&] { return !backends[0]->Sees(balancer); }));

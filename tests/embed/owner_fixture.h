@@ -82,7 +82,7 @@ struct Member : Host {
         const uint8_t *record = static_cast<const uint8_t *>(frame) + SL_HEADER_BYTES;
         const uint32_t length = (uint32_t)bytes - SL_HEADER_BYTES;
         sl_ask ask;
-        if (options.keys == nullptr && sl_lease_record_is(record, length)) {
+        if (options.keys == nullptr && sl_is_lease_record(record, length)) {
             EXPECT_FALSE(sl_ask_read(record, length, &ask) && Serves() &&
                          !sl_group_bits_has(&ask.wanted, 0))
                 << "the fence must be closed before an ASK gives the group up";
@@ -175,7 +175,7 @@ class Owner : public testing::Test
 
     sl_group_id Id(const sl_owner_group &group) const
     {
-        return sl_group_id_of(&a.node->engine->cluster, &group);
+        return sl_group_id_from_config(&a.node->engine->cluster, &group);
     }
 
     /* Inject a record into the engine of `to` as if `from` had sent it. */

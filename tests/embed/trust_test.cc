@@ -63,7 +63,7 @@ TEST(EmbeddedTrust, RevocationPropagatesAndOverridesHeldPool)
     sl_policy policy = {};
     policy.revision = 1;
     policy.operation = SL_POLICY_REVOKE;
-    ASSERT_TRUE(sl_policy_name_member(&policy, &cluster, "c", 1));
+    ASSERT_TRUE(sl_policy_set_member_key(&policy, &cluster, "c", 1));
     ASSERT_TRUE(sl_policy_sign(&policy, &cluster, &a.credentials.authority_key));
     uint8_t record[SL_STATE_BYTES_MAX];
     const uint32_t bytes = sl_policy_write(record, sizeof(record), &cluster, &policy);

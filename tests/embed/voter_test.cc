@@ -50,12 +50,12 @@ TEST_F(Owner, FullVoterIgnoresNewRequestersUntilVotesExpire)
             id++;
             for (uint32_t i = 0; i < groups; i++)
                 ask.groups.all[i] = {(uint32_t)id * 100 + i, 0, 0};
-        } while (id < 2000 && sl_voter_answer(a.node->engine, id + groups * 10000, &ask, &grant));
+        } while (id < 2000 && sl_voter_handle_ask(a.node->engine, id + groups * 10000, &ask, &grant));
         return id - 1;
     };
     Run(4100);
     InjectAsk(b, 1, 1, true); /* Updates the voter's clock and uses one slot. */
-    EXPECT_EQ(fill(1), SL_OWNER_ASKERS_MAX - 1u);
+    EXPECT_EQ(fill(1), SL_OWNER_REQUESTERS_MAX - 1u);
     Run(400);
     InjectAsk(b, 1, 2, true);
     EXPECT_EQ(fill(90), (SL_OWNER_VOTES_MAX - 1u) / 90);
@@ -237,7 +237,7 @@ TEST_F(UnvalidatedRequester, RepliesAreLimitedToEighthOfBandwidth)
     for (int i = 0; i < 20000; i++)
         bytes += AskForBoth(true);
     EXPECT_GT(bytes, 0u);
-    EXPECT_LE(bytes, sl_budget_cap(a.node->engine) / 8);
+    EXPECT_LE(bytes, sl_budget_current_limit(a.node->engine) / 8);
     EXPECT_TRUE(InjectAsk(b, 1, 2, true, Group("x")));
 }
 

@@ -40,7 +40,7 @@ static void on_send(void *context, struct sl_buffer *buffer, uint32_t length_byt
     (void)context;
     (void)path;
     SL_ASSERT(is_lent && buffer->bytes == buffer_bytes && source_port >= 49152);
-    SL_ASSERT(sl_bfd_packet_read(buffer_bytes, length_bytes, &packet) == SL_BFD_TAKEN);
+    SL_ASSERT(sl_bfd_packet_read(buffer_bytes, length_bytes, &packet) == SL_BFD_ACCEPTED);
     is_lent = false;
 }
 
@@ -79,7 +79,7 @@ static void check_packet(const uint8_t *bytes, uint32_t length_bytes)
 {
     struct sl_bfd_packet packet;
     uint8_t again[SL_BFD_PACKET_BYTES];
-    if (sl_bfd_packet_read(bytes, length_bytes, &packet) != SL_BFD_TAKEN)
+    if (sl_bfd_packet_read(bytes, length_bytes, &packet) != SL_BFD_ACCEPTED)
         return;
     sl_bfd_packet_write(again, &packet);
     SL_ASSERT(memcmp(again, bytes, sizeof(again)) == 0);
@@ -117,7 +117,7 @@ static void replay_input(struct sl_bfd_sessions *table, const uint8_t *at, const
             length_bytes = (uint32_t)(end - at);
         for (uint64_t due_ns; (due_ns = sl_bfd_deadline_ns(table)) <= until_ns;) {
             now_ns = due_ns > now_ns ? due_ns : now_ns;
-            sl_bfd_fire(table, now_ns);
+            sl_bfd_run_timers(table, now_ns);
         }
         now_ns = until_ns;
         check_packet(at, length_bytes);

@@ -45,7 +45,7 @@ static void check_replies(int fd)
     struct sl_bfdd_message message;
     for (size_t at = 0; got > 0 && at < (size_t)got;) {
         int length = sl_bfdd_message_read(replies + at, (size_t)got - at, &message);
-        SL_ASSERT(length > 0 && length <= SL_BFDD_ANSWER_BYTES_MAX);
+        SL_ASSERT(length > 0 && length <= SL_BFDD_REPLY_BYTES_MAX);
         at += (size_t)length;
     }
 }
@@ -54,11 +54,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct sl_bfd_provider provider = {
         .set = set, .remove = end_session, .status = status, .next_changed = next_changed};
-    static struct sl_bfd_wanted wanted;
+    static struct sl_bfd_registry wanted;
     static struct sl_log_rate refusals;
     int ends[2], error = 0;
     if (wanted.memory == NULL)
-        SL_ASSERT(sl_bfd_wanted_open(&wanted) == 0);
+        SL_ASSERT(sl_bfd_registry_init(&wanted) == 0);
     sl_log_set_level(SL_LOG_ERROR);
     struct sl_bfdd_link *link = calloc(1, sizeof(*link));
     SL_ASSERT(link != NULL && socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);

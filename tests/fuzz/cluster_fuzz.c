@@ -146,7 +146,7 @@ static struct sl_endpoint address_of(uint32_t number, uint32_t plane, bool is_v6
 static void save_plaintext(const struct frame *f)
 {
     const uint8_t type = f->bytes[SL_HEADER_TYPE_AT];
-    const uint32_t first = sl_frame_records_at(type);
+    const uint32_t first = sl_frame_records_offset(type);
     const uint32_t record = f->length_bytes > first ? f->bytes[first] : 0;
     run.plain[(type * 37u + record * 2 + run.opened++ % 2) % KEPT_FRAMES] = *f;
 }
@@ -302,7 +302,7 @@ static void set_credentials(struct sl_node_options *o, uint32_t number, struct c
         .certificate = {.from_s = 1, .until_s = UINT32_MAX},
     };
     struct sl_private_key key;
-    sl_ed25519_key(&key, own.seed);
+    sl_ed25519_key_from_seed(&key, own.seed);
     memcpy(authority.key, sl_ed25519_public(&run.authority), sizeof(authority.key));
     memcpy(certificate.key, sl_ed25519_public(&key), sizeof(certificate.key));
     strcpy(certificate.name, o->name);
@@ -397,7 +397,7 @@ static void append_record(struct frame *f, uint8_t *record, uint32_t bytes)
 
 static void append_records_of(struct frame *f, const struct frame *other)
 {
-    const uint32_t first = sl_frame_records_at(other->bytes[SL_HEADER_TYPE_AT]);
+    const uint32_t first = sl_frame_records_offset(other->bytes[SL_HEADER_TYPE_AT]);
     if (other->length_bytes <= first ||
         f->length_bytes + other->length_bytes - first > sizeof(f->bytes))
         return;
@@ -465,7 +465,7 @@ static void send_forgery(uint32_t to, uint64_t which)
     f.to = to;
     f.plane = run.mode & PLANES && choice & 8;
     if (run.mode & SEALED)
-        sl_seal_close_for(&adversary->sealing->seal, f.bytes, f.length_bytes,
+        sl_seal_encrypt(&adversary->sealing->seal, f.bytes, f.length_bytes,
                           choice & 48 ? id_of(to) : 0);
     deliver(f);
 }
@@ -508,8 +508,8 @@ static void change_many_keys(struct host *h, uint64_t choice)
     }
 }
 
-static void ignore_change(struct sl_engine *e, struct sl_owned *o,
-                          const struct sl_owned_change *change)
+static void ignore_change(struct sl_engine *e, struct sl_items *o,
+                          const struct sl_items_change *change)
 {
     (void)e;
     (void)o;
@@ -522,12 +522,12 @@ static void ignore_change(struct sl_engine *e, struct sl_owned *o,
  */
 static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key, uint32_t choice)
 {
-    struct sl_owned *o = sl_owned_of(e, key == NULL ? SL_STORE_EVENTS : SL_STORE_SOFT);
+    struct sl_items *o = sl_items_get_store(e, key == NULL ? SL_STORE_EVENTS : SL_STORE_SOFT);
     char text[SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX] = {[12] = 1, 'e'};
     if (o == NULL)
         return 0;
     e->now_ns = now_ns;
-    struct sl_state_record r = {.word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS,
+    struct sl_state_record r = {.word = sl_items_next_version(e, o) << SL_ITEM_STATUS_BITS,
                                 .originator_id = e->self_id,
                                 .left_ms = choice % 5 == 4 ? (uint32_t)consume(4) : 300000,
                                 .key_bytes = key == NULL ? 12 : (uint8_t)strlen(key),
@@ -539,9 +539,9 @@ static int write_unchecked(struct sl_engine *e, uint64_t now_ns, const void *key
     else
         snprintf(text, sizeof(text), "%smaintenance", (const char *)key);
     r.id = sl_item_id(&e->cluster, e->self_id, text, r.key_bytes);
-    const sl_owned_changed_fn changed = o->config.changed;
+    const sl_items_changed_fn changed = o->config.changed;
     o->config.changed = ignore_change;
-    (void)sl_own_write(e, o, &r);
+    (void)sl_items_publish(e, o, &r);
     o->config.changed = changed;
     return 0;
 }
@@ -554,8 +554,8 @@ static void announce(struct host *h, uint64_t choice)
     if (sl_node_members(h->node, choice << 56, &to, 1) == 1)
         sl_node_send(h->node, run.now_ns, to.id, value, choice * 3, 0);
     if (run.mode & ADVERSARY) {
-        sl_node_run(h->node, run.now_ns, write_unchecked, NULL, (uint32_t)choice);
-        sl_node_run(h->node, run.now_ns, write_unchecked, keys[choice % SL_COUNT_OF(keys)],
+        sl_node_run_command(h->node, run.now_ns, write_unchecked, NULL, (uint32_t)choice);
+        sl_node_run_command(h->node, run.now_ns, write_unchecked, keys[choice % SL_COUNT_OF(keys)],
                     (uint32_t)choice);
     }
 }
@@ -563,21 +563,21 @@ static void announce(struct host *h, uint64_t choice)
 static void replace_tags(struct host *h, uint64_t choice)
 {
     static const char tags[] = "k0=v\nrole=cache\nk1=\n";
-    sl_node_run(h->node, run.now_ns, sl_tags_replace, tags, (uint32_t)(choice % sizeof(tags)));
+    sl_node_run_command(h->node, run.now_ns, sl_tags_replace, tags, (uint32_t)(choice % sizeof(tags)));
 }
 
 static void drain(struct host *h, uint64_t choice)
 {
     const struct sl_service_command command = {.for_ns = (1 + choice / 4) * 100 * MS,
                                                .service = (uint32_t)choice % 4};
-    sl_node_run(h->node, run.now_ns, sl_service_announce, &command, sizeof(command));
+    sl_node_run_command(h->node, run.now_ns, sl_service_announce, &command, sizeof(command));
 }
 
 static void aggregate(struct host *h, uint64_t choice)
 {
     struct sl_aggregate result;
     const char *key = key_of(choice);
-    sl_node_run(h->node, run.now_ns, choice & 4 ? sl_aggregate_ask : sl_aggregate_ask_as_reader,
+    sl_node_run_command(h->node, run.now_ns, choice & 4 ? sl_aggregate_request : sl_aggregate_request_unprivileged,
                 key, (uint32_t)strlen(key));
     sl_aggregate_read(h->node->engine, key, strlen(key), choice & 8 ? "far" : NULL, &result);
 }
@@ -598,7 +598,7 @@ static int inject_stall(struct sl_engine *engine, uint64_t now_ns, const void *a
 {
     const uint64_t choice = *(const uint64_t *)argument;
     (void)bytes;
-    sl_engine_note_stall(engine, now_ns, (enum sl_stall)(choice / 4 % 4), choice * MS);
+    sl_engine_report_stall(engine, now_ns, (enum sl_stall)(choice / 4 % 4), choice * MS);
     return 0;
 }
 
@@ -609,7 +609,7 @@ static void inject_fault(struct host *h, uint64_t choice)
     else if (choice % 4 == 1)
         sl_node_set_link(h->node, run.now_ns, choice / 4 % 2, choice & 8);
     else
-        sl_node_run(h->node, run.now_ns, inject_stall, &choice, sizeof(choice));
+        sl_node_run_command(h->node, run.now_ns, inject_stall, &choice, sizeof(choice));
 }
 
 static int remove_named(struct sl_engine *engine, uint64_t now_ns, const void *name, uint32_t bytes)
@@ -619,7 +619,7 @@ static int remove_named(struct sl_engine *engine, uint64_t now_ns, const void *n
 
 static void remove_member(struct host *h, uint64_t choice)
 {
-    sl_node_run(h->node, run.now_ns, remove_named, names[choice % NODES], 1);
+    sl_node_run_command(h->node, run.now_ns, remove_named, names[choice % NODES], 1);
 }
 
 static void read_members(struct host *h, uint64_t choice)
@@ -627,7 +627,7 @@ static void read_members(struct host *h, uint64_t choice)
     struct sl_member members[MEMBERS_MAX] = {{.size_bytes = sizeof(members[0])}};
     struct sl_owner_report reports[SL_COUNT_OF(groups)] = {{.size_bytes = sizeof(reports[0])}};
     struct sl_counter counters[16] = {{.size_bytes = sizeof(counters[0])}};
-    struct sl_fastprobe_figures neighbors[SL_FASTPROBE_MAX];
+    struct sl_fastprobe_stats neighbors[SL_FASTPROBE_MAX];
     sl_node_members(h->node, 0, members, MEMBERS_MAX);
     sl_node_member(h->node, id_of(choice), members);
     sl_node_counters(h->node, counters, SL_COUNT_OF(counters));
@@ -687,12 +687,12 @@ static void put_policy(struct host *h, uint64_t choice)
     policy.value_bytes = (uint16_t)choice;
     policy.until_s = choice & 64 ? (uint32_t)(UNIX_S + run.now_ns / 1000 / MS + 2) : 0;
     if (policy.operation != SL_POLICY_SET)
-        sl_policy_name_member(&policy, cluster, names[choice / 4 % NODES], 1);
+        sl_policy_set_member_key(&policy, cluster, names[choice / 4 % NODES], 1);
     if (!sl_policy_sign(&policy, cluster, &run.authority))
         return;
-    sl_node_run(h->node, run.now_ns, sl_policies_put, record,
+    sl_node_run_command(h->node, run.now_ns, sl_policies_put, record,
                 sl_policy_write(record, sizeof(record), cluster, &policy));
-    sl_node_run(h->node, run.now_ns, sl_policies_heartbeat, &heartbeat, sizeof(heartbeat));
+    sl_node_run_command(h->node, run.now_ns, sl_policies_heartbeat, &heartbeat, sizeof(heartbeat));
     sl_policies_status(h->node->engine, run.now_ns, &status);
     sl_policies_list(h->node->engine, &after, &policy, 1);
 }
@@ -783,8 +783,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     run.prng.state = consume(1);
     run.now_ns = (wraps_ms[run.mode >> 14] - 7000) * MS;
     const uint64_t end_ns = run.now_ns + FAULTS_MS * MS, clocks = run.prng.state;
-    SL_ASSERT(sl_ed25519_start());
-    sl_ed25519_key(&run.authority, authority_seed);
+    SL_ASSERT(sl_ed25519_init());
+    sl_ed25519_key_from_seed(&run.authority, authority_seed);
     for (struct host *h = run.hosts; h < run.hosts + NODES; h++) {
         h->clock_percent = clock_percents[clocks >> 2 * host_index(h) & 3];
         start(h, 0);

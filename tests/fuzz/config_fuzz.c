@@ -14,7 +14,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct sl_options options;
-    static char errbuf[SL_OPTIONS_WHY];
+    static char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     char path[64];
     char *argv[] = {"starlingd", "--config", path, NULL};
     int fd = memfd_create("config", 0);

@@ -19,12 +19,12 @@ static void check(const json_t *line)
     struct sl_node_info info;
     struct sl_control_metric metric;
     char value[16];
-    sl_info_read(line, &info);
+    sl_info_from_json(line, &info);
     ASSERT_TERMINATED(info.self.name);
     ASSERT_TERMINATED(info.self.tags);
     SL_ASSERT(info.self.status < SL_STATUS_COUNT && info.self.service < SL_SERVICE_COUNT);
     SL_ASSERT(info.alarm_count <= SL_NODE_ALARMS_MAX);
-    SL_ASSERT(sl_metric_read(line, &metric) != 0 || metric.name[0] != '\0');
+    SL_ASSERT(sl_metric_from_json(line, &metric) != 0 || metric.name[0] != '\0');
     ASSERT_TERMINATED(metric.help);
     SL_ASSERT(sl_json_bytes(line, "value", value, sizeof(value)) <= (ssize_t)sizeof(value));
 }

@@ -249,7 +249,7 @@ static int submit(void *context, const struct sl_command *command)
     if (pending.done != NULL)
         return -EAGAIN;
     pending = *command;
-    sl_wake_call(&loop.wake);
+    sl_wake_signal(&loop.wake);
     return 0;
 }
 
@@ -315,9 +315,9 @@ static void start_server(void)
     SL_NODE_EXPOSE(&node, fastprobe, .neighbors = neighbors);
     snprintf(path, sizeof(path), "/tmp/starling-fuzz-%d.sock", (int)getpid());
     sl_log_set_level(SL_LOG_ERROR);
-    struct sl_control_place options = {.path = path, .group = "", .mode = 0600, .admin_group = ""};
+    struct sl_control_socket_config options = {.path = path, .group = "", .mode = 0600, .admin_group = ""};
     SL_ASSERT(sl_loop_open(&loop) == 0 && sl_loop_add(&loop, &results) == 0);
-    SL_ASSERT(sl_control_server_create(&server, &loop, &options, SL_CONTROL_PATIENCE, &node) == 0);
+    SL_ASSERT(sl_control_server_create(&server, &loop, &options, SL_CONTROL_DEFAULT_TIMEOUTS, &node) == 0);
     atexit(stop_server);
 }
 
@@ -333,7 +333,7 @@ static void serve(int fd, const uint8_t *data, size_t size)
             size -= (size_t)sent;
             idle = 0;
         }
-        sl_loop_turn(&loop, 0);
+        sl_loop_run_once(&loop, 0);
         if (recv(fd, replies, sizeof(replies), MSG_DONTWAIT) > 0)
             idle = 0;
     }
@@ -351,6 +351,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     serve(fd, data, size);
     close(fd);
     for (int i = 0; i < 2; i++) /* let the server see the disconnect */
-        sl_loop_turn(&loop, 0);
+        sl_loop_run_once(&loop, 0);
     return 0;
 }

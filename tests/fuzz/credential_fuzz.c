@@ -9,7 +9,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sl_credential read, again;
-    char errbuf[SL_CREDENTIAL_WHY] = "", text[SL_CREDENTIAL_BYTES];
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE] = "", text[SL_CREDENTIAL_BYTES];
     int error = sl_credential_parse((const char *)data, size, &read, errbuf, sizeof(errbuf));
     SL_ASSERT(error == 0 ? errbuf[0] == '\0' : errbuf[0] != '\0' && strchr(errbuf, '\n') == NULL);
     if (error != 0)

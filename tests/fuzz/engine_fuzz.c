@@ -54,9 +54,9 @@ static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, en
     (void)to;
     (void)to_id;
     SL_ASSERT(count > 0 && length <= r->config.frame_bytes);
-    sl_header_stamp(buffer->bytes, 0, 1);
+    sl_header_set_counter(buffer->bytes, 0, 1);
     SL_ASSERT(sl_header_read(buffer->bytes, length, &header) == SL_WIRE_OK);
-    struct sl_record_cursor cursor = {buffer->bytes + sl_frame_records_at(header.type),
+    struct sl_record_cursor cursor = {buffer->bytes + sl_frame_records_offset(header.type),
                                       buffer->bytes + length};
     while (sl_record_next(&cursor, &record, &error))
         ;
@@ -126,7 +126,7 @@ static bool is_admitted(const struct sl_input *input)
         sl_probe_body_write(frame, &input->body.probe);
     else if (!sl_frame_is_gossip(header.type))
         sl_sync_body_write(frame, &input->body.sync);
-    return sl_header_read(frame, sl_frame_records_at(header.type), &header) == SL_WIRE_OK;
+    return sl_header_read(frame, sl_frame_records_offset(header.type), &header) == SL_WIRE_OK;
 }
 
 /* The input has the exact size, so that AddressSanitizer sees every byte read past its end. */
@@ -184,11 +184,11 @@ static void command(struct run *r)
         (void)sl_engine_leave(r->engine, r->now_ns);
         break;
     case 3:
-        sl_engine_note_stall(r->engine, r->now_ns, (enum sl_stall)(consume(r, 1) % 4),
+        sl_engine_report_stall(r->engine, r->now_ns, (enum sl_stall)(consume(r, 1) % 4),
                              consume(r, 4));
         break;
     case 4:
-        sl_engine_note_traffic(r->engine, r->now_ns, consume(r, 3), consume(r, 3));
+        sl_engine_charge_traffic(r->engine, r->now_ns, consume(r, 3), consume(r, 3));
         break;
     default:
         end_grace_periods(r);

@@ -20,7 +20,7 @@ static void check_sent(const struct merlin *node, const struct sl_frame_io *io)
     SL_ASSERT(sl_header_read(io->bytes, io->length_bytes, &header) == SL_WIRE_OK);
     SL_ASSERT(header.sender_id == node->fast.self_id);
     SL_ASSERT(header.cluster_id == node->fast.cluster_id);
-    struct sl_record_cursor cursor = {io->bytes + sl_frame_records_at(header.type),
+    struct sl_record_cursor cursor = {io->bytes + sl_frame_records_offset(header.type),
                                       io->bytes + io->length_bytes};
     struct sl_record record;
     enum sl_wire_error error;
@@ -62,10 +62,10 @@ static void run(struct merlin *node, uint8_t from, const uint8_t *data, uint32_t
     memcpy(io.bytes, data, size);
 
     merlin_reset(node);
-    enum sl_verdict verdict = sl_fast_frame(&node->fast, &node->lane, 1, &io, input);
-    if (verdict == SL_VERDICT_ANSWER || verdict == SL_VERDICT_RELAY)
+    enum sl_verdict verdict = sl_fast_process_frame(&node->fast, &node->lane, 1, &io, input);
+    if (verdict == SL_VERDICT_REPLY || verdict == SL_VERDICT_RELAY)
         check_sent(node, &io);
-    SL_ASSERT(verdict != SL_VERDICT_ANSWER || from != MERLINS_STRANGER || io.length_bytes <= size);
+    SL_ASSERT(verdict != SL_VERDICT_REPLY || from != MERLINS_STRANGER || io.length_bytes <= size);
     SL_ASSERT(verdict != SL_VERDICT_RELAY || io.length_bytes <= size);
     SL_ASSERT(verdict != SL_VERDICT_DROP || !io.to_engine);
     if (io.to_engine)

@@ -34,7 +34,7 @@ static bool is_leaver(const struct sl_record *r)
 static uint32_t record_write(uint8_t *out, uint32_t capacity, const struct sl_record *r)
 {
     if (is_leaver(r))
-        return sl_record_write_leaver(out, capacity, r->id, r->word, &r->identity);
+        return sl_record_write_departed(out, capacity, r->id, r->word, &r->identity);
     if (r->signature != NULL)
         return write_signed(out, capacity, r);
     if (r->type == SL_RECORD_ALIVE)
@@ -126,7 +126,7 @@ static void check_zone_reports(const uint8_t *from, const uint8_t *end)
 static void check_frame(const uint8_t *frame, const struct sl_header *header)
 {
     uint8_t again[SL_HEADER_BYTES + SL_SYNC_BODY_BYTES];
-    uint32_t length = sl_frame_records_at(header->type);
+    uint32_t length = sl_frame_records_offset(header->type);
     sl_header_write(again, header);
     if (length == SL_HEADER_BYTES + SL_PROBE_BODY_BYTES) {
         struct sl_probe_body body;
@@ -147,8 +147,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     if (sl_header_read(data, (uint32_t)size, &header) == SL_WIRE_OK) {
         check_frame(data, &header);
-        check_records(data + sl_frame_records_at(header.type), data + size);
-        check_zone_reports(data + sl_frame_records_at(header.type), data + size);
+        check_records(data + sl_frame_records_offset(header.type), data + size);
+        check_zone_reports(data + sl_frame_records_offset(header.type), data + size);
     }
     /* Records on their own as well: a mutation rarely leaves the header valid. */
     check_records(data, data + size);

@@ -22,7 +22,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
             continue;
         const char *path = sl_http_target_split(line, host);
         SL_ASSERT(path == line ? host[0] == '\0' : path[0] == '/');
-        sl_http_host_is_known(line, names);
+        sl_http_host_is_allowed(line, names);
         sl_http_wants_openmetrics(line);
     }
     free(text);

@@ -10,7 +10,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sl_key_ring ring = {0};
     char errbuf[512] = "";
-    int error = sl_key_text_read((const char *)data, size, &ring, errbuf, sizeof(errbuf));
+    int error = sl_key_ring_parse((const char *)data, size, &ring, errbuf, sizeof(errbuf));
     SL_ASSERT(ring.count <= SL_RING_KEYS_MAX);
     /* The error must be one line, and not empty. */
     SL_ASSERT(error == 0 ? ring.count > 0 : errbuf[0] != '\0' && strchr(errbuf, '\n') == NULL);

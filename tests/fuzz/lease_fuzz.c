@@ -87,7 +87,7 @@ static void on_send(void *context, struct sl_buffer *buffer, uint32_t length, en
     struct sl_handover handover;
     (void)traffic;
     (void)to;
-    if (buffer->bytes[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP || !sl_lease_record_is(at, bytes))
+    if (buffer->bytes[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP || !sl_is_lease_record(at, bytes))
         return;
     SL_ASSERT(count == 1 && to_id != 0);
     SL_ASSERT(sl_ask_read(at, bytes, &r->last_ask) || sl_grant_read(at, bytes, &grant) ||
@@ -148,7 +148,7 @@ static void fix_up_record(struct run *r, uint8_t *record, uint32_t bytes)
     if (record[0] == SL_RECORD_GRANT || bytes <= SL_GROUP_ID_BYTES)
         return;
     const uint8_t last = record[bytes - 1];
-    const struct sl_group_id id = sl_group_id_of(&r->cluster, &groups[last % 3]);
+    const struct sl_group_id id = sl_group_id_from_config(&r->cluster, &groups[last % 3]);
     sl_be32_store(record + bytes - 12, id.name + last / 64); /* or another name for its addresses */
     sl_be32_store(record + bytes - 8, id.v4);
     sl_be32_store(record + bytes - 4, id.v6);
@@ -175,7 +175,7 @@ static void receive(struct run *r, uint64_t how)
     }
     struct sl_frame_io io = {
         .bytes = frame, .length_bytes = length, .capacity_bytes = length, .from = address_of(sender)};
-    (void)sl_fast_frame(sl_engine_fast(r->engine), &r->lane, r->now_ns, &io, input);
+    (void)sl_fast_process_frame(sl_engine_fast(r->engine), &r->lane, r->now_ns, &io, input);
     step(r, io.to_engine ? input : NULL);
     free(input);
     free(frame);
@@ -199,7 +199,7 @@ static void command(struct run *r, uint64_t which)
     else if (which < 240)
         (void)sl_ownership_set_voters(r->engine, r->now_ns, &list, sizeof(list));
     else if (which < 250)
-        (void)sl_ownership_note_snapshot(r->engine, r->now_ns, NULL, 0);
+        (void)sl_ownership_report_snapshot(r->engine, r->now_ns, NULL, 0);
     else
         (void)sl_engine_leave(r->engine, r->now_ns);
     step(r, NULL);

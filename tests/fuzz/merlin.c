@@ -100,7 +100,7 @@ struct merlin *merlin_create(void)
     node->fast.self_v4 = merlin_address_of(MERLIN);
     node->fast.cluster_id = cluster.id;
     node->fast.boot_salt = 1;
-    node->fast.word_max = sl_word_most(SL_GENERATION_EPOCH_S);
+    node->fast.word_max = sl_word_max_acceptable(SL_GENERATION_EPOCH_S);
     node->fast.frame_bytes = SL_MERLIN_FRAME_BYTES;
     node->fast.pmtu_bytes_min = SL_MERLIN_FRAME_BYTES;
     node->fast.bandwidth_limit = UINT32_MAX;

@@ -62,13 +62,13 @@ static void check_bfd(const struct rte_mbuf *m, const struct sl_net_l3 *l3)
 static void reply_to_neighbor(const struct sl_net *net, struct rte_mbuf *m,
                               const struct sl_net_l3 *l3)
 {
-    struct sl_neighbor_claim claim = l3->is_v6 ? sl_nd_read(m, l3) : sl_arp_read(net, m, l3);
+    struct sl_neighbor_msg claim = l3->is_v6 ? sl_nd_parse(m, l3) : sl_arp_parse(net, m, l3);
     if (!claim.needs_reply)
         return;
     if (l3->is_v6)
-        sl_nd_answer(net, m, l3);
+        sl_nd_build_reply(net, m, l3);
     else
-        sl_arp_answer(net, m, l3);
+        sl_arp_build_reply(net, m, l3);
 }
 
 /* Memory that ends at a protected page, so that builds without a sanitizer detect reads past the
@@ -158,12 +158,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_payload(m, &rx);
     if (kind == SL_NET_BFD)
         check_bfd(m, &rx.l3);
-    if (kind == SL_NET_NEIGHBOUR)
-        (void)(rx.l3.is_v6 ? sl_nd_read(m, &rx.l3) : sl_arp_read(&net, m, &rx.l3));
+    if (kind == SL_NET_NEIGHBOR)
+        (void)(rx.l3.is_v6 ? sl_nd_parse(m, &rx.l3) : sl_arp_parse(&net, m, &rx.l3));
     free(m);
     m = receive(data + 1, bytes, REPLY_TAILROOM, flags);
     kind = sl_net_classify(&net, m, &rx);
-    if (kind == SL_NET_NEIGHBOUR)
+    if (kind == SL_NET_NEIGHBOR)
         reply_to_neighbor(&net, m, &rx.l3);
     if (kind == SL_NET_ECHO)
         sl_net_echo_reply(&net, m, &rx);

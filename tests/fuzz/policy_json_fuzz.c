@@ -9,7 +9,7 @@
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct sl_policy policy, again;
-    char errbuf[SL_POLICY_WHY];
+    char errbuf[SL_POLICY_ERRBUF_SIZE];
     json_t *json = json_loadb((const char *)data, size, 0, NULL);
     int error = sl_policy_from_json(json, &policy, errbuf, sizeof(errbuf));
     json_decref(json);

@@ -61,7 +61,7 @@ static void wrap(struct packet *packet, const struct sl_net *net, const uint8_t 
     m->nb_segs = 1;
     m->refcnt = 1;
     memcpy(rte_pktmbuf_mtod(m, uint8_t *), frame, bytes);
-    sl_net_wrap(&theirs, m, &to, &net->mac, 0);
+    sl_net_encapsulate(&theirs, m, &to, &net->mac, 0);
 }
 
 /* The first read of a meter starts its interval. Do that now, so that both paths start alike. */
@@ -76,9 +76,9 @@ static void run_predicted_path(struct merlin *node, const struct sl_net *net, st
 {
     struct sl_predicted predicted = {.is_made = false};
     reset(node);
-    sl_predicted_begin(&predicted, &node->fast, &node->lane, 1);
-    out->is_answered = answer_if_predicted(&predicted, net, &out->packet.m);
-    sl_predicted_end(&predicted);
+    sl_predicted_begin_burst(&predicted, &node->fast, &node->lane, 1);
+    out->is_answered = reply_if_predicted(&predicted, net, &out->packet.m);
+    sl_predicted_end_burst(&predicted);
     out->lane = node->lane;
     out->counters = node->counters;
 }
@@ -92,9 +92,9 @@ static void run_full_pipeline(struct merlin *node, const struct sl_net *net, str
     SL_ASSERT(input != NULL);
     reset(node);
     SL_ASSERT(sl_net_classify(net, m, &rx) == SL_NET_GOSSIP);
-    sl_receiver_frame(&io, m, &rx);
+    sl_receiver_init_frame_io(&io, m, &rx);
     io.to_engine = false;
-    if (sl_fast_frame(&node->fast, &node->lane, 1, &io, input) == SL_VERDICT_ANSWER) {
+    if (sl_fast_process_frame(&node->fast, &node->lane, 1, &io, input) == SL_VERDICT_REPLY) {
         sl_net_reply(net, m, &rx, (uint16_t)io.length_bytes);
         out->is_answered = !io.to_engine;
     }

@@ -42,7 +42,7 @@ static void create_side(struct side *side)
 static void create_ring(void)
 {
     const uint8_t secret[SL_SECRET_BYTES] = {1};
-    const struct sl_group_key key = sl_group_key_make(SL_SUITE_AES_128_GCM, secret);
+    const struct sl_group_key key = sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret);
     void *memory = alloc_zeroed(sl_aead_memory_bytes());
     SL_ASSERT(sl_aead_init(&aeads[key.suite], SL_SUITE_AES_128_GCM, memory) == 0);
     SL_ASSERT(sl_key_ring_install(&ring, &key) == 0);
@@ -60,7 +60,7 @@ static enum sl_verdict run(struct merlin *node, struct side *side, const uint8_t
     io.from = merlin_address_of(KESTREL);
     merlin_reset(node);
     node->lane.seal = &side->seal;
-    enum sl_verdict verdict = sl_fast_frame(&node->fast, &node->lane, 1, &io, input);
+    enum sl_verdict verdict = sl_fast_process_frame(&node->fast, &node->lane, 1, &io, input);
     SL_ASSERT(verdict != SL_VERDICT_DROP || !io.to_engine);
     free(io.bytes);
     free(input);
@@ -83,7 +83,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     SL_ASSERT(run(node, &merlins, data, (uint32_t)size) == SL_VERDICT_DROP);
     memcpy(frame, data, size);
     peers.seal.ring_number = 0; /* the sender may differ, so derive the key again */
-    sl_seal_close_for(&peers.seal, frame, (uint32_t)size, 0);
+    sl_seal_encrypt(&peers.seal, frame, (uint32_t)size, 0);
     (void)run(node, &merlins, frame, (uint32_t)size);
     SL_ASSERT(run(node, &merlins, frame, (uint32_t)size) == SL_VERDICT_DROP); /* a replay */
     return 0;

@@ -50,7 +50,7 @@ static void check_samples(const uint8_t *bytes, uint32_t length_bytes)
     uint8_t buffer[SL_SAMPLE_BYTES_MAX], sketches[9 * SL_WIRE_SKETCH_PARTS],
         head[SL_SAMPLES_HEAD_BYTES];
     if (sl_samples_bytes(bytes, bytes + length_bytes) == 0 ||
-        !sl_samples_begin(&cursor, bytes, sl_samples_bytes(bytes, bytes + length_bytes)))
+        !sl_samples_cursor_init(&cursor, bytes, sl_samples_bytes(bytes, bytes + length_bytes)))
         return;
     if (sl_samples_read_sketch(&cursor, &sketch))
         SL_ASSERT(sl_sketch_write(sketches, sizeof(sketches), &sketch) != 0);

@@ -162,7 +162,7 @@ TEST_F(OwnAddress, IsSourceOfRouteToResponsiveSeed)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     for (Node *node : {&first, &second}) {
-        add_way_out(node == &first ? 1 : 2, "10.0.2.15/24", "10.0.2.2");
+        add_default_uplink(node == &first ? 1 : 2, "10.0.2.15/24", "10.0.2.2");
         node->start(seeds("10.66.0.9,10.77.0.1"));
     }
     EXPECT_TRUE(is_at(first, "n2", "10.77.0.2"));
@@ -172,7 +172,7 @@ TEST_F(OwnAddress, IsSourceOfRouteToResponsiveSeed)
 TEST_F(OwnAddress, IsFoundByProbingIfSeedNameResolvesToLoopback)
 {
     Node seed(net(), 1, "udp"), second(net(), 2, "udp");
-    add_way_out(1, "10.0.2.15/24", "10.0.2.2");
+    add_default_uplink(1, "10.0.2.15/24", "10.0.2.2");
     seed.start(seeds("seed"), with_seed_at("127.0.1.1"));
     second.start({"--protocol.join_retry_max=500ms"});
     EXPECT_TRUE(is_at(second, "n1", "10.77.0.1"));

@@ -82,7 +82,7 @@ TEST_F(Capture, ContinuesAfterInterfaceIsRecreated)
     EXPECT_EQ(capture->wait_exit(), 0) << capture->err();
     EXPECT_GT(count("starling && frame.packet_flags_direction == 1"), 0) << "received";
     cluster[1]->process().signal(SIGTERM);
-    cluster[1]->expect_clean_end();
+    cluster[1]->expect_clean_exit();
 }
 
 TEST_F(Capture, ExitsWithCompleteFileWhenNodeStops)
@@ -91,7 +91,7 @@ TEST_F(Capture, ExitsWithCompleteFileWhenNodeStops)
     ASSERT_TRUE(formed(cluster));
     auto capture = start_capture(*cluster[0]);
     cluster[0]->process().signal(SIGTERM);
-    cluster[0]->expect_clean_end();
+    cluster[0]->expect_clean_exit();
     EXPECT_EQ(capture->wait_exit(), 3) << capture->err();
     EXPECT_EQ(count("_ws.malformed"), 0) << "the file is whole";
 }

@@ -34,7 +34,7 @@ TEST_F(ControlSocket, HasConfiguredGroupAndMode)
     EXPECT_EQ(file.st_mode & 0777, 0640u);
     EXPECT_EQ(file.st_gid, getgrnam("daemon")->gr_gid);
     node->process().signal(SIGTERM);
-    node->expect_clean_end();
+    node->expect_clean_exit();
 }
 
 /* Runs `starling COMMAND...` as user nobody, with one supplementary group. */
@@ -64,7 +64,7 @@ TEST_F(ControlSocket, IsReadOnlyForUsersOutsideAdminGroup)
     EXPECT_EQ(allowed.wait_exit(), 0) << allowed.err();
     EXPECT_NE(node->process().err().find("leave by uid 65534"), std::string::npos);
     node->process().signal(SIGTERM);
-    node->expect_clean_end();
+    node->expect_clean_exit();
     std::filesystem::remove(run_dir() + "/starling");
 }
 
@@ -81,7 +81,7 @@ TEST_F(ControlSocket, RequestsToSuspendedDaemonTimeOut)
     node->process().signal(SIGCONT);
     ASSERT_TRUE(await("an answer", [&] { return node->phase() != ""; }));
     node->process().signal(SIGTERM);
-    node->expect_clean_end();
+    node->expect_clean_exit();
 }
 } // namespace
 } // namespace lab

@@ -21,7 +21,7 @@ class Sigterm : public LabTest
     void terminate_cleanly(Node &node)
     {
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
     }
 
     /*

@@ -42,7 +42,7 @@ struct Key {
         char text[8], errbuf[100];
         snprintf(text, sizeof(text), "%02x", number);
         line = "AES-128-GCM " + std::string(62, '7') + text + "\n";
-        EXPECT_EQ(sl_key_text_read(line.data(), line.size(), &ring, errbuf, sizeof(errbuf)), 0)
+        EXPECT_EQ(sl_key_ring_parse(line.data(), line.size(), &ring, errbuf, sizeof(errbuf)), 0)
             << errbuf;
         snprintf(text, sizeof(text), "%04x", ring.keys[0].id);
         id = text;
@@ -226,7 +226,7 @@ class Outsider
         sl_header_write(frame.data(), &header);
         sl_probe_body_write(frame.data(), &body);
         frame.insert(frame.end(), rest.begin(), rest.end());
-        sl_seal_close_for(&self.seal, frame.data(), (uint32_t)frame.size(), 0);
+        sl_seal_encrypt(&self.seal, frame.data(), (uint32_t)frame.size(), 0);
         socket.send(frame.data(), frame.size(), endpoint_of(number));
     }
 

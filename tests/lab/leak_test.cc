@@ -52,7 +52,7 @@ TEST_F(Leak, RepeatedStartAndStopLeaksNoResources)
         })) << node.process().err();
         EXPECT_TRUE(std::filesystem::exists(files / "socket"));
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
         EXPECT_EQ(rmdir(files.c_str()), 0) << "only the empty directory stays";
     }
     EXPECT_EQ(namespaces_now(), before);

@@ -57,7 +57,7 @@ class Link : public LabTest
     {
         for (auto &node : cluster) {
             node->process().signal(SIGTERM);
-            node->expect_clean_end();
+            node->expect_clean_exit();
         }
     }
 };
@@ -95,7 +95,7 @@ TEST_F(Link, NodeStartedWithLinkDownJoinsAfterLinkUp)
         EXPECT_EQ(late.process().err().find("is not responding"), std::string::npos);
         for (Node *node : {&late, &first}) {
             node->process().signal(SIGTERM);
-            node->expect_clean_end();
+            node->expect_clean_exit();
         }
     }
 }
@@ -328,7 +328,7 @@ TEST_F(Link, MemifReconnectsAfterEitherSideRestarts)
     ASSERT_TRUE(serve());
     ASSERT_TRUE(meet());
     server.process().signal(SIGTERM);
-    server.expect_clean_end();
+    server.expect_clean_exit();
     ASSERT_TRUE(serve());
     ASSERT_TRUE(meet());
     client.crash();
@@ -343,7 +343,7 @@ TEST_F(Link, MemifReconnectsAfterEitherSideRestarts)
     }
     for (Node *node : {&client, &server}) {
         node->process().signal(SIGTERM);
-        node->expect_clean_end();
+        node->expect_clean_exit();
     }
 }
 } // namespace

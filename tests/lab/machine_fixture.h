@@ -37,7 +37,7 @@ class Machine : public LabTest
     }
 
     /* Adds an interface with the default route and an address that other hosts cannot reach. */
-    void add_way_out(int host, const std::string &address, const std::string &router)
+    void add_default_uplink(int host, const std::string &address, const std::string &router)
     {
         net().bash(
             "in=\"ip netns exec ${LAB}" + std::to_string(host) + "\"\n" +

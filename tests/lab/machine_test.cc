@@ -167,7 +167,7 @@ TEST_F(Machine, RouteToNamedSeedIsPreferredOverDefaultRoute)
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
     const Flags named = {"--port.address=", "--port.device=udp", "--join.seeds=seed"};
     for (int host : {1, 2})
-        add_way_out(host, "10.0.2.15/24", "10.0.2.2");
+        add_default_uplink(host, "10.0.2.15/24", "10.0.2.2");
     const Process::Command wrapper = with_seed_at("10.77.0.1");
     first.start(named, wrapper);
     second.start(named, wrapper);
@@ -179,7 +179,7 @@ TEST_F(Machine, RouteToNamedSeedIsPreferredOverDefaultRoute)
 TEST_F(Machine, FamilyOfNamedSeedIsPreferredOverDefaultRoute)
 {
     Node first(net(), 1, "udp"), second(net(), 2, "udp");
-    add_way_out(2, "fd00::ac:2/118 nodad", "fd00::ac:1");
+    add_default_uplink(2, "fd00::ac:2/118 nodad", "fd00::ac:1");
     first.start();
     second.start({"--port.address=", "--port.device=udp", "--join.seeds=seed"},
                  with_seed_at("10.77.0.1"));

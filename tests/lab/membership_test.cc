@@ -118,7 +118,7 @@ TEST_F(Membership, LeavingNodeIsNeverDeclaredDead)
     Node &leaver = *cluster[4];
     auto leave = leaver.run_cli({"leave"});
     EXPECT_EQ(leave->wait_exit(), 0) << leave->err();
-    leaver.expect_clean_end();
+    leaver.expect_clean_exit();
     for (const auto &node : cluster) {
         if (node.get() == &leaver)
             continue;
@@ -138,12 +138,12 @@ TEST_F(Membership, RestartWithoutSeedsRejoinsAfterStopButNotAfterLeave)
         return !net().bash("grep -s '^member ' \"$RUN\"/*.n5.saved || :").empty();
     }));
     node.process().signal(SIGTERM);
-    node.expect_clean_end();
+    node.expect_clean_exit();
     node.start(no_seeds);
     ASSERT_TRUE(formed(cluster));
 
     EXPECT_EQ(node.run_cli({"leave"})->wait_exit(), 0);
-    node.expect_clean_end();
+    node.expect_clean_exit();
     for (size_t i = 0; i < 4; i++)
         ASSERT_TRUE(await("n5 has left", [&] { return cluster[i]->status_of("n5") == "left"; }));
     node.start(no_seeds);
@@ -159,7 +159,7 @@ TEST_F(Membership, RestartWithoutSeedsStaysOutAfterLeaveThatNobodyReceived)
     no_seeds.push_back("--join.seeds=");
     net().bash("lab_isolate 5");
     node.run_cli({"leave"})->wait_exit();
-    node.expect_clean_end();
+    node.expect_clean_exit();
     net().bash("lab_heal 5");
     node.start(no_seeds);
     ASSERT_TRUE(await("n5 ignores probes", [&] { return node.dropped("LEFT_CLUSTER") > 3; }));

@@ -259,7 +259,7 @@ TEST_F(Nic, ExitRestoresMtuGroAndPromiscuousMode)
         node.start({"--port.mtu=1600"});
         ASSERT_TRUE(node.logs("disabled UDP GRO"));
         node.process().signal(mode == "on" ? SIGINT : SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
         EXPECT_EQ(shell(settings), before);
     }
 }
@@ -273,7 +273,7 @@ TEST_F(Nic, SmallerMtuLeavesInterfaceAndMacvlanUnchanged)
     ASSERT_TRUE(node.logs("is up"));
     EXPECT_EQ(shell(mtus), before);
     node.process().signal(SIGTERM);
-    node.expect_clean_end();
+    node.expect_clean_exit();
     EXPECT_EQ(shell(mtus), before);
 }
 
@@ -291,7 +291,7 @@ TEST_F(Nic, ExitKeepsForeignXdpProgramAndMtu)
         ASSERT_TRUE(node.logs("is up"));
         shell("ip -force link set eth0 mtu 1700 xdp object " + program + " section xdp");
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
         EXPECT_PRED_FORMAT2(IsSubstring, "mtu 1700 xdp", shell("ip link show eth0"));
         shell("ip link set eth0 mtu 1500 xdp off");
     }
@@ -314,7 +314,7 @@ TEST_F(EmulatedNic, AddressAndVipResolveWithoutAllMulticast)
             })) << node.process().err();
         }
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
     }
 }
 
@@ -398,7 +398,7 @@ TEST_F(Nic, ExitUndoesOnlyItsOwnVipSettings)
         node.start();
         ASSERT_TRUE(node.logs("is up"));
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
         EXPECT_TRUE(await("the settings are restored", [&] { return shell(settings) == before; }));
     }
 }

@@ -122,7 +122,7 @@ TEST_F(Operator, SighupAppliesOptionsAndListsThoseNeedingRestart)
     EXPECT_TRUE(node.logs("reload: no changes applied: "));
     EXPECT_EQ(node.phase(), "member");
     node.process().signal(SIGTERM);
-    node.expect_clean_end();
+    node.expect_clean_exit();
 }
 
 TEST_F(Operator, NodeSurvivesClosedLogPipe)
@@ -135,7 +135,7 @@ TEST_F(Operator, NodeSurvivesClosedLogPipe)
     node.process().signal(SIGHUP);
     EXPECT_EQ(node.phase(), "member");
     node.process().signal(SIGTERM);
-    node.expect_clean_end();
+    node.expect_clean_exit();
 }
 
 TEST_F(Operator, FailedJoinReportsSeedAndCause)
@@ -154,7 +154,7 @@ TEST_F(Operator, FailedJoinReportsSeedAndCause)
 
 TEST_F(Operator, DoctorListsIndirectlyReachableMembers)
 {
-    Cluster cluster = start_cluster(net(), 3, SLOW_TRIES);
+    Cluster cluster = start_cluster(net(), 3, SLOW_PROBES);
     ASSERT_TRUE(formed(cluster));
     auto doctor = [&] { return cluster[0]->run_cli({"doctor"})->out(); };
     EXPECT_EQ(doctor().find("error: "), std::string::npos) << doctor();

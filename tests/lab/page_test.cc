@@ -88,7 +88,7 @@ TEST_F(Page, ShowsCrashAndRecovery)
 TEST_F(Page, ShowsIndirectlyReachableMember)
 {
     build(3);
-    Cluster cluster = start_cluster(net(), 3, SLOW_TRIES);
+    Cluster cluster = start_cluster(net(), 3, SLOW_PROBES);
     ASSERT_TRUE(formed(cluster));
     ASSERT_NO_FATAL_FAILURE(watch(*cluster[0]));
     if (IsSkipped())

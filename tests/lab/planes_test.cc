@@ -22,7 +22,7 @@ class Planes : public LabTest
     {
         for (auto &node : cluster) {
             node->process().signal(SIGTERM);
-            node->expect_clean_end();
+            node->expect_clean_exit();
         }
         cluster.clear();
     }

@@ -99,7 +99,7 @@ TEST_F(Port, CleanExitAfterCrashRestoresInterfaces)
         node.start();
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << port;
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
         EXPECT_EQ(run(show_links), before) << port;
     }
 }
@@ -113,7 +113,7 @@ TEST_F(Port, IdleWorkerBlocksInPpoll)
         EXPECT_TRUE(await(std::string("the core waits for ") + port,
                           [&] { return worker_syscall(node) == SYS_ppoll; }));
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
     }
 }
 
@@ -124,7 +124,7 @@ TEST_F(Port, NodesWithAndWithoutDedicatedWorkerInteroperate)
     cluster[1]->start({"--workers.count=1"});
     EXPECT_TRUE(formed(cluster));
     cluster[1]->process().signal(SIGTERM);
-    cluster[1]->expect_clean_end();
+    cluster[1]->expect_clean_exit();
     EXPECT_TRUE(await("n1 says left", [&] { return cluster[0]->status_of("n2") == "left"; }));
 }
 
@@ -146,7 +146,7 @@ TEST_F(Port, UnneededCapabilitiesAreDropped)
             }
         }
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
     }
 }
 
@@ -173,7 +173,7 @@ TEST_F(Port, JumboPacketsAreReceivedAndSent)
         EXPECT_TRUE(await("whole packets come back", [&] { return echoes(net(), payload); }))
             << port;
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
     }
 }
 
@@ -219,7 +219,7 @@ TEST_F(Port, RxOverflowDuringStallIsCounted)
                    std::string::npos;
         })) << port;
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
     }
 }
 
@@ -277,7 +277,7 @@ TEST_F(Port, FallsBackToNormalPagesIfHugePagesRunOut)
     EXPECT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << node.process().err();
     EXPECT_NE(node.process().err().find("packet memory is in ordinary pages"), std::string::npos);
     node.process().signal(SIGTERM);
-    node.expect_clean_end();
+    node.expect_clean_exit();
 }
 } // namespace
 } // namespace lab

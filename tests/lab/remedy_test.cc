@@ -30,7 +30,7 @@ class Remedy : public LabTest
     {
         for (Node *one : nodes) {
             one->process().signal(SIGTERM);
-            one->expect_clean_end();
+            one->expect_clean_exit();
             one->start(flags);
         }
     }

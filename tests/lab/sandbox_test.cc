@@ -118,7 +118,7 @@ TEST_F(Sandbox, FailedUserSwitchIsFatalOnlyIfUserIsConfigured)
         EXPECT_TRUE(node->logs("the node stays root"));
         EXPECT_EQ(status("Seccomp"), "2");
         node->process().signal(SIGTERM);
-        node->expect_clean_end();
+        node->expect_clean_exit();
         node->start({"--security.user=54321"}, container);
         EXPECT_EQ(node->process().wait_exit(), 1);
     }

@@ -59,7 +59,7 @@ TEST_F(Share, KernelAndNodeAddressesAreBothReachable)
             EXPECT_TRUE(replies_to_ping("1", address));
         for (auto &node : cluster) {
             node->process().signal(SIGTERM);
-            node->expect_clean_end();
+            node->expect_clean_exit();
         }
     }
 }
@@ -79,7 +79,7 @@ TEST_F(Share, CleanExitAfterCrashRemovesXdpProgram)
         node.start({spec});
         ASSERT_TRUE(await("it is up", [&] { return node.phase() != ""; })) << node.process().err();
         node.process().signal(SIGTERM);
-        node.expect_clean_end();
+        node.expect_clean_exit();
         EXPECT_EQ(interface_of("1").find("prog/xdp"), std::string::npos) << interface_of("1");
     }
 }

@@ -94,7 +94,7 @@ TEST_F(Signing, RollingEnablementStillDetectsCrashes)
                 crash_and_return(cluster, victim, before);
             expect_no_death_seen(*node, victim.name);
             node->process().signal(SIGTERM);
-            node->expect_clean_end();
+            node->expect_clean_exit();
             start(*node, signing);
             ASSERT_TRUE(formed(cluster)) << signing << " " << node->name;
             for (const auto &originator : cluster)
@@ -127,7 +127,7 @@ TEST_F(Signing, StrictNodeInUnsignedClusterSuggestsPermissiveMode)
                std::string::npos;
     }));
     cluster[1]->process().signal(SIGTERM);
-    cluster[1]->expect_clean_end();
+    cluster[1]->expect_clean_exit();
     cluster[1]->start(signing_flags("permissive", "n2"));
     EXPECT_TRUE(formed(cluster));
 }

@@ -53,7 +53,7 @@ class Stranger : public LabTest
         header.boot_salt = 1;
         header.counter = 1;
         header.unsettled = 1;
-        Bytes bytes(sl_frame_records_at((uint8_t)type));
+        Bytes bytes(sl_frame_records_offset((uint8_t)type));
         sl_header_write(bytes.data(), &header);
         return bytes;
     }
@@ -93,7 +93,7 @@ TEST_F(Stranger, ForgedLeaveWithHighestIncarnationIsRefuted)
 {
     Bytes frame_left = frame(SL_FRAME_GOSSIP, "stranger"), record(SL_RECORD_LEFT_BYTES);
     /* Others' records about a member are accepted up to two minutes below the greatest word. */
-    uint64_t word = sl_word_with_status(sl_word_most((uint64_t)time(nullptr) - 180), SL_LEFT);
+    uint64_t word = sl_word_with_status(sl_word_max_acceptable((uint64_t)time(nullptr) - 180), SL_LEFT);
     sl_record_write_left(record.data(), SL_RECORD_LEFT_BYTES, id_of("n2"), word);
     frame_left.insert(frame_left.end(), record.begin(), record.end());
     send_as_stranger(frame_left, "10.77.0.1");
@@ -104,7 +104,7 @@ TEST_F(Stranger, ForgedLeaveWithHighestIncarnationIsRefuted)
     EXPECT_TRUE(await("n2 rises above it", has_risen));
     EXPECT_TRUE(formed(members));
     members[1]->process().signal(SIGTERM);
-    members[1]->expect_clean_end();
+    members[1]->expect_clean_exit();
     members[1]->start(in_the_clear);
     EXPECT_TRUE(formed(members)) << "and after a restart";
 }

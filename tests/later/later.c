@@ -20,7 +20,7 @@ static void publish_note_record(struct sl_engine *e)
     sl_be64_store(record + 4, e->self_id);
     sl_be64_store(record + 12, e->now_ns >> 31);
     memcpy(record + SL_RECORD_PREFIX_BYTES, "note", 4);
-    sl_transitives_put(e, record, sizeof(record));
+    sl_transitives_merge(e, record, sizeof(record));
 }
 
 static uint32_t write_hint(uint8_t *out)
@@ -58,7 +58,7 @@ static bool never_has_updates(const struct sl_engine *e)
 }
 
 const struct sl_piggyback sl_piggybacks[] = {
-    {sl_zone_reports_write, sl_zone_reports_are_news},
+    {sl_zone_reports_write, sl_zone_has_new_reports},
     {append_records, never_has_updates},
     {NULL, NULL},
 };
@@ -88,6 +88,6 @@ void later_read_note(struct sl_engine *e, const uint8_t *record, uint32_t length
     if (length_bytes == SL_RECORD_PREFIX_BYTES + 4 && slot != SL_SLOT_NONE &&
         slot != e->self_slot && has_capability(e, slot)) {
         uint64_t word = sl_view_slot_word(e->view, slot);
-        sl_member_notify(e, SL_EVENT_MEMBER_UPDATED, slot, word, word, 0);
+        sl_member_emit_event(e, SL_EVENT_MEMBER_UPDATED, slot, word, word, 0);
     }
 }

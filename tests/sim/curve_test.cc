@@ -37,7 +37,7 @@ class Curve : public ::testing::Test
         char *bytes = nullptr;
         size_t length = 0;
         FILE *out = open_memstream(&bytes, &length);
-        sim_curve_text(&world, out);
+        sim_curve_print(&world, out);
         fclose(out);
         std::string all(bytes, length);
         free(bytes);
@@ -71,7 +71,7 @@ TEST_F(Curve, EndsBelowFullIfObserverNeverLearns)
         EXPECT_LT(curve.points[curve.count - 1].millionths, SIM_MILLION);
     }
     uint32_t count = 1;
-    free(sim_detections(&world, SIM_MILLION, &count));
+    free(sim_detection_latencies(&world, SIM_MILLION, &count));
     EXPECT_EQ(count, 0u);
 }
 

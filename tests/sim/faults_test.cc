@@ -105,8 +105,8 @@ TEST(SimFaults, FlappingLinkReportsEachPartitionAndHeal)
                     "expect false_dead == 0\nexpect views equal at 100% within 12s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
-    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_UNREACHABLE].count, 4u);
-    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_REACHABLE].count, 4u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_INCIDENT_UNREACHABLE].count, 4u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_INCIDENT_REACHABLE].count, 4u);
 }
 
 TEST(SimFaults, IsolatedNodeIsDeclaredDeadAndRecovers)
@@ -117,7 +117,7 @@ TEST(SimFaults, IsolatedNodeIsDeclaredDeadAndRecovers)
                     1);
     EXPECT_TRUE(run.meets_expectations());
     EXPECT_GE(run.metric(SIM_METRIC_partition_dead), 59u);
-    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_UNREACHABLE].count, 0u) << "it is no zone";
+    EXPECT_EQ(run.world.watch.incidents[SIM_INCIDENT_UNREACHABLE].count, 0u) << "it is no zone";
 }
 
 TEST(SimFaults, ConfiguredRttAppliesFromStart)
@@ -174,8 +174,8 @@ TEST(SimFaults, SettingsCanDifferPerNode)
     uint64_t quick = sl_engine_stats(run.world.nodes[9].engine)->probes;
     EXPECT_LT(5 * slow, quick);
     sl_config own = {}, others = {};
-    sim_settings_of_node(run.scenario.get(), 5, &own);
-    sim_settings_of_node(run.scenario.get(), 6, &others);
+    sim_build_node_config(run.scenario.get(), 5, &own);
+    sim_build_node_config(run.scenario.get(), 6, &others);
     EXPECT_EQ(own.suspicion_min_ns, others.suspicion_min_ns + 500000000) << "it follows";
     EXPECT_EQ(own.probe_tries, 4u);
 }

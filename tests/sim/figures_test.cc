@@ -22,15 +22,15 @@ class SimUpdate : public ::testing::Test
   protected:
     void SetUp() override
     {
-        sim_news death = {};
+        sim_incident death = {};
         death.at_ns = 100;
         death.node = 9;
-        uint32_t number = sim_watch_news(&watch, SIM_NEWS_CRASH, &death);
-        update = &watch.incidents[SIM_NEWS_CRASH].all[number];
-        sim_watch_sight(update, 110, 0);
-        sim_watch_sight(update, 120, 1);
-        sim_watch_sight(update, 125, 1); // once more
-        sim_watch_sight(update, 130, 2);
+        uint32_t number = sim_record_incident(&watch, SIM_INCIDENT_CRASH, &death);
+        update = &watch.incidents[SIM_INCIDENT_CRASH].all[number];
+        sim_record_observation(update, 110, 0);
+        sim_record_observation(update, 120, 1);
+        sim_record_observation(update, 125, 1); // once more
+        sim_record_observation(update, 130, 2);
     }
     void TearDown() override
     {
@@ -39,12 +39,12 @@ class SimUpdate : public ::testing::Test
     uint64_t latency(std::vector<uint8_t> counts, uint32_t total, uint32_t millionths)
     {
         std::vector<uint8_t> before = counts;
-        uint64_t found = sim_news_latency(update, counts.data(), total, millionths);
+        uint64_t found = sim_incident_latency(update, counts.data(), total, millionths);
         EXPECT_EQ(counts, before);
         return found;
     }
     sim_watch watch = {};
-    sim_news *update = nullptr;
+    sim_incident *update = nullptr;
 };
 
 TEST_F(SimUpdate, LatencyIsThatOfLastRequiredObserver)
@@ -66,24 +66,24 @@ TEST_F(SimUpdate, LatencyIsNeverWithTooFewObservers)
 
 TEST_F(SimUpdate, EqualityIsMeasuredFromTheLastAction)
 {
-    sim_watch_sample(&watch.views, 100, 10, 10);
-    sim_watch_sample(&watch.views, 200, 8, 10);
-    sim_watch_sample(&watch.views, 300, 9, 10);
+    sim_samples_add(&watch.views, 100, 10, 10);
+    sim_samples_add(&watch.views, 200, 8, 10);
+    sim_samples_add(&watch.views, 300, 9, 10);
     watch.last_action_ns = 150;
-    EXPECT_EQ(sim_watch_equal(&watch, &watch.views, 900000), 150u);
-    EXPECT_EQ(sim_watch_equal(&watch, &watch.views, 1000000), SIM_NEVER);
+    EXPECT_EQ(sim_convergence_time_ns(&watch, &watch.views, 900000), 150u);
+    EXPECT_EQ(sim_convergence_time_ns(&watch, &watch.views, 1000000), SIM_NEVER);
 }
 
 TEST_F(SimUpdate, FullEqualityMustPersistToEnd)
 {
     const uint32_t right[] = {10, 10, 9, 10, 10}; // Equal at the heal, then briefly unequal.
     for (uint32_t i = 0; i < 5; i++)
-        sim_watch_sample(&watch.views, 100 * (i + 1), right[i], 10);
+        sim_samples_add(&watch.views, 100 * (i + 1), right[i], 10);
     watch.last_action_ns = 100;
-    EXPECT_EQ(sim_watch_equal(&watch, &watch.views, 1000000), 300u);
-    EXPECT_EQ(sim_watch_equal(&watch, &watch.views, 990000), 0u);
-    sim_watch_sample(&watch.views, 600, 9, 10);
-    EXPECT_EQ(sim_watch_equal(&watch, &watch.views, 1000000), SIM_NEVER);
+    EXPECT_EQ(sim_convergence_time_ns(&watch, &watch.views, 1000000), 300u);
+    EXPECT_EQ(sim_convergence_time_ns(&watch, &watch.views, 990000), 0u);
+    sim_samples_add(&watch.views, 600, 9, 10);
+    EXPECT_EQ(sim_convergence_time_ns(&watch, &watch.views, 1000000), SIM_NEVER);
 }
 
 } // namespace

@@ -26,10 +26,10 @@ TEST(SimIdentity, RestartedMemberIsFoundAtNewAddress)
                                           "expect false_dead == 0\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
-    sl_endpoint old = sim_endpoint_of(6, 0), now = sim_node_endpoint(&run.world.nodes[6]);
+    sl_endpoint old = sim_make_endpoint(6, 0), now = sim_node_endpoint(&run.world.nodes[6]);
     EXPECT_FALSE(sl_endpoint_equal(&old, &now));
-    EXPECT_EQ(sim_world_at(&run.world, &now), 6u);
-    EXPECT_EQ(sim_world_at(&run.world, &old), SIM_NODE_NONE);
+    EXPECT_EQ(sim_find_node_by_address(&run.world, &now), 6u);
+    EXPECT_EQ(sim_find_node_by_address(&run.world, &old), SIM_NODE_NONE);
     for (uint32_t viewer = 0; viewer < 20; viewer++) {
         sl_endpoint known = identity_in_view(run, viewer, 6).v4;
         EXPECT_TRUE(sl_endpoint_equal(&known, &now)) << viewer;

@@ -32,16 +32,16 @@ TEST(SimInvariants, AcceptsValidInput)
     sim_change died = change(kAlive, kDead), refuted = change(kDead, kRefuted);
     EXPECT_TRUE(sim_check_change(&v, &died));
     EXPECT_TRUE(sim_check_change(&v, &refuted));
-    EXPECT_TRUE(sim_check_held(&v, 0, 0, 1, kDead, 0)); // forgotten
-    EXPECT_TRUE(sim_check_bytes(&v, 0, 0, 62500, 50000));
+    EXPECT_TRUE(sim_check_word_monotonic(&v, 0, 0, 1, kDead, 0)); // forgotten
+    EXPECT_TRUE(sim_check_peak_bandwidth(&v, 0, 0, 62500, 50000));
     EXPECT_TRUE(sim_check_mean_bytes(&v, 0, 0, 50000, 50000));
     EXPECT_TRUE(sim_check_digest(&v, 0, 0, 1, 7, 7, true));
     EXPECT_TRUE(sim_check_digest(&v, 0, 0, 1, 7, 8, false));
     EXPECT_TRUE(sim_check_refuted(&v, 0, 0, kDead, kRefuted));
     EXPECT_TRUE(sim_check_refuted(&v, 0, 0, kDead, sl_word(100, 0, SL_LEFT)));
-    EXPECT_TRUE(sim_check_work(&v, 0, 0, 1, 2048));
+    EXPECT_TRUE(sim_check_bounded_work(&v, 0, 0, 1, 2048));
     EXPECT_TRUE(sim_check_queue(&v, 0, 0, 128, 128));
-    EXPECT_EQ(sim_invariants_broken(&v), 0u);
+    EXPECT_EQ(sim_count_violations(&v), 0u);
 }
 
 TEST(SimInvariants, DetectsUnrefutedAccusation)
@@ -54,16 +54,16 @@ TEST(SimInvariants, DetectsUnrefutedAccusation)
 TEST(SimInvariants, DetectsUnboundedStep)
 {
     sim_invariants v = {};
-    EXPECT_FALSE(sim_check_work(&v, 0, 0, 1, 2049));
-    EXPECT_FALSE(sim_check_work(&v, 0, 0, 1027, 0));
+    EXPECT_FALSE(sim_check_bounded_work(&v, 0, 0, 1, 2049));
+    EXPECT_FALSE(sim_check_bounded_work(&v, 0, 0, 1027, 0));
     EXPECT_EQ(v.broken[SIM_RULE_WORK], 2u);
 }
 
 TEST(SimInvariants, DetectsOverlongOrIneffectiveRepair)
 {
     sim_invariants v = {};
-    EXPECT_TRUE(sim_check_session(&v, 0, 0, 60 * kSecond, 60 * kSecond));
-    EXPECT_FALSE(sim_check_session(&v, 0, 0, 60 * kSecond + 1, 60 * kSecond));
+    EXPECT_TRUE(sim_check_sync_duration(&v, 0, 0, 60 * kSecond, 60 * kSecond));
+    EXPECT_FALSE(sim_check_sync_duration(&v, 0, 0, 60 * kSecond + 1, 60 * kSecond));
     EXPECT_TRUE(sim_check_repair(&v, 0, 0, 1, 3, 2));
     EXPECT_FALSE(sim_check_repair(&v, 0, 0, 1, 3, 3));
     EXPECT_EQ(v.broken[SIM_RULE_REPAIR_ENDS], 1u);
@@ -103,24 +103,24 @@ TEST(SimInvariants, DetectsResurrectedMember)
     EXPECT_TRUE(sim_check_change(&v, &c));
     c.gone_ns++;
     EXPECT_FALSE(sim_check_change(&v, &c));
-    EXPECT_FALSE(sim_check_believed(&v, &c));
+    EXPECT_FALSE(sim_check_no_resurrection(&v, &c));
     EXPECT_EQ(v.broken[SIM_RULE_RESURRECTION], 2u);
     c.word = kDead;
-    EXPECT_TRUE(sim_check_believed(&v, &c));
+    EXPECT_TRUE(sim_check_no_resurrection(&v, &c));
 }
 
 TEST(SimInvariants, DetectsExceededBandwidthLimit)
 {
     sim_invariants v = {};
-    EXPECT_FALSE(sim_check_bytes(&v, 0, 6, 62501, 50000));
+    EXPECT_FALSE(sim_check_peak_bandwidth(&v, 0, 6, 62501, 50000));
     EXPECT_STREQ(v.first[SIM_RULE_BYTE_CAP], "at 0 ms: n7: 62501 bytes, cap 50000");
 }
 
 TEST(SimInvariants, DetectsExcessTrafficToDownNode)
 {
     sim_invariants v = {};
-    EXPECT_TRUE(sim_check_bytes_down(&v, 0, 6, 50000, 50000));
-    EXPECT_FALSE(sim_check_bytes_down(&v, 0, 6, 50001, 50000));
+    EXPECT_TRUE(sim_check_bytes_to_stopped_node(&v, 0, 6, 50000, 50000));
+    EXPECT_FALSE(sim_check_bytes_to_stopped_node(&v, 0, 6, 50001, 50000));
     EXPECT_STREQ(v.first[SIM_RULE_DOWN_CAP], "at 0 ms: n7 is down and got 50001 bytes, cap 50000");
 }
 
@@ -135,29 +135,29 @@ TEST(SimInvariants, DetectsInconsistentDigests)
 TEST(SimInvariants, KeepsFirstViolationMessage)
 {
     sim_invariants v = {};
-    sim_check_bytes(&v, 0, 6, 2, 1);
-    sim_check_bytes(&v, 0, 7, 3, 1);
+    sim_check_peak_bandwidth(&v, 0, 6, 2, 1);
+    sim_check_peak_bandwidth(&v, 0, 7, 3, 1);
     EXPECT_STREQ(v.first[SIM_RULE_BYTE_CAP], "at 0 ms: n7: 2 bytes, cap 1");
-    EXPECT_EQ(sim_invariants_broken(&v), 2u);
+    EXPECT_EQ(sim_count_violations(&v), 2u);
 }
 
 TEST(SimInvariants, DetectsBfdTimingViolations)
 {
     sim_invariants v = {};
-    sim_lasting exactly = {kSecond, 0, 1, 150000000, 150000000};
-    sim_lasting longer = exactly, shorter = exactly;
+    sim_timed_condition exactly = {kSecond, 0, 1, 150000000, 150000000};
+    sim_timed_condition longer = exactly, shorter = exactly;
     longer.lasted_ns++;
     shorter.lasted_ns--;
-    EXPECT_TRUE(sim_check_heard(&v, &exactly) && sim_check_silence(&v, &exactly));
-    EXPECT_TRUE(sim_check_return(&v, &exactly) && sim_check_back_off(&v, &exactly));
-    EXPECT_TRUE(sim_check_agreement(&v, 0, 0, 1, true));
-    EXPECT_EQ(sim_invariants_broken(&v), 0u);
-    EXPECT_FALSE(sim_check_heard(&v, &longer));
-    EXPECT_FALSE(sim_check_silence(&v, &shorter));
-    EXPECT_FALSE(sim_check_return(&v, &longer));
+    EXPECT_TRUE(sim_check_bfd_late_timeout(&v, &exactly) && sim_check_bfd_early_timeout(&v, &exactly));
+    EXPECT_TRUE(sim_check_bfd_recovery(&v, &exactly) && sim_check_back_off(&v, &exactly));
+    EXPECT_TRUE(sim_check_bfd_follows_peer(&v, 0, 0, 1, true));
+    EXPECT_EQ(sim_count_violations(&v), 0u);
+    EXPECT_FALSE(sim_check_bfd_late_timeout(&v, &longer));
+    EXPECT_FALSE(sim_check_bfd_early_timeout(&v, &shorter));
+    EXPECT_FALSE(sim_check_bfd_recovery(&v, &longer));
     EXPECT_FALSE(sim_check_back_off(&v, &shorter));
-    EXPECT_FALSE(sim_check_pause(&v, 0, 0, 1));
-    EXPECT_FALSE(sim_check_agreement(&v, 0, 0, 1, false));
+    EXPECT_FALSE(sim_check_bfd_pause(&v, 0, 0, 1));
+    EXPECT_FALSE(sim_check_bfd_follows_peer(&v, 0, 0, 1, false));
     for (int rule = SIM_RULE_SESSION_DEAF; rule <= SIM_RULE_BACK_OFF; rule++)
         EXPECT_EQ(v.broken[rule], 1u) << sim_rule_text((sim_rule)rule);
 }

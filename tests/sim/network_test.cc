@@ -46,7 +46,7 @@ class Network : public ::testing::Test
         action.one_way = one_way;
         action.duration_ns = duration_ns;
         action.number = number;
-        sim_network_act(&network, &action, a.data(), b.data(), 0);
+        sim_network_apply_action(&network, &action, a.data(), b.data(), 0);
     }
     static std::vector<uint8_t> zone(uint32_t number)
     {
@@ -56,16 +56,16 @@ class Network : public ::testing::Test
         return set;
     }
     // Return the fate of a packet sent from zone `from` to zone `to`.
-    sim_fate decide(uint32_t from, uint32_t to, uint32_t bytes = 100, uint64_t now_ns = 0,
+    sim_delivery decide(uint32_t from, uint32_t to, uint32_t bytes = 100, uint64_t now_ns = 0,
                     uint32_t node = 0)
     {
-        sim_passage passage = {now_ns, 2 * from + node, 2 * to + 1, bytes, 0, 0};
-        return sim_network_decide(&network, &passage);
+        sim_packet_info passage = {now_ns, 2 * from + node, 2 * to + 1, bytes, 0, 0};
+        return sim_network_plan_delivery(&network, &passage);
     }
     bool arrives(uint32_t from_node, uint32_t to_node, uint32_t bytes = 100)
     {
-        sim_passage passage = {0, from_node, to_node, bytes, 0, 0};
-        return sim_network_decide(&network, &passage).copies > 0;
+        sim_packet_info passage = {0, from_node, to_node, bytes, 0, 0};
+        return sim_network_plan_delivery(&network, &passage).copies > 0;
     }
     bool is_zone_reachable(uint32_t from, uint32_t to)
     {
@@ -115,7 +115,7 @@ TEST_F(Network, LossBetweenTwoZonesSparesTheOthers)
 
 TEST_F(Network, PartitionIsolatesZoneUntilHealed)
 {
-    act_between(SIM_CUT, 0, zone(1), {1, 1, 0, 0, 1, 1});
+    act_between(SIM_PARTITION, 0, zone(1), {1, 1, 0, 0, 1, 1});
     EXPECT_FALSE(is_zone_reachable(0, 1));
     EXPECT_FALSE(is_zone_reachable(1, 2));
     EXPECT_TRUE(is_zone_reachable(1, 1));
@@ -126,7 +126,7 @@ TEST_F(Network, PartitionIsolatesZoneUntilHealed)
 
 TEST_F(Network, OneWayPartitionAllowsReverseDirection)
 {
-    act(SIM_CUT, 0, 0, 1, true);
+    act(SIM_PARTITION, 0, 0, 1, true);
     EXPECT_FALSE(is_zone_reachable(0, 1));
     EXPECT_TRUE(is_zone_reachable(1, 0));
 }
@@ -137,7 +137,7 @@ TEST_F(Network, DuplicationAndReplayAddCopies)
     EXPECT_NEAR(count_delivered(), 11000, 200);
     act(SIM_DUPLICATE, 0);
     act(SIM_REPLAY, SIM_MILLION, kAny, kAny, false, 5000000000);
-    sim_fate fate = decide(0, 1);
+    sim_delivery fate = decide(0, 1);
     ASSERT_EQ(fate.copies, 1u);
     EXPECT_TRUE(fate.is_replayed);
     EXPECT_GE(fate.replay_delay_ns, 5020000000u);
@@ -191,7 +191,7 @@ TEST_F(Network, NodeFaultDoesNotAffectRestOfZone)
     EXPECT_FALSE(arrives(0, 2, 700));
     EXPECT_TRUE(arrives(2, 0, 700));
     EXPECT_TRUE(arrives(0, 3, 700));
-    act_between(SIM_CUT, 0, n3, {1, 1, 0, 1, 1, 1}, true);
+    act_between(SIM_PARTITION, 0, n3, {1, 1, 0, 1, 1, 1}, true);
     EXPECT_FALSE(arrives(2, 3));
     EXPECT_TRUE(arrives(3, 2));
     act_between(SIM_HEAL, 0, n3, all, true);
@@ -201,9 +201,9 @@ TEST_F(Network, NodeFaultDoesNotAffectRestOfZone)
 TEST_F(Network, OneWayDelayDoesNotAffectReverseDirection)
 {
     act_between(SIM_DELAY, 0, {0, 0, 1, 0, 0, 0}, {1, 0, 0, 0, 0, 0}, true, 7000000);
-    sim_passage there = {0, 2, 0, 100, 0, 0}, back = {0, 0, 2, 100, 0, 0};
-    EXPECT_EQ(sim_network_decide(&network, &there).delay_ns[0], 7000000u);
-    EXPECT_GE(sim_network_decide(&network, &back).delay_ns[0], 20000000u);
+    sim_packet_info there = {0, 2, 0, 100, 0, 0}, back = {0, 0, 2, 100, 0, 0};
+    EXPECT_EQ(sim_network_plan_delivery(&network, &there).delay_ns[0], 7000000u);
+    EXPECT_GE(sim_network_plan_delivery(&network, &back).delay_ns[0], 20000000u);
 }
 
 TEST_F(Network, LastFaultOnPathWins)

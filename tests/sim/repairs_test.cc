@@ -15,7 +15,7 @@ TEST(SimRepairs, SessionsAreTrackedAndRepairViews)
     EXPECT_GT(run.metric(SIM_METRIC_repairs_checked), 0u);
     EXPECT_GT(run.metric(SIM_METRIC_syncs_updates_received), 0u);
     EXPECT_EQ(run.metric(SIM_METRIC_views_wrong), 0u);
-    EXPECT_EQ(sim_invariants_broken(&run.world.invariants), 0u);
+    EXPECT_EQ(sim_count_violations(&run.world.invariants), 0u);
 }
 
 // Two views differ in a member that is in no record sent; the session is marked as ended at once.
@@ -87,11 +87,11 @@ TEST(SimRepairs, EndlessSessionIsReportedOnce)
     sim_node &node = run.world.nodes[4];
     node.sync_number = 1;
     node.sync_began_ns = run.world.now_ns;
-    sim_repairs_check_ends(&run.world);
+    sim_repairs_check_termination(&run.world);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_REPAIR_ENDS], 0u);
     run.world.now_ns += sim_repair_bound_ns(&run.world) + 1;
-    sim_repairs_check_ends(&run.world);
-    sim_repairs_check_ends(&run.world);
+    sim_repairs_check_termination(&run.world);
+    sim_repairs_check_termination(&run.world);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_REPAIR_ENDS], 1u);
 }
 

@@ -14,7 +14,7 @@ TEST(SimReplay, ReturnsPacketsIntactAndInOrderWhenDue)
     sim_replay replay = {};
     std::vector<uint8_t> bytes(1232);
     for (uint32_t i = 0; i < 2000; i++) { // several slabs
-        sim_old head = {};
+        sim_replay_entry head = {};
         head.due_ns = 1000 + i;
         head.from = i;
         head.length_bytes = 60 + i % 1172;
@@ -23,7 +23,7 @@ TEST(SimReplay, ReturnsPacketsIntactAndInOrderWhenDue)
     }
     EXPECT_EQ(sim_replay_due(&replay, 999), nullptr);
     for (uint32_t i = 0; i < 2000; i++) {
-        const sim_old *old = sim_replay_due(&replay, 1000 + i);
+        const sim_replay_entry *old = sim_replay_due(&replay, 1000 + i);
         ASSERT_NE(old, nullptr);
         EXPECT_EQ(old->from, i);
         EXPECT_EQ(old->length_bytes, 60 + i % 1172);

@@ -45,7 +45,7 @@ TEST(SimRun, InvariantsHoldAndViewsConvergeAfterAllFaults)
                                                "expect views equal at 100% within 40s\n",
                         seed);
         uint64_t took_ns;
-        EXPECT_TRUE(sim_world_judge(&run.world, &run.scenario->expects[0], &took_ns)) << seed;
+        EXPECT_TRUE(sim_expect_evaluate(&run.world, &run.scenario->expects[0], &took_ns)) << seed;
         EXPECT_EQ(run.world.invariants.broken[SIM_RULE_MONOTONE], 0u);
         EXPECT_EQ(run.world.invariants.broken[SIM_RULE_INCARNATION], 0u);
         EXPECT_EQ(run.world.invariants.broken[SIM_RULE_RESURRECTION], 0u);
@@ -61,7 +61,7 @@ TEST(SimRun, CrashesLeavesAndRestartsCanBeStaggered)
                     "expect views equal at 100% within 12s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
-    const sim_news_list &crashes = run.world.watch.incidents[SIM_NEWS_CRASH];
+    const sim_incident_list &crashes = run.world.watch.incidents[SIM_INCIDENT_CRASH];
     ASSERT_EQ(crashes.count, 10u);
     for (uint32_t i = 0; i < 10; i++) {
         EXPECT_EQ(crashes.all[i].node, 10 + i);
@@ -113,7 +113,7 @@ TEST(SimRun, DetectsCrashesAndToleratesPauses)
         1);
     EXPECT_TRUE(run.meets_expectations());
     EXPECT_EQ(run.metric(SIM_METRIC_nodes_up), 198u);
-    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_CRASH].count, 2u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_INCIDENT_CRASH].count, 2u);
 }
 
 TEST(SimRun, FormedClusterStartsConverged)
@@ -145,7 +145,7 @@ TEST(SimRun, TrafficToCrashedNodeIsMetered)
 TEST(SimRun, ExcessTrafficToCrashedNodeIsViolation)
 {
     ScenarioRun run("nodes 20\nprofile wan\nstart formed\nrun 4s\nat 1s crash n7\n", 1);
-    sim_node_meter_down(&run.world.nodes[6], 50001);
+    sim_node_count_bytes_while_down(&run.world.nodes[6], 50001);
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_DOWN_CAP], 1u);
 }
 
@@ -166,12 +166,12 @@ TEST(SimRun, MeasuresUpdateDissemination)
         "expect spread n7 at 100% within 2s\nexpect spread n7 at 50% within 0 rounds\n",
         1);
     uint64_t measured;
-    EXPECT_TRUE(sim_world_judge(&run.world, &run.scenario->expects[0], &measured));
+    EXPECT_TRUE(sim_expect_evaluate(&run.world, &run.scenario->expects[0], &measured));
     EXPECT_GT(measured, 0u);
     EXPECT_LE(measured, run.metric(SIM_METRIC_update_p99));
-    EXPECT_TRUE(sim_world_judge(&run.world, &run.scenario->expects[1], &measured));
-    EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[2], &measured));
-    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_UPDATE].count, 6u);
+    EXPECT_TRUE(sim_expect_evaluate(&run.world, &run.scenario->expects[1], &measured));
+    EXPECT_FALSE(sim_expect_evaluate(&run.world, &run.scenario->expects[2], &measured));
+    EXPECT_EQ(run.world.watch.incidents[SIM_INCIDENT_UPDATE].count, 6u);
     EXPECT_EQ(run.metric(SIM_METRIC_refutations), 0u);
 }
 
@@ -183,12 +183,12 @@ TEST(SimRun, MeasuresRemovalDissemination)
                     "expect removed n9 at 50% within 20s\n",
                     1);
     uint64_t measured;
-    EXPECT_TRUE(sim_world_judge(&run.world, &run.scenario->expects[0], &measured));
+    EXPECT_TRUE(sim_expect_evaluate(&run.world, &run.scenario->expects[0], &measured));
     EXPECT_GT(measured, 0u);
-    EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[1], &measured));
-    EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[2], &measured))
+    EXPECT_FALSE(sim_expect_evaluate(&run.world, &run.scenario->expects[1], &measured));
+    EXPECT_FALSE(sim_expect_evaluate(&run.world, &run.scenario->expects[2], &measured))
         << "it lives: there was nothing to learn";
-    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_REMOVAL].count, 3u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_INCIDENT_REMOVAL].count, 3u);
     EXPECT_EQ(run.metric(SIM_METRIC_removed_seen), 2u * 58);
     EXPECT_EQ(run.metric(SIM_METRIC_removed_living), 0u);
 }
@@ -199,7 +199,7 @@ TEST(SimRun, UpdateOfIsolatedNodeNeverArrives)
                     "expect spread n21 at 5% within 3s\n",
                     1);
     uint64_t measured;
-    EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[0], &measured));
+    EXPECT_FALSE(sim_expect_evaluate(&run.world, &run.scenario->expects[0], &measured));
     EXPECT_EQ(measured, SIM_NEVER);
 }
 
@@ -210,7 +210,7 @@ TEST(SimRun, LaterUpdateCountsForEarlierOnes)
                     "at 1s update n7\nexpect spread n7 at 100% within 3s\n",
                     1);
     EXPECT_TRUE(run.meets_expectations());
-    EXPECT_EQ(run.world.watch.incidents[SIM_NEWS_UPDATE].count, 3u);
+    EXPECT_EQ(run.world.watch.incidents[SIM_INCIDENT_UPDATE].count, 3u);
 }
 
 TEST(SimRun, LateDeathIsStillAttributedToPartition)
@@ -233,12 +233,12 @@ TEST(SimRun, DetectionCountsOnlyObserversThatSawMemberAlive)
         "expect dead n7 at 100% within 6s\n",
         1);
     EXPECT_TRUE(known.meets_expectations()) << "all held it dead before";
-    EXPECT_EQ(known.world.watch.incidents[SIM_NEWS_CRASH].all[0].excluded_count, 19u);
+    EXPECT_EQ(known.world.watch.incidents[SIM_INCIDENT_CRASH].all[0].excluded_count, 19u);
     ScenarioRun fresh("nodes 20\nprofile lan\nstart formed n1-n19\nrun 20s\nat 7999ms join n20\n"
                       "cut n20\nat 8s crash n7\nexpect dead n7 at 100% within 6s\n",
                       1);
     EXPECT_TRUE(fresh.meets_expectations()) << "n20 never knew it";
-    EXPECT_EQ(fresh.world.watch.incidents[SIM_NEWS_CRASH].all[0].excluded_count, 1u);
+    EXPECT_EQ(fresh.world.watch.incidents[SIM_INCIDENT_CRASH].all[0].excluded_count, 1u);
 }
 
 TEST(SimRun, FailedExpectationReportsMeasuredValue)
@@ -247,7 +247,7 @@ TEST(SimRun, FailedExpectationReportsMeasuredValue)
         "nodes 20\nstart formed\nrun 5s\nat 1s crash n2\nexpect dead n2 at 99% within 1ms\n", 1);
     EXPECT_FALSE(run.meets_expectations());
     uint64_t measured = 0;
-    EXPECT_FALSE(sim_world_judge(&run.world, &run.scenario->expects[0], &measured));
+    EXPECT_FALSE(sim_expect_evaluate(&run.world, &run.scenario->expects[0], &measured));
     EXPECT_GT(measured, 500000000u);
     EXPECT_LT(measured, 4000000000u);
 }
@@ -265,7 +265,7 @@ struct Flooded : ScenarioRun {
         header.sender_id = sl_engine_self_id(world.nodes[1].engine);
         header.counter = 1;
         header.boot_salt = 1;
-        sim_packet *packet = sim_packet_take(&world.pool);
+        sim_packet *packet = sim_packet_alloc(&world.pool);
         memset(packet->bytes, 0, SL_HEADER_BYTES);
         sl_header_write(packet->bytes, &header);
         packet->bytes[0] = version;
@@ -300,7 +300,7 @@ TEST(SimRun, SustainedSmallBandwidthExcessIsViolation)
     for (uint32_t tenth = 0; tenth < 30; tenth++) {
         EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 0u) << tenth;
         run.world.now_ns += 100000000;
-        sim_node_meter(&run.world.nodes[0], tenth_bytes, false);
+        sim_node_count_bytes(&run.world.nodes[0], tenth_bytes, false);
     }
     EXPECT_EQ(run.world.invariants.broken[SIM_RULE_BYTE_CAP], 1u);
 }
@@ -331,7 +331,7 @@ TEST(SimRun, InvariantViolationFailsRun)
 {
     ScenarioRun run("nodes 20\nstart formed\nrun 1s\n", 1);
     EXPECT_TRUE(run.meets_expectations());
-    sim_check_bytes(&run.world.invariants, 0, 0, 2, 1);
+    sim_check_peak_bandwidth(&run.world.invariants, 0, 0, 2, 1);
     EXPECT_FALSE(run.meets_expectations());
 }
 

@@ -10,20 +10,20 @@ constexpr uint64_t kMs = 1000000;
 
 TEST(SimSecond, CountsNoMoreThanOneSecond)
 {
-    sim_second s = {};
-    EXPECT_EQ(sim_second_add(&s, 5 * kMs, 100), 100u);
-    EXPECT_EQ(sim_second_add(&s, 995 * kMs, 20), 120u);
-    EXPECT_EQ(sim_second_add(&s, 1005 * kMs, 3), 23u);
-    EXPECT_EQ(sim_second_add(&s, 1994 * kMs, 0), 3u) << "989 ms later";
-    EXPECT_EQ(sim_second_add(&s, 2005 * kMs, 0), 0u);
+    sim_byte_window s = {};
+    EXPECT_EQ(sim_byte_window_add(&s, 5 * kMs, 100), 100u);
+    EXPECT_EQ(sim_byte_window_add(&s, 995 * kMs, 20), 120u);
+    EXPECT_EQ(sim_byte_window_add(&s, 1005 * kMs, 3), 23u);
+    EXPECT_EQ(sim_byte_window_add(&s, 1994 * kMs, 0), 3u) << "989 ms later";
+    EXPECT_EQ(sim_byte_window_add(&s, 2005 * kMs, 0), 0u);
 }
 
 TEST(SimSecond, ResetsAfterLongIdlePeriod)
 {
-    sim_second s = {};
-    sim_second_add(&s, 5 * kMs, 100);
-    EXPECT_EQ(sim_second_add(&s, 3600000 * kMs, 1), 1u);
-    EXPECT_EQ(sim_second_add(&s, 3600500 * kMs, 1), 2u);
+    sim_byte_window s = {};
+    sim_byte_window_add(&s, 5 * kMs, 100);
+    EXPECT_EQ(sim_byte_window_add(&s, 3600000 * kMs, 1), 1u);
+    EXPECT_EQ(sim_byte_window_add(&s, 3600500 * kMs, 1), 2u);
 }
 
 } // namespace

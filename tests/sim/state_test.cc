@@ -138,9 +138,9 @@ TEST(State, UndeliveredEventCountsAsMissed)
 
 // ---- invariant checkers ----
 
-sim_holding holding(uint64_t before, uint64_t version)
+sim_item_change holding(uint64_t before, uint64_t version)
 {
-    sim_holding h = {};
+    sim_item_change h = {};
     h.originator = 1;
     h.before = before << SL_ITEM_STATUS_BITS;
     h.word = version << SL_ITEM_STATUS_BITS;
@@ -152,45 +152,45 @@ sim_holding holding(uint64_t before, uint64_t version)
 TEST(StateRules, AcceptsValidInput)
 {
     sim_invariants v = {};
-    sim_holding first = holding(0, 5), expired = holding(5, 5);
+    sim_item_change first = holding(0, 5), expired = holding(5, 5);
     expired.word |= SL_ITEM_DELETED;
     first.gone_ns = 60;
-    EXPECT_TRUE(sim_check_holding(&v, &first));
-    EXPECT_TRUE(sim_check_holding(&v, &expired));
-    EXPECT_TRUE(sim_check_reported(&v, 0, 0, 1, false));
-    EXPECT_EQ(sim_invariants_broken(&v), 0u);
+    EXPECT_TRUE(sim_check_item_change(&v, &first));
+    EXPECT_TRUE(sim_check_item_change(&v, &expired));
+    EXPECT_TRUE(sim_check_event_once(&v, 0, 0, 1, false));
+    EXPECT_EQ(sim_count_violations(&v), 0u);
 }
 
 TEST(StateRules, DetectsDecreasingVersion)
 {
     sim_invariants v = {};
-    sim_holding h = holding(5, 4);
-    EXPECT_FALSE(sim_check_holding(&v, &h));
+    sim_item_change h = holding(5, 4);
+    EXPECT_FALSE(sim_check_item_change(&v, &h));
     EXPECT_EQ(v.broken[SIM_RULE_STATE_FALLS], 1u);
 }
 
 TEST(StateRules, DetectsUnwrittenVersion)
 {
     sim_invariants v = {};
-    sim_holding h = holding(0, 4);
+    sim_item_change h = holding(0, 4);
     h.is_written = false;
-    EXPECT_FALSE(sim_check_holding(&v, &h));
+    EXPECT_FALSE(sim_check_item_change(&v, &h));
     EXPECT_EQ(v.broken[SIM_RULE_STATE_WRITTEN], 1u);
 }
 
 TEST(StateRules, DetectsResurrectedKey)
 {
     sim_invariants v = {};
-    sim_holding late = holding(0, 4);
+    sim_item_change late = holding(0, 4);
     late.gone_ns = 61;
-    EXPECT_FALSE(sim_check_holding(&v, &late));
+    EXPECT_FALSE(sim_check_item_change(&v, &late));
     EXPECT_EQ(v.broken[SIM_RULE_STATE_RETURNS], 1u);
 }
 
 TEST(StateRules, DetectsDuplicateEvent)
 {
     sim_invariants v = {};
-    EXPECT_FALSE(sim_check_reported(&v, 0, 0, 1, true));
+    EXPECT_FALSE(sim_check_event_once(&v, 0, 0, 1, true));
     EXPECT_EQ(v.broken[SIM_RULE_EVENT_TWICE], 1u);
 }
 

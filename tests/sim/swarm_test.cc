@@ -29,21 +29,21 @@ std::string scenario_text(const sim_draft &draft)
 std::string scenario_text(uint64_t seed)
 {
     sim_draft draft;
-    sim_draft_draw(&draft, seed);
+    sim_draft_generate(&draft, seed);
     return scenario_text(draft);
 }
 
 std::string operations_scenario_text(uint64_t seed)
 {
     sim_draft draft;
-    sim_draft_draw_operations(&draft, seed);
+    sim_draft_generate_operations(&draft, seed);
     return scenario_text(draft);
 }
 
 sim_verdict run_scenario(const std::string &text)
 {
     sim_verdict verdict = {};
-    sim_swarm_play(text.c_str(), &verdict);
+    sim_swarm_run_scenario(text.c_str(), &verdict);
     return verdict;
 }
 
@@ -156,7 +156,7 @@ class SimSwarmAdversary : public testing::TestWithParam<std::tuple<sim_draft_adv
 TEST_P(SimSwarmAdversary, ViolatesNoGuarantee)
 {
     sim_draft draft;
-    sim_draft_draw_adversary(&draft, std::get<1>(GetParam()), std::get<0>(GetParam()));
+    sim_draft_generate_adversary(&draft, std::get<1>(GetParam()), std::get<0>(GetParam()));
     sim_verdict verdict = run_scenario(scenario_text(draft) + "expect forgeries_sent >= 10\n");
     EXPECT_STREQ(verdict.what, "") << verdict.detail << "\n" << scenario_text(draft);
 }

@@ -11,7 +11,7 @@ namespace
 
 bool evaluate(ScenarioRun &run, uint32_t expect, uint64_t *measured)
 {
-    return sim_world_judge(&run.world, &run.scenario->expects[expect], measured);
+    return sim_expect_evaluate(&run.world, &run.scenario->expects[expect], measured);
 }
 
 TEST(SimTally, CountsDeathsByMemberAndObserver)
@@ -131,16 +131,16 @@ TEST(SimTally, DeathOfPreviousGenerationIsNotFalseAfterClockRollback)
     ScenarioRun run("nodes 5\nstart formed\nrun 1s\n", 1);
     sim_world *w = &run.world;
     uint64_t now = sl_word_generation(w->nodes[1].word), ahead = now + 1000;
-    sim_lives_begin(&w->history, 1, ahead, w->now_ns);
-    sim_lives_begin(&w->history, 1, now, w->now_ns);
+    sim_generation_start(&w->history, 1, ahead, w->now_ns);
+    sim_generation_start(&w->history, 1, now, w->now_ns);
     sl_event event = {};
     event.type = SL_EVENT_MEMBER_DEAD;
     event.id = w->directory.entries[1].id;
     event.word = sl_word(ahead, 0, SL_DEAD);
-    sim_world_event(w, &w->nodes[0], &event);
+    sim_oracle_handle_event(w, &w->nodes[0], &event);
     EXPECT_EQ(run.metric(SIM_METRIC_false_dead), 0u);
     event.word = sl_word(now, 0, SL_DEAD);
-    sim_world_event(w, &w->nodes[0], &event);
+    sim_oracle_handle_event(w, &w->nodes[0], &event);
     EXPECT_EQ(run.metric(SIM_METRIC_false_dead), 1u);
 }
 

@@ -25,7 +25,7 @@ class Wheel : public ::testing::Test
         std::vector<std::pair<uint64_t, uint32_t>> happened;
         while (wheel.tick < until) {
             sim_wheel_advance(&wheel);
-            while (sim_link *link = sim_wheel_take(&wheel))
+            while (sim_timer *link = sim_wheel_pop_expired(&wheel))
                 happened.emplace_back(wheel.tick, link->kind);
         }
         return happened;
@@ -37,7 +37,7 @@ using Happened = std::vector<std::pair<uint64_t, uint32_t>>;
 
 TEST_F(Wheel, KeepsInsertionOrderWithinTick)
 {
-    sim_link a = {}, b = {}, c = {};
+    sim_timer a = {}, b = {}, c = {};
     a.kind = 1, b.kind = 2, c.kind = 3;
     sim_wheel_set(&wheel, &b, 1005);
     sim_wheel_set(&wheel, &a, 1004);
@@ -47,14 +47,14 @@ TEST_F(Wheel, KeepsInsertionOrderWithinTick)
 
 TEST_F(Wheel, OverdueTimerFiresOnNextTick)
 {
-    sim_link a = {};
+    sim_timer a = {};
     sim_wheel_set(&wheel, &a, 3);
     EXPECT_EQ(run(1002), (Happened{{1001, 0}}));
 }
 
 TEST_F(Wheel, DistantDeadlineSurvivesWraparound)
 {
-    sim_link a = {}, b = {};
+    sim_timer a = {}, b = {};
     a.kind = 1, b.kind = 2;
     sim_wheel_set(&wheel, &a, 1000 + 3 * SIM_WHEEL_SLOTS);
     sim_wheel_set(&wheel, &b, 999 + SIM_WHEEL_SLOTS);
@@ -64,18 +64,18 @@ TEST_F(Wheel, DistantDeadlineSurvivesWraparound)
 
 TEST_F(Wheel, SettingAgainMovesAndCancelingRemoves)
 {
-    sim_link a = {}, b = {};
+    sim_timer a = {}, b = {};
     sim_wheel_set(&wheel, &a, 1002);
     sim_wheel_set(&wheel, &a, 1007);
     sim_wheel_set(&wheel, &b, 1003);
     sim_wheel_cancel(&b);
-    EXPECT_FALSE(sim_link_is_set(&b));
+    EXPECT_FALSE(sim_timer_is_armed(&b));
     EXPECT_EQ(run(1010), (Happened{{1007, 0}}));
 }
 
 TEST_F(Wheel, TimerMovedBackFiresOnce)
 {
-    sim_link a = {};
+    sim_timer a = {};
     sim_wheel_set(&wheel, &a, 1002);
     sim_wheel_set(&wheel, &a, 1007);
     sim_wheel_set(&wheel, &a, 1002);
@@ -84,7 +84,7 @@ TEST_F(Wheel, TimerMovedBackFiresOnce)
 
 TEST_F(Wheel, ManyTimersKeepOrderAndCanBePeeked)
 {
-    std::vector<sim_link> links(100);
+    std::vector<sim_timer> links(100);
     Happened expected;
     for (uint32_t i = 0; i < 100; i++) {
         links[i].kind = i;
@@ -92,7 +92,7 @@ TEST_F(Wheel, ManyTimersKeepOrderAndCanBePeeked)
         expected.emplace_back(1005, i);
     }
     uint32_t seen = 0;
-    for (const sim_chunk *c = sim_wheel_ahead(&wheel, 5); c != nullptr; c = c->next)
+    for (const sim_chunk *c = sim_wheel_peek(&wheel, 5); c != nullptr; c = c->next)
         seen += (uint32_t)c->count;
     EXPECT_EQ(seen, 100u);
     EXPECT_EQ(run(1010), expected);
@@ -100,7 +100,7 @@ TEST_F(Wheel, ManyTimersKeepOrderAndCanBePeeked)
 
 TEST_F(Wheel, DistantTimerFiresOnRevolutionBoundary)
 {
-    sim_link timer = {};
+    sim_timer timer = {};
     sim_wheel_set(&wheel, &timer, 2 * SIM_WHEEL_SLOTS);
     EXPECT_EQ(run(3 * SIM_WHEEL_SLOTS), (Happened{{2 * SIM_WHEEL_SLOTS, 0}}));
 }

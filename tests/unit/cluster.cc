@@ -46,7 +46,7 @@ ClusterNode &Cluster::start(int number, const std::vector<int> &seeds, const cha
         where.push_back(address_of(seed));
     for (int one : former(number))
         known.push_back(address_of(one));
-    EXPECT_EQ(sl_engine_recall(nodes[number]->engine, now_ns_, known.data(),
+    EXPECT_EQ(sl_engine_add_former_peers(nodes[number]->engine, now_ns_, known.data(),
                                (uint32_t)(known.size() * sizeof(sl_endpoint))),
               0);
     EXPECT_EQ(sl_engine_join(nodes[number]->engine, now_ns_, where.data(), (uint32_t)where.size()),
@@ -169,7 +169,7 @@ void form(Cluster &cluster, int count)
     ASSERT_TRUE(cluster.run_until(formed, 20 * kS));
 }
 
-bool all_say(Cluster &cluster, const std::string &name, sl_status status)
+bool all_peers_see(Cluster &cluster, const std::string &name, sl_status status)
 {
     uint64_t id = 0; /* Hash the name only once, because this runs after every event. */
     for (auto &[number, n] : cluster.nodes) {
@@ -259,9 +259,9 @@ void ClusterNode::receive(const ClusterPacket &packet)
     sl_input *input = (sl_input *)input_.data();
     uint64_t charged_before = counters_.charged_bytes, served_before = counters_.served_bytes;
     sl_verdict verdict = version_.frame(sl_engine_fast(engine), &lane_, cluster.now(), &io, input);
-    sl_engine_note_traffic(engine, cluster.now(), counters_.charged_bytes - charged_before,
+    sl_engine_charge_traffic(engine, cluster.now(), counters_.charged_bytes - charged_before,
                            counters_.served_bytes - served_before);
-    if (verdict == SL_VERDICT_ANSWER)
+    if (verdict == SL_VERDICT_REPLY)
         send_to(packet.from, io.bytes, io.length_bytes);
     if (verdict == SL_VERDICT_RELAY)
         send_to(io.to, io.bytes, io.length_bytes);
@@ -307,7 +307,7 @@ void ClusterNode::send(void *context, sl_buffer *buffer, uint32_t length, sl_cla
                        const sl_endpoint *to, uint32_t count, uint64_t)
 {
     auto *self = (ClusterNode *)context;
-    sl_header_stamp(buffer->bytes, 0, ++self->lane_.counter);
+    sl_header_set_counter(buffer->bytes, 0, ++self->lane_.counter);
     for (uint32_t i = 0; i < count; i++) {
         self->sent_bytes += length;
         self->send_to(to[i], buffer->bytes, length);

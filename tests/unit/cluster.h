@@ -40,7 +40,7 @@ class ClusterNode;
 struct ClusterVersion {
     decltype(&sl_engine_create) create = sl_engine_create;
     decltype(&sl_engine_step) step = sl_engine_step;
-    decltype(&sl_fast_frame) frame = sl_fast_frame;
+    decltype(&sl_fast_process_frame) frame = sl_fast_process_frame;
 };
 
 // A node's signing keys.
@@ -123,7 +123,7 @@ struct SeenEvent {
 void form(Cluster &cluster, int count);
 
 // Returns true if all other running nodes see the member with this status.
-bool all_say(Cluster &cluster, const std::string &name, sl_status status);
+bool all_peers_see(Cluster &cluster, const std::string &name, sl_status status);
 
 class ClusterNode
 {

@@ -208,7 +208,7 @@ class FakeNode
         e.time_ns = 1700000000123456789;
         e.type = type;
         e.id = 0xabcdef;
-        if (!sl_event_is_of_zone(type)) {
+        if (!sl_event_is_zone_reachability(type)) {
             e.word = sl_word(1700000000, 1, SL_SUSPECT);
             e.accuser_id = 0x77;
             snprintf(e.accuser, sizeof(e.accuser), "%s", accuser.c_str());
@@ -218,7 +218,7 @@ class FakeNode
     }
 
     // Skips a sequence number, so that clients see a lost event.
-    void forget_event()
+    void skip_event()
     {
         std::lock_guard<std::mutex> lock(mutex_);
         last_sequence_++;
@@ -233,20 +233,20 @@ class FakeNode
     }
 
     // Adds a member whose ID is derived from its name, so that it can originate kv items.
-    void add_owner(const char *name, enum sl_status status = SL_ALIVE)
+    void add_originator(const char *name, enum sl_status status = SL_ALIVE)
     {
-        add_member(name, status, FakeSoft::owner_id(name));
+        add_member(name, status, FakeKv::owner_id(name));
     }
 
     // Set these fields before starting a server. Read the recorded ones only after it has stopped.
-    FakeSoft soft;
+    FakeKv soft;
     std::string accuser = "witness"; // accuser named in events
     std::vector<struct sl_member_info> members;
     std::vector<struct sl_alarm> alarms;
     std::vector<std::string> seeds;
     std::vector<struct sl_node_seed> seed_states;
     std::string tags = "unset";
-    size_t event_room = 4096;
+    size_t event_capacity = 4096;
     struct sl_node_stats next_stats = {};
     bool plain_stats = false; // return next_stats without the synthetic values
     uint64_t stats_reads = 0;
@@ -274,7 +274,7 @@ class FakeNode
     struct sl_aggregate aggregate = {}; // returned for every key
     // Aggregate keys that were requested, and those that were read (as "key@zone").
     std::vector<std::string> asked, read;
-    bool asked_as_reader = false;
+    bool requested_as_reader = false;
     std::atomic<int> submit_status{0}; // if nonzero, every command fails with this error
     std::atomic<bool> holds_results{false};
     std::atomic<uint32_t> submitted{0};
@@ -297,9 +297,9 @@ class FakeNode
     void push(const struct sl_feed_event &e)
     {
         events_.push_back(e);
-        if (events_.size() > event_room)
+        if (events_.size() > event_capacity)
             events_.pop_front();
-        sl_wake_call(wake_);
+        sl_wake_signal(wake_);
     }
 
     const struct sl_node_packet *next_packet()
@@ -342,9 +342,9 @@ class FakeNode
         } else if (command.run == sl_service_announce) {
             memcpy(&service, arguments, sizeof(service));
             result = soft.write_status;
-        } else if (command.run == sl_aggregate_ask || command.run == sl_aggregate_ask_as_reader) {
+        } else if (command.run == sl_aggregate_request || command.run == sl_aggregate_request_unprivileged) {
             asked.emplace_back(arguments, command.bytes);
-            asked_as_reader = command.run == sl_aggregate_ask_as_reader;
+            requested_as_reader = command.run == sl_aggregate_request_unprivileged;
             result = soft.write_status;
         } else if (command.run != sl_command_leave) {
             removed.emplace_back(arguments, command.bytes);
@@ -354,7 +354,7 @@ class FakeNode
             command.done(command.context, command.token, end != 0 ? end : result);
         });
         submitted++;
-        sl_wake_call(wake_);
+        sl_wake_signal(wake_);
         return 0;
     }
 

@@ -15,7 +15,7 @@
 #include "lib/api/node_access.h"
 #include "lib/base/hash.h"
 
-class FakeSoft
+class FakeKv
 {
   public:
     // The id of a member of the fake node's cluster.
@@ -58,14 +58,14 @@ class FakeSoft
         for (Watch &watch : watches_) {
             if (!matches(watch.query, item))
                 continue;
-            if (watch.changes.size() == watch_room) {
+            if (watch.changes.size() == watch_capacity) {
                 watch.lost++;
                 continue;
             }
             watch.changes.push_back({watch.lost, 1700000001000000000, type, item});
             watch.lost = 0;
         }
-        sl_wake_call(wake);
+        sl_wake_signal(wake);
     }
 
     int get(uint64_t originator, const char *key, struct sl_soft_item *out)
@@ -95,7 +95,7 @@ class FakeSoft
     int watch(const struct sl_soft_query &query, struct sl_node_watch **out)
     {
         std::lock_guard<std::mutex> lock(mutex_);
-        if (watches_.size() == watches_most)
+        if (watches_.size() == max_watches)
             return -EMFILE;
         watches_.push_back({query, {}, 0});
         *out = reinterpret_cast<struct sl_node_watch *>(&watches_.back());
@@ -126,7 +126,7 @@ class FakeSoft
     // Set these fields before starting a server. Read the recorded ones only after it has stopped.
     int status = 0;       // result of reads
     int write_status = 0; // result of write commands
-    size_t watch_room = 64, watches_most = 16;
+    size_t watch_capacity = 64, max_watches = 16;
     std::vector<struct sl_soft_write> writes;
     std::vector<std::string> deleted;
     struct sl_wake *wake = nullptr;

@@ -60,7 +60,7 @@ std::vector<uint8_t> Puppet::make_frame(sl_frame_type type, uint32_t probe)
     header.counter = ++counter_;
     header.probe = probe;
     header.unsettled = 1; // no view to compare with
-    std::vector<uint8_t> frame(sl_frame_records_at((uint8_t)type));
+    std::vector<uint8_t> frame(sl_frame_records_offset((uint8_t)type));
     sl_header_write(frame.data(), &header);
     return frame;
 }

@@ -252,9 +252,9 @@ class SingleEngine : public ::testing::Test
                      const sl_endpoint *to, uint32_t count, uint64_t)
     {
         auto *self = (SingleEngine *)context;
-        sl_header_stamp(buffer->bytes, 0, 1);
+        sl_header_set_counter(buffer->bytes, 0, 1);
         Sent s = {self->now, buffer->bytes[1], count, {buffer->bytes, buffer->bytes + length}, {}};
-        sl_record_cursor cursor = {s.bytes.data() + sl_frame_records_at(s.type),
+        sl_record_cursor cursor = {s.bytes.data() + sl_frame_records_offset(s.type),
                                    s.bytes.data() + length};
         sl_record record;
         sl_wire_error error;

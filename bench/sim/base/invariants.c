@@ -34,7 +34,7 @@ record_violation(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, c
     return false;
 }
 
-void sim_check_fails(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, uint32_t viewer,
+void sim_record_violation(struct sim_invariants *v, enum sim_rule rule, uint64_t at_ns, uint32_t viewer,
                      uint32_t member)
 {
     record_violation(v, rule, at_ns, "n%u, about n%u", viewer + 1, member + 1);
@@ -50,7 +50,7 @@ static bool check_incarnation(struct sim_invariants *v, const struct sim_change 
                             c->viewer + 1, c->word, c->member + 1, c->issued);
 }
 
-bool sim_check_believed(struct sim_invariants *v, const struct sim_change *c)
+bool sim_check_no_resurrection(struct sim_invariants *v, const struct sim_change *c)
 {
     if (!sl_word_is_live(c->word) || c->gone_ns <= c->grace_ns)
         return true;
@@ -60,7 +60,7 @@ bool sim_check_believed(struct sim_invariants *v, const struct sim_change *c)
                             c->viewer + 1, c->member + 1, c->word, c->gone_ns / 1000000);
 }
 
-bool sim_check_held(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer, uint32_t member,
+bool sim_check_word_monotonic(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer, uint32_t member,
                     uint64_t before, uint64_t now)
 {
     if (now >= before || now == 0) /* 0 means that the member was reaped */
@@ -72,9 +72,9 @@ bool sim_check_held(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer, u
 
 bool sim_check_change(struct sim_invariants *v, const struct sim_change *c)
 {
-    bool good = sim_check_held(v, c->at_ns, c->viewer, c->member, c->previous, c->word);
+    bool good = sim_check_word_monotonic(v, c->at_ns, c->viewer, c->member, c->previous, c->word);
     good &= check_incarnation(v, c);
-    good &= sim_check_believed(v, c);
+    good &= sim_check_no_resurrection(v, c);
     return good;
 }
 
@@ -94,7 +94,7 @@ bool sim_check_refuted(struct sim_invariants *v, uint64_t at_ns, uint32_t node, 
 /* One record or timer may send one frame to a full fan-out of peers. */
 #define SENT_MAX  ((SL_STEP_RECORDS_MAX + SL_STEP_TIMERS_MAX) * SL_FANOUT_MAX)
 
-bool sim_check_work(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t steps,
+bool sim_check_bounded_work(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t steps,
                     uint32_t sent)
 {
     if (steps <= STEPS_MAX && sent <= steps * SENT_MAX)
@@ -119,7 +119,7 @@ bool sim_check_queue(struct sim_invariants *v, uint64_t at_ns, uint32_t node, ui
  */
 #define PEAK_SHARE 4 /* a single second may exceed the limit by 1/PEAK_SHARE */
 
-bool sim_check_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,
+bool sim_check_peak_bandwidth(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,
                      uint64_t cap_bytes)
 {
     if (bytes <= cap_bytes + cap_bytes / PEAK_SHARE)
@@ -138,7 +138,7 @@ bool sim_check_mean_bytes(struct sim_invariants *v, uint64_t at_ns, uint32_t nod
                             mean_bytes, SIM_MEAN_SECONDS, cap_bytes);
 }
 
-bool sim_check_bytes_down(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,
+bool sim_check_bytes_to_stopped_node(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t bytes,
                           uint64_t cap_bytes)
 {
     if (bytes <= cap_bytes)
@@ -148,7 +148,7 @@ bool sim_check_bytes_down(struct sim_invariants *v, uint64_t at_ns, uint32_t nod
                             cap_bytes);
 }
 
-bool sim_check_session(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t took_ns,
+bool sim_check_sync_duration(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint64_t took_ns,
                        uint64_t bound_ns)
 {
     if (took_ns <= bound_ns)
@@ -180,7 +180,7 @@ bool sim_check_digest(struct sim_invariants *v, uint64_t at_ns, uint32_t a, uint
                             hash_a == hash_b ? "equal" : "differ");
 }
 
-static bool check_version_was_written(struct sim_invariants *v, const struct sim_holding *h)
+static bool check_version_was_written(struct sim_invariants *v, const struct sim_item_change *h)
 {
     if (h->is_written)
         return true;
@@ -189,7 +189,7 @@ static bool check_version_was_written(struct sim_invariants *v, const struct sim
                             h->viewer + 1, h->word, h->originator + 1);
 }
 
-static bool check_item_not_resurrected(struct sim_invariants *v, const struct sim_holding *h)
+static bool check_item_not_resurrected(struct sim_invariants *v, const struct sim_item_change *h)
 {
     if (h->gone_ns <= h->grace_ns)
         return true;
@@ -199,7 +199,7 @@ static bool check_item_not_resurrected(struct sim_invariants *v, const struct si
                             h->viewer + 1, h->word, h->originator + 1, h->gone_ns / 1000000);
 }
 
-bool sim_check_holding(struct sim_invariants *v, const struct sim_holding *h)
+bool sim_check_item_change(struct sim_invariants *v, const struct sim_item_change *h)
 {
     bool good = check_version_was_written(v, h);
     good &= check_item_not_resurrected(v, h);
@@ -210,7 +210,7 @@ bool sim_check_holding(struct sim_invariants *v, const struct sim_holding *h)
                             h->viewer + 1, h->originator + 1, h->before, h->word);
 }
 
-bool sim_check_reported(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer,
+bool sim_check_event_once(struct sim_invariants *v, uint64_t at_ns, uint32_t viewer,
                         uint32_t originator, bool is_duplicate)
 {
     return !is_duplicate || record_violation(v, SIM_RULE_EVENT_TWICE, at_ns, "n%u, an event of n%u",
@@ -220,33 +220,33 @@ bool sim_check_reported(struct sim_invariants *v, uint64_t at_ns, uint32_t viewe
 /* ---- BFD sessions and fast neighbors ---- */
 
 static bool record_timing_violation(struct sim_invariants *v, enum sim_rule rule,
-                                    const struct sim_lasting *l, const char *what)
+                                    const struct sim_timed_condition *l, const char *what)
 {
     return record_violation(
         v, rule, l->at_ns, "n%u %s n%u: it has lasted %" PRIu64 " us, bound %" PRIu64 " us",
         l->node + 1, what, l->other + 1, l->lasted_ns / 1000, l->bound_ns / 1000);
 }
 
-bool sim_check_heard(struct sim_invariants *v, const struct sim_lasting *deafness)
+bool sim_check_bfd_late_timeout(struct sim_invariants *v, const struct sim_timed_condition *deafness)
 {
     return deafness->lasted_ns <= deafness->bound_ns ||
            record_timing_violation(v, SIM_RULE_SESSION_DEAF, deafness,
                                    "is up, but receives nothing from");
 }
 
-bool sim_check_silence(struct sim_invariants *v, const struct sim_lasting *silence)
+bool sim_check_bfd_early_timeout(struct sim_invariants *v, const struct sim_timed_condition *silence)
 {
     return silence->lasted_ns >= silence->bound_ns ||
            record_timing_violation(v, SIM_RULE_SESSION_HASTY, silence, "timed out too early on");
 }
 
-bool sim_check_pause(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t other)
+bool sim_check_bfd_pause(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t other)
 {
     return record_violation(v, SIM_RULE_SESSION_PAUSE, at_ns, "n%u is down for n%u", node + 1,
                             other + 1);
 }
 
-bool sim_check_agreement(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t other,
+bool sim_check_bfd_follows_peer(struct sim_invariants *v, uint64_t at_ns, uint32_t node, uint32_t other,
                          bool agrees)
 {
     return agrees ||
@@ -254,13 +254,13 @@ bool sim_check_agreement(struct sim_invariants *v, uint64_t at_ns, uint32_t node
                             "n%u does not follow the state that n%u sent", node + 1, other + 1);
 }
 
-bool sim_check_return(struct sim_invariants *v, const struct sim_lasting *wait)
+bool sim_check_bfd_recovery(struct sim_invariants *v, const struct sim_timed_condition *wait)
 {
     return wait->lasted_ns <= wait->bound_ns ||
            record_timing_violation(v, SIM_RULE_SESSION_RETURNS, wait, "is still down for");
 }
 
-bool sim_check_back_off(struct sim_invariants *v, const struct sim_lasting *absence)
+bool sim_check_back_off(struct sim_invariants *v, const struct sim_timed_condition *absence)
 {
     return absence->lasted_ns >= absence->bound_ns ||
            record_timing_violation(v, SIM_RULE_BACK_OFF, absence, "is up again for");
@@ -274,7 +274,7 @@ bool sim_check_one_owner(struct sim_invariants *v, uint64_t at_ns, const char *g
                             other + 1, group);
 }
 
-uint64_t sim_invariants_broken(const struct sim_invariants *v)
+uint64_t sim_count_violations(const struct sim_invariants *v)
 {
     uint64_t sum = 0;
     for (int i = 0; i < SIM_RULE_COUNT; i++)

@@ -20,7 +20,7 @@ const char *sim_metric_text(enum sim_metric metric)
     return rows[metric].text;
 }
 
-bool sim_metric_is_added(enum sim_metric metric)
+bool sim_metric_is_summed(enum sim_metric metric)
 {
     switch (metric) {
 #define SIM_METRIC_ADDED(name) case SIM_METRIC_##name:
@@ -32,7 +32,7 @@ bool sim_metric_is_added(enum sim_metric metric)
     }
 }
 
-bool sim_metric_is_of_deaths(enum sim_metric metric)
+bool sim_metric_counts_deaths(enum sim_metric metric)
 {
     switch (metric) {
     case SIM_METRIC_dead_seen:
@@ -77,7 +77,7 @@ bool sim_metric_is_live(enum sim_metric metric)
     case SIM_METRIC_nodes_up:
         return true;
     default:
-        return sim_metric_is_of_deaths(metric);
+        return sim_metric_counts_deaths(metric);
     }
 }
 

@@ -185,9 +185,9 @@ struct sim_metrics {
 
 const char *sim_metric_name(enum sim_metric metric);
 const char *sim_metric_text(enum sim_metric metric);
-bool sim_metric_is_added(enum sim_metric metric);
+bool sim_metric_is_summed(enum sim_metric metric);
 /* Return true if the metric counts DEAD events reported by viewers. */
-bool sim_metric_is_of_deaths(enum sim_metric metric);
+bool sim_metric_counts_deaths(enum sim_metric metric);
 /* Return true if the metric can be read before the run ends. */
 bool sim_metric_is_live(enum sim_metric metric);
 enum sim_unit sim_metric_unit(enum sim_metric metric);

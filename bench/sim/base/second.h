@@ -10,14 +10,14 @@
 #define SIM_SECOND_PARTS   100
 #define SIM_SECOND_PART_NS 10000000u
 
-struct sim_second {
+struct sim_byte_window {
     uint32_t parts[SIM_SECOND_PARTS]; /* ring of buckets, including the current one */
     uint32_t sum;
     uint64_t part_number; /* time / SIM_SECOND_PART_NS of the current bucket */
 };
 
 /* Add bytes to the current bucket and return the total for the window. */
-static inline uint32_t sim_second_add(struct sim_second *s, uint64_t now_ns, uint32_t bytes)
+static inline uint32_t sim_byte_window_add(struct sim_byte_window *s, uint64_t now_ns, uint32_t bytes)
 {
     uint64_t number = now_ns / SIM_SECOND_PART_NS;
     if (number - s->part_number >= SIM_SECOND_PARTS) {

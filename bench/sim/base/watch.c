@@ -7,43 +7,43 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/language/scenario.h"
 
-uint32_t sim_watch_news(struct sim_watch *w, enum sim_news_kind kind,
-                        const struct sim_news *incident)
+uint32_t sim_record_incident(struct sim_watch *w, enum sim_incident_kind kind,
+                        const struct sim_incident *incident)
 {
-    struct sim_news_list *list = &w->incidents[kind];
-    list->all = sim_grow(list->all, list->count, &list->capacity, sizeof(*list->all));
+    struct sim_incident_list *list = &w->incidents[kind];
+    list->all = sim_array_grow(list->all, list->count, &list->capacity, sizeof(*list->all));
     list->all[list->count] = *incident;
     return list->count++;
 }
 
-uint32_t sim_watch_start(struct sim_watch *w, uint64_t at_ns, uint32_t node)
+uint32_t sim_record_node_start(struct sim_watch *w, uint64_t at_ns, uint32_t node)
 {
-    w->starts = sim_grow(w->starts, w->start_count, &w->start_capacity, sizeof(*w->starts));
+    w->starts = sim_array_grow(w->starts, w->start_count, &w->start_capacity, sizeof(*w->starts));
     w->starts[w->start_count] = (struct sim_start){at_ns, SIM_NEVER, node};
     return w->start_count++;
 }
 
-void sim_watch_sight(struct sim_news *n, uint64_t at_ns, uint32_t viewer)
+void sim_record_observation(struct sim_incident *n, uint64_t at_ns, uint32_t viewer)
 {
-    n->observations = sim_grow(n->observations, n->count, &n->capacity, sizeof(*n->observations));
-    n->observations[n->count++] = (struct sim_sight){at_ns, viewer};
+    n->observations = sim_array_grow(n->observations, n->count, &n->capacity, sizeof(*n->observations));
+    n->observations[n->count++] = (struct sim_observation){at_ns, viewer};
 }
 
-void sim_watch_blind(struct sim_news *n, uint32_t viewer)
+void sim_incident_exclude_viewer(struct sim_incident *n, uint32_t viewer)
 {
-    n->excluded = sim_grow(n->excluded, n->excluded_count, &n->excluded_capacity, sizeof(*n->excluded));
+    n->excluded = sim_array_grow(n->excluded, n->excluded_count, &n->excluded_capacity, sizeof(*n->excluded));
     n->excluded[n->excluded_count++] = viewer;
 }
 
-void sim_watch_sample(struct sim_samples *s, uint64_t at_ns, uint32_t right, uint32_t total)
+void sim_samples_add(struct sim_samples *s, uint64_t at_ns, uint32_t right, uint32_t total)
 {
-    s->all = sim_grow(s->all, s->count, &s->capacity, sizeof(*s->all));
+    s->all = sim_array_grow(s->all, s->count, &s->capacity, sizeof(*s->all));
     s->all[s->count++] = (struct sim_sample){at_ns, right, total};
 }
 
 void sim_watch_destroy(struct sim_watch *w)
 {
-    for (int kind = 0; kind < SIM_NEWS_KINDS; kind++) {
+    for (int kind = 0; kind < SIM_INCIDENT_KINDS; kind++) {
         for (uint32_t i = 0; i < w->incidents[kind].count; i++) {
             free(w->incidents[kind].all[i].observations);
             free(w->incidents[kind].all[i].excluded);
@@ -57,7 +57,7 @@ void sim_watch_destroy(struct sim_watch *w)
     memset(w, 0, sizeof(*w));
 }
 
-uint64_t sim_news_latency(const struct sim_news *n, uint8_t *counts, uint32_t total,
+uint64_t sim_incident_latency(const struct sim_incident *n, uint8_t *counts, uint32_t total,
                           uint32_t millionths)
 {
     uint64_t wanted = ((uint64_t)total * millionths + SIM_MILLION - 1) / SIM_MILLION;
@@ -81,13 +81,13 @@ uint64_t sim_news_latency(const struct sim_news *n, uint8_t *counts, uint32_t to
     return latency_ns;
 }
 
-void sim_watch_act(struct sim_watch *w, uint64_t at_ns)
+void sim_record_action_time(struct sim_watch *w, uint64_t at_ns)
 {
     if (at_ns > w->last_action_ns)
         w->last_action_ns = at_ns;
 }
 
-uint64_t sim_watch_equal(const struct sim_watch *w, const struct sim_samples *samples,
+uint64_t sim_convergence_time_ns(const struct sim_watch *w, const struct sim_samples *samples,
                          uint32_t millionths)
 {
     uint64_t took_ns = SIM_NEVER;
@@ -123,7 +123,7 @@ uint64_t sim_percentile(uint64_t *values, uint32_t count, uint32_t percentile)
 
 void sim_times_add(struct sim_times *times, uint64_t took_ns)
 {
-    times->all = sim_grow(times->all, times->count, &times->capacity, sizeof(*times->all));
+    times->all = sim_array_grow(times->all, times->count, &times->capacity, sizeof(*times->all));
     times->all[times->count++] = took_ns;
 }
 

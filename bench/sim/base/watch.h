@@ -10,31 +10,31 @@
 __BEGIN_DECLS
 
 #define SIM_NEVER     UINT64_MAX
-#define SIM_NEWS_NONE UINT32_MAX
+#define SIM_INCIDENT_NONE UINT32_MAX
 
-struct sim_sight {
+struct sim_observation {
     uint64_t at_ns;
     uint32_t viewer;
 };
 
-enum sim_news_kind {
-    SIM_NEWS_CRASH,
-    SIM_NEWS_UPDATE,
-    SIM_NEWS_REMOVAL,
-    SIM_NEWS_REVOCATION,
-    SIM_NEWS_UNREACHABLE, /* a whole zone is isolated or has crashed */
-    SIM_NEWS_REACHABLE,   /* the zone's partition has healed */
-    SIM_NEWS_KINDS
+enum sim_incident_kind {
+    SIM_INCIDENT_CRASH,
+    SIM_INCIDENT_UPDATE,
+    SIM_INCIDENT_REMOVAL,
+    SIM_INCIDENT_REVOCATION,
+    SIM_INCIDENT_UNREACHABLE, /* a whole zone is isolated or has crashed */
+    SIM_INCIDENT_REACHABLE,   /* the zone's partition has healed */
+    SIM_INCIDENT_KINDS
 };
 
 /* An incident is a change that all other nodes are expected to learn about. */
-struct sim_news {
+struct sim_incident {
     uint64_t at_ns;
     uint64_t word; /* for updates and removals, the lowest state word that reflects it */
     uint32_t node; /* affected node, or zone index if of_zone is set */
     bool of_zone;
-    uint32_t earlier;         /* index of the node's previous incident, or SIM_NEWS_NONE */
-    struct sim_sight *observations; /* sorted by time */
+    uint32_t earlier;         /* index of the node's previous incident, or SIM_INCIDENT_NONE */
+    struct sim_observation *observations; /* sorted by time */
     uint32_t count, capacity;
     /*
      * Viewers left out of the statistics, because they did not consider the crashed node alive or
@@ -59,13 +59,13 @@ struct sim_samples {
     uint32_t count, capacity;
 };
 
-struct sim_news_list {
-    struct sim_news *all;
+struct sim_incident_list {
+    struct sim_incident *all;
     uint32_t count, capacity;
 };
 
 struct sim_watch {
-    struct sim_news_list incidents[SIM_NEWS_KINDS];
+    struct sim_incident_list incidents[SIM_INCIDENT_KINDS];
     struct sim_start *starts;
     uint32_t start_count, start_capacity;
     struct sim_samples views;    /* nodes whose view matches the running nodes */
@@ -75,29 +75,29 @@ struct sim_watch {
 };
 
 /* These two functions return the index of the new entry. */
-uint32_t sim_watch_news(struct sim_watch *watch, enum sim_news_kind kind,
-                        const struct sim_news *incident);
-uint32_t sim_watch_start(struct sim_watch *watch, uint64_t at_ns, uint32_t node);
-void sim_watch_sight(struct sim_news *incident, uint64_t at_ns, uint32_t viewer);
-void sim_watch_blind(struct sim_news *incident, uint32_t viewer);
-void sim_watch_sample(struct sim_samples *samples, uint64_t at_ns, uint32_t right, uint32_t total);
+uint32_t sim_record_incident(struct sim_watch *watch, enum sim_incident_kind kind,
+                        const struct sim_incident *incident);
+uint32_t sim_record_node_start(struct sim_watch *watch, uint64_t at_ns, uint32_t node);
+void sim_record_observation(struct sim_incident *incident, uint64_t at_ns, uint32_t viewer);
+void sim_incident_exclude_viewer(struct sim_incident *incident, uint32_t viewer);
+void sim_samples_add(struct sim_samples *samples, uint64_t at_ns, uint32_t right, uint32_t total);
 void sim_watch_destroy(struct sim_watch *watch);
 
 /*
  * Return the time until the given fraction of viewers had observed the incident, or SIM_NEVER.
  * `counts` is 1 for each of the `total` viewers to include. It is modified temporarily.
  */
-uint64_t sim_news_latency(const struct sim_news *incident, uint8_t *counts, uint32_t total,
+uint64_t sim_incident_latency(const struct sim_incident *incident, uint8_t *counts, uint32_t total,
                           uint32_t millionths);
 
 /* Advance the time of the last action, from which convergence is measured. */
-void sim_watch_act(struct sim_watch *watch, uint64_t at_ns);
+void sim_record_action_time(struct sim_watch *watch, uint64_t at_ns);
 
 /*
  * Return the time from the last action until the given fraction of viewers first converged. For
  * 100%, they must also stay converged until the end of the run.
  */
-uint64_t sim_watch_equal(const struct sim_watch *watch, const struct sim_samples *samples,
+uint64_t sim_convergence_time_ns(const struct sim_watch *watch, const struct sim_samples *samples,
                          uint32_t millionths);
 
 /* Sort the values and return the nearest-rank percentile, or SIM_NEVER if there are none. */

@@ -62,7 +62,7 @@ static void free_first_chunk(struct sim_wheel *wheel, struct sim_chunks *list)
     wheel->unused = chunk;
 }
 
-static void append_entry(struct sim_wheel *wheel, struct sim_chunks *list, struct sim_link *link)
+static void append_entry(struct sim_wheel *wheel, struct sim_chunks *list, struct sim_timer *link)
 {
     if (list->last == NULL || list->last->count == SIM_CHUNK_ENTRIES) {
         struct sim_chunk *chunk = alloc_chunk(wheel);
@@ -75,19 +75,19 @@ static void append_entry(struct sim_wheel *wheel, struct sim_chunks *list, struc
     list->last->due[list->last->count++] = (struct sim_due){link, link->kind, link->owner};
 }
 
-static void insert_timer(struct sim_wheel *wheel, struct sim_link *link)
+static void insert_timer(struct sim_wheel *wheel, struct sim_timer *link)
 {
     bool far = link->tick - wheel->tick >= SIM_WHEEL_SLOTS;
     append_entry(wheel, far ? &wheel->far : &wheel->slots[link->tick % SIM_WHEEL_SLOTS], link);
 }
 
-void sim_wheel_set(struct sim_wheel *wheel, struct sim_link *link, uint64_t tick)
+void sim_wheel_set(struct sim_wheel *wheel, struct sim_timer *link, uint64_t tick)
 {
     link->tick = tick > wheel->tick ? tick : wheel->tick + 1;
     insert_timer(wheel, link);
 }
 
-struct sim_link *sim_wheel_take(struct sim_wheel *wheel)
+struct sim_timer *sim_wheel_pop_expired(struct sim_wheel *wheel)
 {
     struct sim_chunks *list = &wheel->slots[wheel->tick % SIM_WHEEL_SLOTS];
     while (list->first != NULL) {
@@ -96,7 +96,7 @@ struct sim_link *sim_wheel_take(struct sim_wheel *wheel)
             wheel->consumed = 0;
             continue;
         }
-        struct sim_link *link = list->first->due[wheel->consumed++].link;
+        struct sim_timer *link = list->first->due[wheel->consumed++].link;
         if (link->tick == wheel->tick) { /* else it was moved or canceled */
             link->tick = 0;
             return link;

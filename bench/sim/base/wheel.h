@@ -18,14 +18,14 @@ __BEGIN_DECLS
 #define SIM_CHUNK_ENTRIES 3 /* this many entries fill a cache line */
 
 /* A timer, embedded in the object that it schedules. Initialize `tick` to 0. */
-struct sim_link {
+struct sim_timer {
     uint64_t tick; /* expiry tick, or 0 if not armed */
     uint32_t kind; /* caller-defined event type */
     uint32_t owner;
 };
 
 struct sim_due {
-    struct sim_link *link;
+    struct sim_timer *link;
     uint32_t kind, owner; /* copied from the timer */
 };
 
@@ -60,7 +60,7 @@ static inline uint64_t sim_tick_at(uint64_t ns)
     return (ns + (1u << SIM_TICK_SHIFT) - 1) >> SIM_TICK_SHIFT;
 }
 
-static inline bool sim_link_is_set(const struct sim_link *link)
+static inline bool sim_timer_is_armed(const struct sim_timer *link)
 {
     return link->tick != 0;
 }
@@ -70,16 +70,16 @@ bool sim_wheel_create(struct sim_wheel *wheel, uint64_t tick);
 void sim_wheel_destroy(struct sim_wheel *wheel);
 
 /* Arm or reschedule a timer. If `tick` is not in the future, the timer fires on the next tick. */
-void sim_wheel_set(struct sim_wheel *wheel, struct sim_link *link, uint64_t tick);
+void sim_wheel_set(struct sim_wheel *wheel, struct sim_timer *link, uint64_t tick);
 
 /* Cancel a timer. Its memory must remain valid until the original expiry tick has passed. */
-static inline void sim_wheel_cancel(struct sim_link *link)
+static inline void sim_wheel_cancel(struct sim_timer *link)
 {
     link->tick = 0;
 }
 
 /* Dequeue the next timer of the current tick, or return NULL if none is left. */
-struct sim_link *sim_wheel_take(struct sim_wheel *wheel);
+struct sim_timer *sim_wheel_pop_expired(struct sim_wheel *wheel);
 
 /* Advance by one tick. All timers of the current tick must have been dequeued. */
 void sim_wheel_advance(struct sim_wheel *wheel);
@@ -88,7 +88,7 @@ void sim_wheel_advance(struct sim_wheel *wheel);
  * Return the possibly stale entries that are due `ticks` from now, or NULL. `ticks` must be less
  * than SIM_WHEEL_SLOTS.
  */
-static inline const struct sim_chunk *sim_wheel_ahead(const struct sim_wheel *wheel, uint32_t ticks)
+static inline const struct sim_chunk *sim_wheel_peek(const struct sim_wheel *wheel, uint32_t ticks)
 {
     return wheel->slots[(wheel->tick + ticks) % SIM_WHEEL_SLOTS].first;
 }

@@ -9,13 +9,13 @@
 
 static struct sim_recorded *random_capture_slot(struct sim_forgery *l, uint32_t topic)
 {
-    return &l->world->adversaries.recorded[topic][sim_forgery_below(l, SIM_RECORDED_EACH)];
+    return &l->world->adversaries.recorded[topic][sim_forgery_rand_below(l, SIM_RECORDED_EACH)];
 }
 
 /* Save genuine records for replay. Random replacement lets some of them become very old. */
 static void capture_records(struct sim_forgery *l, const struct sim_tapped *t)
 {
-    uint32_t at = sl_frame_records_at(t->bytes[SL_HEADER_TYPE_AT]), length;
+    uint32_t at = sl_frame_records_offset(t->bytes[SL_HEADER_TYPE_AT]), length;
     for (; at + SL_RECORD_HEAD_BYTES <= t->length_bytes; at += length) {
         const uint8_t type = t->bytes[at];
         length = sl_be16_load(t->bytes + at + 2);
@@ -34,8 +34,8 @@ static void capture_records(struct sim_forgery *l, const struct sim_tapped *t)
 static void replay_record(struct sim_forgery *l, uint32_t topic)
 {
     const struct sim_recorded *r = random_capture_slot(l, topic);
-    uint8_t *out = sim_forgery_end(l);
-    if (r->length_bytes <= SL_RECORD_HEAD_BYTES || r->length_bytes > sim_forgery_room(l))
+    uint8_t *out = sim_forgery_tail(l);
+    if (r->length_bytes <= SL_RECORD_HEAD_BYTES || r->length_bytes > sim_forgery_tailroom(l))
         return;
     memcpy(out, r->bytes, r->length_bytes);
     l->length_bytes += r->length_bytes;
@@ -44,11 +44,11 @@ static void replay_record(struct sim_forgery *l, uint32_t topic)
         *out = SL_RECORD_DEAD;
         sl_be64_store(out + SL_RECORD_AT_WORD, sl_be64_load(out + SL_RECORD_AT_WORD) + 1);
     }
-    if (!sim_forgery_is_wild(l))
+    if (!sim_forgery_should_fuzz(l))
         return;
     uint8_t *changed =
-        out + SL_RECORD_HEAD_BYTES + sim_forgery_below(l, r->length_bytes - SL_RECORD_HEAD_BYTES);
-    *changed = (uint8_t)sim_forgery_number(l, *changed + 1u, UINT8_MAX);
+        out + SL_RECORD_HEAD_BYTES + sim_forgery_rand_below(l, r->length_bytes - SL_RECORD_HEAD_BYTES);
+    *changed = (uint8_t)sim_forgery_fuzz(l, *changed + 1u, UINT8_MAX);
     if (topic != 1 && sl_record_is_signed(out) && r->length_bytes > SL_SIGNATURE_BYTES + 20 &&
         sim_forgery_chance(l, 50))
         sim_signer_sign(l->world, l->attack->node, out, r->length_bytes);
@@ -57,11 +57,11 @@ static void replay_record(struct sim_forgery *l, uint32_t topic)
 static void add_records(struct sim_forgery *l)
 {
     static void (*const invent[])(struct sim_forgery * l) = {
-        sim_forgery_of_member, sim_forgery_of_notes, sim_forgery_of_state};
+        sim_forgery_add_member_record, sim_forgery_add_skippable_record, sim_forgery_add_state_record};
     uint32_t topic = (uint32_t)l->attack->topic - SIM_ABOUT_MEMBERS;
     if (l->attack->topic > SIM_ABOUT_STATE)
-        topic = sim_forgery_below(l, 3);
-    for (uint32_t left = sim_forgery_below(l, RECORDS_MAX); left > 0; left--) {
+        topic = sim_forgery_rand_below(l, 3);
+    for (uint32_t left = sim_forgery_rand_below(l, RECORDS_MAX); left > 0; left--) {
         if (sim_forgery_chance(l, 25))
             replay_record(l, topic);
         else
@@ -81,19 +81,19 @@ static void write_header(struct sim_forgery *l, uint8_t type, uint32_t probe)
         .sender_id = w->directory.entries[l->sender].id,
         .boot_salt = sl_engine_fast(w->nodes[l->attack->node].engine)->boot_salt,
         .probe = probe,
-        .unsettled = (uint32_t)sim_forgery_number(l, 0, SL_UNSETTLED_MASK),
-        .view_hash = sim_forgery_number(l, sl_view_summary(view)->view_hash, UINT64_MAX),
-        .authority_revision = sim_forgery_number(l, 0, 1ull << 34),
+        .unsettled = (uint32_t)sim_forgery_fuzz(l, 0, SL_UNSETTLED_MASK),
+        .view_hash = sim_forgery_fuzz(l, sl_view_summary(view)->view_hash, UINT64_MAX),
+        .authority_revision = sim_forgery_fuzz(l, 0, 1ull << 34),
     };
     l->frame = w->tx_buffer;
     sl_header_write(l->frame, &header);
-    l->length_bytes = sl_frame_records_at(type);
+    l->length_bytes = sl_frame_records_offset(type);
 }
 
 static void write_probe(struct sim_forgery *l, uint32_t target, uint32_t prober)
 {
     const bool is_ack = l->frame[SL_HEADER_TYPE_AT] == SL_FRAME_ACK;
-    const uint32_t status = is_ack && !sim_forgery_is_wild(l) ? SL_ALIVE : sim_forgery_below(l, 4);
+    const uint32_t status = is_ack && !sim_forgery_should_fuzz(l) ? SL_ALIVE : sim_forgery_rand_below(l, 4);
     const struct sl_probe_body body = {
         .target_id = sim_forgery_id(l, target),
         .prober_id = sim_forgery_id(l, prober),
@@ -106,12 +106,12 @@ static void write_probe(struct sim_forgery *l, uint32_t target, uint32_t prober)
 static void write_sync(struct sim_forgery *l, struct sl_sync_body body)
 {
     const bool is_of_state = sl_frame_is_state(l->frame[SL_HEADER_TYPE_AT]);
-    body.first_id = sim_forgery_chance(l, 30) ? sim_forgery_number(l, body.first_id, UINT64_MAX)
+    body.first_id = sim_forgery_chance(l, 30) ? sim_forgery_fuzz(l, body.first_id, UINT64_MAX)
                                               : body.first_id;
     body.last_id =
-        sim_forgery_number(l, body.last_id, sim_forgery_chance(l, 50) ? body.first_id : UINT64_MAX);
-    body.live_count = (uint32_t)sim_forgery_number(l, body.live_count, UINT32_MAX);
-    body.max_reply_bytes = (uint16_t)sim_forgery_number(l, body.max_reply_bytes, UINT16_MAX);
+        sim_forgery_fuzz(l, body.last_id, sim_forgery_chance(l, 50) ? body.first_id : UINT64_MAX);
+    body.live_count = (uint32_t)sim_forgery_fuzz(l, body.live_count, UINT32_MAX);
+    body.max_reply_bytes = (uint16_t)sim_forgery_fuzz(l, body.max_reply_bytes, UINT16_MAX);
     body.kind = is_of_state ? body.kind : 0;
     sl_sync_body_write(l->frame, &body);
 }
@@ -121,15 +121,15 @@ static void write_body(struct sim_forgery *l)
     const uint8_t type = l->frame[SL_HEADER_TYPE_AT];
     const bool is_reply = type == SL_FRAME_ACK || type == SL_FRAME_NACK;
     if (type <= SL_FRAME_PING_REQ) {
-        const uint32_t target = type == SL_FRAME_PING ? l->to : sim_forgery_member(l);
+        const uint32_t target = type == SL_FRAME_PING ? l->to : sim_forgery_pick_member(l);
         const uint32_t prober = is_reply ? l->to : l->sender;
-        write_probe(l, target, sim_forgery_chance(l, 30) ? sim_forgery_member(l) : prober);
+        write_probe(l, target, sim_forgery_chance(l, 30) ? sim_forgery_pick_member(l) : prober);
     } else if (!sl_frame_is_gossip(type)) {
         write_sync(l, (struct sl_sync_body){
                           .last_id = UINT64_MAX,
                           .salt = sl_frame_is_state(type) || sim_forgery_chance(l, 50),
                           .live_count = l->world->up_count,
-                          .kind = (uint8_t)(1 + sim_forgery_below(l, SL_STORE_KINDS - 1)),
+                          .kind = (uint8_t)(1 + sim_forgery_rand_below(l, SL_STORE_KINDS - 1)),
                       });
     }
 }
@@ -141,9 +141,9 @@ static uint64_t draw_counter(struct sim_forgery *l, uint64_t usual)
 {
     static const uint64_t ahead_s[] = {0, 16, 4096, SL_KEY_EPOCH_AHEAD_S, SL_GENERATION_AHEAD_S};
     if (sim_forgery_chance(l, 50))
-        return sim_forgery_number(l, usual + sim_forgery_below(l, 3000), SL_COUNTER_MAX);
-    const uint64_t start_s = sim_forgery_wall_s(l) + ahead_s[sim_forgery_below(l, 5)];
-    return (start_s + 2 - sim_forgery_below(l, 5)) << SL_KEY_FRAMES_BITS | 1;
+        return sim_forgery_fuzz(l, usual + sim_forgery_rand_below(l, 3000), SL_COUNTER_MAX);
+    const uint64_t start_s = sim_forgery_wall_s(l) + ahead_s[sim_forgery_rand_below(l, 5)];
+    return (start_s + 2 - sim_forgery_rand_below(l, 5)) << SL_KEY_FRAMES_BITS | 1;
 }
 
 /* Convert the frame to an OLD_COUNTER, which tells the receiver to advance its TX counter. */
@@ -153,7 +153,7 @@ static void write_old_counter(struct sim_forgery *l)
     const uint64_t counter = draw_counter(l, l->world->nodes[l->to].sealing.seal.counter);
     const struct sl_old_counter_body body = {id, counter & SL_COUNTER_MAX};
     l->frame[SL_HEADER_TYPE_AT] = SL_FRAME_OLD_COUNTER;
-    l->length_bytes = sl_frame_records_at(SL_FRAME_OLD_COUNTER);
+    l->length_bytes = sl_frame_records_offset(SL_FRAME_OLD_COUNTER);
     sl_old_counter_body_write(l->frame, &body);
 }
 
@@ -171,8 +171,8 @@ static struct sim_envelope draw_envelope(struct sim_forgery *l)
     };
     if (l->attack->topic != SIM_ABOUT_COUNTERS)
         return e;
-    e.boot_salt = sim_forgery_number(l, real_seal->boot_salt, UINT64_MAX);
-    e.lane = sim_forgery_is_wild(l) ? (uint8_t)sim_forgery_below(l, 256) : 0;
+    e.boot_salt = sim_forgery_fuzz(l, real_seal->boot_salt, UINT64_MAX);
+    e.lane = sim_forgery_should_fuzz(l) ? (uint8_t)sim_forgery_rand_below(l, 256) : 0;
     e.counter = draw_counter(l, real_seal->counter) & SL_COUNTER_MAX;
     return e;
 }
@@ -182,7 +182,7 @@ static void send_forgery(struct sim_forgery *l)
     struct sim_world *w = l->world;
     struct sim_node *adversary = &w->nodes[l->attack->node];
     const struct sl_endpoint to = sim_forgery_has_planes(l, l->to) && sim_forgery_chance(l, 50)
-                                      ? sim_second_endpoint_of(l->to, w->nodes[l->to].moves)
+                                      ? sim_make_second_endpoint(l->to, w->nodes[l->to].moves)
                                       : sim_world_endpoint(w, l->to);
     const uint64_t to_id = w->directory.entries[l->to].id;
     if (l->sender == adversary->number && l->attack->topic != SIM_ABOUT_COUNTERS) {
@@ -192,30 +192,30 @@ static void send_forgery(struct sim_forgery *l)
         const struct sim_envelope envelope = draw_envelope(l);
         sim_sealing_forge(adversary, &envelope, l->frame, l->length_bytes, to_id);
     }
-    sim_world_count(w, SIM_METRIC_forgeries_sent, 1);
-    sim_world_send_false(
-        w, sim_forgery_is_wild(l) && sim_forgery_chance(l, 20) ? sim_forgery_member(l) : l->sender,
+    sim_metric_add(w, SIM_METRIC_forgeries_sent, 1);
+    sim_world_send_unmetered(
+        w, sim_forgery_should_fuzz(l) && sim_forgery_chance(l, 20) ? sim_forgery_pick_member(l) : l->sender,
         &to, l->frame, l->length_bytes);
 }
 
 /* ---- attacks ---- */
 
-static bool is_valid_target(const struct sim_world *w, const struct sim_plot *p, uint32_t node)
+static bool is_valid_target(const struct sim_world *w, const struct sim_attack *p, uint32_t node)
 {
     return node < w->scenario->node_count && node != p->node &&
            w->nodes[node].state != SIM_NODE_DOWN;
 }
 
-static void send_unsolicited(struct sim_world *w, const struct sim_plot *p)
+static void send_unsolicited(struct sim_world *w, const struct sim_attack *p)
 {
     struct sim_forgery l = {.world = w, .attack = p};
-    l.to = sim_forgery_chance(&l, 20) ? p->victim : sim_forgery_below(&l, w->scenario->node_count);
+    l.to = sim_forgery_chance(&l, 20) ? p->victim : sim_forgery_rand_below(&l, w->scenario->node_count);
     if (!is_valid_target(w, p, l.to))
         return;
-    l.sender = sim_forgery_chance(&l, p->spoof_percent) ? sim_forgery_member(&l) : p->node;
-    const uint32_t type = 1 + sim_forgery_among(&l, p->frame_types, SL_FRAME_STATE);
+    l.sender = sim_forgery_chance(&l, p->spoof_percent) ? sim_forgery_pick_member(&l) : p->node;
+    const uint32_t type = 1 + sim_forgery_pick_bit(&l, p->frame_types, SL_FRAME_STATE);
     write_header(&l, (uint8_t)type,
-                 (uint32_t)sim_forgery_number(&l, sim_forgery_below(&l, 1u << 30), UINT32_MAX));
+                 (uint32_t)sim_forgery_fuzz(&l, sim_forgery_rand_below(&l, 1u << 30), UINT32_MAX));
     write_body(&l);
     if (p->topic == SIM_ABOUT_COUNTERS && type == SL_FRAME_NACK)
         write_old_counter(&l);
@@ -228,7 +228,7 @@ static void send_unsolicited(struct sim_world *w, const struct sim_plot *p)
  * Send a spoofed reply ahead of the real one. The type and probe number of a request are visible
  * even if the adversary cannot decrypt it.
  */
-static void send_forged_reply(struct sim_world *w, const struct sim_plot *p,
+static void send_forged_reply(struct sim_world *w, const struct sim_attack *p,
                               const struct sim_tapped *t, bool is_open)
 {
     struct sim_forgery l = {.world = w, .attack = p, .sender = t->to, .to = t->from};
@@ -255,13 +255,13 @@ static void send_forged_reply(struct sim_world *w, const struct sim_plot *p,
 }
 
 /* Always reply to requests that could reveal a crash. Rate-limit the other replies. */
-static bool should_forge_reply(const struct sim_world *w, struct sim_plot *p,
+static bool should_forge_reply(const struct sim_world *w, struct sim_attack *p,
                                const struct sim_tapped *t)
 {
     const uint8_t type = t->bytes[SL_HEADER_TYPE_AT];
     const bool is_request = type == SL_FRAME_PING || type == SL_FRAME_PING_REQ ||
                             type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_STATE_REQUEST;
-    if (p->topic != SIM_ABOUT_ANSWERS || !is_request || t->to >= w->scenario->node_count ||
+    if (p->topic != SIM_ABOUT_REPLIES || !is_request || t->to >= w->scenario->node_count ||
         !is_valid_target(w, p, t->from) || (p->spoof_percent == 0 && t->to != p->node))
         return false;
     if (type == SL_FRAME_PING_REQ || !is_valid_target(w, p, t->to))
@@ -272,31 +272,31 @@ static bool should_forge_reply(const struct sim_world *w, struct sim_plot *p,
     return true;
 }
 
-static void read_tap(struct sim_world *w, struct sim_plot *first)
+static void read_tap(struct sim_world *w, struct sim_attack *first)
 {
     struct sim_adversaries *all = &w->adversaries;
     for (uint32_t i = 0; i < all->tap.count; i++) {
         struct sim_tapped *t = &all->tap.frames[i];
         struct sim_forgery l = {.world = w, .attack = first};
-        const bool is_open = sim_sealing_read(&w->nodes[first->node], t->bytes, t->length_bytes);
+        const bool is_open = sim_sealing_decrypt(&w->nodes[first->node], t->bytes, t->length_bytes);
         if (is_open)
             capture_records(&l, t);
-        for (struct sim_plot *p = first; p < all->attacks + all->count; p++) {
+        for (struct sim_attack *p = first; p < all->attacks + all->count; p++) {
             if (p->node == first->node && should_forge_reply(w, p, t))
                 send_forged_reply(w, p, t, is_open);
         }
     }
 }
 
-void sim_adversaries_begin(struct sim_world *w, uint32_t node, const struct sim_action *a)
+void sim_attack_start(struct sim_world *w, uint32_t node, const struct sim_action *a)
 {
     static const uint32_t wild[] = {0, 5, 20, 50}, disguised[] = {0, 50, 50, 100};
     struct sim_adversaries *all = &w->adversaries;
     struct sl_prng *prng = &w->forgeries.prng;
-    if (all->count == SIM_PLOTS_MAX)
+    if (all->count == SIM_ATTACKS_MAX)
         return;
-    struct sim_plot *p = &all->attacks[all->count++];
-    *p = (struct sim_plot){.node = node, .topic = a->forgery_mode, .every_ns = a->interval_ns};
+    struct sim_attack *p = &all->attacks[all->count++];
+    *p = (struct sim_attack){.node = node, .topic = a->forgery_mode, .every_ns = a->interval_ns};
     p->next_ns = all->next_ns = w->now_ns;
     p->until_ns = w->now_ns + a->duration_ns;
     p->victim = sl_prng_below(prng, w->scenario->node_count);
@@ -312,7 +312,7 @@ void sim_adversaries_run(struct sim_world *w)
 {
     struct sim_adversaries *all = &w->adversaries;
     for (uint32_t i = all->count; i-- > 0;) {
-        const struct sim_plot *p = &all->attacks[i];
+        const struct sim_attack *p = &all->attacks[i];
         if (w->now_ns >= p->until_ns || w->nodes[p->node].state == SIM_NODE_DOWN)
             all->attacks[i] = all->attacks[--all->count];
     }
@@ -321,8 +321,8 @@ void sim_adversaries_run(struct sim_world *w)
         read_tap(w, &all->attacks[0]);
     all->tap.count = 0;
     all->next_ns = SIM_NEVER;
-    for (struct sim_plot *p = all->attacks; p < all->attacks + all->count; p++) {
-        if (p->topic == SIM_ABOUT_ANSWERS)
+    for (struct sim_attack *p = all->attacks; p < all->attacks + all->count; p++) {
+        if (p->topic == SIM_ABOUT_REPLIES)
             continue;
         for (; p->next_ns <= w->now_ns; p->next_ns += p->every_ns)
             send_unsolicited(w, p);

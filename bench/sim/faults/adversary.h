@@ -19,7 +19,7 @@ struct sim_world;
  */
 #define SIM_FORGERIES_ECHO_NS 60000000000ull
 
-#define SIM_PLOTS_MAX      32
+#define SIM_ATTACKS_MAX      32
 #define SIM_RECORDED_EACH  64 /* records that are kept for each topic */
 #define SIM_RECORDED_BYTES 400
 
@@ -27,7 +27,7 @@ struct sim_world;
  * One attack, created by `lie ... about`. Each attack uses a random subset of frame and record
  * types (swarm testing), because frames that mix all types rarely pass validation.
  */
-struct sim_plot {
+struct sim_attack {
     uint32_t node, victim;
     enum sim_forgery_mode topic;
     uint64_t every_ns, next_ns, until_ns;
@@ -42,7 +42,7 @@ struct sim_recorded {
 };
 
 struct sim_adversaries {
-    struct sim_plot attacks[SIM_PLOTS_MAX];
+    struct sim_attack attacks[SIM_ATTACKS_MAX];
     uint32_t count;
     uint64_t next_ns; /* engine time of the next transmission, or SIM_NEVER */
     uint64_t counter; /* TX counter for frames with a spoofed sender */
@@ -50,8 +50,8 @@ struct sim_adversaries {
     struct sim_recorded recorded[3][SIM_RECORDED_EACH]; /* indexed by topic */
 };
 
-/* Start an attack from `node`. It is ignored if SIM_PLOTS_MAX attacks are already active. */
-void sim_adversaries_begin(struct sim_world *world, uint32_t node, const struct sim_action *action);
+/* Start an attack from `node`. It is ignored if SIM_ATTACKS_MAX attacks are already active. */
+void sim_attack_start(struct sim_world *world, uint32_t node, const struct sim_action *action);
 /* Process captured frames and send the forgeries that are due. */
 void sim_adversaries_run(struct sim_world *world);
 

@@ -5,23 +5,23 @@
 
 struct sim_forgery {
     struct sim_world *world;
-    const struct sim_plot *attack;
+    const struct sim_attack *attack;
     uint32_t sender; /* sender to put in the header */
     uint32_t to;
     uint8_t *frame;
     uint32_t length_bytes;
 };
 
-uint32_t sim_forgery_below(struct sim_forgery *forgery, uint32_t bound);
+uint32_t sim_forgery_rand_below(struct sim_forgery *forgery, uint32_t bound);
 bool sim_forgery_chance(struct sim_forgery *forgery, uint32_t percent);
 /* Decide at random whether to fuzz the next field. */
-bool sim_forgery_is_wild(struct sim_forgery *forgery);
+bool sim_forgery_should_fuzz(struct sim_forgery *forgery);
 /* Return a random index below `count` whose bit is set in `mask`, or any if no bit is set. */
-uint32_t sim_forgery_among(struct sim_forgery *forgery, uint32_t mask, uint32_t count);
+uint32_t sim_forgery_pick_bit(struct sim_forgery *forgery, uint32_t mask, uint32_t count);
 /* Return `usual` or, when fuzzing, a value that is random or near `usual`, 0 or `max`. */
-uint64_t sim_forgery_number(struct sim_forgery *forgery, uint64_t usual, uint64_t max);
+uint64_t sim_forgery_fuzz(struct sim_forgery *forgery, uint64_t usual, uint64_t max);
 /* Choose the adversary, its victim, the receiver or a random node, which may never have run. */
-uint32_t sim_forgery_member(struct sim_forgery *forgery);
+uint32_t sim_forgery_pick_member(struct sim_forgery *forgery);
 /* Return the node's ID, occasionally fuzzed. */
 uint64_t sim_forgery_id(struct sim_forgery *forgery, uint32_t node);
 /* Return the member's state word, a slightly higher one, or a boundary value. */
@@ -31,16 +31,16 @@ uint64_t sim_forgery_wall_s(const struct sim_forgery *forgery);
 
 static inline bool sim_forgery_has_planes(const struct sim_forgery *forgery, uint32_t node)
 {
-    const struct sl_endpoint second = sl_cold_second(forgery->world->directory.entries[node].cold);
+    const struct sl_endpoint second = sl_cold_second_endpoint(forgery->world->directory.entries[node].cold);
     return sl_endpoint_is_set(&second);
 }
 
-static inline uint8_t *sim_forgery_end(const struct sim_forgery *forgery)
+static inline uint8_t *sim_forgery_tail(const struct sim_forgery *forgery)
 {
     return forgery->frame + forgery->length_bytes;
 }
 
-static inline uint32_t sim_forgery_room(const struct sim_forgery *forgery)
+static inline uint32_t sim_forgery_tailroom(const struct sim_forgery *forgery)
 {
     return forgery->world->scenario->options.config.frame_bytes - forgery->length_bytes;
 }
@@ -48,8 +48,8 @@ static inline uint32_t sim_forgery_room(const struct sim_forgery *forgery)
 /* ---- Each of these appends one record if it fits. ---- */
 
 /* Append a claim or an accusation. */
-void sim_forgery_of_member(struct sim_forgery *forgery);
+void sim_forgery_add_member_record(struct sim_forgery *forgery);
 /* Append a skippable record (types 128 to 191). */
-void sim_forgery_of_notes(struct sim_forgery *forgery);
+void sim_forgery_add_skippable_record(struct sim_forgery *forgery);
 /* Append a kv, event, policy or unknown transitive record. */
-void sim_forgery_of_state(struct sim_forgery *forgery);
+void sim_forgery_add_state_record(struct sim_forgery *forgery);

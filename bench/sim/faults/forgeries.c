@@ -22,7 +22,7 @@ static uint32_t write_gossip_header(struct sim_world *w, uint64_t sender_id, uin
         .unsettled = 1,
     };
     sl_header_write(w->tx_buffer, &header);
-    return sl_frame_records_at(SL_FRAME_GOSSIP);
+    return sl_frame_records_offset(SL_FRAME_GOSSIP);
 }
 
 /* Raise the member's state word by a->number incarnations. Invent one if the member never ran. */
@@ -60,14 +60,14 @@ static void send_forged_record(struct sim_world *w, struct sim_node *member,
     uint32_t length = write_gossip_header(w, id, salt);
     length = write_record(w, member, a, id, length);
     if (from_stranger) {
-        sl_header_stamp(w->tx_buffer, 0, ++w->strange_frames);
-        sim_world_send_strange(w, to, w->tx_buffer, length);
+        sl_header_set_counter(w->tx_buffer, 0, ++w->strange_frames);
+        sim_world_send_from_outside(w, to, w->tx_buffer, length);
         return;
     }
     struct sl_endpoint endpoint = sim_node_endpoint(&w->nodes[to]);
     sl_lane_seal(sender->lane, w->tx_buffer, length, 0);
     sender->has_forged = true;
-    sim_world_send_false(w, a->from, &endpoint, w->tx_buffer, length);
+    sim_world_send_unmetered(w, a->from, &endpoint, w->tx_buffer, length);
 }
 
 void sim_forge(struct sim_world *w, const struct sim_action *a)
@@ -142,7 +142,7 @@ static uint32_t write_forgery(struct sim_world *w, const struct sim_adversary *a
     if (accuser == SIM_NODE_NONE || accuser == number)
         return 0;
     if (adversary->forgery_mode == SIM_INVENTING && kind % 8 == 0)
-        return sim_signer_invent(w, adversary->node, accuser, out, capacity_bytes);
+        return sim_signer_invent_member(w, adversary->node, accuser, out, capacity_bytes);
     if (adversary->forgery_mode == SIM_FORGING && kind % 2 == 0) {
         uint64_t word = sl_word_refute(victim->word);
         victim->forged = sl_word_merge(victim->forged, word);
@@ -176,7 +176,7 @@ static void send_forgery_round(struct sim_world *w, const struct sim_adversary *
     for (uint32_t i = 0; i < c->gossip_fanout; i++) {
         uint32_t selector = sl_prng_below(&w->forgeries.prng, w->scenario->node_count);
         struct sl_endpoint to = sim_node_endpoint(&w->nodes[selector]);
-        sim_world_send_false(w, adversary->node, &to, w->tx_buffer, length);
+        sim_world_send_unmetered(w, adversary->node, &to, w->tx_buffer, length);
     }
 }
 

@@ -43,7 +43,7 @@ static int64_t draw_skewed(struct sl_prng *prng, uint32_t greatest)
 static void write_value(const struct sim_node *node, const struct sim_action *a,
                         struct sl_soft_write *write)
 {
-    struct sl_prng prng = {sl_mix(node->number, node->world->now_ns)};
+    struct sl_prng prng = {sl_hash_mix(node->number, node->world->now_ns)};
     if (a->values != SIM_VALUES_BYTES) {
         write->type = SL_VALUE_NUMBER;
         write->number = a->values == SIM_VALUES_SKEWED ? draw_skewed(&prng, a->number)
@@ -67,8 +67,8 @@ static void node_write(struct sim_node *node, const struct sim_action *a)
         int error = a->verb == SIM_SET
                         ? sl_soft_set(node->engine, own_ns, &write, sizeof(write))
                         : sl_soft_delete(node->engine, own_ns, &write, sizeof(write));
-        sim_world_count(node->world, SIM_METRIC_state_written, error == 0);
-        sim_world_count(node->world, SIM_METRIC_state_refused, error != 0 && a->verb == SIM_SET);
+        sim_metric_add(node->world, SIM_METRIC_state_written, error == 0);
+        sim_metric_add(node->world, SIM_METRIC_state_refused, error != 0 && a->verb == SIM_SET);
     }
     sim_node_step(node, NULL);
 }
@@ -78,13 +78,13 @@ static void node_send_event(struct sim_node *node, const char *name)
     struct sl_user_event event = {.name_bytes = (uint8_t)strlen(name)};
     memcpy(event.bytes, name, event.name_bytes);
     int error = sl_user_event_send(node->engine, sim_node_now_ns(node), &event, sizeof(event));
-    sim_world_count(node->world, SIM_METRIC_events_sent, error == 0);
+    sim_metric_add(node->world, SIM_METRIC_events_sent, error == 0);
     sim_node_step(node, NULL);
 }
 
 static void node_request_aggregate(struct sim_node *node, const char *key)
 {
-    (void)sl_aggregate_ask(node->engine, sim_node_now_ns(node), key, (uint32_t)strlen(key));
+    (void)sl_aggregate_request(node->engine, sim_node_now_ns(node), key, (uint32_t)strlen(key));
     sim_node_step(node, NULL);
 }
 
@@ -95,7 +95,7 @@ static void node_leave(struct sim_node *node)
 }
 
 /* Viewers that already hold the removal have nothing to learn. */
-static void exclude_informed(const struct sim_world *w, uint64_t id, struct sim_news *incident)
+static void exclude_informed(const struct sim_world *w, uint64_t id, struct sim_incident *incident)
 {
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         uint64_t word = 0;
@@ -105,7 +105,7 @@ static void exclude_informed(const struct sim_world *w, uint64_t id, struct sim_
         uint32_t slot = sl_view_find(view, id, &word);
         if (slot != SL_SLOT_NONE && sl_word_status(word) == SL_LEFT &&
             sl_view_is_removed(view, slot))
-            sim_watch_blind(incident, i);
+            sim_incident_exclude_viewer(incident, i);
     }
 }
 
@@ -120,7 +120,7 @@ static void node_remove(struct sim_node *node, uint32_t number)
     uint64_t held = sl_view_word(sl_engine_view(node->engine), id);
     if (held == 0 || sl_word_is_live(held))
         return;
-    struct sim_news incident = {
+    struct sim_incident incident = {
         .at_ns = sim_world_ns(w),
         .word = sl_word_with_status(held, SL_LEFT),
         .node = number,
@@ -128,7 +128,7 @@ static void node_remove(struct sim_node *node, uint32_t number)
     };
     exclude_informed(w, id, &incident);
     /* Record the incident first, because sl_engine_remove() reports the event synchronously. */
-    member->removal = sim_watch_news(&w->watch, SIM_NEWS_REMOVAL, &incident);
+    member->removal = sim_record_incident(&w->watch, SIM_INCIDENT_REMOVAL, &incident);
     (void)sl_engine_remove(node->engine, sim_node_now_ns(node), name, name_bytes);
     sim_node_step(node, NULL);
 }
@@ -142,13 +142,13 @@ static void node_update(struct sim_node *node, bool fails_check)
                                : sl_engine_announce(node->engine, now_ns);
     if (rc != 0 || (fails_check && sl_engine_self_word(node->engine) == before))
         return;
-    struct sim_news incident = {
+    struct sim_incident incident = {
         .at_ns = sim_world_ns(w),
         .word = sl_engine_self_word(node->engine),
         .node = node->number,
         .earlier = node->update,
     };
-    node->update = sim_watch_news(&w->watch, SIM_NEWS_UPDATE, &incident);
+    node->update = sim_record_incident(&w->watch, SIM_INCIDENT_UPDATE, &incident);
     sim_node_step(node, NULL);
 }
 
@@ -159,7 +159,7 @@ struct sim_rank {
     uint32_t index, count;
 };
 
-static void schedule_task(struct sim_node *node, enum sim_chore chore, uint64_t in_ns)
+static void schedule_task(struct sim_node *node, enum sim_task chore, uint64_t in_ns)
 {
     struct sim_world *w = node->world;
     node->task = chore;
@@ -170,15 +170,15 @@ static void schedule_task(struct sim_node *node, enum sim_chore chore, uint64_t 
  * Exclude viewers that do not consider the node alive. If a running node has the same name, exclude
  * all viewers.
  */
-static void exclude_unaffected_viewers(const struct sim_node *crashed, struct sim_news *incident)
+static void exclude_unaffected_viewers(const struct sim_node *crashed, struct sim_incident *incident)
 {
     const struct sim_world *w = crashed->world;
     uint64_t id = w->directory.entries[crashed->number].id;
-    bool goes_on = sim_node_is_doubled(crashed);
+    bool goes_on = sim_node_has_name_conflict(crashed);
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (w->nodes[i].state != SIM_NODE_DOWN &&
             (goes_on || !sl_word_is_live(sl_view_word(sl_engine_view(w->nodes[i].engine), id))))
-            sim_watch_blind(incident, i);
+            sim_incident_exclude_viewer(incident, i);
     }
 }
 
@@ -186,12 +186,12 @@ static void crash_node(struct sim_node *node, const struct sim_action *a, struct
 {
     (void)a, (void)rank;
     struct sim_world *w = node->world;
-    struct sim_news incident = {.at_ns = sim_world_ns(w), .node = node->number};
+    struct sim_incident incident = {.at_ns = sim_world_ns(w), .node = node->number};
     sim_node_stop(node);
-    incident.earlier = SIM_NEWS_NONE;
+    incident.earlier = SIM_INCIDENT_NONE;
     exclude_unaffected_viewers(node, &incident);
-    node->crash = sim_watch_news(&w->watch, SIM_NEWS_CRASH, &incident);
-    sim_world_count(w, SIM_METRIC_resurrection_chances, 1);
+    node->crash = sim_record_incident(&w->watch, SIM_INCIDENT_CRASH, &incident);
+    sim_metric_add(w, SIM_METRIC_resurrection_chances, 1);
 }
 
 /* Record that the node misses updates. Ignore gaps up to max_pause, as it soon catches up. */
@@ -199,8 +199,8 @@ static void record_blackout(struct sim_node *node, uint64_t from_ns, uint64_t un
 {
     if (until_ns - from_ns <= node->world->scenario->options.config.max_pause_ns)
         return;
-    struct sim_silence blackout = {from_ns, until_ns, SIM_SILENCE_NODE, node->number, 0};
-    sim_silence_begin(&node->world->history, &blackout);
+    struct sim_blackout blackout = {from_ns, until_ns, SIM_BLACKOUT_NODE, node->number, 0};
+    sim_blackout_start(&node->world->history, &blackout);
 }
 
 /* The links of the chosen nodes stop one by one, and come back in random order. */
@@ -210,22 +210,22 @@ static void clog_links(struct sim_node *node, const struct sim_action *a, struct
     uint64_t quarter_ns = a->duration_ns / 4;
     node->clog_from_ns = w->now_ns + quarter_ns * rank.index / rank.count;
     node->clog_until_ns = w->now_ns + 3 * quarter_ns + sl_prng_next(&w->prng) % (quarter_ns + 1);
-    node->exempt_until_ns = node->clog_until_ns + sim_world_echo_ns(w);
+    node->exempt_until_ns = node->clog_until_ns + sim_fault_aftermath_ns(w);
     record_blackout(node, node->clog_from_ns, node->clog_until_ns);
 }
 
 static void leave_cluster(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)a, (void)rank;
-    node->crash = SIM_NEWS_NONE;
+    node->crash = SIM_INCIDENT_NONE;
     sim_joins_cancel(node);
     node_leave(node);
 }
 
 static void schedule_start(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
-    sim_world_count(node->world, SIM_METRIC_resurrection_chances, 1);
-    schedule_task(node, SIM_CHORE_START, a->duration_ns * rank.index / rank.count);
+    sim_metric_add(node->world, SIM_METRIC_resurrection_chances, 1);
+    schedule_task(node, SIM_TASK_START, a->duration_ns * rank.index / rank.count);
 }
 
 static void pause_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
@@ -236,7 +236,7 @@ static void pause_node(struct sim_node *node, const struct sim_action *a, struct
         sim_node_freeze(node);
     else
         sim_node_pause(node);
-    schedule_task(node, SIM_CHORE_RESUME, a->duration_ns);
+    schedule_task(node, SIM_TASK_RESUME, a->duration_ns);
 }
 
 static void starve_node(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
@@ -251,7 +251,7 @@ static void start_adversary(struct sim_node *node, const struct sim_action *a, s
 {
     (void)rank;
     if (a->forgery_mode >= SIM_ABOUT_MEMBERS)
-        sim_adversaries_begin(node->world, node->number, a);
+        sim_attack_start(node->world, node->number, a);
     else
         sim_forgeries_begin(node->world, node->number, node->world->now_ns + a->duration_ns,
                             a->forgery_mode);
@@ -312,7 +312,7 @@ static void set_rx_ring_size(struct sim_node *node, const struct sim_action *a,
 static void change_key(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
-    sim_sealing_change(node, a->change, a->number);
+    sim_sealing_change_key(node, a->change, a->number);
 }
 
 static void rewind_counter(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
@@ -343,14 +343,14 @@ static void request_aggregate(struct sim_node *node, const struct sim_action *a,
 static void commit_policy(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
 {
     (void)rank;
-    sim_authority_decide(node->world, node->number, a->verb == SIM_REVOKE);
+    sim_authority_commit(node->world, node->number, a->verb == SIM_REVOKE);
 }
 
 static void start_store_outage(struct sim_node *node, const struct sim_action *a,
                                struct sim_rank rank)
 {
     (void)rank;
-    sim_authority_lose(node->world, node->number, node->world->now_ns + a->duration_ns);
+    sim_authority_start_outage(node->world, node->number, node->world->now_ns + a->duration_ns);
 }
 
 static void change_groups(struct sim_node *node, const struct sim_action *a, struct sim_rank rank)
@@ -359,14 +359,14 @@ static void change_groups(struct sim_node *node, const struct sim_action *a, str
     struct sim_node *by = a->from == SIM_FROM_STRANGER ? node : &node->world->nodes[a->from];
     if (by->state != SIM_NODE_UP)
         return;
-    if (a->verb == SIM_HAND)
-        sim_leases_hand(by, node->number);
+    if (a->verb == SIM_HANDOVER)
+        sim_leases_handover(by, node->number);
     else if (a->verb == SIM_RELIST)
-        sim_leases_relist(node);
+        sim_leases_propose_next_voters(node);
     else if (a->verb == SIM_EDIT)
-        sim_leases_edit(node);
+        sim_leases_set_random_voters(node);
     else
-        sim_leases_set_fit(node, a->verb == SIM_FIT);
+        sim_leases_set_healthy(node, a->verb == SIM_FIT);
     sim_node_step(by, NULL);
 }
 
@@ -382,11 +382,11 @@ static void act_on_node(struct sim_node *node, const struct sim_action *a, struc
         [SIM_RING] = set_rx_ring_size,   [SIM_KEY] = change_key,
         [SIM_FORGERY] = start_adversary, [SIM_SET] = change_state,
         [SIM_DELETE] = change_state,     [SIM_EVENT] = send_event,
-        [SIM_ASK] = request_aggregate,   [SIM_REVOKE] = commit_policy,
+        [SIM_REQUEST_AGGREGATE] = request_aggregate,   [SIM_REVOKE] = commit_policy,
         [SIM_ALLOW] = commit_policy,     [SIM_OUTAGE] = start_store_outage,
         [SIM_REWIND] = rewind_counter,   [SIM_FREEZE] = pause_node,
         [SIM_UNFIT] = change_groups,     [SIM_FIT] = change_groups,
-        [SIM_HAND] = change_groups,      [SIM_RELIST] = change_groups,
+        [SIM_HANDOVER] = change_groups,      [SIM_RELIST] = change_groups,
         [SIM_EDIT] = change_groups,      [SIM_DRAIN] = stop_serving,
         [SIM_MAINTAIN] = stop_serving,   [SIM_MISADVERTISE] = misadvertise,
     };
@@ -395,11 +395,11 @@ static void act_on_node(struct sim_node *node, const struct sim_action *a, struc
 
 /* ---- network actions ---- */
 
-static void record_zone_incident(struct sim_world *w, enum sim_news_kind kind, uint32_t zone)
+static void record_zone_incident(struct sim_world *w, enum sim_incident_kind kind, uint32_t zone)
 {
-    struct sim_news incident = {
-        .at_ns = sim_world_ns(w), .node = zone, .of_zone = true, .earlier = SIM_NEWS_NONE};
-    sim_watch_news(&w->watch, kind, &incident);
+    struct sim_incident incident = {
+        .at_ns = sim_world_ns(w), .node = zone, .of_zone = true, .earlier = SIM_INCIDENT_NONE};
+    sim_record_incident(&w->watch, kind, &incident);
 }
 
 static uint32_t count_selected(const uint8_t *set, uint32_t first, uint32_t count)
@@ -420,13 +420,13 @@ static void report_zones(struct sim_world *w, const struct sim_action *a, const 
         uint32_t first = s->zones[zone].first, count = s->zones[zone].count;
         uint32_t of_a = count_selected(set_a, first, count),
                  of_b = count_selected(set_b, first, count);
-        bool partition = a->verb == SIM_CUT && !a->one_way &&
+        bool partition = a->verb == SIM_PARTITION && !a->one_way &&
                          sim_pick_is_all(&a->b, s->node_count) && of_a == count && in_a == count;
         bool heals = a->verb == SIM_HEAL && w->is_isolated[zone] && of_a + of_b > 0;
         if (partition)
-            record_zone_incident(w, SIM_NEWS_UNREACHABLE, zone);
+            record_zone_incident(w, SIM_INCIDENT_UNREACHABLE, zone);
         if (heals)
-            record_zone_incident(w, SIM_NEWS_REACHABLE, zone);
+            record_zone_incident(w, SIM_INCIDENT_REACHABLE, zone);
         w->is_isolated[zone] = (w->is_isolated[zone] || partition) && !heals;
     }
 }
@@ -437,10 +437,10 @@ static void report_zones(struct sim_world *w, const struct sim_action *a, const 
 static void find_partitions(const struct sim_world *w,
                             bool partitions[SIM_ZONES_MAX][SIM_ZONES_MAX])
 {
-    const struct sim_places *p = &w->network.segments;
+    const struct sim_segments *p = &w->network.segments;
     for (uint32_t from = 0; from < p->count; from++) {
         for (uint32_t to = 0; to < p->count; to++) {
-            const struct sim_way *path = sim_places_way(p, from, to);
+            const struct sim_path *path = sim_segment_path(p, from, to);
             if (!path->is_partitioned && path->loss < PARTITION_LOSS_PPM)
                 continue;
             partitions[p->zones[from]][p->zones[to]] = true;
@@ -456,11 +456,11 @@ static void record_partitions(struct sim_world *w)
     find_partitions(w, partitions);
     for (uint32_t a = 0; a < w->scenario->zone_count; a++) {
         for (uint32_t b = 0; b <= a; b++) {
-            struct sim_silence blackout = {w->now_ns, SIM_ENDLESS, SIM_SILENCE_CUT, a, b};
+            struct sim_blackout blackout = {w->now_ns, SIM_ENDLESS, SIM_BLACKOUT_PARTITION, a, b};
             if (partitions[a][b] && !w->is_partitioned[a][b])
-                sim_silence_begin(&w->history, &blackout);
+                sim_blackout_start(&w->history, &blackout);
             if (!partitions[a][b] && w->is_partitioned[a][b])
-                sim_silence_end(&w->history, SIM_SILENCE_CUT, a, b, w->now_ns);
+                sim_blackout_end(&w->history, SIM_BLACKOUT_PARTITION, a, b, w->now_ns);
             w->is_partitioned[a][b] = partitions[a][b];
         }
     }
@@ -491,16 +491,16 @@ static void act_on_network(struct sim_world *w, const struct sim_action *a)
     uint32_t nodes = w->scenario->node_count;
     uint8_t *set_a = sim_world_pick_set(w, &a->a, a->verb);
     uint8_t *set_b = sim_world_pick_set(w, &a->b, a->verb);
-    if (a->verb == SIM_CUT && sim_pick_is_all(&a->b, nodes))
+    if (a->verb == SIM_PARTITION && sim_pick_is_all(&a->b, nodes))
         complement_set(set_b, set_a, nodes);
-    else if (a->verb == SIM_CUT && sim_pick_is_all(&a->a, nodes))
+    else if (a->verb == SIM_PARTITION && sim_pick_is_all(&a->a, nodes))
         complement_set(set_a, set_b, nodes);
     if (a->verb >= SIM_BLOCK && a->verb <= SIM_PLUG)
-        sim_planes_act(w, a);
+        sim_planes_record_action(w, a);
     if (a->verb == SIM_UNPLUG || a->verb == SIM_PLUG)
         set_link_state(w, a, set_a);
     else
-        sim_network_act(&w->network, a, set_a, set_b, w->now_ns);
+        sim_network_apply_action(&w->network, a, set_a, set_b, w->now_ns);
     report_zones(w, a, set_a, set_b);
     if (a->verb == SIM_HEAL)
         w->healed_ns = w->now_ns;
@@ -517,11 +517,11 @@ static void queue_staggered_action(struct sim_node *node, const struct sim_actio
 {
     struct sim_world *w = node->world;
     uint64_t at_ns = sim_world_ns(w) + a->duration_ns * rank.index / rank.count;
-    w->staggered = sim_grow(w->staggered, w->staggered_count, &w->staggered_capacity, sizeof(*w->staggered));
+    w->staggered = sim_array_grow(w->staggered, w->staggered_count, &w->staggered_capacity, sizeof(*w->staggered));
     uint32_t i = w->staggered_count++;
     for (; i > 0 && w->staggered[i - 1].at_ns > at_ns; i--)
         w->staggered[i] = w->staggered[i - 1];
-    w->staggered[i] = (struct sim_turn){at_ns, node->number, a->verb};
+    w->staggered[i] = (struct sim_staggered_action){at_ns, node->number, a->verb};
 }
 
 static void run_staggered_actions(struct sim_world *w)
@@ -530,9 +530,9 @@ static void run_staggered_actions(struct sim_world *w)
     for (; done < w->staggered_count && w->staggered[done].at_ns <= sim_world_ns(w); done++) {
         struct sim_node *node = &w->nodes[w->staggered[done].node];
         enum sim_verb verb = w->staggered[done].verb;
-        if (!sim_node_fits(node, verb))
+        if (!sim_verb_applies_to_node(node, verb))
             continue;
-        sim_watch_act(&w->watch, sim_world_ns(w));
+        sim_record_action_time(&w->watch, sim_world_ns(w));
         struct sim_action run_action = {.verb = verb};
         act_on_node(node, &run_action, (struct sim_rank){0, 1});
     }
@@ -558,7 +558,7 @@ static void record_zone_crashes(struct sim_world *w, const struct sim_action *a)
     bool at_once = a->verb == SIM_CRASH && a->duration_ns == 0;
     for (uint32_t zone = 0; at_once && zone < w->scenario->zone_count; zone++) {
         if (selects_whole_zone(w, &a->selector, zone))
-            record_zone_incident(w, SIM_NEWS_UNREACHABLE, zone);
+            record_zone_incident(w, SIM_INCIDENT_UNREACHABLE, zone);
     }
 }
 
@@ -580,7 +580,7 @@ static void record_fault_time(struct sim_world *w, const struct sim_action *a)
 {
     const bool is_usual = a->verb == SIM_CRASH || a->verb == SIM_RESTART || a->verb == SIM_JOIN ||
                           a->verb == SIM_LEAVE || a->verb == SIM_UPDATE || a->verb == SIM_LOSS ||
-                          (a->verb >= SIM_SET && a->verb <= SIM_ASK);
+                          (a->verb >= SIM_SET && a->verb <= SIM_REQUEST_AGGREGATE);
     if (!is_usual && w->disturbed_ns < w->now_ns + a->duration_ns)
         w->disturbed_ns = w->now_ns + a->duration_ns;
 }
@@ -588,7 +588,7 @@ static void record_fault_time(struct sim_world *w, const struct sim_action *a)
 static void run_action(struct sim_world *w, const struct sim_action *a)
 {
     record_fault_time(w, a);
-    if (a->verb >= SIM_CUT) {
+    if (a->verb >= SIM_PARTITION) {
         act_on_network(w, a);
         return;
     }
@@ -605,7 +605,7 @@ static void run_action(struct sim_world *w, const struct sim_action *a)
         return;
     }
     if (a->verb == SIM_READ) {
-        sim_readings_take(w, a);
+        sim_measure_aggregate_errors(w, a);
         return;
     }
     if (a->verb == SIM_PICK) {
@@ -615,9 +615,9 @@ static void run_action(struct sim_world *w, const struct sim_action *a)
     }
     if (a->verb == SIM_CLOG || a->verb == SIM_STARVE || a->verb == SIM_FORGERY ||
         a->verb == SIM_OUTAGE)
-        sim_watch_act(&w->watch, sim_world_ns(w) + a->duration_ns);
+        sim_record_action_time(&w->watch, sim_world_ns(w) + a->duration_ns);
     record_zone_crashes(w, a);
-    uint32_t *chosen = sim_allocated(malloc(w->scenario->node_count * sizeof(*chosen)));
+    uint32_t *chosen = sim_check_alloc(malloc(w->scenario->node_count * sizeof(*chosen)));
     uint32_t count = sim_world_pick(w, &a->selector, a->verb, chosen);
     bool is_staggered = a->duration_ns != 0 && (a->verb == SIM_CRASH || a->verb == SIM_LEAVE);
     for (uint32_t i = 0; i < count; i++) {
@@ -646,7 +646,7 @@ void sim_timeline_run(struct sim_world *w)
         uint64_t *due_ns = &w->action_due_ns[i];
         if (*due_ns <= now_ns) {
             run_action(w, a);
-            sim_watch_act(&w->watch, now_ns);
+            sim_record_action_time(&w->watch, now_ns);
             uint64_t next_ns = *due_ns + a->every_ns;
             *due_ns = a->every_ns == 0 || next_ns > a->until_ns ? SIM_NEVER : next_ns;
         }

@@ -24,26 +24,26 @@ static bool has_shared_name(const struct sim_scenario *s, uint32_t node)
     return false;
 }
 
-static bool parse_name(struct sim_words *w, struct sim_scenario *s)
+static bool parse_name(struct sim_parser *w, struct sim_scenario *s)
 {
     struct sim_shared_name shared = {.line = w->line};
-    if (!sim_take_node(w, s, "the node to rename", &shared.node) || !sim_take_keyword(w, "as") ||
-        !sim_take_node(w, s, "the node whose name to use", &shared.first))
+    if (!sim_parse_node(w, s, "the node to rename", &shared.node) || !sim_require_keyword(w, "as") ||
+        !sim_parse_node(w, s, "the node whose name to use", &shared.first))
         return false;
     if (shared.node == shared.first)
-        return sim_refuse(w, "n%u as itself, expected another node", shared.node + 1);
+        return sim_parse_error(w, "n%u as itself, expected another node", shared.node + 1);
     if (has_shared_name(s, shared.node) || has_shared_name(s, shared.first))
-        return sim_refuse(w, "a node that shares a name already, expected two others");
+        return sim_parse_error(w, "a node that shares a name already, expected two others");
     if (s->shared_count == SIM_SHARED_MAX)
-        return sim_refuse(w, "too many shared names, expected at most %d", SIM_SHARED_MAX);
+        return sim_parse_error(w, "too many shared names, expected at most %d", SIM_SHARED_MAX);
     s->shared[s->shared_count++] = shared;
     s->changes_identities = true;
     return true;
 }
 
-static bool parse_planes(struct sim_words *w, struct sim_scenario *s)
+static bool parse_planes(struct sim_parser *w, struct sim_scenario *s)
 {
-    if (!sim_take_range(w, s, &s->planes))
+    if (!sim_parse_range(w, s, &s->planes))
         return false;
     if (s->planes.kind == SIM_PICK_ALL)
         s->planes = sim_pick_range(0, s->node_count - 1);
@@ -52,10 +52,10 @@ static bool parse_planes(struct sim_words *w, struct sim_scenario *s)
     return true;
 }
 
-static bool parse_spare(struct sim_words *w, struct sim_scenario *s)
+static bool parse_spare(struct sim_parser *w, struct sim_scenario *s)
 {
     s->has_ecmp_ports = true;
-    return sim_accept(w, "ports") || sim_refuse(w, "'spare', expected 'spare ports'");
+    return sim_accept_keyword(w, "ports") || sim_parse_error(w, "'spare', expected 'spare ports'");
 }
 
 /* ---- top-level statements ---- */
@@ -66,7 +66,7 @@ static bool parse_spare(struct sim_words *w, struct sim_scenario *s)
 #define TEXT_BYTES_MAX (1u << 20)
 
 /* A zone name must be valid on the wire, unique, and distinct from any node selector. */
-static bool check_zone_name(struct sim_words *w, const struct sim_scenario *s, const char *name)
+static bool check_zone_name(struct sim_parser *w, const struct sim_scenario *s, const char *name)
 {
     struct sl_identity identity = {
         .v4 = {.port = SL_UDP_PORT, .ip = {[10] = 0xff, 0xff, 10, 0, 0, 1}},
@@ -76,28 +76,28 @@ static bool check_zone_name(struct sim_words *w, const struct sim_scenario *s, c
         .zone_bytes = (uint8_t)strlen(name),
     };
     if (strlen(name) > SL_ZONE_BYTES_MAX)
-        return sim_refuse(w, "'%s', expected a name of at most %d bytes", name, SL_ZONE_BYTES_MAX);
+        return sim_parse_error(w, "'%s', expected a name of at most %d bytes", name, SL_ZONE_BYTES_MAX);
     if (!sl_identity_is_valid(&identity))
-        return sim_refuse(w, "invalid zone name, expected UTF-8 without control "
+        return sim_parse_error(w, "invalid zone name, expected UTF-8 without control "
                              "characters");
     for (uint32_t i = 0; i < s->zone_count; i++) {
         if (strcmp(s->zones[i].name, name) == 0)
-            return sim_refuse(w, "zone '%s' a second time, expected each zone once", name);
+            return sim_parse_error(w, "zone '%s' a second time, expected each zone once", name);
     }
-    return !sim_word_is_nodes(name) ||
-           sim_refuse(w, "a zone named '%s', which is a node selector; expected another name",
+    return !sim_word_is_selector(name) ||
+           sim_parse_error(w, "a zone named '%s', which is a node selector; expected another name",
                       name);
 }
 
-static bool add_zone(struct sim_words *w, struct sim_scenario *s, const char *name)
+static bool add_zone(struct sim_parser *w, struct sim_scenario *s, const char *name)
 {
     uint64_t count;
-    if (!sim_take_number(w, "a number of nodes", &count))
+    if (!sim_parse_number(w, "a number of nodes", &count))
         return false;
     if (s->zone_count == SIM_ZONES_MAX)
-        return sim_refuse(w, "too many zones, expected at most %d", SIM_ZONES_MAX);
+        return sim_parse_error(w, "too many zones, expected at most %d", SIM_ZONES_MAX);
     if (count == 0 || s->node_count + count > SIM_NODES_MAX)
-        return sim_refuse(w, "%llu nodes, expected 1 to %d in all", (unsigned long long)count,
+        return sim_parse_error(w, "%llu nodes, expected 1 to %d in all", (unsigned long long)count,
                           SIM_NODES_MAX);
     if (!check_zone_name(w, s, name))
         return false;
@@ -109,26 +109,26 @@ static bool add_zone(struct sim_words *w, struct sim_scenario *s, const char *na
     return true;
 }
 
-static bool parse_zone(struct sim_words *w, struct sim_scenario *s)
+static bool parse_zone(struct sim_parser *w, struct sim_scenario *s)
 {
-    const char *name = sim_take(w, "a zone's name");
+    const char *name = sim_next_word(w, "a zone's name");
     return name != NULL && add_zone(w, s, name);
 }
 
-static bool parse_nodes(struct sim_words *w, struct sim_scenario *s)
+static bool parse_nodes(struct sim_parser *w, struct sim_scenario *s)
 {
     return add_zone(w, s, "default");
 }
 
-static bool parse_profile(struct sim_words *w, struct sim_scenario *s)
+static bool parse_profile(struct sim_parser *w, struct sim_scenario *s)
 {
     struct sl_config config;
     const char *expected = "'lan', 'wan', 'fast' or 'metered'";
-    const char *name = sim_take(w, expected);
+    const char *name = sim_next_word(w, expected);
     if (name == NULL)
         return false;
     if (sl_profile_load(&config, name) != 0)
-        return sim_refuse(w, "'%s', expected %s", name, expected);
+        return sim_parse_error(w, "'%s', expected %s", name, expected);
     strcpy(s->profile, name);
     return true;
 }
@@ -141,83 +141,83 @@ static uint32_t count_nodes(const struct sim_pick *selector)
     return count;
 }
 
-static bool parse_seeds(struct sim_words *w, struct sim_scenario *s)
+static bool parse_seeds(struct sim_parser *w, struct sim_scenario *s)
 {
-    if (!sim_take_range(w, s, &s->seeds))
+    if (!sim_parse_range(w, s, &s->seeds))
         return false;
     if (count_nodes(&s->seeds) > SL_SEEDS_MAX)
-        return sim_refuse(w, "too many seeds, expected at most %d", SL_SEEDS_MAX);
+        return sim_parse_error(w, "too many seeds, expected at most %d", SL_SEEDS_MAX);
     return true;
 }
 
-static bool parse_start(struct sim_words *w, struct sim_scenario *s)
+static bool parse_start(struct sim_parser *w, struct sim_scenario *s)
 {
-    s->is_formed = sim_accept(w, "formed");
+    s->is_formed = sim_accept_keyword(w, "formed");
     if (!s->is_formed)
-        return sim_take_keyword(w, "empty");
+        return sim_require_keyword(w, "empty");
     s->formed = sim_pick_range(0, s->node_count - 1);
-    return sim_at_end(w) || sim_take_range(w, s, &s->formed);
+    return sim_at_line_end(w) || sim_parse_range(w, s, &s->formed);
 }
 
-static bool parse_run(struct sim_words *w, struct sim_scenario *s)
+static bool parse_run(struct sim_parser *w, struct sim_scenario *s)
 {
-    return sim_take_duration(w, &s->run_ns);
+    return sim_parse_duration(w, &s->run_ns);
 }
 
-static bool parse_seed(struct sim_words *w, struct sim_scenario *s)
+static bool parse_seed(struct sim_parser *w, struct sim_scenario *s)
 {
-    return sim_take_number(w, "a number", &s->seed);
+    return sim_parse_number(w, "a number", &s->seed);
 }
 
-static bool parse_sealed(struct sim_words *w, struct sim_scenario *s)
+static bool parse_sealed(struct sim_parser *w, struct sim_scenario *s)
 {
     (void)w;
     s->is_sealed = true;
     return true;
 }
 
-static bool parse_tags(struct sim_words *w, struct sim_scenario *s)
+static bool parse_tags(struct sim_parser *w, struct sim_scenario *s)
 {
     s->changes_identities = true;
-    return sim_take_u32(w, "a number of tags", SL_TAGS_NAMED_MAX, &s->tag_count);
+    return sim_parse_u32(w, "a number of tags", SL_TAGS_NAMED_MAX, &s->tag_count);
 }
 
-static bool parse_claims(struct sim_words *w, struct sim_scenario *s)
+static bool parse_claims(struct sim_parser *w, struct sim_scenario *s)
 {
     s->signs_claims = s->changes_identities = true;
-    if (!sim_take_keyword(w, "signed"))
+    if (!sim_require_keyword(w, "signed"))
         return false;
-    s->has_authority = sim_accept(w, "certified");
+    s->has_authority = sim_accept_keyword(w, "certified");
     return true;
 }
 
-static bool parse_authority(struct sim_words *w, struct sim_scenario *s)
+static bool parse_authority(struct sim_parser *w, struct sim_scenario *s)
 {
     (void)w;
     s->decides_policies = true;
     return true;
 }
 
-static bool parse_saved_state(struct sim_words *w, struct sim_scenario *s)
+static bool parse_saved_state(struct sim_parser *w, struct sim_scenario *s)
 {
     s->has_saved_state = true;
-    return sim_take_keyword(w, "state");
+    return sim_require_keyword(w, "state");
 }
 
-static bool parse_private_records(struct sim_words *w, struct sim_scenario *s)
+static bool parse_private_records(struct sim_parser *w, struct sim_scenario *s)
 {
     s->has_private_records = s->changes_identities = true;
-    return sim_take_keyword(w, "records");
+    return sim_require_keyword(w, "records");
 }
 
-static bool parse_merge(struct sim_words *w, struct sim_scenario *s)
+static bool parse_merge(struct sim_parser *w, struct sim_scenario *s)
 {
-    return sim_take_keyword(w, "within") && sim_take_duration(w, &s->merge_timeout_ns);
+    return sim_require_keyword(w, "within") && sim_parse_duration(w, &s->merge_timeout_ns);
 }
 
 static const struct statement {
     const char *word;
-    bool (*parse)(struct sim_words *w, struct sim_scenario *s);
+    bool (*parse)(struct sim_parser *w, struct sim_scenario *s);
     bool needs_nodes, comes_once;
 } statements[] = {
     {"nodes", parse_nodes, false, true},
@@ -246,32 +246,32 @@ static const struct statement {
 #define STATEMENTS SL_COUNT_OF(statements)
 
 /* `lines` holds the line on which each statement last appeared, or 0 if it has not. */
-static bool parse_statement(struct sim_words *w, struct sim_scenario *s, size_t i, uint32_t *lines)
+static bool parse_statement(struct sim_parser *w, struct sim_scenario *s, size_t i, uint32_t *lines)
 {
     const struct statement *statement = &statements[i];
     if (statement->needs_nodes && s->node_count == 0)
-        return sim_refuse(w, "'%s' before any node, expected 'nodes' or 'zone' first",
+        return sim_parse_error(w, "'%s' before any node, expected 'nodes' or 'zone' first",
                           statement->word);
     if (statement->comes_once && lines[i] != 0)
-        return sim_refuse(w, "'%s' a second time (first in line %u), expected it once",
+        return sim_parse_error(w, "'%s' a second time (first in line %u), expected it once",
                           statement->word, lines[i]);
     lines[i] = w->line;
-    return statement->parse(w, s) && sim_take_end(w);
+    return statement->parse(w, s) && sim_require_line_end(w);
 }
 
-static bool parse_line(struct sim_words *w, struct sim_scenario *s, const char *line, size_t length,
+static bool parse_line(struct sim_parser *w, struct sim_scenario *s, const char *line, size_t length,
                        uint32_t *lines)
 {
-    sim_words_cut(w, line, length);
+    sim_tokenize_line(w, line, length);
     if (w->has_error || w->count == 0)
         return !w->has_error;
     for (size_t i = 0; i < STATEMENTS; i++) {
-        if (sim_accept(w, statements[i].word))
+        if (sim_accept_keyword(w, statements[i].word))
             return parse_statement(w, s, i, lines);
     }
     if (s->node_count == 0)
-        return sim_refuse(w, "'%s', expected 'nodes' or 'zone' first", w->words[0]);
-    if (sim_accept(w, "expect"))
+        return sim_parse_error(w, "'%s', expected 'nodes' or 'zone' first", w->words[0]);
+    if (sim_accept_keyword(w, "expect"))
         return sim_parse_expect(w, s, line, length);
     return sim_parse_action(w, s);
 }
@@ -302,38 +302,38 @@ static bool starts_any_node(const struct sim_scenario *s)
     return starts;
 }
 
-static bool check_action_time(struct sim_words *w, const struct sim_scenario *s,
+static bool check_action_time(struct sim_parser *w, const struct sim_scenario *s,
                               const struct sim_action *a)
 {
-    uint64_t last_ns = a->at_ns + (sim_verb_takes_turns(a->verb) ? a->duration_ns : 0);
+    uint64_t last_ns = a->at_ns + (sim_verb_is_staggered(a->verb) ? a->duration_ns : 0);
     if (last_ns <= s->run_ns)
         return true;
     w->line = a->line;
-    return sim_refuse(w, "'%s' at %llu ms, but the run ends at %llu ms; expected a longer 'run'",
+    return sim_parse_error(w, "'%s' at %llu ms, but the run ends at %llu ms; expected a longer 'run'",
                       sim_verb_name(a->verb), (unsigned long long)last_ns / 1000000,
                       (unsigned long long)s->run_ns / 1000000);
 }
 
-static bool check_duplicate_names(struct sim_words *w, const struct sim_scenario *s)
+static bool check_duplicate_names(struct sim_parser *w, const struct sim_scenario *s)
 {
     for (uint32_t i = 0; i < s->shared_count && s->is_formed; i++) {
         const struct sim_shared_name *shared = &s->shared[i];
         w->line = shared->line;
         if (sim_pick_has(&s->formed, shared->node) && sim_pick_has(&s->formed, shared->first))
-            return sim_refuse(w, "n%u and n%u run from the start, expected one to join later",
+            return sim_parse_error(w, "n%u and n%u run from the start, expected one to join later",
                               shared->node + 1, shared->first + 1);
     }
     return true;
 }
 
 /* Checks that need the whole file. */
-static bool validate_scenario(struct sim_words *w, struct sim_scenario *s)
+static bool validate_scenario(struct sim_parser *w, struct sim_scenario *s)
 {
     w->line = 0;
     if (s->node_count == 0)
-        return sim_refuse(w, "no nodes are declared, expected 'nodes' or 'zone' somewhere");
+        return sim_parse_error(w, "no nodes are declared, expected 'nodes' or 'zone' somewhere");
     if (!starts_any_node(s))
-        return sim_refuse(w,
+        return sim_parse_error(w,
                           "no node is ever started, expected 'start formed', or 'join' somewhere");
     if (s->seeds.count == 0)
         s->seeds = sim_pick_range(0, s->node_count < 3 ? s->node_count - 1 : 2);
@@ -349,7 +349,7 @@ static bool validate_scenario(struct sim_words *w, struct sim_scenario *s)
             x->within_ns = x->within_rounds * s->options.config.gossip_interval_ns;
         w->line = x->line;
         if (x->has_moment && x->at_ns > s->run_ns)
-            return sim_refuse(w,
+            return sim_parse_error(w,
                               "a moment at %llu ms, but the run ends at %llu ms; expected a longer "
                               "'run'",
                               (unsigned long long)x->at_ns / 1000000,
@@ -361,7 +361,7 @@ static bool validate_scenario(struct sim_words *w, struct sim_scenario *s)
 int sim_scenario_parse(struct sim_scenario *s, const char *path, const char *text, char *errbuf,
                        size_t errbuf_size)
 {
-    struct sim_words w = {.path = path, .errbuf = errbuf, .errbuf_size = errbuf_size};
+    struct sim_parser w = {.path = path, .errbuf = errbuf, .errbuf_size = errbuf_size};
     uint32_t lines[STATEMENTS] = {0};
     set_defaults(s, path);
     for (;;) {

@@ -35,7 +35,7 @@ struct sim_zone {
 };
 
 /*
- * Order matters: verbs from SIM_CUT on act on the network (timeline.c), and verbs from SIM_FORGE on
+ * Order matters: verbs from SIM_PARTITION on act on the network (timeline.c), and verbs from SIM_FORGE on
  * do not need a running node (picking.c).
  */
 enum sim_verb {
@@ -61,14 +61,14 @@ enum sim_verb {
     SIM_SET,
     SIM_DELETE,
     SIM_EVENT,
-    SIM_ASK,
+    SIM_REQUEST_AGGREGATE,
     SIM_REVOKE,
     SIM_ALLOW,
     SIM_OUTAGE,
     SIM_FREEZE,
     SIM_UNFIT,
     SIM_FIT,
-    SIM_HAND,
+    SIM_HANDOVER,
     SIM_RELIST,
     SIM_EDIT,
     SIM_READ,
@@ -76,7 +76,7 @@ enum sim_verb {
     SIM_REMOVE,
     SIM_RESTORE,
     SIM_PICK,
-    SIM_CUT,
+    SIM_PARTITION,
     SIM_HEAL,
     SIM_LOSS,
     SIM_DUPLICATE,
@@ -109,10 +109,10 @@ enum sim_forgery_mode {
     SIM_NAMING,    /* uses running members as accusers */
     /* Attack topics for an adversary that sends arbitrary frames (adversary.h). */
     SIM_ABOUT_MEMBERS,
-    SIM_ABOUT_NOTES,
+    SIM_ABOUT_SKIPPABLE,
     SIM_ABOUT_STATE,
     SIM_ABOUT_COUNTERS,
-    SIM_ABOUT_ANSWERS,
+    SIM_ABOUT_REPLIES,
 };
 
 struct sim_action {
@@ -156,7 +156,7 @@ enum sim_expect_kind {
     SIM_EXPECT_DEAD,        /* time to detect a crash */
     SIM_EXPECT_REMOVED,     /* time to disseminate a removal */
     SIM_EXPECT_REVOKED,     /* time to enforce a revocation */
-    SIM_EXPECT_SPREAD,      /* time to disseminate an update */
+    SIM_EXPECT_DISSEMINATED,      /* time to disseminate an update */
     SIM_EXPECT_UNREACHABLE, /* time to report a zone as unreachable */
     SIM_EXPECT_REACHABLE,   /* time to report it as reachable again */
     SIM_EXPECT_JOINED,      /* time to join */
@@ -278,7 +278,7 @@ struct sim_scenario {
 };
 
 /* Return true if the verb can be staggered across its nodes with `over TIME`. */
-bool sim_verb_takes_turns(enum sim_verb verb);
+bool sim_verb_is_staggered(enum sim_verb verb);
 /* Return the keyword of a verb, or NULL if the value is out of range. */
 const char *sim_verb_name(uint32_t verb);
 

@@ -7,91 +7,91 @@
 
 /* ---- network actions ---- */
 
-static bool parse_partition(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_partition(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    if (sim_at_end(w))
-        return sim_take(w, "'cut A' (from all others), 'cut A B' or 'cut A -> B'") != NULL;
-    if (!sim_take_between(w, s, a))
+    if (sim_at_line_end(w))
+        return sim_next_word(w, "'cut A' (from all others), 'cut A B' or 'cut A -> B'") != NULL;
+    if (!sim_parse_sides(w, s, a))
         return false;
     if (sim_pick_is_all(&a->a, s->node_count) && sim_pick_is_all(&a->b, s->node_count))
-        return sim_refuse(w, "a cut between all nodes and all others, of which there are none; "
+        return sim_parse_error(w, "a cut between all nodes and all others, of which there are none; "
                              "expected some of the nodes");
     return true;
 }
 
-static bool parse_heal(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_heal(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_between(w, s, a);
+    return sim_parse_sides(w, s, a);
 }
 
-static bool parse_delay(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_delay(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_between(w, s, a) && sim_take_duration(w, &a->duration_ns) &&
-           (!sim_accept(w, "jitter") || sim_take_duration(w, &a->jitter_ns));
+    return sim_parse_sides(w, s, a) && sim_parse_duration(w, &a->duration_ns) &&
+           (!sim_accept_keyword(w, "jitter") || sim_parse_duration(w, &a->jitter_ns));
 }
 
-static bool parse_rtt(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_rtt(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     if (!parse_delay(w, s, a))
         return false;
     a->duration_ns /= 2;
     return !a->one_way ||
-           sim_refuse(w, "a round trip has no direction, expected 'delay A -> B TIME', which is "
+           sim_parse_error(w, "a round trip has no direction, expected 'delay A -> B TIME', which is "
                          "the time of that one way");
 }
 
-static bool parse_loss(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_loss(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_share(w, &a->millionths) && parse_heal(w, s, a);
+    return sim_parse_percentage(w, &a->millionths) && parse_heal(w, s, a);
 }
 
-static bool parse_burst(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_burst(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    if (!sim_take_share(w, &a->millionths) || !sim_take_keyword(w, "for") ||
-        !sim_take_duration(w, &a->duration_ns))
+    if (!sim_parse_percentage(w, &a->millionths) || !sim_require_keyword(w, "for") ||
+        !sim_parse_duration(w, &a->duration_ns))
         return false;
     if (a->duration_ns == 0)
-        return sim_refuse(w, "bursts for 0, expected a longer duration");
+        return sim_parse_error(w, "bursts for 0, expected a longer duration");
     return parse_heal(w, s, a);
 }
 
-static bool parse_mtu(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_mtu(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_u32(w, "a number of bytes", SL_FRAME_BYTES_MAX, &a->number) &&
+    return sim_parse_u32(w, "a number of bytes", SL_FRAME_BYTES_MAX, &a->number) &&
            parse_heal(w, s, a);
 }
 
 /* ---- faults of one plane ---- */
 
-static bool parse_plane(struct sim_words *w, const struct sim_scenario *s, struct sim_action *a)
+static bool parse_plane(struct sim_parser *w, const struct sim_scenario *s, struct sim_action *a)
 {
     if (s->planes.count == 0)
-        return sim_refuse(w, "a fault of one plane, expected 'planes' first");
-    a->number = sim_accept(w, "b");
-    return a->number != 0 || sim_accept(w, "a") || sim_refuse(w, "no plane, expected 'a' or 'b'");
+        return sim_parse_error(w, "a fault of one plane, expected 'planes' first");
+    a->number = sim_accept_keyword(w, "b");
+    return a->number != 0 || sim_accept_keyword(w, "a") || sim_parse_error(w, "no plane, expected 'a' or 'b'");
 }
 
-static bool parse_block(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_block(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return parse_plane(w, s, a) && sim_take_between(w, s, a);
+    return parse_plane(w, s, a) && sim_parse_sides(w, s, a);
 }
 
-static bool parse_plug(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_plug(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     if (!parse_block(w, s, a))
         return false;
     return (!a->one_way && a->b.kind == SIM_PICK_ALL) ||
-           sim_refuse(w, "two sides, expected one set of nodes");
+           sim_parse_error(w, "two sides, expected one set of nodes");
 }
 
 /* ---- forged records and removals ---- */
 
 #define FORGED_UP_MAX 65536u
 
-static bool parse_status(struct sim_words *w, enum sl_status *status)
+static bool parse_status(struct sim_parser *w, enum sl_status *status)
 {
     static const char *const names[] = {"alive", "suspect", "dead", "left"}; /* enum sl_status */
-    const char *expected = "'alive', 'suspect', 'dead' or 'left'", *word = sim_take(w, expected);
+    const char *expected = "'alive', 'suspect', 'dead' or 'left'", *word = sim_next_word(w, expected);
     if (word == NULL)
         return false;
     for (uint32_t i = 0; i < SL_COUNT_OF(names); i++) {
@@ -99,63 +99,63 @@ static bool parse_status(struct sim_words *w, enum sl_status *status)
         if (strcmp(word, names[i]) == 0)
             return true;
     }
-    return sim_refuse(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "'%s', expected %s", word, expected);
 }
 
 /* The sender: a member, or an unknown address. */
-static bool parse_sender(struct sim_words *w, const struct sim_scenario *s, struct sim_action *a)
+static bool parse_sender(struct sim_parser *w, const struct sim_scenario *s, struct sim_action *a)
 {
     a->from = SIM_FROM_STRANGER;
-    return sim_accept(w, "stranger") || sim_take_node(w, s, "one node or 'stranger'", &a->from);
+    return sim_accept_keyword(w, "stranger") || sim_parse_node(w, s, "one node or 'stranger'", &a->from);
 }
 
-static bool parse_remove(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_remove(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->selector) && sim_take_keyword(w, "by") &&
-           sim_take_node(w, s, "the node that issues the removal", &a->from);
+    return sim_parse_selector(w, s, &a->selector) && sim_require_keyword(w, "by") &&
+           sim_parse_node(w, s, "the node that issues the removal", &a->from);
 }
 
-static bool parse_forge(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_forge(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    if (!parse_status(w, &a->status) || !sim_take_keyword(w, "of") || !sim_take_who(w, s, &a->selector))
+    if (!parse_status(w, &a->status) || !sim_require_keyword(w, "of") || !sim_parse_selector(w, s, &a->selector))
         return false;
-    if (sim_accept(w, "up") &&
-        !sim_take_u32(w, "a number of incarnations", FORGED_UP_MAX, &a->number))
+    if (sim_accept_keyword(w, "up") &&
+        !sim_parse_u32(w, "a number of incarnations", FORGED_UP_MAX, &a->number))
         return false;
-    if (!sim_take_keyword(w, "from") || !parse_sender(w, s, a))
+    if (!sim_require_keyword(w, "from") || !parse_sender(w, s, a))
         return false;
-    return !sim_accept(w, "to") || sim_take_who(w, s, &a->a);
+    return !sim_accept_keyword(w, "to") || sim_parse_selector(w, s, &a->a);
 }
 
 /* TOPIC every TIME */
-static bool parse_topic(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_topic(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     static const char *const topics[] = {"members", "notes", "state", "counters", "answers"};
     const char *expected = "'members', 'notes', 'state', 'counters' or 'answers'";
-    const char *word = sim_take(w, expected);
+    const char *word = sim_next_word(w, expected);
     s->has_adversary = s->has_private_records = s->changes_identities = true;
     for (uint32_t i = 0; word != NULL && i < SL_COUNT_OF(topics); i++) {
         a->forgery_mode = (enum sim_forgery_mode)(SIM_ABOUT_MEMBERS + i);
         if (strcmp(word, topics[i]) == 0)
-            return sim_take_keyword(w, "every") && sim_take_duration(w, &a->interval_ns) &&
-                   (a->interval_ns != 0 || sim_refuse(w, "every 0, expected a longer duration"));
+            return sim_require_keyword(w, "every") && sim_parse_duration(w, &a->interval_ns) &&
+                   (a->interval_ns != 0 || sim_parse_error(w, "every 0, expected a longer duration"));
     }
-    return word != NULL && sim_refuse(w, "'%s', expected %s", word, expected);
+    return word != NULL && sim_parse_error(w, "'%s', expected %s", word, expected);
 }
 
-static bool parse_forgery(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_forgery(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    if (!sim_take_who(w, s, &a->selector))
+    if (!sim_parse_selector(w, s, &a->selector))
         return false;
-    if (sim_accept(w, "forging"))
+    if (sim_accept_keyword(w, "forging"))
         a->forgery_mode = SIM_FORGING;
-    else if (sim_accept(w, "inventing"))
+    else if (sim_accept_keyword(w, "inventing"))
         a->forgery_mode = SIM_INVENTING;
-    else if (sim_accept(w, "naming"))
+    else if (sim_accept_keyword(w, "naming"))
         a->forgery_mode = SIM_NAMING;
-    else if (sim_accept(w, "about") && !parse_topic(w, s, a))
+    else if (sim_accept_keyword(w, "about") && !parse_topic(w, s, a))
         return false;
-    return sim_take_keyword(w, "for") && sim_take_duration(w, &a->duration_ns);
+    return sim_require_keyword(w, "for") && sim_parse_duration(w, &a->duration_ns);
 }
 
 /* ---- kv writes and user events ---- */
@@ -164,21 +164,21 @@ static bool parse_forgery(struct sim_words *w, struct sim_scenario *s, struct si
 #define TIMES_MAX   1000000u
 
 /* Parse a key, or a pattern such as "load*100" for load0 to load99. */
-static bool parse_key(struct sim_words *w, struct sim_action *a)
+static bool parse_key(struct sim_parser *w, struct sim_action *a)
 {
-    const char *key = sim_take(w, "a key, such as load, or load*100 for load0 to load99");
+    const char *key = sim_next_word(w, "a key, such as load, or load*100 for load0 to load99");
     if (key == NULL)
         return false;
     size_t length = strcspn(key, "*");
     uint64_t keys = 0;
     const char *rest = "";
     bool is_list = key[length] == '*';
-    if (is_list && (!sim_word_digits(key + length + 1, &keys, &rest) || *rest != '\0' ||
+    if (is_list && (!sim_parse_digits(key + length + 1, &keys, &rest) || *rest != '\0' ||
                     keys == 0 || keys > SL_KEYS_MAX))
-        return sim_refuse(w, "'%s', expected a number of keys after '*', at most %u", key,
+        return sim_parse_error(w, "'%s', expected a number of keys after '*', at most %u", key,
                           SL_KEYS_MAX);
     if (length == 0 || length + 8 > SL_KEY_BYTES_MAX) /* a number has 8 digits at most */
-        return sim_refuse(w, "'%s', expected a key of at most %d bytes", key, SL_KEY_BYTES_MAX - 8);
+        return sim_parse_error(w, "'%s', expected a key of at most %d bytes", key, SL_KEY_BYTES_MAX - 8);
     memcpy(a->text, key, length);
     a->text[length] = '\0';
     a->keys = (uint32_t)keys;
@@ -186,74 +186,74 @@ static bool parse_key(struct sim_words *w, struct sim_action *a)
 }
 
 /* Parses `of 8 bytes` or `to uniform 1000`; the default is VALUE_BYTES bytes. */
-static bool parse_values(struct sim_words *w, struct sim_action *a)
+static bool parse_values(struct sim_parser *w, struct sim_action *a)
 {
-    if (sim_accept(w, "of"))
-        return sim_take_u32(w, "a number of bytes", SL_VALUE_BYTES_MAX, &a->number) &&
-               sim_take_keyword(w, "bytes");
-    if (!sim_accept(w, "to"))
+    if (sim_accept_keyword(w, "of"))
+        return sim_parse_u32(w, "a number of bytes", SL_VALUE_BYTES_MAX, &a->number) &&
+               sim_require_keyword(w, "bytes");
+    if (!sim_accept_keyword(w, "to"))
         return true;
-    const char *expected = "'uniform' or 'skewed'", *word = sim_take(w, expected);
+    const char *expected = "'uniform' or 'skewed'", *word = sim_next_word(w, expected);
     if (word == NULL)
         return false;
     a->values = strcmp(word, "uniform") == 0 ? SIM_VALUES_UNIFORM : SIM_VALUES_SKEWED;
     if (a->values == SIM_VALUES_SKEWED && strcmp(word, "skewed") != 0)
-        return sim_refuse(w, "'%s', expected %s", word, expected);
-    return sim_take_u32(w, "the greatest number", INT32_MAX, &a->number);
+        return sim_parse_error(w, "'%s', expected %s", word, expected);
+    return sim_parse_u32(w, "the greatest number", INT32_MAX, &a->number);
 }
 
 /* Parses `WHO KEY [of N bytes|to uniform|skewed N] [for TIME] [N times]`. */
-static bool parse_state(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_state(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->number = VALUE_BYTES;
     a->times = 1;
-    if (!sim_take_who(w, s, &a->selector) || !parse_key(w, a))
+    if (!sim_parse_selector(w, s, &a->selector) || !parse_key(w, a))
         return false;
     if (a->verb == SIM_SET && !parse_values(w, a))
         return false;
-    if (a->verb == SIM_SET && sim_accept(w, "for") && !sim_take_duration(w, &a->duration_ns))
+    if (a->verb == SIM_SET && sim_accept_keyword(w, "for") && !sim_parse_duration(w, &a->duration_ns))
         return false;
-    return sim_at_end(w) || (sim_take_u32(w, "a number of times", TIMES_MAX, &a->times) &&
-                             sim_take_keyword(w, "times"));
+    return sim_at_line_end(w) || (sim_parse_u32(w, "a number of times", TIMES_MAX, &a->times) &&
+                             sim_require_keyword(w, "times"));
 }
 
-static bool parse_event(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_event(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    const char *name = sim_take_who(w, s, &a->selector) ? sim_take(w, "the event's name") : NULL;
+    const char *name = sim_parse_selector(w, s, &a->selector) ? sim_next_word(w, "the event's name") : NULL;
     if (name == NULL)
         return false;
     if (strlen(name) >= sizeof(a->text))
-        return sim_refuse(w, "'%s', expected a name of at most %zu bytes", name,
+        return sim_parse_error(w, "'%s', expected a name of at most %zu bytes", name,
                           sizeof(a->text) - 1);
     strcpy(a->text, name);
     return true;
 }
 
-static bool parse_aggregate_key(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_aggregate_key(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    const char *key = sim_take_who(w, s, &a->selector) ? sim_take(w, "a key") : NULL;
+    const char *key = sim_parse_selector(w, s, &a->selector) ? sim_next_word(w, "a key") : NULL;
     if (key == NULL)
         return false;
     if (strlen(key) > SL_AGGREGATE_KEY_BYTES_MAX)
-        return sim_refuse(w, "'%s', expected a key of at most %d bytes", key,
+        return sim_parse_error(w, "'%s', expected a key of at most %d bytes", key,
                           SL_AGGREGATE_KEY_BYTES_MAX);
     strcpy(a->text, key);
     return true;
 }
 
-static bool parse_aggregate_request(struct sim_words *w, struct sim_scenario *s,
+static bool parse_aggregate_request(struct sim_parser *w, struct sim_scenario *s,
                                     struct sim_action *a)
 {
     return parse_aggregate_key(w, s, a);
 }
 
 /* Parses `WHO KEY [of zone Z]`. */
-static bool parse_read(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_read(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->number = SIM_ALL_ZONES;
     return parse_aggregate_key(w, s, a) &&
-           (!sim_accept(w, "of") ||
-            (sim_take_keyword(w, "zone") && sim_take_zone(w, s, &a->number)));
+           (!sim_accept_keyword(w, "of") ||
+            (sim_require_keyword(w, "zone") && sim_parse_zone(w, s, &a->number)));
 }
 
 /* Return an upper bound: a repeated random selection may eventually include every node. */
@@ -287,7 +287,7 @@ uint32_t sim_state_keys(const struct sim_scenario *s)
     uint64_t keys = (uint64_t)s->tag_count * s->node_count;
     for (uint32_t i = 0; i < s->action_count; i++) {
         const struct sim_action *a = &s->actions[i];
-        if (a->verb == SIM_ASK || a->verb == SIM_DRAIN || a->verb == SIM_FAIL_CHECK ||
+        if (a->verb == SIM_REQUEST_AGGREGATE || a->verb == SIM_DRAIN || a->verb == SIM_FAIL_CHECK ||
             a->verb == SIM_MAINTAIN || (a->verb == SIM_SET && !rewrites_same_keys(s, i)))
             keys += (uint64_t)count_originators(s, &a->selector) * (a->keys == 0 ? 1 : a->keys);
     }
@@ -298,54 +298,54 @@ uint32_t sim_state_keys(const struct sim_scenario *s)
 
 /* ---- moves and groups ---- */
 
-static bool parse_move(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_move(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->number = SIM_SAME_ZONE;
     s->changes_identities = true;
-    if (!sim_take_who(w, s, &a->selector))
+    if (!sim_parse_selector(w, s, &a->selector))
         return false;
-    return !sim_accept(w, "to") || (sim_take_keyword(w, "zone") && sim_take_zone(w, s, &a->number));
+    return !sim_accept_keyword(w, "to") || (sim_require_keyword(w, "zone") && sim_parse_zone(w, s, &a->number));
 }
 
-static bool parse_misadvertise(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_misadvertise(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     s->changes_identities = true;
-    return sim_take_who(w, s, &a->selector);
+    return sim_parse_selector(w, s, &a->selector);
 }
 
-static bool parse_failover_action(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_failover_action(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     a->from = SIM_FROM_STRANGER;
     if (s->owners.group_count == 0)
-        return sim_refuse(w, "'%s', expected a line 'group' before", sim_verb_name(a->verb));
-    return sim_take_who(w, s, &a->selector) &&
-           (a->verb != SIM_HAND || !sim_accept(w, "by") ||
-            sim_take_node(w, s, "the node whose operator moves the groups", &a->from));
+        return sim_parse_error(w, "'%s', expected a line 'group' before", sim_verb_name(a->verb));
+    return sim_parse_selector(w, s, &a->selector) &&
+           (a->verb != SIM_HANDOVER || !sim_accept_keyword(w, "by") ||
+            sim_parse_node(w, s, "the node whose operator moves the groups", &a->from));
 }
 
 /* ---- policy changes and authority store faults ---- */
 
-static bool require_authority(struct sim_words *w, const struct sim_scenario *s)
+static bool require_authority(struct sim_parser *w, const struct sim_scenario *s)
 {
     return s->decides_policies ||
-           sim_refuse(w, "this action needs an authority; expected a line 'authority' before");
+           sim_parse_error(w, "this action needs an authority; expected a line 'authority' before");
 }
 
-static bool parse_decision(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_decision(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return require_authority(w, s) && sim_take_who(w, s, &a->selector);
+    return require_authority(w, s) && sim_parse_selector(w, s, &a->selector);
 }
 
 /* Parses `WHO for TIME`. */
-static bool parse_outage(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_outage(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return require_authority(w, s) && sim_take_who(w, s, &a->selector) && sim_take_keyword(w, "for") &&
-           sim_take_duration(w, &a->duration_ns);
+    return require_authority(w, s) && sim_parse_selector(w, s, &a->selector) && sim_require_keyword(w, "for") &&
+           sim_parse_duration(w, &a->duration_ns);
 }
 
-static bool parse_restore(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_restore(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return require_authority(w, s) && sim_take_duration(w, &a->duration_ns);
+    return require_authority(w, s) && sim_parse_duration(w, &a->duration_ns);
 }
 
 /* ---- other verbs ---- */
@@ -359,47 +359,47 @@ static bool parse_restore(struct sim_words *w, struct sim_scenario *s, struct si
     "corrupt, key, rewind, freeze, unfit, fit, hand, relist, block, unblock, unplug, plug, " \
     "flows, edit, drain, maintain, misadvertise, expect or a topology line"
 
-typedef bool (*parse_fn)(struct sim_words *w, struct sim_scenario *s, struct sim_action *a);
+typedef bool (*parse_fn)(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a);
 
-static bool parse_nodes(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_nodes(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->selector);
+    return sim_parse_selector(w, s, &a->selector);
 }
 
-static bool parse_nodes_and_duration(struct sim_words *w, struct sim_scenario *s,
+static bool parse_nodes_and_duration(struct sim_parser *w, struct sim_scenario *s,
                                      struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->selector) && sim_take_keyword(w, "for") &&
-           sim_take_duration(w, &a->duration_ns);
+    return sim_parse_selector(w, s, &a->selector) && sim_require_keyword(w, "for") &&
+           sim_parse_duration(w, &a->duration_ns);
 }
 
-static bool parse_staggered(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_staggered(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->selector) &&
-           (!sim_accept(w, "over") || sim_take_duration(w, &a->duration_ns));
+    return sim_parse_selector(w, s, &a->selector) &&
+           (!sim_accept_keyword(w, "over") || sim_parse_duration(w, &a->duration_ns));
 }
 
-static bool parse_pick(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_pick(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    const char *name = sim_take(w, "a name for the nodes that are picked");
+    const char *name = sim_next_word(w, "a name for the nodes that are picked");
     if (name == NULL)
         return false;
     if (strlen(name) >= SIM_NAME_BYTES)
-        return sim_refuse(w, "'%s', expected a name of at most %d bytes", name, SIM_NAME_BYTES - 1);
-    if (sim_word_is_nodes(name))
-        return sim_refuse(w, "a pick named '%s', which is a node selector; expected another name",
+        return sim_parse_error(w, "'%s', expected a name of at most %d bytes", name, SIM_NAME_BYTES - 1);
+    if (sim_word_is_selector(name))
+        return sim_parse_error(w, "a pick named '%s', which is a node selector; expected another name",
                           name);
     for (uint32_t i = 0; i < s->zone_count; i++) {
         if (strcmp(s->zones[i].name, name) == 0)
-            return sim_refuse(w, "a pick named as zone '%s', expected another name", name);
+            return sim_parse_error(w, "a pick named as zone '%s', expected another name", name);
     }
     for (uint32_t i = 0; i < s->name_count; i++) {
         if (strcmp(s->names[i].text, name) == 0)
-            return sim_refuse(w, "a pick named '%s' a second time, expected another name", name);
+            return sim_parse_error(w, "a pick named '%s' a second time, expected another name", name);
     }
     if (s->name_count == SIM_NAMES_MAX)
-        return sim_refuse(w, "too many picks, expected at most %d", SIM_NAMES_MAX);
-    if (!sim_take_who(w, s, &a->selector))
+        return sim_parse_error(w, "too many picks, expected at most %d", SIM_NAMES_MAX);
+    if (!sim_parse_selector(w, s, &a->selector))
         return false;
     a->number = s->name_count;
     struct sim_name *added = &s->names[s->name_count++];
@@ -408,100 +408,100 @@ static bool parse_pick(struct sim_words *w, struct sim_scenario *s, struct sim_a
     return true;
 }
 
-static bool parse_drift(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_drift(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     const char *expected = "'faster' or 'slower'";
-    if (!sim_take_who(w, s, &a->selector) || !sim_take_keyword(w, "by") ||
-        !sim_take_share(w, &a->millionths))
+    if (!sim_parse_selector(w, s, &a->selector) || !sim_require_keyword(w, "by") ||
+        !sim_parse_percentage(w, &a->millionths))
         return false;
     if (a->millionths > DRIFT_MAX)
-        return sim_refuse(w, "a clock that drifts by more than 10%%, expected less");
-    const char *direction = sim_take(w, expected);
+        return sim_parse_error(w, "a clock that drifts by more than 10%%, expected less");
+    const char *direction = sim_next_word(w, expected);
     if (direction == NULL)
         return false;
     a->back = strcmp(direction, "slower") == 0;
     return a->back || strcmp(direction, "faster") == 0 ||
-           sim_refuse(w, "'%s', expected %s", direction, expected);
+           sim_parse_error(w, "'%s', expected %s", direction, expected);
 }
 
-static bool parse_clock_step(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_clock_step(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    if (!sim_take_who(w, s, &a->selector))
+    if (!sim_parse_selector(w, s, &a->selector))
         return false;
-    const char *expected = "'forward' or 'back'", *direction = sim_take(w, expected);
+    const char *expected = "'forward' or 'back'", *direction = sim_next_word(w, expected);
     if (direction == NULL)
         return false;
     a->back = strcmp(direction, "back") == 0;
     if (!a->back && strcmp(direction, "forward") != 0)
-        return sim_refuse(w, "'%s', expected %s", direction, expected);
-    return sim_take_duration(w, &a->duration_ns);
+        return sim_parse_error(w, "'%s', expected %s", direction, expected);
+    return sim_parse_duration(w, &a->duration_ns);
 }
 
-static bool parse_starve(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_starve(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->selector) && sim_take_keyword(w, "to") &&
-           sim_take_share(w, &a->millionths) &&
-           (a->millionths != 0 || sim_refuse(w, "starved to 0%%, expected a share above it")) &&
-           sim_take_keyword(w, "for") && sim_take_duration(w, &a->duration_ns);
+    return sim_parse_selector(w, s, &a->selector) && sim_require_keyword(w, "to") &&
+           sim_parse_percentage(w, &a->millionths) &&
+           (a->millionths != 0 || sim_parse_error(w, "starved to 0%%, expected a share above it")) &&
+           sim_require_keyword(w, "for") && sim_parse_duration(w, &a->duration_ns);
 }
 
-static bool parse_ring(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_ring(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return sim_take_who(w, s, &a->selector) && sim_take_keyword(w, "to") &&
-           sim_take_u32(w, "a number of packets", SIM_RING_MAX, &a->number) &&
-           sim_take_keyword(w, "packets");
+    return sim_parse_selector(w, s, &a->selector) && sim_require_keyword(w, "to") &&
+           sim_parse_u32(w, "a number of packets", SIM_RING_MAX, &a->number) &&
+           sim_require_keyword(w, "packets");
 }
 
-static bool require_sealed(struct sim_words *w, const struct sim_scenario *s, const char *what)
+static bool require_sealed(struct sim_parser *w, const struct sim_scenario *s, const char *what)
 {
     return s->is_sealed ||
-           sim_refuse(w, "%s, but encryption is off; expected a line 'sealed' before", what);
+           sim_parse_error(w, "%s, but encryption is off; expected a line 'sealed' before", what);
 }
 
-static bool parse_rewind(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_rewind(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return require_sealed(w, s, "a counter") && sim_take_who(w, s, &a->selector) &&
-           sim_take_keyword(w, "by") &&
-           sim_take_u32(w, "a number of frames", UINT32_MAX, &a->number) &&
-           sim_take_keyword(w, "frames");
+    return require_sealed(w, s, "a counter") && sim_parse_selector(w, s, &a->selector) &&
+           sim_require_keyword(w, "by") &&
+           sim_parse_u32(w, "a number of frames", UINT32_MAX, &a->number) &&
+           sim_require_keyword(w, "frames");
 }
 
 /* Parses `N install|use|retire WHO`. */
-static bool parse_key_change(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_key_change(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     static const char *const changes[] = {"install", "use", "retire"}; /* enum sim_key_change */
     const char *expected = "'install', 'use' or 'retire'", *word;
     if (!require_sealed(w, s, "a key") ||
-        !sim_take_u32(w, "a key's number", SIM_KEYS_MAX, &a->number) ||
-        (word = sim_take(w, expected)) == NULL)
+        !sim_parse_u32(w, "a key's number", SIM_KEYS_MAX, &a->number) ||
+        (word = sim_next_word(w, expected)) == NULL)
         return false;
     for (uint32_t i = 0; i < SL_COUNT_OF(changes); i++) {
         a->change = (enum sim_key_change)i;
         if (strcmp(word, changes[i]) == 0)
-            return sim_take_who(w, s, &a->selector);
+            return sim_parse_selector(w, s, &a->selector);
     }
-    return sim_refuse(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "'%s', expected %s", word, expected);
 }
 
-static bool parse_percentage(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_percentage(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     (void)s;
-    return sim_take_share(w, &a->millionths);
+    return sim_parse_percentage(w, &a->millionths);
 }
 
-static bool parse_reorder(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_reorder(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return parse_percentage(w, s, a) && sim_take_keyword(w, "by") &&
-           sim_take_duration(w, &a->duration_ns);
+    return parse_percentage(w, s, a) && sim_require_keyword(w, "by") &&
+           sim_parse_duration(w, &a->duration_ns);
 }
 
-static bool parse_replay(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_replay(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
-    return parse_percentage(w, s, a) && sim_take_keyword(w, "after") &&
-           sim_take_duration(w, &a->duration_ns);
+    return parse_percentage(w, s, a) && sim_require_keyword(w, "after") &&
+           sim_parse_duration(w, &a->duration_ns);
 }
 
-static bool parse_service_action(struct sim_words *w, struct sim_scenario *s, struct sim_action *a)
+static bool parse_service_action(struct sim_parser *w, struct sim_scenario *s, struct sim_action *a)
 {
     s->changes_identities = true;
     return parse_nodes_and_duration(w, s, a);
@@ -534,7 +534,7 @@ static const struct {
     {"set", SIM_SET, parse_state},
     {"delete", SIM_DELETE, parse_state},
     {"event", SIM_EVENT, parse_event},
-    {"ask", SIM_ASK, parse_aggregate_request},
+    {"ask", SIM_REQUEST_AGGREGATE, parse_aggregate_request},
     {"read", SIM_READ, parse_read},
     {"revoke", SIM_REVOKE, parse_decision},
     {"allow", SIM_ALLOW, parse_decision},
@@ -542,14 +542,14 @@ static const struct {
     {"freeze", SIM_FREEZE, parse_nodes_and_duration},
     {"unfit", SIM_UNFIT, parse_failover_action},
     {"fit", SIM_FIT, parse_failover_action},
-    {"hand", SIM_HAND, parse_failover_action},
+    {"hand", SIM_HANDOVER, parse_failover_action},
     {"relist", SIM_RELIST, parse_failover_action},
     {"edit", SIM_EDIT, parse_failover_action},
     {"restore", SIM_RESTORE, parse_restore},
     {"forge", SIM_FORGE, parse_forge},
     {"remove", SIM_REMOVE, parse_remove},
     {"pick", SIM_PICK, parse_pick},
-    {"cut", SIM_CUT, parse_partition},
+    {"cut", SIM_PARTITION, parse_partition},
     {"heal", SIM_HEAL, parse_heal},
     {"loss", SIM_LOSS, parse_loss},
     {"duplicate", SIM_DUPLICATE, parse_percentage},
@@ -567,7 +567,7 @@ static const struct {
     {"flows", SIM_FLOWS, parse_loss},
 };
 
-bool sim_verb_takes_turns(enum sim_verb verb)
+bool sim_verb_is_staggered(enum sim_verb verb)
 {
     return verb == SIM_JOIN || verb == SIM_CRASH || verb == SIM_RESTART || verb == SIM_LEAVE;
 }
@@ -581,80 +581,80 @@ const char *sim_verb_name(uint32_t verb)
     return NULL;
 }
 
-static bool parse_schedule(struct sim_words *w, struct sim_action *a)
+static bool parse_schedule(struct sim_parser *w, struct sim_action *a)
 {
-    if (!sim_accept(w, "at"))
+    if (!sim_accept_keyword(w, "at"))
         return true;
-    if (!sim_take_duration(w, &a->at_ns))
+    if (!sim_parse_duration(w, &a->at_ns))
         return false;
-    if (!sim_accept(w, "every"))
+    if (!sim_accept_keyword(w, "every"))
         return true;
-    if (!sim_take_duration(w, &a->every_ns))
+    if (!sim_parse_duration(w, &a->every_ns))
         return false;
     if (a->every_ns == 0)
-        return sim_refuse(w, "every 0, expected a longer duration");
-    if (!sim_accept(w, "until"))
+        return sim_parse_error(w, "every 0, expected a longer duration");
+    if (!sim_accept_keyword(w, "until"))
         return true;
-    if (!sim_take_duration(w, &a->until_ns))
+    if (!sim_parse_duration(w, &a->until_ns))
         return false;
     return a->until_ns >= a->at_ns ||
-           sim_refuse(w, "'until' is before the start time, expected a later one");
+           sim_parse_error(w, "'until' is before the start time, expected a later one");
 }
 
-static bool add_action(struct sim_words *w, struct sim_scenario *s, const struct sim_action *a)
+static bool add_action(struct sim_parser *w, struct sim_scenario *s, const struct sim_action *a)
 {
     if (s->action_count == SIM_ACTIONS_MAX)
-        return sim_refuse(w, "too many actions, expected at most %d", SIM_ACTIONS_MAX);
+        return sim_parse_error(w, "too many actions, expected at most %d", SIM_ACTIONS_MAX);
     s->actions[s->action_count++] = *a;
     return true;
 }
 
 /* Delays without 'at' apply from the first frame on, which is sent before the first action. */
-static bool add_path(struct sim_words *w, struct sim_scenario *s, const struct sim_action *a)
+static bool add_path(struct sim_parser *w, struct sim_scenario *s, const struct sim_action *a)
 {
     bool fixed = a->a.kind <= SIM_PICK_RANGES && a->b.kind <= SIM_PICK_RANGES;
     if (!fixed)
-        return sim_refuse(w, "dynamically selected nodes, expected fixed ones, or 'at 0s' first");
+        return sim_parse_error(w, "dynamically selected nodes, expected fixed ones, or 'at 0s' first");
     if (s->path_count == SIM_PATHS_MAX)
-        return sim_refuse(w, "too many delays, expected at most %d", SIM_PATHS_MAX);
+        return sim_parse_error(w, "too many delays, expected at most %d", SIM_PATHS_MAX);
     s->paths[s->path_count++] = *a;
     return true;
 }
 
-static bool check_name_defined(struct sim_words *w, const struct sim_scenario *s,
+static bool check_name_defined(struct sim_parser *w, const struct sim_scenario *s,
                                const struct sim_pick *selector, uint64_t at_ns)
 {
     if (selector->kind != SIM_PICK_NAMED || at_ns >= s->names[selector->number].from_ns)
         return true;
-    return sim_refuse(w, "'%s' is picked at %llu ms, expected a time from then on",
+    return sim_parse_error(w, "'%s' is picked at %llu ms, expected a time from then on",
                       s->names[selector->number].text,
                       (unsigned long long)s->names[selector->number].from_ns / 1000000);
 }
 
-static bool check_names_defined(struct sim_words *w, const struct sim_scenario *s,
+static bool check_names_defined(struct sim_parser *w, const struct sim_scenario *s,
                                 const struct sim_action *a)
 {
     return check_name_defined(w, s, &a->selector, a->at_ns) &&
            check_name_defined(w, s, &a->a, a->at_ns) && check_name_defined(w, s, &a->b, a->at_ns);
 }
 
-bool sim_parse_action(struct sim_words *w, struct sim_scenario *s)
+bool sim_parse_action(struct sim_parser *w, struct sim_scenario *s)
 {
     struct sim_action a = {.until_ns = UINT64_MAX, .line = w->line};
     bool timed = w->count > 0 && strcmp(w->words[0], "at") == 0;
     if (!parse_schedule(w, &a))
         return false;
-    const char *word = sim_take(w, VERBS);
+    const char *word = sim_next_word(w, VERBS);
     if (word == NULL)
         return false;
     for (size_t i = 0; i < SL_COUNT_OF(verbs); i++) {
         if (strcmp(word, verbs[i].word) != 0)
             continue;
         a.verb = verbs[i].verb;
-        if (!verbs[i].parse(w, s, &a) || !sim_take_end(w) || !check_names_defined(w, s, &a))
+        if (!verbs[i].parse(w, s, &a) || !sim_require_line_end(w) || !check_names_defined(w, s, &a))
             return false;
         return !timed && (a.verb == SIM_RTT || a.verb == SIM_DELAY) ? add_path(w, s, &a)
                                                                     : add_action(w, s, &a);
     }
-    return sim_refuse(w, "'%s', expected %s", word, VERBS);
+    return sim_parse_error(w, "'%s', expected %s", word, VERBS);
 }

@@ -4,16 +4,16 @@
 #include "bench/sim/language/words.h"
 
 /* Parse an action with its optional schedule. Return false on a syntax error. */
-bool sim_parse_action(struct sim_words *words, struct sim_scenario *scenario);
+bool sim_parse_action(struct sim_parser *words, struct sim_scenario *scenario);
 
 /* Return the number of kv keys that the scenario needs across all members. */
 uint32_t sim_state_keys(const struct sim_scenario *s);
 /* Parses the rest of the line after "expect". */
-bool sim_parse_expect(struct sim_words *words, struct sim_scenario *scenario, const char *line,
+bool sim_parse_expect(struct sim_parser *words, struct sim_scenario *scenario, const char *line,
                       size_t length);
 
 /* scenario_modules.c: each parses the rest of the line after its keyword. */
-bool sim_parse_fastprobe(struct sim_words *words, struct sim_scenario *scenario);
-bool sim_parse_bfd(struct sim_words *words, struct sim_scenario *scenario);
-bool sim_parse_voters(struct sim_words *words, struct sim_scenario *scenario);
-bool sim_parse_group(struct sim_words *words, struct sim_scenario *scenario);
+bool sim_parse_fastprobe(struct sim_parser *words, struct sim_scenario *scenario);
+bool sim_parse_bfd(struct sim_parser *words, struct sim_scenario *scenario);
+bool sim_parse_voters(struct sim_parser *words, struct sim_scenario *scenario);
+bool sim_parse_group(struct sim_parser *words, struct sim_scenario *scenario);

@@ -7,45 +7,45 @@
 
 /* ---- fastprobe ---- */
 
-static bool parse_neighbors(struct sim_words *w, const struct sim_scenario *s,
+static bool parse_neighbors(struct sim_parser *w, const struct sim_scenario *s,
                             struct sl_fastprobe_config *config)
 {
     struct sim_pick members;
-    if (!sim_take_range(w, s, &members))
+    if (!sim_parse_range(w, s, &members))
         return false;
     for (uint32_t i = 0; i < s->node_count; i++) {
         if (!sim_pick_has(&members, i))
             continue;
         if (config->name_count == SL_FASTPROBE_MAX)
-            return sim_refuse(w, "too many neighbors, expected at most %d", SL_FASTPROBE_MAX);
+            return sim_parse_error(w, "too many neighbors, expected at most %d", SL_FASTPROBE_MAX);
         snprintf(config->names[config->name_count++], sizeof(config->names[0]), "n%u", i + 1);
     }
     return true;
 }
 
 /* Parse a detection multiplier, such as x3. */
-static bool parse_multiplier(struct sim_words *w, uint32_t max, uint32_t *multiplier)
+static bool parse_multiplier(struct sim_parser *w, uint32_t max, uint32_t *multiplier)
 {
     const char *expected = "x and a number of intervals, such as x3", *rest;
-    const char *word = sim_take(w, expected);
+    const char *word = sim_next_word(w, expected);
     uint64_t value;
     if (word == NULL)
         return false;
-    if (word[0] != 'x' || !sim_word_digits(word + 1, &value, &rest) || *rest != '\0' || value > max)
-        return sim_refuse(w, "'%s', expected %s", word, expected);
+    if (word[0] != 'x' || !sim_parse_digits(word + 1, &value, &rest) || *rest != '\0' || value > max)
+        return sim_parse_error(w, "'%s', expected %s", word, expected);
     *multiplier = (uint32_t)value;
     return true;
 }
 
-bool sim_parse_fastprobe(struct sim_words *w, struct sim_scenario *s)
+bool sim_parse_fastprobe(struct sim_parser *w, struct sim_scenario *s)
 {
     if (s->fastprobe_count == SIM_FASTPROBE_MAX)
-        return sim_refuse(w, "too many 'fastprobe' statements, expected at most %d",
+        return sim_parse_error(w, "too many 'fastprobe' statements, expected at most %d",
                           SIM_FASTPROBE_MAX);
     struct sim_fastprobe *fastprobe = &s->fastprobe[s->fastprobe_count++];
     fastprobe->line = w->line;
-    return sim_take_range(w, s, &fastprobe->selector) && parse_neighbors(w, s, &fastprobe->config) &&
-           sim_take_keyword(w, "every") && sim_take_duration(w, &fastprobe->config.interval_ns) &&
+    return sim_parse_range(w, s, &fastprobe->selector) && parse_neighbors(w, s, &fastprobe->config) &&
+           sim_require_keyword(w, "every") && sim_parse_duration(w, &fastprobe->config.interval_ns) &&
            parse_multiplier(w, UINT32_MAX, &fastprobe->config.multiplier);
 }
 
@@ -66,47 +66,47 @@ static uint32_t count_pairs(const struct sim_scenario *s, const struct sim_bfd *
     return selector * whom - both;
 }
 
-static bool parse_bfd_timers(struct sim_words *w, struct sim_bfd *bfd)
+static bool parse_bfd_timers(struct sim_parser *w, struct sim_bfd *bfd)
 {
-    if (sim_accept(w, "by"))
-        return sim_take_keyword(w, "gossip");
-    if (!sim_take_keyword(w, "every") || !sim_take_duration(w, &bfd->interval_ns) ||
+    if (sim_accept_keyword(w, "by"))
+        return sim_require_keyword(w, "gossip");
+    if (!sim_require_keyword(w, "every") || !sim_parse_duration(w, &bfd->interval_ns) ||
         !parse_multiplier(w, UINT8_MAX, &bfd->multiplier))
         return false;
     return (bfd->interval_ns >= INTERVAL_NS_MIN && bfd->interval_ns <= INTERVAL_NS_MAX) ||
-           sim_refuse(w, "an interval of %llu us, expected 3ms to 60s",
+           sim_parse_error(w, "an interval of %llu us, expected 3ms to 60s",
                       (unsigned long long)bfd->interval_ns / 1000);
 }
 
-bool sim_parse_bfd(struct sim_words *w, struct sim_scenario *s)
+bool sim_parse_bfd(struct sim_parser *w, struct sim_scenario *s)
 {
     if (s->bfd_count == SIM_BFD_MAX)
-        return sim_refuse(w, "too many 'bfd' statements, expected at most %d", SIM_BFD_MAX);
+        return sim_parse_error(w, "too many 'bfd' statements, expected at most %d", SIM_BFD_MAX);
     struct sim_bfd *bfd = &s->bfd[s->bfd_count++];
-    if (!sim_take_range(w, s, &bfd->selector) || !sim_take_range(w, s, &bfd->peers))
+    if (!sim_parse_range(w, s, &bfd->selector) || !sim_parse_range(w, s, &bfd->peers))
         return false;
     uint32_t pairs = count_pairs(s, bfd);
     if (pairs == 0 || pairs > SIM_SESSIONS_MAX)
-        return sim_refuse(w, "%u pairs of nodes, expected 1 to %d", pairs, SIM_SESSIONS_MAX);
+        return sim_parse_error(w, "%u pairs of nodes, expected 1 to %d", pairs, SIM_SESSIONS_MAX);
     return parse_bfd_timers(w, bfd);
 }
 
 /* ---- voters and group ---- */
 
 /* Parse a node list, preserving its order. Return the count, or 0 on error. */
-static uint32_t parse_node_list(struct sim_words *w, const struct sim_scenario *s, uint32_t max,
+static uint32_t parse_node_list(struct sim_parser *w, const struct sim_scenario *s, uint32_t max,
                                 uint32_t *nodes)
 {
     struct sim_pick selector;
     uint32_t count = 0;
-    if (!sim_take_range(w, s, &selector))
+    if (!sim_parse_range(w, s, &selector))
         return 0;
     if (selector.kind == SIM_PICK_ALL)
         selector = sim_pick_range(0, s->node_count - 1);
     for (const struct sim_range *r = selector.ranges; r < selector.ranges + selector.count; r++) {
         for (uint32_t node = r->first; node <= r->last; node++) {
             if (count == max)
-                return sim_refuse(w, "too many nodes, expected at most %u", max);
+                return sim_parse_error(w, "too many nodes, expected at most %u", max);
             nodes[count++] = node;
         }
     }
@@ -122,19 +122,19 @@ struct sl_ownership_config sim_scenario_ownership(const struct sim_scenario *s, 
                                         .group_count = o->group_count};
 }
 
-static bool check_failover_config(struct sim_words *w, const struct sim_scenario *s)
+static bool check_failover_config(struct sim_parser *w, const struct sim_scenario *s)
 {
     char errbuf[SIM_ERRBUF_SIZE];
     const struct sl_ownership_config c = sim_scenario_ownership(s, s->owners.list_count - 1);
     return sl_ownership_check(&c, SL_FRAME_BYTES, errbuf, sizeof(errbuf)) == 0 ||
-           sim_refuse(w, "%s", errbuf);
+           sim_parse_error(w, "%s", errbuf);
 }
 
-bool sim_parse_voters(struct sim_words *w, struct sim_scenario *s)
+bool sim_parse_voters(struct sim_parser *w, struct sim_scenario *s)
 {
     struct sim_owners *o = &s->owners;
     if (o->list_count == SIM_LISTS_MAX)
-        return sim_refuse(w, "too many voter lists, expected at most %d", SIM_LISTS_MAX);
+        return sim_parse_error(w, "too many voter lists, expected at most %d", SIM_LISTS_MAX);
     struct sl_owner_voters *list = &o->lists[o->list_count];
     uint32_t *nodes = o->voters[o->list_count];
     list->version = ++o->list_count;
@@ -142,23 +142,23 @@ bool sim_parse_voters(struct sim_words *w, struct sim_scenario *s)
     for (uint32_t i = 0; i < list->count; i++)
         snprintf(list->names[i], sizeof(list->names[i]), "n%u", nodes[i] + 1);
     return list->count > 0 &&
-           (!sim_accept(w, "lease_duration") || sim_take_duration(w, &o->lease_duration_ns)) &&
+           (!sim_accept_keyword(w, "lease_duration") || sim_parse_duration(w, &o->lease_duration_ns)) &&
            check_failover_config(w, s);
 }
 
 /* `vip*3` means the groups vip0, vip1 and vip2. */
-static bool add_groups(struct sim_words *w, struct sim_owners *o, const char *name,
+static bool add_groups(struct sim_parser *w, struct sim_owners *o, const char *name,
                        const struct sl_owner_group *group, const uint32_t *nodes)
 {
     const int length = (int)strcspn(name, "*");
     const char *rest = "";
     uint64_t count = 1;
     if (length > SIM_NAME_BYTES ||
-        (name[length] != '\0' && !sim_word_digits(name + length + 1, &count, &rest)) ||
+        (name[length] != '\0' && !sim_parse_digits(name + length + 1, &count, &rest)) ||
         *rest != '\0' || count == 0)
-        return sim_refuse(w, "'%s', expected a short name such as vip, or vip*90", name);
+        return sim_parse_error(w, "'%s', expected a short name such as vip, or vip*90", name);
     if (count > SL_OWNER_GROUPS_MAX - o->group_count)
-        return sim_refuse(w, "too many groups, expected at most %d", SL_OWNER_GROUPS_MAX);
+        return sim_parse_error(w, "too many groups, expected at most %d", SL_OWNER_GROUPS_MAX);
     for (uint32_t i = 0; i < count; i++, o->group_count++) {
         struct sl_owner_group *added = &o->groups[o->group_count];
         *added = *group;
@@ -169,13 +169,13 @@ static bool add_groups(struct sim_words *w, struct sim_owners *o, const char *na
     return true;
 }
 
-bool sim_parse_group(struct sim_words *w, struct sim_scenario *s)
+bool sim_parse_group(struct sim_parser *w, struct sim_scenario *s)
 {
     struct sl_owner_group group = {.quorum = SL_QUORUM_REQUIRED};
     uint32_t nodes[SL_OWNER_CANDIDATES_MAX] = {0};
     if (s->owners.list_count == 0)
-        return sim_refuse(w, "a group, expected a line 'voters' before");
-    const char *name = sim_take(w, "a group's name");
+        return sim_parse_error(w, "a group, expected a line 'voters' before");
+    const char *name = sim_next_word(w, "a group's name");
     if (name == NULL)
         return false;
     group.candidate_count = parse_node_list(w, s, SL_OWNER_CANDIDATES_MAX, nodes);
@@ -183,12 +183,12 @@ bool sim_parse_group(struct sim_words *w, struct sim_scenario *s)
         snprintf(group.candidates[i].name, sizeof(group.candidates[i].name), "n%u", nodes[i] + 1);
         group.candidates[i].priority = SL_OWNER_CANDIDATES_MAX - i;
     }
-    if (sim_accept(w, "any"))
+    if (sim_accept_keyword(w, "any"))
         group.quorum = SL_QUORUM_OPTIONAL;
-    const bool is_changing = sim_accept(w, "changing");
+    const bool is_changing = sim_accept_keyword(w, "changing");
     for (uint32_t i = s->owners.group_count; i < SL_OWNER_GROUPS_MAX; i++)
         s->owners.is_changing[i] = is_changing;
     return group.candidate_count > 0 &&
-           (!sim_accept(w, "back") || sim_take_duration(w, &group.preempt_delay_ns)) &&
+           (!sim_accept_keyword(w, "back") || sim_parse_duration(w, &group.preempt_delay_ns)) &&
            add_groups(w, &s->owners, name, &group, nodes) && check_failover_config(w, s);
 }

@@ -78,12 +78,12 @@ static void suggest_option(const char *key, char *out, size_t out_bytes)
     }
 }
 
-static bool reject_duplicate(struct sim_words *w, const struct sim_scenario *s, const char *key)
+static bool reject_duplicate(struct sim_parser *w, const struct sim_scenario *s, const char *key)
 {
     for (uint32_t i = 0; i < s->setting_count; i++) {
         if (s->settings[i].selector.kind == SIM_PICK_ALL &&
             strcmp(option_at(s->settings[i].option)->key, key) == 0)
-            return !sim_refuse(w, "%s a second time (first in line %u), expected it once", key,
+            return !sim_parse_error(w, "%s a second time (first in line %u), expected it once", key,
                                s->settings[i].line);
     }
     return false;
@@ -106,43 +106,43 @@ static bool is_per_node_option(const char *key)
     return true;
 }
 
-static bool parse_for_clause(struct sim_words *w, const struct sim_scenario *s, const char *key,
+static bool parse_for_clause(struct sim_parser *w, const struct sim_scenario *s, const char *key,
                              struct sim_pick *selector)
 {
     *selector = (struct sim_pick){.kind = SIM_PICK_ALL};
-    if (!sim_accept(w, "for"))
+    if (!sim_accept_keyword(w, "for"))
         return !reject_duplicate(w, s, key);
     if (s->node_count == 0)
-        return sim_refuse(w, "'for' before any node, expected 'nodes' or 'zone' first");
-    return sim_take_range(w, s, selector) &&
+        return sim_parse_error(w, "'for' before any node, expected 'nodes' or 'zone' first");
+    return sim_parse_range(w, s, selector) &&
            (is_per_node_option(key) ||
-            sim_refuse(w, "%s for some nodes, expected it for all", key));
+            sim_parse_error(w, "%s for some nodes, expected it for all", key));
 }
 
-bool sim_parse_set(struct sim_words *w, struct sim_scenario *s)
+bool sim_parse_set(struct sim_parser *w, struct sim_scenario *s)
 {
-    char errbuf[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     struct sl_options tried = s->options;
-    const char *key = sim_take(w, "a key of starlingd's [protocol], and its value");
-    const char *value = sim_take(w, "a value after the key");
+    const char *key = sim_next_word(w, "a key of starlingd's [protocol], and its value");
+    const char *value = sim_next_word(w, "a value after the key");
     if (key == NULL || value == NULL)
         return false;
     int index = find_option(key);
     if (index < 0) {
         suggest_option(key, errbuf, sizeof(errbuf));
-        return sim_refuse(
+        return sim_parse_error(
             w,
             "unknown setting '%s', expected a key of starlingd's [protocol] or one from "
             "bench/sim/language/settings.c%s",
             key, errbuf);
     }
     if (sl_option_parse(option_at((uint32_t)index), value, &tried, errbuf, sizeof(errbuf)) != 0)
-        return sim_refuse(w, "%s is '%s', %s", key, value, errbuf);
+        return sim_parse_error(w, "%s is '%s', %s", key, value, errbuf);
     struct sim_pick selector;
     if (!parse_for_clause(w, s, key, &selector))
         return false;
     if (s->setting_count == SIM_SETTINGS_MAX)
-        return sim_refuse(w, "too many 'set' statements, expected at most %d", SIM_SETTINGS_MAX);
+        return sim_parse_error(w, "too many 'set' statements, expected at most %d", SIM_SETTINGS_MAX);
     struct sim_setting *setting = &s->settings[s->setting_count++];
     setting->option = (uint32_t)index;
     setting->line = w->line;
@@ -167,7 +167,7 @@ static bool is_base_setting(const struct sim_setting *setting)
 static void apply_settings(const struct sim_scenario *s, uint32_t node, uint32_t skipped,
                            bool is_base, struct sl_options *options)
 {
-    char errbuf[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     for (uint32_t i = 0; i < s->setting_count; i++) {
         const struct sim_setting *setting = &s->settings[i];
         bool applies = setting->selector.kind == SIM_PICK_ALL || sim_pick_has(&setting->selector, node);
@@ -240,7 +240,7 @@ const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenar
     return NULL;
 }
 
-void sim_settings_of_node(const struct sim_scenario *s, uint32_t node, struct sl_config *config)
+void sim_build_node_config(const struct sim_scenario *s, uint32_t node, struct sl_config *config)
 {
     bool own = false;
     for (uint32_t i = 0; i < s->setting_count; i++)
@@ -267,20 +267,20 @@ static uint32_t find_invalid_setting(const struct sim_scenario *s, uint32_t node
     return s->setting_count - 1;
 }
 
-static bool check_config(struct sim_words *w, const struct sim_scenario *s, uint32_t node,
+static bool check_config(struct sim_parser *w, const struct sim_scenario *s, uint32_t node,
                          const struct sl_config *config)
 {
     char errbuf[SIM_ERRBUF_SIZE];
     if (sl_config_check(config, errbuf, sizeof(errbuf)) == 0)
         return true;
     if (s->setting_count == 0)
-        return sim_refuse(w, "%s", errbuf);
+        return sim_parse_error(w, "%s", errbuf);
     const struct sim_setting *setting = &s->settings[find_invalid_setting(s, node)];
     w->line = setting->line;
-    return sim_refuse(w, "set %s %s: %s", option_at(setting->option)->key, setting->value, errbuf);
+    return sim_parse_error(w, "set %s %s: %s", option_at(setting->option)->key, setting->value, errbuf);
 }
 
-static bool check_fastprobe(struct sim_words *w, const struct sim_scenario *s)
+static bool check_fastprobe(struct sim_parser *w, const struct sim_scenario *s)
 {
     char errbuf[SIM_ERRBUF_SIZE];
     struct sl_config config = s->options.config;
@@ -289,12 +289,12 @@ static bool check_fastprobe(struct sim_words *w, const struct sim_scenario *s)
         if (sl_config_check(&config, errbuf, sizeof(errbuf)) == 0)
             continue;
         w->line = s->fastprobe[i].line;
-        return sim_refuse(w, "%s", errbuf);
+        return sim_parse_error(w, "%s", errbuf);
     }
     return true;
 }
 
-static bool check_failover(struct sim_words *w, const struct sim_scenario *s)
+static bool check_failover(struct sim_parser *w, const struct sim_scenario *s)
 {
     const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
     struct sl_config config = s->options.config;
@@ -302,7 +302,7 @@ static bool check_failover(struct sim_words *w, const struct sim_scenario *s)
     return check_config(w, s, NO_NODE, &config);
 }
 
-bool sim_settings_finish(struct sim_words *w, struct sim_scenario *s)
+bool sim_settings_finish(struct sim_parser *w, struct sim_scenario *s)
 {
     make_config(s, NO_NODE, UINT32_MAX, &s->options);
     if (!check_config(w, s, NO_NODE, &s->options.config) || !check_fastprobe(w, s) ||
@@ -313,7 +313,7 @@ bool sim_settings_finish(struct sim_words *w, struct sim_scenario *s)
         uint32_t node = s->settings[i].selector.ranges[0].first;
         if (s->settings[i].selector.kind == SIM_PICK_ALL)
             continue;
-        sim_settings_of_node(s, node, &config);
+        sim_build_node_config(s, node, &config);
         if (!check_config(w, s, node, &config))
             return false;
     }

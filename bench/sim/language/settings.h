@@ -6,10 +6,10 @@
 __BEGIN_DECLS
 
 /* Parses the rest of the line after "set". */
-bool sim_parse_set(struct sim_words *words, struct sim_scenario *scenario);
+bool sim_parse_set(struct sim_parser *words, struct sim_scenario *scenario);
 
 /* Writes the node's configuration: the scenario's, with the node's own settings. */
-void sim_settings_of_node(const struct sim_scenario *scenario, uint32_t node,
+void sim_build_node_config(const struct sim_scenario *scenario, uint32_t node,
                           struct sl_config *config);
 
 /* How long views may differ after the last fault. */
@@ -20,6 +20,6 @@ const struct sl_fastprobe_config *sim_settings_fastprobe(const struct sim_scenar
                                                          uint32_t node);
 
 /* Build and validate the configuration after parsing. On error, report the offending line. */
-bool sim_settings_finish(struct sim_words *words, struct sim_scenario *scenario);
+bool sim_settings_finish(struct sim_parser *words, struct sim_scenario *scenario);
 
 __END_DECLS

@@ -10,11 +10,11 @@
 
 #include "lib/api/macros.h"
 
-void sim_words_cut(struct sim_words *w, const char *line, size_t length)
+void sim_tokenize_line(struct sim_parser *w, const char *line, size_t length)
 {
     w->count = w->next = 0;
     if (length >= sizeof(w->text)) {
-        sim_refuse(w, "a line of %zu bytes, expected at most %zu", length, sizeof(w->text) - 1);
+        sim_parse_error(w, "a line of %zu bytes, expected at most %zu", length, sizeof(w->text) - 1);
         return;
     }
     memcpy(w->text, line, length);
@@ -24,14 +24,14 @@ void sim_words_cut(struct sim_words *w, const char *line, size_t length)
     for (char *word = strtok_r(w->text, " \t", &rest); word != NULL;
          word = strtok_r(NULL, " \t", &rest)) {
         if (w->count == SIM_WORDS_MAX) {
-            sim_refuse(w, "more than %d words, expected one statement", SIM_WORDS_MAX);
+            sim_parse_error(w, "more than %d words, expected one statement", SIM_WORDS_MAX);
             return;
         }
         w->words[w->count++] = word;
     }
 }
 
-bool sim_refuse(struct sim_words *w, const char *format, ...)
+bool sim_parse_error(struct sim_parser *w, const char *format, ...)
 {
     if (w->has_error)
         return false;
@@ -52,38 +52,38 @@ bool sim_refuse(struct sim_words *w, const char *format, ...)
     return false;
 }
 
-bool sim_at_end(const struct sim_words *w)
+bool sim_at_line_end(const struct sim_parser *w)
 {
     return w->next == w->count;
 }
 
-bool sim_accept(struct sim_words *w, const char *word)
+bool sim_accept_keyword(struct sim_parser *w, const char *word)
 {
-    if (sim_at_end(w) || strcmp(w->words[w->next], word) != 0)
+    if (sim_at_line_end(w) || strcmp(w->words[w->next], word) != 0)
         return false;
     w->next++;
     return true;
 }
 
-const char *sim_take(struct sim_words *w, const char *expected)
+const char *sim_next_word(struct sim_parser *w, const char *expected)
 {
-    if (!sim_at_end(w))
+    if (!sim_at_line_end(w))
         return w->words[w->next++];
-    sim_refuse(w, "the line ends, expected %s", expected);
+    sim_parse_error(w, "the line ends, expected %s", expected);
     return NULL;
 }
 
-bool sim_take_keyword(struct sim_words *w, const char *word)
+bool sim_require_keyword(struct sim_parser *w, const char *word)
 {
-    if (sim_accept(w, word))
+    if (sim_accept_keyword(w, word))
         return true;
-    if (sim_at_end(w))
-        return sim_refuse(w, "the line ends, expected '%s'", word);
-    return sim_refuse(w, "'%s', expected '%s'", w->words[w->next], word);
+    if (sim_at_line_end(w))
+        return sim_parse_error(w, "the line ends, expected '%s'", word);
+    return sim_parse_error(w, "'%s', expected '%s'", w->words[w->next], word);
 }
 
 /* Needed because strtoull() alone accepts signs and blanks. */
-bool sim_word_digits(const char *word, uint64_t *value, const char **rest)
+bool sim_parse_digits(const char *word, uint64_t *value, const char **rest)
 {
     char *end;
     if (!isdigit((unsigned char)*word))
@@ -94,23 +94,23 @@ bool sim_word_digits(const char *word, uint64_t *value, const char **rest)
     return errno == 0;
 }
 
-bool sim_take_number(struct sim_words *w, const char *expected, uint64_t *value)
+bool sim_parse_number(struct sim_parser *w, const char *expected, uint64_t *value)
 {
-    const char *rest, *word = sim_take(w, expected);
+    const char *rest, *word = sim_next_word(w, expected);
     if (word == NULL)
         return false;
-    if (sim_word_digits(word, value, &rest) && *rest == '\0')
+    if (sim_parse_digits(word, value, &rest) && *rest == '\0')
         return true;
-    return sim_refuse(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "'%s', expected %s", word, expected);
 }
 
-bool sim_take_u32(struct sim_words *w, const char *expected, uint64_t max, uint32_t *value)
+bool sim_parse_u32(struct sim_parser *w, const char *expected, uint64_t max, uint32_t *value)
 {
     uint64_t number;
-    if (!sim_take_number(w, expected, &number))
+    if (!sim_parse_number(w, expected, &number))
         return false;
     *value = (uint32_t)number;
-    return number <= max || sim_refuse(w, "%llu, expected at most %llu", (unsigned long long)number,
+    return number <= max || sim_parse_error(w, "%llu, expected at most %llu", (unsigned long long)number,
                                        (unsigned long long)max);
 }
 
@@ -118,7 +118,7 @@ static bool parse_with_unit(const char *word, const char *const *units, const ui
                             uint64_t *value)
 {
     const char *rest;
-    if (!sim_word_digits(word, value, &rest))
+    if (!sim_parse_digits(word, value, &rest))
         return false;
     for (uint32_t i = 0; units[i] != NULL; i++) {
         if (strcmp(rest, units[i]) == 0)
@@ -134,34 +134,34 @@ static bool parse_duration(const char *word, uint64_t *ns)
     return parse_with_unit(word, units, factors, ns) && *ns <= 1000 * factors[4];
 }
 
-static bool next_is_duration(const struct sim_words *w)
+static bool next_is_duration(const struct sim_parser *w)
 {
     uint64_t ns;
-    return !sim_at_end(w) && parse_duration(w->words[w->next], &ns);
+    return !sim_at_line_end(w) && parse_duration(w->words[w->next], &ns);
 }
 
-bool sim_take_duration(struct sim_words *w, uint64_t *ns)
+bool sim_parse_duration(struct sim_parser *w, uint64_t *ns)
 {
     const char *expected = "a whole number and its unit (us, ms, s, m, h), such as 200ms";
-    const char *word = sim_take(w, expected);
+    const char *word = sim_next_word(w, expected);
     if (word == NULL)
         return false;
     if (parse_duration(word, ns))
         return true;
-    return sim_refuse(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "'%s', expected %s", word, expected);
 }
 
-bool sim_take_bytes(struct sim_words *w, uint64_t *bytes)
+bool sim_parse_size(struct sim_parser *w, uint64_t *bytes)
 {
     static const char *const units[] = {"", "B", "KB", "MB", "KiB", "MiB", NULL};
     static const uint64_t factors[] = {1, 1, 1000, 1000000, 1 << 10, 1 << 20};
     const char *expected = "a size such as 50KB";
-    const char *word = sim_take(w, expected);
+    const char *word = sim_next_word(w, expected);
     if (word == NULL)
         return false;
     if (parse_with_unit(word, units, factors, bytes))
         return true;
-    return sim_refuse(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "'%s', expected %s", word, expected);
 }
 
 /* Parse a percentage with up to four decimal places, such as "0.5%". */
@@ -169,7 +169,7 @@ static bool parse_percentage(const char *word, uint32_t *millionths)
 {
     uint64_t value;
     const char *rest;
-    if (!sim_word_digits(word, &value, &rest) || value > 100)
+    if (!sim_parse_digits(word, &value, &rest) || value > 100)
         return false;
     uint32_t scale = 10000;
     *millionths = (uint32_t)value * scale;
@@ -182,18 +182,18 @@ static bool parse_percentage(const char *word, uint32_t *millionths)
     return strcmp(rest, "%") == 0 && *millionths <= SIM_MILLION;
 }
 
-bool sim_take_share(struct sim_words *w, uint32_t *millionths)
+bool sim_parse_percentage(struct sim_parser *w, uint32_t *millionths)
 {
     const char *expected = "a percentage such as 1% or 0.5%";
-    const char *word = sim_take(w, expected);
+    const char *word = sim_next_word(w, expected);
     if (word == NULL)
         return false;
-    return parse_percentage(word, millionths) || sim_refuse(w, "'%s', expected %s", word, expected);
+    return parse_percentage(word, millionths) || sim_parse_error(w, "'%s', expected %s", word, expected);
 }
 
-bool sim_take_end(struct sim_words *w)
+bool sim_require_line_end(struct sim_parser *w)
 {
-    return sim_at_end(w) || sim_refuse(w, "'%s', expected the end of the line", w->words[w->next]);
+    return sim_at_line_end(w) || sim_parse_error(w, "'%s', expected the end of the line", w->words[w->next]);
 }
 
 /* ---- node selectors ---- */
@@ -212,13 +212,13 @@ static bool find_zone(const struct sim_scenario *s, const char *word, uint32_t *
     return false;
 }
 
-bool sim_take_zone(struct sim_words *w, const struct sim_scenario *s, uint32_t *zone)
+bool sim_parse_zone(struct sim_parser *w, const struct sim_scenario *s, uint32_t *zone)
 {
-    const char *word = sim_take(w, "a zone");
+    const char *word = sim_next_word(w, "a zone");
     if (word == NULL)
         return false;
     return find_zone(s, word, zone) ||
-           sim_refuse(w, "'%s' is not a zone, expected one of the zones declared above", word);
+           sim_parse_error(w, "'%s' is not a zone, expected one of the zones declared above", word);
 }
 
 static struct sim_pick zone_nodes(const struct sim_scenario *s, uint32_t zone)
@@ -229,7 +229,7 @@ static struct sim_pick zone_nodes(const struct sim_scenario *s, uint32_t zone)
 static bool parse_node_number(const char *word, const char **rest, uint32_t *node)
 {
     uint64_t number;
-    if (*word != 'n' || !sim_word_digits(word + 1, &number, rest) || number == 0 ||
+    if (*word != 'n' || !sim_parse_digits(word + 1, &number, rest) || number == 0 ||
         number > SIM_NODES_MAX)
         return false;
     *node = (uint32_t)number - 1;
@@ -263,17 +263,17 @@ static bool parse_range_list(const char *word, struct sim_pick *selector)
     }
 }
 
-static bool check_ranges(struct sim_words *w, const struct sim_scenario *s,
+static bool check_ranges(struct sim_parser *w, const struct sim_scenario *s,
                          const struct sim_pick *selector)
 {
     for (uint32_t i = 0; i < selector->count; i++) {
         if (selector->ranges[i].last >= s->node_count)
-            return sim_refuse(w, "n%u does not exist, expected n1 to n%u",
+            return sim_parse_error(w, "n%u does not exist, expected n1 to n%u",
                               selector->ranges[i].last + 1, s->node_count);
         for (uint32_t j = 0; j < i; j++) {
             if (selector->ranges[i].first <= selector->ranges[j].last &&
                 selector->ranges[j].first <= selector->ranges[i].last)
-                return sim_refuse(w, "a list with n%u twice, expected each node once",
+                return sim_parse_error(w, "a list with n%u twice, expected each node once",
                                   (selector->ranges[i].first > selector->ranges[j].first
                                        ? selector->ranges[i].first
                                        : selector->ranges[j].first) +
@@ -284,7 +284,7 @@ static bool check_ranges(struct sim_words *w, const struct sim_scenario *s,
 }
 
 /* Replace a list of ranges with its complement, for "all but". */
-static bool invert_ranges(struct sim_words *w, const struct sim_scenario *s,
+static bool invert_ranges(struct sim_parser *w, const struct sim_scenario *s,
                           struct sim_pick *selector)
 {
     struct sim_pick all = {.kind = SIM_PICK_RANGES};
@@ -297,18 +297,18 @@ static bool invert_ranges(struct sim_words *w, const struct sim_scenario *s,
             all.ranges[all.count++] = (struct sim_range){first, node - 1};
     }
     *selector = all;
-    return all.count > 0 || sim_refuse(w, "all but all nodes, of which there are none; expected "
+    return all.count > 0 || sim_parse_error(w, "all but all nodes, of which there are none; expected "
                                           "fewer nodes after 'but'");
 }
 
 /* Return true if the word starts a fixed selector. *good reports whether that is valid. */
-static bool match_fixed_selector(struct sim_words *w, const struct sim_scenario *s,
+static bool match_fixed_selector(struct sim_parser *w, const struct sim_scenario *s,
                                  const char *word, struct sim_pick *selector, bool *good)
 {
     uint32_t zone;
     *good = true;
     if (strcmp(word, "zone") == 0) {
-        *good = sim_take_zone(w, s, &zone);
+        *good = sim_parse_zone(w, s, &zone);
         if (*good)
             *selector = zone_nodes(s, zone);
         return true;
@@ -339,7 +339,7 @@ static bool match_state_selector(const char *word, struct sim_pick *selector)
     return selector->kind != SIM_PICK_LEAVERS || strcmp(word, "leavers") == 0;
 }
 
-static bool match_random_selector(struct sim_words *w, const char *word, struct sim_pick *selector,
+static bool match_random_selector(struct sim_parser *w, const char *word, struct sim_pick *selector,
                                   bool *good)
 {
     uint64_t count;
@@ -348,29 +348,29 @@ static bool match_random_selector(struct sim_words *w, const char *word, struct 
     *selector = (struct sim_pick){.kind = SIM_PICK_SHARE};
     if (parse_percentage(word, &selector->number))
         return true;
-    if (!sim_word_digits(word, &count, &rest) || *rest != '\0' || count == 0 ||
+    if (!sim_parse_digits(word, &count, &rest) || *rest != '\0' || count == 0 ||
         count > SIM_NODES_MAX)
         return false;
     *selector = (struct sim_pick){.kind = SIM_PICK_COUNT, .number = (uint32_t)count};
-    *good = sim_accept(w, "node") || sim_take_keyword(w, "nodes");
+    *good = sim_accept_keyword(w, "node") || sim_require_keyword(w, "nodes");
     return true;
 }
 
 enum allowed { ALLOW_FIXED = 0, ALLOW_NAMED = 1, ALLOW_STATE = 2, ALLOW_RANDOM = 4 };
 
-static bool parse_selector(struct sim_words *w, const struct sim_scenario *s, uint32_t allowed,
+static bool parse_selector(struct sim_parser *w, const struct sim_scenario *s, uint32_t allowed,
                            const char *expected, struct sim_pick *selector)
 {
     bool good;
-    const char *word = sim_take(w, expected);
+    const char *word = sim_next_word(w, expected);
     if (word == NULL)
         return false;
-    bool all = strcmp(word, "all") == 0, but = all && sim_accept(w, "but");
+    bool all = strcmp(word, "all") == 0, but = all && sim_accept_keyword(w, "but");
     if (all && !but) {
         *selector = sim_pick_range(0, s->node_count - 1);
         return true;
     }
-    if (but && (word = sim_take(w, "the nodes that are left out")) == NULL)
+    if (but && (word = sim_next_word(w, "the nodes that are left out")) == NULL)
         return false;
     if (match_fixed_selector(w, s, word, selector, &good))
         return good && (!but || invert_ranges(w, s, selector));
@@ -381,36 +381,36 @@ static bool parse_selector(struct sim_words *w, const struct sim_scenario *s, ui
     }
     if ((allowed & ALLOW_RANDOM) != 0 && !but && match_random_selector(w, word, selector, &good))
         return good;
-    return sim_refuse(w, "'%s', expected %s", word, expected);
+    return sim_parse_error(w, "'%s', expected %s", word, expected);
 }
 
-bool sim_take_range(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *selector)
+bool sim_parse_range(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector)
 {
     return parse_selector(w, s, ALLOW_FIXED, FIXED, selector);
 }
 
-bool sim_take_node(struct sim_words *w, const struct sim_scenario *s, const char *expected,
+bool sim_parse_node(struct sim_parser *w, const struct sim_scenario *s, const char *expected,
                    uint32_t *node)
 {
     struct sim_pick selector;
-    if (!sim_take_range(w, s, &selector))
+    if (!sim_parse_range(w, s, &selector))
         return false;
     *node = selector.ranges[0].first;
     return (selector.count == 1 && selector.ranges[0].last == *node) ||
-           sim_refuse(w, "several nodes, expected %s", expected);
+           sim_parse_error(w, "several nodes, expected %s", expected);
 }
 
-bool sim_take_set(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *selector)
+bool sim_parse_node_set(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector)
 {
     return parse_selector(w, s, ALLOW_NAMED, FIXED " or a pick's name", selector);
 }
 
-bool sim_take_who(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *selector)
+bool sim_parse_selector(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector)
 {
     return parse_selector(w, s, ALLOW_NAMED | ALLOW_STATE | ALLOW_RANDOM, NODES, selector);
 }
 
-bool sim_word_is_nodes(const char *word)
+bool sim_word_is_selector(const char *word)
 {
     static const char *const words[] = {"all", "but", "crashed", "leavers", "owners", "zone", "->"};
     struct sim_pick selector;
@@ -423,25 +423,25 @@ bool sim_word_is_nodes(const char *word)
            strspn(word, "0123456789") == strlen(word);
 }
 
-static bool parse_side(struct sim_words *w, const struct sim_scenario *s, struct sim_pick *selector)
+static bool parse_side(struct sim_parser *w, const struct sim_scenario *s, struct sim_pick *selector)
 {
     uint32_t zone;
-    if (sim_at_end(w) || !find_zone(s, w->words[w->next], &zone))
-        return sim_take_who(w, s, selector);
+    if (sim_at_line_end(w) || !find_zone(s, w->words[w->next], &zone))
+        return sim_parse_selector(w, s, selector);
     w->next++;
     *selector = zone_nodes(s, zone);
     return true;
 }
 
-bool sim_take_between(struct sim_words *w, const struct sim_scenario *s, struct sim_action *a)
+bool sim_parse_sides(struct sim_parser *w, const struct sim_scenario *s, struct sim_action *a)
 {
     a->a = a->b = (struct sim_pick){.kind = SIM_PICK_ALL};
-    if (sim_at_end(w) || next_is_duration(w))
+    if (sim_at_line_end(w) || next_is_duration(w))
         return true;
     if (!parse_side(w, s, &a->a))
         return false;
-    a->one_way = sim_accept(w, "->");
-    if (!a->one_way && (sim_at_end(w) || next_is_duration(w)))
+    a->one_way = sim_accept_keyword(w, "->");
+    if (!a->one_way && (sim_at_line_end(w) || next_is_duration(w)))
         return true;
     return parse_side(w, s, &a->b);
 }

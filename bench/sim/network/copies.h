@@ -11,18 +11,18 @@ __BEGIN_DECLS
 struct sim_world;
 struct sim_node;
 
-struct sim_copies {
+struct sim_overhead {
     uint64_t window_end_ns;       /* end of the measurement window */
     uint64_t received_bytes; /* gossip and anti-entropy frames, including headers */
     uint64_t new_bytes;
 };
 
-void sim_copies_written(struct sim_world *world);
-void sim_copies_sent(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes);
-void sim_copies_received(struct sim_world *world, const uint8_t *frame, uint32_t length_bytes);
+void sim_overhead_start_window(struct sim_world *world);
+void sim_overhead_count_tx(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes);
+void sim_overhead_count_rx(struct sim_world *world, const uint8_t *frame, uint32_t length_bytes);
 /* Count a received record that was new to the node. */
-void sim_copies_taken(struct sim_world *world, uint32_t record_bytes);
+void sim_overhead_count_new_record(struct sim_world *world, uint32_t record_bytes);
 /* Sets the metrics of a finished run. */
-void sim_copies_finish(struct sim_world *world);
+void sim_overhead_set_metrics(struct sim_world *world);
 
 __END_DECLS

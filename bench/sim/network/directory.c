@@ -7,7 +7,7 @@
 
 _Static_assert(SIM_NODES_MAX < 1 << 16, "two bytes of an address say which node");
 
-struct sl_endpoint sim_endpoint_of(uint32_t node, uint8_t moves)
+struct sl_endpoint sim_make_endpoint(uint32_t node, uint8_t moves)
 {
     uint32_t host = node + 1;
     const uint8_t v4[4] = {10, moves, (uint8_t)(host >> 8), (uint8_t)host};
@@ -16,15 +16,15 @@ struct sl_endpoint sim_endpoint_of(uint32_t node, uint8_t moves)
 
 #define SECOND_NETWORK 172 /* first byte of addresses in plane b */
 
-struct sl_endpoint sim_second_endpoint_of(uint32_t node, uint8_t moves)
+struct sl_endpoint sim_make_second_endpoint(uint32_t node, uint8_t moves)
 {
-    struct sl_endpoint second = sim_endpoint_of(node, moves);
+    struct sl_endpoint second = sim_make_endpoint(node, moves);
     second.ip[12] = SECOND_NETWORK;
     second.plane = 1;
     return second;
 }
 
-uint32_t sim_node_at(const struct sl_endpoint *endpoint, uint8_t *moves)
+uint32_t sim_decode_endpoint(const struct sl_endpoint *endpoint, uint8_t *moves)
 {
     const uint8_t *ip = endpoint->ip + 12;
     uint32_t host = (uint32_t)ip[2] << 8 | ip[3];
@@ -60,18 +60,18 @@ static bool alloc_tables(struct sim_directory *d)
 static void add_entry(struct sim_directory *d, uint32_t node, uint32_t named, const char *zone,
                       bool has_planes, uint8_t **at)
 {
-    const struct sl_endpoint second = sim_second_endpoint_of(node, 0);
+    const struct sl_endpoint second = sim_make_second_endpoint(node, 0);
     char fields[SL_FIELDS_BYTES_MAX];
     char name[SL_NAME_BYTES_MAX + 1];
     struct sim_entry *entry = &d->entries[node];
     struct sl_identity identity = {
-        .v4 = sim_endpoint_of(node, 0),
+        .v4 = sim_make_endpoint(node, 0),
         .name = name,
         .zone = zone,
         .name_bytes = (uint8_t)snprintf(name, sizeof(name), "n%u", named + 1),
         .zone_bytes = (uint8_t)strlen(zone),
         .fields = fields,
-        .fields_bytes = has_planes ? sl_fields_write_second(fields, &second) : 0,
+        .fields_bytes = has_planes ? sl_fields_write_second_endpoint(fields, &second) : 0,
     };
     entry->id = sl_member_id(&d->cluster, name, identity.name_bytes);
     entry->cold = (void *)*at;

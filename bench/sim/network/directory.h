@@ -43,11 +43,11 @@ uint32_t sim_directory_find(const struct sim_directory *directory, uint64_t id);
 const struct sl_cold *sim_directory_cold(void *directory, uint64_t id); /* a sl_cold_find_fn */
 
 /* Returns a node's address after `moves` moves. */
-struct sl_endpoint sim_endpoint_of(uint32_t node, uint8_t moves);
+struct sl_endpoint sim_make_endpoint(uint32_t node, uint8_t moves);
 /* Returns its address in plane b. */
-struct sl_endpoint sim_second_endpoint_of(uint32_t node, uint8_t moves);
+struct sl_endpoint sim_make_second_endpoint(uint32_t node, uint8_t moves);
 /* Decode an address into a node index and a move count. Return SIM_NODE_NONE if it is invalid. */
-uint32_t sim_node_at(const struct sl_endpoint *endpoint, uint8_t *moves);
+uint32_t sim_decode_endpoint(const struct sl_endpoint *endpoint, uint8_t *moves);
 
 /* Return the sender ID for forged frames from outside the cluster. */
 uint64_t sim_stranger_id(const struct sim_directory *directory);

@@ -37,7 +37,7 @@ uint64_t sim_node_world_ns(const struct sim_node *node, uint64_t own_ns)
 
 struct sl_endpoint sim_node_endpoint(const struct sim_node *node)
 {
-    return sim_endpoint_of(node->number, node->moves);
+    return sim_make_endpoint(node->number, node->moves);
 }
 
 uint32_t sim_node_name(const struct sim_node *node, char *name)
@@ -55,13 +55,13 @@ struct sim_node *sim_node_namesake(const struct sim_node *node)
     return other == SIM_NODE_NONE ? NULL : &node->world->nodes[other];
 }
 
-bool sim_node_is_doubled(const struct sim_node *node)
+bool sim_node_has_name_conflict(const struct sim_node *node)
 {
     const struct sim_node *other = sim_node_namesake(node);
     return other != NULL && other->state != SIM_NODE_DOWN;
 }
 
-void sim_node_describe(const struct sim_node *node, struct sl_config *config)
+void sim_node_fill_identity(const struct sim_node *node, struct sl_config *config)
 {
     const struct sim_world *w = node->world;
     sim_node_name(node, config->name);
@@ -73,7 +73,7 @@ void sim_node_describe(const struct sim_node *node, struct sl_config *config)
         config->v4.port++;
     }
     if (sim_pick_has(&w->scenario->planes, node->number))
-        config->second = sim_second_endpoint_of(node->number, node->moves);
+        config->second = sim_make_second_endpoint(node->number, node->moves);
     if (w->signer.credentials != NULL)
         config->credentials = &w->signer.credentials[node->number];
 }
@@ -86,7 +86,7 @@ void sim_node_move(struct sim_node *node, uint32_t zone)
 }
 
 /* The move count is one byte of the address, so it wraps after 256 moves. */
-void sim_node_settle(struct sim_node *node)
+void sim_node_apply_move(struct sim_node *node)
 {
     node->is_misadvertised = node->misadvertises_next;
     node->misadvertises_next = false;
@@ -99,19 +99,19 @@ void sim_node_settle(struct sim_node *node)
 
 /* ---- bandwidth accounting ---- */
 
-void sim_node_is_young_until(struct sim_node *node, uint64_t until_ns)
+void sim_node_extend_join_limit(struct sim_node *node, uint64_t until_ns)
 {
     if (node->join_limit_until_ns < until_ns)
         node->join_limit_until_ns = until_ns;
 }
 
-void sim_node_has_joined(struct sim_node *node)
+void sim_node_mark_joined(struct sim_node *node)
 {
     const struct sl_config *c = &node->world->scenario->options.config;
     node->joined_ns = node->world->now_ns;
     /* Keep the join limit until the one-second window no longer includes join traffic. */
     node->join_limit_until_ns = node->joined_ns + SL_SECOND_NS;
-    sim_node_is_young_until(node, node->started_ns + c->join_grace_ns + SL_SECOND_NS);
+    sim_node_extend_join_limit(node, node->started_ns + c->join_grace_ns + SL_SECOND_NS);
 }
 
 static uint64_t current_bandwidth_limit(const struct sim_node *node)
@@ -131,36 +131,36 @@ static void check_mean_bandwidth(struct sim_node *node, uint32_t bytes)
     const uint64_t usual = w->scenario->options.config.bandwidth_limit,
                    cap = current_bandwidth_limit(node);
     const uint32_t counted = cap > usual ? (uint32_t)(bytes * usual / cap) : bytes;
-    const uint64_t sum = sim_second_add(&node->mean, w->now_ns / SIM_MEAN_SECONDS, counted);
+    const uint64_t sum = sim_byte_window_add(&node->mean, w->now_ns / SIM_MEAN_SECONDS, counted);
     sim_check_mean_bytes(&w->invariants, sim_world_ns(w), node->number, sum / SIM_MEAN_SECONDS,
                          usual);
 }
 
-void sim_node_meter(struct sim_node *node, uint32_t bytes, bool is_exempt)
+void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt)
 {
     struct sim_world *w = node->world;
     uint64_t *max = &w->metrics.values[SIM_METRIC_bytes_per_node_1s];
-    uint64_t sum = sim_second_add(&node->meter, w->now_ns, bytes);
+    uint64_t sum = sim_byte_window_add(&node->meter, w->now_ns, bytes);
     w->bytes += bytes;
     w->packets++;
     if (sum > *max)
         *max = sum;
-    sum -= sim_second_add(&node->refused, w->now_ns, is_exempt ? bytes : 0);
+    sum -= sim_byte_window_add(&node->refused, w->now_ns, is_exempt ? bytes : 0);
     if (node->is_adversary)
         return;
-    sim_check_bytes(&w->invariants, sim_world_ns(w), node->number, sum,
+    sim_check_peak_bandwidth(&w->invariants, sim_world_ns(w), node->number, sum,
                     current_bandwidth_limit(node));
     if (!is_exempt)
         check_mean_bandwidth(node, bytes);
 }
 
-void sim_node_meter_down(struct sim_node *node, uint32_t bytes)
+void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes)
 {
     struct sim_world *w = node->world;
     uint64_t *max = &w->metrics.values[SIM_METRIC_bytes_to_down_1s];
-    uint64_t sum = sim_second_add(&node->meter, w->now_ns, bytes);
+    uint64_t sum = sim_byte_window_add(&node->meter, w->now_ns, bytes);
     if (sum > *max)
         *max = sum;
-    sim_check_bytes_down(&w->invariants, sim_world_ns(w), node->number, sum,
+    sim_check_bytes_to_stopped_node(&w->invariants, sim_world_ns(w), node->number, sum,
                          current_bandwidth_limit(node));
 }

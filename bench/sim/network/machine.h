@@ -13,23 +13,23 @@ uint64_t sim_node_world_ns(const struct sim_node *node, uint64_t own_ns);
 /* Gives the node another address, and maybe another zone, from its next start on. */
 void sim_node_move(struct sim_node *node, uint32_t zone);
 /* Apply pending address and zone changes before the node starts. */
-void sim_node_settle(struct sim_node *node);
+void sim_node_apply_move(struct sim_node *node);
 struct sl_endpoint sim_node_endpoint(const struct sim_node *node);
 /* Copy the name to a buffer of SL_NAME_BYTES_MAX + 1 bytes, and return its length. */
 uint32_t sim_node_name(const struct sim_node *node, char *name);
 /* Return the other node that has the same name, or NULL. */
 struct sim_node *sim_node_namesake(const struct sim_node *node);
 /* Return whether another node runs under this node's name. */
-bool sim_node_is_doubled(const struct sim_node *node);
+bool sim_node_has_name_conflict(const struct sim_node *node);
 /* Fill in the node's name, zone, addresses and credentials. */
-void sim_node_describe(const struct sim_node *node, struct sl_config *config);
+void sim_node_fill_identity(const struct sim_node *node, struct sl_config *config);
 
-void sim_node_has_joined(struct sim_node *node);
+void sim_node_mark_joined(struct sim_node *node);
 /* Apply the higher bandwidth limit of a joining node until `until_ns`. */
-void sim_node_is_young_until(struct sim_node *node, uint64_t until_ns);
+void sim_node_extend_join_limit(struct sim_node *node, uint64_t until_ns);
 /* Account for a sent or received frame. If `is_exempt`, it does not count toward the limit. */
-void sim_node_meter(struct sim_node *node, uint32_t bytes, bool is_exempt);
+void sim_node_count_bytes(struct sim_node *node, uint32_t bytes, bool is_exempt);
 /* Counts bytes that arrive while it is down. */
-void sim_node_meter_down(struct sim_node *node, uint32_t bytes);
+void sim_node_count_bytes_while_down(struct sim_node *node, uint32_t bytes);
 
 __END_DECLS

@@ -8,10 +8,10 @@
 
 /* ---- segments ---- */
 
-bool sim_places_create(struct sim_places *p, const uint32_t *zone_of_node, uint32_t node_count,
+bool sim_segments_create(struct sim_segments *p, const uint32_t *zone_of_node, uint32_t node_count,
                        uint32_t zone_count)
 {
-    *p = (struct sim_places){.count = zone_count, .capacity = zone_count, .node_count = node_count};
+    *p = (struct sim_segments){.count = zone_count, .capacity = zone_count, .node_count = node_count};
     p->of_node = calloc(node_count, sizeof(*p->of_node));
     p->paths = calloc((size_t)zone_count * zone_count, sizeof(*p->paths));
     p->zones = calloc(zone_count, sizeof(*p->zones));
@@ -24,7 +24,7 @@ bool sim_places_create(struct sim_places *p, const uint32_t *zone_of_node, uint3
     return true;
 }
 
-void sim_places_destroy(struct sim_places *p)
+void sim_segments_destroy(struct sim_segments *p)
 {
     free(p->of_node);
     free(p->paths);
@@ -34,14 +34,14 @@ void sim_places_destroy(struct sim_places *p)
 
 /* ---- splitting segments ---- */
 
-static void grow_segments(struct sim_places *p, uint32_t count)
+static void grow_segments(struct sim_segments *p, uint32_t count)
 {
     uint32_t capacity = p->capacity;
     while (capacity < count)
         capacity *= 2;
     if (capacity == p->capacity)
         return;
-    struct sim_way *paths = calloc((size_t)capacity * capacity, sizeof(*paths));
+    struct sim_path *paths = calloc((size_t)capacity * capacity, sizeof(*paths));
     p->zones = realloc(p->zones, capacity * sizeof(*p->zones));
     if (paths == NULL || p->zones == NULL)
         errx(1, "out of memory for %u sets of nodes with faults of their own", count);
@@ -53,15 +53,15 @@ static void grow_segments(struct sim_places *p, uint32_t count)
 }
 
 /* Add a segment with the same paths as an existing one, and return its index. */
-static uint32_t clone_segment(struct sim_places *p, uint32_t segment)
+static uint32_t clone_segment(struct sim_segments *p, uint32_t segment)
 {
     uint32_t added = p->count++;
     p->zones[added] = p->zones[segment];
     for (uint32_t other = 0; other < added; other++) {
-        *sim_places_way(p, added, other) = *sim_places_way(p, segment, other);
-        *sim_places_way(p, other, added) = *sim_places_way(p, other, segment);
+        *sim_segment_path(p, added, other) = *sim_segment_path(p, segment, other);
+        *sim_segment_path(p, other, added) = *sim_segment_path(p, other, segment);
     }
-    *sim_places_way(p, added, added) = *sim_places_way(p, segment, segment);
+    *sim_segment_path(p, added, added) = *sim_segment_path(p, segment, segment);
     return added;
 }
 
@@ -69,11 +69,11 @@ static uint32_t clone_segment(struct sim_places *p, uint32_t segment)
  * Classify each segment as inside the set (1), outside it (2) or mixed (3). Return the number of
  * mixed segments.
  */
-static uint32_t count_mixed_segments(const struct sim_places *p, const uint8_t *set,
-                                     uint8_t has[SIM_PLACES_MAX])
+static uint32_t count_mixed_segments(const struct sim_segments *p, const uint8_t *set,
+                                     uint8_t has[SIM_SEGMENTS_MAX])
 {
     uint32_t both = 0;
-    memset(has, 0, SIM_PLACES_MAX);
+    memset(has, 0, SIM_SEGMENTS_MAX);
     for (uint32_t node = 0; node < p->node_count; node++)
         has[p->of_node[node]] |= set[node] != 0 ? 1 : 2;
     for (uint32_t segment = 0; segment < p->count; segment++)
@@ -81,17 +81,17 @@ static uint32_t count_mixed_segments(const struct sim_places *p, const uint8_t *
     return both;
 }
 
-void sim_places_split(struct sim_places *p, const uint8_t *set)
+void sim_segments_split(struct sim_segments *p, const uint8_t *set)
 {
-    uint8_t has[SIM_PLACES_MAX];
-    uint32_t parts[SIM_PLACES_MAX], before;
+    uint8_t has[SIM_SEGMENTS_MAX];
+    uint32_t parts[SIM_SEGMENTS_MAX], before;
     uint32_t both = count_mixed_segments(p, set, has);
-    if (p->count + both > SIM_PLACES_MAX) {
-        sim_places_join(p);
+    if (p->count + both > SIM_SEGMENTS_MAX) {
+        sim_segments_merge(p);
         both = count_mixed_segments(p, set, has);
     }
-    if (p->count + both > SIM_PLACES_MAX)
-        errx(1, "more than %d sets of nodes with faults of their own", SIM_PLACES_MAX);
+    if (p->count + both > SIM_SEGMENTS_MAX)
+        errx(1, "more than %d sets of nodes with faults of their own", SIM_SEGMENTS_MAX);
     grow_segments(p, p->count + both);
     before = p->count;
     for (uint32_t segment = 0; segment < before; segment++)
@@ -105,7 +105,7 @@ void sim_places_split(struct sim_places *p, const uint8_t *set)
 /* ---- merging segments ---- */
 
 /* Compare current conditions only, ignoring the times of past partitions. */
-static bool paths_equal(const struct sim_way *a, const struct sim_way *b)
+static bool paths_equal(const struct sim_path *a, const struct sim_path *b)
 {
     return a->delay_ns == b->delay_ns && a->jitter_ns == b->jitter_ns && a->loss == b->loss &&
            a->burst == b->burst && (a->burst == 0 || a->burst_ns == b->burst_ns) &&
@@ -113,24 +113,24 @@ static bool paths_equal(const struct sim_way *a, const struct sim_way *b)
            a->flows == b->flows;
 }
 
-static bool can_merge_segments(const struct sim_places *p, uint32_t a, uint32_t b)
+static bool can_merge_segments(const struct sim_segments *p, uint32_t a, uint32_t b)
 {
-    const struct sim_way *within = sim_places_way(p, a, a);
-    if (p->zones[a] != p->zones[b] || !paths_equal(within, sim_places_way(p, b, b)) ||
-        !paths_equal(within, sim_places_way(p, a, b)) ||
-        !paths_equal(within, sim_places_way(p, b, a)))
+    const struct sim_path *within = sim_segment_path(p, a, a);
+    if (p->zones[a] != p->zones[b] || !paths_equal(within, sim_segment_path(p, b, b)) ||
+        !paths_equal(within, sim_segment_path(p, a, b)) ||
+        !paths_equal(within, sim_segment_path(p, b, a)))
         return false;
     for (uint32_t c = 0; c < p->count; c++) {
         if (c != a && c != b &&
-            (!paths_equal(sim_places_way(p, a, c), sim_places_way(p, b, c)) ||
-             !paths_equal(sim_places_way(p, c, a), sim_places_way(p, c, b))))
+            (!paths_equal(sim_segment_path(p, a, c), sim_segment_path(p, b, c)) ||
+             !paths_equal(sim_segment_path(p, c, a), sim_segment_path(p, c, b))))
             return false;
     }
     return true;
 }
 
 /* Merge segment `gone` into `into`, and move the last segment to the freed index. */
-static void merge_segment(struct sim_places *p, uint32_t gone, uint32_t into)
+static void merge_segment(struct sim_segments *p, uint32_t gone, uint32_t into)
 {
     uint32_t last = --p->count;
     for (uint32_t node = 0; node < p->node_count; node++) {
@@ -143,12 +143,12 @@ static void merge_segment(struct sim_places *p, uint32_t gone, uint32_t into)
         return;
     p->zones[gone] = p->zones[last];
     for (uint32_t other = 0; other <= last; other++)
-        *sim_places_way(p, gone, other) = *sim_places_way(p, last, other);
+        *sim_segment_path(p, gone, other) = *sim_segment_path(p, last, other);
     for (uint32_t other = 0; other <= last; other++)
-        *sim_places_way(p, other, gone) = *sim_places_way(p, other, last);
+        *sim_segment_path(p, other, gone) = *sim_segment_path(p, other, last);
 }
 
-static void merge_partition_times(struct sim_way *kept, const struct sim_way *gone)
+static void merge_partition_times(struct sim_path *kept, const struct sim_path *gone)
 {
     if (gone->healed_ns > kept->healed_ns)
         kept->healed_ns = gone->healed_ns;
@@ -156,7 +156,7 @@ static void merge_partition_times(struct sim_way *kept, const struct sim_way *go
         kept->partition_ns = gone->partition_ns;
 }
 
-void sim_places_join(struct sim_places *p)
+void sim_segments_merge(struct sim_segments *p)
 {
     for (uint32_t a = 0; a < p->count; a++) {
         for (uint32_t b = a + 1; b < p->count;) {
@@ -165,8 +165,8 @@ void sim_places_join(struct sim_places *p)
                 continue;
             }
             for (uint32_t c = 0; c < p->count; c++) {
-                merge_partition_times(sim_places_way(p, a, c), sim_places_way(p, b, c));
-                merge_partition_times(sim_places_way(p, c, a), sim_places_way(p, c, b));
+                merge_partition_times(sim_segment_path(p, a, c), sim_segment_path(p, b, c));
+                merge_partition_times(sim_segment_path(p, c, a), sim_segment_path(p, c, b));
             }
             merge_segment(p, b, a);
         }
@@ -187,13 +187,13 @@ int sim_network_create(struct sim_network *n, const struct sim_scenario *s, uint
         for (uint32_t i = 0; i < s->zones[zone].count; i++)
             zones[s->zones[zone].first + i] = zone;
     }
-    made = made && sim_places_create(&n->segments, zones, s->node_count, s->zone_count);
+    made = made && sim_segments_create(&n->segments, zones, s->node_count, s->zone_count);
     for (uint32_t i = 0; made && i < s->path_count; i++) {
         for (uint32_t node = 0; node < s->node_count; node++) {
             a[node] = sim_pick_has(&s->paths[i].a, node);
             b[node] = sim_pick_has(&s->paths[i].b, node);
         }
-        sim_network_act(n, &s->paths[i], a, b, 0);
+        sim_network_apply_action(n, &s->paths[i], a, b, 0);
     }
     free(zones);
     free(a);
@@ -203,7 +203,7 @@ int sim_network_create(struct sim_network *n, const struct sim_scenario *s, uint
 
 void sim_network_destroy(struct sim_network *n)
 {
-    sim_places_destroy(&n->segments);
+    sim_segments_destroy(&n->segments);
 }
 
 static bool draw_chance(struct sim_network *n, uint32_t millionths)
@@ -211,7 +211,7 @@ static bool draw_chance(struct sim_network *n, uint32_t millionths)
     return millionths != 0 && sl_prng_below(&n->prng, SIM_MILLION) < millionths;
 }
 
-static uint64_t draw_delay(struct sim_network *n, const struct sim_way *path)
+static uint64_t draw_delay(struct sim_network *n, const struct sim_path *path)
 {
     uint64_t delay_ns = path->delay_ns;
     if (path->jitter_ns != 0)
@@ -231,8 +231,8 @@ static uint64_t salted_hash(uint64_t salt, uint64_t what)
  * Model burst loss by dividing time into windows, in each of which a pair of nodes loses either all
  * packets or none. A hash of the pair and the window decides, so no per-pair state is needed.
  */
-static bool is_in_burst(const struct sim_network *n, const struct sim_way *path,
-                        const struct sim_passage *p)
+static bool is_in_burst(const struct sim_network *n, const struct sim_path *path,
+                        const struct sim_packet_info *p)
 {
     if (path->burst == 0)
         return false;
@@ -241,24 +241,24 @@ static bool is_in_burst(const struct sim_network *n, const struct sim_way *path,
     return salted_hash(pair, window) % SIM_MILLION < path->burst;
 }
 
-static bool is_in_lost_flow(const struct sim_network *n, const struct sim_way *path,
-                            const struct sim_passage *p)
+static bool is_in_lost_flow(const struct sim_network *n, const struct sim_path *path,
+                            const struct sim_packet_info *p)
 {
     const uint64_t flow = (uint64_t)p->from << 40 | (uint64_t)p->to << 16 | p->flow << 1 | p->plane;
     return path->flows != 0 && salted_hash(~n->burst_salt, flow) % SIM_MILLION < path->flows;
 }
 
-static bool is_lost(struct sim_network *n, const struct sim_way *path, const struct sim_passage *p)
+static bool is_lost(struct sim_network *n, const struct sim_path *path, const struct sim_packet_info *p)
 {
     /* A corrupt frame counts as lost: it would fail authentication or the UDP checksum. */
     return draw_chance(n, path->loss) || draw_chance(n, n->corrupt) ||
            (path->mtu_bytes != 0 && p->length_bytes > path->mtu_bytes) || is_in_burst(n, path, p);
 }
 
-struct sim_fate sim_network_decide(struct sim_network *n, const struct sim_passage *p)
+struct sim_delivery sim_network_plan_delivery(struct sim_network *n, const struct sim_packet_info *p)
 {
-    struct sim_fate delivery = {.copies = 0};
-    const struct sim_way *path = sim_places_between(&n->segments, p->from, p->to);
+    struct sim_delivery delivery = {.copies = 0};
+    const struct sim_path *path = sim_path_between_nodes(&n->segments, p->from, p->to);
     if (path->is_partitioned || (path->blocked >> p->plane & 1) != 0 || is_in_lost_flow(n, path, p))
         return delivery;
     if (!is_lost(n, path, p))
@@ -271,23 +271,23 @@ struct sim_fate sim_network_decide(struct sim_network *n, const struct sim_passa
     return delivery;
 }
 
-static bool is_path_healthy(const struct sim_way *path)
+static bool is_path_healthy(const struct sim_path *path)
 {
     return !path->is_partitioned && path->loss == 0 && path->burst == 0 && path->mtu_bytes == 0 &&
            path->flows == 0;
 }
 
-bool sim_network_is_good(const struct sim_network *n, uint32_t a, uint32_t b)
+bool sim_path_is_healthy(const struct sim_network *n, uint32_t a, uint32_t b)
 {
     return n->duplicate == 0 && n->reorder == 0 && n->replay == 0 && n->corrupt == 0 &&
-           is_path_healthy(sim_places_between(&n->segments, a, b)) &&
-           is_path_healthy(sim_places_between(&n->segments, b, a));
+           is_path_healthy(sim_path_between_nodes(&n->segments, a, b)) &&
+           is_path_healthy(sim_path_between_nodes(&n->segments, b, a));
 }
 
-bool sim_network_is_all_good(const struct sim_network *n)
+bool sim_network_is_healthy(const struct sim_network *n)
 {
     for (uint32_t i = 0; i < n->segments.count * n->segments.count; i++) {
-        struct sim_way path = *sim_places_way(&n->segments, i / n->segments.count, i % n->segments.count);
+        struct sim_path path = *sim_segment_path(&n->segments, i / n->segments.count, i % n->segments.count);
         path.loss = path.loss > SIM_MILLION / 100 ? path.loss : 0;
         if (!is_path_healthy(&path) || path.flows != 0 || path.blocked != 0 || path.mtu_bytes != 0)
             return false;
@@ -295,10 +295,10 @@ bool sim_network_is_all_good(const struct sim_network *n)
     return n->duplicate == 0 && n->reorder == 0 && n->replay == 0 && n->corrupt == 0;
 }
 
-static void update_path(struct sim_way *path, const struct sim_action *a, uint64_t now_ns)
+static void update_path(struct sim_path *path, const struct sim_action *a, uint64_t now_ns)
 {
     switch (a->verb) {
-    case SIM_CUT:
+    case SIM_PARTITION:
         path->partition_ns = path->is_partitioned ? path->partition_ns : now_ns;
         path->is_partitioned = true;
         return;
@@ -335,10 +335,10 @@ static void update_path(struct sim_way *path, const struct sim_action *a, uint64
     }
 }
 
-static void mark_segments(const struct sim_places *p, const uint8_t *set,
-                          bool marks[SIM_PLACES_MAX])
+static void mark_segments(const struct sim_segments *p, const uint8_t *set,
+                          bool marks[SIM_SEGMENTS_MAX])
 {
-    memset(marks, 0, SIM_PLACES_MAX * sizeof(*marks));
+    memset(marks, 0, SIM_SEGMENTS_MAX * sizeof(*marks));
     for (uint32_t node = 0; node < p->node_count; node++)
         marks[p->of_node[node]] |= set[node] != 0;
 }
@@ -346,22 +346,22 @@ static void mark_segments(const struct sim_places *p, const uint8_t *set,
 static void update_paths(struct sim_network *n, const struct sim_action *a, const uint8_t *set_a,
                          const uint8_t *set_b, uint64_t now_ns)
 {
-    struct sim_places *p = &n->segments;
-    bool in_a[SIM_PLACES_MAX], in_b[SIM_PLACES_MAX];
-    sim_places_split(p, set_a);
-    sim_places_split(p, set_b);
+    struct sim_segments *p = &n->segments;
+    bool in_a[SIM_SEGMENTS_MAX], in_b[SIM_SEGMENTS_MAX];
+    sim_segments_split(p, set_a);
+    sim_segments_split(p, set_b);
     mark_segments(p, set_a, in_a);
     mark_segments(p, set_b, in_b);
     for (uint32_t from = 0; from < p->count; from++) {
         for (uint32_t to = 0; to < p->count; to++) {
             bool forth = in_a[from] && in_b[to], back = in_a[to] && in_b[from];
             if (forth || (back && !a->one_way))
-                update_path(sim_places_way(p, from, to), a, now_ns);
+                update_path(sim_segment_path(p, from, to), a, now_ns);
         }
     }
 }
 
-void sim_network_act(struct sim_network *n, const struct sim_action *a, const uint8_t *set_a,
+void sim_network_apply_action(struct sim_network *n, const struct sim_action *a, const uint8_t *set_a,
                      const uint8_t *set_b, uint64_t now_ns)
 {
     switch (a->verb) {

@@ -38,7 +38,7 @@ static void grow_pool(struct sim_packet_pool *pool)
 }
 
 /* Reuse the most recently freed packet, which is likely to be cached. */
-struct sim_packet *sim_packet_take(struct sim_packet_pool *pool)
+struct sim_packet *sim_packet_alloc(struct sim_packet_pool *pool)
 {
     if (pool->unused == NULL)
         grow_pool(pool);
@@ -48,14 +48,14 @@ struct sim_packet *sim_packet_take(struct sim_packet_pool *pool)
     return packet;
 }
 
-void sim_packet_give(struct sim_packet_pool *pool, struct sim_packet *packet)
+void sim_packet_free(struct sim_packet_pool *pool, struct sim_packet *packet)
 {
     packet->next = pool->unused;
     pool->unused = packet;
     pool->in_use--;
 }
 
-void sim_packet_queue_add(struct sim_packet_queue *queue, struct sim_packet *packet)
+void sim_packet_enqueue(struct sim_packet_queue *queue, struct sim_packet *packet)
 {
     packet->next = NULL;
     if (queue->last == NULL)
@@ -66,7 +66,7 @@ void sim_packet_queue_add(struct sim_packet_queue *queue, struct sim_packet *pac
     queue->count++;
 }
 
-struct sim_packet *sim_packet_queue_take(struct sim_packet_queue *queue)
+struct sim_packet *sim_packet_dequeue(struct sim_packet_queue *queue)
 {
     struct sim_packet *packet = queue->first;
     if (packet == NULL)
@@ -90,7 +90,7 @@ struct sim_replay_slab {
 
 static uint32_t replay_entry_size(uint32_t length_bytes)
 {
-    return ((uint32_t)sizeof(struct sim_old) + length_bytes + 7) & ~7u;
+    return ((uint32_t)sizeof(struct sim_replay_entry) + length_bytes + 7) & ~7u;
 }
 
 static struct sim_replay_slab *add_slab(struct sim_replay *r)
@@ -108,31 +108,31 @@ static struct sim_replay_slab *add_slab(struct sim_replay *r)
     return slab;
 }
 
-void sim_replay_add(struct sim_replay *r, const struct sim_old *head, const uint8_t *bytes)
+void sim_replay_add(struct sim_replay *r, const struct sim_replay_entry *head, const uint8_t *bytes)
 {
     uint32_t size = replay_entry_size(head->length_bytes);
     struct sim_replay_slab *slab = r->last;
     if (slab == NULL || slab->written + size > SLAB_BYTES)
         slab = add_slab(r);
-    struct sim_old *old = (void *)(slab->bytes + slab->written);
+    struct sim_replay_entry *old = (void *)(slab->bytes + slab->written);
     *old = *head;
     memcpy(old->bytes, bytes, head->length_bytes);
     slab->written += size;
     r->count++;
 }
 
-const struct sim_old *sim_replay_due(const struct sim_replay *r, uint64_t now_ns)
+const struct sim_replay_entry *sim_replay_due(const struct sim_replay *r, uint64_t now_ns)
 {
     if (r->count == 0)
         return NULL;
-    const struct sim_old *old = (const void *)(r->first->bytes + r->first->read);
+    const struct sim_replay_entry *old = (const void *)(r->first->bytes + r->first->read);
     return old->due_ns <= now_ns ? old : NULL;
 }
 
 void sim_replay_drop(struct sim_replay *r)
 {
     struct sim_replay_slab *slab = r->first;
-    const struct sim_old *old = (const void *)(slab->bytes + slab->read);
+    const struct sim_replay_entry *old = (const void *)(slab->bytes + slab->read);
     slab->read += replay_entry_size(old->length_bytes);
     r->count--;
     if (slab->read < slab->written)

@@ -12,7 +12,7 @@ __BEGIN_DECLS
 #define SIM_SIDE_NONE UINT32_MAX
 
 struct sim_packet {
-    struct sim_link link;    /* must be first; its `owner` is the destination node */
+    struct sim_timer link;    /* must be first; its `owner` is the destination node */
     struct sim_packet *next; /* in a queue */
     uint64_t sent_ns;        /* simulator time */
     uint32_t from;           /* the sending node */
@@ -39,14 +39,14 @@ struct sim_packet_pool {
 
 void sim_packet_pool_create(struct sim_packet_pool *pool, uint32_t capacity_bytes);
 void sim_packet_pool_destroy(struct sim_packet_pool *pool);
-struct sim_packet *sim_packet_take(struct sim_packet_pool *pool); /* exits if out of memory */
-void sim_packet_give(struct sim_packet_pool *pool, struct sim_packet *packet);
+struct sim_packet *sim_packet_alloc(struct sim_packet_pool *pool); /* exits if out of memory */
+void sim_packet_free(struct sim_packet_pool *pool, struct sim_packet *packet);
 
-void sim_packet_queue_add(struct sim_packet_queue *queue, struct sim_packet *packet);
-struct sim_packet *sim_packet_queue_take(struct sim_packet_queue *queue); /* NULL if empty */
+void sim_packet_enqueue(struct sim_packet_queue *queue, struct sim_packet *packet);
+struct sim_packet *sim_packet_dequeue(struct sim_packet_queue *queue); /* NULL if empty */
 
 /* A packet saved for replay. The queue is FIFO, so an entry can be delayed by earlier ones. */
-struct sim_old {
+struct sim_replay_entry {
     uint64_t due_ns;
     uint32_t from, to; /* nodes */
     uint32_t length_bytes;
@@ -62,9 +62,9 @@ struct sim_replay {
 };
 
 /* Exits if out of memory. */
-void sim_replay_add(struct sim_replay *replay, const struct sim_old *head, const uint8_t *bytes);
+void sim_replay_add(struct sim_replay *replay, const struct sim_replay_entry *head, const uint8_t *bytes);
 /* Return the head of the queue if it is due, or NULL. */
-const struct sim_old *sim_replay_due(const struct sim_replay *replay, uint64_t now_ns);
+const struct sim_replay_entry *sim_replay_due(const struct sim_replay *replay, uint64_t now_ns);
 void sim_replay_drop(struct sim_replay *replay); /* removes the head of the queue */
 void sim_replay_destroy(struct sim_replay *replay);
 

@@ -26,13 +26,13 @@ static void key_set(const struct sl_aead *aead, struct sl_aead_key *key, const u
 }
 
 /* Scramble the payload so that code that forgets to decrypt it fails. */
-static void xor_payload(const struct sl_hash_key *key, const struct sl_aead_text *t)
+static void xor_payload(const struct sl_hash_key *key, const struct sl_aead_op *t)
 {
     for (uint32_t i = 0; i < t->text_bytes; i++)
         t->text[i] ^= (uint8_t)(key->k1 | 1);
 }
 
-static void compute_tag(const struct sl_hash_key *key, const struct sl_aead_text *t, uint8_t *tag)
+static void compute_tag(const struct sl_hash_key *key, const struct sl_aead_op *t, uint8_t *tag)
 {
     struct sl_hash_key then = {sl_hash(key, t->aad, t->aad_bytes), key->k1};
     uint64_t hash = sl_hash(&then, t->text, t->text_bytes);
@@ -40,7 +40,7 @@ static void compute_tag(const struct sl_hash_key *key, const struct sl_aead_text
     memcpy(tag + 8, &hash, 8);
 }
 
-static void seal_burst(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void seal_burst(const struct sl_aead *aead, struct sl_aead_op *texts, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++) {
@@ -50,19 +50,19 @@ static void seal_burst(const struct sl_aead *aead, struct sl_aead_text *texts, u
     }
 }
 
-static void open_burst(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count)
+static void open_burst(const struct sl_aead *aead, struct sl_aead_op *texts, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++) {
         const struct sl_hash_key *key = (const struct sl_hash_key *)(const void *)texts[i].key;
         uint8_t tag[SL_AEAD_TAG_BYTES];
         compute_tag(key, &texts[i], tag);
-        texts[i].is_authentic = sl_tags_are_equal(tag, texts[i].tag);
+        texts[i].is_authentic = sl_aead_tags_equal(tag, texts[i].tag);
         xor_payload(key, &texts[i]);
     }
 }
 
-static const struct sl_aead_library stand_in = {
+static const struct sl_aead_backend stand_in = {
     "simulated", sizeof(struct sl_hash_key), false, fake_aead_init, key_set, seal_burst,
     open_burst};
 
@@ -75,7 +75,7 @@ static const struct sl_aead aeads[SL_SUITE_COUNT] = {
 static struct sl_group_key make_group_key(uint32_t number)
 {
     uint8_t secret[SL_SECRET_BYTES] = {(uint8_t)number};
-    return sl_group_key_make(SL_SUITE_AES_128_GCM, secret);
+    return sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret);
 }
 
 static void install_initial_key(struct sl_key_ring *ring)
@@ -119,7 +119,7 @@ int sim_sealing_start(struct sim_node *node, uint64_t wall_s)
     if (!scenario->is_sealed)
         return 0;
     s->node =
-        (struct sl_seal_node){.aeads = aeads, .ring = &s->ring, .epoch = sl_key_epoch_at(wall_s)};
+        (struct sl_seal_node){.aeads = aeads, .ring = &s->ring, .epoch = sl_key_epoch_initial(wall_s)};
     install_initial_key(&s->ring);
     struct sl_arena arena = sl_arena_dry();
     create_seal_state(node, &arena);
@@ -143,15 +143,15 @@ void sim_sealing_stop(struct sim_node *node)
 /* A real secret takes 70 us to compute, and steps are some milliseconds apart. */
 #define SECRETS_A_STEP 64
 
-void sim_sealing_work(struct sim_node *node, bool is_idle)
+void sim_sealing_derive_pair_keys(struct sim_node *node, bool is_idle)
 {
     uint32_t made = 0;
     while (node->sealing.memory != NULL && made < SECRETS_A_STEP &&
-           sl_pairing_work(&node->sealing.pairing, is_idle))
+           sl_pairing_derive_next(&node->sealing.pairing, is_idle))
         made++;
 }
 
-void sim_sealing_change(struct sim_node *node, enum sim_key_change change, uint32_t number)
+void sim_sealing_change_key(struct sim_node *node, enum sim_key_change change, uint32_t number)
 {
     const struct sl_group_key key = make_group_key(number);
     struct sl_key_ring *ring = &node->sealing.ring;
@@ -159,7 +159,7 @@ void sim_sealing_change(struct sim_node *node, enum sim_key_change change, uint3
     if (change == SIM_KEY_INSTALL)
         (void)sl_key_ring_install(ring, &key);
     else if (change == SIM_KEY_USE)
-        (void)sl_key_ring_use(ring, key.id);
+        (void)sl_key_ring_set_primary(ring, key.id);
     else
         (void)sl_key_ring_retire(ring, key.id);
 }
@@ -184,7 +184,7 @@ static void prepare_key(struct sim_sealing *s, const struct sl_group_key *group,
     const uint64_t counter = sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX;
     const bool is_pair = (frame[SL_HEADER_LANE_AT] & SL_LANE_PAIR) != 0 && s->node.pairs != NULL &&
                          peer_id != s->pairs.self_id && sl_pairs_read(&s->pairs, peer_id, secret);
-    sl_envelope_key(aeads, group, is_pair ? secret : NULL, frame, sl_key_number(counter),
+    sl_envelope_prepare_key(aeads, group, is_pair ? secret : NULL, frame, sl_key_number(counter),
                     s->seal.trial_key);
 }
 
@@ -192,23 +192,23 @@ void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *e, uint
                        uint32_t length_bytes, uint64_t to_id)
 {
     struct sim_sealing *s = &node->sealing;
-    struct sl_aead_text text;
+    struct sl_aead_op text;
     if (s->memory == NULL) {
-        sl_header_stamp(frame, e->lane, e->counter);
+        sl_header_set_counter(frame, e->lane, e->counter);
         return;
     }
     const struct sl_group_key *group = &s->ring.keys[0];
-    sl_envelope_stamp(frame, group, e->boot_salt, e->lane, e->counter);
+    sl_envelope_write_header(frame, group, e->boot_salt, e->lane, e->counter);
     prepare_key(s, group, frame, to_id);
-    sl_envelope_text(&text, s->seal.trial_key, frame, length_bytes);
+    sl_envelope_init_op(&text, s->seal.trial_key, frame, length_bytes);
     seal_burst(NULL, &text, 1);
 }
 
-bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_bytes)
+bool sim_sealing_decrypt(struct sim_node *node, uint8_t *frame, uint32_t length_bytes)
 {
     struct sim_sealing *s = &node->sealing;
     struct sl_header header;
-    struct sl_aead_text text;
+    struct sl_aead_op text;
     if (s->memory == NULL)
         return true;
     if (sl_header_read(frame, length_bytes, &header) != SL_WIRE_OK)
@@ -217,7 +217,7 @@ bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_byt
     if (group == NULL)
         return false;
     prepare_key(s, group, frame, header.sender_id);
-    sl_envelope_text(&text, s->seal.trial_key, frame, length_bytes);
+    sl_envelope_init_op(&text, s->seal.trial_key, frame, length_bytes);
     open_burst(NULL, &text, 1);
     return text.is_authentic;
 }

@@ -31,10 +31,10 @@ void sim_sealing_stop(struct sim_node *node);
 
 /* Computes the pair secrets that the signature-checking thread would have made by now. is_idle:
  * that thread was idle since the last step. */
-void sim_sealing_work(struct sim_node *node, bool is_idle);
+void sim_sealing_derive_pair_keys(struct sim_node *node, bool is_idle);
 
 /* Installs, uses or retires a key as the node's operator would; errors are ignored. */
-void sim_sealing_change(struct sim_node *node, enum sim_key_change change, uint32_t key);
+void sim_sealing_change_key(struct sim_node *node, enum sim_key_change change, uint32_t key);
 
 /* Rewind the node's TX counter, as restoring a VM snapshot would. */
 void sim_sealing_rewind(struct sim_node *node, uint32_t frames);
@@ -53,6 +53,6 @@ struct sim_envelope {
 void sim_sealing_forge(struct sim_node *node, const struct sim_envelope *envelope, uint8_t *frame,
                        uint32_t length_bytes, uint64_t to_id);
 /* Decrypt a frame in place, bypassing replay protection. Return false if the node lacks the key. */
-bool sim_sealing_read(struct sim_node *node, uint8_t *frame, uint32_t length_bytes);
+bool sim_sealing_decrypt(struct sim_node *node, uint8_t *frame, uint32_t length_bytes);
 
 __END_DECLS

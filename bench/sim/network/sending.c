@@ -15,14 +15,14 @@ static struct sim_packet *schedule_arrival(struct sim_world *w, uint32_t from, u
                                            const uint8_t *bytes, uint32_t length_bytes,
                                            uint64_t delay_ns)
 {
-    struct sim_packet *packet = sim_packet_take(&w->pool);
+    struct sim_packet *packet = sim_packet_alloc(&w->pool);
     packet->from = from;
     packet->sent_ns = w->now_ns;
     packet->length_bytes = length_bytes;
     packet->side = SIM_SIDE_NONE;
     packet->plane = 0;
     packet->flow = (uint8_t)w->flow;
-    packet->link = (struct sim_link){.kind = SIM_LINK_PACKET, .owner = to};
+    packet->link = (struct sim_timer){.kind = SIM_TIMER_PACKET, .owner = to};
     memcpy(packet->bytes, bytes, length_bytes);
     sim_wheel_set(&w->wheel, &packet->link, sim_tick_at(w->now_ns + delay_ns));
     return packet;
@@ -31,16 +31,16 @@ static struct sim_packet *schedule_arrival(struct sim_world *w, uint32_t from, u
 /* Delay of frames from outside the cluster. */
 #define SIM_STRANGE_NS 1000000u
 
-uint32_t sim_world_at(const struct sim_world *w, const struct sl_endpoint *endpoint)
+uint32_t sim_find_node_by_address(const struct sim_world *w, const struct sl_endpoint *endpoint)
 {
     uint8_t moves;
-    uint32_t node = sim_node_at(endpoint, &moves);
+    uint32_t node = sim_decode_endpoint(endpoint, &moves);
     return node < w->scenario->node_count && w->nodes[node].moves == moves ? node : SIM_NODE_NONE;
 }
 
 struct sl_endpoint sim_world_endpoint(const struct sim_world *w, uint32_t node)
 {
-    return sim_endpoint_of(node, node < w->scenario->node_count ? w->nodes[node].moves : 0);
+    return sim_make_endpoint(node, node < w->scenario->node_count ? w->nodes[node].moves : 0);
 }
 
 static bool is_clogged(const struct sim_world *w, uint32_t node)
@@ -57,58 +57,58 @@ static bool is_unplugged(const struct sim_world *w, uint32_t from, uint32_t to, 
     return ((w->nodes[from].unplugged | w->nodes[to].unplugged) >> plane & 1) != 0;
 }
 
-static struct sim_fate plan_delivery(struct sim_world *w, uint32_t from, uint32_t to,
+static struct sim_delivery plan_delivery(struct sim_world *w, uint32_t from, uint32_t to,
                                      uint32_t plane, uint32_t length_bytes)
 {
-    struct sim_fate delivery = {.copies = 0};
-    struct sim_passage info = {
+    struct sim_delivery delivery = {.copies = 0};
+    struct sim_packet_info info = {
         .now_ns = w->now_ns, .from = from, .to = to, .plane = plane, .flow = w->flow};
-    sim_world_count(w, SIM_METRIC_frames_sent, 1);
+    sim_metric_add(w, SIM_METRIC_frames_sent, 1);
     info.length_bytes = length_bytes;
     if (to < w->scenario->node_count && !is_clogged(w, from) && !is_clogged(w, to) &&
         !is_unplugged(w, from, to, plane))
-        delivery = sim_network_decide(&w->network, &info);
+        delivery = sim_network_plan_delivery(&w->network, &info);
     if (delivery.copies == 0)
-        sim_world_count(w, SIM_METRIC_frames_lost, 1);
+        sim_metric_add(w, SIM_METRIC_frames_lost, 1);
     return delivery;
 }
 
 void sim_world_send(struct sim_world *w, uint32_t from, const struct sl_endpoint *endpoint,
                     const uint8_t *bytes, uint32_t length_bytes)
 {
-    sim_node_meter(&w->nodes[from], length_bytes, false);
-    sim_copies_sent(&w->nodes[from], bytes, length_bytes);
-    sim_tap_put(&w->adversaries.tap, from, sim_world_at(w, endpoint), bytes, length_bytes);
-    sim_world_send_false(w, from, endpoint, bytes, length_bytes);
+    sim_node_count_bytes(&w->nodes[from], length_bytes, false);
+    sim_overhead_count_tx(&w->nodes[from], bytes, length_bytes);
+    sim_tap_put(&w->adversaries.tap, from, sim_find_node_by_address(w, endpoint), bytes, length_bytes);
+    sim_world_send_unmetered(w, from, endpoint, bytes, length_bytes);
 }
 
-void sim_world_send_false(struct sim_world *w, uint32_t from, const struct sl_endpoint *endpoint,
+void sim_world_send_unmetered(struct sim_world *w, uint32_t from, const struct sl_endpoint *endpoint,
                           const uint8_t *bytes, uint32_t length_bytes)
 {
-    uint32_t to = sim_world_at(w, endpoint);
-    struct sim_fate delivery = plan_delivery(w, from, to, endpoint->plane, length_bytes);
+    uint32_t to = sim_find_node_by_address(w, endpoint);
+    struct sim_delivery delivery = plan_delivery(w, from, to, endpoint->plane, length_bytes);
     for (uint32_t i = 0; i < delivery.copies; i++)
         schedule_arrival(w, from, to, bytes, length_bytes, delivery.delay_ns[i])->plane =
             (uint8_t)endpoint->plane;
     if (!delivery.is_replayed)
         return;
-    struct sim_old old = {w->now_ns + delivery.replay_delay_ns, from, to, length_bytes, endpoint->plane};
+    struct sim_replay_entry old = {w->now_ns + delivery.replay_delay_ns, from, to, length_bytes, endpoint->plane};
     sim_replay_add(&w->replay, &old, bytes);
 }
 
 /* BFD packets are not replayed, because unauthenticated sessions have no replay protection. */
-struct sim_fate sim_world_send_session(struct sim_world *w, uint32_t from, uint32_t side,
+struct sim_delivery sim_world_send_bfd(struct sim_world *w, uint32_t from, uint32_t side,
                                        const uint8_t *bytes, uint32_t length_bytes)
 {
     uint32_t to = w->sessions.sides[side].node;
     w->flow = 0;
-    struct sim_fate delivery = plan_delivery(w, from, to, PLANE_OF_SESSIONS, length_bytes);
+    struct sim_delivery delivery = plan_delivery(w, from, to, PLANE_OF_SESSIONS, length_bytes);
     for (uint32_t i = 0; i < delivery.copies; i++)
         schedule_arrival(w, from, to, bytes, length_bytes, delivery.delay_ns[i])->side = side;
     return delivery;
 }
 
-void sim_world_send_strange(struct sim_world *w, uint32_t to, const uint8_t *bytes,
+void sim_world_send_from_outside(struct sim_world *w, uint32_t to, const uint8_t *bytes,
                             uint32_t length_bytes)
 {
     schedule_arrival(w, w->scenario->node_count, to, bytes, length_bytes, SIM_STRANGE_NS);
@@ -116,11 +116,11 @@ void sim_world_send_strange(struct sim_world *w, uint32_t to, const uint8_t *byt
 
 void sim_world_replay(struct sim_world *w)
 {
-    const struct sim_old *old;
+    const struct sim_replay_entry *old;
     while ((old = sim_replay_due(&w->replay, w->now_ns)) != NULL) {
-        sim_world_count(w, SIM_METRIC_replayed, 1);
+        sim_metric_add(w, SIM_METRIC_replayed, 1);
         w->replayed_ns = w->now_ns;
-        sim_world_count(w, SIM_METRIC_resurrection_chances, 1);
+        sim_metric_add(w, SIM_METRIC_resurrection_chances, 1);
         schedule_arrival(w, old->from, old->to, old->bytes, old->length_bytes, 0)->plane =
             (uint8_t)old->plane;
         sim_replay_drop(&w->replay);
@@ -161,7 +161,7 @@ static void write_packet(struct sim_capture *c, uint64_t at_ns, const struct sl_
     fwrite(bytes, length_bytes, 1, c->file);
 }
 
-void sim_capture_begin(struct sim_capture *c, const char *path, struct sim_world *w, uint32_t node)
+void sim_capture_open(struct sim_capture *c, const char *path, struct sim_world *w, uint32_t node)
 {
     struct pcap_header header = {PCAP_MAGIC_NS, 2, 4, 0, 0, UINT16_MAX, PCAP_RAW_IP};
     *c = (struct sim_capture){fopen(path, "we"), node};
@@ -171,7 +171,7 @@ void sim_capture_begin(struct sim_capture *c, const char *path, struct sim_world
     w->capture = c;
 }
 
-void sim_capture_end(struct sim_capture *c, const char *path)
+void sim_capture_close(struct sim_capture *c, const char *path)
 {
     bool failed = ferror(c->file) != 0;
     if (fclose(c->file) != 0 || failed)

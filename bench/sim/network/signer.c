@@ -41,7 +41,7 @@ static void issue_certificate(struct sim_world *w, uint32_t node)
     static const struct sl_credentials authority = {.key = "authority"};
     struct sl_credentials *c = &w->signer.credentials[node];
     const struct sl_identity identity = sl_cold_identity(w->directory.entries[node].cold);
-    const struct sl_certified certified = {
+    const struct sl_cert_subject certified = {
         .name = identity.name,
         .zone = identity.zone,
         .name_bytes = identity.name_bytes,
@@ -53,7 +53,7 @@ static void issue_certificate(struct sim_world *w, uint32_t node)
     memcpy(c->authority.first, authority.key, sizeof(authority.key));
     c->certificate.until_s = UINT32_MAX;
     c->certificate.signer_id = sl_signer_id(authority.key);
-    sl_message_of_certificate(&message, &w->directory.cluster, &c->certificate, &certified);
+    sl_signing_input_from_certificate(&message, &w->directory.cluster, &c->certificate, &certified);
     sim_sign(&authority, message.text, message.bytes, c->certificate.signature);
 }
 
@@ -88,14 +88,14 @@ void sim_signer_destroy(struct sim_world *w)
     free(w->signer.input);
 }
 
-void sim_signer_take(struct sim_node *node, const struct sl_input *input)
+void sim_signer_queue_input(struct sim_node *node, const struct sl_input *input)
 {
     struct sim_signer *o = &node->world->signer;
     memcpy(o->input, input, sizeof(*input) + input->records_bytes);
     o->waits = true;
 }
 
-const struct sl_input *sim_signer_next(struct sim_node *node)
+const struct sl_input *sim_signer_verify_pending(struct sim_node *node)
 {
     struct sim_signer *o = &node->world->signer;
     if (!o->waits)
@@ -115,11 +115,11 @@ void sim_signer_sign(const struct sim_world *w, uint32_t signer, uint8_t *record
     struct sl_credentials credentials = {.has_authority = false};
     struct sl_message message;
     sl_be64_store(credentials.key, signer + 1);
-    sl_message_of_record(&message, &w->directory.cluster, record, length);
+    sl_signing_input_from_record(&message, &w->directory.cluster, record, length);
     sim_sign(&credentials, message.text, message.bytes, record + length - SL_SIGNATURE_BYTES);
 }
 
-void sim_signer_claim(const struct sim_world *w, uint32_t node, uint64_t word,
+void sim_signer_sign_claim(const struct sim_world *w, uint32_t node, uint64_t word,
                       struct sl_identity *identity, uint8_t *tail)
 {
     uint8_t record[SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX];
@@ -162,7 +162,7 @@ uint32_t sim_signer_accuse(const struct sim_world *w, uint32_t signer, uint64_t 
     return length;
 }
 
-uint32_t sim_signer_invent(struct sim_world *w, uint32_t adversary, uint32_t invented, uint8_t *out,
+uint32_t sim_signer_invent_member(struct sim_world *w, uint32_t adversary, uint32_t invented, uint8_t *out,
                            uint32_t capacity_bytes)
 {
     const struct sim_entry *entry = &w->directory.entries[invented];

@@ -25,19 +25,19 @@ bool sim_signer_create(struct sim_world *world);
 void sim_signer_destroy(struct sim_world *world);
 
 /* Host callbacks for the engine. */
-void sim_signer_take(struct sim_node *node, const struct sl_input *input);
+void sim_signer_queue_input(struct sim_node *node, const struct sl_input *input);
 void sim_sign(const struct sl_credentials *credentials, const uint8_t *message, size_t bytes,
               uint8_t signature[SL_SIGNATURE_BYTES]);
 
 /* Verify and return the input that the last step queued, or return NULL if there is none. */
-const struct sl_input *sim_signer_next(struct sim_node *node);
+const struct sl_input *sim_signer_verify_pending(struct sim_node *node);
 
 /* Sign a record in place with the key of node `signer`. */
 void sim_signer_sign(const struct sim_world *world, uint32_t signer, uint8_t *record,
                      uint32_t length_bytes);
 
 /* Adds the node's signature of `word` to `identity`. `tail` needs SL_TAIL_BYTES_MAX bytes. */
-void sim_signer_claim(const struct sim_world *world, uint32_t node, uint64_t word,
+void sim_signer_sign_claim(const struct sim_world *world, uint32_t node, uint64_t word,
                       struct sl_identity *identity, uint8_t *tail);
 
 /*
@@ -54,7 +54,7 @@ uint32_t sim_signer_accuse(const struct sim_world *world, uint32_t signer, uint6
                            uint32_t capacity_bytes);
 
 /* Write a self-signed ALIVE for a member that never ran, reusing the adversary's certificate. */
-uint32_t sim_signer_invent(struct sim_world *w, uint32_t adversary, uint32_t invented, uint8_t *out,
+uint32_t sim_signer_invent_member(struct sim_world *w, uint32_t adversary, uint32_t invented, uint8_t *out,
                            uint32_t capacity_bytes);
 
 __END_DECLS

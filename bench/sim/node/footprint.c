@@ -21,7 +21,7 @@ uint64_t sim_footprint_bytes(const struct sim_scenario *s)
     const uint64_t keys = MIN(sim_state_keys(s), s->options.config.kv_max_keys);
     const bool shares_views = s->is_formed && !s->changes_identities;
     const uint64_t view_bytes = shares_views ? 0 : nodes * MEMBER_BYTES;
-    const uint64_t state_bytes = keys * KEY_BYTES + MIN(keys, nodes) * sizeof(struct sl_owner);
+    const uint64_t state_bytes = keys * KEY_BYTES + MIN(keys, nodes) * sizeof(struct sl_originator);
     return nodes * (ENGINE_BYTES + view_bytes + state_bytes);
 }
 

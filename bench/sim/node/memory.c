@@ -65,7 +65,7 @@ static size_t bytes_in_use(const uint8_t *arrays, size_t bytes)
     return bytes;
 }
 
-bool sim_memory_keep(struct sim_memory *m, uint32_t node)
+bool sim_memory_save_image(struct sim_memory *m, uint32_t node)
 {
     const uint8_t *arrays = sim_memory_arrays(m, node);
     m->image_bytes = bytes_in_use(arrays, m->array_bytes);
@@ -80,13 +80,13 @@ bool sim_memory_keep(struct sim_memory *m, uint32_t node)
     return true;
 }
 
-bool sim_memory_share(struct sim_memory *m, uint32_t node)
+bool sim_memory_map_image(struct sim_memory *m, uint32_t node)
 {
     return map_private(sim_memory_arrays(m, node), m->image_bytes, m->image) != NULL;
 }
 
 bool sim_memory_clear(struct sim_memory *m, uint32_t node)
 {
-    return map_private(sim_memory_own(m, node), m->own_bytes, -1) != NULL &&
+    return map_private(sim_memory_private(m, node), m->own_bytes, -1) != NULL &&
            map_private(sim_memory_arrays(m, node), m->array_bytes, -1) != NULL;
 }

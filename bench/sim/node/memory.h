@@ -25,7 +25,7 @@ bool sim_memory_create(struct sim_memory *memory, uint32_t count, size_t own_byt
 void sim_memory_destroy(struct sim_memory *memory);
 
 /* Both regions are page-aligned and initially zero. */
-static inline uint8_t *sim_memory_own(const struct sim_memory *memory, uint32_t node)
+static inline uint8_t *sim_memory_private(const struct sim_memory *memory, uint32_t node)
 {
     return memory->own + node * memory->own_bytes;
 }
@@ -36,9 +36,9 @@ static inline uint8_t *sim_memory_arrays(const struct sim_memory *memory, uint32
 }
 
 /* Save a node's arrays as the shared image. */
-bool sim_memory_keep(struct sim_memory *memory, uint32_t node);
+bool sim_memory_save_image(struct sim_memory *memory, uint32_t node);
 /* Map the shared image over a node's arrays, copy-on-write. */
-bool sim_memory_share(struct sim_memory *memory, uint32_t node);
+bool sim_memory_map_image(struct sim_memory *memory, uint32_t node);
 /* Reset both of a node's regions to zero. */
 bool sim_memory_clear(struct sim_memory *memory, uint32_t node);
 

@@ -46,7 +46,7 @@ static uint32_t sample_bytes(const uint8_t *frame, uint32_t length_bytes)
 static void send_ecmp_copy(struct sim_node *node, const struct sl_buffer *buffer,
                            uint32_t length_bytes, const struct sl_endpoint *to, uint64_t to_id)
 {
-    _Alignas(8) uint8_t copy[SL_SPARE_BYTES_MAX];
+    _Alignas(8) uint8_t copy[SL_ECMP_COPY_BYTES_MAX];
     memcpy(copy, buffer->bytes, length_bytes);
     sl_lane_seal(node->lane, copy, length_bytes, to_id);
     node->world->flow = (buffer->flow - 1) % SL_ECMP_PORTS + 1;
@@ -60,19 +60,19 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
 {
     struct sim_node *node = context;
     if (traffic == SL_CLASS_BULK && buffer->bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC_REQUEST)
-        sim_repairs_asked(node, sim_world_at(node->world, to));
+        sim_repairs_record_request(node, sim_find_node_by_address(node->world, to));
     if (traffic == SL_CLASS_STATE)
         node->world->sample_bytes += (uint64_t)to_count * sample_bytes(buffer->bytes, length_bytes);
-    const bool is_lease = sim_leases_count(node, buffer->bytes, length_bytes, false);
+    const bool is_lease = sim_leases_count_frame(node, buffer->bytes, length_bytes, false);
     if (node->world->scenario->has_ecmp_ports &&
-        sl_spare_is_wanted(sl_engine_view(node->engine), buffer, length_bytes, to, to_id))
+        sl_ecmp_should_copy(sl_engine_view(node->engine), buffer, length_bytes, to, to_id))
         send_ecmp_copy(node, buffer, length_bytes, to, to_id);
     sl_lane_seal(node->lane, buffer->bytes, length_bytes, to_id);
     node->sent += to_count;
     node->world->flow = 0;
     if (is_lease) { /* lease traffic is exempt from the bandwidth limit */
-        sim_node_meter(node, length_bytes, true);
-        sim_world_send_false(node->world, node->number, to, buffer->bytes, length_bytes);
+        sim_node_count_bytes(node, length_bytes, true);
+        sim_world_send_unmetered(node->world, node->number, to, buffer->bytes, length_bytes);
         return;
     }
     for (uint32_t i = 0; i < to_count; i++)
@@ -82,7 +82,7 @@ static void host_send(void *context, struct sl_buffer *buffer, uint32_t length_b
 static void host_event(void *context, const struct sl_event *event)
 {
     struct sim_node *node = context;
-    sim_world_event(node->world, node, event);
+    sim_oracle_handle_event(node->world, node, event);
 }
 
 static void host_retire(void *context, struct sl_retire_ticket *ticket)
@@ -93,7 +93,7 @@ static void host_retire(void *context, struct sl_retire_ticket *ticket)
 
 static void host_verify(void *context, const struct sl_input *input)
 {
-    sim_signer_take(context, input);
+    sim_signer_queue_input(context, input);
 }
 
 static void host_sign(void *context, const uint8_t *message, size_t bytes,
@@ -125,11 +125,11 @@ static void set_word(struct sim_node *node, uint64_t word)
         node->item_hash = sl_store_item_hash(sl_view_store(sl_engine_view(node->engine)), id, word);
     w->true_hash += node->item_hash;
     node->word = word;
-    sim_lives_begin(&w->history, node->number, sl_word_generation(word), w->now_ns);
+    sim_generation_start(&w->history, node->number, sl_word_generation(word), w->now_ns);
     node->issued = sl_word_merge(node->issued, word);
 }
 
-struct sl_engine_layout sim_node_layout(struct sim_world *w, const struct sl_owned_shared *items,
+struct sl_engine_layout sim_node_layout(struct sim_world *w, const struct sl_items_shared *items,
                                         struct sl_arena *arrays)
 {
     sl_cold_find_fn shared = w->scenario->changes_identities ? NULL : sim_directory_cold;
@@ -139,14 +139,14 @@ struct sl_engine_layout sim_node_layout(struct sim_world *w, const struct sl_own
 size_t sim_node_engine_offset(void)
 {
     struct sl_arena before = sl_arena_dry();
-    sl_arena_take(&before, 1, sizeof(struct sl_lane));
-    sl_arena_take(&before, 1, sizeof(struct sl_counters));
+    sl_arena_alloc(&before, 1, sizeof(struct sl_lane));
+    sl_arena_alloc(&before, 1, sizeof(struct sl_counters));
     return before.used_bytes;
 }
 
 const struct sl_engine *sim_node_engine_at(const struct sim_world *w, uint32_t number)
 {
-    return (const struct sl_engine *)(sim_memory_own(&w->memory, number) +
+    return (const struct sl_engine *)(sim_memory_private(&w->memory, number) +
                                       sim_node_engine_offset());
 }
 
@@ -156,18 +156,18 @@ static void update_zone_count(const struct sim_node *node, int more)
     struct sim_world *w = node->world;
     uint32_t zone = w->directory.entries[node->number].zone;
     if (w->zone_up[zone] == 0)
-        sim_silence_end(&w->history, SIM_SILENCE_EMPTY, zone, zone, w->now_ns);
+        sim_blackout_end(&w->history, SIM_BLACKOUT_EMPTY_ZONE, zone, zone, w->now_ns);
     w->zone_up[zone] += (uint32_t)more;
     if (w->zone_up[zone] > 0)
         return;
-    struct sim_silence blackout = {
+    struct sim_blackout blackout = {
         .from_ns = w->now_ns,
         .until_ns = w->now_ns + w->scenario->options.config.zone_timeout_ns,
-        .kind = SIM_SILENCE_EMPTY,
+        .kind = SIM_BLACKOUT_EMPTY_ZONE,
         .a = zone,
         .b = zone,
     };
-    sim_silence_begin(&w->history, &blackout);
+    sim_blackout_start(&w->history, &blackout);
 }
 
 static int create_engine(struct sim_node *node, const struct sl_config *base, uint64_t wall_s)
@@ -177,13 +177,13 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
     struct sl_host host = node_host(node);
     if (node->start_count > 0 && !sim_memory_clear(&w->memory, node->number))
         return -ENOMEM;
-    struct sl_arena arena = {sim_memory_own(&w->memory, node->number), w->memory.own_bytes, 0};
+    struct sl_arena arena = {sim_memory_private(&w->memory, node->number), w->memory.own_bytes, 0};
     struct sl_arena arrays = {sim_memory_arrays(&w->memory, node->number), w->memory.array_bytes,
                               0};
     struct sl_engine_layout layout = sim_node_layout(w, &node->items, &arrays);
-    node->lane = sl_arena_take(&arena, 1, sizeof(*node->lane));
-    node->counters = sl_arena_take(&arena, 1, sizeof(*node->counters));
-    sim_node_describe(node, &config);
+    node->lane = sl_arena_alloc(&arena, 1, sizeof(*node->lane));
+    node->counters = sl_arena_alloc(&arena, 1, sizeof(*node->counters));
+    sim_node_fill_identity(node, &config);
     config.ownership = sim_leases_config(node);
     node->engine = sl_engine_create(&arena, &config, &layout, &host,
                                     (struct sl_hash_key){sl_prng_next(&w->prng), 0}, wall_s,
@@ -211,7 +211,7 @@ static int create_engine(struct sim_node *node, const struct sl_config *base, ui
     w->up_count++;
     update_zone_count(node, 1);
     set_word(node, sl_engine_self_word(node->engine));
-    return sim_sessions_start(node) ? 0 : -ENOMEM;
+    return sim_bfd_start(node) ? 0 : -ENOMEM;
 }
 
 static uint32_t list_seeds(const struct sim_node *node, struct sl_endpoint *seeds, uint64_t *ids)
@@ -226,10 +226,10 @@ static uint32_t list_seeds(const struct sim_node *node, struct sl_endpoint *seed
     }
     /* Add the second-plane addresses. As in a real configuration, their plane is not specified. */
     for (uint32_t i = 0, firsts = count; i < firsts && count < SL_SEEDS_MAX; i++) {
-        const uint32_t seed = sim_world_at(node->world, &seeds[i]);
+        const uint32_t seed = sim_find_node_by_address(node->world, &seeds[i]);
         if (!sim_pick_has(&node->world->scenario->planes, seed))
             continue;
-        seeds[count] = sim_second_endpoint_of(seed, node->world->nodes[seed].moves);
+        seeds[count] = sim_make_second_endpoint(seed, node->world->nodes[seed].moves);
         seeds[count].plane = 0;
         ids[count++] = ids[i];
     }
@@ -254,9 +254,9 @@ int sim_node_start(struct sim_node *node)
     uint64_t ids[SL_SEEDS_MAX];
     int64_t wall_s = (int64_t)(SIM_WALL_S + sim_world_ns(w) / SL_SECOND_NS + 1) + node->clock_s;
     sim_joins_begin(node);
-    sim_node_settle(node);
+    sim_node_apply_move(node);
     struct sl_config config;
-    sim_settings_of_node(w->scenario, node->number, &config);
+    sim_build_node_config(w->scenario, node->number, &config);
     int error = create_engine(node, &config, (uint64_t)wall_s);
     if (error)
         return error;
@@ -279,7 +279,7 @@ static int preload_all(struct sim_node *node)
             continue;
         struct sl_identity identity = sl_cold_identity(d->entries[other].cold);
         uint8_t tail[SL_TAIL_BYTES_MAX];
-        sim_signer_claim(node->world, other, node->word, &identity, tail);
+        sim_signer_sign_claim(node->world, other, node->word, &identity, tail);
         struct sl_preload_member member = {d->entries[other].id, node->word, &identity};
         node->up_sum += member.id;
         int error = sl_engine_preload(node->engine, &member, 1);
@@ -289,12 +289,12 @@ static int preload_all(struct sim_node *node)
     return 0;
 }
 
-int sim_node_form(struct sim_node *node, const struct sim_node *like)
+int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *like)
 {
     struct sl_config config;
     struct sl_endpoint seeds[SL_SEEDS_MAX];
     uint64_t ids[SL_SEEDS_MAX];
-    sim_settings_of_node(node->world->scenario, node->number, &config);
+    sim_build_node_config(node->world->scenario, node->number, &config);
     config.join_grace_ns = 0; /* it is an established member */
     /*
      * The wall clock is normally backdated by a day. Signed TTLs and the adversary's boundary
@@ -310,10 +310,10 @@ int sim_node_form(struct sim_node *node, const struct sim_node *like)
     bool has_private_view = node->world->scenario->changes_identities;
     if (like == NULL || has_private_view) {
         error = preload_all(node);
-        if (error == 0 && !has_private_view && !sim_memory_keep(memory, node->number))
+        if (error == 0 && !has_private_view && !sim_memory_save_image(memory, node->number))
             error = -ENOMEM;
-    } else if (sim_memory_share(memory, node->number)) {
-        sl_engine_preload_like(node->engine, like->engine);
+    } else if (sim_memory_map_image(memory, node->number)) {
+        sl_engine_preload_clone(node->engine, like->engine);
         node->up_sum = like->up_sum;
     } else {
         error = -ENOMEM;
@@ -324,36 +324,36 @@ int sim_node_form(struct sim_node *node, const struct sim_node *like)
     return 0;
 }
 
-void sim_node_absorb(struct sim_node *node)
+void sim_node_collect_stats(struct sim_node *node)
 {
     struct sim_world *w = node->world;
     if (node->state == SIM_NODE_DOWN)
         return;
     const struct sl_engine_stats *stats = sl_engine_stats(node->engine);
     const struct sl_counters *counters = sl_engine_counters(node->engine);
-    sim_world_count(w, SIM_METRIC_suspicions, stats->suspicions_raised);
-    sim_world_count(w, SIM_METRIC_refutations, stats->refutations);
-    sim_world_count(w, SIM_METRIC_probes, stats->probes);
-    sim_world_count(w, SIM_METRIC_probes_failed, stats->probes_failed);
-    sim_world_count(w, SIM_METRIC_probes_indirect, stats->probes_indirect);
-    sim_world_count(w, SIM_METRIC_stalls, stats->stalls);
-    sim_world_count(w, SIM_METRIC_rumors_sent, stats->rumors_sent);
-    sim_world_count(w, SIM_METRIC_syncs, stats->syncs_started);
-    sim_world_count(w, SIM_METRIC_syncs_failed, stats->syncs_failed);
-    sim_world_count(w, SIM_METRIC_syncs_updates_received, stats->syncs_updates_received);
-    sim_world_count(w, SIM_METRIC_sync_bytes, counters->tx_bytes[SL_CLASS_BULK]);
-    sim_world_count(w, SIM_METRIC_refused,
+    sim_metric_add(w, SIM_METRIC_suspicions, stats->suspicions_raised);
+    sim_metric_add(w, SIM_METRIC_refutations, stats->refutations);
+    sim_metric_add(w, SIM_METRIC_probes, stats->probes);
+    sim_metric_add(w, SIM_METRIC_probes_failed, stats->probes_failed);
+    sim_metric_add(w, SIM_METRIC_probes_indirect, stats->probes_indirect);
+    sim_metric_add(w, SIM_METRIC_stalls, stats->stalls);
+    sim_metric_add(w, SIM_METRIC_rumors_sent, stats->rumors_sent);
+    sim_metric_add(w, SIM_METRIC_syncs, stats->syncs_started);
+    sim_metric_add(w, SIM_METRIC_syncs_failed, stats->syncs_failed);
+    sim_metric_add(w, SIM_METRIC_syncs_updates_received, stats->syncs_updates_received);
+    sim_metric_add(w, SIM_METRIC_sync_bytes, counters->tx_bytes[SL_CLASS_BULK]);
+    sim_metric_add(w, SIM_METRIC_refused,
                     counters->drops[SL_DROP_RUMOR_QUEUE_FULL] +
                         counters->drops[SL_DROP_SUSPICIONS_FULL]);
-    sim_world_count(w, SIM_METRIC_state_sent, counters->tx_frames[SL_CLASS_STATE]);
-    sim_world_count(w, SIM_METRIC_state_refused, counters->drops[SL_DROP_STATE_FULL]);
+    sim_metric_add(w, SIM_METRIC_state_sent, counters->tx_frames[SL_CLASS_STATE]);
+    sim_metric_add(w, SIM_METRIC_state_refused, counters->drops[SL_DROP_STATE_FULL]);
     const uint64_t *drops = node->counters->drops;
-    sim_world_count(w, SIM_METRIC_seal_refused,
+    sim_metric_add(w, SIM_METRIC_seal_refused,
                     drops[SL_DROP_UNENCRYPTED] + drops[SL_DROP_KEY_UNKNOWN] +
                         drops[SL_DROP_PAIR_KEY_UNKNOWN] + drops[SL_DROP_AUTH_FAILED]);
-    sim_world_count(w, SIM_METRIC_replays_refused,
+    sim_metric_add(w, SIM_METRIC_replays_refused,
                     drops[SL_DROP_REPLAYED] + drops[SL_DROP_OLD_KEY_EPOCH]);
-    sim_leases_absorb(node);
+    sim_leases_collect_stats(node);
     w->state_bytes += counters->tx_bytes[SL_CLASS_STATE];
     w->node_ns += w->now_ns - node->started_ns;
 }
@@ -366,19 +366,19 @@ void sim_node_stop(struct sim_node *node)
         return;
     set_word(node, sl_word_with_status(node->word, SL_LEFT));
     node->issued = sl_word_merge(node->issued, sl_engine_self_word(node->engine));
-    sim_node_absorb(node);
+    sim_node_collect_stats(node);
     if (w->scenario->has_saved_state)
         sim_saved_state_store(node);
     node->is_misadvertised = false;
     sim_items_stop(node);
     sim_fences_crash(node);
     node->frozen_at_ns = 0;
-    while ((packet = sim_packet_queue_take(&node->backlog)) != NULL)
-        sim_packet_give(&w->pool, packet);
+    while ((packet = sim_packet_dequeue(&node->backlog)) != NULL)
+        sim_packet_free(&w->pool, packet);
     sim_wheel_cancel(&node->wake);
     sim_wheel_cancel(&node->task_timer);
     sim_sealing_stop(node);
-    sim_sessions_stop(node);
+    sim_bfd_stop(node);
     node->engine = NULL;
     node->state = SIM_NODE_DOWN;
     node->down_ns = w->now_ns;
@@ -387,7 +387,7 @@ void sim_node_stop(struct sim_node *node)
     if (node->join_limit_until_ns > w->now_ns + LAST_REPLIES_NS)
         node->join_limit_until_ns = w->now_ns + LAST_REPLIES_NS;
     w->up_count--;
-    sim_lives_end(&w->history, node->number, w->now_ns);
+    sim_generation_end(&w->history, node->number, w->now_ns);
     update_zone_count(node, -1);
 }
 
@@ -402,7 +402,7 @@ static uint64_t next_wakeup_ns(const struct sim_node *node)
 static void arm_timer(struct sim_node *node)
 {
     uint64_t tick = sim_tick_at(next_wakeup_ns(node));
-    if (!sim_link_is_set(&node->wake) || tick < node->wake.tick)
+    if (!sim_timer_is_armed(&node->wake) || tick < node->wake.tick)
         sim_wheel_set(&node->world->wheel, &node->wake, tick);
 }
 
@@ -412,20 +412,20 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
     uint32_t steps = 1;
     node->sent = 0;
     if (node->unplugged != node->reported_unplugged)
-        sim_planes_report(node);
+        sim_planes_report_links(node);
     if (node->leases.reload_until_ns != 0)
         sim_leases_poll_reload(node);
     uint64_t own_ns = sim_node_now_ns(node);
     struct sl_step step = sl_engine_step(node->engine, own_ns, input);
-    while ((input = sim_signer_next(node)) != NULL)
+    while ((input = sim_signer_verify_pending(node)) != NULL)
         step = sl_engine_step(node->engine, own_ns, input);
-    sim_sealing_work(node, true);
+    sim_sealing_derive_pair_keys(node, true);
     for (; step.more; steps++)
         step = sl_engine_step(node->engine, own_ns, NULL);
     if (node->spare_bytes != 0)
-        sl_engine_note_traffic(node->engine, own_ns, node->spare_bytes, 0);
+        sl_engine_charge_traffic(node->engine, own_ns, node->spare_bytes, 0);
     node->spare_bytes = 0;
-    sim_check_work(&w->invariants, sim_world_ns(w), node->number, steps, node->sent);
+    sim_check_bounded_work(&w->invariants, sim_world_ns(w), node->number, steps, node->sent);
     node->deadline_ns = sim_node_world_ns(node, step.next_deadline_ns);
     arm_timer(node);
     uint64_t word = sl_engine_self_word(node->engine);
@@ -434,7 +434,7 @@ void sim_node_step(struct sim_node *node, const struct sl_input *input)
     if (node == w->planes.pair.from)
         sim_planes_watch_pair(w);
     if (node->has_events)
-        sim_sessions_judge(node);
+        sim_bfd_refresh_from_gossip(node);
     if (node->has_left)
         sim_node_stop(node);
 }
@@ -453,7 +453,7 @@ static bool may_ignore_accusation(const struct sim_node *node, const struct sl_i
         return true;
     return s->has_adversary &&
            (sl_word_generation(sl_word_refute(word)) > sl_word_generation(node->word) ||
-            (s->signs_claims && sl_sign_holds_frame(input->header.type)));
+            (s->signs_claims && sl_sign_must_defer_frame(input->header.type)));
 }
 
 /* Return the highest accusation against this node in the input, or 0. */
@@ -487,37 +487,37 @@ static bool accept_packet(struct sim_node *node, struct sim_packet *packet)
     struct sim_world *w = node->world;
     w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)node->number << 40);
     w->trace = sim_trace_bytes(w->trace, packet->bytes, packet->length_bytes);
-    sim_world_count(w, SIM_METRIC_events, 1);
+    sim_metric_add(w, SIM_METRIC_events, 1);
     struct sl_frame_io io = {
         .bytes = packet->bytes,
         .length_bytes = packet->length_bytes,
         .capacity_bytes = w->scenario->options.config.frame_bytes,
         .from = packet->plane == 0
                     ? sim_world_endpoint(w, packet->from)
-                    : sim_second_endpoint_of(packet->from, w->nodes[packet->from].moves),
+                    : sim_make_second_endpoint(packet->from, w->nodes[packet->from].moves),
     };
     if (w->capture != NULL)
         sim_capture_frame(w->capture, w, node->number, &io.from, packet->bytes,
                           packet->length_bytes);
-    sim_copies_received(w, packet->bytes, packet->length_bytes);
+    sim_overhead_count_rx(w, packet->bytes, packet->length_bytes);
     uint64_t charged_before = node->counters->charged_bytes;
     uint64_t served_before = node->counters->served_bytes;
     uint64_t own_ns = sim_node_now_ns(node);
     enum sl_verdict verdict =
-        sl_fast_frame(sl_engine_fast(node->engine), node->lane, own_ns, &io, w->input);
-    sl_engine_note_traffic(node->engine, own_ns, node->counters->charged_bytes - charged_before,
+        sl_fast_process_frame(sl_engine_fast(node->engine), node->lane, own_ns, &io, w->input);
+    sl_engine_charge_traffic(node->engine, own_ns, node->counters->charged_bytes - charged_before,
                            node->counters->served_bytes - served_before);
-    if (verdict == SL_VERDICT_ANSWER && io.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC)
-        sim_world_count(w, SIM_METRIC_sync_bytes, io.length_bytes);
-    w->flow = verdict == SL_VERDICT_ANSWER ? packet->flow : 0;
-    if (verdict == SL_VERDICT_ANSWER)
+    if (verdict == SL_VERDICT_REPLY && io.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_SYNC)
+        sim_metric_add(w, SIM_METRIC_sync_bytes, io.length_bytes);
+    w->flow = verdict == SL_VERDICT_REPLY ? packet->flow : 0;
+    if (verdict == SL_VERDICT_REPLY)
         sim_world_send(w, node->number, &io.from, io.bytes, io.length_bytes);
     else if (verdict == SL_VERDICT_RELAY)
         sim_world_send(w, node->number, &io.to, io.bytes, io.length_bytes);
     if (io.to_engine)
         deliver_to_engine(node, w->input);
     else
-        sim_sealing_work(node, false);
+        sim_sealing_derive_pair_keys(node, false);
     return verdict != SL_VERDICT_DROP;
 }
 
@@ -526,22 +526,22 @@ static void process_packet(struct sim_node *node, struct sim_packet *packet)
 {
     uint32_t length_bytes = packet->length_bytes;
     if (packet->side != SIM_SIDE_NONE) {
-        sim_sessions_receive(node, packet);
+        sim_bfd_receive(node, packet);
     } else {
         bool is_accepted = accept_packet(node, packet);
-        bool is_lease = is_accepted && sim_leases_count(node, packet->bytes, length_bytes, true);
+        bool is_lease = is_accepted && sim_leases_count_frame(node, packet->bytes, length_bytes, true);
         if (!packet->is_metered)
-            sim_node_meter(node, length_bytes,
+            sim_node_count_bytes(node, length_bytes,
                            !is_accepted || is_lease || node->world->scenario->has_adversary);
     }
-    sim_packet_give(&node->world->pool, packet);
+    sim_packet_free(&node->world->pool, packet);
 }
 
 static void process_backlog(struct sim_node *node, uint32_t max)
 {
     struct sim_packet *packet;
     while (max-- > 0 && node->state == SIM_NODE_UP &&
-           (packet = sim_packet_queue_take(&node->backlog)) != NULL)
+           (packet = sim_packet_dequeue(&node->backlog)) != NULL)
         process_packet(node, packet);
 }
 
@@ -550,7 +550,7 @@ static void step_and_report_overflow(struct sim_node *node)
 {
     sim_node_step(node, NULL);
     if (node->state == SIM_NODE_UP && node->overflowed != 0) {
-        sl_engine_note_stall(node->engine, sim_node_now_ns(node), SL_STALL_RX_OVERFLOW, 0);
+        sl_engine_report_stall(node->engine, sim_node_now_ns(node), SL_STALL_RX_OVERFLOW, 0);
         sim_node_step(node, NULL);
     }
     node->overflowed = 0;
@@ -570,15 +570,15 @@ static void enqueue_rx(struct sim_node *node, struct sim_packet *packet)
 {
     struct sim_world *w = node->world;
     if (node->backlog.count < node->ring) {
-        sim_packet_queue_add(&node->backlog, packet);
+        sim_packet_enqueue(&node->backlog, packet);
         return;
     }
     node->overflowed++;
-    sim_world_count(w, SIM_METRIC_overflows, 1);
-    sim_world_count(w, SIM_METRIC_frames_lost, 1);
+    sim_metric_add(w, SIM_METRIC_overflows, 1);
+    sim_metric_add(w, SIM_METRIC_frames_lost, 1);
     if (packet->side != SIM_SIDE_NONE)
-        sim_sessions_lost(w, packet);
-    sim_packet_give(&w->pool, packet);
+        sim_bfd_record_drop(w, packet);
+    sim_packet_free(&w->pool, packet);
 }
 
 void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
@@ -586,9 +586,9 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
     struct sim_world *w = node->world;
     if (node->state == SIM_NODE_DOWN) {
         if (packet->side == SIM_SIDE_NONE)
-            sim_node_meter_down(node, packet->length_bytes);
-        sim_world_count(w, SIM_METRIC_frames_lost, 1);
-        sim_packet_give(&w->pool, packet);
+            sim_node_count_bytes_while_down(node, packet->length_bytes);
+        sim_metric_add(w, SIM_METRIC_frames_lost, 1);
+        sim_packet_free(&w->pool, packet);
         return;
     }
     if (node->state == SIM_NODE_PAUSED || node->is_starved) {
@@ -596,7 +596,7 @@ void sim_node_receive(struct sim_node *node, struct sim_packet *packet)
          * refuses it. */
         packet->is_metered = node->state == SIM_NODE_PAUSED;
         if (packet->is_metered && packet->side == SIM_SIDE_NONE)
-            sim_node_meter(node, packet->length_bytes, w->scenario->has_adversary);
+            sim_node_count_bytes(node, packet->length_bytes, w->scenario->has_adversary);
         if (node->backlog.count == 0)
             skip_idle_polls(node);
         enqueue_rx(node, packet);
@@ -634,7 +634,7 @@ void sim_node_wake(struct sim_node *node)
         arm_timer(node); /* the deadline has moved meanwhile */
         return;
     }
-    sim_world_count(w, SIM_METRIC_events, 1);
+    sim_metric_add(w, SIM_METRIC_events, 1);
     if (node->is_starved)
         poll_starved_node(node);
     if (node->state == SIM_NODE_UP)
@@ -654,7 +654,7 @@ void sim_node_pause(struct sim_node *node)
     node->state = SIM_NODE_PAUSED;
     node->paused_ns = node->world->now_ns;
     sim_wheel_cancel(&node->wake);
-    sim_sessions_pause(node);
+    sim_bfd_pause(node);
 }
 
 void sim_node_freeze(struct sim_node *node)
@@ -670,7 +670,7 @@ static void unfreeze_clock(struct sim_node *node)
     node->drift_at_ns = node->frozen_at_ns;
     node->drift_from_ns = node->world->now_ns;
     node->frozen_at_ns = 0;
-    sim_leases_excuse(node);
+    sim_leases_exempt_after_freeze(node);
 }
 
 void sim_node_resume(struct sim_node *node)
@@ -681,11 +681,11 @@ void sim_node_resume(struct sim_node *node)
     node->state = SIM_NODE_UP;
     node->resumed_ns = w->now_ns;
     if (w->now_ns - node->paused_ns > w->scenario->options.config.max_pause_ns) {
-        node->exempt_until_ns = w->now_ns + sim_world_echo_ns(w);
-        sim_node_is_young_until(node, w->now_ns + AWAKE_NS);
+        node->exempt_until_ns = w->now_ns + sim_fault_aftermath_ns(w);
+        sim_node_extend_join_limit(node, w->now_ns + AWAKE_NS);
     }
     catch_up(node);
-    sim_sessions_turn(node);
+    sim_bfd_run_timers(node);
 }
 
 void sim_node_starve(struct sim_node *node, uint32_t millionths, uint64_t until_ns)
@@ -704,5 +704,5 @@ void sim_node_drift(struct sim_node *node, int32_t ppm)
     node->drift_ppm = ppm;
     if (node->state == SIM_NODE_UP)
         sim_node_step(node, NULL); /* its deadline has changed */
-    sim_sessions_turn(node);
+    sim_bfd_run_timers(node);
 }

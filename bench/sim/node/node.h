@@ -26,7 +26,7 @@ struct sim_world;
 
 enum sim_node_state { SIM_NODE_DOWN, SIM_NODE_UP, SIM_NODE_PAUSED };
 
-enum sim_chore { SIM_CHORE_NONE, SIM_CHORE_START, SIM_CHORE_RESUME };
+enum sim_task { SIM_TASK_NONE, SIM_TASK_START, SIM_TASK_RESUME };
 
 /* A node's latest drain or maintenance announcement. */
 struct sim_away {
@@ -37,7 +37,7 @@ struct sim_away {
 
 /* The fields that every event uses come first. */
 struct sim_node {
-    struct sim_link wake; /* timer for the engine's next deadline */
+    struct sim_timer wake; /* timer for the engine's next deadline */
     uint64_t deadline_ns;
     struct sl_engine *engine;
     struct sl_lane *lane;
@@ -47,7 +47,7 @@ struct sim_node {
     uint64_t word; /* its own word after the last step */
     uint64_t started_ns;
     uint64_t join_limit_until_ns; /* end of the join bandwidth limit; SIM_NEVER while joining */
-    struct sim_second meter; /* TX and RX bytes; also counts RX while the node is down */
+    struct sim_byte_window meter; /* TX and RX bytes; also counts RX while the node is down */
     bool has_left;           /* it left or lost a name conflict; stop it after this step */
     bool is_starved;
     bool has_events; /* gossip-driven BFD sessions need a refresh */
@@ -58,15 +58,15 @@ struct sim_node {
     uint8_t unplugged, reported_unplugged; /* a bit for each plane without a link */
 
     uint64_t item_hash; /* its contribution to the world's true_hash */
-    enum sim_chore task;
-    struct sim_link task_timer;
+    enum sim_task task;
+    struct sim_timer task_timer;
     struct sl_counters *counters;
-    struct sim_second refused; /* the part of `meter` that is exempt from the limit */
+    struct sim_byte_window refused; /* the part of `meter` that is exempt from the limit */
     /*
      * Bytes charged in the last SIM_MEAN_SECONDS. While a higher limit applies, they are scaled
      * down to the normal limit.
      */
-    struct sim_second mean;
+    struct sim_byte_window mean;
     struct sim_packet_queue backlog;
     uint32_t ring;       /* RX ring size, in packets */
     uint32_t overflowed; /* packets lost since its last poll */
@@ -79,7 +79,7 @@ struct sim_node {
     uint64_t exempt_until_ns;
     uint64_t issued;     /* highest state word in any generation */
     uint64_t partition_word;   /* highest state word declared dead because of a partition */
-    uint32_t crash;      /* index of its last crash incident, or SIM_NEWS_NONE */
+    uint32_t crash;      /* index of its last crash incident, or SIM_INCIDENT_NONE */
     uint32_t update;     /* index of its last update incident */
     uint32_t removal;    /* index of its last removal incident */
     uint32_t revocation; /* index of its last revocation incident */
@@ -95,7 +95,7 @@ struct sim_node {
     uint32_t next_zone;
     int64_t clock_s;                     /* wall clock offset */
     int32_t drift_ppm;                   /* how much faster its clock runs */
-    struct sl_owned_shared items;        /* callbacks for shared kv records */
+    struct sl_items_shared items;        /* callbacks for shared kv records */
     uint64_t drift_from_ns, drift_at_ns; /* simulator and local time when the drift began */
     uint64_t state_sent_bytes;           /* kv bytes sent, for the overhead metrics */
     uint64_t frozen_at_ns;               /* local time at which its clock froze, or 0 */
@@ -115,18 +115,18 @@ size_t sim_node_engine_offset(void);
 const struct sl_engine *sim_node_engine_at(const struct sim_world *world, uint32_t number);
 
 struct sl_engine_layout sim_node_layout(struct sim_world *world,
-                                        const struct sl_owned_shared *items,
+                                        const struct sl_items_shared *items,
                                         struct sl_arena *arrays);
 
 /* Start a node, which joins through the seeds from its first step. Return 0 or -ENOMEM. */
 int sim_node_start(struct sim_node *node);
 /* Start a node as an established member. If `like` is not NULL, its view may be shared. */
-int sim_node_form(struct sim_node *node, const struct sim_node *like);
+int sim_node_start_preloaded(struct sim_node *node, const struct sim_node *like);
 /* Stop the node without announcing a leave. */
 void sim_node_stop(struct sim_node *node);
 
 /* Adds the engine's counters to the run's, before the engine is gone or the run ends. */
-void sim_node_absorb(struct sim_node *node);
+void sim_node_collect_stats(struct sim_node *node);
 
 void sim_node_step(struct sim_node *node, const struct sl_input *input);
 /* Takes ownership of the packet. */

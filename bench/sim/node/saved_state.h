@@ -9,7 +9,7 @@ __BEGIN_DECLS
 struct sim_node;
 
 struct sim_saved_state {
-    struct sl_endpoint members[SL_FORMER_MAX];
+    struct sl_endpoint members[SL_FORMER_PEERS_MAX];
     uint32_t member_count;
 };
 

@@ -20,13 +20,13 @@ static void add_latency(struct pool *p, uint64_t after_ns)
 {
     if (p->count == p->capacity) {
         p->capacity = p->capacity == 0 ? 1024 : 2 * p->capacity;
-        p->after_ns = sim_allocated(realloc(p->after_ns, p->capacity * sizeof(*p->after_ns)));
+        p->after_ns = sim_check_alloc(realloc(p->after_ns, p->capacity * sizeof(*p->after_ns)));
     }
     p->after_ns[p->count++] = after_ns;
 }
 
 static void collect_incident_latencies(struct pool *p, const struct sim_world *w,
-                                       const struct sim_news *n, uint8_t *counts)
+                                       const struct sim_incident *n, uint8_t *counts)
 {
     p->total += sim_mark_viewers(w, n, counts);
     p->events++;
@@ -38,9 +38,9 @@ static void collect_incident_latencies(struct pool *p, const struct sim_world *w
     }
 }
 
-static void collect_latencies(struct pool *p, const struct sim_world *w, enum sim_news_kind kind)
+static void collect_latencies(struct pool *p, const struct sim_world *w, enum sim_incident_kind kind)
 {
-    uint8_t *counts = sim_allocated(malloc(w->scenario->node_count));
+    uint8_t *counts = sim_check_alloc(malloc(w->scenario->node_count));
     for (uint32_t i = 0; i < w->watch.incidents[kind].count; i++)
         collect_incident_latencies(p, w, &w->watch.incidents[kind].all[i], counts);
     free(counts);
@@ -122,7 +122,7 @@ bool sim_curve_make(const struct sim_world *w, enum sim_curve_kind kind, struct 
     if (kind == SIM_CURVE_JOINS)
         collect_join_latencies(&pool, w);
     else
-        collect_latencies(&pool, w, kind == SIM_CURVE_DEATHS ? SIM_NEWS_CRASH : SIM_NEWS_UPDATE);
+        collect_latencies(&pool, w, kind == SIM_CURVE_DEATHS ? SIM_INCIDENT_CRASH : SIM_INCIDENT_UPDATE);
     bool any = build_cdf(&pool, c);
     free(pool.after_ns);
     return any;
@@ -136,15 +136,15 @@ uint32_t sim_curve_at(const struct sim_curve *c, uint64_t after_ns)
     return millionths;
 }
 
-uint64_t *sim_detections(const struct sim_world *w, uint32_t millionths, uint32_t *count)
+uint64_t *sim_detection_latencies(const struct sim_world *w, uint32_t millionths, uint32_t *count)
 {
-    const struct sim_news_list *crashes = &w->watch.incidents[SIM_NEWS_CRASH];
-    uint64_t *values = sim_allocated(malloc((crashes->count + 1) * sizeof(*values)));
-    uint8_t *counts = sim_allocated(malloc(w->scenario->node_count));
+    const struct sim_incident_list *crashes = &w->watch.incidents[SIM_INCIDENT_CRASH];
+    uint64_t *values = sim_check_alloc(malloc((crashes->count + 1) * sizeof(*values)));
+    uint8_t *counts = sim_check_alloc(malloc(w->scenario->node_count));
     *count = 0;
     for (uint32_t i = 0; i < crashes->count; i++) {
         uint32_t total = sim_mark_viewers(w, &crashes->all[i], counts);
-        values[*count] = sim_news_latency(&crashes->all[i], counts, total, millionths);
+        values[*count] = sim_incident_latency(&crashes->all[i], counts, total, millionths);
         *count += values[*count] != SIM_NEVER;
     }
     free(counts);
@@ -192,7 +192,7 @@ static void write_rows(const struct sim_curve *c, FILE *out)
         write_row(c, last->after_ns, out);
 }
 
-void sim_curve_text(const struct sim_world *w, FILE *out)
+void sim_curve_print(const struct sim_world *w, FILE *out)
 {
     static struct sim_curve curve;
     char total[32];

@@ -6,7 +6,7 @@
 #include "bench/sim/base/grow.h"
 #include "bench/sim/truth/picking.h"
 
-uint32_t sim_mark_viewers(const struct sim_world *w, const struct sim_news *n, uint8_t *counts)
+uint32_t sim_mark_viewers(const struct sim_world *w, const struct sim_incident *n, uint8_t *counts)
 {
     uint32_t total = 0;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
@@ -24,37 +24,37 @@ uint32_t sim_mark_viewers(const struct sim_world *w, const struct sim_news *n, u
 }
 
 /* For zone incidents, `node` is a zone index. */
-static bool is_selected(const struct sim_world *w, enum sim_news_kind kind,
+static bool is_selected(const struct sim_world *w, enum sim_incident_kind kind,
                         const struct sim_pick *selector, uint32_t node)
 {
-    bool of_nodes = kind <= SIM_NEWS_REVOCATION;
-    return of_nodes ? sim_world_has(w, selector, node) : sim_pick_has(selector, node);
+    bool of_nodes = kind <= SIM_INCIDENT_REVOCATION;
+    return of_nodes ? sim_selector_matches(w, selector, node) : sim_pick_has(selector, node);
 }
 
 /* Return one latency for each incident of the selected nodes. The caller frees the array. */
-static uint64_t *incident_latencies(const struct sim_world *w, enum sim_news_kind kind,
+static uint64_t *incident_latencies(const struct sim_world *w, enum sim_incident_kind kind,
                                     const struct sim_pick *selector, uint32_t millionths,
                                     uint32_t *count)
 {
-    const struct sim_news_list *list = &w->watch.incidents[kind];
-    uint64_t *values = sim_allocated(malloc((list->count + 1) * sizeof(*values)));
-    uint8_t *counts = sim_allocated(malloc(w->scenario->node_count));
+    const struct sim_incident_list *list = &w->watch.incidents[kind];
+    uint64_t *values = sim_check_alloc(malloc((list->count + 1) * sizeof(*values)));
+    uint8_t *counts = sim_check_alloc(malloc(w->scenario->node_count));
     *count = 0;
     for (uint32_t i = 0; i < list->count; i++) {
-        const struct sim_news *n = &list->all[i];
+        const struct sim_incident *n = &list->all[i];
         if (!is_selected(w, kind, selector, n->node))
             continue;
         uint32_t total = sim_mark_viewers(w, n, counts);
         if (total == 0 && n->excluded_count > 0)
             values[(*count)++] = 0; /* no viewer had anything to learn */
         else if (total > 0)
-            values[(*count)++] = sim_news_latency(n, counts, total, millionths);
+            values[(*count)++] = sim_incident_latency(n, counts, total, millionths);
     }
     free(counts);
     return values;
 }
 
-static uint64_t incident_percentile(const struct sim_world *w, enum sim_news_kind kind,
+static uint64_t incident_percentile(const struct sim_world *w, enum sim_incident_kind kind,
                                     const struct sim_pick *selector, uint32_t millionths,
                                     uint32_t percentile)
 {
@@ -68,10 +68,10 @@ static uint64_t incident_percentile(const struct sim_world *w, enum sim_news_kin
 static uint64_t *join_latencies(const struct sim_world *w, const struct sim_pick *selector,
                                 uint32_t *count)
 {
-    uint64_t *values = sim_allocated(malloc((w->watch.start_count + 1) * sizeof(*values)));
+    uint64_t *values = sim_check_alloc(malloc((w->watch.start_count + 1) * sizeof(*values)));
     *count = 0;
     for (uint32_t i = 0; i < w->watch.start_count; i++) {
-        if (sim_world_has(w, selector, w->watch.starts[i].node))
+        if (sim_selector_matches(w, selector, w->watch.starts[i].node))
             values[(*count)++] = w->watch.starts[i].took_ns;
     }
     return values;
@@ -91,7 +91,7 @@ static uint64_t state_percentile(const struct sim_world *w, const struct sim_pic
                                  uint32_t percentile)
 {
     uint32_t count;
-    uint64_t *values = sim_state_latencies(w, selector, SIM_USUAL_SHARE, &count);
+    uint64_t *values = sim_state_latencies(w, selector, SIM_DEFAULT_COVERAGE_PPM, &count);
     uint64_t age_ns = count == 0 ? 0 : sim_percentile(values, count, percentile);
     free(values);
     return age_ns;
@@ -119,7 +119,7 @@ void sim_world_finish(struct sim_world *w)
 {
     const struct sim_pick all = {.kind = SIM_PICK_ALL};
     for (uint32_t i = 0; i < w->scenario->node_count; i++)
-        sim_node_absorb(&w->nodes[i]);
+        sim_node_collect_stats(&w->nodes[i]);
     uint64_t node_ms = w->node_ns / 1000000 + 1;
     set_metric(w, SIM_METRIC_bytes_per_node_mean, w->bytes * 1000 / node_ms);
     set_metric(w, SIM_METRIC_packets_per_node_mean, w->packets * 1000 / node_ms);
@@ -128,37 +128,37 @@ void sim_world_finish(struct sim_world *w)
     set_aggregate_metrics(w);
     sim_fastprobe_finish(w);
     sim_planes_finish(w);
-    sim_sessions_finish(w);
+    sim_bfd_set_metrics(w);
     sim_fences_finish(w);
     set_metric(w, SIM_METRIC_state_age_p50, state_percentile(w, &all, 50));
     set_metric(w, SIM_METRIC_state_age_p99, state_percentile(w, &all, 99));
     set_metric(w, SIM_METRIC_state_age_max, state_percentile(w, &all, 100));
-    set_metric(w, SIM_METRIC_state_lost, sim_state_lost(w));
-    set_metric(w, SIM_METRIC_state_split, sim_state_split(w));
+    set_metric(w, SIM_METRIC_state_lost, sim_count_lost_keys(w));
+    set_metric(w, SIM_METRIC_state_split, sim_count_diverged_keys(w));
     sim_estimates_finish(w);
-    sim_copies_finish(w);
+    sim_overhead_set_metrics(w);
     set_metric(w, SIM_METRIC_event_age_p50, sim_event_percentile(w, 50));
     set_metric(w, SIM_METRIC_event_age_p99, sim_event_percentile(w, 99));
     set_metric(w, SIM_METRIC_events_missed, sim_events_missed(w));
     set_metric(w, SIM_METRIC_repairs_checked, w->repairs.checked);
-    set_metric(w, SIM_METRIC_views_wrong, w->up_count - sim_views_right(w));
+    set_metric(w, SIM_METRIC_views_wrong, w->up_count - sim_count_correct_views(w));
     set_metric(w, SIM_METRIC_misdirected, sim_nodes_misdirected(w));
     set_metric(w, SIM_METRIC_nodes_up, w->up_count);
-    set_metric(w, SIM_METRIC_violations, sim_invariants_broken(&w->invariants));
-    set_metric(w, SIM_METRIC_detect_p50, incident_percentile(w, SIM_NEWS_CRASH, &all, 990000, 50));
-    set_metric(w, SIM_METRIC_detect_p99, incident_percentile(w, SIM_NEWS_CRASH, &all, 990000, 99));
-    set_metric(w, SIM_METRIC_detect_max, incident_percentile(w, SIM_NEWS_CRASH, &all, 990000, 100));
-    set_metric(w, SIM_METRIC_detect_first_p50, incident_percentile(w, SIM_NEWS_CRASH, &all, 1, 50));
-    set_metric(w, SIM_METRIC_update_p50, incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 50));
-    set_metric(w, SIM_METRIC_update_p99, incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 99));
+    set_metric(w, SIM_METRIC_violations, sim_count_violations(&w->invariants));
+    set_metric(w, SIM_METRIC_detect_p50, incident_percentile(w, SIM_INCIDENT_CRASH, &all, 990000, 50));
+    set_metric(w, SIM_METRIC_detect_p99, incident_percentile(w, SIM_INCIDENT_CRASH, &all, 990000, 99));
+    set_metric(w, SIM_METRIC_detect_max, incident_percentile(w, SIM_INCIDENT_CRASH, &all, 990000, 100));
+    set_metric(w, SIM_METRIC_detect_first_p50, incident_percentile(w, SIM_INCIDENT_CRASH, &all, 1, 50));
+    set_metric(w, SIM_METRIC_update_p50, incident_percentile(w, SIM_INCIDENT_UPDATE, &all, 990000, 50));
+    set_metric(w, SIM_METRIC_update_p99, incident_percentile(w, SIM_INCIDENT_UPDATE, &all, 990000, 99));
     set_metric(w, SIM_METRIC_update_max,
-               incident_percentile(w, SIM_NEWS_UPDATE, &all, 990000, 100));
+               incident_percentile(w, SIM_INCIDENT_UPDATE, &all, 990000, 100));
     set_metric(w, SIM_METRIC_update_all_p50,
-               incident_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 50));
+               incident_percentile(w, SIM_INCIDENT_UPDATE, &all, SIM_MILLION, 50));
     set_metric(w, SIM_METRIC_update_all_p99,
-               incident_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 99));
+               incident_percentile(w, SIM_INCIDENT_UPDATE, &all, SIM_MILLION, 99));
     set_metric(w, SIM_METRIC_update_all_max,
-               incident_percentile(w, SIM_NEWS_UPDATE, &all, SIM_MILLION, 100));
+               incident_percentile(w, SIM_INCIDENT_UPDATE, &all, SIM_MILLION, 100));
     set_metric(w, SIM_METRIC_join_p50, join_percentile(w, &all, 50));
     set_metric(w, SIM_METRIC_join_max, join_percentile(w, &all, 100));
 }
@@ -191,21 +191,21 @@ static bool compare_holds(enum sim_compare compare, uint64_t measured, uint64_t 
     return false;
 }
 
-bool sim_expect_compares(const struct sim_expect *x)
+bool sim_expect_is_comparison(const struct sim_expect *x)
 {
     return x->kind == SIM_EXPECT_METRIC || x->kind == SIM_EXPECT_COUNT ||
            x->kind == SIM_EXPECT_FLAPS || x->kind == SIM_EXPECT_CHANGES;
 }
 
-bool sim_expect_is_added(const struct sim_expect *x)
+bool sim_expect_is_summed(const struct sim_expect *x)
 {
     return (x->kind == SIM_EXPECT_METRIC || x->kind == SIM_EXPECT_COUNT) &&
-           sim_metric_is_added((enum sim_metric)x->metric);
+           sim_metric_is_summed((enum sim_metric)x->metric);
 }
 
-bool sim_expect_wants_much(const struct sim_expect *x)
+bool sim_expect_is_lower_bound(const struct sim_expect *x)
 {
-    return (sim_expect_compares(x) && x->compare == SIM_GREATER_EQUAL) ||
+    return (sim_expect_is_comparison(x) && x->compare == SIM_GREATER_EQUAL) ||
            (x->kind == SIM_EXPECT_EQUAL && x->has_moment);
 }
 
@@ -214,7 +214,7 @@ static void subtract_first_detection(const struct sim_world *w, const struct sim
                                      uint64_t *values, uint32_t count)
 {
     uint32_t same;
-    uint64_t *firsts = incident_latencies(w, SIM_NEWS_CRASH, &x->selector, 1, &same);
+    uint64_t *firsts = incident_latencies(w, SIM_INCIDENT_CRASH, &x->selector, 1, &same);
     for (uint32_t i = 0; i < count; i++) {
         if (values[i] != SIM_NEVER)
             values[i] -= firsts[i];
@@ -228,24 +228,24 @@ uint64_t *sim_world_latencies(const struct sim_world *w, const struct sim_expect
     uint64_t *values;
     switch (x->kind) {
     case SIM_EXPECT_DEAD:
-        values = incident_latencies(w, SIM_NEWS_CRASH, &x->selector, x->millionths, count);
+        values = incident_latencies(w, SIM_INCIDENT_CRASH, &x->selector, x->millionths, count);
         if (x->after_first)
             subtract_first_detection(w, x, values, *count);
         return values;
     case SIM_EXPECT_REVIVED:
         return sim_tally_latencies(w, (uint32_t)(x - w->scenario->expects), count);
     case SIM_EXPECT_REMOVED:
-        return incident_latencies(w, SIM_NEWS_REMOVAL, &x->selector, x->millionths, count);
+        return incident_latencies(w, SIM_INCIDENT_REMOVAL, &x->selector, x->millionths, count);
     case SIM_EXPECT_REVOKED:
-        return incident_latencies(w, SIM_NEWS_REVOCATION, &x->selector, x->millionths, count);
-    case SIM_EXPECT_SPREAD:
-        return incident_latencies(w, SIM_NEWS_UPDATE, &x->selector, x->millionths, count);
+        return incident_latencies(w, SIM_INCIDENT_REVOCATION, &x->selector, x->millionths, count);
+    case SIM_EXPECT_DISSEMINATED:
+        return incident_latencies(w, SIM_INCIDENT_UPDATE, &x->selector, x->millionths, count);
     case SIM_EXPECT_STATE:
         return sim_state_latencies(w, &x->selector, x->millionths, count);
     case SIM_EXPECT_UNREACHABLE:
-        return incident_latencies(w, SIM_NEWS_UNREACHABLE, &x->selector, x->millionths, count);
+        return incident_latencies(w, SIM_INCIDENT_UNREACHABLE, &x->selector, x->millionths, count);
     case SIM_EXPECT_REACHABLE:
-        return incident_latencies(w, SIM_NEWS_REACHABLE, &x->selector, x->millionths, count);
+        return incident_latencies(w, SIM_INCIDENT_REACHABLE, &x->selector, x->millionths, count);
     case SIM_EXPECT_JOINED:
         return join_latencies(w, &x->selector, count);
     default:
@@ -253,7 +253,7 @@ uint64_t *sim_world_latencies(const struct sim_world *w, const struct sim_expect
     }
 }
 
-bool sim_world_judge(struct sim_world *w, const struct sim_expect *x, uint64_t *measured)
+bool sim_expect_evaluate(struct sim_world *w, const struct sim_expect *x, uint64_t *measured)
 {
     uint32_t count;
     uint64_t *values;
@@ -269,13 +269,13 @@ bool sim_world_judge(struct sim_world *w, const struct sim_expect *x, uint64_t *
             *measured = tally->value;
             return *measured >= x->millionths;
         }
-        *measured = sim_watch_equal(&w->watch, &w->watch.views, x->millionths);
+        *measured = sim_convergence_time_ns(&w->watch, &w->watch.views, x->millionths);
         return *measured <= x->within_ns;
     case SIM_EXPECT_STATES:
-        *measured = sim_watch_equal(&w->watch, &w->watch.states, x->millionths);
+        *measured = sim_convergence_time_ns(&w->watch, &w->watch.states, x->millionths);
         return *measured <= x->within_ns;
     case SIM_EXPECT_POLICIES:
-        *measured = sim_watch_equal(&w->watch, &w->watch.policies, x->millionths);
+        *measured = sim_convergence_time_ns(&w->watch, &w->watch.policies, x->millionths);
         return *measured <= x->within_ns;
     case SIM_EXPECT_METRIC:
         *measured = x->has_moment ? tally->value : w->metrics.values[x->metric];

@@ -9,12 +9,12 @@ __BEGIN_DECLS
 void sim_world_finish(struct sim_world *world);
 
 /* Measures an expectation on a finished run: a latency, or the metric. Returns whether it held. */
-bool sim_world_judge(struct sim_world *world, const struct sim_expect *expect, uint64_t *measured);
+bool sim_expect_evaluate(struct sim_world *world, const struct sim_expect *expect, uint64_t *measured);
 
 /* These tell scripts/dev/long_report.py how to combine the results of several runs. */
-bool sim_expect_compares(const struct sim_expect *expect);
-bool sim_expect_is_added(const struct sim_expect *expect);
-bool sim_expect_wants_much(const struct sim_expect *expect);
+bool sim_expect_is_comparison(const struct sim_expect *expect);
+bool sim_expect_is_summed(const struct sim_expect *expect);
+bool sim_expect_is_lower_bound(const struct sim_expect *expect);
 
 const char *sim_compare_text(enum sim_compare compare);
 
@@ -27,7 +27,7 @@ uint64_t *sim_world_latencies(const struct sim_world *world, const struct sim_ex
  * Mark in `counts` the nodes that should learn of an incident, and return their number. These are
  * the unaffected nodes that have run ever since and were not excluded.
  */
-uint32_t sim_mark_viewers(const struct sim_world *world, const struct sim_news *incident,
+uint32_t sim_mark_viewers(const struct sim_world *world, const struct sim_incident *incident,
                           uint8_t *counts);
 
 __END_DECLS

@@ -182,7 +182,7 @@ static bool plot_detection(const struct sim_world *w, const char *dir, const cha
     uint64_t *values[2];
     uint32_t counts[2];
     for (int i = 0; i < 2; i++)
-        values[i] = sim_detections(w, of[i].millionths, &counts[i]);
+        values[i] = sim_detection_latencies(w, of[i].millionths, &counts[i]);
     bool any = counts[0] != 0 && counts[1] != 0;
     if (any) {
         double from_s = (double)values[0][0] / SECOND;

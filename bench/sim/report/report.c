@@ -68,7 +68,7 @@ static void print_aggregate_errors(const struct sim_world *w, FILE *out)
 {
     const struct sim_readings *r = &w->readings;
     for (uint32_t i = 0; i < r->moment_count; i++) {
-        const struct sim_moment *m = &r->moments[i];
+        const struct sim_reading_summary *m = &r->moments[i];
         char at[48], error[48];
         format_value(SIM_UNIT_NS, m->at_ns, at, sizeof(at));
         fprintf(out, "read   line %u, %s: errors of 99%% of %" PRIu32 " nodes are up to:", m->line,
@@ -90,10 +90,10 @@ bool sim_report_text(struct sim_world *w, const struct sim_cost *cost, FILE *out
             s->node_count, s->run_ns / SL_SECOND_NS, w->seed, w->trace);
     print_metrics(w, out);
     print_aggregate_errors(w, out);
-    sim_curve_text(w, out);
+    sim_curve_print(w, out);
     for (uint32_t i = 0; i < s->expect_count; i++) {
         uint64_t measured;
-        bool held = sim_world_judge(w, &s->expects[i], &measured);
+        bool held = sim_expect_evaluate(w, &s->expects[i], &measured);
         good &= held;
         format_value(expectation_unit(&s->expects[i]), measured, value, sizeof(value));
         fprintf(out, "%s line %u: %s: %s\n", held ? "ok    " : "FAILED", s->expects[i].line,
@@ -147,14 +147,14 @@ static void json_add_metric(const struct sim_expect *x, json_t *one)
 {
     json_object_set_new(one, "compare", json_string(sim_compare_text(x->compare)));
     json_object_set_new(one, "value", json_integer((json_int_t)x->value));
-    json_object_set_new(one, "added", json_boolean(sim_expect_is_added(x)));
+    json_object_set_new(one, "added", json_boolean(sim_expect_is_summed(x)));
 }
 
 /* Add the flags that control how several runs are combined. */
 static void json_add_kind(const struct sim_expect *x, json_t *one)
 {
     json_object_set_new(one, "none_holds", json_boolean(x->kind == SIM_EXPECT_REVIVED));
-    json_object_set_new(one, "wants_much", json_boolean(sim_expect_wants_much(x)));
+    json_object_set_new(one, "wants_much", json_boolean(sim_expect_is_lower_bound(x)));
 }
 
 static json_t *json_expects(struct sim_world *w, bool *good)
@@ -163,12 +163,12 @@ static json_t *json_expects(struct sim_world *w, bool *good)
     for (uint32_t i = 0; i < w->scenario->expect_count; i++) {
         const struct sim_expect *x = &w->scenario->expects[i];
         uint64_t measured;
-        bool held = sim_world_judge(w, x, &measured);
+        bool held = sim_expect_evaluate(w, x, &measured);
         *good &= held;
         json_t *one = json_pack("{s:s, s:i, s:b, s:o}", "text", x->text, "line", (int)x->line, "ok",
                                 held, "measured", json_value(expectation_unit(x), measured));
         json_add_latencies(w, x, one);
-        if (sim_expect_compares(x))
+        if (sim_expect_is_comparison(x))
             json_add_metric(x, one);
         json_add_kind(x, one);
         json_array_append_new(list, one);
@@ -196,7 +196,7 @@ static json_t *json_aggregate_errors(const struct sim_world *w)
     const struct sim_readings *r = &w->readings;
     json_t *list = json_array();
     for (uint32_t i = 0; i < r->moment_count; i++) {
-        const struct sim_moment *m = &r->moments[i];
+        const struct sim_reading_summary *m = &r->moments[i];
         json_t *one = json_pack("{s:i, s:I, s:i}", "line", (int)m->line, "at_ns",
                                 (json_int_t)m->at_ns, "nodes", (int)m->count);
         for (int j = 0; j < SIM_READINGS; j++)

@@ -56,7 +56,7 @@ static void evaluate_run(struct sim_world *w, struct sim_verdict *v)
     report_if_violated(w, SIM_RULE_BYTE_CAP, v);
     for (uint32_t i = w->scenario->expect_count; i-- > 0;) {
         const struct sim_expect *x = &w->scenario->expects[i];
-        bool held = sim_world_judge(w, x, &measured);
+        bool held = sim_expect_evaluate(w, x, &measured);
         if (x->kind == SIM_EXPECT_EQUAL)
             v->settled_ns = measured;
         if (x->kind == SIM_EXPECT_DEAD)
@@ -89,7 +89,7 @@ static void run_scenario(const char *text, struct sim_verdict *v)
     evaluate_run(&world, v);
 }
 
-void sim_swarm_play(const char *text, struct sim_verdict *verdict)
+void sim_swarm_run_scenario(const char *text, struct sim_verdict *verdict)
 {
     const struct sim_verdict none = {.settled_ns = SIM_NEVER, .detected_ns = SIM_NEVER};
     struct sim_verdict *shared =
@@ -152,7 +152,7 @@ static bool try_candidate(struct shrinking *s, const struct sim_draft *smaller)
         struct sim_verdict verdict;
         if (!sim_draft_write(&draft, text))
             return false;
-        sim_swarm_play(text, &verdict);
+        sim_swarm_run_scenario(text, &verdict);
         s->interrupted |= verdict.interrupted;
         if (verdict.interrupted || strcmp(verdict.what, s->verdict->what) != 0)
             continue;
@@ -581,7 +581,7 @@ static struct sim_verdict run_draft(const struct sim_draft *draft)
     if (!sim_draft_write(draft, text))
         errx(1, "seed %" PRIu64 " generates an invalid scenario; please report this bug",
              draft->seed);
-    sim_swarm_play(text, &verdict);
+    sim_swarm_run_scenario(text, &verdict);
     return verdict;
 }
 
@@ -591,14 +591,14 @@ static void try_seed(struct sim_swarm *swarm, const struct request *r, uint64_t 
     static struct sim_draft draft;
     struct sim_verdict verdict = {.settled_ns = SIM_NEVER};
     if (r->adversary != SIM_ADVERSARY_NONE)
-        sim_draft_draw_adversary(&draft, seed, r->adversary);
+        sim_draft_generate_adversary(&draft, seed, r->adversary);
     else
-        sim_draft_draw(&draft, seed);
+        sim_draft_generate(&draft, seed);
     if (!r->only_operations)
         verdict = run_draft(&draft);
     if (r->adversary == SIM_ADVERSARY_NONE && verdict.what[0] == '\0') {
         const struct sim_verdict first = verdict;
-        sim_draft_draw_operations(&draft, seed);
+        sim_draft_generate_operations(&draft, seed);
         verdict = run_draft(&draft);
         verdict.events += first.events;
         verdict.verbs |= first.verbs;

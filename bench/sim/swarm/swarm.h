@@ -65,10 +65,10 @@ struct sim_draft {
 };
 
 /* Generate a draft deterministically from a seed. */
-void sim_draft_draw(struct sim_draft *draft, uint64_t seed);
-void sim_draft_draw_adversary(struct sim_draft *draft, uint64_t seed,
+void sim_draft_generate(struct sim_draft *draft, uint64_t seed);
+void sim_draft_generate_adversary(struct sim_draft *draft, uint64_t seed,
                               enum sim_draft_adversary adversary);
-void sim_draft_draw_operations(struct sim_draft *draft, uint64_t seed);
+void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed);
 void sim_draft_add(struct sim_draft *draft, const struct sim_draft_event *event);
 
 uint32_t sim_draft_nodes(const struct sim_draft *draft);
@@ -87,7 +87,7 @@ struct sim_verdict {
 };
 
 /* Run a scenario in a child process, so that a crash is reported like any other failure. */
-void sim_swarm_play(const char *text, struct sim_verdict *verdict);
+void sim_swarm_run_scenario(const char *text, struct sim_verdict *verdict);
 
 /* Minimize a failing draft for up to `limit_ms`, preserving its failure. Update the verdict. */
 void sim_swarm_shrink(struct sim_draft *draft, struct sim_verdict *verdict, uint64_t limit_ms);

@@ -727,7 +727,7 @@ static void gen_drain_or_maintenance(struct generator *d)
     add_action(d, at_ms + for_ms / 3, "restart n4");
 }
 
-void sim_draft_draw(struct sim_draft *draft, uint64_t seed)
+void sim_draft_generate(struct sim_draft *draft, uint64_t seed)
 {
     struct generator d = {.prng = {seed}, .draft = draft};
     memset(draft, 0, sizeof(*draft));
@@ -837,7 +837,7 @@ static void gen_attacks(struct generator *d, bool is_silent)
     }
 }
 
-void sim_draft_draw_adversary(struct sim_draft *draft, uint64_t seed,
+void sim_draft_generate_adversary(struct sim_draft *draft, uint64_t seed,
                               enum sim_draft_adversary adversary)
 {
     struct generator d = {.prng = {seed}, .draft = draft, .limits = &lan};

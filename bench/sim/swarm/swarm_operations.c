@@ -125,7 +125,7 @@ static void generate_cluster(struct generator *g)
         add_statement(draft, "tags 2");
 }
 
-void sim_draft_draw_operations(struct sim_draft *draft, uint64_t seed)
+void sim_draft_generate_operations(struct sim_draft *draft, uint64_t seed)
 {
     static void (*const episodes[])(struct generator *) = {
         restart_all_seeds, restart_some_nodes,      restart_seed_gracefully,

@@ -13,7 +13,7 @@ bool sim_connectivity_is_full(const struct sim_world *w)
         if (node->unplugged != 0 || node->state == SIM_NODE_PAUSED || node->is_misadvertised)
             return false;
     }
-    return sim_network_is_all_good(&w->network);
+    return sim_network_is_healthy(&w->network);
 }
 
 /* A view can still list an earlier process of the member, especially one in maintenance. */
@@ -35,7 +35,7 @@ static bool can_merge(const struct sim_world *w)
 {
     bool has_seed = false;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (sim_authority_lets_refuse(w, i) || w->now_ns < w->nodes[i].clog_until_ns)
+        if (sim_is_recently_revoked(w, i) || w->now_ns < w->nodes[i].clog_until_ns)
             return false;
         has_seed |= w->nodes[i].is_seed && w->nodes[i].state == SIM_NODE_UP;
     }
@@ -55,7 +55,7 @@ static void check_merged(struct sim_world *w)
             continue;
         for (const struct sim_node *member = w->nodes; member < end; member++) {
             if (has_run_for(member, timeout_ns) && !knows_current_generation(viewer, member))
-                sim_check_fails(&w->invariants, SIM_RULE_ONE_CLUSTER, sim_world_ns(w),
+                sim_record_violation(&w->invariants, SIM_RULE_ONE_CLUSTER, sim_world_ns(w),
                                 viewer->number, member->number);
         }
     }
@@ -72,7 +72,7 @@ static void check_unreachable(struct sim_world *w)
         for (const struct sim_node *viewer = w->nodes; viewer < end; viewer++) {
             if (viewer != member && has_run_for(viewer, timeout_ns) &&
                 sl_engine_member_is_up(viewer->engine, id))
-                sim_check_fails(&w->invariants, SIM_RULE_UNREACHABLE_DOWN, sim_world_ns(w),
+                sim_record_violation(&w->invariants, SIM_RULE_UNREACHABLE_DOWN, sim_world_ns(w),
                                 viewer->number, member->number);
         }
     }
@@ -101,6 +101,6 @@ void sim_connectivity_check_join(const struct sim_node *node)
             overlooked = other;
     }
     if (overlooked != NULL)
-        sim_check_fails(&w->invariants, SIM_RULE_BOOTSTRAP, sim_world_ns(w), node->number,
+        sim_record_violation(&w->invariants, SIM_RULE_BOOTSTRAP, sim_world_ns(w), node->number,
                         overlooked->number);
 }

@@ -17,7 +17,7 @@ static const struct rank {
     {99, SIM_METRIC_state_estimate_p99},
 };
 
-void sim_estimates_written(struct sim_world *w)
+void sim_estimates_sample(struct sim_world *w)
 {
     struct sim_estimates *estimates = &w->estimates;
     if (w->now_ns < estimates->next_ns)
@@ -25,7 +25,7 @@ void sim_estimates_written(struct sim_world *w)
     estimates->next_ns =
         w->now_ns + READING_ROUNDS * w->scenario->options.config.gossip_interval_ns;
     uint32_t count = 0;
-    uint64_t *values = sim_allocated(malloc(w->scenario->node_count * sizeof(*values)));
+    uint64_t *values = sim_check_alloc(malloc(w->scenario->node_count * sizeof(*values)));
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (w->nodes[i].state != SIM_NODE_DOWN)
             values[count++] = sl_engine_stats(w->nodes[i].engine)->state_propagation_ns;

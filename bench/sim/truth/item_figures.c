@@ -12,7 +12,7 @@
 static bool is_expiring_or_deleted(const struct sim_world *w, const struct sim_version *v)
 {
     const struct sim_item *item = &w->items.all[v->item];
-    return v->cold->has_ttl || sim_item_end(w, item) != NULL;
+    return v->cold->has_ttl || sim_item_find_invalidation(w, item) != NULL;
 }
 
 static uint32_t find_threshold_index(const struct sim_items *items, uint32_t millionths)
@@ -28,7 +28,7 @@ uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *
 {
     const struct sim_items *items = &w->items;
     uint32_t share = find_threshold_index(items, millionths);
-    uint64_t *values = sim_allocated(malloc((items->version_count + 1) * sizeof(*values)));
+    uint64_t *values = sim_check_alloc(malloc((items->version_count + 1) * sizeof(*values)));
     *count = 0;
     for (uint32_t i = 0; i < items->version_count; i++) {
         const struct sim_version *v = &items->versions[i];
@@ -36,7 +36,7 @@ uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *
         uint64_t took_ns = items->reached_ns[(size_t)i * items->share_count + share];
         bool is_refused = v->held == 0 && v->reached == 0 && took_ns == SIM_NEVER;
         if (item->is_event || sim_item_is_manifest(w, item) || is_refused ||
-            !sim_world_has(w, selector, item->originator) ||
+            !sim_selector_matches(w, selector, item->originator) ||
             (took_ns == SIM_NEVER && is_expiring_or_deleted(w, v)))
             continue;
         values[(*count)++] = took_ns;
@@ -47,8 +47,8 @@ uint64_t *sim_state_latencies(const struct sim_world *w, const struct sim_pick *
 uint64_t sim_event_percentile(const struct sim_world *w, uint32_t percentile)
 {
     const struct sim_items *items = &w->items;
-    uint32_t share = find_threshold_index(items, SIM_USUAL_SHARE), count = 0;
-    uint64_t *values = sim_allocated(malloc((items->version_count + 1) * sizeof(*values)));
+    uint32_t share = find_threshold_index(items, SIM_DEFAULT_COVERAGE_PPM), count = 0;
+    uint64_t *values = sim_check_alloc(malloc((items->version_count + 1) * sizeof(*values)));
     for (uint32_t i = 0; i < items->version_count; i++) {
         const struct sim_version *v = &items->versions[i];
         if (items->all[v->item].is_event && (v->held > 0 || v->reached > 0))
@@ -73,11 +73,11 @@ static bool should_have_received(const struct sim_world *w, const struct sim_nod
                                  uint32_t originator, uint64_t at_ns)
 {
     if (node->state != SIM_NODE_UP || node->joined_ns == SIM_NEVER ||
-        sim_authority_revokes(w, node->number) || sim_authority_revokes(w, originator))
+        sim_is_revoked(w, node->number) || sim_is_revoked(w, originator))
         return false;
     uint64_t from_ns = w->start_ns + at_ns;
     from_ns = node->joined_ns > from_ns ? node->joined_ns : from_ns;
-    return sim_lives_heard_ns(&w->history, w->directory.entries[originator].zone, from_ns,
+    return sim_history_connected_ns(&w->history, w->directory.entries[originator].zone, from_ns,
                               w->now_ns) > delivery_timeout_ns(w);
 }
 
@@ -94,7 +94,7 @@ static bool has_stale_version(const struct sim_node *node, const struct sim_item
 static bool is_lost(const struct sim_world *w, const struct sim_item *item)
 {
     const struct sim_version *latest = &w->items.versions[item->latest];
-    const struct sim_version *end = sim_item_end(w, item);
+    const struct sim_version *end = sim_item_find_invalidation(w, item);
     uint64_t at_ns = end != NULL ? end->at_ns : latest->at_ns;
     bool is_complete = end != NULL ? item->live == 0 : latest->held >= w->up_count;
     if (is_complete || latest->held == 0 || latest->cold->has_ttl ||
@@ -109,7 +109,7 @@ static bool is_lost(const struct sim_world *w, const struct sim_item *item)
     return false;
 }
 
-uint64_t sim_state_lost(const struct sim_world *w)
+uint64_t sim_count_lost_keys(const struct sim_world *w)
 {
     uint64_t lost = 0;
     for (uint32_t i = 0; i < w->items.count; i++)
@@ -136,7 +136,7 @@ static bool has_diverged(const struct sim_world *w, const struct sim_item *item)
     return min < max;
 }
 
-uint64_t sim_state_split(const struct sim_world *w)
+uint64_t sim_count_diverged_keys(const struct sim_world *w)
 {
     uint64_t split = 0;
     for (uint32_t i = 0; i < w->items.count; i++)
@@ -151,11 +151,11 @@ bool sim_event_is_missed(const struct sim_world *w, const struct sim_item *item,
     const struct sim_version *sent = &w->items.versions[item->latest];
     uint64_t sent_ns = w->start_ns + sent->at_ns;
     uint64_t connected_ns =
-        sim_lives_heard_ns(&w->history, w->directory.entries[item->originator].zone, sent_ns, w->now_ns);
+        sim_history_connected_ns(&w->history, w->directory.entries[item->originator].zone, sent_ns, w->now_ns);
     return sent->held > 0 && !w->nodes[item->originator].is_adversary &&
            (item->reported[node->number / 64] >> node->number % 64 & 1) == 0 &&
            should_have_received(w, node, item->originator, sent->at_ns) && node->joined_ns <= sent_ns &&
-           w->now_ns - sent_ns - connected_ns < SL_USER_EVENT_KEPT_NS;
+           w->now_ns - sent_ns - connected_ns < SL_USER_EVENT_RETENTION_NS;
 }
 
 uint64_t sim_events_missed(const struct sim_world *w)

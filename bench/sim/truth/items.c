@@ -27,8 +27,8 @@ static int compare_u32(const void *a, const void *b)
 static void collect_thresholds(struct sim_items *items, const struct sim_scenario *s)
 {
     uint32_t count = 1, kept = 1;
-    uint32_t *shares = sim_allocated(malloc((s->expect_count + 1) * sizeof(*shares)));
-    shares[0] = SIM_USUAL_SHARE;
+    uint32_t *shares = sim_check_alloc(malloc((s->expect_count + 1) * sizeof(*shares)));
+    shares[0] = SIM_DEFAULT_COVERAGE_PPM;
     for (uint32_t i = 0; i < s->expect_count; i++) {
         if (s->expects[i].kind == SIM_EXPECT_STATE)
             shares[count++] = s->expects[i].millionths;
@@ -48,7 +48,7 @@ void sim_items_create(struct sim_world *w)
     memset(items, 0, sizeof(*items));
     collect_thresholds(items, w->scenario);
     items->index_cells = INDEX_CELLS_MIN;
-    items->index = sim_allocated(calloc(items->index_cells, sizeof(*items->index)));
+    items->index = sim_check_alloc(calloc(items->index_cells, sizeof(*items->index)));
 }
 
 void sim_items_destroy(struct sim_items *items)
@@ -100,7 +100,7 @@ bool sim_item_is_manifest(const struct sim_world *w, const struct sim_item *item
     return w->items.versions[item->latest].cold->key_bytes == 0;
 }
 
-const struct sim_version *sim_item_end(const struct sim_world *w, const struct sim_item *item)
+const struct sim_version *sim_item_find_invalidation(const struct sim_world *w, const struct sim_item *item)
 {
     const struct sim_version *latest = &w->items.versions[item->latest];
     if (latest->word & SL_ITEM_DELETED)
@@ -116,19 +116,19 @@ static void grow_index(struct sim_items *items)
         return;
     free(items->index);
     items->index_cells *= 2;
-    items->index = sim_allocated(calloc(items->index_cells, sizeof(*items->index)));
+    items->index = sim_check_alloc(calloc(items->index_cells, sizeof(*items->index)));
     for (uint32_t i = 0; i < items->count; i++)
         *find_index_cell(items, items->all[i].id) = i + 1;
 }
 
-static struct sim_item *get_or_add_item(struct sim_world *w, const struct sl_owned_cold *cold,
+static struct sim_item *get_or_add_item(struct sim_world *w, const struct sl_items_cold *cold,
                                         bool is_event)
 {
     struct sim_items *items = &w->items;
     uint32_t *cell = find_index_cell(items, cold->id);
     if (*cell != 0)
         return &items->all[*cell - 1];
-    items->all = sim_grow(items->all, items->count, &items->capacity, sizeof(*items->all));
+    items->all = sim_array_grow(items->all, items->count, &items->capacity, sizeof(*items->all));
     struct sim_item *item = &items->all[items->count++];
     *item = (struct sim_item){
         .id = cold->id,
@@ -138,16 +138,16 @@ static struct sim_item *get_or_add_item(struct sim_world *w, const struct sl_own
     };
     if (is_event)
         item->reported =
-            sim_allocated(calloc((w->scenario->node_count + 63) / 64, sizeof(uint64_t)));
+            sim_check_alloc(calloc((w->scenario->node_count + 63) / 64, sizeof(uint64_t)));
     *cell = items->count;
     grow_index(items);
     return &items->all[items->count - 1];
 }
 
-static struct sl_owned_cold *clone_record(const struct sl_owned_cold *cold)
+static struct sl_items_cold *clone_record(const struct sl_items_cold *cold)
 {
-    size_t bytes = sl_owned_cold_record_bytes(cold);
-    return memcpy(sim_allocated(malloc(bytes)), cold, bytes);
+    size_t bytes = sl_items_cold_record_bytes(cold);
+    return memcpy(sim_check_alloc(malloc(bytes)), cold, bytes);
 }
 
 /* Insert in version order. A node that restarts with an earlier clock can write lower versions. */
@@ -189,14 +189,14 @@ static void invalidate_older_items(struct sim_items *items, const struct sim_nod
         if (item->originator == originator->number && !item->is_event &&
             item->voided_by == SIM_VERSION_NONE &&
             items->versions[item->latest].word < items->versions[manifest].word &&
-            !sl_owned_is_kept(sl_table_word(&store->table, item->id)))
+            !sl_items_is_present(sl_table_word(&store->table, item->id)))
             item->voided_by = manifest;
     }
 }
 
 /* Engine callback that records a new version. The engine may still reject the write. */
 static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
-                            const struct sl_owned_cold *cold)
+                            const struct sl_items_cold *cold)
 {
     struct sim_world *w = ((struct sim_node *)host)->world;
     struct sim_items *items = &w->items;
@@ -205,8 +205,8 @@ static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
     struct sim_item *item = get_or_add_item(w, cold, kind == SL_STORE_EVENTS);
     uint32_t number = items->version_count;
     items->versions =
-        sim_grow(items->versions, number, &items->version_capacity, sizeof(*items->versions));
-    items->reached_ns = sim_grow(items->reached_ns, number, &items->reached_capacity,
+        sim_array_grow(items->versions, number, &items->version_capacity, sizeof(*items->versions));
+    items->reached_ns = sim_array_grow(items->reached_ns, number, &items->reached_capacity,
                                  items->share_count * sizeof(*items->reached_ns));
     items->versions[number] = (struct sim_version){
         .word = word,
@@ -214,8 +214,8 @@ static void on_item_written(void *host, enum sl_store_kind kind, uint64_t word,
         .cold = clone_record(cold),
         .item = (uint32_t)(item - items->all),
     };
-    sim_copies_written(w);
-    sim_estimates_written(w);
+    sim_overhead_start_window(w);
+    sim_estimates_sample(w);
     update_tx_backlog(w, &items->versions[number]);
     for (uint32_t i = 0; i < items->share_count; i++)
         items->reached_ns[(size_t)number * items->share_count + i] = SIM_NEVER;
@@ -283,14 +283,14 @@ static void remove_holder(struct sim_items *items, const struct sim_item *item, 
  */
 static uint64_t time_since_invalidation(const struct sim_world *w, const struct sim_item *item)
 {
-    const struct sim_version *end = sim_item_end(w, item);
+    const struct sim_version *end = sim_item_find_invalidation(w, item);
     if (end == NULL)
         return 0;
     uint64_t from_ns = w->start_ns + end->at_ns;
     if (w->replayed_ns > from_ns)
         from_ns = w->replayed_ns;
     uint64_t connected_ns =
-        sim_lives_heard_ns(&w->history, w->directory.entries[item->originator].zone, from_ns, w->now_ns);
+        sim_history_connected_ns(&w->history, w->directory.entries[item->originator].zone, from_ns, w->now_ns);
     uint64_t busy_ns = w->items.total_tx_ns - end->prior_tx_ns;
     return connected_ns > busy_ns ? connected_ns - busy_ns : 0;
 }
@@ -309,13 +309,13 @@ static void check_ttl(const struct sim_node *node, const struct sim_item *item, 
     if (version == NULL || !version->cold->has_ttl || item->is_event)
         return;
     const uint64_t originator_ns = sim_node_now_ns(&w->nodes[item->originator]);
-    const int32_t remaining_ms = (int32_t)(version->cold->expires_ms - sl_owned_ms(originator_ns));
+    const int32_t remaining_ms = (int32_t)(version->cold->expires_ms - sl_items_time_ms(originator_ns));
     if (is_live(version->word) && !is_live(word) && remaining_ms > TTL_EARLY_TOLERANCE_MS)
-        sim_check_fails(&w->invariants, SIM_RULE_EXPIRES_EARLY, sim_world_ns(w), node->number,
+        sim_record_violation(&w->invariants, SIM_RULE_EXPIRES_EARLY, sim_world_ns(w), node->number,
                         item->originator);
     if (is_live(word) && !is_live(before) && remaining_ms < -TTL_LATE_TOLERANCE_MS &&
         w->now_ns - node->resumed_ns > QUEUE_DRAIN_NS)
-        sim_check_fails(&w->invariants, SIM_RULE_EXPIRED_RETURNS, sim_world_ns(w), node->number,
+        sim_record_violation(&w->invariants, SIM_RULE_EXPIRED_RETURNS, sim_world_ns(w), node->number,
                         item->originator);
 }
 
@@ -323,7 +323,7 @@ static void check_item_change(const struct sim_node *node, const struct sim_item
                               uint64_t before, uint64_t word)
 {
     struct sim_world *w = node->world;
-    struct sim_holding holding = {
+    struct sim_item_change holding = {
         .at_ns = sim_world_ns(w),
         .viewer = node->number,
         .originator = item->originator,
@@ -336,7 +336,7 @@ static void check_item_change(const struct sim_node *node, const struct sim_item
         holding.gone_ns = time_since_invalidation(w, item);
     if (w->scenario->has_private_records && !w->scenario->has_adversary)
         check_ttl(node, item, before, word);
-    sim_check_holding(&w->invariants, &holding);
+    sim_check_item_change(&w->invariants, &holding);
 }
 
 /* Return true if the running originator wrote this version and the key has stayed live since. */
@@ -349,7 +349,7 @@ static bool is_still_valid(const struct sim_world *w, const struct sim_item *ite
         const struct sim_version *v = &w->items.versions[i];
         const uint64_t at_ns = w->start_ns + v->at_ns;
         if (!is_live(v->word) || at_ns < originator->started_ns ||
-            (v->cold->has_ttl && sl_owned_left_ms(v->cold, sim_node_now_ns(originator)) == 0))
+            (v->cold->has_ttl && sl_items_ttl_left_ms(v->cold, sim_node_now_ns(originator)) == 0))
             return false;
         if (sl_item_version(v->word) == sl_item_version(word))
             return true;
@@ -367,7 +367,7 @@ static void check_dropped_item(const struct sim_node *node, const struct sim_ite
         !sim_item_is_manifest(w, item) &&
         sl_word_is_live(sl_view_word(sl_engine_view(node->engine), originator_id)) &&
         !sim_world_may_be_forged(w, item->originator) && is_still_valid(w, item, before))
-        sim_check_fails(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_ns(w), node->number,
+        sim_record_violation(&w->invariants, SIM_RULE_STATE_STAYS, sim_world_ns(w), node->number,
                         item->originator);
 }
 
@@ -380,12 +380,12 @@ static void check_unknown_item(const struct sim_node *node, uint64_t id, uint64_
         const uint32_t slot = store == NULL ? SL_SLOT_NONE : sl_store_find(store, id, NULL);
         if (slot == SL_SLOT_NONE)
             continue;
-        const struct sl_owned_cold *cold = sl_store_cold(store, slot);
+        const struct sl_items_cold *cold = sl_store_cold(store, slot);
         const uint32_t originator = sim_directory_find(&w->directory, cold->originator_id);
-        const struct sim_holding holding = {
+        const struct sim_item_change holding = {
             .at_ns = sim_world_ns(w), .viewer = node->number, .originator = originator, .word = word};
         if (originator == SIM_NODE_NONE || !sim_world_may_be_forged(w, originator))
-            sim_check_holding(&w->invariants, &holding);
+            sim_check_item_change(&w->invariants, &holding);
     }
 }
 
@@ -399,7 +399,7 @@ static void on_item_change(void *host, uint64_t id, uint64_t before, uint64_t wo
         return;
     }
     if (item == NULL) {
-        sim_policy_held(node, id, before, word);
+        sim_policy_on_change(node, id, before, word);
         return;
     }
     item->live += is_live(word);
@@ -414,13 +414,13 @@ static void on_item_change(void *host, uint64_t id, uint64_t before, uint64_t wo
     if (sl_item_version(word) <= sl_item_version(before))
         return;
     add_holder(w, item, before, word);
-    const struct sl_owned_cold *cold = w->items.versions[item->latest].cold;
+    const struct sl_items_cold *cold = w->items.versions[item->latest].cold;
     if (item->originator != node->number)
-        sim_copies_taken(
+        sim_overhead_count_new_record(
             w, sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed));
 }
 
-static const struct sl_owned_cold *find_shared_record(void *host, uint64_t id, uint64_t word)
+static const struct sl_items_cold *find_shared_record(void *host, uint64_t id, uint64_t word)
 {
     const struct sim_world *w = ((struct sim_node *)host)->world;
     const struct sim_items *items = &w->items;
@@ -433,9 +433,9 @@ static const struct sl_owned_cold *find_shared_record(void *host, uint64_t id, u
     return version->cold;
 }
 
-struct sl_owned_shared sim_items_shared(const struct sim_scenario *s, struct sim_node *node)
+struct sl_items_shared sim_items_shared(const struct sim_scenario *s, struct sim_node *node)
 {
-    return (struct sl_owned_shared){
+    return (struct sl_items_shared){
         node, on_item_written, s->has_private_records ? NULL : find_shared_record, on_item_change};
 }
 
@@ -485,19 +485,19 @@ void sim_items_event(struct sim_node *viewer, const struct sl_event *event)
     uint64_t *word = &item->reported[viewer->number / 64], bit = 1ull << viewer->number % 64;
     bool is_duplicate = (*word & bit) != 0 && !sim_world_may_be_forged(w, item->originator);
     *word |= bit;
-    sim_world_count(w, SIM_METRIC_events_twice, is_duplicate);
-    sim_check_reported(&w->invariants, sim_world_ns(w), viewer->number, item->originator, is_duplicate);
+    sim_metric_add(w, SIM_METRIC_events_twice, is_duplicate);
+    sim_check_event_once(&w->invariants, sim_world_ns(w), viewer->number, item->originator, is_duplicate);
 }
 
 /* If more than half of the hashes are equal, one pass finds that hash (Boyer and Moore 1981). */
-uint32_t sim_states_equal(const struct sim_world *w, uint32_t *total)
+uint32_t sim_count_kv_converged(const struct sim_world *w, uint32_t *total)
 {
     *total = 0;
     uint64_t hash = 0;
     uint32_t lead = 0, equal = 0;
     for (uint32_t pass = 0; pass < 2; pass++) {
         for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-            if (w->nodes[i].state == SIM_NODE_DOWN || sim_authority_revokes(w, i))
+            if (w->nodes[i].state == SIM_NODE_DOWN || sim_is_revoked(w, i))
                 continue;
             const struct sl_store *store = node_store(&w->nodes[i], SL_STORE_SOFT);
             *total += pass;

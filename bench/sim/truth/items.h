@@ -20,12 +20,12 @@ struct sim_scenario;
 struct sl_event;
 
 #define SIM_VERSION_NONE UINT32_MAX
-#define SIM_USUAL_SHARE  990000u /* coverage at which latency metrics are measured, in ppm */
+#define SIM_DEFAULT_COVERAGE_PPM  990000u /* coverage at which latency metrics are measured, in ppm */
 
 struct sim_version {
     uint64_t word;  /* version word as the originator wrote it */
     uint64_t at_ns; /* since the start */
-    struct sl_owned_cold *cold;
+    struct sl_items_cold *cold;
     uint32_t item;
     uint32_t earlier; /* index of the previous version, or SIM_VERSION_NONE */
     uint32_t held;    /* running nodes that hold this version or, while it is open, a later one */
@@ -64,7 +64,7 @@ void sim_items_create(struct sim_world *world);
 void sim_items_destroy(struct sim_items *items);
 
 /* The callbacks by which a node's engine finds records and reports which it holds. */
-struct sl_owned_shared sim_items_shared(const struct sim_scenario *scenario, struct sim_node *node);
+struct sl_items_shared sim_items_shared(const struct sim_scenario *scenario, struct sim_node *node);
 /* Forgets what a stopping node holds. */
 void sim_items_stop(struct sim_node *node);
 /* Reevaluate the coverage of open versions after the number of running nodes changes. */
@@ -74,12 +74,12 @@ void sim_items_event(struct sim_node *viewer, const struct sl_event *event);
 /* Return true if the item is part of a manifest (lib/gossip/items/manifest.h). */
 bool sim_item_is_manifest(const struct sim_world *world, const struct sim_item *item);
 /* Return the deletion or manifest that invalidated the item, or NULL. */
-const struct sim_version *sim_item_end(const struct sim_world *world, const struct sim_item *item);
+const struct sim_version *sim_item_find_invalidation(const struct sim_world *world, const struct sim_item *item);
 /*
  * Return how many nodes have the same kv state, provided that they are a majority. *total is the
  * number of running nodes that are not revoked.
  */
-uint32_t sim_states_equal(const struct sim_world *world, uint32_t *total);
+uint32_t sim_count_kv_converged(const struct sim_world *world, uint32_t *total);
 
 /* ---- metrics ---- */
 
@@ -97,7 +97,7 @@ struct sim_estimates {
 };
 
 /* Sample the estimates if a sample is due. Called on each write. */
-void sim_estimates_written(struct sim_world *world);
+void sim_estimates_sample(struct sim_world *world);
 /* Sets the metrics of a finished run to the medians of the readings. */
 void sim_estimates_finish(struct sim_world *world);
 
@@ -110,9 +110,9 @@ uint64_t *sim_state_latencies(const struct sim_world *world, const struct sim_pi
 /* Return a percentile of the time that user events needed to reach 99% of the nodes. */
 uint64_t sim_event_percentile(const struct sim_world *world, uint32_t percentile);
 /* Keys whose latest version some node lacks, though it has had time to get it. */
-uint64_t sim_state_lost(const struct sim_world *world);
+uint64_t sim_count_lost_keys(const struct sim_world *world);
 /* Count the keys of stopped originators on whose version the surviving nodes disagree. */
-uint64_t sim_state_split(const struct sim_world *world);
+uint64_t sim_count_diverged_keys(const struct sim_world *world);
 /* Return true if the node did not report the event although it was running and reachable. */
 bool sim_event_is_missed(const struct sim_world *world, const struct sim_item *event,
                          const struct sim_node *node);

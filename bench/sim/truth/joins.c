@@ -20,7 +20,7 @@ static bool is_joining(const struct sim_node *node)
 void sim_joins_begin(struct sim_node *node)
 {
     struct sim_world *w = node->world;
-    node->start = sim_watch_start(&w->watch, sim_world_ns(w), node->number);
+    node->start = sim_record_node_start(&w->watch, sim_world_ns(w), node->number);
     if (!node->is_seed || !have_all_seeds_left(w))
         return;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {

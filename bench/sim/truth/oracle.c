@@ -26,7 +26,7 @@ void sim_planes_watch_pair(struct sim_world *w)
         engine != NULL && sl_engine_address(engine, p->pair.to_id).plane == p->pair.plane;
 }
 
-void sim_planes_act(struct sim_world *w, const struct sim_action *a)
+void sim_planes_record_action(struct sim_world *w, const struct sim_action *a)
 {
     const bool breaks = a->verb == SIM_BLOCK || a->verb == SIM_UNPLUG;
     *(breaks ? &w->planes.broken_ns : &w->planes.recovered_ns) = w->now_ns;
@@ -41,11 +41,11 @@ void sim_planes_act(struct sim_world *w, const struct sim_action *a)
     sim_planes_watch_pair(w);
 }
 
-void sim_planes_report(struct sim_node *node)
+void sim_planes_report_links(struct sim_node *node)
 {
     node->reported_unplugged = node->unplugged;
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
-        sl_engine_note_link(node->engine, sim_node_now_ns(node), plane,
+        sl_engine_set_link(node->engine, sim_node_now_ns(node), plane,
                             (node->unplugged >> plane & 1) == 0);
 }
 
@@ -58,11 +58,11 @@ static void handle_plane_event(struct sim_world *w, const struct sl_event *event
     else if (event->type == SL_EVENT_PLANE_UP)
         sim_times_add(&p->up, w->now_ns - p->recovered_ns);
     else
-        sim_world_count(
+        sim_metric_add(
             w, event->type == SL_EVENT_PATH_DOWN ? SIM_METRIC_paths_down : SIM_METRIC_paths_up, 1);
     if ((event->type == SL_EVENT_PLANE_DOWN || event->type == SL_EVENT_PATH_DOWN) &&
         (p->broken >> plane & 1) == 0)
-        sim_world_count(w, SIM_METRIC_planes_false_down, 1);
+        sim_metric_add(w, SIM_METRIC_planes_false_down, 1);
 }
 
 void sim_planes_finish(struct sim_world *w)
@@ -93,8 +93,8 @@ void sim_planes_destroy(struct sim_planes *p)
 
 static bool is_path_partitioned(const struct sim_world *w, uint32_t from, uint32_t to)
 {
-    const struct sim_way *path = sim_places_between(&w->network.segments, from, to);
-    bool is_recent = path->healed_ns != 0 && w->now_ns - path->healed_ns < sim_world_echo_ns(w);
+    const struct sim_path *path = sim_path_between_nodes(&w->network.segments, from, to);
+    bool is_recent = path->healed_ns != 0 && w->now_ns - path->healed_ns < sim_fault_aftermath_ns(w);
     return path->is_partitioned || is_recent;
 }
 
@@ -102,7 +102,7 @@ static bool is_path_partitioned(const struct sim_world *w, uint32_t from, uint32
 static bool is_still_denied(const struct sim_world *w, uint32_t node, uint32_t member)
 {
     return w->nodes[node].state != SIM_NODE_DOWN &&
-           sl_is_denied(w->nodes[node].engine, w->directory.entries[member].id);
+           sl_engine_is_revoked(w->nodes[node].engine, w->directory.entries[member].id);
 }
 
 /*
@@ -113,9 +113,9 @@ static bool are_partitioned(const struct sim_world *w, uint32_t a, uint32_t b)
 {
     uint32_t zone_a = w->directory.entries[a].zone, zone_b = w->directory.entries[b].zone;
     bool is_recent =
-        w->healed_ns != 0 && zone_a != zone_b && w->now_ns - w->healed_ns < sim_world_echo_ns(w);
+        w->healed_ns != 0 && zone_a != zone_b && w->now_ns - w->healed_ns < sim_fault_aftermath_ns(w);
     return is_recent || is_path_partitioned(w, a, b) || is_path_partitioned(w, b, a) ||
-           sim_authority_lets_refuse(w, a) || sim_authority_lets_refuse(w, b) ||
+           sim_is_recently_revoked(w, a) || sim_is_recently_revoked(w, b) ||
            is_still_denied(w, a, b) || is_still_denied(w, b, a);
 }
 
@@ -144,9 +144,9 @@ static uint64_t generation_end_ns(const struct sim_world *w, uint32_t member, ui
 {
     uint64_t generation = sl_word_generation(word);
     uint32_t other = w->directory.entries[member].namesake;
-    uint64_t ended_ns = sim_lives_ended_ns(&w->history, member, generation);
+    uint64_t ended_ns = sim_generation_ended_ns(&w->history, member, generation);
     uint64_t others_ns =
-        other == SIM_NODE_NONE ? 0 : sim_lives_ended_ns(&w->history, other, generation);
+        other == SIM_NODE_NONE ? 0 : sim_generation_ended_ns(&w->history, other, generation);
     ended_ns = ended_ns > others_ns ? ended_ns : others_ns;
     return ended_ns == 0 ? SIM_ENDLESS : ended_ns;
 }
@@ -164,13 +164,13 @@ static bool is_known_gone(const struct sim_world *w, uint32_t member, uint64_t w
     return false;
 }
 
-uint64_t sim_world_gone_ns(const struct sim_world *w, uint32_t viewer, uint32_t member,
+uint64_t sim_time_since_generation_end(const struct sim_world *w, uint32_t viewer, uint32_t member,
                            uint64_t word)
 {
     uint64_t ended_ns = generation_end_ns(w, member, word);
     uint64_t joined_ns = w->nodes[viewer].joined_ns;
     /* A revoked node receives no updates and is not probed. */
-    if (sim_authority_revokes(w, viewer) || sim_authority_revokes(w, member))
+    if (sim_is_revoked(w, viewer) || sim_is_revoked(w, member))
         return 0;
     if (ended_ns == SIM_ENDLESS || joined_ns == SIM_NEVER || is_past_retention(w, ended_ns))
         return 0;
@@ -184,13 +184,13 @@ uint64_t sim_world_gone_ns(const struct sim_world *w, uint32_t viewer, uint32_t 
     /* A replayed packet restarts the grace period if the viewer has no way to know it is stale. */
     if (w->replayed_ns > from_ns && (joined_ns > ended_ns || !is_known_gone(w, member, word)))
         return w->now_ns - w->replayed_ns;
-    return sim_lives_heard_ns(&w->history, w->directory.entries[member].zone, from_ns, w->now_ns);
+    return sim_history_connected_ns(&w->history, w->directory.entries[member].zone, from_ns, w->now_ns);
 }
 
 static void count_death(struct sim_world *w, const struct sim_node *viewer,
                         const struct sim_node *member, enum sim_metric metric)
 {
-    sim_world_count(w, metric, 1);
+    sim_metric_add(w, metric, 1);
     sim_tallies_count(w, viewer, member, metric);
 }
 
@@ -203,7 +203,7 @@ static bool is_previous_generation(const struct sim_world *w, const struct sim_n
 {
     return generation_end_ns(w, member->number, word) != SIM_ENDLESS ||
            (member->joined_ns == SIM_NEVER &&
-            sim_lives_are_two(&w->history, member->number, sl_word_generation(word)));
+            sim_generation_is_reused(&w->history, member->number, sl_word_generation(word)));
 }
 
 static void handle_member_dead(struct sim_world *w, const struct sim_node *viewer,
@@ -211,8 +211,8 @@ static void handle_member_dead(struct sim_world *w, const struct sim_node *viewe
 {
     count_death(w, viewer, member, SIM_METRIC_dead_seen);
     if (member->state == SIM_NODE_DOWN) {
-        if (member->crash != SIM_NEWS_NONE)
-            sim_watch_sight(&w->watch.incidents[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
+        if (member->crash != SIM_INCIDENT_NONE)
+            sim_record_observation(&w->watch.incidents[SIM_INCIDENT_CRASH].all[member->crash], sim_world_ns(w),
                             viewer->number);
         return;
     }
@@ -241,48 +241,48 @@ static void handle_member_dead(struct sim_world *w, const struct sim_node *viewe
 static void record_observed_updates(struct sim_world *w, const struct sim_node *viewer,
                                     const struct sim_node *member, const struct sl_event *event)
 {
-    struct sim_news *all = w->watch.incidents[SIM_NEWS_UPDATE].all;
-    for (uint32_t i = member->update; i != SIM_NEWS_NONE; i = all[i].earlier) {
+    struct sim_incident *all = w->watch.incidents[SIM_INCIDENT_UPDATE].all;
+    for (uint32_t i = member->update; i != SIM_INCIDENT_NONE; i = all[i].earlier) {
         if (all[i].word <= event->previous_word)
             return;
         if (all[i].word <= event->word)
-            sim_watch_sight(&all[i], sim_world_ns(w), viewer->number);
+            sim_record_observation(&all[i], sim_world_ns(w), viewer->number);
     }
 }
 
 static void handle_member_removed(struct sim_world *w, const struct sim_node *viewer,
                                   const struct sim_node *member, const struct sl_event *event)
 {
-    struct sim_news *all = w->watch.incidents[SIM_NEWS_REMOVAL].all;
+    struct sim_incident *all = w->watch.incidents[SIM_INCIDENT_REMOVAL].all;
     bool is_alive = member->state != SIM_NODE_DOWN &&
                     generation_end_ns(w, member->number, event->word) == SIM_ENDLESS;
     /* A forged removal of a crashed member counts as a detection. */
     if (w->scenario->has_adversary && member->state == SIM_NODE_DOWN &&
-        member->crash != SIM_NEWS_NONE)
-        sim_watch_sight(&w->watch.incidents[SIM_NEWS_CRASH].all[member->crash], sim_world_ns(w),
+        member->crash != SIM_INCIDENT_NONE)
+        sim_record_observation(&w->watch.incidents[SIM_INCIDENT_CRASH].all[member->crash], sim_world_ns(w),
                         viewer->number);
-    sim_world_count(w, SIM_METRIC_removed_seen, 1);
-    sim_world_count(w, SIM_METRIC_removed_living,
+    sim_metric_add(w, SIM_METRIC_removed_seen, 1);
+    sim_metric_add(w, SIM_METRIC_removed_living,
                     is_alive && sl_word_is_live(event->previous_word));
-    for (uint32_t i = member->removal; i != SIM_NEWS_NONE; i = all[i].earlier) {
+    for (uint32_t i = member->removal; i != SIM_INCIDENT_NONE; i = all[i].earlier) {
         if (all[i].word < event->previous_word)
             return;
         if (all[i].word <= event->word)
-            sim_watch_sight(&all[i], sim_world_ns(w), viewer->number);
+            sim_record_observation(&all[i], sim_world_ns(w), viewer->number);
     }
 }
 
 static void handle_policy_event(struct sim_world *w, const struct sim_node *viewer,
                                 const struct sim_node *member, const struct sl_event *event)
 {
-    struct sim_news *all = w->watch.incidents[SIM_NEWS_REVOCATION].all;
+    struct sim_incident *all = w->watch.incidents[SIM_INCIDENT_REVOCATION].all;
     if (event->type == SL_EVENT_REVOKED)
-        sim_watch_sight(&all[member->revocation], sim_world_ns(w), viewer->number);
-    else if (!sim_authority_allowed(w, member->number))
-        sim_world_count(w, SIM_METRIC_unrevoked, 1);
+        sim_record_observation(&all[member->revocation], sim_world_ns(w), viewer->number);
+    else if (!sim_was_unrevoked(w, member->number))
+        sim_metric_add(w, SIM_METRIC_unrevoked, 1);
     /* the viewer only now lifted the revocation */
-    else if (!sim_authority_revokes(w, member->number))
-        w->authority.refused_until_ns[member->number] = w->now_ns + sim_world_echo_ns(w);
+    else if (!sim_is_revoked(w, member->number))
+        w->authority.refused_until_ns[member->number] = w->now_ns + sim_fault_aftermath_ns(w);
 }
 
 /* Returns the highest word of the member that can exist. */
@@ -302,12 +302,12 @@ static void check_out_of_service(struct sim_world *w, const struct sim_node *vie
         sim_node_namesake(member) != NULL)
         return;
     if (event->type == SL_EVENT_MEMBER_UP)
-        sim_check_fails(&w->invariants, SIM_RULE_STAYS_AWAY, sim_world_ns(w), viewer->number,
+        sim_record_violation(&w->invariants, SIM_RULE_STAYS_AWAY, sim_world_ns(w), viewer->number,
                         member->number);
     /* A forged accusation that names the viewer as accuser looks like the viewer's own. */
     if (event->type == SL_EVENT_MEMBER_SUSPECT && away->service == SL_SERVICE_MAINTENANCE &&
         event->accuser_id == w->directory.entries[viewer->number].id && !viewer->has_forged)
-        sim_check_fails(&w->invariants, SIM_RULE_EXEMPT, sim_world_ns(w), viewer->number,
+        sim_record_violation(&w->invariants, SIM_RULE_EXEMPT, sim_world_ns(w), viewer->number,
                         member->number);
 }
 
@@ -321,13 +321,13 @@ static void handle_member_change(struct sim_world *w, const struct sim_node *vie
         .word = event->word,
         .previous = event->previous_word,
         .issued = max_issued_word(member),
-        .gone_ns = sim_world_gone_ns(w, viewer->number, member->number, event->word),
+        .gone_ns = sim_time_since_generation_end(w, viewer->number, member->number, event->word),
         .grace_ns = sim_world_grace_ns(w),
     };
     bool forged = sl_word_incarnation(event->word) > sl_word_incarnation(member->issued);
-    sim_world_count(w, SIM_METRIC_forged_held, forged && member->forged != 0);
+    sim_metric_add(w, SIM_METRIC_forged_held, forged && member->forged != 0);
     if (sim_world_may_be_forged(w, member->number))
-        sim_check_held(&w->invariants, change.at_ns, change.viewer, change.member, change.previous,
+        sim_check_word_monotonic(&w->invariants, change.at_ns, change.viewer, change.member, change.previous,
                        change.word);
     else
         sim_check_change(&w->invariants, &change);
@@ -341,7 +341,7 @@ static void handle_member_change(struct sim_world *w, const struct sim_node *vie
     if (event->type != SL_EVENT_MEMBER_UPDATED || event->word != event->previous_word)
         sim_tallies_event(w, viewer, member, event);
     if (sl_word_status(event->word) == SL_LEFT)
-        sim_fastprobe_forgotten(w, viewer, member);
+        sim_fastprobe_reset_flaps(w, viewer, member);
     if (event->type == SL_EVENT_MEMBER_DEAD)
         handle_member_dead(w, viewer, member, event);
     else
@@ -354,14 +354,14 @@ static void handle_zone_event(struct sim_world *w, const struct sim_node *viewer
                               const struct sl_event *event)
 {
     bool gone = event->type == SL_EVENT_ZONE_UNREACHABLE;
-    struct sim_news_list *list = &w->watch.incidents[gone ? SIM_NEWS_UNREACHABLE : SIM_NEWS_REACHABLE];
+    struct sim_incident_list *list = &w->watch.incidents[gone ? SIM_INCIDENT_UNREACHABLE : SIM_INCIDENT_REACHABLE];
     if (event->cold == NULL) /* the viewer has forgotten all members of that zone */
         return;
     uint32_t zone = w->directory.entries[sim_directory_find(&w->directory, event->cold->id)].zone;
-    sim_world_count(w, gone ? SIM_METRIC_unreachable_seen : SIM_METRIC_reachable_seen, 1);
+    sim_metric_add(w, gone ? SIM_METRIC_unreachable_seen : SIM_METRIC_reachable_seen, 1);
     for (uint32_t i = list->count; i-- > 0;) {
         if (list->all[i].node == zone) {
-            sim_watch_sight(&list->all[i], sim_world_ns(w), viewer->number);
+            sim_record_observation(&list->all[i], sim_world_ns(w), viewer->number);
             return;
         }
     }
@@ -377,13 +377,13 @@ static struct sim_node *find_member(const struct sim_world *w, uint64_t id)
     return other->state != SIM_NODE_DOWN || other->down_ns > first->down_ns ? other : first;
 }
 
-void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct sl_event *event)
+void sim_oracle_handle_event(struct sim_world *w, struct sim_node *viewer, const struct sl_event *event)
 {
     w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)viewer->number << 40);
     w->trace = sim_trace_mix(w->trace, event->word ^ (uint64_t)event->type << 56);
     w->trace = sim_trace_mix(w->trace, event->id);
     viewer->has_events = true;
-    if (sl_event_is_of_zone(event->type)) {
+    if (sl_event_is_zone_reachability(event->type)) {
         handle_zone_event(w, viewer, event);
         return;
     }
@@ -407,7 +407,7 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
         viewer->up_sum -= event->id;
         return;
     case SL_EVENT_SELF_JOINED:
-        sim_node_has_joined(viewer);
+        sim_node_mark_joined(viewer);
         sim_connectivity_check_join(viewer);
         w->watch.starts[viewer->start].took_ns =
             sim_world_ns(w) - w->watch.starts[viewer->start].at_ns;
@@ -428,7 +428,7 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
         handle_plane_event(w, event);
         return;
     case SL_EVENT_POLICY_STALE:
-        sim_world_count(w, SIM_METRIC_policies_stale, 1);
+        sim_metric_add(w, SIM_METRIC_policies_stale, 1);
         return;
     case SL_EVENT_USER:
         sim_items_event(viewer, event);
@@ -437,7 +437,7 @@ void sim_world_event(struct sim_world *w, struct sim_node *viewer, const struct 
         viewer->was_full = true;
         return;
     case SL_EVENT_NAME_IN_USE:
-        viewer->crash = SIM_NEWS_NONE;
+        viewer->crash = SIM_INCIDENT_NONE;
         viewer->has_left = true;
         return;
     case SL_EVENT_SELF_LEFT:

@@ -28,9 +28,9 @@ struct sim_planes {
 };
 
 /* Record a plane failure or recovery. */
-void sim_planes_act(struct sim_world *world, const struct sim_action *action);
+void sim_planes_record_action(struct sim_world *world, const struct sim_action *action);
 /* Reports the node's links to its engine. */
-void sim_planes_report(struct sim_node *node);
+void sim_planes_report_links(struct sim_node *node);
 /* After each step, check whether the blocked pair has switched to the other plane. */
 void sim_planes_watch_pair(struct sim_world *world);
 void sim_planes_finish(struct sim_world *world);
@@ -39,14 +39,14 @@ void sim_planes_destroy(struct sim_planes *planes);
 /* ---- members ---- */
 
 /* Check an event that an engine reported, and add it to the trace and the metrics. */
-void sim_world_event(struct sim_world *world, struct sim_node *viewer,
+void sim_oracle_handle_event(struct sim_world *world, struct sim_node *viewer,
                      const struct sl_event *event);
 
 /*
  * Return how long the viewer has had to learn that this generation ended, or 0 if the check does
  * not apply. Results within the grace period are upper bounds.
  */
-uint64_t sim_world_gone_ns(const struct sim_world *world, uint32_t viewer, uint32_t member,
+uint64_t sim_time_since_generation_end(const struct sim_world *world, uint32_t viewer, uint32_t member,
                            uint64_t word);
 
 __END_DECLS

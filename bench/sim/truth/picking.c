@@ -5,7 +5,7 @@
 
 #include "bench/sim/base/grow.h"
 
-bool sim_node_fits(const struct sim_node *node, enum sim_verb verb)
+bool sim_verb_applies_to_node(const struct sim_node *node, enum sim_verb verb)
 {
     if (verb >= SIM_FORGE)
         return true; /* network actions concern addresses, with or without a running node */
@@ -28,15 +28,15 @@ bool sim_node_fits(const struct sim_node *node, enum sim_verb verb)
     }
 }
 
-bool sim_world_has(const struct sim_world *w, const struct sim_pick *selector, uint32_t node)
+bool sim_selector_matches(const struct sim_world *w, const struct sim_pick *selector, uint32_t node)
 {
     const struct sim_node *n = &w->nodes[node];
     bool down = n->state == SIM_NODE_DOWN;
     switch (selector->kind) {
     case SIM_PICK_CRASHED:
-        return (down && n->crash != SIM_NEWS_NONE) != selector->is_inverted;
+        return (down && n->crash != SIM_INCIDENT_NONE) != selector->is_inverted;
     case SIM_PICK_LEAVERS:
-        return (down && n->crash == SIM_NEWS_NONE && n->start_count > 0) != selector->is_inverted;
+        return (down && n->crash == SIM_INCIDENT_NONE && n->start_count > 0) != selector->is_inverted;
     case SIM_PICK_OWNERS:
         return sim_fences_is_owner(n) != selector->is_inverted;
     case SIM_PICK_NAMED:
@@ -54,7 +54,7 @@ static bool is_eligible(const struct sim_world *w, uint32_t node, const struct s
     bool starts = verb == SIM_JOIN || verb == SIM_RESTART;
     if (selector->kind == SIM_PICK_SHARE || selector->kind == SIM_PICK_COUNT)
         return w->nodes[node].state == (starts ? SIM_NODE_DOWN : SIM_NODE_UP);
-    return sim_world_has(w, selector, node);
+    return sim_selector_matches(w, selector, node);
 }
 
 static uint32_t selection_size(const struct sim_pick *selector, uint32_t eligible)
@@ -74,7 +74,7 @@ uint32_t sim_world_pick(struct sim_world *w, const struct sim_pick *selector, en
 {
     uint32_t eligible = 0;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (is_eligible(w, i, selector, verb) && sim_node_fits(&w->nodes[i], verb))
+        if (is_eligible(w, i, selector, verb) && sim_verb_applies_to_node(&w->nodes[i], verb))
             chosen[eligible++] = i;
     }
     uint32_t count = selection_size(selector, eligible);
@@ -91,8 +91,8 @@ uint8_t *sim_world_pick_set(struct sim_world *w, const struct sim_pick *selector
                             enum sim_verb verb)
 {
     uint32_t nodes = w->scenario->node_count;
-    uint8_t *set = sim_allocated(calloc(nodes, 1));
-    uint32_t *chosen = sim_allocated(malloc(nodes * sizeof(*chosen)));
+    uint8_t *set = sim_check_alloc(calloc(nodes, 1));
+    uint32_t *chosen = sim_check_alloc(malloc(nodes * sizeof(*chosen)));
     uint32_t count = sim_world_pick(w, selector, verb, chosen);
     for (uint32_t i = 0; i < count; i++)
         set[chosen[i]] = 1;

@@ -44,16 +44,16 @@ static uint64_t live_incarnation(const struct sim_world *w, uint32_t viewer, uin
 
 static bool are_partitioned(const struct sim_world *w, uint32_t a, uint32_t b)
 {
-    return sim_places_between(&w->network.segments, a, b)->is_partitioned ||
-           sim_places_between(&w->network.segments, b, a)->is_partitioned;
+    return sim_path_between_nodes(&w->network.segments, a, b)->is_partitioned ||
+           sim_path_between_nodes(&w->network.segments, b, a)->is_partitioned;
 }
 
 /* Others refuse what a revoked node sends, and send it nothing. */
 static bool involves_revoked_node(const struct sim_world *w, const struct sim_repair *r,
                                   uint32_t member)
 {
-    return sim_authority_revokes(w, member) || sim_authority_revokes(w, r->node) ||
-           sim_authority_revokes(w, r->peer);
+    return sim_is_revoked(w, member) || sim_is_revoked(w, r->node) ||
+           sim_is_revoked(w, r->peer);
 }
 
 /*
@@ -64,7 +64,7 @@ static bool is_unstable(const struct sim_world *w, const struct sim_repair *r, u
 {
     const struct sim_node *claimant = &w->nodes[member];
     bool unstable = are_partitioned(w, member, r->node) || are_partitioned(w, member, r->peer) ||
-                    (claimant->state != SIM_NODE_DOWN && sim_node_is_doubled(claimant));
+                    (claimant->state != SIM_NODE_DOWN && sim_node_has_name_conflict(claimant));
     bool is_one_of_them = member == r->node || member == r->peer;
     for (uint32_t i = 0; i < w->scenario->node_count && is_one_of_them && !unstable; i++)
         unstable = are_partitioned(w, member, i);
@@ -102,7 +102,7 @@ static void untrack_if_peer_changed(struct sim_repairs *repairs, uint32_t node, 
     }
 }
 
-void sim_repairs_asked(struct sim_node *node, uint32_t peer)
+void sim_repairs_record_request(struct sim_node *node, uint32_t peer)
 {
     struct sim_world *w = node->world;
     const struct sl_engine_stats *stats = sl_engine_stats(node->engine);
@@ -142,7 +142,7 @@ static uint64_t effect_deadline_ns(const struct sl_config *c)
 /* Return true if the path MTU is smaller than the largest frame. */
 static bool loses_long_frames(const struct sim_world *w, uint32_t from, uint32_t to)
 {
-    uint32_t mtu = sim_places_between(&w->network.segments, from, to)->mtu_bytes;
+    uint32_t mtu = sim_path_between_nodes(&w->network.segments, from, to)->mtu_bytes;
     return mtu != 0 && mtu < w->scenario->options.config.frame_bytes;
 }
 
@@ -194,7 +194,7 @@ void sim_repairs_run(struct sim_world *w)
     }
 }
 
-void sim_repairs_check_ends(struct sim_world *w)
+void sim_repairs_check_termination(struct sim_world *w)
 {
     uint64_t bound_ns = sim_repair_bound_ns(w);
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
@@ -205,7 +205,7 @@ void sim_repairs_check_ends(struct sim_world *w)
                        sl_engine_stats(node->engine)->syncs_finished >= node->sync_number;
         if (node->state == SIM_NODE_PAUSED || node->is_starved)
             node->sync_began_ns = w->now_ns;
-        else if (is_over || !sim_check_session(&w->invariants, sim_world_ns(w), i,
+        else if (is_over || !sim_check_sync_duration(&w->invariants, sim_world_ns(w), i,
                                                w->now_ns - node->sync_began_ns, bound_ns))
             node->sync_began_ns = 0; /* reported once */
     }

@@ -41,9 +41,9 @@ static bool expectation_matches(const struct sim_world *w, const struct sim_expe
                                 const struct sim_node *viewer, const struct sim_node *member)
 {
     const struct sim_node *other = sim_node_namesake(member);
-    return sim_world_has(w, &x->viewers, viewer->number) &&
-           (sim_world_has(w, &x->selector, member->number) ||
-            (other != NULL && sim_world_has(w, &x->selector, other->number)));
+    return sim_selector_matches(w, &x->viewers, viewer->number) &&
+           (sim_selector_matches(w, &x->selector, member->number) ||
+            (other != NULL && sim_selector_matches(w, &x->selector, other->number)));
 }
 
 /* ---- deaths ---- */
@@ -51,9 +51,9 @@ static bool expectation_matches(const struct sim_world *w, const struct sim_expe
 static void start_false_death(struct sim_tally *t, uint64_t at_ns, const struct sim_node *viewer,
                               const struct sim_node *member)
 {
-    t->now = sim_grow(t->now, t->now_count, &t->now_capacity, sizeof(*t->now));
+    t->now = sim_array_grow(t->now, t->now_count, &t->now_capacity, sizeof(*t->now));
     t->now[t->now_count++] =
-        (struct sim_fall){at_ns, viewer->number, member->number, viewer->start_count, member->start_count};
+        (struct sim_false_death){at_ns, viewer->number, member->number, viewer->start_count, member->start_count};
 }
 
 void sim_tallies_count(struct sim_world *w, const struct sim_node *viewer,
@@ -82,12 +82,12 @@ static void end_false_death(struct sim_world *w, struct sim_tally *t, const stru
                             const struct sim_node *member, bool is_alive)
 {
     for (uint32_t i = 0; i < t->now_count; i++) {
-        const struct sim_fall *f = &t->now[i];
+        const struct sim_false_death *f = &t->now[i];
         if (f->viewer != viewer->number || f->member != member->number)
             continue;
         if (is_alive && f->viewer_start_count == viewer->start_count && f->member_start_count == member->start_count) {
             t->lasted_ns =
-                sim_grow(t->lasted_ns, t->lasted_count, &t->lasted_capacity, sizeof(*t->lasted_ns));
+                sim_array_grow(t->lasted_ns, t->lasted_count, &t->lasted_capacity, sizeof(*t->lasted_ns));
             t->lasted_ns[t->lasted_count++] = sim_world_ns(w) - f->at_ns;
         }
         t->now[i] = t->now[--t->now_count];
@@ -138,12 +138,12 @@ uint64_t *sim_tally_latencies(const struct sim_world *w, uint32_t expect, uint32
 {
     const struct sim_tally *t = &w->tallies[expect];
     uint64_t *values =
-        sim_allocated(malloc((t->lasted_count + t->now_count + 1) * sizeof(*values)));
+        sim_check_alloc(malloc((t->lasted_count + t->now_count + 1) * sizeof(*values)));
     *count = t->lasted_count;
     if (t->lasted_count > 0)
         memcpy(values, t->lasted_ns, t->lasted_count * sizeof(*values));
     for (uint32_t i = 0; i < t->now_count; i++) {
-        const struct sim_fall *f = &t->now[i];
+        const struct sim_false_death *f = &t->now[i];
         const struct sim_node *viewer = &w->nodes[f->viewer], *member = &w->nodes[f->member];
         if (viewer->state != SIM_NODE_DOWN && viewer->start_count == f->viewer_start_count &&
             member->state != SIM_NODE_DOWN && member->start_count == f->member_start_count)
@@ -157,12 +157,12 @@ uint64_t *sim_tally_latencies(const struct sim_world *w, uint32_t expect, uint32
 static uint64_t current_value(const struct sim_world *w, const struct sim_expect *x)
 {
     if (x->kind == SIM_EXPECT_EQUAL)
-        return w->up_count == 0 ? 0 : (uint64_t)sim_views_right(w) * SIM_MILLION / w->up_count;
+        return w->up_count == 0 ? 0 : (uint64_t)sim_count_correct_views(w) * SIM_MILLION / w->up_count;
     switch ((enum sim_metric)x->metric) {
     case SIM_METRIC_nodes_up:
         return w->up_count;
     case SIM_METRIC_views_wrong:
-        return w->up_count - sim_views_right(w);
+        return w->up_count - sim_count_correct_views(w);
     case SIM_METRIC_misdirected:
         return sim_nodes_misdirected(w);
     default:
@@ -170,7 +170,7 @@ static uint64_t current_value(const struct sim_world *w, const struct sim_expect
     }
 }
 
-uint32_t sim_views_right(const struct sim_world *w)
+uint32_t sim_count_correct_views(const struct sim_world *w)
 {
     uint32_t right = 0;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {

@@ -13,7 +13,7 @@ struct sim_node;
 struct sl_event;
 
 /* A running member that a viewer currently considers dead. */
-struct sim_fall {
+struct sim_false_death {
     uint64_t at_ns;
     uint32_t viewer, member;
     uint32_t viewer_start_count, member_start_count;
@@ -23,7 +23,7 @@ struct sim_tally {
     uint64_t value;       /* running count, maximum over all pairs, or sampled value */
     bool is_sampled;           /* the `at TIME` sample has been recorded */
     uint16_t *pairs;      /* counts indexed by viewer * nodes + member */
-    struct sim_fall *now; /* false deaths that have not been corrected yet */
+    struct sim_false_death *now; /* false deaths that have not been corrected yet */
     uint64_t *lasted_ns;  /* durations of the corrected ones */
     uint32_t now_count, now_capacity, lasted_count, lasted_capacity;
 };
@@ -45,7 +45,7 @@ void sim_tallies_change(struct sim_world *world, const struct sim_node *viewer,
 void sim_tallies_event(struct sim_world *world, const struct sim_node *viewer,
                        const struct sim_node *member, const struct sl_event *event);
 /* Count the nodes whose view matches the set of running nodes. */
-uint32_t sim_views_right(const struct sim_world *world);
+uint32_t sim_count_correct_views(const struct sim_world *world);
 /* Returns how many running nodes hold a stopped node as up, and so might send it traffic. */
 uint32_t sim_nodes_misdirected(const struct sim_world *world);
 /* Sample the `at TIME` expectations that are due. */

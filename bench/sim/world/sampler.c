@@ -28,7 +28,7 @@ static bool has_been_stable(const struct sim_world *w, const struct sim_node *no
 {
     return node->state == SIM_NODE_UP && node->joined_ns != SIM_NEVER && !node->was_full &&
            w->now_ns - node->joined_ns >= for_ns && w->now_ns >= w->disturbed_ns + for_ns &&
-           sim_node_namesake(node) == NULL && !sim_authority_lets_refuse(w, node->number);
+           sim_node_namesake(node) == NULL && !sim_is_recently_revoked(w, node->number);
 }
 
 static bool has_tags(const struct sim_node *viewer, const struct sim_node *member)
@@ -57,16 +57,16 @@ static void check_member_up(struct sim_world *w, const struct sim_node *viewer,
 {
     const uint64_t id = w->directory.entries[member->number].id;
     const uint64_t held = sl_view_word(sl_engine_view(viewer->engine), id);
-    const uint64_t bound_ns = sim_world_echo_ns(w) + PATH_TESTS_NS;
+    const uint64_t bound_ns = sim_fault_aftermath_ns(w) + PATH_TESTS_NS;
     if (member->state == SIM_NODE_DOWN || held != member->word || !sl_word_is_live(held))
         return;
     if (!sl_engine_member_is_up(viewer->engine, id)) {
         if (has_been_stable(w, viewer, bound_ns) && has_been_stable(w, member, bound_ns))
-            sim_check_fails(&w->invariants, SIM_RULE_UP_AGAIN, sim_world_ns(w), viewer->number,
+            sim_record_violation(&w->invariants, SIM_RULE_UP_AGAIN, sim_world_ns(w), viewer->number,
                             member->number);
     } else if (member->has_tags && !has_tags(viewer, member) && !has_forged_claim(member) &&
-               !sim_lives_are_two(&w->history, member->number, sl_word_generation(held))) {
-        sim_check_fails(&w->invariants, SIM_RULE_UP_IS_WHOLE, sim_world_ns(w), viewer->number,
+               !sim_generation_is_reused(&w->history, member->number, sl_word_generation(held))) {
+        sim_record_violation(&w->invariants, SIM_RULE_UP_IS_WHOLE, sim_world_ns(w), viewer->number,
                         member->number);
     }
 }
@@ -74,10 +74,10 @@ static void check_member_up(struct sim_world *w, const struct sim_node *viewer,
 /* Check that all nodes learn of the last crash. Skip mass failures, which nodes apply late. */
 static void check_last_crash(struct sim_world *w)
 {
-    const struct sim_news_list *crashes = &w->watch.incidents[SIM_NEWS_CRASH];
+    const struct sim_incident_list *crashes = &w->watch.incidents[SIM_INCIDENT_CRASH];
     if (crashes->count == 0)
         return;
-    const struct sim_news *crash = &crashes->all[crashes->count - 1];
+    const struct sim_incident *crash = &crashes->all[crashes->count - 1];
     const struct sl_config *c = &w->scenario->options.config;
     const uint64_t since_ns = sim_world_ns(w) - crash->at_ns;
     /* A node that has restarted and left since is down again, but not because of this crash. */
@@ -86,14 +86,14 @@ static void check_last_crash(struct sim_world *w)
     if (crash->count == 0 || w->nodes[crash->node].state != SIM_NODE_DOWN ||
         sim_node_namesake(&w->nodes[crash->node]) != NULL ||
         (crashes->count > FEW_CRASHES &&
-         crash->at_ns - crash[-FEW_CRASHES].at_ns < sim_world_echo_ns(w)) ||
+         crash->at_ns - crash[-FEW_CRASHES].at_ns < sim_fault_aftermath_ns(w)) ||
         sim_world_ns(w) - crash->observations[0].at_ns < c->repair_delay_ns + 2 * c->dissemination_ns ||
-        w->disturbed_ns + sim_world_echo_ns(w) + since_ns > w->now_ns)
+        w->disturbed_ns + sim_fault_aftermath_ns(w) + since_ns > w->now_ns)
         return;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (has_been_stable(w, &w->nodes[i], since_ns) &&
             sl_engine_member_is_up(w->nodes[i].engine, w->directory.entries[crash->node].id))
-            sim_check_fails(&w->invariants, SIM_RULE_CRASH_LEARNED, sim_world_ns(w), i,
+            sim_record_violation(&w->invariants, SIM_RULE_CRASH_LEARNED, sim_world_ns(w), i,
                             crash->node);
     }
 }
@@ -106,7 +106,7 @@ static void check_events(struct sim_world *w, const struct sim_node *viewer)
     for (uint32_t i = 0; i < w->items.count; i++) {
         const struct sim_item *item = &w->items.all[i];
         if (item->is_event && sim_event_is_missed(w, item, viewer))
-            sim_check_fails(&w->invariants, SIM_RULE_EVENT_ARRIVES, sim_world_ns(w), viewer->number,
+            sim_record_violation(&w->invariants, SIM_RULE_EVENT_ARRIVES, sim_world_ns(w), viewer->number,
                             item->originator);
     }
 }
@@ -116,7 +116,7 @@ static bool is_service_state_disseminated(const struct sim_world *w, const struc
     const uint64_t id = w->directory.entries[member->number].id;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         const struct sl_engine *e = w->nodes[i].engine;
-        if (e != NULL && (sl_service_of(e, id) != member->away.service ||
+        if (e != NULL && (sl_service_get_state(e, id) != member->away.service ||
                           sl_view_word(sl_engine_view(e), id) < member->away.word))
             return false;
     }
@@ -132,7 +132,7 @@ static void check_up_events(struct sim_world *w, const struct sim_node *viewer)
     while (sl_view_range_next(&range, &member))
         sum += sl_engine_member_is_up(viewer->engine, member.id) ? member.id : 0;
     if (sum != viewer->up_sum)
-        sim_check_fails(&w->invariants, SIM_RULE_UP_BY_EVENTS, sim_world_ns(w), viewer->number,
+        sim_record_violation(&w->invariants, SIM_RULE_UP_BY_EVENTS, sim_world_ns(w), viewer->number,
                         viewer->number);
 }
 
@@ -178,25 +178,25 @@ void sim_sampler_create(struct sim_world *w)
     }
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++) {
         w->watched[i] = sl_prng_below(&w->prng, count);
-        w->watched_words[i] = sim_allocated(calloc(count, sizeof(uint64_t)));
+        w->watched_words[i] = sim_check_alloc(calloc(count, sizeof(uint64_t)));
     }
 }
 
 static void sample_views(struct sim_world *w)
 {
-    sim_watch_sample(&w->watch.views, sim_world_ns(w), sim_views_right(w), w->up_count);
+    sim_samples_add(&w->watch.views, sim_world_ns(w), sim_count_correct_views(w), w->up_count);
 }
 
 static void sample_states(struct sim_world *w)
 {
-    uint32_t total, equal = sim_states_equal(w, &total);
-    sim_watch_sample(&w->watch.states, sim_world_ns(w), equal, total);
+    uint32_t total, equal = sim_count_kv_converged(w, &total);
+    sim_samples_add(&w->watch.states, sim_world_ns(w), equal, total);
 }
 
 static void sample_policies(struct sim_world *w)
 {
-    uint32_t total, equal = sim_policies_equal(w, &total);
-    sim_watch_sample(&w->watch.policies, sim_world_ns(w), equal, total);
+    uint32_t total, equal = sim_count_policy_converged(w, &total);
+    sim_samples_add(&w->watch.policies, sim_world_ns(w), equal, total);
 }
 
 static void check_no_resurrection(struct sim_world *w, uint32_t viewer, uint32_t member,
@@ -207,10 +207,10 @@ static void check_no_resurrection(struct sim_world *w, uint32_t viewer, uint32_t
         .viewer = viewer,
         .member = member,
         .word = word,
-        .gone_ns = sim_world_gone_ns(w, viewer, member, word),
+        .gone_ns = sim_time_since_generation_end(w, viewer, member, word),
         .grace_ns = sim_world_grace_ns(w),
     };
-    sim_check_believed(&w->invariants, &held);
+    sim_check_no_resurrection(&w->invariants, &held);
 }
 
 static void check_watched_view(struct sim_world *w, uint32_t index)
@@ -229,7 +229,7 @@ static void check_watched_view(struct sim_world *w, uint32_t index)
     w->watched_generations[index] = node->start_count;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         uint64_t now = sl_view_word(node_view(w, viewer), w->directory.entries[i].id);
-        sim_check_held(&w->invariants, sim_world_ns(w), viewer, i, words[i], now);
+        sim_check_word_monotonic(&w->invariants, sim_world_ns(w), viewer, i, words[i], now);
         words[i] = now;
         if (w->history.ended > 0 && !sim_world_may_be_forged(w, i))
             check_no_resurrection(w, viewer, i, now);
@@ -293,13 +293,13 @@ void sim_sampler_run(struct sim_world *w)
     sim_items_sample(w);
     sim_tallies_sample(w);
     sim_repairs_run(w);
-    sim_sessions_check(w);
+    sim_bfd_check_invariants(w);
     sim_connectivity_sample(w);
     check_visible_state(w, number % CHECK_EVERY == 0);
     if (number % CHECK_EVERY != 0)
         return;
-    sim_repairs_check_ends(w);
-    sim_sessions_judge_all(w);
+    sim_repairs_check_termination(w);
+    sim_bfd_refresh_all(w);
     for (uint32_t i = 0; i < SIM_WATCHED_MAX; i++)
         check_watched_view(w, i);
     check_digests(w);

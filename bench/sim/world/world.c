@@ -35,9 +35,9 @@ static void prefetch_node(const struct sim_world *w, const struct sim_due *due)
     const struct sim_node *node = &w->nodes[due->owner];
     prefetch_range(node, offsetof(struct sim_node, item_hash));
     sl_engine_prefetch(sim_node_engine_at(w, due->owner));
-    if (due->kind != SIM_LINK_PACKET)
+    if (due->kind != SIM_TIMER_PACKET)
         return;
-    const uint8_t *own = sim_memory_own(&w->memory, due->owner);
+    const uint8_t *own = sim_memory_private(&w->memory, due->owner);
     prefetch_range(due->link, sizeof(struct sim_packet) + SL_HEADER_BYTES);
     prefetch_range(own, SL_CACHE_LINE);
     prefetch_range(own + sizeof(struct sl_lane), sizeof(struct sl_counters));
@@ -45,12 +45,12 @@ static void prefetch_node(const struct sim_world *w, const struct sim_due *due)
 
 static void prefetch_upcoming(const struct sim_world *w)
 {
-    const struct sim_chunk *chunk = sim_wheel_ahead(&w->wheel, NODES_AHEAD);
+    const struct sim_chunk *chunk = sim_wheel_peek(&w->wheel, NODES_AHEAD);
     for (; chunk != NULL; chunk = chunk->next) {
         for (uint32_t i = 0; i < chunk->count; i++)
             prefetch_node(w, &chunk->due[i]);
     }
-    for (chunk = sim_wheel_ahead(&w->wheel, DEEP_AHEAD); chunk != NULL; chunk = chunk->next) {
+    for (chunk = sim_wheel_peek(&w->wheel, DEEP_AHEAD); chunk != NULL; chunk = chunk->next) {
         for (uint32_t i = 0; i < chunk->count; i++) {
             const struct sim_node *node = &w->nodes[chunk->due[i].owner];
             if (node->state == SIM_NODE_UP)
@@ -68,7 +68,7 @@ static int form_initial_cluster(struct sim_world *w)
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         if (!sim_pick_has(formed, i))
             continue;
-        int error = sim_node_form(&w->nodes[i], like);
+        int error = sim_node_start_preloaded(&w->nodes[i], like);
         if (error)
             return error;
         like = like == NULL ? &w->nodes[i] : like;
@@ -92,10 +92,10 @@ static int create_nodes(struct sim_world *w)
         node->world = w;
         node->number = i;
         node->items = sim_items_shared(s, node);
-        node->crash = node->update = node->removal = node->revocation = SIM_NEWS_NONE;
-        node->wake = (struct sim_link){.kind = SIM_LINK_WAKE, .owner = i};
+        node->crash = node->update = node->removal = node->revocation = SIM_INCIDENT_NONE;
+        node->wake = (struct sim_timer){.kind = SIM_TIMER_WAKE, .owner = i};
         node->ring = SIM_RING_MAX;
-        node->task_timer = (struct sim_link){.kind = SIM_LINK_CHORE, .owner = i};
+        node->task_timer = (struct sim_timer){.kind = SIM_TIMER_TASK, .owner = i};
     }
     for (uint32_t i = 0; i < s->node_count; i++)
         w->nodes[i].is_seed = sim_pick_has(&s->seeds, i);
@@ -114,7 +114,7 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     const struct sl_ownership_config ownership = sim_scenario_ownership(s, 0);
     largest.ownership = s->owners.list_count > 0 ? &ownership : NULL;
     if (s->planes.count > 0)
-        largest.second = sim_second_endpoint_of(0, 0);
+        largest.second = sim_make_second_endpoint(0, 0);
     const struct sl_config *config = &largest;
     sim_packet_pool_create(&w->pool, config->frame_bytes);
     w->tx_buffer = malloc(config->frame_bytes);
@@ -123,17 +123,17 @@ int sim_world_create(struct sim_world *w, const struct sim_scenario *s, uint64_t
     if (sim_network_create(&w->network, s, sl_prng_next(&w->prng)) != 0 || w->tx_buffer == NULL ||
         w->input == NULL || w->action_due_ns == NULL ||
         !sim_wheel_create(&w->wheel, SIM_START_TICK) || !sim_directory_create(&w->directory, s) ||
-        !sim_lives_create(&w->history, s->node_count) || !sim_signer_create(w))
+        !sim_history_create(&w->history, s->node_count) || !sim_signer_create(w))
         return -ENOMEM;
     struct sl_arena arrays = sl_arena_dry();
-    const struct sl_owned_shared items = sim_items_shared(s, NULL);
+    const struct sl_items_shared items = sim_items_shared(s, NULL);
     struct sl_engine_layout layout = sim_node_layout(w, &items, &arrays);
     const size_t own_bytes = sim_node_engine_offset() + sl_engine_arena_bytes(config, &layout);
     if (!sim_memory_create(&w->memory, s->node_count, own_bytes, arrays.used_bytes))
         return -ENOMEM;
     sim_items_create(w);
     sim_authority_create(w);
-    if (!sim_sessions_create(w))
+    if (!sim_bfd_create(w))
         return -ENOMEM;
     int error = create_nodes(w);
     if (error)
@@ -159,12 +159,12 @@ void sim_world_destroy(struct sim_world *w)
     sim_readings_destroy(&w->readings);
     sim_fastprobe_destroy(&w->fastprobe, w->scenario->node_count);
     sim_planes_destroy(&w->planes);
-    sim_sessions_destroy(w);
+    sim_bfd_destroy(w);
     sim_times_destroy(&w->fences.gaps);
     sim_items_destroy(&w->items);
     sim_authority_destroy(&w->authority);
     sim_watch_destroy(&w->watch);
-    sim_lives_destroy(&w->history);
+    sim_history_destroy(&w->history);
     sim_signer_destroy(w);
     sim_directory_destroy(&w->directory);
     sim_wheel_destroy(&w->wheel);
@@ -184,25 +184,25 @@ void sim_world_destroy(struct sim_world *w)
 
 static void run_task(struct sim_node *node)
 {
-    enum sim_chore task = node->task;
-    node->task = SIM_CHORE_NONE;
-    sim_watch_act(&node->world->watch, sim_world_ns(node->world));
-    if (task == SIM_CHORE_RESUME && node->state == SIM_NODE_PAUSED)
+    enum sim_task task = node->task;
+    node->task = SIM_TASK_NONE;
+    sim_record_action_time(&node->world->watch, sim_world_ns(node->world));
+    if (task == SIM_TASK_RESUME && node->state == SIM_NODE_PAUSED)
         sim_node_resume(node);
     /* If allocation fails, the node stays down. The nodes_up metric reveals that. */
-    if (task == SIM_CHORE_START && node->state == SIM_NODE_DOWN && sim_node_start(node) == 0)
+    if (task == SIM_TASK_START && node->state == SIM_NODE_DOWN && sim_node_start(node) == 0)
         sim_node_step(node, NULL);
 }
 
-static void handle_event(struct sim_world *w, struct sim_link *link)
+static void handle_event(struct sim_world *w, struct sim_timer *link)
 {
     struct sim_node *node = &w->nodes[link->owner];
-    if (link->kind == SIM_LINK_PACKET)
+    if (link->kind == SIM_TIMER_PACKET)
         sim_node_receive(node, (struct sim_packet *)(void *)link);
-    else if (link->kind == SIM_LINK_WAKE)
+    else if (link->kind == SIM_TIMER_WAKE)
         sim_node_wake(node);
-    else if (link->kind == SIM_LINK_SESSIONS)
-        sim_sessions_turn(node);
+    else if (link->kind == SIM_TIMER_BFD)
+        sim_bfd_run_timers(node);
     else
         run_task(node);
 }
@@ -212,7 +212,7 @@ void sim_world_run(struct sim_world *w, uint64_t until_ns)
     if (until_ns > w->scenario->run_ns)
         until_ns = w->scenario->run_ns;
     while (sim_world_ns(w) <= until_ns) {
-        struct sim_link *link;
+        struct sim_timer *link;
         if (sim_world_ns(w) >= w->next_action_ns)
             sim_timeline_run(w);
         if (w->now_ns >= w->forgeries.next_ns)
@@ -223,7 +223,7 @@ void sim_world_run(struct sim_world *w, uint64_t until_ns)
             sim_authority_run(w, sim_node_step);
         sim_world_replay(w);
         prefetch_upcoming(w);
-        while ((link = sim_wheel_take(&w->wheel)) != NULL)
+        while ((link = sim_wheel_pop_expired(&w->wheel)) != NULL)
             handle_event(w, link);
         if (sim_world_ns(w) >= w->next_sample_ns)
             sim_sampler_run(w);

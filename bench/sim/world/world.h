@@ -37,10 +37,10 @@ __BEGIN_DECLS
 #define SIM_SAMPLE_NS   100000000ull
 #define SIM_WATCHED_MAX 8 /* randomly chosen nodes whose whole view is checked */
 
-enum sim_link_kind { SIM_LINK_PACKET, SIM_LINK_WAKE, SIM_LINK_CHORE, SIM_LINK_SESSIONS };
+enum sim_timer_kind { SIM_TIMER_PACKET, SIM_TIMER_WAKE, SIM_TIMER_TASK, SIM_TIMER_BFD };
 
 /* A pending action on one node, from a statement that is staggered with `over TIME`. */
-struct sim_turn {
+struct sim_staggered_action {
     uint64_t at_ns; /* since the start */
     uint32_t node;
     enum sim_verb verb;
@@ -57,7 +57,7 @@ struct sim_world {
     struct sim_capture *capture; /* NULL unless --capture is used */
     uint64_t replayed_ns;        /* time of the last replayed packet */
     struct sim_forgeries forgeries;
-    struct sim_lives history;
+    struct sim_history history;
     struct sim_signer signer;
     struct sim_authority authority;
     struct sim_repairs repairs;
@@ -71,7 +71,7 @@ struct sim_world {
     uint32_t zone_up[SIM_ZONES_MAX]; /* running nodes in each zone */
     struct sl_prng prng;             /* for the timeline, and for nodes' seeds */
     uint64_t *action_due_ns;         /* next run time of each action, or SIM_NEVER */
-    struct sim_turn *staggered;          /* in the order of time */
+    struct sim_staggered_action *staggered;          /* in the order of time */
     uint32_t staggered_count, staggered_capacity;
     uint64_t next_action_ns;
     uint8_t *named[SIM_NAMES_MAX]; /* node sets defined by `pick`; NULL until it runs */
@@ -84,13 +84,13 @@ struct sim_world {
     uint64_t state_bytes;    /* bytes of kv and event gossip sent */
     uint64_t sample_bytes;   /* sent for aggregates */
     struct sim_readings readings;
-    struct sim_fastprobe_sights fastprobe;
+    struct sim_fastprobe_oracle fastprobe;
     struct sim_planes planes;
     uint32_t flow; /* ECMP flow of the frame that is being sent */
     struct sim_sessions sessions;
     struct sim_fences fences;
     struct sim_items items;
-    struct sim_copies overhead;
+    struct sim_overhead overhead;
     struct sim_estimates estimates;
     struct sim_metrics metrics;
     struct sim_invariants invariants;
@@ -133,13 +133,13 @@ static inline bool sim_world_may_be_forged(const struct sim_world *world, uint32
            (node->is_adversary || !s->signs_claims || (node->start_count == 0 && !s->has_authority));
 }
 
-static inline void sim_world_count(struct sim_world *world, enum sim_metric metric, uint64_t by)
+static inline void sim_metric_add(struct sim_world *world, enum sim_metric metric, uint64_t by)
 {
     world->metrics.values[metric] += by;
 }
 
 /* Return how long DEAD records can keep appearing after the fault that caused them has ended. */
-static inline uint64_t sim_world_echo_ns(const struct sim_world *world)
+static inline uint64_t sim_fault_aftermath_ns(const struct sim_world *world)
 {
     const struct sl_config *c = &world->scenario->options.config;
     return 2 * c->suspicion_max_ns + c->dissemination_ns;

@@ -66,8 +66,8 @@ static void print_client(void)
         print_words(sl_cli_command_at(i));
     print_case_end();
     print_case_start("__starling_values");
-    print_values("--status", sl_member_status_word);
-    print_values("--sort", sl_member_order_word);
+    print_values("--status", sl_member_status_name_at);
+    print_values("--sort", sl_member_sort_field_at);
     print_case_end();
     print_case_start("__starling_statuses");
     for (size_t i = 0; sl_cli_command_at(i) != NULL; i++) {

@@ -154,7 +154,7 @@ static const enum sl_alarm_kind kinds[SL_AUTHORITY_ALARMS] = {
     [SL_AUTHORITY_UNREACHABLE] = SL_ALARM_STORE_UNREACHABLE,
     [SL_AUTHORITY_BAD_POLICY] = SL_ALARM_POLICY_INVALID,
     [SL_AUTHORITY_LOST] = SL_ALARM_POLICY_LOST,
-    [SL_AUTHORITY_APART] = SL_ALARM_STORE_MISMATCH,
+    [SL_AUTHORITY_CLUSTER_MISMATCH] = SL_ALARM_STORE_MISMATCH,
 };
 
 static void on_store_alarm(void *context, enum sl_authority_alarm alarm, const char *text,
@@ -171,7 +171,7 @@ static void on_store_alarm(void *context, enum sl_authority_alarm alarm, const c
 
 static void open_source(struct sl_authority_mgr *k)
 {
-    const struct sl_authority_news callbacks = {.context = k,
+    const struct sl_authority_callbacks callbacks = {.context = k,
                                                 .policy = on_store_policy,
                                                 .heartbeat = on_store_heartbeat,
                                                 .alarm = on_store_alarm};
@@ -220,7 +220,7 @@ void sl_authority_mgr_poll(struct sl_authority_mgr *k)
     else if (!should_read)
         sl_alarms_clear(k->alarms, SL_ALARM_POLICY_REJECTED, NULL);
     if (k->source != NULL)
-        sl_authority_source_know(k->source, now.status.revision, now.status.policies);
+        sl_authority_source_expect_records(k->source, now.status.revision, now.status.policies);
     submit_queued(k);
 }
 
@@ -255,7 +255,7 @@ static void update_save_alarm(const struct sl_policy_saver *s, int error)
         sl_alarms_raise(alarms, SL_ALARM_POLICY_SAVE_FAILED, "", 0,
                         "set authority.cache_file to a writable file that no other node uses",
                         "cannot save the policy, so a restart may lose revocations: %s: %s",
-                        s->path, sl_saved_file_reason(error));
+                        s->path, sl_saved_file_strerror(error));
 }
 
 /* Runs on the disk thread. */
@@ -327,7 +327,7 @@ static bool serialize_if_changed(struct sl_policy_saver *s)
 static void collect_write_result(struct sl_policy_saver *s)
 {
     int error;
-    if (!sl_disk_thread_take(&s->disk, &error))
+    if (!sl_disk_thread_poll_result(&s->disk, &error))
         return;
     update_save_alarm(s, error);
     if (error == 0)
@@ -345,7 +345,7 @@ void sl_policy_saver_poll(struct sl_policy_saver *s)
     if (s->disk.began_ns != 0 || begun_ns < s->due_ns || !serialize_if_changed(s))
         return;
     s->due_ns = sl_loop_now_ns() + PAUSE_FACTOR * (sl_loop_now_ns() - begun_ns);
-    sl_disk_thread_begin(&s->disk);
+    sl_disk_thread_submit(&s->disk);
 }
 
 void sl_policy_saver_close(struct sl_policy_saver *s)

@@ -20,11 +20,11 @@ static uint64_t revoked_until_ns; /* exit deadline, or 0 if this node is not rev
 static void add_broker_jobs(const struct sl_daemon *d)
 {
     const struct sl_options *o = d->options;
-    sl_broker_add(sl_broker_file, sl_store_path(o->store.url), NULL);
-    sl_broker_add(sl_broker_file, o->store.password_file, NULL);
-    sl_broker_add(sl_http_copy_file, o->store.ca, NULL);
-    sl_broker_add(sl_http_copy_file, o->store.certificate, NULL);
-    sl_broker_add(sl_http_copy_file, o->store.key, NULL);
+    sl_broker_add_job(sl_broker_open_file_job, sl_store_path(o->store.url), NULL);
+    sl_broker_add_job(sl_broker_open_file_job, o->store.password_file, NULL);
+    sl_broker_add_job(sl_http_copy_file, o->store.ca, NULL);
+    sl_broker_add_job(sl_http_copy_file, o->store.certificate, NULL);
+    sl_broker_add_job(sl_http_copy_file, o->store.key, NULL);
 }
 
 /* Load the authority's public key, which verifies policy records even if signing is off. */
@@ -32,10 +32,10 @@ static int load_key(struct sl_daemon *d)
 {
     struct sl_options *o = d->options;
     struct sl_credential authority;
-    char errbuf[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     if (o->authority[0] == '\0')
         return 0;
-    int error = sl_ed25519_start() ? sl_credential_load(o->authority, SL_CREDENTIAL_AUTHORITY,
+    int error = sl_ed25519_init() ? sl_credential_load(o->authority, SL_CREDENTIAL_AUTHORITY,
                                                         &authority, errbuf, sizeof(errbuf))
                                    : -EIO;
     if (error != 0) {
@@ -90,7 +90,7 @@ static void fill_revocation_reason(const struct sl_node_context *n, struct sl_no
 {
     const struct sl_cluster cluster = sl_cluster_from_name(n->options->config.cluster_name);
     struct sl_policy key, policy;
-    if (!sl_policy_name_member(&key, &cluster, info->self.name, strlen(info->self.name)) ||
+    if (!sl_policy_set_member_key(&key, &cluster, info->self.name, strlen(info->self.name)) ||
         !sl_policies_get(n->runtime->loop.engine, key.key, key.key_bytes, &policy))
         return;
     size_t bytes = policy.value_bytes;
@@ -159,7 +159,7 @@ static void exit_if_revoked(struct sl_daemon *d)
     uint64_t now_ns = sl_loop_now_ns();
     bool is_new = sl_node_phase(&d->runtime) != SL_PHASE_MEMBER;
     urcu_qsbr_thread_online();
-    bool is_revoked = sl_is_denied(engine, sl_engine_self_id(engine));
+    bool is_revoked = sl_engine_is_revoked(engine, sl_engine_self_id(engine));
     urcu_qsbr_thread_offline();
     if (!is_revoked)
         revoked_until_ns = 0;

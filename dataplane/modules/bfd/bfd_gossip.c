@@ -33,7 +33,7 @@ void sl_bfd_gossip_close(struct sl_bfd_gossip *g)
 /* ---- events ---- */
 
 /* Queue an event if the session went up or down. If the queue is full, the next poll retries. */
-static void queue_state_event(struct sl_bfd_gossip *g, struct sl_bfd_follow *f,
+static void queue_state_event(struct sl_bfd_gossip *g, struct sl_bfd_gossip_session *f,
                               const struct sl_bfd_status *status, uint64_t now_ns)
 {
     const struct sl_bfd_notice notice = {
@@ -55,7 +55,7 @@ static void queue_state_event(struct sl_bfd_gossip *g, struct sl_bfd_follow *f,
 
 static int compare_by_remote(const void *a, const void *b, void *all)
 {
-    const struct sl_bfd_follow *follows = all;
+    const struct sl_bfd_gossip_session *follows = all;
     return memcmp(follows[*(const uint32_t *)a].remote, follows[*(const uint32_t *)b].remote, 16);
 }
 
@@ -65,13 +65,13 @@ static void end_session(struct sl_bfd_gossip *g, uint32_t slot, uint64_t now_ns)
                                         .diagnostic = SL_BFD_DIAGNOSTIC_ADMIN_DOWN};
     queue_state_event(g, &g->all[slot], &ended, now_ns);
     sl_bfd_mailbox_clear(g->mailbox, slot);
-    g->all[slot] = (struct sl_bfd_follow){.changed_ns = now_ns};
+    g->all[slot] = (struct sl_bfd_gossip_session){.changed_ns = now_ns};
 }
 
 static void apply_request(struct sl_bfd_gossip *g, const struct sl_bfd_config *request,
                           uint64_t now_ns)
 {
-    struct sl_bfd_follow *f = &g->all[request->slot];
+    struct sl_bfd_gossip_session *f = &g->all[request->slot];
     uint32_t at = 0;
     bool is_same = request->discriminator != 0 &&
                    f->port == sl_bfd_remote_endpoint(&request->path).port &&
@@ -84,7 +84,7 @@ static void apply_request(struct sl_bfd_gossip *g, const struct sl_bfd_config *r
         g->order[at] = g->order[--g->count];
     else if (request->discriminator != 0 && at == g->count)
         g->order[g->count++] = request->slot;
-    *f = (struct sl_bfd_follow){.discriminator = request->discriminator,
+    *f = (struct sl_bfd_gossip_session){.discriminator = request->discriminator,
                                 .port = sl_bfd_remote_endpoint(&request->path).port,
                                 .plane = (uint16_t)sl_net_bfd_plane(request->path.interface),
                                 .state = UINT8_MAX,
@@ -98,7 +98,7 @@ static void apply_requests(struct sl_bfd_gossip *g, uint64_t now_ns)
 {
     struct sl_bfd_config request;
     bool any = false;
-    while (sl_bfd_mailbox_next_wish(g->mailbox, &request)) {
+    while (sl_bfd_mailbox_next_request(g->mailbox, &request)) {
         apply_request(g, &request, now_ns);
         any = true;
     }
@@ -128,7 +128,7 @@ static uint32_t lower_bound(const struct sl_bfd_gossip *g, const uint8_t ip[16])
  * Any member can list any address in its tag. The first to list an address therefore keeps it, even
  * after it dies, so that a compromised member cannot keep a dead router's session up.
  */
-static bool may_bind_by_tag(const struct sl_bfd_gossip *g, const struct sl_bfd_follow *f,
+static bool may_bind_by_tag(const struct sl_bfd_gossip *g, const struct sl_bfd_gossip_session *f,
                             uint64_t id)
 {
     const struct sl_view *view = sl_engine_view(g->runtime->loop.engine);
@@ -145,7 +145,7 @@ static void bind_sessions(struct sl_bfd_gossip *g, const uint8_t ip[16], uint64_
                           bool is_claim)
 {
     for (uint32_t i = lower_bound(g, ip); i < g->count; i++) {
-        struct sl_bfd_follow *f = &g->all[g->order[i]];
+        struct sl_bfd_gossip_session *f = &g->all[g->order[i]];
         if (memcmp(f->remote, ip, 16) != 0)
             return;
         if (is_claim && !may_bind_by_tag(g, f, member_id))
@@ -168,7 +168,7 @@ static void bind_by_gossip_address(struct sl_bfd_gossip *g, const struct sl_view
             bind_sessions(g, identity.v4.ip, item.id, false);
         if (sl_endpoint_is_set(&identity.v6))
             bind_sessions(g, identity.v6.ip, item.id, false);
-        const struct sl_endpoint second = sl_cold_second(item.cold);
+        const struct sl_endpoint second = sl_cold_second_endpoint(item.cold);
         if (sl_endpoint_is_set(&second))
             bind_sessions(g, second.ip, item.id, false);
     }
@@ -216,7 +216,7 @@ static void bind_by_tags(struct sl_bfd_gossip *g, const struct sl_soft *soft, ui
 static void unbind_stale_sessions(struct sl_bfd_gossip *g, const struct sl_view *view)
 {
     for (uint32_t i = 0; i < g->count; i++) {
-        struct sl_bfd_follow *f = &g->all[g->order[i]];
+        struct sl_bfd_gossip_session *f = &g->all[g->order[i]];
         uint64_t word;
         if (f->member_id != 0 && g->searched_ns - f->claimed_ns >= SL_BFD_UNCLAIMED_NS &&
             sl_view_find(view, f->member_id, &word) != SL_SLOT_NONE && sl_word_is_live(word))
@@ -234,7 +234,7 @@ static void refresh_bindings(struct sl_bfd_gossip *g, uint64_t now_ns)
     bind_by_tags(g, sl_engine_soft(engine), now_ns);
     unbind_stale_sessions(g, sl_engine_view(engine));
     uint64_t elapsed_ns = sl_clock_now(&g->runtime->clock) - now_ns;
-    g->search_ns = now_ns + SL_BFD_SEARCH_NS + sl_clock_rest_ns(elapsed_ns);
+    g->search_ns = now_ns + SL_BFD_SEARCH_NS + sl_duty_cycle_pause_ns(elapsed_ns);
 }
 
 /* ---- Session state ---- */
@@ -245,7 +245,7 @@ static void refresh_bindings(struct sl_bfd_gossip *g, uint64_t now_ns)
  */
 static bool is_peer_admin_down(const struct sl_engine *engine, uint64_t member_id)
 {
-    const enum sl_service service = sl_service_of(engine, member_id);
+    const enum sl_service service = sl_service_get_state(engine, member_id);
     uint64_t word;
     return member_id != 0 &&
            sl_view_find(sl_engine_view(engine), member_id, &word) != SL_SLOT_NONE &&
@@ -262,7 +262,7 @@ static bool has_joined(const struct sl_engine *engine)
 
 static void evaluate_session(struct sl_bfd_gossip *g, uint32_t slot, bool has_link, uint64_t now_ns)
 {
-    struct sl_bfd_follow *f = &g->all[slot];
+    struct sl_bfd_gossip_session *f = &g->all[slot];
     struct sl_bfd_status status = {.discriminator = f->discriminator, .slot = slot};
     if (f->is_admin_down) {
         status.state = SL_BFD_ADMIN_DOWN;
@@ -284,7 +284,7 @@ static void evaluate_session(struct sl_bfd_gossip *g, uint32_t slot, bool has_li
     sl_bfd_mailbox_write(g->mailbox, &status, now_ns, true);
 }
 
-void sl_bfd_gossip_turn(struct sl_bfd_gossip *g)
+void sl_bfd_gossip_poll(struct sl_bfd_gossip *g)
 {
     uint64_t now_ns = sl_clock_now(&g->runtime->clock);
     bool has_link = false;

@@ -24,7 +24,7 @@ __BEGIN_DECLS
     /* how long a session stays bound to a live member that no longer lists the address */ \
     5000000000ull
 
-struct sl_bfd_follow {
+struct sl_bfd_gossip_session {
     uint32_t discriminator; /* 0 if the slot is unused */
     uint8_t remote[16];
     uint16_t port;       /* the neighbor's BFD port */
@@ -41,7 +41,7 @@ struct sl_bfd_gossip {
     struct sl_runtime *runtime;
     struct sl_bfd_notices notices;
     struct sl_bfd_mailbox *mailbox;
-    struct sl_bfd_follow *all; /* indexed by mailbox slot */
+    struct sl_bfd_gossip_session *all; /* indexed by mailbox slot */
     uint32_t *order;           /* slots in use, sorted by remote address */
     uint32_t count;
     uint64_t search_ns; /* time of the next scan */
@@ -54,7 +54,7 @@ int sl_bfd_gossip_open(struct sl_bfd_gossip *g, struct sl_bfd_mailbox *mailbox, 
 void sl_bfd_gossip_close(struct sl_bfd_gossip *g);
 
 /* Apply pending requests and evaluate all sessions. Call on every wakeup, and once per second. */
-void sl_bfd_gossip_turn(struct sl_bfd_gossip *g);
+void sl_bfd_gossip_poll(struct sl_bfd_gossip *g);
 
 /* Return true if the session in this slot is bound to a member. */
 bool sl_bfd_gossip_has_member(const struct sl_bfd_gossip *g, uint32_t slot);

@@ -33,7 +33,7 @@ static uint32_t select_plane(const struct sl_options *o, const struct sl_bfd_pat
         return 1;
     if (path->interface != 0 && path->interface == if_nametoindex(o->port.device))
         return 0;
-    return sl_options_is_on_second(o, path->remote) || sl_options_is_on_second(o, path->local);
+    return sl_options_is_on_plane_b(o, path->remote) || sl_options_is_on_plane_b(o, path->local);
 }
 
 /* `first` is the ifindex of plane A's port, or 0 if it has no kernel interface. */
@@ -163,14 +163,14 @@ static const uint8_t types[] = {SL_BFD_AUTH_NONE, SL_BFD_AUTH_SHA1, SL_BFD_AUTH_
 int sl_bfd_password_open(const char *key, const void *arguments)
 {
     static struct sl_options fresh; /* too large for the stack */
-    char *const *argv = arguments, errbuf[SL_OPTIONS_WHY];
+    char *const *argv = arguments, errbuf[SL_OPTIONS_ERRBUF_SIZE];
     int argc = 0;
     (void)key;
     while (argv[argc] != NULL)
         argc++;
     if (sl_options_load(&fresh, argc, argv, stderr, errbuf, sizeof(errbuf)) != SL_OPTIONS_RUN)
         return -EINVAL;
-    return sl_broker_file(fresh.bfd.password_file, NULL);
+    return sl_broker_open_file_job(fresh.bfd.password_file, NULL);
 }
 
 /* Read the password from the first line of the file. */
@@ -178,8 +178,8 @@ static int read_line(const char *path, uint8_t key[SL_BFD_KEY_BYTES_MAX])
 {
     /* Allow for a newline, a NUL, and one extra byte to detect an overlong password. */
     char line[SL_BFD_KEY_BYTES_MAX + 3] = "";
-    int fd = sl_broker_read(path);
-    if (fd == -EACCES && sl_broker_has(sl_bfd_password_open, SL_BFD_PASSWORD_KEY))
+    int fd = sl_broker_open_readonly(path);
+    if (fd == -EACCES && sl_broker_has_job(sl_bfd_password_open, SL_BFD_PASSWORD_KEY))
         fd = sl_broker_run(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, NULL);
     if (fd < 0)
         return fd;
@@ -216,10 +216,10 @@ int sl_bfd_mgr_open(struct sl_bfd_mgr *k, const struct sl_options *options, stru
     bool has_bfdd = options->bfd.bfdd[0] != '\0';
     uint32_t capacity = has_bfdd || options->bfd.peers.count > 0 ? SL_PREFIXES_MAX : 0;
     if (has_bfdd)
-        capacity += SL_BFD_WANTED_MAX;
+        capacity += SL_BFD_REGISTRY_MAX;
     *k = (struct sl_bfd_mgr){.options = options, .bfdd_fd = -1};
     if (has_bfdd)
-        k->bfdd_fd = sl_bfdd_dial(options->bfd.bfdd);
+        k->bfdd_fd = sl_bfdd_connect(options->bfd.bfdd);
     return sl_bfd_providers_open(&k->providers, &options->bfd.by_gossip, capacity, wake);
 }
 
@@ -293,7 +293,7 @@ static int set_static_session(struct sl_bfd_mgr *k, uint32_t i)
     struct sl_bfd_config config = static_session_config(bfd, bfd->peers.all[i].ip);
     config.discriminator = k->discriminators[i];
     config.auth = k->auth;
-    const uint32_t plane = sl_options_is_on_second(k->options, config.path.remote);
+    const uint32_t plane = sl_options_is_on_plane_b(k->options, config.path.remote);
     config.path.interface = plane_interface_id(k, plane);
     set_local_address(plane == 0 ? &k->runtime->net : k->runtime->host.ports[plane].net,
                       &config.path);
@@ -419,7 +419,7 @@ static bool next_changed_session(void *context, uint32_t *discriminator)
     return false;
 }
 
-int sl_bfd_mgr_serve(struct sl_bfd_mgr *k, struct sl_loop *loop)
+int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *k, struct sl_loop *loop)
 {
     const char *path = k->options->bfd.bfdd;
     k->bfdd_ops = (struct sl_bfd_provider){.context = k,
@@ -443,7 +443,7 @@ void sl_bfd_mgr_poll(struct sl_bfd_mgr *k)
     uint32_t discriminator;
     if (k->providers.packets == NULL)
         return;
-    sl_bfd_providers_turn(&k->providers);
+    sl_bfd_providers_poll(&k->providers);
     while (k->bfdd == NULL && next_changed_session(k, &discriminator))
         continue;
 }
@@ -468,7 +468,7 @@ static struct sl_node_bfd describe_session(const struct sl_bfd_mgr *k,
     if (!sl_bfd_providers_read(&k->providers, config->discriminator, &report))
         report = (struct sl_bfd_report){.status = {.state = SL_BFD_DOWN}};
     struct sl_node_bfd out = sl_inspection_bfd(config, &report, sl_clock_now(&k->runtime->clock));
-    out.by_gossip = sl_bfd_providers_by_gossip(&k->providers, config->path.remote);
+    out.by_gossip = sl_bfd_providers_uses_gossip(&k->providers, config->path.remote);
     out.has_no_member =
         out.by_gossip && !sl_bfd_gossip_has_member(&k->providers.gossip, config->slot);
     out.is_bfdd = !is_static_session(k, config->discriminator);

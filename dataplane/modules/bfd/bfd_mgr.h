@@ -67,7 +67,7 @@ int sl_bfd_mgr_reload(struct sl_bfd_mgr *k, struct sl_options_bfd *running,
                       const struct sl_options_bfd *fresh);
 
 /* Start serving bfdd, if configured. Return 0, or log the error and return -errno. */
-int sl_bfd_mgr_serve(struct sl_bfd_mgr *k, struct sl_loop *loop);
+int sl_bfd_mgr_serve_bfdd(struct sl_bfd_mgr *k, struct sl_loop *loop);
 
 /* Call on every wakeup, and once per second. */
 void sl_bfd_mgr_poll(struct sl_bfd_mgr *k);

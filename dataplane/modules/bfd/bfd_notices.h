@@ -15,7 +15,7 @@ __BEGIN_DECLS
 #define SL_BFD_NOTICES_MAX 24 /* notices per command */
 
 struct sl_bfd_notice {
-    struct sl_bfd_turn transition;
+    struct sl_bfd_transition transition;
     uint64_t member_id; /* the member that the session follows */
 };
 

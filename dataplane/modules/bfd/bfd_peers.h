@@ -24,7 +24,7 @@ int sl_bfd_peers_create(struct sl_bfd_peers *peers, const struct sl_dpdk_options
 void sl_bfd_peers_destroy(struct sl_bfd_peers *peers);
 
 /* Publish the session states. Call on worker 0. Return true if any peer went up or down. */
-bool sl_bfd_peers_look(struct sl_bfd_peers *peers);
+bool sl_bfd_peers_poll(struct sl_bfd_peers *peers);
 
 /* Safe to call from any thread. */
 bool sl_bfd_peers_is_up(const struct sl_bfd_peers *peers, uint64_t id);

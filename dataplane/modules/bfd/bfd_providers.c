@@ -48,15 +48,15 @@ void sl_bfd_providers_close(struct sl_bfd_providers *p)
     free(p->memory[1]);
 }
 
-bool sl_bfd_providers_by_gossip(const struct sl_bfd_providers *p, const uint8_t remote[16])
+bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *p, const uint8_t remote[16])
 {
-    return sl_prefixes_have(p->by_gossip, remote);
+    return sl_prefixes_contain(p->by_gossip, remote);
 }
 
 /* Also remove the session from the other provider, in case its provider has changed. */
 int sl_bfd_providers_set(struct sl_bfd_providers *p, const struct sl_bfd_config *config)
 {
-    bool by_gossip = sl_bfd_providers_by_gossip(p, config->path.remote);
+    bool by_gossip = sl_bfd_providers_uses_gossip(p, config->path.remote);
     sl_bfd_mailbox_remove(by_gossip ? p->packets : p->members, config->discriminator);
     p->is_due = true;
     return sl_bfd_mailbox_set(by_gossip ? p->members : p->packets, config);
@@ -80,7 +80,7 @@ bool sl_bfd_providers_read(const struct sl_bfd_providers *p, uint32_t discrimina
 bool sl_bfd_providers_next_changed(struct sl_bfd_providers *p, uint32_t *discriminator)
 {
     if (p->is_due)
-        sl_bfd_providers_turn(p);
+        sl_bfd_providers_poll(p);
     return sl_bfd_mailbox_next_changed(p->packets, discriminator) ||
            sl_bfd_mailbox_next_changed(p->members, discriminator);
 }
@@ -101,8 +101,8 @@ bool sl_bfd_providers_next(const struct sl_bfd_providers *p, uint64_t *after,
     return true;
 }
 
-void sl_bfd_providers_turn(struct sl_bfd_providers *p)
+void sl_bfd_providers_poll(struct sl_bfd_providers *p)
 {
     p->is_due = false;
-    sl_bfd_gossip_turn(&p->gossip);
+    sl_bfd_gossip_poll(&p->gossip);
 }

@@ -37,7 +37,7 @@ bool sl_bfd_providers_read(const struct sl_bfd_providers *p, uint32_t discrimina
 bool sl_bfd_providers_next_changed(struct sl_bfd_providers *p, uint32_t *discriminator);
 
 /* Return true if sessions with this peer use the gossip provider. */
-bool sl_bfd_providers_by_gossip(const struct sl_bfd_providers *p, const uint8_t remote[16]);
+bool sl_bfd_providers_uses_gossip(const struct sl_bfd_providers *p, const uint8_t remote[16]);
 
 /*
  * Copy the next session's configuration and advance the cursor `*after`, which starts at 0. Return
@@ -47,6 +47,6 @@ bool sl_bfd_providers_next(const struct sl_bfd_providers *p, uint64_t *after,
                            struct sl_bfd_config *out);
 
 /* Evaluate the gossip-backed sessions. Call on every wakeup, and once per second. */
-void sl_bfd_providers_turn(struct sl_bfd_providers *p);
+void sl_bfd_providers_poll(struct sl_bfd_providers *p);
 
 __END_DECLS

@@ -2,7 +2,7 @@
 /*
  * Each mailbox slot holds one client's session request. Clients that request the same path under
  * different discriminators share a session and receive the same status. A session without clients
- * lingers for SL_BFD_UNWANTED_NS, because routing daemons remove and immediately re-add sessions
+ * lingers for SL_BFD_LINGER_NS, because routing daemons remove and immediately re-add sessions
  * when they are reconfigured.
  */
 #include "dataplane/modules/bfd/bfd_speaker.h"
@@ -133,7 +133,7 @@ static void apply_request(struct sl_bfd_speaker *s, const struct sl_bfd_config *
 /* Return the time at which lingering sessions are removed, or UINT64_MAX if there are none. */
 static uint64_t linger_deadline(const struct sl_bfd_speaker *s)
 {
-    return s->unwanted_count > 0 ? s->unwanted_ns + SL_BFD_UNWANTED_NS : UINT64_MAX;
+    return s->unwanted_count > 0 ? s->unwanted_ns + SL_BFD_LINGER_NS : UINT64_MAX;
 }
 
 /* Apply a bounded number of requests and removals. Return true if there were any. */
@@ -141,11 +141,11 @@ static bool apply_requests(struct sl_bfd_speaker *s)
 {
     struct sl_bfd_config request;
     uint32_t done = 0;
-    while (done < SL_BFD_TURN_WISHES && sl_bfd_mailbox_next_wish(s->mailbox, &request)) {
+    while (done < SL_BFD_POLL_REQUESTS && sl_bfd_mailbox_next_request(s->mailbox, &request)) {
         apply_request(s, &request);
         done++;
     }
-    while (done < SL_BFD_TURN_WISHES && s->now_ns >= linger_deadline(s) &&
+    while (done < SL_BFD_POLL_REQUESTS && s->now_ns >= linger_deadline(s) &&
            remove_lingering_session(s))
         done++;
     return done > 0;
@@ -159,14 +159,14 @@ static uint64_t address_id(const struct sl_endpoint *remote)
     uint64_t high, low;
     memcpy(&high, remote->ip, sizeof(high));
     memcpy(&low, remote->ip + sizeof(high), sizeof(low));
-    return sl_mix(high, low);
+    return sl_hash_mix(high, low);
 }
 
 /*
  * Distinguish an administrative shutdown of the peer from a failure, because hooks may want to keep
  * its routes (RFC 5882, section 4.2).
  */
-static const char *down_reason(const struct sl_bfd_turn *transition)
+static const char *down_reason(const struct sl_bfd_transition *transition)
 {
     bool is_off =
         transition->is_remote_admin_down && transition->diagnostic != SL_BFD_DIAGNOSTIC_ADMIN_DOWN;
@@ -175,7 +175,7 @@ static const char *down_reason(const struct sl_bfd_turn *transition)
     return is_off ? "neighbor-admin-down" : sl_bfd_diagnostic_name(transition->diagnostic);
 }
 
-void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_turn *transition, uint64_t id,
+void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_transition *transition, uint64_t id,
                    const struct sl_cold *member)
 {
     const char *cause = down_reason(transition);
@@ -199,7 +199,7 @@ static struct sl_engine_port *interface_port(const struct sl_bfd_speaker *s, uin
 
 static bool can_send_urgent(const struct sl_engine_port *p)
 {
-    return !sl_port_is_lost(p->port) && sl_transmitter_has_urgent_room(p->transmitter);
+    return !sl_port_is_lost(p->port) && sl_transmitter_can_add_urgent(p->transmitter);
 }
 
 /*
@@ -245,7 +245,7 @@ static struct rte_mbuf *prepare_packet(struct sl_bfd_speaker *s, const struct sl
     }
     bool has_next = sl_net_bfd_next_hop(p->net, path, next_hop);
     if (has_next && sl_neighbor_find(p->neighbors, next_hop, mac))
-        return sl_engine_port_own(p, m);
+        return sl_engine_port_adopt_mbuf(p, m);
     sl_count(&s->host->counters->drops[SL_DROP_NEIGHBOR_UNRESOLVED], 1);
     rte_pktmbuf_free(m);
     if (has_next)
@@ -289,7 +289,7 @@ static void on_status_changed(void *context, const struct sl_bfd_status *status)
 
 /* The session may have gone down because the next hop's MAC address changed. */
 static void revalidate_next_hop(const struct sl_bfd_speaker *s,
-                                const struct sl_bfd_turn *transition)
+                                const struct sl_bfd_transition *transition)
 {
     const struct sl_engine_port *p = interface_port(s, transition->interface);
     const struct sl_endpoint *remote = &transition->remote;
@@ -297,10 +297,10 @@ static void revalidate_next_hop(const struct sl_bfd_speaker *s,
     uint8_t next_hop[16];
     memcpy(path.remote, remote->ip, sizeof(path.remote));
     if (!sl_port_is_lost(p->port) && sl_net_bfd_next_hop(p->net, &path, next_hop))
-        sl_neighbor_doubt(p->neighbors, next_hop, s->now_ns);
+        sl_neighbor_reverify(p->neighbors, next_hop, s->now_ns);
 }
 
-static void on_transition(void *context, const struct sl_bfd_turn *transition)
+static void on_transition(void *context, const struct sl_bfd_transition *transition)
 {
     const struct sl_bfd_speaker *s = context;
     sl_bfd_notify(s->host, transition, 0, NULL);
@@ -319,9 +319,9 @@ static bool alloc_tables(struct sl_bfd_speaker *s, struct sl_arena *arena,
                                      .send_echo = send_echo,
                                      .changed = on_status_changed,
                                      .on_transition = on_transition};
-    s->requested = sl_arena_take(arena, s->capacity, sizeof(s->requested[0]));
-    s->next = sl_arena_take(arena, s->capacity, sizeof(s->next[0]));
-    s->unwanted = sl_arena_take(arena, s->capacity, sizeof(s->unwanted[0]));
+    s->requested = sl_arena_alloc(arena, s->capacity, sizeof(s->requested[0]));
+    s->next = sl_arena_alloc(arena, s->capacity, sizeof(s->next[0]));
+    s->unwanted = sl_arena_alloc(arena, s->capacity, sizeof(s->unwanted[0]));
     s->sessions = sl_bfd_sessions_create(arena, s->capacity, &host, secret);
     return s->sessions != NULL;
 }
@@ -357,7 +357,7 @@ static void write_counters(struct sl_bfd_speaker *s)
     if (s->now_ns < s->report_ns)
         return;
     s->report_ns = s->now_ns + SL_BFD_REPORTS_NS;
-    for (uint32_t i = 0; i < SL_BFD_TURN_REPORTS && i < s->capacity; i++) {
+    for (uint32_t i = 0; i < SL_BFD_POLL_REPORTS && i < s->capacity; i++) {
         const struct sl_bfd_status *status = sl_bfd_status(s->sessions, s->requested[s->report_at]);
         if (status != NULL && status->slot == s->report_at)
             publish_status(s, status, false);
@@ -378,7 +378,7 @@ static bool has_stalled(struct sl_bfd_source *source)
 static void compensate_for_stalls(struct sl_bfd_speaker *s)
 {
     uint64_t lasted_ns = s->now_ns - s->checked_ns;
-    if (lasted_ns < SL_BFD_STOOD_NS)
+    if (lasted_ns < SL_BFD_WORKER_STALL_NS)
         return;
     uint64_t lost = __atomic_load_n(&s->host->handoff->bfd_lost, __ATOMIC_RELAXED);
     bool is_exempt = lost != s->lost;
@@ -387,7 +387,7 @@ static void compensate_for_stalls(struct sl_bfd_speaker *s)
     s->lost = lost;
     s->checked_ns = s->now_ns;
     if (is_exempt)
-        sl_bfd_excuse(s->sessions, lasted_ns);
+        sl_bfd_report_stall(s->sessions, lasted_ns);
 }
 
 static enum sl_bfd_drop receive_packet(struct sl_bfd_speaker *s, const struct sl_net_bfd_rx *rx)
@@ -410,7 +410,7 @@ void sl_bfd_speaker_input(struct sl_bfd_speaker *s, const struct sl_net_bfd_rx *
                    "the BFD drop counters must match enum sl_bfd_drop");
     advance_time(s, now_ns);
     enum sl_bfd_drop drop = receive_packet(s, rx);
-    if (drop != SL_BFD_TAKEN)
+    if (drop != SL_BFD_ACCEPTED)
         sl_count(&s->host->counters->drops[SL_DROP_BFD_VERSION + drop - SL_BFD_DROP_VERSION], 1);
 }
 
@@ -420,14 +420,14 @@ static bool run_timers(struct sl_bfd_speaker *s, bool is_behind)
     if (s->now_ns < due_ns)
         return false;
     if (is_behind && s->now_ns - due_ns <= SL_BFD_LATE_NS) {
-        sl_bfd_note_time(s->sessions, s->now_ns);
+        sl_bfd_advance_clock(s->sessions, s->now_ns);
         return false;
     }
-    sl_bfd_fire(s->sessions, s->now_ns);
+    sl_bfd_run_timers(s->sessions, s->now_ns);
     return true;
 }
 
-bool sl_bfd_speaker_turn(struct sl_bfd_speaker *s, bool is_behind, uint64_t now_ns)
+bool sl_bfd_speaker_poll(struct sl_bfd_speaker *s, bool is_behind, uint64_t now_ns)
 {
     advance_time(s, now_ns);
     compensate_for_stalls(s);

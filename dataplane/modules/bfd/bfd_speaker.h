@@ -19,10 +19,10 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_TURN_WISHES  64         /* maximum session changes per poll */
-#define SL_BFD_UNWANTED_NS  200000000u /* how long a session lingers without clients */
-#define SL_BFD_TURN_REPORTS 256        /* slots whose counters are published at a time */
-#define SL_BFD_STOOD_NS     2000000u   /* a worker without a poll in this time has stalled */
+#define SL_BFD_POLL_REQUESTS  64         /* maximum session changes per poll */
+#define SL_BFD_LINGER_NS  200000000u /* how long a session lingers without clients */
+#define SL_BFD_POLL_REPORTS 256        /* slots whose counters are published at a time */
+#define SL_BFD_WORKER_STALL_NS     2000000u   /* a worker without a poll in this time has stalled */
 #define SL_BFD_REPORTS_NS   10000000u  /* minimum interval between counter updates */
 
 /* A worker that receives BFD packets, tracked for stall detection. */
@@ -67,7 +67,7 @@ void sl_bfd_speaker_input(struct sl_bfd_speaker *speaker, const struct sl_net_bf
  * Apply requests and run timers. Set `is_behind` if received packets may still be queued; timers
  * are then postponed by up to SL_BFD_LATE_NS. Return true if there was any work.
  */
-bool sl_bfd_speaker_turn(struct sl_bfd_speaker *speaker, bool is_behind, uint64_t now_ns);
+bool sl_bfd_speaker_poll(struct sl_bfd_speaker *speaker, bool is_behind, uint64_t now_ns);
 
 /* Return the time by which the speaker must be polled again. */
 uint64_t sl_bfd_speaker_deadline(const struct sl_bfd_speaker *speaker);
@@ -76,7 +76,7 @@ uint64_t sl_bfd_speaker_deadline(const struct sl_bfd_speaker *speaker);
  * Raise a bfd-up or bfd-down event. `id` and `member` identify the member behind a gossip-backed
  * session; otherwise pass 0 and NULL.
  */
-void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_turn *transition, uint64_t id,
+void sl_bfd_notify(struct sl_engine_host *host, const struct sl_bfd_transition *transition, uint64_t id,
                    const struct sl_cold *member);
 
 __END_DECLS

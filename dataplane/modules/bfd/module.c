@@ -22,8 +22,8 @@ static int check_password(struct sl_daemon *d)
 
 static void add_broker_jobs(const struct sl_daemon *d)
 {
-    sl_broker_add(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
-    sl_broker_add(sl_bfdd_dial_and_hold, d->options->bfd.bfdd, NULL);
+    sl_broker_add_job(sl_bfd_password_open, SL_BFD_PASSWORD_KEY, d->reload.argv);
+    sl_broker_add_job(sl_bfdd_connect_job, d->options->bfd.bfdd, NULL);
 }
 
 static int open_module(struct sl_daemon *d)
@@ -88,7 +88,7 @@ static void monitor_sessions(struct sl_daemon *d)
 
 static int serve_bfdd(struct sl_daemon *d)
 {
-    return sl_bfd_mgr_serve(&sl_daemon_bfd, &d->loop);
+    return sl_bfd_mgr_serve_bfdd(&sl_daemon_bfd, &d->loop);
 }
 
 static const struct sl_task tasks[] = {
@@ -110,7 +110,7 @@ static void reload_options(struct sl_reload *r)
         const struct sl_option *o = sl_option_at(i);
         if (!can_reload(r, o) || sl_option_is_equal(o, r->options, r->fresh))
             continue;
-        sl_reload_name_key(r->result.applied, o->section, o->key);
+        sl_reload_append_option(r->result.applied, o->section, o->key);
         is_new = true;
     }
     if (is_new && sl_bfd_mgr_reload(&sl_daemon_bfd, &r->options->bfd, &r->fresh->bfd) != 0)

@@ -18,7 +18,7 @@ static uint8_t prefix_byte_mask(uint32_t bits, uint32_t at)
     return bits <= 8 * at ? 0 : (uint8_t)(0xff00 >> (bits - 8 * at));
 }
 
-bool sl_prefix_has(const struct sl_prefix *prefix, const uint8_t ip[16])
+bool sl_prefix_contains(const struct sl_prefix *prefix, const uint8_t ip[16])
 {
     uint8_t differs = 0;
     for (uint32_t i = 0; i < 16; i++)
@@ -27,10 +27,10 @@ bool sl_prefix_has(const struct sl_prefix *prefix, const uint8_t ip[16])
     return differs == 0;
 }
 
-bool sl_prefixes_have(const struct sl_prefixes *prefixes, const uint8_t ip[16])
+bool sl_prefixes_contain(const struct sl_prefixes *prefixes, const uint8_t ip[16])
 {
     for (uint32_t i = 0; i < prefixes->count; i++) {
-        if (sl_prefix_has(&prefixes->all[i], ip))
+        if (sl_prefix_contains(&prefixes->all[i], ip))
             return true;
     }
     return false;
@@ -74,9 +74,9 @@ int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, s
     for (text += strspn(text, ", \t"); *text != '\0'; text += strspn(text, ", \t")) {
         size_t length = strcspn(text, ", \t");
         if (out->count == SL_PREFIXES_MAX)
-            return sl_option_refuse(errbuf, errbuf_size, "more than %d addresses", SL_PREFIXES_MAX);
+            return sl_option_error(errbuf, errbuf_size, "more than %d addresses", SL_PREFIXES_MAX);
         if (!parse_prefix(text, length, &out->all[out->count++]))
-            return sl_option_refuse(errbuf, errbuf_size,
+            return sl_option_error(errbuf, errbuf_size,
                                     "'%.*s' is neither an address nor a network, such as 192.0.2.9 "
                                     "or 2001:db8::/64",
                                     (int)(length < 60 ? length : 60), text);

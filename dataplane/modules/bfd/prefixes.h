@@ -25,8 +25,8 @@ struct sl_prefixes {
  */
 int sl_prefixes_parse(const char *text, struct sl_prefixes *out, char *errbuf, size_t errbuf_size);
 
-bool sl_prefix_has(const struct sl_prefix *prefix, const uint8_t ip[16]);
-bool sl_prefixes_have(const struct sl_prefixes *prefixes, const uint8_t ip[16]);
+bool sl_prefix_contains(const struct sl_prefix *prefix, const uint8_t ip[16]);
+bool sl_prefixes_contain(const struct sl_prefixes *prefixes, const uint8_t ip[16]);
 
 /* Options of the [bfd] section. */
 struct sl_options_bfd {

@@ -73,11 +73,11 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
     const char *name = sl_section_name(entry->section, "check");
     const size_t length = strspn(name, NAME_CHARACTERS);
     if (length == 0 || length >= SL_CHECK_NAME_SIZE || name[length] != '\0')
-        return sl_option_refuse(errbuf, size, "invalid name: use 1 to %d letters, digits, or -_.",
+        return sl_option_error(errbuf, size, "invalid name: use 1 to %d letters, digits, or -_.",
                                 SL_CHECK_NAME_SIZE - 1);
     if (sl_check_find(&o->checks, name) < 0) {
         if (o->checks.count == SL_CHECKS_MAX)
-            return sl_option_refuse(errbuf, size, "too many checks: at most %d", SL_CHECKS_MAX);
+            return sl_option_error(errbuf, size, "too many checks: at most %d", SL_CHECKS_MAX);
         strcpy(o->checks.all[o->checks.count].name, name);
         sl_section_set_defaults(&section, o, o->checks.count++);
     }
@@ -88,7 +88,7 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
 static const char *find_error(const struct sl_options *o, const struct sl_check_config *c)
 {
     struct sl_seed target;
-    char unused[SL_OPTIONS_WHY];
+    char unused[SL_OPTIONS_ERRBUF_SIZE];
     if (!!c->pid_file[0] + !!c->tcp[0] + !!c->http[0] + !!c->command[0] != 1)
         return "set exactly one of pid_file, tcp, http, and command";
     if (c->pid_file[0] != '\0' && c->pid_file[0] != '/')
@@ -114,7 +114,7 @@ static int validate(const struct sl_option_check *all)
     for (uint32_t i = 0; i < o->checks.count; i++) {
         const char *error = find_error(o, &o->checks.all[i]);
         if (error != NULL)
-            return sl_option_refuse(all->errbuf, all->errbuf_size, "%s: [check %s] %s", o->file,
+            return sl_option_error(all->errbuf, all->errbuf_size, "%s: [check %s] %s", o->file,
                                     o->checks.all[i].name, error);
     }
     return 0;

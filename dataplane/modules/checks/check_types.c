@@ -94,13 +94,13 @@ static void become_user(const char *name)
 static void drop_privileges(const struct sl_check_config *c)
 {
     const bool is_command = c->command[0] != '\0';
-    (void)sl_privilege_keep(SL_CHECK_CAPABILITIES);
+    (void)sl_privilege_drop_except(SL_CHECK_CAPABILITIES);
     if (c->user[0] != '\0')
         become_user(c->user);
     else if (!is_command && setgid(SL_NOBODY) == 0 &&
              (setgroups(0, NULL) != 0 || setuid(SL_NOBODY) != 0))
         fail("cannot become nobody", strerror(errno));
-    if (!is_command && sl_privilege_keep(0) != 0)
+    if (!is_command && sl_privilege_drop_except(0) != 0)
         fail("cannot drop capabilities", strerror(errno));
 }
 
@@ -142,7 +142,7 @@ void sl_check_exec(const struct sl_check_config *c, int output_fd)
     dup2(open("/dev/null", O_RDONLY), STDIN_FILENO);
     dup2(output_fd, STDOUT_FILENO);
     dup2(output_fd, STDERR_FILENO);
-    sl_privilege_close_others(STDERR_FILENO, -1);
+    sl_process_close_other_fds(STDERR_FILENO, -1);
     drop_privileges(c);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (c->tcp[0] != '\0')

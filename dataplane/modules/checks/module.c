@@ -122,7 +122,7 @@ static void update_alarms(struct sl_alarms *alarms)
 {
     uint32_t raised = 0;
     for (struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
-        sl_character_clean(c->output, sizeof(c->output), c->output);
+        sl_utf8_sanitize(c->output, sizeof(c->output), c->output);
         if (c->is_passing)
             sl_alarms_clear(alarms, SL_ALARM_CHECK_FAILED, c->name);
         else if (c->output[0] != '\0' && raised++ < ALARMS_MAX)
@@ -174,7 +174,7 @@ static int start_monitoring(struct sl_daemon *d)
 static void add_node_info(const struct sl_node_context *node, struct sl_node_info *info)
 {
     (void)node;
-    if (info->phase == SL_PHASE_JOINING || info->uptime_ns > SL_SERVICE_REPORT_PATIENCE_NS)
+    if (info->phase == SL_PHASE_JOINING || info->uptime_ns > SL_SERVICE_READY_TIMEOUT_NS)
         return;
     for (const struct sl_check_status *c = report.checks; c < report.checks + report.count; c++) {
         if (!c->is_passing && c->output[0] == '\0')
@@ -200,7 +200,7 @@ static void reload_checks(struct sl_reload *r)
     const bool is_applied = source.fd >= 0 && !removes_listed_check(r) &&
                             send(source.fd, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
     if (memcmp(checks->all, r->fresh->checks.all, sizeof(checks->all)) != 0)
-        sl_reload_name_key(is_applied ? r->result.applied : r->result.waiting, "check", "*");
+        sl_reload_append_option(is_applied ? r->result.applied : r->result.waiting, "check", "*");
     if (is_applied)
         memcpy(checks, &r->fresh->checks, sizeof(*checks));
     sl_reload_continue(r);

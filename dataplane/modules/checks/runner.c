@@ -198,7 +198,7 @@ static void configure_checks(const struct sl_check_options *options, bool is_rel
 static const struct sl_check_options *read_options(void)
 {
     static struct sl_options fresh; /* too large for the stack */
-    char errbuf[SL_OPTIONS_WHY];
+    char errbuf[SL_OPTIONS_ERRBUF_SIZE];
     if (sl_options_load(&fresh, runner.argc, runner.argv, stderr, errbuf, sizeof(errbuf)) >= 0)
         return &fresh.checks;
     SL_LOG(SL_LOG_ERROR, "cannot load the health checks: %s", errbuf);
@@ -268,7 +268,7 @@ static _Noreturn void supervise_runner(const struct sl_check_options *options)
     const int32_t died = -1;
     struct pollfd hangup = {.fd = runner.socket};
     sl_broker_stop();
-    sl_privilege_close_others(runner.socket, -1);
+    sl_process_close_other_fds(runner.socket, -1);
     signal(SIGCHLD, SIG_DFL);
     prctl(PR_SET_NAME, "starling-check");
     prctl(PR_SET_DUMPABLE, 0);

@@ -12,7 +12,7 @@ static int list_neighbors(void *context, struct sl_node_neighbor out[SL_FASTPROB
     const struct sl_inspection *n = context;
     const struct sl_engine *engine = n->runtime->loop.engine;
     const struct sl_view *view = sl_engine_view(engine);
-    struct sl_fastprobe_figures figures[SL_FASTPROBE_MAX];
+    struct sl_fastprobe_stats figures[SL_FASTPROBE_MAX];
     if (n->config->fastprobe == NULL)
         return -EOPNOTSUPP;
     urcu_qsbr_thread_online();

@@ -151,7 +151,7 @@ static void compare_with_member(struct comparison *c, const char *name)
             at++;
         if (at < other.count)
             compare_rows(&t, g->name, c->own.rows[i], other.rows[at]);
-        else if (sl_vip_proc_names_candidate(g, name))
+        else if (sl_vip_group_has_candidate(g, name))
             append_option_name(&t, g->name, "(missing on that member)");
     }
     if (t.text[0] != '\0' && c->differing++ < NODES_MAX)
@@ -161,7 +161,7 @@ static void compare_with_member(struct comparison *c, const char *name)
                         "member '%s' differs from this node in %s", name, t.text);
 }
 
-void sl_owner_compare(const struct sl_owner_mgr *k, const struct sl_node_access *node)
+void sl_owner_compare_settings(const struct sl_owner_mgr *k, const struct sl_node_access *node)
 {
     const struct sl_options *o = k->options;
     if (o->config.ownership == NULL || o->config.kv_max_keys == 0)

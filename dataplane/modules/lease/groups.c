@@ -31,16 +31,16 @@ static int parse_candidates(const char *text, void *field, char *errbuf, size_t 
         const char *colon = memrchr(word, ':', length), *end = colon != NULL ? colon + 1 : text;
         uint64_t priority = FIRST_PRIORITY - g->candidate_count;
         if (g->candidate_count == SL_OWNER_CANDIDATES_MAX)
-            return sl_option_refuse(errbuf, errbuf_size, "cannot list more than %d candidates",
+            return sl_option_error(errbuf, errbuf_size, "cannot list more than %d candidates",
                                     SL_OWNER_CANDIDATES_MAX);
         if (colon != NULL &&
             (!sl_digits_parse(&end, &priority) || end != text || priority > PRIORITY_MAX))
-            return sl_option_refuse(errbuf, errbuf_size,
+            return sl_option_error(errbuf, errbuf_size,
                                     "expected NAME or NAME:PRIORITY, with a priority of 0 to %d",
                                     PRIORITY_MAX);
         struct sl_owner_candidate *one = &g->candidates[g->candidate_count++];
         one->priority = (uint32_t)priority;
-        error = sl_option_take_name(
+        error = sl_option_parse_name(
             one->name, word, colon != NULL ? (size_t)(colon - word) : length, errbuf, errbuf_size);
     }
     return error;
@@ -53,7 +53,7 @@ static int parse_uplinks(const char *text, void *field, char *errbuf, size_t err
     size_t length;
     while ((word = sl_option_next_word(&text, &length)) != NULL) {
         if (u->count == SL_GROUP_UPLINKS || length >= sizeof(u->names[0]))
-            return sl_option_refuse(errbuf, errbuf_size,
+            return sl_option_error(errbuf, errbuf_size,
                                     "expected up to %d interfaces, such as eth0, eth1",
                                     SL_GROUP_UPLINKS);
         memcpy(u->names[u->count++], word, length);
@@ -214,7 +214,7 @@ static int find_group(struct sl_options *o, const char *section, char *errbuf, s
     const char *name = sl_section_name(section, SECTION_KIND);
     uint32_t *count = &o->ownership.group_count;
     if (!sl_name_is_valid(name, strlen(name)) || name[strcspn(name, " \t")] != '\0')
-        return sl_option_refuse(errbuf, errbuf_size,
+        return sl_option_error(errbuf, errbuf_size,
                                 "a group needs a name without spaces, as in [vip web]; options for "
                                 "all groups belong in [failover]");
     for (uint32_t i = 0; i < *count; i++) {
@@ -222,7 +222,7 @@ static int find_group(struct sl_options *o, const char *section, char *errbuf, s
             return (int)i;
     }
     if (*count == SL_OWNER_GROUPS_MAX)
-        return sl_option_refuse(errbuf, errbuf_size, "a node can have at most %d groups",
+        return sl_option_error(errbuf, errbuf_size, "a node can have at most %d groups",
                                 SL_OWNER_GROUPS_MAX);
     strcpy(o->leases[*count].name, name);
     sl_section_set_defaults(&group_section, o, *count);
@@ -237,10 +237,10 @@ static int parse_entry(struct sl_options *o, const struct sl_config_entry *entry
         return group;
     const struct sl_rename *renamed = sl_renamed_option(SECTION_KIND, entry->key);
     if (renamed != NULL)
-        return sl_option_refuse(errbuf, errbuf_size, "unknown option '%s'; it was renamed to '%s'",
+        return sl_option_error(errbuf, errbuf_size, "unknown option '%s'; it was renamed to '%s'",
                                 entry->key, renamed->new_name);
     if (sl_option_find("failover", entry->key) >= 0)
-        return sl_option_refuse(errbuf, errbuf_size,
+        return sl_option_error(errbuf, errbuf_size,
                                 "'%s' belongs in [failover], which applies to all groups",
                                 entry->key);
     return sl_section_parse(&group_section, o, (uint32_t)group, o->groups[group].lines, entry,
@@ -291,7 +291,7 @@ group_error(const struct check *c, const char *key, const char *format, ...)
         if (lines[i] != 0 && (line == 0 || lines[i] < line))
             line = lines[i];
     }
-    return sl_option_refuse(c->errbuf, c->errbuf_size, "%s:%u: [vip %s] %s: %s", c->options->file,
+    return sl_option_error(c->errbuf, c->errbuf_size, "%s:%u: [vip %s] %s: %s", c->options->file,
                             line, c->options->leases[c->group].name, key, message);
 }
 
@@ -412,7 +412,7 @@ static int check_options(const struct sl_option_check *all)
     const char *key = strncmp(message, "lease_duration", strlen("lease_duration")) == 0
                           ? "lease_duration"
                           : "voters";
-    return sl_check_refuse(all, "failover", key, "%s", message);
+    return sl_option_check_error(all, "failover", key, "%s", message);
 }
 
 const struct sl_config_module sl_lease_config_module = {

@@ -40,14 +40,14 @@ static int open_owner_mgr(struct sl_daemon *d)
 static int list_groups(void *context, struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
 {
     (void)context;
-    return sl_owner_report_list(&mgr, out);
+    return sl_owner_mgr_list_groups(&mgr, out);
 }
 
 static int move_group(void *context, const struct sl_node_move *move, sl_command_done_fn done,
                       void *done_context)
 {
     (void)context;
-    return sl_owner_report_move(&mgr, move, done, done_context);
+    return sl_owner_mgr_move_group(&mgr, move, done, done_context);
 }
 
 static void register_accessors(struct sl_node_access *access)
@@ -59,7 +59,7 @@ static int start_owner_mgr(struct sl_daemon *d)
 {
     mgr.planes = d->plane_count > 1 ? d->planes : NULL;
     d->monitor.lease.voters = &mgr.voters;
-    return sl_owner_mgr_serve(&mgr, &d->runtime, &d->loop, &d->reporter.alarms);
+    return sl_owner_mgr_start(&mgr, &d->runtime, &d->loop, &d->reporter.alarms);
 }
 
 /* How long a reload waits for replies from a majority of the new voters. */
@@ -80,12 +80,12 @@ static void retry_voter_change(struct sl_daemon *d)
 static void check_vip_proc(struct sl_daemon *d)
 {
     if (mgr.has_vip_proc_ended)
-        sl_daemon_lose_child(d, "vip");
+        sl_daemon_handle_child_exit(d, "vip");
 }
 
 static void compare_settings(struct sl_daemon *d)
 {
-    sl_owner_compare(&mgr, &d->node);
+    sl_owner_compare_settings(&mgr, &d->node);
 }
 
 static const struct sl_task tasks[] = {
@@ -100,7 +100,7 @@ static const struct sl_task tasks[] = {
 static void add_node_info(const struct sl_node_context *node, struct sl_node_info *info)
 {
     (void)node;
-    sl_owner_report_duties(&mgr, info);
+    sl_owner_mgr_fill_info(&mgr, info);
 }
 
 static bool has_voters(const struct sl_reload *r)
@@ -136,7 +136,7 @@ static void on_voters_applied(void *context, uint64_t token, int result)
     }
     if (result == 0) {
         mgr.voters = r->fresh->ownership.voters;
-        sl_reload_name_key(r->result.applied, "failover", "voters");
+        sl_reload_append_option(r->result.applied, "failover", "voters");
     } else {
         snprintf(r->result.error, sizeof(r->result.error), "the voters were not applied: %s",
                  voter_change_advice(result));
@@ -163,7 +163,7 @@ static void reload_options(struct sl_reload *r)
 {
     const struct sl_owner_voters *fresh = &r->fresh->ownership.voters;
     if (!sl_groups_are_equal(r->options, r->fresh))
-        sl_reload_name_key(r->result.waiting, "vip", "*");
+        sl_reload_append_option(r->result.waiting, "vip", "*");
     if (!has_voters(r) || memcmp(fresh, &mgr.voters, sizeof(*fresh)) == 0) {
         sl_reload_continue(r);
         return;

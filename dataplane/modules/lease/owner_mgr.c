@@ -48,7 +48,7 @@ static void announce_vips(struct sl_owner_mgr *k, uint32_t group)
             one->until_ns == &k->vip_proc.until_ns[group] ? host.allocate(host.context) : NULL;
         if (m == NULL)
             continue;
-        sl_served_announce(&k->runtime->net, m, &one->at);
+        sl_vip_responder_announce(&k->runtime->net, m, &one->at);
         host.transmit(host.context, m);
         if (!sl_endpoint_is_v4(&one->at))
             sl_mld_send_report(&k->runtime->net, &host, one->at.ip);
@@ -198,7 +198,7 @@ static bool submit_blockers(struct sl_owner_mgr *k, uint32_t group, uint32_t wan
 
 static void check_vm_restore(struct sl_owner_mgr *k)
 {
-    const struct sl_command command = {.run = sl_ownership_note_snapshot};
+    const struct sl_command command = {.run = sl_ownership_report_snapshot};
     const uint64_t generation = sl_vm_clock_generation(k->vm_clock);
     if (generation != k->vm_generation && sl_command_submit(&k->runtime->commands, &command) == 0)
         k->vm_generation = generation;
@@ -211,7 +211,7 @@ static void report_restorations(struct sl_owner_mgr *k)
         const uint32_t count =
             __atomic_load_n(&k->vip_proc.mailbox->restorations[i], __ATOMIC_RELAXED);
         const struct sl_command command = {
-            sl_ownership_repeat_taken, &i, sizeof(i), finish_command, k, 0};
+            sl_ownership_reemit_acquired, &i, sizeof(i), finish_command, k, 0};
         if (count == k->restorations[i] || sl_command_submit(&k->runtime->commands, &command) != 0)
             continue;
         k->commands++;
@@ -229,7 +229,7 @@ static void poll_groups(struct sl_source *source, short ready)
 {
     struct sl_owner_mgr *k = source->context;
     bool is_sent = true;
-    if (ready != 0 && !sl_vip_proc_take_news(&k->vip_proc)) {
+    if (ready != 0 && !sl_vip_proc_drain_wakeups(&k->vip_proc)) {
         k->has_vip_proc_ended = true;
         source->fd = -1;
     }
@@ -237,10 +237,10 @@ static void poll_groups(struct sl_source *source, short ready)
     for (uint32_t i = 0; i < k->options->ownership.group_count && is_sent; i++)
         is_sent =
             submit_blockers(k, i, collect_blockers(k, i, lacks_vip_proc) | plane_blocker(k, i));
-    source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_NEWS_NS);
+    source->due_ns = sl_loop_now_ns() + (is_sent ? TICK_NS : SL_LOOP_COALESCE_NS);
     check_vm_restore(k);
     report_restorations(k);
-    (void)sl_address_lock_refused(&k->lock); /* drain the lock socket's queue */
+    (void)sl_address_lock_poll_contender(&k->lock); /* drain the lock socket's queue */
     update_alarms(k);
 }
 
@@ -250,7 +250,7 @@ static void poll_groups(struct sl_source *source, short ready)
 static void remove_old_fence(const struct sl_options *o)
 {
     struct sl_process_name holder;
-    if (sl_fence_has_mark(sl_vip_proc_mark(o)) && !sl_address_lock_has_fence(&holder) &&
+    if (sl_fence_has_mark(sl_vip_proc_fence_mark(o)) && !sl_address_lock_is_fence_held(&holder) &&
         sl_fence_sweep(NULL, 0) > 0)
         SL_LOG(SL_LOG_NOTICE, "removed the fence from the kernel, because no group needs it");
 }
@@ -260,11 +260,11 @@ static int lock_groups(struct sl_owner_mgr *k)
 {
     const struct sl_options *o = k->options;
     if (sl_vip_proc_has_fence(o))
-        return sl_address_lock_take_fence(&k->lock, &o->port);
+        return sl_address_lock_acquire_fence(&k->lock, &o->port);
     remove_old_fence(o);
     for (uint32_t i = 0; i < o->ownership.group_count; i++) {
         if (sl_vip_proc_is_candidate(o, i) && o->groups[i].file[0] != '\0')
-            return sl_address_lock_take_file(&k->lock, &o->port, o->groups[i].file);
+            return sl_address_lock_acquire_file(&k->lock, &o->port, o->groups[i].file);
     }
     return 0;
 }
@@ -300,7 +300,7 @@ int sl_owner_mgr_open(struct sl_owner_mgr *k, struct sl_options *o)
     return error;
 }
 
-int sl_owner_mgr_serve(struct sl_owner_mgr *k, struct sl_runtime *runtime, struct sl_loop *loop,
+int sl_owner_mgr_start(struct sl_owner_mgr *k, struct sl_runtime *runtime, struct sl_loop *loop,
                        struct sl_alarms *alarms)
 {
     if (k->options->config.ownership == NULL)
@@ -369,7 +369,7 @@ static void describe_group(const struct sl_owner_mgr *k, uint32_t group,
         strcat(strcat(out->candidates, i > 0 ? " " : ""), lease->candidates[i].name);
 }
 
-int sl_owner_report_list(const struct sl_owner_mgr *k,
+int sl_owner_mgr_list_groups(const struct sl_owner_mgr *k,
                          struct sl_node_owner out[SL_OWNER_GROUPS_MAX])
 {
     struct sl_owner_report reports[SL_OWNER_GROUPS_MAX];
@@ -381,7 +381,7 @@ int sl_owner_report_list(const struct sl_owner_mgr *k,
     return (int)count;
 }
 
-void sl_owner_report_duties(const struct sl_owner_mgr *k, struct sl_node_info *info)
+void sl_owner_mgr_fill_info(const struct sl_owner_mgr *k, struct sl_node_info *info)
 {
     const uint32_t count = k->runtime != NULL ? k->options->ownership.group_count : 0;
     const struct sl_owner_group *blocker =
@@ -394,7 +394,7 @@ void sl_owner_report_duties(const struct sl_owner_mgr *k, struct sl_node_info *i
         strcpy(info->waits_for, "a voter does not vote during its first 4 s");
 }
 
-int sl_owner_report_move(const struct sl_owner_mgr *k, const struct sl_node_move *wanted,
+int sl_owner_mgr_move_group(const struct sl_owner_mgr *k, const struct sl_node_move *wanted,
                          sl_command_done_fn done, void *done_context)
 {
     const uint32_t count = k->options->ownership.group_count;
@@ -417,7 +417,7 @@ int sl_owner_report_move(const struct sl_owner_mgr *k, const struct sl_node_move
 static const struct {
     const char *text, *advice;
 } PROBLEMS[] = {
-    [SL_VIP_PROC_BEHIND] =
+    [SL_VIP_PROC_FENCE_NOT_FIRST] =
         {"another filter runs before the fence and may let packets bypass it on",
          "check `tc filter show dev INTERFACE ingress` (and `egress`) and `bpftool "
          "net`; that filter must pass packets on to the next one"},
@@ -451,7 +451,7 @@ static void report_fence(const struct sl_owner_mgr *k)
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, "restart the node",
                         "the starling-vip process is not running, so this node cannot own groups "
                         "that need it");
-    else if (worst.problem != SL_VIP_PROC_FINE)
+    else if (worst.problem != SL_VIP_PROC_OK)
         sl_alarms_raise(k->alarms, SL_ALARM_FENCE_FAILED, "", 0, PROBLEMS[worst.problem].advice,
                         "group '%s': %s %s%s%s", k->options->leases[group].name,
                         PROBLEMS[worst.problem].text,
@@ -518,7 +518,7 @@ static void report_conflict(const struct sl_owner_mgr *k)
         if (word == 0)
             continue;
         sl_alarms_raise(
-            k->alarms, SL_ALARM_DUPLICATE_VIP, "", SL_VIP_PROC_SEARCH_NS + SL_VIP_PROC_TICK_NS,
+            k->alarms, SL_ALARM_DUPLICATE_VIP, "", SL_VIP_PROC_PROBE_NS + SL_VIP_PROC_TICK_NS,
             "locate that host by its MAC address and remove the VIP from it",
             "another host on %s, %02x:%02x:%02x:%02x:%02x:%02x, responds for the VIP of group '%s'",
             k->options->groups[i].interface, mac[0], mac[1], mac[2], mac[3], mac[4], mac[5],

@@ -34,7 +34,7 @@ struct sl_owner_mgr {
     uint64_t doubted_ns[SL_OWNER_GROUPS_MAX];
     uint64_t trusted_ns[SL_OWNER_GROUPS_MAX]; /* an owner ignores a plane failure until this time */
     uint32_t restorations[SL_OWNER_GROUPS_MAX]; /* mailbox counts already reported */
-    struct sl_served served;
+    struct sl_vip_responder served;
     struct { /* private to the engine core */
         uint32_t left;
         uint64_t next_ns;
@@ -50,7 +50,7 @@ struct sl_owner_mgr {
 int sl_owner_mgr_open(struct sl_owner_mgr *mgr, struct sl_options *options);
 
 /* Attach to the runtime and event loop. Call before the workers start. Return 0 or -errno. */
-int sl_owner_mgr_serve(struct sl_owner_mgr *mgr, struct sl_runtime *runtime, struct sl_loop *loop,
+int sl_owner_mgr_start(struct sl_owner_mgr *mgr, struct sl_runtime *runtime, struct sl_loop *loop,
                        struct sl_alarms *alarms);
 
 /* Call after the workers have stopped, even if sl_owner_mgr_open() failed. */
@@ -59,12 +59,12 @@ void sl_owner_mgr_close(struct sl_owner_mgr *mgr);
 /* ---- Control socket ---- */
 
 /* Implementations of `owners` and `move` in struct sl_lease_access. */
-int sl_owner_report_list(const struct sl_owner_mgr *mgr,
+int sl_owner_mgr_list_groups(const struct sl_owner_mgr *mgr,
                          struct sl_node_owner out[SL_OWNER_GROUPS_MAX]);
-int sl_owner_report_move(const struct sl_owner_mgr *mgr, const struct sl_node_move *move,
+int sl_owner_mgr_move_group(const struct sl_owner_mgr *mgr, const struct sl_node_move *move,
                          sl_command_done_fn done, void *done_context);
 
 /* Sets `waits_for` and `needed_for`. */
-void sl_owner_report_duties(const struct sl_owner_mgr *mgr, struct sl_node_info *info);
+void sl_owner_mgr_fill_info(const struct sl_owner_mgr *mgr, struct sl_node_info *info);
 
 __END_DECLS

@@ -36,7 +36,7 @@ enum sl_suite {
 struct sl_aead_key;
 
 /* One in-place encryption or decryption operation. */
-struct sl_aead_text {
+struct sl_aead_op {
     const struct sl_aead_key *key;
     const uint8_t *nonce; /* SL_AEAD_NONCE_BYTES; must never be reused with the same key */
     const uint8_t *aad;  /* authenticated but not encrypted */
@@ -49,19 +49,19 @@ struct sl_aead_text {
 struct sl_aead;
 
 /* One backend's implementation of one cipher suite. */
-struct sl_aead_library {
+struct sl_aead_backend {
     const char *name;
     uint32_t struct_bytes; /* size of the backend's expanded key struct */
     bool can_trim_key;   /* the tail of that struct is unused unless key_set writes it */
     /* Returns false if the backend is not usable on this host. */
     bool (*init)(struct sl_aead *aead);
     void (*key_set)(const struct sl_aead *aead, struct sl_aead_key *key, const uint8_t *raw);
-    void (*seal_burst)(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count);
-    void (*open_burst)(const struct sl_aead *aead, struct sl_aead_text *texts, uint32_t count);
+    void (*seal_burst)(const struct sl_aead *aead, struct sl_aead_op *texts, uint32_t count);
+    void (*open_burst)(const struct sl_aead *aead, struct sl_aead_op *texts, uint32_t count);
 };
 
 struct sl_aead {
-    const struct sl_aead_library *library;
+    const struct sl_aead_backend *library;
     enum sl_suite suite;
     void *manager; /* backend state in caller-provided memory; may be NULL */
     uint32_t manager_bytes;
@@ -86,7 +86,7 @@ int sl_aead_init(struct sl_aead *aead, enum sl_suite suite, void *memory);
 void sl_aead_close(struct sl_aead *aead);
 
 /* Return whether concurrent AES-GCM calls contend for a cache line in the installed library. */
-bool sl_aead_threads_contend(void);
+bool sl_aead_has_thread_contention(void);
 
 /* Return the name of the selected backend. */
 static inline const char *sl_aead_name(const struct sl_aead *aead)
@@ -100,20 +100,20 @@ static inline void sl_aead_key_set(const struct sl_aead *aead, struct sl_aead_ke
     aead->library->key_set(aead, key, raw);
 }
 
-static inline void sl_aead_seal_n(const struct sl_aead *aead, struct sl_aead_text *ops,
+static inline void sl_aead_seal_burst(const struct sl_aead *aead, struct sl_aead_op *ops,
                                   uint32_t count)
 {
     aead->library->seal_burst(aead, ops, count);
 }
 
-static inline void sl_aead_open_n(const struct sl_aead *aead, struct sl_aead_text *ops,
+static inline void sl_aead_open_burst(const struct sl_aead *aead, struct sl_aead_op *ops,
                                   uint32_t count)
 {
     aead->library->open_burst(aead, ops, count);
 }
 
 /* Compare two authentication tags in constant time. */
-static inline bool sl_tags_are_equal(const uint8_t a[SL_AEAD_TAG_BYTES],
+static inline bool sl_aead_tags_equal(const uint8_t a[SL_AEAD_TAG_BYTES],
                                      const uint8_t b[SL_AEAD_TAG_BYTES])
 {
     uint64_t x[2], y[2];
@@ -130,11 +130,11 @@ static inline bool sl_tags_are_equal(const uint8_t a[SL_AEAD_TAG_BYTES],
  * HKDF-Extract: derive a uniform secret from nonuniform input, such as an X25519 result. Random
  * keys can skip this step (section 3.3). `salt` is a NUL-terminated string.
  */
-void sl_extract(const char *salt, const uint8_t shared[SL_SECRET_BYTES],
+void sl_hkdf_extract(const char *salt, const uint8_t shared[SL_SECRET_BYTES],
                 uint8_t secret[SL_SECRET_BYTES]);
 
 /* HKDF-Expand. `out_bytes` must not exceed 255 * 32. Deriving one key takes about 0.4 us. */
-void sl_derive(const uint8_t secret[SL_SECRET_BYTES], const void *info, uint32_t info_bytes,
+void sl_hkdf_expand(const uint8_t secret[SL_SECRET_BYTES], const void *info, uint32_t info_bytes,
                uint8_t *out, uint32_t out_bytes);
 
 __END_DECLS

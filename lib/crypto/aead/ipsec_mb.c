@@ -42,7 +42,7 @@ static bool init_backend(struct sl_aead *aead)
  * Prefetch the parts of an expanded key that a short message needs: the AES round keys at the start
  * and the lowest powers of the GHASH key at the end.
  */
-static inline void prefetch_key(const struct sl_aead_text *op, uint32_t key_bytes)
+static inline void prefetch_key(const struct sl_aead_op *op, uint32_t key_bytes)
 {
     const uint8_t *key = (const uint8_t *)op->key;
     for (uint32_t at = 0; at < 4 * 64; at += 64) {
@@ -61,30 +61,30 @@ static void aes_256_key_set(const struct sl_aead *aead, struct sl_aead_key *key,
     IMB_AES256_GCM_PRE(get_manager(aead), raw, (struct gcm_key_data *)(void *)key);
 }
 
-static void gcm_seal(aes_gcm_enc_dec_t seal, const struct sl_aead_text *op)
+static void gcm_seal(aes_gcm_enc_dec_t seal, const struct sl_aead_op *op)
 {
     struct gcm_context_data context;
     seal((const struct gcm_key_data *)(const void *)op->key, &context, op->text, op->text,
          op->text_bytes, op->nonce, op->aad, op->aad_bytes, op->tag, SL_AEAD_TAG_BYTES);
 }
 
-static bool gcm_open(aes_gcm_enc_dec_t open, const struct sl_aead_text *op)
+static bool gcm_open(aes_gcm_enc_dec_t open, const struct sl_aead_op *op)
 {
     struct gcm_context_data context;
     uint8_t tag[SL_AEAD_TAG_BYTES];
     open((const struct gcm_key_data *)(const void *)op->key, &context, op->text, op->text,
          op->text_bytes, op->nonce, op->aad, op->aad_bytes, tag, SL_AEAD_TAG_BYTES);
-    return sl_tags_are_equal(tag, op->tag);
+    return sl_aead_tags_equal(tag, op->tag);
 }
 
-static void aes_128_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
+static void aes_128_seal_burst(const struct sl_aead *aead, struct sl_aead_op *ops, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
         gcm_seal(get_manager(aead)->gcm128_enc, &ops[i]);
 }
 
 static inline void gcm_open_burst(aes_gcm_enc_dec_t open, uint32_t key_bytes,
-                                  struct sl_aead_text *ops, uint32_t count)
+                                  struct sl_aead_op *ops, uint32_t count)
 {
     for (uint32_t i = 0; i < PREFETCH_OFFSET && i < count; i++)
         prefetch_key(&ops[i], key_bytes);
@@ -95,32 +95,32 @@ static inline void gcm_open_burst(aes_gcm_enc_dec_t open, uint32_t key_bytes,
     }
 }
 
-static void aes_128_open_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
+static void aes_128_open_burst(const struct sl_aead *aead, struct sl_aead_op *ops, uint32_t count)
 {
     gcm_open_burst(get_manager(aead)->gcm128_dec, aead->prepared_bytes, ops, count);
 }
 
-static void aes_256_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
+static void aes_256_seal_burst(const struct sl_aead *aead, struct sl_aead_op *ops, uint32_t count)
 {
     for (uint32_t i = 0; i < count; i++)
         gcm_seal(get_manager(aead)->gcm256_enc, &ops[i]);
 }
 
-static void aes_256_open_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
+static void aes_256_open_burst(const struct sl_aead *aead, struct sl_aead_op *ops, uint32_t count)
 {
     gcm_open_burst(get_manager(aead)->gcm256_dec, aead->prepared_bytes, ops, count);
 }
 
 #define NAME "intel-ipsec-mb"
 
-const struct sl_aead_library sl_ipsec_mb_aes_128_gcm = {NAME,
+const struct sl_aead_backend sl_ipsec_mb_aes_128_gcm = {NAME,
                                                         sizeof(struct gcm_key_data),
                                                         true,
                                                         init_backend,
                                                         aes_128_key_set,
                                                         aes_128_seal_burst,
                                                         aes_128_open_burst};
-const struct sl_aead_library sl_ipsec_mb_aes_256_gcm = {NAME,
+const struct sl_aead_backend sl_ipsec_mb_aes_256_gcm = {NAME,
                                                         sizeof(struct gcm_key_data),
                                                         true,
                                                         init_backend,

@@ -34,9 +34,9 @@ static void exercise_key(const struct sl_aead *aead, struct sl_aead_key *key)
     uint8_t text[TEXT_BYTES_MAX] = {0}, tag[SL_AEAD_TAG_BYTES];
     sl_aead_key_set(aead, key, test_key);
     for (uint32_t bytes = 0; bytes <= TEXT_BYTES_MAX; bytes += TEXT_BYTES_STEP) {
-        struct sl_aead_text one = {key, zeros, zeros, text, tag, bytes, bytes, false};
-        sl_aead_seal_n(aead, &one, 1);
-        sl_aead_open_n(aead, &one, 1);
+        struct sl_aead_op one = {key, zeros, zeros, text, tag, bytes, bytes, false};
+        sl_aead_seal_burst(aead, &one, 1);
+        sl_aead_open_burst(aead, &one, 1);
     }
 }
 
@@ -56,7 +56,7 @@ uint32_t sl_aead_trimmed_key_bytes(const struct sl_aead *aead)
     const uint32_t full = aead->library->struct_bytes, trimmed = measure_written_bytes(aead);
     const size_t page_bytes = (size_t)sysconf(_SC_PAGESIZE);
     struct sl_secret_memory pages;
-    if (trimmed >= full || full > page_bytes || sl_secret_memory_take(&pages, 2 * page_bytes) != 0)
+    if (trimmed >= full || full > page_bytes || sl_secret_memory_alloc(&pages, 2 * page_bytes) != 0)
         return full;
     madvise(pages.addr, pages.bytes, MADV_NOHUGEPAGE); /* so that each page faults on its own */
     uint8_t *guard = (uint8_t *)pages.addr + page_bytes;

@@ -23,7 +23,7 @@ struct gcm {
     } cipher;
 };
 
-static const struct gcm *get_gcm_key(const struct sl_aead_text *op)
+static const struct gcm *get_gcm_key(const struct sl_aead_op *op)
 {
     return (const struct gcm *)(const void *)op->key;
 }
@@ -44,13 +44,13 @@ static void aes_256_key_set(const struct sl_aead *aead, struct sl_aead_key *key,
     gcm_set_key(&gcm->hash, &gcm->cipher, (nettle_cipher_func *)aes256_encrypt);
 }
 
-static void gcm_init_context(struct gcm_ctx *context, const struct sl_aead_text *op)
+static void gcm_init_context(struct gcm_ctx *context, const struct sl_aead_op *op)
 {
     gcm_set_iv(context, &get_gcm_key(op)->hash, SL_AEAD_NONCE_BYTES, op->nonce);
     gcm_update(context, &get_gcm_key(op)->hash, op->aad_bytes, op->aad);
 }
 
-static void gcm_seal(nettle_cipher_func *cipher, const struct sl_aead_text *op)
+static void gcm_seal(nettle_cipher_func *cipher, const struct sl_aead_op *op)
 {
     const struct gcm *gcm = get_gcm_key(op);
     struct gcm_ctx context;
@@ -59,7 +59,7 @@ static void gcm_seal(nettle_cipher_func *cipher, const struct sl_aead_text *op)
     gcm_digest(&context, &gcm->hash, &gcm->cipher, cipher, SL_AEAD_TAG_BYTES, op->tag);
 }
 
-static bool gcm_open(nettle_cipher_func *cipher, const struct sl_aead_text *op)
+static bool gcm_open(nettle_cipher_func *cipher, const struct sl_aead_op *op)
 {
     const struct gcm *gcm = get_gcm_key(op);
     struct gcm_ctx context;
@@ -67,31 +67,31 @@ static bool gcm_open(nettle_cipher_func *cipher, const struct sl_aead_text *op)
     gcm_init_context(&context, op);
     gcm_decrypt(&context, &gcm->hash, &gcm->cipher, cipher, op->text_bytes, op->text, op->text);
     gcm_digest(&context, &gcm->hash, &gcm->cipher, cipher, SL_AEAD_TAG_BYTES, tag);
-    return sl_tags_are_equal(tag, op->tag);
+    return sl_aead_tags_equal(tag, op->tag);
 }
 
-static void aes_128_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
+static void aes_128_seal_burst(const struct sl_aead *aead, struct sl_aead_op *ops, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++)
         gcm_seal((nettle_cipher_func *)aes128_encrypt, &ops[i]);
 }
 
-static void aes_128_open_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
+static void aes_128_open_burst(const struct sl_aead *aead, struct sl_aead_op *ops, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++)
         ops[i].is_authentic = gcm_open((nettle_cipher_func *)aes128_encrypt, &ops[i]);
 }
 
-static void aes_256_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
+static void aes_256_seal_burst(const struct sl_aead *aead, struct sl_aead_op *ops, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++)
         gcm_seal((nettle_cipher_func *)aes256_encrypt, &ops[i]);
 }
 
-static void aes_256_open_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
+static void aes_256_open_burst(const struct sl_aead *aead, struct sl_aead_op *ops, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++)
@@ -107,7 +107,7 @@ static void chacha_key_set(const struct sl_aead *aead, struct sl_aead_key *key, 
 }
 
 /* nettle keeps the key and the per-message state in one context, so work on a copy. */
-static struct chacha_poly1305_ctx chacha_init_context(const struct sl_aead_text *op)
+static struct chacha_poly1305_ctx chacha_init_context(const struct sl_aead_op *op)
 {
     struct chacha_poly1305_ctx context = *(const struct chacha_poly1305_ctx *)(const void *)op->key;
     chacha_poly1305_set_nonce(&context, op->nonce);
@@ -115,47 +115,47 @@ static struct chacha_poly1305_ctx chacha_init_context(const struct sl_aead_text 
     return context;
 }
 
-static void chacha_seal_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
+static void chacha_seal_burst(const struct sl_aead *aead, struct sl_aead_op *ops, uint32_t count)
 {
     (void)aead;
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_aead_text *op = &ops[i];
+        const struct sl_aead_op *op = &ops[i];
         struct chacha_poly1305_ctx context = chacha_init_context(op);
         chacha_poly1305_encrypt(&context, op->text_bytes, op->text, op->text);
         chacha_poly1305_digest(&context, SL_AEAD_TAG_BYTES, op->tag);
     }
 }
 
-static void chacha_open_burst(const struct sl_aead *aead, struct sl_aead_text *ops, uint32_t count)
+static void chacha_open_burst(const struct sl_aead *aead, struct sl_aead_op *ops, uint32_t count)
 {
     uint8_t tag[SL_AEAD_TAG_BYTES];
     (void)aead;
     for (uint32_t i = 0; i < count; i++) {
-        struct sl_aead_text *op = &ops[i];
+        struct sl_aead_op *op = &ops[i];
         struct chacha_poly1305_ctx context = chacha_init_context(op);
         chacha_poly1305_decrypt(&context, op->text_bytes, op->text, op->text);
         chacha_poly1305_digest(&context, SL_AEAD_TAG_BYTES, tag);
-        op->is_authentic = sl_tags_are_equal(tag, op->tag);
+        op->is_authentic = sl_aead_tags_equal(tag, op->tag);
     }
 }
 
 #define NAME "nettle"
 
-const struct sl_aead_library sl_nettle_aes_128_gcm = {NAME,
+const struct sl_aead_backend sl_nettle_aes_128_gcm = {NAME,
                                                       sizeof(struct gcm),
                                                       false,
                                                       init_backend,
                                                       aes_128_key_set,
                                                       aes_128_seal_burst,
                                                       aes_128_open_burst};
-const struct sl_aead_library sl_nettle_aes_256_gcm = {NAME,
+const struct sl_aead_backend sl_nettle_aes_256_gcm = {NAME,
                                                       sizeof(struct gcm),
                                                       false,
                                                       init_backend,
                                                       aes_256_key_set,
                                                       aes_256_seal_burst,
                                                       aes_256_open_burst};
-const struct sl_aead_library sl_nettle_chacha20_poly1305 = {NAME,
+const struct sl_aead_backend sl_nettle_chacha20_poly1305 = {NAME,
                                                             sizeof(struct chacha_poly1305_ctx),
                                                             false,
                                                             init_backend,

@@ -27,7 +27,7 @@
 
 __BEGIN_DECLS
 
-#define SL_BUCKET_PLACES     4
+#define SL_ASSOCIATION_BUCKET_SIZE     4
 #define SL_PREPARED_KEYS_MAX 16384
 
 /*
@@ -91,14 +91,14 @@ static inline struct sl_aead_key *sl_association_key(const struct sl_association
     return (struct sl_aead_key *)(void *)(table->keys + (uint64_t)a->slot * table->key_bytes);
 }
 
-static inline struct sl_replay *sl_association_replay(const struct sl_associations *table,
+static inline struct sl_replay *sl_association_replay_window(const struct sl_associations *table,
                                                       const struct sl_association *a)
 {
     return &table->replays[a->slot];
 }
 
 /** Return the association's entry in the cache of derived keys, or NULL if there is no cache. */
-static inline struct sl_derived_key *sl_association_derived(const struct sl_associations *table,
+static inline struct sl_derived_key *sl_association_derived_key(const struct sl_associations *table,
                                                             const struct sl_association *a)
 {
     return table->derived != NULL ? &table->derived[a - table->entries] : NULL;
@@ -113,7 +113,7 @@ static inline uint32_t sl_association_bucket(const struct sl_associations *table
         (__uint128_t)(sender_id ^ table->bucket_key.k0) * (table->bucket_key.k1 ^ lane);
     const uint64_t hash = (uint64_t)(product >> 64) ^ (uint64_t)product;
     const uint64_t half = which == 0 ? hash >> 32 : (uint32_t)hash;
-    return (uint32_t)(half * table->bucket_count >> 32) * SL_BUCKET_PLACES;
+    return (uint32_t)(half * table->bucket_count >> 32) * SL_ASSOCIATION_BUCKET_SIZE;
 }
 
 static inline void sl_associations_prefetch(const struct sl_associations *table,
@@ -129,7 +129,7 @@ static inline struct sl_association *sl_associations_find(const struct sl_associ
 {
     for (uint32_t which = 0; which < 2; which++) {
         uint32_t first = sl_association_bucket(table, header->sender_id, header->lane, which);
-        for (uint32_t i = first; i < first + SL_BUCKET_PLACES; i++) {
+        for (uint32_t i = first; i < first + SL_ASSOCIATION_BUCKET_SIZE; i++) {
             struct sl_association *a = &table->entries[i];
             if (a->sender_id == header->sender_id && a->boot_salt == header->boot_salt &&
                 a->lane == header->lane)
@@ -143,14 +143,14 @@ static inline struct sl_association *sl_associations_find(const struct sl_associ
  * Return the highest counter accepted from the sender's lane, or 0. Far-future and normal key
  * epochs are tracked separately, so a forged far-future epoch cannot lock out the real sender.
  */
-uint64_t sl_associations_newest(const struct sl_associations *table,
+uint64_t sl_associations_max_counter(const struct sl_associations *table,
                                 const struct sl_header *header);
 
 /*
  * Return whether an honest sender could have reached the frame's counter. `a` is the frame's
  * association, or NULL if there is none yet.
  */
-bool sl_associations_allow(const struct sl_associations *table, const struct sl_association *a,
+bool sl_associations_is_counter_plausible(const struct sl_associations *table, const struct sl_association *a,
                            const struct sl_header *header);
 
 /*
@@ -161,12 +161,12 @@ struct sl_association *sl_associations_add(struct sl_associations *table,
                                            const struct sl_header *header);
 
 /* Assign a slot if the association has none. Required before writing its key or replay bitmap. */
-void sl_associations_give_slot(struct sl_associations *table, struct sl_association *a);
+void sl_associations_assign_slot(struct sl_associations *table, struct sl_association *a);
 
 /*
  * Invalidate all cached keys after a key ring or pairwise secret has changed. Replay windows are
  * preserved, so reinstalling an old key does not allow replays.
  */
-void sl_associations_forget_keys(struct sl_associations *table);
+void sl_associations_invalidate_keys(struct sl_associations *table);
 
 __END_DECLS

@@ -8,7 +8,7 @@
 #define LABEL_BYTES  16
 #define SENDER_BYTES (SL_HEADER_LANE_AT - AT_CLUSTER) /* cluster, sender, boot salt */
 
-void sl_envelope_derive(const struct sl_group_key *group, const uint8_t *pair_secret,
+void sl_envelope_derive_key(const struct sl_group_key *group, const uint8_t *pair_secret,
                         const uint8_t *frame, uint32_t number, uint8_t raw[SL_AEAD_KEY_BYTES_MAX])
 {
     struct {
@@ -21,19 +21,19 @@ void sl_envelope_derive(const struct sl_group_key *group, const uint8_t *pair_se
     sl_be32_store(info.number, number);
     memcpy(info.group_secret, group->secret, SL_SECRET_BYTES);
     if (pair_secret != NULL)
-        sl_derive(pair_secret, &info, sizeof(info), raw, raw_bytes);
+        sl_hkdf_expand(pair_secret, &info, sizeof(info), raw, raw_bytes);
     else
-        sl_derive(group->secret, &info, sizeof(info) - SL_SECRET_BYTES, raw, raw_bytes);
+        sl_hkdf_expand(group->secret, &info, sizeof(info) - SL_SECRET_BYTES, raw, raw_bytes);
     explicit_bzero(&info, sizeof(info));
     sl_secret_scrub();
 }
 
-void sl_envelope_key(const struct sl_aead *aeads, const struct sl_group_key *group,
+void sl_envelope_prepare_key(const struct sl_aead *aeads, const struct sl_group_key *group,
                      const uint8_t *pair_secret, const uint8_t *frame, uint32_t number,
                      struct sl_aead_key *key)
 {
     uint8_t raw[SL_AEAD_KEY_BYTES_MAX];
-    sl_envelope_derive(group, pair_secret, frame, number, raw);
+    sl_envelope_derive_key(group, pair_secret, frame, number, raw);
     sl_aead_key_set(&aeads[group->suite], key, raw);
     explicit_bzero(raw, sizeof(raw));
     sl_secret_scrub();

@@ -35,7 +35,7 @@ static bool exceeds_tx_counter(const struct sl_seal_node *node, uint64_t lane_co
            reported > __atomic_load_n(&lane->counter, __ATOMIC_RELAXED);
 }
 
-void sl_key_epoch_note_heard(struct sl_seal_node *node, uint64_t lane_counter, uint32_t count_from,
+void sl_key_epoch_handle_old_counter(struct sl_seal_node *node, uint64_t lane_counter, uint32_t count_from,
                              uint64_t entropy)
 {
     if (count_from > sl_key_epoch_load(node).count_from && exceeds_tx_counter(node, lane_counter))
@@ -55,20 +55,20 @@ static bool allow_counter_reset(struct sl_seal_node *node, uint64_t now_s)
     return true;
 }
 
-void sl_key_epoch_note_too_late(struct sl_seal_node *node, uint64_t lane_counter, uint64_t now_s,
+void sl_key_epoch_handle_excessive_counter(struct sl_seal_node *node, uint64_t lane_counter, uint64_t now_s,
                                 uint64_t entropy)
 {
     const struct sl_key_epoch current = sl_key_epoch_load(node);
     if (current.count_from > now_s + SL_KEY_EPOCH_AHEAD_S &&
         exceeds_tx_counter(node, lane_counter) &&
         (node->pairs == NULL || allow_counter_reset(node, now_s)))
-        start_epoch(node, current, sl_key_epoch_at(now_s).count_from, entropy);
+        start_epoch(node, current, sl_key_epoch_initial(now_s).count_from, entropy);
 }
 
 /* A larger change between two calls is a clock step rather than slewing. */
 #define CLOCK_JUMP_US 100000
 
-void sl_key_epoch_note_wall(struct sl_seal_node *node, uint64_t zero_us)
+void sl_key_epoch_check_clock_jump(struct sl_seal_node *node, uint64_t zero_us)
 {
     const uint64_t before_us = __atomic_exchange_n(&node->wall_zero_us, zero_us, __ATOMIC_RELAXED);
     if (before_us == 0 || zero_us - before_us + CLOCK_JUMP_US <= 2 * CLOCK_JUMP_US)

@@ -14,7 +14,7 @@ __BEGIN_DECLS
  * Return the first key epoch of a node that starts at Unix time `wall_s`. The time is capped
  * because peers reject starts that are too far ahead (lib/api/word.h).
  */
-static inline struct sl_key_epoch sl_key_epoch_at(uint64_t wall_s)
+static inline struct sl_key_epoch sl_key_epoch_initial(uint64_t wall_s)
 {
     const uint64_t from = wall_s < SL_GENERATION_START_MAX ? wall_s : SL_GENERATION_START_MAX;
     return (struct sl_key_epoch){.count_from = (uint32_t)from, .salt = 0};
@@ -31,7 +31,7 @@ void sl_key_epoch_renew(struct sl_seal_node *node, uint32_t count_from, uint64_t
  * from key number `count_from`. The report is ignored if the lane has already reached that counter,
  * because replayed frames trigger such reports too.
  */
-void sl_key_epoch_note_heard(struct sl_seal_node *node, uint64_t lane_counter, uint32_t count_from,
+void sl_key_epoch_handle_old_counter(struct sl_seal_node *node, uint64_t lane_counter, uint32_t count_from,
                              uint64_t entropy);
 
 /*
@@ -39,13 +39,13 @@ void sl_key_epoch_note_heard(struct sl_seal_node *node, uint64_t lane_counter, u
  * the group key can provoke one. If the current key epoch is far-future, restart from the present
  * time, because receivers track far-future epochs separately.
  */
-void sl_key_epoch_note_too_late(struct sl_seal_node *node, uint64_t lane_counter, uint64_t now_s,
+void sl_key_epoch_handle_excessive_counter(struct sl_seal_node *node, uint64_t lane_counter, uint64_t now_s,
                                 uint64_t entropy);
 
 /*
  * Start a new key epoch if the wall clock has jumped since the last call. `zero_us` is the wall
  * clock minus the monotonic clock, in microseconds.
  */
-void sl_key_epoch_note_wall(struct sl_seal_node *node, uint64_t zero_us);
+void sl_key_epoch_check_clock_jump(struct sl_seal_node *node, uint64_t zero_us);
 
 __END_DECLS

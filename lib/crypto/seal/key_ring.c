@@ -11,7 +11,7 @@
 #include "lib/base/refuse.h"
 #include "lib/base/secret_memory.h"
 
-struct sl_group_key sl_group_key_make(enum sl_suite suite, const uint8_t secret[SL_SECRET_BYTES])
+struct sl_group_key sl_group_key_from_secret(enum sl_suite suite, const uint8_t secret[SL_SECRET_BYTES])
 {
     static const char label[] = "starling 1 group";
     uint8_t info[sizeof(label)], out[20];
@@ -19,7 +19,7 @@ struct sl_group_key sl_group_key_make(enum sl_suite suite, const uint8_t secret[
     memcpy(info, label, sizeof(label) - 1);
     info[sizeof(label) - 1] = (uint8_t)suite;
     memcpy(key.secret, secret, sizeof(key.secret));
-    sl_derive(secret, info, sizeof(info), out, sizeof(out));
+    sl_hkdf_expand(secret, info, sizeof(info), out, sizeof(out));
     key.check[0] = sl_be64_load(out);
     key.check[1] = sl_be64_load(out + 8) | 1;
     key.fingerprint = sl_be32_load(out + 16);
@@ -44,16 +44,16 @@ bool sl_key_ring_equal(const struct sl_key_ring *a, const struct sl_key_ring *b)
     return is_equal;
 }
 
-void sl_key_ring_succeed(struct sl_key_ring *next, const struct sl_key_ring *ring, uint64_t now_ns)
+void sl_key_ring_prepare_successor(struct sl_key_ring *next, const struct sl_key_ring *ring, uint64_t now_ns)
 {
     const struct sl_group_key *kept = sl_key_ring_find(next, ring->keys[0].id);
     next->number = ring->number + 1;
     next->skipped_ns = kept != NULL && keys_equal(kept, &ring->keys[0]) ? ring->skipped_ns : now_ns;
 }
 
-struct sl_key_note sl_key_ring_note(const struct sl_key_ring *ring)
+struct sl_key_info sl_key_ring_fingerprints(const struct sl_key_ring *ring)
 {
-    struct sl_key_note info = {.count = ring->count};
+    struct sl_key_info info = {.count = ring->count};
     for (uint32_t i = 0; i < ring->count; i++)
         info.fingerprints[i] = ring->keys[i].fingerprint;
     return info;
@@ -71,7 +71,7 @@ int sl_key_ring_install(struct sl_key_ring *ring, const struct sl_group_key *key
     return 0;
 }
 
-int sl_key_ring_use(struct sl_key_ring *ring, uint16_t id)
+int sl_key_ring_set_primary(struct sl_key_ring *ring, uint16_t id)
 {
     const struct sl_group_key *key = sl_key_ring_find(ring, id);
     if (key == NULL)
@@ -140,11 +140,11 @@ static __attribute__((noinline)) const char *parse_line(const char *line, size_t
         return "unknown cipher suite: expected AES-128-GCM, AES-256-GCM or ChaCha20-Poly1305";
     const char *digits = line + suite_bytes;
     const size_t digits_bytes = trim_whitespace(&digits, bytes - suite_bytes);
-    if (!sl_hex_read(digits, digits_bytes, secret, sizeof(secret))) {
+    if (!sl_hex_decode(digits, digits_bytes, secret, sizeof(secret))) {
         explicit_bzero(secret, sizeof(secret));
         return "expected 64 hexadecimal digits after the suite, and nothing else";
     }
-    struct sl_group_key key = sl_group_key_make(suite, secret);
+    struct sl_group_key key = sl_group_key_from_secret(suite, secret);
     int error = sl_key_ring_install(ring, &key);
     explicit_bzero(&key, sizeof(key));
     explicit_bzero(secret, sizeof(secret));
@@ -155,7 +155,7 @@ static __attribute__((noinline)) const char *parse_line(const char *line, size_t
     return error == -ENOSPC ? "too many keys (the maximum is 4); remove one" : NULL;
 }
 
-int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
+int sl_key_ring_parse(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
                      size_t errbuf_size)
 {
     const char *end = text + bytes;
@@ -165,11 +165,11 @@ int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, c
         const char *error = parse_line(text, (size_t)(line_end - text), ring);
         sl_secret_scrub();
         if (error != NULL)
-            return sl_refuse(EBADMSG, errbuf, errbuf_size, "line %u: %s", number, error);
+            return sl_errorf(EBADMSG, errbuf, errbuf_size, "line %u: %s", number, error);
         text = line_end + 1;
     }
     if (ring->count == 0)
-        return sl_refuse(EBADMSG, errbuf, errbuf_size,
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
                          "no keys found; restore the file or copy it from another member");
     return 0;
 }

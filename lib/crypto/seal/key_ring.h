@@ -20,7 +20,7 @@ __BEGIN_DECLS
 
 struct sl_group_key {
     uint8_t secret[SL_SECRET_BYTES]; /* random */
-    uint64_t check[2];               /* derived from the secret; see sl_envelope_check() */
+    uint64_t check[2];               /* derived from the secret; see sl_envelope_check_value() */
     uint32_t fingerprint;            /* derived from the secret; advertised during a rotation */
     uint16_t id;                     /* sent in each frame; never 0, and not globally unique */
     uint8_t suite;                   /* enum sl_suite */
@@ -33,7 +33,7 @@ struct sl_key_ring {
     struct sl_group_key keys[SL_RING_KEYS_MAX]; /* primary key first; IDs are distinct */
 };
 
-struct sl_group_key sl_group_key_make(enum sl_suite suite, const uint8_t secret[SL_SECRET_BYTES]);
+struct sl_group_key sl_group_key_from_secret(enum sl_suite suite, const uint8_t secret[SL_SECRET_BYTES]);
 
 /* Return the key with this ID, or NULL. */
 static inline const struct sl_group_key *sl_key_ring_find(const struct sl_key_ring *ring,
@@ -50,10 +50,10 @@ static inline const struct sl_group_key *sl_key_ring_find(const struct sl_key_ri
 bool sl_key_ring_equal(const struct sl_key_ring *a, const struct sl_key_ring *b);
 
 /* Set the version and skipped_ns of `next` before it replaces `ring`. `now_ns` is engine time. */
-void sl_key_ring_succeed(struct sl_key_ring *next, const struct sl_key_ring *ring, uint64_t now_ns);
+void sl_key_ring_prepare_successor(struct sl_key_ring *next, const struct sl_key_ring *ring, uint64_t now_ns);
 
 /* Return the key fingerprints that the node advertises in its claim. */
-struct sl_key_note sl_key_ring_note(const struct sl_key_ring *ring);
+struct sl_key_info sl_key_ring_fingerprints(const struct sl_key_ring *ring);
 
 /*
  * Append a key. Returns 0, -EALREADY if it is already installed, -EEXIST if a different key has the
@@ -61,7 +61,7 @@ struct sl_key_note sl_key_ring_note(const struct sl_key_ring *ring);
  */
 int sl_key_ring_install(struct sl_key_ring *ring, const struct sl_group_key *key);
 /* Make a key the primary key. Returns 0, -EALREADY, or -ENOENT. */
-int sl_key_ring_use(struct sl_key_ring *ring, uint16_t id);
+int sl_key_ring_set_primary(struct sl_key_ring *ring, uint16_t id);
 /* Remove a key. Returns 0, -EBUSY for the primary key, or -ENOENT. */
 int sl_key_ring_retire(struct sl_key_ring *ring, uint16_t id);
 
@@ -71,7 +71,7 @@ int sl_key_ring_retire(struct sl_key_ring *ring, uint16_t id);
  * Parse a key file into a zeroed ring. Returns 0, or -EBADMSG with a message in `errbuf`. The
  * message never contains key material.
  */
-int sl_key_text_read(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
+int sl_key_ring_parse(const char *text, size_t bytes, struct sl_key_ring *ring, char *errbuf,
                      size_t errbuf_size);
 
 __END_DECLS

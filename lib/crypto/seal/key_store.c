@@ -12,12 +12,12 @@ struct sl_key_store *sl_key_store_create(struct sl_hash_key secret, uint64_t wal
     const size_t head_bytes = (sizeof(struct sl_key_store) / SL_CACHE_LINE + 1) * SL_CACHE_LINE;
     const size_t aead_bytes = sl_aead_memory_bytes();
     struct sl_secret_memory memory;
-    if (sl_secret_memory_take(&memory, head_bytes + SL_SUITE_COUNT * aead_bytes) != 0)
+    if (sl_secret_memory_alloc(&memory, head_bytes + SL_SUITE_COUNT * aead_bytes) != 0)
         return NULL;
     struct sl_key_store *s = memory.addr;
     s->memory = memory;
     s->node =
-        (struct sl_seal_node){.aeads = s->aeads, .secret = secret, .epoch = sl_key_epoch_at(wall_s)};
+        (struct sl_seal_node){.aeads = s->aeads, .secret = secret, .epoch = sl_key_epoch_initial(wall_s)};
     /* An unsupported suite is an error only if a key uses it. */
     uint8_t *at = (uint8_t *)memory.addr + head_bytes;
     for (int suite = SL_SUITE_NONE + 1; suite < SL_SUITE_COUNT; suite++, at += aead_bytes)
@@ -52,7 +52,7 @@ int sl_key_store_open_lane(struct sl_key_store *s, const struct sl_config *confi
 {
     struct sl_arena arena = sl_arena_dry();
     (void)create_lane(s, &arena, config);
-    if (sl_secret_memory_take(&s->lane_memory, arena.used_bytes) != 0)
+    if (sl_secret_memory_alloc(&s->lane_memory, arena.used_bytes) != 0)
         return -ENOMEM;
     arena = (struct sl_arena){s->lane_memory.addr, arena.used_bytes, 0};
     SL_ASSERT(create_lane(s, &arena, config));
@@ -82,7 +82,7 @@ void sl_key_store_activate(struct sl_key_store *s, uint64_t now_ns)
 {
     struct sl_key_ring *next = spare_ring(s);
     if (s->node.ring != NULL)
-        sl_key_ring_succeed(next, s->node.ring, now_ns);
+        sl_key_ring_prepare_successor(next, s->node.ring, now_ns);
     __atomic_store_n(&s->node.ring, next, __ATOMIC_RELEASE);
     sl_secret_scrub();
 }

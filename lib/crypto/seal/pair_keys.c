@@ -16,9 +16,9 @@ bool sl_pair_keys_create(struct sl_pair_keys *keys, struct sl_arena *arena, uint
     memset(keys, 0, sizeof(*keys));
     keys->key_bytes = prepared_bytes;
     keys->bucket_mask = count / BUCKET_SIZE - 1;
-    keys->slots = sl_arena_take(arena, count, sizeof(keys->slots[0]));
-    keys->entries = sl_arena_take(arena, count, sizeof(keys->entries[0]));
-    keys->keys = sl_arena_take(arena, count, keys->key_bytes);
+    keys->slots = sl_arena_alloc(arena, count, sizeof(keys->slots[0]));
+    keys->entries = sl_arena_alloc(arena, count, sizeof(keys->entries[0]));
+    keys->keys = sl_arena_alloc(arena, count, keys->key_bytes);
     return keys->keys != NULL;
 }
 
@@ -29,7 +29,7 @@ static uint32_t *candidate_entry(const struct sl_pair_keys *keys, uint64_t id, u
     return &keys->slots[(half & keys->bucket_mask) * BUCKET_SIZE + index % BUCKET_SIZE];
 }
 
-uint32_t sl_pair_keys_met(const struct sl_pair_keys *keys, uint64_t id)
+uint32_t sl_pair_keys_find(const struct sl_pair_keys *keys, uint64_t id)
 {
     for (uint32_t i = 0; i < 2 * BUCKET_SIZE; i++) {
         const uint32_t slot = *candidate_entry(keys, id, i);
@@ -63,9 +63,9 @@ static uint32_t alloc_slot(struct sl_pair_keys *keys, uint64_t id)
     return *(idle != NULL ? idle : candidate_entry(keys, id, 0)) - 1;
 }
 
-uint32_t sl_pair_keys_meet(struct sl_pair_keys *keys, uint64_t peer_id)
+uint32_t sl_pair_keys_find_or_add(struct sl_pair_keys *keys, uint64_t peer_id)
 {
-    uint32_t slot = sl_pair_keys_met(keys, peer_id);
+    uint32_t slot = sl_pair_keys_find(keys, peer_id);
     if (slot == SL_PAIR_SLOT_NONE) {
         slot = alloc_slot(keys, peer_id);
         keys->entries[slot] = (struct sl_pair_key){.peer_id = peer_id};
@@ -74,7 +74,7 @@ uint32_t sl_pair_keys_meet(struct sl_pair_keys *keys, uint64_t peer_id)
     return slot;
 }
 
-void sl_pair_keys_forget(struct sl_pair_keys *keys)
+void sl_pair_keys_invalidate(struct sl_pair_keys *keys)
 {
     for (uint32_t i = 0; i < keys->slots_used; i++)
         keys->entries[i].is_prepared = false;

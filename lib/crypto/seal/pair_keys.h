@@ -40,12 +40,12 @@ static inline struct sl_aead_key *sl_pair_key_at(const struct sl_pair_keys *keys
 #define SL_PAIR_SLOT_NONE UINT32_MAX
 
 /* Return a peer's slot, or SL_PAIR_SLOT_NONE if it is not cached. */
-uint32_t sl_pair_keys_met(const struct sl_pair_keys *keys, uint64_t peer_id);
+uint32_t sl_pair_keys_find(const struct sl_pair_keys *keys, uint64_t peer_id);
 
 /* Return a peer's slot, allocating one without a key if needed. This may evict another peer. */
-uint32_t sl_pair_keys_meet(struct sl_pair_keys *keys, uint64_t peer_id);
+uint32_t sl_pair_keys_find_or_add(struct sl_pair_keys *keys, uint64_t peer_id);
 
 /* Invalidate all cached keys after an input to their derivation has changed. */
-void sl_pair_keys_forget(struct sl_pair_keys *keys);
+void sl_pair_keys_invalidate(struct sl_pair_keys *keys);
 
 __END_DECLS

@@ -16,7 +16,7 @@ bool sl_pairs_create(struct sl_pairs *pairs, struct sl_arena *arena, uint64_t se
     memset(pairs, 0, sizeof(*pairs));
     pairs->self_id = self_id;
     pairs->bucket_mask = count / BUCKET_SIZE - 1;
-    pairs->entries = sl_arena_take(arena, count, sizeof(pairs->entries[0]));
+    pairs->entries = sl_arena_alloc(arena, count, sizeof(pairs->entries[0]));
     return pairs->entries != NULL;
 }
 
@@ -66,7 +66,7 @@ bool sl_pairs_read(struct sl_pairs *pairs, uint64_t id, uint8_t secret[SL_SECRET
     return found;
 }
 
-uint64_t sl_pairs_next_wanted(struct sl_pairs *pairs)
+uint64_t sl_pairs_dequeue_request(struct sl_pairs *pairs)
 {
     for (uint32_t i = 0; i < SL_PAIRS_WANTED; i++) {
         if (__atomic_load_n(&pairs->wanted[i], __ATOMIC_RELAXED) != 0)
@@ -80,7 +80,7 @@ bool sl_pairs_contain(const struct sl_pairs *pairs, uint64_t id)
     return find_entry(pairs, id, id) != NULL;
 }
 
-bool sl_pairs_lack(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start, bool is_wanted)
+bool sl_pairs_should_derive(const struct sl_pairs *pairs, uint64_t id, uint64_t key_start, bool is_wanted)
 {
     const struct sl_pair *p = find_entry(pairs, id, id);
     return p != NULL ? p->key_start != key_start : is_wanted || find_entry(pairs, id, 0) != NULL;

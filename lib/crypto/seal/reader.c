@@ -34,27 +34,27 @@ void sl_seal_reader_close(struct sl_seal_reader *reader)
     explicit_bzero(reader, sizeof(*reader));
 }
 
-bool sl_seal_reader_wants(const uint8_t *frame, uint32_t length_bytes)
+bool sl_seal_reader_is_sealed(const uint8_t *frame, uint32_t length_bytes)
 {
     struct sl_header header;
     return length_bytes <= SL_FRAME_BYTES_MAX &&
-           sl_header_take(frame, length_bytes, &header) == SL_WIRE_OK && header.suite != 0;
+           sl_header_parse(frame, length_bytes, &header) == SL_WIRE_OK && header.suite != 0;
 }
 
 bool sl_seal_reader_open(struct sl_seal_reader *reader, uint8_t *frame, uint32_t length_bytes)
 {
     uint8_t copy[SL_FRAME_BYTES_MAX]; /* a failed decryption destroys its input */
-    struct sl_aead_text text;
+    struct sl_aead_op text;
     const struct sl_group_key *group =
         sl_key_ring_find(&reader->ring, sl_be16_load(frame + SL_HEADER_KEY_AT));
     if (group == NULL || reader->aeads[group->suite].library == NULL ||
         frame[AT_SUITE] != group->suite)
         return false;
     uint64_t counter = sl_be64_load(frame + SL_HEADER_LANE_AT) & SL_COUNTER_MAX;
-    sl_envelope_key(reader->aeads, group, NULL, frame, sl_key_number(counter), reader->key);
+    sl_envelope_prepare_key(reader->aeads, group, NULL, frame, sl_key_number(counter), reader->key);
     memcpy(copy, frame, length_bytes);
-    sl_envelope_text(&text, reader->key, copy, length_bytes);
-    sl_aead_open_n(&reader->aeads[group->suite], &text, 1);
+    sl_envelope_init_op(&text, reader->key, copy, length_bytes);
+    sl_aead_open_burst(&reader->aeads[group->suite], &text, 1);
     if (!text.is_authentic)
         return false;
     memcpy(frame, copy, length_bytes);

@@ -25,7 +25,7 @@ void sl_seal_reader_init(struct sl_seal_reader *reader, void *memory);
 void sl_seal_reader_close(struct sl_seal_reader *reader);
 
 /* Return whether the frame has a valid header and is sealed. Safe for malformed input. */
-bool sl_seal_reader_wants(const uint8_t *frame, uint32_t length_bytes);
+bool sl_seal_reader_is_sealed(const uint8_t *frame, uint32_t length_bytes);
 
 /*
  * Decrypt a sealed frame in place. The header is preserved, except that the tag is zeroed to mark

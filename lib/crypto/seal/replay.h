@@ -41,7 +41,7 @@ static inline void sl_replay_fill(struct sl_replay *replay, uint64_t newest)
 }
 
 /* Return whether the counter would move the window past all accepted counters. */
-static inline bool sl_replay_jumps(struct sl_replay_head head, uint64_t counter)
+static inline bool sl_replay_is_beyond_window(struct sl_replay_head head, uint64_t counter)
 {
     return counter >= (uint64_t)head.newest + SL_REPLAY_FRAMES;
 }
@@ -62,11 +62,11 @@ static inline bool sl_replay_is_new(struct sl_replay *replay, struct sl_replay_h
  * Record an authenticated frame in the window. Returns false if it is no longer new, for example
  * because a duplicate was recorded after the sl_replay_is_new() check.
  */
-static inline bool sl_replay_note(struct sl_replay *replay, struct sl_replay_head *head,
+static inline bool sl_replay_update(struct sl_replay *replay, struct sl_replay_head *head,
                                   uint64_t counter)
 {
     const uint64_t newest = head->newest;
-    if (sl_replay_jumps(*head, counter)) {
+    if (sl_replay_is_beyond_window(*head, counter)) {
         *head = (struct sl_replay_head){counter & SL_COUNTER_MAX, false};
         return true;
     }

@@ -17,10 +17,10 @@ bool sl_seal_create(struct sl_seal *seal, struct sl_arena *arena, struct sl_seal
             prepared_bytes = aead->prepared_bytes;
     }
     *seal = (struct sl_seal){.node = node, .lane = lane};
-    seal->tx_key = sl_arena_take(arena, 1, prepared_bytes);
-    seal->trial_key = sl_arena_take(arena, 1, prepared_bytes);
-    seal->trial_raw = sl_arena_take(arena, 1, SL_AEAD_KEY_BYTES_MAX);
-    seal->old_quotas = sl_arena_take(arena, SL_OLD_QUOTAS, sizeof(*seal->old_quotas));
+    seal->tx_key = sl_arena_alloc(arena, 1, prepared_bytes);
+    seal->trial_key = sl_arena_alloc(arena, 1, prepared_bytes);
+    seal->trial_raw = sl_arena_alloc(arena, 1, SL_AEAD_KEY_BYTES_MAX);
+    seal->old_quotas = sl_arena_alloc(arena, SL_OLD_QUOTAS, sizeof(*seal->old_quotas));
     bool ok = sl_associations_create(&seal->rx_sas, arena, max_members, prepared_bytes);
     if (node->pairs != NULL) {
         (void)sl_associations_create(&seal->pair_rx_sas, arena, max_members, prepared_bytes);
@@ -62,8 +62,8 @@ static uint64_t update_tx_key(struct sl_seal *s, const struct sl_key_ring *ring,
     s->epoch_salt = epoch_salt;
     s->boot_salt = sl_be64_load(frame + SL_HEADER_SALT_AT) ^ epoch_salt;
     sl_be64_store(frame + SL_HEADER_SALT_AT, s->boot_salt);
-    sl_envelope_key(s->node->aeads, &ring->keys[0], NULL, frame, number, s->tx_key);
-    sl_pair_keys_forget(&s->pair_keys);
+    sl_envelope_prepare_key(s->node->aeads, &ring->keys[0], NULL, frame, number, s->tx_key);
+    sl_pair_keys_invalidate(&s->pair_keys);
     return counter;
 }
 
@@ -73,7 +73,7 @@ static uint64_t update_tx_key(struct sl_seal *s, const struct sl_key_ring *ring,
  */
 static inline void prepare_tx_ops(const struct sl_seal *s, const struct sl_group_key *group,
                                   uint64_t counter, const struct sl_sealed *frames, uint32_t count,
-                                  struct sl_aead_text *ops)
+                                  struct sl_aead_op *ops)
 {
     const struct sl_group_key used = {
         .id = group->id, .suite = group->suite, .check = {group->check[0], group->check[1]}};
@@ -82,15 +82,15 @@ static inline void prepare_tx_ops(const struct sl_seal *s, const struct sl_group
     const uint8_t lane = s->lane;
     for (uint32_t i = 0; i < count; i++) {
         uint8_t *frame = frames[i].frame;
-        sl_envelope_text(&ops[i], tx_key, frame, frames[i].length_bytes);
-        sl_envelope_stamp(frame, &used, boot_salt, lane, ++counter);
+        sl_envelope_init_op(&ops[i], tx_key, frame, frames[i].length_bytes);
+        sl_envelope_write_header(frame, &used, boot_salt, lane, ++counter);
     }
 }
 
 /* Return the cached TX key for a peer, or NULL. */
 static inline const struct sl_aead_key *find_pair_tx_key(struct sl_seal *s, uint64_t to_id)
 {
-    const uint32_t slot = sl_pair_keys_met(&s->pair_keys, to_id);
+    const uint32_t slot = sl_pair_keys_find(&s->pair_keys, to_id);
     if (slot == SL_PAIR_SLOT_NONE || !s->pair_keys.entries[slot].is_prepared)
         return NULL;
     s->pair_keys.entries[slot].is_recent = true;
@@ -106,10 +106,10 @@ prepare_pair_key(struct sl_seal *s, const struct sl_group_key *group, const stru
     uint8_t secret[SL_SECRET_BYTES];
     if (f->to_id == s->node->pairs->self_id || !sl_pairs_read(s->node->pairs, f->to_id, secret))
         return NULL;
-    const uint32_t slot = sl_pair_keys_meet(&s->pair_keys, f->to_id);
+    const uint32_t slot = sl_pair_keys_find_or_add(&s->pair_keys, f->to_id);
     struct sl_aead_key *key = sl_pair_key_at(&s->pair_keys, slot);
     sl_be64_store(f->frame + SL_HEADER_SALT_AT, s->boot_salt);
-    sl_envelope_key(s->node->aeads, group, secret, f->frame, s->key_number, key);
+    sl_envelope_prepare_key(s->node->aeads, group, secret, f->frame, s->key_number, key);
     explicit_bzero(secret, sizeof(secret));
     s->pair_keys.entries[slot].is_prepared = true;
     return key;
@@ -134,7 +134,7 @@ static void erase_if_private(const struct sl_sealed *f)
  */
 static uint32_t prepare_pairwise_tx_ops(struct sl_seal *s, const struct sl_group_key *group,
                                         uint64_t counter, const struct sl_sealed *frames,
-                                        uint32_t count, struct sl_aead_text *ops)
+                                        uint32_t count, struct sl_aead_op *ops)
 {
     uint32_t sealed = 0;
     sl_seal_refresh_pairs(s);
@@ -142,28 +142,28 @@ static uint32_t prepare_pairwise_tx_ops(struct sl_seal *s, const struct sl_group
         const struct sl_sealed *f = &frames[i];
         const struct sl_aead_key *pair = f->to_id != 0 ? find_pair_tx_key(s, f->to_id) : NULL;
         if (__builtin_expect(pair == NULL && f->to_id != 0, 0)) {
-            sl_aead_seal_n(&s->node->aeads[group->suite], ops + sealed, i - sealed);
+            sl_aead_seal_burst(&s->node->aeads[group->suite], ops + sealed, i - sealed);
             sealed = i;
             pair = prepare_pair_key(s, group, f);
             if (pair == NULL)
                 erase_if_private(f);
         }
-        if (f->frame[SL_HEADER_TYPE_AT] == SL_FRAME_PING && sl_probe_is_either(f->frame)) {
-            sl_probe_set_either(f->frame, pair != NULL);
+        if (f->frame[SL_HEADER_TYPE_AT] == SL_FRAME_PING && sl_probe_has_pair_key_flag(f->frame)) {
+            sl_probe_set_pair_key_flag(f->frame, pair != NULL);
             pair = NULL;
         }
-        sl_envelope_text(&ops[i], pair != NULL ? pair : s->tx_key, f->frame, f->length_bytes);
-        sl_envelope_stamp(f->frame, group, s->boot_salt,
+        sl_envelope_init_op(&ops[i], pair != NULL ? pair : s->tx_key, f->frame, f->length_bytes);
+        sl_envelope_write_header(f->frame, group, s->boot_salt,
                           s->lane | (pair != NULL ? SL_LANE_PAIR : 0), ++counter);
     }
     return sealed;
 }
 
 /* Load the ring only once, so that each frame's key, suite, and key ID are consistent. */
-void sl_seal_close(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
+void sl_seal_encrypt_burst(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
 {
-    struct sl_aead_text ops[SL_SEAL_GROUP];
-    SL_ASSERT(count <= SL_SEAL_GROUP);
+    struct sl_aead_op ops[SL_SEAL_BURST_MAX];
+    SL_ASSERT(count <= SL_SEAL_BURST_MAX);
     if (count == 0)
         return;
     const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
@@ -175,18 +175,18 @@ void sl_seal_close(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
         sealed = prepare_pairwise_tx_ops(s, group, counter, frames, count, ops);
     else
         prepare_tx_ops(s, group, counter, frames, count, ops);
-    sl_aead_seal_n(&s->node->aeads[group->suite], ops + sealed, count - sealed);
+    sl_aead_seal_burst(&s->node->aeads[group->suite], ops + sealed, count - sealed);
 }
 
-void sl_seal_close_for(struct sl_seal *s, uint8_t *frame, uint32_t length_bytes, uint64_t to_id)
+void sl_seal_encrypt(struct sl_seal *s, uint8_t *frame, uint32_t length_bytes, uint64_t to_id)
 {
     struct sl_sealed sealed = {.frame = frame, .length_bytes = length_bytes, .to_id = to_id};
-    sl_seal_close(s, &sealed, 1);
+    sl_seal_encrypt_burst(s, &sealed, 1);
 }
 
-bool sl_seal_has_met(const struct sl_seal *s, uint64_t member_id, uint64_t boot_salt)
+bool sl_seal_peer_has_pair_key(const struct sl_seal *s, uint64_t member_id, uint64_t boot_salt)
 {
-    const uint32_t slot = sl_pair_keys_met(&s->pair_keys, member_id);
+    const uint32_t slot = sl_pair_keys_find(&s->pair_keys, member_id);
     return slot != SL_PAIR_SLOT_NONE && s->pair_keys.entries[slot].boot_salt == boot_salt;
 }
 
@@ -202,8 +202,8 @@ struct candidate {
 
 /* Frames with cached keys and the same suite, which are decrypted in one call. */
 struct batch {
-    struct sl_aead_text ops[SL_SEAL_GROUP];
-    struct candidate *candidates[SL_SEAL_GROUP];
+    struct sl_aead_op ops[SL_SEAL_BURST_MAX];
+    struct candidate *candidates[SL_SEAL_BURST_MAX];
     uint32_t count;
     uint8_t suite;
     bool has_changed; /* the association table may have changed, so repeat lookups */
@@ -218,7 +218,7 @@ static inline enum sl_drop update_replay_window(const struct candidate *c, struc
 {
     struct sl_sealed *f = c->frame;
     if (__builtin_expect(
-            sl_replay_note(sl_association_replay(c->sas, a), &a->accepted, f->header->counter),
+            sl_replay_update(sl_association_replay_window(c->sas, a), &a->accepted, f->header->counter),
             1)) {
         a->is_recent = true;
         return SL_DROP_COUNT;
@@ -230,9 +230,9 @@ static inline enum sl_drop update_replay_window(const struct candidate *c, struc
 static bool try_decrypt(const struct sl_aead *aead, const struct sl_aead_key *key,
                         const struct sl_sealed *f)
 {
-    struct sl_aead_text text;
-    sl_envelope_text(&text, key, f->frame, f->length_bytes);
-    sl_aead_open_n(aead, &text, 1);
+    struct sl_aead_op text;
+    sl_envelope_init_op(&text, key, f->frame, f->length_bytes);
+    sl_aead_open_burst(aead, &text, 1);
     return text.is_authentic;
 }
 
@@ -244,7 +244,7 @@ static bool derive_trial_key(struct sl_seal *s, const struct candidate *c)
     uint8_t secret[SL_SECRET_BYTES];
     if (is_pair && !sl_pairs_read(s->node->pairs, header->sender_id, secret))
         return false;
-    sl_envelope_derive(c->group, is_pair ? secret : NULL, c->frame->frame,
+    sl_envelope_derive_key(c->group, is_pair ? secret : NULL, c->frame->frame,
                        sl_key_number(header->counter), s->trial_raw);
     sl_aead_key_set(&s->node->aeads[c->group->suite], s->trial_key, s->trial_raw);
     explicit_bzero(secret, sizeof(secret));
@@ -255,7 +255,7 @@ static void record_pair_sender(struct sl_seal *s, const struct sl_sealed *f)
 {
     if (!uses_pair_key(f))
         return;
-    const uint32_t slot = sl_pair_keys_meet(&s->pair_keys, f->header->sender_id);
+    const uint32_t slot = sl_pair_keys_find_or_add(&s->pair_keys, f->header->sender_id);
     s->pair_keys.entries[slot].boot_salt = f->header->boot_salt;
 }
 
@@ -267,7 +267,7 @@ static void cache_trial_key(struct sl_seal *s, const struct candidate *c, struct
     a->key_id = c->group->id;
     memcpy(sl_association_key(c->sas, a), s->trial_key, c->sas->key_bytes);
     record_pair_sender(s, c->frame);
-    struct sl_derived_key *derived = sl_association_derived(c->sas, a);
+    struct sl_derived_key *derived = sl_association_derived_key(c->sas, a);
     if (derived != NULL) {
         memcpy(derived->raw, s->trial_raw, sizeof(derived->raw));
         derived->epoch = c->sas->key_epoch;
@@ -281,7 +281,7 @@ static const struct sl_derived_key *find_derived_key(const struct candidate *c)
     const struct sl_association *a = c->association;
     if (a == NULL || sl_key_number(a->accepted.newest) != sl_key_number(c->frame->header->counter))
         return NULL;
-    const struct sl_derived_key *key = sl_association_derived(c->sas, a);
+    const struct sl_derived_key *key = sl_association_derived_key(c->sas, a);
     return key != NULL && key->epoch == c->sas->key_epoch && key->key_id == c->group->id ? key
                                                                                          : NULL;
 }
@@ -297,8 +297,8 @@ open_with_derived_key(struct sl_seal *s, const struct candidate *c,
     sl_aead_key_set(aead, s->trial_key, key->raw);
     if (!try_decrypt(aead, s->trial_key, c->frame))
         return SL_DROP_AUTH_FAILED;
-    if (!sl_replay_jumps(a->accepted, c->frame->header->counter)) {
-        sl_associations_give_slot(c->sas, a);
+    if (!sl_replay_is_beyond_window(a->accepted, c->frame->header->counter)) {
+        sl_associations_assign_slot(c->sas, a);
         a->key_id = c->group->id;
         memcpy(sl_association_key(c->sas, a), s->trial_key, c->sas->key_bytes);
     }
@@ -343,10 +343,10 @@ static __attribute__((noinline)) enum sl_drop open_with_new_key(struct sl_seal *
 {
     const struct sl_header *header = c->frame->header;
     struct sl_association *a = c->association;
-    uint64_t newest = a != NULL ? 0 : sl_associations_newest(c->sas, header);
+    uint64_t newest = a != NULL ? 0 : sl_associations_max_counter(c->sas, header);
     bool is_old = header->counter <= newest;
     c->frame->newest = 0;
-    if (!sl_associations_allow(c->sas, a, header))
+    if (!sl_associations_is_counter_plausible(c->sas, a, header))
         return SL_DROP_FUTURE_GENERATION;
     if (is_old && !charge_old_frame(s, header))
         return SL_DROP_OLD_KEY_EPOCH;
@@ -360,7 +360,7 @@ static __attribute__((noinline)) enum sl_drop open_with_new_key(struct sl_seal *
     }
     if (a == NULL)
         a = sl_associations_add(c->sas, header);
-    sl_associations_give_slot(c->sas, a);
+    sl_associations_assign_slot(c->sas, a);
     cache_trial_key(s, c, a);
     return update_replay_window(c, a);
 }
@@ -377,7 +377,7 @@ static __attribute__((noinline)) enum sl_drop open_replayed(struct sl_seal *s,
         return SL_DROP_REPLAYED;
     if (derive_trial_key(s, c) &&
         try_decrypt(&s->node->aeads[c->group->suite], s->trial_key, c->frame))
-        c->frame->newest = sl_associations_newest(c->sas, c->frame->header);
+        c->frame->newest = sl_associations_max_counter(c->sas, c->frame->header);
     return SL_DROP_REPLAYED;
 }
 
@@ -398,7 +398,7 @@ static inline enum sl_drop check_header(const struct sl_seal *s, const struct sl
         return SL_DROP_PAIR_KEY_UNKNOWN;
     *group = key;
     uint16_t check = sl_be16_load(f->frame + AT_CHECK);
-    return sl_envelope_check(key, header->sender_id, lane_counter) == check ? SL_DROP_COUNT
+    return sl_envelope_check_value(key, header->sender_id, lane_counter) == check ? SL_DROP_COUNT
                                                                             : SL_DROP_AUTH_FAILED;
 }
 
@@ -406,7 +406,7 @@ static void open_batch(struct sl_seal *s, struct batch *b)
 {
     if (b->count == 0)
         return;
-    sl_aead_open_n(&s->node->aeads[b->suite], b->ops, b->count);
+    sl_aead_open_burst(&s->node->aeads[b->suite], b->ops, b->count);
     for (uint32_t i = 0; i < b->count; i++) {
         const struct candidate *c = b->candidates[i];
         c->frame->drop_reason =
@@ -432,7 +432,7 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
     if (__builtin_expect(b->has_changed, 0))
         c->association = sl_associations_find(c->sas, c->frame->header);
     const struct sl_association *a = c->association;
-    if (a != NULL && !sl_replay_is_new(sl_association_replay(c->sas, a), a->accepted, counter)) {
+    if (a != NULL && !sl_replay_is_new(sl_association_replay_window(c->sas, a), a->accepted, counter)) {
         c->frame->drop_reason = open_replayed(s, c);
         return;
     }
@@ -448,7 +448,7 @@ open_candidate(struct sl_seal *s, struct candidate *c, struct batch *b)
         return;
     }
     b->suite = c->group->suite;
-    sl_envelope_text(&b->ops[b->count], key, c->frame->frame, c->frame->length_bytes);
+    sl_envelope_init_op(&b->ops[b->count], key, c->frame->frame, c->frame->length_bytes);
     b->candidates[b->count++] = c;
 }
 
@@ -477,10 +477,10 @@ find_candidates(struct sl_seal *s, const struct sl_key_ring *ring, struct sl_sea
         const struct sl_associations *sas = has_pairs ? c->sas : &s->rx_sas;
         struct sl_association *a = sl_associations_find(sas, c->frame->header);
         c->association = a;
-        if (a != NULL && !sl_replay_jumps(a->accepted, counter))
-            __builtin_prefetch(sl_replay_word(sl_association_replay(sas, a), counter), 1);
+        if (a != NULL && !sl_replay_is_beyond_window(a->accepted, counter))
+            __builtin_prefetch(sl_replay_word(sl_association_replay_window(sas, a), counter), 1);
         if (a != NULL && a->key_id == 0 && sas->derived != NULL) {
-            const struct sl_derived_key *derived = sl_association_derived(sas, a);
+            const struct sl_derived_key *derived = sl_association_derived_key(sas, a);
             __builtin_prefetch(derived->raw);
             __builtin_prefetch(&derived->key_id);
         }
@@ -493,16 +493,16 @@ static inline __attribute__((always_inline)) void
 open_burst(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has_pairs)
 {
     const struct sl_key_ring *ring = __atomic_load_n(&s->node->ring, __ATOMIC_ACQUIRE);
-    struct candidate candidates[SL_SEAL_GROUP];
+    struct candidate candidates[SL_SEAL_BURST_MAX];
     struct batch b; /* not zeroed as a whole, because it is large */
-    SL_ASSERT(count <= SL_SEAL_GROUP);
+    SL_ASSERT(count <= SL_SEAL_BURST_MAX);
     b.count = 0;
     b.suite = SL_SUITE_NONE;
     b.has_changed = false;
     if (__builtin_expect(s->rx_ring_number != ring->number, 0)) {
         s->rx_ring_number = ring->number;
-        sl_associations_forget_keys(&s->rx_sas);
-        sl_associations_forget_keys(&s->pair_rx_sas);
+        sl_associations_invalidate_keys(&s->rx_sas);
+        sl_associations_invalidate_keys(&s->pair_rx_sas);
     }
     if (has_pairs)
         sl_seal_refresh_pairs(s);
@@ -512,7 +512,7 @@ open_burst(struct sl_seal *s, struct sl_sealed *frames, uint32_t count, bool has
     open_batch(s, &b);
 }
 
-void sl_seal_open(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
+void sl_seal_decrypt_burst(struct sl_seal *s, struct sl_sealed *frames, uint32_t count)
 {
     if (s->node->pairs != NULL)
         open_burst(s, frames, count, true);

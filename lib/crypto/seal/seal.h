@@ -21,7 +21,7 @@
 __BEGIN_DECLS
 
 /* Maximum number of frames sealed or opened per call. */
-#define SL_SEAL_GROUP 32
+#define SL_SEAL_BURST_MAX 32
 
 /*
  * The period in which a node uses one boot salt. It ends on evidence of a counter rollback
@@ -110,7 +110,7 @@ struct sl_seal {
     struct sl_old_quota *old_quotas;
 };
 
-/* Per-frame arguments and results of sl_seal_close() and sl_seal_open(). */
+/* Per-frame arguments and results of sl_seal_encrypt_burst() and sl_seal_decrypt_burst(). */
 struct sl_sealed {
     uint8_t *frame;
     uint32_t length_bytes;
@@ -140,30 +140,30 @@ static inline void sl_seal_refresh_pairs(struct sl_seal *seal)
     if (__builtin_expect(seal->pair_changes == changes, 1))
         return;
     seal->pair_changes = changes;
-    sl_pair_keys_forget(&seal->pair_keys);
-    sl_associations_forget_keys(&seal->pair_rx_sas);
+    sl_pair_keys_invalidate(&seal->pair_keys);
+    sl_associations_invalidate_keys(&seal->pair_rx_sas);
 }
 
 /*
  * Encrypt frames in place, setting their lane, counter, and boot salt. A frame with a to_id falls
- * back to the group key if the pairwise secret is missing, or if it is a PING with SL_PROBE_EITHER.
+ * back to the group key if the pairwise secret is missing, or if it is a PING with SL_PROBE_HAS_PAIR_KEY.
  * Call inside an RCU read-side critical section.
  */
-void sl_seal_close(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count);
+void sl_seal_encrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count);
 
 /* Encrypt a single frame. See struct sl_sealed for `to_id`. */
-void sl_seal_close_for(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes, uint64_t to_id);
+void sl_seal_encrypt(struct sl_seal *seal, uint8_t *frame, uint32_t length_bytes, uint64_t to_id);
 
 /*
  * Return whether this lane has received a frame under the pairwise key from the peer's given key
  * epoch, which proves that the peer has that key.
  */
-bool sl_seal_has_met(const struct sl_seal *seal, uint64_t member_id, uint64_t boot_salt);
+bool sl_seal_peer_has_pair_key(const struct sl_seal *seal, uint64_t member_id, uint64_t boot_salt);
 
 /*
  * Authenticate and decrypt frames in place. The cleartext part of the header is unchanged. The rest
  * of a dropped frame is undefined. Call inside an RCU read-side critical section.
  */
-void sl_seal_open(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count);
+void sl_seal_decrypt_burst(struct sl_seal *seal, struct sl_sealed *frames, uint32_t count);
 
 __END_DECLS

@@ -11,7 +11,7 @@ static int check_field_matches(const char *path, const char *what, const char *c
 {
     if (strcmp(certified, configured) == 0)
         return 0;
-    return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
+    return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
                      "%s: the certificate is for %s '%s', but this node uses '%s'; issue a new one "
                      "with `starling cert sign`",
                      path, what, certified, configured);
@@ -21,12 +21,12 @@ static int check_validity(const char *path, const struct sl_certificate *c, uint
                           char *errbuf, size_t errbuf_size)
 {
     if (wall_s > c->until_s)
-        return sl_refuse(
+        return sl_errorf(
             EKEYREJECTED, errbuf, errbuf_size,
             "%s: the certificate expired %llu days ago; issue a new one with `starling cert sign`",
             path, (unsigned long long)((wall_s - c->until_s) / 86400));
     if (wall_s < c->from_s)
-        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
+        return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
                          "%s: the certificate is not valid yet; check the system clock", path);
     return 0;
 }
@@ -51,17 +51,17 @@ static int check_binding(const struct sl_credential_names *names,
 {
     if (!sl_authority_has_key(&own->authority, certificate->authority) ||
         !sl_credential_is_signed(certificate))
-        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
+        return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
                          "%s: the authority of %s did not sign this certificate; issue a new one "
                          "with `starling cert sign`",
                          names->certificate, names->authority);
     if (memcmp(certificate->key, own->key, sizeof(own->key)) != 0)
-        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
+        return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
                          "%s: the certificate does not match the key of %s; issue a new one with "
                          "`starling cert sign`",
                          names->certificate, names->node_key);
     if (certificate->certificate.roles != 0)
-        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
+        return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
                          "%s: unsupported certificate roles 0x%04x; upgrade Starling, or issue a "
                          "certificate without roles with `starling cert sign`",
                          names->certificate, certificate->certificate.roles);
@@ -86,21 +86,21 @@ int sl_certificate_check_renewal(const char *source, const struct sl_credential 
 {
     const struct sl_credential_names names = {"the running node", "the running node", source};
     if (config->credentials == NULL || !config->credentials->has_authority)
-        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
+        return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
                          "%s: the node was started without a certificate; restart it with one",
                          source);
     return check_binding(&names, certificate, config->credentials, config, errbuf, errbuf_size);
 }
 
-int sl_node_credentials_take(const struct sl_credential_set *set, const struct sl_config *config,
+int sl_node_credentials_init(const struct sl_credential_set *set, const struct sl_config *config,
                              uint64_t wall_s, struct sl_node_credentials *out, char *errbuf,
                              size_t errbuf_size)
 {
     memset(out, 0, sizeof(*out));
-    if (!sl_ed25519_start())
-        return sl_refuse(EKEYREJECTED, errbuf, errbuf_size,
+    if (!sl_ed25519_init())
+        return sl_errorf(EKEYREJECTED, errbuf, errbuf_size,
                          "cannot initialize libsodium; check that getrandom() is allowed");
-    sl_ed25519_key(&out->node_key, set->node_key.seed);
+    sl_ed25519_key_from_seed(&out->node_key, set->node_key.seed);
     memcpy(out->pub.key, sl_ed25519_public(&out->node_key), sizeof(out->pub.key));
     return set->has_authority
                ? load_certificate(set, config, wall_s, &out->pub, errbuf, errbuf_size)

@@ -32,7 +32,7 @@ struct sl_credential_set {
  * currently valid for this key, cluster, name, and zone. Returns 0, or -EKEYREJECTED with a message
  * in `errbuf`.
  */
-int sl_node_credentials_take(const struct sl_credential_set *set, const struct sl_config *config,
+int sl_node_credentials_init(const struct sl_credential_set *set, const struct sl_config *config,
                              uint64_t wall_s, struct sl_node_credentials *out, char *errbuf,
                              size_t errbuf_size);
 

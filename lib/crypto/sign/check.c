@@ -8,7 +8,7 @@
 #include "lib/wire/record_prefix.h"
 #include "lib/wire/state_record.h"
 
-bool sl_sign_holds_frame(uint8_t frame_type)
+bool sl_sign_must_defer_frame(uint8_t frame_type)
 {
     return frame_type == SL_FRAME_SYNC || frame_type == SL_FRAME_STATE;
 }
@@ -32,7 +32,7 @@ static uint32_t next_record(struct sl_record_cursor *cursor)
     return length;
 }
 
-uint32_t sl_sign_count(const struct sl_input *input, const struct sl_credentials *credentials)
+uint32_t sl_sign_count_signatures(const struct sl_input *input, const struct sl_credentials *credentials)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     const bool has_certificates = credentials != NULL && credentials->has_authority;
@@ -53,7 +53,7 @@ static bool verify_cached(struct sl_sign_check *c, const uint8_t *key,
     memcpy(proof, key, SL_PUBLIC_KEY_BYTES);
     memcpy(proof + SL_PUBLIC_KEY_BYTES, signature, SL_SIGNATURE_BYTES);
     uint64_t hash = sl_hash(&second, proof, sizeof(proof));
-    uint64_t *entry = &c->cache[hash % SL_CHECKED_MAX];
+    uint64_t *entry = &c->cache[hash % SL_SIGN_CACHE_SIZE];
     if (*entry == hash && hash != 0)
         return true;
     c->verified_count++;
@@ -83,14 +83,14 @@ static bool verify_certificate(struct sl_sign_check *c, const struct sl_record *
     const uint8_t *key = sl_authority_key(&c->credentials->authority, certificate.signer_id);
     if (key == NULL)
         return false;
-    const struct sl_certified certified = {
+    const struct sl_cert_subject certified = {
         .name = r->identity.name,
         .zone = r->identity.zone,
         .name_bytes = r->identity.name_bytes,
         .zone_bytes = r->identity.zone_bytes,
         .key = s->tail,
     };
-    sl_message_of_certificate(&message, &c->cluster, &certificate, &certified);
+    sl_signing_input_from_certificate(&message, &c->cluster, &certificate, &certified);
     return verify_cached(c, key, &message, certificate.signature);
 }
 
@@ -141,7 +141,7 @@ static bool verify_signature(struct sl_sign_check *c, const uint8_t *key, const 
     struct sl_message message;
     if (key == NULL)
         return false;
-    sl_message_of_record(&message, &c->cluster, record, length);
+    sl_signing_input_from_record(&message, &c->cluster, record, length);
     return verify_cached(c, key, &message, record + length - SL_SIGNATURE_BYTES);
 }
 
@@ -151,7 +151,7 @@ static bool verify_item(struct sl_sign_check *c, uint64_t wall_us, uint8_t *reco
     if (length > SL_STATE_BYTES_MAX || !sl_state_record_read(record, length, &r) ||
         r.tail == NULL || !verify_signature(c, find_member_key(c, r.originator_id), record, length))
         return false;
-    return sl_state_record_bound(record, &r, wall_us);
+    return sl_state_record_clamp_ttl(record, &r, wall_us);
 }
 
 /* Reject deletions, TTLs, and manifests, because each of them could undo a revocation. */
@@ -182,7 +182,7 @@ static bool verify_record(struct sl_sign_check *c, uint64_t wall_us, uint8_t *re
     if (r.type != SL_RECORD_ALIVE)
         return verify_signature(c, find_member_key(c, r.accuser_id != 0 ? r.accuser_id : r.id),
                                 record, length);
-    /* sl_record_write_leaver() reuses another record's signature, so rebuild that record. */
+    /* sl_record_write_departed() reuses another record's signature, so rebuild that record. */
     uint8_t original[SL_RECORD_ALIVE_BYTES_MAX + SL_TAIL_BYTES_MAX];
     if (!sl_word_is_live(r.word)) {
         length = sl_record_write_signed(original, sizeof(original), r.id, &r.identity);
@@ -203,10 +203,10 @@ static uint32_t filter_record(struct sl_sign_check *c, uint64_t wall_us, uint8_t
 void sl_sign_check_input(struct sl_sign_check *c, uint64_t wall_us, struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
-    bool keep_unsigned = sl_sign_holds_frame(input->header.type);
+    bool keep_unsigned = sl_sign_must_defer_frame(input->header.type);
     uint8_t *out = input->records;
     uint32_t length;
-    const uint64_t max_verified = c->verified_count + sl_sign_count(input, c->credentials);
+    const uint64_t max_verified = c->verified_count + sl_sign_count_signatures(input, c->credentials);
     input->refused_count = 0;
     while ((length = next_record(&cursor)) != 0) {
         uint8_t *record = input->records + (cursor.at - length - input->records);

@@ -18,7 +18,7 @@ struct sl_input;
 struct sl_view;
 
 /* Entries in the cache of verified signatures. Gossip delivers each record several times. */
-#define SL_CHECKED_MAX 8192
+#define SL_SIGN_CACHE_SIZE 8192
 
 struct sl_sign_check {
     struct sl_cluster cluster;
@@ -36,7 +36,7 @@ struct sl_sign_check {
     void (*lock)(void *context, bool acquire);
     void *lock_context;
     struct sl_hash_key secret; /* random, so that an attacker cannot craft cache collisions */
-    uint64_t cache[SL_CHECKED_MAX];
+    uint64_t cache[SL_SIGN_CACHE_SIZE];
     uint64_t verified_count; /* calls of `verify` */
 };
 
@@ -50,7 +50,7 @@ void sl_sign_check_input(struct sl_sign_check *check, uint64_t wall_us, struct s
  * Return whether the whole frame must wait for verification because its meaning depends on its
  * records. Other frames, such as ACKs, must not be delayed.
  */
-bool sl_sign_holds_frame(uint8_t frame_type);
+bool sl_sign_must_defer_frame(uint8_t frame_type);
 
 /*
  * Return whether a record must be verified before use. If `members_sign` is false, this applies
@@ -58,6 +58,6 @@ bool sl_sign_holds_frame(uint8_t frame_type);
  */
 bool sl_sign_must_check(const uint8_t *record, bool members_sign);
 /** Count the signatures to verify in an input. @p credentials is NULL if members do not sign. */
-uint32_t sl_sign_count(const struct sl_input *input, const struct sl_credentials *credentials);
+uint32_t sl_sign_count_signatures(const struct sl_input *input, const struct sl_credentials *credentials);
 
 __END_DECLS

@@ -82,7 +82,7 @@ static bool parse_value(const struct field *f, const char *value, size_t length,
     uint64_t number;
     switch (f->encoding) {
     case HEX:
-        return sl_hex_read(value, length, at, f->bytes);
+        return sl_hex_decode(value, length, at, f->bytes);
     case TEXT:
         if (!sl_name_is_valid(value, length))
             return false;
@@ -134,11 +134,11 @@ static int validate_credential(const struct sl_credential *c, uint32_t seen, cha
 {
     for (uint32_t i = 0; i < FIELDS; i++) {
         if (kind_has_field(c->kind, &fields[i]) && (seen >> i & 1) == 0)
-            return sl_refuse(EBADMSG, errbuf, errbuf_size, "missing field '%s'", fields[i].keyword);
+            return sl_errorf(EBADMSG, errbuf, errbuf_size, "missing field '%s'", fields[i].keyword);
     }
     if (sl_public_key_is_set(c->earlier_key) &&
         sl_signer_id(c->earlier_key) == sl_signer_id(c->key))
-        return sl_refuse(EBADMSG, errbuf, errbuf_size,
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
                          "both authority keys start with the same four digits; remove one or "
                          "generate a new key");
     return 0;
@@ -170,7 +170,7 @@ int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *ou
         if (!has_kind) {
             has_kind = parse_header(line, length, &out->kind);
             if (!has_kind)
-                return sl_refuse(EBADMSG, errbuf, errbuf_size,
+                return sl_errorf(EBADMSG, errbuf, errbuf_size,
                                  "line %u: unknown credential type or version", number);
             continue;
         }
@@ -181,13 +181,13 @@ int sl_credential_parse(const char *text, size_t bytes, struct sl_credential *ou
         }
         bit = parse_field(line, length, out);
         if (bit == 0 || (seen & bit) != 0)
-            return sl_refuse(EBADMSG, errbuf, errbuf_size, "line %u is malformed or duplicated",
+            return sl_errorf(EBADMSG, errbuf, errbuf_size, "line %u is malformed or duplicated",
                              number);
         seen |= bit;
     }
     out->certificate.signer_id = sl_signer_id(out->authority);
     return has_kind ? validate_credential(out, seen, errbuf, errbuf_size)
-                    : sl_refuse(EBADMSG, errbuf, errbuf_size, "the credential is empty");
+                    : sl_errorf(EBADMSG, errbuf, errbuf_size, "the credential is empty");
 }
 
 struct sl_authority_keys sl_credential_authority(const struct sl_credential *c)
@@ -249,14 +249,14 @@ size_t sl_credential_print(const struct sl_credential *c, char *text, size_t tex
 static void build_signed_message(const struct sl_credential *c, struct sl_message *message)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(c->cluster);
-    const struct sl_certified certified = {
+    const struct sl_cert_subject certified = {
         .name = c->name,
         .zone = c->zone,
         .name_bytes = (uint8_t)strlen(c->name),
         .zone_bytes = (uint8_t)strlen(c->zone),
         .key = c->key,
     };
-    sl_message_of_certificate(message, &cluster, &c->certificate, &certified);
+    sl_signing_input_from_certificate(message, &cluster, &c->certificate, &certified);
 }
 
 void sl_credential_sign(struct sl_credential *c, const struct sl_private_key *authority)

@@ -11,12 +11,12 @@ _Static_assert(sizeof(struct sl_private_key) == crypto_sign_SECRETKEYBYTES &&
                    SL_SIGNATURE_BYTES == crypto_sign_BYTES,
                "key and signature sizes must match libsodium");
 
-bool sl_ed25519_start(void)
+bool sl_ed25519_init(void)
 {
     return sodium_init() >= 0;
 }
 
-void sl_ed25519_key(struct sl_private_key *out, const uint8_t seed[SL_PRIVATE_KEY_BYTES])
+void sl_ed25519_key_from_seed(struct sl_private_key *out, const uint8_t seed[SL_PRIVATE_KEY_BYTES])
 {
     uint8_t public_key[SL_PUBLIC_KEY_BYTES];
     crypto_sign_seed_keypair(public_key, out->bytes, seed);
@@ -30,7 +30,7 @@ void sl_ed25519_sign(const struct sl_private_key *key, const uint8_t *message, s
     sl_secret_scrub();
 }
 
-bool sl_ed25519_agree(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES], uint8_t shared[32])
+bool sl_ed25519_key_exchange(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES], uint8_t shared[32])
 {
     const struct sl_private_key *private_key = own;
     uint8_t scalar[crypto_scalarmult_SCALARBYTES], point[crypto_scalarmult_BYTES];

@@ -12,8 +12,8 @@ struct sl_private_key {
 };
 
 /* Initialize libsodium before any other call. Returns false on failure. */
-bool sl_ed25519_start(void);
-void sl_ed25519_key(struct sl_private_key *out, const uint8_t seed[SL_PRIVATE_KEY_BYTES]);
+bool sl_ed25519_init(void);
+void sl_ed25519_key_from_seed(struct sl_private_key *out, const uint8_t seed[SL_PRIVATE_KEY_BYTES]);
 static inline const uint8_t *sl_ed25519_public(const struct sl_private_key *key)
 {
     return key->bytes + SL_PRIVATE_KEY_BYTES;
@@ -26,6 +26,6 @@ bool sl_ed25519_verify(const uint8_t key[SL_PUBLIC_KEY_BYTES], const uint8_t *me
 /*
  * X25519 key agreement on Ed25519 keys. Implements sl_agree_fn; `own` is a struct sl_private_key.
  */
-bool sl_ed25519_agree(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES], uint8_t shared[32]);
+bool sl_ed25519_key_exchange(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES], uint8_t shared[32]);
 
 __END_DECLS

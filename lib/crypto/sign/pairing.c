@@ -24,8 +24,8 @@ static void bind_secret_to_members(const struct sl_pairing *p, uint64_t id, cons
     memcpy(info + 16, is_self_first ? p->public_key : key, SL_PUBLIC_KEY_BYTES);
     memcpy(info + 16 + SL_PUBLIC_KEY_BYTES, is_self_first ? key : p->public_key,
            SL_PUBLIC_KEY_BYTES);
-    sl_extract("starling 1 pair", shared, uniform);
-    sl_derive(uniform, info, sizeof(info), secret, SL_SECRET_BYTES);
+    sl_hkdf_extract("starling 1 pair", shared, uniform);
+    sl_hkdf_expand(uniform, info, sizeof(info), secret, SL_SECRET_BYTES);
     explicit_bzero(uniform, sizeof(uniform));
 }
 
@@ -35,7 +35,7 @@ static bool derive_pair_secret(struct sl_pairing *p, uint32_t slot, bool is_want
     const uint8_t *key = cold == NULL ? NULL : sl_cold_key(cold);
     uint8_t shared[SL_SECRET_BYTES], secret[SL_SECRET_BYTES];
     if (key == NULL || cold->id == p->pairs->self_id ||
-        !sl_pairs_lack(p->pairs, cold->id, sl_be64_load(key), is_wanted) ||
+        !sl_pairs_should_derive(p->pairs, cold->id, sl_be64_load(key), is_wanted) ||
         !p->agree(p->own, key, shared))
         return false;
     bind_secret_to_members(p, cold->id, key, shared, secret);
@@ -60,14 +60,14 @@ static bool replace_stale_secret(struct sl_pairing *p)
     return false;
 }
 
-bool sl_pairing_work(struct sl_pairing *p, bool is_idle)
+bool sl_pairing_derive_next(struct sl_pairing *p, bool is_idle)
 {
     uint64_t id;
     if (p->pairs == NULL)
         return false;
     if (replace_stale_secret(p))
         return true;
-    while ((id = sl_pairs_next_wanted(p->pairs)) != 0) {
+    while ((id = sl_pairs_dequeue_request(p->pairs)) != 0) {
         const uint32_t slot = sl_view_find(p->view, id, NULL);
         if (slot != SL_SLOT_NONE && derive_pair_secret(p, slot, true))
             return true;

@@ -17,7 +17,7 @@ struct sl_view;
 
 /*
  * Compute a Diffie-Hellman shared secret from the private key `own` and a peer's public key.
- * Returns false if the peer's key is invalid. The simulator replaces sl_ed25519_agree() with a
+ * Returns false if the peer's key is invalid. The simulator replaces sl_ed25519_key_exchange() with a
  * cheap stub.
  */
 typedef bool (*sl_agree_fn)(const void *own, const uint8_t key[SL_PUBLIC_KEY_BYTES],
@@ -38,6 +38,6 @@ struct sl_pairing {
  * may be needed later. Returns whether it derived one. Call inside an RCU read-side critical
  * section.
  */
-bool sl_pairing_work(struct sl_pairing *pairing, bool is_idle);
+bool sl_pairing_derive_next(struct sl_pairing *pairing, bool is_idle);
 
 __END_DECLS

@@ -33,13 +33,13 @@ static void normalize_to_suspect(uint8_t *accusation)
     sl_be64_store(accusation + SL_RECORD_AT_WORD, sl_word_with_status(word, SL_SUSPECT));
 }
 
-void sl_message_of_record(struct sl_message *out, const struct sl_cluster *cluster,
+void sl_signing_input_from_record(struct sl_message *out, const struct sl_cluster *cluster,
                           const uint8_t *record, uint32_t record_bytes)
 {
     init_message(out, "starling record", cluster);
     append_bytes(out, record, record_bytes - SL_SIGNATURE_BYTES);
     if (sl_record_is_state(*record))
-        sl_state_record_blank(out->text + SL_SIGNED_HEAD_BYTES);
+        sl_state_record_clear_mutable(out->text + SL_SIGNED_HEAD_BYTES);
     else if (*record == SL_RECORD_DEAD)
         normalize_to_suspect(out->text + SL_SIGNED_HEAD_BYTES);
 }
@@ -69,9 +69,9 @@ bool sl_certificate_read(const uint8_t *at, struct sl_certificate *out)
     return at[AT_ALGORITHM] == SL_RECORD_SIGNED && out->roles == 0;
 }
 
-void sl_message_of_certificate(struct sl_message *out, const struct sl_cluster *cluster,
+void sl_signing_input_from_certificate(struct sl_message *out, const struct sl_cluster *cluster,
                                const struct sl_certificate *certificate,
-                               const struct sl_certified *c)
+                               const struct sl_cert_subject *c)
 {
     static const char default_zone[] = "default";
     const bool is_default = c->zone_bytes == 0;

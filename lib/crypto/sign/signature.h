@@ -33,19 +33,19 @@ struct sl_message {
  * Build the signing input for a record: everything before the signature, with the fields that
  * change in transit normalized. `record_bytes` includes the signature.
  */
-void sl_message_of_record(struct sl_message *out, const struct sl_cluster *cluster,
+void sl_signing_input_from_record(struct sl_message *out, const struct sl_cluster *cluster,
                           const uint8_t *record, uint32_t record_bytes);
 
 /* The subject of a certificate. Strings need not be NUL-terminated. An empty zone is "default". */
-struct sl_certified {
+struct sl_cert_subject {
     const char *name, *zone;
     uint8_t name_bytes, zone_bytes;
     const uint8_t *key;
 };
 /* Build the signing input for a certificate. Its `signature` field is ignored. */
-void sl_message_of_certificate(struct sl_message *out, const struct sl_cluster *cluster,
+void sl_signing_input_from_certificate(struct sl_message *out, const struct sl_cluster *cluster,
                                const struct sl_certificate *certificate,
-                               const struct sl_certified *certified);
+                               const struct sl_cert_subject *certified);
 
 /* Encode a certificate in its wire format, which takes SL_CERTIFICATE_BYTES. */
 void sl_certificate_write(uint8_t *out, const struct sl_certificate *certificate);

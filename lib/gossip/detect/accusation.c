@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /*
  * A node marks a member DEAD for one of three reasons: its own final probe failed
- * (sl_suspicion_final()), it received a DEAD record that the rules below accept, or the member's
+ * (sl_suspicion_handle_final_probe()), it received a DEAD record that the rules below accept, or the member's
  * zone was unreachable for zone_timeout_ns (zone.c). See README.md for an overview.
  */
 #include "lib/gossip/detect/detect_state.h"
@@ -81,9 +81,9 @@ static uint32_t find_accused(struct sl_engine *e, const struct sl_record *r, uin
     if (slot == SL_SLOT_NONE || r->word < *stored)
         return SL_SLOT_NONE;
     if (sl_word_incarnation(r->word) <= sl_word_incarnation(*stored) ||
-        r->word <= sl_self_word_accused(e))
+        r->word <= sl_self_max_accusation_word(e))
         return slot;
-    sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
+    sl_engine_count_drop(e, SL_DROP_FUTURE_GENERATION);
     return SL_SLOT_NONE;
 }
 
@@ -92,13 +92,13 @@ static uint32_t find_accused(struct sl_engine *e, const struct sl_record *r, uin
  * replying. With signing off it can be forged, but the member learns of that from the replies to
  * its own probes and refutes it.
  */
-void sl_accusation_left(struct sl_engine *e, const struct sl_member_source *source,
+void sl_accusation_handle_left(struct sl_engine *e, const struct sl_member_source *source,
                         const struct sl_record *r)
 {
     uint64_t stored = 0;
     uint32_t slot = find_accused(e, r, &stored);
-    if (slot != SL_SLOT_NONE && r->word > stored && sl_signing_keep_left(e, slot, r))
-        sl_merge_gone(e, slot, r->word, 0, sl_merge_rumor_of(source));
+    if (slot != SL_SLOT_NONE && r->word > stored && sl_signing_store_left_signature(e, slot, r))
+        sl_merge_dead_or_left(e, slot, r->word, 0, sl_merge_rumor_mode(source));
 }
 
 /* Returns how many nodes should verify a reported death. If all peers agree with this view, or none
@@ -130,7 +130,7 @@ static bool can_afford_verification(struct sl_engine *e)
     uint64_t checks = 1;
     for (uint64_t left = e->detect->probes_used; left != 0; left &= left - 1)
         checks += is_recent_verification(e, &e->detect->probes[__builtin_ctzll(left)]);
-    return sl_engine_has_room(e, checks * CHECK_BYTES);
+    return sl_budget_allows_member_sync(e, checks * CHECK_BYTES);
 }
 
 /*
@@ -141,13 +141,13 @@ static bool can_afford_verification(struct sl_engine *e)
 static void verify_dead_record(struct sl_engine *e, const struct sl_member_source *source,
                                uint32_t slot, uint64_t word)
 {
-    bool is_long = sl_suspicion_is_long(e, slot, word);
-    if (!is_long && !sl_choice_is_verifier(e, verifier_count(e, source)))
+    bool is_long = sl_suspicion_is_overdue(e, slot, word);
+    if (!is_long && !sl_select_self_as_verifier(e, verifier_count(e, source)))
         return;
     if (can_afford_verification(e))
         sl_probe_start(e, slot, is_long ? SL_PROBE_FINAL : SL_PROBE_CHECK, word);
     else
-        sl_engine_drop(e, SL_DROP_BANDWIDTH_LIMIT);
+        sl_engine_count_drop(e, SL_DROP_BANDWIDTH_LIMIT);
 }
 
 /* Make the record a pending DEAD, or apply it now if it cannot or need not be held. */
@@ -155,9 +155,9 @@ static void hold_dead_record(struct sl_engine *e, const struct sl_member_source 
                              uint32_t slot, uint64_t word, struct sl_accuser accuser)
 {
     bool is_new, from_accuser = source->input->header.sender_id == accuser.id;
-    if (!sl_suspicion_holds_death(e, slot, word, accuser, from_accuser, &is_new))
-        sl_merge_gone(e, slot, word, accuser.id, sl_merge_rumor_of(source));
-    else if (is_new && sl_zones_is_open(&e->zones, slot))
+    if (!sl_suspicion_defer_dead(e, slot, word, accuser, from_accuser, &is_new))
+        sl_merge_dead_or_left(e, slot, word, accuser.id, sl_merge_rumor_mode(source));
+    else if (is_new && sl_zones_is_responsive(&e->zones, slot))
         verify_dead_record(e, source, slot, word);
 }
 
@@ -165,24 +165,24 @@ static void hold_dead_record(struct sl_engine *e, const struct sl_member_source 
  * A member that is gone, revoked, or in maintenance is removed immediately. Any other member gets
  * the chance to refute the removal.
  */
-void sl_accusation_removed(struct sl_engine *e, const struct sl_member_source *source,
+void sl_accusation_handle_removed(struct sl_engine *e, const struct sl_member_source *source,
                            const struct sl_record *r)
 {
     uint64_t stored = 0;
     uint32_t slot = find_accused(e, r, &stored);
-    if (slot == SL_SLOT_NONE || sl_signing_is_ahead(e, stored, r->word) ||
+    if (slot == SL_SLOT_NONE || sl_signing_is_future_incarnation(e, stored, r->word) ||
         (r->word == stored && sl_view_is_removed(e->view, slot)))
         return;
     /* A REMOVED rumor would replace the DEAD rumor, which carries the accusers' signatures. */
     if (e->evidence.accusers_needed != 0 && sl_word_status(stored) == SL_DEAD &&
         sl_rumors_class(&e->gossip->rumors, slot) == SL_CLASS_SUSPICION)
         return;
-    bool open = sl_zones_is_open(&e->zones, slot);
+    bool open = sl_zones_is_responsive(&e->zones, slot);
     if (!sl_word_is_live(stored) || sl_engine_is_exempt(e, slot))
-        sl_merge_gone(e, slot, r->word, r->accuser_id, sl_merge_rumor_of(source));
+        sl_merge_dead_or_left(e, slot, r->word, r->accuser_id, sl_merge_rumor_mode(source));
     else if (source->via_sync && open)
         verify_dead_record(e, source, slot, r->word);
-    else if (sl_suspicion_holds_removal(e, slot, r->word, r->accuser_id) && open)
+    else if (sl_suspicion_defer_removal(e, slot, r->word, r->accuser_id) && open)
         verify_dead_record(e, source, slot, r->word);
 }
 
@@ -208,14 +208,14 @@ static struct sl_accuser get_accuser(const struct sl_engine *e,
                                is_reply || r->signature != NULL || !e->evidence.is_signed};
 }
 
-void sl_accusation_suspected(struct sl_engine *e, const struct sl_member_source *source,
+void sl_accusation_handle_suspect(struct sl_engine *e, const struct sl_member_source *source,
                              const struct sl_record *r)
 {
     uint64_t stored = 0;
     uint32_t slot = find_accused(e, r, &stored);
     struct sl_accuser accuser = get_accuser(e, source, r);
-    if (slot != SL_SLOT_NONE && accuser.is_authentic && !sl_signing_is_ahead(e, stored, r->word))
-        sl_suspicion_heard(e, slot, r->word, accuser);
+    if (slot != SL_SLOT_NONE && accuser.is_authentic && !sl_signing_is_future_incarnation(e, stored, r->word))
+        sl_suspicion_handle_accusation(e, slot, r->word, accuser);
 }
 
 /*
@@ -227,7 +227,7 @@ static bool should_accuse_known_incarnation(struct sl_engine *e, const struct sl
                                             uint64_t stored)
 {
     return r->signature != NULL && e->evidence.is_signed &&
-           sl_signing_is_ahead(e, stored, r->word) &&
+           sl_signing_is_future_incarnation(e, stored, r->word) &&
            sl_word_generation(r->word) == sl_word_generation(stored) &&
            !sl_health_is_mass_failure(&e->health) && !can_afford_verification(e);
 }
@@ -247,11 +247,11 @@ static void verify_rejected_dead(struct sl_engine *e, const struct sl_member_sou
     const bool is_signed = e->evidence.is_signed && r->signature != NULL;
     const bool should_probe =
         r->word > stored || (is_signed && sl_word_is_refuted_death(r->word, stored));
-    if (should_probe && sl_word_is_live(stored) && sl_zones_is_open(&e->zones, slot))
+    if (should_probe && sl_word_is_live(stored) && sl_zones_is_responsive(&e->zones, slot))
         verify_dead_record(e, source, slot, stored);
 }
 
-void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *source,
+void sl_accusation_handle_dead(struct sl_engine *e, const struct sl_member_source *source,
                         const struct sl_record *r)
 {
     uint64_t stored = 0;
@@ -262,12 +262,12 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
         return;
     struct sl_accuser accuser = get_accuser(e, source, r);
     const int conditions = LIVE * sl_word_is_live(stored) |
-                           OPEN * sl_zones_is_open(&e->zones, slot) | BY_SYNC * source->via_sync |
+                           OPEN * sl_zones_is_responsive(&e->zones, slot) | BY_SYNC * source->via_sync |
                            AUTHENTIC * accuser.is_authentic | SIGNED * e->evidence.is_signed |
-                           UNCLAIMED * sl_signing_is_ahead(e, stored, r->word) |
+                           UNCLAIMED * sl_signing_is_future_incarnation(e, stored, r->word) |
                            MASS_FAILURE * is_after_mass_failure(e);
     const enum verdict verdict = evaluate_rules(conditions);
-    sl_answers_note_death(e, slot);
+    sl_reply_auth_handle_dead(e, slot);
     if (verdict == PROBE && should_accuse_known_incarnation(e, r, stored))
         hold_dead_record(e, source, slot, sl_word_with_status(stored, SL_DEAD),
                          (struct sl_accuser){accuser.id, NULL, true});
@@ -276,6 +276,6 @@ void sl_accusation_dead(struct sl_engine *e, const struct sl_member_source *sour
     else if (verdict == SUSPECT)
         hold_dead_record(e, source, slot, r->word, accuser);
     else if (verdict != IGNORE)
-        sl_merge_gone(e, slot, r->word, r->accuser_id,
-                      verdict == DEAD ? sl_merge_rumor_of(source) : SL_RUMOR_NONE);
+        sl_merge_dead_or_left(e, slot, r->word, r->accuser_id,
+                      verdict == DEAD ? sl_merge_rumor_mode(source) : SL_RUMOR_NONE);
 }

@@ -16,7 +16,7 @@
 static uint32_t accuser_threshold(const struct sl_engine *e)
 {
     return e->evidence.accusers_needed != 0 ? e->evidence.accusers_needed
-                                            : sl_suspicion_confirmations(e) + 1;
+                                            : sl_suspicion_expected_confirmations(e) + 1;
 }
 
 /* ---- zones ---- */
@@ -45,7 +45,7 @@ static uint32_t reachable_zones(const struct sl_engine *e)
 static uint32_t get_member_zone(const struct sl_engine *e, uint64_t id)
 {
     uint32_t slot = sl_view_find(e->view, id, NULL);
-    return slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_of(&e->zones, slot);
+    return slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_get_index(&e->zones, slot);
 }
 
 /* Return the set of the accusers' zones, ignoring the accuser at `index`. */
@@ -73,7 +73,7 @@ static bool is_past_probation(const struct sl_engine *e, uint32_t slot)
            since_s * SL_SECOND_NS + PROBATION_TIMEOUTS * e->config.suspicion_max_ns;
 }
 
-bool sl_accusers_is_real(const struct sl_engine *e, uint32_t slot)
+bool sl_accusers_is_credible(const struct sl_engine *e, uint32_t slot)
 {
     return !e->evidence.is_signed || e->evidence.is_certified ||
            !sl_admission_is_provisional(e, slot) || is_past_probation(e, slot);
@@ -88,7 +88,7 @@ static bool is_eligible_accuser(const struct sl_engine *e, const struct sl_accus
     if (!accuser->is_authentic)
         return false;
     uint32_t slot = sl_view_find(e->view, accuser->id, &word);
-    return slot != SL_SLOT_NONE && sl_word_is_live(word) && sl_accusers_is_real(e, slot);
+    return slot != SL_SLOT_NONE && sl_word_is_live(word) && sl_accusers_is_credible(e, slot);
 }
 
 /* Placeholder for a local accusation that is not signed yet, or one that arrived unsigned. */
@@ -139,27 +139,27 @@ bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accu
     return true;
 }
 
-bool sl_accusers_are_enough(const struct sl_engine *e, const struct sl_suspicion *s)
+bool sl_accusers_meet_threshold(const struct sl_engine *e, const struct sl_suspicion *s)
 {
     return s->accuser_count >= accuser_threshold(e) &&
            (!e->evidence.requires_two_zones || reachable_zones(e) != SEVERAL ||
             accuser_zones(e, s) == SEVERAL);
 }
 
-bool sl_accusers_suffice(const struct sl_engine *e, const struct sl_suspicion *s)
+bool sl_accusers_allow_dead(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    return e->evidence.accusers_needed == 0 || s->has_failed_probe || sl_accusers_are_enough(e, s);
+    return e->evidence.accusers_needed == 0 || s->has_failed_probe || sl_accusers_meet_threshold(e, s);
 }
 
-void sl_accusers_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
+void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
                       bool from_accuser)
 {
-    if (!sl_accusers_suffice(e, s) && sl_zones_is_open(&e->zones, slot) &&
-        (from_accuser || sl_choice_is_verifier(e, SL_VERIFIERS)))
+    if (!sl_accusers_allow_dead(e, s) && sl_zones_is_responsive(&e->zones, slot) &&
+        (from_accuser || sl_select_self_as_verifier(e, SL_VERIFIERS)))
         sl_probe_start(e, slot, SL_PROBE_FINAL, s->word);
 }
 
-void sl_accusers_keep(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot)
+void sl_accusers_save(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot)
 {
     if (!e->evidence.keeps_signatures)
         return;
@@ -185,7 +185,7 @@ static struct accuser_list find_accusers(const struct sl_engine *e, uint32_t slo
 {
     struct sl_detect_state *d = e->detect;
     struct sl_accusers *w = &d->accusers[slot % SL_ACCUSER_LISTS_MAX];
-    struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    struct sl_suspicion *s = sl_suspicion_find(e, slot);
     if (s != NULL)
         return (struct accuser_list){s->accusers, &d->signatures[s - d->suspicions],
                                      s->accuser_count};
@@ -204,7 +204,7 @@ static bool sign_own_accusation(struct sl_engine *e, const struct accuser_list *
 {
     for (uint32_t i = 0; i < k->count; i++) {
         if (k->accusers[i] == e->self_id && !is_signed(k, i))
-            return sl_signing_accuse(e, id, suspected, k->signatures->bytes[i]);
+            return sl_signing_sign_accusation(e, id, suspected, k->signatures->bytes[i]);
     }
     return true;
 }
@@ -229,7 +229,7 @@ static uint32_t write_accusation(const struct accuser_list *k, uint32_t index, u
                                              k->signatures->bytes[index]);
 }
 
-uint32_t sl_accusers_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t slot,
+uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t slot,
                            uint8_t record_type, uint64_t accuser_id)
 {
     if (!e->evidence.keeps_signatures ||

@@ -39,22 +39,22 @@ struct sl_accusers {
  * member is provisional and recent. Its accusations are then ignored, and failed probes of it do
  * not indicate a mass failure.
  */
-bool sl_accusers_is_real(const struct sl_engine *e, uint32_t slot);
+bool sl_accusers_is_credible(const struct sl_engine *e, uint32_t slot);
 /* Add an accuser. Return false if it is a duplicate or ineligible, or if the list is full. */
 bool sl_accusers_add(struct sl_engine *e, struct sl_suspicion *s, struct sl_accuser accuser);
 /* Return true if the suspicion has the required number of accusers and zones. */
-bool sl_accusers_are_enough(const struct sl_engine *e, const struct sl_suspicion *s);
+bool sl_accusers_meet_threshold(const struct sl_engine *e, const struct sl_suspicion *s);
 /*
  * Return true if a DEAD may take effect: no threshold applies, it is met, or a local probe failed.
  */
-bool sl_accusers_suffice(const struct sl_engine *e, const struct sl_suspicion *s);
+bool sl_accusers_allow_dead(const struct sl_engine *e, const struct sl_suspicion *s);
 /* On the first DEAD record for a suspect, possibly start a final probe to add an accuser. */
-void sl_accusers_seek(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
+void sl_accusers_probe_to_confirm(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot,
                       bool from_accuser);
 /* Save the accusers of a suspicion that has ended in DEAD. */
-void sl_accusers_keep(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot);
+void sl_accusers_save(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot);
 /* Like sl_claim_write(), but include accusers' signatures in SUSPECT and DEAD records. */
-uint32_t sl_accusers_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t slot,
+uint32_t sl_accusers_write_record(struct sl_engine *e, uint8_t *out, uint32_t capacity, uint32_t slot,
                            uint8_t record_type, uint64_t accuser_id);
 
 __END_DECLS

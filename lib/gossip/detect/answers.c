@@ -17,14 +17,14 @@ static uint32_t uptime_s(const struct sl_engine *e)
     return (uint32_t)((e->now_ns - e->started_ns) / SL_SECOND_NS) & SECONDS_MASK;
 }
 
-void sl_answers_create(struct sl_engine *e, struct sl_arena *arena)
+void sl_reply_auth_create(struct sl_engine *e, struct sl_arena *arena)
 {
     const uint32_t count = e->evidence.keeps_signatures ? e->config.max_members : 0;
-    uint32_t *members = sl_arena_take(arena, count, sizeof(*members));
+    uint32_t *members = sl_arena_alloc(arena, count, sizeof(*members));
     e->detect->reply_auth.members = count != 0 ? members : NULL;
 }
 
-void sl_answers_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+void sl_reply_auth_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     uint32_t *members = e->detect->reply_auth.members;
     if (members == NULL)
@@ -36,7 +36,7 @@ void sl_answers_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
 }
 
 /* Newer members keep their grace period: they may not know this node or its helpers yet. */
-void sl_answers_note_death(struct sl_engine *e, uint32_t slot)
+void sl_reply_auth_handle_dead(struct sl_engine *e, uint32_t slot)
 {
     uint32_t *members = e->detect->reply_auth.members;
     if (members != NULL && e->evidence.is_signed && e->phase == SL_PHASE_MEMBER &&
@@ -61,30 +61,30 @@ static bool is_paired(const struct sl_engine *e, uint32_t slot)
            sl_word_is_live(sl_view_slot_word(e->view, slot));
 }
 
-bool sl_answers_lack_pair(const struct sl_engine *e, uint32_t slot)
+bool sl_reply_auth_needs_pairing(const struct sl_engine *e, uint32_t slot)
 {
     return e->evidence.is_signed && e->config.keys.count > 0 && !is_paired(e, slot);
 }
 
-uint32_t sl_answers_number(struct sl_engine *e, uint32_t entries, uint32_t index)
+uint32_t sl_reply_auth_generate_number(struct sl_engine *e, uint32_t entries, uint32_t index)
 {
-    uint32_t number = sl_next_number(&e->random, entries, index);
-    while (e->detect->reply_auth.members != NULL && (number & SL_PROBE_EITHER) != 0)
-        number = sl_next_number(&e->random, entries, index);
+    uint32_t number = sl_generate_request_number(&e->random, entries, index);
+    while (e->detect->reply_auth.members != NULL && (number & SL_PROBE_HAS_PAIR_KEY) != 0)
+        number = sl_generate_request_number(&e->random, entries, index);
     return number;
 }
 
-uint32_t sl_answers_asked(const struct sl_engine *e, const struct sl_input *input)
+uint32_t sl_reply_auth_request_number(const struct sl_engine *e, const struct sl_input *input)
 {
-    const uint32_t bit = e->detect->reply_auth.members != NULL ? SL_PROBE_EITHER : 0;
+    const uint32_t bit = e->detect->reply_auth.members != NULL ? SL_PROBE_HAS_PAIR_KEY : 0;
     return input->header.probe & ~bit;
 }
 
-uint32_t sl_answers_way(const struct sl_engine *e, uint32_t slot)
+uint32_t sl_reply_auth_key_flag(const struct sl_engine *e, uint32_t slot)
 {
     if (e->detect->reply_auth.members == NULL || slot == SL_SLOT_NONE)
         return 0;
-    return is_in_grace_period(e, slot) && !is_paired(e, slot) ? SL_PROBE_EITHER : 0;
+    return is_in_grace_period(e, slot) && !is_paired(e, slot) ? SL_PROBE_HAS_PAIR_KEY : 0;
 }
 
 /*
@@ -94,18 +94,18 @@ uint32_t sl_answers_way(const struct sl_engine *e, uint32_t slot)
 static bool is_key_acceptable(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
 {
     if (!input->used_group_key)
-        return (input->header.probe & SL_PROBE_EITHER) == 0 || is_in_grace_period(e, slot);
+        return (input->header.probe & SL_PROBE_HAS_PAIR_KEY) == 0 || is_in_grace_period(e, slot);
     return !e->evidence.is_signed || (is_in_grace_period(e, slot) && !is_paired(e, slot));
 }
 
-bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
+bool sl_reply_auth_accept(struct sl_engine *e, uint32_t slot, const struct sl_input *input)
 {
     const uint32_t from = sl_view_find(e->view, input->header.sender_id, NULL);
     uint32_t *members = e->detect->reply_auth.members;
     if (members == NULL || slot == SL_SLOT_NONE || from == SL_SLOT_NONE)
         return true;
     if (!is_key_acceptable(e, slot, input)) {
-        sl_engine_drop(e, SL_DROP_PAIR_KEY_REQUIRED);
+        sl_engine_count_drop(e, SL_DROP_PAIR_KEY_REQUIRED);
         return false;
     }
     if ((input->header.lane & SL_LANE_PAIR) != 0) {
@@ -115,7 +115,7 @@ bool sl_answers_count(struct sl_engine *e, uint32_t slot, const struct sl_input 
     return true;
 }
 
-void sl_answers_note_late(struct sl_engine *e, const struct sl_input *input)
+void sl_reply_auth_handle_late_ack(struct sl_engine *e, const struct sl_input *input)
 {
     uint64_t stored = 0;
     const uint32_t from = sl_view_find(e->view, input->header.sender_id, &stored);
@@ -126,9 +126,9 @@ void sl_answers_note_late(struct sl_engine *e, const struct sl_input *input)
         e->detect->reply_auth.members[from] |= IS_PAIRED;
 }
 
-uint32_t sl_answers_next(struct sl_engine *e)
+uint32_t sl_reply_auth_next_paired_peer(struct sl_engine *e)
 {
-    struct sl_answers *a = &e->detect->reply_auth;
+    struct sl_reply_auth *a = &e->detect->reply_auth;
     const uint32_t max_members = e->config.max_members;
     a->should_pick_paired = !a->should_pick_paired;
     if (!a->should_pick_paired || !e->evidence.is_signed || e->evidence.is_certified)

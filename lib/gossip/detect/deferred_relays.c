@@ -12,7 +12,7 @@ static struct sl_deferred_relay make_relay(const struct sl_engine *e, const stru
         .body = input->body.probe,
         .until_ns = e->now_ns + SL_WAIT_STRETCH_MAX * e->config.probe_helper_wait_ns,
         /* Use the same kind of key as the request, as a worker would (see answers.h). */
-        .number = input->header.probe | (input->used_group_key ? SL_PROBE_EITHER : 0),
+        .number = input->header.probe | (input->used_group_key ? SL_PROBE_HAS_PAIR_KEY : 0),
     };
 }
 
@@ -21,11 +21,11 @@ static bool send_relayed_ping(struct sl_engine *e, const struct sl_deferred_rela
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_engine_begin(e, SL_FRAME_PING, entry->number, &buffer, &length))
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, entry->number, &buffer, &length))
         return false;
     sl_probe_body_write(buffer.bytes, &entry->body);
     sl_count(&e->counters.relays, 1);
-    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to, entry->body.target_id);
+    sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, to, entry->body.target_id);
     return true;
 }
 
@@ -38,16 +38,16 @@ static void relay_in_other_plane(struct sl_engine *e, const struct sl_input *inp
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
     const uint32_t plane =
         sl_paths_choose(&e->fast, slot, cold, input->from.plane, false).plane ^ 1u;
-    const struct sl_endpoint to = sl_engine_endpoint_in(e, slot, plane);
-    if (!sl_endpoint_is_set(&to) || !sl_view_is_validated_in(e->view, slot, plane) ||
+    const struct sl_endpoint to = sl_engine_plane_endpoint(e, slot, plane);
+    if (!sl_endpoint_is_set(&to) || !sl_view_is_validated_in_plane(e->view, slot, plane) ||
         sl_paths_is_down(&e->planes->paths, slot, plane) ||
-        !sl_engine_is_from_validated(e, input) || !sl_engine_has_room(e, DEFERRED_RELAY_BYTES))
+        !sl_engine_is_from_validated(e, input) || !sl_budget_allows_member_sync(e, DEFERRED_RELAY_BYTES))
         return;
     const struct sl_deferred_relay entry = make_relay(e, input);
     (void)send_relayed_ping(e, &entry, &to);
 }
 
-void sl_deferred_relays_take(struct sl_engine *e, const struct sl_input *input)
+void sl_deferred_relays_handle_request(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_deferred_relays *relays = &e->detect->deferred_relays;
     const uint32_t slot = sl_view_find(e->view, input->body.probe.target_id, NULL);
@@ -59,13 +59,13 @@ void sl_deferred_relays_take(struct sl_engine *e, const struct sl_input *input)
         return;
     }
     const struct sl_endpoint at = sl_engine_endpoint(e, slot);
-    if (sl_silent_addresses_is_crowded(&e->addr_limiter, &at, e->now_ns))
+    if (sl_addr_limiter_is_contested(&e->addr_limiter, &at, e->now_ns))
         return;
     relays->all[relays->next++ % SL_DEFERRED_RELAYS_MAX] = make_relay(e, input);
     (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
 }
 
-void sl_deferred_relays_run(struct sl_engine *e, uint64_t member_id, const struct sl_endpoint *at)
+void sl_deferred_relays_flush(struct sl_engine *e, uint64_t member_id, const struct sl_endpoint *at)
 {
     for (uint32_t i = 0; i < SL_DEFERRED_RELAYS_MAX; i++) {
         struct sl_deferred_relay *entry = &e->detect->deferred_relays.all[i];

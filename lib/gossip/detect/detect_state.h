@@ -26,10 +26,10 @@ struct sl_detect_state {
     uint64_t probes_used; /* bitmap of active entries in `probes` */
     struct sl_probe probes[SL_PROBES_MAX];
     struct sl_round_trip *round_trips; /* per zone */
-    struct sl_indirect indirect[SL_DETOURS_MAX];
+    struct sl_indirect indirect[SL_INDIRECT_MEMBERS_MAX];
     struct sl_deferred_relays deferred_relays;
     struct sl_path_tests tests;
-    uint64_t validating_ns; /* time of the last sl_probe_validate() */
+    uint64_t validating_ns; /* time of the last sl_probe_validate_address() */
     struct sl_slot_map suspicion_map;
     struct sl_suspicion *suspicions;
     uint32_t unsearched_slots; /* slots left in the scan for untracked suspects */
@@ -39,16 +39,16 @@ struct sl_detect_state {
     /* The next two arrays exist only if signing is enabled. */
     struct sl_signatures *signatures; /* the accusers' signatures, per suspicion */
     struct sl_accusers *accusers;     /* indexed by slot % SL_ACCUSER_LISTS_MAX */
-    struct sl_answers reply_auth;
+    struct sl_reply_auth reply_auth;
     struct sl_reachability reachability;
 
     uint64_t step_deadline_ns; /* deadline that the last step returned */
     uint64_t last_rx_ns;         /* time of the last frame from another node */
     uint64_t last_reply_ns;      /* time of the last reply to one of this node's requests */
-    uint64_t others_down_ns;   /* time of the last sl_engine_note_others_down() */
+    uint64_t others_down_ns;   /* time of the last sl_engine_report_peers_down() */
     uint64_t stalled_ns;       /* time of the last local stall */
     uint64_t accused_ns;       /* when an accusation last raised the health score */
-    uint64_t declared_dead_ns;     /* when sl_stall_held_dead() last had an effect */
+    uint64_t declared_dead_ns;     /* when sl_stall_handle_declared_dead() last had an effect */
 
     struct sl_timer zone_timer;
     struct sl_zone_watch *zone_watches; /* per zone */
@@ -57,10 +57,10 @@ struct sl_detect_state {
 
     struct sl_endpoint silent_holder; /* unresponsive address that claimed this node's name */
     uint64_t silent_since_ns;
-    struct sl_name_rival name_holder;
+    struct sl_name_holder name_holder;
     struct sl_endpoint conflict_second; /* plane b address in the latest conflicting claim */
     struct sl_name_check name_check;
-    struct sl_twin duplicate;
+    struct sl_duplicate_node duplicate;
     uint64_t generation_jump_ns; /* when a generation jump was last allowed */
     uint64_t name_conflict_notified_ns;
 

@@ -15,20 +15,20 @@ static uint8_t network_mask(bool has_v4, bool has_v6, struct sl_endpoint second)
 static uint8_t member_network_mask(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
-    return network_mask(cold->v4_port != 0, cold->v6_port != 0, sl_cold_second(cold));
+    return network_mask(cold->v4_port != 0, cold->v6_port != 0, sl_cold_second_endpoint(cold));
 }
 
 static bool is_dual_stack_peer(const struct sl_engine *e, const struct sl_dual_stack_search *s,
                                uint32_t slot)
 {
-    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies_slot(e, slot) ||
+    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_slot_is_revoked(e, slot) ||
         sl_engine_slot_is_expired(e, slot))
         return false;
     const uint8_t mask = member_network_mask(e, slot);
     return (mask & s->own_networks) != 0 && (mask & s->target_networks) != 0;
 }
 
-void sl_dual_stack_begin(struct sl_engine *e, struct sl_dual_stack_search *s, uint32_t target_slot)
+void sl_dual_stack_start_search(struct sl_engine *e, struct sl_dual_stack_search *s, uint32_t target_slot)
 {
     const struct sl_config *c = &e->config;
     *s = (struct sl_dual_stack_search){
@@ -38,21 +38,21 @@ void sl_dual_stack_begin(struct sl_engine *e, struct sl_dual_stack_search *s, ui
         .target_networks = member_network_mask(e, target_slot)};
 }
 
-bool sl_dual_stack_find(struct sl_engine *e, struct sl_dual_stack_search *s, bool needs_help)
+bool sl_dual_stack_continue_search(struct sl_engine *e, struct sl_dual_stack_search *s, bool needs_help)
 {
     for (uint32_t i = 0; i < SLOTS_PER_STEP && s->slots_left > 0; i++, s->slots_left--) {
         if (is_dual_stack_peer(e, s, s->slot)) {
             s->has_found = true;
             if (!needs_help || sl_view_is_validated(e->view, s->slot))
                 return true;
-            sl_probe_validate(e, s->slot);
+            sl_probe_validate_address(e, s->slot);
         }
         s->slot = (s->slot + 1) % e->config.max_members;
     }
     return s->slots_left == 0;
 }
 
-uint32_t sl_dual_stack_pick(const struct sl_engine *e, const struct sl_dual_stack_search *s,
+uint32_t sl_dual_stack_pick_helpers(const struct sl_engine *e, const struct sl_dual_stack_search *s,
                             uint32_t *out, uint32_t count)
 {
     uint32_t picked = 0;

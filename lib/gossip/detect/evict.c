@@ -12,7 +12,7 @@
  * A fake member may be known only to this node, so no other node would declare it dead. A real
  * member replies and becomes validated.
  */
-void sl_evict_silent(struct sl_engine *e)
+void sl_evict_probe_candidate(struct sl_engine *e)
 {
     struct sl_admission *a = &e->member->admission;
     a->needs_eviction = false;
@@ -21,20 +21,20 @@ void sl_evict_silent(struct sl_engine *e)
         return;
     for (uint32_t i = 0; i < DRAWS && e->peers.count > 0; i++) {
         uint32_t slot = sl_peers_at(&e->peers, sl_random_below(&e->random, e->peers.count));
-        if (sl_view_is_validated(e->view, slot) || !sl_zones_is_open(&e->zones, slot))
+        if (sl_view_is_validated(e->view, slot) || !sl_zones_is_responsive(&e->zones, slot))
             continue;
         a->evict_probe_ns = e->now_ns;
         /* At one PING per second, probing every member at a shared address would take too long. */
         const struct sl_endpoint at = sl_engine_endpoint(e, slot);
-        if (sl_silent_addresses_is_crowded(&e->addr_limiter, &at, e->now_ns))
-            sl_retention_forget(e, slot);
+        if (sl_addr_limiter_is_contested(&e->addr_limiter, &at, e->now_ns))
+            sl_retention_reap_member(e, slot);
         else
             (void)sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot));
         return;
     }
 }
 
-void sl_room_silent(struct sl_engine *e, const struct sl_probe *p)
+void sl_evict_handle_probe_failure(struct sl_engine *e, const struct sl_probe *p)
 {
     uint64_t refused_ns = e->member->admission.refused_ns;
     if (refused_ns == 0 || e->now_ns - refused_ns > EVICTION_WINDOW_NS ||
@@ -42,5 +42,5 @@ void sl_room_silent(struct sl_engine *e, const struct sl_probe *p)
         sl_view_is_validated(e->view, p->slot) ||
         !sl_word_is_live(sl_view_slot_word(e->view, p->slot)))
         return;
-    sl_retention_forget(e, p->slot);
+    sl_retention_reap_member(e, p->slot);
 }

@@ -9,8 +9,8 @@ struct sl_engine;
 struct sl_probe;
 
 /* Probe a random unvalidated member, because a claim did not fit in the table. */
-void sl_evict_silent(struct sl_engine *e);
+void sl_evict_probe_candidate(struct sl_engine *e);
 /* Evict the target of a failed reconnect probe if it is unvalidated and space is still needed. */
-void sl_room_silent(struct sl_engine *e, const struct sl_probe *p);
+void sl_evict_handle_probe_failure(struct sl_engine *e, const struct sl_probe *p);
 
 __END_DECLS

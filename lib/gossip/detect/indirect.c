@@ -22,9 +22,9 @@ static struct sl_indirect *find_entry(struct sl_engine *e, uint64_t id)
 {
     struct sl_indirect *all = e->detect->indirect;
     uint32_t i = 0;
-    while (i < SL_DETOURS_MAX && all[i].id != id)
+    while (i < SL_INDIRECT_MEMBERS_MAX && all[i].id != id)
         i++;
-    return i < SL_DETOURS_MAX ? &all[i] : NULL;
+    return i < SL_INDIRECT_MEMBERS_MAX ? &all[i] : NULL;
 }
 
 static void update_entry(struct sl_engine *e, struct sl_indirect *d, uint64_t id,
@@ -34,7 +34,7 @@ static void update_entry(struct sl_engine *e, struct sl_indirect *d, uint64_t id
     needed -= d->lost_tries >= LOSS_THRESHOLD;
     needed += lost_tries >= LOSS_THRESHOLD;
     if (needed != e->stats.indirect_members)
-        sl_engine_note_member(e, d->slot);
+        sl_engine_mark_member_dirty(e, d->slot);
     __atomic_store_n(&d->lost_tries, lost_tries, __ATOMIC_RELAXED);
     __atomic_store_n(&d->id, id, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.indirect_members, needed, __ATOMIC_RELAXED);
@@ -44,8 +44,8 @@ static void update_entry(struct sl_engine *e, struct sl_indirect *d, uint64_t id
 static void handle_direct_ack(struct sl_engine *e, struct sl_indirect *d)
 {
     if (d->lost_tries < LOSS_THRESHOLD) {
-        sl_round_trip_note_tries(sl_probe_round_trip(e, d->slot), d->lost_tries, 0);
-        sl_engine_publish_paths(e);
+        sl_round_trip_update_loss(sl_probe_round_trip(e, d->slot), d->lost_tries, 0);
+        sl_engine_publish_path_stats(e);
     }
     update_entry(e, d, 0, 0);
 }
@@ -63,7 +63,7 @@ static void handle_relayed_ack(struct sl_engine *e, struct sl_indirect *d, const
         d->due_ns = e->now_ns;
 }
 
-void sl_indirect_note(struct sl_engine *e, const struct sl_probe *p, bool direct)
+void sl_indirect_record_result(struct sl_engine *e, const struct sl_probe *p, bool direct)
 {
     struct sl_indirect *d = find_entry(e, p->target_id);
     if (direct) {
@@ -89,10 +89,10 @@ static uint64_t reprobe_interval_ns(const struct sl_engine *e, const struct sl_i
     return wait_ns > REPROBE_NS_MIN ? wait_ns : REPROBE_NS_MIN;
 }
 
-void sl_indirect_turn(struct sl_engine *e)
+void sl_indirect_reprobe(struct sl_engine *e)
 {
     struct sl_indirect *all = e->detect->indirect, *next = NULL;
-    for (struct sl_indirect *d = all; d < all + SL_DETOURS_MAX; d++) {
+    for (struct sl_indirect *d = all; d < all + SL_INDIRECT_MEMBERS_MAX; d++) {
         if (d->id == 0)
             continue;
         if (sl_view_slot_id(e->view, d->slot) != d->id ||
@@ -113,10 +113,10 @@ void sl_indirect_turn(struct sl_engine *e)
     (void)sl_probe_start(e, next->slot, purpose, sl_view_slot_word(e->view, next->slot));
 }
 
-bool sl_indirect_is_needed(const struct sl_engine *e, uint64_t id)
+bool sl_indirect_is_only_path(const struct sl_engine *e, uint64_t id)
 {
     const struct sl_indirect *all = e->detect->indirect;
-    for (uint32_t i = 0; i < SL_DETOURS_MAX; i++) {
+    for (uint32_t i = 0; i < SL_INDIRECT_MEMBERS_MAX; i++) {
         if (__atomic_load_n(&all[i].id, __ATOMIC_RELAXED) == id)
             return __atomic_load_n(&all[i].lost_tries, __ATOMIC_RELAXED) >= LOSS_THRESHOLD;
     }

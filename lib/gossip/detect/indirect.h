@@ -12,7 +12,7 @@ __BEGIN_DECLS
 struct sl_engine;
 struct sl_probe;
 
-#define SL_DETOURS_MAX 64 /* if there are more, the cause is probably this node's own link */
+#define SL_INDIRECT_MEMBERS_MAX 64 /* if there are more, the cause is probably this node's own link */
 
 struct sl_indirect {
     uint64_t id; /* 0 if unused; other threads use relaxed loads */
@@ -27,10 +27,10 @@ struct sl_indirect {
 };
 
 /* Record a successful probe. `direct` is false if a helper relayed the ACK. */
-void sl_indirect_note(struct sl_engine *e, const struct sl_probe *p, bool direct);
+void sl_indirect_record_result(struct sl_engine *e, const struct sl_probe *p, bool direct);
 /* Reprobe one tracked member, to notice a repaired path early. Call once per probe period. */
-void sl_indirect_turn(struct sl_engine *e);
+void sl_indirect_reprobe(struct sl_engine *e);
 /* Return true if several consecutive probes reached the member only indirectly. Any thread. */
-bool sl_indirect_is_needed(const struct sl_engine *e, uint64_t id);
+bool sl_indirect_is_only_path(const struct sl_engine *e, uint64_t id);
 
 __END_DECLS

@@ -51,9 +51,9 @@ static const struct sl_endpoint *duplicate_endpoint(const struct sl_engine *e)
     return sl_endpoint_is_set(&e->config.v4) ? &e->config.v4 : &e->config.v6;
 }
 
-bool sl_name_conflict_is_twin(struct sl_engine *e, uint64_t word)
+bool sl_name_conflict_detect_duplicate(struct sl_engine *e, uint64_t word)
 {
-    struct sl_twin *duplicate = &e->detect->duplicate;
+    struct sl_duplicate_node *duplicate = &e->detect->duplicate;
     if (sl_word_status(word) != SL_ALIVE || e->phase != SL_PHASE_MEMBER)
         return false;
     if (e->now_ns - duplicate->since_ns >= SUPERSEDE_WINDOW_NS)
@@ -74,7 +74,7 @@ bool sl_name_conflict_is_twin(struct sl_engine *e, uint64_t word)
 static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 {
     bool is_counted = sl_word_generation(word) > sl_word_generation(e->self_word);
-    if (word >= e->self_word && !is_counted && sl_name_conflict_is_twin(e, word))
+    if (word >= e->self_word && !is_counted && sl_name_conflict_detect_duplicate(e, word))
         return;
     sl_refute_claim(e, word);
 }
@@ -88,10 +88,10 @@ static void supersede_stale_claim(struct sl_engine *e, uint64_t word)
 #define HOLDER_SLOW_PROBE_NS 5000000000ull
 #define HOLDER_TIMEOUT_NS    (8 * HOLDER_PROBE_NS)
 
-void sl_name_conflict_silence(struct sl_engine *e, const struct sl_endpoint *endpoint,
+void sl_name_conflict_handle_timeout(struct sl_engine *e, const struct sl_endpoint *endpoint,
                               uint64_t word)
 {
-    struct sl_name_rival *holder = &e->detect->name_holder;
+    struct sl_name_holder *holder = &e->detect->name_holder;
     if (holder->replies >= REPLIES_TO_YIELD && sl_endpoint_equal(&holder->endpoint, endpoint)) {
         /* The holder may have left, or a reply was lost. Rejoin through the seeds to find out. */
         holder->replies = 0;
@@ -111,13 +111,13 @@ void sl_name_conflict_silence(struct sl_engine *e, const struct sl_endpoint *end
 static struct sl_endpoint usable_second_endpoint(const struct sl_engine *e,
                                                  const struct sl_identity *other)
 {
-    const struct sl_endpoint second = sl_fields_second(other->fields, other->fields_bytes);
+    const struct sl_endpoint second = sl_fields_second_endpoint(other->fields, other->fields_bytes);
     const bool can_probe = e->planes != NULL && !sl_self_has_endpoint(e, &second) &&
                            sl_endpoint_is_v4(&second) == sl_endpoint_is_v4(&e->config.second);
     return can_probe ? second : (struct sl_endpoint){.port = 0};
 }
 
-void sl_name_conflict_claimed(struct sl_engine *e, const struct sl_record *claim)
+void sl_name_conflict_handle_claim(struct sl_engine *e, const struct sl_record *claim)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return;
@@ -128,8 +128,8 @@ void sl_name_conflict_claimed(struct sl_engine *e, const struct sl_record *claim
         has_v4 || !sl_endpoint_is_set(&other->v6) ? &other->v4 : &other->v6;
     const struct sl_endpoint second = usable_second_endpoint(e, other);
     /* Placeholder addresses are unroutable, and identical for all nodes with the same name. */
-    const bool has_first_plane = (has_v4 || has_v6) && !sl_is_stand_in(&other->v4, e->self_id) &&
-                                 !sl_is_stand_in(&e->config.v4, e->self_id);
+    const bool has_first_plane = (has_v4 || has_v6) && !sl_is_placeholder_address(&other->v4, e->self_id) &&
+                                 !sl_is_placeholder_address(&e->config.v4, e->self_id);
     if (!has_first_plane && sl_endpoint_is_set(&second))
         address = &second;
     e->detect->conflict_second = second;
@@ -138,7 +138,7 @@ void sl_name_conflict_claimed(struct sl_engine *e, const struct sl_record *claim
     else if (has_v4 || has_v6 || address == &second)
         sl_probe_start_conflict(e, address, claim->word, 0);
     else
-        sl_name_conflict_silence(e, address, claim->word);
+        sl_name_conflict_handle_timeout(e, address, claim->word);
 }
 
 static bool should_yield_name(const struct sl_engine *e, uint64_t other_initial_word,
@@ -163,7 +163,7 @@ static bool should_yield_name(const struct sl_engine *e, uint64_t other_initial_
 #define CHECKS_PER_AGE     4
 #define CHECK_EVERY_MAX_NS 60000000000ull
 
-void sl_name_conflict_joined(struct sl_engine *e)
+void sl_name_conflict_start_checks(struct sl_engine *e)
 {
     e->detect->name_check.since_ns = e->now_ns;
 }
@@ -177,20 +177,20 @@ void sl_name_conflict_check(struct sl_engine *e, const struct sl_endpoint *membe
     if (every_ns > CHECK_EVERY_MAX_NS)
         every_ns = CHECK_EVERY_MAX_NS;
     if (e->now_ns - check->requested_ns >= every_ns &&
-        sl_request_range(e, member, e->self_id, e->self_id, 0, false, SL_CLAIM_QUESTION_BYTES))
+        sl_request_range(e, member, e->self_id, e->self_id, 0, false, SL_CLAIM_REQUEST_BYTES))
         check->requested_ns = e->now_ns;
 }
 
 /* Members may hold another node's key for this name until this long after a join. */
 #define NEW_FOR_NS 30000000000ull
 
-bool sl_name_conflict_is_new(const struct sl_engine *e)
+bool sl_name_conflict_is_newcomer(const struct sl_engine *e)
 {
     uint64_t since_ns = e->detect->name_check.since_ns;
     return e->phase == SL_PHASE_JOINING || (since_ns != 0 && e->now_ns - since_ns < NEW_FOR_NS);
 }
 
-void sl_name_conflict_frame(struct sl_engine *e, const struct sl_input *input)
+void sl_name_conflict_handle_frame(struct sl_engine *e, const struct sl_input *input)
 {
     /* While joining, this node's own probe decides. */
     if (e->phase == SL_PHASE_MEMBER)
@@ -200,7 +200,7 @@ void sl_name_conflict_frame(struct sl_engine *e, const struct sl_input *input)
 /* Count a reply from the name's holder, and return the number of consecutive replies. */
 static uint32_t count_holder_reply(struct sl_engine *e, const struct sl_endpoint *endpoint)
 {
-    struct sl_name_rival *other = &e->detect->name_holder;
+    struct sl_name_holder *other = &e->detect->name_holder;
     bool is_consecutive = sl_endpoint_equal(&other->endpoint, endpoint) &&
                           e->now_ns - other->last_reply_ns < HOLDER_TIMEOUT_NS;
     other->replies = is_consecutive ? other->replies + 1 : 1;
@@ -226,10 +226,10 @@ static void wait_for_name(struct sl_engine *e)
  */
 static bool may_be_replayed(const struct sl_engine *e, const struct sl_probe *probe)
 {
-    return e->evidence.is_signed && !sl_name_conflict_is_new(e) && probe->word < e->self_word;
+    return e->evidence.is_signed && !sl_name_conflict_is_newcomer(e) && probe->word < e->self_word;
 }
 
-void sl_name_conflict_answer(struct sl_engine *e, const struct sl_probe *probe,
+void sl_name_conflict_handle_ack(struct sl_engine *e, const struct sl_probe *probe,
                              const struct sl_input *input)
 {
     uint64_t other_initial_word = input->body.probe.target_word;

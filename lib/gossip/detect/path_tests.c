@@ -32,7 +32,7 @@ static void set_timer(struct sl_engine *e)
     sl_timer_set(&e->timers, &tests->retest_timer, a_ns < b_ns ? a_ns : b_ns);
 }
 
-void sl_path_turns_start(struct sl_engine *e)
+void sl_path_retests_start(struct sl_engine *e)
 {
     for (uint32_t plane = 0; plane < SL_PLANES; plane++)
         e->detect->tests.retests[plane].due_ns =
@@ -42,7 +42,7 @@ void sl_path_turns_start(struct sl_engine *e)
 
 static void retest_now(struct sl_engine *e, uint32_t plane)
 {
-    struct sl_path_turn *retest = &e->detect->tests.retests[plane];
+    struct sl_path_retest *retest = &e->detect->tests.retests[plane];
     retest->due_ns = e->now_ns;
     retest->count -= retest->count % RETEST_CYCLE;
     set_timer(e);
@@ -61,10 +61,10 @@ static bool test_next_failed_path(struct sl_engine *e, uint32_t plane, bool is_r
         *cursor = slot + 1 < e->config.max_members ? slot + 1 : 0;
         if (fail_count == 0 || (fail_count == SL_PATH_FAILURES_REPORTED) != is_reported)
             continue;
-        const struct sl_endpoint at = sl_engine_endpoint_in(e, slot, plane);
+        const struct sl_endpoint at = sl_engine_plane_endpoint(e, slot, plane);
         if (!sl_endpoint_is_set(&at))
-            sl_planes_forget(e, slot, plane);
-        sl_path_tests_begin(e, slot, plane, SL_TEST_TURN);
+            sl_planes_reset_path(e, slot, plane);
+        sl_path_tests_start(e, slot, plane, SL_TEST_RETRY);
         return true;
     }
     return false;
@@ -76,15 +76,15 @@ static void test_random_member(struct sl_engine *e, uint32_t plane)
     uint32_t slots[SL_PICK_MAX];
     const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
     for (uint32_t i = 0; i < count; i++) {
-        const struct sl_endpoint at = sl_engine_endpoint_in(e, slots[i], plane);
+        const struct sl_endpoint at = sl_engine_plane_endpoint(e, slots[i], plane);
         if (sl_endpoint_is_set(&at) &&
             sl_paths_fail_count(&e->planes->paths, slots[i], plane) == 0) {
-            sl_path_tests_begin(e, slots[i], plane, SL_TEST_DRAW);
+            sl_path_tests_start(e, slots[i], plane, SL_TEST_SAMPLE);
             return;
         }
     }
     if (count > 0)
-        sl_path_tests_begin(e, slots[0], plane, SL_TEST_TURN);
+        sl_path_tests_start(e, slots[0], plane, SL_TEST_RETRY);
 }
 
 /* Start testing random members in a silent plane. This continues for as long as they reply. */
@@ -101,7 +101,7 @@ static void handle_sample_ack(struct sl_engine *e, uint32_t plane)
     if (++e->detect->tests.retests[plane].sampled < SAMPLES_NEEDED)
         test_random_member(e, plane);
     else
-        sl_planes_set_patchy(e, plane);
+        sl_planes_set_partial(e, plane);
 }
 
 static bool should_retest_reported_path(struct sl_engine *e, const struct sl_plane *p)
@@ -112,10 +112,10 @@ static bool should_retest_reported_path(struct sl_engine *e, const struct sl_pla
 }
 
 /* Return false if the round needs another step. */
-static bool run_retest_round(struct sl_engine *e, uint32_t plane, struct sl_path_turn *retest)
+static bool run_retest_round(struct sl_engine *e, uint32_t plane, struct sl_path_retest *retest)
 {
     const struct sl_plane *p = &e->planes->all[plane];
-    const bool is_down = sl_paths_are_all_down(&e->planes->paths, plane);
+    const bool is_down = sl_paths_is_plane_down(&e->planes->paths, plane);
     const bool has_others = is_down || p->reported > 0;
     if (p->unreported > 0 && (!has_others || retest->count % RETEST_CYCLE != RETEST_CYCLE - 1))
         return test_next_failed_path(e, plane, false);
@@ -128,10 +128,10 @@ static bool run_retest_round(struct sl_engine *e, uint32_t plane, struct sl_path
     return true;
 }
 
-void sl_path_turns_fire(struct sl_engine *e)
+void sl_path_retests_handle_timer(struct sl_engine *e)
 {
     for (uint32_t plane = 0; plane < SL_PLANES; plane++) {
-        struct sl_path_turn *retest = &e->detect->tests.retests[plane];
+        struct sl_path_retest *retest = &e->detect->tests.retests[plane];
         if (retest->due_ns > e->now_ns)
             continue;
         retest->is_searching = !run_retest_round(e, plane, retest);
@@ -141,7 +141,7 @@ void sl_path_turns_fire(struct sl_engine *e)
     set_timer(e);
 }
 
-void sl_engine_note_link(struct sl_engine *e, uint64_t now_ns, uint32_t plane, bool has_link)
+void sl_engine_set_link(struct sl_engine *e, uint64_t now_ns, uint32_t plane, bool has_link)
 {
     SL_ASSERT(now_ns >= e->now_ns && e->planes != NULL && plane < SL_PLANES);
     const bool is_back = has_link && sl_paths_state(&e->planes->paths, plane) == SL_PLANE_NO_LINK;
@@ -164,26 +164,26 @@ void sl_engine_note_link(struct sl_engine *e, uint64_t now_ns, uint32_t plane, b
 void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena)
 {
     if (sl_endpoint_is_set(&e->config.second))
-        e->detect->tests.all = sl_arena_take(arena, SL_PATH_TESTS, sizeof(struct sl_path_test));
+        e->detect->tests.all = sl_arena_alloc(arena, SL_PATH_TESTS, sizeof(struct sl_path_test));
 }
 
 bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
 {
     if (e->is_revoked || e->phase >= SL_PHASE_LEAVING || !sl_endpoint_is_set(at) ||
-        sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK || !sl_budget_ping(e))
+        sl_paths_state(&e->planes->paths, at->plane) == SL_PLANE_NO_LINK || !sl_budget_allows_ping(e))
         return false;
     return slot == SL_SLOT_NONE || sl_engine_is_validated_at(e, slot, at) ||
-           (sl_silent_addresses_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot), e->now_ns,
+           (sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot), e->now_ns,
                                       SL_URGENCY_NONE) &&
-            sl_silent_addresses_ping(&e->addr_limiter, at, e->now_ns, false));
+            sl_addr_limiter_admit_ping(&e->addr_limiter, at, e->now_ns, false));
 }
 
 /* Return true if the member is still live, not revoked, and at the tested address. */
 static bool is_target_unchanged(const struct sl_engine *e, const struct sl_path_test *t)
 {
     uint64_t word;
-    return sl_view_slot_is_of(e->view, t->slot, t->id, &word) && sl_word_is_live(word) &&
-           !sl_engine_denies(e, t->id) && sl_engine_is_at(e, t->slot, &t->at);
+    return sl_view_slot_has_id(e->view, t->slot, t->id, &word) && sl_word_is_live(word) &&
+           !sl_engine_id_is_revoked(e, t->id) && sl_engine_member_has_address(e, t->slot, &t->at);
 }
 
 static void schedule_next_step(struct sl_engine *e, struct sl_path_test *t)
@@ -202,7 +202,7 @@ static void schedule_next_step(struct sl_engine *e, struct sl_path_test *t)
 
 static bool is_retest(enum sl_path_test_kind kind)
 {
-    return kind == SL_TEST_TURN || kind == SL_TEST_DRAW;
+    return kind == SL_TEST_RETRY || kind == SL_TEST_SAMPLE;
 }
 
 static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
@@ -210,14 +210,14 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
     struct sl_buffer buffer;
     uint32_t length;
     if (!sl_path_tests_may_ping(e, t->slot, &t->at) ||
-        !sl_engine_begin(e, SL_FRAME_PING, t->number | sl_answers_way(e, t->slot), &buffer,
+        !sl_engine_alloc_frame(e, SL_FRAME_PING, t->number | sl_reply_auth_key_flag(e, t->slot), &buffer,
                          &length))
         return false;
     const struct sl_probe_body body = {t->id, e->self_id, sl_view_slot_word(e->view, t->slot)};
     sl_probe_body_write(buffer.bytes, &body);
     buffer.flow =
         t->pings_left + (is_retest(t->kind) ? e->detect->tests.retests[t->at.plane].count : 0);
-    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &t->at, t->id);
+    sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, &t->at, t->id);
     sl_meter_add(&e->ping_meter, e->now_ns, length);
     SL_STAT(e, path_tests);
     return true;
@@ -230,7 +230,7 @@ static bool send_ping(struct sl_engine *e, const struct sl_path_test *t)
 static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test *t)
 {
     const bool is_silent = sl_paths_fail_count(&e->planes->paths, t->slot, t->at.plane) != 0;
-    return (t->kind == SL_TEST_DOUBT || is_silent) && t->valid_since_ns > e->detect->stalled_ns;
+    return (t->kind == SL_TEST_VERIFY || is_silent) && t->valid_since_ns > e->detect->stalled_ns;
 }
 
 /*
@@ -240,11 +240,11 @@ static bool is_path_failure(const struct sl_engine *e, const struct sl_path_test
 static void handle_path_failure(struct sl_engine *e, const struct sl_path_test *t)
 {
     const struct sl_plane *plane = &e->planes->all[t->at.plane];
-    const bool is_first = t->kind == SL_TEST_DOUBT && plane->is_doubted && (plane->recent & 1) == 0;
-    const bool was_down = sl_paths_are_all_down(&e->planes->paths, t->at.plane);
+    const bool is_first = t->kind == SL_TEST_VERIFY && plane->is_doubted && (plane->recent & 1) == 0;
+    const bool was_down = sl_paths_is_plane_down(&e->planes->paths, t->at.plane);
     uint32_t slots[EXTRA_PROBES];
-    sl_planes_missed(e, t->slot, t->at.plane);
-    const bool is_down = sl_paths_are_all_down(&e->planes->paths, t->at.plane);
+    sl_planes_record_failure(e, t->slot, t->at.plane);
+    const bool is_down = sl_paths_is_plane_down(&e->planes->paths, t->at.plane);
     if (is_down && !was_down)
         start_sampling(e, t->at.plane);
     if (!is_first || is_down)
@@ -275,7 +275,7 @@ static void advance_test(struct sl_engine *e, struct sl_path_test *t)
     }
 }
 
-void sl_path_tests_fire(struct sl_engine *e)
+void sl_path_tests_handle_timer(struct sl_engine *e)
 {
     struct sl_path_tests *tests = &e->detect->tests;
     uint64_t next_ns = UINT64_MAX;
@@ -323,16 +323,16 @@ static struct sl_path_test *alloc_test(struct sl_engine *e, uint32_t slot,
     return NULL;
 }
 
-void sl_path_tests_begin(struct sl_engine *e, uint32_t slot, uint32_t plane,
+void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
                          enum sl_path_test_kind kind)
 {
-    const struct sl_endpoint at = sl_engine_endpoint_in(e, slot, plane);
+    const struct sl_endpoint at = sl_engine_plane_endpoint(e, slot, plane);
     struct sl_path_test *t = sl_endpoint_is_set(&at) && !is_test_active(e, slot, plane)
                                  ? alloc_test(e, slot, &at, kind)
                                  : NULL;
     if (t == NULL)
         return;
-    t->number = sl_answers_number(e, SL_TRIES_MAX, 0);
+    t->number = sl_reply_auth_generate_number(e, SL_TRIES_MAX, 0);
     t->pings_left = is_retest(kind) ? 1 : PINGS_STANDALONE;
     advance_test(e, t);
 }
@@ -340,17 +340,17 @@ void sl_path_tests_begin(struct sl_engine *e, uint32_t slot, uint32_t plane,
 /* Paths that are known to be down are left to the periodic retests. */
 void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
-    if (!sl_view_is_validated_in(e->view, slot, plane) &&
+    if (!sl_view_is_validated_in_plane(e->view, slot, plane) &&
         !sl_paths_is_down(&e->planes->paths, slot, plane))
-        sl_path_tests_begin(e, slot, plane, SL_TEST_DOUBT);
+        sl_path_tests_start(e, slot, plane, SL_TEST_VERIFY);
 }
 
-void sl_path_tests_adopt(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
+void sl_path_tests_continue_probe(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
                          uint32_t number)
 {
     const bool is_known =
         sl_paths_is_down(&e->planes->paths, slot, at->plane) || is_test_active(e, slot, at->plane);
-    struct sl_path_test *t = alloc_test(e, slot, at, is_known ? SL_TEST_LISTEN : SL_TEST_DOUBT);
+    struct sl_path_test *t = alloc_test(e, slot, at, is_known ? SL_TEST_LISTEN : SL_TEST_VERIFY);
     if (t == NULL)
         return;
     t->number = number;
@@ -366,7 +366,7 @@ void sl_path_tests_adopt(struct sl_engine *e, uint32_t slot, const struct sl_end
 static struct sl_path_test *find_test_for_ack(const struct sl_engine *e,
                                               const struct sl_input *input)
 {
-    const uint32_t number = sl_answers_asked(e, input) / SL_TRIES_MAX * SL_TRIES_MAX;
+    const uint32_t number = sl_reply_auth_request_number(e, input) / SL_TRIES_MAX * SL_TRIES_MAX;
     struct sl_path_test *all = e->detect->tests.all;
     for (struct sl_path_test *t = all; number != 0 && t < all + SL_PATH_TESTS; t++) {
         if (t->number == number && t->id == input->header.sender_id &&
@@ -376,22 +376,22 @@ static struct sl_path_test *find_test_for_ack(const struct sl_engine *e,
     return NULL;
 }
 
-bool sl_path_tests_answered(struct sl_engine *e, const struct sl_input *input)
+bool sl_path_tests_handle_ack(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_path_test *t = e->planes != NULL ? find_test_for_ack(e, input) : NULL;
     if (t == NULL)
         return false;
-    sl_budget_answered(e, input);
-    if (sl_view_slot_id(e->view, t->slot) != t->id || !sl_answers_count(e, t->slot, input))
+    sl_budget_charge_reply(e, input);
+    if (sl_view_slot_id(e->view, t->slot) != t->id || !sl_reply_auth_accept(e, t->slot, input))
         return true;
     const uint32_t plane = t->at.plane;
     t->number = 0;
     t->due_ns = 0;
-    sl_member_validate(e, t->id, &t->at);
+    sl_member_validate_address(e, t->id, &t->at);
     /* Other failed paths may have recovered at the same time. */
     if (is_retest(t->kind) && e->planes->all[plane].unreported > 0)
         retest_now(e, plane);
-    if (t->kind == SL_TEST_DRAW)
+    if (t->kind == SL_TEST_SAMPLE)
         handle_sample_ack(e, plane);
     return true;
 }

@@ -19,9 +19,9 @@ struct sl_input;
 #define SL_PATH_TESTS 32 /* maximum concurrent tests */
 
 enum sl_path_test_kind {
-    SL_TEST_DOUBT,  /* the member replies in the other plane, so a timeout is a path failure */
-    SL_TEST_TURN,   /* one PING on a path that is down */
-    SL_TEST_DRAW,   /* one PING to a random member in a plane that is down */
+    SL_TEST_VERIFY,  /* the member replies in the other plane, so a timeout is a path failure */
+    SL_TEST_RETRY,   /* one PING on a path that is down */
+    SL_TEST_SAMPLE,   /* one PING to a random member in a plane that is down */
     SL_TEST_LISTEN, /* sends nothing; only matches a late ACK of a probe */
 };
 
@@ -38,7 +38,7 @@ struct sl_path_test {
 };
 
 /* Per-plane schedule for retesting failed paths. */
-struct sl_path_turn {
+struct sl_path_retest {
     uint64_t due_ns;
     uint32_t count;  /* completed rounds */
     uint32_t cursor; /* next slot to scan */
@@ -50,26 +50,26 @@ struct sl_path_tests {
     struct sl_timer timer, retest_timer;
     struct sl_path_test *all; /* SL_PATH_TESTS entries, or NULL with one plane */
     uint32_t next;            /* entry to be used next */
-    struct sl_path_turn retests[SL_PLANES];
+    struct sl_path_retest retests[SL_PLANES];
 };
 
 void sl_path_tests_create(struct sl_engine *e, struct sl_arena *arena);
 /* Return true if a PING may be sent to this address now. Consumes a token if it is unvalidated. */
 bool sl_path_tests_may_ping(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
 /* Start a test, unless this path is already being tested or the table is full. */
-void sl_path_tests_begin(struct sl_engine *e, uint32_t slot, uint32_t plane,
+void sl_path_tests_start(struct sl_engine *e, uint32_t slot, uint32_t plane,
                          enum sl_path_test_kind kind);
 /* Test this path if it is unvalidated. Call this after a reply in the other plane. */
 void sl_path_tests_validate(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Continue as a path test where a finished probe has unacknowledged PINGs to `at`. */
-void sl_path_tests_adopt(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
+void sl_path_tests_continue_probe(struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at,
                          uint32_t number);
 /* Return false if the ACK does not match a test. */
-bool sl_path_tests_answered(struct sl_engine *e, const struct sl_input *input);
-void sl_path_tests_fire(struct sl_engine *e);
+bool sl_path_tests_handle_ack(struct sl_engine *e, const struct sl_input *input);
+void sl_path_tests_handle_timer(struct sl_engine *e);
 
 /* Retests: about one PING per second in each plane that is down or has failed paths. */
-void sl_path_turns_start(struct sl_engine *e);
-void sl_path_turns_fire(struct sl_engine *e);
+void sl_path_retests_start(struct sl_engine *e);
+void sl_path_retests_handle_timer(struct sl_engine *e);
 
 __END_DECLS

@@ -25,9 +25,9 @@ struct sl_probe *sl_probe_find(struct sl_engine *e, uint32_t number)
 
 static void assign_numbers(struct sl_engine *e, struct sl_probe *p)
 {
-    p->number = sl_answers_number(e, NUMBERS, p->timer.index * SL_TRIES_MAX);
+    p->number = sl_reply_auth_generate_number(e, NUMBERS, p->timer.index * SL_TRIES_MAX);
     if (e->planes != NULL)
-        p->other.number = sl_answers_number(e, NUMBERS, p->timer.index * SL_TRIES_MAX);
+        p->other.number = sl_reply_auth_generate_number(e, NUMBERS, p->timer.index * SL_TRIES_MAX);
 }
 
 static struct sl_probe *alloc_probe(struct sl_engine *e)
@@ -52,7 +52,7 @@ void sl_probe_release(struct sl_engine *e, struct sl_probe *p)
     e->detect->probes_used &= ~(1ull << p->timer.index);
 }
 
-bool sl_probe_is_under_way(const struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose)
+bool sl_probe_is_active(const struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose)
 {
     for (uint64_t left = e->detect->probes_used; left != 0; left &= left - 1) {
         const struct sl_probe *p = &e->detect->probes[__builtin_ctzll(left)];
@@ -65,7 +65,7 @@ bool sl_probe_is_under_way(const struct sl_engine *e, uint32_t slot, enum sl_pro
 struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot)
 {
     return &e->detect
-                ->round_trips[sl_zones_of(&e->zones, slot == SL_SLOT_NONE ? e->self_slot : slot)];
+                ->round_trips[sl_zones_get_index(&e->zones, slot == SL_SLOT_NONE ? e->self_slot : slot)];
 }
 
 static struct sl_probe_plan make_plan(struct sl_engine *e, uint32_t slot,
@@ -91,7 +91,7 @@ static uint32_t canary_helper_count(const struct sl_engine *e)
                                                        : SL_CANARY_HELPERS;
 }
 
-uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone)
+uint32_t sl_probe_canary_ping_count(const struct sl_engine *e, uint32_t zone)
 {
     return sl_probe_plan_make(&e->config, &e->detect->round_trips[zone], &e->health, false).tries +
            canary_helper_count(e);
@@ -132,14 +132,14 @@ static bool admit_probe(struct sl_engine *e, uint32_t slot, enum sl_probe_purpos
     if (!sl_endpoint_is_set(at)) /* a joiner may not know any dual-stack peers yet */
         return purpose != SL_PROBE_RECONNECT && purpose != SL_PROBE_CANARY &&
                e->phase == SL_PHASE_MEMBER;
-    if (sl_view_is_validated_in(e->view, slot, at->plane))
+    if (sl_view_is_validated_in_plane(e->view, slot, at->plane))
         return true;
     if (purpose == SL_PROBE_RECONNECT)
-        return sl_silent_addresses_is_free(&e->addr_limiter, at, e->now_ns);
+        return sl_addr_limiter_is_idle(&e->addr_limiter, at, e->now_ns);
     const enum sl_probe_urgency urgency = purpose == SL_PROBE_FINAL   ? SL_URGENCY_FINAL
-                                          : purpose == SL_PROBE_CHECK ? SL_URGENCY_SAID_DEAD
+                                          : purpose == SL_PROBE_CHECK ? SL_URGENCY_REPORTED_DEAD
                                                                       : SL_URGENCY_NONE;
-    return sl_silent_addresses_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot), e->now_ns,
+    return sl_addr_limiter_admit_probe(&e->addr_limiter, at, sl_view_slot_id(e->view, slot), e->now_ns,
                                      urgency);
 }
 
@@ -152,7 +152,7 @@ static bool select_address(struct sl_engine *e, uint32_t slot, enum sl_probe_pur
         return true;
     if (e->planes == NULL || !sl_endpoint_is_set(at))
         return false;
-    *at = sl_engine_endpoint_in(e, slot, at->plane ^ 1u);
+    *at = sl_engine_plane_endpoint(e, slot, at->plane ^ 1u);
     return sl_endpoint_is_set(at) && admit_probe(e, slot, purpose, at);
 }
 
@@ -160,24 +160,24 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
                     uint64_t word)
 {
     struct sl_endpoint endpoint;
-    if (sl_probe_is_under_way(e, slot, purpose) || sl_engine_denies_slot(e, slot) ||
+    if (sl_probe_is_active(e, slot, purpose) || sl_engine_slot_is_revoked(e, slot) ||
         e->detect->probes_used == UINT64_MAX || !select_address(e, slot, purpose, &endpoint))
         return false;
     struct sl_probe *p = alloc_probe(e);
-    p->is_unvalidated = !sl_view_is_validated_in(e->view, slot, endpoint.plane);
+    p->is_unvalidated = !sl_view_is_validated_in_plane(e->view, slot, endpoint.plane);
     p->target_id = sl_view_slot_id(e->view, slot);
     p->endpoint = endpoint;
     if (e->planes != NULL && sl_endpoint_is_set(&endpoint))
-        p->other.at = sl_engine_endpoint_in(e, slot, endpoint.plane ^ 1u);
-    p->zone = sl_zones_of(&e->zones, slot);
-    p->is_lightweight = purpose == SL_PROBE_RECONNECT || !sl_zones_is_open(&e->zones, slot);
+        p->other.at = sl_engine_plane_endpoint(e, slot, endpoint.plane ^ 1u);
+    p->zone = sl_zones_get_index(&e->zones, slot);
+    p->is_lightweight = purpose == SL_PROBE_RECONNECT || !sl_zones_is_responsive(&e->zones, slot);
     SL_STAT(e, probes);
     init_probe(e, p, purpose, slot, word);
     if (sl_endpoint_is_set(&endpoint)) {
         sl_count(&e->detect->counts.started_v4, sl_endpoint_is_v4(&endpoint));
         sl_probe_send_try(e, p, e->now_ns);
     } else {
-        sl_dual_stack_begin(e, &p->dual_stack_peers, slot);
+        sl_dual_stack_start_search(e, &p->dual_stack_peers, slot);
         sl_timer_set(&e->timers, &p->timer, e->now_ns);
     }
     return true;
@@ -186,7 +186,7 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
 bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endpoint, uint64_t word,
                              uint64_t wait_ns)
 {
-    if (sl_probe_is_under_way(e, SL_SLOT_NONE, SL_PROBE_CONFLICT))
+    if (sl_probe_is_active(e, SL_SLOT_NONE, SL_PROBE_CONFLICT))
         return false;
     struct sl_probe *p = alloc_probe(e);
     if (p == NULL)
@@ -200,7 +200,7 @@ bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endp
     return true;
 }
 
-bool sl_probe_measures_health(const struct sl_probe *p)
+bool sl_probe_affects_health(const struct sl_probe *p)
 {
     return p->purpose != SL_PROBE_CONFLICT && p->purpose != SL_PROBE_CANARY && !p->is_lightweight;
 }
@@ -244,14 +244,14 @@ static int32_t health_penalty(const struct sl_probe *p)
 {
     uint32_t all = (1u << p->helper_count) - 1;
     uint32_t due = p->near_helpers != 0 ? p->near_helpers : all;
-    return sl_health_of_failure((uint32_t)__builtin_popcount(due),
+    return sl_health_failure_penalty((uint32_t)__builtin_popcount(due),
                                 (uint32_t)__builtin_popcount(due & p->nacks));
 }
 
 static bool has_same_addresses(const struct sl_engine *e, const struct sl_probe *p)
 {
-    const struct sl_endpoint first = sl_engine_endpoint_in(e, p->slot, p->endpoint.plane);
-    const struct sl_endpoint other = sl_engine_endpoint_in(e, p->slot, p->endpoint.plane ^ 1u);
+    const struct sl_endpoint first = sl_engine_plane_endpoint(e, p->slot, p->endpoint.plane);
+    const struct sl_endpoint other = sl_engine_plane_endpoint(e, p->slot, p->endpoint.plane ^ 1u);
     return sl_endpoint_equal(&first, &p->endpoint) && sl_endpoint_equal(&other, &p->other.at);
 }
 
@@ -273,22 +273,22 @@ static bool is_target_unchanged(const struct sl_engine *e, const struct sl_probe
 
 /*
  * Return true if the failure is evidence against the target, rather than a sign of a zone outage or
- * local isolation. For final probes, sl_suspicion_final() checks for isolation.
+ * local isolation. For final probes, sl_suspicion_handle_final_probe() checks for isolation.
  */
 static bool should_accuse(struct sl_engine *e, const struct sl_probe *p)
 {
     bool final = p->purpose == SL_PROBE_FINAL;
     return !p->is_lightweight && is_target_unchanged(e, p) &&
-           sl_zone_rule_lets_accuse(e, p->slot, p->word, p->started_ns, final) &&
+           sl_zone_admit_accusation(e, p->slot, p->word, p->started_ns, final) &&
            (final || !sl_engine_is_isolated(e, p->started_ns));
 }
 
 static void accuse_target(struct sl_engine *e, const struct sl_probe *p)
 {
     if (p->purpose == SL_PROBE_FINAL)
-        sl_suspicion_final(e, p->slot, p->started_ns, false);
+        sl_suspicion_handle_final_probe(e, p->slot, p->started_ns, false);
     else
-        sl_suspicion_raise_own(e, p->slot, p->word);
+        sl_suspicion_raise_local(e, p->slot, p->word);
 }
 
 /* A member that has restarted cannot open a PING under the pair key until it has this node's claim
@@ -298,7 +298,7 @@ static void resend_own_claim(struct sl_engine *e, const struct sl_probe *p)
     if (!e->evidence.keeps_signatures || p->is_unvalidated || !is_target_unchanged(e, p))
         return;
     sl_self_introduce(e, &p->endpoint);
-    if (sl_view_is_validated_in(e->view, p->slot, p->other.at.plane))
+    if (sl_view_is_validated_in_plane(e->view, p->slot, p->other.at.plane))
         sl_self_introduce(e, &p->other.at);
 }
 
@@ -307,23 +307,23 @@ static void handle_probe_failure(struct sl_engine *e, struct sl_probe *p)
     struct sl_probe ended = *p;
     sl_probe_release(e, p);
     if (ended.purpose == SL_PROBE_CONFLICT) {
-        sl_name_conflict_silence(e, &ended.endpoint, ended.word);
+        sl_name_conflict_handle_timeout(e, &ended.endpoint, ended.word);
         return;
     }
     resend_own_claim(e, &ended);
     if (ended.purpose == SL_PROBE_CANARY) {
-        sl_zone_rule_probe_ended(e, ended.zone);
+        sl_zone_handle_probe_end(e, ended.zone);
         return;
     }
     SL_STAT(e, probes_failed);
-    if (ended.purpose == SL_PROBE_ROUND && !ended.is_lightweight && sl_accusers_is_real(e, ended.slot))
-        sl_health_note_probe(&e->health, false);
-    if (sl_probe_measures_health(&ended))
-        sl_stall_note_health(e, health_penalty(&ended));
+    if (ended.purpose == SL_PROBE_ROUND && !ended.is_lightweight && sl_accusers_is_credible(e, ended.slot))
+        sl_health_record_probe(&e->health, false);
+    if (sl_probe_affects_health(&ended))
+        sl_stall_adjust_health(e, health_penalty(&ended));
     if (ended.purpose == SL_PROBE_RECONNECT)
-        sl_room_silent(e, &ended);
+        sl_evict_handle_probe_failure(e, &ended);
     else
-        sl_stall_unanswered(e, ended.started_ns);
+        sl_stall_check_isolation(e, ended.started_ns);
     if (should_accuse(e, &ended))
         accuse_target(e, &ended);
 }
@@ -344,8 +344,8 @@ static uint32_t required_missed_pings(struct sl_engine *e, const struct sl_probe
     const uint32_t usual = e->config.probe_tries;
     if (p->purpose != SL_PROBE_FINAL || are_probes_scarce(e))
         return usual;
-    const uint32_t tries = sl_round_trip_tries(sl_probe_round_trip(e, p->slot), usual, 2 * usual);
-    return sl_suspicion_is_lone(e, p->slot) ? 2 * tries : tries;
+    const uint32_t tries = sl_round_trip_tries_needed(sl_probe_round_trip(e, p->slot), usual, 2 * usual);
+    return sl_suspicion_is_unconfirmed(e, p->slot) ? 2 * tries : tries;
 }
 
 /* The token bucket can cut a probe of an unvalidated address short, and a joining node has few
@@ -353,7 +353,7 @@ static uint32_t required_missed_pings(struct sl_engine *e, const struct sl_probe
 static bool needs_another_try(struct sl_engine *e, const struct sl_probe *p)
 {
     const bool is_weak = p->is_unvalidated || e->phase == SL_PHASE_JOINING;
-    return is_weak && sl_probe_measures_health(p) && p->tries < SL_TRIES_MAX &&
+    return is_weak && sl_probe_affects_health(p) && p->tries < SL_TRIES_MAX &&
            p->tries + (uint32_t)__builtin_popcount(p->nacks) < required_missed_pings(e, p);
 }
 
@@ -378,7 +378,7 @@ static void advance_dual_stack_probe(struct sl_engine *e, struct sl_probe *p)
 {
     const bool needs_help = p->purpose != SL_PROBE_ROUND;
     uint64_t wait_ns = 0;
-    if (!sl_dual_stack_find(e, &p->dual_stack_peers, needs_help))
+    if (!sl_dual_stack_continue_search(e, &p->dual_stack_peers, needs_help))
         wait_ns = SL_DUAL_STACK_STEP_NS;
     else if (p->dual_stack_peers.has_found)
         wait_ns = needs_help ? sl_probe_send_indirect(e, p) : 0;
@@ -390,7 +390,7 @@ static void advance_dual_stack_probe(struct sl_engine *e, struct sl_probe *p)
         sl_timer_set(&e->timers, &p->timer, e->now_ns + wait_ns);
 }
 
-void sl_probe_fire(struct sl_engine *e, uint32_t index)
+void sl_probe_handle_timer(struct sl_engine *e, uint32_t index)
 {
     struct sl_probe *p = &e->detect->probes[index];
     uint64_t due_ns = p->timer.deadline_ns; /* a late step does not make the probe longer */
@@ -403,11 +403,11 @@ void sl_probe_fire(struct sl_engine *e, uint32_t index)
         sl_probe_send_try(e, p, due_ns);
         return;
     }
-    const bool awaits_other = sl_probe_awaits_other(e, p);
+    const bool awaits_other = sl_probe_awaits_other_plane(e, p);
     if (p->helper_rounds == 0 || awaits_other)
-        sl_probe_try_other(e, p);
-    if (p->helper_rounds == 0 && sl_probe_measures_health(p)) /* other probes never accuse */
-        sl_zone_rule_unanswered(e, p->slot, p->started_ns);
+        sl_probe_ping_other_plane(e, p);
+    if (p->helper_rounds == 0 && sl_probe_affects_health(p)) /* other probes never accuse */
+        sl_zone_handle_ping_timeout(e, p->slot, p->started_ns);
     uint64_t wait_ns = sl_probe_send_indirect(e, p);
     if (wait_ns != 0) {
         sl_timer_set(&e->timers, &p->timer, due_ns + wait_ns);

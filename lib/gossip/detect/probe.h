@@ -60,7 +60,7 @@ struct sl_probe {
     uint64_t helper_ids[SL_HELPERS_MAX]; /* helpers of all rounds; only these may relay an ACK */
 };
 
-void sl_probe_answered(struct sl_engine *e, const struct sl_input *input);
+void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input);
 /*
  * Start a probe of a known member. Return false if one with this purpose is active, the probe table
  * is full, the member is revoked, or its address cannot be probed now.
@@ -73,13 +73,13 @@ bool sl_probe_start(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose pu
  */
 bool sl_probe_start_conflict(struct sl_engine *e, const struct sl_endpoint *endpoint, uint64_t word,
                              uint64_t wait_ns);
-bool sl_probe_is_under_way(const struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
+bool sl_probe_is_active(const struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
 /* Handle a helper's NACK, which confirms that it received the PING_REQ. */
-void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input);
+void sl_probe_handle_helper_nack(struct sl_engine *e, const struct sl_input *input);
 /* Return how long a probe of this member would take to fail. */
 uint64_t sl_probe_window_ns(struct sl_engine *e, uint32_t slot, enum sl_probe_purpose purpose);
 /* Return the number of direct and relayed PINGs in a failing canary probe of this zone. */
-uint32_t sl_probe_pings(const struct sl_engine *e, uint32_t zone);
+uint32_t sl_probe_canary_ping_count(const struct sl_engine *e, uint32_t zone);
 /* Return the RTT estimator of the member's zone, or of the local zone for SL_SLOT_NONE. */
 struct sl_round_trip *sl_probe_round_trip(struct sl_engine *e, uint32_t slot);
 /*
@@ -91,33 +91,33 @@ void sl_probe_postpone_all(struct sl_engine *e, uint64_t delay_ns, bool replies_
 
 void sl_probe_release(struct sl_engine *e, struct sl_probe *p);
 /* Return true if the probe's result affects the local health score. */
-bool sl_probe_measures_health(const struct sl_probe *p);
+bool sl_probe_affects_health(const struct sl_probe *p);
 
-void sl_probe_fire(struct sl_engine *e, uint32_t index);
+void sl_probe_handle_timer(struct sl_engine *e, uint32_t index);
 
 /* ---- probes in two planes (probe_planes.c) ---- */
 
 /* Return the address for the first PING of the next probe, with port 0 if none is usable. */
 struct sl_endpoint sl_probe_first_address(struct sl_engine *e, uint32_t slot);
 /* Return true if the next try should use both planes. */
-bool sl_probe_wants_both(const struct sl_probe *p);
+bool sl_probe_needs_both_planes(const struct sl_probe *p);
 /* Send a PING in the other plane, unless its tries are used up. */
-void sl_probe_try_other(struct sl_engine *e, struct sl_probe *p);
+void sl_probe_ping_other_plane(struct sl_engine *e, struct sl_probe *p);
 /* Return true if the probe needs more tries in the other plane before it may fail. */
-bool sl_probe_awaits_other(const struct sl_engine *e, const struct sl_probe *p);
+bool sl_probe_awaits_other_plane(const struct sl_engine *e, const struct sl_probe *p);
 /* Return true if the frame acknowledges a PING that was sent in the other plane. */
-bool sl_probe_is_by_other(const struct sl_engine *e, const struct sl_probe *p,
+bool sl_probe_is_other_plane_ack(const struct sl_engine *e, const struct sl_probe *p,
                           const struct sl_input *input);
 /* After an ACK in one plane, start a path test of the remaining plane if necessary. */
-void sl_probe_hand_over(struct sl_engine *e, const struct sl_probe *p, bool via_other_plane);
+void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *p, bool via_other_plane);
 
 /* ---- Probe scheduling (probe_turn.c) ---- */
 
-void sl_probe_period_fire(struct sl_engine *e);
+void sl_probe_run_period(struct sl_engine *e);
 /* Schedule a scan for untracked suspects, because this one did not fit in the suspicion table. */
-void sl_probe_note_forgotten(struct sl_engine *e, uint32_t slot, uint64_t word);
+void sl_probe_schedule_suspect_scan(struct sl_engine *e, uint32_t slot, uint64_t word);
 /* Send a PING to validate a member's address. Limited to one per gossip interval. */
-void sl_probe_validate(struct sl_engine *e, uint32_t slot);
+void sl_probe_validate_address(struct sl_engine *e, uint32_t slot);
 
 /* ---- frames ---- */
 
@@ -125,9 +125,9 @@ void sl_probe_validate(struct sl_engine *e, uint32_t slot);
  * Send one PING, with rumors or padding if may_be_long is set. Return its length, or 0 if no buffer
  * is available.
  */
-uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
+uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
                        uint32_t number, bool may_be_long);
 /* Handle a PING_REQ as a helper: send a NACK, and any relay that the worker could not. */
-void sl_probe_handle_nack(struct sl_engine *e, const struct sl_input *input);
+void sl_probe_handle_ping_req(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

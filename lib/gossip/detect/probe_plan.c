@@ -19,14 +19,14 @@ struct sl_probe_plan sl_probe_plan_make(const struct sl_config *c, const struct 
     uint32_t rounds = sl_health_is_mass_failure(health) ? 1 : c->probe_helper_rounds;
     uint32_t helpers = c->probe_helpers * rounds;
     struct sl_probe_plan plan = {
-        .tries = sl_round_trip_tries(trip, c->probe_tries, SL_TRIES_MAX),
-        .helpers = helpers == 0 ? 0 : sl_round_trip_helpers(trip, helpers, SL_HELPERS_MAX),
+        .tries = sl_round_trip_tries_needed(trip, c->probe_tries, SL_TRIES_MAX),
+        .helpers = helpers == 0 ? 0 : sl_round_trip_helpers_needed(trip, helpers, SL_HELPERS_MAX),
         .helper_rounds = rounds,
         .try_interval_ns = try_ns,
         .last_wait_ns = clamp_timeout(sl_round_trip_timeout_ns(trip),
-                                      sl_health_scale(health, try_ns), c->probe_try_interval_ns),
+                                      sl_health_scale_duration(health, try_ns), c->probe_try_interval_ns),
         .helper_wait_ns =
-            clamp_timeout(0, sl_health_scale(health, helper_ns), c->probe_helper_wait_ns),
+            clamp_timeout(0, sl_health_scale_duration(health, helper_ns), c->probe_helper_wait_ns),
     };
     if (plan.tries > c->probe_tries && c->probe_tries > 1)
         plan.try_interval_ns = try_ns * (c->probe_tries - 1) / (plan.tries - 1);

@@ -31,8 +31,8 @@ static void pull_updates(struct sl_engine *e, const struct sl_probe *p, const st
     if (!p->is_unvalidated || p->purpose != SL_PROBE_ROUND || e->phase != SL_PHASE_MEMBER ||
         ack->view_hash == sl_view_summary(e->view)->view_hash)
         return;
-    if (!sl_engine_has_room(e, 2 * SL_SMALL_FRAME_BYTES) ||
-        !sl_engine_begin(e, SL_FRAME_PULL, 0, &buffer, &length))
+    if (!sl_budget_allows_member_sync(e, 2 * SL_SMALL_FRAME_BYTES) ||
+        !sl_engine_alloc_frame(e, SL_FRAME_PULL, 0, &buffer, &length))
         return;
     sl_record_write_pad(buffer.bytes + length, SL_SMALL_FRAME_BYTES - length);
     sl_engine_send(e, &buffer, SL_SMALL_FRAME_BYTES, SL_CLASS_MEMBERSHIP, &p->endpoint, 1);
@@ -46,11 +46,11 @@ static void fetch_claim(struct sl_engine *e, const struct sl_probe *p, uint64_t 
     /* Always fetch after a reconnect or restart, since gossip may not deliver that claim. */
     bool should_fetch = p->purpose == SL_PROBE_RECONNECT ||
                         sl_word_generation(acked_word) != sl_word_generation(stored) ||
-                        sl_choice_is_verifier(e, SL_VERIFIERS);
-    if (is_newer && should_fetch && sl_view_is_validated_in(e->view, p->slot, p->endpoint.plane) &&
+                        sl_select_self_as_verifier(e, SL_VERIFIERS);
+    if (is_newer && should_fetch && sl_view_is_validated_in_plane(e->view, p->slot, p->endpoint.plane) &&
         sl_endpoint_is_set(&p->endpoint))
         sl_request_range(e, &p->endpoint, p->target_id, p->target_id, 0, true,
-                         SL_CLAIM_QUESTION_BYTES);
+                         SL_CLAIM_REQUEST_BYTES);
 }
 
 /* Only the first try of a probe is large, so the acknowledged try shows whether it arrived. */
@@ -58,13 +58,13 @@ static void update_pmtu(struct sl_engine *e, const struct sl_probe *p, uint32_t 
 {
     uint32_t zone = sl_pmtu_zone(e, p->slot);
     if (acked_try == 1)
-        sl_pmtu_confirm(e, zone, p->first_bytes);
+        sl_pmtu_confirm_black_hole(e, zone, p->first_bytes);
     if (p->first_bytes > sl_pmtu_bytes(e, zone))
-        sl_pmtu_tested(e, zone, p->first_bytes, acked_try == 0);
+        sl_pmtu_record_test_result(e, zone, p->first_bytes, acked_try == 0);
     else if (acked_try == 0)
-        sl_pmtu_passed(e, zone, p->first_bytes);
+        sl_pmtu_record_delivery(e, zone, p->first_bytes);
     else
-        sl_pmtu_long_lost(e, zone);
+        sl_pmtu_record_large_loss(e, zone);
 }
 
 /*
@@ -87,14 +87,14 @@ static void update_path_estimates(struct sl_engine *e, const struct sl_probe *p,
         uint64_t elapsed_ns = input->received_ns > sent_ns ? input->received_ns - sent_ns : 0;
         if (i == acked_try) {
             sl_histogram_record(e->detect->probe_rtt, elapsed_ns);
-            sl_round_trip_note(trip, elapsed_ns);
-            sl_round_trip_note_tries(trip, 0, 1);
+            sl_round_trip_add_sample(trip, elapsed_ns);
+            sl_round_trip_update_loss(trip, 0, 1);
         } else if (i < acked_try && timeout_ns != 0 && elapsed_ns > timeout_ns) {
             lost++;
         }
     }
-    sl_round_trip_note_tries(trip, lost, 0);
-    sl_engine_publish_paths(e);
+    sl_round_trip_update_loss(trip, lost, 0);
+    sl_engine_publish_path_stats(e);
     if (p->first_bytes > SL_FRAME_BYTES_MIN)
         update_pmtu(e, p, acked_try);
 }
@@ -105,10 +105,10 @@ static void validate_target(struct sl_engine *e, const struct sl_probe *p, bool 
     const struct sl_endpoint *at = via_other_plane ? &p->other.at : &p->endpoint;
     sl_count(&e->detect->counts.acked, 1);
     sl_count(&e->detect->counts.acked_v4, sl_endpoint_is_v4(at));
-    sl_member_validate(e, p->target_id, at);
+    sl_member_validate_address(e, p->target_id, at);
     if (p->is_unvalidated)
-        sl_deferred_relays_run(e, p->target_id, at);
-    sl_probe_hand_over(e, p, via_other_plane);
+        sl_deferred_relays_flush(e, p->target_id, at);
+    sl_probe_test_remaining_path(e, p, via_other_plane);
 }
 
 /* Update zone and suspicion state. The member may have been reaped during the probe. */
@@ -118,12 +118,12 @@ static void apply_probe_success(struct sl_engine *e, const struct sl_probe *p,
     bool same_member = sl_view_slot_id(e->view, p->slot) == p->target_id;
     if (same_member) {
         if (!input->used_group_key || sl_word_is_live(sl_view_slot_word(e->view, p->slot)))
-            sl_zone_rule_answered(e, p->slot);
+            sl_zone_handle_reply(e, p->slot);
         if (sl_endpoint_is_set(&p->endpoint))
-            sl_indirect_note(e, p, direct);
+            sl_indirect_record_result(e, p, direct);
     }
     if (p->purpose == SL_PROBE_CANARY)
-        sl_zone_rule_probe_ended(e, p->zone);
+        sl_zone_handle_probe_end(e, p->zone);
     if (!same_member)
         return;
     fetch_claim(e, p, input->body.probe.target_word);
@@ -135,7 +135,7 @@ static void apply_probe_success(struct sl_engine *e, const struct sl_probe *p,
     if (e->evidence.is_signed && (input->used_group_key || !direct))
         sl_suspicion_withdraw(e, p->slot);
     else
-        sl_suspicion_final(e, p->slot, p->started_ns, true);
+        sl_suspicion_handle_final_probe(e, p->slot, p->started_ns, true);
 }
 
 static void complete_probe(struct sl_engine *e, struct sl_probe *p, const struct sl_input *input,
@@ -147,15 +147,15 @@ static void complete_probe(struct sl_engine *e, struct sl_probe *p, const struct
     struct sl_probe ended = *p;
     sl_probe_release(e, p);
     if (ended.purpose == SL_PROBE_CONFLICT) {
-        sl_name_conflict_answer(e, &ended, input);
+        sl_name_conflict_handle_ack(e, &ended, input);
         return;
     }
     if (!direct)
         SL_STAT(e, probes_indirect);
-    if (sl_probe_measures_health(&ended))
-        sl_stall_note_health(e, -1);
+    if (sl_probe_affects_health(&ended))
+        sl_stall_adjust_health(e, -1);
     if (ended.purpose == SL_PROBE_ROUND)
-        sl_health_note_probe(&e->health, true);
+        sl_health_record_probe(&e->health, true);
     /*
      * The first plane may be down, so its lost PINGs must not affect the loss and PMTU estimates.
      */
@@ -185,40 +185,40 @@ static uint32_t find_helper(const struct sl_engine *e, const struct sl_probe *p,
     uint64_t word;
     uint32_t slot = index == SL_HELPERS_MAX ? SL_SLOT_NONE
                                             : sl_view_find(e->view, input->header.sender_id, &word);
-    return slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, &input->from) ? index : SL_HELPERS_MAX;
+    return slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, &input->from) ? index : SL_HELPERS_MAX;
 }
 
-void sl_probe_answered(struct sl_engine *e, const struct sl_input *input)
+void sl_probe_handle_ack(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_probe *p = sl_probe_find(e, sl_answers_asked(e, input));
+    struct sl_probe *p = sl_probe_find(e, sl_reply_auth_request_number(e, input));
     if (p == NULL || input->body.probe.target_id != p->target_id) {
-        if (sl_path_tests_answered(e, input))
+        if (sl_path_tests_handle_ack(e, input))
             return;
-        sl_answers_note_late(e, input);
-        sl_engine_drop(e, SL_DROP_UNSOLICITED);
+        sl_reply_auth_handle_late_ack(e, input);
+        sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
-    sl_budget_answered(e, input);
-    const bool via_other_plane = sl_probe_is_by_other(e, p, input);
+    sl_budget_charge_reply(e, input);
+    const bool via_other_plane = sl_probe_is_other_plane_ack(e, p, input);
     const bool direct = is_from_target(p, via_other_plane ? &p->other.at : &p->endpoint, input);
     if (!direct && (via_other_plane || find_helper(e, p, input) == SL_HELPERS_MAX))
-        sl_engine_drop(e, SL_DROP_SENDER_UNVALIDATED);
-    else if (sl_answers_count(e, p->slot, input))
+        sl_engine_count_drop(e, SL_DROP_SENDER_UNVALIDATED);
+    else if (sl_reply_auth_accept(e, p->slot, input))
         complete_probe(e, p, input, direct, via_other_plane);
 }
 
-void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input)
+void sl_probe_handle_helper_nack(struct sl_engine *e, const struct sl_input *input)
 {
-    struct sl_probe *p = sl_probe_find(e, sl_answers_asked(e, input));
+    struct sl_probe *p = sl_probe_find(e, sl_reply_auth_request_number(e, input));
     uint32_t index = p == NULL || input->body.probe.target_id != p->target_id
                          ? SL_HELPERS_MAX
                          : find_helper(e, p, input);
     if (index == SL_HELPERS_MAX) {
-        sl_engine_drop(e, SL_DROP_UNSOLICITED);
+        sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (!sl_answers_count(e, slot, input))
+    if (!sl_reply_auth_accept(e, slot, input))
         return;
     /*
      * The helper knows the nonce and could spoof its other address or a newly claimed one. Only
@@ -226,7 +226,7 @@ void sl_probe_helper_heard(struct sl_engine *e, const struct sl_input *input)
      */
     if (input->from.plane == (p->second_helpers >> index & 1) && slot != SL_SLOT_NONE &&
         sl_engine_is_validated_at(e, slot, &input->from))
-        sl_member_validate(e, input->header.sender_id, &input->from);
+        sl_member_validate_address(e, input->header.sender_id, &input->from);
     p->nacks |= (uint16_t)(1u << index);
-    sl_zone_rule_answered(e, slot);
+    sl_zone_handle_reply(e, slot);
 }

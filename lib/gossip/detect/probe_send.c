@@ -17,7 +17,7 @@ static uint32_t append_ping_payload(struct sl_engine *e, const struct sl_probe *
     uint32_t zone = sl_pmtu_zone(e, p->slot);
     uint32_t test_bytes = sl_pmtu_test_bytes(e, zone);
     if (test_bytes == 0)
-        return sl_gossip_load(e, frame, length_bytes, sl_pmtu_bytes(e, zone), payload);
+        return sl_gossip_append_rumors(e, frame, length_bytes, sl_pmtu_bytes(e, zone), payload);
     sl_record_write_pad(frame + length_bytes, test_bytes - length_bytes);
     return test_bytes;
 }
@@ -39,16 +39,16 @@ static bool admit_ping(struct sl_engine *e, struct sl_probe *p)
         return true;
     if (p->first_bytes == 0)
         p->started_ns = e->now_ns;
-    return sl_silent_addresses_ping(&e->addr_limiter, &p->endpoint, e->now_ns,
+    return sl_addr_limiter_admit_ping(&e->addr_limiter, &p->endpoint, e->now_ns,
                                     p->purpose != SL_PROBE_RECONNECT);
 }
 
-uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
+uint32_t sl_probe_send_ping(struct sl_engine *e, const struct sl_probe *p, const struct sl_endpoint *to,
                        uint32_t number, bool may_be_long)
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_engine_begin(e, SL_FRAME_PING, number | sl_answers_way(e, p->slot), &buffer, &length))
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, p->slot), &buffer, &length))
         return 0;
     struct sl_probe_body body = {p->target_id, e->self_id, ping_target_word(e, p)};
     sl_probe_body_write(buffer.bytes, &body);
@@ -59,26 +59,26 @@ uint32_t sl_probe_ping(struct sl_engine *e, const struct sl_probe *p, const stru
         length += sl_claim_write(e, buffer.bytes + length, SL_FRAME_BYTES_MIN - length,
                                  e->self_slot, SL_RECORD_ALIVE, 0);
     buffer.flow = number % SL_TRIES_MAX;
-    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to,
+    sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, to,
                        p->slot != SL_SLOT_NONE ? p->target_id : 0);
     sl_meter_add(&e->ping_meter, e->now_ns, length);
-    sl_gossip_charge(e, &payload, 1);
+    sl_gossip_count_sends(e, &payload, 1);
     return length;
 }
 
 static bool send_ping(struct sl_engine *e, struct sl_probe *p)
 {
     bool is_mute = e->is_revoked && !p->is_lightweight; /* avoid accusing peers that ignore this node */
-    if (is_mute || !sl_budget_ping(e) || !admit_ping(e, p))
+    if (is_mute || !sl_budget_allows_ping(e) || !admit_ping(e, p))
         return false;
     /* Retries stay small in case of a PMTU black hole. Unvalidated addresses get no rumors. */
     const bool may_be_long =
         p->purpose == SL_PROBE_ROUND && !p->is_lightweight && p->tries == 0 && !p->is_unvalidated;
-    const uint32_t length = sl_probe_ping(e, p, &p->endpoint, p->number + p->tries, may_be_long);
+    const uint32_t length = sl_probe_send_ping(e, p, &p->endpoint, p->number + p->tries, may_be_long);
     if (length == 0)
         return false;
-    if (sl_probe_wants_both(p))
-        sl_probe_try_other(e, p);
+    if (sl_probe_needs_both_planes(p))
+        sl_probe_ping_other_plane(e, p);
     if (p->tries == 0) {
         p->first_bytes = length;
         p->first_try_ns = e->now_ns;
@@ -120,10 +120,10 @@ static uint32_t pick_helpers(struct sl_engine *e, const struct sl_probe *p, uint
                              uint32_t wanted)
 {
     if (!sl_endpoint_is_set(&p->endpoint))
-        return sl_dual_stack_pick(e, &p->dual_stack_peers, slots, wanted);
-    uint32_t picked = p->purpose == SL_PROBE_CANARY ? sl_choice_outsiders(e, p->slot, slots, wanted)
-                                                    : sl_choice_helpers(e, p->slot, slots, wanted);
-    return sl_choice_validated(e, p->slot, slots, picked);
+        return sl_dual_stack_pick_helpers(e, &p->dual_stack_peers, slots, wanted);
+    uint32_t picked = p->purpose == SL_PROBE_CANARY ? sl_select_helpers_outside_zone(e, p->slot, slots, wanted)
+                                                    : sl_select_helpers(e, p->slot, slots, wanted);
+    return sl_select_replace_unvalidated(e, p->slot, slots, picked);
 }
 
 /* Add helpers with distinct IDs and addresses, excluding this node's and the target's address. */
@@ -135,14 +135,14 @@ static uint32_t add_helpers(struct sl_engine *e, struct sl_probe *p, uint32_t wa
     uint32_t count = 0;
     for (uint32_t i = 0; i < picked && p->helper_count < SL_HELPERS_MAX; i++) {
         uint64_t id = sl_view_slot_id(e->view, slots[i]);
-        uint32_t zone = sl_zones_of(&e->zones, slots[i]);
+        uint32_t zone = sl_zones_get_index(&e->zones, slots[i]);
         uint64_t timeout_ns = sl_round_trip_timeout_ns(&e->detect->round_trips[zone]);
         struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
         if (!sl_endpoint_is_set(&endpoint) || sl_self_has_endpoint(e, &endpoint) ||
             sl_probe_helper_index(p, id) != SL_HELPERS_MAX ||
             is_address_used(p, to, count, &endpoint))
             continue;
-        if (zone == sl_zones_of(&e->zones, e->self_slot))
+        if (zone == sl_zones_get_index(&e->zones, e->self_slot))
             p->near_helpers |= (uint16_t)(1u << p->helper_count);
         p->second_helpers |= (uint16_t)(endpoint.plane << p->helper_count);
         if (timeout_ns > *slowest_ns)
@@ -159,7 +159,7 @@ static bool send_ping_req(struct sl_engine *e, const struct sl_probe *p,
     const uint64_t id = p->helper_ids[index];
     struct sl_buffer buffer;
     uint32_t length;
-    if (!sl_engine_begin(e, SL_FRAME_PING_REQ, p->number | sl_answers_way(e, p->slot), &buffer,
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING_REQ, p->number | sl_reply_auth_key_flag(e, p->slot), &buffer,
                          &length))
         return false;
     struct sl_probe_body body = {p->target_id, e->self_id, ping_target_word(e, p)};
@@ -168,8 +168,8 @@ static bool send_ping_req(struct sl_engine *e, const struct sl_probe *p,
         sl_record_write_pad(buffer.bytes + length, SL_PING_REQ_PADDED_BYTES - length);
         length = SL_PING_REQ_PADDED_BYTES;
     }
-    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, to,
-                       sl_answers_way(e, sl_view_find(e->view, id, NULL)) == 0 ? id : 0);
+    sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, to,
+                       sl_reply_auth_key_flag(e, sl_view_find(e->view, id, NULL)) == 0 ? id : 0);
     return true;
 }
 
@@ -182,7 +182,7 @@ uint64_t sl_probe_send_indirect(struct sl_engine *e, struct sl_probe *p)
     uint32_t wanted = p->plan.helpers - p->helper_count;
     uint32_t sent_before = p->helper_count;
     uint64_t slowest_ns = 0;
-    uint32_t allowed = sl_budget_helpers(e, (wanted + rounds_left - 1) / rounds_left);
+    uint32_t allowed = sl_budget_limit_helpers(e, (wanted + rounds_left - 1) / rounds_left);
     uint32_t count = add_helpers(e, p, allowed, to, &slowest_ns);
     if (count == 0)
         return 0;
@@ -210,20 +210,20 @@ static void prefer_plane(struct sl_engine *e, const struct sl_input *input)
         return;
     sl_planes_prefer(e->planes, slot, input->from.plane);
     if (sl_paths_is_down(&e->planes->paths, slot, input->from.plane))
-        sl_path_tests_begin(e, slot, input->from.plane, SL_TEST_TURN);
+        sl_path_tests_start(e, slot, input->from.plane, SL_TEST_RETRY);
 }
 
-void sl_probe_handle_nack(struct sl_engine *e, const struct sl_input *input)
+void sl_probe_handle_ping_req(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_buffer buffer;
     uint32_t length;
     if (e->planes != NULL)
         prefer_plane(e, input);
-    sl_deferred_relays_take(e, input);
-    if (sl_engine_answer_bytes(e, input, SL_CLASS_PROBE) < sl_frame_records_at(SL_FRAME_NACK) ||
-        !sl_engine_begin(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
+    sl_deferred_relays_handle_request(e, input);
+    if (sl_engine_max_reply_bytes(e, input, SL_CLASS_PROBE) < sl_frame_records_offset(SL_FRAME_NACK) ||
+        !sl_engine_alloc_frame(e, SL_FRAME_NACK, input->header.probe, &buffer, &length))
         return;
     sl_probe_body_write(buffer.bytes, &input->body.probe);
-    sl_engine_answer(e, input, &buffer, length, SL_CLASS_PROBE,
+    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_PROBE,
                      input->used_group_key ? 0 : input->header.sender_id);
 }

@@ -18,7 +18,7 @@ static bool should_skip_suspect(struct sl_engine *e, uint32_t slot)
 {
     if (!sl_health_is_mass_failure(&e->health))
         return false;
-    const struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    const struct sl_suspicion *s = sl_suspicion_find(e, slot);
     uint32_t accusers = s == NULL ? 0 : s->accuser_count;
     return accusers > 1 ||
            (accusers == 1 && sl_random_below(&e->random, SINGLE_ACCUSER_DIVISOR) != 0);
@@ -54,12 +54,12 @@ static void start_queued_scan(struct sl_engine *e)
  * Delay the scan by the fallback timeout, so that nodes do not all probe at once. A scheduled scan
  * is never postponed, or repeated overflows would starve it.
  */
-void sl_probe_note_forgotten(struct sl_engine *e, uint32_t slot, uint64_t word)
+void sl_probe_schedule_suspect_scan(struct sl_engine *e, uint32_t slot, uint64_t word)
 {
     const struct sl_suspicion untracked = {.word = word, .started_ns = e->now_ns};
     if (e->detect->unsearched_slots == e->config.max_members)
         return; /* the scheduled scan has not started and will find this member */
-    e->detect->next_search_ns = sl_suspicion_probe_ns(e, &untracked, slot);
+    e->detect->next_search_ns = sl_suspicion_final_probe_time_ns(e, &untracked, slot);
     start_queued_scan(e);
 }
 
@@ -78,17 +78,17 @@ static void probe_untracked_suspect(struct sl_engine *e)
         const uint64_t word = sl_view_slot_word(e->view, slot);
         d->search_cursor = (slot + 1) % e->config.max_members;
         d->unsearched_slots--;
-        if (sl_word_status(word) == SL_SUSPECT && sl_suspicion_of(e, slot) == NULL &&
-            sl_zones_is_open(&e->zones, slot)) {
+        if (sl_word_status(word) == SL_SUSPECT && sl_suspicion_find(e, slot) == NULL &&
+            sl_zones_is_responsive(&e->zones, slot)) {
             (void)sl_probe_start(e, slot, SL_PROBE_ROUND, word);
             return;
         }
     }
 }
 
-void sl_probe_period_fire(struct sl_engine *e)
+void sl_probe_run_period(struct sl_engine *e)
 {
-    uint64_t period_ns = sl_health_scale(&e->health, e->config.probe_period_ns);
+    uint64_t period_ns = sl_health_scale_duration(&e->health, e->config.probe_period_ns);
     uint64_t next_ns = e->detect->probe_timer.deadline_ns + period_ns;
     if (next_ns <= e->now_ns)
         next_ns = e->now_ns + period_ns;
@@ -96,26 +96,26 @@ void sl_probe_period_fire(struct sl_engine *e)
     bool waits_for_name = e->phase == SL_PHASE_JOINING && !e->name_is_free;
     if (waits_for_name || e->phase >= SL_PHASE_LEAVING)
         return;
-    sl_indirect_turn(e);
+    sl_indirect_reprobe(e);
     probe_untracked_suspect(e);
     uint32_t wanted = probes_per_period(e);
     for (uint32_t i = 0; i < CANDIDATES_MAX && wanted > 0; i++) {
-        uint32_t slot = sl_answers_next(e);
+        uint32_t slot = sl_reply_auth_next_paired_peer(e);
         if (slot == SL_SLOT_NONE)
             slot = sl_peers_next(&e->peers, &e->random);
         if (slot == SL_SLOT_NONE)
             return;
         if (should_skip_suspect(e, slot)) {
-            if (sl_accusers_is_real(e, slot))
-                sl_health_note_probe(&e->health, false);
+            if (sl_accusers_is_credible(e, slot))
+                sl_health_record_probe(&e->health, false);
             continue;
         }
         sl_probe_start(e, slot, SL_PROBE_ROUND, sl_view_slot_word(e->view, slot));
-        wanted -= sl_zones_is_open(&e->zones, slot);
+        wanted -= sl_zones_is_responsive(&e->zones, slot);
     }
 }
 
-void sl_probe_validate(struct sl_engine *e, uint32_t slot)
+void sl_probe_validate_address(struct sl_engine *e, uint32_t slot)
 {
     if (sl_view_is_validated(e->view, slot) ||
         (e->detect->validating_ns != 0 &&

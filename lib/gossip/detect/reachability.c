@@ -34,7 +34,7 @@ static void set_unreachable(struct sl_engine *e, uint32_t slot, bool is_unreacha
     if (sl_reachability_is_lost(r, slot) == is_unreachable)
         return;
     __atomic_store_n(bits, *bits ^ 1ull << slot % 64, __ATOMIC_RELAXED);
-    sl_engine_note_member(e, slot);
+    sl_engine_mark_member_dirty(e, slot);
 }
 
 void sl_reachability_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
@@ -132,7 +132,7 @@ static void update_claim(struct sl_engine *e, struct sl_reachability *r)
     const bool has_changed = is_unreachable != e->member->is_unreachable;
     const bool needs_renewal =
         is_unreachable && e->now_ns - r->claimed_ns >= exemption_ns(e) / RENEWALS_PER_EXEMPTION;
-    if ((!has_changed && !needs_renewal) || !sl_self_claim_unreachable(e, is_unreachable))
+    if ((!has_changed && !needs_renewal) || !sl_self_advertise_unreachable(e, is_unreachable))
         return;
     if (has_changed && is_unreachable)
         update_damping(e, r);

@@ -12,7 +12,7 @@ static uint64_t max_refutable_word(const struct sl_engine *e, uint64_t word)
     bool is_own = sl_word_status(word) == SL_ALIVE ||
                   sl_word_generation(word) <= sl_word_generation(e->self_word);
     bool is_claimed = !e->evidence.is_signed && e->phase == SL_PHASE_JOINING;
-    return is_own || is_claimed ? sl_self_word_most(e) : sl_self_word_answered(e);
+    return is_own || is_claimed ? sl_self_max_word(e) : sl_self_max_refutable_word(e);
 }
 
 /*
@@ -47,7 +47,7 @@ static void penalize_health(struct sl_engine *e)
     if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < e->config.suspicion_max_ns)
         return;
     e->detect->accused_ns = e->now_ns;
-    sl_engine_contradicted(e);
+    sl_engine_record_local_fault(e);
 }
 
 static void supersede_word(struct sl_engine *e, uint64_t word)
@@ -55,7 +55,7 @@ static void supersede_word(struct sl_engine *e, uint64_t word)
     if (e->phase >= SL_PHASE_LEAVING)
         return;
     if (word > max_refutable_word(e, word)) {
-        sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
+        sl_engine_count_drop(e, SL_DROP_FUTURE_GENERATION);
         return;
     }
     uint64_t previous = e->self_word;
@@ -64,23 +64,23 @@ static void supersede_word(struct sl_engine *e, uint64_t word)
     bool is_jump = needs_generation_jump(e, word);
     bool is_new_generation =
         (is_jump || generation > sl_word_generation(previous)) && generation < SL_GENERATION_MAX;
-    if (is_new_generation && sl_name_conflict_is_twin(e, word))
+    if (is_new_generation && sl_name_conflict_detect_duplicate(e, word))
         return;
     /* A jump starts the refutation counter at 1, so that peers do not report a restart. */
     uint64_t raised =
         is_new_generation ? sl_word(generation + 1, is_jump, SL_ALIVE) : sl_word_refute(word);
     sl_self_publish_word(e, raised);
-    sl_view_raise(e->view, e->self_slot, raised);
-    sl_settle_note(e);
+    sl_view_advance_word(e->view, e->self_slot, raised);
+    sl_settle_record_change(e);
     SL_STAT(e, refutations);
     const bool is_at_fault = !is_new_generation && is_accusation_plausible(e);
     if (is_at_fault && sl_word_status(word) != SL_ALIVE)
         penalize_health(e);
-    sl_member_notify(e, SL_EVENT_SELF_SUSPECTED, SL_SLOT_NONE, raised, word, 0);
+    sl_member_emit_event(e, SL_EVENT_SELF_SUSPECTED, SL_SLOT_NONE, raised, word, 0);
     if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
         sl_self_disseminate(e);
     if (is_at_fault && !sl_word_is_live(word))
-        sl_stall_held_dead(e);
+        sl_stall_handle_declared_dead(e);
 }
 
 void sl_refute(struct sl_engine *e, uint64_t word)
@@ -116,7 +116,7 @@ static bool is_forged_incarnation(const struct sl_engine *e, uint64_t word)
            e->now_ns - e->started_ns >= STARTUP_GRACE_PERIODS * e->config.join_grace_ns;
 }
 
-bool sl_refute_heeds(struct sl_engine *e, uint64_t word)
+bool sl_refute_admit_word(struct sl_engine *e, uint64_t word)
 {
     struct sl_detect_state *d = e->detect;
     if (is_forged_incarnation(e, word))
@@ -129,7 +129,7 @@ bool sl_refute_heeds(struct sl_engine *e, uint64_t word)
     return true;
 }
 
-void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
+void sl_refute_handle_ping(struct sl_engine *e, const struct sl_input *input)
 {
     /* Ignore the word if any holder of the cluster key could have sent it. */
     uint64_t accused = input->used_group_key ? 0 : input->body.probe.target_word;
@@ -138,9 +138,9 @@ void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
     bool am_accused = input->body.probe.target_id == e->self_id && accused >= e->self_word &&
                       sl_word_status(accused) != SL_ALIVE;
     /* The word in a PING is not signed. */
-    if (e->evidence.is_signed && accused > sl_self_word_answered(e))
+    if (e->evidence.is_signed && accused > sl_self_max_refutable_word(e))
         return;
-    if (!sl_work_admit_refutation(e, input, accused) || !sl_refute_heeds(e, accused))
+    if (!sl_work_admit_refutation(e, input, accused) || !sl_refute_admit_word(e, accused))
         return;
     if (am_accused || accused > e->self_word)
         sl_refute(e, accused);
@@ -149,13 +149,13 @@ void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
         return;
     /* The ACK has already used up the reply allowance of an unvalidated address. */
     if (!sl_engine_is_from_validated(e, input)) {
-        sl_probe_validate(e, slot);
+        sl_probe_validate_address(e, slot);
         return;
     }
     struct sl_buffer buffer;
     uint32_t length;
-    const uint32_t limit = sl_engine_answer_bytes(e, input, SL_CLASS_REFUTATION);
-    if (limit == 0 || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+    const uint32_t limit = sl_engine_max_reply_bytes(e, input, SL_CLASS_REFUTATION);
+    if (limit == 0 || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     length +=
         sl_claim_write(e, buffer.bytes + length, limit - length, e->self_slot, SL_RECORD_ALIVE, 0);
@@ -165,5 +165,5 @@ void sl_refute_ping(struct sl_engine *e, const struct sl_input *input)
         uint8_t type = left ? SL_RECORD_LEFT : SL_RECORD_DEAD;
         length += sl_claim_write(e, buffer.bytes + length, limit - length, slot, type, e->self_id);
     }
-    sl_engine_answer(e, input, &buffer, length, SL_CLASS_REFUTATION, 0);
+    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_REFUTATION, 0);
 }

@@ -21,11 +21,11 @@ void sl_refute_claim(struct sl_engine *e, uint64_t word);
  * new generation are rate-limited so that an adversary cannot force them at will. Words of the
  * current incarnation are always admitted.
  */
-bool sl_refute_heeds(struct sl_engine *e, uint64_t word);
+bool sl_refute_admit_word(struct sl_engine *e, uint64_t word);
 /*
  * Handle the state word in a PING. If it accuses this node, or if the sender is DEAD or LEFT in the
  * local view, reply with the local claim and, in the latter case, the sender's record.
  */
-void sl_refute_ping(struct sl_engine *e, const struct sl_input *input);
+void sl_refute_handle_ping(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

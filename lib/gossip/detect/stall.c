@@ -15,19 +15,19 @@ static uint64_t max_postponement_ns(const struct sl_engine *e)
     return (SL_HEALTH_MAX + 1) * e->config.suspicion_max_ns;
 }
 
-void sl_stall_note_health(struct sl_engine *e, int32_t delta)
+void sl_stall_adjust_health(struct sl_engine *e, int32_t delta)
 {
     sl_health_add(&e->health, delta);
     __atomic_store_n(&e->stats.health, (uint64_t)e->health.score, __ATOMIC_RELAXED);
 }
 
-void sl_engine_contradicted(struct sl_engine *e)
+void sl_engine_record_local_fault(struct sl_engine *e)
 {
-    sl_health_contradicted(&e->health);
-    sl_stall_note_health(e, 1);
+    sl_health_record_local_fault(&e->health);
+    sl_stall_adjust_health(e, 1);
 }
 
-void sl_engine_publish_paths(struct sl_engine *e)
+void sl_engine_publish_path_stats(struct sl_engine *e)
 {
     uint64_t slowest_ns = 0, lost = 0;
     for (uint32_t i = 0; i < e->zones.count; i++) {
@@ -39,13 +39,13 @@ void sl_engine_publish_paths(struct sl_engine *e)
     __atomic_store_n(&e->stats.path_loss_permille, lost * 1000 >> 16, __ATOMIC_RELAXED);
 }
 
-void sl_stall_late_step(struct sl_engine *e)
+void sl_stall_check_step_delay(struct sl_engine *e)
 {
     if (e->detect->step_deadline_ns == UINT64_MAX || e->now_ns <= e->detect->step_deadline_ns)
         return;
     uint64_t late_ns = e->now_ns - e->detect->step_deadline_ns;
     if (late_ns >= e->config.probe_try_interval_ns / 2)
-        sl_engine_note_stall(e, e->now_ns, SL_STALL_LATE_STEP, late_ns);
+        sl_engine_report_stall(e, e->now_ns, SL_STALL_LATE_STEP, late_ns);
 }
 
 /* Running time in which a node drains the frames that were queued during a stall. */
@@ -63,7 +63,7 @@ static void record_backlog(struct sl_engine *e, enum sl_stall evidence, uint64_t
     e->backlog_until_ns = e->now_ns + BACKLOG_DRAIN_NS;
 }
 
-void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall evidence,
+void sl_engine_report_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall evidence,
                           uint64_t lasted_ns)
 {
     SL_ASSERT(now_ns >= e->now_ns);
@@ -79,10 +79,10 @@ void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall ev
         e->stall_duration_ns = lasted_ns;
         record_backlog(e, evidence, lasted_ns);
     }
-    sl_engine_contradicted(e);
+    sl_engine_record_local_fault(e);
     sl_probe_postpone_all(e, lasted_ns, lost, max_age_ns);
     sl_suspicion_postpone_all(e, lasted_ns, max_age_ns);
-    sl_zone_rule_postpone_all(e, lasted_ns);
+    sl_zone_postpone_timeouts(e, lasted_ns);
 }
 
 /*
@@ -90,7 +90,7 @@ void sl_engine_note_stall(struct sl_engine *e, uint64_t now_ns, enum sl_stall ev
  * anti-entropy still carries them, but receivers verify those first. With signing enforced, this is
  * rate-limited so that an attacker cannot keep restarting all suspicions.
  */
-void sl_stall_held_dead(struct sl_engine *e)
+void sl_stall_handle_declared_dead(struct sl_engine *e)
 {
     const uint64_t last_ns = e->detect->declared_dead_ns;
     if (e->evidence.is_signed && last_ns != 0 && e->now_ns - last_ns < max_postponement_ns(e))
@@ -101,7 +101,7 @@ void sl_stall_held_dead(struct sl_engine *e)
     sl_probe_postpone_all(e, 0, true, max_postponement_ns(e));
     sl_suspicion_restart(e, SL_ZONES_MAX);
     sl_rumors_remove_class(&e->gossip->rumors, SL_CLASS_SUSPICION);
-    sl_block_publish(e); /* remove them from the workers' replies too */
+    sl_gossip_publish_block(e); /* remove them from the workers' replies too */
 }
 
 /* ---- Isolation ---- */
@@ -118,7 +118,7 @@ static uint64_t isolation_timeout_ns(const struct sl_engine *e)
 /* Probe periods without RX that count as silence. Normally each period has at least one ACK. */
 #define QUIET_PERIODS 2
 
-bool sl_engine_hears_nobody(const struct sl_engine *e)
+bool sl_engine_all_peers_silent(const struct sl_engine *e)
 {
     return e->phase == SL_PHASE_MEMBER && e->peers.count > 0 &&
            e->now_ns - e->detect->last_rx_ns > QUIET_PERIODS * e->config.probe_period_ns;
@@ -131,11 +131,11 @@ uint32_t sl_engine_pick_members(struct sl_engine *e, uint32_t plane, struct sl_e
     uint32_t picked = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots,
                                     count < SL_PICK_MAX ? count : SL_PICK_MAX);
     for (uint32_t i = 0; i < picked; i++)
-        out[i] = sl_engine_endpoint_in(e, slots[i], plane);
+        out[i] = sl_engine_plane_endpoint(e, slots[i], plane);
     return picked;
 }
 
-void sl_engine_note_others_down(struct sl_engine *e, uint64_t now_ns)
+void sl_engine_report_peers_down(struct sl_engine *e, uint64_t now_ns)
 {
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
@@ -159,18 +159,18 @@ bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns)
 static void publish_isolated(struct sl_engine *e, bool is_isolated)
 {
     __atomic_store_n(&e->stats.isolated, is_isolated, __ATOMIC_RELAXED);
-    sl_member_notify(e, is_isolated ? SL_EVENT_ISOLATED : SL_EVENT_RECONNECTED, SL_SLOT_NONE,
+    sl_member_emit_event(e, is_isolated ? SL_EVENT_ISOLATED : SL_EVENT_RECONNECTED, SL_SLOT_NONE,
                      e->self_word, 0, 0);
 }
 
-void sl_stall_heard(struct sl_engine *e)
+void sl_stall_record_rx(struct sl_engine *e)
 {
     __atomic_store_n(&e->detect->last_rx_ns, e->now_ns, __ATOMIC_RELAXED);
     if (e->stats.isolated != 0)
         publish_isolated(e, false);
 }
 
-void sl_stall_unanswered(struct sl_engine *e, uint64_t since_ns)
+void sl_stall_check_isolation(struct sl_engine *e, uint64_t since_ns)
 {
     uint64_t last_rx_ns = e->detect->last_rx_ns;
     if (e->stats.isolated == 0 && e->phase == SL_PHASE_MEMBER && last_rx_ns < since_ns &&

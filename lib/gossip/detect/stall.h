@@ -8,10 +8,10 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-void sl_stall_note_health(struct sl_engine *e, int32_t delta);
+void sl_stall_adjust_health(struct sl_engine *e, int32_t delta);
 /* Raise the health score after evidence of a local fault: an accusation or a stall. */
-void sl_engine_contradicted(struct sl_engine *e);
-void sl_engine_publish_paths(struct sl_engine *e);
+void sl_engine_record_local_fault(struct sl_engine *e);
+void sl_engine_publish_path_stats(struct sl_engine *e);
 /*
  * Return true if nothing has been received since since_ns, so that this node is probably isolated.
  * This times out, so that a sole survivor eventually declares its peers dead.
@@ -20,15 +20,15 @@ bool sl_engine_is_isolated(const struct sl_engine *e, uint64_t since_ns);
 /* Return true if the host recently found that the local link works but the peers are down. */
 bool sl_stall_are_others_down(const struct sl_engine *e);
 /* Record that a frame arrived from another member, which ends any isolation. */
-void sl_stall_heard(struct sl_engine *e);
+void sl_stall_record_rx(struct sl_engine *e);
 /*
  * Handle the failure of a probe that started at since_ns. Emit the `isolated` event if nothing has
  * been received since then and for at least the minimum suspicion timeout.
  */
-void sl_stall_unanswered(struct sl_engine *e, uint64_t since_ns);
+void sl_stall_check_isolation(struct sl_engine *e, uint64_t since_ns);
 /* Report a stall if the current step started well after its deadline. */
-void sl_stall_late_step(struct sl_engine *e);
+void sl_stall_check_step_delay(struct sl_engine *e);
 /* Restart probes and suspicions because peers have declared this node dead. */
-void sl_stall_held_dead(struct sl_engine *e);
+void sl_stall_handle_declared_dead(struct sl_engine *e);
 
 __END_DECLS

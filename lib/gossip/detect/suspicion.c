@@ -47,7 +47,7 @@ uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirm
     return max_ns - ((span_us * fraction_q16) >> 16) * 1000;
 }
 
-uint32_t sl_suspicion_confirmations(const struct sl_engine *e)
+uint32_t sl_suspicion_expected_confirmations(const struct sl_engine *e)
 {
     if (sl_health_is_mass_failure(&e->health))
         return 0;
@@ -100,7 +100,7 @@ static uint64_t fallback_timeout_ns(const struct sl_engine *e, const struct sl_s
     uint64_t jitter_ns =
         ((e->self_id ^ s->word) * 0x9e3779b97f4a7c15ull >> 32) * (max_jitter_ns >> 16) >> 16;
     uint64_t max_ns = e->config.suspicion_max_ns;
-    if (s->death_accuser_id != 0 && !sl_accusers_suffice(e, s))
+    if (s->death_accuser_id != 0 && !sl_accusers_allow_dead(e, s))
         return hold_time_ns(e, s) + jitter_ns / FALLBACK_SPEEDUP;
     return (s->death_accuser_id != 0 ? max_ns : 2 * max_ns + e->config.dissemination_ns) + jitter_ns;
 }
@@ -125,17 +125,17 @@ static bool is_accuser_unreliable(const struct sl_engine *e, const struct sl_sus
  */
 static uint64_t hold_deadline_ns(const struct sl_engine *e, const struct sl_suspicion *s)
 {
-    if (s->death_accuser_id == 0 || is_accuser_unreliable(e, s) || !sl_accusers_suffice(e, s))
+    if (s->death_accuser_id == 0 || is_accuser_unreliable(e, s) || !sl_accusers_allow_dead(e, s))
         return UINT64_MAX;
     return s->started_ns + hold_time_ns(e, s);
 }
 
-uint64_t sl_suspicion_probe_ns(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot)
+uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot)
 {
     const struct sl_config *c = &e->config;
     uint64_t timeout_ns =
         s->has_failed_probe ? sl_suspicion_timeout(c->suspicion_min_ns, c->suspicion_max_ns,
-                                       s->accuser_count - 1, sl_suspicion_confirmations(e))
+                                       s->accuser_count - 1, sl_suspicion_expected_confirmations(e))
                 : fallback_timeout_ns(e, s);
     uint64_t window_ns = sl_probe_window_ns(e, slot, SL_PROBE_FINAL);
     return s->started_ns + (timeout_ns > window_ns ? timeout_ns - window_ns : 0);
@@ -153,10 +153,10 @@ static void set_timer(struct sl_engine *e, struct sl_suspicion *s, uint64_t at_n
 
 static void rearm_timer(struct sl_engine *e, struct sl_suspicion *s, uint32_t slot)
 {
-    set_timer(e, s, sl_suspicion_probe_ns(e, s, slot));
+    set_timer(e, s, sl_suspicion_final_probe_time_ns(e, s, slot));
 }
 
-struct sl_suspicion *sl_suspicion_of(const struct sl_engine *e, uint32_t slot)
+struct sl_suspicion *sl_suspicion_find(const struct sl_engine *e, uint32_t slot)
 {
     uint32_t entry = sl_slot_map_find(&e->detect->suspicion_map, slot);
     return entry == SL_ENTRY_NONE ? NULL : &e->detect->suspicions[entry];
@@ -167,8 +167,8 @@ static struct sl_suspicion *alloc_suspicion(struct sl_engine *e, uint32_t slot, 
 {
     uint32_t entry = sl_slot_map_add(&e->detect->suspicion_map, slot);
     if (entry == SL_ENTRY_NONE) {
-        sl_engine_drop(e, SL_DROP_SUSPICIONS_FULL);
-        sl_probe_note_forgotten(e, slot, word);
+        sl_engine_count_drop(e, SL_DROP_SUSPICIONS_FULL);
+        sl_probe_schedule_suspect_scan(e, slot, word);
         return NULL;
     }
     struct sl_suspicion *s = &e->detect->suspicions[entry];
@@ -187,12 +187,12 @@ static struct sl_suspicion *merge_accusation(struct sl_engine *e, uint32_t slot,
 {
     if (word > sl_view_slot_word(e->view, slot))
         sl_merge_word(e, slot, word, accuser.id, SL_RUMOR);
-    struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    struct sl_suspicion *s = sl_suspicion_find(e, slot);
     if (s == NULL)
         s = alloc_suspicion(e, slot, word);
     if (s == NULL)
         return NULL;
-    bool below_threshold = !sl_accusers_are_enough(e, s);
+    bool below_threshold = !sl_accusers_meet_threshold(e, s);
     if (sl_accusers_add(e, s, accuser)) {
         if (s->accuser_count > 1)
             SL_STAT(e, confirmations);
@@ -207,20 +207,20 @@ static struct sl_suspicion *merge_accusation(struct sl_engine *e, uint32_t slot,
     return s;
 }
 
-bool sl_suspicion_is_long(const struct sl_engine *e, uint32_t slot, uint64_t word)
+bool sl_suspicion_is_overdue(const struct sl_engine *e, uint32_t slot, uint64_t word)
 {
-    const struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    const struct sl_suspicion *s = sl_suspicion_find(e, slot);
     return s != NULL && s->word == sl_word_with_status(word, SL_SUSPECT) &&
            e->now_ns - s->started_ns >= 2 * e->config.suspicion_max_ns;
 }
 
-bool sl_suspicion_is_lone(const struct sl_engine *e, uint32_t slot)
+bool sl_suspicion_is_unconfirmed(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    const struct sl_suspicion *s = sl_suspicion_find(e, slot);
     return s != NULL && s->accuser_count <= 1 && !s->is_gone_elsewhere;
 }
 
-void sl_suspicion_heard(struct sl_engine *e, uint32_t slot, uint64_t word,
+void sl_suspicion_handle_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
                         struct sl_accuser accuser)
 {
     bool is_new = word > sl_view_slot_word(e->view, slot);
@@ -231,7 +231,7 @@ void sl_suspicion_heard(struct sl_engine *e, uint32_t slot, uint64_t word,
         rearm_timer(e, s, slot);
 }
 
-bool sl_suspicion_holds_death(struct sl_engine *e, uint32_t slot, uint64_t word,
+bool sl_suspicion_defer_dead(struct sl_engine *e, uint32_t slot, uint64_t word,
                               struct sl_accuser accuser, bool from_accuser, bool *is_new)
 {
     uint64_t suspect_word = sl_word_with_status(word, SL_SUSPECT);
@@ -244,7 +244,7 @@ bool sl_suspicion_holds_death(struct sl_engine *e, uint32_t slot, uint64_t word,
     if (s == NULL)
         return e->evidence.accusers_needed != 0;
     if (s->death_accuser_id == 0)
-        sl_accusers_seek(e, s, slot, from_accuser);
+        sl_accusers_probe_to_confirm(e, s, slot, from_accuser);
     s->death_accuser_id = accuser.id;
     s->death_accuser_word = sl_view_word(e->view, accuser.id);
     s->is_death_forwarded |= !from_accuser;
@@ -254,7 +254,7 @@ bool sl_suspicion_holds_death(struct sl_engine *e, uint32_t slot, uint64_t word,
     return true;
 }
 
-bool sl_suspicion_holds_removal(struct sl_engine *e, uint32_t slot, uint64_t word,
+bool sl_suspicion_defer_removal(struct sl_engine *e, uint32_t slot, uint64_t word,
                                 uint64_t remover_id)
 {
     uint64_t suspect_word = sl_word_with_status(word, SL_SUSPECT);
@@ -282,13 +282,13 @@ bool sl_suspicion_holds_removal(struct sl_engine *e, uint32_t slot, uint64_t wor
  */
 static bool should_suppress_accusation(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    const struct sl_suspicion *s = sl_suspicion_find(e, slot);
     bool many_suspects = e->detect->suspicion_map.count > e->peers.count / MANY_SUSPECTS_DIVISOR;
-    return s != NULL && !s->has_failed_probe && !many_suspects && sl_suspicion_confirmations(e) > 0 &&
-           sl_accusers_are_enough(e, s);
+    return s != NULL && !s->has_failed_probe && !many_suspects && sl_suspicion_expected_confirmations(e) > 0 &&
+           sl_accusers_meet_threshold(e, s);
 }
 
-void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t probed_word)
+void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probed_word)
 {
     uint64_t word = sl_word_with_status(sl_view_slot_word(e->view, slot), SL_SUSPECT);
     /* Peers reject a suspicion at the maximum incarnation because it could not be refuted. */
@@ -314,23 +314,23 @@ void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t probed_
 void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
-    struct sl_suspicion *s = e->detect->suspicion_map.count > 0 ? sl_suspicion_of(e, slot) : NULL;
+    struct sl_suspicion *s = e->detect->suspicion_map.count > 0 ? sl_suspicion_find(e, slot) : NULL;
     if (s == NULL)
         return;
     /* The member is alive, so count this node's accusation as a false positive. */
     if (word != 0 && sl_word_status(word) == SL_ALIVE && s->has_failed_probe)
-        sl_health_contradicted(&e->health);
+        sl_health_record_local_fault(&e->health);
     if (sl_word_status(word) == SL_DEAD)
-        sl_accusers_keep(e, s, slot);
+        sl_accusers_save(e, s, slot);
     sl_timer_cancel(&e->timers, &s->timer);
     sl_slot_map_remove(&e->detect->suspicion_map, s->timer.index);
 }
 
-void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
+void sl_merge_dead_or_left(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
                    enum sl_merge_rumor rumor)
 {
     SL_ASSERT(!sl_word_is_live(word));
-    const struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    const struct sl_suspicion *s = sl_suspicion_find(e, slot);
     /*
      * A pending removal normally replaces the DEAD record. When signing is enforced, keep the DEAD
      * record: peers need the accusers' signatures, which a REMOVED record does not carry.
@@ -343,18 +343,18 @@ void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t a
     sl_merge_word(e, slot, word, accuser_id, rumor);
 }
 
-void sl_suspicion_fire(struct sl_engine *e, uint32_t entry)
+void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry)
 {
     struct sl_suspicion *s = &e->detect->suspicions[entry];
     uint32_t slot = e->detect->suspicion_map.slots[entry];
     if (e->phase >= SL_PHASE_LEAVING)
         return;
     if (hold_deadline_ns(e, s) <= e->now_ns) {
-        sl_merge_gone(e, slot, sl_word_with_status(s->word, SL_DEAD), s->death_accuser_id,
+        sl_merge_dead_or_left(e, slot, sl_word_with_status(s->word, SL_DEAD), s->death_accuser_id,
                       SL_RUMOR);
         return;
     }
-    if (s->death_accuser_id != 0 && sl_suspicion_probe_ns(e, s, slot) > e->now_ns) {
+    if (s->death_accuser_id != 0 && sl_suspicion_final_probe_time_ns(e, s, slot) > e->now_ns) {
         /* The deadline has moved, for example because the accuser is now unreliable. */
         rearm_timer(e, s, slot);
         return;
@@ -363,7 +363,7 @@ void sl_suspicion_fire(struct sl_engine *e, uint32_t entry)
      * Start the final probe, or retry shortly if it cannot be started. While the probe runs, the
      * timer acts as a watchdog in case the probe ends without reporting a result.
      */
-    bool probing = sl_probe_is_under_way(e, slot, SL_PROBE_FINAL) ||
+    bool probing = sl_probe_is_active(e, slot, SL_PROBE_FINAL) ||
                    sl_probe_start(e, slot, SL_PROBE_FINAL, s->word);
     uint64_t wait_ns = probing ? 2 * e->config.suspicion_max_ns : e->config.probe_try_interval_ns;
     set_timer(e, s, e->now_ns + wait_ns);
@@ -403,9 +403,9 @@ static bool is_probe_premature(const struct sl_engine *e, const struct sl_suspic
            e->now_ns - s->started_ns < e->config.suspicion_min_ns;
 }
 
-void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns, bool acked)
+void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns, bool acked)
 {
-    struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    struct sl_suspicion *s = sl_suspicion_find(e, slot);
     if (s == NULL)
         return;
     if (acked) {
@@ -421,13 +421,13 @@ void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t probe_start
     } else {
         SL_STAT(e, deaths_declared);
         add_self_as_accuser(e, s);
-        sl_merge_gone(e, slot, sl_word_with_status(s->word, SL_DEAD), e->self_id, SL_RUMOR);
+        sl_merge_dead_or_left(e, slot, sl_word_with_status(s->word, SL_DEAD), e->self_id, SL_RUMOR);
     }
 }
 
 void sl_suspicion_withdraw(struct sl_engine *e, uint32_t slot)
 {
-    struct sl_suspicion *s = sl_suspicion_of(e, slot);
+    struct sl_suspicion *s = sl_suspicion_find(e, slot);
     if (s == NULL)
         return;
     s->started_ns = e->now_ns;
@@ -440,7 +440,7 @@ void sl_suspicion_restart(struct sl_engine *e, uint32_t zone)
     for (uint32_t i = 0; e->detect->suspicion_map.count > 0 && i < e->config.max_suspicions; i++) {
         struct sl_suspicion *s = &e->detect->suspicions[i];
         uint32_t slot = e->detect->suspicion_map.slots[i];
-        bool zone_matches = zone == SL_ZONES_MAX || sl_zones_of(&e->zones, slot) == zone;
+        bool zone_matches = zone == SL_ZONES_MAX || sl_zones_get_index(&e->zones, slot) == zone;
         /* Leave this node off the accuser list so that its next accusation is gossiped. */
         if (sl_timer_is_set(&s->timer) && zone_matches)
             reset_suspicion(e, s, slot, false);

@@ -35,45 +35,45 @@ struct sl_suspicion {
 };
 
 /* Return the member's suspicion, or NULL. */
-struct sl_suspicion *sl_suspicion_of(const struct sl_engine *e, uint32_t slot);
+struct sl_suspicion *sl_suspicion_find(const struct sl_engine *e, uint32_t slot);
 /*
  * Return true if this incarnation has been suspect for twice the maximum timeout. The margin allows
  * for slow refutations when there are many false accusations.
  */
-bool sl_suspicion_is_long(const struct sl_engine *e, uint32_t slot, uint64_t word);
+bool sl_suspicion_is_overdue(const struct sl_engine *e, uint32_t slot, uint64_t word);
 /* Return true if the suspect has at most one accuser and no verified DEAD or REMOVED report. */
-bool sl_suspicion_is_lone(const struct sl_engine *e, uint32_t slot);
+bool sl_suspicion_is_unconfirmed(const struct sl_engine *e, uint32_t slot);
 
 /*
  * Accuse a member after a failed local probe. If probed_word has status LEFT, the probe was
  * verifying a removal, which becomes pending.
  */
-void sl_suspicion_raise_own(struct sl_engine *e, uint32_t slot, uint64_t probed_word);
-void sl_suspicion_heard(struct sl_engine *e, uint32_t slot, uint64_t word,
+void sl_suspicion_raise_local(struct sl_engine *e, uint32_t slot, uint64_t probed_word);
+void sl_suspicion_handle_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
                         struct sl_accuser accuser);
 /*
  * Handle a DEAD record about a live member. Return false if the caller must apply it now, and true
  * if it is pending or was discarded. Set *is_new if it started a new suspicion.
  */
-bool sl_suspicion_holds_death(struct sl_engine *e, uint32_t slot, uint64_t word,
+bool sl_suspicion_defer_dead(struct sl_engine *e, uint32_t slot, uint64_t word,
                               struct sl_accuser accuser, bool from_accuser, bool *is_new);
 /*
  * Start a pending removal of a live member, which takes effect only if the member is declared dead.
  * Return true if this started a new suspicion.
  */
-bool sl_suspicion_holds_removal(struct sl_engine *e, uint32_t slot, uint64_t word,
+bool sl_suspicion_defer_removal(struct sl_engine *e, uint32_t slot, uint64_t word,
                                 uint64_t remover_id);
 /* Apply a DEAD or LEFT word, or the member's pending removal if that supersedes it. */
-void sl_merge_gone(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
+void sl_merge_dead_or_left(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t accuser_id,
                    enum sl_merge_rumor rumor);
 /* Member observer that ends a suspicion when the state word changes. */
 void sl_suspicion_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
-void sl_suspicion_fire(struct sl_engine *e, uint32_t entry);
+void sl_suspicion_handle_timer(struct sl_engine *e, uint32_t entry);
 /*
  * Handle the result of a final probe. A failure is ignored if this node has been isolated since the
  * probe started.
  */
-void sl_suspicion_final(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns, bool acked);
+void sl_suspicion_handle_final_probe(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns, bool acked);
 /*
  * Handle a final probe's ACK that could be forged, because it was relayed or used the cluster key.
  * Restart the timeout and disregard the local probe failure, but keep the accuser list.
@@ -96,8 +96,8 @@ uint64_t sl_suspicion_timeout(uint64_t min_ns, uint64_t max_ns, uint32_t confirm
  * Return the confirmations needed to reach the minimum timeout. This is 0 if the cluster is too
  * small to provide them, and during a mass failure, when they would saturate gossip.
  */
-uint32_t sl_suspicion_confirmations(const struct sl_engine *e);
+uint32_t sl_suspicion_expected_confirmations(const struct sl_engine *e);
 /* Return when to start the final probe so that it fails at the end of the timeout. */
-uint64_t sl_suspicion_probe_ns(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot);
+uint64_t sl_suspicion_final_probe_time_ns(struct sl_engine *e, const struct sl_suspicion *s, uint32_t slot);
 
 __END_DECLS

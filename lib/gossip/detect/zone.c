@@ -36,7 +36,7 @@
 /* A PING and its ACK. */
 #define PING_BYTES      (2 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 
-struct sl_zone_watch *sl_zone_watch_of(struct sl_engine *e, uint32_t zone)
+struct sl_zone_watch *sl_zone_get_watch(struct sl_engine *e, uint32_t zone)
 {
     struct sl_zone_watch *w = &e->detect->zone_watches[zone];
     /* The entry belonged to another zone, which has no members any more. */
@@ -55,15 +55,15 @@ struct sl_zone_watch *sl_zone_watch_of(struct sl_engine *e, uint32_t zone)
 /* Zone failure detection excludes the local zone, the default zone, and small zones. */
 static bool is_zone_monitored(struct sl_engine *e, uint32_t zone)
 {
-    if (zone == SL_ZONE_NONE || zone == sl_zones_of(&e->zones, e->self_slot))
+    if (zone == SL_ZONE_NONE || zone == sl_zones_get_index(&e->zones, e->self_slot))
         return false;
-    return sl_zone_watch_of(e, zone)->state != SL_ZONE_OPEN ||
+    return sl_zone_get_watch(e, zone)->state != SL_ZONE_OPEN ||
            e->zones.all[zone].live_count >= SL_ZONE_RULE_MEMBERS_MIN;
 }
 
 bool sl_zone_probe(struct sl_engine *e, uint32_t zone, uint32_t slot)
 {
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     if (slot == SL_SLOT_NONE ||
         !sl_probe_start(e, slot, SL_PROBE_CANARY, sl_view_slot_word(e->view, slot)))
         return false;
@@ -72,7 +72,7 @@ bool sl_zone_probe(struct sl_engine *e, uint32_t zone, uint32_t slot)
     return true;
 }
 
-uint64_t sl_zone_pause_ns(const struct sl_engine *e, uint32_t zone, uint32_t pings)
+uint64_t sl_zone_probe_interval_ns(const struct sl_engine *e, uint32_t zone, uint32_t pings)
 {
     uint64_t per_second = (uint64_t)e->config.bandwidth_limit / CHECK_SHARE / PING_BYTES *
                           e->zones.all[zone].live_count;
@@ -82,10 +82,10 @@ uint64_t sl_zone_pause_ns(const struct sl_engine *e, uint32_t zone, uint32_t pin
 /* Return the minimum interval between checks. */
 static uint64_t check_interval_ns(struct sl_engine *e, uint32_t zone)
 {
-    return sl_zone_pause_ns(e, zone, CANARIES_PROBED * sl_probe_pings(e, zone));
+    return sl_zone_probe_interval_ns(e, zone, CANARIES_PROBED * sl_probe_canary_ping_count(e, zone));
 }
 
-uint32_t sl_zone_reports(const struct sl_engine *e, const struct sl_zone_watch *w)
+uint32_t sl_zone_count_reports(const struct sl_engine *e, const struct sl_zone_watch *w)
 {
     uint64_t window_ns = SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns;
     uint32_t reports = 0;
@@ -106,7 +106,7 @@ static bool is_being_checked(const struct sl_zone_watch *w)
 static void probe_canaries(struct sl_engine *e, uint32_t zone, uint32_t except, uint32_t wanted)
 {
     const struct sl_zone *z = &e->zones.all[zone];
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     uint32_t probed = 0;
     if (is_being_checked(w) || e->now_ns < w->next_probe_ns)
         return;
@@ -115,11 +115,11 @@ static void probe_canaries(struct sl_engine *e, uint32_t zone, uint32_t except, 
     for (uint32_t i = 1; i <= SL_ZONE_CANARIES && probed < wanted; i++) {
         uint32_t canary = z->canaries[(z->next_canary - i) % SL_ZONE_CANARIES];
         if (i == replaced && wanted == CANARIES_PROBED)
-            canary = sl_choice_member(e, zone, except);
+            canary = sl_select_zone_member(e, zone, except);
         probed += canary != except && sl_zone_probe(e, zone, canary);
     }
     for (uint32_t i = probed; i < wanted; i++)
-        sl_zone_probe(e, zone, sl_choice_member(e, zone, except));
+        sl_zone_probe(e, zone, sl_select_zone_member(e, zone, except));
 }
 
 void sl_zone_check(struct sl_engine *e, uint32_t zone, uint32_t except)
@@ -134,7 +134,7 @@ void sl_zone_check(struct sl_engine *e, uint32_t zone, uint32_t except)
  */
 static void check_after_holdoff(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     uint64_t pause_ns = check_interval_ns(e, zone);
     uint64_t last_ns = w->holdoff_until_ns > w->next_probe_ns ? w->holdoff_until_ns : w->next_probe_ns;
     if (e->now_ns >= last_ns &&
@@ -142,55 +142,55 @@ static void check_after_holdoff(struct sl_engine *e, uint32_t zone)
             pause_ns + SL_ZONE_REPORT_INTERVALS * e->config.gossip_idle_interval_ns)
         w->holdoff_until_ns = e->now_ns + (pause_ns > 0 ? sl_random_next(&e->random) % pause_ns : 0);
     const bool may_burst =
-        pause_ns <= BURST_WINDOW_NS && sl_zone_reports(e, w) == SL_ZONE_REPORTS_WANTED;
+        pause_ns <= BURST_WINDOW_NS && sl_zone_count_reports(e, w) == SL_ZONE_REPORTS_WANTED;
     if (may_burst || e->now_ns >= w->holdoff_until_ns)
         probe_canaries(e, zone, SL_SLOT_NONE, may_burst ? CANARIES_REPORTED : CANARIES_PROBED);
 }
 
-void sl_zone_rule_unanswered(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns)
+void sl_zone_handle_ping_timeout(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns)
 {
-    uint32_t zone = slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_of(&e->zones, slot);
+    uint32_t zone = slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_get_index(&e->zones, slot);
     if (!is_zone_monitored(e, zone))
         return;
-    const struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    const struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     if (w->state == SL_ZONE_OPEN && w->last_reply_ns < probe_start_ns)
         sl_zone_check(e, zone, slot);
 }
 
-static void apply_deferred_accusation(struct sl_engine *e, const struct sl_zone_held *deferred)
+static void apply_deferred_accusation(struct sl_engine *e, const struct sl_zone_deferred *deferred)
 {
     uint64_t current = sl_view_slot_word(e->view, deferred->slot);
     if (!sl_word_is_live(current) ||
         sl_word_incarnation(current) != sl_word_incarnation(deferred->word))
         return;
     if (deferred->final)
-        sl_suspicion_final(e, deferred->slot, e->now_ns, false); /* this node just got a reply */
+        sl_suspicion_handle_final_probe(e, deferred->slot, e->now_ns, false); /* this node just got a reply */
     else
-        sl_suspicion_raise_own(e, deferred->slot, deferred->word);
+        sl_suspicion_raise_local(e, deferred->slot, deferred->word);
 }
 
-bool sl_zone_rule_lets_accuse(struct sl_engine *e, uint32_t slot, uint64_t word,
+bool sl_zone_admit_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
                               uint64_t probe_start_ns, bool final)
 {
-    uint32_t zone = sl_zones_of(&e->zones, slot);
+    uint32_t zone = sl_zones_get_index(&e->zones, slot);
     if (!is_zone_monitored(e, zone))
         return true;
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     if (w->state != SL_ZONE_OPEN)
         return false;
     if (w->last_reply_ns >= probe_start_ns)
         return true;
-    if (w->deferred_count < SL_ZONE_HELD_MAX)
-        w->deferred[w->deferred_count++] = (struct sl_zone_held){slot, word, final};
+    if (w->deferred_count < SL_ZONE_DEFERRED_MAX)
+        w->deferred[w->deferred_count++] = (struct sl_zone_deferred){slot, word, final};
     sl_zone_check(e, zone, slot);
     if (w->probing == 0)
         w->deferred_count = 0; /* no check is running, so drop the accusations */
     return false;
 }
 
-void sl_zone_rule_probe_ended(struct sl_engine *e, uint32_t zone)
+void sl_zone_handle_probe_end(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     if (w->probing == 0 || --w->probing > 0)
         return;
     w->deferred_count = 0;
@@ -198,14 +198,14 @@ void sl_zone_rule_probe_ended(struct sl_engine *e, uint32_t zone)
         sl_zone_mark_silent(e, zone);
 }
 
-void sl_zone_rule_answered(struct sl_engine *e, uint32_t slot)
+void sl_zone_handle_reply(struct sl_engine *e, uint32_t slot)
 {
-    uint32_t zone = sl_zones_of(&e->zones, slot);
+    uint32_t zone = sl_zones_get_index(&e->zones, slot);
     if (zone == SL_ZONE_NONE)
         return;
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     w->last_reply_ns = e->now_ns;
-    sl_zones_answered(&e->zones, slot);
+    sl_zones_record_reply(&e->zones, slot);
     if (w->state != SL_ZONE_OPEN)
         sl_zone_reopen(e, zone);
     uint32_t count = w->deferred_count;
@@ -227,7 +227,7 @@ void sl_zone_rule_answered(struct sl_engine *e, uint32_t slot)
 
 static void emit_zone_event(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
 {
-    uint32_t slot = sl_choice_member(e, zone, SL_SLOT_NONE);
+    uint32_t slot = sl_select_zone_member(e, zone, SL_SLOT_NONE);
     struct sl_event event = {
         .type = type,
         .id = e->zones.all[zone].id,
@@ -245,7 +245,7 @@ static void publish_unreachable(struct sl_engine *e, uint32_t zone, bool unreach
     if (zone >= e->fast.unreachable_end)
         __atomic_store_n(&e->fast.unreachable_end, zone + 1, __ATOMIC_RELAXED);
     sl_count(&e->stats.zones_unreachable, unreachable ? 1 : UINT64_MAX);
-    sl_engine_note_member(e, SL_SLOT_NONE);
+    sl_engine_mark_member_dirty(e, SL_SLOT_NONE);
 }
 
 /* ---- Local detection ---- */
@@ -256,14 +256,14 @@ static uint32_t count_reachable_peers(struct sl_engine *e)
     uint32_t silent = 0;
     for (uint32_t zone = 1; zone < e->zones.count; zone++)
         silent +=
-            sl_zone_watch_of(e, zone)->state != SL_ZONE_OPEN ? e->zones.all[zone].live_count : 0;
+            sl_zone_get_watch(e, zone)->state != SL_ZONE_OPEN ? e->zones.all[zone].live_count : 0;
     return e->peers.count > silent ? e->peers.count - silent : 0;
 }
 
 static void mark_unreachable_if_confirmed(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
-    const uint32_t reports = sl_zone_reports(e, w);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
+    const uint32_t reports = sl_zone_count_reports(e, w);
     /* Require no more reports than there are reachable peers. */
     if (w->state != SL_ZONE_SILENT ||
         (reports < SL_ZONE_REPORTS_WANTED && reports < count_reachable_peers(e)))
@@ -275,14 +275,14 @@ static void mark_unreachable_if_confirmed(struct sl_engine *e, uint32_t zone)
 
 static uint64_t next_probe_ns(struct sl_engine *e, uint32_t zone)
 {
-    uint64_t pause_ns = sl_zone_pause_ns(e, zone, 1 + SL_CANARY_HELPERS); /* one try */
+    uint64_t pause_ns = sl_zone_probe_interval_ns(e, zone, 1 + SL_CANARY_HELPERS); /* one try */
     uint64_t min_ns = e->config.gossip_idle_interval_ns;
     return e->now_ns + sl_engine_jitter(e, pause_ns > min_ns ? pause_ns : min_ns);
 }
 
 void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     w->state = SL_ZONE_SILENT;
     w->silent_ns = e->now_ns;
     w->next_probe_ns = next_probe_ns(e, zone);
@@ -290,7 +290,7 @@ void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
     SL_STAT(e, zone_suspicions);
     if (!sl_timer_is_set(&e->detect->zone_timer))
         sl_timer_set(&e->timers, &e->detect->zone_timer, e->now_ns + e->config.gossip_interval_ns);
-    sl_gossip_hasten(e);
+    sl_gossip_expedite(e);
     mark_unreachable_if_confirmed(e, zone);
 }
 
@@ -301,20 +301,20 @@ void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone)
  */
 #define RESYNC_REPAIR_DELAYS 4
 
-void sl_zone_note_hash(struct sl_engine *e, const struct sl_input *input)
+void sl_zone_check_convergence(struct sl_engine *e, const struct sl_input *input)
 {
     if (e->stats.zones_unreachable == 0 ||
         input->header.view_hash != sl_view_summary(e->view)->view_hash)
         return;
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    const uint32_t zone = slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_of(&e->zones, slot);
-    if (zone != SL_ZONE_NONE && sl_zone_watch_of(e, zone)->state == SL_ZONE_OPEN)
+    const uint32_t zone = slot == SL_SLOT_NONE ? SL_ZONE_NONE : sl_zones_get_index(&e->zones, slot);
+    if (zone != SL_ZONE_NONE && sl_zone_get_watch(e, zone)->state == SL_ZONE_OPEN)
         publish_unreachable(e, zone, false);
 }
 
 void sl_zone_reopen(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     bool was_unreachable = w->state == SL_ZONE_UNREACHABLE;
     sl_zones_set_silent(&e->zones, zone, false);
     w->state = SL_ZONE_OPEN;
@@ -354,7 +354,7 @@ static void handle_report(struct sl_engine *e, uint32_t zone, uint64_t reporter_
 {
     if (!is_zone_monitored(e, zone))
         return;
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     store_report(e, w, reporter_id);
     if (w->state != SL_ZONE_OPEN) {
         mark_unreachable_if_confirmed(e, zone);
@@ -379,13 +379,13 @@ static void declare_deaths(struct sl_engine *e)
     for (uint32_t i = 0; i < SLOTS_PER_STEP && declared < DEATHS_PER_STEP; i++) {
         uint32_t slot = e->detect->death_cursor;
         e->detect->death_cursor = (e->detect->death_cursor + 1) % e->config.max_members;
-        if (!has_zone_timed_out(e, sl_zones_of(&e->zones, slot)))
+        if (!has_zone_timed_out(e, sl_zones_get_index(&e->zones, slot)))
             continue;
         uint64_t word = sl_word_with_status(sl_view_slot_word(e->view, slot), SL_DEAD);
         if (!sl_word_is_acceptable(word))
             continue;
         SL_STAT(e, deaths_declared);
-        sl_merge_gone(e, slot, word, e->self_id, SL_RUMOR_NONE);
+        sl_merge_dead_or_left(e, slot, word, e->self_id, SL_RUMOR_NONE);
         declared++;
     }
 }
@@ -393,7 +393,7 @@ static void declare_deaths(struct sl_engine *e)
 /* Reevaluate and probe a silent zone. Return true if its timeout has expired. */
 static bool poll_silent_zone(struct sl_engine *e, uint32_t zone)
 {
-    struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+    struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
     if (e->zones.all[zone].live_count == 0) {
         sl_zone_reopen(e, zone);
         return false;
@@ -401,16 +401,16 @@ static bool poll_silent_zone(struct sl_engine *e, uint32_t zone)
     mark_unreachable_if_confirmed(e, zone);
     if (e->now_ns >= w->next_probe_ns) {
         w->next_probe_ns = next_probe_ns(e, zone);
-        sl_zone_probe(e, zone, sl_choice_member(e, zone, SL_SLOT_NONE));
+        sl_zone_probe(e, zone, sl_select_zone_member(e, zone, SL_SLOT_NONE));
     }
     return has_zone_timed_out(e, zone);
 }
 
-void sl_zone_rule_fire(struct sl_engine *e)
+void sl_zone_handle_timer(struct sl_engine *e)
 {
     bool timed_out = false;
     for (uint32_t zone = 1; zone < e->zones.count; zone++) {
-        const struct sl_zone_watch *w = sl_zone_watch_of(e, zone);
+        const struct sl_zone_watch *w = sl_zone_get_watch(e, zone);
         if (w->state != SL_ZONE_UNREACHABLE && e->now_ns >= w->repaired_ns)
             publish_unreachable(e, zone, false);
         timed_out |= w->state != SL_ZONE_OPEN && poll_silent_zone(e, zone);
@@ -423,7 +423,7 @@ void sl_zone_rule_fire(struct sl_engine *e)
                      e->now_ns + (is_scanning ? DEATHS_INTERVAL_NS : e->config.gossip_interval_ns));
 }
 
-void sl_zone_rule_postpone_all(struct sl_engine *e, uint64_t delay_ns)
+void sl_zone_postpone_timeouts(struct sl_engine *e, uint64_t delay_ns)
 {
     for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++)
         e->detect->zone_watches[zone].silent_ns += delay_ns;
@@ -459,7 +459,7 @@ uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t len
 }
 
 /* A new report is gossiped at the active rate for one dissemination time. */
-bool sl_zone_reports_are_news(const struct sl_engine *e)
+bool sl_zone_has_new_reports(const struct sl_engine *e)
 {
     for (uint32_t zone = 1; e->zones.silent_count != 0 && zone < e->zones.count; zone++) {
         const struct sl_zone_watch *w = &e->detect->zone_watches[zone];
@@ -469,7 +469,7 @@ bool sl_zone_reports_are_news(const struct sl_engine *e)
     return false;
 }
 
-void sl_zone_reports_heard(struct sl_engine *e, const struct sl_input *input)
+void sl_zone_handle_reports(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     uint64_t zone_id, word;
@@ -481,7 +481,7 @@ void sl_zone_reports_heard(struct sl_engine *e, const struct sl_input *input)
         return;
     do {
         uint32_t zone = sl_zones_find(&e->zones, zone_id);
-        if (zone != SL_ZONE_NONE && zone != sl_zones_of(&e->zones, from))
+        if (zone != SL_ZONE_NONE && zone != sl_zones_get_index(&e->zones, from))
             handle_report(e, zone, input->header.sender_id);
     } while (sl_record_next_zone_report(&cursor, &zone_id));
 }

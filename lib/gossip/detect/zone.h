@@ -25,7 +25,7 @@ struct sl_input;
  * node receives one frame per interval, so it has two valid reports 99.7% of the time.
  */
 #define SL_ZONE_REPORT_INTERVALS 8
-#define SL_ZONE_HELD_MAX         4 /* deferred accusations per zone; 1 or 2 is typical */
+#define SL_ZONE_DEFERRED_MAX         4 /* deferred accusations per zone; 1 or 2 is typical */
 /* Helpers per canary probe: one in a third zone, plus one for redundancy. */
 #define SL_CANARY_HELPERS        2
 
@@ -41,7 +41,7 @@ struct sl_zone_report {
 };
 
 /* An accusation that is deferred until the zone check completes. */
-struct sl_zone_held {
+struct sl_zone_deferred {
     uint32_t slot;
     uint64_t word;
     bool final; /* it came from a final probe */
@@ -58,7 +58,7 @@ struct sl_zone_watch {
     enum sl_zone_state state;
     uint32_t probing; /* active canary probes */
     uint32_t deferred_count;
-    struct sl_zone_held deferred[SL_ZONE_HELD_MAX];
+    struct sl_zone_deferred deferred[SL_ZONE_DEFERRED_MAX];
     struct sl_zone_report reports[SL_ZONE_REPORTS_WANTED]; /* the latest of each reporter */
 };
 
@@ -67,43 +67,43 @@ void sl_zone_mark_silent(struct sl_engine *e, uint32_t zone);
 /* Reopen a zone because a member has replied or no live members remain. */
 void sl_zone_reopen(struct sl_engine *e, uint32_t zone);
 /* Resume traffic to the sender's reopened zone if the frame's view hash matches. */
-void sl_zone_note_hash(struct sl_engine *e, const struct sl_input *input);
-void sl_zone_rule_fire(struct sl_engine *e);
-void sl_zone_rule_postpone_all(struct sl_engine *e, uint64_t delay_ns);
+void sl_zone_check_convergence(struct sl_engine *e, const struct sl_input *input);
+void sl_zone_handle_timer(struct sl_engine *e);
+void sl_zone_postpone_timeouts(struct sl_engine *e, uint64_t delay_ns);
 
 /* ---- Zone checks ---- */
 
-struct sl_zone_watch *sl_zone_watch_of(struct sl_engine *e, uint32_t zone);
+struct sl_zone_watch *sl_zone_get_watch(struct sl_engine *e, uint32_t zone);
 /* Count other nodes' recent reports that the zone is silent, up to SL_ZONE_REPORTS_WANTED. */
-uint32_t sl_zone_reports(const struct sl_engine *e, const struct sl_zone_watch *watch);
+uint32_t sl_zone_count_reports(const struct sl_engine *e, const struct sl_zone_watch *watch);
 /* Start a canary probe of one member. Return false if it could not be started. */
 bool sl_zone_probe(struct sl_engine *e, uint32_t zone, uint32_t slot);
 /* Probe a few members other than `except`, unless a check is active or was recent. */
 void sl_zone_check(struct sl_engine *e, uint32_t zone, uint32_t except);
 /* Return the interval at which every node can send this many PINGs without overloading the zone. */
-uint64_t sl_zone_pause_ns(const struct sl_engine *e, uint32_t zone, uint32_t pings);
+uint64_t sl_zone_probe_interval_ns(const struct sl_engine *e, uint32_t zone, uint32_t pings);
 /*
  * Call this when a probe's direct PINGs have timed out. It checks the target's zone in parallel
  * with the indirect phase, so that the check does not delay detection.
  */
-void sl_zone_rule_unanswered(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns);
+void sl_zone_handle_ping_timeout(struct sl_engine *e, uint32_t slot, uint64_t probe_start_ns);
 /*
  * Return true if a failed probe may accuse its target now. Otherwise the accusation is either
  * deferred until the zone passes a check, or dropped.
  */
-bool sl_zone_rule_lets_accuse(struct sl_engine *e, uint32_t slot, uint64_t word,
+bool sl_zone_admit_accusation(struct sl_engine *e, uint32_t slot, uint64_t word,
                               uint64_t probe_start_ns, bool final);
 /* Record a reply from a member: reopen its zone and apply deferred accusations. */
-void sl_zone_rule_answered(struct sl_engine *e, uint32_t slot);
-/* Record the end of a canary probe. On success, call sl_zone_rule_answered() first. */
-void sl_zone_rule_probe_ended(struct sl_engine *e, uint32_t zone);
+void sl_zone_handle_reply(struct sl_engine *e, uint32_t slot);
+/* Record the end of a canary probe. On success, call sl_zone_handle_reply() first. */
+void sl_zone_handle_probe_end(struct sl_engine *e, uint32_t zone);
 
 /* ---- Zone reports ---- */
 
-void sl_zone_reports_heard(struct sl_engine *e, const struct sl_input *input);
+void sl_zone_handle_reports(struct sl_engine *e, const struct sl_input *input);
 /* Writes this node's reports into a frame that has no records yet. Returns its new length. */
 uint32_t sl_zone_reports_write(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes);
 /* Return true if a zone became silent recently enough to justify extra gossip rounds. */
-bool sl_zone_reports_are_news(const struct sl_engine *e);
+bool sl_zone_has_new_reports(const struct sl_engine *e);
 
 __END_DECLS

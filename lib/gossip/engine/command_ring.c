@@ -8,7 +8,7 @@
 
 #define WAKE_BATCH (SL_COMMANDS_MAX / 4)
 
-static struct sl_command_place *get_slot(struct sl_command_ring *ring, uint64_t number)
+static struct sl_command_slot *get_slot(struct sl_command_ring *ring, uint64_t number)
 {
     return &ring->slots[number & (SL_COMMANDS_MAX - 1)];
 }
@@ -25,7 +25,7 @@ int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *com
     SL_ASSERT(command->bytes <= SL_COMMAND_BYTES_MAX);
     if (ring->submitted - ring->delivered == SL_COMMANDS_MAX)
         return -EAGAIN;
-    struct sl_command_place *slot = get_slot(ring, ring->submitted);
+    struct sl_command_slot *slot = get_slot(ring, ring->submitted);
     slot->run = command->run;
     slot->done = command->done;
     slot->context = command->context;
@@ -36,7 +36,7 @@ int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *com
     if (ring->delivered == ring->submitted)
         arm_wake(ring);
     __atomic_store_n(&ring->submitted, ring->submitted + 1, __ATOMIC_RELEASE);
-    sl_wake_call(ring->wake_engine);
+    sl_wake_signal(ring->wake_engine);
     return 0;
 }
 
@@ -50,21 +50,21 @@ bool sl_command_run_next(struct sl_command_ring *ring, struct sl_engine *engine,
 {
     if (ring->finished == __atomic_load_n(&ring->submitted, __ATOMIC_ACQUIRE))
         return false;
-    const struct sl_command_place *slot = get_slot(ring, ring->finished);
+    const struct sl_command_slot *slot = get_slot(ring, ring->finished);
     complete_command(ring, slot->run(engine, now_ns, slot->arguments, slot->bytes));
     /* Waking costs a system call, so a batch of commands shares one. */
     if (ring->finished % WAKE_BATCH == 0 ||
         ring->finished == __atomic_load_n(&ring->submitted, __ATOMIC_ACQUIRE))
-        sl_wake_call(ring->wake);
+        sl_wake_signal(ring->wake);
     return true;
 }
 
-void sl_command_deliver(struct sl_command_ring *ring)
+void sl_command_deliver_results(struct sl_command_ring *ring)
 {
     if (ring->delivered != ring->submitted)
         arm_wake(ring);
     while (ring->delivered != __atomic_load_n(&ring->finished, __ATOMIC_ACQUIRE)) {
-        const struct sl_command_place *slot = get_slot(ring, ring->delivered);
+        const struct sl_command_slot *slot = get_slot(ring, ring->delivered);
         sl_command_done_fn done = slot->done;
         void *context = slot->context;
         uint64_t token = slot->token;
@@ -75,9 +75,9 @@ void sl_command_deliver(struct sl_command_ring *ring)
     }
 }
 
-void sl_command_ring_end(struct sl_command_ring *ring)
+void sl_command_ring_shutdown(struct sl_command_ring *ring)
 {
     while (ring->finished != ring->submitted)
         complete_command(ring, -ESHUTDOWN);
-    sl_command_deliver(ring);
+    sl_command_deliver_results(ring);
 }

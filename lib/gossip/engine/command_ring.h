@@ -16,7 +16,7 @@ __BEGIN_DECLS
 
 #define SL_COMMANDS_MAX 128 /* submitted and not yet delivered; a power of two */
 
-struct sl_command_place {
+struct sl_command_slot {
     sl_command_run_fn run;
     sl_command_done_fn done;
     void *context;
@@ -32,7 +32,7 @@ struct sl_command_ring {
     uint64_t submitted;          /* written by the submitter */
     uint64_t delivered;          /* private to the submitter */
     uint64_t finished __attribute__((aligned(SL_CACHE_LINE))); /* written by the engine */
-    struct sl_command_place slots[SL_COMMANDS_MAX];
+    struct sl_command_slot slots[SL_COMMANDS_MAX];
 };
 
 /* Enqueue a command. Return 0, or -EAGAIN if the ring is full. Submitter thread only. */
@@ -42,11 +42,11 @@ int sl_command_submit(struct sl_command_ring *ring, const struct sl_command *com
 bool sl_command_run_next(struct sl_command_ring *ring, struct sl_engine *engine, uint64_t now_ns);
 
 /* Invoke the callbacks of finished commands, which may submit more. Submitter thread only. */
-void sl_command_deliver(struct sl_command_ring *ring);
+void sl_command_deliver_results(struct sl_command_ring *ring);
 
 /*
  * Fail all queued commands with -ESHUTDOWN. The submitter calls this after the engine has stopped.
  */
-void sl_command_ring_end(struct sl_command_ring *ring);
+void sl_command_ring_shutdown(struct sl_command_ring *ring);
 
 __END_DECLS

@@ -7,17 +7,17 @@
 #include "lib/gossip/engine/leave.h"
 #include "lib/gossip/engine/records.h"
 
-static void take_ack(struct sl_engine *e, const struct sl_input *input)
+static void consume_ack(struct sl_engine *e, const struct sl_input *input)
 {
     const uint64_t sender_id = input->header.sender_id;
     /* An expired member may reply for itself, but not vouch for another. */
     if (sender_id != input->body.probe.target_id && sl_cert_expiry_refuses(e, sender_id))
         return;
-    SL_MODULES_WITH (sl_modules, take_ack, m) {
-        if (m->take_ack(e, input))
+    SL_MODULES_WITH (sl_modules, consume_ack, m) {
+        if (m->consume_ack(e, input))
             return;
     }
-    sl_probe_answered(e, input);
+    sl_probe_handle_ack(e, input);
 }
 
 static void (*const frame_handlers[SL_FRAME_TYPE_END])(struct sl_engine *e,
@@ -31,11 +31,11 @@ static void (*const frame_handlers[SL_FRAME_TYPE_END])(struct sl_engine *e,
 static void compare_summary(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_summary summary;
-    struct sl_owned *o;
+    struct sl_items *o;
     if (sl_summary_read(input->records, input->records + input->records_bytes, &summary) &&
         summary.kind > SL_STORE_MEMBERS && summary.kind < SL_STORE_KINDS &&
-        (o = sl_owned_of(e, (enum sl_store_kind)summary.kind)) != NULL)
-        sl_sync_note_state(e, (enum sl_store_kind)summary.kind, input->header.sender_id,
+        (o = sl_items_get_store(e, (enum sl_store_kind)summary.kind)) != NULL)
+        sl_sync_check_store_hash(e, (enum sl_store_kind)summary.kind, input->header.sender_id,
                            &input->from, summary.hash,
                            summary.unsettled + (uint32_t)sl_meter_sum(&o->changes, e->now_ns));
 }
@@ -69,7 +69,7 @@ static void submit_verification(struct sl_engine *e, const struct sl_input *inpu
     const bool is_reply = sl_sync_is_reply(e, input);
     const struct sl_cpu_account account = sl_work_account(e, input, is_reply);
     if (is_state_gossip(input) && !sl_cpu_has_reserve(account, e->now_ns, RESERVED_BURST_NS))
-        sl_engine_drop(e, SL_DROP_CPU_BUDGET);
+        sl_engine_count_drop(e, SL_DROP_CPU_BUDGET);
     else if ((is_reply && e->phase == SL_PHASE_JOINING) ||
              sl_work_admit(e, account, signatures * SL_COST_VERIFY_NS))
         e->host.check(e->host.context, input);
@@ -82,9 +82,9 @@ static void submit_verification(struct sl_engine *e, const struct sl_input *inpu
  */
 static bool handle_signed_input(struct sl_engine *e, const struct sl_input *input)
 {
-    const bool is_held = sl_sign_holds_frame(input->header.type);
+    const bool is_held = sl_sign_must_defer_frame(input->header.type);
     if (!input->is_checked) {
-        const uint32_t signatures = sl_sign_count(input, e->config.credentials);
+        const uint32_t signatures = sl_sign_count_signatures(input, e->config.credentials);
         if (signatures > 0)
             submit_verification(e, input, signatures);
         return signatures > 0 && is_held;
@@ -96,7 +96,7 @@ static bool handle_signed_input(struct sl_engine *e, const struct sl_input *inpu
         return false;
     sl_records_merge(e, input);
     if (input->has_transitives)
-        sl_records_take_others(e, input);
+        sl_records_merge_items(e, input);
     return true;
 }
 
@@ -106,7 +106,7 @@ static void record_rx(struct sl_engine *e, uint8_t type)
     if (type == SL_FRAME_ACK || type == SL_FRAME_NACK || type == SL_FRAME_SYNC ||
         type == SL_FRAME_STATE)
         __atomic_store_n(&e->detect->last_reply_ns, e->now_ns, __ATOMIC_RELAXED);
-    sl_stall_heard(e);
+    sl_stall_record_rx(e);
 }
 
 static void handle_input(struct sl_engine *e, const struct sl_input *input)
@@ -114,37 +114,37 @@ static void handle_input(struct sl_engine *e, const struct sl_input *input)
     /* The input comes from another core, so recheck its bounds as if it came from the wire. */
     if (input->records_bytes > e->config.frame_bytes || input->record_count > SL_STEP_RECORDS_MAX ||
         input->header.type >= SL_FRAME_TYPE_END) {
-        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
+        sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
         return;
     }
     e->replied_bytes = 0;
-    SL_MODULES_WITH (sl_modules, take_frame, m) {
-        if (m->take_frame(e, input))
+    SL_MODULES_WITH (sl_modules, consume_frame, m) {
+        if (m->consume_frame(e, input))
             return;
     }
     if (input->has_transitives && !input->is_checked)
-        sl_events_ask_for_sender(e, input);
+        sl_events_request_unknown_originator(e, input);
     if (has_signed_records(e) && handle_signed_input(e, input))
         return;
     sl_records_merge(e, input);
     if (input->has_transitives)
-        sl_records_take_others(e, input);
-    sl_zone_reports_heard(e, input);
+        sl_records_merge_items(e, input);
+    sl_zone_handle_reports(e, input);
     if (input->header.sender_id == e->self_id)
-        sl_name_conflict_frame(e, input);
+        sl_name_conflict_handle_frame(e, input);
     else
         record_rx(e, input->header.type);
     if (frame_handlers[input->header.type] != NULL)
         frame_handlers[input->header.type](e, input);
-    sl_sync_note_hash(e, input);
-    sl_zone_note_hash(e, input);
+    sl_sync_check_view_hash(e, input);
+    sl_zone_check_convergence(e, input);
     /* Summaries, HAVEs, and messages precede any member records, so test only the first type. */
     if (input->records_bytes > 0 && input->records[0] >= SL_RECORD_SKIPPABLE) {
         compare_summary(e, input);
-        sl_haves_heard(e, input);
+        sl_haves_handle_frame(e, input);
         if (input->records[0] == SL_RECORD_MESSAGE &&
             !sl_cert_expiry_refuses(e, input->header.sender_id))
-            sl_message_take(e, input);
+            sl_message_deliver(e, input);
     }
     SL_MODULES_WITH (sl_modules, after_frame, m)
         m->after_frame(e, input);
@@ -154,7 +154,7 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
 {
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    sl_stall_late_step(e);
+    sl_stall_check_step_delay(e);
     if (input != NULL && e->phase != SL_PHASE_LEFT && sl_join_admit(e, input))
         handle_input(e, input);
     if (e->evidence.keeps_signatures)
@@ -163,13 +163,13 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     struct sl_timer *timer;
     uint32_t fired = 0;
     while (fired < SL_STEP_TIMERS_MAX && (timer = sl_timers_pop(&e->timers, now_ns)) != NULL) {
-        sl_engine_fire(e, timer);
+        sl_engine_dispatch_timer(e, timer);
         fired++;
     }
-    bool more = sl_view_maintain(e->view, SL_STEP_RETURNS_MAX);
+    bool more = sl_view_reclaim(e->view, SL_STEP_RETURNS_MAX);
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         more |=
-            sl_owned_has_work(e->stores[kind]) && sl_owned_maintain(e, (enum sl_store_kind)kind);
+            sl_items_needs_reclaim(e->stores[kind]) && sl_items_reclaim(e, (enum sl_store_kind)kind);
     more |= e->is_expired != NULL && sl_cert_expiry_poll(e);
     more |= sl_up_events_report(e);
     if (e->has_changed) {
@@ -186,14 +186,14 @@ struct sl_step sl_engine_step(struct sl_engine *e, uint64_t now_ns, const struct
     return step;
 }
 
-void sl_engine_note_traffic(struct sl_engine *e, uint64_t now_ns, uint64_t charged_bytes,
+void sl_engine_charge_traffic(struct sl_engine *e, uint64_t now_ns, uint64_t charged_bytes,
                             uint64_t served_bytes)
 {
     sl_meter_add(&e->meter, now_ns, charged_bytes);
     sl_meter_add(&e->served_meter, now_ns, served_bytes);
 }
 
-int sl_engine_set_wall(struct sl_engine *e, uint64_t now_ns, const void *zero_us, uint32_t bytes)
+int sl_engine_set_wall_clock(struct sl_engine *e, uint64_t now_ns, const void *zero_us, uint32_t bytes)
 {
     (void)now_ns;
     SL_ASSERT(bytes == sizeof(e->wall_us));
@@ -221,7 +221,7 @@ const struct sl_counters *sl_engine_counters(const struct sl_engine *e)
     return &e->counters;
 }
 
-uint64_t sl_engine_generation(const struct sl_engine *e)
+uint64_t sl_engine_view_version(const struct sl_engine *e)
 {
     return __atomic_load_n(&e->generation, __ATOMIC_ACQUIRE);
 }

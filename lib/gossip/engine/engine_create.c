@@ -46,11 +46,11 @@ static void alloc_zone_tables(struct sl_engine *e, struct sl_arena *arena, struc
 {
     sl_zones_create(&e->zones, arrays, e->config.max_members);
     const uint32_t count = e->zones.capacity;
-    e->detect->zone_watches = sl_arena_take(arrays, count, sizeof(e->detect->zone_watches[0]));
-    e->detect->round_trips = sl_arena_take(arena, count, sizeof(e->detect->round_trips[0]));
-    e->pmtu = sl_arena_take(arena, count, sizeof(e->pmtu[0]));
-    e->fast.pmtu_bytes = sl_arena_take(arena, count, sizeof(e->fast.pmtu_bytes[0]));
-    e->fast.unreachable_zones = sl_arena_take(arrays, count, sizeof(e->fast.unreachable_zones[0]));
+    e->detect->zone_watches = sl_arena_alloc(arrays, count, sizeof(e->detect->zone_watches[0]));
+    e->detect->round_trips = sl_arena_alloc(arena, count, sizeof(e->detect->round_trips[0]));
+    e->pmtu = sl_arena_alloc(arena, count, sizeof(e->pmtu[0]));
+    e->fast.pmtu_bytes = sl_arena_alloc(arena, count, sizeof(e->fast.pmtu_bytes[0]));
+    e->fast.unreachable_zones = sl_arena_alloc(arrays, count, sizeof(e->fast.unreachable_zones[0]));
 }
 
 static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
@@ -77,22 +77,22 @@ static bool alloc_components(struct sl_engine *e, struct sl_arena *arena,
     e->view = sl_view_create(arena, &view);
     e->stores[SL_STORE_MEMBERS] = sl_view_store(e->view);
     sl_timers_create(&e->timers, arena, sl_engine_timer_count(e));
-    e->up.is_up = sl_arena_take(arrays, c->max_members, sizeof(*e->up.is_up));
+    e->up.is_up = sl_arena_alloc(arrays, c->max_members, sizeof(*e->up.is_up));
     sl_peers_create(&e->peers, arrays, c->max_members);
     alloc_zone_tables(e, arena, arrays);
     sl_sync_create(e, arena);
     sl_slot_map_create(&e->detect->suspicion_map, arrays, c->max_suspicions);
     e->detect->suspicions =
-        sl_arena_take(arrays, c->max_suspicions, sizeof(e->detect->suspicions[0]));
+        sl_arena_alloc(arrays, c->max_suspicions, sizeof(e->detect->suspicions[0]));
     e->detect->signatures =
-        sl_arena_take(arrays, e->evidence.keeps_signatures ? c->max_suspicions : 0,
+        sl_arena_alloc(arrays, e->evidence.keeps_signatures ? c->max_suspicions : 0,
                       sizeof(e->detect->signatures[0]));
     e->detect->accusers =
-        sl_arena_take(arrays, e->evidence.keeps_signatures ? SL_ACCUSER_LISTS_MAX : 0,
+        sl_arena_alloc(arrays, e->evidence.keeps_signatures ? SL_ACCUSER_LISTS_MAX : 0,
                       sizeof(e->detect->accusers[0]));
     e->detect->reachability.unreachable =
-        sl_arena_take(arrays, (c->max_members + 63) / 64, sizeof(uint64_t));
-    sl_answers_create(e, arrays);
+        sl_arena_alloc(arrays, (c->max_members + 63) / 64, sizeof(uint64_t));
+    sl_reply_auth_create(e, arrays);
     sl_cert_expiry_create(e, arrays);
     sl_rumors_create(&e->gossip->rumors, arrays, c->max_rumors);
     e->detect->probe_rtt = sl_histogram_create(arrays, &latency_histogram);
@@ -121,7 +121,7 @@ static struct sl_engine *init_engine(struct sl_whole_engine *whole, const struct
     e->leave = &whole->leave;
     e->signing_change = &whole->signing_change;
     e->config = *config;
-    sl_evidence_set(&e->evidence, config->credentials, config->unsigned_for_ns != 0);
+    sl_evidence_configure(&e->evidence, config->credentials, config->unsigned_for_ns != 0);
     return e;
 }
 
@@ -137,7 +137,7 @@ size_t sl_engine_arena_bytes(const struct sl_config *config, const struct sl_eng
     struct sl_whole_engine whole = {.leave.started_ns = 0};
     struct sl_engine *e = init_engine(&whole, config);
     e->host.retire = retire_immediately;
-    sl_arena_take(&arena, 1, sizeof(struct sl_whole_engine));
+    sl_arena_alloc(&arena, 1, sizeof(struct sl_whole_engine));
     (void)alloc_components(e, &arena, layout);
     return arena.used_bytes;
 }
@@ -153,7 +153,7 @@ static void start_timers(struct sl_engine *e)
                  now + sl_random_next(&e->random) % c->gossip_interval_ns);
     sl_reconnect_start(e);
     if (e->planes != NULL)
-        sl_path_turns_start(e);
+        sl_path_retests_start(e);
     SL_MODULES_WITH (sl_modules, start, m)
         m->start(e);
 }
@@ -163,7 +163,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
                                    const struct sl_host *host, struct sl_hash_key secret,
                                    uint64_t wall_s, uint64_t now_ns)
 {
-    struct sl_whole_engine *parts = sl_arena_take(arena, 1, sizeof(*parts));
+    struct sl_whole_engine *parts = sl_arena_alloc(arena, 1, sizeof(*parts));
     if (parts == NULL)
         return NULL;
     struct sl_engine *e = init_engine(parts, config);
@@ -181,7 +181,7 @@ struct sl_engine *sl_engine_create(struct sl_arena *arena, const struct sl_confi
     if (!ok || e->view == NULL || e->timers.heap == NULL ||
         e->member->admission.provisional == NULL || e->member->ages.since_s == NULL)
         return NULL;
-    sl_engine_name_timers(e);
+    sl_engine_init_timers(e);
     sl_self_create(e, wall_s);
     sl_engine_set_phase(e, SL_PHASE_STANDALONE);
     e->gossip->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);

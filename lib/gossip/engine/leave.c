@@ -35,7 +35,7 @@ static void ping_random_peer(struct sl_engine *e)
 /* A user event that was never transmitted may be lost when this node stops. */
 static bool has_unsent_events(const struct sl_engine *e)
 {
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
+    const struct sl_items *o = sl_items_get_store(e, SL_STORE_EVENTS);
     return o != NULL &&
            ((o->rumors.used_lists[SL_CLASS_STATE] | o->rumors.used_lists[SL_CLASS_BULK]) & 1) != 0;
 }
@@ -47,7 +47,7 @@ static void finish_leaving(struct sl_engine *e)
     __atomic_store_n(&e->stats.leave_incomplete, e->peers.count > 0 && has_unsent_events(e),
                      __ATOMIC_RELAXED);
     sl_engine_set_phase(e, SL_PHASE_LEFT);
-    sl_member_notify(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);
+    sl_member_emit_event(e, SL_EVENT_SELF_LEFT, SL_SLOT_NONE, e->self_word, 0, 0);
 }
 
 int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
@@ -61,9 +61,9 @@ int sl_engine_leave(struct sl_engine *e, uint64_t now_ns)
     SL_MODULES_WITH (sl_modules, traffic_changed, m) /* start handovers first */
         m->traffic_changed(e);
     sl_self_publish_word(e, sl_word_with_status(e->self_word, SL_LEFT));
-    sl_view_raise(e->view, e->self_slot, e->self_word);
-    sl_settle_note(e);
-    sl_engine_note_member(e, e->self_slot);
+    sl_view_advance_word(e->view, e->self_slot, e->self_word);
+    sl_settle_record_change(e);
+    sl_engine_mark_member_dirty(e, e->self_slot);
     if (sl_word_is_acceptable(e->self_word)) /* peers would reject it otherwise */
         sl_gossip_disseminate(e, e->self_slot, SL_RECORD_LEFT, SL_CLASS_REFUTATION, 0);
     ping_random_peer(e);
@@ -78,7 +78,7 @@ int sl_command_leave(struct sl_engine *e, uint64_t now_ns, const void *none, uin
     return sl_engine_leave(e, now_ns);
 }
 
-void sl_leave_fire(struct sl_engine *e)
+void sl_leave_handle_timer(struct sl_engine *e)
 {
     bool is_disseminated = sl_rumors_class(&e->gossip->rumors, e->self_slot) == SL_CLASS_COUNT;
     bool is_done = (is_disseminated && !has_unsent_events(e)) || e->peers.count == 0;

@@ -15,6 +15,6 @@ struct sl_leave {
     uint64_t started_ns;
 };
 
-void sl_leave_fire(struct sl_engine *e);
+void sl_leave_handle_timer(struct sl_engine *e);
 
 __END_DECLS

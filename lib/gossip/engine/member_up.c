@@ -34,7 +34,7 @@ static bool shares_address_family(const struct sl_engine *e, const struct sl_col
 static bool has_direct_path(const struct sl_engine *e, uint64_t id)
 {
     enum sl_fastprobe_state state = sl_fastprobe_state(e, id);
-    return state == SL_FASTPROBE_NONE ? !sl_indirect_is_needed(e, id) : state != SL_FASTPROBE_DOWN;
+    return state == SL_FASTPROBE_NONE ? !sl_indirect_is_only_path(e, id) : state != SL_FASTPROBE_DOWN;
 }
 
 /* Fast path: if no zone or path has a problem, the per-member checks can be skipped. */
@@ -74,12 +74,12 @@ static enum sl_pending_state pending_state(const struct sl_engine *e, uint32_t s
                                      : __atomic_load_n(&e->pending.states[slot], __ATOMIC_RELAXED);
 }
 
-bool sl_engine_is_pending(const struct sl_engine *e, uint32_t slot)
+bool sl_engine_tags_pending(const struct sl_engine *e, uint32_t slot)
 {
     return pending_state(e, slot) != SL_PENDING_NOT;
 }
 
-bool sl_engine_is_overdue(const struct sl_engine *e, uint32_t slot)
+bool sl_engine_tags_overdue(const struct sl_engine *e, uint32_t slot)
 {
     return pending_state(e, slot) == SL_PENDING_OVERDUE;
 }
@@ -94,7 +94,7 @@ static inline bool is_usable(const struct sl_engine *e, uint64_t id, uint32_t sl
 {
     return sl_word_is_live(word) && is_service_known(e, slot) &&
            !sl_reachability_is_lost(&e->detect->reachability, slot) &&
-           !sl_engine_is_pending(e, slot) && !sl_engine_denies(e, id) &&
+           !sl_engine_tags_pending(e, slot) && !sl_engine_id_is_revoked(e, id) &&
            !sl_engine_slot_is_expired(e, slot) &&
            (are_all_reachable(e) || is_member_reachable(e, id, slot));
 }
@@ -130,7 +130,7 @@ static void emit_if_changed(struct sl_engine *e, uint32_t slot, bool is_up_now)
         return;
     const uint64_t word = sl_view_slot_word(e->view, slot);
     e->up.is_up[slot] = is_up_now;
-    sl_member_notify(e, is_up_now ? SL_EVENT_MEMBER_UP : SL_EVENT_MEMBER_DOWN, slot, word, word, 0);
+    sl_member_emit_event(e, is_up_now ? SL_EVENT_MEMBER_UP : SL_EVENT_MEMBER_DOWN, slot, word, word, 0);
 }
 
 static void reevaluate_member(struct sl_engine *e, uint32_t slot)
@@ -142,7 +142,7 @@ static void reevaluate_member(struct sl_engine *e, uint32_t slot)
 void sl_up_events_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
-    sl_engine_note_member(e, slot);
+    sl_engine_mark_member_dirty(e, slot);
     if (word == 0) /* report now, while the reaped member still has a name */
         emit_if_changed(e, slot, false);
 }
@@ -181,7 +181,7 @@ bool sl_up_events_report(struct sl_engine *e)
     return up->slots_left > 0;
 }
 
-bool sl_is_denied(const struct sl_engine *e, uint64_t id)
+bool sl_engine_is_revoked(const struct sl_engine *e, uint64_t id)
 {
-    return sl_engine_denies(e, id);
+    return sl_engine_id_is_revoked(e, id);
 }

@@ -75,18 +75,18 @@ static void deliver_message(struct sl_engine *e, uint32_t sender_slot, const voi
     e->host.event(e->host.context, &event);
 }
 
-void sl_message_take(struct sl_engine *e, const struct sl_input *input)
+void sl_message_deliver(struct sl_engine *e, const struct sl_input *input)
 {
     const uint32_t length = sl_record_skippable_bytes(input->records, input->records_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     /* Any holder of the cluster key can seal a frame in another member's name. */
     const bool may_be_forged = input->used_group_key && e->evidence.is_signed;
     if (!is_well_formed(input->records, length))
-        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
+        sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
     else if (may_be_forged || slot == SL_SLOT_NONE || slot == e->self_slot ||
-             !sl_engine_is_at(e, slot, &input->from) || !is_addressed_to_self(e, input->records) ||
+             !sl_engine_member_has_address(e, slot, &input->from) || !is_addressed_to_self(e, input->records) ||
              !is_supported(input->records))
-        sl_engine_drop(e, SL_DROP_MESSAGE_REJECTED);
+        sl_engine_count_drop(e, SL_DROP_MESSAGE_REJECTED);
     else
         deliver_message(e, slot, input->records + HEAD_BYTES, length - HEAD_BYTES);
 }
@@ -95,7 +95,7 @@ void sl_message_take(struct sl_engine *e, const struct sl_input *input)
 static int validate_recipient(struct sl_engine *e, uint32_t slot)
 {
     if (__builtin_popcountll(e->detect->probes_used) < SL_PROBES_MAX / 4 &&
-        sl_budget_message_probe(e, SL_SMALL_FRAME_BYTES) &&
+        sl_budget_allows_message_probe(e, SL_SMALL_FRAME_BYTES) &&
         sl_probe_start(e, slot, SL_PROBE_RECONNECT, sl_view_slot_word(e->view, slot)))
         sl_meter_add(&e->message_meter, e->now_ns, SL_SMALL_FRAME_BYTES);
     return -EAGAIN;
@@ -113,11 +113,11 @@ static int send_frame(struct sl_engine *e, uint32_t slot, const struct sl_user_m
         return -EHOSTUNREACH;
     if (e->phase != SL_PHASE_MEMBER || e->messages_paid_ns >= e->now_ns + BURST_NS)
         return -EAGAIN;
-    if (!sl_engine_is_validated_at(e, slot, &to) || sl_answers_lack_pair(e, slot))
+    if (!sl_engine_is_validated_at(e, slot, &to) || sl_reply_auth_needs_pairing(e, slot))
         return validate_recipient(e, slot);
     if (is_in_start_second(e, sl_view_slot_word(e->view, slot), CLOCK_MARGIN_US))
         return -EAGAIN;
-    if (!sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
+    if (!sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &at))
         return -EAGAIN;
     if (e->evidence.is_signed) /* if the secret is missing, sealing then erases the payload */
         buffer.bytes[SL_HEADER_LANE_AT] = SL_LANE_PAIR;
@@ -143,7 +143,7 @@ int sl_message_send(struct sl_engine *e, uint64_t now_ns, const void *message, u
         return -ESHUTDOWN;
     if (slot == SL_SLOT_NONE)
         return e->phase == SL_PHASE_MEMBER ? -ENXIO : -EAGAIN;
-    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_denies(e, m->to_id) ||
+    if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || sl_engine_id_is_revoked(e, m->to_id) ||
         sl_engine_slot_is_expired(e, slot))
         return -EHOSTUNREACH;
     if (slot != e->self_slot)

@@ -22,7 +22,7 @@ int sl_engine_preload(struct sl_engine *e, const struct sl_preload_member *membe
         if (error)
             return error;
         sl_view_validate(e->view, slot);
-        sl_engine_member_lives(e, slot);
+        sl_engine_add_peer(e, slot);
         e->up.is_up[slot] = true;
     }
     e->up.is_up[e->self_slot] = true;
@@ -35,19 +35,19 @@ static void randomize_canaries(struct sl_engine *e)
 {
     for (uint32_t zone = 1; zone < e->zones.count; zone++) {
         for (uint32_t i = 0; i < SL_ZONE_CANARIES; i++) {
-            uint32_t slot = sl_choice_member(e, zone, SL_SLOT_NONE);
+            uint32_t slot = sl_select_zone_member(e, zone, SL_SLOT_NONE);
             if (slot != SL_SLOT_NONE)
-                sl_zones_answered(&e->zones, slot);
+                sl_zones_record_reply(&e->zones, slot);
         }
     }
 }
 
-void sl_engine_preload_like(struct sl_engine *e, const struct sl_engine *other)
+void sl_engine_preload_clone(struct sl_engine *e, const struct sl_engine *other)
 {
     uint64_t word;
-    sl_view_adopt(e->view, other->view);
-    sl_peers_adopt(&e->peers, &other->peers);
-    sl_zones_adopt(&e->zones, &other->zones);
+    sl_view_finish_clone(e->view, other->view);
+    sl_peers_finish_clone(&e->peers, &other->peers);
+    sl_zones_finish_clone(&e->zones, &other->zones);
     e->self_slot = sl_view_find(e->view, e->self_id, &word);
     SL_ASSERT(e->self_slot != SL_SLOT_NONE && word == e->self_word);
     e->gossip->own_item = sl_item(SL_ITEM_MEMBER, e->self_slot);
@@ -69,7 +69,7 @@ void sl_engine_preload_seeds(struct sl_engine *e, const struct sl_endpoint *seed
             e->is_seed = true;
             continue;
         }
-        join->seeds[join->seed_count] = sl_seed_in_its_plane(e, &seeds[i]);
+        join->seeds[join->seed_count] = sl_seed_assign_plane(e, &seeds[i]);
         join->seed_ids[join->seed_count++] = ids[i];
     }
     sl_budget_publish(e);

@@ -26,7 +26,7 @@ int sl_engine_preload(struct sl_engine *engine, const struct sl_preload_member *
  * the same configuration and shared cold records, and hold this engine's state word. The host must
  * first replace this engine's array arena with a copy (or copy-on-write mapping) of the other's.
  */
-void sl_engine_preload_like(struct sl_engine *engine, const struct sl_engine *other);
+void sl_engine_preload_clone(struct sl_engine *engine, const struct sl_engine *other);
 
 /* Set up to SL_SEEDS_MAX seeds and their member IDs. */
 void sl_engine_preload_seeds(struct sl_engine *engine, const struct sl_endpoint *seeds,

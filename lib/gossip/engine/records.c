@@ -13,9 +13,9 @@ static bool is_my_identity(const struct sl_engine *e, const struct sl_record *r)
 /* Nodes with the same name share a placeholder address, so compare the plane b address instead. */
 static bool is_at_my_address(const struct sl_engine *e, const struct sl_identity *claimed)
 {
-    if (!sl_is_stand_in(&claimed->v4, e->self_id))
+    if (!sl_is_placeholder_address(&claimed->v4, e->self_id))
         return sl_self_has_endpoint(e, &claimed->v4) || sl_self_has_endpoint(e, &claimed->v6);
-    const struct sl_endpoint second = sl_fields_second(claimed->fields, claimed->fields_bytes);
+    const struct sl_endpoint second = sl_fields_second_endpoint(claimed->fields, claimed->fields_bytes);
     return sl_self_has_endpoint(e, &second);
 }
 
@@ -25,7 +25,7 @@ static bool is_from_unexpired_peer(const struct sl_engine *e, const struct sl_me
     if (slot == e->self_slot || sl_engine_slot_is_expired(e, slot))
         return false;
     return source->is_solicited ||
-           (slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, &source->input->from));
+           (slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, &source->input->from));
 }
 
 static void merge_about_self(struct sl_engine *e, const struct sl_member_source *source,
@@ -33,29 +33,29 @@ static void merge_about_self(struct sl_engine *e, const struct sl_member_source 
 {
     if (!sl_work_admit_refutation(e, source->input, r->word))
         return;
-    if (sl_record_is_accusation(r->type) && !sl_refute_heeds(e, r->word))
+    if (sl_record_is_accusation(r->type) && !sl_refute_admit_word(e, r->word))
         return;
     bool mine = r->type != SL_RECORD_ALIVE || is_at_my_address(e, &r->identity);
-    if (r->type == SL_RECORD_ALIVE && !sl_merge_is_of_its_name(e, r, e->self_slot)) {
-        sl_engine_drop(e, SL_DROP_WIRE_FIELD);
+    if (r->type == SL_RECORD_ALIVE && !sl_merge_id_matches_name(e, r, e->self_slot)) {
+        sl_engine_count_drop(e, SL_DROP_WIRE_FIELD);
         return;
     }
     /* An expired key has no right to the name. Refute its claim only if a peer holds it, so that
      * the key's holder cannot choose this node's generation. */
     if (r->type == SL_RECORD_ALIVE && sl_cert_expiry_is_superseded(e, e->self_slot, r)) {
-        sl_engine_drop(e, SL_DROP_CERT_EXPIRED);
+        sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
         if (is_from_unexpired_peer(e, source))
             sl_refute_claim(e, r->word);
         return;
     }
     /* A newcomer must process claims with a foreign key, to learn that the name is in use. */
-    if (r->type == SL_RECORD_ALIVE && !sl_name_conflict_is_new(e) &&
-        !sl_signing_admits(e, e->self_slot, r))
+    if (r->type == SL_RECORD_ALIVE && !sl_name_conflict_is_newcomer(e) &&
+        !sl_signing_accepts_key(e, e->self_slot, r))
         return;
     if (r->type == SL_RECORD_DEAD || r->type == SL_RECORD_REMOVED)
-        sl_self_heard_dead(e, r->word);
+        sl_self_handle_dead(e, r->word);
     if (!mine)
-        sl_name_conflict_claimed(e, r);
+        sl_name_conflict_handle_claim(e, r);
     else if (r->type == SL_RECORD_ALIVE && !is_my_identity(e, r))
         sl_refute_claim(e, r->word);
     else
@@ -135,7 +135,7 @@ static bool merge_record(struct sl_engine *e, const struct sl_member_source *sou
     if (!source->input->is_checked && needs_verification(e, prefix))
         return true;
     if (is_unsigned_claim(e, prefix)) {
-        sl_engine_drop(e, SL_DROP_CLAIM_UNSIGNED);
+        sl_engine_count_drop(e, SL_DROP_CLAIM_UNSIGNED);
         return true;
     }
     if (prefix->id != e->self_id && sl_merge_known_claim(e, source, prefix))
@@ -147,13 +147,13 @@ static bool merge_record(struct sl_engine *e, const struct sl_member_source *sou
     if (!e->evidence.keeps_signatures)
         strip_signature(&record);
     if (record.type == SL_RECORD_ALIVE && !sl_word_is_live(record.word))
-        sl_merge_leaver(e, source, &record);
+        sl_merge_tombstone(e, source, &record);
     else if (record.id == e->self_id)
         merge_about_self(e, source, &record);
     else if (!sl_record_is_accusation(record.type) || !sl_cert_expiry_refuses(e, record.accuser_id))
         merge_by_type[record.type](e, source, &record);
     if (e->member->admission.needs_eviction)
-        sl_evict_silent(e);
+        sl_evict_probe_candidate(e);
     return true;
 }
 
@@ -162,20 +162,20 @@ static void merge_member_records(struct sl_engine *e, struct sl_member_source *s
     struct sl_record_prefix records[SL_STEP_RECORDS_MAX];
     uint32_t slots[SL_STEP_RECORDS_MAX];
     enum sl_wire_error error;
-    const uint64_t max_word = sl_self_word_most(e);
+    const uint64_t max_word = sl_self_max_word(e);
     uint32_t count = parse_prefixes(source->input, records, &error);
-    sl_merge_ahead(e, records, count, slots);
+    sl_merge_prefetch(e, records, count, slots);
     for (uint32_t i = 0; i < count; i++) {
         source->slot_hint = slots[i];
         if (records[i].word > max_word) {
-            sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
+            sl_engine_count_drop(e, SL_DROP_FUTURE_GENERATION);
         } else if (!merge_record(e, source, &records[i])) {
             error = SL_WIRE_RECORD_BAD;
             break;
         }
     }
     if (error != SL_WIRE_OK)
-        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
+        sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
 }
 
 static bool is_sync_frame(const struct sl_input *input)
@@ -183,16 +183,16 @@ static bool is_sync_frame(const struct sl_input *input)
     return input->header.type >= SL_FRAME_SYNC_REQUEST && input->header.type != SL_FRAME_PULL;
 }
 
-void sl_records_take_others(struct sl_engine *e, const struct sl_input *input)
+void sl_records_merge_items(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     uint32_t length;
     const struct sl_merge_source source = {input->is_checked, is_sync_frame(input)};
-    sl_owned_merge(e, input->records, input->records_bytes, source);
+    sl_items_merge(e, input->records, input->records_bytes, source);
     while ((length = sl_record_next_transitive(&cursor)) != 0) {
         if (!sl_record_is_state(cursor.at[-(int)length]) &&
             !sl_cert_expiry_refuses(e, input->header.sender_id))
-            sl_transitives_put(e, cursor.at - length, length);
+            sl_transitives_merge(e, cursor.at - length, length);
     }
 }
 
@@ -202,8 +202,8 @@ void sl_records_merge(struct sl_engine *e, const struct sl_input *input)
     struct sl_member_source source = {
         .input = input,
         .via_sync = is_sync_frame(input),
-        .is_solicited = is_reply && sl_sync_is_asked(e, input),
-        .is_from_sync_peer = is_reply && e->evidence.is_signed && sl_sync_is_by_asked(e, input) &&
+        .is_solicited = is_reply && sl_sync_is_solicited(e, input),
+        .is_from_sync_peer = is_reply && e->evidence.is_signed && sl_sync_is_from_peer(e, input) &&
                            !sl_engine_id_is_expired(e, input->header.sender_id),
     };
     const uint32_t changes_before = e->member->settle.changes;

@@ -10,6 +10,6 @@ struct sl_input;
 
 void sl_records_merge(struct sl_engine *e, const struct sl_input *input);
 /* Merge the frame's items and transitive records. */
-void sl_records_take_others(struct sl_engine *e, const struct sl_input *input);
+void sl_records_merge_items(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -22,7 +22,7 @@ static bool request_claim(struct sl_engine *e, uint32_t slot)
     uint64_t id = sl_view_slot_id(e->view, slot);
     const struct sl_endpoint to = sl_engine_endpoint(e, slot);
     return sl_endpoint_is_set(&to) &&
-           sl_request_range(e, &to, id, id, 0, true, SL_CLAIM_QUESTION_BYTES);
+           sl_request_range(e, &to, id, id, 0, true, SL_CLAIM_REQUEST_BYTES);
 }
 
 /* Continue the scan for unsigned claims. Return true if a request was sent. */
@@ -30,7 +30,7 @@ static bool request_next_unsigned_claim(struct sl_engine *e, struct sl_signing_c
 {
     for (uint32_t i = 0; i < SLOTS_PER_STEP && c->next_slot < e->config.max_members; i++) {
         uint32_t slot = c->next_slot++;
-        if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || !sl_signing_is_missing(e, slot))
+        if (!sl_word_is_live(sl_view_slot_word(e->view, slot)) || !sl_signing_is_claim_unsigned(e, slot))
             continue;
         c->has_found = true;
         if (request_claim(e, slot))
@@ -41,13 +41,13 @@ static bool request_next_unsigned_claim(struct sl_engine *e, struct sl_signing_c
 
 static void finish_scan(struct sl_engine *e, struct sl_signing_change *c)
 {
-    struct sl_owned *state = sl_owned_of(e, SL_STORE_SOFT);
+    struct sl_items *state = sl_items_get_store(e, SL_STORE_SOFT);
     if (c->has_found) {
         c->has_written_state = false;
     } else if (!c->has_written_state) {
         c->has_written_state = true;
         if (state != NULL)
-            sl_manifest_renew(e, state);
+            sl_manifest_republish_all(e, state);
     }
     c->has_found = false;
     c->next_slot = 0;
@@ -62,7 +62,7 @@ static uint64_t scan_interval_ns(const struct sl_engine *e)
 /* Restart all suspicions, because their accusers were not authenticated. */
 static void enforce_signing(struct sl_engine *e)
 {
-    sl_evidence_set(&e->evidence, e->config.credentials, false);
+    sl_evidence_configure(&e->evidence, e->config.credentials, false);
     sl_suspicion_restart(e, SL_ZONES_MAX);
 }
 
@@ -72,7 +72,7 @@ void sl_signing_change_start(struct sl_engine *e)
         sl_timer_set(&e->timers, &e->signing_change->timer, e->now_ns + REQUEST_INTERVAL_NS);
 }
 
-void sl_signing_change_fire(struct sl_engine *e)
+void sl_signing_change_handle_timer(struct sl_engine *e)
 {
     struct sl_signing_change *c = e->signing_change;
     uint64_t wait_ns = STEP_NS, lasted_ns = e->now_ns - e->started_ns;
@@ -81,7 +81,7 @@ void sl_signing_change_fire(struct sl_engine *e)
         return;
     }
     bool may_request =
-        e->phase == SL_PHASE_MEMBER && sl_engine_has_room(e, 2 * SL_CLAIM_QUESTION_BYTES);
+        e->phase == SL_PHASE_MEMBER && sl_budget_allows_member_sync(e, 2 * SL_CLAIM_REQUEST_BYTES);
     if (!may_request || request_next_unsigned_claim(e, c)) {
         wait_ns = REQUEST_INTERVAL_NS;
     } else if (c->next_slot == e->config.max_members) {

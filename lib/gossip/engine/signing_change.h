@@ -25,6 +25,6 @@ struct sl_signing_change {
 
 /* Start the migration if the engine is in permissive mode. */
 void sl_signing_change_start(struct sl_engine *e);
-void sl_signing_change_fire(struct sl_engine *e);
+void sl_signing_change_handle_timer(struct sl_engine *e);
 
 __END_DECLS

@@ -10,15 +10,15 @@
 /* The maximum acceptable state word grows with the clock, so republish it every round. */
 static void run_gossip_round(struct sl_engine *e)
 {
-    sl_self_publish_most(e);
-    sl_gossip_fire(e);
+    sl_self_publish_max_word(e);
+    sl_gossip_run_round(e);
 }
 
 static void run_probe_period(struct sl_engine *e)
 {
     sl_key_mismatch_poll(e);
     sl_reachability_poll(e);
-    sl_probe_period_fire(e);
+    sl_probe_run_period(e);
 }
 
 #define AT(timer) offsetof(struct sl_whole_engine, timer)
@@ -29,17 +29,17 @@ static const struct {
 } single[] = {
     {AT(detect.probe_timer), run_probe_period},
     {AT(gossip.gossip_timer), run_gossip_round},
-    {AT(member.settle.timer), sl_settle_fire},
-    {AT(head.join_timer), sl_join_fire},
-    {AT(sync.reconnect.timer), sl_reconnect_fire},
-    {AT(member.retention_timer), sl_retention_fire},
-    {AT(leave.timer), sl_leave_fire},
-    {AT(signing_change.timer), sl_signing_change_fire},
-    {AT(detect.zone_timer), sl_zone_rule_fire},
-    {AT(head.pending.timer), sl_pending_fire},
+    {AT(member.settle.timer), sl_settle_advance_window},
+    {AT(head.join_timer), sl_join_handle_timer},
+    {AT(sync.reconnect.timer), sl_reconnect_handle_timer},
+    {AT(member.retention_timer), sl_retention_sweep},
+    {AT(leave.timer), sl_leave_handle_timer},
+    {AT(signing_change.timer), sl_signing_change_handle_timer},
+    {AT(detect.zone_timer), sl_zone_handle_timer},
+    {AT(head.pending.timer), sl_pending_handle_timer},
     {AT(head.pending.claim_timer), sl_service_refresh},
-    {AT(detect.tests.timer), sl_path_tests_fire},
-    {AT(detect.tests.retest_timer), sl_path_turns_fire},
+    {AT(detect.tests.timer), sl_path_tests_handle_timer},
+    {AT(detect.tests.retest_timer), sl_path_retests_handle_timer},
 };
 
 /* Timer kinds with several instances. They are numbered after the single timers. */
@@ -47,22 +47,22 @@ enum { PROBE, SESSION, PULL, SUSPICION, ROUND, SWEEP, EXTRA_ROUND };
 
 static void run_item_round(struct sl_engine *e, uint32_t kind)
 {
-    sl_rounds_fire(e, sl_owned_of(e, (enum sl_store_kind)kind));
+    sl_rounds_run(e, sl_items_get_store(e, (enum sl_store_kind)kind));
 }
 
 static void run_extra_item_round(struct sl_engine *e, uint32_t kind)
 {
-    sl_rounds_fire_extra(e, sl_owned_of(e, (enum sl_store_kind)kind));
+    sl_rounds_run_extra(e, sl_items_get_store(e, (enum sl_store_kind)kind));
 }
 
 static void run_item_sweep(struct sl_engine *e, uint32_t kind)
 {
-    sl_sweep_fire(e, sl_owned_of(e, (enum sl_store_kind)kind));
+    sl_items_sweep(e, sl_items_get_store(e, (enum sl_store_kind)kind));
 }
 
 static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
-    [PROBE] = sl_probe_fire,  [SESSION] = sl_sync_session_fire,
-    [PULL] = sl_sync_fire,    [SUSPICION] = sl_suspicion_fire,
+    [PROBE] = sl_probe_handle_timer,  [SESSION] = sl_sync_handle_session_timer,
+    [PULL] = sl_sync_handle_exchange_timer,    [SUSPICION] = sl_suspicion_handle_timer,
     [ROUND] = run_item_round, /* indexed by kind of store, like SWEEP */
     [SWEEP] = run_item_sweep, [EXTRA_ROUND] = run_extra_item_round,
 };
@@ -70,7 +70,7 @@ static void (*const indexed[])(struct sl_engine *e, uint32_t index) = {
 uint32_t sl_engine_timer_count(const struct sl_engine *e)
 {
     uint32_t count = (uint32_t)SL_COUNT_OF(single) + SL_PROBES_MAX +
-                     SL_STORE_KINDS * (4 + sl_sync_pulls_for(e->config.max_members)) +
+                     SL_STORE_KINDS * (4 + sl_sync_max_exchanges(e->config.max_members)) +
                      e->config.max_suspicions;
     SL_MODULES_WITH (sl_modules, count_timers, m)
         count += m->count_timers(&e->config);
@@ -83,7 +83,7 @@ static void init_timer(struct sl_timer *timer, uint32_t which, uint32_t index)
     timer->index = index;
 }
 
-void sl_engine_name_timers(struct sl_engine *e)
+void sl_engine_init_timers(struct sl_engine *e)
 {
     for (uint32_t i = 0; i < SL_COUNT_OF(single); i++)
         ((struct sl_timer *)(void *)((uint8_t *)e + single[i].at))->kind = (uint16_t)i;
@@ -98,7 +98,7 @@ void sl_engine_name_timers(struct sl_engine *e)
     for (uint32_t i = 0; i < e->config.max_suspicions; i++)
         init_timer(&e->detect->suspicions[i].timer, SUSPICION, i);
     for (uint32_t kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++) {
-        struct sl_owned *o = sl_owned_of(e, (enum sl_store_kind)kind);
+        struct sl_items *o = sl_items_get_store(e, (enum sl_store_kind)kind);
         if (o == NULL)
             continue;
         init_timer(&o->round_timer, ROUND, kind);
@@ -107,7 +107,7 @@ void sl_engine_name_timers(struct sl_engine *e)
     }
 }
 
-void sl_engine_fire(struct sl_engine *e, const struct sl_timer *timer)
+void sl_engine_dispatch_timer(struct sl_engine *e, const struct sl_timer *timer)
 {
     if (timer->kind < SL_COUNT_OF(single)) {
         single[timer->kind].fire(e);

@@ -4,19 +4,19 @@
 #include "lib/gossip/engine/engine_state.h"
 
 sl_item_write_fn *const sl_item_writers[SL_ITEM_KIND_COUNT] = {
-    [SL_ITEM_MEMBER] = sl_accusers_write,
+    [SL_ITEM_MEMBER] = sl_accusers_write_record,
     [SL_ITEM_TRANSITIVE] = sl_transitives_write,
 };
 
 const struct sl_piggyback sl_piggybacks[] = {
-    {sl_zone_reports_write, sl_zone_reports_are_news},
+    {sl_zone_reports_write, sl_zone_has_new_reports},
     {NULL, NULL},
 };
 
 #define MODULE(name, state) &sl_##name##_module,
 const struct sl_module *const sl_modules[] = {SL_MODULES(MODULE) NULL};
 
-void (*const sl_owned_validate)(struct sl_engine *e, uint32_t slot) = sl_probe_validate;
+void (*const sl_items_validate_peer)(struct sl_engine *e, uint32_t slot) = sl_probe_validate_address;
 
 static void notify_modules(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
@@ -25,8 +25,8 @@ static void notify_modules(struct sl_engine *e, uint32_t slot, uint64_t word, ui
 }
 
 const sl_member_observer_fn sl_member_observers[] = {sl_cert_expiry_observe,  sl_up_events_observe,
-                                                     sl_answers_observe,      sl_suspicion_observe,
+                                                     sl_reply_auth_observe,      sl_suspicion_observe,
                                                      sl_join_observe,         notify_modules,
                                                      sl_service_observe,      sl_pending_observe,
                                                      sl_reachability_observe, NULL};
-const sl_member_observer_fn sl_member_life_observers[] = {sl_owners_observe, NULL};
+const sl_member_observer_fn sl_member_liveness_observers[] = {sl_originators_observe, NULL};

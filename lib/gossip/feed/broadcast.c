@@ -68,7 +68,7 @@ uint64_t sl_broadcast_add(struct sl_broadcast *ring, const void *message, uint32
         __atomic_store_n(&words[at++ & mask], load_partial_word(last, bytes % 8), __ATOMIC_RELEASE);
     __atomic_store_n(&ring->next, at, __ATOMIC_RELEASE);
     __atomic_store_n(&ring->sequence, sequence, __ATOMIC_RELEASE);
-    sl_wake_call(ring->wake);
+    sl_wake_signal(ring->wake);
     return sequence;
 }
 

@@ -61,7 +61,7 @@ static void put_name(struct packed *p, const char *name, size_t bytes)
 static void pack_name(struct packed *p, const struct sl_event *event)
 {
     const struct sl_cold *cold = event->cold;
-    if (cold != NULL && sl_event_names_zone(event->type))
+    if (cold != NULL && sl_event_has_zone_subject(event->type))
         put_name(p, cold->text + cold->name_bytes, cold->zone_bytes);
     else if (cold != NULL)
         put_name(p, cold->text, cold->name_bytes);
@@ -72,15 +72,15 @@ static void pack_name(struct packed *p, const struct sl_event *event)
 /* Return the event's address, which defaults to that of its member. */
 static struct sl_endpoint event_endpoint(const struct sl_event *event)
 {
-    bool is_member_event = event->cold != NULL && !sl_event_names_zone(event->type);
+    bool is_member_event = event->cold != NULL && !sl_event_has_zone_subject(event->type);
     if (sl_endpoint_is_set(&event->endpoint) || !is_member_event)
         return event->endpoint;
     const struct sl_endpoint first = sl_cold_endpoint(event->cold, true, true);
-    return sl_is_stand_in(&first, event->cold->id) ? sl_cold_second(event->cold) : first;
+    return sl_is_placeholder_address(&first, event->cold->id) ? sl_cold_second_endpoint(event->cold) : first;
 }
 
 /* Append the user name and payload, and return their combined length. */
-static size_t pack_user_data(struct packed *p, const struct sl_event_of_user *user)
+static size_t pack_user_data(struct packed *p, const struct sl_event_user_data *user)
 {
     char *text = p->text + p->name_bytes + p->accuser_bytes;
     SL_ASSERT(user->name_bytes <= SL_NAME_BYTES_MAX &&
@@ -121,7 +121,7 @@ void sl_feed_add(struct sl_feed *feed, const struct sl_event *event, uint64_t ti
     if (!is_message)
         feed->last_event = p.sequence;
     __atomic_store_n(&feed->sequence, p.sequence, __ATOMIC_RELEASE);
-    sl_wake_call(feed->wake);
+    sl_wake_signal(feed->wake);
 }
 
 static bool read_ring(const struct sl_broadcast *ring, struct sl_event_cursor *cursor,

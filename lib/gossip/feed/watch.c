@@ -65,7 +65,7 @@ bool sl_watch_next(struct sl_watch *watch, struct sl_node_change *out)
     return true;
 }
 
-bool sl_soft_query_wants(const struct sl_soft_query *query, uint64_t originator_id, const char *key,
+bool sl_soft_query_matches(const struct sl_soft_query *query, uint64_t originator_id, const char *key,
                          size_t key_bytes)
 {
     return key_bytes > 0 && key_bytes >= query->prefix_bytes &&
@@ -100,7 +100,7 @@ void sl_watch_add(const struct sl_watches *watches, enum sl_node_change_type typ
     for (uint32_t i = 0; i < SL_WATCHES_MAX; i++) {
         const struct sl_watch *watch = __atomic_load_n(&watches->all[i], __ATOMIC_ACQUIRE);
         if (watch == NULL ||
-            !sl_soft_query_wants(&watch->query, item->originator_id, item->key, item->key_bytes))
+            !sl_soft_query_matches(&watch->query, item->originator_id, item->key, item->key_bytes))
             continue;
         if (bytes == 0)
             bytes = pack_change(&p, type, time_ns, item, value);

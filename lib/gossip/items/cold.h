@@ -11,7 +11,7 @@
 
 __BEGIN_DECLS
 
-struct sl_owned_cold {
+struct sl_items_cold {
     uint64_t id;
     uint32_t link; /* used by the pool */
     /* Low bits of the version. Readers use them to check that the record matches the word. */
@@ -27,19 +27,19 @@ struct sl_owned_cold {
     char text[]; /* key, value; then SL_STATE_TAIL_BYTES if it is signed */
 };
 
-#define SL_OWNED_COLD_BYTES_MAX \
-    (sizeof(struct sl_owned_cold) + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX)
+#define SL_ITEMS_COLD_BYTES_MAX \
+    (sizeof(struct sl_items_cold) + SL_KEY_BYTES_MAX + SL_VALUE_BYTES_MAX)
 
 /* Return the size of the cold record needed to store a wire record. */
-static inline size_t sl_owned_cold_bytes(const struct sl_state_record *r)
+static inline size_t sl_items_cold_bytes_needed(const struct sl_state_record *r)
 {
-    return sizeof(struct sl_owned_cold) + r->key_bytes + r->value_bytes +
+    return sizeof(struct sl_items_cold) + r->key_bytes + r->value_bytes +
            (r->tail != NULL ? SL_STATE_TAIL_BYTES : 0);
 }
 
-static inline size_t sl_owned_cold_record_bytes(const struct sl_owned_cold *cold)
+static inline size_t sl_items_cold_record_bytes(const struct sl_items_cold *cold)
 {
-    return sizeof(struct sl_owned_cold) + cold->key_bytes + cold->value_bytes +
+    return sizeof(struct sl_items_cold) + cold->key_bytes + cold->value_bytes +
            (cold->is_signed ? SL_STATE_TAIL_BYTES : 0);
 }
 

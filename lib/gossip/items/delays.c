@@ -45,7 +45,7 @@ static void decay_weights(struct sl_delays *delays, uint64_t now_ns)
     }
 }
 
-void sl_delays_note(struct sl_delays *delays, uint64_t now_ns, uint64_t delay_us)
+void sl_delays_add_sample(struct sl_delays *delays, uint64_t now_ns, uint64_t delay_us)
 {
     decay_weights(delays, now_ns);
     delays->weights[bucket_index(delay_us)] += WEIGHT;

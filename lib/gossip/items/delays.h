@@ -17,7 +17,7 @@ struct sl_delays {
     uint64_t halved_ns; /* when the weights were last halved */
 };
 
-void sl_delays_note(struct sl_delays *delays, uint64_t now_ns, uint64_t delay_us);
+void sl_delays_add_sample(struct sl_delays *delays, uint64_t now_ns, uint64_t delay_us);
 /* Return the 99th percentile, or 0 if there are no samples. */
 uint64_t sl_delays_p99_ns(const struct sl_delays *delays);
 

@@ -8,7 +8,7 @@
 #define FIRST 0x80000000u /* flags a bucket index in previous_to_expire */
 
 /* Arm the sweep timer for the next bucket, unless it will fire earlier. */
-static void arm_sweep_timer(struct sl_engine *e, struct sl_owned *o)
+static void arm_sweep_timer(struct sl_engine *e, struct sl_items *o)
 {
     uint64_t next_ns = o->expired_s * SL_SECOND_NS;
     bool fires_earlier = sl_timer_is_set(&o->sweep_timer) && o->sweep_timer.deadline_ns <= next_ns;
@@ -17,7 +17,7 @@ static void arm_sweep_timer(struct sl_engine *e, struct sl_owned *o)
 }
 
 /* Use the bucket after the expiry time, or the farthest one if that is out of range. */
-void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t left_ms)
+void sl_expiry_add(struct sl_engine *e, struct sl_items *o, uint32_t slot, uint32_t left_ms)
 {
     if (o->next_to_expire[slot] != 0) /* the sweep will reschedule it */
         return;
@@ -37,7 +37,7 @@ void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint3
     arm_sweep_timer(e, o);
 }
 
-void sl_expiry_remove(struct sl_owned *o, uint32_t slot)
+void sl_expiry_remove(struct sl_items *o, uint32_t slot)
 {
     const uint32_t next = o->next_to_expire[slot];
     if (next == 0)
@@ -53,46 +53,46 @@ void sl_expiry_remove(struct sl_owned *o, uint32_t slot)
     o->expiring_count--;
 }
 
-bool sl_expiry_confirm(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
+bool sl_expiry_confirm(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r)
 {
     uint64_t word;
     const uint32_t slot = sl_store_find(&o->store, r->id, &word);
     if (o->config.kept_ms != 0 || slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
         return false;
     const struct sl_state_record stored =
-        sl_owned_record(sl_owned_cold(o, slot, r->id, word), word, e->now_ns);
+        sl_items_to_record(sl_items_cold(o, slot, r->id, word), word, e->now_ns);
     if (r->word != (stored.word | SL_ITEM_DELETED) || !stored.has_ttl || stored.tail == NULL ||
         stored.originator_id == e->self_id)
         return false;
     const uint64_t signed_end_us = sl_item_version(word) + sl_be32_load(stored.tail) * 1000ull;
     if (sl_engine_wall_us(e) < signed_end_us)
         return false;
-    sl_owned_expire(e, o, slot);
+    sl_items_expire(e, o, slot);
     return true;
 }
 
-static void check_item_expiry(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
+static void check_item_expiry(struct sl_engine *e, struct sl_items *o, uint32_t slot)
 {
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
-    const struct sl_owned_cold *cold = word == 0 ? NULL : sl_owned_cold(o, slot, id, word);
+    const struct sl_items_cold *cold = word == 0 ? NULL : sl_items_cold(o, slot, id, word);
     if (cold == NULL || !cold->has_ttl)
         return;
-    uint32_t left_ms = sl_owned_left_ms(cold, e->now_ns);
+    uint32_t left_ms = sl_items_ttl_left_ms(cold, e->now_ns);
     if (left_ms > 0) {
         sl_expiry_add(e, o, slot, left_ms);
     } else if (!(word & SL_ITEM_DELETED)) {
-        sl_owned_expire(e, o, slot);
+        sl_items_expire(e, o, slot);
         if (o->config.kept_ms != 0)
             sl_expiry_add(e, o, slot, o->config.kept_ms);
-    } else if (sl_owned_is_over(o, cold, word, e->now_ns)) {
-        sl_owners_note(e, o, sl_owned_owner(o, cold->originator_id));
+    } else if (sl_items_is_past_retention(o, cold, word, e->now_ns)) {
+        sl_originators_schedule_sweep(e, o, sl_items_find_originator(o, cold->originator_id));
     } else if (o->config.kept_ms != 0) {
         sl_expiry_add(e, o, slot, o->config.kept_ms);
     }
 }
 
 /* Process due items, decrementing the work budget *items. Return true if more are due. */
-static bool expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
+static bool expiry_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items)
 {
     uint64_t now_s = e->now_ns / SL_SECOND_NS;
     while (o->expiring_count > 0 && o->expired_s <= now_s) {
@@ -114,16 +114,16 @@ static bool expiry_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *item
 /* Work budget per step, which bounds its latency. Each item takes up to 0.8 us. */
 #define ITEMS_PER_STEP 32
 
-void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o)
+void sl_items_sweep(struct sl_engine *e, struct sl_items *o)
 {
     uint32_t items = ITEMS_PER_STEP;
     bool more = sl_eviction_sweep(e, o, &items);
-    more |= sl_owners_sweep(e, o, &items);
+    more |= sl_originators_sweep(e, o, &items);
     more |= expiry_sweep(e, o, &items);
-    sl_manifest_check(e, o);
+    sl_manifest_start_if_needed(e, o);
     more |= sl_manifest_sweep(e, o, &items);
     if (more)
-        sl_owned_hasten_sweep(e, o);
+        sl_items_schedule_sweep(e, o);
     else
         arm_sweep_timer(e, o);
 }

@@ -11,18 +11,18 @@
 __BEGIN_DECLS
 
 struct sl_engine;
-struct sl_owned;
+struct sl_items;
 struct sl_state_record;
 
 /* Schedule an item's expiry check. An item that is already scheduled is not moved. */
-void sl_expiry_add(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t left_ms);
+void sl_expiry_add(struct sl_engine *e, struct sl_items *o, uint32_t slot, uint32_t left_ms);
 /* Remove an item from the timer wheel, if it is scheduled. */
-void sl_expiry_remove(struct sl_owned *o, uint32_t slot);
+void sl_expiry_remove(struct sl_items *o, uint32_t slot);
 
 /* ---- Incremental sweep: eviction, originator scans, expiry, and manifests ---- */
 
 /* Run one bounded step of the sweep and rearm its timer. */
-void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o);
+void sl_items_sweep(struct sl_engine *e, struct sl_items *o);
 
 /**
  * Expire a signed key that a peer reports as expired, if the wall clock agrees.
@@ -35,7 +35,7 @@ void sl_sweep_fire(struct sl_engine *e, struct sl_owned *o);
  * @return
  *   True if the key has been expired.
  */
-bool sl_expiry_confirm(struct sl_engine *e, struct sl_owned *o,
+bool sl_expiry_confirm(struct sl_engine *e, struct sl_items *o,
                        const struct sl_state_record *record);
 
 __END_DECLS

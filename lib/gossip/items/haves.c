@@ -5,23 +5,23 @@
 #include "lib/store/diff/lacking.h"
 
 /* Reply with one frame of the requested items. The peer retries any that do not fit. */
-static void send_wanted_items(struct sl_engine *e, struct sl_owned *o, const struct sl_input *input,
+static void send_wanted_items(struct sl_engine *e, struct sl_items *o, const struct sl_input *input,
                               const struct sl_haves *haves)
 {
     struct sl_buffer buffer;
-    uint32_t length, limit = sl_engine_answer_bytes(e, input, sl_owned_class(o));
+    uint32_t length, limit = sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(o));
     const bool has_budget =
-        limit > 0 && (sl_owned_is_policy(o) ? sl_budget_policy(e) > 0 : sl_budget_soft_answer(e));
+        limit > 0 && (sl_items_is_policy(o) ? sl_budget_policy_bytes(e) > 0 : sl_budget_allows_kv_reply(e));
     o->pace.was_throttled |= !has_budget;
-    if (!has_budget || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+    if (!has_budget || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     for (uint32_t i = 0; i < haves->count; i++) {
         struct sl_table_item item;
-        if (sl_lacking_find(&o->store, haves->all[i], &item))
-            length += sl_owned_write_slot(e, o, item.slot, buffer.bytes + length, limit - length);
+        if (sl_have_find_item(&o->store, haves->all[i], &item))
+            length += sl_items_encode_slot(e, o, item.slot, buffer.bytes + length, limit - length);
     }
-    sl_owned_charge(e, o, length);
-    sl_engine_answer(e, input, &buffer, length, sl_owned_class(o), 0);
+    sl_items_charge_budget(e, o, length);
+    sl_engine_send_reply(e, input, &buffer, length, sl_items_traffic_class(o), 0);
 }
 
 /*
@@ -34,23 +34,23 @@ static bool is_draining_backlog(const struct sl_engine *e)
     return e->stall_duration_ns > round_ns && e->now_ns - e->resumed_ns < round_ns / 2;
 }
 
-void sl_haves_heard(struct sl_engine *e, const struct sl_input *input)
+void sl_haves_handle_frame(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     struct sl_haves haves;
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     while (slot != SL_SLOT_NONE && sl_haves_next(&cursor, &haves)) {
         bool is_kind = haves.kind > SL_STORE_MEMBERS && haves.kind < SL_STORE_KINDS;
-        struct sl_owned *o = is_kind ? sl_owned_of(e, (enum sl_store_kind)haves.kind) : NULL;
+        struct sl_items *o = is_kind ? sl_items_get_store(e, (enum sl_store_kind)haves.kind) : NULL;
         if (o == NULL)
             continue;
         /* Each of a frame's many records can cause a frame in reply. */
         if (!sl_work_admit(e, sl_work_account(e, input, false), SL_COST_REPLY_NS))
             return;
         if (haves.type == SL_RECORD_HAVE)
-            sl_wants_ask(e, o, slot, input, &haves);
+            sl_wants_request_missing(e, o, slot, input, &haves);
         else if (!sl_engine_is_from_validated(e, input))
-            sl_owned_validate(e, slot); /* its retry will then be served */
+            sl_items_validate_peer(e, slot); /* its retry will then be served */
         else if (!is_draining_backlog(e))
             send_wanted_items(e, o, input, &haves);
     }

@@ -15,6 +15,6 @@ struct sl_input;
 /*
  * Handle a frame's HAVE records by requesting missing items, and its WANT records by sending them.
  */
-void sl_haves_heard(struct sl_engine *e, const struct sl_input *input);
+void sl_haves_handle_frame(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -9,31 +9,31 @@
 __BEGIN_DECLS
 
 /* Result of storing an item. */
-enum sl_owned_result {
-    SL_OWNED_TAKEN,
-    SL_OWNED_OWNER_FULL, /* the originator's item or byte quota is used up */
-    SL_OWNED_FULL,
-    SL_OWNED_NO_ROOM, /* no space until a sweep or an RCU grace period completes */
-    SL_OWNED_FOREIGN, /* the ID belongs to another item */
+enum sl_items_result {
+    SL_ITEMS_STORED,
+    SL_ITEMS_OVER_QUOTA, /* the originator's item or byte quota is used up */
+    SL_ITEMS_FULL,
+    SL_ITEMS_TRY_AGAIN, /* no space until a sweep or an RCU grace period completes */
+    SL_ITEMS_ID_CONFLICT, /* the ID belongs to another item */
 };
 
 /* Return 1 if the item exists and is not deleted, or else 0. */
-static inline uint32_t sl_owned_is_kept(uint64_t word)
+static inline uint32_t sl_items_is_present(uint64_t word)
 {
     return word != 0 && !(word & SL_ITEM_DELETED);
 }
 
-/* Like sl_owned_is_kept(), but return 0 for manifest parts. */
-static inline uint32_t sl_owned_is_live_key(const struct sl_owned_cold *cold, uint64_t word)
+/* Like sl_items_is_present(), but return 0 for manifest parts. */
+static inline uint32_t sl_items_is_live_key(const struct sl_items_cold *cold, uint64_t word)
 {
-    return sl_owned_is_kept(word) && cold->key_bytes != 0;
+    return sl_items_is_present(word) && cold->key_bytes != 0;
 }
 
 /*
  * Return the key and value bytes that count toward quotas. A deleted item still has its key;
  * expired items and manifest parts count as 0.
  */
-static inline uint32_t sl_owned_text_bytes(const struct sl_owned_cold *cold, uint64_t word)
+static inline uint32_t sl_items_text_bytes(const struct sl_items_cold *cold, uint64_t word)
 {
     if (word == 0 || cold->key_bytes == 0 || (word & SL_ITEM_DELETED && cold->has_ttl))
         return 0;
@@ -41,48 +41,48 @@ static inline uint32_t sl_owned_text_bytes(const struct sl_owned_cold *cold, uin
 }
 
 /* Return the item's contribution to its originator's `digest`. */
-static inline uint32_t sl_owned_digest(const struct sl_engine *e, const struct sl_owned *o,
-                                       const struct sl_owned_cold *cold, uint64_t word)
+static inline uint32_t sl_items_digest(const struct sl_engine *e, const struct sl_items *o,
+                                       const struct sl_items_cold *cold, uint64_t word)
 {
-    return o->config.digest_of != NULL && sl_owned_is_kept(word) ? o->config.digest_of(e, cold) : 0;
+    return o->config.digest_of != NULL && sl_items_is_present(word) ? o->config.digest_of(e, cold) : 0;
 }
 
-void sl_owned_fill(struct sl_owned_cold *cold, const struct sl_state_record *r, uint64_t now_ns);
+void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record *r, uint64_t now_ns);
 
 /*
  * Store an item without checking quotas (see merge.h), and set ref->slot if it is new. `before` is
  * the cold record that it replaces, or NULL.
  */
-enum sl_owned_result sl_owned_write(struct sl_engine *e, struct sl_owned *o,
-                                    struct sl_owned_place *ref,
+enum sl_items_result sl_items_store(struct sl_engine *e, struct sl_items *o,
+                                    struct sl_item_ref *ref,
                                     const struct sl_state_record *record,
-                                    const struct sl_owned_cold *before);
+                                    const struct sl_items_cold *before);
 /* Turn an expired item into a tombstone. */
-void sl_owned_expire(struct sl_engine *e, struct sl_owned *o, uint32_t slot);
+void sl_items_expire(struct sl_engine *e, struct sl_items *o, uint32_t slot);
 /* Remove an item from the store. It must already be unlinked from its originator's list. */
-void sl_owned_forget(struct sl_engine *e, struct sl_owned *o, uint32_t slot);
+void sl_items_erase(struct sl_engine *e, struct sl_items *o, uint32_t slot);
 
 /* ---- Reading and encoding ---- */
 
 /* Convert a stored item to a wire record, whose text points into the cold record. */
-struct sl_state_record sl_owned_record(const struct sl_owned_cold *cold, uint64_t word,
+struct sl_state_record sl_items_to_record(const struct sl_items_cold *cold, uint64_t word,
                                        uint64_t now_ns);
 
 /* Return true if the record fits in every type of frame that may have to carry it. */
-bool sl_owned_fits_frame(const struct sl_engine *e, const struct sl_state_record *r,
+bool sl_items_fits_frame(const struct sl_engine *e, const struct sl_state_record *r,
                          bool is_signed);
 
 /*
  * Return an item's cold record and word, or NULL if it is unknown or deleted. Safe on any thread
  * inside an RCU read-side critical section.
  */
-const struct sl_owned_cold *sl_owned_read(const struct sl_owned *o, uint64_t id, uint64_t *word);
+const struct sl_items_cold *sl_items_read(const struct sl_items *o, uint64_t id, uint64_t *word);
 
 /* Encode the item in `slot`. Return the length, or 0 if it does not fit. */
-uint32_t sl_owned_write_slot(const struct sl_engine *e, const struct sl_owned *o, uint32_t slot,
+uint32_t sl_items_encode_slot(const struct sl_engine *e, const struct sl_items *o, uint32_t slot,
                              uint8_t *out, uint32_t capacity);
 /* The `write` callback of struct sl_kind, which workers also call. */
-uint32_t sl_owned_write_item(const struct sl_store *store, const struct sl_item *item,
+uint32_t sl_items_encode(const struct sl_store *store, const struct sl_item *item,
                              uint64_t self_id, uint64_t now_ns, uint8_t *out, uint32_t capacity);
 
 __END_DECLS

@@ -14,15 +14,15 @@ uint32_t sl_manifest_bits(uint32_t live_items)
 
 /* ---- Applying manifests ---- */
 
-static bool find_part(const struct sl_owned *o, uint64_t originator_id, uint32_t index,
+static bool find_part(const struct sl_items *o, uint64_t originator_id, uint32_t index,
                       struct sl_state_record *out)
 {
     const uint64_t id = sl_manifest_part_id(&o->store.config.cluster, originator_id, index);
     uint64_t word;
-    const struct sl_owned_cold *cold = sl_owned_read(o, id, &word);
+    const struct sl_items_cold *cold = sl_items_read(o, id, &word);
     if (cold == NULL || cold->key_bytes != 0 || cold->originator_id != originator_id)
         return false;
-    *out = sl_owned_record(cold, word, 0);
+    *out = sl_items_to_record(cold, word, 0);
     return true;
 }
 
@@ -32,7 +32,7 @@ static bool is_older(const struct sl_state_record *a, const struct sl_state_reco
 }
 
 /* Part 0 gives the number of parts. The other stored parts may belong to a different version. */
-bool sl_manifest_voids(const struct sl_owned *o, const struct sl_state_record *item)
+bool sl_manifest_invalidates(const struct sl_items *o, const struct sl_state_record *item)
 {
     struct sl_state_record first, part;
     if (!find_part(o, item->originator_id, 0, &first) || !is_older(item, &first))
@@ -40,37 +40,37 @@ bool sl_manifest_voids(const struct sl_owned *o, const struct sl_state_record *i
     const uint32_t bits = sl_manifest_part_bits(&first);
     if (sl_state_record_is_manifest(item))
         return sl_manifest_part_index(item) >> bits != 0;
-    return find_part(o, item->originator_id, sl_manifest_index_of(item->id, bits), &part) &&
+    return find_part(o, item->originator_id, sl_manifest_index_for_id(item->id, bits), &part) &&
            is_older(item, &part) && sl_manifest_part_omits(&part, item->id);
 }
 
 /* ---- Building the local manifest ---- */
 
-static void start_manifest(struct sl_engine *e, struct sl_owned *o)
+static void start_manifest(struct sl_engine *e, struct sl_items *o)
 {
     struct sl_manifest *manifest = &o->manifest;
-    const struct sl_owner *self = &o->originators[e->self_slot];
-    manifest->version = sl_own_version(e, o);
+    const struct sl_originator *self = &o->originators[e->self_slot];
+    manifest->version = sl_items_next_version(e, o);
     manifest->next = self->first;
     manifest->bits = sl_manifest_bits(self->live_count);
     manifest->parts_left = 1u << manifest->bits;
     SL_ASSERT(manifest->parts_left <= manifest->parts_max);
     for (uint32_t i = 0; i < manifest->parts_left; i++)
         manifest->parts[i].bytes =
-            sl_manifest_part_begin(manifest->parts[i].value, manifest->bits, i);
-    sl_owned_hasten_sweep(e, o);
+            sl_manifest_write_header(manifest->parts[i].value, manifest->bits, i);
+    sl_items_schedule_sweep(e, o);
 }
 
 /* Wait for any pending sweep, which removes the tombstones covered by the previous manifest. */
-void sl_manifest_check(struct sl_engine *e, struct sl_owned *o)
+void sl_manifest_start_if_needed(struct sl_engine *e, struct sl_items *o)
 {
-    const struct sl_owner *self = &o->originators[e->self_slot];
+    const struct sl_originator *self = &o->originators[e->self_slot];
     if (o->config.kept_ms == 0 && o->manifest.version == 0 && o->local_tombstones >= SL_MANIFEST_GONE_MIN &&
-        o->local_tombstones > self->live_count && !sl_owners_is_due(o, e->self_slot))
+        o->local_tombstones > self->live_count && !sl_originators_is_sweep_pending(o, e->self_slot))
         start_manifest(e, o);
 }
 
-void sl_manifest_renew(struct sl_engine *e, struct sl_owned *o)
+void sl_manifest_republish_all(struct sl_engine *e, struct sl_items *o)
 {
     SL_ASSERT(o->config.kept_ms == 0);
     if (o->originators[e->self_slot].first == 0)
@@ -80,7 +80,7 @@ void sl_manifest_renew(struct sl_engine *e, struct sl_owned *o)
 }
 
 /* The previous run's clock may have been ahead, so republish live keys above its versions. */
-void sl_manifest_heard(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
+void sl_manifest_supersede_item(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r)
 {
     const uint64_t version = sl_item_version(r->word);
     if (version > o->version)
@@ -96,28 +96,28 @@ void sl_manifest_heard(struct sl_engine *e, struct sl_owned *o, const struct sl_
  * Add a live key to its part. If the part is full, republish the key with a version newer than the
  * manifest instead. Return false if the store has no space for a rewrite.
  */
-static bool list_item(struct sl_engine *e, struct sl_owned *o, uint32_t slot, uint32_t *cost)
+static bool list_item(struct sl_engine *e, struct sl_items *o, uint32_t slot, uint32_t *cost)
 {
     const uint64_t id = sl_store_slot_id(&o->store, slot);
     const uint64_t word = sl_store_slot_word(&o->store, slot);
-    struct sl_state_record r = sl_owned_record(sl_owned_cold(o, slot, id, word), word, e->now_ns);
+    struct sl_state_record r = sl_items_to_record(sl_items_cold(o, slot, id, word), word, e->now_ns);
     if (word & SL_ITEM_DELETED || sl_state_record_is_manifest(&r))
         return true;
-    struct sl_manifest_part *part = &o->manifest.parts[sl_manifest_index_of(id, o->manifest.bits)];
+    struct sl_manifest_part *part = &o->manifest.parts[sl_manifest_index_for_id(id, o->manifest.bits)];
     const bool fits = part->bytes < sizeof(part->value);
     if (!fits || sl_item_version(word) < o->manifest.rewrite_below) {
-        *cost = sl_own_write_items(e);
-        r.word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS;
-        if (sl_own_write(e, o, &r) != SL_OWNED_TAKEN)
+        *cost = sl_items_publish_cost(e);
+        r.word = sl_items_next_version(e, o) << SL_ITEM_STATUS_BITS;
+        if (sl_items_publish(e, o, &r) != SL_ITEMS_STORED)
             return false;
     }
     if (fits)
-        part->bytes += sl_manifest_mark_write(part->value + part->bytes, id);
+        part->bytes += sl_manifest_write_entry(part->value + part->bytes, id);
     return true;
 }
 
 /* Items added meanwhile are skipped. They are newer than the manifest and need no entry. */
-static bool list_next_item(struct sl_engine *e, struct sl_owned *o, uint32_t *cost)
+static bool list_next_item(struct sl_engine *e, struct sl_items *o, uint32_t *cost)
 {
     if (!list_item(e, o, o->manifest.next - 1, cost))
         return false;
@@ -126,7 +126,7 @@ static bool list_next_item(struct sl_engine *e, struct sl_owned *o, uint32_t *co
 }
 
 /* Return false if the store has no space for the part. */
-static bool write_part(struct sl_engine *e, struct sl_owned *o, uint32_t *cost)
+static bool write_part(struct sl_engine *e, struct sl_items *o, uint32_t *cost)
 {
     struct sl_manifest *manifest = &o->manifest;
     const uint32_t index = manifest->parts_left - 1;
@@ -135,17 +135,17 @@ static bool write_part(struct sl_engine *e, struct sl_owned *o, uint32_t *cost)
                                          .originator_id = e->self_id,
                                          .value_bytes = manifest->parts[index].bytes,
                                          .text = (const char *)manifest->parts[index].value};
-    *cost = sl_own_write_items(e);
-    if (sl_own_write(e, o, &part) != SL_OWNED_TAKEN)
+    *cost = sl_items_publish_cost(e);
+    if (sl_items_publish(e, o, &part) != SL_ITEMS_STORED)
         return false;
     if (--manifest->parts_left == 0) {
         manifest->version = 0;
-        sl_owners_note(e, o, e->self_slot);
+        sl_originators_schedule_sweep(e, o, e->self_slot);
     }
     return true;
 }
 
-bool sl_manifest_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
+bool sl_manifest_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items)
 {
     while (o->manifest.version != 0 && *items > 0) {
         uint32_t cost = 1;

@@ -24,7 +24,7 @@ __BEGIN_DECLS
 #define SL_MANIFEST_GONE_MIN 16
 
 struct sl_engine;
-struct sl_owned;
+struct sl_items;
 
 /* The value of a part that is being prepared. */
 struct sl_manifest_part {
@@ -47,17 +47,17 @@ struct sl_manifest {
 uint32_t sl_manifest_bits(uint32_t live_items);
 
 /* Return true if the stored manifest of the item's originator invalidates it. */
-bool sl_manifest_voids(const struct sl_owned *o, const struct sl_state_record *item);
+bool sl_manifest_invalidates(const struct sl_items *o, const struct sl_state_record *item);
 
 /* Start a new manifest if there are too many local tombstones. */
-void sl_manifest_check(struct sl_engine *e, struct sl_owned *o);
+void sl_manifest_start_if_needed(struct sl_engine *e, struct sl_items *o);
 /* Republish all local items, because peers may lack their signatures. */
-void sl_manifest_renew(struct sl_engine *e, struct sl_owned *o);
+void sl_manifest_republish_all(struct sl_engine *e, struct sl_items *o);
 /* Supersede a received item that names this node as its originator but is not its current state. */
-void sl_manifest_heard(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r);
+void sl_manifest_supersede_item(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r);
 /*
  * Continue building the manifest, decrementing the work budget *items. Return true if unfinished.
  */
-bool sl_manifest_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items);
+bool sl_manifest_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items);
 
 __END_DECLS

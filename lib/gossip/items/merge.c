@@ -13,7 +13,7 @@
  */
 #define KEYS_PER_PART 16
 
-static bool is_urgent(const struct sl_owned *o, const struct sl_owner *originator,
+static bool is_urgent(const struct sl_items *o, const struct sl_originator *originator,
                       const struct sl_state_record *r)
 {
     if (sl_state_record_is_manifest(r))
@@ -25,21 +25,21 @@ static bool is_urgent(const struct sl_owned *o, const struct sl_owner *originato
  * Return an originator's extra quota for tombstones and manifest parts. Tombstones can match the
  * live items in number before a manifest collects them. Stores with kept_ms have no manifests.
  */
-static uint32_t tombstone_quota(const struct sl_owned *o)
+static uint32_t tombstone_quota(const struct sl_items *o)
 {
     return o->config.kept_ms == 0
                ? o->config.max_items_each + SL_MANIFEST_GONE_MIN + o->manifest.parts_max
                : 0;
 }
 
-static bool is_within_originator_quota(const struct sl_owned *o, const struct sl_owner *originator,
+static bool is_within_originator_quota(const struct sl_items *o, const struct sl_originator *originator,
                                        const struct sl_state_record *r, uint64_t stored,
                                        uint32_t before_bytes)
 {
     uint32_t after_bytes = (uint32_t)r->key_bytes + r->value_bytes;
     uint32_t max = o->config.max_items_each;
     bool grows = after_bytes > before_bytes,
-         revives = sl_owned_is_kept(r->word) && !sl_owned_is_kept(stored);
+         revives = sl_items_is_present(r->word) && !sl_items_is_present(stored);
     if (sl_state_record_is_manifest(r))
         return sl_manifest_part_index(r) < o->manifest.parts_max;
     if (is_urgent(o, originator, r))
@@ -51,46 +51,46 @@ static bool is_within_originator_quota(const struct sl_owned *o, const struct sl
 }
 
 /* A few members could fill the store, so originators with very little data may use a reserve. */
-static bool is_light_user(const struct sl_owned *o, const struct sl_owner *originator,
+static bool is_light_user(const struct sl_items *o, const struct sl_originator *originator,
                           const struct sl_state_record *r, uint64_t stored, uint32_t before_bytes)
 {
     const uint32_t bytes = originator->bytes - before_bytes + r->key_bytes + r->value_bytes;
     return o->config.sole_originator_id == 0 && !sl_state_record_is_manifest(r) &&
-           bytes <= SL_OWNED_LITTLE_BYTES &&
-           originator->live_count + !sl_owned_is_kept(stored) <= SL_OWNED_LITTLE_ITEMS;
+           bytes <= SL_LIGHT_USER_BYTES &&
+           originator->live_count + !sl_items_is_present(stored) <= SL_LIGHT_USER_ITEMS;
 }
 
 /*
  * Capacity beyond these limits is reserved for urgent items and for records awaiting reclamation.
  */
-static bool is_within_store_quota(const struct sl_owned *o, const struct sl_state_record *r,
+static bool is_within_store_quota(const struct sl_items *o, const struct sl_state_record *r,
                                   uint64_t stored, uint32_t before_bytes, bool may_use_reserve)
 {
-    const uint64_t more = may_use_reserve ? SL_OWNED_LITTLE_SHARE : UINT64_MAX;
+    const uint64_t more = may_use_reserve ? SL_LIGHT_USER_SHARE : UINT64_MAX;
     uint64_t items = o->store.totals.item_count + (stored == 0);
     uint64_t text_bytes = o->text_bytes - before_bytes + r->key_bytes + r->value_bytes;
     bool grows = stored == 0 || (uint32_t)r->key_bytes + r->value_bytes > before_bytes;
     return !grows || (items <= o->config.max_items + o->config.max_items / more &&
-                      text_bytes + items * sizeof(struct sl_owned_cold) <=
+                      text_bytes + items * sizeof(struct sl_items_cold) <=
                           o->config.bytes + o->config.bytes / more);
 }
 
-enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
-                                  struct sl_owned_place *ref, const struct sl_state_record *r)
+enum sl_items_result sl_items_put(struct sl_engine *e, struct sl_items *o,
+                                  struct sl_item_ref *ref, const struct sl_state_record *r)
 {
     SL_ASSERT((r->word | SL_ITEM_HIDDEN) >= ref->stored_word);
-    const struct sl_owned_cold *before =
-        ref->slot == SL_SLOT_NONE ? NULL : sl_owned_cold(o, ref->slot, r->id, ref->stored_word);
+    const struct sl_items_cold *before =
+        ref->slot == SL_SLOT_NONE ? NULL : sl_items_cold(o, ref->slot, r->id, ref->stored_word);
     if (before != NULL && before->originator_id != r->originator_id)
-        return SL_OWNED_FOREIGN;
-    uint32_t before_bytes = sl_owned_text_bytes(before, ref->stored_word);
-    const struct sl_owner *originator = &o->originators[ref->originator_slot];
+        return SL_ITEMS_ID_CONFLICT;
+    uint32_t before_bytes = sl_items_text_bytes(before, ref->stored_word);
+    const struct sl_originator *originator = &o->originators[ref->originator_slot];
     if (!is_within_originator_quota(o, originator, r, ref->stored_word, before_bytes))
-        return SL_OWNED_OWNER_FULL;
+        return SL_ITEMS_OVER_QUOTA;
     /* Unless the TTL is only extended, the slot may be in too late a bucket of the timer wheel. */
-    const bool is_renewed = r->has_ttl && sl_owned_is_kept(ref->stored_word) && before->has_ttl &&
-                            sl_owned_left_ms(before, e->now_ns) <= r->left_ms;
-    enum sl_owned_result result = SL_OWNED_FULL;
+    const bool is_renewed = r->has_ttl && sl_items_is_present(ref->stored_word) && before->has_ttl &&
+                            sl_items_ttl_left_ms(before, e->now_ns) <= r->left_ms;
+    enum sl_items_result result = SL_ITEMS_FULL;
     /* A full store must not keep a new member's tags out, because it is not up without them. */
     const bool is_pending =
         o->config.kind == SL_STORE_SOFT && e->pending.states[ref->originator_slot] != SL_PENDING_NOT;
@@ -98,16 +98,16 @@ enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
         is_within_store_quota(o, r, ref->stored_word, before_bytes,
                               is_pending ||
                                   is_light_user(o, originator, r, ref->stored_word, before_bytes)))
-        result = sl_owned_write(e, o, ref, r, before);
-    if (result != SL_OWNED_TAKEN) {
-        sl_eviction_begin(e, o);
-        return sl_owners_are_due(o) ? SL_OWNED_NO_ROOM : result;
+        result = sl_items_store(e, o, ref, r, before);
+    if (result != SL_ITEMS_STORED) {
+        sl_eviction_start(e, o);
+        return sl_originators_any_sweep_pending(o) ? SL_ITEMS_TRY_AGAIN : result;
     }
     if (r->has_ttl && !is_renewed)
         sl_expiry_remove(o, ref->slot);
     if (r->has_ttl)
         sl_expiry_add(e, o, ref->slot, r->left_ms);
-    return SL_OWNED_TAKEN;
+    return SL_ITEMS_STORED;
 }
 
 /* ---- Merging one record ---- */
@@ -132,24 +132,24 @@ static enum sl_store_kind record_store_kind(uint8_t type)
 }
 
 /* Check the record's limits, and that its ID is the hash of its originator and key. */
-static bool is_valid_item(const struct sl_engine *e, const struct sl_owned *o,
+static bool is_valid_item(const struct sl_engine *e, const struct sl_items *o,
                           const struct sl_state_record *r)
 {
     if (sl_state_record_is_manifest(r))
         return o->manifest.parts_max != 0 &&
                r->id == sl_manifest_part_id(&e->cluster, r->originator_id, sl_manifest_part_index(r));
     return r->id == sl_item_id(&e->cluster, r->originator_id, r->text, r->key_bytes) &&
-           sl_owned_fits_frame(e, r, r->tail != NULL) &&
+           sl_items_fits_frame(e, r, r->tail != NULL) &&
            (o->config.is_within_limits == NULL || o->config.is_within_limits(r));
 }
 
-static enum sl_drop result_to_drop_reason(enum sl_owned_result result)
+static enum sl_drop result_to_drop_reason(enum sl_items_result result)
 {
-    return result == SL_OWNED_FOREIGN ? SL_DROP_RECORD_MALFORMED : SL_DROP_STATE_FULL;
+    return result == SL_ITEMS_ID_CONFLICT ? SL_DROP_RECORD_MALFORMED : SL_DROP_STATE_FULL;
 }
 
 /* A timestamp in the future indicates clock skew. The hop count does not depend on clocks. */
-static void record_age(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
+static void record_age(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r)
 {
     uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
     if (o->age_ns == NULL)
@@ -163,25 +163,25 @@ static void record_age(struct sl_engine *e, struct sl_owned *o, const struct sl_
 }
 
 /* Skip items written before this node started, whose age is not a propagation delay. */
-static void record_delay(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *r)
+static void record_delay(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *r)
 {
     const uint64_t now_us = sl_engine_wall_us(e), written_us = sl_item_version(r->word);
     if (o->config.kind == SL_STORE_SOFT && e->phase == SL_PHASE_MEMBER &&
         written_us >= e->wall_us + e->started_ns / 1000)
-        sl_delays_note(&o->delays, e->now_ns, written_us < now_us ? now_us - written_us : 0);
+        sl_delays_add_sample(&o->delays, e->now_ns, written_us < now_us ? now_us - written_us : 0);
 }
 
 /*
  * Return true if an item that this node had to fetch is probably known to most members. Policy
  * records have no timestamp, so they count as old only during the join grace period.
  */
-static bool is_probably_known(const struct sl_engine *e, struct sl_owned *o,
+static bool is_probably_known(const struct sl_engine *e, struct sl_items *o,
                               const struct sl_state_record *r)
 {
     uint64_t recent_us = RECENT_DISSEMINATIONS * e->config.dissemination_ns / 1000;
-    if (sl_owned_is_policy(o))
+    if (sl_items_is_policy(o))
         return e->now_ns - e->started_ns < e->config.join_grace_ns;
-    return sl_owned_is_busy(e, o) || sl_item_version(r->word) + recent_us < sl_engine_wall_us(e);
+    return sl_items_is_busy(e, o) || sl_item_version(r->word) + recent_us < sl_engine_wall_us(e);
 }
 
 /* Error in a TTL that is accepted like network delay. It matches the resolution of expiry. */
@@ -194,7 +194,7 @@ enum via { VIA_GOSSIP, VIA_WANT, VIA_SYNC };
  * While pacing is active, do not forward what anti-entropy finds. That would bypass the delay that
  * the originator is applying.
  */
-static void forward_item(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref,
+static void forward_item(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
                          const struct sl_state_record *r, enum via via)
 {
     if (via == VIA_SYNC && o->pace.gap_ns != 0)
@@ -203,22 +203,22 @@ static void forward_item(struct sl_engine *e, struct sl_owned *o, const struct s
     if (r->has_ttl && sl_engine_max_queue_delay_ns(e) > TTL_TOLERANCE_NS)
         return;
     /* Otherwise each joiner would offer the whole store to members that have it. */
-    if (via == VIA_SYNC && e->phase == SL_PHASE_JOINING && !sl_owned_is_policy(o) &&
+    if (via == VIA_SYNC && e->phase == SL_PHASE_JOINING && !sl_items_is_policy(o) &&
         is_probably_known(e, o, r))
         return;
     if (via != VIA_SYNC)
-        sl_pace_count(e, &o->pace,
+        sl_pace_add_update(e, &o->pace,
                       sl_state_record_bytes(r->key_bytes, r->value_bytes, r->tail != NULL));
     /* A HAVE has a resolution of 65 ms, so it cannot distinguish versions closer than that. */
-    const bool allows_have = sl_owned_is_policy(o) || ref->stored_word == 0 ||
-                             sl_have_ahead(sl_have_of(r->id, r->word), ref->stored_word) != 0;
+    const bool allows_have = sl_items_is_policy(o) || ref->stored_word == 0 ||
+                             sl_have_version_delta(sl_have_from_item(r->id, r->word), ref->stored_word) != 0;
     if (via != VIA_GOSSIP && allows_have && is_probably_known(e, o, r))
-        sl_news_name(e, o, ref);
+        sl_updates_queue_have(e, o, ref);
     else
-        sl_news_pass_on(e, o, ref, r->hops, allows_have);
+        sl_updates_forward(e, o, ref, r->hops, allows_have);
 }
 
-static bool lacks_valid_certificate(const struct sl_engine *e, const struct sl_owned *o,
+static bool lacks_valid_certificate(const struct sl_engine *e, const struct sl_items *o,
                                     const struct sl_state_record *r)
 {
     return sl_engine_id_is_expired(e, r->originator_id) &&
@@ -226,19 +226,19 @@ static bool lacks_valid_certificate(const struct sl_engine *e, const struct sl_o
             !o->config.ignores_cert_expiry(r->text, r->key_bytes));
 }
 
-static void store_and_forward(struct sl_engine *e, struct sl_owned *o, struct sl_owned_place *ref,
+static void store_and_forward(struct sl_engine *e, struct sl_items *o, struct sl_item_ref *ref,
                               const struct sl_state_record *r, enum via via)
 {
     if (lacks_valid_certificate(e, o, r)) {
-        sl_engine_drop(e, SL_DROP_CERT_EXPIRED);
+        sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
         e->refused[o->config.kind]++; /* anti-entropy backs off */
         return;
     }
-    enum sl_owned_result result = sl_owned_put(e, o, ref, r);
-    if (result != SL_OWNED_TAKEN) {
-        sl_engine_drop(e, result_to_drop_reason(result));
+    enum sl_items_result result = sl_items_put(e, o, ref, r);
+    if (result != SL_ITEMS_STORED) {
+        sl_engine_count_drop(e, result_to_drop_reason(result));
         e->refused[o->config.kind]++;
-        sl_owners_refuse(o, ref->originator_slot);
+        sl_originators_count_rejected(o, ref->originator_slot);
         return;
     }
     e->learned[o->config.kind] += via == VIA_SYNC;
@@ -246,7 +246,7 @@ static void store_and_forward(struct sl_engine *e, struct sl_owned *o, struct sl
         record_age(e, o, r);
     record_delay(e, o, r);
     if (sl_state_record_is_manifest(r))
-        sl_owners_note(e, o, ref->originator_slot);
+        sl_originators_schedule_sweep(e, o, ref->originator_slot);
     /* Receivers drop a rumor whose word they already have, unless its originator is gone. */
     if (r->word > ref->stored_word || (ref->stored_word & SL_ITEM_HIDDEN) != 0)
         forward_item(e, o, ref, r, via);
@@ -254,15 +254,15 @@ static void store_and_forward(struct sl_engine *e, struct sl_owned *o, struct sl
 
 /* A parsed record and its lookup results. */
 struct incoming {
-    struct sl_owned *o;
+    struct sl_items *o;
     struct sl_state_record record;
     uint32_t originator_slot, slot; /* SL_SLOT_NONE if unknown */
 };
 
 /* Of two live records with the same version, the greater content hash wins. The originator also
  * acts on a conflicting record that loses, because a new version propagates faster. */
-static bool is_update(const struct sl_engine *e, const struct sl_owned *o,
-                      const struct sl_owned_place *ref, const struct sl_state_record *r)
+static bool is_update(const struct sl_engine *e, const struct sl_items *o,
+                      const struct sl_item_ref *ref, const struct sl_state_record *r)
 {
     if (r->word != (ref->stored_word & ~(uint64_t)SL_ITEM_HIDDEN) || r->word & SL_ITEM_DELETED)
         return r->word > ref->stored_word;
@@ -275,19 +275,19 @@ static bool is_update(const struct sl_engine *e, const struct sl_owned *o,
 static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_repair)
 {
     const struct sl_state_record *r = &in->record;
-    const bool was_requested = sl_wants_close(&in->o->wants, r);
+    const bool was_requested = sl_wants_complete(&in->o->wants, r);
     const enum via via = is_repair ? VIA_SYNC : was_requested ? VIA_WANT : VIA_GOSSIP;
     if (in->originator_slot == SL_SLOT_NONE) {
-        sl_engine_drop(e, SL_DROP_MEMBER_UNKNOWN);
+        sl_engine_count_drop(e, SL_DROP_MEMBER_UNKNOWN);
         return;
     }
-    struct sl_owned_place ref = sl_owned_find(in->o, r->id, in->originator_slot, in->slot);
+    struct sl_item_ref ref = sl_items_find(in->o, r->id, in->originator_slot, in->slot);
     const bool is_new = ref.stored_word == 0;
     if (is_new && r->has_ttl && r->left_ms == 0) /* expired, but not yet swept by the sender */
         return;
     /* A stored item can be invalid only while the sweep for a new manifest is pending. */
-    const bool may_be_invalid = is_new || sl_owners_is_due(in->o, in->originator_slot);
-    if (!is_update(e, in->o, &ref, r) || (may_be_invalid && sl_manifest_voids(in->o, r)))
+    const bool may_be_invalid = is_new || sl_originators_is_sweep_pending(in->o, in->originator_slot);
+    if (!is_update(e, in->o, &ref, r) || (may_be_invalid && sl_manifest_invalidates(in->o, r)))
         return;
     /*
      * An expired record has no key, so its ID cannot be verified. It must not create an item, or a
@@ -295,11 +295,11 @@ static void merge_item(struct sl_engine *e, const struct incoming *in, bool is_r
      */
     const bool is_expired = r->key_bytes == 0 && !sl_state_record_is_manifest(r);
     if (!is_expired && !is_valid_item(e, in->o, r))
-        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
+        sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
     else if (r->originator_id == e->self_id && in->o->config.kept_ms == 0)
-        sl_manifest_heard(e, in->o, r);
+        sl_manifest_supersede_item(e, in->o, r);
     else if (is_expired && is_new)
-        sl_engine_drop(e, SL_DROP_MEMBER_UNKNOWN);
+        sl_engine_count_drop(e, SL_DROP_MEMBER_UNKNOWN);
     else if (!is_expired || in->o->config.kept_ms == 0)
         store_and_forward(e, in->o, &ref, r, via);
 }
@@ -327,24 +327,24 @@ static uint64_t max_version(const struct sl_engine *e)
 static bool parse_item(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes,
                        bool is_checked, struct incoming *in)
 {
-    in->o = sl_owned_of(e, record_store_kind(*record));
+    in->o = sl_items_get_store(e, record_store_kind(*record));
     /* The host resubmits the record after verifying its signature. */
     if (in->o == NULL || (!is_checked && sl_sign_must_check(record, e->evidence.keeps_signatures)))
         return false;
     const bool is_well_formed = sl_state_record_read(record, length_bytes, &in->record);
     if (e->evidence.is_signed && !sl_record_is_signed(record)) {
         if (!is_well_formed || !sl_expiry_confirm(e, in->o, &in->record))
-            sl_engine_drop(e, SL_DROP_CLAIM_UNSIGNED);
+            sl_engine_count_drop(e, SL_DROP_CLAIM_UNSIGNED);
         return false;
     }
     if (!is_well_formed) {
-        sl_engine_drop(e, SL_DROP_RECORD_MALFORMED);
+        sl_engine_count_drop(e, SL_DROP_RECORD_MALFORMED);
         return false;
     }
     if (!in->o->keeps_signatures)
         in->record.tail = NULL;
     if (sl_item_version(in->record.word) > max_version(e)) {
-        sl_engine_drop(e, SL_DROP_FUTURE_GENERATION);
+        sl_engine_count_drop(e, SL_DROP_FUTURE_GENERATION);
         return false;
     }
     in->record.hops = (uint8_t)(in->record.hops + (in->record.hops < UINT8_MAX));
@@ -359,7 +359,7 @@ static void prefetch_batch(const struct sl_engine *e, struct incoming *in, uint3
         sl_store_prefetch_item(sl_view_store(e->view), in[i].record.originator_id);
     }
     for (uint32_t i = 0; i < count; i++) {
-        in[i].originator_slot = sl_owned_owner(in[i].o, in[i].record.originator_id);
+        in[i].originator_slot = sl_items_find_originator(in[i].o, in[i].record.originator_id);
         in[i].slot = sl_store_find(&in[i].o->store, in[i].record.id, NULL);
         if (in[i].originator_slot != SL_SLOT_NONE)
             __builtin_prefetch(&in[i].o->originators[in[i].originator_slot]);
@@ -372,7 +372,7 @@ static void prefetch_batch(const struct sl_engine *e, struct incoming *in, uint3
     }
 }
 
-void sl_owned_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
+void sl_items_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
                     struct sl_merge_source source)
 {
     struct incoming in[BATCH_SIZE];

@@ -17,14 +17,14 @@ struct sl_merge_source {
 };
 
 /* Merge the records whose types are in SL_STATE_RECORDS, and skip all others. */
-void sl_owned_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
+void sl_items_merge(struct sl_engine *e, const uint8_t *records, uint32_t bytes,
                     struct sl_merge_source source);
 
 /*
  * Check the quotas and store an item without gossiping it. Its word must not be lower than the
  * stored one. If the store is full, this fails and starts an eviction (owners.h).
  */
-enum sl_owned_result sl_owned_put(struct sl_engine *e, struct sl_owned *o,
-                                  struct sl_owned_place *ref, const struct sl_state_record *record);
+enum sl_items_result sl_items_put(struct sl_engine *e, struct sl_items *o,
+                                  struct sl_item_ref *ref, const struct sl_state_record *record);
 
 __END_DECLS

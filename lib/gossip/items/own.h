@@ -8,18 +8,18 @@
 __BEGIN_DECLS
 
 /* Allocate a version: the Unix time in microseconds, forced to increase strictly. */
-uint64_t sl_own_version(const struct sl_engine *e, struct sl_owned *o);
+uint64_t sl_items_next_version(const struct sl_engine *e, struct sl_items *o);
 /* Return the cost of one write in units of the sweep's work budget. Signing makes it higher. */
-uint32_t sl_own_write_items(const struct sl_engine *e);
+uint32_t sl_items_publish_cost(const struct sl_engine *e);
 /* Store and gossip a local item, signing it if signing is enabled. */
-enum sl_owned_result sl_own_write(struct sl_engine *e, struct sl_owned *o,
+enum sl_items_result sl_items_publish(struct sl_engine *e, struct sl_items *o,
                                   const struct sl_state_record *record);
 
 /*
- * Like sl_own_write(), but return 0 or a negative errno value: -EMSGSIZE if no frame can hold it.
+ * Like sl_items_publish(), but return 0 or a negative errno value: -EMSGSIZE if no frame can hold it.
  */
-int sl_own_set(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *record);
-/* Store and gossip a signed policy record unless it is known. Returns the same as sl_own_set(). */
-int sl_own_bring(struct sl_engine *e, struct sl_owned *o, const struct sl_state_record *record);
+int sl_items_set_local(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *record);
+/* Store and gossip a signed policy record unless it is known. Returns the same as sl_items_set_local(). */
+int sl_items_inject(struct sl_engine *e, struct sl_items *o, const struct sl_state_record *record);
 
 __END_DECLS

@@ -8,7 +8,7 @@
  * linked list. Items are removed by a manifest (manifest.h), after a retention time, or when their
  * originator is reaped or evicted.
  *
- * The engine thread writes. Any thread may read with sl_owned_read() (item.h).
+ * The engine thread writes. Any thread may read with sl_items_read() (item.h).
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -30,50 +30,50 @@ __BEGIN_DECLS
 struct sl_engine;
 
 /* Simulator hooks. Simulated nodes can share cold records, keyed by item ID and version. */
-struct sl_owned_shared {
+struct sl_items_shared {
     void *host;
     /* Save a permanent copy of a record that its originator is about to publish. */
     void (*keep)(void *host, enum sl_store_kind kind, uint64_t word,
-                 const struct sl_owned_cold *cold);
+                 const struct sl_items_cold *cold);
     /*
      * Return the saved record, ignoring the word's status, or NULL. If this hook is NULL, each node
      * stores its own records, which is necessary when an adversary reuses versions.
      */
-    const struct sl_owned_cold *(*find)(void *host, uint64_t id, uint64_t word);
+    const struct sl_items_cold *(*find)(void *host, uint64_t id, uint64_t word);
     /* Called when the node's word for an item changes. A word of 0 means that it has no item. */
     void (*held)(void *host, uint64_t id, uint64_t before, uint64_t word);
 };
 
-struct sl_owned;
+struct sl_items;
 
-enum sl_owned_change_type {
-    SL_OWNED_SET,
-    SL_OWNED_DELETED,
-    SL_OWNED_EXPIRED,
-    SL_OWNED_FORGOTTEN, /* removed with its originator or by a manifest */
+enum sl_items_change_type {
+    SL_ITEMS_SET,
+    SL_ITEMS_DELETE,
+    SL_ITEMS_EXPIRE,
+    SL_ITEMS_ERASE, /* removed with its originator or by a manifest */
 };
 
-struct sl_owned_change {
-    enum sl_owned_change_type type;
-    const struct sl_owned_cold *cold; /* the new record for SET, and otherwise the old one */
+struct sl_items_change {
+    enum sl_items_change_type type;
+    const struct sl_items_cold *cold; /* the new record for SET, and otherwise the old one */
     uint64_t word;
     bool is_new;  /* SET: this node did not know the item */
     bool is_same; /* SET: only the version has changed */
 };
 
 /* Called after any local or remote item has changed, except for manifest parts. */
-typedef void (*sl_owned_changed_fn)(struct sl_engine *e, struct sl_owned *o,
-                                    const struct sl_owned_change *change);
+typedef void (*sl_items_changed_fn)(struct sl_engine *e, struct sl_items *o,
+                                    const struct sl_items_change *change);
 
 /*
  * Reserve for light users: originators within these item and byte counts may overfill the store by
- * 1/SL_OWNED_LITTLE_SHARE.
+ * 1/SL_LIGHT_USER_SHARE.
  */
-#define SL_OWNED_LITTLE_ITEMS 4
-#define SL_OWNED_LITTLE_BYTES 2048
-#define SL_OWNED_LITTLE_SHARE 8
+#define SL_LIGHT_USER_ITEMS 4
+#define SL_LIGHT_USER_BYTES 2048
+#define SL_LIGHT_USER_SHARE 8
 
-struct sl_owned_config {
+struct sl_items_config {
     enum sl_store_kind kind;
     uint8_t record_type;    /* type of its records on the wire */
     uint64_t sole_originator_id; /* originator and signer of all items, or 0 if members write them */
@@ -85,22 +85,22 @@ struct sl_owned_config {
     uint32_t spare_bytes;    /* for replaced records that await an RCU grace period */
     uint32_t max_rumors;
     uint32_t kept_ms; /* retention of expired items, or 0 to use manifests */
-    sl_owned_changed_fn changed;
+    sl_items_changed_fn changed;
     /* Return true if a received record meets the same limits as local writes. May be NULL. */
     bool (*is_within_limits)(const struct sl_state_record *record);
     /* Return an item's term in its originator's `digest`, which is 0 with a TTL. May be NULL. */
-    uint32_t (*digest_of)(const struct sl_engine *e, const struct sl_owned_cold *cold);
+    uint32_t (*digest_of)(const struct sl_engine *e, const struct sl_items_cold *cold);
     /* Return true if the key is gossiped first and may exceed the normal quotas. May be NULL. */
     bool (*is_urgent)(const char *key, uint32_t key_bytes);
-    /* Return whether the key is a tag; see sl_owner.tags_from. May be NULL. */
+    /* Return whether the key is a tag; see sl_originator.tags_from. May be NULL. */
     bool (*is_tag)(const char *key, uint32_t key_bytes);
     /* Return whether the key is accepted from a member with an expired certificate. May be NULL. */
     bool (*ignores_cert_expiry)(const char *key, uint32_t key_bytes);
-    const struct sl_owned_shared *shared; /* NULL outside the simulator */
+    const struct sl_items_shared *shared; /* NULL outside the simulator */
 };
 
 /* Per-originator state, indexed by member slot. A sole originator has index 0. */
-struct sl_owner {
+struct sl_originator {
     uint32_t first, last;     /* item list, as slot + 1 or 0; any thread may read `first` */
     uint32_t item_count;      /* includes tombstones */
     uint32_t live_count;      /* live keys; this and `bytes` exclude manifest parts */
@@ -111,7 +111,7 @@ struct sl_owner {
     bool needs_regossip;         /* it is gone, and its items are due to be gossiped once more */
     bool was_quiet;           /* it had no recent updates when it died or left */
     uint16_t second, changes; /* rumors queued for its items in that second */
-    uint32_t latest;          /* sl_owned_moment() of its latest change */
+    uint32_t latest;          /* sl_items_coarse_timestamp() of its latest change */
     /* Slot + 1 of the item at which a search for tags starts, or 0. The list is ordered newest
      * first, so this skips all keys that were added after the last tag. Any thread reads it. */
     uint32_t tags_from;
@@ -126,7 +126,7 @@ struct sl_eviction {
 };
 
 /* Progress of the sweep over originators' item lists. */
-struct sl_owners_walk {
+struct sl_originators_walk {
     uint32_t next_word;  /* scan position in due_originators */
     uint32_t originator_slot; /* current originator, or SL_SLOT_NONE */
     uint32_t previous;   /* slot + 1 of the last retained item, or 0 at the start */
@@ -137,27 +137,27 @@ struct sl_owners_walk {
 #define SL_LAST_CHANGES_S 120
 
 /* Originators that died or left recently and whose items have not been gossiped again yet. */
-struct sl_gone_owners {
+struct sl_gone_originators {
     uint64_t *bits;             /* bitmap, indexed by slot */
     uint64_t first_ns, last_ns; /* first and last departure; first_ns is 0 if there are none */
 };
 
 #define SL_EXPIRY_PARTS 64 /* one-second buckets in the timer wheel */
 
-struct sl_owned {
+struct sl_items {
     struct sl_store store; /* must be first, for pointer casts */
-    struct sl_owned_config config;
+    struct sl_items_config config;
     const struct sl_store *members; /* the membership store; constant */
     bool keeps_signatures;          /* items are stored with their signatures; constant */
 
     /* Links of the originators' lists: slot + 1, or 0 at the end. Any thread may read them. */
     uint32_t *next_by_originator;
-    struct sl_owner *originators;
+    struct sl_originator *originators;
     uint32_t originator_count; /* size of `originators` */
     uint64_t *due_originators; /* bitmap of originators whose items need a sweep */
     uint32_t due_count;
-    struct sl_owners_walk walk;
-    struct sl_gone_owners gone;
+    struct sl_originators_walk walk;
+    struct sl_gone_originators gone;
     struct sl_eviction eviction;
     uint32_t forgotten; /* list of reaped members' items: slot + 1, or 0 */
 
@@ -199,86 +199,86 @@ struct sl_owned {
  * Allocate a store and register it with the engine, unless max_items is 0. Return false in a sizing
  * run or if the arena is too small.
  */
-bool sl_owned_create(struct sl_engine *e, struct sl_arena *arena,
-                     const struct sl_owned_config *config);
+bool sl_items_create(struct sl_engine *e, struct sl_arena *arena,
+                     const struct sl_items_config *config);
 
 /* Policy records have their own traffic class and budget. */
-static inline bool sl_owned_is_policy(const struct sl_owned *o)
+static inline bool sl_items_is_policy(const struct sl_items *o)
 {
     return o->config.sole_originator_id != 0;
 }
-static inline enum sl_class sl_owned_class(const struct sl_owned *o)
+static inline enum sl_class sl_items_traffic_class(const struct sl_items *o)
 {
-    return sl_owned_is_policy(o) ? SL_CLASS_POLICY : SL_CLASS_STATE;
+    return sl_items_is_policy(o) ? SL_CLASS_POLICY : SL_CLASS_STATE;
 }
 
 /* Return true if the update rate calls for reduced redundancy (pace.h). Policy is never reduced. */
-static inline bool sl_owned_is_busy(const struct sl_engine *e, struct sl_owned *o)
+static inline bool sl_items_is_busy(const struct sl_engine *e, struct sl_items *o)
 {
-    return !sl_owned_is_policy(o) && sl_pace_is_busy(e, &o->pace);
+    return !sl_items_is_policy(o) && sl_pace_is_busy(e, &o->pace);
 }
 
 /* Return true if a policy record or an urgent key is waiting for its first transmission. */
-static inline bool sl_owned_has_urgent(const struct sl_owned *o)
+static inline bool sl_items_has_urgent(const struct sl_items *o)
 {
     return (o->rumors.used_lists[SL_CLASS_POLICY] & 1) != 0;
 }
 
 /* Return the current byte budget for a gossip round, and for requesting items. */
-uint32_t sl_owned_round_bytes(struct sl_engine *e, struct sl_owned *o);
-uint32_t sl_owned_asked_bytes(struct sl_engine *e, struct sl_owned *o);
+uint32_t sl_items_round_budget(struct sl_engine *e, struct sl_items *o);
+uint32_t sl_items_request_budget(struct sl_engine *e, struct sl_items *o);
 /* Charge transmitted bytes to the store's budget. */
-void sl_owned_charge(struct sl_engine *e, const struct sl_owned *o, uint64_t bytes);
+void sl_items_charge_budget(struct sl_engine *e, const struct sl_items *o, uint64_t bytes);
 
 /* Run the sweep (expiry.h) as soon as possible. */
-void sl_owned_hasten_sweep(struct sl_engine *e, struct sl_owned *o);
+void sl_items_schedule_sweep(struct sl_engine *e, struct sl_items *o);
 
 /* Return the engine's store of this kind, or NULL if it is disabled. */
-struct sl_owned *sl_owned_of(const struct sl_engine *e, enum sl_store_kind kind);
+struct sl_items *sl_items_get_store(const struct sl_engine *e, enum sl_store_kind kind);
 
 /* Reclaim the store's retired memory. Return true if work remains. */
-bool sl_owned_maintain(const struct sl_engine *e, enum sl_store_kind kind);
-static inline bool sl_owned_has_work(const struct sl_store *store)
+bool sl_items_reclaim(const struct sl_engine *e, enum sl_store_kind kind);
+static inline bool sl_items_needs_reclaim(const struct sl_store *store)
 {
     return store != NULL && store->retired.has_work;
 }
 
 /* The cold record of a known item. */
-const struct sl_owned_cold *sl_owned_cold(const struct sl_owned *o, uint32_t slot, uint64_t id,
+const struct sl_items_cold *sl_items_cold(const struct sl_items *o, uint32_t slot, uint64_t id,
                                           uint64_t word);
 
 /* Convert engine time to the 32-bit milliseconds used in cold records. */
-static inline uint32_t sl_owned_ms(uint64_t now_ns)
+static inline uint32_t sl_items_time_ms(uint64_t now_ns)
 {
     return (uint32_t)(now_ns / 1000000);
 }
 
 /* Return the remaining TTL, or 0 if it has expired. */
-static inline uint32_t sl_owned_left_ms(const struct sl_owned_cold *cold, uint64_t now_ns)
+static inline uint32_t sl_items_ttl_left_ms(const struct sl_items_cold *cold, uint64_t now_ns)
 {
-    int32_t left = (int32_t)(cold->expires_ms - sl_owned_ms(now_ns));
+    int32_t left = (int32_t)(cold->expires_ms - sl_items_time_ms(now_ns));
     return left > 0 ? (uint32_t)left : 0;
 }
 
 /* Return true if the item expired at least kept_ms ago, so that its tombstone can be removed. */
-static inline bool sl_owned_is_over(const struct sl_owned *o, const struct sl_owned_cold *cold,
+static inline bool sl_items_is_past_retention(const struct sl_items *o, const struct sl_items_cold *cold,
                                     uint64_t word, uint64_t now_ns)
 {
     return o->config.kept_ms != 0 && word & SL_ITEM_DELETED && cold->has_ttl &&
-           sl_owned_ms(now_ns) - cold->expires_ms >= o->config.kept_ms;
+           sl_items_time_ms(now_ns) - cold->expires_ms >= o->config.kept_ms;
 }
 
 /* ---- Originators (safe on any thread) ---- */
 
 /* Return the originator's slot, or SL_SLOT_NONE if it is unknown. */
-static inline uint32_t sl_owned_owner(const struct sl_owned *o, uint64_t originator_id)
+static inline uint32_t sl_items_find_originator(const struct sl_items *o, uint64_t originator_id)
 {
     if (o->config.sole_originator_id == 0)
         return sl_store_find(o->members, originator_id, NULL);
     return originator_id == o->config.sole_originator_id ? 0 : SL_SLOT_NONE;
 }
 /* Return true for a live member or the authority. */
-static inline bool sl_owned_owner_lives(const struct sl_owned *o, uint32_t originator_slot)
+static inline bool sl_items_is_originator_live(const struct sl_items *o, uint32_t originator_slot)
 {
     return o->config.sole_originator_id != 0 ||
            sl_word_is_live(sl_store_slot_word(o->members, originator_slot));
@@ -290,7 +290,7 @@ static inline bool sl_owned_owner_lives(const struct sl_owned *o, uint32_t origi
  * Return the word to store locally. Items of departed originators are hidden from anti-entropy,
  * because nodes reap them at different times. Stores whose items all expire do not need that.
  */
-static inline uint64_t sl_owned_word_here(const struct sl_owned *o, uint64_t word,
+static inline uint64_t sl_items_local_word(const struct sl_items *o, uint64_t word,
                                           bool is_originator_live)
 {
     return is_originator_live || o->config.kept_ms != 0 ? word & ~(uint64_t)SL_ITEM_HIDDEN
@@ -298,24 +298,24 @@ static inline uint64_t sl_owned_word_here(const struct sl_owned *o, uint64_t wor
 }
 
 /* Return an item's write time on its originator's clock, in units of 2^20 us. */
-static inline uint32_t sl_owned_moment(uint64_t word)
+static inline uint32_t sl_items_coarse_timestamp(uint64_t word)
 {
     return (uint32_t)(sl_item_version(word) >> 20);
 }
 
 /* Result of an item lookup. */
-struct sl_owned_place {
+struct sl_item_ref {
     uint32_t originator_slot;
     uint32_t slot; /* SL_SLOT_NONE if the item is not stored */
     uint64_t stored_word; /* the stored word, or 0 */
 };
 
 /* Look up an item. slot_hint is the result of an earlier lookup, or SL_SLOT_NONE. */
-static inline struct sl_owned_place sl_owned_find(const struct sl_owned *o, uint64_t id,
+static inline struct sl_item_ref sl_items_find(const struct sl_items *o, uint64_t id,
                                                   uint32_t originator_slot, uint32_t slot_hint)
 {
-    struct sl_owned_place ref = {originator_slot, slot_hint, 0};
-    if (slot_hint == SL_SLOT_NONE || !sl_store_slot_is_of(&o->store, slot_hint, id, &ref.stored_word))
+    struct sl_item_ref ref = {originator_slot, slot_hint, 0};
+    if (slot_hint == SL_SLOT_NONE || !sl_store_slot_has_id(&o->store, slot_hint, id, &ref.stored_word))
         ref.slot = sl_store_find(&o->store, id, &ref.stored_word);
     return ref;
 }

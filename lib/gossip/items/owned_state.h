@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
-/* Common includes of the item component. Use sl_owned_of() to get a store's state. */
+/* Common includes of the item component. Use sl_items_get_store() to get a store's state. */
 #include "lib/gossip/items/expiry.h"
 #include "lib/gossip/items/haves.h"
 #include "lib/gossip/items/item.h"

@@ -5,49 +5,49 @@
 #include "lib/api/soft_state.h"
 #include "lib/gossip/items/owned_state.h"
 
-void sl_owners_refuse(struct sl_owned *o, uint32_t originator_slot)
+void sl_originators_count_rejected(struct sl_items *o, uint32_t originator_slot)
 {
     uint32_t *refused = &o->originators[originator_slot].refused;
     __atomic_store_n(refused, *refused + 1, __ATOMIC_RELAXED);
 }
 
-uint32_t sl_engine_refused(const struct sl_engine *e, uint64_t originator_id)
+uint32_t sl_engine_rejected_item_count(const struct sl_engine *e, uint64_t originator_id)
 {
     uint32_t refused = 0;
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++) {
-        const struct sl_owned *o = sl_owned_of(e, (enum sl_store_kind)kind);
-        uint32_t slot = o == NULL ? SL_SLOT_NONE : sl_owned_owner(o, originator_id);
+        const struct sl_items *o = sl_items_get_store(e, (enum sl_store_kind)kind);
+        uint32_t slot = o == NULL ? SL_SLOT_NONE : sl_items_find_originator(o, originator_id);
         if (slot != SL_SLOT_NONE)
             refused += __atomic_load_n(&o->originators[slot].refused, __ATOMIC_RELAXED);
     }
     return refused;
 }
 
-void sl_owners_note(struct sl_engine *e, struct sl_owned *o, uint32_t originator_slot)
+void sl_originators_schedule_sweep(struct sl_engine *e, struct sl_items *o, uint32_t originator_slot)
 {
     if (originator_slot == SL_SLOT_NONE || o->originators[originator_slot].first == 0)
         return;
     uint64_t *word = &o->due_originators[originator_slot / 64], bit = 1ull << originator_slot % 64;
     o->due_count += (*word & bit) == 0;
     *word |= bit;
-    sl_owned_hasten_sweep(e, o);
+    sl_items_schedule_sweep(e, o);
 }
 
-bool sl_owners_are_due(const struct sl_owned *o)
+bool sl_originators_any_sweep_pending(const struct sl_items *o)
 {
     return o->forgotten != 0 || o->walk.originator_slot != SL_SLOT_NONE || o->due_count > 0;
 }
 
-bool sl_owners_is_due(const struct sl_owned *o, uint32_t originator_slot)
+bool sl_originators_is_sweep_pending(const struct sl_items *o, uint32_t originator_slot)
 {
     bool is_queued = (o->due_originators[originator_slot / 64] >> originator_slot % 64 & 1) != 0;
     return is_queued || o->walk.originator_slot == originator_slot;
 }
 
 /* A reaped member's slot may be reused soon, so move its items to a separate list for removal. */
-static void detach_items(struct sl_engine *e, struct sl_owned *o, uint32_t originator_slot)
+static void detach_items(struct sl_engine *e, struct sl_items *o, uint32_t originator_slot)
 {
-    struct sl_owner *originator = &o->originators[originator_slot];
+    struct sl_originator *originator = &o->originators[originator_slot];
     __atomic_store_n(&originator->refused, 0, __ATOMIC_RELAXED);
     originator->is_evicted = originator->needs_regossip = false;
     if (originator->first == 0)
@@ -60,7 +60,7 @@ static void detach_items(struct sl_engine *e, struct sl_owned *o, uint32_t origi
         originator->digest = 0;
     if (o->walk.originator_slot == originator_slot)
         o->walk.originator_slot = SL_SLOT_NONE;
-    sl_owned_hasten_sweep(e, o);
+    sl_items_schedule_sweep(e, o);
 }
 
 /* ---- Regossiping the items of departed originators ---- */
@@ -77,9 +77,9 @@ static void detach_items(struct sl_engine *e, struct sl_owned *o, uint32_t origi
  */
 #define REGOSSIP_SHARE 4
 
-static void record_departure(struct sl_engine *e, struct sl_owned *o, uint32_t originator_slot)
+static void record_departure(struct sl_engine *e, struct sl_items *o, uint32_t originator_slot)
 {
-    struct sl_owner *originator = &o->originators[originator_slot];
+    struct sl_originator *originator = &o->originators[originator_slot];
     if (originator->first == 0)
         return;
     originator->was_quiet = (uint16_t)(e->now_ns / SL_SECOND_NS - originator->second) > QUIET_S;
@@ -91,14 +91,14 @@ static void record_departure(struct sl_engine *e, struct sl_owned *o, uint32_t o
 }
 
 /* Wait for simultaneous failures to be detected, since they break the ring (ring.h) until then. */
-static bool is_regossip_due(const struct sl_engine *e, const struct sl_gone_owners *gone)
+static bool is_regossip_due(const struct sl_engine *e, const struct sl_gone_originators *gone)
 {
     return gone->first_ns != 0 &&
            (e->now_ns - gone->last_ns >= e->config.suspicion_min_ns ||
             e->now_ns - gone->first_ns >= REGOSSIP_DELAY_TIMEOUTS * e->config.suspicion_max_ns);
 }
 
-void sl_owners_recall_gone(struct sl_engine *e, struct sl_owned *o)
+void sl_originators_regossip_departed(struct sl_engine *e, struct sl_items *o)
 {
     if (!is_regossip_due(e, &o->gone))
         return;
@@ -108,13 +108,13 @@ void sl_owners_recall_gone(struct sl_engine *e, struct sl_owned *o)
         o->due_originators[i] |= o->gone.bits[i];
         o->gone.bits[i] = 0;
     }
-    sl_owned_hasten_sweep(e, o);
+    sl_items_schedule_sweep(e, o);
 }
 
 /* Return true, and clear the flag, if this sweep should regossip the originator's items. */
-static bool consume_regossip_flag(struct sl_owned *o, uint32_t originator_slot)
+static bool consume_regossip_flag(struct sl_items *o, uint32_t originator_slot)
 {
-    struct sl_owner *originator = &o->originators[originator_slot];
+    struct sl_originator *originator = &o->originators[originator_slot];
     if (!originator->needs_regossip ||
         (o->gone.bits[originator_slot / 64] >> originator_slot % 64 & 1) != 0)
         return false;
@@ -123,31 +123,31 @@ static bool consume_regossip_flag(struct sl_owned *o, uint32_t originator_slot)
 }
 
 /* A HAVE carries only the version, so it takes the whole record to reveal conflicting contents. */
-static void regossip_item(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref,
-                          const struct sl_owned_cold *cold)
+static void regossip_item(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
+                          const struct sl_items_cold *cold)
 {
     const bool is_deleted = (ref->stored_word & SL_ITEM_DELETED) != 0;
-    const struct sl_owner *originator = &o->originators[ref->originator_slot];
+    const struct sl_originator *originator = &o->originators[ref->originator_slot];
     const bool is_recent = !originator->was_quiet &&
-                           originator->latest - sl_owned_moment(ref->stored_word) <= SL_LAST_CHANGES_S;
+                           originator->latest - sl_items_coarse_timestamp(ref->stored_word) <= SL_LAST_CHANGES_S;
     if (!is_deleted && sl_rumors_count(&o->rumors) < o->config.max_rumors / REGOSSIP_SHARE)
-        sl_news_pass_on(e, o, ref, cold->hops, true);
+        sl_updates_forward(e, o, ref, cold->hops, true);
     else if (is_recent && !(is_deleted && cold->has_ttl))
-        sl_news_name(e, o, ref);
+        sl_updates_queue_have(e, o, ref);
 }
 
-void sl_owners_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
+void sl_originators_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous)
 {
     (void)previous;
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++) {
-        struct sl_owned *o = sl_owned_of(e, (enum sl_store_kind)kind);
+        struct sl_items *o = sl_items_get_store(e, (enum sl_store_kind)kind);
         if (o == NULL || o->config.sole_originator_id != 0)
             continue;
         if (word == 0) {
             detach_items(e, o, slot);
             continue;
         }
-        sl_owners_note(e, o, slot);
+        sl_originators_schedule_sweep(e, o, slot);
         if (kind == SL_STORE_SOFT && !sl_word_is_live(word))
             record_departure(e, o, slot);
     }
@@ -155,16 +155,16 @@ void sl_owners_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64
 
 /* ---- Sweeping item lists ---- */
 
-static void erase_detached_items(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
+static void erase_detached_items(struct sl_engine *e, struct sl_items *o, uint32_t *items)
 {
     for (; o->forgotten != 0 && *items > 0; --*items) {
         uint32_t slot = o->forgotten - 1;
         o->forgotten = o->next_by_originator[slot];
-        sl_owned_forget(e, o, slot);
+        sl_items_erase(e, o, slot);
     }
 }
 
-static void unlink_item(struct sl_owned *o, struct sl_owner *originator, uint32_t previous,
+static void unlink_item(struct sl_items *o, struct sl_originator *originator, uint32_t previous,
                         uint32_t slot)
 {
     uint32_t *link = previous == 0 ? &originator->first : &o->next_by_originator[previous - 1];
@@ -182,34 +182,34 @@ static void unlink_item(struct sl_owned *o, struct sl_owner *originator, uint32_
  * Remove the item if it is evicted, invalidated, or past retention. Otherwise update its hidden
  * flag to match the originator's liveness.
  */
-static void sweep_item(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
+static void sweep_item(struct sl_engine *e, struct sl_items *o, uint32_t slot)
 {
-    struct sl_owner *originator = &o->originators[o->walk.originator_slot];
+    struct sl_originator *originator = &o->originators[o->walk.originator_slot];
     uint64_t id = sl_store_slot_id(&o->store, slot), word = sl_store_slot_word(&o->store, slot);
-    const struct sl_owned_cold *cold = sl_owned_cold(o, slot, id, word);
-    const struct sl_state_record item = sl_owned_record(cold, word, e->now_ns);
-    const bool is_live = sl_owned_owner_lives(o, o->walk.originator_slot);
-    if ((originator->is_evicted && !is_live) || sl_manifest_voids(o, &item) ||
-        sl_owned_is_over(o, cold, word, e->now_ns)) {
-        originator->digest -= sl_owned_digest(e, o, cold, word);
-        originator->bytes -= sl_owned_text_bytes(cold, word);
-        originator->live_count -= sl_owned_is_live_key(cold, word);
+    const struct sl_items_cold *cold = sl_items_cold(o, slot, id, word);
+    const struct sl_state_record item = sl_items_to_record(cold, word, e->now_ns);
+    const bool is_live = sl_items_is_originator_live(o, o->walk.originator_slot);
+    if ((originator->is_evicted && !is_live) || sl_manifest_invalidates(o, &item) ||
+        sl_items_is_past_retention(o, cold, word, e->now_ns)) {
+        originator->digest -= sl_items_digest(e, o, cold, word);
+        originator->bytes -= sl_items_text_bytes(cold, word);
+        originator->live_count -= sl_items_is_live_key(cold, word);
         unlink_item(o, originator, o->walk.previous, slot);
-        sl_owned_forget(e, o, slot);
+        sl_items_erase(e, o, slot);
         return;
     }
-    uint64_t wanted = sl_owned_word_here(o, word, is_live);
+    uint64_t wanted = sl_items_local_word(o, word, is_live);
     if (wanted != word)
-        sl_store_mark(&o->store, slot, wanted);
-    const struct sl_owned_place ref = {o->walk.originator_slot, slot, wanted};
+        sl_store_set_local_status(&o->store, slot, wanted);
+    const struct sl_item_ref ref = {o->walk.originator_slot, slot, wanted};
     if (o->walk.should_regossip && !is_live)
         regossip_item(e, o, &ref, cold);
     o->walk.previous = slot + 1;
 }
 
-static void sweep_originator(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
+static void sweep_originator(struct sl_engine *e, struct sl_items *o, uint32_t *items)
 {
-    struct sl_owners_walk *walk = &o->walk;
+    struct sl_originators_walk *walk = &o->walk;
     for (; *items > 0; --*items) {
         uint32_t next = walk->previous == 0 ? o->originators[walk->originator_slot].first
                                             : o->next_by_originator[walk->previous - 1];
@@ -223,7 +223,7 @@ static void sweep_originator(struct sl_engine *e, struct sl_owned *o, uint32_t *
 }
 
 /* Each empty word of the bitmap costs one unit of the work budget. */
-static void start_next_originator(struct sl_owned *o, uint32_t *items)
+static void start_next_originator(struct sl_items *o, uint32_t *items)
 {
     uint32_t words = (o->originator_count + 63) / 64;
     for (; *items > 0; --*items) {
@@ -242,7 +242,7 @@ static void start_next_originator(struct sl_owned *o, uint32_t *items)
     }
 }
 
-bool sl_owners_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
+bool sl_originators_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items)
 {
     erase_detached_items(e, o, items);
     while (*items > 0 && (o->walk.originator_slot != SL_SLOT_NONE || o->due_count > 0)) {
@@ -251,7 +251,7 @@ bool sl_owners_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
         else
             sweep_originator(e, o, items);
     }
-    return sl_owners_are_due(o);
+    return sl_originators_any_sweep_pending(o);
 }
 
 /* ---- eviction ---- */
@@ -268,7 +268,7 @@ bool sl_owners_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
 /* Work done synchronously, so that a write in a small cluster can report whether to retry. */
 #define IMMEDIATE_WORK 16
 
-void sl_eviction_begin(struct sl_engine *e, struct sl_owned *o)
+void sl_eviction_start(struct sl_engine *e, struct sl_items *o)
 {
     struct sl_eviction *search = &o->eviction;
     bool is_soon = search->begun_ns != 0 && e->now_ns - search->begun_ns < PAUSE_NS;
@@ -280,21 +280,21 @@ void sl_eviction_begin(struct sl_engine *e, struct sl_owned *o)
     search->freed = 0;
     uint32_t items = IMMEDIATE_WORK;
     (void)sl_eviction_sweep(e, o, &items);
-    sl_owned_hasten_sweep(e, o);
+    sl_items_schedule_sweep(e, o);
 }
 
-static void evict_if_departed(struct sl_engine *e, struct sl_owned *o, uint32_t originator_slot)
+static void evict_if_departed(struct sl_engine *e, struct sl_items *o, uint32_t originator_slot)
 {
-    struct sl_owner *originator = &o->originators[originator_slot];
+    struct sl_originator *originator = &o->originators[originator_slot];
     if (originator->first == 0 || originator->is_evicted ||
-        sl_owned_owner_lives(o, originator_slot))
+        sl_items_is_originator_live(o, originator_slot))
         return;
     o->eviction.freed += originator->item_count;
     originator->is_evicted = true;
-    sl_owners_note(e, o, originator_slot);
+    sl_originators_schedule_sweep(e, o, originator_slot);
 }
 
-bool sl_eviction_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items)
+bool sl_eviction_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items)
 {
     struct sl_eviction *search = &o->eviction;
     for (; search->left > 0 && *items > 0; --*items) {

@@ -13,32 +13,32 @@
 __BEGIN_DECLS
 
 struct sl_engine;
-struct sl_owned;
+struct sl_items;
 
 /* Count a record of this originator that could not be stored. */
-void sl_owners_refuse(struct sl_owned *o, uint32_t originator_slot);
+void sl_originators_count_rejected(struct sl_items *o, uint32_t originator_slot);
 /* Schedule a sweep of the originator's items. */
-void sl_owners_note(struct sl_engine *e, struct sl_owned *o, uint32_t originator_slot);
+void sl_originators_schedule_sweep(struct sl_engine *e, struct sl_items *o, uint32_t originator_slot);
 /* Return true if any sweep is pending, which may free space. */
-bool sl_owners_are_due(const struct sl_owned *o);
+bool sl_originators_any_sweep_pending(const struct sl_items *o);
 /* Return true if a sweep of this originator is pending or running. */
-bool sl_owners_is_due(const struct sl_owned *o, uint32_t originator_slot);
+bool sl_originators_is_sweep_pending(const struct sl_items *o, uint32_t originator_slot);
 /* Liveness observer that schedules sweeps in the kv and event stores. */
-void sl_owners_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
+void sl_originators_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 /*
  * Gossip the keys of recently departed originators once more or, under load, announce only their
  * last updates. Anti-entropy ignores these items, so partial deliveries and conflicts would
  * otherwise persist. Call this every round.
  */
-void sl_owners_recall_gone(struct sl_engine *e, struct sl_owned *o);
+void sl_originators_regossip_departed(struct sl_engine *e, struct sl_items *o);
 /* Continue the pending sweeps, decrementing the work budget *items. Return true if work remains. */
-bool sl_owners_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items);
+bool sl_originators_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items);
 
 /* ---- Eviction of departed members' items ---- */
 
 /* Start an eviction scan because an item did not fit. This is rate-limited. */
-void sl_eviction_begin(struct sl_engine *e, struct sl_owned *o);
+void sl_eviction_start(struct sl_engine *e, struct sl_items *o);
 /* Continue the eviction scan, decrementing the work budget *items. Return true if work remains. */
-bool sl_eviction_sweep(struct sl_engine *e, struct sl_owned *o, uint32_t *items);
+bool sl_eviction_sweep(struct sl_engine *e, struct sl_items *o, uint32_t *items);
 
 __END_DECLS

@@ -42,7 +42,7 @@ static uint64_t forwarding_cost(uint64_t count, uint64_t records_bytes)
     return records_bytes + records_bytes / 4 + count * OVERHEAD_BYTES;
 }
 
-uint32_t sl_pace_count(const struct sl_engine *e, struct sl_pace *pace, uint32_t record_bytes)
+uint32_t sl_pace_add_update(const struct sl_engine *e, struct sl_pace *pace, uint32_t record_bytes)
 {
     const uint32_t bytes = (uint32_t)forwarding_cost(1, record_bytes);
     sl_meter_add(&pace->cost, e->now_ns, bytes);
@@ -69,7 +69,7 @@ static uint64_t update_drain_rate(struct sl_engine *e, struct sl_pace *pace)
     pace->throttle_rate =
         pace->throttle_rate - pace->throttle_rate / THROTTLE_ROUNDS + (pace->was_throttled ? ONE / THROTTLE_ROUNDS : 0);
     pace->was_throttled = false;
-    const uint64_t bytes = sl_budget_soft_carried(e);
+    const uint64_t bytes = sl_budget_kv_sustainable_rate(e);
     return pace->throttle_rate > THROTTLE_THRESHOLD
                ? bytes * saturating_sub(ONE, pace->throttle_rate) / (ONE - THROTTLE_THRESHOLD)
                : bytes;
@@ -84,7 +84,7 @@ static uint64_t max_backlog(struct sl_engine *e, uint32_t item_count, uint64_t r
     uint64_t bytes = forwarding_cost(item_count, records_bytes);
     if (item_count > 0 && item_count <= e->peers.count)
         bytes = bytes * (e->peers.count + 1) / item_count;
-    const uint64_t gap_us = (bytes + bytes / SPARE_SHARE) * SECOND_US / sl_budget_soft_carried(e);
+    const uint64_t gap_us = (bytes + bytes / SPARE_SHARE) * SECOND_US / sl_budget_kv_sustainable_rate(e);
     const uint64_t drain_us = gap_us / GAIN + SLACK_ROUNDS * e->config.gossip_interval_ns / 1000;
     return drain_us * (e->config.bandwidth_limit / USUAL_SHARE) / SECOND_US;
 }
@@ -111,11 +111,11 @@ void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_coun
 static uint64_t local_gap_ns(struct sl_engine *e, const struct sl_pace *pace)
 {
     const uint64_t all_bytes = (uint64_t)pace->batch_bytes * (e->peers.count + 1);
-    const uint64_t equal_ns = all_bytes * 1000 / sl_budget_soft_carried(e) * 1000000;
+    const uint64_t equal_ns = all_bytes * 1000 / sl_budget_kv_sustainable_rate(e) * 1000000;
     return equal_ns < pace->gap_ns ? equal_ns : pace->gap_ns;
 }
 
-bool sl_pace_take_turn(struct sl_engine *e, struct sl_pace *pace)
+bool sl_pace_start_batch(struct sl_engine *e, struct sl_pace *pace)
 {
     if (e->now_ns - pace->batch_ns < local_gap_ns(e, pace) / 100 * pace->gap_percent)
         return false;

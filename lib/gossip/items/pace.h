@@ -32,13 +32,13 @@ struct sl_pace {
 };
 
 /* Add an update with a record of this size to the virtual queue, and return its cost. */
-uint32_t sl_pace_count(const struct sl_engine *e, struct sl_pace *pace, uint32_t record_bytes);
+uint32_t sl_pace_add_update(const struct sl_engine *e, struct sl_pace *pace, uint32_t record_bytes);
 /* Return true if the last second's updates cost more than 10% of the bandwidth limit. */
 bool sl_pace_is_busy(const struct sl_engine *e, struct sl_pace *pace);
 /* Drain the virtual queue and recompute gap_ns, given the store's size. Call this every round. */
 void sl_pace_drain(struct sl_engine *e, struct sl_pace *pace, uint32_t item_count,
                    uint64_t records_bytes);
 /* Start a batch of local updates. Return false if the gap has not elapsed. */
-bool sl_pace_take_turn(struct sl_engine *e, struct sl_pace *pace);
+bool sl_pace_start_batch(struct sl_engine *e, struct sl_pace *pace);
 
 __END_DECLS

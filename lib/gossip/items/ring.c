@@ -11,8 +11,8 @@
 
 static bool is_eligible_successor(const struct sl_engine *e, const struct sl_item *member)
 {
-    if (sl_word_status(member->word) != SL_ALIVE || !sl_zones_is_open(&e->zones, member->slot) ||
-        sl_engine_denies(e, member->id))
+    if (sl_word_status(member->word) != SL_ALIVE || !sl_zones_is_responsive(&e->zones, member->slot) ||
+        sl_engine_id_is_revoked(e, member->id))
         return false;
     const struct sl_endpoint endpoint = sl_engine_endpoint(e, member->slot);
     return sl_endpoint_is_set(&endpoint);
@@ -24,7 +24,7 @@ static void validate_successor(struct sl_engine *e, struct sl_ring *ring, uint32
     if (e->now_ns < ring->ping_ns)
         return;
     ring->ping_ns = e->now_ns + e->config.repair_delay_ns;
-    sl_owned_validate(e, slot);
+    sl_items_validate_peer(e, slot);
 }
 
 static uint32_t find_first_in_range(struct sl_engine *e, struct sl_ring *ring, uint64_t first_id,
@@ -55,7 +55,7 @@ static uint32_t get_successor(struct sl_engine *e, struct sl_ring *ring)
     return ring->next_slot;
 }
 
-void sl_ring_add_next(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout,
+void sl_ring_add_successor(struct sl_engine *e, struct sl_ring *ring, uint32_t fanout,
                       struct sl_gossip_peers *peers)
 {
     /* Keep at least one random peer. The ring by itself would take one round per member. */

@@ -17,7 +17,7 @@
 #define STEP_ROUNDS_MAX 4
 
 /* Sending signatures faster than a receiver verifies them for one sender only causes drops. */
-static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_owned *o,
+static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_items *o,
                                  uint64_t frame_bytes)
 {
     const uint64_t send_ns =
@@ -31,16 +31,16 @@ static uint64_t round_spacing_ns(const struct sl_engine *e, const struct sl_owne
 
 /* Jitter already shortens the gossip interval by up to an eighth. The profiles are tuned for one
  * round per interval, so a small max_udp_payload alone does not enable extra rounds. */
-bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_owned *o)
+bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_items *o)
 {
     const uint32_t bytes =
         e->config.frame_bytes > SL_FRAME_BYTES ? e->config.frame_bytes : SL_FRAME_BYTES;
-    return !sl_owned_is_policy(o) &&
+    return !sl_items_is_policy(o) &&
            round_spacing_ns(e, o, bytes) < e->config.gossip_interval_ns * 7 / 8;
 }
 
 /* The deadline is in the future, so the host handles received frames before the next round. */
-static void schedule_extra_round(struct sl_engine *e, struct sl_owned *o)
+static void schedule_extra_round(struct sl_engine *e, struct sl_items *o)
 {
     if (!sl_timer_is_set(&o->extra_timer) && sl_rounds_allow_extra(e, o))
         sl_timer_set(&e->timers, &o->extra_timer,
@@ -48,7 +48,7 @@ static void schedule_extra_round(struct sl_engine *e, struct sl_owned *o)
 }
 
 /* Regular rounds count too, but they never wait, so they must not accumulate debt. */
-static void charge_round(struct sl_engine *e, struct sl_owned *o)
+static void charge_round(struct sl_engine *e, struct sl_items *o)
 {
     const uint64_t spacing_ns = round_spacing_ns(e, o, e->config.frame_bytes);
     const uint64_t credit_ns = (STEP_ROUNDS_MAX - 1) * spacing_ns;
@@ -75,25 +75,25 @@ static void charge_round(struct sl_engine *e, struct sl_owned *o)
 /* The initial burst goes to at most 1/FIRST_SHARE of the members. */
 #define FIRST_SHARE 16
 
-static const struct sl_owned_cold *get_cold_record(const struct sl_owned *o, uint32_t slot)
+static const struct sl_items_cold *get_cold_record(const struct sl_items *o, uint32_t slot)
 {
-    return sl_owned_cold(o, slot, sl_store_slot_id(&o->store, slot),
+    return sl_items_cold(o, slot, sl_store_slot_id(&o->store, slot),
                          sl_store_slot_word(&o->store, slot));
 }
 
 /* Policy records and urgent keys are sent first and are never paced. */
-static bool is_urgent(const struct sl_owned *o, uint32_t slot)
+static bool is_urgent(const struct sl_items *o, uint32_t slot)
 {
-    const struct sl_owned_cold *cold = get_cold_record(o, slot);
-    return sl_owned_is_policy(o) ||
+    const struct sl_items_cold *cold = get_cold_record(o, slot);
+    return sl_items_is_policy(o) ||
            (o->config.is_urgent != NULL && o->config.is_urgent(cold->text, cold->key_bytes));
 }
 
 /* Demote high-rate originators, so that they cannot delay the occasional updates of others. */
-static enum sl_class classify_update(const struct sl_engine *e, const struct sl_owned *o,
-                                     const struct sl_owned_place *ref)
+static enum sl_class classify_update(const struct sl_engine *e, const struct sl_items *o,
+                                     const struct sl_item_ref *ref)
 {
-    struct sl_owner *originator = &o->originators[ref->originator_slot];
+    struct sl_originator *originator = &o->originators[ref->originator_slot];
     if (is_urgent(o, ref->slot))
         return SL_CLASS_POLICY;
     uint16_t second = (uint16_t)(e->now_ns / SL_SECOND_NS);
@@ -105,7 +105,7 @@ static enum sl_class classify_update(const struct sl_engine *e, const struct sl_
     return originator->changes > BUSY_CHANGES ? SL_CLASS_BULK : SL_CLASS_STATE;
 }
 
-void sl_news_hasten(struct sl_engine *e, struct sl_owned *o)
+void sl_rounds_expedite(struct sl_engine *e, struct sl_items *o)
 {
     uint64_t next_ns = o->last_round_ns + e->config.gossip_interval_ns;
     if (next_ns < e->now_ns)
@@ -114,14 +114,14 @@ void sl_news_hasten(struct sl_engine *e, struct sl_owned *o)
         sl_timer_set(&e->timers, &o->round_timer, next_ns);
 }
 
-static uint32_t record_bytes(const struct sl_owned *o, uint32_t slot)
+static uint32_t record_bytes(const struct sl_items *o, uint32_t slot)
 {
-    const struct sl_owned_cold *cold = get_cold_record(o, slot);
+    const struct sl_items_cold *cold = get_cold_record(o, slot);
     return sl_state_record_bytes(cold->key_bytes, cold->value_bytes, cold->is_signed);
 }
 
 /* The last third of a frame is for its header and HAVEs. */
-static void count_queued(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
+static void count_queued(struct sl_engine *e, struct sl_items *o, uint32_t slot)
 {
     if (sl_timer_is_set(&o->extra_timer))
         return;
@@ -131,13 +131,13 @@ static void count_queued(struct sl_engine *e, struct sl_owned *o, uint32_t slot)
 }
 
 /* Queue a rumor with a hop count of 0. Return NULL if the queue is full. */
-static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_owned *o, uint32_t slot,
+static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_items *o, uint32_t slot,
                                     enum sl_class traffic, uint32_t sends)
 {
-    sl_news_hasten(e, o);
+    sl_rounds_expedite(e, o);
     count_queued(e, o, slot);
     if (!sl_rumors_add(&o->rumors, slot, o->config.record_type, traffic, 0, sends)) {
-        sl_engine_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
+        sl_engine_count_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
         return NULL;
     }
     struct sl_rumor *rumor = &o->rumors.all[o->rumors.lists[traffic][sends].head];
@@ -148,41 +148,41 @@ static struct sl_rumor *queue_rumor(struct sl_engine *e, struct sl_owned *o, uin
 
 /* ---- Forwarded items ---- */
 
-uint32_t sl_news_first_peers(const struct sl_engine *e, const struct sl_owned *o)
+uint32_t sl_updates_initial_fanout(const struct sl_engine *e, const struct sl_items *o)
 {
     const uint32_t count = e->peers.count / FIRST_SHARE;
     /* Policy records need no burst, because several relays inject them. */
-    if (sl_owned_is_policy(o) || count <= e->config.gossip_fanout)
+    if (sl_items_is_policy(o) || count <= e->config.gossip_fanout)
         return 0;
     return count < SL_FANOUT_MAX ? count : SL_FANOUT_MAX;
 }
 
 /* Estimate from the hop count, assuming that copies double per hop, whether most have the item. */
-static bool is_widely_known(const struct sl_engine *e, const struct sl_owned *o, uint8_t hops)
+static bool is_widely_known(const struct sl_engine *e, const struct sl_items *o, uint8_t hops)
 {
-    const uint64_t first = sl_news_first_peers(e, o);
+    const uint64_t first = sl_updates_initial_fanout(e, o);
     return hops >= 32 || (first != 0 ? first : e->config.gossip_fanout) << hops >= e->peers.count;
 }
 
-void sl_news_pass_on(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref,
+void sl_updates_forward(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
                      uint8_t hops, bool allows_have)
 {
     const enum sl_class traffic = classify_update(e, o, ref);
     const bool is_lazy = allows_have && traffic != SL_CLASS_POLICY && is_widely_known(e, o, hops) &&
-                         sl_owned_is_busy(e, o);
-    struct sl_rumor *rumor = queue_rumor(e, o, ref->slot, traffic, is_lazy ? SL_SENDS_WHOLE : 0);
+                         sl_items_is_busy(e, o);
+    struct sl_rumor *rumor = queue_rumor(e, o, ref->slot, traffic, is_lazy ? SL_SENDS_EAGER : 0);
     if (rumor != NULL) {
         rumor->hops = hops;
         rumor->allows_have = allows_have;
     }
 }
 
-void sl_news_name(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref)
+void sl_updates_queue_have(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref)
 {
-    (void)queue_rumor(e, o, ref->slot, classify_update(e, o, ref), SL_SENDS_WHOLE);
+    (void)queue_rumor(e, o, ref->slot, classify_update(e, o, ref), SL_SENDS_EAGER);
 }
 
-void sl_news_name_rest(struct sl_owned *o)
+void sl_updates_downgrade_to_haves(struct sl_items *o)
 {
     struct sl_rumors *rumors = &o->rumors;
     uint32_t left = 2 * SL_STEP_RECORDS_MAX;
@@ -191,7 +191,7 @@ void sl_news_name_rest(struct sl_owned *o)
         for (uint32_t next; entry != SL_ENTRY_NONE && left > 0; entry = next, left--) {
             next = rumors->all[entry].next;
             if (rumors->all[entry].allows_have)
-                sl_rumors_charge(rumors, entry, SL_SENDS_WHOLE, SL_SENDS_MAX, 0);
+                sl_rumors_add_sends(rumors, entry, SL_SENDS_EAGER, SL_SENDS_MAX, 0);
         }
     }
 }
@@ -199,43 +199,43 @@ void sl_news_name_rest(struct sl_owned *o)
 /* ---- own items ---- */
 
 /* Make a local update ready to send, and return its pacing cost. */
-static uint32_t release_update(struct sl_engine *e, struct sl_owned *o,
-                               const struct sl_owned_place *ref)
+static uint32_t release_update(struct sl_engine *e, struct sl_items *o,
+                               const struct sl_item_ref *ref)
 {
     (void)queue_rumor(e, o, ref->slot, classify_update(e, o, ref), 0);
     o->has_local_updates = true;
-    return sl_pace_count(e, &o->pace, record_bytes(o, ref->slot));
+    return sl_pace_add_update(e, &o->pace, record_bytes(o, ref->slot));
 }
 
-static bool is_delayed(const struct sl_owned *o, uint32_t slot)
+static bool is_delayed(const struct sl_items *o, uint32_t slot)
 {
     const uint32_t entry = sl_slot_map_find(&o->rumors.map, slot);
-    return entry != SL_ENTRY_NONE && o->rumors.all[entry].sends == SL_SENDS_HELD;
+    return entry != SL_ENTRY_NONE && o->rumors.all[entry].sends == SL_SENDS_DELAYED;
 }
 
 /*
  * A rewritten key keeps its queue position, or a hot key would starve. User events are not delayed,
  * because they cannot be coalesced.
  */
-void sl_news_add_own(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref)
+void sl_updates_queue_local(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref)
 {
     if (o->config.kind != SL_STORE_SOFT || is_urgent(o, ref->slot))
         (void)release_update(e, o, ref);
     else if (!is_delayed(o, ref->slot))
-        (void)queue_rumor(e, o, ref->slot, SL_CLASS_BULK, SL_SENDS_HELD);
+        (void)queue_rumor(e, o, ref->slot, SL_CLASS_BULK, SL_SENDS_DELAYED);
 }
 
-void sl_news_release(struct sl_engine *e, struct sl_owned *o)
+void sl_updates_release_batch(struct sl_engine *e, struct sl_items *o)
 {
-    const struct sl_rumor_list *delayed = &o->rumors.lists[SL_CLASS_BULK][SL_SENDS_HELD];
+    const struct sl_rumor_list *delayed = &o->rumors.lists[SL_CLASS_BULK][SL_SENDS_DELAYED];
     const bool was_open = o->pace.is_batch_open;
     o->pace.is_batch_open = false;
     if (delayed->tail == SL_ENTRY_NONE)
         return;
-    if (e->phase < SL_PHASE_LEAVING && !was_open && !sl_pace_take_turn(e, &o->pace))
+    if (e->phase < SL_PHASE_LEAVING && !was_open && !sl_pace_start_batch(e, &o->pace))
         return;
     for (uint32_t i = 0; i < BATCH_ITEMS && delayed->tail != SL_ENTRY_NONE; i++) {
-        const struct sl_owned_place ref = {.originator_slot = e->self_slot,
+        const struct sl_item_ref ref = {.originator_slot = e->self_slot,
                                            .slot = sl_rumor_item(&o->rumors, delayed->tail)};
         o->pace.batch_bytes += release_update(e, o, &ref);
         if (o->pace.batch_bytes >= e->config.bandwidth_limit / BATCH_SHARE)
@@ -257,7 +257,7 @@ void sl_news_release(struct sl_engine *e, struct sl_owned *o)
 /* Assumed propagation time of a released update at full load, in dissemination times. */
 #define BUSY_DISSEMINATIONS 2
 
-static uint32_t write_summary(struct sl_engine *e, struct sl_owned *o, uint8_t *out)
+static uint32_t write_summary(struct sl_engine *e, struct sl_items *o, uint8_t *out)
 {
     const struct sl_summary summary = {
         .kind = (uint8_t)o->config.kind,
@@ -267,10 +267,10 @@ static uint32_t write_summary(struct sl_engine *e, struct sl_owned *o, uint8_t *
     return sl_summary_write(out, &summary);
 }
 
-static bool alloc_frame(struct sl_engine *e, struct sl_owned *o, struct sl_buffer *buffer,
-                        struct sl_load *packer)
+static bool alloc_frame(struct sl_engine *e, struct sl_items *o, struct sl_buffer *buffer,
+                        struct sl_packer *packer)
 {
-    if (!sl_engine_begin(e, SL_FRAME_GOSSIP, 0, buffer, &packer->length_bytes))
+    if (!sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, buffer, &packer->length_bytes))
         return false;
     packer->frame = buffer->bytes;
     packer->length_bytes += write_summary(e, o, buffer->bytes + packer->length_bytes);
@@ -282,32 +282,32 @@ static bool alloc_frame(struct sl_engine *e, struct sl_owned *o, struct sl_buffe
  * Send new local updates to many members at once. This saves the first hops, and no copy is
  * redundant. Updates that do not fit go out with the normal round.
  */
-static void send_initial_burst(struct sl_engine *e, struct sl_owned *o)
+static void send_initial_burst(struct sl_engine *e, struct sl_items *o)
 {
-    const uint32_t count = sl_news_first_peers(e, o);
+    const uint32_t count = sl_updates_initial_fanout(e, o);
     const uint64_t each_ns = FIRST_ROUNDS * e->config.gossip_interval_ns;
     uint8_t records[FIRST_BYTES - SL_HEADER_BYTES - SL_SUMMARY_BYTES];
-    struct sl_load own = {.frame = records}, head;
+    struct sl_packer own = {.frame = records}, head;
     struct sl_gossip_peers peers;
     struct sl_buffer buffer;
     if (count == 0 || o->initial_burst_ns > e->now_ns + (FIRST_BURST - 1) * each_ns)
         return;
-    sl_load_own(e, o, &own, sizeof(records));
-    if (own.length_bytes == 0 || sl_budget_soft_first(e) == 0)
+    sl_packer_add_local_updates(e, o, &own, sizeof(records));
+    if (own.length_bytes == 0 || sl_budget_kv_priority_bytes(e) == 0)
         return;
-    sl_gossip_pick(e, count, &peers);
+    sl_gossip_pick_peers(e, count, &peers);
     if (peers.count == 0 || !alloc_frame(e, o, &buffer, &head))
         return;
     memcpy(buffer.bytes + head.length_bytes, records, own.length_bytes);
     const uint32_t length = head.length_bytes + own.length_bytes;
-    sl_owned_charge(e, o, (uint64_t)length * peers.count);
-    sl_engine_send(e, &buffer, length, sl_owned_class(o), peers.to, peers.count);
-    sl_load_charge(e, o, &own, peers.count);
+    sl_items_charge_budget(e, o, (uint64_t)length * peers.count);
+    sl_engine_send(e, &buffer, length, sl_items_traffic_class(o), peers.to, peers.count);
+    sl_packer_count_sends(e, o, &own, peers.count);
     o->initial_burst_ns =
         (o->initial_burst_ns > e->now_ns ? o->initial_burst_ns : e->now_ns) + each_ns;
 }
 
-static bool has_piggyback(const struct sl_engine *e, const struct sl_owned *o)
+static bool has_piggyback(const struct sl_engine *e, const struct sl_items *o)
 {
     SL_MODULES_WITH (sl_modules, has_piggyback, m) {
         if (o->config.kind == SL_STORE_SOFT && m->has_piggyback(e))
@@ -317,7 +317,7 @@ static bool has_piggyback(const struct sl_engine *e, const struct sl_owned *o)
 }
 
 /* Return the number of bytes appended. */
-static uint32_t write_piggyback(struct sl_engine *e, const struct sl_owned *o, uint8_t *frame,
+static uint32_t write_piggyback(struct sl_engine *e, const struct sl_items *o, uint8_t *frame,
                                 uint32_t length_bytes, const struct sl_gossip_peers *peers)
 {
     if (o->config.kind != SL_STORE_SOFT)
@@ -330,13 +330,13 @@ static uint32_t write_piggyback(struct sl_engine *e, const struct sl_owned *o, u
 
 /*
  * Send one frame to each peer, and return true if it was full. When the store is busy, the round
- * counts as SL_SENDS_WHOLE sends despite its lower fanout.
+ * counts as SL_SENDS_EAGER sends despite its lower fanout.
  */
-static bool send_frame(struct sl_engine *e, struct sl_owned *o, const struct sl_gossip_peers *peers,
+static bool send_frame(struct sl_engine *e, struct sl_items *o, const struct sl_gossip_peers *peers,
                        uint32_t budget_bytes, bool with_piggyback)
 {
     struct sl_buffer buffer;
-    struct sl_load packer;
+    struct sl_packer packer;
     if (!alloc_frame(e, o, &buffer, &packer))
         return false;
     uint32_t piggyback_bytes =
@@ -346,66 +346,66 @@ static bool send_frame(struct sl_engine *e, struct sl_owned *o, const struct sl_
     if (limit > peers->pmtu_bytes)
         limit = peers->pmtu_bytes;
     if (limit > packer.length_bytes)
-        sl_load_news(e, o, &packer, limit, limit == peers->pmtu_bytes);
-    sl_owned_charge(e, o, (uint64_t)(packer.length_bytes - piggyback_bytes) * peers->count);
-    sl_engine_send(e, &buffer, packer.length_bytes, sl_owned_class(o), peers->to, peers->count);
-    sl_load_charge(e, o, &packer, sl_owned_is_busy(e, o) ? SL_SENDS_WHOLE : peers->count);
-    return sl_load_is_full(o, &packer);
+        sl_packer_add_updates(e, o, &packer, limit, limit == peers->pmtu_bytes);
+    sl_items_charge_budget(e, o, (uint64_t)(packer.length_bytes - piggyback_bytes) * peers->count);
+    sl_engine_send(e, &buffer, packer.length_bytes, sl_items_traffic_class(o), peers->to, peers->count);
+    sl_packer_count_sends(e, o, &packer, sl_items_is_busy(e, o) ? SL_SENDS_EAGER : peers->count);
+    return sl_packer_is_full(o, &packer);
 }
 
 /*
  * Module piggybacks need random peers, but half of a busy node's frames go to its successor. Send
  * them in a separate frame, about once per piggyback interval.
  */
-static void send_piggyback_frame(struct sl_engine *e, struct sl_owned *o)
+static void send_piggyback_frame(struct sl_engine *e, struct sl_items *o)
 {
     struct sl_gossip_peers peers;
     if (e->now_ns < o->piggyback_ns)
         return;
     o->piggyback_ns = e->now_ns + SL_PIGGYBACK_INTERVAL_NS * 3 / 4;
-    sl_gossip_pick(e, e->config.gossip_fanout, &peers);
+    sl_gossip_pick_peers(e, e->config.gossip_fanout, &peers);
     if (peers.count > 0)
         send_frame(e, o, &peers, 0, true);
 }
 
 /* Returns whether more updates are ready than the round could carry. */
-static bool send_round(struct sl_engine *e, struct sl_owned *o, bool has_updates, bool is_extra)
+static bool send_round(struct sl_engine *e, struct sl_items *o, bool has_updates, bool is_extra)
 {
-    const bool is_busy = sl_owned_is_busy(e, o);
+    const bool is_busy = sl_items_is_busy(e, o);
     const bool needs_piggyback_frame = is_busy && has_piggyback(e, o);
     const bool with_piggyback = !needs_piggyback_frame && !is_extra;
     if (needs_piggyback_frame)
         send_piggyback_frame(e, o);
-    const uint32_t budget = sl_owned_round_bytes(e, o);
+    const uint32_t budget = sl_items_round_budget(e, o);
     uint32_t fanout = has_updates ? e->config.gossip_fanout : 1;
     struct sl_gossip_peers peers;
-    if (is_busy && fanout > BUSY_PEERS && !sl_owned_has_urgent(o))
+    if (is_busy && fanout > BUSY_PEERS && !sl_items_has_urgent(o))
         fanout = BUSY_PEERS;
-    sl_gossip_pick(e, fanout, &peers);
-    sl_ring_add_next(e, &o->ring, fanout, &peers);
+    sl_gossip_pick_peers(e, fanout, &peers);
+    sl_ring_add_successor(e, &o->ring, fanout, &peers);
     o->pace.was_throttled |= has_updates && budget < SL_SMALL_FRAME_BYTES;
     bool is_full = false;
     if (peers.count > 0 && (budget > 0 || (with_piggyback && has_piggyback(e, o))))
         is_full = send_frame(e, o, &peers, budget, with_piggyback);
     if (is_busy)
-        sl_news_name_rest(o);
+        sl_updates_downgrade_to_haves(o);
     charge_round(e, o);
     return is_full || o->pace.is_batch_open;
 }
 
-static bool has_released_rumors(const struct sl_owned *o)
+static bool has_released_rumors(const struct sl_items *o)
 {
     const uint64_t *lists = o->rumors.used_lists;
     return (lists[SL_CLASS_POLICY] | lists[SL_CLASS_STATE] |
-            (lists[SL_CLASS_BULK] & ~(1ull << SL_SENDS_HELD))) != 0;
+            (lists[SL_CLASS_BULK] & ~(1ull << SL_SENDS_DELAYED))) != 0;
 }
 
-void sl_rounds_fire_extra(struct sl_engine *e, struct sl_owned *o)
+void sl_rounds_run_extra(struct sl_engine *e, struct sl_items *o)
 {
     if (e->phase >= SL_PHASE_LEFT)
         return;
-    sl_news_release(e, o);
-    (void)sl_wants_repeat(e, o);
+    sl_updates_release_batch(e, o);
+    (void)sl_wants_retry(e, o);
     for (uint32_t i = 0; i < STEP_ROUNDS_MAX && o->next_extra_ns <= e->now_ns; i++) {
         if (!has_released_rumors(o)) {
             charge_round(e, o);
@@ -421,7 +421,7 @@ void sl_rounds_fire_extra(struct sl_engine *e, struct sl_owned *o)
  * Estimate the propagation time of a typical update, which waits for half of the pacing gap. The
  * measured 99th percentile includes the whole gap.
  */
-static uint64_t estimate_propagation_ns(const struct sl_engine *e, const struct sl_owned *o)
+static uint64_t estimate_propagation_ns(const struct sl_engine *e, const struct sl_items *o)
 {
     const uint64_t measured_ns = sl_delays_p99_ns(&o->delays);
     const uint64_t wait_ns = o->pace.gap_ns / 2;
@@ -429,7 +429,7 @@ static uint64_t estimate_propagation_ns(const struct sl_engine *e, const struct 
     return measured_ns > min_ns + wait_ns ? measured_ns - wait_ns : min_ns;
 }
 
-static void publish_stats(struct sl_engine *e, const struct sl_owned *o)
+static void publish_stats(struct sl_engine *e, const struct sl_items *o)
 {
     __atomic_store_n(&e->stats.state_keys, o->store.totals.live_count, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.state_bytes, o->text_bytes, __ATOMIC_RELAXED);
@@ -437,7 +437,7 @@ static void publish_stats(struct sl_engine *e, const struct sl_owned *o)
                      __ATOMIC_RELAXED);
 }
 
-void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)
+void sl_rounds_run(struct sl_engine *e, struct sl_items *o)
 {
     const bool has_updates = sl_rumors_count(&o->rumors) > 0;
     o->last_round_ns = e->now_ns;
@@ -449,12 +449,12 @@ void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o)
     }
     if (e->phase >= SL_PHASE_LEFT)
         return;
-    sl_owners_recall_gone(e, o);
-    sl_news_release(e, o);
+    sl_originators_regossip_departed(e, o);
+    sl_updates_release_batch(e, o);
     if (o->has_local_updates)
         send_initial_burst(e, o);
     o->has_local_updates = false;
-    const bool has_open_wants = sl_wants_repeat(e, o);
+    const bool has_open_wants = sl_wants_retry(e, o);
     const bool is_empty = o->store.totals.item_count == 0;
     if (is_empty && !has_open_wants && o->pace.gap_ns == 0)
         return;

@@ -10,8 +10,8 @@
  * evenly paced, so a high limit causes neither long engine steps nor bursts that displace probes.
  *
  * A rumor's send count determines its stage:
- * - SL_SENDS_HELD: a local update that is waiting for the next batch (pace.h).
- * - Below SL_SENDS_WHOLE: the full record is pushed.
+ * - SL_SENDS_DELAYED: a local update that is waiting for the next batch (pace.h).
+ * - Below SL_SENDS_EAGER: the full record is pushed.
  * - Otherwise: the item is only announced with a HAVE (haves.h).
  */
 #include <stdbool.h>
@@ -22,17 +22,17 @@
 __BEGIN_DECLS
 
 struct sl_engine;
-struct sl_owned;
+struct sl_items;
 
 #define SL_PIGGYBACK_INTERVAL_NS 200000000ull
 
-void sl_rounds_fire(struct sl_engine *e, struct sl_owned *o);
+void sl_rounds_run(struct sl_engine *e, struct sl_items *o);
 
 /** Run the extra rounds that are due, up to a fixed number per engine step. */
-void sl_rounds_fire_extra(struct sl_engine *e, struct sl_owned *o);
+void sl_rounds_run_extra(struct sl_engine *e, struct sl_items *o);
 
 /** Return whether the bandwidth limit is high enough for extra rounds of this store. */
-bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_owned *o);
+bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_items *o);
 
 /* ---- Queueing updates ---- */
 
@@ -40,27 +40,27 @@ bool sl_rounds_allow_extra(const struct sl_engine *e, const struct sl_owned *o);
  * Full copies that each node pushes. These miss about e^-3, or 5%, of the members. HAVEs reach the
  * rest, so the number is independent of the cluster size.
  */
-#define SL_SENDS_WHOLE 3
+#define SL_SENDS_EAGER 3
 
 /* Queue an item that this node has written. */
-void sl_news_add_own(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref);
+void sl_updates_queue_local(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref);
 /*
  * Queue a received item for forwarding. allows_have is true if a HAVE can distinguish this version
  * from the previous one.
  */
-void sl_news_pass_on(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref,
+void sl_updates_forward(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref,
                      uint8_t hops, bool allows_have);
 /* Queue only a HAVE for an item that most members probably have. */
-void sl_news_name(struct sl_engine *e, struct sl_owned *o, const struct sl_owned_place *ref);
+void sl_updates_queue_have(struct sl_engine *e, struct sl_items *o, const struct sl_item_ref *ref);
 
 /* Release a batch of delayed local updates, if pacing allows it. */
-void sl_news_release(struct sl_engine *e, struct sl_owned *o);
+void sl_updates_release_batch(struct sl_engine *e, struct sl_items *o);
 /* Downgrade forwarded items that did not fit in this round to HAVEs, which are smaller. */
-void sl_news_name_rest(struct sl_owned *o);
+void sl_updates_downgrade_to_haves(struct sl_items *o);
 
 /* Return the fanout of an originator's initial burst, or 0 if a normal round is enough. */
-uint32_t sl_news_first_peers(const struct sl_engine *e, const struct sl_owned *o);
+uint32_t sl_updates_initial_fanout(const struct sl_engine *e, const struct sl_items *o);
 /* Schedule the next round as early as gossip_interval allows. */
-void sl_news_hasten(struct sl_engine *e, struct sl_owned *o);
+void sl_rounds_expedite(struct sl_engine *e, struct sl_items *o);
 
 __END_DECLS

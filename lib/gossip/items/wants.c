@@ -51,7 +51,7 @@ static uint32_t find_want(const struct sl_wants *wants, uint32_t id_high)
  */
 static bool is_unresponsive(const struct sl_wants *wants, uint32_t member_slot)
 {
-    return wants->retries[member_slot % SL_WANTS_SILENCES] >= TRIES_MAX - 1;
+    return wants->retries[member_slot % SL_WANTS_RETRY_COUNTERS] >= TRIES_MAX - 1;
 }
 
 /* Return the first free entry in the item's set, or else the last entry. */
@@ -90,9 +90,9 @@ static void update_loss_rate(struct sl_wants *wants, struct sl_want *want, bool 
     wants->loss_rate += has_reply ? 0 : SL_WANTS_ALL / SMOOTHING;
 }
 
-bool sl_wants_close(struct sl_wants *wants, const struct sl_state_record *record)
+bool sl_wants_complete(struct sl_wants *wants, const struct sl_state_record *record)
 {
-    const struct sl_have have = sl_have_of(record->id, record->word);
+    const struct sl_have have = sl_have_from_item(record->id, record->word);
     const uint32_t index = find_want(wants, have.id_high);
     if (index == NONE)
         return false;
@@ -104,7 +104,7 @@ bool sl_wants_close(struct sl_wants *wants, const struct sl_state_record *record
     if (want->tries > 0 && wants->in_flight > 0)
         wants->in_flight--;
     if (want->tries > 0)
-        wants->retries[want->member_slot % SL_WANTS_SILENCES] = 0;
+        wants->retries[want->member_slot % SL_WANTS_RETRY_COUNTERS] = 0;
     return want->tries > 0;
 }
 
@@ -124,7 +124,7 @@ static bool is_due(const struct sl_engine *e, const struct sl_want *want)
            (now_us(e) - want->sent_us) * 1000ull >= (round_ns > path_ns ? round_ns : path_ns);
 }
 
-static uint32_t mean_record_bytes(const struct sl_owned *o)
+static uint32_t mean_record_bytes(const struct sl_items *o)
 {
     const uint64_t mean_bytes = o->text_bytes / (o->store.totals.item_count + 1);
     return sl_state_record_bytes(0, (uint32_t)mean_bytes, o->keeps_signatures);
@@ -132,7 +132,7 @@ static uint32_t mean_record_bytes(const struct sl_owned *o)
 
 /* A peer replies to each WANT_ITEMS record with one frame, and the items that do not fit wait for a
  * retry. Under a high bandwidth limit, that wait would limit throughput, so requests are split. */
-static uint32_t items_per_request(const struct sl_engine *e, const struct sl_owned *o)
+static uint32_t items_per_request(const struct sl_engine *e, const struct sl_items *o)
 {
     if (!sl_rounds_allow_extra(e, o))
         return SL_HAVES_MAX;
@@ -140,7 +140,7 @@ static uint32_t items_per_request(const struct sl_engine *e, const struct sl_own
     return count > 0 ? count : 1;
 }
 
-static uint32_t request_frame_bytes(const struct sl_engine *e, const struct sl_owned *o,
+static uint32_t request_frame_bytes(const struct sl_engine *e, const struct sl_items *o,
                                     uint32_t count)
 {
     const uint32_t each = items_per_request(e, o);
@@ -148,7 +148,7 @@ static uint32_t request_frame_bytes(const struct sl_engine *e, const struct sl_o
 }
 
 /* Returns the new length of the frame. */
-static uint32_t append_requests(const struct sl_engine *e, const struct sl_owned *o, uint8_t *frame,
+static uint32_t append_requests(const struct sl_engine *e, const struct sl_items *o, uint8_t *frame,
                                 uint32_t length, const struct sl_haves *wanted)
 {
     const uint32_t each = items_per_request(e, o);
@@ -165,10 +165,10 @@ static uint32_t append_requests(const struct sl_engine *e, const struct sl_owned
  * Replies count against the bandwidth limit, so request only what the budget can absorb on top of
  * the items in flight.
  */
-static uint32_t affordable_items(struct sl_engine *e, struct sl_owned *o)
+static uint32_t affordable_items(struct sl_engine *e, struct sl_items *o)
 {
     const uint32_t each = mean_record_bytes(o);
-    const uint32_t items = (sl_owned_asked_bytes(e, o) + each - 1) / each;
+    const uint32_t items = (sl_items_request_budget(e, o) + each - 1) / each;
     return items > o->wants.in_flight ? items - o->wants.in_flight : 0;
 }
 
@@ -176,7 +176,7 @@ static uint32_t affordable_items(struct sl_engine *e, struct sl_owned *o)
  * Build a frame that requests up to *affordable of these items, and decrement that. Return the
  * frame's length, or 0 if there is nothing to send.
  */
-static uint32_t write_wants(struct sl_engine *e, struct sl_owned *o, struct sl_buffer *buffer,
+static uint32_t write_wants(struct sl_engine *e, struct sl_items *o, struct sl_buffer *buffer,
                             struct sl_haves *haves, uint32_t *affordable)
 {
     uint32_t length;
@@ -184,7 +184,7 @@ static uint32_t write_wants(struct sl_engine *e, struct sl_owned *o, struct sl_b
         haves->count = (uint8_t)*affordable;
         o->pace.was_throttled = true;
     }
-    if (haves->count == 0 || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, buffer, &length))
+    if (haves->count == 0 || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, buffer, &length))
         return 0;
     *affordable -= haves->count;
     o->wants.in_flight += haves->count;
@@ -204,13 +204,13 @@ static uint32_t write_wants(struct sl_engine *e, struct sl_owned *o, struct sl_b
     return append_requests(e, o, buffer->bytes, length, haves);
 }
 
-void sl_wants_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
+void sl_wants_request_missing(struct sl_engine *e, struct sl_items *o, uint32_t member_slot,
                   const struct sl_input *input, struct sl_haves *announced)
 {
     struct sl_buffer buffer;
     uint32_t affordable = affordable_items(e, o);
     uint8_t due = 0;
-    sl_lacking_filter(&o->store, announced);
+    sl_haves_filter_missing(&o->store, announced);
     if (announced->count == 0)
         return;
     const bool is_distrusted = is_unresponsive(&o->wants, member_slot);
@@ -223,14 +223,14 @@ void sl_wants_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
             announced->all[due++] = announced->all[i];
     }
     const uint32_t bytes = request_frame_bytes(e, o, due);
-    announced->count = bytes <= sl_engine_answer_bytes(e, input, sl_owned_class(o)) ? due : 0;
+    announced->count = bytes <= sl_engine_max_reply_bytes(e, input, sl_items_traffic_class(o)) ? due : 0;
     const uint32_t length = write_wants(e, o, &buffer, announced, &affordable);
     if (length > 0)
-        sl_engine_answer(e, input, &buffer, length, sl_owned_class(o), 0);
-    sl_news_hasten(e, o);
+        sl_engine_send_reply(e, input, &buffer, length, sl_items_traffic_class(o), 0);
+    sl_rounds_expedite(e, o);
 }
 
-void sl_wants_ask_once(struct sl_engine *e, struct sl_owned *o, const struct sl_endpoint *to,
+void sl_wants_request_once(struct sl_engine *e, struct sl_items *o, const struct sl_endpoint *to,
                        struct sl_haves *wanted)
 {
     struct sl_buffer buffer;
@@ -239,8 +239,8 @@ void sl_wants_ask_once(struct sl_engine *e, struct sl_owned *o, const struct sl_
         open_want(&o->wants, wanted->all[i])->member_slot = SL_SLOT_NONE;
     const uint32_t length = write_wants(e, o, &buffer, wanted, &affordable);
     if (length > 0)
-        sl_engine_send(e, &buffer, length, sl_owned_class(o), to, 1);
-    sl_news_hasten(e, o);
+        sl_engine_send(e, &buffer, length, sl_items_traffic_class(o), to, 1);
+    sl_rounds_expedite(e, o);
 }
 
 /* ---- Retries ---- */
@@ -255,7 +255,7 @@ struct retries {
     uint32_t count;
 };
 
-static void add_retry(const struct sl_owned *o, struct retries *retries, const struct sl_want *want)
+static void add_retry(const struct sl_items *o, struct retries *retries, const struct sl_want *want)
 {
     uint32_t i = 0;
     while (i < retries->count && retries->all[i].member_slot != want->member_slot)
@@ -279,7 +279,7 @@ static bool may_retry(const struct sl_engine *e, const struct sl_want *want)
 }
 
 /* Collect the WANTs that are due, and drop hopeless ones. Return true if any were outstanding. */
-static bool collect_retries(const struct sl_engine *e, struct sl_owned *o, struct retries *retries)
+static bool collect_retries(const struct sl_engine *e, struct sl_items *o, struct retries *retries)
 {
     struct sl_wants *wants = &o->wants;
     uint64_t any = 0;
@@ -302,7 +302,7 @@ static bool collect_retries(const struct sl_engine *e, struct sl_owned *o, struc
     return any != 0;
 }
 
-bool sl_wants_repeat(struct sl_engine *e, struct sl_owned *o)
+bool sl_wants_retry(struct sl_engine *e, struct sl_items *o)
 {
     struct retries retries;
     retries.count = 0;
@@ -312,11 +312,11 @@ bool sl_wants_repeat(struct sl_engine *e, struct sl_owned *o)
     for (uint32_t i = 0; i < retries.count; i++) {
         struct retry *retry = &retries.all[i];
         const struct sl_endpoint to = sl_engine_endpoint(e, retry->member_slot);
-        uint8_t *retry_count = &o->wants.retries[retry->member_slot % SL_WANTS_SILENCES];
+        uint8_t *retry_count = &o->wants.retries[retry->member_slot % SL_WANTS_RETRY_COUNTERS];
         struct sl_buffer buffer;
         const uint32_t length = write_wants(e, o, &buffer, &retry->haves, &affordable);
         if (length > 0)
-            sl_engine_send(e, &buffer, length, sl_owned_class(o), &to, 1);
+            sl_engine_send(e, &buffer, length, sl_items_traffic_class(o), &to, 1);
         *retry_count = (uint8_t)(*retry_count + (retry->haves.count > 0));
     }
     return true;

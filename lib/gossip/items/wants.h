@@ -15,7 +15,7 @@ __BEGIN_DECLS
 struct sl_endpoint;
 struct sl_engine;
 struct sl_input;
-struct sl_owned;
+struct sl_items;
 struct sl_state_record;
 
 /* Maximum outstanding WANTs. */
@@ -23,7 +23,7 @@ struct sl_state_record;
 /* 1.0 in Q16 fixed point. */
 #define SL_WANTS_ALL      65536u
 /* Number of per-member retry counters, which are indexed by slot modulo this. */
-#define SL_WANTS_SILENCES 256
+#define SL_WANTS_RETRY_COUNTERS 256
 
 struct sl_want {
     uint32_t id_high;
@@ -40,7 +40,7 @@ struct sl_wants {
     uint32_t loss_rate;                 /* moving average of requests without a reply, in Q16 */
     uint32_t in_flight;                    /* WANTs in flight; recounted every round */
     uint32_t next_word;                  /* where the retry scan starts in `open` */
-    uint8_t retries[SL_WANTS_SILENCES]; /* retries to a member since its last reply */
+    uint8_t retries[SL_WANTS_RETRY_COUNTERS]; /* retries to a member since its last reply */
     struct sl_want all[SL_WANTS_MAX];
 };
 
@@ -51,17 +51,17 @@ static inline void sl_wants_create(struct sl_wants *wants)
 }
 
 /* Request the announced items that this node lacks from the sender of `input`. */
-void sl_wants_ask(struct sl_engine *e, struct sl_owned *o, uint32_t member_slot,
+void sl_wants_request_missing(struct sl_engine *e, struct sl_items *o, uint32_t member_slot,
                   const struct sl_input *input, struct sl_haves *announced);
 /*
  * Request any version of items that the peer has not announced. It may not have them, so these
  * WANTs are not retried.
  */
-void sl_wants_ask_once(struct sl_engine *e, struct sl_owned *o, const struct sl_endpoint *to,
+void sl_wants_request_once(struct sl_engine *e, struct sl_items *o, const struct sl_endpoint *to,
                        struct sl_haves *wanted);
 /* Send deferred and timed-out WANTs. Return true if any were outstanding. Call this every round. */
-bool sl_wants_repeat(struct sl_engine *e, struct sl_owned *o);
+bool sl_wants_retry(struct sl_engine *e, struct sl_items *o);
 /* Complete the WANT that this record satisfies. Return true if one had been sent. */
-bool sl_wants_close(struct sl_wants *wants, const struct sl_state_record *record);
+bool sl_wants_complete(struct sl_wants *wants, const struct sl_state_record *record);
 
 __END_DECLS

@@ -20,7 +20,7 @@
 /* Extra bytes for expired records that await an RCU grace period. */
 #define SPARE_BYTES (1u << 17)
 
-#define KEPT_MS      (SL_USER_EVENT_KEPT_NS / 1000000)
+#define KEPT_MS      (SL_USER_EVENT_RETENTION_NS / 1000000)
 #define CLOCK_SKEW_S 600
 
 /* One member may originate at most 1/MEMBER_SHARE of the stored events. */
@@ -32,7 +32,7 @@
  */
 #define SENDER_SHARE 2
 
-static void deliver_event(struct sl_engine *e, const struct sl_owned_cold *cold)
+static void deliver_event(struct sl_engine *e, const struct sl_items_cold *cold)
 {
     const uint8_t *value = (const uint8_t *)cold->text + cold->key_bytes;
     uint32_t slot = sl_view_find(e->view, cold->originator_id, NULL);
@@ -70,10 +70,10 @@ static bool is_within_limits(const struct sl_state_record *r)
  * Events from before this node started are not delivered. Their age is derived from the remaining
  * TTL, so it does not depend on clock synchronization.
  */
-static bool was_sent_after_startup(const struct sl_engine *e, const struct sl_owned_cold *cold)
+static bool was_sent_after_startup(const struct sl_engine *e, const struct sl_items_cold *cold)
 {
-    const uint64_t left_ns = sl_owned_left_ms(cold, e->now_ns) * 1000000ull;
-    return left_ns + (e->now_ns - e->started_ns) >= SL_USER_EVENT_KEPT_NS;
+    const uint64_t left_ns = sl_items_ttl_left_ms(cold, e->now_ns) * 1000000ull;
+    return left_ns + (e->now_ns - e->started_ns) >= SL_USER_EVENT_RETENTION_NS;
 }
 
 /*
@@ -87,8 +87,8 @@ static uint64_t max_lamport_time(const struct sl_engine *e, uint64_t ago_s)
 }
 
 /* Advance the Lamport clock and deliver a new event. */
-static void handle_item_change(struct sl_engine *e, struct sl_owned *o,
-                               const struct sl_owned_change *change)
+static void handle_item_change(struct sl_engine *e, struct sl_items *o,
+                               const struct sl_items_change *change)
 {
     if (!change->is_new)
         return;
@@ -103,7 +103,7 @@ static void handle_item_change(struct sl_engine *e, struct sl_owned *o,
         deliver_event(e, change->cold);
 }
 
-void sl_events_ask_for_sender(struct sl_engine *e, const struct sl_input *input)
+void sl_events_request_unknown_originator(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_record_cursor cursor = {input->records, input->records + input->records_bytes};
     struct sl_state_record r;
@@ -114,15 +114,15 @@ void sl_events_ask_for_sender(struct sl_engine *e, const struct sl_input *input)
         const uint8_t *record = cursor.at - length;
         if (*record == SL_RECORD_EVENT && sl_state_record_read(record, length, &r) &&
             sl_view_word(e->view, r.originator_id) == 0)
-            sl_admission_ask(e, input, r.originator_id);
+            sl_admission_request_claim(e, input, r.originator_id);
     }
 }
 
 bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
-                      const struct sl_owned_shared *shared)
+                      const struct sl_items_shared *shared)
 {
     const struct sl_config *c = &e->config;
-    const struct sl_owned_config config = {
+    const struct sl_items_config config = {
         .kind = SL_STORE_EVENTS,
         .record_type = SL_RECORD_EVENT,
         .max_items = c->max_events,
@@ -136,7 +136,7 @@ bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
         .is_within_limits = is_within_limits,
         .shared = shared,
     };
-    return sl_owned_create(e, arena, &config);
+    return sl_items_create(e, arena, &config);
 }
 
 int sl_user_event_check(const struct sl_user_event *event, uint32_t bytes)
@@ -153,25 +153,25 @@ static int validate_command(const struct sl_engine *e, const struct sl_user_even
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
-    if (sl_owned_of(e, SL_STORE_EVENTS) == NULL)
+    if (sl_items_get_store(e, SL_STORE_EVENTS) == NULL)
         return -EOPNOTSUPP;
     return sl_user_event_check(event, bytes);
 }
 
 /* Return 0 if an event of this size is within the sender's limits, or -EDQUOT or -ENOSPC. */
-static int check_quota(const struct sl_engine *e, const struct sl_owned *o, uint32_t bytes)
+static int check_quota(const struct sl_engine *e, const struct sl_items *o, uint32_t bytes)
 {
-    const struct sl_owned_config *c = &o->config;
+    const struct sl_items_config *c = &o->config;
     const uint32_t own_items = o->originators[e->self_slot].item_count + 1;
     const uint32_t own_bytes = o->originators[e->self_slot].bytes + bytes;
     const uint64_t all_items = o->store.totals.item_count + 1;
-    const uint64_t all_bytes = o->text_bytes + bytes + all_items * sizeof(struct sl_owned_cold);
+    const uint64_t all_bytes = o->text_bytes + bytes + all_items * sizeof(struct sl_items_cold);
     if (own_items > c->max_items_each / SENDER_SHARE || own_bytes > c->bytes_each / SENDER_SHARE)
         return -EDQUOT;
     /* Light users get a reserve, so that a few busy members cannot lock out all others. */
     const bool is_light_user =
-        own_items <= SL_OWNED_LITTLE_ITEMS && own_bytes <= SL_OWNED_LITTLE_BYTES;
-    const uint32_t more = is_light_user ? SL_OWNED_LITTLE_SHARE : UINT32_MAX;
+        own_items <= SL_LIGHT_USER_ITEMS && own_bytes <= SL_LIGHT_USER_BYTES;
+    const uint32_t more = is_light_user ? SL_LIGHT_USER_SHARE : UINT32_MAX;
     if (all_items > c->max_items / SENDER_SHARE + c->max_items / more ||
         all_bytes > c->bytes / SENDER_SHARE + c->bytes / more)
         return -ENOSPC;
@@ -181,14 +181,14 @@ static int check_quota(const struct sl_engine *e, const struct sl_owned *o, uint
 int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_user_event *event = arguments;
-    struct sl_owned *o = sl_owned_of(e, SL_STORE_EVENTS);
+    struct sl_items *o = sl_items_get_store(e, SL_STORE_EVENTS);
     uint8_t text[KEY_BYTES + 1 + SL_NAME_BYTES_MAX + SL_USER_EVENT_BYTES_MAX];
     int error = validate_command(e, event, bytes);
     if (error)
         return error;
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
-    uint64_t version = sl_own_version(e, o);
+    uint64_t version = sl_items_next_version(e, o);
     sl_be64_store(text, o->lamport_time + 1);
     sl_be32_store(text + TIME_BYTES, (uint32_t)version);
     text[KEY_BYTES] = event->name_bytes;
@@ -204,5 +204,5 @@ int sl_user_event_send(struct sl_engine *e, uint64_t now_ns, const void *argumen
         .text = (const char *)text,
     };
     error = check_quota(e, o, (uint32_t)r.key_bytes + r.value_bytes);
-    return error ? error : sl_own_set(e, o, &r);
+    return error ? error : sl_items_set_local(e, o, &r);
 }

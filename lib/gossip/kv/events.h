@@ -16,7 +16,7 @@ struct sl_engine;
 
 /* Return false in a sizing run or if the arena is too small. */
 bool sl_events_create(struct sl_engine *e, struct sl_arena *arena,
-                      const struct sl_owned_shared *shared);
+                      const struct sl_items_shared *shared);
 
 struct sl_input;
 
@@ -24,6 +24,6 @@ struct sl_input;
  * Request the member record for events whose originator is unknown. Membership syncs omit dead and
  * left members, but event syncs include their events. The next sync redelivers those.
  */
-void sl_events_ask_for_sender(struct sl_engine *e, const struct sl_input *input);
+void sl_events_request_unknown_originator(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -18,14 +18,14 @@
 /*
  * Claims omit tags with a TTL, which may vanish, and oversized ones, which may exceed a path MTU.
  */
-static bool is_advertised_tag(const struct sl_owned_cold *cold)
+static bool is_advertised_tag(const struct sl_items_cold *cold)
 {
     return !cold->has_ttl && cold->value_bytes <= SL_TAGS_BYTES_MAX &&
            cold->key_bytes > SL_TAG_PREFIX_BYTES &&
            memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) == 0;
 }
 
-uint32_t sl_pending_digest(const struct sl_engine *e, const struct sl_owned_cold *cold)
+uint32_t sl_pending_tag_digest(const struct sl_engine *e, const struct sl_items_cold *cold)
 {
     const size_t bytes = (size_t)cold->key_bytes + cold->value_bytes;
     return is_advertised_tag(cold)
@@ -37,18 +37,18 @@ uint32_t sl_pending_digest(const struct sl_engine *e, const struct sl_owned_cold
  * Build tag info from the member's stored tags. If there are too many, the oldest win; those are
  * the configured ones.
  */
-static struct sl_tag_note build_tag_info(const struct sl_engine *e, uint32_t slot)
+static struct sl_tag_info build_tag_info(const struct sl_engine *e, uint32_t slot)
 {
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
-    struct sl_tag_note info = {.since = UINT32_MAX, .digest = o->originators[slot].digest};
+    const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
+    struct sl_tag_info info = {.since = UINT32_MAX, .digest = o->originators[slot].digest};
     uint32_t found = 0;
     for (uint32_t next = o->originators[slot].first; next != 0; next = o->next_by_originator[next - 1]) {
         const uint64_t id = sl_store_slot_id(&o->store, next - 1);
         const uint64_t word = sl_store_slot_word(&o->store, next - 1);
-        if (!sl_owned_is_kept(word) || !is_advertised_tag(sl_owned_cold(o, next - 1, id, word)))
+        if (!sl_items_is_present(word) || !is_advertised_tag(sl_items_cold(o, next - 1, id, word)))
             continue;
-        info.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_have_of(id, word).id_high;
-        info.since = sl_owned_moment(word) < info.since ? sl_owned_moment(word) : info.since;
+        info.ids_high[found++ % SL_TAGS_NAMED_MAX] = sl_have_from_item(id, word).id_high;
+        info.since = sl_items_coarse_timestamp(word) < info.since ? sl_items_coarse_timestamp(word) : info.since;
     }
     info.count = found < SL_TAGS_NAMED_MAX ? found : SL_TAGS_NAMED_MAX;
     return info;
@@ -57,21 +57,21 @@ static struct sl_tag_note build_tag_info(const struct sl_engine *e, uint32_t slo
 /* Return false if there is no space for the new claim. */
 static bool advertise_tags(struct sl_engine *e)
 {
-    if (sl_owned_of(e, SL_STORE_SOFT)->originators[e->self_slot].digest == e->member->tags.digest)
+    if (sl_items_get_store(e, SL_STORE_SOFT)->originators[e->self_slot].digest == e->member->tags.digest)
         return true;
-    const struct sl_tag_note info = build_tag_info(e, e->self_slot);
+    const struct sl_tag_info info = build_tag_info(e, e->self_slot);
     e->pending.claim_ns = e->now_ns + (e->phase < SL_PHASE_MEMBER ? 0 : CLAIM_INTERVAL_NS);
-    return sl_self_claim_tags(e, &info);
+    return sl_self_advertise_tags(e, &info);
 }
 
-void sl_pending_claim_fire(struct sl_engine *e)
+void sl_pending_update_claim(struct sl_engine *e)
 {
     static const uint8_t fields[SL_SERVICE_COUNT] = {[SL_SERVICE_DRAINING] = SL_FIELD_NOT_SERVING,
                                                      [SL_SERVICE_MAINTENANCE] =
                                                          SL_FIELD_NOT_SERVING,
                                                      [SL_SERVICE_UNHEALTHY] = SL_FIELD_UNHEALTHY};
     if (e->phase < SL_PHASE_LEAVING &&
-        !(advertise_tags(e) && sl_self_claim_service(e, fields[e->services[e->self_slot]])))
+        !(advertise_tags(e) && sl_self_advertise_service(e, fields[e->services[e->self_slot]])))
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns + CLAIM_INTERVAL_NS);
 }
 
@@ -81,29 +81,29 @@ void sl_pending_claim_fire(struct sl_engine *e)
 #define MISSING_MAX (SL_TAGS_NAMED_MAX + 1)
 
 /* Add the item to `missing` if it is not stored, or if the stored version predates `since`. */
-static void add_if_missing(const struct sl_owned *o, uint32_t id_high, uint32_t since,
+static void add_if_missing(const struct sl_items *o, uint32_t id_high, uint32_t since,
                            struct sl_haves *missing)
 {
     const struct sl_have have = {.id_high = id_high};
     struct sl_table_item stored;
-    if (!sl_lacking_find(&o->store, have, &stored) || sl_owned_moment(stored.word) < since)
+    if (!sl_have_find_item(&o->store, have, &stored) || sl_items_coarse_timestamp(stored.word) < since)
         missing->all[missing->count++] = have;
 }
 
 /* Add the items that the claim requires and this node lacks. Return true if there are any. */
 static bool find_missing(const struct sl_engine *e, uint32_t slot, struct sl_haves *missing)
 {
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
+    const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
     const struct sl_identity identity = sl_cold_identity(cold);
-    const struct sl_tag_note info = sl_identity_tag_note(&identity);
+    const struct sl_tag_info info = sl_identity_tag_info(&identity);
     const uint32_t count_before = missing->count;
     for (uint32_t i = 0; i < info.count; i++)
         add_if_missing(o, info.ids_high[i], info.since, missing);
     if (e->services[slot] & SL_SERVICE_BY_CLAIM) {
         const uint64_t id =
             sl_item_id(&e->cluster, cold->id, SL_SERVICE_KEY, sizeof(SL_SERVICE_KEY) - 1);
-        add_if_missing(o, sl_have_of(id, 0).id_high, 0, missing);
+        add_if_missing(o, sl_have_from_item(id, 0).id_high, 0, missing);
     }
     return missing->count > count_before;
 }
@@ -119,8 +119,8 @@ static bool has_digest_mismatch(const struct sl_engine *e, uint32_t slot)
 {
     const struct sl_identity identity = sl_cold_identity(sl_view_cold(e->view, slot));
     return e->pending.states[slot] != SL_PENDING_OVERDUE &&
-           sl_owned_of(e, SL_STORE_SOFT)->originators[slot].digest !=
-               sl_identity_tag_note(&identity).digest;
+           sl_items_get_store(e, SL_STORE_SOFT)->originators[slot].digest !=
+               sl_identity_tag_info(&identity).digest;
 }
 
 /* If the digest differs, request all stored tags, since any may be stale, and return true. */
@@ -128,7 +128,7 @@ static bool find_outdated(const struct sl_engine *e, uint32_t slot, struct sl_ha
 {
     if (!has_digest_mismatch(e, slot))
         return false;
-    const struct sl_tag_note stored = build_tag_info(e, slot);
+    const struct sl_tag_info stored = build_tag_info(e, slot);
     for (uint32_t i = 0; i < stored.count; i++)
         missing->all[missing->count++] = (struct sl_have){.id_high = stored.ids_high[i]};
     return true;
@@ -148,7 +148,7 @@ static void set_state(struct sl_engine *e, uint32_t slot, enum sl_pending_state 
     __atomic_store_n(&p->states[slot], (uint8_t)state, __ATOMIC_RELAXED);
     p->count += (uint32_t)(state != SL_PENDING_NOT) - (before != SL_PENDING_NOT);
     p->awaited -= before == SL_PENDING_AWAITED;
-    sl_engine_note_member(e, slot);
+    sl_engine_mark_member_dirty(e, slot);
     if (before == SL_PENDING_AWAITED)
         p->progress_ns = e->now_ns;
     if (before == SL_PENDING_AWAITED && p->awaited == 0)
@@ -188,7 +188,7 @@ void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint6
         schedule_request(e);
 }
 
-void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *change)
+void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_change *change)
 {
     const uint32_t slot = sl_view_find(e->view, change->cold->originator_id, NULL);
     if (slot == SL_SLOT_NONE)
@@ -221,7 +221,7 @@ static uint32_t transition_all(struct sl_engine *e, enum sl_pending_state from,
     if (count > 0)
         e->pending.progress_ns = e->now_ns;
     if (count > 0 && to == SL_PENDING_OVERDUE) /* only this transition is visible to readers */
-        sl_engine_note_change(e, 0);
+        sl_engine_mark_changed(e, 0);
     return count;
 }
 
@@ -246,21 +246,21 @@ static void request_missing_tags(struct sl_engine *e)
 {
     struct sl_gossip_peers peers;
     uint32_t members_left = e->pending.count;
-    sl_gossip_pick(e, REQUEST_PEERS, &peers);
+    sl_gossip_pick_peers(e, REQUEST_PEERS, &peers);
     for (uint32_t i = 0; i < peers.count && members_left > 0; i++) {
         struct sl_haves missing = {.kind = SL_STORE_SOFT};
         collect_missing(e, &missing, &members_left);
-        sl_wants_ask_once(e, sl_owned_of(e, SL_STORE_SOFT), &peers.to[i], &missing);
+        sl_wants_request_once(e, sl_items_get_store(e, SL_STORE_SOFT), &peers.to[i], &missing);
     }
 }
 
-void sl_pending_fire(struct sl_engine *e)
+void sl_pending_handle_timer(struct sl_engine *e)
 {
     struct sl_pending *p = &e->pending;
     const bool is_early = e->phase == SL_PHASE_JOINING && !e->has_view;
     if (p->count == 0 || e->phase >= SL_PHASE_LEAVING)
         return;
-    if (p->awaited > 0 && e->now_ns - p->progress_ns >= SL_TAGS_PATIENCE_NS)
+    if (p->awaited > 0 && e->now_ns - p->progress_ns >= SL_TAGS_TIMEOUT_NS)
         p->awaited -= transition_all(e, SL_PENDING_AWAITED, SL_PENDING_OVERDUE);
     else if (p->awaited == 0 && !is_early)
         p->awaited = transition_all(e, SL_PENDING_NEW, SL_PENDING_AWAITED);

@@ -8,7 +8,7 @@
  * requests the tags from peers. A claim of not serving likewise requires the service key.
  *
  * Pending members are awaited in batches. A wait ends when all are complete, or when none has
- * completed for SL_TAGS_PATIENCE_NS; the rest become overdue. A join completes after the first
+ * completed for SL_TAGS_TIMEOUT_NS; the rest become overdue. A join completes after the first
  * wait. Engine thread only.
  */
 #include "lib/gossip/items/owned.h"
@@ -18,12 +18,12 @@ __BEGIN_DECLS
 /* Member observer that decides whether a changed member is pending. */
 void sl_pending_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 /* Handle a change to a local or remote tag. */
-void sl_pending_note_tag(struct sl_engine *e, const struct sl_owned_change *change);
+void sl_pending_handle_tag_change(struct sl_engine *e, const struct sl_items_change *change);
 /* Request missing tags, and end the current wait if it has timed out. */
-void sl_pending_fire(struct sl_engine *e);
+void sl_pending_handle_timer(struct sl_engine *e);
 /* Return an item's contribution to the tag digest. This is the kv store's `digest_of` callback. */
-uint32_t sl_pending_digest(const struct sl_engine *e, const struct sl_owned_cold *cold);
+uint32_t sl_pending_tag_digest(const struct sl_engine *e, const struct sl_items_cold *cold);
 /* Update the local claim to match the local tags and service state. */
-void sl_pending_claim_fire(struct sl_engine *e);
+void sl_pending_update_claim(struct sl_engine *e);
 
 __END_DECLS

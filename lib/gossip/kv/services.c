@@ -37,7 +37,7 @@ static bool is_valid_duration(enum sl_service service, bool has_end, uint64_t fo
     return has_end ? for_ns <= SL_MAINTENANCE_NS_MAX : service != SL_SERVICE_MAINTENANCE;
 }
 
-bool sl_service_keeps_limits(const struct sl_state_record *r)
+bool sl_service_is_valid_record(const struct sl_state_record *r)
 {
     return is_valid_duration(parse_service(r->text + r->key_bytes, r->value_bytes), r->has_ttl,
                              r->left_ms * 1000000ull);
@@ -89,25 +89,25 @@ static void update_service(struct sl_engine *e, uint32_t slot, enum sl_service b
     if (entry == stored)
         return;
     __atomic_store_n(&e->services[slot], entry, __ATOMIC_RELAXED);
-    sl_engine_note_member(e, slot);
+    sl_engine_mark_member_dirty(e, slot);
     if (slot == e->self_slot)
-        sl_pending_claim_fire(e);
+        sl_pending_update_claim(e);
     if (!(entry & SL_SERVICE_BY_CLAIM))
         emit_service_event(e, slot, by_key);
 }
 
-void sl_service_note(struct sl_engine *e, const struct sl_owned_change *change)
+void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_change *change)
 {
     const char *value = change->cold->text + change->cold->key_bytes;
     const uint32_t slot = sl_view_find(e->view, change->cold->originator_id, NULL);
-    sl_engine_note_change(e, change->cold->originator_id); /* only the list of checks may differ */
+    sl_engine_mark_changed(e, change->cold->originator_id); /* only the list of checks may differ */
     if (slot != SL_SLOT_NONE)
         update_service(e, slot,
-                       change->type == SL_OWNED_SET
+                       change->type == SL_ITEMS_SET
                            ? parse_service(value, change->cold->value_bytes)
                            : SL_SERVICE_SERVING);
     /* A timed drain has expired. The store cannot be written from its own callback. */
-    if (slot == e->self_slot && change->type != SL_OWNED_SET && e->failed_checks[0] != '\0') {
+    if (slot == e->self_slot && change->type != SL_ITEMS_SET && e->failed_checks[0] != '\0') {
         e->is_service_key_stale = true;
         sl_timer_set(&e->timers, &e->pending.claim_timer, e->now_ns);
     }
@@ -141,7 +141,7 @@ static bool get_key(const struct sl_engine *e, uint64_t id, uint64_t now_ns,
 
 void sl_service_refresh(struct sl_engine *e)
 {
-    sl_pending_claim_fire(e);
+    sl_pending_update_claim(e);
     if (!e->is_service_key_stale || e->phase >= SL_PHASE_LEAVING)
         return;
     struct sl_soft_item item;
@@ -176,7 +176,7 @@ void sl_service_get_failed_checks(const struct sl_engine *e, uint64_t id, uint64
 {
     struct sl_soft_item item;
     names[0] = '\0';
-    if (sl_service_of(e, id) == SL_SERVICE_SERVING || !get_key(e, id, now_ns, &item))
+    if (sl_service_get_state(e, id) == SL_SERVICE_SERVING || !get_key(e, id, now_ns, &item))
         return;
     item.value[item.value_bytes] = '\0';
     const char *space = strchr((const char *)item.value, ' ');
@@ -206,7 +206,7 @@ int sl_service_announce(struct sl_engine *e, uint64_t now_ns, const void *argume
     return sl_service_write(e, now_ns, command);
 }
 
-enum sl_service sl_service_of(const struct sl_engine *e, uint64_t id)
+enum sl_service sl_service_get_state(const struct sl_engine *e, uint64_t id)
 {
     uint32_t slot = sl_view_find(e->view, id, NULL);
     return slot == SL_SLOT_NONE

@@ -20,9 +20,9 @@ __BEGIN_DECLS
 
 bool sl_service_is_key(const char *key, uint32_t key_bytes);
 /* Return true if a received service key has a duration that sl_service_announce() would allow. */
-bool sl_service_keeps_limits(const struct sl_state_record *record);
+bool sl_service_is_valid_record(const struct sl_state_record *record);
 /* Handle a change to a member's service key. */
-void sl_service_note(struct sl_engine *e, const struct sl_owned_change *change);
+void sl_service_handle_key_change(struct sl_engine *e, const struct sl_items_change *change);
 
 /* Like sl_service_announce(), but only sets the key. The command must be valid. */
 int sl_service_write(struct sl_engine *e, uint64_t now_ns,

@@ -15,13 +15,13 @@
 /* ---- reporting changes ---- */
 
 /* Fill in everything except the value bytes. Safe on any thread. */
-static void copy_metadata(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
+static void copy_metadata(const struct sl_items_cold *cold, uint64_t word, uint64_t now_ns,
                           struct sl_soft_item *out)
 {
     out->id = cold->id;
     out->originator_id = cold->originator_id;
     out->version = sl_item_version(word);
-    out->left_ns = cold->has_ttl ? sl_owned_left_ms(cold, now_ns) * 1000000ull : 0;
+    out->left_ns = cold->has_ttl ? sl_items_ttl_left_ms(cold, now_ns) * 1000000ull : 0;
     out->type = cold->is_number ? SL_VALUE_NUMBER : SL_VALUE_BYTES;
     out->is_orphan = (word & SL_ITEM_HIDDEN) != 0;
     out->key_bytes = cold->key_bytes;
@@ -32,23 +32,23 @@ static void copy_metadata(const struct sl_owned_cold *cold, uint64_t word, uint6
     out->value_bytes = cold->is_number ? 0 : cold->value_bytes;
 }
 
-static void notify_watches(const struct sl_engine *e, const struct sl_owned_change *change)
+static void notify_watches(const struct sl_engine *e, const struct sl_items_change *change)
 {
     static const enum sl_node_change_type types[] = {
-        [SL_OWNED_SET] = SL_NODE_CHANGE_SET,
-        [SL_OWNED_DELETED] = SL_NODE_CHANGE_DELETED,
-        [SL_OWNED_EXPIRED] = SL_NODE_CHANGE_EXPIRED,
-        [SL_OWNED_FORGOTTEN] = SL_NODE_CHANGE_FORGOTTEN,
+        [SL_ITEMS_SET] = SL_NODE_CHANGE_SET,
+        [SL_ITEMS_DELETE] = SL_NODE_CHANGE_DELETED,
+        [SL_ITEMS_EXPIRE] = SL_NODE_CHANGE_EXPIRED,
+        [SL_ITEMS_ERASE] = SL_NODE_CHANGE_FORGOTTEN,
     };
     struct sl_soft_item item;
     copy_metadata(change->cold, change->word, e->now_ns, &item);
-    if (change->type != SL_OWNED_SET)
+    if (change->type != SL_ITEMS_SET)
         item.value_bytes = 0;
     sl_watch_add(&e->watches, types[change->type], sl_engine_wall_us(e) * 1000, &item,
                  change->cold->text + change->cold->key_bytes);
 }
 
-static void emit_value_event(struct sl_engine *e, const struct sl_owned_cold *cold)
+static void emit_value_event(struct sl_engine *e, const struct sl_items_cold *cold)
 {
     const size_t prefix_bytes = strlen(e->config.watch);
     struct sl_event event = {.type = SL_EVENT_VALUE,
@@ -64,29 +64,29 @@ static void emit_value_event(struct sl_engine *e, const struct sl_owned_cold *co
 
 static bool is_tag_key(const char *key, uint32_t key_bytes)
 {
-    return sl_soft_is_under(key, key_bytes, SL_TAG_PREFIX);
+    return sl_key_has_prefix(key, key_bytes, SL_TAG_PREFIX);
 }
 
 /* Dispatch a change to the service and tag code, the modules, and the subscribers. */
-static void handle_item_change(struct sl_engine *e, struct sl_owned *o,
-                               const struct sl_owned_change *change)
+static void handle_item_change(struct sl_engine *e, struct sl_items *o,
+                               const struct sl_items_change *change)
 {
     (void)o;
-    const struct sl_owned_cold *cold = change->cold;
+    const struct sl_items_cold *cold = change->cold;
     const bool is_tag = is_tag_key(cold->text, cold->key_bytes);
     if (sl_service_is_key(cold->text, cold->key_bytes))
-        sl_service_note(e, change);
+        sl_service_handle_key_change(e, change);
     if (is_tag) {
-        sl_engine_note_change(e, cold->originator_id);
-        sl_pending_note_tag(e, change);
+        sl_engine_mark_changed(e, cold->originator_id);
+        sl_pending_handle_tag_change(e, change);
     }
-    if (is_tag || sl_soft_is_under(cold->text, cold->key_bytes, SL_RESERVED_PREFIX)) {
+    if (is_tag || sl_key_has_prefix(cold->text, cold->key_bytes, SL_RESERVED_PREFIX)) {
         SL_MODULES_WITH (sl_modules, key_changed, m)
             m->key_changed(e, change);
     }
-    if (!change->is_same && !sl_watches_are_none(&e->watches))
+    if (!change->is_same && !sl_watches_is_empty(&e->watches))
         notify_watches(e, change);
-    if (e->config.has_watch && !sl_soft_is_under(cold->text, cold->key_bytes, SL_RESERVED_PREFIX))
+    if (e->config.has_watch && !sl_key_has_prefix(cold->text, cold->key_bytes, SL_RESERVED_PREFIX))
         emit_value_event(e, cold);
 }
 
@@ -108,7 +108,7 @@ static const struct sl_histogram_config age_histogram = {
 
 const struct sl_histogram *sl_engine_state_age(const struct sl_engine *e)
 {
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
+    const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
     return o == NULL ? NULL : o->age_ns;
 }
 
@@ -125,13 +125,13 @@ static bool is_heartbeat(const char *key, uint32_t key_bytes)
 static bool is_urgent(const char *key, uint32_t key_bytes)
 {
     return sl_service_is_key(key, key_bytes) ||
-           sl_soft_is_under(key, key_bytes, SL_RESERVED_PREFIX "want/") ||
+           sl_key_has_prefix(key, key_bytes, SL_RESERVED_PREFIX "want/") ||
            is_heartbeat(key, key_bytes);
 }
 
 static bool is_reserved(const char *key, uint32_t key_bytes)
 {
-    return sl_soft_is_under(key, key_bytes, SL_RESERVED_PREFIX);
+    return sl_key_has_prefix(key, key_bytes, SL_RESERVED_PREFIX);
 }
 
 static bool is_valid_key(const char *key, uint32_t key_bytes, uint64_t ttl_ns)
@@ -142,14 +142,14 @@ static bool is_valid_key(const char *key, uint32_t key_bytes, uint64_t ttl_ns)
 static bool is_within_limits(const struct sl_state_record *r)
 {
     return is_valid_key(r->text, r->key_bytes, r->left_ms * 1000000ull) &&
-           (!sl_service_is_key(r->text, r->key_bytes) || sl_service_keeps_limits(r));
+           (!sl_service_is_key(r->text, r->key_bytes) || sl_service_is_valid_record(r));
 }
 
 bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
-                    const struct sl_owned_shared *shared)
+                    const struct sl_items_shared *shared)
 {
     const struct sl_config *c = &e->config;
-    const struct sl_owned_config config = {
+    const struct sl_items_config config = {
         .kind = SL_STORE_SOFT,
         .record_type = SL_RECORD_STATE,
         .max_items = c->kv_max_keys,
@@ -159,7 +159,7 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .spare_bytes = SPARE_BYTES,
         .max_rumors = c->max_rumors,
         .changed = handle_item_change,
-        .digest_of = sl_pending_digest,
+        .digest_of = sl_pending_tag_digest,
         .is_within_limits = is_within_limits,
         .is_tag = is_tag_key,
         .is_urgent = is_urgent, /* user writes must not starve these keys */
@@ -168,14 +168,14 @@ bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
         .urgent_items = URGENT_ITEMS + c->kv_max_keys / URGENT_SHARE,
         .shared = shared,
     };
-    e->services = sl_arena_take(arena, c->max_members, sizeof(*e->services));
+    e->services = sl_arena_alloc(arena, c->max_members, sizeof(*e->services));
     if (c->kv_max_keys != 0)
-        e->pending.states = sl_arena_take(arena, c->max_members, sizeof(*e->pending.states));
-    bool ok = sl_owned_create(e, arena, &config);
+        e->pending.states = sl_arena_alloc(arena, c->max_members, sizeof(*e->pending.states));
+    bool ok = sl_items_create(e, arena, &config);
     if (config.max_items != 0 && shared == NULL) {
         struct sl_histogram *ages = sl_histogram_create(arena, &age_histogram);
         if (ok)
-            sl_owned_of(e, SL_STORE_SOFT)->age_ns = ages;
+            sl_items_get_store(e, SL_STORE_SOFT)->age_ns = ages;
     }
     return ok && e->services != NULL;
 }
@@ -186,7 +186,7 @@ static int check_phase(const struct sl_engine *e)
 {
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
-    return sl_owned_of(e, SL_STORE_SOFT) == NULL ? -EOPNOTSUPP : 0;
+    return sl_items_get_store(e, SL_STORE_SOFT) == NULL ? -EOPNOTSUPP : 0;
 }
 
 int sl_soft_check(const struct sl_soft_write *write, uint32_t bytes)
@@ -214,7 +214,7 @@ int sl_soft_set(struct sl_engine *e, uint64_t now_ns, const void *write, uint32_
 
 int sl_soft_write(struct sl_engine *e, uint64_t now_ns, const struct sl_soft_write *write)
 {
-    struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
+    struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
     char text[SL_KEY_BYTES_MAX + 8];
     int error = check_phase(e);
     if (error)
@@ -237,14 +237,14 @@ int sl_soft_write(struct sl_engine *e, uint64_t now_ns, const struct sl_soft_wri
             (uint16_t)sl_number_write((uint8_t *)text + write->key_bytes, write->number);
         r.text = text;
     }
-    r.word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS;
-    return sl_own_set(e, o, &r);
+    r.word = sl_items_next_version(e, o) << SL_ITEM_STATUS_BITS;
+    return sl_items_set_local(e, o, &r);
 }
 
 int sl_soft_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_soft_write *write = arguments;
-    struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
+    struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
     int error = validate_command(e, write, bytes);
     if (error)
         return error;
@@ -256,20 +256,20 @@ int sl_soft_delete(struct sl_engine *e, uint64_t now_ns, const void *arguments, 
         return -ENOENT;
     const struct sl_state_record r = {
         .id = id,
-        .word = sl_own_version(e, o) << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED,
+        .word = sl_items_next_version(e, o) << SL_ITEM_STATUS_BITS | SL_ITEM_DELETED,
         .originator_id = e->self_id,
         .key_bytes = write->key_bytes,
         .text = write->bytes,
     };
-    sl_owned_hasten_sweep(e, o); /* a new manifest may be due */
-    return sl_own_set(e, o, &r);
+    sl_items_schedule_sweep(e, o); /* a new manifest may be due */
+    return sl_items_set_local(e, o, &r);
 }
 
 /* ---- Lock-free reads, safe on any thread ---- */
 
-static const struct sl_owned *get_item_store(const struct sl_soft *soft)
+static const struct sl_items *get_item_store(const struct sl_soft *soft)
 {
-    return (const struct sl_owned *)(const void *)soft;
+    return (const struct sl_items *)(const void *)soft;
 }
 
 const struct sl_soft *sl_engine_soft(const struct sl_engine *e)
@@ -282,13 +282,13 @@ struct sl_watches *sl_engine_watches(struct sl_engine *e)
     return &e->watches;
 }
 
-static bool is_expired(const struct sl_owned_cold *cold, uint64_t now_ns)
+static bool is_expired(const struct sl_items_cold *cold, uint64_t now_ns)
 {
-    return cold->has_ttl && sl_owned_left_ms(cold, now_ns) == 0;
+    return cold->has_ttl && sl_items_ttl_left_ms(cold, now_ns) == 0;
 }
 
 /* Return false if the item has expired. */
-static bool copy_item(const struct sl_owned_cold *cold, uint64_t word, uint64_t now_ns,
+static bool copy_item(const struct sl_items_cold *cold, uint64_t word, uint64_t now_ns,
                       struct sl_soft_item *out)
 {
     if (is_expired(cold, now_ns))
@@ -308,7 +308,7 @@ bool sl_soft_get_by_id(const struct sl_soft *soft, uint64_t id, uint64_t now_ns,
                        struct sl_soft_item *out)
 {
     uint64_t word;
-    const struct sl_owned_cold *cold = sl_owned_read(get_item_store(soft), id, &word);
+    const struct sl_items_cold *cold = sl_items_read(get_item_store(soft), id, &word);
     return cold != NULL && cold->key_bytes > 0 && copy_item(cold, word, now_ns, out);
 }
 
@@ -337,7 +337,7 @@ static uint32_t insert_sorted(struct sl_soft_item *out, uint32_t found, uint32_t
  * Collect the smallest matching IDs from one originator's list. If the originator is reaped
  * meanwhile, the walk continues harmlessly into other reaped members' items.
  */
-static uint32_t collect_originator_ids(const struct sl_owned *o, const struct sl_soft_query *query,
+static uint32_t collect_originator_ids(const struct sl_items *o, const struct sl_soft_query *query,
                                        uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
 {
     uint32_t originator_slot = sl_store_find(o->members, query->originator_id, NULL), found = 0;
@@ -346,10 +346,10 @@ static uint32_t collect_originator_ids(const struct sl_owned *o, const struct sl
     uint32_t next = __atomic_load_n(&o->originators[originator_slot].first, __ATOMIC_ACQUIRE);
     for (; next != 0; next = __atomic_load_n(&o->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
         uint64_t word, id = sl_store_slot_id(&o->store, next - 1);
-        const struct sl_owned_cold *cold =
-            id > query->after_id ? sl_owned_read(o, id, &word) : NULL;
+        const struct sl_items_cold *cold =
+            id > query->after_id ? sl_items_read(o, id, &word) : NULL;
         if (cold != NULL && !is_expired(cold, now_ns) &&
-            sl_soft_query_wants(query, cold->originator_id, cold->text, cold->key_bytes))
+            sl_soft_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
             found = insert_sorted(out, found, count, id);
     }
     return found;
@@ -376,12 +376,12 @@ void sl_soft_for_each(const struct sl_soft *soft, uint64_t originator_id, enum s
                       uint64_t now_ns,
                       void (*visit)(void *context, const struct sl_soft_item *item), void *context)
 {
-    const struct sl_owned *o = get_item_store(soft);
+    const struct sl_items *o = get_item_store(soft);
     const uint32_t slot = o != NULL ? sl_store_find(o->members, originator_id, NULL) : SL_SLOT_NONE;
     struct sl_soft_item item;
     if (slot == SL_SLOT_NONE)
         return;
-    const struct sl_owner *originator = &o->originators[slot];
+    const struct sl_originator *originator = &o->originators[slot];
     uint32_t next = __atomic_load_n(
         scope == SL_SOFT_TAGS ? &originator->tags_from : &originator->first, __ATOMIC_ACQUIRE);
     for (; next != 0; next = __atomic_load_n(&o->next_by_originator[next - 1], __ATOMIC_ACQUIRE)) {
@@ -394,7 +394,7 @@ void sl_soft_for_each(const struct sl_soft *soft, uint64_t originator_id, enum s
 uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *query,
                       uint64_t now_ns, struct sl_soft_item *out, uint32_t count)
 {
-    const struct sl_owned *o = get_item_store(soft);
+    const struct sl_items *o = get_item_store(soft);
     struct sl_store_range range;
     struct sl_item item;
     uint32_t found = 0;
@@ -405,8 +405,8 @@ uint32_t sl_soft_list(const struct sl_soft *soft, const struct sl_soft_query *qu
     sl_store_range_begin(&range, &o->store, query->after_id + 1, UINT64_MAX);
     while (found < count && sl_store_range_next(&range, &item)) {
         uint64_t word;
-        const struct sl_owned_cold *cold = sl_owned_read(o, item.id, &word);
-        if (cold != NULL && sl_soft_query_wants(query, cold->originator_id, cold->text, cold->key_bytes))
+        const struct sl_items_cold *cold = sl_items_read(o, item.id, &word);
+        if (cold != NULL && sl_soft_query_matches(query, cold->originator_id, cold->text, cold->key_bytes))
             found += copy_item(cold, word, now_ns, &out[found]);
     }
     return found;

@@ -19,7 +19,7 @@ struct sl_engine;
 
 /* Return false in a sizing run or if the arena is too small. */
 bool sl_soft_create(struct sl_engine *e, struct sl_arena *arena,
-                    const struct sl_owned_shared *shared);
+                    const struct sl_items_shared *shared);
 
 /* Like sl_soft_set(), but without validation, so that it can write reserved keys. */
 int sl_soft_write(struct sl_engine *e, uint64_t now_ns, const struct sl_soft_write *write);
@@ -42,7 +42,7 @@ void sl_soft_for_each(const struct sl_soft *soft, uint64_t originator_id, enum s
 #define SL_RESERVED_PREFIX "starling/"
 
 /* Return true if the key starts with `prefix` and is longer than it. */
-static inline bool sl_soft_is_under(const char *key, uint32_t key_bytes, const char *prefix)
+static inline bool sl_key_has_prefix(const char *key, uint32_t key_bytes, const char *prefix)
 {
     return key_bytes > strlen(prefix) && memcmp(key, prefix, strlen(prefix)) == 0;
 }

@@ -37,14 +37,14 @@ static int parse_next_tag(struct lines *text, struct sl_soft_write *out)
 }
 
 /* Return true if the local tag already has this value. Set *slot to its slot or SL_SLOT_NONE. */
-static bool is_tag_current(const struct sl_engine *e, const struct sl_owned *o,
+static bool is_tag_current(const struct sl_engine *e, const struct sl_items *o,
                            const struct sl_soft_write *tag, uint32_t *slot)
 {
     uint64_t id = sl_item_id(&e->cluster, e->self_id, tag->bytes, tag->key_bytes), word;
     *slot = sl_store_find(&o->store, id, &word);
     if (*slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
         return false;
-    const struct sl_owned_cold *cold = sl_owned_cold(o, *slot, id, word);
+    const struct sl_items_cold *cold = sl_items_cold(o, *slot, id, word);
     return !cold->has_ttl && !cold->is_number && cold->value_bytes == tag->value_bytes &&
            memcmp(cold->text, tag->bytes, (size_t)tag->key_bytes + tag->value_bytes) == 0;
 }
@@ -63,10 +63,10 @@ static bool had_tag(const struct lines *before, const struct sl_soft_write *tag)
 }
 
 /* Check the syntax, and that the new tags fit before any old ones are deleted. */
-static int validate_tags(const struct sl_engine *e, const struct sl_owned *o, struct lines text,
+static int validate_tags(const struct sl_engine *e, const struct sl_items *o, struct lines text,
                          const struct lines *before)
 {
-    const struct sl_owner *originator = &o->originators[e->self_slot];
+    const struct sl_originator *originator = &o->originators[e->self_slot];
     uint32_t items = 0, bytes = 0, slot;
     struct sl_soft_write tag;
     int more;
@@ -85,7 +85,7 @@ static int validate_tags(const struct sl_engine *e, const struct sl_owned *o, st
     return bytes == 0 || fits ? 0 : -EDQUOT;
 }
 
-static int write_tags(struct sl_engine *e, const struct sl_owned *o, struct lines text,
+static int write_tags(struct sl_engine *e, const struct sl_items *o, struct lines text,
                       const struct lines *before)
 {
     struct sl_soft_write tag;
@@ -98,7 +98,7 @@ static int write_tags(struct sl_engine *e, const struct sl_owned *o, struct line
     return error;
 }
 
-static bool has_key(struct lines text, const struct sl_owned_cold *cold)
+static bool has_key(struct lines text, const struct sl_items_cold *cold)
 {
     struct sl_soft_write tag;
     while (parse_next_tag(&text, &tag) > 0) {
@@ -109,7 +109,7 @@ static bool has_key(struct lines text, const struct sl_owned_cold *cold)
 }
 
 /* Delete local tags that are not in `text`. If `before` is given, delete only tags listed there. */
-static int delete_obsolete_tags(struct sl_engine *e, const struct sl_owned *o, struct lines text,
+static int delete_obsolete_tags(struct sl_engine *e, const struct sl_items *o, struct lines text,
                                 const struct lines *before)
 {
     int error = 0;
@@ -117,7 +117,7 @@ static int delete_obsolete_tags(struct sl_engine *e, const struct sl_owned *o, s
     for (; next != 0 && error == 0; next = o->next_by_originator[next - 1]) {
         uint64_t id = sl_store_slot_id(&o->store, next - 1);
         uint64_t word = sl_store_slot_word(&o->store, next - 1);
-        const struct sl_owned_cold *cold = sl_owned_cold(o, next - 1, id, word);
+        const struct sl_items_cold *cold = sl_items_cold(o, next - 1, id, word);
         if (word & SL_ITEM_DELETED || cold->key_bytes <= SL_TAG_PREFIX_BYTES ||
             memcmp(cold->text, SL_TAG_PREFIX, SL_TAG_PREFIX_BYTES) != 0 || has_key(text, cold) ||
             (before != NULL && !has_key(*before, cold)))
@@ -133,7 +133,7 @@ static int delete_obsolete_tags(struct sl_engine *e, const struct sl_owned *o, s
 static int apply_tags(struct sl_engine *e, uint64_t now_ns, struct lines lines,
                       const struct lines *before)
 {
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
+    const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
     if (e->phase >= SL_PHASE_LEAVING)
         return -ESHUTDOWN;
     if (o == NULL)
@@ -222,7 +222,7 @@ static void add_line(struct text *t, const char *line, size_t bytes)
 static void add_tag(void *context, const struct sl_soft_item *item)
 {
     struct text *t = context;
-    if (!sl_soft_is_under(item->key, item->key_bytes, SL_TAG_PREFIX))
+    if (!sl_key_has_prefix(item->key, item->key_bytes, SL_TAG_PREFIX))
         return;
     char line[LINE_BYTES_MAX + 1];
     size_t at = item->key_bytes - (size_t)SL_TAG_PREFIX_BYTES;

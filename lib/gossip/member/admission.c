@@ -9,7 +9,7 @@
 void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_t max_members,
                          uint64_t cold_bytes)
 {
-    a->provisional = sl_arena_take(arena, (max_members + 63) / 64, sizeof(*a->provisional));
+    a->provisional = sl_arena_alloc(arena, (max_members + 63) / 64, sizeof(*a->provisional));
     a->cold_bytes_max = cold_bytes;
 }
 
@@ -29,7 +29,7 @@ static bool is_sent_by_subject(const struct sl_input *input, const struct sl_rec
         return sl_ip_equal(&input->from, &r->identity.v4) ||
                sl_ip_equal(&input->from, &r->identity.v6);
     const struct sl_endpoint second =
-        sl_fields_second(r->identity.fields, r->identity.fields_bytes);
+        sl_fields_second_endpoint(r->identity.fields, r->identity.fields_bytes);
     return sl_ip_equal(&input->from, &second);
 }
 
@@ -54,7 +54,7 @@ static bool is_claim_fresh(const struct sl_engine *e, const struct sl_member_sou
            sl_engine_is_from_validated(e, source->input);
 }
 
-uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id, const struct sl_endpoint *at)
+uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id, const struct sl_endpoint *at)
 {
     const uint64_t peer[] = {id, sl_be64_load(at->ip), sl_be64_load(at->ip + 8)};
     return (uint32_t)sl_hash(&e->member->admission.secret, peer, sizeof(peer)) | 1;
@@ -66,17 +66,17 @@ uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id, const str
  */
 #define REQUEST_INTERVAL_NS 10000000ull
 
-void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_t id)
+void sl_admission_request_claim(struct sl_engine *e, const struct sl_input *input, uint64_t id)
 {
     struct sl_admission *a = &e->member->admission;
     if ((a->requested_ns != 0 && e->now_ns - a->requested_ns < REQUEST_INTERVAL_NS) ||
-        !sl_silent_addresses_ping(&e->addr_limiter, &input->from, e->now_ns, false))
+        !sl_addr_limiter_admit_ping(&e->addr_limiter, &input->from, e->now_ns, false))
         return;
     a->requested_ns = e->now_ns;
     a->requested_id = id;
     (void)sl_request_range(e, &input->from, id, id,
-                           sl_admission_question(e, input->header.sender_id, &input->from), true,
-                           SL_CLAIM_QUESTION_BYTES);
+                           sl_admission_request_cookie(e, input->header.sender_id, &input->from), true,
+                           SL_CLAIM_REQUEST_BYTES);
 }
 
 static bool is_within_provisional_quota(const struct sl_engine *e, enum trust trust,
@@ -133,17 +133,17 @@ void sl_admission_mark_provisional(struct sl_engine *e, uint32_t slot)
 
 /* ---- Table overflow ---- */
 
-void sl_admission_refused(struct sl_engine *e, int error)
+void sl_admission_report_full(struct sl_engine *e, int error)
 {
     if (error == -ENOBUFS) {
-        sl_engine_drop(e, SL_DROP_MEMBER_RECORDS_FULL);
+        sl_engine_count_drop(e, SL_DROP_MEMBER_RECORDS_FULL);
         return;
     }
-    sl_engine_drop(e, SL_DROP_MEMBER_LIMIT);
+    sl_engine_count_drop(e, SL_DROP_MEMBER_LIMIT);
     if (e->member->full_notified_ns == 0 ||
         e->now_ns - e->member->full_notified_ns >= SL_SECOND_NS) {
         e->member->full_notified_ns = e->now_ns;
-        sl_member_notify(e, SL_EVENT_MEMBER_LIMIT, SL_SLOT_NONE, e->self_word, 0, 0);
+        sl_member_emit_event(e, SL_EVENT_MEMBER_LIMIT, SL_SLOT_NONE, e->self_word, 0, 0);
     }
 }
 
@@ -151,8 +151,8 @@ static int add_with_eviction(struct sl_engine *e, const struct sl_record *r, boo
                              uint32_t *slot)
 {
     int error = sl_view_add(e->view, r->id, r->word, &r->identity, slot);
-    bool is_full = error == -ENOSPC || (error == -ENOBUFS && !sl_view_awaits_room(e->view));
-    if (is_full && sl_retention_make_room(e, is_direct))
+    bool is_full = error == -ENOSPC || (error == -ENOBUFS && !sl_view_has_pending_reclaim(e->view));
+    if (is_full && sl_retention_evict_one(e, is_direct))
         error = sl_view_add(e->view, r->id, r->word, &r->identity, slot);
     else if (is_full && is_direct)
         e->member->admission.needs_eviction = true;
@@ -165,21 +165,21 @@ bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source
     enum trust trust = classify_source(e, source, r);
     if (!is_claim_fresh(e, source, r)) {
         /* A reply will validate the sender, so that its later gossip is accepted. */
-        sl_engine_drop(e, SL_DROP_POSSIBLE_REPLAY);
-        sl_admission_ask(e, source->input, source->input->header.sender_id);
+        sl_engine_count_drop(e, SL_DROP_POSSIBLE_REPLAY);
+        sl_admission_request_claim(e, source->input, source->input->header.sender_id);
         return false;
     }
     if (trust != DIRECT && !is_within_provisional_quota(e, trust, sl_cold_bytes(&r->identity))) {
-        sl_engine_drop(e, SL_DROP_PROVISIONAL_LIMIT);
+        sl_engine_count_drop(e, SL_DROP_PROVISIONAL_LIMIT);
         return false;
     }
     if (trust != DIRECT && is_rate_limited(e)) {
-        sl_engine_drop(e, SL_DROP_JOIN_RATE_LIMIT);
+        sl_engine_count_drop(e, SL_DROP_JOIN_RATE_LIMIT);
         return false;
     }
     int error = add_with_eviction(e, r, trust == DIRECT, slot);
     if (error) {
-        sl_admission_refused(e, error);
+        sl_admission_report_full(e, error);
         return false;
     }
     /*

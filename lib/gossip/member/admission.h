@@ -46,10 +46,10 @@ void sl_admission_create(struct sl_admission *a, struct sl_arena *arena, uint32_
 bool sl_admission_add(struct sl_engine *e, const struct sl_member_source *source,
                       const struct sl_record *r, uint32_t *slot);
 /* Return the request number for a claim request: a keyed hash of the peer's ID and address. */
-uint32_t sl_admission_question(const struct sl_engine *e, uint64_t id,
+uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id,
                                const struct sl_endpoint *at);
 /* Count a claim that did not fit. If the table is full, also emit a rate-limited event. */
-void sl_admission_refused(struct sl_engine *e, int error);
+void sl_admission_report_full(struct sl_engine *e, int error);
 bool sl_admission_is_provisional(const struct sl_engine *e, uint32_t slot);
 /*
  * Clear the provisional flag and return its old value. Call this when the member replies, and
@@ -59,6 +59,6 @@ bool sl_admission_clear_provisional(struct sl_engine *e, uint32_t slot);
 void sl_admission_mark_provisional(struct sl_engine *e, uint32_t slot);
 
 /* Request the claim of member `id` from the frame's sender, subject to rate limits. */
-void sl_admission_ask(struct sl_engine *e, const struct sl_input *input, uint64_t id);
+void sl_admission_request_claim(struct sl_engine *e, const struct sl_input *input, uint64_t id);
 
 __END_DECLS

@@ -41,7 +41,7 @@ static void set_expired(struct sl_engine *e, uint32_t slot, bool is_expired)
     if (e->is_expired[slot] == is_expired)
         return;
     __atomic_store_n(&e->is_expired[slot], is_expired, __ATOMIC_RELAXED);
-    sl_engine_note_member(e, slot);
+    sl_engine_mark_member_dirty(e, slot);
 }
 
 static void schedule_scan(struct sl_cert_expiry *expiry, uint64_t due_s)
@@ -54,7 +54,7 @@ void sl_cert_expiry_create(struct sl_engine *e, struct sl_arena *arena)
 {
     /* Hosts may size the arena with placeholder credentials that lack the certificate. */
     const uint32_t count = e->evidence.keeps_signatures ? e->config.max_members : 0;
-    bool *flags = sl_arena_take(arena, count, sizeof(*flags));
+    bool *flags = sl_arena_alloc(arena, count, sizeof(*flags));
     if (!e->evidence.is_certified)
         return;
     struct sl_cert_expiry *expiry = &e->member->cert_expiry;
@@ -186,7 +186,7 @@ bool sl_cert_expiry_refuses(struct sl_engine *e, uint64_t id)
 {
     const bool is_expired = sl_engine_id_is_expired(e, id);
     if (is_expired)
-        sl_engine_drop(e, SL_DROP_CERT_EXPIRED);
+        sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
     return is_expired;
 }
 
@@ -249,7 +249,7 @@ int sl_engine_set_certificate(struct sl_engine *e, uint64_t now_ns, const void *
         return rc;
     memcpy(current, encoded, sizeof(encoded));
     e->member->signing.word = 0; /* the signature covers the certificate */
-    sl_signing_renew(e);
+    sl_signing_sign_claim(e);
     __atomic_store_n(&expiry->status.until_s, certificate->until_s, __ATOMIC_RELAXED);
     schedule_scan(expiry, 0);
     return 0;

@@ -11,7 +11,7 @@
  * Merging a record incurs about ten dependent cache misses. Overlap them by prefetching for all
  * records in stages: hash cells, per-slot data, and then cold records.
  */
-void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *records,
+void sl_merge_prefetch(const struct sl_engine *e, const struct sl_record_prefix *records,
                     uint32_t count, uint32_t *slots)
 {
     const struct sl_store *store = sl_view_store(e->view);
@@ -30,7 +30,7 @@ void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *re
         sl_store_prefetch_cold(store, slots[i]);
 }
 
-void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
+void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
                       uint64_t previous_word, uint64_t accuser_id)
 {
     uint32_t accuser = accuser_id == 0 ? SL_SLOT_NONE : sl_view_find(e->view, accuser_id, NULL);
@@ -103,10 +103,10 @@ static void handle_member_alive(struct sl_engine *e, uint32_t slot, uint64_t wor
     bool was_accused = same_generation && sl_word_status(previous) != SL_ALIVE;
     if (same_generation && sl_word_status(previous) == SL_SUSPECT)
         SL_STAT(e, suspicions_refuted);
-    sl_engine_member_lives(e, slot);
+    sl_engine_add_peer(e, slot);
     update_rumor(e, slot, SL_RECORD_ALIVE,
                  was_accused ? SL_CLASS_REFUTATION : sl_record_class(SL_RECORD_ALIVE), 0, rumor);
-    sl_member_notify(e,
+    sl_member_emit_event(e,
                      is_arrival(word, previous) ? SL_EVENT_MEMBER_ALIVE : SL_EVENT_MEMBER_UPDATED,
                      slot, word, previous, 0);
 }
@@ -123,13 +123,13 @@ static void handle_member_gone(struct sl_engine *e, uint32_t slot, uint64_t word
 {
     bool dead = sl_word_status(word) == SL_DEAD;
     bool removed = !dead && accuser_id != 0;
-    sl_engine_member_gone(e, slot);
+    sl_engine_remove_peer(e, slot);
     if (dead && accuser_id != e->self_id)
         SL_STAT(e, deaths_received);
     if (removed && accuser_id != e->self_id)
         SL_STAT(e, removals_received);
-    sl_retention_note(e);
-    sl_member_notify(e, departure_event_type(word, removed), slot, word, previous, accuser_id);
+    sl_retention_schedule_sweep(e);
+    sl_member_emit_event(e, departure_event_type(word, removed), slot, word, previous, accuser_id);
 }
 
 /* A LEFT with an accuser is an operator's removal. */
@@ -141,17 +141,17 @@ static void advance_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint
     bool removed = sl_word_status(word) == SL_LEFT && accuser_id != 0;
     SL_ASSERT(slot != e->self_slot && (removed ? word >= previous : word > previous));
     if (removed)
-        sl_view_remove(e->view, slot, word);
+        sl_view_mark_removed(e->view, slot, word);
     else
-        sl_view_raise(e->view, slot, word);
-    sl_settle_note(e);
+        sl_view_advance_word(e->view, slot, word);
+    sl_settle_record_change(e);
     if (is_false_positive(e, slot, word, previous))
         SL_STAT(e, false_positives);
-    sl_ages_note(&m->ages, slot, e->now_ns - e->started_ns);
+    sl_ages_touch(&m->ages, slot, e->now_ns - e->started_ns);
     if (is_gone(previous) != is_gone(word))
         m->gone_count += is_gone(word) ? 1u : -1u;
 
-    sl_member_observe(e, slot, word, previous);
+    sl_member_call_observers(e, slot, word, previous);
 
     switch (sl_word_status(word)) {
     case SL_ALIVE:
@@ -162,9 +162,9 @@ static void advance_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint
          * The suspicion may be about a newer generation of a member that was gone. Make it a peer
          * again; its claim will follow.
          */
-        sl_engine_member_lives(e, slot);
+        sl_engine_add_peer(e, slot);
         sl_rumors_remove(&e->gossip->rumors, slot);
-        sl_member_notify(e, SL_EVENT_MEMBER_SUSPECT, slot, word, previous, accuser_id);
+        sl_member_emit_event(e, SL_EVENT_MEMBER_SUSPECT, slot, word, previous, accuser_id);
         return;
     case SL_DEAD:
     case SL_LEFT:
@@ -185,11 +185,11 @@ void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t a
     update_rumor(e, slot, type, sl_record_class(type), accuser_id, rumor);
 }
 
-bool sl_merge_is_of_its_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot)
+bool sl_merge_id_matches_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot)
 {
     /* The name in the view was checked against the id when it was added. */
     const struct sl_cold *stored = slot == SL_SLOT_NONE ? NULL : sl_view_cold(e->view, slot);
-    return (stored != NULL && sl_cold_is_named(stored, &r->identity)) ||
+    return (stored != NULL && sl_cold_name_equal(stored, &r->identity)) ||
            r->id == sl_member_id(&e->cluster, r->identity.name, r->identity.name_bytes);
 }
 
@@ -199,13 +199,13 @@ static void add_member(struct sl_engine *e, const struct sl_member_source *sourc
     uint32_t slot;
     if (!sl_admission_add(e, source, r, &slot))
         return;
-    sl_ages_note(&e->member->ages, slot, e->now_ns - e->started_ns);
-    sl_settle_note(e);
-    sl_member_observe(e, slot, r->word, 0);
-    handle_member_alive(e, slot, r->word, 0, sl_merge_rumor_of(source));
+    sl_ages_touch(&e->member->ages, slot, e->now_ns - e->started_ns);
+    sl_settle_record_change(e);
+    sl_member_call_observers(e, slot, r->word, 0);
+    handle_member_alive(e, slot, r->word, 0, sl_merge_rumor_mode(source));
 }
 
-void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
+void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *source,
                      const struct sl_record *r)
 {
     /* No signature proves a death, so a peer must not be able to preempt the claims of live members
@@ -214,29 +214,29 @@ void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
     if (is_dead && (e->phase != SL_PHASE_MEMBER || r->id != e->member->admission.requested_id))
         return;
     uint32_t slot = sl_view_find(e->view, r->id, NULL);
-    if (slot != SL_SLOT_NONE || !source->is_solicited || r->word > sl_self_word_accused(e) ||
-        !sl_merge_is_of_its_name(e, r, slot) || !sl_admission_add(e, source, r, &slot))
+    if (slot != SL_SLOT_NONE || !source->is_solicited || r->word > sl_self_max_accusation_word(e) ||
+        !sl_merge_id_matches_name(e, r, slot) || !sl_admission_add(e, source, r, &slot))
         return;
     e->member->gone_count++;
-    sl_ages_note(&e->member->ages, slot, e->now_ns - e->started_ns);
-    sl_member_observe(e, slot, r->word, 0);
+    sl_ages_touch(&e->member->ages, slot, e->now_ns - e->started_ns);
+    sl_member_call_observers(e, slot, r->word, 0);
     handle_member_gone(e, slot, r->word, 0, is_dead ? source->input->header.sender_id : 0);
 }
 
-int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity)
+int sl_merge_set_identity(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity)
 {
     bool was_provisional = sl_admission_clear_provisional(e, slot);
-    int error = sl_view_describe(e->view, slot, identity);
+    int error = sl_view_set_identity(e->view, slot, identity);
     if (was_provisional)
         sl_admission_mark_provisional(e, slot);
     return error;
 }
 
-/* Use the slot from sl_merge_ahead() unless an earlier record has invalidated it. */
+/* Use the slot from sl_merge_prefetch() unless an earlier record has invalidated it. */
 static uint32_t find_member(const struct sl_engine *e, uint32_t slot_hint, uint64_t id,
                             uint64_t *word)
 {
-    if (slot_hint != SL_SLOT_NONE && sl_view_slot_is_of(e->view, slot_hint, id, word))
+    if (slot_hint != SL_SLOT_NONE && sl_view_slot_has_id(e->view, slot_hint, id, word))
         return slot_hint;
     return sl_view_find(e->view, id, word);
 }
@@ -252,11 +252,11 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
     /* A signature is valid for one word only, so an unsigned claim must replace a signed record. */
     if (cold == NULL || cold->tail_bytes != 0)
         return false;
-    struct sl_packed_identity identity = sl_cold_packed(cold);
-    if (!sl_record_body_describes(claim, &identity))
+    struct sl_packed_identity identity = sl_cold_packed_identity(cold);
+    if (!sl_record_body_matches(claim, &identity))
         return false;
     if (claim->word > stored)
-        sl_merge_word(e, slot, claim->word, 0, sl_merge_rumor_of(source));
+        sl_merge_word(e, slot, claim->word, 0, sl_merge_rumor_mode(source));
     return true;
 }
 
@@ -266,7 +266,7 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
 static bool wins_tie(const struct sl_engine *e, uint32_t slot, const struct sl_record *r)
 {
     const bool is_signed = r->signature != NULL;
-    if (e->evidence.keeps_signatures && is_signed == sl_signing_is_missing(e, slot))
+    if (e->evidence.keeps_signatures && is_signed == sl_signing_is_claim_unsigned(e, slot))
         return is_signed;
     return sl_store_compare_content(sl_view_store(e->view), slot,
                                     sl_claim_content_hash(&e->cluster, &r->identity)) > 0;
@@ -275,10 +275,10 @@ static bool wins_tie(const struct sl_engine *e, uint32_t slot, const struct sl_r
 /* Reports that a member's claim changed while its word did not. */
 static void report_replaced_claim(struct sl_engine *e, uint32_t slot, uint64_t word)
 {
-    sl_settle_note(e);
-    sl_member_observe(e, slot, word, word);
-    sl_engine_member_lives(e, slot);
-    sl_member_notify(e, SL_EVENT_MEMBER_UPDATED, slot, word, word, 0);
+    sl_settle_record_change(e);
+    sl_member_call_observers(e, slot, word, word);
+    sl_engine_add_peer(e, slot);
+    sl_member_emit_event(e, SL_EVENT_MEMBER_UPDATED, slot, word, word, 0);
 }
 
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
@@ -286,8 +286,8 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
 {
     uint64_t stored = 0;
     uint32_t slot = find_member(e, source->slot_hint, r->id, &stored);
-    if (!sl_merge_is_of_its_name(e, r, slot)) {
-        sl_engine_drop(e, SL_DROP_WIRE_FIELD);
+    if (!sl_merge_id_matches_name(e, r, slot)) {
+        sl_engine_count_drop(e, SL_DROP_WIRE_FIELD);
         return;
     }
     if (slot == SL_SLOT_NONE) {
@@ -295,13 +295,13 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
         return;
     }
     const bool is_tie = r->word == stored;
-    if (r->word < stored || (is_tie && !wins_tie(e, slot, r)) || !sl_signing_admits(e, slot, r))
+    if (r->word < stored || (is_tie && !wins_tie(e, slot, r)) || !sl_signing_accepts_key(e, slot, r))
         return;
     const bool is_conflict = is_tie && !sl_cold_equal(sl_view_cold(e->view, slot), &r->identity);
-    const bool has_moved = sl_view_has_moved(e->view, slot, &r->identity);
-    int error = sl_merge_describe(e, slot, &r->identity);
+    const bool has_moved = sl_view_address_differs(e->view, slot, &r->identity);
+    int error = sl_merge_set_identity(e, slot, &r->identity);
     if (error) {
-        sl_admission_refused(e, error);
+        sl_admission_report_full(e, error);
         return;
     }
     if (is_tie) /* the certificate may have changed without the word */
@@ -309,25 +309,25 @@ void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
     if (is_conflict)
         report_replaced_claim(e, slot, stored);
     else if (!is_tie)
-        sl_merge_word(e, slot, r->word, 0, sl_merge_rumor_of(source));
+        sl_merge_word(e, slot, r->word, 0, sl_merge_rumor_mode(source));
     /* A member that restarts before it is declared dead stays up, so no `up` event carries its new
      * address. */
     if (has_moved && sl_word_is_live(stored) && is_arrival(r->word, stored))
-        sl_member_notify(e, SL_EVENT_MEMBER_UPDATED, slot, r->word, r->word, 0);
+        sl_member_emit_event(e, SL_EVENT_MEMBER_UPDATED, slot, r->word, r->word, 0);
 }
 
-void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from)
+void sl_member_validate_address(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
-    const bool address_matches = slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, from);
-    sl_silent_addresses_heard(&e->addr_limiter, from);
+    const bool address_matches = slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, from);
+    sl_addr_limiter_reset(&e->addr_limiter, from);
     if (slot == SL_SLOT_NONE || address_matches)
-        sl_responders_note(&e->responders, id, from);
+        sl_responders_add(&e->responders, id, from);
     if (e->planes != NULL)
-        sl_planes_heard(e, address_matches ? slot : SL_SLOT_NONE, from->plane);
+        sl_planes_record_reply(e, address_matches ? slot : SL_SLOT_NONE, from->plane);
     if (!address_matches)
         return;
-    sl_view_validate_in(e->view, slot, from->plane);
+    sl_view_validate_in_plane(e->view, slot, from->plane);
     (void)sl_admission_clear_provisional(e, slot);
 }
 

@@ -24,7 +24,7 @@ struct sl_member_source {
     bool via_sync;         /* part of a sync request or reply */
     bool is_solicited;       /* part of a reply to this node's request */
     bool is_from_sync_peer; /* the sender is the member to which the request was sent */
-    uint32_t slot_hint;   /* lookup hint from sl_merge_ahead(), or SL_SLOT_NONE */
+    uint32_t slot_hint;   /* lookup hint from sl_merge_prefetch(), or SL_SLOT_NONE */
 };
 
 /* Whether to gossip a change to a member's state word. */
@@ -34,7 +34,7 @@ enum sl_merge_rumor {
     SL_RUMOR_NONE,   /* never, because other nodes detect the change themselves */
 };
 
-static inline enum sl_merge_rumor sl_merge_rumor_of(const struct sl_member_source *source)
+static inline enum sl_merge_rumor sl_merge_rumor_mode(const struct sl_member_source *source)
 {
     return source->via_sync ? SL_RUMOR_IF_FEW : SL_RUMOR;
 }
@@ -48,21 +48,21 @@ bool sl_merge_known_claim(struct sl_engine *e, const struct sl_member_source *so
 /* Merge a fully parsed claim. */
 void sl_merge_claim(struct sl_engine *e, const struct sl_member_source *source,
                     const struct sl_record *r);
-/* Adds an unknown LEFT or DEAD member (sl_record_write_leaver()), if this node requested it. */
-void sl_merge_leaver(struct sl_engine *e, const struct sl_member_source *source,
+/* Adds an unknown LEFT or DEAD member (sl_record_write_departed()), if this node requested it. */
+void sl_merge_tombstone(struct sl_engine *e, const struct sl_member_source *source,
                      const struct sl_record *r);
 /* Replace a member's cold record. Return 0 or -ENOBUFS. */
-int sl_merge_describe(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity);
+int sl_merge_set_identity(struct sl_engine *e, uint32_t slot, const struct sl_identity *identity);
 /*
  * Return true if the claim's ID is the hash of its name. `slot` is the slot that holds this ID, or
  * SL_SLOT_NONE.
  */
-bool sl_merge_is_of_its_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot);
+bool sl_merge_id_matches_name(const struct sl_engine *e, const struct sl_record *r, uint32_t slot);
 /*
  * Prefetch the memory needed to merge these records. Store each member's slot (or SL_SLOT_NONE) in
  * `slots` to save a second lookup.
  */
-void sl_merge_ahead(const struct sl_engine *e, const struct sl_record_prefix *records,
+void sl_merge_prefetch(const struct sl_engine *e, const struct sl_record_prefix *records,
                     uint32_t count, uint32_t *slots);
 /*
  * Advance a known member's state word and update all dependent state. LEFT with a nonzero
@@ -72,14 +72,14 @@ void sl_merge_word(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t a
                    enum sl_merge_rumor rumor);
 
 /* Emit an event about the member in `slot`, or about this node if that is SL_SLOT_NONE. */
-void sl_member_notify(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
+void sl_member_emit_event(struct sl_engine *e, enum sl_event_type type, uint32_t slot, uint64_t word,
                       uint64_t previous_word, uint64_t accuser_id);
 
 /*
  * Mark `from` as validated if it is the member's address. Call this only for a reply that echoes
  * the nonce of one of this node's requests.
  */
-void sl_member_validate(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from);
+void sl_member_validate_address(struct sl_engine *e, uint64_t id, const struct sl_endpoint *from);
 
 /* Return true if the member's claim has a field of this type. */
 bool sl_member_has_field(const struct sl_engine *e, uint32_t slot, uint8_t type);

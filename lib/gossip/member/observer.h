@@ -20,16 +20,16 @@ typedef void (*sl_member_observer_fn)(struct sl_engine *e, uint32_t slot, uint64
 /* NULL-terminated and called in order. Defined in gossip/engine/upcalls.c. */
 extern const sl_member_observer_fn sl_member_observers[];
 /* Observers that are called only when a member dies, leaves, returns, or is reaped. */
-extern const sl_member_observer_fn sl_member_life_observers[];
+extern const sl_member_observer_fn sl_member_liveness_observers[];
 
-static inline void sl_member_observe(struct sl_engine *e, uint32_t slot, uint64_t word,
+static inline void sl_member_call_observers(struct sl_engine *e, uint32_t slot, uint64_t word,
                                      uint64_t previous)
 {
     for (const sl_member_observer_fn *observer = sl_member_observers; *observer != NULL; observer++)
         (*observer)(e, slot, word, previous);
     if (word != 0 && sl_word_is_live(word) == sl_word_is_live(previous))
         return;
-    for (const sl_member_observer_fn *observer = sl_member_life_observers; *observer != NULL;
+    for (const sl_member_observer_fn *observer = sl_member_liveness_observers; *observer != NULL;
          observer++)
         (*observer)(e, slot, word, previous);
 }

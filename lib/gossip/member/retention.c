@@ -5,25 +5,25 @@
 #define SWEEP_NS        100000000ull
 #define SLOTS_PER_SWEEP 64
 
-void sl_retention_note(struct sl_engine *e)
+void sl_retention_schedule_sweep(struct sl_engine *e)
 {
     if (!sl_timer_is_set(&e->member->retention_timer))
         sl_timer_set(&e->timers, &e->member->retention_timer, e->now_ns + SWEEP_NS);
 }
 
-void sl_retention_forget(struct sl_engine *e, uint32_t slot)
+void sl_retention_reap_member(struct sl_engine *e, uint32_t slot)
 {
     uint64_t word = sl_view_slot_word(e->view, slot);
-    sl_member_notify(e, SL_EVENT_MEMBER_REAPED, slot, word, word, 0);
+    sl_member_emit_event(e, SL_EVENT_MEMBER_REAPED, slot, word, word, 0);
     sl_rumors_remove(&e->gossip->rumors, slot);
-    sl_member_observe(e, slot, 0, word);
+    sl_member_call_observers(e, slot, 0, word);
     if (sl_word_is_live(word)) {
-        sl_engine_member_gone(e, slot);
+        sl_engine_remove_peer(e, slot);
     } else {
         e->member->gone_count--;
     }
     (void)sl_admission_clear_provisional(e, slot);
-    sl_view_forget(e->view, slot);
+    sl_view_erase(e->view, slot);
 }
 
 /* ---- Eviction ---- */
@@ -49,7 +49,7 @@ static uint32_t eviction_priority(const struct sl_engine *e, uint32_t slot, bool
     return sl_view_is_validated(e->view, slot) ? 2 : 3;
 }
 
-bool sl_retention_make_room(struct sl_engine *e, bool or_provisional)
+bool sl_retention_evict_one(struct sl_engine *e, bool or_provisional)
 {
     uint32_t best = SL_SLOT_NONE, best_priority = 0;
     bool any = e->member->gone_count > 0 || (or_provisional && e->member->admission.count > 0);
@@ -65,21 +65,21 @@ bool sl_retention_make_room(struct sl_engine *e, bool or_provisional)
     }
     if (best == SL_SLOT_NONE)
         return false;
-    sl_retention_forget(e, best);
+    sl_retention_reap_member(e, best);
     return true;
 }
 
-void sl_retention_fire(struct sl_engine *e)
+void sl_retention_sweep(struct sl_engine *e)
 {
     const uint64_t keep_ns[] = {
         [SL_DEAD] = e->config.dead_retention_ns,
         [SL_LEFT] = e->config.left_retention_ns,
     };
     uint32_t slots = SLOTS_PER_SWEEP, slot;
-    while ((slot = sl_ages_next_over(&e->member->ages, sl_view_store(e->view), keep_ns,
+    while ((slot = sl_ages_next_expired(&e->member->ages, sl_view_store(e->view), keep_ns,
                                      e->now_ns - e->started_ns, &slots)) != SL_SLOT_NONE) {
         if (slot != e->self_slot)
-            sl_retention_forget(e, slot);
+            sl_retention_reap_member(e, slot);
     }
     if (e->member->gone_count > 0)
         sl_timer_set(&e->timers, &e->member->retention_timer, e->now_ns + SWEEP_NS);
@@ -87,7 +87,7 @@ void sl_retention_fire(struct sl_engine *e)
 
 /* ---- Recent view changes ---- */
 
-void sl_settle_fire(struct sl_engine *e)
+void sl_settle_advance_window(struct sl_engine *e)
 {
     struct sl_settle *s = &e->member->settle;
     uint64_t part_ns = e->config.dissemination_ns / SL_SETTLE_PARTS + 1;
@@ -103,12 +103,12 @@ void sl_settle_fire(struct sl_engine *e)
         sl_timer_set(&e->timers, &s->timer, (number + 1) * part_ns);
 }
 
-void sl_settle_note(struct sl_engine *e)
+void sl_settle_record_change(struct sl_engine *e)
 {
     struct sl_settle *s = &e->member->settle;
     uint64_t part_ns = e->config.dissemination_ns / SL_SETTLE_PARTS + 1;
     if (e->now_ns - s->part_number * part_ns >= part_ns)
-        sl_settle_fire(e);
+        sl_settle_advance_window(e);
     s->parts[s->part_number % SL_SETTLE_PARTS]++;
     s->changed_ns = e->now_ns;
     s->changes++;

@@ -12,16 +12,16 @@ __BEGIN_DECLS
 
 struct sl_engine;
 
-void sl_retention_note(struct sl_engine *e);
-void sl_retention_fire(struct sl_engine *e);
+void sl_retention_schedule_sweep(struct sl_engine *e);
+void sl_retention_sweep(struct sl_engine *e);
 /* Removes the slot's member from the view. */
-void sl_retention_forget(struct sl_engine *e, uint32_t slot);
+void sl_retention_reap_member(struct sl_engine *e, uint32_t slot);
 /*
  * Evict one member, preferring the oldest LEFT one, then a DEAD one, and then, if or_provisional is
  * set, a provisional one. Departures that are still being gossiped are kept. The slot is reusable
  * after an RCU grace period. Return false if the scan found no candidate.
  */
-bool sl_retention_make_room(struct sl_engine *e, bool or_provisional);
+bool sl_retention_evict_one(struct sl_engine *e, bool or_provisional);
 
 /* ---- Recent view changes ---- */
 
@@ -40,7 +40,7 @@ struct sl_settle {
     uint64_t differed_ns;    /* time of the last reply with a different view hash */
 };
 
-void sl_settle_note(struct sl_engine *e);
-void sl_settle_fire(struct sl_engine *e);
+void sl_settle_record_change(struct sl_engine *e);
+void sl_settle_advance_window(struct sl_engine *e);
 
 __END_DECLS

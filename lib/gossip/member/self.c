@@ -23,10 +23,10 @@ bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *e
 static uint8_t write_fields(struct sl_engine *e, uint8_t service_field)
 {
     char *fields = e->member->fields;
-    uint8_t bytes = sl_fields_write_second(fields, &e->config.second);
-    bytes += sl_fields_write_key_note(fields + bytes, &e->config.keys);
-    bytes += sl_fields_write_tag_note(fields + bytes, &e->member->tags);
-    bytes += sl_fields_write_setup_note(fields + bytes, &e->config.setup);
+    uint8_t bytes = sl_fields_write_second_endpoint(fields, &e->config.second);
+    bytes += sl_fields_write_key_info(fields + bytes, &e->config.keys);
+    bytes += sl_fields_write_tag_info(fields + bytes, &e->member->tags);
+    bytes += sl_fields_write_setup_info(fields + bytes, &e->config.setup);
     if (SL_ABILITIES != 0) {
         const char abilities[] = {SL_FIELD_ABILITIES, 1, SL_ABILITIES};
         memcpy(fields + bytes, abilities, sizeof(abilities));
@@ -63,9 +63,9 @@ void sl_self_publish_word(struct sl_engine *e, uint64_t word)
     __atomic_store_n(&sl_view_summary_mutable(e->view)->self_word, word, __ATOMIC_RELAXED);
 }
 
-uint64_t sl_self_word_most(const struct sl_engine *e)
+uint64_t sl_self_max_word(const struct sl_engine *e)
 {
-    return sl_word_most(e->member->wall_s + (e->now_ns - e->started_ns) / SL_SECOND_NS);
+    return sl_word_max_acceptable(e->member->wall_s + (e->now_ns - e->started_ns) / SL_SECOND_NS);
 }
 
 /* Tolerated clock skew between members, in seconds. */
@@ -73,22 +73,22 @@ uint64_t sl_self_word_most(const struct sl_engine *e)
 
 static uint64_t max_word_with_margin(const struct sl_engine *e, uint64_t seconds)
 {
-    return sl_self_word_most(e) - sl_word(seconds, 0, SL_ALIVE);
+    return sl_self_max_word(e) - sl_word(seconds, 0, SL_ALIVE);
 }
 
-uint64_t sl_self_word_answered(const struct sl_engine *e)
+uint64_t sl_self_max_refutable_word(const struct sl_engine *e)
 {
     return max_word_with_margin(e, CLOCK_SKEW_S);
 }
 
-uint64_t sl_self_word_accused(const struct sl_engine *e)
+uint64_t sl_self_max_accusation_word(const struct sl_engine *e)
 {
     return max_word_with_margin(e, 2 * CLOCK_SKEW_S);
 }
 
-void sl_self_publish_most(struct sl_engine *e)
+void sl_self_publish_max_word(struct sl_engine *e)
 {
-    __atomic_store_n(&e->fast.word_max, sl_self_word_most(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.word_max, sl_self_max_word(e), __ATOMIC_RELAXED);
 }
 
 static void publish_addresses(struct sl_engine *e)
@@ -114,11 +114,11 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
     sl_self_publish_word(e, sl_word(generation, 0, SL_ALIVE));
     e->self_slot = SL_SLOT_NONE;
     if (e->evidence.keeps_signatures)
-        sl_signing_renew(e);
+        sl_signing_sign_claim(e);
     int error = sl_view_add(e->view, e->self_id, e->self_word, &e->member->identity, &e->self_slot);
     SL_ASSERT(error == 0);
-    sl_zones_put(&e->zones, e->self_slot,
-                 sl_engine_zone(e, e->member->identity.zone, e->member->identity.zone_bytes));
+    sl_zones_assign_member(&e->zones, e->self_slot,
+                 sl_engine_intern_zone(e, e->member->identity.zone, e->member->identity.zone_bytes));
     e->fast = (struct sl_fast){
         .view = e->view,
         .summary = sl_view_summary(e->view),
@@ -127,14 +127,14 @@ void sl_self_create(struct sl_engine *e, uint64_t wall_s)
         .paths = e->planes != NULL ? &e->planes->paths : NULL,
         .cluster_id = e->cluster.id,
         .signed_update_if_equal =
-            SL_RECORDS_NEWS_IF_EQUAL | (is_permissive ? 1u << SL_RECORD_ALIVE : 0),
+            SL_RECORDS_UPDATE_IF_EQUAL | (is_permissive ? 1u << SL_RECORD_ALIVE : 0),
         .boot_salt = sl_random_next(&e->random),
         .frame_bytes = e->config.frame_bytes,
         .unreachable_zones = e->fast.unreachable_zones,
         .pmtu_bytes = e->fast.pmtu_bytes,
         .zone_of_slot = e->zones.of_slot,
-        .bandwidth_limit = sl_budget_cap(e),
-        .word_max = sl_self_word_most(e),
+        .bandwidth_limit = sl_budget_current_limit(e),
+        .word_max = sl_self_max_word(e),
         .piggyback_bytes_per_second = e->config.bandwidth_limit / 16,
         .message_bandwidth_limit = e->config.message_bandwidth_limit != SL_BANDWIDTH_UNLIMITED
                                        ? e->config.message_bandwidth_limit
@@ -161,7 +161,7 @@ static void inherit_name(struct sl_engine *e, uint64_t dead_word)
     __atomic_store_n(&e->fast.initial_word, sl_word(generation - 1, 0, SL_ALIVE), __ATOMIC_RELAXED);
 }
 
-void sl_self_heard_dead(struct sl_engine *e, uint64_t word)
+void sl_self_handle_dead(struct sl_engine *e, uint64_t word)
 {
     if (e->phase == SL_PHASE_JOINING)
         inherit_name(e, word);
@@ -186,8 +186,8 @@ int sl_engine_announce(struct sl_engine *e, uint64_t now_ns)
     if (!sl_word_is_acceptable(raised))
         return -EOVERFLOW;
     sl_self_publish_word(e, raised);
-    sl_view_raise(e->view, e->self_slot, raised);
-    sl_settle_note(e);
+    sl_view_advance_word(e->view, e->self_slot, raised);
+    sl_settle_record_change(e);
     if (e->phase == SL_PHASE_MEMBER || e->name_is_free)
         disseminate_update(e);
     return 0;
@@ -199,16 +199,16 @@ static bool advertise_fields(struct sl_engine *e, uint8_t service_field)
     struct sl_identity changed = e->member->identity;
     changed.fields_bytes = write_fields(e, service_field);
     /* Workers may read the record at any time, so store a signed one only once it is re-signed. */
-    if (!e->evidence.keeps_signatures && sl_view_describe(e->view, e->self_slot, &changed) != 0)
+    if (!e->evidence.keeps_signatures && sl_view_set_identity(e->view, e->self_slot, &changed) != 0)
         return false;
     e->member->identity = changed;
     e->member->service_field = service_field;
     if (sl_engine_announce(e, e->now_ns) == 0 && e->evidence.keeps_signatures)
-        sl_signing_renew(e);
+        sl_signing_sign_claim(e);
     return true;
 }
 
-bool sl_self_claim_service(struct sl_engine *e, uint8_t service_field)
+bool sl_self_advertise_service(struct sl_engine *e, uint8_t service_field)
 {
     if (service_field == e->member->service_field)
         return true;
@@ -217,7 +217,7 @@ bool sl_self_claim_service(struct sl_engine *e, uint8_t service_field)
     return advertise_fields(e, service_field);
 }
 
-bool sl_self_claim_unreachable(struct sl_engine *e, bool is_unreachable)
+bool sl_self_advertise_unreachable(struct sl_engine *e, bool is_unreachable)
 {
     const bool before = e->member->is_unreachable;
     e->member->is_unreachable = is_unreachable;
@@ -228,9 +228,9 @@ bool sl_self_claim_unreachable(struct sl_engine *e, bool is_unreachable)
     return false;
 }
 
-bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *info)
+bool sl_self_advertise_keys(struct sl_engine *e, const struct sl_key_info *info)
 {
-    const struct sl_key_note before = e->config.keys;
+    const struct sl_key_info before = e->config.keys;
     e->config.keys = *info;
     if (advertise_fields(e, e->member->service_field))
         return true;
@@ -239,9 +239,9 @@ bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *info)
     return false;
 }
 
-bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *info)
+bool sl_self_advertise_tags(struct sl_engine *e, const struct sl_tag_info *info)
 {
-    const struct sl_tag_note before = e->member->tags;
+    const struct sl_tag_info before = e->member->tags;
     e->member->tags = *info;
     if (advertise_fields(e, e->member->service_field))
         return true;
@@ -250,9 +250,9 @@ bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *info)
     return false;
 }
 
-int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *addresses, uint32_t bytes)
+int sl_engine_set_addresses(struct sl_engine *e, uint64_t now_ns, const void *addresses, uint32_t bytes)
 {
-    const struct sl_engine_place *to = addresses;
+    const struct sl_engine_addresses *to = addresses;
     struct sl_config *c = &e->config;
     if (bytes != sizeof(*to) || (!sl_endpoint_is_set(&to->v4) && !sl_endpoint_is_set(&to->v6)) ||
         sl_endpoint_is_set(&to->second) != (e->planes != NULL))
@@ -265,8 +265,8 @@ int sl_engine_move(struct sl_engine *e, uint64_t now_ns, const void *addresses, 
     c->bound_second = to->bound_second;
     publish_addresses(e);
     build_identity(e);
-    sl_engine_note_member(e, SL_SLOT_NONE); /* the usable address families may have changed */
-    int error = sl_view_describe(e->view, e->self_slot, &e->member->identity);
+    sl_engine_mark_member_dirty(e, SL_SLOT_NONE); /* the usable address families may have changed */
+    int error = sl_view_set_identity(e->view, e->self_slot, &e->member->identity);
     return error ? error : sl_engine_announce(e, now_ns);
 }
 
@@ -276,7 +276,7 @@ uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, ui
                         uint8_t record_type, uint64_t accuser_id)
 {
     if (e->evidence.keeps_signatures && slot == e->self_slot)
-        sl_signing_renew(e);
+        sl_signing_sign_claim(e);
     uint64_t id = sl_view_slot_id(e->view, slot);
     uint64_t word = sl_view_slot_word(e->view, slot);
     if (record_type == SL_RECORD_ALIVE)
@@ -289,8 +289,8 @@ uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, ui
 uint32_t sl_request_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                          uint32_t pad_to_bytes, const struct sl_endpoint *to)
 {
-    if (pad_to_bytes > sl_pmtu_least_bytes(e))
-        pad_to_bytes = sl_pmtu_least_bytes(e);
+    if (pad_to_bytes > sl_pmtu_min_bytes(e))
+        pad_to_bytes = sl_pmtu_min_bytes(e);
     if (pad_to_bytes >= length_bytes + 4) {
         sl_record_write_pad(buffer->bytes + length_bytes, pad_to_bytes - length_bytes);
         length_bytes = pad_to_bytes;
@@ -299,14 +299,14 @@ uint32_t sl_request_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t
     return length_bytes;
 }
 
-uint32_t sl_request_begin(struct sl_engine *e, struct sl_buffer *buffer, uint32_t number,
+uint32_t sl_request_alloc(struct sl_engine *e, struct sl_buffer *buffer, uint32_t number,
                           const struct sl_sync_body *body, bool with_claim)
 {
     uint32_t length;
     bool is_state = body->kind != SL_STORE_MEMBERS;
     bool is_mute =
-        sl_engine_is_mute(e) && (is_state ? body->kind != SL_STORE_POLICIES : body->salt != 0);
-    if (is_mute || !sl_engine_begin(e, is_state ? SL_FRAME_STATE_REQUEST : SL_FRAME_SYNC_REQUEST,
+        sl_engine_is_muted(e) && (is_state ? body->kind != SL_STORE_POLICIES : body->salt != 0);
+    if (is_mute || !sl_engine_alloc_frame(e, is_state ? SL_FRAME_STATE_REQUEST : SL_FRAME_SYNC_REQUEST,
                                     number, buffer, &length))
         return 0;
     sl_sync_body_write(buffer->bytes, body);
@@ -321,9 +321,9 @@ bool sl_request_range(struct sl_engine *e, const struct sl_endpoint *to, uint64_
 {
     struct sl_buffer buffer;
     struct sl_sync_body body = {
-        first_id,        last_id, 0, sl_view_summary(e->view)->live_count, sl_pmtu_least_bytes(e),
+        first_id,        last_id, 0, sl_view_summary(e->view)->live_count, sl_pmtu_min_bytes(e),
         SL_STORE_MEMBERS};
-    uint32_t length = sl_request_begin(e, &buffer, number, &body, with_claim);
+    uint32_t length = sl_request_alloc(e, &buffer, number, &body, with_claim);
     if (length == 0)
         return false;
     (void)sl_request_send(e, &buffer, length, pad_to_bytes, to);
@@ -332,7 +332,7 @@ bool sl_request_range(struct sl_engine *e, const struct sl_endpoint *to, uint64_
 
 void sl_self_introduce(struct sl_engine *e, const struct sl_endpoint *to)
 {
-    if (sl_endpoint_is_set(to) && sl_engine_has_room(e, SL_CLAIM_QUESTION_BYTES) &&
-        sl_silent_addresses_ping(&e->addr_limiter, to, e->now_ns, false))
-        (void)sl_request_range(e, to, e->self_id, e->self_id, 0, true, SL_CLAIM_QUESTION_BYTES);
+    if (sl_endpoint_is_set(to) && sl_budget_allows_member_sync(e, SL_CLAIM_REQUEST_BYTES) &&
+        sl_addr_limiter_admit_ping(&e->addr_limiter, to, e->now_ns, false))
+        (void)sl_request_range(e, to, e->self_id, e->self_id, 0, true, SL_CLAIM_REQUEST_BYTES);
 }

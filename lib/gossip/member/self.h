@@ -13,41 +13,41 @@ __BEGIN_DECLS
 
 struct sl_buffer;
 struct sl_engine;
-struct sl_key_note;
+struct sl_key_info;
 struct sl_sync_body;
-struct sl_tag_note;
+struct sl_tag_info;
 
 void sl_self_create(struct sl_engine *e, uint64_t wall_s);
 /*
  * Return the highest accusation that this node refutes. Members whose clocks are a minute behind
  * still accept the refutation.
  */
-uint64_t sl_self_word_answered(const struct sl_engine *e);
+uint64_t sl_self_max_refutable_word(const struct sl_engine *e);
 /*
  * Return the highest accusation accepted for an incarnation that its member has not claimed. The
  * member can refute it even if its clock is a minute behind.
  */
-uint64_t sl_self_word_accused(const struct sl_engine *e);
+uint64_t sl_self_max_accusation_word(const struct sl_engine *e);
 /* Return the highest state word that is acceptable at the current time. */
-uint64_t sl_self_word_most(const struct sl_engine *e);
-/* Publishes sl_self_word_most() for the workers. */
-void sl_self_publish_most(struct sl_engine *e);
+uint64_t sl_self_max_word(const struct sl_engine *e);
+/* Publishes sl_self_max_word() for the workers. */
+void sl_self_publish_max_word(struct sl_engine *e);
 /* Handle a DEAD record about a previous generation of this node. */
-void sl_self_heard_dead(struct sl_engine *e, uint64_t word);
+void sl_self_handle_dead(struct sl_engine *e, uint64_t word);
 /* Sets this node's word, and publishes it for the workers. */
 void sl_self_publish_word(struct sl_engine *e, uint64_t word);
 /*
  * Publish a new incarnation with SL_FIELD_NOT_SERVING, SL_FIELD_UNHEALTHY, or neither (0). Return
  * false if there is no space for the record.
  */
-bool sl_self_claim_service(struct sl_engine *e, uint8_t service_field);
+bool sl_self_advertise_service(struct sl_engine *e, uint8_t service_field);
 /* Publish a new incarnation with or without SL_FIELD_UNREACHABLE. Return false if there is no space
  * for the record. */
-bool sl_self_claim_unreachable(struct sl_engine *e, bool is_unreachable);
+bool sl_self_advertise_unreachable(struct sl_engine *e, bool is_unreachable);
 /* Publish a new incarnation with this key info. Return false if there is no space for it. */
-bool sl_self_claim_keys(struct sl_engine *e, const struct sl_key_note *info);
-/* Like sl_self_claim_keys(), for the tag info. */
-bool sl_self_claim_tags(struct sl_engine *e, const struct sl_tag_note *info);
+bool sl_self_advertise_keys(struct sl_engine *e, const struct sl_key_info *info);
+/* Like sl_self_advertise_keys(), for the tag info. */
+bool sl_self_advertise_tags(struct sl_engine *e, const struct sl_tag_info *info);
 void sl_self_disseminate(struct sl_engine *e);
 bool sl_self_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *endpoint);
 
@@ -61,7 +61,7 @@ uint32_t sl_claim_write(struct sl_engine *e, uint8_t *out, uint32_t capacity, ui
  * Allocate a sync request and write its header, body, and optionally the local claim. Return the
  * length so far, or 0 if there is no buffer or a revoked node may not send this request.
  */
-uint32_t sl_request_begin(struct sl_engine *e, struct sl_buffer *buffer, uint32_t number,
+uint32_t sl_request_alloc(struct sl_engine *e, struct sl_buffer *buffer, uint32_t number,
                           const struct sl_sync_body *body, bool with_claim);
 /*
  * Send the request and return its length. It is padded to pad_to_bytes, within the path MTU,

@@ -15,7 +15,7 @@ uint8_t sl_signing_write_tail(uint8_t *tail, const struct sl_credentials *c)
     return SL_TAIL_BYTES_MAX;
 }
 
-void sl_signing_renew(struct sl_engine *e)
+void sl_signing_sign_claim(struct sl_engine *e)
 {
     struct sl_signing *s = &e->member->signing;
     struct sl_identity *identity = &e->member->identity;
@@ -31,11 +31,11 @@ void sl_signing_renew(struct sl_engine *e)
         .tail_bytes = s->tail_bytes,
     };
     uint32_t length = sl_record_write_signed(record, sizeof(record), e->self_id, identity);
-    sl_message_of_record(&message, &e->cluster, record, length);
+    sl_signing_input_from_record(&message, &e->cluster, record, length);
     e->host.sign(e->host.context, message.text, message.bytes,
                  s->tail + identity->signed_last.tail_bytes - SL_SIGNATURE_BYTES);
     /* If there is no space for the record, the next step retries. */
-    if (e->self_slot == SL_SLOT_NONE || sl_view_describe(e->view, e->self_slot, identity) == 0)
+    if (e->self_slot == SL_SLOT_NONE || sl_view_set_identity(e->view, e->self_slot, identity) == 0)
         s->word = e->self_word;
 }
 
@@ -44,10 +44,10 @@ void sl_signing_renew(struct sl_engine *e)
 void sl_signing_begin_step(struct sl_engine *e)
 {
     e->member->signing.signed_count = 0;
-    sl_signing_renew(e);
+    sl_signing_sign_claim(e);
 }
 
-bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
+bool sl_signing_sign_accusation(struct sl_engine *e, uint64_t id, uint64_t word,
                        uint8_t signature[SL_SIGNATURE_BYTES])
 {
     uint8_t record[SL_RECORD_SIGNED_ACCUSATION_BYTES];
@@ -57,7 +57,7 @@ bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
     e->member->signing.signed_count++;
     uint32_t length =
         sl_record_write_signed_accusation(record, sizeof(record), id, word, e->self_id, signature);
-    sl_message_of_record(&message, &e->cluster, record, length);
+    sl_signing_input_from_record(&message, &e->cluster, record, length);
     e->host.sign(e->host.context, message.text, message.bytes, signature);
     return true;
 }
@@ -70,7 +70,7 @@ bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
 static void report_key_mismatch(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
 {
     struct sl_signing *s = &e->member->signing;
-    sl_engine_drop(e, SL_DROP_SIGNING_KEY_MISMATCH);
+    sl_engine_count_drop(e, SL_DROP_SIGNING_KEY_MISMATCH);
     if (s->notified_ns != 0 && e->now_ns - s->notified_ns < NOTIFY_INTERVAL_NS)
         return;
     s->notified_ns = e->now_ns;
@@ -87,10 +87,10 @@ static void report_key_mismatch(struct sl_engine *e, uint32_t slot, const struct
     e->host.event(e->host.context, &event);
 }
 
-bool sl_signing_admits(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
+bool sl_signing_accepts_key(struct sl_engine *e, uint32_t slot, const struct sl_record *claim)
 {
     if (sl_cert_expiry_is_superseded(e, slot, claim)) {
-        sl_engine_drop(e, SL_DROP_CERT_EXPIRED);
+        sl_engine_count_drop(e, SL_DROP_CERT_EXPIRED);
         return false;
     }
     if (claim->signature == NULL || e->evidence.is_certified)
@@ -103,7 +103,7 @@ bool sl_signing_admits(struct sl_engine *e, uint32_t slot, const struct sl_recor
     return false;
 }
 
-bool sl_signing_keep_left(struct sl_engine *e, uint32_t slot, const struct sl_record *left)
+bool sl_signing_store_left_signature(struct sl_engine *e, uint32_t slot, const struct sl_record *left)
 {
     uint8_t tail[SL_TAIL_BYTES_MAX];
     if (!e->evidence.keeps_signatures)
@@ -119,18 +119,18 @@ bool sl_signing_keep_left(struct sl_engine *e, uint32_t slot, const struct sl_re
     } else {
         *s = (struct sl_signed){.tail_bytes = 0};
     }
-    int error = sl_merge_describe(e, slot, &identity);
+    int error = sl_merge_set_identity(e, slot, &identity);
     if (error)
-        sl_admission_refused(e, error);
+        sl_admission_report_full(e, error);
     return error == 0;
 }
 
-bool sl_signing_is_missing(const struct sl_engine *e, uint32_t slot)
+bool sl_signing_is_claim_unsigned(const struct sl_engine *e, uint32_t slot)
 {
     return e->evidence.keeps_signatures && sl_view_cold(e->view, slot)->tail_bytes == 0;
 }
 
-bool sl_signing_is_ahead(const struct sl_engine *e, uint64_t stored, uint64_t accused)
+bool sl_signing_is_future_incarnation(const struct sl_engine *e, uint64_t stored, uint64_t accused)
 {
     return e->evidence.keeps_signatures &&
            sl_word_incarnation(accused) > sl_word_incarnation(stored);

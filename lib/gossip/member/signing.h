@@ -33,31 +33,31 @@ uint8_t sl_signing_write_tail(uint8_t *tail, const struct sl_credentials *creden
  * Sign the local claim if its state word has changed. Signing is lazy, because one step may change
  * the word several times. Requires credentials.
  */
-void sl_signing_renew(struct sl_engine *e);
+void sl_signing_sign_claim(struct sl_engine *e);
 
-/* Reset the per-step signature limit and call sl_signing_renew(). Requires credentials. */
+/* Reset the per-step signature limit and call sl_signing_sign_claim(). Requires credentials. */
 void sl_signing_begin_step(struct sl_engine *e);
 
 /* Sign an accusation by this node. Return false if the per-step limit has been reached. */
-bool sl_signing_accuse(struct sl_engine *e, uint64_t id, uint64_t word,
+bool sl_signing_sign_accusation(struct sl_engine *e, uint64_t id, uint64_t word,
                        uint8_t signature[SL_SIGNATURE_BYTES]);
 
 /*
  * Return true if the claim's key is acceptable for the member. The signature must already have been
  * verified. Without an authority, keys are trusted on first use. Rejections count as drops.
  */
-bool sl_signing_admits(struct sl_engine *e, uint32_t slot, const struct sl_record *claim);
+bool sl_signing_accepts_key(struct sl_engine *e, uint32_t slot, const struct sl_record *claim);
 
 /* Return true if signing is enabled but the member's stored claim is unsigned. */
-bool sl_signing_is_missing(const struct sl_engine *e, uint32_t slot);
+bool sl_signing_is_claim_unsigned(const struct sl_engine *e, uint32_t slot);
 
 /* Store the signature of a LEFT record for forwarding. Return false if there is no space. */
-bool sl_signing_keep_left(struct sl_engine *e, uint32_t slot, const struct sl_record *left);
+bool sl_signing_store_left_signature(struct sl_engine *e, uint32_t slot, const struct sl_record *left);
 
 /*
  * Return true if signing is enabled and the accused incarnation is newer than the stored one. Such
  * an accusation is either early or forged; anti-entropy redelivers genuine ones.
  */
-bool sl_signing_is_ahead(const struct sl_engine *e, uint64_t stored, uint64_t accused);
+bool sl_signing_is_future_incarnation(const struct sl_engine *e, uint64_t stored, uint64_t accused);
 
 __END_DECLS

@@ -92,7 +92,7 @@ static uint64_t normal_limit(const struct sl_engine *e)
                                                                : e->config.bandwidth_limit;
 }
 
-uint64_t sl_budget_cap(const struct sl_engine *e)
+uint64_t sl_budget_current_limit(const struct sl_engine *e)
 {
     if (e->config.bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
         return UNLIMITED_BYTES;
@@ -113,14 +113,14 @@ static uint32_t kv_traffic_share(struct sl_engine *e)
     const uint64_t sent = sl_meter_sum(&e->kv_meter, e->now_ns);
     if (sent < share_to_bytes(e->config.bandwidth_limit, 2))
         return 0;
-    const uint64_t share = 2 * sent * 16 / sl_budget_cap(e);
+    const uint64_t share = 2 * sent * 16 / sl_budget_current_limit(e);
     return share < KV_SIXTEENTHS_MAX ? (uint32_t)share : KV_SIXTEENTHS_MAX;
 }
 
 void sl_budget_publish(struct sl_engine *e)
 {
     __atomic_store_n(&e->fast.soft_sixteenths, kv_traffic_share(e), __ATOMIC_RELAXED);
-    __atomic_store_n(&e->fast.bandwidth_limit, sl_budget_cap(e), __ATOMIC_RELAXED);
+    __atomic_store_n(&e->fast.bandwidth_limit, sl_budget_current_limit(e), __ATOMIC_RELAXED);
 }
 
 /* More recent view changes than this may indicate the start of a membership update storm. */
@@ -153,7 +153,7 @@ static uint64_t available_bytes_under_limit(struct sl_engine *e, enum traffic ki
 {
     uint64_t limit =
         share_to_bytes(cap, rules[kind].load) + share_to_bytes(cap, borrowed_share(e, kind));
-    uint64_t max = sl_budget_cap(e) / SL_SERVED_SHARE;
+    uint64_t max = sl_budget_current_limit(e) / SL_SERVED_SHARE;
     uint64_t served = sl_meter_sum(&e->served_meter, e->now_ns);
     uint64_t sum = sl_meter_sum(&e->meter, e->now_ns) + (served < max ? served : max);
     if (rules[kind].preempts_kv) {
@@ -167,10 +167,10 @@ static uint64_t available_bytes_under_limit(struct sl_engine *e, enum traffic ki
 
 static uint64_t available_bytes(struct sl_engine *e, enum traffic kind)
 {
-    return available_bytes_under_limit(e, kind, sl_budget_cap(e));
+    return available_bytes_under_limit(e, kind, sl_budget_current_limit(e));
 }
 
-bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes)
+bool sl_budget_allows_member_sync(struct sl_engine *e, uint64_t bytes)
 {
     return bytes <= available_bytes(e, MEMBERS);
 }
@@ -181,15 +181,15 @@ bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes)
  */
 #define GRACE_MARGIN_NS (2 * SL_SECOND_NS)
 
-bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_policy)
+bool sl_budget_allows_state_sync(struct sl_engine *e, uint64_t bytes, bool is_policy)
 {
-    uint64_t cap = sl_budget_cap(e), age_ns = e->now_ns - e->started_ns;
+    uint64_t cap = sl_budget_current_limit(e), age_ns = e->now_ns - e->started_ns;
     if (cap > normal_limit(e) && !e->is_seed && age_ns + GRACE_MARGIN_NS >= e->config.join_grace_ns)
         cap = normal_limit(e);
     return bytes <= available_bytes_under_limit(e, is_policy ? POLICY : STATE, cap);
 }
 
-void sl_budget_answered(struct sl_engine *e, const struct sl_input *input)
+void sl_budget_charge_reply(struct sl_engine *e, const struct sl_input *input)
 {
     sl_meter_add(&e->meter, e->now_ns, input->uncharged_bytes);
 }
@@ -214,7 +214,7 @@ static uint32_t round_budget(struct sl_engine *e, enum traffic kind, uint64_t us
     return (uint32_t)(left < round ? left : round);
 }
 
-uint32_t sl_budget_rumors(struct sl_engine *e, bool is_urgent)
+uint32_t sl_budget_rumor_bytes(struct sl_engine *e, bool is_urgent)
 {
     const uint64_t used = sl_meter_sum(&e->rumor_meter, e->now_ns);
     const uint64_t reserved = share_to_bytes(e->config.bandwidth_limit, rules[RUMORS].reserved);
@@ -225,30 +225,30 @@ uint32_t sl_budget_rumors(struct sl_engine *e, bool is_urgent)
     return reserve_left < SL_FRAME_BYTES_MIN ? (uint32_t)reserve_left : SL_FRAME_BYTES_MIN;
 }
 
-uint32_t sl_budget_soft(struct sl_engine *e)
+uint32_t sl_budget_kv_bytes(struct sl_engine *e)
 {
     return round_budget(e, KV, sl_meter_sum(&e->kv_meter, e->now_ns), 0);
 }
 
 /* Allow a burst of one full frame per peer, so that even the largest record can be gossiped. */
-uint32_t sl_budget_policy(struct sl_engine *e)
+uint32_t sl_budget_policy_bytes(struct sl_engine *e)
 {
     uint64_t frames_bytes = (uint64_t)e->config.gossip_fanout * e->config.frame_bytes;
     return round_budget(e, POLICY, sl_meter_sum(&e->policy_meter, e->now_ns), frames_bytes);
 }
 
-uint32_t sl_budget_soft_first(struct sl_engine *e)
+uint32_t sl_budget_kv_priority_bytes(struct sl_engine *e)
 {
     return round_budget(e, KV_PRIORITY, sl_meter_sum(&e->kv_meter, e->now_ns), 0);
 }
 
-uint32_t sl_budget_soft_asked(struct sl_engine *e)
+uint32_t sl_budget_kv_request_bytes(struct sl_engine *e)
 {
     const uint64_t available = available_bytes(e, KV_REQUESTED);
     return available < SL_BANDWIDTH_UNLIMITED ? (uint32_t)available : SL_BANDWIDTH_UNLIMITED;
 }
 
-bool sl_budget_soft_answer(struct sl_engine *e)
+bool sl_budget_allows_kv_reply(struct sl_engine *e)
 {
     return available_bytes(e, KV_PRIORITY) > 0;
 }
@@ -258,7 +258,7 @@ bool sl_budget_soft_answer(struct sl_engine *e)
  * and rumors count three times, to cover replies and other nodes' frames. The join limit is ignored
  * so that all nodes compute similar rates for pacing (gossip/items/pace.h).
  */
-uint32_t sl_budget_soft_carried(struct sl_engine *e)
+uint32_t sl_budget_kv_sustainable_rate(struct sl_engine *e)
 {
     const uint64_t cap = e->config.bandwidth_limit, min = share_to_bytes(cap, 1);
     const uint64_t limit = share_to_bytes(cap, rules[KV].load + borrowable_share(e, KV));
@@ -268,58 +268,58 @@ uint32_t sl_budget_soft_carried(struct sl_engine *e)
     return (uint32_t)(rate > min ? rate : min);
 }
 
-void sl_budget_repair_sent(struct sl_engine *e, uint64_t bytes)
+void sl_budget_charge_repair(struct sl_engine *e, uint64_t bytes)
 {
     sl_meter_add(&e->repair_meter, e->now_ns, bytes);
 }
 
-void sl_budget_soft_sent(struct sl_engine *e, uint64_t bytes)
+void sl_budget_charge_kv(struct sl_engine *e, uint64_t bytes)
 {
     sl_meter_add(&e->kv_meter, e->now_ns, bytes);
 }
 
-void sl_budget_policy_sent(struct sl_engine *e, uint64_t bytes)
+void sl_budget_charge_policy(struct sl_engine *e, uint64_t bytes)
 {
     sl_meter_add(&e->policy_meter, e->now_ns, bytes);
 }
 
-bool sl_budget_samples(struct sl_engine *e, uint64_t bytes)
+bool sl_budget_allows_samples(struct sl_engine *e, uint64_t bytes)
 {
     return bytes <= available_bytes(e, SAMPLES);
 }
 
-bool sl_budget_message_probe(struct sl_engine *e, uint64_t bytes)
+bool sl_budget_allows_message_probe(struct sl_engine *e, uint64_t bytes)
 {
     const uint64_t sent = sl_meter_sum(&e->message_meter, e->now_ns);
     return sent + bytes <= share_to_bytes(normal_limit(e), rules[MESSAGES].share) &&
            bytes <= available_bytes(e, MESSAGES);
 }
 
-bool sl_budget_ping(struct sl_engine *e)
+bool sl_budget_allows_ping(struct sl_engine *e)
 {
-    uint64_t cap = sl_budget_cap(e);
+    uint64_t cap = sl_budget_current_limit(e);
     uint64_t needed = sl_meter_sum(&e->ping_meter, e->now_ns) + SL_SMALL_FRAME_BYTES;
     return needed <= share_to_bytes(cap, rules[PINGS].reserved) ||
            (needed <= share_to_bytes(cap, rules[PINGS].share) && available_bytes(e, PINGS) > 0);
 }
 
-bool sl_budget_answer(struct sl_engine *e, enum sl_class traffic)
+bool sl_budget_allows_reply(struct sl_engine *e, enum sl_class traffic)
 {
     const uint64_t sent = sl_meter_sum(&e->reply_meters[traffic], e->now_ns);
-    return sent < share_to_bytes(sl_budget_cap(e), rules[REPLIES].reserved) ||
+    return sent < share_to_bytes(sl_budget_current_limit(e), rules[REPLIES].reserved) ||
            available_bytes(e, REPLIES) > 0;
 }
 
-uint32_t sl_budget_unvalidated(struct sl_engine *e, uint32_t wanted_bytes)
+uint32_t sl_budget_unvalidated_reply_bytes(struct sl_engine *e, uint32_t wanted_bytes)
 {
     const uint64_t sent = sl_meter_sum(&e->unvalidated_meter, e->now_ns);
-    return sent + wanted_bytes <= sl_budget_cap(e) / SL_SERVED_SHARE ? wanted_bytes : 0;
+    return sent + wanted_bytes <= sl_budget_current_limit(e) / SL_SERVED_SHARE ? wanted_bytes : 0;
 }
 
 /* Bytes per helper: a PING_REQ, a NACK, and a relayed ACK. */
 #define HELPER_BYTES (3 * (SL_HEADER_BYTES + SL_PROBE_BODY_BYTES))
 
-uint32_t sl_budget_helpers(struct sl_engine *e, uint32_t wanted)
+uint32_t sl_budget_limit_helpers(struct sl_engine *e, uint32_t wanted)
 {
     uint64_t affordable = available_bytes(e, HELPERS) / HELPER_BYTES;
     if (affordable >= wanted)

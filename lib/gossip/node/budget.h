@@ -15,49 +15,49 @@ struct sl_engine;
 struct sl_input;
 
 /* Return the current limit in bytes per second. Seeds and joining nodes have their own limits. */
-uint64_t sl_budget_cap(const struct sl_engine *e);
+uint64_t sl_budget_current_limit(const struct sl_engine *e);
 /* Publish the limit to the workers, along with the share that kv traffic is using. */
 void sl_budget_publish(struct sl_engine *e);
 /* Return true if the budget allows a membership sync exchange of this total size. */
-bool sl_engine_has_room(struct sl_engine *e, uint64_t bytes);
+bool sl_budget_allows_member_sync(struct sl_engine *e, uint64_t bytes);
 /* Return true if the budget allows a kv or policy sync exchange of this total size. */
-bool sl_budget_state(struct sl_engine *e, uint64_t bytes, bool is_policy);
+bool sl_budget_allows_state_sync(struct sl_engine *e, uint64_t bytes, bool is_policy);
 /* Charge a reply to one of this node's requests, even if its sender is unvalidated. */
-void sl_budget_answered(struct sl_engine *e, const struct sl_input *input);
+void sl_budget_charge_reply(struct sl_engine *e, const struct sl_input *input);
 /* Return the bytes available for rumors. Urgent rumors can use a reserve under any load. */
-uint32_t sl_budget_rumors(struct sl_engine *e, bool is_urgent);
+uint32_t sl_budget_rumor_bytes(struct sl_engine *e, bool is_urgent);
 /* Return the bytes available for a kv gossip round. */
-uint32_t sl_budget_soft(struct sl_engine *e);
+uint32_t sl_budget_kv_bytes(struct sl_engine *e);
 /* Return the bytes available for a policy gossip round, which has priority over kv traffic. */
-uint32_t sl_budget_policy(struct sl_engine *e);
+uint32_t sl_budget_policy_bytes(struct sl_engine *e);
 /*
  * Return the bytes available for the first transmission of a kv update, or for a few user events.
  * This budget lasts longer than the ordinary kv budget.
  */
-uint32_t sl_budget_soft_first(struct sl_engine *e);
+uint32_t sl_budget_kv_priority_bytes(struct sl_engine *e);
 /* Return how many bytes of items this node may request now. */
-uint32_t sl_budget_soft_asked(struct sl_engine *e);
+uint32_t sl_budget_kv_request_bytes(struct sl_engine *e);
 /* Return true if the budget allows replying to a request for items. */
-bool sl_budget_soft_answer(struct sl_engine *e);
+bool sl_budget_allows_kv_reply(struct sl_engine *e);
 /* Estimate the kv send rate, in bytes per second, that this node can sustain. */
-uint32_t sl_budget_soft_carried(struct sl_engine *e);
+uint32_t sl_budget_kv_sustainable_rate(struct sl_engine *e);
 /* Account for a transmitted kv anti-entropy request. */
-void sl_budget_repair_sent(struct sl_engine *e, uint64_t bytes);
+void sl_budget_charge_repair(struct sl_engine *e, uint64_t bytes);
 /* Account for transmitted kv gossip or requested items. */
-void sl_budget_soft_sent(struct sl_engine *e, uint64_t bytes);
-void sl_budget_policy_sent(struct sl_engine *e, uint64_t bytes);
+void sl_budget_charge_kv(struct sl_engine *e, uint64_t bytes);
+void sl_budget_charge_policy(struct sl_engine *e, uint64_t bytes);
 /* Return true if the budget allows sending this many bytes of aggregate samples. */
-bool sl_budget_samples(struct sl_engine *e, uint64_t bytes);
+bool sl_budget_allows_samples(struct sl_engine *e, uint64_t bytes);
 /** Return whether this node may spend @p bytes to validate the recipient of a message. */
-bool sl_budget_message_probe(struct sl_engine *e, uint64_t bytes);
+bool sl_budget_allows_message_probe(struct sl_engine *e, uint64_t bytes);
 /* Return true if the budget allows originating a PING. */
-bool sl_budget_ping(struct sl_engine *e);
+bool sl_budget_allows_ping(struct sl_engine *e);
 /* Return true if the budget allows replying to a validated member. */
-bool sl_budget_answer(struct sl_engine *e, enum sl_class traffic);
+bool sl_budget_allows_reply(struct sl_engine *e, enum sl_class traffic);
 /* Return wanted_bytes if the budget for replies to unvalidated addresses covers them, or else 0. */
-uint32_t sl_budget_unvalidated(struct sl_engine *e, uint32_t wanted_bytes);
+uint32_t sl_budget_unvalidated_reply_bytes(struct sl_engine *e, uint32_t wanted_bytes);
 /* Reduce the wanted number of helpers to what the budget allows, but not below one. */
-uint32_t sl_budget_helpers(struct sl_engine *e, uint32_t wanted);
+uint32_t sl_budget_limit_helpers(struct sl_engine *e, uint32_t wanted);
 
 /** Size that budgets assume for a frame with a typical claim or a few rumors. */
 #define SL_SMALL_FRAME_BYTES 576

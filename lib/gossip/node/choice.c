@@ -65,7 +65,7 @@ static bool is_probably_reachable(const struct sl_engine *e, uint32_t slot)
 {
     bool may_be_dead = sl_health_is_mass_failure(&e->health) &&
                        sl_word_status(sl_view_slot_word(e->view, slot)) == SL_SUSPECT;
-    return !may_be_dead && sl_zones_is_open(&e->zones, slot);
+    return !may_be_dead && sl_zones_is_responsive(&e->zones, slot);
 }
 
 static uint32_t zone_live_count(const struct sl_engine *e, uint32_t zone)
@@ -92,7 +92,7 @@ static uint32_t pick_peer(struct sl_engine *e, const struct filter *filter, uint
         if (slot == except || contains(chosen, count, slot))
             continue;
         bool is_usable = also_silent || is_probably_reachable(e, slot);
-        if (is_usable && zone_matches(filter, sl_zones_of(&e->zones, slot)))
+        if (is_usable && zone_matches(filter, sl_zones_get_index(&e->zones, slot)))
             return slot;
         if (is_usable)
             reachable = slot;
@@ -105,7 +105,7 @@ static uint32_t pick_peer(struct sl_engine *e, const struct filter *filter, uint
     if (slot == SL_SLOT_NONE)
         slot = reachable;
     if (slot == SL_SLOT_NONE)
-        slot = pick_canary(e, sl_zones_of(&e->zones, e->self_slot), except, chosen, count);
+        slot = pick_canary(e, sl_zones_get_index(&e->zones, e->self_slot), except, chosen, count);
     return slot != SL_SLOT_NONE ? slot : unreachable;
 }
 
@@ -132,7 +132,7 @@ static uint32_t find_responder_slot(const struct sl_engine *e, const struct sl_r
     return is_usable ? slot : SL_SLOT_NONE;
 }
 
-uint32_t sl_choice_responder(struct sl_engine *e)
+uint32_t sl_select_responder(struct sl_engine *e)
 {
     return find_responder_slot(e, sl_responders_pick(&e->responders, &e->random));
 }
@@ -155,20 +155,20 @@ static uint32_t pick_substitute(struct sl_engine *e, uint32_t zone, uint32_t exc
         if (slot == SL_SLOT_NONE || slot == except || contains(chosen, count, slot) ||
             !is_eligible(e, slot, except))
             continue;
-        if (sl_zones_of(&e->zones, slot) == zone)
+        if (sl_zones_get_index(&e->zones, slot) == zone)
             return slot;
         other = slot;
     }
     return other;
 }
 
-uint32_t sl_choice_validated(struct sl_engine *e, uint32_t except, uint32_t *slots, uint32_t count)
+uint32_t sl_select_replace_unvalidated(struct sl_engine *e, uint32_t except, uint32_t *slots, uint32_t count)
 {
     uint32_t kept = 0;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = slots[i];
         if (!is_eligible(e, slot, except))
-            slot = pick_substitute(e, sl_zones_of(&e->zones, slot), except, slots, count);
+            slot = pick_substitute(e, sl_zones_get_index(&e->zones, slot), except, slots, count);
         kept = append_slot(slots, kept, slot);
     }
     return kept;
@@ -181,9 +181,9 @@ uint32_t sl_choice_validated(struct sl_engine *e, uint32_t except, uint32_t *slo
 static uint32_t mix_in_responder(struct sl_engine *e, uint32_t except, uint32_t *out,
                                  uint32_t count)
 {
-    if (count == 0 || !sl_health_draw_silent(&e->health, &e->random))
+    if (count == 0 || !sl_health_should_prefer_responder(&e->health, &e->random))
         return count;
-    uint32_t slot = sl_choice_responder(e);
+    uint32_t slot = sl_select_responder(e);
     if (slot != SL_SLOT_NONE && slot != except && !contains(out, count, slot))
         out[0] = slot;
     return count;
@@ -193,7 +193,7 @@ static uint32_t choose_gossip_peers(struct sl_engine *e, uint32_t *out, uint32_t
 {
     if (should_pick_uniformly(e, count))
         return sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, out, count);
-    uint32_t own = sl_zones_of(&e->zones, e->self_slot);
+    uint32_t own = sl_zones_get_index(&e->zones, e->self_slot);
     uint32_t picked = 0;
     for (uint32_t i = 0; i < count; i++) {
         bool near =
@@ -204,16 +204,16 @@ static uint32_t choose_gossip_peers(struct sl_engine *e, uint32_t *out, uint32_t
     return picked;
 }
 
-uint32_t sl_choice_gossip(struct sl_engine *e, uint32_t *out, uint32_t count)
+uint32_t sl_select_gossip_peers(struct sl_engine *e, uint32_t *out, uint32_t count)
 {
     return mix_in_responder(e, SL_SLOT_NONE, out, choose_gossip_peers(e, out, count));
 }
 
-uint32_t sl_choice_member(struct sl_engine *e, uint32_t zone, uint32_t except)
+uint32_t sl_select_zone_member(struct sl_engine *e, uint32_t zone, uint32_t except)
 {
     for (uint32_t i = 0; i < DRAWS_MAX && e->peers.count > 0; i++) {
         uint32_t slot = pick_random_peer(e);
-        if (slot != except && sl_zones_of(&e->zones, slot) == zone)
+        if (slot != except && sl_zones_get_index(&e->zones, slot) == zone)
             return slot;
     }
     return pick_canary(e, zone, except, NULL, 0);
@@ -223,8 +223,8 @@ static uint32_t choose_helpers(struct sl_engine *e, uint32_t target, uint32_t *o
 {
     if (should_pick_uniformly(e, count))
         return sl_peers_pick(&e->peers, &e->random, target, out, count);
-    uint32_t own = sl_zones_of(&e->zones, e->self_slot);
-    uint32_t target_zone = sl_zones_of(&e->zones, target);
+    uint32_t own = sl_zones_get_index(&e->zones, e->self_slot);
+    uint32_t target_zone = sl_zones_get_index(&e->zones, target);
     const struct filter inside = {target_zone, ANY_ZONE, ANY_ZONE};
     const struct filter third = {ANY_ZONE, own, target_zone};
     const struct filter near = {own, ANY_ZONE, ANY_ZONE};
@@ -248,15 +248,15 @@ static uint32_t choose_helpers(struct sl_engine *e, uint32_t target, uint32_t *o
     return picked;
 }
 
-uint32_t sl_choice_helpers(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count)
+uint32_t sl_select_helpers(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count)
 {
     return mix_in_responder(e, target, out, choose_helpers(e, target, out, count));
 }
 
-uint32_t sl_choice_outsiders(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count)
+uint32_t sl_select_helpers_outside_zone(struct sl_engine *e, uint32_t target, uint32_t *out, uint32_t count)
 {
-    uint32_t target_zone = sl_zones_of(&e->zones, target);
-    const struct filter third = {ANY_ZONE, target_zone, sl_zones_of(&e->zones, e->self_slot)};
+    uint32_t target_zone = sl_zones_get_index(&e->zones, target);
+    const struct filter third = {ANY_ZONE, target_zone, sl_zones_get_index(&e->zones, e->self_slot)};
     const struct filter outside = {ANY_ZONE, target_zone, ANY_ZONE};
     uint32_t picked = 0;
     for (uint32_t i = 0; i < count && e->peers.count > 0; i++)
@@ -265,7 +265,7 @@ uint32_t sl_choice_outsiders(struct sl_engine *e, uint32_t target, uint32_t *out
     return picked;
 }
 
-bool sl_choice_is_verifier(struct sl_engine *e, uint32_t verifiers)
+bool sl_select_self_as_verifier(struct sl_engine *e, uint32_t verifiers)
 {
     return sl_random_below(&e->random, e->peers.count + 1) < verifiers;
 }

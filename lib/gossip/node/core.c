@@ -11,11 +11,11 @@
  */
 static bool may_send(const struct sl_engine *e, enum sl_frame_type type)
 {
-    return !sl_engine_is_mute(e) || type == SL_FRAME_STATE_REQUEST ||
+    return !sl_engine_is_muted(e) || type == SL_FRAME_STATE_REQUEST ||
            type == SL_FRAME_SYNC_REQUEST || type == SL_FRAME_PING;
 }
 
-bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
+bool sl_engine_alloc_frame(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
                      struct sl_buffer *buffer, uint32_t *length_bytes)
 {
     if (!may_send(e, type) || !e->host.alloc_buffer(e->host.context, buffer))
@@ -34,7 +34,7 @@ bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t prob
         .authority_revision = summary->authority_revision,
     };
     sl_header_write(buffer->bytes, &header);
-    *length_bytes = sl_frame_records_at((uint8_t)type);
+    *length_bytes = sl_frame_records_offset((uint8_t)type);
     return true;
 }
 
@@ -55,7 +55,7 @@ void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t leng
     send_metered(e, buffer, length_bytes, traffic, to, to_count, 0);
 }
 
-void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
+void sl_engine_send_to_member(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                         enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id)
 {
     send_metered(e, buffer, length_bytes, traffic, to, 1, to_id);
@@ -75,27 +75,27 @@ bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_inpu
     return slot != SL_SLOT_NONE && sl_engine_is_validated_at(e, slot, &input->from);
 }
 
-uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *input,
+uint32_t sl_engine_max_reply_bytes(struct sl_engine *e, const struct sl_input *input,
                                 enum sl_class traffic)
 {
     if (!sl_engine_is_from_validated(e, input))
-        return sl_budget_unvalidated(e, input->reply_credit_bytes - e->replied_bytes);
+        return sl_budget_unvalidated_reply_bytes(e, input->reply_credit_bytes - e->replied_bytes);
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    return sl_budget_answer(e, traffic) ? sl_pmtu_bytes(e, sl_pmtu_zone(e, slot)) : 0;
+    return sl_budget_allows_reply(e, traffic) ? sl_pmtu_bytes(e, sl_pmtu_zone(e, slot)) : 0;
 }
 
-void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
+void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
                       uint32_t length_bytes, enum sl_class traffic, uint64_t to_id)
 {
     const bool is_validated = sl_engine_is_from_validated(e, input);
-    SL_ASSERT(length_bytes <= sl_engine_answer_bytes(e, input, traffic));
+    SL_ASSERT(length_bytes <= sl_engine_max_reply_bytes(e, input, traffic));
     e->replied_bytes += is_validated ? 0 : length_bytes;
     sl_meter_add(is_validated ? &e->reply_meters[traffic] : &e->unvalidated_meter, e->now_ns,
                  length_bytes);
     send_metered(e, buffer, length_bytes, traffic, &input->from, 1, to_id);
 }
 
-void sl_engine_drop(struct sl_engine *e, enum sl_drop reason)
+void sl_engine_count_drop(struct sl_engine *e, enum sl_drop reason)
 {
     sl_count(&e->counters.drops[reason], 1);
 }
@@ -125,7 +125,7 @@ void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes)
                      __ATOMIC_RELAXED);
 }
 
-void sl_engine_keep_slices(struct sl_engine *e, struct sl_slices *slices)
+void sl_engine_track_slices(struct sl_engine *e, struct sl_slices *slices)
 {
     e->slices = slices;
 }
@@ -138,13 +138,13 @@ void sl_engine_mark_slice(struct sl_engine *e, uint64_t id)
                          e->generation + 1, __ATOMIC_RELAXED);
 }
 
-void sl_engine_note_member(struct sl_engine *e, uint32_t slot)
+void sl_engine_mark_member_dirty(struct sl_engine *e, uint32_t slot)
 {
     if (slot != SL_SLOT_NONE && e->up.dirty_count < SL_STEP_RECORDS_MAX)
         e->up.dirty[e->up.dirty_count++] = slot;
     else
         e->up.slots_left = e->config.max_members;
-    sl_engine_note_change(e, slot != SL_SLOT_NONE ? sl_view_slot_id(e->view, slot) : 0);
+    sl_engine_mark_changed(e, slot != SL_SLOT_NONE ? sl_view_slot_id(e->view, slot) : 0);
 }
 
 /*
@@ -157,39 +157,39 @@ bool sl_engine_is_exempt(const struct sl_engine *e, uint32_t slot)
     const uint8_t wait = e->pending.states == NULL ? SL_PENDING_AWAITED : e->pending.states[slot];
     const bool awaits_key =
         service & SL_SERVICE_BY_CLAIM && wait != SL_PENDING_NOT && wait != SL_PENDING_OVERDUE;
-    return service == SL_SERVICE_MAINTENANCE || awaits_key || sl_engine_denies_slot(e, slot);
+    return service == SL_SERVICE_MAINTENANCE || awaits_key || sl_engine_slot_is_revoked(e, slot);
 }
 
 void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase)
 {
     uint32_t changes = sl_view_summary(e->view)->unsettled & ~SL_UNSETTLED_JOINING;
     e->phase = phase;
-    sl_engine_note_member(e, SL_SLOT_NONE); /* no member is up while this node joins */
+    sl_engine_mark_member_dirty(e, SL_SLOT_NONE); /* no member is up while this node joins */
     sl_engine_set_unsettled(e, changes);
     __atomic_store_n(&e->stats.phase, (uint64_t)phase, __ATOMIC_RELEASE);
 }
 
 struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot)
 {
-    return sl_paths_usual(&e->fast, slot, sl_view_cold(e->view, slot));
+    return sl_paths_default_address(&e->fast, slot, sl_view_cold(e->view, slot));
 }
 
-struct sl_endpoint sl_engine_endpoint_in(const struct sl_engine *e, uint32_t slot, uint32_t plane)
+struct sl_endpoint sl_engine_plane_endpoint(const struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
     return sl_paths_address(&e->fast, sl_view_cold(e->view, slot), plane);
 }
 
-bool sl_engine_is_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
+bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at)
 {
-    const struct sl_endpoint stored = sl_engine_endpoint_in(e, slot, at->plane);
+    const struct sl_endpoint stored = sl_engine_plane_endpoint(e, slot, at->plane);
     return sl_endpoint_is_set(&stored) && sl_ip_equal(&stored, at);
 }
 
 bool sl_engine_is_validated_at(const struct sl_engine *e, uint32_t slot,
                                const struct sl_endpoint *at)
 {
-    return sl_view_is_validated(e->view, slot) && sl_engine_is_at(e, slot, at) &&
-           sl_view_is_validated_in(e->view, slot, at->plane);
+    return sl_view_is_validated(e->view, slot) && sl_engine_member_has_address(e, slot, at) &&
+           sl_view_is_validated_in_plane(e->view, slot, at->plane);
 }
 
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes)
@@ -200,29 +200,29 @@ uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t z
     return is_default ? 0 : sl_derive_id(&e->cluster, SL_HASH_ZONE_ID, zone, zone_bytes);
 }
 
-uint32_t sl_engine_zone(struct sl_engine *e, const char *zone, uint8_t zone_bytes)
+uint32_t sl_engine_intern_zone(struct sl_engine *e, const char *zone, uint8_t zone_bytes)
 {
-    return sl_zones_enter(&e->zones, sl_engine_zone_id(e, zone, zone_bytes));
+    return sl_zones_find_or_add(&e->zones, sl_engine_zone_id(e, zone, zone_bytes));
 }
 
-void sl_engine_member_lives(struct sl_engine *e, uint32_t slot)
+void sl_engine_add_peer(struct sl_engine *e, uint32_t slot)
 {
-    if (sl_engine_denies_slot(e, slot))
+    if (sl_engine_slot_is_revoked(e, slot))
         return;
     const struct sl_cold *cold = sl_view_cold(e->view, slot);
-    uint32_t zone = sl_engine_zone(e, cold->text + cold->name_bytes, cold->zone_bytes);
+    uint32_t zone = sl_engine_intern_zone(e, cold->text + cold->name_bytes, cold->zone_bytes);
     sl_peers_add(&e->peers, slot, &e->random);
     if (!sl_view_is_validated(e->view, slot))
         e->validated_ns = e->now_ns + 2 * e->peers.count * e->config.probe_period_ns;
-    sl_zones_put(&e->zones, slot, zone);
+    sl_zones_assign_member(&e->zones, slot, zone);
 }
 
-void sl_engine_member_gone(struct sl_engine *e, uint32_t slot)
+void sl_engine_remove_peer(struct sl_engine *e, uint32_t slot)
 {
     sl_peers_remove(&e->peers, slot);
-    sl_zones_remove(&e->zones, slot);
+    sl_zones_remove_member(&e->zones, slot);
     for (uint32_t plane = 0; e->planes != NULL && plane < SL_PLANES; plane++)
-        sl_planes_forget(e, slot, plane);
+        sl_planes_reset_path(e, slot, plane);
 }
 
 uint64_t sl_engine_jitter(struct sl_engine *e, uint64_t duration_ns)

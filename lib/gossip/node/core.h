@@ -99,7 +99,7 @@ struct sl_engine {
     struct sl_health health;
     struct sl_pmtu *pmtu; /* per zone */
     struct sl_responders responders;
-    struct sl_silent_addresses addr_limiter;
+    struct sl_addr_limiter addr_limiter;
     struct sl_timer join_timer;    /* retries the seeds */
     uint64_t resumed_ns, stall_duration_ns; /* end and duration of the last local stall */
     /* Until backlog_until_ns, a received frame may have been queued for up to backlog_age_ns. */
@@ -134,7 +134,7 @@ struct sl_engine {
  * entries. The low bits hold the index, for matching the reply. The high bits are a random nonce,
  * so a reply that echoes them validates its source address.
  */
-static inline uint32_t sl_next_number(struct sl_random *random, uint32_t entries, uint32_t index)
+static inline uint32_t sl_generate_request_number(struct sl_random *random, uint32_t entries, uint32_t index)
 {
     uint32_t high;
     do {
@@ -155,7 +155,7 @@ uint64_t sl_engine_lane_total(const struct sl_engine *e, size_t offset);
 void sl_engine_mark_slice(struct sl_engine *e, uint64_t id);
 
 /* Flag a change to a member, such as its tags or paths. An `id` of 0 stands for all members. */
-static inline void sl_engine_note_change(struct sl_engine *e, uint64_t id)
+static inline void sl_engine_mark_changed(struct sl_engine *e, uint64_t id)
 {
     e->has_changed = true;
     sl_engine_mark_slice(e, id);
@@ -165,21 +165,21 @@ static inline void sl_engine_note_change(struct sl_engine *e, uint64_t id)
  * Queue a member whose up/down state or address may have changed for reevaluation. SL_SLOT_NONE
  * queues all members.
  */
-void sl_engine_note_member(struct sl_engine *e, uint32_t slot);
+void sl_engine_mark_member_dirty(struct sl_engine *e, uint32_t slot);
 
 /*
  * Allocate a buffer, write the frame header, and set *length_bytes to the offset of the first
  * record. Return false if no buffer is available or a revoked node may not send this type.
  */
-bool sl_engine_begin(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
+bool sl_engine_alloc_frame(struct sl_engine *e, enum sl_frame_type type, uint32_t probe,
                      struct sl_buffer *buffer, uint32_t *length_bytes);
-/* Send an unsolicited frame. Use sl_engine_answer() for replies. */
+/* Send an unsolicited frame. Use sl_engine_send_reply() for replies. */
 void sl_engine_send(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                     enum sl_class traffic, const struct sl_endpoint *to, uint32_t to_count);
 /* Send a frame to one member. See struct sl_host for the meaning of to_id. */
-void sl_engine_send_for(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
+void sl_engine_send_to_member(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                         enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
-/** Like sl_engine_send_for(), for traffic that is exempt from the bandwidth limit. */
+/** Like sl_engine_send_to_member(), for traffic that is exempt from the bandwidth limit. */
 void sl_engine_send_unmetered(struct sl_engine *e, struct sl_buffer *buffer, uint32_t length_bytes,
                               enum sl_class traffic, const struct sl_endpoint *to, uint64_t to_id);
 /* Return true if the frame's source is a validated address of its sender. */
@@ -188,12 +188,12 @@ bool sl_engine_is_from_validated(const struct sl_engine *e, const struct sl_inpu
  * Return the maximum size of a reply to `input`, or 0 if the budget allows none. To prevent
  * amplification, an unvalidated source gets no more bytes than it sent.
  */
-uint32_t sl_engine_answer_bytes(struct sl_engine *e, const struct sl_input *input,
+uint32_t sl_engine_max_reply_bytes(struct sl_engine *e, const struct sl_input *input,
                                 enum sl_class traffic);
-/* Send a reply of at most sl_engine_answer_bytes() to the source of `input`. */
-void sl_engine_answer(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
+/* Send a reply of at most sl_engine_max_reply_bytes() to the source of `input`. */
+void sl_engine_send_reply(struct sl_engine *e, const struct sl_input *input, struct sl_buffer *buffer,
                       uint32_t length_bytes, enum sl_class traffic, uint64_t to_id);
-void sl_engine_drop(struct sl_engine *e, enum sl_drop reason);
+void sl_engine_count_drop(struct sl_engine *e, enum sl_drop reason);
 void sl_engine_set_phase(struct sl_engine *e, enum sl_phase phase);
 /* Publish the number of recent view changes and the joining flag, for use in frame headers. */
 void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes);
@@ -203,20 +203,20 @@ void sl_engine_set_unsettled(struct sl_engine *e, uint32_t changes);
  */
 struct sl_endpoint sl_engine_endpoint(const struct sl_engine *e, uint32_t slot);
 /* Return the member's address in a plane, with port 0 if none is usable. */
-struct sl_endpoint sl_engine_endpoint_in(const struct sl_engine *e, uint32_t slot, uint32_t plane);
+struct sl_endpoint sl_engine_plane_endpoint(const struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Return true if the member has this IP address in the plane of `at`. The port is ignored. */
-bool sl_engine_is_at(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
+bool sl_engine_member_has_address(const struct sl_engine *e, uint32_t slot, const struct sl_endpoint *at);
 /* Return true if this is the member's address and a reply has validated it. */
 bool sl_engine_is_validated_at(const struct sl_engine *e, uint32_t slot,
                                const struct sl_endpoint *at);
 /* Hash a zone name to its ID. The default zone has ID 0. Safe on any thread. */
 uint64_t sl_engine_zone_id(const struct sl_engine *e, const char *zone, size_t zone_bytes);
 /* Add a live member to the peer list and its zone, or update its zone. Ignore revoked members. */
-void sl_engine_member_lives(struct sl_engine *e, uint32_t slot);
+void sl_engine_add_peer(struct sl_engine *e, uint32_t slot);
 /* Remove a member from the peer list and its zone, and reset its path state. */
-void sl_engine_member_gone(struct sl_engine *e, uint32_t slot);
+void sl_engine_remove_peer(struct sl_engine *e, uint32_t slot);
 /* Return the index of the named zone, adding the zone if necessary. */
-uint32_t sl_engine_zone(struct sl_engine *e, const char *zone, uint8_t zone_bytes);
+uint32_t sl_engine_intern_zone(struct sl_engine *e, const char *zone, uint8_t zone_bytes);
 /* Return the Unix time in microseconds. */
 static inline uint64_t sl_engine_wall_us(const struct sl_engine *e)
 {
@@ -231,20 +231,20 @@ static inline uint64_t sl_engine_max_queue_delay_ns(const struct sl_engine *e)
  * Return true if revocation restricts this node to fetching policy records. A joining node is not
  * restricted: it may have been reinstated, and needs peers to find out.
  */
-static inline bool sl_engine_is_mute(const struct sl_engine *e)
+static inline bool sl_engine_is_muted(const struct sl_engine *e)
 {
     return e->is_revoked && e->phase != SL_PHASE_JOINING;
 }
 
 /* Return true if the member is revoked. Safe on any thread. */
-static inline bool sl_engine_denies(const struct sl_engine *e, uint64_t id)
+static inline bool sl_engine_id_is_revoked(const struct sl_engine *e, uint64_t id)
 {
     const struct sl_denied *denied = __atomic_load_n(&e->fast.denied, __ATOMIC_ACQUIRE);
     return denied != NULL && sl_denied_has(denied, id);
 }
-static inline bool sl_engine_denies_slot(const struct sl_engine *e, uint32_t slot)
+static inline bool sl_engine_slot_is_revoked(const struct sl_engine *e, uint32_t slot)
 {
-    return e->fast.denied != NULL && sl_engine_denies(e, sl_view_slot_id(e->view, slot));
+    return e->fast.denied != NULL && sl_engine_id_is_revoked(e, sl_view_slot_id(e->view, slot));
 }
 /** Return whether a member is excluded for its certificate's dates. Any thread. */
 static inline bool sl_engine_slot_is_expired(const struct sl_engine *e, uint32_t slot)

@@ -24,7 +24,7 @@ struct sl_evidence {
 };
 
 /* `credentials` is NULL if signing is off. Permissive mode also accepts unsigned records. */
-static inline void sl_evidence_set(struct sl_evidence *rules,
+static inline void sl_evidence_configure(struct sl_evidence *rules,
                                    const struct sl_credentials *credentials, bool is_permissive)
 {
     rules->keeps_signatures = credentials != NULL;

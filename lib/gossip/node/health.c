@@ -28,12 +28,12 @@ void sl_health_add(struct sl_health *health, int32_t delta)
         health->contradicted = add_clamped(health->contradicted, delta);
 }
 
-void sl_health_contradicted(struct sl_health *health)
+void sl_health_record_local_fault(struct sl_health *health)
 {
     health->contradicted = add_clamped(health->contradicted, 1);
 }
 
-void sl_health_note_probe(struct sl_health *health, bool acked)
+void sl_health_record_probe(struct sl_health *health, bool acked)
 {
     health->silence -= health->silence >> SILENCE_SHIFT;
     if (!acked)
@@ -51,7 +51,7 @@ bool sl_health_had_mass_failure(const struct sl_health *health)
     return health->had_mass_failure && health->contradicted == 0;
 }
 
-bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *random)
+bool sl_health_should_prefer_responder(const struct sl_health *health, struct sl_random *random)
 {
     return health->silence > ONE / 4 && sl_random_below(random, ONE) < health->silence;
 }
@@ -62,13 +62,13 @@ uint32_t sl_health_probes_per_period(const struct sl_health *health)
                                                                               : 1;
 }
 
-uint64_t sl_health_scale(const struct sl_health *health, uint64_t duration_ns)
+uint64_t sl_health_scale_duration(const struct sl_health *health, uint64_t duration_ns)
 {
     uint32_t score = health->score < health->contradicted ? health->score : health->contradicted;
     return duration_ns * (score + 1);
 }
 
-int32_t sl_health_of_failure(uint32_t nacks_expected, uint32_t nacks_got)
+int32_t sl_health_failure_penalty(uint32_t nacks_expected, uint32_t nacks_got)
 {
     SL_ASSERT(nacks_got <= nacks_expected);
     return nacks_expected == 0 ? 1 : (int32_t)(nacks_expected - nacks_got);

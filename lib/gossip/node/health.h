@@ -35,12 +35,12 @@ void sl_health_add(struct sl_health *health, int32_t delta);
  * Return the score penalty for a failed probe: one per missing NACK, or one if there were no
  * helpers (as in memberlist's probeNode).
  */
-int32_t sl_health_of_failure(uint32_t nacks_expected, uint32_t nacks_got);
+int32_t sl_health_failure_penalty(uint32_t nacks_expected, uint32_t nacks_got);
 
-void sl_health_contradicted(struct sl_health *health);
+void sl_health_record_local_fault(struct sl_health *health);
 
 /* Update the failure rate with the result of a probe. */
-void sl_health_note_probe(struct sl_health *health, bool acked);
+void sl_health_record_probe(struct sl_health *health, bool acked);
 
 /* Return true if over 25% of recent probes failed and there is no evidence of a local fault. */
 bool sl_health_is_mass_failure(const struct sl_health *health);
@@ -56,11 +56,11 @@ bool sl_health_had_mass_failure(const struct sl_health *health);
  * Return true with a probability equal to the probe failure rate, if that exceeds 25%. Using
  * sl_health_is_mass_failure() instead adds 5% false positives in found/back_from_a_clog.
  */
-bool sl_health_draw_silent(const struct sl_health *health, struct sl_random *random);
+bool sl_health_should_prefer_responder(const struct sl_health *health, struct sl_random *random);
 
 uint32_t sl_health_probes_per_period(const struct sl_health *health);
 
 /* Return duration_ns * (1 + min(score, contradicted)). */
-uint64_t sl_health_scale(const struct sl_health *health, uint64_t duration_ns);
+uint64_t sl_health_scale_duration(const struct sl_health *health, uint64_t duration_ns);
 
 __END_DECLS

@@ -26,8 +26,8 @@ __BEGIN_DECLS
 struct sl_config;
 struct sl_engine;
 struct sl_input;
-struct sl_owned_change;
-struct sl_owned_shared;
+struct sl_items_change;
+struct sl_items_shared;
 struct sl_service_command;
 
 /* All hooks are optional. */
@@ -41,16 +41,16 @@ struct sl_module {
      * `shared` is for item stores; see struct sl_engine_layout.
      */
     bool (*create)(struct sl_engine *e, struct sl_arena *arena,
-                   const struct sl_owned_shared *shared);
+                   const struct sl_items_shared *shared);
     /* Called once the node has its ID and initial state word. */
     void (*start)(struct sl_engine *e);
-    /* Handle the expiry of a timer that was initialized with sl_module_timer(). */
+    /* Handle the expiry of a timer that was initialized with sl_module_timer_init(). */
     void (*fire)(struct sl_engine *e, uint32_t index);
 
     /* Return true to consume the frame, which ends its processing in the engine. */
-    bool (*take_frame)(struct sl_engine *e, const struct sl_input *input);
+    bool (*consume_frame)(struct sl_engine *e, const struct sl_input *input);
     /* Return true to consume an ACK that replies to one of the module's own PINGs. */
-    bool (*take_ack)(struct sl_engine *e, const struct sl_input *input);
+    bool (*consume_ack)(struct sl_engine *e, const struct sl_input *input);
     /* Called after the engine has processed a frame. */
     void (*after_frame)(struct sl_engine *e, const struct sl_input *input);
     /* Return true to force a kv gossip round every SL_PIGGYBACK_INTERVAL_NS, even when idle. */
@@ -65,7 +65,7 @@ struct sl_module {
     /* A state word changed. `previous` is 0 for a new member, and `word` is 0 for a reaped one. */
     void (*member_changed)(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
     /* A member's tag, or a key that starts with SL_RESERVED_PREFIX, changed. */
-    void (*key_changed)(struct sl_engine *e, const struct sl_owned_change *change);
+    void (*key_changed)(struct sl_engine *e, const struct sl_items_change *change);
     /* Members have gone up or down in this step, or this node has begun to leave. */
     void (*traffic_changed)(struct sl_engine *e);
     /* Called before the service state changes. Return 0 to allow it, or a negative errno value. */
@@ -88,7 +88,7 @@ extern const struct sl_module *const sl_modules[];
 #define SL_TIMER_KIND_MODULES 256
 
 /* Bind a timer to the module's `fire` hook. Call this before arming the timer. */
-static inline void sl_module_timer(struct sl_timer *timer, enum sl_module_number module,
+static inline void sl_module_timer_init(struct sl_timer *timer, enum sl_module_number module,
                                    uint32_t index)
 {
     timer->kind = (uint16_t)(SL_TIMER_KIND_MODULES + module);

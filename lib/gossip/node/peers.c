@@ -7,13 +7,13 @@
 #include "lib/base/assert.h"
 #include "lib/store/view/view.h"
 
-static void alloc_array(struct sl_peer_numbers *numbers, struct sl_arena *arena,
+static void alloc_array(struct sl_peer_array *numbers, struct sl_arena *arena,
                         uint32_t max_members)
 {
     if (max_members <= UINT16_MAX)
-        numbers->narrow = sl_arena_take(arena, max_members, sizeof(numbers->narrow[0]));
+        numbers->narrow = sl_arena_alloc(arena, max_members, sizeof(numbers->narrow[0]));
     else
-        numbers->wide = sl_arena_take(arena, max_members, sizeof(numbers->wide[0]));
+        numbers->wide = sl_arena_alloc(arena, max_members, sizeof(numbers->wide[0]));
 }
 
 static uint32_t get_position(const struct sl_peers *peers, uint32_t slot)
@@ -21,7 +21,7 @@ static uint32_t get_position(const struct sl_peers *peers, uint32_t slot)
     return peers->positions.narrow != NULL ? peers->positions.narrow[slot] : peers->positions.wide[slot];
 }
 
-static void set_element(struct sl_peer_numbers *numbers, uint32_t at, uint32_t number)
+static void set_element(struct sl_peer_array *numbers, uint32_t at, uint32_t number)
 {
     if (numbers->narrow != NULL)
         numbers->narrow[at] = (uint16_t)number;
@@ -37,7 +37,7 @@ void sl_peers_create(struct sl_peers *peers, struct sl_arena *arena, uint32_t ma
     peers->cursor = 0;
 }
 
-void sl_peers_adopt(struct sl_peers *peers, const struct sl_peers *from)
+void sl_peers_finish_clone(struct sl_peers *peers, const struct sl_peers *from)
 {
     peers->count = from->count;
     peers->cursor = from->cursor;
@@ -145,7 +145,7 @@ uint32_t sl_peers_pick(const struct sl_peers *peers, struct sl_random *random, u
 
 /* ---- responders ---- */
 
-void sl_responders_note(struct sl_responders *a, uint64_t id, const struct sl_endpoint *endpoint)
+void sl_responders_add(struct sl_responders *a, uint64_t id, const struct sl_endpoint *endpoint)
 {
     for (uint32_t i = 0; i < a->count; i++) {
         if (a->all[i].id == id) {

@@ -18,14 +18,14 @@ __BEGIN_DECLS
 #define SL_PICK_MAX 16 /* maximum count for sl_peers_pick() */
 
 /* Array of values up to max_members, with 16-bit elements if they fit. */
-struct sl_peer_numbers {
+struct sl_peer_array {
     uint16_t *narrow; /* only one of the two is used */
     uint32_t *wide;
 };
 
 struct sl_peers {
-    struct sl_peer_numbers slots;  /* entries before `cursor` were probed in this cycle */
-    struct sl_peer_numbers positions; /* per slot: index into `slots` plus 1, or 0 if absent */
+    struct sl_peer_array slots;  /* entries before `cursor` were probed in this cycle */
+    struct sl_peer_array positions; /* per slot: index into `slots` plus 1, or 0 if absent */
     uint32_t count;
     uint32_t cursor;
 };
@@ -47,7 +47,7 @@ static inline void sl_peers_prefetch(const struct sl_peers *peers, uint32_t slot
 
 void sl_peers_create(struct sl_peers *peers, struct sl_arena *arena, uint32_t max_members);
 /* Finish cloning `from`. The caller must already have copied the arrays. */
-void sl_peers_adopt(struct sl_peers *peers, const struct sl_peers *from);
+void sl_peers_finish_clone(struct sl_peers *peers, const struct sl_peers *from);
 /* Add a peer unless it is present. It may randomly count as already probed in this cycle. */
 void sl_peers_add(struct sl_peers *peers, uint32_t slot, struct sl_random *random);
 void sl_peers_remove(struct sl_peers *peers, uint32_t slot); /* no-op if absent */
@@ -77,7 +77,7 @@ struct sl_responders {
     uint32_t next; /* next entry to overwrite */
 };
 
-void sl_responders_note(struct sl_responders *a, uint64_t id, const struct sl_endpoint *endpoint);
+void sl_responders_add(struct sl_responders *a, uint64_t id, const struct sl_endpoint *endpoint);
 
 /* Return a random responder, or NULL if there is none. */
 const struct sl_responder *sl_responders_pick(const struct sl_responders *a,

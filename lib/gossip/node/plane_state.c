@@ -21,15 +21,15 @@ void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_are
 {
     if (!sl_endpoint_is_set(&e->config.second))
         return;
-    uint8_t *of_slot = sl_arena_take(arrays, e->config.max_members, sizeof(*of_slot));
-    struct sl_planes *planes = sl_arena_take(arena, 1, sizeof(*planes));
+    uint8_t *of_slot = sl_arena_alloc(arrays, e->config.max_members, sizeof(*of_slot));
+    struct sl_planes *planes = sl_arena_alloc(arena, 1, sizeof(*planes));
     if (planes == NULL || of_slot == NULL) /* a dry run */
         return;
     planes->paths.by_slot = of_slot;
     e->planes = planes;
 }
 
-uint32_t sl_planes_turn(struct sl_planes *planes)
+uint32_t sl_planes_next_probe_plane(struct sl_planes *planes)
 {
     if (!planes->all[planes->probe_plane].is_doubted || planes->all[planes->probe_plane ^ 1].is_doubted)
         planes->probe_plane ^= 1;
@@ -44,7 +44,7 @@ static void notify_path(struct sl_engine *e, enum sl_event_type type, uint32_t s
         .type = type,
         .id = sl_view_slot_id(e->view, slot),
         .word = sl_view_slot_word(e->view, slot),
-        .endpoint = sl_engine_endpoint_in(e, slot, plane),
+        .endpoint = sl_engine_plane_endpoint(e, slot, plane),
         .cold = sl_view_cold(e->view, slot),
         .user = {.name = sl_plane_name(plane), .name_bytes = 1},
     };
@@ -72,10 +72,10 @@ static void set_fail_count(struct sl_engine *e, uint32_t slot, uint32_t plane, u
                      __ATOMIC_RELAXED);
     __atomic_store_n(plane == 0 ? &e->stats.paths_a_down : &e->stats.paths_b_down,
                      p->unreported + p->reported, __ATOMIC_RELAXED);
-    sl_engine_note_change(e, sl_view_slot_id(e->view, slot));
+    sl_engine_mark_changed(e, sl_view_slot_id(e->view, slot));
 }
 
-void sl_planes_forget(struct sl_engine *e, uint32_t slot, uint32_t plane)
+void sl_planes_reset_path(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
     set_fail_count(e, slot, plane, 0);
 }
@@ -102,7 +102,7 @@ static void set_state(struct sl_engine *e, uint32_t plane, enum sl_plane_state s
     };
     __atomic_store_n(&e->planes->paths.states[plane], (uint8_t)state, __ATOMIC_RELAXED);
     e->planes->all[plane].recent = 0;
-    sl_engine_note_change(e, 0);
+    sl_engine_mark_changed(e, 0);
     if (is_up == was_up)
         return;
     e->planes->all[plane].unreported_peak = e->planes->all[plane].unreported;
@@ -116,13 +116,13 @@ static bool is_majority_down(const struct sl_engine *e, uint32_t plane)
     const struct sl_plane *p = &e->planes->all[plane];
     uint32_t peers = e->peers.count;
     for (uint32_t i = 0; e->peers.count <= FEW_PEERS && i < e->peers.count; i++) {
-        const struct sl_endpoint at = sl_engine_endpoint_in(e, sl_peers_at(&e->peers, i), plane);
+        const struct sl_endpoint at = sl_engine_plane_endpoint(e, sl_peers_at(&e->peers, i), plane);
         peers -= !sl_endpoint_is_set(&at);
     }
     return 2 * (p->unreported + p->reported) > peers;
 }
 
-void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane)
+void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
     struct sl_paths *paths = &e->planes->paths;
     struct sl_plane *p = &e->planes->all[plane];
@@ -140,21 +140,21 @@ void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane)
     }
     /* Require half of the failed paths to clear. Replies on other paths do not prove recovery. */
     const enum sl_plane_state state = sl_paths_state(paths, plane);
-    if ((state == SL_PLANE_SILENT || state == SL_PLANE_PATCHY) && 2 * p->unreported <= p->unreported_peak &&
+    if ((state == SL_PLANE_SILENT || state == SL_PLANE_PARTIAL) && 2 * p->unreported <= p->unreported_peak &&
         !is_majority_down(e, plane))
         set_state(e, plane, SL_PLANE_UP);
 }
 
-void sl_planes_set_patchy(struct sl_engine *e, uint32_t plane)
+void sl_planes_set_partial(struct sl_engine *e, uint32_t plane)
 {
-    set_state(e, plane, SL_PLANE_PATCHY);
+    set_state(e, plane, SL_PLANE_PARTIAL);
 }
 
 /* One flapping path can appear in the history several times, so count distinct paths too. */
 static bool has_plane_failed(const struct sl_engine *e, uint32_t plane)
 {
     const struct sl_plane *p = &e->planes->all[plane];
-    if (sl_paths_state(&e->planes->paths, plane) == SL_PLANE_PATCHY)
+    if (sl_paths_state(&e->planes->paths, plane) == SL_PLANE_PARTIAL)
         return (~p->recent & ((1u << PARTIAL_DOWN_THRESHOLD) - 1)) == 0;
     return (__builtin_popcount(p->recent & ((1u << HISTORY_LEN) - 1)) >= DOWN_THRESHOLD &&
             p->unreported >= DOWN_THRESHOLD) ||
@@ -185,7 +185,7 @@ static void record_repeated_failure(struct sl_engine *e, uint32_t slot, uint32_t
     }
 }
 
-void sl_planes_missed(struct sl_engine *e, uint32_t slot, uint32_t plane)
+void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane)
 {
     struct sl_plane *p = &e->planes->all[plane];
     const uint32_t fail_count = sl_paths_fail_count(&e->planes->paths, slot, plane);
@@ -194,7 +194,7 @@ void sl_planes_missed(struct sl_engine *e, uint32_t slot, uint32_t plane)
         p->recent = p->recent << 1 | 1;
         p->unreported_peak = p->unreported > p->unreported_peak ? p->unreported : p->unreported_peak;
     }
-    if (sl_paths_are_all_down(&e->planes->paths, plane))
+    if (sl_paths_is_plane_down(&e->planes->paths, plane))
         return;
     if (has_plane_failed(e, plane))
         set_state(e, plane, SL_PLANE_SILENT);
@@ -219,15 +219,15 @@ enum sl_path_state sl_engine_path(const struct sl_engine *e, uint64_t id, uint32
     if (cold == NULL)
         return SL_PATH_NONE;
     const struct sl_endpoint claimed =
-        plane == 0 ? sl_cold_endpoint(cold, true, true) : sl_cold_second(cold);
-    if (plane < SL_PLANES && sl_is_stand_in(&claimed, id))
+        plane == 0 ? sl_cold_endpoint(cold, true, true) : sl_cold_second_endpoint(cold);
+    if (plane < SL_PLANES && sl_is_placeholder_address(&claimed, id))
         return SL_PATH_DOWN;
     const struct sl_endpoint at = sl_paths_address(&e->fast, cold, plane);
     if (!sl_endpoint_is_set(&at))
         return SL_PATH_NONE;
     if (!sl_word_is_live(word) || sl_paths_is_down(paths, slot, plane))
         return SL_PATH_DOWN;
-    return id == e->self_id || sl_view_is_validated_in(e->view, slot, plane) ? SL_PATH_UP
+    return id == e->self_id || sl_view_is_validated_in_plane(e->view, slot, plane) ? SL_PATH_UP
                                                                              : SL_PATH_UNKNOWN;
 }
 
@@ -235,5 +235,5 @@ struct sl_endpoint sl_engine_address(const struct sl_engine *e, uint64_t id)
 {
     const uint32_t slot = sl_view_find(e->view, id, NULL);
     const struct sl_cold *cold = slot != SL_SLOT_NONE ? sl_view_cold(e->view, slot) : NULL;
-    return cold != NULL ? sl_paths_usual(&e->fast, slot, cold) : (struct sl_endpoint){.port = 0};
+    return cold != NULL ? sl_paths_default_address(&e->fast, slot, cold) : (struct sl_endpoint){.port = 0};
 }

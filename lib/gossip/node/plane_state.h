@@ -36,17 +36,17 @@ struct sl_planes {
 /* Does nothing for a node with one plane. */
 void sl_planes_create(struct sl_engine *e, struct sl_arena *arena, struct sl_arena *arrays);
 /* Return the plane for the next probe. Planes alternate unless exactly one is in doubt. */
-uint32_t sl_planes_turn(struct sl_planes *planes);
+uint32_t sl_planes_next_probe_plane(struct sl_planes *planes);
 /* Record a reply in a plane. `slot` is SL_SLOT_NONE if the source is not the member's address. */
-void sl_planes_heard(struct sl_engine *e, uint32_t slot, uint32_t plane);
+void sl_planes_record_reply(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Mark a silent plane as only partially down, because randomly sampled members reply in it. */
-void sl_planes_set_patchy(struct sl_engine *e, uint32_t plane);
+void sl_planes_set_partial(struct sl_engine *e, uint32_t plane);
 /* Prefer this plane for frames to the member, as long as that path is up. */
 void sl_planes_prefer(struct sl_planes *planes, uint32_t slot, uint32_t plane);
 /* Record a failed test of the path to a live member. */
-void sl_planes_missed(struct sl_engine *e, uint32_t slot, uint32_t plane);
+void sl_planes_record_failure(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Reset a path's failure count, because the member or its address is gone. */
-void sl_planes_forget(struct sl_engine *e, uint32_t slot, uint32_t plane);
+void sl_planes_reset_path(struct sl_engine *e, uint32_t slot, uint32_t plane);
 /* Record a link state change. After link up, the plane stays down until a member replies in it. */
 void sl_planes_set_link(struct sl_engine *e, uint32_t plane, bool has_link);
 

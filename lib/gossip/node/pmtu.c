@@ -32,7 +32,7 @@ static void set_zone_pmtu(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 static void emit_pmtu_event(struct sl_engine *e, enum sl_event_type type, uint32_t zone)
 {
     uint32_t own = sl_pmtu_zone(e, SL_SLOT_NONE);
-    uint32_t slot = zone == own ? e->self_slot : sl_choice_member(e, zone, SL_SLOT_NONE);
+    uint32_t slot = zone == own ? e->self_slot : sl_select_zone_member(e, zone, SL_SLOT_NONE);
     struct sl_event event = {
         .type = type,
         .id = e->zones.all[zone].id,
@@ -52,7 +52,7 @@ void sl_pmtu_create(struct sl_engine *e)
 
 uint32_t sl_pmtu_zone(const struct sl_engine *e, uint32_t slot)
 {
-    return sl_zones_of(&e->zones, slot == SL_SLOT_NONE ? e->self_slot : slot);
+    return sl_zones_get_index(&e->zones, slot == SL_SLOT_NONE ? e->self_slot : slot);
 }
 
 uint32_t sl_pmtu_bytes(const struct sl_engine *e, uint32_t zone)
@@ -60,13 +60,13 @@ uint32_t sl_pmtu_bytes(const struct sl_engine *e, uint32_t zone)
     return e->pmtu[zone].bytes;
 }
 
-uint32_t sl_pmtu_least_bytes(const struct sl_engine *e)
+uint32_t sl_pmtu_min_bytes(const struct sl_engine *e)
 {
     return e->fast.pmtu_bytes_min;
 }
 
 /* Ignore frames well below the current limit, since they do not test it. */
-void sl_pmtu_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes)
+void sl_pmtu_record_delivery(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
     if (bytes + SEARCH_BYTES_MIN < pmtu->bytes)
@@ -77,17 +77,17 @@ void sl_pmtu_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes)
     pmtu->needs_test = false;
 }
 
-void sl_pmtu_doubt(struct sl_engine *e, uint32_t zone)
+void sl_pmtu_request_test(struct sl_engine *e, uint32_t zone)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
     /* If the limit is already reduced, the search is sending test PINGs anyway. */
     pmtu->needs_test = pmtu->bytes == e->config.frame_bytes;
 }
 
-void sl_pmtu_long_lost(struct sl_engine *e, uint32_t zone)
+void sl_pmtu_record_large_loss(struct sl_engine *e, uint32_t zone)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
-    sl_pmtu_doubt(e, zone);
+    sl_pmtu_request_test(e, zone);
     if (pmtu->bytes == SL_FRAME_BYTES_MIN || ++pmtu->long_lost < LONG_LOST_MIN)
         return;
     pmtu->long_lost = 0;
@@ -98,7 +98,7 @@ void sl_pmtu_long_lost(struct sl_engine *e, uint32_t zone)
     SL_STAT(e, pmtu_black_holes);
 }
 
-void sl_pmtu_confirm(struct sl_engine *e, uint32_t zone, uint32_t bytes)
+void sl_pmtu_confirm_black_hole(struct sl_engine *e, uint32_t zone, uint32_t bytes)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
     if (bytes <= pmtu->bytes || is_confirmed(pmtu))
@@ -128,7 +128,7 @@ uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone)
     return e->config.frame_bytes;
 }
 
-void sl_pmtu_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool acked)
+void sl_pmtu_record_test_result(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool acked)
 {
     struct sl_pmtu *pmtu = &e->pmtu[zone];
     if (bytes <= pmtu->bytes)

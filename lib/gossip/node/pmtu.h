@@ -22,7 +22,7 @@ struct sl_pmtu {
     uint32_t search_max_bytes;   /* upper bound of the search: the smallest size that was lost */
     uint32_t long_lost;    /* consecutive probes in which only the large PING was lost */
     bool needs_test;       /* a full-size test PING is needed */
-    uint8_t confirmations; /* test PINGs lost since the fallback; see sl_pmtu_confirm() */
+    uint8_t confirmations; /* test PINGs lost since the fallback; see sl_pmtu_confirm_black_hole() */
     uint64_t test_ns;      /* earliest time of the next padded PING */
     uint64_t wait_ns;      /* backoff between searches */
 };
@@ -32,18 +32,18 @@ void sl_pmtu_create(struct sl_engine *e);
 uint32_t sl_pmtu_zone(const struct sl_engine *e, uint32_t slot);
 /* Return the frame size limit for one zone, or the minimum over all zones. */
 uint32_t sl_pmtu_bytes(const struct sl_engine *e, uint32_t zone);
-uint32_t sl_pmtu_least_bytes(const struct sl_engine *e);
+uint32_t sl_pmtu_min_bytes(const struct sl_engine *e);
 /* Record that a frame of this size was delivered. */
-void sl_pmtu_passed(struct sl_engine *e, uint32_t zone, uint32_t bytes);
+void sl_pmtu_record_delivery(struct sl_engine *e, uint32_t zone, uint32_t bytes);
 /* Record that a member missed a large PING but replied to a later, small one. */
-void sl_pmtu_long_lost(struct sl_engine *e, uint32_t zone);
+void sl_pmtu_record_large_loss(struct sl_engine *e, uint32_t zone);
 /** Record that a test PING of `bytes` was lost although the very next, short PING got a reply. */
-void sl_pmtu_confirm(struct sl_engine *e, uint32_t zone, uint32_t bytes);
+void sl_pmtu_confirm_black_hole(struct sl_engine *e, uint32_t zone, uint32_t bytes);
 /* Request a full-size test PING, because large frames may be getting lost. */
-void sl_pmtu_doubt(struct sl_engine *e, uint32_t zone);
+void sl_pmtu_request_test(struct sl_engine *e, uint32_t zone);
 /* Return the size to which the next PING should be padded, or 0 if no test is due. */
 uint32_t sl_pmtu_test_bytes(struct sl_engine *e, uint32_t zone);
 /* Record the result of a test PING. `acked` is false if only smaller PINGs got a reply. */
-void sl_pmtu_tested(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool acked);
+void sl_pmtu_record_test_result(struct sl_engine *e, uint32_t zone, uint32_t bytes, bool acked);
 
 __END_DECLS

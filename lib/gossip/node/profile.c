@@ -184,7 +184,7 @@ static uint8_t digest(uint64_t value)
     return (uint8_t)(1 + value % 251);
 }
 
-void sl_config_note_setup(struct sl_config *c)
+void sl_config_fill_setup_info(struct sl_config *c)
 {
     uint8_t *version = c->setup.version;
     (void)sscanf(sl_build_version, "%hhu.%hhu.%hhu", &version[0], &version[1], &version[2]);

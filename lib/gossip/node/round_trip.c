@@ -19,7 +19,7 @@ static uint64_t abs_diff(uint64_t a, uint64_t b)
     return a > b ? a - b : b - a;
 }
 
-void sl_round_trip_note(struct sl_round_trip *trip, uint64_t rtt_ns)
+void sl_round_trip_add_sample(struct sl_round_trip *trip, uint64_t rtt_ns)
 {
     if (trip->smoothed_ns == 0) {
         trip->smoothed_ns = rtt_ns > 0 ? rtt_ns : 1;
@@ -52,7 +52,7 @@ static uint32_t expected_loss(const struct sl_round_trip *trip)
     return trip->lost > trip->lost_slow ? trip->lost : trip->lost_slow;
 }
 
-void sl_round_trip_note_tries(struct sl_round_trip *trip, uint32_t lost, uint32_t acked)
+void sl_round_trip_update_loss(struct sl_round_trip *trip, uint32_t lost, uint32_t acked)
 {
     for (uint32_t i = 0; i < lost; i++)
         add_loss_sample(trip, true);
@@ -77,12 +77,12 @@ static uint32_t attempts_needed(uint32_t loss, uint32_t target, uint32_t min, ui
     return count;
 }
 
-uint32_t sl_round_trip_tries(const struct sl_round_trip *trip, uint32_t min, uint32_t max)
+uint32_t sl_round_trip_tries_needed(const struct sl_round_trip *trip, uint32_t min, uint32_t max)
 {
     return attempts_needed(expected_loss(trip), ONE / 4096, min, max);
 }
 
-uint32_t sl_round_trip_helpers(const struct sl_round_trip *trip, uint32_t min, uint32_t max)
+uint32_t sl_round_trip_helpers_needed(const struct sl_round_trip *trip, uint32_t min, uint32_t max)
 {
     /* A probe through a helper takes two round trips, and either may be lost. */
     uint32_t arrives = ONE - expected_loss(trip);

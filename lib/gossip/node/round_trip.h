@@ -20,10 +20,10 @@ struct sl_round_trip {
  * Add an RTT sample. Samples are clamped to twice the timeout, so one reply from a paused member
  * has little effect but a slower path is still learned within a few samples.
  */
-void sl_round_trip_note(struct sl_round_trip *trip, uint64_t rtt_ns);
+void sl_round_trip_add_sample(struct sl_round_trip *trip, uint64_t rtt_ns);
 
 /* Update the loss estimate with the PINGs of one probe. */
-void sl_round_trip_note_tries(struct sl_round_trip *trip, uint32_t lost, uint32_t acked);
+void sl_round_trip_update_loss(struct sl_round_trip *trip, uint32_t lost, uint32_t acked);
 
 /* Return SRTT + 4 * RTTVAR, or 0 before the first sample. */
 uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *trip);
@@ -33,7 +33,7 @@ uint64_t sl_round_trip_timeout_ns(const struct sl_round_trip *trip);
  * rate, all direct PINGs to a live member fail once in 4,096 probes, and all helpers once in 256.
  * At 1% loss, three of each are enough.
  */
-uint32_t sl_round_trip_tries(const struct sl_round_trip *trip, uint32_t min, uint32_t max);
-uint32_t sl_round_trip_helpers(const struct sl_round_trip *trip, uint32_t min, uint32_t max);
+uint32_t sl_round_trip_tries_needed(const struct sl_round_trip *trip, uint32_t min, uint32_t max);
+uint32_t sl_round_trip_helpers_needed(const struct sl_round_trip *trip, uint32_t min, uint32_t max);
 
 __END_DECLS

@@ -13,25 +13,25 @@
 
 static uint64_t hash_address(const struct sl_endpoint *at)
 {
-    return sl_mix(sl_be64_load(at->ip), sl_be64_load(at->ip + 8));
+    return sl_hash_mix(sl_be64_load(at->ip), sl_be64_load(at->ip + 8));
 }
 
-static struct sl_silent_address *get_entry(struct sl_silent_addresses *s, uint64_t ip_hash)
+static struct sl_addr_limit *get_entry(struct sl_addr_limiter *s, uint64_t ip_hash)
 {
-    return &s->all[ip_hash % SL_SILENT_ADDRESSES];
+    return &s->all[ip_hash % SL_ADDR_LIMITER_ENTRIES];
 }
 
-static void reset_backoff(struct sl_silent_address *a)
+static void reset_backoff(struct sl_addr_limit *a)
 {
     a->is_shared = a->was_synced = false;
     a->probes = 0;
 }
 
-static struct sl_silent_address *acquire_entry(struct sl_silent_addresses *s,
+static struct sl_addr_limit *acquire_entry(struct sl_addr_limiter *s,
                                                const struct sl_endpoint *at)
 {
     const uint64_t ip_hash = hash_address(at);
-    struct sl_silent_address *a = get_entry(s, ip_hash);
+    struct sl_addr_limit *a = get_entry(s, ip_hash);
     if (a->ip_hash != ip_hash)
         reset_backoff(a);
     a->ip_hash = ip_hash;
@@ -39,30 +39,30 @@ static struct sl_silent_address *acquire_entry(struct sl_silent_addresses *s,
 }
 
 /* The bucket has not refilled since the last probe. */
-static bool is_busy(const struct sl_silent_address *a, uint64_t now_ns)
+static bool is_busy(const struct sl_addr_limit *a, uint64_t now_ns)
 {
     return a->was_probe && now_ns < a->free_ns;
 }
 
-bool sl_silent_addresses_is_free(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_is_idle(struct sl_addr_limiter *s, const struct sl_endpoint *to,
                                  uint64_t now_ns)
 {
-    const struct sl_silent_address *a = get_entry(s, hash_address(to));
+    const struct sl_addr_limit *a = get_entry(s, hash_address(to));
     return now_ns >= a->free_ns;
 }
 
-bool sl_silent_addresses_is_crowded(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_is_contested(struct sl_addr_limiter *s, const struct sl_endpoint *to,
                                     uint64_t now_ns)
 {
     const uint64_t ip_hash = hash_address(to);
-    const struct sl_silent_address *a = get_entry(s, ip_hash);
+    const struct sl_addr_limit *a = get_entry(s, ip_hash);
     return a->ip_hash == ip_hash && a->is_shared && now_ns - a->probed_ns >= REFILL_NS;
 }
 
-bool sl_silent_addresses_probe(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_admit_probe(struct sl_addr_limiter *s, const struct sl_endpoint *to,
                                uint64_t member_id, uint64_t now_ns, enum sl_probe_urgency urgency)
 {
-    struct sl_silent_address *a = acquire_entry(s, to);
+    struct sl_addr_limit *a = acquire_entry(s, to);
     a->is_shared |= a->probes != 0 && a->member_id != member_id;
     const bool may_queue = urgency == SL_URGENCY_FINAL && !a->is_shared;
     if (!may_queue && is_busy(a, now_ns))
@@ -79,11 +79,11 @@ bool sl_silent_addresses_probe(struct sl_silent_addresses *s, const struct sl_en
     return true;
 }
 
-bool sl_silent_addresses_ping(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_admit_ping(struct sl_addr_limiter *s, const struct sl_endpoint *to,
                               uint64_t now_ns, bool is_probe)
 {
     const uint64_t ip_hash = hash_address(to);
-    struct sl_silent_address *a = get_entry(s, ip_hash);
+    struct sl_addr_limit *a = get_entry(s, ip_hash);
     const uint64_t burst_ns = is_probe ? (BURST_PINGS - 1) * REFILL_NS : 0;
     if (now_ns + burst_ns < a->free_ns)
         return false;
@@ -93,18 +93,18 @@ bool sl_silent_addresses_ping(struct sl_silent_addresses *s, const struct sl_end
     return true;
 }
 
-bool sl_silent_addresses_sync(struct sl_silent_addresses *s, const struct sl_endpoint *to)
+bool sl_addr_limiter_admit_sync(struct sl_addr_limiter *s, const struct sl_endpoint *to)
 {
-    struct sl_silent_address *a = acquire_entry(s, to);
+    struct sl_addr_limit *a = acquire_entry(s, to);
     const bool is_first = !a->was_synced && a->probes == 0;
     a->was_synced = true;
     return is_first;
 }
 
-void sl_silent_addresses_heard(struct sl_silent_addresses *s, const struct sl_endpoint *from)
+void sl_addr_limiter_reset(struct sl_addr_limiter *s, const struct sl_endpoint *from)
 {
     const uint64_t ip_hash = hash_address(from);
-    struct sl_silent_address *a = get_entry(s, ip_hash);
+    struct sl_addr_limit *a = get_entry(s, ip_hash);
     if (a->ip_hash == ip_hash)
         reset_backoff(a);
     if (a->pinged_hash == ip_hash)

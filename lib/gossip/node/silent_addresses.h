@@ -13,10 +13,10 @@
 
 __BEGIN_DECLS
 
-#define SL_SILENT_ADDRESSES 256
+#define SL_ADDR_LIMITER_ENTRIES 256
 
 /* Addresses that hash to the same entry share its token bucket. */
-struct sl_silent_address {
+struct sl_addr_limit {
     uint64_t pinged_hash; /* the address that used all missing tokens, or 0 if several did */
     uint64_t free_ns;     /* when the bucket is full again */
     bool was_probe;       /* the last PING was sent with is_probe */
@@ -30,31 +30,31 @@ struct sl_silent_address {
     uint64_t member_id; /* member last probed at this address */
 };
 
-struct sl_silent_addresses {
-    struct sl_silent_address all[SL_SILENT_ADDRESSES]; /* indexed by address hash */
+struct sl_addr_limiter {
+    struct sl_addr_limit all[SL_ADDR_LIMITER_ENTRIES]; /* indexed by address hash */
 };
 
 enum sl_probe_urgency {
     SL_URGENCY_NONE,
-    SL_URGENCY_SAID_DEAD, /* another node reports the member as dead */
+    SL_URGENCY_REPORTED_DEAD, /* another node reports the member as dead */
     SL_URGENCY_FINAL,     /* final probe of a suspect */
 };
 
 /* Return true if a probe of the member may start. Each of its PINGs still needs a token. */
-bool sl_silent_addresses_probe(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_admit_probe(struct sl_addr_limiter *s, const struct sl_endpoint *to,
                                uint64_t member_id, uint64_t now_ns, enum sl_probe_urgency urgency);
 /* Return true if the address's token bucket is full. */
-bool sl_silent_addresses_is_free(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_is_idle(struct sl_addr_limiter *s, const struct sl_endpoint *to,
                                  uint64_t now_ns);
 /* Return true if several members claim the address and its last probe got no reply. */
-bool sl_silent_addresses_is_crowded(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_is_contested(struct sl_addr_limiter *s, const struct sl_endpoint *to,
                                     uint64_t now_ns);
 /* Consumes a token, or returns false. Probes have priority: they may drain the bucket, while other
  * traffic needs a full one. */
-bool sl_silent_addresses_ping(struct sl_silent_addresses *s, const struct sl_endpoint *to,
+bool sl_addr_limiter_admit_ping(struct sl_addr_limiter *s, const struct sl_endpoint *to,
                               uint64_t now_ns, bool is_probe);
 /* Allow a joining node one sync request to an address that it has not probed yet. */
-bool sl_silent_addresses_sync(struct sl_silent_addresses *s, const struct sl_endpoint *to);
-void sl_silent_addresses_heard(struct sl_silent_addresses *s, const struct sl_endpoint *from);
+bool sl_addr_limiter_admit_sync(struct sl_addr_limiter *s, const struct sl_endpoint *to);
+void sl_addr_limiter_reset(struct sl_addr_limiter *s, const struct sl_endpoint *from);
 
 __END_DECLS

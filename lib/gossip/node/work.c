@@ -10,16 +10,16 @@ struct sl_cpu_account sl_work_account(struct sl_engine *e, const struct sl_input
     if (is_reply || (input->header.lane & SL_LANE_PAIR) != 0)
         return (struct sl_cpu_account){&e->work[SL_WORK_AUTHENTICATED], SL_CPU_PERCENT_MEMBERS, id};
     const uint32_t slot = sl_view_find(e->view, id, NULL);
-    if (slot != SL_SLOT_NONE && sl_engine_is_at(e, slot, &input->from))
+    if (slot != SL_SLOT_NONE && sl_engine_member_has_address(e, slot, &input->from))
         return (struct sl_cpu_account){&e->work[SL_WORK_MEMBER], SL_CPU_PERCENT_MEMBERS, id};
     return (struct sl_cpu_account){&e->work[SL_WORK_UNVALIDATED], SL_CPU_PERCENT_UNVALIDATED,
-                                   sl_cpu_sender_of_address(&input->from)};
+                                   sl_cpu_sender_from_address(&input->from)};
 }
 
 bool sl_work_admit(struct sl_engine *e, struct sl_cpu_account account, uint64_t cost_ns)
 {
     if (!sl_cpu_has_credit(account, e->now_ns)) {
-        sl_engine_drop(e, SL_DROP_CPU_BUDGET);
+        sl_engine_count_drop(e, SL_DROP_CPU_BUDGET);
         return false;
     }
     sl_cpu_charge(account, e->now_ns, cost_ns);

@@ -32,12 +32,12 @@ void sl_zones_create(struct sl_zones *zones, struct sl_arena *arena, uint32_t ma
                       : wanted < SL_ZONES_MAX ? wanted
                                               : SL_ZONES_MAX;
     zones->count = 1;
-    zones->all = sl_arena_take(arena, zones->capacity, sizeof(zones->all[0]));
-    zones->chains = sl_arena_take(arena, zones->capacity, sizeof(zones->chains[0]));
-    zones->of_slot = sl_arena_take(arena, max_members, sizeof(zones->of_slot[0]));
+    zones->all = sl_arena_alloc(arena, zones->capacity, sizeof(zones->all[0]));
+    zones->chains = sl_arena_alloc(arena, zones->capacity, sizeof(zones->chains[0]));
+    zones->of_slot = sl_arena_alloc(arena, max_members, sizeof(zones->of_slot[0]));
 }
 
-void sl_zones_adopt(struct sl_zones *zones, const struct sl_zones *from)
+void sl_zones_finish_clone(struct sl_zones *zones, const struct sl_zones *from)
 {
     zones->count = from->count;
 }
@@ -73,7 +73,7 @@ static uint32_t alloc_zone(struct sl_zones *zones)
     return SL_ZONE_NONE;
 }
 
-uint32_t sl_zones_enter(struct sl_zones *zones, uint64_t id)
+uint32_t sl_zones_find_or_add(struct sl_zones *zones, uint64_t id)
 {
     uint32_t zone = sl_zones_find(zones, id);
     if (id == 0 || zone != SL_ZONE_NONE || (zone = alloc_zone(zones)) == SL_ZONE_NONE)
@@ -84,12 +84,12 @@ uint32_t sl_zones_enter(struct sl_zones *zones, uint64_t id)
     return zone;
 }
 
-void sl_zones_put(struct sl_zones *zones, uint32_t slot, uint32_t zone)
+void sl_zones_assign_member(struct sl_zones *zones, uint32_t slot, uint32_t zone)
 {
     SL_ASSERT(zone < zones->count);
     if (zones->of_slot[slot] == zone)
         return;
-    sl_zones_remove(zones, slot);
+    sl_zones_remove_member(zones, slot);
     if (zone == SL_ZONE_NONE)
         return;
     struct sl_zone *z = &zones->all[zone];
@@ -100,7 +100,7 @@ void sl_zones_put(struct sl_zones *zones, uint32_t slot, uint32_t zone)
         z->canaries[find_canary(z, SL_SLOT_NONE)] = slot;
 }
 
-void sl_zones_answered(struct sl_zones *zones, uint32_t slot)
+void sl_zones_record_reply(struct sl_zones *zones, uint32_t slot)
 {
     uint32_t zone = zones->of_slot[slot];
     if (zone == SL_ZONE_NONE)
@@ -113,7 +113,7 @@ void sl_zones_answered(struct sl_zones *zones, uint32_t slot)
     *next = slot;
 }
 
-void sl_zones_remove(struct sl_zones *zones, uint32_t slot)
+void sl_zones_remove_member(struct sl_zones *zones, uint32_t slot)
 {
     uint32_t zone = zones->of_slot[slot];
     if (zone == SL_ZONE_NONE)

@@ -40,10 +40,10 @@ struct sl_zones {
 void sl_zones_create(struct sl_zones *zones, struct sl_arena *arena, uint32_t max_members);
 
 /* Finish cloning `from`. The caller must already have copied the arrays. */
-void sl_zones_adopt(struct sl_zones *zones, const struct sl_zones *from);
+void sl_zones_finish_clone(struct sl_zones *zones, const struct sl_zones *from);
 
 /* Find or add a zone. Return SL_ZONE_NONE if `id` is 0 or the table is full. */
-uint32_t sl_zones_enter(struct sl_zones *zones, uint64_t id);
+uint32_t sl_zones_find_or_add(struct sl_zones *zones, uint64_t id);
 
 /*
  * Return the zone's index, or SL_ZONE_NONE if it is unknown. Safe on any thread, but a lookup that
@@ -52,21 +52,21 @@ uint32_t sl_zones_enter(struct sl_zones *zones, uint64_t id);
 uint32_t sl_zones_find(const struct sl_zones *zones, uint64_t id);
 
 /* Assign a live member to a zone, removing it from its previous one. */
-void sl_zones_put(struct sl_zones *zones, uint32_t slot, uint32_t zone);
+void sl_zones_assign_member(struct sl_zones *zones, uint32_t slot, uint32_t zone);
 
 /* Remove a member from its zone, if it has one. */
-void sl_zones_remove(struct sl_zones *zones, uint32_t slot);
+void sl_zones_remove_member(struct sl_zones *zones, uint32_t slot);
 
 /* Make a member that has just replied the newest canary of its zone. */
-void sl_zones_answered(struct sl_zones *zones, uint32_t slot);
+void sl_zones_record_reply(struct sl_zones *zones, uint32_t slot);
 
-static inline uint32_t sl_zones_of(const struct sl_zones *zones, uint32_t slot)
+static inline uint32_t sl_zones_get_index(const struct sl_zones *zones, uint32_t slot)
 {
     return zones->of_slot[slot];
 }
 
 /* Return true unless the member's zone is silent. */
-static inline bool sl_zones_is_open(const struct sl_zones *zones, uint32_t slot)
+static inline bool sl_zones_is_responsive(const struct sl_zones *zones, uint32_t slot)
 {
     return zones->silent_count == 0 || !zones->all[zones->of_slot[slot]].is_silent;
 }

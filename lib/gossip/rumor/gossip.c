@@ -167,7 +167,7 @@ static uint32_t find_free_block(const struct sl_engine *e)
     return i;
 }
 
-void sl_block_publish(struct sl_engine *e)
+void sl_gossip_publish_block(struct sl_engine *e)
 {
     if (e->gossip->block_version == e->gossip->rumors.version)
         return;
@@ -224,17 +224,17 @@ void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_ty
     bool behind = record_type == SL_RECORD_SUSPECT && !sl_health_is_mass_failure(&e->health);
     uint32_t sends = behind ? retransmit_limit(e) - e->config.gossip_fanout : 0;
     if (!sl_rumors_add(rumors, item, record_type, traffic, accuser_id, sends)) {
-        sl_engine_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
+        sl_engine_count_drop(e, SL_DROP_RUMOR_QUEUE_FULL);
         return;
     }
     /* A leaving node cannot wait until others pull. */
     if (e->config.gossip_mode == SL_GOSSIP_PULL && e->phase < SL_PHASE_LEAVING)
         sl_rumors_make_pull_only(rumors, item, e->now_ns + e->config.repair_delay_ns);
     __atomic_store_n(&e->stats.rumors_queued, sl_rumors_count(rumors), __ATOMIC_RELAXED);
-    sl_gossip_hasten(e);
+    sl_gossip_expedite(e);
 }
 
-void sl_gossip_hasten(struct sl_engine *e)
+void sl_gossip_expedite(struct sl_engine *e)
 {
     struct sl_gossip_state *s = e->gossip;
     uint64_t next_ns = s->last_round_ns + e->config.gossip_interval_ns;
@@ -265,12 +265,12 @@ static bool has_piggyback_updates(const struct sl_engine *e)
 static uint32_t round_budget(struct sl_engine *e)
 {
     const uint64_t *used = e->gossip->rumors.used_lists;
-    return sl_budget_rumors(
+    return sl_budget_rumor_bytes(
         e, used[SL_CLASS_REFUTATION] != 0 ||
                (used[SL_CLASS_SUSPICION] != 0 && should_prioritize_accusations(e)));
 }
 
-uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
+uint32_t sl_gossip_append_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                         uint32_t limit_bytes, struct sl_payload *payload)
 {
     length_bytes = write_piggybacks(e, frame, length_bytes);
@@ -285,7 +285,7 @@ uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_byt
     return loaded_bytes;
 }
 
-void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends)
+void sl_gossip_count_sends(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends)
 {
     struct sl_gossip_state *s = e->gossip;
     /* After the last push, replies carry the rumor until anti-entropy takes over. */
@@ -295,7 +295,7 @@ void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uin
             sl_rumor_item(&s->rumors, payload->entries[i]) == s->own_item)
             s->leave_sends += sends;
         uint32_t limit = rumor_send_limit(e, payload->entries[i]);
-        sl_rumors_charge(&s->rumors, payload->entries[i], sends, limit, pull_only_until_ns);
+        sl_rumors_add_sends(&s->rumors, payload->entries[i], sends, limit, pull_only_until_ns);
     }
     sl_meter_add(&s->transitives.meter, e->now_ns, payload->transitive_bytes * (uint64_t)sends);
     sl_count(&e->stats.rumors_sent, (uint64_t)payload->count * sends);
@@ -314,7 +314,7 @@ static uint32_t replace_unvalidated(struct sl_engine *e, uint32_t *slots, uint32
     for (uint32_t i = 0; i < count; i++) {
         uint32_t slot = slots[i];
         if (!sl_view_is_validated(e->view, slot))
-            slot = sl_choice_responder(e);
+            slot = sl_select_responder(e);
         bool is_new = slot != SL_SLOT_NONE;
         for (uint32_t k = 0; k < kept; k++)
             is_new &= slots[k] != slot;
@@ -324,7 +324,7 @@ static uint32_t replace_unvalidated(struct sl_engine *e, uint32_t *slots, uint32
     return kept;
 }
 
-void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out)
+void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out)
 {
     out->pmtu_bytes = e->config.frame_bytes;
     out->count = 0;
@@ -335,7 +335,7 @@ void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers
     if (e->phase == SL_PHASE_JOINING && !e->has_view)
         return;
     uint32_t slots[SL_FANOUT_MAX];
-    uint32_t picked = replace_unvalidated(e, slots, sl_choice_gossip(e, slots, fanout));
+    uint32_t picked = replace_unvalidated(e, slots, sl_select_gossip_peers(e, slots, fanout));
     for (uint32_t i = 0; i < picked; i++) {
         uint32_t bytes = sl_pmtu_bytes(e, sl_pmtu_zone(e, slots[i]));
         out->to[out->count] = sl_engine_endpoint(e, slots[i]);
@@ -381,21 +381,21 @@ static bool send_frame(struct sl_engine *e, struct round *round, enum sl_frame_t
     struct sl_gossip_peers peers;
     struct sl_buffer buffer;
     uint32_t length;
-    sl_gossip_pick(e, fanout, &peers);
+    sl_gossip_pick_peers(e, fanout, &peers);
     round->pmtu_bytes = peers.pmtu_bytes;
     uint32_t count = peers.count;
     if (round->budget < SL_HEADER_BYTES + SL_RECORD_ACCUSATION_BYTES) {
-        sl_engine_drop(e, SL_DROP_BANDWIDTH_LIMIT);
+        sl_engine_count_drop(e, SL_DROP_BANDWIDTH_LIMIT);
         return false;
     }
-    if (count == 0 || !sl_engine_begin(e, type, 0, &buffer, &length))
+    if (count == 0 || !sl_engine_alloc_frame(e, type, 0, &buffer, &length))
         return false;
     struct sl_payload payload = {.count = 0};
     count = fill_frame(e, round, buffer.bytes, &length, count, &payload);
     round->budget -= length * count < round->budget ? length * count : round->budget;
     round->waiting -= payload.count < round->waiting ? payload.count : round->waiting;
     sl_engine_send(e, &buffer, length, SL_CLASS_MEMBERSHIP, peers.to, count);
-    sl_gossip_charge(e, &payload, count);
+    sl_gossip_count_sends(e, &payload, count);
     SL_STAT(e, gossip_rounds);
     return payload.count > 0 && round->waiting > 0;
 }
@@ -414,7 +414,7 @@ static void send_round(struct sl_engine *e, enum sl_frame_type type, uint32_t fa
     }
 }
 
-void sl_gossip_fire(struct sl_engine *e)
+void sl_gossip_run_round(struct sl_engine *e)
 {
     if (e->phase == SL_PHASE_LEFT)
         return;
@@ -422,7 +422,7 @@ void sl_gossip_fire(struct sl_engine *e)
     sl_budget_publish(e);
     sl_rumors_expire(&e->gossip->rumors, e->now_ns, SL_STEP_RECORDS_MAX);
     sl_transitives_expire(e);
-    sl_block_publish(e);
+    sl_gossip_publish_block(e);
     bool pushing = sl_rumors_count(&e->gossip->rumors) > 0;
     /* A node that only pulls cannot know when there is something to pull. */
     bool busy = pushing || e->config.gossip_mode == SL_GOSSIP_PULL;

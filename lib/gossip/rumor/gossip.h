@@ -23,20 +23,20 @@ struct sl_gossip_peers {
 };
 
 /* Schedule the next round as early as gossip_interval allows. */
-void sl_gossip_hasten(struct sl_engine *e);
+void sl_gossip_expedite(struct sl_engine *e);
 /* Queue a rumor of this record type about an item (item.h), replacing any earlier one. */
 void sl_gossip_disseminate(struct sl_engine *e, uint32_t item, uint8_t record_type,
                            enum sl_class traffic, uint64_t accuser_id);
-void sl_gossip_fire(struct sl_engine *e);
+void sl_gossip_run_round(struct sl_engine *e);
 /* Select validated peers for a round. A joiner gets none until it has the view. */
-void sl_gossip_pick(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out);
+void sl_gossip_pick_peers(struct sl_engine *e, uint32_t fanout, struct sl_gossip_peers *out);
 /*
  * Append rumors to a frame, within limit_bytes and the budget, and return its new length. After
- * sending it, pass *payload to sl_gossip_charge().
+ * sending it, pass *payload to sl_gossip_count_sends().
  */
-uint32_t sl_gossip_load(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
+uint32_t sl_gossip_append_rumors(struct sl_engine *e, uint8_t *frame, uint32_t length_bytes,
                         uint32_t limit_bytes, struct sl_payload *payload);
-void sl_gossip_charge(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends);
+void sl_gossip_count_sends(struct sl_engine *e, const struct sl_payload *payload, uint32_t sends);
 
 /* The rumors that were packed into one frame. */
 struct sl_payload {
@@ -55,6 +55,6 @@ struct sl_block_slot {
 };
 
 /* Publishes a block of the current rumors, if they have changed. */
-void sl_block_publish(struct sl_engine *e);
+void sl_gossip_publish_block(struct sl_engine *e);
 
 __END_DECLS

@@ -10,7 +10,7 @@ static const struct sl_rumor_list empty_list = {SL_ENTRY_NONE, SL_ENTRY_NONE};
 void sl_rumors_create(struct sl_rumors *r, struct sl_arena *arena, uint32_t capacity)
 {
     sl_slot_map_create(&r->map, arena, capacity);
-    r->all = sl_arena_take(arena, capacity, sizeof(r->all[0]));
+    r->all = sl_arena_alloc(arena, capacity, sizeof(r->all[0]));
     r->version = 0;
     r->pushed_count = 0;
     r->pull_only = empty_list;
@@ -60,7 +60,7 @@ static void remove_entry(struct sl_rumors *r, uint32_t entry)
 /* No other member has a delayed rumor yet, so evict any that has been sent before it. */
 static uint32_t victim_send_count(const struct sl_rumors *r, int traffic)
 {
-    const uint64_t used = r->used_lists[traffic], sent = used & ~(1ull << SL_SENDS_HELD | 1);
+    const uint64_t used = r->used_lists[traffic], sent = used & ~(1ull << SL_SENDS_DELAYED | 1);
     return 63 - (uint32_t)__builtin_clzll(traffic == SL_CLASS_BULK && sent != 0 ? sent : used);
 }
 
@@ -74,7 +74,7 @@ static uint32_t find_pushed_victim(const struct sl_rumors *r, enum sl_class traf
         if (r->used_lists[c] == 0)
             continue;
         const uint32_t max = victim_send_count(r, c);
-        const uint32_t own = sends == SL_SENDS_HELD && max != SL_SENDS_HELD ? 0 : sends;
+        const uint32_t own = sends == SL_SENDS_DELAYED && max != SL_SENDS_DELAYED ? 0 : sends;
         if (c > (int)traffic || (c > SL_CLASS_MEMBERSHIP && max > own))
             return r->lists[c][max].tail;
     }
@@ -175,7 +175,7 @@ static void make_pull_only(struct sl_rumors *r, uint32_t entry, uint64_t pull_on
     r->version++;
 }
 
-void sl_rumors_charge(struct sl_rumors *r, uint32_t entry, uint32_t sends, uint32_t limit,
+void sl_rumors_add_sends(struct sl_rumors *r, uint32_t entry, uint32_t sends, uint32_t limit,
                       uint64_t pull_only_until_ns)
 {
     struct sl_rumor *rumor = &r->all[entry];

@@ -25,7 +25,7 @@ __BEGIN_DECLS
  * In SL_CLASS_BULK, this send count marks a rumor whose first transmission is being delayed
  * (gossip/items/rounds.h).
  */
-#define SL_SENDS_HELD (SL_SENDS_MAX - 1)
+#define SL_SENDS_DELAYED (SL_SENDS_MAX - 1)
 
 struct sl_rumor {
     uint64_t accuser_id;         /* for SUSPECT, DEAD, and REMOVED records; otherwise 0 */
@@ -96,7 +96,7 @@ uint32_t sl_rumors_walk_from(const struct sl_rumors *rumors, enum sl_class traff
 uint32_t sl_rumors_walk_pull_only(const struct sl_rumors *rumors, uint32_t entry);
 
 /* Add to a rumor's send count. At `limit`, it becomes pull-only until pull_only_until_ns. */
-void sl_rumors_charge(struct sl_rumors *rumors, uint32_t entry, uint32_t sends, uint32_t limit,
+void sl_rumors_add_sends(struct sl_rumors *rumors, uint32_t entry, uint32_t sends, uint32_t limit,
                       uint64_t pull_only_until_ns);
 void sl_rumors_make_pull_only(struct sl_rumors *rumors, uint32_t item, uint64_t pull_only_until_ns);
 /* Remove up to `max` expired pull-only rumors. */

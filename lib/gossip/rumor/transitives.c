@@ -15,8 +15,8 @@
 
 void sl_transitives_create(struct sl_transitives *transitives, struct sl_arena *arena)
 {
-    transitives->ids = sl_arena_take(arena, SL_TRANSITIVES_MAX, sizeof(transitives->ids[0]));
-    transitives->all = sl_arena_take(arena, SL_TRANSITIVES_MAX, sizeof(transitives->all[0]));
+    transitives->ids = sl_arena_alloc(arena, SL_TRANSITIVES_MAX, sizeof(transitives->ids[0]));
+    transitives->all = sl_arena_alloc(arena, SL_TRANSITIVES_MAX, sizeof(transitives->all[0]));
 }
 
 /* ---- types that this version knows ---- */
@@ -47,7 +47,7 @@ static uint32_t find_entry(const struct sl_transitives *p, uint8_t type, uint64_
     return free_index;
 }
 
-void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes)
+void sl_transitives_merge(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes)
 {
     struct sl_transitives *p = &e->gossip->transitives;
     uint64_t id = sl_be64_load(record + SL_RECORD_AT_ID);
@@ -56,7 +56,7 @@ void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t len
                          ? find_entry(p, record[0], id)
                          : SL_TRANSITIVES_MAX;
     if (index == SL_TRANSITIVES_MAX) {
-        sl_engine_drop(e, SL_DROP_TRANSITIVE_REJECTED);
+        sl_engine_count_drop(e, SL_DROP_TRANSITIVE_REJECTED);
         return;
     }
     struct sl_transitive *transitive = &p->all[index];

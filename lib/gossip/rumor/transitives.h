@@ -32,7 +32,7 @@ struct sl_transitives {
 
 void sl_transitives_create(struct sl_transitives *transitives, struct sl_arena *arena);
 /* Store and gossip a record if it is new. Count a drop if it is invalid or does not fit. */
-void sl_transitives_put(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes);
+void sl_transitives_merge(struct sl_engine *e, const uint8_t *record, uint32_t length_bytes);
 /* Stop gossiping expired records, and free those past their retention time. */
 void sl_transitives_expire(struct sl_engine *e);
 /* Return the current per-frame byte quota. The last record in a frame may exceed it. */

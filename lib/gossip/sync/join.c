@@ -22,10 +22,10 @@ static uint32_t prefix_match_score(const struct sl_endpoint *own, const struct s
     const uint8_t *ip = sl_endpoint_is_set(bound) ? bound->ip : own->ip;
     if (!sl_endpoint_is_set(own) || sl_endpoint_is_v4(own) != sl_endpoint_is_v4(seed))
         return 0;
-    return sl_common_bits(ip, seed->ip) + 1;
+    return sl_common_prefix_len(ip, seed->ip) + 1;
 }
 
-struct sl_endpoint sl_seed_in_its_plane(const struct sl_engine *e, const struct sl_endpoint *seed)
+struct sl_endpoint sl_seed_assign_plane(const struct sl_engine *e, const struct sl_endpoint *seed)
 {
     const struct sl_config *c = &e->config;
     const uint32_t first = sl_endpoint_is_v4(seed) ? prefix_match_score(&c->v4, &c->bound_v4, seed)
@@ -41,9 +41,9 @@ struct sl_endpoint sl_seed_in_its_plane(const struct sl_engine *e, const struct 
 static bool member_has_endpoint(const struct sl_engine *e, const struct sl_endpoint *seed,
                                 uint32_t slot)
 {
-    const struct sl_endpoint first = sl_engine_endpoint_in(e, slot, 0);
+    const struct sl_endpoint first = sl_engine_plane_endpoint(e, slot, 0);
     /* Check plane b even on a single-plane node, whose seed list may include such addresses. */
-    const struct sl_endpoint second = sl_cold_second(sl_view_cold(e->view, slot));
+    const struct sl_endpoint second = sl_cold_second_endpoint(sl_view_cold(e->view, slot));
     return sl_ip_and_port_equal(seed, &first) || sl_ip_and_port_equal(seed, &second);
 }
 
@@ -102,7 +102,7 @@ static bool is_new_bootstrap_node(const struct sl_engine *e)
     return e->sync->join.former_count == 0 && may_bootstrap(e);
 }
 
-bool sl_join_may_end(const struct sl_engine *e)
+bool sl_join_may_complete(const struct sl_engine *e)
 {
     const struct sl_join *join = &e->sync->join;
     uint64_t tries = is_new_bootstrap_node(e) ? TIMEOUT_NEW_CLUSTER : TIMEOUT_ONLY_JOINERS;
@@ -129,10 +129,10 @@ static void complete_join(struct sl_engine *e)
     if (e->phase >= SL_PHASE_MEMBER)
         return;
     sl_engine_set_phase(e, SL_PHASE_MEMBER);
-    sl_name_conflict_joined(e);
+    sl_name_conflict_start_checks(e);
     sl_budget_publish(e);
     sl_self_disseminate(e);
-    const struct sl_sync *members = sl_sync_row(e, SL_STORE_MEMBERS);
+    const struct sl_sync *members = sl_sync_get_run(e, SL_STORE_MEMBERS);
     e->up.joined_by = is_bootstrap ? (struct sl_endpoint){0} : members->peer;
     e->up.is_join_unreported = true;
     sl_reconnect_expedite(e);
@@ -145,11 +145,11 @@ static bool awaits_state(struct sl_engine *e)
 {
     bool is_active = false;
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
-        is_active |= sl_sync_row(e, (enum sl_store_kind)kind)->active;
+        is_active |= sl_sync_get_run(e, (enum sl_store_kind)kind)->active;
     return is_active && e->now_ns < e->sync->join.state_until_ns;
 }
 
-void sl_join_state_ended(struct sl_engine *e)
+void sl_join_try_complete(struct sl_engine *e)
 {
     if (e->phase != SL_PHASE_JOINING || !e->has_view || !e->name_is_free)
         return;
@@ -169,7 +169,7 @@ static void start_state_syncs(struct sl_engine *e)
     sl_timer_set(&e->timers, &e->join_timer, e->sync->join.state_until_ns);
     for (int kind = SL_STORE_SOFT; kind < SL_STORE_KINDS; kind++)
         sl_sync_state_start(e, (enum sl_store_kind)kind);
-    sl_join_state_ended(e);
+    sl_join_try_complete(e);
 }
 
 static uint64_t find_seed_id(const struct sl_join *join, const struct sl_endpoint *endpoint)
@@ -199,7 +199,7 @@ static void set_seeds(struct sl_engine *e, const struct sl_endpoint *seeds, uint
             e->is_seed = true;
             continue;
         }
-        join->seeds[join->seed_count] = sl_seed_in_its_plane(e, &seeds[i]);
+        join->seeds[join->seed_count] = sl_seed_assign_plane(e, &seeds[i]);
         join->seed_ids[join->seed_count] = find_seed_id(&before, &seeds[i]);
         join->seed_count++;
     }
@@ -271,26 +271,26 @@ static bool is_listed(const struct sl_endpoint *list, uint32_t count,
     return false;
 }
 
-int sl_engine_recall(struct sl_engine *e, uint64_t now_ns, const void *endpoints, uint32_t bytes)
+int sl_engine_add_former_peers(struct sl_engine *e, uint64_t now_ns, const void *endpoints, uint32_t bytes)
 {
     const struct sl_endpoint *members = endpoints;
     struct sl_join *join = &e->sync->join;
     uint32_t count = bytes / sizeof(*members);
     (void)now_ns;
-    if (count > SL_FORMER_MAX)
+    if (count > SL_FORMER_PEERS_MAX)
         return -EINVAL;
     end_standalone(e);
     join->had_peers = true;
     join->former_seen = join->former_left = join->next_former = 0;
-    for (uint32_t i = 0; i < count && join->former_count < SL_FORMER_MAX; i++) {
+    for (uint32_t i = 0; i < count && join->former_count < SL_FORMER_PEERS_MAX; i++) {
         if (!sl_self_has_endpoint(e, &members[i]) &&
             !is_listed(join->former, join->former_count, &members[i]))
-            join->former[join->former_count++] = sl_seed_in_its_plane(e, &members[i]);
+            join->former[join->former_count++] = sl_seed_assign_plane(e, &members[i]);
     }
     return 0;
 }
 
-int sl_engine_stay_out(struct sl_engine *e, uint64_t now_ns, const void *none, uint32_t bytes)
+int sl_engine_disable_rejoin(struct sl_engine *e, uint64_t now_ns, const void *none, uint32_t bytes)
 {
     (void)now_ns;
     (void)none;
@@ -304,7 +304,7 @@ static void reset_backoff(struct sl_engine *e)
     struct sl_join *join = &e->sync->join;
     join->query_count = join->seeds_left = join->former_left = 0;
     join->wait_ns = e->config.join_retry_min_ns;
-    join->query_number = sl_next_number(&e->random, SL_PULLS_MIN, 0);
+    join->query_number = sl_generate_request_number(&e->random, SL_PULLS_MIN, 0);
 }
 
 void sl_join_restart(struct sl_engine *e)
@@ -357,10 +357,10 @@ void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t i
         .first_id = id,
         .last_id = id,
         .live_count = sl_view_summary(e->view)->live_count,
-        .max_reply_bytes = sl_pmtu_least_bytes(e) | flags,
+        .max_reply_bytes = sl_pmtu_min_bytes(e) | flags,
     };
     struct sl_buffer buffer;
-    const uint32_t length = sl_request_begin(e, &buffer, number, &body, false);
+    const uint32_t length = sl_request_alloc(e, &buffer, number, &body, false);
     if (length != 0)
         (void)sl_request_send(e, &buffer, length, pad_to_bytes, to);
 }
@@ -368,7 +368,7 @@ void sl_join_query(struct sl_engine *e, const struct sl_endpoint *to, uint64_t i
 static void query_own_record(struct sl_engine *e, const struct sl_endpoint *at)
 {
     if (sl_endpoint_is_set(at))
-        sl_join_query(e, at, e->self_id, e->sync->join.query_number, SL_CLAIM_QUESTION_BYTES);
+        sl_join_query(e, at, e->self_id, e->sync->join.query_number, SL_CLAIM_REQUEST_BYTES);
 }
 
 static void query_contact(struct sl_engine *e, const struct sl_endpoint *list, uint32_t count,
@@ -400,9 +400,9 @@ static void query_members(struct sl_engine *e)
 {
     uint32_t slots[SL_PICK_MAX];
     const uint32_t count = sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, slots, SL_PICK_MAX);
-    for (uint32_t i = 0; i < count && sl_engine_has_room(e, SL_CLAIM_QUESTION_BYTES); i++) {
+    for (uint32_t i = 0; i < count && sl_budget_allows_member_sync(e, SL_CLAIM_REQUEST_BYTES); i++) {
         const struct sl_endpoint endpoint = sl_engine_endpoint(e, slots[i]);
-        if (sl_silent_addresses_ping(&e->addr_limiter, &endpoint, e->now_ns, false))
+        if (sl_addr_limiter_admit_ping(&e->addr_limiter, &endpoint, e->now_ns, false))
             query_own_record(e, &endpoint);
     }
 }
@@ -466,20 +466,20 @@ static void schedule_retry(struct sl_engine *e, uint64_t wait_ns)
     sl_timer_set(&e->timers, &e->join_timer, next_ns);
 }
 
-void sl_join_fire(struct sl_engine *e)
+void sl_join_handle_timer(struct sl_engine *e)
 {
     struct sl_join *join = &e->sync->join;
     if (e->phase != SL_PHASE_JOINING)
         return;
     if (e->has_view && e->name_is_free) {
-        sl_join_state_ended(e);
+        sl_join_try_complete(e);
         return;
     }
     e->has_view = false;
     /* A node that started without seeds and then yielded its name has no backoff state yet. */
     if (join->wait_ns == 0)
         reset_backoff(e);
-    const bool in_session = sl_sync_row(e, SL_STORE_MEMBERS)->active;
+    const bool in_session = sl_sync_get_run(e, SL_STORE_MEMBERS)->active;
     if (!in_session && should_bootstrap(e)) {
         complete_join(e);
         return;
@@ -512,7 +512,7 @@ bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync)
     return true;
 }
 
-void sl_join_session_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done)
+void sl_join_handle_sync_end(struct sl_engine *e, struct sl_sync *sync, bool is_done)
 {
     struct sl_join *join = &e->sync->join;
     join->established.port = 0;
@@ -553,7 +553,7 @@ static bool handle_contact_reply(struct sl_engine *e, const struct sl_input *inp
         return true;
     if (input->header.probe == 0 || input->header.probe != e->sync->join.query_number)
         return false;
-    sl_budget_answered(e, input);
+    sl_budget_charge_reply(e, input);
     if (e->phase != SL_PHASE_JOINING || e->has_view)
         return true;
     /* Another node may have this node's name: wait for the probe of its address. */
@@ -561,15 +561,15 @@ static bool handle_contact_reply(struct sl_engine *e, const struct sl_input *inp
         return true;
     if ((input->header.unsettled & SL_UNSETTLED_JOINING) == 0)
         e->sync->join.established = input->from;
-    if (sl_sync_row(e, SL_STORE_MEMBERS)->active)
+    if (sl_sync_get_run(e, SL_STORE_MEMBERS)->active)
         return true;
     e->name_is_free = true;
     sl_sync_start(e, &input->from, sl_view_find(e->view, input->header.sender_id, NULL), true);
     return true;
 }
 
-void sl_join_answer(struct sl_engine *e, const struct sl_input *input)
+void sl_join_handle_sync(struct sl_engine *e, const struct sl_input *input)
 {
     if (!handle_contact_reply(e, input))
-        sl_sync_answer(e, input);
+        sl_sync_handle_reply(e, input);
 }

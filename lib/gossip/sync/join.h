@@ -32,7 +32,7 @@ struct sl_join {
     uint32_t query_count; /* contacts queried since the backoff was reset */
     uint64_t wait_ns;
     uint32_t query_number;                      /* nonce of the query for this node's own record */
-    struct sl_endpoint former[SL_FORMER_MAX]; /* members saved by the previous run */
+    struct sl_endpoint former[SL_FORMER_PEERS_MAX]; /* members saved by the previous run */
     uint32_t former_count;
     bool had_peers;       /* in an earlier run, even if all of them have left since */
     uint32_t former_seen; /* bitmap of saved members seen since startup */
@@ -49,7 +49,7 @@ struct sl_join {
  * Return true if the join may complete although it has met only other joiners. This requires a full
  * sweep, and either a timeout or the presence of all saved members.
  */
-bool sl_join_may_end(const struct sl_engine *e);
+bool sl_join_may_complete(const struct sl_engine *e);
 
 /* Return true if the node that last replied at this seed's address is a live member. */
 bool sl_join_seed_is_live(const struct sl_engine *e, uint32_t index);
@@ -70,19 +70,19 @@ bool sl_join_select_peer(struct sl_engine *e, struct sl_sync *sync);
 /* Enter the joining phase, if necessary, and query all contacts again without backoff. */
 void sl_join_restart(struct sl_engine *e);
 
-/* Return false if sl_engine_stay_out() excludes this frame. A query to a seed ends that state. */
+/* Return false if sl_engine_disable_rejoin() excludes this frame. A query to a seed ends that state. */
 bool sl_join_admit(struct sl_engine *e, const struct sl_input *input);
 
-void sl_join_fire(struct sl_engine *e);
+void sl_join_handle_timer(struct sl_engine *e);
 /* Handle a SYNC frame, passing it to the sync session unless it replies to a join or hello. */
-void sl_join_answer(struct sl_engine *e, const struct sl_input *input);
+void sl_join_handle_sync(struct sl_engine *e, const struct sl_input *input);
 /*
  * Callback for the end of a membership sync run. A joiner proceeds to fetch the other stores or,
  * after a failure, queries its contacts again.
  */
-void sl_join_session_ended(struct sl_engine *e, struct sl_sync *sync, bool is_done);
+void sl_join_handle_sync_end(struct sl_engine *e, struct sl_sync *sync, bool is_done);
 /* Complete the join if the view has arrived and no other state is still awaited. */
-void sl_join_state_ended(struct sl_engine *e);
+void sl_join_try_complete(struct sl_engine *e);
 /* Member observer that matches members to the addresses of seeds and saved members. */
 void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t previous);
 
@@ -90,6 +90,6 @@ void sl_join_observe(struct sl_engine *e, uint32_t slot, uint64_t word, uint64_t
  * Return the seed with its plane set, by longest prefix match against the local addresses. The
  * configuration does not say which plane a seed is in.
  */
-struct sl_endpoint sl_seed_in_its_plane(const struct sl_engine *e, const struct sl_endpoint *seed);
+struct sl_endpoint sl_seed_assign_plane(const struct sl_engine *e, const struct sl_endpoint *seed);
 
 __END_DECLS

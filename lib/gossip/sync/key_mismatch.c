@@ -49,7 +49,7 @@ void sl_key_mismatch_poll(struct sl_engine *e)
     if (is_mismatch == (e->stats.key_mismatch != 0))
         return;
     __atomic_store_n(&e->stats.key_mismatch, is_mismatch, __ATOMIC_RELAXED);
-    sl_engine_note_member(e, e->self_slot);
+    sl_engine_mark_member_dirty(e, e->self_slot);
     if (is_mismatch || e->phase == SL_PHASE_JOINING)
         sl_join_restart(e);
 }

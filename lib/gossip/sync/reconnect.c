@@ -37,13 +37,13 @@ static uint32_t slots_per_round(struct sl_engine *e)
 static void refresh_tombstone(struct sl_engine *e, uint64_t dead_id)
 {
     /* Padding is unnecessary once peers have validated this node. */
-    const uint32_t pad_bytes = e->now_ns < e->validated_ns ? SL_CLAIM_QUESTION_BYTES : 0;
+    const uint32_t pad_bytes = e->now_ns < e->validated_ns ? SL_CLAIM_REQUEST_BYTES : 0;
     uint32_t slot;
     /* While the view is changing, gossip may still deliver the update. */
     if (sl_view_summary(e->view)->unsettled > 0 ||
-        !sl_engine_has_room(e, 2 * SL_CLAIM_QUESTION_BYTES) ||
+        !sl_budget_allows_member_sync(e, 2 * SL_CLAIM_REQUEST_BYTES) ||
         sl_peers_pick(&e->peers, &e->random, SL_SLOT_NONE, &slot, 1) == 0 ||
-        sl_choice_validated(e, SL_SLOT_NONE, &slot, 1) == 0)
+        sl_select_replace_unvalidated(e, SL_SLOT_NONE, &slot, 1) == 0)
         return;
     const struct sl_endpoint endpoint = sl_engine_endpoint(e, slot);
     if (sl_endpoint_is_set(&endpoint))
@@ -120,7 +120,7 @@ static void send_hellos(struct sl_engine *e)
     struct sl_reconnect *r = &e->sync->reconnect;
     for (uint32_t sent = 0; sent < CONTACTS_PER_STEP && r->contacts_left > 0;) {
         const struct sl_endpoint *contact = missing_contact(e, --r->contacts_left);
-        if (contact == NULL || !sl_engine_has_room(e, HELLO_BYTES))
+        if (contact == NULL || !sl_budget_allows_member_sync(e, HELLO_BYTES))
             continue;
         sl_join_query(e, contact, HELLO_ID, 0, 0);
         sent++;
@@ -133,7 +133,7 @@ bool sl_reconnect_handle_reply(struct sl_engine *e, const struct sl_input *input
     if (e->phase != SL_PHASE_MEMBER || input->header.probe != 0 ||
         input->body.sync.first_id != HELLO_ID)
         return false;
-    if (word == 0 && !e->is_revoked && !sl_sync_row(e, SL_STORE_MEMBERS)->active)
+    if (word == 0 && !e->is_revoked && !sl_sync_get_run(e, SL_STORE_MEMBERS)->active)
         sl_sync_start(e, &input->from, SL_SLOT_NONE, false);
     else if (!sl_word_is_live(word) || e->is_revoked)
         sl_self_introduce(e, &input->from);
@@ -191,7 +191,7 @@ void sl_reconnect_expedite(struct sl_engine *e)
     sl_timer_set(&e->timers, &r->timer, e->now_ns);
 }
 
-void sl_reconnect_fire(struct sl_engine *e)
+void sl_reconnect_handle_timer(struct sl_engine *e)
 {
     struct sl_reconnect *r = &e->sync->reconnect;
     if (e->phase != SL_PHASE_MEMBER)
@@ -205,9 +205,9 @@ void sl_reconnect_fire(struct sl_engine *e)
 }
 
 /* The old keys may be why nobody replies, so retry immediately when they change. */
-int sl_engine_note_keys(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
+int sl_engine_advertise_keys(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
-    const struct sl_key_note *info = arguments;
+    const struct sl_key_info *info = arguments;
     if (bytes != sizeof(*info) || info->count > SL_RING_KEYS_MAX)
         return -EINVAL;
     if (memcmp(info, &e->config.keys, bytes) == 0 || e->phase >= SL_PHASE_LEAVING)
@@ -218,5 +218,5 @@ int sl_engine_note_keys(struct sl_engine *e, uint64_t now_ns, const void *argume
         sl_join_restart(e);
     else if (e->peers.count == 0)
         sl_reconnect_expedite(e);
-    return sl_self_claim_keys(e, info) ? 0 : -EAGAIN;
+    return sl_self_advertise_keys(e, info) ? 0 : -EAGAIN;
 }

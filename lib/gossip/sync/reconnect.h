@@ -31,6 +31,6 @@ void sl_reconnect_start(struct sl_engine *e);
 void sl_reconnect_expedite(struct sl_engine *e);
 /* Handle a SYNC from a seed or saved member. Return false if it is not a reply to a retry. */
 bool sl_reconnect_handle_reply(struct sl_engine *e, const struct sl_input *input);
-void sl_reconnect_fire(struct sl_engine *e);
+void sl_reconnect_handle_timer(struct sl_engine *e);
 
 __END_DECLS

@@ -24,11 +24,11 @@ static void handle_state_sync_end(struct sl_engine *e, struct sl_sync *sync, boo
         m->futile++;
     m->own_hash = hash;
     e->refused[kind] = 0;
-    sl_join_state_ended(e);
+    sl_join_try_complete(e);
 }
 
 static const struct sl_sync_subject subjects[SL_STORE_KINDS] = {
-    {SL_STORE_MEMBERS, SL_FRAME_SYNC, sl_join_session_ended},
+    {SL_STORE_MEMBERS, SL_FRAME_SYNC, sl_join_handle_sync_end},
     {SL_STORE_SOFT, SL_FRAME_STATE, handle_state_sync_end},
     {SL_STORE_EVENTS, SL_FRAME_STATE, handle_state_sync_end},
     {SL_STORE_POLICIES, SL_FRAME_STATE, handle_state_sync_end},
@@ -39,8 +39,8 @@ void sl_sync_create(struct sl_engine *e, struct sl_arena *arena)
     for (uint32_t i = 0; i < SL_STORE_KINDS; i++) {
         struct sl_sync *sync = &e->sync->runs[i];
         sync->subject = &subjects[i];
-        sync->pull_count = sl_sync_pulls_for(e->config.max_members);
-        sync->pulls = sl_arena_take(arena, sync->pull_count, sizeof(sync->pulls[0]));
+        sync->pull_count = sl_sync_max_exchanges(e->config.max_members);
+        sync->pulls = sl_arena_alloc(arena, sync->pull_count, sizeof(sync->pulls[0]));
     }
 }
 
@@ -69,14 +69,14 @@ static bool record_mismatch(struct sl_engine *e, struct sl_mismatch *m, uint64_t
 
 void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *peer, uint32_t slot, bool joining)
 {
-    sl_sync_begin(e, sl_sync_row(e, SL_STORE_MEMBERS), peer, sl_pmtu_zone(e, slot), joining);
+    sl_sync_start_run(e, sl_sync_get_run(e, SL_STORE_MEMBERS), peer, sl_pmtu_zone(e, slot), joining);
 }
 
-void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
+void sl_sync_check_view_hash(struct sl_engine *e, const struct sl_input *input)
 {
     const struct sl_view_summary *mine = sl_view_summary(e->view);
     const struct sl_header *theirs = &input->header;
-    struct sl_sync *sync = sl_sync_row(e, SL_STORE_MEMBERS);
+    struct sl_sync *sync = sl_sync_get_run(e, SL_STORE_MEMBERS);
     if (e->phase != SL_PHASE_MEMBER || theirs->view_hash == mine->view_hash || sync->active)
         return;
     uint32_t slot = sl_view_find(e->view, theirs->sender_id, NULL);
@@ -87,7 +87,7 @@ void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input)
     if (sl_engine_is_from_validated(e, input))
         sl_sync_start(e, &input->from, slot, false);
     else
-        sl_probe_validate(e, slot); /* the next frame from there may start the sync */
+        sl_probe_validate_address(e, slot); /* the next frame from there may start the sync */
 }
 
 /* ---- Item stores ---- */
@@ -107,17 +107,17 @@ static bool is_state_sync_due(struct sl_engine *e, struct sl_sync *sync, uint64_
 
 void sl_sync_state_start(struct sl_engine *e, enum sl_store_kind kind)
 {
-    struct sl_sync *sync = sl_sync_row(e, kind);
+    struct sl_sync *sync = sl_sync_get_run(e, kind);
     struct sl_endpoint peer;
     uint32_t zone;
     if (e->stores[kind] != NULL && !sync->active && sl_sync_pick_peer(e, sync, 0, &peer, &zone))
-        sl_sync_begin(e, sync, &peer, zone, false);
+        sl_sync_start_run(e, sync, &peer, zone, false);
 }
 
-void sl_sync_note_state(struct sl_engine *e, enum sl_store_kind kind, uint64_t sender_id,
+void sl_sync_check_store_hash(struct sl_engine *e, enum sl_store_kind kind, uint64_t sender_id,
                         const struct sl_endpoint *from, uint64_t their_hash, uint32_t unsettled)
 {
-    struct sl_sync *sync = sl_sync_row(e, kind);
+    struct sl_sync *sync = sl_sync_get_run(e, kind);
     const struct sl_store *store = e->stores[kind];
     if (e->phase != SL_PHASE_MEMBER || store == NULL || their_hash == store->totals.hash)
         return;
@@ -130,19 +130,19 @@ void sl_sync_note_state(struct sl_engine *e, enum sl_store_kind kind, uint64_t s
         sync->unequal[sync->unequal_count++ % SL_SYNC_UNEQUAL] =
             (struct sl_sync_peer){*from, sl_pmtu_zone(e, slot)};
     else if (is_validated)
-        sl_sync_begin(e, sync, from, sl_pmtu_zone(e, slot), false);
+        sl_sync_start_run(e, sync, from, sl_pmtu_zone(e, slot), false);
     else
-        sl_probe_validate(e, slot);
+        sl_probe_validate_address(e, slot);
 }
 
-void sl_sync_note_repaired(struct sl_sync *sync)
+void sl_sync_clear_mismatch(struct sl_sync *sync)
 {
     sync->mismatch.peer_id = 0;
 }
 
-void sl_sync_state_asked(struct sl_engine *e, const struct sl_input *input)
+void sl_sync_handle_state_request(struct sl_engine *e, const struct sl_input *input)
 {
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (slot != SL_SLOT_NONE)
-        sl_probe_validate(e, slot); /* its retry will then be served */
+        sl_probe_validate_address(e, slot); /* its retry will then be served */
 }

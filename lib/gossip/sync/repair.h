@@ -21,7 +21,7 @@ void sl_sync_create(struct sl_engine *e, struct sl_arena *arena);
 /* Start a membership sync run with `peer`, whose `slot` may be SL_SLOT_NONE if it is unknown. */
 void sl_sync_start(struct sl_engine *e, const struct sl_endpoint *peer, uint32_t slot,
                    bool joining);
-void sl_sync_note_hash(struct sl_engine *e, const struct sl_input *input);
+void sl_sync_check_view_hash(struct sl_engine *e, const struct sl_input *input);
 
 /* ---- Item stores ---- */
 
@@ -31,11 +31,11 @@ void sl_sync_state_start(struct sl_engine *e, enum sl_store_kind kind);
  * Compare a member's store hash with the local one. `unsettled` counts the recent changes on both
  * sides, which gossip may still deliver.
  */
-void sl_sync_note_state(struct sl_engine *e, enum sl_store_kind kind, uint64_t sender_id,
+void sl_sync_check_store_hash(struct sl_engine *e, enum sl_store_kind kind, uint64_t sender_id,
                         const struct sl_endpoint *from, uint64_t their_hash, uint32_t unsettled);
 /* Restart the mismatch timer, because a peer's session is already repairing this store. */
-void sl_sync_note_repaired(struct sl_sync *sync);
+void sl_sync_clear_mismatch(struct sl_sync *sync);
 /* Handle a STATE_REQUEST that the workers did not serve, by validating its sender. */
-void sl_sync_state_asked(struct sl_engine *e, const struct sl_input *input);
+void sl_sync_handle_state_request(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -23,11 +23,11 @@
 /* Frames per round trip: enough for all records that one frame can request. */
 #define RESPONSE_FRAMES_MAX 6
 
-void sl_spans_begin(struct sl_engine *e, struct sl_sync *sync)
+void sl_spans_start(struct sl_engine *e, struct sl_sync *sync)
 {
     sync->spans = (struct sl_spans){.width = UINT64_MAX};
     sync->pulls[0].span.region_last_id = UINT64_MAX;
-    sl_sync_open(e, sync, &sync->pulls[0], SL_PULL_SPAN, 0, UINT64_MAX);
+    sl_sync_start_exchange(e, sync, &sync->pulls[0], SL_PULL_SPAN, 0, UINT64_MAX);
 }
 
 /* Begins the next exchange of a region. */
@@ -37,10 +37,10 @@ static void open_span(struct sl_engine *e, struct sl_sync *sync, struct sl_pull 
     uint64_t last_id = pull->span.region_last_id;
     if (last_id - first_id > sync->spans.width)
         last_id = first_id + sync->spans.width;
-    sl_sync_open(e, sync, pull, SL_PULL_SPAN, first_id, last_id);
+    sl_sync_start_exchange(e, sync, pull, SL_PULL_SPAN, first_id, last_id);
 }
 
-void sl_spans_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
+void sl_spans_start_next_region(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
 {
     struct sl_spans *s = &sync->spans;
     uint64_t first = s->next_id, last = s->last_id;
@@ -57,7 +57,7 @@ void sl_spans_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *p
     open_span(e, sync, pull, first);
 }
 
-void sl_spans_ask(const struct sl_sync *sync, struct sl_pull *pull, struct sl_compare *compare)
+void sl_spans_write_request(const struct sl_sync *sync, struct sl_pull *pull, struct sl_compare *compare)
 {
     uint64_t width = pull->last_id - pull->first_id;
     uint32_t depth = width == 0 ? SL_BUCKETS_DEPTH_MAX : (uint32_t)__builtin_clzll(width);
@@ -67,7 +67,7 @@ void sl_spans_ask(const struct sl_sync *sync, struct sl_pull *pull, struct sl_co
     pull->span.first_id = pull->first_id;
     pull->span.last_id = pull->last_id;
     pull->span.found = 0;
-    sl_compare_buckets_ask(compare, depth, sync->spans.is_share_large);
+    sl_compare_buckets_build_request(compare, depth, sync->spans.is_share_large);
     pull->last_id = compare->covered_id;
 }
 
@@ -123,16 +123,16 @@ static bool send_response_frame(struct sl_engine *e, struct sl_sync *sync, struc
                                 const struct sl_input *input, struct sl_compare *compare)
 {
     struct sl_buffer buffer;
-    uint32_t length = sl_sync_begin_request(e, sync, pull, &buffer, false);
+    uint32_t length = sl_sync_alloc_request(e, sync, pull, &buffer, false);
     if (length == 0)
         return false;
-    *compare = sl_sync_comparison(e, sync, pull, buffer.bytes, length);
-    sl_compare_buckets_turn(compare, input->records, input->records_bytes);
+    *compare = sl_sync_init_compare(e, sync, pull, buffer.bytes, length);
+    sl_compare_buckets_build_reply(compare, input->records, input->records_bytes);
     length += compare->length_bytes;
     if (compare->request_bytes == 0)
-        sl_sync_end_turn(e, sync, pull, buffer.bytes, length);
+        sl_sync_mark_final_frame(e, sync, pull, buffer.bytes, length);
     sl_engine_send(e, &buffer, length, SL_CLASS_BULK, &pull->to, 1);
-    sl_budget_repair_sent(e, length);
+    sl_budget_charge_repair(e, length);
     sync->records_sent += compare->written;
     pull->span.found += compare->written;
     sync->failed |= compare->is_truncated;
@@ -162,7 +162,7 @@ static bool continue_exchange(struct sl_engine *e, struct sl_sync *sync, struct 
     return false;
 }
 
-void sl_spans_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+void sl_spans_handle_reply(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                      const struct sl_input *input)
 {
     if (input->body.sync.last_id < pull->last_id)
@@ -175,7 +175,7 @@ void sl_spans_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *
     }
     if (has_buckets(input) && continue_exchange(e, sync, pull, input)) {
         if (pull->round_trips < ROUND_TRIPS_MAX) {
-            sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_sync_patience_ns(e, sync));
+            sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_sync_timeout_ns(e, sync));
             return;
         }
         sync->failed = true;
@@ -183,7 +183,7 @@ void sl_spans_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *
     adapt_span_width(e, sync, pull);
     sync->failed |= sync->spans.fruitless > FRUITLESS_MAX;
     if (pull->last_id == pull->span.region_last_id || sync->spans.fruitless > FRUITLESS_MAX)
-        sl_sync_release(e, pull);
+        sl_sync_release_exchange(e, pull);
     else
         open_span(e, sync, pull, pull->last_id + 1);
 }

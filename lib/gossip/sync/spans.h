@@ -32,11 +32,11 @@ struct sl_spans {
     bool is_behind;      /* this node lacks most items, as after a join */
 };
 
-void sl_spans_begin(struct sl_engine *e, struct sl_sync *sync);
-void sl_spans_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
+void sl_spans_start(struct sl_engine *e, struct sl_sync *sync);
+void sl_spans_start_next_region(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
 /* Write an exchange's first request, and shrink its range to what the request covers. */
-void sl_spans_ask(const struct sl_sync *sync, struct sl_pull *pull, struct sl_compare *compare);
-void sl_spans_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+void sl_spans_write_request(const struct sl_sync *sync, struct sl_pull *pull, struct sl_compare *compare);
+void sl_spans_handle_reply(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                      const struct sl_input *input);
 
 __END_DECLS

@@ -27,10 +27,10 @@ static void choose_peer(struct sl_engine *e, const struct sl_sync *sync, struct 
 static bool should_reuse_peer(const struct sl_engine *e, const struct sl_pull *pull)
 {
     return pull->kind == SL_PULL_SPAN && e->phase == SL_PHASE_JOINING &&
-           sl_sync_pulls_for(e->peers.count) > SL_PULLS_MIN;
+           sl_sync_max_exchanges(e->peers.count) > SL_PULLS_MIN;
 }
 
-void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                   enum sl_pull_kind kind, uint64_t first_id, uint64_t last_id)
 {
     const bool has_peer = should_reuse_peer(e, pull);
@@ -38,7 +38,7 @@ void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pul
     pull->is_send_pending = true;
     pull->failures = 0;
     pull->round_trips = 0;
-    pull->number = sl_next_number(&e->random, sync->pull_count, (uint32_t)(pull - sync->pulls));
+    pull->number = sl_generate_request_number(&e->random, sync->pull_count, (uint32_t)(pull - sync->pulls));
     pull->first_id = first_id;
     pull->last_id = last_id;
     if (!has_peer)
@@ -98,15 +98,15 @@ static void open_session(struct sl_engine *e, struct sl_sync *sync)
     sync->walk.active = false;
     sl_timer_set(&e->timers, &sync->timer, e->now_ns + SESSION_NS_MAX);
     SL_STAT(e, syncs_started);
-    if (!sl_sync_is_of_members(sync))
-        sl_spans_begin(e, sync);
+    if (!sl_sync_is_membership(sync))
+        sl_spans_start(e, sync);
     else if (sl_sync_totals(e, sync)->live_count <= SMALL_STORE)
-        sl_walk_begin(e, sync);
+        sl_walk_start(e, sync);
     else
-        sl_sync_open(e, sync, &sync->pulls[0], SL_PULL_OPENING, 0, UINT64_MAX);
+        sl_sync_start_exchange(e, sync, &sync->pulls[0], SL_PULL_OPENING, 0, UINT64_MAX);
 }
 
-void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *peer,
+void sl_sync_start_run(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *peer,
                    uint32_t zone, bool joining)
 {
     SL_ASSERT(!sync->active);
@@ -150,7 +150,7 @@ static void update_session_stats(struct sl_engine *e, struct sl_sync *sync)
 /* Two joiners could converge on a view of only themselves, so require an established peer. */
 static bool is_agreement_conclusive(const struct sl_engine *e, const struct sl_sync *sync)
 {
-    return !sync->joining || sync->is_peer_established || sl_join_may_end(e);
+    return !sync->joining || sync->is_peer_established || sl_join_may_complete(e);
 }
 
 static void close_session(struct sl_engine *e, struct sl_sync *sync)
@@ -159,9 +159,9 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
     bool is_churning = sync->joining && sl_health_is_mass_failure(&e->health);
     uint32_t share = is_churning ? AGREEMENT_SHARE_SILENT : AGREEMENT_SHARE;
     uint32_t threshold =
-        sl_sync_is_of_members(sync) ? 1 + sl_sync_totals(e, sync)->live_count / share : FEW_ITEMS;
+        sl_sync_is_membership(sync) ? 1 + sl_sync_totals(e, sync)->live_count / share : FEW_ITEMS;
     uint32_t wanted = sync->joining ? AGREEMENTS_JOINING : AGREEMENTS_REPAIRING;
-    uint32_t max_sessions = sync->joining || !sl_sync_is_of_members(sync) ? SESSIONS_MAX_JOINING
+    uint32_t max_sessions = sync->joining || !sl_sync_is_membership(sync) ? SESSIONS_MAX_JOINING
                                                                           : SESSIONS_MAX_REPAIRING;
     if (wanted > e->peers.count)
         wanted = e->peers.count;
@@ -169,7 +169,7 @@ static void close_session(struct sl_engine *e, struct sl_sync *sync)
      * Sent records count only in a membership repair. A joiner's will also reach the peer through
      * other nodes, and the peer may be rejecting items for lack of space.
      */
-    bool counts_sent = sl_sync_is_of_members(sync) && !sync->joining;
+    bool counts_sent = sl_sync_is_membership(sync) && !sync->joining;
     bool has_many_changes = session_change_count(e, sync) > threshold ||
                             (counts_sent && sync->records_sent > threshold);
     sync->is_quiet = !sync->failed && !has_many_changes;
@@ -207,7 +207,7 @@ static uint32_t count_active_exchanges(const struct sl_sync *sync)
 /* Items per parallel exchange. This keeps a join at about 30 round trips as the cluster grows. */
 #define ITEMS_PER_PULL 512
 
-uint32_t sl_sync_pulls_for(uint32_t items)
+uint32_t sl_sync_max_exchanges(uint32_t items)
 {
     uint32_t pulls = SL_PULLS_MIN;
     while (pulls < SL_PULLS_MAX && pulls * ITEMS_PER_PULL < items)
@@ -225,11 +225,11 @@ void sl_sync_fill_window(struct sl_engine *e, struct sl_sync *sync)
         if (has_blocked_span(sync))
             break;
         if (sync->walk.active)
-            sl_walk_go_on(e, sync, pull);
+            sl_walk_request_next_range(e, sync, pull);
         else if (sync->spans.active)
-            sl_spans_go_on(e, sync, pull);
+            sl_spans_start_next_region(e, sync, pull);
         else if (sl_sync_find_part(sync))
-            sl_sync_open(e, sync, pull, SL_PULL_FOLLOW, 0, UINT64_MAX);
+            sl_sync_start_exchange(e, sync, pull, SL_PULL_FOLLOW, 0, UINT64_MAX);
         else
             break;
         busy += pull->kind != SL_PULL_FREE;
@@ -238,7 +238,7 @@ void sl_sync_fill_window(struct sl_engine *e, struct sl_sync *sync)
         close_session(e, sync);
 }
 
-void sl_sync_release(struct sl_engine *e, struct sl_pull *pull)
+void sl_sync_release_exchange(struct sl_engine *e, struct sl_pull *pull)
 {
     sl_timer_cancel(&e->timers, &pull->timer);
     pull->kind = SL_PULL_FREE;
@@ -247,14 +247,14 @@ void sl_sync_release(struct sl_engine *e, struct sl_pull *pull)
 static void abort_session(struct sl_engine *e, struct sl_sync *sync)
 {
     for (uint32_t i = 0; i < sync->pull_count; i++)
-        sl_sync_release(e, &sync->pulls[i]);
+        sl_sync_release_exchange(e, &sync->pulls[i]);
     sync->failed = true;
     close_session(e, sync);
 }
 
-void sl_sync_session_fire(struct sl_engine *e, uint32_t kind)
+void sl_sync_handle_session_timer(struct sl_engine *e, uint32_t kind)
 {
-    struct sl_sync *sync = sl_sync_row(e, (enum sl_store_kind)kind);
+    struct sl_sync *sync = sl_sync_get_run(e, (enum sl_store_kind)kind);
     if (e->phase >= SL_PHASE_LEAVING)
         return;
     if (count_active_exchanges(sync) > 0)
@@ -279,13 +279,13 @@ static bool is_last_range(const struct sl_sync *sync, const struct sl_pull *pull
 static void schedule_retry(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
 {
     bool is_span = pull->kind == SL_PULL_SPAN;
-    uint64_t max_ns = sl_sync_patience_ns(e, sync);
+    uint64_t max_ns = sl_sync_timeout_ns(e, sync);
     /* Spans need no backoff: retries rotate among peers and are limited by the budget. */
     if (is_span)
         max_ns /= 4;
     for (uint32_t i = 1; i < pull->failures && max_ns < WAIT_NS_MAX && !is_span; i++)
         max_ns *= 2;
-    uint64_t bound_ns = is_last_range(sync, pull) ? 2 * sl_sync_patience_ns(e, sync) : WAIT_NS_MAX;
+    uint64_t bound_ns = is_last_range(sync, pull) ? 2 * sl_sync_timeout_ns(e, sync) : WAIT_NS_MAX;
     if (max_ns > bound_ns)
         max_ns = bound_ns;
     if (should_reuse_peer(e, pull) ? pull->failures % 2 == 0
@@ -299,9 +299,9 @@ static void schedule_retry(struct sl_engine *e, struct sl_sync *sync, struct sl_
     sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_random_next(&e->random) % max_ns);
 }
 
-void sl_sync_fire(struct sl_engine *e, uint32_t index)
+void sl_sync_handle_exchange_timer(struct sl_engine *e, uint32_t index)
 {
-    struct sl_sync *sync = sl_sync_row(e, (enum sl_store_kind)(index / SL_PULLS_MAX));
+    struct sl_sync *sync = sl_sync_get_run(e, (enum sl_store_kind)(index / SL_PULLS_MAX));
     struct sl_pull *pull = &sync->pulls[index % SL_PULLS_MAX];
     if (!sync->active || pull->kind == SL_PULL_FREE || e->phase >= SL_PHASE_LEAVING)
         return;
@@ -312,7 +312,7 @@ void sl_sync_fire(struct sl_engine *e, uint32_t index)
     sync->window = (sync->window + 1) / 2;
     /* The cause may be a PMTU black hole. A probe can test that by sending both sizes. */
     if (pull->max_bytes > SL_FRAME_BYTES_MIN)
-        sl_pmtu_doubt(e, pull->zone);
+        sl_pmtu_request_test(e, pull->zone);
     /* An interrupted membership exchange is left to the next session. A span is restarted. */
     bool is_span = pull->kind == SL_PULL_SPAN;
     bool is_abandoned = pull->kind == SL_PULL_FOLLOW || (pull->round_trips > 0 && !is_span);
@@ -321,7 +321,7 @@ void sl_sync_fire(struct sl_engine *e, uint32_t index)
     if (is_abandoned ||
         ++pull->failures > (has_only_seeds ? FAILURES_MAX_SEEDS_ONLY : FAILURES_MAX)) {
         sync->failed = true;
-        sl_sync_release(e, pull);
+        sl_sync_release_exchange(e, pull);
         sl_sync_fill_window(e, sync);
         return;
     }

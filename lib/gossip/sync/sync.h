@@ -122,25 +122,25 @@ struct sl_sync {
 };
 
 /* Return the maximum number of parallel exchanges for a store of this size. */
-uint32_t sl_sync_pulls_for(uint32_t items);
+uint32_t sl_sync_max_exchanges(uint32_t items);
 
 /** Return whether a frame of any type is the reply that a join or a sync session is waiting for. */
 bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input);
 
 /* Return true if this SYNC replies to a join query, claim request, or membership exchange. */
-bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input);
+bool sl_sync_is_solicited(const struct sl_engine *e, const struct sl_input *input);
 /*
  * Return true if the reply's sender is the member to which the exchange's request went. Only that
  * member knows the nonce, so this authenticates its accusations.
  */
-bool sl_sync_is_by_asked(const struct sl_engine *e, const struct sl_input *input);
+bool sl_sync_is_from_peer(const struct sl_engine *e, const struct sl_input *input);
 /* Handle a SYNC or STATE frame. */
-void sl_sync_answer(struct sl_engine *e, const struct sl_input *input);
+void sl_sync_handle_reply(struct sl_engine *e, const struct sl_input *input);
 /* Handle an exchange's timer. `index` is the store kind * SL_PULLS_MAX + the exchange's index. */
-void sl_sync_fire(struct sl_engine *e, uint32_t index);
-void sl_sync_session_fire(struct sl_engine *e, uint32_t kind);
+void sl_sync_handle_exchange_timer(struct sl_engine *e, uint32_t index);
+void sl_sync_handle_session_timer(struct sl_engine *e, uint32_t kind);
 /* Start an exchange with the session's peer, or with a random member during a bulk transfer. */
-void sl_sync_open(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+void sl_sync_start_exchange(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                   enum sl_pull_kind kind, uint64_t first_id, uint64_t last_id);
 
 __END_DECLS

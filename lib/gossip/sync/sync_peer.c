@@ -42,7 +42,7 @@ static bool admit_sync_peer(struct sl_engine *e, const struct sl_sync *sync, uin
     const struct sl_endpoint at = sl_engine_endpoint(e, slot);
     return sl_view_is_validated(e->view, slot) ||
            (sl_sync_is_initial_view(sync) && (is_seed(e, sl_view_slot_id(e->view, slot)) ||
-                                              sl_silent_addresses_sync(&e->addr_limiter, &at)));
+                                              sl_addr_limiter_admit_sync(&e->addr_limiter, &at)));
 }
 
 static bool is_preferred_peer(const struct sl_engine *e, const struct sl_sync *sync, uint32_t slot,
@@ -56,7 +56,7 @@ static bool is_preferred_peer(const struct sl_engine *e, const struct sl_sync *s
      */
     if (sync->joining && sync->is_quiet && !wants_seed)
         return true;
-    return !sl_sync_is_of_members(sync) || is_seed(e, sl_view_slot_id(e->view, slot)) == wants_seed;
+    return !sl_sync_is_membership(sync) || is_seed(e, sl_view_slot_id(e->view, slot)) == wants_seed;
 }
 
 static bool pick_mismatched_peer(struct sl_engine *e, const struct sl_sync *sync,
@@ -96,8 +96,8 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
     if (slot == SL_SLOT_NONE)
         return false;
     if (!admit_sync_peer(e, sync, slot)) {
-        sl_probe_validate(e, slot);
-        if (sl_choice_validated(e, SL_SLOT_NONE, &slot, 1) == 0)
+        sl_probe_validate_address(e, slot);
+        if (sl_select_replace_unvalidated(e, SL_SLOT_NONE, &slot, 1) == 0)
             return pick_responder(e, out, zone);
     }
     *out = sl_engine_endpoint(e, slot);

@@ -6,21 +6,21 @@
 __BEGIN_DECLS
 
 /* Start a sync run of any store. No run of that store may be active. */
-void sl_sync_begin(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *peer,
+void sl_sync_start_run(struct sl_engine *e, struct sl_sync *sync, const struct sl_endpoint *peer,
                    uint32_t zone, bool joining);
-void sl_sync_release(struct sl_engine *e, struct sl_pull *pull);
+void sl_sync_release_exchange(struct sl_engine *e, struct sl_pull *pull);
 
 /* Return the reply timeout, adapted to the slowest reply so far. */
-uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sync);
-struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_sync *sync,
+uint64_t sl_sync_timeout_ns(const struct sl_engine *e, const struct sl_sync *sync);
+struct sl_compare sl_sync_init_compare(const struct sl_engine *e, const struct sl_sync *sync,
                                      const struct sl_pull *pull, uint8_t *frame,
                                      uint32_t length_bytes);
 /* Allocate a request and write its header and body. Return their length, or 0 on failure. */
-uint32_t sl_sync_begin_request(struct sl_engine *e, const struct sl_sync *sync,
+uint32_t sl_sync_alloc_request(struct sl_engine *e, const struct sl_sync *sync,
                                const struct sl_pull *pull, struct sl_buffer *buffer,
                                bool with_claim);
 /* Change a request into the exchange's final frame, which carries records and gets no reply. */
-void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
+void sl_sync_mark_final_frame(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
                       uint8_t *frame, uint32_t length_bytes);
 /*
  * Pick a peer for a request that has timed out `timeouts` times. Membership syncs avoid the seeds,
@@ -30,12 +30,12 @@ bool sl_sync_pick_peer(struct sl_engine *e, const struct sl_sync *sync, uint32_t
                        struct sl_endpoint *out, uint32_t *zone);
 
 /* Range walk (walk.c), for small views and large differences. */
-void sl_walk_begin(struct sl_engine *e, struct sl_sync *sync);
-void sl_walk_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
-void sl_walk_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+void sl_walk_start(struct sl_engine *e, struct sl_sync *sync);
+void sl_walk_request_next_range(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull);
+void sl_walk_handle_reply(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                     const struct sl_input *input);
 
-static inline bool sl_sync_is_of_members(const struct sl_sync *sync)
+static inline bool sl_sync_is_membership(const struct sl_sync *sync)
 {
     return sync->subject->kind == SL_STORE_MEMBERS;
 }
@@ -63,7 +63,7 @@ void sl_sync_set_peer_count(struct sl_engine *e, struct sl_sync *sync, uint32_t 
 
 static inline bool sl_sync_is_initial_view(const struct sl_sync *sync)
 {
-    return sync->joining && sl_sync_is_of_members(sync);
+    return sync->joining && sl_sync_is_membership(sync);
 }
 
 __END_DECLS

@@ -52,15 +52,15 @@ static bool send_response_frame(struct sl_engine *e, const struct sl_sync *sync,
                                 struct sl_compare *compare)
 {
     struct sl_buffer buffer;
-    uint32_t length = sl_sync_begin_request(e, sync, pull, &buffer, false);
+    uint32_t length = sl_sync_alloc_request(e, sync, pull, &buffer, false);
     if (length == 0)
         return false;
-    *compare = sl_sync_comparison(e, sync, pull, buffer.bytes, length);
+    *compare = sl_sync_init_compare(e, sync, pull, buffer.bytes, length);
     compare->skip = skip;
-    sl_compare_turn(compare, input->records, input->records_bytes);
+    sl_compare_build_reply(compare, input->records, input->records_bytes);
     length += compare->length_bytes;
     if (compare->request_bytes == 0)
-        sl_sync_end_turn(e, sync, pull, buffer.bytes, length);
+        sl_sync_mark_final_frame(e, sync, pull, buffer.bytes, length);
     sl_engine_send(e, &buffer, length, SL_CLASS_BULK, &pull->to, 1);
     return true;
 }
@@ -94,7 +94,7 @@ static bool continue_exchange(struct sl_engine *e, struct sl_sync *sync, struct 
 static void infer_validation(struct sl_sync *sync, const struct sl_pull *pull,
                              const struct sl_input *input)
 {
-    uint32_t reply_bytes = sl_frame_records_at(SL_FRAME_SYNC) + input->records_bytes;
+    uint32_t reply_bytes = sl_frame_records_offset(SL_FRAME_SYNC) + input->records_bytes;
     if (reply_bytes > pull->request_bytes)
         sync->is_validated_by_peer = true;
     else if (input->body.sync.last_id < pull->last_id)
@@ -105,8 +105,8 @@ static void infer_validation(struct sl_sync *sync, const struct sl_pull *pull,
 static void update_pmtu(struct sl_engine *e, const struct sl_pull *pull,
                         const struct sl_input *input)
 {
-    uint32_t reply_bytes = sl_frame_records_at(SL_FRAME_SYNC) + input->records_bytes;
-    sl_pmtu_passed(e, pull->zone,
+    uint32_t reply_bytes = sl_frame_records_offset(SL_FRAME_SYNC) + input->records_bytes;
+    sl_pmtu_record_delivery(e, pull->zone,
                    reply_bytes > pull->request_bytes ? reply_bytes : pull->request_bytes);
 }
 
@@ -129,15 +129,15 @@ static bool matches_exchange(const struct sl_sync *sync, const struct sl_input *
 /* Return true if the frame replies to a claim request (gossip/member/admission.h). */
 static bool is_claim_reply(const struct sl_engine *e, const struct sl_input *input)
 {
-    return input->header.probe == sl_admission_question(e, input->header.sender_id, &input->from);
+    return input->header.probe == sl_admission_request_cookie(e, input->header.sender_id, &input->from);
 }
 
-bool sl_sync_is_asked(const struct sl_engine *e, const struct sl_input *input)
+bool sl_sync_is_solicited(const struct sl_engine *e, const struct sl_input *input)
 {
     bool is_join_reply =
         input->header.probe != 0 && input->header.probe == e->sync->join.query_number;
     return is_join_reply || is_claim_reply(e, input) ||
-           matches_exchange(sl_sync_row(e, SL_STORE_MEMBERS), input);
+           matches_exchange(sl_sync_get_run(e, SL_STORE_MEMBERS), input);
 }
 
 bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input)
@@ -150,73 +150,73 @@ bool sl_sync_is_reply(const struct sl_engine *e, const struct sl_input *input)
         return true;
     const uint8_t kind = input->body.sync.kind;
     return kind < SL_STORE_KINDS &&
-           matches_exchange(sl_sync_row(e, (enum sl_store_kind)kind), input);
+           matches_exchange(sl_sync_get_run(e, (enum sl_store_kind)kind), input);
 }
 
-bool sl_sync_is_by_asked(const struct sl_engine *e, const struct sl_input *input)
+bool sl_sync_is_from_peer(const struct sl_engine *e, const struct sl_input *input)
 {
-    const struct sl_sync *sync = sl_sync_row(e, SL_STORE_MEMBERS);
+    const struct sl_sync *sync = sl_sync_get_run(e, SL_STORE_MEMBERS);
     uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
     if (slot == SL_SLOT_NONE || input->used_group_key || !matches_exchange(sync, input))
         return false;
     struct sl_endpoint destination = sync->pulls[input->header.probe % sync->pull_count].to;
-    struct sl_endpoint stored = sl_engine_endpoint_in(e, slot, destination.plane);
+    struct sl_endpoint stored = sl_engine_plane_endpoint(e, slot, destination.plane);
     return sl_endpoint_equal(&destination, &stored) && sl_ip_equal(&destination, &input->from);
 }
 
-void sl_sync_answer(struct sl_engine *e, const struct sl_input *input)
+void sl_sync_handle_reply(struct sl_engine *e, const struct sl_input *input)
 {
     const struct sl_sync_body *body = &input->body.sync;
     if (body->kind >= SL_STORE_KINDS) {
-        sl_engine_drop(e, SL_DROP_UNSOLICITED);
+        sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
-    struct sl_sync *sync = sl_sync_row(e, (enum sl_store_kind)body->kind);
+    struct sl_sync *sync = sl_sync_get_run(e, (enum sl_store_kind)body->kind);
     struct sl_pull *pull = &sync->pulls[input->header.probe % sync->pull_count];
     if (pull->number == input->header.probe) /* even if the exchange has ended */
-        sl_budget_answered(e, input);
+        sl_budget_charge_reply(e, input);
     if (is_claim_reply(e, input)) {
-        sl_member_validate(e, input->header.sender_id, &input->from);
+        sl_member_validate_address(e, input->header.sender_id, &input->from);
         return;
     }
     if (!matches_exchange(sync, input)) {
         if (body->kind != SL_STORE_MEMBERS)
-            sl_sync_note_repaired(sync);
+            sl_sync_clear_mismatch(sync);
         if (input->header.probe != 0) /* untracked requests use number 0 */
-            sl_engine_drop(e, SL_DROP_UNSOLICITED);
+            sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
     if (sl_ip_equal(&input->from, &pull->to))
-        sl_member_validate(e, input->header.sender_id, &input->from);
+        sl_member_validate_address(e, input->header.sender_id, &input->from);
     update_peer_count(e, sync, body->live_count);
     if (pull->kind == SL_PULL_OPENING || pull->kind == SL_PULL_WALK_OPENING)
         sync->is_peer_established |= (input->header.unsettled & SL_UNSETTLED_JOINING) == 0;
     sl_timer_cancel(&e->timers, &pull->timer);
     infer_validation(sync, pull, input);
     update_pmtu(e, pull, input);
-    if (sync->window < sync->pull_count && sync->window < sl_sync_pulls_for(sync->their_count))
+    if (sync->window < sync->pull_count && sync->window < sl_sync_max_exchanges(sync->their_count))
         sync->window++;
     if (e->now_ns - pull->requested_ns > sync->slowest_ns)
         sync->slowest_ns = e->now_ns - pull->requested_ns;
     if (pull->kind == SL_PULL_SPAN) {
-        sl_spans_answer(e, sync, pull, input);
+        sl_spans_handle_reply(e, sync, pull, input);
         sl_sync_fill_window(e, sync);
         return;
     }
     if (pull->kind == SL_PULL_OPENING && pull->round_trips == 0 && record_differing_parts(sync, input)) {
-        sl_sync_release(e, pull);
-        sl_walk_begin(e, sync);
+        sl_sync_release_exchange(e, pull);
+        sl_walk_start(e, sync);
         sl_sync_fill_window(e, sync);
         return;
     }
     bool more = continue_exchange(e, sync, pull, input);
     pull->round_trips++;
     if (pull->kind == SL_PULL_WALK || pull->kind == SL_PULL_WALK_OPENING) {
-        sl_walk_answer(e, sync, pull, input);
+        sl_walk_handle_reply(e, sync, pull, input);
     } else if (more && pull->round_trips < ROUND_TRIPS_MAX) {
-        sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_sync_patience_ns(e, sync));
+        sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_sync_timeout_ns(e, sync));
     } else {
-        sl_sync_release(e, pull);
+        sl_sync_release_exchange(e, pull);
     }
     sl_sync_fill_window(e, sync);
 }

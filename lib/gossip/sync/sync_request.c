@@ -4,13 +4,13 @@
 
 #define BUDGET_RETRY_NS 50000000ull
 
-uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sync)
+uint64_t sl_sync_timeout_ns(const struct sl_engine *e, const struct sl_sync *sync)
 {
     const struct sl_config *c = &e->config;
     uint64_t max_ns = c->probe_tries * c->probe_try_interval_ns + c->probe_helper_wait_ns;
     uint64_t rtt_factor = 4;
     /* Peers silently drop state requests when over budget, so move on to another one quickly. */
-    if (!sl_sync_is_of_members(sync)) {
+    if (!sl_sync_is_membership(sync)) {
         max_ns = 2 * c->probe_try_interval_ns;
         rtt_factor = 2;
     }
@@ -21,7 +21,7 @@ uint64_t sl_sync_patience_ns(const struct sl_engine *e, const struct sl_sync *sy
     return sync->slowest_ns != 0 && adaptive_ns < max_ns ? adaptive_ns : max_ns;
 }
 
-struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_sync *sync,
+struct sl_compare sl_sync_init_compare(const struct sl_engine *e, const struct sl_sync *sync,
                                      const struct sl_pull *pull, uint8_t *frame,
                                      uint32_t length_bytes)
 {
@@ -34,7 +34,7 @@ struct sl_compare sl_sync_comparison(const struct sl_engine *e, const struct sl_
         .first_id = pull->first_id,
         .last_id = pull->last_id,
         .live_count = live > sync->their_count ? live : sync->their_count,
-        .work = sl_sync_is_of_members(sync) ? SL_COMPARE_WORK : SL_COMPARE_WORK_STATE,
+        .work = sl_sync_is_membership(sync) ? SL_COMPARE_WORK : SL_COMPARE_WORK_STATE,
         .out = frame + length_bytes,
         .capacity = pull->max_bytes - length_bytes,
     };
@@ -71,7 +71,7 @@ static void write_request_records(struct sl_sync *sync, struct sl_pull *pull,
                                   struct sl_compare *compare)
 {
     if (pull->kind == SL_PULL_SPAN)
-        sl_spans_ask(sync, pull, compare);
+        sl_spans_write_request(sync, pull, compare);
     else if (pull->kind == SL_PULL_OPENING)
         write_root_digests(compare);
     else if (pull->kind == SL_PULL_FOLLOW)
@@ -86,7 +86,7 @@ static void write_request_records(struct sl_sync *sync, struct sl_pull *pull,
  */
 static bool may_be_unvalidated(const struct sl_sync *sync, const struct sl_pull *pull)
 {
-    return sl_sync_is_of_members(sync) && (pull->failures > 0 || sync->joining || !sync->is_validated_by_peer);
+    return sl_sync_is_membership(sync) && (pull->failures > 0 || sync->joining || !sync->is_validated_by_peer);
 }
 
 /*
@@ -107,7 +107,7 @@ static uint32_t padded_bytes(const struct sl_sync *sync, const struct sl_pull *p
 static bool needs_claim(const struct sl_sync *sync, const struct sl_pull *pull)
 {
     bool is_opening = pull->kind == SL_PULL_OPENING || pull->kind == SL_PULL_WALK_OPENING;
-    return may_be_unvalidated(sync, pull) || (is_opening && sl_sync_is_of_members(sync));
+    return may_be_unvalidated(sync, pull) || (is_opening && sl_sync_is_membership(sync));
 }
 
 /*
@@ -116,7 +116,7 @@ static bool needs_claim(const struct sl_sync *sync, const struct sl_pull *pull)
  */
 static bool has_budget(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull)
 {
-    bool is_membership = sl_sync_is_of_members(sync);
+    bool is_membership = sl_sync_is_membership(sync);
     uint64_t frames = is_membership ? 2 : 4;
     for (uint32_t i = 0; i < sync->pull_count; i++) {
         const struct sl_pull *other = &sync->pulls[i];
@@ -124,8 +124,8 @@ static bool has_budget(struct sl_engine *e, const struct sl_sync *sync, const st
             frames += is_membership ? 4 : 1;
     }
     uint64_t bytes = frames * e->config.frame_bytes;
-    return is_membership ? sl_engine_has_room(e, bytes)
-                         : sl_budget_state(e, bytes, sync->subject->kind == SL_STORE_POLICIES);
+    return is_membership ? sl_budget_allows_member_sync(e, bytes)
+                         : sl_budget_allows_state_sync(e, bytes, sync->subject->kind == SL_STORE_POLICIES);
 }
 
 /*
@@ -136,33 +136,33 @@ static bool has_budget(struct sl_engine *e, const struct sl_sync *sync, const st
 static bool admit_request(struct sl_engine *e, const struct sl_sync *sync,
                           const struct sl_pull *pull)
 {
-    const struct sl_sync *members = sl_sync_row(e, SL_STORE_MEMBERS);
+    const struct sl_sync *members = sl_sync_get_run(e, SL_STORE_MEMBERS);
     if (sync != members && members->active &&
         (members->joining || sync->subject->kind != SL_STORE_POLICIES))
         return false;
     if (has_budget(e, sync, pull))
         return true;
-    if (sl_sync_is_of_members(sync))
-        sl_engine_drop(e, SL_DROP_BANDWIDTH_LIMIT);
+    if (sl_sync_is_membership(sync))
+        sl_engine_count_drop(e, SL_DROP_BANDWIDTH_LIMIT);
     return false;
 }
 
-uint32_t sl_sync_begin_request(struct sl_engine *e, const struct sl_sync *sync,
+uint32_t sl_sync_alloc_request(struct sl_engine *e, const struct sl_sync *sync,
                                const struct sl_pull *pull, struct sl_buffer *buffer,
                                bool with_claim)
 {
     struct sl_sync_body body = {pull->first_id,   pull->last_id,
                                 sync->salt,       sl_sync_totals(e, sync)->live_count,
                                 pull->max_bytes, (uint8_t)sync->subject->kind};
-    return sl_request_begin(e, buffer, pull->number, &body, with_claim);
+    return sl_request_alloc(e, buffer, pull->number, &body, with_claim);
 }
 
-void sl_sync_end_turn(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
+void sl_sync_mark_final_frame(struct sl_engine *e, const struct sl_sync *sync, const struct sl_pull *pull,
                       uint8_t *frame, uint32_t length_bytes)
 {
     frame[SL_HEADER_TYPE_AT] = (uint8_t)sync->subject->reply_type;
     if (length_bytes > SL_FRAME_BYTES_MIN)
-        sl_pmtu_doubt(e, pull->zone);
+        sl_pmtu_request_test(e, pull->zone);
 }
 
 void sl_sync_send_request(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
@@ -174,21 +174,21 @@ void sl_sync_send_request(struct sl_engine *e, struct sl_sync *sync, struct sl_p
      */
     bool is_short = pull->failures > (pull->kind == SL_PULL_SPAN ? 1 : 0);
     pull->max_bytes = is_short ? SL_FRAME_BYTES_MIN : sl_pmtu_bytes(e, pull->zone);
-    uint64_t wait_ns = sl_sync_patience_ns(e, sync);
+    uint64_t wait_ns = sl_sync_timeout_ns(e, sync);
     uint32_t pad_bytes = padded_bytes(sync, pull);
     pull->is_send_pending = !admit_request(e, sync, pull);
     if (pull->is_send_pending) {
         wait_ns = BUDGET_RETRY_NS;
     } else {
-        uint32_t length = sl_sync_begin_request(e, sync, pull, &buffer, needs_claim(sync, pull));
+        uint32_t length = sl_sync_alloc_request(e, sync, pull, &buffer, needs_claim(sync, pull));
         if (length != 0) {
-            struct sl_compare compare = sl_sync_comparison(e, sync, pull, buffer.bytes, length);
+            struct sl_compare compare = sl_sync_init_compare(e, sync, pull, buffer.bytes, length);
             write_request_records(sync, pull, &compare);
             pull->requested_ns = e->now_ns;
             pull->request_bytes =
                 sl_request_send(e, &buffer, length + compare.length_bytes, pad_bytes, &pull->to);
-            if (!sl_sync_is_of_members(sync))
-                sl_budget_repair_sent(e, pull->request_bytes);
+            if (!sl_sync_is_membership(sync))
+                sl_budget_charge_repair(e, pull->request_bytes);
         }
     }
     sl_timer_set(&e->timers, &pull->timer, e->now_ns + sl_engine_jitter(e, wait_ns));

@@ -19,7 +19,7 @@ struct sl_sync_state {
     struct sl_key_mismatch key_mismatch;
 };
 
-static inline struct sl_sync *sl_sync_row(const struct sl_engine *e, enum sl_store_kind kind)
+static inline struct sl_sync *sl_sync_get_run(const struct sl_engine *e, enum sl_store_kind kind)
 {
     return &e->sync->runs[kind];
 }

@@ -13,7 +13,7 @@
 #define MEMBERS_MIN 16
 #define MEMBERS_MAX 128
 
-void sl_walk_begin(struct sl_engine *e, struct sl_sync *sync)
+void sl_walk_start(struct sl_engine *e, struct sl_sync *sync)
 {
     struct sl_walk *walk = &sync->walk;
     walk->active = true;
@@ -25,7 +25,7 @@ void sl_walk_begin(struct sl_engine *e, struct sl_sync *sync)
     walk->opened = sync->their_count != 0;
     /* The range width depends on the peer's member count, so wait for the first reply. */
     if (!walk->opened)
-        sl_sync_open(e, sync, &sync->pulls[0], SL_PULL_WALK_OPENING, walk->begin_id, UINT64_MAX);
+        sl_sync_start_exchange(e, sync, &sync->pulls[0], SL_PULL_WALK_OPENING, walk->begin_id, UINT64_MAX);
 }
 
 static uint64_t range_width(const struct sl_engine *e, const struct sl_sync *sync)
@@ -33,12 +33,12 @@ static uint64_t range_width(const struct sl_engine *e, const struct sl_sync *syn
     uint32_t mine = sl_sync_totals(e, sync)->item_count; /* tombstones are listed too */
     uint64_t all = mine > sync->their_count ? mine : sync->their_count;
     /* Each range ends with a partly empty reply, so use wider ranges in large views. */
-    const uint32_t min = sl_sync_pulls_for(sync->their_count);
+    const uint32_t min = sl_sync_max_exchanges(sync->their_count);
     uint64_t members = sync->walk.range_members > min ? sync->walk.range_members : min;
     return all <= members ? UINT64_MAX : UINT64_MAX / all * members;
 }
 
-void sl_walk_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
+void sl_walk_request_next_range(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull)
 {
     struct sl_walk *walk = &sync->walk;
     if (!walk->opened)
@@ -56,7 +56,7 @@ void sl_walk_go_on(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pu
     } else {
         walk->active = false;
     }
-    sl_sync_open(e, sync, pull, SL_PULL_WALK, first, last);
+    sl_sync_start_exchange(e, sync, pull, SL_PULL_WALK, first, last);
 }
 
 static void adapt_range_size(struct sl_walk *walk, const struct sl_input *input, bool full)
@@ -67,7 +67,7 @@ static void adapt_range_size(struct sl_walk *walk, const struct sl_input *input,
         walk->range_members *= 2;
 }
 
-void sl_walk_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
+void sl_walk_handle_reply(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *pull,
                     const struct sl_input *input)
 {
     struct sl_walk *walk = &sync->walk;
@@ -84,7 +84,7 @@ void sl_walk_answer(struct sl_engine *e, struct sl_sync *sync, struct sl_pull *p
     }
     walk->opened = true;
     if (full && pull->kind == SL_PULL_WALK)
-        sl_sync_open(e, sync, pull, SL_PULL_WALK, covered + 1, pull->last_id);
+        sl_sync_start_exchange(e, sync, pull, SL_PULL_WALK, covered + 1, pull->last_id);
     else
         pull->kind = SL_PULL_FREE;
 }

@@ -136,7 +136,7 @@ static uint32_t samples_write_record(const struct sl_engine *e, const struct sl_
     if (is_large_cluster)
         write_extremes(e, &w, s, has_more_extremes ? SL_EXTREMES_MAX : 1);
     head.extreme_count = (uint8_t)w.count;
-    write_samples(e, &w, youngest, sl_samples_youngest(s, youngest, SAMPLES_SENT_MAX));
+    write_samples(e, &w, youngest, sl_samples_get_newest(s, youngest, SAMPLES_SENT_MAX));
     sl_samples_write_head(out, w.length_bytes, &head);
     return w.length_bytes;
 }
@@ -181,7 +181,7 @@ static void merge_sample_record(struct sl_engine *e, struct sl_samples *s,
             .value = sample.value,
             .born_ms = now_ms(e) - sample.age_ms,
             .slot = slot & 0xffffff,
-            .zone = sl_sample_zone(sl_zones_of(&e->zones, slot)) & 0x7f,
+            .zone = sl_sample_zone(sl_zones_get_index(&e->zones, slot)) & 0x7f,
             .has_value = sample.has_value,
             .sender_slot = sender_slot & 0xffffff,
         };
@@ -273,7 +273,7 @@ static struct sl_interest *find_interest(const struct sl_engine *e, const char *
 static void add_interest(struct sl_engine *e, const char *key, uint32_t key_bytes, uint64_t left_ns)
 {
     uint64_t until_ns =
-        e->now_ns + (left_ns < SL_AGGREGATE_ASKED_NS ? left_ns : SL_AGGREGATE_ASKED_NS);
+        e->now_ns + (left_ns < SL_AGGREGATE_REQUEST_TTL_NS ? left_ns : SL_AGGREGATE_REQUEST_TTL_NS);
     if (key_bytes > SL_AGGREGATE_KEY_BYTES_MAX || !sl_name_is_valid(key, key_bytes))
         return;
     struct sl_interest *one = find_interest(e, key, key_bytes);
@@ -286,14 +286,14 @@ static void add_interest(struct sl_engine *e, const char *key, uint32_t key_byte
     memcpy(one->key, key, key_bytes);
 }
 
-static void on_key_changed(struct sl_engine *e, const struct sl_owned_change *change)
+static void on_key_changed(struct sl_engine *e, const struct sl_items_change *change)
 {
-    const struct sl_owned_cold *cold = change->cold;
-    if (e->aggregates == NULL || !sl_soft_is_under(cold->text, cold->key_bytes, prefix) ||
-        change->type != SL_OWNED_SET || !cold->has_ttl)
+    const struct sl_items_cold *cold = change->cold;
+    if (e->aggregates == NULL || !sl_key_has_prefix(cold->text, cold->key_bytes, prefix) ||
+        change->type != SL_ITEMS_SET || !cold->has_ttl)
         return;
     add_interest(e, cold->text + PREFIX_BYTES, cold->key_bytes - (uint32_t)PREFIX_BYTES,
-                 sl_owned_left_ms(cold, e->now_ns) * 1000000ull);
+                 sl_items_ttl_left_ms(cold, e->now_ns) * 1000000ull);
 }
 
 static uint32_t count_free(const struct sl_engine *e)
@@ -304,26 +304,26 @@ static uint32_t count_free(const struct sl_engine *e)
     return count;
 }
 
-int sl_aggregate_ask_as_reader(struct sl_engine *e, uint64_t now_ns, const void *key,
+int sl_aggregate_request_unprivileged(struct sl_engine *e, uint64_t now_ns, const void *key,
                                uint32_t bytes)
 {
     const struct sl_interest *one = e->aggregates != NULL ? find_interest(e, key, bytes) : NULL;
     if (one != NULL && one->until_ns <= e->now_ns && count_free(e) == 1)
         return -EBUSY;
     /* Each write goes to all members, so a reader must not choose how often that happens. */
-    if (one != NULL && one->until_ns > now_ns + SL_AGGREGATE_ASKED_NS / 2)
+    if (one != NULL && one->until_ns > now_ns + SL_AGGREGATE_REQUEST_TTL_NS / 2)
         return 0;
-    return sl_aggregate_ask(e, now_ns, key, bytes);
+    return sl_aggregate_request(e, now_ns, key, bytes);
 }
 
-int sl_aggregate_ask(struct sl_engine *e, uint64_t now_ns, const void *key, uint32_t bytes)
+int sl_aggregate_request(struct sl_engine *e, uint64_t now_ns, const void *key, uint32_t bytes)
 {
     if (bytes > SL_AGGREGATE_KEY_BYTES_MAX || !sl_name_is_valid(key, bytes))
         return -EINVAL;
     if (e->aggregates != NULL && find_interest(e, key, bytes) == NULL)
         return -EBUSY;
     struct sl_soft_write write = {
-        .ttl_ns = SL_AGGREGATE_ASKED_NS,
+        .ttl_ns = SL_AGGREGATE_REQUEST_TTL_NS,
         .key_bytes = (uint8_t)(PREFIX_BYTES + bytes),
     };
     memcpy(write.bytes, prefix, PREFIX_BYTES);
@@ -369,7 +369,7 @@ static void add_local_sample(struct sl_engine *e, struct sl_samples *s)
         .value = has_value ? item.number : 0,
         .born_ms = now_ms(e),
         .slot = e->self_slot & 0xffffff,
-        .zone = sl_sample_zone(sl_zones_of(&e->zones, e->self_slot)) & 0x7f,
+        .zone = sl_sample_zone(sl_zones_get_index(&e->zones, e->self_slot)) & 0x7f,
         .has_value = has_value,
         .sender_slot = e->self_slot & 0xffffff,
     };
@@ -380,7 +380,7 @@ static void add_local_sample(struct sl_engine *e, struct sl_samples *s)
 static void correct_sketch(struct sl_samples *s)
 {
     struct sl_aggregate own;
-    if (sl_estimate_own(s, SL_ZONE_ALL, &own))
+    if (sl_estimate_from_samples(s, SL_ZONE_ALL, &own))
         sl_sketch_correct(&s->sketch, &own);
 }
 
@@ -406,7 +406,7 @@ static void exclude_expired(const struct sl_engine *e, struct sl_samples *s)
     for (const bool *at = e->is_expired; (at = memchr(at, true, (size_t)(end - at))) != NULL;
          at++) {
         const uint32_t slot = (uint32_t)(at - e->is_expired);
-        uint32_t *members = &s->zone_members[sl_sample_zone(sl_zones_of(&e->zones, slot))];
+        uint32_t *members = &s->zone_members[sl_sample_zone(sl_zones_get_index(&e->zones, slot))];
         if (*members > 0 && sl_word_is_live(sl_view_slot_word(e->view, slot)))
             --*members;
     }
@@ -431,7 +431,7 @@ static void clear_expired_requests(struct sl_engine *e)
 /* If the frame is sent only to carry samples, its header is charged to them too. */
 static bool is_samples_only_frame(struct sl_engine *e, uint32_t length_bytes, uint32_t copies)
 {
-    return copies == 1 || sl_budget_soft(e) / copies <= length_bytes;
+    return copies == 1 || sl_budget_kv_bytes(e) / copies <= length_bytes;
 }
 
 static void charge_sample_bytes(struct sl_engine *e, uint32_t bytes)
@@ -470,7 +470,7 @@ static uint32_t piggyback_samples(struct sl_engine *e, uint8_t *frame, uint32_t 
     uint32_t overhead = is_samples_only_frame(e, length_bytes, copies) ? length_bytes : 0;
     if (copies == 1)
         capacity -= overhead;
-    if (length_bytes + capacity > limit_bytes || !sl_budget_samples(e, (uint64_t)capacity * copies))
+    if (length_bytes + capacity > limit_bytes || !sl_budget_allows_samples(e, (uint64_t)capacity * copies))
         return length_bytes;
     uint32_t written =
         samples_write_record(e, &e->aggregates->interests[a->current], s, a->records[a->current]++,
@@ -491,7 +491,7 @@ static void receive_samples(struct sl_engine *e, const struct sl_input *input)
     if (length == 0 || e->aggregates == NULL)
         return;
     struct sl_samples_cursor cursor;
-    if (!sl_samples_begin(&cursor, at, length))
+    if (!sl_samples_cursor_init(&cursor, at, length))
         return;
     if (cursor.head.key_bytes != 0)
         add_interest(e, cursor.head.key, cursor.head.key_bytes, cursor.head.left_s * SL_SECOND_NS);
@@ -539,12 +539,12 @@ bool sl_aggregate_read(const struct sl_engine *e, const char *key, size_t key_by
 /* ---- the module ---- */
 
 static bool create_module(struct sl_engine *e, struct sl_arena *arena,
-                          const struct sl_owned_shared *shared)
+                          const struct sl_items_shared *shared)
 {
     (void)shared;
     if (e->config.kv_max_keys == 0)
         return true;
-    e->aggregates = sl_arena_take(arena, 1, sizeof(*e->aggregates));
+    e->aggregates = sl_arena_alloc(arena, 1, sizeof(*e->aggregates));
     return e->aggregates != NULL;
 }
 

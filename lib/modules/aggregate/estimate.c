@@ -134,7 +134,7 @@ static void estimate_percentiles(struct weighted *all, uint32_t count, struct sl
     out->rank_error = DEVIATIONS * 50 * sqrt(parts) / out->count;
 }
 
-bool sl_estimate_own(const struct sl_samples *s, uint32_t zone, struct sl_aggregate *out)
+bool sl_estimate_from_samples(const struct sl_samples *s, uint32_t zone, struct sl_aggregate *out)
 {
     struct weighted all[SL_SAMPLES_MAX];
     memset(out, 0, sizeof(*out));
@@ -148,7 +148,7 @@ bool sl_estimate_own(const struct sl_samples *s, uint32_t zone, struct sl_aggreg
 
 bool sl_estimate(const struct sl_samples *s, uint32_t zone, struct sl_aggregate *out)
 {
-    if (!sl_estimate_own(s, zone, out))
+    if (!sl_estimate_from_samples(s, zone, out))
         return false;
     if (zone != SL_ZONE_ALL || out->sample_count == out->member_count)
         return true;

@@ -42,7 +42,7 @@ struct sl_samples_cursor {
 /* Return the length of the record at `at`, or 0 if it is not a SAMPLES record. */
 uint32_t sl_samples_bytes(const uint8_t *at, const uint8_t *end);
 /* Parse the header and initialize the cursor. Return false if the record is malformed. */
-bool sl_samples_begin(struct sl_samples_cursor *cursor, const uint8_t *record,
+bool sl_samples_cursor_init(struct sl_samples_cursor *cursor, const uint8_t *record,
                       uint32_t length_bytes);
 /* Return false if the sketch is absent or malformed. */
 bool sl_samples_read_sketch(const struct sl_samples_cursor *cursor, struct sl_wire_sketch *out);

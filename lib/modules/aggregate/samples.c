@@ -160,7 +160,7 @@ void sl_samples_remove(struct sl_samples *s, uint32_t slot)
     }
 }
 
-uint32_t sl_samples_youngest(const struct sl_samples *s, struct sl_sample *out, uint32_t count)
+uint32_t sl_samples_get_newest(const struct sl_samples *s, struct sl_sample *out, uint32_t count)
 {
     uint32_t found = 0;
     for (uint32_t i = 0; i < s->count && count > 0; i++) {

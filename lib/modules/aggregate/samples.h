@@ -69,6 +69,6 @@ void sl_samples_remove(struct sl_samples *s, uint32_t slot);
 /* Removes extremes that their members have not renewed. */
 void sl_samples_expire(struct sl_samples *s, uint32_t now_ms);
 /* Copy up to `count` direct samples, newest first. Return how many. */
-uint32_t sl_samples_youngest(const struct sl_samples *s, struct sl_sample *out, uint32_t count);
+uint32_t sl_samples_get_newest(const struct sl_samples *s, struct sl_sample *out, uint32_t count);
 
 __END_DECLS

@@ -18,7 +18,7 @@ uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns)
     return now_ns > at_ns ? now_ns - at_ns : 0;
 }
 
-enum sl_freshness sl_freshness_of(const struct sl_engine *e, uint64_t age_ns)
+enum sl_freshness sl_freshness_from_age(const struct sl_engine *e, uint64_t age_ns)
 {
     if (age_ns <= e->config.fresh_ns)
         return SL_FRESH;
@@ -32,7 +32,7 @@ static uint64_t time_without_heartbeat_ns(const struct sl_engine *e, uint64_t no
     return age_ns < now_ns - e->started_ns ? age_ns : now_ns - e->started_ns;
 }
 
-bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns)
+bool sl_freshness_must_drain(const struct sl_engine *e, uint64_t now_ns)
 {
     if (e->config.on_stale == SL_STALE_DRAIN)
         return sl_freshness_age_ns(e, now_ns) > e->config.stale_ns;
@@ -76,7 +76,7 @@ static bool announce_service(struct sl_engine *e, bool must_drain)
 {
     const struct sl_service_command command = {.service = must_drain ? SL_SERVICE_DRAINING
                                                                      : SL_SERVICE_SERVING};
-    const enum sl_service service = sl_service_of(e, e->self_id);
+    const enum sl_service service = sl_service_get_state(e, e->self_id);
     bool is_due = must_drain ? service == SL_SERVICE_SERVING || service == SL_SERVICE_UNHEALTHY
                              : e->is_drained;
     if (!is_due)
@@ -110,17 +110,17 @@ static void schedule_announcement(struct sl_engine *e, struct sl_freshness_state
     }
 }
 
-void sl_freshness_look(struct sl_engine *e)
+void sl_freshness_poll(struct sl_engine *e)
 {
     struct sl_freshness_state *f = &e->policies->freshness;
-    enum sl_freshness level = sl_freshness_of(e, sl_freshness_age_ns(e, e->now_ns));
+    enum sl_freshness level = sl_freshness_from_age(e, sl_freshness_age_ns(e, e->now_ns));
     bool is_stale = time_without_heartbeat_ns(e, e->now_ns) > e->config.stale_ns;
     __atomic_store_n(&e->stats.policy_freshness, (uint64_t)level, __ATOMIC_RELAXED);
     sl_count(&e->stats.policy_stale_s, is_stale);
     if (is_stale != f->is_stale)
         emit_freshness_event(e, is_stale);
     f->is_stale = is_stale;
-    f->must_drain = e->is_revoked || sl_freshness_is_closed(e, e->now_ns);
+    f->must_drain = e->is_revoked || sl_freshness_must_drain(e, e->now_ns);
     schedule_announcement(e, f);
 }
 
@@ -136,8 +136,8 @@ void sl_freshness_look(struct sl_engine *e)
 static bool is_eligible_relay(const struct sl_engine *e, const struct sl_item *item)
 {
     return sl_word_is_live(item->word) &&
-           sl_zones_of(&e->zones, item->slot) == sl_zones_of(&e->zones, e->self_slot) &&
-           !sl_engine_denies(e, item->id);
+           sl_zones_get_index(&e->zones, item->slot) == sl_zones_get_index(&e->zones, e->self_slot) &&
+           !sl_engine_id_is_revoked(e, item->id);
 }
 
 /* This node is elected if fewer than SL_RELAYS_PER_ZONE eligible members have lower IDs. */
@@ -162,7 +162,7 @@ static void run_election(struct sl_engine *e, struct sl_relays *r)
 
 static uint32_t count_local_zone_members(const struct sl_engine *e)
 {
-    uint32_t zone = sl_zones_of(&e->zones, e->self_slot), others = 0;
+    uint32_t zone = sl_zones_get_index(&e->zones, e->self_slot), others = 0;
     if (zone != SL_ZONE_NONE)
         return e->zones.all[zone].live_count;
     for (uint32_t i = 1; i < e->zones.count; i++)
@@ -192,7 +192,7 @@ static bool is_in_join_delay(struct sl_engine *e, struct sl_relays *r)
     return e->phase == SL_PHASE_JOINING && e->now_ns - e->started_ns < r->join_delay_ns;
 }
 
-void sl_relays_look(struct sl_engine *e)
+void sl_relays_poll(struct sl_engine *e)
 {
     struct sl_relays *r = &e->policies->relays;
     if (is_in_join_delay(e, r))
@@ -211,7 +211,7 @@ static bool is_advertised_revision_bogus(const struct sl_engine *e, const struct
            r->unseen_since_ns < e->policies->heartbeat.at_ns;
 }
 
-void sl_relays_heard(struct sl_engine *e, const struct sl_input *input)
+void sl_relays_check_peer_revision(struct sl_engine *e, const struct sl_input *input)
 {
     struct sl_relays *r = &e->policies->relays;
     uint64_t revision = input->header.authority_revision;
@@ -226,6 +226,6 @@ void sl_relays_heard(struct sl_engine *e, const struct sl_input *input)
     if (revision > r->unseen)
         __atomic_store_n(&r->unseen, revision, __ATOMIC_RELAXED);
     /* Report a hash that is guaranteed to differ from ours. */
-    sl_sync_note_state(e, SL_STORE_POLICIES, input->header.sender_id, &input->from,
+    sl_sync_check_store_hash(e, SL_STORE_POLICIES, input->header.sender_id, &input->from,
                        ~e->stores[SL_STORE_POLICIES]->totals.hash, 0);
 }

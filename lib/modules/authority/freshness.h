@@ -31,16 +31,16 @@ struct sl_freshness_state {
 
 /* Return the time since the last heartbeat, or UINT64_MAX if there was none. */
 uint64_t sl_freshness_age_ns(const struct sl_engine *e, uint64_t now_ns);
-enum sl_freshness sl_freshness_of(const struct sl_engine *e, uint64_t age_ns);
+enum sl_freshness sl_freshness_from_age(const struct sl_engine *e, uint64_t age_ns);
 /* Return true if the on_stale setting requires this node to stop serving. */
-bool sl_freshness_is_closed(const struct sl_engine *e, uint64_t now_ns);
+bool sl_freshness_must_drain(const struct sl_engine *e, uint64_t now_ns);
 
 /* ---- the engine's thread ---- */
 
 /* Record a successful read of the store, whose highest revision is `revision`. */
 void sl_freshness_heartbeat(struct sl_engine *e, uint64_t revision);
 /* Reevaluate freshness and announce changes. Call it once per second. */
-void sl_freshness_look(struct sl_engine *e);
+void sl_freshness_poll(struct sl_engine *e);
 
 /* ---- relays; the engine's thread ---- */
 
@@ -61,11 +61,11 @@ struct sl_relays {
 };
 
 /* Reevaluate whether this node is a relay. Call it once per second. */
-void sl_relays_look(struct sl_engine *e);
+void sl_relays_poll(struct sl_engine *e);
 /*
  * Check the policy revision in a member's frame header. If this node stays behind, it starts
  * anti-entropy with the sender.
  */
-void sl_relays_heard(struct sl_engine *e, const struct sl_input *input);
+void sl_relays_check_peer_revision(struct sl_engine *e, const struct sl_input *input);
 
 __END_DECLS

@@ -10,14 +10,14 @@ static bool is_heartbeat(const char *key, uint32_t key_bytes)
            memcmp(key, SL_HEARTBEAT_KEY, key_bytes) == 0;
 }
 
-void sl_heartbeats_note(struct sl_engine *e, const struct sl_owned_change *change)
+void sl_heartbeats_on_key_changed(struct sl_engine *e, const struct sl_items_change *change)
 {
-    const struct sl_owned_cold *cold = change->cold;
+    const struct sl_items_cold *cold = change->cold;
     if (e->policies == NULL || !is_heartbeat(cold->text, cold->key_bytes) ||
-        change->type != SL_OWNED_SET || !cold->has_ttl || !cold->is_number ||
-        sl_engine_denies(e, cold->originator_id))
+        change->type != SL_ITEMS_SET || !cold->has_ttl || !cold->is_number ||
+        sl_engine_id_is_revoked(e, cold->originator_id))
         return;
-    uint64_t left_ns = sl_owned_left_ms(cold, e->now_ns) * 1000000ull;
+    uint64_t left_ns = sl_items_ttl_left_ms(cold, e->now_ns) * 1000000ull;
     uint64_t age_ns = left_ns < SL_HEARTBEAT_TTL_NS ? SL_HEARTBEAT_TTL_NS - left_ns : 0;
     /* A heartbeat that was queued during a stall must not make the policy look fresher. */
     if (cold->originator_id != e->self_id)

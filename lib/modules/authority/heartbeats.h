@@ -28,7 +28,7 @@ struct sl_heartbeat {
 };
 
 /* The module's key_changed hook: record a heartbeat. */
-void sl_heartbeats_note(struct sl_engine *e, const struct sl_owned_change *change);
+void sl_heartbeats_on_key_changed(struct sl_engine *e, const struct sl_items_change *change);
 
 /* Announces that this node has just reached the store. */
 void sl_heartbeats_write(struct sl_engine *e, uint64_t revision);

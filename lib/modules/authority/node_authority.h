@@ -7,7 +7,7 @@
 #include "lib/api/limits.h"
 #include "lib/modules/authority/policy_api.h"
 
-#define SL_STORE_PLACE_BYTES  512 /* these sizes include the terminating zero */
+#define SL_STORE_URL_BYTES  512 /* these sizes include the terminating zero */
 #define SL_STORE_PREFIX_BYTES 64
 #define SL_STORE_PATH_BYTES   256
 #define SL_STORE_USER_BYTES   64
@@ -17,7 +17,7 @@ struct sl_authority_store {
      * "file:/PATH", or a comma-separated list of etcd URLs. If empty, the node receives policy
      * records only through gossip.
      */
-    char url[SL_STORE_PLACE_BYTES];
+    char url[SL_STORE_URL_BYTES];
     char prefix[SL_STORE_PREFIX_BYTES]; /* prefix of all keys in etcd */
     char cluster[SL_NAME_BYTES_MAX + 1];
     /* Optional etcd credentials. All except `user` are paths. */

@@ -20,47 +20,47 @@
  * Handle a stored policy record. If this version cannot parse it, the previous revocation state
  * stays in force.
  */
-static void on_policy_changed(struct sl_engine *e, struct sl_owned *o,
-                              const struct sl_owned_change *change)
+static void on_policy_changed(struct sl_engine *e, struct sl_items *o,
+                              const struct sl_items_change *change)
 {
     uint64_t revision = sl_policy_revision(change->word);
-    struct sl_state_record record = sl_owned_record(change->cold, change->word, e->now_ns);
+    struct sl_state_record record = sl_items_to_record(change->cold, change->word, e->now_ns);
     struct sl_policy policy;
-    SL_ASSERT(change->type == SL_OWNED_SET);
+    SL_ASSERT(change->type == SL_ITEMS_SET);
     if (revision > sl_policies_revision(e))
         __atomic_store_n(&sl_view_summary_mutable(e->view)->authority_revision, revision,
                          __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.policies, o->store.totals.live_count, __ATOMIC_RELAXED);
     __atomic_store_n(&e->policies->digest, o->store.totals.hash, __ATOMIC_RELAXED);
     __atomic_store_n(&e->stats.policy_revision, sl_policies_revision(e), __ATOMIC_RELAXED);
-    if (sl_policy_of_record(&record, &policy))
-        sl_revocations_note(e, sl_store_find(&o->store, record.id, NULL), &policy);
+    if (sl_policy_from_record(&record, &policy))
+        sl_revocations_update(e, sl_store_find(&o->store, record.id, NULL), &policy);
 }
 
 static bool create_module(struct sl_engine *e, struct sl_arena *arena,
-                          const struct sl_owned_shared *shared)
+                          const struct sl_items_shared *shared)
 {
     const struct sl_config *c = &e->config;
     if (c->authority == NULL)
         return true;
-    const struct sl_owned_config config = {
+    const struct sl_items_config config = {
         .kind = SL_STORE_POLICIES,
         .record_type = SL_RECORD_POLICY,
         .sole_originator_id = sl_authority_id(&e->cluster),
         .max_items = c->max_policy_records,
-        .urgent_items = sl_revocations_reserve(c->max_policy_records),
+        .urgent_items = sl_revocations_reserved_slots(c->max_policy_records),
         .max_items_each = SL_KEYS_MAX, /* the authority may fill the store */
         .bytes = c->max_policy_records * BYTES_MEAN + LONG_BYTES,
         .bytes_each = UINT32_MAX,
         .spare_bytes = SPARE_BYTES,
-        .max_rumors = c->max_policy_records + sl_revocations_reserve(c->max_policy_records),
+        .max_rumors = c->max_policy_records + sl_revocations_reserved_slots(c->max_policy_records),
         .changed = on_policy_changed,
-        .is_urgent = sl_policy_names_member,
+        .is_urgent = sl_policy_is_member_key,
         .shared = shared,
     };
-    e->policies = sl_arena_take(arena, 1, sizeof(*e->policies));
+    e->policies = sl_arena_alloc(arena, 1, sizeof(*e->policies));
     bool is_allocated = sl_revocations_create(e, arena);
-    return sl_owned_create(e, arena, &config) && is_allocated;
+    return sl_items_create(e, arena, &config) && is_allocated;
 }
 
 /* Update time-dependent state: revocation periods, the relay election, and freshness. */
@@ -68,10 +68,10 @@ static void on_timer(struct sl_engine *e, uint32_t index)
 {
     (void)index;
     bool is_resuming = e->policies->revocations.next_slot != 0;
-    bool more = sl_revocations_look(e);
+    bool more = sl_revocations_poll(e);
     if (!is_resuming) {
-        sl_relays_look(e);
-        sl_freshness_look(e);
+        sl_relays_poll(e);
+        sl_freshness_poll(e);
     }
     sl_timer_set(&e->timers, &e->policies->timer,
                  e->now_ns + (more ? RESUME_DELAY_NS : POLL_INTERVAL_NS));
@@ -86,7 +86,7 @@ static int check_accepts_commands(const struct sl_engine *e)
     return e->policies == NULL ? -EOPNOTSUPP : 0;
 }
 
-static bool is_authority_record(const struct sl_engine *e, const struct sl_owned *o,
+static bool is_authority_record(const struct sl_engine *e, const struct sl_items *o,
                                 const struct sl_state_record *r)
 {
     return r->originator_id == o->config.sole_originator_id &&
@@ -100,7 +100,7 @@ int sl_policies_put(struct sl_engine *e, uint64_t now_ns, const void *record, ui
     int error = check_accepts_commands(e);
     if (error)
         return error;
-    struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
+    struct sl_items *o = sl_items_get_store(e, SL_STORE_POLICIES);
     if (!sl_policy_read(record, bytes, &policy) || !sl_state_record_read(record, bytes, &r) ||
         !is_authority_record(e, o, &r) ||
         sl_authority_key(e->config.authority, policy.signer_id) == NULL)
@@ -108,9 +108,9 @@ int sl_policies_put(struct sl_engine *e, uint64_t now_ns, const void *record, ui
     SL_ASSERT(now_ns >= e->now_ns);
     e->now_ns = now_ns;
     bool is_new = r.word > sl_table_word(&o->store.table, r.id);
-    error = sl_own_bring(e, o, &r);
+    error = sl_items_inject(e, o, &r);
     if (error == 0 && is_new)
-        sl_revocations_tell(e, sl_policy_member_id(&policy, &e->cluster), record, bytes);
+        sl_revocations_notify_member(e, sl_policy_member_id(&policy, &e->cluster), record, bytes);
     return error;
 }
 
@@ -152,12 +152,12 @@ bool sl_policies_status(const struct sl_engine *e, uint64_t now_ns, struct sl_au
         .store_revision = stored,
         .heartbeat_age_ns = age_ns,
         .digest = __atomic_load_n(&f->digest, __ATOMIC_RELAXED),
-        .freshness = sl_freshness_of(e, age_ns),
+        .freshness = sl_freshness_from_age(e, age_ns),
         .policies = (uint32_t)__atomic_load_n(&e->stats.policies, __ATOMIC_RELAXED),
         .revoked = (uint32_t)__atomic_load_n(&e->stats.policy_revoked_members, __ATOMIC_RELAXED),
         .bytes_max = e->config.frame_bytes - SL_FRAME_OVERHEAD_BYTES,
         .is_relay = sl_policies_is_relay(e),
-        .is_closed = sl_freshness_is_closed(e, now_ns),
+        .is_closed = sl_freshness_must_drain(e, now_ns),
     };
     return true;
 }
@@ -168,20 +168,20 @@ bool sl_policies_is_relay(const struct sl_engine *e)
 }
 
 /* Return false if the record does not exist or this version cannot parse it. */
-static bool copy_policy(const struct sl_owned *o, uint64_t id, struct sl_policy *out)
+static bool copy_policy(const struct sl_items *o, uint64_t id, struct sl_policy *out)
 {
     uint64_t word;
-    const struct sl_owned_cold *cold = sl_owned_read(o, id, &word);
+    const struct sl_items_cold *cold = sl_items_read(o, id, &word);
     if (cold == NULL)
         return false;
-    const struct sl_state_record record = sl_owned_record(cold, word, 0);
-    return sl_policy_of_record(&record, out);
+    const struct sl_state_record record = sl_items_to_record(cold, word, 0);
+    return sl_policy_from_record(&record, out);
 }
 
 uint32_t sl_policies_list(const struct sl_engine *e, uint64_t *after, struct sl_policy *out,
                           uint32_t count)
 {
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
+    const struct sl_items *o = sl_items_get_store(e, SL_STORE_POLICIES);
     struct sl_store_range range;
     struct sl_item item;
     uint32_t found = 0;
@@ -198,7 +198,7 @@ uint32_t sl_policies_list(const struct sl_engine *e, uint64_t *after, struct sl_
 bool sl_policies_get(const struct sl_engine *e, const char *key, uint32_t key_bytes,
                      struct sl_policy *out)
 {
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
+    const struct sl_items *o = sl_items_get_store(e, SL_STORE_POLICIES);
     if (o == NULL || key_bytes == 0 || key_bytes > SL_KEY_BYTES_MAX)
         return false;
     return copy_policy(o, sl_item_id(&e->cluster, o->config.sole_originator_id, key, key_bytes), out);
@@ -215,7 +215,7 @@ static void start_module(struct sl_engine *e)
 {
     if (e->policies == NULL)
         return;
-    sl_module_timer(&e->policies->timer, SL_MODULE_authority, 0);
+    sl_module_timer_init(&e->policies->timer, SL_MODULE_authority, 0);
     sl_timer_set(&e->timers, &e->policies->timer,
                  e->now_ns + sl_random_next(&e->random) % POLL_INTERVAL_NS);
 }
@@ -223,7 +223,7 @@ static void start_module(struct sl_engine *e)
 static void after_frame(struct sl_engine *e, const struct sl_input *input)
 {
     if (e->policies != NULL)
-        sl_relays_heard(e, input);
+        sl_relays_check_peer_revision(e, input);
 }
 
 const struct sl_module sl_authority_module = {
@@ -232,5 +232,5 @@ const struct sl_module sl_authority_module = {
     .start = start_module,
     .fire = on_timer,
     .after_frame = after_frame,
-    .key_changed = sl_heartbeats_note,
+    .key_changed = sl_heartbeats_on_key_changed,
 };

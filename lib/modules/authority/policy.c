@@ -26,7 +26,7 @@ static bool begins_with(const char *key, size_t key_bytes, const char *prefix)
     return key_bytes > bytes && memcmp(key, prefix, bytes) == 0;
 }
 
-bool sl_policy_names_member(const char *key, uint32_t key_bytes)
+bool sl_policy_is_member_key(const char *key, uint32_t key_bytes)
 {
     return begins_with(key, key_bytes, MEMBER_PREFIX) || begins_with(key, key_bytes, ID_PREFIX);
 }
@@ -52,7 +52,7 @@ static void set_key(struct sl_policy *policy, const char *prefix, const char *te
     policy->key[policy->key_bytes] = '\0';
 }
 
-bool sl_policy_name_member(struct sl_policy *policy, const struct sl_cluster *cluster,
+bool sl_policy_set_member_key(struct sl_policy *policy, const struct sl_cluster *cluster,
                            const char *name, size_t name_bytes)
 {
     char text[ID_DIGITS];
@@ -72,7 +72,7 @@ bool sl_policy_name_member(struct sl_policy *policy, const struct sl_cluster *cl
 /* Return 0 for the one ID that the deny list reserves. A name is very unlikely to hash to it. */
 static uint64_t reject_reserved_id(uint64_t id)
 {
-    return id == SL_DENIED_GONE ? 0 : id;
+    return id == SL_DENIED_TOMBSTONE ? 0 : id;
 }
 
 /* Parse 16 lowercase hexadecimal digits. Return 0 on error. */
@@ -152,7 +152,7 @@ uint32_t sl_policy_write(uint8_t *out, uint32_t capacity, const struct sl_cluste
     return sl_state_record_write(out, capacity, SL_RECORD_POLICY, &record);
 }
 
-bool sl_policy_of_record(const struct sl_state_record *r, struct sl_policy *out)
+bool sl_policy_from_record(const struct sl_state_record *r, struct sl_policy *out)
 {
     const uint8_t *value = (const uint8_t *)r->text + r->key_bytes;
     if (r->tail == NULL || r->has_ttl || r->is_number ||
@@ -179,7 +179,7 @@ bool sl_policy_read(const uint8_t *record, uint32_t length_bytes, struct sl_poli
     struct sl_state_record r;
     return length_bytes >= SL_STATE_HEAD_BYTES && *record == SL_RECORD_POLICY &&
            sl_be16_load(record + 2) == length_bytes &&
-           sl_state_record_read(record, length_bytes, &r) && sl_policy_of_record(&r, out);
+           sl_state_record_read(record, length_bytes, &r) && sl_policy_from_record(&r, out);
 }
 
 /* ---- the signature ---- */
@@ -191,7 +191,7 @@ static bool build_signed_message(struct sl_message *out, const struct sl_policy 
     uint32_t bytes = sl_policy_write(record, sizeof(record), cluster, policy);
     if (bytes == 0)
         return false;
-    sl_message_of_record(out, cluster, record, bytes);
+    sl_signing_input_from_record(out, cluster, record, bytes);
     return true;
 }
 
@@ -206,7 +206,7 @@ bool sl_policy_sign(struct sl_policy *policy, const struct sl_cluster *cluster,
     return true;
 }
 
-bool sl_policy_is_good(const struct sl_policy *policy, const struct sl_cluster *cluster,
+bool sl_policy_verify(const struct sl_policy *policy, const struct sl_cluster *cluster,
                        const struct sl_authority_keys *authority)
 {
     const uint8_t *key = sl_authority_key(authority, policy->signer_id);

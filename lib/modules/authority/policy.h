@@ -30,10 +30,10 @@ static inline uint64_t sl_policy_revision(uint64_t word)
  * Set the record's key to "member/NAME", or to "id/" plus the hexadecimal member ID if the name is
  * too long. Return false if the name is invalid.
  */
-bool sl_policy_name_member(struct sl_policy *policy, const struct sl_cluster *cluster,
+bool sl_policy_set_member_key(struct sl_policy *policy, const struct sl_cluster *cluster,
                            const char *name, size_t name_bytes);
 /* Return true if the key refers to a member. */
-bool sl_policy_names_member(const char *key, uint32_t key_bytes);
+bool sl_policy_is_member_key(const char *key, uint32_t key_bytes);
 /* Return the ID of the member that the record refers to, or 0 if there is none. */
 uint64_t sl_policy_member_id(const struct sl_policy *policy, const struct sl_cluster *cluster);
 
@@ -48,13 +48,13 @@ uint32_t sl_policy_write(uint8_t *out, uint32_t capacity, const struct sl_cluste
  */
 bool sl_policy_read(const uint8_t *record, uint32_t length_bytes, struct sl_policy *out);
 /* Like sl_policy_read(), for a state record that was read already. */
-bool sl_policy_of_record(const struct sl_state_record *record, struct sl_policy *out);
+bool sl_policy_from_record(const struct sl_state_record *record, struct sl_policy *out);
 
 /* Sign the record and set its signer_id. Return false if it is invalid. */
 bool sl_policy_sign(struct sl_policy *policy, const struct sl_cluster *cluster,
                     const struct sl_private_key *authority);
 /* Return true if one of the authority's keys signed the record for this cluster. */
-bool sl_policy_is_good(const struct sl_policy *policy, const struct sl_cluster *cluster,
+bool sl_policy_verify(const struct sl_policy *policy, const struct sl_cluster *cluster,
                        const struct sl_authority_keys *authority);
 
 __END_DECLS

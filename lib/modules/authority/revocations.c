@@ -10,7 +10,7 @@
 
 static uint32_t policy_slot_count(const struct sl_engine *e)
 {
-    return e->config.max_policy_records + sl_revocations_reserve(e->config.max_policy_records);
+    return e->config.max_policy_records + sl_revocations_reserved_slots(e->config.max_policy_records);
 }
 
 bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena)
@@ -19,7 +19,7 @@ bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena)
     uint32_t max_denied = DENIED_MIN;
     while (max_denied < policy_slot_count(e))
         max_denied *= 2;
-    r.all = sl_arena_take(arena, policy_slot_count(e), sizeof(*r.all));
+    r.all = sl_arena_alloc(arena, policy_slot_count(e), sizeof(*r.all));
     bool is_allocated = sl_denied_create(&r.denied, arena, max_denied);
     if (e->policies == NULL || r.all == NULL || !is_allocated)
         return false;
@@ -33,9 +33,9 @@ static void emit_revocation_event(struct sl_engine *e, uint64_t id, uint32_t pol
                                   bool is_revoked)
 {
     static const char prefix[] = "member/";
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_POLICIES);
+    const struct sl_items *o = sl_items_get_store(e, SL_STORE_POLICIES);
     uint64_t policy_id = sl_store_slot_id(&o->store, policy_slot), word;
-    const struct sl_owned_cold *policy = sl_owned_read(o, policy_id, &word);
+    const struct sl_items_cold *policy = sl_items_read(o, policy_id, &word);
     char name[SL_KEY_BYTES_MAX + 1] = "";
     uint32_t slot = sl_view_find(e->view, id, &word);
     if (memcmp(policy->text, prefix, sizeof(prefix) - 1) == 0)
@@ -61,13 +61,13 @@ static void set_revoked(struct sl_engine *e, uint64_t id, bool is_revoked)
     uint64_t revoked = e->policies->revocations.denied.count;
     __atomic_store_n(&e->stats.policy_revoked_members, revoked, __ATOMIC_RELAXED);
     if (slot != SL_SLOT_NONE)
-        sl_engine_note_member(e, slot);
+        sl_engine_mark_member_dirty(e, slot);
     if (id == e->self_id)
         e->is_revoked = is_revoked;
     else if (slot != SL_SLOT_NONE && is_revoked)
-        sl_engine_member_gone(e, slot);
+        sl_engine_remove_peer(e, slot);
     else if (slot != SL_SLOT_NONE && sl_word_is_live(word))
-        sl_engine_member_lives(e, slot);
+        sl_engine_add_peer(e, slot);
 }
 
 /* A member can have two records: one by name and one by ID. */
@@ -117,7 +117,7 @@ static void schedule_next_change(struct sl_revocations *revocations, const struc
         revocations->next_change_s = next_s;
 }
 
-void sl_revocations_note(struct sl_engine *e, uint32_t slot, const struct sl_policy *policy)
+void sl_revocations_update(struct sl_engine *e, uint32_t slot, const struct sl_policy *policy)
 {
     struct sl_revocation *r = &e->policies->revocations.all[slot];
     uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
@@ -134,7 +134,7 @@ void sl_revocations_note(struct sl_engine *e, uint32_t slot, const struct sl_pol
     (void)evaluate_revocation(e, slot, wall_s);
 }
 
-bool sl_revocations_look(struct sl_engine *e)
+bool sl_revocations_poll(struct sl_engine *e)
 {
     struct sl_revocations *revocations = &e->policies->revocations;
     uint64_t wall_s = sl_engine_wall_us(e) / 1000000;
@@ -161,7 +161,7 @@ bool sl_revocations_look(struct sl_engine *e)
 
 /* ---- notifying the member ---- */
 
-void sl_revocations_tell(struct sl_engine *e, uint64_t member_id, const void *record,
+void sl_revocations_notify_member(struct sl_engine *e, uint64_t member_id, const void *record,
                          uint32_t bytes)
 {
     struct sl_buffer buffer;
@@ -169,7 +169,7 @@ void sl_revocations_tell(struct sl_engine *e, uint64_t member_id, const void *re
     struct sl_endpoint to = {0};
     if (slot != SL_SLOT_NONE && slot != e->self_slot)
         to = sl_engine_endpoint(e, slot);
-    if (!sl_endpoint_is_set(&to) || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+    if (!sl_endpoint_is_set(&to) || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     memcpy(buffer.bytes + length, record, bytes);
     sl_engine_send(e, &buffer, length + bytes, SL_CLASS_POLICY, &to, 1);

@@ -36,18 +36,18 @@ struct sl_revocations {
  * Return the number of extra slots reserved for revocations, so that settings cannot crowd them
  * out.
  */
-static inline uint32_t sl_revocations_reserve(uint32_t max_policy_records)
+static inline uint32_t sl_revocations_reserved_slots(uint32_t max_policy_records)
 {
     return max_policy_records / 4 + 4;
 }
 
 bool sl_revocations_create(struct sl_engine *e, struct sl_arena *arena);
 /* Apply a new or changed policy record. */
-void sl_revocations_note(struct sl_engine *e, uint32_t slot, const struct sl_policy *policy);
+void sl_revocations_update(struct sl_engine *e, uint32_t slot, const struct sl_policy *policy);
 /* Activate and expire revocations that are due. Return true if the scan is unfinished. */
-bool sl_revocations_look(struct sl_engine *e);
+bool sl_revocations_poll(struct sl_engine *e);
 /* Send a policy record directly to its subject, because revoked members receive no gossip. */
-void sl_revocations_tell(struct sl_engine *e, uint64_t member_id, const void *record,
+void sl_revocations_notify_member(struct sl_engine *e, uint64_t member_id, const void *record,
                          uint32_t bytes);
 
 __END_DECLS

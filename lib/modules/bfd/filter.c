@@ -12,8 +12,8 @@ void sl_bfd_filter_create(struct sl_bfd_filter *f, struct sl_arena *arena, uint3
     while (bits < sessions * BITS_PER_SESSION)
         bits *= 2;
     f->mask = bits - 1;
-    f->bits = sl_arena_take(arena, bits / 64, sizeof(f->bits[0]));
-    f->counts = sl_arena_take(arena, bits, sizeof(f->counts[0]));
+    f->bits = sl_arena_alloc(arena, bits / 64, sizeof(f->bits[0]));
+    f->counts = sl_arena_alloc(arena, bits, sizeof(f->counts[0]));
 }
 
 static uint32_t hash_to_bit(const struct sl_bfd_filter *f, const void *bytes, size_t length_bytes)
@@ -53,25 +53,25 @@ void sl_bfd_filter_remove(struct sl_bfd_filter *f, const uint8_t remote[16], uin
     update_refcount(f, hash_to_bit(f, &discriminator, sizeof(discriminator)), false);
 }
 
-enum sl_bfd_sender sl_bfd_filter_look(const struct sl_bfd_filter *f, const uint8_t remote[16],
+enum sl_bfd_sender sl_bfd_filter_classify(const struct sl_bfd_filter *f, const uint8_t remote[16],
                                       const uint8_t *bytes)
 {
     uint32_t discriminator = sl_be32_load(bytes + YOUR_AT);
     if (discriminator == 0)
-        return test_bit(f, hash_to_bit(f, remote, 16)) ? SL_BFD_SENDER_GREETS
+        return test_bit(f, hash_to_bit(f, remote, 16)) ? SL_BFD_SENDER_BY_ADDRESS
                                                        : SL_BFD_SENDER_UNKNOWN;
     return test_bit(f, hash_to_bit(f, &discriminator, sizeof(discriminator)))
-               ? SL_BFD_SENDER_KNOWS
+               ? SL_BFD_SENDER_BY_DISCRIMINATOR
                : SL_BFD_SENDER_UNKNOWN;
 }
 
-enum sl_bfd_sender sl_bfd_filter_look_echo(const struct sl_bfd_filter *f, const uint8_t from[16],
+enum sl_bfd_sender sl_bfd_filter_classify_echo(const struct sl_bfd_filter *f, const uint8_t from[16],
                                            const uint8_t to[16], const uint8_t *bytes)
 {
     uint32_t discriminator = sl_be32_load(bytes);
     if (test_bit(f, hash_to_bit(f, &discriminator, sizeof(discriminator))))
-        return SL_BFD_SENDER_KNOWS;
+        return SL_BFD_SENDER_BY_DISCRIMINATOR;
     return test_bit(f, hash_to_bit(f, to, 16)) || test_bit(f, hash_to_bit(f, from, 16))
-               ? SL_BFD_SENDER_GREETS
+               ? SL_BFD_SENDER_BY_ADDRESS
                : SL_BFD_SENDER_UNKNOWN;
 }

@@ -69,8 +69,8 @@ static void queue_create(struct queue *q, struct sl_arena *arena, uint32_t capac
     uint32_t size = 1;
     while (size < capacity)
         size *= 2;
-    q->slots = sl_arena_take(arena, size, sizeof(q->slots[0]));
-    q->is_queued = sl_arena_take(arena, capacity, sizeof(q->is_queued[0]));
+    q->slots = sl_arena_alloc(arena, size, sizeof(q->slots[0]));
+    q->is_queued = sl_arena_alloc(arena, capacity, sizeof(q->is_queued[0]));
     q->mask = size - 1;
 }
 
@@ -103,12 +103,12 @@ struct sl_bfd_mailbox {
 struct sl_bfd_mailbox *sl_bfd_mailbox_create(struct sl_arena *arena, uint32_t capacity,
                                              struct sl_wake *wake)
 {
-    struct sl_bfd_mailbox dry, *b = sl_arena_take(arena, 1, sizeof(*b));
+    struct sl_bfd_mailbox dry, *b = sl_arena_alloc(arena, 1, sizeof(*b));
     struct sl_bfd_mailbox *out = b != NULL ? b : &dry;
     sl_slot_map_create(&out->map, arena, capacity);
     queue_create(&out->requests, arena, capacity);
     queue_create(&out->changes, arena, capacity);
-    out->slots = sl_arena_take(arena, capacity, sizeof(out->slots[0]));
+    out->slots = sl_arena_alloc(arena, capacity, sizeof(out->slots[0]));
     out->wake = wake;
     return out->slots != NULL ? b : NULL;
 }
@@ -185,7 +185,7 @@ bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *b, uint32_t slot, struct s
 /* ---- Session thread ---- */
 
 /* A torn read can be skipped, because the writer queues the slot again when it finishes. */
-bool sl_bfd_mailbox_next_wish(struct sl_bfd_mailbox *b, struct sl_bfd_config *out)
+bool sl_bfd_mailbox_next_request(struct sl_bfd_mailbox *b, struct sl_bfd_config *out)
 {
     uint32_t slot;
     union request one;
@@ -222,7 +222,7 @@ void sl_bfd_mailbox_write(struct sl_bfd_mailbox *b, const struct sl_bfd_status *
     if (!notify)
         return;
     queue_push(&b->changes, status->slot);
-    sl_wake_call(b->wake);
+    sl_wake_signal(b->wake);
 }
 
 void sl_bfd_mailbox_clear(struct sl_bfd_mailbox *b, uint32_t slot)

@@ -56,7 +56,7 @@ bool sl_bfd_mailbox_next(const struct sl_bfd_mailbox *mailbox, uint32_t slot,
  * Dequeue the next configuration change. A discriminator of 0 requests removal. Return false if
  * there is none.
  */
-bool sl_bfd_mailbox_next_wish(struct sl_bfd_mailbox *mailbox, struct sl_bfd_config *out);
+bool sl_bfd_mailbox_next_request(struct sl_bfd_mailbox *mailbox, struct sl_bfd_config *out);
 
 /* Publish a session's status, and wake the configuring thread if `notify` is set. */
 void sl_bfd_mailbox_write(struct sl_bfd_mailbox *mailbox, const struct sl_bfd_status *status,

@@ -81,7 +81,7 @@ enum sl_bfd_drop sl_bfd_packet_read(const uint8_t *bytes, uint32_t length_bytes,
         .demand = (flags & FLAG_DEMAND) != 0,
         .control_plane_independent = (flags & FLAG_INDEPENDENT) != 0,
     };
-    return fields_are_allowed(out, flags) ? SL_BFD_TAKEN : SL_BFD_DROP_FIELD;
+    return fields_are_allowed(out, flags) ? SL_BFD_ACCEPTED : SL_BFD_DROP_FIELD;
 }
 
 void sl_bfd_packet_write(uint8_t *out, const struct sl_bfd_packet *p)

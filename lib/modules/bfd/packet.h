@@ -35,7 +35,7 @@ const char *sl_bfd_diagnostic_name(uint8_t number);
 
 /* Reasons to discard a packet: each is a counter. */
 enum sl_bfd_drop {
-    SL_BFD_TAKEN,
+    SL_BFD_ACCEPTED,
     SL_BFD_DROP_VERSION,
     SL_BFD_DROP_LENGTH,
     SL_BFD_DROP_FIELD,      /* zero where that is forbidden, or a bit that must not be set */

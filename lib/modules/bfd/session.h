@@ -90,7 +90,7 @@ struct sl_bfd_echo_head {
 };
 
 /* A transition into or out of the Up state. */
-struct sl_bfd_turn {
+struct sl_bfd_transition {
     struct sl_endpoint remote; /* peer address and BFD UDP port */
     bool is_up;
     uint8_t diagnostic;

@@ -21,10 +21,10 @@ uint64_t sl_bfd_jittered_ns(struct sl_bfd_sessions *t, uint32_t interval_us)
  * With a wildcard local address, send from the address that the peer targets, because it would
  * reject any other.
  */
-struct sl_bfd_path sl_bfd_path_out(const struct sl_bfd_session *s)
+struct sl_bfd_path sl_bfd_tx_path(const struct sl_bfd_session *s)
 {
     struct sl_bfd_path path = s->config.path;
-    if (sl_bfd_has_any_local(&path))
+    if (sl_bfd_has_wildcard_local(&path))
         memcpy(path.local, s->learned_local, sizeof(path.local));
     return path;
 }
@@ -51,7 +51,7 @@ static bool send_control_packet(struct sl_bfd_sessions *t, struct sl_bfd_session
     };
     if (!t->host.alloc_buffer(t->host.context, &buffer))
         return false;
-    const struct sl_bfd_path path = sl_bfd_path_out(s);
+    const struct sl_bfd_path path = sl_bfd_tx_path(s);
     uint32_t length_bytes = SL_BFD_PACKET_BYTES + packet.auth_bytes;
     sl_bfd_packet_write(buffer.bytes, &packet);
     if (is_signed)
@@ -163,7 +163,7 @@ void sl_bfd_set_intervals(struct sl_bfd_sessions *t, struct sl_bfd_session *s, u
 {
     bool is_up = s->status.state == SL_BFD_UP;
     uint32_t tx_us = is_up ? s->config.min_tx_us : max_u32(s->config.min_tx_us, SL_BFD_SLOW_US);
-    bool has_echo = sl_bfd_plan_echo(t, s, now_ns);
+    bool has_echo = sl_bfd_schedule_echo(t, s, now_ns);
     uint32_t rx_us = has_echo ? max_u32(s->config.min_rx_us, SL_BFD_SLOW_US) : s->config.min_rx_us;
     if (tx_us != s->desired_min_tx_us || rx_us != s->required_min_rx_us)
         start_poll_sequence(s);
@@ -179,7 +179,7 @@ void sl_bfd_set_intervals(struct sl_bfd_sessions *t, struct sl_bfd_session *s, u
 static void report_transition(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     const struct sl_bfd_path *path = &s->config.path;
-    const struct sl_bfd_turn transition = {
+    const struct sl_bfd_transition transition = {
         .remote = sl_bfd_remote_endpoint(path),
         .is_up = s->status.state == SL_BFD_UP,
         .diagnostic = s->status.diagnostic,
@@ -192,7 +192,7 @@ static void report_transition(struct sl_bfd_sessions *t, struct sl_bfd_session *
         t->host.on_transition(t->host.context, &transition);
 }
 
-void sl_bfd_enter(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
+void sl_bfd_set_state(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
                   enum sl_bfd_diagnostic diagnostic, uint64_t now_ns)
 {
     bool was_up = s->status.state == SL_BFD_UP;
@@ -222,13 +222,13 @@ struct sl_bfd_sessions *sl_bfd_sessions_create(struct sl_arena *arena, uint32_t 
     uint32_t heads = 1;
     while (heads < capacity)
         heads *= 2;
-    struct sl_bfd_sessions dry, *t = sl_arena_take(arena, 1, sizeof(*t));
+    struct sl_bfd_sessions dry, *t = sl_arena_alloc(arena, 1, sizeof(*t));
     struct sl_bfd_sessions *out = t != NULL ? t : &dry;
     sl_timers_create(&out->timers, arena, 3 * capacity);
     sl_slot_map_create(&out->by_discriminator, arena, capacity);
     sl_bfd_filter_create(&out->filter, arena, capacity);
-    out->by_address = sl_arena_take(arena, heads, sizeof(out->by_address[0]));
-    out->all = sl_arena_take(arena, capacity, sizeof(out->all[0]));
+    out->by_address = sl_arena_alloc(arena, heads, sizeof(out->by_address[0]));
+    out->all = sl_arena_alloc(arena, capacity, sizeof(out->all[0]));
     if (out->all == NULL)
         return NULL;
     t->address_mask = heads - 1;
@@ -245,7 +245,7 @@ static uint32_t *address_bucket(const struct sl_bfd_sessions *t, const struct sl
     uint64_t high, low;
     memcpy(&high, path->remote, sizeof(high));
     memcpy(&low, path->remote + sizeof(high), sizeof(low));
-    return &t->by_address[sl_mix(high, low) & t->address_mask];
+    return &t->by_address[sl_hash_mix(high, low) & t->address_mask];
 }
 
 static struct sl_bfd_session *find_by_discriminator(const struct sl_bfd_sessions *t,
@@ -400,7 +400,7 @@ static bool set_admin_down(struct sl_bfd_sessions *t, struct sl_bfd_session *s, 
     bool is_down = s->config.is_admin_down;
     if (is_down == (s->status.state == SL_BFD_ADMIN_DOWN))
         return false;
-    sl_bfd_enter(t, s, is_down ? SL_BFD_ADMIN_DOWN : SL_BFD_DOWN,
+    sl_bfd_set_state(t, s, is_down ? SL_BFD_ADMIN_DOWN : SL_BFD_DOWN,
                  is_down ? SL_BFD_DIAGNOSTIC_ADMIN_DOWN : SL_BFD_DIAGNOSTIC_NONE, now_ns);
     return true;
 }
@@ -464,7 +464,7 @@ int sl_bfd_set(struct sl_bfd_sessions *t, const struct sl_bfd_config *config, ui
 /* ---- timers ---- */
 
 /* A stall is measured from the later of the previous call and the earliest timer deadline. */
-void sl_bfd_note_time(struct sl_bfd_sessions *t, uint64_t now_ns)
+void sl_bfd_advance_clock(struct sl_bfd_sessions *t, uint64_t now_ns)
 {
     uint64_t due_ns = sl_timers_next_ns(&t->timers);
     uint64_t awaited_ns = due_ns > t->called_ns ? due_ns : t->called_ns;
@@ -473,7 +473,7 @@ void sl_bfd_note_time(struct sl_bfd_sessions *t, uint64_t now_ns)
     t->called_ns = now_ns;
 }
 
-void sl_bfd_excuse(struct sl_bfd_sessions *t, uint64_t lost_ns)
+void sl_bfd_report_stall(struct sl_bfd_sessions *t, uint64_t lost_ns)
 {
     t->stalled_ns += lost_ns;
 }
@@ -493,7 +493,7 @@ static void check_detection_timeout(struct sl_bfd_sessions *t, struct sl_bfd_ses
     s->status.remote = (struct sl_bfd_remote){.discriminator = 0};
     s->poll = (struct sl_bfd_poll){.running = false};
     if (s->status.state == SL_BFD_INIT || s->status.state == SL_BFD_UP) {
-        sl_bfd_enter(t, s, SL_BFD_DOWN, SL_BFD_DIAGNOSTIC_EXPIRED, now_ns);
+        sl_bfd_set_state(t, s, SL_BFD_DOWN, SL_BFD_DIAGNOSTIC_EXPIRED, now_ns);
         sl_bfd_send(t, s, now_ns);
     } else {
         update_timers(t, s, now_ns);
@@ -506,9 +506,9 @@ uint64_t sl_bfd_deadline_ns(const struct sl_bfd_sessions *t)
     return sl_timers_next_ns(&t->timers);
 }
 
-void sl_bfd_fire(struct sl_bfd_sessions *t, uint64_t now_ns)
+void sl_bfd_run_timers(struct sl_bfd_sessions *t, uint64_t now_ns)
 {
-    sl_bfd_note_time(t, now_ns);
+    sl_bfd_advance_clock(t, now_ns);
     for (uint32_t i = 0; i < SL_BFD_FIRE_MAX; i++) {
         const struct sl_timer *timer = sl_timers_pop(&t->timers, now_ns);
         if (timer == NULL)
@@ -517,7 +517,7 @@ void sl_bfd_fire(struct sl_bfd_sessions *t, uint64_t now_ns)
         if (timer->kind == SL_BFD_TIMER_DETECT)
             check_detection_timeout(t, s, now_ns);
         else if (timer->kind == SL_BFD_TIMER_ECHO)
-            sl_bfd_fire_echo(t, s, now_ns);
+            sl_bfd_on_echo_timer(t, s, now_ns);
         else
             sl_bfd_send(t, s, now_ns);
     }
@@ -599,13 +599,13 @@ static bool run_state_machine(struct sl_bfd_sessions *t, struct sl_bfd_session *
 {
     uint8_t own = s->status.state, other = s->remote_state;
     if (own == SL_BFD_DOWN && other == SL_BFD_DOWN)
-        sl_bfd_enter(t, s, SL_BFD_INIT, s->status.diagnostic, now_ns);
+        sl_bfd_set_state(t, s, SL_BFD_INIT, s->status.diagnostic, now_ns);
     else if ((own == SL_BFD_DOWN && other == SL_BFD_INIT) ||
              (own == SL_BFD_INIT && other >= SL_BFD_INIT))
-        sl_bfd_enter(t, s, SL_BFD_UP, SL_BFD_DIAGNOSTIC_NONE, now_ns);
+        sl_bfd_set_state(t, s, SL_BFD_UP, SL_BFD_DIAGNOSTIC_NONE, now_ns);
     else if ((own == SL_BFD_UP && other <= SL_BFD_DOWN) ||
              (own == SL_BFD_INIT && other == SL_BFD_ADMIN_DOWN))
-        sl_bfd_enter(t, s, SL_BFD_DOWN, SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN, now_ns);
+        sl_bfd_set_state(t, s, SL_BFD_DOWN, SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN, now_ns);
     else
         return false;
     return true;
@@ -633,7 +633,7 @@ enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *t, const uint8_t *bytes,
 {
     struct sl_bfd_packet packet;
     enum sl_bfd_drop drop = sl_bfd_packet_read(bytes, length_bytes, &packet);
-    if (drop != SL_BFD_TAKEN)
+    if (drop != SL_BFD_ACCEPTED)
         return drop;
     struct sl_bfd_session *s = demux_session(t, &packet, path);
     if (s == NULL)
@@ -642,7 +642,7 @@ enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *t, const uint8_t *bytes,
         return SL_BFD_DROP_TTL;
     if (!is_authentic(s, bytes, &packet, now_ns))
         return SL_BFD_DROP_AUTH;
-    sl_bfd_note_time(t, now_ns);
+    sl_bfd_advance_clock(t, now_ns);
     s->status.received.packets++;
     s->status.received.bytes += SL_BFD_PACKET_BYTES + packet.auth_bytes;
     s->last_rx_ns = now_ns;
@@ -656,5 +656,5 @@ enum sl_bfd_drop sl_bfd_receive(struct sl_bfd_sessions *t, const uint8_t *bytes,
         return SL_BFD_DROP_ADMIN_DOWN;
     }
     update_and_reply(t, s, packet.poll, remote_changed, now_ns);
-    return SL_BFD_TAKEN;
+    return SL_BFD_ACCEPTED;
 }

@@ -5,7 +5,7 @@
  * It is single-threaded, and the caller supplies a monotonic time. Section numbers refer to RFC
  * 5880.
  *
- * Drain the RX queue with sl_bfd_receive() before calling sl_bfd_fire(). A late call is treated as
+ * Drain the RX queue with sl_bfd_receive() before calling sl_bfd_run_timers(). A late call is treated as
  * a local stall, which extends the Detection Time.
  *
  * Demand mode (6.6) is honored but never requested.
@@ -51,7 +51,7 @@ struct sl_bfd_host {
     /* Called when the session state or the peer's parameters change. */
     void (*changed)(void *context, const struct sl_bfd_status *status);
     /* Optional. Called when a session enters or leaves Up, including on removal. */
-    void (*on_transition)(void *context, const struct sl_bfd_turn *transition);
+    void (*on_transition)(void *context, const struct sl_bfd_transition *transition);
 };
 
 /*
@@ -110,20 +110,20 @@ enum sl_bfd_drop sl_bfd_receive_echo(struct sl_bfd_sessions *sessions, const uin
  * Extend all detection timers by a stall that the table cannot detect, such as an unpolled RX
  * queue.
  */
-void sl_bfd_excuse(struct sl_bfd_sessions *sessions, uint64_t lost_ns);
+void sl_bfd_report_stall(struct sl_bfd_sessions *sessions, uint64_t lost_ns);
 
 /*
  * Advance the clock without running timers, so that a deliberate delay is not treated as a stall.
  */
-void sl_bfd_note_time(struct sl_bfd_sessions *sessions, uint64_t now_ns);
+void sl_bfd_advance_clock(struct sl_bfd_sessions *sessions, uint64_t now_ns);
 
 /* The filter for the threads that receive packets. Its address is constant. */
 const struct sl_bfd_filter *sl_bfd_filter(const struct sl_bfd_sessions *sessions);
 
-/* Return when to call sl_bfd_fire() next, or UINT64_MAX if no timer is set. */
+/* Return when to call sl_bfd_run_timers() next, or UINT64_MAX if no timer is set. */
 uint64_t sl_bfd_deadline_ns(const struct sl_bfd_sessions *sessions);
 
 /* Run up to SL_BFD_FIRE_MAX expired timers. */
-void sl_bfd_fire(struct sl_bfd_sessions *sessions, uint64_t now_ns);
+void sl_bfd_run_timers(struct sl_bfd_sessions *sessions, uint64_t now_ns);
 
 __END_DECLS

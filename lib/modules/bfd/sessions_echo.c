@@ -22,7 +22,7 @@
  */
 static uint32_t negotiated_echo_us(const struct sl_bfd_sessions *t, const struct sl_bfd_session *s)
 {
-    const struct sl_bfd_path path = sl_bfd_path_out(s);
+    const struct sl_bfd_path path = sl_bfd_tx_path(s);
     uint32_t own_us = s->config.echo_tx_us, other_us = s->status.remote.min_echo_rx_us;
     if (t->host.send_echo == NULL || path.is_multihop || s->status.state != SL_BFD_UP ||
         own_us == 0 || other_us == 0 || sl_ip_is_link_local(path.local))
@@ -31,7 +31,7 @@ static uint32_t negotiated_echo_us(const struct sl_bfd_sessions *t, const struct
 }
 
 /* Send at the slow rate until the first echo returns. */
-bool sl_bfd_plan_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
+bool sl_bfd_schedule_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     uint32_t allowed = negotiated_echo_us(t, s), interval = allowed;
     if (allowed == 0 || s->status.echo_us != 0)
@@ -56,7 +56,7 @@ static uint64_t compute_echo_tag(const struct sl_bfd_sessions *t, const uint8_t 
 
 static void send_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
-    const struct sl_bfd_path path = sl_bfd_path_out(s);
+    const struct sl_bfd_path path = sl_bfd_tx_path(s);
     const struct sl_endpoint own = sl_endpoint_v6(path.local, SL_BFD_PORT_ECHO);
     const struct sl_bfd_echo_head head = {
         .from = own, .to = own, .ttl = SL_BFD_TTL_DIRECT, .interface = s->config.path.interface};
@@ -84,10 +84,10 @@ static uint64_t echo_deadline_ns(const struct sl_bfd_sessions *t, const struct s
                              : UINT64_MAX;
 }
 
-void sl_bfd_fire_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
+void sl_bfd_on_echo_timer(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns)
 {
     if (now_ns >= echo_deadline_ns(t, s)) {
-        sl_bfd_enter(t, s, SL_BFD_DOWN, SL_BFD_DIAGNOSTIC_ECHO_FAILED, now_ns);
+        sl_bfd_set_state(t, s, SL_BFD_DOWN, SL_BFD_DIAGNOSTIC_ECHO_FAILED, now_ns);
         sl_bfd_send(t, s, now_ns);
         return;
     }
@@ -113,7 +113,7 @@ static enum sl_bfd_drop handle_returned_echo(struct sl_bfd_sessions *t, struct s
     uint32_t ahead = number - e->received; /* modulo 2^32 */
     if (e->interval_us == 0 || ahead == 0 || ahead > e->sent - e->received)
         return SL_BFD_DROP_ECHO_OLD;
-    sl_bfd_note_time(t, now_ns);
+    sl_bfd_advance_clock(t, now_ns);
     e->received = number;
     e->last_rx_ns = now_ns;
     e->stalled_ns = t->stalled_ns;
@@ -123,7 +123,7 @@ static enum sl_bfd_drop handle_returned_echo(struct sl_bfd_sessions *t, struct s
         s->status.echo_us = negotiated_echo_us(t, s);
         sl_bfd_set_intervals(t, s, now_ns);
     }
-    return SL_BFD_TAKEN;
+    return SL_BFD_ACCEPTED;
 }
 
 /* ---- Loopback of the peer's echoes ---- */
@@ -176,12 +176,12 @@ static enum sl_bfd_drop loop_back_echo(struct sl_bfd_sessions *t, const uint8_t 
     if (!admit_peer_echo(s, now_ns))
         return SL_BFD_DROP_ECHO_FAST;
     if (!t->host.alloc_buffer(t->host.context, &buffer))
-        return SL_BFD_TAKEN; /* the host counts the allocation failure */
+        return SL_BFD_ACCEPTED; /* the host counts the allocation failure */
     head.ttl--;              /* FRR recognizes returned packets by their TTL */
     head.interface = s->config.path.interface;
     memcpy(buffer.bytes, bytes, length_bytes);
     t->host.send_echo(t->host.context, &buffer, length_bytes, s->config.path.remote, &head);
-    return SL_BFD_TAKEN;
+    return SL_BFD_ACCEPTED;
 }
 
 enum sl_bfd_drop sl_bfd_receive_echo(struct sl_bfd_sessions *t, const uint8_t *bytes,

@@ -69,7 +69,7 @@ struct sl_bfd_sessions {
     uint64_t called_ns;  /* time of the last clock update */
 };
 
-static inline bool sl_bfd_has_any_local(const struct sl_bfd_path *path)
+static inline bool sl_bfd_has_wildcard_local(const struct sl_bfd_path *path)
 {
     static const uint8_t any[16] = {0};
     return memcmp(path->local, any, sizeof(any)) == 0;
@@ -78,7 +78,7 @@ static inline bool sl_bfd_has_any_local(const struct sl_bfd_path *path)
 /* Return true if `address` matches the path's local address or wildcard. */
 static inline bool sl_bfd_is_local(const struct sl_bfd_path *own, const uint8_t address[16])
 {
-    return sl_bfd_has_any_local(own) || memcmp(own->local, address, sizeof(own->local)) == 0;
+    return sl_bfd_has_wildcard_local(own) || memcmp(own->local, address, sizeof(own->local)) == 0;
 }
 
 /* Return the single-hop session with this peer, or NULL. */
@@ -86,7 +86,7 @@ struct sl_bfd_session *sl_bfd_find_neighbor(const struct sl_bfd_sessions *t,
                                             const uint8_t remote[16]);
 
 /* Change state, update the intervals, and notify the host. The caller sends the packet. */
-void sl_bfd_enter(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
+void sl_bfd_set_state(struct sl_bfd_sessions *t, struct sl_bfd_session *s, enum sl_bfd_state state,
                   enum sl_bfd_diagnostic diagnostic, uint64_t now_ns);
 
 /* Applies the configured intervals, as far as the state allows it. */
@@ -96,13 +96,13 @@ void sl_bfd_set_intervals(struct sl_bfd_sessions *t, struct sl_bfd_session *s, u
 void sl_bfd_send(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
 
 /* Return the path for outgoing packets, with a wildcard local address resolved. */
-struct sl_bfd_path sl_bfd_path_out(const struct sl_bfd_session *s);
+struct sl_bfd_path sl_bfd_tx_path(const struct sl_bfd_session *s);
 
 /* Update the Echo interval and timer. Return true if Echo is used for failure detection. */
-bool sl_bfd_plan_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
+bool sl_bfd_schedule_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
 
 /* Handle the Echo timer: send the next echo, or bring the session down on timeout. */
-void sl_bfd_fire_echo(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
+void sl_bfd_on_echo_timer(struct sl_bfd_sessions *t, struct sl_bfd_session *s, uint64_t now_ns);
 
 /* Apply jitter to an interval and return it in ns. */
 uint64_t sl_bfd_jittered_ns(struct sl_bfd_sessions *t, uint32_t interval_us);

@@ -36,7 +36,7 @@ enum sl_fastprobe_state {
 };
 
 /* Per-neighbor statistics. The engine writes them, and other threads use relaxed loads. */
-struct sl_fastprobe_figures {
+struct sl_fastprobe_stats {
     uint64_t id;
     uint64_t state;         /* enum sl_fastprobe_state */
     uint64_t round_trip_ns; /* median of the last 32 samples, or 0 until there are enough */
@@ -50,7 +50,7 @@ enum sl_fastprobe_state sl_fastprobe_state(const struct sl_engine *engine, uint6
 
 /* Copy the statistics of all neighbors and return how many. Thread-safe. */
 uint32_t sl_fastprobe_list(const struct sl_engine *engine,
-                           struct sl_fastprobe_figures out[SL_FASTPROBE_MAX]);
+                           struct sl_fastprobe_stats out[SL_FASTPROBE_MAX]);
 
 /* Returns a name such as "up". */
 const char *sl_fastprobe_state_name(enum sl_fastprobe_state state);
@@ -60,10 +60,10 @@ const char *sl_fastprobe_state_name(enum sl_fastprobe_state state);
  * probes may use a quarter of the limit, and at most half of one worker's part in case they all
  * arrive on one queue.
  */
-uint64_t sl_fastprobe_cap_bytes(const struct sl_fastprobe_config *config, uint32_t count);
+uint64_t sl_fastprobe_min_bandwidth(const struct sl_fastprobe_config *config, uint32_t count);
 
 struct sl_node_neighbor {
-    struct sl_fastprobe_figures figures;
+    struct sl_fastprobe_stats figures;
     uint64_t interval_ns;
     char name[SL_NAME_BYTES_MAX + 1]; /* empty if the member has been reaped */
 };

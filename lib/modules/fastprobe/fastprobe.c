@@ -77,14 +77,14 @@ static void fastprobe_stop(struct sl_engine *e, struct sl_fastprobe_peer *p)
 static struct sl_endpoint next_address(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     const uint32_t other = p->endpoint.plane ^ 1u;
-    if (e->planes == NULL || !sl_view_is_validated_in(e->view, p->slot, other) ||
+    if (e->planes == NULL || !sl_view_is_validated_in_plane(e->view, p->slot, other) ||
         sl_paths_is_down(&e->planes->paths, p->slot, other))
         return sl_engine_endpoint(e, p->slot);
-    if (!p->has_switched && sl_fastprobe_has_missed(e, p)) {
+    if (!p->has_switched && sl_fastprobe_is_ack_overdue(e, p)) {
         p->has_switched = true;
         p->missed_plane = (uint8_t)p->endpoint.plane;
     }
-    const struct sl_endpoint at = sl_engine_endpoint_in(e, p->slot, other);
+    const struct sl_endpoint at = sl_engine_plane_endpoint(e, p->slot, other);
     return sl_endpoint_is_set(&at) ? at : sl_engine_endpoint(e, p->slot);
 }
 
@@ -114,20 +114,20 @@ static bool send_ping(struct sl_engine *e, struct sl_fastprobe_peer *p)
     if (e->is_revoked || !sl_endpoint_is_set(&p->endpoint))
         return false;
     if (!sl_view_is_validated(e->view, p->slot) &&
-        (sl_silent_addresses_is_crowded(&e->addr_limiter, &p->endpoint, e->now_ns) ||
-         !sl_silent_addresses_ping(&e->addr_limiter, &p->endpoint, e->now_ns, false)))
+        (sl_addr_limiter_is_contested(&e->addr_limiter, &p->endpoint, e->now_ns) ||
+         !sl_addr_limiter_admit_ping(&e->addr_limiter, &p->endpoint, e->now_ns, false)))
         return true;
     struct sl_fastprobe_ping *ping = &p->pings[p->quality.sent % SL_QUALITY_PINGS];
     uint32_t ping_slot = (uint32_t)(ping - p->pings);
-    uint32_t number = sl_answers_number(e, PING_IDS, index * SL_QUALITY_PINGS + ping_slot);
-    if (!sl_engine_begin(e, SL_FRAME_PING, number | sl_answers_way(e, p->slot), &buffer, &length))
+    uint32_t number = sl_reply_auth_generate_number(e, PING_IDS, index * SL_QUALITY_PINGS + ping_slot);
+    if (!sl_engine_alloc_frame(e, SL_FRAME_PING, number | sl_reply_auth_key_flag(e, p->slot), &buffer, &length))
         return false;
     const struct sl_probe_body body = {p->id, e->self_id, sl_view_slot_word(e->view, p->slot)};
     sl_probe_body_write(buffer.bytes, &body);
-    sl_engine_send_for(e, &buffer, length, SL_CLASS_PROBE, &p->endpoint, p->id);
+    sl_engine_send_to_member(e, &buffer, length, SL_CLASS_PROBE, &p->endpoint, p->id);
     *ping =
         (struct sl_fastprobe_ping){e->now_ns, number, p->is_boosted, (uint8_t)p->endpoint.plane};
-    sl_quality_sent(&p->quality);
+    sl_quality_record_ping(&p->quality);
     update_boost_credit(e->fastprobe, p);
     SL_STAT(e, fastprobe_pings);
     return true;
@@ -140,7 +140,7 @@ static uint64_t next_ping_ns(struct sl_engine *e, struct sl_fastprobe_peer *p, u
              tick_ns = interval_ns / TICKS_PER_INTERVAL;
     bool is_doubtful =
         sl_fastprobe_is_up(e->fastprobe, p) &&
-        (sl_fastprobe_has_missed(e, p) || sl_quality_is_in_doubt(&p->quality, e->now_ns));
+        (sl_fastprobe_is_ack_overdue(e, p) || sl_quality_has_unconfirmed_loss(&p->quality, e->now_ns));
     set_boosted(e->fastprobe, p, is_doubtful && may_boost_rate(e->fastprobe, p));
     if (p->is_boosted) {
         interval_ns /= BOOST_FACTOR;
@@ -156,18 +156,18 @@ static void on_neighbor_timer(struct sl_engine *e, uint32_t index)
     struct sl_fastprobe_peer *p = &e->fastprobe->peers[index];
     if (e->phase >= SL_PHASE_LEAVING)
         return;
-    sl_fastprobe_look(e, p);
+    sl_fastprobe_check_timeout(e, p);
     if (p->id == 0) /* the accusation caused the entry to be freed */
         return;
     if (e->now_ns >= p->next_ns) {
         if (!send_ping(e, p))
-            sl_fastprobe_excuse(e, p, e->now_ns);
+            sl_fastprobe_restart_timeout(e, p, e->now_ns);
         /* PINGs that a stall has prevented are not sent later. */
         p->next_ns = next_ping_ns(e, p, p->next_ns);
         if (p->next_ns <= e->now_ns)
             p->next_ns = next_ping_ns(e, p, e->now_ns);
     }
-    uint64_t down_ns = sl_fastprobe_down_ns(e, p);
+    uint64_t down_ns = sl_fastprobe_deadline_ns(e, p);
     sl_timer_set(&e->timers, &p->timer, down_ns < p->next_ns ? down_ns : p->next_ns);
 }
 
@@ -175,7 +175,7 @@ static void on_neighbor_timer(struct sl_engine *e, uint32_t index)
 static struct sl_fastprobe_ping *match_ack(struct sl_engine *e, const struct sl_input *input,
                                            struct sl_fastprobe_peer **peer)
 {
-    uint32_t number = sl_answers_asked(e, input), entry = number % PING_IDS;
+    uint32_t number = sl_reply_auth_request_number(e, input), entry = number % PING_IDS;
     if (e->fastprobe == NULL || number == 0)
         return NULL;
     struct sl_fastprobe_peer *p = &e->fastprobe->peers[entry / SL_QUALITY_PINGS];
@@ -194,10 +194,10 @@ static struct sl_fastprobe_ping *match_ack(struct sl_engine *e, const struct sl_
 /* Record an ACK on `plane`. Test the other path if it missed an ACK or is not yet validated. */
 static void record_plane_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, uint32_t plane)
 {
-    sl_planes_heard(e, p->slot, plane);
+    sl_planes_record_reply(e, p->slot, plane);
     if (p->has_switched && p->missed_plane != plane &&
         !sl_paths_is_down(&e->planes->paths, p->slot, p->missed_plane))
-        sl_path_tests_begin(e, p->slot, p->missed_plane, SL_TEST_DOUBT);
+        sl_path_tests_start(e, p->slot, p->missed_plane, SL_TEST_VERIFY);
     else
         sl_path_tests_validate(e, p->slot, plane ^ 1);
     p->has_switched = false;
@@ -224,7 +224,7 @@ static void load_config(struct sl_engine *e)
 {
     struct sl_fastprobe *fastprobe = e->fastprobe;
     const struct sl_fastprobe_config *c = fastprobe->config;
-    uint64_t one_bytes = sl_fastprobe_cap_bytes(c, 1);
+    uint64_t one_bytes = sl_fastprobe_min_bandwidth(c, 1);
     uint64_t capacity = e->config.bandwidth_limit / one_bytes;
     fastprobe->capacity = capacity < SL_FASTPROBE_MAX ? (uint32_t)capacity : SL_FASTPROBE_MAX;
     for (uint32_t i = 0; i < c->name_count; i++)
@@ -250,7 +250,7 @@ static bool is_in_local_zone(const struct sl_engine *e, uint32_t slot)
 
 static bool has_tag(const struct sl_engine *e, uint64_t id)
 {
-    const struct sl_owned *o = sl_owned_of(e, SL_STORE_SOFT);
+    const struct sl_items *o = sl_items_get_store(e, SL_STORE_SOFT);
     const char *tag = e->fastprobe->config->tag, *equals = strchr(tag, '=');
     if (o == NULL || equals == NULL)
         return false;
@@ -261,8 +261,8 @@ static bool has_tag(const struct sl_engine *e, uint64_t id)
     uint32_t slot = sl_store_find(&o->store, item_id, &word);
     if (slot == SL_SLOT_NONE || word & SL_ITEM_DELETED)
         return false;
-    const struct sl_owned_cold *cold = sl_owned_cold(o, slot, item_id, word);
-    if (cold->has_ttl && sl_owned_left_ms(cold, e->now_ns) == 0) /* the tag is just being deleted */
+    const struct sl_items_cold *cold = sl_items_cold(o, slot, item_id, word);
+    if (cold->has_ttl && sl_items_ttl_left_ms(cold, e->now_ns) == 0) /* the tag is just being deleted */
         return false;
     return cold->value_bytes == strlen(equals + 1) &&
            memcmp(cold->text + cold->key_bytes, equals + 1, cold->value_bytes) == 0;
@@ -292,7 +292,7 @@ static void set_dead(struct sl_fastprobe *fastprobe, struct sl_fastprobe_peer *p
 
 static void free_neighbor(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
-    struct sl_fastprobe_figures *f = sl_fastprobe_figures_of(e->fastprobe, p);
+    struct sl_fastprobe_stats *f = sl_fastprobe_peer_stats(e->fastprobe, p);
     fastprobe_stop(e, p);
     sl_fastprobe_set_state(e, p, SL_FASTPROBE_NONE);
     uint64_t *const fields[] = {&f->id, &f->round_trip_ns, &f->usual_ns, &f->lost_ppm, &f->flaps};
@@ -373,7 +373,7 @@ static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word,
     struct sl_fastprobe_peer *p = find_neighbor(e, slot);
     if (p == NULL)
         return;
-    sl_fastprobe_gone(e, p);
+    sl_fastprobe_on_member_gone(e, p);
     fastprobe_stop(e, p);
     set_dead(e->fastprobe, p, true);
     if (word == 0 || sl_word_status(word) == SL_LEFT)
@@ -381,10 +381,10 @@ static void on_member_changed(struct sl_engine *e, uint32_t slot, uint64_t word,
     rescan_if_skipped(e);
 }
 
-static void on_key_changed(struct sl_engine *e, const struct sl_owned_change *change)
+static void on_key_changed(struct sl_engine *e, const struct sl_items_change *change)
 {
-    const struct sl_owned_cold *cold = change->cold;
-    if (e->fastprobe == NULL || !sl_soft_is_under(cold->text, cold->key_bytes, SL_TAG_PREFIX))
+    const struct sl_items_cold *cold = change->cold;
+    if (e->fastprobe == NULL || !sl_key_has_prefix(cold->text, cold->key_bytes, SL_TAG_PREFIX))
         return;
     uint64_t word;
     uint32_t slot = sl_view_find(e->view, cold->originator_id, &word);
@@ -436,7 +436,7 @@ static uint64_t load_relaxed(const uint64_t *field)
 enum sl_fastprobe_state sl_fastprobe_state(const struct sl_engine *e, uint64_t id)
 {
     for (uint32_t i = 0; e->fastprobe != NULL && id != 0 && i < SL_FASTPROBE_MAX; i++) {
-        const struct sl_fastprobe_figures *f = &e->fastprobe->figures[i];
+        const struct sl_fastprobe_stats *f = &e->fastprobe->figures[i];
         if (__atomic_load_n(&f->id, __ATOMIC_ACQUIRE) == id)
             return (enum sl_fastprobe_state)load_relaxed(&f->state);
     }
@@ -444,15 +444,15 @@ enum sl_fastprobe_state sl_fastprobe_state(const struct sl_engine *e, uint64_t i
 }
 
 uint32_t sl_fastprobe_list(const struct sl_engine *e,
-                           struct sl_fastprobe_figures out[SL_FASTPROBE_MAX])
+                           struct sl_fastprobe_stats out[SL_FASTPROBE_MAX])
 {
     uint32_t count = 0;
     for (uint32_t i = 0; e->fastprobe != NULL && i < SL_FASTPROBE_MAX; i++) {
-        const struct sl_fastprobe_figures *f = &e->fastprobe->figures[i];
+        const struct sl_fastprobe_stats *f = &e->fastprobe->figures[i];
         uint64_t id = __atomic_load_n(&f->id, __ATOMIC_ACQUIRE);
         if (id == 0)
             continue;
-        out[count++] = (struct sl_fastprobe_figures){id,
+        out[count++] = (struct sl_fastprobe_stats){id,
                                                      load_relaxed(&f->state),
                                                      load_relaxed(&f->round_trip_ns),
                                                      load_relaxed(&f->usual_ns),
@@ -478,7 +478,7 @@ static uint32_t bandwidth_divisor(const struct sl_fastprobe_config *fastprobe)
     return fastprobe->lanes * 2 > FASTPROBE_CAP_SHARE ? fastprobe->lanes * 2 : FASTPROBE_CAP_SHARE;
 }
 
-uint64_t sl_fastprobe_cap_bytes(const struct sl_fastprobe_config *fastprobe, uint32_t count)
+uint64_t sl_fastprobe_min_bandwidth(const struct sl_fastprobe_config *fastprobe, uint32_t count)
 {
     /* Intervals are shorter by an eighth on average. */
     return bandwidth_divisor(fastprobe) * count * FASTPROBE_BYTES * 1000 * MS /
@@ -507,13 +507,13 @@ static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_s
     if (error)
         return error;
     uint32_t count = fastprobe->name_count > 0 ? fastprobe->name_count : 1;
-    uint64_t required = sl_fastprobe_cap_bytes(fastprobe, count);
+    uint64_t required = sl_fastprobe_min_bandwidth(fastprobe, count);
     bool is_joining = c->bandwidth_limit >= required;
     uint32_t cap = is_joining ? c->join_bandwidth_limit : c->bandwidth_limit;
     if (cap >= required || c->bandwidth_limit == SL_BANDWIDTH_UNLIMITED)
         return 0;
     char interval[32], share[64];
-    sl_bound_write(interval, sizeof(interval), fastprobe->interval_ns, SL_BOUND_TIME);
+    sl_bound_format(interval, sizeof(interval), fastprobe->interval_ns, SL_BOUND_TIME);
     format_limit_reason(share, sizeof(share), fastprobe);
     snprintf(errbuf, errbuf_size,
              "%s is %" PRIu32 ", must be at least %" PRIu64 ": probing %" PRIu32
@@ -524,13 +524,13 @@ static int check_config(const struct sl_config *c, char *errbuf, size_t errbuf_s
 }
 
 static bool create_module(struct sl_engine *e, struct sl_arena *arena,
-                          const struct sl_owned_shared *shared)
+                          const struct sl_items_shared *shared)
 {
     (void)shared;
     const struct sl_fastprobe_config *c = e->config.fastprobe;
     if (c == NULL)
         return true;
-    struct sl_fastprobe *fastprobe = sl_arena_take(arena, 1, sizeof(*fastprobe));
+    struct sl_fastprobe *fastprobe = sl_arena_alloc(arena, 1, sizeof(*fastprobe));
     struct sl_slot_map map;
     sl_slot_map_create(&map, arena, SL_FASTPROBE_MAX);
     if (fastprobe == NULL) /* a dry run */
@@ -539,8 +539,8 @@ static bool create_module(struct sl_engine *e, struct sl_arena *arena,
     fastprobe->config = c;
     fastprobe->map = map;
     for (uint32_t i = 0; i < SL_FASTPROBE_MAX; i++)
-        sl_module_timer(&fastprobe->peers[i].timer, SL_MODULE_fastprobe, i);
-    sl_module_timer(&fastprobe->scan_timer, SL_MODULE_fastprobe, SCAN_TIMER);
+        sl_module_timer_init(&fastprobe->peers[i].timer, SL_MODULE_fastprobe, i);
+    sl_module_timer_init(&fastprobe->scan_timer, SL_MODULE_fastprobe, SCAN_TIMER);
     load_config(e);
     return true;
 }
@@ -570,21 +570,21 @@ static bool handle_ack(struct sl_engine *e, const struct sl_input *input)
     struct sl_fastprobe_ping *ping = match_ack(e, input, &p);
     if (ping == NULL)
         return false;
-    sl_budget_answered(e, input);
-    if (!sl_answers_count(e, p->slot, input))
+    sl_budget_charge_reply(e, input);
+    if (!sl_reply_auth_accept(e, p->slot, input))
         return true;
     if (!sl_view_is_validated(e->view, p->slot))
-        sl_member_validate(e, p->id, &p->endpoint);
+        sl_member_validate_address(e, p->id, &p->endpoint);
     if (e->planes != NULL)
         record_plane_ack(e, p, ping->plane);
     uint64_t rtt_ns = input->received_ns > ping->sent_ns ? input->received_ns - ping->sent_ns : 0;
     uint64_t age = (p->quality.sent - 1 - (uint64_t)(ping - p->pings)) % SL_QUALITY_PINGS;
     ping->number = 0;
-    sl_round_trip_note(&p->round_trip, rtt_ns);
-    if (sl_quality_answered(&p->quality, p->quality.sent - 1 - age, ping->is_boosted ? 0 : rtt_ns,
+    sl_round_trip_add_sample(&p->round_trip, rtt_ns);
+    if (sl_quality_record_ack(&p->quality, p->quality.sent - 1 - age, ping->is_boosted ? 0 : rtt_ns,
                             e->now_ns))
         SL_STAT(e, fastprobe_lost);
-    sl_fastprobe_heard(e, p, rtt_ns, input->body.probe.target_word);
+    sl_fastprobe_on_ack(e, p, rtt_ns, input->body.probe.target_word);
     return true;
 }
 
@@ -594,7 +594,7 @@ const struct sl_module sl_fastprobe_module = {
     .create = create_module,
     .start = start_module,
     .fire = on_timer,
-    .take_ack = handle_ack,
+    .consume_ack = handle_ack,
     .member_changed = on_member_changed,
     .key_changed = on_key_changed,
 };

@@ -60,16 +60,16 @@ struct sl_fastprobe {
     bool needs_rescan;  /* something changed during the scan */
 
     /* parallel to `peers`; free if id is 0 */
-    struct sl_fastprobe_figures figures[SL_FASTPROBE_MAX];
+    struct sl_fastprobe_stats figures[SL_FASTPROBE_MAX];
 };
 
-static inline struct sl_fastprobe_figures *
-sl_fastprobe_figures_of(struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
+static inline struct sl_fastprobe_stats *
+sl_fastprobe_peer_stats(struct sl_fastprobe *fastprobe, const struct sl_fastprobe_peer *p)
 {
     return &fastprobe->figures[p - fastprobe->peers];
 }
 
-static inline enum sl_fastprobe_state sl_fastprobe_state_of(const struct sl_fastprobe *fastprobe,
+static inline enum sl_fastprobe_state sl_fastprobe_peer_state(const struct sl_fastprobe *fastprobe,
                                                             const struct sl_fastprobe_peer *p)
 {
     return (enum sl_fastprobe_state)fastprobe->figures[p - fastprobe->peers].state;
@@ -78,6 +78,6 @@ static inline enum sl_fastprobe_state sl_fastprobe_state_of(const struct sl_fast
 static inline bool sl_fastprobe_is_up(const struct sl_fastprobe *fastprobe,
                                       const struct sl_fastprobe_peer *p)
 {
-    enum sl_fastprobe_state state = sl_fastprobe_state_of(fastprobe, p);
+    enum sl_fastprobe_state state = sl_fastprobe_peer_state(fastprobe, p);
     return state == SL_FASTPROBE_UP || state == SL_FASTPROBE_DEGRADED;
 }

@@ -18,7 +18,7 @@
 
 #define SLOWER_NS 200000u /* a slow path exceeds twice the baseline RTT by this much */
 
-void sl_quality_sent(struct sl_quality *q)
+void sl_quality_record_ping(struct sl_quality *q)
 {
     q->acked <<= 1;
     q->sent++;
@@ -85,7 +85,7 @@ static void record_rtt(struct sl_quality *q, uint64_t rtt_ns)
     q->usual_ns = (q->usual_ns * (slowness - 1) + q->median_ns + slowness / 2) / slowness;
 }
 
-bool sl_quality_answered(struct sl_quality *q, uint64_t number, uint64_t rtt_ns, uint64_t now_ns)
+bool sl_quality_record_ack(struct sl_quality *q, uint64_t number, uint64_t rtt_ns, uint64_t now_ns)
 {
     if (number >= q->sent || q->sent - number > SL_QUALITY_PINGS)
         return false;
@@ -98,23 +98,23 @@ bool sl_quality_answered(struct sl_quality *q, uint64_t number, uint64_t rtt_ns,
     q->mark_ns = now_ns;
     if (!found)
         return false;
-    q->is_lossy |= sl_quality_is_in_doubt(q, now_ns);
+    q->is_lossy |= sl_quality_has_unconfirmed_loss(q, now_ns);
     q->lost_ns = now_ns;
     return true;
 }
 
-bool sl_quality_is_in_doubt(const struct sl_quality *q, uint64_t now_ns)
+bool sl_quality_has_unconfirmed_loss(const struct sl_quality *q, uint64_t now_ns)
 {
     return !q->is_lossy && q->lost_ns != 0 && now_ns - q->lost_ns < CONFIRM_NS;
 }
 
-void sl_quality_look(struct sl_quality *q, uint64_t now_ns)
+void sl_quality_expire_loss(struct sl_quality *q, uint64_t now_ns)
 {
     if (q->is_lossy && now_ns - q->lost_ns >= CLEAN_NS)
         q->is_lossy = false;
 }
 
-void sl_quality_skip(struct sl_quality *q)
+void sl_quality_ignore_outstanding(struct sl_quality *q)
 {
     q->next_to_classify = q->sent + 1;
 }

@@ -42,14 +42,14 @@ static uint64_t time_without_ack_ns(const struct sl_engine *e, const struct sl_f
     return all_ns > stalled_ns ? all_ns - stalled_ns : 0;
 }
 
-bool sl_fastprobe_has_missed(const struct sl_engine *e, const struct sl_fastprobe_peer *p)
+bool sl_fastprobe_is_ack_overdue(const struct sl_engine *e, const struct sl_fastprobe_peer *p)
 {
     const struct sl_fastprobe_config *c = e->fastprobe->config;
     return time_without_ack_ns(e, p) >=
            detection_time_ns(e, p) - (c->multiplier - 1) * c->interval_ns;
 }
 
-uint64_t sl_fastprobe_down_ns(const struct sl_engine *e, const struct sl_fastprobe_peer *p)
+uint64_t sl_fastprobe_deadline_ns(const struct sl_engine *e, const struct sl_fastprobe_peer *p)
 {
     uint64_t silence_ns = time_without_ack_ns(e, p), timeout_ns = detection_time_ns(e, p);
     if (!sl_fastprobe_is_up(e->fastprobe, p))
@@ -72,13 +72,13 @@ void sl_fastprobe_set_state(struct sl_engine *e, struct sl_fastprobe_peer *p,
         [SL_FASTPROBE_DEGRADED] = &e->stats.fastprobe_degraded,
         [SL_FASTPROBE_DOWN] = &e->stats.fastprobe_down,
     };
-    enum sl_fastprobe_state before = sl_fastprobe_state_of(e->fastprobe, p);
+    enum sl_fastprobe_state before = sl_fastprobe_peer_state(e->fastprobe, p);
     if (counts[before] != NULL)
         sl_count(counts[before], UINT64_MAX);
     if (counts[state] != NULL)
         sl_count(counts[state], 1);
-    store_relaxed(&sl_fastprobe_figures_of(e->fastprobe, p)->state, state);
-    sl_engine_note_member(e, p->slot);
+    store_relaxed(&sl_fastprobe_peer_stats(e->fastprobe, p)->state, state);
+    sl_engine_mark_member_dirty(e, p->slot);
 }
 
 /* `reason` is set only for NEIGHBOR_DEGRADED. */
@@ -109,13 +109,13 @@ static void suspect_neighbor(struct sl_engine *e, const struct sl_fastprobe_peer
     const struct sl_fastprobe_config *c = e->fastprobe->config;
     if (sl_engine_is_isolated(e, e->now_ns - (c->multiplier - 1) * c->interval_ns))
         (void)sl_probe_start(e, p->slot, SL_PROBE_ROUND, word);
-    else if (sl_zone_rule_lets_accuse(e, p->slot, word, p->silent_since_ns, false))
-        sl_suspicion_raise_own(e, p->slot, word);
+    else if (sl_zone_admit_accusation(e, p->slot, word, p->silent_since_ns, false))
+        sl_suspicion_raise_local(e, p->slot, word);
 }
 
 static void mark_down(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
-    struct sl_fastprobe_figures *figures = sl_fastprobe_figures_of(e->fastprobe, p);
+    struct sl_fastprobe_stats *figures = sl_fastprobe_peer_stats(e->fastprobe, p);
     uint64_t hold_ns = detection_time_ns(e, p) << p->backoff;
     p->hold_ns = e->now_ns + (hold_ns < HOLD_NS_MAX ? hold_ns : HOLD_NS_MAX);
     p->backoff += hold_ns < HOLD_NS_MAX;
@@ -130,12 +130,12 @@ static void mark_down(struct sl_engine *e, struct sl_fastprobe_peer *p)
 static void mark_up(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     p->up_ns = e->now_ns;
-    sl_quality_skip(&p->quality);
+    sl_quality_ignore_outstanding(&p->quality);
     sl_fastprobe_set_state(e, p, SL_FASTPROBE_UP);
     emit_neighbor_event(e, p, SL_EVENT_NEIGHBOR_UP, NULL);
 }
 
-void sl_fastprobe_gone(struct sl_engine *e, struct sl_fastprobe_peer *p)
+void sl_fastprobe_on_member_gone(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     if (sl_fastprobe_is_up(e->fastprobe, p))
         mark_down(e, p);
@@ -145,7 +145,7 @@ static void update_degraded_state(struct sl_engine *e, struct sl_fastprobe_peer 
 {
     const struct sl_quality *q = &p->quality;
     bool is_bad = q->is_lossy || q->is_slow;
-    if (is_bad == (sl_fastprobe_state_of(e->fastprobe, p) == SL_FASTPROBE_DEGRADED))
+    if (is_bad == (sl_fastprobe_peer_state(e->fastprobe, p) == SL_FASTPROBE_DEGRADED))
         return;
     sl_fastprobe_set_state(e, p, is_bad ? SL_FASTPROBE_DEGRADED : SL_FASTPROBE_UP);
     if (is_bad)
@@ -175,21 +175,21 @@ static void reset_detection_timer(struct sl_engine *e, struct sl_fastprobe_peer 
     p->stalled_ns = e->fastprobe->stalled_ns;
 }
 
-void sl_fastprobe_excuse(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns)
+void sl_fastprobe_restart_timeout(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t from_ns)
 {
     if (p->restarts == RESTARTS_MAX)
         return;
     p->restarts++;
     reset_detection_timer(e, p, from_ns);
-    sl_quality_skip(&p->quality);
+    sl_quality_ignore_outstanding(&p->quality);
 }
 
-void sl_fastprobe_look(struct sl_engine *e, struct sl_fastprobe_peer *p)
+void sl_fastprobe_check_timeout(struct sl_engine *e, struct sl_fastprobe_peer *p)
 {
     uint64_t stalled_ns = e->detect->stalled_ns;
     account_late_step(e);
     if (stalled_ns > p->silent_since_ns)
-        sl_fastprobe_excuse(e, p, stalled_ns);
+        sl_fastprobe_restart_timeout(e, p, stalled_ns);
     uint64_t silence_ns = time_without_ack_ns(e, p);
     if (silence_ns < detection_time_ns(e, p))
         return;
@@ -197,7 +197,7 @@ void sl_fastprobe_look(struct sl_engine *e, struct sl_fastprobe_peer *p)
     if (sl_fastprobe_is_up(e->fastprobe, p)) {
         mark_down(e, p);
         suspect_neighbor(e, p);
-    } else if (sl_fastprobe_state_of(e->fastprobe, p) == SL_FASTPROBE_STARTING &&
+    } else if (sl_fastprobe_peer_state(e->fastprobe, p) == SL_FASTPROBE_STARTING &&
                silence_ns >= (sl_view_is_validated(e->view, p->slot) ? FIRST_ACK_TIMEOUT_NS
                                                                      : UNVALIDATED_NS)) {
         mark_down(e, p); /* others may reach it, so it is not accused */
@@ -206,13 +206,13 @@ void sl_fastprobe_look(struct sl_engine *e, struct sl_fastprobe_peer *p)
 
 static void publish_quality(struct sl_engine *e, const struct sl_fastprobe_peer *p)
 {
-    struct sl_fastprobe_figures *figures = sl_fastprobe_figures_of(e->fastprobe, p);
+    struct sl_fastprobe_stats *figures = sl_fastprobe_peer_stats(e->fastprobe, p);
     store_relaxed(&figures->round_trip_ns, p->quality.median_ns);
     store_relaxed(&figures->usual_ns, p->quality.usual_ns);
     store_relaxed(&figures->lost_ppm, p->quality.lost * 1000000ull >> 24);
 }
 
-void sl_fastprobe_heard(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t rtt_ns,
+void sl_fastprobe_on_ack(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64_t rtt_ns,
                         uint64_t word)
 {
     account_late_step(e);
@@ -232,6 +232,6 @@ void sl_fastprobe_heard(struct sl_engine *e, struct sl_fastprobe_peer *p, uint64
         p->backoff--;
         p->up_ns = e->now_ns;
     }
-    sl_quality_look(&p->quality, e->now_ns);
+    sl_quality_expire_loss(&p->quality, e->now_ns);
     update_degraded_state(e, p);
 }

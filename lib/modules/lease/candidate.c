@@ -9,7 +9,7 @@
 
 static void lower_deadline(uint64_t *due_ns, uint64_t at_ns)
 {
-    *due_ns = sl_lease_least(*due_ns, at_ns);
+    *due_ns = sl_lease_min(*due_ns, at_ns);
 }
 
 /* ---- ASK and GRANT ---- */
@@ -40,7 +40,7 @@ static void build_ask(const struct sl_lease *l, struct sl_ask *ask)
  */
 static bool did_last_ask_succeed(const struct sl_lease *l)
 {
-    const uint64_t renewed_ns = sl_lease_asked_ns(l) + sl_lease_length_ns(l);
+    const uint64_t renewed_ns = sl_lease_last_ask_ns(l) + sl_lease_validity_ns(l);
     uint32_t replies = 0;
     for (const struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         if (g->until_ns != 0 && g->until_ns < renewed_ns && g->config->quorum == SL_QUORUM_REQUIRED)
@@ -71,15 +71,15 @@ static void send_ask_to(struct sl_engine *e, struct sl_contender *to, struct sl_
     ask->voter_id = to->id;
     ask->groups.count = is_self || to->lacks_groups ? e->lease->config->group_count : 0;
     to->lacks_groups = false;
-    if (is_self && sl_voter_answer(e, to->id, ask, &grant))
-        sl_asking_take(e, to->id, &grant);
+    if (is_self && sl_voter_handle_ask(e, to->id, ask, &grant))
+        sl_candidate_handle_grant(e, to->id, &grant);
     else if (!is_self && sl_lease_find_endpoint(e, to->id, &to->endpoint))
         sl_lease_send(e, record, sl_ask_write(record, ask), to->id, &to->endpoint);
 }
 
 static uint64_t retry_ns(const struct sl_lease *l)
 {
-    return sl_lease_asked_ns(l) + (2 * l->step_ns << l->retries);
+    return sl_lease_last_ask_ns(l) + (2 * l->step_ns << l->retries);
 }
 
 /*
@@ -104,7 +104,7 @@ static void advance_first_numbers(struct sl_lease *l)
     }
 }
 
-void sl_asking_send(struct sl_engine *e)
+void sl_candidate_send_ask(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     struct sl_ask ask;
@@ -126,7 +126,7 @@ void sl_asking_send(struct sl_engine *e)
     SL_STAT(e, vip_vote_requests);
 }
 
-void sl_asking_try_newcomer(struct sl_engine *e)
+void sl_candidate_query_new_voter(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     struct sl_ask ask;
@@ -137,15 +137,15 @@ void sl_asking_try_newcomer(struct sl_engine *e)
     send_ask_to(e, &l->newcomer, &ask);
 }
 
-uint64_t sl_asking_due_ns(const struct sl_lease *l)
+uint64_t sl_candidate_next_ask_ns(const struct sl_lease *l)
 {
-    const uint64_t ask_sent_ns = sl_lease_asked_ns(l);
+    const uint64_t ask_sent_ns = sl_lease_last_ask_ns(l);
     if (l->must_send_ask)
         return 0;
     if (l->repeats > 0)
         return ask_sent_ns + l->step_ns;
     if (!did_last_ask_succeed(l))
-        return sl_lease_least(retry_ns(l), l->renew_ns);
+        return sl_lease_min(retry_ns(l), l->renew_ns);
     return ask_sent_ns + l->duration_ns;
 }
 
@@ -172,14 +172,14 @@ static void record_votes(struct sl_lease *l, struct sl_voter *v)
         const struct sl_group *g = &l->groups[i];
         if (g->is_wanted && !sl_lease_is_newer(g->first_number, v->grant.number) &&
             sl_group_bits_has(&v->grant.granted, i))
-            v->valid_ns[i] = v->ask_sent_ns + sl_lease_length_ns(l);
+            v->valid_ns[i] = v->ask_sent_ns + sl_lease_validity_ns(l);
     }
 }
 
 static void handle_voter_grant(struct sl_lease *l, struct sl_voter *v, const struct sl_grant *grant)
 {
     const uint64_t sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
-    sl_contender_take(l, &v->as_contender, grant);
+    sl_contender_handle_grant(l, &v->as_contender, grant);
     if (sent_ns < v->ask_sent_ns || (v->ask_sent_ns != 0 && grant->number == v->grant.number))
         return;
     v->version = grant->version;
@@ -198,7 +198,7 @@ static void handle_voter_grant(struct sl_lease *l, struct sl_voter *v, const str
     record_votes(l, v);
 }
 
-void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant)
+void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl_grant *grant)
 {
     struct sl_lease *l = e->lease;
     struct sl_voter *voter = sl_voters_find(l, id);
@@ -206,11 +206,11 @@ void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *gra
     if ((voter == NULL && contender == NULL && id != l->newcomer.id) || grant->instance_id != l->instance_id ||
         l->number - grant->number >= SL_LEASE_ASKS ||
         l->sent_ns[grant->number % SL_LEASE_ASKS] == 0) {
-        sl_engine_drop(e, SL_DROP_UNSOLICITED);
+        sl_engine_count_drop(e, SL_DROP_UNSOLICITED);
         return;
     }
     if (contender != NULL)
-        sl_contender_take(l, contender, grant);
+        sl_contender_handle_grant(l, contender, grant);
     /* Other nodes send ASKs only for a proposal, so their copy of the votes would go stale. */
     if (voter != NULL && l->is_candidate)
         handle_voter_grant(l, voter, grant);
@@ -260,7 +260,7 @@ static void send_handover_to(struct sl_engine *e, uint8_t step, uint64_t id, uin
     uint8_t record[SL_HANDOVER_BYTES + sizeof(handover.groups.all)];
     struct sl_endpoint to = {.port = 0};
     for (uint32_t i = 0; i < l->config->group_count; i++) {
-        const uint32_t bit = 1u << sl_group_candidate(&l->groups[i], id);
+        const uint32_t bit = 1u << sl_group_candidate_index(&l->groups[i], id);
         if (l->groups[i].handover_step != step || (waiting[i] & bit) == 0)
             continue;
         waiting[i] &= (uint8_t)~bit;
@@ -292,7 +292,7 @@ void sl_handover_send(struct sl_engine *e)
 static void accept_invitation(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
-    const bool lacks_quorum = sl_lease_has_been_short(l, l->step_ns);
+    const bool lacks_quorum = sl_lease_lacks_quorum_for(l, l->step_ns);
     if (!g->is_wanted && (!lacks_quorum || g->config->quorum == SL_QUORUM_OPTIONAL))
         queue_handover(l, g, SL_HANDOVER_REQUEST, SL_LEASE_NOBODY);
 }
@@ -300,7 +300,7 @@ static void accept_invitation(struct sl_engine *e, struct sl_group *g)
 static void release_to_candidate(struct sl_engine *e, struct sl_group *g, uint32_t to)
 {
     struct sl_lease *l = e->lease;
-    sl_group_give(e, g, SL_OWNER_MOVED);
+    sl_group_release(e, g, SL_OWNER_MOVED);
     g->holdoff_ns = l->now_ns + HOLDOFF_STEPS * l->step_ns;
     g->preempt_ns = l->now_ns + g->config->preempt_delay_ns;
     g->offer_ns = l->now_ns + OFFER_AGAIN_NS;
@@ -318,7 +318,7 @@ static void record_preemption(const struct sl_lease *l, struct sl_group *g)
 
 static void handle_handover_step(struct sl_engine *e, struct sl_group *g, uint64_t id, uint8_t step)
 {
-    const uint32_t from = sl_group_candidate(g, id);
+    const uint32_t from = sl_group_candidate_index(g, id);
     const bool has_released = step == SL_HANDOVER_YOURS || step == SL_HANDOVER_FREE;
     if (from != SL_LEASE_NOBODY && has_released)
         g->contenders[from]->roles[sl_lease_index(e->lease, g)] = SL_ROLE_WANTS;
@@ -326,7 +326,7 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *g, uint64
         if (from != SL_LEASE_NOBODY || sl_voters_find(e->lease, id) != NULL)
             accept_invitation(e, g);
     } else if (from == SL_LEASE_NOBODY) {
-        sl_engine_drop(e, SL_DROP_LEASE_REJECTED);
+        sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
     } else if (step == SL_HANDOVER_OFFER) {
         if (!sl_group_is_impaired(g))
             accept_invitation(e, g);
@@ -336,14 +336,14 @@ static void handle_handover_step(struct sl_engine *e, struct sl_group *g, uint64
     } else if (step == SL_HANDOVER_YOURS && !g->is_wanted) {
         g->handover_sends = 0;
         record_preemption(e->lease, g);
-        sl_group_want(e->lease, g);
+        sl_group_start_acquire(e->lease, g);
     } else if (!g->is_wanted && g->try_ns == 0) {
         g->last_owner_id = id;
-        sl_group_plan_try(e, g);
+        sl_group_schedule_attempt(e, g);
     }
 }
 
-void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover *handover)
+void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover)
 {
     struct sl_lease *l = e->lease;
     for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
@@ -358,14 +358,14 @@ void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover
 int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *arguments, uint32_t bytes)
 {
     const struct sl_owner_move *move = arguments;
-    if (!sl_lease_enter(e, now_ns))
+    if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
     struct sl_lease *l = e->lease;
     if (bytes != sizeof(*move) || move->group >= l->config->group_count)
         return -EINVAL;
     struct sl_group *g = &l->groups[move->group];
     const uint64_t id = sl_member_id(&e->cluster, move->to, strnlen(move->to, sizeof(move->to)));
-    const uint32_t to = sl_group_candidate(g, id);
+    const uint32_t to = sl_group_candidate_index(g, id);
     if (to == SL_LEASE_NOBODY)
         return -ENOENT;
     if (g->self == SL_LEASE_NOBODY && !l->is_voter)
@@ -380,7 +380,7 @@ int sl_ownership_move(struct sl_engine *e, uint64_t now_ns, const void *argument
         accept_invitation(e, g);
     else
         queue_handover(l, g, SL_HANDOVER_INVITE, to);
-    sl_lease_turn(e);
+    sl_lease_update(e);
     return result;
 }
 
@@ -398,7 +398,7 @@ static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
     if (votes->replies == 0)
         return sl_lease_is_isolated(l);
     return votes->contender_votes == 0 && votes->free > 0 &&
-           (l->quorum_lost_ns == 0 || sl_lease_has_been_short(l, SL_LEASE_SENDS * l->step_ns));
+           (l->quorum_lost_ns == 0 || sl_lease_lacks_quorum_for(l, SL_LEASE_SENDS * l->step_ns));
 }
 
 /*
@@ -406,12 +406,12 @@ static bool is_unopposed(const struct sl_lease *l, const struct sl_group *g,
  * higher-priority one that it sees only through the voters.
  */
 static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
-                       const struct sl_votes *votes, const struct sl_rivalry *contention)
+                       const struct sl_votes *votes, const struct sl_contention *contention)
 {
-    const uint32_t contender = sl_group_candidate(g, votes->contender_id);
+    const uint32_t contender = sl_group_candidate_index(g, votes->contender_id);
     return votes->contender_votes >= sl_lease_majority(l) ||
            (contender != SL_LEASE_NOBODY && !(contention->responsive >> contender & 1) &&
-            sl_group_is_better(g, contender, g->self));
+            sl_group_outranks(g, contender, g->self));
 }
 
 /*
@@ -421,7 +421,7 @@ static bool must_yield(const struct sl_lease *l, const struct sl_group *g,
 static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *g,
                                          enum sl_owner_reason reason)
 {
-    sl_group_serve(e, g, sl_lease_asked_ns(e->lease) + sl_lease_length_ns(e->lease), reason);
+    sl_group_open_fence(e, g, sl_lease_last_ask_ns(e->lease) + sl_lease_validity_ns(e->lease), reason);
 }
 
 /* ---- Acquiring and renewing ---- */
@@ -430,7 +430,7 @@ static void extend_lease_unconditionally(struct sl_engine *e, struct sl_group *g
 static void release_and_back_off(struct sl_engine *e, struct sl_group *g)
 {
     struct sl_lease *l = e->lease;
-    sl_group_give(e, g, SL_OWNER_STANDBY);
+    sl_group_release(e, g, SL_OWNER_STANDBY);
     g->holdoff_ns = l->now_ns + l->step_ns + sl_random_next(&e->random) % (2 * l->step_ns);
 }
 
@@ -439,25 +439,25 @@ static void check_lease_expiry(struct sl_engine *e, struct sl_group *g)
 {
     if (g->until_ns == 0 || g->until_ns > e->lease->now_ns)
         return;
-    sl_group_close(e, g, SL_OWNER_EXPIRED);
-    sl_group_want(e->lease, g);
+    sl_group_close_fence(e, g, SL_OWNER_EXPIRED);
+    sl_group_start_acquire(e->lease, g);
 }
 
 /* Allow enough time for the contenders to reply. */
-static uint64_t attempt_deadline_ns(const struct sl_group *g, const struct sl_rivalry *contention)
+static uint64_t attempt_deadline_ns(const struct sl_group *g, const struct sl_contention *contention)
 {
-    return sl_lease_most(g->try_end_ns, g->wanted_ns + 2 * contention->round_trip_ns);
+    return sl_lease_max(g->try_end_ns, g->wanted_ns + 2 * contention->round_trip_ns);
 }
 
 static void evaluate_lease(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
-                           const struct sl_rivalry *contention)
+                           const struct sl_contention *contention)
 {
     struct sl_lease *l = e->lease;
     uint32_t vote_count;
-    const uint64_t voted_until_ns = sl_voters_voted_until_ns(l, sl_lease_index(l, g), &vote_count);
+    const uint64_t voted_until_ns = sl_voters_majority_expiry_ns(l, sl_lease_index(l, g), &vote_count);
     const bool serves_anyway = g->until_ns != 0 && g->config->quorum == SL_QUORUM_OPTIONAL;
     const bool is_over = g->until_ns == 0 && l->now_ns >= attempt_deadline_ns(g, contention);
-    const bool is_ask_recent = l->now_ns - sl_lease_asked_ns(l) < sl_lease_length_ns(l);
+    const bool is_ask_recent = l->now_ns - sl_lease_last_ask_ns(l) < sl_lease_validity_ns(l);
     if (g->until_ns != 0 ? contention->must_stop : !contention->may_begin) {
         if (g->until_ns != 0 || is_over)
             release_and_back_off(e, g);
@@ -466,7 +466,7 @@ static void evaluate_lease(struct sl_engine *e, struct sl_group *g, const struct
     if (voted_until_ns > l->now_ns && serves_anyway)
         extend_lease_unconditionally(e, g, SL_OWNER_MAJORITY);
     else if (voted_until_ns > l->now_ns)
-        sl_group_serve(e, g, voted_until_ns, SL_OWNER_MAJORITY);
+        sl_group_open_fence(e, g, voted_until_ns, SL_OWNER_MAJORITY);
     else if (serves_anyway ? !must_yield(l, g, votes, contention)
                            : is_over && is_ask_recent && is_unopposed(l, g, votes))
         extend_lease_unconditionally(e, g, SL_OWNER_UNOPPOSED);
@@ -492,7 +492,7 @@ static bool is_voter_list_rejected(const struct sl_lease *l)
  */
 static enum sl_owner_reason update_observed_owner(struct sl_engine *e, struct sl_group *g,
                                                   const struct sl_votes *votes,
-                                                  const struct sl_rivalry *contention)
+                                                  const struct sl_contention *contention)
 {
     const struct sl_lease *l = e->lease;
     const uint32_t majority = sl_lease_majority(l);
@@ -546,7 +546,7 @@ static void maybe_preempt(struct sl_lease *l, struct sl_group *g)
  * voters have failed, which would cause a flood of ASKs.
  */
 static void run_standby(struct sl_engine *e, struct sl_group *g, const struct sl_votes *votes,
-                        const struct sl_rivalry *contention)
+                        const struct sl_contention *contention)
 {
     struct sl_lease *l = e->lease;
     const bool is_free = votes->free >= sl_lease_majority(l) && !is_quorum_unresponsive(l);
@@ -554,15 +554,15 @@ static void run_standby(struct sl_engine *e, struct sl_group *g, const struct sl
      * The outage may have affected the previous owner too. It retries every quarter of the lease
      * duration, so let it win and preserve its connections.
      */
-    if (g->config->quorum == SL_QUORUM_REQUIRED && sl_lease_has_been_short(l, l->duration_ns / 4) &&
+    if (g->config->quorum == SL_QUORUM_REQUIRED && sl_lease_lacks_quorum_for(l, l->duration_ns / 4) &&
         g->last_owner_id != 0 && g->last_owner_id != e->self_id)
         g->holdoff_ns = l->now_ns + l->duration_ns / 2;
     if (contention->owner_id != 0 || contention->is_silent)
         g->try_ns = 0;
     else if (g->try_ns == 0 && (is_free || is_unopposed(l, g, votes)))
-        sl_group_plan_try(e, g);
+        sl_group_schedule_attempt(e, g);
     if (g->try_ns != 0 && g->try_ns <= l->now_ns)
-        sl_group_want(l, g);
+        sl_group_start_acquire(l, g);
     else
         maybe_preempt(l, g);
 }
@@ -576,7 +576,7 @@ static void withdraw_candidacy(struct sl_engine *e, struct sl_group *g,
     else if (g->handover_step == SL_HANDOVER_REQUEST)
         g->handover_sends = 0;
     if (g->is_wanted)
-        sl_group_give(e, g, blocker);
+        sl_group_release(e, g, blocker);
     g->try_ns = 0;
 }
 
@@ -598,10 +598,10 @@ static void offer_if_impaired(struct sl_lease *l, struct sl_group *g)
  * group, so it cannot interfere with a handover.
  */
 static void update_deadlines(const struct sl_lease *l, const struct sl_group *g,
-                             const struct sl_votes *votes, const struct sl_rivalry *contention,
+                             const struct sl_votes *votes, const struct sl_contention *contention,
                              struct sl_lease_due *due)
 {
-    const uint64_t soonest_ns = sl_lease_asked_ns(l) + l->step_ns;
+    const uint64_t soonest_ns = sl_lease_last_ask_ns(l) + l->step_ns;
     /* If exclusion depends on a contender's replies, refresh them before they expire. */
     if (contention->is_contested ||
         (contention->owner_id != 0 && votes->contender_id != contention->owner_id))
@@ -614,20 +614,20 @@ static void update_deadlines(const struct sl_lease *l, const struct sl_group *g,
                        g->until_ns != 0 ? g->until_ns : attempt_deadline_ns(g, contention));
     } else if (g->try_ns != 0) {
         lower_deadline(&due->update_ns, g->try_ns);
-    } else if (votes->free_ns > sl_lease_asked_ns(l)) {
-        lower_deadline(&due->ask_ns, sl_lease_most(votes->free_ns, soonest_ns));
+    } else if (votes->free_ns > sl_lease_last_ask_ns(l)) {
+        lower_deadline(&due->ask_ns, sl_lease_max(votes->free_ns, soonest_ns));
     } else if (votes->free_ns != 0) { /* a reply that may show the group as free is missing */
         lower_deadline(&due->ask_ns, soonest_ns + l->step_ns);
     }
     if (!g->is_wanted && g->config->quorum == SL_QUORUM_OPTIONAL &&
-        votes->contender_ns > sl_lease_asked_ns(l))
-        lower_deadline(&due->ask_ns, sl_lease_most(votes->contender_ns, soonest_ns));
+        votes->contender_ns > sl_lease_last_ask_ns(l))
+        lower_deadline(&due->ask_ns, sl_lease_max(votes->contender_ns, soonest_ns));
 }
 
-void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
+void sl_candidate_update_group(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
 {
     struct sl_lease *l = e->lease;
-    const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
+    const struct sl_votes votes = sl_voters_tally(e, sl_lease_index(l, g));
     const enum sl_owner_reason blocker = sl_group_blocker(e, g);
     const bool is_eligible = blocker == SL_LEASE_ELIGIBLE;
     if (!is_eligible || sl_group_is_impaired(g) || sl_lease_is_isolated(l))
@@ -635,7 +635,7 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
     if (!is_eligible)
         withdraw_candidacy(e, g, blocker);
     check_lease_expiry(e, g);
-    const struct sl_rivalry contention = sl_contenders_count(e, g);
+    const struct sl_contention contention = sl_contenders_evaluate(e, g);
     __atomic_store_n(&g->report.standbys, contention.standbys, __ATOMIC_RELAXED);
     if (g->is_wanted)
         evaluate_lease(e, g, &votes, &contention);
@@ -646,7 +646,7 @@ void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_leas
         const enum sl_owner_reason reason = update_observed_owner(e, g, &votes, &contention);
         const enum sl_owner_reason own =
             sl_group_is_impaired(g) ? (enum sl_owner_reason)__builtin_ctz(g->blockers) : reason;
-        sl_report_why(g, is_eligible ? own : blocker);
+        sl_report_owner_reason(g, is_eligible ? own : blocker);
     }
     if (is_eligible && !g->is_wanted)
         run_standby(e, g, &votes, &contention);

@@ -12,10 +12,10 @@
  * A lease is renewed every 0.25 of its duration and is valid for 0.8, so an owner survives a pause
  * of 0.55 durations. The 300 ms minimum adds a margin when max_pause is short.
  */
-uint64_t sl_ownership_usual_lease_duration_ns(uint64_t max_pause_ns)
+uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns)
 {
     const uint64_t twice_ns = 2 * max_pause_ns / SL_LEASE_MS * SL_LEASE_MS;
-    return sl_lease_least(sl_lease_most(twice_ns, 300 * SL_LEASE_MS), SL_OWNER_LEASE_NS_MAX);
+    return sl_lease_min(sl_lease_max(twice_ns, 300 * SL_LEASE_MS), SL_OWNER_LEASE_NS_MAX);
 }
 
 static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])
@@ -27,17 +27,17 @@ static bool is_valid_name(const char name[SL_NAME_BYTES_MAX + 1])
 static int check_voters(const struct sl_owner_voters *w, char *errbuf, size_t errbuf_size)
 {
     if (w->count == 0 || w->count > SL_OWNER_VOTERS_MAX)
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "%u voters are configured; expected 1 to %d",
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "%u voters are configured; expected 1 to %d",
                          w->count, SL_OWNER_VOTERS_MAX);
     if (w->version == 0 || w->version > UINT16_MAX)
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "invalid voters_version %u: expected 1 to 65535", w->version);
     for (uint32_t i = 0; i < w->count; i++) {
         if (!is_valid_name(w->names[i]))
-            return sl_refuse(EINVAL, errbuf, errbuf_size, "voter %u has an invalid name", i + 1);
+            return sl_errorf(EINVAL, errbuf, errbuf_size, "voter %u has an invalid name", i + 1);
         for (uint32_t k = 0; k < i; k++) {
             if (strcmp(w->names[i], w->names[k]) == 0)
-                return sl_refuse(EINVAL, errbuf, errbuf_size, "voter '%s' is listed twice",
+                return sl_errorf(EINVAL, errbuf, errbuf_size, "voter '%s' is listed twice",
                                  w->names[i]);
         }
     }
@@ -47,16 +47,16 @@ static int check_voters(const struct sl_owner_voters *w, char *errbuf, size_t er
 static int check_candidates(const struct sl_owner_group *g, char *errbuf, size_t errbuf_size)
 {
     if (g->candidate_count == 0 || g->candidate_count > SL_OWNER_CANDIDATES_MAX)
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "group '%s' has %u candidates; expected 1 to %d", g->name,
                          g->candidate_count, SL_OWNER_CANDIDATES_MAX);
     for (uint32_t i = 0; i < g->candidate_count; i++) {
         if (!is_valid_name(g->candidates[i].name))
-            return sl_refuse(EINVAL, errbuf, errbuf_size,
+            return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "group '%s' has an invalid name for candidate %u", g->name, i + 1);
         for (uint32_t k = 0; k < i; k++) {
             if (strcmp(g->candidates[i].name, g->candidates[k].name) == 0)
-                return sl_refuse(EINVAL, errbuf, errbuf_size,
+                return sl_errorf(EINVAL, errbuf, errbuf_size,
                                  "group '%s' lists candidate '%s' twice", g->name,
                                  g->candidates[i].name);
         }
@@ -76,20 +76,20 @@ static int check_group(const struct sl_ownership_config *c, uint32_t index, char
 {
     const struct sl_owner_group *g = &c->groups[index];
     if (!is_valid_name(g->name))
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "group %u has an invalid name", index + 1);
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "group %u has an invalid name", index + 1);
     for (uint32_t k = 0; k < index; k++) {
         if (strcmp(g->name, c->groups[k].name) == 0)
-            return sl_refuse(EINVAL, errbuf, errbuf_size, "group '%s' is defined twice", g->name);
+            return sl_errorf(EINVAL, errbuf, errbuf_size, "group '%s' is defined twice", g->name);
         if (have_common_address(g, &c->groups[k]))
-            return sl_refuse(EINVAL, errbuf, errbuf_size,
+            return sl_errorf(EINVAL, errbuf, errbuf_size,
                              "group '%s' has the same address as group '%s'", g->name,
                              c->groups[k].name);
     }
     if (g->quorum > SL_QUORUM_OPTIONAL || (g->blockers & ~HOST_BLOCKERS) != 0)
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "group '%s' has an unknown quorum mode or blocker", g->name);
     if (g->quorum == SL_QUORUM_REQUIRED && c->voters.count < QUORUM_VOTERS_MIN)
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "group '%s' requires a quorum, which needs at least 3 voters to tolerate "
                          "a failure: add a third voter, or set require_quorum = no",
                          g->name);
@@ -105,16 +105,16 @@ int sl_ownership_check(const struct sl_ownership_config *c, uint32_t frame_bytes
     if (c->lease_duration_ns != 0 &&
         (c->lease_duration_ns < SL_OWNER_LEASE_NS_MIN ||
          c->lease_duration_ns > SL_OWNER_LEASE_NS_MAX || c->lease_duration_ns % SL_LEASE_MS != 0))
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "lease_duration must be 100 ms to 4 s, in whole ms");
     if (c->group_count > SL_OWNER_GROUPS_MAX)
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "%u groups are configured; expected at most %d", c->group_count,
                          SL_OWNER_GROUPS_MAX);
     if (c->group_count > 0 && c->groups == NULL)
-        return sl_refuse(EINVAL, errbuf, errbuf_size, "the array of groups is NULL");
+        return sl_errorf(EINVAL, errbuf, errbuf_size, "the array of groups is NULL");
     if (ask_bytes > frame_bytes)
-        return sl_refuse(EINVAL, errbuf, errbuf_size,
+        return sl_errorf(EINVAL, errbuf, errbuf_size,
                          "max_udp_payload is %u, must be at least %u for %u groups", frame_bytes,
                          (uint32_t)ask_bytes, c->group_count);
     int error = check_voters(&c->voters, errbuf, errbuf_size);

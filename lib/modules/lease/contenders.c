@@ -24,7 +24,7 @@ static enum sl_role local_role(const struct sl_engine *e, const struct sl_group 
     return can_serve ? SL_ROLE_STANDBY : SL_ROLE_NONE;
 }
 
-void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker *requester,
+void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_requester *requester,
                                struct sl_grant *grant)
 {
     const struct sl_lease *l = e->lease;
@@ -41,8 +41,8 @@ void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker 
                 sl_group_bits_add(&grant->impaired, position);
             if (is_unconfirmed)
                 sl_group_bits_add(&grant->unconfirmed, position);
-            grant->roles[position] = (uint8_t)sl_lease_most(grant->roles[position], role);
-            grant->role_count = (uint8_t)sl_lease_most(grant->role_count, position + 1);
+            grant->roles[position] = (uint8_t)sl_lease_max(grant->roles[position], role);
+            grant->role_count = (uint8_t)sl_lease_max(grant->role_count, position + 1);
         }
     }
 }
@@ -81,7 +81,7 @@ static void record_voter_list_match(const struct sl_lease *l, struct sl_contende
         r->same_list_ns = l->now_ns + l->duration_ns;
 }
 
-void sl_contender_take(const struct sl_lease *l, struct sl_contender *r,
+void sl_contender_handle_grant(const struct sl_lease *l, struct sl_contender *r,
                        const struct sl_grant *grant)
 {
     const uint64_t ask_sent_ns = l->sent_ns[grant->number % SL_LEASE_ASKS];
@@ -102,7 +102,7 @@ void sl_contender_take(const struct sl_lease *l, struct sl_contender *r,
 }
 
 /* Reset a restarted contender's state, because its voter list may have changed. */
-void sl_contenders_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
+void sl_contenders_handle_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
     struct sl_contender *r = sl_contenders_find(l, id);
     if (r == NULL || r->instance_id == ask->instance_id)
@@ -119,7 +119,7 @@ static enum sl_role contender_role(const struct sl_lease *l, const struct sl_con
                                    const struct sl_group *g)
 {
     const bool is_current =
-        r != NULL && r->ask_sent_ns != 0 && l->now_ns < r->ask_sent_ns + sl_lease_length_ns(l);
+        r != NULL && r->ask_sent_ns != 0 && l->now_ns < r->ask_sent_ns + sl_lease_validity_ns(l);
     return is_current ? (enum sl_role)r->roles[sl_lease_index(l, g)] : SL_ROLE_NONE;
 }
 
@@ -135,7 +135,7 @@ static bool may_compete(const struct sl_lease *l, const struct sl_contender *r,
         return false;
     if (r->same_list_ns != 0 && l->now_ns >= r->same_list_ns)
         return g->config->quorum == SL_QUORUM_OPTIONAL &&
-               l->now_ns < r->ask_sent_ns + sl_lease_length_ns(l);
+               l->now_ns < r->ask_sent_ns + sl_lease_validity_ns(l);
     return r->silent_ns == 0 || l->now_ns < r->silent_ns + l->duration_ns ||
            l->now_ns < l->started_ns + SL_LEASE_WAIT_NS;
 }
@@ -154,22 +154,22 @@ static bool has_consented(const struct sl_lease *l, const struct sl_contender *r
 
 /* Break ties by ID rather than priority, because the two configurations may differ. */
 static void check_competing_owner(const struct sl_engine *e, const struct sl_contender *r,
-                                  const struct sl_group *g, struct sl_rivalry *out)
+                                  const struct sl_group *g, struct sl_contention *out)
 {
     const enum sl_role role = contender_role(e->lease, r, g);
     if (role < SL_ROLE_SERVES)
         return;
     const enum sl_role own = local_role(e, g);
     out->owner_id = r->id;
-    out->owner_ns = r->ask_sent_ns + sl_lease_length_ns(e->lease);
+    out->owner_ns = r->ask_sent_ns + sl_lease_validity_ns(e->lease);
     out->may_begin = false;
     out->must_stop |= r->ask_sent_ns > g->wanted_ns && (role != own ? role > own : r->id < e->self_id);
 }
 
-struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl_group *g)
+struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *g)
 {
     const struct sl_lease *l = e->lease;
-    struct sl_rivalry out = {.may_begin = true};
+    struct sl_contention out = {.may_begin = true};
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
         const struct sl_contender *r = g->contenders[i];
         out.standbys += contender_role(l, r, g) == SL_ROLE_STANDBY;
@@ -180,11 +180,11 @@ struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl
         out.is_contested = true;
         out.may_begin &= has_consented(l, r, g);
         out.is_silent |= r->silent_ns != 0 && l->now_ns - r->silent_ns > l->duration_ns / 4;
-        out.round_trip_ns = sl_lease_most(out.round_trip_ns, r->round_trip_ns);
+        out.round_trip_ns = sl_lease_max(out.round_trip_ns, r->round_trip_ns);
     }
     /* A voter may be a candidate in its own configuration. */
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
-        if (sl_group_candidate(g, v->id) == SL_LEASE_NOBODY)
+        if (sl_group_candidate_index(g, v->id) == SL_LEASE_NOBODY)
             check_competing_owner(e, &v->as_contender, g, &out);
     }
     return out;

@@ -40,7 +40,7 @@ static enum coverage contender_coverage(const struct sl_engine *e, const struct 
     const struct sl_lease *l = e->lease;
     if (r == NULL)
         return COVERAGE_NONE;
-    const bool is_fresh = r->ask_sent_ns != 0 && l->now_ns < r->ask_sent_ns + sl_lease_length_ns(l) &&
+    const bool is_fresh = r->ask_sent_ns != 0 && l->now_ns < r->ask_sent_ns + sl_lease_validity_ns(l) &&
                           sl_lease_is_newer(r->number, l->drain.last_stale_number);
     if (!is_fresh)
         return sl_word_is_live(sl_view_word(e->view, r->id)) ? COVERAGE_UNKNOWN : COVERAGE_NONE;
@@ -107,13 +107,13 @@ void sl_drain_advance(struct sl_engine *e, struct sl_lease_due *due)
     const bool is_overdue = coverage != COVERAGE_SERVED && l->now_ns >= deadline_ns;
     if (l->drain.phase == SL_DRAIN_CHECKING && coverage >= COVERAGE_STANDBY) {
         /* A standby that misses the HANDOVER finds the group free within one lease duration. */
-        enter_phase(l, SL_DRAIN_RELEASED, sl_lease_least(2 * l->duration_ns, PHASE_TIMEOUT_NS));
+        enter_phase(l, SL_DRAIN_RELEASED, sl_lease_min(2 * l->duration_ns, PHASE_TIMEOUT_NS));
     } else if (coverage == COVERAGE_NONE || is_overdue) {
         l->drain.phase = SL_DRAIN_REFUSED;
         return;
     }
-    const uint64_t interval_ns = sl_lease_most(l->duration_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
-    due->ask_ns = sl_lease_least(due->ask_ns, sl_lease_asked_ns(l) + interval_ns);
+    const uint64_t interval_ns = sl_lease_max(l->duration_ns / ASKS_PER_LEASE, ASK_INTERVAL_NS_MIN);
+    due->ask_ns = sl_lease_min(due->ask_ns, sl_lease_last_ask_ns(l) + interval_ns);
 }
 
 /* Return false if this node is not eligible for any group, so that no group depends on it. */
@@ -142,7 +142,7 @@ static int poll_drain(struct sl_engine *e)
     if (is_new && !start_drain(e))
         return 0;
     l->drain.requested_ns = l->now_ns;
-    sl_lease_turn(e);
+    sl_lease_update(e);
     if (l->drain.phase == SL_DRAIN_REFUSED)
         return -EBUSY;
     if (l->drain.phase == SL_DRAIN_RELEASED && evaluate_coverage(e) == COVERAGE_SERVED)
@@ -153,7 +153,7 @@ static int poll_drain(struct sl_engine *e)
 int sl_drain_prepare_service(struct sl_engine *e, uint64_t now_ns,
                              const struct sl_service_command *command)
 {
-    if (e->phase >= SL_PHASE_LEAVING || !sl_lease_enter(e, now_ns))
+    if (e->phase >= SL_PHASE_LEAVING || !sl_lease_begin_command(e, now_ns))
         return 0;
     struct sl_lease *l = e->lease;
     const bool is_guarded = command->is_guarded && command->service != SL_SERVICE_SERVING;

@@ -37,7 +37,7 @@ int sl_owner_set_blocker(struct sl_node *node, uint64_t now_ns, uint32_t group, 
                          bool is_present)
 {
     const struct sl_owner_blocker blocker = {group, reason, is_present};
-    return sl_node_run(node, now_ns, sl_ownership_set_blocker, &blocker, sizeof(blocker));
+    return sl_node_run_command(node, now_ns, sl_ownership_set_blocker, &blocker, sizeof(blocker));
 }
 
 int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, const char *to)
@@ -47,17 +47,17 @@ int sl_owner_hand_over(struct sl_node *node, uint64_t now_ns, uint32_t group, co
         return -EINVAL;
     if ((size_t)snprintf(move.to, sizeof(move.to), "%s", to) >= sizeof(move.to))
         return -ENOENT;
-    return sl_node_run(node, now_ns, sl_ownership_move, &move, sizeof(move));
+    return sl_node_run_command(node, now_ns, sl_ownership_move, &move, sizeof(move));
 }
 
 int sl_owner_set_voters(struct sl_node *node, uint64_t now_ns, const struct sl_owner_voters *voters)
 {
     if (voters == NULL)
         return -EINVAL;
-    return sl_node_run(node, now_ns, sl_ownership_set_voters, voters, sizeof(*voters));
+    return sl_node_run_command(node, now_ns, sl_ownership_set_voters, voters, sizeof(*voters));
 }
 
 int sl_owner_report_snapshot(struct sl_node *node, uint64_t now_ns)
 {
-    return sl_node_run(node, now_ns, sl_ownership_note_snapshot, NULL, 0);
+    return sl_node_run_command(node, now_ns, sl_ownership_report_snapshot, NULL, 0);
 }

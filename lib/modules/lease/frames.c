@@ -16,7 +16,7 @@ static void send_record(struct sl_engine *e, const uint8_t *record, uint32_t byt
 {
     struct sl_buffer buffer;
     uint32_t length;
-    if (sl_engine_denies(e, id) || !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+    if (sl_engine_id_is_revoked(e, id) || !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     SL_ASSERT(length + bytes <= e->config.frame_bytes);
     memcpy(buffer.bytes + length, record, bytes);
@@ -32,7 +32,7 @@ void sl_lease_send(struct sl_engine *e, const uint8_t *record, uint32_t bytes, u
     send_record(e, record, bytes, id, to);
     if (slot == SL_SLOT_NONE)
         return;
-    const struct sl_endpoint other = sl_engine_endpoint_in(e, slot, to->plane ^ 1u);
+    const struct sl_endpoint other = sl_engine_plane_endpoint(e, slot, to->plane ^ 1u);
     if (sl_endpoint_is_set(&other))
         send_record(e, record, bytes, id, &other);
 }
@@ -44,15 +44,15 @@ static void reply_unvalidated(struct sl_engine *e, const struct sl_input *input,
     struct sl_buffer buffer;
     uint32_t length;
     uint8_t record[SL_GRANT_BYTES_MAX];
-    sl_voter_sum_up(grant);
+    sl_voter_merge_holders(grant);
     const uint32_t bytes = sl_grant_write(record, grant);
-    if (sl_engine_answer_bytes(e, input, SL_CLASS_MEMBERSHIP) < SL_HEADER_BYTES + bytes ||
-        !sl_engine_begin(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
+    if (sl_engine_max_reply_bytes(e, input, SL_CLASS_MEMBERSHIP) < SL_HEADER_BYTES + bytes ||
+        !sl_engine_alloc_frame(e, SL_FRAME_GOSSIP, 0, &buffer, &length))
         return;
     memcpy(buffer.bytes + length, record, bytes);
     length += bytes;
     sl_count(&e->stats.vip_tx_bytes, length);
-    sl_engine_answer(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
+    sl_engine_send_reply(e, input, &buffer, length, SL_CLASS_MEMBERSHIP, input->header.sender_id);
 }
 
 static void reply_to_ask(struct sl_engine *e, const struct sl_input *input,
@@ -61,7 +61,7 @@ static void reply_to_ask(struct sl_engine *e, const struct sl_input *input,
     struct sl_grant grant;
     uint8_t record[SL_GRANT_BYTES_MAX];
     const uint64_t id = input->header.sender_id;
-    if (!sl_voter_answer(e, id, ask, &grant))
+    if (!sl_voter_handle_ask(e, id, ask, &grant))
         return;
     if (sl_engine_is_from_validated(e, input))
         send_record(e, record, sl_grant_write(record, &grant), id, &input->from);
@@ -75,7 +75,7 @@ static void reply_to_ask(struct sl_engine *e, const struct sl_input *input,
 
 /*
  * CPU budgets, in percent of a core. Candidates of groups that a voter has not configured count as
- * bystanders, so that budget must support SL_OWNER_ASKERS_MAX honest ones.
+ * bystanders, so that budget must support SL_OWNER_REQUESTERS_MAX honest ones.
  */
 #define PEER_PERCENT      40
 #define BYSTANDER_PERCENT 10
@@ -84,7 +84,7 @@ static struct sl_cpu_account sender_cpu_account(struct sl_lease *l, uint64_t id)
 {
     bool is_peer = sl_voters_find(l, id) != NULL;
     for (uint32_t i = 0; !is_peer && i < l->config->group_count; i++)
-        is_peer = sl_group_candidate(&l->groups[i], id) != SL_LEASE_NOBODY;
+        is_peer = sl_group_candidate_index(&l->groups[i], id) != SL_LEASE_NOBODY;
     if (is_peer)
         return (struct sl_cpu_account){&l->peer_budget, PEER_PERCENT, id};
     return (struct sl_cpu_account){&l->bystander_budget, BYSTANDER_PERCENT, id};
@@ -115,26 +115,26 @@ static enum sl_drop handle_record(struct sl_engine *e, const struct sl_input *in
             return SL_DROP_TARGET_MISMATCH;
         sl_cpu_charge(account, e->now_ns,
                       COST_COMPARISON_NS * sl_voter_max_comparisons(e->lease, id, &record.ask));
-        sl_contenders_note_ask(e->lease, id, &record.ask);
+        sl_contenders_handle_ask(e->lease, id, &record.ask);
         reply_to_ask(e, input, &record.ask);
     } else if (sl_grant_read(input->records, input->records_bytes, &record.grant)) {
-        sl_asking_take(e, id, &record.grant);
+        sl_candidate_handle_grant(e, id, &record.grant);
     } else if (sl_handover_read(input->records, input->records_bytes, &record.handover)) {
         if (record.handover.candidate_id != e->self_id)
             return SL_DROP_TARGET_MISMATCH;
-        sl_handover_take(e, id, &record.handover);
+        sl_lease_handle_handover(e, id, &record.handover);
     } else {
         return SL_DROP_RECORD_MALFORMED;
     }
     return SL_DROP_COUNT;
 }
 
-bool sl_lease_take(struct sl_engine *e, const struct sl_input *input)
+bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input)
 {
     /* Any holder of the cluster key can impersonate another member. */
     if (e->lease == NULL || input->header.sender_id == e->self_id ||
         (input->used_group_key && e->evidence.is_signed)) {
-        sl_engine_drop(e, SL_DROP_LEASE_REJECTED);
+        sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
     const struct sl_cpu_account account = sender_cpu_account(e->lease, input->header.sender_id);
@@ -144,12 +144,12 @@ bool sl_lease_take(struct sl_engine *e, const struct sl_input *input)
     sl_lease_read_clock(e->lease);
     const enum sl_drop refused = handle_record(e, input, account);
     if (refused != SL_DROP_COUNT) {
-        sl_engine_drop(e, refused);
+        sl_engine_count_drop(e, refused);
         return false;
     }
     /* An ASK affects only reports, and a candidate updates those within a lease duration anyway. */
     const bool is_ask = input->records[0] == SL_RECORD_ASK;
     if (!is_ask || !e->lease->is_candidate)
-        sl_lease_turn(e);
+        sl_lease_update(e);
     return is_ask;
 }

@@ -18,7 +18,7 @@ struct sl_input;
  * Handle an input with one lease record, or drop it if failover is not configured. Return true if
  * it was an ASK for this node.
  */
-bool sl_lease_take(struct sl_engine *e, const struct sl_input *input);
+bool sl_lease_handle_input(struct sl_engine *e, const struct sl_input *input);
 /*
  * Send a record to member `id` on both planes, if there are two. A lease could otherwise expire
  * before probing detects a failed path.

@@ -6,16 +6,16 @@
  */
 #include "lib/fastpath/frame_ctx_private.h"
 
-enum sl_verdict sl_frame_ctx_take_lease(struct sl_frame_ctx *ctx)
+enum sl_verdict sl_frame_ctx_handle_lease(struct sl_frame_ctx *ctx)
 {
     const uint8_t *record = ctx->io->bytes + ctx->records_at;
     const uint64_t cap = __atomic_load_n(&ctx->fast->bandwidth_limit, __ATOMIC_RELAXED);
-    if (sl_frame_ctx_sender(ctx)->trust == SL_STANDING_UNVALIDATED)
+    if (sl_frame_ctx_sender(ctx)->trust == SL_SENDER_UNVALIDATED)
         return sl_frame_ctx_drop(ctx, SL_DROP_LEASE_REJECTED);
-    if (sl_share_take(&ctx->lane->shares, sl_share_id(&ctx->frame->header), ctx->now_ns,
+    if (sl_share_charge(&ctx->lane->shares, sl_share_id(&ctx->frame->header), ctx->now_ns,
                       ctx->received_bytes, cap))
         return sl_frame_ctx_drop(ctx, SL_DROP_SENDER_RATE_LIMIT);
-    if (!sl_frame_ctx_keep(ctx, record, sl_be16_load(record + 2)))
+    if (!sl_frame_ctx_copy_record(ctx, record, sl_be16_load(record + 2)))
         return sl_frame_ctx_drop(ctx, SL_DROP_LEASE_REJECTED);
     ctx->urgent = true;
     ctx->is_load_low = true; /* so that the engine does not charge it to the bandwidth limit */

@@ -22,7 +22,7 @@ static void report_event(struct sl_engine *e, const struct sl_group *g, enum sl_
                          uint64_t id, enum sl_owner_reason reason)
 {
     uint64_t word = 0;
-    const uint32_t slot = sl_view_find(e->view, id, &word), candidate = sl_group_candidate(g, id);
+    const uint32_t slot = sl_view_find(e->view, id, &word), candidate = sl_group_candidate_index(g, id);
     const char *text = sl_owner_reason_name(reason);
     const struct sl_event event = {
         .type = type,
@@ -47,7 +47,7 @@ void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
     if (r->owner_id == owner_id)
         return;
     store_relaxed(&r->owner_id, owner_id);
-    store_relaxed(&r->owner, sl_group_candidate(g, owner_id));
+    store_relaxed(&r->owner, sl_group_candidate_index(g, owner_id));
     store_relaxed(&r->since_ns, e->lease->now_ns);
     store_relaxed(&r->changes, r->changes + 1);
     if (owner_id != 0)
@@ -56,7 +56,7 @@ void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id,
         report_event(e, g, SL_EVENT_VIP_MOVED, owner_id, SL_OWNER_STANDBY);
 }
 
-void sl_report_why(struct sl_group *g, enum sl_owner_reason reason)
+void sl_report_owner_reason(struct sl_group *g, enum sl_owner_reason reason)
 {
     store_relaxed(&g->report.reason, reason);
 }
@@ -118,12 +118,12 @@ const uint64_t *sl_ownership_deadline(const struct sl_engine *e, uint32_t group)
 static void init_group(struct sl_engine *e, struct sl_group *g, const struct sl_owner_group *config)
 {
     g->config = config;
-    g->id = sl_group_id_of(&e->cluster, config);
+    g->id = sl_group_id_from_config(&e->cluster, config);
     for (uint32_t i = 0; i < config->candidate_count; i++) {
         const char *name = config->candidates[i].name;
         g->candidates[i] = sl_member_id(&e->cluster, name, strlen(name));
     }
-    g->self = sl_group_candidate(g, e->self_id);
+    g->self = sl_group_candidate_index(g, e->self_id);
     sl_contenders_add(e->lease, g);
     g->blockers = config->blockers;
     g->preempt_ns = e->lease->now_ns + config->preempt_delay_ns;
@@ -134,7 +134,7 @@ static void init_group(struct sl_engine *e, struct sl_group *g, const struct sl_
     };
 }
 
-uint32_t sl_group_candidate(const struct sl_group *g, uint64_t id)
+uint32_t sl_group_candidate_index(const struct sl_group *g, uint64_t id)
 {
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
         if (g->candidates[i] == id)
@@ -143,7 +143,7 @@ uint32_t sl_group_candidate(const struct sl_group *g, uint64_t id)
     return SL_LEASE_NOBODY;
 }
 
-bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t than)
+bool sl_group_outranks(const struct sl_group *g, uint32_t candidate, uint32_t than)
 {
     const struct sl_owner_candidate *a = &g->config->candidates[candidate];
     const struct sl_owner_candidate *b = &g->config->candidates[than];
@@ -154,15 +154,15 @@ bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t t
  * The view only staggers attempts. If it is wrong, two candidates collide or one waits an extra
  * step.
  */
-void sl_group_plan_try(struct sl_engine *e, struct sl_group *g)
+void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *g)
 {
     const struct sl_lease *l = e->lease;
     uint32_t rank = sl_group_is_impaired(g) ? SL_OWNER_CANDIDATES_MAX : 0;
     for (uint32_t i = 0; i < g->config->candidate_count; i++) {
-        rank += sl_group_is_better(g, i, g->self) && g->candidates[i] != g->last_owner_id &&
+        rank += sl_group_outranks(g, i, g->self) && g->candidates[i] != g->last_owner_id &&
                 sl_engine_member_is_up(e, g->candidates[i]);
     }
-    g->try_ns = sl_lease_most(l->now_ns, g->holdoff_ns) + rank * l->step_ns;
+    g->try_ns = sl_lease_max(l->now_ns, g->holdoff_ns) + rank * l->step_ns;
 }
 
 enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl_group *g)
@@ -183,12 +183,12 @@ enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl
     if ((g->blockers & ~SL_LEASE_IMPAIRMENTS) != 0)
         return (enum sl_owner_reason)__builtin_ctz(g->blockers & ~SL_LEASE_IMPAIRMENTS);
     if (g->until_ns == 0 && g->config->quorum == SL_QUORUM_REQUIRED &&
-        sl_voters_object(e->lease, sl_lease_index(e->lease, g)))
+        sl_voters_have_list_conflict(e->lease, sl_lease_index(e->lease, g)))
         return SL_OWNER_VOTER_MISMATCH;
     return SL_LEASE_ELIGIBLE;
 }
 
-void sl_group_want(struct sl_lease *l, struct sl_group *g)
+void sl_group_start_acquire(struct sl_lease *l, struct sl_group *g)
 {
     if (!g->is_wanted)
         g->first_number = l->number + 1;
@@ -207,13 +207,13 @@ static void set_deadline(struct sl_lease *l, struct sl_group *g, uint64_t until_
         l->config->set_deadline(l->config->context, sl_lease_index(l, g), until_ns);
 }
 
-void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
+void sl_group_open_fence(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
                     enum sl_owner_reason reason)
 {
     const bool is_new = g->until_ns == 0;
     if (until_ns > g->until_ns)
         set_deadline(e->lease, g, until_ns);
-    sl_report_why(g, reason);
+    sl_report_owner_reason(g, reason);
     g->was_elected |= reason == SL_OWNER_MAJORITY;
     if (!is_new)
         return;
@@ -223,22 +223,22 @@ void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
     report_event(e, g, SL_EVENT_VIP_ACQUIRED, e->self_id, reason);
 }
 
-void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason)
+void sl_group_close_fence(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason)
 {
     if (g->until_ns == 0)
         return;
     set_deadline(e->lease, g, 0);
     __atomic_store_n(&e->stats.vip_groups_owned, e->stats.vip_groups_owned - 1, __ATOMIC_RELAXED);
     sl_count(&e->stats.vip_leases_expired, reason == SL_OWNER_EXPIRED);
-    sl_report_why(g, SL_OWNER_REQUESTING);
+    sl_report_owner_reason(g, SL_OWNER_REQUESTING);
     sl_report_owner(e, g, 0, 0, 0);
     report_event(e, g, SL_EVENT_VIP_RELEASED, e->self_id, reason);
 }
 
-void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason)
+void sl_group_release(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason)
 {
     struct sl_lease *l = e->lease;
-    sl_group_close(e, g, reason);
+    sl_group_close_fence(e, g, reason);
     g->is_wanted = false;
     for (uint32_t i = 0; i < l->voter_count; i++)
         l->voters[i].valid_ns[sl_lease_index(l, g)] = 0;
@@ -257,7 +257,7 @@ void sl_lease_read_clock(struct sl_lease *l)
 static void start_instance(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
-    sl_random_stir(&e->random, l->now_ns ^ e->wall_us);
+    sl_random_reseed(&e->random, l->now_ns ^ e->wall_us);
     l->instance_id = sl_random_next(&e->random);
     l->started_ns = l->now_ns;
     l->vote_table.ready_ns = l->now_ns + SL_LEASE_WAIT_NS;
@@ -269,13 +269,13 @@ static void start_module(struct sl_engine *e)
     struct sl_lease *l = e->lease;
     if (l == NULL)
         return;
-    sl_module_timer(&l->timer, SL_MODULE_lease, 0);
+    sl_module_timer_init(&l->timer, SL_MODULE_lease, 0);
     const struct sl_ownership_config *c = l->config = e->config.ownership;
     SL_ASSERT(c->read_clock != NULL && c->group_count <= SL_OWNER_GROUPS_MAX);
     sl_lease_read_clock(l);
     l->duration_ns = c->lease_duration_ns != 0
                         ? c->lease_duration_ns
-                        : sl_ownership_usual_lease_duration_ns(e->config.max_pause_ns);
+                        : sl_ownership_default_lease_ns(e->config.max_pause_ns);
     start_instance(e);
     sl_voters_set(e, &c->voters);
     for (uint32_t i = 0; i < c->group_count; i++) {
@@ -294,13 +294,13 @@ static void start_module(struct sl_engine *e)
 static void observe_group(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due)
 {
     const struct sl_lease *l = e->lease;
-    const struct sl_asker *holder = sl_voter_holder(l, sl_lease_index(l, g), NULL);
-    const struct sl_votes votes = sl_voters_count(e, sl_lease_index(l, g));
+    const struct sl_requester *holder = sl_voter_holder(l, sl_lease_index(l, g), NULL);
+    const struct sl_votes votes = sl_voters_tally(e, sl_lease_index(l, g));
     if (votes.contender_votes >= sl_lease_majority(l)) {
         sl_report_owner(e, g, votes.contender_id, votes.contender_votes, votes.contender_ns);
     } else if (holder != NULL) {
         sl_report_owner(e, g, holder->id, 1, holder->until_ns);
-        due->update_ns = sl_lease_least(due->update_ns, holder->until_ns);
+        due->update_ns = sl_lease_min(due->update_ns, holder->until_ns);
     } else if (l->quorum_lost_ns == 0 || sl_lease_is_isolated(l) || !l->is_candidate) {
         sl_report_owner(e, g, 0, 0, 0);
     }
@@ -310,20 +310,20 @@ static struct sl_lease_due update_groups(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     struct sl_lease_due due = {SL_LEASE_NEVER, SL_LEASE_NEVER};
-    sl_voters_review(e);
+    sl_voters_update_reachability(e);
     sl_drain_advance(e, &due);
     for (struct sl_group *g = l->groups; g < l->groups + l->config->group_count; g++) {
         if (g->self == SL_LEASE_NOBODY)
             observe_group(e, g, &due);
         else
-            sl_candidate_decide(e, g, &due);
+            sl_candidate_update_group(e, g, &due);
     }
     if (l->is_candidate)
-        due.ask_ns = sl_lease_least(due.ask_ns, sl_asking_due_ns(l));
+        due.ask_ns = sl_lease_min(due.ask_ns, sl_candidate_next_ask_ns(l));
     return due;
 }
 
-void sl_lease_turn(struct sl_engine *e)
+void sl_lease_update(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     if (e->phase == SL_PHASE_LEFT)
@@ -331,7 +331,7 @@ void sl_lease_turn(struct sl_engine *e)
     sl_lease_read_clock(l);
     struct sl_lease_due due = update_groups(e);
     if (due.ask_ns <= l->now_ns) {
-        sl_asking_send(e);
+        sl_candidate_send_ask(e);
         due = update_groups(e);
     }
     if (l->handover_ns != 0 && l->handover_ns <= l->now_ns)
@@ -339,8 +339,8 @@ void sl_lease_turn(struct sl_engine *e)
     sl_report_voters(l);
 
     /* The timer is set with a relative delay, so the lease and engine clocks need not agree. */
-    uint64_t next_ns = sl_lease_least(due.ask_ns, due.update_ns);
-    next_ns = l->handover_ns != 0 ? sl_lease_least(next_ns, l->handover_ns) : next_ns;
+    uint64_t next_ns = sl_lease_min(due.ask_ns, due.update_ns);
+    next_ns = l->handover_ns != 0 ? sl_lease_min(next_ns, l->handover_ns) : next_ns;
     if (next_ns == SL_LEASE_NEVER)
         sl_timer_cancel(&e->timers, &l->timer);
     else
@@ -354,7 +354,7 @@ static bool is_handover_pending(const struct sl_engine *e)
     return e->lease->repeats > 0 || e->lease->handover_ns != 0;
 }
 
-bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns)
+bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns)
 {
     if (e->lease == NULL)
         return false;
@@ -368,7 +368,7 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
                              uint32_t bytes)
 {
     const struct sl_owner_blocker *o = arguments;
-    if (!sl_lease_enter(e, now_ns))
+    if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
     const uint32_t count = e->lease->config->group_count;
     if (bytes != sizeof(*o) || o->reason < SL_OWNER_NO_CARRIER || o->reason > SL_OWNER_NO_FENCE ||
@@ -379,11 +379,11 @@ int sl_ownership_set_blocker(struct sl_engine *e, uint64_t now_ns, const void *a
         if (o->group == i || o->group == SL_OWNER_ALL_GROUPS)
             *blockers = o->is_present ? *blockers | 1u << o->reason : *blockers & ~(1u << o->reason);
     }
-    sl_lease_turn(e);
+    sl_lease_update(e);
     return 0;
 }
 
-int sl_ownership_repeat_taken(struct sl_engine *e, uint64_t now_ns, const void *group,
+int sl_ownership_reemit_acquired(struct sl_engine *e, uint64_t now_ns, const void *group,
                               uint32_t bytes)
 {
     const uint32_t *index = group;
@@ -398,22 +398,22 @@ int sl_ownership_repeat_taken(struct sl_engine *e, uint64_t now_ns, const void *
     return 0;
 }
 
-int sl_ownership_note_snapshot(struct sl_engine *e, uint64_t now_ns, const void *none,
+int sl_ownership_report_snapshot(struct sl_engine *e, uint64_t now_ns, const void *none,
                                uint32_t bytes)
 {
     (void)none;
     (void)bytes;
-    if (!sl_lease_enter(e, now_ns))
+    if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
     struct sl_lease *l = e->lease;
     for (uint32_t i = 0; i < l->config->group_count; i++) {
         if (l->groups[i].is_wanted)
-            sl_group_give(e, &l->groups[i], SL_OWNER_EXPIRED);
+            sl_group_release(e, &l->groups[i], SL_OWNER_EXPIRED);
     }
     for (uint32_t i = 0; i < l->voter_count; i++)
         l->voters[i].ask_sent_ns = 0;
     start_instance(e);
-    sl_lease_turn(e);
+    sl_lease_update(e);
     return 0;
 }
 
@@ -426,10 +426,10 @@ static int check_hash_collisions(const struct sl_config *c, char *errbuf, size_t
     const struct sl_owner_group *groups = c->ownership->groups;
     struct sl_group_id ids[SL_OWNER_GROUPS_MAX];
     for (uint32_t i = 0; i < c->ownership->group_count; i++) {
-        ids[i] = sl_group_id_of(&cluster, &groups[i]);
+        ids[i] = sl_group_id_from_config(&cluster, &groups[i]);
         for (uint32_t k = 0; k < i; k++) {
             if (sl_group_ids_overlap(&ids[i], &ids[k]))
-                return sl_refuse(EINVAL, errbuf, errbuf_size,
+                return sl_errorf(EINVAL, errbuf, errbuf_size,
                                  "the names or IPv6 addresses of groups '%s' and '%s' have the "
                                  "same hash: change one of them",
                                  groups[k].name, groups[i].name);
@@ -452,19 +452,19 @@ static uint32_t count_timers(const struct sl_config *c)
 }
 
 static bool create_module(struct sl_engine *e, struct sl_arena *arena,
-                          const struct sl_owned_shared *shared)
+                          const struct sl_items_shared *shared)
 {
     (void)shared;
     if (e->config.ownership == NULL)
         return true;
-    e->lease = sl_arena_take(arena, 1, sizeof(*e->lease));
+    e->lease = sl_arena_alloc(arena, 1, sizeof(*e->lease));
     return e->lease != NULL;
 }
 
 static void on_timer(struct sl_engine *e, uint32_t index)
 {
     (void)index;
-    sl_lease_turn(e);
+    sl_lease_update(e);
 }
 
 /*
@@ -473,11 +473,11 @@ static void on_timer(struct sl_engine *e, uint32_t index)
  */
 static bool handle_frame(struct sl_engine *e, const struct sl_input *input)
 {
-    if (!sl_lease_record_is(input->records, input->records_bytes))
+    if (!sl_is_lease_record(input->records, input->records_bytes))
         return false;
     const uint32_t slot = sl_view_find(e->view, input->header.sender_id, NULL);
-    if (sl_lease_take(e, input) && slot != SL_SLOT_NONE)
-        sl_probe_validate(e, slot);
+    if (sl_lease_handle_input(e, input) && slot != SL_SLOT_NONE)
+        sl_probe_validate_address(e, slot);
     return true;
 }
 
@@ -491,7 +491,7 @@ static void on_eligibility_changed(struct sl_engine *e)
         struct sl_group *g = &e->lease->groups[i];
         g->blockers = e->stats.unreachable != 0 ? g->blockers | bit : g->blockers & ~bit;
     }
-    sl_lease_turn(e);
+    sl_lease_update(e);
 }
 
 static bool delays_leave(const struct sl_engine *e)
@@ -505,7 +505,7 @@ const struct sl_module sl_lease_module = {
     .create = create_module,
     .start = start_module,
     .fire = on_timer,
-    .take_frame = handle_frame,
+    .consume_frame = handle_frame,
     .traffic_changed = on_eligibility_changed,
     .prepare_service = sl_drain_prepare_service,
     .delays_leave = delays_leave,

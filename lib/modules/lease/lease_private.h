@@ -23,7 +23,7 @@ __BEGIN_DECLS
 /* ---- Voter state ---- */
 
 /* One running instance of a candidate. */
-struct sl_asker {
+struct sl_requester {
     uint64_t id; /* 0 if the entry is free */
     uint64_t instance_id;
     uint64_t until_ns; /* expiry of all votes granted to it */
@@ -53,7 +53,7 @@ struct sl_granted_votes {
     uint64_t voters_hash;
     uint64_t in_use_ns; /* the list counts as in use until this time */
     uint32_t count;     /* high-water mark of `all` */
-    struct sl_asker requesters[SL_OWNER_ASKERS_MAX];
+    struct sl_requester requesters[SL_OWNER_REQUESTERS_MAX];
     struct sl_vote all[SL_OWNER_VOTES_MAX];
 };
 
@@ -189,7 +189,7 @@ struct sl_lease {
 };
 
 /* Summary of the contenders' roles in one group. */
-struct sl_rivalry {
+struct sl_contention {
     uint64_t owner_id, owner_ns; /* a serving contender and the expiry of its reply, or 0 */
     bool may_begin, must_stop;
     bool is_contested;      /* this node needs the consent of some contenders */
@@ -209,12 +209,12 @@ struct sl_votes {
     uint64_t contender_ns; /* when the last of these votes ends */
 };
 
-static inline uint64_t sl_lease_least(uint64_t a, uint64_t b)
+static inline uint64_t sl_lease_min(uint64_t a, uint64_t b)
 {
     return a < b ? a : b;
 }
 
-static inline uint64_t sl_lease_most(uint64_t a, uint64_t b)
+static inline uint64_t sl_lease_max(uint64_t a, uint64_t b)
 {
     return a > b ? a : b;
 }
@@ -228,12 +228,12 @@ static inline uint32_t sl_lease_majority(const struct sl_lease *l)
  * Return how long a candidate may rely on a vote, measured from sending the ASK. Clocks may run at
  * 0.9 to 1.1 times real time, and 0.8 < 0.9 / 1.1.
  */
-static inline uint64_t sl_lease_length_ns(const struct sl_lease *l)
+static inline uint64_t sl_lease_validity_ns(const struct sl_lease *l)
 {
     return l->duration_ns / 5 * 4;
 }
 
-static inline uint64_t sl_lease_asked_ns(const struct sl_lease *l)
+static inline uint64_t sl_lease_last_ask_ns(const struct sl_lease *l)
 {
     return l->sent_ns[l->number % SL_LEASE_ASKS];
 }
@@ -257,7 +257,7 @@ static inline bool sl_lease_is_newer(uint32_t number, uint32_t than)
 }
 
 /* Return true if no majority has been replying for at least `for_ns`. */
-static inline bool sl_lease_has_been_short(const struct sl_lease *l, uint64_t for_ns)
+static inline bool sl_lease_lacks_quorum_for(const struct sl_lease *l, uint64_t for_ns)
 {
     return l->quorum_lost_ns != 0 && l->now_ns - l->quorum_lost_ns >= for_ns;
 }
@@ -265,7 +265,7 @@ static inline bool sl_lease_has_been_short(const struct sl_lease *l, uint64_t fo
 /* Return true if the quorum has been missing for longer than packet loss would explain. */
 static inline bool sl_lease_is_isolated(const struct sl_lease *l)
 {
-    return sl_lease_has_been_short(l, l->duration_ns / 2);
+    return sl_lease_lacks_quorum_for(l, l->duration_ns / 2);
 }
 
 static inline uint32_t sl_lease_index(const struct sl_lease *l, const struct sl_group *g)
@@ -280,47 +280,47 @@ static inline bool sl_drain_is_pending(const struct sl_lease *l)
 
 /* lease.c */
 /* Reevaluate all groups, send any frames that are due, and rearm the timer. */
-void sl_lease_turn(struct sl_engine *e);
+void sl_lease_update(struct sl_engine *e);
 void sl_lease_read_clock(struct sl_lease *l);
 /* Update the clocks at the start of a command. Return false if failover is not configured. */
-bool sl_lease_enter(struct sl_engine *e, uint64_t now_ns);
+bool sl_lease_begin_command(struct sl_engine *e, uint64_t now_ns);
 
 /* Index of the member among the candidates, or SL_LEASE_NOBODY. */
-uint32_t sl_group_candidate(const struct sl_group *g, uint64_t id);
-bool sl_group_is_better(const struct sl_group *g, uint32_t candidate, uint32_t than);
+uint32_t sl_group_candidate_index(const struct sl_group *g, uint64_t id);
+bool sl_group_outranks(const struct sl_group *g, uint32_t candidate, uint32_t than);
 /* Schedule an acquisition attempt, delayed by one step per higher-priority candidate that is up. */
-void sl_group_plan_try(struct sl_engine *e, struct sl_group *g);
+void sl_group_schedule_attempt(struct sl_engine *e, struct sl_group *g);
 /* Return what prevents this node from owning the group, or SL_LEASE_ELIGIBLE. */
 enum sl_owner_reason sl_group_blocker(const struct sl_engine *e, const struct sl_group *g);
-void sl_group_want(struct sl_lease *l, struct sl_group *g);
+void sl_group_start_acquire(struct sl_lease *l, struct sl_group *g);
 /* Open the fence, or extend it, until `until_ns`. The deadline is never shortened. */
-void sl_group_serve(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
+void sl_group_open_fence(struct sl_engine *e, struct sl_group *g, uint64_t until_ns,
                     enum sl_owner_reason reason);
 /* Closes the host's fence. */
-void sl_group_close(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
+void sl_group_close_fence(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
 /* Close the fence and then release the votes. */
-void sl_group_give(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
+void sl_group_release(struct sl_engine *e, struct sl_group *g, enum sl_owner_reason reason);
 
 void sl_report_owner(struct sl_engine *e, struct sl_group *g, uint64_t owner_id, uint32_t votes,
                      uint64_t until_ns);
-void sl_report_why(struct sl_group *g, enum sl_owner_reason reason);
+void sl_report_owner_reason(struct sl_group *g, enum sl_owner_reason reason);
 void sl_report_voters(struct sl_lease *l);
 
 /* voter.c */
 void sl_voter_start(struct sl_lease *l);
 /* Process an ASK and fill in the GRANT. Return false if no reply should be sent. */
-bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
+bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                      struct sl_grant *grant);
-/** Return an upper bound on the group IDs that sl_voter_answer() compares for this ASK. */
+/** Return an upper bound on the group IDs that sl_voter_handle_ask() compares for this ASK. */
 uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
 /* Shorten a GRANT by merging multiple holders into one with ID 0 and the earliest expiry. */
-void sl_voter_sum_up(struct sl_grant *grant);
+void sl_voter_merge_holders(struct sl_grant *grant);
 /*
  * Return a requester other than `except` that holds the vote for this group or an overlapping one,
  * or NULL.
  */
-const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t group,
-                                       const struct sl_asker *except);
+const struct sl_requester *sl_voter_holder(const struct sl_lease *l, uint32_t group,
+                                       const struct sl_requester *except);
 
 void sl_voters_set(struct sl_engine *e, const struct sl_owner_voters *list);
 /* Return NULL if the member is not a voter. */
@@ -328,45 +328,45 @@ struct sl_voter *sl_voters_find(struct sl_lease *l, uint64_t id);
 /* Count a reply toward the proposed voter list. */
 void sl_proposal_handle_grant(struct sl_lease *l, uint64_t id, const struct sl_grant *grant);
 /* Update step_ns and quorum_lost_ns from the voters' replies. */
-void sl_voters_review(struct sl_engine *e);
-struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group);
+void sl_voters_update_reachability(struct sl_engine *e);
+struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group);
 /*
  * Return true if a voter's reply suggests that a majority of a different list may grant the group.
  */
-bool sl_voters_object(const struct sl_lease *l, uint32_t group);
+bool sl_voters_have_list_conflict(const struct sl_lease *l, uint32_t group);
 /* Return when this node's majority expires, and set *votes to the number of valid votes. */
-uint64_t sl_voters_voted_until_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
+uint64_t sl_voters_majority_expiry_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes);
 
 /* contenders.c */
 void sl_contenders_add(struct sl_lease *l, struct sl_group *g);
 /* Return NULL if the member is not a candidate for any of this node's groups. */
 struct sl_contender *sl_contenders_find(struct sl_lease *l, uint64_t id);
-void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_asker *requester,
+void sl_contenders_write_roles(const struct sl_engine *e, const struct sl_requester *requester,
                                struct sl_grant *grant);
-void sl_contenders_note_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
-void sl_contender_take(const struct sl_lease *l, struct sl_contender *r,
+void sl_contenders_handle_ask(struct sl_lease *l, uint64_t id, const struct sl_ask *ask);
+void sl_contender_handle_grant(const struct sl_lease *l, struct sl_contender *r,
                        const struct sl_grant *grant);
-struct sl_rivalry sl_contenders_count(const struct sl_engine *e, const struct sl_group *g);
+struct sl_contention sl_contenders_evaluate(const struct sl_engine *e, const struct sl_group *g);
 
 /* candidate.c */
-void sl_asking_send(struct sl_engine *e);
+void sl_candidate_send_ask(struct sl_engine *e);
 /*
  * Send the latest ASK to the proposed voter, under the next list version. Its votes do not count
  * yet.
  */
-void sl_asking_try_newcomer(struct sl_engine *e);
-void sl_asking_take(struct sl_engine *e, uint64_t id, const struct sl_grant *grant);
+void sl_candidate_query_new_voter(struct sl_engine *e);
+void sl_candidate_handle_grant(struct sl_engine *e, uint64_t id, const struct sl_grant *grant);
 /* Return when the next ASK is due, ignoring per-group deadlines. */
-uint64_t sl_asking_due_ns(const struct sl_lease *l);
+uint64_t sl_candidate_next_ask_ns(const struct sl_lease *l);
 
 struct sl_lease_due {
     uint64_t ask_ns, update_ns;
 };
 /* Run one group's state machine, and lower the times in `due` to its next deadlines. */
-void sl_candidate_decide(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due);
+void sl_candidate_update_group(struct sl_engine *e, struct sl_group *g, struct sl_lease_due *due);
 
 void sl_handover_send(struct sl_engine *e);
-void sl_handover_take(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
+void sl_lease_handle_handover(struct sl_engine *e, uint64_t id, const struct sl_handover *handover);
 
 /* drain.c */
 /* Advance a pending drain, and lower `due` to its next ASK. Call it before deciding on groups. */

@@ -105,7 +105,7 @@ struct sl_handover {
 };
 
 /* Return true if the buffer starts with a complete lease record. */
-static inline bool sl_lease_record_is(const uint8_t *at, size_t bytes)
+static inline bool sl_is_lease_record(const uint8_t *at, size_t bytes)
 {
     return bytes >= 4 && *at >= SL_RECORD_ASK && *at <= SL_RECORD_HANDOVER &&
            sl_be16_load(at + 2) >= 4 && sl_be16_load(at + 2) <= bytes;

@@ -18,7 +18,7 @@ struct sl_engine;
  * Return the default lease duration, which lets an owner survive a pause of `max_pause_ns`: 300 ms
  * for the fast profile, 1 s for lan, and 4 s for wan.
  */
-uint64_t sl_ownership_usual_lease_duration_ns(uint64_t max_pause_ns);
+uint64_t sl_ownership_default_lease_ns(uint64_t max_pause_ns);
 
 /* Validate everything except the callbacks. Return 0, or -EINVAL with a message in `errbuf`. */
 int sl_ownership_check(const struct sl_ownership_config *config, uint32_t frame_bytes, char *errbuf,
@@ -83,11 +83,11 @@ int sl_ownership_propose_voters(struct sl_engine *engine, uint64_t now_ns, const
  * Report that the host may have been restored from a snapshot. The node stops serving, starts a new
  * instance, and grants no votes for 4 s. Takes no arguments.
  */
-int sl_ownership_note_snapshot(struct sl_engine *engine, uint64_t now_ns, const void *none,
+int sl_ownership_report_snapshot(struct sl_engine *engine, uint64_t now_ns, const void *none,
                                uint32_t bytes);
 
 /* Emit VIP_ACQUIRED again if this node serves the group. The argument is a uint32_t group index. */
-int sl_ownership_repeat_taken(struct sl_engine *engine, uint64_t now_ns, const void *group,
+int sl_ownership_reemit_acquired(struct sl_engine *engine, uint64_t now_ns, const void *group,
                               uint32_t bytes);
 
 /* ---- reports; any thread ---- */

@@ -13,26 +13,26 @@
 
 #define NO_VOTE SL_OWNER_VOTES_MAX
 
-static uint16_t encode_holder(const struct sl_granted_votes *p, const struct sl_asker *requester)
+static uint16_t encode_holder(const struct sl_granted_votes *p, const struct sl_requester *requester)
 {
     return (uint16_t)(1 + (requester - p->requesters));
 }
 
-static const struct sl_asker *unexpired_holder(const struct sl_lease *l, const struct sl_vote *vote)
+static const struct sl_requester *unexpired_holder(const struct sl_lease *l, const struct sl_vote *vote)
 {
-    const struct sl_asker *holder =
+    const struct sl_requester *holder =
         vote->holder == 0 ? NULL : &l->vote_table.requesters[vote->holder - 1];
     return holder != NULL && holder->until_ns > l->now_ns ? holder : NULL;
 }
 
-const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t vote,
-                                       const struct sl_asker *except)
+const struct sl_requester *sl_voter_holder(const struct sl_lease *l, uint32_t vote,
+                                       const struct sl_requester *except)
 {
     const struct sl_granted_votes *p = &l->vote_table;
     const struct sl_vote *own = &p->all[vote];
     const struct sl_vote *end = own->has_overlap ? p->all + p->count : own + 1;
     for (const struct sl_vote *one = own->has_overlap ? p->all : own; one < end; one++) {
-        const struct sl_asker *holder = unexpired_holder(l, one);
+        const struct sl_requester *holder = unexpired_holder(l, one);
         if (holder != NULL && holder != except &&
             sl_group_ids_overlap(&one->group_id, &own->group_id))
             return holder;
@@ -42,7 +42,7 @@ const struct sl_asker *sl_voter_holder(const struct sl_lease *l, uint32_t vote,
 
 /* ---- Vote table ---- */
 
-static void release_votes(struct sl_granted_votes *p, const struct sl_asker *requester)
+static void release_votes(struct sl_granted_votes *p, const struct sl_requester *requester)
 {
     for (uint32_t i = 0; i < requester->count; i++) {
         struct sl_vote *vote = &p->all[requester->vote_indexes[i]];
@@ -51,28 +51,28 @@ static void release_votes(struct sl_granted_votes *p, const struct sl_asker *req
     }
 }
 
-static void free_requester(struct sl_granted_votes *p, struct sl_asker *requester)
+static void free_requester(struct sl_granted_votes *p, struct sl_requester *requester)
 {
     release_votes(p, requester);
     for (uint32_t i = 0; i < requester->count; i++)
         p->all[requester->vote_indexes[i]].users--;
-    *requester = (struct sl_asker){.id = 0};
+    *requester = (struct sl_requester){.id = 0};
 }
 
 /* Free the expired requesters of member `id`, or of all members if it is 0. */
 static void free_expired_requesters(struct sl_lease *l, uint64_t id)
 {
     struct sl_granted_votes *p = &l->vote_table;
-    for (struct sl_asker *a = p->requesters; a < p->requesters + SL_OWNER_ASKERS_MAX; a++) {
+    for (struct sl_requester *a = p->requesters; a < p->requesters + SL_OWNER_REQUESTERS_MAX; a++) {
         if (a->id != 0 && (id == 0 || a->id == id) && a->until_ns <= l->now_ns)
             free_requester(p, a);
     }
 }
 
-static struct sl_asker *find_requester(struct sl_granted_votes *p, uint64_t id,
+static struct sl_requester *find_requester(struct sl_granted_votes *p, uint64_t id,
                                        uint64_t instance_id)
 {
-    for (struct sl_asker *a = p->requesters; a < p->requesters + SL_OWNER_ASKERS_MAX; a++) {
+    for (struct sl_requester *a = p->requesters; a < p->requesters + SL_OWNER_REQUESTERS_MAX; a++) {
         if (a->id == id && a->instance_id == instance_id)
             return a;
     }
@@ -113,16 +113,16 @@ static uint32_t ref_vote_entry(struct sl_granted_votes *p, const struct sl_group
 }
 
 /* Return NULL if a table is full or the member has too many instances. */
-static struct sl_asker *add_requester(struct sl_granted_votes *p, uint64_t id,
+static struct sl_requester *add_requester(struct sl_granted_votes *p, uint64_t id,
                                       const struct sl_ask *ask)
 {
-    struct sl_asker *requester = find_requester(p, 0, 0);
+    struct sl_requester *requester = find_requester(p, 0, 0);
     uint32_t instances = 0;
-    for (uint32_t i = 0; i < SL_OWNER_ASKERS_MAX; i++)
+    for (uint32_t i = 0; i < SL_OWNER_REQUESTERS_MAX; i++)
         instances += p->requesters[i].id == id;
     if (requester == NULL || instances >= INSTANCES_MAX)
         return NULL;
-    *requester = (struct sl_asker){.id = id, .instance_id = ask->instance_id};
+    *requester = (struct sl_requester){.id = id, .instance_id = ask->instance_id};
     while (requester->count < ask->groups.count) {
         const uint32_t vote = ref_vote_entry(p, &ask->groups.all[requester->count]);
         if (vote == NO_VOTE) {
@@ -145,13 +145,13 @@ static bool has_overlapping_groups(const struct sl_group_ids *groups)
     return false;
 }
 
-static struct sl_asker *admit_requester(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
+static struct sl_requester *admit_requester(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
     /* No valid configuration has such a list, and each overlap costs a scan of the vote table. */
     if (has_overlapping_groups(&ask->groups))
         return NULL;
     free_expired_requesters(l, id);
-    struct sl_asker *requester = add_requester(&l->vote_table, id, ask);
+    struct sl_requester *requester = add_requester(&l->vote_table, id, ask);
     if (requester != NULL)
         return requester;
     free_expired_requesters(l, 0);
@@ -166,7 +166,7 @@ static struct sl_asker *admit_requester(struct sl_lease *l, uint64_t id, const s
 
 uint32_t sl_voter_max_comparisons(struct sl_lease *l, uint64_t id, const struct sl_ask *ask)
 {
-    const struct sl_asker *requester = find_requester(&l->vote_table, id, ask->instance_id);
+    const struct sl_requester *requester = find_requester(&l->vote_table, id, ask->instance_id);
     const uint32_t entries = l->vote_table.count + l->config->group_count;
     if (requester != NULL)
         return requester->count * entries;
@@ -186,7 +186,7 @@ static void add_holder_to_grant(struct sl_grant *grant, uint32_t position, uint6
     if (h == grant->holders + SL_HOLDERS_MAX) {
         h--;
         h->id = 0;
-        h->left_ms = (uint16_t)sl_lease_least(h->left_ms, left_ms);
+        h->left_ms = (uint16_t)sl_lease_min(h->left_ms, left_ms);
     } else if (h == end) {
         *h = (struct sl_holder){.id = id, .left_ms = left_ms};
         grant->holder_count++;
@@ -194,13 +194,13 @@ static void add_holder_to_grant(struct sl_grant *grant, uint32_t position, uint6
     sl_group_bits_add(&h->groups, position);
 }
 
-void sl_voter_sum_up(struct sl_grant *grant)
+void sl_voter_merge_holders(struct sl_grant *grant)
 {
     struct sl_holder *sum = &grant->holders[0];
     while (grant->holder_count > 1) {
         const struct sl_holder *last = &grant->holders[--grant->holder_count];
         sum->id = 0;
-        sum->left_ms = (uint16_t)sl_lease_least(sum->left_ms, last->left_ms);
+        sum->left_ms = (uint16_t)sl_lease_min(sum->left_ms, last->left_ms);
         for (size_t i = 0; i < sizeof(sum->groups.bytes); i++)
             sum->groups.bytes[i] |= last->groups.bytes[i];
     }
@@ -212,16 +212,16 @@ static bool is_allowed_candidate(const struct sl_lease *l, uint32_t vote, uint64
     const struct sl_vote *own = &l->vote_table.all[vote];
     const uint32_t count = l->config->group_count;
     if (!own->has_overlap)
-        return vote >= count || sl_group_candidate(&l->groups[vote], id) != SL_LEASE_NOBODY;
+        return vote >= count || sl_group_candidate_index(&l->groups[vote], id) != SL_LEASE_NOBODY;
     for (const struct sl_group *g = l->groups; g < l->groups + count; g++) {
         if (sl_group_ids_overlap(&g->id, &own->group_id) &&
-            sl_group_candidate(g, id) == SL_LEASE_NOBODY)
+            sl_group_candidate_index(g, id) == SL_LEASE_NOBODY)
             return false;
     }
     return true;
 }
 
-static void grant_votes(struct sl_lease *l, struct sl_asker *requester, const struct sl_ask *ask,
+static void grant_votes(struct sl_lease *l, struct sl_requester *requester, const struct sl_ask *ask,
                         struct sl_grant *grant)
 {
     const uint64_t duration_ns = ask->lease_duration_ms * SL_LEASE_MS;
@@ -229,7 +229,7 @@ static void grant_votes(struct sl_lease *l, struct sl_asker *requester, const st
     release_votes(&l->vote_table, requester);
     for (uint32_t position = 0; position < requester->count; position++) {
         const uint32_t index = requester->vote_indexes[position];
-        const struct sl_asker *contender = sl_voter_holder(l, index, requester);
+        const struct sl_requester *contender = sl_voter_holder(l, index, requester);
         if (contender != NULL) {
             add_holder_to_grant(grant, position, contender->id, contender->until_ns - l->now_ns);
         } else if (!is_allowed_candidate(l, index, requester->id)) {
@@ -244,14 +244,14 @@ static void grant_votes(struct sl_lease *l, struct sl_asker *requester, const st
      * original.
      */
     if (requester->until_ns <= l->now_ns || ask->number != requester->number)
-        requester->until_ns = sl_lease_most(requester->until_ns, l->now_ns + duration_ns);
+        requester->until_ns = sl_lease_max(requester->until_ns, l->now_ns + duration_ns);
     requester->number = ask->number;
 }
 
 /*
  * Grant nothing new. Existing votes remain until they expire, because the requester relies on them.
  */
-static void withhold_votes(const struct sl_asker *requester, struct sl_grant *grant,
+static void withhold_votes(const struct sl_requester *requester, struct sl_grant *grant,
                            uint64_t retry_ns)
 {
     for (uint32_t position = 0; position < requester->count; position++)
@@ -275,11 +275,11 @@ static bool accept_voter_list(struct sl_lease *l, const struct sl_ask *ask)
     if (ask->version != p->version || ask->voters_hash != p->voters_hash)
         return ask->version == p->version + 1;
     p->in_use_ns =
-        sl_lease_most(p->in_use_ns, l->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
+        sl_lease_max(p->in_use_ns, l->now_ns + 2 * ask->lease_duration_ms * SL_LEASE_MS);
     return true;
 }
 
-bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
+bool sl_voter_handle_ask(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
                      struct sl_grant *grant)
 {
     struct sl_lease *l = e->lease;
@@ -291,13 +291,13 @@ bool sl_voter_answer(struct sl_engine *e, uint64_t id, const struct sl_ask *ask,
     *grant = (struct sl_grant){.instance_id = ask->instance_id, .number = ask->number, .version = p->version};
     grant->flags |= is_accepted ? 0 : SL_GRANT_OTHER_LIST;
     grant->flags |= ask->voters_hash == l->voters_hash ? SL_GRANT_SAME_LIST : 0;
-    struct sl_asker *requester = find_requester(p, id, ask->instance_id);
+    struct sl_requester *requester = find_requester(p, id, ask->instance_id);
     if (requester == NULL && ask->groups.count == 0) {
         grant->flags |= SL_GRANT_SEND_GROUPS;
         return true;
     }
     if (requester == NULL && (requester = admit_requester(l, id, ask)) == NULL) {
-        sl_engine_drop(e, SL_DROP_LEASE_REJECTED);
+        sl_engine_count_drop(e, SL_DROP_LEASE_REJECTED);
         return false;
     }
     sl_contenders_write_roles(e, requester, grant);
@@ -462,10 +462,10 @@ static bool poll_proposal(struct sl_engine *e)
         return true;
     if (l->now_ns >= p->next_ask_ns) {
         p->next_ask_ns = l->now_ns + PROPOSAL_RETRY_NS;
-        sl_asking_send(e);
+        sl_candidate_send_ask(e);
         if (l->newcomer.id != 0)
-            sl_asking_try_newcomer(e);
-        sl_lease_turn(e);
+            sl_candidate_query_new_voter(e);
+        sl_lease_update(e);
     }
     return false;
 }
@@ -473,7 +473,7 @@ static bool poll_proposal(struct sl_engine *e)
 int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *arguments,
                             uint32_t bytes)
 {
-    if (!sl_lease_enter(e, now_ns))
+    if (!sl_lease_begin_command(e, now_ns))
         return -ENOTSUP;
     struct sl_lease *l = e->lease;
     struct sl_ownership_config next = *l->config;
@@ -501,7 +501,7 @@ int sl_ownership_set_voters(struct sl_engine *e, uint64_t now_ns, const void *ar
     sl_voters_set(e, list);
     for (uint32_t i = 0; i < l->voter_count; i++)
         l->voters[i].has_agreed = true;
-    sl_lease_turn(e);
+    sl_lease_update(e);
     return 0;
 }
 
@@ -517,10 +517,10 @@ int sl_ownership_propose_voters(struct sl_engine *e, uint64_t now_ns, const void
 
 static bool is_responsive(const struct sl_lease *l, const struct sl_voter *v)
 {
-    return v->ask_sent_ns != 0 && v->ask_sent_ns + l->duration_ns / 2 >= sl_lease_asked_ns(l);
+    return v->ask_sent_ns != 0 && v->ask_sent_ns + l->duration_ns / 2 >= sl_lease_last_ask_ns(l);
 }
 
-void sl_voters_review(struct sl_engine *e)
+void sl_voters_update_reachability(struct sl_engine *e)
 {
     struct sl_lease *l = e->lease;
     uint64_t longest_ns = 0;
@@ -530,9 +530,9 @@ void sl_voters_review(struct sl_engine *e)
         if (!has_voted_lately(l, v))
             continue;
         lately++;
-        longest_ns = sl_lease_most(longest_ns, v->round_trip_ns);
+        longest_ns = sl_lease_max(longest_ns, v->round_trip_ns);
     }
-    l->step_ns = sl_lease_least(sl_lease_most(longest_ns / 2 * 3, STEP_NS_MIN), l->duration_ns / 4);
+    l->step_ns = sl_lease_min(sl_lease_max(longest_ns / 2 * 3, STEP_NS_MIN), l->duration_ns / 4);
     if (replies >= sl_lease_majority(l))
         l->quorum_lost_ns = 0;
     else if (l->quorum_lost_ns == 0)
@@ -544,7 +544,7 @@ void sl_voters_review(struct sl_engine *e)
  * A starting node cannot tell how its list differs from a voter's, so that voter has a veto. It
  * loses the veto once it has agreed, so that a later misconfiguration cannot block failover.
  */
-bool sl_voters_object(const struct sl_lease *l, uint32_t group)
+bool sl_voters_have_list_conflict(const struct sl_lease *l, uint32_t group)
 {
     for (const struct sl_voter *v = l->voters; v < l->voters + l->voter_count; v++) {
         if (v->has_agreed || l->now_ns - v->last_reply_ns > SL_LEASE_WAIT_NS + 2 * l->duration_ns)
@@ -563,7 +563,7 @@ static void insert_sorted(uint64_t *values, uint32_t count, uint64_t value)
     values[count] = value;
 }
 
-struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
+struct sl_votes sl_voters_tally(const struct sl_engine *e, uint32_t group)
 {
     const struct sl_lease *l = e->lease;
     struct sl_votes votes = {.free_ns = SL_LEASE_NEVER};
@@ -584,7 +584,7 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
         if (equal <= votes.contender_votes)
             continue;
         votes.contender_ns =
-            id == votes.contender_id ? sl_lease_most(votes.contender_ns, end_ns) : end_ns;
+            id == votes.contender_id ? sl_lease_max(votes.contender_ns, end_ns) : end_ns;
         votes.contender_id = id;
         votes.contender_votes = equal;
     }
@@ -593,7 +593,7 @@ struct sl_votes sl_voters_count(const struct sl_engine *e, uint32_t group)
     return votes;
 }
 
-uint64_t sl_voters_voted_until_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes)
+uint64_t sl_voters_majority_expiry_ns(const struct sl_lease *l, uint32_t group, uint32_t *votes)
 {
     uint64_t ends_ns[SL_OWNER_VOTERS_MAX] = {0};
     *votes = 0;

@@ -61,12 +61,12 @@ static bool list_items(struct sl_compare *c, struct sl_digest *head, bool live, 
 {
     struct sl_store_range range;
     struct sl_item item;
-    sl_compare_range(c, head->depth, head->bucket, &range);
+    sl_compare_range_init(c, head->depth, head->bucket, &range);
     at += 4 * (size_t)head->count;
     while (sl_store_range_next(&range, &item)) {
         if (is_live(c, &item) != live)
             continue;
-        if (end - at < 4 || head->count == SL_DIGEST_HASHES_MAX || !sl_compare_spend(c, 1))
+        if (end - at < 4 || head->count == SL_DIGEST_HASHES_MAX || !sl_compare_charge_work(c, 1))
             return false;
         sl_be32_store(at, salted_item_hash(c, &item));
         at += 4;
@@ -174,11 +174,11 @@ static void write_tombstones(struct sl_compare *c, const struct peer_list *l)
     struct sl_store_range range;
     struct sl_item item;
     uint32_t written = 0;
-    sl_compare_range(c, l->d->depth, l->d->bucket, &range);
+    sl_compare_range_init(c, l->d->depth, l->d->bucket, &range);
     while (written < TOMBSTONES_MAX && sl_store_range_next(&range, &item)) {
         if (is_live(c, &item))
             continue;
-        if (!sl_compare_spend(c, 1))
+        if (!sl_compare_charge_work(c, 1))
             return;
         if (find_hash(l, salted_item_hash(c, &item)) == l->d->count)
             written += sl_compare_write_record(c, &item, c->capacity);
@@ -195,11 +195,11 @@ static void handle_items(struct sl_compare *c, const struct sl_digest *d)
     uint32_t want_bytes = SL_DIGEST_HEAD_BYTES + 4 * d->count;
     uint32_t quarter = (c->capacity - c->length_bytes) / 4;
     uint32_t available = c->capacity - (want_bytes < quarter ? want_bytes : quarter);
-    sl_compare_range(c, d->depth, d->bucket, &range);
+    sl_compare_range_init(c, d->depth, d->bucket, &range);
     while (!full && sl_store_range_next(&range, &item)) {
         /* To guarantee progress, the first record may also use the reserved space. */
         uint32_t limit = c->length_bytes == 0 ? c->capacity : available;
-        full = !sl_compare_spend(c, 1) || !compare_item(c, &l, &item, limit);
+        full = !sl_compare_charge_work(c, 1) || !compare_item(c, &l, &item, limit);
         if (full && item.id - 1 < c->covered_id)
             c->covered_id = item.id - 1;
     }
@@ -213,8 +213,8 @@ static void handle_want(struct sl_compare *c, const struct sl_digest *d)
     struct peer_list l = {.d = d};
     struct sl_store_range range;
     struct sl_item item;
-    sl_compare_range(c, d->depth, d->bucket, &range);
-    while (sl_store_range_next(&range, &item) && sl_compare_spend(c, 1)) {
+    sl_compare_range_init(c, d->depth, d->bucket, &range);
+    while (sl_store_range_next(&range, &item) && sl_compare_charge_work(c, 1)) {
         c->searched += d->count;
         if (find_hash(&l, salted_item_hash(c, &item)) != d->count &&
             !sl_compare_write_record(c, &item, c->capacity))
@@ -236,7 +236,7 @@ bool sl_compare_write_digests(struct sl_compare *c, uint32_t depth, uint32_t buc
     };
     uint8_t *out = c->out + c->length_bytes;
     if (c->capacity - c->length_bytes < SL_DIGEST_HEAD_BYTES + 4 * head.count ||
-        !sl_compare_sums(c, depth, bucket, bits, sums))
+        !sl_compare_get_sums(c, depth, bucket, bits, sums))
         return false;
     commit_request(c, sl_digest_write(out, c->capacity - c->length_bytes, &head));
     for (uint32_t i = 0; i < head.count; i++)
@@ -247,7 +247,7 @@ bool sl_compare_write_digests(struct sl_compare *c, uint32_t depth, uint32_t buc
 static bool should_list_items(const struct sl_compare *c, uint32_t depth)
 {
     return (uint64_t)c->live_count >> depth <= ITEMS_LISTED ||
-           depth + SL_FINER_BITS > SL_DIGEST_DEPTH_MAX;
+           depth + SL_COMPARE_SPLIT_BITS > SL_DIGEST_DEPTH_MAX;
 }
 
 /*
@@ -257,9 +257,9 @@ static bool should_list_items(const struct sl_compare *c, uint32_t depth)
 static uint32_t choose_split_bits(const struct sl_compare *c, uint32_t depth, uint32_t buckets)
 {
     uint32_t stored = c->store->tree.depth;
-    bool is_cheap = sl_store_keeps_sums(c->store, depth + SL_FINER_BITS) ||
-                    (uint64_t)buckets * sl_compare_work(c, depth) <= c->work;
-    return is_cheap || depth >= stored ? SL_FINER_BITS : stored - depth;
+    bool is_cheap = sl_store_has_cached_sums(c->store, depth + SL_COMPARE_SPLIT_BITS) ||
+                    (uint64_t)buckets * sl_compare_estimate_work(c, depth) <= c->work;
+    return is_cheap || depth >= stored ? SL_COMPARE_SPLIT_BITS : stored - depth;
 }
 
 static bool write_next_level(struct sl_compare *c, uint32_t depth, uint32_t bucket, uint32_t bits)
@@ -291,7 +291,7 @@ static void handle_digests(struct sl_compare *c, const struct sl_digest *d)
     uint8_t map[(1 << SL_DIGEST_BITS_MAX) / 8] = {0};
     uint32_t depth = (uint32_t)d->depth + d->bits;
     uint32_t unequal = 0;
-    if (!sl_compare_sums(c, d->depth, d->bucket, d->bits, sums))
+    if (!sl_compare_get_sums(c, d->depth, d->bucket, d->bits, sums))
         return;
     for (uint32_t i = 0; i < d->count; i++) {
         if (sl_digest_hash(sums[i], c->salt) == sl_digest_at(d, i))
@@ -300,7 +300,7 @@ static void handle_digests(struct sl_compare *c, const struct sl_digest *d)
         unequal++;
     }
     uint32_t each_bytes = SL_DIGEST_HEAD_BYTES +
-                          4 * (should_list_items(c, depth) ? ITEMS_LISTED : 1u << SL_FINER_BITS);
+                          4 * (should_list_items(c, depth) ? ITEMS_LISTED : 1u << SL_COMPARE_SPLIT_BITS);
     if (d->depth == 0 && d->bits >= 3 && unequal * each_bytes > c->capacity - c->length_bytes)
         write_diff_bitmap(c, d, map);
     uint32_t bits = choose_split_bits(c, depth, unequal);
@@ -311,7 +311,7 @@ static void handle_digests(struct sl_compare *c, const struct sl_digest *d)
     }
 }
 
-void sl_compare_turn(struct sl_compare *c, const uint8_t *records, uint32_t bytes)
+void sl_compare_build_reply(struct sl_compare *c, const uint8_t *records, uint32_t bytes)
 {
     struct sl_record_cursor cursor = {records, records + bytes};
     struct sl_digest digest;

@@ -53,18 +53,18 @@ struct sl_compare {
 };
 
 /* Write the reply to all DIGESTS, ITEMS, and WANT records. Other records are skipped. */
-void sl_compare_turn(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
+void sl_compare_build_reply(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
 
 /*
- * Like sl_compare_turn(), for the BUCKETS records of non-member stores (WIRE.md, "Comparison of
+ * Like sl_compare_build_reply(), for the BUCKETS records of non-member stores (WIRE.md, "Comparison of
  * state"). Sets live_count.
  */
-void sl_compare_buckets_turn(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
+void sl_compare_buckets_build_reply(struct sl_compare *c, const uint8_t *records, uint32_t bytes);
 /*
  * Write the request that starts a comparison of first_id..last_id with buckets of this depth. If
  * `many_differ`, list the items directly instead of sending sums.
  */
-void sl_compare_buckets_ask(struct sl_compare *c, uint32_t depth, bool many_differ);
+void sl_compare_buckets_build_request(struct sl_compare *c, uint32_t depth, bool many_differ);
 
 /* Write a DIGESTS or ITEMS record. Returns false if it does not fit or exceeds the work budget. */
 bool sl_compare_write_digests(struct sl_compare *c, uint32_t depth, uint32_t bucket, uint32_t bits);

@@ -52,7 +52,7 @@ static uint16_t content_fingerprint(const struct step *t, const struct sl_item *
     const struct sl_store *store = t->c->store;
     if (!sl_kind_is_live(store->config.kind, get_wire_word(t, item)))
         return 0;
-    return sl_bucket_mark(sl_store_content_hash(store, item->slot), t->c->salt);
+    return sl_bucket_fingerprint(sl_store_content_hash(store, item->slot), t->c->salt);
 }
 
 /* ---- Encoding local buckets ---- */
@@ -64,12 +64,12 @@ static bool list_items(struct step *t, uint32_t depth, uint32_t number, uint8_t 
     struct sl_store_range range;
     struct sl_item item;
     *count = 0;
-    sl_compare_range(t->c, depth, number, &range);
+    sl_compare_range_init(t->c, depth, number, &range);
     while (sl_store_range_next(&range, &item)) {
         if (*count == LISTED_MAX)
             return false;
         uint8_t *at = items + SL_BUCKET_ITEM_BYTES * (size_t)(*count)++;
-        sl_be16_store(at, sl_bucket_mark(item.id, t->c->salt));
+        sl_be16_store(at, sl_bucket_fingerprint(item.id, t->c->salt));
         sl_be64_store(at + 2, get_wire_word(t, &item));
         sl_be16_store(at + 10, content_fingerprint(t, &item));
     }
@@ -80,7 +80,7 @@ static bool list_items(struct step *t, uint32_t depth, uint32_t number, uint8_t 
 static uint8_t choose_split_bits(const struct sl_compare *c, uint32_t depth, uint64_t mean)
 {
     uint32_t stored = c->store->tree.depth, bits = 1;
-    while (bits < SL_FINER_BITS && mean >> bits != 0)
+    while (bits < SL_COMPARE_SPLIT_BITS && mean >> bits != 0)
         bits++;
     if (depth < stored && depth + bits > stored)
         bits = stored - depth;
@@ -90,11 +90,11 @@ static uint8_t choose_split_bits(const struct sl_compare *c, uint32_t depth, uin
 static bool add_sums(struct step *t, struct sl_bucket *bucket)
 {
     uint64_t sums[1 << SL_BUCKET_BITS_MAX];
-    if (!sl_compare_sums(t->c, bucket->depth, bucket->number, bucket->count, sums))
+    if (!sl_compare_get_sums(t->c, bucket->depth, bucket->number, bucket->count, sums))
         return false;
     uint8_t *at = sl_buckets_add(&t->requests, free_bytes(t), bucket);
     for (uint32_t i = 0; at != NULL && i < 1u << bucket->count; i++)
-        sl_be16_store(at + 2 * (size_t)i, sl_bucket_mark(sums[i], t->c->salt));
+        sl_be16_store(at + 2 * (size_t)i, sl_bucket_fingerprint(sums[i], t->c->salt));
     return at != NULL;
 }
 
@@ -107,7 +107,7 @@ static bool write_bucket(struct step *t, uint32_t depth, uint32_t number)
     bool is_listed = all >> depth <= t->listed_mean || depth == SL_BUCKETS_DEPTH_MAX;
     if (is_listed &&
         (list_items(t, depth, number, items, &bucket.count) || depth >= SL_BUCKETS_DEPTH_MAX)) {
-        if (!sl_compare_spend(t->c, bucket.count))
+        if (!sl_compare_charge_work(t->c, bucket.count))
             return false;
         uint8_t *at = sl_buckets_add(&t->requests, free_bytes(t), &bucket);
         if (at != NULL)
@@ -126,16 +126,16 @@ static bool handle_sums(struct step *t, const struct sl_bucket *b)
 {
     uint64_t sums[1 << SL_BUCKET_BITS_MAX];
     uint32_t depth = b->depth + b->count;
-    if (!sl_compare_sums(t->c, b->depth, b->number, b->count, sums))
-        return stop_at_id(t, sl_bucket_first(b->depth, b->number));
+    if (!sl_compare_get_sums(t->c, b->depth, b->number, b->count, sums))
+        return stop_at_id(t, sl_bucket_first_id(b->depth, b->number));
     for (uint32_t i = 0; i < 1u << b->count; i++) {
         uint32_t part = (b->number << b->count) + i;
-        if (sl_bucket_last(depth, part) < t->c->first_id ||
-            sl_bucket_first(depth, part) > t->c->last_id ||
-            sl_be16_load(b->bytes + 2 * (size_t)i) == sl_bucket_mark(sums[i], t->c->salt))
+        if (sl_bucket_last_id(depth, part) < t->c->first_id ||
+            sl_bucket_first_id(depth, part) > t->c->last_id ||
+            sl_be16_load(b->bytes + 2 * (size_t)i) == sl_bucket_fingerprint(sums[i], t->c->salt))
             continue;
         if (!write_bucket(t, depth, part))
-            return stop_at_id(t, sl_bucket_first(depth, part));
+            return stop_at_id(t, sl_bucket_first_id(depth, part));
     }
     return true;
 }
@@ -196,14 +196,14 @@ static bool handle_items(struct step *t, const struct sl_bucket *b)
     struct sl_store_range range;
     struct sl_item item;
     if (t->requests.length_bytes + reserved > free_bytes(t))
-        return stop_at_id(t, sl_bucket_first(b->depth, b->number));
+        return stop_at_id(t, sl_bucket_first_id(b->depth, b->number));
     for (uint32_t i = 0; i < b->count; i++)
         is_wanted[i] =
             sl_kind_is_live(kind, sl_be64_load(b->bytes + SL_BUCKET_ITEM_BYTES * (size_t)i + 2));
-    sl_compare_range(t->c, b->depth, b->number, &range);
+    sl_compare_range_init(t->c, b->depth, b->number, &range);
     while (!t->is_done && sl_store_range_next(&range, &item)) {
         int at = find_fingerprint(b->bytes, b->count, SL_BUCKET_ITEM_BYTES,
-                                  sl_bucket_mark(item.id, t->c->salt));
+                                  sl_bucket_fingerprint(item.id, t->c->salt));
         uint64_t mine = get_wire_word(t, &item), theirs = 0;
         bool is_conflict = false;
         if (at >= 0) {
@@ -216,7 +216,7 @@ static bool handle_items(struct step *t, const struct sl_bucket *b)
         }
         bool should_send =
             is_conflict || (mine > theirs && (at >= 0 || sl_kind_is_live(kind, item.word)));
-        if (!sl_compare_spend(t->c, 1) || (should_send && !write_record(t, &item, reserved)))
+        if (!sl_compare_charge_work(t->c, 1) || (should_send && !write_record(t, &item, reserved)))
             stop_at_id(t, item.id);
     }
     write_wanted(t, b, is_wanted);
@@ -244,12 +244,12 @@ static bool handle_wanted(struct step *t, const struct sl_bucket *b)
     struct batch batch = {.count = 0};
     struct sl_store_range range;
     struct sl_item item;
-    sl_compare_range(t->c, b->depth, b->number, &range);
+    sl_compare_range_init(t->c, b->depth, b->number, &range);
     while (sl_store_range_next(&range, &item)) {
-        if (!sl_compare_spend(t->c, 1))
+        if (!sl_compare_charge_work(t->c, 1))
             return flush_batch(t, &batch) && stop_at_id(t, item.id);
         t->c->searched += b->count;
-        if (find_fingerprint(b->bytes, b->count, 2, sl_bucket_mark(item.id, t->c->salt)) < 0)
+        if (find_fingerprint(b->bytes, b->count, 2, sl_bucket_fingerprint(item.id, t->c->salt)) < 0)
             continue;
         sl_store_prefetch_cold(t->c->store, item.slot);
         batch.all[batch.count++] = item;
@@ -276,7 +276,7 @@ static void finish_step(struct step *t)
     t->c->request_bytes = t->requests.length_bytes;
 }
 
-void sl_compare_buckets_ask(struct sl_compare *c, uint32_t depth, bool many_differ)
+void sl_compare_buckets_build_request(struct sl_compare *c, uint32_t depth, bool many_differ)
 {
     struct step t;
     init_step(&t, c);
@@ -284,10 +284,10 @@ void sl_compare_buckets_ask(struct sl_compare *c, uint32_t depth, bool many_diff
         t.listed_mean = LISTED_MEAN_DENSE;
     while (many_differ && c->live_count >> depth > LISTED_MEAN_DENSE)
         depth++;
-    uint32_t last = depth == 0 ? 0 : sl_bucket_of(depth, c->last_id);
-    for (uint32_t i = depth == 0 ? 0 : sl_bucket_of(depth, c->first_id);; i++) {
+    uint32_t last = depth == 0 ? 0 : sl_bucket_index(depth, c->last_id);
+    for (uint32_t i = depth == 0 ? 0 : sl_bucket_index(depth, c->first_id);; i++) {
         if (!write_bucket(&t, depth, i)) {
-            stop_at_id(&t, sl_bucket_first(depth, i));
+            stop_at_id(&t, sl_bucket_first_id(depth, i));
             break;
         }
         if (i == last)
@@ -296,7 +296,7 @@ void sl_compare_buckets_ask(struct sl_compare *c, uint32_t depth, bool many_diff
     finish_step(&t);
 }
 
-void sl_compare_buckets_turn(struct sl_compare *c, const uint8_t *records, uint32_t bytes)
+void sl_compare_buckets_build_reply(struct sl_compare *c, const uint8_t *records, uint32_t bytes)
 {
     static bool (*const handlers[SL_BUCKET_FORMS])(struct step *, const struct sl_bucket *) = {
         [SL_BUCKET_SUMS] = handle_sums,

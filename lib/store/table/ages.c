@@ -6,11 +6,11 @@
 bool sl_ages_create(struct sl_ages *ages, struct sl_arena *arena, uint32_t max_items)
 {
     ages->cursor = 0;
-    ages->since_s = sl_arena_take(arena, max_items, sizeof(*ages->since_s));
+    ages->since_s = sl_arena_alloc(arena, max_items, sizeof(*ages->since_s));
     return ages->since_s != NULL;
 }
 
-uint32_t sl_ages_next_over(struct sl_ages *ages, const struct sl_store *store,
+uint32_t sl_ages_next_expired(struct sl_ages *ages, const struct sl_store *store,
                            const uint64_t *keep_ns, uint64_t now_ns, uint32_t *slots)
 {
     const struct sl_kind *kind = store->config.kind;

@@ -18,7 +18,7 @@ struct sl_ages {
 bool sl_ages_create(struct sl_ages *ages, struct sl_arena *arena, uint32_t max_items);
 
 /* Record that a slot's state word has changed. All calls must use the same clock. */
-static inline void sl_ages_note(struct sl_ages *ages, uint32_t slot, uint64_t now_ns)
+static inline void sl_ages_touch(struct sl_ages *ages, uint32_t slot, uint64_t now_ns)
 {
     ages->since_s[slot] = (uint32_t)(now_ns / SL_SECOND_NS);
 }
@@ -27,7 +27,7 @@ static inline void sl_ages_note(struct sl_ages *ages, uint32_t slot, uint64_t no
  * Find a tombstone older than keep_ns[status]. Scans at most *slots slots, decrementing *slots for
  * each. Returns the tombstone's slot, or SL_SLOT_NONE.
  */
-uint32_t sl_ages_next_over(struct sl_ages *ages, const struct sl_store *store,
+uint32_t sl_ages_next_expired(struct sl_ages *ages, const struct sl_store *store,
                            const uint64_t *keep_ns, uint64_t now_ns, uint32_t *slots);
 
 __END_DECLS

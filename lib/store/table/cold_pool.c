@@ -30,10 +30,10 @@ bool sl_cold_pool_create(struct sl_cold_pool *pool, struct sl_arena *arena, uint
 {
     memset(pool, 0, sizeof(*pool));
     uint64_t count = 1 + (bytes + SL_COLD_UNIT_BYTES - 1) / SL_COLD_UNIT_BYTES;
-    SL_ASSERT(count < SL_COLD_BEHIND_HOLE && bytes_to_units(max_record_bytes) <= SL_COLD_UNITS_MAX);
+    SL_ASSERT(count < SL_COLD_PREV_FREE && bytes_to_units(max_record_bytes) <= SL_COLD_UNITS_MAX);
     pool->large = bytes_to_units(max_record_bytes) + UNITS_MIN;
-    pool->holes = sl_arena_take(arena, pool->large + 1, sizeof(*pool->holes));
-    pool->region = sl_arena_take(arena, count, sizeof(*pool->region));
+    pool->holes = sl_arena_alloc(arena, pool->large + 1, sizeof(*pool->holes));
+    pool->region = sl_arena_alloc(arena, count, sizeof(*pool->region));
     pool->unit_count = (uint32_t)count;
     pool->unused_from = 1;
     return pool->region != NULL && pool->holes != NULL;
@@ -92,7 +92,7 @@ static uint32_t hole_find(const struct sl_cold_pool *pool, uint32_t size)
     return 0;
 }
 
-uint32_t sl_cold_pool_take(struct sl_cold_pool *pool, size_t bytes)
+uint32_t sl_cold_pool_alloc(struct sl_cold_pool *pool, size_t bytes)
 {
     uint32_t size = bytes_to_units(bytes);
     SL_ASSERT(size + UNITS_MIN <= pool->large);
@@ -103,7 +103,7 @@ uint32_t sl_cold_pool_take(struct sl_cold_pool *pool, size_t bytes)
         if (rest > 0)
             hole_insert(pool, reference + size, rest);
         else
-            *sl_cold_link(pool, reference + size) &= ~SL_COLD_BEHIND_HOLE;
+            *sl_cold_link(pool, reference + size) &= ~SL_COLD_PREV_FREE;
         return reference;
     }
     if (pool->unit_count - pool->unused_from < size)
@@ -113,10 +113,10 @@ uint32_t sl_cold_pool_take(struct sl_cold_pool *pool, size_t bytes)
     return reference;
 }
 
-void sl_cold_pool_give(struct sl_cold_pool *pool, uint32_t reference, size_t bytes)
+void sl_cold_pool_free(struct sl_cold_pool *pool, uint32_t reference, size_t bytes)
 {
     uint32_t size = bytes_to_units(bytes);
-    if (*sl_cold_link(pool, reference) & SL_COLD_BEHIND_HOLE) {
+    if (*sl_cold_link(pool, reference) & SL_COLD_PREV_FREE) {
         uint32_t prev_size = (uint32_t)pool->region[reference - 1];
         reference -= prev_size;
         size += prev_size;
@@ -133,5 +133,5 @@ void sl_cold_pool_give(struct sl_cold_pool *pool, uint32_t reference, size_t byt
         return;
     }
     hole_insert(pool, reference, size);
-    *sl_cold_link(pool, next_block) |= SL_COLD_BEHIND_HOLE;
+    *sl_cold_link(pool, next_block) |= SL_COLD_PREV_FREE;
 }

@@ -22,7 +22,7 @@ __BEGIN_DECLS
 #define SL_COLD_UNIT_BYTES  8
 #define SL_COLD_SIZE_WORDS  3
 #define SL_COLD_UNITS_MAX   (SL_COLD_SIZE_WORDS * 64 - 5) /* maximum record size */
-#define SL_COLD_BEHIND_HOLE 0x80000000u /* link flag: the preceding block is free */
+#define SL_COLD_PREV_FREE 0x80000000u /* link flag: the preceding block is free */
 
 /* Records are addressed by reference: an offset in units, below 2^31. Reference 0 is null. */
 struct sl_cold_pool {
@@ -46,17 +46,17 @@ bool sl_cold_pool_create(struct sl_cold_pool *pool, struct sl_arena *arena, uint
                          uint32_t max_record_bytes);
 
 /* Allocate an uninitialized record. Returns its reference, or 0 if there is no space. */
-uint32_t sl_cold_pool_take(struct sl_cold_pool *pool, size_t bytes);
+uint32_t sl_cold_pool_alloc(struct sl_cold_pool *pool, size_t bytes);
 
 /* Free a record. It must have been initialized, and no reader may still reference it. */
-void sl_cold_pool_give(struct sl_cold_pool *pool, uint32_t reference, size_t bytes);
+void sl_cold_pool_free(struct sl_cold_pool *pool, uint32_t reference, size_t bytes);
 
-static inline void *sl_cold_at(const struct sl_cold_pool *pool, uint32_t reference)
+static inline void *sl_cold_pool_ptr(const struct sl_cold_pool *pool, uint32_t reference)
 {
     return pool->region + reference;
 }
 
-/* Return a record's link field, which holds SL_COLD_BEHIND_HOLE and a list link. */
+/* Return a record's link field, which holds SL_COLD_PREV_FREE and a list link. */
 static inline uint32_t *sl_cold_link(const struct sl_cold_pool *pool, uint32_t reference)
 {
     return (uint32_t *)(void *)(pool->region + reference + 1);

@@ -23,7 +23,7 @@ bool sl_hash_tree_create(struct sl_hash_tree *tree, struct sl_arena *arena, uint
         if (above >= tree->depth)
             continue;
         tree->levels[i] =
-            sl_arena_take(arena, (size_t)1 << (tree->depth - above), sizeof(*tree->levels[i]));
+            sl_arena_alloc(arena, (size_t)1 << (tree->depth - above), sizeof(*tree->levels[i]));
         ok &= tree->levels[i] != NULL;
     }
     return ok;
@@ -33,7 +33,7 @@ void sl_hash_tree_add(struct sl_hash_tree *tree, uint64_t id, uint64_t hash)
 {
     uint32_t depth = tree->depth;
     for (uint32_t i = 0; i < SL_HASH_TREE_LEVELS && tree->levels[i] != NULL; i++) {
-        uint64_t *sum = &tree->levels[i][sl_bucket_of(depth, id)];
+        uint64_t *sum = &tree->levels[i][sl_bucket_index(depth, id)];
         __atomic_store_n(sum, *sum + hash, __ATOMIC_RELAXED);
         depth -= SL_HASH_TREE_FANOUT_BITS;
     }

@@ -25,18 +25,18 @@ struct sl_hash_tree {
     uint64_t *levels[SL_HASH_TREE_LEVELS]; /* depth, depth - 4, ...; NULL once that is <= 0 */
 };
 
-static inline uint64_t sl_bucket_first(uint32_t depth, uint32_t bucket)
+static inline uint64_t sl_bucket_first_id(uint32_t depth, uint32_t bucket)
 {
     return depth == 0 ? 0 : (uint64_t)bucket << (64 - depth);
 }
 
-static inline uint64_t sl_bucket_last(uint32_t depth, uint32_t bucket)
+static inline uint64_t sl_bucket_last_id(uint32_t depth, uint32_t bucket)
 {
-    return depth == 0 ? UINT64_MAX : sl_bucket_first(depth, bucket) | UINT64_MAX >> depth;
+    return depth == 0 ? UINT64_MAX : sl_bucket_first_id(depth, bucket) | UINT64_MAX >> depth;
 }
 
 /* Return the bucket that contains an ID. Requires 0 < depth <= 32. */
-static inline uint32_t sl_bucket_of(uint32_t depth, uint64_t id)
+static inline uint32_t sl_bucket_index(uint32_t depth, uint64_t id)
 {
     return (uint32_t)(id >> (64 - depth));
 }

@@ -10,7 +10,7 @@ bool sl_occupancy_create(struct sl_occupancy *occupancy, struct sl_arena *arena,
                          uint32_t cell_count)
 {
     occupancy->cell_count = cell_count;
-    occupancy->words = sl_arena_take(arena, word_count(occupancy), sizeof(*occupancy->words));
+    occupancy->words = sl_arena_alloc(arena, word_count(occupancy), sizeof(*occupancy->words));
     return occupancy->words != NULL;
 }
 

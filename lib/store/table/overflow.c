@@ -29,7 +29,7 @@ static uint32_t *child_link(const struct sl_overflow *tree, uint32_t inner, uint
 
 bool sl_overflow_create(struct sl_overflow *tree, struct sl_arena *arena, uint32_t max_items)
 {
-    tree->nodes = sl_arena_take(arena, 2 * (size_t)max_items + 1, sizeof(*tree->nodes));
+    tree->nodes = sl_arena_alloc(arena, 2 * (size_t)max_items + 1, sizeof(*tree->nodes));
     return tree->nodes != NULL;
 }
 
@@ -70,7 +70,7 @@ void sl_overflow_remove(struct sl_overflow *tree, uint64_t id)
 void sl_overflow_add_hash(struct sl_overflow *tree, uint64_t id, uint64_t change)
 {
     uint32_t slot;
-    if (!sl_overflow_least(tree, id, id, &slot))
+    if (!sl_overflow_find_first(tree, id, id, &slot))
         return;
     for (uint32_t node = tree->root;; node = *child_link(tree, node, id)) {
         STORE(tree->nodes[node].sum, tree->nodes[node].sum + change);
@@ -91,7 +91,7 @@ static uint32_t first_leaf(const struct sl_overflow *tree, uint32_t node, uint64
     return leaf != 0 ? leaf : first_leaf(tree, LOAD(at->children[1]), first_id);
 }
 
-bool sl_overflow_least(const struct sl_overflow *tree, uint64_t first_id, uint64_t last_id,
+bool sl_overflow_find_first(const struct sl_overflow *tree, uint64_t first_id, uint64_t last_id,
                        uint32_t *slot)
 {
     const uint32_t root = LOAD(tree->root);

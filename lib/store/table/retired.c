@@ -15,7 +15,7 @@ static void link_slot(struct sl_retired *r, uint32_t item, uint32_t next)
 static void link_cold(struct sl_retired *r, uint32_t item, uint32_t next)
 {
     uint32_t *link = sl_cold_link(r->pool, item);
-    *link = (*link & SL_COLD_BEHIND_HOLE) | next;
+    *link = (*link & SL_COLD_PREV_FREE) | next;
 }
 
 typedef void (*link_fn)(struct sl_retired *r, uint32_t item, uint32_t next);
@@ -32,7 +32,7 @@ static void splice_list(struct sl_retired *r, struct sl_retired_list *list,
     list->first = front.first;
 }
 
-void sl_retired_slot(struct sl_retired *r, uint32_t slot)
+void sl_retired_add_slot(struct sl_retired *r, uint32_t slot)
 {
     r->has_work = true;
     struct sl_retired_list *slots = &r->gathering.slots;
@@ -44,7 +44,7 @@ void sl_retired_slot(struct sl_retired *r, uint32_t slot)
     slots->last = slot + 1;
 }
 
-void sl_retired_cold(struct sl_retired *r, uint32_t reference)
+void sl_retired_add_cold(struct sl_retired *r, uint32_t reference)
 {
     r->has_work = true;
     splice_list(r, &r->gathering.colds, (struct sl_retired_list){reference, reference}, link_cold);
@@ -56,11 +56,11 @@ static void complete_batch(struct sl_retired *r)
 {
     splice_list(r, &r->free_slots, r->waiting.slots, link_slot);
     splice_list(r, &r->reclaimable, r->waiting.colds, link_cold);
-    sl_table_turn_end(r->table);
+    sl_table_end_grace_period(r->table);
     r->is_waiting = false;
 }
 
-void sl_retired_turn(struct sl_retired *r)
+void sl_retired_poll(struct sl_retired *r)
 {
     const struct sl_retired_batch *next = &r->gathering;
     if (r->is_waiting && !sl_retire_is_pending(&r->ticket))
@@ -69,7 +69,7 @@ void sl_retired_turn(struct sl_retired *r)
         return;
     r->waiting = *next;
     memset(&r->gathering, 0, sizeof(r->gathering));
-    sl_table_turn_begin(r->table);
+    sl_table_begin_grace_period(r->table);
     r->is_waiting = true;
     __atomic_store_n(&r->ticket.pending, 1, __ATOMIC_RELAXED);
     r->retire(r->retire_host, &r->ticket);
@@ -77,16 +77,16 @@ void sl_retired_turn(struct sl_retired *r)
         complete_batch(r);
 }
 
-uint32_t sl_retired_return_colds(struct sl_retired *r, uint32_t max)
+uint32_t sl_retired_free_records(struct sl_retired *r, uint32_t max)
 {
     uint32_t returned = 0;
     for (; returned < max && r->reclaimable.first != 0; returned++) {
         uint32_t reference = r->reclaimable.first;
-        r->reclaimable.first = *sl_cold_link(r->pool, reference) & ~SL_COLD_BEHIND_HOLE;
+        r->reclaimable.first = *sl_cold_link(r->pool, reference) & ~SL_COLD_PREV_FREE;
         /* Prefetch the next record, which is unlikely to be cached after a grace period. */
-        __builtin_prefetch(sl_cold_at(r->pool, r->reclaimable.first));
-        size_t bytes = r->kind->cold_bytes(sl_cold_at(r->pool, reference));
-        sl_cold_pool_give(r->pool, reference, bytes);
+        __builtin_prefetch(sl_cold_pool_ptr(r->pool, r->reclaimable.first));
+        size_t bytes = r->kind->cold_bytes(sl_cold_pool_ptr(r->pool, reference));
+        sl_cold_pool_free(r->pool, reference, bytes);
     }
     r->returned_count += returned;
     return returned;
@@ -94,7 +94,7 @@ uint32_t sl_retired_return_colds(struct sl_retired *r, uint32_t max)
 
 /* ---- slots ---- */
 
-bool sl_retired_take_slot(struct sl_retired *r, uint32_t *slot)
+bool sl_retired_alloc_slot(struct sl_retired *r, uint32_t *slot)
 {
     if (r->free_slots.first == 0)
         return false;

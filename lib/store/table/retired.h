@@ -43,30 +43,30 @@ struct sl_retired {
 };
 
 /* Retires a slot or a cold record that new readers can no longer find. */
-void sl_retired_slot(struct sl_retired *retired, uint32_t slot);
-void sl_retired_cold(struct sl_retired *retired, uint32_t reference);
+void sl_retired_add_slot(struct sl_retired *retired, uint32_t slot);
+void sl_retired_add_cold(struct sl_retired *retired, uint32_t reference);
 
 /* Complete the waiting batch if its grace period has ended, and then start the next batch. */
-void sl_retired_turn(struct sl_retired *retired);
+void sl_retired_poll(struct sl_retired *retired);
 
 /* Free up to `max` cold records whose grace period has ended. Returns the number freed. */
-uint32_t sl_retired_return_colds(struct sl_retired *retired, uint32_t max);
+uint32_t sl_retired_free_records(struct sl_retired *retired, uint32_t max);
 
-static inline bool sl_retired_has_idle(const struct sl_retired *retired)
+static inline bool sl_retired_has_reclaimable(const struct sl_retired *retired)
 {
     return retired->reclaimable.first != 0;
 }
 
 /* Return whether any retired slot or record has yet to be reclaimed. */
-static inline bool sl_retired_is_awaited(const struct sl_retired *retired)
+static inline bool sl_retired_has_pending(const struct sl_retired *retired)
 {
     return retired->is_waiting || retired->gathering.slots.first != 0 ||
-           retired->gathering.colds.first != 0 || sl_retired_has_idle(retired);
+           retired->gathering.colds.first != 0 || sl_retired_has_reclaimable(retired);
 }
 
 /* Pop a reclaimed slot from the free list. Returns false if the list is empty. */
-bool sl_retired_take_slot(struct sl_retired *retired, uint32_t *slot);
-/* Undoes sl_retired_take_slot(). */
+bool sl_retired_alloc_slot(struct sl_retired *retired, uint32_t *slot);
+/* Undoes sl_retired_alloc_slot(). */
 void sl_retired_return_slot(struct sl_retired *retired, uint32_t slot);
 
 __END_DECLS

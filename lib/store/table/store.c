@@ -21,14 +21,14 @@ static bool create_cold_storage(struct sl_store *store, struct sl_arena *arena)
 {
     const struct sl_store_config *config = &store->config;
     uint32_t max_bytes = config->cold_bytes_max;
-    max_bytes = max_bytes != 0 ? max_bytes : SL_STORE_COLD_BYTES_MOST;
+    max_bytes = max_bytes != 0 ? max_bytes : SL_STORE_COLD_BYTES_MAX;
     uint32_t spare = config->cold_bytes_spare;
     spare = spare != 0 ? spare : SL_STEP_RECORDS_MAX * max_bytes;
     uint64_t bytes = (uint64_t)config->max_items * config->cold_bytes_mean + spare;
-    store->cold = sl_arena_take(arena, config->max_items, sizeof(*store->cold));
+    store->cold = sl_arena_alloc(arena, config->max_items, sizeof(*store->cold));
     bool ok = store->cold != NULL;
     if (config->hash_content != NULL) {
-        store->content_hashes = sl_arena_take(arena, config->max_items, sizeof(uint64_t));
+        store->content_hashes = sl_arena_alloc(arena, config->max_items, sizeof(uint64_t));
         ok &= store->content_hashes != NULL;
     }
     return sl_cold_pool_create(&store->pool, arena, bytes, max_bytes) && ok;
@@ -52,23 +52,23 @@ bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
     return ok;
 }
 
-void sl_store_adopt(struct sl_store *store, const struct sl_store *from)
+void sl_store_finish_clone(struct sl_store *store, const struct sl_store *from)
 {
     SL_ASSERT(store->cold == NULL && from->cold == NULL);
     SL_ASSERT(store->config.max_items == from->config.max_items);
-    sl_table_adopt(&store->table, &from->table);
+    sl_table_finish_clone(&store->table, &from->table);
     store->used_slots = from->used_slots;
     store->totals = from->totals;
 }
 
 /* ---- maintenance ---- */
 
-bool sl_store_maintain(struct sl_store *store, uint32_t max_records)
+bool sl_store_reclaim(struct sl_store *store, uint32_t max_records)
 {
-    sl_retired_turn(&store->retired);
-    (void)sl_retired_return_colds(&store->retired, max_records);
-    store->retired.has_work = sl_retired_is_awaited(&store->retired);
-    return sl_retired_has_idle(&store->retired);
+    sl_retired_poll(&store->retired);
+    (void)sl_retired_free_records(&store->retired, max_records);
+    store->retired.has_work = sl_retired_has_pending(&store->retired);
+    return sl_retired_has_reclaimable(&store->retired);
 }
 
 /* ---- updating sums ---- */
@@ -93,7 +93,7 @@ static void account_word_change(struct sl_store *store, uint32_t slot, uint64_t 
     if (was_live && is_live) {
         uint64_t from = sl_kind_version(kind, before), to = sl_kind_version(kind, after);
         if (from != to)
-            update_totals(store, id, sl_item_hash_change(&store->config.cluster, id, from, to), 0);
+            update_totals(store, id, sl_item_hash_delta(&store->config.cluster, id, from, to), 0);
     } else if (is_live) {
         uint64_t to = sl_kind_version(kind, after);
         update_totals(store, id, sl_item_hash(&store->config.cluster, id, to) + content, 1);
@@ -106,16 +106,16 @@ static void account_word_change(struct sl_store *store, uint32_t slot, uint64_t 
 
 /* ---- cold records ---- */
 
-uint32_t sl_store_cold_take(struct sl_store *store, size_t bytes)
+uint32_t sl_store_cold_alloc(struct sl_store *store, size_t bytes)
 {
-    uint32_t reference = sl_cold_pool_take(&store->pool, bytes);
+    uint32_t reference = sl_cold_pool_alloc(&store->pool, bytes);
     if (reference == 0)
-        sl_retired_turn(&store->retired);
+        sl_retired_poll(&store->retired);
     /* Freeing a single record is usually enough. */
     for (uint32_t i = 0; i < RECLAIM_ON_ALLOC_MAX && reference == 0; i++) {
-        if (sl_retired_return_colds(&store->retired, 1) == 0)
+        if (sl_retired_free_records(&store->retired, 1) == 0)
             break;
-        reference = sl_cold_pool_take(&store->pool, bytes);
+        reference = sl_cold_pool_alloc(&store->pool, bytes);
     }
     return reference;
 }
@@ -133,11 +133,11 @@ static uint64_t update_content_hash(struct sl_store *store, uint32_t slot)
     return after - before;
 }
 
-void sl_store_cold_put(struct sl_store *store, uint32_t slot, uint32_t reference)
+void sl_store_cold_replace(struct sl_store *store, uint32_t slot, uint32_t reference)
 {
     uint32_t before = store->cold[slot];
     __atomic_store_n(&store->cold[slot], reference, __ATOMIC_RELEASE);
-    sl_retired_cold(&store->retired, before);
+    sl_retired_add_cold(&store->retired, before);
     const uint64_t change = update_content_hash(store, slot);
     if (change != 0 && sl_kind_is_live(store->config.kind, sl_store_slot_word(store, slot)))
         update_totals(store, sl_store_slot_id(store, slot), change, 0);
@@ -147,10 +147,10 @@ void sl_store_cold_put(struct sl_store *store, uint32_t slot, uint32_t reference
 
 static bool alloc_slot(struct sl_store *store, uint32_t *slot)
 {
-    if (sl_retired_take_slot(&store->retired, slot))
+    if (sl_retired_alloc_slot(&store->retired, slot))
         return true;
-    sl_retired_turn(&store->retired);
-    if (sl_retired_take_slot(&store->retired, slot))
+    sl_retired_poll(&store->retired);
+    if (sl_retired_alloc_slot(&store->retired, slot))
         return true;
     if (store->used_slots == store->config.max_items)
         return false;
@@ -159,7 +159,7 @@ static bool alloc_slot(struct sl_store *store, uint32_t *slot)
 }
 
 int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
-                     struct sl_store_place *reservation)
+                     struct sl_store_reservation *reservation)
 {
     SL_ASSERT(id != 0 && sl_table_word(&store->table, id) == 0);
     if (store->totals.item_count == store->config.max_items)
@@ -168,7 +168,7 @@ int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
         return -EINVAL;
     if (!alloc_slot(store, &reservation->slot))
         return -ENOBUFS;
-    reservation->cold = store->cold == NULL ? 0 : sl_store_cold_take(store, cold_bytes);
+    reservation->cold = store->cold == NULL ? 0 : sl_store_cold_alloc(store, cold_bytes);
     if (store->cold != NULL && reservation->cold == 0) {
         sl_retired_return_slot(&store->retired, reservation->slot);
         return -ENOBUFS;
@@ -176,7 +176,7 @@ int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
     return 0;
 }
 
-void sl_store_add(struct sl_store *store, const struct sl_store_place *reservation, uint64_t id,
+void sl_store_add(struct sl_store *store, const struct sl_store_reservation *reservation, uint64_t id,
                   uint64_t word)
 {
     SL_ASSERT(word != 0);
@@ -196,14 +196,14 @@ static void set_word(struct sl_store *store, uint32_t slot, const struct sl_cell
     account_word_change(store, slot, id, old_word, word);
 }
 
-void sl_store_raise(struct sl_store *store, uint32_t slot, uint64_t word)
+void sl_store_advance_word(struct sl_store *store, uint32_t slot, uint64_t word)
 {
     const struct sl_cell *cell = sl_table_cell(&store->table, slot);
     SL_ASSERT(cell != NULL && word > cell->word);
     set_word(store, slot, cell, word);
 }
 
-void sl_store_mark(struct sl_store *store, uint32_t slot, uint64_t word)
+void sl_store_set_local_status(struct sl_store *store, uint32_t slot, uint64_t word)
 {
     const struct sl_kind *kind = store->config.kind;
     const struct sl_cell *cell = sl_table_cell(&store->table, slot);
@@ -212,15 +212,15 @@ void sl_store_mark(struct sl_store *store, uint32_t slot, uint64_t word)
     set_word(store, slot, cell, word);
 }
 
-void sl_store_forget(struct sl_store *store, uint32_t slot)
+void sl_store_erase(struct sl_store *store, uint32_t slot)
 {
     const struct sl_cell *cell = sl_table_cell(&store->table, slot);
     SL_ASSERT(cell != NULL);
     account_word_change(store, slot, cell->id, cell->word, 0);
     sl_table_erase(&store->table, slot);
-    sl_retired_slot(&store->retired, slot);
+    sl_retired_add_slot(&store->retired, slot);
     if (store->cold != NULL)
-        sl_store_cold_put(store, slot, 0);
+        sl_store_cold_replace(store, slot, 0);
     store->totals.item_count--;
 }
 
@@ -308,23 +308,23 @@ static void sub_bucket_sums_add(void *context, uint64_t id, uint64_t word)
 {
     struct sub_bucket_sums *ctx = context;
     if (sl_kind_is_live(ctx->store->config.kind, word))
-        ctx->sums[sl_bucket_of(ctx->depth, id) & ctx->mask] +=
+        ctx->sums[sl_bucket_index(ctx->depth, id) & ctx->mask] +=
             sl_store_item_hash(ctx->store, id, word);
 }
 
-void sl_store_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket, uint32_t bits,
+void sl_store_bucket_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket, uint32_t bits,
                    uint64_t *sums)
 {
     uint32_t count = 1u << bits;
-    if (sl_store_keeps_sums(store, depth + bits)) {
+    if (sl_store_has_cached_sums(store, depth + bits)) {
         for (uint32_t i = 0; i < count; i++)
             sums[i] = sl_hash_tree_sum(&store->tree, depth + bits, (bucket << bits) + i);
         return;
     }
     for (uint32_t i = 0, part = bucket << bits; i < count; i++, part++)
-        sums[i] = sl_overflow_sum(&store->table.overflow, sl_bucket_first(depth + bits, part),
-                                  sl_bucket_last(depth + bits, part));
+        sums[i] = sl_overflow_sum(&store->table.overflow, sl_bucket_first_id(depth + bits, part),
+                                  sl_bucket_last_id(depth + bits, part));
     struct sub_bucket_sums ctx = {store, sums, depth + bits, count - 1};
-    sl_table_visit(&store->table, sl_bucket_first(depth, bucket), sl_bucket_last(depth, bucket),
+    sl_table_visit(&store->table, sl_bucket_first_id(depth, bucket), sl_bucket_last_id(depth, bucket),
                    sub_bucket_sums_add, &ctx);
 }

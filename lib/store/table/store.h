@@ -30,7 +30,7 @@ __BEGIN_DECLS
 
 #define SL_SLOT_NONE UINT32_MAX
 
-#define SL_STORE_COLD_BYTES_MOST 424 /* default for cold_bytes_max */
+#define SL_STORE_COLD_BYTES_MAX 424 /* default for cold_bytes_max */
 
 struct sl_store_config {
     const struct sl_kind *kind;
@@ -89,7 +89,7 @@ bool sl_store_create(struct sl_store *store, struct sl_arena *arena,
  * Finish cloning `from` into a new store, after the caller has copied its arrays. Both must have
  * the same configuration and no cold records, and `from` must never have erased an item.
  */
-void sl_store_adopt(struct sl_store *store, const struct sl_store *from);
+void sl_store_finish_clone(struct sl_store *store, const struct sl_store *from);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
@@ -100,7 +100,7 @@ void sl_store_adopt(struct sl_store *store, const struct sl_store *from);
 static inline void sl_store_prefetch_item(const struct sl_store *store, uint64_t id)
 {
     const struct sl_table *table = &store->table;
-    const struct sl_cell *home = table->cells + sl_table_home(table, id);
+    const struct sl_cell *home = table->cells + sl_table_home_index(table, id);
     __builtin_prefetch(home);
     __builtin_prefetch(&table->slots[home - table->cells]);
 }
@@ -120,7 +120,7 @@ static inline const void *sl_store_cold(const struct sl_store *store, uint32_t s
     if (store->cold == NULL || slot >= store->config.max_items)
         return NULL;
     uint32_t reference = __atomic_load_n(&store->cold[slot], __ATOMIC_ACQUIRE);
-    return reference == 0 ? NULL : sl_cold_at(&store->pool, reference);
+    return reference == 0 ? NULL : sl_cold_pool_ptr(&store->pool, reference);
 }
 
 /**
@@ -181,7 +181,7 @@ struct sl_store_range {
     uint64_t next_id, last_id; /* remaining range */
     bool is_done;
     uint8_t at, count; /* position in the batch, and its length */
-    struct sl_table_item batch[SL_TABLE_READ_MOST];
+    struct sl_table_item batch[SL_TABLE_READ_MAX];
 };
 
 void sl_store_range_begin(struct sl_store_range *range, const struct sl_store *store,
@@ -211,9 +211,9 @@ static inline bool sl_store_range_next(struct sl_store_range *range, struct sl_i
  * Get the hash sums of the live items in each of a bucket's 2^bits sub-buckets. Levels deeper than
  * the hash tree require a scan of the bucket. Requires bits <= 8 and depth + bits <= 32.
  */
-void sl_store_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket, uint32_t bits,
+void sl_store_bucket_sums(const struct sl_store *store, uint32_t depth, uint32_t bucket, uint32_t bits,
                    uint64_t *sums);
-static inline bool sl_store_keeps_sums(const struct sl_store *store, uint32_t depth)
+static inline bool sl_store_has_cached_sums(const struct sl_store *store, uint32_t depth)
 {
     return depth <= store->tree.depth;
 }
@@ -227,7 +227,7 @@ uint64_t sl_store_range_hash(const struct sl_store *store, uint64_t first_id, ui
 /* ---- the writer: the engine's thread only ---- */
 
 /* The slot and the cold record reserved for a new item. */
-struct sl_store_place {
+struct sl_store_reservation {
     uint32_t slot;
     uint32_t cold; /* pool reference, or 0 if the store has no cold records */
 };
@@ -240,30 +240,30 @@ struct sl_store_place {
  * - -EINVAL: The ID is reserved.
  */
 int sl_store_reserve(struct sl_store *store, uint64_t id, size_t cold_bytes,
-                     struct sl_store_place *reservation);
-void sl_store_add(struct sl_store *store, const struct sl_store_place *reservation, uint64_t id,
+                     struct sl_store_reservation *reservation);
+void sl_store_add(struct sl_store *store, const struct sl_store_reservation *reservation, uint64_t id,
                   uint64_t word);
 
 /* Set an item's state word, which must be greater than the current one. */
-void sl_store_raise(struct sl_store *store, uint32_t slot, uint64_t word);
+void sl_store_advance_word(struct sl_store *store, uint32_t slot, uint64_t word);
 
 /*
  * Change an item's status on this node only. The status may decrease; the version must not change.
  */
-void sl_store_mark(struct sl_store *store, uint32_t slot, uint64_t word);
+void sl_store_set_local_status(struct sl_store *store, uint32_t slot, uint64_t word);
 
 /*
  * Allocate a cold record, or return 0 if there is no space. The caller fills it in and publishes it
- * with sl_store_cold_put(), which retires the item's previous record.
+ * with sl_store_cold_replace(), which retires the item's previous record.
  */
-uint32_t sl_store_cold_take(struct sl_store *store, size_t bytes);
-void sl_store_cold_put(struct sl_store *store, uint32_t slot, uint32_t reference);
+uint32_t sl_store_cold_alloc(struct sl_store *store, size_t bytes);
+void sl_store_cold_replace(struct sl_store *store, uint32_t slot, uint32_t reference);
 
 /* Erase an item. Its slot and cell become reusable after a grace period. */
-void sl_store_forget(struct sl_store *store, uint32_t slot);
+void sl_store_erase(struct sl_store *store, uint32_t slot);
 
 /* Return whether `slot` (below max_items) holds this ID and, if so, set *word to its state word. */
-static inline bool sl_store_slot_is_of(const struct sl_store *store, uint32_t slot, uint64_t id,
+static inline bool sl_store_slot_has_id(const struct sl_store *store, uint32_t slot, uint64_t id,
                                        uint64_t *word)
 {
     const struct sl_cell *cell = sl_table_cell(&store->table, slot);
@@ -289,6 +289,6 @@ static inline uint64_t sl_store_slot_id(const struct sl_store *store, uint32_t s
  * Advance RCU reclamation, freeing at most `max_records` cold records. Returns true if more can be
  * freed immediately.
  */
-bool sl_store_maintain(struct sl_store *store, uint32_t max_records);
+bool sl_store_reclaim(struct sl_store *store, uint32_t max_records);
 
 __END_DECLS

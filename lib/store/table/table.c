@@ -9,7 +9,7 @@
 #define EPOCHS          16  /* grace periods that a vacant cell's ID distinguishes */
 
 _Static_assert(SL_ID_VACANT + EPOCHS == 0, "every ID from SL_ID_VACANT on encodes a grace period");
-_Static_assert(SL_LINE_CELLS == 4, "sl_table_word_at_home() compares four cells");
+_Static_assert(SL_LINE_CELLS == 4, "sl_table_lookup_fast() compares four cells");
 
 static uint64_t load_id(const struct sl_cell *cell)
 {
@@ -23,7 +23,7 @@ static uint64_t load_word(const struct sl_cell *cell)
 
 static uint64_t home_line(const struct sl_table *table, uint64_t id)
 {
-    return sl_table_home(table, id) / SL_LINE_CELLS;
+    return sl_table_home_index(table, id) / SL_LINE_CELLS;
 }
 
 /* Returns the index of the first cell beyond the reach of a home line. */
@@ -55,16 +55,16 @@ bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t ma
     table->cell_count = (uint32_t)(table->line_count * SL_LINE_CELLS) + table->probe_limit;
 
     size_t cells = (size_t)table->cell_count + max_items;
-    table->cells = sl_arena_take(arena, cells, sizeof(*table->cells));
-    table->slots = sl_arena_take(arena, cells, sizeof(*table->slots));
+    table->cells = sl_arena_alloc(arena, cells, sizeof(*table->cells));
+    table->slots = sl_arena_alloc(arena, cells, sizeof(*table->slots));
     bool fits = sl_overflow_create(&table->overflow, arena, max_items);
-    table->slot_to_cell = sl_arena_take(arena, max_items, sizeof(*table->slot_to_cell));
-    table->reach = sl_arena_take(arena, table->line_count, sizeof(*table->reach));
+    table->slot_to_cell = sl_arena_alloc(arena, max_items, sizeof(*table->slot_to_cell));
+    table->reach = sl_arena_alloc(arena, table->line_count, sizeof(*table->reach));
     /* Once an allocation fails, all later ones fail too. */
     return sl_occupancy_create(&table->occupancy, arena, table->cell_count) && fits;
 }
 
-void sl_table_adopt(struct sl_table *table, const struct sl_table *from)
+void sl_table_finish_clone(struct sl_table *table, const struct sl_table *from)
 {
     SL_ASSERT(table->cell_count == from->cell_count);
     table->overflow.root = from->overflow.root;
@@ -77,7 +77,7 @@ static const struct sl_cell *first_overflowed(const struct sl_table *table, uint
                                               uint64_t last_id)
 {
     uint32_t slot;
-    const bool is_found = sl_overflow_least(&table->overflow, first_id, last_id, &slot);
+    const bool is_found = sl_overflow_find_first(&table->overflow, first_id, last_id, &slot);
     return is_found ? &table->cells[table->cell_count + slot] : NULL;
 }
 
@@ -86,7 +86,7 @@ const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id)
     if (!sl_table_is_valid_id(id))
         return NULL;
     /* Most items are in their home line, which saves the cache miss on its reach. */
-    const struct sl_cell *cell = table->cells + sl_table_home(table, id);
+    const struct sl_cell *cell = table->cells + sl_table_home_index(table, id);
     for (uint32_t i = 0; i < SL_LINE_CELLS; i++, cell++) {
         const uint64_t cell_id = load_id(cell);
         if (cell_id == id)
@@ -102,7 +102,7 @@ const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id)
     return first_overflowed(table, id, id);
 }
 
-uint64_t sl_table_word_found(const struct sl_table *table, uint64_t id)
+uint64_t sl_table_lookup_slow(const struct sl_table *table, uint64_t id)
 {
     const struct sl_cell *cell = sl_table_find(table, id);
     return cell == NULL ? 0 : load_word(cell);
@@ -127,13 +127,13 @@ static void publish_cell(struct sl_table *table, uint64_t cell, uint64_t id, uin
     __atomic_store_n(&table->slots[cell], slot, __ATOMIC_RELAXED);
     __atomic_store_n(&table->cells[cell].word, word, __ATOMIC_RELEASE);
     __atomic_store_n(&table->cells[cell].id, id, __ATOMIC_RELEASE);
-    table->slot_to_cell[slot] = SL_PLACE_IN_USE | (uint32_t)cell;
+    table->slot_to_cell[slot] = SL_SLOT_IN_USE | (uint32_t)cell;
 }
 
 void sl_table_put(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot)
 {
     SL_ASSERT(sl_table_is_valid_id(id));
-    const uint64_t home = sl_table_home(table, id);
+    const uint64_t home = sl_table_home_index(table, id);
     for (uint64_t cell = home; cell < home + table->probe_limit; cell++) {
         if (!is_free(table, table->cells[cell].id))
             continue;
@@ -231,7 +231,7 @@ static struct scan scan_begin(const struct sl_table *table, uint64_t first_id, u
     struct scan scan = {
         .table = table,
         .first_id = first_id == 0 ? 1 : first_id,
-        .cell = sl_occupancy_next(&table->occupancy, sl_table_home(table, first_id)),
+        .cell = sl_occupancy_next(&table->occupancy, sl_table_home_index(table, first_id)),
     };
     scan_set_last_id(&scan, last_id);
     return scan;
@@ -262,9 +262,9 @@ static inline uint32_t insert_sorted(const struct sl_table *table, const struct 
     while (at > 0 && items[at - 1].id > id)
         at--;
     /* An ID appears twice if it was erased and added again during the scan. */
-    if (item.word == 0 || at == SL_TABLE_READ_MOST || (at > 0 && items[at - 1].id == id))
+    if (item.word == 0 || at == SL_TABLE_READ_MAX || (at > 0 && items[at - 1].id == id))
         return count;
-    count += count < SL_TABLE_READ_MOST;
+    count += count < SL_TABLE_READ_MAX;
     for (uint32_t i = count - 1; i > at; i--)
         items[i] = items[i - 1];
     items[at] = item;
@@ -279,15 +279,15 @@ uint32_t sl_table_read(const struct sl_table *table, uint64_t first_id, uint64_t
     uint32_t count = 0;
     uint64_t id;
     while ((cell = scan_next(&scan, &id)) != NULL) {
-        const bool was_full = count == SL_TABLE_READ_MOST;
+        const bool was_full = count == SL_TABLE_READ_MAX;
         count = insert_sorted(table, cell, id, items, count);
-        if (!was_full && count == SL_TABLE_READ_MOST)
+        if (!was_full && count == SL_TABLE_READ_MAX)
             scan_set_last_id(&scan, items[count - 1].id);
     }
     while ((cell = first_overflowed(table, first_id, last_id)) != NULL) {
         id = load_id(cell);
         count = insert_sorted(table, cell, id, items, count);
-        if (count == SL_TABLE_READ_MOST)
+        if (count == SL_TABLE_READ_MAX)
             last_id = items[count - 1].id;
         first_id = id + 1;
     }
@@ -296,9 +296,9 @@ uint32_t sl_table_read(const struct sl_table *table, uint64_t first_id, uint64_t
 
 void sl_table_prefetch_range(const struct sl_table *table, uint64_t first_id, uint64_t last_id)
 {
-    uint64_t at = sl_table_home(table, first_id), last = sl_table_home(table, last_id);
+    uint64_t at = sl_table_home_index(table, first_id), last = sl_table_home_index(table, last_id);
     /* This covers one batch of a table that is half full. */
-    const uint64_t end = at + 2 * SL_TABLE_READ_MOST;
+    const uint64_t end = at + 2 * SL_TABLE_READ_MAX;
     for (; at < end && at <= last; at += SL_LINE_CELLS) {
         __builtin_prefetch(&table->cells[at]);
         __builtin_prefetch(&table->slots[at]);

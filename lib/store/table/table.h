@@ -30,7 +30,7 @@
 __BEGIN_DECLS
 
 /* Flag in slot_to_cell[]: the slot holds an item. */
-#define SL_PLACE_IN_USE 0x80000000u
+#define SL_SLOT_IN_USE 0x80000000u
 
 /*
  * IDs from this value up are reserved. They mark an erased cell and encode the epoch (grace period
@@ -54,7 +54,7 @@ struct sl_table {
     uint32_t *slots;      /* by cell */
     uint8_t *reach;       /* by home line */
     /*
-     * Writer only. For each slot, SL_PLACE_IN_USE plus the cell index, or a list link if the slot
+     * Writer only. For each slot, SL_SLOT_IN_USE plus the cell index, or a list link if the slot
      * is free (retired.h).
      */
     uint32_t *slot_to_cell;
@@ -79,7 +79,7 @@ static inline bool sl_table_is_valid_id(uint64_t id)
 bool sl_table_create(struct sl_table *table, struct sl_arena *arena, uint32_t max_items,
                      uint32_t load_percent);
 
-static inline uint64_t sl_table_home(const struct sl_table *table, uint64_t id)
+static inline uint64_t sl_table_home_index(const struct sl_table *table, uint64_t id)
 {
     return (uint64_t)(((unsigned __int128)id * table->line_count) >> 64) * SL_LINE_CELLS;
 }
@@ -88,16 +88,16 @@ static inline uint64_t sl_table_home(const struct sl_table *table, uint64_t id)
 const struct sl_cell *sl_table_find(const struct sl_table *table, uint64_t id);
 
 /* Reader. Slow path of sl_table_word(): return the state word, or 0 if the ID is absent. */
-uint64_t sl_table_word_found(const struct sl_table *table, uint64_t id);
+uint64_t sl_table_lookup_slow(const struct sl_table *table, uint64_t id);
 
 /*
  * Reader. Search only the ID's home cache line, selecting among its four cells without branches.
  * Returns false if the caller must do a full lookup. An invalid ID yields word 0, because it can
  * match a free cell that the writer is filling.
  */
-static inline bool sl_table_word_at_home(const struct sl_table *table, uint64_t id, uint64_t *word)
+static inline bool sl_table_lookup_fast(const struct sl_table *table, uint64_t id, uint64_t *word)
 {
-    const struct sl_cell *cell = table->cells + sl_table_home(table, id);
+    const struct sl_cell *cell = table->cells + sl_table_home_index(table, id);
     uint64_t at = __atomic_load_n(&cell[1].id, __ATOMIC_ACQUIRE) == id;
     at += 2 * (uint64_t)(__atomic_load_n(&cell[2].id, __ATOMIC_ACQUIRE) == id);
     at += 3 * (uint64_t)(__atomic_load_n(&cell[3].id, __ATOMIC_ACQUIRE) == id);
@@ -112,26 +112,26 @@ static inline bool sl_table_word_at_home(const struct sl_table *table, uint64_t 
 static inline uint64_t sl_table_word(const struct sl_table *table, uint64_t id)
 {
     uint64_t word;
-    return sl_table_word_at_home(table, id, &word) ? word : sl_table_word_found(table, id);
+    return sl_table_lookup_fast(table, id, &word) ? word : sl_table_lookup_slow(table, id);
 }
 
 /* Reader. Prefetch the ID's home cache line. */
 static inline void sl_table_prefetch(const struct sl_table *table, uint64_t id)
 {
-    __builtin_prefetch(table->cells + sl_table_home(table, id));
+    __builtin_prefetch(table->cells + sl_table_home_index(table, id));
 }
 
 /* Reader. Prefetch the line after the home line, which holds most displaced items. */
-static inline void sl_table_prefetch_behind(const struct sl_table *table, uint64_t id)
+static inline void sl_table_prefetch_next_line(const struct sl_table *table, uint64_t id)
 {
-    __builtin_prefetch(table->cells + sl_table_home(table, id) + SL_LINE_CELLS);
+    __builtin_prefetch(table->cells + sl_table_home_index(table, id) + SL_LINE_CELLS);
 }
 
 /* Amount of a server core's L2 cache that is assumed to be available for the table. */
 #define SL_TABLE_CACHED_BYTES (1u << 20)
 
 /* Return whether the table is large enough for prefetching to pay off. */
-static inline bool sl_table_is_far(const struct sl_table *table)
+static inline bool sl_table_exceeds_cache(const struct sl_table *table)
 {
     return table->cell_count > SL_TABLE_CACHED_BYTES / sizeof(struct sl_cell);
 }
@@ -146,7 +146,7 @@ static inline uint32_t sl_table_slot(const struct sl_table *table, const struct 
 static inline struct sl_cell *sl_table_cell(const struct sl_table *table, uint32_t slot)
 {
     uint32_t entry = table->slot_to_cell[slot];
-    return entry & SL_PLACE_IN_USE ? table->cells + (entry & ~SL_PLACE_IN_USE) : NULL;
+    return entry & SL_SLOT_IN_USE ? table->cells + (entry & ~SL_SLOT_IN_USE) : NULL;
 }
 
 struct sl_table_item {
@@ -155,10 +155,10 @@ struct sl_table_item {
 };
 
 /*
- * Reader. Read the first SL_TABLE_READ_MOST items (about one frame's worth) of first_id..last_id in
+ * Reader. Read the first SL_TABLE_READ_MAX items (about one frame's worth) of first_id..last_id in
  * ID order, and return their number. `first_id` must not be 0.
  */
-#define SL_TABLE_READ_MOST 48
+#define SL_TABLE_READ_MAX 48
 uint32_t sl_table_read(const struct sl_table *table, uint64_t first_id, uint64_t last_id,
                        struct sl_table_item *items);
 
@@ -173,7 +173,7 @@ void sl_table_visit(const struct sl_table *table, uint64_t first_id, uint64_t la
                     void (*visit)(void *context, uint64_t id, uint64_t word), void *context);
 
 /* Finish cloning `from`, which has the same parameters, after the caller has copied its arrays. */
-void sl_table_adopt(struct sl_table *table, const struct sl_table *from);
+void sl_table_finish_clone(struct sl_table *table, const struct sl_table *from);
 
 /* Writer. Inserts a valid ID that is not in the table. */
 void sl_table_put(struct sl_table *table, uint64_t id, uint64_t word, uint32_t slot);
@@ -185,12 +185,12 @@ void sl_table_set(struct sl_table *table, uint32_t slot, uint64_t word);
 void sl_table_erase(struct sl_table *table, uint32_t slot);
 
 /* Writer. Begin or end the grace period for the cells erased so far. Periods must not overlap. */
-static inline void sl_table_turn_begin(struct sl_table *table)
+static inline void sl_table_begin_grace_period(struct sl_table *table)
 {
     table->epoch++;
     table->in_grace_period = true;
 }
-static inline void sl_table_turn_end(struct sl_table *table)
+static inline void sl_table_end_grace_period(struct sl_table *table)
 {
     table->in_grace_period = false;
 }

@@ -7,7 +7,7 @@
 #include "lib/store/table/store.h"
 #include "lib/wire/record.h"
 
-_Static_assert(SL_COLD_BYTES_MAX <= SL_STORE_COLD_BYTES_MOST, "fits the pool");
+_Static_assert(SL_COLD_BYTES_MAX <= SL_STORE_COLD_BYTES_MAX, "fits the pool");
 
 static size_t record_bytes(size_t text_bytes, bool has_v6, uint8_t tail_bytes)
 {
@@ -116,13 +116,13 @@ static bool bytes_equal(const char *a, const char *b, size_t count)
     return count == 0 || memcmp(a, b, count) == 0;
 }
 
-bool sl_cold_is_named(const struct sl_cold *cold, const struct sl_identity *identity)
+bool sl_cold_name_equal(const struct sl_cold *cold, const struct sl_identity *identity)
 {
     return cold->name_bytes == identity->name_bytes &&
            bytes_equal(cold->text, identity->name, cold->name_bytes);
 }
 
-bool sl_cold_is_signed_so(const struct sl_cold *cold, const struct sl_signed *s)
+bool sl_cold_signature_equal(const struct sl_cold *cold, const struct sl_signed *s)
 {
     if (cold->tail_bytes == 0 || s->tail_bytes == 0)
         return cold->tail_bytes == s->tail_bytes;
@@ -139,7 +139,7 @@ bool sl_cold_equal(const struct sl_cold *cold, const struct sl_identity *identit
            cold->v6_port == identity->v6.port &&
            (cold->v4_port == 0 || memcmp(cold->v4_ip, identity->v4.ip + sizeof(SL_V4_PREFIX),
                                          sizeof(cold->v4_ip)) == 0) &&
-           sl_cold_is_named(cold, identity) &&
+           sl_cold_name_equal(cold, identity) &&
            bytes_equal(zone, identity->zone, cold->zone_bytes) &&
            bytes_equal(fields, identity->fields, cold->fields_bytes) &&
            (cold->v6_port == 0 ||

@@ -54,9 +54,9 @@ static inline size_t sl_cold_text_bytes(const struct sl_cold *cold)
 }
 
 /* Return the member's endpoint in the second plane. The port is 0 if it has none. */
-static inline struct sl_endpoint sl_cold_second(const struct sl_cold *cold)
+static inline struct sl_endpoint sl_cold_second_endpoint(const struct sl_cold *cold)
 {
-    return sl_fields_second(cold->text + cold->name_bytes + cold->zone_bytes, cold->fields_bytes);
+    return sl_fields_second_endpoint(cold->text + cold->name_bytes + cold->zone_bytes, cold->fields_bytes);
 }
 
 /* Return the member's public key, or NULL if its claim is unsigned. */
@@ -68,10 +68,10 @@ const uint8_t *sl_cold_key(const struct sl_cold *cold);
  */
 uint32_t sl_cold_write_signed(const struct sl_cold *cold, uint8_t *out, uint32_t capacity);
 
-bool sl_cold_is_named(const struct sl_cold *cold, const struct sl_identity *identity);
+bool sl_cold_name_equal(const struct sl_cold *cold, const struct sl_identity *identity);
 /* Return whether the record matches an identity, ignoring the signature. */
 bool sl_cold_equal(const struct sl_cold *cold, const struct sl_identity *identity);
-bool sl_cold_is_signed_so(const struct sl_cold *cold, const struct sl_signed *signed_last);
+bool sl_cold_signature_equal(const struct sl_cold *cold, const struct sl_signed *signed_last);
 
 /*
  * Select the member's endpoint for a sender with the given address families, preferring IPv4. The

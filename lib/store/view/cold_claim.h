@@ -4,7 +4,7 @@
 #include "lib/store/view/cold.h"
 #include "lib/wire/record_packed.h"
 
-static inline struct sl_packed_identity sl_cold_packed(const struct sl_cold *cold)
+static inline struct sl_packed_identity sl_cold_packed_identity(const struct sl_cold *cold)
 {
     return (struct sl_packed_identity){
         .v4_ip = cold->v4_ip,
@@ -32,6 +32,6 @@ static inline uint32_t sl_cold_write_claim(const struct sl_cold *cold, uint8_t *
 {
     if (__builtin_expect(cold->tail_bytes != 0, 0))
         return sl_cold_write_signed(cold, out, capacity);
-    const struct sl_packed_identity packed = sl_cold_packed(cold);
+    const struct sl_packed_identity packed = sl_cold_packed_identity(cold);
     return sl_record_write_packed(out, capacity, id, sl_word_with_status(word, SL_ALIVE), &packed);
 }

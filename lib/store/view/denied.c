@@ -15,8 +15,8 @@ bool sl_denied_create(struct sl_denied *denied, struct sl_arena *arena, uint32_t
     denied->bit_mask = max_ids * BITS_PER_ID - 1;
     denied->index_mask = max_ids * ENTRIES_PER_ID - 1;
     denied->count = 0;
-    denied->bits = sl_arena_take(arena, max_ids * BITS_PER_ID / 64, sizeof(denied->bits[0]));
-    denied->ids = sl_arena_take(arena, max_ids * ENTRIES_PER_ID, sizeof(denied->ids[0]));
+    denied->bits = sl_arena_alloc(arena, max_ids * BITS_PER_ID / 64, sizeof(denied->bits[0]));
+    denied->ids = sl_arena_alloc(arena, max_ids * ENTRIES_PER_ID, sizeof(denied->ids[0]));
     return denied->ids != NULL;
 }
 
@@ -51,7 +51,7 @@ static uint64_t *find_entry(struct sl_denied *denied, uint64_t id)
         uint64_t *entry = &denied->ids[(home + i) & denied->index_mask];
         if (*entry == id)
             return entry;
-        if (usable == NULL && (*entry == 0 || *entry == SL_DENIED_GONE))
+        if (usable == NULL && (*entry == 0 || *entry == SL_DENIED_TOMBSTONE))
             usable = entry;
         if (*entry == 0)
             break;
@@ -72,7 +72,7 @@ static void rebuild_bitmap_word(struct sl_denied *denied, uint64_t id)
         if (other == 0 && i >= HOMES_PER_WORD - 1)
             break; /* end of all probe sequences that start in this word */
         uint32_t bit = (uint32_t)other & denied->bit_mask;
-        if (other != 0 && other != SL_DENIED_GONE && bit / 64 == at)
+        if (other != 0 && other != SL_DENIED_TOMBSTONE && bit / 64 == at)
             word |= 1ull << bit % 64;
     }
     __atomic_store_n(&denied->bits[at], word, __ATOMIC_RELEASE);
@@ -83,20 +83,20 @@ static void trim_tombstones(struct sl_denied *denied, uint32_t last)
 {
     if (load_id(denied, last + 1) != 0)
         return;
-    for (; load_id(denied, last) == SL_DENIED_GONE; last--)
+    for (; load_id(denied, last) == SL_DENIED_TOMBSTONE; last--)
         __atomic_store_n(&denied->ids[last & denied->index_mask], 0, __ATOMIC_RELAXED);
 }
 
 bool sl_denied_set(struct sl_denied *denied, uint64_t id, bool is_denied)
 {
-    SL_ASSERT(id != 0 && id != SL_DENIED_GONE);
+    SL_ASSERT(id != 0 && id != SL_DENIED_TOMBSTONE);
     uint64_t *entry = find_entry(denied, id);
     SL_ASSERT(entry != NULL); /* the set is at most half full */
     if ((*entry == id) == is_denied)
         return true;
     if (is_denied && denied->count > denied->index_mask / ENTRIES_PER_ID)
         return false;
-    __atomic_store_n(entry, is_denied ? id : SL_DENIED_GONE, __ATOMIC_RELAXED);
+    __atomic_store_n(entry, is_denied ? id : SL_DENIED_TOMBSTONE, __ATOMIC_RELAXED);
     denied->count = is_denied ? denied->count + 1 : denied->count - 1;
     rebuild_bitmap_word(denied, id);
     if (!is_denied)

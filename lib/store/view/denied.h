@@ -22,7 +22,7 @@ struct sl_denied {
     uint32_t count; /* used only by the writer */
 };
 
-#define SL_DENIED_GONE UINT64_MAX /* deleted entry; lookups probe past it */
+#define SL_DENIED_TOMBSTONE UINT64_MAX /* deleted entry; lookups probe past it */
 
 /*
  * `max_ids` must be a power of two and at least 4. Returns false during a sizing dry run or if the

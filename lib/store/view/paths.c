@@ -22,7 +22,7 @@ static uint32_t path_penalty(const struct sl_fast *fast, uint32_t slot,
                                                   : 0;
     if (sl_paths_fail_count(fast->paths, slot, at->plane) != 0)
         penalty |= PATH_SILENT;
-    if (!sl_view_is_validated_in(fast->view, slot, at->plane))
+    if (!sl_view_is_validated_in_plane(fast->view, slot, at->plane))
         penalty |= is_for_probe ? UNVALIDATED : FORBIDDEN;
     return penalty;
 }
@@ -39,7 +39,7 @@ struct sl_endpoint sl_paths_choose(const struct sl_fast *fast, uint32_t slot,
     return path_penalty(fast, slot, &other, is_for_probe) < penalty ? other : first_choice;
 }
 
-struct sl_endpoint sl_paths_latest(const struct sl_fast *fast, uint32_t slot,
+struct sl_endpoint sl_paths_choose_latest(const struct sl_fast *fast, uint32_t slot,
                                    const struct sl_cold *cold)
 {
     const struct sl_paths *paths = fast->paths;

@@ -14,7 +14,7 @@ __BEGIN_DECLS
 
 enum sl_plane_state {
     SL_PLANE_UP,
-    SL_PLANE_PATCHY, /* reported down, but some members reply, so paths are rated individually */
+    SL_PLANE_PARTIAL, /* reported down, but some members reply, so paths are rated individually */
     SL_PLANE_SILENT, /* many members are unresponsive in this plane */
     SL_PLANE_NO_LINK,
 };
@@ -44,7 +44,7 @@ static inline enum sl_plane_state sl_paths_state(const struct sl_paths *paths, u
 }
 
 /* Return whether the whole plane is considered down. */
-static inline bool sl_paths_are_all_down(const struct sl_paths *paths, uint32_t plane)
+static inline bool sl_paths_is_plane_down(const struct sl_paths *paths, uint32_t plane)
 {
     return sl_paths_state(paths, plane) >= SL_PLANE_SILENT;
 }
@@ -52,7 +52,7 @@ static inline bool sl_paths_are_all_down(const struct sl_paths *paths, uint32_t 
 /* Return whether the path has failed its latest test or its whole plane is down. */
 static inline bool sl_paths_is_down(const struct sl_paths *paths, uint32_t slot, uint32_t plane)
 {
-    return sl_paths_are_all_down(paths, plane) || sl_paths_fail_count(paths, slot, plane) != 0;
+    return sl_paths_is_plane_down(paths, plane) || sl_paths_fail_count(paths, slot, plane) != 0;
 }
 
 /* Return the member's address in a plane. The port is 0 if there is no common address family. */
@@ -62,7 +62,7 @@ static inline struct sl_endpoint sl_paths_address(const struct sl_fast *fast,
     if (__builtin_expect(plane == 0, 1))
         return sl_cold_endpoint(cold, sl_endpoint_is_set(&fast->self_v4),
                                 sl_endpoint_is_set(&fast->self_v6));
-    struct sl_endpoint second = sl_cold_second(cold);
+    struct sl_endpoint second = sl_cold_second_endpoint(cold);
     if (plane != 1 || fast->paths == NULL ||
         sl_endpoint_is_v4(&second) != sl_endpoint_is_v4(&fast->self_second))
         memset(&second, 0, sizeof(second));
@@ -79,15 +79,15 @@ struct sl_endpoint sl_paths_choose(const struct sl_fast *fast, uint32_t slot,
                                    bool is_for_probe);
 
 /* Like sl_paths_choose(), preferring the plane of the latest reply. */
-struct sl_endpoint sl_paths_latest(const struct sl_fast *fast, uint32_t slot,
+struct sl_endpoint sl_paths_choose_latest(const struct sl_fast *fast, uint32_t slot,
                                    const struct sl_cold *cold);
 
 /* Return the destination for frames other than probes. The port is 0 if there is none. */
-static inline struct sl_endpoint sl_paths_usual(const struct sl_fast *fast, uint32_t slot,
+static inline struct sl_endpoint sl_paths_default_address(const struct sl_fast *fast, uint32_t slot,
                                                 const struct sl_cold *cold)
 {
     return fast->paths == NULL ? sl_paths_address(fast, cold, 0)
-                               : sl_paths_latest(fast, slot, cold);
+                               : sl_paths_choose_latest(fast, slot, cold);
 }
 
 __END_DECLS

@@ -73,7 +73,7 @@ struct sl_fast {
     /* False while this node is standalone: it has had no seeds, saved members or peers since it
      * started. Load relaxed. */
     bool has_cluster;
-    bool stays_out; /* see sl_engine_stay_out(); load relaxed */
+    bool stays_out; /* see sl_engine_disable_rejoin(); load relaxed */
 };
 
 /** Return the time in which the message bandwidth limit pays for a frame of @p bytes. */
@@ -86,5 +86,5 @@ static inline uint64_t sl_message_cost_ns(const struct sl_fast *fast, uint32_t b
 /* Hash the IP address only, because a node sends from several UDP ports. */
 static inline uint32_t sl_seed_hash(const struct sl_endpoint *address)
 {
-    return (uint32_t)sl_mix(sl_be64_load(address->ip), sl_be64_load(address->ip + 8));
+    return (uint32_t)sl_hash_mix(sl_be64_load(address->ip), sl_be64_load(address->ip + 8));
 }

@@ -35,7 +35,7 @@ bool sl_view_is_validated(const struct sl_view *view, uint32_t slot)
     return test_bit(view->validated, slot);
 }
 
-bool sl_view_is_validated_in(const struct sl_view *view, uint32_t slot, uint32_t plane)
+bool sl_view_is_validated_in_plane(const struct sl_view *view, uint32_t slot, uint32_t plane)
 {
     return test_bit(view->validated_in[plane], slot);
 }
@@ -128,7 +128,7 @@ static uint32_t write_departed_identity(const struct sl_view *view, const struct
 {
     const struct sl_identity identity =
         sl_cold_identity(item->cold != NULL ? item->cold : sl_view_cold(view, item->slot));
-    return sl_record_write_leaver(out, capacity, item->id, item->word, &identity);
+    return sl_record_write_departed(out, capacity, item->id, item->word, &identity);
 }
 
 uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8_t *out,
@@ -146,7 +146,7 @@ uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8
     uint64_t word = last->tail_bytes != 0 ? last->word : sl_word_with_status(item.word, SL_ALIVE);
     if (sl_word_is_live(word))
         word = sl_word_with_status(word, SL_DEAD);
-    return sl_record_write_leaver(out, capacity, id, word, &identity);
+    return sl_record_write_departed(out, capacity, id, word, &identity);
 }
 
 uint32_t sl_view_write_range(const struct sl_view *view, uint64_t first_id, uint64_t *last_id,
@@ -209,16 +209,16 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
         .retire_host = config->retire_host,
         .hash_content = hash_claim,
     };
-    struct sl_view dry, *view = sl_arena_take(arena, 1, sizeof(*view));
+    struct sl_view dry, *view = sl_arena_alloc(arena, 1, sizeof(*view));
     struct sl_view *v = view != NULL ? view : &dry;
     struct sl_arena *arrays = config->array_arena != NULL ? config->array_arena : arena;
     bool ok = sl_store_create(&v->store, arrays, &store_config);
-    v->validated = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->validated));
+    v->validated = sl_arena_alloc(arrays, (config->max_members + 63) / 64, sizeof(*v->validated));
     v->validated_in[0] = v->validated;
     for (uint32_t plane = 0; config->has_two_planes && plane < SL_PLANES; plane++)
         v->validated_in[plane] =
-            sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->validated));
-    v->removed = sl_arena_take(arrays, (config->max_members + 63) / 64, sizeof(*v->removed));
+            sl_arena_alloc(arrays, (config->max_members + 63) / 64, sizeof(*v->validated));
+    v->removed = sl_arena_alloc(arrays, (config->max_members + 63) / 64, sizeof(*v->removed));
     v->shared_cold = config->shared_cold;
     v->shared_cold_host = config->shared_cold_host;
     return ok && v->validated != NULL && v->removed != NULL ? view : NULL;
@@ -234,9 +234,9 @@ static void publish_totals(struct sl_view *view)
     __atomic_store_n(&s->member_count, totals->item_count, __ATOMIC_RELAXED);
 }
 
-void sl_view_adopt(struct sl_view *view, const struct sl_view *from)
+void sl_view_finish_clone(struct sl_view *view, const struct sl_view *from)
 {
-    sl_store_adopt(&view->store, &from->store);
+    sl_store_finish_clone(&view->store, &from->store);
     publish_totals(view);
     memcpy(view->summary.count_by_status, from->summary.count_by_status,
            sizeof(view->summary.count_by_status));
@@ -246,14 +246,14 @@ void sl_view_adopt(struct sl_view *view, const struct sl_view *from)
 
 /* ---- maintenance ---- */
 
-bool sl_view_maintain(struct sl_view *view, uint32_t max_records)
+bool sl_view_reclaim(struct sl_view *view, uint32_t max_records)
 {
-    return sl_store_maintain(&view->store, max_records);
+    return sl_store_reclaim(&view->store, max_records);
 }
 
-bool sl_view_awaits_room(const struct sl_view *view)
+bool sl_view_has_pending_reclaim(const struct sl_view *view)
 {
-    return sl_retired_is_awaited(&view->store.retired);
+    return sl_retired_has_pending(&view->store.retired);
 }
 
 /* ---- the writer ---- */
@@ -266,7 +266,7 @@ static void adjust_status_count(struct sl_view *view, uint64_t word, uint32_t ch
 
 static void advance_word(struct sl_view *view, uint32_t slot, uint64_t stored, uint64_t word)
 {
-    sl_store_raise(&view->store, slot, word);
+    sl_store_advance_word(&view->store, slot, word);
     if (sl_word_status(stored) != sl_word_status(word)) {
         adjust_status_count(view, stored, UINT32_MAX);
         adjust_status_count(view, word, 1);
@@ -301,13 +301,13 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
                 const struct sl_identity *identity, uint32_t *slot)
 {
     bool is_shared = view->shared_cold != NULL;
-    struct sl_store_place reservation;
+    struct sl_store_reservation reservation;
     int error =
         sl_store_reserve(&view->store, id, is_shared ? 0 : sl_cold_bytes(identity), &reservation);
     if (error)
         return error;
     if (!is_shared)
-        sl_cold_write(sl_cold_at(&view->store.pool, reservation.cold), id, identity);
+        sl_cold_write(sl_cold_pool_ptr(&view->store.pool, reservation.cold), id, identity);
     if (identity != NULL) /* NULL is possible with shared records */
         record_address_families(view, identity);
     sl_store_add(&view->store, &reservation, id, word);
@@ -344,7 +344,7 @@ static void adjust_removed_count(struct sl_view *view, bool before, bool after)
         __atomic_store_n(count, *count + (after ? 1u : UINT32_MAX), __ATOMIC_RELAXED);
 }
 
-void sl_view_remove(struct sl_view *view, uint32_t slot, uint64_t word)
+void sl_view_mark_removed(struct sl_view *view, uint32_t slot, uint64_t word)
 {
     uint64_t stored = get_state_word(view, slot);
     SL_ASSERT(word >= stored && sl_word_status(word) == SL_LEFT);
@@ -354,7 +354,7 @@ void sl_view_remove(struct sl_view *view, uint32_t slot, uint64_t word)
         advance_word(view, slot, stored, word);
 }
 
-void sl_view_raise(struct sl_view *view, uint32_t slot, uint64_t word)
+void sl_view_advance_word(struct sl_view *view, uint32_t slot, uint64_t word)
 {
     uint64_t stored = get_state_word(view, slot);
     adjust_removed_count(view, is_removed(view, slot, stored), false);
@@ -368,10 +368,10 @@ uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot)
     return view->shared_cold != NULL ? 0 : (uint32_t)cold_bytes(sl_view_cold(view, slot));
 }
 
-void sl_view_validate_in(struct sl_view *view, uint32_t slot, uint32_t plane)
+void sl_view_validate_in_plane(struct sl_view *view, uint32_t slot, uint32_t plane)
 {
     SL_ASSERT(get_state_word(view, slot) != 0);
-    if (sl_view_is_validated_in(view, slot, plane)) /* common case: avoid dirtying the line */
+    if (sl_view_is_validated_in_plane(view, slot, plane)) /* common case: avoid dirtying the line */
         return;
     set_bit(view->validated_in[plane], slot, true);
     set_bit(view->validated, slot, true);
@@ -385,13 +385,13 @@ static uint32_t plane_count(const struct sl_view *view)
 void sl_view_validate(struct sl_view *view, uint32_t slot)
 {
     for (uint32_t plane = 0; plane < plane_count(view); plane++)
-        sl_view_validate_in(view, slot, plane);
+        sl_view_validate_in_plane(view, slot, plane);
 }
 
 static void clear_validation(struct sl_view *view, uint32_t slot, uint32_t plane)
 {
     const bool other_is_validated =
-        plane_count(view) > 1 && sl_view_is_validated_in(view, slot, plane ^ 1);
+        plane_count(view) > 1 && sl_view_is_validated_in_plane(view, slot, plane ^ 1);
     set_bit(view->validated, slot, other_is_validated);
     set_bit(view->validated_in[plane], slot, false);
 }
@@ -400,8 +400,8 @@ static bool address_differs(const struct sl_cold *stored, const struct sl_identi
                             uint32_t plane)
 {
     if (plane != 0) {
-        const struct sl_endpoint before = sl_cold_second(stored);
-        const struct sl_endpoint now = sl_fields_second(identity->fields, identity->fields_bytes);
+        const struct sl_endpoint before = sl_cold_second_endpoint(stored);
+        const struct sl_endpoint now = sl_fields_second_endpoint(identity->fields, identity->fields_bytes);
         return !sl_endpoint_equal(&before, &now);
     }
     struct sl_identity before = sl_cold_identity(stored);
@@ -409,46 +409,46 @@ static bool address_differs(const struct sl_cold *stored, const struct sl_identi
            !sl_endpoint_equal(&before.v6, &identity->v6);
 }
 
-bool sl_view_has_moved(const struct sl_view *view, uint32_t slot,
+bool sl_view_address_differs(const struct sl_view *view, uint32_t slot,
                        const struct sl_identity *identity)
 {
     const struct sl_cold *stored = sl_view_cold(view, slot);
     return address_differs(stored, identity, 0) || address_differs(stored, identity, 1);
 }
 
-int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identity *identity)
+int sl_view_set_identity(struct sl_view *view, uint32_t slot, const struct sl_identity *identity)
 {
     if (view->shared_cold != NULL)
         return 0;
     const struct sl_cold *stored = sl_view_cold(view, slot);
     SL_ASSERT(stored != NULL);
-    if (sl_cold_equal(stored, identity) && sl_cold_is_signed_so(stored, &identity->signed_last))
+    if (sl_cold_equal(stored, identity) && sl_cold_signature_equal(stored, &identity->signed_last))
         return 0;
-    uint32_t reference = sl_store_cold_take(&view->store, sl_cold_bytes(identity));
+    uint32_t reference = sl_store_cold_alloc(&view->store, sl_cold_bytes(identity));
     if (reference == 0)
         return -ENOBUFS;
-    sl_cold_write(sl_cold_at(&view->store.pool, reference), stored->id, identity);
+    sl_cold_write(sl_cold_pool_ptr(&view->store.pool, reference), stored->id, identity);
     for (uint32_t plane = 0; plane < plane_count(view); plane++) {
         if (address_differs(stored, identity, plane))
             clear_validation(view, slot, plane);
     }
     record_address_families(view, identity);
     const bool is_new_key = has_new_key(identity, sl_cold_key(stored));
-    sl_store_cold_put(&view->store, slot, reference);
+    sl_store_cold_replace(&view->store, slot, reference);
     if (is_new_key)
         log_key_change(&view->key_log, slot);
     publish_totals(view);
     return 0;
 }
 
-void sl_view_forget(struct sl_view *view, uint32_t slot)
+void sl_view_erase(struct sl_view *view, uint32_t slot)
 {
     uint64_t word = get_state_word(view, slot);
     for (uint32_t plane = 0; plane < plane_count(view); plane++)
         clear_validation(view, slot, plane);
     adjust_removed_count(view, is_removed(view, slot, word), false);
     set_bit(view->removed, slot, false);
-    sl_store_forget(&view->store, slot);
+    sl_store_erase(&view->store, slot);
     adjust_status_count(view, word, UINT32_MAX);
     publish_totals(view);
 }

@@ -75,7 +75,7 @@ struct sl_view *sl_view_create(struct sl_arena *arena, const struct sl_view_conf
  * Finish cloning `from` into a new view, after the caller has copied its array arena. Both must
  * have the same configuration and use shared_cold, and `from` must never have erased a member.
  */
-void sl_view_adopt(struct sl_view *view, const struct sl_view *from);
+void sl_view_finish_clone(struct sl_view *view, const struct sl_view *from);
 
 /* ---- readers: any thread inside a read-side critical section ---- */
 
@@ -92,9 +92,9 @@ static inline uint64_t sl_view_word(const struct sl_view *view, uint64_t id)
 }
 
 /* Return whether the table is large enough for prefetching to pay off. The result is constant. */
-static inline bool sl_view_is_far(const struct sl_view *view)
+static inline bool sl_view_exceeds_cache(const struct sl_view *view)
 {
-    return sl_table_is_far(&sl_view_store(view)->table);
+    return sl_table_exceeds_cache(&sl_view_store(view)->table);
 }
 
 /*
@@ -104,9 +104,9 @@ static inline bool sl_view_is_far(const struct sl_view *view)
 static inline bool sl_view_word_or_prefetch(const struct sl_view *view, uint64_t id, uint64_t *word)
 {
     const struct sl_table *table = &sl_view_store(view)->table;
-    if (__builtin_expect(sl_table_word_at_home(table, id, word), 1))
+    if (__builtin_expect(sl_table_lookup_fast(table, id, word), 1))
         return true;
-    sl_table_prefetch_behind(table, id);
+    sl_table_prefetch_next_line(table, id);
     return false;
 }
 
@@ -167,7 +167,7 @@ uint32_t sl_view_write_dead_claim(const struct sl_view *view, uint64_t id, uint8
  */
 bool sl_view_is_validated(const struct sl_view *view, uint32_t slot);
 /* Like sl_view_is_validated(), for one specific plane. The view must have that plane. */
-bool sl_view_is_validated_in(const struct sl_view *view, uint32_t slot, uint32_t plane);
+bool sl_view_is_validated_in_plane(const struct sl_view *view, uint32_t slot, uint32_t plane);
 
 /* Return whether an operator removed the member. Meaningful only if its status is LEFT. */
 bool sl_view_is_removed(const struct sl_view *view, uint32_t slot);
@@ -192,37 +192,37 @@ int sl_view_add(struct sl_view *view, uint64_t id, uint64_t word,
                 const struct sl_identity *identity, uint32_t *slot);
 
 /* Set a member's state word, which must be greater than the current one, and update the summary. */
-void sl_view_raise(struct sl_view *view, uint32_t slot, uint64_t word);
+void sl_view_advance_word(struct sl_view *view, uint32_t slot, uint64_t word);
 
-/* Like sl_view_raise(), for a member that an operator removed. The word has status LEFT and may
+/* Like sl_view_advance_word(), for a member that an operator removed. The word has status LEFT and may
  * equal the one that the member itself set. */
-void sl_view_remove(struct sl_view *view, uint32_t slot, uint64_t word);
+void sl_view_mark_removed(struct sl_view *view, uint32_t slot, uint64_t word);
 
 /*
  * Replace a member's cold record if it differs. An address change clears that plane's validation.
  * Returns 0 or -ENOBUFS.
  */
-int sl_view_describe(struct sl_view *view, uint32_t slot, const struct sl_identity *identity);
+int sl_view_set_identity(struct sl_view *view, uint32_t slot, const struct sl_identity *identity);
 
 /* Return the size of a member's cold record, or 0 if records are shared. */
 uint32_t sl_view_cold_bytes(const struct sl_view *view, uint32_t slot);
 
 /* Return whether retired slots or records are waiting to be reclaimed. */
-bool sl_view_awaits_room(const struct sl_view *view);
+bool sl_view_has_pending_reclaim(const struct sl_view *view);
 
 /* Mark a member's address in a plane as validated, until it changes or the member is erased. */
-void sl_view_validate_in(struct sl_view *view, uint32_t slot, uint32_t plane);
+void sl_view_validate_in_plane(struct sl_view *view, uint32_t slot, uint32_t plane);
 /* Validates a known member in all planes. */
 void sl_view_validate(struct sl_view *view, uint32_t slot);
 
 /* Erase a member. Its slot becomes reusable after a grace period. */
-void sl_view_forget(struct sl_view *view, uint32_t slot);
+void sl_view_erase(struct sl_view *view, uint32_t slot);
 
 /* Return whether `slot` (below max_members) holds this ID and, if so, set *word. */
-static inline bool sl_view_slot_is_of(const struct sl_view *view, uint32_t slot, uint64_t id,
+static inline bool sl_view_slot_has_id(const struct sl_view *view, uint32_t slot, uint64_t id,
                                       uint64_t *word)
 {
-    return sl_store_slot_is_of(sl_view_store(view), slot, id, word);
+    return sl_store_slot_has_id(sl_view_store(view), slot, id, word);
 }
 
 /* Return the state word or the ID in a slot (below max_members), or 0 if the slot is free. */
@@ -235,8 +235,8 @@ static inline uint64_t sl_view_slot_id(const struct sl_view *view, uint32_t slot
     return sl_store_slot_id(sl_view_store(view), slot);
 }
 
-/* Runs sl_store_maintain() on the view's store. */
-bool sl_view_maintain(struct sl_view *view, uint32_t max_records);
+/* Runs sl_store_reclaim() on the view's store. */
+bool sl_view_reclaim(struct sl_view *view, uint32_t max_records);
 
 /*
  * Return the summary so that the engine can update authority_revision, unsettled, and self_word,
@@ -245,7 +245,7 @@ bool sl_view_maintain(struct sl_view *view, uint32_t max_records);
 struct sl_view_summary *sl_view_summary_mutable(struct sl_view *view);
 
 /* Return whether the identity's addresses differ from those stored for this slot. */
-bool sl_view_has_moved(const struct sl_view *view, uint32_t slot,
+bool sl_view_address_differs(const struct sl_view *view, uint32_t slot,
                        const struct sl_identity *identity);
 
 __END_DECLS

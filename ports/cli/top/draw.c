@@ -28,11 +28,11 @@ static int draw_problems(const struct sl_top_node *node, int rows)
     const size_t count = json_array_size(problems);
     int row = 0;
     if (node->failure[0] != '\0') {
-        sl_top_moment(when, node->read_ns, node->read_ns);
+        sl_top_format_timestamp(when, node->read_ns, node->read_ns);
         snprintf(text, sizeof(text), "%s. Showing data from %s.", node->failure, when);
-        row = sl_screen_wrap(0, rows, SL_LOOK_BAD, node->read_ns != 0 ? text : node->failure);
+        row = sl_screen_wrap(0, rows, SL_STYLE_ERROR, node->read_ns != 0 ? text : node->failure);
     } else if (count == 0) {
-        return sl_screen_wrap(0, rows, SL_LOOK_GOOD, "No problems detected.");
+        return sl_screen_wrap(0, rows, SL_STYLE_OK, "No problems detected.");
     }
     for (size_t i = 0; i < count && row < rows; i++) {
         const json_t *problem = json_array_get(problems, i);
@@ -40,13 +40,13 @@ static int draw_problems(const struct sl_top_node *node, int rows)
         if (!is_last && row > 0 && row == rows - 1) {
             snprintf(text, sizeof(text), "%zu more problems; enlarge the terminal to see them",
                      count - i);
-            return row + sl_screen_wrap(row, 1, SL_LOOK_STRONG, text);
+            return row + sl_screen_wrap(row, 1, SL_STYLE_BOLD, text);
         }
         /* Reserve one row for the "more problems" line. */
         const int max_rows = is_last || rows == 1 ? rows - row : rows - row - 1;
         const bool is_severe = json_array_size(json_object_get(problem, "advice")) > 0;
-        sl_text_problem(text, sizeof(text), problem);
-        row += sl_screen_wrap(row, max_rows, is_severe ? SL_LOOK_BAD : SL_LOOK_DOUBT, text);
+        sl_text_format_problem(text, sizeof(text), problem);
+        row += sl_screen_wrap(row, max_rows, is_severe ? SL_STYLE_ERROR : SL_STYLE_WARNING, text);
     }
     return row;
 }
@@ -60,20 +60,20 @@ static int draw_node(const struct sl_node_info *info, int row)
     sl_member_counts_text(counts, info);
     snprintf(text, sizeof(text), "%s; %s (%s) in %s, zone %s", counts, info->self.name,
              sl_phase_name(info->phase), info->cluster, info->self.zone);
-    sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_STRONG, text);
+    sl_screen_put(row, 0, sl_screen_columns(), SL_STYLE_BOLD, text);
     return 1;
 }
 
 static int draw_metrics(const struct sl_top_node *node, int row)
 {
     int used = 0;
-    for (size_t i = 0; i < SL_TOP_FIGURES; i++) {
+    for (size_t i = 0; i < SL_TOP_SUMMARY_LINES; i++) {
         char text[SL_TOP_LINE_BYTES];
-        const char *label = sl_top_figure(node, i, text);
+        const char *label = sl_top_format_summary(node, i, text);
         if (label == NULL)
             continue;
-        sl_screen_put(row + used, 0, LABEL_COLUMNS, SL_LOOK_STRONG, label);
-        sl_screen_put(row + used, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS, SL_LOOK_PLAIN,
+        sl_screen_put(row + used, 0, LABEL_COLUMNS, SL_STYLE_BOLD, label);
+        sl_screen_put(row + used, LABEL_COLUMNS, sl_screen_columns() - LABEL_COLUMNS, SL_STYLE_PLAIN,
                       text);
         used++;
     }
@@ -109,16 +109,16 @@ static void draw_headings(int row, enum sl_top_column order, const int widths[SL
     for (int i = 0, at = 0; i < SL_TOP_COLUMNS; at += widths[i++]) {
         char text[16];
         snprintf(text, sizeof(text), "%s%s", columns[i].heading, i == (int)order ? " v" : "");
-        sl_screen_put(row, at, widths[i], SL_LOOK_BAR, text);
+        sl_screen_put(row, at, widths[i], SL_STYLE_REVERSE, text);
     }
 }
 
-static enum sl_look member_style(const struct sl_member_info *m)
+static enum sl_style member_style(const struct sl_member_info *m)
 {
-    static const enum sl_look styles[] = {[SL_TEXT_GREEN] = SL_LOOK_GOOD,
-                                          [SL_TEXT_YELLOW] = SL_LOOK_DOUBT,
-                                          [SL_TEXT_RED] = SL_LOOK_BAD,
-                                          [SL_TEXT_FAINT] = SL_LOOK_PLAIN};
+    static const enum sl_style styles[] = {[SL_TEXT_GREEN] = SL_STYLE_OK,
+                                          [SL_TEXT_YELLOW] = SL_STYLE_WARNING,
+                                          [SL_TEXT_RED] = SL_STYLE_ERROR,
+                                          [SL_TEXT_FAINT] = SL_STYLE_PLAIN};
     return styles[sl_member_color(m)];
 }
 
@@ -127,13 +127,13 @@ static void draw_member(int row, const struct sl_top_row *r, const int widths[SL
 {
     const struct sl_member_info *m = r->member;
     char since[16], endpoint[SL_ENDPOINT_TEXT_BYTES], name[SL_NAME_BYTES_MAX + 3];
-    sl_top_moment(since, r->since_ns, now_ns);
+    sl_top_format_timestamp(since, r->since_ns, now_ns);
     sl_text_endpoint(endpoint, sl_member_endpoint(m));
     snprintf(name, sizeof(name), "%s%s", m->name, m->self ? " *" : "");
     const char *texts[SL_TOP_COLUMNS] = {sl_member_status(m), name, m->zone, since, endpoint};
     for (int i = 0, at = 0; i < SL_TOP_COLUMNS; at += widths[i++]) {
-        enum sl_look style = i == SL_TOP_STATUS ? member_style(m) : SL_LOOK_PLAIN;
-        sl_screen_put(row, at, widths[i] - 1, is_selected ? SL_LOOK_BAR : style, texts[i]);
+        enum sl_style style = i == SL_TOP_STATUS ? member_style(m) : SL_STYLE_PLAIN;
+        sl_screen_put(row, at, widths[i] - 1, is_selected ? SL_STYLE_REVERSE : style, texts[i]);
     }
 }
 
@@ -172,7 +172,7 @@ static void draw_member_details(int row, const struct sl_top_row *r)
         snprintf(text + at, sizeof(text) - (size_t)at, ", tags %s", m->tags);
     for (char *end = text; (end = strchr(end, '\n')) != NULL;)
         *end = ',';
-    sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_PLAIN, text);
+    sl_screen_put(row, 0, sl_screen_columns(), SL_STYLE_PLAIN, text);
 }
 
 static void draw_members(const struct sl_top_node *node, struct sl_top_view *view, int row,
@@ -183,11 +183,11 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
     if (rows == NULL || lines < 2)
         return free(rows);
     const size_t wanted = view->selected + 2 * (size_t)lines;
-    size_t count = sl_top_roster_rows(&node->roster, view->filter, view->order, wanted, rows);
+    size_t count = sl_top_roster_select_rows(&node->roster, view->filter, view->order, wanted, rows);
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
     update_selection(view, rows, count, (size_t)lines - 2);
     if (view->first + view->page > wanted) { /* the selection moved beyond the sorted rows */
-        sl_top_roster_rows(&node->roster, view->filter, view->order, count, rows);
+        sl_top_roster_select_rows(&node->roster, view->filter, view->order, count, rows);
         update_selection(view, rows, count, (size_t)lines - 2);
     }
     set_widths(widths);
@@ -198,7 +198,7 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
     if (count > 0)
         draw_member_details(row + lines - 1, &rows[view->selected]);
     else
-        sl_screen_put(row + 1, 0, sl_screen_columns(), SL_LOOK_PLAIN,
+        sl_screen_put(row + 1, 0, sl_screen_columns(), SL_STYLE_PLAIN,
                       "No member matches the filter.");
     free(rows);
 }
@@ -208,15 +208,15 @@ static void draw_members(const struct sl_top_node *node, struct sl_top_view *vie
 static void draw_events(const struct sl_top_events *events, int row, int lines)
 {
     uint64_t now_ns = sl_time_ns(CLOCK_REALTIME);
-    sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_BAR, "EVENTS (newest first)");
+    sl_screen_put(row, 0, sl_screen_columns(), SL_STYLE_REVERSE, "EVENTS (newest first)");
     for (int i = 0; i + 1 < lines; i++) {
-        const struct sl_top_event *event = sl_top_events_back(events, (size_t)i);
+        const struct sl_top_event *event = sl_top_events_get_recent(events, (size_t)i);
         char when[16], text[sizeof(when) + sizeof(event->text) + 1];
         if (event == NULL)
             return;
-        sl_top_moment(when, event->time_ns, now_ns);
+        sl_top_format_timestamp(when, event->time_ns, now_ns);
         snprintf(text, sizeof(text), "%-10s %s", when, event->text);
-        sl_screen_put_safe(row + 1 + i, 0, sl_screen_columns(), SL_LOOK_PLAIN, text);
+        sl_screen_put_safe(row + 1 + i, 0, sl_screen_columns(), SL_STYLE_PLAIN, text);
     }
 }
 
@@ -229,7 +229,7 @@ static void draw_footer(const struct sl_top_view *view, int row)
         snprintf(text, sizeof(text), "Filtered by '%s'   Esc: clear   /: edit", view->filter);
     else
         snprintf(text, sizeof(text), "q: quit   ?: help   /: filter   left, right: sort");
-    sl_screen_put(row, 0, sl_screen_columns(), SL_LOOK_STRONG, text);
+    sl_screen_put(row, 0, sl_screen_columns(), SL_STYLE_BOLD, text);
 }
 
 static void draw_help(void)
@@ -246,7 +246,7 @@ static void draw_help(void)
         "Press any key to return.",
     };
     for (int i = 0; i < (int)(SL_COUNT_OF(lines)); i++)
-        sl_screen_put(i, 0, sl_screen_columns(), SL_LOOK_PLAIN, lines[i]);
+        sl_screen_put(i, 0, sl_screen_columns(), SL_STYLE_PLAIN, lines[i]);
 }
 
 void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view)
@@ -268,5 +268,5 @@ void sl_top_draw(const struct sl_top_node *node, struct sl_top_view *view)
         }
         draw_footer(view, rows - 1);
     }
-    sl_screen_show();
+    sl_screen_refresh();
 }

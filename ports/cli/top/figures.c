@@ -23,7 +23,7 @@ static void write_rate(FILE *out, double rate, const char *unit)
     fprintf(out, "%.*f%s%s%s/s", i > 0, rate, blank, prefixes[i], unit);
 }
 
-static double total_rate(const struct sl_stats_view *v, const char *name)
+static double total_rate(const struct sl_stats_interval *v, const char *name)
 {
     double sum = 0;
     for (uint32_t i = 0; i < v->after->count; i++) {
@@ -34,7 +34,7 @@ static double total_rate(const struct sl_stats_view *v, const char *name)
     return sum;
 }
 
-static void write_traffic(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
+static void write_traffic(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *v)
 {
     (void)node;
     fputs("received ", out);
@@ -49,7 +49,7 @@ static void write_traffic(FILE *out, const struct sl_top_node *node, const struc
 
 /* Returns the drop reason with the next lower rate after `last`, or the highest if `last` is NULL.
  * Returns NULL if none is left. */
-static const struct sl_control_metric *next_drop_reason(const struct sl_stats_view *v,
+static const struct sl_control_metric *next_drop_reason(const struct sl_stats_interval *v,
                                                         const struct sl_control_metric *last)
 {
     const struct sl_control_metric *best = NULL;
@@ -66,7 +66,7 @@ static const struct sl_control_metric *next_drop_reason(const struct sl_stats_vi
     return best;
 }
 
-static void write_drops(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
+static void write_drops(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *v)
 {
     const struct sl_control_metric *drop = next_drop_reason(v, NULL);
     (void)node;
@@ -78,7 +78,7 @@ static void write_drops(FILE *out, const struct sl_top_node *node, const struct 
     }
 }
 
-static void write_workers(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
+static void write_workers(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *v)
 {
     const char *comma = "load ";
     (void)node;
@@ -91,7 +91,7 @@ static void write_workers(FILE *out, const struct sl_top_node *node, const struc
     }
 }
 
-static void write_latency(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
+static void write_latency(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *v)
 {
     static const struct {
         const char *label, *p50, *p99;
@@ -114,7 +114,7 @@ static void write_list(FILE *out, const json_t *list, void (*write)(FILE *out, c
     const char *comma = "";
     for (int pass = 0; pass < 2; pass++) {
         for (size_t i = 0; i < json_array_size(list); i++) {
-            if (sl_json_is(json_array_get(list, i), "state", "up") != (pass == 1))
+            if (sl_json_field_equals(json_array_get(list, i), "state", "up") != (pass == 1))
                 continue;
             fputs(comma, out);
             write(out, json_array_get(list, i));
@@ -126,12 +126,12 @@ static void write_list(FILE *out, const json_t *list, void (*write)(FILE *out, c
 static void write_neighbor(FILE *out, const json_t *n)
 {
     fprintf(out, "%s %s", sl_json_text(n, "name"), sl_json_text(n, "state"));
-    if (sl_json_has(n, "rtt_ns"))
+    if (sl_json_has_field(n, "rtt_ns"))
         fprintf(out, " %.2f ms", (double)sl_json_number(n, "rtt_ns") / 1e6);
 }
 
 static void write_neighbors(FILE *out, const struct sl_top_node *node,
-                            const struct sl_stats_view *v)
+                            const struct sl_stats_interval *v)
 {
     (void)v;
     write_list(out, node->neighbors, write_neighbor);
@@ -146,7 +146,7 @@ static void write_session(FILE *out, const json_t *s)
     fprintf(out, "%s %s for %s", address, sl_json_text(s, "state"), duration);
 }
 
-static void write_sessions(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *v)
+static void write_sessions(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *v)
 {
     (void)v;
     write_list(out, node->sessions, write_session);
@@ -155,17 +155,17 @@ static void write_sessions(FILE *out, const struct sl_top_node *node, const stru
 static const struct {
     const char *label;
     bool has_rates; /* needs two snapshots */
-    void (*write)(FILE *out, const struct sl_top_node *node, const struct sl_stats_view *view);
-} summaries[SL_TOP_FIGURES] = {
+    void (*write)(FILE *out, const struct sl_top_node *node, const struct sl_stats_interval *view);
+} summaries[SL_TOP_SUMMARY_LINES] = {
     {"traffic", true, write_traffic}, {"drops", true, write_drops},
     {"workers", true, write_workers}, {"latency", false, write_latency},
     {"fast", false, write_neighbors}, {"BFD", false, write_sessions},
 };
 
-const char *sl_top_figure(const struct sl_top_node *node, size_t number,
+const char *sl_top_format_summary(const struct sl_top_node *node, size_t number,
                           char text[SL_TOP_LINE_BYTES])
 {
-    struct sl_stats_view view = {
+    struct sl_stats_interval view = {
         .before = &node->before,
         .after = &node->after,
         .seconds = (double)(node->after.time_ns - node->before.time_ns) / 1e9,
@@ -183,7 +183,7 @@ const char *sl_top_figure(const struct sl_top_node *node, size_t number,
     return text[0] != '\0' ? summaries[number].label : NULL;
 }
 
-void sl_top_moment(char out[16], uint64_t time_ns, uint64_t now_ns)
+void sl_top_format_timestamp(char out[16], uint64_t time_ns, uint64_t now_ns)
 {
     time_t seconds = (time_t)(time_ns / SL_SECOND_NS), now = (time_t)(now_ns / SL_SECOND_NS);
     struct tm local;

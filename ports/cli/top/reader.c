@@ -21,7 +21,7 @@ struct poller {
     uint64_t last_event;  /* sequence number of the last event received */
     uint64_t revision;    /* revision of the cached member list, or 0 to fetch it in full */
     struct sl_node_info info;
-    struct sl_stats_read stats;
+    struct sl_stats_snapshot stats;
     struct sl_member_list members;
     struct sl_top_events events;
     json_t *problems, *neighbors, *sessions;
@@ -53,7 +53,7 @@ static int fetch_problems(struct poller *w)
         return SL_CLI_OK;
     json_decref(w->problems);
     w->problems = NULL;
-    return sl_cli_ask(&w->cli, "problems", NULL, &w->problems);
+    return sl_cli_request(&w->cli, "problems", NULL, &w->problems);
 }
 
 /* Fetch fast-probe neighbors and BFD sessions. The daemon may reject either if it has none. */
@@ -62,8 +62,8 @@ static int fetch_neighbors_and_bfd(struct poller *w)
     json_decref(w->neighbors);
     json_decref(w->sessions);
     w->sessions = NULL;
-    const int code = sl_cli_try(&w->cli, "neighbors", NULL, &w->neighbors);
-    return code == SL_CLI_OK ? sl_cli_try(&w->cli, "bfd", NULL, &w->sessions) : code;
+    const int code = sl_cli_try_request(&w->cli, "neighbors", NULL, &w->neighbors);
+    return code == SL_CLI_OK ? sl_cli_try_request(&w->cli, "bfd", NULL, &w->sessions) : code;
 }
 
 /* A restarted daemon numbers its events from the beginning. */
@@ -84,7 +84,7 @@ static int fetch_all(struct poller *w)
             return code;
         detect_daemon_restart(w);
     }
-    code = sl_cli_ask_info(&w->cli, &w->info);
+    code = sl_cli_fetch_info(&w->cli, &w->info);
     if (code == SL_CLI_OK)
         code = sl_stats_fetch(&w->cli, &w->stats);
     if (code == SL_CLI_OK)

@@ -14,7 +14,7 @@ struct sl_top_node {
     char failure[SL_CLI_FAILURE_BYTES]; /* error of the last poll; empty on success */
     uint64_t read_ns;                   /* CLOCK_REALTIME of the last successful poll, or 0 */
     struct sl_node_info info;
-    struct sl_stats_read before, after; /* `before` is empty until the second poll */
+    struct sl_stats_snapshot before, after; /* `before` is empty until the second poll */
     struct sl_top_roster roster;
     struct sl_top_events events;
     json_t *problems;              /* reply to the "problems" request */

@@ -19,7 +19,7 @@ void sl_top_events_add(struct sl_top_events *events, const json_t *event)
     *e = (struct sl_top_event){
         .id = sl_json_id(event, "id"),
         .time_ns = sl_json_number(event, "time_ns"),
-        .status = sl_member_status_of(sl_json_is(event, "previous_status", status) ? "" : status),
+        .status = sl_member_status_from_name(sl_json_field_equals(event, "previous_status", status) ? "" : status),
     };
     FILE *out = fmemopen(e->text, sizeof(e->text) - 1, "w");
     if (out == NULL)
@@ -28,7 +28,7 @@ void sl_top_events_add(struct sl_top_events *events, const json_t *event)
     fclose(out);
 }
 
-const struct sl_top_event *sl_top_events_back(const struct sl_top_events *events, size_t back)
+const struct sl_top_event *sl_top_events_get_recent(const struct sl_top_events *events, size_t back)
 {
     if (back >= SL_TOP_EVENTS || back >= events->count)
         return NULL;
@@ -40,7 +40,7 @@ static uint64_t find_status_change_ns(const struct sl_top_events *events,
                                       const struct sl_member_info *m, uint64_t after_ns)
 {
     const struct sl_top_event *e;
-    for (size_t back = 0; (e = sl_top_events_back(events, back)) != NULL; back++) {
+    for (size_t back = 0; (e = sl_top_events_get_recent(events, back)) != NULL; back++) {
         if (e->id == m->id && e->status == m->status)
             return e->time_ns > after_ns ? e->time_ns : 0;
     }
@@ -131,7 +131,7 @@ static int compare_rows(const void *one, const void *other, void *context)
     int order = column == SL_TOP_STATUS ? urgency_rank(a->member) - urgency_rank(b->member) : 0;
     if (order == 0 && (column == SL_TOP_STATUS || column == SL_TOP_SINCE))
         order = compare_by_change_time(a, b);
-    return order != 0 ? order : sl_member_order_of(words[column])(a->member, b->member);
+    return order != 0 ? order : sl_member_find_comparator(words[column])(a->member, b->member);
 }
 
 /*
@@ -156,7 +156,7 @@ static void partial_sort(struct sl_top_row *rows, size_t count, size_t wanted,
     qsort_r(rows, kept, sizeof(*rows), compare_rows, &order);
 }
 
-size_t sl_top_roster_rows(const struct sl_top_roster *roster, const char *filter,
+size_t sl_top_roster_select_rows(const struct sl_top_roster *roster, const char *filter,
                           enum sl_top_column order, size_t wanted, struct sl_top_row *rows)
 {
     size_t count = 0;

@@ -15,20 +15,20 @@
 #define ESCAPE_MS 100 /* time to wait for the rest of an escape sequence after ESC */
 
 static SCREEN *terminal;
-static chtype styles[SL_LOOKS];
+static chtype styles[SL_STYLE_COUNT];
 
 static void init_styles(void)
 {
     const char *no_color = getenv("NO_COLOR");
-    styles[SL_LOOK_STRONG] = A_BOLD;
-    styles[SL_LOOK_BAR] = A_REVERSE;
+    styles[SL_STYLE_BOLD] = A_BOLD;
+    styles[SL_STYLE_REVERSE] = A_REVERSE;
     if (!has_colors() || (no_color != NULL && no_color[0] != '\0'))
         return;
-    static const short colors[SL_LOOKS] = {
-        [SL_LOOK_GOOD] = COLOR_GREEN, [SL_LOOK_DOUBT] = COLOR_YELLOW, [SL_LOOK_BAD] = COLOR_RED};
+    static const short colors[SL_STYLE_COUNT] = {
+        [SL_STYLE_OK] = COLOR_GREEN, [SL_STYLE_WARNING] = COLOR_YELLOW, [SL_STYLE_ERROR] = COLOR_RED};
     start_color();
     use_default_colors();
-    for (short style = SL_LOOK_GOOD; style < SL_LOOKS; style++) {
+    for (short style = SL_STYLE_OK; style < SL_STYLE_COUNT; style++) {
         init_pair(style, colors[style], -1);
         styles[style] = (chtype)COLOR_PAIR(style);
     }
@@ -72,19 +72,19 @@ void sl_screen_clear(void)
     erase();
 }
 
-void sl_screen_show(void)
+void sl_screen_refresh(void)
 {
     refresh();
 }
 
-void sl_screen_put_safe(int row, int column, int width, enum sl_look style, const char *text)
+void sl_screen_put_safe(int row, int column, int width, enum sl_style style, const char *text)
 {
     int available = sl_screen_columns() - column;
     uint32_t used = 0;
     width = width < available ? width : available;
     if (row < 0 || row >= sl_screen_rows() || width <= 0)
         return;
-    size_t bytes = sl_text_head(text, (uint32_t)width, &used);
+    size_t bytes = sl_text_fit_prefix(text, (uint32_t)width, &used);
     attrset((int)styles[style]);
     mvaddnstr(row, column, text, (int)bytes);
     for (int at = (int)used; at < width; at++)
@@ -92,7 +92,7 @@ void sl_screen_put_safe(int row, int column, int width, enum sl_look style, cons
     attrset(A_NORMAL);
 }
 
-void sl_screen_put(int row, int column, int width, enum sl_look style, const char *text)
+void sl_screen_put(int row, int column, int width, enum sl_style style, const char *text)
 {
     char safe[SL_TEXT_CLEAN_BYTES];
     sl_text_sanitize(safe, sizeof(safe), text);
@@ -103,7 +103,7 @@ void sl_screen_put(int row, int column, int width, enum sl_look style, const cha
 static size_t find_line_break(const char *text, int columns)
 {
     uint32_t width;
-    size_t bytes = sl_text_head(text, (uint32_t)columns, &width), end = bytes;
+    size_t bytes = sl_text_fit_prefix(text, (uint32_t)columns, &width), end = bytes;
     if (text[bytes] == '\0')
         return bytes;
     while (end > 0 && text[end] != ' ')
@@ -111,7 +111,7 @@ static size_t find_line_break(const char *text, int columns)
     return end > 0 ? end : bytes;
 }
 
-int sl_screen_wrap(int row, int rows, enum sl_look style, const char *text)
+int sl_screen_wrap(int row, int rows, enum sl_style style, const char *text)
 {
     char safe[SL_TEXT_CLEAN_BYTES], line[SL_TEXT_CLEAN_BYTES];
     const char *at = safe;

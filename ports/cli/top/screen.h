@@ -7,14 +7,14 @@
 #include "ports/cli/top/roster.h"
 
 /* Text styles. Color never carries information that the text lacks, so monochrome works too. */
-enum sl_look {
-    SL_LOOK_PLAIN,
-    SL_LOOK_STRONG,
-    SL_LOOK_BAR,  /* reverse video, for headings and the selected member */
-    SL_LOOK_GOOD, /* green */
-    SL_LOOK_DOUBT,
-    SL_LOOK_BAD,
-    SL_LOOKS
+enum sl_style {
+    SL_STYLE_PLAIN,
+    SL_STYLE_BOLD,
+    SL_STYLE_REVERSE,  /* reverse video, for headings and the selected member */
+    SL_STYLE_OK, /* green */
+    SL_STYLE_WARNING,
+    SL_STYLE_ERROR,
+    SL_STYLE_COUNT
 };
 
 /*
@@ -28,13 +28,13 @@ int sl_screen_rows(void);
 int sl_screen_columns(void);
 
 void sl_screen_clear(void);
-void sl_screen_show(void);
+void sl_screen_refresh(void);
 
 /* Sanitize text and draw it in `width` columns, truncated or padded, and clipped to the screen. */
-void sl_screen_put(int row, int column, int width, enum sl_look style, const char *text);
+void sl_screen_put(int row, int column, int width, enum sl_style style, const char *text);
 
 /* Works like sl_screen_put(), for text that is already sanitized. */
-void sl_screen_put_safe(int row, int column, int width, enum sl_look style, const char *text);
+void sl_screen_put_safe(int row, int column, int width, enum sl_style style, const char *text);
 
 /* Draw word-wrapped text in at most `rows` lines. Returns the number of lines used. */
-int sl_screen_wrap(int row, int rows, enum sl_look style, const char *text);
+int sl_screen_wrap(int row, int rows, enum sl_style style, const char *text);

@@ -27,7 +27,7 @@ static void run_ui_loop(struct sl_top_reader *reader)
             return;
         eventfd_read(reader->update_fd, &updates);
         while ((key = getch()) != ERR) {
-            if (!sl_top_key(&view, key))
+            if (!sl_top_handle_key(&view, key))
                 return;
         }
         pthread_mutex_lock(&reader->lock);
@@ -39,7 +39,7 @@ static void run_ui_loop(struct sl_top_reader *reader)
 static int run_top(struct sl_cli *cli, int argc, char **argv)
 {
     static struct sl_top_reader reader; /* the reader thread outlives this function */
-    sl_cli_no_arguments(cli, argc, argv);
+    sl_cli_expect_no_arguments(cli, argc, argv);
     if (cli->json)
         sl_cli_usage(cli, "--json is not supported; use `starling --json info` instead");
     /* Fail immediately on a wrong socket path. Later connection failures are retried. */

@@ -39,7 +39,7 @@ static void move_selection(struct sl_top_view *view, size_t rows, bool is_up)
     view->id = 0;
 }
 
-bool sl_top_key(struct sl_top_view *view, int key)
+bool sl_top_handle_key(struct sl_top_view *view, int key)
 {
     bool moves = key == KEY_UP || key == KEY_DOWN || key == KEY_PPAGE || key == KEY_NPAGE;
     if (moves) {

@@ -21,6 +21,6 @@ struct sl_top_view {
 };
 
 /* Handle an ncurses key code. Returns false if the user wants to quit. */
-bool sl_top_key(struct sl_top_view *view, int key);
+bool sl_top_handle_key(struct sl_top_view *view, int key);
 
 __END_DECLS

@@ -4,7 +4,7 @@
 
 #include "ports/device/workarounds/driver_socket.h"
 
-int sl_doorbell_of_other(const struct sl_port_spec *spec)
+int sl_doorbell_find_existing(const struct sl_port_spec *spec)
 {
     int fd = 0;
     if (spec->kind == SL_PORT_AF_XDP)

@@ -32,7 +32,7 @@ struct queue {
 static struct direction {
     struct queue queues[SL_WORKERS_MAX];
     void *pointers[SL_WORKERS_MAX]; /* replaces the queue data array in rte_eth_fp_ops */
-} directions[RTE_MAX_ETHPORTS * SL_MEMIF_WAYS];
+} directions[RTE_MAX_ETHPORTS * SL_MEMIF_DIRECTIONS];
 
 static __thread const void *last_handle;
 
@@ -56,9 +56,9 @@ static uint16_t guarded_burst(void *queue, struct rte_mbuf **packets, uint16_t c
     return count;
 }
 
-void sl_memif_guard_add(uint16_t ethdev_id, enum sl_memif_way direction, uint16_t queue)
+void sl_memif_guard_add(uint16_t ethdev_id, enum sl_memif_direction direction, uint16_t queue)
 {
-    struct queue *q = &directions[ethdev_id * SL_MEMIF_WAYS + direction].queues[queue];
+    struct queue *q = &directions[ethdev_id * SL_MEMIF_DIRECTIONS + direction].queues[queue];
     SL_ASSERT(last_handle != NULL);
     q->ethdev_id = ethdev_id;
     __atomic_store_n(&q->has_ring, false, __ATOMIC_RELAXED);
@@ -80,9 +80,9 @@ static void wrap_burst_function(struct direction *direction, eth_rx_burst_t *bur
 void sl_memif_guard_start(uint16_t ethdev_id)
 {
     struct rte_eth_fp_ops *ops = &rte_eth_fp_ops[ethdev_id];
-    wrap_burst_function(&directions[ethdev_id * SL_MEMIF_WAYS + SL_MEMIF_RX], &ops->rx_pkt_burst,
+    wrap_burst_function(&directions[ethdev_id * SL_MEMIF_DIRECTIONS + SL_MEMIF_RX], &ops->rx_pkt_burst,
                         &ops->rxq);
-    wrap_burst_function(&directions[ethdev_id * SL_MEMIF_WAYS + SL_MEMIF_TX], &ops->tx_pkt_burst,
+    wrap_burst_function(&directions[ethdev_id * SL_MEMIF_DIRECTIONS + SL_MEMIF_TX], &ops->tx_pkt_burst,
                         &ops->txq);
 }
 

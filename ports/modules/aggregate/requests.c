@@ -19,7 +19,7 @@ static int handle_sample(struct sl_call *call)
     const char *key = sl_json_text(call->arguments, "key");
     if (!is_valid_key(key))
         return -EILSEQ;
-    return sl_call_submit(call, call->is_admin ? sl_aggregate_ask : sl_aggregate_ask_as_reader,
+    return sl_call_submit(call, call->is_admin ? sl_aggregate_request : sl_aggregate_request_unprivileged,
                           key, strlen(key));
 }
 
@@ -44,7 +44,7 @@ static int handle_aggregate(struct sl_call *call)
         return -EILSEQ;
     const int error =
         SL_NODE_MODULE(call->node, aggregate)->read(call->node->context, key, zone, &found);
-    return error != 0 ? error : sl_call_answer(call, aggregate_to_json(&found));
+    return error != 0 ? error : sl_call_set_result(call, aggregate_to_json(&found));
 }
 
 const struct sl_request sl_aggregate_requests[] = {

@@ -89,7 +89,7 @@ static inline const char *current_server(const struct sl_etcd *e)
 /* Returns false if the server's cluster id has changed. */
 static bool check_cluster_id(struct sl_etcd *e, const json_t *reply)
 {
-    uint64_t id = sl_etcd_number(json_object_get(reply, "header"), "cluster_id");
+    uint64_t id = sl_etcd_get_u64(json_object_get(reply, "header"), "cluster_id");
     uint64_t *known = &e->cluster_ids[e->server];
     if (id != 0 && *known == 0)
         *known = id;
@@ -105,7 +105,7 @@ static void compare_cluster_ids(struct sl_etcd *e)
     for (uint32_t i = 0; i < e->server_count; i++)
         e->has_cluster_mismatch |=
             e->cluster_ids[i] != 0 && e->cluster_ids[i] != e->cluster_ids[e->server];
-    sl_intake_compare(e->in, e->has_cluster_mismatch);
+    sl_intake_report_cluster_mismatch(e->in, e->has_cluster_mismatch);
 }
 
 /*
@@ -114,7 +114,7 @@ static void compare_cluster_ids(struct sl_etcd *e)
  */
 static bool check_read_revision(struct sl_etcd *e, const json_t *reply, uint64_t since)
 {
-    uint64_t revision = sl_etcd_number(json_object_get(reply, "header"), "revision");
+    uint64_t revision = sl_etcd_get_u64(json_object_get(reply, "header"), "revision");
     if (!check_cluster_id(e, reply))
         return false;
     if (revision < since || revision == 0)
@@ -133,17 +133,17 @@ static uint64_t process_pair(struct sl_etcd *e, const json_t *pair, struct sl_et
     char first[SL_ETCD_KEY_BYTES];
     size_t key_bytes = 0, value_bytes = 0;
     uint64_t revision = 0;
-    char *key = sl_etcd_text(json_object_get(pair, "key"), &key_bytes);
-    char *value = sl_etcd_text(json_object_get(pair, "value"), &value_bytes);
-    sl_store_key(e->in->store, "", first);
+    char *key = sl_etcd_decode_bytes(json_object_get(pair, "key"), &key_bytes);
+    char *value = sl_etcd_decode_bytes(json_object_get(pair, "value"), &value_bytes);
+    sl_store_format_key(e->in->store, "", first);
     const char *name = key != NULL && key_bytes > strlen(first) ? key + strlen(first) : "";
     if (value != NULL && strcmp(name, SL_ETCD_REVISION) == 0)
         *counter =
-            (struct sl_etcd_counter){strtoull(value, NULL, 10), sl_etcd_number(pair, "version")};
+            (struct sl_etcd_counter){strtoull(value, NULL, 10), sl_etcd_get_u64(pair, "version")};
     if (counter->revision > SL_REVISION_MAX) /* not written by Starling */
         counter->revision = 0;
     if (value != NULL && strncmp(name, SL_ETCD_POLICIES, strlen(SL_ETCD_POLICIES)) == 0)
-        revision = sl_intake_take(e->in, key, value, value_bytes);
+        revision = sl_intake_process_record(e->in, key, value, value_bytes);
     free(key);
     free(value);
     return revision;
@@ -176,7 +176,7 @@ static void complete_heartbeat(void *context, const char *failure)
     e->good_ns = sl_loop_now_ns();
     if (e->good_ns - e->begun_ns > STABLE_SESSION_NS)
         e->failures = 0;
-    sl_intake_recover(e->in);
+    sl_intake_report_reachable(e->in);
     bool is_complete = e->beat_counter.revision == e->processed.revision;
     sl_intake_heartbeat(e->in, e->beat_counter.revision, is_complete);
     if (!is_complete) /* the watch is lagging or has missed an event */
@@ -186,7 +186,7 @@ static void complete_heartbeat(void *context, const char *failure)
 static void send_heartbeat(struct sl_etcd *e)
 {
     char key[SL_ETCD_KEY_BYTES];
-    sl_store_key(e->in->store, SL_ETCD_REVISION, key);
+    sl_store_format_key(e->in->store, SL_ETCD_REVISION, key);
     e->beat.context = e;
     e->beat.on_reply = handle_heartbeat_reply;
     e->beat.end = complete_heartbeat;
@@ -204,7 +204,7 @@ static void send_heartbeat(struct sl_etcd *e)
 static bool handle_login_reply(void *context, const json_t *reply)
 {
     struct sl_etcd *e = context;
-    if (!sl_etcd_login_take(reply, e->token))
+    if (!sl_etcd_parse_token(reply, e->token))
         e->reason = "the server returned no authentication token";
     return e->reason == NULL;
 }
@@ -273,7 +273,7 @@ static void fail_session(struct sl_etcd *e, const char *failure)
     cancel_all_calls(e);
     e->failures++;
     if (should_report_outage(e, now_ns))
-        sl_intake_fail(e->in, e->reason != NULL ? e->reason : failure,
+        sl_intake_report_unreachable(e->in, e->reason != NULL ? e->reason : failure,
                        "check that etcd is running and accepts the credentials in [authority]");
     e->reason = NULL;
     e->server = (e->server + 1) % e->server_count;
@@ -309,7 +309,7 @@ int sl_etcd_open(struct sl_etcd **out, struct sl_loop *loop, struct sl_intake *i
     *e = (struct sl_etcd){.in = in, .loop = loop, .random.key = in->secret};
     e->list_ns = e->beat_ns = SL_ETCD_NEVER;
     e->timer = (struct sl_source){.fd = -1, .run = handle_timer, .context = e};
-    int count = sl_store_servers(store->url, e->servers);
+    int count = sl_store_parse_servers(store->url, e->servers);
     int error = count > 0 ? sl_http_open(&e->http, loop, &identity) : -EINVAL;
     if (error == 0)
         error = sl_loop_add(loop, &e->timer);
@@ -346,7 +346,7 @@ void sl_etcd_close(struct sl_etcd *e)
 static json_t *build_range_request(const struct sl_etcd *e, const char *from)
 {
     char first[SL_ETCD_KEY_BYTES], last[SL_ETCD_KEY_BYTES];
-    sl_store_key(e->in->store, "", first);
+    sl_store_format_key(e->in->store, "", first);
     memcpy(last, first, sizeof(last));
     last[strlen(last) - 1]++; /* increment the trailing '/' to get the end of the prefix range */
     if (from == NULL)
@@ -359,9 +359,9 @@ static json_t *build_range_request(const struct sl_etcd *e, const char *from)
 static void request_page(struct sl_etcd *e)
 {
     json_t *body = build_range_request(e, e->list_from[0] != '\0' ? e->list_from : NULL);
-    json_object_set_new(body, "limit", sl_etcd_from_number(PAGE_PAIRS));
+    json_object_set_new(body, "limit", sl_etcd_encode_u64(PAGE_PAIRS));
     if (e->list_at != 0)
-        json_object_set_new(body, "revision", sl_etcd_from_number(e->list_at));
+        json_object_set_new(body, "revision", sl_etcd_encode_u64(e->list_at));
     if (sl_etcd_call_begin(&e->list, e->http, current_server(e), "/v3/kv/range", e->token, body) !=
         0)
         set_deadline(e, &e->list_ns, sl_loop_now_ns() + RELIST_INTERVAL_NS);
@@ -375,7 +375,7 @@ static bool advance_page_cursor(struct sl_etcd *e, const json_t *pair)
 {
     char next[SL_ETCD_KEY_BYTES];
     size_t bytes = 0;
-    char *key = sl_etcd_text(json_object_get(pair, "key"), &bytes);
+    char *key = sl_etcd_decode_bytes(json_object_get(pair, "key"), &bytes);
     if (key == NULL)
         return false;
     snprintf(next, sizeof(next), "%s\x01", key);
@@ -401,7 +401,7 @@ static bool handle_page_reply(void *context, const json_t *reply)
     if (e->list_at == 0 && !check_read_revision(e, reply, e->list_since))
         return false;
     if (e->list_at == 0)
-        e->list_at = sl_etcd_number(json_object_get(reply, "header"), "revision");
+        e->list_at = sl_etcd_get_u64(json_object_get(reply, "header"), "revision");
     json_array_foreach(pairs, i, pair)
     {
         uint64_t revision = process_pair(e, pair, &e->list_counter);
@@ -493,7 +493,7 @@ static void process_watch_events(struct sl_etcd *e, const json_t *events)
         const json_t *pair = json_object_get(event, "kv");
         const char *type = json_string_value(json_object_get(event, "type"));
         struct sl_etcd_counter counter = last;
-        uint64_t at = sl_etcd_number(pair, "mod_revision");
+        uint64_t at = sl_etcd_get_u64(pair, "mod_revision");
         if (at >= e->watch_next)
             e->watch_next = at + 1;
         /* A record remains in effect even if it is deleted from the store. */
@@ -524,7 +524,7 @@ static bool handle_watch_reply(void *context, const json_t *reply)
         return false;
     e->watch_rx_ns = sl_loop_now_ns();
     if (json_is_true(json_object_get(reply, "canceled"))) {
-        e->reason = sl_etcd_number(reply, "compact_revision") != 0
+        e->reason = sl_etcd_get_u64(reply, "compact_revision") != 0
                         ? "the revisions after the last one seen were compacted away"
                         : "the server has canceled the watch";
         return false;
@@ -547,7 +547,7 @@ static void start_watch(struct sl_etcd *e)
     e->watch.on_reply = handle_watch_reply;
     e->watch.end = handle_watch_end;
     e->watch_rx_ns = sl_loop_now_ns();
-    json_object_set_new(range, "start_revision", sl_etcd_from_number(e->watch_next));
+    json_object_set_new(range, "start_revision", sl_etcd_encode_u64(e->watch_next));
     /* If this fails, the next heartbeat starts a new session. */
     sl_etcd_stream_begin(&e->watch, e->http, current_server(e), "/v3/watch", e->token,
                          json_pack("{s:o}", "create_request", range));

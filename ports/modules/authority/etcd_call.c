@@ -98,7 +98,7 @@ static void free_line(struct sl_etcd_call *call)
 static void end_call(void *context, long status, const char *failure)
 {
     struct sl_etcd_call *call = context;
-    char text[SL_HTTP_WHY];
+    char text[SL_HTTP_ERRBUF_SIZE];
     if (call->line_bytes > 0 && (failure == NULL || call->request.stays_open))
         parse_reply_line(call);
     free_line(call);
@@ -164,7 +164,7 @@ void sl_etcd_call_cancel(struct sl_etcd_call *call)
 
 /* ---- values ---- */
 
-char *sl_etcd_text(const json_t *encoded, size_t *count)
+char *sl_etcd_decode_bytes(const json_t *encoded, size_t *count)
 {
     size_t length = json_string_length(encoded);
     char *text = json_is_string(encoded) ? malloc(length + 1) : NULL;
@@ -180,7 +180,7 @@ char *sl_etcd_text(const json_t *encoded, size_t *count)
     return text;
 }
 
-uint64_t sl_etcd_number(const json_t *object, const char *name)
+uint64_t sl_etcd_get_u64(const json_t *object, const char *name)
 {
     const char *text = json_string_value(json_object_get(object, name));
     char *end;
@@ -191,7 +191,7 @@ uint64_t sl_etcd_number(const json_t *object, const char *name)
     return errno == 0 && *end == '\0' ? number : 0;
 }
 
-json_t *sl_etcd_from_number(uint64_t number)
+json_t *sl_etcd_encode_u64(uint64_t number)
 {
     return json_sprintf("%" PRIu64, number);
 }
@@ -203,7 +203,7 @@ json_t *sl_etcd_from_number(uint64_t number)
 /* Read the file's first line into `out`, which must be zeroed. */
 static int read_password(const char *path, char out[PASSWORD_BYTES])
 {
-    const int fd = sl_broker_read(path);
+    const int fd = sl_broker_open_readonly(path);
     if (fd < 0)
         return fd;
     const bool is_read = read(fd, out, PASSWORD_BYTES - 1) > 0;
@@ -225,7 +225,7 @@ int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const c
     return error;
 }
 
-bool sl_etcd_login_take(const json_t *reply, char token[SL_ETCD_TOKEN_BYTES])
+bool sl_etcd_parse_token(const json_t *reply, char token[SL_ETCD_TOKEN_BYTES])
 {
     const char *text = json_string_value(json_object_get(reply, "token"));
     return text != NULL &&

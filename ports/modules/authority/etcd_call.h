@@ -26,7 +26,7 @@ struct sl_etcd_call {
     struct sl_http_request request;
     char *line; /* the received part of the next object */
     size_t line_bytes, line_capacity;
-    char error[SL_HTTP_WHY]; /* the error that the server reported */
+    char error[SL_HTTP_ERRBUF_SIZE]; /* the error that the server reported */
 };
 
 /*
@@ -56,12 +56,12 @@ static inline bool sl_etcd_call_is_busy(const struct sl_etcd_call *call)
 /* ---- values ---- */
 
 /* Decode a base64 key or value into an allocated, NUL-terminated buffer. Return NULL on failure. */
-char *sl_etcd_text(const json_t *encoded, size_t *count);
+char *sl_etcd_decode_bytes(const json_t *encoded, size_t *count);
 
 /* Parse a 64-bit integer field. Return 0 if it is absent or malformed. */
-uint64_t sl_etcd_number(const json_t *object, const char *name);
+uint64_t sl_etcd_get_u64(const json_t *object, const char *name);
 
-json_t *sl_etcd_from_number(uint64_t number);
+json_t *sl_etcd_encode_u64(uint64_t number);
 
 /* ---- Password authentication ---- */
 
@@ -73,6 +73,6 @@ int sl_etcd_login_begin(struct sl_etcd_call *call, struct sl_http *http, const c
                         const struct sl_authority_store *store);
 
 /* Copy the token from a login reply. Return false if it is missing or too long. */
-bool sl_etcd_login_take(const json_t *reply, char token[SL_ETCD_TOKEN_BYTES]);
+bool sl_etcd_parse_token(const json_t *reply, char token[SL_ETCD_TOKEN_BYTES]);
 
 __END_DECLS

@@ -300,7 +300,7 @@ static int set_headers(struct sl_http_request *request, const struct sl_http_pos
 
 int sl_http_copy_file(const char *path, const void *unused)
 {
-    const int file = sl_broker_file(path, unused);
+    const int file = sl_broker_open_file_job(path, unused);
     if (file < 0)
         return file;
     const int copy = memfd_create("copy", MFD_CLOEXEC);
@@ -320,7 +320,7 @@ static void set_tls_file(CURL *handle, CURLoption option, const char *path, int 
     char name[32];
     if (null_if_empty(path) == NULL)
         return;
-    const bool needs_copy = sl_broker_has(sl_http_copy_file, path) && access(path, R_OK) != 0;
+    const bool needs_copy = sl_broker_has_job(sl_http_copy_file, path) && access(path, R_OK) != 0;
     const int fresh = needs_copy ? sl_broker_run(sl_http_copy_file, path, NULL) : -1;
     if (fresh > 0 && *copy != 0) {
         dup2(fresh, *copy);

@@ -13,7 +13,7 @@
 
 __BEGIN_DECLS
 
-#define SL_HTTP_WHY 320 /* bytes for the longest error message */
+#define SL_HTTP_ERRBUF_SIZE 320 /* bytes for the longest error message */
 
 struct sl_http; /* opaque: connections, and the requests on them */
 

@@ -16,11 +16,11 @@
 #define CACHE_SLOTS_MAX (1u << 20) /* at this size the cache is cleared */
 
 int sl_intake_open(struct sl_intake *in, const struct sl_authority_store *store,
-                   const struct sl_authority_news *callbacks)
+                   const struct sl_authority_callbacks *callbacks)
 {
     *in = (struct sl_intake){
         .store = store, .callbacks = *callbacks, .cluster = sl_cluster_from_name(store->cluster)};
-    if (!sl_ed25519_start() ||
+    if (!sl_ed25519_init() ||
         getrandom(&in->secret, sizeof(in->secret), 0) != (ssize_t)sizeof(in->secret))
         return -EIO;
     return 0;
@@ -48,29 +48,29 @@ static void clear_alarm(struct sl_intake *in, enum sl_authority_alarm alarm)
     in->raised[alarm] = false;
 }
 
-void sl_intake_fail(struct sl_intake *in, const char *reason, const char *advice)
+void sl_intake_report_unreachable(struct sl_intake *in, const char *reason, const char *advice)
 {
-    char text[SL_STORE_PLACE_BYTES + 400], whole[300];
+    char text[SL_STORE_URL_BYTES + 400], whole[300];
     snprintf(text, sizeof(text), "cannot read the policy store: %s: %s", in->store->url, reason);
     snprintf(whole, sizeof(whole), "%s; known policy records remain in effect", advice);
     raise_alarm(in, SL_AUTHORITY_UNREACHABLE, text, whole);
 }
 
-void sl_intake_recover(struct sl_intake *in)
+void sl_intake_report_reachable(struct sl_intake *in)
 {
     clear_alarm(in, SL_AUTHORITY_UNREACHABLE);
 }
 
-void sl_intake_compare(struct sl_intake *in, bool is_mismatch)
+void sl_intake_report_cluster_mismatch(struct sl_intake *in, bool is_mismatch)
 {
-    char text[SL_STORE_PLACE_BYTES + 100];
+    char text[SL_STORE_URL_BYTES + 100];
     if (!is_mismatch) {
-        clear_alarm(in, SL_AUTHORITY_APART);
+        clear_alarm(in, SL_AUTHORITY_CLUSTER_MISMATCH);
         return;
     }
     snprintf(text, sizeof(text), "the policy store's servers belong to different etcd clusters: %s",
              in->store->url);
-    raise_alarm(in, SL_AUTHORITY_APART, text,
+    raise_alarm(in, SL_AUTHORITY_CLUSTER_MISMATCH, text,
                 "list the servers of only one etcd cluster in authority.store, restart the node, "
                 "and run `starling policy restore` to copy the missing records to it");
 }
@@ -127,11 +127,11 @@ static bool verify_record(struct sl_intake *in, const char *where, const char *t
                           struct sl_policy *policy)
 {
     json_error_t parse_error;
-    char reason[SL_POLICY_WHY];
+    char reason[SL_POLICY_ERRBUF_SIZE];
     json_t *json = json_loadb(text, bytes, 0, &parse_error);
     int error = sl_policy_from_json(json, policy, reason, sizeof(reason));
     json_decref(json);
-    if (error == 0 && sl_policy_is_good(policy, &in->cluster, &in->store->authority))
+    if (error == 0 && sl_policy_verify(policy, &in->cluster, &in->store->authority))
         return true;
     report_invalid_record(in, where,
                           error != 0 ? reason
@@ -139,7 +139,7 @@ static bool verify_record(struct sl_intake *in, const char *where, const char *t
     return false;
 }
 
-uint64_t sl_intake_take(struct sl_intake *in, const char *where, const char *text, size_t bytes)
+uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const char *text, size_t bytes)
 {
     struct sl_policy policy;
     uint64_t digest = sl_hash(&in->secret, text, bytes) | 1; /* 0 marks a free slot */

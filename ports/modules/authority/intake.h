@@ -16,7 +16,7 @@ struct sl_intake_seen {
 
 struct sl_intake {
     const struct sl_authority_store *store;
-    struct sl_authority_news callbacks;
+    struct sl_authority_callbacks callbacks;
     struct sl_cluster cluster;
     struct sl_hash_key secret;
     struct sl_intake_seen *seen;
@@ -32,7 +32,7 @@ struct sl_intake {
 
 /* `store` must outlive the intake. Return 0 or -errno. */
 int sl_intake_open(struct sl_intake *in, const struct sl_authority_store *store,
-                   const struct sl_authority_news *callbacks);
+                   const struct sl_authority_callbacks *callbacks);
 void sl_intake_close(struct sl_intake *in);
 
 void sl_intake_begin_list(struct sl_intake *in);
@@ -41,7 +41,7 @@ void sl_intake_begin_list(struct sl_intake *in);
  * Verify and deliver a JSON record. `where` identifies it in messages. Return its revision, or
  * raise an alarm and return 0 if it is invalid.
  */
-uint64_t sl_intake_take(struct sl_intake *in, const char *where, const char *text, size_t bytes);
+uint64_t sl_intake_process_record(struct sl_intake *in, const char *where, const char *text, size_t bytes);
 
 /*
  * Finish a listing of `count` valid records. `revision` is the maximum of their revisions and the
@@ -53,9 +53,9 @@ void sl_intake_end_list(struct sl_intake *in, uint64_t revision, uint32_t count)
 void sl_intake_heartbeat(struct sl_intake *in, uint64_t revision, bool is_complete);
 
 /* Reports whether the store's servers belong to different clusters. */
-void sl_intake_compare(struct sl_intake *in, bool is_mismatch);
+void sl_intake_report_cluster_mismatch(struct sl_intake *in, bool is_mismatch);
 
 /* Raise the alarm for an unreadable store. */
-void sl_intake_fail(struct sl_intake *in, const char *reason, const char *advice);
+void sl_intake_report_unreachable(struct sl_intake *in, const char *reason, const char *advice);
 /* Clear the alarm for an unreadable store. */
-void sl_intake_recover(struct sl_intake *in);
+void sl_intake_report_reachable(struct sl_intake *in);

@@ -20,7 +20,7 @@
 json_t *sl_policy_file_read(const char *path, int *error, char *errbuf, size_t errbuf_size)
 {
     json_error_t parse_error;
-    int fd = sl_broker_read(path);
+    int fd = sl_broker_open_readonly(path);
     *error = fd < 0 ? fd : -EBADMSG;
     if (fd < 0) {
         snprintf(errbuf, errbuf_size, "%s", strerror(-*error));
@@ -164,32 +164,32 @@ int sl_policy_from_json(const json_t *json, struct sl_policy *out, char *errbuf,
     uint64_t from_s, until_s;
     memset(out, 0, sizeof(*out));
     if (!json_is_object(json))
-        return sl_refuse(EBADMSG, errbuf, errbuf_size, "it is not a JSON object");
+        return sl_errorf(EBADMSG, errbuf, errbuf_size, "it is not a JSON object");
     if (!parse_key(json, out))
-        return sl_refuse(EBADMSG, errbuf, errbuf_size, "it has no \"key\" of at most %d bytes",
+        return sl_errorf(EBADMSG, errbuf, errbuf_size, "it has no \"key\" of at most %d bytes",
                          SL_KEY_BYTES_MAX);
     if (!parse_operation(json, out))
-        return sl_refuse(EBADMSG, errbuf, errbuf_size,
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
                          "its \"operation\" is not set, revoke or allow");
     if (!parse_number(json, "revision", SL_REVISION_MAX, &out->revision) || out->revision == 0)
-        return sl_refuse(EBADMSG, errbuf, errbuf_size,
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
                          "its \"revision\" is not a number of at least 1");
     if (!parse_number(json, "from", UINT32_MAX, &from_s) ||
         !parse_number(json, "until", UINT32_MAX, &until_s))
-        return sl_refuse(EBADMSG, errbuf, errbuf_size,
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
                          "\"from\" or \"until\" is not a time in seconds since 1970");
     if (!parse_value(json, out))
-        return sl_refuse(EBADMSG, errbuf, errbuf_size,
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
                          "its value is malformed, or longer than %d bytes",
                          SL_POLICY_VALUE_BYTES_MAX);
     if (!parse_signer(json, out))
-        return sl_refuse(EBADMSG, errbuf, errbuf_size,
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
                          "it has no \"signer\" of 4 hexadecimal digits");
     out->from_s = (uint32_t)from_s;
     out->until_s = (uint32_t)until_s;
     if (sl_json_decode_base64(json_object_get(json, "signature"), out->signature,
                               SL_SIGNATURE_BYTES) != SL_SIGNATURE_BYTES)
-        return sl_refuse(EBADMSG, errbuf, errbuf_size,
+        return sl_errorf(EBADMSG, errbuf, errbuf_size,
                          "it has no \"signature\" of %d bytes in base64", SL_SIGNATURE_BYTES);
     return 0;
 }
@@ -200,11 +200,11 @@ static bool parse_cached_record(const char *line, size_t bytes,
                                 const struct sl_authority_store *store, struct sl_policy *policy)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(store->cluster);
-    char errbuf[SL_POLICY_WHY];
+    char errbuf[SL_POLICY_ERRBUF_SIZE];
     json_t *json = json_loadb(line, bytes, 0, NULL);
     bool is_read = sl_policy_from_json(json, policy, errbuf, sizeof(errbuf)) == 0;
     json_decref(json);
-    return is_read && sl_policy_is_good(policy, &cluster, &store->authority);
+    return is_read && sl_policy_verify(policy, &cluster, &store->authority);
 }
 
 int sl_saved_policies_read(int fd, const struct sl_authority_store *store,

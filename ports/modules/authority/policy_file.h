@@ -21,7 +21,7 @@
 
 __BEGIN_DECLS
 
-#define SL_POLICY_FILE_WHY 400 /* bytes for the longest error message */
+#define SL_POLICY_FILE_ERRBUF_SIZE 400 /* bytes for the longest error message */
 
 /* Reads the file and returns an object that has an array "facts". On failure, returns NULL, with
  * the reason in `errbuf` and -errno in *error. */
@@ -34,7 +34,7 @@ int sl_policy_file_write(const char *path, const json_t *root);
 
 /* ---- Single records ---- */
 
-#define SL_POLICY_WHY 160 /* bytes for the longest error message */
+#define SL_POLICY_ERRBUF_SIZE 160 /* bytes for the longest error message */
 
 /* Return NULL if out of memory. */
 json_t *sl_policy_to_json(const struct sl_policy *policy);

@@ -10,7 +10,7 @@
 static json_t *key_json(const uint8_t key[SL_PUBLIC_KEY_BYTES])
 {
     char text[2 * SL_PUBLIC_KEY_BYTES + 1];
-    return json_string(sl_hex_write(text, key, SL_PUBLIC_KEY_BYTES));
+    return json_string(sl_hex_encode(text, key, SL_PUBLIC_KEY_BYTES));
 }
 
 static json_t *authority_to_json(const struct sl_node_authority *a)
@@ -41,7 +41,7 @@ static int handle_authority(struct sl_call *call)
     if (sl_call_is_embedded(call))
         return -ENOSYS;
     const int error = SL_NODE_MODULE(call->node, authority)->status(call->node->context, &found);
-    return error != 0 ? error : sl_call_answer(call, authority_to_json(&found));
+    return error != 0 ? error : sl_call_set_result(call, authority_to_json(&found));
 }
 
 static int handle_policy(struct sl_call *call)
@@ -52,8 +52,8 @@ static int handle_policy(struct sl_call *call)
     const int count = SL_NODE_MODULE(call->node, authority)
                           ->policies(call->node->context, &call->after, page, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++)
-        sl_call_put(call, sl_policy_to_json(&page[i]));
-    return sl_call_page(count);
+        sl_call_send_item(call, sl_policy_to_json(&page[i]));
+    return sl_call_page_status(count);
 }
 
 const struct sl_request sl_authority_requests[] = {

@@ -18,7 +18,7 @@ struct sl_authority_source {
 
 int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *loop,
                              const struct sl_authority_store *store,
-                             const struct sl_authority_news *callbacks)
+                             const struct sl_authority_callbacks *callbacks)
 {
     struct sl_authority_source *source = calloc(1, sizeof(*source));
     if (source == NULL)
@@ -38,7 +38,7 @@ int sl_authority_source_open(struct sl_authority_source **out, struct sl_loop *l
 }
 
 /* A file store is local to one host, so it may legitimately lag behind other members. */
-void sl_authority_source_know(struct sl_authority_source *source, uint64_t revision, uint32_t count)
+void sl_authority_source_expect_records(struct sl_authority_source *source, uint64_t revision, uint32_t count)
 {
     struct sl_intake *in = &source->intake;
     if (source->etcd != NULL && revision > in->max_revision)

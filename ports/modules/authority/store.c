@@ -37,7 +37,7 @@ static bool is_valid_server_url(const char *text, size_t bytes)
     return false;
 }
 
-int sl_store_servers(const char *url, char out[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES])
+int sl_store_parse_servers(const char *url, char out[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES])
 {
     int count = 0;
     for (const char *at = url;; at++) {
@@ -56,10 +56,10 @@ bool sl_store_is_valid(const char *url)
 {
     char servers[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES];
     const char *path = sl_store_path(url);
-    return path != NULL ? path[0] == '/' : sl_store_servers(url, servers) > 0;
+    return path != NULL ? path[0] == '/' : sl_store_parse_servers(url, servers) > 0;
 }
 
-void sl_store_key(const struct sl_authority_store *store, const char *name,
+void sl_store_format_key(const struct sl_authority_store *store, const char *name,
                   char out[SL_ETCD_KEY_BYTES])
 {
     snprintf(out, SL_ETCD_KEY_BYTES, "%s/%s/%s", store->prefix, store->cluster, name);

@@ -31,10 +31,10 @@ const char *sl_store_path(const char *url);
  * Split a list of etcd URLs. Return their number, or -EINVAL if one is malformed or there are too
  * many.
  */
-int sl_store_servers(const char *url, char out[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES]);
+int sl_store_parse_servers(const char *url, char out[SL_ETCD_SERVERS][SL_ETCD_SERVER_BYTES]);
 
 /* Format the etcd key "PREFIX/CLUSTER/NAME". */
-void sl_store_key(const struct sl_authority_store *store, const char *name,
+void sl_store_format_key(const struct sl_authority_store *store, const char *name,
                   char out[SL_ETCD_KEY_BYTES]);
 
 __END_DECLS

@@ -32,7 +32,7 @@ struct sl_watched_file {
 /* Watch the directory, because replacing the file changes its inode. */
 static void watch_directory(struct sl_watched_file *f)
 {
-    char path[SL_STORE_PLACE_BYTES];
+    char path[SL_STORE_URL_BYTES];
     strcpy(path, f->path);
     if (f->watch < 0)
         f->watch = inotify_add_watch(f->source.fd, dirname(path),
@@ -58,7 +58,7 @@ static bool drain_events(const struct sl_watched_file *f)
 static bool has_changed(struct sl_watched_file *f)
 {
     struct stat now = {0};
-    const int fd = sl_broker_read(f->path);
+    const int fd = sl_broker_open_readonly(f->path);
     bool is_there = fd >= 0 && fstat(fd, &now) == 0;
     if (fd >= 0)
         close(fd);
@@ -80,10 +80,10 @@ static void process_records(struct sl_watched_file *f, const json_t *root)
     sl_intake_begin_list(f->in);
     json_array_foreach(json_object_get(root, "facts"), i, policy)
     {
-        char where[SL_STORE_PLACE_BYTES + 32];
+        char where[SL_STORE_URL_BYTES + 32];
         char *text = json_dumps(policy, JSON_COMPACT | JSON_ENCODE_ANY);
         snprintf(where, sizeof(where), "record %zu of %s", i + 1, f->path);
-        uint64_t revision = text != NULL ? sl_intake_take(f->in, where, text, strlen(text)) : 0;
+        uint64_t revision = text != NULL ? sl_intake_process_record(f->in, where, text, strlen(text)) : 0;
         greatest = revision > greatest ? revision : greatest;
         count += revision != 0;
         free(text);
@@ -104,15 +104,15 @@ static const char *advice_for_error(int error)
 /* Known records remain in effect if the file cannot be parsed. */
 static void read_file(struct sl_watched_file *f)
 {
-    char errbuf[SL_POLICY_FILE_WHY];
+    char errbuf[SL_POLICY_FILE_ERRBUF_SIZE];
     int error;
     json_t *root = sl_policy_file_read(f->path, &error, errbuf, sizeof(errbuf));
     f->is_good = root != NULL;
     if (root == NULL) {
-        sl_intake_fail(f->in, errbuf, advice_for_error(error));
+        sl_intake_report_unreachable(f->in, errbuf, advice_for_error(error));
         return;
     }
-    sl_intake_recover(f->in);
+    sl_intake_report_reachable(f->in);
     process_records(f, root);
     json_decref(root);
 }

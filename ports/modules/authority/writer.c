@@ -85,12 +85,12 @@ static void add_to_snapshot(const struct sl_writer *writer, struct snapshot *sna
                             const json_t *json, const char *key)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
-    char errbuf[SL_POLICY_WHY];
+    char errbuf[SL_POLICY_ERRBUF_SIZE];
     struct sl_policy policy;
     if (json == NULL)
         return;
     if (sl_policy_from_json(json, &policy, errbuf, sizeof(errbuf)) != 0 ||
-        !sl_policy_is_good(&policy, &cluster, &writer->store->authority)) {
+        !sl_policy_verify(&policy, &cluster, &writer->store->authority)) {
         snapshot->bad++;
         return;
     }
@@ -208,20 +208,20 @@ static int try_write(struct sl_writer *writer, const struct writer_ops *ops, voi
 
 struct file_store {
     int directory, lock;
-    char lock_path[SL_STORE_PLACE_BYTES + 8];
+    char lock_path[SL_STORE_URL_BYTES + 8];
     json_t *root;
 };
 
 /* Use a separate lock file, because each write replaces the store's inode. */
 static int lock_store(struct sl_writer *writer, struct file_store *o)
 {
-    char path[SL_STORE_PLACE_BYTES];
+    char path[SL_STORE_URL_BYTES];
     strcpy(path, sl_store_path(writer->store->url));
     snprintf(o->lock_path, sizeof(o->lock_path), "%s.lock", path);
     const char *directory = dirname(path);
     struct sl_process_name holder;
     o->directory = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    o->lock = o->directory < 0 ? -errno : sl_lock_file_take(o->lock_path, LOCK_TIMEOUT_MS, &holder);
+    o->lock = o->directory < 0 ? -errno : sl_lock_file_acquire(o->lock_path, LOCK_TIMEOUT_MS, &holder);
     if (o->lock == -EBUSY)
         return set_writer_error(writer, EBUSY, "%s has held %s for %d s; end it, and try again",
                                 holder.text, o->lock_path, LOCK_TIMEOUT_MS / 1000);
@@ -235,7 +235,7 @@ static int lock_store(struct sl_writer *writer, struct file_store *o)
 
 static int load_store(struct sl_writer *writer, struct file_store *o)
 {
-    char errbuf[SL_POLICY_FILE_WHY];
+    char errbuf[SL_POLICY_FILE_ERRBUF_SIZE];
     const char *path = sl_store_path(writer->store->url);
     int error;
     o->root = sl_policy_file_read(path, &error, errbuf, sizeof(errbuf));
@@ -339,7 +339,7 @@ struct session {
     struct sl_etcd_call call;
     json_t *reply;
     bool has_ended;
-    char errbuf[SL_HTTP_WHY]; /* empty if the call succeeded */
+    char errbuf[SL_HTTP_ERRBUF_SIZE]; /* empty if the call succeeded */
 };
 
 static bool save_reply(void *context, const json_t *reply)
@@ -366,7 +366,7 @@ static bool wait_for_call(struct session *s, int error)
     if (error != 0)
         complete_call(s, strerror(-error));
     while (!s->has_ended)
-        sl_loop_turn(&s->loop, -1);
+        sl_loop_run_once(&s->loop, -1);
     return s->errbuf[0] == '\0' && s->reply != NULL;
 }
 
@@ -394,7 +394,7 @@ static bool log_in(struct session *s, const struct sl_authority_store *store)
         return true;
     reset_call(s);
     return wait_for_call(s, sl_etcd_login_begin(&s->call, s->http, s->servers[s->server], store)) &&
-           sl_etcd_login_take(s->reply, s->token);
+           sl_etcd_parse_token(s->reply, s->token);
 }
 
 static bool run_transaction(struct session *s, json_t *transaction)
@@ -429,7 +429,7 @@ static int open_session(struct sl_writer *writer, void **context)
                                 error == -ELIBACC ? "libcurl is missing; install libcurl4"
                                                   : strerror(-error));
     }
-    s->server_count = sl_store_servers(store->url, s->servers);
+    s->server_count = sl_store_parse_servers(store->url, s->servers);
     s->end_ns = sl_loop_now_ns() +
                 1000000ull * (writer->timeout_ms != 0 ? writer->timeout_ms : SL_WRITER_TIMEOUT_MS);
     *context = s;
@@ -439,7 +439,7 @@ static int open_session(struct sl_writer *writer, void **context)
 static json_t *encode_key(const struct sl_authority_store *store, const char *name)
 {
     char key[SL_ETCD_KEY_BYTES];
-    sl_store_key(store, name, key);
+    sl_store_format_key(store, name, key);
     return sl_json_encode_base64(key, strlen(key));
 }
 
@@ -462,14 +462,14 @@ static void parse_snapshot(const struct sl_writer *writer, const json_t *reply, 
 {
     const json_t *counter = json_array_get(get_range_pairs(reply, 0), 0), *pair;
     size_t bytes, i;
-    char *text = sl_etcd_text(json_object_get(counter, "value"), &bytes);
+    char *text = sl_etcd_decode_bytes(json_object_get(counter, "value"), &bytes);
     snapshot->counter = text != NULL ? strtoull(text, NULL, 10) : 0;
-    snapshot->as_of = sl_etcd_number(counter, "mod_revision");
+    snapshot->as_of = sl_etcd_get_u64(counter, "mod_revision");
     free(text);
     for (size_t read = 1; read < json_array_size(json_object_get(reply, "responses")); read++) {
         json_array_foreach(get_range_pairs(reply, read), i, pair)
         {
-            text = sl_etcd_text(json_object_get(pair, "value"), &bytes);
+            text = sl_etcd_decode_bytes(json_object_get(pair, "value"), &bytes);
             json_t *policy = text != NULL ? json_loadb(text, bytes, 0, NULL) : NULL;
             add_to_snapshot(writer, snapshot, policy != NULL ? policy : json_null(), key);
             json_decref(policy);
@@ -493,7 +493,7 @@ static int report_etcd_error(struct sl_writer *writer, const struct session *s, 
 static json_t *build_sample_request(const struct sl_authority_store *store)
 {
     char last[SL_ETCD_KEY_BYTES];
-    sl_store_key(store, SL_ETCD_POLICIES, last);
+    sl_store_format_key(store, SL_ETCD_POLICIES, last);
     last[strlen(last) - 1]++; /* end of the prefix range */
     return json_pack("{s:{s:o, s:o, s:s, s:s, s:i}}", "request_range", "key",
                      encode_key(store, SL_ETCD_POLICIES), "range_end",
@@ -545,7 +545,7 @@ static int commit_etcd(struct sl_writer *writer, void *context, const struct sna
     json_t *writes =
         json_pack("{s:[{s:o, s:s, s:o}], s:[{s:{s:o, s:o}}, {s:{s:o, s:o}}]}", "compare", "key",
                   encode_key(writer->store, SL_ETCD_REVISION), "target", "MOD", "mod_revision",
-                  sl_etcd_from_number(snapshot->as_of), "success", "request_put", "key",
+                  sl_etcd_encode_u64(snapshot->as_of), "success", "request_put", "key",
                   encode_key(writer->store, SL_ETCD_REVISION), "value",
                   sl_json_encode_base64(number, strlen(number)), "request_put", "key",
                   encode_policy_key(writer->store, policy->key), "value",
@@ -566,7 +566,7 @@ int sl_writer_put(struct sl_writer *writer, struct sl_policy *policy)
     bool is_file = sl_store_path(writer->store->url) != NULL;
     const struct writer_ops *ops = is_file ? &file_writer : &etcd_writer;
     void *context;
-    if (!sl_ed25519_start())
+    if (!sl_ed25519_init())
         return set_writer_error(writer, EIO, "cannot initialize libsodium");
     int error = ops->open(writer, &context);
     if (error != 0)

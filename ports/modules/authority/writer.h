@@ -8,7 +8,7 @@
 
 __BEGIN_DECLS
 
-#define SL_WRITER_WHY 700 /* bytes for the longest error message */
+#define SL_WRITER_ERRBUF_SIZE 700 /* bytes for the longest error message */
 
 #define SL_WRITER_TIMEOUT_MS 5000u
 
@@ -29,7 +29,7 @@ struct sl_writer {
     bool is_first;           /* the store had no records for this cluster */
     uint8_t replaced;        /* operation of the replaced record, or SL_POLICY_OPERATIONS if none */
     uint64_t sent_ns;        /* when it was written, CLOCK_REALTIME */
-    char errbuf[SL_WRITER_WHY]; /* error message */
+    char errbuf[SL_WRITER_ERRBUF_SIZE]; /* error message */
 };
 
 /*

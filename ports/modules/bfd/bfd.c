@@ -72,7 +72,7 @@ static void prepend_headers(const struct sl_net *net, struct rte_mbuf *m,
     own.udp_port = from_port;
     own.rss = NULL;
     set_source_address(&own, path, sl_endpoint_is_v4(&to));
-    sl_net_wrap(&own, m, &to, next_hop, 0);
+    sl_net_encapsulate(&own, m, &to, next_hop, 0);
 }
 
 void sl_net_bfd_wrap(const struct sl_net *net, struct rte_mbuf *m, const struct sl_bfd_path *path,

@@ -27,7 +27,7 @@ struct sl_bfdd {
     uint64_t added_ns;      /* when the newest link was opened */
     uint32_t count;
     struct sl_bfdd_link *links[SL_BFDD_LINKS_MAX]; /* the oldest first */
-    struct sl_bfd_wanted wanted;
+    struct sl_bfd_registry wanted;
     struct sl_log_rate refusals;
     uint32_t resend_index; /* index in `wanted` at which resending continues */
     uint64_t resend_ns;    /* when the next states are resent */
@@ -55,10 +55,10 @@ static void send_state_changes(struct sl_bfdd *b)
     struct sl_bfdd_link *link = find_active_link(b);
     struct sl_bfd_status status;
     uint32_t discriminator;
-    while ((link == NULL || sl_bfdd_link_has_room(link)) &&
+    while ((link == NULL || sl_bfdd_link_can_send(link)) &&
            b->provider->next_changed(b->provider->context, &discriminator)) {
         if (link != NULL && b->provider->status(b->provider->context, discriminator, &status))
-            sl_bfdd_link_tell(link, &status);
+            sl_bfdd_link_send_state(link, &status);
     }
 }
 
@@ -68,11 +68,11 @@ static void send_pending_states(struct sl_bfdd *b, uint64_t now_ns)
     struct sl_bfdd_link *link = find_active_link(b);
     struct sl_bfd_status status;
     uint32_t discriminator;
-    while (link != NULL && sl_bfdd_link_has_room(link) &&
-           (discriminator = sl_bfd_wanted_due(&b->wanted, now_ns)) != 0) {
-        sl_bfd_wanted_told(&b->wanted, discriminator);
+    while (link != NULL && sl_bfdd_link_can_send(link) &&
+           (discriminator = sl_bfd_registry_next_due(&b->wanted, now_ns)) != 0) {
+        sl_bfd_registry_mark_reported(&b->wanted, discriminator);
         if (b->provider->status(b->provider->context, discriminator, &status))
-            sl_bfdd_link_tell(link, &status);
+            sl_bfdd_link_send_state(link, &status);
     }
 }
 
@@ -85,13 +85,13 @@ static void resend_states(struct sl_bfdd *b, uint64_t now_ns)
     uint32_t discriminator, sent = 0;
     if (link == NULL || now_ns < b->resend_ns)
         return;
-    while (sent < SL_BFDD_TOLD_AGAIN && sl_bfdd_link_has_room(link) &&
-           (discriminator = sl_bfd_wanted_next(&b->wanted, &b->resend_index)) != 0) {
+    while (sent < SL_BFDD_RESENDS_PER_SEC && sl_bfdd_link_can_send(link) &&
+           (discriminator = sl_bfd_registry_next(&b->wanted, &b->resend_index)) != 0) {
         if (b->provider->status(b->provider->context, discriminator, &status))
-            sl_bfdd_link_tell(link, &status);
+            sl_bfdd_link_send_state(link, &status);
         sent++;
     }
-    bool is_round_over = b->resend_index == SL_BFD_WANTED_MAX;
+    bool is_round_over = b->resend_index == SL_BFD_REGISTRY_MAX;
     b->resend_ns = now_ns + (is_round_over ? SL_BFDD_ROUND_NS : SL_BFDD_RETRY_NS);
     if (is_round_over)
         b->resend_index = 0;
@@ -105,7 +105,7 @@ static void send_due_states(struct sl_bfdd *b, uint64_t now_ns)
 
 /* ---- Link management ---- */
 
-_Static_assert((SL_BFDD_LINKS_MAX - 1) * SL_BFDD_LINK_FILL >= SL_BFD_WANTED_MAX,
+_Static_assert((SL_BFDD_LINKS_MAX - 1) * SL_BFDD_LINK_FILL >= SL_BFD_REGISTRY_MAX,
                "all sessions can be handed over");
 
 /* Returns whether there is a link, but bfdd has sent nothing on it. */
@@ -144,17 +144,17 @@ static void handle_link_failure(struct sl_bfdd *b, struct sl_bfdd_link *link, in
     uint32_t index = 0;
     while (b->links[index] != link)
         index++;
-    sl_bfd_wanted_unlink(&b->wanted, link, now_ns);
+    sl_bfd_registry_detach_link(&b->wanted, link, now_ns);
     shutdown(link->source.fd, SHUT_RDWR); /* the broker may also hold this socket */
     drop_link(b, index);
-    sl_bfd_wanted_owe_all(&b->wanted, now_ns);
+    sl_bfd_registry_schedule_all_reports(&b->wanted, now_ns);
     bool is_new = now_ns - b->added_ns < SL_BFDD_RETRY_NS; /* avoids reconnecting in a tight loop */
     schedule_poll(b, is_new ? b->added_ns + SL_BFDD_RETRY_NS : now_ns);
     if (b->count == 0 || error == -EPROTO)
         SL_LOG(SL_LOG_WARNING,
                "bfdd: the connection at %s has ended: %s; sessions keep running for %u s", b->path,
                error == -EPROTO ? "protocol error" : strerror(-error),
-               (unsigned)(SL_BFD_WANTED_KEPT_NS / SL_SECOND_NS));
+               (unsigned)(SL_BFD_REGISTRY_GRACE_NS / SL_SECOND_NS));
 }
 
 static void handle_link_event(struct sl_source *source, short ready)
@@ -188,7 +188,7 @@ static int renumber_link_fd(const struct sl_bfdd *b, int fd)
 
 static int connect_link(struct sl_bfdd *b, struct sl_bfdd_link *link)
 {
-    int fd = b->initial_fd >= 0 ? b->initial_fd : sl_bfdd_dial(b->path);
+    int fd = b->initial_fd >= 0 ? b->initial_fd : sl_bfdd_connect(b->path);
     b->initial_fd = -1;
     if (fd < 0)
         return fd;
@@ -273,7 +273,7 @@ static void expire_orphaned_sessions(struct sl_bfdd *b, uint64_t now_ns)
     uint32_t discriminator;
     if (is_silent(b) && now_ns - b->added_ns < SL_BFDD_START_NS)
         b->wanted.awaited_ns = now_ns;
-    while ((discriminator = sl_bfd_wanted_take_old(&b->wanted, now_ns)) != 0)
+    while ((discriminator = sl_bfd_registry_pop_expired(&b->wanted, now_ns)) != 0)
         b->provider->remove(b->provider->context, discriminator);
 }
 
@@ -301,7 +301,7 @@ static void close_source(struct sl_source *source)
         close(b->initial_fd);
     sl_loop_remove(b->loop, &b->source);
     sl_log_rate_finish(&b->refusals);
-    sl_bfd_wanted_close(&b->wanted);
+    sl_bfd_registry_destroy(&b->wanted);
     free(b);
 }
 
@@ -309,18 +309,18 @@ static void close_source(struct sl_source *source)
  * sessions to another link without notifying BGP. Without another link, bfdd runs them itself, and
  * reports them down to BGP as soon as a node connects again. All links of a process end at once,
  * and FRR notices that in any order, so one link needs another owner. */
-int sl_bfdd_dial_and_hold(const char *path, const void *unused)
+int sl_bfdd_connect_job(const char *path, const void *unused)
 {
-    const int fd = sl_socket_file_dial(path, SOCK_STREAM);
+    const int fd = sl_socket_file_connect(path, SOCK_STREAM);
     (void)unused;
     if (fd >= 0)
-        sl_broker_hold(fd);
+        sl_broker_hold_connection(fd);
     return fd;
 }
 
-int sl_bfdd_dial(const char *path)
+int sl_bfdd_connect(const char *path)
 {
-    return sl_broker_run(sl_bfdd_dial_and_hold, path, NULL);
+    return sl_broker_run(sl_bfdd_connect_job, path, NULL);
 }
 
 int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, int initial_fd,
@@ -338,11 +338,11 @@ int sl_bfdd_open(struct sl_bfdd **out, struct sl_loop *loop, const char *path, i
                                    .run = poll_bfdd,
                                    .close = close_source,
                                    .context = b};
-    int error = sl_bfd_wanted_open(&b->wanted);
+    int error = sl_bfd_registry_init(&b->wanted);
     if (error == 0)
         error = sl_loop_add(loop, &b->source);
     if (error != 0) {
-        sl_bfd_wanted_close(&b->wanted);
+        sl_bfd_registry_destroy(&b->wanted);
         free(b);
         return error;
     }

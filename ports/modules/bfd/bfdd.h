@@ -18,7 +18,7 @@ __BEGIN_DECLS
 #define SL_BFDD_QUIET_NS   5000000000ull  /* a bfdd that is silent this long is logged */
 #define SL_BFDD_START_NS   60000000000ull /* sessions wait this long for bfdd to start */
 #define SL_BFDD_ROUND_NS   5000000000ull  /* pause between rounds that resend all states */
-#define SL_BFDD_TOLD_AGAIN 100            /* states resent per second during a round */
+#define SL_BFDD_RESENDS_PER_SEC 100            /* states resent per second during a round */
 #define SL_BFDD_LINKS_MAX  200
 #define SL_BFDD_DESCRIPTOR 1000 /* descriptor of the first link; later links count down */
 #define SL_BFDD_LINK_FILL  58   /* sessions per link that fit in FRR's 8 KB buffer */
@@ -28,14 +28,14 @@ struct sl_bfdd; /* opaque */
 /* Connects early, while the node still starts. This keeps bfdd's own BFD implementation off, which
  * would send Down to the neighbors a second after the previous node ended. Returns the descriptor
  * or -errno. */
-int sl_bfdd_dial(const char *path);
+int sl_bfdd_connect(const char *path);
 
-/* Broker job (ports/os/broker.h) that implements sl_bfdd_dial(). */
-int sl_bfdd_dial_and_hold(const char *path, const void *unused);
+/* Broker job (ports/os/broker.h) that implements sl_bfdd_connect(). */
+int sl_bfdd_connect_job(const char *path, const void *unused);
 
 /*
  * Register with the loop, which the provider must notify when sessions change. `loop`, `path`, and
- * `provider` must outlive the instance. `initial_fd` is a connection from sl_bfdd_dial(), or
+ * `provider` must outlive the instance. `initial_fd` is a connection from sl_bfdd_connect(), or
  * negative. Return 0 and assume ownership of it, or return -errno.
  */
 int sl_bfdd_open(struct sl_bfdd **bfdd, struct sl_loop *loop, const char *path, int initial_fd,

@@ -14,16 +14,16 @@
 
 /* ---- Output ---- */
 
-bool sl_bfdd_link_has_room(const struct sl_bfdd_link *link)
+bool sl_bfdd_link_can_send(const struct sl_bfdd_link *link)
 {
-    return link->out_end - link->out_at + (1 + SL_BFDD_FILLERS) * SL_BFDD_ANSWER_BYTES_MAX <=
+    return link->out_end - link->out_at + (1 + SL_BFDD_FILLERS) * SL_BFDD_REPLY_BYTES_MAX <=
            sizeof(link->out);
 }
 
 /* Return the write position for the next message, compacting the buffer if necessary. */
 static uint8_t *reserve_output(struct sl_bfdd_link *link)
 {
-    if (link->out_end + SL_BFDD_ANSWER_BYTES_MAX > sizeof(link->out)) {
+    if (link->out_end + SL_BFDD_REPLY_BYTES_MAX > sizeof(link->out)) {
         memmove(link->out, link->out + link->out_at, link->out_end - link->out_at);
         link->out_end -= link->out_at;
         link->out_at = 0;
@@ -49,12 +49,12 @@ static int flush_output(struct sl_bfdd_link *link)
     return 0;
 }
 
-void sl_bfdd_link_tell(struct sl_bfdd_link *link, const struct sl_bfd_status *status)
+void sl_bfdd_link_send_state(struct sl_bfdd_link *link, const struct sl_bfd_status *status)
 {
     bool is_settled = status->state == SL_BFD_UP || status->state == SL_BFD_ADMIN_DOWN;
-    if (!is_settled && sl_bfd_wanted_owes(link->wanted, status->discriminator))
+    if (!is_settled && sl_bfd_registry_has_pending_report(link->wanted, status->discriminator))
         return;
-    sl_bfd_wanted_told(link->wanted, status->discriminator);
+    sl_bfd_registry_mark_reported(link->wanted, status->discriminator);
     link->out_end += sl_bfdd_state_write(reserve_output(link), link->version, status);
     link->source.events |= POLLOUT;
 }
@@ -90,13 +90,13 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
     const struct sl_bfd_provider *provider = link->provider;
     struct sl_bfd_status status;
     uint32_t replaced;
-    int error = sl_bfd_wanted_add(link->wanted, config, link, &replaced);
+    int error = sl_bfd_registry_add(link->wanted, config, link, &replaced);
     if (error != 0) {
         provider->remove(provider->context, config->discriminator);
         log_refused(link, config, error);
         return;
     }
-    sl_bfd_wanted_owe(link->wanted, config->discriminator, sl_loop_now_ns() + SL_BFD_DOWN_HELD_NS);
+    sl_bfd_registry_schedule_report(link->wanted, config->discriminator, sl_loop_now_ns() + SL_BFD_DOWN_HELD_NS);
     link->handed_over++;
     error = provider->set(provider->context, config);
     if (replaced != 0) /* after set(), so that the new session can inherit from the old one */
@@ -104,7 +104,7 @@ static void set_session(struct sl_bfdd_link *link, const struct sl_bfd_config *c
     if (error != 0 && error != -ENODEV && error != -EAFNOSUPPORT) /* see provider.h */
         log_refused(link, config, error);
     if (provider->status(provider->context, config->discriminator, &status))
-        sl_bfdd_link_tell(link, &status);
+        sl_bfdd_link_send_state(link, &status);
 }
 
 /*
@@ -152,7 +152,7 @@ static int handle_message(struct sl_bfdd_link *link, const struct sl_bfdd_messag
     case SL_BFDD_SESSION_REMOVE:
         error = sl_bfdd_session_read(message, &config);
         if (error == 0) {
-            sl_bfd_wanted_remove(link->wanted, config.discriminator);
+            sl_bfd_registry_remove(link->wanted, config.discriminator);
             link->provider->remove(link->provider->context, config.discriminator);
         }
         break;
@@ -175,7 +175,7 @@ static int handle_buffered_messages(struct sl_bfdd_link *link)
     struct sl_bfdd_message message;
     uint32_t at = 0;
     int length = 0, error = 0;
-    while (error == 0 && sl_bfdd_link_has_room(link)) {
+    while (error == 0 && sl_bfdd_link_can_send(link)) {
         length = sl_bfdd_message_read(link->in + at, link->in_bytes - at, &message);
         if (length <= 0)
             break;
@@ -195,10 +195,10 @@ static int process_and_flush(struct sl_bfdd_link *link)
     bool had_space;
     do {
         result = handle_buffered_messages(link);
-        had_space = sl_bfdd_link_has_room(link);
+        had_space = sl_bfdd_link_can_send(link);
         if (result == 0)
             result = flush_output(link);
-    } while (result == 0 && !had_space && sl_bfdd_link_has_room(link));
+    } while (result == 0 && !had_space && sl_bfdd_link_can_send(link));
     return result;
 }
 

@@ -19,7 +19,7 @@
 struct sl_bfdd_link {
     struct sl_source source;
     const struct sl_bfd_provider *provider;
-    struct sl_bfd_wanted *wanted;
+    struct sl_bfd_registry *wanted;
     struct sl_log_rate *refusals; /* limits log lines about refused sessions */
     uint8_t version;              /* bfdd's protocol version; 0 until its first message */
     uint32_t handed_over;         /* sessions that came over this link */
@@ -36,10 +36,10 @@ struct sl_bfdd_link {
 int sl_bfdd_link_serve(struct sl_bfdd_link *link);
 
 /* Return true if the output buffer can hold another state report or reply. */
-bool sl_bfdd_link_has_room(const struct sl_bfdd_link *link);
+bool sl_bfdd_link_can_send(const struct sl_bfdd_link *link);
 
 /*
  * Queue a state report. Down and Init are suppressed while a later report is scheduled. The buffer
  * must have space, and bfdd's version must be known.
  */
-void sl_bfdd_link_tell(struct sl_bfdd_link *link, const struct sl_bfd_status *status);
+void sl_bfdd_link_send_state(struct sl_bfdd_link *link, const struct sl_bfd_status *status);

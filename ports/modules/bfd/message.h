@@ -14,7 +14,7 @@
 __BEGIN_DECLS
 
 #define SL_BFDD_MESSAGE_BYTES_MAX 8192 /* size of bfdd's buffer */
-#define SL_BFDD_ANSWER_BYTES_MAX  80   /* longest message that this codec writes */
+#define SL_BFDD_REPLY_BYTES_MAX  80   /* longest message that this codec writes */
 
 enum sl_bfdd_type {
     SL_BFDD_ECHO_REQUEST = 0,
@@ -49,7 +49,7 @@ int sl_bfdd_session_read(const struct sl_bfdd_message *message, struct sl_bfd_co
 uint32_t sl_bfdd_counters_request_read(const struct sl_bfdd_message *message);
 
 /*
- * Each encoder writes up to SL_BFDD_ANSWER_BYTES_MAX bytes and returns the length. bfdd adopts the
+ * Each encoder writes up to SL_BFDD_REPLY_BYTES_MAX bytes and returns the length. bfdd adopts the
  * reported local state unchanged (struct bfddp_state_change).
  */
 uint32_t sl_bfdd_state_write(uint8_t *out, uint8_t version, const struct sl_bfd_status *status);

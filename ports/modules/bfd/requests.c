@@ -50,8 +50,8 @@ static int handle_bfd(struct sl_call *call)
     const int count = SL_NODE_MODULE(call->node, bfd)
                           ->sessions(call->node->context, &call->after, page, SL_CALL_ITEMS);
     for (int i = 0; i < count; i++)
-        sl_call_put(call, session_to_json(&page[i]));
-    return sl_call_page(count);
+        sl_call_send_item(call, session_to_json(&page[i]));
+    return sl_call_page_status(count);
 }
 
 const struct sl_request sl_bfd_requests[] = {{"bfd", .run = handle_bfd}, {.name = NULL}};

@@ -8,24 +8,24 @@
 
 #include "ports/os/allocate.h"
 
-int sl_bfd_wanted_open(struct sl_bfd_wanted *w)
+int sl_bfd_registry_init(struct sl_bfd_registry *w)
 {
     struct sl_arena arena = sl_arena_dry();
     memset(w, 0, sizeof(*w));
-    sl_slot_map_create(&w->map, &arena, SL_BFD_WANTED_MAX);
+    sl_slot_map_create(&w->map, &arena, SL_BFD_REGISTRY_MAX);
     w->memory = sl_arena_allocate(&arena);
     if (w->memory == NULL)
         return -ENOMEM;
-    sl_slot_map_create(&w->map, &arena, SL_BFD_WANTED_MAX);
+    sl_slot_map_create(&w->map, &arena, SL_BFD_REGISTRY_MAX);
     return 0;
 }
 
-void sl_bfd_wanted_close(struct sl_bfd_wanted *w)
+void sl_bfd_registry_destroy(struct sl_bfd_registry *w)
 {
     free(w->memory);
 }
 
-static void free_slot(struct sl_bfd_wanted *w, uint32_t slot)
+static void free_slot(struct sl_bfd_registry *w, uint32_t slot)
 {
     w->unlinked -= w->entries[slot].link == NULL;
     w->pending_reports -= w->entries[slot].report_due_ns != 0;
@@ -40,16 +40,16 @@ static bool is_same_path(const struct sl_bfd_path *a, const struct sl_bfd_path *
            a->is_multihop == b->is_multihop;
 }
 
-static uint32_t find_path(const struct sl_bfd_wanted *w, const struct sl_bfd_path *path)
+static uint32_t find_path(const struct sl_bfd_registry *w, const struct sl_bfd_path *path)
 {
     uint32_t slot = 0;
-    while (slot < SL_BFD_WANTED_MAX &&
+    while (slot < SL_BFD_REGISTRY_MAX &&
            !(w->entries[slot].in_use && is_same_path(&w->entries[slot].path, path)))
         slot++;
-    return slot < SL_BFD_WANTED_MAX ? slot : SL_ENTRY_NONE;
+    return slot < SL_BFD_REGISTRY_MAX ? slot : SL_ENTRY_NONE;
 }
 
-static uint32_t find_unlinked(const struct sl_bfd_wanted *w)
+static uint32_t find_unlinked(const struct sl_bfd_registry *w)
 {
     uint32_t slot = 0;
     while (w->unlinked > 0 && (!w->entries[slot].in_use || w->entries[slot].link != NULL))
@@ -58,43 +58,43 @@ static uint32_t find_unlinked(const struct sl_bfd_wanted *w)
 }
 
 /* Returns the session's discriminator. */
-static uint32_t evict_slot(struct sl_bfd_wanted *w, uint32_t slot)
+static uint32_t evict_slot(struct sl_bfd_registry *w, uint32_t slot)
 {
     uint32_t discriminator = w->map.slots[slot];
     free_slot(w, slot);
     return discriminator;
 }
 
-int sl_bfd_wanted_add(struct sl_bfd_wanted *w, const struct sl_bfd_config *config, const void *link,
+int sl_bfd_registry_add(struct sl_bfd_registry *w, const struct sl_bfd_config *config, const void *link,
                       uint32_t *replaced)
 {
     *replaced = 0;
-    sl_bfd_wanted_remove(w, config->discriminator);
+    sl_bfd_registry_remove(w, config->discriminator);
     uint32_t same = find_path(w, &config->path);
     if (same != SL_ENTRY_NONE && w->entries[same].link != NULL)
         return -EADDRINUSE;
-    if (same == SL_ENTRY_NONE && w->map.count == SL_BFD_WANTED_MAX)
+    if (same == SL_ENTRY_NONE && w->map.count == SL_BFD_REGISTRY_MAX)
         same = find_unlinked(w);
     if (same != SL_ENTRY_NONE)
         *replaced = evict_slot(w, same);
     uint32_t slot = sl_slot_map_add(&w->map, config->discriminator);
     if (slot == SL_ENTRY_NONE)
         return -ENOSPC;
-    w->entries[slot] = (struct sl_bfd_want){.in_use = true, .link = link, .path = config->path};
+    w->entries[slot] = (struct sl_bfd_registry_entry){.in_use = true, .link = link, .path = config->path};
     return 0;
 }
 
-void sl_bfd_wanted_remove(struct sl_bfd_wanted *w, uint32_t discriminator)
+void sl_bfd_registry_remove(struct sl_bfd_registry *w, uint32_t discriminator)
 {
     uint32_t slot = sl_slot_map_find(&w->map, discriminator);
     if (slot != SL_ENTRY_NONE)
         free_slot(w, slot);
 }
 
-void sl_bfd_wanted_unlink(struct sl_bfd_wanted *w, const void *link, uint64_t now_ns)
+void sl_bfd_registry_detach_link(struct sl_bfd_registry *w, const void *link, uint64_t now_ns)
 {
-    for (uint32_t i = 0; i < SL_BFD_WANTED_MAX; i++) {
-        struct sl_bfd_want *entry = &w->entries[i];
+    for (uint32_t i = 0; i < SL_BFD_REGISTRY_MAX; i++) {
+        struct sl_bfd_registry_entry *entry = &w->entries[i];
         if (!entry->in_use || entry->link != link)
             continue;
         entry->link = NULL;
@@ -103,16 +103,16 @@ void sl_bfd_wanted_unlink(struct sl_bfd_wanted *w, const void *link, uint64_t no
     }
 }
 
-uint32_t sl_bfd_wanted_take_old(struct sl_bfd_wanted *w, uint64_t now_ns)
+uint32_t sl_bfd_registry_pop_expired(struct sl_bfd_registry *w, uint64_t now_ns)
 {
-    if (now_ns < w->awaited_ns + SL_BFD_WANTED_KEPT_NS)
+    if (now_ns < w->awaited_ns + SL_BFD_REGISTRY_GRACE_NS)
         return 0;
-    for (uint32_t i = 0; w->unlinked > 0 && i < SL_BFD_WANTED_MAX; i++) {
+    for (uint32_t i = 0; w->unlinked > 0 && i < SL_BFD_REGISTRY_MAX; i++) {
         uint32_t slot = w->next;
-        const struct sl_bfd_want *entry = &w->entries[slot];
-        w->next = (slot + 1) % SL_BFD_WANTED_MAX;
+        const struct sl_bfd_registry_entry *entry = &w->entries[slot];
+        w->next = (slot + 1) % SL_BFD_REGISTRY_MAX;
         if (!entry->in_use || entry->link != NULL ||
-            now_ns - entry->unlinked_ns < SL_BFD_WANTED_KEPT_NS)
+            now_ns - entry->unlinked_ns < SL_BFD_REGISTRY_GRACE_NS)
             continue;
         return evict_slot(w, slot);
     }
@@ -121,13 +121,13 @@ uint32_t sl_bfd_wanted_take_old(struct sl_bfd_wanted *w, uint64_t now_ns)
 
 /* ---- Scheduled state reports ---- */
 
-static void schedule_report(struct sl_bfd_wanted *w, struct sl_bfd_want *entry, uint64_t at_ns)
+static void schedule_report(struct sl_bfd_registry *w, struct sl_bfd_registry_entry *entry, uint64_t at_ns)
 {
     w->pending_reports += entry->report_due_ns == 0;
     entry->report_due_ns = at_ns;
 }
 
-void sl_bfd_wanted_owe(struct sl_bfd_wanted *w, uint32_t discriminator, uint64_t at_ns)
+void sl_bfd_registry_schedule_report(struct sl_bfd_registry *w, uint32_t discriminator, uint64_t at_ns)
 {
     uint32_t slot = sl_slot_map_find(&w->map, discriminator);
     if (slot != SL_ENTRY_NONE)
@@ -135,22 +135,22 @@ void sl_bfd_wanted_owe(struct sl_bfd_wanted *w, uint32_t discriminator, uint64_t
 }
 
 /* Reports that are already scheduled keep their deadline. */
-void sl_bfd_wanted_owe_all(struct sl_bfd_wanted *w, uint64_t at_ns)
+void sl_bfd_registry_schedule_all_reports(struct sl_bfd_registry *w, uint64_t at_ns)
 {
-    for (uint32_t i = 0; i < SL_BFD_WANTED_MAX; i++) {
-        struct sl_bfd_want *entry = &w->entries[i];
+    for (uint32_t i = 0; i < SL_BFD_REGISTRY_MAX; i++) {
+        struct sl_bfd_registry_entry *entry = &w->entries[i];
         if (entry->in_use && entry->link != NULL && entry->report_due_ns == 0)
             schedule_report(w, entry, at_ns);
     }
 }
 
-bool sl_bfd_wanted_owes(const struct sl_bfd_wanted *w, uint32_t discriminator)
+bool sl_bfd_registry_has_pending_report(const struct sl_bfd_registry *w, uint32_t discriminator)
 {
     uint32_t slot = sl_slot_map_find(&w->map, discriminator);
     return slot != SL_ENTRY_NONE && w->entries[slot].report_due_ns != 0;
 }
 
-void sl_bfd_wanted_told(struct sl_bfd_wanted *w, uint32_t discriminator)
+void sl_bfd_registry_mark_reported(struct sl_bfd_registry *w, uint32_t discriminator)
 {
     uint32_t slot = sl_slot_map_find(&w->map, discriminator);
     if (slot == SL_ENTRY_NONE)
@@ -159,20 +159,20 @@ void sl_bfd_wanted_told(struct sl_bfd_wanted *w, uint32_t discriminator)
     w->entries[slot].report_due_ns = 0;
 }
 
-uint32_t sl_bfd_wanted_due(const struct sl_bfd_wanted *w, uint64_t now_ns)
+uint32_t sl_bfd_registry_next_due(const struct sl_bfd_registry *w, uint64_t now_ns)
 {
-    for (uint32_t i = 0; w->pending_reports > 0 && i < SL_BFD_WANTED_MAX; i++) {
-        const struct sl_bfd_want *entry = &w->entries[i];
+    for (uint32_t i = 0; w->pending_reports > 0 && i < SL_BFD_REGISTRY_MAX; i++) {
+        const struct sl_bfd_registry_entry *entry = &w->entries[i];
         if (entry->in_use && entry->report_due_ns != 0 && entry->report_due_ns <= now_ns)
             return w->map.slots[i];
     }
     return 0;
 }
 
-uint32_t sl_bfd_wanted_next(const struct sl_bfd_wanted *w, uint32_t *slot)
+uint32_t sl_bfd_registry_next(const struct sl_bfd_registry *w, uint32_t *slot)
 {
-    for (; *slot < SL_BFD_WANTED_MAX; ++*slot) {
-        const struct sl_bfd_want *entry = &w->entries[*slot];
+    for (; *slot < SL_BFD_REGISTRY_MAX; ++*slot) {
+        const struct sl_bfd_registry_entry *entry = &w->entries[*slot];
         if (entry->in_use && entry->link != NULL && entry->report_due_ns == 0)
             return w->map.slots[(*slot)++];
     }

@@ -18,12 +18,12 @@
 
 __BEGIN_DECLS
 
-#define SL_BFD_WANTED_MAX     10000
+#define SL_BFD_REGISTRY_MAX     10000
 /* How long sessions survive without a link. watchfrr needs 10 s to restart a crashed bfdd. */
-#define SL_BFD_WANTED_KEPT_NS 15000000000ull
+#define SL_BFD_REGISTRY_GRACE_NS 15000000000ull
 #define SL_BFD_DOWN_HELD_NS   5000000000ull /* delay of a Down report after a handover */
 
-struct sl_bfd_want {
+struct sl_bfd_registry_entry {
     bool in_use;
     const void *link;     /* NULL if the link has closed */
     uint64_t unlinked_ns; /* when the link ended */
@@ -31,9 +31,9 @@ struct sl_bfd_want {
     uint64_t report_due_ns; /* when a state report is due, or 0 */
 };
 
-struct sl_bfd_wanted {
+struct sl_bfd_registry {
     struct sl_slot_map map; /* from discriminators to indexes */
-    struct sl_bfd_want entries[SL_BFD_WANTED_MAX];
+    struct sl_bfd_registry_entry entries[SL_BFD_REGISTRY_MAX];
     uint32_t unlinked;   /* number of sessions without a link */
     uint32_t pending_reports;       /* number of scheduled state reports */
     uint32_t next;       /* cursor of the expiry scan */
@@ -42,8 +42,8 @@ struct sl_bfd_wanted {
 };
 
 /* 0 or -ENOMEM. */
-int sl_bfd_wanted_open(struct sl_bfd_wanted *wanted);
-void sl_bfd_wanted_close(struct sl_bfd_wanted *wanted);
+int sl_bfd_registry_init(struct sl_bfd_registry *wanted);
+void sl_bfd_registry_destroy(struct sl_bfd_registry *wanted);
 
 /*
  * Register a session. Return 0, -ENOSPC, or -EADDRINUSE.
@@ -52,30 +52,30 @@ void sl_bfd_wanted_close(struct sl_bfd_wanted *wanted);
  * discriminator; the caller must remove it from the provider. A linked session is never displaced:
  * bfdd requests the same path twice only in different VRFs, which its messages do not identify.
  */
-int sl_bfd_wanted_add(struct sl_bfd_wanted *wanted, const struct sl_bfd_config *config,
+int sl_bfd_registry_add(struct sl_bfd_registry *wanted, const struct sl_bfd_config *config,
                       const void *link, uint32_t *replaced);
-void sl_bfd_wanted_remove(struct sl_bfd_wanted *wanted, uint32_t discriminator);
+void sl_bfd_registry_remove(struct sl_bfd_registry *wanted, uint32_t discriminator);
 
-void sl_bfd_wanted_unlink(struct sl_bfd_wanted *wanted, const void *link, uint64_t now_ns);
+void sl_bfd_registry_detach_link(struct sl_bfd_registry *wanted, const void *link, uint64_t now_ns);
 
-/* Removes and returns a session that has had no link for SL_BFD_WANTED_KEPT_NS, unless bfdd was
+/* Removes and returns a session that has had no link for SL_BFD_REGISTRY_GRACE_NS, unless bfdd was
  * starting within that time. Returns 0 if there is none. */
-uint32_t sl_bfd_wanted_take_old(struct sl_bfd_wanted *wanted, uint64_t now_ns);
+uint32_t sl_bfd_registry_pop_expired(struct sl_bfd_registry *wanted, uint64_t now_ns);
 
 /* Schedules the session's state to be sent to bfdd at `at_ns`, unless it is sent earlier. */
-void sl_bfd_wanted_owe(struct sl_bfd_wanted *wanted, uint32_t discriminator, uint64_t at_ns);
+void sl_bfd_registry_schedule_report(struct sl_bfd_registry *wanted, uint32_t discriminator, uint64_t at_ns);
 /* Schedules the states of all sessions that still have a link, for `at_ns`. */
-void sl_bfd_wanted_owe_all(struct sl_bfd_wanted *wanted, uint64_t at_ns);
-bool sl_bfd_wanted_owes(const struct sl_bfd_wanted *wanted, uint32_t discriminator);
+void sl_bfd_registry_schedule_all_reports(struct sl_bfd_registry *wanted, uint64_t at_ns);
+bool sl_bfd_registry_has_pending_report(const struct sl_bfd_registry *wanted, uint32_t discriminator);
 /* Records that the session's state was sent to bfdd. */
-void sl_bfd_wanted_told(struct sl_bfd_wanted *wanted, uint32_t discriminator);
+void sl_bfd_registry_mark_reported(struct sl_bfd_registry *wanted, uint32_t discriminator);
 /* Return the discriminator of a session whose report is due, or 0. */
-uint32_t sl_bfd_wanted_due(const struct sl_bfd_wanted *wanted, uint64_t now_ns);
+uint32_t sl_bfd_registry_next_due(const struct sl_bfd_registry *wanted, uint64_t now_ns);
 
 /*
  * Iterate over linked sessions with no scheduled report. Advance *slot and return a discriminator,
  * or 0 at the end.
  */
-uint32_t sl_bfd_wanted_next(const struct sl_bfd_wanted *wanted, uint32_t *slot);
+uint32_t sl_bfd_registry_next(const struct sl_bfd_registry *wanted, uint32_t *slot);
 
 __END_DECLS

@@ -8,7 +8,7 @@
 
 static json_t *neighbor_to_json(const struct sl_node_neighbor *one)
 {
-    const struct sl_fastprobe_figures *f = &one->figures;
+    const struct sl_fastprobe_stats *f = &one->figures;
     const bool is_measured = f->round_trip_ns != 0;
     return json_pack(
         "{s:o, s:o, s:s, s:I, s:o, s:o, s:I, s:I}", "name", sl_text_json(one->name), "id",
@@ -33,7 +33,7 @@ static int handle_neighbors(struct sl_call *call)
         return count;
     qsort(all, (size_t)count, sizeof(all[0]), compare_by_name);
     for (int i = 0; i < count; i++)
-        sl_call_put(call, neighbor_to_json(&all[i]));
+        sl_call_send_item(call, neighbor_to_json(&all[i]));
     return 0;
 }
 

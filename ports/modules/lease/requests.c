@@ -33,7 +33,7 @@ static int handle_vip(struct sl_call *call)
         return sl_call_is_embedded(call) ? -ENOSYS : -EOPNOTSUPP;
     const int count = lease->owners(call->node->context, all);
     for (int i = 0; i < count; i++)
-        sl_call_put(call, group_to_json(&all[i]));
+        sl_call_send_item(call, group_to_json(&all[i]));
     return count < 0 ? count : 0;
 }
 

@@ -24,7 +24,7 @@ static struct sl_net copy_net_with_address(const struct sl_net *net, const struc
  */
 static struct sl_endpoint get_target_address(const uint8_t *l3, uint32_t bytes)
 {
-    const uint16_t type = sl_net_type_before(l3);
+    const uint16_t type = sl_net_read_ether_type(l3);
     if (type == RTE_BE16(RTE_ETHER_TYPE_ARP))
         return sl_endpoint_v4(l3 + offsetof(struct rte_arp_hdr, arp_data.arp_tip), 0);
     if (type == RTE_BE16(RTE_ETHER_TYPE_IPV4))
@@ -32,11 +32,11 @@ static struct sl_endpoint get_target_address(const uint8_t *l3, uint32_t bytes)
     const struct rte_ipv6_hdr *ip = (const struct rte_ipv6_hdr *)l3;
     const struct sl_nd_message *nd = (const struct sl_nd_message *)(ip + 1);
     const bool is_solicitation =
-        bytes >= SL_NET_MINE_BYTES && ip->proto == IPPROTO_ICMPV6 && nd->type == SL_ND_SOLICITATION;
+        bytes >= SL_NET_PREFILTER_BYTES && ip->proto == IPPROTO_ICMPV6 && nd->type == SL_ND_SOLICITATION;
     return sl_endpoint_v6(is_solicitation ? nd->target : sl_ipv6_destination(ip), 0);
 }
 
-static bool has_valid_lease(const struct sl_served *s, const struct sl_endpoint *at)
+static bool has_valid_lease(const struct sl_vip_responder *s, const struct sl_endpoint *at)
 {
     for (uint32_t i = 0; i < s->count; i++) {
         if (sl_ip_equal(&s->all[i].at, at))
@@ -46,7 +46,7 @@ static bool has_valid_lease(const struct sl_served *s, const struct sl_endpoint 
     return false;
 }
 
-bool sl_served_answer(const struct sl_served *s, const struct sl_net *net, struct rte_mbuf *m,
+bool sl_vip_responder_reply(const struct sl_vip_responder *s, const struct sl_net *net, struct rte_mbuf *m,
                       const struct sl_net_l3 *l3)
 {
     const struct sl_endpoint at = get_target_address(
@@ -58,20 +58,20 @@ bool sl_served_answer(const struct sl_served *s, const struct sl_net *net, struc
     const enum sl_net_kind kind = sl_net_classify(&other, m, &rx);
     if (kind == SL_NET_ECHO)
         sl_net_echo_reply(&other, m, &rx);
-    else if (kind == SL_NET_NEIGHBOUR && rx.l3.is_v6 && sl_nd_read(m, &rx.l3).needs_reply)
-        sl_nd_answer(&other, m, &rx.l3);
-    else if (kind == SL_NET_NEIGHBOUR && !rx.l3.is_v6 && sl_arp_read(&other, m, &rx.l3).needs_reply)
-        sl_arp_answer(&other, m, &rx.l3);
+    else if (kind == SL_NET_NEIGHBOR && rx.l3.is_v6 && sl_nd_parse(m, &rx.l3).needs_reply)
+        sl_nd_build_reply(&other, m, &rx.l3);
+    else if (kind == SL_NET_NEIGHBOR && !rx.l3.is_v6 && sl_arp_parse(&other, m, &rx.l3).needs_reply)
+        sl_arp_build_reply(&other, m, &rx.l3);
     else
         return false;
     return true;
 }
 
-void sl_served_announce(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *at)
+void sl_vip_responder_announce(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *at)
 {
     const struct sl_net other = copy_net_with_address(net, at);
     if (sl_endpoint_is_v4(at))
-        sl_arp_ask(&other, m, other.v4.address, NULL);
+        sl_arp_build_request(&other, m, other.v4.address, NULL);
     else
-        sl_nd_announce(&other, m, at->ip);
+        sl_nd_build_announcement(&other, m, at->ip);
 }

@@ -18,7 +18,7 @@ struct sl_served_address {
 };
 
 /* Filled before workers start, then read-only. */
-struct sl_served {
+struct sl_vip_responder {
     uint32_t count;
     struct sl_served_address all[2 * SL_OWNER_GROUPS_MAX];
 };
@@ -27,10 +27,10 @@ struct sl_served {
  * Handle a packet that sl_net_classify() rejected as IP_NOT_LOCAL. Return true if it was rewritten
  * into a reply.
  */
-bool sl_served_answer(const struct sl_served *served, const struct sl_net *net, struct rte_mbuf *m,
+bool sl_vip_responder_reply(const struct sl_vip_responder *served, const struct sl_net *net, struct rte_mbuf *m,
                       const struct sl_net_l3 *l3);
 
 /* Build a gratuitous ARP or unsolicited neighbor advertisement in an empty mbuf. */
-void sl_served_announce(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *at);
+void sl_vip_responder_announce(const struct sl_net *net, struct rte_mbuf *m, const struct sl_endpoint *at);
 
 __END_DECLS

@@ -47,19 +47,19 @@ class Joiner : public testing::Test
     {
         options.seed_count = 1;
         strcpy(options.seeds[0], seed);
-        return sl_joiner_renew(&joiner, nullptr, 0);
+        return sl_joiner_update_seeds(&joiner, nullptr, 0);
     }
 
     int add(const char *seed)
     {
-        return sl_joiner_renew(&joiner, &seed, 1);
+        return sl_joiner_update_seeds(&joiner, &seed, 1);
     }
 
     using Texts = std::vector<std::string>;
     Texts seeds()
     {
         Texts texts;
-        for (uint32_t i = 0, count = sl_resolver_states(joiner.resolver, states); i < count; i++)
+        for (uint32_t i = 0, count = sl_resolver_get_seed_states(joiner.resolver, states); i < count; i++)
             texts.push_back(states[i].text);
         return texts;
     }
@@ -68,7 +68,7 @@ class Joiner : public testing::Test
     {
         size_t before = commands.size();
         while (commands.size() == before)
-            sl_loop_turn(&loop, -1);
+            sl_loop_run_once(&loop, -1);
     }
 
     sl_seed_state states[SL_SEEDS_MAX];
@@ -118,7 +118,7 @@ TEST_F(Joiner, NextAddDropsUnresolvableAddedSeed)
     ASSERT_EQ(set("configured.invalid"), 0);
     ASSERT_EQ(add("mistyped.invalid"), 0);
     while (!seeds().empty() && states[0].error == 0)
-        sl_loop_turn(&loop, -1);
+        sl_loop_run_once(&loop, -1);
     ASSERT_EQ(add("192.0.2.1"), 0);
     EXPECT_EQ(seeds(), (Texts{"192.0.2.1", "configured.invalid"}));
 }
@@ -128,7 +128,7 @@ TEST_F(Joiner, RetriesWhenCommandRingIsFull)
     ASSERT_EQ(set("192.0.2.7"), 0);
     submit_result = -EAGAIN;
     while (!joiner.needs_submit)
-        sl_loop_turn(&loop, -1);
+        sl_loop_run_once(&loop, -1);
     submit_result = 0;
     run_until_joined();
     EXPECT_EQ(commands, std::vector<size_t>{1});
@@ -137,7 +137,7 @@ TEST_F(Joiner, RetriesWhenCommandRingIsFull)
 
 TEST_F(Joiner, EmptySeedListIsSubmittedImmediately)
 {
-    EXPECT_EQ(sl_joiner_renew(&joiner, nullptr, 0), 0);
+    EXPECT_EQ(sl_joiner_update_seeds(&joiner, nullptr, 0), 0);
     EXPECT_EQ(commands, std::vector<size_t>{0});
     EXPECT_EQ(joiner.source.due_ns, UINT64_MAX);
 }
@@ -151,7 +151,7 @@ TEST_F(Joiner, FailedLookupBacksOffExponentially)
     for (uint64_t wait : {2 * kMs, 4 * kMs, 8 * kMs, 8 * kMs}) {
         uint64_t due = joiner.source.due_ns;
         while (joiner.source.due_ns == due)
-            sl_loop_turn(&loop, -1);
+            sl_loop_run_once(&loop, -1);
         EXPECT_GE(joiner.source.due_ns, due + wait);
         EXPECT_LE(joiner.source.due_ns, sl_loop_now_ns() + wait);
     }
@@ -163,7 +163,7 @@ TEST_F(Joiner, IsolationTriggersEarlyLookup)
     ASSERT_EQ(set("192.0.2.7"), 0);
     run_until_joined();
     joiner.source.due_ns = sl_loop_now_ns() + 60000 * kMs;
-    sl_joiner_note_alone(&joiner, true);
+    sl_joiner_set_isolated(&joiner, true);
     EXPECT_LE(joiner.source.due_ns, sl_loop_now_ns() + config.join_retry_min_ns);
 }
 
@@ -185,9 +185,9 @@ TEST_F(Joiner, ResolvedSeedsAreRefreshedPeriodically)
     run_until_joined();
     for (bool is_old : {false, true}) {
         uint64_t now = sl_loop_now_ns();
-        uint64_t before = joiner.refreshed_ns = now - SL_JOINER_EVERY_NS / (is_old ? 1 : 2);
+        uint64_t before = joiner.refreshed_ns = now - SL_JOINER_REFRESH_NS / (is_old ? 1 : 2);
         joiner.source.due_ns = now;
-        sl_loop_turn(&loop, 0);
+        sl_loop_run_once(&loop, 0);
         EXPECT_EQ(joiner.refreshed_ns != before, is_old);
     }
 }

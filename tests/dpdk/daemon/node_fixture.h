@@ -40,7 +40,7 @@ class Node : public testing::Test
         context.options = &options;
         context.alarms = &alarms;
         context.keys = &mgr;
-        api = sl_node_of(&context);
+        api = sl_node_context_init(&context);
     }
 
     ~Node() override

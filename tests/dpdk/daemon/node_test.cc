@@ -12,7 +12,7 @@ TEST_F(Node, InfoReportsSelfAndCountsByStatus)
     for (uint64_t i : {3, 7, 11}) { // These members are LEFT.
         uint64_t word, id = 0x9e3779b97f4a7c15ull * (i + 1);
         uint32_t slot = sl_view_find(view, id, &word);
-        sl_view_remove(view, slot, word);
+        sl_view_mark_removed(view, slot, word);
     }
     sl_node_info info;
     ASSERT_EQ(api.info(api.context, &info), 0);
@@ -93,7 +93,7 @@ class Traffic : public Node
     {
         unsigned found = 0;
         sl_feed_event event;
-        sl_engine_loop_commands(&node->runtime.loop, sl_clock_now(&node->runtime.clock));
+        sl_engine_loop_drain_commands(&node->runtime.loop, sl_clock_now(&node->runtime.clock));
         while (api.event(api.context, &cursor_, &event) > 0)
             found += event.type == SL_EVENT_UP_SET_CHANGED;
         return found;
@@ -110,13 +110,13 @@ class Traffic : public Node
     void leave(uint64_t number)
     {
         const uint32_t slot = find_slot(number);
-        sl_view_remove(view(), slot, sl_word_with_status(sl_view_slot_word(view(), slot), SL_LEFT));
+        sl_view_mark_removed(view(), slot, sl_word_with_status(sl_view_slot_word(view(), slot), SL_LEFT));
     }
     void raise(uint64_t number, sl_status status)
     {
         const uint32_t slot = find_slot(number);
         const uint64_t generation = sl_word_generation(sl_view_slot_word(view(), slot));
-        sl_view_raise(view(), slot, sl_word(generation + 1, 0, status));
+        sl_view_advance_word(view(), slot, sl_word(generation + 1, 0, status));
     }
     void set_second(uint64_t number, const std::vector<uint8_t> &address)
     {
@@ -124,8 +124,8 @@ class Traffic : public Node
         const sl_endpoint second = sl_endpoint_v4(address.data(), 7947);
         sl_identity identity = sl_cold_identity(sl_view_cold(view(), find_slot(number)));
         identity.fields = fields;
-        identity.fields_bytes = sl_fields_write_second(fields, &second);
-        ASSERT_EQ(sl_view_describe(view(), find_slot(number), &identity), 0);
+        identity.fields_bytes = sl_fields_write_second_endpoint(fields, &second);
+        ASSERT_EQ(sl_view_set_identity(view(), find_slot(number), &identity), 0);
     }
 
   private:
@@ -162,7 +162,7 @@ TEST_F(Traffic, RevertedChangeStillProducesEvent)
         raise(0, status);
         context.inspection.census.due_ns = 0;
         const sl_engine_reader reader = sl_inspection_reader(&context.inspection);
-        sl_census_take(&context.inspection.census, &reader);
+        sl_census_update(&context.inspection.census, &reader);
     }
     EXPECT_EQ(poll_events(), 1u);
     EXPECT_EQ(poll_events(), 0u);

@@ -24,7 +24,7 @@ class Reload : public CapturedLog
     Reload()
     {
         write("tags = role=cache\n");
-        char errbuf[SL_OPTIONS_WHY];
+        char errbuf[SL_OPTIONS_ERRBUF_SIZE];
         EXPECT_EQ(sl_options_load(options.get(), 3, argv, stderr, errbuf, sizeof(errbuf)),
                   SL_OPTIONS_RUN)
             << errbuf;
@@ -172,13 +172,13 @@ TEST_F(Reload, ClientGetsResultAfterEngineCompletes)
     };
     defer_completion = true;
     write("tags = role=web\n[protocol]\ngossip_fanout = 7\n");
-    EXPECT_EQ(sl_reload_for(&reload, record_result, &results), 0);
-    EXPECT_EQ(sl_reload_for(&reload, record_result, &results), -EINPROGRESS);
+    EXPECT_EQ(sl_reload_with_callback(&reload, record_result, &results), 0);
+    EXPECT_EQ(sl_reload_with_callback(&reload, record_result, &results), -EINPROGRESS);
     EXPECT_TRUE(results.empty());
     finish();
     EXPECT_EQ(results, std::vector<std::string>{"node.tags/protocol.gossip_fanout/"});
     write("color = red\n");
-    EXPECT_EQ(sl_reload_for(&reload, record_result, &results), 0);
+    EXPECT_EQ(sl_reload_with_callback(&reload, record_result, &results), 0);
     ASSERT_EQ(results.size(), 2u);
     EXPECT_EQ(results[1].find("//" + path + ":"), 0u) << results[1];
     run_reload();
@@ -191,7 +191,7 @@ TEST_F(Reload, AppliesSeeds)
     run_reload();
     EXPECT_EQ(options->seed_count, 1u);
     sl_seed_state states[SL_SEEDS_MAX];
-    ASSERT_EQ(sl_resolver_states(joiner.resolver, states), 1u);
+    ASSERT_EQ(sl_resolver_get_seed_states(joiner.resolver, states), 1u);
     EXPECT_STREQ(states[0].text, "10.0.0.3");
     EXPECT_TRUE(updates.empty());
 }

@@ -36,7 +36,7 @@ int run_sandboxed(const std::function<int()> &attempt, enum sl_port_kind port = 
 {
     pid_t child = fork();
     if (child == 0) {
-        _exit(sl_system_calls_limit(1u << port) != 0 ? NOT_LIMITED : attempt());
+        _exit(sl_sandbox_limit_syscalls(1u << port) != 0 ? NOT_LIMITED : attempt());
     }
     int status = 0;
     waitpid(child, &status, 0);
@@ -171,7 +171,7 @@ TEST(Capabilities, DropAppliesToExistingThreads)
                 pause();
         }).detach();
         if (sl_reclaim_start(&reclaim, false) != 0 ||
-            sl_capabilities_keep(1ull << CAP_NET_RAW, &reclaim))
+            sl_sandbox_limit_capabilities(1ull << CAP_NET_RAW, &reclaim))
             _exit(100);
         int threads = 0;
         for (const auto &thread : std::filesystem::directory_iterator("/proc/self/task")) {

@@ -28,11 +28,11 @@ TEST(SelfSaver, ReplacesDeadMembersAndRemovesThoseThatLeft)
     auto alarms = std::make_unique<sl_alarms>();
     snprintf(options->key_file, sizeof(options->key_file), "%s", dir.file("keys").c_str());
     dir.file("..saved");
-    for (int i = 0; i <= SL_FORMER_MAX; i++)
+    for (int i = 0; i <= SL_FORMER_PEERS_MAX; i++)
         node.add_member("n", SL_ALIVE);
     ASSERT_EQ(sl_self_saver_open(&saver, options.get(), node.node(), alarms.get(), nullptr), 0);
     poll_and_write(&saver);
-    ASSERT_EQ(saver.saved.member_count, (uint32_t)SL_FORMER_MAX);
+    ASSERT_EQ(saver.saved.member_count, (uint32_t)SL_FORMER_PEERS_MAX);
     ASSERT_TRUE(sl_endpoint_equal(&saver.saved.members[4], &node.members[5].v4));
 
     node.members[5].word = sl_word_with_status(node.members[5].word, SL_DEAD);

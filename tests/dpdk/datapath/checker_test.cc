@@ -69,17 +69,17 @@ class Checker : public testing::Test
         input->header.probe = mark;
         input->header.sender_id = mark;
         input->records_bytes = (uint16_t)sl_record_write_signed(input->records, 512, 5, &identity);
-        sl_handoff_give_unchecked(&handoff, input, &counters);
+        sl_handoff_enqueue_unchecked(&handoff, input, &counters);
     }
 
     /* Wait for the next checked input. */
     sl_input dequeue()
     {
         sl_input *input;
-        while (sl_handoff_take(&handoff, &input, 1) == 0)
+        while (sl_handoff_dequeue(&handoff, &input, 1) == 0)
             sched_yield();
         sl_input copy = *input;
-        sl_handoff_done(&handoff, &input, 1);
+        sl_handoff_release_inputs(&handoff, &input, 1);
         return copy;
     }
 

@@ -29,8 +29,8 @@ void make_due(sl_clock &c)
 
 TEST(Clock, PauseAfterWorkIsCappedAtOneSecond)
 {
-    EXPECT_EQ(sl_clock_rest_ns(20000), 2000000u);
-    EXPECT_EQ(sl_clock_rest_ns(5000000000), 1000000000u);
+    EXPECT_EQ(sl_duty_cycle_pause_ns(20000), 2000000u);
+    EXPECT_EQ(sl_duty_cycle_pause_ns(5000000000), 1000000000u);
 }
 
 TEST(Clock, ConcurrentReadsAreConsistentAndMonotonic)
@@ -63,7 +63,7 @@ TEST(Clock, ConcurrentReadsAreConsistentAndMonotonic)
         for (int64_t until = monotonic_ns() + APART_NS; monotonic_ns() < until;)
             continue;
         make_due(clock);
-        sl_clock_keep(&clock);
+        sl_clock_adjust(&clock);
         updates += clock.sequence != sequence;
     }
     done = true;
@@ -84,7 +84,7 @@ TEST(Clock, RecoversFromTscReset)
     clock.lines[0].bend_tsc += hour;
     EXPECT_LT((int64_t)sl_clock_now(&clock), monotonic_ns() - 3500000000000);
     for (int i = 0; i < 100 && clock.sequence == 0; i++) /* an interrupted reading is repeated */
-        sl_clock_keep(&clock);
+        sl_clock_adjust(&clock);
     int64_t before = monotonic_ns();
     int64_t now = (int64_t)sl_clock_now(&clock);
     EXPECT_GE(now, before - 1000000);

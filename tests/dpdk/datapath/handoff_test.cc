@@ -20,12 +20,12 @@ class Handoff : public testing::Test
         sl_bfd_filter_create(&filter, &arena, 16);
         sl_bfd_filter_add(&filter, sl_net_bfd_rx().path.remote, 5);
         handoff.bfd_filter = &filter;
-        spare = sl_handoff_borrow(&handoff);
+        spare = sl_handoff_alloc_input(&handoff);
     }
 
     ~Handoff() override
     {
-        sl_handoff_return(&handoff, spare);
+        sl_handoff_free_input(&handoff, spare);
         sl_handoff_destroy(&handoff);
     }
 
@@ -34,7 +34,7 @@ class Handoff : public testing::Test
         spare->urgent = urgent;
         spare->is_checked = false;
         spare->header.probe = mark;
-        spare = sl_handoff_give(&handoff, spare, &counters);
+        spare = sl_handoff_enqueue(&handoff, spare, &counters);
         ASSERT_NE(spare, nullptr);
     }
 
@@ -42,10 +42,10 @@ class Handoff : public testing::Test
     {
         std::vector<sl_input *> inputs(count);
         std::vector<uint32_t> marks;
-        unsigned n = sl_handoff_take(&handoff, inputs.data(), count);
+        unsigned n = sl_handoff_dequeue(&handoff, inputs.data(), count);
         for (unsigned i = 0; i < n; i++)
             marks.push_back(inputs[i]->header.probe);
-        sl_handoff_done(&handoff, inputs.data(), n);
+        sl_handoff_release_inputs(&handoff, inputs.data(), n);
         return marks;
     }
 
@@ -95,7 +95,7 @@ TEST_F(Handoff, RecordFloodDoesNotBlockUrgentInput)
 TEST_F(Handoff, EmptyPoolCountsDropAndKeepsSpareBuffer)
 {
     std::vector<sl_input *> all;
-    while (sl_input *input = sl_handoff_borrow(&handoff))
+    while (sl_input *input = sl_handoff_alloc_input(&handoff))
         all.push_back(input);
     sl_input *before = spare;
     enqueue(true, 1);
@@ -103,7 +103,7 @@ TEST_F(Handoff, EmptyPoolCountsDropAndKeepsSpareBuffer)
     EXPECT_EQ(counters.drops[SL_DROP_NO_HANDOFF_BUFFER], 1u);
     EXPECT_TRUE(dequeue(1).empty());
     for (sl_input *input : all)
-        sl_handoff_return(&handoff, input);
+        sl_handoff_free_input(&handoff, input);
     enqueue(true, 2);
     EXPECT_EQ(dequeue(1), std::vector<uint32_t>{2});
 }
@@ -114,16 +114,16 @@ TEST_F(Handoff, SenderIsLimitedToQuarterOfVerifyQueue)
         spare->header.sender_id = sender_id;
         spare->records_bytes = 0;
         uint64_t refused = counters.drops[SL_DROP_VERIFY_QUEUE_FULL];
-        sl_handoff_give_unchecked(&handoff, spare, &counters);
+        sl_handoff_enqueue_unchecked(&handoff, spare, &counters);
         return counters.drops[SL_DROP_VERIFY_QUEUE_FULL] == refused;
     };
     spare->urgent = false;
     EXPECT_TRUE(check(1));
     EXPECT_FALSE(check(1));
     EXPECT_TRUE(check(2));
-    sl_input *checked = sl_handoff_take_unchecked(&handoff);
+    sl_input *checked = sl_handoff_dequeue_unchecked(&handoff);
     checked->is_checked = true;
-    ASSERT_TRUE(sl_handoff_give_checked(&handoff, checked));
+    ASSERT_TRUE(sl_handoff_enqueue_checked(&handoff, checked));
     EXPECT_FALSE(check(1));
     dequeue(1);
     EXPECT_TRUE(check(1));
@@ -133,10 +133,10 @@ TEST_F(Handoff, OverflowPacketsAreFreedAndCounted)
 {
     MbufPool pool; /* Detects mbuf leaks. */
     for (unsigned i = 0; i < PACKETS + 2; i++)
-        sl_handoff_give_packet(&handoff, pool.allocate(), &counters);
+        sl_handoff_enqueue_packet(&handoff, pool.allocate(), &counters);
     EXPECT_EQ(counters.drops[SL_DROP_ENGINE_RING_FULL], 2u);
     rte_mbuf *packets[8];
-    ASSERT_EQ(sl_handoff_take_packets(&handoff, packets, 8), PACKETS);
+    ASSERT_EQ(sl_handoff_dequeue_packets(&handoff, packets, 8), PACKETS);
     rte_pktmbuf_free_bulk(packets, PACKETS);
 }
 
@@ -146,15 +146,15 @@ TEST_F(Handoff, BfdWithoutDiscriminatorCannotFillRing)
     stranger.path.remote[15] = 9;
     known.payload[11] = 5;
     for (unsigned i = 0; i < BFD; i++) {
-        sl_handoff_give_bfd(&handoff, &stranger, &counters);
-        sl_handoff_give_bfd(&handoff, &greeting, &counters);
+        sl_handoff_enqueue_bfd(&handoff, &stranger, &counters);
+        sl_handoff_enqueue_bfd(&handoff, &greeting, &counters);
     }
     EXPECT_EQ(counters.drops[SL_DROP_BFD_NO_SESSION], BFD);
     EXPECT_EQ(counters.drops[SL_DROP_BFD_RING_FULL], BFD / 2);
     EXPECT_EQ(handoff.bfd_lost, 0u) << "which would excuse silence";
     for (unsigned i = 0; i < BFD / 2; i++)
-        sl_handoff_give_bfd(&handoff, &known, &counters);
-    EXPECT_EQ(sl_handoff_take_bfd(&handoff, dequeued, BFD + 1), BFD);
+        sl_handoff_enqueue_bfd(&handoff, &known, &counters);
+    EXPECT_EQ(sl_handoff_dequeue_bfd(&handoff, dequeued, BFD + 1), BFD);
 }
 
 TEST_F(Handoff, BfdFloodDoesNotBlockOtherPackets)
@@ -163,17 +163,17 @@ TEST_F(Handoff, BfdFloodDoesNotBlockOtherPackets)
     sl_net_bfd_rx packet = {}, dequeued[BFD + 1];
     packet.payload[11] = 5;
     for (packet.ttl = 0; packet.ttl < BFD + 3; packet.ttl++)
-        sl_handoff_give_bfd(&handoff, &packet, &counters);
+        sl_handoff_enqueue_bfd(&handoff, &packet, &counters);
     EXPECT_EQ(counters.drops[SL_DROP_BFD_RING_FULL], 3u);
     EXPECT_EQ(handoff.bfd_lost, 3u);
-    sl_handoff_give_packet(&handoff, pool.allocate(), &counters);
+    sl_handoff_enqueue_packet(&handoff, pool.allocate(), &counters);
     EXPECT_EQ(counters.drops[SL_DROP_ENGINE_RING_FULL], 0u) << "which would count as a stall";
-    ASSERT_EQ(sl_handoff_take_bfd(&handoff, dequeued, BFD + 1), BFD);
+    ASSERT_EQ(sl_handoff_dequeue_bfd(&handoff, dequeued, BFD + 1), BFD);
     for (unsigned i = 0; i < BFD; i++)
         EXPECT_EQ(dequeued[i].ttl, i);
-    sl_handoff_give_bfd(&handoff, &packet, &counters);
+    sl_handoff_enqueue_bfd(&handoff, &packet, &counters);
     sl_handoff_drop_packets(&handoff);
-    EXPECT_EQ(sl_handoff_take_bfd(&handoff, dequeued, 1), 0u);
+    EXPECT_EQ(sl_handoff_dequeue_bfd(&handoff, dequeued, 1), 0u);
 }
 
 TEST_F(Handoff, DestroyFreesQueuedEntries)
@@ -182,11 +182,11 @@ TEST_F(Handoff, DestroyFreesQueuedEntries)
     sl_handoff other;
     sl_handoff_config config = {"other", 512, 1, URGENT, ORDINARY, PACKETS, UNCHECKED, BFD};
     ASSERT_EQ(sl_handoff_create(&other, &config), 0);
-    sl_input *input = sl_handoff_borrow(&other);
+    sl_input *input = sl_handoff_alloc_input(&other);
     input->urgent = false;
-    input = sl_handoff_give(&other, input, &counters);
-    sl_handoff_give_packet(&other, pool.allocate(), &counters);
-    sl_handoff_return(&other, input);
+    input = sl_handoff_enqueue(&other, input, &counters);
+    sl_handoff_enqueue_packet(&other, pool.allocate(), &counters);
+    sl_handoff_free_input(&other, input);
     sl_handoff_destroy(&other);
     ASSERT_EQ(sl_handoff_create(&other, &config), 0) << "names are free again";
     sl_handoff_destroy(&other);

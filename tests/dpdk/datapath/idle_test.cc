@@ -112,7 +112,7 @@ TEST_F(Idle, LongIdleSkipsSpinningAndWakesOnCommand)
     EXPECT_EQ(poll_empty(), 0u);
     EXPECT_EQ(poll_empty(), (uint64_t)SL_IDLE_WAIT_LONG_NS);
     for (int command = 0; command < 2; command++) {
-        sl_wake_call(&bell.wake);
+        sl_wake_signal(&bell.wake);
         EXPECT_LT(sleep_two_seconds(), 2000000000u);
     }
     close(doorbell.fd);

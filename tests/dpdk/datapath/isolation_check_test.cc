@@ -38,7 +38,7 @@ bool has(const std::vector<int> &all, const sl_endpoint *address)
 
 /* A stub of the engine functions that the check calls. */
 extern "C" {
-bool sl_engine_hears_nobody(const struct sl_engine *)
+bool sl_engine_all_peers_silent(const struct sl_engine *)
 {
     return current_link->peers_silent;
 }
@@ -50,7 +50,7 @@ uint32_t sl_engine_pick_members(struct sl_engine *, uint32_t, struct sl_endpoint
         out[picked] = at(current_link->members[picked]);
     return picked;
 }
-void sl_engine_note_others_down(struct sl_engine *, uint64_t)
+void sl_engine_report_peers_down(struct sl_engine *, uint64_t)
 {
     current_link->reports++;
 }
@@ -58,7 +58,7 @@ void sl_engine_note_others_down(struct sl_engine *, uint64_t)
 
 namespace
 {
-const sl_alone_way OPS = {[](sl_isolation_check *, bool are_members_known, sl_endpoint *out) {
+const sl_isolation_ops OPS = {[](sl_isolation_check *, bool are_members_known, sl_endpoint *out) {
                               current_link->are_members_known = are_members_known;
                               uint32_t count = 0;
                               for (int host : current_link->hosts)
@@ -88,9 +88,9 @@ class IsolationCheck : public testing::Test
     /* Send the probes and evaluate the replies after the timeout. */
     bool finds_others_down()
     {
-        EXPECT_FALSE(sl_isolation_check_look(&check, now_ns));
+        EXPECT_FALSE(sl_isolation_check_poll(&check, now_ns));
         now_ns += WAIT_NS;
-        return sl_isolation_check_look(&check, now_ns);
+        return sl_isolation_check_poll(&check, now_ns);
     }
     Link link;
     sl_isolation_check check = {};
@@ -109,14 +109,14 @@ TEST_F(IsolationCheck, PeersAreDownIfOnlyNonMemberReplies)
 TEST_F(IsolationCheck, EvaluatesOncePerRoundAfterTimeout)
 {
     link.responding = {9};
-    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns));
-    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + WAIT_NS - 1));
-    EXPECT_TRUE(sl_isolation_check_look(&check, now_ns + WAIT_NS));
-    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + 3 * WAIT_NS - 1));
+    EXPECT_FALSE(sl_isolation_check_poll(&check, now_ns));
+    EXPECT_FALSE(sl_isolation_check_poll(&check, now_ns + WAIT_NS - 1));
+    EXPECT_TRUE(sl_isolation_check_poll(&check, now_ns + WAIT_NS));
+    EXPECT_FALSE(sl_isolation_check_poll(&check, now_ns + 3 * WAIT_NS - 1));
     EXPECT_EQ(link.probed.size(), 3u);
-    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + 3 * WAIT_NS)) << "the next round";
+    EXPECT_FALSE(sl_isolation_check_poll(&check, now_ns + 3 * WAIT_NS)) << "the next round";
     EXPECT_EQ(link.probed.size(), 6u);
-    EXPECT_TRUE(sl_isolation_check_look(&check, now_ns + 4 * WAIT_NS));
+    EXPECT_TRUE(sl_isolation_check_poll(&check, now_ns + 4 * WAIT_NS));
 }
 
 TEST_F(IsolationCheck, InconclusiveIfMemberRepliesOrNoHostDoes)
@@ -165,13 +165,13 @@ TEST_F(IsolationCheck, TruncatedMemberListIsMarkedIncomplete)
 TEST_F(IsolationCheck, TrafficFromMemberResetsCheck)
 {
     link.responding = {9};
-    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns));
+    EXPECT_FALSE(sl_isolation_check_poll(&check, now_ns));
     link.peers_silent = false;
-    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + WAIT_NS));
+    EXPECT_FALSE(sl_isolation_check_poll(&check, now_ns + WAIT_NS));
     link.peers_silent = true;
-    EXPECT_FALSE(sl_isolation_check_look(&check, now_ns + WAIT_NS))
+    EXPECT_FALSE(sl_isolation_check_poll(&check, now_ns + WAIT_NS))
         << "the old answers do not count";
-    EXPECT_TRUE(sl_isolation_check_look(&check, now_ns + 2 * WAIT_NS));
+    EXPECT_TRUE(sl_isolation_check_poll(&check, now_ns + 2 * WAIT_NS));
 }
 
 TEST_F(IsolationCheck, SendsNoProbesWithoutEngine)

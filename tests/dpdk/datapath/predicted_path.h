@@ -5,7 +5,7 @@
 #include "lib/fastpath/stages.h"
 
 /* Returns whether the packet was answered. Otherwise the packet and the lane are unchanged. */
-static inline bool answer_if_predicted(struct sl_predicted *predicted, const struct sl_net *net,
+static inline bool reply_if_predicted(struct sl_predicted *predicted, const struct sl_net *net,
                                        struct rte_mbuf *m)
 {
     static struct sl_lane scratch; /* counts refused frames */
@@ -15,13 +15,13 @@ static inline bool answer_if_predicted(struct sl_predicted *predicted, const str
     struct sl_frame frame;
     if (sl_net_classify(net, m, &rx) != SL_NET_GOSSIP)
         return false;
-    sl_receiver_frame(&io, m, &rx);
+    sl_receiver_init_frame_io(&io, m, &rx);
     memset(&frame, 0, sizeof(frame));
     frame.io = &io;
     scratch.counters = &counters;
     sl_fast_admit(predicted->fast, &scratch, &frame, 1);
     sl_fast_open(predicted->fast, &scratch, predicted->now_ns, &frame, 1);
-    if (frame.verdict != SL_VERDICT_DONE || !sl_predicted_act(predicted, &frame))
+    if (frame.verdict != SL_VERDICT_DONE || !sl_predicted_try_reply(predicted, &frame))
         return false;
     sl_fast_seal(predicted->lane, &frame, 1);
     sl_net_reply(net, m, &rx, (uint16_t)io.length_bytes);

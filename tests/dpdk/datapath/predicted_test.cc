@@ -146,7 +146,7 @@ class Predicted : public FastTest
         std::copy(frame.begin(), frame.end(), rte_pktmbuf_mtod(&packet->m, uint8_t *));
         sl_endpoint to = is_v4 ? fast.self_v4 : fast.self_v6;
         to.port = (uint16_t)(PORT + draw(2));
-        sl_net_wrap(&peer_net, &packet->m, &to, &net.mac, 0);
+        sl_net_encapsulate(&peer_net, &packet->m, &to, &net.mac, 0);
         if (draw(50) == 0) // No UDP checksum.
             memset(rte_pktmbuf_mtod(&packet->m, uint8_t *) + (net.vlan_id ? 18 : 14) +
                        (is_v4 ? 26 : 46),
@@ -199,9 +199,9 @@ class Predicted : public FastTest
         if (sl_net_classify(&net, &packet->m, &rx) != SL_NET_GOSSIP)
             return false;
         sl_frame_io frame{};
-        sl_receiver_frame(&frame, &packet->m, &rx);
+        sl_receiver_init_frame_io(&frame, &packet->m, &rx);
         frame.to_engine = false;
-        if (sl_fast_frame(&fast, own_lane, now, &frame, input) != SL_VERDICT_ANSWER)
+        if (sl_fast_process_frame(&fast, own_lane, now, &frame, input) != SL_VERDICT_REPLY)
             return false;
         sl_net_reply(&net, &packet->m, &rx, (uint16_t)frame.length_bytes);
         return !frame.to_engine;
@@ -218,9 +218,9 @@ class Predicted : public FastTest
         sl_lane lane_before = lane, other_lane = lane;
         sl_counters before = counters, other_counters = counters;
         other_lane.counters = &other_counters;
-        sl_predicted_begin(&path, &fast, &lane, now);
-        bool was_predicted = answer_if_predicted(&path, &net, m);
-        sl_predicted_end(&path);
+        sl_predicted_begin_burst(&path, &fast, &lane, now);
+        bool was_predicted = reply_if_predicted(&path, &net, m);
+        sl_predicted_end_burst(&path);
         bool replied = run_full_pipeline(&other, &other_lane);
         other_lane.counters = &counters;
         if (was_predicted) {
@@ -279,16 +279,16 @@ class Predicted : public FastTest
         sl_counters other_counters = counters;
         other_lane.counters = &other_counters;
         unsigned replied = 0;
-        sl_predicted_begin(&path, &fast, &lane, now);
+        sl_predicted_begin_burst(&path, &fast, &lane, now);
         for (size_t at = 0; at < burst.size(); at++) {
-            if (!answer_if_predicted(&path, &net, &predicted[at].m))
+            if (!reply_if_predicted(&path, &net, &predicted[at].m))
                 continue;
             replied++;
             EXPECT_TRUE(run_full_pipeline(&other[at], &other_lane));
             EXPECT_EQ(predicted[at].bytes(), other[at].bytes());
         }
         other_lane.counters = &counters;
-        sl_predicted_end(&path);
+        sl_predicted_end_burst(&path);
         other_counters.pings_fastpath += replied;
         EXPECT_EQ(memcmp(&lane, &other_lane, sizeof(lane)), 0);
         EXPECT_EQ(memcmp(&counters, &other_counters, sizeof(counters)), 0);
@@ -375,7 +375,7 @@ class PredictedFar : public Predicted
     void SetUp() override
     {
         Predicted::SetUp();
-        ASSERT_TRUE(sl_view_is_far(view));
+        ASSERT_TRUE(sl_view_exceeds_cache(view));
         for (uint32_t i = 0; i < 40000; i++)
             add(random() | 1, word(1, SL_ALIVE), 1000 + i);
     }

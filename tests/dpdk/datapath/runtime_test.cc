@@ -71,7 +71,7 @@ class Runtime : public testing::TestWithParam<unsigned>
                               0};
         EXPECT_EQ(sl_command_submit(ring, &command), 0);
         EXPECT_TRUE(await([&] {
-            sl_command_deliver(ring);
+            sl_command_deliver_results(ring);
             return rc != 1;
         }));
         return rc;

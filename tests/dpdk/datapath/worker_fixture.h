@@ -54,7 +54,7 @@ class Worker : public testing::Test
         header.boot_salt = 1;
         header.counter = ++counter;
         header.probe = 77;
-        uint32_t bytes = sl_frame_records_at((uint8_t)type);
+        uint32_t bytes = sl_frame_records_offset((uint8_t)type);
         auto *at = (uint8_t *)rte_pktmbuf_append(m, (uint16_t)bytes);
         sl_header_write(at, &header);
         if (body)
@@ -71,7 +71,7 @@ class Worker : public testing::Test
     /* A datagram from the peer to the node. */
     void send(rte_mbuf *m)
     {
-        sl_net_wrap(&peer, m, &self, &node.net.mac, 0);
+        sl_net_encapsulate(&peer, m, &self, &node.net.mac, 0);
         inject(m);
     }
 
@@ -90,7 +90,7 @@ class Worker : public testing::Test
 
     void step_engine()
     {
-        sl_engine_loop_turn(&node.runtime.loop, now);
+        sl_engine_loop_poll(&node.runtime.loop, now);
         sl_transmitter_flush(&worker->transmitter);
         urcu_qsbr_quiescent_state();
     }

@@ -73,7 +73,7 @@ class UnknownSender : public Worker
         Bytes out = header(type);
         if (type < SL_FRAME_PING || type > SL_FRAME_PULL)
             return out;
-        out.resize(sl_frame_records_at((uint8_t)type));
+        out.resize(sl_frame_records_offset((uint8_t)type));
         sl_probe_body probe = {target,
                                type == SL_FRAME_ACK || type == SL_FRAME_NACK ? node.id() : PEER,
                                sl_word(1000, 0, SL_ALIVE)};
@@ -153,7 +153,7 @@ class UnknownSender : public Worker
         rte_mbuf *m = rte_pktmbuf_alloc(pool.get());
         if (!payload.empty())
             memcpy(rte_pktmbuf_append(m, (uint16_t)payload.size()), payload.data(), payload.size());
-        sl_net_wrap(&peer, m, &self, &node.net.mac, 0);
+        sl_net_encapsulate(&peer, m, &self, &node.net.mac, 0);
         return m;
     }
 

@@ -279,11 +279,11 @@ TEST_F(Worker, CommandsPerIterationAreBounded)
     sl_command command = {};
     command.run = [](sl_engine *, uint64_t, const void *, uint32_t) { return 0; };
     const uint64_t before = ring->finished;
-    for (int i = 0; i <= SL_TURN_COMMANDS_MAX; i++)
+    for (int i = 0; i <= SL_POLL_COMMANDS_MAX; i++)
         ASSERT_EQ(sl_command_submit(ring, &command), 0);
     now = sl_clock_now(node.runtime.loop.clock) + 60000 * MS; /* the time limit cannot expire */
     step_engine();
-    EXPECT_EQ(ring->finished - before, (uint64_t)SL_TURN_COMMANDS_MAX);
+    EXPECT_EQ(ring->finished - before, (uint64_t)SL_POLL_COMMANDS_MAX);
     drain_tx();
 }
 

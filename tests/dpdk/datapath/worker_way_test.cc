@@ -94,7 +94,7 @@ class WorkerPipeline : public Worker
         ASSERT_EQ(sl_header_read(at, m->data_len, &header), SL_WIRE_OK);
         header.sender_id = h.id;
         sl_header_write(at, &header);
-        sl_net_wrap(&h.net, m, &self, &node.net.mac, 0);
+        sl_net_encapsulate(&h.net, m, &self, &node.net.mac, 0);
         inject(m);
     }
 
@@ -330,7 +330,7 @@ TEST_F(WorkerPipeline, UnresolvedRelayIsCountedAndFreed)
     for (int i = 0; i < 200 && !all_freed; i++, now += 50 * MS) {
         step_engine();
         drain();
-        all_freed = sl_neighbors_unanswered(node.runtime.neighbors) >= 1 &&
+        all_freed = sl_neighbors_unresolved_drops(node.runtime.neighbors) >= 1 &&
                     rte_mempool_in_use_count(pool.get()) == 0;
     }
     EXPECT_TRUE(all_freed);

@@ -30,9 +30,9 @@ class Ping : public testing::TestWithParam<const char *>
     bool wait_for_reply(const sl_endpoint &at)
     {
         pollfd ready[2] = {{ping.v4_fd, POLLIN, 0}, {ping.v6_fd, POLLIN, 0}};
-        bool has_replied = sl_ping_has_answered(&ping, &at, 2);
+        bool has_replied = sl_ping_has_reply(&ping, &at, 2);
         while (!has_replied && poll(ready, 2, 10000) > 0)
-            has_replied = sl_ping_has_answered(&ping, &at, 2);
+            has_replied = sl_ping_has_reply(&ping, &at, 2);
         return has_replied;
     }
     sl_ping ping = {};
@@ -41,31 +41,31 @@ class Ping : public testing::TestWithParam<const char *>
 TEST_P(Ping, DetectsEchoReply)
 {
     const sl_endpoint local = endpoint(GetParam());
-    EXPECT_FALSE(sl_ping_has_answered(&ping, &local, 1)) << "nobody was asked";
-    sl_ping_ask(&ping, &local, 1);
+    EXPECT_FALSE(sl_ping_has_reply(&ping, &local, 1)) << "nobody was asked";
+    sl_ping_send(&ping, &local, 1);
     EXPECT_TRUE(wait_for_reply(local));
 }
 
 TEST_P(Ping, IgnoresReplyFromOtherHost)
 {
     const sl_endpoint local = endpoint(GetParam()), other = endpoint("192.0.2.7");
-    sl_ping_ask(&ping, &other, 1);
-    sl_ping_ask(&ping, &local, 1);
+    sl_ping_send(&ping, &other, 1);
+    sl_ping_send(&ping, &local, 1);
     EXPECT_TRUE(wait_for_reply(local));
-    EXPECT_FALSE(sl_ping_has_answered(&ping, &other, 2));
+    EXPECT_FALSE(sl_ping_has_reply(&ping, &other, 2));
 }
 
 TEST_P(Ping, IgnoresReplyToEarlierRequest)
 {
     const sl_endpoint local = endpoint(GetParam());
     pollfd ready[2] = {{ping.v4_fd, POLLIN, 0}, {ping.v6_fd, POLLIN, 0}};
-    sl_ping_ask(&ping, &local, 1);
+    sl_ping_send(&ping, &local, 1);
     ASSERT_EQ(poll(ready, 2, 10000), 1) << "nobody reads the answer yet";
     ping.v4_fd = ping.v6_fd = -1; /* Drop the next request. */
-    sl_ping_ask(&ping, &local, 2);
+    sl_ping_send(&ping, &local, 2);
     ping.v4_fd = ready[0].fd;
     ping.v6_fd = ready[1].fd;
-    EXPECT_FALSE(sl_ping_has_answered(&ping, &local, 3));
+    EXPECT_FALSE(sl_ping_has_reply(&ping, &local, 3));
 }
 
 /* The raw socket fallback, which also receives echo replies meant for other programs. */
@@ -95,12 +95,12 @@ TEST_P(PingRaw, IgnoresReplyToOtherProgram)
 {
     const sl_ping open = raw;
     raw.v4_fd = raw.v6_fd = -1;
-    sl_ping_ask(&raw, &local, 1); /* This request is dropped. */
+    sl_ping_send(&raw, &local, 1); /* This request is dropped. */
     raw.v4_fd = open.v4_fd;
     raw.v6_fd = open.v6_fd;
-    sl_ping_ask(&ping, &local, 1);
+    sl_ping_send(&ping, &local, 1);
     EXPECT_TRUE(wait_for_reply(local));
-    EXPECT_FALSE(sl_ping_has_answered(&raw, &local, 2));
+    EXPECT_FALSE(sl_ping_has_reply(&raw, &local, 2));
 }
 
 TEST_P(PingRaw, ForeignRepliesDoNotFillSocketBuffer)
@@ -109,11 +109,11 @@ TEST_P(PingRaw, ForeignRepliesDoNotFillSocketBuffer)
     setsockopt(raw.v4_fd, SOL_SOCKET, SO_RCVBUF, &min_bytes, sizeof(min_bytes));
     setsockopt(raw.v6_fd, SOL_SOCKET, SO_RCVBUF, &min_bytes, sizeof(min_bytes));
     for (int i = 0; i < 50; i++) {
-        sl_ping_ask(&ping, &local, 1);
+        sl_ping_send(&ping, &local, 1);
         ASSERT_TRUE(wait_for_reply(local));
     }
     std::swap(ping, raw);
-    sl_ping_ask(&ping, &local, 1);
+    sl_ping_send(&ping, &local, 1);
     EXPECT_TRUE(wait_for_reply(local));
 }
 
@@ -131,7 +131,7 @@ TEST(PingNetwork, OnlyLocalSubnetsAreOnLink)
     } cases[] = {{"127.9.9.9", true}, {"::1", true}, {"::2", false}, {"203.0.113.9", false}};
     for (const auto &one : cases) {
         const sl_endpoint at = endpoint(one.address);
-        EXPECT_EQ(sl_ping_link_of(&at) != 0, one.is_near) << one.address;
+        EXPECT_EQ(sl_ping_find_ifindex(&at) != 0, one.is_near) << one.address;
     }
 }
 } // namespace

@@ -82,7 +82,7 @@ TEST_F(Rss, HashMatchesSpecificationExample)
     load_reta(QUEUES);
     const uint8_t from[4] = {66, 9, 149, 187};
     sl_endpoint to = sl_endpoint_v4(from, 2794);
-    EXPECT_EQ(sl_rss_port(&rss, LOCAL_V4, &to, 0x51ccc178 % QUEUES), FIRST_PORT);
+    EXPECT_EQ(sl_rss_select_source_port(&rss, LOCAL_V4, &to, 0x51ccc178 % QUEUES), FIRST_PORT);
 }
 
 TEST_F(Rss, ReplyHashesToSendingQueue)
@@ -95,7 +95,7 @@ TEST_F(Rss, ReplyHashesToSendingQueue)
         for (uint16_t queue = 0; queue < QUEUES; queue++) {
             for (const auto &peer : peers) {
                 const uint8_t *local = sl_endpoint_is_v4(&peer) ? LOCAL_V4 : LOCAL_V6;
-                uint16_t port = sl_rss_port(&rss, local, &peer, queue);
+                uint16_t port = sl_rss_select_source_port(&rss, local, &peer, queue);
                 EXPECT_EQ(rx_queue(peer, local, port), queue);
                 EXPECT_LT(port - FIRST_PORT, SL_RSS_PORTS_PER_QUEUE * QUEUES);
             }
@@ -115,7 +115,7 @@ TEST_F(Rss, WrapUsesSelectedSourcePort)
     sl_endpoint to = sl_endpoint_v4(v4, 7947);
     for (uint8_t lane = 0; lane < QUEUES; lane++) {
         rte_mbuf *m = pool.allocate(std::vector<uint8_t>(60, 1));
-        sl_net_wrap(&net, m, &to, &net.mac, lane);
+        sl_net_encapsulate(&net, m, &to, &net.mac, lane);
         uint16_t port = sl_be16_load(rte_pktmbuf_mtod_offset(m, uint8_t *, 14 + 20));
         EXPECT_EQ(rx_queue(to, LOCAL_V4, port), lane);
         rte_pktmbuf_free(m);
@@ -126,7 +126,7 @@ TEST_F(Rss, UnmappedQueueFallsBackToLanePort)
 {
     load_reta(1);
     sl_endpoint to = sl_endpoint_v4(LOCAL_V4, 7947);
-    EXPECT_EQ(sl_rss_port(&rss, LOCAL_V4, &to, 3), FIRST_PORT + 3);
+    EXPECT_EQ(sl_rss_select_source_port(&rss, LOCAL_V4, &to, 3), FIRST_PORT + 3);
 }
 
 TEST_F(Rss, PortRangeStopsAt65535)

@@ -53,7 +53,7 @@ class UdpSocket : public testing::TestWithParam<bool>
         rte_mbuf *m = pool.allocate(payload);
         sl_endpoint to = GetParam() ? sl_endpoint_v6(net[1].v6.address, PORT + 1)
                                     : sl_endpoint_v4(net[1].v4.address, PORT + 1);
-        sl_net_wrap(&net[0], m, &to, &net[1].mac, 0);
+        sl_net_encapsulate(&net[0], m, &to, &net[1].mac, 0);
         return m;
     }
 
@@ -66,7 +66,7 @@ class UdpSocket : public testing::TestWithParam<bool>
     std::vector<rte_mbuf *> receive(uint16_t max_packets)
     {
         std::vector<rte_mbuf *> packets(max_packets);
-        pollfd bell = {sl_udp_socket_bell(socket[1]), POLLIN, 0};
+        pollfd bell = {sl_udp_socket_poll_fd(socket[1]), POLLIN, 0};
         EXPECT_EQ(poll(&bell, 1, 10000), 1) << "no datagram has come";
         packets.resize(sl_udp_socket_receive(socket[1], packets.data(), max_packets));
         return packets;
@@ -151,7 +151,7 @@ TEST_P(UdpSocket, IcmpErrorDoesNotKeepSocketReadable)
     rte_pktmbuf_free_bulk(sent, 3);
     rte_mbuf *none[1];
     EXPECT_EQ(sl_udp_socket_receive(socket[0], none, 1), 0);
-    pollfd bell = {sl_udp_socket_bell(socket[0]), POLLIN, 0};
+    pollfd bell = {sl_udp_socket_poll_fd(socket[0]), POLLIN, 0};
     EXPECT_EQ(poll(&bell, 1, 0), 0) << "the worker would never sleep again";
     for (rte_mbuf *m : receive(32))
         rte_pktmbuf_free(m);
@@ -181,7 +181,7 @@ unsigned send_to_silent_hosts(MbufPool &pool, unsigned count)
         const uint8_t silent[4] = {10, 77, 0, (uint8_t)(2 + i % 2)};
         const sl_endpoint to = sl_endpoint_v4(silent, PORT);
         rte_mbuf *m = pool.allocate(std::vector<uint8_t>(1200, 7));
-        sl_net_wrap(&net, m, &to, &net.mac, 0);
+        sl_net_encapsulate(&net, m, &to, &net.mac, 0);
         accepted += sl_udp_socket_send(socket, &m, 1);
         rte_pktmbuf_free(m);
     }

@@ -33,7 +33,7 @@ class AttachGuest : public Attach
     /* The engine asserts that its time never goes back. */
     void break_engine()
     {
-        sl_engine_note_stall(dpdk[0]->runtime.loop.engine, UINT64_MAX / 2, SL_STALL_LATE_STEP, 0);
+        sl_engine_report_stall(dpdk[0]->runtime.loop.engine, UINT64_MAX / 2, SL_STALL_LATE_STEP, 0);
     }
 
     bool has_failed_because(const char *words) const

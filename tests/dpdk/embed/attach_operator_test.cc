@@ -52,7 +52,7 @@ class AttachOperator : public AttachGuest, public testing::WithParamInterface<bo
     /* Returns 0 or the errno value from the error reply. `result` may be NULL. */
     int send_request(const char *request, json_t *arguments = nullptr, json_t **result = nullptr)
     {
-        EXPECT_EQ(sl_control_ask(&client, request, arguments, nullptr, result), 0);
+        EXPECT_EQ(sl_control_transact(&client, request, arguments, nullptr, result), 0);
         return client.refusal;
     }
 
@@ -60,7 +60,7 @@ class AttachOperator : public AttachGuest, public testing::WithParamInterface<bo
     {
         json_auto_t *result = nullptr;
         const int refusal = send_request("info", nullptr, &result);
-        sl_info_read(result, &info);
+        sl_info_from_json(result, &info);
         return refusal;
     }
 

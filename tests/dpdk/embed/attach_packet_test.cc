@@ -16,7 +16,7 @@ TEST_F(Attach, ReturnsApplicationPacketsInOrder)
         datagram(from_peer("10.0.0.9"), 1, 2, payload),
         datagram(from_peer("10.0.0.9"), 1, SL_UDP_PORT, payload),
         datagram(from_peer("fd00::9"), 1, SL_UDP_PORT, payload),
-        ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), "10.0.0.9")),
+        ethernet(BROADCAST_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), "10.0.0.9")),
         ethernet(MY_MAC, PEER_MAC, 0x88cc, Bytes(46)),
         tagged(MY_MAC, PEER_MAC, 7, 0x0800,
                packet(from_peer(MY_V4), udp(from_peer(MY_V4), 1, 2, payload))),
@@ -27,7 +27,7 @@ TEST_F(Attach, ReturnsApplicationPacketsInOrder)
         datagram(from_peer(MY_V4), 1, SL_UDP_PORT, payload),
         datagram(from_peer(MY_V4), 1, 80, payload),
         datagram(from_peer(MY_V6), 1, SL_UDP_PORT, payload),
-        ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4)),
+        ethernet(BROADCAST_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4)),
     };
     std::vector<rte_mbuf *> burst;
     for (unsigned i = 0; i < std::size(theirs); i++) {
@@ -126,7 +126,7 @@ TEST_F(Attach, SharedAddressConsumesOnlyGossip)
         datagram(from_peer(MY_V4), 1, 80, {1}),
         ethernet(MY_MAC, PEER_MAC, 0x0800, packet(from_peer(MY_V4, 1), icmp_echo(8, {1}))),
         ethernet(MY_MAC, PEER_MAC, 0x0800, packet(fragment, inner)),
-        ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4)),
+        ethernet(BROADCAST_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4)),
     };
     for (const Bytes &packet : theirs) {
         rte_mbuf *m = pool.allocate(packet);

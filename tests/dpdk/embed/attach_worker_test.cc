@@ -117,7 +117,7 @@ TEST_F(AttachTwoQueues, StopWithQueuedPacketsDoesNotLeak)
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 1), 0);
     ASSERT_EQ(sl_dpdk_begin(dpdk[0], 0), 0);
     const Bytes request = arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4);
-    rte_mbuf *m = pool.allocate(ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, request));
+    rte_mbuf *m = pool.allocate(ethernet(BROADCAST_MAC, PEER_MAC, 0x0806, request));
     ASSERT_EQ(sl_node_join(sl_dpdk_node(dpdk[0]), 0, &endpoint[1], 1), 0);
     sl_dpdk_poll(dpdk[0], 0); /* now a packet waits for the seed's MAC address */
     EXPECT_EQ(sl_dpdk_rx(dpdk[0], 1, &m, 1), 0);

@@ -21,7 +21,7 @@ class AddressGuard : public Neighbor
   protected:
     sl_address_state state()
     {
-        return sl_neighbors_address(table);
+        return sl_neighbors_address_state(table);
     }
 
     void restart()
@@ -43,7 +43,7 @@ class AddressGuard : public Neighbor
 
     static Bytes probe_v4(const Bytes &mac)
     {
-        return ethernet(EVERYBODY_MAC, mac, 0x0806, arp(1, mac, ZERO, ZERO_MAC, MY_V4));
+        return ethernet(BROADCAST_MAC, mac, 0x0806, arp(1, mac, ZERO, ZERO_MAC, MY_V4));
     }
 
     static Bytes probe_v6(const Bytes &mac)
@@ -60,7 +60,7 @@ class AddressGuard : public Neighbor
 
     static Bytes conflict_v4(const Bytes &mac)
     {
-        return ethernet(EVERYBODY_MAC, mac, 0x0806, arp(1, mac, MY_V4, ZERO_MAC, PEER_V4));
+        return ethernet(BROADCAST_MAC, mac, 0x0806, arp(1, mac, MY_V4, ZERO_MAC, PEER_V4));
     }
 
     static Bytes conflict_v6(const Bytes &mac)
@@ -80,7 +80,7 @@ class AddressGuard : public Neighbor
 TEST_F(AddressGuard, ProbesBothFamiliesThenAnnounces)
 {
     sl_neighbor_start(table, now);
-    EXPECT_EQ(state(), SL_ADDRESS_ASKING);
+    EXPECT_EQ(state(), SL_ADDRESS_PROBING);
     run(149 * MS);
     Frames expected;
     for (int i = 0; i < SL_ADDRESS_PROBES; i++)
@@ -101,7 +101,7 @@ TEST_F(AddressGuard, YieldsToExistingHolder)
         sl_neighbor_start(table, now);
         run(10 * MS);
         receive(reply);
-        EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
+        EXPECT_EQ(state(), SL_ADDRESS_DUPLICATE);
         ASSERT_EQ(conflicts.size(), 1u);
         EXPECT_EQ(memcmp(&conflicts[0].mac, PEER_MAC.data(), 6), 0);
         EXPECT_TRUE(conflicts[0].is_local);
@@ -119,9 +119,9 @@ TEST_F(AddressGuard, RetriesUntilAddressIsFree)
     for (int i = 0; i < 3; i++) {
         run(10 * MS);
         receive(reply_v4(PEER_MAC));
-        EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
+        EXPECT_EQ(state(), SL_ADDRESS_DUPLICATE);
         run(SL_ADDRESS_WAIT_NS);
-        EXPECT_EQ(state(), SL_ADDRESS_ASKING);
+        EXPECT_EQ(state(), SL_ADDRESS_PROBING);
     }
     EXPECT_EQ(conflicts.size(), 1u) << "reported once";
     drain_sent();
@@ -129,7 +129,7 @@ TEST_F(AddressGuard, RetriesUntilAddressIsFree)
     EXPECT_EQ(state(), SL_ADDRESS_HELD);
     EXPECT_EQ(announcements(), 1u);
     rte_ether_addr mac;
-    EXPECT_FALSE(sl_neighbors_rival(table, &mac)) << "the conflict is over";
+    EXPECT_FALSE(sl_neighbors_get_conflict(table, &mac)) << "the conflict is over";
 }
 
 TEST_F(AddressGuard, YieldsToLateReplyWithinFiveSeconds)
@@ -137,7 +137,7 @@ TEST_F(AddressGuard, YieldsToLateReplyWithinFiveSeconds)
     acquire_address();
     run(4 * S);
     receive(reply_v4(PEER_MAC));
-    EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
+    EXPECT_EQ(state(), SL_ADDRESS_DUPLICATE);
 }
 
 TEST_F(AddressGuard, KeepsAddressAfterFiveSeconds)
@@ -154,10 +154,10 @@ TEST_F(AddressGuard, LowerMacWinsSimultaneousProbes)
     run(10 * MS);
     receive(probe_v4(OTHER_MAC));
     receive(probe_v6(OTHER_MAC));
-    EXPECT_EQ(state(), memcmp(OTHER_MAC.data(), MY_MAC.data(), 6) < 0 ? SL_ADDRESS_TAKEN
-                                                                      : SL_ADDRESS_ASKING);
+    EXPECT_EQ(state(), memcmp(OTHER_MAC.data(), MY_MAC.data(), 6) < 0 ? SL_ADDRESS_DUPLICATE
+                                                                      : SL_ADDRESS_PROBING);
     receive(probe_v4(LOWER_MAC));
-    EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
+    EXPECT_EQ(state(), SL_ADDRESS_DUPLICATE);
 }
 
 TEST_F(AddressGuard, ConflictIsReportedOnceAndDefenseIsRateLimited)
@@ -173,10 +173,10 @@ TEST_F(AddressGuard, ConflictIsReportedOnceAndDefenseIsRateLimited)
     EXPECT_EQ(defenses, 3u);
     EXPECT_EQ(conflicts.size(), 1u);
     rte_ether_addr mac;
-    ASSERT_TRUE(sl_neighbors_rival(table, &mac));
+    ASSERT_TRUE(sl_neighbors_get_conflict(table, &mac));
     EXPECT_EQ(memcmp(&mac, OTHER_MAC.data(), 6), 0);
     run(60 * S);
-    EXPECT_FALSE(sl_neighbors_rival(table, &mac)) << "it is gone";
+    EXPECT_FALSE(sl_neighbors_get_conflict(table, &mac)) << "it is gone";
 }
 
 TEST_F(AddressGuard, ConflictReportsAreRateLimited)
@@ -205,8 +205,8 @@ TEST_F(AddressGuard, ProbeForUnspecifiedAddressIsNoConflict)
 {
     sl_neighbor_start(table, now);
     run(10 * MS);
-    receive(ethernet(EVERYBODY_MAC, LOWER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, ZERO_MAC, ZERO)));
-    EXPECT_EQ(state(), SL_ADDRESS_ASKING);
+    receive(ethernet(BROADCAST_MAC, LOWER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, ZERO_MAC, ZERO)));
+    EXPECT_EQ(state(), SL_ADDRESS_PROBING);
 }
 
 /* Switches track hosts with probes that are unicast or carry another host's MAC. */
@@ -215,7 +215,7 @@ TEST_F(AddressGuard, SwitchTrackingProbeIsNotConflict)
     const Bytes unicast =
         ethernet(MY_MAC, LOWER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, ZERO_MAC, MY_V4));
     const Bytes proxied =
-        ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, ZERO_MAC, MY_V4));
+        ethernet(BROADCAST_MAC, PEER_MAC, 0x0806, arp(1, LOWER_MAC, ZERO, ZERO_MAC, MY_V4));
     Ip ip = nd_ip("::", MY_V6);
     const Bytes unicast_v6 =
         ethernet(MY_MAC, LOWER_MAC, 0x86dd, ipv6(ip, nd(ip, 135, 0, MY_V6, 0, {})));
@@ -223,7 +223,7 @@ TEST_F(AddressGuard, SwitchTrackingProbeIsNotConflict)
     run(10 * MS);
     for (const Bytes &frame : {unicast, proxied, unicast_v6})
         receive(frame);
-    EXPECT_EQ(state(), SL_ADDRESS_ASKING);
+    EXPECT_EQ(state(), SL_ADDRESS_PROBING);
     run(140 * MS);
     drain_sent();
     receive(unicast);
@@ -264,7 +264,7 @@ TEST_F(AddressGuard, KernelLinkLocalTrafficIsNotConflict)
     sl_neighbor_start(table, now);
     run(10 * MS);
     receive(claim);
-    EXPECT_EQ(state(), SL_ADDRESS_ASKING);
+    EXPECT_EQ(state(), SL_ADDRESS_PROBING);
     run(10 * S);
     receive(request);
     EXPECT_TRUE(conflicts.empty());
@@ -294,9 +294,9 @@ TEST_F(AddressGuard, YieldsToAnnouncementFromClonedMac)
         sl_neighbor_start(table, now);
         run(10 * MS);
         receive(reply_v4(MY_MAC));
-        EXPECT_EQ(state(), SL_ADDRESS_ASKING) << "a switch answers in its hosts' names";
+        EXPECT_EQ(state(), SL_ADDRESS_PROBING) << "a switch answers in its hosts' names";
         receive(claim);
-        EXPECT_EQ(state(), SL_ADDRESS_TAKEN);
+        EXPECT_EQ(state(), SL_ADDRESS_DUPLICATE);
         EXPECT_EQ(conflicts.size(), 1u);
     }
 }

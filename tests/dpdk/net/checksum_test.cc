@@ -32,8 +32,8 @@ TEST(Sum, MatchesRfc1071AtEveryLength)
             for (auto &byte : bytes) /* all ones carry out of every addition */
                 byte = pattern == 0 ? 0xff : pattern == 1 ? random() % 2 * 0xff : random() & 0xff;
             uint16_t expected = sum_of_sixteen_bits(bytes);
-            EXPECT_EQ(sl_sum_fold(sl_sum(bytes.data(), (uint32_t)length)), expected) << length;
-            EXPECT_EQ(sl_sum_fold(sl_sum_fresh(bytes.data(), (uint32_t)length)), expected)
+            EXPECT_EQ(sl_cksum_fold(sl_cksum_raw(bytes.data(), (uint32_t)length)), expected) << length;
+            EXPECT_EQ(sl_cksum_fold(sl_cksum_after_write(bytes.data(), (uint32_t)length)), expected)
                 << length;
         }
     }
@@ -42,12 +42,12 @@ TEST(Sum, MatchesRfc1071AtEveryLength)
 TEST(Sum, IsOnesAgreesWithFold)
 {
     std::mt19937_64 random(1);
-    EXPECT_TRUE(sl_sum_is_ones(UINT64_MAX));
+    EXPECT_TRUE(sl_cksum_is_valid(UINT64_MAX));
     for (int i = 0; i < 1000; i++) {
         uint64_t sum = 1 + random() % (UINT64_MAX / 0xffff), ones = sum * 0xffff;
-        EXPECT_TRUE(sl_sum_is_ones(ones)) << ones;
-        EXPECT_EQ(sl_sum_fold(ones), 0xffff) << ones;
-        EXPECT_EQ(sl_sum_is_ones(sum), sl_sum_fold(sum) == 0xffff) << sum;
+        EXPECT_TRUE(sl_cksum_is_valid(ones)) << ones;
+        EXPECT_EQ(sl_cksum_fold(ones), 0xffff) << ones;
+        EXPECT_EQ(sl_cksum_is_valid(sum), sl_cksum_fold(sum) == 0xffff) << sum;
     }
 }
 

@@ -16,7 +16,7 @@ class Prefilter : public Net
     {
         rte_mbuf *m = pool.allocate(packet);
         rte_pktmbuf_trim(m, (uint16_t)missing);
-        const bool result = sl_net_is_mine(&net, m);
+        const bool result = sl_net_is_for_node(&net, m);
         rte_pktmbuf_free(m);
         return result;
     }
@@ -31,7 +31,7 @@ class Prefilter : public Net
 
     static Bytes arp_frame(const std::string &from, const std::string &to)
     {
-        return ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, from, Bytes(6), to));
+        return ethernet(BROADCAST_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, from, Bytes(6), to));
     }
 
     static Bytes gossip(Ip ip, unsigned port = PORT)
@@ -119,7 +119,7 @@ TEST_F(Prefilter, HandlesStrippedVlanTag)
         rte_mbuf *m = pool.allocate(packet);
         m->ol_flags |= RTE_MBUF_F_RX_VLAN | RTE_MBUF_F_RX_VLAN_STRIPPED;
         m->vlan_tci = (uint16_t)tci;
-        const bool result = sl_net_is_mine(&net, m);
+        const bool result = sl_net_is_for_node(&net, m);
         rte_pktmbuf_free(m);
         return result;
     };
@@ -141,7 +141,7 @@ TEST_F(Prefilter, MatchesPriorityTagWithoutVlan)
     const Bytes inner = packet(v4(), udp(v4(), PEER_PORT, PORT, PAYLOAD));
     const Bytes request = arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4);
     EXPECT_TRUE(matches(tagged(MY_MAC, PEER_MAC, 0xe000, 0x0800, inner)));
-    EXPECT_TRUE(matches(tagged(EVERYBODY_MAC, PEER_MAC, 0, 0x0806, request)));
+    EXPECT_TRUE(matches(tagged(BROADCAST_MAC, PEER_MAC, 0, 0x0806, request)));
     EXPECT_FALSE(matches(tagged(MY_MAC, PEER_MAC, 0xe007, 0x0800, inner)));
     EXPECT_FALSE(matches(tagged(MY_MAC, PEER_MAC, 0, 0x0800, inner), 8 + PAYLOAD.size() + 1));
 }

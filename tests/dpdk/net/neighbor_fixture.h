@@ -54,7 +54,7 @@ class Neighbor : public testing::Test
     {
         rte_mbuf *m = pool.allocate(frame);
         sl_net_rx rx = {};
-        ASSERT_EQ(sl_net_classify(&net, m, &rx), SL_NET_NEIGHBOUR);
+        ASSERT_EQ(sl_net_classify(&net, m, &rx), SL_NET_NEIGHBOR);
         sl_neighbor_input(table, m, &rx.l3, now);
     }
 
@@ -81,7 +81,7 @@ class Neighbor : public testing::Test
         return ip;
     }
 
-    Bytes arp_request(const std::string &target, const Bytes &to_mac = EVERYBODY_MAC)
+    Bytes arp_request(const std::string &target, const Bytes &to_mac = BROADCAST_MAC)
     {
         return ethernet(to_mac, MY_MAC, 0x0806, arp(1, MY_MAC, MY_V4, Bytes(6), target));
     }

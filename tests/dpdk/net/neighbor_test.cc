@@ -71,18 +71,18 @@ TEST_F(Neighbor, RecordsLastConfirmationTime)
 
 TEST_F(Neighbor, TracksMostRecentBystanders)
 {
-    uint8_t hosts[SL_BYSTANDERS_MAX][16];
+    uint8_t hosts[SL_SEEN_HOSTS_MAX][16];
     EXPECT_TRUE(send(PEER_V4));
     receive_arp(1, PEER_MAC, PEER_V4);
     receive_arp(1, OTHER_MAC, "0.0.0.0");
-    EXPECT_EQ(sl_neighbors_bystanders(table, hosts), 0u);
+    EXPECT_EQ(sl_neighbors_list_seen_hosts(table, hosts), 0u);
     receive_arp(1, OTHER_MAC, "10.0.0.9");
     receive_arp(1, OTHER_MAC, "10.0.0.9");
-    ASSERT_EQ(sl_neighbors_bystanders(table, hosts), 1u);
+    ASSERT_EQ(sl_neighbors_list_seen_hosts(table, hosts), 1u);
     EXPECT_EQ(memcmp(hosts[0], hop("10.0.0.9").data(), 16), 0);
-    for (int i = 0; i < SL_BYSTANDERS_MAX; i++)
+    for (int i = 0; i < SL_SEEN_HOSTS_MAX; i++)
         receive_arp(1, OTHER_MAC, "10.0.0.2" + std::to_string(i));
-    ASSERT_EQ(sl_neighbors_bystanders(table, hosts), (uint32_t)SL_BYSTANDERS_MAX);
+    ASSERT_EQ(sl_neighbors_list_seen_hosts(table, hosts), (uint32_t)SL_SEEN_HOSTS_MAX);
     for (auto &host : hosts)
         EXPECT_NE(memcmp(host, hop("10.0.0.9").data(), 16), 0);
 }
@@ -112,7 +112,7 @@ TEST_F(Neighbor, RetriesThenDropsAndCounts)
     EXPECT_TRUE(send(PEER_V4));
     run(5 * S);
     EXPECT_EQ(drain_sent(), Frames(4, arp_request(PEER_V4)));
-    EXPECT_EQ(sl_neighbors_unanswered(table), 1u);
+    EXPECT_EQ(sl_neighbors_unresolved_drops(table), 1u);
     EXPECT_EQ(sl_neighbor_tick(table, now), UINT64_MAX) << "nothing left to do";
     EXPECT_TRUE(send(PEER_V4)) << "a later packet starts over";
     EXPECT_EQ(drain_sent(), Frames{arp_request(PEER_V4)});
@@ -144,12 +144,12 @@ TEST_F(Neighbor, RepliesToArpWithoutCreatingEntry)
 TEST_F(Neighbor, ArpCarriesVlanTag)
 {
     net.vlan_id = 5;
-    receive(tagged(EVERYBODY_MAC, PEER_MAC, 5, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4)) +
+    receive(tagged(BROADCAST_MAC, PEER_MAC, 5, 0x0806, arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4)) +
             Bytes(14, 0));
     EXPECT_EQ(drain_sent(), Frames{tagged(PEER_MAC, MY_MAC, 5, 0x0806,
                                           arp(2, MY_MAC, MY_V4, PEER_MAC, PEER_V4))});
     EXPECT_TRUE(send(PEER_V4));
-    EXPECT_EQ(drain_sent(), Frames{tagged(EVERYBODY_MAC, MY_MAC, 6 << 13 | 5, 0x0806,
+    EXPECT_EQ(drain_sent(), Frames{tagged(BROADCAST_MAC, MY_MAC, 6 << 13 | 5, 0x0806,
                                           arp(1, MY_MAC, MY_V4, Bytes(6), PEER_V4))});
 }
 
@@ -362,7 +362,7 @@ TEST_F(Neighbor, EvictsFewEntriesAtNominalCapacity)
     net.v4.prefix_bits = 8;
     for (unsigned i = 0; i < SL_NEIGHBORS_MAX; i++)
         ASSERT_TRUE(send("10.1." + std::to_string(i / 256) + "." + std::to_string(i % 256)));
-    EXPECT_LT(sl_neighbors_unanswered(table), SL_NEIGHBORS_MAX / 20) << "full buckets are rare";
+    EXPECT_LT(sl_neighbors_unresolved_drops(table), SL_NEIGHBORS_MAX / 20) << "full buckets are rare";
     sl_neighbors_destroy(table); /* with thousands of packets held */
     table = nullptr;
 }

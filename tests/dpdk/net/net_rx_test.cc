@@ -222,7 +222,7 @@ TEST_F(Net, DropsForeignDestinationMac)
     for (const Ip &ip : {v4(), v6()}) {
         Bytes body = packet(ip, udp(ip, PEER_PORT, PORT, PAYLOAD));
         expect_drop(ethernet(PEER_MAC, PEER_MAC, ether_type(ip), body), SL_DROP_IP_NOT_LOCAL);
-        expect_drop(ethernet(EVERYBODY_MAC, PEER_MAC, ether_type(ip), body), SL_DROP_IP_NOT_LOCAL);
+        expect_drop(ethernet(BROADCAST_MAC, PEER_MAC, ether_type(ip), body), SL_DROP_IP_NOT_LOCAL);
     }
 }
 
@@ -230,7 +230,7 @@ TEST_F(Net, DropsUnconfiguredFamily)
 {
     net.v4.set = false;
     expect_drop(datagram(v4(), PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
-    expect_drop(ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, MY_MAC, MY_V4)),
+    expect_drop(ethernet(BROADCAST_MAC, PEER_MAC, 0x0806, arp(1, PEER_MAC, PEER_V4, MY_MAC, MY_V4)),
                 SL_DROP_IP_NOT_LOCAL);
     net.v6.set = false;
     expect_drop(datagram(v6(), PEER_PORT, PORT, PAYLOAD), SL_DROP_IP_NOT_LOCAL);
@@ -250,7 +250,7 @@ TEST_F(Net, DropsMartianSources)
     }
     expect_drop(datagram(v4(), 0, PORT, PAYLOAD), SL_DROP_IP_MALFORMED);
     Ip ip = v4();
-    expect_drop(ethernet(MY_MAC, EVERYBODY_MAC, 0x0800, packet(ip, udp(ip, PEER_PORT, PORT, {}))),
+    expect_drop(ethernet(MY_MAC, BROADCAST_MAC, 0x0800, packet(ip, udp(ip, PEER_PORT, PORT, {}))),
                 SL_DROP_L2_MALFORMED);
 }
 
@@ -350,10 +350,10 @@ TEST_F(Net, ChainedMbufsAreDropped)
 
 TEST_F(Net, ClassifiesLocalAndGratuitousArp)
 {
-    auto frame = [](const Bytes &body) { return ethernet(EVERYBODY_MAC, PEER_MAC, 0x0806, body); };
-    EXPECT_EQ(classify(frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4))), SL_NET_NEIGHBOUR);
-    EXPECT_EQ(classify(frame(arp(2, PEER_MAC, PEER_V4, MY_MAC, MY_V4))), SL_NET_NEIGHBOUR);
-    EXPECT_EQ(classify(frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), PEER_V4))), SL_NET_NEIGHBOUR);
+    auto frame = [](const Bytes &body) { return ethernet(BROADCAST_MAC, PEER_MAC, 0x0806, body); };
+    EXPECT_EQ(classify(frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4))), SL_NET_NEIGHBOR);
+    EXPECT_EQ(classify(frame(arp(2, PEER_MAC, PEER_V4, MY_MAC, MY_V4))), SL_NET_NEIGHBOR);
+    EXPECT_EQ(classify(frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), PEER_V4))), SL_NET_NEIGHBOR);
     expect_drop(frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), "10.0.0.3")), SL_DROP_IP_NOT_LOCAL);
 
     Bytes good = frame(arp(1, PEER_MAC, PEER_V4, Bytes(6), MY_V4));
@@ -376,11 +376,11 @@ TEST_F(Net, ClassifiesAndValidatesNeighborDiscovery)
         ip.to = to;
         return ethernet(mac, PEER_MAC, 0x86dd, ipv6(ip, nd(ip, type, 0, target, 1, PEER_MAC)));
     };
-    EXPECT_EQ(classify(frame("ff02::1:ff00:1", group_mac, 135, MY_V6)), SL_NET_NEIGHBOUR);
-    EXPECT_EQ(classify(frame("ff02::1:ff00:1", group_mac, 135, MY_LINK_LOCAL)), SL_NET_NEIGHBOUR);
-    EXPECT_EQ(classify(frame(MY_V6, MY_MAC, 135, MY_V6)), SL_NET_NEIGHBOUR);
-    EXPECT_EQ(classify(frame(MY_LINK_LOCAL, MY_MAC, 136, PEER_V6)), SL_NET_NEIGHBOUR);
-    EXPECT_EQ(classify(frame("ff02::1", {0x33, 0x33, 0, 0, 0, 1}, 136, PEER_V6)), SL_NET_NEIGHBOUR);
+    EXPECT_EQ(classify(frame("ff02::1:ff00:1", group_mac, 135, MY_V6)), SL_NET_NEIGHBOR);
+    EXPECT_EQ(classify(frame("ff02::1:ff00:1", group_mac, 135, MY_LINK_LOCAL)), SL_NET_NEIGHBOR);
+    EXPECT_EQ(classify(frame(MY_V6, MY_MAC, 135, MY_V6)), SL_NET_NEIGHBOR);
+    EXPECT_EQ(classify(frame(MY_LINK_LOCAL, MY_MAC, 136, PEER_V6)), SL_NET_NEIGHBOR);
+    EXPECT_EQ(classify(frame("ff02::1", {0x33, 0x33, 0, 0, 0, 1}, 136, PEER_V6)), SL_NET_NEIGHBOR);
     expect_drop(frame("ff02::1:ff00:1", group_mac, 135, "fd00::f:0:1"), SL_DROP_IP_NOT_LOCAL);
     expect_drop(frame("ff02::1:ff00:9", group_mac, 135, MY_V6), SL_DROP_IP_NOT_LOCAL);
 

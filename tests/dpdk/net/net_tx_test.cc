@@ -121,7 +121,7 @@ class Wrap : public Reply
         sl_endpoint e = endpoint(to, PEER_PORT);
         rte_ether_addr mac;
         memcpy(&mac, PEER_MAC.data(), 6);
-        sl_net_wrap(&net, m, &e, &mac, lane);
+        sl_net_encapsulate(&net, m, &e, &mac, lane);
         EXPECT_EQ(m->pkt_len, m->data_len);
         Bytes out = mbuf_bytes(m);
         rte_pktmbuf_free(m);
@@ -157,13 +157,13 @@ TEST_F(Wrap, UnwrappedFrameCanBeForwarded)
         tagged(MY_MAC, PEER_MAC, 5, 0x0800, packet(ip, udp(ip, PEER_PORT, PORT, PAYLOAD))));
     m->ol_flags = RTE_MBUF_F_RX_L4_CKSUM_GOOD;
     ASSERT_EQ(sl_net_classify(&net, m, &rx), SL_NET_GOSSIP);
-    sl_net_unwrap(m, &rx, 4);
+    sl_net_decapsulate(m, &rx, 4);
     EXPECT_EQ(mbuf_bytes(m), Bytes(PAYLOAD.begin(), PAYLOAD.begin() + 4));
     EXPECT_EQ(m->ol_flags, 0u);
     sl_endpoint to = endpoint("fd00::77", 1234);
     rte_ether_addr mac;
     memcpy(&mac, PEER_MAC.data(), 6);
-    sl_net_wrap(&net, m, &to, &mac, 0); /* the longest headers fit where shorter ones were */
+    sl_net_encapsulate(&net, m, &to, &mac, 0); /* the longest headers fit where shorter ones were */
     Ip out = reply_ip("fd00::77");
     EXPECT_EQ(
         mbuf_bytes(m),

@@ -12,8 +12,8 @@ namespace
 bool gets_red_zones(void *memory)
 {
     sl_arena arena = {static_cast<uint8_t *>(memory), 4096, 0};
-    sl_arena_take(&arena, 1, 10);
-    return __asan_address_is_poisoned(static_cast<char *>(sl_arena_take(&arena, 1, 10)) + 10);
+    sl_arena_alloc(&arena, 1, 10);
+    return __asan_address_is_poisoned(static_cast<char *>(sl_arena_alloc(&arena, 1, 10)) + 10);
 }
 
 // Red zones in a mapping would outlast it. The kernel puts the large block right below the mapping.

@@ -82,7 +82,7 @@ TEST(Hash, ItemHashTellsIdAndIncarnationApart)
     struct sl_cluster c = sl_cluster_from_name("north");
     EXPECT_NE(sl_item_hash(&c, 1, 2), sl_item_hash(&c, 2, 1));
     EXPECT_NE(sl_item_hash(&c, 1, 2), sl_item_hash(&c, 1, 3));
-    EXPECT_EQ(sl_item_hash_change(&c, 1, 2, 3), sl_item_hash(&c, 1, 3) - sl_item_hash(&c, 1, 2));
+    EXPECT_EQ(sl_item_hash_delta(&c, 1, 2, 3), sl_item_hash(&c, 1, 3) - sl_item_hash(&c, 1, 2));
 }
 
 TEST(Hash, CraftedMemberNameDoesNotCollideWithItemId)

@@ -32,5 +32,5 @@ TEST(Meter, ExpiresSamplesOlderThanWindow)
     sl_meter meter = {};
     sl_meter_add(&meter, 1000000000ull, 700);
     EXPECT_EQ(sl_meter_sum(&meter, 1900000000ull), 700u);
-    EXPECT_EQ(sl_meter_sum(&meter, 1000000000ull + 21 * SL_METER_PART_NS), 0u);
+    EXPECT_EQ(sl_meter_sum(&meter, 1000000000ull + 21 * SL_METER_INTERVAL_NS), 0u);
 }

@@ -28,7 +28,7 @@ std::unique_ptr<struct sl_node_stats> make_distinct_stats()
 
 template <class Fn> void for_each_metric(const struct sl_node_stats &stats, Fn fn)
 {
-    sl_metrics_show(
+    sl_metrics_foreach(
         &stats,
         [](void *context, const struct sl_metric *metric) {
             (*static_cast<Fn *>(context))(*metric);
@@ -89,7 +89,7 @@ TEST(Metrics, EveryMetricRoundTripsThroughJson)
     for_each_metric(*make_distinct_stats(), [](const struct sl_metric &metric) {
         struct sl_control_metric out;
         json_auto_t *json = sl_metric_json(&metric);
-        EXPECT_EQ(sl_metric_read(json, &out), 0) << metric.name;
+        EXPECT_EQ(sl_metric_from_json(json, &out), 0) << metric.name;
         EXPECT_STREQ(out.name, metric.name);
         EXPECT_STREQ(out.unit, metric.unit);
         EXPECT_STREQ(out.label, metric.label);

@@ -43,7 +43,7 @@ TEST(Word, RefutationOfAcceptedWordIsValidWithinOneSecond)
 {
     const uint64_t epoch = SL_GENERATION_EPOCH_S;
     for (uint64_t wall_s : {(uint64_t)0, epoch - 1, epoch, epoch + 1, epoch + 1000000000}) {
-        uint64_t max = sl_word_most(wall_s), generation = sl_word_generation(max);
+        uint64_t max = sl_word_max_acceptable(wall_s), generation = sl_word_generation(max);
         EXPECT_GT(generation, wall_s);
         for (uint64_t g : {generation - 1, generation})
             for (uint32_t refutations : {0u, 1u, SL_REFUTATION_MAX - 1, SL_REFUTATION_MAX})
@@ -51,12 +51,12 @@ TEST(Word, RefutationOfAcceptedWordIsValidWithinOneSecond)
                     uint64_t word = sl_word(g, refutations, status);
                     EXPECT_LE(word, max);
                     EXPECT_LE(sl_word_refute(word),
-                              sl_word_most(wall_s < epoch ? epoch + 1 : wall_s + 1));
+                              sl_word_max_acceptable(wall_s < epoch ? epoch + 1 : wall_s + 1));
                     EXPECT_TRUE(sl_word_is_acceptable(sl_word_refute(word)));
                 }
         EXPECT_GT(sl_word(generation + 1, 0, SL_ALIVE), max);
     }
-    EXPECT_LE(sl_word_generation(sl_word_most(UINT64_MAX)), SL_GENERATION_MAX);
+    EXPECT_LE(sl_word_generation(sl_word_max_acceptable(UINT64_MAX)), SL_GENERATION_MAX);
 }
 
 TEST(Word, AcceptanceToleratesDecadesOfClockSkew)
@@ -64,7 +64,7 @@ TEST(Word, AcceptanceToleratesDecadesOfClockSkew)
     const uint64_t now_s = 1800000000;
     for (uint64_t clock_s : {(uint64_t)0, now_s - 600000000, now_s, now_s + 600000000})
         for (uint64_t born_s : {now_s, now_s + 600000000})
-            EXPECT_LE(sl_word(born_s, 9, SL_SUSPECT), sl_word_most(clock_s));
+            EXPECT_LE(sl_word(born_s, 9, SL_SUSPECT), sl_word_max_acceptable(clock_s));
 }
 
 TEST(Word, AccusationIsAcceptableOnlyIfRefutable)

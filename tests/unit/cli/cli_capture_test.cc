@@ -89,7 +89,7 @@ class CliCapture : public Cli
 
 TEST_F(CliCapture, WritesPacketsUntilInterrupted)
 {
-    fake_.packets = {packet_with(vector_on_page("ping")), packet_with(vector_on_page("ack"))};
+    fake_.packets = {packet_with(read_spec_vector("ping")), packet_with(read_spec_vector("ack"))};
     serve();
     ASSERT_EQ(capture({}), 0) << err_;
     EXPECT_EQ(packets_in(read_file(file_)), fake_.packets);
@@ -102,7 +102,7 @@ TEST_F(CliCapture, WritesPacketsUntilInterrupted)
 
 TEST_F(CliCapture, SigtermExitsCleanly)
 {
-    fake_.packets = {packet_with(vector_on_page("ping"))};
+    fake_.packets = {packet_with(read_spec_vector("ping"))};
     serve();
     EXPECT_EQ(capture({}, SIGTERM), 0);
     EXPECT_NE(err_.find(": 1 packets\n"), std::string::npos) << err_;
@@ -110,7 +110,7 @@ TEST_F(CliCapture, SigtermExitsCleanly)
 
 TEST_F(CliCapture, FlushesPacketsToPipeImmediately)
 {
-    fake_.packets = {packet_with(vector_on_page("ping"))};
+    fake_.packets = {packet_with(read_spec_vector("ping"))};
     serve();
     start({"--socket", path_, "capture"});
     std::string all;
@@ -131,7 +131,7 @@ TEST_F(CliCapture, StopsAfterDuration)
 
 TEST_F(CliCapture, ReportsDroppedPackets)
 {
-    fake_.packets = {packet_with(vector_on_page("ping")), packet_with(vector_on_page("ack"))};
+    fake_.packets = {packet_with(read_spec_vector("ping")), packet_with(read_spec_vector("ack"))};
     fake_.packets_lost = 3;
     serve();
     ASSERT_EQ(capture({}), 0) << err_;
@@ -140,7 +140,7 @@ TEST_F(CliCapture, ReportsDroppedPackets)
 
 TEST_F(CliCapture, FailsImmediatelyOnFullDisk)
 {
-    fake_.packets = {packet_with(vector_on_page("ping"))};
+    fake_.packets = {packet_with(read_spec_vector("ping"))};
     serve();
     EXPECT_EQ(run({"capture", "--output", "/dev/full"}), 1);
     EXPECT_NE(err_.find("cannot write to /dev/full: No space left on device"), std::string::npos)
@@ -155,7 +155,7 @@ TEST_F(CliCapture, OpensSealedFramesWithTheKeyFile)
         keys += {digits[(size_t)i / 16], digits[(size_t)i % 16]};
     std::string key_file = dir_.write("keys", keys);
     chmod(key_file.c_str(), 0600);
-    const Bytes sealed = vector_on_page("sealed"), clear = vector_on_page("ping");
+    const Bytes sealed = read_spec_vector("sealed"), clear = read_spec_vector("ping");
     fake_.packets = {packet_with(sealed)};
     serve();
     ASSERT_EQ(capture({"--decrypt=" + key_file}), 0) << err_;
@@ -169,7 +169,7 @@ TEST_F(CliCapture, ReportsUndecryptedPackets)
 {
     std::string key_file = dir_.file("keys");
     ASSERT_EQ(run({"keygen", key_file}), 0) << err_;
-    fake_.packets = {packet_with(vector_on_page("sealed"))};
+    fake_.packets = {packet_with(read_spec_vector("sealed"))};
     serve();
     ASSERT_EQ(capture({"--decrypt=" + key_file}), 0) << err_;
     EXPECT_EQ(packets_in(read_file(file_)), fake_.packets);

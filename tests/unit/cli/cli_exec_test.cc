@@ -125,7 +125,7 @@ TEST_F(CliExec, ResyncFollowsStartJoinAndMissedEvents)
     await_lines(log, lines += "dead 0\n");
     fake_.add_event(SL_EVENT_SELF_JOINED, "n1");
     await_lines(log, lines += "joined 0\nresync 0\n");
-    fake_.forget_event();
+    fake_.skip_event();
     fake_.add_event(SL_EVENT_MEMBER_ALIVE, "n2");
     await_lines(log, lines += "alive 1\nresync 0\n");
     kill(pid_, SIGTERM);

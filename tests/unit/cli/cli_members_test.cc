@@ -172,13 +172,13 @@ TEST_F(Cli, MembersCanBeFilteredByTags)
 TEST_F(Cli, MembersTagFilterMatchesTruncatedTags)
 {
     for (const char *name : {"a", "b", "c", "d"}) {
-        fake_.add_member(name, SL_ALIVE, FakeSoft::owner_id(name));
+        fake_.add_member(name, SL_ALIVE, FakeKv::owner_id(name));
         fake_.members.back().tags_truncated = strcmp(name, "d") != 0;
         snprintf(fake_.members.back().tags, SL_TAGS_BYTES_MAX, "note=long");
     }
-    fake_.soft.change(FakeSoft::item("a", "tag/role", "cache"));
-    fake_.soft.change(FakeSoft::item("b", "tag/role", "edge"));
-    fake_.soft.change(FakeSoft::item("c", "tag/roles", "cache"));
+    fake_.soft.change(FakeKv::item("a", "tag/role", "cache"));
+    fake_.soft.change(FakeKv::item("b", "tag/role", "edge"));
+    fake_.soft.change(FakeKv::item("c", "tag/roles", "cache"));
     serve();
     for (const auto &[tag, expected] : std::vector<std::pair<std::string, std::string>>{
              {"role=cache", "a\n"}, {"role", "a\nb\n"}, {"note=l*", "a\nb\nc\nd\n"}, {"rol", ""}}) {

@@ -17,8 +17,8 @@ class CliState : public Cli
     void SetUp() override
     {
         Cli::SetUp();
-        fake_.add_owner("me");
-        fake_.add_owner("other", SL_DEAD);
+        fake_.add_originator("me");
+        fake_.add_originator("other", SL_DEAD);
     }
     std::string written(size_t index)
     {
@@ -33,9 +33,9 @@ const std::string kBinary("\0\xff\x1b", 3);
 
 TEST_F(CliState, GetPrintsValueVerbatim)
 {
-    fake_.soft.change(FakeSoft::item("me", "load", -42));
-    fake_.soft.change(FakeSoft::item("other", "motd", "a\tb\\\nc"));
-    fake_.soft.change(FakeSoft::item("me", "key", kBinary));
+    fake_.soft.change(FakeKv::item("me", "load", -42));
+    fake_.soft.change(FakeKv::item("other", "motd", "a\tb\\\nc"));
+    fake_.soft.change(FakeKv::item("me", "key", kBinary));
     serve();
     ASSERT_EQ(run({"kv", "get", "load"}), 0) << err_;
     EXPECT_EQ(out_, "-42\n");
@@ -54,7 +54,7 @@ TEST_F(CliState, GetPrintsValueVerbatim)
 
 TEST_F(CliState, GetWarnsIfOriginatorIsDead)
 {
-    struct sl_soft_item orphan = FakeSoft::item("other", "load", 7);
+    struct sl_soft_item orphan = FakeKv::item("other", "load", 7);
     orphan.is_orphan = true;
     fake_.soft.change(orphan);
     serve();
@@ -96,10 +96,10 @@ TEST_F(CliState, GetReportsUnknownKeyOrMember)
 
 TEST_F(CliState, GetRefusesUnsafeValueOnTerminal)
 {
-    fake_.soft.change(FakeSoft::item("me", "hides",
+    fake_.soft.change(FakeKv::item("me", "hides",
                                      "a\xe2\x80\xae"
                                      "b"));
-    fake_.soft.change(FakeSoft::item("me", "plain",
+    fake_.soft.change(FakeKv::item("me", "plain",
                                      "k\xc3\xbc"
                                      "che"));
     serve();
@@ -124,9 +124,9 @@ TEST_F(CliState, GetRefusesUnsafeValueOnTerminal)
 
 TEST_F(CliState, ValuesAsJsonKeepTheirType)
 {
-    fake_.soft.change(FakeSoft::item("me", "load", INT64_MIN));
-    fake_.soft.change(FakeSoft::item("me", "name", std::string(SL_VALUE_BYTES_MAX, 'v')));
-    fake_.soft.change(FakeSoft::item("me", "key", kBinary));
+    fake_.soft.change(FakeKv::item("me", "load", INT64_MIN));
+    fake_.soft.change(FakeKv::item("me", "name", std::string(SL_VALUE_BYTES_MAX, 'v')));
+    fake_.soft.change(FakeKv::item("me", "key", kBinary));
     serve();
     ASSERT_EQ(run({"kv", "get", "load", "--json"}), 0) << err_;
     Json item = parse(out_);
@@ -280,14 +280,14 @@ TEST_F(CliState, WriteErrorsSuggestFix)
 
 TEST_F(CliState, ListSortsByMemberAndKey)
 {
-    struct sl_soft_item orphan = FakeSoft::item("other", "load", 7);
+    struct sl_soft_item orphan = FakeKv::item("other", "load", 7);
     orphan.is_orphan = true;
     fake_.soft.change(orphan);
-    fake_.soft.change(FakeSoft::item("me", "load", 42));
-    struct sl_soft_item expires = FakeSoft::item("me", "depth", "\033[1m");
+    fake_.soft.change(FakeKv::item("me", "load", 42));
+    struct sl_soft_item expires = FakeKv::item("me", "depth", "\033[1m");
     expires.left_ns = 90500000000;
     fake_.soft.change(expires);
-    fake_.soft.change(FakeSoft::item("me", "key", kBinary));
+    fake_.soft.change(FakeKv::item("me", "key", kBinary));
     serve();
     ASSERT_EQ(run({"kv", "list"}), 0) << err_;
     const std::pair<std::string, std::string> lines[] = {
@@ -312,7 +312,7 @@ TEST_F(CliState, ListSortsByMemberAndKey)
 
 TEST_F(CliState, LongValuesAreTruncatedInTableButNotJson)
 {
-    fake_.soft.change(FakeSoft::item("me", "long", std::string(SL_VALUE_BYTES_MAX, 'v')));
+    fake_.soft.change(FakeKv::item("me", "long", std::string(SL_VALUE_BYTES_MAX, 'v')));
     serve();
     ASSERT_EQ(run({"kv", "list"}), 0) << err_;
     EXPECT_NE(out_.find("  " + std::string(63, 'v') + "\xe2\x80\xa6\n"), std::string::npos) << out_;
@@ -322,8 +322,8 @@ TEST_F(CliState, LongValuesAreTruncatedInTableButNotJson)
 
 TEST_F(CliState, InternalKeysAreHiddenUnlessRequested)
 {
-    fake_.soft.change(FakeSoft::item("me", "load", 1));
-    fake_.soft.change(FakeSoft::item("me", "starling/service", "draining"));
+    fake_.soft.change(FakeKv::item("me", "load", 1));
+    fake_.soft.change(FakeKv::item("me", "starling/service", "draining"));
     serve();
     const std::pair<std::vector<std::string>, std::string> cases[] = {
         {{}, "load"},
@@ -363,7 +363,7 @@ TEST_F(CliState, InternalKeysAreHiddenUnlessRequested)
 TEST_F(CliState, JsonListContainsAllKeys)
 {
     for (int i = 0; i < 300; i++)
-        fake_.soft.change(FakeSoft::item(i % 2 ? "me" : "other", std::to_string(i), i));
+        fake_.soft.change(FakeKv::item(i % 2 ? "me" : "other", std::to_string(i), i));
     serve();
     ASSERT_EQ(run({"kv", "list", "--json"}), 0) << err_;
     Json whole = parse(out_);
@@ -374,14 +374,14 @@ TEST_F(CliState, JsonListContainsAllKeys)
 
 TEST_F(CliState, WatchStreamsUntilDaemonExits)
 {
-    fake_.soft.change(FakeSoft::item("me", "load", 1));
+    fake_.soft.change(FakeKv::item("me", "load", 1));
     serve();
     start({"--socket", path_, "kv", "watch", "lo"});
     FILE *out = fdopen(dup(out_fd_), "r");
     char line[1024];
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
     EXPECT_NE(std::string(line).find("  present    me  load  1\n"), std::string::npos) << line;
-    struct sl_soft_item item = FakeSoft::item("other", "lo", "two\nlines");
+    struct sl_soft_item item = FakeKv::item("other", "lo", "two\nlines");
     item.left_ns = 5000000000;
     fake_.soft.change(item);
     ASSERT_NE(fgets(line, sizeof(line), out), nullptr);
@@ -400,7 +400,7 @@ TEST_F(CliState, WatchStreamsUntilDaemonExits)
 
 TEST_F(CliState, WatchExitsWhenOutputPipeCloses)
 {
-    fake_.soft.change(FakeSoft::item("me", "load", 1));
+    fake_.soft.change(FakeKv::item("me", "load", 1));
     serve();
     start({"--socket", path_, "kv", "watch"});
     char byte;
@@ -414,7 +414,7 @@ TEST_F(CliState, WatchExitsWhenOutputPipeCloses)
 
 TEST_F(CliState, WatchPrintsJsonLines)
 {
-    fake_.soft.change(FakeSoft::item("me", "load", 1));
+    fake_.soft.change(FakeKv::item("me", "load", 1));
     serve();
     start({"--socket", path_, "kv", "watch", "--member", "me", "--json"});
     FILE *out = fdopen(dup(out_fd_), "r");

@@ -14,10 +14,10 @@ using namespace cli_test;
 
 TEST_F(Cli, JoinReportsStateOfEachSeed)
 {
-    fake_.add_seed("10.0.0.1", SL_NODE_SEED_ASKED, 1);
-    fake_.add_seed("no.such", SL_NODE_SEED_LEFT_OUT, 0,
+    fake_.add_seed("10.0.0.1", SL_NODE_SEED_ACTIVE, 1);
+    fake_.add_seed("no.such", SL_NODE_SEED_SKIPPED, 0,
                    "cannot be resolved: no; this node keeps trying");
-    fake_.add_seed("slow.example", SL_NODE_SEED_LOOKING_UP, 0);
+    fake_.add_seed("slow.example", SL_NODE_SEED_RESOLVING, 0);
     serve();
     ASSERT_EQ(run({"--timeout", "100ms", "join", "10.0.0.1", "no.such", "slow.example"}), 0)
         << err_;
@@ -36,9 +36,9 @@ TEST_F(Cli, JoinReportsStateOfEachSeed)
 
 TEST_F(Cli, JoinFailsWithoutUsableSeed)
 {
-    fake_.add_seed("no.such", SL_NODE_SEED_LEFT_OUT, 0,
+    fake_.add_seed("no.such", SL_NODE_SEED_SKIPPED, 0,
                    "cannot be resolved: no; this node keeps trying");
-    fake_.add_seed("configured.example", SL_NODE_SEED_ASKED, 1);
+    fake_.add_seed("configured.example", SL_NODE_SEED_ACTIVE, 1);
     serve();
     EXPECT_EQ(run({"join", "no.such"}), 1);
     EXPECT_NE(err_.find("no seed is usable yet"), std::string::npos) << err_;
@@ -47,7 +47,7 @@ TEST_F(Cli, JoinFailsWithoutUsableSeed)
 
 TEST_F(Cli, JoinSendsSeedsToDaemon)
 {
-    fake_.add_seed("10.0.0.1", SL_NODE_SEED_ASKED, 1);
+    fake_.add_seed("10.0.0.1", SL_NODE_SEED_ACTIVE, 1);
     serve();
     ASSERT_EQ(run({"join", "10.0.0.1", "[2001:db8::1]:99", "seed.example"}), 0) << err_;
     server_.reset();
@@ -435,7 +435,7 @@ TEST_F(Cli, FullDiskStopsStreamingWithOneError)
 {
     fake_.add_member("me", SL_ALIVE);
     fake_.add_event(SL_EVENT_MEMBER_DEAD, "n1");
-    fake_.soft.change(FakeSoft::item("me", "load", 1));
+    fake_.soft.change(FakeKv::item("me", "load", 1));
     serve();
     for (std::string command :
          {"kv watch", "events --follow", "--json kv watch", "--json events --follow"}) {

@@ -71,7 +71,7 @@ class Top : public testing::Test
     {
         std::vector<sl_top_row> rows(node_->roster.count + 1);
         std::string all;
-        rows.resize(sl_top_roster_rows(&node_->roster, filter, order, rows.size(), rows.data()));
+        rows.resize(sl_top_roster_select_rows(&node_->roster, filter, order, rows.size(), rows.data()));
         for (const sl_top_row &row : rows)
             all += std::string(all.empty() ? "" : " ") + row.member->name;
         return all;
@@ -120,7 +120,7 @@ TEST_F(Top, PartialSortReturnsFirstRows)
     read(members, SECOND);
     std::vector<sl_top_row> rows(500);
     for (size_t wanted : {1u, 7u, 250u, 499u}) {
-        ASSERT_EQ(sl_top_roster_rows(&node_->roster, "", SL_TOP_NAME, wanted, rows.data()), 500u);
+        ASSERT_EQ(sl_top_roster_select_rows(&node_->roster, "", SL_TOP_NAME, wanted, rows.data()), 500u);
         for (size_t i = 0; i < wanted; i++)
             ASSERT_EQ(rows[i].member->name, std::to_string(1000 + i));
     }
@@ -178,15 +178,15 @@ TEST_F(Top, OnlyTheLatestEventsAreKept)
 {
     for (uint64_t i = 1; i <= SL_TOP_EVENTS + 5; i++)
         add_status_event(i, SL_ALIVE, SL_DEAD, i);
-    EXPECT_EQ(sl_top_events_back(&node_->events, 0)->id, SL_TOP_EVENTS + 5);
-    EXPECT_EQ(sl_top_events_back(&node_->events, SL_TOP_EVENTS - 1)->id, 6u);
-    EXPECT_EQ(sl_top_events_back(&node_->events, SL_TOP_EVENTS), nullptr);
+    EXPECT_EQ(sl_top_events_get_recent(&node_->events, 0)->id, SL_TOP_EVENTS + 5);
+    EXPECT_EQ(sl_top_events_get_recent(&node_->events, SL_TOP_EVENTS - 1)->id, 6u);
+    EXPECT_EQ(sl_top_events_get_recent(&node_->events, SL_TOP_EVENTS), nullptr);
 }
 
 class TopSummary : public Top
 {
   protected:
-    static void add(sl_stats_read &read, const char *name, const char *item, uint64_t value)
+    static void add(sl_stats_snapshot &read, const char *name, const char *item, uint64_t value)
     {
         sl_control_metric &m = read.metrics[read.count++];
         snprintf(m.name, sizeof(m.name), "%s", name);
@@ -199,8 +199,8 @@ class TopSummary : public Top
     std::string line(const std::string &label) const
     {
         char text[SL_TOP_LINE_BYTES];
-        for (size_t i = 0; i < SL_TOP_FIGURES; i++) {
-            const char *its = sl_top_figure(node_.get(), i, text);
+        for (size_t i = 0; i < SL_TOP_SUMMARY_LINES; i++) {
+            const char *its = sl_top_format_summary(node_.get(), i, text);
             if (its != nullptr && label == its)
                 return text;
         }
@@ -263,11 +263,11 @@ TEST_F(TopSummary, TimestampsOlderThanOneDayShowDate)
 {
     const uint64_t now_ns = 1800000000 * SECOND, day_ns = 86400 * SECOND;
     char text[16];
-    sl_top_moment(text, now_ns - day_ns + SECOND, now_ns);
+    sl_top_format_timestamp(text, now_ns - day_ns + SECOND, now_ns);
     EXPECT_EQ(text[2], ':') << text;
-    sl_top_moment(text, now_ns - day_ns, now_ns);
+    sl_top_format_timestamp(text, now_ns - day_ns, now_ns);
     EXPECT_EQ(text[4], '-') << text;
-    sl_top_moment(text, 0, now_ns);
+    sl_top_format_timestamp(text, 0, now_ns);
     EXPECT_STREQ(text, "-");
 }
 
@@ -294,7 +294,7 @@ class TopKeyboard : public testing::Test
     void press(const std::string &keys)
     {
         for (const char key : keys)
-            EXPECT_TRUE(sl_top_key(&view_, (unsigned char)key));
+            EXPECT_TRUE(sl_top_handle_key(&view_, (unsigned char)key));
     }
 
     sl_top_view view_ = {};
@@ -310,7 +310,7 @@ TEST_F(TopKeyboard, SlashEntersFilterAndEscapeClearsIt)
     press("/x\033");
     EXPECT_STREQ(view_.filter, "");
     EXPECT_FALSE(view_.is_typing);
-    EXPECT_FALSE(sl_top_key(&view_, 'q'));
+    EXPECT_FALSE(sl_top_handle_key(&view_, 'q'));
 }
 
 TEST_F(TopKeyboard, BackspaceDeletesWholeUtf8Character)
@@ -326,22 +326,22 @@ TEST_F(TopKeyboard, BackspaceDeletesWholeUtf8Character)
 TEST_F(TopKeyboard, SelectionStopsAtFirstRow)
 {
     view_.page = 10;
-    sl_top_key(&view_, KEY_NPAGE);
-    sl_top_key(&view_, KEY_DOWN);
+    sl_top_handle_key(&view_, KEY_NPAGE);
+    sl_top_handle_key(&view_, KEY_DOWN);
     EXPECT_EQ(view_.selected, 11u);
-    sl_top_key(&view_, KEY_PPAGE);
+    sl_top_handle_key(&view_, KEY_PPAGE);
     EXPECT_EQ(view_.selected, 1u);
-    sl_top_key(&view_, KEY_PPAGE);
+    sl_top_handle_key(&view_, KEY_PPAGE);
     EXPECT_EQ(view_.selected, 0u);
-    sl_top_key(&view_, KEY_UP);
+    sl_top_handle_key(&view_, KEY_UP);
     EXPECT_EQ(view_.selected, 0u);
 }
 
 TEST_F(TopKeyboard, SortColumnWrapsAround)
 {
-    sl_top_key(&view_, KEY_LEFT);
+    sl_top_handle_key(&view_, KEY_LEFT);
     EXPECT_EQ(view_.order, SL_TOP_ADDRESS);
-    sl_top_key(&view_, KEY_RIGHT);
+    sl_top_handle_key(&view_, KEY_RIGHT);
     EXPECT_EQ(view_.order, SL_TOP_STATUS);
 }
 

@@ -24,7 +24,7 @@ class SeedAddresses : public ::testing::Test
 {
   protected:
     // Return the IPv4 address recorded for the seed "seed" after `name` resolves to `found`.
-    sl_seed_place resolve_seed(const char *name, const std::vector<sl_endpoint> &found)
+    sl_seed_family_address resolve_seed(const char *name, const std::vector<sl_endpoint> &found)
     {
         sl_seed_state state = {};
         options_->seed_count = 1;
@@ -32,7 +32,7 @@ class SeedAddresses : public ::testing::Test
         strcpy(state.text, name);
         state.v4 = state.count = (uint32_t)found.size();
         std::copy(found.begin(), found.end(), state.found);
-        sl_machine_address_note_seeds(&search_, options_.get(), &state, 1);
+        sl_host_address_record_seeds(&search_, options_.get(), &state, 1);
         return search_.seed_addresses[0][0];
     }
 
@@ -97,7 +97,7 @@ class AddressSearch : public SeedAddresses
             strcpy(options_->seeds[options_->seed_count++], seed);
     }
     // Run one selection step and return the node's addresses as text.
-    std::string select_address(decltype(sl_machine_address_take) *step = sl_machine_address_take)
+    std::string select_address(decltype(sl_host_address_update) *step = sl_host_address_update)
     {
         char v4[INET_ADDRSTRLEN] = "", v6[INET6_ADDRSTRLEN] = "";
         step(options_.get(), &search_);
@@ -109,7 +109,7 @@ class AddressSearch : public SeedAddresses
     }
     std::string try_next()
     {
-        return select_address(sl_machine_address_try_next);
+        return select_address(sl_host_address_try_next);
     }
 
     const int home_ = open("/proc/thread-self/ns/net", O_RDONLY | O_CLOEXEC);

@@ -69,7 +69,7 @@ const std::string kVoters = "[failover]\nvoters = a, b, c\n";
 TEST_F(Options, EachVipGroupHasOwnOptionsAndDefaults)
 {
     const std::string groups =
-        kLeast + kVoters +
+        kMinimalConfig + kVoters +
         "[vip x]\ncandidates = b, a\n"
         "[vip y]\ncandidates = a:7\nrequire_quorum = no\naddress6 = fd77::9/64\n";
     ASSERT_EQ(load(groups), 0) << last_error();
@@ -119,7 +119,7 @@ TEST_F(Options, MoreThanNinetyGroupsAreRefused)
     std::string groups = kVoters;
     for (int i = 0; i < 90; i++)
         groups += "[vip g" + std::to_string(i) + "]\ncandidates = a\n";
-    EXPECT_EQ(load(kLeast + groups), 0) << last_error();
+    EXPECT_EQ(load(kMinimalConfig + groups), 0) << last_error();
     EXPECT_EQ(complaint(groups + "[vip more]\ncandidates = a\n"),
               "FILE:191: [vip more] a node can have at most 90 groups");
 }
@@ -184,7 +184,7 @@ TEST_F(Options, InvalidValueErrorGivesExpectedFormat)
 TEST_F(Options, RejectsTooManyWorkers)
 {
     std::string max = std::to_string(SL_WORKERS_MAX - 1);
-    ASSERT_EQ(load(std::string(kLeast) + "[workers]\ncount = " + max + "\n"), 0) << errbuf_;
+    ASSERT_EQ(load(std::string(kMinimalConfig) + "[workers]\ncount = " + max + "\n"), 0) << errbuf_;
     EXPECT_EQ(o_->workers, SL_WORKERS_MAX - 1u);
     std::string more = std::to_string(SL_WORKERS_MAX);
     EXPECT_NE(complaint("[workers]\ncount = " + more + "\n").find(max), std::string::npos);
@@ -209,7 +209,7 @@ TEST_F(Options, ConflictingOptionsAreReportedWithLine)
     EXPECT_EQ(complaint("[protocol]\nkv_max_keys = 100\nkv_max_member_keys = 101\n"),
               "FILE:10: [protocol] kv_max_member_keys = 101: exceeds kv_max_keys (100), the "
               "cluster-wide limit; lower this value or raise that limit");
-    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 100\n"), 0) << errbuf_;
+    EXPECT_EQ(load(std::string(kMinimalConfig) + "[protocol]\nkv_max_keys = 100\n"), 0) << errbuf_;
 }
 
 TEST_F(Options, RejectsInvalidBfdPeersAndIntervals)
@@ -227,7 +227,7 @@ TEST_F(Options, RejectsInvalidBfdPeersAndIntervals)
 
 TEST_F(Options, InvalidFlagErrorNamesFlag)
 {
-    EXPECT_EQ(load(kLeast, {"--protocol.max_pase=1s"}), -EINVAL);
+    EXPECT_EQ(load(kMinimalConfig, {"--protocol.max_pase=1s"}), -EINVAL);
     EXPECT_EQ(last_error(), "starlingd: unknown flag --protocol.max_pase; did you mean "
                             "--protocol.max_pause?");
     const std::pair<std::string, std::string> typos[] = {
@@ -236,22 +236,22 @@ TEST_F(Options, InvalidFlagErrorNamesFlag)
         {"--limits.mtu", "--port.mtu"},
     };
     for (const auto &[wrong, right] : typos) {
-        EXPECT_EQ(load(kLeast, {wrong + "=x"}), -EINVAL);
+        EXPECT_EQ(load(kMinimalConfig, {wrong + "=x"}), -EINVAL);
         EXPECT_EQ(last_error(),
                   "starlingd: unknown flag " + wrong + "; did you mean " + right + "?");
     }
-    EXPECT_EQ(load(kLeast, {"--name=x"}), -EINVAL);
+    EXPECT_EQ(load(kMinimalConfig, {"--name=x"}), -EINVAL);
     EXPECT_EQ(last_error(),
               "starlingd: flag --name is ambiguous; use --cluster.name or --node.name");
-    EXPECT_EQ(load(kLeast, {"--frobnicate=x"}), -EINVAL);
+    EXPECT_EQ(load(kMinimalConfig, {"--frobnicate=x"}), -EINVAL);
     EXPECT_EQ(last_error(), "starlingd: unknown flag --frobnicate; see `starlingd --list-options`");
-    EXPECT_EQ(load(kLeast, {"--port.mtu"}), -EINVAL);
+    EXPECT_EQ(load(kMinimalConfig, {"--port.mtu"}), -EINVAL);
     EXPECT_EQ(last_error(), "starlingd: --port.mtu requires a value");
-    EXPECT_EQ(load(kLeast, {"--port.mtu=1500", "--mtu=1500"}), -EINVAL);
+    EXPECT_EQ(load(kMinimalConfig, {"--port.mtu=1500", "--mtu=1500"}), -EINVAL);
     EXPECT_EQ(last_error(), "starlingd: --mtu is specified twice; remove one");
-    EXPECT_EQ(load(kLeast, {"stray"}), -EINVAL);
+    EXPECT_EQ(load(kMinimalConfig, {"stray"}), -EINVAL);
     EXPECT_EQ(last_error(), "starlingd: unexpected argument 'stray'; see `starlingd --help`");
-    EXPECT_EQ(load(kLeast, {"--port.mtu=a\nb"}), -EINVAL);
+    EXPECT_EQ(load(kMinimalConfig, {"--port.mtu=a\nb"}), -EINVAL);
     EXPECT_EQ(last_error(), "--port.mtu: [port] mtu = a?b: expected a non-negative integer");
 }
 

@@ -22,7 +22,7 @@
 namespace options_test
 {
 
-inline const char *const kLeast = "[cluster]\nname = c\n[node]\nname = n\n[port]\ndevice = ring\n"
+inline const char *const kMinimalConfig = "[cluster]\nname = c\n[node]\nname = n\n[port]\ndevice = ring\n"
                                   "address = 10.0.0.2/24\n"; // 7 lines
 
 inline std::string printed(void (*print)(FILE *))
@@ -77,14 +77,14 @@ class Options : public ::testing::Test
     // The message for the smallest valid file followed by `more`.
     std::string complaint(const std::string &more)
     {
-        EXPECT_LT(load(kLeast + more), 0) << more;
+        EXPECT_LT(load(kMinimalConfig + more), 0) << more;
         return last_error();
     }
 
     TempDir dir_;
     std::unique_ptr<struct sl_options> o_{new struct sl_options};
     std::string path_, output_;
-    char errbuf_[SL_OPTIONS_WHY];
+    char errbuf_[SL_OPTIONS_ERRBUF_SIZE];
 };
 
 } // namespace options_test

@@ -11,7 +11,7 @@ using SecondPort = Options;
 
 TEST_F(SecondPort, SetsSecondPlaneAddress)
 {
-    ASSERT_EQ(load(kLeast + std::string("[port.b]\ndevice = ring\naddress = 10.1.0.2/24\n"),
+    ASSERT_EQ(load(kMinimalConfig + std::string("[port.b]\ndevice = ring\naddress = 10.1.0.2/24\n"),
                    {"--udp_port=88"}),
               0)
         << errbuf_;
@@ -21,7 +21,7 @@ TEST_F(SecondPort, SetsSecondPlaneAddress)
     EXPECT_TRUE(sl_endpoint_equal(&o_->config.second, &wanted));
     EXPECT_EQ(o_->config.v4.port, 88);
     auto second = std::make_unique<sl_options>();
-    sl_options_of_second(o_.get(), second.get());
+    sl_options_for_plane_b(o_.get(), second.get());
     EXPECT_EQ(second->udp_port, 88u);
     EXPECT_EQ(second->v4.address[1], 1);
 }
@@ -44,7 +44,7 @@ TEST_F(SecondPort, ErrorsNameItsOwnLine)
 TEST_F(SecondPort, ABfdPeerMayBeOnEitherLink)
 {
     const std::string both = "[port.b]\ndevice = ring\naddress = 10.1.0.2/24\n[bfd]\npeers = ";
-    EXPECT_EQ(load(kLeast + both + "10.0.0.9, 10.1.0.9\n"), 0) << errbuf_;
+    EXPECT_EQ(load(kMinimalConfig + both + "10.0.0.9, 10.1.0.9\n"), 0) << errbuf_;
     EXPECT_NE(complaint(both + "10.2.0.9\n").find("entry 1 is not the address"), std::string::npos);
 }
 } // namespace

@@ -55,7 +55,7 @@ TEST_F(Options, RenamedFlagsNameTheirReplacements)
         {"--neighbours.interval=5ms", "--fast_probe.interval"},
     };
     for (const auto &[flag, replacement] : cases) {
-        EXPECT_EQ(load(kLeast, {flag}), -EINVAL);
+        EXPECT_EQ(load(kMinimalConfig, {flag}), -EINVAL);
         EXPECT_NE(last_error().find(replacement), std::string::npos) << last_error();
     }
 }
@@ -63,14 +63,14 @@ TEST_F(Options, RenamedFlagsNameTheirReplacements)
 TEST_F(Options, RatesAndMemoryHaveUnits)
 {
     ASSERT_EQ(
-        load(kLeast, {"--bandwidth_limit=1MB/s", "--join_bandwidth_limit=2MiB/s", "--memory=8GiB"}),
+        load(kMinimalConfig, {"--bandwidth_limit=1MB/s", "--join_bandwidth_limit=2MiB/s", "--memory=8GiB"}),
         0)
         << last_error();
     EXPECT_EQ(o_->config.bandwidth_limit, 1000000u);
     EXPECT_EQ(o_->config.join_bandwidth_limit, 2u << 20);
     EXPECT_EQ(o_->memory_mb, 8192u);
     for (const char *flag : {"--max_udp_payload=1KB/s", "--bandwidth_limit=1Mb/s", "--memory=256"})
-        EXPECT_EQ(load(kLeast, {flag}), -EINVAL) << flag;
+        EXPECT_EQ(load(kMinimalConfig, {flag}), -EINVAL) << flag;
 }
 
 TEST_F(Options, AllBooleanSpellingsAgree)
@@ -78,7 +78,7 @@ TEST_F(Options, AllBooleanSpellingsAgree)
     const std::string group = "[failover]\nvoters = a, b, c\n[vip x]\ncandidates = a\n";
     for (const std::string word : {"yes", "true", "on", "no", "false", "off"}) {
         const bool expected = word == "yes" || word == "true" || word == "on";
-        ASSERT_EQ(load(kLeast + group + "require_quorum = " + word,
+        ASSERT_EQ(load(kMinimalConfig + group + "require_quorum = " + word,
                        {"--encryption", word, "--sandbox", word, "--hugepages", word}),
                   0)
             << last_error();

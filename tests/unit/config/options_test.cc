@@ -15,7 +15,7 @@ using namespace options_test;
 
 TEST_F(Options, MinimalFileGetsDefaults)
 {
-    ASSERT_EQ(load(kLeast), SL_OPTIONS_RUN) << last_error();
+    ASSERT_EQ(load(kMinimalConfig), SL_OPTIONS_RUN) << last_error();
     EXPECT_STREQ(o_->config.cluster_name, "c");
     EXPECT_STREQ(o_->config.name, "n");
     EXPECT_STREQ(o_->config.zone, "default");
@@ -49,27 +49,27 @@ TEST_F(Options, RejectsUnusableAddresses)
         {"--port.address6=2001:db8::1/64", ""},
     };
     for (auto [flag, words] : wrong) {
-        int result = load(kLeast, {flag});
+        int result = load(kMinimalConfig, {flag});
         EXPECT_EQ(result == SL_OPTIONS_RUN, *words == '\0') << flag << ": " << last_error();
         EXPECT_NE(last_error().find(words), std::string::npos) << flag << ": " << last_error();
     }
-    EXPECT_LT(load(kLeast, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.2.4"}), 0);
+    EXPECT_LT(load(kMinimalConfig, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.2.4"}), 0);
     EXPECT_NE(last_error().find("own address"), std::string::npos) << last_error();
-    EXPECT_LT(load(kLeast, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.3.1"}), 0);
+    EXPECT_LT(load(kMinimalConfig, {"--port.address=192.0.2.4/24", "--port.gateway=192.0.3.1"}), 0);
     EXPECT_NE(last_error().find("not in the same subnet"), std::string::npos) << last_error();
-    EXPECT_EQ(load(kLeast, {"--port.address=192.0.2.4/32", "--port.gateway=192.0.2.254"}), 0)
+    EXPECT_EQ(load(kMinimalConfig, {"--port.address=192.0.2.4/32", "--port.gateway=192.0.2.254"}), 0)
         << "a host route to its router: " << last_error();
 }
 
 TEST_F(Options, AdvertisedAddressIsSeparateFromBoundAddress)
 {
-    ASSERT_EQ(load(kLeast, {"--port.advertise=203.0.113.7:17947"}), 0) << last_error();
+    ASSERT_EQ(load(kMinimalConfig, {"--port.advertise=203.0.113.7:17947"}), 0) << last_error();
     sl_endpoint bound = sl_endpoint_v4(o_->v4.address, 7947);
     const uint8_t outside[4] = {203, 0, 113, 7};
     sl_endpoint claimed = sl_endpoint_v4(outside, 17947);
     EXPECT_TRUE(sl_endpoint_equal(&o_->config.v4, &claimed));
     EXPECT_TRUE(sl_endpoint_equal(&o_->config.bound_v4, &bound));
-    ASSERT_EQ(load(kLeast, {"--port.udp_port=9000", "--port.advertise=203.0.113.7"}), 0)
+    ASSERT_EQ(load(kMinimalConfig, {"--port.udp_port=9000", "--port.advertise=203.0.113.7"}), 0)
         << last_error();
     EXPECT_EQ(o_->config.v4.port, 9000);
     EXPECT_EQ(o_->config.bound_v4.port, 9000);
@@ -77,36 +77,36 @@ TEST_F(Options, AdvertisedAddressIsSeparateFromBoundAddress)
          {"--port.advertise=name:7947", "--port.advertise=[2001:db8::7]:7947",
           "--port.advertise=127.0.0.1", "--port.advertise6=203.0.113.7:7947",
           "--port.advertise6=[fe80::1]:7947", "--port.advertise6=[2001:db8::7]:7947"})
-        EXPECT_LT(load(kLeast, {wrong}), 0) << wrong;
+        EXPECT_LT(load(kMinimalConfig, {wrong}), 0) << wrong;
 }
 
 TEST_F(Options, RejectsNamesWithInvalidUtf8OrControls)
 {
-    EXPECT_LT(load(kLeast, {"--node.name=K\xf6ln"}), 0);
+    EXPECT_LT(load(kMinimalConfig, {"--node.name=K\xf6ln"}), 0);
     EXPECT_NE(last_error().find("UTF-8"), std::string::npos) << last_error();
-    EXPECT_LT(load(kLeast, {"--node.zone=z\xfcrich"}), 0);
+    EXPECT_LT(load(kMinimalConfig, {"--node.zone=z\xfcrich"}), 0);
     EXPECT_NE(last_error().find("[node] zone"), std::string::npos) << last_error();
-    EXPECT_LT(load(kLeast, {"--node.name=a\xc2\x9b"}), 0) << "a C1 control";
-    EXPECT_EQ(load(kLeast, {"--node.name=Köln"}), 0) << last_error();
+    EXPECT_LT(load(kMinimalConfig, {"--node.name=a\xc2\x9b"}), 0) << "a C1 control";
+    EXPECT_EQ(load(kMinimalConfig, {"--node.name=Köln"}), 0) << last_error();
 }
 
 TEST_F(Options, RejectsNamesWithSurroundingSpaces)
 {
     for (const char *wrong : {"--node.name=n3 ", "--node.name= n3",
                               "--node.name= ", "--node.zone=north ", "--cluster.name=lab "}) {
-        EXPECT_LT(load(kLeast, {wrong}), 0) << wrong;
+        EXPECT_LT(load(kMinimalConfig, {wrong}), 0) << wrong;
         EXPECT_NE(last_error().find("leading or trailing space"), std::string::npos)
             << last_error();
     }
-    EXPECT_EQ(load(kLeast, {"--node.name=a b"}), 0) << last_error();
+    EXPECT_EQ(load(kMinimalConfig, {"--node.name=a b"}), 0) << last_error();
 }
 
 TEST_F(Options, StripsQuotesAndByteOrderMark)
 {
-    ASSERT_EQ(load("\xef\xbb\xbf" + std::string(kLeast) + "[node]\nzone = \"north east\"\n"), 0)
+    ASSERT_EQ(load("\xef\xbb\xbf" + std::string(kMinimalConfig) + "[node]\nzone = \"north east\"\n"), 0)
         << last_error();
     EXPECT_STREQ(o_->config.zone, "north east");
-    ASSERT_EQ(load(std::string(kLeast) + "[node]\nzone = 'north'\n"), 0) << last_error();
+    ASSERT_EQ(load(std::string(kMinimalConfig) + "[node]\nzone = 'north'\n"), 0) << last_error();
     EXPECT_STREQ(o_->config.zone, "north");
     EXPECT_NE(complaint("[node]\nzone = \"north\n").find("quote"), std::string::npos);
     EXPECT_NE(complaint("[node]\nzone = \"\n").find("quote"), std::string::npos);
@@ -115,19 +115,19 @@ TEST_F(Options, StripsQuotesAndByteOrderMark)
 TEST_F(Options, OptionsOverrideProfileRegardlessOfOrder)
 {
     ASSERT_EQ(
-        load(std::string(kLeast) + "[protocol]\nmax_pause = 200ms\n[cluster]\nprofile = fast\n"), 0)
+        load(std::string(kMinimalConfig) + "[protocol]\nmax_pause = 200ms\n[cluster]\nprofile = fast\n"), 0)
         << last_error();
     EXPECT_EQ(o_->config.probe_period_ns, 20000000u);
     EXPECT_EQ(o_->config.max_pause_ns, 200000000u);
     EXPECT_EQ(o_->config.suspicion_min_ns, 260000000u); // derived from the new pause
-    ASSERT_EQ(load(std::string(kLeast) + "[protocol]\nzone_timeout = 20s\nmax_pause = 200ms\n"), 0)
+    ASSERT_EQ(load(std::string(kMinimalConfig) + "[protocol]\nzone_timeout = 20s\nmax_pause = 200ms\n"), 0)
         << last_error();
     EXPECT_EQ(o_->config.zone_timeout_ns, 20000000000u);
 }
 
 TEST_F(Options, FlagsWinOverTheFileInEveryForm)
 {
-    ASSERT_EQ(load(std::string(kLeast) + "[protocol]\ngossip_fanout = 2\n[workers]\ncount = 1\n",
+    ASSERT_EQ(load(std::string(kMinimalConfig) + "[protocol]\ngossip_fanout = 2\n[workers]\ncount = 1\n",
                    {"--protocol.gossip_fanout=5", "--workers.count", "2", "--max_pause=1s"}),
               0)
         << last_error();
@@ -148,7 +148,7 @@ TEST_F(Options, AllRequiredKeysMayBeFlags)
 
 TEST_F(Options, ParsesListsAndUnits)
 {
-    ASSERT_EQ(load(std::string(kLeast) +
+    ASSERT_EQ(load(std::string(kMinimalConfig) +
                    "[join]\nseeds = 10.0.0.1, [2001:db8::1]:99,seed.example:7000\n"
                    "[workers]\ncount = 3\ncpus = 9, 2-4\n[protocol]\nbandwidth_limit = 200KB\n"
                    "max_udp_payload = 1KiB\ndead_retention = 10m\nmax_pause = 300000 us\n"),
@@ -167,7 +167,7 @@ TEST_F(Options, ParsesListsAndUnits)
 
 TEST_F(Options, LeftRetentionFollowsDeadRetention)
 {
-    ASSERT_EQ(load(kLeast + std::string("[protocol]\nzone_timeout = 2h\ndead_retention = 3h\n")), 0)
+    ASSERT_EQ(load(kMinimalConfig + std::string("[protocol]\nzone_timeout = 2h\ndead_retention = 3h\n")), 0)
         << last_error();
     EXPECT_EQ(o_->config.left_retention_ns, o_->config.dead_retention_ns);
 }
@@ -175,7 +175,7 @@ TEST_F(Options, LeftRetentionFollowsDeadRetention)
 // The timeouts derived from max_pause are not options, so errors must not mention them.
 TEST_F(Options, ExcessiveMaxPauseErrorNamesMaxPause)
 {
-    EXPECT_EQ(load(kLeast + std::string("[protocol]\nmax_pause = 6h\ndead_retention = 48h\n")), 0)
+    EXPECT_EQ(load(kMinimalConfig + std::string("[protocol]\nmax_pause = 6h\ndead_retention = 48h\n")), 0)
         << last_error();
     EXPECT_EQ(complaint("[protocol]\nmax_pause = 20h\n"),
               "FILE:9: [protocol] max_pause: max_pause is 20h, must be between 0 and 6h");
@@ -188,7 +188,7 @@ TEST_F(Options, PrefixListMatchesAddresses)
         uint8_t ip[16];
         if (inet_pton(AF_INET6, address.c_str(), ip) != 1)
             ADD_FAILURE() << address;
-        return sl_prefixes_have(&all, ip);
+        return sl_prefixes_contain(&all, ip);
     };
     ASSERT_EQ(sl_prefixes_parse("192.0.2.9, 198.51.100.130/25 2001:db8::/33", &all, errbuf_,
                                 sizeof(errbuf_)),
@@ -204,7 +204,7 @@ TEST_F(Options, PrefixListMatchesAddresses)
 
 TEST_F(Options, ParsesAndValidatesTags)
 {
-    ASSERT_EQ(load(std::string(kLeast) + "[node]\ntags = role=edge, rack=12\n"), 0) << last_error();
+    ASSERT_EQ(load(std::string(kMinimalConfig) + "[node]\ntags = role=edge, rack=12\n"), 0) << last_error();
     EXPECT_STREQ(o_->tags, "role=edge\nrack=12");
     EXPECT_EQ(complaint("[node]\ntags = a=1, b=2 a=3\n"),
               "FILE:9: [node] tags = a=1, b=2 a=3: duplicate tag 'a'");
@@ -218,7 +218,7 @@ TEST_F(Options, TagsRequireKvStore)
     EXPECT_EQ(complaint("[node]\ntags = role=edge\n[protocol]\nkv_max_keys = 0\n"),
               "FILE:9: [node] tags: tags require the key-value store; remove them or set "
               "protocol.kv_max_keys above 0");
-    EXPECT_EQ(load(std::string(kLeast) + "[protocol]\nkv_max_keys = 0\n"), 0) << last_error();
+    EXPECT_EQ(load(std::string(kMinimalConfig) + "[protocol]\nkv_max_keys = 0\n"), 0) << last_error();
 }
 
 TEST_F(Options, AuthorityStoreRequiresKeyAndValidUrl)
@@ -226,7 +226,7 @@ TEST_F(Options, AuthorityStoreRequiresKeyAndValidUrl)
     const std::string key = "[security]\nauthority_key_file = /ca.pub\n[authority]\n";
     for (const char *good : {"file:/facts.json", "http://127.0.0.1:2379",
                              "https://a.example:2379,https://[2001:db8::1]:2379"})
-        EXPECT_EQ(load(kLeast + key + "store = " + good + "\n"), 0) << last_error();
+        EXPECT_EQ(load(kMinimalConfig + key + "store = " + good + "\n"), 0) << last_error();
     for (const char *bad :
          {"facts.json", "file:facts.json", "a.example:2379", "ftp://a:1", "https://", "https://a",
           "https://a:1/path", "https://user@a:1", "http://a:1,", "http://a:1,b:1"})
@@ -246,16 +246,16 @@ TEST_F(Options, FastProbeSelectsByNameZoneOrTag)
 {
     const std::string caps =
         "[protocol]\nbandwidth_limit = 50MB\njoin_bandwidth_limit = 50MB\n[fast_probe]\n";
-    ASSERT_EQ(load(kLeast), 0) << last_error();
+    ASSERT_EQ(load(kMinimalConfig), 0) << last_error();
     EXPECT_EQ(o_->config.fastprobe, nullptr);
-    ASSERT_EQ(load(kLeast + caps + "members = n2, n3\ninterval = 3300us\n"), 0) << last_error();
+    ASSERT_EQ(load(kMinimalConfig + caps + "members = n2, n3\ninterval = 3300us\n"), 0) << last_error();
     ASSERT_EQ(o_->config.fastprobe, &o_->fastprobe);
     EXPECT_EQ(o_->fastprobe.name_count, 2u);
     EXPECT_STREQ(o_->fastprobe.names[1], "n3");
     EXPECT_EQ(o_->fastprobe.interval_ns, 3300000u);
     EXPECT_EQ(o_->fastprobe.multiplier, 3u);
     for (const char *line : {"same_zone = yes\n", "tag = role=router\n"}) {
-        ASSERT_EQ(load(kLeast + caps + line), 0) << last_error();
+        ASSERT_EQ(load(kMinimalConfig + caps + line), 0) << last_error();
         EXPECT_EQ(o_->config.fastprobe, &o_->fastprobe);
     }
 }
@@ -280,11 +280,11 @@ TEST_F(Options, AListOfNeighborsIsBounded)
                 caps = "[protocol]\nbandwidth_limit = 100MB\njoin_bandwidth_limit = 100MB\n";
     for (int i = 1; i < SL_FASTPROBE_MAX; i++)
         names += ",n";
-    EXPECT_EQ(load(kLeast + caps + "[fast_probe]\nmembers = " + names + "\n"), 0) << last_error();
+    EXPECT_EQ(load(kMinimalConfig + caps + "[fast_probe]\nmembers = " + names + "\n"), 0) << last_error();
     EXPECT_NE(complaint("[fast_probe]\nmembers = " + names + ",n\n").find("more than 256 members"),
               std::string::npos);
     std::string tag = "k=" + std::string(SL_FASTPROBE_TAG_BYTES_MAX - 2, 'v');
-    EXPECT_EQ(load(kLeast + caps + "[fast_probe]\ntag = " + tag + "\n"), 0) << last_error();
+    EXPECT_EQ(load(kMinimalConfig + caps + "[fast_probe]\ntag = " + tag + "\n"), 0) << last_error();
     EXPECT_NE(complaint("[fast_probe]\ntag = " + tag + "v\n").find("must be 0 to 127 bytes"),
               std::string::npos);
 }
@@ -301,29 +301,29 @@ TEST_F(Options, NodeNameDefaultsToHostName)
 TEST_F(Options, RecordsOriginOfEachOption)
 {
     char where[4200];
-    ASSERT_EQ(load(kLeast, {"--port.mtu=1500"}), 0);
-    sl_options_where(o_.get(), "port", "device", where, sizeof(where));
+    ASSERT_EQ(load(kMinimalConfig, {"--port.mtu=1500"}), 0);
+    sl_options_format_source(o_.get(), "port", "device", where, sizeof(where));
     EXPECT_EQ(where, path_ + ":6");
-    sl_options_where(o_.get(), "port", "mtu", where, sizeof(where));
+    sl_options_format_source(o_.get(), "port", "mtu", where, sizeof(where));
     EXPECT_STREQ(where, "--port.mtu");
-    sl_options_where(o_.get(), "port", "vlan", where, sizeof(where));
+    sl_options_format_source(o_.get(), "port", "vlan", where, sizeof(where));
     EXPECT_EQ(where, path_);
 }
 
 TEST_F(Options, InformationalFlagsNeedNoConfiguration)
 {
-    EXPECT_EQ(load_flags({"starlingd", "--version"}), SL_OPTIONS_ANSWERED);
+    EXPECT_EQ(load_flags({"starlingd", "--version"}), SL_OPTIONS_EXIT);
     EXPECT_EQ(output_, std::string("starlingd ") + sl_build_version + "\n");
-    EXPECT_EQ(load_flags({"starlingd", "--list-options"}), SL_OPTIONS_ANSWERED);
+    EXPECT_EQ(load_flags({"starlingd", "--list-options"}), SL_OPTIONS_EXIT);
     EXPECT_NE(output_.find("--protocol.join_retry_max"), std::string::npos);
-    EXPECT_EQ(load_flags({"starlingd", "--print-config"}), SL_OPTIONS_ANSWERED);
+    EXPECT_EQ(load_flags({"starlingd", "--print-config"}), SL_OPTIONS_EXIT);
     EXPECT_EQ(output_, printed(sl_options_print_example));
 }
 
 TEST_F(Options, HelpFitsOneScreenAndNoOutputExceeds100Columns)
 {
     for (const char *flag : {"--print-config", "--list-options", "--help"}) {
-        ASSERT_EQ(load_flags({"starlingd", flag}), SL_OPTIONS_ANSWERED);
+        ASSERT_EQ(load_flags({"starlingd", flag}), SL_OPTIONS_EXIT);
         std::istringstream lines(output_);
         for (std::string line; std::getline(lines, line);)
             EXPECT_LE(line.size(), 100u) << line;
@@ -333,7 +333,7 @@ TEST_F(Options, HelpFitsOneScreenAndNoOutputExceeds100Columns)
 
 TEST_F(Options, ShortConfigFlagTakesASeparateOrAttachedValue)
 {
-    const std::string path = dir_.write("c", kLeast);
+    const std::string path = dir_.write("c", kMinimalConfig);
     EXPECT_EQ(load_flags({"starlingd", "-c", path, "--check"}), SL_OPTIONS_CHECK) << last_error();
     EXPECT_EQ(load_flags({"starlingd", "-c" + path, "--check"}), SL_OPTIONS_CHECK) << last_error();
     EXPECT_EQ(load_flags({"starlingd", "-c"}), -EINVAL);
@@ -343,9 +343,9 @@ TEST_F(Options, ShortConfigFlagTakesASeparateOrAttachedValue)
 TEST_F(Options, SocketVariableOverridesOnlyTheDefault)
 {
     setenv("STARLING_SOCKET", "/run/env.sock", 1);
-    EXPECT_EQ(load(kLeast), 0) << last_error();
+    EXPECT_EQ(load(kMinimalConfig), 0) << last_error();
     EXPECT_STREQ(o_->control_socket, "/run/env.sock");
-    EXPECT_EQ(load(std::string(kLeast) + "[control]\nsocket = /run/file.sock\n"), 0)
+    EXPECT_EQ(load(std::string(kMinimalConfig) + "[control]\nsocket = /run/file.sock\n"), 0)
         << last_error();
     EXPECT_STREQ(o_->control_socket, "/run/file.sock");
     unsetenv("STARLING_SOCKET");
@@ -371,7 +371,7 @@ TEST_F(Options, TheExampleLoadsAndItsCommentedDefaultsAreTheDefaults)
 
 TEST_F(Options, ComparisonDetectsOnlyChangedOption)
 {
-    ASSERT_EQ(load(kLeast), SL_OPTIONS_RUN) << last_error();
+    ASSERT_EQ(load(kMinimalConfig), SL_OPTIONS_RUN) << last_error();
     auto before = std::make_unique<sl_options>(*o_);
     const std::pair<std::string, std::string> changes[] = {
         {"node.name", "--node.name=n2"},
@@ -386,7 +386,7 @@ TEST_F(Options, ComparisonDetectsOnlyChangedOption)
         {"log.level", "--log.level=debug"},
     };
     for (const auto &[key, flag] : changes) {
-        ASSERT_EQ(load(kLeast, {flag}), SL_OPTIONS_RUN) << last_error();
+        ASSERT_EQ(load(kMinimalConfig, {flag}), SL_OPTIONS_RUN) << last_error();
         std::string differ;
         for (uint32_t i = 0; i < sl_option_count(); i++) {
             const sl_option *o = sl_option_at(i);

@@ -113,7 +113,7 @@ TEST_F(Control, AFollowerGetsEventsAsTheyHappen)
 
 TEST_F(Control, AFollowerThatDoesNotReadIsDisconnectedOnceEventsAreLost)
 {
-    fake_.event_room = 64;
+    fake_.event_capacity = 64;
     int slow = connect_with_hello(), quick = connect_with_hello();
     send_request(slow, "events", FOLLOW);
     send_request(quick, "events", FOLLOW);

@@ -68,7 +68,7 @@ TEST(ControlReports, TruncatesOversizedStringsAndArrays)
         json_pack("{s:s, s:i, s:s, s:s, s:b, s:o}", "name", text.c_str(), "zone", 7, "status",
                   "napping", "service", "napping", "up", 1, "alarms", alarms);
     struct sl_node_info info;
-    sl_info_read(json, &info);
+    sl_info_from_json(json, &info);
     EXPECT_EQ(info.self.name, text.substr(0, SL_NAME_BYTES_MAX));
     EXPECT_STREQ(info.self.zone, "");
     EXPECT_EQ(info.self.status, SL_STATUS_ALIVE) << "because it is up";
@@ -88,10 +88,10 @@ TEST(ControlReports, MemberAddressesOfBothPlanesRoundTrip)
     sent.paths[1] = SL_PATH_DOWN;
     const struct sl_endpoint v6 = {{0x20, 0x01, 0x0d, 0xb8, 1}, 9, 0};
     for (const bool has_a : {true, false}) {
-        sent.v4 = has_a ? sl_endpoint_v4(a, 7) : sl_stand_in(sent.id, 7);
+        sent.v4 = has_a ? sl_endpoint_v4(a, 7) : sl_placeholder_address(sent.id, 7);
         sent.v6 = has_a ? v6 : sl_endpoint{};
         json_auto_t *json = sl_member_json(&sent);
-        sl_member_read(json, &read);
+        sl_member_from_json(json, &read);
         EXPECT_EQ(memcmp(&sent, &read, sizeof(sent)), 0) << has_a;
     }
 }
@@ -100,7 +100,7 @@ int parse_metric(const char *name, const char *label = "", const char *item = ""
 {
     struct sl_control_metric metric;
     json_auto_t *json = json_pack("{s:s, s:s, s:s}", "name", name, "label", label, "item", item);
-    return sl_metric_read(json, &metric);
+    return sl_metric_from_json(json, &metric);
 }
 
 TEST(ControlReports, RejectsMalformedMetricNames)

@@ -67,7 +67,7 @@ TEST_F(Control, PendingCommandBlocksOnlyItsClient)
     char byte;
     EXPECT_EQ(recv(waits, &byte, 1, MSG_DONTWAIT), -1) << "its second request waits, too";
     fake_.holds_results = false;
-    sl_wake_call(&loop_.wake);
+    sl_wake_signal(&loop_.wake);
     EXPECT_EQ(read_reply(waits).text("cluster"), "");
     EXPECT_EQ(read_reply(waits).text("cluster"), "test");
 }
@@ -88,7 +88,7 @@ TEST_F(Control, WritesArePipelinedAndRepliesStayInOrder)
         connect_with_hello();
         EXPECT_EQ(fake_.soft.writes.size(), 2u);
         fake_.holds_results = false;
-        sl_wake_call(&loop_.wake);
+        sl_wake_signal(&loop_.wake);
         for (int expected : {0, 0, status, 0})
             EXPECT_EQ(read_reply(fd).status, expected) << barrier;
         EXPECT_TRUE(closed(fd));
@@ -112,7 +112,7 @@ TEST_F(Control, FullPipelineAdmitsOtherClientsAndIsReleasedOnDisconnect)
         shutdown(greedy, SHUT_RDWR);
         connect_with_hello();
         fake_.holds_results = false;
-        sl_wake_call(&loop_.wake);
+        sl_wake_signal(&loop_.wake);
         for (int i = 0; i < 2 * SL_CALL_PIPELINE_MAX; i++)
             ASSERT_EQ(read_reply(other).status, 0);
     }
@@ -132,7 +132,7 @@ TEST_F(Control, CommandCompletesAfterClientDisconnects)
         run(1000);
     testing::internal::CaptureStderr();
     fake_.holds_results = false;
-    sl_wake_call(&loop_.wake);
+    sl_wake_signal(&loop_.wake);
     send_request(connect_with_hello(), "info");
     EXPECT_EQ(read_reply(fds_.back()).status, 0);
     std::string output = testing::internal::GetCapturedStderr();
@@ -219,7 +219,7 @@ TEST_F(Control, ReadOnlyClientChangesAreDeniedAndLogged)
     EXPECT_EQ(status_for_reader(fake_.node(), request("info")), 0);
     // `starling kv aggregate` reads, too.
     EXPECT_EQ(status_for_reader(fake_.node(), request("sample", field("key", "load"))), 0);
-    EXPECT_TRUE(fake_.asked_as_reader);
+    EXPECT_TRUE(fake_.requested_as_reader);
     fake_.end(-ESHUTDOWN);
 }
 

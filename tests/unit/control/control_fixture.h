@@ -30,7 +30,7 @@ struct Reply {
         : closed(false), json(json_loads(line.c_str(), 0, nullptr), json_decref)
     {
         EXPECT_TRUE(json_is_object(json.get())) << line;
-        more = !sl_json_has(json.get(), "ok");
+        more = !sl_json_has_field(json.get(), "ok");
         status = flag("ok") ? 0 : -1;
         for (int error = 1; error <= EHWPOISON; error++) {
             if (strerrorname_np(error) != nullptr && text("error") == strerrorname_np(error))
@@ -70,11 +70,11 @@ class Control : public ::testing::Test
     }
     int create(struct sl_control_server **server)
     {
-        struct sl_control_place socket_config = {path_.c_str(), "", 0660, ""};
+        struct sl_control_socket_config socket_config = {path_.c_str(), "", 0660, ""};
         return sl_control_server_create(server, &loop_, &socket_config, timeouts_, fake_.node());
     }
     // Serves with these timeouts, for tests in which time runs out.
-    void serve_with(struct sl_control_patience timeouts)
+    void serve_with(struct sl_control_timeouts timeouts)
     {
         sl_control_server_destroy(server_);
         timeouts_ = timeouts;
@@ -90,7 +90,7 @@ class Control : public ::testing::Test
 
     void run(int timeout_ms)
     {
-        sl_loop_turn(&loop_, timeout_ms);
+        sl_loop_run_once(&loop_, timeout_ms);
     }
     // Lets the server check its socket file, as it does once a second.
     void check_socket_file()
@@ -169,7 +169,7 @@ class Control : public ::testing::Test
     TempDir dir_;
     FakeNode fake_;
     std::string path_;
-    struct sl_control_patience timeouts_ = {60000, 60000};
+    struct sl_control_timeouts timeouts_ = {60000, 60000};
     struct sl_loop loop_ = {};
     struct sl_control_server *server_ = nullptr;
     std::vector<int> fds_;

@@ -41,7 +41,7 @@ class Problems : public Control
         for (size_t i = 0; const json_t *part = json_array_get(json_object_get(object, field), i);
              i++)
             text += json_is_string(part) ? json_string_value(part)
-                    : sl_json_has(part, "code")
+                    : sl_json_has_field(part, "code")
                         ? std::string("[") + sl_json_text(part, "code") + "]"
                         : std::string("<") + sl_json_text(part, "name") + ">";
         return text;

@@ -35,7 +35,7 @@ using namespace control_test;
 int create(struct sl_control_server **server, const std::string &path, const FakeNode &fake,
            const char *group = "", uint32_t mode = 0660)
 {
-    struct sl_control_place socket_config = {path.c_str(), group, mode, ""};
+    struct sl_control_socket_config socket_config = {path.c_str(), group, mode, ""};
     static struct sl_loop loop; // which nobody runs
     return sl_control_server_create(server, &loop, &socket_config, {60000, 60000}, fake.node());
 }
@@ -238,7 +238,7 @@ int status_of_leave(const std::string &path, uid_t user, gid_t group,
         if (setgroups(more.size(), more.data()) == 0 && setresgid(group, group, group) == 0 &&
             setresuid(user, user, user) == 0 &&
             sl_control_client_open(&client, path.c_str(), 60000) == 0 &&
-            sl_control_ask(&client, "leave", nullptr, nullptr, nullptr) == 0)
+            sl_control_transact(&client, "leave", nullptr, nullptr, nullptr) == 0)
             status = client.refusal;
         _exit(status);
     }
@@ -305,12 +305,12 @@ TEST(ControlRights, BelongToRootTheOwnerAndAdmins)
 {
     const struct sl_control_rights rights = {100, ADMINS};
     const gid_t some[] = {1, 2}, with[] = {1, ADMINS, 2};
-    EXPECT_TRUE(sl_control_rights_allow(&rights, 0, some, 2));
-    EXPECT_TRUE(sl_control_rights_allow(&rights, 100, some, 2));
-    EXPECT_TRUE(sl_control_rights_allow(&rights, 7, with, 3));
-    EXPECT_FALSE(sl_control_rights_allow(&rights, 7, some, 2));
-    EXPECT_FALSE(sl_control_rights_allow(&rights, 7, with, 1));
-    EXPECT_FALSE(sl_control_rights_allow(&rights, 7, nullptr, 0));
+    EXPECT_TRUE(sl_control_user_is_admin(&rights, 0, some, 2));
+    EXPECT_TRUE(sl_control_user_is_admin(&rights, 100, some, 2));
+    EXPECT_TRUE(sl_control_user_is_admin(&rights, 7, with, 3));
+    EXPECT_FALSE(sl_control_user_is_admin(&rights, 7, some, 2));
+    EXPECT_FALSE(sl_control_user_is_admin(&rights, 7, with, 1));
+    EXPECT_FALSE(sl_control_user_is_admin(&rights, 7, nullptr, 0));
 }
 
 } // namespace

@@ -20,8 +20,8 @@ class ControlState : public Control
     void SetUp() override
     {
         Control::SetUp();
-        fake_.add_owner("me");
-        fake_.add_owner("other", SL_DEAD);
+        fake_.add_originator("me");
+        fake_.add_originator("other", SL_DEAD);
     }
     Reply get(int fd, const char *originator, const char *key)
     {
@@ -58,11 +58,11 @@ class ControlState : public Control
 
 TEST_F(ControlState, GetFindsKeyByOriginatorName)
 {
-    struct sl_soft_item orphan = FakeSoft::item("other", "load", 7);
+    struct sl_soft_item orphan = FakeKv::item("other", "load", 7);
     orphan.is_orphan = true;
     orphan.left_ns = 5;
     fake_.soft.change(orphan);
-    fake_.soft.change(FakeSoft::item("me", "load", std::string("a\0b", 3)));
+    fake_.soft.change(FakeKv::item("me", "load", std::string("a\0b", 3)));
     int fd = connect_with_hello();
     Reply item = get(fd, "", "load");
     EXPECT_EQ(item.text("member"), "me");
@@ -93,9 +93,9 @@ TEST_F(ControlState, GetRejectsUnknownOrInvalidKey)
 TEST_F(ControlState, ListReturnsEachMatchingKeyOnce)
 {
     for (int i = 0; i < 200; i++) {
-        fake_.soft.change(FakeSoft::item("me", "load" + std::to_string(i), i));
-        fake_.soft.change(FakeSoft::item("other", "load" + std::to_string(i), i));
-        fake_.soft.change(FakeSoft::item("me", "depth" + std::to_string(i), i));
+        fake_.soft.change(FakeKv::item("me", "load" + std::to_string(i), i));
+        fake_.soft.change(FakeKv::item("other", "load" + std::to_string(i), i));
+        fake_.soft.change(FakeKv::item("me", "depth" + std::to_string(i), i));
     }
     int fd = connect_with_hello();
     int64_t count = 0, sum = 0;
@@ -155,39 +155,39 @@ TEST_F(ControlState, WritesAreNotLogged)
 
 TEST_F(ControlState, WatchListsExistingKeysThenChanges)
 {
-    fake_.soft.change(FakeSoft::item("me", "load", 1));
-    fake_.soft.change(FakeSoft::item("me", "depth", 1));
+    fake_.soft.change(FakeKv::item("me", "load", 1));
+    fake_.soft.change(FakeKv::item("me", "depth", 1));
     int fd = open_watch(key_fields("", "lo"));
     EXPECT_EQ(next_change(fd), "present load");
-    fake_.soft.change(FakeSoft::item("me", "depth", 2));
-    fake_.soft.change(FakeSoft::item("other", "lost", 2));
+    fake_.soft.change(FakeKv::item("me", "depth", 2));
+    fake_.soft.change(FakeKv::item("other", "lost", 2));
     EXPECT_EQ(next_change(fd), "set lost");
-    fake_.soft.change(FakeSoft::item("me", "load", 1), SL_NODE_CHANGE_EXPIRED);
-    fake_.soft.change(FakeSoft::item("other", "lost", 2), SL_NODE_CHANGE_FORGOTTEN);
+    fake_.soft.change(FakeKv::item("me", "load", 1), SL_NODE_CHANGE_EXPIRED);
+    fake_.soft.change(FakeKv::item("other", "lost", 2), SL_NODE_CHANGE_FORGOTTEN);
     EXPECT_EQ(next_change(fd), "expired load");
     EXPECT_EQ(next_change(fd), "reaped lost");
     int of_other = open_watch(key_fields("other", ""));
     wait_for_watches(2);
-    fake_.soft.change(FakeSoft::item("me", "load", 3));
-    fake_.soft.change(FakeSoft::item("other", "load", 3), SL_NODE_CHANGE_DELETED);
+    fake_.soft.change(FakeKv::item("me", "load", 3));
+    fake_.soft.change(FakeKv::item("other", "load", 3), SL_NODE_CHANGE_DELETED);
     EXPECT_EQ(next_change(of_other), "deleted load");
 }
 
 TEST_F(ControlState, WatchRelistsAfterOverflow)
 {
-    fake_.soft.watch_room = 4;
+    fake_.soft.watch_capacity = 4;
     int fd = open_watch(key_fields("", ""));
     wait_for_watches(1);
     for (int i = 0; i < 10; i++)
-        fake_.soft.change(FakeSoft::item("me", "load", i));
+        fake_.soft.change(FakeKv::item("me", "load", i));
     for (int i = 0; i < 4; i++)
         EXPECT_EQ(next_change(fd), "set load");
-    fake_.soft.change(FakeSoft::item("me", "load", 10));
+    fake_.soft.change(FakeKv::item("me", "load", 10));
     EXPECT_EQ(next_change(fd), "lost ");
     Reply a = read_reply(fd);
     EXPECT_EQ(a.text("change"), "present");
     EXPECT_EQ(a.number("value"), 10u);
-    fake_.soft.change(FakeSoft::item("me", "load", 11));
+    fake_.soft.change(FakeKv::item("me", "load", 11));
     EXPECT_EQ(next_change(fd), "set load");
     EXPECT_EQ(fake_.soft.watches(), 1u);
 }
@@ -196,13 +196,13 @@ TEST_F(ControlState, WatchLargerThanSocketBufferIsComplete)
 {
     constexpr int KEYS = 2000;
     for (int i = 0; i < KEYS; i++)
-        fake_.soft.change(FakeSoft::item("me", std::to_string(i), std::string(1024, 'v')));
+        fake_.soft.change(FakeKv::item("me", std::to_string(i), std::string(1024, 'v')));
     int fd = open_watch(key_fields("", ""));
     for (int i = 0; i < 100; i++)
         run(0);
     for (int i = 0; i < KEYS; i++)
         ASSERT_EQ(next_change(fd).find("present "), 0u);
-    fake_.soft.change(FakeSoft::item("me", "load", 1));
+    fake_.soft.change(FakeKv::item("me", "load", 1));
     EXPECT_EQ(next_change(fd), "set load");
 }
 
@@ -210,11 +210,11 @@ TEST_F(ControlState, WatchSkipsChangesOlderThanItsListing)
 {
     constexpr int KEYS = 2000; // more than the socket holds, so the listing pauses
     for (int i = 0; i < KEYS; i++)
-        fake_.soft.change(FakeSoft::item("me", std::to_string(i), std::string(1024, 'v')));
+        fake_.soft.change(FakeKv::item("me", std::to_string(i), std::string(1024, 'v')));
     int fd = open_watch(key_fields("", ""));
     wait_for_watches(1);
     const auto change = [&](int64_t version, uint32_t type) {
-        sl_soft_item item = FakeSoft::item("me", "load", version);
+        sl_soft_item item = FakeKv::item("me", "load", version);
         item.id = UINT64_MAX - 1; // listed last
         item.version = (uint64_t)version;
         fake_.soft.change(item, type);
@@ -243,14 +243,14 @@ TEST_F(ControlState, AWatchEndsWithItsConnection)
 
 TEST_F(ControlState, ConnectionIsUsableAfterRejectedWatch)
 {
-    fake_.soft.watches_most = 0;
+    fake_.soft.max_watches = 0;
     int fd = open_watch(key_fields("", ""));
     EXPECT_EQ(read_reply(fd).status, EMFILE);
     send_request(fd, "watch", key_fields("stranger", ""));
     EXPECT_EQ(read_reply(fd).status, ENXIO);
     send_request(fd, "info");
     EXPECT_EQ(read_reply(fd).status, 0);
-    fake_.soft.watches_most = 1;
+    fake_.soft.max_watches = 1;
     fake_.soft.status = -EIO;
     send_request(fd, "watch", key_fields("", ""));
     EXPECT_EQ(read_reply(fd).status, EIO);
@@ -268,10 +268,10 @@ TEST_F(Control, KeyListingDoesNotReadMemberRecords)
         ADD_FAILURE();
         return 0;
     };
-    const struct sl_control_place socket_config = {path_.c_str(), "", 0660, ""};
+    const struct sl_control_socket_config socket_config = {path_.c_str(), "", 0660, ""};
     sl_control_server_destroy(server_);
     ASSERT_EQ(sl_control_server_create(&server_, &loop_, &socket_config, timeouts_, &node), 0);
-    fake_.soft.change(FakeSoft::item("n2", "load", 1));
+    fake_.soft.change(FakeKv::item("n2", "load", 1));
     send_request(connect_with_hello(), "list");
     EXPECT_EQ(read_reply(fds_.back()).text("key"), "load");
 }

@@ -143,7 +143,7 @@ class ControlLimits : public Control
         files.rlim_cur = std::max<rlim_t>(files.rlim_cur, 2048);
         if (geteuid() != 0 || setrlimit(RLIMIT_NOFILE, &files) != 0)
             GTEST_SKIP() << "it needs root, to become other users, and 2,048 descriptors";
-        const struct sl_control_place socket_config = {path_.c_str(), "", 0666, "54321"};
+        const struct sl_control_socket_config socket_config = {path_.c_str(), "", 0666, "54321"};
         sl_control_server_destroy(server_);
         ASSERT_EQ(sl_control_server_create(&server_, &loop_, &socket_config, {3600000, 3600000},
                                            fake_.node()),
@@ -187,7 +187,7 @@ TEST_F(ControlLimits, FollowersCannotLockOutRootOrHook)
 {
     static int32_t pid;
     pid = getpid();
-    sl_control_server_prefer(server_, &pid);
+    sl_control_server_set_hook_pid(server_, &pid);
     const int hook = connect_clients(0, 1, true);
     pid = 0;
     connect_clients(0, SL_CONTROL_ADMINS_MAX, true);
@@ -200,7 +200,7 @@ TEST_F(ControlLimits, ReaderHasQuotaAndEvictsNoAdmin)
 {
     const int silent = connect_client(), other = connect_clients(4712, 1, false);
     connect_clients(4711, SL_CONTROL_READERS_MAX, false);
-    connect_clients(4711, SL_CONTROL_READERS_EACH, true);
+    connect_clients(4711, SL_CONTROL_READERS_PER_USER, true);
     EXPECT_EQ(request_status(connect_as(4711), "hello"), EUSERS);
     EXPECT_EQ(counts().refused, 1u);
     EXPECT_EQ(request_status(silent, "hello"), 0);
@@ -212,13 +212,13 @@ TEST_F(ControlLimits, AcceptsRootBehindQueuedReadersInOneIteration)
     for (int i = 0; i < 15; i++)
         connect_as(4711);
     connect_client();
-    sl_loop_turn(&loop_, 0);
+    sl_loop_run_once(&loop_, 0);
     EXPECT_EQ(counts().accepted, 16u);
 }
 
 TEST_F(ControlLimits, ReadersGetAtMostHalfOfWatches)
 {
-    fake_.soft.change(FakeSoft::item("n2", "load", 1));
+    fake_.soft.change(FakeKv::item("n2", "load", 1));
     const auto watches = [&](uid_t user) {
         send_request(connect_as(user), "watch");
         return read_reply(fds_.back()).more;
@@ -307,7 +307,7 @@ TEST_F(Control, OnlyAdministratorsReadMessagePayloads)
     fake_.add_event(message);
     ASSERT_EQ(chmod(dir_.path().c_str(), 0755), 0);
     sl_control_server_destroy(server_);
-    const struct sl_control_place socket_config = {path_.c_str(), "", 0666, "54321"};
+    const struct sl_control_socket_config socket_config = {path_.c_str(), "", 0666, "54321"};
     ASSERT_EQ(sl_control_server_create(&server_, &loop_, &socket_config, timeouts_, fake_.node()),
               0);
     for (uid_t user : {0u, 4711u}) {
@@ -324,7 +324,7 @@ TEST_F(Control, OnlyAdministratorsReadMessagePayloads)
 TEST_F(Control, LaggingFollowerSkipsMessagesOnlyToReachMembershipEvent)
 {
     constexpr unsigned kMessages = 2000; // several socket buffers
-    fake_.event_room = kMessages + 1;
+    fake_.event_capacity = kMessages + 1;
     const int fd = connect_client();
     send_request(fd, "events", FOLLOW);
     const auto count_messages_before = [&](sl_event_type type, bool is_lagging) {

@@ -18,7 +18,7 @@ class ServerThread
         : ServerThread({path.c_str(), "", 0660, ""}, node)
     {
     }
-    ServerThread(const struct sl_control_place &socket_config, FakeNode &node)
+    ServerThread(const struct sl_control_socket_config &socket_config, FakeNode &node)
     {
         if (sl_loop_open(&loop_) != 0)
             abort();
@@ -28,7 +28,7 @@ class ServerThread
             abort();
         thread_ = std::thread([this] {
             while (!stop_)
-                sl_loop_turn(&loop_, -1);
+                sl_loop_run_once(&loop_, -1);
         });
     }
     ~ServerThread()

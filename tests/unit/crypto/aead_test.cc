@@ -26,7 +26,7 @@ Bytes pseudorandom_bytes(uint32_t seed, size_t count)
 
 struct Library {
     sl_suite suite;
-    const sl_aead_library *library;
+    const sl_aead_backend *library;
     const EVP_CIPHER *(*oracle)();
 };
 
@@ -83,7 +83,7 @@ struct AeadTest : ::testing::TestWithParam<Library> {
         sl_aead_key_set(&aead, (sl_aead_key *)prepared, key.data());
     }
 
-    sl_aead_text make_aead_text(const Bytes &head, Bytes &text)
+    sl_aead_op make_aead_text(const Bytes &head, Bytes &text)
     {
         return {(const sl_aead_key *)prepared,
                 nonce.data(),
@@ -98,15 +98,15 @@ struct AeadTest : ::testing::TestWithParam<Library> {
     Bytes sealed(const Bytes &head, Bytes text)
     {
         text.resize(text.size() + SL_AEAD_TAG_BYTES);
-        sl_aead_text one = make_aead_text(head, text);
-        sl_aead_seal_n(&aead, &one, 1);
+        sl_aead_op one = make_aead_text(head, text);
+        sl_aead_seal_burst(&aead, &one, 1);
         return text;
     }
 
     bool opens(const Bytes &head, Bytes &text)
     {
-        sl_aead_text one = make_aead_text(head, text);
-        sl_aead_open_n(&aead, &one, 1);
+        sl_aead_op one = make_aead_text(head, text);
+        sl_aead_open_burst(&aead, &one, 1);
         return one.is_authentic;
     }
 };
@@ -159,11 +159,11 @@ template <size_t Offset> uint32_t trimmed_size_if_library_reads()
     const auto expand = [](const sl_aead *, sl_aead_key *key, const uint8_t *) {
         memset(key, 7, 128);
     };
-    const auto crypt = [](const sl_aead *, sl_aead_text *text, uint32_t) {
+    const auto crypt = [](const sl_aead *, sl_aead_op *text, uint32_t) {
         if (text->text_bytes > 1000)
             text->tag[0] = reinterpret_cast<const uint8_t *>(text->key)[Offset];
     };
-    const sl_aead_library library = {"fake", 1024, true, nullptr, expand, crypt, crypt};
+    const sl_aead_backend library = {"fake", 1024, true, nullptr, expand, crypt, crypt};
     sl_aead aead{};
     aead.library = &library;
     return sl_aead_trimmed_key_bytes(&aead);
@@ -195,7 +195,7 @@ TEST(Aead, KeyStaysWithinMeasuredSize)
         memset(keys[1] + aead.prepared_bytes, 0x3c, after.size());
         for (uint32_t bytes = 0; bytes < 9000; bytes += 37) {
             Bytes text = pseudorandom_bytes(bytes, bytes), tag(SL_AEAD_TAG_BYTES);
-            sl_aead_text one = {(sl_aead_key *)keys[0],
+            sl_aead_op one = {(sl_aead_key *)keys[0],
                                 nonce.data(),
                                 raw.data(),
                                 text.data(),
@@ -203,9 +203,9 @@ TEST(Aead, KeyStaysWithinMeasuredSize)
                                 32,
                                 bytes,
                                 false};
-            sl_aead_seal_n(&aead, &one, 1);
+            sl_aead_seal_burst(&aead, &one, 1);
             one.key = (sl_aead_key *)keys[1];
-            sl_aead_open_n(&aead, &one, 1);
+            sl_aead_open_burst(&aead, &one, 1);
             ASSERT_TRUE(one.is_authentic) << suite << ", " << bytes;
         }
     }
@@ -231,7 +231,7 @@ TEST(Derive, MatchesHkdfExpandVector)
                             0x5a, 0x4c, 0x5d, 0xb0, 0x2d, 0x56, 0xec, 0xc4, 0xc5, 0xbf, 0x34,
                             0x00, 0x72, 0x08, 0xd5, 0xb8, 0x87, 0x18, 0x58, 0x65};
     Bytes made(expected.size());
-    sl_derive(secret, info.data(), (uint32_t)info.size(), made.data(), (uint32_t)made.size());
+    sl_hkdf_expand(secret, info.data(), (uint32_t)info.size(), made.data(), (uint32_t)made.size());
     EXPECT_EQ(made, expected);
 }
 

@@ -22,12 +22,12 @@ class Certificates : public SignedCluster
                  uint32_t until_s = UINT32_MAX)
     {
         sl_credentials &c = keys.credentials;
-        const sl_certified certified = {name.data(), zone.data(), (uint8_t)name.size(),
+        const sl_cert_subject certified = {name.data(), zone.data(), (uint8_t)name.size(),
                                         (uint8_t)zone.size(), c.key};
         sl_message message;
         c.certificate.until_s = until_s;
         c.certificate.signer_id = sl_signer_id(keys_of(authority).credentials.key);
-        sl_message_of_certificate(&message, &hash_, &c.certificate, &certified);
+        sl_signing_input_from_certificate(&message, &hash_, &c.certificate, &certified);
         sl_ed25519_sign(&keys_of(authority).key, message.text, message.bytes,
                         c.certificate.signature);
         c.has_authority = true;

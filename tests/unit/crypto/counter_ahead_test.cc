@@ -41,9 +41,9 @@ struct CounterAhead : ::testing::Test {
         if (newest == 0)
             return refused;
         if (next + 60 <= now_s + SL_GENERATION_AHEAD_S)
-            sl_key_epoch_note_heard(&member.shared, newest, (uint32_t)next, newest);
+            sl_key_epoch_handle_old_counter(&member.shared, newest, (uint32_t)next, newest);
         else
-            sl_key_epoch_note_too_late(&member.shared, newest, now_s, newest);
+            sl_key_epoch_handle_excessive_counter(&member.shared, newest, now_s, newest);
         return refused;
     }
 
@@ -86,7 +86,7 @@ TEST_F(CounterAhead, SmallJumpBlocksMemberOnlyUntilNack)
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_REPLAYED);
     ASSERT_EQ(sl_key_number(newest), NOW + 1000);
-    sl_key_epoch_note_heard(&member.shared, newest, sl_key_number(newest) + 1, 1);
+    sl_key_epoch_handle_old_counter(&member.shared, newest, sl_key_number(newest) + 1, 1);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
 }
 
@@ -99,7 +99,7 @@ TEST_F(CounterAhead, NearFutureEpochBlocksMemberOnlyUntilNack)
         uint64_t newest = 0;
         ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
         ASSERT_EQ(sl_key_number(newest), number);
-        sl_key_epoch_note_heard(&member.shared, newest, sl_key_number(newest) + 1, salt);
+        sl_key_epoch_handle_old_counter(&member.shared, newest, sl_key_number(newest) + 1, salt);
         EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     }
 }
@@ -107,17 +107,17 @@ TEST_F(CounterAhead, NearFutureEpochBlocksMemberOnlyUntilNack)
 /* The attacker has also sent the member a NACK. */
 TEST_F(CounterAhead, MemberRecoversFromForgedFarFutureNack)
 {
-    sl_key_epoch_note_heard(&member.shared, last_counter(LATEST - 101), LATEST - 100, 1);
+    sl_key_epoch_handle_old_counter(&member.shared, last_counter(LATEST - 101), LATEST - 100, 1);
     ASSERT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     ASSERT_EQ(sl_key_number(member.seal.counter), LATEST - 100);
     ASSERT_EQ(send_forged(2, last_counter(LATEST)), SL_DROP_COUNT);
     uint64_t newest = 0;
     ASSERT_EQ(b.receive(member.send(), nullptr, &newest), SL_DROP_OLD_KEY_EPOCH);
-    sl_key_epoch_note_too_late(&member.shared, newest, NOW + 1, 2);
+    sl_key_epoch_handle_excessive_counter(&member.shared, newest, NOW + 1, 2);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     EXPECT_EQ(sl_key_number(member.seal.counter), NOW + 1);
     const uint64_t salt = member.seal.boot_salt;
-    sl_key_epoch_note_too_late(&member.shared, newest, NOW + 2, 3);
+    sl_key_epoch_handle_excessive_counter(&member.shared, newest, NOW + 2, 3);
     EXPECT_EQ(b.receive(member.send()), SL_DROP_COUNT);
     EXPECT_EQ(member.seal.boot_salt, salt) << "it has come back already";
 }

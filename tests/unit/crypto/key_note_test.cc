@@ -4,8 +4,8 @@
 
 namespace
 {
-const sl_key_note ONE = {1, {0x11110001}}, TWO = {2, {0x11110001, 0x22220002}};
-const sl_key_note FOUR = {4, {4, 3, 2, 1}};
+const sl_key_info ONE = {1, {0x11110001}}, TWO = {2, {0x11110001, 0x22220002}};
+const sl_key_info FOUR = {4, {4, 3, 2, 1}};
 
 class KeyInfo : public ::testing::Test
 {
@@ -14,10 +14,10 @@ class KeyInfo : public ::testing::Test
     {
         cluster.configure = [](sl_config &c) { c.keys = ONE; };
     }
-    void set_keys(int number, const sl_key_note &info)
+    void set_keys(int number, const sl_key_info &info)
     {
         ASSERT_EQ(
-            sl_engine_note_keys(cluster.node(number).engine, cluster.now(), &info, sizeof(info)),
+            sl_engine_advertise_keys(cluster.node(number).engine, cluster.now(), &info, sizeof(info)),
             0);
         cluster.node(number).step(nullptr);
     }
@@ -27,7 +27,7 @@ class KeyInfo : public ::testing::Test
         const sl_view *view = sl_engine_view(cluster.node(1).engine);
         const uint32_t slot = sl_view_find(view, cluster.node(1).id_of(name), nullptr);
         const sl_identity identity = sl_cold_identity(sl_view_cold(view, slot));
-        const sl_key_note info = sl_identity_key_note(&identity);
+        const sl_key_info info = sl_identity_key_info(&identity);
         return {info.fingerprints, info.fingerprints + info.count};
     }
 
@@ -61,7 +61,7 @@ TEST_F(KeyInfo, FitsForEveryMemberOfFullTable)
     };
     ClusterNode &node = cluster.start(1, {});
     char fields[SL_FIELDS_BYTES_MAX];
-    for (const sl_key_note &info : {ONE, FOUR}) {
+    for (const sl_key_info &info : {ONE, FOUR}) {
         for (int i = 0; i < kMembers; i++) {
             Puppet member(cluster, 1000 + i, "member-of-" + std::to_string(100000 + i));
             sl_identity identity = {};
@@ -70,7 +70,7 @@ TEST_F(KeyInfo, FitsForEveryMemberOfFullTable)
             identity.name = member.name.c_str();
             identity.name_bytes = (uint8_t)member.name.size();
             identity.fields = fields;
-            identity.fields_bytes = sl_fields_write_key_note(fields, &info);
+            identity.fields_bytes = sl_fields_write_key_info(fields, &info);
             claim.resize(sl_record_write_alive(claim.data(), (uint32_t)claim.size(),
                                                node.id_of(member.name),
                                                member.word + 4 * info.count, &identity));

@@ -31,7 +31,7 @@ uint64_t frame_tag(const Bytes &frame)
  */
 void deliver_nack(Node &a, Node &member, uint64_t received)
 {
-    sl_key_epoch_note_heard(&a.shared, received, sl_key_number(received) + 1,
+    sl_key_epoch_handle_old_counter(&a.shared, received, sl_key_number(received) + 1,
                             frame_tag(member.send()));
 }
 
@@ -51,7 +51,7 @@ TEST(KeyEpoch, FirstEpochIsAcceptedForAnyWallClock)
 {
     for (uint64_t wall_s : {(uint64_t)0, BORN, (uint64_t)3500000000, UINT64_MAX / 1000}) {
         Node a(10), b(11);
-        a.shared.epoch = sl_key_epoch_at(wall_s);
+        a.shared.epoch = sl_key_epoch_initial(wall_s);
         EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT) << wall_s;
     }
 }
@@ -110,7 +110,7 @@ TEST(KeyEpoch, ReturnsFromFarFutureBackOffWithPairwiseKeys)
     uint32_t returns = 0;
     for (uint64_t now_s = BORN; now_s < BORN + 1000; now_s++) {
         sl_key_epoch_renew(&a.shared, BORN + 2 * SL_KEY_EPOCH_AHEAD_S, 1);
-        sl_key_epoch_note_too_late(&a.shared, SL_COUNTER_MAX, now_s, 2);
+        sl_key_epoch_handle_excessive_counter(&a.shared, SL_COUNTER_MAX, now_s, 2);
         returns += a.shared.epoch.count_from == now_s;
     }
     EXPECT_EQ(returns, 10u);
@@ -121,7 +121,7 @@ TEST(KeyEpoch, IsKeptWhileWallClockSlews)
     Node a(10);
     const uint64_t salt = frame_salt(a.send());
     for (uint64_t i = 0; i < 100; i++)
-        sl_key_epoch_note_wall(&a.shared, ZERO_US + i * 500);
+        sl_key_epoch_check_clock_jump(&a.shared, ZERO_US + i * 500);
     EXPECT_EQ(frame_salt(a.send()), salt);
 }
 
@@ -131,10 +131,10 @@ TEST(KeyEpoch, IsRenewedWhenWallClockJumps)
     Node a(10), b(11);
     std::vector<uint64_t> salts = {frame_salt(a.send())};
     uint64_t zero_us = ZERO_US;
-    sl_key_epoch_note_wall(&a.shared, zero_us);
+    sl_key_epoch_check_clock_jump(&a.shared, zero_us);
     for (uint64_t jump_us :
          {SECOND_US / 6, SECOND_US, -SECOND_US, 86400 * SECOND_US, -40 * 365 * 86400 * SECOND_US}) {
-        sl_key_epoch_note_wall(&a.shared, zero_us += jump_us);
+        sl_key_epoch_check_clock_jump(&a.shared, zero_us += jump_us);
         const Bytes frame = a.send();
         EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
         EXPECT_EQ(std::count(salts.begin(), salts.end(), frame_salt(frame)), 0);
@@ -160,7 +160,7 @@ void seal_many(Node &a, uint64_t count, std::vector<uint64_t> &used)
     uint8_t frame[SL_HEADER_BYTES + 24] = {};
     for (uint64_t i = 0; i < count; i++) {
         sl_header_write(frame, &header);
-        sl_seal_close_for(&a.seal, frame, sizeof(frame), 0);
+        sl_seal_encrypt(&a.seal, frame, sizeof(frame), 0);
         used.push_back(sl_hash(&key, frame + 4, SL_HEADER_PROBE_AT - 4));
     }
 }
@@ -176,9 +176,9 @@ TEST(KeyEpoch, NoNonceReuseAfterDetectedRollback)
     uint64_t received = 0;
     for (uint64_t epoch = 0; epoch < EPOCHS; epoch++) {
         Node a(10);
-        sl_key_epoch_note_wall(&a.shared, ZERO_US);
+        sl_key_epoch_check_clock_jump(&a.shared, ZERO_US);
         if (epoch % 2 == 1)
-            sl_key_epoch_note_wall(&a.shared, ZERO_US + epoch * 600 * SECOND_US);
+            sl_key_epoch_check_clock_jump(&a.shared, ZERO_US + epoch * 600 * SECOND_US);
         else if (epoch > 0)
             deliver_nack(a, member, received);
         seal_many(a, frames() / EPOCHS, used);

@@ -36,15 +36,15 @@ struct PairTest : ::testing::Test {
     {
         Node adversary(A);
         Bytes frame = adversary.send();
-        sl_aead_text text;
+        sl_aead_op text;
         Memory memory(SL_AEAD_PREPARED_BYTES_MAX);
         auto *key = (sl_aead_key *)memory.bytes.get();
         memset(&frame[SL_HEADER_BYTES], 0, frame.size() - SL_HEADER_BYTES);
-        sl_envelope_stamp(frame.data(), &adversary.ring.keys[0], 1, lane, counter);
-        sl_envelope_key(suites(), &adversary.ring.keys[0], nullptr, frame.data(),
+        sl_envelope_write_header(frame.data(), &adversary.ring.keys[0], 1, lane, counter);
+        sl_envelope_prepare_key(suites(), &adversary.ring.keys[0], nullptr, frame.data(),
                         sl_key_number(counter), key);
-        sl_envelope_text(&text, key, frame.data(), (uint32_t)frame.size());
-        sl_aead_seal_n(&suites()[adversary.ring.keys[0].suite], &text, 1);
+        sl_envelope_init_op(&text, key, frame.data(), (uint32_t)frame.size());
+        sl_aead_seal_burst(&suites()[adversary.ring.keys[0].suite], &text, 1);
         return frame;
     }
 };
@@ -102,7 +102,7 @@ TEST_F(PairTest, EachFrameIsSealedWithOneRing)
     for (PairNode *n : {&a, &b})
         ASSERT_EQ(sl_key_ring_install(&n->ring, &other), 0);
     sl_key_ring next = a.ring;
-    ASSERT_EQ(sl_key_ring_use(&next, other.id), 0);
+    ASSERT_EQ(sl_key_ring_set_primary(&next, other.id), 0);
     std::atomic<bool> is_over{false};
     std::thread host([&] {
         for (uint32_t i = 0; !is_over; i++)
@@ -119,7 +119,7 @@ TEST_F(PairTest, EachFrameIsSealedWithOneRing)
 /* With more receivers than cached keys, a key is evicted in the middle of the burst. */
 TEST_F(PairTest, EachFrameOfABurstOpensAtItsReceiver)
 {
-    constexpr uint32_t COUNT = SL_SEAL_GROUP;
+    constexpr uint32_t COUNT = SL_SEAL_BURST_MAX;
     std::vector<Bytes> frames(COUNT, Bytes(SL_HEADER_BYTES));
     sl_sealed sealed[COUNT] = {};
     const sl_header header = a.header();
@@ -131,7 +131,7 @@ TEST_F(PairTest, EachFrameOfABurstOpensAtItsReceiver)
         a.share(sealed[i].to_id, (uint8_t)i);
     }
     a.seal.pair_keys.bucket_mask = 0; /* one bucket */
-    sl_seal_close(&a.seal, sealed, COUNT);
+    sl_seal_encrypt_burst(&a.seal, sealed, COUNT);
     for (uint32_t i = 0; i < COUNT; i++) {
         PairNode peer(sealed[i].to_id);
         peer.share(A, (uint8_t)i);
@@ -156,8 +156,8 @@ TEST_F(PairTest, LaneRequestsMissingSecret)
     d.share(A, 4);
     const Bytes frame = seal_for(d, A);
     EXPECT_EQ(a.receive(frame), SL_DROP_PAIR_KEY_UNKNOWN);
-    EXPECT_EQ(sl_pairs_next_wanted(&a.all), 13u);
-    EXPECT_EQ(sl_pairs_next_wanted(&a.all), 0u);
+    EXPECT_EQ(sl_pairs_dequeue_request(&a.all), 13u);
+    EXPECT_EQ(sl_pairs_dequeue_request(&a.all), 0u);
     a.share(13, 4);
     EXPECT_EQ(a.receive(frame), SL_DROP_COUNT);
 }
@@ -168,7 +168,7 @@ TEST_F(PairTest, FallsBackToGroupKeyWithoutSecret)
     const Bytes frame = seal_for(d, A);
     EXPECT_EQ(frame[SL_HEADER_LANE_AT], 0);
     EXPECT_EQ(b.receive(frame), SL_DROP_COUNT);
-    EXPECT_EQ(sl_pairs_next_wanted(&d.all), A);
+    EXPECT_EQ(sl_pairs_dequeue_request(&d.all), A);
 }
 
 TEST_F(PairTest, NewEpochReusesSecretAndInvalidatesOldEpoch)
@@ -193,7 +193,7 @@ TEST_F(PairTest, ANewGroupKeyChangesTheKeysOfPairs)
         ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
         ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     }
-    ASSERT_EQ(sl_key_ring_use(&a.ring, key.id), 0);
+    ASSERT_EQ(sl_key_ring_set_primary(&a.ring, key.id), 0);
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
     EXPECT_EQ(a.receive(seal_for(b, A)), SL_DROP_COUNT) << "still under the old one";
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
@@ -207,9 +207,9 @@ TEST_F(PairTest, ANewGroupKeyChangesTheKeysOfPairs)
 TEST_F(PairTest, NewNodeKeyReplacesOldSecret)
 {
     ASSERT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);
-    EXPECT_TRUE(sl_pairs_lack(&b.all, A, 2, false));
+    EXPECT_TRUE(sl_pairs_should_derive(&b.all, A, 2, false));
     b.share(A, 9, 2);
-    EXPECT_FALSE(sl_pairs_lack(&b.all, A, 2, false));
+    EXPECT_FALSE(sl_pairs_should_derive(&b.all, A, 2, false));
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_AUTH_FAILED);
     a.share(B, 9, 2);
     EXPECT_EQ(b.receive(seal_for(a, B)), SL_DROP_COUNT);

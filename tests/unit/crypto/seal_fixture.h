@@ -45,7 +45,7 @@ inline sl_group_key group_key(uint8_t secret, sl_suite suite = SL_SUITE_AES_128_
 {
     uint8_t bytes[SL_SECRET_BYTES];
     memset(bytes, secret, sizeof(bytes));
-    return sl_group_key_make(suite, bytes);
+    return sl_group_key_from_secret(suite, bytes);
 }
 
 /* One lane of a node. */
@@ -90,7 +90,7 @@ struct Node {
         sl_header h = header();
         sl_header_write(frame.data(), &h);
         frame.insert(frame.end(), text.begin(), text.end());
-        sl_seal_close_for(&seal, frame.data(), (uint32_t)frame.size(), member_id);
+        sl_seal_encrypt(&seal, frame.data(), (uint32_t)frame.size(), member_id);
         return frame;
     }
 
@@ -109,7 +109,7 @@ struct Node {
             sealed[i].header = &headers[i];
         }
         seal.old_period++;
-        sl_seal_open(&seal, sealed.data(), (uint32_t)sealed.size());
+        sl_seal_decrypt_burst(&seal, sealed.data(), (uint32_t)sealed.size());
         for (const sl_sealed &s : sealed)
             refused.push_back(s.drop_reason);
         if (newest != nullptr)

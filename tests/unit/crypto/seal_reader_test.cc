@@ -27,7 +27,7 @@ struct SealReader : ::testing::Test {
     }
     bool open(Bytes &frame)
     {
-        EXPECT_TRUE(sl_seal_reader_wants(frame.data(), (uint32_t)frame.size()));
+        EXPECT_TRUE(sl_seal_reader_is_sealed(frame.data(), (uint32_t)frame.size()));
         return sl_seal_reader_open(&reader, frame.data(), (uint32_t)frame.size());
     }
     /* Returns the header's tag, and the text after the header. */
@@ -80,8 +80,8 @@ TEST_F(SealReader, LeavesCorruptFrameUnchanged)
 TEST_F(SealReader, IgnoresShortAndPlaintextFrames)
 {
     Bytes frame = node.send();
-    EXPECT_FALSE(sl_seal_reader_wants(frame.data(), SL_HEADER_BYTES - 1));
+    EXPECT_FALSE(sl_seal_reader_is_sealed(frame.data(), SL_HEADER_BYTES - 1));
     frame[AT_SUITE] = 0;
-    EXPECT_FALSE(sl_seal_reader_wants(frame.data(), (uint32_t)frame.size())) << "in the clear";
+    EXPECT_FALSE(sl_seal_reader_is_sealed(frame.data(), (uint32_t)frame.size())) << "in the clear";
 }
 } // namespace

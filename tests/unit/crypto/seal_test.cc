@@ -28,7 +28,7 @@ TEST(Seal, SupportsEverySuite)
         const struct sl_group_key key = group_key(9, (sl_suite)suite);
         for (Node *n : {&a, &b}) {
             ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
-            ASSERT_EQ(sl_key_ring_use(&n->ring, key.id), 0);
+            ASSERT_EQ(sl_key_ring_set_primary(&n->ring, key.id), 0);
         }
         EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT) << suite;
         EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT) << suite;
@@ -38,7 +38,7 @@ TEST(Seal, SupportsEverySuite)
 /* Otherwise the shorter key would be the first half of the longer one. */
 TEST(Seal, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
 {
-    static const sl_aead_library raw = {
+    static const sl_aead_backend raw = {
         "raw",
         16,
         false,
@@ -52,7 +52,7 @@ TEST(Seal, DerivesUnrelatedKeysForTwoSuitesFromOneSecret)
     for (sl_suite suite : {SL_SUITE_AES_128_GCM, SL_SUITE_AES_256_GCM}) {
         const struct sl_group_key group = group_key(9, suite);
         aeads[suite].library = &raw;
-        sl_envelope_key(aeads, &group, nullptr, frame.data(), 1,
+        sl_envelope_prepare_key(aeads, &group, nullptr, frame.data(), 1,
                         (sl_aead_key *)keys[suite - 1].data());
     }
     EXPECT_NE(keys[0], keys[1]);
@@ -124,7 +124,7 @@ TEST(Seal, RejectsForgedFramesBeforeDecryption)
         decrypted += after != forged;
     }
     EXPECT_LT(decrypted, 20u);
-    for (uint32_t i = 0; i < b.seal.rx_sas.bucket_count * SL_BUCKET_PLACES; i++)
+    for (uint32_t i = 0; i < b.seal.rx_sas.bucket_count * SL_ASSOCIATION_BUCKET_SIZE; i++)
         ASSERT_EQ(b.seal.rx_sas.entries[i].sender_id, 0u) << "a stranger is remembered";
 }
 
@@ -185,7 +185,7 @@ TEST(Replay, MatchesReferenceWindow)
         const bool expected = counter > newest ||
                               (newest - counter < SL_REPLAY_FRAMES && accepted.count(counter) == 0);
         ASSERT_EQ(sl_replay_is_new(&replay, head, counter), expected) << i;
-        ASSERT_EQ(sl_replay_note(&replay, &head, counter), expected) << i;
+        ASSERT_EQ(sl_replay_update(&replay, &head, counter), expected) << i;
         if (expected)
             accepted.insert(counter);
         newest = std::max(newest, counter);
@@ -197,14 +197,14 @@ TEST(Replay, LargeJumpKeepsWindowExactWithoutClearingRing)
     const uint64_t first = 5000, jumped = first + SL_REPLAY_FRAMES;
     sl_replay replay{};
     sl_replay_head head{};
-    ASSERT_TRUE(sl_replay_note(&replay, &head, first - 1) && sl_replay_note(&replay, &head, first));
+    ASSERT_TRUE(sl_replay_update(&replay, &head, first - 1) && sl_replay_update(&replay, &head, first));
     const sl_replay before = replay;
-    ASSERT_TRUE(sl_replay_note(&replay, &head, jumped));
+    ASSERT_TRUE(sl_replay_update(&replay, &head, jumped));
     EXPECT_EQ(memcmp(&before, &replay, sizeof(replay)), 0);
-    EXPECT_FALSE(sl_replay_note(&replay, &head, jumped));
-    EXPECT_FALSE(sl_replay_note(&replay, &head, first));
+    EXPECT_FALSE(sl_replay_update(&replay, &head, jumped));
+    EXPECT_FALSE(sl_replay_update(&replay, &head, first));
     for (uint64_t late = first + 1; late < jumped; late++)
-        ASSERT_TRUE(sl_replay_note(&replay, &head, late)) << late;
+        ASSERT_TRUE(sl_replay_update(&replay, &head, late)) << late;
     for (uint64_t again = first; again <= jumped; again++)
         ASSERT_FALSE(sl_replay_is_new(&replay, head, again)) << again;
 }
@@ -213,8 +213,8 @@ TEST(Replay, LargestStepWithinWindowKeepsPreviousCounter)
 {
     sl_replay replay{};
     sl_replay_head head{};
-    ASSERT_TRUE(sl_replay_note(&replay, &head, 5000));
-    ASSERT_TRUE(sl_replay_note(&replay, &head, 5000 + SL_REPLAY_FRAMES - 1));
+    ASSERT_TRUE(sl_replay_update(&replay, &head, 5000));
+    ASSERT_TRUE(sl_replay_update(&replay, &head, 5000 + SL_REPLAY_FRAMES - 1));
     EXPECT_FALSE(sl_replay_is_new(&replay, head, 5000));
 }
 
@@ -234,7 +234,7 @@ TEST(Seal, OpensFramesOfTwoSuitesThatArriveTogether)
     const struct sl_group_key key = group_key(9, SL_SUITE_AES_256_GCM);
     for (Node *n : {&a, &b, &c})
         ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
-    ASSERT_EQ(sl_key_ring_use(&c.ring, key.id), 0);
+    ASSERT_EQ(sl_key_ring_set_primary(&c.ring, key.id), 0);
     std::vector<Bytes> frames;
     for (int i = 0; i < 4; i++) {
         frames.push_back(a.send());
@@ -299,7 +299,7 @@ TEST(Seal, ChangesKeysWithoutLosingAFrame)
     ASSERT_EQ(b.receive(before), SL_DROP_COUNT);
     for (Node *n : {&a, &b})
         ASSERT_EQ(sl_key_ring_install(&n->ring, &key), 0);
-    ASSERT_EQ(sl_key_ring_use(&a.ring, key.id), 0);
+    ASSERT_EQ(sl_key_ring_set_primary(&a.ring, key.id), 0);
     /* a uses the new key, b the old one */
     EXPECT_EQ(b.receive(a.send()), SL_DROP_COUNT);
     EXPECT_EQ(b.receive(late), SL_DROP_COUNT);
@@ -315,7 +315,7 @@ void replace_key(Node &node, const sl_group_key &key)
 {
     sl_key_ring next{};
     ASSERT_EQ(sl_key_ring_install(&next, &key), 0);
-    sl_key_ring_succeed(&next, &node.ring, 1);
+    sl_key_ring_prepare_successor(&next, &node.ring, 1);
     node.ring = next;
 }
 
@@ -414,9 +414,9 @@ TEST(Seal, AcceptsNoneOfAMillionHostileFrames)
         ASSERT_EQ(b.receive(delivered.back()), SL_DROP_COUNT);
     }
     const uint32_t slots_used = b.seal.rx_sas.slots_used;
-    for (int burst = 0; burst < 1000000 / SL_SEAL_GROUP; burst++) {
+    for (int burst = 0; burst < 1000000 / SL_SEAL_BURST_MAX; burst++) {
         std::vector<Bytes> frames;
-        for (int i = 0; i < SL_SEAL_GROUP; i++) {
+        for (int i = 0; i < SL_SEAL_BURST_MAX; i++) {
             const uint64_t draw = random(), which = draw >> 2 & 63;
             switch (draw & 3) {
             case 0:
@@ -449,14 +449,14 @@ TEST(KeyRing, InstallsUsesAndRetires)
     for (const auto &key : keys)
         ASSERT_EQ(sl_key_ring_install(&ring, &key), 0);
     EXPECT_EQ(sl_key_ring_install(&ring, &keys[1]), -EALREADY);
-    EXPECT_EQ(sl_key_ring_use(&ring, keys[0].id), -EALREADY) << "the first is used at once";
-    ASSERT_EQ(sl_key_ring_use(&ring, keys[2].id), 0);
+    EXPECT_EQ(sl_key_ring_set_primary(&ring, keys[0].id), -EALREADY) << "the first is used at once";
+    ASSERT_EQ(sl_key_ring_set_primary(&ring, keys[2].id), 0);
     EXPECT_EQ(sl_key_ring_retire(&ring, keys[2].id), -EBUSY);
     ASSERT_EQ(sl_key_ring_retire(&ring, keys[0].id), 0);
     EXPECT_EQ(ring.keys[0].id, keys[2].id);
     EXPECT_EQ(sl_key_ring_find(&ring, keys[0].id), nullptr);
     EXPECT_EQ(sl_key_ring_retire(&ring, keys[0].id), -ENOENT);
-    EXPECT_EQ(sl_key_ring_use(&ring, keys[0].id), -ENOENT);
+    EXPECT_EQ(sl_key_ring_set_primary(&ring, keys[0].id), -ENOENT);
     const uint8_t zeros[sizeof(struct sl_group_key)] = {};
     EXPECT_EQ(memcmp(&ring.keys[2], zeros, sizeof(zeros)), 0) << "a secret is left behind";
 }
@@ -481,11 +481,11 @@ Bytes make_frame(uint32_t sender, uint64_t count)
     static Node any(1);
     any.id = sl_hash(&any.shared.secret, &sender, sizeof(sender));
     Bytes frame = any.send();
-    sl_aead_text text;
-    sl_envelope_stamp(frame.data(), &any.ring.keys[0], 1, 0, (BORN << SL_KEY_FRAMES_BITS) + count);
-    sl_envelope_key(suites(), &any.ring.keys[0], nullptr, frame.data(), BORN, any.seal.trial_key);
-    sl_envelope_text(&text, any.seal.trial_key, frame.data(), (uint32_t)frame.size());
-    sl_aead_seal_n(&suites()[any.ring.keys[0].suite], &text, 1);
+    sl_aead_op text;
+    sl_envelope_write_header(frame.data(), &any.ring.keys[0], 1, 0, (BORN << SL_KEY_FRAMES_BITS) + count);
+    sl_envelope_prepare_key(suites(), &any.ring.keys[0], nullptr, frame.data(), BORN, any.seal.trial_key);
+    sl_envelope_init_op(&text, any.seal.trial_key, frame.data(), (uint32_t)frame.size());
+    sl_aead_seal_burst(&suites()[any.ring.keys[0].suite], &text, 1);
     return frame;
 }
 

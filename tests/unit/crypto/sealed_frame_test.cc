@@ -108,7 +108,7 @@ struct SealedFrame : ::testing::Test {
 
     void SetUp() override
     {
-        const struct sl_group_key key = sl_group_key_make(SL_SUITE_AES_128_GCM, secret().data());
+        const struct sl_group_key key = sl_group_key_from_secret(SL_SUITE_AES_128_GCM, secret().data());
         node.ring = {};
         ASSERT_EQ(sl_key_ring_install(&node.ring, &key), 0);
         sl_pairs_put(&node.all, Vectors{}.merlin, 1, pair_secret().data());
@@ -117,7 +117,7 @@ struct SealedFrame : ::testing::Test {
     /* Seal a frame for `member_id`, or with the group key if it is 0. */
     Bytes seal(Bytes frame, uint64_t member_id = 0)
     {
-        sl_seal_close_for(&node.seal, frame.data(), (uint32_t)frame.size(), member_id);
+        sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), member_id);
         return frame;
     }
 
@@ -129,7 +129,7 @@ struct SealedFrame : ::testing::Test {
             snprintf(byte, sizeof(byte), "%02x%c", sealed[i], i % 16 == 15 ? '\n' : ' ');
             hex += byte;
         }
-        EXPECT_EQ(vector_on_page(name), sealed) << "on the page there should be:\n" << hex;
+        EXPECT_EQ(read_spec_vector(name), sealed) << "on the page there should be:\n" << hex;
     }
 };
 

@@ -15,7 +15,7 @@ TEST_F(SignedClaims, MembersFormAClusterAndNoticeADeath)
 {
     form(cluster, 6);
     cluster.kill(4);
-    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n4", SL_DEAD); }, 20 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n4", SL_DEAD); }, 20 * kS));
 }
 
 TEST_F(SignedClaims, SignedLeaveIsAccepted)
@@ -23,7 +23,7 @@ TEST_F(SignedClaims, SignedLeaveIsAccepted)
     form(cluster, 6);
     ASSERT_EQ(sl_engine_leave(cluster.node(4).engine, cluster.now()), 0);
     cluster.node(4).step(nullptr);
-    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n4", SL_LEFT); }, 2 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n4", SL_LEFT); }, 2 * kS));
 }
 
 TEST_F(SignedClaims, MissedLeaveIsLearnedFromPeers)
@@ -36,7 +36,7 @@ TEST_F(SignedClaims, MissedLeaveIsLearnedFromPeers)
     cluster.kill(4);
     cluster.node(2).backlog.clear();
     cluster.resume(2);
-    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n4", SL_LEFT); }, 30 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n4", SL_LEFT); }, 30 * kS));
 }
 
 TEST_F(SignedClaims, RestartedMemberIsAccepted)
@@ -121,7 +121,7 @@ TEST_F(SignedClaims, AClaimOfAnotherClusterIsRefused)
     Bytes record = claim("n2", sl_word_refute(cluster.node(1).word_of("n2")), 2, 2);
     const sl_cluster other = sl_cluster_from_name("other");
     sl_message message;
-    sl_message_of_record(&message, &other, record.data(), (uint32_t)record.size());
+    sl_signing_input_from_record(&message, &other, record.data(), (uint32_t)record.size());
     sl_ed25519_sign(&keys_of(2).key, message.text, message.bytes,
                     record.data() + record.size() - SL_SIGNATURE_BYTES);
     adversary.gossip(cluster.node(1), {record});
@@ -137,7 +137,7 @@ TEST_F(SignedClaims, ForgedAccusationDoesNotBlockValidOne)
     auto accusers = [&] {
         sl_engine *e = cluster.node(1).engine;
         const sl_suspicion *s =
-            sl_suspicion_of(e, sl_view_find(sl_engine_view(e), id_of("n2"), nullptr));
+            sl_suspicion_find(e, sl_view_find(sl_engine_view(e), id_of("n2"), nullptr));
         return s == nullptr ? 0 : s->accuser_count;
     };
     auto accuse = [&](const std::string &accuser, int signer) {
@@ -227,7 +227,7 @@ TEST(StateRecordBound, ClampsForgedRemainingTtl)
         uint32_t length = sl_state_record_write(record, sizeof(record), SL_RECORD_STATE, &r);
         sl_state_record read;
         ASSERT_TRUE(sl_state_record_read(record, length, &read));
-        EXPECT_EQ(sl_state_record_bound(record, &read, written_us + c.age_ms * 1000), c.is_kept);
+        EXPECT_EQ(sl_state_record_clamp_ttl(record, &read, written_us + c.age_ms * 1000), c.is_kept);
         ASSERT_TRUE(sl_state_record_read(record, length, &read));
         EXPECT_EQ(read.left_ms, c.expected_ms) << c.claimed_ms << " " << c.age_ms;
     }

@@ -10,14 +10,14 @@
 #include "tests/unit/gossip/kv/soft_fixture.h"
 #include "tests/unit/puppet.h"
 
-class SignedCluster : public SoftCluster
+class SignedCluster : public KvCluster
 {
   protected:
     using Bytes = std::vector<uint8_t>;
 
-    explicit SignedCluster(uint64_t seed = 1) : SoftCluster(seed)
+    explicit SignedCluster(uint64_t seed = 1) : KvCluster(seed)
     {
-        EXPECT_TRUE(sl_ed25519_start());
+        EXPECT_TRUE(sl_ed25519_init());
         cluster.keys = [this](int number) { return &keys_of(number); };
     }
 
@@ -29,7 +29,7 @@ class SignedCluster : public SoftCluster
             return found->second;
         ClusterKeys &keys = keys_[number];
         const uint8_t seed[SL_PRIVATE_KEY_BYTES] = {(uint8_t)number, (uint8_t)(number >> 8)};
-        sl_ed25519_key(&keys.key, seed);
+        sl_ed25519_key_from_seed(&keys.key, seed);
         memcpy(keys.credentials.key, sl_ed25519_public(&keys.key), SL_PUBLIC_KEY_BYTES);
         return keys;
     }
@@ -53,7 +53,7 @@ class SignedCluster : public SoftCluster
     Bytes sign(Bytes record, int signer)
     {
         sl_message message;
-        sl_message_of_record(&message, &hash_, record.data(), (uint32_t)record.size());
+        sl_signing_input_from_record(&message, &hash_, record.data(), (uint32_t)record.size());
         sl_ed25519_sign(&keys_of(signer).key, message.text, message.bytes,
                         record.data() + record.size() - SL_SIGNATURE_BYTES);
         return record;

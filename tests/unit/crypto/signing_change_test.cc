@@ -66,7 +66,7 @@ class ChangingCluster : public SignedCluster
     static uint32_t count_unsigned(const ClusterNode &node)
     {
         const sl_view *view = sl_engine_view(node.engine);
-        const sl_owned *state = sl_owned_of(node.engine, SL_STORE_SOFT);
+        const sl_items *state = sl_items_get_store(node.engine, SL_STORE_SOFT);
         uint32_t count = 0;
         for (uint32_t slot = 0; slot < node.config.max_members; slot++)
             count += sl_word_is_live(sl_view_slot_word(view, slot)) &&
@@ -74,7 +74,7 @@ class ChangingCluster : public SignedCluster
         for (uint32_t slot = 0; slot < state->store.config.max_items; slot++) {
             uint64_t word = sl_store_slot_word(&state->store, slot);
             count += word != 0 && (word & SL_ITEM_DELETED) == 0 &&
-                     !sl_owned_cold(state, slot, 0, word)->is_signed;
+                     !sl_items_cold(state, slot, 0, word)->is_signed;
         }
         return count;
     }
@@ -236,7 +236,7 @@ class SigningChange : public ChangingCluster, public testing::WithParamInterface
                 const SigningMode before = modes[victim];
                 const std::string name = "n" + std::to_string(victim);
                 crash(victim);
-                EXPECT_TRUE(await([&] { return all_say(cluster, name, SL_DEAD); }, 10 * kS));
+                EXPECT_TRUE(await([&] { return all_peers_see(cluster, name, SL_DEAD); }, 10 * kS));
                 start(victim, before);
                 write_new_value(victim);
             }

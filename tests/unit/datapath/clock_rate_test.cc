@@ -43,10 +43,10 @@ struct SimulatedClock {
         sl_clock_pair seen = {truth.tsc, truth.ns + (uint64_t)jitter_ns};
         uint64_t rate = sl_clock_rate_next(&discipline, &seen, sl_clock_line_at(&line, truth.tsc));
         sl_clock_line old = line;
-        line = sl_clock_line_bend(&line, truth.tsc + AHEAD, rate);
+        line = sl_clock_line_change_rate(&line, truth.tsc + AHEAD, rate);
         sl_clock_wide last = 0;
         for (uint64_t tsc = line.bend_tsc - 2000; tsc < line.bend_tsc + 2000; tsc++) {
-            sl_clock_wide now = sl_clock_line_fine(&line, tsc);
+            sl_clock_wide now = sl_clock_line_at_q32(&line, tsc);
             ASSERT_GT(now, last) << "the clock went back or stood";
             if (tsc <= line.bend_tsc) {
                 ASSERT_EQ(sl_clock_line_at(&old, tsc), sl_clock_line_at(&line, tsc));
@@ -122,10 +122,10 @@ TEST(ClockRate, TscResetKeepsClockContinuous)
         sim.discipline.offset_ns = offset_ns;
         sl_clock_pair pair = {sim.truth.tsc, sim.truth.ns};
         uint64_t clock_ns = 1;
-        EXPECT_FALSE(sl_clock_rate_began_anew(&sim.discipline, &pair, &clock_ns));
+        EXPECT_FALSE(sl_clock_rate_detect_reset(&sim.discipline, &pair, &clock_ns));
         pair = {1000, sim.truth.ns + SECOND / 2};
-        ASSERT_TRUE(sl_clock_rate_began_anew(&sim.discipline, &pair, &clock_ns));
+        ASSERT_TRUE(sl_clock_rate_detect_reset(&sim.discipline, &pair, &clock_ns));
         EXPECT_EQ(clock_ns, pair.ns - (uint64_t)offset_ns);
-        EXPECT_FALSE(sl_clock_rate_began_anew(&sim.discipline, &pair, &clock_ns));
+        EXPECT_FALSE(sl_clock_rate_detect_reset(&sim.discipline, &pair, &clock_ns));
     }
 }

@@ -39,7 +39,7 @@ class AddressLock : public CapturedLog
         EXPECT_EQ(sl_port_spec_parse((kind + ":" + device_).c_str(), &spec, errbuf, sizeof(errbuf)),
                   0);
         struct sl_endpoint endpoint = sl_endpoint_v4(address, udp_port);
-        return sl_address_lock_take(lock, &spec, vlan, &endpoint);
+        return sl_address_lock_acquire(lock, &spec, vlan, &endpoint);
     }
 
     int lock_device(struct sl_address_lock *lock, const std::string &kind,
@@ -50,7 +50,7 @@ class AddressLock : public CapturedLog
         EXPECT_EQ(sl_port_spec_parse((kind + ":" + device_ + device_end).c_str(), &spec, errbuf,
                                      sizeof(errbuf)),
                   0);
-        return sl_address_lock_take_whole(lock, &spec);
+        return sl_address_lock_acquire_device(lock, &spec);
     }
 
     static int squat(const std::string &name, bool listens)
@@ -87,10 +87,10 @@ TEST_F(AddressLock, SecondLockOnAddressFailsForAnyDriver)
 TEST_F(AddressLock, HolderIsNotifiedOnceOfConflict)
 {
     ASSERT_EQ(lock_address(&first_, "af_packet"), 0);
-    EXPECT_EQ(sl_address_lock_refused(&first_), 0);
+    EXPECT_EQ(sl_address_lock_poll_contender(&first_), 0);
     EXPECT_EQ(lock_address(&second_, "af_packet"), -EADDRINUSE);
-    EXPECT_EQ(sl_address_lock_refused(&first_), getpid());
-    EXPECT_EQ(sl_address_lock_refused(&first_), 0);
+    EXPECT_EQ(sl_address_lock_poll_contender(&first_), getpid());
+    EXPECT_EQ(sl_address_lock_poll_contender(&first_), 0);
 }
 
 TEST_F(AddressLock, CanBeAcquiredAfterRelease)
@@ -190,7 +190,7 @@ TEST_F(AddressLock, UdpDeviceNeedsNoLock)
     ASSERT_EQ(lock_address(&first_, "udp"), 0);
     EXPECT_EQ(first_.fd, -1);
     EXPECT_EQ(lock_address(&second_, "udp"), 0);
-    EXPECT_EQ(sl_address_lock_refused(&first_), 0);
+    EXPECT_EQ(sl_address_lock_poll_contender(&first_), 0);
 }
 
 // The loopback interface has an address wherever tests run; the lab has the rest.

@@ -161,7 +161,7 @@ TEST_F(Spec, RingFramesAndBuffersHoldTheLongestPacket)
 {
     char argument[256];
     ASSERT_TRUE(parse("af_packet:eth1"));
-    EXPECT_EQ(sl_port_spec_room(&spec), 2048u);
+    EXPECT_EQ(sl_port_spec_mbuf_data_size(&spec), 2048u);
     for (auto [packet, frame] : {std::pair{1934u, "2048"},
                                  {1935u, "4096"},
                                  {3982u, "4096"},
@@ -171,17 +171,17 @@ TEST_F(Spec, RingFramesAndBuffersHoldTheLongestPacket)
         ASSERT_EQ(sl_port_spec_eal_argument(&spec, 1, argument, sizeof(argument)), 0);
         EXPECT_NE(strstr(argument, (std::string(",framesz=") + frame + ",").c_str()), nullptr)
             << packet << ": " << argument;
-        EXPECT_EQ(sl_port_spec_room(&spec), std::stoul(frame)) << packet;
+        EXPECT_EQ(sl_port_spec_mbuf_data_size(&spec), std::stoul(frame)) << packet;
     }
     EXPECT_NE(strstr(argument, ",blocksz=12288,"), nullptr) << argument;
     ASSERT_TRUE(parse("af_packet:eth1,framesz=16384,blocksz=16384"));
-    EXPECT_EQ(sl_port_spec_room(&spec), 16384u);
+    EXPECT_EQ(sl_port_spec_mbuf_data_size(&spec), 16384u);
     ASSERT_TRUE(parse("memif:/x"));
     spec.packet_bytes = 9000;
-    EXPECT_EQ(sl_port_spec_room(&spec), 9018u);
+    EXPECT_EQ(sl_port_spec_mbuf_data_size(&spec), 9018u);
     ASSERT_TRUE(parse("af_xdp:x"));
     spec.packet_bytes = 3000;
-    EXPECT_EQ(sl_port_spec_room(&spec), 3274u) << "the kernel keeps 256 before a frame";
+    EXPECT_EQ(sl_port_spec_mbuf_data_size(&spec), 3274u) << "the kernel keeps 256 before a frame";
 }
 
 TEST_F(Spec, PacketsTooLongForAKindOfPortAreRefused)

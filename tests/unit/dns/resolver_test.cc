@@ -69,7 +69,7 @@ class Resolver : public ::testing::Test
     }
     int set(std::vector<const char *> seeds)
     {
-        return sl_resolver_set(r_, seeds.data(), (uint32_t)seeds.size(), errbuf_, sizeof(errbuf_));
+        return sl_resolver_set_seeds(r_, seeds.data(), (uint32_t)seeds.size(), errbuf_, sizeof(errbuf_));
     }
     bool readable(int timeout_ms)
     {
@@ -79,7 +79,7 @@ class Resolver : public ::testing::Test
     uint32_t await_result()
     {
         EXPECT_TRUE(readable(10000));
-        return sl_resolver_take(r_, out_);
+        return sl_resolver_collect_endpoints(r_, out_);
     }
     void await_endpoints(uint32_t count)
     {
@@ -93,7 +93,7 @@ class Resolver : public ::testing::Test
         std::vector<sl_seed_state> states(SL_SEEDS_MAX);
         for (;;) {
             states.resize(SL_SEEDS_MAX);
-            states.resize(sl_resolver_states(r_, states.data()));
+            states.resize(sl_resolver_get_seed_states(r_, states.data()));
             bool looking_up = false;
             for (const sl_seed_state &state : states)
                 looking_up |= state.looking_up;
@@ -114,7 +114,7 @@ TEST_F(Resolver, ReportsStateOfEachSeed)
     names.allowed = 0;
     ASSERT_EQ(set({"10.0.0.9", "2001:db8::1", "two.example", "no.such"}), 0);
     struct sl_seed_state states[SL_SEEDS_MAX];
-    ASSERT_EQ(sl_resolver_states(r_, states), 4u);
+    ASSERT_EQ(sl_resolver_get_seed_states(r_, states), 4u);
     EXPECT_STREQ(states[0].text, "10.0.0.9");
     EXPECT_FALSE(states[0].looking_up);
     EXPECT_EQ(states[0].v4, 1u);
@@ -130,14 +130,14 @@ TEST_F(Resolver, ReportsStateOfEachSeed)
     }
     auto after = settled();
     ASSERT_EQ(after.size(), 4u);
-    EXPECT_TRUE(sl_resolver_lacks_names(r_)) << "no.such";
-    EXPECT_EQ(sl_resolver_take(r_, out_), 4u);
+    EXPECT_TRUE(sl_resolver_has_unresolved(r_)) << "no.such";
+    EXPECT_EQ(sl_resolver_collect_endpoints(r_, out_), 4u);
     EXPECT_EQ(after[2].error, 0);
     EXPECT_EQ(after[2].v4, 2u);
     EXPECT_EQ(after[3].error, EAI_NONAME);
     EXPECT_EQ(after[3].v4 + after[3].v6, 0u);
     ASSERT_EQ(set({"10.0.0.9"}), 0);
-    EXPECT_FALSE(sl_resolver_lacks_names(r_));
+    EXPECT_FALSE(sl_resolver_has_unresolved(r_));
 }
 
 TEST_F(Resolver, LiteralAddressesAreDeduplicatedWithoutLookup)
@@ -173,7 +173,7 @@ TEST_F(Resolver, FailedRefreshKeepsAddressesAndReportsError)
     struct sl_seed_state states[SL_SEEDS_MAX];
     do {
         await_result();
-        ASSERT_EQ(sl_resolver_states(r_, states), 2u);
+        ASSERT_EQ(sl_resolver_get_seed_states(r_, states), 2u);
     } while (states[0].error == 0 || states[1].error != 0);
     EXPECT_EQ(states[0].error, EAI_NONAME);
     EXPECT_EQ(states[0].v4 + states[0].v6, 1u);
@@ -252,11 +252,11 @@ TEST(ResolverLookup, HostsFileNamesResolveThroughTheSystem)
     char errbuf[256];
     const char *seeds[] = {"localhost:99"};
     ASSERT_EQ(sl_resolver_create(&r, 7947, nullptr), 0);
-    ASSERT_EQ(sl_resolver_set(r, seeds, 1, errbuf, sizeof(errbuf)), 0);
+    ASSERT_EQ(sl_resolver_set_seeds(r, seeds, 1, errbuf, sizeof(errbuf)), 0);
     uint32_t count = 0;
     struct pollfd p = {sl_resolver_fd(r), POLLIN, 0};
     while (count == 0 && poll(&p, 1, 10000) == 1)
-        count = sl_resolver_take(r, out);
+        count = sl_resolver_collect_endpoints(r, out);
     ASSERT_GE(count, 1u);
     EXPECT_EQ(out[0].port, 99);
     sl_resolver_destroy(r);

@@ -37,13 +37,13 @@ class Doctor : public options_test::Options
                   0)
             << last_error();
         d_->options = *o_;
-        d_->has = SL_HAS_OPTIONS | SL_HAS_ITS_NETWORK | node;
+        d_->has = SL_HAS_OPTIONS | SL_HAS_NODE_NETNS | node;
     }
     // The findings of one check: "level: text", line by line.
     std::string findings(const std::string &check)
     {
         *f_ = {};
-        sl_doctor_examine(d_.get(), f_.get());
+        sl_doctor_run_checks(d_.get(), f_.get());
         std::string all;
         for (uint32_t i = 0; i < f_->count; i++) {
             if (check == f_->list[i].check)

@@ -106,7 +106,7 @@ class DoctorCommand : public cli_test::Cli
   protected:
     std::string configuration(const std::string &more = "")
     {
-        return dir_.write("conf", options_test::kLeast +
+        return dir_.write("conf", options_test::kMinimalConfig +
                                       std::string("[security]\nencryption = off\n") + more);
     }
 };

@@ -99,7 +99,7 @@ TEST_F(Doctor, ReportsLowMemlockLimit)
                     "Max locked memory         8388608      8388608      bytes\n");
     configure("pci:0000:3b:00.0", "[eal]\nmemory = 64MiB\n", SL_HAS_NO_NODE);
     expect("locked-memory", "can lock only 8 MB of memory, but the port needs 64");
-    d_->has |= SL_HAS_ITS_USER;
+    d_->has |= SL_HAS_NODE_USER;
     EXPECT_EQ(findings("locked-memory"), "");
     d_->has = SL_HAS_OPTIONS | SL_HAS_NODE;
     EXPECT_EQ(findings("locked-memory"), "") << "a node that runs has its memory";
@@ -204,9 +204,9 @@ TEST_F(Doctor, ReportsLinkDownAndSmallMtu)
 
 TEST_F(Doctor, ValidatesPortUnlessNodeIsRunning)
 {
-    configure("af_packet:no-such", "", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    configure("af_packet:no-such", "", SL_HAS_NO_NODE | SL_HAS_NODE_USER);
     expect("port", "error: port af_packet:no-such: no interface no-such");
-    d_->has = SL_HAS_OPTIONS | SL_HAS_NODE | SL_HAS_ITS_USER;
+    d_->has = SL_HAS_OPTIONS | SL_HAS_NODE | SL_HAS_NODE_USER;
     EXPECT_EQ(findings("port"), "");
 }
 
@@ -236,11 +236,11 @@ TEST_F(Doctor, ValidatesKeyFile)
 {
     std::string keys = dir_.write("keys", "nonsense\n");
     chmod(keys.c_str(), 0644);
-    configure("ring", "[security]\nkey_file = " + keys + "\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    configure("ring", "[security]\nkey_file = " + keys + "\n", SL_HAS_NO_NODE | SL_HAS_NODE_USER);
     expect("keys", "run `chmod 600 " + keys + "`");
-    configure("ring", "[security]\nkey_file = credential\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    configure("ring", "[security]\nkey_file = credential\n", SL_HAS_NO_NODE | SL_HAS_NODE_USER);
     EXPECT_EQ(findings("keys"), "") << "systemd gives it to the node alone";
-    configure("ring", "[security]\nencryption = off\n", SL_HAS_NO_NODE | SL_HAS_ITS_USER);
+    configure("ring", "[security]\nencryption = off\n", SL_HAS_NO_NODE | SL_HAS_NODE_USER);
     expect("keys", "notice: security.encryption is off");
     d_->has = SL_HAS_OPTIONS | SL_HAS_NO_NODE;
     EXPECT_EQ(findings("keys"), "");

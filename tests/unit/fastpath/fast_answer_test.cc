@@ -13,7 +13,7 @@ TEST_F(FastTest, PingIsRewrittenToAckInPlace)
     auto *own = sl_view_summary_mutable(view);
     own->authority_revision = 12;
     own->unsettled = 7;
-    ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, B)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, B)), SL_VERDICT_REPLY);
     EXPECT_EQ(io.bytes, buffer.get());
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
     EXPECT_FALSE(io.to_engine);
@@ -43,12 +43,12 @@ TEST_F(FastTest, PingForAnotherTargetIsDropped)
 
 TEST_F(FastTest, AccusingPingIsUrgentForEngine)
 {
-    ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, A, word(5, SL_SUSPECT))), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, A, word(5, SL_SUSPECT))), SL_VERDICT_REPLY);
     EXPECT_TRUE(io.to_engine);
     EXPECT_TRUE(input->urgent);
     EXPECT_EQ(input->body.probe.target_word, word(5, SL_SUSPECT));
     EXPECT_EQ(input->header.type, SL_FRAME_PING);
-    ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, A, word(5, SL_ALIVE))), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, A, word(5, SL_ALIVE))), SL_VERDICT_REPLY);
     EXPECT_FALSE(io.to_engine);
 }
 
@@ -71,7 +71,7 @@ TEST_F(FastTest, AckToAccusingPingCarriesNoRumors)
 {
     publish({accuse(B, word(2, SL_DEAD), SELF)});
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT}) {
-        ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, A, word(5, status))), SL_VERDICT_ANSWER);
+        ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, A, word(5, status))), SL_VERDICT_REPLY);
         EXPECT_EQ(io.length_bytes, PROBE_BYTES);
     }
     run(probe(SL_FRAME_PING, A, SELF, A, word(4, SL_DEAD)));
@@ -81,7 +81,7 @@ TEST_F(FastTest, AckToAccusingPingCarriesNoRumors)
 TEST_F(FastTest, AckToRelayedPingCarriesNoRumors)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
-    ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, B)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(probe(SL_FRAME_PING, A, SELF, B)), SL_VERDICT_REPLY);
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
     run(ping());
     EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 1u) << "the helper's own questions bring them";
@@ -112,7 +112,7 @@ TEST_F(FastTest, PiggybackIsRateLimited)
         with_rumors += io.length_bytes > PROBE_BYTES;
     }
     EXPECT_EQ(with_rumors, 2u);
-    now += SECOND + SL_METER_PART_NS;
+    now += SECOND + SL_METER_INTERVAL_NS;
     run(ping());
     EXPECT_GT(io.length_bytes, PROBE_BYTES);
 }
@@ -142,7 +142,7 @@ TEST_F(FastTest, PullReturnsEachRumorBlockOncePerPeer)
 {
     EXPECT_EQ(run(pull()), SL_VERDICT_DONE) << "nothing is new";
     publish({accuse(B, word(2, SL_SUSPECT), A)});
-    ASSERT_EQ(run(pull()), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(pull()), SL_VERDICT_REPLY);
     EXPECT_EQ(out_header().type, SL_FRAME_GOSSIP);
     EXPECT_EQ(out_header().sender_id, SELF);
     ASSERT_EQ(out_records(SL_FRAME_GOSSIP).size(), 1u);
@@ -155,7 +155,7 @@ TEST_F(FastTest, PullReturnsEachRumorBlockOncePerPeer)
 TEST_F(FastTest, RecordsInPullReachEngine)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
-    ASSERT_EQ(run(pull() + left(B, word(3, SL_LEFT))), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(pull() + left(B, word(3, SL_LEFT))), SL_VERDICT_REPLY);
     ASSERT_EQ(engine_records().size(), 1u);
     EXPECT_EQ(engine_records()[0].type, SL_RECORD_LEFT);
 }
@@ -164,7 +164,7 @@ TEST_F(FastTest, ReplyToUnvalidatedPullIsNoLargerThanRequest)
 {
     publish({accuse(B, word(2, SL_SUSPECT), A)});
     EXPECT_EQ(run(pull(STRANGER)), SL_VERDICT_DONE);
-    EXPECT_EQ(run(pull(STRANGER) + pad(SL_RECORD_ACCUSATION_BYTES)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(pull(STRANGER) + pad(SL_RECORD_ACCUSATION_BYTES)), SL_VERDICT_REPLY);
     EXPECT_EQ(io.length_bytes, SL_HEADER_BYTES + SL_RECORD_ACCUSATION_BYTES);
 }
 

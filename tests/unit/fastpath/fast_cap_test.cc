@@ -15,15 +15,15 @@ TEST_F(FastTest, SyncRequestsAreDroppedAboveHalfOfBandwidthLimit)
     uint32_t served = 0, bytes = 0;
     for (int i = 0; i < 100; i++) {
         Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0) + pad(40);
-        bool yes = run(request) == SL_VERDICT_ANSWER;
+        bool yes = run(request) == SL_VERDICT_REPLY;
         served += yes;
         bytes += yes ? (uint32_t)request.size() + io.length_bytes : 0;
     }
     EXPECT_GT(served, 5u);
     EXPECT_LE(bytes, 10000u);
     EXPECT_EQ(counters.drops[SL_DROP_BANDWIDTH_LIMIT], 100 - served);
-    now += SECOND + SL_METER_PART_NS;
-    EXPECT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)), SL_VERDICT_ANSWER);
+    now += SECOND + SL_METER_INTERVAL_NS;
+    EXPECT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)), SL_VERDICT_REPLY);
 }
 
 TEST_F(FastTest, UnvalidatedSyncRequestsAreDroppedFirst)
@@ -32,7 +32,7 @@ TEST_F(FastTest, UnvalidatedSyncRequestsAreDroppedFirst)
     sl_meter_add(&lane.meter, now, 5500);
     for (uint64_t sender : {A, STRANGER}) {
         Bytes request = sync(SL_FRAME_SYNC_REQUEST, sender, 0, UINT64_MAX, 0) + pad(500);
-        EXPECT_EQ(run(request) == SL_VERDICT_ANSWER, sender == A);
+        EXPECT_EQ(run(request) == SL_VERDICT_REPLY, sender == A);
     }
 }
 
@@ -44,7 +44,7 @@ TEST_F(FastTest, KvTrafficDoesNotStarveSyncRequests)
         fast.soft_sixteenths = soft_sixteenths;
         for (uint64_t sender : {STRANGER, A}) {
             Bytes request = sync(SL_FRAME_SYNC_REQUEST, sender, 0, UINT64_MAX, 0) + pad(500);
-            EXPECT_EQ(run(request) == SL_VERDICT_ANSWER, soft_sixteenths != 0);
+            EXPECT_EQ(run(request) == SL_VERDICT_REPLY, soft_sixteenths != 0);
         }
     }
 }
@@ -56,7 +56,7 @@ TEST_F(FastTest, NearBandwidthLimitDropsPingReqButAcksPing)
     EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, B, A)), SL_VERDICT_RELAY);
     sl_meter_add(&lane.meter, now, 700);
     expect_drop(probe(SL_FRAME_PING_REQ, A, B, A), SL_DROP_BANDWIDTH_LIMIT);
-    EXPECT_EQ(run(ping()), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(ping()), SL_VERDICT_REPLY);
     EXPECT_EQ(run(probe(SL_FRAME_ACK, B, B, A)), SL_VERDICT_RELAY) << "it said that it would help";
 }
 
@@ -70,7 +70,7 @@ TEST_F(FastTest, FloodingMemberIsTemporarilyRateLimited)
     EXPECT_EQ(counters.drops[SL_DROP_SENDER_RATE_LIMIT], 100 - accepted);
     EXPECT_GT(accepted, 25u);
     EXPECT_LT(accepted, 40u);
-    EXPECT_EQ(run(ping()), SL_VERDICT_ANSWER) << "its probes are answered";
+    EXPECT_EQ(run(ping()), SL_VERDICT_REPLY) << "its probes are answered";
     from = v4(2);
     EXPECT_EQ(run(gossip(B) + pad(500)), SL_VERDICT_DONE);
     from = v4(1);
@@ -98,7 +98,7 @@ TEST_F(FastTest, LanesShareBandwidthLimitEvenly)
         fast.bandwidth_limit = 100000;
         for (int i = 0; i < 200; i++)
             served[lanes == 4] +=
-                run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)) == SL_VERDICT_ANSWER;
+                run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0)) == SL_VERDICT_REPLY;
     }
     EXPECT_GT(served[1], 0u);
     EXPECT_LE(4 * served[1], served[0]);
@@ -111,7 +111,7 @@ TEST_F(FastTest, AcksOmitRumorsAboveHalfOfBandwidthLimit)
         publish({accuse(B, word(2, SL_SUSPECT), A)});
         Bytes f = ping();
         f[SL_HEADER_PROBE_AT + 3] = (uint8_t)i; /* the low byte of the probe number */
-        ASSERT_EQ(run(f), SL_VERDICT_ANSWER);
+        ASSERT_EQ(run(f), SL_VERDICT_REPLY);
     }
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
 }
@@ -124,7 +124,7 @@ TEST_F(FastTest, PingBacklogAfterPauseGetsTwoAcksPerMember)
         for (uint8_t i = 0; i < 6; i++) {
             Bytes f = ping(sender);
             f[SL_HEADER_PROBE_AT + 3] = i; /* the low byte of the probe number */
-            count += run(f) == SL_VERDICT_ANSWER;
+            count += run(f) == SL_VERDICT_REPLY;
         }
         return count;
     };
@@ -152,17 +152,17 @@ TEST_F(FastTest, RelayedAndSpoofedPingsDoNotConsumeBacklogAcks)
         from = v4(200);
         run(ping(A));
         from = v4(1);
-        EXPECT_EQ(run(probe(SL_FRAME_PING, A, SELF, B)), SL_VERDICT_ANSWER);
+        EXPECT_EQ(run(probe(SL_FRAME_PING, A, SELF, B)), SL_VERDICT_REPLY);
     }
-    EXPECT_EQ(run(ping(A)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(ping(A)), SL_VERDICT_REPLY);
 }
 
 TEST_F(FastTest, PingBacklogAfterPauseBypassesPredictedPath)
 {
     sl_predicted predicted = {};
     const auto is_predicted_after = [&](uint64_t ns) {
-        sl_predicted_begin(&predicted, &fast, &lane, now += ns);
-        return sl_predicted_has_room(&predicted, PROBE_BYTES);
+        sl_predicted_begin_burst(&predicted, &fast, &lane, now += ns);
+        return sl_predicted_has_budget(&predicted, PROBE_BYTES);
     };
     EXPECT_TRUE(is_predicted_after(0));
     EXPECT_FALSE(is_predicted_after(2 * SECOND));
@@ -176,11 +176,11 @@ TEST_F(FastTest, HelperInAnotherZoneGetsExtraAckUnderLoad)
     sl_meter_add(&lane.meter, now, 5000);
     sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.bandwidth_limit / 32);
     from = v4(2);
-    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
-    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(relayed), SL_VERDICT_REPLY);
+    EXPECT_EQ(run(relayed), SL_VERDICT_REPLY);
     EXPECT_EQ(run(relayed), SL_VERDICT_DONE);
     zones[sl_view_find(fast.view, B, nullptr)] = 1;
-    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER) << "only its way back may work";
+    EXPECT_EQ(run(relayed), SL_VERDICT_REPLY) << "only its way back may work";
 }
 
 TEST_F(FastTest, ProbeRetriesGetAtMostThreeAcksUnderLoad)
@@ -188,21 +188,21 @@ TEST_F(FastTest, ProbeRetriesGetAtMostThreeAcksUnderLoad)
     Bytes direct = probe(SL_FRAME_PING, A, SELF, A), relayed = probe(SL_FRAME_PING, B, SELF, A);
     fast.bandwidth_limit = 20000;
     for (int i = 0; i < 3; i++)
-        EXPECT_EQ(run(direct), SL_VERDICT_ANSWER) << "there is room";
+        EXPECT_EQ(run(direct), SL_VERDICT_REPLY) << "there is room";
     sl_meter_add(&lane.meter, now, 5000);
     sl_meter_add(&lane.acks[SL_PING_ANY], now, fast.bandwidth_limit / 32);
-    EXPECT_EQ(run(direct), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(direct), SL_VERDICT_REPLY);
     EXPECT_EQ(run(direct), SL_VERDICT_DONE);
     from = v4(2);
-    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER) << "the direct way back may be cut";
-    EXPECT_EQ(run(relayed), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(relayed), SL_VERDICT_REPLY) << "the direct way back may be cut";
+    EXPECT_EQ(run(relayed), SL_VERDICT_REPLY);
     EXPECT_EQ(run(relayed + left(B, word(3, SL_LEFT))), SL_VERDICT_DONE);
     EXPECT_EQ(engine_records().size(), 1u) << "what it carries is news all the same";
     EXPECT_EQ(counters.drops[SL_DROP_BANDWIDTH_LIMIT], 0u);
     EXPECT_EQ(counters.drops[SL_DROP_PING_REDUNDANT], 2u);
     from = v4(1);
     direct[SL_HEADER_PROBE_AT + 3] ^= 1;
-    EXPECT_EQ(run(direct), SL_VERDICT_ANSWER) << "another probe";
+    EXPECT_EQ(run(direct), SL_VERDICT_REPLY) << "another probe";
 }
 
 /* With packet loss, two ACKs per probe would be too few. */
@@ -212,7 +212,7 @@ TEST_F(FastTest, NonAckLoadDoesNotSuppressAcksToHelpers)
     sl_meter_add(&lane.meter, now, 20000);
     from = v4(2);
     for (int i = 0; i < 10; i++)
-        EXPECT_EQ(run(probe(SL_FRAME_PING, B, SELF, A)), SL_VERDICT_ANSWER) << i;
+        EXPECT_EQ(run(probe(SL_FRAME_PING, B, SELF, A)), SL_VERDICT_REPLY) << i;
 }
 
 /* A node that stopped sending ACKs would be declared dead. */
@@ -224,7 +224,7 @@ TEST_F(FastTest, InboundTrafficDoesNotConsumeAckReserve)
     uint32_t served = 0;
     for (uint8_t i = 0; i < 100; i++) {
         request[SL_HEADER_PROBE_AT + 3] = i; /* the low byte of the probe number */
-        served += run(request) == SL_VERDICT_ANSWER;
+        served += run(request) == SL_VERDICT_REPLY;
     }
     EXPECT_GT(served, 20000u / 8 / PROBE_BYTES);
     EXPECT_LT(served, 20000u / 4 / PROBE_BYTES);
@@ -237,21 +237,21 @@ TEST_F(FastTest, ExhaustedAckReserveAllowsOneAckPerMemberPerSecond)
     fast.bandwidth_limit = 20000;
     sl_meter_add(&lane.meter, now, 12000);
     from = v4(2);
-    EXPECT_EQ(run(reconnect), SL_VERDICT_ANSWER) << "there is room";
+    EXPECT_EQ(run(reconnect), SL_VERDICT_REPLY) << "there is room";
     sl_meter_add(&lane.acks[SL_PING_ANY], now, 20000 * 3 / 16 - PROBE_BYTES);
     from = v4(1);
-    EXPECT_EQ(run(of_a), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(of_a), SL_VERDICT_REPLY);
     of_a[SL_HEADER_PROBE_AT + 3] ^= 1;
     EXPECT_EQ(run(of_a), SL_VERDICT_DONE) << "another probe of the same member";
     from = v4(2);
-    EXPECT_EQ(run(of_b), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(of_b), SL_VERDICT_REPLY);
     EXPECT_EQ(run(reconnect), SL_VERDICT_DONE);
     EXPECT_TRUE(io.to_engine && input->urgent) << "but the accusation must be refuted";
     now += 2 * SECOND;
     sl_meter_add(&lane.meter, now, 13000);
     sl_meter_add(&lane.acks[SL_PING_ANY], now, 20000 * 3 / 16);
     from = v4(1);
-    EXPECT_EQ(run(of_a), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(of_a), SL_VERDICT_REPLY);
 }
 
 } // namespace

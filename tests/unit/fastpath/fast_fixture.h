@@ -99,7 +99,7 @@ struct FastTest : ::testing::Test {
 
     void raise(uint64_t id, uint64_t w)
     {
-        sl_view_raise(view, sl_view_find(view, id, nullptr), w);
+        sl_view_advance_word(view, sl_view_find(view, id, nullptr), w);
     }
 
     sl_header header(uint8_t type, uint64_t sender) const
@@ -166,7 +166,7 @@ struct FastTest : ::testing::Test {
         io.length_bytes = (uint32_t)frame.size();
         io.capacity_bytes = capacity;
         io.from = from;
-        return sl_fast_frame(&fast, &lane, now, &io, input);
+        return sl_fast_process_frame(&fast, &lane, now, &io, input);
     }
 
     void expect_drop(const Bytes &frame, sl_drop reason)
@@ -200,7 +200,7 @@ struct FastTest : ::testing::Test {
 
     std::vector<sl_record> out_records(uint8_t type) const
     {
-        return records(io.bytes + sl_frame_records_at(type), io.bytes + io.length_bytes);
+        return records(io.bytes + sl_frame_records_offset(type), io.bytes + io.length_bytes);
     }
 
     std::vector<sl_record> engine_records() const

@@ -24,13 +24,13 @@ struct PairFast : FastTest {
 
     static Bytes sealed(seal_test::Node &from, Bytes frame, uint64_t to_id)
     {
-        sl_seal_close_for(&from.seal, frame.data(), (uint32_t)frame.size(), to_id);
+        sl_seal_encrypt(&from.seal, frame.data(), (uint32_t)frame.size(), to_id);
         return frame;
     }
 
     static Bytes with_either_flag(Bytes frame)
     {
-        sl_probe_set_either(frame.data(), true);
+        sl_probe_set_pair_key_flag(frame.data(), true);
         return frame;
     }
 
@@ -52,7 +52,7 @@ struct PairFast : FastTest {
 TEST_F(PairFast, PairwisePingGetsPairwiseAck)
 {
     for (int i = 0; i < 3; i++) {
-        ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+        ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
         EXPECT_TRUE(is_pairwise());
         EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
     }
@@ -60,10 +60,10 @@ TEST_F(PairFast, PairwisePingGetsPairwiseAck)
 
 TEST_F(PairFast, PingWithEitherFlagGetsPairwiseAck)
 {
-    ASSERT_EQ(run(sealed(a, with_either_flag(ping()), SELF)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed(a, with_either_flag(ping()), SELF)), SL_VERDICT_REPLY);
     EXPECT_TRUE(is_pairwise());
     const Bytes ack = opened_by(a);
-    EXPECT_NE(sl_be32_load(&ack[SL_HEADER_PROBE_AT]) & SL_PROBE_EITHER, 0u);
+    EXPECT_NE(sl_be32_load(&ack[SL_HEADER_PROBE_AT]) & SL_PROBE_HAS_PAIR_KEY, 0u);
 }
 
 /*
@@ -72,11 +72,11 @@ TEST_F(PairFast, PingWithEitherFlagGetsPairwiseAck)
  */
 TEST_F(PairFast, GroupKeyProbeCannotObtainPairwiseReply)
 {
-    ASSERT_EQ(run(sealed(a, ping(), 0)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed(a, ping(), 0)), SL_VERDICT_REPLY);
     EXPECT_FALSE(is_pairwise());
     ASSERT_EQ(run(sealed(a, probe(SL_FRAME_PING_REQ, A, B, A), 0)), SL_VERDICT_RELAY);
     EXPECT_FALSE(is_pairwise());
-    EXPECT_NE(io.bytes[SL_HEADER_PROBE_AT] & SL_PROBE_EITHER >> 24, 0);
+    EXPECT_NE(io.bytes[SL_HEADER_PROBE_AT] & SL_PROBE_HAS_PAIR_KEY >> 24, 0);
 }
 
 TEST_F(PairFast, GroupKeyPingsDoNotConsumePairwiseBacklogAcks)
@@ -84,8 +84,8 @@ TEST_F(PairFast, GroupKeyPingsDoNotConsumePairwiseBacklogAcks)
     run(sealed(a, ping(), SELF));
     now += 2 * SECOND;
     for (int i = 0; i < 3; i++)
-        EXPECT_EQ(run(sealed(a, ping(), 0)) == SL_VERDICT_ANSWER, i < 2);
-    EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+        EXPECT_EQ(run(sealed(a, ping(), 0)) == SL_VERDICT_REPLY, i < 2);
+    EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
 }
 
 TEST_F(PairFast, HelperRelaysWithItsOwnPairwiseKeys)
@@ -109,26 +109,26 @@ TEST_F(PairFast, HelperRelaysGroupKeyAckWithGroupKey)
 TEST_F(PairFast, SyncReplyIsPairwiseOnceRequesterUsedPairwiseKey)
 {
     const Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0);
-    ASSERT_EQ(run(sealed(a, request, SELF)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed(a, request, SELF)), SL_VERDICT_REPLY);
     EXPECT_TRUE(is_pairwise());
     from = v4(2);
     ASSERT_EQ(run(sealed(b, sync(SL_FRAME_SYNC_REQUEST, B, 0, UINT64_MAX, 0), 0)),
-              SL_VERDICT_ANSWER);
+              SL_VERDICT_REPLY);
     EXPECT_FALSE(is_pairwise());
     from = v4(1);
-    ASSERT_EQ(run(sealed(a, request, 0)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed(a, request, 0)), SL_VERDICT_REPLY);
     EXPECT_TRUE(is_pairwise());
 }
 
 /* Simulates A being restored from a VM snapshot. */
 TEST_F(PairFast, CounterRollbackGetsOldCounterReply)
 {
-    ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
     const uint64_t before = a.seal.counter;
-    ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
     const uint64_t last_counter = a.seal.counter;
     a.seal.counter = before;
-    ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
     EXPECT_TRUE(is_pairwise());
     const Bytes reply = opened_by(a);
     EXPECT_EQ(reply[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
@@ -141,7 +141,7 @@ TEST_F(PairFast, ReplayedGossipGetsOldCounterReply)
     const Bytes update = gossip() + accuse(B, word(2, SL_SUSPECT), A);
     ASSERT_EQ(run(sealed(a, update, 0)), SL_VERDICT_DONE);
     a.seal.counter--;
-    ASSERT_EQ(run(sealed(a, update, 0)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed(a, update, 0)), SL_VERDICT_REPLY);
     EXPECT_EQ(opened_by(a)[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
 }
 
@@ -165,7 +165,7 @@ TEST_F(PairFast, PingFloodDoesNotStarveOtherMembers)
         for (uint8_t i = 0; i < (is_member ? 5 : 20); i++) {
             request[SL_HEADER_PROBE_AT + 3] =
                 (uint8_t)(i + 100 * is_member); /* the low byte of the probe number */
-            ASSERT_EQ(run(sealed(a, request, SELF)), SL_VERDICT_ANSWER) << is_member << (int)i;
+            ASSERT_EQ(run(sealed(a, request, SELF)), SL_VERDICT_REPLY) << is_member << (int)i;
         }
     }
 }
@@ -174,9 +174,9 @@ TEST_F(PairFast, PingFloodDoesNotStarveOtherMembers)
 TEST_F(PairFast, AcceptsCounterAdvancedToMaximumClockSkew)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000;
-    fast.word_max = sl_word_most(now_s);
+    fast.word_max = sl_word_max_acceptable(now_s);
     a.shared.epoch.count_from = (uint32_t)(now_s + SL_GENERATION_AHEAD_S - 60);
-    EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(sealed(a, ping(), SELF)), SL_VERDICT_REPLY);
 }
 
 TEST_F(PairFast, EngineInputReportsKeyType)

@@ -40,7 +40,7 @@ TEST_F(FastTest, DoesNotReadPastLastRecord)
         io.length_bytes = io.capacity_bytes = (uint32_t)frame.size();
         io.from = from;
         std::copy(frame.begin(), frame.end(), io.bytes);
-        (void)sl_fast_frame(&fast, &lane, now, &io, input);
+        (void)sl_fast_process_frame(&fast, &lane, now, &io, input);
         EXPECT_EQ(counters.records_new, 0u);
     }
     munmap(memory, 2 * page);
@@ -53,7 +53,7 @@ TEST_F(FastTest, RemovalIsNewUntilMemberIsRemoved)
     EXPECT_FALSE(is_new(left(A, word(1, SL_LEFT))));
     EXPECT_FALSE(is_new(accuse(A, word(0, SL_LEFT), B)));
     EXPECT_TRUE(is_new(accuse(A, word(1, SL_LEFT), B)));
-    sl_view_remove(view, sl_view_find(view, A, NULL), word(1, SL_LEFT));
+    sl_view_mark_removed(view, sl_view_find(view, A, NULL), word(1, SL_LEFT));
     EXPECT_FALSE(is_new(accuse(A, word(1, SL_LEFT), B)));
     EXPECT_FALSE(is_new(accuse(STRANGER, word(0, SL_LEFT), B)));
 }
@@ -141,7 +141,7 @@ TEST_F(FastTest, NewRecordsAreCopiedBeforeReplyOverwritesThem)
     publish(rumors);
     Bytes fresh = alive(STRANGER, word(0, SL_ALIVE), 60), dead = accuse(B, word(2, SL_DEAD), A);
     ASSERT_EQ(run(ping() + alive(A, word(1, SL_ALIVE), 1) + pad(7) + fresh + dead),
-              SL_VERDICT_ANSWER);
+              SL_VERDICT_REPLY);
     EXPECT_EQ(out_records(SL_FRAME_ACK).size(), 5u);
     ASSERT_EQ(engine_records().size(), 2u);
     EXPECT_EQ(input->records_bytes, fresh.size() + dead.size());
@@ -224,7 +224,7 @@ TEST_F(FastTest, ZoneReportsPrecedeUpdatesInEngineInput)
 
 TEST_F(FastTest, PingWithZoneReportIsAckedAndReachesEngine)
 {
-    EXPECT_EQ(run(ping() + zone_report(7)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(ping() + zone_report(7)), SL_VERDICT_REPLY);
     EXPECT_TRUE(io.to_engine);
     EXPECT_EQ(input->records_bytes, SL_RECORD_ZONE_REPORT_BYTES);
     EXPECT_EQ(input->record_count, 0u);
@@ -261,7 +261,7 @@ struct FarTable : FastTest {
     void SetUp() override
     {
         FastTest::SetUp();
-        ASSERT_TRUE(sl_view_is_far(view));
+        ASSERT_TRUE(sl_view_exceeds_cache(view));
         for (uint32_t i = 10; i < max_members - 10; i++)
             add(id(i), word(3, SL_ALIVE), i);
     }

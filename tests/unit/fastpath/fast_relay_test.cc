@@ -38,7 +38,7 @@ TEST_F(FastTest, PingReqForUnvalidatedTargetIsDeferredToEngine)
 
 TEST_F(FastTest, PingReqForSelfIsAcked)
 {
-    EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, SELF, A)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(probe(SL_FRAME_PING_REQ, A, SELF, A)), SL_VERDICT_REPLY);
     EXPECT_EQ(out_header().type, SL_FRAME_ACK);
 }
 

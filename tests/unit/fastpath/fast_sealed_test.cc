@@ -22,7 +22,7 @@ struct SealedFast : FastTest {
 
     static Bytes sealed_by(seal_test::Node &node, Bytes frame)
     {
-        sl_seal_close_for(&node.seal, frame.data(), (uint32_t)frame.size(), 0);
+        sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), 0);
         return frame;
     }
 
@@ -45,7 +45,7 @@ struct SealedFast : FastTest {
      */
     Bytes old_counter(uint64_t number, uint64_t frames = 0, uint64_t member_id = SELF)
     {
-        Bytes frame(sl_frame_records_at(SL_FRAME_OLD_COUNTER));
+        Bytes frame(sl_frame_records_offset(SL_FRAME_OLD_COUNTER));
         const sl_header h = header(SL_FRAME_OLD_COUNTER, A);
         const sl_old_counter_body body = {member_id, (uint64_t)self.seal.lane << 56 |
                                                          number << SL_KEY_FRAMES_BITS | frames};
@@ -62,7 +62,7 @@ struct SealedFast : FastTest {
 
 TEST_F(SealedFast, SealedPingGetsSealedAck)
 {
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     const Bytes ack = open_reply();
     EXPECT_EQ(ack[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
     EXPECT_EQ(sl_be64_load(&ack[SL_HEADER_BYTES]), SELF);
@@ -97,24 +97,24 @@ TEST_F(SealedFast, UnknownKeyFramesDoNotConsumeOldCounterQuota)
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, B, 1, 2, 0);
     request.resize(500);
     const Bytes old = sealed_by(peer, ping());
-    ASSERT_EQ(run(old), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(old), SL_VERDICT_REPLY);
     now += SECOND;
     for (int i = 0; i < 100; i++)
         ASSERT_EQ(run(sealed_by(stranger, request)), SL_VERDICT_DROP);
-    EXPECT_EQ(run(old), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(old), SL_VERDICT_REPLY);
 }
 
 /* Simulates A being restored from a VM snapshot. */
 TEST_F(SealedFast, CounterRollbackGetsOldCounterReply)
 {
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     const uint64_t before = peer.seal.counter;
     for (int i = 0; i < 3; i++)
-        ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+        ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     const uint64_t last_counter = peer.seal.counter;
     peer.seal.counter = before;
     const Bytes refused = sealed_by(peer, ping());
-    ASSERT_EQ(run(refused), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(refused), SL_VERDICT_REPLY);
     EXPECT_LE(io.length_bytes, refused.size());
     EXPECT_EQ(counters.drops[SL_DROP_REPLAYED], 1u);
     const Bytes reply = open_reply();
@@ -126,10 +126,10 @@ TEST_F(SealedFast, CounterRollbackGetsOldCounterReply)
 TEST_F(SealedFast, RepliesToReplaysAreRateLimited)
 {
     const Bytes frame = sealed_by(peer, ping());
-    ASSERT_EQ(run(frame), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(frame), SL_VERDICT_REPLY);
     uint32_t replies = 0;
     for (uint32_t i = 0; i < 10000; i++, now += SECOND / 10000)
-        replies += run(frame) == SL_VERDICT_ANSWER;
+        replies += run(frame) == SL_VERDICT_REPLY;
     EXPECT_LE(replies, 100u);
     EXPECT_EQ(counters.drops[SL_DROP_REPLAYED], 10000u);
 }
@@ -137,11 +137,11 @@ TEST_F(SealedFast, RepliesToReplaysAreRateLimited)
 TEST_F(SealedFast, RepliesToReplaysRespectBandwidthLimit)
 {
     const Bytes frame = sealed_by(peer, ping());
-    ASSERT_EQ(run(frame), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(frame), SL_VERDICT_REPLY);
     fast.bandwidth_limit = 8000;
     uint32_t bytes = 0;
     for (uint32_t i = 0; i < 1000; i++, now += SECOND / 1000)
-        bytes += run(frame) == SL_VERDICT_ANSWER ? io.length_bytes : 0;
+        bytes += run(frame) == SL_VERDICT_REPLY ? io.length_bytes : 0;
     EXPECT_GT(bytes, 0u);
     EXPECT_LE(bytes, fast.bandwidth_limit / 8);
 }
@@ -155,7 +155,7 @@ TEST_F(SealedFast, NodeWithoutKeysDropsSealedFrame)
 
 TEST_F(SealedFast, OldCounterReplyLetsPeerRecoverFromClockRollback)
 {
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     seal_test::Node rolled_back(A, GENERATION - 500, 2);
     auto rolled_back_ping = [&] {
         Bytes frame = ping();
@@ -163,7 +163,7 @@ TEST_F(SealedFast, OldCounterReplyLetsPeerRecoverFromClockRollback)
         return sealed_by(rolled_back, frame);
     };
     const Bytes refused = rolled_back_ping();
-    ASSERT_EQ(run(refused), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(refused), SL_VERDICT_REPLY);
     EXPECT_LE(io.length_bytes, refused.size());
     EXPECT_EQ(counters.drops[SL_DROP_OLD_KEY_EPOCH], 1u);
     EXPECT_FALSE(io.to_engine);
@@ -176,46 +176,46 @@ TEST_F(SealedFast, OldCounterReplyLetsPeerRecoverFromClockRollback)
     EXPECT_EQ(reply[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
     EXPECT_EQ(body.member_id, A);
     rolled_back.shared.epoch.count_from = sl_key_number(body.lane_counter) + 1;
-    EXPECT_EQ(run(rolled_back_ping()), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(rolled_back_ping()), SL_VERDICT_REPLY);
     EXPECT_EQ(open_reply()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
 }
 
 /* An attacker can replay such a frame with a spoofed source address. */
 TEST_F(SealedFast, RepliesToOldKeyEpochAreRateLimited)
 {
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     seal_test::Node rolled_back(A, GENERATION - 500, 2);
     for (uint8_t type : {SL_FRAME_PING, SL_FRAME_ACK}) {
         Bytes frame = probe(type, A, SELF, A, sl_word(GENERATION, 0, SL_ALIVE));
         sl_be64_store(&frame[SL_HEADER_SALT_AT], rolled_back.salt);
         frame = sealed_by(rolled_back, frame);
         now += 1000000000;
-        EXPECT_EQ(run(frame), SL_VERDICT_ANSWER);
+        EXPECT_EQ(run(frame), SL_VERDICT_REPLY);
         EXPECT_LE(io.length_bytes, frame.size());
         EXPECT_EQ(run(frame), SL_VERDICT_DROP);
         now += 100000000;
-        EXPECT_EQ(run(frame), SL_VERDICT_ANSWER);
+        EXPECT_EQ(run(frame), SL_VERDICT_REPLY);
     }
 }
 
 TEST_F(SealedFast, ReplayedFrameDoesNotSuppressOldCounterReplies)
 {
     const Bytes recorded = sealed_by(peer, ping()), reused = sealed_by(peer, ping());
-    ASSERT_EQ(run(recorded), SL_VERDICT_ANSWER);
-    ASSERT_EQ(run(reused), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(recorded), SL_VERDICT_REPLY);
+    ASSERT_EQ(run(reused), SL_VERDICT_REPLY);
     now += SECOND - now % SECOND;
     for (int i = 0; i < 150; i++) {
         now += SECOND / 3000;
         run(recorded);
     }
-    ASSERT_EQ(run(reused), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(reused), SL_VERDICT_REPLY);
     EXPECT_EQ(open_reply()[SL_HEADER_TYPE_AT], SL_FRAME_OLD_COUNTER);
 }
 
 /* Decrypting a frame costs more than dropping it. */
 TEST_F(SealedFast, DecryptionOfOldKeyEpochIsRateLimited)
 {
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     seal_test::Node rolled_back(A, GENERATION - 500, 2);
     Bytes frame = gossip();
     sl_be64_store(&frame[SL_HEADER_SALT_AT], rolled_back.salt);
@@ -243,13 +243,13 @@ TEST_F(SealedFast, RateLimitedSenderIsDroppedBeforeDecryption)
     forged.back() ^= 1;
     EXPECT_EQ(run(forged), SL_VERDICT_DROP);
     EXPECT_EQ(counters.drops[SL_DROP_AUTH_FAILED], 0u);
-    EXPECT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER) << "its probes are answered";
+    EXPECT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY) << "its probes are answered";
 }
 
 /* The reply would be larger than the request, allowing amplification. */
 TEST_F(SealedFast, ShortGossipFromOldKeyEpochGetsNoReply)
 {
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     seal_test::Node rolled_back(A, GENERATION - 500, 2);
     Bytes frame = gossip();
     sl_be64_store(&frame[SL_HEADER_SALT_AT], rolled_back.salt);
@@ -260,7 +260,7 @@ TEST_F(SealedFast, ShortGossipFromOldKeyEpochGetsNoReply)
 TEST_F(SealedFast, OldCounterAdvancesOwnCounter)
 {
     fast.word_max = sl_word(GENERATION + 1000, 0, SL_ALIVE);
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     const uint64_t first_salt = reply_salt();
     EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION + 499))), SL_VERDICT_DROP);
     EXPECT_EQ(self.shared.epoch.count_from, GENERATION + 500);
@@ -271,7 +271,7 @@ TEST_F(SealedFast, OldCounterAdvancesOwnCounter)
         EXPECT_EQ(self.shared.epoch.count_from, GENERATION + 500)
             << "members whose clocks are behind would refuse it";
     }
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     EXPECT_EQ(sl_key_number(self.seal.counter), GENERATION + 500);
     EXPECT_NE(reply_salt(), first_salt);
     EXPECT_EQ(open_reply()[SL_HEADER_TYPE_AT], SL_FRAME_ACK);
@@ -284,13 +284,13 @@ TEST_F(SealedFast, OldCounterAdvancesOwnCounter)
 TEST_F(SealedFast, CounterResetsToCurrentTimeIfItCannotAdvance)
 {
     const uint64_t now_s = SL_GENERATION_EPOCH_S + 1000, latest = now_s + SL_GENERATION_AHEAD_S;
-    fast.word_max = sl_word_most(now_s);
+    fast.word_max = sl_word_max_acceptable(now_s);
     run(sealed_by(peer, old_counter(latest - 101)));
     ASSERT_EQ(self.shared.epoch.count_from, latest - 100);
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     run(sealed_by(peer, old_counter(latest - 1)));
     EXPECT_EQ(self.shared.epoch.count_from, now_s);
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     EXPECT_EQ(sl_key_number(self.seal.counter), now_s);
 }
 
@@ -298,11 +298,11 @@ TEST_F(SealedFast, CounterResetsToCurrentTimeIfItCannotAdvance)
 TEST_F(SealedFast, IgnoresOldCounterNotAheadOfOwnCounter)
 {
     for (int i = 0; i < 3; i++)
-        ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+        ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     const uint64_t salt = reply_salt();
     fast.word_max = sl_word(GENERATION + 1000, 0, SL_ALIVE);
     EXPECT_EQ(run(sealed_by(peer, old_counter(GENERATION, 3))), SL_VERDICT_DROP);
-    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sealed_by(peer, ping())), SL_VERDICT_REPLY);
     EXPECT_EQ(reply_salt(), salt);
     EXPECT_EQ(self.shared.epoch.count_from, GENERATION);
 }
@@ -379,12 +379,12 @@ TEST_F(SealedFast, DroppedFramesDoNotAffectRestOfBurst)
     for (sl_frame &frame : frames)
         sl_fast_act(&fast, &lane, now, &frame, input);
     sl_fast_seal(&lane, frames.data(), count);
-    const sl_verdict expected[] = {SL_VERDICT_ANSWER, SL_VERDICT_DROP, SL_VERDICT_ANSWER,
-                                   SL_VERDICT_ANSWER /* the counter that was received */,
+    const sl_verdict expected[] = {SL_VERDICT_REPLY, SL_VERDICT_DROP, SL_VERDICT_REPLY,
+                                   SL_VERDICT_REPLY /* the counter that was received */,
                                    SL_VERDICT_DROP};
     for (size_t i = 0; i < frames.size(); i++) {
         EXPECT_EQ(frames[i].verdict, expected[i]) << i;
-        if (expected[i] == SL_VERDICT_ANSWER) {
+        if (expected[i] == SL_VERDICT_REPLY) {
             EXPECT_EQ(peer.receive(Bytes(ios[i].bytes, ios[i].bytes + ios[i].length_bytes)),
                       SL_DROP_COUNT);
         }

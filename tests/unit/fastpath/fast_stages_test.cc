@@ -60,8 +60,8 @@ TEST_F(Burst, DroppedFrameDoesNotAffectOthers)
     admit({ping(), version, ping(), flagged, cluster, truncated, no_target, ping()});
     act();
     const std::vector<sl_verdict> expected = {
-        SL_VERDICT_ANSWER, SL_VERDICT_DROP, SL_VERDICT_ANSWER, SL_VERDICT_DROP,
-        SL_VERDICT_DROP,   SL_VERDICT_DROP, SL_VERDICT_DROP,   SL_VERDICT_ANSWER};
+        SL_VERDICT_REPLY, SL_VERDICT_DROP, SL_VERDICT_REPLY, SL_VERDICT_DROP,
+        SL_VERDICT_DROP,   SL_VERDICT_DROP, SL_VERDICT_DROP,   SL_VERDICT_REPLY};
     for (size_t i = 0; i < frames.size(); i++) {
         EXPECT_EQ(frames[i].verdict, expected[i]) << i;
         EXPECT_FALSE(ios[i].to_engine) << i;
@@ -94,7 +94,7 @@ TEST_F(Burst, SenderLookupIsReusedByLaterStages)
                 ack = probe(SL_FRAME_ACK, STRANGER, STRANGER, B);
     admit({request, ack, request, ack});
     for (size_t i : {0, 1})
-        frames[i].sender = {SL_STANDING_VALIDATED, 7, word(1, SL_ALIVE)};
+        frames[i].sender = {SL_SENDER_VALIDATED, 7, word(1, SL_ALIVE)};
     act();
     EXPECT_EQ(frames[0].verdict, SL_VERDICT_RELAY);
     EXPECT_EQ(frames[1].verdict, SL_VERDICT_RELAY);
@@ -107,8 +107,8 @@ TEST_F(Burst, SenderIsLookedUpOnlyWhenNeeded)
 {
     admit({ping(), probe(SL_FRAME_PING_REQ, A, B, A)});
     act();
-    EXPECT_EQ(frames[0].sender.trust, SL_STANDING_OPEN);
-    EXPECT_EQ(frames[1].sender.trust, SL_STANDING_VALIDATED);
+    EXPECT_EQ(frames[0].sender.trust, SL_SENDER_UNRESOLVED);
+    EXPECT_EQ(frames[1].sender.trust, SL_SENDER_VALIDATED);
     EXPECT_EQ(frames[1].sender.slot, sl_view_find(view, A, nullptr));
     EXPECT_EQ(frames[1].sender.word, word(1, SL_ALIVE));
 }

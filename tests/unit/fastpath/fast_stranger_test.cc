@@ -30,7 +30,7 @@ class UnvalidatedSenders : public FastTest
         uint32_t bytes = 0;
         from = v4(200);
         for (uint32_t i = 0; i < count; i++)
-            bytes += run(ping(STRANGER + i)) == SL_VERDICT_ANSWER ? io.length_bytes : 0;
+            bytes += run(ping(STRANGER + i)) == SL_VERDICT_REPLY ? io.length_bytes : 0;
         from = v4(1);
         return bytes;
     }
@@ -69,7 +69,7 @@ TEST_F(UnvalidatedSenders, PingFloodIsLimitedAndDoesNotStarveMembers)
     for (int i = 0; i < 20; i++) {
         Bytes of_member = ping();
         of_member[SL_HEADER_PROBE_AT + 3] = (uint8_t)i;
-        EXPECT_EQ(run(of_member), SL_VERDICT_ANSWER);
+        EXPECT_EQ(run(of_member), SL_VERDICT_REPLY);
     }
 }
 
@@ -78,7 +78,7 @@ TEST_F(UnvalidatedSenders, PingFloodDoesNotBlockJoiners)
     ping_flood(12500);
     from = v4(201);
     EXPECT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, STRANGER, STRANGER, STRANGER, 0) + pad(472)),
-              SL_VERDICT_ANSWER);
+              SL_VERDICT_REPLY);
 }
 
 TEST_F(UnvalidatedSenders, SyncRepliesAreLimitedToShareOfBandwidth)
@@ -88,7 +88,7 @@ TEST_F(UnvalidatedSenders, SyncRepliesAreLimitedToShareOfBandwidth)
     for (int i = 0; i < 500; i++) {
         Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0) + pad(472);
         /* A reply can be as large as its request. */
-        bytes += run(request) == SL_VERDICT_ANSWER ? (uint32_t)request.size() : 0;
+        bytes += run(request) == SL_VERDICT_REPLY ? (uint32_t)request.size() : 0;
     }
     EXPECT_GT(bytes, BANDWIDTH_LIMIT / 8);
     EXPECT_LE(bytes, BANDWIDTH_LIMIT * 3 / 16);
@@ -98,12 +98,12 @@ TEST_F(UnvalidatedSenders, UnchargedSyncTrafficCountsAsServed)
 {
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0) + pad(472);
     from = v4(200);
-    ASSERT_EQ(run(request), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(request), SL_VERDICT_REPLY);
     EXPECT_EQ(counters.served_bytes, 0u) << "it is charged";
     ping_flood(12500);
     from = v4(200);
     uint64_t before = counters.served_bytes;
-    ASSERT_EQ(run(request), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(request), SL_VERDICT_REPLY);
     EXPECT_EQ(counters.served_bytes - before, request.size() + io.length_bytes);
     EXPECT_LE(counters.served_bytes, BANDWIDTH_LIMIT * 10 / 16);
 }
@@ -146,7 +146,7 @@ TEST_F(UnvalidatedSenders, FloodSlowsButDoesNotStopMemberSyncs)
         if (flooded)
             ping_flood(12500);
         uint32_t count = 0;
-        while (run(of_member) == SL_VERDICT_ANSWER)
+        while (run(of_member) == SL_VERDICT_REPLY)
             count++;
         return count;
     };
@@ -163,7 +163,7 @@ TEST_F(UnvalidatedSenders, GossipDoesNotValidateAddress)
     EXPECT_EQ(io.length_bytes, PROBE_BYTES);
     EXPECT_EQ(run(pull(STRANGER)), SL_VERDICT_DONE);
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 0);
-    if (run(request) == SL_VERDICT_ANSWER) {
+    if (run(request) == SL_VERDICT_REPLY) {
         EXPECT_LE(io.length_bytes, request.size());
     }
 }

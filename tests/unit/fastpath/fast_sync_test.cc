@@ -28,7 +28,7 @@ TEST_F(FastTest, SyncRequestIsAnsweredFromTheView)
     add(0xd000, word(0, SL_DEAD), 4);
     add(0xe000, word(0, SL_LEFT), 5);
     Bytes claim = alive(STRANGER, word(0, SL_ALIVE), 60);
-    ASSERT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0) + claim), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0) + claim), SL_VERDICT_REPLY);
     ASSERT_EQ(engine_records().size(), 1u);
     EXPECT_EQ(engine_records()[0].id, STRANGER);
     EXPECT_EQ(out_header().type, SL_FRAME_SYNC);
@@ -57,12 +57,12 @@ TEST_F(FastTest, SyncReplyRespectsRequestedSize)
     for (uint64_t i = 0; i < 40; i++)
         add(0xd000 + i, word(0, SL_ALIVE), 4);
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0);
-    ASSERT_EQ(run(request), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(request), SL_VERDICT_REPLY);
     uint32_t full = io.length_bytes;
     ASSERT_GT(full, (uint32_t)SL_FRAME_BYTES_MIN);
     for (uint32_t wanted : {1u, (uint32_t)SL_FRAME_BYTES_MIN, SL_FRAME_BYTES_MIN + 100u}) {
         sl_be32_store(request.data() + 100, wanted);
-        ASSERT_EQ(run(request), SL_VERDICT_ANSWER);
+        ASSERT_EQ(run(request), SL_VERDICT_REPLY);
         EXPECT_LE(io.length_bytes, std::max(wanted, (uint32_t)SL_FRAME_BYTES_MIN));
         EXPECT_GT(io.length_bytes, SL_FRAME_BYTES_MIN / 2u) << "but as much as fits";
     }
@@ -74,7 +74,7 @@ TEST_F(FastTest, SyncReplyFitsBuffer)
         add(0xd000 + i, word(0, SL_ALIVE), 4);
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, 0);
     const uint32_t capacity = SYNC_BYTES + 200;
-    ASSERT_EQ(run(request, capacity), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(request, capacity), SL_VERDICT_REPLY);
     EXPECT_LE(io.length_bytes, capacity);
     EXPECT_GT(io.length_bytes, capacity / 2);
 }
@@ -87,12 +87,12 @@ TEST_F(FastTest, PrefetchDoesNotReadPastTruncatedFrame)
         std::copy_n(whole.begin(), length, exact.get());
         sl_fast_prefetch(&fast, exact.get(), (uint32_t)length);
     }
-    EXPECT_EQ(run(whole), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(whole), SL_VERDICT_REPLY);
 }
 
 TEST_F(FastTest, SyncWithoutDifferencesGetsEmptyReply)
 {
-    ASSERT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 1, 0xaaaa, 77)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 1, 0xaaaa, 77)), SL_VERDICT_REPLY);
     EXPECT_EQ(io.length_bytes, SYNC_BYTES);
     EXPECT_EQ(out_sync().salt, 77u);
     EXPECT_EQ(out_sync().last_id, 0xaaaau);
@@ -110,7 +110,7 @@ TEST_F(FastTest, ItemListGetsMissingRecordsAndWantList)
     uint64_t known = sl_store_item_hash(sl_view_store(view), A, sl_view_word(view, A));
     sl_be32_store(items.data() + SL_DIGEST_HEAD_BYTES, sl_digest_hash(known, salt));
     sl_be32_store(items.data() + SL_DIGEST_HEAD_BYTES + 4, 0xdeadbeef);
-    ASSERT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, salt) + items), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(sync(SL_FRAME_SYNC_REQUEST, A, 0, UINT64_MAX, salt) + items), SL_VERDICT_REPLY);
     EXPECT_EQ(out_records(SL_FRAME_SYNC).size(), 2u) << "all but A";
     sl_record_cursor cursor = {io.bytes + SYNC_BYTES, io.bytes + io.length_bytes};
     sl_digest want{};
@@ -131,7 +131,7 @@ TEST_F(FastTest, UnvalidatedSenderIsChargedUpFrontForWantedRecords)
     sl_digest_write(items.data(), (uint32_t)items.size(), &head);
     from = v4(200);
     Bytes request = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 0, UINT64_MAX, 77) + items;
-    ASSERT_EQ(run(request), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(request), SL_VERDICT_REPLY);
     EXPECT_GE(sl_meter_sum(&lane.unvalidated_syncs, now), io.length_bytes + 2 * 4 * kListed / 2);
 }
 
@@ -175,7 +175,7 @@ TEST_F(FastTest, SyncReplyToUnvalidatedSenderIsNoLargerThanRequest)
     expect_drop(sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 0),
                 SL_DROP_AMPLIFICATION_LIMIT);
     Bytes f = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 0) + pad(50);
-    ASSERT_EQ(run(f), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(f), SL_VERDICT_REPLY);
     EXPECT_LE(io.length_bytes, f.size());
     EXPECT_EQ(out_records(SL_FRAME_SYNC).size(), 1u);
     EXPECT_EQ(out_sync().last_id, A - 1);
@@ -186,7 +186,7 @@ TEST_F(FastTest, SyncReplyToUnvalidatedSenderIsNoLargerThanRequest)
     head.count = 256;
     ASSERT_NE(sl_digest_write(digests.data(), (uint32_t)digests.size(), &head), 0u);
     f = sync(SL_FRAME_SYNC_REQUEST, STRANGER, 1, UINT64_MAX, 1) + digests;
-    ASSERT_EQ(run(f), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(f), SL_VERDICT_REPLY);
     EXPECT_LE(io.length_bytes, f.size());
 }
 
@@ -212,7 +212,7 @@ TEST_F(FastTest, PullingRangeByRangeYieldsEveryMemberOnce)
         for (int frames = 0;; frames++) {
             ASSERT_LT(frames, 4000);
             Bytes f = sync(SL_FRAME_SYNC_REQUEST, A, first, UINT64_MAX, 0) + pad(100 + 50);
-            ASSERT_EQ(run(f), SL_VERDICT_ANSWER);
+            ASSERT_EQ(run(f), SL_VERDICT_REPLY);
             ASSERT_LE(io.length_bytes, stranger ? f.size() : FRAME_LIMIT);
             for (const sl_record &r : out_records(SL_FRAME_SYNC)) {
                 ASSERT_GE(r.id, first);
@@ -239,7 +239,7 @@ TEST_F(FastTest, StateRequestRequiresValidatedMember)
         f[SL_HEADER_BYTES + SL_SYNC_BODY_BYTES - 4] = kind;
         return f;
     };
-    ASSERT_EQ(run(request(A, SL_STORE_SOFT)), SL_VERDICT_ANSWER);
+    ASSERT_EQ(run(request(A, SL_STORE_SOFT)), SL_VERDICT_REPLY);
     EXPECT_EQ(out_header().type, SL_FRAME_STATE);
     EXPECT_EQ(out_sync().kind, SL_STORE_SOFT);
     EXPECT_EQ(out_sync().live_count, 3u);

@@ -74,7 +74,7 @@ TEST_F(FastTest, PingWithOwnIdFromAnotherPortIsAcked)
 {
     from = fast.self_v4;
     from.port++;
-    EXPECT_EQ(run(ping(SELF)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(ping(SELF)), SL_VERDICT_REPLY);
     EXPECT_TRUE(io.to_engine);
 }
 
@@ -95,7 +95,7 @@ TEST_F(FastTest, OwnIdFromAForeignAddressIsAConflict)
 TEST_F(FastTest, ConflictProbeIsAckedAndReachesEngine)
 {
     from = v4(50);
-    EXPECT_EQ(run(ping(SELF)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(ping(SELF)), SL_VERDICT_REPLY);
     EXPECT_EQ(out_header().type, SL_FRAME_ACK);
     EXPECT_EQ(out_probe().target_word, fast.initial_word);
     EXPECT_TRUE(io.to_engine && input->urgent);
@@ -152,7 +152,7 @@ TEST_F(FastTest, TruncatedFramesCauseNoOverreadOrAmplification)
         for (size_t length = 0; length <= whole.size(); length++) {
             Bytes f(whole.begin(), whole.begin() + (ptrdiff_t)length);
             sl_verdict verdict = run(f, (uint32_t)length);
-            if (verdict == SL_VERDICT_ANSWER || verdict == SL_VERDICT_RELAY) {
+            if (verdict == SL_VERDICT_REPLY || verdict == SL_VERDICT_RELAY) {
                 ASSERT_LE(io.length_bytes, f.size());
                 out_header();
             }
@@ -174,7 +174,7 @@ TEST_F(FastTest, CorruptedFramesCauseNoAmplificationOrInvalidInput)
         for (int n = 0; n < 1 + i % 3; n++)
             f[random() % f.size()] = (uint8_t)random();
         sl_verdict verdict = run(f, (uint32_t)f.size());
-        if (verdict == SL_VERDICT_ANSWER || verdict == SL_VERDICT_RELAY) {
+        if (verdict == SL_VERDICT_REPLY || verdict == SL_VERDICT_RELAY) {
             ASSERT_LE(io.length_bytes, f.size());
         }
         if (io.to_engine) {

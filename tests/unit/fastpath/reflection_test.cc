@@ -57,7 +57,7 @@ TEST_F(Reflection, RepliesToAccusationFloodRespectBandwidthLimit)
                              {node.id_of("n1"), node.id_of("attacker"), accused});
     }
     EXPECT_GT(frames, 0u);
-    EXPECT_LE(bytes, sl_budget_cap(node.engine));
+    EXPECT_LE(bytes, sl_budget_current_limit(node.engine));
 }
 
 TEST_F(Reflection, ReplayedClaimsTriggerOneSyncRequestPerSecond)

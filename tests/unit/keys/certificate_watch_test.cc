@@ -17,7 +17,7 @@ class CertificateWatch : public CapturedLog
     }
     std::string alarm_at(uint64_t now_s)
     {
-        sl_alarms_turn(&t_, now_ns_ += S, now_s * S);
+        sl_alarms_tick(&t_, now_ns_ += S, now_s * S);
         sl_certificate_watch_poll(&t_, own_);
         return t_.count == 0 ? "" : t_.list[0].shown.text;
     }

@@ -20,8 +20,8 @@ class KeyWatch : public CapturedLog
     {
         drops_[reason]++;
         now_ns_ += S;
-        sl_alarms_turn(&t_, now_ns_, TODAY + now_ns_);
-        sl_drop_watch_look(&d_, &t_, drops_, now_ns_);
+        sl_alarms_tick(&t_, now_ns_, TODAY + now_ns_);
+        sl_drop_watch_poll(&d_, &t_, drops_, now_ns_);
     }
     std::string advice() const
     {
@@ -36,9 +36,9 @@ class KeyWatch : public CapturedLog
 TEST_F(KeyWatch, PlaintextOrUnknownKeyRaisesAlarmImmediately)
 {
     drop(SL_DROP_UNENCRYPTED);
-    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_ENCRYPTION_MISMATCH));
+    EXPECT_TRUE(sl_alarms_is_active(&t_, SL_ALARM_ENCRYPTION_MISMATCH));
     drop(SL_DROP_KEY_UNKNOWN);
-    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_KEY_UNKNOWN));
+    EXPECT_TRUE(sl_alarms_is_active(&t_, SL_ALARM_KEY_UNKNOWN));
 }
 
 TEST_F(KeyWatch, ManyUnknownKeysRaiseOneAlarm)
@@ -63,10 +63,10 @@ TEST_F(KeyWatch, ManyUnknownKeysRaiseOneAlarm)
 TEST_F(KeyWatch, UnsignedClaimsRaiseAlarmOnlyWithoutPeers)
 {
     drop(SL_DROP_CLAIM_UNSIGNED);
-    EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_SIGNING_INCOMPLETE));
+    EXPECT_FALSE(sl_alarms_is_active(&t_, SL_ALARM_SIGNING_INCOMPLETE));
     d_.has_no_peers = true;
     drop(SL_DROP_CLAIM_UNSIGNED);
-    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_SIGNING_INCOMPLETE));
+    EXPECT_TRUE(sl_alarms_is_active(&t_, SL_ALARM_SIGNING_INCOMPLETE));
 }
 
 TEST_F(KeyWatch, UnencryptedNodeIsAdvisedToEnableEncryption)
@@ -81,7 +81,7 @@ TEST_F(KeyWatch, OnlyRepeatedAuthFailuresRaiseAlarm)
     drop(SL_DROP_AUTH_FAILED);
     EXPECT_EQ(t_.count, 0u);
     drop(SL_DROP_AUTH_FAILED);
-    EXPECT_TRUE(sl_alarms_has(&t_, SL_ALARM_AUTH_FAILED));
+    EXPECT_TRUE(sl_alarms_is_active(&t_, SL_ALARM_AUTH_FAILED));
 }
 
 } // namespace

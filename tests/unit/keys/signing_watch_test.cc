@@ -24,8 +24,8 @@ class SigningWatch : public CapturedLog
     {
         survey_.unsigned_count = unsigned_count;
         now_ns_ += seconds * S;
-        sl_alarms_turn(&t_, now_ns_, now_ns_);
-        lasts_ = sl_signing_watch_look(&w_, &t_, &survey_, LASTS_NS);
+        sl_alarms_tick(&t_, now_ns_, now_ns_);
+        lasts_ = sl_signing_watch_poll(&w_, &t_, &survey_, LASTS_NS);
         return t_.count == 0 ? "" : t_.list[0].shown.advice;
     }
 

@@ -63,7 +63,7 @@ class KubeRules : public testing::Test
     sl_kube_evidence world_ = {.is_unresponsive = true,
                                .is_dead = true,
                                .has_left = false,
-                               .probe = SL_KUBE_UNANSWERED,
+                               .probe = SL_KUBE_NO_RESPONSE,
                                .reference_responded = true,
                                .live = 2,
                                .recent = 1};
@@ -95,10 +95,10 @@ TEST_F(KubeRules, ASuspicionIsNotEnough)
 
 TEST_F(KubeRules, ReachableKubeletIsProbedEverySecondUntilItFails)
 {
-    world_.probe = SL_KUBE_ANSWERED;
+    world_.probe = SL_KUBE_RESPONDED;
     expect_objection(SL_KUBE_KUBELET_REACHABLE);
     EXPECT_EQ(probes_, 100);
-    world_.probe = SL_KUBE_UNANSWERED;
+    world_.probe = SL_KUBE_NO_RESPONSE;
     EXPECT_EQ(run(2 * SECOND), Outcomes{SL_KUBE_CONFIRMED});
     EXPECT_TRUE(is_recent());
 }
@@ -108,7 +108,7 @@ TEST_F(KubeRules, UnsentProbeDoesNotCountAsFailure)
     run(3);
     world_.probe = SL_KUBE_NOT_PROBED;
     run(1);
-    world_.probe = SL_KUBE_UNANSWERED;
+    world_.probe = SL_KUBE_NO_RESPONSE;
     EXPECT_EQ(run(2), Outcomes{});
     world_.probe = SL_KUBE_NOT_PROBED;
     expect_objection(SL_KUBE_ERROR);
@@ -158,9 +158,9 @@ TEST_F(KubeRules, WritesStopWhenMemberRecovers)
 TEST_F(KubeRules, WritesStopOnceKubeletReplies)
 {
     confirm();
-    world_.probe = SL_KUBE_ANSWERED;
+    world_.probe = SL_KUBE_RESPONDED;
     expect_objection(SL_KUBE_KUBELET_REACHABLE);
-    world_.probe = SL_KUBE_UNANSWERED;
+    world_.probe = SL_KUBE_NO_RESPONSE;
     EXPECT_EQ(run(100 * SECOND), Outcomes{});
 }
 
@@ -182,11 +182,11 @@ TEST_F(KubeRules, WritesEndAfterTwentySeconds)
 
 TEST_F(KubeRules, LeftMemberIsConfirmedAndCountedOnlyAfterKubeletFallsSilent)
 {
-    leave(SL_KUBE_ANSWERED);
+    leave(SL_KUBE_RESPONDED);
     EXPECT_FALSE(is_recent());
     EXPECT_EQ(run(30 * SECOND), Outcomes{});
     EXPECT_FALSE(is_recent());
-    world_.probe = SL_KUBE_UNANSWERED;
+    world_.probe = SL_KUBE_NO_RESPONSE;
     EXPECT_TRUE(is_recent());
     EXPECT_EQ(run(2 * SECOND), Outcomes{SL_KUBE_CONFIRMED});
     EXPECT_TRUE(is_recent());
@@ -196,25 +196,25 @@ TEST_F(KubeRules, LeftMemberIsIgnoredIfKubeletNeverAnswered)
 {
     world_.is_dead = false;
     run(2 * SECOND); // Unanswered probes from a suspicion must not carry over.
-    leave(SL_KUBE_UNANSWERED);
+    leave(SL_KUBE_NO_RESPONSE);
     EXPECT_EQ(run(30 * SECOND), Outcomes{});
     EXPECT_FALSE(is_recent());
 }
 
 TEST_F(KubeRules, LeftMemberIsWatchedForFiveMinutes)
 {
-    leave(SL_KUBE_ANSWERED);
+    leave(SL_KUBE_RESPONDED);
     run(400 * SECOND);
-    world_.probe = SL_KUBE_UNANSWERED;
+    world_.probe = SL_KUBE_NO_RESPONSE;
     EXPECT_EQ(run(100 * SECOND), Outcomes{});
     EXPECT_EQ(probes_, 300);
 }
 
 TEST_F(KubeRules, MassShutdownIsLeftToKubernetes)
 {
-    leave(SL_KUBE_ANSWERED);
+    leave(SL_KUBE_RESPONDED);
     run(SECOND);
-    world_.probe = SL_KUBE_UNANSWERED;
+    world_.probe = SL_KUBE_NO_RESPONSE;
     world_.recent = 2;
     expect_objection(SL_KUBE_MASS_FAILURE);
 }
@@ -224,7 +224,7 @@ int requests_at(sl_kube_limit *limit, uint64_t now_ns)
     int count = 0;
     sl_kube_limit_begin_round(limit, now_ns);
     for (int i = 0; i < 100; i++)
-        count += sl_kube_limit_take(limit, now_ns);
+        count += sl_kube_limit_try_acquire(limit, now_ns);
     return count;
 }
 
@@ -243,8 +243,8 @@ TEST(KubeLimit, PauseFollowsRetryAfterWithinBounds)
 TEST(KubeLimit, RejectsRequestsAfterRoundEnds)
 {
     sl_kube_limit limit = {};
-    EXPECT_TRUE(sl_kube_limit_take(&limit, SL_KUBE_ROUND_NS - 1));
-    EXPECT_FALSE(sl_kube_limit_take(&limit, SL_KUBE_ROUND_NS));
+    EXPECT_TRUE(sl_kube_limit_try_acquire(&limit, SL_KUBE_ROUND_NS - 1));
+    EXPECT_FALSE(sl_kube_limit_try_acquire(&limit, SL_KUBE_ROUND_NS));
 }
 
 } // namespace

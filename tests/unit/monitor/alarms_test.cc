@@ -13,7 +13,7 @@ class Alarms : public CapturedLog
   protected:
     void at(uint64_t ns)
     {
-        sl_alarms_turn(&t_, ns, TODAY + ns);
+        sl_alarms_tick(&t_, ns, TODAY + ns);
     }
     void raise(const char *subject, const char *what, uint64_t lasts_ns = 0)
     {
@@ -39,7 +39,7 @@ TEST_F(Alarms, RaiseAndClearEachLogOneLine)
     sl_alarms_clear(&t_, SL_ALARM_SEED_UNREACHABLE, "a");
     EXPECT_EQ(lines(),
               std::vector<std::string>{"notice starlingd: cleared (seed-unreachable): a is mute"});
-    EXPECT_FALSE(sl_alarms_has(&t_, SL_ALARM_SEED_UNREACHABLE));
+    EXPECT_FALSE(sl_alarms_is_active(&t_, SL_ALARM_SEED_UNREACHABLE));
     sl_alarms_clear(&t_, SL_ALARM_SEED_UNREACHABLE, "a");
     EXPECT_TRUE(lines().empty());
 }

@@ -154,7 +154,7 @@ TEST_F(Reporter, LogsCountOfMissedEvents)
 {
     event(SL_EVENT_MEMBER_LEFT, "a");
     poll_at(11 * S);
-    fake_.event_room = 10;
+    fake_.event_capacity = 10;
     for (int i = 0; i < 100; i++)
         event(SL_EVENT_MEMBER_LEFT, "b");
     EXPECT_NE(poll_at(13 * S)[0].find("90 events came too fast"), std::string::npos);
@@ -168,16 +168,16 @@ TEST_F(Reporter, NameConflictAlarmClearsAfterOneMinute)
     EXPECT_EQ(poll_at(11 * S),
               Lines{"error starlingd: name-conflict: another node is using this node's name at "
                     "10.0.0.9:7947; give one of the nodes a unique node.name"});
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_NAME_CONFLICT));
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_NAME_CONFLICT));
     poll_at(71 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_NAME_CONFLICT));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_NAME_CONFLICT));
 }
 
 TEST_F(Reporter, ZoneAlarmClearsWhenReachable)
 {
     event(SL_EVENT_ZONE_UNREACHABLE, "west");
     poll_at(11 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_ZONE_UNREACHABLE));
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_ZONE_UNREACHABLE));
     event(SL_EVENT_ZONE_REACHABLE, "west");
     EXPECT_EQ(poll_at(13 * S),
               Lines{"notice starlingd: cleared (zone-unreachable): no member of zone "
@@ -201,11 +201,11 @@ TEST_F(Reporter, ClusterMismatchRaisesAlarm)
 {
     fake_.next_stats.counters.drops[SL_DROP_CLUSTER_MISMATCH] = 1;
     poll_at(11 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
     poll_at(70 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
     poll_at(72 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLUSTER_MISMATCH));
 }
 
 /* The operator needs one stable address to investigate, even if many nodes are misconfigured. */
@@ -292,7 +292,7 @@ TEST_F(Reporter, FullMemberTableRaisesAlarmWithAdvice)
               "error starlingd: member-limit: the member table is full, so new members are "
               "rejected; raise protocol.max_members on every node with a rolling restart");
     poll_at(72 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_MEMBER_LIMIT));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_MEMBER_LIMIT));
 }
 
 TEST_F(Reporter, FewUnknownMemberDropsAreNotLogged)
@@ -337,7 +337,7 @@ TEST_F(Reporter, OnlySustainedDuplicateNodeDropsRaiseAlarm)
                     "name and its address; if one host is a clone of the other, give it a unique "
                     "IP address, MAC address, and node.name"});
     poll_at(75 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ADDRESS_CONFLICT));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_ADDRESS_CONFLICT));
 }
 
 TEST_F(Reporter, TransientRecordShortageRaisesNoAlarm)
@@ -345,10 +345,10 @@ TEST_F(Reporter, TransientRecordShortageRaisesNoAlarm)
     uint64_t *drops = fake_.next_stats.counters.drops;
     drops[SL_DROP_MEMBER_RECORDS_FULL] = 2;
     poll_at(11 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_MEMBER_LIMIT));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_MEMBER_LIMIT));
     drops[SL_DROP_MEMBER_RECORDS_FULL] = 3;
     poll_at(12 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_MEMBER_LIMIT));
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_MEMBER_LIMIT));
 }
 
 TEST_F(Reporter, InvalidClockRaisesAlarmUntilCorrected)
@@ -356,9 +356,9 @@ TEST_F(Reporter, InvalidClockRaisesAlarmUntilCorrected)
     for (uint64_t now_s : {(uint64_t)0, (uint64_t)SL_GENERATION_EPOCH_S - 1,
                            (uint64_t)SL_GENERATION_START_MAX + 1}) {
         sl_reporter_poll(&r_, 11 * S, now_s * S);
-        EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_CLOCK_INVALID)) << now_s;
+        EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLOCK_INVALID)) << now_s;
         sl_reporter_poll(&r_, 11 * S, TODAY);
-        EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_CLOCK_INVALID)) << now_s;
+        EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_CLOCK_INVALID)) << now_s;
     }
 }
 
@@ -376,9 +376,9 @@ TEST_F(Reporter, ThrottleAlarmHasHysteresis)
         std::string::npos);
     fake_.next_stats.engine.state_throttle_delay_ns = 0;
     poll_at(15 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_STATE_THROTTLED));
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_STATE_THROTTLED));
     poll_at(25 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_STATE_THROTTLED));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_STATE_THROTTLED));
 }
 
 TEST_F(Reporter, IsolatedAlarmLastsUntilPeerReturns)
@@ -404,10 +404,10 @@ TEST_F(Reporter, IsolatedAlarmDoesNotWaitForDeaths)
     fake_.add_member("other", SL_ALIVE);
     fake_.next_stats.engine.isolated = 1;
     poll_at(11 * S);
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_ISOLATED));
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_ISOLATED));
     fake_.next_stats.engine.isolated = 0;
     poll_at(12 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ISOLATED));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_ISOLATED));
 }
 
 TEST_F(Reporter, IsolationSuppressesBandwidthAlarm)
@@ -419,11 +419,11 @@ TEST_F(Reporter, IsolationSuppressesBandwidthAlarm)
         drops[SL_DROP_BANDWIDTH_LIMIT]++;
         poll_at(second * S);
     }
-    EXPECT_TRUE(sl_alarms_has(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED));
+    EXPECT_TRUE(sl_alarms_is_active(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED));
     fake_.next_stats.engine.isolated = 1;
     drops[SL_DROP_BANDWIDTH_LIMIT]++;
     poll_at(14 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED));
 }
 
 TEST_F(Reporter, StallDelaysBandwidthAlarm)
@@ -431,7 +431,7 @@ TEST_F(Reporter, StallDelaysBandwidthAlarm)
     const auto is_alarm_after_drop = [&](uint64_t now_ns) {
         fake_.next_stats.counters.drops[SL_DROP_BANDWIDTH_LIMIT]++;
         poll_at(now_ns);
-        return sl_alarms_has(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED);
+        return sl_alarms_is_active(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED);
     };
     poll_at(11 * S);
     for (uint64_t second = 21; second <= 25; second++)
@@ -444,7 +444,7 @@ TEST_F(Reporter, OccasionalBurstsRaiseNoBandwidthAlarm)
     for (uint64_t second = 20; second < 60; second++) {
         fake_.next_stats.counters.drops[SL_DROP_BANDWIDTH_LIMIT] += second % 10 < 2;
         poll_at(second * S);
-        ASSERT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED)) << second;
+        ASSERT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_BANDWIDTH_LIMITED)) << second;
     }
 }
 
@@ -454,7 +454,7 @@ TEST_F(Reporter, RevokedNodeRaisesNoIsolatedAlarm)
     fake_.add_member("other", SL_DEAD);
     fake_.members[0].revoked = true;
     poll_at(11 * S);
-    EXPECT_FALSE(sl_alarms_has(&r_.alarms, SL_ALARM_ISOLATED));
+    EXPECT_FALSE(sl_alarms_is_active(&r_.alarms, SL_ALARM_ISOLATED));
 }
 
 TEST_F(Reporter, NodeIsNotIsolatedBeforeJoining)

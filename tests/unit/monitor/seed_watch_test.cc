@@ -31,12 +31,12 @@ class SeedWatch : public CapturedLog
         options_->v4.set = true;
         options_->v4.prefix_bits = 24;
         memcpy(options_->v4.address, own, sizeof(own));
-        watch_.network = sl_seed_network_of(options_.get());
+        watch_.network = sl_seed_network_from_options(options_.get());
         snprintf(seed_.text, sizeof(seed_.text), "s");
     }
     void poll_watch(enum sl_phase phase, uint64_t now_ns, uint32_t count = 1)
     {
-        sl_alarms_turn(&alarms_, now_ns, now_ns);
+        sl_alarms_tick(&alarms_, now_ns, now_ns);
         sl_seed_watch_poll(&watch_, &alarms_, phase, &seed_, count, now_ns);
     }
     // Advance past the timeout and return the text of the seed's alarm.
@@ -44,8 +44,8 @@ class SeedWatch : public CapturedLog
     {
         poll_watch(SL_PHASE_JOINING, S);
         EXPECT_EQ(alarms_.count, 0u);
-        poll_watch(SL_PHASE_JOINING, S + SL_SEED_WATCH_PATIENCE_NS);
-        EXPECT_TRUE(sl_alarms_has(&alarms_, SL_ALARM_NOT_JOINED));
+        poll_watch(SL_PHASE_JOINING, S + SL_SEED_WATCH_TIMEOUT_NS);
+        EXPECT_TRUE(sl_alarms_is_active(&alarms_, SL_ALARM_NOT_JOINED));
         return alarms_.count == 2 ? alarms_.list[1].shown.text : "";
     }
     void add_address(struct sl_endpoint endpoint)
@@ -92,8 +92,8 @@ TEST_F(SeedWatch, LocalFaultsSuppressSeedAlarms)
         poll_watch(SL_PHASE_JOINING, ns);
         EXPECT_EQ(alarms_.count, 0u) << "patience begins anew";
     }
-    poll_watch(SL_PHASE_JOINING, ns + SL_SEED_WATCH_PATIENCE_NS);
-    EXPECT_TRUE(sl_alarms_has(&alarms_, SL_ALARM_NOT_JOINED));
+    poll_watch(SL_PHASE_JOINING, ns + SL_SEED_WATCH_TIMEOUT_NS);
+    EXPECT_TRUE(sl_alarms_is_active(&alarms_, SL_ALARM_NOT_JOINED));
 }
 
 TEST_F(SeedWatch, DnsFailureIsLoggedOnceEvenAfterJoin)
@@ -122,7 +122,7 @@ TEST_F(SeedWatch, DnsFailureKeepsPreviousAddresses)
     ASSERT_EQ(alarms_.count, 1u);
     EXPECT_NE(std::string(alarms_.list[0].shown.text).find("keeping its previous addresses"),
               std::string::npos);
-    EXPECT_EQ(sl_seed_verdict(watch_.network, &seed_).state, SL_NODE_SEED_ASKED);
+    EXPECT_EQ(sl_seed_verdict(watch_.network, &seed_).state, SL_NODE_SEED_ACTIVE);
 }
 
 TEST_F(SeedWatch, ReportsSeedThatIsThisNode)
@@ -176,7 +176,7 @@ TEST_F(SeedWatch, CountsUsableAddressesBeyondThoseListed)
     seed_.v4 = 9; /* one of another family, too */
     seed_.v6 = 1;
     struct sl_seed_verdict v = sl_seed_verdict(watch_.network, &seed_);
-    EXPECT_EQ(v.state, SL_NODE_SEED_ASKED);
+    EXPECT_EQ(v.state, SL_NODE_SEED_ACTIVE);
     EXPECT_EQ(v.addresses, 7u);
     EXPECT_STREQ(v.problem, "");
 }
@@ -185,7 +185,7 @@ TEST_F(SeedWatch, UnusableSeedIsSkippedWithReason)
 {
     add_address(v4(10, 0, 0, 1));
     struct sl_seed_verdict v = sl_seed_verdict(watch_.network, &seed_);
-    EXPECT_EQ(v.state, SL_NODE_SEED_LEFT_OUT);
+    EXPECT_EQ(v.state, SL_NODE_SEED_SKIPPED);
     EXPECT_EQ(v.addresses, 0u);
     EXPECT_EQ(reason(), std::string("'s' ") + v.problem);
 }
@@ -193,7 +193,7 @@ TEST_F(SeedWatch, UnusableSeedIsSkippedWithReason)
 TEST_F(SeedWatch, PendingLookupRaisesNoAlarm)
 {
     seed_.looking_up = true;
-    EXPECT_EQ(sl_seed_verdict(watch_.network, &seed_).state, SL_NODE_SEED_LOOKING_UP);
+    EXPECT_EQ(sl_seed_verdict(watch_.network, &seed_).state, SL_NODE_SEED_RESOLVING);
     poll_watch(SL_PHASE_MEMBER, S);
     EXPECT_EQ(alarms_.count, 0u);
 }
@@ -211,7 +211,7 @@ TEST_F(SeedWatch, BootstrappedNodeReportsUnresponsiveSeeds)
     add_address(v4(10, 0, 0, 9));
     watch_.has_no_known_peers = true;
     poll_watch(SL_PHASE_MEMBER, S);
-    poll_watch(SL_PHASE_MEMBER, S + SL_SEED_WATCH_PATIENCE_NS);
+    poll_watch(SL_PHASE_MEMBER, S + SL_SEED_WATCH_TIMEOUT_NS);
     ASSERT_EQ(alarms_.count, 1u);
     EXPECT_STREQ(alarms_.list[0].shown.text, "'s' is not responding at 10.0.0.9:7947");
     watch_.has_no_known_peers = false;
@@ -239,8 +239,8 @@ TEST_F(SeedWatch, StandaloneNodeRaisesAlarmOnlyWithSeeds)
     add_address(v4(10, 0, 0, 9));
     for (uint32_t seeds : {0u, 1u}) {
         poll_watch(SL_PHASE_STANDALONE, S, seeds);
-        poll_watch(SL_PHASE_STANDALONE, S + SL_SEED_WATCH_PATIENCE_NS, seeds);
-        EXPECT_EQ(sl_alarms_has(&alarms_, SL_ALARM_NOT_JOINED), seeds > 0) << seeds;
+        poll_watch(SL_PHASE_STANDALONE, S + SL_SEED_WATCH_TIMEOUT_NS, seeds);
+        EXPECT_EQ(sl_alarms_is_active(&alarms_, SL_ALARM_NOT_JOINED), seeds > 0) << seeds;
     }
 }
 

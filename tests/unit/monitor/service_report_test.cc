@@ -69,15 +69,15 @@ TEST_F(ServiceReport, UnjoinedNodeIsReadyAfterTimeout)
 {
     fake_.phase = SL_PHASE_JOINING;
     poll_at(100 * S);
-    EXPECT_EQ(poll_at(100 * S + SL_SERVICE_REPORT_PATIENCE_NS - 1), "");
-    EXPECT_EQ(poll_at(100 * S + SL_SERVICE_REPORT_PATIENCE_NS).substr(0, 31),
+    EXPECT_EQ(poll_at(100 * S + SL_SERVICE_READY_TIMEOUT_NS - 1), "");
+    EXPECT_EQ(poll_at(100 * S + SL_SERVICE_READY_TIMEOUT_NS).substr(0, 31),
               "READY=1\nSTATUS=cluster 'test': ");
 }
 
 TEST_F(ServiceReport, ANodeThatLeavesIsNeverReady)
 {
     fake_.phase = SL_PHASE_LEAVING;
-    EXPECT_EQ(poll_at(100 * S + 2 * SL_SERVICE_REPORT_PATIENCE_NS).substr(0, 7), "STATUS=");
+    EXPECT_EQ(poll_at(100 * S + 2 * SL_SERVICE_READY_TIMEOUT_NS).substr(0, 7), "STATUS=");
 }
 
 TEST_F(ServiceReport, TheStatusHasTheFirstAlarmAndNoLineBreak)

@@ -14,28 +14,28 @@ namespace
 constexpr uint64_t kMs = 1000000, kS = 1000 * kMs;
 using Names = std::vector<std::string>;
 
-sl_setup_note make_setup_info(const char *profile, uint64_t max_pause_ns = 0,
+sl_setup_info make_setup_info(const char *profile, uint64_t max_pause_ns = 0,
                               uint32_t frame_bytes = 0)
 {
     sl_config c;
     EXPECT_EQ(sl_profile_load(&c, profile), 0);
     c.max_pause_ns = max_pause_ns != 0 ? max_pause_ns : c.max_pause_ns;
     c.frame_bytes = frame_bytes != 0 ? frame_bytes : c.frame_bytes;
-    sl_config_note_setup(&c);
+    sl_config_fill_setup_info(&c);
     return c.setup;
 }
 
-std::string encode_field(const sl_setup_note &info)
+std::string encode_field(const sl_setup_info &info)
 {
     char field[SL_FIELDS_BYTES_MAX];
-    return {field, sl_fields_write_setup_note(field, &info)};
+    return {field, sl_fields_write_setup_info(field, &info)};
 }
 
 // Return, for each setting, the first member that differs from profile lan. Members are named a, b,
 // and so on.
 Names find_mismatches(const std::vector<std::string> &fields_of_members)
 {
-    const sl_setup_note own = make_setup_info("lan");
+    const sl_setup_info own = make_setup_info("lan");
     sl_setup_watch watch = {};
     char name = 'a';
     for (const std::string &fields : fields_of_members) {
@@ -86,7 +86,7 @@ TEST(SetupInfo, ProfileMismatchHidesDerivedSettings)
 
 TEST(SetupInfo, DifferentVersionOrLengthIsNotMismatch)
 {
-    sl_setup_note later = make_setup_info("lan");
+    sl_setup_info later = make_setup_info("lan");
     later.version[0]++;
     std::string shorter = encode_field(later).substr(0, 6), longer = encode_field(later) + "more";
     shorter[1] = 4;

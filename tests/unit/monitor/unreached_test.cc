@@ -17,7 +17,7 @@ class UnreachedReporter : public Reporter
     }
     bool unreached()
     {
-        return sl_alarms_has(&r_.alarms, SL_ALARM_INBOUND_BLOCKED);
+        return sl_alarms_is_active(&r_.alarms, SL_ALARM_INBOUND_BLOCKED);
     }
     struct sl_node_stats &stats_ = fake_.next_stats;
 };

@@ -25,13 +25,13 @@ class Credentials : public ::testing::Test
   protected:
     Credentials()
     {
-        EXPECT_TRUE(sl_ed25519_start());
+        EXPECT_TRUE(sl_ed25519_init());
         own_.kind = SL_CREDENTIAL_NODE_KEY;
         own_.seed[0] = 1;
         sl_private_key own;
-        sl_ed25519_key(&own, own_.seed);
+        sl_ed25519_key_from_seed(&own, own_.seed);
         const uint8_t seed[SL_PRIVATE_KEY_BYTES] = {2};
-        sl_ed25519_key(&authority_, seed);
+        sl_ed25519_key_from_seed(&authority_, seed);
         public_.kind = SL_CREDENTIAL_AUTHORITY;
         memcpy(public_.key, sl_ed25519_public(&authority_), sizeof(public_.key));
         certificate_.kind = SL_CREDENTIAL_CERTIFICATE;
@@ -56,7 +56,7 @@ class Credentials : public ::testing::Test
         EXPECT_EQ(sl_credential_save(authority.c_str(), &public_), 0);
         EXPECT_EQ(sl_credential_save(cert.c_str(), &certificate_), 0);
         const sl_credential_names paths = {key.c_str(), authority.c_str(), cert.c_str()};
-        char errbuf[SL_CREDENTIAL_WHY] = "";
+        char errbuf[SL_CREDENTIAL_ERRBUF_SIZE] = "";
         int error =
             sl_node_credentials_load(&paths, &config_, now_s, &loaded_, errbuf, sizeof(errbuf));
         EXPECT_EQ(error == 0, errbuf[0] == '\0') << errbuf;
@@ -79,7 +79,7 @@ TEST_F(Credentials, PrintAndParseRoundTrip)
 {
     for (const sl_credential *c : {&own_, &public_, &certificate_}) {
         sl_credential read;
-        char errbuf[SL_CREDENTIAL_WHY] = "";
+        char errbuf[SL_CREDENTIAL_ERRBUF_SIZE] = "";
         std::string text = print(*c);
         ASSERT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)), 0)
             << errbuf;
@@ -92,7 +92,7 @@ TEST_F(Credentials, RejectsMissingOrDuplicateLines)
 {
     std::string text = print(certificate_);
     sl_credential read;
-    char errbuf[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     for (size_t at = 0, end; at < text.size(); at = end) {
         end = text.find('\n', at) + 1;
         std::string line = text.substr(at, end - at);
@@ -111,7 +111,7 @@ TEST_F(Credentials, ALaterVersionIsRefused)
     std::string text = print(own_);
     text.replace(text.find(" 1\n"), 3, " 2\n");
     sl_credential read;
-    char errbuf[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     EXPECT_EQ(sl_credential_parse(text.data(), text.size(), &read, errbuf, sizeof(errbuf)),
               -EBADMSG);
     EXPECT_EQ(std::string(errbuf).find("00000"), std::string::npos) << "a key in a message";
@@ -146,7 +146,7 @@ TEST_F(Credentials, RejectsWorldReadableKey)
 {
     std::string path = dir_.file("open");
     sl_credential read;
-    char errbuf[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     ASSERT_EQ(sl_credential_save(path.c_str(), &own_), 0);
     EXPECT_EQ(sl_credential_save(path.c_str(), &own_), -EEXIST);
     EXPECT_EQ(
@@ -169,7 +169,7 @@ TEST_F(Credentials, OnlyRootOwnedNodeKeyMayBeGroupReadable)
         GTEST_SKIP() << "only root can give a file away";
     const auto load = [&](uid_t user, gid_t group, mode_t mode, sl_credential_kind kind) {
         sl_credential read;
-        char errbuf[SL_CREDENTIAL_WHY];
+        char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
         EXPECT_EQ(chown(path.c_str(), user, group), 0);
         EXPECT_EQ(chmod(path.c_str(), mode), 0);
         return sl_credential_load(path.c_str(), kind, &read, errbuf, sizeof(errbuf));
@@ -187,7 +187,7 @@ TEST(Credential, AuthorityFileAllowsTwoDistinctKeys)
         return "starling authority 1\nkey " + std::string(64, digit) + "\n";
     };
     sl_credential read;
-    char errbuf[SL_CREDENTIAL_WHY] = "";
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE] = "";
     auto parse = [&](const std::string &all) {
         return sl_credential_parse(all.data(), all.size(), &read, errbuf, sizeof(errbuf));
     };
@@ -207,7 +207,7 @@ TEST(Credential, AuthorityFileAllowsTwoDistinctKeys)
 TEST_F(Credentials, ReportsDirectoryAtFilePath)
 {
     sl_credential read;
-    char errbuf[SL_CREDENTIAL_WHY] = "";
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE] = "";
     EXPECT_EQ(sl_credential_load(dir_.path().c_str(), SL_CREDENTIAL_NODE_KEY, &read, errbuf,
                                  sizeof(errbuf)),
               -EISDIR);

@@ -20,7 +20,7 @@ class KeyFile : public ::testing::Test
     int parse(const std::string &text)
     {
         ring_ = {};
-        return sl_key_text_read(text.data(), text.size(), &ring_, errbuf_, sizeof(errbuf_));
+        return sl_key_ring_parse(text.data(), text.size(), &ring_, errbuf_, sizeof(errbuf_));
     }
     int load(const std::string &path)
     {
@@ -32,9 +32,9 @@ class KeyFile : public ::testing::Test
     }
 
     TempDir dir_;
-    sl_key_user user_ = sl_key_user_of_process();
+    sl_key_user user_ = sl_key_current_user();
     sl_key_ring ring_{};
-    char errbuf_[SL_KEY_FILE_WHY] = "";
+    char errbuf_[SL_KEY_FILE_ERRBUF_SIZE] = "";
 };
 
 TEST_F(KeyFile, ParsesOneKeyPerLineWithPrimaryFirst)
@@ -46,7 +46,7 @@ TEST_F(KeyFile, ParsesOneKeyPerLineWithPrimaryFirst)
     EXPECT_EQ(ring_.keys[0].secret[31], 0x11);
     EXPECT_EQ(ring_.keys[1].secret[0], 0xaa);
     EXPECT_EQ(ring_.keys[1].suite, SL_SUITE_CHACHA20_POLY1305);
-    const sl_key_note info = sl_key_ring_note(&ring_);
+    const sl_key_info info = sl_key_ring_fingerprints(&ring_);
     EXPECT_EQ(info.count, 2u);
     EXPECT_EQ(info.fingerprints[0], ring_.keys[0].fingerprint);
     EXPECT_EQ(info.fingerprints[1], ring_.keys[1].fingerprint);
@@ -176,7 +176,7 @@ class KeyFollower : public KeyFile
     int poll_after(uint64_t later_ms)
     {
         now_ns_ += later_ms * 1000000;
-        return sl_key_follower_look(&follower_, now_ns_, &ring_, errbuf_);
+        return sl_key_follower_poll(&follower_, now_ns_, &ring_, errbuf_);
     }
 
     std::string path_ = dir_.file("keys");

@@ -21,7 +21,7 @@ class LockFile : public testing::Test
   protected:
     int acquire(int timeout_ms)
     {
-        return sl_lock_file_take(path_.c_str(), timeout_ms, &holder_);
+        return sl_lock_file_acquire(path_.c_str(), timeout_ms, &holder_);
     }
 
     TempDir dir_;
@@ -58,7 +58,7 @@ TEST_F(LockFile, MustNotBeAccessibleToOthers)
 TEST_F(LockFile, LockedDirectoryDoesNotBlockControlSocket)
 {
     const std::string socket = dir_.file("socket");
-    const struct sl_control_place socket_config = {socket.c_str(), "", 0600, ""};
+    const struct sl_control_socket_config socket_config = {socket.c_str(), "", 0600, ""};
     struct sl_control_listener listener;
     int directory = open(dir_.path().c_str(), O_RDONLY | O_DIRECTORY);
     ASSERT_EQ(flock(directory, LOCK_EX), 0);

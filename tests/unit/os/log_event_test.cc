@@ -18,7 +18,7 @@ constexpr struct timespec WHEN = {1700000000, 7999999};
 std::string format_line(enum sl_log_form form, const struct sl_log_event &event, const char *text,
                         bool is_for_journal = false)
 {
-    char out[SL_LOG_LINE_ROOM];
+    char out[SL_LOG_BUFFER_SIZE];
     const struct sl_log_entry entry = {
         form, SL_LOG_WARNING, is_for_journal, WHEN, &event, "edge-7", 42, text};
     size_t bytes = sl_log_entry_format(out, &entry);

@@ -95,7 +95,7 @@ class LogPipe : public ::testing::Test
         /* The first line reports the lines that an earlier test has lost. */
         SL_LOG(SL_LOG_ERROR, "a new reader");
         read_some();
-        lost_ = sl_log_lost();
+        lost_ = sl_log_dropped_count();
     }
     ~LogPipe() override
     {
@@ -105,7 +105,7 @@ class LogPipe : public ::testing::Test
         if (ends_[0] >= 0)
             close(ends_[0]);
         unsetenv("JOURNAL_STREAM");
-        sl_log_find_journal();
+        sl_log_detect_journal();
         signal(SIGPIPE, SIG_DFL);
     }
     std::string read_some()
@@ -116,7 +116,7 @@ class LogPipe : public ::testing::Test
     }
     uint64_t lost() const
     {
-        return sl_log_lost() - lost_;
+        return sl_log_dropped_count() - lost_;
     }
 
     int ends_[2], stderr_;
@@ -181,11 +181,11 @@ TEST_F(LogPipe, DetectsJournalByDeviceAndInode)
     ASSERT_EQ(fstat(STDERR_FILENO, &file), 0);
     std::string stream = std::to_string(file.st_dev) + ":" + std::to_string(file.st_ino);
     setenv("JOURNAL_STREAM", stream.c_str(), 1);
-    sl_log_find_journal();
+    sl_log_detect_journal();
     SL_LOG(SL_LOG_WARNING, "to the journal");
     EXPECT_EQ(read_some(), "<4>starlingd: to the journal\n");
     setenv("JOURNAL_STREAM", "1:2", 1); // inherited by a process whose stderr is elsewhere
-    sl_log_find_journal();
+    sl_log_detect_journal();
     SL_LOG(SL_LOG_WARNING, "to a file");
     EXPECT_TRUE(std::regex_match(
         read_some(),

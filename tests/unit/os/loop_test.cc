@@ -62,7 +62,7 @@ class Loop : public testing::Test
     std::vector<int> run_once(int timeout_ms = 0)
     {
         ran_.clear();
-        sl_loop_turn(&loop_, timeout_ms);
+        sl_loop_run_once(&loop_, timeout_ms);
         return ran_;
     }
 
@@ -127,7 +127,7 @@ TEST_F(Loop, WakeupFromOtherThreadRunsSubscribers)
     add(1, -1, UINT64_MAX, true);
     add(2);
     for (int i = 0; i < 20; i++) {
-        std::thread other([&] { sl_wake_call(&loop_.wake); });
+        std::thread other([&] { sl_wake_signal(&loop_.wake); });
         while (run_once(-1).empty()) {
         }
         EXPECT_EQ(ran_, Numbers{1});
@@ -153,16 +153,16 @@ TEST_F(Loop, WakeupsAreCoalescedWithoutLoss)
     };
     add(1, -1, UINT64_MAX, true)->act = [&](short) { seen = published; };
     for (int i = 0; i < 100; i++, published++)
-        sl_wake_call(&loop_.wake);
+        sl_wake_signal(&loop_.wake);
     EXPECT_EQ(run_once(-1), Numbers{1});
     EXPECT_EQ(seen, 100);
     for (int i = 0; i < 100; i++, published++)
-        sl_wake_call(&loop_.wake);
+        sl_wake_signal(&loop_.wake);
     EXPECT_EQ(calls, 1) << "the loop looks by itself for a while";
     EXPECT_EQ(run_once(-1), Numbers{1});
     EXPECT_EQ(seen, 200);
     EXPECT_EQ(run_once(), Numbers{});
-    sl_wake_call(&loop_.wake);
+    sl_wake_signal(&loop_.wake);
     EXPECT_EQ(calls, 2);
     EXPECT_EQ(run_once(-1), Numbers{1});
 }

@@ -29,13 +29,13 @@ class Netlink : public ::testing::Test
     const nlmsghdr *make_newaddr(const sl_link_address &a)
     {
         const ifaddrmsg fixed = {AF_INET, a.prefix_bits, IFA_F_SECONDARY, 0, a.link};
-        nlmsghdr *m = sl_netlink_begin(&message_, RTM_NEWADDR, 0, &fixed, sizeof(fixed));
+        nlmsghdr *m = sl_netlink_init_request(&message_, RTM_NEWADDR, 0, &fixed, sizeof(fixed));
         mnl_attr_put(m, IFA_LOCAL, 4, a.ip + 12);
         return m;
     }
     const nlmsghdr *make_done(uint16_t flags, int error = 0)
     {
-        return sl_netlink_begin(&message_, NLMSG_DONE, flags, &error, sizeof(error));
+        return sl_netlink_init_request(&message_, NLMSG_DONE, flags, &error, sizeof(error));
     }
     void put(const nlmsghdr *m)
     {
@@ -68,14 +68,14 @@ TEST_F(Netlink, FailedDumpReturnsError)
 TEST_F(Netlink, InterruptedDumpAmongNotificationsReturnsEnobufs)
 {
     put(make_done(NLM_F_DUMP_INTR));
-    EXPECT_EQ(sl_netlink_take_news(ends_[0], nullptr, nullptr), -ENOBUFS);
+    EXPECT_EQ(sl_netlink_read_notifications(ends_[0], nullptr, nullptr), -ENOBUFS);
 }
 
 TEST_F(Netlink, NotificationFloodDoesNotBlockThread)
 {
     const auto repeat = [](void *fd, const nlmsghdr *m) { send(*(int *)fd, m, m->nlmsg_len, 0); };
     put(make_newaddr(ADDRESS));
-    EXPECT_EQ(sl_netlink_take_news(ends_[0], repeat, &ends_[1]), 0);
+    EXPECT_EQ(sl_netlink_read_notifications(ends_[0], repeat, &ends_[1]), 0);
 }
 
 TEST_F(Netlink, OnlyChangesInSameSubnetAndLinkNeedDump)
@@ -84,9 +84,9 @@ TEST_F(Netlink, OnlyChangesInSameSubnetAndLinkNeedDump)
     near.ip[15]++;
     far.ip[14]++;
     elsewhere.link++;
-    EXPECT_TRUE(sl_address_may_be_behind(make_newaddr(near), &ADDRESS));
-    EXPECT_FALSE(sl_address_may_be_behind(make_newaddr(far), &ADDRESS));
-    EXPECT_FALSE(sl_address_may_be_behind(make_newaddr(elsewhere), &ADDRESS));
+    EXPECT_TRUE(sl_address_is_foreign_secondary(make_newaddr(near), &ADDRESS));
+    EXPECT_FALSE(sl_address_is_foreign_secondary(make_newaddr(far), &ADDRESS));
+    EXPECT_FALSE(sl_address_is_foreign_secondary(make_newaddr(elsewhere), &ADDRESS));
 }
 
 } // namespace

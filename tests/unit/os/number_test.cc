@@ -10,7 +10,7 @@ TEST(WireNumber, IsNeverZeroAndItsLowBitsAreItsIndex)
     sl_random numbers = {{1, 0}, 0};
     for (int i = 0; i < 1000; i++) {
         for (uint32_t index : {0u, 5u, SL_PROBES_MAX - 1u}) {
-            uint32_t number = sl_next_number(&numbers, SL_PROBES_MAX, index);
+            uint32_t number = sl_generate_request_number(&numbers, SL_PROBES_MAX, index);
             EXPECT_GE(number, SL_PROBES_MAX);
             EXPECT_EQ(number % SL_PROBES_MAX, index);
         }
@@ -21,9 +21,9 @@ TEST(WireNumber, HasNoConstantStride)
 {
     sl_random numbers = {{1, 0}, 0};
     std::set<uint32_t> steps;
-    uint32_t before = sl_next_number(&numbers, 1024, 0);
+    uint32_t before = sl_generate_request_number(&numbers, 1024, 0);
     for (int i = 0; i < 1000; i++) {
-        uint32_t number = sl_next_number(&numbers, 1024, 0);
+        uint32_t number = sl_generate_request_number(&numbers, 1024, 0);
         steps.insert(number - before);
         before = number;
     }
@@ -41,8 +41,8 @@ TEST(Random, CopiesDivergeAfterDifferentReseeds)
 {
     sl_random one = {{1, 2}, 0}, copy = one;
     std::set<uint64_t> drawn;
-    sl_random_stir(&one, 1000);
-    sl_random_stir(&copy, 1001);
+    sl_random_reseed(&one, 1000);
+    sl_random_reseed(&copy, 1001);
     for (int i = 0; i < 10; i++)
         drawn.insert({sl_random_next(&one), sl_random_next(&copy)});
     EXPECT_EQ(drawn.size(), 20u);

@@ -41,24 +41,24 @@ uint32_t udp_checksum(const Bytes &packet, size_t addresses_at, size_t udp_at)
 struct PacketDecryptor : ::testing::Test {
     TempDir dir;
     std::string path = dir.write("keys", KEY);
-    sl_packet_broker decryptor{};
-    char errbuf[SL_KEY_FILE_WHY] = "";
+    sl_packet_decryptor decryptor{};
+    char errbuf[SL_KEY_FILE_ERRBUF_SIZE] = "";
 
     void init()
     {
         ASSERT_EQ(chmod(path.c_str(), 0600), 0);
-        ASSERT_EQ(sl_packet_broker_begin(&decryptor, path.c_str(), errbuf), 0) << errbuf;
+        ASSERT_EQ(sl_packet_decryptor_init(&decryptor, path.c_str(), errbuf), 0) << errbuf;
     }
     bool open(Bytes &packet, uint64_t time_ns = 0)
     {
-        return sl_packet_open(&decryptor, packet.data(), (uint32_t)packet.size(), time_ns);
+        return sl_packet_decrypt(&decryptor, packet.data(), (uint32_t)packet.size(), time_ns);
     }
 };
 
 TEST_F(PacketDecryptor, DecryptsIpv4AndIpv6AndFixesChecksum)
 {
     init();
-    const Bytes clear = vector_on_page("ping");
+    const Bytes clear = read_spec_vector("ping");
     Bytes v4 = packet("ipv4"), v6 = packet("ipv6-vlan");
     for (Bytes *one : {&v4, &v6}) {
         EXPECT_TRUE(open(*one));
@@ -66,7 +66,7 @@ TEST_F(PacketDecryptor, DecryptsIpv4AndIpv6AndFixesChecksum)
     }
     EXPECT_EQ(udp_checksum(v4, 26, 34), 0xffffu);
     EXPECT_EQ(udp_checksum(v6, 26, 58), 0xffffu);
-    sl_packet_broker_end(&decryptor);
+    sl_packet_decryptor_destroy(&decryptor);
 }
 
 TEST_F(PacketDecryptor, ReloadsChangedKeyFile)
@@ -78,6 +78,6 @@ TEST_F(PacketDecryptor, ReloadsChangedKeyFile)
     EXPECT_FALSE(open(one, 999999999)) << "at most once a second";
     EXPECT_EQ(one, packet("ipv4"));
     EXPECT_TRUE(open(one, 1000000000));
-    sl_packet_broker_end(&decryptor);
+    sl_packet_decryptor_destroy(&decryptor);
 }
 } // namespace

@@ -32,7 +32,7 @@ class SocketFile : public testing::Test
     /* Returns the function's result; `errbuf_` has the reason. */
     int clear()
     {
-        return sl_socket_file_clear(path_.c_str(), errbuf_);
+        return sl_socket_file_remove_stale(path_.c_str(), errbuf_);
     }
 
     bool is_there() const
@@ -42,7 +42,7 @@ class SocketFile : public testing::Test
 
     TempDir dir_;
     const std::string path_ = dir_.file("it");
-    char errbuf_[SL_SOCKET_FILE_WHY] = "";
+    char errbuf_[SL_SOCKET_FILE_ERRBUF_SIZE] = "";
 };
 
 TEST_F(SocketFile, RemovesStaleSocket)

@@ -63,23 +63,23 @@ void churn_pool(uint32_t max_bytes, uint32_t pool_bytes)
     std::map<uint32_t, uint32_t> held; /* record -> bytes */
     uint32_t refused = 0;
     const auto free_record = [&](std::map<uint32_t, uint32_t>::iterator at) {
-        const Record *record = static_cast<Record *>(sl_cold_at(&pool, at->first));
+        const Record *record = static_cast<Record *>(sl_cold_pool_ptr(&pool, at->first));
         ASSERT_EQ(record->bytes, at->second);
         ASSERT_EQ(std::string(record->text, record->bytes - sizeof(Record)),
                   std::string(record->bytes - sizeof(Record), static_cast<char>(record->id)));
-        sl_cold_pool_give(&pool, at->first, record->bytes);
+        sl_cold_pool_free(&pool, at->first, record->bytes);
         held.erase(at);
     };
     for (uint64_t step = 1; step < 200000; step++) {
         if (sl_prng_below(&prng, 2) == 0 || held.empty()) {
             uint32_t text_bytes = sl_prng_below(&prng, max_bytes - sizeof(Record) + 1);
             uint32_t bytes = static_cast<uint32_t>(sizeof(Record)) + text_bytes;
-            uint32_t reference = sl_cold_pool_take(&pool, bytes);
+            uint32_t reference = sl_cold_pool_alloc(&pool, bytes);
             if (reference == 0) {
                 refused++;
                 continue;
             }
-            Record *record = static_cast<Record *>(sl_cold_at(&pool, reference));
+            Record *record = static_cast<Record *>(sl_cold_pool_ptr(&pool, reference));
             *record = {step, 0, bytes};
             memset(record->text, static_cast<char>(step), text_bytes);
             ASSERT_TRUE(held.emplace(reference, bytes).second);

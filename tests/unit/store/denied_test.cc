@@ -27,14 +27,14 @@ struct Denied : FastTest {
 
 TEST_F(Denied, DropsFramesOfDeniedMembersOnly)
 {
-    EXPECT_EQ(run(ping(A)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(ping(A)), SL_VERDICT_REPLY);
     ASSERT_TRUE(sl_denied_set(&denied, A, true));
     expect_drop(ping(A), SL_DROP_DENIED);
     EXPECT_EQ(counters.rx_frames[SL_CLASS_PROBE], 1u);
     from = v4(2);
-    EXPECT_EQ(run(ping(B)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(ping(B)), SL_VERDICT_REPLY);
     ASSERT_TRUE(sl_denied_set(&denied, A, false));
-    EXPECT_EQ(run(ping(A)), SL_VERDICT_ANSWER);
+    EXPECT_EQ(run(ping(A)), SL_VERDICT_REPLY);
 }
 
 /* Add and remove colliding IDs in random order. */

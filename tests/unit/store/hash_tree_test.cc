@@ -57,8 +57,8 @@ TEST(HashTree, EveryLevelSumsWhatItsBucketsHold)
         for (uint32_t depth = 0; depth <= t.tree.depth; depth++) {
             for (uint32_t bucket = 0; bucket < 1u << depth; bucket++) {
                 uint64_t sum = 0;
-                for (auto at = held.lower_bound(sl_bucket_first(depth, bucket));
-                     at != held.end() && at->first <= sl_bucket_last(depth, bucket); at++)
+                for (auto at = held.lower_bound(sl_bucket_first_id(depth, bucket));
+                     at != held.end() && at->first <= sl_bucket_last_id(depth, bucket); at++)
                     sum += at->second;
                 ASSERT_EQ(sl_hash_tree_sum(&t.tree, depth, bucket), sum) << depth << " " << bucket;
             }

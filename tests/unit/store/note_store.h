@@ -67,7 +67,7 @@ class Blobs
 
     int add(uint64_t id, uint64_t version)
     {
-        sl_store_place reservation;
+        sl_store_reservation reservation;
         int result = sl_store_reserve(&store, id, bytes_for(id, version), &reservation);
         if (result != 0)
             return result;
@@ -78,12 +78,12 @@ class Blobs
 
     bool raise(uint32_t slot, uint64_t id, uint64_t version)
     {
-        uint32_t cold = sl_store_cold_take(&store, bytes_for(id, version));
+        uint32_t cold = sl_store_cold_alloc(&store, bytes_for(id, version));
         if (cold == 0)
             return false;
         write(cold, id, version);
-        sl_store_cold_put(&store, slot, cold);
-        sl_store_raise(&store, slot, version << kStatusBits);
+        sl_store_cold_replace(&store, slot, cold);
+        sl_store_advance_word(&store, slot, version << kStatusBits);
         return true;
     }
 
@@ -92,7 +92,7 @@ class Blobs
   private:
     void write(uint32_t reference, uint64_t id, uint64_t version)
     {
-        Blob *blob = static_cast<Blob *>(sl_cold_at(&store.pool, reference));
+        Blob *blob = static_cast<Blob *>(sl_cold_pool_ptr(&store.pool, reference));
         blob->id = id;
         blob->pool = 0;
         blob->bytes = bytes_for(id, version);

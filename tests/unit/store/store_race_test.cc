@@ -97,7 +97,7 @@ struct Race {
             return blobs.add(ids[n], version) == 0;
         if (sl_prng_below(prng, 2) == 0)
             return blobs.raise(slot, ids[n], version);
-        sl_store_forget(&blobs.store, slot);
+        sl_store_erase(&blobs.store, slot);
         return true;
     }
 
@@ -109,7 +109,7 @@ struct Race {
             changes += changed;
             if (changed && tries % 8 != 0)
                 continue;
-            sl_store_maintain(&blobs.store, 16);
+            sl_store_reclaim(&blobs.store, 16);
             rcu_race::quiescent_state();
             if (!changed)
                 std::this_thread::yield();

@@ -42,12 +42,12 @@ struct Model {
         uint64_t id = ids.back();
         uint32_t slot = sl_store_find(&blobs.store, id, &word);
         ASSERT_EQ(word, versions[id] << blob_store::kStatusBits);
-        sl_store_forget(&blobs.store, slot);
+        sl_store_erase(&blobs.store, slot);
         versions.erase(id);
         ids.pop_back();
         ASSERT_EQ(sl_store_find(&blobs.store, id, &word), SL_SLOT_NONE);
         add(sl_prng_below(&prng, 8) == 0 ? id : sl_prng_next(&prng));
-        sl_store_maintain(&blobs.store, 8);
+        sl_store_reclaim(&blobs.store, 8);
         if (steps % 16 == 0)
             host.grace_period_ends();
     }
@@ -97,17 +97,17 @@ TEST(StoreRecycled, CellIsReusedOnlyAfterGracePeriod)
     ASSERT_EQ(blobs.add(7, 1), 0);
     uint32_t slot = sl_store_find(&blobs.store, 7, nullptr);
     const sl_cell *cell = sl_table_cell(&table, slot);
-    sl_store_maintain(&blobs.store, 8); /* nothing to wait for */
-    sl_store_forget(&blobs.store, slot);
+    sl_store_reclaim(&blobs.store, 8); /* nothing to wait for */
+    sl_store_erase(&blobs.store, slot);
     auto add_at_same_home = [&](uint64_t id) {
         EXPECT_EQ(blobs.add(id, 1), 0);
         return sl_table_find(&table, id);
     };
     EXPECT_NE(add_at_same_home(8), cell) << "a reader may just load its word";
-    sl_store_maintain(&blobs.store, 8);
+    sl_store_reclaim(&blobs.store, 8);
     EXPECT_NE(add_at_same_home(9), cell) << "the grace period has only begun";
     host.grace_period_ends();
-    sl_store_maintain(&blobs.store, 8);
+    sl_store_reclaim(&blobs.store, 8);
     EXPECT_EQ(add_at_same_home(10), cell);
 }
 
@@ -170,7 +170,7 @@ TEST(StoreRecycled, ClusteredIdsAreStoredAndHashedCorrectly)
                 expected[id >> 44] +=
                     sl_store_item_hash(store, id, version << blob_store::kStatusBits);
         }
-        sl_store_sums(store, 16, 0, 4, sums.data());
+        sl_store_bucket_sums(store, 16, 0, 4, sums.data());
         ASSERT_EQ(sums, expected);
     }
 }

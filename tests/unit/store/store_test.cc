@@ -75,18 +75,18 @@ class Counters
         uint64_t held;
         uint32_t slot = sl_store_find(&store, id, &held);
         if (slot != SL_SLOT_NONE && word > held) {
-            uint32_t cold = sl_store_cold_take(&store, sizeof(Label) + label.size());
+            uint32_t cold = sl_store_cold_alloc(&store, sizeof(Label) + label.size());
             ASSERT_NE(cold, 0u);
             write(cold, id, label);
-            sl_store_cold_put(&store, slot, cold);
-            sl_store_raise(&store, slot, word);
-            sl_ages_note(&ages, slot, rounds * kRoundNs);
+            sl_store_cold_replace(&store, slot, cold);
+            sl_store_advance_word(&store, slot, word);
+            sl_ages_touch(&ages, slot, rounds * kRoundNs);
         } else if (slot == SL_SLOT_NONE && word % 2 == 0) {
-            sl_store_place reservation;
+            sl_store_reservation reservation;
             ASSERT_EQ(sl_store_reserve(&store, id, sizeof(Label) + label.size(), &reservation), 0);
             write(reservation.cold, id, label);
             sl_store_add(&store, &reservation, id, word);
-            sl_ages_note(&ages, reservation.slot, rounds * kRoundNs);
+            sl_ages_touch(&ages, reservation.slot, rounds * kRoundNs);
         }
     }
 
@@ -99,7 +99,7 @@ class Counters
         if (records.empty())
             EXPECT_TRUE(sl_compare_write_digests(&c, 0, 0, SL_DIGEST_BITS_MAX));
         else
-            sl_compare_turn(&c, records.data(), static_cast<uint32_t>(records.size()));
+            sl_compare_build_reply(&c, records.data(), static_cast<uint32_t>(records.size()));
         out.resize(c.length_bytes);
         return out;
     }
@@ -108,10 +108,10 @@ class Counters
     void maintenance()
     {
         uint32_t slots = 512, slot;
-        while ((slot = sl_ages_next_over(&ages, &store, kKeepNs, rounds * kRoundNs, &slots)) !=
+        while ((slot = sl_ages_next_expired(&ages, &store, kKeepNs, rounds * kRoundNs, &slots)) !=
                SL_SLOT_NONE)
-            sl_store_forget(&store, slot);
-        sl_store_maintain(&store, 8);
+            sl_store_erase(&store, slot);
+        sl_store_reclaim(&store, 8);
         if (++rounds % 4 == 0)
             host.grace_period_ends();
     }
@@ -139,7 +139,7 @@ class Counters
   private:
     void write(uint32_t reference, uint64_t id, const std::string &label)
     {
-        Label *cold = static_cast<Label *>(sl_cold_at(&store.pool, reference));
+        Label *cold = static_cast<Label *>(sl_cold_pool_ptr(&store.pool, reference));
         cold->id = id;
         cold->pool = 0;
         cold->bytes = static_cast<uint32_t>(label.size());
@@ -252,11 +252,11 @@ TEST(Store, MarkRemovesAndRestoresItemInHash)
     a.merge(8, 4, "eight");
     uint64_t both = a.store.totals.hash, word;
     uint32_t slot = sl_store_find(&a.store, 8, &word);
-    sl_store_mark(&a.store, slot, 5);
+    sl_store_set_local_status(&a.store, slot, 5);
     EXPECT_EQ(a.store.totals.hash, sl_item_hash(&a.store.config.cluster, 7, 5));
     EXPECT_EQ(a.store.totals.live_count, 1u);
     EXPECT_EQ(a.store.totals.hash, sl_hash_tree_sum(&a.store.tree, 0, 0));
-    sl_store_mark(&a.store, slot, 4);
+    sl_store_set_local_status(&a.store, slot, 4);
     EXPECT_EQ(a.store.totals.hash, both);
     EXPECT_EQ(a.store.totals.live_count, 2u);
     EXPECT_EQ(sl_store_find(&a.store, 8, &word), slot);

@@ -18,11 +18,11 @@ TEST(View, MemberCanBeReapedAndAddedRepeatedly)
     uint32_t slot;
     for (int i = 0; i < 1000; i++) {
         ASSERT_EQ(view.add(42, alive(5), &slot), 0);
-        sl_view_forget(view.v, slot);
+        sl_view_erase(view.v, slot);
         EXPECT_EQ(sl_view_word(view.v, 42), 0u);
         EXPECT_EQ(sl_view_find(view.v, 42, nullptr), SL_SLOT_NONE);
         EXPECT_EQ(sl_view_cold(view.v, slot), nullptr);
-        sl_view_maintain(view.v, 1);
+        sl_view_reclaim(view.v, 1);
     }
     ASSERT_EQ(view.add(42, alive(4), &slot), 0);
     EXPECT_EQ(sl_view_word(view.v, 42), alive(4));
@@ -36,7 +36,7 @@ TEST(View, SlotAndColdRecordReturnOnlyAfterTheGracePeriod)
     view.add(1ull << 60, alive(5), &a, "first");
     view.add(2ull << 60, alive(5), &b, "second");
     const sl_cold *held = sl_view_cold(view.v, a);
-    sl_view_forget(view.v, a);
+    sl_view_erase(view.v, a);
     EXPECT_EQ(view.add(3ull << 60, alive(5), &c), -ENOBUFS);
     EXPECT_EQ(host.retire_calls, 1u);
     EXPECT_EQ(view.add(3ull << 60, alive(5), &c), -ENOBUFS);
@@ -55,13 +55,13 @@ TEST(View, OneGracePeriodServesAllThatWasRetiredBeforeIt)
     for (uint32_t i = 0; i < 1000; i++)
         ASSERT_EQ(view.add((i + 1ull) << 54, alive(5), &slots[i]), 0);
     for (uint32_t i = 0; i < 900; i++) {
-        sl_view_forget(view.v, slots[i]);
+        sl_view_erase(view.v, slots[i]);
         if (i % 10 == 0)
-            sl_view_maintain(view.v, 0);
+            sl_view_reclaim(view.v, 0);
     }
     EXPECT_EQ(host.retire_calls, 1u);
     host.grace_period_ends();
-    sl_view_maintain(view.v, 0);
+    sl_view_reclaim(view.v, 0);
     EXPECT_EQ(host.retire_calls, 2u);
     host.grace_period_ends();
     for (uint32_t i = 0; i < 900; i++)
@@ -76,16 +76,16 @@ TEST(View, RetiredRecordsAreFreedInBatches)
     for (uint32_t i = 0; i < 100; i++)
         ASSERT_EQ(view.add((i + 1ull) << 57, alive(5), &slots[i]), 0);
     for (uint32_t slot : slots)
-        sl_view_forget(view.v, slot);
-    EXPECT_FALSE(sl_view_maintain(view.v, 10));
+        sl_view_erase(view.v, slot);
+    EXPECT_FALSE(sl_view_reclaim(view.v, 10));
     host.grace_period_ends();
     for (uint32_t given = 10; given <= 90; given += 10) {
-        EXPECT_TRUE(sl_view_maintain(view.v, 10));
+        EXPECT_TRUE(sl_view_reclaim(view.v, 10));
         EXPECT_EQ(sl_view_store(view.v)->retired.returned_count, given);
     }
     for (uint32_t i = 0; i < 100; i++)
         ASSERT_EQ(view.add((i * 2 + 1ull) << 56, alive(5)), 0);
-    EXPECT_FALSE(sl_view_maintain(view.v, 10));
+    EXPECT_FALSE(sl_view_reclaim(view.v, 10));
     EXPECT_EQ(sl_view_store(view.v)->retired.returned_count, 100u);
 }
 
@@ -101,7 +101,7 @@ TEST(View, ExhaustedPoolReclaimsRetiredRecords)
     auto replace = [&] {
         zone[0] = static_cast<char>('a' + ++replaced % 26);
         Identity identity("a", zone);
-        return sl_view_describe(view.v, slot, &identity.c);
+        return sl_view_set_identity(view.v, slot, &identity.c);
     };
     while (replace() == 0)
         ;
@@ -122,11 +122,11 @@ TEST(View, DescribeReplacesTheRecordOnlyIfItDiffers)
     view.add(7, alive(5), &slot, "alpha");
     const sl_cold *before = sl_view_cold(view.v, slot);
     Identity same("alpha");
-    EXPECT_EQ(sl_view_describe(view.v, slot, &same.c), 0);
+    EXPECT_EQ(sl_view_set_identity(view.v, slot, &same.c), 0);
     EXPECT_EQ(sl_view_cold(view.v, slot), before);
 
     Identity other("alpha", "north");
-    EXPECT_EQ(sl_view_describe(view.v, slot, &other.c), 0);
+    EXPECT_EQ(sl_view_set_identity(view.v, slot, &other.c), 0);
     sl_identity now = sl_cold_identity(sl_view_cold(view.v, slot));
     EXPECT_EQ(std::string(now.zone, now.zone_bytes), "north");
     EXPECT_EQ(sl_view_cold(view.v, slot)->id, 7u);
@@ -146,7 +146,7 @@ TEST(View, ExhaustedPoolKeepsOldRecord)
     for (int i = 0; i < 1000 && result == 0; i++) {
         zone[0] = static_cast<char>('a' + i % 26);
         Identity identity("a", zone);
-        result = sl_view_describe(view.v, slot, &identity.c);
+        result = sl_view_set_identity(view.v, slot, &identity.c);
     }
     EXPECT_EQ(result, -ENOBUFS);
     EXPECT_NE(sl_view_cold(view.v, slot), nullptr);
@@ -171,9 +171,9 @@ TEST(View, GrowingRecordsDoNotFragmentPool)
     for (size_t length = 1; length <= SL_ZONE_BYTES_MAX; length++) {
         for (uint32_t i = 0; i < 2000; i++) {
             Identity identity("m" + std::to_string(i), std::string(length, 'x'));
-            ASSERT_EQ(sl_view_describe(view.v, slots[i], &identity.c), 0) << length << " " << i;
+            ASSERT_EQ(sl_view_set_identity(view.v, slots[i], &identity.c), 0) << length << " " << i;
             if (i % 50 == 0)
-                sl_view_maintain(view.v, 50);
+                sl_view_reclaim(view.v, 50);
         }
     }
     for (uint32_t i = 0; i < 2000; i++)

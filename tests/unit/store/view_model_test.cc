@@ -61,7 +61,7 @@ struct Model {
         Member &m = random_member()->second;
         m.word += 1 + sl_prng_below(&prng, 9);
         m.removed = false;
-        sl_view_raise(view.v, m.slot, m.word);
+        sl_view_advance_word(view.v, m.slot, m.word);
     }
 
     void remove()
@@ -69,7 +69,7 @@ struct Model {
         Member &m = random_member()->second;
         m.word = sl_word_with_status(m.word, SL_LEFT);
         m.removed = true;
-        sl_view_remove(view.v, m.slot, m.word);
+        sl_view_mark_removed(view.v, m.slot, m.word);
     }
 
     void describe()
@@ -77,14 +77,14 @@ struct Model {
         Member &m = random_member()->second;
         std::string name = std::to_string(sl_prng_next(&prng));
         Identity identity(name);
-        if (sl_view_describe(view.v, m.slot, &identity.c) == 0)
+        if (sl_view_set_identity(view.v, m.slot, &identity.c) == 0)
             m.name = name;
     }
 
     void forget()
     {
         auto at = random_member();
-        sl_view_forget(view.v, at->second.slot);
+        sl_view_erase(view.v, at->second.slot);
         members.erase(at);
     }
 
@@ -122,11 +122,11 @@ struct Model {
     void check_sums(uint32_t depth, uint32_t bucket, uint32_t bits)
     {
         uint64_t sums[1 << 8];
-        sl_store_sums(sl_view_store(view.v), depth, bucket, bits, sums);
+        sl_store_bucket_sums(sl_view_store(view.v), depth, bucket, bits, sums);
         for (uint32_t i = 0; i < 1u << bits; i++) {
             uint32_t part = (bucket << bits) + i;
             ASSERT_EQ(sums[i],
-                      hash(sl_bucket_first(depth + bits, part), sl_bucket_last(depth + bits, part)))
+                      hash(sl_bucket_first_id(depth + bits, part), sl_bucket_last_id(depth + bits, part)))
                 << depth << " + " << bits << ", part " << part;
         }
     }
@@ -203,7 +203,7 @@ TEST(View, RandomChurnEqualsTheModel)
                 model.forget();
             if (step % 4 == 0) {
                 uint32_t max = 1 + sl_prng_below(&model.prng, 12);
-                sl_view_maintain(model.view.v, max);
+                sl_view_reclaim(model.view.v, max);
             }
             if (step % 37 == 0)
                 host.grace_period_ends();

@@ -154,18 +154,18 @@ struct Race {
                                 &slots[n]) != 0)
                     refused(n);
             } else if (n >= KNOWN && sl_prng_below(&prng, 4) != 0) {
-                sl_view_forget(view, slots[n]);
+                sl_view_erase(view, slots[n]);
                 slots[n] = SL_SLOT_NONE;
                 forgotten++;
             } else {
-                sl_view_describe(view, slots[n], &pattern.identity);
+                sl_view_set_identity(view, slots[n], &pattern.identity);
                 /* Only every other time, because the store of the word would publish the
                  * description too. */
                 if (step % 2 == 0)
-                    sl_view_raise(view, slots[n], sl_word(1 + step, 0, SL_ALIVE));
+                    sl_view_advance_word(view, slots[n], sl_word(1 + step, 0, SL_ALIVE));
             }
             if (step % 8 == 0) {
-                sl_view_maintain(view, 16);
+                sl_view_reclaim(view, 16);
                 quiescent_state();
             }
             if (step % 32 == 0) /* few cores: let readers look in between */

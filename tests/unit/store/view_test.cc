@@ -43,7 +43,7 @@ TEST(View, FlagsOfLastSlotDoNotAffectOthers)
     sl_view_validate(view.v, slots.back());
     for (uint32_t i = 0; i < kMembers; i++)
         ASSERT_FALSE(sl_view_is_removed(view.v, slots[i]));
-    sl_view_remove(view.v, slots.back(), sl_word(3, 0, SL_LEFT));
+    sl_view_mark_removed(view.v, slots.back(), sl_word(3, 0, SL_LEFT));
     for (uint32_t i = 0; i < kMembers; i++) {
         ASSERT_EQ(view.name(slots[i]), "m" + std::to_string(i));
         ASSERT_EQ(sl_view_is_validated(view.v, slots[i]), i + 1 == kMembers);
@@ -70,9 +70,9 @@ TEST(View, ReportsPendingReclaimAfterReap)
     View view(make_config(&host, 16));
     uint32_t slot;
     view.add(1, alive(5), &slot);
-    EXPECT_FALSE(sl_view_awaits_room(view.v));
-    sl_view_forget(view.v, slot);
-    EXPECT_TRUE(sl_view_awaits_room(view.v));
+    EXPECT_FALSE(sl_view_has_pending_reclaim(view.v));
+    sl_view_erase(view.v, slot);
+    EXPECT_TRUE(sl_view_has_pending_reclaim(view.v));
 }
 
 TEST(View, UnknownIdAndIdZeroHaveWordZeroAndNoSlot)
@@ -107,20 +107,20 @@ TEST(View, SummaryCountsLiveMembersAndSumsTheirHashes)
     EXPECT_EQ(s->live_count, 1u);
     EXPECT_EQ(s->member_count, 2u);
 
-    sl_view_raise(view.v, a, sl_word(5, 0, SL_SUSPECT));
+    sl_view_advance_word(view.v, a, sl_word(5, 0, SL_SUSPECT));
     EXPECT_EQ(s->view_hash, a_hash);
-    sl_view_raise(view.v, a, sl_word(5, 1, SL_ALIVE));
+    sl_view_advance_word(view.v, a, sl_word(5, 1, SL_ALIVE));
     a_hash = content + sl_item_hash(cluster, 10, sl_word_incarnation(sl_word(5, 1, SL_ALIVE)));
     EXPECT_EQ(s->view_hash, a_hash);
-    sl_view_raise(view.v, b, alive(7));
+    sl_view_advance_word(view.v, b, alive(7));
     uint64_t b_hash = content + sl_item_hash(cluster, 20, sl_word_incarnation(alive(7)));
     EXPECT_EQ(s->view_hash, a_hash + b_hash);
     EXPECT_EQ(s->live_count, 2u);
-    sl_view_raise(view.v, a, sl_word(5, 1, SL_LEFT));
+    sl_view_advance_word(view.v, a, sl_word(5, 1, SL_LEFT));
     EXPECT_EQ(s->view_hash, b_hash);
-    sl_view_forget(view.v, a);
+    sl_view_erase(view.v, a);
     EXPECT_EQ(s->view_hash, b_hash);
-    sl_view_forget(view.v, b);
+    sl_view_erase(view.v, b);
     EXPECT_EQ(s->view_hash, 0u);
     EXPECT_EQ(s->live_count, 0u);
     EXPECT_EQ(s->member_count, 0u);
@@ -167,7 +167,7 @@ TEST(View, ReapedCollidingMembersDoNotKeepAnotherMemberOut)
     View view(make_config(&host, 16384));
     uint32_t slot;
     for (uint64_t id = 2; id < 402 && view.add(id, alive(5), &slot) == 0; id++)
-        sl_view_forget(view.v, slot);
+        sl_view_erase(view.v, slot);
     ASSERT_EQ(view.add(1, alive(6)), 0);
     EXPECT_EQ(sl_view_word(view.v, 1), alive(6));
 }
@@ -210,8 +210,8 @@ TEST(View, PackedViewWithSharedColdRecordsUses30BytesPerPeer)
         host.shared[id] = cold;
     }
     EXPECT_EQ(sl_view_cold(view.v, slots[5]), cold);
-    EXPECT_EQ(sl_view_describe(view.v, slots[5], nullptr), 0);
-    sl_view_forget(view.v, slots[5]);
+    EXPECT_EQ(sl_view_set_identity(view.v, slots[5], nullptr), 0);
+    sl_view_erase(view.v, slots[5]);
     EXPECT_EQ(sl_view_cold(view.v, slots[5]), nullptr);
     uint32_t count = 0;
     sl_view_range range;
@@ -231,13 +231,13 @@ TEST(View, RangeScanSkipsEmptyBlocks)
     std::vector<uint32_t> slots(3);
     for (uint64_t i = 0; i < 3; i++)
         ASSERT_EQ(view.add((i + 1) << 62, alive(5), &slots[i]), 0);
-    sl_view_forget(view.v, slots[1]);
+    sl_view_erase(view.v, slots[1]);
     sl_table *table = reinterpret_cast<sl_table *>(view.v);
     for (uint64_t number = 1; number < 1000; number++) {
-        uint64_t id = number << 54, at = sl_table_home(table, id);
+        uint64_t id = number << 54, at = sl_table_home_index(table, id);
         uint64_t apart = at / SL_BLOCK_CELLS;
-        if (apart == sl_table_home(table, 1ull << 62) / SL_BLOCK_CELLS ||
-            apart == sl_table_home(table, 3ull << 62) / SL_BLOCK_CELLS)
+        if (apart == sl_table_home_index(table, 1ull << 62) / SL_BLOCK_CELLS ||
+            apart == sl_table_home_index(table, 3ull << 62) / SL_BLOCK_CELLS)
             continue;
         table->cells[at] = {id, alive(9)};
     }

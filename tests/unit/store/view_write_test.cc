@@ -91,7 +91,7 @@ TEST(View, WritesDeadLeftAndRemovedRecords)
     ASSERT_EQ(view.add(kId + 2, left, &slot), 0);
     ASSERT_EQ(view.add(kId + 1, left), 0);
     ASSERT_EQ(view.add(kId, dead), 0);
-    sl_view_remove(view.v, slot, left);
+    sl_view_mark_removed(view.v, slot, left);
 
     uint8_t expected[200], out[200];
     uint32_t bytes = sl_record_write_accusation(expected, 200, kId, dead, kSelf);

@@ -46,15 +46,15 @@ TEST(HttpHost, AcceptsIpLiteralsLocalhostAndConfiguredNames)
     const char *const names[] = {"node.example", nullptr};
     for (const char *host : {"127.0.0.1", "127.0.0.1:7980", "[::1]", "[fd00::1]:80", "localhost",
                              "LocalHost:7980", "node.example:7980", "Node.Example"})
-        EXPECT_TRUE(sl_http_host_is_known(host, names)) << host;
+        EXPECT_TRUE(sl_http_host_is_allowed(host, names)) << host;
     for (const char *host : {"", "evil.example", "evil.example:7980", "127.0.0.1.evil.example",
                              "[evil]", "node.example.evil", ":80", "["})
-        EXPECT_FALSE(sl_http_host_is_known(host, names)) << host;
+        EXPECT_FALSE(sl_http_host_is_allowed(host, names)) << host;
 }
 
 TEST(HttpListen, RejectsMalformedAddress)
 {
-    char errbuf[SL_SOCKET_FILE_WHY];
+    char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE];
     bool is_local;
     for (const char *address : {"", "127.0.0.1", "127.0.0.1:", "127.0.0.1:65536", "127.0.0.1:+80",
                                 "127.0.0.1:80x", "::1:80", "[::1]", "[::1:80", "localhost:80"})
@@ -64,7 +64,7 @@ TEST(HttpListen, RejectsMalformedAddress)
 // A manifest writes "[$(POD_IP)]:7980" without knowing the family.
 TEST(HttpListen, AcceptsBracketedIpv4Address)
 {
-    char errbuf[SL_SOCKET_FILE_WHY];
+    char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE];
     bool is_local;
     int fd = sl_http_listen("[127.0.0.1]:0", &is_local, errbuf);
     EXPECT_GE(fd, 0) << errbuf;
@@ -75,7 +75,7 @@ TEST(HttpListen, ReplacesStaleSocketButNotActiveOne)
 {
     TempDir dir;
     const std::string path = dir.file("web");
-    char errbuf[SL_SOCKET_FILE_WHY];
+    char errbuf[SL_SOCKET_FILE_ERRBUF_SIZE];
     bool is_local = false;
     int first = sl_http_listen(path.c_str(), &is_local, errbuf);
     ASSERT_GE(first, 0);

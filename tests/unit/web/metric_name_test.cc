@@ -55,12 +55,12 @@ TEST(MetricName, AllNamesAreValidAndUnique)
     auto stats = std::make_unique<struct sl_node_stats>();
     stats->worker_count = 1;
     std::map<std::string, std::string> of; // Maps each family to its metric name.
-    sl_metrics_show(
+    sl_metrics_foreach(
         stats.get(),
         [](void *context, const struct sl_metric *metric) {
             struct sl_control_metric m;
             json_auto_t *json = sl_metric_json(metric);
-            sl_metric_read(json, &m);
+            sl_metric_from_json(json, &m);
             std::string name = sl_metric_name(&m).family;
             auto [at, is_new] =
                 static_cast<std::map<std::string, std::string> *>(context)->emplace(name, m.name);

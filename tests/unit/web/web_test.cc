@@ -42,7 +42,7 @@ TEST_F(Web, UnresponsiveListsOnlySuspectAndDead)
 TEST_F(Web, ANodeThatIsItsOnlySeedIsReady)
 {
     fake_.add_member("n1", SL_ALIVE);
-    fake_.add_seed("pods", SL_NODE_SEED_LEFT_OUT, 0);
+    fake_.add_seed("pods", SL_NODE_SEED_SKIPPED, 0);
     serve();
     EXPECT_EQ(Client(at_).get("/v1/ready"), 200);
 }
@@ -51,7 +51,7 @@ TEST_F(Web, ANodeThatHasMetTooFewOfItsSeedsIsNotReady)
 {
     fake_.add_member("n1", SL_ALIVE);
     fake_.add_member("n2", SL_ALIVE);
-    fake_.add_seed("pods", SL_NODE_SEED_ASKED, 3);
+    fake_.add_seed("pods", SL_NODE_SEED_ACTIVE, 3);
     serve();
     Client client(at_);
     EXPECT_EQ(client.get("/v1/ready"), 503);
@@ -62,7 +62,7 @@ TEST_F(Web, ANodeStaysReadyWhenTheOthersDie)
 {
     fake_.add_member("n1", SL_ALIVE);
     fake_.add_member("n2", SL_DEAD);
-    fake_.add_seed("pods", SL_NODE_SEED_ASKED, 2);
+    fake_.add_seed("pods", SL_NODE_SEED_ACTIVE, 2);
     serve();
     EXPECT_EQ(Client(at_).get("/v1/ready"), 200);
 }

@@ -42,10 +42,10 @@ static Bytes with_word(const Bytes &frame, uint64_t word)
 TEST(Frame, EncodingMatchesSpecVectors)
 {
     Vectors v;
-    EXPECT_EQ(v.ping(), vector_on_page("ping"));
-    EXPECT_EQ(v.ack(), vector_on_page("ack"));
-    EXPECT_EQ(v.compare(), vector_on_page("compare"));
-    EXPECT_EQ(v.gossip(), vector_on_page("gossip"));
+    EXPECT_EQ(v.ping(), read_spec_vector("ping"));
+    EXPECT_EQ(v.ack(), read_spec_vector("ack"));
+    EXPECT_EQ(v.compare(), read_spec_vector("compare"));
+    EXPECT_EQ(v.gossip(), read_spec_vector("gossip"));
 }
 
 TEST(Frame, IdsAndHashesMatchSpec)
@@ -122,12 +122,12 @@ TEST(Frame, StampChangesLaneAndCounterAndNothingElse)
 {
     Vectors v;
     Bytes frame = v.ping();
-    sl_header_stamp(frame.data(), 9, 1000);
+    sl_header_set_counter(frame.data(), 9, 1000);
     struct sl_header out;
     ASSERT_EQ(read_header(frame, &out), SL_WIRE_OK);
     EXPECT_EQ(out.lane, 9);
     EXPECT_EQ(out.counter, 1000u);
-    sl_header_stamp(frame.data(), 2, 7);
+    sl_header_set_counter(frame.data(), 2, 7);
     EXPECT_EQ(frame, v.ping());
 }
 
@@ -137,7 +137,7 @@ TEST(Frame, EveryTruncationOfHeaderOrBodyIsShort)
     for (const Bytes &frame :
          {v.ping(), v.ack(), v.sync(SL_FRAME_SYNC_REQUEST), v.sync(SL_FRAME_SYNC), v.gossip(),
           with(v.gossip(), 1, {SL_FRAME_PULL})}) {
-        uint32_t needed = sl_frame_records_at(frame[1]);
+        uint32_t needed = sl_frame_records_offset(frame[1]);
         for (uint32_t length = 0; length < needed; length++)
             EXPECT_EQ(verdict(Bytes(frame.begin(), frame.begin() + length)), SL_WIRE_SHORT)
                 << "type " << int(frame[1]) << ", " << length << " bytes";
@@ -150,7 +150,7 @@ TEST(Frame, BodySizesMatchTypeTable)
     const uint32_t NONE = 0, PROBE = SL_PROBE_BODY_BYTES, SYNC = SL_SYNC_BODY_BYTES,
                    OLD_COUNTER = SL_OLD_COUNTER_BODY_BYTES;
 #define CHECK(number, name, body, ...) \
-    EXPECT_EQ(sl_frame_records_at(number), SL_HEADER_BYTES + (body)) << #name;
+    EXPECT_EQ(sl_frame_records_offset(number), SL_HEADER_BYTES + (body)) << #name;
     SL_FRAME_TYPES(CHECK)
 #undef CHECK
 }

@@ -248,12 +248,12 @@ struct StoredClaim {
     bool matches(const Bytes &changed) const
     {
         struct sl_packed_identity held =
-            sl_cold_packed(reinterpret_cast<const sl_cold *>(memory.data()));
+            sl_cold_packed_identity(reinterpret_cast<const sl_cold *>(memory.data()));
         Reader reader(changed); // in memory of the exact size
         struct sl_record_prefix p = {};
         p.at = reader.cursor.at;
         p.length_bytes = (uint32_t)changed.size();
-        return sl_record_body_describes(&p, &held);
+        return sl_record_body_matches(&p, &held);
     }
 };
 

@@ -12,7 +12,7 @@ TEST(SetupInfo, AddsNoTrafficToIdleCluster)
     for (bool has_info : {false, true}) {
         Cluster cluster;
         if (has_info)
-            cluster.configure = [](sl_config &c) { sl_config_note_setup(&c); };
+            cluster.configure = [](sl_config &c) { sl_config_fill_setup_info(&c); };
         form(cluster, 5);
         cluster.run(30 * kS);
         const uint64_t before = cluster.node(1).sent_bytes;

@@ -17,7 +17,7 @@ inline std::string read_wire_spec()
     return text.str();
 }
 
-inline std::vector<uint8_t> vector_on_page(const std::string &name)
+inline std::vector<uint8_t> read_spec_vector(const std::string &name)
 {
     std::string page = read_wire_spec();
     size_t from = page.find("```" + name + "\n");

@@ -59,22 +59,22 @@ struct WireSpec : ::testing::Test, Vectors {
 
     WireSpec()
     {
-        EXPECT_TRUE(sl_ed25519_start());
-        sl_ed25519_key(&kestrel_key, counting(0x40).data());
-        sl_ed25519_key(&merlin_key, counting(0x60).data());
-        sl_ed25519_key(&authority, counting(0x80).data());
+        EXPECT_TRUE(sl_ed25519_init());
+        sl_ed25519_key_from_seed(&kestrel_key, counting(0x40).data());
+        sl_ed25519_key_from_seed(&merlin_key, counting(0x60).data());
+        sl_ed25519_key_from_seed(&authority, counting(0x80).data());
     }
 
     static struct sl_group_key group(int suite)
     {
-        return sl_group_key_make((sl_suite)suite, counting(0).data());
+        return sl_group_key_from_secret((sl_suite)suite, counting(0).data());
     }
 
     Bytes sealed(int suite, Bytes frame) const
     {
         seal_test::Node node(kestrel, START_S, 0, 2);
         node.ring.keys[0] = group(suite);
-        sl_seal_close_for(&node.seal, frame.data(), (uint32_t)frame.size(), 0);
+        sl_seal_encrypt(&node.seal, frame.data(), (uint32_t)frame.size(), 0);
         return frame;
     }
 
@@ -82,7 +82,7 @@ struct WireSpec : ::testing::Test, Vectors {
     Bytes signed_record(uint32_t length)
     {
         sl_message message;
-        sl_message_of_record(&message, &cluster, out.data(), length);
+        sl_signing_input_from_record(&message, &cluster, out.data(), length);
         sl_ed25519_sign(&kestrel_key, message.text, message.bytes,
                         &out[length - SL_SIGNATURE_BYTES]);
         return Bytes(out.begin(), out.begin() + length);
@@ -112,7 +112,7 @@ struct WireSpec : ::testing::Test, Vectors {
 TEST_F(WireSpec, GroupKeyDerivationMatchesVectors)
 {
     /* A library whose prepared key is the raw one. */
-    static const sl_aead_library raw = {
+    static const sl_aead_backend raw = {
         "raw",
         SL_AEAD_KEY_BYTES_MAX,
         false,
@@ -132,22 +132,22 @@ TEST_F(WireSpec, GroupKeyDerivationMatchesVectors)
         EXPECT_EQ(derived, read_table_row("c0, c1, fingerprint with suite " + number));
         sl_aead aeads[SL_SUITE_COUNT] = {};
         aeads[suite] = {&raw, (sl_suite)suite, nullptr, 0, 0};
-        sl_envelope_key(aeads, &key, nullptr, ping().data(), START_S,
+        sl_envelope_prepare_key(aeads, &key, nullptr, ping().data(), START_S,
                         (sl_aead_key *)frame_key.data());
         EXPECT_EQ(frame_key, read_table_row("frame key with suite " + number));
         EXPECT_EQ(sealed(suite, ping()),
-                  vector_on_page(suite == 1 ? "sealed" : "sealed-" + number));
+                  read_spec_vector(suite == 1 ? "sealed" : "sealed-" + number));
     }
 }
 
 TEST_F(WireSpec, OldCounterFrameMatchesVector)
 {
-    Bytes frame(sl_frame_records_at(SL_FRAME_OLD_COUNTER));
+    Bytes frame(sl_frame_records_offset(SL_FRAME_OLD_COUNTER));
     const sl_header h = header(SL_FRAME_OLD_COUNTER);
     const sl_old_counter_body body = {merlin, 1ull << 56 | 0xabcdef012345};
     sl_header_write(frame.data(), &h);
     sl_old_counter_body_write(frame.data(), &body);
-    EXPECT_EQ(sealed(SL_SUITE_AES_128_GCM, frame), vector_on_page("old-counter"));
+    EXPECT_EQ(sealed(SL_SUITE_AES_128_GCM, frame), read_spec_vector("old-counter"));
 }
 
 TEST_F(WireSpec, PairwiseSecretMatchesVector)
@@ -155,7 +155,7 @@ TEST_F(WireSpec, PairwiseSecretMatchesVector)
     EXPECT_EQ(public_key_bytes(kestrel_key), read_table_row("public key of kestrel"));
     EXPECT_EQ(public_key_bytes(merlin_key), read_table_row("public key of merlin"));
     Bytes secret(SL_SECRET_BYTES), tail = public_key_bytes(merlin_key);
-    ASSERT_TRUE(sl_ed25519_agree(&kestrel_key, tail.data(), secret.data()));
+    ASSERT_TRUE(sl_ed25519_key_exchange(&kestrel_key, tail.data(), secret.data()));
     EXPECT_EQ(secret, read_table_row("X of kestrel and merlin"));
 
     seal_test::Memory memory(1u << 18);
@@ -173,8 +173,8 @@ TEST_F(WireSpec, PairwiseSecretMatchesVector)
     ASSERT_EQ(sl_view_add(view, merlin, merlin_alive, &claim, &slot), 0);
     seal_test::Pairs pairs(kestrel);
     sl_pairing pairing = {
-        &pairs.all, view, sl_ed25519_agree, &kestrel_key, sl_ed25519_public(&kestrel_key), slot, 0};
-    ASSERT_TRUE(sl_pairing_work(&pairing, true));
+        &pairs.all, view, sl_ed25519_key_exchange, &kestrel_key, sl_ed25519_public(&kestrel_key), slot, 0};
+    ASSERT_TRUE(sl_pairing_derive_next(&pairing, true));
     ASSERT_TRUE(sl_pairs_read(&pairs.all, merlin, secret.data()));
     EXPECT_EQ(secret, read_table_row("secret of kestrel and merlin"));
 }
@@ -196,19 +196,19 @@ TEST_F(WireSpec, SignedClaimsMatchVectors)
     char fields[SL_FIELDS_BYTES_MAX];
     const uint8_t ip[4] = {198, 51, 100, 1};
     const sl_endpoint second = sl_endpoint_v4(ip, 7947);
-    const struct sl_key_note info = {2, {group(1).fingerprint, group(2).fingerprint}};
+    const struct sl_key_info info = {2, {group(1).fingerprint, group(2).fingerprint}};
     sl_identity claim = identity();
     claim.v6 = {};
     claim.zone_bytes = 0;
     claim.fields = fields;
-    claim.fields_bytes = sl_fields_write_second(fields, &second);
-    claim.fields_bytes += sl_fields_write_key_note(fields + claim.fields_bytes, &info);
+    claim.fields_bytes = sl_fields_write_second_endpoint(fields, &second);
+    claim.fields_bytes += sl_fields_write_key_info(fields + claim.fields_bytes, &info);
     for (auto [name, status] : {std::pair{"signed-alive", SL_ALIVE}, {"signed-left", SL_LEFT}}) {
         claim.signed_last = {sl_word_with_status(kestrel_word, status), tail.data(),
                              SL_TAIL_BYTES_MAX};
         EXPECT_EQ(signed_record(
                       sl_record_write_signed(out.data(), (uint32_t)out.size(), kestrel, &claim)),
-                  vector_on_page(name));
+                  read_spec_vector(name));
     }
 }
 
@@ -218,20 +218,20 @@ TEST_F(WireSpec, SignedAccusationMatchesVector)
     const uint32_t length = sl_record_write_signed_accusation(
         out.data(), (uint32_t)out.size(), merlin, sl_word_with_status(merlin_suspect, SL_DEAD),
         kestrel, blank);
-    EXPECT_EQ(signed_record(length), vector_on_page("signed-dead"));
+    EXPECT_EQ(signed_record(length), read_spec_vector("signed-dead"));
 }
 
 TEST_F(WireSpec, SignedStateMatchesVectors)
 {
     const uint64_t id = sl_item_id(&cluster, kestrel, "load", 4);
     EXPECT_EQ(to_be_bytes(id), read_table_row("id of the item"));
-    const Bytes shown = vector_on_page("signed-state");
+    const Bytes shown = read_spec_vector("signed-state");
     sl_state_record item;
     ASSERT_TRUE(sl_state_record_read(shown.data(), (uint32_t)shown.size(), &item));
     EXPECT_EQ(
         to_be_bytes(sl_item_hash(&cluster, id, VERSION) + sl_state_content_hash(&cluster, &item)),
         read_table_row("item hash of the item"));
-    EXPECT_EQ(to_be_bytes(sl_bucket_mark(id, 0x1122334455667788), 2),
+    EXPECT_EQ(to_be_bytes(sl_bucket_fingerprint(id, 0x1122334455667788), 2),
               read_table_row("mark of the item"));
     EXPECT_EQ(to_be_bytes(sl_cluster_hash(&cluster, SL_HASH_SAMPLE_KEY, "load", 4) >> 32, 4),
               read_table_row("its key in SAMPLES"));
@@ -239,12 +239,12 @@ TEST_F(WireSpec, SignedStateMatchesVectors)
     Bytes number(8), key(12);
     number.resize(sl_number_write(number.data(), -300));
     EXPECT_EQ(signed_item(SL_RECORD_STATE, {'l', 'o', 'a', 'd'}, number, true),
-              vector_on_page("signed-state"));
+              read_spec_vector("signed-state"));
     sl_be64_store(&key[0], 5);
     sl_be32_store(&key[8], (uint32_t)VERSION);
     const std::string value = "\6deployv2";
     EXPECT_EQ(signed_item(SL_RECORD_EVENT, key, Bytes(value.begin(), value.end()), false),
-              vector_on_page("signed-event"));
+              read_spec_vector("signed-event"));
 }
 
 TEST_F(WireSpec, PolicyRecordMatchesVector)
@@ -256,10 +256,10 @@ TEST_F(WireSpec, PolicyRecordMatchesVector)
     policy.operation = SL_POLICY_REVOKE;
     policy.value_bytes = 6;
     memcpy(policy.value, "stolen", policy.value_bytes);
-    ASSERT_TRUE(sl_policy_name_member(&policy, &cluster, "hobby", 5));
+    ASSERT_TRUE(sl_policy_set_member_key(&policy, &cluster, "hobby", 5));
     ASSERT_TRUE(sl_policy_sign(&policy, &cluster, &authority));
     out.resize(sl_policy_write(out.data(), (uint32_t)out.size(), &cluster, &policy));
-    EXPECT_EQ(out, vector_on_page("fact"));
+    EXPECT_EQ(out, read_spec_vector("fact"));
 }
 
 TEST_F(WireSpec, LeaseRecordsMatchVectors)
@@ -269,15 +269,15 @@ TEST_F(WireSpec, LeaseRecordsMatchVectors)
     strcpy(vip.name, "vip");
     inet_pton(AF_INET, "192.0.2.100", vip.address4);
     inet_pton(AF_INET6, "2001:db8::100", vip.address6);
-    const sl_group_ids groups = {1, {sl_group_id_of(&cluster, &vip)}};
+    const sl_group_ids groups = {1, {sl_group_id_from_config(&cluster, &vip)}};
     sl_group_bits first = {};
     sl_group_bits_add(&first, 0);
     const sl_ask ask = {merlin, 0x1122334455667788, 3, 2, 1000, merlin + hobby, first, groups};
-    EXPECT_EQ(written(sl_ask_write(out.data(), &ask)), vector_on_page("ask"));
+    EXPECT_EQ(written(sl_ask_write(out.data(), &ask)), read_spec_vector("ask"));
     const sl_grant grant = {ask.instance_id, 3, 2, 0, 1, {}, {{hobby, 400, first}}, 0, {}, {}, {}};
-    EXPECT_EQ(written(sl_grant_write(out.data(), &grant)), vector_on_page("grant"));
+    EXPECT_EQ(written(sl_grant_write(out.data(), &grant)), read_spec_vector("grant"));
     const sl_handover handover = {hobby, SL_HANDOVER_REQUEST, groups};
-    EXPECT_EQ(written(sl_handover_write(out.data(), &handover)), vector_on_page("handover"));
+    EXPECT_EQ(written(sl_handover_write(out.data(), &handover)), read_spec_vector("handover"));
 }
 
 } // namespace

@@ -86,7 +86,7 @@ static uint64_t rank_error(const struct truth *t, const struct sl_aggregate *rea
 static void add_error(struct sim_readings *r, enum sim_reading which, uint64_t error)
 {
     r->errors[which] =
-        sim_grow(r->errors[which], r->count, &r->capacities[which], sizeof(*r->errors[which]));
+        sim_array_grow(r->errors[which], r->count, &r->capacities[which], sizeof(*r->errors[which]));
     r->errors[which][r->count] = error;
 }
 
@@ -116,16 +116,16 @@ static void record_missing_estimate(struct sim_readings *r)
 static void add_summary(struct sim_readings *r, const struct sim_world *w,
                         const struct sim_action *a, uint32_t first)
 {
-    struct sim_moment m = {.at_ns = sim_world_ns(w), .line = a->line, .count = r->count - first};
+    struct sim_reading_summary m = {.at_ns = sim_world_ns(w), .line = a->line, .count = r->count - first};
     for (int i = 0; i < SIM_READINGS; i++) {
         m.p50[i] = sim_percentile(r->errors[i] + first, m.count, 50);
         m.p99[i] = sim_percentile(r->errors[i] + first, m.count, 99);
     }
-    r->moments = sim_grow(r->moments, r->moment_count, &r->moment_capacity, sizeof(*r->moments));
+    r->moments = sim_array_grow(r->moments, r->moment_count, &r->moment_capacity, sizeof(*r->moments));
     r->moments[r->moment_count++] = m;
 }
 
-void sim_readings_take(struct sim_world *w, const struct sim_action *a)
+void sim_measure_aggregate_errors(struct sim_world *w, const struct sim_action *a)
 {
     struct truth truth = collect_true_values(w, a);
     const char *zone = a->number == SIM_ALL_ZONES ? NULL : w->scenario->zones[a->number].name;
@@ -142,7 +142,7 @@ void sim_readings_take(struct sim_world *w, const struct sim_action *a)
     }
     if (w->readings.count > count_before)
         add_summary(&w->readings, w, a, count_before);
-    sim_world_count(w, SIM_METRIC_aggregates_read, w->readings.count - count_before);
+    sim_metric_add(w, SIM_METRIC_aggregates_read, w->readings.count - count_before);
     free(readers);
     free(truth.values);
 }

@@ -13,7 +13,7 @@ struct sim_action;
 enum sim_reading { SIM_COUNT_ERROR, SIM_SUM_ERROR, SIM_MEAN_ERROR, SIM_RANK_ERROR, SIM_READINGS };
 
 /* The errors of one `read` action at one moment. */
-struct sim_moment {
+struct sim_reading_summary {
     uint64_t at_ns; /* since the start */
     uint32_t line;  /* the action's line */
     uint32_t count;
@@ -24,12 +24,12 @@ struct sim_readings {
     uint64_t *errors[SIM_READINGS];
     uint32_t capacities[SIM_READINGS];
     uint32_t count;
-    struct sim_moment *moments;
+    struct sim_reading_summary *moments;
     uint32_t moment_count, moment_capacity;
 };
 
 /* Read the aggregate on the selected nodes. A missing estimate counts as a 100% error. */
-void sim_readings_take(struct sim_world *world, const struct sim_action *action);
+void sim_measure_aggregate_errors(struct sim_world *world, const struct sim_action *action);
 /* Sorts the errors. Returns 0 if no node has read. */
 uint64_t sim_readings_percentile(struct sim_readings *readings, enum sim_reading which,
                                  uint32_t percentile);

@@ -14,19 +14,19 @@
 
 /* ---- queries ---- */
 
-bool sim_authority_revokes(const struct sim_world *w, uint32_t member)
+bool sim_is_revoked(const struct sim_world *w, uint32_t member)
 {
     const uint64_t *until_ns = w->authority.refused_until_ns;
     return until_ns != NULL && until_ns[member] == SIM_ENDLESS;
 }
 
-bool sim_authority_lets_refuse(const struct sim_world *w, uint32_t member)
+bool sim_is_recently_revoked(const struct sim_world *w, uint32_t member)
 {
     const uint64_t *until_ns = w->authority.refused_until_ns;
     return until_ns != NULL && w->now_ns < until_ns[member];
 }
 
-bool sim_authority_allowed(const struct sim_world *w, uint32_t member)
+bool sim_was_unrevoked(const struct sim_world *w, uint32_t member)
 {
     for (uint32_t i = 0; i < w->authority.count; i++) {
         if (w->authority.policies[i].member == member && !w->authority.policies[i].is_revocation)
@@ -45,27 +45,27 @@ static const struct sim_policy *find_policy(const struct sim_world *w, uint64_t 
     return NULL;
 }
 
-const struct sl_owned_cold *sim_policy_find(const struct sim_world *w, uint64_t id, uint64_t word)
+const struct sl_items_cold *sim_policy_find(const struct sim_world *w, uint64_t id, uint64_t word)
 {
     const struct sim_policy *policy = find_policy(w, id, word);
     return policy == NULL ? NULL : policy->cold;
 }
 
-void sim_policy_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word)
+void sim_policy_on_change(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word)
 {
     if (find_policy(node->world, id, word) == NULL)
         errx(1, "n%u holds an item that nobody has written", node->number + 1);
-    sim_world_count(node->world, SIM_METRIC_unrevoked, word < before);
+    sim_metric_add(node->world, SIM_METRIC_unrevoked, word < before);
 }
 
 /* Revoked nodes are excluded because they receive no updates. */
-uint32_t sim_policies_equal(const struct sim_world *w, uint32_t *total)
+uint32_t sim_count_policy_converged(const struct sim_world *w, uint32_t *total)
 {
     uint32_t equal = 0;
     *total = 0;
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
         const struct sim_node *node = &w->nodes[i];
-        if (node->state == SIM_NODE_DOWN || sim_authority_revokes(w, i))
+        if (node->state == SIM_NODE_DOWN || sim_is_revoked(w, i))
             continue;
         const struct sl_store *store = sl_engine_fast(node->engine)->stores[SL_STORE_POLICIES];
         equal += store->totals.hash == w->authority.hash;
@@ -97,9 +97,9 @@ void sim_authority_create(struct sim_world *w)
     a->next_ns = SIM_NEVER;
     if (!w->scenario->decides_policies)
         return;
-    a->lost_until_ns = sim_allocated(calloc(w->scenario->node_count, sizeof(*a->lost_until_ns)));
+    a->lost_until_ns = sim_check_alloc(calloc(w->scenario->node_count, sizeof(*a->lost_until_ns)));
     a->refused_until_ns =
-        sim_allocated(calloc(w->scenario->node_count, sizeof(*a->refused_until_ns)));
+        sim_check_alloc(calloc(w->scenario->node_count, sizeof(*a->refused_until_ns)));
     a->next_ns = w->now_ns;
 }
 
@@ -153,7 +153,7 @@ static void sign_policy(const struct sim_world *w, struct sim_policy *f)
     struct sl_credentials authority = {.has_authority = false};
     struct sl_message message;
     memcpy(authority.key, sim_authority_keys.first, sizeof(authority.key));
-    sl_message_of_record(&message, &w->directory.cluster, f->record, f->bytes);
+    sl_signing_input_from_record(&message, &w->directory.cluster, f->record, f->bytes);
     sim_sign(&authority, message.text, message.bytes, f->record + f->bytes - SL_SIGNATURE_BYTES);
 }
 
@@ -166,8 +166,8 @@ static void encode_policy(struct sim_world *w, struct sim_policy *f, struct sl_p
     sign_policy(w, f);
     if (!sl_state_record_read(f->record, f->bytes, &r))
         errx(1, "the authority wrote a malformed fact");
-    f->cold = sim_allocated(malloc(sl_owned_cold_bytes(&r)));
-    sl_owned_fill(f->cold, &r, w->now_ns);
+    f->cold = sim_check_alloc(malloc(sl_items_cold_bytes_needed(&r)));
+    sl_items_init_cold(f->cold, &r, w->now_ns);
     f->id = r.id;
     f->word = r.word;
 }
@@ -175,28 +175,28 @@ static void encode_policy(struct sim_world *w, struct sim_policy *f, struct sl_p
 /* Track a revocation. Revoked nodes receive no policy records, so exclude them as viewers. */
 static void record_revocation(struct sim_world *w, uint32_t member)
 {
-    struct sim_news_list *list = &w->watch.incidents[SIM_NEWS_REVOCATION];
+    struct sim_incident_list *list = &w->watch.incidents[SIM_INCIDENT_REVOCATION];
     for (uint32_t i = 0; i < list->count; i++)
-        sim_watch_blind(&list->all[i], member);
-    struct sim_news incident = {
+        sim_incident_exclude_viewer(&list->all[i], member);
+    struct sim_incident incident = {
         .at_ns = sim_world_ns(w), .node = member, .earlier = w->nodes[member].revocation};
     for (uint32_t i = 0; i < w->scenario->node_count; i++) {
-        if (sim_authority_revokes(w, i) && i != member)
-            sim_watch_blind(&incident, i);
+        if (sim_is_revoked(w, i) && i != member)
+            sim_incident_exclude_viewer(&incident, i);
     }
-    w->nodes[member].revocation = sim_watch_news(&w->watch, SIM_NEWS_REVOCATION, &incident);
+    w->nodes[member].revocation = sim_record_incident(&w->watch, SIM_INCIDENT_REVOCATION, &incident);
 }
 
 /* Nodes hash contents only if they keep their own records; see sim_items_shared(). */
 static uint64_t hash_policy(const struct sim_world *w, const struct sim_policy *f)
 {
     const struct sl_cluster *cluster = &w->directory.cluster;
-    const struct sl_state_record record = sl_owned_record(f->cold, f->word, 0);
+    const struct sl_state_record record = sl_items_to_record(f->cold, f->word, 0);
     return sl_item_hash(cluster, f->id, sl_item_version(f->word)) +
            (w->scenario->has_adversary ? sl_state_content_hash(cluster, &record) : 0);
 }
 
-void sim_authority_decide(struct sim_world *w, uint32_t member, bool is_revoked)
+void sim_authority_commit(struct sim_world *w, uint32_t member, bool is_revoked)
 {
     struct sim_authority *a = &w->authority;
     const struct sl_cluster *cluster = &w->directory.cluster;
@@ -207,24 +207,24 @@ void sim_authority_decide(struct sim_world *w, uint32_t member, bool is_revoked)
     struct sl_policy policy = {.revision = next_revision(w, member),
                                .operation = is_revoked ? SL_POLICY_REVOKE : SL_POLICY_ALLOW};
     char name[SL_NAME_BYTES_MAX + 1];
-    sl_policy_name_member(&policy, cluster, name, sim_node_name(&w->nodes[member], name));
+    sl_policy_set_member_key(&policy, cluster, name, sim_node_name(&w->nodes[member], name));
     if (before != NULL)
         a->hash -= hash_policy(w, before);
-    a->policies = sim_grow(a->policies, a->count, &a->capacity, sizeof(*a->policies));
+    a->policies = sim_array_grow(a->policies, a->count, &a->capacity, sizeof(*a->policies));
     struct sim_policy *f = &a->policies[a->count++];
     *f = (struct sim_policy){
         .at_ns = sim_world_ns(w), .member = member, .is_revocation = is_revoked, .is_stored = true};
     encode_policy(w, f, &policy);
     a->hash += hash_policy(w, f);
-    a->refused_until_ns[member] = is_revoked ? SIM_ENDLESS : w->now_ns + sim_world_echo_ns(w);
-    sim_world_count(w, SIM_METRIC_policies_committed, 1);
+    a->refused_until_ns[member] = is_revoked ? SIM_ENDLESS : w->now_ns + sim_fault_aftermath_ns(w);
+    sim_metric_add(w, SIM_METRIC_policies_committed, 1);
     if (is_revoked)
         record_revocation(w, member);
 }
 
 /* ---- faults ---- */
 
-void sim_authority_lose(struct sim_world *w, uint32_t node, uint64_t until_ns)
+void sim_authority_start_outage(struct sim_world *w, uint32_t node, uint64_t until_ns)
 {
     w->authority.lost_until_ns[node] = until_ns;
 }
@@ -267,7 +267,7 @@ static void find_readers(struct sim_world *w)
             a->readers[a->reader_count++] = (struct sim_reader){
                 .node = node,
                 .start_count = w->nodes[node].start_count,
-                .ready_ns = w->now_ns + CONNECT_NS + sl_mix(node, w->now_ns) % HEARTBEAT_NS};
+                .ready_ns = w->now_ns + CONNECT_NS + sl_hash_mix(node, w->now_ns) % HEARTBEAT_NS};
     }
     if (a->reader_count > w->metrics.values[SIM_METRIC_policies_readers])
         w->metrics.values[SIM_METRIC_policies_readers] = a->reader_count;
@@ -291,7 +291,7 @@ static void read_policies(struct sim_world *w, struct sim_reader *r, sim_step_fn
         uint64_t record[sizeof(f->record) / 8 + 1]; /* command arguments must be aligned */
         memcpy(record, f->record, f->bytes);
         if (sl_policies_put(node->engine, sim_node_now_ns(node), record, f->bytes) != 0)
-            sim_world_count(w, SIM_METRIC_policies_refused, 1);
+            sim_metric_add(w, SIM_METRIC_policies_refused, 1);
         step(node, NULL);
     }
 }
@@ -319,7 +319,7 @@ void sim_authority_run(struct sim_world *w, sim_step_fn step)
         struct sim_reader *r = &a->readers[i];
         uint64_t lost_until_ns = a->lost_until_ns[r->node];
         if (w->now_ns < lost_until_ns) {
-            r->ready_ns = lost_until_ns + sl_mix(r->node, lost_until_ns) % RECONNECT_NS;
+            r->ready_ns = lost_until_ns + sl_hash_mix(r->node, lost_until_ns) % RECONNECT_NS;
             r->seen = 0;
         }
         if (w->now_ns < r->ready_ns || w->nodes[r->node].state != SIM_NODE_UP)

@@ -27,7 +27,7 @@ struct sim_policy {
     bool is_stored; /* cleared when a restore drops the record */
     uint16_t bytes;
     uint8_t record[SL_STATE_HEAD_BYTES + SL_KEY_BYTES_MAX + 12 + SL_STATE_TAIL_BYTES];
-    struct sl_owned_cold *cold;
+    struct sl_items_cold *cold;
 };
 
 /* A node that reads the store. */
@@ -58,9 +58,9 @@ void sim_authority_create(struct sim_world *world);
 void sim_authority_destroy(struct sim_authority *authority);
 
 /* Commit a record that revokes or allows `member`, unless the store already has that state. */
-void sim_authority_decide(struct sim_world *world, uint32_t member, bool is_revoked);
+void sim_authority_commit(struct sim_world *world, uint32_t member, bool is_revoked);
 /* Keeps `node` from reaching the store until `until_ns`. */
-void sim_authority_lose(struct sim_world *world, uint32_t node, uint64_t until_ns);
+void sim_authority_start_outage(struct sim_world *world, uint32_t node, uint64_t until_ns);
 /* Rolls the store back by `back_ns`. */
 void sim_authority_restore(struct sim_world *world, uint64_t back_ns);
 /* Callback with which sim_authority_run() steps a relay's engine after each command. */
@@ -68,16 +68,16 @@ typedef void (*sim_step_fn)(struct sim_node *node, const struct sl_input *input)
 void sim_authority_run(struct sim_world *world, sim_step_fn step);
 
 /* Return true if `member` is currently revoked. */
-bool sim_authority_revokes(const struct sim_world *world, uint32_t member);
+bool sim_is_revoked(const struct sim_world *world, uint32_t member);
 /* Return whether `member` is revoked, or was allowed again too recently for all nodes to know. */
-bool sim_authority_lets_refuse(const struct sim_world *world, uint32_t member);
+bool sim_is_recently_revoked(const struct sim_world *world, uint32_t member);
 /* Return whether the authority has ever allowed `member` again. */
-bool sim_authority_allowed(const struct sim_world *world, uint32_t member);
+bool sim_was_unrevoked(const struct sim_world *world, uint32_t member);
 /* The policy store's part of the shared-record callbacks; see sim_items_shared(). */
-const struct sl_owned_cold *sim_policy_find(const struct sim_world *world, uint64_t id,
+const struct sl_items_cold *sim_policy_find(const struct sim_world *world, uint64_t id,
                                             uint64_t word);
-void sim_policy_held(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word);
+void sim_policy_on_change(struct sim_node *node, uint64_t id, uint64_t before, uint64_t word);
 /* Return the number of nodes that have all policy records. *total is the number that should. */
-uint32_t sim_policies_equal(const struct sim_world *world, uint32_t *total);
+uint32_t sim_count_policy_converged(const struct sim_world *world, uint32_t *total);
 
 __END_DECLS

@@ -35,26 +35,26 @@ static uint64_t max_u64(uint64_t a, uint64_t b)
     return a > b ? a : b;
 }
 
-static struct sim_side *peer_side(const struct sim_world *w, const struct sim_side *side)
+static struct sim_bfd_side *peer_side(const struct sim_world *w, const struct sim_bfd_side *side)
 {
     return &w->sessions.sides[(side - w->sessions.sides) ^ 1];
 }
 
-static const struct sim_way *inbound_path(const struct sim_world *w, const struct sim_side *side)
+static const struct sim_path *inbound_path(const struct sim_world *w, const struct sim_bfd_side *side)
 {
-    return sim_places_between(&w->network.segments, side->other, side->node);
+    return sim_path_between_nodes(&w->network.segments, side->other, side->node);
 }
 
 /*
  * Return the longest peer pause that the session must survive: multiplier - 1 intervals, plus slack
  * for tick rounding.
  */
-static uint64_t tolerated_pause_ns(const struct sim_side *side)
+static uint64_t tolerated_pause_ns(const struct sim_bfd_side *side)
 {
     uint64_t interval_ns = side->params->interval_ns;
-    return sim_side_is_by_gossip(side)
+    return sim_bfd_follows_gossip(side)
                ? 0
-               : (side->params->multiplier - 1) * interval_ns + interval_ns / SIM_MOMENTS;
+               : (side->params->multiplier - 1) * interval_ns + interval_ns / SIM_BFD_SLACK_DIVISOR;
 }
 
 /* ---- faults ---- */
@@ -66,10 +66,10 @@ static uint64_t clogged_since_ns(const struct sim_world *w, const struct sim_nod
 }
 
 /* Return the time since which packets cannot reach this side, or SIM_NEVER if they can. */
-static uint64_t unreachable_since_ns(const struct sim_world *w, const struct sim_side *side)
+static uint64_t unreachable_since_ns(const struct sim_world *w, const struct sim_bfd_side *side)
 {
     const struct sim_node *other = &w->nodes[side->other];
-    const struct sim_way *path = inbound_path(w, side);
+    const struct sim_path *path = inbound_path(w, side);
     uint64_t since_ns =
         min_u64(clogged_since_ns(w, other), clogged_since_ns(w, &w->nodes[side->node]));
     if (path->is_partitioned)
@@ -96,7 +96,7 @@ static uint64_t healthy_since_ns(const struct sim_node *node, uint64_t max_pause
 }
 
 /* When the last fault of the session's path and nodes has ended, or will end. */
-static uint64_t good_since_ns(const struct sim_world *w, const struct sim_side *side)
+static uint64_t good_since_ns(const struct sim_world *w, const struct sim_bfd_side *side)
 {
     uint64_t nodes_ns = max_u64(healthy_since_ns(&w->nodes[side->node], tolerated_pause_ns(side)),
                                 healthy_since_ns(&w->nodes[side->other], tolerated_pause_ns(side)));
@@ -104,22 +104,22 @@ static uint64_t good_since_ns(const struct sim_world *w, const struct sim_side *
                                      inbound_path(w, peer_side(w, side))->healed_ns));
 }
 
-static uint64_t fault_since_ns(const struct sim_world *w, const struct sim_side *side)
+static uint64_t fault_since_ns(const struct sim_world *w, const struct sim_bfd_side *side)
 {
     return min_u64(unreachable_since_ns(w, side), unreachable_since_ns(w, peer_side(w, side)));
 }
 
 /* ---- changes ---- */
 
-static struct sim_lasting make_timed_condition(const struct sim_world *w,
-                                               const struct sim_side *side, uint64_t lasted_ns,
+static struct sim_timed_condition make_timed_condition(const struct sim_world *w,
+                                               const struct sim_bfd_side *side, uint64_t lasted_ns,
                                                uint64_t bound_ns)
 {
-    return (struct sim_lasting){sim_world_ns(w), side->node, side->other, lasted_ns, bound_ns};
+    return (struct sim_timed_condition){sim_world_ns(w), side->node, side->other, lasted_ns, bound_ns};
 }
 
 /* Returns how long the side has received nothing, without the time that its own node was paused. */
-static uint64_t silent_ns(const struct sim_world *w, const struct sim_side *side)
+static uint64_t silent_ns(const struct sim_world *w, const struct sim_bfd_side *side)
 {
     const struct sim_node *node = &w->nodes[side->node];
     uint64_t silent_ns = w->now_ns - side->last_rx_ns;
@@ -131,27 +131,27 @@ static uint64_t silent_ns(const struct sim_world *w, const struct sim_side *side
 }
 
 /* Counts a false alarm if the side timed out although its path was good. */
-static void check_false_timeout(struct sim_world *w, const struct sim_side *side)
+static void check_false_timeout(struct sim_world *w, const struct sim_bfd_side *side)
 {
-    bool by_gossip = sim_side_is_by_gossip(side);
-    uint64_t echo_ns = by_gossip ? sim_world_echo_ns(w) : side->detection_ns + 2 * side->delay_ns;
+    bool by_gossip = sim_bfd_follows_gossip(side);
+    uint64_t echo_ns = by_gossip ? sim_fault_aftermath_ns(w) : side->detection_ns + 2 * side->delay_ns;
     if (w->now_ns < good_since_ns(w, side) + echo_ns || (!by_gossip && !peer_side(w, side)->is_up))
         return;
-    if (w->nodes[side->other].has_left || sim_authority_revokes(w, side->other))
+    if (w->nodes[side->other].has_left || sim_is_revoked(w, side->other))
         return;
-    sim_world_count(w, SIM_METRIC_sessions_false_down, 1);
+    sim_metric_add(w, SIM_METRIC_sessions_false_down, 1);
     uint64_t calm_ns = w->now_ns - max_u64(side->lost_ns, side->late_ns);
     if (!by_gossip && calm_ns > side->detection_ns + side->params->interval_ns + echo_ns)
-        sim_check_pause(&w->invariants, sim_world_ns(w), side->node, side->other);
+        sim_check_bfd_pause(&w->invariants, sim_world_ns(w), side->node, side->other);
 }
 
-static void handle_session_down(struct sim_world *w, struct sim_side *side, bool is_timeout)
+static void handle_session_down(struct sim_world *w, struct sim_bfd_side *side, bool is_timeout)
 {
     uint64_t fault_ns = fault_since_ns(w, side);
-    if (is_timeout && !sim_side_is_by_gossip(side)) {
-        struct sim_lasting silence = make_timed_condition(
+    if (is_timeout && !sim_bfd_follows_gossip(side)) {
+        struct sim_timed_condition silence = make_timed_condition(
             w, side, silent_ns(w, side), side->detection_ns - side->detection_ns / DRIFT_SHARE);
-        sim_check_silence(&w->invariants, &silence);
+        sim_check_bfd_early_timeout(&w->invariants, &silence);
     }
     if (fault_ns != SIM_NEVER)
         sim_times_add(&w->sessions.down, w->now_ns - fault_ns);
@@ -160,7 +160,7 @@ static void handle_session_down(struct sim_world *w, struct sim_side *side, bool
 }
 
 /* Records that a side went up or down; is_timeout: it timed out. */
-static void record_state_change(struct sim_world *w, struct sim_side *side, bool is_up,
+static void record_state_change(struct sim_world *w, struct sim_bfd_side *side, bool is_up,
                                 bool is_timeout)
 {
     if (side->is_up == is_up)
@@ -177,11 +177,11 @@ static void record_state_change(struct sim_world *w, struct sim_side *side, bool
 /* ---- invariants ---- */
 
 /* Return how long a side may stay up without receiving, or SIM_NEVER if there is no bound. */
-static uint64_t max_silence_ns(const struct sim_world *w, const struct sim_side *side)
+static uint64_t max_silence_ns(const struct sim_world *w, const struct sim_bfd_side *side)
 {
     const struct sl_fastprobe_config *fastprobe = sim_settings_fastprobe(w->scenario, side->node);
     uint64_t id = w->directory.entries[side->other].id;
-    if (!sim_side_is_by_gossip(side))
+    if (!sim_bfd_follows_gossip(side))
         return side->detection_ns + side->detection_ns / DRIFT_SHARE + SLACK_NS;
     enum sl_fastprobe_state state = sl_fastprobe_state(w->nodes[side->node].engine, id);
     if (fastprobe == NULL || state == SL_FASTPROBE_NONE)
@@ -191,18 +191,18 @@ static uint64_t max_silence_ns(const struct sim_world *w, const struct sim_side 
            SLACK_NS;
 }
 
-static void check_up_session(struct sim_world *w, const struct sim_side *side)
+static void check_up_session(struct sim_world *w, const struct sim_bfd_side *side)
 {
     const struct sim_node *node = &w->nodes[side->node];
     uint64_t from_ns = max_u64(node->started_ns, max_u64(node->resumed_ns, starved_until_ns(node)));
     uint64_t last_rx_ns =
-        sim_side_is_by_gossip(side) ? unreachable_since_ns(w, side) : side->last_rx_ns;
+        sim_bfd_follows_gossip(side) ? unreachable_since_ns(w, side) : side->last_rx_ns;
     from_ns = max_u64(from_ns, max_u64(last_rx_ns, side->changed_ns));
     if (from_ns >= w->now_ns)
         return;
-    struct sim_lasting deafness =
+    struct sim_timed_condition deafness =
         make_timed_condition(w, side, w->now_ns - from_ns, max_silence_ns(w, side));
-    sim_check_heard(&w->invariants, &deafness);
+    sim_check_bfd_late_timeout(&w->invariants, &deafness);
 }
 
 /*
@@ -210,7 +210,7 @@ static void check_up_session(struct sim_world *w, const struct sim_side *side)
  * partial handshake may have to time out first. With authentication, a restarted peer is rejected
  * for up to two more detection times (RFC 5880, 6.8.1, bfd.AuthSeqKnown).
  */
-static uint64_t recovery_deadline_ns(const struct sim_world *w, const struct sim_side *side)
+static uint64_t recovery_deadline_ns(const struct sim_world *w, const struct sim_bfd_side *side)
 {
     uint64_t slow_ns = max_u64(NS_OF_SLOW, side->params->interval_ns);
     uint64_t path_ns =
@@ -220,35 +220,35 @@ static uint64_t recovery_deadline_ns(const struct sim_world *w, const struct sim
 }
 
 /* Allow time for the views to converge and for a fast neighbor's longest backoff. */
-static void check_gossip_recovery(struct sim_world *w, const struct sim_side *side)
+static void check_gossip_recovery(struct sim_world *w, const struct sim_bfd_side *side)
 {
     uint64_t calm_ns = sim_world_ns(w) - min_u64(w->watch.last_action_ns, sim_world_ns(w));
-    struct sim_lasting wait =
-        make_timed_condition(w, side, calm_ns, sim_settle_ns(w->scenario) + SIM_HELD_NS_MAX);
-    if (sim_network_is_good(&w->network, side->node, side->other) &&
-        !sim_authority_revokes(w, side->node) && !sim_authority_revokes(w, side->other))
-        sim_check_return(&w->invariants, &wait);
+    struct sim_timed_condition wait =
+        make_timed_condition(w, side, calm_ns, sim_settle_ns(w->scenario) + SIM_HOLD_DOWN_NS_MAX);
+    if (sim_path_is_healthy(&w->network, side->node, side->other) &&
+        !sim_is_revoked(w, side->node) && !sim_is_revoked(w, side->other))
+        sim_check_bfd_recovery(&w->invariants, &wait);
 }
 
-static void check_down_session(struct sim_world *w, const struct sim_side *side)
+static void check_down_session(struct sim_world *w, const struct sim_bfd_side *side)
 {
     uint64_t lost_ns = max_u64(side->lost_ns, peer_side(w, side)->lost_ns);
     uint64_t from_ns = max_u64(side->changed_ns, max_u64(good_since_ns(w, side), lost_ns));
     if (from_ns >= w->now_ns || fault_since_ns(w, side) != SIM_NEVER)
         return;
-    if (sim_side_is_by_gossip(side)) {
+    if (sim_bfd_follows_gossip(side)) {
         check_gossip_recovery(w, side);
         return;
     }
-    struct sim_lasting wait =
+    struct sim_timed_condition wait =
         make_timed_condition(w, side, w->now_ns - from_ns, recovery_deadline_ns(w, side));
-    sim_check_return(&w->invariants, &wait);
+    sim_check_bfd_recovery(&w->invariants, &wait);
 }
 
-void sim_sessions_check(struct sim_world *w)
+void sim_bfd_check_invariants(struct sim_world *w)
 {
     for (uint32_t i = 0; i < w->sessions.count; i++) {
-        const struct sim_side *side = &w->sessions.sides[i];
+        const struct sim_bfd_side *side = &w->sessions.sides[i];
         if (w->nodes[side->node].state != SIM_NODE_UP)
             continue;
         if (side->is_up)
@@ -260,7 +260,7 @@ void sim_sessions_check(struct sim_world *w)
 
 /* ---- metrics ---- */
 
-void sim_sessions_finish(struct sim_world *w)
+void sim_bfd_set_metrics(struct sim_world *w)
 {
     struct sim_sessions *s = &w->sessions;
     uint64_t *values = w->metrics.values;
@@ -289,7 +289,7 @@ static void add_side(struct sim_sessions *s, const struct sim_bfd *params, uint3
 {
     struct sim_speaker *speaker = &s->speakers[node];
     s->sides[s->count] =
-        (struct sim_side){.params = params, .node = node, .other = other, .next = speaker->first};
+        (struct sim_bfd_side){.params = params, .node = node, .other = other, .next = speaker->first};
     speaker->first = s->count++;
 }
 
@@ -326,7 +326,7 @@ static uint32_t enumerate_sessions(const struct sim_scenario *s, struct sim_sess
     return count;
 }
 
-bool sim_sessions_create(struct sim_world *w)
+bool sim_bfd_create(struct sim_world *w)
 {
     const struct sim_scenario *scenario = w->scenario;
     struct sim_sessions *s = &w->sessions;
@@ -338,13 +338,13 @@ bool sim_sessions_create(struct sim_world *w)
         return false;
     for (uint32_t i = 0; i < scenario->node_count; i++) {
         s->speakers[i].first = SIM_SIDE_NONE;
-        s->speakers[i].wake = (struct sim_link){.kind = SIM_LINK_SESSIONS, .owner = i};
+        s->speakers[i].wake = (struct sim_timer){.kind = SIM_TIMER_BFD, .owner = i};
     }
     enumerate_sessions(scenario, s);
     return true;
 }
 
-void sim_sessions_destroy(struct sim_world *w)
+void sim_bfd_destroy(struct sim_world *w)
 {
     struct sim_sessions *s = &w->sessions;
     sim_times_destroy(&s->down);
@@ -364,14 +364,14 @@ static bool alloc_packet(void *context, struct sl_buffer *buffer)
 }
 
 /* Record whether a packet will be lost or late. An increase in path delay also makes it late. */
-static void record_loss_or_delay(const struct sim_world *w, struct sim_side *to,
-                                 const struct sim_fate *fate)
+static void record_loss_or_delay(const struct sim_world *w, struct sim_bfd_side *to,
+                                 const struct sim_delivery *fate)
 {
-    uint64_t usual_ns = sim_places_between(&w->network.segments, to->other, to->node)->delay_ns;
+    uint64_t usual_ns = sim_path_between_nodes(&w->network.segments, to->other, to->node)->delay_ns;
     uint64_t before_ns = to->delay_ns != 0 && to->delay_ns < usual_ns ? to->delay_ns : usual_ns;
     if (fate->copies == 0)
         to->lost_ns = w->now_ns;
-    else if (fate->delay_ns[0] > before_ns + to->params->interval_ns / SIM_MOMENTS)
+    else if (fate->delay_ns[0] > before_ns + to->params->interval_ns / SIM_BFD_SLACK_DIVISOR)
         to->late_ns = w->now_ns;
     to->delay_ns = usual_ns;
 }
@@ -384,7 +384,7 @@ static void send_packet(void *context, struct sl_buffer *buffer, uint32_t length
     struct sim_world *w = node->world;
     uint32_t to = (path->interface - 1) ^ 1;
     (void)source_port;
-    struct sim_fate fate = sim_world_send_session(w, node->number, to, buffer->bytes, length_bytes);
+    struct sim_delivery fate = sim_world_send_bfd(w, node->number, to, buffer->bytes, length_bytes);
     record_loss_or_delay(w, &w->sessions.sides[to], &fate);
 }
 
@@ -399,8 +399,8 @@ static void on_state_change(void *context, const struct sl_bfd_status *status)
 
 static struct sl_bfd_config make_session_config(const struct sim_node *node, uint32_t at)
 {
-    const struct sim_side *side = &node->world->sessions.sides[at];
-    struct sl_endpoint remote = sim_endpoint_of(side->other, 0);
+    const struct sim_bfd_side *side = &node->world->sessions.sides[at];
+    struct sl_endpoint remote = sim_make_endpoint(side->other, 0);
     uint32_t interval_us = (uint32_t)(side->params->interval_ns / 1000);
     struct sl_bfd_config config = {
         .discriminator = node->start_count << GENERATION_SHIFT | (at + 1),
@@ -419,10 +419,10 @@ static struct sl_bfd_config make_session_config(const struct sim_node *node, uin
 
 static uint32_t count_packet_sessions(const struct sim_node *node)
 {
-    const struct sim_side *sides = node->world->sessions.sides;
+    const struct sim_bfd_side *sides = node->world->sessions.sides;
     uint32_t count = 0;
     for (uint32_t at = node_speaker(node)->first; at != SIM_SIDE_NONE; at = sides[at].next)
-        count += !sim_side_is_by_gossip(&sides[at]);
+        count += !sim_bfd_follows_gossip(&sides[at]);
     return count;
 }
 
@@ -438,9 +438,9 @@ static struct sl_bfd_sessions *create_table(struct sim_node *node, struct sim_sp
     return sl_bfd_sessions_create(&arena, count, &host, secret);
 }
 
-bool sim_sessions_start(struct sim_node *node)
+bool sim_bfd_start(struct sim_node *node)
 {
-    const struct sim_side *sides = node->world->sessions.sides;
+    const struct sim_bfd_side *sides = node->world->sessions.sides;
     struct sim_speaker *speaker = node_speaker(node);
     uint32_t count = speaker == NULL ? 0 : count_packet_sessions(node);
     node->has_events = true;
@@ -451,23 +451,23 @@ bool sim_sessions_start(struct sim_node *node)
         return false;
     for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = sides[at].next) {
         struct sl_bfd_config config = make_session_config(node, at);
-        if (!sim_side_is_by_gossip(&sides[at]))
+        if (!sim_bfd_follows_gossip(&sides[at]))
             SL_ASSERT(sl_bfd_set(speaker->table, &config, sim_node_now_ns(node)) == 0);
     }
-    sim_sessions_turn(node);
+    sim_bfd_run_timers(node);
     return true;
 }
 
-void sim_sessions_pause(struct sim_node *node)
+void sim_bfd_pause(struct sim_node *node)
 {
     if (node_speaker(node) != NULL)
         sim_wheel_cancel(&node_speaker(node)->wake);
 }
 
-void sim_sessions_stop(struct sim_node *node)
+void sim_bfd_stop(struct sim_node *node)
 {
     struct sim_speaker *speaker = node_speaker(node);
-    struct sim_side *sides = node->world->sessions.sides;
+    struct sim_bfd_side *sides = node->world->sessions.sides;
     if (speaker == NULL)
         return;
     sim_wheel_cancel(&speaker->wake);
@@ -485,13 +485,13 @@ static void arm_timer(struct sim_node *node, struct sim_speaker *speaker)
     if (due_ns == UINT64_MAX)
         return;
     uint64_t tick = sim_tick_at(sim_node_world_ns(node, due_ns));
-    if (!sim_link_is_set(&speaker->wake) || tick < speaker->wake.tick)
+    if (!sim_timer_is_armed(&speaker->wake) || tick < speaker->wake.tick)
         sim_wheel_set(&node->world->wheel, &speaker->wake, tick);
 }
 
 /* Like dataplane/modules/bfd/bfd_speaker.h, this times a session out only when no packets wait, or
  * SL_BFD_LATE_NS after the deadline. */
-void sim_sessions_turn(struct sim_node *node)
+void sim_bfd_run_timers(struct sim_node *node)
 {
     struct sim_speaker *speaker = node_speaker(node);
     uint64_t now_ns = sim_node_now_ns(node), due_ns;
@@ -499,16 +499,16 @@ void sim_sessions_turn(struct sim_node *node)
         return;
     while ((due_ns = sl_bfd_deadline_ns(speaker->table)) <= now_ns) {
         if (node->backlog.count > 0 && now_ns - due_ns <= SL_BFD_LATE_NS) {
-            sl_bfd_note_time(speaker->table, now_ns);
+            sl_bfd_advance_clock(speaker->table, now_ns);
             break;
         }
-        sl_bfd_fire(speaker->table, now_ns);
+        sl_bfd_run_timers(speaker->table, now_ns);
     }
     arm_timer(node, speaker);
 }
 
 /* Records the packet's arrival and the detection time that it implies. */
-static void record_rx(struct sim_side *side, const struct sl_bfd_packet *packet, uint64_t now_ns)
+static void record_rx(struct sim_bfd_side *side, const struct sl_bfd_packet *packet, uint64_t now_ns)
 {
     uint64_t desired_ns = 1000ull * packet->desired_min_tx_us, own_ns = side->params->interval_ns;
     side->last_rx_ns = now_ns;
@@ -516,7 +516,7 @@ static void record_rx(struct sim_side *side, const struct sl_bfd_packet *packet,
 }
 
 /* Treat a reordered packet as late: it may advertise an older, shorter TX interval. */
-static void detect_reordering(struct sim_side *side, const struct sim_packet *packet,
+static void detect_reordering(struct sim_bfd_side *side, const struct sim_packet *packet,
                               uint64_t now_ns)
 {
     if (packet->sent_ns < side->newest_ns)
@@ -525,37 +525,37 @@ static void detect_reordering(struct sim_side *side, const struct sim_packet *pa
         side->newest_ns = packet->sent_ns;
 }
 
-void sim_sessions_receive(struct sim_node *node, const struct sim_packet *packet)
+void sim_bfd_receive(struct sim_node *node, const struct sim_packet *packet)
 {
     struct sim_world *w = node->world;
     struct sim_speaker *speaker = node_speaker(node);
-    struct sim_side *side = &w->sessions.sides[packet->side];
+    struct sim_bfd_side *side = &w->sessions.sides[packet->side];
     struct sl_bfd_path path = {.interface = packet->side + 1};
     struct sl_bfd_packet parsed;
-    struct sl_endpoint from = sim_endpoint_of(packet->from, 0);
+    struct sl_endpoint from = sim_make_endpoint(packet->from, 0);
     bool was_up = side->is_up;
     w->trace = sim_trace_mix(w->trace, w->now_ns ^ (uint64_t)node->number << 40);
     w->trace = sim_trace_bytes(w->trace, packet->bytes, packet->length_bytes);
     memcpy(path.remote, from.ip, sizeof(path.remote));
     detect_reordering(side, packet, w->now_ns);
     if (sl_bfd_receive(speaker->table, packet->bytes, packet->length_bytes, &path,
-                       SL_BFD_TTL_DIRECT, sim_node_now_ns(node)) != SL_BFD_TAKEN) {
+                       SL_BFD_TTL_DIRECT, sim_node_now_ns(node)) != SL_BFD_ACCEPTED) {
         side->late_ns = w->now_ns;
         return;
     }
-    SL_ASSERT(sl_bfd_packet_read(packet->bytes, packet->length_bytes, &parsed) == SL_BFD_TAKEN);
+    SL_ASSERT(sl_bfd_packet_read(packet->bytes, packet->length_bytes, &parsed) == SL_BFD_ACCEPTED);
     record_rx(side, &parsed, w->now_ns);
-    sim_check_agreement(&w->invariants, sim_world_ns(w), side->node, side->other,
+    sim_check_bfd_follows_peer(&w->invariants, sim_world_ns(w), side->node, side->other,
                         parsed.state >= SL_BFD_INIT ? !was_up || side->is_up : !side->is_up);
     arm_timer(node, speaker);
 }
 
-void sim_sessions_lost(struct sim_world *w, const struct sim_packet *packet)
+void sim_bfd_record_drop(struct sim_world *w, const struct sim_packet *packet)
 {
     w->sessions.sides[packet->side].lost_ns = w->now_ns;
 }
 
-void sim_sessions_judge(struct sim_node *node)
+void sim_bfd_refresh_from_gossip(struct sim_node *node)
 {
     struct sim_world *w = node->world;
     const struct sim_speaker *speaker = node_speaker(node);
@@ -563,15 +563,15 @@ void sim_sessions_judge(struct sim_node *node)
     if (speaker == NULL || node->state != SIM_NODE_UP)
         return;
     for (uint32_t at = speaker->first; at != SIM_SIDE_NONE; at = w->sessions.sides[at].next) {
-        struct sim_side *side = &w->sessions.sides[at];
+        struct sim_bfd_side *side = &w->sessions.sides[at];
         uint64_t id = w->directory.entries[side->other].id;
-        if (sim_side_is_by_gossip(side))
+        if (sim_bfd_follows_gossip(side))
             record_state_change(w, side, sl_engine_member_is_up(node->engine, id), true);
     }
 }
 
-void sim_sessions_judge_all(struct sim_world *w)
+void sim_bfd_refresh_all(struct sim_world *w)
 {
     for (uint32_t i = 0; w->sessions.speakers != NULL && i < w->scenario->node_count; i++)
-        sim_sessions_judge(&w->nodes[i]);
+        sim_bfd_refresh_from_gossip(&w->nodes[i]);
 }

@@ -14,11 +14,11 @@ __BEGIN_DECLS
 struct sim_node;
 struct sim_world;
 
-/* Sessions tolerate a delay of 1/SIM_MOMENTS of the interval, which is less than the TX jitter. */
-#define SIM_MOMENTS 32
+/* Sessions tolerate a delay of 1/SIM_BFD_SLACK_DIVISOR of the interval, which is less than the TX jitter. */
+#define SIM_BFD_SLACK_DIVISOR 32
 
 /* One endpoint of a session. All times are on the simulator's clock. */
-struct sim_side {
+struct sim_bfd_side {
     const struct sim_bfd *params;
     uint32_t node, other;
     uint32_t next; /* next side of this node, or SIM_SIDE_NONE */
@@ -36,47 +36,47 @@ struct sim_side {
 struct sim_speaker {
     struct sl_bfd_sessions *table; /* NULL if stopped, or without packet-based sessions */
     void *memory;
-    struct sim_link wake;
+    struct sim_timer wake;
     uint32_t first; /* its first side, or SIM_SIDE_NONE */
 };
 
 struct sim_sessions {
-    struct sim_side *sides;       /* entries 2i and 2i + 1 form one session */
+    struct sim_bfd_side *sides;       /* entries 2i and 2i + 1 form one session */
     uint32_t count;               /* number of sides */
     struct sim_speaker *speakers; /* indexed by node; NULL without sessions */
     struct sim_times down;        /* latency from a fault to session down */
     struct sim_times up;          /* latency from the end of all faults to session up */
 };
 
-static inline bool sim_side_is_by_gossip(const struct sim_side *side)
+static inline bool sim_bfd_follows_gossip(const struct sim_bfd_side *side)
 {
     return side->params->interval_ns == 0;
 }
 
 /* Return false if out of memory. */
-bool sim_sessions_create(struct sim_world *world);
-void sim_sessions_destroy(struct sim_world *world);
+bool sim_bfd_create(struct sim_world *world);
+void sim_bfd_destroy(struct sim_world *world);
 
 /* Called when a node starts, pauses or stops. Starting returns false if out of memory. */
-bool sim_sessions_start(struct sim_node *node);
-void sim_sessions_pause(struct sim_node *node);
-void sim_sessions_stop(struct sim_node *node);
+bool sim_bfd_start(struct sim_node *node);
+void sim_bfd_pause(struct sim_node *node);
+void sim_bfd_stop(struct sim_node *node);
 
 /* Runs the timers that are due. Called after packets and by the wheel. */
-void sim_sessions_turn(struct sim_node *node);
-void sim_sessions_receive(struct sim_node *node, const struct sim_packet *packet);
+void sim_bfd_run_timers(struct sim_node *node);
+void sim_bfd_receive(struct sim_node *node, const struct sim_packet *packet);
 /* Record that a BFD packet was dropped because the RX ring was full. */
-void sim_sessions_lost(struct sim_world *world, const struct sim_packet *packet);
+void sim_bfd_record_drop(struct sim_world *world, const struct sim_packet *packet);
 /*
  * Refresh the sessions whose state comes from gossip. As in starlingd, this happens after each
  * event and once per second.
  */
-void sim_sessions_judge(struct sim_node *node);
-void sim_sessions_judge_all(struct sim_world *world);
+void sim_bfd_refresh_from_gossip(struct sim_node *node);
+void sim_bfd_refresh_all(struct sim_world *world);
 
 /* Check the BFD invariants for all sessions. */
-void sim_sessions_check(struct sim_world *world);
+void sim_bfd_check_invariants(struct sim_world *world);
 /* Sets the metrics, at the end of a run. */
-void sim_sessions_finish(struct sim_world *world);
+void sim_bfd_set_metrics(struct sim_world *world);
 
 __END_DECLS

@@ -48,8 +48,8 @@ static void start_hold_down(struct sim_world *w, const struct sim_node *viewer, 
     uint64_t calm = f->up_ns == 0 ? 0 : (w->now_ns - f->up_ns) / CALM_NS;
     f->doublings -= calm < f->doublings ? (uint32_t)calm : f->doublings;
     f->held_ns = fastprobe->multiplier * fastprobe->interval_ns << f->doublings;
-    f->held_ns = f->held_ns < SIM_HELD_NS_MAX ? f->held_ns : SIM_HELD_NS_MAX;
-    f->doublings += f->held_ns < SIM_HELD_NS_MAX;
+    f->held_ns = f->held_ns < SIM_HOLD_DOWN_NS_MAX ? f->held_ns : SIM_HOLD_DOWN_NS_MAX;
+    f->doublings += f->held_ns < SIM_HOLD_DOWN_NS_MAX;
     f->down_ns = w->now_ns;
 }
 
@@ -57,7 +57,7 @@ static void handle_neighbor_up(struct sim_world *w, const struct sim_node *viewe
                                const struct sim_node *member)
 {
     struct sim_flaps *f = get_flap_state(w, viewer, member);
-    struct sim_lasting absence = {
+    struct sim_timed_condition absence = {
         .at_ns = sim_world_ns(w),
         .node = viewer->number,
         .other = member->number,
@@ -68,7 +68,7 @@ static void handle_neighbor_up(struct sim_world *w, const struct sim_node *viewe
     sim_check_back_off(&w->invariants, &absence);
 }
 
-void sim_fastprobe_forgotten(struct sim_world *w, const struct sim_node *viewer,
+void sim_fastprobe_reset_flaps(struct sim_world *w, const struct sim_node *viewer,
                              const struct sim_node *member)
 {
     if (w->fastprobe.flaps != NULL)
@@ -86,7 +86,7 @@ static void handle_neighbor_down(struct sim_world *w, const struct sim_node *vie
     }
     bool pauses = member->state == SIM_NODE_PAUSED || w->now_ns - member->resumed_ns < AWAKE_NS;
     bool is_exempt = pauses && w->now_ns - member->paused_ns > tolerated_pause_ns(viewer);
-    sim_world_count(w, SIM_METRIC_neighbors_false_down, !is_exempt && !member->has_left);
+    sim_metric_add(w, SIM_METRIC_neighbors_false_down, !is_exempt && !member->has_left);
 }
 
 void sim_fastprobe_event(struct sim_world *w, const struct sim_node *viewer,
@@ -98,7 +98,7 @@ void sim_fastprobe_event(struct sim_world *w, const struct sim_node *viewer,
         start_hold_down(w, viewer, get_flap_state(w, viewer, member));
         handle_neighbor_down(w, viewer, member);
     } else if (event->type == SL_EVENT_NEIGHBOR_DEGRADED) {
-        sim_world_count(w, SIM_METRIC_neighbors_degraded, 1);
+        sim_metric_add(w, SIM_METRIC_neighbors_degraded, 1);
         sim_times_add(&w->fastprobe.degraded, sim_world_ns(w) - w->watch.last_action_ns);
     }
 }
@@ -118,7 +118,7 @@ void sim_fastprobe_finish(struct sim_world *w)
     set_percentile_metric(w, SIM_METRIC_neighbor_degraded_p99, &w->fastprobe.degraded, 99);
 }
 
-void sim_fastprobe_destroy(struct sim_fastprobe_sights *fastprobe, uint32_t node_count)
+void sim_fastprobe_destroy(struct sim_fastprobe_oracle *fastprobe, uint32_t node_count)
 {
     for (uint32_t i = 0; fastprobe->flaps != NULL && i < node_count; i++)
         free(fastprobe->flaps[i]);

@@ -9,7 +9,7 @@
 
 __BEGIN_DECLS
 
-#define SIM_HELD_NS_MAX (10 * SL_SECOND_NS) /* maximum flap backoff */
+#define SIM_HOLD_DOWN_NS_MAX (10 * SL_SECOND_NS) /* maximum flap backoff */
 
 struct sim_node;
 struct sim_world;
@@ -23,7 +23,7 @@ struct sim_flaps {
     uint64_t held_ns;        /* minimum time for which the neighbor must stay down */
 };
 
-struct sim_fastprobe_sights {
+struct sim_fastprobe_oracle {
     struct sim_times down;     /* from a crash until a node reported its neighbor down */
     struct sim_times degraded; /* from the last action until a node reported a degraded path */
     struct sim_flaps **flaps;  /* indexed by viewer and neighbor; allocated on demand */
@@ -32,10 +32,10 @@ struct sim_fastprobe_sights {
 void sim_fastprobe_event(struct sim_world *world, const struct sim_node *viewer,
                          const struct sim_node *member, const struct sl_event *event);
 /* Reset the flap history when the viewer sees the member leave. */
-void sim_fastprobe_forgotten(struct sim_world *world, const struct sim_node *viewer,
+void sim_fastprobe_reset_flaps(struct sim_world *world, const struct sim_node *viewer,
                              const struct sim_node *member);
 /* Sets the metrics, at the end of a run. */
 void sim_fastprobe_finish(struct sim_world *world);
-void sim_fastprobe_destroy(struct sim_fastprobe_sights *fastprobe, uint32_t node_count);
+void sim_fastprobe_destroy(struct sim_fastprobe_oracle *fastprobe, uint32_t node_count);
 
 __END_DECLS

@@ -110,7 +110,7 @@ void sim_fences_set(struct sim_node *node, uint32_t group, uint64_t until_ns)
         return;
     if (g->served_ns != 0) {
         sim_times_add(&w->fences.gaps, w->now_ns - g->served_ns);
-        sim_world_count(w, SIM_METRIC_failovers, g->owner != self);
+        sim_metric_add(w, SIM_METRIC_failovers, g->owner != self);
     }
     g->owner = self;
 }
@@ -230,17 +230,17 @@ const struct sl_ownership_config *sim_leases_config(struct sim_node *node)
     return c;
 }
 
-bool sim_leases_count(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
+bool sim_leases_count_frame(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
                       bool is_received)
 {
     if (frame[SL_HEADER_TYPE_AT] != SL_FRAME_GOSSIP ||
-        !sl_lease_record_is(frame + SL_HEADER_BYTES, length_bytes - SL_HEADER_BYTES))
+        !sl_is_lease_record(frame + SL_HEADER_BYTES, length_bytes - SL_HEADER_BYTES))
         return false;
     node->leases.bytes[is_received] += HEADERS_BYTES + length_bytes;
     return true;
 }
 
-void sim_leases_absorb(struct sim_node *node)
+void sim_leases_collect_stats(struct sim_node *node)
 {
     struct sim_world *w = node->world;
     uint64_t *bytes = node->leases.bytes;
@@ -248,31 +248,31 @@ void sim_leases_absorb(struct sim_node *node)
     const uint64_t rate = max * 1000 / ((w->now_ns - node->started_ns) / 1000000 + 1);
     uint64_t *owner_bytes = &w->metrics.values[SIM_METRIC_owner_bytes];
     if (node->leases.config == NULL)
-        sim_world_count(w, SIM_METRIC_bystander_bytes, max);
+        sim_metric_add(w, SIM_METRIC_bystander_bytes, max);
     else if (rate > *owner_bytes && sim_fences_is_owner(node))
         *owner_bytes = rate;
-    sim_world_count(w, SIM_METRIC_leases_expired,
+    sim_metric_add(w, SIM_METRIC_leases_expired,
                     sl_engine_stats(node->engine)->vip_leases_expired);
     bytes[0] = bytes[1] = 0;
 }
 
-void sim_leases_excuse(struct sim_node *node)
+void sim_leases_exempt_after_freeze(struct sim_node *node)
 {
     const struct sim_scenario *s = node->world->scenario;
     const uint64_t lease_duration_ns =
         s->owners.lease_duration_ns != 0
             ? s->owners.lease_duration_ns
-            : sl_ownership_usual_lease_duration_ns(s->options.config.max_pause_ns);
+            : sl_ownership_default_lease_ns(s->options.config.max_pause_ns);
     node->leases.exempt_until_ns = sim_node_now_ns(node) + lease_duration_ns / 5 * 4;
 }
 
-void sim_leases_set_fit(struct sim_node *node, bool is_fit)
+void sim_leases_set_healthy(struct sim_node *node, bool is_fit)
 {
     const struct sl_owner_blocker o = {SL_OWNER_ALL_GROUPS, SL_OWNER_CHECK_FAILED, !is_fit};
     (void)sl_ownership_set_blocker(node->engine, sim_node_now_ns(node), &o, sizeof(o));
 }
 
-void sim_leases_hand(struct sim_node *node, uint32_t to)
+void sim_leases_handover(struct sim_node *node, uint32_t to)
 {
     struct sl_owner_move move = {.group = 0};
     snprintf(move.to, sizeof(move.to), "n%u", to + 1);
@@ -289,7 +289,7 @@ static void submit_voter_list(struct sim_node *node, sl_command_run_fn run)
         l->reload_until_ns = 0;
     if (result == 0)
         l->list = l->reload_list;
-    sim_world_count(node->world, SIM_METRIC_voter_changes, result == 0);
+    sim_metric_add(node->world, SIM_METRIC_voter_changes, result == 0);
 }
 
 static void start_reload(struct sim_node *node, uint32_t list)
@@ -309,12 +309,12 @@ void sim_leases_poll_reload(struct sim_node *node)
         node->leases.reload_until_ns = 0;
 }
 
-void sim_leases_relist(struct sim_node *node)
+void sim_leases_propose_next_voters(struct sim_node *node)
 {
     start_reload(node, node->leases.list + 1);
 }
 
-void sim_leases_edit(struct sim_node *node)
+void sim_leases_set_random_voters(struct sim_node *node)
 {
     node->leases.list = sl_prng_below(&node->world->prng, node->world->scenario->owners.list_count);
     start_reload(node, node->leases.list);

@@ -30,24 +30,24 @@ struct sim_leases {
 /* Build the failover configuration for a starting node. Return NULL if it needs none. */
 const struct sl_ownership_config *sim_leases_config(struct sim_node *node);
 /* If this plaintext frame carries lease records, count its bytes and return true. */
-bool sim_leases_count(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
+bool sim_leases_count_frame(struct sim_node *node, const uint8_t *frame, uint32_t length_bytes,
                       bool is_received);
 /* Add the node's lease statistics to the run's metrics. */
-void sim_leases_absorb(struct sim_node *node);
+void sim_leases_collect_stats(struct sim_node *node);
 /* After a freeze, exempt leases that were requested earlier from the single-owner invariant. */
-void sim_leases_excuse(struct sim_node *node);
+void sim_leases_exempt_after_freeze(struct sim_node *node);
 
 /* Commands; the caller steps the node afterwards. */
-void sim_leases_set_fit(struct sim_node *node, bool is_fit);
+void sim_leases_set_healthy(struct sim_node *node, bool is_fit);
 /* Make `node` request a handover of every group to node `to`. */
-void sim_leases_hand(struct sim_node *node, uint32_t to);
+void sim_leases_handover(struct sim_node *node, uint32_t to);
 /* Propose the next voter list. The engine may reject it. */
-void sim_leases_relist(struct sim_node *node);
+void sim_leases_propose_next_voters(struct sim_node *node);
 /*
  * Write a random voter list to the node's configuration and reload it. If the reload fails, the
  * list takes effect at the next start.
  */
-void sim_leases_edit(struct sim_node *node);
+void sim_leases_set_random_voters(struct sim_node *node);
 /* Retry a pending reload, which waits for replies from the voters. */
 void sim_leases_poll_reload(struct sim_node *node);
 

@@ -54,10 +54,10 @@ bool sl_vip_proc_check_fails(const struct sl_vip_proc_check *c, bool is_owner)
                     : c->replies_needed > 0;
 }
 
-void sl_vip_proc_checks_turn(struct sl_vip_proc_child *p)
+void sl_vip_proc_checks_poll(struct sl_vip_proc_child *p)
 {
     for (struct sl_vip_proc_check *c = p->checks; c < p->checks + p->check_count; c++) {
-        if (c->is_pending && sl_ping_has_answered(&c->ping, &c->gateway, p->now_ns)) {
+        if (c->is_pending && sl_ping_has_reply(&c->ping, &c->gateway, p->now_ns)) {
             c->is_pending = false;
             c->failures = 0;
             c->replies_needed -= c->replies_needed > 0;
@@ -70,7 +70,7 @@ void sl_vip_proc_checks_turn(struct sl_vip_proc_child *p)
             c->is_pending = true;
             c->due_ns = p->now_ns + c->interval_ns;
             c->ping.link = c->link != NULL ? c->link->info.index : 0;
-            sl_ping_ask(&c->ping, &c->gateway, p->now_ns);
+            sl_ping_send(&c->ping, &c->gateway, p->now_ns);
         }
         sl_vip_proc_wake_at(p, c->due_ns);
     }

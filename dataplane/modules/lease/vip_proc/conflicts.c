@@ -65,9 +65,9 @@ static bool is_local_mac(const struct sl_vip_proc_child *p, const uint8_t *mac)
     struct if_nameindex *all = if_nameindex();
     bool found = false;
     for (const struct if_nameindex *one = all; one != NULL && one->if_index != 0; one++) {
-        struct sl_served_link link = {.index = 0};
+        struct sl_vip_link link = {.index = 0};
         strncpy(link.name, one->if_name, sizeof(link.name) - 1);
-        sl_served_link_read(&link, p->netlink);
+        sl_vip_link_refresh(&link, p->netlink);
         found |= memcmp(link.mac, mac, ETH_ALEN) == 0;
     }
     if (all != NULL)
@@ -102,11 +102,11 @@ static void send_probes(struct sl_vip_proc_child *p, const struct sl_vip_proc_gr
         if (!attach_reply_filter(p->search.listeners[is_v6], is_v6, f->address))
             p->search.acquisition = 0;
         drain_replies(p, is_v6, 0);
-        sl_served_link_ask(&g->links[0]->info, p->announcer, is_v6, f->address);
+        sl_vip_link_probe_duplicate(&g->links[0]->info, p->announcer, is_v6, f->address);
     }
 }
 
-void sl_vip_proc_conflicts_turn(struct sl_vip_proc_child *p)
+void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *p)
 {
     const uint32_t count = p->options->ownership.group_count;
     const struct sl_vip_proc_group *g = &p->groups[p->search.group];
@@ -121,7 +121,7 @@ void sl_vip_proc_conflicts_turn(struct sl_vip_proc_child *p)
             mac = drain_replies(p, true, g->links[0]->info.index);
         __atomic_store_n(&p->node.mailbox->conflicts[p->search.group], mac, __ATOMIC_RELAXED);
         p->search.group = (p->search.group + 1) % count;
-        p->search.due_ns = p->now_ns + SL_VIP_PROC_SEARCH_NS / count;
+        p->search.due_ns = p->now_ns + SL_VIP_PROC_PROBE_NS / count;
         send_probes(p, &p->groups[p->search.group]);
     }
     sl_vip_proc_wake_at(p, p->search.due_ns);

@@ -68,9 +68,9 @@ static int add_vips_to_fence(const struct sl_vip_proc_child *p, uint32_t group)
         int error = g->options->assign ? reject_existing_address(p, group, addresses[i].ip) : 0;
         if (error != 0)
             return error;
-        error = sl_fence_guard(&p->fence, addresses[i].ip, group);
+        error = sl_fence_add_address(&p->fence, addresses[i].ip, group);
         if (error != 0)
-            return sl_vip_proc_refuse_fence(error);
+            return sl_vip_proc_log_fence_error(error);
     }
     return 0;
 }
@@ -201,7 +201,7 @@ static void announce_vips(const struct sl_vip_proc_child *p, struct sl_vip_proc_
     struct sl_link_address addresses[2];
     const uint32_t count = g->options->assign ? sl_vip_proc_group_addresses(g, addresses) : 0;
     for (uint32_t i = 0; i < count; i++)
-        sl_served_link_announce(&g->links[0]->info, p->announcer, addresses[i].ip);
+        sl_vip_link_announce(&g->links[0]->info, p->announcer, addresses[i].ip);
     g->announce_ns = p->now_ns + ANNOUNCE_MS[g->announcements] * 1000000ull;
     g->announcements += g->announcements + 1 < ANNOUNCE_PAUSES;
 }
@@ -274,7 +274,7 @@ static uint64_t read_deadline(const struct sl_vip_proc_child *p, uint32_t group)
     return 0;
 }
 
-uint32_t sl_vip_proc_groups_turn(struct sl_vip_proc_child *p, bool may_add)
+uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *p, bool may_add)
 {
     uint32_t served = 0;
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
@@ -283,7 +283,7 @@ uint32_t sl_vip_proc_groups_turn(struct sl_vip_proc_child *p, bool may_add)
             continue;
         const uint64_t until_ns = read_deadline(p, i);
         const bool serves = until_ns > p->now_ns && (may_add || g->serves) &&
-                            sl_vip_proc_group_state(p, g).problem <= SL_VIP_PROC_BEHIND;
+                            sl_vip_proc_group_state(p, g).problem <= SL_VIP_PROC_FENCE_NOT_FIRST;
         /*
          * Announce every new acquisition, because another node may have owned the group between
          * polls.
@@ -328,7 +328,7 @@ union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *
         state.error = (uint16_t)g->links[i]->error;
         state.link = (uint8_t)i;
     }
-    if (state.problem > SL_VIP_PROC_BEHIND)
+    if (state.problem > SL_VIP_PROC_FENCE_NOT_FIRST)
         state.blockers |= 1u << SL_OWNER_NO_FENCE;
     if (p->now_ns < g->unassigned_ns)
         state.blockers |= 1u << SL_OWNER_NOT_ASSIGNED;

@@ -60,7 +60,7 @@ static void ensure_fence(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l
     }
     l->has_fence = state != SL_FILTER_MISSING;
     if (p->now_ns >= l->held_ns)
-        l->problem = state == SL_FILTER_BEHIND ? SL_VIP_PROC_BEHIND : SL_VIP_PROC_FINE;
+        l->problem = state == SL_FILTER_BEHIND ? SL_VIP_PROC_FENCE_NOT_FIRST : SL_VIP_PROC_OK;
 }
 
 /* Handle a new interface or a changed MAC address, as after a bond failover. */
@@ -78,20 +78,20 @@ static void handle_link_change(struct sl_vip_proc_child *p, struct sl_vip_proc_l
         return;
     if (!sl_address_promotes_secondaries(p->netlink, l->info.index))
         l->enabled_promotion_on = l->info.index;
-    (void)sl_address_spare_others(p->netlink, l->info.index, true);
+    (void)sl_address_set_promote_secondaries(p->netlink, l->info.index, true);
 }
 
 static void refresh_link(struct sl_vip_proc_child *p, struct sl_vip_proc_link *l)
 {
-    const struct sl_served_link before = l->info;
-    sl_served_link_read(&l->info, p->netlink);
+    const struct sl_vip_link before = l->info;
+    sl_vip_link_refresh(&l->info, p->netlink);
     l->has_fence &= l->info.index == before.index;
     if (l->info.index != before.index || memcmp(l->info.mac, before.mac, sizeof(before.mac)) != 0)
         handle_link_change(p, l);
     /* A failed attach generates netlink events, which must not trigger an immediate retry. */
     const bool may_try = l->problem != SL_VIP_PROC_FENCE_REFUSED || p->now_ns >= l->held_ns;
     if (l->info.index == 0 || !l->needs_fence)
-        l->problem = SL_VIP_PROC_FINE;
+        l->problem = SL_VIP_PROC_OK;
     else if (!l->info.is_ethernet && !l->info.is_loopback)
         set_link_problem(p, l, SL_VIP_PROC_NOT_ETHERNET, 0);
     else if (may_try)
@@ -125,13 +125,13 @@ int sl_vip_proc_links_start(struct sl_vip_proc_child *p)
         (void)sl_address_remove_all(p->netlink);
     for (struct sl_vip_proc_link *l = p->links; l < p->links + p->link_count; l++) {
         refresh_link(p, l);
-        if (l->problem > SL_VIP_PROC_BEHIND)
+        if (l->problem > SL_VIP_PROC_FENCE_NOT_FIRST)
             return log_link_problem(l);
         if (l->has_fence)
             fenced[count++] = l->info.index;
     }
     int result = sl_vip_proc_has_fence(p->options) ? sl_fence_sweep(fenced, count) : 0;
-    return result < 0 ? sl_vip_proc_refuse_fence(result) : 0;
+    return result < 0 ? sl_vip_proc_log_fence_error(result) : 0;
 }
 
 void sl_vip_proc_links_restore(const struct sl_vip_proc_child *p)
@@ -140,7 +140,7 @@ void sl_vip_proc_links_restore(const struct sl_vip_proc_child *p)
         if (l->added_qdisc_on != 0)
             sl_filter_remove_empty_qdisc(p->netlink, l->added_qdisc_on);
         if (l->enabled_promotion_on != 0)
-            (void)sl_address_spare_others(p->netlink, l->enabled_promotion_on, false);
+            (void)sl_address_set_promote_secondaries(p->netlink, l->enabled_promotion_on, false);
     }
 }
 
@@ -172,7 +172,7 @@ static void handle_new_address(struct event_batch *event_batch, const struct nlm
         const struct sl_vip_proc_group *g = &event_batch->process->groups[i];
         struct sl_link_address ours[2];
         if (sl_vip_proc_group_addresses(g, ours) > 0 && g->options->v4.set &&
-            sl_address_may_be_behind(message, &ours[0])) {
+            sl_address_is_foreign_secondary(message, &ours[0])) {
             event_batch->ahead[i] = ours[0];
             return; /* one group per subnet is enough */
         }
@@ -196,13 +196,13 @@ static void handle_netlink_event(void *context, const struct nlmsghdr *message)
     }
 }
 
-void sl_vip_proc_links_take_news(struct sl_vip_proc_child *p)
+void sl_vip_proc_links_read_events(struct sl_vip_proc_child *p)
 {
     struct event_batch event_batch = {.process = p};
-    const int error = sl_netlink_take_news(p->events, handle_netlink_event, &event_batch);
+    const int error = sl_netlink_read_notifications(p->events, handle_netlink_event, &event_batch);
     for (uint32_t i = 0; i < SL_OWNER_GROUPS_MAX; i++) {
         if (event_batch.ahead[i].link != 0 &&
-            sl_address_make_way(p->netlink, &event_batch.ahead[i]))
+            sl_address_yield_primary(p->netlink, &event_batch.ahead[i]))
             renew_addresses(p, 0);
     }
     if (error == 0)
@@ -212,7 +212,7 @@ void sl_vip_proc_links_take_news(struct sl_vip_proc_child *p)
         p->links[i].due_ns = 0;
 }
 
-void sl_vip_proc_links_turn(struct sl_vip_proc_child *p)
+void sl_vip_proc_links_poll(struct sl_vip_proc_child *p)
 {
     for (struct sl_vip_proc_link *l = p->links; l < p->links + p->link_count; l++) {
         if (p->now_ns >= l->due_ns)

@@ -23,7 +23,7 @@ static int open_descriptors(struct sl_vip_proc_child *p, int deadlines)
         return p->netlink < 0 ? p->netlink : p->events;
     if (deadlines < 0)
         return 0;
-    p->announcer = sl_served_link_open_announcer();
+    p->announcer = sl_vip_link_open_announce_socket();
     return p->announcer < 0 ? p->announcer : sl_fence_load(&p->fence, deadlines);
 }
 
@@ -35,7 +35,7 @@ static void drop_capabilities(const struct sl_vip_proc_child *p)
         if (o != NULL && o->file[0] != '\0')
             needed |= SL_CAN(DAC_OVERRIDE);
     }
-    (void)sl_privilege_keep(needed);
+    (void)sl_privilege_drop_except(needed);
 }
 
 static void start_iteration(struct sl_vip_proc_child *p)
@@ -79,7 +79,7 @@ static int init_process(struct sl_vip_proc_child *p, int deadlines)
     if (error == 0)
         error = sl_vip_proc_conflicts_open(p);
     if (error != 0)
-        return sl_vip_proc_refuse_fence(error);
+        return sl_vip_proc_log_fence_error(error);
     start_iteration(p);
     error = sl_vip_proc_groups_open(p);
     if (error == 0)
@@ -102,15 +102,15 @@ static void run_main_loop(struct sl_vip_proc_child *p)
 {
     struct pollfd fds[2 + SL_VIP_PROC_CHECKS_MAX] = {{p->node.socket, POLLIN, 0},
                                                      {p->events, POLLIN, 0}};
-    while (sl_vip_proc_take_news(&p->node)) {
+    while (sl_vip_proc_drain_wakeups(&p->node)) {
         start_iteration(p);
-        sl_vip_proc_links_take_news(p);
-        sl_vip_proc_links_turn(p);
-        sl_vip_proc_groups_turn(p, true);
-        sl_vip_proc_checks_turn(p);
-        sl_vip_proc_conflicts_turn(p);
+        sl_vip_proc_links_read_events(p);
+        sl_vip_proc_links_poll(p);
+        sl_vip_proc_groups_poll(p, true);
+        sl_vip_proc_checks_poll(p);
+        sl_vip_proc_conflicts_poll(p);
         if (publish_state(p))
-            sl_vip_proc_ring(&p->node);
+            sl_vip_proc_wake_peer(&p->node);
         sleep_until_next(p, fds, 2 + sl_vip_proc_checks_fds(p, fds + 2));
     }
 }
@@ -132,7 +132,7 @@ static bool may_remove_fence(const struct sl_vip_proc_child *p)
  */
 static void clean_up_after_daemon(struct sl_vip_proc_child *p)
 {
-    for (start_iteration(p); sl_vip_proc_groups_turn(p, false) > 0; start_iteration(p))
+    for (start_iteration(p); sl_vip_proc_groups_poll(p, false) > 0; start_iteration(p))
         sleep_until_next(p, NULL, 0);
     if (may_remove_fence(p))
         sl_fence_sweep(NULL, 0);
@@ -148,14 +148,14 @@ void sl_vip_proc_run(const struct sl_vip_proc *node, const struct sl_options *op
     static struct sl_vip_proc_child p; /* too large for the stack */
     p.node = *node;
     p.options = options;
-    p.fence.mark = sl_vip_proc_mark(options);
-    sl_privilege_close_others(node->socket, deadlines);
+    p.fence.mark = sl_vip_proc_fence_mark(options);
+    sl_process_close_other_fds(node->socket, deadlines);
     prctl(PR_SET_NAME, "starling-vip");
     if (init_process(&p, deadlines) != 0)
         _exit(1);
     drop_capabilities(&p);
     publish_state(&p);
-    sl_vip_proc_ring(&p.node);
+    sl_vip_proc_wake_peer(&p.node);
     run_main_loop(&p);
     clean_up_after_daemon(&p);
     _exit(0);

@@ -80,7 +80,7 @@ int sl_vip_proc_start(struct sl_vip_proc *m, const struct sl_options *o)
         return -EINVAL;
     const int deadlines = has_fence ? sl_fence_create_deadlines() : -1;
     if (has_fence && deadlines < 0)
-        return sl_vip_proc_refuse_fence(deadlines);
+        return sl_vip_proc_log_fence_error(deadlines);
     m->until_ns = map_shared(deadlines, SL_FENCE_BYTES);
     m->mailbox = map_shared(-1, sizeof(*m->mailbox));
     int error = m->until_ns == NULL || m->mailbox == NULL ? log_errno("mmap") : 0;

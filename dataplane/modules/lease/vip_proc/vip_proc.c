@@ -20,10 +20,10 @@ _Static_assert(SL_OWNER_LEASE_NS_MAX < SL_FENCE_AHEAD_NS,
 
 bool sl_vip_proc_is_candidate(const struct sl_options *o, uint32_t group)
 {
-    return sl_vip_proc_names_candidate(&o->leases[group], o->config.name);
+    return sl_vip_group_has_candidate(&o->leases[group], o->config.name);
 }
 
-bool sl_vip_proc_names_candidate(const struct sl_owner_group *g, const char *name)
+bool sl_vip_group_has_candidate(const struct sl_owner_group *g, const char *name)
 {
     for (uint32_t i = 0; i < g->candidate_count; i++) {
         if (strcmp(g->candidates[i].name, name) == 0)
@@ -47,7 +47,7 @@ bool sl_vip_proc_has_fence(const struct sl_options *o)
     return has;
 }
 
-uint32_t sl_vip_proc_mark(const struct sl_options *o)
+uint32_t sl_vip_proc_fence_mark(const struct sl_options *o)
 {
     const struct sl_cluster cluster = sl_cluster_from_name(o->config.cluster_name);
     return (uint32_t)sl_member_id(&cluster, o->config.name, strlen(o->config.name)) &
@@ -69,7 +69,7 @@ uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
     return count;
 }
 
-int sl_vip_proc_refuse_fence(int error)
+int sl_vip_proc_log_fence_error(int error)
 {
     SL_LOG(SL_LOG_ERROR,
            "[vip]: the kernel rejected the VIP fence: %s; it needs Linux 5.8, and root or CAP_BPF, "
@@ -79,7 +79,7 @@ int sl_vip_proc_refuse_fence(int error)
 }
 
 /* Ignore EAGAIN, because a full socket already has a wakeup pending. */
-void sl_vip_proc_ring(const struct sl_vip_proc *m)
+void sl_vip_proc_wake_peer(const struct sl_vip_proc *m)
 {
     if (m->socket >= 0)
         (void)send(m->socket, "", 1, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -97,7 +97,7 @@ bool sl_vip_proc_set_deadline(const struct sl_vip_proc *m, uint32_t group, uint6
     if (is_acquired)
         __atomic_fetch_add(&m->mailbox->acquisitions[group], 1, __ATOMIC_RELEASE);
     if (is_acquired || until_ns < before_ns)
-        sl_vip_proc_ring(m);
+        sl_vip_proc_wake_peer(m);
     return is_acquired;
 }
 
@@ -108,7 +108,7 @@ bool sl_vip_proc_is_confirmed(const struct sl_vip_proc *m, uint32_t group)
            confirmed == __atomic_load_n(&m->mailbox->acquisitions[group], __ATOMIC_RELAXED);
 }
 
-bool sl_vip_proc_take_news(const struct sl_vip_proc *m)
+bool sl_vip_proc_drain_wakeups(const struct sl_vip_proc *m)
 {
     char bytes[256];
     ssize_t got;
@@ -126,7 +126,7 @@ void sl_vip_proc_stop(struct sl_vip_proc *m)
         __atomic_store_n(&m->until_ns[i], 0, __ATOMIC_SEQ_CST);
     __atomic_store_n(&m->mailbox->is_ending, 1, __ATOMIC_RELEASE);
     shutdown(m->socket, SHUT_WR);
-    while (poll(&ended, 1, STOP_MS) > 0 && sl_vip_proc_take_news(m))
+    while (poll(&ended, 1, STOP_MS) > 0 && sl_vip_proc_drain_wakeups(m))
         continue;
     close(m->socket);
     m->socket = -1;

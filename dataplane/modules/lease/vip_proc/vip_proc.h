@@ -16,12 +16,12 @@
 __BEGIN_DECLS
 
 #define SL_VIP_PROC_TICK_NS   SL_SECOND_NS  /* maximum interval between heartbeats */
-#define SL_VIP_PROC_SEARCH_NS 4000000000ull /* interval between duplicate VIP probes */
+#define SL_VIP_PROC_PROBE_NS 4000000000ull /* interval between duplicate VIP probes */
 
-/* Problems in order of priority. All after SL_VIP_PROC_BEHIND set the SL_OWNER_NO_FENCE blocker. */
+/* Problems in order of priority. All after SL_VIP_PROC_FENCE_NOT_FIRST set the SL_OWNER_NO_FENCE blocker. */
 enum sl_vip_proc_problem {
-    SL_VIP_PROC_FINE,
-    SL_VIP_PROC_BEHIND, /* another program runs before the fence */
+    SL_VIP_PROC_OK,
+    SL_VIP_PROC_FENCE_NOT_FIRST, /* another program runs before the fence */
     SL_VIP_PROC_FENCE_LOST,
     SL_VIP_PROC_FENCE_REFUSED,
     SL_VIP_PROC_NOT_ETHERNET,
@@ -64,7 +64,7 @@ struct sl_vip_proc {
     struct sl_vip_proc_mailbox *mailbox;
 };
 
-bool sl_vip_proc_names_candidate(const struct sl_owner_group *group, const char *name);
+bool sl_vip_group_has_candidate(const struct sl_owner_group *group, const char *name);
 
 /* Return true if this node is a candidate for the group. */
 bool sl_vip_proc_is_candidate(const struct sl_options *options, uint32_t group);
@@ -76,7 +76,7 @@ bool sl_vip_proc_has_group(const struct sl_options *options, uint32_t group);
 bool sl_vip_proc_has_fence(const struct sl_options *options);
 
 /* Return the mark that identifies this node's fence across restarts. */
-uint32_t sl_vip_proc_mark(const struct sl_options *options);
+uint32_t sl_vip_proc_fence_mark(const struct sl_options *options);
 
 /*
  * Set a group's lease deadline from the engine thread. The process is woken only if the lease is
@@ -89,7 +89,7 @@ bool sl_vip_proc_set_deadline(const struct sl_vip_proc *vip_proc, uint32_t group
 bool sl_vip_proc_is_confirmed(const struct sl_vip_proc *vip_proc, uint32_t group);
 
 /* Discard pending wakeups. Return false if the other process has exited. */
-bool sl_vip_proc_take_news(const struct sl_vip_proc *vip_proc);
+bool sl_vip_proc_drain_wakeups(const struct sl_vip_proc *vip_proc);
 
 /* Expire all leases, and wait for the process to clean up and exit. */
 void sl_vip_proc_stop(struct sl_vip_proc *vip_proc);

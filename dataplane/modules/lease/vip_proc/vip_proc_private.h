@@ -18,7 +18,7 @@
 #define SL_VIP_PROC_CHECKS_MAX   (SL_OWNER_GROUPS_MAX * SL_VIP_PROC_GROUP_CHECKS)
 
 struct sl_vip_proc_link {
-    struct sl_served_link info;
+    struct sl_vip_link info;
     bool needs_fence, has_fence;
     /* Index of the interface on which this process made the change, or 0. */
     uint32_t added_qdisc_on, enabled_promotion_on;
@@ -84,8 +84,8 @@ static inline void sl_vip_proc_wake_at(struct sl_vip_proc_child *p, uint64_t at_
 }
 
 /* vip_proc.c */
-void sl_vip_proc_ring(const struct sl_vip_proc *vip_proc);
-int sl_vip_proc_refuse_fence(int error); /* logs and returns `error` */
+void sl_vip_proc_wake_peer(const struct sl_vip_proc *vip_proc);
+int sl_vip_proc_log_fence_error(int error); /* logs and returns `error` */
 /* Store the group's kernel VIPs in `out`, IPv4 first, and return their number. */
 uint32_t sl_vip_proc_group_addresses(const struct sl_vip_proc_group *g,
                                      struct sl_link_address out[2]);
@@ -102,8 +102,8 @@ struct sl_vip_proc_link *sl_vip_proc_links_add(struct sl_vip_proc_child *p, cons
  * error and return -errno.
  */
 int sl_vip_proc_links_start(struct sl_vip_proc_child *p);
-void sl_vip_proc_links_take_news(struct sl_vip_proc_child *p);
-void sl_vip_proc_links_turn(struct sl_vip_proc_child *p);
+void sl_vip_proc_links_read_events(struct sl_vip_proc_child *p);
+void sl_vip_proc_links_poll(struct sl_vip_proc_child *p);
 /** Undo the changes that @p p made to interface settings. The VIPs must have been removed. */
 void sl_vip_proc_links_restore(const struct sl_vip_proc_child *p);
 
@@ -113,12 +113,12 @@ struct sl_vip_proc_check *sl_vip_proc_checks_add(struct sl_vip_proc_child *p,
                                                  const struct sl_endpoint *gateway);
 /* Fill `fds` with the sockets that have a ping outstanding, and return their number. */
 uint32_t sl_vip_proc_checks_fds(const struct sl_vip_proc_child *p, struct pollfd *fds);
-void sl_vip_proc_checks_turn(struct sl_vip_proc_child *p);
+void sl_vip_proc_checks_poll(struct sl_vip_proc_child *p);
 bool sl_vip_proc_check_fails(const struct sl_vip_proc_check *check, bool is_owner);
 
 /* conflicts.c */
 int sl_vip_proc_conflicts_open(struct sl_vip_proc_child *p); /* 0 or -errno */
-void sl_vip_proc_conflicts_turn(struct sl_vip_proc_child *p);
+void sl_vip_proc_conflicts_poll(struct sl_vip_proc_child *p);
 
 /* groups.c */
 /*
@@ -135,6 +135,6 @@ int sl_vip_proc_groups_start(struct sl_vip_proc_child *p);
  * Update the VIPs and state files from the lease deadlines. Unless `may_add` is set, only release
  * groups. Return the number of groups still served.
  */
-uint32_t sl_vip_proc_groups_turn(struct sl_vip_proc_child *p, bool may_add);
+uint32_t sl_vip_proc_groups_poll(struct sl_vip_proc_child *p, bool may_add);
 union sl_vip_proc_state sl_vip_proc_group_state(const struct sl_vip_proc_child *p,
                                                 const struct sl_vip_proc_group *group);

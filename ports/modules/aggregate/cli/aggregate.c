@@ -29,7 +29,7 @@ struct query {
 static void parse_option(const struct sl_cli *cli, int letter, struct query *query)
 {
     if (letter == 'w') {
-        query->wait_ns = sl_cli_parse_duration(cli, "--wait", optarg, SL_AGGREGATE_ASKED_NS);
+        query->wait_ns = sl_cli_parse_duration(cli, "--wait", optarg, SL_AGGREGATE_REQUEST_TTL_NS);
         return;
     }
     if (optarg[0] == '\0' || strlen(optarg) > SL_ZONE_BYTES_MAX)
@@ -64,11 +64,11 @@ static int collect_samples(struct sl_cli *cli, const struct query *query, json_t
     const struct timespec pause = {.tv_nsec = POLL_INTERVAL_NS};
     json_auto_t *wanted =
         json_pack("{s:s, s:o}", "key", query->key, "zone", sl_text_json(query->zone));
-    int code = sl_cli_ask(cli, "sample", json_incref(wanted), NULL);
+    int code = sl_cli_request(cli, "sample", json_incref(wanted), NULL);
     uint64_t samples = 0;
     for (uint64_t at_ns = 0; code == SL_CLI_OK; at_ns += POLL_INTERVAL_NS) {
         json_decref(*out);
-        code = sl_cli_ask(cli, "aggregate", json_incref(wanted), out);
+        code = sl_cli_request(cli, "aggregate", json_incref(wanted), out);
         samples = sl_json_number(*out, "samples");
         if ((samples != 0 && samples == sl_json_number(*out, "members")) || at_ns >= query->wait_ns)
             break;
@@ -90,11 +90,11 @@ static int explain_empty_result(struct sl_cli *cli, const char *key)
     const json_t *text = NULL;
     char value[SL_ITEM_VALUE_BYTES], member[SL_ITEM_MEMBER_BYTES];
     bool has_number = false;
-    int code = sl_cli_list(cli, "list", sl_item_select(cli, NULL, key), &items);
+    int code = sl_cli_request_list(cli, "list", sl_item_build_filter(cli, NULL, key), &items);
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
-        bool counts = !sl_json_flag(item, "orphan") && sl_json_is(item, "key", key);
-        has_number |= counts && sl_json_is(item, "type", "number");
+        bool counts = !sl_json_flag(item, "orphan") && sl_json_field_equals(item, "key", key);
+        has_number |= counts && sl_json_field_equals(item, "type", "number");
         text = counts ? item : text;
     }
     if (code == SL_CLI_OK && !has_number && text == NULL)
@@ -102,8 +102,8 @@ static int explain_empty_result(struct sl_cli *cli, const char *key)
             sl_cli_fail(cli, SL_CLI_REFUSED,
                         "no live member has the key '%s'; `starling kv list` lists all keys", key);
     if (code == SL_CLI_OK && !has_number) {
-        sl_item_value(value, text);
-        sl_item_member(member, text);
+        sl_item_format_value(value, text);
+        sl_item_format_member(member, text);
         code = sl_cli_fail(cli, SL_CLI_REFUSED,
                            "key '%s' has the non-integer value '%.40s' on %s; store fractions as "
                            "integers, such as percentages",
@@ -163,7 +163,7 @@ static const char *describe_error(int error)
 {
     return error == EBUSY ? "the cluster is already sampling the maximum of 4 keys (3 for "
                             "read-only users); try again in a minute"
-                          : sl_item_refusal(error);
+                          : sl_item_explain_refusal(error);
 }
 
 const struct sl_cli_command sl_cli_aggregate = {

@@ -14,7 +14,7 @@
 
 /* ---- options ---- */
 
-bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_authority_wish *w)
+bool sl_authority_parse_option(const struct sl_cli *cli, int letter, struct sl_authority_args *w)
 {
     const struct {
         int letter;
@@ -75,7 +75,7 @@ static int apply_store_defaults(const struct sl_cli *cli, struct sl_authority_st
     return SL_CLI_OK;
 }
 
-const char *sl_authority_refusal(int error)
+const char *sl_authority_describe_error(int error)
 {
     return error == EOPNOTSUPP ? "no authority is configured; set security.authority_key_file"
                                : NULL;
@@ -84,7 +84,7 @@ const char *sl_authority_refusal(int error)
 static void parse_public_key(const json_t *json, const char *name, uint8_t out[SL_PUBLIC_KEY_BYTES])
 {
     const char *digits = sl_json_text(json, name);
-    if (!sl_hex_read(digits, strlen(digits), out, SL_PUBLIC_KEY_BYTES))
+    if (!sl_hex_decode(digits, strlen(digits), out, SL_PUBLIC_KEY_BYTES))
         memset(out, 0, SL_PUBLIC_KEY_BYTES);
 }
 
@@ -102,13 +102,13 @@ static void parse_authority_reply(const json_t *json, struct sl_node_authority *
 }
 
 /* Without a node, the options must name the store and the cluster. */
-static int fetch_node_defaults(struct sl_cli *cli, const struct sl_authority_wish *args,
+static int fetch_node_defaults(struct sl_cli *cli, const struct sl_authority_args *args,
                                struct sl_cli_writer *w)
 {
     json_auto_t *reply = NULL;
     int error = sl_control_client_open(&cli->client, cli->socket, cli->timeout_ms);
     if (error == 0)
-        error = sl_control_ask(&cli->client, "authority", NULL, NULL, &reply);
+        error = sl_control_transact(&cli->client, "authority", NULL, NULL, &reply);
     sl_control_client_close(&cli->client);
     w->has_node = error == 0 && cli->client.refusal == 0;
     if (w->has_node)
@@ -128,7 +128,7 @@ static int fetch_node_defaults(struct sl_cli *cli, const struct sl_authority_wis
 static int load_key(const struct sl_cli *cli, const char *path, struct sl_private_key *out)
 {
     struct sl_credential key;
-    char errbuf[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     if (path == NULL)
         sl_cli_usage(cli, "missing --authority FILE (the authority's private key)");
     if (access(path, F_OK) != 0)
@@ -136,11 +136,11 @@ static int load_key(const struct sl_cli *cli, const char *path, struct sl_privat
                            "cannot read the authority's key %s: %s; pass the file created by "
                            "`starling cert init-authority`",
                            path, strerror(errno));
-    if (!sl_ed25519_start())
+    if (!sl_ed25519_init())
         return sl_cli_fail(cli, SL_CLI_REFUSED, "cannot initialize libsodium");
     if (sl_credential_load(path, SL_CREDENTIAL_AUTHORITY_KEY, &key, errbuf, sizeof(errbuf)) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
-    sl_ed25519_key(out, key.seed);
+    sl_ed25519_key_from_seed(out, key.seed);
     explicit_bzero(&key, sizeof(key));
     return SL_CLI_OK;
 }
@@ -168,7 +168,7 @@ bool sl_cli_writer_uses_node(const struct sl_cli_writer *w)
            strcmp(store->prefix, w->node.store.prefix) == 0;
 }
 
-int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_authority_wish *args,
+int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *w, struct sl_authority_args *args,
                        bool signs)
 {
     struct sl_authority_store *store = &args->store;

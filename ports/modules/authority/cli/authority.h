@@ -30,20 +30,20 @@
 
 extern const struct sl_cli_command sl_cli_revoke, sl_cli_unrevoke;
 
-struct sl_authority_wish {
+struct sl_authority_args {
     const char *authority; /* path of the private key */
     struct sl_authority_store store;
 };
 
 /* Parse one of SL_AUTHORITY_OPTIONS. Return false for any other option. */
-bool sl_authority_take_option(const struct sl_cli *cli, int letter, struct sl_authority_wish *args);
+bool sl_authority_parse_option(const struct sl_cli *cli, int letter, struct sl_authority_args *args);
 
 /* Error text callback for struct sl_cli_command. Explains that no authority is configured. */
-const char *sl_authority_refusal(int error);
+const char *sl_authority_describe_error(int error);
 
 /* A policy writer, with its key and the defaults obtained from the local node. */
 struct sl_cli_writer {
-    struct sl_authority_wish *args;
+    struct sl_authority_args *args;
     struct sl_private_key key;
     struct sl_writer writer;
     bool has_node; /* the local node responded; optional if all options are given */
@@ -55,7 +55,7 @@ struct sl_cli_writer {
  * after printing an error.
  */
 int sl_cli_writer_open(struct sl_cli *cli, struct sl_cli_writer *writer,
-                       struct sl_authority_wish *args, bool signs);
+                       struct sl_authority_args *args, bool signs);
 void sl_cli_writer_close(struct sl_cli_writer *writer);
 
 /* Returns whether the store is the one that the node reads, for the node's own cluster. */

@@ -13,7 +13,7 @@ static void print_freshness(const json_t *a)
     char age[32];
     sl_text_duration(age, sizeof(age), sl_json_number(a, "heartbeat_age_ns"));
     printf("%-12s %s: ", "freshness", sl_text_field(a, "freshness").text);
-    if (sl_json_has(a, "heartbeat_age_ns"))
+    if (sl_json_has_field(a, "heartbeat_age_ns"))
         printf("a member reached the store %s ago\n", age);
     else
         puts("no member has reached the store yet");
@@ -28,7 +28,7 @@ static void print_revision(const json_t *a)
     printf("%-12s %" PRIu64, "revision", own);
     if (peer > own)
         printf("; other members have %" PRIu64, peer);
-    if (sl_json_has(a, "heartbeat_age_ns") && stored < own)
+    if (sl_json_has_field(a, "heartbeat_age_ns") && stored < own)
         printf("; the store has only %" PRIu64 ", so run `starling policy restore`", stored);
     putchar('\n');
 }
@@ -37,7 +37,7 @@ static int print_text(const json_t *a)
 {
     const struct sl_text store = sl_text_field(a, "store");
     printf("%-12s %s\n", "authority", sl_text_field(a, "authority").text);
-    if (sl_json_has(a, "second_authority"))
+    if (sl_json_has_field(a, "second_authority"))
         printf("%-12s %s\n", "and", sl_text_field(a, "second_authority").text);
     printf("%-12s %s\n", "store",
            store.text[0] != '\0' ? store.text : "none (policy arrives by gossip)");
@@ -57,7 +57,7 @@ static int run_authority_status(struct sl_cli *cli, int argc, char **argv)
         continue;
     if (optind < argc && (strcmp(argv[optind], "status") != 0 || argc - optind > 1))
         sl_cli_usage(cli, "expected `authority status`");
-    int code = sl_cli_ask(cli, "authority", NULL, &authority);
+    int code = sl_cli_request(cli, "authority", NULL, &authority);
     if (code != SL_CLI_OK)
         return code;
     return cli->json ? sl_cli_print_json(cli, json_incref(authority), JSON_INDENT(2))
@@ -71,6 +71,6 @@ const struct sl_cli_command sl_cli_authority = {
     .summary = "Show whether this node's policy records are up to date",
     .help = "",
     .examples = "  starling authority status\n",
-    .refusal = sl_authority_refusal,
+    .refusal = sl_authority_describe_error,
     .run = run_authority_status,
 };

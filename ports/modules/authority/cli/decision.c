@@ -35,7 +35,7 @@ static void warn_unknown_member(const struct sl_member_match *member)
         puts("Warning: no known member has this name; check `starling members`.");
 }
 
-int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *w,
+int sl_cli_print_policy_result(const struct sl_cli *cli, const struct sl_cli_writer *w,
                           const struct sl_policy *policy, const char *done,
                           const struct sl_member_match *member)
 {

@@ -8,6 +8,6 @@
  * Print a record that was written. `done` describes its effect. `member` is the result of looking
  * up the affected member, or NULL if there was no lookup.
  */
-int sl_cli_print_decision(const struct sl_cli *cli, const struct sl_cli_writer *writer,
+int sl_cli_print_policy_result(const struct sl_cli *cli, const struct sl_cli_writer *writer,
                           const struct sl_policy *policy, const char *done,
                           const struct sl_member_match *member);

@@ -26,8 +26,8 @@ struct policies {
 static int fetch_policies(struct sl_cli *cli, struct policies *policies)
 {
     json_auto_t *list = NULL;
-    char errbuf[SL_POLICY_WHY];
-    const int code = sl_cli_list(cli, "policy", NULL, &list);
+    char errbuf[SL_POLICY_ERRBUF_SIZE];
+    const int code = sl_cli_request_list(cli, "policy", NULL, &list);
     if (code != SL_CLI_OK)
         return code;
     sl_json_sort(list, (const char *const[]){"key", NULL});
@@ -103,7 +103,7 @@ static int print_table(const struct sl_cli *cli, const struct policies *policies
     return SL_CLI_OK;
 }
 
-static int run_list(struct sl_cli *cli, struct sl_authority_wish *args, char **unused)
+static int run_list(struct sl_cli *cli, struct sl_authority_args *args, char **unused)
 {
     struct policies policies = {0};
     (void)args;
@@ -127,7 +127,7 @@ static void set_policy_key(const struct sl_cli *cli, const char *key, struct sl_
 }
 
 /* Write the record and print the result. `outcome` is "set" or "unset". */
-static int write_value(struct sl_cli *cli, struct sl_authority_wish *args, struct sl_policy *policy,
+static int write_value(struct sl_cli *cli, struct sl_authority_args *args, struct sl_policy *policy,
                        const char *outcome)
 {
     struct sl_cli_writer writer;
@@ -138,12 +138,12 @@ static int write_value(struct sl_cli *cli, struct sl_authority_wish *args, struc
     if (code == SL_CLI_OK)
         code = sl_cli_writer_put(cli, &writer, policy);
     if (code == SL_CLI_OK)
-        code = sl_cli_print_decision(cli, &writer, policy, done, NULL);
+        code = sl_cli_print_policy_result(cli, &writer, policy, done, NULL);
     sl_cli_writer_close(&writer);
     return code;
 }
 
-static int run_set(struct sl_cli *cli, struct sl_authority_wish *args, char **words)
+static int run_set(struct sl_cli *cli, struct sl_authority_args *args, char **words)
 {
     static struct sl_policy policy = {.operation = SL_POLICY_SET};
     size_t value_bytes = strlen(words[1]);
@@ -155,7 +155,7 @@ static int run_set(struct sl_cli *cli, struct sl_authority_wish *args, char **wo
     return write_value(cli, args, &policy, "set");
 }
 
-static int run_unset(struct sl_cli *cli, struct sl_authority_wish *args, char **words)
+static int run_unset(struct sl_cli *cli, struct sl_authority_args *args, char **words)
 {
     static struct sl_policy policy = {.operation = SL_POLICY_SET, .until_s = SL_POLICY_UNSET_S};
     set_policy_key(cli, words[0], &policy);
@@ -182,7 +182,7 @@ static int restore_records(const struct sl_cli *cli, struct sl_writer *writer,
     return SL_CLI_OK;
 }
 
-static int run_restore(struct sl_cli *cli, struct sl_authority_wish *args, char **unused)
+static int run_restore(struct sl_cli *cli, struct sl_authority_args *args, char **unused)
 {
     struct policies policies = {0};
     struct sl_cli_writer writer;
@@ -206,7 +206,7 @@ static int sign_with_new_key(const struct sl_cli *cli, struct sl_writer *writer,
 {
     const struct sl_cluster cluster = sl_cluster_from_name(writer->store->cluster);
     for (size_t i = 0; i < policies->count; i++) {
-        if (!sl_policy_is_good(&policies->all[i], &cluster, &writer->store->authority))
+        if (!sl_policy_verify(&policies->all[i], &cluster, &writer->store->authority))
             return sl_cli_fail(
                 cli, SL_CLI_REFUSED,
                 "a policy record is not signed by any key in that file, so nothing was written; "
@@ -226,12 +226,12 @@ static int sign_with_new_key(const struct sl_cli *cli, struct sl_writer *writer,
     return SL_CLI_OK;
 }
 
-static int run_sign(struct sl_cli *cli, struct sl_authority_wish *args, char **words)
+static int run_sign(struct sl_cli *cli, struct sl_authority_args *args, char **words)
 {
     struct policies policies = {0};
     struct sl_cli_writer writer;
     struct sl_credential both;
-    char errbuf[SL_CREDENTIAL_WHY];
+    char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
     if (sl_credential_load(words[0], SL_CREDENTIAL_AUTHORITY, &both, errbuf, sizeof(errbuf)) != 0)
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s", errbuf);
     int code = sl_cli_writer_open(cli, &writer, args, true);
@@ -255,7 +255,7 @@ static int run_sign(struct sl_cli *cli, struct sl_authority_wish *args, char **w
 static const struct {
     const char *name;
     int arguments;
-    int (*run)(struct sl_cli *cli, struct sl_authority_wish *wish, char **arguments);
+    int (*run)(struct sl_cli *cli, struct sl_authority_args *wish, char **arguments);
 } actions[] = {{"list", 0, run_list},
                {"set", 2, run_set},
                {"unset", 1, run_unset},
@@ -269,11 +269,11 @@ static const struct option options[] = {SL_AUTHORITY_OPTIONS, SL_CLI_OPTIONS};
 
 static int run_policy(struct sl_cli *cli, int argc, char **argv)
 {
-    static struct sl_authority_wish args;
+    static struct sl_authority_args args;
     int letter;
     size_t i = 0;
     while ((letter = sl_cli_next_option(cli, argc, argv)) != -1)
-        sl_authority_take_option(cli, letter, &args);
+        sl_authority_parse_option(cli, letter, &args);
     if (optind == argc)
         return run_list(cli, &args, NULL);
     while (i < ACTION_COUNT && strcmp(argv[optind], actions[i].name) != 0)
@@ -308,7 +308,7 @@ const struct sl_cli_command sl_cli_policy = {
             "\n"
             "Options:\n" SL_AUTHORITY_HELP,
     .examples = "  starling policy set limit 12 --authority ca.key\n",
-    .refusal = sl_authority_refusal,
+    .refusal = sl_authority_describe_error,
     .options = options,
     .complete = action_name,
     .run = run_policy,

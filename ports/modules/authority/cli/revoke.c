@@ -12,7 +12,7 @@
 #include "ports/os/plain_text.h"
 
 struct revoke_args {
-    struct sl_authority_wish authority;
+    struct sl_authority_args authority;
     struct sl_policy policy;
 };
 
@@ -63,7 +63,7 @@ static const char *parse_arguments(struct sl_cli *cli, int argc, char **argv,
         else if (letter == 'U')
             revoke_args->policy.until_s = parse_expiry(cli, optarg);
         else
-            sl_authority_take_option(cli, letter, &revoke_args->authority);
+            sl_authority_parse_option(cli, letter, &revoke_args->authority);
     }
     if (optind == argc)
         sl_cli_usage(cli, "missing member name");
@@ -121,7 +121,7 @@ static int write_member_policy(struct sl_cli *cli, struct sl_cli_writer *w, cons
     const struct sl_cluster cluster = sl_cluster_from_name(w->args->store.cluster);
     struct sl_member_match match, *member = &match;
     char clean[SL_TEXT_CLEAN_BYTES], done[SL_TEXT_CLEAN_BYTES + 40];
-    if (!sl_policy_name_member(policy, &cluster, name, strlen(name)))
+    if (!sl_policy_set_member_key(policy, &cluster, name, strlen(name)))
         sl_cli_usage(cli, "invalid member name '%.80s'", name);
     int code = check_member(cli, w, name, policy->operation, &member);
     if (code == SL_CLI_OK)
@@ -131,7 +131,7 @@ static int write_member_policy(struct sl_cli *cli, struct sl_cli_writer *w, cons
     sl_text_sanitize(clean, sizeof(clean), name);
     snprintf(done, sizeof(done), "Member '%s' is %s", clean,
              policy->operation == SL_POLICY_REVOKE ? "revoked" : "no longer revoked");
-    return sl_cli_print_decision(cli, w, policy, done, member);
+    return sl_cli_print_policy_result(cli, w, policy, done, member);
 }
 
 static int run_member_policy(struct sl_cli *cli, int argc, char **argv,
@@ -173,7 +173,7 @@ const struct sl_cli_command sl_cli_revoke = {
             "                       local time such as '2026-12-24 18:00'.\n"
             "  --reason TEXT        A note to show in `starling policy`.\n" SL_AUTHORITY_HELP,
     .examples = "  starling revoke node3 --authority ca.key --reason stolen\n",
-    .refusal = sl_authority_refusal,
+    .refusal = sl_authority_describe_error,
     .options = options,
     .members = "any",
     .run = run_revoke,
@@ -187,7 +187,7 @@ const struct sl_cli_command sl_cli_unrevoke = {
     .help = "Options:\n"
             "  --reason TEXT        A note to show in `starling policy`.\n" SL_AUTHORITY_HELP,
     .examples = "  starling unrevoke node3 --authority ca.key\n",
-    .refusal = sl_authority_refusal,
+    .refusal = sl_authority_describe_error,
     .options = options,
     .members = "revoked",
     .run = run_unrevoke,

@@ -24,7 +24,7 @@ static void add_row(struct sl_cli_table *table, const json_t *b)
         sl_text_duration(detection, sizeof(detection), detection_us * 1000);
     sl_cli_table_add_field(table, b, "peer");
     sl_cli_table_add(table,
-                     sl_text_escape(sl_json_is(b, "state", "up") ? SL_TEXT_GREEN : SL_TEXT_RED),
+                     sl_text_ansi_color(sl_json_field_equals(b, "state", "up") ? SL_TEXT_GREEN : SL_TEXT_RED),
                      "%s", sl_json_text(b, "state"));
     sl_cli_table_add(table, NULL, "%s", age);
     sl_cli_table_add_field(table, b, "reason");
@@ -41,7 +41,7 @@ static int show_peers(struct sl_cli *cli)
     static const char *const headings[] = {"PEER", "STATE", "UPTIME",   "DIAG",   "DETECT TIME",
                                            "UPS",  "DOWNS", "PROVIDER", "CLIENT", NULL};
     json_auto_t *peers = NULL;
-    const int code = sl_cli_list(cli, "bfd", NULL, &peers);
+    const int code = sl_cli_request_list(cli, "bfd", NULL, &peers);
     if (code != SL_CLI_OK)
         return code;
     return cli->json ? sl_cli_print_list(cli, "peers", peers)

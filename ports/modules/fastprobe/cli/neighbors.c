@@ -17,7 +17,7 @@ static void add_row(struct sl_cli_table *table, const json_t *n)
     sl_cli_table_add_field(table, n, "name");
     sl_cli_table_add_field(table, n, "state");
     sl_cli_table_add(table, NULL, "%.1f ms", (double)sl_json_number(n, "interval_ns") / 1e6);
-    if (sl_json_has(n, "rtt_ns"))
+    if (sl_json_has_field(n, "rtt_ns"))
         sl_cli_table_add(table, NULL, "%.3f ms", (double)sl_json_number(n, "rtt_ns") / 1e6);
     else
         sl_cli_table_add(table, NULL, "-");
@@ -30,8 +30,8 @@ static int run_neighbors(struct sl_cli *cli, int argc, char **argv)
     static const char *const headings[] = {"NAME", "STATE", "INTERVAL", "RTT",
                                            "LOSS", "FLAPS", NULL};
     json_auto_t *neighbors = NULL;
-    sl_cli_no_arguments(cli, argc, argv);
-    const int code = sl_cli_list(cli, "neighbors", NULL, &neighbors);
+    sl_cli_expect_no_arguments(cli, argc, argv);
+    const int code = sl_cli_request_list(cli, "neighbors", NULL, &neighbors);
     if (code != SL_CLI_OK)
         return code;
     return cli->json ? sl_cli_print_list(cli, "neighbors", neighbors)

@@ -47,7 +47,7 @@ static void add_candidates(struct sl_cli_table *table, const json_t *names)
 static void add_row(struct sl_cli_table *table, const json_t *o)
 {
     const char *v4 = sl_json_text(o, "address4"), *v6 = sl_json_text(o, "address6");
-    const bool has_owner = sl_json_has(o, "owner");
+    const bool has_owner = sl_json_has_field(o, "owner");
     char age[32], left[32] = "-";
     sl_text_duration(age, sizeof(age), sl_json_number(o, "uptime_ns"));
     if (sl_json_number(o, "lease_remaining_ns") != 0)
@@ -55,7 +55,7 @@ static void add_row(struct sl_cli_table *table, const json_t *o)
     sl_cli_table_add_field(table, o, "group");
     sl_cli_table_add(table, NULL, "%s%s%s", v4, v4[0] && v6[0] ? " " : "",
                      v4[0] || v6[0] ? v6 : "-");
-    sl_cli_table_add(table, sl_text_escape(has_owner ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
+    sl_cli_table_add(table, sl_text_ansi_color(has_owner ? SL_TEXT_GREEN : SL_TEXT_RED), "%s",
                      has_owner ? sl_json_text(o, "owner") : "-");
     sl_cli_table_add(table, NULL, "%s", age);
     sl_cli_table_add(table, NULL, "%s", left);
@@ -71,7 +71,7 @@ static int show_groups(struct sl_cli *cli)
     static const char *const headings[] = {"GROUP", "ADDRESS",   "OWNER",      "UPTIME", "LEASE",
                                            "VOTES", "THIS NODE", "CANDIDATES", NULL};
     json_auto_t *groups = NULL;
-    const int code = sl_cli_list(cli, "vip", NULL, &groups);
+    const int code = sl_cli_request_list(cli, "vip", NULL, &groups);
     if (code != SL_CLI_OK)
         return code;
     return cli->json ? sl_cli_print_list(cli, "groups", groups)
@@ -83,8 +83,8 @@ static int show_groups(struct sl_cli *cli)
 static bool has_moved(const json_t *groups, const char *group, const char *to)
 {
     for (size_t i = 0; i < json_array_size(groups); i++) {
-        if (sl_json_is(json_array_get(groups, i), "group", group))
-            return sl_json_is(json_array_get(groups, i), "owner", to);
+        if (sl_json_field_equals(json_array_get(groups, i), "group", group))
+            return sl_json_field_equals(json_array_get(groups, i), "owner", to);
     }
     return false;
 }
@@ -94,7 +94,7 @@ static int await_move(struct sl_cli *cli, const char *group, const char *to)
     const uint64_t end_ns = sl_time_ns(CLOCK_MONOTONIC) + cli->timeout_ms * 1000000ull;
     for (;; poll(NULL, 0, POLL_INTERVAL_MS)) {
         json_auto_t *groups = NULL;
-        const int code = sl_cli_list(cli, "vip", NULL, &groups);
+        const int code = sl_cli_request_list(cli, "vip", NULL, &groups);
         if (code != SL_CLI_OK || has_moved(groups, group, to))
             return code;
         if (sl_time_ns(CLOCK_MONOTONIC) > end_ns)
@@ -109,7 +109,7 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
 {
     if (strlen(group) > SL_NAME_BYTES_MAX || strlen(to) > SL_NAME_BYTES_MAX)
         sl_cli_usage(cli, "group and member names are limited to %d bytes", SL_NAME_BYTES_MAX);
-    int code = sl_cli_ask(
+    int code = sl_cli_request(
         cli, "move-vip",
         json_pack("{s:o, s:o}", "group", sl_text_json(group), "to", sl_text_json(to)), NULL);
     if (code == SL_CLI_OK)
@@ -129,7 +129,7 @@ static int move_group(struct sl_cli *cli, const char *group, const char *to)
 static int remove_fence(const struct sl_cli *cli)
 {
     struct sl_process_name holder;
-    if (sl_address_lock_has_fence(&holder))
+    if (sl_address_lock_is_fence_held(&holder))
         return sl_cli_fail(cli, SL_CLI_REFUSED, "%s is using the fence; stop that node first",
                            holder.text);
     const int count = sl_fence_sweep(NULL, 0);

@@ -40,7 +40,7 @@ static void init_address_request(struct sl_netlink_request *request, uint16_t ty
                                     .ifa_prefixlen = a->prefix_bits,
                                     .ifa_flags = *is_v4 ? 0 : IFA_F_NODAD,
                                     .ifa_index = a->link};
-    struct nlmsghdr *m = sl_netlink_begin(request, type, flags, &fixed, sizeof(fixed));
+    struct nlmsghdr *m = sl_netlink_init_request(request, type, flags, &fixed, sizeof(fixed));
     mnl_attr_put(m, IFA_LOCAL, bytes, a->ip + 16 - bytes);
 }
 
@@ -57,7 +57,7 @@ static int assign_address(int netlink, const struct sl_link_address *a, uint16_t
                                            .ifa_valid = SL_ADDRESS_LIFETIME_S};
     mnl_attr_put(&request.header, IFA_CACHEINFO, sizeof(lifetime), &lifetime);
     mnl_attr_put_u8(&request.header, IFA_PROTO, OUR_PROTOCOL);
-    return sl_netlink_ask(netlink, &request, NULL, NULL);
+    return sl_netlink_transact(netlink, &request, NULL, NULL);
 }
 
 int sl_address_add(int netlink, const struct sl_link_address *a)
@@ -71,15 +71,15 @@ int sl_address_remove(int netlink, const struct sl_link_address *a)
     struct sl_netlink_request request;
     bool is_v4;
     init_address_request(&request, RTM_DELADDR, 0, a, &is_v4);
-    int error = sl_netlink_ask(netlink, &request, NULL, NULL);
+    int error = sl_netlink_transact(netlink, &request, NULL, NULL);
     return error == -EADDRNOTAVAIL || error == -ENODEV || error == -ENXIO ? 0 : error;
 }
 
-int sl_address_spare_others(int netlink, uint32_t link, bool enable)
+int sl_address_set_promote_secondaries(int netlink, uint32_t link, bool enable)
 {
     struct sl_netlink_request request;
     const struct ifinfomsg fixed = {.ifi_index = (int)link};
-    struct nlmsghdr *m = sl_netlink_begin(&request, RTM_SETLINK, 0, &fixed, sizeof(fixed));
+    struct nlmsghdr *m = sl_netlink_init_request(&request, RTM_SETLINK, 0, &fixed, sizeof(fixed));
     struct nlattr *families = mnl_attr_nest_start(m, IFLA_AF_SPEC);
     struct nlattr *v4 = mnl_attr_nest_start(m, AF_INET);
     struct nlattr *settings = mnl_attr_nest_start(m, IFLA_INET_CONF);
@@ -87,15 +87,15 @@ int sl_address_spare_others(int netlink, uint32_t link, bool enable)
     mnl_attr_nest_end(m, settings);
     mnl_attr_nest_end(m, v4);
     mnl_attr_nest_end(m, families);
-    return sl_netlink_ask(netlink, &request, NULL, NULL);
+    return sl_netlink_transact(netlink, &request, NULL, NULL);
 }
 
 static void parse_promote_secondaries(void *value, const struct nlmsghdr *message)
 {
     const struct nlattr *families =
-        sl_netlink_find(message, sizeof(struct ifinfomsg), IFLA_AF_SPEC);
+        sl_netlink_find_attr(message, sizeof(struct ifinfomsg), IFLA_AF_SPEC);
     uint32_t settings[IPV4_DEVCONF_PROMOTE_SECONDARIES] = {0}; /* numbered from 1 */
-    sl_netlink_get(sl_netlink_find_in(sl_netlink_find_in(families, AF_INET), IFLA_INET_CONF),
+    sl_netlink_copy_attr(sl_netlink_find_nested(sl_netlink_find_nested(families, AF_INET), IFLA_INET_CONF),
                    settings, sizeof(settings));
     *(bool *)value = settings[IPV4_DEVCONF_PROMOTE_SECONDARIES - 1] != 0;
 }
@@ -105,8 +105,8 @@ bool sl_address_promotes_secondaries(int netlink, uint32_t link)
     struct sl_netlink_request request;
     const struct ifinfomsg fixed = {.ifi_index = (int)link};
     bool is_enabled = true;
-    sl_netlink_begin(&request, RTM_GETLINK, 0, &fixed, sizeof(fixed));
-    (void)sl_netlink_ask(netlink, &request, parse_promote_secondaries, &is_enabled);
+    sl_netlink_init_request(&request, RTM_GETLINK, 0, &fixed, sizeof(fixed));
+    (void)sl_netlink_transact(netlink, &request, parse_promote_secondaries, &is_enabled);
     return is_enabled;
 }
 
@@ -118,7 +118,7 @@ struct kernel_address {
 
 static void get_attribute(const struct nlmsghdr *message, uint16_t type, void *out, size_t bytes)
 {
-    sl_netlink_get(sl_netlink_find(message, sizeof(struct ifaddrmsg), type), out, bytes);
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(struct ifaddrmsg), type), out, bytes);
 }
 
 static bool parse_address(const struct nlmsghdr *message, struct kernel_address *out)
@@ -182,7 +182,7 @@ static int dump_addresses(int netlink, struct search *s)
                       : sl_netlink_list_addresses(netlink, AF_INET6, collect_address, s, &s->count);
 }
 
-bool sl_address_may_be_behind(const struct nlmsghdr *message, const struct sl_link_address *ours)
+bool sl_address_is_foreign_secondary(const struct nlmsghdr *message, const struct sl_link_address *ours)
 {
     struct kernel_address other;
     return parse_address(message, &other) && other.is_secondary && !other.is_short_lived &&
@@ -190,13 +190,13 @@ bool sl_address_may_be_behind(const struct nlmsghdr *message, const struct sl_li
 }
 
 /* Each removal promotes the next address, which may be another VIP. */
-bool sl_address_make_way(int netlink, const struct sl_link_address *ours)
+bool sl_address_yield_primary(int netlink, const struct sl_link_address *ours)
 {
     uint32_t removed = 0;
     for (; removed < OURS_MAX; removed++) {
         struct search s = {.subnet = ours};
         if (dump_addresses(netlink, &s) != 0 || s.count == 0 ||
-            sl_address_spare_others(netlink, ours->link, true) != 0 ||
+            sl_address_set_promote_secondaries(netlink, ours->link, true) != 0 ||
             sl_address_remove(netlink, &s.found[0]) != 0)
             break;
     }
@@ -222,7 +222,7 @@ int sl_address_remove_all(int netlink)
 
 /* ---- interfaces ---- */
 
-void sl_served_link_read(struct sl_served_link *l, int fd)
+void sl_vip_link_refresh(struct sl_vip_link *l, int fd)
 {
     struct ifreq request;
     memset(&request, 0, sizeof(request));
@@ -235,13 +235,13 @@ void sl_served_link_read(struct sl_served_link *l, int fd)
     memcpy(l->mac, request.ifr_hwaddr.sa_data, sizeof(l->mac));
 }
 
-int sl_served_link_open_announcer(void)
+int sl_vip_link_open_announce_socket(void)
 {
     int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0); /* receives nothing */
     return fd >= 0 ? fd : -errno;
 }
 
-static void send_frame(const struct sl_served_link *l, int fd, uint16_t protocol,
+static void send_frame(const struct sl_vip_link *l, int fd, uint16_t protocol,
                        const uint8_t mac[ETH_ALEN], const void *packet, size_t bytes)
 {
     struct sockaddr_ll to = {.sll_family = AF_PACKET,
@@ -252,7 +252,7 @@ static void send_frame(const struct sl_served_link *l, int fd, uint16_t protocol
     (void)sendto(fd, packet, bytes, 0, (const struct sockaddr *)&to, sizeof(to));
 }
 
-static void send_arp(const struct sl_served_link *l, int fd, const uint8_t from[4],
+static void send_arp(const struct sl_vip_link *l, int fd, const uint8_t from[4],
                      const uint8_t ip[4])
 {
     static const uint8_t broadcast[ETH_ALEN] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
@@ -265,7 +265,7 @@ static void send_arp(const struct sl_served_link *l, int fd, const uint8_t from[
 }
 
 /* Hosts drop a default router whose advertisement lacks the router flag (RFC 4861, 7.2.5). */
-static bool is_router(const struct sl_served_link *l)
+static bool is_router(const struct sl_vip_link *l)
 {
     char path[64], value = '0';
     snprintf(path, sizeof(path), "/proc/sys/net/ipv6/conf/%s/forwarding", l->name);
@@ -296,7 +296,7 @@ static uint16_t icmpv6_checksum(const struct advertisement *a)
 }
 
 /* Send a neighbor solicitation or advertisement (same layout) to the multicast address `to`. */
-static void send_nd_message(const struct sl_served_link *l, int fd, uint8_t type,
+static void send_nd_message(const struct sl_vip_link *l, int fd, uint8_t type,
                             const uint8_t from[16], const uint8_t to[16], const uint8_t ip[16])
 {
     const uint8_t to_mac[ETH_ALEN] = {0x33, 0x33, to[12], to[13], to[14], to[15]};
@@ -319,7 +319,7 @@ static void send_nd_message(const struct sl_served_link *l, int fd, uint8_t type
     send_frame(l, fd, ETH_P_IPV6, to_mac, &a, sizeof(a));
 }
 
-void sl_served_link_announce(const struct sl_served_link *l, int announcer, const uint8_t ip[16])
+void sl_vip_link_announce(const struct sl_vip_link *l, int announcer, const uint8_t ip[16])
 {
     static const uint8_t all_nodes[16] = {0xff, 0x02, [15] = 1};
     const struct sl_endpoint at = sl_endpoint_v6(ip, 0);
@@ -335,7 +335,7 @@ void sl_served_link_announce(const struct sl_served_link *l, int announcer, cons
  * For IPv6, use a link-local source. With the unspecified address, the reply would be multicast and
  * would redirect all hosts to the responder.
  */
-void sl_served_link_ask(const struct sl_served_link *l, int announcer, bool is_v6,
+void sl_vip_link_probe_duplicate(const struct sl_vip_link *l, int announcer, bool is_v6,
                         const uint8_t *ip)
 {
     static const uint8_t unspecified[4] = {0}; /* RFC 5227, 2.1.1 */

@@ -31,7 +31,7 @@ int sl_address_remove(int netlink, const struct sl_link_address *address);
  * Set promote_secondaries on the interface. Without it, deleting a subnet's primary IPv4 address
  * also deletes its secondaries, which may include the host's own. Return 0 or -errno.
  */
-int sl_address_spare_others(int netlink, uint32_t link, bool enable);
+int sl_address_set_promote_secondaries(int netlink, uint32_t link, bool enable);
 
 /** Return whether promote_secondaries is set on @p link; true if the query fails. */
 bool sl_address_promotes_secondaries(int netlink, uint32_t link);
@@ -40,14 +40,14 @@ bool sl_address_promotes_secondaries(int netlink, uint32_t link);
  * Return true if an RTM_NEWADDR message adds a foreign secondary address in the IPv4 subnet of
  * `ours`.
  */
-bool sl_address_may_be_behind(const struct nlmsghdr *message, const struct sl_link_address *ours);
+bool sl_address_is_foreign_secondary(const struct nlmsghdr *message, const struct sl_link_address *ours);
 
 /*
  * Outgoing connections use a subnet's primary IPv4 address, which should not be a VIP. Remove VIPs
  * while one is primary in the subnet of `ours`, and return true if the caller must add them back.
  * Dumps all of the host's addresses, and requires Linux 5.18.
  */
-bool sl_address_make_way(int netlink, const struct sl_link_address *ours);
+bool sl_address_yield_primary(int netlink, const struct sl_link_address *ours);
 
 /*
  * Find an interface on which another program has configured `ip`, as shown by a lifetime longer
@@ -64,7 +64,7 @@ int sl_address_remove_all(int netlink);
 /* ---- interfaces ---- */
 
 /* State of a kernel interface that carries VIPs. */
-struct sl_served_link {
+struct sl_vip_link {
     char name[16];
     uint32_t index; /* 0 if the interface does not exist */
     uint8_t mac[6];
@@ -73,20 +73,20 @@ struct sl_served_link {
 };
 
 /* Refresh the state of the interface link->name. `fd` can be any socket. */
-void sl_served_link_read(struct sl_served_link *link, int fd);
+void sl_vip_link_refresh(struct sl_vip_link *link, int fd);
 
 /* Opens a socket for announcements, which needs CAP_NET_RAW. Returns it, or -errno. */
-int sl_served_link_open_announcer(void);
+int sl_vip_link_open_announce_socket(void);
 
 /*
  * Send a gratuitous ARP request (RFC 5227, 3) or an unsolicited neighbor advertisement (RFC 4861,
  * 7.2.6). The fence applies to it like any other packet.
  */
-void sl_served_link_announce(const struct sl_served_link *link, int announcer,
+void sl_vip_link_announce(const struct sl_vip_link *link, int announcer,
                              const uint8_t ip[16]);
 
 /* Probe for another host that uses `ip` (4 or 16 bytes). Any reply is unicast to this interface. */
-void sl_served_link_ask(const struct sl_served_link *link, int announcer, bool is_v6,
+void sl_vip_link_probe_duplicate(const struct sl_vip_link *link, int announcer, bool is_v6,
                         const uint8_t *ip);
 
 __END_DECLS

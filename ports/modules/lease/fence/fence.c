@@ -24,7 +24,7 @@
 /* ---- programs ---- */
 
 /* BPF_TCX_INGRESS and BPF_TCX_EGRESS, which older headers lack. */
-static const uint32_t TCX_HOOKS[SL_FENCE_WAYS] = {46, 47};
+static const uint32_t TCX_HOOKS[SL_FENCE_DIRECTIONS] = {46, 47};
 
 /* The kernel refuses a request whose unused bytes are not zero. */
 static union bpf_attr *zero_attr(union bpf_attr *a)
@@ -141,7 +141,7 @@ int sl_fence_load(struct sl_fence *g, int deadlines)
 {
     g->addresses = create_address_map();
     int error = g->addresses < 0 ? g->addresses : 0;
-    for (int direction = 0; direction < SL_FENCE_WAYS && error == 0; direction++) {
+    for (int direction = 0; direction < SL_FENCE_DIRECTIONS && error == 0; direction++) {
         g->programs[direction] = load_program(g->addresses, deadlines, direction == SL_FENCE_OUT);
         error = g->programs[direction] < 0
                     ? g->programs[direction]
@@ -150,7 +150,7 @@ int sl_fence_load(struct sl_fence *g, int deadlines)
     return error;
 }
 
-int sl_fence_guard(const struct sl_fence *g, const uint8_t ip[16], uint32_t index)
+int sl_fence_add_address(const struct sl_fence *g, const uint8_t ip[16], uint32_t index)
 {
     union bpf_attr a;
     zero_attr(&a)->map_fd = (uint32_t)g->addresses;
@@ -160,7 +160,7 @@ int sl_fence_guard(const struct sl_fence *g, const uint8_t ip[16], uint32_t inde
 }
 
 /* Counts the programs on the interface's tcx hook (Linux 6.6), which run before all filters. */
-static uint32_t count_tcx_programs(uint32_t link, enum sl_fence_way direction)
+static uint32_t count_tcx_programs(uint32_t link, enum sl_fence_direction direction)
 {
     union bpf_attr a;
     zero_attr(&a)->query.target_fd = link;
@@ -189,7 +189,7 @@ struct fence_filter {
 struct filter_dump {
     int netlink;
     uint32_t link;
-    enum sl_fence_way direction;
+    enum sl_fence_direction direction;
     uint8_t used[PRIORITIES / 8];
     uint32_t foreign; /* priority of the first filter that is not a fence, or 0 */
     bool has_filters; /* of any owner, in any chain */
@@ -217,19 +217,19 @@ static void collect_filter(void *context, const struct nlmsghdr *message)
 {
     struct filter_dump *s = context;
     const struct tcmsg *t = mnl_nlmsg_get_payload(message);
-    const struct nlattr *options = sl_netlink_find(message, sizeof(*t), TCA_OPTIONS);
+    const struct nlattr *options = sl_netlink_find_attr(message, sizeof(*t), TCA_OPTIONS);
     uint32_t chain = 0;
     s->has_filters = true;
-    sl_netlink_get(sl_netlink_find(message, sizeof(*t), TCA_CHAIN), &chain, sizeof(chain));
+    sl_netlink_copy_attr(sl_netlink_find_attr(message, sizeof(*t), TCA_CHAIN), &chain, sizeof(chain));
     if (mnl_nlmsg_get_payload_len(message) < sizeof(*t) || chain != 0)
         return;
-    const bool is_bpf = attribute_equals(sl_netlink_find(message, sizeof(*t), TCA_KIND), "bpf");
+    const bool is_bpf = attribute_equals(sl_netlink_find_attr(message, sizeof(*t), TCA_KIND), "bpf");
     struct fence_filter one = {t->tcm_info >> 16, t->tcm_handle, 0, s->foreign == 0};
     s->used[one.priority / 8] |= (uint8_t)(1u << one.priority % 8);
     if (is_bpf && one.handle == 0) /* the header entry of a priority, not a filter */
         return;
-    if (is_bpf && attribute_equals(sl_netlink_find_in(options, TCA_BPF_NAME), SL_FENCE_NAME)) {
-        sl_netlink_get(sl_netlink_find_in(options, TCA_BPF_ID), &one.program_id,
+    if (is_bpf && attribute_equals(sl_netlink_find_nested(options, TCA_BPF_NAME), SL_FENCE_NAME)) {
+        sl_netlink_copy_attr(sl_netlink_find_nested(options, TCA_BPF_ID), &one.program_id,
                        sizeof(one.program_id));
         if (s->count < FENCES_MAX)
             s->fences[s->count++] = one;
@@ -243,10 +243,10 @@ static int dump_filters(struct filter_dump *s, int netlink, uint32_t link, int d
 {
     struct sl_netlink_request request;
     *s = (struct filter_dump){
-        .netlink = netlink, .link = link, .direction = (enum sl_fence_way)direction};
+        .netlink = netlink, .link = link, .direction = (enum sl_fence_direction)direction};
     const struct tcmsg all = make_tcmsg(s, 0, 0);
-    sl_netlink_begin(&request, RTM_GETTFILTER, NLM_F_DUMP, &all, sizeof(all));
-    return sl_netlink_ask(netlink, &request, collect_filter, s);
+    sl_netlink_init_request(&request, RTM_GETTFILTER, NLM_F_DUMP, &all, sizeof(all));
+    return sl_netlink_transact(netlink, &request, collect_filter, s);
 }
 
 static const struct fence_filter *find_fence(const struct filter_dump *s,
@@ -292,9 +292,9 @@ static int change_qdisc(int netlink, uint32_t link, uint16_t type, uint16_t flag
     const struct tcmsg hook = {.tcm_ifindex = (int)link,
                                .tcm_handle = TC_H_MAKE(TC_H_CLSACT, 0),
                                .tcm_parent = TC_H_CLSACT};
-    struct nlmsghdr *m = sl_netlink_begin(&request, type, flags, &hook, sizeof(hook));
+    struct nlmsghdr *m = sl_netlink_init_request(&request, type, flags, &hook, sizeof(hook));
     mnl_attr_put_strz(m, TCA_KIND, "clsact");
-    return sl_netlink_ask(netlink, &request, NULL, NULL);
+    return sl_netlink_transact(netlink, &request, NULL, NULL);
 }
 
 /*
@@ -314,7 +314,7 @@ bool sl_filter_create_qdisc(int netlink, uint32_t link)
 void sl_filter_remove_empty_qdisc(int netlink, uint32_t link)
 {
     struct filter_dump s;
-    for (int direction = 0; direction < SL_FENCE_WAYS; direction++) {
+    for (int direction = 0; direction < SL_FENCE_DIRECTIONS; direction++) {
         if (dump_filters(&s, netlink, link, direction) != 0 || s.has_filters)
             return;
     }
@@ -328,7 +328,7 @@ static int add_filter(const struct filter_dump *s, const struct sl_fence *fence,
         struct sl_netlink_request request;
         const struct tcmsg header =
             make_tcmsg(s, priority, FIRST_HANDLE + (fence->mark << MARK_AT) + i);
-        struct nlmsghdr *m = sl_netlink_begin(&request, RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_EXCL,
+        struct nlmsghdr *m = sl_netlink_init_request(&request, RTM_NEWTFILTER, NLM_F_CREATE | NLM_F_EXCL,
                                               &header, sizeof(header));
         mnl_attr_put_strz(m, TCA_KIND, "bpf");
         struct nlattr *options = mnl_attr_nest_start(m, TCA_OPTIONS);
@@ -336,7 +336,7 @@ static int add_filter(const struct filter_dump *s, const struct sl_fence *fence,
         mnl_attr_put_strz(m, TCA_BPF_NAME, SL_FENCE_NAME);
         mnl_attr_put_u32(m, TCA_BPF_FLAGS, TCA_BPF_FLAG_ACT_DIRECT);
         mnl_attr_nest_end(m, options);
-        error = sl_netlink_ask(s->netlink, &request, NULL, NULL);
+        error = sl_netlink_transact(s->netlink, &request, NULL, NULL);
     }
     return error;
 }
@@ -350,9 +350,9 @@ static int remove_other_fences(const struct filter_dump *s, const struct fence_f
         const struct tcmsg header = make_tcmsg(s, s->fences[i].priority, s->fences[i].handle);
         if (&s->fences[i] == kept)
             continue;
-        struct nlmsghdr *m = sl_netlink_begin(&request, RTM_DELTFILTER, 0, &header, sizeof(header));
+        struct nlmsghdr *m = sl_netlink_init_request(&request, RTM_DELTFILTER, 0, &header, sizeof(header));
         mnl_attr_put_strz(m, TCA_KIND, "bpf");
-        error = sl_netlink_ask(s->netlink, &request, NULL, NULL);
+        error = sl_netlink_transact(s->netlink, &request, NULL, NULL);
     }
     return error;
 }
@@ -373,7 +373,7 @@ int sl_filter_attach(int netlink, uint32_t link, const struct sl_fence *fence)
 {
     struct filter_dump s;
     int error = 0;
-    for (int direction = 0; direction < SL_FENCE_WAYS && error == 0; direction++) {
+    for (int direction = 0; direction < SL_FENCE_DIRECTIONS && error == 0; direction++) {
         error = dump_filters(&s, netlink, link, direction);
         if (error == 0)
             error = attach_direction(&s, fence);
@@ -386,7 +386,7 @@ static int filter_detach(int netlink, uint32_t link)
 {
     struct filter_dump s;
     int count = 0;
-    for (int direction = 0; direction < SL_FENCE_WAYS; direction++) {
+    for (int direction = 0; direction < SL_FENCE_DIRECTIONS; direction++) {
         int error = dump_filters(&s, netlink, link, direction);
         if (error == 0)
             error = remove_other_fences(&s, NULL);
@@ -397,15 +397,15 @@ static int filter_detach(int netlink, uint32_t link)
     return count;
 }
 
-struct sl_filter_place sl_filter_find(int netlink, uint32_t link, const struct sl_fence *fence)
+struct sl_filter_position sl_filter_find(int netlink, uint32_t link, const struct sl_fence *fence)
 {
-    struct sl_filter_place position = {.state = SL_FILTER_FIRST};
+    struct sl_filter_position position = {.state = SL_FILTER_FIRST};
     struct filter_dump s;
-    for (int direction = 0; direction < SL_FENCE_WAYS; direction++) {
+    for (int direction = 0; direction < SL_FENCE_DIRECTIONS; direction++) {
         const struct fence_filter *own =
             dump_filters(&s, netlink, link, direction) == 0 ? find_fence(&s, fence) : NULL;
         if (own == NULL)
-            return (struct sl_filter_place){.state = SL_FILTER_MISSING};
+            return (struct sl_filter_position){.state = SL_FILTER_MISSING};
         if (!own->is_first || count_tcx_programs(link, s.direction) > 0)
             position.state = SL_FILTER_BEHIND;
         position.mark = own->handle >> MARK_AT & SL_FENCE_MARKS;
@@ -448,7 +448,7 @@ bool sl_fence_has_mark(uint32_t mark)
     const int netlink = all != NULL ? sl_netlink_open(0) : -1;
     bool has = false;
     for (const struct if_nameindex *one = all; netlink >= 0 && one->if_index != 0; one++) {
-        const struct sl_filter_place position = sl_filter_find(netlink, one->if_index, NULL);
+        const struct sl_filter_position position = sl_filter_find(netlink, one->if_index, NULL);
         has |= position.state != SL_FILTER_MISSING && position.mark == mark;
     }
     if (netlink >= 0)

@@ -25,13 +25,13 @@ __BEGIN_DECLS
 #define SL_FENCE_AHEAD_NS  (1ull << 32) /* a deadline this far in the future counts as expired */
 #define SL_FENCE_MARKS     0xfffffu     /* mask of valid mark bits */
 
-enum sl_fence_way { SL_FENCE_IN, SL_FENCE_OUT, SL_FENCE_WAYS };
+enum sl_fence_direction { SL_FENCE_IN, SL_FENCE_OUT, SL_FENCE_DIRECTIONS };
 
 struct sl_fence {
     uint32_t mark; /* identifies the node that installed the fence; set by the caller */
     int addresses; /* a map from an address to the index of its deadline */
-    int programs[SL_FENCE_WAYS];
-    uint32_t program_ids[SL_FENCE_WAYS];
+    int programs[SL_FENCE_DIRECTIONS];
+    uint32_t program_ids[SL_FENCE_DIRECTIONS];
 };
 
 /*
@@ -46,7 +46,7 @@ int sl_fence_create_deadlines(void);
 int sl_fence_load(struct sl_fence *fence, int deadlines);
 
 /* Bind an address to the deadline at `index`. Return 0 or -errno. */
-int sl_fence_guard(const struct sl_fence *fence, const uint8_t ip[16], uint32_t index);
+int sl_fence_add_address(const struct sl_fence *fence, const uint8_t ip[16], uint32_t index);
 
 /* ---- filters ---- */
 
@@ -56,7 +56,7 @@ enum sl_filter_state {
     SL_FILTER_FIRST,
 };
 
-struct sl_filter_place {
+struct sl_filter_position {
     enum sl_filter_state state; /* the worse of ingress and egress */
     uint32_t priority;          /* of the ingress filter */
     uint32_t mark;              /* as in struct sl_fence */
@@ -66,7 +66,7 @@ struct sl_filter_place {
  * Find `fence`, or any fence if it is NULL, on the interface with index `link`. Requires no
  * privileges.
  */
-struct sl_filter_place sl_filter_find(int netlink, uint32_t link, const struct sl_fence *fence);
+struct sl_filter_position sl_filter_find(int netlink, uint32_t link, const struct sl_fence *fence);
 
 /*
  * Attach the fence ahead of other filters if possible. Older fences are removed afterward, so the
@@ -80,7 +80,7 @@ bool sl_filter_create_qdisc(int netlink, uint32_t link);
 /** Remove the clsact qdisc from @p link, unless it has a filter. */
 void sl_filter_remove_empty_qdisc(int netlink, uint32_t link);
 
-/* ---- Cleanup after a stopped node; check sl_address_lock_has_fence() first ---- */
+/* ---- Cleanup after a stopped node; check sl_address_lock_is_fence_held() first ---- */
 
 /* Whether an interface has a fence with this mark (struct sl_fence). */
 bool sl_fence_has_mark(uint32_t mark);

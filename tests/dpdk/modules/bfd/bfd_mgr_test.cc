@@ -38,7 +38,7 @@ class BfdMgr : public testing::Test
         ports = std::make_unique<CrossedPorts>(pool.get(), 1);
         node = std::make_unique<TestNode>("keeper", ports->port[0], pool.get(), 1);
         EXPECT_EQ(sl_bfd_mgr_start(&mgr, &node->runtime), 0);
-        EXPECT_EQ(sl_bfd_mgr_serve(&mgr, nullptr), 0);
+        EXPECT_EQ(sl_bfd_mgr_serve_bfdd(&mgr, nullptr), 0);
     }
 
     ~BfdMgr() override
@@ -74,7 +74,7 @@ class BfdMgr : public testing::Test
     {
         auto *view = const_cast<sl_view *>(sl_engine_view(node->runtime.loop.engine));
         uint32_t slot = sl_view_find(view, host, nullptr);
-        sl_view_raise(view, slot, sl_word(1700000000, 1, status));
+        sl_view_advance_word(view, slot, sl_word(1700000000, 1, status));
     }
 
     /* The session with that neighbor, as clients see it. */
@@ -161,7 +161,7 @@ TEST_F(BfdMgr, WithdrawnAddressGoesDownAfterDelay)
     add_member(3, SL_ALIVE);
     EXPECT_TRUE(session(9).has_no_member);
     sl_bfd_gossip &gossip = mgr.providers.gossip;
-    sl_bfd_follow &follow = gossip.all[gossip.order[0]];
+    sl_bfd_gossip_session &follow = gossip.all[gossip.order[0]];
     follow.member_id = 3;
     follow.claimed_ns = sl_clock_now(&node->runtime.clock);
     gossip.search_ns = 0;
@@ -189,7 +189,7 @@ TEST_F(BfdMgr, GossipAddressTakesPrecedenceOverTag)
     EXPECT_EQ(session(9).state, SL_BFD_DOWN) << "a claim does not bring a dead neighbor to life";
     EXPECT_EQ(event(), "");
     auto *view = const_cast<sl_view *>(sl_engine_view(engine));
-    sl_view_remove(view, sl_view_find(view, 9, nullptr), sl_word(1700000000, 1, SL_LEFT));
+    sl_view_mark_removed(view, sl_view_find(view, 9, nullptr), sl_word(1700000000, 1, SL_LEFT));
     mgr.providers.gossip.search_ns = 0;
     EXPECT_EQ(session(9).state, SL_BFD_UP) << "an operator removed the dead one";
     EXPECT_EQ(event(), "bfd-up keeper 9 ");

@@ -11,7 +11,7 @@ namespace
 {
 constexpr uint64_t MS = 1000000;
 constexpr uint32_t SESSIONS = 4;
-constexpr uint64_t UNWANTED_MS = SL_BFD_UNWANTED_NS / MS + 2; /* until the other side is notified */
+constexpr uint64_t UNWANTED_MS = SL_BFD_LINGER_NS / MS + 2; /* until the other side is notified */
 
 /* A node at 10.0.0.HOST. */
 class Side
@@ -46,7 +46,7 @@ class Side
     {
         unsigned n = sl_receiver_poll(&worker->receiver, now);
         node.runtime.loop.rx_is_behind = n == SL_BURST;
-        sl_engine_loop_turn(&node.runtime.loop, now);
+        sl_engine_loop_poll(&node.runtime.loop, now);
         sl_transmitter_flush(&worker->transmitter);
     }
 
@@ -340,8 +340,8 @@ TEST_F(BfdSpeaker, FloodDoesNotDelayDetection)
     memcpy(greeting.path.remote, sl_endpoint_v4(neighbor, 0).ip, 16);
     for (int i = 0; i < 170; i++) {
         for (int j = 0; j < 5000; j++) {
-            sl_handoff_give_bfd(handoff, &stranger, &counters);
-            sl_handoff_give_bfd(handoff, &greeting, &counters);
+            sl_handoff_enqueue_bfd(handoff, &stranger, &counters);
+            sl_handoff_enqueue_bfd(handoff, &greeting, &counters);
         }
         run(1, false);
     }
@@ -370,7 +370,7 @@ TEST_F(BfdSpeaker, ConstantRxBacklogDelaysDetectionOnlyBriefly)
         run(1);
     uint64_t end = now + 150 * MS + 2 * SL_BFD_LATE_NS;
     for (; now < end; now += MS / 4)
-        sl_bfd_speaker_turn(speaker, true, now);
+        sl_bfd_speaker_poll(speaker, true, now);
     EXPECT_EQ(status->state, SL_BFD_DOWN);
 }
 
@@ -380,9 +380,9 @@ TEST_F(BfdSpeaker, RxBacklogPostponesTimers)
     establish();
     sl_bfd_speaker *speaker = &a.node.runtime.bfd;
     uint64_t due = sl_bfd_speaker_deadline(speaker);
-    EXPECT_FALSE(sl_bfd_speaker_turn(speaker, true, due));
+    EXPECT_FALSE(sl_bfd_speaker_poll(speaker, true, due));
     EXPECT_EQ(sl_bfd_speaker_deadline(speaker), due);
-    EXPECT_TRUE(sl_bfd_speaker_turn(speaker, true, due + SL_BFD_LATE_NS + 1));
+    EXPECT_TRUE(sl_bfd_speaker_poll(speaker, true, due + SL_BFD_LATE_NS + 1));
     EXPECT_GT(sl_bfd_speaker_deadline(speaker), due);
 }
 } // namespace

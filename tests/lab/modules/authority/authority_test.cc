@@ -237,7 +237,7 @@ TEST_F(Policies, RevocationSurvivesAuthorityKeyRotation)
     auto restart_each = [&](const std::string &accepted, const std::string &signer) {
         for (const auto &node : cluster) {
             node->process().signal(SIGTERM);
-            node->expect_clean_end();
+            node->expect_clean_exit();
             start(*node, accepted, signer);
             EXPECT_TRUE(
                 await(node->name + " has joined", [&] { return node->phase() == "member"; }));
@@ -312,7 +312,7 @@ TEST_F(Policies, SurviveClusterRestartWithoutStore)
     }));
     for (size_t i : {0, 1}) {
         cluster[i]->process().signal(SIGTERM);
-        cluster[i]->expect_clean_end();
+        cluster[i]->expect_clean_exit();
     }
     std::filesystem::remove(path);
     for (const auto &node : cluster)

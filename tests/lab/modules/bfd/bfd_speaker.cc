@@ -96,7 +96,7 @@ BfdSpeaker::BfdSpeaker(const std::string &space) : memory(nullptr, std::free)
         self->down_count += state == SL_BFD_UP && status->state != SL_BFD_UP;
         state = status->state;
         self->changed.push_back(status->discriminator);
-        sl_wake_call(&self->loop.wake);
+        sl_wake_signal(&self->loop.wake);
     };
     sl_arena arena = sl_arena_dry();
     sl_bfd_sessions_create(&arena, SESSIONS, &host, {0, 0});
@@ -197,9 +197,9 @@ void BfdSpeaker::run()
             std::lock_guard<std::mutex> guard(mutex);
             if (is_over)
                 return;
-            sl_loop_turn(&loop, 0);
+            sl_loop_run_once(&loop, 0);
             if (sl_bfd_deadline_ns(table) <= now())
-                sl_bfd_fire(table, now());
+                sl_bfd_run_timers(table, now());
         }
         usleep(500); /* as a core that sleeps when it has nothing to do */
     }

@@ -20,7 +20,7 @@ class HealthChecks : public LabTest
         build(2);
         for (int number : {1, 2})
             cluster.push_back(std::make_unique<Node>(net(), number, "udp"));
-        cluster[0]->start(SLOW_TRIES);
+        cluster[0]->start(SLOW_PROBES);
         base_config = run({"cat", node().config});
         file = run_dir() + "/service";
     }
@@ -40,7 +40,7 @@ class HealthChecks : public LabTest
     void start(const std::string &checks, const Process::Command &wrapper = {})
     {
         std::ofstream(node().config) << base_config << checks;
-        node().start(SLOW_TRIES, wrapper);
+        node().start(SLOW_PROBES, wrapper);
     }
     std::string reload(const std::string &checks)
     {
@@ -112,7 +112,7 @@ TEST_F(HealthChecks, NodeWithStalePidFileIsNeverUpEvenAcrossRestart)
     /* A restart within the same second keeps the generation, and refutes instead. */
     const Incarnation before = cluster[0]->incarnation_of("n2");
     node().crash();
-    node().start(SLOW_TRIES);
+    node().start(SLOW_PROBES);
     EXPECT_TRUE(await("n2 is back", [&] { return cluster[0]->incarnation_of("n2") > before; }));
     EXPECT_TRUE(shows("newer than the file"));
     EXPECT_FALSE(cluster[0]->reported("up", "n2"));

@@ -184,7 +184,7 @@ TEST_F(Owners, OwnerHandsOverOnBlockerAndOnShutdown)
     EXPECT_NE(filters(2).find("starling_fence"), std::string::npos);
 
     cluster[0]->process().signal(SIGTERM);
-    cluster[0]->expect_clean_end();
+    cluster[0]->expect_clean_exit();
     EXPECT_TRUE(serves(2));
     EXPECT_FALSE(has_address(1));
     EXPECT_EQ(filters(1), "");
@@ -210,7 +210,7 @@ TEST_F(Owners, CandidateRaisesAlarmsUntilBlockersClear)
         EXPECT_TRUE(node.await_alarm_cleared(alarm));
     EXPECT_TRUE(serves(1));
     cluster[0]->process().signal(SIGTERM);
-    cluster[0]->expect_clean_end();
+    cluster[0]->expect_clean_exit();
     net().bash("rm -r \"$RUN/n1.state\"");
 }
 
@@ -517,7 +517,7 @@ TEST_F(Owners, ShutdownWaitsForReleaseHook)
     EXPECT_TRUE(
         await("n1 has left, and still runs", [&] { return cluster[0]->phase() == "left"; }));
     net().bash("touch " + hook + ".go");
-    cluster[0]->expect_clean_end();
+    cluster[0]->expect_clean_exit();
     EXPECT_TRUE(std::filesystem::exists(hook + ".done"));
     net().bash("rm " + hook + "*");
 }

@@ -150,7 +150,7 @@ TEST_F(Accusers, UncertifiedNewMembersDoNotCountYet)
 
 TEST_F(Accusers, SilentZoneDoesNotLowerThreshold)
 {
-    sl_zone_mark_silent(e, sl_zones_of(&e->zones, sl_view_find(e->view, id_of(6), nullptr)));
+    sl_zone_mark_silent(e, sl_zones_get_index(&e->zones, sl_view_find(e->view, id_of(6), nullptr)));
     for (uint32_t accuser = 1; accuser <= 4; accuser++) {
         ASSERT_NE(status_of(6), SL_DEAD) << accuser;
         receive_verified(dead_by(6, accuser));

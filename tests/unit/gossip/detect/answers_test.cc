@@ -24,7 +24,7 @@ class ReplyAuth : public SignedCluster
         input.header.lane = lane;
         input.header.probe = probe;
         input.used_group_key = is_by_group;
-        return sl_answers_count(engine(), slot_of(name), &input);
+        return sl_reply_auth_accept(engine(), slot_of(name), &input);
     }
 
     sl_engine *engine()
@@ -52,10 +52,10 @@ TEST_F(ReplyAuth, GroupKeyAcksPreventSuspicionForOneMinute)
 TEST_F(ReplyAuth, GroupKeyAckIsRejectedAfterPairwiseAck)
 {
     form(cluster, 3);
-    EXPECT_EQ(sl_answers_way(engine(), slot_of("n2")), SL_PROBE_EITHER);
+    EXPECT_EQ(sl_reply_auth_key_flag(engine(), slot_of("n2")), SL_PROBE_HAS_PAIR_KEY);
     EXPECT_TRUE(accepts_ack("n2", true));
     EXPECT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR));
-    EXPECT_EQ(sl_answers_way(engine(), slot_of("n2")), 0u);
+    EXPECT_EQ(sl_reply_auth_key_flag(engine(), slot_of("n2")), 0u);
     EXPECT_FALSE(accepts_ack("n2", true));
     EXPECT_TRUE(accepts_ack("n3", true)) << "another member";
     EXPECT_EQ(drops(1, SL_DROP_PAIR_KEY_REQUIRED), 1u);
@@ -64,9 +64,9 @@ TEST_F(ReplyAuth, GroupKeyAckIsRejectedAfterPairwiseAck)
 TEST_F(ReplyAuth, AckWithEitherFlagIsAcceptedForOneMinute)
 {
     form(cluster, 3);
-    EXPECT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR, SL_PROBE_EITHER));
+    EXPECT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR, SL_PROBE_HAS_PAIR_KEY));
     cluster.run(61 * kS);
-    EXPECT_FALSE(accepts_ack("n2", false, SL_LANE_PAIR, SL_PROBE_EITHER));
+    EXPECT_FALSE(accepts_ack("n2", false, SL_LANE_PAIR, SL_PROBE_HAS_PAIR_KEY));
     EXPECT_TRUE(accepts_ack("n2", false, SL_LANE_PAIR));
 }
 
@@ -85,7 +85,7 @@ TEST_F(ReplyAuth, GroupKeyAckIsRejectedForOlderMemberReportedDead)
         other.gossip(cluster.node(1), {other.accusation(name, dead, "n9")});
     }
     EXPECT_FALSE(accepts_ack("n2", true));
-    EXPECT_EQ(sl_answers_way(engine(), slot_of("n2")), 0u);
+    EXPECT_EQ(sl_reply_auth_key_flag(engine(), slot_of("n2")), 0u);
     EXPECT_TRUE(accepts_ack("n3", true)) << "it may still be joining";
     cluster.run(2 * kS);
     EXPECT_TRUE(accepts_ack("n2", true)) << "it has refuted";
@@ -99,11 +99,11 @@ TEST_F(ReplyAuth, GroupKeyAckIsAcceptedFromUnknownNode)
     input.header.type = SL_FRAME_ACK;
     input.header.sender_id = id_of("stranger");
     input.header.lane = SL_LANE_PAIR;
-    EXPECT_EQ(sl_answers_way(engine(), SL_SLOT_NONE), 0u);
+    EXPECT_EQ(sl_reply_auth_key_flag(engine(), SL_SLOT_NONE), 0u);
     EXPECT_TRUE(accepts_ack("stranger", true));
-    EXPECT_TRUE(sl_answers_count(engine(), slot_of("n2"), &input));
+    EXPECT_TRUE(sl_reply_auth_accept(engine(), slot_of("n2"), &input));
     input.header.sender_id = id_of("n2");
-    EXPECT_TRUE(sl_answers_count(engine(), SL_SLOT_NONE, &input));
+    EXPECT_TRUE(sl_reply_auth_accept(engine(), SL_SLOT_NONE, &input));
 }
 
 TEST_F(ReplyAuth, RestartRenewsGracePeriod)
@@ -144,7 +144,7 @@ struct PairSecrets {
         const uintptr_t at = ((uintptr_t)memory.data() + 63) & ~(uintptr_t)63;
         sl_arena arena = {(uint8_t *)at, memory.size() - 64, 0};
         EXPECT_TRUE(sl_pairs_create(&pairs, &arena, sl_engine_self_id(node.engine), 100));
-        pairing = {&pairs,    sl_engine_view(node.engine), sl_ed25519_agree,
+        pairing = {&pairs,    sl_engine_view(node.engine), sl_ed25519_key_exchange,
                    &keys.key, keys.credentials.key,        0,
                    0};
     }
@@ -164,7 +164,7 @@ TEST_F(ReplyAuth, EachPairDerivesDistinctSharedSecret)
     EXPECT_TRUE(one.secret(id_of("n2")).empty());
     for (PairSecrets *m : {&one, &two, &three}) {
         for (uint32_t i = 0; i < engine()->config.max_members; i++)
-            sl_pairing_work(&m->pairing, true);
+            sl_pairing_derive_next(&m->pairing, true);
     }
     const auto first = one.secret(id_of("n2"));
     EXPECT_EQ(first.size(), (size_t)SL_SECRET_BYTES);
@@ -179,11 +179,11 @@ TEST_F(ReplyAuth, RequestedSecretIsDerivedFirstAndOnce)
     form(cluster, 3);
     PairSecrets one(cluster.node(1), keys_of(1));
     EXPECT_TRUE(one.secret(id_of("invented")).empty());
-    EXPECT_FALSE(sl_pairing_work(&one.pairing, false)) << "an id without a claim";
+    EXPECT_FALSE(sl_pairing_derive_next(&one.pairing, false)) << "an id without a claim";
     EXPECT_TRUE(one.secret(id_of("n3")).empty());
-    EXPECT_TRUE(sl_pairing_work(&one.pairing, false));
+    EXPECT_TRUE(sl_pairing_derive_next(&one.pairing, false));
     EXPECT_FALSE(one.secret(id_of("n3")).empty());
-    EXPECT_FALSE(sl_pairing_work(&one.pairing, false));
+    EXPECT_FALSE(sl_pairing_derive_next(&one.pairing, false));
 }
 
 } // namespace

@@ -48,7 +48,7 @@ class Forgeries : public SignedCluster
         r.tail = tail;
         record.resize(sl_state_record_write(record.data(), 200, type, &r));
         record = sign(record, 3);
-        sl_owned_merge(engine(to), record.data(), (uint32_t)record.size(), {true, false});
+        sl_items_merge(engine(to), record.data(), (uint32_t)record.size(), {true, false});
     }
 
     void deliver(const sl_state_record &r, uint8_t type = SL_RECORD_STATE)
@@ -111,11 +111,11 @@ TEST_F(Forgeries, EventWithMissingOrExcessiveTtlIsRejected)
     sl_state_record event = item(item_id("n3", "twelve bytes"), 0, "twelve bytes");
     event.text = "twelve bytes\1e";
     event.value_bytes = 2;
-    const sl_store &events = sl_owned_of(engine(1), SL_STORE_EVENTS)->store;
+    const sl_store &events = sl_items_get_store(engine(1), SL_STORE_EVENTS)->store;
     deliver(item(id_of("n3"), 0), SL_RECORD_EVENT);
     deliver(event, SL_RECORD_EVENT);
     event.has_ttl = true;
-    event.left_ms = SL_USER_EVENT_KEPT_NS / kMs + 1;
+    event.left_ms = SL_USER_EVENT_RETENTION_NS / kMs + 1;
     deliver(event, SL_RECORD_EVENT);
     EXPECT_EQ(events.totals.item_count, 0u);
     event.left_ms--;
@@ -207,7 +207,7 @@ TEST_F(Forgeries, AlreadyRefutedDeathTriggersOneProbe)
 TEST_F(Forgeries, FarFutureDeathOnlyTriggersProbe)
 {
     Puppet carrier(cluster, 9, "n9");
-    const uint64_t ahead = sl_word_with_status(sl_self_word_answered(engine(1)), SL_DEAD);
+    const uint64_t ahead = sl_word_with_status(sl_self_max_refutable_word(engine(1)), SL_DEAD);
     cluster.kill(2);
     const uint64_t probes = cluster.node(1).stats().probes;
     carrier.gossip(cluster.node(1), {accusation("n2", ahead)});
@@ -223,10 +223,10 @@ TEST_F(Forgeries, PairwiseAckCountsAfterForgedAck)
     late.header.sender_id = id_of("n2");
     late.body.probe = {id_of("n2"), id_of("n1"), cluster.node(2).word()};
     cluster.node(1).step(&late);
-    EXPECT_EQ(sl_answers_way(engine(1), slot), SL_PROBE_EITHER);
+    EXPECT_EQ(sl_reply_auth_key_flag(engine(1), slot), SL_PROBE_HAS_PAIR_KEY);
     late.header.lane = SL_LANE_PAIR;
     cluster.node(1).step(&late);
-    EXPECT_EQ(sl_answers_way(engine(1), slot), 0u);
+    EXPECT_EQ(sl_reply_auth_key_flag(engine(1), slot), 0u);
 }
 
 } // namespace

@@ -7,7 +7,7 @@ namespace
 bool IsIndirect(Cluster &cluster, int from, const std::string &to)
 {
     ClusterNode &node = cluster.node(from);
-    return sl_indirect_is_needed(node.engine, node.id_of(to));
+    return sl_indirect_is_only_path(node.engine, node.id_of(to));
 }
 } // namespace
 
@@ -83,7 +83,7 @@ TEST_F(IndirectProbes, UnvalidatedMemberIsProbedAgainOnceItsBucketHasRefilled)
     for (int second = 0; second <= 4; second++) { // retries back off: 0, 1, 2 and 4 s
         EXPECT_EQ(FirstPingNumber(), 0u);
         node().step(nullptr);
-        sl_indirect_turn(&engine());
+        sl_indirect_reprobe(&engine());
         node().step(nullptr);
         cluster.run(kS);
     }
@@ -94,7 +94,7 @@ TEST_F(IndirectProbes, OneProbeWithManyTriesDoesNotMarkMember)
 {
     Start();
     ProbeDirectly();
-    sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 5, 0);
+    sl_round_trip_update_loss(sl_probe_round_trip(&engine(), SlotOf("m")), 5, 0);
     ProbeByHelper();
     EXPECT_GT(m.received.size(), 3u);
     EXPECT_FALSE(IsIndirect(cluster, 1, "m"));
@@ -107,13 +107,13 @@ TEST_F(IndirectProbes, RetestsAreRateLimited)
     ProbeByHelper();
     m.received.clear();
     helpers[0].received.clear();
-    sl_indirect_turn(&engine());
+    sl_indirect_reprobe(&engine());
     node().step(nullptr); // the cluster learns the probe's deadline
     ASSERT_TRUE(cluster.run_until([&] { return PingReqCount(helpers[0]) == 1; }, kS));
     helpers[0].probe_frame(node(), SL_FRAME_ACK, FirstPingNumber(), Body());
     ASSERT_TRUE(IsIndirect(cluster, 1, "m"));
     const uint64_t probes = node().stats().probes;
-    sl_indirect_turn(&engine());
+    sl_indirect_reprobe(&engine());
     EXPECT_EQ(node().stats().probes, probes);
 }
 
@@ -125,7 +125,7 @@ TEST_F(IndirectProbes, RetestUsesOnePingAndNoHelpers)
     ProbeByHelper();
     m.received.clear();
     helpers[0].received.clear();
-    sl_indirect_turn(&engine());
+    sl_indirect_reprobe(&engine());
     node().step(nullptr);
     cluster.run(2 * kS);
     EXPECT_EQ(m.received.size(), 1u);

@@ -25,7 +25,7 @@ class FutureWord : public SignedCluster, public ::testing::WithParamInterface<bo
         const uint64_t start_ns = cluster.now();
         for (int i = 0; i < 100; i++) {
             uint64_t elapsed_s = (cluster.now() - start_ns) / kS;
-            uint64_t word = sl_word_with_status(sl_word_most(cluster.wall_s + elapsed_s), status);
+            uint64_t word = sl_word_with_status(sl_word_max_acceptable(cluster.wall_s + elapsed_s), status);
             for (int receiver : receivers)
                 adversary.gossip(cluster.node(receiver),
                                  {adversary.accusation("n2", word - 4, "n5")});
@@ -38,7 +38,7 @@ class FutureWord : public SignedCluster, public ::testing::WithParamInterface<bo
 TEST_P(FutureWord, AccusationDoesNotKillMember)
 {
     for (sl_status status : {SL_SUSPECT, SL_DEAD, SL_LEFT})
-        accuse({1, 3, 4}, status, [&] { ASSERT_TRUE(all_say(cluster, "n2", SL_ALIVE)) << status; });
+        accuse({1, 3, 4}, status, [&] { ASSERT_TRUE(all_peers_see(cluster, "n2", SL_ALIVE)) << status; });
 }
 
 TEST_P(FutureWord, MemberWordStaysAcceptableToPeers)
@@ -55,7 +55,7 @@ TEST_P(FutureWord, MemberNearMaximumCanStillRefute)
     if (GetParam())
         return; // signing prevents forged claims
     Puppet adversary(cluster, 9, "liar");
-    const uint64_t claimed = sl_word_most(cluster.wall_s - 10) & ~3ull;
+    const uint64_t claimed = sl_word_max_acceptable(cluster.wall_s - 10) & ~3ull;
     adversary.gossip(cluster.node(2), {adversary.alive("n2", claimed, 2)});
     const uint64_t risen = cluster.node(2).word();
     ASSERT_GT(risen, claimed);
@@ -71,7 +71,7 @@ TEST_P(FutureWord, WordInPingIsRefutedOnlyWithoutSigning)
     const uint64_t before = cluster.node(2).word();
     adversary.probe_frame(cluster.node(2), SL_FRAME_PING, 1,
                           {cluster.node(2).id_of("n2"), adversary.id_of("liar"),
-                           sl_word_most(cluster.wall_s) & ~3ull});
+                           sl_word_max_acceptable(cluster.wall_s) & ~3ull});
     EXPECT_EQ(cluster.node(2).word() > before, !GetParam());
     if (!GetParam())
         return;
@@ -90,7 +90,7 @@ TEST_P(FutureWord, DelaysRejoinByLessThanFiveSeconds)
         Puppet adversary(cluster, 9, "liar");
         for (int receiver : {1, 2, 3, 4})
             adversary.gossip(cluster.node(receiver),
-                             {adversary.alive("n2", sl_word_most(cluster.wall_s - 2) & ~3ull, 2)});
+                             {adversary.alive("n2", sl_word_max_acceptable(cluster.wall_s - 2) & ~3ull, 2)});
         const uint64_t start_ns = cluster.now();
         cluster.run(1 * kS);
         if (leaves)
@@ -98,10 +98,10 @@ TEST_P(FutureWord, DelaysRejoinByLessThanFiveSeconds)
         cluster.run(1 * kS);
         cluster.kill(2);
         ASSERT_TRUE(cluster.run_until(
-            [&] { return all_say(cluster, "n2", leaves ? SL_LEFT : SL_DEAD); }, 20 * kS));
+            [&] { return all_peers_see(cluster, "n2", leaves ? SL_LEFT : SL_DEAD); }, 20 * kS));
         cluster.wall_s += (cluster.now() - start_ns) / kS;
         cluster.start(2, {1});
-        EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n2", SL_ALIVE); }, 5 * kS))
+        EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n2", SL_ALIVE); }, 5 * kS))
             << (leaves ? "after it left" : "after a crash");
     }
 }

@@ -201,7 +201,7 @@ TEST_F(UnconfirmedDeath, IsPostponedByLocalStall)
 {
     Accuse(helpers[0], SL_DEAD);
     cluster.run(100 * kMs);
-    sl_engine_note_stall(&engine(), cluster.now(), SL_STALL_MISSED_POLLS, kS);
+    sl_engine_report_stall(&engine(), cluster.now(), SL_STALL_MISSED_POLLS, kS);
     node().step(nullptr);
     cluster.run(node().config.suspicion_min_ns - kMs);
     EXPECT_TRUE(Suspected()) << "the refutation may wait in a queue";

@@ -24,9 +24,9 @@ class MassFailure : public SingleEngine
     void set_failure_rate(uint32_t eighths)
     {
         for (int i = 0; i < 100; i++)
-            sl_health_note_probe(&e->health, i % 8 >= (int)eighths);
+            sl_health_record_probe(&e->health, i % 8 >= (int)eighths);
         for (uint32_t i = 0; i < eighths; i++)
-            sl_health_note_probe(&e->health, false);
+            sl_health_record_probe(&e->health, false);
     }
 
     uint32_t slot_of(uint32_t i)
@@ -44,7 +44,7 @@ class MassFailure : public SingleEngine
     {
         for (uint32_t i = 1; i <= count; i++) {
             for (uint32_t a = 0; a < accusers; a++)
-                sl_suspicion_heard(e, slot_of(i), sl_word_with_status(kWord, SL_SUSPECT),
+                sl_suspicion_handle_accusation(e, slot_of(i), sl_word_with_status(kWord, SL_SUSPECT),
                                    {id_of(kMembers - a), nullptr, true});
         }
     }
@@ -54,7 +54,7 @@ class MassFailure : public SingleEngine
     {
         uint32_t probed = 0, suspects = 0;
         for (uint32_t i = 0; i < periods; i++) {
-            sl_probe_period_fire(e);
+            sl_probe_run_period(e);
             for (sl_probe &p : e->detect->probes) {
                 if (p.purpose == SL_PROBE_FREE)
                     continue;
@@ -106,7 +106,7 @@ TEST_F(MassFailure, SkippedProbesCountAsUnanswered)
     suspect_all(kMembers, 2);
     set_failure_rate(4);
     for (int i = 0; i < 10; i++)
-        sl_probe_period_fire(e);
+        sl_probe_run_period(e);
     EXPECT_TRUE(sl_health_is_mass_failure(&e->health));
 }
 
@@ -117,7 +117,7 @@ TEST_F(MassFailure, GossipAvoidsSuspects)
         uint32_t suspects = 0;
         for (int i = 0; i < 1000; i++) {
             uint32_t slots[3];
-            ASSERT_EQ(sl_choice_gossip(e, slots, 3), 3u);
+            ASSERT_EQ(sl_select_gossip_peers(e, slots, 3), 3u);
             for (uint32_t slot : slots)
                 suspects += sl_view_slot_word(sl_engine_view(e), slot) != kWord;
         }
@@ -129,7 +129,7 @@ TEST_F(MassFailure, GossipAvoidsSuspects)
 TEST_F(MassFailure, RecentResponderIsChosenInProportionToFailureRate)
 {
     sl_endpoint there = address(7);
-    sl_responders_note(&e->responders, id_of(7), &there);
+    sl_responders_add(&e->responders, id_of(7), &there);
     set_failure_rate(6);
     uint32_t gossiped = 0, helps = 0, helps_itself = 0;
     for (int i = 0; i < 1000; i++) {
@@ -137,9 +137,9 @@ TEST_F(MassFailure, RecentResponderIsChosenInProportionToFailureRate)
         auto is_among = [&](uint32_t count) {
             return std::count(slots, slots + count, slot_of(7)) > 0;
         };
-        gossiped += is_among(sl_choice_gossip(e, slots, 3));
-        helps += is_among(sl_choice_helpers(e, slot_of(8), slots, 3));
-        helps_itself += is_among(sl_choice_helpers(e, slot_of(7), slots, 3));
+        gossiped += is_among(sl_select_gossip_peers(e, slots, 3));
+        helps += is_among(sl_select_helpers(e, slot_of(8), slots, 3));
+        helps_itself += is_among(sl_select_helpers(e, slot_of(7), slots, 3));
     }
     double silent = 1000.0 * e->health.silence / 65536;
     EXPECT_NEAR(gossiped, silent, 50);
@@ -206,7 +206,7 @@ TEST_F(MassFailure, DeathFromSyncOfLongTimeSuspectStartsFinalProbe)
     ASSERT_EQ(status_of(7), SL_SUSPECT);
     receive_death_by_sync(7);
     EXPECT_EQ(status_of(7), SL_SUSPECT);
-    EXPECT_TRUE(sl_probe_is_under_way(e, slot_of(7), SL_PROBE_FINAL));
+    EXPECT_TRUE(sl_probe_is_active(e, slot_of(7), SL_PROBE_FINAL));
 }
 
 } // namespace

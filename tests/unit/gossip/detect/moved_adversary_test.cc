@@ -39,10 +39,10 @@ class MovedAdversary : public testing::Test
 
     void ReplyFromVictimAddress()
     {
-        sl_engine_place addresses = {};
+        sl_engine_addresses addresses = {};
         addresses.v4 = Cluster::address_of(kVictim);
         ClusterNode &adversary = cluster.node(kAdversary);
-        ASSERT_EQ(sl_engine_move(adversary.engine, cluster.now(), &addresses, sizeof(addresses)),
+        ASSERT_EQ(sl_engine_set_addresses(adversary.engine, cluster.now(), &addresses, sizeof(addresses)),
                   0);
         adversary.step(nullptr);
         ASSERT_TRUE(cluster.run_until([&] { return !IsValidated(); }, kS));

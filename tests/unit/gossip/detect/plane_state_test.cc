@@ -14,12 +14,12 @@ class PlaneState : public Planes
     void RecordTimeouts(std::initializer_list<int> numbers)
     {
         for (int number : numbers)
-            sl_planes_missed(engine(), Slot(number), 1);
+            sl_planes_record_failure(engine(), Slot(number), 1);
     }
     void RecordReplies(std::initializer_list<int> numbers)
     {
         for (int number : numbers)
-            sl_planes_heard(engine(), Slot(number), 1);
+            sl_planes_record_reply(engine(), Slot(number), 1);
     }
     // Drops plane b traffic from these members to node 1.
     void DropRepliesFrom(int first, int last)
@@ -32,7 +32,7 @@ class PlaneState : public Planes
     void StartPathTests(std::initializer_list<int> numbers)
     {
         for (int number : numbers)
-            sl_path_tests_begin(engine(), Slot(number), 1, SL_TEST_DOUBT);
+            sl_path_tests_start(engine(), Slot(number), 1, SL_TEST_VERIFY);
         cluster.node(1).step(nullptr);
     }
     uint64_t FailedPaths()
@@ -90,9 +90,9 @@ TEST_F(PlaneState, ProbesStartOnSuspectPlaneUntilReply)
     sl_planes *planes = engine()->planes;
     planes->probe_plane = 1;
     planes->all[1].is_doubted = true;
-    EXPECT_EQ(sl_planes_turn(planes), 1u);
+    EXPECT_EQ(sl_planes_next_probe_plane(planes), 1u);
     RecordReplies({2});
-    EXPECT_EQ(sl_planes_turn(planes), 0u);
+    EXPECT_EQ(sl_planes_next_probe_plane(planes), 0u);
 }
 
 TEST_F(PlaneState, FailedPathIsRemovedWithMemberOrAddress)
@@ -205,7 +205,7 @@ TEST_F(PlaneState, TestDuringLocalStallIsNotPathFailure)
     DropRepliesFrom(2, 2);
     StartPathTests({2});
     cluster.run(10 * kMs);
-    sl_engine_note_stall(engine(), cluster.now(), SL_STALL_RX_OVERFLOW, 0);
+    sl_engine_report_stall(engine(), cluster.now(), SL_STALL_RX_OVERFLOW, 0);
     cluster.run(200 * kMs);
     EXPECT_EQ(FailedPaths(), 0u);
     StartPathTests({2});
@@ -220,6 +220,6 @@ TEST_F(PlaneState, FirstFailedPathTriggersFourMoreProbes)
     ASSERT_TRUE(cluster.run_until([&] { return FailedPaths() > 0; }, 2 * kS));
     for (int other = 2; other <= 6; other++)
         EXPECT_TRUE(sl_paths_fail_count(&engine()->planes->paths, Slot(other), 1) != 0 ||
-                    sl_probe_is_under_way(engine(), Slot(other), SL_PROBE_ROUND));
+                    sl_probe_is_active(engine(), Slot(other), SL_PROBE_ROUND));
 }
 } // namespace

@@ -48,7 +48,7 @@ TEST_F(Planes, StallingNodeDetectsPathThatNeverWorked)
     cluster.plane_reachable = [](int, int, int plane) { return plane == 0; };
     form(cluster, 2);
     for (int i = 0; i < 40; i++) {
-        sl_engine_note_stall(engine(), cluster.now(), SL_STALL_LATE_STEP, 10 * kMs);
+        sl_engine_report_stall(engine(), cluster.now(), SL_STALL_LATE_STEP, 10 * kMs);
         cluster.run(730 * kMs);
     }
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_PLANE_DOWN), 1u);
@@ -65,10 +65,10 @@ class PlanesAdversary : public Planes
     void Claim(const sl_endpoint &second)
     {
         ClusterNode &n = cluster.node(adversary);
-        sl_engine_place addresses = {};
+        sl_engine_addresses addresses = {};
         addresses.v4 = n.config.v4;
         addresses.second = second;
-        ASSERT_EQ(sl_engine_move(n.engine, cluster.now(), &addresses, sizeof(addresses)), 0);
+        ASSERT_EQ(sl_engine_set_addresses(n.engine, cluster.now(), &addresses, sizeof(addresses)), 0);
         n.step(nullptr);
     }
 };

@@ -23,7 +23,7 @@ class PlanesHelper : public Planes
         input.header.sender_id = Id(2);
         input.body.probe = {Id(3), Id(2), 0};
         const uint64_t before = engine()->counters.relays;
-        sl_deferred_relays_take(engine(), &input);
+        sl_deferred_relays_handle_request(engine(), &input);
         return engine()->counters.relays - before;
     }
 };
@@ -37,10 +37,10 @@ TEST_F(PlanesHelper, SecondPingRequiresValidatedRequester)
 TEST_F(PlanesHelper, SendsNoPingToUnvalidatedTargetAddress)
 {
     ClusterNode &n3 = cluster.node(3);
-    sl_engine_place addresses = {};
+    sl_engine_addresses addresses = {};
     addresses.v4 = n3.config.v4;
     addresses.second = second_of(kVictim);
-    ASSERT_EQ(sl_engine_move(n3.engine, cluster.now(), &addresses, sizeof(addresses)), 0);
+    ASSERT_EQ(sl_engine_set_addresses(n3.engine, cluster.now(), &addresses, sizeof(addresses)), 0);
     ASSERT_TRUE(cluster.run_until([&] { return Path(1, 3, 1) == SL_PATH_UNKNOWN; }, 5 * kS));
     EXPECT_EQ(PingsForRequest(), 0u);
 }
@@ -62,14 +62,14 @@ TEST_F(PlanesHelper, IncomingFrameOnFailedPathTriggersRetest)
     input.from = Cluster::address_of(2);
     input.header.sender_id = Id(2);
     input.body.probe = {Id(3), Id(2), 0};
-    sl_probe_handle_nack(engine(), &input);
+    sl_probe_handle_ping_req(engine(), &input);
     cluster.run(5 * kMs);
     EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
 }
 
 TEST_F(PlanesHelper, SendsNoSecondPingAtBandwidthLimit)
 {
-    const uint64_t cap = sl_budget_cap(engine());
+    const uint64_t cap = sl_budget_current_limit(engine());
     uint64_t requests = 0;
     while (requests < cap && PingsForRequest() == 1)
         requests++;

@@ -16,13 +16,13 @@ TEST(SecondField, RoundTripsAndRejectsInvalidAddresses)
     for (sl_endpoint at : {second_of(7), sl_endpoint_v6(ip6, 9)}) {
         at.plane = 1;
         const sl_endpoint read =
-            sl_fields_second(fields, 2u + sl_fields_write_second(fields + 2, &at));
+            sl_fields_second_endpoint(fields, 2u + sl_fields_write_second_endpoint(fields + 2, &at));
         EXPECT_TRUE(sl_endpoint_equal(&read, &at));
     }
     const sl_endpoint many = sl_endpoint_v4(group, 9);
-    EXPECT_EQ(sl_fields_second(fields, sl_fields_write_second(fields, &many)).port, 0);
+    EXPECT_EQ(sl_fields_second_endpoint(fields, sl_fields_write_second_endpoint(fields, &many)).port, 0);
     const char odd[] = {SL_FIELD_SECOND, 3, 1, 1, 10};
-    EXPECT_EQ(sl_fields_second(odd, sizeof(odd)).port, 0);
+    EXPECT_EQ(sl_fields_second_endpoint(odd, sizeof(odd)).port, 0);
 }
 
 TEST_F(Planes, PathFailureRaisesOneEventAtEachEnd)
@@ -147,10 +147,10 @@ TEST_F(PlanesProbe, CrashedMemberIsSuspectedWithinProbeWindow)
 TEST_F(PlanesProbe, DoesNotWaitForUnvalidatedPathIfOwnPlaneWorks)
 {
     Form(6);
-    sl_engine_place addresses = {};
+    sl_engine_addresses addresses = {};
     addresses.v4 = cluster.node(2).config.v4;
     addresses.second = second_of(kVictim);
-    ASSERT_EQ(sl_engine_move(cluster.node(2).engine, cluster.now(), &addresses, sizeof(addresses)),
+    ASSERT_EQ(sl_engine_set_addresses(cluster.node(2).engine, cluster.now(), &addresses, sizeof(addresses)),
               0);
     cluster.node(2).step(nullptr);
     ASSERT_TRUE(cluster.run_until([&] { return Path(1, 2, 1) == SL_PATH_UNKNOWN; }, kS));
@@ -175,10 +175,10 @@ TEST_F(Planes, LinkDownMovesTrafficAndRecoveryRequiresReply)
 {
     Form(4);
     ClusterNode &n1 = cluster.node(1);
-    sl_engine_note_link(n1.engine, cluster.now(), 1, false);
+    sl_engine_set_link(n1.engine, cluster.now(), 1, false);
     for (int other = 2; other <= 4; other++)
         EXPECT_EQ(sl_engine_address(n1.engine, Id(other)).plane, 0);
-    sl_engine_note_link(n1.engine, cluster.now(), 1, true);
+    sl_engine_set_link(n1.engine, cluster.now(), 1, true);
     n1.step(nullptr);
     EXPECT_EQ(n1.stats().plane_b_down, 1u);
     cluster.run(10 * kMs);
@@ -225,11 +225,11 @@ TEST_F(Planes, AddressChangeKeepsOtherPlaneValidated)
 {
     Form(3);
     ClusterNode &n2 = cluster.node(2);
-    sl_engine_place addresses = {};
+    sl_engine_addresses addresses = {};
     addresses.v4 = n2.config.v4;
-    EXPECT_EQ(sl_engine_move(n2.engine, cluster.now(), &addresses, sizeof(addresses)), -EINVAL);
+    EXPECT_EQ(sl_engine_set_addresses(n2.engine, cluster.now(), &addresses, sizeof(addresses)), -EINVAL);
     addresses.second = second_of(kVictim);
-    ASSERT_EQ(sl_engine_move(n2.engine, cluster.now(), &addresses, sizeof(addresses)), 0);
+    ASSERT_EQ(sl_engine_set_addresses(n2.engine, cluster.now(), &addresses, sizeof(addresses)), 0);
     ASSERT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 5 * kS));
     EXPECT_EQ(Path(1, 2, 0), SL_PATH_UP);
     EXPECT_EQ(Path(1, 2, 1), SL_PATH_UNKNOWN);
@@ -257,7 +257,7 @@ TEST_F(Planes, UnvalidatedSecondAddressGetsOnlyRateLimitedPings)
     // address. Peers would reply to any others.
     cluster.plane_reachable = [](int, int, int plane) { return plane == 0; };
     Form(5);
-    sl_engine_note_link(cluster.node(adversary).engine, cluster.now(), 1, false);
+    sl_engine_set_link(cluster.node(adversary).engine, cluster.now(), 1, false);
     cluster.plane_reachable = [](int, int, int) { return true; };
     cluster.run(30 * kS);
     cluster.kill(5); // so that the adversary is used as a helper

@@ -49,9 +49,9 @@ TEST_F(ProbePlan, WindowCoversMaxPause)
 
 TEST_F(ProbePlan, SlowPathExtendsTimeoutsUpToLimit)
 {
-    sl_round_trip_note(&path, 300 * kMs);
+    sl_round_trip_add_sample(&path, 300 * kMs);
     EXPECT_EQ(Plan().last_wait_ns, 900 * kMs);
-    sl_round_trip_note(&path, 1800 * kMs);
+    sl_round_trip_add_sample(&path, 1800 * kMs);
     EXPECT_EQ(Plan().last_wait_ns, SL_WAIT_STRETCH_MAX * c.probe_try_interval_ns);
     struct sl_probe_plan plan = Plan();
     EXPECT_EQ(sl_probe_plan_helper_wait(&c, &plan, 700 * kMs, 800 * kMs), 1500 * kMs);
@@ -62,7 +62,7 @@ TEST_F(ProbePlan, SlowPathExtendsTimeoutsUpToLimit)
 TEST_F(ProbePlan, LowRttDoesNotShortenTimeouts)
 {
     for (int i = 0; i < 20; i++)
-        sl_round_trip_note(&path, kMs);
+        sl_round_trip_add_sample(&path, kMs);
     struct sl_probe_plan plan = Plan();
     EXPECT_EQ(plan.last_wait_ns, c.probe_try_interval_ns);
     EXPECT_EQ(sl_probe_plan_helper_wait(&c, &plan, kMs, kMs), c.probe_helper_wait_ns);
@@ -70,7 +70,7 @@ TEST_F(ProbePlan, LowRttDoesNotShortenTimeouts)
 
 TEST_F(ProbePlan, ExtraTriesFitInSameWindow)
 {
-    sl_round_trip_note_tries(&path, 1000, 0);
+    sl_round_trip_update_loss(&path, 1000, 0);
     struct sl_probe_plan plan = Plan();
     EXPECT_EQ(plan.tries, SL_TRIES_MAX);
     uint64_t direct_ns = (plan.tries - 1) * plan.try_interval_ns + plan.last_wait_ns;
@@ -101,6 +101,6 @@ TEST_F(ProbePlan, FinalProbeHalvesWindowIfRttAllows)
     EXPECT_EQ(2 * sl_probe_plan_window_ns(&final), sl_probe_plan_window_ns(&plan));
     EXPECT_EQ(final.tries, plan.tries);
     EXPECT_EQ(final.helpers, plan.helpers);
-    sl_round_trip_note(&path, 200 * kMs);
+    sl_round_trip_add_sample(&path, 200 * kMs);
     EXPECT_EQ(Plan().last_wait_ns, 600 * kMs);
 }

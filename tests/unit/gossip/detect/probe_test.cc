@@ -244,7 +244,7 @@ TEST_F(Probes, PacketLossIncreasesTriesAndHelpers)
 {
     helper_count = 1;
     Start();
-    sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 40, 0);
+    sl_round_trip_update_loss(sl_probe_round_trip(&engine(), SlotOf("m")), 40, 0);
     Probe();
     cluster.run(Window() - kMs);
     size_t pings = 0;

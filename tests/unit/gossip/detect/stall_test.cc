@@ -31,7 +31,7 @@ TEST_F(Stall, RxOverflowRestartsProbesAndDegradesHealth)
     cluster.run(150 * kMs);
     uint32_t number = FirstPingNumber();
     m.received.clear();
-    sl_engine_note_stall(&engine(), cluster.now(), SL_STALL_RX_OVERFLOW, 100 * kMs);
+    sl_engine_report_stall(&engine(), cluster.now(), SL_STALL_RX_OVERFLOW, 100 * kMs);
     EXPECT_EQ(node().stats().stalls, 1u);
     EXPECT_EQ(engine().health.score, 1u);
     node().step(nullptr);
@@ -50,7 +50,7 @@ TEST_F(Stall, ContinuousOverflowDefersSuspicionForBoundedTime)
     while (!Suspected() && cluster.now() < from + 60 * kS) {
         cluster.run(50 * kMs);
         helpers[0].introduce(node()); // sends now and then
-        sl_engine_note_stall(&engine(), cluster.now(), SL_STALL_RX_OVERFLOW, 50 * kMs);
+        sl_engine_report_stall(&engine(), cluster.now(), SL_STALL_RX_OVERFLOW, 50 * kMs);
         node().step(nullptr);
     }
     uint64_t max_delay_ns = 8 * node().config.suspicion_max_ns;
@@ -65,7 +65,7 @@ TEST_F(Stall, MissedPollsExtendProbeWindow)
     uint64_t from = cluster.now(), window = Window();
     Probe();
     cluster.run(150 * kMs);
-    sl_engine_note_stall(&engine(), cluster.now(), SL_STALL_MISSED_POLLS, 100 * kMs);
+    sl_engine_report_stall(&engine(), cluster.now(), SL_STALL_MISSED_POLLS, 100 * kMs);
     node().step(nullptr);
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
     EXPECT_EQ(cluster.now() - from, window + 100 * kMs);
@@ -79,12 +79,12 @@ TEST_F(Stall, RestartsFinalProbeOfOwnSuspicion)
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
     auto final_is_on = [&] {
-        return sl_probe_is_under_way(&engine(), SlotOf("m"), SL_PROBE_FINAL);
+        return sl_probe_is_active(&engine(), SlotOf("m"), SL_PROBE_FINAL);
     };
     ASSERT_TRUE(cluster.run_until(final_is_on, 5 * kS));
     cluster.run(200 * kMs);
     uint64_t from = cluster.now();
-    sl_engine_note_stall(&engine(), cluster.now(), SL_STALL_MISSED_POLLS, 100 * kMs);
+    sl_engine_report_stall(&engine(), cluster.now(), SL_STALL_MISSED_POLLS, 100 * kMs);
     node().step(nullptr);
     ASSERT_TRUE(cluster.run_until([&] { return node().status_of("m") == SL_DEAD; }, 10 * kS));
     const sl_config &c = node().config;
@@ -103,7 +103,7 @@ TEST_F(Stall, DoesNotPostponeSuspicionsFromOthers)
     const sl_suspicion &s = engine().detect->suspicions[entry];
     uint64_t due_ns = s.timer.deadline_ns, started_ns = s.started_ns;
     cluster.run(50 * kMs);
-    sl_engine_note_stall(&engine(), cluster.now(), SL_STALL_MISSED_POLLS, 50 * kMs);
+    sl_engine_report_stall(&engine(), cluster.now(), SL_STALL_MISSED_POLLS, 50 * kMs);
     EXPECT_EQ(s.timer.deadline_ns, due_ns);
     EXPECT_EQ(s.started_ns, started_ns);
 }
@@ -203,7 +203,7 @@ TEST(Isolated, NodeWithLinkDownNeverAccuses)
     ClusterNode &isolated = cluster.node(1);
     for (int i = 0; i < 1200; i++) {
         cluster.run(100 * kMs);
-        sl_engine_note_stall(isolated.engine, cluster.now(), SL_STALL_LINK_DOWN, 100 * kMs);
+        sl_engine_report_stall(isolated.engine, cluster.now(), SL_STALL_LINK_DOWN, 100 * kMs);
         isolated.step(nullptr);
     }
     EXPECT_EQ(isolated.count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
@@ -250,8 +250,8 @@ static void run_with_host(Cluster &cluster, ClusterNode &isolated, uint64_t dura
 {
     for (uint64_t end_ns = cluster.now() + duration_ns; cluster.now() < end_ns;) {
         cluster.run(100 * kMs);
-        if (sl_engine_hears_nobody(isolated.engine))
-            sl_engine_note_others_down(isolated.engine, cluster.now());
+        if (sl_engine_all_peers_silent(isolated.engine))
+            sl_engine_report_peers_down(isolated.engine, cluster.now());
     }
 }
 
@@ -262,7 +262,7 @@ TEST(Isolated, NodeWithWorkingLinkDeclaresAllPeersDeadPromptly)
         form(cluster, size);
         cluster.run(10 * kS);
         ClusterNode &isolated = cluster.node(1);
-        EXPECT_FALSE(sl_engine_hears_nobody(isolated.engine));
+        EXPECT_FALSE(sl_engine_all_peers_silent(isolated.engine));
         for (int i = 2; i <= size; i++)
             cluster.kill(i);
         run_with_host(cluster, isolated, 3 * kS);
@@ -276,13 +276,13 @@ TEST(Isolated, PeersDownHintEndsOnReplyOrTimeout)
     Cluster cluster("lan");
     form(cluster, 6);
     ClusterNode &isolated = cluster.node(1);
-    sl_engine_note_others_down(isolated.engine, cluster.now());
+    sl_engine_report_peers_down(isolated.engine, cluster.now());
     EXPECT_TRUE(sl_stall_are_others_down(isolated.engine));
     cluster.run(500 * kMs);
     EXPECT_FALSE(sl_stall_are_others_down(isolated.engine)) << "one answered";
     cluster.reachable = [](int from, int to) { return from != 1 && to != 1; };
     cluster.run(500 * kMs);
-    sl_engine_note_others_down(isolated.engine, cluster.now());
+    sl_engine_report_peers_down(isolated.engine, cluster.now());
     cluster.run(isolated.config.suspicion_max_ns / 2);
     EXPECT_TRUE(sl_stall_are_others_down(isolated.engine));
     cluster.run(isolated.config.suspicion_max_ns);

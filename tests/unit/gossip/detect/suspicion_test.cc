@@ -163,11 +163,11 @@ TEST_F(Dogpile, ConfirmationPastTheDeadlineFiresAtOnce)
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 5 * kS));
     const sl_config &c = node().config;
     cluster.run(c.suspicion_min_ns + 10 * kMs);
-    ASSERT_FALSE(sl_probe_is_under_way(&engine(), SlotOf("m"), SL_PROBE_FINAL));
+    ASSERT_FALSE(sl_probe_is_active(&engine(), SlotOf("m"), SL_PROBE_FINAL));
     uint64_t word = sl_word_with_status(m.word, SL_SUSPECT);
     helpers[0].gossip(node(), {m.accusation("m", word, "h1"), m.accusation("m", word, "h2")});
     node().step(nullptr);
-    EXPECT_TRUE(sl_probe_is_under_way(&engine(), SlotOf("m"), SL_PROBE_FINAL));
+    EXPECT_TRUE(sl_probe_is_active(&engine(), SlotOf("m"), SL_PROBE_FINAL));
 }
 
 class FinalProbe : public ProbeFixture
@@ -181,9 +181,9 @@ TEST_F(FinalProbe, IsNotRestartedWhileInProgress)
     Probe();
     uint32_t slot = SlotOf("m");
     ASSERT_TRUE(cluster.run_until(
-        [&] { return sl_probe_is_under_way(&engine(), slot, SL_PROBE_FINAL); }, 30 * kS));
+        [&] { return sl_probe_is_active(&engine(), slot, SL_PROBE_FINAL); }, 30 * kS));
     uint32_t entry = sl_slot_map_find(&engine().detect->suspicion_map, slot);
-    sl_suspicion_fire(&engine(), entry);
+    sl_suspicion_handle_timer(&engine(), entry);
     EXPECT_GE(engine().detect->suspicions[entry].timer.deadline_ns,
               engine().now_ns + 2 * engine().config.suspicion_max_ns);
 }

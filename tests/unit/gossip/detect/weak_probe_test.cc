@@ -15,14 +15,14 @@ class WeakProbe : public ProbeFixture
     size_t PingsUntilDead(sl_status elsewhere = SL_ALIVE)
     {
         node().step(nullptr);
-        sl_suspicion_raise_own(&engine(), SlotOf("m"), sl_word_with_status(m.word, elsewhere));
+        sl_suspicion_raise_local(&engine(), SlotOf("m"), sl_word_with_status(m.word, elsewhere));
         if (has_second_accuser)
             helpers[0].gossip(node(), {helpers[0].accusation(
                                           "m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
         node().step(nullptr);
         for (int i = 0; i < 400 && Suspected(); i++) {
             node().step(nullptr);
-            sl_stall_heard(&engine()); // keep the node from considering itself isolated
+            sl_stall_record_rx(&engine()); // keep the node from considering itself isolated
             cluster.run(50 * kMs);
         }
         EXPECT_EQ(node().status_of("m"), SL_DEAD);
@@ -68,14 +68,14 @@ TEST_F(WeakProbe, ThreePingsSufficeIfPeerReportsDeath)
 TEST_F(WeakProbe, LossyPathDoublesPings)
 {
     StartUnvalidated();
-    sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
+    sl_round_trip_update_loss(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(SL_DEAD), 6u);
 }
 
 TEST_F(WeakProbe, SoleAccuserOnLossyPathSendsTwelvePings)
 {
     StartUnvalidated();
-    sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
+    sl_round_trip_update_loss(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     EXPECT_EQ(PingsUntilDead(), 12u);
 }
 
@@ -89,11 +89,11 @@ TEST_F(WeakProbe, TriesNeverExceedMaximum)
 TEST_F(WeakProbe, SuspicionNeedsOnlyThreePingsOnLossyPath)
 {
     StartUnvalidated();
-    sl_round_trip_note_tries(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
+    sl_round_trip_update_loss(sl_probe_round_trip(&engine(), SlotOf("m")), 100, 0);
     Probe();
     for (int i = 0; i < 400 && !Suspected(); i++) {
         node().step(nullptr);
-        sl_stall_heard(&engine());
+        sl_stall_record_rx(&engine());
         cluster.run(50 * kMs);
     }
     EXPECT_EQ(Pings(), 3u);
@@ -112,13 +112,13 @@ TEST_F(WeakProbe, SuspicionIsUnconfirmedUntilPeerReportsMemberGone)
 {
     StartUnvalidated();
     const uint32_t slot = SlotOf("m");
-    sl_suspicion_raise_own(&engine(), slot, m.word);
+    sl_suspicion_raise_local(&engine(), slot, m.word);
     sl_suspicion_restart(&engine(), SL_ZONES_MAX);
-    EXPECT_TRUE(sl_suspicion_is_lone(&engine(), slot)) << "it has no accuser now";
-    sl_suspicion_raise_own(&engine(), slot, sl_word_with_status(m.word, SL_LEFT));
-    EXPECT_FALSE(sl_suspicion_is_lone(&engine(), slot));
-    sl_suspicion_raise_own(&engine(), slot, m.word);
-    EXPECT_FALSE(sl_suspicion_is_lone(&engine(), slot)) << "a later probe changes nothing";
+    EXPECT_TRUE(sl_suspicion_is_unconfirmed(&engine(), slot)) << "it has no accuser now";
+    sl_suspicion_raise_local(&engine(), slot, sl_word_with_status(m.word, SL_LEFT));
+    EXPECT_FALSE(sl_suspicion_is_unconfirmed(&engine(), slot));
+    sl_suspicion_raise_local(&engine(), slot, m.word);
+    EXPECT_FALSE(sl_suspicion_is_unconfirmed(&engine(), slot)) << "a later probe changes nothing";
 }
 
 TEST_F(WeakProbe, ThreePingsSufficeWhileFewProbesAreFree)
@@ -159,8 +159,8 @@ TEST_F(AckedFinalProbe, DoesNotMakeTheProberAnAccuser)
                       {helpers[0].accusation("m", sl_word_with_status(m.word, SL_SUSPECT), "h1")});
     node().step(nullptr);
     ASSERT_TRUE(Suspected());
-    sl_suspicion_final(&engine(), SlotOf("m"), cluster.now(), true);
-    EXPECT_EQ(sl_suspicion_of(&engine(), SlotOf("m"))->accuser_count, 0u);
+    sl_suspicion_handle_final_probe(&engine(), SlotOf("m"), cluster.now(), true);
+    EXPECT_EQ(sl_suspicion_find(&engine(), SlotOf("m"))->accuser_count, 0u);
 }
 
 } // namespace

@@ -64,7 +64,7 @@ class ZoneRule : public ::testing::Test
                     seeds.push_back(1);
                 cluster.start(number, seeds);
                 for (uint64_t id = 1; id <= unused_zones; id++)
-                    sl_zones_enter(&cluster.node(number).engine->zones, id);
+                    sl_zones_find_or_add(&cluster.node(number).engine->zones, id);
             }
         }
         ASSERT_TRUE(cluster.run_until([this] { return cluster.converged(); }, 60 * kS));

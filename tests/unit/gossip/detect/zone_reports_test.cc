@@ -122,8 +122,8 @@ TEST_F(ZoneRule, GroupKeyReportIsIgnoredWithPairwiseKeys)
     }
     sl_engine *e = cluster.node(101).engine;
     const uint32_t zone =
-        sl_zones_of(&e->zones, sl_view_find(e->view, sender.id_of("n1"), nullptr));
-    EXPECT_EQ(sl_zone_reports(e, sl_zone_watch_of(e, zone)), 0u);
+        sl_zones_get_index(&e->zones, sl_view_find(e->view, sender.id_of("n1"), nullptr));
+    EXPECT_EQ(sl_zone_count_reports(e, sl_zone_get_watch(e, zone)), 0u);
 }
 
 // All nodes get the same report at the same time.
@@ -162,7 +162,7 @@ TEST_F(ZoneRule, ReportsExpire)
         cluster.run(age_ns);
         cluster.node(101).step(nullptr); // update the engine's clock
         uint32_t slot = sl_view_find(e->view, cluster.node(101).id_of("n1"), nullptr);
-        uint32_t zone = sl_zones_of(&e->zones, slot);
+        uint32_t zone = sl_zones_get_index(&e->zones, slot);
         EXPECT_EQ(e->detect->zone_watches[zone].state, SL_ZONE_OPEN);
         sl_zone_mark_silent(e, zone);
         bool unreachable = finds_unreachable(101, 'a');

@@ -33,7 +33,7 @@ TEST_F(ZoneRule, ProbeThatCannotStartIsNotCounted)
     sl_engine *e = cluster.node(1).engine;
     uint32_t slot = sl_view_find(e->view, cluster.node(1).id_of("n101"), nullptr);
     ASSERT_NE(slot, SL_SLOT_NONE);
-    uint32_t zone = sl_zones_of(&e->zones, slot);
+    uint32_t zone = sl_zones_get_index(&e->zones, slot);
     EXPECT_FALSE(sl_zone_probe(e, zone, SL_SLOT_NONE));
     EXPECT_TRUE(sl_zone_probe(e, zone, slot));
     EXPECT_FALSE(sl_zone_probe(e, zone, slot)) << "it is being probed";
@@ -122,13 +122,13 @@ TEST_F(ZoneRule, ChecksOfReachableZoneAreRateLimited)
     form(10, 10, 10);
     sl_engine *e = cluster.node(1).engine;
     uint32_t slot = sl_view_find(e->view, Puppet(cluster, 99, "x").id_of("n105"), nullptr);
-    uint32_t zone = sl_zones_of(&e->zones, slot);
+    uint32_t zone = sl_zones_get_index(&e->zones, slot);
     auto check = [&] {
         uint64_t before = cluster.node(1).stats().probes;
         sl_zone_check(e, zone, slot);
         return cluster.node(1).stats().probes - before;
     };
-    uint64_t pause_ns = sl_zone_pause_ns(e, zone, 3 * sl_probe_pings(e, zone));
+    uint64_t pause_ns = sl_zone_probe_interval_ns(e, zone, 3 * sl_probe_canary_ping_count(e, zone));
     EXPECT_EQ(check(), 3u);
     cluster.run(pause_ns / 2);
     EXPECT_EQ(check(), 0u);
@@ -142,7 +142,7 @@ TEST_F(ZoneRule, FailedReconnectProbeTriggersNoCheck)
     form(10, 10, 0);
     sl_engine *e = cluster.node(1).engine;
     const uint32_t slot = sl_view_find(e->view, cluster.node(1).id_of("n105"), nullptr);
-    const sl_zone_watch *watch = sl_zone_watch_of(e, sl_zones_of(&e->zones, slot));
+    const sl_zone_watch *watch = sl_zone_get_watch(e, sl_zones_get_index(&e->zones, slot));
     sl_view_validate(e->view, slot);
     cluster.reachable = [](int from, int to) { return !(from == 105 && to == 1); };
     cluster.node(1).step(nullptr);
@@ -158,7 +158,7 @@ TEST_F(ZoneRule, ChecksRotateThroughMembers)
     form(10, 10, 0);
     sl_engine *e = cluster.node(1).engine;
     const uint32_t zone =
-        sl_zones_of(&e->zones, sl_view_find(e->view, cluster.node(1).id_of("n105"), nullptr));
+        sl_zones_get_index(&e->zones, sl_view_find(e->view, cluster.node(1).id_of("n105"), nullptr));
     std::map<int, int> pings;
     cluster.tap = [&](const ClusterPacket &p) {
         if (p.from.ip[15] == 1 && p.bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING)
@@ -167,7 +167,7 @@ TEST_F(ZoneRule, ChecksRotateThroughMembers)
     for (int i = 0; i < 60; i++) {
         cluster.node(1).step(nullptr);
         sl_zone_check(e, zone, SL_SLOT_NONE);
-        cluster.run(2 * sl_zone_pause_ns(e, zone, 3 * sl_probe_pings(e, zone)));
+        cluster.run(2 * sl_zone_probe_interval_ns(e, zone, 3 * sl_probe_canary_ping_count(e, zone)));
     }
     for (int number = 101; number <= 110; number++) {
         EXPECT_GT(pings[number], 0) << number;
@@ -184,17 +184,17 @@ TEST_F(ZoneRule, CheckProbesTwoOfLastThreeResponders)
     const auto slot_of = [&](int number) {
         return sl_view_find(e->view, cluster.node(1).id_of("n" + std::to_string(number)), nullptr);
     };
-    const uint32_t zone = sl_zones_of(&e->zones, slot_of(101));
+    const uint32_t zone = sl_zones_get_index(&e->zones, slot_of(101));
     for (int i = 0; i < 10; i++) {
         cluster.node(1).step(nullptr);
         for (int number : {101, 102, 103})
-            sl_zones_answered(&e->zones, slot_of(number));
+            sl_zones_record_reply(&e->zones, slot_of(number));
         sl_zone_check(e, zone, SL_SLOT_NONE);
         int probed = 0;
         for (int number : {101, 102, 103})
-            probed += sl_probe_is_under_way(e, slot_of(number), SL_PROBE_CANARY);
+            probed += sl_probe_is_active(e, slot_of(number), SL_PROBE_CANARY);
         EXPECT_GE(probed, 2) << i;
-        cluster.run(2 * sl_zone_pause_ns(e, zone, 3 * sl_probe_pings(e, zone)));
+        cluster.run(2 * sl_zone_probe_interval_ns(e, zone, 3 * sl_probe_canary_ping_count(e, zone)));
     }
 }
 
@@ -299,11 +299,11 @@ TEST_F(ZoneRule, CheckPacingAccountsForExtraTries)
 {
     form(10, 10, 10);
     sl_engine *e = cluster.node(1).engine;
-    uint32_t zone_b = sl_zones_of(
+    uint32_t zone_b = sl_zones_get_index(
         &e->zones, sl_view_find(e->view, Puppet(cluster, 99, "x").id_of("n101"), nullptr));
-    EXPECT_EQ(sl_probe_pings(e, zone_b), e->config.probe_tries + SL_CANARY_HELPERS);
-    sl_round_trip_note_tries(&e->detect->round_trips[zone_b], 40, 0); // loss increases the tries
-    EXPECT_GT(sl_probe_pings(e, zone_b), e->config.probe_tries + SL_CANARY_HELPERS);
+    EXPECT_EQ(sl_probe_canary_ping_count(e, zone_b), e->config.probe_tries + SL_CANARY_HELPERS);
+    sl_round_trip_update_loss(&e->detect->round_trips[zone_b], 40, 0); // loss increases the tries
+    EXPECT_GT(sl_probe_canary_ping_count(e, zone_b), e->config.probe_tries + SL_CANARY_HELPERS);
 }
 
 TEST_F(ZoneRule, SuspicionsRestartAfterHeal)

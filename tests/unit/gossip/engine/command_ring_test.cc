@@ -56,15 +56,15 @@ TEST_F(CommandRing, ResultsAreDeliveredInOrderOnRequest)
     EXPECT_FALSE(run());
     EXPECT_EQ(submit(-7), 0);
     EXPECT_EQ(submit(0), 0);
-    sl_command_deliver(ring_.get());
+    sl_command_deliver_results(ring_.get());
     EXPECT_TRUE(results_.empty()) << "none has run";
     EXPECT_TRUE(run());
     EXPECT_TRUE(results_.empty());
-    sl_command_deliver(ring_.get());
+    sl_command_deliver_results(ring_.get());
     EXPECT_EQ(results_, (Results{{1, -7}}));
     EXPECT_TRUE(run());
     EXPECT_FALSE(run());
-    sl_command_deliver(ring_.get());
+    sl_command_deliver_results(ring_.get());
     EXPECT_EQ(results_, (Results{{1, -7}, {2, 0}}));
 }
 
@@ -76,14 +76,14 @@ TEST_F(CommandRing, FullRingRejectsUntilResultIsDelivered)
         EXPECT_EQ(submit(1000), -EAGAIN);
         EXPECT_TRUE(run());
         EXPECT_EQ(submit(1000), -EAGAIN) << "a result is kept until it is fetched";
-        sl_command_deliver(ring_.get());
+        sl_command_deliver_results(ring_.get());
         EXPECT_EQ(submit(0), 0);
         while (run()) {
         }
         resubmit_count_ = 1;
-        sl_command_deliver(ring_.get());
+        sl_command_deliver_results(ring_.get());
         EXPECT_TRUE(run());
-        sl_command_deliver(ring_.get());
+        sl_command_deliver_results(ring_.get());
     }
     for (const auto &result : results_)
         EXPECT_NE(result.second, 1000) << "a refused one never runs";
@@ -94,9 +94,9 @@ TEST_F(CommandRing, PendingCommandsFailWithEshutdown)
     submit(5);
     submit(6);
     EXPECT_TRUE(run());
-    sl_command_ring_end(ring_.get());
+    sl_command_ring_shutdown(ring_.get());
     EXPECT_EQ(results_, (Results{{1, 5}, {2, -ESHUTDOWN}}));
-    sl_command_ring_end(ring_.get());
+    sl_command_ring_shutdown(ring_.get());
     EXPECT_EQ(results_.size(), 2u);
 }
 
@@ -108,9 +108,9 @@ TEST_F(CommandRing, LastResultWakesSubmitterEvenIfAnEventUsedTheWakeUp)
     ASSERT_EQ(submit(0), 0);
     ASSERT_EQ(submit(0), 0);
     ASSERT_TRUE(run());
-    sl_wake_call(&wake);
+    sl_wake_signal(&wake);
     EXPECT_EQ(wakes, 1);
-    sl_command_deliver(ring_.get());
+    sl_command_deliver_results(ring_.get());
     ASSERT_TRUE(run());
     EXPECT_EQ(wakes, 2);
 }

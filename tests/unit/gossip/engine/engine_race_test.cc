@@ -118,9 +118,9 @@ class EngineRace : public ::testing::Test
             io.from = address_of(1 + i % MEMBERS);
             io.length_bytes = write_request(frame, i);
             sl_verdict verdict =
-                sl_fast_frame(sl_engine_fast(engine), lane.get(), 1000000 * MS + i * MS / 50, &io,
+                sl_fast_process_frame(sl_engine_fast(engine), lane.get(), 1000000 * MS + i * MS / 50, &io,
                               reinterpret_cast<sl_input *>(input.data()));
-            piggybacked += verdict == SL_VERDICT_ANSWER &&
+            piggybacked += verdict == SL_VERDICT_REPLY &&
                            io.length_bytes > SL_HEADER_BYTES + SL_PROBE_BODY_BYTES;
             rcu_race::quiescent_state();
         }
@@ -145,7 +145,7 @@ class EngineRace : public ::testing::Test
             sl_sync_body_write(frame, &sync);
         else if (header.type != SL_FRAME_PULL)
             sl_probe_body_write(frame, &probe);
-        uint32_t at = sl_frame_records_at(header.type);
+        uint32_t at = sl_frame_records_offset(header.type);
         return at + write_claim(frame + at, SL_FRAME_BYTES - at, 1 + i % MEMBERS, 0);
     }
 

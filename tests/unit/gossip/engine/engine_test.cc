@@ -61,7 +61,7 @@ TEST(Engine, CrashBecomesSuspectThenDeadEverywhere)
     cluster.run(1 * kS);
     cluster.kill(3);
     uint64_t from = cluster.now();
-    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 2 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_DEAD); }, 2 * kS));
     EXPECT_LE(cluster.now() - from, 400 * kMs);
     for (auto &[number, n] : cluster.nodes) {
         EXPECT_EQ(n->count_events(SL_EVENT_MEMBER_SUSPECT, "n3"), 1u);
@@ -74,7 +74,7 @@ TEST(Engine, DeadIsNotDeclaredBeforeTheSuspicionMinimum)
     Cluster cluster("lan");
     form(cluster, 8);
     cluster.kill(3);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 10 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_DEAD); }, 10 * kS));
     for (auto &[number, n] : cluster.nodes) {
         uint64_t suspected = 0;
         for (const SeenEvent &e : n->events) {
@@ -109,7 +109,7 @@ TEST(Engine, SuspectedMemberRefutesWithAHigherIncarnation)
     form(cluster, 5);
     uint64_t before = cluster.node(3).word();
     cluster.pause(3);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_SUSPECT); }, 5 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_SUSPECT); }, 5 * kS));
     cluster.resume(3);
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 5 * kS));
     EXPECT_GT(cluster.node(3).word(), before);
@@ -122,7 +122,7 @@ TEST(Engine, RestartComesBackWithAHigherIncarnation)
     form(cluster, 5);
     uint64_t before = cluster.node(3).word();
     cluster.kill(3);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 5 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_DEAD); }, 5 * kS));
     cluster.wall_s += 10;
     cluster.start(3, {1});
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
@@ -199,7 +199,7 @@ TEST(Engine, LeaveIsSeenAsLeftNotDead)
     ASSERT_TRUE(cluster.run_until(
         [&] { return cluster.node(3).count_events(SL_EVENT_SELF_LEFT) == 1; }, 3 * kS));
     cluster.kill(3);
-    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_LEFT); }, 3 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_LEFT); }, 3 * kS));
     cluster.run(5 * kS);
     for (auto &[number, n] : cluster.nodes) {
         EXPECT_EQ(n->count_events(SL_EVENT_MEMBER_DEAD), 0u);
@@ -382,7 +382,7 @@ TEST(Engine, DeadMembersAreReapedAfterRetention)
     };
     form(cluster, 4);
     cluster.kill(4);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n4", SL_DEAD); }, 5 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n4", SL_DEAD); }, 5 * kS));
     cluster.run(10 * kS);
     EXPECT_NE(cluster.node(1).word_of("n4"), 0u);
     cluster.run(60 * kS);
@@ -477,8 +477,8 @@ TEST(Engine, LargeTableFitsLongNamesZonesAndFields)
         ASSERT_EQ(sl_view_add(e->view, sl_member_id(&e->cluster, name, identity.name_bytes),
                               e->self_word, &identity, &slot),
                   0);
-        sl_engine_member_lives(e, slot);
-        ASSERT_EQ(sl_zones_of(&e->zones, slot), 1 + i % 2048);
+        sl_engine_add_peer(e, slot);
+        ASSERT_EQ(sl_zones_get_index(&e->zones, slot), 1 + i % 2048);
     }
 }
 

@@ -112,7 +112,7 @@ TEST(Foca, MemberDeclaredDeadDuringPauseRecoversOnResume)
     Cluster cluster("lan");
     form(cluster, 6);
     cluster.pause(3);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 20 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_DEAD); }, 20 * kS));
     cluster.run(5 * kS);
     cluster.resume(3);
     const sl_config &c = cluster.node(3).config;
@@ -149,7 +149,7 @@ TEST(ChitchatLiveness, DeathIsDetectedInTimeUnderLoss)
         for (auto &[number, n] : cluster.nodes)
             ASSERT_EQ(n->count_events(SL_EVENT_MEMBER_DEAD), 0u) << loss << " %, seed " << seed;
         cluster.kill(7);
-        EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n7", SL_DEAD); },
+        EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n7", SL_DEAD); },
                                       loss == 0 ? 10 * kS : 15 * kS))
             << loss << " %, seed " << seed;
     }

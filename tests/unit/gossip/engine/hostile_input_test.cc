@@ -130,7 +130,7 @@ TEST_F(HostileInput, FutureWordIsRejectedButNextRecordIsApplied)
     node().step(nullptr); // update the engine's clock
     uint32_t slot = SlotOf("m");
     uint64_t word = sl_word_refute(sl_view_slot_word(engine().view, slot));
-    uint64_t ahead = sl_word_with_status(sl_self_word_most(&engine()), SL_ALIVE) + 4;
+    uint64_t ahead = sl_word_with_status(sl_self_max_word(&engine()), SL_ALIVE) + 4;
     uint64_t &drops = engine().counters.drops[SL_DROP_FUTURE_GENERATION], before = drops;
     Input input(engine().config.frame_bytes);
     input.it->header.sender_id = m.id_of("m");

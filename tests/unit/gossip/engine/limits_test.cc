@@ -43,7 +43,7 @@ Outcome offer_text(uint64_t bytes, uint8_t sl_identity::*length, uint64_t limit)
     identity.name = identity.zone = text.data();
     identity.name_bytes = 1;
     identity.*length = (uint8_t)bytes;
-    bool fits = sl_identity_fits(&identity);
+    bool fits = sl_identity_is_encodable(&identity);
     return {fits ? bytes : limit, !fits};
 }
 
@@ -125,9 +125,9 @@ Outcome offer_former(uint64_t count)
     std::vector<sl_endpoint> members;
     for (uint64_t i = 0; i < count; i++)
         members.push_back(Cluster::address_of(100 + (int)i));
-    int error = sl_engine_recall(n.node->engine, n.now(), members.data(),
+    int error = sl_engine_add_former_peers(n.node->engine, n.now(), members.data(),
                                  (uint32_t)(members.size() * sizeof(sl_endpoint)));
-    return {error == 0 ? n.node->engine->sync->join.former_count : SL_FORMER_MAX, error != 0};
+    return {error == 0 ? n.node->engine->sync->join.former_count : SL_FORMER_PEERS_MAX, error != 0};
 }
 
 Outcome offer_probes(uint64_t count)
@@ -149,7 +149,7 @@ Outcome offer_accusers(uint64_t count)
     Node n(1);
     sl_engine *e = n.node->engine;
     for (uint64_t i = 0; i < count; i++)
-        sl_suspicion_heard(e, n.slot(0), sl_word(1000, 0, SL_SUSPECT),
+        sl_suspicion_handle_accusation(e, n.slot(0), sl_word(1000, 0, SL_SUSPECT),
                            {1000ull + i, nullptr, true});
     uint64_t confirmations = e->stats.confirmations;
     uint32_t entry = sl_slot_map_find(&e->detect->suspicion_map, n.slot(0));
@@ -166,10 +166,10 @@ Outcome offer_zones(uint64_t count)
     sl_zones_create(&zones, &arena, 130000);
     bool refused = false;
     for (uint32_t i = 1; i < count; i++) { // "default" is the first
-        uint32_t zone = sl_zones_enter(&zones, 1000 + i);
+        uint32_t zone = sl_zones_find_or_add(&zones, 1000 + i);
         refused |= zone == SL_ZONE_NONE;
         if (zone != SL_ZONE_NONE)
-            sl_zones_put(&zones, i, zone);
+            sl_zones_assign_member(&zones, i, zone);
     }
     return {zones.count, refused};
 }
@@ -180,7 +180,7 @@ uint64_t put_transitive(sl_engine *e, uint64_t id, size_t bytes)
     record[0] = SL_RECORD_TRANSITIVE + 1; // an unknown type
     sl_be64_store(&record[4], id);
     sl_be64_store(&record[12], 1);
-    sl_transitives_put(e, record.data(), (uint32_t)bytes);
+    sl_transitives_merge(e, record.data(), (uint32_t)bytes);
     return sl_engine_counters(e)->drops[SL_DROP_TRANSITIVE_REJECTED];
 }
 
@@ -245,7 +245,7 @@ Outcome offer_maintenance(uint64_t for_ns)
     sl_service_command command = {for_ns, SL_SERVICE_MAINTENANCE, 0};
     int error = sl_service_announce(n.engine, cluster.now(), &command, sizeof(command));
     EXPECT_TRUE(error == 0 || error == -EINVAL);
-    EXPECT_EQ(sl_service_of(n.engine, sl_engine_self_id(n.engine)),
+    EXPECT_EQ(sl_service_get_state(n.engine, sl_engine_self_id(n.engine)),
               error == 0 ? SL_SERVICE_MAINTENANCE : SL_SERVICE_SERVING);
     return {error == 0 ? for_ns : SL_MAINTENANCE_NS_MAX, error != 0};
 }
@@ -351,7 +351,7 @@ const Bound bounds[] = {
     {"SL_MAINTENANCE_NS_MAX", SL_MAINTENANCE_NS_MAX, offer_maintenance},
     {"SL_WATCHES_MAX", SL_WATCHES_MAX, offer_watches},
     {"SL_SEEDS_MAX", SL_SEEDS_MAX, offer_seeds},
-    {"SL_FORMER_MAX", SL_FORMER_MAX, offer_former},
+    {"SL_FORMER_PEERS_MAX", SL_FORMER_PEERS_MAX, offer_former},
     {"SL_PROBES_MAX", SL_PROBES_MAX, offer_probes},
     {"SL_ACCUSERS_MAX", SL_ACCUSERS_MAX, offer_accusers},
     {"SL_ZONES_MAX", SL_ZONES_MAX, offer_zones},
@@ -397,7 +397,7 @@ const std::set<std::string> elsewhere = {
     "SL_STEP_RETURNS_MAX",        // Maintenance.StepFreesBoundedNumberOfRetiredRecords
     "SL_CELL_PROBE_MAX",          // View.CollidingMembersOverflowAndAreListedInOrder
     "SL_WORKERS_MAX",             // Options.OneWorkerMoreThanThereMayBeIsRefused
-    "SL_OWNER_ASKERS_MAX",        // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
+    "SL_OWNER_REQUESTERS_MAX",        // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
     "SL_OWNER_VOTES_MAX",         // Owner.AFullWitnessAnswersNoFurtherCandidateUntilPromisesEnd
     "SL_FASTPROBE_MAX",           // Options.AListOfNeighborsIsBounded
     "SL_FASTPROBE_TAG_BYTES_MAX", // Options.AListOfNeighborsIsBounded
@@ -408,10 +408,10 @@ const std::set<std::string> elsewhere = {
     "SL_PROVISIONAL_FEW",         // Admission.SmallTableAllowsMinimumOfProvisionalMembers
     "SL_TRANSITIVE_SHARE",        // Transitives.UseBoundedShareOfBandwidth
     "SL_RUMOR_BLOCK_BYTES",       // SingleEngine.RumorBlockIsFilledToSizeLimit
-    "SL_USER_EVENT_KEPT_NS",      // UserEvents.AreDeliveredAfterPartitionShorterThanRetention
+    "SL_USER_EVENT_RETENTION_NS",      // UserEvents.AreDeliveredAfterPartitionShorterThanRetention
     "SL_AGGREGATES_MAX",          // Aggregate.NumberOfKeysIsBounded
     "SL_AGGREGATE_KEY_BYTES_MAX", // Aggregate.NumberOfKeysIsBounded
-    "SL_AGGREGATE_ASKED_NS",      // Aggregate.SamplesAreSentOnlyWhileRequested
+    "SL_AGGREGATE_REQUEST_TTL_NS",      // Aggregate.SamplesAreSentOnlyWhileRequested
     "SL_SAMPLES_MAX",             // Samples.FullSetEvictsOldest
 };
 

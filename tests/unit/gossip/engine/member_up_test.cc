@@ -75,7 +75,7 @@ class MemberUpByChecks : public MemberUpByService
         const ClusterNode &node = cluster.node(at);
         char names[SL_FAILED_CHECKS_SIZE];
         sl_service_get_failed_checks(node.engine, node.id_of("n3"), cluster.now(), names);
-        return sl_service_name(sl_service_of(node.engine, node.id_of("n3"))) + std::string(":") +
+        return sl_service_name(sl_service_get_state(node.engine, node.id_of("n3"))) + std::string(":") +
                names;
     }
     bool comes_up_within(uint64_t ns)
@@ -139,7 +139,7 @@ TEST_F(MemberUpByChecks, UnhealthyMemberThatCrashesIsDeclaredDead)
     cluster.run(2 * kS);
     EXPECT_TRUE(sl_engine_member_is_unhealthy(cluster.node(1).engine, cluster.node(1).id_of("n3")));
     cluster.kill(3);
-    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 30 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_DEAD); }, 30 * kS));
     EXPECT_FALSE(
         sl_engine_member_is_unhealthy(cluster.node(1).engine, cluster.node(1).id_of("n3")));
 }
@@ -217,12 +217,12 @@ TEST_F(MemberUpByService, JoinerNeverSeesDrainingMemberUp)
         [&] {
             EXPECT_FALSE(n3_is_up(4));
             const bool has_joined = node.stats().phase == SL_PHASE_MEMBER;
-            generation = has_joined ? generation : sl_engine_generation(node.engine);
+            generation = has_joined ? generation : sl_engine_view_version(node.engine);
             return has_joined;
         },
         5 * kS));
     EXPECT_TRUE(sl_engine_member_is_up(node.engine, node.id_of("n2")));
-    EXPECT_GT(sl_engine_generation(node.engine), generation);
+    EXPECT_GT(sl_engine_view_version(node.engine), generation);
 }
 
 TEST_F(MemberUpByService, CrashedMemberStaysDownAfterMaintenanceExpires)

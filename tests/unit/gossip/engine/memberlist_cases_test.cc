@@ -244,7 +244,7 @@ TEST(MemberlistMembers, LeaveIsSeenAsLeftNotAsDead)
     cluster.run(2 * kS);
     cluster.kill(3);
     cluster.run(10 * kS);
-    EXPECT_TRUE(all_say(cluster, "n3", SL_LEFT));
+    EXPECT_TRUE(all_peers_see(cluster, "n3", SL_LEFT));
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 0u);
 }
 

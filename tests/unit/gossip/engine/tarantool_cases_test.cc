@@ -121,7 +121,7 @@ TEST(TarantoolSwim, QuitIsSeenAsLeftAndRestartRejoins)
     cluster.node(2).step(nullptr);
     cluster.run(2 * kS);
     cluster.kill(2);
-    ASSERT_TRUE(all_say(cluster, "n2", SL_LEFT));
+    ASSERT_TRUE(all_peers_see(cluster, "n2", SL_LEFT));
     cluster.start(2, {1}); // within the same second: the clock gives the same generation
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
     EXPECT_GT(cluster.node(2).word(), before);
@@ -192,7 +192,7 @@ TEST(TarantoolSwim, PayloadUpdateSurvivesLostRumor)
     ASSERT_TRUE(cluster.run_until([&] { return all_hold(cluster, hash, "n1", "v=1"); }, 2 * kS));
     EXPECT_LE(cluster.now() - from, 3 * cluster.node(1).config.gossip_interval_ns);
     // All frames are lost until the rumor has used up its sends; repair then delivers the update.
-    const sl_rumors &rumors = sl_owned_of(cluster.node(1).engine, SL_STORE_SOFT)->rumors;
+    const sl_rumors &rumors = sl_items_get_store(cluster.node(1).engine, SL_STORE_SOFT)->rumors;
     cluster.reachable = [](int, int) { return false; };
     set_tags(cluster.node(1), "v=2");
     ASSERT_TRUE(cluster.run_until([&] { return sl_rumors_count(&rumors) == 0; }, 5 * kS));

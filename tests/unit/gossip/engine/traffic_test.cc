@@ -168,7 +168,7 @@ TEST_P(Traffic, RefutedSuspicionDuringTagChangeKeepsMemberUp)
         cluster.run(300 * kMs);
         uint64_t word;
         const uint32_t slot = sl_view_find(viewer->view, id_of("n3"), &word);
-        sl_suspicion_raise_own(viewer, slot, word);
+        sl_suspicion_raise_local(viewer, slot, word);
     }
     EXPECT_GT(cluster.node(1).stats().suspicions_refuted, 0u);
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DOWN, "n3"), 0u);

@@ -92,7 +92,7 @@ TEST(CommandRace, EachCommandHasItsOwnResultAndNoWakeIsMissed)
         uint64_t before = submitter.delivered;
         submitter.woken = false;
         sl_wake_arm(&wake);
-        sl_command_deliver(ring.get());
+        sl_command_deliver_results(ring.get());
         while (submitter.delivered == before && !submitter.woken)
             std::this_thread::yield();
     }

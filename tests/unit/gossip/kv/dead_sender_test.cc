@@ -25,7 +25,7 @@ class DeadSender : public SignedCluster, public ::testing::WithParamInterface<bo
         cluster.run(4 * kS);
         cluster.kill(4);
         cluster.run(15 * kS);
-        ASSERT_TRUE(all_say(cluster, "n4", SL_DEAD));
+        ASSERT_TRUE(all_peers_see(cluster, "n4", SL_DEAD));
     }
 
     void expect_joiner_converges()
@@ -42,7 +42,7 @@ class DeadSender : public SignedCluster, public ::testing::WithParamInterface<bo
 TEST_P(DeadSender, JoinerStoresItsEventsAndAcceptsItsRestart)
 {
     expect_joiner_converges();
-    EXPECT_TRUE(all_say(cluster, "n4", SL_DEAD));
+    EXPECT_TRUE(all_peers_see(cluster, "n4", SL_DEAD));
     cluster.start(4, {1});
     EXPECT_TRUE(cluster.run_until([&] { return cluster.converged(); }, 10 * kS));
 }

@@ -5,10 +5,10 @@
 #include "lib/gossip/items/owned_state.h"
 #include "tests/unit/cluster.h"
 
-class SoftCluster : public ::testing::Test
+class KvCluster : public ::testing::Test
 {
   protected:
-    explicit SoftCluster(uint64_t seed = 1) : cluster("lan", seed)
+    explicit KvCluster(uint64_t seed = 1) : cluster("lan", seed)
     {
     }
 
@@ -61,9 +61,9 @@ class SoftCluster : public ::testing::Test
         }
         return true;
     }
-    struct sl_owned *kv_items(int number)
+    struct sl_items *kv_items(int number)
     {
-        return sl_owned_of(cluster.node(number).engine, SL_STORE_SOFT);
+        return sl_items_get_store(cluster.node(number).engine, SL_STORE_SOFT);
     }
     bool stores_are_equal()
     {

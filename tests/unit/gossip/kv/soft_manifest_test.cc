@@ -4,7 +4,7 @@
 #include "lib/gossip/feed/watch.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
-class Manifests : public SoftCluster
+class Manifests : public KvCluster
 {
   protected:
     void SetUp() override
@@ -118,7 +118,7 @@ TEST_F(Manifests, KeyThatOverflowsItsPartSurvives)
     const sl_soft *soft = sl_engine_soft(cluster.node(1).engine);
     for (int i = 0; crowded.size() < SL_MANIFEST_MARKS_MAX + 10; i++) {
         const std::string name = key("route", i);
-        if (sl_manifest_index_of(sl_soft_id(soft, id_of(1), name.data(), name.size()), 2) == 3)
+        if (sl_manifest_index_for_id(sl_soft_id(soft, id_of(1), name.data(), name.size()), 2) == 3)
             crowded.push_back(name);
     }
     for (const std::string &name : crowded)
@@ -148,8 +148,8 @@ TEST_F(Manifests, FullStoreLimitsPartsOfOriginatorWithoutKeys)
         part.word = 4;
         part.originator_id = id_of(3);
         part.text = (const char *)value;
-        part.value_bytes = sl_manifest_part_begin(value, 4, index);
-        sl_owned_merge(engine, bytes,
+        part.value_bytes = sl_manifest_write_header(value, 4, index);
+        sl_items_merge(engine, bytes,
                        sl_state_record_write(bytes, sizeof(bytes), SL_RECORD_STATE, &part),
                        {true, false});
     }

@@ -6,7 +6,7 @@
 #include "lib/gossip/member/member_state.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
-class Pending : public SoftCluster
+class Pending : public KvCluster
 {
   protected:
     void SetUp() override
@@ -32,7 +32,7 @@ class Pending : public SoftCluster
     bool is_overdue(int viewer, int member)
     {
         const uint32_t slot = sl_view_find(sl_engine_view(engine(viewer)), id_of(member), nullptr);
-        return sl_engine_is_overdue(engine(viewer), slot);
+        return sl_engine_tags_overdue(engine(viewer), slot);
     }
     bool is_ready(int number)
     {
@@ -41,8 +41,8 @@ class Pending : public SoftCluster
     // Makes the member's claim list a tag that it never sends.
     void claim_missing_tag(int number)
     {
-        const sl_tag_note info = {1, 0, 1, {0x12345678}};
-        ASSERT_TRUE(sl_self_claim_tags(engine(number), &info));
+        const sl_tag_info info = {1, 0, 1, {0x12345678}};
+        ASSERT_TRUE(sl_self_advertise_tags(engine(number), &info));
         cluster.node(number).step(nullptr);
     }
     void fill_with_keys(int originator, int count)
@@ -68,20 +68,20 @@ TEST_F(Pending, EndsAsSoonAsTagArrives)
     start(5, "");
     ASSERT_TRUE(cluster.run_until([&] { return get(5, 4, "tag/role") == "web"; }, 3 * kS));
     const uint32_t slot = sl_view_find(sl_engine_view(engine(5)), id_of(4), nullptr);
-    EXPECT_FALSE(sl_engine_is_pending(engine(5), slot));
+    EXPECT_FALSE(sl_engine_tags_pending(engine(5), slot));
 }
 
 TEST_F(Pending, DeletedTagCountsAsReceived)
 {
     start(4, "role=web");
     cluster.run(3 * kS);
-    sl_tag_note info = engine(4)->member->tags;
+    sl_tag_info info = engine(4)->member->tags;
     info.digest = 0;
     ASSERT_EQ(sl_tags_replace(engine(4), cluster.now(), "", 0), 0);
     cluster.run(3 * kS);
-    ASSERT_TRUE(sl_self_claim_tags(engine(4), &info));
+    ASSERT_TRUE(sl_self_advertise_tags(engine(4), &info));
     start(5, "");
-    ASSERT_TRUE(cluster.run_until([&] { return is_ready(5); }, SL_TAGS_PATIENCE_NS - kS));
+    ASSERT_TRUE(cluster.run_until([&] { return is_ready(5); }, SL_TAGS_TIMEOUT_NS - kS));
     EXPECT_TRUE(is_up(5, 4));
 }
 
@@ -121,7 +121,7 @@ TEST_F(Pending, MissingTagDelaysJoinerUntilTimeout)
     cluster.run(2 * kS);
     EXPECT_TRUE(is_up(2, 3)) << "it was up before it named the tag";
     start(4, "");
-    cluster.run(SL_TAGS_PATIENCE_NS - 500 * kMs);
+    cluster.run(SL_TAGS_TIMEOUT_NS - 500 * kMs);
     EXPECT_FALSE(is_ready(4));
     EXPECT_FALSE(is_overdue(4, 3));
     ASSERT_TRUE(cluster.run_until([&] { return is_ready(4); }, 2 * kS));
@@ -169,7 +169,7 @@ TEST_F(Pending, ClaimListsAllTagsAfterFullReplacement)
     const sl_view *view = sl_engine_view(engine(2));
     const sl_identity claimed =
         sl_cold_identity(sl_view_cold(view, sl_view_find(view, id_of(4), nullptr)));
-    EXPECT_EQ(sl_identity_tag_note(&claimed).count, (uint32_t)SL_TAGS_NAMED_MAX);
+    EXPECT_EQ(sl_identity_tag_info(&claimed).count, (uint32_t)SL_TAGS_NAMED_MAX);
 }
 
 TEST_F(Pending, TagPurgedByManifestIsNotAwaited)
@@ -218,7 +218,7 @@ TEST_F(Pending, PendingMemberDoesNotInvalidateAllSlices)
 {
     static sl_slices slices;
     cluster.run(3 * kS);
-    sl_engine_keep_slices(engine(2), &slices);
+    sl_engine_track_slices(engine(2), &slices);
     start(4, "");
     claim_missing_tag(4);
     ASSERT_TRUE(cluster.run_until([&] { return engine(2)->pending.awaited == 1; }, 3 * kS));

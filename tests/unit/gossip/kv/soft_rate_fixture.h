@@ -9,7 +9,7 @@
 #include "lib/store/view/view_private.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
-class KvRate : public SoftCluster
+class KvRate : public KvCluster
 {
   protected:
     // Returns the node's successor in member ID order. All members must be alive.
@@ -44,7 +44,7 @@ class KvRate : public SoftCluster
         sl_engine *e = cluster.node(originator).engine;
         const uint64_t id = sl_item_id(&e->cluster, e->self_id, key.data(), key.size());
         sl_haves haves = {SL_RECORD_HAVE, SL_STORE_SOFT, 1, {}};
-        haves.all[0] = sl_have_of(id, sl_table_word(&kv_items(originator)->store.table, id));
+        haves.all[0] = sl_have_from_item(id, sl_table_word(&kv_items(originator)->store.table, id));
         return haves;
     }
     // Writes a value without gossiping it.
@@ -70,7 +70,7 @@ class KvRate : public SoftCluster
         input.header.sender_id = id_of(from);
         input.from = cluster.node(from).endpoint;
         input.reply_credit_bytes = SL_FRAME_BYTES;
-        sl_wants_ask(e, kv_items(to), sl_view_find(e->view, id_of(from), nullptr), &input, &haves);
+        sl_wants_request_missing(e, kv_items(to), sl_view_find(e->view, id_of(from), nullptr), &input, &haves);
         cluster.node(to).step(nullptr);
     }
     // Writes enough data that transferring it takes seconds at the bandwidth limit.

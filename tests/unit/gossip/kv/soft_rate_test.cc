@@ -30,7 +30,7 @@ TEST_F(KvRate, SmallClusterSendsUpdateInOneMeteredRound)
     };
     set(1, "load", "17");
     sl_engine *e = cluster.node(1).engine;
-    EXPECT_EQ(sl_news_first_peers(e, kv_items(1)), 0u);
+    EXPECT_EQ(sl_updates_initial_fanout(e, kv_items(1)), 0u);
     EXPECT_EQ(frames, e->config.gossip_fanout);
     EXPECT_EQ(sl_meter_sum(&e->kv_meter, e->now_ns), bytes);
 }
@@ -41,12 +41,12 @@ TEST_F(KvRate, DeferredLocalUpdateIsStillSentInFull)
     form_validated(2);
     set_silently(1, "load", "17");
     sl_engine *e = cluster.node(1).engine;
-    sl_owned *o = kv_items(1);
-    const sl_owned_place position = {e->self_slot, o->originators[e->self_slot].first - 1, 0};
-    sl_news_pass_on(e, o, &position, 1, true);
-    sl_news_add_own(e, o, &position);
-    sl_news_release(e, o);
-    sl_news_name_rest(o);
+    sl_items *o = kv_items(1);
+    const sl_item_ref position = {e->self_slot, o->originators[e->self_slot].first - 1, 0};
+    sl_updates_forward(e, o, &position, 1, true);
+    sl_updates_queue_local(e, o, &position);
+    sl_updates_release_batch(e, o);
+    sl_updates_downgrade_to_haves(o);
     EXPECT_EQ(o->rumors.all[sl_slot_map_find(&o->rumors.map, position.slot)].sends, 0);
 }
 
@@ -79,11 +79,11 @@ TEST_F(KvRate, LastUpdateOfCrashedMemberReachesAllSurvivors)
     uint8_t record[SL_FRAME_BYTES];
     const uint32_t slot = kv_items(1)->originators[cluster.node(1).engine->self_slot].first - 1;
     const uint32_t bytes =
-        sl_owned_write_slot(cluster.node(1).engine, kv_items(1), slot, record, sizeof(record));
+        sl_items_encode_slot(cluster.node(1).engine, kv_items(1), slot, record, sizeof(record));
     const uint64_t owner_id = id_of(1);
     cluster.kill(1);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n1", SL_SUSPECT); }, 10 * kS));
-    sl_owned_merge(cluster.node(2).engine, record, bytes, {false, false});
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n1", SL_SUSPECT); }, 10 * kS));
+    sl_items_merge(cluster.node(2).engine, record, bytes, {false, false});
     sl_rumors_remove_class(&kv_items(2)->rumors, SL_CLASS_STATE);
     sl_timer_set(&cluster.node(2).engine->timers, &kv_items(2)->round_timer,
                  cluster.now() + 5 * kS);
@@ -107,7 +107,7 @@ TEST_F(KvRate, LeavingMemberFlushesThrottledUpdates)
     set(1, "load", "2");
     cluster.run(200 * kMs);
     sl_rumors *rumors = &kv_items(1)->rumors;
-    ASSERT_NE(rumors->lists[SL_CLASS_BULK][SL_SENDS_HELD].head, SL_ENTRY_NONE);
+    ASSERT_NE(rumors->lists[SL_CLASS_BULK][SL_SENDS_DELAYED].head, SL_ENTRY_NONE);
     bool is_sent = false;
     cluster.tap = [&](const ClusterPacket &p) {
         is_sent |= begins_with(p, SL_RECORD_SUMMARY) && has_text(p, "load2");
@@ -139,7 +139,7 @@ TEST_F(KvRate, ThrottleDelayIsBoundedByStoreTransferTime)
     kv_items(1)->pace.backlog_bytes = 100 * e->config.bandwidth_limit;
     set(1, "load", "1");
     cluster.run(100 * kMs);
-    const double transfer_ns = 1.25 * 100 * 1350 * 1e9 / sl_budget_soft_carried(e);
+    const double transfer_ns = 1.25 * 100 * 1350 * 1e9 / sl_budget_kv_sustainable_rate(e);
     EXPECT_NEAR((double)cluster.node(1).stats().state_throttle_delay_ns, transfer_ns,
                 transfer_ns / 8);
     cluster.run(3 * kS);
@@ -152,7 +152,7 @@ TEST_F(KvRate, PropagationEstimateIncludesHalfOfThrottleDelay)
     fill(2);
     auto estimate_beside = [&](uint64_t delay_us) {
         kv_items(1)->delays = {};
-        sl_delays_note(&kv_items(1)->delays, cluster.now(), delay_us);
+        sl_delays_add_sample(&kv_items(1)->delays, cluster.now(), delay_us);
         kv_items(1)->pace.backlog_bytes = 100 * cluster.node(1).config.bandwidth_limit;
         set(1, "load", "1");
         cluster.run(100 * kMs);
@@ -183,10 +183,10 @@ TEST_F(KvRate, JoinBandwidthDoesNotInflateCapacityEstimate)
 {
     form_validated(3);
     sl_engine *e = cluster.node(1).engine;
-    ASSERT_GT(sl_budget_cap(e), e->config.bandwidth_limit);
-    const double while_young = sl_budget_soft_carried(e);
+    ASSERT_GT(sl_budget_current_limit(e), e->config.bandwidth_limit);
+    const double while_young = sl_budget_kv_sustainable_rate(e);
     cluster.run(e->config.join_grace_ns);
-    EXPECT_NEAR(sl_budget_soft_carried(e), while_young, while_young / 20);
+    EXPECT_NEAR(sl_budget_kv_sustainable_rate(e), while_young, while_young / 20);
 }
 
 TEST_F(KvRate, RemoteUpdatesDoNotEvictThrottledLocalUpdate)
@@ -198,8 +198,8 @@ TEST_F(KvRate, RemoteUpdatesDoNotEvictThrottledLocalUpdate)
         return sl_rumors_add(rumors, item, SL_RECORD_STATE, traffic, 0, sends);
     };
     for (uint32_t item = 0; item < capacity; item++)
-        ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_WHOLE));
-    EXPECT_TRUE(add(own, SL_CLASS_BULK, SL_SENDS_HELD));
+        ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_EAGER));
+    EXPECT_TRUE(add(own, SL_CLASS_BULK, SL_SENDS_DELAYED));
     EXPECT_TRUE(add(capacity, SL_CLASS_BULK, 0));
     EXPECT_TRUE(add(capacity + 1, SL_CLASS_STATE, 0));
     EXPECT_NE(sl_slot_map_find(&rumors->map, own), SL_ENTRY_NONE);
@@ -214,10 +214,10 @@ TEST_F(KvRate, ThrottledLocalUpdatesDoNotBlockForwarding)
         return sl_rumors_add(rumors, item, SL_RECORD_STATE, traffic, 0, sends);
     };
     for (uint32_t item = 0; item < capacity; item++)
-        ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_HELD));
+        ASSERT_TRUE(add(item, SL_CLASS_BULK, SL_SENDS_DELAYED));
     EXPECT_TRUE(add(capacity, SL_CLASS_BULK, 0));
     EXPECT_TRUE(add(capacity + 1, SL_CLASS_BULK, 0));
-    EXPECT_FALSE(add(capacity + 2, SL_CLASS_BULK, SL_SENDS_HELD));
+    EXPECT_FALSE(add(capacity + 2, SL_CLASS_BULK, SL_SENDS_DELAYED));
 }
 
 TEST(Delays, EstimatesP99OfRecentSamples)
@@ -225,10 +225,10 @@ TEST(Delays, EstimatesP99OfRecentSamples)
     sl_delays delays = {};
     EXPECT_EQ(sl_delays_p99_ns(&delays), 0u);
     for (uint64_t i = 1; i <= 2000; i++)
-        sl_delays_note(&delays, kS, i > 1990 ? 60000000 : i * 1000);
+        sl_delays_add_sample(&delays, kS, i > 1990 ? 60000000 : i * 1000);
     EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 1980e6, 100e6);
     for (uint64_t i = 0; i < 12000; i++)
-        sl_delays_note(&delays, kS + i * 10 * kMs, 100000);
+        sl_delays_add_sample(&delays, kS + i * 10 * kMs, 100000);
     EXPECT_NEAR((double)sl_delays_p99_ns(&delays), 100e6, 10e6);
 }
 

@@ -7,7 +7,7 @@
 namespace
 {
 
-class KvRead : public SoftCluster
+class KvRead : public KvCluster
 {
   protected:
     // Returns the keys that match the query, fetched `page` at a time.
@@ -92,10 +92,10 @@ TEST_F(KvRead, RejectedItemsAreCountedPerOriginator)
     set(3, "load", "1");
     sl_engine *small = cluster.node(1).engine;
     EXPECT_TRUE(
-        cluster.run_until([&] { return sl_engine_refused(small, id_of(2)) >= 16; }, 20 * kS));
+        cluster.run_until([&] { return sl_engine_rejected_item_count(small, id_of(2)) >= 16; }, 20 * kS));
     EXPECT_EQ(get(1, 3, "load"), "1");
-    EXPECT_EQ(sl_engine_refused(small, id_of(3)), 0u);
-    EXPECT_EQ(sl_engine_refused(cluster.node(3).engine, id_of(2)), 0u);
+    EXPECT_EQ(sl_engine_rejected_item_count(small, id_of(3)), 0u);
+    EXPECT_EQ(sl_engine_rejected_item_count(cluster.node(3).engine, id_of(2)), 0u);
 }
 
 } // namespace

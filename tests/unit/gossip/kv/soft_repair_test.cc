@@ -5,7 +5,7 @@
 namespace
 {
 
-using KvRepair = SoftCluster;
+using KvRepair = KvCluster;
 
 TEST_F(KvRepair, MissedValuesAreRepaired)
 {

@@ -8,7 +8,7 @@
 namespace
 {
 
-class KvCapacity : public SoftCluster
+class KvCapacity : public KvCluster
 {
   protected:
     void start(int members, uint32_t kv_max_keys, uint32_t kv_max_member_keys)
@@ -74,12 +74,12 @@ TEST_F(KvCapacity, AccountingSurvivesUpdatesDuringEviction)
         ASSERT_EQ(sl_soft_delete(originator, cluster.now(), &w, sizeof(w)), 0);
         uint64_t id = sl_item_id(&originator->cluster, originator->self_id, w.bytes, w.key_bytes);
         uint32_t slot = sl_store_find(&kv_items(3)->store, id, nullptr);
-        uint32_t bytes = sl_owned_write_slot(originator, kv_items(3), slot, record, sizeof(record));
+        uint32_t bytes = sl_items_encode_slot(originator, kv_items(3), slot, record, sizeof(record));
         if (i == 0)
             fill(1, 20); // triggers eviction
-        sl_owned_merge(reader, record, bytes, {false, true});
+        sl_items_merge(reader, record, bytes, {false, true});
     }
-    const sl_owner &counted = kv_items(1)->originators[sl_view_find(reader->view, id_of(3), nullptr)];
+    const sl_originator &counted = kv_items(1)->originators[sl_view_find(reader->view, id_of(3), nullptr)];
     EXPECT_LE(counted.live_count, 99u);
     EXPECT_LE(counted.bytes, 99u * 6);
 }
@@ -106,7 +106,7 @@ TEST_F(KvCapacity, FullStoreAcceptsFirstKeysOfMember)
     int accepted = 0;
     for (int i = 0; i < 10; i++)
         accepted += set(1, "first" + std::to_string(i), "x") == 0;
-    EXPECT_EQ(accepted, SL_OWNED_LITTLE_ITEMS);
+    EXPECT_EQ(accepted, SL_LIGHT_USER_ITEMS);
     EXPECT_EQ(set(4, "long", std::string(900, 'x')), 0);
     EXPECT_EQ(set(4, "second", std::string(900, 'x')), 0);
     EXPECT_EQ(set(4, "third", std::string(900, 'x')), -ENOSPC);
@@ -141,8 +141,8 @@ TEST_F(KvCapacity, FullStoreDoesNotBlockDrainOrMaintenance)
     auto all_know = [&] {
         for (int reader = 1; reader <= 3; reader++) {
             const sl_engine *e = cluster.node(reader).engine;
-            if (sl_service_of(e, id_of(1)) != SL_SERVICE_MAINTENANCE ||
-                sl_service_of(e, id_of(3)) != SL_SERVICE_DRAINING)
+            if (sl_service_get_state(e, id_of(1)) != SL_SERVICE_MAINTENANCE ||
+                sl_service_get_state(e, id_of(3)) != SL_SERVICE_DRAINING)
                 return false;
         }
         return true;
@@ -173,9 +173,9 @@ TEST_F(KvCapacity, ManifestCanBeRenewedDuringSweep)
         set(1, key, "x");
         del(1, key);
         uint32_t items = 100;
-        sl_manifest_renew(engine, kv_items(1));
+        sl_manifest_republish_all(engine, kv_items(1));
         ASSERT_FALSE(sl_manifest_sweep(engine, kv_items(1), &items));
-        sl_manifest_renew(engine, kv_items(1));
+        sl_manifest_republish_all(engine, kv_items(1));
         cluster.run(5 * kS);
         EXPECT_EQ(kv_items(1)->store.totals.item_count, 1u) << "only the floor";
     }

@@ -8,7 +8,7 @@
 namespace
 {
 
-using Kv = SoftCluster;
+using Kv = KvCluster;
 
 TEST_F(Kv, ValueReachesAllMembers)
 {
@@ -110,7 +110,7 @@ TEST_F(Kv, VersionsFollowHostWallClock)
 {
     form(cluster, 2);
     const uint64_t zero_us = 1700000000123456;
-    EXPECT_EQ(sl_engine_set_wall(cluster.node(1).engine, cluster.now(), &zero_us, sizeof(zero_us)),
+    EXPECT_EQ(sl_engine_set_wall_clock(cluster.node(1).engine, cluster.now(), &zero_us, sizeof(zero_us)),
               0);
     set(1, "load", "1");
     sl_soft_item item;
@@ -126,7 +126,7 @@ TEST_F(Kv, MemberInMaintenanceIsNotAccusedUntilItEnds)
     EXPECT_EQ(sl_service_announce(cluster.node(3).engine, cluster.now(), &command, sizeof(command)),
               0);
     cluster.run(kS);
-    EXPECT_EQ(sl_service_of(cluster.node(1).engine, id_of(3)), SL_SERVICE_MAINTENANCE);
+    EXPECT_EQ(sl_service_get_state(cluster.node(1).engine, id_of(3)), SL_SERVICE_MAINTENANCE);
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_DRAIN_CHANGED), 1u);
     cluster.pause(3);
     cluster.run(25 * kS);
@@ -140,16 +140,16 @@ TEST_F(Kv, RepairedItemIsGossipedInFullOnlyIfRecent)
     form(cluster, 2);
     cluster.reachable = [](int, int) { return false; };
     sl_engine *from = cluster.node(1).engine, *to = cluster.node(2).engine;
-    sl_owned *held = sl_owned_of(from, SL_STORE_SOFT), *lacks = sl_owned_of(to, SL_STORE_SOFT);
+    sl_items *held = sl_items_get_store(from, SL_STORE_SOFT), *lacks = sl_items_get_store(to, SL_STORE_SOFT);
     auto sends_after = [&](const char *key, uint64_t age_ns) {
         uint8_t record[SL_FRAME_BYTES];
         set(1, key, "17");
         cluster.run(age_ns);
         uint64_t id = sl_item_id(&from->cluster, from->self_id, key, strlen(key));
         uint32_t slot = sl_store_find(&held->store, id, nullptr);
-        uint32_t bytes = sl_owned_write_slot(from, held, slot, record, sizeof(record));
+        uint32_t bytes = sl_items_encode_slot(from, held, slot, record, sizeof(record));
         EXPECT_GT(bytes, 0u);
-        sl_owned_merge(to, record, bytes, {false, true});
+        sl_items_merge(to, record, bytes, {false, true});
         uint32_t entry = sl_rumors_walk(&lacks->rumors, SL_CLASS_STATE, SL_ENTRY_NONE);
         EXPECT_NE(entry, SL_ENTRY_NONE);
         uint32_t sends = lacks->rumors.all[entry].sends;

@@ -56,7 +56,7 @@ TEST_F(KvRate, WantIsServedAfterShortStall)
     form_validated(2);
     set_silently(1, "load", "17");
     sl_engine *e = cluster.node(1).engine;
-    sl_engine_note_stall(e, cluster.now(), SL_STALL_LATE_STEP, e->config.gossip_interval_ns / 2);
+    sl_engine_report_stall(e, cluster.now(), SL_STALL_LATE_STEP, e->config.gossip_interval_ns / 2);
     advertise(1, 2, make_have(1, "load"));
     cluster.run(10 * kMs);
     EXPECT_EQ(get(2, 1, "load"), "17");
@@ -76,7 +76,7 @@ TEST_F(KvRate, WantFromSpoofedAddressIsNotServed)
     input->records_bytes = (uint16_t)sl_haves_write(input->records, SL_HAVES_BYTES_MAX, &haves);
     for (int number : {3, 2}) {
         input->from = Cluster::address_of(number);
-        sl_haves_heard(cluster.node(1).engine, input);
+        sl_haves_handle_frame(cluster.node(1).engine, input);
         cluster.run(2 * kMs);
         EXPECT_EQ(replies, number == 2 ? 1 : 0);
     }
@@ -125,7 +125,7 @@ TEST_F(KvRate, WantStaysOutstandingUntilReplyOrTimeout)
     set_silently(1, "late", "17");
     sl_wants *wants = &kv_items(2)->wants;
     advertise(1, 2, make_have(1, "load"));
-    sl_wants_repeat(cluster.node(2).engine, kv_items(2));
+    sl_wants_retry(cluster.node(2).engine, kv_items(2));
     EXPECT_EQ(wants->in_flight, 1u);
     ASSERT_TRUE(cluster.run_until([&] { return get(2, 1, "load") == "17"; }, kS));
     EXPECT_EQ(wants->in_flight, 0u);
@@ -230,7 +230,7 @@ TEST_F(KvRate, HaveDetectsUpdateOfHourOldKey)
     auto is_lacking_after = [&](int64_t seconds) {
         sl_haves haves = make_have(1, "load");
         haves.all[0].time = (uint16_t)(haves.all[0].time + seconds * 1000000 / 65536);
-        sl_lacking_filter(&kv_items(2)->store, &haves);
+        sl_haves_filter_missing(&kv_items(2)->store, &haves);
         return haves.count == 1;
     };
     EXPECT_TRUE(is_lacking_after(3600));

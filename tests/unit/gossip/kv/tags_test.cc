@@ -11,7 +11,7 @@
 namespace
 {
 
-class Tags : public SoftCluster
+class Tags : public KvCluster
 {
   protected:
     int replace(int number, const std::string &text)
@@ -45,7 +45,7 @@ TEST_F(Tags, ReplicateAsKvKeysAndReadSorted)
 TEST_F(Tags, ReadingThemSkipsNewerKeysEvenAfterTheNewestTagIsPurged)
 {
     const sl_engine *engine = cluster.start(1, {}).engine;
-    const sl_owner &self = kv_items(1)->originators[engine->self_slot];
+    const sl_originator &self = kv_items(1)->originators[engine->self_slot];
     const auto count_visits = [&] {
         int visits = 0;
         sl_soft_for_each(

@@ -66,7 +66,7 @@ TEST_P(TtlStall, KeyThatExpiredInTheQueueIsDroppedDespiteASecondShortStall)
 {
     write_during_stall(10 * kS, 20 * kS);
     cluster.node(3).step(nullptr);
-    sl_engine_note_stall(cluster.node(3).engine, cluster.now(), SL_STALL_MISSED_POLLS, 50 * kMs);
+    sl_engine_report_stall(cluster.node(3).engine, cluster.now(), SL_STALL_MISSED_POLLS, 50 * kMs);
     cluster.resume(3);
     EXPECT_FALSE(cluster.run_until([&] { return !all_read(1, "key", "-"); }, 5 * kS));
 }

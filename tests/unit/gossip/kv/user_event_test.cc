@@ -87,11 +87,11 @@ TEST_F(UserEvents, LaterEventHasHigherLamportTime)
     for (int i = 0; i < 5; i++)
         send(3, "deploy");
     ASSERT_TRUE(cluster.run_until([&] { return all_have(5); }, 2 * kS));
-    uint64_t lamport_before = sl_owned_of(cluster.node(1).engine, SL_STORE_EVENTS)->lamport_time;
+    uint64_t lamport_before = sl_items_get_store(cluster.node(1).engine, SL_STORE_EVENTS)->lamport_time;
     EXPECT_GE(lamport_before, 5u);
     send(1, "deploy");
     ASSERT_TRUE(cluster.run_until([&] { return all_have(6); }, 2 * kS));
-    EXPECT_EQ(sl_owned_of(cluster.node(2).engine, SL_STORE_EVENTS)->lamport_time,
+    EXPECT_EQ(sl_items_get_store(cluster.node(2).engine, SL_STORE_EVENTS)->lamport_time,
               lamport_before + 1);
 }
 
@@ -99,7 +99,7 @@ TEST_F(UserEvents, ForgedLamportTimeCannotExhaustClock)
 {
     form(cluster, 3);
     const auto time_of = [&](int number) -> uint64_t & {
-        return sl_owned_of(cluster.node(number).engine, SL_STORE_EVENTS)->lamport_time;
+        return sl_items_get_store(cluster.node(number).engine, SL_STORE_EVENTS)->lamport_time;
     };
     size_t count = 0;
     for (int bits : {64, 52, 50}) {
@@ -162,12 +162,12 @@ TEST_F(UserEvents, SenderStopsAtTheDocumentedLimits)
         EXPECT_EQ(accepted(sender, 500, -EDQUOT), each);
     ASSERT_TRUE(cluster.run_until([&] { return all_have(3 * each); }, 120 * kS));
     EXPECT_EQ(3 * each + accepted(4, 500, -ENOSPC), 512 * 1024u / (1 + 500 + 45));
-    cluster.run(2 * SL_USER_EVENT_KEPT_NS + 90 * kS);
+    cluster.run(2 * SL_USER_EVENT_RETENTION_NS + 90 * kS);
     for (int sender = 1; sender <= 4; sender++)
         EXPECT_EQ(accepted(sender, 0, -EDQUOT), 1024u);
     const size_t all = 512 * 1024 / (1 + 500 + 45) + 4096;
     ASSERT_TRUE(cluster.run_until([&] { return all_have(all); }, 120 * kS));
-    EXPECT_EQ(accepted(5, 0, -ENOSPC), size_t{SL_OWNED_LITTLE_ITEMS});
+    EXPECT_EQ(accepted(5, 0, -ENOSPC), size_t{SL_LIGHT_USER_ITEMS});
 }
 
 TEST_F(UserEvents, EventsWithSameNameAreNotCoalesced)
@@ -184,7 +184,7 @@ TEST_F(UserEvents, AreDeliveredAfterPartitionShorterThanRetention)
     form(cluster, 5);
     cluster.reachable = [](int a, int b) { return (a == 5) == (b == 5); };
     send(3, "deploy");
-    cluster.run(SL_USER_EVENT_KEPT_NS - 30 * kS);
+    cluster.run(SL_USER_EVENT_RETENTION_NS - 30 * kS);
     EXPECT_EQ(cluster.node(5).count_events(SL_EVENT_USER), 0u);
     cluster.reachable = [](int, int) { return true; };
     EXPECT_TRUE(cluster.run_until([&] { return all_have(1); }, 30 * kS));
@@ -258,7 +258,7 @@ TEST_F(UserEvents, ServedTtlNeverExceedsRetention)
     send(1, "first");
     cluster.run(10 * kMs); // shorter than the gossip interval
     send(1, "second");
-    const sl_store *store = &sl_owned_of(cluster.node(1).engine, SL_STORE_EVENTS)->store;
+    const sl_store *store = &sl_items_get_store(cluster.node(1).engine, SL_STORE_EVENTS)->store;
     sl_store_range range;
     struct sl_item item;
     uint32_t count = 0;
@@ -266,9 +266,9 @@ TEST_F(UserEvents, ServedTtlNeverExceedsRetention)
     for (; sl_store_range_next(&range, &item); count++) {
         uint8_t bytes[SL_STATE_BYTES_MAX];
         sl_state_record record;
-        uint32_t length = sl_owned_write_item(store, &item, 0, 0, bytes, sizeof(bytes));
+        uint32_t length = sl_items_encode(store, &item, 0, 0, bytes, sizeof(bytes));
         ASSERT_TRUE(sl_state_record_read(bytes, length, &record));
-        EXPECT_LE(record.left_ms, SL_USER_EVENT_KEPT_NS / 1000000);
+        EXPECT_LE(record.left_ms, SL_USER_EVENT_RETENTION_NS / 1000000);
     }
     EXPECT_EQ(count, 2u);
 }

@@ -19,11 +19,11 @@ class Generation : public PoliciesCluster
     {
         unsigned changes = 0;
         std::set<std::string> before = UpMembers();
-        uint64_t count = sl_engine_generation(cluster.node(1).engine);
+        uint64_t count = sl_engine_view_version(cluster.node(1).engine);
         cluster.run_until(
             [&] {
                 const std::set<std::string> now = UpMembers();
-                const uint64_t counted = sl_engine_generation(cluster.node(1).engine);
+                const uint64_t counted = sl_engine_view_version(cluster.node(1).engine);
                 EXPECT_GE(counted, count);
                 EXPECT_TRUE(now == before || counted > count) << "at " << cluster.now();
                 changes += now != before;
@@ -50,9 +50,9 @@ TEST_F(Generation, IsStableWithoutChanges)
 {
     form(cluster, 5);
     cluster.run(5 * kS);
-    const uint64_t before = sl_engine_generation(cluster.node(1).engine);
+    const uint64_t before = sl_engine_view_version(cluster.node(1).engine);
     cluster.run(20 * kS);
-    EXPECT_EQ(before, sl_engine_generation(cluster.node(1).engine));
+    EXPECT_EQ(before, sl_engine_view_version(cluster.node(1).engine));
 }
 
 TEST_F(Generation, RisesWhenAMemberDiesAndComesBack)

@@ -23,7 +23,7 @@ struct Receiver {
         adversary.introduce(cluster.node(1));
     }
 
-    struct sl_owned *receive_item(sl_store_kind kind, uint64_t version, const std::string &key,
+    struct sl_items *receive_item(sl_store_kind kind, uint64_t version, const std::string &key,
                                   const std::string &value)
     {
         const std::string text = key + value;
@@ -40,7 +40,7 @@ struct Receiver {
         record.resize(sl_state_record_write(
             record.data(), 100, kind == SL_STORE_SOFT ? SL_RECORD_STATE : SL_RECORD_EVENT, &r));
         adversary.gossip(cluster.node(1), {record});
-        return sl_owned_of(cluster.node(1).engine, kind);
+        return sl_items_get_store(cluster.node(1).engine, kind);
     }
 };
 
@@ -78,12 +78,12 @@ struct Worker : fast_test::FastTest {
         seal_test::PairNode self{SELF, now_s, 77, 3}, sender{A, at_s};
         SetUp();
         lane.seal = &self.seal;
-        fast.word_max = sl_word_most(now_s);
+        fast.word_max = sl_word_max_acceptable(now_s);
         self.share(A, 1);
         sender.share(SELF, 1);
         auto frame = ping();
-        sl_seal_close_for(&sender.seal, frame.data(), (uint32_t)frame.size(), to_id);
-        return run(frame) == SL_VERDICT_ANSWER;
+        sl_seal_encrypt(&sender.seal, frame.data(), (uint32_t)frame.size(), to_id);
+        return run(frame) == SL_VERDICT_REPLY;
     }
 };
 

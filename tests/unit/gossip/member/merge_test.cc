@@ -202,7 +202,7 @@ TEST(Merge, EveryAcceptedWordIsRefutable)
             SCOPED_TRACE("type " + std::to_string(type) + (too_far ? " too far" : ""));
             Cluster cluster;
             form(cluster, 3);
-            uint64_t word = too_far ? beyond : sl_word_most(cluster.wall_s);
+            uint64_t word = too_far ? beyond : sl_word_max_acceptable(cluster.wall_s);
             if (!too_far && type != SL_RECORD_ALIVE)
                 word -= 2 * kMinute;
             word = sl_word_with_status(word, status);
@@ -229,7 +229,7 @@ TEST(Merge, RefutesOnlyIfPeersWouldAcceptRefutation)
     Cluster cluster;
     ClusterNode &node = cluster.start(1, {});
     Puppet stranger(cluster, 9, "stranger");
-    uint64_t max_word = sl_word_most(cluster.wall_s) - kMinute;
+    uint64_t max_word = sl_word_max_acceptable(cluster.wall_s) - kMinute;
     stranger.gossip(node, {stranger.left("n1", max_word + 4)});
     EXPECT_LT(node.word(), max_word);
     stranger.gossip(node, {stranger.left("n1", max_word)});
@@ -246,7 +246,7 @@ TEST(Merge, AccusationAtTheHighestGenerationIsStillRefuted)
         sl_cluster c = sl_cluster_from_name("test");
         ClusterNode &node = cluster.start(1, {});
         Update u;
-        uint64_t accused = sl_word(sl_word_generation(sl_word_most(wall_s) - kMinute), 5, SL_DEAD);
+        uint64_t accused = sl_word(sl_word_generation(sl_word_max_acceptable(wall_s) - kMinute), 5, SL_DEAD);
         u.length = sl_record_write_accusation(u.bytes, sizeof(u.bytes),
                                               sl_engine_self_id(node.engine), accused, id_of(c, 1));
         feed(node, {u}, random);
@@ -267,11 +267,11 @@ TEST(Merge, SuspectsThatOverflowTableGetExtraProbes)
     for (int number = 2; number < 2 + kSuspects; number++) {
         uint64_t word = 0;
         slots.push_back(sl_view_find(e->view, cluster.node(number).engine->self_id, &word));
-        sl_suspicion_heard(e, slots.back(), sl_word_with_status(word, SL_SUSPECT),
+        sl_suspicion_handle_accusation(e, slots.back(), sl_word_with_status(word, SL_SUSPECT),
                            {cluster.node(kNodes).engine->self_id, nullptr, true});
     }
     sl_rumors_remove_class(&e->gossip->rumors, SL_CLASS_SUSPICION);
-    sl_block_publish(e);
+    sl_gossip_publish_block(e);
     for (int i = 0; i < 4; i++)
         sl_probe_start(e, slots[i], SL_PROBE_ROUND, sl_view_slot_word(e->view, slots[i]));
     EXPECT_GT(e->detect->search_ns, cluster.now() + e->config.suspicion_max_ns);
@@ -305,7 +305,7 @@ TEST(Merge, ScanForOverflowedSuspectsIsRateLimited)
     cluster.run(10 * kS);
     const auto suspect = [&](int i) {
         const uint32_t slot = sl_view_find(node.engine->view, node.id_of(all[i].name), nullptr);
-        sl_suspicion_heard(node.engine, slot, sl_word_with_status(all[i].word, SL_SUSPECT),
+        sl_suspicion_handle_accusation(node.engine, slot, sl_word_with_status(all[i].word, SL_SUSPECT),
                            {node.id_of("m9"), nullptr, true});
     };
     for (int i = 0; i < 4; i++)

@@ -30,7 +30,7 @@ TEST(Remove, ReachesAllNodesAndNamesIssuer)
     Cluster cluster;
     form(cluster, 4);
     cluster.kill(4);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n4", SL_DEAD); }, 20 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n4", SL_DEAD); }, 20 * kS));
     uint64_t dead = cluster.node(1).word_of("n4");
     ASSERT_EQ(remove(cluster.node(1), "n4"), 0);
     EXPECT_TRUE(cluster.run_until([&] { return all_have_it_removed(cluster, "n4"); },
@@ -61,7 +61,7 @@ TEST(Remove, MemberInMaintenanceIsRemovedOnlyIfStopped)
     cluster.run(2 * kS);
     ASSERT_EQ(remove(cluster.node(1), "n4"), 0);
     cluster.run(5 * kS);
-    EXPECT_TRUE(all_say(cluster, "n4", SL_ALIVE));
+    EXPECT_TRUE(all_peers_see(cluster, "n4", SL_ALIVE));
     cluster.kill(4);
     ASSERT_EQ(remove(cluster.node(1), "n4"), 0);
     EXPECT_TRUE(cluster.run_until([&] { return all_have_it_removed(cluster, "n4"); }, 2 * kS));
@@ -92,7 +92,7 @@ TEST(Remove, OverridesLeftStatus)
     form(cluster, 3);
     ASSERT_EQ(sl_engine_leave(cluster.node(3).engine, cluster.now()), 0);
     cluster.node(3).step(nullptr);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_LEFT); }, 5 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_LEFT); }, 5 * kS));
     cluster.run(kS);
     cluster.kill(3);
     EXPECT_FALSE(cluster.node(1).is_removed("n3"));
@@ -108,7 +108,7 @@ TEST(Remove, IsIdempotent)
     Cluster cluster;
     form(cluster, 5);
     cluster.kill(5);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n5", SL_DEAD); }, 20 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n5", SL_DEAD); }, 20 * kS));
     EXPECT_EQ(remove(cluster.node(1), "n5"), 0);
     EXPECT_EQ(remove(cluster.node(2), "n5"), 0);
     EXPECT_EQ(remove(cluster.node(2), "n5"), 0);
@@ -128,7 +128,7 @@ TEST(Remove, StopsReconnectsAndReapsAfterLeftRetention)
     };
     form(cluster, 3);
     cluster.kill(3);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 20 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_DEAD); }, 20 * kS));
     ASSERT_EQ(remove(cluster.node(1), "n3"), 0);
     ASSERT_TRUE(cluster.run_until([&] { return all_have_it_removed(cluster, "n3"); }, 5 * kS));
     cluster.run(kS); // reconnects in flight
@@ -149,7 +149,7 @@ TEST(Remove, RemovedMemberCanRejoin)
     Cluster cluster;
     form(cluster, 3);
     cluster.kill(3);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 20 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_DEAD); }, 20 * kS));
     ASSERT_EQ(remove(cluster.node(1), "n3"), 0);
     ASSERT_TRUE(cluster.run_until([&] { return all_have_it_removed(cluster, "n3"); }, 5 * kS));
     cluster.wall_s += 60;
@@ -159,7 +159,7 @@ TEST(Remove, RemovedMemberCanRejoin)
     EXPECT_EQ(cluster.node(2).count_events(SL_EVENT_MEMBER_ALIVE, "n3"), 2u);
     ASSERT_EQ(sl_engine_leave(cluster.node(3).engine, cluster.now()), 0);
     cluster.node(3).step(nullptr);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_LEFT); }, 5 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_LEFT); }, 5 * kS));
     EXPECT_FALSE(cluster.node(1).is_removed("n3")) << "the mark was of its earlier life";
 }
 
@@ -317,7 +317,7 @@ TEST(ForgedLeave, IsRefutedAtAnyIncarnation)
         Cluster cluster;
         form(cluster, 4);
         Puppet adversary(cluster, 60, "liar");
-        uint64_t max_word = sl_word_most(cluster.wall_s) - sl_word(120, 0, SL_ALIVE);
+        uint64_t max_word = sl_word_max_acceptable(cluster.wall_s) - sl_word(120, 0, SL_ALIVE);
         uint64_t word = greatest ? max_word : cluster.node(4).word();
         word = sl_word_with_status(word, SL_LEFT);
         for (int number : {1, 2, 3})

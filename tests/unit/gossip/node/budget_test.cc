@@ -30,7 +30,7 @@ TEST_F(SingleEngine, UnlimitedBandwidthNeverThrottlesRumors)
     config.bandwidth_limit = SL_BANDWIDTH_UNLIMITED;
     start();
     const uint64_t line_rate_bytes = 100000000000;
-    sl_engine_note_traffic(e, now, line_rate_bytes, 0);
+    sl_engine_charge_traffic(e, now, line_rate_bytes, 0);
     receive_updates(1, 500);
     run(900 * kMs);
     EXPECT_GT(peak_bytes_per_second([](const Sent &s) { return s.type == SL_FRAME_GOSSIP; }),
@@ -58,7 +58,7 @@ TEST_F(SingleEngine, RumorStormIsPacedAcrossRounds)
 TEST_F(SingleEngine, RumorsPauseAtHalfOfBandwidthLimit)
 {
     start();
-    sl_engine_note_traffic(e, now, config.bandwidth_limit / 2, 0);
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit / 2, 0);
     receive_updates(1, 500);
     run(900 * kMs);
     size_t probes = 0;
@@ -79,7 +79,7 @@ TEST_F(SingleEngine, RumorsPauseAtHalfOfBandwidthLimit)
 TEST_F(SingleEngine, RefutationIsSentDespiteInboundFlood)
 {
     start();
-    sl_engine_note_traffic(e, now, 2 * config.bandwidth_limit, 0);
+    sl_engine_charge_traffic(e, now, 2 * config.bandwidth_limit, 0);
     receive({suspect(sl_engine_self_id(e), e->self_word)});
     run(900 * kMs);
     size_t sent_count = 0;
@@ -94,12 +94,12 @@ TEST_F(SingleEngine, UnvalidatedTrafficSlowsButDoesNotStopRepair)
 {
     start();
     const uint32_t cap = config.bandwidth_limit;
-    sl_engine_note_traffic(e, now, 0, cap / 16);
-    EXPECT_FALSE(sl_engine_has_room(e, cap / 2 - cap / 32));
-    EXPECT_TRUE(sl_engine_has_room(e, cap / 2 - cap / 8));
-    sl_engine_note_traffic(e, now, 0, 10 * cap);
-    EXPECT_FALSE(sl_engine_has_room(e, cap / 2 - cap / 16));
-    EXPECT_TRUE(sl_engine_has_room(e, cap / 4));
+    sl_engine_charge_traffic(e, now, 0, cap / 16);
+    EXPECT_FALSE(sl_budget_allows_member_sync(e, cap / 2 - cap / 32));
+    EXPECT_TRUE(sl_budget_allows_member_sync(e, cap / 2 - cap / 8));
+    sl_engine_charge_traffic(e, now, 0, 10 * cap);
+    EXPECT_FALSE(sl_budget_allows_member_sync(e, cap / 2 - cap / 16));
+    EXPECT_TRUE(sl_budget_allows_member_sync(e, cap / 4));
     receive_updates(1, 10);
     run(900 * kMs);
     EXPECT_GT(sl_engine_stats(e)->rumors_sent, 0u);
@@ -110,15 +110,15 @@ TEST_F(SingleEngine, SolicitedRepliesFromUnvalidatedPeersAreCharged)
     start();
     sl_input reply = {};
     reply.uncharged_bytes = config.bandwidth_limit / 4;
-    EXPECT_TRUE(sl_engine_has_room(e, config.bandwidth_limit / 3));
-    sl_budget_answered(e, &reply);
-    EXPECT_FALSE(sl_engine_has_room(e, config.bandwidth_limit / 3));
+    EXPECT_TRUE(sl_budget_allows_member_sync(e, config.bandwidth_limit / 3));
+    sl_budget_charge_reply(e, &reply);
+    EXPECT_FALSE(sl_budget_allows_member_sync(e, config.bandwidth_limit / 3));
 }
 
 TEST_F(SingleEngine, ThrottledRumorsStayQueued)
 {
     start();
-    sl_engine_note_traffic(e, now, config.bandwidth_limit, 0);
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit, 0);
     receive_updates(1, 10);
     run(900 * kMs);
     EXPECT_EQ(sl_engine_stats(e)->rumors_sent, 0u);
@@ -150,14 +150,14 @@ TEST_F(SingleEngine, EighthOfBandwidthIsReservedForPings)
     auto can_ping_at = [&](uint64_t bytes) {
         sl_meter_add(&e->ping_meter, now,
                      bytes - SL_SMALL_FRAME_BYTES - sl_meter_sum(&e->ping_meter, now));
-        return sl_budget_ping(e);
+        return sl_budget_allows_ping(e);
     };
     const uint64_t eighth = config.bandwidth_limit / 8;
     EXPECT_TRUE(can_ping_at(eighth + 1)) << "in quiet times";
-    sl_engine_note_traffic(e, now, config.bandwidth_limit * 3 / 4, 0);
-    EXPECT_FALSE(sl_budget_ping(e));
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit * 3 / 4, 0);
+    EXPECT_FALSE(sl_budget_allows_ping(e));
     run(1100 * kMs);
-    sl_engine_note_traffic(e, now, config.bandwidth_limit * 3 / 4, 0);
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit * 3 / 4, 0);
     EXPECT_TRUE(can_ping_at(eighth));
     EXPECT_FALSE(can_ping_at(eighth + 1));
 }
@@ -167,39 +167,39 @@ TEST_F(SingleEngine, RepairUsesAtMostHalfOfBandwidth)
     start();
     run(2 * kS);
     const uint64_t half = config.bandwidth_limit / 2, quarter = config.bandwidth_limit / 4;
-    sl_engine_note_traffic(e, now, quarter - sl_meter_sum(&e->meter, now), 0);
-    EXPECT_TRUE(sl_engine_has_room(e, half - quarter));
-    EXPECT_FALSE(sl_engine_has_room(e, half - quarter + 1));
-    sl_engine_note_traffic(e, now, half, 0);
-    EXPECT_FALSE(sl_engine_has_room(e, 1));
+    sl_engine_charge_traffic(e, now, quarter - sl_meter_sum(&e->meter, now), 0);
+    EXPECT_TRUE(sl_budget_allows_member_sync(e, half - quarter));
+    EXPECT_FALSE(sl_budget_allows_member_sync(e, half - quarter + 1));
+    sl_engine_charge_traffic(e, now, half, 0);
+    EXPECT_FALSE(sl_budget_allows_member_sync(e, 1));
 }
 
 TEST_F(SingleEngine, KvBorrowsBandwidthUntilMembershipChurns)
 {
     start();
     run(2 * kS);
-    sl_budget_soft_sent(e, config.bandwidth_limit / 4);
-    sl_engine_note_traffic(e, now, config.bandwidth_limit * 11 / 16 - sl_meter_sum(&e->meter, now),
+    sl_budget_charge_kv(e, config.bandwidth_limit / 4);
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit * 11 / 16 - sl_meter_sum(&e->meter, now),
                            0);
-    EXPECT_GT(sl_budget_soft(e), 0u);
-    sl_engine_note_traffic(e, now, config.bandwidth_limit / 16, 0);
-    EXPECT_EQ(sl_budget_soft(e), 0u);
-    EXPECT_GT(sl_budget_soft_first(e), 0u);
-    EXPECT_GT(sl_budget_policy(e), 0u);
-    EXPECT_GT(sl_budget_rumors(e, false), 0u);
+    EXPECT_GT(sl_budget_kv_bytes(e), 0u);
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit / 16, 0);
+    EXPECT_EQ(sl_budget_kv_bytes(e), 0u);
+    EXPECT_GT(sl_budget_kv_priority_bytes(e), 0u);
+    EXPECT_GT(sl_budget_policy_bytes(e), 0u);
+    EXPECT_GT(sl_budget_rumor_bytes(e, false), 0u);
     receive_updates(1, 40);
-    EXPECT_EQ(sl_budget_soft_first(e), 0u);
+    EXPECT_EQ(sl_budget_kv_priority_bytes(e), 0u);
 }
 
 TEST_F(SingleEngine, StateRepairBorrowsBandwidthUnderKvLoad)
 {
     start();
     run(2 * kS);
-    sl_engine_note_traffic(e, now, config.bandwidth_limit * 9 / 16 - sl_meter_sum(&e->meter, now),
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit * 9 / 16 - sl_meter_sum(&e->meter, now),
                            0);
-    EXPECT_FALSE(sl_budget_state(e, 1, false));
-    sl_budget_soft_sent(e, config.bandwidth_limit / 4);
-    EXPECT_TRUE(sl_budget_state(e, config.bandwidth_limit / 32, false));
+    EXPECT_FALSE(sl_budget_allows_state_sync(e, 1, false));
+    sl_budget_charge_kv(e, config.bandwidth_limit / 4);
+    EXPECT_TRUE(sl_budget_allows_state_sync(e, config.bandwidth_limit / 32, false));
 }
 
 TEST_F(SingleEngine, KvBandwidthShareIsPublishedToWorkers)
@@ -207,7 +207,7 @@ TEST_F(SingleEngine, KvBandwidthShareIsPublishedToWorkers)
     config.join_bandwidth_limit = config.seed_bandwidth_limit = config.bandwidth_limit;
     start();
     const auto after_sending = [&](uint64_t bytes) {
-        sl_budget_soft_sent(e, bytes);
+        sl_budget_charge_kv(e, bytes);
         sl_budget_publish(e);
         return e->fast.soft_sixteenths;
     };
@@ -221,11 +221,11 @@ TEST_F(SingleEngine, KvBandwidthShareIsPublishedToWorkers)
 TEST_F(SingleEngine, HelperCountDropsToOneNearBandwidthLimit)
 {
     start();
-    EXPECT_EQ(sl_budget_helpers(e, 5), 5u);
-    sl_engine_note_traffic(e, now, config.bandwidth_limit * 3 / 4 - 2 * 3 * 96, 0);
-    EXPECT_EQ(sl_budget_helpers(e, 5), 2u);
-    sl_engine_note_traffic(e, now, config.bandwidth_limit, 0);
-    EXPECT_EQ(sl_budget_helpers(e, 5), 1u);
+    EXPECT_EQ(sl_budget_limit_helpers(e, 5), 5u);
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit * 3 / 4 - 2 * 3 * 96, 0);
+    EXPECT_EQ(sl_budget_limit_helpers(e, 5), 2u);
+    sl_engine_charge_traffic(e, now, config.bandwidth_limit, 0);
+    EXPECT_EQ(sl_budget_limit_helpers(e, 5), 1u);
 }
 
 TEST_F(SingleEngine, EffectiveBandwidthLimitIsPublishedToWorkers)

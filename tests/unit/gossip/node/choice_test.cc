@@ -28,9 +28,9 @@ class PeerSelect : public ::testing::Test
     // Slots [from, from + count) are live members of this zone; slot 0 is this node.
     void add_zone(uint64_t id, uint32_t from, uint32_t count)
     {
-        uint32_t index = sl_zones_enter(&e->zones, id);
+        uint32_t index = sl_zones_find_or_add(&e->zones, id);
         for (uint32_t slot = from; slot < from + count; slot++) {
-            sl_zones_put(&e->zones, slot, index);
+            sl_zones_assign_member(&e->zones, slot, index);
             if (slot != 0)
                 sl_peers_add(&e->peers, slot, &e->random);
         }
@@ -43,7 +43,7 @@ class PeerSelect : public ::testing::Test
 
     uint64_t zone_of(uint32_t slot)
     {
-        return e->zones.all[sl_zones_of(&e->zones, slot)].id;
+        return e->zones.all[sl_zones_get_index(&e->zones, slot)].id;
     }
 
     // Returns the percentage of gossip targets selected from each zone.
@@ -53,7 +53,7 @@ class PeerSelect : public ::testing::Test
         const int rounds = 5000;
         for (int i = 0; i < rounds; i++) {
             uint32_t slots[3];
-            EXPECT_EQ(sl_choice_gossip(e.get(), slots, 3), 3u);
+            EXPECT_EQ(sl_select_gossip_peers(e.get(), slots, 3), 3u);
             EXPECT_TRUE(slots[0] != slots[1] && slots[1] != slots[2] && slots[0] != slots[2]);
             for (uint32_t slot : slots) {
                 EXPECT_NE(slot, 0u) << "oneself";
@@ -74,7 +74,7 @@ TEST_F(PeerSelect, IsUniformWithoutZones)
     sl_random same = e->random;
     uint32_t slots[3], others[3];
     for (int i = 0; i < 100; i++) {
-        ASSERT_EQ(sl_choice_gossip(e.get(), slots, 3), 3u);
+        ASSERT_EQ(sl_select_gossip_peers(e.get(), slots, 3), 3u);
         ASSERT_EQ(sl_peers_pick(&e->peers, &same, SL_SLOT_NONE, others, 3), 3u);
         EXPECT_TRUE(std::equal(slots, slots + 3, others));
     }
@@ -136,7 +136,7 @@ TEST_F(PeerSelect, HelpersSpanTargetThirdAndLocalZones)
     for (int i = 0; i < 1000; i++) {
         uint32_t slots[5];
         std::map<uint64_t, int> count;
-        ASSERT_EQ(sl_choice_helpers(e.get(), 250, slots, 5), 5u);
+        ASSERT_EQ(sl_select_helpers(e.get(), 250, slots, 5), 5u);
         for (uint32_t slot : slots) {
             EXPECT_NE(slot, 250u);
             count[zone_of(slot)]++;
@@ -153,7 +153,7 @@ TEST_F(PeerSelect, HelpersExcludeSelfAndTarget)
     add_zone(2, 3, 500);
     for (int i = 0; i < 1000; i++) {
         uint32_t slots[5];
-        uint32_t count = sl_choice_helpers(e.get(), 1, slots, 5);
+        uint32_t count = sl_select_helpers(e.get(), 1, slots, 5);
         ASSERT_GE(count, 3u);
         for (uint32_t at = 0; at < count; at++) {
             EXPECT_NE(slots[at], 0u);
@@ -169,7 +169,7 @@ TEST_F(PeerSelect, OutsidersExcludeTargetZone)
     add_zone(3, 400, 200);
     for (int i = 0; i < 1000; i++) {
         uint32_t slots[2];
-        ASSERT_EQ(sl_choice_outsiders(e.get(), 250, slots, 2), 2u);
+        ASSERT_EQ(sl_select_helpers_outside_zone(e.get(), 250, slots, 2), 2u);
         EXPECT_EQ(zone_of(slots[0]), 3u);
         EXPECT_NE(zone_of(slots[1]), 2u);
     }
@@ -181,7 +181,7 @@ TEST_F(PeerSelect, FindsMemberOfSmallZone)
     add_zone(2, 1500, 8);
     std::map<uint32_t, int> found;
     for (int i = 0; i < 1000; i++)
-        found[sl_choice_member(e.get(), sl_zones_find(&e->zones, 2), 1500)]++;
+        found[sl_select_zone_member(e.get(), sl_zones_find(&e->zones, 2), 1500)]++;
     EXPECT_EQ(found.size(), 7u);
     EXPECT_EQ(found.count(SL_SLOT_NONE), 0u);
     EXPECT_EQ(found.count(1500), 0u);
@@ -197,7 +197,7 @@ TEST_F(PeerSelect, SoleMemberOfThirdZoneIsNotOverusedAsHelper)
     int selected = 0;
     for (int i = 0; i < probes; i++) {
         uint32_t slots[5];
-        uint32_t count = sl_choice_helpers(e.get(), 140, slots, 5);
+        uint32_t count = sl_select_helpers(e.get(), 140, slots, 5);
         selected += std::count(slots, slots + count, 160u);
     }
     EXPECT_GT(selected, probes / 160);

@@ -23,7 +23,7 @@ TEST(Health, ScalesTimesLikeMemberlistsAwarenessOnceOthersContradict)
         sl_health health = {};
         health.score = score;
         health.contradicted = SL_HEALTH_MAX;
-        EXPECT_EQ(sl_health_scale(&health, kS), (score + 1) * kS);
+        EXPECT_EQ(sl_health_scale_duration(&health, kS), (score + 1) * kS);
     }
 }
 
@@ -32,11 +32,11 @@ TEST(Health, UncontradictedScoreDoesNotScaleTimeouts)
 {
     sl_health health = {};
     sl_health_add(&health, SL_HEALTH_MAX);
-    EXPECT_EQ(sl_health_scale(&health, kS), kS);
-    sl_health_contradicted(&health);
-    EXPECT_EQ(sl_health_scale(&health, kS), 2 * kS);
+    EXPECT_EQ(sl_health_scale_duration(&health, kS), kS);
+    sl_health_record_local_fault(&health);
+    EXPECT_EQ(sl_health_scale_duration(&health, kS), 2 * kS);
     sl_health_add(&health, -1);
-    EXPECT_EQ(sl_health_scale(&health, kS), kS);
+    EXPECT_EQ(sl_health_scale_duration(&health, kS), kS);
 }
 
 TEST(Health, MassFailureRequiresQuarterOfProbesFailingUncontradicted)
@@ -44,36 +44,36 @@ TEST(Health, MassFailureRequiresQuarterOfProbesFailingUncontradicted)
     sl_health health = {};
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
     for (int i = 0; i < 2; i++)
-        sl_health_note_probe(&health, false);
+        sl_health_record_probe(&health, false);
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
-    sl_health_note_probe(&health, false);
+    sl_health_record_probe(&health, false);
     EXPECT_TRUE(sl_health_is_mass_failure(&health));
-    sl_health_contradicted(&health);
+    sl_health_record_local_fault(&health);
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
     sl_health_add(&health, -1);
     EXPECT_TRUE(sl_health_is_mass_failure(&health));
     for (int i = 0; i < 3; i++)
-        sl_health_note_probe(&health, true);
+        sl_health_record_probe(&health, true);
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
 }
 
 TEST(Health, MassFailureIsRememberedForAboutTwentyAcks)
 {
     sl_health health = {};
-    sl_health_note_probe(&health, false);
+    sl_health_record_probe(&health, false);
     EXPECT_FALSE(sl_health_had_mass_failure(&health));
     for (int i = 0; i < 2; i++)
-        sl_health_note_probe(&health, false);
+        sl_health_record_probe(&health, false);
     EXPECT_TRUE(sl_health_had_mass_failure(&health));
     for (int i = 0; i < 18; i++)
-        sl_health_note_probe(&health, true);
+        sl_health_record_probe(&health, true);
     EXPECT_FALSE(sl_health_is_mass_failure(&health));
     EXPECT_TRUE(sl_health_had_mass_failure(&health));
-    sl_health_contradicted(&health);
+    sl_health_record_local_fault(&health);
     EXPECT_FALSE(sl_health_had_mass_failure(&health));
     sl_health_add(&health, -1);
     for (int i = 0; i < 10; i++)
-        sl_health_note_probe(&health, true);
+        sl_health_record_probe(&health, true);
     EXPECT_FALSE(sl_health_had_mass_failure(&health));
 }
 
@@ -81,20 +81,20 @@ TEST(Health, FewSurvivorsProbeMore)
 {
     sl_health health = {};
     for (int i = 0; i < 10; i++)
-        sl_health_note_probe(&health, false);
+        sl_health_record_probe(&health, false);
     EXPECT_EQ(sl_health_probes_per_period(&health), 1u);
     for (int i = 0; i < 10; i++)
-        sl_health_note_probe(&health, false);
+        sl_health_record_probe(&health, false);
     EXPECT_EQ(sl_health_probes_per_period(&health), 4u);
-    sl_health_contradicted(&health);
+    sl_health_record_local_fault(&health);
     EXPECT_EQ(sl_health_probes_per_period(&health), 1u);
 }
 
 TEST(Health, PenaltyIsMissedNacksOrOneWithoutHelpers)
 {
-    EXPECT_EQ(sl_health_of_failure(0, 0), 1);
-    EXPECT_EQ(sl_health_of_failure(3, 3), 0);
-    EXPECT_EQ(sl_health_of_failure(3, 1), 2);
+    EXPECT_EQ(sl_health_failure_penalty(0, 0), 1);
+    EXPECT_EQ(sl_health_failure_penalty(3, 3), 0);
+    EXPECT_EQ(sl_health_failure_penalty(3, 1), 2);
 }
 
 using HealthOfProbe = ProbeFixture;
@@ -106,7 +106,7 @@ TEST_F(HealthOfProbe, AwarenessDegradedExtendsProbeTimeouts)
     for (Puppet &h : helpers)
         h.nacks = true;
     uint64_t well_ns = Window();
-    sl_engine_contradicted(&engine());
+    sl_engine_record_local_fault(&engine());
     uint64_t from = cluster.now();
     Probe();
     ASSERT_TRUE(cluster.run_until([&] { return Suspected(); }, 10 * kS));

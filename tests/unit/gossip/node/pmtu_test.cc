@@ -24,10 +24,10 @@ class Pmtu : public ProbeFixture
     void LoseLargeFrames(int times, uint32_t zone = 0)
     {
         for (int i = 0; i < times; i++)
-            sl_pmtu_long_lost(&engine(), zone);
+            sl_pmtu_record_large_loss(&engine(), zone);
         // Confirm the black hole, if this has caused a fallback.
         for (int i = 0; i < 16; i++)
-            sl_pmtu_confirm(&engine(), zone, MAX_BYTES);
+            sl_pmtu_confirm_black_hole(&engine(), zone, MAX_BYTES);
     }
     // Tests the next length on a path of `mtu` bytes, and returns that length.
     uint32_t Search(uint32_t mtu)
@@ -37,7 +37,7 @@ class Pmtu : public ProbeFixture
             cluster.run(5 * kS);
             bytes = sl_pmtu_test_bytes(&engine(), 0);
         }
-        sl_pmtu_tested(&engine(), 0, bytes, bytes <= mtu);
+        sl_pmtu_record_test_result(&engine(), 0, bytes, bytes <= mtu);
         return bytes;
     }
 };
@@ -58,7 +58,7 @@ TEST_F(Pmtu, ConfirmedBlackHoleLimitsFramesAndIsReportedOnce)
 TEST_F(Pmtu, DeliveredLargeFrameResetsLossCount)
 {
     LoseLargeFrames(3);
-    sl_pmtu_passed(&engine(), 0, MAX_BYTES);
+    sl_pmtu_record_delivery(&engine(), 0, MAX_BYTES);
     LoseLargeFrames(3);
     EXPECT_EQ(Bytes(), MAX_BYTES);
 }
@@ -66,19 +66,19 @@ TEST_F(Pmtu, DeliveredLargeFrameResetsLossCount)
 TEST_F(Pmtu, DeliveredSmallFrameDoesNotResetLossCount)
 {
     LoseLargeFrames(3);
-    sl_pmtu_passed(&engine(), 0, MAX_BYTES / 2);
+    sl_pmtu_record_delivery(&engine(), 0, MAX_BYTES / 2);
     LoseLargeFrames(1);
     EXPECT_EQ(Bytes(), MIN_BYTES);
 }
 
 TEST_F(Pmtu, SuspectedBlackHoleIsTestedByNextPing)
 {
-    sl_pmtu_doubt(&engine(), 0);
+    sl_pmtu_request_test(&engine(), 0);
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), MAX_BYTES);
     m.acks = true;
     Probe();
     cluster.run(10 * kMs);
-    sl_pmtu_doubt(&engine(), 0);
+    sl_pmtu_request_test(&engine(), 0);
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "one a while";
     EXPECT_EQ(Bytes(), MAX_BYTES);
 }
@@ -87,16 +87,16 @@ TEST_F(Pmtu, IsTrackedPerZone)
 {
     LoseLargeFrames(3, 1);
     LoseLargeFrames(4, 2);
-    sl_pmtu_passed(&engine(), 2, MAX_BYTES);
+    sl_pmtu_record_delivery(&engine(), 2, MAX_BYTES);
     EXPECT_EQ(Bytes(0), MAX_BYTES);
     EXPECT_EQ(Bytes(1), MAX_BYTES);
     EXPECT_EQ(Bytes(2), MIN_BYTES);
     EXPECT_EQ(engine().fast.pmtu_bytes[1], MAX_BYTES);
     EXPECT_EQ(engine().fast.pmtu_bytes[2], MIN_BYTES);
-    EXPECT_EQ(sl_pmtu_least_bytes(&engine()), MIN_BYTES);
+    EXPECT_EQ(sl_pmtu_min_bytes(&engine()), MIN_BYTES);
     EXPECT_EQ(node().stats().pmtu_bytes, MIN_BYTES);
-    sl_pmtu_tested(&engine(), 2, MAX_BYTES, true);
-    EXPECT_EQ(sl_pmtu_least_bytes(&engine()), MAX_BYTES);
+    sl_pmtu_record_test_result(&engine(), 2, MAX_BYTES, true);
+    EXPECT_EQ(sl_pmtu_min_bytes(&engine()), MAX_BYTES);
     EXPECT_EQ(node().count_events(SL_EVENT_PMTU_RESTORED), 1u);
 }
 
@@ -108,7 +108,7 @@ TEST_F(Pmtu, BinarySearchFindsLimit)
     EXPECT_EQ(Search(1000), (MIN_BYTES + MAX_BYTES) / 2);
     uint32_t next = sl_pmtu_test_bytes(&engine(), 0);
     EXPECT_GT(next, 1000u) << "at once, because that one passed";
-    sl_pmtu_tested(&engine(), 0, next, false);
+    sl_pmtu_record_test_result(&engine(), 0, next, false);
     EXPECT_EQ(sl_pmtu_test_bytes(&engine(), 0), 0u) << "not at once after a loss";
     for (int i = 0; i < 3; i++)
         Search(1000);
@@ -137,7 +137,7 @@ TEST_F(Pmtu, SearchBacksOffOnStablePath)
         cluster.run(5 * kS);
         uint32_t bytes = sl_pmtu_test_bytes(&engine(), 0);
         tests += bytes != 0;
-        sl_pmtu_tested(&engine(), 0, bytes, bytes != 0 && bytes <= 850);
+        sl_pmtu_record_test_result(&engine(), 0, bytes, bytes != 0 && bytes <= 850);
     }
     EXPECT_GT(tests, 10);
     EXPECT_LT(tests, 70) << "an hour";
@@ -195,7 +195,7 @@ TEST(PathCluster, RandomLossIsNotReportedAsABlackHole)
     cluster.loss_percent = 40;
     for (int i = 0; i < 20; i++) {
         for (auto &[number, node] : cluster.nodes)
-            sl_pmtu_doubt(node->engine, sl_pmtu_zone(node->engine, SL_SLOT_NONE));
+            sl_pmtu_request_test(node->engine, sl_pmtu_zone(node->engine, SL_SLOT_NONE));
         cluster.run(10 * kS);
     }
     uint64_t fallbacks = 0;

@@ -20,7 +20,7 @@ class Responders : public ::testing::Test
     void record(uint64_t id, uint8_t host)
     {
         sl_endpoint endpoint = make_endpoint(host);
-        sl_responders_note(&all, id, &endpoint);
+        sl_responders_add(&all, id, &endpoint);
     }
 
     std::set<uint64_t> known()

@@ -12,7 +12,7 @@ TEST(RoundTrip, FirstTimeoutIsThreeTimesSample)
 {
     sl_round_trip path = {};
     EXPECT_EQ(sl_round_trip_timeout_ns(&path), 0u);
-    sl_round_trip_note(&path, 100 * kMs);
+    sl_round_trip_add_sample(&path, 100 * kMs);
     EXPECT_EQ(path.smoothed_ns, 100 * kMs);
     EXPECT_EQ(path.deviation_ns, 50 * kMs);
     EXPECT_EQ(sl_round_trip_timeout_ns(&path), 300 * kMs);
@@ -21,8 +21,8 @@ TEST(RoundTrip, FirstTimeoutIsThreeTimesSample)
 TEST(RoundTrip, LaterSamplesWeighAnEighthAndAQuarter)
 {
     sl_round_trip path = {};
-    sl_round_trip_note(&path, 100 * kMs);
-    sl_round_trip_note(&path, 180 * kMs);
+    sl_round_trip_add_sample(&path, 100 * kMs);
+    sl_round_trip_add_sample(&path, 180 * kMs);
     EXPECT_EQ(path.deviation_ns, 50 * kMs * 3 / 4 + 80 * kMs / 4); // uses the previous SRTT
     EXPECT_EQ(path.smoothed_ns, 110 * kMs);
 }
@@ -31,7 +31,7 @@ TEST(RoundTrip, SteadyPathHasATimeoutJustAboveItsRoundTrip)
 {
     sl_round_trip path = {};
     for (int i = 0; i < 100; i++)
-        sl_round_trip_note(&path, (39 + i % 3) * kMs);
+        sl_round_trip_add_sample(&path, (39 + i % 3) * kMs);
     EXPECT_GT(sl_round_trip_timeout_ns(&path), 41 * kMs);
     EXPECT_LT(sl_round_trip_timeout_ns(&path), 46 * kMs);
 }
@@ -40,8 +40,8 @@ TEST(RoundTrip, SingleOutlierHasLimitedEffect)
 {
     sl_round_trip path = {};
     for (int i = 0; i < 100; i++)
-        sl_round_trip_note(&path, (39 + i % 3) * kMs);
-    sl_round_trip_note(&path, 2000 * kMs);
+        sl_round_trip_add_sample(&path, (39 + i % 3) * kMs);
+    sl_round_trip_add_sample(&path, 2000 * kMs);
     EXPECT_LT(sl_round_trip_timeout_ns(&path), 120 * kMs);
 }
 
@@ -49,9 +49,9 @@ TEST(RoundTrip, AdaptsToHigherRttWithinFewSamples)
 {
     sl_round_trip path = {};
     for (int i = 0; i < 100; i++)
-        sl_round_trip_note(&path, 40 * kMs);
+        sl_round_trip_add_sample(&path, 40 * kMs);
     for (int i = 0; i < 8; i++)
-        sl_round_trip_note(&path, 600 * kMs);
+        sl_round_trip_add_sample(&path, 600 * kMs);
     EXPECT_GT(sl_round_trip_timeout_ns(&path), 600 * kMs);
 }
 
@@ -59,7 +59,7 @@ TEST(RoundTrip, ZeroIsValidSample)
 {
     sl_round_trip path = {};
     for (int i = 0; i < 100; i++)
-        sl_round_trip_note(&path, 0);
+        sl_round_trip_add_sample(&path, 0);
     EXPECT_GT(path.smoothed_ns, 0u);
 }
 
@@ -68,15 +68,15 @@ static sl_round_trip lossy(uint32_t every)
 {
     sl_round_trip path = {};
     for (uint32_t i = 1; i <= 1000; i++)
-        sl_round_trip_note_tries(&path, i % every == 0, 1);
+        sl_round_trip_update_loss(&path, i % every == 0, 1);
     return path;
 }
 
 TEST(RoundTrip, OnePercentLossAddsNoTriesOrHelpers)
 {
     sl_round_trip path = lossy(50); /* 1 % loss each way is 2 % of round trips */
-    EXPECT_EQ(sl_round_trip_tries(&path, 3, 16), 3u);
-    EXPECT_EQ(sl_round_trip_helpers(&path, 3, 16), 3u);
+    EXPECT_EQ(sl_round_trip_tries_needed(&path, 3, 16), 3u);
+    EXPECT_EQ(sl_round_trip_helpers_needed(&path, 3, 16), 3u);
 }
 
 TEST(RoundTrip, TriesAndHelpersRiseWithTheLossUpToTheirBounds)
@@ -84,30 +84,30 @@ TEST(RoundTrip, TriesAndHelpersRiseWithTheLossUpToTheirBounds)
     uint32_t tries = 3, helpers = 3;
     for (uint32_t every : {20u, 8u, 4u, 2u}) {
         sl_round_trip path = lossy(every);
-        EXPECT_GE(sl_round_trip_tries(&path, 3, 16), tries) << every;
-        EXPECT_GE(sl_round_trip_helpers(&path, 3, 16), helpers) << every;
-        tries = sl_round_trip_tries(&path, 3, 16);
-        helpers = sl_round_trip_helpers(&path, 3, 16);
+        EXPECT_GE(sl_round_trip_tries_needed(&path, 3, 16), tries) << every;
+        EXPECT_GE(sl_round_trip_helpers_needed(&path, 3, 16), helpers) << every;
+        tries = sl_round_trip_tries_needed(&path, 3, 16);
+        helpers = sl_round_trip_helpers_needed(&path, 3, 16);
     }
     EXPECT_GE(tries, 6u);
     EXPECT_GE(helpers, 9u);
     sl_round_trip dead = {};
-    sl_round_trip_note_tries(&dead, 1000, 0);
-    EXPECT_EQ(sl_round_trip_tries(&dead, 3, 16), 16u);
-    EXPECT_EQ(sl_round_trip_helpers(&dead, 3, 16), 16u);
+    sl_round_trip_update_loss(&dead, 1000, 0);
+    EXPECT_EQ(sl_round_trip_tries_needed(&dead, 3, 16), 16u);
+    EXPECT_EQ(sl_round_trip_helpers_needed(&dead, 3, 16), 16u);
 }
 
 TEST(RoundTrip, ShortLosslessRunKeepsExtraTries)
 {
     sl_round_trip path = lossy(9);
-    sl_round_trip_note_tries(&path, 0, 40);
-    EXPECT_EQ(sl_round_trip_tries(&path, 3, 16), 4u);
-    EXPECT_EQ(sl_round_trip_helpers(&path, 3, 16), 4u);
+    sl_round_trip_update_loss(&path, 0, 40);
+    EXPECT_EQ(sl_round_trip_tries_needed(&path, 3, 16), 4u);
+    EXPECT_EQ(sl_round_trip_helpers_needed(&path, 3, 16), 4u);
 }
 
 TEST(RoundTrip, LossEstimateDecays)
 {
     sl_round_trip path = lossy(2);
-    sl_round_trip_note_tries(&path, 0, 200);
-    EXPECT_EQ(sl_round_trip_tries(&path, 3, 16), 3u);
+    sl_round_trip_update_loss(&path, 0, 200);
+    EXPECT_EQ(sl_round_trip_tries_needed(&path, 3, 16), 3u);
 }

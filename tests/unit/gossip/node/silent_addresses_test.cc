@@ -23,19 +23,19 @@ sl_endpoint make_endpoint(uint32_t host, uint16_t port = 7947)
 // seconds, of those allowed.
 std::vector<uint64_t> probed_s(uint64_t members)
 {
-    sl_silent_addresses all = {};
+    sl_addr_limiter all = {};
     const sl_endpoint one = make_endpoint(1);
     std::vector<uint64_t> seconds;
     for (uint64_t ms = 0; ms < 40000; ms += 500) {
         const sl_endpoint to = make_endpoint(1, (uint16_t)(1 + ms));
-        if (!sl_silent_addresses_probe(&all, &to, 1 + ms % members, ms * kMs, SL_URGENCY_NONE))
+        if (!sl_addr_limiter_admit_probe(&all, &to, 1 + ms % members, ms * kMs, SL_URGENCY_NONE))
             continue;
-        EXPECT_TRUE(sl_silent_addresses_ping(&all, &to, ms * kMs, true));
+        EXPECT_TRUE(sl_addr_limiter_admit_ping(&all, &to, ms * kMs, true));
         seconds.push_back(ms / 1000);
     }
-    sl_silent_addresses_heard(&all, &one);
-    EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 1, 39500 * kMs, SL_URGENCY_NONE));
-    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 39500 * kMs, true));
+    sl_addr_limiter_reset(&all, &one);
+    EXPECT_TRUE(sl_addr_limiter_admit_probe(&all, &one, 1, 39500 * kMs, SL_URGENCY_NONE));
+    EXPECT_TRUE(sl_addr_limiter_admit_ping(&all, &one, 39500 * kMs, true));
     return seconds;
 }
 
@@ -47,40 +47,40 @@ TEST(AddrLimiter, ProbesBackOffIfManyMembersShareAddress)
 
 TEST(AddrLimiter, AllowsBurstOfThreeProbePingsThenOnePerSecond)
 {
-    sl_silent_addresses all = {};
+    sl_addr_limiter all = {};
     const sl_endpoint one = make_endpoint(1);
     std::vector<uint64_t> sent_ms;
     for (uint64_t ms = 0; ms < 2500; ms += 100) {
-        if (sl_silent_addresses_ping(&all, &one, ms * kMs, true))
+        if (sl_addr_limiter_admit_ping(&all, &one, ms * kMs, true))
             sent_ms.push_back(ms);
     }
     EXPECT_EQ(sent_ms, (std::vector<uint64_t>{0, 100, 200, 1000, 2000}));
-    EXPECT_FALSE(sl_silent_addresses_ping(&all, &one, 4 * kS, false)) << "needs a full bucket";
-    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 5 * kS, false));
+    EXPECT_FALSE(sl_addr_limiter_admit_ping(&all, &one, 4 * kS, false)) << "needs a full bucket";
+    EXPECT_TRUE(sl_addr_limiter_admit_ping(&all, &one, 5 * kS, false));
 }
 
 TEST(AddrLimiter, HashCollisionsDoNotResetLimit)
 {
-    sl_silent_addresses all = {};
+    sl_addr_limiter all = {};
     const sl_endpoint one = make_endpoint(0);
     for (int i = 0; i < 2; i++)
-        EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, 0, true));
-    for (uint32_t host = 1; host < 20 * SL_SILENT_ADDRESSES; host++) {
+        EXPECT_TRUE(sl_addr_limiter_admit_ping(&all, &one, 0, true));
+    for (uint32_t host = 1; host < 20 * SL_ADDR_LIMITER_ENTRIES; host++) {
         const sl_endpoint other = make_endpoint(host);
-        sl_silent_addresses_probe(&all, &other, host, kMs, SL_URGENCY_FINAL);
-        sl_silent_addresses_ping(&all, &other, kMs, true);
-        sl_silent_addresses_heard(&all, &other);
+        sl_addr_limiter_admit_probe(&all, &other, host, kMs, SL_URGENCY_FINAL);
+        sl_addr_limiter_admit_ping(&all, &other, kMs, true);
+        sl_addr_limiter_reset(&all, &other);
     }
-    EXPECT_FALSE(sl_silent_addresses_ping(&all, &one, 2 * kMs, true));
+    EXPECT_FALSE(sl_addr_limiter_admit_ping(&all, &one, 2 * kMs, true));
 }
 
 TEST(AddrLimiter, AllowsOneSyncPerAddress)
 {
-    sl_silent_addresses all = {};
+    sl_addr_limiter all = {};
     const sl_endpoint one = make_endpoint(1), other = make_endpoint(2);
-    EXPECT_TRUE(sl_silent_addresses_sync(&all, &one));
-    EXPECT_FALSE(sl_silent_addresses_sync(&all, &one));
-    EXPECT_TRUE(sl_silent_addresses_sync(&all, &other));
+    EXPECT_TRUE(sl_addr_limiter_admit_sync(&all, &one));
+    EXPECT_FALSE(sl_addr_limiter_admit_sync(&all, &one));
+    EXPECT_TRUE(sl_addr_limiter_admit_sync(&all, &other));
 }
 
 // Checks every frame to the victim's address, and counts it.
@@ -119,14 +119,14 @@ TEST(AddrLimiter, ManyFakeMembersCannotFloodVictim)
 // Otherwise anti-entropy could not make two views converge.
 TEST(AddrLimiter, UrgentProbesBypassBackoff)
 {
-    sl_silent_addresses all = {};
+    sl_addr_limiter all = {};
     const sl_endpoint one = make_endpoint(1);
-    EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 1, 0, SL_URGENCY_NONE));
-    EXPECT_FALSE(sl_silent_addresses_probe(&all, &one, 2, kS, SL_URGENCY_NONE));
-    EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 2, kS, SL_URGENCY_SAID_DEAD));
-    EXPECT_TRUE(sl_silent_addresses_ping(&all, &one, kS, true));
-    EXPECT_FALSE(sl_silent_addresses_probe(&all, &one, 3, kS, SL_URGENCY_FINAL));
-    EXPECT_TRUE(sl_silent_addresses_probe(&all, &one, 3, 2 * kS, SL_URGENCY_FINAL));
+    EXPECT_TRUE(sl_addr_limiter_admit_probe(&all, &one, 1, 0, SL_URGENCY_NONE));
+    EXPECT_FALSE(sl_addr_limiter_admit_probe(&all, &one, 2, kS, SL_URGENCY_NONE));
+    EXPECT_TRUE(sl_addr_limiter_admit_probe(&all, &one, 2, kS, SL_URGENCY_REPORTED_DEAD));
+    EXPECT_TRUE(sl_addr_limiter_admit_ping(&all, &one, kS, true));
+    EXPECT_FALSE(sl_addr_limiter_admit_probe(&all, &one, 3, kS, SL_URGENCY_FINAL));
+    EXPECT_TRUE(sl_addr_limiter_admit_probe(&all, &one, 3, 2 * kS, SL_URGENCY_FINAL));
 }
 
 // The member is a fast-probe neighbor of every node and keeps refuting, while an adversary sends
@@ -156,7 +156,7 @@ TEST(AddrLimiter, AllPingTypesShareOneLimit)
         cluster.run(100 * kMs);
     }
     EXPECT_GT(count, 5 * 5);
-    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "m", SL_DEAD); }, 10 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "m", SL_DEAD); }, 10 * kS));
 }
 
 // Returns the total number of events of this type when n6 cannot reach n2, n3 or n4.
@@ -224,7 +224,7 @@ TEST(DualStackPeers, OtherFamilyMemberIsDeclaredDeadWithoutHelper)
     form(cluster, 4);
     Puppet six(cluster, 9, "six");
     claim_only_v6(six, cluster.node(1));
-    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "six", SL_DEAD); }, 5 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "six", SL_DEAD); }, 5 * kS));
 }
 
 TEST(DualStackPeers, OtherFamilyMemberIsMonitoredThroughHelper)
@@ -241,7 +241,7 @@ TEST(DualStackPeers, OtherFamilyMemberIsMonitoredThroughHelper)
     six.acks = true;
     claim_only_v6(six, cluster.node(2));
     cluster.run(10 * kS);
-    EXPECT_TRUE(all_say(cluster, "six", SL_ALIVE));
+    EXPECT_TRUE(all_peers_see(cluster, "six", SL_ALIVE));
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_SUSPECT), 0u);
 
     // n1 probes through the dual-stack peer before it acts on an unconfirmed suspicion.
@@ -250,7 +250,7 @@ TEST(DualStackPeers, OtherFamilyMemberIsMonitoredThroughHelper)
     EXPECT_EQ(cluster.node(1).count_events(SL_EVENT_MEMBER_DEAD), 0u);
 
     six.acks = false;
-    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "six", SL_DEAD); }, 10 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "six", SL_DEAD); }, 10 * kS));
 }
 
 } // namespace

@@ -58,7 +58,7 @@ TEST_F(SingleEngine, SmallClusterPushesRumorForTwoRounds)
 {
     start();
     for (uint32_t i = 4; i <= kMembers; i++)
-        sl_engine_member_gone(e, sl_view_find(sl_engine_view(e), id_of(i), nullptr));
+        sl_engine_remove_peer(e, sl_view_find(sl_engine_view(e), id_of(i), nullptr));
     receive_updates(1, 1);
     run(2 * kS);
     EXPECT_GE(sl_engine_stats(e)->rumors_sent, 2u * config.gossip_fanout);

@@ -26,7 +26,7 @@ Bytes transitive(uint8_t type, uint64_t id, uint64_t word, uint8_t contents_byte
 std::vector<Bytes> transitives_of(const Bytes &frame)
 {
     std::vector<Bytes> found;
-    sl_record_cursor cursor = {frame.data() + sl_frame_records_at(frame[SL_HEADER_TYPE_AT]),
+    sl_record_cursor cursor = {frame.data() + sl_frame_records_offset(frame[SL_HEADER_TYPE_AT]),
                                frame.data() + frame.size()};
     while (uint32_t length = sl_record_next_transitive(&cursor))
         found.emplace_back(cursor.at - length, cursor.at);
@@ -178,7 +178,7 @@ TEST(TransitivesInCluster, RecordReachesAllNodesAndThenExpires)
     cluster.tap = [&](const ClusterPacket &packet) {
         carried += !transitives_of(packet.bytes).empty();
     };
-    sl_transitives_put(cluster.node(1).engine, record.data(), (uint32_t)record.size());
+    sl_transitives_merge(cluster.node(1).engine, record.data(), (uint32_t)record.size());
     auto held = [&] {
         uint32_t count = 0;
         for (auto &[number, n] : cluster.nodes)

@@ -9,7 +9,7 @@ namespace
 constexpr int kNodes = 8, kOriginator = 2, kVictim = 3;
 
 // The parameter is true if the forgery wins the tie-break.
-class ContentConflict : public SoftCluster, public testing::WithParamInterface<bool>
+class ContentConflict : public KvCluster, public testing::WithParamInterface<bool>
 {
   protected:
     void SetUp() override
@@ -30,9 +30,9 @@ class ContentConflict : public SoftCluster, public testing::WithParamInterface<b
     {
         sl_engine *e = cluster.node(kVictim).engine;
         uint64_t word;
-        const struct sl_owned_cold *cold = sl_owned_read(
+        const struct sl_items_cold *cold = sl_items_read(
             kv_items(kOriginator), sl_item_id(&e->cluster, id_of(kOriginator), "k", 1), &word);
-        sl_state_record r = sl_owned_record(cold, word, cluster.now());
+        sl_state_record r = sl_items_to_record(cold, word, cluster.now());
         const uint64_t real_hash = sl_state_content_hash(&e->cluster, &r);
         std::string text;
         int attempt = 1000;
@@ -40,10 +40,10 @@ class ContentConflict : public SoftCluster, public testing::WithParamInterface<b
             text = "k" + std::to_string(attempt++);
             r.text = text.data();
         } while ((sl_state_content_hash(&e->cluster, &r) > real_hash) != GetParam());
-        sl_owned *o = kv_items(kVictim);
-        sl_owned_place position =
-            sl_owned_find(o, r.id, sl_owned_owner(o, r.originator_id), SL_SLOT_NONE);
-        EXPECT_EQ(sl_owned_put(e, o, &position, &r), SL_OWNED_TAKEN);
+        sl_items *o = kv_items(kVictim);
+        sl_item_ref position =
+            sl_items_find(o, r.id, sl_items_find_originator(o, r.originator_id), SL_SLOT_NONE);
+        EXPECT_EQ(sl_items_put(e, o, &position, &r), SL_ITEMS_STORED);
         return text.substr(1);
     }
 
@@ -59,7 +59,7 @@ class ContentConflict : public SoftCluster, public testing::WithParamInterface<b
         claim.fields_bytes = sizeof(fields);
         while ((sl_claim_content_hash(&e->cluster, &claim) > real_hash) != GetParam())
             ASSERT_NE(++fields[4], 0);
-        ASSERT_EQ(sl_view_describe(e->view, slot, &claim), 0);
+        ASSERT_EQ(sl_view_set_identity(e->view, slot, &claim), 0);
     }
 
     int count_forged_claims()
@@ -140,13 +140,13 @@ TEST_P(ContentConflict, ValuesForgedAfterOriginatorDiesConverge)
     cluster.run(30 * kS);
     for (int number : {1, kVictim}) {
         uint64_t word;
-        const struct sl_owned_cold *cold = sl_owned_read(kv_items(number), id, &word);
-        sl_state_record r = sl_owned_record(cold, word, cluster.now());
+        const struct sl_items_cold *cold = sl_items_read(kv_items(number), id, &word);
+        sl_state_record r = sl_items_to_record(cold, word, cluster.now());
         r.word += 1u << SL_ITEM_STATUS_BITS;
         r.text = (number == kVictim) == GetParam() ? "kfake" : "kevil";
         uint8_t record[SL_STATE_BYTES_MAX];
         const uint32_t bytes = sl_state_record_write(record, sizeof(record), SL_RECORD_STATE, &r);
-        sl_owned_merge(cluster.node(number).engine, record, bytes, {});
+        sl_items_merge(cluster.node(number).engine, record, bytes, {});
     }
     cluster.run(10 * kS);
     EXPECT_NE(get(1, kOriginator, "k"), "real (orphan)");

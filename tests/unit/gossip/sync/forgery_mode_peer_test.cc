@@ -6,7 +6,7 @@
 namespace
 {
 
-class HostilePeer : public SoftCluster
+class HostilePeer : public KvCluster
 {
   protected:
     // Starts a session from node 1 to a peer that echoes each request body, modified by `edit`.
@@ -26,7 +26,7 @@ class HostilePeer : public SoftCluster
             edit(body);
             sl_header_write(frame.data(), &header);
             sl_sync_body_write(frame.data(), &body);
-            cluster.send(adversary, request.from, frame.data(), sl_frame_records_at(SL_FRAME_SYNC));
+            cluster.send(adversary, request.from, frame.data(), sl_frame_records_offset(SL_FRAME_SYNC));
         };
         sl_sync_start(cluster.node(1).engine, &adversary, SL_SLOT_NONE, false);
         cluster.node(1).step(nullptr);
@@ -34,7 +34,7 @@ class HostilePeer : public SoftCluster
     bool ends_within(uint64_t limit_ns)
     {
         return cluster.run_until(
-            [&] { return !sl_sync_row(cluster.node(1).engine, SL_STORE_MEMBERS)->active; },
+            [&] { return !sl_sync_get_run(cluster.node(1).engine, SL_STORE_MEMBERS)->active; },
             limit_ns);
     }
 };

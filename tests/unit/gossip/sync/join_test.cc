@@ -104,8 +104,8 @@ TEST(Join, SwitchesSeedIfItFailsMidSession)
         cluster.reachable = [&](int from, int to) { return from != silent && to != silent; };
         sl_engine *joiner = cluster.start(9, {1, 2}).engine;
         ASSERT_TRUE(
-            cluster.run_until([&] { return sl_sync_row(joiner, SL_STORE_MEMBERS)->active; }, kS));
-        silent = sl_sync_row(joiner, SL_STORE_MEMBERS)->peer.ip[15];
+            cluster.run_until([&] { return sl_sync_get_run(joiner, SL_STORE_MEMBERS)->active; }, kS));
+        silent = sl_sync_get_run(joiner, SL_STORE_MEMBERS)->peer.ip[15];
         EXPECT_TRUE(cluster.run_until([&] { return joiner->phase == SL_PHASE_MEMBER; }, 3500 * kMs))
             << seed;
     }
@@ -117,10 +117,10 @@ TEST(Join, RetryBackoffDoesNotGrowDuringSession)
     form(cluster, 3);
     sl_engine *joiner = cluster.start(9, {1, 2}).engine;
     ASSERT_TRUE(
-        cluster.run_until([&] { return sl_sync_row(joiner, SL_STORE_MEMBERS)->active; }, kS));
+        cluster.run_until([&] { return sl_sync_get_run(joiner, SL_STORE_MEMBERS)->active; }, kS));
     uint64_t wait_ns = joiner->sync->join.wait_ns;
     for (int i = 0; i < 10; i++)
-        sl_join_fire(joiner);
+        sl_join_handle_timer(joiner);
     EXPECT_EQ(joiner->sync->join.wait_ns, wait_ns);
 }
 
@@ -298,7 +298,7 @@ class JoinPick : public single_engine::SingleEngine
     {
         create();
         preload(count);
-        sl_sync_row(e, SL_STORE_MEMBERS)->joining = joining;
+        sl_sync_get_run(e, SL_STORE_MEMBERS)->joining = joining;
     }
 
     // Returns how many of 100 selected sync peers are seeds.
@@ -312,7 +312,7 @@ class JoinPick : public single_engine::SingleEngine
             uint32_t zone;
             sl_endpoint to;
             EXPECT_TRUE(
-                sl_sync_pick_peer(e, sl_sync_row(e, SL_STORE_MEMBERS), timeouts, &to, &zone));
+                sl_sync_pick_peer(e, sl_sync_get_run(e, SL_STORE_MEMBERS), timeouts, &to, &zone));
             picked += sl_endpoint_equal(&to, &seeds[0]) || sl_endpoint_equal(&to, &seeds[1]);
         }
         return picked;

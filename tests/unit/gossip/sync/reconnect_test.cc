@@ -34,7 +34,7 @@ class Reconnect : public ::testing::Test
     void pause_until_dead()
     {
         cluster.pause(kLost);
-        ASSERT_TRUE(cluster.run_until([this] { return all_say(cluster, "n5", SL_DEAD); }, 20 * kS));
+        ASSERT_TRUE(cluster.run_until([this] { return all_peers_see(cluster, "n5", SL_DEAD); }, 20 * kS));
         dead_ns = cluster.now();
         pings_ns.clear();
         requests = 0;
@@ -94,7 +94,7 @@ TEST(ReconnectSmallCluster, PingsDeadMemberWithinOneInterval)
     Cluster cluster("lan");
     form(cluster, 3);
     cluster.kill(3);
-    ASSERT_TRUE(cluster.run_until([&] { return all_say(cluster, "n3", SL_DEAD); }, 20 * kS));
+    ASSERT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n3", SL_DEAD); }, 20 * kS));
     bool tried = false;
     cluster.tap = [&](const ClusterPacket &p) { tried |= p.to.ip[15] == 3; };
     EXPECT_TRUE(cluster.run_until([&] { return tried; }, 6 * kS));

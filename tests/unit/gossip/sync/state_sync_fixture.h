@@ -53,12 +53,12 @@ class Items
     bool merge(uint64_t id, uint64_t word)
     {
         uint64_t held;
-        sl_store_place reservation;
+        sl_store_reservation reservation;
         uint32_t slot = sl_store_find(&store, id, &held);
         if (slot != SL_SLOT_NONE && word <= held)
             return false;
         if (slot != SL_SLOT_NONE)
-            sl_store_raise(&store, slot, word);
+            sl_store_advance_word(&store, slot, word);
         else if (sl_store_reserve(&store, id, 0, &reservation) == 0)
             sl_store_add(&store, &reservation, id, word);
         else
@@ -138,7 +138,7 @@ class StateSync : public testing::Test
     void receive_hash(int at, int from, uint64_t duration_ns, uint32_t unsettled = 0)
     {
         for (uint64_t i = 0; i < duration_ns / (100 * kMs); i++) {
-            sl_sync_note_state(engine(at), SL_STORE_SOFT, sl_engine_self_id(engine(from)),
+            sl_sync_check_store_hash(engine(at), SL_STORE_SOFT, sl_engine_self_id(engine(from)),
                                &cluster.node(from).endpoint, hash(from), unsettled);
             cluster.node(at).step(nullptr);
             cluster.run(100 * kMs);
@@ -147,7 +147,7 @@ class StateSync : public testing::Test
 
     sl_sync *sync_run(int number)
     {
-        return sl_sync_row(engine(number), SL_STORE_SOFT);
+        return sl_sync_get_run(engine(number), SL_STORE_SOFT);
     }
 
     Cluster cluster{"lan", 5};

@@ -69,12 +69,12 @@ TEST_F(StateSync, MemberSyncHasPriority)
 {
     start(2, 4000);
     add(2, 7);
-    sl_sync_row(engine(1), SL_STORE_MEMBERS)->active = true;
+    sl_sync_get_run(engine(1), SL_STORE_MEMBERS)->active = true;
     sl_sync_state_start(engine(1), SL_STORE_SOFT);
     cluster.node(1).step(nullptr);
     cluster.run(2 * kS);
     EXPECT_EQ(frames, 0u);
-    sl_sync_row(engine(1), SL_STORE_MEMBERS)->active = false;
+    sl_sync_get_run(engine(1), SL_STORE_MEMBERS)->active = false;
     cluster.run(kS);
     EXPECT_EQ(hash(1), hash(2));
 }
@@ -83,9 +83,9 @@ TEST_F(StateSync, WaitsAboveHalfOfBandwidthLimit)
 {
     start(2, 4000);
     add(2, 7);
-    sl_meter_add(&engine(1)->meter, cluster.now(), sl_budget_cap(engine(1)) / 2);
-    sl_budget_soft_sent(engine(1), sl_budget_cap(engine(1)) / 4);
-    EXPECT_TRUE(sl_engine_has_room(engine(1), SL_FRAME_BYTES)) << "state leaves some to members";
+    sl_meter_add(&engine(1)->meter, cluster.now(), sl_budget_current_limit(engine(1)) / 2);
+    sl_budget_charge_kv(engine(1), sl_budget_current_limit(engine(1)) / 4);
+    EXPECT_TRUE(sl_budget_allows_member_sync(engine(1), SL_FRAME_BYTES)) << "state leaves some to members";
     sl_sync_state_start(engine(1), SL_STORE_SOFT);
     EXPECT_EQ(frames, 0u);
     cluster.node(1).step(nullptr);

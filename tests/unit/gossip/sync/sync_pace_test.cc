@@ -14,7 +14,7 @@ namespace
 uint32_t active_pulls(const sl_engine *e)
 {
     uint32_t count = 0;
-    for (const sl_pull &pull : *(sl_pull(*)[SL_PULLS_MIN])sl_sync_row(e, SL_STORE_MEMBERS)->pulls)
+    for (const sl_pull &pull : *(sl_pull(*)[SL_PULLS_MIN])sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls)
         count += pull.kind != SL_PULL_FREE;
     return count;
 }
@@ -61,15 +61,15 @@ TEST(SyncPace, UnchargedRepliesCountAgainstRequesterBandwidth)
     Walk walk(4000);
     walk.start_sync(true);
     sl_engine *e = walk.cluster.node(1).engine;
-    ASSERT_TRUE(sl_engine_has_room(e, 1));
+    ASSERT_TRUE(sl_budget_allows_member_sync(e, 1));
     sl_input reply = {};
-    reply.uncharged_bytes = sl_budget_cap(e);
-    reply.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number + SL_PULLS_MIN;
-    sl_sync_answer(e, &reply);
-    EXPECT_TRUE(sl_engine_has_room(e, 1)) << "nobody asked for it";
-    reply.header.probe = sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0].number;
-    sl_sync_answer(e, &reply);
-    EXPECT_FALSE(sl_engine_has_room(e, 1));
+    reply.uncharged_bytes = sl_budget_current_limit(e);
+    reply.header.probe = sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls[0].number + SL_PULLS_MIN;
+    sl_sync_handle_reply(e, &reply);
+    EXPECT_TRUE(sl_budget_allows_member_sync(e, 1)) << "nobody asked for it";
+    reply.header.probe = sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls[0].number;
+    sl_sync_handle_reply(e, &reply);
+    EXPECT_FALSE(sl_budget_allows_member_sync(e, 1));
 }
 
 TEST(SyncPace, RequestsBackOffWithoutReplies)
@@ -77,11 +77,11 @@ TEST(SyncPace, RequestsBackOffWithoutReplies)
     Walk walk(4000);
     walk.start_sync(true);
     ASSERT_TRUE(walk.cluster.run_until(
-        [&] { return sl_sync_row(walk.e, SL_STORE_MEMBERS)->window == SL_PULLS_MIN; }, 1 * kS));
+        [&] { return sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->window == SL_PULLS_MIN; }, 1 * kS));
     walk.cluster.reachable = [](int, int) { return false; };
     walk.request_bytes.clear();
     walk.cluster.run(1 * kS);
-    EXPECT_EQ(sl_sync_row(walk.e, SL_STORE_MEMBERS)->window, 1u);
+    EXPECT_EQ(sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->window, 1u);
     size_t first = walk.request_bytes.size();
     walk.cluster.run(3 * kS);
     EXPECT_LE(walk.request_bytes.size() - first, first * 3 / 2) << "in three times the time";
@@ -93,14 +93,14 @@ TEST(SyncPace, LastRangeOfWalkIsRetriedQuickly)
     walk.start_sync(true);
     sl_engine *e = walk.cluster.node(1).engine;
     ASSERT_TRUE(walk.cluster.run_until(
-        [&] { return sl_sync_row(e, SL_STORE_MEMBERS)->window == SL_PULLS_MIN; }, 1 * kS));
+        [&] { return sl_sync_get_run(e, SL_STORE_MEMBERS)->window == SL_PULLS_MIN; }, 1 * kS));
     walk.cluster.reachable = [](int, int) { return false; };
     walk.cluster.run(10 * kMs); // frames in flight have arrived
-    sl_sync_row(e, SL_STORE_MEMBERS)->walk.active = false;
-    sl_pull *last = &sl_sync_row(e, SL_STORE_MEMBERS)->pulls[0];
-    for (sl_pull &pull : *(sl_pull(*)[SL_PULLS_MIN])sl_sync_row(e, SL_STORE_MEMBERS)->pulls) {
+    sl_sync_get_run(e, SL_STORE_MEMBERS)->walk.active = false;
+    sl_pull *last = &sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls[0];
+    for (sl_pull &pull : *(sl_pull(*)[SL_PULLS_MIN])sl_sync_get_run(e, SL_STORE_MEMBERS)->pulls) {
         if (&pull != last)
-            sl_sync_release(e, &pull);
+            sl_sync_release_exchange(e, &pull);
     }
     ASSERT_EQ(last->kind, SL_PULL_WALK);
     uint32_t waits = 0;
@@ -110,7 +110,7 @@ TEST(SyncPace, LastRangeOfWalkIsRetriedQuickly)
             continue;
         ASSERT_LE(last->timer.deadline_ns,
                   walk.cluster.now() +
-                      2 * sl_sync_patience_ns(e, sl_sync_row(e, SL_STORE_MEMBERS)));
+                      2 * sl_sync_timeout_ns(e, sl_sync_get_run(e, SL_STORE_MEMBERS)));
         waits++;
     }
     EXPECT_GE(waits, 4u);
@@ -130,7 +130,7 @@ TEST(SyncPace, WalkCoversIdSpaceContiguously)
     };
     walk.start_sync(false);
     ASSERT_TRUE(walk.cluster.run_until(
-        [&] { return !sl_sync_row(walk.e, SL_STORE_MEMBERS)->active; }, 20 * kS));
+        [&] { return !sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->active; }, 20 * kS));
     ASSERT_GT(covered.size(), 100u);
     uint64_t next_id = 0;
     for (const auto &range : covered) {
@@ -149,9 +149,9 @@ TEST(SyncPace, LargeRepliesResetPmtuLossCount)
         if (i == 3) {
             walk.start_sync(false);
             ASSERT_TRUE(walk.cluster.run_until(
-                [&] { return !sl_sync_row(e, SL_STORE_MEMBERS)->active; }, 20 * kS));
+                [&] { return !sl_sync_get_run(e, SL_STORE_MEMBERS)->active; }, 20 * kS));
         }
-        sl_pmtu_long_lost(e, zone);
+        sl_pmtu_record_large_loss(e, zone);
     }
     EXPECT_EQ(sl_pmtu_bytes(e, zone), e->config.frame_bytes);
 }
@@ -252,7 +252,7 @@ TEST(SyncPace, ReplyFromEarlierSessionIsIgnored)
     Walk walk(100);
     walk.cluster.reachable = [](int, int) { return false; };
     walk.start_sync(false);
-    const sl_pull &pull = sl_sync_row(walk.e, SL_STORE_MEMBERS)->pulls[0];
+    const sl_pull &pull = sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->pulls[0];
     ASSERT_NE(pull.kind, SL_PULL_FREE);
     sl_input late = {};
     late.header.type = SL_FRAME_SYNC;
@@ -260,14 +260,14 @@ TEST(SyncPace, ReplyFromEarlierSessionIsIgnored)
     late.header.probe = pull.number;
     late.from = walk.cluster.node(2).endpoint;
     late.body.sync = {
-        pull.first_id, pull.last_id, sl_sync_row(walk.e, SL_STORE_MEMBERS)->salt + 2, 101, 0, 0};
+        pull.first_id, pull.last_id, sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->salt + 2, 101, 0, 0};
     uint64_t due_ns = pull.timer.deadline_ns;
     walk.cluster.node(1).step(&late);
-    EXPECT_EQ(sl_sync_row(walk.e, SL_STORE_MEMBERS)->window, 1u);
+    EXPECT_EQ(sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->window, 1u);
     EXPECT_EQ(pull.timer.deadline_ns, due_ns);
-    late.body.sync.salt = sl_sync_row(walk.e, SL_STORE_MEMBERS)->salt;
+    late.body.sync.salt = sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->salt;
     walk.cluster.node(1).step(&late);
-    EXPECT_GT(sl_sync_row(walk.e, SL_STORE_MEMBERS)->window, 1u) << "the same of this session does";
+    EXPECT_GT(sl_sync_get_run(walk.e, SL_STORE_MEMBERS)->window, 1u) << "the same of this session does";
 }
 
 } // namespace

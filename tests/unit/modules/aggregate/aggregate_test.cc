@@ -32,7 +32,7 @@ class Aggregate : public ::testing::Test
     int request(int number, const std::string &key = "load", bool may_change = true)
     {
         ClusterNode &n = cluster.node(number);
-        int error = (may_change ? sl_aggregate_ask : sl_aggregate_ask_as_reader)(
+        int error = (may_change ? sl_aggregate_request : sl_aggregate_request_unprivileged)(
             n.engine, cluster.now(), key.data(), (uint32_t)key.size());
         n.step(nullptr);
         return error;
@@ -131,7 +131,7 @@ TEST_F(Aggregate, SamplesAreSentOnlyWhileRequested)
     request(1);
     cluster.run(5 * kS);
     EXPECT_GT(seen, 0);
-    cluster.run(SL_AGGREGATE_ASKED_NS);
+    cluster.run(SL_AGGREGATE_REQUEST_TTL_NS);
     seen = 0;
     cluster.run(5 * kS);
     EXPECT_EQ(seen, 0);
@@ -189,7 +189,7 @@ TEST_F(Aggregate, SamplesYieldBandwidthToOtherTraffic)
     set(1, 5);
     request(1);
     cluster.run(kS);
-    sl_engine_note_traffic(cluster.node(5).engine, cluster.now(), 600000, 0);
+    sl_engine_charge_traffic(cluster.node(5).engine, cluster.now(), 600000, 0);
     cluster.run(50 * kMs);
     cluster.tap = [&](const ClusterPacket &p) {
         const size_t at = SL_HEADER_BYTES + 16;
@@ -198,7 +198,7 @@ TEST_F(Aggregate, SamplesYieldBandwidthToOtherTraffic)
             (p.from.ip[15] == 5 ? busy : others)++;
     };
     for (int i = 0; i < 40; i++) {
-        sl_engine_note_traffic(cluster.node(5).engine, cluster.now(), 60000, 0);
+        sl_engine_charge_traffic(cluster.node(5).engine, cluster.now(), 60000, 0);
         cluster.run(50 * kMs);
     }
     EXPECT_EQ(busy, 0);

@@ -13,7 +13,7 @@ class CliAggregate : public Cli
     void SetUp() override
     {
         Cli::SetUp();
-        fake_.add_owner("me");
+        fake_.add_originator("me");
         fake_.aggregate.member_count = 5;
         fake_.aggregate.sample_count = 5;
         fake_.aggregate.count = 4;
@@ -72,12 +72,12 @@ TEST_F(CliAggregate, FailsWithoutSamples)
 TEST_F(CliAggregate, DistinguishesNonIntegerFromMissingKey)
 {
     fake_.aggregate.count = 0;
-    fake_.soft.change(FakeSoft::item("me", "load", "0.75"));
-    fake_.soft.change(FakeSoft::item("me", "load/1m", 3));
-    struct sl_soft_item orphan = FakeSoft::item("other", "depth", 7);
+    fake_.soft.change(FakeKv::item("me", "load", "0.75"));
+    fake_.soft.change(FakeKv::item("me", "load/1m", 3));
+    struct sl_soft_item orphan = FakeKv::item("other", "depth", 7);
     orphan.is_orphan = true;
     fake_.soft.change(orphan);
-    fake_.soft.change(FakeSoft::item("me", "elsewhere", 7));
+    fake_.soft.change(FakeKv::item("me", "elsewhere", 7));
     serve();
     EXPECT_EQ(run({"kv", "aggregate", "load"}), 1);
     expect_one_line_of_error();

@@ -113,7 +113,7 @@ TEST_F(Samples, OnlyDirectSamplesAreForwarded)
     relayed.sender_slot = 8;
     put(relayed);
     put(sample(8, 20, 1000));
-    ASSERT_EQ(sl_samples_youngest(samples.get(), youngest, 2), 1u);
+    ASSERT_EQ(sl_samples_get_newest(samples.get(), youngest, 2), 1u);
     EXPECT_EQ(youngest[0].slot, 8u);
 }
 
@@ -122,7 +122,7 @@ TEST_F(Samples, NewestAreSortedAcrossClockWraparound)
     for (uint32_t i = 0; i < 100; i++)
         put(sample(i, i, (i * 37 % 100) - 50));
     sl_sample youngest[10];
-    ASSERT_EQ(sl_samples_youngest(samples.get(), youngest, 10), 10u);
+    ASSERT_EQ(sl_samples_get_newest(samples.get(), youngest, 10), 10u);
     for (uint32_t i = 0; i < 10; i++)
         EXPECT_EQ(youngest[i].born_ms, 49 - i);
 }
@@ -239,7 +239,7 @@ struct Record {
         sl_samples_write_head(bytes, length, &head);
         EXPECT_EQ(sl_samples_bytes(bytes, bytes + length), length);
         EXPECT_EQ(sl_samples_bytes(bytes, bytes + length - 1), 0u);
-        return sl_samples_begin(&cursor, bytes, length);
+        return sl_samples_cursor_init(&cursor, bytes, length);
     }
 };
 

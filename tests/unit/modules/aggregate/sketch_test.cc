@@ -29,7 +29,7 @@ sl_aggregate own_estimate(sl_prng *prng, uint32_t samples)
         s.has_value = true;
         sl_samples_put(all.get(), &s);
     }
-    EXPECT_TRUE(sl_estimate_own(all.get(), SL_ZONE_ALL, &out));
+    EXPECT_TRUE(sl_estimate_from_samples(all.get(), SL_ZONE_ALL, &out));
     return out;
 }
 

@@ -22,12 +22,12 @@ class AuthorityWatch : public CapturedLog
     bool poll_alarm(enum sl_alarm_kind kind)
     {
         now_ns_ += S;
-        sl_alarms_turn(&alarms_, now_ns_, now_ns_);
+        sl_alarms_tick(&alarms_, now_ns_, now_ns_);
         sl_monitor monitor = {};
         monitor.reporter = &reporter_;
         reporter_.node = node_.node();
         sl_authority_watch_poll(&monitor);
-        return sl_alarms_has(&alarms_, kind);
+        return sl_alarms_is_active(&alarms_, kind);
     }
 
     uint64_t now_ns_ = S;

@@ -342,7 +342,7 @@ class CliNewKey : public CliPolicies
         std::ofstream(both_) << std::ifstream(key_ + ".pub").rdbuf()
                              << std::ifstream(next_ + ".pub").rdbuf();
         sl_credential both;
-        char errbuf[SL_CREDENTIAL_WHY];
+        char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
         ASSERT_EQ(sl_credential_load(both_.c_str(), SL_CREDENTIAL_AUTHORITY, &both, errbuf,
                                      sizeof(errbuf)),
                   0);
@@ -353,11 +353,11 @@ class CliNewKey : public CliPolicies
         const sl_cluster cluster = sl_cluster_from_name("test");
         sl_credential seed;
         sl_private_key signer;
-        char errbuf[SL_CREDENTIAL_WHY];
+        char errbuf[SL_CREDENTIAL_ERRBUF_SIZE];
         ASSERT_EQ(sl_credential_load(key_file.c_str(), SL_CREDENTIAL_AUTHORITY_KEY, &seed, errbuf,
                                      sizeof(errbuf)),
                   0);
-        sl_ed25519_key(&signer, seed.seed);
+        sl_ed25519_key_from_seed(&signer, seed.seed);
         add_policy(key, operation, 6, "");
         ASSERT_TRUE(sl_policy_sign(&fake_.policies.back(), &cluster, &signer));
     }

@@ -182,10 +182,10 @@ TEST_F(Freshness, GraceModeDrainsAfterGracePeriod)
     EXPECT_FALSE(status(2).is_closed);
     cluster.run(60 * kS);
     EXPECT_TRUE(status(2).is_closed);
-    EXPECT_EQ(sl_service_of(cluster.node(3).engine, id_of(2)), SL_SERVICE_DRAINING);
+    EXPECT_EQ(sl_service_get_state(cluster.node(3).engine, id_of(2)), SL_SERVICE_DRAINING);
     run_with_readers({1}, 5);
     EXPECT_FALSE(status(2).is_closed);
-    EXPECT_EQ(sl_service_of(cluster.node(3).engine, id_of(2)), SL_SERVICE_SERVING);
+    EXPECT_EQ(sl_service_get_state(cluster.node(3).engine, id_of(2)), SL_SERVICE_SERVING);
 }
 
 TEST_F(Freshness, RecoveryDoesNotUndoOperatorDrain)
@@ -200,7 +200,7 @@ TEST_F(Freshness, RecoveryDoesNotUndoOperatorDrain)
     EXPECT_TRUE(status(2).is_closed);
     run_with_readers({1}, 5);
     EXPECT_FALSE(status(2).is_closed);
-    EXPECT_EQ(sl_service_of(e, id_of(2)), SL_SERVICE_DRAINING);
+    EXPECT_EQ(sl_service_get_state(e, id_of(2)), SL_SERVICE_DRAINING);
 }
 
 TEST_F(Freshness, DrainIsRetriedIfStoreIsFull)
@@ -216,10 +216,10 @@ TEST_F(Freshness, DrainIsRetriedIfStoreIsFull)
     }
     cluster.run(20 * kS);
     EXPECT_TRUE(status(2).is_closed);
-    EXPECT_EQ(sl_service_of(cluster.node(1).engine, id_of(2)), SL_SERVICE_SERVING);
+    EXPECT_EQ(sl_service_get_state(cluster.node(1).engine, id_of(2)), SL_SERVICE_SERVING);
     cluster.grace_ns = 5 * kMs;
     cluster.run(5 * kS);
-    EXPECT_EQ(sl_service_of(cluster.node(1).engine, id_of(2)), SL_SERVICE_DRAINING);
+    EXPECT_EQ(sl_service_get_state(cluster.node(1).engine, id_of(2)), SL_SERVICE_DRAINING);
 }
 
 TEST_F(Freshness, DrainModeStopsWhenStaleAndServeModeNever)
@@ -262,7 +262,7 @@ TEST_F(Freshness, HeartbeatOfRevokedMemberIsIgnored)
     Bytes record(SL_STATE_BYTES_MAX);
     record.resize(
         sl_state_record_write(record.data(), (uint32_t)record.size(), SL_RECORD_STATE, &r));
-    sl_owned_merge(cluster.node(1).engine, record.data(), (uint32_t)record.size(), {false, false});
+    sl_items_merge(cluster.node(1).engine, record.data(), (uint32_t)record.size(), {false, false});
     EXPECT_NE(get(1, 3, key), "-"); // peers still forward it
     EXPECT_EQ(status(1).freshness, SL_DEGRADED);
 }

@@ -10,7 +10,7 @@
 #include "lib/wire/input.h"
 #include "tests/unit/gossip/kv/soft_fixture.h"
 
-class PoliciesCluster : public SoftCluster
+class PoliciesCluster : public KvCluster
 {
   protected:
     using Bytes = std::vector<uint8_t>;
@@ -19,7 +19,7 @@ class PoliciesCluster : public SoftCluster
 
     PoliciesCluster()
     {
-        EXPECT_TRUE(sl_ed25519_start());
+        EXPECT_TRUE(sl_ed25519_init());
         authority = key_of(200);
         memcpy(public_keys.first, sl_ed25519_public(&authority), SL_PUBLIC_KEY_BYTES);
         cluster.configure = [this](sl_config &c) { c.authority = &public_keys; };
@@ -29,7 +29,7 @@ class PoliciesCluster : public SoftCluster
     {
         const uint8_t seed[SL_PRIVATE_KEY_BYTES] = {number};
         sl_private_key key;
-        sl_ed25519_key(&key, seed);
+        sl_ed25519_key_from_seed(&key, seed);
         return key;
     }
 
@@ -95,7 +95,7 @@ class PoliciesCluster : public SoftCluster
     bool denies(int number, const std::string &name)
     {
         ClusterNode &n = cluster.node(number);
-        return sl_is_denied(n.engine, n.id_of(name));
+        return sl_engine_is_revoked(n.engine, n.id_of(name));
     }
     bool all_deny(const std::string &name, bool is_denied = true)
     {

@@ -20,7 +20,7 @@ class Policies : public PoliciesCluster
         header.sender_id = id_of(from);
         header.counter = 1;
         sl_header_write(frame.data(), &header);
-        sl_header_stamp(frame.data(), 0, 1);
+        sl_header_set_counter(frame.data(), 0, 1);
         for (const Bytes &r : records)
             frame.insert(frame.end(), r.begin(), r.end());
         cluster.send(Cluster::address_of(from), Cluster::address_of(to), frame.data(),
@@ -165,8 +165,8 @@ TEST_F(Policies, RecordLearnedBySyncIsGossipedInFull)
     const Bytes record = record_of(policy(SL_POLICY_REVOKE, "member/n2", 7), authority);
     sl_engine *e = cluster.node(1).engine;
     cluster.run(e->config.join_grace_ns + kS);
-    sl_owned_merge(e, record.data(), (uint32_t)record.size(), {true, true});
-    const sl_rumors *rumors = &sl_owned_of(e, SL_STORE_POLICIES)->rumors;
+    sl_items_merge(e, record.data(), (uint32_t)record.size(), {true, true});
+    const sl_rumors *rumors = &sl_items_get_store(e, SL_STORE_POLICIES)->rumors;
     uint32_t entry = sl_rumors_walk(rumors, SL_CLASS_POLICY, SL_ENTRY_NONE);
     ASSERT_NE(entry, SL_ENTRY_NONE);
     EXPECT_EQ(rumors->all[entry].sends, 0u);
@@ -178,7 +178,7 @@ TEST_F(Policies, RevisionFromUnknownSenderIsIgnored)
     sl_input input = {};
     input.header.sender_id = 77;
     input.header.authority_revision = 1000;
-    sl_relays_heard(cluster.node(1).engine, &input);
+    sl_relays_check_peer_revision(cluster.node(1).engine, &input);
     EXPECT_EQ(status(1).advertised_revision, 0u);
 }
 
@@ -211,7 +211,7 @@ TEST_F(Policies, DeletionManifestAndTtlAreRejected)
         sl_message message;
         bytes.resize(
             sl_state_record_write(bytes.data(), (uint32_t)bytes.size(), SL_RECORD_POLICY, &r));
-        sl_message_of_record(&message, &c, bytes.data(), (uint32_t)bytes.size());
+        sl_signing_input_from_record(&message, &c, bytes.data(), (uint32_t)bytes.size());
         sl_ed25519_sign(&authority, message.text, message.bytes,
                         &bytes[bytes.size() - SL_SIGNATURE_BYTES]);
         EXPECT_EQ(put(2, bytes), -EINVAL);
@@ -228,15 +228,15 @@ TEST_F(Policies, HaveDetectsAnyLaterRevision)
     form(cluster, 1);
     const uint64_t held = 1800000000;
     EXPECT_EQ(put(1, policy(SL_POLICY_SET, "set/limit", held)), 0);
-    const sl_store &store = sl_owned_of(cluster.node(1).engine, SL_STORE_POLICIES)->store;
+    const sl_store &store = sl_items_get_store(cluster.node(1).engine, SL_STORE_POLICIES)->store;
     sl_store_range range;
     struct sl_item item;
     sl_store_range_begin(&range, &store, 1, UINT64_MAX);
     ASSERT_TRUE(sl_store_range_next(&range, &item));
     for (uint64_t later : {0, 1, 20000, 40000, 65535}) {
         sl_haves haves = {SL_RECORD_HAVE, SL_STORE_POLICIES, 1, {}};
-        haves.all[0] = sl_have_of(item.id, sl_policy_word(held + later));
-        sl_lacking_filter(&store, &haves);
+        haves.all[0] = sl_have_from_item(item.id, sl_policy_word(held + later));
+        sl_haves_filter_missing(&store, &haves);
         EXPECT_EQ(haves.count, later > 0) << later;
     }
 }

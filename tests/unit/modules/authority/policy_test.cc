@@ -17,7 +17,7 @@ sl_private_key key_of(uint8_t number)
 {
     const uint8_t seed[SL_PRIVATE_KEY_BYTES] = {number};
     sl_private_key key;
-    sl_ed25519_key(&key, seed);
+    sl_ed25519_key_from_seed(&key, seed);
     return key;
 }
 
@@ -26,7 +26,7 @@ class Policy : public testing::Test
   protected:
     Policy()
     {
-        EXPECT_TRUE(sl_ed25519_start());
+        EXPECT_TRUE(sl_ed25519_init());
         authority_ = key_of(1);
         policy_.revision = 7;
         policy_.operation = SL_POLICY_REVOKE;
@@ -57,7 +57,7 @@ class Policy : public testing::Test
     {
         sl_authority_keys keys = {};
         memcpy(keys.first, sl_ed25519_public(&key), sizeof(keys.first));
-        return sl_policy_is_good(&policy, &cluster, &keys);
+        return sl_policy_verify(&policy, &cluster, &keys);
     }
 
     const sl_cluster cluster_ = sl_cluster_from_name("test");
@@ -171,15 +171,15 @@ TEST_F(Policy, SupportsAllMemberNameLengths)
 {
     for (size_t bytes : {1, 56, 57, SL_NAME_BYTES_MAX}) {
         std::string name(bytes, 'n');
-        ASSERT_TRUE(sl_policy_name_member(&policy_, &cluster_, name.data(), bytes));
+        ASSERT_TRUE(sl_policy_set_member_key(&policy_, &cluster_, name.data(), bytes));
         EXPECT_EQ(policy_.key_bytes, strlen(policy_.key));
         EXPECT_NE(write().size(), 0u) << bytes;
         EXPECT_EQ(sl_policy_member_id(&policy_, &cluster_),
                   sl_member_id(&cluster_, name.data(), bytes))
             << policy_.key;
     }
-    EXPECT_FALSE(sl_policy_name_member(&policy_, &cluster_, "", 0));
-    EXPECT_FALSE(sl_policy_name_member(&policy_, &cluster_, std::string(64, 'n').data(),
+    EXPECT_FALSE(sl_policy_set_member_key(&policy_, &cluster_, "", 0));
+    EXPECT_FALSE(sl_policy_set_member_key(&policy_, &cluster_, std::string(64, 'n').data(),
                                        SL_NAME_BYTES_MAX + 1));
 }
 

@@ -161,7 +161,7 @@ TEST_F(Revocations, PartitionedMemberLearnsOfReinstatement)
 TEST_F(Revocations, RevokedMemberDrainsUntilReinstated)
 {
     form(cluster, 3);
-    auto service = [&] { return sl_service_of(cluster.node(2).engine, id_of(2)); };
+    auto service = [&] { return sl_service_get_state(cluster.node(2).engine, id_of(2)); };
     EXPECT_EQ(revoke(1, "n2", 7), 0);
     EXPECT_TRUE(cluster.run_until([&] { return service() == SL_SERVICE_DRAINING; }, 5 * kS));
     EXPECT_EQ(allow(1, "n2", 8), 0);
@@ -240,7 +240,7 @@ TEST_F(Revocations, UnreadableNewerRecordDoesNotLiftRevocation)
     sl_state_record r;
     ASSERT_TRUE(sl_state_record_read(later.data(), (uint32_t)later.size(), &r));
     sl_engine *e = cluster.node(1).engine;
-    sl_owned_merge(e, later.data(), (uint32_t)later.size(), {true, false});
+    sl_items_merge(e, later.data(), (uint32_t)later.size(), {true, false});
     EXPECT_EQ(status(1).revision, 8u);
     EXPECT_TRUE(denies(1, "n2"));
 }

@@ -51,7 +51,7 @@ class BfdEchoes : public BfdSession
             size_t before = echoes.size();
             run(BFD_MS);
             for (size_t j = before; is_forwarding && j < echoes.size(); j++)
-                EXPECT_EQ(loop_back(echoes[j]), SL_BFD_TAKEN);
+                EXPECT_EQ(loop_back(echoes[j]), SL_BFD_ACCEPTED);
             if (i % 40 == 0)
                 receive_state(SL_BFD_UP);
         }
@@ -66,7 +66,7 @@ TEST_F(BfdEchoes, PeerEchoIsLoopedBackWithDecrementedTtl)
 {
     start_reflector();
     EXPECT_EQ(sent.back().packet.required_min_echo_rx_us, 10000u);
-    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2)), SL_BFD_TAKEN);
+    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 2)), SL_BFD_ACCEPTED);
     ASSERT_EQ(echoes.size(), 1u);
     EXPECT_EQ(echoes[0].bytes, PAYLOAD);
     EXPECT_EQ(echoes[0].neighbor, 2);
@@ -80,7 +80,7 @@ TEST_F(BfdEchoes, PeerEchoIsLoopedBackWithDecrementedTtl)
 TEST_F(BfdEchoes, EchoAddressedToThisHostIsReflected)
 {
     start_reflector();
-    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 1)), SL_BFD_TAKEN);
+    EXPECT_EQ(receive_echo(PAYLOAD, head(2, 1)), SL_BFD_ACCEPTED);
     ASSERT_EQ(echoes.size(), 1u);
     auto request = head(2, 1);
     EXPECT_TRUE(sl_endpoint_equal(&echoes[0].head.from, &request.to));
@@ -126,7 +126,7 @@ TEST_F(BfdEchoes, ReflectionIsRateLimited)
         if (i % 5 == 0)
             run(BFD_MS);
         sl_bfd_drop drop = receive_echo(PAYLOAD, head(2, 2));
-        accepted += drop == SL_BFD_TAKEN;
+        accepted += drop == SL_BFD_ACCEPTED;
         dropped += drop == SL_BFD_DROP_ECHO_FAST;
     }
     EXPECT_EQ(accepted + dropped, 5000u);
@@ -235,7 +235,7 @@ TEST_F(BfdEchoes, ForgedOrReplayedEchoIsDropped)
     forged.bytes[7] ^= 3; // change the sequence number
     EXPECT_EQ(loop_back(forged), SL_BFD_DROP_NO_SESSION);
     EXPECT_EQ(loop_back(latest, 253), SL_BFD_DROP_TTL);
-    EXPECT_EQ(loop_back(latest, 255), SL_BFD_TAKEN) << "by something that is no router";
+    EXPECT_EQ(loop_back(latest, 255), SL_BFD_ACCEPTED) << "by something that is no router";
     EXPECT_EQ(loop_back(latest), SL_BFD_DROP_ECHO_OLD);
     EXPECT_EQ(loop_back(echoes[0]), SL_BFD_DROP_ECHO_OLD);
 }
@@ -245,7 +245,7 @@ TEST_F(BfdEchoes, LocalStallDoesNotCauseTimeout)
     start_sender();
     run_with_peer(500);
     now_ns += BFD_SECOND; // local stall
-    sl_bfd_fire(table, now_ns);
+    sl_bfd_run_timers(table, now_ns);
     run_with_peer(100);
     EXPECT_EQ(status().state, SL_BFD_UP);
     has_buffers = false;
@@ -262,13 +262,13 @@ TEST_F(BfdEchoes, FilterAcceptsOnlyKnownSessions)
     start_sender();
     run_with_peer(100);
     auto classify = [&](uint8_t from, uint8_t to, const std::vector<uint8_t> &bytes) {
-        return sl_bfd_filter_look_echo(sl_bfd_filter(table), bfd_path(from, to).local,
+        return sl_bfd_filter_classify_echo(sl_bfd_filter(table), bfd_path(from, to).local,
                                        bfd_path(from, to).remote, bytes.data());
     };
-    EXPECT_EQ(classify(1, 1, echoes[0].bytes), SL_BFD_SENDER_KNOWS);
-    EXPECT_EQ(classify(2, 2, PAYLOAD), SL_BFD_SENDER_GREETS);
-    EXPECT_EQ(classify(2, 1, PAYLOAD), SL_BFD_SENDER_GREETS);
-    EXPECT_EQ(classify(9, 2, PAYLOAD), SL_BFD_SENDER_GREETS) << "from another address of its own";
+    EXPECT_EQ(classify(1, 1, echoes[0].bytes), SL_BFD_SENDER_BY_DISCRIMINATOR);
+    EXPECT_EQ(classify(2, 2, PAYLOAD), SL_BFD_SENDER_BY_ADDRESS);
+    EXPECT_EQ(classify(2, 1, PAYLOAD), SL_BFD_SENDER_BY_ADDRESS);
+    EXPECT_EQ(classify(9, 2, PAYLOAD), SL_BFD_SENDER_BY_ADDRESS) << "from another address of its own";
     int passed = 0;
     for (uint8_t host = 3; host < 253; host++)
         passed += classify(host, host, PAYLOAD) != SL_BFD_SENDER_UNKNOWN;

@@ -73,7 +73,7 @@ class BfdHost
         uint64_t end_ns = now_ns + for_ns;
         while (sl_bfd_deadline_ns(table) <= end_ns) {
             now_ns = std::max(now_ns, sl_bfd_deadline_ns(table));
-            sl_bfd_fire(table, now_ns);
+            sl_bfd_run_timers(table, now_ns);
         }
         now_ns = end_ns;
     }
@@ -104,7 +104,7 @@ class BfdHost
     std::vector<BfdSent> sent;
     std::vector<BfdEcho> echoes;
     std::vector<struct sl_bfd_status> changes;
-    std::vector<struct sl_bfd_turn> transitions;
+    std::vector<struct sl_bfd_transition> transitions;
     std::function<void(const BfdSent &)> on_send = [](const BfdSent &) {};
     std::function<void(const BfdEcho &)> on_echo = [](const BfdEcho &) {};
     bool has_buffers = true;
@@ -129,7 +129,7 @@ class BfdHost
         auto *self = static_cast<BfdHost *>(context);
         BfdSent one = {
             self->now_ns, {buffer->bytes, buffer->bytes + length_bytes}, {}, source_port, *path};
-        EXPECT_EQ(sl_bfd_packet_read(buffer->bytes, length_bytes, &one.packet), SL_BFD_TAKEN);
+        EXPECT_EQ(sl_bfd_packet_read(buffer->bytes, length_bytes, &one.packet), SL_BFD_ACCEPTED);
         self->sent.push_back(one);
         self->on_send(one);
     }
@@ -145,7 +145,7 @@ class BfdHost
     {
         static_cast<BfdHost *>(context)->changes.push_back(*status);
     }
-    static void on_transition(void *context, const struct sl_bfd_turn *transition)
+    static void on_transition(void *context, const struct sl_bfd_transition *transition)
     {
         static_cast<BfdHost *>(context)->transitions.push_back(*transition);
     }

@@ -60,7 +60,7 @@ class Link
             for (auto &side : sides) {
                 side.host.now_ns = now_ns;
                 if (side.stalled_until_ns <= now_ns)
-                    sl_bfd_fire(side.host.table, now_ns);
+                    sl_bfd_run_timers(side.host.table, now_ns);
             }
             check();
         }

@@ -18,7 +18,7 @@ class BfdMailbox : public testing::Test, public Mailbox
     uint32_t next_request()
     {
         sl_bfd_config request = {};
-        return sl_bfd_mailbox_next_wish(mailbox, &request) ? request.discriminator : NONE;
+        return sl_bfd_mailbox_next_request(mailbox, &request) ? request.discriminator : NONE;
     }
     uint32_t next_changed()
     {
@@ -37,7 +37,7 @@ class BfdMailbox : public testing::Test, public Mailbox
     void accept_request()
     {
         sl_bfd_config request = {};
-        ASSERT_TRUE(sl_bfd_mailbox_next_wish(mailbox, &request));
+        ASSERT_TRUE(sl_bfd_mailbox_next_request(mailbox, &request));
         slots[request.discriminator] = request.slot;
     }
 
@@ -50,7 +50,7 @@ TEST_F(BfdMailbox, LatestRequestIsDequeuedOnce)
     ASSERT_EQ(set(7, 100), 0);
     ASSERT_EQ(set(7, 200), 0);
     sl_bfd_config request = {};
-    ASSERT_TRUE(sl_bfd_mailbox_next_wish(mailbox, &request));
+    ASSERT_TRUE(sl_bfd_mailbox_next_request(mailbox, &request));
     EXPECT_EQ(request.discriminator, 7u);
     EXPECT_EQ(request.min_tx_us, 200u);
     EXPECT_EQ(next_request(), NONE);

@@ -42,7 +42,7 @@ TEST(BfdPacket, EncodingMatchesRfc)
     const std::vector<uint8_t> expected = {0x23, 0xe8, 3,    24,   1, 2, 3,    4,    5, 6, 7, 8,
                                            0,    4,    0x93, 0xe0, 0, 3, 0x0d, 0x40, 0, 0, 0, 0};
     EXPECT_EQ(encode(some_packet()), expected);
-    EXPECT_EQ(read(expected), SL_BFD_TAKEN);
+    EXPECT_EQ(read(expected), SL_BFD_ACCEPTED);
 }
 
 TEST(BfdPacket, RoundTrips)
@@ -54,7 +54,7 @@ TEST(BfdPacket, RoundTrips)
         p.final = p.demand = flag;
         p.poll = p.control_plane_independent = !flag;
         auto bytes = encode(p);
-        ASSERT_EQ(sl_bfd_packet_read(bytes.data(), SL_BFD_PACKET_BYTES, &q), SL_BFD_TAKEN);
+        ASSERT_EQ(sl_bfd_packet_read(bytes.data(), SL_BFD_PACKET_BYTES, &q), SL_BFD_ACCEPTED);
         EXPECT_TRUE(q.final == flag && q.demand == flag);
         EXPECT_TRUE(q.poll == !flag && q.control_plane_independent == !flag);
         EXPECT_EQ(q.your_discriminator, p.your_discriminator);
@@ -81,7 +81,7 @@ TEST(BfdPacket, WrongLengthIsDropped)
         EXPECT_EQ(read(bytes), SL_BFD_DROP_LENGTH) << unsigned(length);
     }
     bytes[3] = 24;
-    EXPECT_EQ(read(bytes), SL_BFD_TAKEN) << "padding behind it";
+    EXPECT_EQ(read(bytes), SL_BFD_ACCEPTED) << "padding behind it";
     bytes.resize(23);
     EXPECT_EQ(read(bytes), SL_BFD_DROP_LENGTH);
     bytes.clear();
@@ -94,7 +94,7 @@ TEST(BfdPacket, WrongAuthSectionLengthIsDropped)
     p.auth_bytes = SL_BFD_AUTH_BYTES_MAX;
     auto bytes = encode(p);
     bytes[25] = SL_BFD_AUTH_BYTES_MAX;
-    EXPECT_EQ(read(bytes), SL_BFD_TAKEN);
+    EXPECT_EQ(read(bytes), SL_BFD_ACCEPTED);
     bytes[25]--;
     EXPECT_EQ(read(bytes), SL_BFD_DROP_LENGTH);
     bytes[25] = 1;
@@ -123,7 +123,7 @@ TEST(BfdPacket, InitAndUpRequireYourDiscriminator)
     p.your_discriminator = 0;
     for (int state = SL_BFD_ADMIN_DOWN; state <= SL_BFD_UP; state++) {
         p.state = static_cast<uint8_t>(state);
-        EXPECT_EQ(read(encode(p)), state <= SL_BFD_DOWN ? SL_BFD_TAKEN : SL_BFD_DROP_FIELD);
+        EXPECT_EQ(read(encode(p)), state <= SL_BFD_DOWN ? SL_BFD_ACCEPTED : SL_BFD_DROP_FIELD);
     }
 }
 
@@ -153,7 +153,7 @@ struct Signer {
     {
         sl_bfd_packet p;
         EXPECT_EQ(sl_bfd_packet_read(bytes.data(), static_cast<uint32_t>(bytes.size()), &p),
-                  SL_BFD_TAKEN);
+                  SL_BFD_ACCEPTED);
         return sl_bfd_auth_check(&auth, &window, bytes.data(), &p);
     }
 };

@@ -16,7 +16,7 @@ void run_sessions(sl_bfd_mailbox *mailbox, const std::atomic<bool> &should_stop)
     uint32_t held[SLOTS] = {};
     while (!should_stop) {
         sl_bfd_config request;
-        if (!sl_bfd_mailbox_next_wish(mailbox, &request))
+        if (!sl_bfd_mailbox_next_request(mailbox, &request))
             continue;
         if (request.discriminator != held[request.slot])
             sl_bfd_mailbox_clear(mailbox, request.slot);

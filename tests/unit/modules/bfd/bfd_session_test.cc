@@ -89,7 +89,7 @@ TEST_F(BfdSession, PeerRestartIsDetectedImmediately)
     bring_up();
     peer.my_discriminator = 100;
     peer.your_discriminator = 0; // not yet learned after the restart
-    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_TAKEN);
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_ACCEPTED);
     EXPECT_EQ(status().state, SL_BFD_DOWN);
     EXPECT_EQ(status().diagnostic, SL_BFD_DIAGNOSTIC_NEIGHBOR_DOWN);
 }
@@ -157,7 +157,7 @@ TEST_F(BfdSession, WrongTtlOrPortIsDropped) // RFC 5881, 5; RFC 5883
     set(config);
     ttl = 250;
     peer.your_discriminator = 0;
-    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_TAKEN);
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_ACCEPTED);
     EXPECT_EQ(status(1).state, SL_BFD_DOWN);
     EXPECT_EQ(status(2).state, SL_BFD_INIT);
 }
@@ -181,7 +181,7 @@ TEST_F(BfdSession, InitialPacketIsMatchedByAddressAndInterface) // 6.8.6
     config.path.interface = 0;
     set(config); // another path: this is a new session
     from_neighbor = bfd_path(9, 4);
-    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_TAKEN) << "any address and interface of this host";
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_ACCEPTED) << "any address and interface of this host";
 }
 
 // A router also sees packets for others, whose discriminators may be the same.
@@ -203,7 +203,7 @@ TEST_F(BfdSession, KeepsItsStateUnderANewDiscriminator) // 6.3
     EXPECT_EQ(receive_state(SL_BFD_UP), SL_BFD_DROP_NO_SESSION)
         << "the neighbor does not know it yet";
     peer.your_discriminator = 1000;
-    EXPECT_EQ(receive_state(SL_BFD_UP), SL_BFD_TAKEN);
+    EXPECT_EQ(receive_state(SL_BFD_UP), SL_BFD_ACCEPTED);
 }
 
 // The peer is still Up, and bfdd configures the same discriminator again.
@@ -255,7 +255,7 @@ TEST_F(BfdSession, EnforcesAuthentication) // 6.8.6
     sl_bfd_auth_sign(&config.auth, &window, bytes.data());
     EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_DROP_AUTH) << "it has no key";
     set(config);
-    EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_TAKEN);
+    EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_ACCEPTED);
     sl_bfd_auth_window any = {};
     EXPECT_EQ(sent.back().bytes.size(), 52u);
     EXPECT_TRUE(
@@ -266,7 +266,7 @@ TEST_F(BfdSession, EnforcesAuthentication) // 6.8.6
     run(299 * BFD_MS);
     EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_DROP_AUTH);
     run(1 * BFD_MS); // twice the Detection Time
-    EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_TAKEN);
+    EXPECT_EQ(receive(bytes, from_neighbor), SL_BFD_ACCEPTED);
     peer.auth_bytes = 0;
     EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_DROP_AUTH);
 }
@@ -281,7 +281,7 @@ TEST_F(BfdSession, BlindSpoofingCannotResetMultihopSession)
     EXPECT_EQ(status().state, SL_BFD_UP);
     run(150 * BFD_MS);
     EXPECT_EQ(status().state, SL_BFD_DOWN);
-    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_TAKEN) << "the neighbor has restarted";
+    EXPECT_EQ(receive_state(SL_BFD_DOWN), SL_BFD_ACCEPTED) << "the neighbor has restarted";
     EXPECT_EQ(status().state, SL_BFD_INIT);
 }
 
@@ -360,17 +360,17 @@ TEST_F(BfdSession, FilterTracksSessionLifetime)
     const uint8_t initial[SL_BFD_PACKET_BYTES] = {};
     uint8_t with_discriminator[SL_BFD_PACKET_BYTES] = {};
     auto classify = [&](uint8_t host, const uint8_t *bytes) {
-        return sl_bfd_filter_look(sl_bfd_filter(table), bfd_path(1, host).remote, bytes);
+        return sl_bfd_filter_classify(sl_bfd_filter(table), bfd_path(1, host).remote, bytes);
     };
     ASSERT_EQ(set(bfd_config(1, 2, 1)), 0);
     with_discriminator[11] = 1;
-    EXPECT_EQ(classify(2, initial), SL_BFD_SENDER_GREETS);
-    EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_KNOWS);
+    EXPECT_EQ(classify(2, initial), SL_BFD_SENDER_BY_ADDRESS);
+    EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_BY_DISCRIMINATOR);
     ASSERT_EQ(set(bfd_config(1, 2, 7)), 0);
     EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_UNKNOWN)
         << "it has another number now";
     with_discriminator[11] = 7;
-    EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_KNOWS);
+    EXPECT_EQ(classify(2, with_discriminator), SL_BFD_SENDER_BY_DISCRIMINATOR);
     int passed = 0;
     for (uint8_t host = 3; host < 253; host++)
         passed += classify(host, initial) != SL_BFD_SENDER_UNKNOWN;
@@ -397,7 +397,7 @@ TEST(BfdFilter, FalsePositiveRateStaysLowWithManySessions)
     for (uint32_t i = kSessions + 1; i <= 2 * kSessions; i++) {
         uint8_t with_discriminator[SL_BFD_PACKET_BYTES] = {};
         sl_be32_store(&with_discriminator[8], i);
-        passed += sl_bfd_filter_look(&filter, remote, with_discriminator) != SL_BFD_SENDER_UNKNOWN;
+        passed += sl_bfd_filter_classify(&filter, remote, with_discriminator) != SL_BFD_SENDER_UNKNOWN;
     }
     EXPECT_LT(passed, kSessions / 10);
 }

@@ -234,7 +234,7 @@ TEST_F(BfdSession, LocalStallExtendsDetectionTime)
     bring_up();
     run(40 * BFD_MS);
     now_ns += 10 * BFD_SECOND; // the host stalls and its RX queue overflows
-    sl_bfd_fire(table, now_ns);
+    sl_bfd_run_timers(table, now_ns);
     EXPECT_EQ(status().state, SL_BFD_UP);
     run(60 * BFD_MS); // the pause counts from the next timer, up to an interval after it began
     EXPECT_EQ(status().state, SL_BFD_UP);
@@ -246,7 +246,7 @@ TEST_F(BfdSession, ReportedStallExtendsDetectionTime)
 {
     bring_up();
     run(100 * BFD_MS);
-    sl_bfd_excuse(table, 70 * BFD_MS);
+    sl_bfd_report_stall(table, 70 * BFD_MS);
     run(120 * BFD_MS - 1);
     EXPECT_EQ(status().state, SL_BFD_UP);
     run(1);
@@ -260,7 +260,7 @@ TEST_F(BfdSession, SlightlyLateTimersAreNotStall)
     uint64_t silent_ns = now_ns + 150 * BFD_MS;
     while (now_ns < silent_ns) {
         now_ns = sl_bfd_deadline_ns(table) + SL_BFD_LATE_NS / 2;
-        sl_bfd_fire(table, now_ns);
+        sl_bfd_run_timers(table, now_ns);
     }
     EXPECT_EQ(status().state, SL_BFD_DOWN);
     EXPECT_LE(now_ns, silent_ns + SL_BFD_LATE_NS / 2);
@@ -283,7 +283,7 @@ TEST(BfdSessions, OneCallFiresABoundedNumberOfTimers)
     for (uint32_t i = 1; i <= 200; i++)
         host.set(bfd_config(1, uint8_t(i + 1), i));
     host.now_ns += 350 * BFD_MS;
-    sl_bfd_fire(host.table, host.now_ns);
+    sl_bfd_run_timers(host.table, host.now_ns);
     EXPECT_EQ(host.sent.size(), size_t(SL_BFD_FIRE_MAX));
     EXPECT_LE(sl_bfd_deadline_ns(host.table), host.now_ns);
     host.run(0);

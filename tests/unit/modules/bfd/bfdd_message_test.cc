@@ -74,7 +74,7 @@ TEST(BfddMessage, EncodesCounters)
     status.sent = {4, 3};
     status.echo_received = {6, 5};
     status.echo_sent = {8, 7};
-    uint8_t out[SL_BFDD_ANSWER_BYTES_MAX];
+    uint8_t out[SL_BFDD_REPLY_BYTES_MAX];
     const struct sl_bfdd_message request = {1, SL_BFDD_COUNTERS_REQUEST, 300, nullptr, 0};
     ASSERT_EQ(sl_bfdd_counters_write(out, &request, &status), 80u);
     for (uint64_t i = 0; i < 8; i++)
@@ -114,7 +114,7 @@ TEST(BfddMessage, EncodesState)
     status.discriminator = 0x01020304;
     status.state = SL_BFD_UP;
     status.remote = {0x0a0b0c0d, 50000, 60000, 0, 3, 5, true, true};
-    uint8_t out[SL_BFDD_ANSWER_BYTES_MAX];
+    uint8_t out[SL_BFDD_REPLY_BYTES_MAX];
     const Bytes expected = {2,   0,   0,    4,    0, 0, 0, 36, 1, 2, 3,    4,
                             0xa, 0xb, 0xc,  0xd,  0, 0, 0, 3,  0, 0, 0xc3, 0x50,
                             0,   0,   0xea, 0x60, 0, 0, 0, 0,  3, 3, 5,    0};
@@ -125,7 +125,7 @@ TEST(BfddMessage, EncodesState)
 // BGP resets a neighbor that is Down, but not one that is AdminDown.
 TEST(BfddMessage, RemoteAdminDownIsReportedAsAdminDown)
 {
-    uint8_t out[SL_BFDD_ANSWER_BYTES_MAX];
+    uint8_t out[SL_BFDD_REPLY_BYTES_MAX];
     struct sl_bfd_status status = {};
     status.is_remote_admin_down = true;
     for (uint8_t state : {SL_BFD_DOWN, SL_BFD_UP}) {
@@ -142,11 +142,11 @@ class BfddRegistry : public testing::Test
   protected:
     BfddRegistry()
     {
-        EXPECT_EQ(sl_bfd_wanted_open(registry.get()), 0);
+        EXPECT_EQ(sl_bfd_registry_init(registry.get()), 0);
     }
     ~BfddRegistry() override
     {
-        sl_bfd_wanted_close(registry.get());
+        sl_bfd_registry_destroy(registry.get());
     }
 
     // Registers a session whose remote address is derived from `neighbor`.
@@ -155,10 +155,10 @@ class BfddRegistry : public testing::Test
         sl_bfd_config config = {};
         config.discriminator = discriminator;
         memcpy(config.path.remote, &neighbor, sizeof(neighbor));
-        return sl_bfd_wanted_add(registry.get(), &config, link, &replaced);
+        return sl_bfd_registry_add(registry.get(), &config, link, &replaced);
     }
 
-    std::unique_ptr<struct sl_bfd_wanted> registry = std::make_unique<struct sl_bfd_wanted>();
+    std::unique_ptr<struct sl_bfd_registry> registry = std::make_unique<struct sl_bfd_registry>();
     uint32_t replaced = 0;
     int a = 0, b = 0; // links
 };
@@ -168,29 +168,29 @@ TEST_F(BfddRegistry, SessionsAreRetainedAfterDisconnect)
 {
     for (uint32_t i = 1; i <= 3; i++)
         EXPECT_EQ(add(i, i, &a), 0);
-    sl_bfd_wanted_unlink(registry.get(), &a, 1000);
+    sl_bfd_registry_detach_link(registry.get(), &a, 1000);
     EXPECT_EQ(registry->unlinked, 3u);
     EXPECT_EQ(add(2, 2, &b), 0);
-    sl_bfd_wanted_remove(registry.get(), 3);
+    sl_bfd_registry_remove(registry.get(), 3);
     EXPECT_EQ(registry->unlinked, 1u);
-    EXPECT_EQ(sl_bfd_wanted_take_old(registry.get(), 999 + SL_BFD_WANTED_KEPT_NS), 0u);
+    EXPECT_EQ(sl_bfd_registry_pop_expired(registry.get(), 999 + SL_BFD_REGISTRY_GRACE_NS), 0u);
     registry->awaited_ns = 1001; // bfdd has just been started
-    EXPECT_EQ(sl_bfd_wanted_take_old(registry.get(), 1000 + SL_BFD_WANTED_KEPT_NS), 0u);
-    EXPECT_EQ(sl_bfd_wanted_take_old(registry.get(), 1001 + SL_BFD_WANTED_KEPT_NS), 1u);
-    EXPECT_EQ(sl_bfd_wanted_take_old(registry.get(), UINT64_MAX), 0u);
+    EXPECT_EQ(sl_bfd_registry_pop_expired(registry.get(), 1000 + SL_BFD_REGISTRY_GRACE_NS), 0u);
+    EXPECT_EQ(sl_bfd_registry_pop_expired(registry.get(), 1001 + SL_BFD_REGISTRY_GRACE_NS), 1u);
+    EXPECT_EQ(sl_bfd_registry_pop_expired(registry.get(), UINT64_MAX), 0u);
 }
 
 TEST_F(BfddRegistry, RestartedBfddReusesRetainedSlots)
 {
-    for (uint32_t i = 1; i <= SL_BFD_WANTED_MAX; i++)
+    for (uint32_t i = 1; i <= SL_BFD_REGISTRY_MAX; i++)
         ASSERT_EQ(add(i, i, &a), 0);
     EXPECT_EQ(add(77777, 77777, &a), -ENOSPC);
-    sl_bfd_wanted_unlink(registry.get(), &a, 1000);
+    sl_bfd_registry_detach_link(registry.get(), &a, 1000);
     EXPECT_EQ(add(20007, 7, &b), 0);
     EXPECT_EQ(replaced, 7u) << "the same neighbor";
     EXPECT_EQ(add(77777, 77777, &b), 0);
     EXPECT_NE(replaced, 0u) << "any that waits";
-    EXPECT_EQ(registry->unlinked, SL_BFD_WANTED_MAX - 2u);
+    EXPECT_EQ(registry->unlinked, SL_BFD_REGISTRY_MAX - 2u);
 }
 
 // In another VRF the same addresses are another neighbor, and bfdd does not say which is meant.
@@ -200,6 +200,6 @@ TEST_F(BfddRegistry, DuplicatePeerIsRejected)
     EXPECT_EQ(add(2, 5, &b), -EADDRINUSE);
     EXPECT_EQ(replaced, 0u);
     EXPECT_EQ(add(1, 5, &a), 0) << "a change";
-    sl_bfd_wanted_remove(registry.get(), 1);
+    sl_bfd_registry_remove(registry.get(), 1);
     EXPECT_EQ(add(2, 5, &b), 0);
 }

@@ -68,9 +68,9 @@ class Bfdd : public CapturedLog
         path = "/tmp/starling-bfdd-" + std::to_string(getpid()) + ".sock";
         start_listening();
         EXPECT_EQ(sl_loop_open(&loop), 0);
-        sl_broker_add(sl_bfdd_dial_and_hold, path.c_str(), nullptr);
+        sl_broker_add_job(sl_bfdd_connect_job, path.c_str(), nullptr);
         EXPECT_EQ(sl_broker_start(getuid()), 0);
-        EXPECT_EQ(sl_bfdd_open(&bfdd, &loop, path.c_str(), sl_bfdd_dial(path.c_str()),
+        EXPECT_EQ(sl_bfdd_open(&bfdd, &loop, path.c_str(), sl_bfdd_connect(path.c_str()),
                                &provider.provider),
                   0);
     }
@@ -103,7 +103,7 @@ class Bfdd : public CapturedLog
     {
         int fd;
         while ((fd = accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC)) < 0)
-            sl_loop_turn(&loop, 100);
+            sl_loop_run_once(&loop, 100);
         links.push_back(fd);
         return fd;
     }
@@ -130,7 +130,7 @@ class Bfdd : public CapturedLog
             if (got == 0)
                 return {};
             if (got < 0)
-                sl_loop_turn(&loop, 100);
+                sl_loop_run_once(&loop, 100);
             else if ((at += size_t(got)) == 8)
                 out.resize(sl_be16_load(&out[6]));
         }
@@ -180,11 +180,11 @@ TEST_F(Bfdd, ReportsSessionStateImmediately)
     EXPECT_EQ(reply[32], SL_BFD_UP);
     provider.states[5] = SL_BFD_DOWN;
     provider.changed = {5, 6};
-    sl_wake_call(&loop.wake);
+    sl_wake_signal(&loop.wake);
     EXPECT_EQ(receive_message(fd)[32], SL_BFD_DOWN);
     send_message(fd, message(1, SL_BFDD_SESSION_REMOVE, 0, session(5)));
     while (!provider.sessions.empty())
-        sl_loop_turn(&loop, 100);
+        sl_loop_run_once(&loop, 100);
 }
 
 TEST_F(Bfdd, RepliesToEveryRequest) // bfdd blocks until it has the reply
@@ -243,7 +243,7 @@ TEST_F(Bfdd, ReassemblesFragmentedMessages)
     }
     for (uint8_t byte : all) {
         send_message(fd, {byte});
-        sl_loop_turn(&loop, 0);
+        sl_loop_run_once(&loop, 0);
     }
     EXPECT_EQ(provider.sessions.size(), 3u);
 }
@@ -289,7 +289,7 @@ TEST_F(Bfdd, ReconnectsAtMostOncePerSecond)
         uint64_t before_ns;
         do {
             before_ns = sl_loop_now_ns();
-            sl_loop_turn(&loop, 100);
+            sl_loop_run_once(&loop, 100);
         } while (is_backlog_empty());
         accept_link();
         EXPECT_GE(sl_loop_now_ns(), earliest_ns) << i;
@@ -306,7 +306,7 @@ TEST_F(Bfdd, SessionsSurviveBfddRestart)
     close(links.back());
     links.pop_back();
     while (log().find("start it with --dplaneaddr unix:" + path) == std::string::npos)
-        sl_loop_turn(&loop, 100);
+        sl_loop_run_once(&loop, 100);
     provider.changed = {5};
     provider.states[5] = SL_BFD_UP;
     start_listening();
@@ -326,7 +326,7 @@ TEST_F(Bfdd, OpensMoreConnectionsForMoreSessions)
     receive_message(second);
     accept_link(); // carries no sessions
     provider.changed = {1, 2};
-    sl_wake_call(&loop.wake);
+    sl_wake_signal(&loop.wake);
     EXPECT_EQ(receive_message(fd)[11], 1);
     EXPECT_EQ(receive_message(fd)[11], 2) << "any link will do";
     EXPECT_EQ(provider.sessions.size(), 2u);
@@ -342,10 +342,10 @@ TEST_F(Bfdd, AcceptsThousandsOfSessionsAcrossConnections)
             sl_be32_store(&body[20], next++); // each has a neighbor of its own
             send_message(fd, message(1, SL_BFDD_SESSION_SET, 0, body));
         }
-        sl_loop_turn(&loop, 100);
+        sl_loop_run_once(&loop, 100);
     }
     while (provider.sessions.size() < kSessions)
-        sl_loop_turn(&loop, 100);
+        sl_loop_run_once(&loop, 100);
 }
 
 // A session retained from the previous connection makes the node check every second.
@@ -359,13 +359,13 @@ TEST_F(Bfdd, MissingSessionsAreLoggedOnce)
     close(links.back());
     links.pop_back();
     while (log().find("cannot connect") == std::string::npos)
-        sl_loop_turn(&loop, 100);
+        sl_loop_run_once(&loop, 100);
     start_listening();
     accept_link();
     while (log().find(warning) == std::string::npos)
-        sl_loop_turn(&loop, 100);
+        sl_loop_run_once(&loop, 100);
     for (uint64_t end_ns = sl_loop_now_ns() + 2 * SL_BFDD_RETRY_NS; sl_loop_now_ns() < end_ns;)
-        sl_loop_turn(&loop, 100);
+        sl_loop_run_once(&loop, 100);
     EXPECT_EQ(log().find(warning), log().rfind(warning));
 }
 
@@ -392,7 +392,7 @@ TEST_F(Bfdd, InitialDownReportIsDelayed)
     set(fd, 5);
     provider.changed = {5};
     uint64_t begun_ns = sl_loop_now_ns();
-    sl_wake_call(&loop.wake);
+    sl_wake_signal(&loop.wake);
     EXPECT_EQ(receive_message(fd)[32], SL_BFD_DOWN);
     EXPECT_GE(sl_loop_now_ns() - begun_ns, SL_BFD_DOWN_HELD_NS - 1000000000);
 }
@@ -408,8 +408,8 @@ TEST_F(Bfdd, ResendsStatesAfterDisconnect) // queued updates may be lost
     receive_message(second);
     provider.states[2] = SL_BFD_DOWN;
     provider.changed = {2};
-    sl_wake_call(&loop.wake);
-    sl_loop_turn(&loop, 100);
+    sl_wake_signal(&loop.wake);
+    sl_loop_run_once(&loop, 100);
     close(first);
     links.erase(links.begin());
     Bytes reply = receive_message(second);
@@ -451,9 +451,9 @@ TEST_F(Bfdd, BackpressureLosesNoUpdates)
     set(fd, 5);
     receive_message(fd);
     provider.changed.assign(kChanges, 5);
-    sl_wake_call(&loop.wake);
+    sl_wake_signal(&loop.wake);
     for (int i = 0; i < 100; i++)
-        sl_loop_turn(&loop, 0);
+        sl_loop_run_once(&loop, 0);
     EXPECT_GT(provider.changed.size(), 0u);
     for (int i = 0; i < kChanges; i++)
         ASSERT_EQ(receive_message(fd).size(), 36u) << i;
@@ -469,11 +469,11 @@ TEST_F(Bfdd, ErrorsReportedByProviderAreNotLoggedTwice)
         provider.set_error = set_error;
         set(fd, neighbor, neighbor);
         while (provider.set_calls < neighbor)
-            sl_loop_turn(&loop, 100);
+            sl_loop_run_once(&loop, 100);
         neighbor++;
     }
     while (log().find("rejected the session with 10.9.0.3") == std::string::npos)
-        sl_loop_turn(&loop, 100);
+        sl_loop_run_once(&loop, 100);
     EXPECT_EQ(log().find("with 10.9.0.1"), std::string::npos) << log();
     EXPECT_EQ(log().find("with 10.9.0.2"), std::string::npos) << log();
 }
@@ -484,5 +484,5 @@ TEST_F(Bfdd, RejectedSessionIsLogged)
     int fd = accept_link();
     set(fd, 5);
     while (log().find("rejected the session with 10.9.0.1") == std::string::npos)
-        sl_loop_turn(&loop, 100);
+        sl_loop_run_once(&loop, 100);
 }

@@ -210,7 +210,7 @@ TEST_F(Fastprobe, CrashedNeighborIsSuspectedImmediately)
     RunUntilState("n2", SL_FASTPROBE_DOWN);
     cluster.run(1 * kMs);
     EXPECT_EQ(cluster.node(1).status_of("n2"), SL_SUSPECT);
-    EXPECT_TRUE(cluster.run_until([&] { return all_say(cluster, "n2", SL_DEAD); }, 5 * kS));
+    EXPECT_TRUE(cluster.run_until([&] { return all_peers_see(cluster, "n2", SL_DEAD); }, 5 * kS));
     EXPECT_EQ(Events(SL_EVENT_NEIGHBOR_DOWN, "n2"), 1u);
 }
 
@@ -269,7 +269,7 @@ TEST_F(Fastprobe, RxOverflowDefersDetectionForBoundedTime)
     cluster.reachable = [](int from, int to) { return from != 2 || to != 1; };
     auto lose = [&] {
         cluster.run(20 * kMs);
-        sl_engine_note_stall(cluster.node(1).engine, cluster.now(), SL_STALL_RX_OVERFLOW, 20 * kMs);
+        sl_engine_report_stall(cluster.node(1).engine, cluster.now(), SL_STALL_RX_OVERFLOW, 20 * kMs);
         cluster.node(1).step(nullptr);
     };
     for (int i = 0; i < 5; i++)
@@ -390,7 +390,7 @@ TEST_F(Fastprobe, NeighborsBeyondBandwidthLimitWaitForFreeSlot)
     cluster.configure = [this](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
         c.bandwidth_limit = c.join_bandwidth_limit =
-            (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
+            (uint32_t)sl_fastprobe_min_bandwidth(&fastprobe_, 2) + 1;
     };
     Form();
     EXPECT_EQ(cluster.node(1).stats().fastprobe_up, 2u);
@@ -410,7 +410,7 @@ TEST_F(Fastprobe, DeadNeighborFreesSlotForLiveMember)
     cluster.configure = [this](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
         c.bandwidth_limit = c.join_bandwidth_limit =
-            (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 2) + 1;
+            (uint32_t)sl_fastprobe_min_bandwidth(&fastprobe_, 2) + 1;
     };
     Form();
     ASSERT_EQ(cluster.node(1).stats().fastprobe_skipped, 1u);
@@ -431,7 +431,7 @@ TEST_F(Fastprobe, SlotFreedDuringScanIsReassigned)
     cluster.configure = [this](sl_config &c) {
         c.fastprobe = strcmp(c.name, "n1") == 0 ? &fastprobe_ : nullptr;
         c.bandwidth_limit = c.join_bandwidth_limit =
-            (uint32_t)sl_fastprobe_cap_bytes(&fastprobe_, 1) + 1;
+            (uint32_t)sl_fastprobe_min_bandwidth(&fastprobe_, 1) + 1;
     };
     Form();
     ASSERT_EQ(cluster.node(1).stats().fastprobe_skipped, 2u);

@@ -17,10 +17,10 @@ class Quality : public ::testing::Test
     void Ping(bool acked, uint64_t took_ns = 100000)
     {
         now_ns += 10 * kMs;
-        sl_quality_sent(&q);
+        sl_quality_record_ping(&q);
         if (acked)
-            losses += sl_quality_answered(&q, q.sent - 1, took_ns, now_ns);
-        sl_quality_look(&q, now_ns);
+            losses += sl_quality_record_ack(&q, q.sent - 1, took_ns, now_ns);
+        sl_quality_expire_loss(&q, now_ns);
     }
 
     void Pings(int count, uint64_t took_ns = 100000)
@@ -41,7 +41,7 @@ TEST_F(Quality, TwoLossesWithinAThirdOfASecondMakeAPathLossy)
     Pings(10);
     EXPECT_EQ(losses, 1);
     EXPECT_FALSE(q.is_lossy);
-    EXPECT_TRUE(sl_quality_is_in_doubt(&q, now_ns));
+    EXPECT_TRUE(sl_quality_has_unconfirmed_loss(&q, now_ns));
     Ping(false);
     Pings(2);
     EXPECT_EQ(losses, 2);
@@ -88,9 +88,9 @@ TEST_F(Quality, LateAcksAreNotLosses)
     for (int round = 0; round < 10; round++) {
         uint64_t first = q.sent;
         for (int i = 0; i < 5; i++)
-            sl_quality_sent(&q);
+            sl_quality_record_ping(&q);
         for (int i = 0; i < 5; i++)
-            EXPECT_FALSE(sl_quality_answered(&q, first + (uint64_t)i, 50 * kMs, now_ns));
+            EXPECT_FALSE(sl_quality_record_ack(&q, first + (uint64_t)i, 50 * kMs, now_ns));
     }
 }
 
@@ -128,7 +128,7 @@ TEST_F(Quality, SkippedPingsAreNotLosses)
 {
     Pings(5);
     Ping(false);
-    sl_quality_skip(&q);
+    sl_quality_ignore_outstanding(&q);
     Pings(5);
     EXPECT_EQ(losses, 0);
 }
