@@ -21,7 +21,7 @@ ports_plain_sources = files(
   'os/local_peer.c',
   'os/lock_file.c',
   'os/broker.c',
-  'os/packet_broker.c',
+  'os/packet_decryptor.c',
   'os/process.c',
   'os/saved_file.c',
   'os/socket_file.c',
@@ -33,7 +33,7 @@ ports_plain_sources = files(
   'modules/bfd/link.c',
   'modules/bfd/message.c',
   'modules/bfd/requests.c',
-  'modules/bfd/wanted.c',
+  'modules/bfd/registry.c',
   'modules/fastprobe/requests.c',
   'modules/lease/fence/address.c',
   'modules/lease/fence/fence.c',
@@ -66,7 +66,7 @@ ports_sources = files(
   'device/workarounds/driver_socket.c',
   'device/workarounds/kernel_missed.c',
   'device/workarounds/memif_guard.c',
-  'telemetry/answers.c',
+  'telemetry/handlers.c',
   'telemetry/telemetry.c',
 )
 subdir('device')
@@ -84,7 +84,7 @@ net_sources = files(
   'net/net.c',
   'net/next_hop.c',
   'modules/bfd/bfd.c',
-  'modules/lease/served.c',
+  'modules/lease/responder.c',
 )
 libsl_net = static_library('sl_net', net_sources, include_directories: root_inc, c_pch: dpdk_pch,
   dependencies: [dep_ports_plain, dep_dpdk])
@@ -118,13 +118,13 @@ module_commands = files(
   'modules/authority/cli/authority.c',
   'modules/authority/cli/authority_status.c',
   'modules/authority/cli/authority_store.c',
-  'modules/authority/cli/decision.c',
+  'modules/authority/cli/write_result.c',
   'modules/authority/cli/policies.c',
   'modules/authority/cli/revocation.c',
   'modules/authority/cli/revoke.c',
   'modules/bfd/cli/bfd.c',
   'modules/fastprobe/cli/neighbors.c',
-  'modules/lease/cli/owners.c',
+  'modules/lease/cli/vip.c',
 )
 subdir('cli')
 subdir('cli/top')

@@ -17,7 +17,7 @@
 #include "lib/api/fast.h"
 #include "lib/api/profile.h"
 #include "lib/fastpath/lane.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "ports/os/clocks.h"
 #include "ports/os/key_file.h"
 

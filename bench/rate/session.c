@@ -14,7 +14,7 @@
 
 #include "bench/rate/report.h"
 #include "bench/rate/tested_node.h"
-#include "dataplane/platform/machine.h"
+#include "dataplane/platform/host_info.h"
 #include "lib/api/limits.h"
 #include "lib/base/version.h"
 #include "ports/device/spec.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "ports/os/broker.h"
-#include "ports/os/folder.h"
+#include "ports/os/directory_error.h"
 
 struct reader {
     const char *path;

@@ -11,13 +11,13 @@
 #include <unistd.h>
 
 #include "dataplane/config/config_module.h"
-#include "dataplane/config/machine_address.h"
+#include "dataplane/config/host_address.h"
 #include "dataplane/config/option_table.h"
 #include "lib/api/macros.h"
 #include "lib/api/profile.h"
 #include "lib/base/hash.h"
 #include "lib/wire/identity.h"
-#include "lib/wire/stand_in.h"
+#include "lib/wire/placeholder.h"
 
 const char *sl_options_section(const struct sl_options *options, const char *section)
 {

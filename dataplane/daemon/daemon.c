@@ -9,7 +9,7 @@
 #include <unistd.h>
 #include <urcu/urcu-qsbr.h>
 
-#include "dataplane/daemon/both_ports.h"
+#include "dataplane/daemon/daemon_ports.h"
 #include "dataplane/daemon/broker_jobs.h"
 #include "lib/api/macros.h"
 #include "ports/control/service_manager.h"

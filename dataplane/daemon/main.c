@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/prctl.h>
 
-#include "dataplane/config/machine_address.h"
+#include "dataplane/config/host_address.h"
 #include "dataplane/config/options_check.h"
 #include "dataplane/config/options_load.h"
 #include "dataplane/daemon/daemon.h"

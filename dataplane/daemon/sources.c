@@ -6,7 +6,7 @@
 #include "dataplane/daemon/signals.h"
 #include "dataplane/monitor/seed_routes.h"
 #include "dataplane/monitor/traffic_event.h"
-#include "dataplane/platform/machine.h"
+#include "dataplane/platform/host_info.h"
 #include "lib/api/macros.h"
 #include "lib/base/assert.h"
 #include "ports/os/log.h"

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/embed/spare.h"
+#include "lib/embed/ecmp_copy.h"
 #include "lib/fastpath/lane.h"
 #include "lib/wire/frame.h"
-#include "lib/wire/stand_in.h"
+#include "lib/wire/placeholder.h"
 #include "ports/net/mac.h"
 #include "ports/os/clocks.h"
 

@@ -6,7 +6,7 @@
 #include <rte_ethdev.h>
 
 #include "lib/fastpath/stages.h"
-#include "ports/modules/lease/served.h"
+#include "ports/modules/lease/responder.h"
 #include "ports/net/address_guard.h"
 #include "ports/net/icmp.h"
 #include "ports/net/next_hop.h"

@@ -10,10 +10,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "dataplane/config/machine_address.h"
+#include "dataplane/config/host_address.h"
 #include "dataplane/config/options_check.h"
 #include "dataplane/doctor/checks_private.h"
-#include "dataplane/platform/machine.h"
+#include "dataplane/platform/host_info.h"
 #include "ports/device/host_guard.h"
 #include "ports/device/interface.h"
 #include "ports/os/netlink.h"

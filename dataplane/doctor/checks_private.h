@@ -12,7 +12,7 @@ bool sl_doctor_shares_interface(const struct sl_doctor *doctor);
 
 typedef void sl_doctor_check_fn(const struct sl_doctor *doctor, struct sl_findings *findings);
 
-/* check_machine.c */
+/* check_host.c */
 sl_doctor_check_fn sl_check_memory, sl_check_huge_pages, sl_check_locked_memory, sl_check_clock,
     sl_check_clock_source;
 sl_doctor_check_fn sl_check_cpus, sl_check_cpu_isolation, sl_check_cpu_contention, sl_check_governor,

@@ -11,7 +11,7 @@
 
 #include "dataplane/config/options_load.h"
 #include "dataplane/doctor/doctor.h"
-#include "dataplane/platform/machine.h"
+#include "dataplane/platform/host_info.h"
 #include "lib/api/word.h"
 #include "ports/cli/cli.h"
 #include "ports/cli/fail.h"

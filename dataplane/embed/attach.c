@@ -19,7 +19,7 @@
 #include "lib/crypto/seal/key_epoch.h"
 #include "lib/embed/embedded.h"
 #include "lib/embed/node_options.h"
-#include "lib/embed/spare.h"
+#include "lib/embed/ecmp_copy.h"
 #include "ports/device/port_fault.h"
 #include "ports/os/signal_mask.h"
 

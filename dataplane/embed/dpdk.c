@@ -8,7 +8,7 @@
 #include "dataplane/datapath/capture.h"
 #include "dataplane/embed/attach.h"
 #include "dataplane/embed/state.h"
-#include "ports/net/mine.h"
+#include "ports/net/prefilter.h"
 #include "ports/net/next_hop.h"
 
 /* Minimum interval between neighbor resolutions requested by the application. */

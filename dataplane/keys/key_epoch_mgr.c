@@ -3,7 +3,7 @@
 
 #include <unistd.h>
 
-#include "dataplane/platform/machine.h"
+#include "dataplane/platform/host_info.h"
 #include "lib/crypto/seal/key_epoch.h"
 #include "ports/os/log.h"
 

@@ -9,7 +9,7 @@
 #include <urcu/urcu-qsbr.h>
 
 #include "dataplane/platform/sandbox.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "ports/monitor/monitor.h"
 #include "ports/os/broker.h"
 #include "ports/os/log.h"

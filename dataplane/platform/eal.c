@@ -16,7 +16,7 @@
 #include <rte_log.h>
 #include <rte_memory.h>
 
-#include "dataplane/platform/machine.h"
+#include "dataplane/platform/host_info.h"
 #include "lib/base/assert.h"
 #include "ports/device/workarounds/driver_filter.h"
 #include "ports/os/log.h"

@@ -10,7 +10,7 @@
 #include <rte_common.h>
 #include <rte_errno.h>
 
-#include "dataplane/config/machine_address.h"
+#include "dataplane/config/host_address.h"
 #include "dataplane/config/options_check.h"
 #include "dataplane/datapath/packet_pool.h"
 #include "dataplane/datapath/runtime.h"

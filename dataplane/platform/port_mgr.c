@@ -10,7 +10,7 @@
 #include <rte_random.h>
 #include <unistd.h>
 
-#include "dataplane/config/machine_address.h"
+#include "dataplane/config/host_address.h"
 #include "dataplane/config/options_check.h"
 #include "dataplane/datapath/capture.h"
 #include "lib/api/macros.h"

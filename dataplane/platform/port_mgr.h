@@ -5,7 +5,7 @@
  * is recreated, the host's address changes, or a memif server returns. If reopening needs
  * privileges that the sandbox has dropped, the node exits instead. Runs on the control thread.
  */
-#include "dataplane/config/machine_address.h"
+#include "dataplane/config/host_address.h"
 #include "dataplane/config/options.h"
 #include "dataplane/datapath/runtime.h"
 #include "dataplane/platform/platform.h"

@@ -8,9 +8,9 @@
 
 #include "lib/api/credentials.h"
 #include "lib/api/ip_address.h"
-#include "lib/api/key_note.h"
+#include "lib/api/key_info.h"
 #include "lib/api/limits.h"
-#include "lib/api/setup_note.h"
+#include "lib/api/setup_info.h"
 
 struct sl_fastprobe_config; /* fast_neighbors.h */
 struct sl_ownership_config; /* ownership.h */

@@ -28,7 +28,7 @@ struct sl_cold;         /* lib/store/view/cold.h */
 struct sl_fast;         /* lib/store/view/published.h */
 struct sl_hash_key;     /* lib/base/hash.h */
 struct sl_input;        /* lib/wire/input.h */
-struct sl_items_shared; /* lib/gossip/items/owned.h */
+struct sl_items_shared; /* lib/gossip/items/items.h */
 struct sl_view;         /* lib/store/view/view.h */
 
 struct sl_step {

@@ -20,7 +20,7 @@ struct sl_buffer {
     void *host;          /* the host's handle of the buffer, e.g. its mbuf */
     /*
      * Set by the engine. A nonzero value selects an additional ECMP source port
-     * (lib/embed/spare.h).
+     * (lib/embed/ecmp_copy.h).
      */
     uint32_t flow;
 };

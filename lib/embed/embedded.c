@@ -13,7 +13,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/metrics.h"
 #include "lib/crypto/seal/key_epoch.h"
-#include "lib/embed/spare.h"
+#include "lib/embed/ecmp_copy.h"
 #include "lib/starling/node.h"
 
 /* ---- Engine callbacks ---- */

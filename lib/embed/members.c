@@ -6,7 +6,7 @@
 #include "lib/api/planes.h"
 #include "lib/embed/embedded.h"
 #include "lib/store/view/view.h"
-#include "lib/wire/stand_in.h"
+#include "lib/wire/placeholder.h"
 
 uint64_t sl_node_member_id(const struct sl_node *node, const char *name)
 {

@@ -13,7 +13,7 @@
 #include "lib/api/profile.h"
 #include "lib/api/tags.h"
 #include "lib/base/assert.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/embed/sized.h"
 #include "lib/modules/lease/ownership.h"
 #include "lib/options/renamed.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "lib/api/service.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/options/protocol_options.h"
 #include "lib/options/renamed.h"
 

@@ -4,7 +4,7 @@
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/fastpath/sealed_private.h"
 #include "lib/modules/lease/lease_record.h"
-#include "lib/wire/frame_take.h"
+#include "lib/wire/frame_parse.h"
 
 /*
  * Minimum interval between view mismatch reports to the engine, which starts anti-entropy only if

@@ -2,7 +2,7 @@
 /* Record filter: discards records that are already known and copies the rest for the engine. */
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/modules/aggregate/sample_record.h"
-#include "lib/store/diff/lacking.h"
+#include "lib/store/diff/have_filter.h"
 #include "lib/wire/record_body.h"
 #include "lib/wire/state_record.h"
 

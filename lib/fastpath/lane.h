@@ -10,7 +10,7 @@
 #include "lib/base/meter.h"
 #include "lib/base/mix.h"
 #include "lib/crypto/seal/seal.h"
-#include "lib/fastpath/refused.h"
+#include "lib/fastpath/drop_sample.h"
 #include "lib/fastpath/share.h"
 #include "lib/store/view/published.h"
 #include "lib/wire/frame.h"

@@ -11,7 +11,7 @@
  */
 #include "lib/fastpath/act.h"
 #include "lib/fastpath/lane.h"
-#include "lib/wire/frame_take.h"
+#include "lib/wire/frame_parse.h"
 #include "lib/wire/record_prefix.h"
 
 __BEGIN_DECLS

@@ -3,7 +3,7 @@
 #include "lib/crypto/seal/seal.h"
 #include "lib/fastpath/frame_ctx_private.h"
 #include "lib/fastpath/sealed_private.h"
-#include "lib/wire/frame_take.h"
+#include "lib/wire/frame_parse.h"
 #include "lib/wire/input.h"
 
 /* ---- Recovery from counter rollback ---- */
@@ -195,7 +195,7 @@ static inline uint64_t select_pair_key_peer(const struct sl_lane *lane,
         return 0;
     if (frame->verdict != SL_VERDICT_RELAY)
         return frame->header.sender_id;
-    /* A relayed PING uses the key that its prober asked for; see lib/gossip/detect/answers.h. */
+    /* A relayed PING uses the key that its prober asked for; see lib/gossip/detect/reply_auth.h. */
     if (!is_paired && bytes[SL_HEADER_TYPE_AT] == SL_FRAME_PING)
         sl_probe_set_pair_key_flag(bytes, true);
     return frame->relay_id;

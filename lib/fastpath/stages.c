@@ -6,7 +6,7 @@
 
 #include "lib/fastpath/sealed_private.h"
 #include "lib/store/view/published.h"
-#include "lib/wire/frame_take.h"
+#include "lib/wire/frame_parse.h"
 
 static const uint8_t drop_of_error[] = {
     [SL_WIRE_SHORT] = SL_DROP_WIRE_TRUNCATED,   [SL_WIRE_VERSION_UNKNOWN] = SL_DROP_WIRE_VERSION,

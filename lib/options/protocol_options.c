@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "lib/api/profile.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 
 #define OPTION(type, name, field, choices, help) \
     {#name, offsetof(struct sl_config, field), {SL_SYNTAX_##type, 0, UINT64_MAX, choices}},

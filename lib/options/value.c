@@ -10,7 +10,7 @@
 
 #include "lib/api/config.h"
 #include "lib/api/macros.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 
 const struct sl_unit sl_time_units[] = {
     {"h", 3600000000000ull}, {"m", 60000000000ull}, {"s", SL_SECOND_NS}, {"ms", 1000000ull},

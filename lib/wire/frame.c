@@ -2,7 +2,7 @@
 #include "lib/wire/frame.h"
 
 #include "lib/base/bytes.h"
-#include "lib/wire/frame_take.h"
+#include "lib/wire/frame_parse.h"
 
 _Static_assert(AT_TAG + 16 == SL_HEADER_SUMMARY_AT, "the ciphertext must follow the tag");
 _Static_assert(SL_PROBE_WORD_AT + 8 == SL_HEADER_BYTES + SL_PROBE_BODY_BYTES, "probe body");

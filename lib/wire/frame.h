@@ -51,7 +51,7 @@ enum sl_frame_type {
         SL_FRAME_TYPE_END
 };
 
-/* Offsets of the fields that a reply rewrites in place. The others are in frame_take.h. */
+/* Offsets of the fields that a reply rewrites in place. The others are in frame_parse.h. */
 #define SL_HEADER_TYPE_AT      1
 #define SL_HEADER_SENDER_AT    8
 #define SL_HEADER_SALT_AT      16

@@ -9,8 +9,8 @@
 
 #include "lib/api/credentials.h"
 #include "lib/api/ip_address.h"
-#include "lib/api/key_note.h"
-#include "lib/api/setup_note.h"
+#include "lib/api/key_info.h"
+#include "lib/api/setup_info.h"
 #include "lib/api/tags.h"
 
 __BEGIN_DECLS

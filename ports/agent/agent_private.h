@@ -3,7 +3,7 @@
 /* State and functions shared by the files that implement the agent. */
 #include <limits.h>
 
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/embed/embedded.h"
 #include "lib/starling/agent.h"
 #include "ports/agent/node_monitor.h"

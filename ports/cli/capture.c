@@ -22,7 +22,7 @@
 #include "ports/control/protocol.h"
 #include "ports/os/clocks.h"
 #include "ports/os/key_file.h"
-#include "ports/os/packet_broker.h"
+#include "ports/os/packet_decryptor.h"
 #include "ports/os/plain_text.h"
 
 /* ---- pcapng writer ---- */

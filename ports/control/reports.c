@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "lib/wire/stand_in.h"
+#include "lib/wire/placeholder.h"
 #include "ports/os/clocks.h"
 
 /* ---- a member ---- */

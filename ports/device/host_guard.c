@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "lib/base/assert.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "ports/device/interface.h"
 #include "ports/os/netlink.h"
 #include "ports/os/own_address.h"

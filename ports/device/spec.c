@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "lib/api/macros.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "ports/device/interface.h"
 #include "ports/device/memif_socket.h"
 #include "ports/device/xdp_program.h"

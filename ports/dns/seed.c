@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "lib/api/limits.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 
 #define FORMS "expected an address, [IPv6]:port, a DNS name, or name:port"
 

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "lib/api/macros.h"
-#include "ports/net/claim.h"
+#include "ports/net/neighbor_msg.h"
 #include "ports/net/neighbor.h"
 
 __BEGIN_DECLS

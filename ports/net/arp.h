@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Building and parsing of ARP messages (RFC 826). */
-#include "ports/net/claim.h"
+#include "ports/net/neighbor_msg.h"
 #include "ports/net/net.h"
 
 /* Build a request for `target` in an empty mbuf. If to_mac is NULL, it is a broadcast. */

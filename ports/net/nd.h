@@ -5,7 +5,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "ports/net/claim.h"
+#include "ports/net/neighbor_msg.h"
 #include "ports/net/net.h"
 
 __BEGIN_DECLS

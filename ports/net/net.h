@@ -19,7 +19,7 @@ __BEGIN_DECLS
 /* Headroom needed for the Ethernet, 802.1Q, IPv6, and UDP headers. */
 #define SL_NET_HEADERS_MAX (14 + 4 + 40 + 8)
 
-struct sl_vip_responder; /* served.h */
+struct sl_vip_responder; /* responder.h */
 
 struct sl_net_family {
     uint8_t address[16]; /* network order; IPv4 in the first 4 bytes */

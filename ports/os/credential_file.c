@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/base/secret_memory.h"
 #include "ports/os/broker.h"
-#include "ports/os/folder.h"
+#include "ports/os/directory_error.h"
 #include "ports/os/key_file.h"
 
 /*

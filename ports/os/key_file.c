@@ -2,10 +2,10 @@
 /* Cluster key file I/O and permission checks. */
 #include "ports/os/key_file.h"
 #include "lib/base/hex.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/base/secret_memory.h"
 #include "lib/crypto/seal/key_ring.h"
-#include "ports/os/folder.h"
+#include "ports/os/directory_error.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -13,7 +13,7 @@
 #include <wchar.h>
 
 #include "lib/api/macros.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/wire/identity.h"
 
 /* ---- characters ---- */

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "ports/os/log.h"
-#include "ports/telemetry/answers.h"
+#include "ports/telemetry/handlers.h"
 
 /* Time to wait for the control thread, which may be busy, for example reopening a port. */
 #define TIMEOUT_S 2

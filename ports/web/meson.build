@@ -4,9 +4,9 @@ web_page = has_live_page ? [live_page] : files('index.html')
 web_files = custom_target('web-files', output: 'files.c', input: files('embed.py') + web_page + files('openapi.json'),
   command: [find_program('python3'), '@INPUT0@', '@OUTPUT@', '@INPUT1@', '@INPUT2@'])
 http_sources = files(
-  'answer.c',
+  'cache.c',
   'document.c',
-  'follow.c',
+  'stream.c',
   'metric_name.c',
   'metrics.c',
   'reader.c',

@@ -19,8 +19,8 @@
 
 #include "lib/api/macros.h"
 #include "ports/os/local_peer.h"
-#include "ports/web/answer.h"
-#include "ports/web/follow.h"
+#include "ports/web/cache.h"
+#include "ports/web/stream.h"
 #include "ports/web/request.h"
 
 /* ---- Listening socket ---- */

@@ -1,5 +1,5 @@
 # These are separate executables because EAL can be initialized only once per process.
-test('dpdk-net', executable('net-tests', 'net/icmp_test.cc', 'net/checksum_test.cc', 'net/mine_test.cc', 'net/net_rx_test.cc', 'net/net_tx_test.cc', 'net/next_hop_test.cc',
+test('dpdk-net', executable('net-tests', 'net/icmp_test.cc', 'net/checksum_test.cc', 'net/prefilter_test.cc', 'net/net_rx_test.cc', 'net/net_tx_test.cc', 'net/next_hop_test.cc',
     dependencies: [dep_ports, gtest], kwargs: dpdk_test_program),
   protocol: 'gtest', suite: 'dpdk')
 
@@ -17,8 +17,8 @@ foreach name, sources : {
   'idle': ['datapath/idle_test.cc'],
   'node': ['daemon/node_test.cc', 'daemon/node_keys_test.cc', 'modules/bfd/bfd_mgr_test.cc'],
   'runtime': ['datapath/runtime_test.cc'],
-  'worker': ['datapath/worker_test.cc', 'datapath/capture_test.cc', 'datapath/worker_stranger_test.cc',
-    'datapath/worker_way_test.cc', 'modules/bfd/bfd_test.cc'],
+  'worker': ['datapath/worker_test.cc', 'datapath/capture_test.cc', 'datapath/worker_unknown_sender_test.cc',
+    'datapath/worker_pipeline_test.cc', 'modules/bfd/bfd_test.cc'],
 }
   test('dpdk-' + name, executable(name + '-tests', sources, dependencies: [dep_dataplane, dep_threads, gtest],
     kwargs: dpdk_test_program),
@@ -53,7 +53,7 @@ test('sandbox', executable('sandbox-tests', 'daemon/sandbox_test.cc', dependenci
   kwargs: dpdk_test_program), protocol: 'gtest', suite: 'dpdk')
 
 daemon_paths = declare_dependency(compile_args: ['-DSL_DAEMON_PROGRAM="@0@"'.format(starlingd.full_path()), sanitized])
-test('daemon', executable('daemon-tests', 'daemon/daemon_test.cc', 'daemon/daemon_again_test.cc', 'daemon/daemon_hook_test.cc', 'daemon/daemon_refusal_test.cc', 'daemon/daemon_remedy_test.cc',
+test('daemon', executable('daemon-tests', 'daemon/daemon_test.cc', 'daemon/daemon_restart_test.cc', 'daemon/daemon_hook_test.cc', 'daemon/daemon_startup_error_test.cc', 'daemon/daemon_remedy_test.cc',
     dependencies: [gtest, daemon_paths], include_directories: root_inc, kwargs: test_program),
   depends: [starlingd, starling_cli], protocol: 'gtest', suite: 'dpdk', timeout: 300, priority: 1)
 

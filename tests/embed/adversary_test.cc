@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "lib/embed/embedded.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "tests/embed/network.h"
 
 namespace

@@ -7,7 +7,7 @@
 
 #include "tests/embed/network.h"
 #include "tests/embed/pools.h"
-#include "tests/embed/wrong_calls.h"
+#include "tests/embed/invalid_calls.h"
 
 /*
  * Applications do this after a name conflict. The three events originate from a received frame, a

@@ -5,7 +5,7 @@
 
 #include "lib/api/limits.h"
 #include "lib/base/assert.h"
-#include "ports/os/packet_broker.h"
+#include "ports/os/packet_decryptor.h"
 #include "tests/fuzz/fuzz.h"
 
 /* The size of an Ethernet header with a VLAN, IPv6 and UDP. */

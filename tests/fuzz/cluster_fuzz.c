@@ -22,7 +22,7 @@
 #include "lib/crypto/sign/credential.h"
 #include "lib/embed/embedded.h"
 #include "lib/gossip/feed/watch.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "lib/modules/aggregate/aggregate.h"
 #include "lib/modules/authority/policy.h"
 #include "lib/starling/members.h"

@@ -2,11 +2,11 @@
 lab_fixture = files('fixture/environment.cc', 'fixture/lab.cc', 'fixture/node.cc', 'fixture/process.cc')
 lab_sources = files(
   'address_test.cc',
-  'alone_test.cc',
+  'isolation_test.cc',
   'modules/authority/authority_test.cc',
   'capture_test.cc',
   'control_test.cc',
-  'end_test.cc',
+  'shutdown_test.cc',
   'error_test.cc',
   'forwarder_test.cc',
   'leak_test.cc',

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // An authority that revokes members, its store's faults, and policy records that it did not sign.
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

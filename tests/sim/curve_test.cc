@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "bench/sim/report/curve.h"
-#include "bench/sim/report/figures.h"
+#include "bench/sim/report/results.h"
 
 #include <gtest/gtest.h>
 

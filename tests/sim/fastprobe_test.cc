@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Fast neighbors in a simulated cluster.
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

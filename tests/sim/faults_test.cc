@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "bench/sim/language/settings.h"
-#include "bench/sim/network/machine.h"
-#include "tests/sim/played.h"
+#include "bench/sim/network/host.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

@@ -2,8 +2,8 @@
 // Members that change their address or zone, and two nodes that claim the same name.
 #include <gtest/gtest.h>
 
-#include "bench/sim/network/machine.h"
-#include "tests/sim/played.h"
+#include "bench/sim/network/host.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

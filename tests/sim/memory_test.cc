@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "lib/api/profile.h"
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

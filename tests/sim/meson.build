@@ -12,7 +12,7 @@ endif
 
 configure_file(output: 'test_paths.h', configuration: sim_test_places)
 sim_tests = executable('sim-tests',
-  files('authority_test.cc', 'curve_test.cc', 'faults_test.cc', 'figures_test.cc', 'identity_test.cc', 'invariants_test.cc', 'lives_test.cc', 'fastprobe_test.cc', 'network_test.cc', 'owner_test.cc', 'pairs_test.cc', 'places_test.cc', 'planes_test.cc',
+  files('authority_test.cc', 'curve_test.cc', 'faults_test.cc', 'figures_test.cc', 'identity_test.cc', 'invariants_test.cc', 'generations_test.cc', 'fastprobe_test.cc', 'network_test.cc', 'owner_test.cc', 'pairs_test.cc', 'segments_test.cc', 'planes_test.cc',
     'program_test.cc', 'rate_test.cc', 'readings_test.cc', 'repairs_test.cc', 'replay_test.cc', 'run_test.cc', 'scenario_test.cc', 'second_test.cc', 'sessions_test.cc', 'shipped_test.cc', 'state_test.cc', 'swarm_test.cc', 'tally_test.cc',
     'memory_test.cc', 'wheel_test.cc'),
   dependencies: [dep_sim, gtest], kwargs: test_program)

@@ -3,7 +3,7 @@
 #include <fstream>
 #include <regex>
 
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 #include "tests/sim/test_paths.h"
 
 namespace

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // With signing and encryption enabled, each pair of nodes seals replies with a pairwise key.
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 // Two planes in a simulated cluster. The scenarios plane_* have the same with 1,000 nodes.
 #include "lib/api/planes.h"
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Key-value updates at and above the bandwidth limit. scripts/bench/sim-statistics measures the
 // same with 1,000 nodes.
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

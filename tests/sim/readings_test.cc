@@ -2,7 +2,7 @@
 // Aggregates in scenarios: the language, and how far readings are from the truth.
 #include <string>
 
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Repair sessions must end, and leave fewer differences.
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

@@ -4,9 +4,9 @@
 
 #include <cstring>
 
-#include "bench/sim/network/machine.h"
+#include "bench/sim/network/host.h"
 #include "lib/wire/frame.h"
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "bench/sim/base/second.h"
+#include "bench/sim/base/byte_window.h"
 
 #include <gtest/gtest.h>
 

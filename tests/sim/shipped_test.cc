@@ -8,7 +8,7 @@
 #include <set>
 #include <vector>
 
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 #include "tests/sim/test_paths.h"
 
 namespace

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "lib/wire/state_record.h"
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

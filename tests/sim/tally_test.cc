@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/sim/played.h"
+#include "tests/sim/scenario_run.h"
 
 namespace
 {

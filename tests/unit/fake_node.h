@@ -25,7 +25,7 @@
 #include "lib/modules/bfd/node_bfd.h"
 #include "lib/modules/fastprobe/fast_neighbors.h"
 #include "ports/os/loop.h"
-#include "tests/unit/fake_soft.h"
+#include "tests/unit/fake_kv.h"
 
 class FakeNode
 {

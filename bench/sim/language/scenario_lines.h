@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Parsers for the kinds of lines that have a grammar of their own. */
-#include "bench/sim/language/words.h"
+#include "bench/sim/language/parser.h"
 
 /* Parse an action with its optional schedule. Return false on a syntax error. */
 bool sim_parse_action(struct sim_parser *words, struct sim_scenario *scenario);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* Builds node configurations from `set KEY VALUE` statements. */
-#include "bench/sim/language/words.h"
+#include "bench/sim/language/parser.h"
 
 __BEGIN_DECLS
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "bench/sim/language/scenario_lines.h"
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 
 /* Resident bytes on each node, rounded down: its engine, a member in its view, and a key. */
 #define ENGINE_BYTES (64u << 10)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /* A simulated node: the real engine and fast path, and simulator state that survives restarts. */
-#include "bench/sim/base/second.h"
+#include "bench/sim/base/byte_window.h"
 #include "bench/sim/modules/lease/leases.h"
 #include "bench/sim/network/packet.h"
 #include "bench/sim/network/sealing.h"
@@ -11,7 +11,7 @@
 #include "lib/api/service.h"
 #include "lib/fastpath/lane.h"
 #include "lib/gossip/engine/preload.h"
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 #include "lib/store/view/published.h"
 
 __BEGIN_DECLS

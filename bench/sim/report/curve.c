@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "bench/sim/base/grow.h"
-#include "bench/sim/report/figures.h"
+#include "bench/sim/report/results.h"
 #include "lib/api/macros.h"
 
 /* Latencies from events of one kind until viewers knew of them. */

@@ -13,7 +13,7 @@
 
 #include "bench/command_line.h"
 #include "bench/sim/node/footprint.h"
-#include "bench/sim/report/figures.h"
+#include "bench/sim/report/results.h"
 #include "lib/api/macros.h"
 
 /* ---- gnuplot's input ---- */

@@ -3,7 +3,7 @@
 /* Prints the results of a run as text or JSON. */
 #include <stdio.h>
 
-#include "bench/sim/report/figures.h"
+#include "bench/sim/report/results.h"
 
 __BEGIN_DECLS
 

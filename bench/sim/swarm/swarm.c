@@ -21,7 +21,7 @@
 #include "bench/command_line.h"
 #include "bench/sim/base/wall_clock.h"
 #include "bench/sim/base/watch.h"
-#include "bench/sim/report/figures.h"
+#include "bench/sim/report/results.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 

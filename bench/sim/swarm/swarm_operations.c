@@ -2,7 +2,7 @@
 /*
  * Generates drafts in which a small cluster goes through restarts, stalls and operator mistakes.
  * The network is lossless and episodes do not overlap, so each recovery has a tight deadline. The
- * drafts of swarm_draw.c overlap their faults, and can only require convergence at the end.
+ * drafts of swarm_generate.c overlap their faults, and can only require convergence at the end.
  */
 #include <stdarg.h>
 

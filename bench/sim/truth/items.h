@@ -9,7 +9,7 @@
 #include <stdint.h>
 #include <sys/cdefs.h>
 
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 
 __BEGIN_DECLS
 

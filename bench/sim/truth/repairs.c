@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "bench/sim/truth/repairs.h"
 
-#include "bench/sim/network/machine.h"
+#include "bench/sim/network/host.h"
 #include "bench/sim/world/world.h"
 #include "lib/api/macros.h"
 

@@ -6,7 +6,7 @@
  * a nonzero value; sim_world_ns() returns the time since the start of the run.
  */
 #include "bench/sim/base/invariants.h"
-#include "bench/sim/base/lives.h"
+#include "bench/sim/base/history.h"
 #include "bench/sim/base/metrics.h"
 #include "bench/sim/base/watch.h"
 #include "bench/sim/faults/adversary.h"
@@ -16,7 +16,7 @@
 #include "bench/sim/modules/bfd/bfd.h"
 #include "bench/sim/modules/fastprobe/fastprobe.h"
 #include "bench/sim/modules/lease/leases.h"
-#include "bench/sim/network/copies.h"
+#include "bench/sim/network/overhead.h"
 #include "bench/sim/network/directory.h"
 #include "bench/sim/network/network.h"
 #include "bench/sim/network/packet.h"

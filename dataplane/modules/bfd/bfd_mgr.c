@@ -14,7 +14,7 @@
 #include "dataplane/modules/bfd/inspection_bfd.h"
 #include "dataplane/monitor/inspection.h"
 #include "ports/modules/bfd/bfd.h"
-#include "ports/modules/bfd/wanted.h"
+#include "ports/modules/bfd/registry.h"
 #include "ports/os/broker.h"
 #include "ports/os/log.h"
 #include "ports/os/plain_text.h"

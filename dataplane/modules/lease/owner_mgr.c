@@ -9,7 +9,7 @@
 
 #include "dataplane/modules/checks/results.h"
 #include "dataplane/modules/lease/vip_proc/spawn.h"
-#include "dataplane/platform/machine.h"
+#include "dataplane/platform/host_info.h"
 #include "lib/api/macros.h"
 #include "ports/modules/lease/fence/fence.h"
 #include "ports/net/mld.h"

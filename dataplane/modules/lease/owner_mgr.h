@@ -9,7 +9,7 @@
 #include "dataplane/modules/lease/vip_proc/vip_proc.h"
 #include "lib/modules/lease/node_owners.h"
 #include "ports/device/address_lock.h"
-#include "ports/modules/lease/served.h"
+#include "ports/modules/lease/responder.h"
 #include "ports/monitor/alarms.h"
 #include "ports/os/loop.h"
 

@@ -8,7 +8,7 @@
 
 #include "lib/crypto/aead/aead.h"
 #include "lib/crypto/seal/key_ring.h"
-#include "lib/wire/frame_take.h"
+#include "lib/wire/frame_parse.h"
 
 __BEGIN_DECLS
 

@@ -8,7 +8,7 @@
 
 #include "lib/base/bytes.h"
 #include "lib/base/hex.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/base/secret_memory.h"
 
 struct sl_group_key sl_group_key_from_secret(enum sl_suite suite, const uint8_t secret[SL_SECRET_BYTES])

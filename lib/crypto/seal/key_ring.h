@@ -13,7 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "lib/api/key_note.h"
+#include "lib/api/key_info.h"
 #include "lib/crypto/aead/aead.h"
 
 __BEGIN_DECLS

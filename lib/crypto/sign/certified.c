@@ -4,7 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 
 static int check_field_matches(const char *path, const char *what, const char *certified,
                                const char *configured, char *errbuf, size_t errbuf_size)

@@ -7,7 +7,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/base/hex.h"
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/wire/identity.h"
 
 static const char *const kinds[] = {

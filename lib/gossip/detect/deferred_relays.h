@@ -4,7 +4,7 @@
  * Deferred relays: PING_REQs whose target this node has not validated.
  *
  * Workers do not relay to such a target, because its address may belong to a third party. The
- * engine first probes it, within the limits of lib/gossip/node/silent_addresses.h, and relays the
+ * engine first probes it, within the limits of lib/gossip/node/addr_limiter.h, and relays the
  * PING once it replies. With two planes, the engine also repeats workers' relays in the other
  * plane. Engine thread only.
  */

@@ -6,7 +6,7 @@
 #include "lib/api/histogram.h"
 #include "lib/gossip/detect/accusation.h"
 #include "lib/gossip/detect/accusers.h"
-#include "lib/gossip/detect/answers.h"
+#include "lib/gossip/detect/reply_auth.h"
 #include "lib/gossip/detect/deferred_relays.h"
 #include "lib/gossip/detect/evict.h"
 #include "lib/gossip/detect/indirect.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "lib/api/macros.h"
-#include "lib/wire/stand_in.h"
+#include "lib/wire/placeholder.h"
 
 /* Minimum interval between conflict events, which every frame could otherwise trigger. */
 #define NOTIFY_INTERVAL_NS (10 * SL_SECOND_NS)

@@ -111,7 +111,7 @@ bool sl_probe_is_other_plane_ack(const struct sl_engine *e, const struct sl_prob
 /* After an ACK in one plane, start a path test of the remaining plane if necessary. */
 void sl_probe_test_remaining_path(struct sl_engine *e, const struct sl_probe *p, bool via_other_plane);
 
-/* ---- Probe scheduling (probe_turn.c) ---- */
+/* ---- Probe scheduling (probe_schedule.c) ---- */
 
 void sl_probe_run_period(struct sl_engine *e);
 /* Schedule a scan for untracked suspects, because this one did not fit in the suspicion table. */

@@ -97,7 +97,7 @@ void sl_refute_claim(struct sl_engine *e, uint64_t word)
 
 /*
  * Minimum interval between generation jumps. Each one reopens the grace period in which peers
- * accept replies under the cluster key (answers.h).
+ * accept replies under the cluster key (reply_auth.h).
  */
 #define GENERATION_JUMP_INTERVAL_NS 600000000000ull
 
@@ -107,7 +107,7 @@ void sl_refute_claim(struct sl_engine *e, uint64_t word)
 /*
  * With signing enforced, only a previous run can have claimed a higher incarnation, and this node
  * learns of that soon after startup or a partition. At other times the word is forged. Refuting it
- * could let an adversary impersonate this node as a new member (answers.h).
+ * could let an adversary impersonate this node as a new member (reply_auth.h).
  */
 static bool is_forged_incarnation(const struct sl_engine *e, uint64_t word)
 {

@@ -9,7 +9,7 @@
 #include "lib/gossip/engine/records.h"
 #include "lib/gossip/engine/signing_change.h"
 #include "lib/gossip/engine/timer_table.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/events.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/services.h"

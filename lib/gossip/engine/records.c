@@ -2,7 +2,7 @@
 #include "lib/gossip/engine/records.h"
 #include "lib/gossip/engine/engine_state.h"
 #include "lib/wire/record_prefix.h"
-#include "lib/wire/stand_in.h"
+#include "lib/wire/placeholder.h"
 
 static bool is_my_identity(const struct sl_engine *e, const struct sl_record *r)
 {

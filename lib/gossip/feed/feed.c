@@ -6,7 +6,7 @@
 #include "lib/base/assert.h"
 #include "lib/base/bytes.h"
 #include "lib/store/view/cold.h"
-#include "lib/wire/stand_in.h"
+#include "lib/wire/placeholder.h"
 
 /* Ring encoding of an event. Only the used part of `text` is stored. */
 struct packed {

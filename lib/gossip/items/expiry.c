@@ -2,7 +2,7 @@
 #include "lib/gossip/items/expiry.h"
 
 #include "lib/api/macros.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 
 #define LAST  UINT32_MAX  /* ends a list in next_to_expire */
 #define FIRST 0x80000000u /* flags a bucket index in previous_to_expire */

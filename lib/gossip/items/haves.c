@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/haves.h"
 
-#include "lib/gossip/items/owned_state.h"
-#include "lib/store/diff/lacking.h"
+#include "lib/gossip/items/items_state.h"
+#include "lib/store/diff/have_filter.h"
 
 /* Reply with one frame of the requested items. The peer retries any that do not fit. */
 static void send_wanted_items(struct sl_engine *e, struct sl_items *o, const struct sl_input *input,

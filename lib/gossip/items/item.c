@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/node/core.h"
 
 void sl_items_init_cold(struct sl_items_cold *cold, const struct sl_state_record *r, uint64_t now_ns)

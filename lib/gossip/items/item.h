@@ -4,7 +4,7 @@
  * Stores, expires, removes, and encodes single items, with the related accounting and change
  * callbacks. Engine thread only, except where noted.
  */
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 
 __BEGIN_DECLS
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/manifest.h"
 
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 
 /* Keep parts at most half full on average, so that only one in 500 million overflows. */
 uint32_t sl_manifest_bits(uint32_t live_items)

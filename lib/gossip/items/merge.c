@@ -3,7 +3,7 @@
 
 #include "lib/api/macros.h"
 #include "lib/crypto/sign/check.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 
 /* ---- Quotas ---- */
 

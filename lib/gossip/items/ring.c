@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/ring.h"
 
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 
 /* Maximum members scanned per search, which bounds step latency. */
 #define SEARCHED_MAX 256

@@ -2,8 +2,8 @@
 #include "lib/gossip/items/rounds.h"
 
 #include "lib/api/macros.h"
-#include "lib/gossip/items/load.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/packer.h"
+#include "lib/gossip/items/items_state.h"
 
 /* Fanout at high update rates: one random peer and the ring successor (ring.h). */
 #define BUSY_PEERS 2

@@ -17,7 +17,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 
 __BEGIN_DECLS
 

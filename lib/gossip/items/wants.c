@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/gossip/items/wants.h"
 
-#include "lib/gossip/items/owned_state.h"
-#include "lib/store/diff/lacking.h"
+#include "lib/gossip/items/items_state.h"
+#include "lib/store/diff/have_filter.h"
 
 /* Attempts per item before it is left to anti-entropy. */
 #define TRIES_MAX 8

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/member/admission.h"
 
 /*

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #pragma once
 /*
- * User events, stored as items with a TTL (lib/gossip/items/owned.h). The API is in
+ * User events, stored as items with a TTL (lib/gossip/items/items.h). The API is in
  * lib/api/user_event.h. Engine thread only.
  */
 #include <stdbool.h>
 
 #include "lib/api/arena.h"
 #include "lib/api/user_event.h"
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 
 __BEGIN_DECLS
 

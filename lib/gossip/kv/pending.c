@@ -2,10 +2,10 @@
 #include "lib/gossip/kv/pending.h"
 
 #include "lib/api/macros.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/services.h"
 #include "lib/gossip/member/member_state.h"
-#include "lib/store/diff/lacking.h"
+#include "lib/store/diff/have_filter.h"
 
 /* Peers queried per round, each for different tags. */
 #define REQUEST_PEERS 4

@@ -11,7 +11,7 @@
  * completed for SL_TAGS_TIMEOUT_NS; the rest become overdue. A join completes after the first
  * wait. Engine thread only.
  */
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 
 __BEGIN_DECLS
 

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "lib/api/macros.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/pending.h"
 #include "lib/gossip/kv/soft.h"
 #include "lib/gossip/member/merge.h"

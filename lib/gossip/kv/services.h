@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "lib/api/service.h"
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 
 __BEGIN_DECLS
 

@@ -2,7 +2,7 @@
 #pragma once
 /*
  * Key-value state (kv, or "soft" in identifiers), built on the item store
- * (lib/gossip/items/owned.h). The API is in lib/api/soft_state.h. Writes run on the engine thread.
+ * (lib/gossip/items/items.h). The API is in lib/api/soft_state.h. Writes run on the engine thread.
  */
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,7 +11,7 @@
 #include "lib/api/arena.h"
 #include "lib/api/node_access.h"
 #include "lib/api/soft_state.h"
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 
 __BEGIN_DECLS
 

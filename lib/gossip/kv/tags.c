@@ -7,7 +7,7 @@
 
 #include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/soft.h"
 
 struct lines {

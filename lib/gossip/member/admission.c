@@ -62,7 +62,7 @@ uint32_t sl_admission_request_cookie(const struct sl_engine *e, uint64_t id, con
 
 /*
  * Minimum interval between claim requests, which replayed frames could direct at any address. Each
- * request also consumes a token of that address (gossip/node/silent_addresses.h).
+ * request also consumes a token of that address (gossip/node/addr_limiter.h).
  */
 #define REQUEST_INTERVAL_NS 10000000ull
 

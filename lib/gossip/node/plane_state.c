@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 #include "lib/api/macros.h"
 #include "lib/gossip/node/core.h"
-#include "lib/wire/stand_in.h"
+#include "lib/wire/placeholder.h"
 
 /* A plane is down if at least DOWN_THRESHOLD of the last HISTORY_LEN results are new failures. */
 #define DOWN_THRESHOLD         4

@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #include "lib/api/macros.h"
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 
 __BEGIN_DECLS
 

@@ -4,7 +4,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "lib/modules/authority/freshness.h"
 #include "lib/modules/authority/heartbeats.h"
 #include "lib/modules/authority/policy.h"

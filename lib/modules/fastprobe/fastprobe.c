@@ -18,7 +18,7 @@
 #include "lib/api/macros.h"
 #include "lib/api/tags.h"
 #include "lib/base/bounds.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "lib/gossip/kv/soft.h"
 #include "lib/modules/fastprobe/fastprobe_state.h"
 

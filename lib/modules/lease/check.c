@@ -2,7 +2,7 @@
 /* Validation of the failover configuration. */
 #include <errno.h>
 
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/modules/lease/lease_private.h"
 
 #define QUORUM_VOTERS_MIN 3

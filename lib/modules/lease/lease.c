@@ -2,7 +2,7 @@
 /* The lease module: status reports, group state transitions, the update loop, and host commands. */
 #include <errno.h>
 
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/gossip/detect/probe.h"
 #include "lib/modules/lease/lease_private.h"
 

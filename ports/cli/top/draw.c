@@ -11,7 +11,7 @@
 #include "lib/api/word.h"
 #include "ports/cli/member.h"
 #include "ports/cli/text.h"
-#include "ports/cli/top/figures.h"
+#include "ports/cli/top/summary.h"
 #include "ports/cli/top/screen.h"
 #include "ports/os/clocks.h"
 

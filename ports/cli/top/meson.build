@@ -1,6 +1,6 @@
 top_sources = files(
   'draw.c',
-  'figures.c',
+  'summary.c',
   'reader.c',
   'roster.c',
   'screen.c',

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "lib/base/refuse.h"
+#include "lib/base/errorf.h"
 #include "lib/modules/authority/policy.h"
 #include "ports/control/json.h"
 #include "ports/os/broker.h"

@@ -11,7 +11,7 @@
 
 #include "lib/api/macros.h"
 #include "ports/modules/bfd/link.h"
-#include "ports/modules/bfd/wanted.h"
+#include "ports/modules/bfd/registry.h"
 #include "ports/os/broker.h"
 #include "ports/os/log.h"
 #include "ports/os/socket_file.h"

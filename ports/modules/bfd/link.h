@@ -9,7 +9,7 @@
 
 #include "lib/modules/bfd/provider.h"
 #include "ports/modules/bfd/message.h"
-#include "ports/modules/bfd/wanted.h"
+#include "ports/modules/bfd/registry.h"
 #include "ports/os/log_rate.h"
 #include "ports/os/loop.h"
 

@@ -5,7 +5,7 @@
 #include "ports/os/clocks.h"
 #include "tests/dpdk/embed/attach_fixture.h"
 #include "tests/embed/pools.h"
-#include "tests/embed/wrong_calls.h"
+#include "tests/embed/invalid_calls.h"
 
 namespace attach_test
 {

@@ -8,7 +8,7 @@
 #include <iterator>
 
 #include "tests/unit/cli/cli_fixture.h"
-#include "tests/unit/wire/wire_page.h"
+#include "tests/unit/wire/wire_spec.h"
 
 namespace
 {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "lib/api/word.h"
-#include "ports/cli/top/figures.h"
+#include "ports/cli/top/summary.h"
 #include "ports/cli/top/roster.h"
 #include "ports/cli/top/view.h"
 

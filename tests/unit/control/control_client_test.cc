@@ -6,7 +6,7 @@
 #include <string>
 #include <thread>
 
-#include "lib/wire/stand_in.h"
+#include "lib/wire/placeholder.h"
 #include "ports/control/client.h"
 #include "ports/control/reports.h"
 

@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "tests/unit/crypto/seal_fixture.h"
-#include "tests/unit/wire/wire_page.h"
+#include "tests/unit/wire/wire_spec.h"
 #include "tests/unit/wire/wire_vectors.h"
 
 namespace

@@ -7,7 +7,7 @@
 #include "lib/crypto/sign/signature.h"
 #include "lib/wire/record.h"
 #include "lib/wire/state_record.h"
-#include "tests/unit/gossip/kv/soft_fixture.h"
+#include "tests/unit/gossip/kv/kv_fixture.h"
 #include "tests/unit/puppet.h"
 
 class SignedCluster : public KvCluster

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSD-3-Clause
-#include "dataplane/platform/machine.h"
+#include "dataplane/platform/host_info.h"
 
 #include <gtest/gtest.h>
 

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "dataplane/platform/machine.h"
+#include "dataplane/platform/host_info.h"
 #include "tests/unit/temp_dir.h"
 
 namespace

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "tests/unit/rcu_race.h"
-#include "tests/unit/store/note_store.h"
+#include "tests/unit/store/blob_store.h"
 
 namespace
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: BSD-3-Clause */
 /* Cell reuse in a store, checked against a std::map. */
-#include "tests/unit/store/note_store.h"
+#include "tests/unit/store/blob_store.h"
 #include "tests/unit/store/view_fixture.h"
 
 namespace

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 #include "lib/api/limits.h"
 #include "lib/wire/frame.h"
-#include "tests/unit/wire/wire_page.h"
+#include "tests/unit/wire/wire_spec.h"
 #include "tests/unit/wire/wire_vectors.h"
 
 #include <algorithm>

@@ -9,7 +9,7 @@
 #include <stdint.h>
 
 #include "lib/api/credentials.h"
-#include "lib/gossip/items/owned.h"
+#include "lib/gossip/items/items.h"
 
 __BEGIN_DECLS
 

@@ -10,7 +10,7 @@
 #include "ports/cli/table.h"
 #include "ports/cli/text.h"
 #include "ports/modules/authority/cli/authority.h"
-#include "ports/modules/authority/cli/decision.h"
+#include "ports/modules/authority/cli/write_result.h"
 #include "ports/modules/authority/policy_file.h"
 #include "ports/os/credential_file.h"
 

@@ -8,7 +8,7 @@
 #include "ports/cli/fail.h"
 #include "ports/cli/text.h"
 #include "ports/modules/authority/cli/authority.h"
-#include "ports/modules/authority/cli/decision.h"
+#include "ports/modules/authority/cli/write_result.h"
 #include "ports/os/plain_text.h"
 
 struct revoke_args {

@@ -2,7 +2,7 @@
 // With signing enabled, a single accusation is not enough to declare a member dead.
 #include <set>
 
-#include "tests/unit/speaker.h"
+#include "tests/unit/single_engine.h"
 
 namespace
 {

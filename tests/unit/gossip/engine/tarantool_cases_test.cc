@@ -3,7 +3,7 @@
 // tests/CASES.md for the full list.
 #include "lib/api/soft_state.h"
 #include "lib/api/tags.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "tests/unit/puppet.h"
 
 namespace

@@ -6,7 +6,7 @@
 #include <cerrno>
 
 #include "lib/gossip/kv/soft.h"
-#include "tests/unit/gossip/kv/soft_fixture.h"
+#include "tests/unit/gossip/kv/kv_fixture.h"
 
 namespace
 {

@@ -3,7 +3,7 @@
 #include <cerrno>
 
 #include "lib/api/user_event.h"
-#include "lib/gossip/items/owned_state.h"
+#include "lib/gossip/items/items_state.h"
 #include "tests/unit/cluster.h"
 
 namespace

@@ -2,7 +2,7 @@
 // Frames that the engine originates stay within their share of the bandwidth limit.
 #include <algorithm>
 
-#include "tests/unit/speaker.h"
+#include "tests/unit/single_engine.h"
 
 namespace
 {

@@ -2,7 +2,7 @@
 // Rumor lifetime (pushed, then pull-only) and the push and pull gossip modes.
 #include <algorithm>
 
-#include "tests/unit/speaker.h"
+#include "tests/unit/single_engine.h"
 
 #include <map>
 

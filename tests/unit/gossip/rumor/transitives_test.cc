@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Transitive records: types that this version does not know but must forward.
 #include "tests/unit/cluster.h"
-#include "tests/unit/speaker.h"
+#include "tests/unit/single_engine.h"
 
 namespace
 {

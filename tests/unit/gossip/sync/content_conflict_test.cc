@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Anti-entropy resolves records that have the same version but different contents.
 #include "lib/api/service.h"
-#include "tests/unit/gossip/kv/soft_fixture.h"
+#include "tests/unit/gossip/kv/kv_fixture.h"
 
 namespace
 {

@@ -6,7 +6,7 @@
 #include "lib/gossip/engine/preload.h"
 #include "lib/wire/frame.h"
 #include "tests/unit/cluster.h"
-#include "tests/unit/speaker.h"
+#include "tests/unit/single_engine.h"
 
 extern "C" {
 #include "lib/gossip/engine/engine_state.h"

@@ -8,7 +8,7 @@
 #include "lib/modules/authority/policies_state.h"
 #include "lib/modules/authority/policy.h"
 #include "lib/wire/input.h"
-#include "tests/unit/gossip/kv/soft_fixture.h"
+#include "tests/unit/gossip/kv/kv_fixture.h"
 
 class PoliciesCluster : public KvCluster
 {

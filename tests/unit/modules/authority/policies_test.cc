@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 // Policy records reach all members by gossip and anti-entropy, but only if the authority signed
 // them.
-#include "lib/store/diff/lacking.h"
+#include "lib/store/diff/have_filter.h"
 #include "tests/unit/modules/authority/policies_fixture.h"
 
 namespace

@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <memory>
 
-#include "ports/modules/bfd/wanted.h"
+#include "ports/modules/bfd/registry.h"
 #include "tests/unit/modules/bfd/bfdd_messages.h"
 
 TEST(BfddMessage, ParsesSessionConfig)

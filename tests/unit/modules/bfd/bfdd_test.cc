@@ -13,7 +13,7 @@
 #include <map>
 #include <string>
 
-#include "ports/modules/bfd/wanted.h"
+#include "ports/modules/bfd/registry.h"
 #include "ports/os/broker.h"
 #include "tests/unit/captured_log.h"
 #include "tests/unit/modules/bfd/bfdd_messages.h"

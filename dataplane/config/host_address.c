@@ -1,0 +1,354 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#include "dataplane/config/host_address.h"
+
+#include <net/if.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include "ports/os/own_address.h"
+
+#define OWN_ADDRESSES_MAX 8 /* maximum number of local addresses that a seed node tries */
+#define SILENT_PROBES     3 /* unanswered probes after which IPv4 is considered broken */
+
+void sl_host_address_record_seeds(struct sl_address_search *s, const struct sl_options *o,
+                                   const struct sl_seed_state *states, uint32_t count)
+{
+    for (uint32_t i = 0; i < count && i < o->seed_count; i++) {
+        if (states[i].count == 0 || strcmp(states[i].text, o->seeds[i]) != 0)
+            continue;
+        s->seed_addresses[i][0] = sl_seed_pick_resolved_address(&states[i], false);
+        s->seed_addresses[i][1] = sl_seed_pick_resolved_address(&states[i], true);
+        s->is_seed |= sl_seed_is_loopback(&states[i].found[0]);
+    }
+}
+
+static struct sl_address_query build_query(const struct sl_options *o,
+                                           const struct sl_address_search *s)
+{
+    return (struct sl_address_query){
+        .interface = o->port.device,
+        .advertised = {o->advertise_v4, o->advertise_v6},
+        .seeds = o->seeds,
+        .seed_count = o->seed_count,
+        .udp_port = (uint16_t)o->udp_port,
+        .seed_addresses = s != NULL ? s->seed_addresses : NULL,
+        .attempt = s != NULL ? s->attempt : 0,
+        .is_named = s != NULL && s->is_seed,
+    };
+}
+
+/*
+ * If an interface has no address, the kernel selects a source address from another interface. With
+ * two planes, that address belongs to the other plane.
+ */
+static bool is_from_other_interface(const struct sl_options *o, bool is_v6,
+                                    const struct sl_own_address *found)
+{
+    char name[IFNAMSIZ];
+    return sl_options_has_planes(o) && found->set &&
+           !sl_own_address_interface(o->port.device, is_v6, found->ip, name);
+}
+
+static struct sl_address_choice select_address(const struct sl_options *o,
+                                               const struct sl_address_search *s, bool is_v6,
+                                               bool *has_seed)
+{
+    const struct sl_address_query query = build_query(o, s);
+    struct sl_address_choice c = sl_address_select(&query, is_v6, has_seed);
+    if (is_from_other_interface(o, is_v6, &c.own))
+        c.own = (struct sl_own_address){.set = false};
+    return c;
+}
+
+static enum sl_own_state get_address_state(const struct sl_options *o, bool is_v6)
+{
+    const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
+    return sl_own_address_state(o->port.device, is_v6, f->address);
+}
+
+/*
+ * Accept a guessed address only if no route lookup has ever produced one. Otherwise, a host that
+ * loses its address could switch to an unrelated one, such as that of a container bridge.
+ */
+static void validate_guess(const struct sl_options *o, bool is_v6, struct sl_own_address *found,
+                           const struct sl_own_address *other, bool has_seed)
+{
+    const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
+    if (!found->is_guess)
+        return;
+    /* Keep the current address if only its route has disappeared. */
+    if (o->had_route && current->set && get_address_state(o, is_v6) != SL_OWN_MISSING)
+        memcpy(found->ip, current->address, sizeof(found->ip));
+    else if (other->set && !other->is_guess)
+        *found = sl_own_address_on_same_interface(other, is_v6);
+    else if (o->had_route || has_seed)
+        found->set = false;
+}
+
+static bool is_same_address(const struct sl_options_family *f, const struct sl_own_address *found)
+{
+    return f->set == found->set &&
+           (!f->set || memcmp(f->address, found->ip, sizeof(found->ip)) == 0);
+}
+
+static void set_address(struct sl_options_family *f, const struct sl_own_address *found)
+{
+    f->set = found->set;
+    memcpy(f->address, found->ip, sizeof(f->address));
+}
+
+/* Set the advertised and bound endpoints, which differ if the node is behind NAT. */
+static void set_endpoints(const struct sl_endpoint *own, const struct sl_endpoint *advertised,
+                          struct sl_endpoint *claimed, struct sl_endpoint *bound)
+{
+    static const uint8_t unspecified[16];
+    bool is_translated =
+        sl_endpoint_is_set(own) && memcmp(advertised->ip, unspecified, sizeof(unspecified)) != 0;
+    *claimed = is_translated ? *advertised : *own;
+    *bound = is_translated ? *own : (struct sl_endpoint){.port = 0};
+    if (is_translated && claimed->port == 0)
+        claimed->port = own->port;
+}
+
+/* Every configured address must exist on the host, or binding its socket would fail. */
+static bool is_configured_address_missing(const struct sl_options *o)
+{
+    return (o->v4.set && get_address_state(o, false) == SL_OWN_MISSING) ||
+           (o->v6.set && get_address_state(o, true) == SL_OWN_MISSING);
+}
+
+/*
+ * Packets for a configured address can arrive on any interface, unless the port is bound to one or
+ * the node has two planes.
+ */
+bool sl_host_address_has_link(const struct sl_options *o)
+{
+    bool any_interface =
+        !o->auto_address && o->port.device[0] == '\0' && !sl_options_has_planes(o);
+    return !o->lacks_address &&
+           (any_interface || (o->v4.set && get_address_state(o, false) == SL_OWN_USABLE) ||
+            (o->v6.set && get_address_state(o, true) == SL_OWN_USABLE));
+}
+
+/* Reads the name and MTU of the interface that has the address `ip`. */
+static bool read_mtu(bool is_v6, const uint8_t *ip, struct ifreq *interface)
+{
+    memset(interface, 0, sizeof(*interface));
+    if (!sl_own_address_interface("", is_v6, ip, interface->ifr_name))
+        return false;
+    int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_read = fd >= 0 && ioctl(fd, SIOCGIFMTU, interface) == 0;
+    if (fd >= 0)
+        close(fd);
+    return is_read;
+}
+
+#define HEADERS_V4_BYTES 28 /* IP and UDP */
+#define HEADERS_V6_BYTES 48
+
+bool sl_host_address_check_mtu(const struct sl_options *o, char *errbuf, size_t bytes)
+{
+    for (int is_v6 = 0; is_v6 < 2; is_v6++) {
+        const struct sl_options_family *f = is_v6 ? &o->v6 : &o->v4;
+        uint32_t needed = o->config.frame_bytes + (is_v6 ? HEADERS_V6_BYTES : HEADERS_V4_BYTES);
+        struct ifreq interface;
+        if (!f->set || !read_mtu(is_v6, f->address, &interface) ||
+            (uint32_t)interface.ifr_mtu >= needed)
+            continue;
+        snprintf(errbuf, bytes,
+                 "interface %s has MTU %d, but max_udp_payload = %u requires %u, so large packets "
+                 "are dropped; lower protocol.max_udp_payload on all nodes",
+                 interface.ifr_name, interface.ifr_mtu, o->config.frame_bytes, needed);
+        return false;
+    }
+    return true;
+}
+
+void sl_host_address_describe_missing(const struct sl_options *o, char *out, size_t bytes)
+{
+    const char *interface = o->port.device;
+    const char *section = o->plane == 0 ? "port" : "port.b";
+    if (interface[0] != '\0' && if_nametoindex(interface) == 0)
+        snprintf(out, bytes, "an interface '%s' (%s.device; see `ip link`)", interface, section);
+    else if (o->auto_address)
+        snprintf(out, bytes, "a routable address (see `ip address`, `ip route`)");
+    else
+        snprintf(out, bytes, "the address configured in %s.address (see `ip address`)", section);
+}
+
+/*
+ * Never use a VIP as the node's address, because it moves with the lease. The kernel selects a VIP
+ * as the source if the host has no other address in that family or subnet.
+ */
+static void exclude_vips(const struct sl_options *o, bool is_v6, struct sl_own_address *found)
+{
+    const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
+    for (uint32_t i = 0; i < o->ownership.group_count && found->set; i++) {
+        if (!is_same_address(is_v6 ? &o->groups[i].v6 : &o->groups[i].v4, found))
+            continue;
+        found->set = current->set && get_address_state(o, is_v6) != SL_OWN_MISSING;
+        memcpy(found->ip, current->address, sizeof(found->ip));
+    }
+}
+
+static struct sl_prefix find_subnet(bool is_v6, const uint8_t *ip)
+{
+    struct sl_address_list list = sl_own_address_list(is_v6);
+    struct sl_prefix network = {.bits = 128};
+    memcpy(network.ip, sl_options_endpoint(ip, is_v6).ip, sizeof(network.ip));
+    for (uint32_t i = 0; i < list.count; i++) {
+        if (memcmp(list.all[i].address.ip, ip, is_v6 ? 16 : 4) == 0)
+            network.bits = (uint8_t)(list.all[i].about.ifa_prefixlen + (is_v6 ? 0 : 96));
+    }
+    free(list.all);
+    return network;
+}
+
+/* Return true if a seed is in the same subnet as the local address `ip`. */
+static bool is_in_seed_subnet(const struct sl_options *o, const struct sl_address_search *s,
+                              bool is_v6, const uint8_t *ip)
+{
+    const struct sl_prefix network = find_subnet(is_v6, ip);
+    const struct sl_address_query query = build_query(o, s);
+    bool in_subnet = false, has_seed = false;
+    for (uint32_t i = 0; i < o->seed_count && !in_subnet; i++) {
+        const struct sl_seed_family_address seed = sl_address_locate_seed(&query, i, is_v6, &has_seed);
+        in_subnet = seed.exists && seed.at.port != 0 && sl_prefix_contains(&network, seed.at.ip);
+    }
+    return in_subnet;
+}
+
+/*
+ * A fallback address, such as that of a management NIC, may work well enough to be confirmed.
+ * Abandon it if the previously lost address returns, or if an address in a seed's subnet appears.
+ */
+static bool is_better_address(const struct sl_options *o, const struct sl_address_search *s,
+                              bool is_v6, const struct sl_own_address *found)
+{
+    const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
+    if (!found->set || is_same_address(current, found) ||
+        sl_own_address_state(o->port.device, is_v6, found->ip) != SL_OWN_USABLE)
+        return false;
+    return is_same_address(&s->lost[is_v6], found) ||
+           (!is_in_seed_subnet(o, s, is_v6, current->address) &&
+            is_in_seed_subnet(o, s, is_v6, found->ip));
+}
+
+/* Keep an address to which members have replied, unless it is gone or a better one exists. */
+static void prefer_confirmed_address(const struct sl_options *o, const struct sl_address_search *s,
+                                     bool is_v6, struct sl_address_choice *c)
+{
+    const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
+    if (!s->is_confirmed[is_v6] || !current->set || get_address_state(o, is_v6) == SL_OWN_MISSING ||
+        (is_v6 && c->own.set && sl_own_address_is_deprecated(current->address)) ||
+        is_better_address(o, s, is_v6, &c->own))
+        return;
+    *c = (struct sl_address_choice){{.set = true}, "members have replied to that address", ""};
+    memcpy(c->own.ip, current->address, sizeof(c->own.ip));
+}
+
+/* Select an address in each family. Return true if at least one was found. */
+static bool select_both_families(struct sl_options *o, const struct sl_address_search *s,
+                                 struct sl_address_choice *v4, struct sl_address_choice *v6)
+{
+    bool has_seed = false;
+    *v4 = select_address(o, s, false, &has_seed);
+    *v6 = select_address(o, s, true, &has_seed);
+    const struct sl_own_address found4 = v4->own;
+    o->had_route |= (found4.set && !found4.is_guess) || (v6->own.set && !v6->own.is_guess);
+    validate_guess(o, false, &v4->own, &v6->own, has_seed);
+    validate_guess(o, true, &v6->own, &found4, has_seed);
+    exclude_vips(o, false, &v4->own);
+    exclude_vips(o, true, &v6->own);
+    return v4->own.set || v6->own.set;
+}
+
+/* Select an address without regard to the seeds, which may all be on the other plane. */
+static void find_without_seeds(const struct sl_options *o, struct sl_own_address *v4,
+                               struct sl_own_address *v6)
+{
+    const struct sl_endpoint unspecified = {.port = 0};
+    for (int is_v6 = 0; is_v6 < 2 && !v4->set; is_v6++) {
+        struct sl_own_address *found = is_v6 ? v6 : v4;
+        *found = sl_own_address_find(o->port.device, is_v6, &unspecified);
+        found->set &= !is_from_other_interface(o, is_v6, found);
+        exclude_vips(o, is_v6, found);
+    }
+}
+
+static void choose_addresses(struct sl_options *o, const struct sl_address_search *s,
+                             struct sl_address_choice *v4, struct sl_address_choice *v6)
+{
+    /* Retry without DNS results, so that a DNS change cannot leave the node with no address. */
+    if (!select_both_families(o, s, v4, v6))
+        select_both_families(o, NULL, v4, v6);
+    if (!v4->own.set && !v6->own.set && sl_options_has_planes(o))
+        find_without_seeds(o, &v4->own, &v6->own);
+    if (s == NULL)
+        return;
+    prefer_confirmed_address(o, s, false, v4);
+    prefer_confirmed_address(o, s, true, v6);
+    if (s->avoid_v4 && v6->own.set) {
+        v4->own.set = false;
+        *v6 = (struct sl_address_choice){v6->own, "members do not reply over IPv4", ""};
+    }
+}
+
+bool sl_host_address_update(struct sl_options *o, struct sl_address_search *s)
+{
+    if (!o->auto_address) {
+        o->lacks_address = is_configured_address_missing(o);
+        return false;
+    }
+    struct sl_address_choice v4, v6;
+    struct sl_endpoint own4 = {.port = 0}, own6 = own4;
+    choose_addresses(o, s, &v4, &v6);
+    const struct sl_address_choice *first = v4.own.set ? &v4 : &v6;
+    snprintf(o->address_reason, sizeof(o->address_reason), "%s%.100s", first->reason, first->seed);
+    o->lacks_address = !first->own.set;
+    if (o->lacks_address || (is_same_address(&o->v4, &v4.own) && is_same_address(&o->v6, &v6.own)))
+        return false;
+    for (int is_v6 = 0; is_v6 < 2 && s != NULL; is_v6++) {
+        const struct sl_options_family *current = is_v6 ? &o->v6 : &o->v4;
+        if (s->is_confirmed[is_v6] && current->set && get_address_state(o, is_v6) == SL_OWN_MISSING)
+            s->lost[is_v6] = *current;
+        s->is_confirmed[is_v6] &= is_same_address(current, is_v6 ? &v6.own : &v4.own);
+    }
+    set_address(&o->v4, &v4.own);
+    set_address(&o->v6, &v6.own);
+    if (v4.own.set)
+        own4 = sl_endpoint_v4(v4.own.ip, (uint16_t)o->udp_port);
+    if (v6.own.set)
+        own6 = sl_endpoint_v6(v6.own.ip, (uint16_t)o->udp_port);
+    set_endpoints(&own4, &o->advertise_v4, &o->config.v4, &o->config.bound_v4);
+    set_endpoints(&own6, &o->advertise_v6, &o->config.v6, &o->config.bound_v6);
+    return true;
+}
+
+/*
+ * A dual-stack node contacts its seeds over both families but prefers IPv4 for probes, so it
+ * abandons IPv4 only after those probes fail. Skip the search with two planes, where a reply may
+ * have used the other plane.
+ */
+bool sl_host_address_try_next(struct sl_options *o, struct sl_address_search *s)
+{
+    if (!o->auto_address || sl_options_has_planes(o))
+        return false;
+    if (o->v4.set && o->v6.set && s->seen.acked_v4 == 0 &&
+        s->seen.started_v4 - s->at_move.started_v4 >= SILENT_PROBES) {
+        s->avoid_v4 = true;
+        return sl_host_address_update(o, s);
+    }
+    const uint32_t max_attempts = o->seed_count + (s->is_seed ? OWN_ADDRESSES_MAX : 0);
+    for (uint32_t i = 0; i < max_attempts && s->seen.acked == 0; i++) {
+        s->avoid_v4 = false;
+        s->attempt = (s->attempt + 1) % max_attempts;
+        if (sl_host_address_update(o, s))
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,13 @@
+/* SPDX-License-Identifier: BSD-3-Clause */
+#pragma once
+/* Common includes of the item component. Use sl_items_get_store() to get a store's state. */
+#include "lib/gossip/items/expiry.h"
+#include "lib/gossip/items/haves.h"
+#include "lib/gossip/items/item.h"
+#include "lib/gossip/items/manifest.h"
+#include "lib/gossip/items/merge.h"
+#include "lib/gossip/items/publish.h"
+#include "lib/gossip/items/items.h"
+#include "lib/gossip/items/originators.h"
+#include "lib/gossip/items/rounds.h"
+#include "lib/gossip/rumor/gossip_state.h"

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: BSD-3-Clause
+#pragma once
+// A small cluster with helpers to write and read key-value state.
+#include "lib/api/soft_state.h"
+#include "lib/gossip/items/items_state.h"
+#include "tests/unit/cluster.h"
+
+class KvCluster : public ::testing::Test
+{
+  protected:
+    explicit KvCluster(uint64_t seed = 1) : cluster("lan", seed)
+    {
+    }
+
+    Cluster cluster;
+
+    static struct sl_soft_write write(const std::string &key, const std::string &value,
+                                      uint64_t ttl_ns = 0)
+    {
+        struct sl_soft_write w = {};
+        w.ttl_ns = ttl_ns;
+        w.key_bytes = (uint8_t)key.size();
+        w.value_bytes = (uint16_t)value.size();
+        memcpy(w.bytes, key.data(), key.size());
+        memcpy(w.bytes + key.size(), value.data(), value.size());
+        return w;
+    }
+    int set(int number, const std::string &key, const std::string &value, uint64_t ttl_ns = 0)
+    {
+        struct sl_soft_write w = write(key, value, ttl_ns);
+        int error = sl_soft_set(cluster.node(number).engine, cluster.now(), &w, sizeof(w));
+        cluster.node(number).step(nullptr);
+        return error;
+    }
+    int del(int number, const std::string &key)
+    {
+        struct sl_soft_write w = write(key, "");
+        int error = sl_soft_delete(cluster.node(number).engine, cluster.now(), &w, sizeof(w));
+        cluster.node(number).step(nullptr);
+        return error;
+    }
+    // Returns the value as seen by node `reader`, or "-" if the key is absent.
+    std::string get(int reader, int originator, const std::string &key)
+    {
+        sl_soft_item item;
+        if (!sl_soft_get(sl_engine_soft(cluster.node(reader).engine), id_of(originator), key.data(),
+                         key.size(), cluster.now(), &item))
+            return "-";
+        std::string value((const char *)item.value, item.value_bytes);
+        return item.is_orphan ? value + " (orphan)" : value;
+    }
+    uint64_t id_of(int number)
+    {
+        return sl_engine_self_id(cluster.node(number).engine);
+    }
+    bool all_read(int originator, const std::string &key, const std::string &value)
+    {
+        for (auto &[number, node] : cluster.nodes) {
+            if (get(number, originator, key) != value)
+                return false;
+        }
+        return true;
+    }
+    struct sl_items *kv_items(int number)
+    {
+        return sl_items_get_store(cluster.node(number).engine, SL_STORE_SOFT);
+    }
+    bool stores_are_equal()
+    {
+        uint64_t hash = kv_items(1)->store.totals.hash;
+        for (auto &[number, node] : cluster.nodes) {
+            if (kv_items(number)->store.totals.hash != hash)
+                return false;
+        }
+        return true;
+    }
+    void partition(int first, int last)
+    {
+        cluster.reachable = [=](int a, int b) {
+            return (a >= first && a <= last) == (b >= first && b <= last);
+        };
+    }
+    void heal()
+    {
+        cluster.reachable = [](int, int) { return true; };
+    }
+};
